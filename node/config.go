@@ -10,6 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/quota"
+	"github.com/dockchains/dockchain/node/engine"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/news"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -188,6 +189,10 @@ type Config struct {
 
 	// Storage says what is kept on the disk. Its fields say their defaults.
 	Storage Storage
+	// NoLoader leaves it to another program to load followed images into Docker. Default false.
+	NoLoader bool
+	// FindDocker finds the Engine that gets them. Default: that of the docker command, or else podman's service.
+	FindDocker func() (engine.Place, error)
 
 	// Journal says how much the journal of this machine keeps. Its fields say their
 	// defaults.

@@ -39,7 +39,7 @@ func (c Config) guests() (*guests, error) {
 
 // IsGuest implements registry.Guests.
 func (g *guests) IsGuest(req *http.Request) bool {
-	return g.all || !slices.Contains(g.others, api.UserOf(req.Context()))
+	return !api.IsLoader(req.Context()) && (g.all || !slices.Contains(g.others, api.UserOf(req.Context())))
 }
 
 // AdmitGuest implements registry.Guests.

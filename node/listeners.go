@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"net"
@@ -112,6 +113,9 @@ func (n *Node) openDoors() (err error) {
 		if n.registryDoor.Readers, err = api.LoadUsers(c.RegistryReaders); err != nil {
 			return fmt.Errorf("opening the registry: %w", err)
 		}
+	}
+	if c.RegistryHtpasswd != "" || c.RegistryReaders != "" {
+		n.registryDoor.LoaderPassword = rand.Text()
 	}
 	if n.apiDoor.Certificate, err = certificate(c.APICert, c.APIKey); err != nil {
 		return fmt.Errorf("opening the API: %w", err)

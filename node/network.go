@@ -117,7 +117,7 @@ func (n *Node) joinRoads() {
 	n.host.OnConnect(x.Connected)
 	n.host.OnDisconnect(x.Disconnected)
 	n.host.SetClaim(func() p2p.Claim { return p2p.Claim(x.Voice()) })
-	for _, op := range x.Operations() {
+	for _, op := range append(x.Operations(), x.Rooms().Operations()...) {
 		n.host.Handle(op.Name, op.MaxAnswer, func(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 			if err := n.mayGive(op.Name); err != nil {
 				return nil, err

@@ -213,7 +213,7 @@ func open(cfg Config, log *slog.Logger, online bool) (_ *Node, err error) {
 		Journal:    journalDoor{n},
 		Judgements: rooms.Standing, FullNames: rooms.Standing,
 		WebSeed: rooms.Seeding, Turn: turn, Trust: backend{n.exchange, n}, Images: rooms.Verifying, Restored: rooms.Signing.Restoration,
-		Backups: n, Stop: n.told.stopper(online), Limits: n.limitsOfAPI(), Statistics: n.notify, Savings: rooms.Transfers.Savings, Site: rooms.Site, Readmes: n.exchange, Fetches: rooms.Fetches, Preheating: rooms.Preheating, Shares: rooms.Sharing, News: n.news, Top: topImages{n.tally, n.exchange}, Stock: backend{n.exchange, n}, Remover: rooms.Retention, Events: n.notify.Handler(""), // the guards before it ask for a token
+		Backups: n, Stop: n.told.stopper(online), Limits: n.limitsOfAPI(), Statistics: n.notify, Savings: rooms.Transfers.Savings, Site: rooms.Site, Readmes: n.exchange, Fetches: rooms.Fetches, Preheating: rooms.Preheating, Loads: n.loads(), Shares: rooms.Sharing, News: n.news, Top: topImages{n.tally, n.exchange}, Stock: backend{n.exchange, n}, Remover: rooms.Retention, Events: n.notify.Handler(""), // the guards before it ask for a token
 	})
 	if online {
 		rooms.Site.About = n.aboutMe
@@ -373,6 +373,9 @@ func (n *Node) serve(ctx context.Context) error {
 		g.Go(func() error { n.meetTrusted(ctx); return nil })
 		g.Go(func() error { n.keepHints(ctx); return nil })
 		g.Go(func() error { return n.registry.Run(ctx) })
+	}
+	if n.host != nil && !n.cfg.NoLoader {
+		g.Go(func() error { n.load(ctx); return nil })
 	}
 	if n.front != nil {
 		h := n.registryDoor.Clients(n.withSearch(n.registry.Handler()))

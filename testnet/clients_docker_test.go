@@ -27,12 +27,11 @@ func newDocker(t *testing.T) client {
 	return docker
 }
 
-// importImage makes an image in the Engine that prints a word, with so many random
-// bytes; its names are removed in the end.
-func importImage(t *testing.T, docker client, size int, names ...string) string {
+// helloProgram builds a program that prints a word.
+func helloProgram(t *testing.T) (path, word string) {
 	t.Helper()
 	dir := t.TempDir()
-	word := unique()
+	word = unique()
 	source := "package main\n\nfunc main() { println(\"" + word + "\") }\n"
 	if err := os.WriteFile(filepath.Join(dir, "main.go"), []byte(source), 0o600); err != nil {
 		t.Fatal(err)
@@ -42,8 +41,16 @@ func importImage(t *testing.T, docker client, size int, names ...string) string 
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("building: %v\n%s", err, out)
 	}
+	return filepath.Join(dir, "hello"), word
+}
+
+// importImage makes an image in the Engine that prints a word, with so many random
+// bytes; its names are removed in the end.
+func importImage(t *testing.T, docker client, size int, names ...string) string {
+	t.Helper()
+	program, word := helloProgram(t)
 	cmd := exec.CommandContext(t.Context(), "docker", "import", "--change", `CMD ["/hello"]`, "-", names[0])
-	cmd.Stdin = bytes.NewReader(tarLayer(t, size, filepath.Join(dir, "hello")))
+	cmd.Stdin = bytes.NewReader(tarLayer(t, size, program))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("docker import: %v\n%s", err, out)
 	}

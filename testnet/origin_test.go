@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-containerregistry/pkg/registry"
 	"github.com/opencontainers/go-digest"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 	"golang.org/x/time/rate"
 
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -143,6 +144,9 @@ func (o *origin) push(l *testnet.Layout, tag string) {
 		b := o.read(l, d)
 		if d == l.Root.Digest {
 			continue
+		}
+		if l.Root.MediaType == ocispec.MediaTypeImageIndex && bytes.HasPrefix(b, []byte(`{"schemaVersion"`)) { // of a platform
+			o.send(http.MethodPut, "/v2/org/app/manifests/"+d.String(), ocispec.MediaTypeImageManifest, b)
 		}
 		o.send(http.MethodPost, "/v2/org/app/blobs/uploads/?digest="+d.String(), "application/octet-stream", b)
 	}

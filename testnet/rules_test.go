@@ -50,6 +50,7 @@ var rooms = []room{
 	{"internal/passphrase", 0, "normalizes passphrases and other secrets, however they were typed or saved", nil},
 	{"internal/nightly", 0, "whether tests try everything, or only a sample", nil},
 	{"internal/amounts", 0, "writes sizes and times for people", nil},
+	{"internal/diskspace", 0, "how much room a file system has", nil},
 	{"typed", 0, "forgiving parsers for what people type and save: words, sizes, times, addresses, text files", nil},
 	{"reputation", 0, "turns observations of peers into scores; pure, clock injected", []string{"internal/amounts"}},
 	{"reputation/runs", 0, "how images ran: events, kinds of ends, standing; pure", nil},
@@ -87,7 +88,7 @@ var rooms = []room{
 	{"node/internal/images", 3, "images on this node: publish, fetch, seed, load, and the documents attached to them", append(andSwarm(on("domains", "problem", "peers", "transfers", "logs")), "node/chunks", "p2p/press")},
 	{"node/internal/mirror", 3, "images of other registries: tags, neighbours, sites, signatures, sharing", andSwarm(on("domains", "problem", "peers", "transfers", "logs", "images"))},
 	{"node/internal/rules", 3, "whether the user's rules allow an image; the standing of images", on("domains", "problem", "peers", "transfers", "logs", "images", "mirror")},
-	{"node/internal/keeping", 3, "what stays on the disk: pins, garbage collection, background fetches, space lent to others", on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules")},
+	{"node/internal/keeping", 3, "what stays on the disk: pins, garbage collection, background fetches, space lent to others; which followed images Docker gets", on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules")},
 	{"node/internal/news", 3, "news of the images on this machine: revoked, frozen, newer, moved", append(on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping"), "node/journal")},
 	{"node/internal/answers", 3, "answers that concern several rooms: searches, status, repositories, statistics, events", on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "news")},
 	{"node/internal/roomtest", 3, "stores and authors for the tests of these rooms", on("domains")},
@@ -103,12 +104,13 @@ var rooms = []room{
 	{"node/engine", 4, "the Docker Engine, and below it the watcher of its events", doors("node/image", "node/transport", "reputation/runs")},
 	{"node/archive", 4, "signed archives of images: save and sign, check and load", []string{"ledger", "node/people", "node/image", "node/transport", "node/engine", "node/gpg", "typed"}},
 	{"node/notify", 4, "registry notifications in and out, statistics", doors("node/kv", "typed")},
+	{"internal/loader", 5, "has Docker pull the images that a node follows; can run apart from the node", []string{"node/api", "node/engine", "internal/diskspace"}},
 	{"node", 5, "Config, New, Run, Close: wiring only", doors(
 		"ledger", "reputation", "p2p", "p2p/swarm", "index", "node/image", "node/blobs", "node/kv", "node/internal/clock", "node/transport", "node/lent", "node/store",
-		"node/exchange", "node/journal", "node/registry", "node/api", "node/web", "node/engine", "node/notify", "node/upstream", "node/bandwidth", "node/backup", "typed", "p2p/reach",
+		"node/exchange", "node/journal", "node/registry", "node/api", "node/web", "node/engine", "node/notify", "node/upstream", "node/bandwidth", "node/backup", "typed", "p2p/reach", "internal/loader",
 	)},
 	// quickstart runs the image that it loaded; a source is split as the node splits it.
-	{"cmd/dockchain", 6, "the command; all but `run` are clients of the API", []string{"node", "node/api", "node/archive", "node/backup", "node/engine", "node/gpg", "node/lent", "node/transport", "node/people", "node/upstream", "typed"}},
+	{"cmd/dockchain", 6, "the command; all but `run` are clients of the API", []string{"node", "node/api", "node/archive", "node/backup", "node/engine", "node/gpg", "node/lent", "node/transport", "node/people", "node/upstream", "typed", "internal/loader", "internal/diskspace"}},
 	{"cmd/release", 6, "release files: programs, packages, checksums", nil},
 	// The harness plays every part, the hostile ones too.
 	{"testnet/harness", 6, "real nodes for tests, and hostile ones", []string{

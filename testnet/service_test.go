@@ -47,6 +47,7 @@ func TestService(t *testing.T) {
 	m.says("bob", "dockchain alias ls || echo code $?", "code 4", "not permitted")
 	m.says("bob", "dockchain author create", "/home/bob/.local/share/dockchain")
 	m.tryReadme()
+	m.tryLoader()
 
 	m.typed(page["Settings"]...)
 	m.as("root", "cp /etc/dockchain/config.toml . && echo 'registri = 1' >> /etc/dockchain/config.toml")
@@ -86,6 +87,20 @@ func TestService(t *testing.T) {
 	m.typed(install)
 	m.typed(purge)
 	m.says("root", "ls /var/backups/dockchain | wc -l", "2")
+}
+
+// tryLoader follows an image on a machine without Docker. Only the second unit looks for one, and it has no network.
+func (m *machine) tryLoader() {
+	m.t.Helper()
+	const pin = "dockchain pin --follow --load me/followed:1 || echo code $?"
+	m.copyIn(wordyImage(m.t, 2, 1000).Dir, "/srv/followed")
+	m.as("root", "dockchain publish oci:/srv/followed --as me/followed:1 && rm -r /srv/followed")
+	m.says("alice", pin, "code 3", "sudo systemctl enable --now dockchain-load")
+	m.as("root", "systemctl enable --now dockchain-load && systemctl restart dockchain")
+	m.says("root", "systemctl is-active dockchain-load; systemctl show -P PrivateNetwork -P RestrictAddressFamilies dockchain-load", "active", "yes", "AF_UNIX")
+	m.says("alice", pin, "code 3", "sudo systemctl start docker")
+	m.as("alice", "dockchain unpin me/followed:1")
+	m.as("root", "systemctl reset-failed dockchain") // it allows five restarts in ten seconds
 }
 
 func versionOf(t *testing.T, program string) string {

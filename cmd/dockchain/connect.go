@@ -17,16 +17,20 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
+// socket is where commands reach the node.
+func (g *global) socket() string {
+	if g.asksService {
+		return g.service.socket
+	}
+	return node.SocketPath(g.home)
+}
+
 // withNode calls do with the running node.
 func (g *global) withNode(ctx context.Context, do func(*api.Client) error) error {
 	if g.homeErr != nil {
 		return g.homeErr
 	}
-	socket := node.SocketPath(g.home)
-	if g.asksService {
-		socket = g.service.socket
-	}
-	c := api.NewSocketClient(socket)
+	c := api.NewSocketClient(g.socket())
 	defer c.Close()
 	if _, err := c.Version(ctx); err != nil {
 		if g.asksService {

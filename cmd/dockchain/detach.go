@@ -142,7 +142,7 @@ func (g *global) startProcess(log *os.File) (ready *os.File, child *exec.Cmd, er
 	return ready, child, nil
 }
 
-// endedError is what a node said that did not start, with its exit code.
+// endedError is what a node said, such as why it did not start, with its hint and exit code.
 type endedError struct {
 	said, hint string
 	code       int

@@ -68,7 +68,7 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 	c := o.node
 	p := &doctor.Patient{
 		Home: g.home, Policy: c.Policy, ConfigErr: g.configErr, Samples: samples, Room: doctor.Room, Now: time.Now, OpenEngine: openEngine,
-		Clients:   g.clients(),
+		Clients: g.clients(), Installed: doctor.Installed,
 		Listeners: map[string]string{"registry": c.Registry, "mirror": c.Mirror, "api": c.API, "bittorrent": c.BitTorrent, "peer": peerPort(c.Peer)},
 	}
 	if g.asksService {
@@ -186,6 +186,9 @@ func doctorView(u *ui, lines []doctor.Line) view {
 		v.rows = append(v.rows, []string{l.State, l.Check, l.Text})
 		if l.Cause != "" {
 			v.rows = append(v.rows, []string{"", "", u.plainly("  why: ", "  because: ") + l.Cause})
+		}
+		if l.Tip != "" {
+			v.rows = append(v.rows, []string{"", "", l.Tip})
 		}
 		if l.Mend != "" {
 			v.rows = append(v.rows, []string{"", "", u.plainly("  fix: ", "  mend it: ") + l.Mend})

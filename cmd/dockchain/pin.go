@@ -4,17 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
 	"github.com/dockchains/dockchain/node/api"
 )
 
 type pinOptions struct {
 	follow   bool
+	load     bool
 	noFetch  bool
 	platform string
 	timeout  time.Duration
@@ -31,8 +30,12 @@ TARGET is a magnet link, AUTHOR/REPO[:TAG], or the digest of an image on this di
 you released or pushed need no pin. For an image of another registry, such as quay.io/org/app:1.0,
 the node keeps the version that was pulled, or will be pulled.
 
-With --follow, TARGET is AUTHOR/REPO or AUTHOR/REPO:TAG. The node keeps its newest release pinned,
-and unpins the previous one.
+With --follow, TARGET is AUTHOR/REPO, AUTHOR/REPO:TAG, or a tag of another registry. The node keeps
+its newest release pinned, and unpins the previous one. It checks other registries every 15 minutes.
+
+With --load too, Docker pulls each new release from the node in the background, so that your own
+docker pull has nothing left to do. dockchain pin ls shows how far that is. Run the same command again
+to load the newest release at once.
 
 With --platform, the node keeps an author's image for one platform only, and with --follow its new
 releases for the same platform. Pins for several platforms add up.
@@ -42,10 +45,11 @@ fewer than N, it announces the image again, keeps offering it, and asks nodes th
 to keep a copy. Pins for one platform are left out of this. Lost parts of a pinned image are fetched
 again.
 
-If only some of the targets were pinned, the exit code is 3.`,
+If only some of the targets were pinned, or Docker cannot be reached for --load, the exit code is 3.`,
 		Example: `  dockchain pin alice/app:1.0
   dockchain pin 'magnet:?xt=urn:btih:0123456789abcdef0123456789abcdef01234567' --timeout 10m
   dockchain pin --follow alice/app
+  dockchain pin --follow --load quay.io/org/app:1
   dockchain pin alice/app:1.0 --platform linux/arm64
   dockchain pin ls`,
 		Args: cobra.MinimumNArgs(1),
@@ -53,6 +57,7 @@ If only some of the targets were pinned, the exit code is 3.`,
 	}
 	f := cmd.Flags()
 	f.BoolVar(&o.follow, "follow", false, "keep the newest release of a repository pinned")
+	f.BoolVar(&o.load, "load", false, "with --follow: have Docker pull each new release")
 	f.BoolVar(&o.noFetch, "no-fetch", false, "pin only images that are already complete here")
 	f.StringVar(&o.platform, "platform", "", "keep only this `os/arch[/variant]` (default: all of the image)")
 	f.DurationVar(&o.timeout, "timeout", o.timeout, "`time`: longest wait without progress")
@@ -90,18 +95,21 @@ func runPin(ctx context.Context, g *global, o pinOptions, targets []string) erro
 	if o.timeout <= 0 {
 		return &usageError{err: fmt.Errorf("--timeout %s: must be more than 0", o.timeout), command: "dockchain pin"}
 	}
+	if o.load && !o.follow {
+		return &usageError{err: errors.New("--load needs --follow; to load an image once, use dockchain fetch --load"), command: "dockchain pin"}
+	}
 	if err := readTorrents(targets); err != nil {
 		return err
 	}
 	with := g.withNode
-	if o.noFetch {
+	if o.noFetch && !o.load {
 		with = g.withData
 	}
 	return with(ctx, func(c *api.Client) error {
 		var pinned []api.Pin
 		err := g.each(targets, "pinning", func(target string) error {
 			show, stop := g.ui.progress()
-			p, err := c.Pin(ctx, api.PinRequest{Target: target, Follow: o.follow, NoFetch: o.noFetch, Timeout: o.timeout, Platform: o.platform}, show)
+			p, err := c.Pin(ctx, api.PinRequest{Target: target, Follow: o.follow, Load: o.load, NoFetch: o.noFetch, Timeout: o.timeout, Platform: o.platform}, show)
 			stop()
 			if err == nil {
 				pinned = append(pinned, p)
@@ -109,10 +117,18 @@ func runPin(ctx context.Context, g *global, o pinOptions, targets []string) erro
 			return err
 		})
 		if len(pinned) > 0 {
-			err = errors.Join(err, g.ui.print(pinsView(pinned)))
+			err = errors.Join(err, g.ui.print(pinsView(pinned, time.Now())), notLoaded(pinned[len(pinned)-1].Loader))
 		}
 		return err
 	})
+}
+
+// notLoaded is the error of a pin whose image cannot get into Docker yet.
+func notLoaded(p *api.LoadProblem) error {
+	if p == nil {
+		return nil
+	}
+	return &endedError{said: "the node follows the image, but cannot load it yet: " + p.Why, hint: p.Fix, code: 3}
 }
 
 func runUnpin(ctx context.Context, g *global, targets []string) error {
@@ -130,59 +146,6 @@ func runPinList(ctx context.Context, g *global) error {
 		if err != nil {
 			return fmt.Errorf("listing pins: %w", err)
 		}
-		return g.ui.print(pinListView(all))
+		return g.ui.print(pinListView(all, time.Now()))
 	})
-}
-
-func pinsView(pins []api.Pin) view {
-	v := view{value: pins, list: anyList(pins), ids: true, header: []string{"IMAGE", "SIZE", "HERE", "HOLDERS", "DIGEST", "WHY"}}
-	v.none = "no pinned images; to keep an image: dockchain pin AUTHOR/REPO:TAG; to keep the newest release: dockchain pin --follow AUTHOR/REPO"
-	for _, p := range pins {
-		v.names = append(v.names, pinName(p))
-		v.rows = append(v.rows, pinRow(p))
-	}
-	return v
-}
-
-func pinListView(all api.Pins) view {
-	v := pinsView(all.Pins)
-	v.value = all
-	for _, f := range all.Follows {
-		line := "follows " + f.Name
-		if f.Digest == "" {
-			line += ": no release yet"
-		}
-		if f.Error != "" {
-			line += ": " + f.Error
-		}
-		v.lines = append(v.lines, line)
-	}
-	return v
-}
-
-func pinName(p api.Pin) string {
-	switch {
-	case p.Ref != "":
-		return p.Ref
-	case p.Digest != "":
-		return p.Digest
-	}
-	return p.Follows
-}
-
-func pinRow(p api.Pin) []string {
-	here, holders, why := "no", "-", "pinned"
-	switch {
-	case p.Whole && p.Platforms != "":
-		here = p.Platforms
-	case p.Whole:
-		here = "whole"
-	}
-	if p.Holders != nil {
-		holders = strconv.Itoa(*p.Holders)
-	}
-	if p.Follows != "" {
-		why = "follows " + p.Follows
-	}
-	return []string{pinName(p), amounts.Bytes(p.Size), here, holders, orDash(p.Digest), why}
 }

@@ -25,6 +25,7 @@ type runOptions struct {
 	readyFile string
 	relay     bool
 	preheat   bool
+	loader    bool
 	logLevel  slog.LevelVar
 	logFormat string
 	detach    bool
@@ -89,6 +90,7 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&c.Site.Name, "site", "", "`name`: site whose members share images pulled from registries, or off (default: the local network)")
 	f.StringVar(&c.Site.SecretFile, "site-secret", "", "`file`: secret shared by the members of --site")
 	f.Var((*spanOrNever)(&c.Site.LoginValid), "login-valid", "`time`: how long members of the site exchange an image behind a login while its registry is down, or 0 (default 24h)")
+	f.BoolVar(&o.loader, "loader", true, "load followed images into Docker; false leaves that to dockchain loader")
 	f.BoolVar(&o.preheat, "accept-preheat", true, "fetch images that members of the site ask for with dockchain preheat")
 	f.StringVar(&c.Registry, "registry", c.Registry, "`address`: registry for docker push and pull")
 	f.StringVar(&c.Mirror, "mirror", "", "`address`: mirror of docker.io for docker, such as 127.0.0.1:5005")
@@ -218,7 +220,7 @@ func (o *runOptions) configure(g *global) error {
 	if err := g.useOwn(); err != nil {
 		return err
 	}
-	o.node.NoRelaying, o.node.Site.NoPreheat = !o.relay, !o.preheat
+	o.node.NoRelaying, o.node.Site.NoPreheat, o.node.NoLoader = !o.relay, !o.preheat, !o.loader
 	o.node.Home, o.node.Version, o.node.File = g.home, version(), g.file.path
 	var err error
 	if o.node.Notify, err = g.file.Notifications.config(); err != nil {

@@ -25,6 +25,8 @@ type storageConfig struct {
 	GCUntagged  *bool   `toml:"gc_untagged"`
 	KeepSeeders *int    `toml:"keep_seeders"`
 	CheckEvery  *string `toml:"check_every"`
+	FollowEvery *string `toml:"follow_every"`
+	Loader      *bool   `toml:"loader"`
 	Lend        any     `toml:"lend"`
 	ShareRoom   any     `toml:"share_room"`
 }
@@ -63,6 +65,8 @@ func (c storageConfig) settings() []setting {
 		{"gc_untagged", text(c.GCUntagged)},
 		{"keep_seeders", text(c.KeepSeeders)},
 		{"check_every", text(c.CheckEvery)},
+		{"follow_every", text(c.FollowEvery)},
+		{"loader", text(c.Loader)},
 		{"lend", text(c.Lend)},
 		{"share_room", text(c.ShareRoom)},
 	}
@@ -86,6 +90,7 @@ func addStorageFlags(cmd *cobra.Command, s *node.Storage) {
 	f.BoolVar(&s.Untagged, "gc-untagged", false, "also remove untagged images that were pushed")
 	f.IntVar(&s.KeepSeeders, "keep-seeders", 0, "`number`: nodes that should hold each pinned image (dockchain pin --help)")
 	f.Var((*durationValue)(&s.CheckEvery), "check-every", "`time`: interval between counts of the nodes that hold pinned images (default 10m)")
+	f.Var((*durationValue)(&s.FollowEvery), "follow-every", "`time`: interval between checks of followed tags in other registries (default 15m)")
 	f.Var((*byteCount)(&s.Lend), "lend", "`size`: disk space for images that other nodes ask to keep (default none)")
 	f.Var((*byteCount)(&s.ShareRoom), "share-room", "`size`: disk space for copies of rare shared images, such as 50GB (default none)")
 }

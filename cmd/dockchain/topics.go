@@ -125,16 +125,16 @@ pulls          a list of: id started name [digest client] state bytes_from_peers
                answer_seconds queue_seconds neighbour_wait_seconds registry_seconds
                neighbour_seconds peer_seconds member]
 pin            a list of: digest [ref infohash magnet] size added [follows] whole
-               [holders counted]
-pin ls         pins follows; each pin is that of pin, each of follows has name added
-               [digest error]; -o jsonl lists the pins
+               [holders counted docker loader]
+pin ls         pins follows [loader]; each pin is that of pin, each of follows has name added
+               [digest error checked docker]; -o jsonl lists the pins
 rm             a list of: ref [names] digest freed [left notes]
 gc             [dry_run] items freed used quota images files recent seconds;
                each item has kind [name] digest bytes why; -o jsonl lists the items
 backup         file size format program made network author data_format images logs
                entries names pins records files bytes
 restore        home [settings] asks, and of the backup what backup has after size
-doctor         a list of: check state text [cause mend]
+doctor         a list of: check state text [cause mend tip]
 setup          client files [notes] next; each file has path action content
 quickstart     magnet digest author verdict bytes_from_peers seconds docker_ran
                [homes]

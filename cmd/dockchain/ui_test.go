@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"flag"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -94,9 +95,10 @@ func goldenViews(u *ui) map[string]view {
 			Time: created, Peers: 3, Limits: limits,
 			Transfers: []api.Transfer{{Target: "alice/debian:12" + hostile, Done: 10_000_000, Total: 40_000_000, Rate: 1_000_000, Peers: 2, Started: created}, {Target: magnet, Started: created}},
 		}),
-		"pin": pinsView([]api.Pin{pin, {Digest: d, Size: 10, Added: created}}),
+		"pin": pinsView([]api.Pin{pin, {Digest: d, Size: 10, Added: created}}, created),
 		"pin-ls": pinListView(api.Pins{Pins: []api.Pin{pin}, Follows: []api.Followed{
-			{Name: "alice/debian", Added: created, Digest: d}, {Name: "bob/app:1", Added: created, Error: "no peer has it" + hostile}}}),
+			{Name: "alice/debian", Added: created, Digest: d}, {Name: "bob/app:1", Added: created, Error: "no peer has it" + hostile}}}, created),
+		"pin-ls-docker": pinListView(loadedPins(pin, created), created),
 		"gc": collectedView(u, api.Collected{Freed: 124_000_000, Used: 1_000_000_000, Quota: 50_000_000_000, Images: 1, Files: 2, Seconds: 0.5, Items: []api.CollectedItem{
 			{Kind: "image", Name: "alice/debian:12" + hostile, Digest: d, Bytes: 124_000_000, Why: "fetched, last used 2026-11-20T12:00:00Z, 4 others hold it"},
 			{Kind: "link", Name: "team/app", Digest: d, Why: "no manifest of the repository needs it"},
@@ -337,4 +339,21 @@ func FuzzClean(f *testing.F) {
 	f.Add(hostile)
 	f.Add("\xc2\x9b\U000e0001\u2066")
 	f.Fuzz(func(t *testing.T, s string) { checkHarmless(t, strings.ReplaceAll(clean(s), "\n", "")) })
+}
+
+// loadedPins are followed images in each state that they can have in Docker.
+func loadedPins(pin api.Pin, now time.Time) (all api.Pins) {
+	for i, d := range []api.InDocker{
+		{State: api.LoadDone, Since: now.Add(-time.Hour)},
+		{State: api.LoadUnpacking},
+		{State: api.LoadWaiting, Next: now.Add(10 * time.Minute)},
+		{State: api.LoadNoRoom, Missing: 1_200_000_000, Why: "Docker's disk needs 1.2 GB more", Name: "localhost:5000/quay.io/org/app:3"},
+		{State: api.LoadFailed, Why: "the Docker Engine stopped in the middle", Next: now.Add(4 * time.Minute)},
+	} {
+		pin.Ref = fmt.Sprintf("quay.io/org/app:%d", i)
+		pin.Follows, pin.Docker = pin.Ref, &d
+		all.Pins = append(all.Pins, pin)
+		all.Follows = append(all.Follows, api.Followed{Name: pin.Ref, Added: now, Digest: pin.Digest, Checked: now.Add(-3 * time.Hour), Docker: &d})
+	}
+	return all
 }

@@ -66,6 +66,7 @@ func TestRelease(t *testing.T) {
 	has(t, names(t, first[stem+".tar.gz"]), "-rwxr-xr-x "+stem+"/dockchain", "-rw-r--r-- "+stem+"/LICENSE", "-rw-r--r-- "+stem+"/README.md",
 		"-rw-r--r-- "+stem+"/man/man1/dockchain.1", "-rw-r--r-- "+stem+"/completions/_dockchain")
 	has(t, names(t, member(t, first[stem+".deb"], "data.tar.gz")), "-rwxr-xr-x ./usr/bin/dockchain", "-rw-r--r-- ./usr/lib/systemd/system/dockchain.service",
+		"-rw-r--r-- ./usr/lib/systemd/system/dockchain-load.service",
 		"-rw-r--r-- ./etc/dockchain/config.toml", "-rw-r--r-- ./usr/share/man/man1/dockchain.1.gz", "-rw-r--r-- ./usr/share/bash-completion/completions/dockchain",
 		"-rw-r--r-- ./usr/share/zsh/vendor-completions/_dockchain", "-rw-r--r-- ./usr/share/fish/vendor_completions.d/dockchain.fish")
 	has(t, names(t, member(t, first[stem+".deb"], "control.tar.gz")), "-rw-r--r-- ./conffiles", "-rwxr-xr-x ./postinst", "-rwxr-xr-x ./prerm", "-rwxr-xr-x ./postrm")

@@ -30,6 +30,9 @@ contents:
   - src: files/dockchain.service
     dst: /usr/lib/systemd/system/dockchain.service
     file_info: {mode: 0644}
+  - src: files/dockchain-load.service
+    dst: /usr/lib/systemd/system/dockchain-load.service
+    file_info: {mode: 0644}
   - dst: /etc/dockchain
     type: dir
     file_info: {mode: 0755}

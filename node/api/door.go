@@ -29,6 +29,8 @@ type Door struct {
 	// Users may use a registry, and Readers pull from it; where both are nil, that is anybody who
 	// gets this far.
 	Users, Readers *Users
+	// LoaderPassword lets [LoaderUser] pull where there are users. "": nobody has that login.
+	LoaderPassword string
 	// Only tells which clients are answered, by the address that they come from and that of
 	// ours which they came to; nil is anybody.
 	Only func(client, own netip.Addr) bool

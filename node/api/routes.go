@@ -117,6 +117,8 @@ func Routes() []RouteGroup {
 			{Pattern: "DELETE /api/v1/images", Does: "Removes an image from the node's disk, and stops sharing it. Files that other images need stay. Images that you published, shared or pinned need `yes=true`.", Query: "image=TARGET yes=true", Answer: RemovedImage{}},
 			{Pattern: "GET /api/v1/pins", Does: "Lists what stays on the disk, regardless of the quota.", Answer: Pins{}},
 			{Pattern: "POST /api/v1/pins", Does: "Keeps an image, and fetches it if it is not here.", Body: PinRequest{}, Answer: Pin{}, Stream: true},
+			{Pattern: "POST /api/v1/loads/next", Does: "Waits for the next followed image that a loader should have Docker pull. After 25 seconds without one, the job is empty.", Body: Loader{}, Answer: LoadJob{}},
+			{Pattern: "POST /api/v1/loads/report", Does: "Reports how far a loader is with its job, at least every 30 seconds.", Body: LoadReport{}},
 			{Pattern: "DELETE /api/v1/pins", Does: "Removes a pin, or stops following a repository.", Query: "target=TARGET"},
 			{Pattern: "POST /api/v1/gc", Does: "Removes files that nothing needs.", Body: CollectRequest{}, Answer: Collected{}, Stream: true},
 		}},

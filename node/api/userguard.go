@@ -2,9 +2,18 @@ package api
 
 import (
 	"context"
+	"crypto/subtle"
 	"net/http"
 	"strings"
 )
+
+// LoaderUser is the name with which Docker pulls followed images from a registry that has users.
+const LoaderUser = "dockchain-load"
+
+type loaderKey struct{}
+
+// IsLoader reports whether a client logged in as the loader, which pulls for the node's own user.
+func IsLoader(ctx context.Context) bool { return ctx.Value(loaderKey{}) != nil }
 
 type userKey struct{}
 
@@ -21,9 +30,13 @@ func (d Door) guardUsers(next http.Handler) http.Handler {
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name, password, _ := r.BasicAuth()
-		isUser := d.Users.has(r.Context(), name, password)
+		isLoader := name == LoaderUser && d.LoaderPassword != "" && subtle.ConstantTimeCompare([]byte(password), []byte(d.LoaderPassword)) == 1
+		if isLoader {
+			r = r.WithContext(context.WithValue(r.Context(), loaderKey{}, true))
+		}
+		isUser := !isLoader && d.Users.has(r.Context(), name, password)
 		switch {
-		case !isUser && !d.Readers.has(r.Context(), name, password):
+		case !isUser && !isLoader && !d.Readers.has(r.Context(), name, password):
 			w.Header().Set("WWW-Authenticate", `Basic realm="dockchain", charset="UTF-8"`)
 			registryError(w, http.StatusUnauthorized, "UNAUTHORIZED", whyNot(name, password)+": docker login "+strings.Map(printable, r.Host))
 		case !isUser && r.Method != http.MethodGet && r.Method != http.MethodHead:

@@ -38,7 +38,7 @@ type Place struct {
 // it is the socket of a rootless Docker that runs for this user. Nothing is dialled.
 func Find() (Place, error) {
 	if host := strings.TrimSpace(os.Getenv("DOCKER_HOST")); host != "" {
-		return atHost(host)
+		return At(host)
 	}
 	name := os.Getenv("DOCKER_CONTEXT")
 	if name == "" {
@@ -47,7 +47,7 @@ func Find() (Place, error) {
 	if name != "" && name != "default" {
 		return inContext(name)
 	}
-	p, err := atHost(client.DefaultDockerHost)
+	p, err := At(client.DefaultDockerHost)
 	p.Chosen = false
 	if socket, ok := strings.CutPrefix(p.Host, "unix://"); ok {
 		if _, statErr := os.Stat(socket); errors.Is(statErr, fs.ErrNotExist) {
@@ -131,8 +131,8 @@ func runtimeDir() string {
 	return filepath.Join("/run/user", strconv.Itoa(os.Getuid()))
 }
 
-// atHost is the place that DOCKER_HOST names, with the certificates that count for it.
-func atHost(host string) (Place, error) {
+// At is the place that a value of DOCKER_HOST names, with the certificates that count for it.
+func At(host string) (Place, error) {
 	verify := os.Getenv("DOCKER_TLS_VERIFY") != ""
 	secure := verify || os.Getenv("DOCKER_TLS") != ""
 	host = completeHost(host, secure)

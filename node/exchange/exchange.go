@@ -267,7 +267,6 @@ func (x *Exchange) Run(ctx context.Context) error {
 	wg.Go(func() { x.keepReputation(ctx) })
 	wg.Go(func() { x.rooms.Transfers.Run(ctx) })
 	<-ctx.Done()
-	x.rooms.Preheating.Stop()
 	x.rooms.Fetch.Stop()
 	x.rooms.Tags.Stop()
 	x.rooms.Pullthrough.Stop()

@@ -103,6 +103,7 @@ func FuzzQuestions(f *testing.F) {
 	f.Add([]byte(`{"infohash":"` + roomtest.AnInfohash + `"}`))
 	f.Add([]byte(`{"author":"` + string(x.Me.ID) + `","repo":"app","tag":"1"}`))
 	f.Add([]byte(`{"author":"","repo":"","tag":""}`))
+	f.Add([]byte(`{"id":"1","image":"quay.io/org/app:1","ref":"quay.io/org/app:1","age":1000}`))
 	f.Add([]byte(`{"after":"` + string(x.Me.ID) + `"}`))
 	f.Add([]byte("old 0\n\npublic/l/" + string(x.Me.ID) + "\n1\nCsUYapGGPo4dkMgIAUqom/Xajj7h2fB2MPA3j2jxq2I=\n\n— a AAAAAAEC\n"))
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -120,6 +121,11 @@ func FuzzQuestions(f *testing.F) {
 		}
 		if got, err := x.rooms.Pins.AnswerKeep(t.Context(), "peer", b); err == nil {
 			t.Errorf("%q is answered with %q, and nothing is lent", b, got)
+		}
+		for _, op := range x.rooms.Operations() {
+			if got, err := op.Answer(t.Context(), "peer", b); err == nil {
+				t.Errorf("%s: a stranger gets %q, as if it were a member of the site", op.Name, got)
+			}
 		}
 		if got, err := x.rooms.Forks.AnswerFrozen(t.Context(), "peer", b); err == nil && string(got) != string(peers.Encode(peers.FrozenAnswer{Authors: []string{}})) {
 			t.Errorf("frozen logs given: %q", got)

@@ -10,7 +10,6 @@ import (
 	"github.com/dockchains/dockchain/ledger/reconcile"
 	"github.com/dockchains/dockchain/node/chunks"
 	"github.com/dockchains/dockchain/node/internal/journalcopies"
-	"github.com/dockchains/dockchain/node/internal/keeping"
 	"github.com/dockchains/dockchain/node/internal/logs"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -38,8 +37,6 @@ func (x *Exchange) Operations() []peers.Operation {
 		{Name: peers.OpView, MaxAnswer: mirror.MaxViewAnswer, Answer: x.rooms.Site.AnswerView},
 		{Name: peers.OpSeek, MaxAnswer: mirror.MaxSiteAnswer, Answer: x.rooms.Site.AnswerSeek},
 		{Name: peers.OpSite, MaxAnswer: mirror.MaxProofAnswer, Answer: x.rooms.Site.AnswerProof},
-		{Name: peers.OpPermit, MaxAnswer: mirror.MaxPermitAnswer, Answer: x.rooms.Site.AnswerPermit},
-		{Name: peers.OpPreheat, MaxAnswer: keeping.MaxPreheatAnswer, Answer: x.rooms.Preheating.Answer},
 		{Name: peers.OpSigned, MaxAnswer: mirror.MaxSignedAnswer, Answer: x.rooms.Signatures.AnswerSigned},
 		{Name: peers.OpCopy, MaxAnswer: logs.MaxCopyAnswer, Answer: x.rooms.Copies.AnswerCopy},
 		{Name: journalcopies.Op, MaxAnswer: journalcopies.MaxAnswer, Answer: x.journalcopies.Take},

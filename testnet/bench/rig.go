@@ -119,6 +119,11 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("a site behind a login: %w", err))
 		}
 	}
+	if needs(plan, "followed") {
+		if err := r.followed(ctx, s); err != nil {
+			return nil, cause(ctx, fmt.Errorf("followed images: %w", err))
+		}
+	}
 	if needs(plan, "served") {
 		if err := r.served(ctx, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("machines without a node: %w", err))

@@ -25,6 +25,7 @@ type Line struct {
 	Text  string `json:"text"`
 	Cause string `json:"cause,omitempty"`
 	Mend  string `json:"mend,omitempty"` // a command, or what to do
+	Tip   string `json:"tip,omitempty"`  // how something that is well could be better
 }
 
 // Node is what is asked of a node that runs, or of its data opened without one.
@@ -77,6 +78,8 @@ type Patient struct {
 	Samples int
 	// OpenEngine opens the Docker Engine.
 	OpenEngine func(context.Context) (Engine, error)
+	// Installed reports whether this machine has a program. Nil: it is not known.
+	Installed func(program string) bool
 	// Clients are programs that were set up to ask a node first.
 	Clients []Client
 	// Room tells the bytes and files that still fit on the disk of a directory.
@@ -90,7 +93,7 @@ func Examine(ctx context.Context, p *Patient) []Line {
 	var lines []Line
 	for _, check := range []func(context.Context, *Patient) []Line{
 		checkConfig, checkData, checkDisk, checkStore, checkBlobs, checkRevoked, checkKeys, checkAuthor, checkWitnesses,
-		checkPorts, checkRegistry, checkPeers, checkSite, checkRateLimits, checkClock, checkDocker, checkClients,
+		checkPorts, checkRegistry, checkPeers, checkSite, checkRateLimits, checkClock, checkDocker, checkLoads, checkClients,
 	} {
 		lines = append(lines, check(ctx, p)...)
 	}

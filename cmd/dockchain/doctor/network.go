@@ -219,6 +219,7 @@ func checkDocker(ctx context.Context, p *Patient) []Line {
 		return warn("docker", "cannot read the version of the Docker Engine", err.Error(), "sudo systemctl restart docker")
 	}
 	lines := ok("docker", "Docker Engine "+version+" answers")
+	lines[0].Tip = inflaterTip(ctx, p, e)
 	var major int
 	if _, err := fmt.Sscanf(version, "%d.", &major); err == nil && major < 20 {
 		lines = warn("docker", "Docker Engine "+version+" is old", "loading and pushing images needs 20.10 or newer", "install a newer Docker Engine")

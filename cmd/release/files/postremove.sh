@@ -27,6 +27,8 @@ if [ -d $data ]; then
 fi
 
 rm -f /etc/systemd/system/multi-user.target.wants/dockchain.service
+rm -f /etc/systemd/system/dockchain.service.wants/dockchain-load.service
+rmdir /etc/systemd/system/dockchain.service.wants 2>/dev/null || true
 rmdir /etc/dockchain/setup 2>/dev/null || true
 if [ -d /etc/dockchain/setup ]; then
 	echo 'dockchain: docker, containerd or podman are still set up to use the node; /etc/dockchain/setup lists the changes'

@@ -20,9 +20,9 @@ for client in docker containerd podman; do
 done
 
 if [ -d /run/systemd/system ]; then
-	systemctl stop dockchain.service
+	systemctl stop dockchain-load.service dockchain.service
 fi
 # deb keeps what was set until the package is purged; rpm knows no purging.
 if [ "$1" = 0 ] && command -v systemctl >/dev/null; then
-	systemctl --quiet disable dockchain.service
+	systemctl --quiet disable dockchain-load.service dockchain.service
 fi

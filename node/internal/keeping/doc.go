@@ -14,6 +14,9 @@
 // of repositories that are followed, and what is held for other nodes. It counts who else
 // has them.
 //
+// [Loads] decides which followed images Docker gets, and when. A loader does the work (package
+// internal/loader).
+//
 // [Collector] collects what nothing needs any more, and makes room: of what may go,
 // that goes first which is missed least.
 //

@@ -19,12 +19,18 @@ import (
 )
 
 // followRecord is a repository, or one tag of it, whose newest release is kept
-// pinned. Its key is AUTHOR-ID/REPO[:TAG].
+// pinned. Its key is AUTHOR-ID/REPO[:TAG], or HOST/REPO:TAG for a tag of another registry.
 type followRecord struct {
 	Added  time.Time     `json:"added"`
 	Digest digest.Digest `json:"digest,omitempty"` // that is pinned
 
-	failed    string // why the newest is not
+	// Only tags of other registries have these.
+	Checked time.Time     `json:"checked,omitzero"`  // the last answer of the registry
+	Asked   time.Time     `json:"asked,omitzero"`    // from when the next question counts
+	Limited time.Duration `json:"limited,omitempty"` // how long the registry wants to be left alone from then on
+	Failed  string        `json:"failed,omitempty"`  // why the newest is not pinned
+
+	failed    string // the same for an author's
 	platforms platforms
 }
 
@@ -38,9 +44,11 @@ func decodeFollow(b []byte) (f followRecord, err error) {
 	return f, err
 }
 
-// parseFollow parses AUTHOR/REPO[:TAG].
+// parseFollow parses AUTHOR/REPO[:TAG] or HOST/REPO[:TAG].
 func (k *Keeper) parseFollow(name string) (key string, err error) {
-	name = k.Catalog.Meant(name)
+	if name = k.meant(name); k.Pullthrough.IsThirdParty(name) {
+		return parseFollowedTag(name)
+	}
 	ref, err := image.ParseRef(name)
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
@@ -61,6 +69,9 @@ func (k *Keeper) parseFollow(name string) (key string, err error) {
 
 // followName is what this user would call it.
 func (k *Keeper) followName(key string) string {
+	if isOutside(key) {
+		return key
+	}
 	author, rest, _ := strings.Cut(key, "/")
 	return k.Catalog.NameOf(ledger.AuthorID(author)) + "/" + rest
 }
@@ -71,49 +82,66 @@ func (k *Keeper) followedAs(name string) (key string, ok bool) {
 	if err != nil {
 		return "", false
 	}
-	p := &k.Keeping.Pins
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	_, ok = p.follows[key]
+	_, ok = k.Keeping.Pins.followed(key)
 	return key, ok
 }
 
-// pinFollowed begins to follow a repository, and pins its newest release if there is
+// pinFollowed begins to follow a repository or a tag, and pins its newest release if there is
 // one already.
 func (k *Keeper) pinFollowed(ctx context.Context, req PinRequest, report func(transfers.Progress)) (Pin, error) {
 	key, err := k.parseFollow(req.Target)
 	if err != nil {
 		return Pin{}, err
 	}
+	pin := k.pinFollowedRepo
+	if host, _, _ := strings.Cut(key, "/"); isOutside(key) {
+		if req.Load && strings.Contains(host, ":") {
+			return Pin{}, fmt.Errorf("%w: Docker cannot pull this image through a node, because its registry has a port in its name; follow it without loading it", problem.ErrBadRequest)
+		}
+		pin = k.pinFollowedTag
+	}
+	rec, err := pin(ctx, key, req, report)
+	if err != nil {
+		return Pin{}, err
+	}
+	p := Pin{Follows: k.followName(key)}
+	if rec.Digest != "" {
+		p = k.describePin(rec)
+	}
+	if req.Load {
+		if err := k.Loads.want(key); err != nil {
+			return p, err
+		}
+		p.Loader = k.Loads.look(ctx)
+	}
+	p.Docker = k.Loads.describe(key, rec.Digest)
+	return p, nil
+}
+
+// pinFollowedRepo is for an author's repository. The record is empty while that has no release to pin.
+func (k *Keeper) pinFollowedRepo(ctx context.Context, key string, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
 	author, _, _ := strings.Cut(key, "/")
 	if _, err := k.Ledger.Head(ledger.AuthorID(author)); errors.Is(err, ledger.ErrUnknownAuthor) {
 		k.Logsync.BringLog(ctx, ledger.AuthorID(author))
 	}
 	if err := k.checkReleased(ctx, key, req.Target); err != nil {
-		return Pin{}, err
+		return pinRecord{}, err
 	}
 	wanted, err := platformsOf(req.Platform)
-	if err != nil {
-		return Pin{}, err
+	if err == nil {
+		err = k.follow(key, wanted)
 	}
-	if err := k.putFollow(key, func(f *followRecord) {
-		if f.Added.IsZero() {
-			f.Added = k.Now().UTC().Truncate(time.Second)
-			f.platforms = wanted
-		} else {
-			f.platforms = f.platforms.with(wanted)
-		}
-	}); err != nil {
-		return Pin{}, err
+	if err == nil && req.Load { // also if this first fetch breaks off
+		err = k.Loads.want(key)
+	}
+	if err != nil {
+		return pinRecord{}, err
 	}
 	rec, err := k.pinNewest(ctx, key, req, report)
 	if errors.Is(err, problem.ErrNotFound) { // it is pinned when there is one
-		return Pin{Follows: k.followName(key)}, nil
+		return pinRecord{}, nil
 	}
-	if err != nil {
-		return Pin{}, err
-	}
-	return k.describePin(rec), nil
+	return rec, err
 }
 
 // checkReleased refuses a name under which its author never released anything: it is
@@ -149,31 +177,58 @@ func (k *Keeper) checkReleased(ctx context.Context, key, typed string) error {
 	return k.Catalog.Absent(t)
 }
 
-func (k *Keeper) putFollow(key string, change func(*followRecord)) error {
+// follow begins to follow something, or adds platforms to it.
+func (k *Keeper) follow(key string, wanted platforms) error {
 	p := &k.Keeping.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f, known := p.follows[key]
-	if !known && len(p.follows) >= maxPins {
+	switch {
+	case known:
+		f.platforms = f.platforms.with(wanted)
+	case len(p.follows) >= maxPins:
 		return fmt.Errorf("%w: at most %d repositories can be followed", problem.ErrBadRequest, maxPins)
+	default:
+		f = followRecord{Added: k.Now().UTC().Truncate(time.Second), platforms: wanted}
+	}
+	return k.putFollow(key, f)
+}
+
+var errNotFollowed = fmt.Errorf("%w: it is not followed", problem.ErrNotFound)
+
+// changeFollow changes what is still followed.
+func (k *Keeper) changeFollow(key string, change func(*followRecord)) error {
+	p := &k.Keeping.Pins
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	f, known := p.follows[key]
+	if !known {
+		return errNotFollowed
 	}
 	change(&f)
+	p.follows[key] = f // a registry is not asked again at once because the disk is full
+	return k.putFollow(key, f)
+}
+
+// putFollow saves a record. The caller holds the lock of the pins.
+func (k *Keeper) putFollow(key string, f followRecord) error {
 	err := k.Store.Storage().Update(func(tx kv.Txn) error {
-		return errors.Join(tx.Set(followKey+key, peers.Encode(f)), f.platforms.write(tx, followKey+key))
+		return errors.Join(tx.Set(storedAs(key), peers.Encode(f)), f.platforms.write(tx, storedAs(key)))
 	})
 	if err != nil {
 		return fmt.Errorf("saving which repositories are followed: %w", problem.SpaceError(err))
 	}
-	p.follows[key] = f
+	k.Keeping.Pins.follows[key] = f
 	return nil
 }
 
 func (k *Keeper) unfollow(key string) error {
+	k.Loads.forget(key)
 	p := &k.Keeping.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	err := kv.MakeRoom(k.Store.Storage(), func(tx kv.Txn) error {
-		return errors.Join(tx.Delete(followKey+key), platforms(nil).write(tx, followKey+key))
+		return errors.Join(tx.Delete(storedAs(key)), tx.Delete(loadKey+key), platforms(nil).write(tx, storedAs(key)))
 	})
 	if err != nil {
 		return fmt.Errorf("removing a followed repository: %w", problem.SpaceError(err))
@@ -214,11 +269,8 @@ func (k *Keeper) pinNewest(ctx context.Context, key string, req PinRequest, repo
 	if err != nil {
 		return rec, err
 	}
-	p := &k.Keeping.Pins
-	p.mu.Lock()
-	have, known := p.byRoot[r.Digest]
-	f, followed := p.follows[key]
-	p.mu.Unlock()
+	have, known := k.Keeping.Pins.pin(r.Digest)
+	f, followed := k.Keeping.Pins.followed(key)
 	if !followed {
 		return rec, fmt.Errorf("%w: %s is not followed", problem.ErrNotFound, k.followName(key))
 	}
@@ -235,25 +287,55 @@ func (k *Keeper) pinNewest(ctx context.Context, key string, req PinRequest, repo
 		}
 	}
 	rec.platforms = f.platforms
+	return k.movePin(key, rec)
+}
+
+// movePin pins a new image of what is followed, and then takes the pin of the one before back.
+func (k *Keeper) movePin(key string, rec pinRecord) (pinRecord, error) {
 	rec.Follows = key
-	if rec, err = k.putPin(rec); err != nil {
+	rec, err := k.putPin(rec)
+	if err != nil {
 		return rec, err
 	}
-	if k.Seeding.IsRemoved(rec.Infohash) { // since it came
+	if rec.Infohash != "" && k.Seeding.IsRemoved(rec.Infohash) { // since it came
 		return rec, errors.Join(fmt.Errorf("%w: it was removed", problem.ErrNotFound), k.dropPin(rec.Digest))
 	}
-	if err := k.putFollow(key, func(f *followRecord) { f.Digest = rec.Digest }); err != nil {
-		return rec, err
+	err = k.changeFollow(key, func(f *followRecord) { f.Digest = rec.Digest })
+	if errors.Is(err, errNotFollowed) { // since it began to come
+		return rec, errors.Join(err, k.leavePins(key, ""))
 	}
-	for _, old := range k.Keeping.Pins.List() {
-		if old.Follows == key && old.Digest != rec.Digest {
-			if err := k.dropPin(old.Digest); err != nil {
-				return rec, err
-			}
-		}
+	if err == nil {
+		err = k.leavePins(key, rec.Digest)
 	}
 	k.Keeping.Pins.wake()
-	return rec, nil
+	k.Loads.notice()
+	return rec, err
+}
+
+// leavePins takes back the pins that something followed has, but for one. An image that is the newest under another
+// followed name too stays pinned for that.
+func (k *Keeper) leavePins(key string, but digest.Digest) error {
+	follows := k.Keeping.Pins.allFollowed()
+	for _, old := range k.Keeping.Pins.List() {
+		if old.Follows != key || old.Digest == but {
+			continue
+		}
+		for other, f := range follows {
+			if other != key && f.Digest == old.Digest {
+				old.Follows = other
+			}
+		}
+		var err error
+		if old.Follows == key {
+			err = k.dropPin(old.Digest)
+		} else {
+			_, err = k.putPin(old)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // NoteFollowed has what is followed looked at when its author released something.
@@ -277,14 +359,10 @@ func (k *Keeper) NoteFollowed(entries []*ledger.Entry) {
 
 // KeepFollowed brings the newest releases of what is followed.
 func (k *Keeper) KeepFollowed(ctx context.Context) {
-	p := &k.Keeping.Pins
-	p.mu.Lock()
-	keys := make([]string, 0, len(p.follows))
-	for key := range p.follows {
-		keys = append(keys, key)
-	}
-	p.mu.Unlock()
-	for _, key := range keys {
+	for key := range k.Keeping.Pins.allFollowed() {
+		if isOutside(key) {
+			continue // keepTags asks their registries
+		}
 		if ctx.Err() != nil {
 			return
 		}

@@ -3,6 +3,7 @@ package keeping
 import (
 	"context"
 	"log/slog"
+	"sync"
 )
 
 // Keeper keeps what is pinned.
@@ -22,5 +23,12 @@ func NewKeeper(r *Room, cfg StorageConfig, log *slog.Logger) (*Keeper, error) {
 	return x, x.loadLent()
 }
 
-// Run holds what others ask for, until ctx ends.
-func (k *Keeper) Run(ctx context.Context) { k.keepLending(ctx) }
+// Run holds what others ask for, and follows tags of other registries, until ctx ends.
+func (k *Keeper) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	wg.Go(func() { k.keepLending(ctx) })
+	wg.Go(func() { k.keepTags(ctx) })
+	<-ctx.Done()
+	k.Preheating.Stop()
+	wg.Wait()
+}

@@ -12,6 +12,8 @@ import (
 //	used/sha256:…       -> TIME: when an image was used last, by its root
 //	pin/sha256:…        -> pinRecord
 //	follow/bafk…/app    -> followRecord
+//	followtag/HOST/…    -> followRecord of a tag in another registry
+//	load/KEY            -> loadRecord: what is followed gets into Docker
 //	platforms/KEY       -> for which platforms a pin or what is followed counts, if not for all
 //	lent/2f72…          -> TIME: since when an image is kept for others
 //	proposed/sha256:…   -> proposedRelease
@@ -48,6 +50,8 @@ type StorageConfig struct {
 	// CheckEvery is how often the holders of pinned images are counted, and images
 	// with too few five times as often. Default ten minutes.
 	CheckEvery time.Duration
+	// FollowEvery is how often other registries are asked what a followed tag is. Default 15 minutes.
+	FollowEvery time.Duration
 	// Lend is how many bytes may be taken by images that other nodes ask to be
 	// kept, because too few hold them. Default 0: none.
 	Lend int64
@@ -66,6 +70,8 @@ func (c StorageConfig) filled() StorageConfig {
 	or(&c.Grace, 24*time.Hour)
 	or(&c.Settle, time.Minute)
 	or(&c.CheckEvery, 10*time.Minute)
+	or(&c.FollowEvery, 15*time.Minute)
+	c.FollowEvery = max(c.FollowEvery, 100*time.Millisecond)
 	c.Grace, c.Settle = max(c.Grace, 0), max(c.Settle, 0)
 	return c
 }

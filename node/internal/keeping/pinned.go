@@ -58,7 +58,7 @@ func (p pinRecord) target() string {
 type pinList struct {
 	mu      sync.Mutex
 	byRoot  map[digest.Digest]pinRecord
-	follows map[string]followRecord // by AUTHOR-ID/REPO[:TAG]
+	follows map[string]followRecord // by AUTHOR-ID/REPO[:TAG] or HOST/REPO:TAG
 	Changed chan struct{}           // somebody should look after them
 }
 
@@ -67,6 +67,27 @@ func (p *pinList) List() []pinRecord {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.SortedFunc(maps.Values(p.byRoot), func(a, b pinRecord) int { return a.Added.Compare(b.Added) })
+}
+
+func (p *pinList) pin(root digest.Digest) (pinRecord, bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	rec, ok := p.byRoot[root]
+	return rec, ok
+}
+
+func (p *pinList) followed(key string) (followRecord, bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	f, ok := p.follows[key]
+	return f, ok
+}
+
+// allFollowed is a copy of what is followed.
+func (p *pinList) allFollowed() map[string]followRecord {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return maps.Clone(p.follows)
 }
 
 func (p *pinList) wake() {
@@ -78,10 +99,7 @@ func (p *pinList) wake() {
 
 // IsPinned reports whether an image is pinned, by its root.
 func (k *Keeper) IsPinned(root digest.Digest) bool {
-	p := &k.Keeping.Pins
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	_, ok := p.byRoot[root]
+	_, ok := k.Keeping.Pins.pin(root)
 	return ok
 }
 
@@ -97,13 +115,15 @@ func (k *Keeper) loadPins() error {
 			rec.platforms = readPlatforms(tx, pinKey+key)
 			p.byRoot[rec.Digest] = rec
 		}
-		for key, b := range tx.Each(followKey, "") {
-			rec, err := decodeFollow(b)
-			if err != nil {
-				return fmt.Errorf("%s%s: %w", followKey, key, err)
+		for _, prefix := range []string{followKey, followTagKey} {
+			for key, b := range tx.Each(prefix, "") {
+				rec, err := decodeFollow(b)
+				if err != nil {
+					return fmt.Errorf("%s%s: %w", prefix, key, err)
+				}
+				rec.platforms = readPlatforms(tx, prefix+key)
+				p.follows[key] = rec
 			}
-			rec.platforms = readPlatforms(tx, followKey+key)
-			p.follows[key] = rec
 		}
 		return tx.Err()
 	})

@@ -1,6 +1,7 @@
 package keeping
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -30,8 +31,10 @@ type PinRequest struct {
 	// Target is a magnet link, a reference, or the digest of an image that is here.
 	Target string `json:"target"`
 	// Follow keeps the newest release of a repository pinned, "alice/app", or of one of its tags,
-	// "alice/app:1".
-	Follow  bool          `json:"follow,omitempty"`
+	// "alice/app:1", or the image that a tag of another registry is, "quay.io/org/app:1".
+	Follow bool `json:"follow,omitempty"`
+	// Load has Docker pull each new release of what is followed.
+	Load    bool          `json:"load,omitempty"`
 	NoFetch bool          `json:"no_fetch,omitempty"` // pins the image only if all of it is on this node
 	Timeout time.Duration `json:"timeout,omitempty"`  // as in a FetchRequest
 	// Platform pins only this platform of an author's image, os/arch[/variant]. "": all of them. Pins
@@ -54,20 +57,29 @@ type Pin struct {
 	// Holders is the number of nodes that had it at the last count, with this one; nil: not counted.
 	Holders *int      `json:"holders,omitempty"`
 	Counted time.Time `json:"counted,omitzero"`
+	// Docker says whether Docker has it, if it is followed and loaded.
+	Docker *InDocker `json:"docker,omitempty"`
+	// Loader is why it cannot be loaded, in the answer to a request that asked for that.
+	Loader *LoadProblem `json:"loader,omitempty"`
 }
 
 // Followed is a repository whose newest release is kept pinned.
 type Followed struct {
-	Name   string    `json:"name"` // AUTHOR/REPO[:TAG]
+	Name   string    `json:"name"` // AUTHOR/REPO[:TAG] or HOST/REPO:TAG
 	Added  time.Time `json:"added"`
 	Digest string    `json:"digest,omitempty"` // the image that is pinned for it
 	Error  string    `json:"error,omitempty"`  // why the newest release is not pinned
+	// Checked is when its registry last said what the tag is, if it is in another registry.
+	Checked time.Time `json:"checked,omitzero"`
+	Docker  *InDocker `json:"docker,omitempty"` // if its releases are loaded into Docker
 }
 
 // Pins is everything that is pinned or followed.
 type Pins struct {
 	Pins    []Pin      `json:"pins"`
 	Follows []Followed `json:"follows"`
+	// Loader is why followed images cannot be loaded into Docker now.
+	Loader *LoadProblem `json:"loader,omitempty"`
 }
 
 // Pin keeps an image, which is fetched if it is not here. It is durable when Pin
@@ -75,6 +87,9 @@ type Pins struct {
 func (k *Keeper) Pin(ctx context.Context, req PinRequest, report func(transfers.Progress)) (Pin, error) {
 	if req.Follow {
 		return k.pinFollowed(ctx, req, report)
+	}
+	if req.Load {
+		return Pin{}, fmt.Errorf("%w: only followed images are loaded; to load an image once, fetch it", problem.ErrBadRequest)
 	}
 	release := k.Blobs.Lease() // so that it does not go between its coming and its pin
 	defer release()
@@ -258,10 +273,13 @@ func (k *Keeper) Unpin(_ context.Context, target string) error {
 		if err := k.unfollow(key); err != nil {
 			return err
 		}
+		if err := k.leavePins(key, ""); err != nil {
+			return err
+		}
 	}
 	n := 0
 	for _, rec := range k.Keeping.Pins.List() {
-		if isFollow && rec.Follows == key || match(rec) {
+		if match(rec) && (!isFollow || rec.Follows == "") {
 			if err := k.dropPin(rec.Digest); err != nil {
 				return err
 			}
@@ -307,17 +325,23 @@ func (k *Keeper) pinMatcher(target string) (func(pinRecord) bool, error) {
 }
 
 // Pins lists the pins, the oldest first.
-func (k *Keeper) Pins(context.Context) (Pins, error) {
-	all := Pins{Pins: []Pin{}, Follows: []Followed{}}
-	for _, rec := range k.Keeping.Pins.List() {
-		all.Pins = append(all.Pins, k.describePin(rec))
+func (k *Keeper) Pins(ctx context.Context) (Pins, error) {
+	all := Pins{Pins: []Pin{}, Follows: []Followed{}, Loader: k.Loads.look(ctx)}
+	follows, inDocker := k.Keeping.Pins.allFollowed(), map[digest.Digest]*InDocker{}
+	for _, key := range slices.Sorted(maps.Keys(follows)) {
+		f := follows[key]
+		d := k.Loads.describe(key, f.Digest)
+		if d != nil {
+			inDocker[f.Digest] = d
+		}
+		all.Follows = append(all.Follows, Followed{
+			Name: k.followName(key), Added: f.Added, Digest: f.Digest.String(), Error: cmp.Or(f.failed, f.Failed), Checked: f.Checked, Docker: d,
+		})
 	}
-	p := &k.Keeping.Pins
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, key := range slices.Sorted(maps.Keys(p.follows)) {
-		f := p.follows[key]
-		all.Follows = append(all.Follows, Followed{Name: k.followName(key), Added: f.Added, Digest: f.Digest.String(), Error: f.failed})
+	for _, rec := range k.Keeping.Pins.List() {
+		p := k.describePin(rec)
+		p.Docker = inDocker[rec.Digest]
+		all.Pins = append(all.Pins, p)
 	}
 	return all, nil
 }
@@ -329,13 +353,8 @@ func (k *Keeper) describePin(rec pinRecord) Pin {
 	}
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
 	if err != nil {
-		p.Whole = true
-		err := k.Reach(rec.Digest, func(d digest.Digest, _ int64) {
-			if _, err := k.Blobs.Stat(d); err != nil {
-				p.Whole = false
-			}
-		})
-		p.Whole = p.Whole && err == nil
+		p.Ref = rec.Name
+		_, p.Whole = k.measure(context.Background(), rec)
 		return p
 	}
 	if repo, tag, ok := strings.Cut(rec.Name, ":"); rec.Author == "" {

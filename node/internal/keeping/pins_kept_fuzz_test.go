@@ -43,7 +43,8 @@ func FuzzKeptPins(f *testing.F) {
 func FuzzFollow(f *testing.F) {
 	l := logstest.Open(f, roomtest.Domains(f))
 	x := &Keeper{Room: &Room{Room: &rules.Room{Room: &mirror.Room{Room: &images.Room{Room: l}}}}}
-	for _, name := range []string{"me/app", "me/app:1", "me/app@sha256:", "alice/app", "me/team/app:v1"} {
+	x.Pullthrough = &mirror.Puller{Room: x.Room.Room.Room}
+	for _, name := range []string{"quay.io/org/app", "Index.Docker.io:443/postgres:17", "me/app", "me/app:1", "me/app@sha256:", "alice/app", "me/team/app:v1"} {
 		f.Add(name)
 	}
 	f.Fuzz(func(t *testing.T, name string) {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"log/slog"
 
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/rules"
 )
 
@@ -16,6 +18,8 @@ type Room struct {
 	Spare     *LentRoom
 	// Preheating has members of the site fetch images, and this node for them.
 	Preheating *Preheater
+	// Loads puts followed images into Docker.
+	Loads *Loads
 }
 
 // Open reads back what is kept, and bounds the disk. A nil shelf: there is no local registry.
@@ -27,10 +31,22 @@ func Open(u *rules.Room, cfg StorageConfig, shelf Shelf, log *slog.Logger) (_ *R
 	if r.Pins, err = NewKeeper(r, cfg, log); err != nil {
 		return nil, fmt.Errorf("reading what is kept: %w", err)
 	}
+	if r.Loads, err = NewLoads(r, log); err != nil {
+		return nil, err
+	}
 	if r.Spare, err = NewLentRoom(r, log); err != nil {
 		return nil, err
 	}
 	r.Retention = NewCollector(r, shelf, log)
 	r.Preheating = NewPreheater(r, log)
 	return r, nil
+}
+
+// Operations are what this node answers the members of its site, beside those that the exchange lists.
+func (r *Room) Operations() []peers.Operation {
+	return []peers.Operation{
+		{Name: peers.OpPermit, MaxAnswer: mirror.MaxPermitAnswer, Answer: r.Site.AnswerPermit},
+		{Name: peers.OpRecent, MaxAnswer: mirror.MaxTagAnswer, Answer: r.Tags.AnswerRecent},
+		{Name: peers.OpPreheat, MaxAnswer: MaxPreheatAnswer, Answer: r.Preheating.Answer},
+	}
 }

@@ -200,6 +200,13 @@ func (sharer *Sharer) shared(ref upstream.Ref, root digest.Digest, platform stri
 	return t, nil
 }
 
+// Bring brings one platform of an image of another registry, as for a client that pulls it: from neighbours first.
+// "" is the platform of this machine.
+func (sharer *Sharer) Bring(ctx context.Context, ref upstream.Ref, d digest.Digest, platform string, report func(transfers.Progress)) error {
+	_, err := sharer.fromRegistry(ctx, ref, d, images.FetchRequest{Platform: platform}, nil, transfers.Reporter(report))
+	return err
+}
+
 // fromRegistry brings what nobody shares, as for a client that pulls it, and hands it on.
 func (sharer *Sharer) fromRegistry(ctx context.Context, ref upstream.Ref, d digest.Digest, req images.FetchRequest, approve images.Approve, report func(transfers.Progress)) (got images.Fetched, err error) {
 	start := time.Now()

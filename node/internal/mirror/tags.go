@@ -53,6 +53,7 @@ type Tags struct {
 	log        *slog.Logger
 	questions  *transfers.Tasks[*question]
 	turns      turns
+	recent     transfers.KeyedMutex // followed tags that are being asked for
 	refusals   refusals
 	away       absences
 }

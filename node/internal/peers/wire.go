@@ -37,6 +37,7 @@ import (
 //	keep      {"infohash":"2f72…","author":"bafk…"}     → {"new":true}: this node holds the image, or will from now on
 //	site      {"proof":"q83v…","site":"office"}         → {"proof":"3q2+…"}: both know the secret of one site; site may be empty
 //	view      {"of":"pulls","limit":20}                 → {"name":"ci-3","pulls":[…]}: what a member of the site did; fields may be added
+//	recent    {"ref":"quay.io/org/app:1","age":810000}  → {"root":DESCRIPTOR,"age":40}: the registry's answer, younger than so many ms; fields may be added
 //	permit    {"name":"quay.io/org/app","digest":"sha256:…","age":40} → {}: the registry gives a member of the site this manifest; fields may be added
 //	preheat   {"id":"5f3c","image":"quay.io/org/app:1.0"} → {"state":"running","done":40,"total":90}: fetch it, member, and how far are you? fields may be added
 //	signed    {"digest":"sha256:…"}                     → {"signatures":[…]}: who signed an image of another registry
@@ -61,6 +62,7 @@ const (
 	OpKeep      = "keep"
 	OpTime      = "time"
 	OpTag       = "tag"     // what a member of the site knows of a tag
+	OpRecent    = "recent"  // what a tag is that a member of the site follows
 	OpView      = "view"    // what a member of the site did
 	OpSeek      = "seek"    // a blob that somebody on the same site may have
 	OpSite      = "site"    // whether both know the secret of one site

@@ -1,0 +1,114 @@
+package main
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/node/api"
+)
+
+// pinsView has the column DOCKER only if some of the pins are loaded.
+func pinsView(pins []api.Pin, now time.Time) view {
+	v := view{value: pins, list: anyList(pins), ids: true, header: []string{"IMAGE", "SIZE", "HERE", "HOLDERS", "DIGEST", "WHY"}}
+	v.none = "no pinned images; to keep an image: dockchain pin AUTHOR/REPO:TAG; to keep the newest release: dockchain pin --follow AUTHOR/REPO"
+	loads, beforeWhy := slices.ContainsFunc(pins, func(p api.Pin) bool { return p.Docker != nil }), len(v.header)-1
+	if loads {
+		v.header = slices.Insert(v.header, beforeWhy, "DOCKER")
+	}
+	for _, p := range pins {
+		row := pinRow(p)
+		if loads {
+			row = slices.Insert(row, beforeWhy, inDocker(p.Docker, now))
+		}
+		v.names, v.rows = append(v.names, pinName(p)), append(v.rows, row)
+	}
+	return v
+}
+
+func pinListView(all api.Pins, now time.Time) view {
+	v := pinsView(all.Pins, now)
+	v.value = all
+	for _, f := range all.Follows {
+		v.lines = append(v.lines, followLine(f, now))
+	}
+	if p := all.Loader; p != nil {
+		v.lines = append(v.lines, "nothing can be loaded into Docker: "+p.Why+"; to fix it: "+p.Fix)
+	}
+	return v
+}
+
+func followLine(f api.Followed, now time.Time) string {
+	line := "follows " + f.Name
+	if f.Digest == "" {
+		line += ": no release yet"
+	}
+	if f.Error != "" {
+		line += ": " + f.Error
+	}
+	if !f.Checked.IsZero() {
+		line += "; last successful check " + amounts.Ago(f.Checked, now)
+	}
+	d := f.Docker
+	if d == nil || d.Why == "" {
+		return line
+	}
+	line += "; not loaded: " + d.Why
+	if d.Name != "" {
+		line += "; Docker keeps the previous release"
+	}
+	if d.State == api.LoadFailed && !d.Next.IsZero() {
+		line += "; next try at " + clockTime(d.Next, now)
+	}
+	return line
+}
+
+func inDocker(d *api.InDocker, now time.Time) string {
+	switch {
+	case d == nil:
+		return "-"
+	case d.State == api.LoadDone:
+		return "since " + clockTime(d.Since, now)
+	case d.State == api.LoadWaiting && !d.Next.IsZero():
+		return "due at " + clockTime(d.Next, now)
+	case d.State == api.LoadNoRoom:
+		return "lacks " + amounts.Bytes(d.Missing)
+	}
+	return d.State
+}
+
+// clockTime is the time of day of something near, and else its day.
+func clockTime(t, now time.Time) string {
+	if t = t.In(now.Location()); t.Sub(now).Abs() < 20*time.Hour {
+		return t.Format("15:04")
+	}
+	return t.Format("2 Jan")
+}
+
+func pinName(p api.Pin) string {
+	switch {
+	case p.Ref != "":
+		return p.Ref
+	case p.Digest != "":
+		return p.Digest
+	}
+	return p.Follows
+}
+
+func pinRow(p api.Pin) []string {
+	here, holders, why := "no", "-", "pinned"
+	switch {
+	case p.Whole && p.Platforms != "":
+		here = p.Platforms
+	case p.Whole:
+		here = "whole"
+	}
+	if p.Holders != nil {
+		holders = strconv.Itoa(*p.Holders)
+	}
+	if p.Follows != "" {
+		why = "follows " + p.Follows
+	}
+	return []string{pinName(p), amounts.Bytes(p.Size), here, holders, orDash(p.Digest), why}
+}

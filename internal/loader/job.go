@@ -1,0 +1,187 @@
+package loader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/distribution/reference"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/diskspace"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/engine"
+)
+
+// openWithin is how long Docker may take to answer at all.
+const openWithin = 5 * time.Second
+
+// docker is the Engine, for the time of one job.
+type docker struct {
+	*engine.Engine
+	machine  engine.Machine
+	registry string
+	log      *slog.Logger
+}
+
+// do does a job. It calls begins before anything that takes long.
+func do(ctx context.Context, cfg Config, job api.LoadJob, begins func(), log *slog.Logger) api.LoadReport {
+	if job.Name != "" && !isUnder(cfg.Registry, job.Name) {
+		log.Warn("the node asks for an image that is not in its registry", "name", job.Name)
+		return api.LoadReport{State: api.LoadFailed, Why: fmt.Sprintf("the loader pulls only from %s, and refuses %.200s", cfg.Registry, job.Name)}
+	}
+	d, err := open(ctx, cfg, log)
+	if err != nil {
+		return api.LoadReport{State: api.LoadNoEngine, Why: err.Error(), Fix: fixFor(err)}
+	}
+	defer d.Close()
+	report := api.LoadReport{State: api.LoadDone}
+	if job.Name != "" {
+		begins()
+		if report, err = d.load(ctx, job); err != nil {
+			return api.LoadReport{State: api.LoadFailed, Why: err.Error()}
+		}
+	}
+	for _, was := range job.Check {
+		if isUnder(cfg.Registry, was.Name) && d.lacks(ctx, was.Name) {
+			report.Gone = append(report.Gone, was)
+		}
+	}
+	return report
+}
+
+// isUnder reports whether Docker takes a name for one in a registry.
+func isUnder(registry, name string) bool {
+	named, err := reference.ParseNormalizedNamed(name)
+	return err == nil && reference.Domain(named) == registry && strings.HasPrefix(name, registry+"/")
+}
+
+var errElsewhere = errors.New("the Docker Engine runs on another machine, and cannot pull from this node")
+
+func open(ctx context.Context, cfg Config, log *slog.Logger) (*docker, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, openWithin, fmt.Errorf("%w: it does not answer", engine.ErrNoEngine))
+	defer cancel()
+	place, err := cfg.Find()
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", engine.ErrNoEngine, err)
+	}
+	e, err := place.Open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	machine, err := e.Machine(ctx)
+	if err == nil && !machine.Here && !strings.HasPrefix(place.Host, "unix://") { // by a socket, it may be a container's host
+		err = fmt.Errorf("%w: %s", errElsewhere, place)
+	}
+	if err != nil {
+		return nil, errors.Join(err, e.Close())
+	}
+	return &docker{e, machine, cfg.Registry, log}, nil
+}
+
+func fixFor(err error) string {
+	switch {
+	case errors.Is(err, errElsewhere):
+		return "start the node without DOCKER_HOST, or run a node on that machine"
+	case errors.Is(err, engine.ErrNotAllowed):
+		return "sudo usermod -aG docker $USER, log in again, and restart the node"
+	}
+	return "sudo systemctl start docker"
+}
+
+// load pulls an image if there is room for it, and then removes those that it replaces.
+func (d *docker) load(ctx context.Context, job api.LoadJob) (api.LoadReport, error) {
+	had, err := d.IDs(ctx)
+	if err != nil {
+		return api.LoadReport{}, err
+	}
+	if missing := d.missing(ctx, job.Layers, had); missing > 0 {
+		return api.LoadReport{State: api.LoadNoRoom, Missing: missing}, nil
+	}
+	user := ""
+	if job.Password != "" {
+		user = api.LoaderUser
+	}
+	if err := d.Pull(ctx, job.Name, user, job.Password); err != nil {
+		return api.LoadReport{}, err
+	}
+	img, err := d.Image(ctx, job.Name)
+	if err != nil {
+		return api.LoadReport{}, err
+	}
+	report := api.LoadReport{State: api.LoadDone, Image: img.ID.String(), Had: slices.Contains(had, img.ID)}
+	for _, origin := range img.Origins {
+		if repo, pulled, _ := strings.Cut(origin, "@"); strings.HasPrefix(job.Name, repo+":") && report.Digest != job.Digest {
+			report.Digest = pulled // another one than the job's if the tag moved meanwhile
+		}
+	}
+	for _, old := range job.Remove {
+		if old.ID != report.Image && d.remove(ctx, old) {
+			report.Gone = append(report.Gone, old)
+		}
+	}
+	return report, nil
+}
+
+// missing is how many bytes Docker's disk lacks for the layers that none of its images has. Docker keeps what it
+// pulled until that is unpacked.
+func (d *docker) missing(ctx context.Context, layers []api.LoadLayer, images []digest.Digest) int64 {
+	if !d.machine.Here {
+		return 0
+	}
+	space, err := diskspace.Of(d.machine.Root)
+	if err != nil {
+		d.log.Debug("the room on Docker's disk is not known", "err", err)
+		return 0
+	}
+	lacking := func() int64 {
+		n := -int64(min(space.Free, math.MaxInt64))
+		for _, l := range layers {
+			n += l.Size + l.Unpacked
+		}
+		return n
+	}
+	for all := layers; len(images) > 0 && lacking() > 0; images = images[1:] {
+		img, err := d.Image(ctx, images[0].String())
+		if err != nil {
+			continue // it was removed meanwhile
+		}
+		has, common := img.Layers(), 0
+		for common < min(len(has), len(all)) && has[common].String() == all[common].DiffID {
+			common++
+		}
+		layers = all[max(common, len(all)-len(layers)):]
+	}
+	return lacking()
+}
+
+func (d *docker) lacks(ctx context.Context, name string) bool {
+	has, err := d.Has(ctx, name)
+	return err == nil && !has
+}
+
+// remove removes an old release without force, and reports whether it is gone. It stays if a container uses it, or
+// if it has any name but the one that it was loaded by.
+func (d *docker) remove(ctx context.Context, old api.Loaded) bool {
+	if digest.Digest(old.ID).Validate() != nil || !isUnder(d.registry, old.Name) {
+		return false
+	}
+	img, err := d.Image(ctx, old.ID)
+	if err != nil {
+		return errors.Is(err, engine.ErrNoSuchImage)
+	}
+	if slices.ContainsFunc(img.Names, func(name string) bool { return name != old.Name }) ||
+		slices.ContainsFunc(img.Origins, func(origin string) bool { return !isUnder(d.registry, origin) }) {
+		return false
+	}
+	if err := d.Remove(ctx, old.ID); err != nil {
+		d.log.Debug("an old release stays in Docker", "name", old.Name, "err", err)
+		return false
+	}
+	return true
+}

@@ -1,0 +1,69 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/dockchains/dockchain/node/internal/keeping"
+)
+
+// Followed images that are loaded into Docker.
+type (
+	InDocker    = keeping.InDocker
+	LoadProblem = keeping.LoadProblem
+	Loader      = keeping.Loader
+	LoadJob     = keeping.LoadJob
+	LoadLayer   = keeping.LoadLayer
+	LoadReport  = keeping.LoadReport
+	Loaded      = keeping.Loaded
+)
+
+// States of an InDocker, and of a LoadReport.
+const (
+	LoadWaiting   = keeping.LoadWaiting
+	LoadUnpacking = keeping.LoadUnpacking
+	LoadDone      = keeping.LoadDone
+	LoadRemoved   = keeping.LoadRemoved
+	LoadRefused   = keeping.LoadRefused
+	LoadNoRoom    = keeping.LoadNoRoom
+	LoadFailed    = keeping.LoadFailed
+	LoadNoEngine  = keeping.LoadNoEngine
+)
+
+// LoadReportEvery is how often a loader says that it is still unpacking.
+const LoadReportEvery = keeping.LoadReportEvery
+
+// Loads hands out images to load into Docker. A [Client] does it.
+type Loads interface {
+	NextLoad(context.Context, Loader) (LoadJob, error)
+	ReportLoad(context.Context, LoadReport) error
+}
+
+var _ Loads = (*Client)(nil)
+
+func (s *server) loads(mux *router) {
+	if s.Loads == nil {
+		return
+	}
+	mux.HandleFunc("POST /api/v1/loads/next", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Loads.NextLoad) })
+	mux.HandleFunc("POST /api/v1/loads/report", func(w http.ResponseWriter, r *http.Request) {
+		var report LoadReport
+		err := readJSON(r, &report)
+		if err == nil {
+			err = s.Loads.ReportLoad(r.Context(), report)
+		}
+		done(w, err)
+	})
+}
+
+// NextLoad waits for a job. After some seconds without one, it gives an empty job.
+func (c *Client) NextLoad(ctx context.Context, by Loader) (LoadJob, error) {
+	var job LoadJob
+	err := c.call(ctx, http.MethodPost, "loads/next", by, &job)
+	return job, err
+}
+
+// ReportLoad says how far a job is. It fails with ErrNotFound if nobody wants the job any more.
+func (c *Client) ReportLoad(ctx context.Context, r LoadReport) error {
+	return c.call(ctx, http.MethodPost, "loads/report", r, nil)
+}

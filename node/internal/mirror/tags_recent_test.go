@@ -1,0 +1,23 @@
+package mirror
+
+import (
+	"testing"
+
+	"github.com/dockchains/dockchain/node/image"
+)
+
+// Members ask for a tag, and answer with an image or with a bounded time to wait.
+func FuzzRecent(f *testing.F) {
+	f.Add([]byte(`{"ref":"quay.io/org/app:1","age":810000}`))
+	f.Add([]byte(`{"root":{"mediaType":"application/vnd.oci.image.manifest.v1+json","digest":"` + aDigest + `","size":2},"age":40}`))
+	f.Add([]byte(`{"root":null,"age":0,"limited":9223372036854775807}`))
+	f.Fuzz(func(t *testing.T, b []byte) {
+		if ref, age, err := decodeRecentQuestion(b); err == nil && (ref.Tag == "" || age <= 0) {
+			t.Errorf("%q is read as %s, %s", b, ref, age)
+		}
+		a, err := decodeRecent(b)
+		if err == nil && (a.Age < 0 || a.Limited > maxLimited.Milliseconds() || a.Root != nil && image.CheckDigest(a.Root.Digest) != nil) {
+			t.Errorf("%q is read as %+v", b, a)
+		}
+	})
+}

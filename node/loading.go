@@ -1,0 +1,38 @@
+package node
+
+import (
+	"context"
+
+	"github.com/dockchains/dockchain/internal/loader"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/engine"
+)
+
+// loads hands out the images to load, with the password that the registry's door wants.
+type loads struct {
+	api.Loads
+	door *api.Door
+}
+
+// NextLoad implements api.Loads.
+func (l loads) NextLoad(ctx context.Context, by api.Loader) (api.LoadJob, error) {
+	job, err := l.Loads.NextLoad(ctx, by)
+	if job.Name != "" {
+		job.Password = l.door.LoaderPassword
+	}
+	return job, err
+}
+
+func (n *Node) loads() api.Loads { return loads{n.exchange.Rooms().Loads, &n.registryDoor} }
+
+// load has Docker pull followed images, until ctx ends.
+func (n *Node) load(ctx context.Context) {
+	cfg := loader.Config{Find: n.cfg.FindDocker}
+	if cfg.Find == nil {
+		cfg.Find = engine.FindAny
+	}
+	if n.front != nil {
+		cfg.Registry = loader.RegistryName(n.front.Addr().String(), n.cfg.RegistryHosts)
+	}
+	loader.Run(ctx, n.loads(), cfg, n.log.With("component", "loader"))
+}

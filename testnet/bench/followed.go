@@ -1,0 +1,214 @@
+package main
+
+import (
+	"archive/tar"
+	"bytes"
+	"compress/gzip"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/dockchains/dockchain/node/api"
+)
+
+// followedImage is the unpacked size of an image that is loaded into Docker, in bytes.
+const followedImage = 500 * oneMB
+
+// followedRows are those of pin --follow --load.
+func followedRows() []plannedRow {
+	row := func(name, what, unit, who, peer string, most float64) plannedRow {
+		return plannedRow{name: "followed/" + name, what: what, unit: unit, ours: "followed/" + name, who: who, peer: "followed/" + peer, aim: &aim{ratio: true, bound: most}, digits: 2}
+	}
+	return []plannedRow{
+		row("pull", "docker pull of a followed image, 0.5 GB in three gzip layers", "s", "ordinary pull", "ordinary/pull", 0.05),
+		row("cpu", "loading it: CPU of the machine", "s", "ordinary pull", "ordinary/cpu", 1.1),
+		row("update", "loading a release in which a quarter changed: CPU of the machine", "s", "whole image", "cpu", 0.35),
+	}
+}
+
+// follower is a node with a Docker Engine of its own.
+type follower struct {
+	*nodeProcess
+	host string // of the Engine
+	name string // of the image, in Docker
+}
+
+// followed has Docker pull an image by hand and has the node load it, in turns.
+func (r *rig) followed(ctx context.Context, s series) error {
+	f := &follower{host: "unix://" + filepath.Join(r.dir, "docker.sock")}
+	config := filepath.Join(r.dir, "daemon.json")
+	if err := os.WriteFile(config, []byte("{}"), 0o600); err != nil {
+		return err
+	}
+	dockerd, err := startProcess(ctx, filepath.Join(r.dir, "dockerd.log"), os.Environ(), "dockerd", "--config-file", config, "-H", f.host,
+		"--data-root", filepath.Join(r.dir, "docker"), "--exec-root", filepath.Join(r.dir, "exec"), "--pidfile", filepath.Join(r.dir, "docker.pid"),
+		"--bridge", "none", "--iptables=false", "--ip6tables=false", "--ip-forward=false")
+	if err != nil {
+		return err
+	}
+	defer dockerd.stop()
+	if err := await(ctx, dockerd, func() (bool, error) { return f.docker(ctx, "version") == nil, nil }); err != nil {
+		return err
+	}
+	if f.nodeProcess, err = r.startNode(ctx, "follower", "--loader=false"); err != nil {
+		return err
+	}
+	defer f.remove()
+	loader, err := startProcess(ctx, filepath.Join(r.dir, "loader.log"), append(r.nodeEnv(f.home), "DOCKER_HOST="+f.host), r.binary,
+		"loader", "--socket", f.addresses.Socket, "--registry", f.addresses.Registry)
+	if err != nil {
+		return err
+	}
+	defer loader.stop()
+	_, port, _ := net.SplitHostPort(f.addresses.Registry)
+	f.name = "localhost:" + port + "/me/app:1"
+	releases, err := makeReleases(r.dir, r.scaled(followedImage))
+	if err != nil {
+		return err
+	}
+	for range r.rounds {
+		if err := f.round(ctx, r, releases, s); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *follower) round(ctx context.Context, r *rig, releases [2]string, s series) error {
+	timed := func(wall, cpu string, do func() error) func() error {
+		return func() error {
+			if err := r.warm.settle(); err != nil {
+				return err
+			}
+			before, err := machineCPU()
+			began := time.Now()
+			err = errors.Join(err, do())
+			took := time.Since(began).Seconds()
+			after, cpuErr := machineCPU()
+			s.add("followed/"+wall, took)
+			s.add("followed/"+cpu, after-before)
+			r.tell("%s: %.2f s, %.2f s of CPU", wall, took, after-before)
+			return errors.Join(err, cpuErr)
+		}
+	}
+	publish := func(dir string) func() error {
+		return func() error {
+			_, err := f.Publish(ctx, api.PublishRequest{Source: "oci:" + dir, As: "me/app:1"}, nil)
+			return err
+		}
+	}
+	pull := func() error { return f.docker(ctx, "pull", f.name) }
+	remove := func() error { return f.docker(ctx, "rmi", f.name) }
+	load := func() error { return f.load(ctx) }
+	for _, step := range []func() error{
+		publish(releases[0]), timed("ordinary/pull", "ordinary/cpu", pull), remove,
+		timed("load", "cpu", load), timed("pull", "pull/cpu", pull),
+		publish(releases[1]), timed("update/load", "update", load),
+		func() error { return f.Unpin(ctx, "me/app:1") }, remove,
+	} {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// load follows the image, and waits until Docker has its newest release.
+func (f *follower) load(ctx context.Context) error {
+	p, err := f.Pin(ctx, api.PinRequest{Target: "me/app:1", Follow: true, Load: true}, nil)
+	for d := p.Docker; err == nil; {
+		switch {
+		case d.Why != "":
+			return errors.New(d.Why)
+		case d.State == api.LoadDone:
+			return nil
+		}
+		time.Sleep(100 * time.Millisecond)
+		var all api.Pins
+		if all, err = f.Pins(ctx); err == nil {
+			d = all.Follows[0].Docker
+		}
+	}
+	return err
+}
+
+func (f *follower) docker(ctx context.Context, args ...string) error {
+	if out, err := exec.CommandContext(ctx, "docker", append([]string{"-H", f.host}, args...)...).CombinedOutput(); err != nil {
+		return fmt.Errorf("docker %s: %w: %s", args[0], err, bytes.TrimSpace(out))
+	}
+	return nil
+}
+
+// machineCPU is the time that all processors have worked so far, in seconds: Docker unpacks in processes that
+// come and go.
+func machineCPU() (seconds float64, err error) {
+	b, err := os.ReadFile("/proc/stat")
+	fields := strings.Fields(string(b))
+	if err != nil || len(fields) < 8 {
+		return 0, errors.Join(err, errors.New("/proc/stat does not tell the CPU time"))
+	}
+	for _, i := range []int{1, 2, 3, 6, 7} { // user, nice, system, irq, softirq
+		ticks, err := strconv.ParseFloat(fields[i], 64)
+		if err != nil {
+			return 0, err
+		}
+		seconds += ticks / ticksPerSecond
+	}
+	return seconds, nil
+}
+
+// makeReleases writes two layouts of three gzip layers each. They differ in the last, a quarter of their bytes.
+func makeReleases(in string, size int64) (dirs [2]string, err error) {
+	for release := range dirs {
+		d := imageDir{path: filepath.Join(in, fmt.Sprint("release-", release))}
+		if err := os.MkdirAll(d.blobs(), 0o755); err != nil {
+			return dirs, err
+		}
+		var ids []string
+		var layers []any
+		for i, n := range []int64{size * 3 / 8, size * 3 / 8, size / 4} {
+			plain := sha256.New()
+			name, err := d.addLayer(func(to io.Writer) error {
+				z, _ := gzip.NewWriterLevel(to, gzip.BestSpeed) // the level is valid
+				return errors.Join(writeFiles(io.MultiWriter(z, plain), byte(i+i/2*release), n), z.Close())
+			})
+			if err != nil {
+				return dirs, err
+			}
+			info, err := os.Stat(filepath.Join(d.blobs(), name))
+			if err != nil {
+				return dirs, err
+			}
+			ids, layers = append(ids, fmt.Sprintf("sha256:%x", plain.Sum(nil))), append(layers, descriptor("application/vnd.oci.image.layer.v1.tar+gzip", name, info.Size()))
+		}
+		if dirs[release], err = d.path, d.describe(ids, layers); err != nil {
+			return dirs, err
+		}
+	}
+	return dirs, nil
+}
+
+// writeFiles writes a tar of files of 100 kB, which gzip makes about a third as long, as it does programs.
+func writeFiles(to io.Writer, seed byte, size int64) error {
+	random, w := rand.NewChaCha8([32]byte{seed}), tar.NewWriter(to)
+	file := make([]byte, 100_000)
+	for i := range size / int64(len(file)) {
+		for at := 0; at < len(file); at += 20 {
+			_, _ = random.Read(file[at : at+5]) // it never fails
+		}
+		if err := writeTarFile(w, fmt.Sprintf("layer%d/%d/%d", seed, i/100, i), file); err != nil {
+			return err
+		}
+	}
+	return w.Close()
+}

@@ -2,6 +2,7 @@ package p2p
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"net/netip"
 	"sync"
@@ -22,6 +23,7 @@ const (
 	maxKnocks     = 64 // in knocksIn
 	knocksIn      = time.Hour
 	leftAloneFor  = 24 * time.Hour // who was no member, or not there
+	maxMisses     = 4              // dials of a peer that said who it is, before it is left alone too
 	lookupTimeout = 90 * time.Second
 	firstLookup   = time.Second // between the first two lookups; twice as long each time
 	lastLookup    = time.Hour
@@ -53,6 +55,7 @@ type seeker struct {
 	mu     sync.Mutex
 	knocks []time.Time                  // guarded by mu; within knocksIn, oldest first
 	failed map[netip.AddrPort]time.Time // guarded by mu; within leftAloneFor
+	missed map[netip.AddrPort]int       // guarded by mu
 }
 
 // findMembers looks for members where Config.Find does, and announces this node there.
@@ -175,6 +178,14 @@ func (s *seeker) knock(ctx context.Context, at netip.AddrPort) {
 	s.log.Debug("no member is found", "addr", at, "err", err)
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if _, is := errors.AsType[*missedError](err); is { // it may be busy, or a NAT still has the connection that asked
+		if s.missed == nil || len(s.missed) >= maxKnocks {
+			s.missed = map[netip.AddrPort]int{}
+		}
+		if s.missed[at]++; s.missed[at] < maxMisses {
+			return
+		}
+	}
 	s.failed[at] = time.Now()
 }
 

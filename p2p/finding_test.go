@@ -206,6 +206,25 @@ func (w *world) seen() (asked, knocks []time.Time) {
 	return slices.Clone(w.asked), slices.Clone(w.knocks)
 }
 
+// A peer that said who it is, and then could not be connected to, is dialled a few times more. It may be the only
+// member there is.
+func TestMissedPeerIsDialledAgain(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		w := &world{}
+		s := w.seeker(0, func() []netip.AddrPort { return []netip.AddrPort{netip.MustParseAddrPort("11.0.0.1:4747")} }, func(context.Context) error {
+			return &missedError{context.DeadlineExceeded}
+		})
+		defer start(t, s.seek)()
+		for _, passes := range []time.Duration{time.Minute, 10 * time.Hour} {
+			time.Sleep(passes)
+			if _, knocks := w.seen(); len(knocks) != maxMisses {
+				t.Errorf("%d dials after %s more, want %d", len(knocks), passes, maxMisses)
+			}
+		}
+	})
+}
+
 // Who has members does not ask, and asks soon when they are gone; one who comes and goes does
 // not make it ask all the time.
 func TestMembersEndTheSearch(t *testing.T) {

@@ -224,7 +224,7 @@ func (h *Host) visit(ctx context.Context, a ma.Multiaddr, way Way) error {
 		h.joining.name(info.ID, true) // before it is told to have come
 	}
 	if err := h.connectBy(ctx, *info, way); err != nil {
-		return err
+		return &missedError{err}
 	}
 	if h.isMember(info.ID) {
 		return nil
@@ -235,6 +235,11 @@ func (h *Host) visit(ctx context.Context, a ma.Multiaddr, way Way) error {
 	}
 	return errors.Join(errForeign, h.Disconnect(info.ID))
 }
+
+// missedError is that a peer is known to be at an address, and could not be connected to this time.
+type missedError struct{ error }
+
+func (e *missedError) Unwrap() error { return e.error }
 
 // whoIsAt asks for somebody who cannot be there: the refusal names who is.
 func (h *Host) whoIsAt(ctx context.Context, a ma.Multiaddr) (peer.ID, error) {

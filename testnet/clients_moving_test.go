@@ -57,7 +57,11 @@ func TestMovingTag(t *testing.T) {
 		cfg.Upstream.Instead = map[string]string{"quay.io": registry.host}
 	}).Start().Node(0)
 	name := local(t, n.Addresses().Registry) + "/quay.io/org/app:1"
-	clients := map[string]func() (string, error){"docker": dockerPulls(t, name), "podman": podmanPulls(t, name), "skopeo": skopeoPulls(t, name), "containerd": containerdPulls(t, n)}
+	// In this order, the first to get an old answer never has that image already: it would not pull it.
+	clients := []struct {
+		name string
+		pull func() (string, error)
+	}{{"docker", dockerPulls(t, name)}, {"podman", podmanPulls(t, name)}, {"containerd", containerdPulls(t, n)}, {"skopeo", skopeoPulls(t, name)}}
 	size := 50_000 + mathrand.IntN(1_000_000) // of each version another one, which no client has from before
 	for _, s := range spells() {
 		registry.set(func() {
@@ -66,7 +70,8 @@ func TestMovingTag(t *testing.T) {
 				return !isPush && s.answer != nil && s.answer(w, r)
 			}
 		})
-		for who, pull := range clients {
+		for _, c := range clients {
+			who, pull := c.name, c.pull
 			size++
 			l := testnet.Image{Seed: 1, Blobs: []testnet.Blob{{MediaType: ocispec.MediaTypeImageLayer, Data: tarLayer(t, size, "")}}}.Lay(t)
 			registry.push(l, "1")

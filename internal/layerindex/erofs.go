@@ -1,0 +1,124 @@
+package layerindex
+
+import (
+	"archive/tar"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/erofs/go-erofs"
+)
+
+// WriteEROFS writes the file system into an empty file.
+func (t *Tree) WriteEROFS(out *os.File) error {
+	w := erofs.Create(out)
+	err := w.CopyFrom(source{t}, erofs.MetadataOnly())
+	if err == nil {
+		err = w.Close()
+	}
+	var info fs.FileInfo
+	if err == nil {
+		info, err = out.Stat()
+	}
+	if err == nil {
+		const page = 4096 // a loop device leaves out a part of one at the end
+		err = out.Truncate((info.Size() + page - 1) / page * page)
+	}
+	if err != nil {
+		return fmt.Errorf("writing the file system of a layer: %w", err)
+	}
+	return nil
+}
+
+// source is a tree as the library reads it: an fs.FS whose files say where their bytes are.
+type source struct{ *Tree }
+
+func (source) BlockSize() uint32      { return sector }
+func (s source) DeviceBlocks() uint64 { return uint64(s.size / sector) }
+
+func (s source) Open(name string) (fs.File, error) {
+	f := s.find(name)
+	if f == nil {
+		return nil, fs.ErrNotExist
+	}
+	return f, nil
+}
+
+func (s source) ReadDir(name string) (all []fs.DirEntry, err error) {
+	dir := s.find(name)
+	if dir == nil {
+		return nil, fs.ErrNotExist
+	}
+	for _, base := range slices.Sorted(maps.Keys(dir.children)) {
+		all = append(all, fs.FileInfoToDirEntry(dir.children[base]))
+	}
+	return all, nil
+}
+
+func (s source) ReadLink(name string) (string, error) {
+	f := s.find(name)
+	if f == nil {
+		return "", fs.ErrNotExist
+	}
+	return f.link, nil
+}
+
+func (f *file) Stat() (fs.FileInfo, error) { return f, nil }
+func (f *file) Read([]byte) (int, error)   { return 0, io.EOF }
+func (f *file) Close() error               { return nil }
+func (f *file) Name() string               { return f.base }
+func (f *file) IsDir() bool                { return f.kind == tar.TypeDir }
+func (f *file) ModTime() time.Time         { return time.Unix(int64(f.seconds), int64(f.nanoseconds)) }
+
+func (f *file) Mode() fs.FileMode {
+	return (&tar.Header{Typeflag: f.kind, Mode: int64(f.mode)}).FileInfo().Mode()
+}
+
+func (f *file) Size() int64 {
+	if f.kind != tar.TypeReg {
+		return 0
+	}
+	return int64(f.size)
+}
+
+func (f *file) DataRange() []erofs.DataRange {
+	return []erofs.DataRange{{Offset: int64(f.offset), Size: f.Size()}}
+}
+
+func (f *file) Sys() any {
+	return &erofs.Stat{
+		Mode: f.Mode(), UID: uint32(f.uid), GID: uint32(f.gid), Mtime: f.seconds, MtimeNs: uint32(f.nanoseconds), Xattrs: f.attributes(),
+		Rdev: uint32(f.minor&0xff | f.major<<8 | f.minor&^0xff<<12), // as Linux packs it into 32 bits
+	}
+}
+
+// attributes are the extended ones, in the form in which the library writes them right. It knows the names of ACLs only
+// with a dot at their end. And it puts the place of a file's bytes right after them, where the kernel looks at the next
+// multiple of 8: an attribute without a name, which the kernel does not show, fills the gap.
+func (f *file) attributes() map[string]string {
+	if len(f.xattrs) == 0 && !f.opaque {
+		return nil
+	}
+	const header, entry = 12, 4 // bytes
+	all, size := map[string]string{}, header
+	for key, value := range f.xattrs {
+		if strings.HasPrefix(key, "system.") {
+			all[key+"."], size = value, size+(entry+len(value)+3)/4*4
+		} else {
+			_, name, _ := strings.Cut(key, ".")
+			all[key], size = value, size+(entry+len(name)+len(value)+3)/4*4
+		}
+	}
+	if f.opaque {
+		all["trusted.overlay.opaque"] = "y"
+	}
+	if f.kind == tar.TypeReg && size%8 != 0 {
+		all[""] = ""
+	}
+	return all
+}

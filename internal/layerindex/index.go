@@ -1,0 +1,206 @@
+// Package layerindex lists the files of a layer's tar with the places of their bytes, and makes a file system of
+// that list. With it, a layer can be mounted before its bytes are here.
+//
+// An index is a function of the tar. Numbers are varints, and a text is its length and its bytes:
+//
+//	"dcix" 0x01 SIZE-OF-THE-TAR
+//	TYPE NAME LINK MODE UID GID SECONDS NANOSECONDS MAJOR MINOR SIZE OFFSET COUNT (KEY VALUE)…
+//	…
+//
+// There is one such entry for each header, in the order of the tar. TYPE is tar's type flag, OFFSET is where the
+// bytes of a regular file begin, and the keys and values are its extended attributes.
+//
+// The file system is an EROFS image (https://erofs.docs.kernel.org) without data: its files point into the tar, which
+// the kernel reads as a second device. It is a lower layer for overlayfs, with whiteouts as that wants them.
+package layerindex
+
+import (
+	"archive/tar"
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+)
+
+const magic = "dcix\x01"
+
+// MaxSize bounds an index, in bytes.
+const MaxSize = 64 << 20
+
+// ErrUnfit says that a tar cannot be mounted as it is, or that an index is wrong. Such a layer has to be unpacked.
+var ErrUnfit = errors.New("the layer cannot be mounted")
+
+// entry is one header of a tar.
+type entry struct {
+	kind                 byte
+	name, link           string
+	mode, uid, gid       uint64
+	seconds, nanoseconds uint64
+	major, minor         uint64
+	size, offset         uint64
+	xattrs               map[string]string
+}
+
+func (e *entry) numbers() []*uint64 {
+	return []*uint64{&e.mode, &e.uid, &e.gid, &e.seconds, &e.nanoseconds, &e.major, &e.minor, &e.size, &e.offset}
+}
+
+// Build reads the headers of a tar, and none of its files. [Parse] accepts what it gives.
+func Build(ctx context.Context, f io.ReaderAt, size int64) ([]byte, error) {
+	at := io.NewSectionReader(f, 0, size)
+	entries, err := list(ctx, at, func() int64 { n, _ := at.Seek(0, io.SeekCurrent); return n }) // it never fails
+	if err != nil {
+		return nil, err
+	}
+	return finish(entries, size)
+}
+
+// BuildFrom is [Build] for a tar that can only be read from its beginning to its end.
+func BuildFrom(ctx context.Context, r io.Reader) (index []byte, size int64, err error) {
+	counted := &io.LimitedReader{R: r, N: math.MaxInt64}
+	offset := func() int64 { return math.MaxInt64 - counted.N }
+	entries, err := list(ctx, counted, offset)
+	if err == nil {
+		_, err = io.Copy(io.Discard, counted)
+	}
+	if err == nil {
+		index, err = finish(entries, offset())
+	}
+	return index, offset(), err
+}
+
+// list reads headers. The reader of tars never reads ahead, so offset tells where the bytes of a file begin.
+func list(ctx context.Context, from io.Reader, offset func() int64) (entries []byte, err error) {
+	for r := tar.NewReader(from); len(entries) <= MaxSize; {
+		h, err := r.Next()
+		switch {
+		case ctx.Err() != nil:
+			return nil, context.Cause(ctx)
+		case errors.Is(err, io.EOF):
+			return entries, nil
+		case err != nil && !errors.Is(err, tar.ErrInsecurePath):
+			return nil, fmt.Errorf("%w: reading its tar: %w", ErrUnfit, err)
+		case h.Typeflag != tar.TypeXGlobalHeader:
+			entries = entryOf(h, offset()).appendTo(entries)
+		}
+	}
+	return nil, fmt.Errorf("%w: it has too many files", ErrUnfit)
+}
+
+func finish(entries []byte, size int64) ([]byte, error) {
+	index := append(binary.AppendUvarint([]byte(magic), uint64(size)), entries...)
+	if _, err := Parse(index, size); err != nil {
+		return nil, err
+	}
+	return index, nil
+}
+
+func entryOf(h *tar.Header, offset int64) *entry {
+	e := &entry{
+		kind: h.Typeflag, name: h.Name, link: h.Linkname, mode: uint64(h.Mode & 0o7777), uid: uint64(h.Uid), gid: uint64(h.Gid),
+		seconds: uint64(max(h.ModTime.Unix(), 0)), nanoseconds: uint64(h.ModTime.Nanosecond()), xattrs: map[string]string{},
+	}
+	switch h.Typeflag {
+	case tar.TypeReg:
+		e.size, e.offset = uint64(h.Size), uint64(offset)
+	case tar.TypeChar, tar.TypeBlock:
+		e.major, e.minor = uint64(h.Devmajor), uint64(h.Devminor)
+	}
+	for key, value := range h.PAXRecords {
+		if name, ok := strings.CutPrefix(key, "SCHILY.xattr."); ok {
+			e.xattrs[name] = value
+		} else if strings.HasPrefix(key, "GNU.sparse.") {
+			e.kind = tar.TypeGNUSparse
+		}
+	}
+	return e
+}
+
+func (e *entry) appendTo(b []byte) []byte {
+	b = appendText(appendText(append(b, e.kind), e.name), e.link)
+	for _, n := range e.numbers() {
+		b = binary.AppendUvarint(b, *n)
+	}
+	b = binary.AppendUvarint(b, uint64(len(e.xattrs)))
+	for _, key := range slices.Sorted(maps.Keys(e.xattrs)) {
+		b = appendText(appendText(b, key), e.xattrs[key])
+	}
+	return b
+}
+
+func appendText(b []byte, s string) []byte {
+	return append(binary.AppendUvarint(b, uint64(len(s))), s...)
+}
+
+// Parse checks an index against the size of its tar, within bounded memory. Errors are [ErrUnfit].
+func Parse(index []byte, size int64) (*Tree, error) {
+	rest, ok := bytes.CutPrefix(index, []byte(magic))
+	r := &reader{rest: rest}
+	if !ok || len(index) > MaxSize || size < sector || r.number(math.MaxInt64) != uint64(size) || size > maxTar {
+		return nil, fmt.Errorf("%w: this is not the index of a tar of %d bytes", ErrUnfit, size)
+	}
+	t := newTree(size)
+	for len(r.rest) > 0 {
+		e := r.entry()
+		if r.broken {
+			return nil, fmt.Errorf("%w: its index is damaged, or beyond the limits", ErrUnfit)
+		}
+		if err := t.add(e); err != nil {
+			return nil, fmt.Errorf("%w: %.200q %w", ErrUnfit, e.name, err)
+		}
+	}
+	return t, nil
+}
+
+// reader takes an index apart. After the first thing that is wrong, it gives zeros.
+type reader struct {
+	rest   []byte
+	broken bool
+}
+
+func (r *reader) number(most uint64) uint64 {
+	n, length := binary.Uvarint(r.rest)
+	if length <= 0 || n > most {
+		r.rest, r.broken = nil, true
+		return 0
+	}
+	r.rest = r.rest[length:]
+	return n
+}
+
+func (r *reader) text(most int) string {
+	n := int(r.number(uint64(most)))
+	if n > len(r.rest) {
+		r.rest, r.broken = nil, true
+		return ""
+	}
+	s := string(r.rest[:n])
+	r.rest = r.rest[n:]
+	return s
+}
+
+func (r *reader) entry() *entry {
+	e := &entry{kind: r.rest[0]}
+	r.rest = r.rest[1:]
+	e.name, e.link = r.text(maxPath), r.text(maxPath)
+	most := []uint64{0o7777, math.MaxUint32, math.MaxUint32, 1 << 40, 999_999_999, 1<<12 - 1, 1<<20 - 1, maxTar, maxTar}
+	for i, n := range e.numbers() {
+		*n = r.number(most[i])
+	}
+	left := maxXattrs
+	for range r.number(maxXattrCount) {
+		if e.xattrs == nil {
+			e.xattrs = map[string]string{}
+		}
+		key := r.text(maxName)
+		e.xattrs[key] = r.text(left)
+		left -= len(e.xattrs[key])
+	}
+	return e
+}

@@ -1,0 +1,179 @@
+package layerindex
+
+import (
+	"archive/tar"
+	"errors"
+	"maps"
+	"path"
+	"strings"
+)
+
+const (
+	// sector is the block size of the file system, and that of tar.
+	sector = 512
+	// maxTar is where a device with such blocks ends.
+	maxTar = 1<<32*sector - sector
+	// maxFiles bounds the files and directories of a layer, and maxPaths the bytes of all their paths.
+	maxFiles = 500_000
+	maxPaths = 64 << 20
+	// maxPath and maxName are Linux's bounds.
+	maxPath, maxName = 4095, 255
+	// A file has at most maxXattrCount extended attributes, whose values have maxXattrs bytes together. All files
+	// have maxAllXattrs attributes, and MaxSize bytes of them.
+	maxXattrCount, maxXattrs, maxAllXattrs = 64, 32 << 10, 500_000
+)
+
+// The names by which a layer deletes what lower layers have (OCI image specification, layer.md).
+const (
+	whiteout = ".wh."
+	opaque   = whiteout + whiteout + ".opq"
+)
+
+// Tree is the files of a layer, as they are after its tar was unpacked.
+type Tree struct {
+	root *file
+	size int64 // of the tar
+
+	files, paths, xattrs, xattrBytes int // so far
+}
+
+type file struct {
+	*entry
+	base     string
+	children map[string]*file // of a directory
+	opaque   bool             // a directory that hides the lower ones of its name
+	deleted  bool             // a whiteout
+}
+
+// implied is the header of a directory that has none.
+var implied = &entry{kind: tar.TypeDir, mode: 0o755}
+
+func newTree(size int64) *Tree { return &Tree{root: &file{entry: implied, base: "."}, size: size} }
+
+// add does what unpacking an entry would. It refuses what a mount could show in another way than that.
+func (t *Tree) add(e *entry) error {
+	name := path.Clean("/" + e.name)
+	if strings.ContainsRune(name+e.link, 0) {
+		return errors.New("has a name that Linux does not allow")
+	}
+	if name == "/" {
+		if e.kind != tar.TypeDir {
+			return errors.New("is not a directory")
+		}
+		t.root.entry = e
+		return t.check(e)
+	}
+	parent, base := path.Split(name)
+	dir, err := t.directory(parent)
+	if err != nil {
+		return err
+	}
+	f := &file{entry: e, base: base}
+	switch gone, deletes := strings.CutPrefix(base, whiteout); {
+	case base == opaque:
+		dir.opaque = true
+		return nil
+	case deletes && (gone == "" || gone == "." || gone == ".." || strings.HasPrefix(gone, whiteout) || dir.children[gone] != nil):
+		return errors.New("deletes what cannot be deleted")
+	case deletes:
+		f.base, f.deleted, f.entry = gone, true, &entry{kind: tar.TypeChar}
+	case e.kind == tar.TypeLink:
+		target := t.find(e.link)
+		if target == nil || target.kind == tar.TypeDir || target.deleted {
+			return errors.New("is a hard link to no file of this layer")
+		}
+		f.entry = target.entry
+	}
+	if err := t.check(f.entry); err != nil {
+		return err
+	}
+	switch old := dir.children[f.base]; {
+	case old != nil && old.deleted:
+		return errors.New("is both deleted and added")
+	case old != nil && old.kind == tar.TypeDir && f.kind == tar.TypeDir:
+		old.entry = e
+		return nil
+	}
+	return t.put(dir, f, len(name))
+}
+
+// check refuses an entry that the file system cannot have, and drops the attributes that unpacking drops.
+func (t *Tree) check(e *entry) error {
+	switch e.kind {
+	case tar.TypeReg:
+		end := (e.offset + e.size + sector - 1) / sector * sector
+		if e.offset%sector != 0 || e.size > 0 && end > uint64(t.size) {
+			return errors.New("lies outside of the tar's blocks")
+		}
+	case tar.TypeSymlink:
+		if e.link == "" {
+			return errors.New("is a link to nowhere")
+		}
+	case tar.TypeDir, tar.TypeChar, tar.TypeBlock, tar.TypeFifo:
+	case tar.TypeGNUSparse:
+		return errors.New("is a sparse file")
+	default:
+		return errors.New("is of an unknown type")
+	}
+	for key, value := range e.xattrs {
+		if strings.HasPrefix(key, "trusted.") { // overlayfs would obey them
+			return errors.New("has an attribute that only root may set")
+		}
+		t.xattrs, t.xattrBytes = t.xattrs+1, t.xattrBytes+len(key)+len(value)
+	}
+	maps.DeleteFunc(e.xattrs, func(key, _ string) bool {
+		space, name, _ := strings.Cut(key, ".")
+		isKnown := space == "user" || space == "security" && name != "selinux" || key == "system.posix_acl_access" || key == "system.posix_acl_default"
+		return !isKnown || name == "" || strings.ContainsRune(key, 0)
+	})
+	if t.xattrs > maxAllXattrs || t.xattrBytes > MaxSize {
+		return errors.New("is one file with attributes too many")
+	}
+	return nil
+}
+
+func (t *Tree) put(dir, f *file, pathLength int) error {
+	if t.files, t.paths = t.files+1, t.paths+pathLength; t.files > maxFiles || t.paths > maxPaths {
+		return errors.New("is one file too many")
+	}
+	if len(f.base) > maxName {
+		return errors.New("has a name that is too long")
+	}
+	if dir.children == nil {
+		dir.children = map[string]*file{}
+	}
+	dir.children[f.base] = f
+	return nil
+}
+
+// directory finds a directory by its clean path, and makes what is missing of it.
+func (t *Tree) directory(name string) (*file, error) {
+	dir, length := t.root, 0
+	for base := range strings.FieldsFuncSeq(name, isSlash) {
+		next := dir.children[base]
+		if length += len(base) + 1; next == nil {
+			next = &file{entry: implied, base: base}
+			if err := t.put(dir, next, length); err != nil {
+				return nil, err
+			}
+		}
+		if next.kind != tar.TypeDir || strings.HasPrefix(base, whiteout) {
+			return nil, errors.New("is below something that is not a directory")
+		}
+		dir = next
+	}
+	return dir, nil
+}
+
+func isSlash(r rune) bool { return r == '/' }
+
+// find follows no links; nil: there is no such file.
+func (t *Tree) find(name string) *file {
+	f := t.root
+	for base := range strings.FieldsFuncSeq(path.Clean("/"+name), isSlash) {
+		if f = f.children[base]; f == nil {
+			return nil
+		}
+	}
+	return f
+}

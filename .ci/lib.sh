@@ -81,6 +81,19 @@ exactly() {
 # skipped_in PACKAGE lists the tests of a package that were skipped by an ordinary user, from $DOCKCHAIN_SKIPPED.
 skipped_in() { awk -v package="$1" '$1 == package { print $2 }' "$DOCKCHAIN_SKIPPED" | sort -u; }
 
+# not_rare leaves out the tests of .ci/rare, and rare_today PACKAGE lists those of them whose subject has changed.
+not_rare() { sed 's|/.*||' | sort -u | { grep -vxFf <(awk '!/^#/ { print $2 }' .ci/rare) || true; }; }
+rare_today() {
+	local package test paths
+	while read -r package test paths; do
+		# shellcheck disable=SC2086 # there are several
+		if [ "$package" = "$1" ] && changed $paths; then echo "$test"; fi
+	done <.ci/rare
+}
+
+# roomy runs compilers or linters with more memory, so that they collect their garbage less often.
+roomy() { GOGC=400 GOMEMLIMIT=2GiB "$@"; }
+
 # scripts_by_machine lists the scripts of the command's tests that do more where Docker or other clients are.
 scripts_by_machine() {
 	grep -lE '\[!?(docker|root|client:)' cmd/dockchain/testdata/script/*.txtar | sed -E 's|.*/(.*)\.txtar|\1|'

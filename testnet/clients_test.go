@@ -39,6 +39,7 @@ func newClient(t *testing.T, name string, args ...string) client {
 // toolClient builds a program of the module testnet/clients.
 func toolClient(t *testing.T, name, pkg string) client {
 	t.Helper()
+	needs.Tool(t, name)
 	cmd := exec.CommandContext(t.Context(), "go", "tool", "-n", pkg) // it stays in the build cache
 	cmd.Dir, cmd.Env = "clients", append(os.Environ(), "CGO_ENABLED=0")
 	var said bytes.Buffer

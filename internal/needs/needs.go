@@ -31,6 +31,14 @@ func Missing(t testing.TB, why ...any) {
 	skip(t, "DOCKCHAIN_REQUIRE_CLIENTS", why)
 }
 
+// Tool skips a test that would first build a program of others, which takes a minute, unless clients are required.
+func Tool(t testing.TB, name string) {
+	t.Helper()
+	if os.Getenv("DOCKCHAIN_REQUIRE_CLIENTS") != "1" {
+		Missing(t, name+" is built only with DOCKCHAIN_REQUIRE_CLIENTS=1")
+	}
+}
+
 // Docker skips a test, because no Docker Engine answers.
 func Docker(t testing.TB, why ...any) {
 	t.Helper()

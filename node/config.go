@@ -189,6 +189,8 @@ type Config struct {
 
 	// Storage says what is kept on the disk. Its fields say their defaults.
 	Storage Storage
+	// Early says when podman starts images before their layers are here.
+	Early EarlyConfig
 	// NoLoader leaves it to another program to load followed images into Docker. Default false.
 	NoLoader bool
 	// FindDocker finds the Engine that gets them. Default: that of the docker command, or else podman's service.

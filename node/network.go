@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
+	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/node/internal/domains"
+	"github.com/dockchains/dockchain/node/internal/early"
 	"github.com/dockchains/dockchain/node/internal/logs"
 	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/p2p"
@@ -75,16 +78,44 @@ func (a around) OpenStream(ctx context.Context, p peer.ID) (net.Conn, error) {
 	return a.n.swarm.OpenBeside(ctx, p.String())
 }
 
-// giveBeside hands a stream that is about no torrent to the exchange.
+// giveBeside hands a stream that is about no torrent to whom its first byte says.
 func (n *Node) giveBeside(x *exchange.Exchange) func(from string, c net.Conn) {
 	return func(from string, c net.Conn) {
 		p, err := peer.Decode(from)
-		if err != nil {
-			_ = c.Close()
-			return
+		first := make([]byte, 1)
+		if err == nil {
+			err = c.SetReadDeadline(time.Now().Add(firstByteWithin))
 		}
-		x.GiveNeighbour(context.Background(), p, c)
+		if err == nil {
+			_, err = io.ReadFull(c, first)
+		}
+		switch {
+		case err != nil:
+			_ = c.Close()
+		case first[0] == early.Greeting:
+			n.early.Give(p, c)
+		default:
+			x.GiveNeighbour(context.Background(), p, &unread{c, first})
+		}
 	}
+}
+
+// firstByteWithin is how long a peer may take to say what it opened a stream for.
+const firstByteWithin = 10 * time.Second
+
+// unread is a connection with bytes that were read from it too soon.
+type unread struct {
+	net.Conn
+	first []byte
+}
+
+func (u *unread) Read(b []byte) (int, error) {
+	if len(u.first) == 0 {
+		return u.Conn.Read(b)
+	}
+	n := copy(b, u.first)
+	u.first = u.first[n:]
+	return n, nil
 }
 
 // copies are the nodes with this node's key as the exchange sees them.

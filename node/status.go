@@ -168,7 +168,7 @@ func (n *Node) metrics() http.Handler {
 	reg.MustRegister(storageMetrics{n.exchange.StorageFigures})
 	rooms := n.exchange.Rooms()
 	reg.MustRegister(pullMetrics{n.cfg.Version, rooms.Transfers.PullList.Ended, n.rateLimits, rooms.Tags.Away})
-	reg.MustRegister(newsMetrics{n.news})
+	reg.MustRegister(newsMetrics{n.news}, mountMetrics{n.early})
 	reg.MustRegister(savingsMetrics{n.exchange.SavingsSince})
 	n.measureForwarding(reg)
 	if n.host == nil {

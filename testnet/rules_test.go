@@ -33,7 +33,7 @@ func andSwarm(may []string) []string { return append(may, "p2p/swarm") }
 
 // doors adds the rooms of the exchange, whose narrow interfaces and documents the doors use.
 func doors(may ...string) []string {
-	for _, name := range []string{"answers", "domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "news", "journalcopies"} {
+	for _, name := range []string{"answers", "domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "early", "news", "journalcopies"} {
 		may = append(may, "node/internal/"+name)
 	}
 	return may
@@ -51,6 +51,8 @@ var rooms = []room{
 	{"internal/nightly", 0, "whether tests try everything, or only a sample", nil},
 	{"internal/amounts", 0, "writes sizes and times for people", nil},
 	{"internal/diskspace", 0, "how much room a file system has", nil},
+	{"internal/gzipat", 0, "reads what a gzip file unpacks to from any place on", nil},
+	{"internal/layerindex", 0, "lists the files in a layer's tar, and writes an EROFS image of that list", nil},
 	{"typed", 0, "forgiving parsers for what people type and save: words, sizes, times, addresses, text files", nil},
 	{"reputation", 0, "turns observations of peers into scores; pure, clock injected", []string{"internal/amounts"}},
 	{"reputation/runs", 0, "how images ran: events, kinds of ends, standing; pure", nil},
@@ -85,10 +87,11 @@ var rooms = []room{
 	{"node/internal/peers", 3, "requests to other nodes: wire format, effects on their reputation", andSwarm(on("domains", "problem"))},
 	{"node/internal/transfers", 3, "transfers that several clients wait for; lists of fetches and pulls, and the bytes that registries did not have to send", andSwarm(on("domains", "problem"))},
 	{"node/internal/logs", 3, "logs of all authors: verdict, names, quotas, gossip, forks, witnesses, and signing for this node's author", on("domains", "problem", "peers", "transfers")},
-	{"node/internal/images", 3, "images on this node: publish, fetch, seed, load, and the documents attached to them", append(andSwarm(on("domains", "problem", "peers", "transfers", "logs")), "node/chunks", "p2p/press")},
+	{"node/internal/images", 3, "images on this node: publish, fetch, seed, load, and the documents attached to them", append(andSwarm(on("domains", "problem", "peers", "transfers", "logs")), "node/chunks", "p2p/press", "internal/layerindex", "internal/gzipat", "internal/durable")},
 	{"node/internal/mirror", 3, "images of other registries: tags, neighbours, sites, signatures, sharing", andSwarm(on("domains", "problem", "peers", "transfers", "logs", "images"))},
 	{"node/internal/rules", 3, "whether the user's rules allow an image; the standing of images", on("domains", "problem", "peers", "transfers", "logs", "images", "mirror")},
 	{"node/internal/keeping", 3, "what stays on the disk: pins, garbage collection, background fetches, space lent to others; which followed images Docker gets", on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules")},
+	{"node/internal/early", 3, "lets podman run an image before its layers are here: which layers are mounted, and the pieces that containers wait for", append(on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules"), "p2p/swarm", "internal/gzipat", "internal/layerindex")},
 	{"node/internal/news", 3, "news of the images on this machine: revoked, frozen, newer, moved", append(on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping"), "node/journal")},
 	{"node/internal/answers", 3, "answers that concern several rooms: searches, status, repositories, statistics, events", on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "news")},
 	{"node/internal/roomtest", 3, "stores and authors for the tests of these rooms", on("domains")},
@@ -105,12 +108,13 @@ var rooms = []room{
 	{"node/archive", 4, "signed archives of images: save and sign, check and load", []string{"ledger", "node/people", "node/image", "node/transport", "node/engine", "node/gpg", "typed"}},
 	{"node/notify", 4, "registry notifications in and out, statistics", doors("node/kv", "typed")},
 	{"internal/loader", 5, "has Docker pull the images that a node follows; can run apart from the node", []string{"node/api", "node/engine", "internal/diskspace"}},
+	{"internal/mounts", 5, "the service that mounts layers for podman, as root: FUSE, loop devices, EROFS", []string{"node/api", "p2p/swarm/metainfo", "internal/layerindex", "internal/durable"}},
 	{"node", 5, "Config, New, Run, Close: wiring only", doors(
 		"ledger", "reputation", "p2p", "p2p/swarm", "index", "node/image", "node/blobs", "node/kv", "node/internal/clock", "node/transport", "node/lent", "node/store",
 		"node/exchange", "node/journal", "node/registry", "node/api", "node/web", "node/engine", "node/notify", "node/upstream", "node/bandwidth", "node/backup", "typed", "p2p/reach", "internal/loader",
 	)},
 	// quickstart runs the image that it loaded; a source is split as the node splits it.
-	{"cmd/dockchain", 6, "the command; all but `run` are clients of the API", []string{"node", "node/api", "node/archive", "node/backup", "node/engine", "node/gpg", "node/lent", "node/transport", "node/people", "node/upstream", "typed", "internal/loader", "internal/diskspace"}},
+	{"cmd/dockchain", 6, "the command; all but `run` are clients of the API", []string{"node", "node/api", "node/archive", "node/backup", "node/engine", "node/gpg", "node/lent", "node/transport", "node/people", "node/upstream", "typed", "internal/loader", "internal/mounts", "internal/diskspace"}},
 	{"cmd/release", 6, "release files: programs, packages, checksums", nil},
 	// The harness plays every part, the hostile ones too.
 	{"testnet/harness", 6, "real nodes for tests, and hostile ones", []string{

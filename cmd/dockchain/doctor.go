@@ -68,7 +68,7 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 	c := o.node
 	p := &doctor.Patient{
 		Home: g.home, Policy: c.Policy, ConfigErr: g.configErr, Samples: samples, Room: doctor.Room, Now: time.Now, OpenEngine: openEngine,
-		Clients: g.clients(), Installed: doctor.Installed,
+		Clients: g.clients(), Installed: doctor.Installed, StartsEarly: isThere(setup.UnitOf("/")),
 		Listeners: map[string]string{"registry": c.Registry, "mirror": c.Mirror, "api": c.API, "bittorrent": c.BitTorrent, "peer": peerPort(c.Peer)},
 	}
 	if g.asksService {

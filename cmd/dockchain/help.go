@@ -26,7 +26,7 @@ func commandHeadings() []heading {
 		under("Images and repositories", "images rm fetches preheat show standing load save share unshare pin unpin repo pulls news stats events journal setup"),
 		under("Authors", "trust alias author revoke endorse attest vouch judgement transfer accept"),
 		under("Logs and witnesses", "ledger witness"),
-		under("The node", "stop top peers limits gc index backup restore loader"),
+		under("The node", "stop top peers limits gc index backup restore loader mounts"),
 		under("This program", "completion man help version"),
 	}
 }
@@ -44,7 +44,7 @@ func runHeadings() []heading {
 		under("Notifications of other registries", "events events-cert events-key events-token-file"),
 		under("Journal of this machine", "watch-docker journal-keep journal-size journal-copy journal-copies-of"),
 		under("News of your images", "news"),
-		under("Storage", "keep-free keep-seeders lend share-room follow-every loader check-every gc-every gc-grace gc-settle gc-untagged"),
+		under("Storage", "keep-free keep-seeders lend share-room follow-every loader early-holders check-every gc-every gc-grace gc-settle gc-untagged"),
 		under("Bandwidth", "class-limit lan-limited"),
 		under("Trust and witnesses", "offline-tags witness-policy require-witnesses witness-max-age work"),
 		under("Limits on others", "limit-peer-entries limit-peer-bytes limit-peer-authors limit-peer-evidence limit-author-entries"+

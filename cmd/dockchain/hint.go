@@ -7,6 +7,7 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
+	"github.com/dockchains/dockchain/internal/mounts"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/archive"
@@ -105,6 +106,9 @@ func hints() []nextStep {
 		{errNoNode, "dockchain run --serve 10.0.0.0/8 on the node's machine lets all machines of that range pull; without --node, setup uses a node on this machine"},
 		{setup.ErrBuildersAskOthers, "run it without --strict: builders then ask the node first"},
 		{setup.ErrNotHeld, "docker pull localhost:5000/docker.io/library/debian keeps to your rules; dockchain setup docker makes the node a mirror all the same. For --strict, \"features\": {\"containerd-snapshotter\": true} in daemon.json changes the store, which hides the images of the other one"},
+		{setup.ErrOtherDriver, "nothing was changed; dockchain setup podman, without --early, works with every driver"},
+		{mounts.ErrCannot, "nothing was changed; dockchain setup podman, without --early, works everywhere"},
+		{mounts.ErrInUse, "remove these with sudo podman rm and sudo podman rmi, and run the same command again; nothing was changed"},
 		{setup.ErrOthersData, "choose another directory, or give that one to the user: chown -R"},
 		{setup.ErrNothing, "dockchain setup --help lists the files; their content was written by somebody else"},
 		{setup.ErrBadAddress, "name the node's listeners with --registry HOST:PORT and --mirror HOST:PORT, and other registries with --host quay.io"},

@@ -29,8 +29,7 @@ func newLoaderCommand(g *global) *cobra.Command {
 Access to Docker equals root, so the packaged node does not have it. The service dockchain-load runs
 this command instead, without a network. It asks the node which images Docker should pull, and refuses
 all names that are not in the node's own registry. A node that you run yourself needs no loader.`,
-		Example: `  sudo systemctl enable --now dockchain-load
-  dockchain loader --socket /run/dockchain/api.sock`,
+		Example: `  dockchain loader --socket /run/dockchain/api.sock`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			g.readServiceConfig(cmd)

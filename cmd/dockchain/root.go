@@ -69,7 +69,7 @@ them from anyone who has them. Every image is verified before it is accepted.`,
 		newVerifyCommand(g), newShowCommand(g), newAliasCommand(g), newTrustCommand(g), newStatusCommand(g), newPeersCommand(g),
 		newIndexCommand(g), newLedgerCommand(g), newAuthorCommand(g), newRevokeCommand(g), newEndorseCommand(g), newAttestCommand(g), newVouchCommand(g), newJudgementCommand(g), newStandingCommand(g), newTransferCommand(g), newAcceptCommand(g), newWitnessCommand(g), newSetupCommand(g), newDoctorCommand(g), newVersionCommand(g), newManCommand(g), newAllTopic(), newExitCodesTopic(), newEnvironmentTopic(), newQuotasTopic(), newOutputTopic(),
 		newLimitsCommand(g), newStatsCommand(g), newEventsCommand(g), newPullsCommand(g), newNewsCommand(g), newFetchesCommand(g), newPreheatCommand(g), newImagesCommand(g), newRemoveCommand(g), newRepoCommand(g), newNotificationsTopic(), newRegistryTopic(), newBitTorrentTopic(),
-		newWebCommand(g), newTopCommand(g), newJournalCommand(g), newShareCommand(g), newUnshareCommand(g), newPinCommand(g), newUnpinCommand(g), newLoaderCommand(g), newGCCommand(g), newLoadCommand(g), newSaveCommand(g), newBackupCommand(g), newRestoreCommand(g),
+		newWebCommand(g), newTopCommand(g), newJournalCommand(g), newShareCommand(g), newUnshareCommand(g), newPinCommand(g), newUnpinCommand(g), newLoaderCommand(g), newMountsCommand(g), newGCCommand(g), newLoadCommand(g), newSaveCommand(g), newBackupCommand(g), newRestoreCommand(g),
 	)
 	for _, c := range root.Commands() {
 		if c.Name() != "publish" && c.Name() != "attest" && c.Name() != "load" && c.Name() != "save" && c.Name() != "man" && c.Name() != "backup" && c.Name() != "restore" && c.ValidArgs == nil && c.ValidArgsFunction == nil { // whose argument may be a path

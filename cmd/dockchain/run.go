@@ -90,6 +90,7 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&c.Site.Name, "site", "", "`name`: site whose members share images pulled from registries, or off (default: the local network)")
 	f.StringVar(&c.Site.SecretFile, "site-secret", "", "`file`: secret shared by the members of --site")
 	f.Var((*spanOrNever)(&c.Site.LoginValid), "login-valid", "`time`: how long members of the site exchange an image behind a login while its registry is down, or 0 (default 24h)")
+	f.IntVar(&c.Early.Holders, "early-holders", 2, "`number`: nodes that must have an image before podman starts it early")
 	f.BoolVar(&o.loader, "loader", true, "load followed images into Docker; false leaves that to dockchain loader")
 	f.BoolVar(&o.preheat, "accept-preheat", true, "fetch images that members of the site ask for with dockchain preheat")
 	f.StringVar(&c.Registry, "registry", c.Registry, "`address`: registry for docker push and pull")

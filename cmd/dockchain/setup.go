@@ -19,8 +19,8 @@ import (
 
 type setupOptions struct {
 	setup.Options
-	print, undo, watch bool
-	remote             string // the node is on another machine
+	print, undo, watch, early bool
+	remote                    string // the node is on another machine
 }
 
 func newSetupCommand(g *global) *cobra.Command {
@@ -65,6 +65,10 @@ With --watch the command keeps running, and containerd asks the node only while 
 own, containerd skips a node that is down, but waits for one that hangs. At the end the hosts.toml
 files are restored, except with --strict.
 
+With --early, podman starts large images of authors before their layers are downloaded. This adds a
+store to /etc/containers/storage.conf, and installs the service dockchain-mounts. It needs Linux 6.4 or
+later with EROFS, and podman as root.
+
 --undo removes exactly what was written, whatever else has changed since. If nothing was written,
 it says so. Copies of the original files are kept below /etc/dockchain/setup or
 ~/.config/dockchain/setup.`,
@@ -73,11 +77,15 @@ it says so. Copies of the original files are kept below /etc/dockchain/setup or
   dockchain setup containerd --watch
   dockchain setup podman --host quay.io --host ghcr.io
   dockchain setup podman --strict
+  dockchain setup podman --early
   dockchain setup docker --node 10.0.3.7
   dockchain setup docker --undo`,
 		Args:      cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs),
 		ValidArgs: setup.Clients(),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if o.early && (args[0] != "podman" || o.watch || o.remote != "") {
+				return &usageError{err: errors.New("--early is for podman, with a node on this machine"), command: "dockchain setup"}
+			}
 			var notes []string
 			if o.remote == "" {
 				notes = o.askNode(cmd.Context(), g, cmd.Flags().Changed)
@@ -87,7 +95,7 @@ it says so. Copies of the original files are kept below /etc/dockchain/setup or
 			if o.watch {
 				return watchSetup(cmd.Context(), g, args[0], o)
 			}
-			return runSetup(g, args[0], o, notes)
+			return runSetup(cmd.Context(), g, args[0], o, notes)
 		},
 	}
 	f := cmd.Flags()
@@ -96,6 +104,7 @@ it says so. Copies of the original files are kept below /etc/dockchain/setup or
 	f.StringVar(&o.Mirror, "mirror", o.Mirror, "`address`: the node's mirror of docker.io; a running node tells it")
 	f.StringArrayVar(&o.Hosts, "host", o.Hosts, "`registry`: registry to pull from through the node; repeatable")
 	f.BoolVar(&o.Strict, "strict", false, "make the node the only source, so that images it rejects cannot be pulled elsewhere")
+	f.BoolVar(&o.early, "early", false, "start images before their layers are downloaded (podman)")
 	f.BoolVar(&o.print, "print", false, "only print what would change")
 	f.BoolVar(&o.undo, "undo", false, "undo the setup")
 	f.BoolVar(&o.watch, "watch", false, "keep running, and bypass the node while it does not answer (containerd)")
@@ -126,13 +135,28 @@ func watchSetup(ctx context.Context, g *global, client string, o *setupOptions) 
 	return w.Run(ctx)
 }
 
-func runSetup(g *global, client string, o *setupOptions, notes []string) error {
+func runSetup(ctx context.Context, g *global, client string, o *setupOptions, notes []string) error {
 	root, err := filepath.Abs(o.Root)
 	if err != nil {
 		return err
 	}
 	o.Root, o.Look = root, exec.LookPath
-	p, err := planSetup(g.surroundings(), client, o)
+	if o.early && !o.undo {
+		return setupEarly(ctx, g, o, notes)
+	}
+	var early []setup.File
+	if o.undo && client == "podman" && (o.early || os.Geteuid() == 0) {
+		if early, err = undoEarly(ctx, o); err != nil {
+			return err
+		}
+	}
+	p, err := setup.Plan{}, setup.ErrNothing
+	if !o.early {
+		p, err = planSetup(g.surroundings(), client, o)
+	}
+	if len(early) > 0 && errors.Is(err, setup.ErrNothing) {
+		return g.ui.print(setupView(setup.Plan{Client: client, Files: early, Next: "nothing: podman downloads images before it starts them"}, o.print))
+	}
 	if o.undo && errors.Is(err, setup.ErrNothing) { // as is wanted: whoever repeats it has no error
 		p = setup.Plan{Client: client, Files: []setup.File{}, Next: "nothing to undo: " + client + " was not set up here"}
 		return g.ui.print(view{value: p, list: []any{}, lines: []string{p.Next}})
@@ -148,6 +172,7 @@ func runSetup(g *global, client string, o *setupOptions, notes []string) error {
 			return err
 		}
 	}
+	p.Files = append(p.Files, early...)
 	return g.ui.print(setupView(p, o.print))
 }
 

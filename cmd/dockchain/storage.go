@@ -17,18 +17,19 @@ import (
 // storageConfig is the table [storage] of the configuration file: what is kept on
 // the disk. Sizes are numbers, or texts as "10GB".
 type storageConfig struct {
-	Quota       any     `toml:"quota"`
-	KeepFree    any     `toml:"keep_free"`
-	GCEvery     *string `toml:"gc_every"`
-	GCGrace     *string `toml:"gc_grace"`
-	GCSettle    *string `toml:"gc_settle"`
-	GCUntagged  *bool   `toml:"gc_untagged"`
-	KeepSeeders *int    `toml:"keep_seeders"`
-	CheckEvery  *string `toml:"check_every"`
-	FollowEvery *string `toml:"follow_every"`
-	Loader      *bool   `toml:"loader"`
-	Lend        any     `toml:"lend"`
-	ShareRoom   any     `toml:"share_room"`
+	Quota        any     `toml:"quota"`
+	KeepFree     any     `toml:"keep_free"`
+	GCEvery      *string `toml:"gc_every"`
+	GCGrace      *string `toml:"gc_grace"`
+	GCSettle     *string `toml:"gc_settle"`
+	GCUntagged   *bool   `toml:"gc_untagged"`
+	KeepSeeders  *int    `toml:"keep_seeders"`
+	CheckEvery   *string `toml:"check_every"`
+	FollowEvery  *string `toml:"follow_every"`
+	Loader       *bool   `toml:"loader"`
+	EarlyHolders *int    `toml:"early_holders"`
+	Lend         any     `toml:"lend"`
+	ShareRoom    any     `toml:"share_room"`
 }
 
 // settings are those with a flag, which is called otherwise where the table's name
@@ -67,6 +68,7 @@ func (c storageConfig) settings() []setting {
 		{"check_every", text(c.CheckEvery)},
 		{"follow_every", text(c.FollowEvery)},
 		{"loader", text(c.Loader)},
+		{"early_holders", text(c.EarlyHolders)},
 		{"lend", text(c.Lend)},
 		{"share_room", text(c.ShareRoom)},
 	}

@@ -252,6 +252,9 @@ func TestOutputTopicIsComplete(t *testing.T) {
 		if name == "gc-dry" {
 			told = sections["gc"]
 		}
+		if name == "pin-ls-docker" {
+			told = sections["pin-ls"]
+		}
 		if name == "events-dead" {
 			told = sections["events-odd"]
 		}

@@ -54,6 +54,7 @@ type Options struct {
 	Fetches    Fetches      // nil: /api/v1/fetches is not found
 	Preheating Preheating   // nil: /api/v1/preheat is not found
 	Loads      Loads        // nil: /api/v1/loads/ is not found
+	Mounts     Mounts       // nil: /api/v1/mounts is not found
 	Readmes    Readmes      // nil: /api/v1/readme is not found
 	Journal    Journal      // nil: /api/v1/journal is not found
 	Shares     Shares       // nil: /api/v1/shares is not found
@@ -139,6 +140,7 @@ func (s *server) router() *router {
 	s.fetches(mux)
 	s.preheating(mux)
 	s.loads(mux)
+	s.mounts(mux)
 	s.stock(mux)
 	s.remover(mux)
 	s.fullNames(mux)

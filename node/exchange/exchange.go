@@ -203,7 +203,7 @@ func (x *Exchange) takeStock(ctx context.Context) error {
 	}
 	x.rooms.Catalog.OnEntries(
 		x.rooms.Logsync.NoteHeads, x.rooms.Quotas.NoteStored, x.rooms.Logsync.NoteVouches,
-		quiet(x.rooms.Witnesses.NoteGrowth), quiet(x.rooms.Seeding.NoteStanding), quiet(x.rooms.Pins.NoteFollowed), quiet(x.rooms.Approval.NoteStatements), quiet(x.rooms.Readmes.NoteStatements), quiet(x.rooms.Standing.NoteStatements),
+		quiet(x.rooms.Witnesses.NoteGrowth), quiet(x.rooms.Seeding.NoteStanding), quiet(x.rooms.Pins.NoteFollowed), quiet(x.rooms.Approval.NoteStatements), quiet(x.rooms.Documents.NoteStatements), quiet(x.rooms.Standing.NoteStatements),
 	)
 	if err := x.rooms.Logsync.LearnVouches(ctx, ""); err != nil {
 		return err
@@ -272,7 +272,7 @@ func (x *Exchange) Run(ctx context.Context) error {
 	x.rooms.Pullthrough.Stop()
 	x.rooms.Signatures.Stop()
 	x.rooms.Approval.Stop()
-	x.rooms.Readmes.Stop()
+	x.rooms.Documents.Stop()
 	wg.Wait()
 	x.rooms.Transfers.StoreAll()
 	x.rooms.Site.StoreShared()

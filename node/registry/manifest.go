@@ -124,6 +124,9 @@ func (r *Registry) pull(x *exchanged, ref reference) (found, error) {
 		r.vain.note(x.req, err, r.Now())
 		return found{}, err
 	}
+	if err := r.prepare(x, got.Root); err != nil {
+		return found{}, err
+	}
 	if old := got.Old(); old != "" {
 		x.w.Header().Set("Warning", fmt.Sprintf("299 - %q", old))
 	}

@@ -62,6 +62,8 @@ type Config struct {
 	Observer  Observer // nil: nobody
 	// Guests are clients that other registries give nothing by this node's logins; nil: nobody is one.
 	Guests Guests
+	// Starter lets podman on this machine start images early; nil: nobody does.
+	Starter Starter
 	// IsOwn tells whether a host, as names of images begin with, is this registry; nil: those
 	// that clients reach it by.
 	IsOwn func(host string) bool

@@ -37,6 +37,9 @@ func (s *Swarm) OpenBeside(ctx context.Context, peer string) (net.Conn, error) {
 	return c, c.SetDeadline(time.Time{})
 }
 
+// Ban has nothing more taken from a peer of ours that sent wrong bytes over such a stream.
+func (s *Swarm) Ban(peer string) { s.ban(peer) }
+
 // hear reads how a stream begins.
 func (s *Swarm) hear(v *visit) (magic [len(preambleMagic)]byte, err error) {
 	if err := v.SetDeadline(time.Now().Add(greetTimeout)); err != nil {

@@ -276,6 +276,7 @@ func (f *fetch) start(ctx context.Context, l *metainfo.Layout) (*partial, error)
 		return nil, err
 	}
 	p.behind.whole = f.s.hashing.add
+	p.believe(f.job.Verified)
 	p.setMissing(f.job.Missing)
 	p.blame = f.blame
 	p.verified = f.progressed

@@ -69,6 +69,9 @@ type Job struct {
 	// it had of it, in order: peers of ours are asked for those bytes alone. What was copied is
 	// verified. Nil: it is not known, and every piece that is not right is asked for whole.
 	Missing []Extent
+	// Verified is Result.Have of an earlier fetch of this job, if nothing but right bytes was written to
+	// Partial since. These pieces are not hashed again.
+	Verified []Extent
 
 	// Peers are ids for Config.Dial, best first.
 	Peers []string

@@ -99,6 +99,21 @@ func openPartial(path string, l *metainfo.Layout, failed func(error)) (_ *partia
 	return p, nil
 }
 
+// believe takes pieces for verified that are in the file. The last one is hashed all the same: that gives the digest.
+func (p *partial) believe(verified []Extent) {
+	length := p.layout.PieceLength
+	for _, e := range verified {
+		for i := (max(e.From, 0) + length - 1) / length; (i+1)*length <= e.To && i < int64(len(p.states)-1); i++ {
+			if p.states[i] == pieceUnknown {
+				p.states[i], p.left, p.bytes, p.resumed = pieceVerified, p.left-1, p.bytes+length, p.resumed+length
+			}
+		}
+	}
+	for p.prefix < len(p.states) && p.states[p.prefix] == pieceVerified {
+		p.prefix++
+	}
+}
+
 // OpenTorrent implements storage.ClientImpl for the one torrent it is given to.
 func (p *partial) OpenTorrent(context.Context, *anacrolix.Info, anacrolix.Hash) (storage.TorrentImpl, error) {
 	pieces := make([]partialPiece, p.layout.NumPieces())

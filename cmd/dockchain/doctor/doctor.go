@@ -80,6 +80,8 @@ type Patient struct {
 	OpenEngine func(context.Context) (Engine, error)
 	// Installed reports whether this machine has a program. Nil: it is not known.
 	Installed func(program string) bool
+	// StartsEarly says that podman was set up to start images early.
+	StartsEarly bool
 	// Clients are programs that were set up to ask a node first.
 	Clients []Client
 	// Room tells the bytes and files that still fit on the disk of a directory.
@@ -93,7 +95,7 @@ func Examine(ctx context.Context, p *Patient) []Line {
 	var lines []Line
 	for _, check := range []func(context.Context, *Patient) []Line{
 		checkConfig, checkData, checkDisk, checkStore, checkBlobs, checkRevoked, checkKeys, checkAuthor, checkWitnesses,
-		checkPorts, checkRegistry, checkPeers, checkSite, checkRateLimits, checkClock, checkDocker, checkLoads, checkClients,
+		checkPorts, checkRegistry, checkPeers, checkSite, checkRateLimits, checkClock, checkDocker, checkLoads, checkMounts, checkClients,
 	} {
 		lines = append(lines, check(ctx, p)...)
 	}

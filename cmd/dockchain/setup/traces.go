@@ -49,6 +49,8 @@ func traced(client string, o Options) []string {
 			files = append(files, filepath.Join(dir, "daemon.json"), filepath.Join(dir, "certs.d", "*", hostsTOML))
 		}
 		return files
+	case EarlyClient:
+		return []string{UnitOf(o.Root), storageConf(o.Root)}
 	case "podman":
 		var files []string
 		for _, dir := range podmanDirs(o) {

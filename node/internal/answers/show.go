@@ -61,7 +61,7 @@ func (x Images) Show(ctx context.Context, text string) (logs.Shown, error) {
 	if s.Unwitnessed, err = x.Trust.Unwitnessed(rec.Author, rec.Index); err != nil {
 		return logs.Shown{}, err
 	}
-	if s.Readme, err = x.Readmes.Shown(rec); err != nil {
+	if s.Readme, err = x.Documents.Shown(rec); err != nil {
 		return logs.Shown{}, err
 	}
 	if hold, ok := x.Seeding.Holdings.Here(ih); ok {

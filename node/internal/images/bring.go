@@ -8,21 +8,28 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Bring gets the README of an image that is being fetched, beside it. Whoever has the image
-// calls wait, which gives it a moment more. What goes wrong is no trouble of theirs.
-func (r *Readmes) Bring(author ledger.AuthorID, image digest.Digest, infohash string) (wait func()) {
-	s, err := r.Of(author, image)
-	if err != nil {
-		r.log.Warn("cannot check whether an image has a README", "image", image, "err", err)
+// Bring gets the documents about an image that is being fetched, beside it. Whoever has the image
+// calls wait, which gives them a moment more. What goes wrong is no trouble of theirs.
+func (r *Documents) Bring(author ledger.AuthorID, image digest.Digest, infohash string) (wait func()) {
+	var waits []func()
+	for _, kind := range kinds {
+		s, err := r.Of(kind, author, image)
+		if err != nil {
+			r.log.Warn("cannot check which documents an image has", "image", image, "err", err)
+		}
+		if s != nil {
+			waits = append(waits, r.bring(*s, infohash))
+		}
 	}
-	if s == nil {
-		return func() {}
+	return func() {
+		for _, wait := range waits {
+			wait()
+		}
 	}
-	return r.bring(*s, infohash)
 }
 
-func (r *Readmes) bring(s SignedReadme, infohash string) (wait func()) {
-	if b, err := r.kept(s.Author, s.Image, s.Document.Digest); b != nil || err != nil {
+func (r *Documents) bring(s SignedDocument, infohash string) (wait func()) {
+	if b, err := r.kept(s.Kind, s.Author, s.Image, s.Document.Digest); b != nil || err != nil {
 		return func() {}
 	}
 	t, leave, err := r.ask(s, infohash)
@@ -38,16 +45,16 @@ func (r *Readmes) bring(s SignedReadme, infohash string) (wait func()) {
 	}
 }
 
-// NoteStatements gets the READMEs that authors sign of images which are here already.
-func (r *Readmes) NoteStatements(entries []*ledger.Entry) {
+// NoteStatements gets the documents that authors sign of images which are here already.
+func (r *Documents) NoteStatements(entries []*ledger.Entry) {
 	for _, e := range entries {
-		s := signedReadmeIn(e)
+		s := signedIn(e)
 		if s == nil || e.Author == r.Me.ID || r.Net == nil {
 			continue
 		}
 		releases, err := r.Store.ReleasesOfDigest(s.Image)
 		if err != nil {
-			r.log.Warn("cannot check whether a README belongs to an image here", "image", s.Image, "err", err)
+			r.log.Warn("cannot check whether a document belongs to an image here", "image", s.Image, "err", err)
 			continue
 		}
 		for _, at := range releases {
@@ -63,7 +70,7 @@ func (r *Readmes) NoteStatements(entries []*ledger.Entry) {
 }
 
 // heldAs finds an image that is held here.
-func (r *Readmes) heldAs(image digest.Digest) (infohash string, held bool) {
+func (r *Documents) heldAs(image digest.Digest) (infohash string, held bool) {
 	for _, ih := range r.Seeding.Holdings.With(image) {
 		if hold, ok := r.Seeding.Holdings.Here(ih); ok && hold.Map.Image.Digest == image {
 			return ih.String(), true

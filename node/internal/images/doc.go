@@ -7,7 +7,7 @@
 // An image for several platforms may be here for some of them ([Part]): branches.go tells which layers
 // these need, parts.go keeps the record, and picked.go chooses what a fetch brings.
 //
-// [Readmes] has the READMEs of images. Whoever releases an image signs the digest of a
+// [Documents] has the READMEs of images, and other kinds of documents (kinds.go). Whoever releases an image signs the digest of a
 // Markdown document about it (ledger.ReadmePredicate); the last one that its author did not take
 // back counts, and what others attest is none. Read finds out which it is by the log that is
 // here, and the document here or at peers, who are believed nothing: its digest must match.

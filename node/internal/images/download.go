@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"sync"
 	"time"
@@ -195,7 +196,9 @@ func (d *download) blobNamed(ctx context.Context, b image.TorrentBlob) error {
 // blob gets one blob, unless it is here: directly where it is small, else
 // through its layer torrent.
 func (d *download) blob(ctx context.Context, b image.TorrentBlob) error {
-	unlock, err := d.x.Transfers.BlobLock.Lock(ctx, b.Digest.String())
+	other := d.x.Transfers.PartialBlobs.Of(b.Digest, b.Size)
+	unlock, err := d.lock(ctx, b, other)
+	d.x.Transfers.PartialBlobs.Drop(other)
 	if err != nil {
 		return err
 	}
@@ -351,9 +354,12 @@ func (d *download) torrent(ctx context.Context, b image.TorrentBlob, arr *transf
 	}
 	found, missing := d.findHere(ctx, b)
 	began := time.Now()
-	passing := d.image.File(b.Digest)
+	var passing *metainfo.PassingFile
+	content := func() io.Writer {
+		passing = d.image.File(b.Digest)
+		return passedOn{passing, arr.Follow()}
+	}
 	job := swarm.Job{
-		Content:  passedOn{passing, arr.Follow()},
 		Infohash: ih, Name: b.Digest.Encoded(), Size: b.Size,
 		Partial:   d.x.Blobs.Partial(b.Digest),
 		Missing:   missing,
@@ -363,9 +369,9 @@ func (d *download) torrent(ctx context.Context, b image.TorrentBlob, arr *transf
 		LeastRate: leastRate,
 		Near:      arr.Near,
 		Progress: func(p swarm.Progress) {
-			d.report(transfers.Progress{
-				Step: "fetch", Item: b.Digest.String(), Done: p.Done, Total: b.Size, Rate: p.Rate, Peers: p.Peers, Moved: p.Moved,
-			})
+			now := transfers.Progress{Step: "fetch", Item: b.Digest.String(), Done: p.Done, Total: b.Size, Rate: p.Rate, Peers: p.Peers, Moved: p.Moved}
+			arr.Progressed(now)
+			d.report(now)
 		},
 	}
 	if t, err := d.x.Store.Torrent(b.Infohash); err == nil {
@@ -373,15 +379,13 @@ func (d *download) torrent(ctx context.Context, b image.TorrentBlob, arr *transf
 	}
 	alone, stopWaiting := d.outside.until(ctx)
 	defer stopWaiting()
-	res, err := FetchBlob(alone, d.x.Seeding, b.Digest, job)
+	res, err := d.inTurns(alone, b, job, content)
 	for quiet(err) && peers.Pause(alone, peers.LookEvery) {
 		// Nobody of ours delivers: let those help whom only ordinary clients reach,
 		// whose requests are shorter and slower.
 		job.Addrs, job.Public, job.Missing = d.outside.link.Peers, true, nil
 		job.Peers = d.x.Reputation.Rank(reputation.Peer, peers.PeerStrings(d.holders.List()))
-		passing = d.image.File(b.Digest)
-		job.Content = passedOn{passing, arr.Follow()}
-		res, err = FetchBlob(alone, d.x.Seeding, b.Digest, job)
+		res, err = d.inTurns(alone, b, job, content)
 	}
 	if err != nil && d.isHere(b.Digest, b.Size) {
 		return nil // it came with the whole image

@@ -192,7 +192,7 @@ func (fetcher *Fetcher) obtainBy(ctx context.Context, dl *download, c *Candidate
 	if err != nil {
 		return nil, err
 	}
-	readme := fetcher.Readmes.Bring(c.Author, c.Release.Image.Digest, c.Release.Infohash)
+	readme := fetcher.Documents.Bring(c.Author, c.Release.Image.Digest, c.Release.Infohash)
 	if dl.image, err = fetcher.Seeding.NewImageHashing(c.root(), m); err != nil {
 		return nil, fetcher.contentRefused(ctx, c, "", fmt.Errorf("its torrent map does not describe an image: %w", err))
 	}

@@ -55,7 +55,9 @@ func (publisher *Publisher) Publish(ctx context.Context, req PublishRequest, rep
 	}
 	toUpdate, stop := publisher.costs(ctx, ref, img)
 	defer stop()
+	indexing := publisher.index(ctx, img)
 	d, mapDigest, err := publisher.derive(ctx, img, report)
+	indexes := indexing()
 	if err != nil {
 		return Published{}, err
 	}
@@ -64,6 +66,11 @@ func (publisher *Publisher) Publish(ctx context.Context, req PublishRequest, rep
 			return Published{}, problem.SpaceError(err)
 		}
 		return publisher.proposeRelease(ctx, ref, releaseOf(req, ref, img, d, mapDigest, publisher.Now()))
+	}
+	if indexes != nil { // who hears of the release finds them
+		if _, err := publisher.Documents.Sign(ctx, IndexesKind, root.Digest, ref.Repo+":"+ref.Tag, indexes); err != nil {
+			return Published{}, fmt.Errorf("signing the release: %w", problem.SpaceError(err))
+		}
 	}
 	var announcing sync.WaitGroup
 	defer announcing.Wait()

@@ -31,8 +31,8 @@ type Readme struct {
 }
 
 // Read gives the README of a release, wherever it is.
-func (r *Readmes) Read(ctx context.Context, rec index.Record) (Readme, error) {
-	s, err := r.Of(rec.Author, rec.Digest)
+func (r *Documents) Read(ctx context.Context, rec index.Record) (Readme, error) {
+	s, err := r.Of(ReadmeKind, rec.Author, rec.Digest)
 	if err != nil {
 		return Readme{}, fmt.Errorf("looking up the README: %w", err)
 	}
@@ -40,7 +40,7 @@ func (r *Readmes) Read(ctx context.Context, rec index.Record) (Readme, error) {
 	if s == nil {
 		return Readme{}, fmt.Errorf("%w: %s has no README", problem.ErrNotFound, name)
 	}
-	b, err := r.document(ctx, *s, rec.Infohash)
+	b, err := r.Get(ctx, *s, rec.Infohash)
 	if err != nil {
 		return Readme{}, fmt.Errorf("getting the README of %s: %w", name, err)
 	}
@@ -48,17 +48,17 @@ func (r *Readmes) Read(ctx context.Context, rec index.Record) (Readme, error) {
 }
 
 // Shown names the README of a release, or is nil.
-func (r *Readmes) Shown(rec index.Record) (*logs.AttestedContent, error) {
-	s, err := r.Of(rec.Author, rec.Digest)
+func (r *Documents) Shown(rec index.Record) (*logs.AttestedContent, error) {
+	s, err := r.Of(ReadmeKind, rec.Author, rec.Digest)
 	if s == nil || err != nil {
 		return nil, err
 	}
 	return &logs.AttestedContent{MediaType: s.Document.MediaType, Digest: s.Document.Digest.String(), Size: s.Document.Size}, nil
 }
 
-// document is here, or at a peer.
-func (r *Readmes) document(ctx context.Context, s SignedReadme, infohash string) ([]byte, error) {
-	b, err := r.kept(s.Author, s.Image, s.Document.Digest)
+// Get gives a document that is here, or at a peer.
+func (r *Documents) Get(ctx context.Context, s SignedDocument, infohash string) ([]byte, error) {
+	b, err := r.kept(s.Kind, s.Author, s.Image, s.Document.Digest)
 	if b != nil || err != nil {
 		return b, err
 	}
@@ -85,7 +85,7 @@ type answer struct {
 var errNobody = fmt.Errorf("%w: no node that can be reached has it now", problem.ErrNotFound)
 
 // ask has peers asked in the background, and joins whoever waits for it already.
-func (r *Readmes) ask(s SignedReadme, infohash string) (t *transfers.Task[*answer], leave func(), err error) {
+func (r *Documents) ask(s SignedDocument, infohash string) (t *transfers.Task[*answer], leave func(), err error) {
 	if r.Net == nil {
 		return nil, nil, problem.ErrOffline
 	}
@@ -96,7 +96,7 @@ func (r *Readmes) ask(s SignedReadme, infohash string) (t *transfers.Task[*answe
 	if err != nil {
 		return nil, nil, err
 	}
-	key := keyOf(s.Author, s.Image) + "/" + s.Document.Digest.String()
+	key := s.Kind.keyOf(s.Author, s.Image) + "/" + s.Document.Digest.String()
 	return r.asking.Join(key, func() *answer { return &answer{} }, func(ctx context.Context, t *transfers.Task[*answer]) error {
 		ctx, cancel := context.WithTimeout(ctx, askFor)
 		defer cancel()
@@ -119,22 +119,22 @@ func (r *Readmes) ask(s SignedReadme, infohash string) (t *transfers.Task[*answe
 			return errNobody
 		}
 		if err := r.keep(context.WithoutCancel(ctx), s, a.document); err != nil {
-			r.log.Warn("cannot save a README", "image", s.Image, "err", err)
+			r.log.Warn("cannot save a document of an image", "kind", s.Kind.name, "image", s.Image, "err", err)
 		}
 		return nil
 	})
 }
 
-// ReadmeRequest asks for the README of an image, which an author signed.
+// ReadmeRequest asks for a document about an image, which an author signed.
 type ReadmeRequest struct {
 	Image  digest.Digest `json:"image"`
 	Author string        `json:"author"`
 	Digest digest.Digest `json:"digest"` // of the document
 }
 
-func (r *Readmes) askPeer(ctx context.Context, p peer.ID, s SignedReadme) ([]byte, error) {
+func (r *Documents) askPeer(ctx context.Context, p peer.ID, s SignedDocument) ([]byte, error) {
 	began := time.Now()
-	b, err := r.Net.Request(ctx, p, peers.OpReadme, peers.Encode(ReadmeRequest{Image: s.Image, Author: string(s.Author), Digest: s.Document.Digest}))
+	b, err := r.Net.Request(ctx, p, s.Kind.op, peers.Encode(ReadmeRequest{Image: s.Image, Author: string(s.Author), Digest: s.Document.Digest}))
 	if err != nil {
 		return nil, err
 	}
@@ -146,8 +146,8 @@ func (r *Readmes) askPeer(ctx context.Context, p peer.ID, s SignedReadme) ([]byt
 	return b, nil
 }
 
-// Answer gives a README that is kept here, unless its author takes the image back.
-func (r *Readmes) Answer(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
+// Answer gives a document that is kept here, unless its author takes the image back.
+func (r *Documents) Answer(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q ReadmeRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
 		return nil, err
@@ -156,7 +156,12 @@ func (r *Readmes) Answer(_ context.Context, _ peer.ID, req []byte) ([]byte, erro
 	if err = errors.Join(err, image.CheckDigest(q.Image), image.CheckDigest(q.Digest)); err != nil {
 		return nil, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
 	}
-	b, err := r.kept(author, q.Image, q.Digest)
+	var b []byte
+	for _, kind := range kinds {
+		if b == nil && err == nil {
+			b, err = r.kept(kind, author, q.Image, q.Digest)
+		}
+	}
 	if err != nil || b == nil || r.Trust.IsFrozen(author) || r.Trust.CheckStands(author, q.Image) != nil {
 		return nil, errors.Join(problem.ErrNotFound, err)
 	}

@@ -27,6 +27,6 @@ func (publisher *Publisher) signReadme(ctx context.Context, req PublishRequest, 
 	if req.Readme == "" {
 		return nil, nil
 	}
-	d, err := publisher.Readmes.Sign(ctx, root, ref.Repo+":"+ref.Tag, req.Readme)
+	d, err := publisher.Documents.Sign(ctx, ReadmeKind, root, ref.Repo+":"+ref.Tag, []byte(req.Readme))
 	return &logs.AttestedContent{MediaType: d.MediaType, Digest: d.Digest.String(), Size: d.Size}, err
 }

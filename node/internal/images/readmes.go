@@ -16,18 +16,18 @@ const (
 	maxAsking = 64
 )
 
-// Readmes signs, keeps, finds and gives them.
-type Readmes struct {
+// Documents signs, keeps, finds and gives the documents that authors sign about their images.
+type Documents struct {
 	*Room
 
 	log    *slog.Logger
 	asking *transfers.Tasks[*answer]
 }
 
-// NewReadmes makes the room.
-func NewReadmes(r *Room, log *slog.Logger) *Readmes {
-	return &Readmes{Room: r, log: log, asking: transfers.NewTasks[*answer](maxAsking, askFor)}
+// NewDocuments makes the room.
+func NewDocuments(r *Room, log *slog.Logger) *Documents {
+	return &Documents{Room: r, log: log, asking: transfers.NewTasks[*answer](maxAsking, askFor)}
 }
 
 // Stop ends what is asked for.
-func (r *Readmes) Stop() { r.asking.StopAll() }
+func (r *Documents) Stop() { r.asking.StopAll() }

@@ -19,16 +19,16 @@ import (
 var anImage = digest.FromString("an image")
 
 // room is one of an offline node, whose author says things without others being asked.
-func room(t testing.TB) *Readmes {
+func room(t testing.TB) *Documents {
 	t.Helper()
 	r, err := Open(logstest.Open(t, roomtest.Domains(t)), Config{}, roomtest.Quiet)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return r.Readmes
+	return r.Documents
 }
 
-func (r *Readmes) say(t testing.TB, st ledger.Statement) {
+func (r *Documents) say(t testing.TB, st ledger.Statement) {
 	t.Helper()
 	p, err := r.Ledger.Append(t.Context(), r.Me.ID, []ledger.Key{r.Me.Key}, st)
 	if err != nil {
@@ -49,7 +49,7 @@ func TestOf(t *testing.T) {
 	x := room(t)
 	is := func(want string) {
 		t.Helper()
-		s, err := x.Of(x.Me.ID, anImage)
+		s, err := x.Of(ReadmeKind, x.Me.ID, anImage)
 		if err != nil || (s == nil) != (want == "") || s != nil && s.Document.Digest != digest.FromString(want) {
 			t.Fatalf("the README is %+v (%v), want %q", s, err, want)
 		}
@@ -67,7 +67,7 @@ func TestOf(t *testing.T) {
 	is("one")
 	x.say(t, &ledger.Revoke{Digest: anImage, LastValid: 0})
 	is("")
-	if s, err := x.Of(roomtest.NewAuthor(t).ID, anImage); s != nil || err != nil {
+	if s, err := x.Of(ReadmeKind, roomtest.NewAuthor(t).ID, anImage); s != nil || err != nil {
 		t.Errorf("somebody who said nothing says %+v (%v)", s, err)
 	}
 }
@@ -87,7 +87,7 @@ func TestCheck(t *testing.T) {
 func TestNeeds(t *testing.T) {
 	t.Parallel()
 	x := room(t)
-	said := SignedReadme{Author: x.Me.ID, Image: anImage, Document: *ledger.NewReadme(anImage, "app:1", []byte("text")).Content}
+	said := SignedDocument{Kind: ReadmeKind, Author: x.Me.ID, Image: anImage, Document: *ledger.NewReadme(anImage, "app:1", []byte("text")).Content}
 	if err := x.keep(t.Context(), said, []byte("text")); err != nil {
 		t.Fatal(err)
 	}
@@ -104,7 +104,7 @@ func TestNeeds(t *testing.T) {
 	if got := needs(false); got != nil {
 		t.Errorf("an image that is not here needs %v", got)
 	}
-	if b, err := x.kept(said.Author, anImage, said.Document.Digest); string(b) != "text" || err != nil {
+	if b, err := x.kept(ReadmeKind, said.Author, anImage, said.Document.Digest); string(b) != "text" || err != nil {
 		t.Errorf("it is forgotten before it is gone: %q (%v)", b, err)
 	}
 	if err := x.Blobs.Delete(said.Document.Digest); err != nil {
@@ -119,7 +119,7 @@ func TestNeeds(t *testing.T) {
 func FuzzAnswer(f *testing.F) {
 	x := room(f)
 	document := *ledger.NewReadme(anImage, "app:1", []byte("text")).Content
-	if err := x.keep(f.Context(), SignedReadme{Author: x.Me.ID, Image: anImage, Document: document}, []byte("text")); err != nil {
+	if err := x.keep(f.Context(), SignedDocument{Kind: ReadmeKind, Author: x.Me.ID, Image: anImage, Document: document}, []byte("text")); err != nil {
 		f.Fatal(err)
 	}
 	private, err := x.Seeding.PutBytes(f.Context(), []byte("private"))
@@ -148,13 +148,13 @@ func TestOwnReadmeComesBack(t *testing.T) {
 	x := room(t)
 	const text = "# App\n"
 	st := ledger.NewReadme(anImage, "app:1", []byte(text))
-	s := SignedReadme{Author: x.Me.ID, Image: anImage, Document: *st.Content}
+	s := SignedDocument{Kind: ReadmeKind, Author: x.Me.ID, Image: anImage, Document: *st.Content}
 	if err := x.keep(t.Context(), s, []byte(text)); err != nil {
 		t.Fatal(err)
 	}
 	read := func(when string) {
 		t.Helper()
-		if b, err := x.kept(s.Author, s.Image, s.Document.Digest); err != nil || string(b) != text {
+		if b, err := x.kept(ReadmeKind, s.Author, s.Image, s.Document.Digest); err != nil || string(b) != text {
 			t.Errorf("%s: %q, %v", when, b, err)
 		}
 	}
@@ -166,7 +166,7 @@ func TestOwnReadmeComesBack(t *testing.T) {
 	}
 	remove()
 	read("without its file")
-	if err := x.Store.Storage().Update(func(tx kv.Txn) error { return tx.Delete(copyKey + anImage.String()) }); err != nil {
+	if err := x.Store.Storage().Update(func(tx kv.Txn) error { return tx.Delete(ReadmeKind.copyOf(anImage)) }); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := x.Needs(func(digest.Digest) bool { return true }); err != nil {

@@ -2,6 +2,7 @@ package images
 
 import (
 	"log/slog"
+	"path/filepath"
 
 	"github.com/dockchains/dockchain/node/internal/logs"
 )
@@ -22,12 +23,12 @@ type Config struct {
 // Room is everything in this package: its parts reach each other through it.
 type Room struct {
 	*logs.Room
-	Seeding  *Seeder
-	Updates  *Updater
-	Readmes  *Readmes
-	Fetch    *Fetcher
-	Contents *ContentsReader
-	Publish  *Publisher
+	Seeding   *Seeder
+	Updates   *Updater
+	Documents *Documents
+	Fetch     *Fetcher
+	Contents  *ContentsReader
+	Publish   *Publisher
 }
 
 // Open takes stock of the images that are here.
@@ -36,8 +37,11 @@ func Open(l *logs.Room, cfg Config, log *slog.Logger) (_ *Room, err error) {
 	if r.Seeding, err = NewSeeder(r, cfg.Links, log); err != nil {
 		return nil, err
 	}
+	if cfg.ChunkLists != "" {
+		r.Seeding.tars.dir = filepath.Join(cfg.ChunkLists, "tars")
+	}
 	r.Updates = NewUpdater(r, cfg.ChunkLists, log)
-	r.Readmes = NewReadmes(r, log)
+	r.Documents = NewDocuments(r, log)
 	r.Fetch = NewFetcher(r, cfg.Exporters, cfg.Engine, log)
 	r.Contents = NewContentsReader(r, log)
 	r.Publish = NewPublisher(r, cfg.Importers, cfg.Pushed, log)

@@ -14,8 +14,9 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// SignedReadme is what the author of an image says its README is.
-type SignedReadme struct {
+// SignedDocument is what the author of an image says its document of a kind is.
+type SignedDocument struct {
+	Kind     *Kind
 	Author   ledger.AuthorID
 	Image    digest.Digest
 	Entry    uint64 // of the author's log
@@ -25,8 +26,8 @@ type SignedReadme struct {
 // maxSaid bounds the last statements of an author about one image that are looked at.
 const maxSaid = 256
 
-// Of is the README of an image that an author released, or nil.
-func (r *Readmes) Of(author ledger.AuthorID, image digest.Digest) (*SignedReadme, error) {
+// Of is the document of a kind about an image that an author released, or nil.
+func (r *Documents) Of(kind *Kind, author ledger.AuthorID, image digest.Digest) (*SignedDocument, error) {
 	var places []store.EntryAt // the newest last
 	err := r.Store.EachAbout(string(image), author, func(at store.EntryAt) bool {
 		if places = append(places, at); len(places) >= 2*maxSaid {
@@ -42,23 +43,11 @@ func (r *Readmes) Of(author ledger.AuthorID, image digest.Digest) (*SignedReadme
 		if err != nil {
 			return nil, err
 		}
-		if s := signedReadmeIn(e); s != nil && why == "" {
+		if s := signedIn(e); s != nil && s.Kind == kind && why == "" {
 			return s, nil
 		}
 	}
 	return nil, nil
-}
-
-func signedReadmeIn(e *ledger.Entry) *SignedReadme {
-	a, ok := e.Statement.(*ledger.Attest)
-	if !ok {
-		return nil
-	}
-	d, ok := a.Readme()
-	if !ok {
-		return nil
-	}
-	return &SignedReadme{Author: e.Author, Image: a.Subject, Entry: e.Index, Document: d}
 }
 
 // Check tells whether a text can be a README.
@@ -74,18 +63,15 @@ func Check(text string) error {
 	return nil
 }
 
-// Sign keeps a text and says that it is the README of an image, unless that is said already.
+// Sign keeps a document and says that it is the one of its kind about an image, unless that is said already.
 // The image is named for people.
-func (r *Readmes) Sign(ctx context.Context, image digest.Digest, name, text string) (ledger.Descriptor, error) {
-	if err := Check(text); err != nil {
-		return ledger.Descriptor{}, err
-	}
-	st := ledger.NewReadme(image, name, []byte(text))
-	if err := r.keep(ctx, SignedReadme{Author: r.Me.ID, Image: image, Document: *st.Content}, []byte(text)); err != nil {
+func (r *Documents) Sign(ctx context.Context, kind *Kind, image digest.Digest, name string, document []byte) (ledger.Descriptor, error) {
+	st := kind.statement(image, name, document)
+	if err := r.keep(ctx, SignedDocument{Kind: kind, Author: r.Me.ID, Image: image, Document: *st.Content}, document); err != nil {
 		return *st.Content, fmt.Errorf("storing it: %w", err)
 	}
 	_, err := r.Signing.AppendStatement(ctx, st, logs.Way{}, func() (uint64, bool, error) {
-		last, err := r.Of(r.Me.ID, image)
+		last, err := r.Of(kind, r.Me.ID, image)
 		if err != nil || last == nil {
 			return 0, false, err
 		}

@@ -20,6 +20,7 @@ type Seeder struct {
 	touched  touched
 	recorded recorded
 	doubts   doubts
+	tars     tars
 	adding   sync.Mutex // of platforms to what is here of an image
 }
 

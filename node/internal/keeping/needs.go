@@ -59,11 +59,12 @@ func (u *unit) stays() bool {
 
 // stock is what is needed, and by what.
 type stock struct {
-	shelf map[digest.Digest]bool // by the local registry
-	loose map[digest.Digest]bool // by pins that are no units, and by proposals
-	units []*unit
-	stale []store.Held // records of images that are not here whole
-	brief bool         // nobody asks for names, and whether images are still accepted
+	shelf   map[digest.Digest]bool // by the local registry
+	loose   map[digest.Digest]bool // by pins that are no units, and by proposals
+	mounted []digest.Digest        // those of loose that podman has from here
+	units   []*unit
+	stale   []store.Held // records of images that are not here whole
+	brief   bool         // nobody asks for names, and whether images are still accepted
 }
 
 func newStock() *stock {
@@ -287,7 +288,7 @@ func (collector *Collector) upstreamUnits(s *stock) error {
 	return nil
 }
 
-// looseNeeds are what pins need that are no units, and proposals.
+// looseNeeds are what pins need that are no units, proposals, and the layers that podman has from here.
 func (collector *Collector) looseNeeds(s *stock) error {
 	roots := map[digest.Digest]bool{}
 	for _, p := range collector.Pins.Keeping.Pins.List() {
@@ -301,6 +302,12 @@ func (collector *Collector) looseNeeds(s *stock) error {
 		roots[p.Root] = true
 		s.loose[p.Map] = true
 	}
+	if s.mounted, err = collector.Seeding.Mounted(); err != nil {
+		return err
+	}
+	for _, d := range s.mounted {
+		s.loose[d] = true
+	}
 	for root := range roots {
 		if err := collector.Pins.Reach(root, func(d digest.Digest, _ int64) { s.loose[d] = true }); err != nil {
 			return err
@@ -309,13 +316,13 @@ func (collector *Collector) looseNeeds(s *stock) error {
 	return nil
 }
 
-// readmeNeeds are the READMEs of the images that are here: they go when these do.
+// readmeNeeds are the READMEs and other documents of the images that are here: they go when these do.
 func (collector *Collector) readmeNeeds(s *stock) error {
 	units := map[digest.Digest][]*unit{}
 	for _, u := range s.units {
 		units[u.root] = append(units[u.root], u)
 	}
-	needs, err := collector.Readmes.Needs(func(image digest.Digest) bool { return units[image] != nil || s.loose[image] })
+	needs, err := collector.Documents.Needs(func(image digest.Digest) bool { return units[image] != nil || s.loose[image] })
 	for image, documents := range needs {
 		for _, u := range units[image] {
 			u.files = append(u.files, documents...)

@@ -82,6 +82,10 @@ func (r *removal) run(ctx context.Context) (out Removed, err error) {
 		return out, err
 	}
 	out = r.describe(has)
+	isMounted := func(d digest.Digest) bool { return slices.Contains(has.mounted, d) }
+	if slices.ContainsFunc(had.units, func(u *unit) bool { return u.root == r.digest && slices.ContainsFunc(u.files, isMounted) }) {
+		out.Notes = append(out.Notes, "Its layers stay, because images of podman use them. They are collected after podman rmi.")
+	}
 	freed, later, err := r.free(before, had.needed(), has.needed())
 	if out.Freed = freed; later > 0 {
 		out.Notes = append(out.Notes, "A transfer may still need some of its files. They are removed automatically.")

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"log/slog"
 
+	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/rules"
@@ -42,9 +43,10 @@ func Open(u *rules.Room, cfg StorageConfig, shelf Shelf, log *slog.Logger) (_ *R
 	return r, nil
 }
 
-// Operations are what this node answers the members of its site, beside those that the exchange lists.
+// Operations are what this node answers its peers, beside those that the exchange lists.
 func (r *Room) Operations() []peers.Operation {
 	return []peers.Operation{
+		{Name: peers.OpDocument, MaxAnswer: images.MaxDocument, Answer: r.Documents.Answer},
 		{Name: peers.OpPermit, MaxAnswer: mirror.MaxPermitAnswer, Answer: r.Site.AnswerPermit},
 		{Name: peers.OpRecent, MaxAnswer: mirror.MaxTagAnswer, Answer: r.Tags.AnswerRecent},
 		{Name: peers.OpPreheat, MaxAnswer: MaxPreheatAnswer, Answer: r.Preheating.Answer},

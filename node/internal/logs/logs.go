@@ -332,6 +332,9 @@ func Says(st ledger.Statement) string {
 		if readme, ok := s.Readme(); ok {
 			return fmt.Sprintf("the README of %s is %s", s.Subject, readme.Digest)
 		}
+		if s.PredicateType == IndexesPredicate {
+			return fmt.Sprintf("lists the files in the layers of %s", s.Subject)
+		}
 		if j, err := ledger.JudgementIn(s); err == nil {
 			return fmt.Sprintf("trusts the judgement of %s until %s", j.Of, j.Until.Format(time.DateOnly))
 		}
@@ -367,3 +370,7 @@ func withText(line, text string) string {
 	}
 	return line + ": " + text
 }
+
+// IndexesPredicate is the type of the Attest by which whoever released an image signs the indexes of its layers
+// (images.Indexes). The last one counts.
+const IndexesPredicate = "https://github.com/dockchains/dockchain/layer-indexes/v1"

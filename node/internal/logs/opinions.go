@@ -104,8 +104,8 @@ func (c *Catalog) OpinionsOf(rec index.Record, trusted *people.Trust) (Opinions,
 				}
 				return
 			}
-			if _, ok := s.Readme(); ok && e.Author == rec.Author {
-				return // it is shown as that
+			if _, ok := s.Readme(); (ok || s.PredicateType == IndexesPredicate) && e.Author == rec.Author {
+				return // it is a part of the release
 			}
 			a := Attestation{Author: said.Author, Name: by.name, Trusted: by.named, Entry: e.Index, PredicateType: s.PredicateType, Size: len(s.Predicate)}
 			if s.Content != nil {

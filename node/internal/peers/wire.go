@@ -18,7 +18,7 @@ import (
 // answers are JSON objects in one spelling, without white space or unknown fields,
 // except for those of OpReconcile, OpLog and OpCosign, which packages
 // ledger/reconcile and ledger/witness specify, and the answers of OpHead, OpGrowth,
-// OpBlob, OpInfo, OpChunks, OpReadme and OpEvidence, which are the entry, its growth (package
+// OpBlob, OpInfo, OpChunks, OpReadme, OpDocument and OpEvidence, which are the entry, its growth (package
 // ledger/reconcile), the blob, the info dictionary, the list, the document and the evidence themselves.
 //
 //	releases  {"infohash":"2f72…"}                      → {"releases":[PROVED,…]}
@@ -43,6 +43,7 @@ import (
 //	signed    {"digest":"sha256:…"}                     → {"signatures":[…]}: who signed an image of another registry
 //	copy      {"proof":"q83v…","signs":true}            → the same of the node asked: both have the key of one author
 //	readme    {"image":"sha256:…","author":"bafk…","digest":"sha256:…"} → the README that the author signed for the image, if it has that digest
+//	document  the same                                  → the same for other kinds of documents, which may be longer
 //	time      nothing                                   → milliseconds since 1970, in decimal
 //
 // PROVED is a proved entry as package ledger specifies it: complete in itself.
@@ -71,6 +72,7 @@ const (
 	OpSigned    = "signed"
 	OpCopy      = "copy" // whether both run with one author's key
 	OpReadme    = "readme"
+	OpDocument  = "document"
 	OpChunks    = "chunks"
 )
 

@@ -7,6 +7,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/people"
 )
 
 // Had says whether an image may be used that somebody has already, by the name of its
@@ -43,4 +44,19 @@ func (approver *Approver) Trusts(author ledger.AuthorID) bool {
 	}
 	_, _, ok := trust.Owner(string(author))
 	return ok
+}
+
+// AuthorSuffices reports whether the user's rules accept an image with nothing but its author's signature. Others sign
+// its digest, which says nothing of its first bytes before all of them are here.
+func (approver *Approver) AuthorSuffices(name string, author ledger.AuthorID) bool {
+	u, own, err := approver.repositories(name)
+	trust, _, _ := approver.file.read()
+	if err != nil || trust == nil || own {
+		return own
+	}
+	var said []people.Said
+	if _, key, ok := trust.Owner(string(author)); ok {
+		said = []people.Said{{Key: key.ID()}}
+	}
+	return !slices.ContainsFunc(rules(trust, u), func(r people.Rule) bool { return !trust.Answer(r, said, approver.Now()).Enough() })
 }

@@ -27,6 +27,7 @@ type PartialBlob struct {
 	changed chan struct{} // closed and replaced when any of these changes
 
 	readers map[*coming]int64 // and where they are
+	last    Progress          // of the download that brings it
 }
 
 // turns are how often a blob began anew because it was wrong.
@@ -72,6 +73,20 @@ func (b *PartialBlob) State() (shown int64, turn int, changed <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.shown, b.turn, b.changed
+}
+
+// Progressed notes how far the download is that brings it.
+func (b *PartialBlob) Progressed(p Progress) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.last = p
+}
+
+// Progress is what was noted last.
+func (b *PartialBlob) Progress() (p Progress, ok bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.last, b.last.Step != ""
 }
 
 // reads notes where a reader is.

@@ -17,6 +17,7 @@ type Transfers struct {
 	BlobLock     KeyedMutex // one download of a digest at a time
 	Fetches      TransferList
 	Priority     Priority
+	Reads        Reads
 	PartialBlobs PartialBlobs
 	PullList     *PullList
 	Savings      *Savings

@@ -1,0 +1,60 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dockchains/dockchain/cmd/dockchain/setup"
+	"github.com/dockchains/dockchain/internal/mounts"
+	"github.com/dockchains/dockchain/node/api"
+)
+
+func newMountsCommand(g *global) *cobra.Command {
+	cfg := mounts.Config{Dir: mounts.DefaultDir, Podman: setup.DefaultGraphRoot, Grace: time.Minute, Patience: time.Minute}
+	cmd := &cobra.Command{
+		Use:   "mounts",
+		Short: "Mount layers so that podman starts images early",
+		Long: `Mount the node's layers for podman, so that images start before they are downloaded. It runs as root
+until you stop it. dockchain setup podman --early installs it as the service dockchain-mounts.
+
+The mounts stay when it ends. Containers can then still read layers that are complete. Reads of the others
+fail until it runs again.`,
+		Example: `  dockchain setup podman --early
+  dockchain mounts --socket /run/dockchain/api.sock`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return runMounts(cmd.Context(), g, cfg) },
+	}
+	f := cmd.Flags()
+	f.StringVar(&cfg.Socket, "socket", "", "`file`: the node's socket (default: the one that other commands use)")
+	f.StringVar(&cfg.Dir, "dir", cfg.Dir, "`directory`: where the layers are mounted")
+	f.StringVar(&cfg.Podman, "graphroot", cfg.Podman, "`directory`: podman's own storage")
+	f.DurationVar(&cfg.Grace, "grace", cfg.Grace, "`time`: how long a layer stays that podman does not use")
+	f.DurationVar(&cfg.Patience, "timeout", cfg.Patience, "`time`: how long a read waits for a node that is not running")
+	return cmd
+}
+
+func runMounts(ctx context.Context, g *global, cfg mounts.Config) (err error) {
+	if cfg.Socket == "" && g.homeErr != nil {
+		return g.homeErr
+	}
+	if cfg.Dir, err = filepath.Abs(cfg.Dir); err != nil {
+		return err
+	}
+	if err := mounts.Check(); err != nil {
+		return err
+	}
+	log := slog.New(slog.NewTextHandler(g.ui.err, nil))
+	cfg.Socket = cmp.Or(cfg.Socket, g.socket())
+	cfg.Ready = func() {
+		log.Info("mounting layers for podman", "store", mounts.StoreOf(cfg.Dir))
+		g.tellSystemd("READY=1")
+	}
+	c := api.NewSocketClient(cfg.Socket)
+	defer c.Close()
+	return mounts.Run(ctx, c, cfg, log)
+}

@@ -1,0 +1,168 @@
+package mounts
+
+import (
+	"archive/tar"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/dockchains/dockchain/internal/layerindex"
+)
+
+const (
+	loopMajor    = 7
+	loopChangeFD = 0x4C06 // of linux/loop.h
+)
+
+func loopPath(n int) string { return "/dev/loop" + strconv.Itoa(n) }
+
+// newLoop makes a device of a file, which goes by itself when it is neither open nor mounted.
+func newLoop(file int, direct bool) (device *os.File, n int, err error) {
+	control, err := os.OpenFile("/dev/loop-control", os.O_RDWR, 0)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer control.Close()
+	cfg := unix.LoopConfig{Fd: uint32(file), Size: 512}
+	if cfg.Info.Flags = unix.LO_FLAGS_READ_ONLY | unix.LO_FLAGS_AUTOCLEAR; direct { // else its bytes are cached twice
+		cfg.Info.Flags |= unix.LO_FLAGS_DIRECT_IO
+	}
+	for range 100 { // another program may take a free one first
+		if n, err = unix.IoctlRetInt(int(control.Fd()), unix.LOOP_CTL_GET_FREE); err != nil {
+			break
+		}
+		if device, err = os.Open(loopPath(n)); errors.Is(err, fs.ErrNotExist) {
+			_ = unix.Mknod(loopPath(n), unix.S_IFBLK|0o600, int(unix.Mkdev(loopMajor, uint32(n)))) // udev may be quicker
+			device, err = os.Open(loopPath(n))
+		}
+		if err != nil {
+			break
+		}
+		if err = unix.IoctlLoopConfigure(int(device.Fd()), &cfg); err == nil {
+			return device, n, nil
+		}
+		if _ = device.Close(); !errors.Is(err, unix.EBUSY) {
+			break
+		}
+	}
+	return nil, 0, fmt.Errorf("making a loop device: %w", err)
+}
+
+// changeLoop puts another file of the same size under a device, also while containers read it.
+func changeLoop(n, file int) error {
+	device, err := os.Open(loopPath(n))
+	if err != nil {
+		return err
+	}
+	defer device.Close()
+	if err := unix.IoctlSetInt(int(device.Fd()), loopChangeFD, file); err != nil {
+		return fmt.Errorf("changing the file under %s: %w", device.Name(), err)
+	}
+	return nil
+}
+
+// mountEROFS mounts an image whose files lie in a tar, and tells the number of the tar's device. overlayfs decides
+// for containers whether devices and set-user-ID count.
+func mountEROFS(image string, tar int, at string) (loop int, err error) {
+	f, err := os.Open(image)
+	if err != nil {
+		return 0, err
+	}
+	defer f.Close()
+	names, _, err := newLoop(int(f.Fd()), false)
+	if err != nil {
+		return 0, err
+	}
+	defer names.Close()
+	data, loop, err := newLoop(tar, true)
+	if err != nil {
+		return 0, err
+	}
+	defer data.Close()
+	if err := unix.Mount(names.Name(), at, "erofs", unix.MS_RDONLY|unix.MS_NODEV|unix.MS_NOSUID, "device="+data.Name()); err != nil {
+		return 0, fmt.Errorf("mounting EROFS: %w", err)
+	}
+	return loop, nil
+}
+
+func isMounted(at string) bool {
+	var s unix.Statfs_t
+	return unix.Statfs(at, &s) == nil && uint32(s.Type) == unix.EROFS_SUPER_MAGIC_V1
+}
+
+// unmount takes a layer away. Containers that run on it keep it until they end.
+func unmount(at string) error {
+	if !isMounted(at) {
+		return nil
+	}
+	return unix.Unmount(at, unix.MNT_DETACH)
+}
+
+func writeEROFS(path string, index []byte, size int64) error {
+	tree, err := layerindex.Parse(index, size)
+	if err != nil {
+		return err
+	}
+	_ = os.Remove(path) // a device may still read an earlier one
+	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	return errors.Join(tree.WriteEROFS(f), f.Sync(), f.Close())
+}
+
+// Check says what this machine lacks for mounting layers. It tries a tiny one, as versions of kernels say little.
+func Check() error {
+	if os.Geteuid() != 0 {
+		return fmt.Errorf("%w: it needs root, and podman without root cannot use the mounts", ErrCannot)
+	}
+	for device, lacks := range map[string]string{"/dev/fuse": "FUSE", "/dev/loop-control": "loop devices"} {
+		f, err := os.OpenFile(device, os.O_RDWR, 0)
+		if err != nil {
+			return fmt.Errorf("%w: it has no %s: %w", ErrCannot, lacks, err)
+		}
+		_ = f.Close() // it was only opened
+	}
+	if err := tryMount(); err != nil {
+		return fmt.Errorf("%w: it needs EROFS with blocks of 512 bytes, as in Linux 6.4 and later: %w", ErrCannot, err)
+	}
+	return nil
+}
+
+func tryMount() error {
+	dir, err := os.MkdirTemp("", "dockchain-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	var b bytes.Buffer
+	w := tar.NewWriter(&b)
+	_ = w.WriteHeader(&tar.Header{Name: "file", Size: 2, Mode: 0o644}) // into memory
+	_, _ = w.Write([]byte("ok"))
+	_ = w.Close()
+	index, err := layerindex.Build(context.Background(), bytes.NewReader(b.Bytes()), int64(b.Len()))
+	image, layer, at := filepath.Join(dir, "erofs"), filepath.Join(dir, "tar"), filepath.Join(dir, "mount")
+	if err := errors.Join(err, writeEROFS(image, index, int64(b.Len())), os.WriteFile(layer, b.Bytes(), 0o600), os.Mkdir(at, 0o700)); err != nil {
+		return err
+	}
+	f, err := os.Open(layer)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if _, err := mountEROFS(image, int(f.Fd()), at); err != nil {
+		return err
+	}
+	got, err := os.ReadFile(filepath.Join(at, "file"))
+	if err == nil && string(got) != "ok" {
+		err = errors.New("a file has other bytes there")
+	}
+	return errors.Join(err, unmount(at))
+}

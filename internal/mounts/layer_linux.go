@@ -1,0 +1,183 @@
+package mounts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/node/api"
+)
+
+// sourceWithin is how long the node may take to give the index of a layer.
+const sourceWithin = 30 * time.Second
+
+func imageOf(dir, id string) string { return filepath.Join(dir, "layers", id+".erofs") }
+func infoOf(dir, id string) string  { return filepath.Join(dir, "layers", id+".info") }
+
+// update makes one layer what the plan says.
+func (s *service) update(ctx context.Context, l *layer, m api.Mount) error {
+	isNew, isOther := m.Offered != l.Offered, m.Index != l.Index || m.Size != l.Size
+	if isNew {
+		l.wanted, l.hidden = time.Now(), time.Time{}
+	}
+	if m.Broken != "" || isOther {
+		s.withdraw(l)
+	}
+	retries := isNew || m.Whole != l.Whole
+	l.Mount = m
+	switch {
+	case m.Broken != "":
+		return errors.New(m.Broken)
+	case l.mounted && m.Whole && !l.Plain:
+		return s.mount(l)
+	case l.mounted:
+		return nil
+	case !retries && l.failed != "":
+		return errors.New(l.failed)
+	}
+	if err := s.prepare(ctx, l); err != nil {
+		return err
+	}
+	return s.mount(l)
+}
+
+// prepare writes the files that a layer is mounted from.
+func (s *service) prepare(ctx context.Context, l *layer) error {
+	ctx, cancel := context.WithTimeout(ctx, sourceWithin)
+	defer cancel()
+	src, err := s.reads.node.MountSource(ctx, l.ID)
+	if err != nil {
+		return fmt.Errorf("asking the node for its index: %w", err)
+	}
+	socket, err := os.Stat(s.Socket)
+	if err != nil {
+		return err
+	}
+	if digest.FromBytes(src.Index).String() != l.Index {
+		return errors.New("the node gives another index than it named")
+	}
+	l.File, l.Partial, l.Owner, l.Whole = src.File, src.Partial, ownerOf(socket), len(src.Info) == 0
+	if err := writeEROFS(imageOf(s.Dir, l.ID), src.Index, l.Size); err != nil || l.Whole {
+		return err
+	}
+	return durable.Write(infoOf(s.Dir, l.ID), src.Info, 0o600)
+}
+
+// mount mounts a layer from its plain file or from FUSE. If it is mounted, by this service or an earlier one, the file
+// is put under the device that containers are reading.
+func (s *service) mount(l *layer) error {
+	at := mountPoint(s.Dir, l.ID)
+	if l.Broken != "" {
+		return errors.Join(errors.New(l.Broken), unmount(at))
+	}
+	if l.mounted = isMounted(at); l.mounted && l.Plain {
+		s.split(l, 0)
+		return nil
+	}
+	below, ok := s.below(l)
+	if !ok {
+		return errors.New("a layer below it is unknown")
+	}
+	use := func(file int) (err error) {
+		if l.mounted {
+			return changeLoop(l.Loop, file)
+		}
+		if err := makeLayerDir(s.Dir, l.ID, below); err != nil {
+			return err
+		}
+		l.Loop, err = mountEROFS(imageOf(s.Dir, l.ID), file, at)
+		l.mounted = err == nil
+		return err
+	}
+	if l.mounted && !s.hasDevice(l) { // the service was killed before it had saved the number
+		if err := unmount(at); err != nil {
+			return err
+		}
+		l.mounted = false
+	}
+	if l.Whole {
+		return s.usePlain(l, use)
+	}
+	return s.useFUSE(l, use)
+}
+
+// hasDevice reports whether the saved device is that of a mounted layer's tar.
+func (s *service) hasDevice(l *layer) bool {
+	b, err := os.ReadFile(fmt.Sprintf("/sys/block/loop%d/size", l.Loop))
+	return err == nil && string(b) == fmt.Sprintln(l.Size/512) && l.Boot == bootID()
+}
+
+func bootID() string {
+	b, _ := os.ReadFile("/proc/sys/kernel/random/boot_id") // without it, the size has to do
+	return string(b)
+}
+
+func (s *service) usePlain(l *layer, use func(file int) error) error {
+	f, err := l.open(l.File)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if info, err := f.Stat(); err != nil || info.Size() != l.Size {
+		return errors.Join(fmt.Errorf("%s does not have %d bytes", l.File, l.Size), err)
+	}
+	if err := use(int(f.Fd())); err != nil {
+		return err
+	}
+	if l.pieces != nil {
+		l.pieces.end()
+	}
+	s.split(l, splitWithin)
+	l.Plain, l.pieces, l.Boot = true, nil, bootID()
+	_ = os.Remove(infoOf(s.Dir, l.ID)) // a layer that came whole has none
+	return nil
+}
+
+func (s *service) useFUSE(l *layer, use func(file int) error) error {
+	info, err := os.ReadFile(infoOf(s.Dir, l.ID))
+	if err != nil {
+		return err
+	}
+	p, err := s.reads.of(l, info)
+	if err != nil {
+		return err
+	}
+	if err := withFUSE(s.Dir, p, use); err != nil {
+		return err
+	}
+	l.Plain, l.pieces, l.Boot = false, p, bootID()
+	return nil
+}
+
+// withdraw unmounts a layer. Unless it was whole, containers that still have it get errors from now on.
+func (s *service) withdraw(l *layer) {
+	if l.unsplit != nil {
+		l.unsplit()
+	}
+	if l.pieces != nil {
+		l.pieces.withdrawn.Store(true)
+		l.pieces.end()
+	}
+	if err := unmount(mountPoint(s.Dir, l.ID)); err != nil {
+		s.log.Warn("cannot unmount a layer", "digest", l.Digest, "err", err)
+	}
+	l.mounted, l.Plain, l.pieces, l.unsplit = false, false, nil, nil
+}
+
+// removeLayer removes the files of a layer that is not mounted.
+func removeLayer(dir, id string) error {
+	if isMounted(mountPoint(dir, id)) {
+		return errors.New("it is still mounted")
+	}
+	var errs []error
+	for _, path := range []string{linkPath(dir, id), layerDir(dir, id), imageOf(dir, id), infoOf(dir, id), splitOf(dir, id)} {
+		errs = append(errs, os.RemoveAll(path))
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,276 @@
+package mounts
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/dockchains/dockchain/node/api"
+)
+
+// tick is how often the service looks whether it has something to report, and asks a node again that did not answer.
+const tick = 500 * time.Millisecond
+
+// service is used by one goroutine; reads has its own locks.
+type service struct {
+	Config
+	log      *slog.Logger
+	reads    *reads
+	layers   map[string]*layer // by ID
+	released map[string]uint64 // layers of the plan that are gone, with the offer that they had
+	version  uint64            // of the plan
+	looked   time.Time         // at what podman uses
+}
+
+// Run mounts the layers from before, and then follows the node's plan until ctx ends. The mounts stay after that,
+// but reads of a layer that is not whole fail until the next Run.
+func Run(ctx context.Context, node Node, cfg Config, log *slog.Logger) error {
+	cfg.Grace, cfg.Patience = cmp.Or(cfg.Grace, time.Minute), cmp.Or(cfg.Patience, time.Minute)
+	if err := MakeStore(cfg.Dir); err != nil {
+		return fmt.Errorf("making the store for podman: %w", err)
+	}
+	unlock, err := lock(cfg.Dir)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	s := &service{Config: cfg, log: log, reads: &reads{ctx: ctx, node: node, patience: cfg.Patience}, released: map[string]uint64{}}
+	if s.layers, err = loadState(cfg.Dir); err != nil {
+		return err
+	}
+	for _, l := range s.sorted() {
+		l.wanted = time.Now()
+		s.note(l, s.mount(l))
+	}
+	s.publish()
+	if cfg.Ready != nil {
+		cfg.Ready()
+	}
+	for ctx.Err() == nil {
+		if plan, ok := s.sync(ctx); ok {
+			s.follow(ctx, plan)
+		}
+	}
+	return nil
+}
+
+func lock(dir string) (unlock func() error, err error) {
+	f, err := os.Open(dir)
+	if err != nil {
+		return nil, err
+	}
+	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
+		return nil, errors.Join(fmt.Errorf("dockchain mounts is running for %s; stop it first: %w", dir, err), f.Close())
+	}
+	return f.Close, nil
+}
+
+// sync reports, and waits for a plan. It gives up for a new report as soon as there is something to say.
+func (s *service) sync(ctx context.Context) (plan api.MountsPlan, ok bool) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	report, answered := s.report(), make(chan api.MountsPlan, 1)
+	failed := make(chan struct{})
+	go func() {
+		if plan, err := s.reads.node.SyncMounts(ctx, report); err == nil {
+			answered <- plan
+		} else {
+			s.log.Debug("the node does not answer", "err", err)
+			close(failed)
+		}
+	}()
+	for {
+		select {
+		case plan := <-answered:
+			return plan, true
+		case <-ctx.Done():
+			return plan, false
+		case <-time.After(tick):
+		}
+		select {
+		case <-failed:
+			s.tidy()
+			return plan, false
+		default:
+		}
+		s.reads.mu.Lock()
+		isRead := len(s.reads.first) > 0
+		s.reads.mu.Unlock()
+		if s.tidy() || isRead {
+			return plan, false
+		}
+	}
+}
+
+func (s *service) report() api.MountsReport {
+	r := api.MountsReport{Dir: s.Dir, Version: s.version, Mounts: []api.MountState{}, Read: s.reads.takeFirst()}
+	for id, offered := range s.released {
+		r.Mounts = append(r.Mounts, api.MountState{ID: id, Offered: offered, State: api.MountReleased})
+	}
+	for _, l := range s.sorted() {
+		m := api.MountState{ID: l.ID, Offered: l.Offered, State: api.MountEarly}
+		switch {
+		case !l.mounted || !s.isSupported(l):
+			m.State, m.Why = api.MountFailed, cmp.Or(l.failed, "a layer below it is not mounted")
+		case l.Plain:
+			m.State = api.MountWhole
+		}
+		r.Mounts = append(r.Mounts, m)
+	}
+	return r
+}
+
+// below are the layers under one, the nearest first; false: one of them is unknown.
+func (s *service) below(l *layer) (ids []string, ok bool) {
+	for id := l.Parent; id != ""; id = s.layers[id].Parent { // an ID is a hash of those below, so there is no circle
+		if s.layers[id] == nil {
+			return ids, false
+		}
+		ids = append(ids, id)
+	}
+	return ids, true
+}
+
+// isSupported reports whether all layers under one are mounted.
+func (s *service) isSupported(l *layer) bool {
+	ids, ok := s.below(l)
+	return ok && !slices.ContainsFunc(ids, func(id string) bool { return !s.layers[id].mounted })
+}
+
+// sorted are all layers, each after those below it.
+func (s *service) sorted() []*layer {
+	depth := map[string]int{}
+	for id, l := range s.layers {
+		ids, _ := s.below(l)
+		depth[id] = len(ids)
+	}
+	return slices.SortedFunc(maps.Values(s.layers), func(a, b *layer) int {
+		return cmp.Or(cmp.Compare(depth[a.ID], depth[b.ID]), strings.Compare(a.ID, b.ID))
+	})
+}
+
+// follow makes the mounts those of a plan. Layers that are not in it stay for as long as podman uses them.
+func (s *service) follow(ctx context.Context, plan api.MountsPlan) {
+	if plan.Version == s.version {
+		return
+	}
+	wanted, released := map[string]api.Mount{}, map[string]uint64{}
+	for _, m := range plan.Mounts {
+		if err := checkMount(m); err != nil {
+			s.log.Warn("the node asks for a layer that cannot be", "err", err)
+		} else if offered, ok := s.released[m.ID]; ok && offered == m.Offered {
+			released[m.ID] = offered
+		} else if wanted[m.ID] = m; s.layers[m.ID] == nil {
+			s.layers[m.ID] = &layer{Mount: api.Mount{ID: m.ID, Parent: m.Parent, Digest: m.Digest, Size: m.Size}, Created: time.Now().UTC()}
+		}
+	}
+	for _, l := range s.sorted() {
+		if m, ok := wanted[l.ID]; ok {
+			s.note(l, s.update(ctx, l, m))
+		}
+	}
+	s.version, s.released = plan.Version, released
+	s.publish()
+}
+
+// note keeps why a layer is not mounted, or does not read its plain file.
+func (s *service) note(l *layer, err error) {
+	if err == nil {
+		l.failed = ""
+	} else if err.Error() != l.failed {
+		l.failed = err.Error()
+		s.log.Warn("cannot mount a layer", "digest", l.Digest, "err", err)
+	}
+}
+
+// publish saves the layers, and then shows podman those that it can use.
+func (s *service) publish() {
+	all := s.sorted()
+	usable := slices.DeleteFunc(slices.Clone(all), func(l *layer) bool { return !l.mounted || !l.hidden.IsZero() || !s.isSupported(l) })
+	if err := errors.Join(saveState(s.Dir, all), showLayers(s.Dir, usable)); err != nil {
+		s.log.Error("cannot write the list of layers", "err", err)
+	}
+}
+
+// tidy removes the layers that nothing of podman's uses, and reports whether there were any. A layer is hidden first:
+// a pull may have found it just before.
+func (s *service) tidy() (removed bool) {
+	if len(s.layers) == 0 || time.Since(s.looked) < min(s.Grace/4, 5*time.Second) {
+		return false
+	}
+	s.looked = time.Now()
+	users, err := usersOf(s.Podman)
+	if err != nil {
+		s.log.Debug("it is not known which layers podman uses", "err", err)
+		return false
+	}
+	needed, changed := map[string]bool{}, false
+	for _, l := range slices.Backward(s.sorted()) {
+		switch isNeeded := needed[l.ID] || users[l.ID] != nil || time.Since(l.wanted) < s.Grace; {
+		case isNeeded:
+			needed[l.Parent], changed, l.hidden = true, changed || !l.hidden.IsZero(), time.Time{}
+		case l.hidden.IsZero():
+			l.hidden, changed = time.Now(), true
+		case time.Since(l.hidden) > s.Grace/2:
+			s.withdraw(l)
+			if err := removeLayer(s.Dir, l.ID); err != nil {
+				s.log.Warn("cannot remove a layer", "digest", l.Digest, "err", err)
+			}
+			delete(s.layers, l.ID)
+			s.released[l.ID], removed = l.Offered, true
+		}
+	}
+	if changed || removed {
+		s.publish()
+	}
+	return removed
+}
+
+// CheckUnused is an [ErrInUse] if images or containers of podman's need layers that are mounted in a directory.
+func CheckUnused(dir, podman string) error {
+	layers, err := loadState(dir)
+	if err != nil {
+		return err
+	}
+	users, err := usersOf(podman)
+	var names []string
+	for id := range layers {
+		names = append(names, users[id]...)
+	}
+	if slices.Sort(names); len(names) > 0 {
+		return fmt.Errorf("%w: %s", ErrInUse, strings.Join(slices.Compact(names), ", "))
+	}
+	return err
+}
+
+// Remove unmounts all layers in a directory, and removes it. If no service is running there, it calls first before that.
+func Remove(dir string, first func() error) error {
+	if _, err := os.Stat(filepath.Join(StoreOf(dir), layersFile)); err != nil {
+		return first() // it is not ours, or not there
+	}
+	unlock, err := lock(dir)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if err := first(); err != nil {
+		return err
+	}
+	points, _ := filepath.Glob(mountPoint(dir, "*")) // the pattern is valid
+	for _, at := range points {
+		if err := unmount(at); err != nil {
+			return fmt.Errorf("unmounting %s: %w", at, err)
+		}
+	}
+	return os.RemoveAll(dir)
+}

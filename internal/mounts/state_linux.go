@@ -1,0 +1,106 @@
+package mounts
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+	"golang.org/x/sys/unix"
+
+	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/node/api"
+)
+
+// layer is one that is mounted, or is to be.
+type layer struct {
+	api.Mount
+	File    string    `json:"file"`
+	Partial string    `json:"partial"`
+	Owner   uint32    `json:"owner"`          // of these files
+	Loop    int       `json:"loop,omitempty"` // the number of the device that has its tar, while it is mounted
+	Boot    string    `json:"boot,omitempty"` // in which that number counts
+	Plain   bool      `json:"plain"`          // that device reads File
+	Created time.Time `json:"created"`
+
+	mounted bool
+	failed  string    // why it is not
+	pieces  *pieces   // nil unless FUSE serves it
+	unsplit func()    // ends the writing of its split; nil: that has not begun
+	wanted  time.Time // when a pull relied on it last, or the service began
+	hidden  time.Time // since when podman cannot find it any more
+}
+
+// checkMount makes sure that a layer's names can become paths, and that podman takes it for what it is.
+func checkMount(m api.Mount) error {
+	d := digest.Digest(m.Digest)
+	if d.Validate() != nil || d.Algorithm() != digest.SHA256 || m.ID != api.LayerID(m.Parent, d) ||
+		m.Parent != "" && digest.SHA256.Validate(m.Parent) != nil || m.Size <= 0 || m.Packed != "" && digest.Digest(m.Packed).Validate() != nil {
+		return fmt.Errorf("%.80q is not the ID of the layer %.80q", m.ID, m.Digest)
+	}
+	return nil
+}
+
+func decodeState(b []byte) (map[string]*layer, error) {
+	var all []*layer
+	if err := json.Unmarshal(b, &all); err != nil {
+		return nil, err
+	}
+	byID := map[string]*layer{}
+	for _, l := range all {
+		if l == nil {
+			return nil, errors.New("a layer is null")
+		}
+		if err := checkMount(l.Mount); err != nil {
+			return nil, err
+		}
+		byID[l.ID] = l
+	}
+	return byID, nil
+}
+
+func loadState(dir string) (map[string]*layer, error) {
+	b, err := os.ReadFile(filepath.Join(dir, "state.json"))
+	if errors.Is(err, fs.ErrNotExist) {
+		b, err = []byte("[]"), nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	all, err := decodeState(b)
+	if err != nil {
+		return nil, fmt.Errorf("reading %s/state.json: %w", dir, err)
+	}
+	return all, nil
+}
+
+func saveState(dir string, all []*layer) error {
+	b, err := json.Marshal(all)
+	if err != nil {
+		return err
+	}
+	return durable.Write(filepath.Join(dir, "state.json"), b, 0o600)
+}
+
+// open opens a file of the node's, and no other.
+func (l *layer) open(path string) (*os.File, error) {
+	f, err := os.OpenFile(path, os.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
+	if err != nil {
+		return nil, err
+	}
+	info, err := f.Stat()
+	if err == nil && (!info.Mode().IsRegular() || ownerOf(info) != l.Owner) {
+		err = fmt.Errorf("%s is not a file of the node's user", path)
+	}
+	if err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
+}
+
+func ownerOf(info fs.FileInfo) uint32 { return info.Sys().(*syscall.Stat_t).Uid }

@@ -1,0 +1,73 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/internal/early"
+	"github.com/dockchains/dockchain/node/internal/keeping"
+)
+
+// EarlyConfig says when podman starts images before their layers are here. Its fields say their defaults.
+type EarlyConfig = early.Config
+
+type detached = keeping.Fetches
+
+// allFetches lists the images that podman pulled among the fetches in the background.
+type allFetches struct {
+	*detached
+	early *early.Starter
+}
+
+// Fetches implements api.Fetches.
+func (all allFetches) Fetches(ctx context.Context) ([]api.FetchRecord, error) {
+	list, err := all.detached.Fetches(ctx)
+	pulled := all.early.Fetches()
+	for _, f := range pulled {
+		r := api.FetchRecord{ID: "podman-" + f.Manifest.Encoded()[:8], Target: f.Image, Ref: f.Image, Digest: f.Manifest.String(), Started: f.Started, Ended: f.Ended}
+		r.Done, r.Total, r.Rate, r.Peers, r.Why = f.Done, f.Total, f.Rate, f.Peers, f.Why
+		switch hasEnded := !f.Ended.IsZero(); {
+		case f.Declined:
+			r.State, r.Why = api.FetchDone, "no early start: "+f.Why
+		case hasEnded && f.Why != "":
+			r.State = api.FetchFailed
+		case hasEnded:
+			r.State = api.FetchDone
+		case f.Why != "":
+			r.State = api.FetchWaiting
+		case f.Read:
+			r.State, r.Why = api.FetchRunning, "a container reads it already"
+		default:
+			r.State, r.Why = api.FetchRunning, "podman can run it already"
+		}
+		list = append(list, r)
+	}
+	if len(pulled) > 0 {
+		slices.SortStableFunc(list, func(a, b api.FetchRecord) int { return cmp.Compare(b.Started.UnixNano(), a.Started.UnixNano()) })
+	}
+	return list, err
+}
+
+// mountMetrics counts the layers that podman has from here.
+type mountMetrics struct{ early *early.Starter }
+
+var earlyMounts = limitDesc("early_mounts", "Layers that are mounted for podman: early (still being fetched), whole, or failed.", "state")
+
+// Describe implements prometheus.Collector.
+func (mountMetrics) Describe(out chan<- *prometheus.Desc) { out <- earlyMounts }
+
+// Collect implements prometheus.Collector.
+func (m mountMetrics) Collect(out chan<- prometheus.Metric) {
+	all, _ := m.early.Mounts(context.Background()) // it reads memory
+	counts := map[string]float64{early.Early: 0, early.Whole: 0, early.Failed: 0}
+	for _, l := range all.Layers {
+		counts[l.State]++
+	}
+	for state, n := range counts {
+		out <- prometheus.MustNewConstMetric(earlyMounts, prometheus.GaugeValue, n, state)
+	}
+}

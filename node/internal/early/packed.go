@@ -1,0 +1,103 @@
+package early
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/klauspost/compress/gzip"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/gzipat"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// A layer that is a gzip file is mounted as its tar, of which holders give pieces. The rest comes as the gzip file, so
+// that this node holds the image as any other, and is then unpacked into a blob that only podman needs.
+
+// mostUnpackedNow bounds the gzip files that are unpacked while podman waits for a manifest, in bytes.
+const mostUnpackedNow = 1 << 30
+
+var errOtherTar = fmt.Errorf("%w: it unpacks to other bytes", errOtherIndex)
+
+// unpack makes sure that the tar of a layer is here, and that it is what its gzip file unpacks to.
+func (s *Starter) unpack(ctx context.Context, m Mount) error {
+	tar := digest.Digest(m.Digest)
+	if _, err := s.Blobs.Use(tar); err == nil { // it may have come with another image
+		made, err := s.giver.of(ctx, s, m.blob())
+		if err == nil && made.tar != tar {
+			err = errOtherTar
+		}
+		return err
+	}
+	f, err := s.Blobs.Open(m.blob())
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	z, err := gzip.NewReader(f)
+	if err == nil {
+		err = s.Blobs.Put(ctx, tar, m.Size, z)
+	}
+	if _, isDisk := errors.AsType[*os.PathError](err); err != nil && !isDisk && ctx.Err() == nil && !errors.Is(err, blobs.ErrNoSpace) {
+		return fmt.Errorf("%w: %w", errOtherTar, err)
+	}
+	if err != nil {
+		return problem.SpaceError(err)
+	}
+	return s.Blobs.AdoptHashed(tar, m.Size, tar) // the pieces that came before go
+}
+
+// unpacking gives pieces of the tar of one gzip file.
+type unpacking struct {
+	of            digest.Digest
+	file, windows *os.File
+	reader        gzipat.Reader
+	layout        *metainfo.Layout
+}
+
+func (u *unpacking) close() {
+	_, _ = u.file.Close(), u.windows.Close() // they were only read
+	*u = unpacking{}
+}
+
+func (u *unpacking) open(s *Starter, layer digest.Digest) error {
+	u.close()
+	made, err := s.giver.of(s.ctx, s, layer)
+	if err != nil {
+		return err
+	}
+	if u.windows, err = os.Open(s.Seeding.TarFile(layer)); err != nil {
+		s.giver.forget(layer) // the user has deleted it
+		return err
+	}
+	if u.file, err = s.Blobs.Open(layer); err != nil {
+		return err
+	}
+	if u.layout, err = metainfo.Parse(made.info); err == nil {
+		u.of, u.reader = layer, gzipat.Reader{File: u.file, Windows: u.windows, Places: made.places}
+	}
+	return err
+}
+
+func (u *unpacking) piece(s *Starter, layer digest.Digest, piece int) ([]byte, error) {
+	if u.of != layer {
+		if err := u.open(s, layer); err != nil {
+			return nil, err
+		}
+	}
+	if piece < 0 || piece >= u.layout.NumPieces() {
+		return nil, problem.ErrNotFound
+	}
+	off, n := u.layout.Extent(piece)
+	b := make([]byte, n)
+	_, err := u.reader.ReadAt(b, off)
+	if err == nil {
+		_, err = u.layout.Verify(piece, bytes.NewReader(b))
+	}
+	return b, err
+}

@@ -1,0 +1,201 @@
+package early
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+const (
+	// mostAhead bounds what is fetched ahead of a container that reads a file from end to end, in bytes.
+	mostAhead = 8 << 20
+	// briefPatience is how long reads wait after one has waited in vain, until somebody sends again.
+	briefPatience = 2 * time.Second
+)
+
+// coming is a layer that containers read while it is fetched.
+type coming struct {
+	Mount            // as it was offered
+	digest, manifest digest.Digest
+	infohash, image  string
+	layout           *metainfo.Layout // nil: it was lost
+	end              func()           // of its standing back
+
+	taken atomic.Int64 // bytes, piece by piece
+
+	mu      sync.Mutex
+	holders []peer.ID
+	looked  time.Time // for more of them
+	last    int       // the piece that was waited for last
+	run     int       // how many before it were read in order
+	trouble string    // why a read failed, until somebody sends again
+}
+
+func newComing(l *layer, info []byte) (c *coming, err error) {
+	c = &coming{Mount: l.Mount, digest: l.digest(), manifest: l.Manifest, infohash: l.Infohash, image: l.Image, last: -2}
+	if err = metainfo.CheckLayerInfo(info, c.digest.Encoded(), l.Size); err == nil {
+		c.layout, err = metainfo.Parse(info)
+	}
+	return c, err
+}
+
+// PieceRequest names a piece that a container waits for.
+type PieceRequest struct {
+	Digest string `json:"digest"` // of the layer
+	Piece  int    `json:"piece"`
+}
+
+// ReadPiece returns when a verified piece of a mounted layer is in the layer's file.
+func (s *Starter) ReadPiece(ctx context.Context, req PieceRequest) error {
+	d := digest.Digest(req.Digest)
+	s.mu.Lock()
+	c := s.coming[d]
+	s.mu.Unlock()
+	if _, err := s.Blobs.Stat(d); err == nil {
+		return nil
+	}
+	if c == nil || c.layout == nil || req.Piece < 0 || req.Piece >= c.layout.NumPieces() {
+		return fmt.Errorf("%w: no mounted layer has this piece", problem.ErrNotFound)
+	}
+	defer s.Transfers.Reads.Waits()()
+	w := s.taker.want(c, req.Piece, true)
+	defer s.taker.leave(w)
+	ahead, patience := c.reads(req.Piece, s.cfg.Patience)
+	for i := req.Piece + 1; i <= req.Piece+ahead && i < c.layout.NumPieces(); i++ {
+		if !s.hasPiece(c, i) {
+			s.taker.want(c, i, false)
+		}
+	}
+	err := s.awaitPiece(ctx, w, patience)
+	if errors.Is(err, problem.ErrTimeout) {
+		s.failRead(c, patience)
+	}
+	return err
+}
+
+// reads notes a read that waits. It tells how many pieces to fetch ahead of it, and how long it may wait.
+func (c *coming) reads(piece int, patience time.Duration) (ahead int, _ time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if piece > c.last && piece <= c.last+c.run+1 {
+		c.run = min(2*c.run+1, int(mostAhead/c.layout.PieceLength))
+	} else {
+		c.run = 0
+	}
+	if c.last = piece; c.trouble != "" {
+		patience = min(patience, briefPatience)
+	}
+	return c.run / 2 * 2, patience // two in a row are often chance
+}
+
+// awaitPiece keeps holders at work for a piece, and looks for others while none sends.
+func (s *Starter) awaitPiece(ctx context.Context, w *want, patience time.Duration) error {
+	began := time.Now()
+	for {
+		if !s.taker.engage(w.layer) || time.Since(began) > holdersWithin {
+			s.lookAgain(w.layer)
+		}
+		select {
+		case <-w.done:
+			return w.err
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-time.After(200 * time.Millisecond):
+		}
+		if s.hasPiece(w.layer, w.piece) { // by another road
+			return nil
+		}
+		if time.Since(began) > patience && s.taker.silentFor(w.layer) > patience && !s.isHere(w.layer.blob(), w.layer.blobSize()) { // else it is being unpacked
+			return fmt.Errorf("%w: nobody sends a piece of %s", problem.ErrTimeout, w.layer.image)
+		}
+	}
+}
+
+// lookAgain looks for holders in the background, at most once in two seconds.
+func (s *Starter) lookAgain(c *coming) {
+	c.mu.Lock()
+	due := time.Since(c.looked) > 2*time.Second
+	if due {
+		c.looked = time.Now()
+	}
+	c.mu.Unlock()
+	if !due {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.begin(func() {
+		found, _ := s.findHolders(s.ctx, c.infohash, c.manifest, []digest.Digest{c.blob()}, 1)
+		c.addHolders(found)
+		s.taker.engage(c)
+	})
+}
+
+// failRead says that a container gets an error.
+func (s *Starter) failRead(c *coming, waited time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.trouble != "" {
+		return
+	}
+	asked := peers.PeerStrings(c.holders)
+	s.log.Error("nobody sends what a container waits for; its reads fail", "image", c.image, "digest", c.digest, "peers", asked, "elapsed", waited)
+	if c.trouble = "no node that has it can be reached"; len(asked) > 0 {
+		c.trouble = "these nodes had it, and send nothing: " + strings.Join(asked, ", ")
+	}
+}
+
+// hasPiece reports whether a piece is here, and right.
+func (s *Starter) hasPiece(c *coming, piece int) bool {
+	if _, err := s.Blobs.Stat(c.digest); err == nil {
+		return true
+	}
+	_, err := s.readPiece(c, piece)
+	return err == nil
+}
+
+// readPiece gives a piece of the download if that is right.
+func (s *Starter) readPiece(c *coming, piece int) ([]byte, error) {
+	f, err := os.Open(s.Blobs.Partial(c.digest))
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	off, n := c.layout.Extent(piece)
+	b := make([]byte, n)
+	if _, err = f.ReadAt(b, off); err == nil {
+		_, err = c.layout.Verify(piece, bytes.NewReader(b))
+	}
+	return b, err
+}
+
+// writePiece puts a verified piece into the download. The swarm may write there too: it finds the piece at its next turn.
+func (s *Starter) writePiece(c *coming, piece int, b []byte) error {
+	if _, err := s.Blobs.Stat(c.digest); err == nil {
+		return nil
+	}
+	f, err := os.OpenFile(s.Blobs.Partial(c.digest), os.O_WRONLY|os.O_CREATE, 0o600)
+	if err != nil {
+		return problem.SpaceError(err)
+	}
+	off, _ := c.layout.Extent(piece)
+	_, err = f.WriteAt(b, off)
+	c.taken.Add(int64(len(b)))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.trouble = ""
+	return problem.SpaceError(errors.Join(err, f.Close()))
+}

@@ -1,0 +1,282 @@
+package early
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+const (
+	// headStart is how long the fetch of the rest leaves the link to a container that is about to start.
+	headStart = time.Second
+	// A fetch that failed is tried again after firstPause, and then after twice as long each time.
+	firstPause, longestPause = time.Second, 30 * time.Second
+	// maxRemembered bounds the fetches that stay on the list after their end.
+	maxRemembered = 20
+)
+
+// start is one platform of an image that containers may read while it is fetched.
+type start struct {
+	target  string          // AUTHOR-ID/REPO@MANIFEST
+	digests []digest.Digest // of all its layers, from the lowest on; nil after a restart
+	coming  []*coming
+	order   []byte // in which an earlier start read, as a peer says
+	release func() // of its room on the disk
+	stop    context.CancelFunc
+	read    []place // so far, guarded by the Starter's mu
+
+	mu    sync.Mutex
+	state Fetch
+	sum   transfers.Sum
+}
+
+// Fetch is an image that podman pulled: how far it is, or why it did not start early.
+type Fetch struct {
+	Image          string
+	Manifest       digest.Digest
+	Done, Total    int64 // bytes
+	Rate           float64
+	Peers          int
+	Started, Ended time.Time
+	Read           bool   // a container reads it already
+	Declined       bool   // it was pulled as usual
+	Why            string // that is so, or the fetch does not get on
+}
+
+func newStart(of *layer, all []*layer) *start {
+	st := &start{target: string(of.Author) + "/" + of.Repo + "@" + of.Manifest.String(), release: func() {}}
+	st.state = Fetch{Image: of.Image, Manifest: of.Manifest}
+	for _, l := range all {
+		st.digests, st.state.Total = append(st.digests, l.digest()), st.state.Total+l.blobSize()
+	}
+	return st
+}
+
+// adopt begins to fetch the layers of a start, unless that goes on already. The caller holds mu.
+func (s *Starter) adopt(st *start) {
+	if s.starts[st.state.Manifest] != nil {
+		return
+	}
+	for i, c := range st.coming {
+		if known := s.coming[c.digest]; known != nil {
+			st.coming[i] = known
+			continue
+		}
+		c.end, s.coming[c.digest] = s.Transfers.Reads.Mounted(c.blob()), c
+	}
+	ctx, stop := context.WithCancel(s.ctx)
+	st.stop, st.state.Started, s.starts[st.state.Manifest] = stop, s.Now().UTC(), st
+	s.begin(func() { s.fetchAhead(ctx, st) })
+	s.begin(func() { s.fetchRest(ctx, st) })
+}
+
+// endUnneeded ends what goes on for layers that podman has no more, or has whole. The caller holds mu.
+func (s *Starter) endUnneeded() {
+	coming, whole := map[digest.Digest]bool{}, map[digest.Digest]bool{}
+	for _, l := range s.layers {
+		coming[l.digest()], whole[l.digest()] = coming[l.digest()] || l.isComing(), whole[l.digest()] || l.Whole
+	}
+	for d, c := range s.coming {
+		if !coming[d] {
+			c.end()
+			s.taker.cancel(c)
+			delete(s.coming, d)
+		}
+	}
+	for _, st := range s.starts {
+		if !st.hasAny(coming) && !st.hasAll(whole) { // else its fetch is about to hold the image
+			st.stop()
+		}
+	}
+}
+
+func (st *start) hasAny(set map[digest.Digest]bool) bool {
+	return slices.ContainsFunc(st.coming, func(c *coming) bool { return set[c.digest] })
+}
+
+func (st *start) hasAll(set map[digest.Digest]bool) bool {
+	return !slices.ContainsFunc(st.coming, func(c *coming) bool { return !set[c.digest] })
+}
+
+// resume goes on with the starts that a restart cut short.
+func (s *Starter) resume() {
+	s.mu.Lock()
+	byManifest := map[digest.Digest][]*layer{}
+	for _, l := range s.layers {
+		if l.isComing() && s.coming[l.digest()] == nil {
+			same := *l
+			byManifest[l.Manifest] = append(byManifest[l.Manifest], &same)
+		}
+	}
+	s.mu.Unlock()
+	for _, all := range byManifest {
+		st := newStart(all[0], all)
+		st.digests = nil
+		var wants []blobs.Want
+		for _, l := range all {
+			info, err := s.Seeding.ReadBlob(l.Info, metainfo.MaxInfo)
+			c, badInfo := newComing(l, info)
+			if err != nil || badInfo != nil { // reads wait for the whole layer
+				s.log.Warn("cannot read the info dict of a mounted layer", "digest", l.Digest, "err", errors.Join(err, badInfo))
+			}
+			st.coming, wants = append(st.coming, c), append(wants, l.wants()...)
+		}
+		if release, err := s.Blobs.Reserve(s.ctx, wants); err == nil { // else the fetch says so
+			st.release = release
+		}
+		s.mu.Lock()
+		s.adopt(st)
+		s.mu.Unlock()
+	}
+}
+
+// fetchRest fetches the image as any other, until it is here or turns out to be wrong.
+func (s *Starter) fetchRest(ctx context.Context, st *start) {
+	defer s.finish(st)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	for _, c := range st.coming {
+		watching.Go(func() { s.watch(ctx, c) })
+	}
+	for pause := headStart; peers.Pause(ctx, pause); pause = min(2*max(pause, firstPause), longestPause) {
+		_, err := s.Fetch.FetchToUse(ctx, images.FetchRequest{Target: st.target}, nil, st.progress)
+		if ctx.Err() != nil {
+			return
+		}
+		st.update(func(f *Fetch) {
+			if f.Rate, f.Peers, f.Why = 0, 0, ""; err != nil {
+				f.Why = err.Error()
+			}
+		})
+		if err == nil {
+			return
+		}
+		if isFinal(err) {
+			for _, c := range st.coming {
+				if !s.settleWhole(ctx, c) {
+					s.settle(c.digest, err.Error())
+				}
+			}
+			return
+		}
+	}
+}
+
+// isFinal reports whether an image is not what its author signed, or the author took it back.
+func isFinal(err error) bool {
+	rejected, ok := errors.AsType[*problem.RejectedError](err)
+	return errors.Is(err, ledger.ErrRevoked) || ok && slices.ContainsFunc(rejected.Verdict.Reasons, func(r ledger.Reason) bool {
+		return !r.OK && (r.Rule == ledger.RuleContent || r.Rule == ledger.RuleUnrevoked)
+	})
+}
+
+// watch notices when a layer has become whole, by whichever road.
+func (s *Starter) watch(ctx context.Context, c *coming) {
+	for !s.settleWhole(ctx, c) && s.isComing(c) && peers.Pause(ctx, 200*time.Millisecond) {
+	}
+}
+
+func (s *Starter) isComing(c *coming) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.coming[c.digest] == c
+}
+
+// settleWhole compares a layer with its index if it is whole, and reports whether that is done.
+func (s *Starter) settleWhole(ctx context.Context, c *coming) bool {
+	if _, err := s.Blobs.Use(c.blob()); err != nil {
+		return false
+	}
+	switch err := s.check(ctx, c.Mount); {
+	case err == nil:
+		s.settle(c.digest, "")
+	case errors.Is(err, errOtherIndex):
+		s.settle(c.digest, err.Error())
+	default: // as on a full disk
+		s.log.Debug("a mounted layer cannot be compared with its index", "digest", c.digest, "err", err)
+		peers.Pause(ctx, longestPause)
+		return false
+	}
+	return true
+}
+
+func (s *Starter) finish(st *start) {
+	st.stop()
+	st.release()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.starts, st.state.Manifest)
+	f := st.now()
+	for _, c := range st.coming {
+		if _, err := s.Blobs.Stat(c.blob()); err != nil && f.Why == "" {
+			return // podman removed the image, or the node stops
+		}
+	}
+	for _, l := range s.layers {
+		if l.Manifest == f.Manifest && l.Broken != "" {
+			f.Why = l.Broken
+		}
+	}
+	if f.Ended, f.Rate, f.Peers = s.Now().UTC(), 0, 0; f.Why == "" {
+		f.Done = f.Total
+	}
+	s.remember(f)
+}
+
+// remember keeps a fetch on the list after its end, in the place of an earlier one. The caller holds mu.
+func (s *Starter) remember(f Fetch) {
+	all := append(slices.DeleteFunc(s.declined, func(old Fetch) bool { return old.Manifest == f.Manifest }), f)
+	s.declined = all[max(0, len(all)-maxRemembered):]
+}
+
+func (st *start) progress(p transfers.Progress) {
+	if p.Step != "fetch" {
+		return
+	}
+	st.update(func(f *Fetch) {
+		st.sum.Add(p)
+		f.Done, f.Rate, f.Peers, f.Why = max(f.Done, min(st.sum.Done, f.Total)), st.sum.Rate, st.sum.Peers, ""
+	})
+}
+
+func (st *start) update(change func(*Fetch)) {
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	change(&st.state)
+}
+
+func (st *start) now() Fetch {
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	return st.state
+}
+
+// Fetches lists the images that are on their way, and the last ones that ended or did not start early.
+func (s *Starter) Fetches() []Fetch {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	all := slices.DeleteFunc(slices.Clone(s.declined), func(f Fetch) bool { return s.starts[f.Manifest] != nil })
+	for _, st := range s.starts {
+		f, taken := st.now(), int64(0)
+		for _, c := range st.coming {
+			if c.Packed == "" { // else they are no part of what is fetched
+				taken += c.taken.Load()
+			}
+		}
+		f.Done = max(f.Done, min(taken, f.Total))
+		all = append(all, f)
+	}
+	return all
+}

@@ -1,0 +1,109 @@
+package early
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/rules"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/p2p/swarm"
+)
+
+// Config says when images start early. The zero value is the default.
+type Config struct {
+	// Holders is how many nodes must have an image before a container may depend on them. Default 2.
+	Holders int
+	// Patience is how long a container's read waits while nobody sends its piece. Default a minute.
+	Patience time.Duration
+}
+
+// Starter mounts layers for podman, and brings the pieces that containers wait for.
+type Starter struct {
+	*rules.Room
+
+	cfg       Config
+	swarm     *swarm.Swarm // nil offline, where nobody is asked
+	log       *slog.Logger
+	ctx       context.Context // of all that it begins
+	stop      context.CancelFunc
+	working   sync.WaitGroup
+	preparing transfers.KeyedMutex // by manifest
+	taker     *taker
+	giver     giver
+
+	mu       sync.Mutex
+	layers   map[string]*layer         // by podman's ID
+	coming   map[digest.Digest]*coming // those of them that are not whole
+	starts   map[digest.Digest]*start  // images that are still being fetched, by manifest
+	declined []Fetch                   // the last pulls that did not start early, and starts that ended
+	version  uint64                    // of the plan
+	changed  chan struct{}             // closed when the plan, or what the service says, has
+	service  service
+}
+
+// New reads which layers are mounted. It fetches nothing before Run.
+func New(r *rules.Room, sw *swarm.Swarm, cfg Config, log *slog.Logger) (*Starter, error) {
+	cfg.Holders, cfg.Patience = cmp.Or(cfg.Holders, 2), cmp.Or(cfg.Patience, time.Minute)
+	s := &Starter{
+		Room: r, swarm: sw, cfg: cfg, log: log.With("component", "early"), changed: make(chan struct{}), version: uint64(time.Now().UnixMilli()),
+		layers: map[string]*layer{}, coming: map[digest.Digest]*coming{}, starts: map[digest.Digest]*start{},
+	}
+	s.ctx, s.stop = context.WithCancel(context.Background())
+	s.taker = newTaker(s)
+	return s, s.load()
+}
+
+// Run fetches the rest of what was started, also before a restart, until ctx ends.
+func (s *Starter) Run(ctx context.Context) {
+	s.resume()
+	for tidy := time.NewTicker(time.Minute); ctx.Err() == nil; {
+		s.forgetRemoved()
+		s.Seeding.ForgetTars()
+		select {
+		case <-ctx.Done():
+			tidy.Stop()
+		case <-tidy.C:
+		}
+	}
+	s.mu.Lock()
+	s.stop()
+	s.mu.Unlock()
+	s.working.Wait()
+}
+
+// begin runs something until the node stops. The caller holds mu.
+func (s *Starter) begin(f func()) {
+	if s.ctx.Err() == nil {
+		s.working.Go(f)
+	}
+}
+
+// wake has those look again who wait. The caller holds mu.
+func (s *Starter) wake() {
+	close(s.changed)
+	s.changed = make(chan struct{})
+}
+
+// await waits until something is so, which is asked with mu held.
+func (s *Starter) await(ctx context.Context, so func() bool) error {
+	for {
+		s.mu.Lock()
+		is, changed := so(), s.changed
+		s.mu.Unlock()
+		if is {
+			return nil
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-s.ctx.Done():
+			return context.Cause(s.ctx)
+		}
+	}
+}

@@ -1,0 +1,56 @@
+package images
+
+import (
+	"context"
+	"errors"
+	"io"
+	"time"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/p2p/swarm"
+)
+
+// lock waits until no other download brings a blob. Meanwhile, the progress of that one counts as this one's.
+func (d *download) lock(ctx context.Context, b image.TorrentBlob, arr *transfers.PartialBlob) (unlock func(), err error) {
+	for {
+		waiting, cancel := context.WithTimeout(ctx, time.Second)
+		unlock, err := d.x.Transfers.BlobLock.Lock(waiting, b.Digest.String())
+		cancel()
+		if err == nil || ctx.Err() != nil {
+			return unlock, err
+		}
+		if p, ok := arr.Progress(); ok {
+			d.report(p)
+		}
+	}
+}
+
+// inTurns fetches a blob, and stands back whenever a container waits for other bytes. content is called for each turn.
+func (d *download) inTurns(ctx context.Context, b image.TorrentBlob, job swarm.Job, content func() io.Writer) (swarm.Result, error) {
+	all := swarm.Result{FromPeers: map[string]int64{}}
+	var done, came int64
+	for {
+		turn, end := d.x.Transfers.Reads.Turn(ctx, b.Digest, func() { job.Progress(swarm.Progress{Done: done, Moved: time.Now()}) })
+		job.Content = content()
+		res, err := FetchBlob(turn, d.x.Seeding, b.Digest, job)
+		end()
+		for p, n := range res.FromPeers {
+			all.FromPeers[p] += n
+		}
+		if all.Saved += res.Saved; !errors.Is(err, transfers.ErrReadWaits) {
+			res.FromPeers, res.Saved, res.Resumed = all.FromPeers, all.Saved, max(res.Resumed-came, 0)
+			return res, err
+		}
+		if res.Info == nil {
+			continue // it had not begun
+		}
+		job.Info, job.Verified, job.Missing, done = res.Info, res.Have, nil, 0
+		for _, e := range res.Have {
+			done += e.To - e.From
+		}
+		for _, n := range res.FromPeers {
+			came += n
+		}
+	}
+}

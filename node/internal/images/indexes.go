@@ -1,0 +1,178 @@
+package images
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path"
+	"runtime"
+	"sync"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dockchains/dockchain/internal/layerindex"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// LeastIndexed is the size from which on an image gets indexes, in bytes. A smaller one is here as soon as it could
+// be mounted, and is not worth an entry in the log.
+const LeastIndexed = 32 << 20
+
+// Indexes is the document by which an author lets others mount the layers of an image before they have them:
+//
+//	{"layers":{"sha256:LAYER":"sha256:INDEX",…},"tars":{"sha256:LAYER":{"digest":…,"size":…,"infohash":…},…}}
+//
+// It names the digests of their indexes (package layerindex), and for layers that are gzip files also their tars.
+// These are functions of the layers, so every holder can give them. Layers that cannot be mounted are left out. Fields
+// may be added.
+type Indexes struct {
+	Layers map[digest.Digest]digest.Digest `json:"layers"`
+	Tars   map[digest.Digest]SignedTar     `json:"tars,omitempty"`
+}
+
+// SignedTar is what an author says of the tar in a gzip file.
+type SignedTar struct {
+	Digest   digest.Digest `json:"digest"`
+	Size     int64         `json:"size"`
+	Infohash string        `json:"infohash"` // that it would have as a layer
+}
+
+// DecodeIndexes reads such a document.
+func DecodeIndexes(b []byte) (all Indexes, err error) {
+	err = json.Unmarshal(b, &all)
+	for layer, index := range all.Layers {
+		if err == nil {
+			err = errors.Join(image.CheckDigest(layer), image.CheckDigest(index))
+		}
+	}
+	for _, t := range all.Tars {
+		if err == nil && (image.CheckDigest(t.Digest) != nil || t.Size <= 0) {
+			err = errors.New("a tar lacks its digest or its size")
+		}
+	}
+	if err != nil {
+		return Indexes{}, fmt.Errorf("%w: the list of indexes: %w", problem.ErrGarbage, err)
+	}
+	return all, nil
+}
+
+// IndexOf makes the index of a layer that is here.
+func (seeder *Seeder) IndexOf(ctx context.Context, layer digest.Digest) ([]byte, error) {
+	f, err := seeder.Blobs.Open(layer)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return nil, err
+	}
+	return layerindex.Build(ctx, f, info.Size())
+}
+
+// describe makes the index of a layer, and tells of its tar if it is a gzip file.
+func (seeder *Seeder) describe(ctx context.Context, layer digest.Digest) (index []byte, _ SignedTar, err error) {
+	if !seeder.IsGzip(layer) {
+		index, err = seeder.IndexOf(ctx, layer)
+		return index, SignedTar{}, err
+	}
+	t, err := seeder.TarOf(ctx, layer)
+	if err != nil {
+		return nil, SignedTar{}, err
+	}
+	return t.Index, SignedTar{t.Digest, t.Size, metainfo.InfohashOf(t.Info).String()}, nil
+}
+
+// index lists the indexes of an image beside other work. The document is nil if the image gets none.
+func (publisher *Publisher) index(ctx context.Context, img *image.Image) (document func() []byte) {
+	ready := make(chan []byte, 1)
+	go func() {
+		defer close(ready)
+		all, size := Indexes{map[digest.Digest]digest.Digest{}, map[digest.Digest]SignedTar{}}, int64(0)
+		var mu sync.Mutex
+		var g errgroup.Group
+		g.SetLimit(runtime.GOMAXPROCS(0))
+		for _, b := range img.Blobs {
+			if b.Role != image.RoleLayer || b.Digest.Algorithm() != digest.SHA256 || img.Size() < LeastIndexed {
+				continue
+			}
+			g.Go(func() error {
+				index, tar, err := publisher.Seeding.describe(ctx, b.Digest)
+				if err != nil {
+					publisher.log.Debug("a layer gets no index", "digest", b.Digest, "err", err)
+					return nil
+				}
+				mu.Lock()
+				defer mu.Unlock()
+				if all.Layers[b.Digest], size = digest.FromBytes(index), size+b.Size; tar.Size > 0 {
+					all.Tars[b.Digest] = tar
+				}
+				return nil
+			})
+		}
+		_ = g.Wait() // none fails
+		if b := peers.Encode(all); size >= LeastIndexed && len(b) <= MaxDocument {
+			ready <- b
+		}
+	}()
+	return func() []byte { return <-ready }
+}
+
+// Previewed is a release whose documents a client of the registry has just read.
+type Previewed struct {
+	Author  ledger.AuthorID
+	Release *ledger.Release
+	Blobs   []image.TorrentBlob
+	Holders []peer.ID // that were seen
+}
+
+// Previewed finds the release that has a manifest and was asked for by a name, AUTHOR-ID/REPO.
+func (fetcher *Fetcher) Previewed(ctx context.Context, name string, manifest digest.Digest) (Previewed, bool) {
+	if s, ok := fetcher.previews.with(name, manifest); ok {
+		_, c := s.release()
+		return Previewed{c.Author, c.Release, s.torrents.Blobs, c.holders}, c.Share == nil
+	}
+	for _, ih := range fetcher.Seeding.Holdings.With(manifest) {
+		hold, ok := fetcher.Seeding.Holdings.Here(ih)
+		places, err := fetcher.Store.ReleasesOf(ih.String())
+		if !ok || err != nil {
+			continue
+		}
+		for _, at := range places {
+			e, revoked, err := fetcher.Catalog.EntryAt(store.EntryAt{Author: at.Author, Index: at.Index})
+			if err == nil && revoked == "" && e.Release != nil && string(at.Author)+"/"+e.Release.Repo == name {
+				return Previewed{Author: at.Author, Release: e.Release, Blobs: hold.Map.Blobs}, ctx.Err() == nil
+			}
+		}
+	}
+	return Previewed{}, false
+}
+
+// MountedKey begins the records of layers that podman has from this node, in the bucket store.Storage:
+//
+//	mounted/sha256:LAYER/ID -> a record of package early
+const MountedKey = "mounted/"
+
+// Mounted lists the files of these layers. They stay on the disk, whatever becomes of their images.
+func (seeder *Seeder) Mounted() (all []digest.Digest, err error) {
+	err = seeder.Store.Storage().View(func(tx kv.Txn) error {
+		for key, b := range tx.Each(MountedKey, "") {
+			all = append(all, digest.Digest(path.Dir(key)))
+			var coming struct{ Index, Info digest.Digest }
+			if json.Unmarshal(b, &coming) == nil && coming.Info != "" {
+				all = append(all, coming.Index, coming.Info)
+			}
+		}
+		return tx.Err()
+	})
+	return all, err
+}

@@ -1,0 +1,184 @@
+package images
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/opencontainers/go-digest"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/internal/gzipat"
+	"github.com/dockchains/dockchain/internal/layerindex"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// mostUnpacked is how many times longer than its gzip file a tar may be, beyond its first 64 MiB.
+const mostUnpacked = 50
+
+// Tar is what a layer unpacks to that is a gzip file. Finding that out takes as long as unpacking, so it is kept in a
+// file, which may be deleted at any time: the windows of package gzipat, this as JSON, and where that begins (8 bytes).
+type Tar struct {
+	Digest digest.Digest  `json:"digest"`
+	Size   int64          `json:"size"`
+	Index  []byte         `json:"index"` // of package layerindex
+	Info   []byte         `json:"info"`  // the info dict that the tar would have as a layer
+	Places []gzipat.Place `json:"places"`
+}
+
+// tars are these files.
+type tars struct {
+	dir    string
+	making transfers.KeyedMutex
+}
+
+// TarFile is where the Tar of a layer is kept.
+func (seeder *Seeder) TarFile(layer digest.Digest) string {
+	return filepath.Join(seeder.tars.dir, layer.Encoded())
+}
+
+// IsGzip reports whether a layer is here, and a gzip file.
+func (seeder *Seeder) IsGzip(layer digest.Digest) bool {
+	f, err := seeder.Blobs.Open(layer)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	return gzipat.Is(f)
+}
+
+// TarOf reads or makes the Tar of such a layer.
+func (seeder *Seeder) TarOf(ctx context.Context, layer digest.Digest) (*Tar, error) {
+	unlock, err := seeder.tars.making.Lock(ctx, layer.String())
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	if t, err := readTar(seeder.TarFile(layer)); err == nil {
+		return t, nil
+	}
+	f, err := seeder.Blobs.Open(layer)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err := errors.Join(err, os.MkdirAll(seeder.tars.dir, 0o700)); err != nil {
+		return nil, err
+	}
+	var t *Tar
+	err = durable.WriteBy(seeder.TarFile(layer), 0o600, func(windows io.Writer) (err error) {
+		if t, err = scanTar(ctx, f, info.Size(), layer.Encoded(), windows); err != nil {
+			return err
+		}
+		last := t.Places[len(t.Places)-1]
+		_, err = windows.Write(binary.BigEndian.AppendUint64(peers.Encode(t), uint64(last.Window)+uint64(last.Length)))
+		return err
+	})
+	if errors.Is(err, gzipat.ErrUnfit) {
+		err = fmt.Errorf("%w: %w", layerindex.ErrUnfit, err)
+	}
+	return t, problem.SpaceError(err)
+}
+
+func readTar(path string) (*Tar, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	var begin int64
+	end, err := f.Seek(-8, io.SeekEnd)
+	if err := errors.Join(err, binary.Read(f, binary.BigEndian, &begin)); err != nil {
+		return nil, err
+	}
+	t := &Tar{}
+	return t, json.NewDecoder(io.NewSectionReader(f, begin, end-begin)).Decode(t)
+}
+
+// scanTar unpacks a layer once. Pieces are hashed on the way, for which the tar's size is taken from gzip's trailer; that
+// tells it only up to 4 GiB, and larger tars may be unpacked again. name stands for the digest until that is known.
+func scanTar(ctx context.Context, f io.ReaderAt, size int64, name string, windows io.Writer) (*Tar, error) {
+	var trailer [4]byte
+	if _, err := f.ReadAt(trailer[:], size-4); err != nil {
+		return nil, gzipat.ErrUnfit
+	}
+	t, sum, guess := &Tar{}, digest.SHA256.Digester(), int64(binary.LittleEndian.Uint32(trailer[:]))
+	err := tee(size*mostUnpacked+64<<20, func(w io.Writer) (err error) {
+		t.Places, err = gzipat.Scan(f, size, w, windows)
+		return err
+	}, func(r io.Reader) (err error) {
+		t.Index, t.Size, err = layerindex.BuildFrom(ctx, io.TeeReader(r, sum.Hash()))
+		return err
+	}, func(r io.Reader) error {
+		t.Info, _, _ = metainfo.BuildLayer(ctx, name, guess, r, nil) // a wrong guess is noticed below
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if t.Digest = sum.Digest(); t.Size == guess && t.Info != nil {
+		t.Info = bytes.Replace(t.Info, []byte(name), []byte(t.Digest.Encoded()), 1)
+		return t, nil
+	}
+	again := io.NewSectionReader(&gzipat.Reader{File: f, Places: t.Places[:1], Windows: bytes.NewReader(nil)}, 0, t.Size)
+	t.Info, _, err = metainfo.BuildLayer(ctx, t.Digest.Encoded(), t.Size, again, nil)
+	return t, err
+}
+
+// tee gives the bytes of a source, at most so many, to readers that work beside it. Those may leave the rest unread.
+func tee(most int64, source func(io.Writer) error, readers ...func(io.Reader) error) error {
+	var g errgroup.Group
+	var pipes []*io.PipeWriter
+	var all []io.Writer
+	for _, read := range readers {
+		r, w := io.Pipe()
+		pipes, all = append(pipes, w), append(all, w)
+		g.Go(func() error {
+			bounded := &io.LimitedReader{R: r, N: most}
+			err := read(bufio.NewReaderSize(bounded, 1<<20))
+			if err == nil {
+				_, err = io.Copy(io.Discard, bounded)
+			}
+			if bounded.N == 0 {
+				err = fmt.Errorf("%w: it unpacks to more than %d bytes", layerindex.ErrUnfit, most)
+			}
+			_ = r.CloseWithError(err) // it never fails
+			return err
+		})
+	}
+	to := bufio.NewWriterSize(io.MultiWriter(all...), 1<<20)
+	err := source(to)
+	if err == nil {
+		err = to.Flush()
+	}
+	for _, w := range pipes {
+		_ = w.CloseWithError(err)
+	}
+	return cmp.Or(g.Wait(), err)
+}
+
+// ForgetTars removes the files of layers that are gone.
+func (seeder *Seeder) ForgetTars() {
+	all, _ := os.ReadDir(seeder.tars.dir) // there may be none
+	for _, e := range all {
+		if d := digest.NewDigestFromEncoded(digest.SHA256, e.Name()); d.Validate() == nil {
+			if _, err := seeder.Blobs.Stat(d); errors.Is(err, blobs.ErrNotFound) {
+				_ = os.Remove(seeder.TarFile(d)) // it is tried again
+			}
+		}
+	}
+}

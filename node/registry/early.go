@@ -1,0 +1,32 @@
+package registry
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"strings"
+
+	"github.com/dockchains/dockchain/node/image"
+)
+
+// Starter mounts the layers of an image for podman on this machine, before that gets the manifest.
+type Starter interface {
+	// Prepare fails only if the client must not get the manifest now.
+	Prepare(ctx context.Context, name string, manifest image.Descriptor) error
+}
+
+// prepare asks the Starter if the client is podman, buildah or CRI-O on this machine.
+func (r *Registry) prepare(x *exchanged, manifest image.Descriptor) error {
+	from, err := netip.ParseAddrPort(x.req.RemoteAddr)
+	isHere := err == nil && from.Addr().Unmap().IsLoopback()
+	agent := x.req.UserAgent()
+	isPodman := strings.HasPrefix(agent, "containers/") || strings.HasPrefix(agent, "Buildah/") || strings.HasPrefix(agent, "cri-o/")
+	if r.Starter == nil || x.req.Method != http.MethodGet || !isHere || !isPodman {
+		return nil
+	}
+	if err := r.Starter.Prepare(x.req.Context(), x.repo.name, manifest); err != nil {
+		return fmt.Errorf("pulling %s: %w", x.repo.name, err)
+	}
+	return nil
+}

@@ -129,6 +129,11 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("machines without a node: %w", err))
 		}
 	}
+	if needs(plan, "early") {
+		if err := r.early(ctx, plan, s); err != nil {
+			return nil, cause(ctx, fmt.Errorf("early starts: %w", err))
+		}
+	}
 	if needs(plan, "join") {
 		if err := r.joins(ctx, plan, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("joining: %w", err))

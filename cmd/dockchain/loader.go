@@ -30,7 +30,7 @@ Access to Docker equals root, so the packaged node does not have it. The service
 this command instead, without a network. It asks the node which images Docker should pull, and refuses
 all names that are not in the node's own registry. A node that you run yourself needs no loader.`,
 		Example: `  dockchain loader --socket /run/dockchain/api.sock`,
-		Args: cobra.NoArgs,
+		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			g.readServiceConfig(cmd)
 			return runLoader(cmd.Context(), g, o)

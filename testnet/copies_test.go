@@ -79,9 +79,11 @@ func TestCopiesBesideOlderNodes(t *testing.T) {
 	join(hub, a.Start())
 	a.Publish("app:2", tinyImage(961))
 	awaitSameLog(t, author, 3, hub, a)
+	a.Stop() // of two connections with one peer id, the hub hears the gossip of only one
 	join(hub, b.Start())
 	b.Publish("app:3", tinyImage(962))
 	awaitSameLog(t, author, 4, hub, b)
+	join(hub, a.Start())
 	if got := a.Publish("app:4", tinyImage(963)); got.Entry != 4 {
 		t.Errorf("signed as entry %d, want 4", got.Entry)
 	}

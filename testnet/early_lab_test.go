@@ -122,6 +122,9 @@ func earlyLabWith(t *testing.T, n int, configure func(*node.Config), packed bool
 		img.Blobs[i] = gzipLayer(t, img.Blobs[i].Data)
 	}
 	l.alice, l.image = l.nodes.Node(0), img.Lay(t)
+	if packed { // as on Docker Hub
+		l.image.InIndex(t)
+	}
 	l.alice.PublishLayout("app:1", l.image)
 	return l
 }
@@ -196,6 +199,18 @@ func (l *earlyLab) killService() {
 		_, _ = l.service.Process.Kill(), l.service.Wait()
 		l.service = nil
 	}
+}
+
+// boot leaves of containers, mounts and service what a restart of the machine would, and starts the service.
+func (l *earlyLab) boot() {
+	l.t.Helper()
+	l.podman.must("rm", "-a", "-f", "-t", "0")
+	l.killService()
+	points, _ := filepath.Glob(mounts.StoreOf(l.dir+"/mounts") + "/overlay/*/diff")
+	for _, at := range points {
+		newClient(l.t, "umount").must("--lazy", at)
+	}
+	l.startService()
 }
 
 func (l *earlyLab) awaitMounts(what string, so func(api.MountsStatus) bool) {

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/dockchains/dockchain/internal/mounts"
@@ -25,7 +25,11 @@ func TestEarlyStart(t *testing.T) {
 }
 
 func startEarly(t *testing.T, packed bool) {
-	l := earlyLabWith(t, 2, nil, packed)
+	l := earlyLabWith(t, 2, func(cfg *node.Config) { // room is reserved once
+		if cfg.Storage.Quota = earlyFiles << 20 * 3 / 2; packed {
+			cfg.Storage.Quota = earlyFiles << 20 * 5 / 2
+		}
+	}, packed)
 	bob := l.useNode(1)
 	l.limit(l.alice, trickle)
 	c := l.run("alice/app:1")
@@ -41,7 +45,7 @@ func startEarly(t *testing.T, packed bool) {
 	if n, err := testnet.Metric(t.Context(), l.socket, `dockchain_early_mounts{state="early"}`); n == 0 {
 		t.Errorf("no layer counts as early: %v", err)
 	}
-	if pulled := podmanImage(t, l.podman, l.registry+"/alice/app:1"); !strings.HasSuffix(pulled.RepoDigests[0], l.image.Root.Digest.String()) {
+	if pulled := podmanImage(t, l.podman, l.registry+"/alice/app:1"); !slices.Contains(pulled.RepoDigests, l.registry+"/alice/app@"+l.image.Root.Digest.String()) {
 		t.Errorf("podman has %+v", pulled)
 	}
 
@@ -66,14 +70,7 @@ func startEarly(t *testing.T, packed bool) {
 	c.readsAll()
 
 	// After a boot, the layers are mounted without the node.
-	l.podman.must("rm", "-a", "-f", "-t", "0")
-	points, _ := filepath.Glob(mounts.StoreOf(l.dir+"/mounts") + "/overlay/*/diff")
-	for _, at := range points {
-		if err := syscall.Unmount(at, syscall.MNT_DETACH); err != nil {
-			t.Fatal(err)
-		}
-	}
-	l.startService()
+	l.boot()
 	l.run("alice/app:1").reads(earlyFile(7))
 
 	bob.Start()
@@ -86,7 +83,7 @@ func startEarly(t *testing.T, packed bool) {
 	}
 }
 
-// The node is killed while a container runs, then the service, and then the only holder leaves.
+// The node is killed while a container runs, then the service, and then the machine.
 func TestEarlyStartWhenAllFail(t *testing.T) {
 	t.Parallel()
 	l := newEarlyLab(t, 1, nil)
@@ -114,6 +111,11 @@ func TestEarlyStartWhenAllFail(t *testing.T) {
 	l.startService()
 	c.reads(name, content)
 
+	bob.Kill()
+	l.boot()
+	c = l.run("alice/app:1")
+	c.reads(name, content)
+	start()
 	l.limit(l.alice, 0)
 	l.awaitWhole(2)
 	c.readsAll()

@@ -220,3 +220,21 @@ func (w *layoutWriter) finish() error {
 	}
 	return os.WriteFile(filepath.Join(w.Dir, ocispec.ImageLayoutFile), []byte(`{"imageLayoutVersion":"1.0.0"}`), 0o644)
 }
+
+// InIndex puts the manifest into an index, as the one for linux/amd64, after one of another platform.
+func (l *Layout) InIndex(t testing.TB) {
+	t.Helper()
+	w, own := &layoutWriter{l}, l.Root
+	other, err := w.manifest(Image{}, ocispec.Platform{OS: "linux", Architecture: "s390x"}, []ocispec.Descriptor{}, []digest.Digest{})
+	own.Platform, other.Platform = &ocispec.Platform{OS: "linux", Architecture: "amd64"}, &ocispec.Platform{OS: "linux", Architecture: "s390x"}
+	index := ocispec.Index{Versioned: specs.Versioned{SchemaVersion: 2}, MediaType: ocispec.MediaTypeImageIndex, Manifests: []ocispec.Descriptor{other, own}}
+	if err == nil {
+		l.Root, err = w.putJSON(index.MediaType, index)
+	}
+	if err == nil {
+		err = w.finish()
+	}
+	if err != nil {
+		t.Fatalf("making an index: %v", err)
+	}
+}

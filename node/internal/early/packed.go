@@ -1,10 +1,12 @@
 package early
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 
 	"github.com/klauspost/compress/gzip"
@@ -27,6 +29,11 @@ var errOtherTar = fmt.Errorf("%w: it unpacks to other bytes", errOtherIndex)
 // unpack makes sure that the tar of a layer is here, and that it is what its gzip file unpacks to.
 func (s *Starter) unpack(ctx context.Context, m Mount) error {
 	tar := digest.Digest(m.Digest)
+	unlock, err := s.preparing.Lock(ctx, "tar "+m.Digest)
+	if err != nil {
+		return err
+	}
+	defer unlock()
 	if _, err := s.Blobs.Use(tar); err == nil { // it may have come with another image
 		made, err := s.giver.of(ctx, s, m.blob())
 		if err == nil && made.tar != tar {
@@ -34,22 +41,43 @@ func (s *Starter) unpack(ctx context.Context, m Mount) error {
 		}
 		return err
 	}
+	release, err := s.Blobs.Reserve(ctx, m.wants())
+	if err != nil {
+		return problem.SpaceError(err)
+	}
+	defer release()
+	if err = s.inflate(ctx, m); err == nil {
+		s.writing.Lock()
+		err = s.Blobs.Adopt(ctx, tar, m.Size)
+		s.writing.Unlock()
+	}
+	if _, isDisk := errors.AsType[*os.PathError](err); err != nil && !isDisk && ctx.Err() == nil && !errors.Is(err, blobs.ErrNoSpace) {
+		return fmt.Errorf("%w: %w", errOtherTar, err)
+	}
+	return problem.SpaceError(err)
+}
+
+// inflate writes into the download of the tar, where containers find their pieces meanwhile.
+func (s *Starter) inflate(ctx context.Context, m Mount) error {
 	f, err := s.Blobs.Open(m.blob())
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	z, err := gzip.NewReader(f)
-	if err == nil {
-		err = s.Blobs.Put(ctx, tar, m.Size, z)
-	}
-	if _, isDisk := errors.AsType[*os.PathError](err); err != nil && !isDisk && ctx.Err() == nil && !errors.Is(err, blobs.ErrNoSpace) {
-		return fmt.Errorf("%w: %w", errOtherTar, err)
-	}
+	defer context.AfterFunc(ctx, func() { _ = f.Close() })()
+	z, err := gzip.NewReader(bufio.NewReaderSize(f, 256<<10))
 	if err != nil {
-		return problem.SpaceError(err)
+		return err
 	}
-	return s.Blobs.AdoptHashed(tar, m.Size, tar) // the pieces that came before go
+	out, err := os.OpenFile(s.Blobs.Partial(digest.Digest(m.Digest)), os.O_WRONLY|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	n, err := io.Copy(out, io.LimitReader(z, m.Size+1))
+	if err == nil && n != m.Size {
+		err = blobs.ErrSizeMismatch
+	}
+	return errors.Join(err, out.Close())
 }
 
 // unpacking gives pieces of the tar of one gzip file.

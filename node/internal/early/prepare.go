@@ -13,7 +13,6 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/amounts"
-	"github.com/dockchains/dockchain/internal/layerindex"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/logs"
@@ -179,55 +178,6 @@ func (s *Starter) signedIndexes(ctx context.Context, p *plan) (images.Indexes, e
 		return images.Indexes{}, fmt.Errorf("getting the list of its indexes: %w", err)
 	}
 	return images.DecodeIndexes(b)
-}
-
-// checkHere compares the layers that are here with what their author signed, and gives the others.
-func (s *Starter) checkHere(ctx context.Context, all []*layer) (missing []*layer, err error) {
-	packed := int64(0)
-	for _, l := range all {
-		s.mu.Lock()
-		known := s.layers[l.ID]
-		l.Whole = known != nil && known.Whole && known.isSame(l) && s.isHere(l.digest(), l.Size)
-		s.mu.Unlock()
-		switch {
-		case l.Whole:
-		case s.isHere(l.blob(), l.blobSize()):
-			packed += l.PackedSize
-		default:
-			missing = append(missing, l)
-		}
-	}
-	if packed > mostUnpackedNow {
-		return nil, fmt.Errorf("more than %s of its gzip files are here already", amounts.Bytes(mostUnpackedNow))
-	}
-	for _, l := range all {
-		if !l.Whole && !slices.Contains(missing, l) {
-			if err := s.check(ctx, l.Mount); err != nil {
-				return nil, err
-			}
-			l.Whole = true
-		}
-	}
-	return missing, nil
-}
-
-func (l *layer) isSame(as *layer) bool { return l.Index == as.Index && l.Packed == as.Packed }
-
-var errOtherIndex = errors.New("the layer has other files than the index that its author signed")
-
-// check has the tar of a layer be here whose blob is, and compares it with its index.
-func (s *Starter) check(ctx context.Context, m Mount) (err error) {
-	if m.Packed != "" {
-		err = s.unpack(ctx, m)
-	}
-	var found made
-	if err == nil {
-		found, err = s.giver.of(ctx, s, digest.Digest(m.Digest))
-	}
-	if err == nil && (digest.FromBytes(found.index).String() != m.Index || found.tar != "") || errors.Is(err, layerindex.ErrUnfit) {
-		return errOtherIndex
-	}
-	return err
 }
 
 // mayRelyOn says why containers may not read layers of which only the author vouches for the first bytes.

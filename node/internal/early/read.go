@@ -184,6 +184,8 @@ func (s *Starter) readPiece(c *coming, piece int) ([]byte, error) {
 
 // writePiece puts a verified piece into the download. The swarm may write there too: it finds the piece at its next turn.
 func (s *Starter) writePiece(c *coming, piece int, b []byte) error {
+	s.writing.RLock()
+	defer s.writing.RUnlock()
 	if _, err := s.Blobs.Stat(c.digest); err == nil {
 		return nil
 	}

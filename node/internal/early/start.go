@@ -182,36 +182,6 @@ func isFinal(err error) bool {
 	})
 }
 
-// watch notices when a layer has become whole, by whichever road.
-func (s *Starter) watch(ctx context.Context, c *coming) {
-	for !s.settleWhole(ctx, c) && s.isComing(c) && peers.Pause(ctx, 200*time.Millisecond) {
-	}
-}
-
-func (s *Starter) isComing(c *coming) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.coming[c.digest] == c
-}
-
-// settleWhole compares a layer with its index if it is whole, and reports whether that is done.
-func (s *Starter) settleWhole(ctx context.Context, c *coming) bool {
-	if _, err := s.Blobs.Use(c.blob()); err != nil {
-		return false
-	}
-	switch err := s.check(ctx, c.Mount); {
-	case err == nil:
-		s.settle(c.digest, "")
-	case errors.Is(err, errOtherIndex):
-		s.settle(c.digest, err.Error())
-	default: // as on a full disk
-		s.log.Debug("a mounted layer cannot be compared with its index", "digest", c.digest, "err", err)
-		peers.Pause(ctx, longestPause)
-		return false
-	}
-	return true
-}
-
 func (s *Starter) finish(st *start) {
 	st.stop()
 	st.release()

@@ -32,7 +32,8 @@ type Starter struct {
 	ctx       context.Context // of all that it begins
 	stop      context.CancelFunc
 	working   sync.WaitGroup
-	preparing transfers.KeyedMutex // by manifest
+	preparing transfers.KeyedMutex // by manifest, and by tar
+	writing   sync.RWMutex         // shared while a piece is written, so that none is after a layer was hashed
 	taker     *taker
 	giver     giver
 

@@ -8,6 +8,7 @@ import (
 	"path"
 	"runtime"
 	"sync"
+	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
@@ -18,6 +19,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -93,7 +95,7 @@ func (seeder *Seeder) describe(ctx context.Context, layer digest.Digest) (index 
 }
 
 // index lists the indexes of an image beside other work. The document is nil if the image gets none.
-func (publisher *Publisher) index(ctx context.Context, img *image.Image) (document func() []byte) {
+func (publisher *Publisher) index(ctx context.Context, img *image.Image) (document func(report func(transfers.Progress)) []byte) {
 	ready := make(chan []byte, 1)
 	go func() {
 		defer close(ready)
@@ -124,7 +126,15 @@ func (publisher *Publisher) index(ctx context.Context, img *image.Image) (docume
 			ready <- b
 		}
 	}()
-	return func() []byte { return <-ready }
+	return func(report func(transfers.Progress)) []byte {
+		select {
+		case b := <-ready:
+			return b
+		case <-time.After(time.Second):
+			report(transfers.Progress{Step: "index", Item: "the files of its layers"})
+			return <-ready
+		}
+	}
 }
 
 // Previewed is a release whose documents a client of the registry has just read.

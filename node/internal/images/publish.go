@@ -57,7 +57,7 @@ func (publisher *Publisher) Publish(ctx context.Context, req PublishRequest, rep
 	defer stop()
 	indexing := publisher.index(ctx, img)
 	d, mapDigest, err := publisher.derive(ctx, img, report)
-	indexes := indexing()
+	indexes := indexing(report)
 	if err != nil {
 		return Published{}, err
 	}

@@ -64,6 +64,7 @@ func (w *Want) Wrong() {
 		switch {
 		case len(w.gave) == 1 && g.by == "" || people.isSuspect(p):
 			people.wrongs(p, wrongFor)
+			w.lied = append(w.lied, p)
 		case g.by != "":
 			people.suspects(p)
 			people.wrongs(g.by, saidWrongFor)

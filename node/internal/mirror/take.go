@@ -105,9 +105,9 @@ func (w *Want) take(ctx context.Context, from []peer.ID, at int64) *Part {
 }
 
 // mayAsk reports whether one whom a neighbour names may be asked: it does not know who gave
-// nothing here.
+// nothing here, or wrong bytes.
 func (w *Want) mayAsk(p peer.ID) bool {
-	return p != w.site.Net.ID() && w.site.IsNeighbour(p) && !w.site.people.isSilent(p, time.Now())
+	return p != w.site.Net.ID() && w.site.IsNeighbour(p) && !w.site.people.isSilent(p, time.Now()) && !slices.Contains(w.lied, p)
 }
 
 func isLate(err error) bool {

@@ -230,7 +230,7 @@ func (h *Host) visit(ctx context.Context, a ma.Multiaddr, way Way) error {
 		return nil
 	}
 	h.joining.name(info.ID, wasNamed)
-	if wasHere {
+	if wasHere && !h.hasDialled(info.ID) { // else it was dialled in the moment in which it was named
 		return errForeign
 	}
 	return errors.Join(errForeign, h.Disconnect(info.ID))

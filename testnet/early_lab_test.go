@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"bufio"
 	"bytes"
+	"compress/gzip"
 	"crypto/sha256"
 	"fmt"
 	"io"
@@ -59,10 +60,23 @@ var readerProgram = sync.OnceValues(func() ([]byte, error) {
 	return build.Output()
 })
 
+var earlyBytes = sync.OnceValue(func() []byte {
+	b := make([]byte, earlyFiles<<20)
+	_, _ = mathrand.NewChaCha8([32]byte{}).Read(b) // it never fails
+	return b
+})
+
 func earlyFile(i int) (name string, content []byte) {
-	content = make([]byte, 1<<20)
-	_, _ = mathrand.NewChaCha8([32]byte{byte(i)}).Read(content) // it never fails
-	return fmt.Sprintf("data/%d", i), content
+	return fmt.Sprintf("data/%d", i), earlyBytes()[i<<20:][:1<<20]
+}
+
+// quickGzip packs a layer at once. Package gzipat is tested with files that shrink.
+func quickGzip(tar testnet.Blob) testnet.Blob {
+	var b bytes.Buffer
+	z, _ := gzip.NewWriterLevel(&b, gzip.NoCompression) // into memory, at a valid level
+	_, _ = z.Write(tar.Data)
+	_ = z.Close()
+	return testnet.Blob{MediaType: ocispec.MediaTypeImageLayerGzip, Data: b.Bytes(), DiffID: digest.FromBytes(tar.Data)}
 }
 
 func tarOfFiles(t *testing.T, n int, file func(i int) (string, []byte)) testnet.Blob {
@@ -119,7 +133,7 @@ func earlyLabWith(t *testing.T, n int, configure func(*node.Config), packed bool
 	img := earlyImage(t, "one")
 	l.lowest = digest.FromBytes(img.Blobs[0].Data)
 	for i := 0; packed && i < len(img.Blobs); i++ {
-		img.Blobs[i] = gzipLayer(t, img.Blobs[i].Data)
+		img.Blobs[i] = quickGzip(img.Blobs[i])
 	}
 	l.alice, l.image = l.nodes.Node(0), img.Lay(t)
 	if packed { // as on Docker Hub

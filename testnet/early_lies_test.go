@@ -29,7 +29,7 @@ type keptTar struct {
 func (l *earlyLab) lie(change func(*keptTar)) {
 	l.t.Helper()
 	img := earlyImage(l.t, "lie")
-	img.Blobs[0] = gzipLayer(l.t, img.Blobs[0].Data)
+	img.Blobs[0] = quickGzip(img.Blobs[0])
 	path := filepath.Join(l.alice.Home(), "chunks", "tars", digest.FromBytes(img.Blobs[0].Data).Encoded())
 	b, err := os.ReadFile(path)
 	if err != nil {

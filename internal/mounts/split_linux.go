@@ -53,10 +53,11 @@ func writeSplit(ctx context.Context, path string, l *layer) error {
 	defer context.AfterFunc(ctx, func() { _ = f.Close() })()
 	return durable.WriteBy(path, 0o600, func(w io.Writer) error {
 		z, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // the level is valid
-		r, err := asm.NewInputTarStream(f, storage.NewJSONPacker(z), storage.NewDiscardFilePutter())
-		if err == nil {
-			_, err = io.Copy(io.Discard, r)
+		r, done, err := asm.NewInputTarStreamWithDone(f, storage.NewJSONPacker(z), storage.NewDiscardFilePutter())
+		if err != nil {
+			return err
 		}
-		return errors.Join(err, z.Close())
+		_, err = io.Copy(io.Discard, r)
+		return errors.Join(err, r.Close(), <-done, z.Close())
 	})
 }

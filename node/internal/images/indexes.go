@@ -158,7 +158,7 @@ func (fetcher *Fetcher) Previewed(ctx context.Context, name string, manifest dig
 			continue
 		}
 		for _, at := range places {
-			e, revoked, err := fetcher.Catalog.EntryAt(store.EntryAt{Author: at.Author, Index: at.Index})
+			e, revoked, err := fetcher.Catalog.EntryAt(store.EntryAt(at))
 			if err == nil && revoked == "" && e.Release != nil && string(at.Author)+"/"+e.Release.Repo == name {
 				return Previewed{Author: at.Author, Release: e.Release, Blobs: hold.Map.Blobs}, ctx.Err() == nil
 			}

@@ -30,7 +30,7 @@ const (
 	serviceGone = 3 * time.Second
 )
 
-// MountsReport is what the service that mounts layers says.
+// MountsReport is a report by the service that mounts layers.
 type MountsReport struct {
 	Dir     string         `json:"dir"`            // its directory; when that is gone, so are its mounts
 	Version uint64         `json:"version"`        // of the plan that it followed last; 0: none
@@ -38,7 +38,7 @@ type MountsReport struct {
 	Read    []PieceRequest `json:"read,omitempty"` // pieces that containers read for the first time since the last report
 }
 
-// MountState is what became of a layer.
+// MountState is the state of one mount.
 type MountState struct {
 	ID      string `json:"id"`
 	Offered uint64 `json:"offered"` // as in the plan
@@ -52,7 +52,7 @@ type MountsPlan struct {
 	Mounts  []Mount `json:"mounts"`
 }
 
-// MountSource is what a layer is mounted from.
+// MountSource is the data from which a layer is mounted.
 type MountSource struct {
 	Index   []byte `json:"index"`
 	Info    []byte `json:"info,omitempty"` // the info dict by which pieces are verified, unless it is whole

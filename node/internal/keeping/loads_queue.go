@@ -37,7 +37,7 @@ type Loader struct {
 	Registry string `json:"registry"`
 }
 
-// LoadJob is what a loader does next. Without a name, it only looks whether Docker answers.
+// LoadJob is the next task of a loader. Without a name, it only looks whether Docker answers.
 type LoadJob struct {
 	ID       string      `json:"id"`                 // "": there is nothing to do; ask again
 	Name     string      `json:"name,omitempty"`     // the image to pull: localhost:5000/alice/app:1.0

@@ -47,7 +47,8 @@ func TestCtrPullsFromNeighbour(t *testing.T) {
 	t.Parallel()
 	ctr := newCtr(t)
 	nodes, o := neighbourhood(t)
-	l := unpackable(t)
+	// containerd asks for no layer that it has from another test.
+	l := testnet.Image{Blobs: []testnet.Blob{tarOfFiles(t, 1, func(int) (string, []byte) { return unique(), make([]byte, 300_000) })}}.Lay(t)
 	o.push(l, "1")
 	for i := range 2 {
 		name := local(t, nodes.Node(i).Addresses().Registry) + "/registry.example/org/app@" + l.Root.Digest.String()

@@ -96,6 +96,16 @@ func (w *Want) around() []peer.ID {
 	return slices.DeleteFunc(all, func(p peer.ID) bool { return w.vain[p] })
 }
 
+// isMisled reports, once for each neighbour, whether it names somebody who gave wrong bytes here. It will
+// find that out too, and may then be the one who asks the registry.
+func (w *Want) isMisled(p peer.ID, names []peer.ID) bool {
+	if slices.Contains(w.misled, p) || !slices.ContainsFunc(names, func(named peer.ID) bool { return slices.Contains(w.lied, named) }) {
+		return false
+	}
+	w.misled = append(w.misled, p)
+	return true
+}
+
 // inVain leaves neighbours out that said they had the blob, or would bring it, and neither gave
 // it nor knew who does.
 func (w *Want) inVain(from []peer.ID) {

@@ -80,6 +80,7 @@ func (p *Part) TooSlow() { p.want.site.people.passOver(p.Peer, neighbourSilentFo
 // take tries neighbours, and whom they send it to, until one gives the blob.
 func (w *Want) take(ctx context.Context, from []peer.ID, at int64) *Part {
 	sent := len(from) // those from there on were named by others
+	vain := slices.Clone(from)
 	for i := 0; i < len(from) && i < maxTried; i++ {
 		part, ask, err := w.takeFrom(ctx, from[i], at, i >= sent)
 		if err != nil {
@@ -94,13 +95,16 @@ func (w *Want) take(ctx context.Context, from []peer.ID, at int64) *Part {
 			w.holdsBack(from[i])
 			return nil
 		}
+		if w.isMisled(from[i], ask) {
+			vain = slices.DeleteFunc(vain, func(p peer.ID) bool { return p == from[i] })
+		}
 		for _, p := range ask {
 			if !slices.Contains(from, p) && w.mayAsk(p) {
 				from = append(from, p)
 			}
 		}
 	}
-	w.inVain(from[:sent])
+	w.inVain(vain)
 	return nil
 }
 

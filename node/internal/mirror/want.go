@@ -26,6 +26,7 @@ type Want struct {
 	silent int                 // neighbours in a row that gave nothing; only who asks looks at it
 	away   bool                // the registry does not answer; the same
 	lied   []peer.ID           // who gave wrong bytes of it for certain; the same
+	misled []peer.ID           // who named one of them; the same
 	gave   map[peer.ID]givenBy // since the blob began, or began anew; the same
 
 	mu sync.Mutex

@@ -162,8 +162,10 @@ type Config struct {
 	// none.
 	WebSeeds []string
 	// LocalLinks lets trackers and web seeds that a magnet link names be on this
-	// machine and in private networks. Default false.
+	// machine and in private networks, and the hosts of names that authors claim. Default false.
 	LocalLinks bool
+	// Names says whether the names that authors claim are checked. Default: in the public network.
+	Names NamesConfig
 	// PEX tells ordinary clients of one another. Default true.
 	PEX bool
 	// UploadLimit is Bandwidth.Limits.Upload in short. Default 0: no limit.
@@ -267,7 +269,8 @@ func DefaultConfig() Config {
 
 		UpstreamLogin: true,
 
-		News: NewsConfig{From: news.FromAll},
+		News:  NewsConfig{From: news.FromAll},
+		Names: NamesConfig{CheckIfPublic: true},
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/internal/claims"
 	"github.com/dockchains/dockchain/node/internal/early"
 	"github.com/dockchains/dockchain/node/internal/keeping"
 )
@@ -21,6 +22,16 @@ type detached = keeping.Fetches
 type allFetches struct {
 	*detached
 	early *early.Starter
+	names *claims.Names
+}
+
+// AskFetch implements api.Fetches.
+func (all allFetches) AskFetch(ctx context.Context, req keeping.Request) (keeping.Record, error) {
+	_ = all.names.Using(ctx, req.Target, func() error { // the record says what is wrong with it
+		_, err := all.names.Catalog.ParseTarget(req.Target)
+		return err
+	})
+	return all.detached.AskFetch(ctx, req)
 }
 
 // Fetches implements api.Fetches.

@@ -47,6 +47,7 @@ import (
 	"github.com/dockchains/dockchain/node/engine/watch"
 	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/claims"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/early"
 	"github.com/dockchains/dockchain/node/internal/logs"
@@ -86,6 +87,7 @@ type Node struct {
 	forwarding *forward.Service // of the journal; nil offline
 	news       *news.News
 	early      *early.Starter
+	names      *claims.Names
 	journalKey journalKey
 	watcher    *watch.Watcher // nil: the Docker Engine is not watched
 	exchange   *exchange.Exchange
@@ -183,12 +185,15 @@ func open(cfg Config, log *slog.Logger, online bool) (_ *Node, err error) {
 	if err := n.exchange.TrustBroken(); online && err != nil {
 		return nil, fmt.Errorf("reading the people you trust: %w", err)
 	}
+	if err := n.openClaims(); err != nil {
+		return nil, err
+	}
 	if n.early, err = early.New(n.exchange.Rooms().Room, n.swarm, cfg.Early, log); err != nil {
 		return nil, err
 	}
 	door := cfg.Door
 	door.Starter = n.early
-	door.Blobs, door.Bucket, door.Exchange, door.Observer = n.blobs, n.store.Registry(), n.exchange, n.notify
+	door.Blobs, door.Bucket, door.Exchange, door.Observer = n.blobs, n.store.Registry(), pullsByDomain{n.exchange, n.names}, n.notify
 	door.Referrers, door.Log, door.Now, door.IsOwn = n.exchange, log, cfg.Now, n.isRegistry
 	if door.Uploads.Now == nil {
 		door.Uploads.Now = n.certain
@@ -217,9 +222,9 @@ func open(cfg Config, log *slog.Logger, online bool) (_ *Node, err error) {
 		Witness: n.witness.Handler(func(err error) { log.Warn("cannot cosign a checkpoint", "err", err) }),
 		Page:    &api.Page{Files: web.Handler(), Token: func() string { return n.token }, URL: n.pageURL}, Looker: n.exchange,
 		Journal:    journalDoor{n},
-		Judgements: rooms.Standing, FullNames: rooms.Standing,
+		Judgements: rooms.Standing, FullNames: rooms.Standing, Claims: n.names,
 		WebSeed: rooms.Seeding, Turn: turn, Trust: backend{n.exchange, n}, Images: rooms.Verifying, Restored: rooms.Signing.Restoration,
-		Backups: n, Stop: n.told.stopper(online), Limits: n.limitsOfAPI(), Statistics: n.notify, Savings: rooms.Transfers.Savings, Site: rooms.Site, Readmes: n.exchange, Fetches: allFetches{rooms.Fetches, n.early}, Mounts: n.early, Preheating: rooms.Preheating, Loads: n.loads(), Shares: rooms.Sharing, News: n.news, Top: topImages{n.tally, n.exchange}, Stock: backend{n.exchange, n}, Remover: rooms.Retention, Events: n.notify.Handler(""), // the guards before it ask for a token
+		Backups: n, Stop: n.told.stopper(online), Limits: n.limitsOfAPI(), Statistics: n.notify, Savings: rooms.Transfers.Savings, Site: rooms.Site, Readmes: n.exchange, Fetches: allFetches{rooms.Fetches, n.early, n.names}, Mounts: n.early, Preheating: rooms.Preheating, Loads: n.loads(), Shares: rooms.Sharing, News: n.news, Top: topImages{n.tally, n.exchange}, Stock: backend{n.exchange, n}, Remover: rooms.Retention, Events: n.notify.Handler(""), // the guards before it ask for a token
 	})
 	if online {
 		rooms.Site.About = n.aboutMe
@@ -378,6 +383,7 @@ func (n *Node) serve(ctx context.Context) error {
 	if n.host != nil {
 		g.Go(func() error { n.meetTrusted(ctx); return nil })
 		g.Go(func() error { n.keepHints(ctx); return nil })
+		g.Go(func() error { n.names.Run(ctx); return nil })
 		g.Go(func() error { n.early.Run(ctx); return nil })
 		g.Go(func() error { return n.registry.Run(ctx) })
 	}

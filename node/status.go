@@ -41,6 +41,7 @@ func (b backend) Status(ctx context.Context) (answers.Status, error) {
 	if err == nil {
 		s.News, err = b.node.news.Counts(ctx)
 	}
+	s.ChangedNames = b.node.names.Changed()
 	s.JournalEndpoints = b.node.journalEndpoints()
 	s.JournalCopiedTo, s.JournalCopies = b.JournalsCopied(b.node.journal.Size())
 	if s.Storage != nil {
@@ -92,15 +93,6 @@ func (b backend) takeOtherID() error {
 		return fmt.Errorf("the keys were changed, but copies of this node keep its peer id: %w", err)
 	}
 	return nil
-}
-
-// SetAlias gives an author a name that means nothing else in the registry.
-func (b backend) SetAlias(ctx context.Context, a logs.Alias) error {
-	if err := b.node.registry.MayName(ctx, a); err != nil {
-		return err
-	}
-	a.Force = false
-	return b.Exchange.SetAlias(ctx, a)
 }
 
 // rememberPeer keeps the addresses of a peer that was reached, to join by after
@@ -168,7 +160,7 @@ func (n *Node) metrics() http.Handler {
 	reg.MustRegister(storageMetrics{n.exchange.StorageFigures})
 	rooms := n.exchange.Rooms()
 	reg.MustRegister(pullMetrics{n.cfg.Version, rooms.Transfers.PullList.Ended, n.rateLimits, rooms.Tags.Away})
-	reg.MustRegister(newsMetrics{n.news}, mountMetrics{n.early})
+	reg.MustRegister(newsMetrics{n.news}, mountMetrics{n.early}, claimMetrics{n.names})
 	reg.MustRegister(savingsMetrics{n.exchange.SavingsSince})
 	n.measureForwarding(reg)
 	if n.host == nil {

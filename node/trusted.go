@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/dockchains/dockchain/internal/nameproof"
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/internal/rules"
 )
@@ -13,7 +15,8 @@ import (
 // here too, and tells which names mean something else already.
 func (n *Node) nameTrusted(ctx context.Context) (notes []string) {
 	for _, a := range n.exchange.Unnamed() {
-		switch err := (backend{n.exchange, n}).SetAlias(ctx, a); {
+		n.names.CheckSoon(ledger.AuthorID(a.Author))
+		switch err := n.setAlias(ctx, a); {
 		case errors.Is(err, problem.ErrAliasTaken):
 			notes = append(notes, fmt.Sprintf("the images of %s are called %s/… here: %v", a.Name, a.Author, err))
 		case err != nil:
@@ -31,8 +34,20 @@ func (n *Node) meetTrusted(ctx context.Context) {
 	n.exchange.MeetTrusted()
 }
 
-// Trust gives a person keys, and her author her name.
+// Trust gives a person keys, and her author her name. A domain without keys is asked for its author, unless it is an alias.
 func (b backend) Trust(ctx context.Context, req rules.TrustRequest) (rules.TrustStatus, error) {
+	if domain, err := nameproof.Parse(req.Name); err == nil && len(req.Keys) == 0 {
+		if nameproof.KindOf(domain) != nameproof.Domain {
+			return rules.TrustStatus{}, fmt.Errorf("%w: a person needs a short name; give one with dockchain alias add NAME %s, and trust NAME", problem.ErrBadRequest, domain)
+		}
+		if _, err := b.node.store.Alias(domain); err != nil {
+			author, err := b.node.names.Ask(ctx, domain)
+			if err != nil {
+				return rules.TrustStatus{}, err
+			}
+			req = rules.TrustRequest{Name: domain, Keys: []string{string(author)}}
+		}
+	}
 	s, err := b.Exchange.Trust(ctx, req)
 	if err != nil {
 		return s, err

@@ -33,7 +33,7 @@ func andSwarm(may []string) []string { return append(may, "p2p/swarm") }
 
 // doors adds the rooms of the exchange, whose narrow interfaces and documents the doors use.
 func doors(may ...string) []string {
-	for _, name := range []string{"answers", "domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "early", "news", "journalcopies"} {
+	for _, name := range []string{"answers", "domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "early", "news", "claims", "journalcopies"} {
 		may = append(may, "node/internal/"+name)
 	}
 	return may
@@ -54,6 +54,7 @@ var rooms = []room{
 	{"internal/gzipat", 0, "reads what a gzip file unpacks to from any place on", nil},
 	{"internal/layerindex", 0, "lists the files in a layer's tar, and writes an EROFS image of that list", nil},
 	{"typed", 0, "forgiving parsers for what people type and save: words, sizes, times, addresses, text files", nil},
+	{"internal/nameproof", 0, "the names that authors can claim, and the files and images that prove them; pure", []string{"ledger", "typed"}},
 	{"reputation", 0, "turns observations of peers into scores; pure, clock injected", []string{"internal/amounts"}},
 	{"reputation/runs", 0, "how images ran: events, kinds of ends, standing; pure", nil},
 	{"p2p/lan", 0, "which addresses are on the local network", nil},
@@ -86,14 +87,15 @@ var rooms = []room{
 	{"node/internal/problem", 3, "the errors that people can meet, with codes and hints", append(on(), "node/bandwidth", "node/transport")},
 	{"node/internal/peers", 3, "requests to other nodes: wire format, effects on their reputation", andSwarm(on("domains", "problem"))},
 	{"node/internal/transfers", 3, "transfers that several clients wait for; lists of fetches and pulls, and the bytes that registries did not have to send", andSwarm(on("domains", "problem"))},
-	{"node/internal/logs", 3, "logs of all authors: verdict, names, quotas, gossip, forks, witnesses, and signing for this node's author", on("domains", "problem", "peers", "transfers")},
+	{"node/internal/logs", 3, "logs of all authors: verdict, names, quotas, gossip, forks, witnesses, and signing for this node's author", append(on("domains", "problem", "peers", "transfers"), "internal/nameproof")},
 	{"node/internal/images", 3, "images on this node: publish, fetch, seed, load, and the documents attached to them", append(andSwarm(on("domains", "problem", "peers", "transfers", "logs")), "node/chunks", "p2p/press", "internal/layerindex", "internal/gzipat", "internal/durable")},
 	{"node/internal/mirror", 3, "images of other registries: tags, neighbours, sites, signatures, sharing", andSwarm(on("domains", "problem", "peers", "transfers", "logs", "images"))},
 	{"node/internal/rules", 3, "whether the user's rules allow an image; the standing of images", on("domains", "problem", "peers", "transfers", "logs", "images", "mirror")},
 	{"node/internal/keeping", 3, "what stays on the disk: pins, garbage collection, background fetches, space lent to others; which followed images Docker gets", on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules")},
 	{"node/internal/early", 3, "lets podman run an image before its layers are here: which layers are mounted, and the pieces that containers wait for", append(on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules"), "p2p/swarm", "internal/gzipat", "internal/layerindex")},
 	{"node/internal/news", 3, "news of the images on this machine: revoked, frozen, newer, moved", append(on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping"), "node/journal")},
-	{"node/internal/answers", 3, "answers that concern several rooms: searches, status, repositories, statistics, events", on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "news")},
+	{"node/internal/claims", 3, "checks the domains and accounts that authors claim, and remembers whom they name", append(on("domains", "problem", "peers", "transfers", "logs", "mirror", "rules"), "internal/nameproof", "p2p/reach")},
+	{"node/internal/answers", 3, "answers that concern several rooms: searches, status, repositories, statistics, events", on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "news", "claims")},
 	{"node/internal/roomtest", 3, "stores and authors for the tests of these rooms", on("domains")},
 	{"node/internal/logs/logstest", 3, "the logs of an offline node, for tests of other packages", on("domains", "peers", "transfers", "logs", "roomtest")},
 	{"node/internal/journalcopies", 3, "copies of this machine's journal on other nodes, and of theirs here", append(on("domains", "problem", "peers", "logs"), "node/journal")},
@@ -111,10 +113,10 @@ var rooms = []room{
 	{"internal/mounts", 5, "the service that mounts layers for podman, as root: FUSE, loop devices, EROFS", []string{"node/api", "p2p/swarm/metainfo", "internal/layerindex", "internal/durable"}},
 	{"node", 5, "Config, New, Run, Close: wiring only", doors(
 		"ledger", "reputation", "p2p", "p2p/swarm", "index", "node/image", "node/blobs", "node/kv", "node/internal/clock", "node/transport", "node/lent", "node/store",
-		"node/exchange", "node/journal", "node/registry", "node/api", "node/web", "node/engine", "node/notify", "node/upstream", "node/bandwidth", "node/backup", "typed", "p2p/reach", "internal/loader",
+		"node/exchange", "node/journal", "node/registry", "node/api", "node/web", "node/engine", "node/notify", "node/upstream", "node/bandwidth", "node/backup", "typed", "p2p/reach", "internal/loader", "internal/nameproof",
 	)},
 	// quickstart runs the image that it loaded; a source is split as the node splits it.
-	{"cmd/dockchain", 6, "the command; all but `run` are clients of the API", []string{"node", "node/api", "node/archive", "node/backup", "node/engine", "node/gpg", "node/lent", "node/transport", "node/people", "node/upstream", "typed", "internal/loader", "internal/mounts", "internal/diskspace"}},
+	{"cmd/dockchain", 6, "the command; all but `run` are clients of the API", []string{"node", "node/api", "node/archive", "node/backup", "node/engine", "node/gpg", "node/lent", "node/transport", "node/people", "node/upstream", "typed", "internal/loader", "internal/mounts", "internal/diskspace", "internal/nameproof"}},
 	{"cmd/release", 6, "release files: programs, packages, checksums", nil},
 	// The harness plays every part, the hostile ones too.
 	{"testnet/harness", 6, "real nodes for tests, and hostile ones", []string{

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dockchains/dockchain/internal/nameproof"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/typed"
 )
@@ -25,16 +26,36 @@ only on your node; there is no central registry of names.`,
 func newAliasAddCommand(g *global) *cobra.Command {
 	force := false
 	cmd := &cobra.Command{
-		Use:   "add NAME AUTHOR",
+		Use:   "add NAME [AUTHOR]",
 		Short: "Give an author a short name",
 		Long: `Give an author a short name. From then on, NAME/... means the images of that author.
+
+AUTHOR is an id, or a domain or account that the author claims, whose host is asked now. Leave it
+out if NAME is that domain. This also accepts the new owner of a name that has changed hands.
 
 This hides repositories of that name that were pushed to this node's registry, and registries of
 that name. Names that would hide something are rejected unless you add --force. To get back what a
 name hides, remove it with dockchain alias rm NAME.`,
-		Example: `  dockchain alias add alice bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku`,
-		Args:    cobra.ExactArgs(2),
+		Example: `  dockchain alias add alice bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku
+  dockchain alias add alice github.com/alice
+  dockchain alias add alice.example`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 1 && strings.Contains(args[0], ".") {
+				return nil
+			}
+			return cobra.ExactArgs(2)(cmd, args)
+		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 1 {
+				domain, err := nameproof.Parse(args[0])
+				if err == nil && nameproof.KindOf(domain) != nameproof.Domain {
+					err = fmt.Errorf("only a domain can be a short name; choose one: dockchain alias add NAME %s", domain)
+				}
+				if err != nil {
+					return &usageError{err: err, command: cmd.CommandPath()}
+				}
+				args = []string{domain, domain}
+			}
 			return runAliasAdd(cmd.Context(), g, api.Alias{Name: typed.Word(args[0]), Author: strings.ToLower(typed.Word(args[1])), Force: force})
 		},
 	}
@@ -58,7 +79,9 @@ func newAliasRemoveCommand(g *global) *cobra.Command {
 		Use:     "rm NAME...",
 		Aliases: []string{"remove"},
 		Short:   "Remove short names",
-		Long:    "Remove short names. If only some of them exist, the exit code is 3.",
+		Long: `Remove short names. If only some of them exist, the exit code is 3.
+
+For a domain or an account that no longer names its author, the node forgets whom it meant.`,
 		Example: `  dockchain alias rm alice`,
 		Args:    cobra.MinimumNArgs(1),
 		RunE:    func(cmd *cobra.Command, args []string) error { return runAliasRemove(cmd.Context(), g, args) },
@@ -70,7 +93,13 @@ func runAliasAdd(ctx context.Context, g *global, a api.Alias) error {
 		if err := c.SetAlias(ctx, a); err != nil {
 			return fmt.Errorf("naming %s: %w", a.Author, err)
 		}
-		a.Force = false
+		if a.Force = false; strings.Contains(a.Author, ".") {
+			named, err := c.Author(ctx, a.Name)
+			if err != nil {
+				return fmt.Errorf("naming %s: %w", a.Author, err)
+			}
+			a.Author = named.Author
+		}
 		return g.ui.print(aliasView(a))
 	})
 }

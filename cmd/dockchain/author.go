@@ -14,7 +14,7 @@ import (
 func newAuthorCommand(g *global) *cobra.Command {
 	return group(&cobra.Command{
 		Use:   "author",
-		Short: "Manage the keys of an author",
+		Short: "Manage the keys and names of an author",
 		Long: `Show and change the keys of an author.
 
 Your author has two keys in the directory author/ of the data directory. signing.key signs
@@ -30,9 +30,10 @@ author with create --key-of and --threshold, propose changes with --propose, sig
 and add them with dockchain ledger append.`,
 		Example: `  dockchain author create
   dockchain author show
+  dockchain author claim alice.example
   dockchain author rotate
   dockchain author recover --void-from 12`,
-	}, newAuthorCreateCommand(g), newAuthorShowCommand(g), newAuthorKeyCommand(g), newAuthorSignCommand(g), newAuthorRotateCommand(g), newAuthorRecoverCommand(g), newAuthorRetireCommand(g))
+	}, newAuthorCreateCommand(g), newAuthorShowCommand(g), newAuthorClaimCommand(g), newAuthorKeyCommand(g), newAuthorSignCommand(g), newAuthorRotateCommand(g), newAuthorRecoverCommand(g), newAuthorRetireCommand(g))
 }
 
 func newAuthorShowCommand(g *global) *cobra.Command {
@@ -174,7 +175,7 @@ func runAuthorAs(ctx context.Context, g *global, what string, show func(api.Auth
 }
 
 func authorView(a api.AuthorStatus) view {
-	v := view{value: a, names: []string{a.Author}}
+	v := view{value: a, names: []string{a.Author}, lines: nameLines(a.Names)}
 	add := func(name, value string) { v.rows = append(v.rows, []string{name, value}) }
 	add("author", a.Author)
 	for _, k := range a.Keys {

@@ -65,6 +65,7 @@ type fileConfig struct {
 	Tracker          []string `toml:"tracker"`
 	LocalDiscovery   *bool    `toml:"local_discovery"`
 	WebSeed          []string `toml:"web_seed"`
+	CheckNames       *bool    `toml:"check_names"`
 	LocalLinks       *bool    `toml:"local_links"`
 	WitnessPolicy    *string  `toml:"witness_policy"`
 	RequireWitnesses *bool    `toml:"require_witnesses"`
@@ -166,6 +167,7 @@ func (c fileConfig) settings() []setting {
 		{"tracker", c.Tracker},
 		{"local_discovery", truth(c.LocalDiscovery)},
 		{"web_seed", c.WebSeed},
+		{"check_names", truth(c.CheckNames)},
 		{"local_links", truth(c.LocalLinks)},
 		{"witness_policy", text(c.WitnessPolicy)},
 		{"require_witnesses", truth(c.RequireWitnesses)},

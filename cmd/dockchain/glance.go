@@ -42,6 +42,7 @@ func glanceView(u *ui, s api.Status) view {
 	addTrouble(add, s)
 	addAway(add, u, s)
 	addRevoked(add, s)
+	addChangedNames(add, s)
 	add("news", newsInStatus(s.News))
 	if s.Site != nil && len(s.Site.Differ) > 0 {
 		add("site", siteOf(s.Site))
@@ -83,5 +84,11 @@ func addAway(add func(name, value string), u *ui, s api.Status) {
 func addRevoked(add func(name, value string), s api.Status) {
 	for _, r := range s.Revoked {
 		add("revoked", r.Ref+": "+r.Reason)
+	}
+}
+
+func addChangedNames(add func(name, value string), s api.Status) {
+	for _, c := range s.ChangedNames {
+		add("name", doctor.HandsChanged(c)+"; dockchain doctor shows more")
 	}
 }

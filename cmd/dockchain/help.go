@@ -46,7 +46,7 @@ func runHeadings() []heading {
 		under("News of your images", "news"),
 		under("Storage", "keep-free keep-seeders lend share-room follow-every loader early-holders check-every gc-every gc-grace gc-settle gc-untagged"),
 		under("Bandwidth", "class-limit lan-limited"),
-		under("Trust and witnesses", "offline-tags witness-policy require-witnesses witness-max-age work"),
+		under("Trust and witnesses", "check-names offline-tags witness-policy require-witnesses witness-max-age work"),
 		under("Limits on others", "limit-peer-entries limit-peer-bytes limit-peer-authors limit-peer-evidence limit-author-entries"+
 			" limit-author-bytes limit-new-authors limit-subjects limit-work limit-room limit-vouch-room limit-vouches limit-max-room"+
 			" limit-total limit-unused"),

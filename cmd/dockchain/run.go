@@ -116,7 +116,7 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.StringArrayVar(&c.Trackers, "tracker", c.Trackers, "`URL`: BitTorrent tracker to announce images to; repeatable")
 	f.BoolVar(&c.LocalDiscovery, "local-discovery", false, "find BitTorrent clients on the local network, by multicast")
 	f.StringArrayVar(&c.WebSeeds, "web-seed", nil, "`URL`: web server with copies of this node's images, added to magnet links; repeatable")
-	f.BoolVar(&c.LocalLinks, "local-links", false, "allow links to name trackers and web seeds on this machine and in private networks")
+	f.BoolVar(&c.LocalLinks, "local-links", false, "allow trackers and web seeds of links, and hosts that authors claim, on this machine and in private networks")
 
 	f.StringArrayVar(&c.Serve, "serve", nil, "`range`: machines without a node that may pull public images, such as 10.0.0.0/8, or private; repeatable")
 	f.BoolVar(&c.ServePublic, "serve-public", false, "allow public addresses in --serve")
@@ -165,11 +165,25 @@ func (v mainlineValue) Set(s string) (err error) {
 func (v mainlineValue) String() string { return "false" }
 func (v mainlineValue) Type() string   { return "bool" }
 
+// checkNamesValue is --check-names: as long as it is not set, the network decides.
+type checkNamesValue struct{ c *node.NamesConfig }
+
+func (v checkNamesValue) Set(s string) (err error) {
+	v.c.Check, err = strconv.ParseBool(s)
+	v.c.CheckIfPublic = false
+	return err
+}
+
+func (v checkNamesValue) String() string { return "false" }
+func (v checkNamesValue) Type() string   { return "bool" }
+
 // addWitnessFlags adds the flags that commands without a node heed too, as the
 // environment and the file set them.
 func (o *runOptions) addWitnessFlags(cmd *cobra.Command) {
 	f, c := cmd.Flags(), &o.node
 	f.StringVar(&c.News.From, "news", c.News.From, "`all|local|off`: news of your images from everywhere, without asking other registries, or none")
+	f.Var(checkNamesValue{&c.Names}, "check-names", "ask the hosts of domains and accounts that authors claim (default: in the public network)")
+	f.Lookup("check-names").NoOptDefVal = "true"
 	f.StringVar(&c.Policy, "witness-policy", "", "`file`: witness policy (dockchain witness --help)")
 	f.BoolVar(&c.RequireWitnesses, "require-witnesses", false, "reject images whose log lacks the policy's quorum of cosignatures")
 	f.DurationVar(&c.WitnessMaxAge, "witness-max-age", 0, "`time`: maximum age of cosignatures, such as 24h (default: any age)")

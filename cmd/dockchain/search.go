@@ -144,6 +144,9 @@ func foundView(u *ui, found []api.Found) view {
 			text = "[seen by " + f.Unwitnessed + "] " + text
 		}
 		text = shorten(oneLine(text), 60)
+		if alike := lookalikes(f.Names); alike != "" {
+			text = "[" + alike + "] " + text
+		}
 		age := u.age(f.Created)
 		if f.Shared != nil { // strangers choose no word of it
 			text, age = f.Shared.Summary(u.now()), u.ageInDays(f.Created)
@@ -178,7 +181,7 @@ func spokenFound(u *ui, found []api.Found) []spoken {
 			rest += "  " + cut(clean(text), room)
 		}
 		lines = append(lines, spoken{t, by, rest})
-		if text := doubts(f.Shared); text != "" {
+		if text := cmp.Or(doubts(f.Shared), lookalikes(f.Names)); text != "" {
 			lines = append(lines, spoken{look, cut("  "+clean(text), width), ""})
 		}
 	}

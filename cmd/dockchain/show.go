@@ -99,7 +99,7 @@ func shownView(u *ui, s api.Shown) view {
 		}
 		add("file", b.Digest+"  "+amounts.Bytes(b.Size)+here)
 	}
-	v.lines = append(append(moveLines(s.Moved), standingLines(u, s.Standing, s.AuthorStanding)...), opinionLines(s.Opinions)...)
+	v.lines = slices.Concat(nameLines(s.Names), moveLines(s.Moved), standingLines(u, s.Standing, s.AuthorStanding), opinionLines(s.Opinions))
 	v.lines = append(v.lines, sharedLines(u, s.Shared)...)
 	v.lines = append(v.lines, s.Magnet)
 	return v

@@ -143,6 +143,7 @@ func statusView(u *ui, s api.Status) view {
 	add("catalogue", catalogue)
 	add("held", fmt.Sprintf("%s in %s, %s", plural(s.Images, "image"), plural(s.Blobs, "file"), amounts.Bytes(s.Bytes)))
 	addRevoked(add, s)
+	addChangedNames(add, s)
 	add("news", newsInStatus(s.News))
 	addStorage(add, u, s.Storage)
 	addJournalEndpoints(add, u, s)

@@ -56,9 +56,11 @@ func newTrustAddCommand(g *global) *cobra.Command {
 		Long: `Trust a person by their keys. KEY is an author id, or a file with public keys of OpenPGP, armored
 or not, or of cosign; - is standard input. New keys are added to the person's keys, and a renewed
 key replaces the old one. Without KEY, the command uses the author to whom you gave this short
-name (dockchain alias). A person counts once, however many of their keys sign.`,
+name (dockchain alias), or asks the domain NAME for its author. A person counts once, however many
+of their keys sign.`,
 		Example: `  dockchain trust add alice alice.asc bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku
-  dockchain trust add bob - < cosign.pub`,
+  dockchain trust add bob - < cosign.pub
+  dockchain trust add carol.example`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			req := api.TrustRequest{Name: args[0]}

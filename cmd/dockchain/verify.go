@@ -35,6 +35,9 @@ Sharing an image of another registry records what its tag pointed to, and does n
 signature. If the image is rejected, the exit code is 12. If nobody is known to have released or
 signed it, it is 10.
 
+If an author claims the namespace of an image in another registry, the command also asks that
+registry whether it has what the author released.
+
 --all checks every image in Docker. Each one is
   trusted   accepted, and backed by a rule or by somebody you trust
   refused   revoked, or a rule is not met
@@ -137,7 +140,7 @@ func verifiedView(u *ui, v api.Verified) view {
 	if v.Author != "" {
 		about = append(about, "author "+v.Author)
 	}
-	about = append(about, moveLines(v.Moved)...)
+	about = slices.Concat(about, nameLines(v.Names), moveLines(v.Moved))
 	lines := slices.Concat(about, reasonLines(v.Verdict))
 	if u.toPerson() { // the result comes first
 		lines = slices.Concat(reasonsForPerson(v.Verdict), about)

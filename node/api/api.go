@@ -162,6 +162,7 @@ type (
 		Version string `json:"version"`
 	}
 	aliasRequest struct {
+		// Author is an id, or a name that the author claims. It may be empty if the short name is such a domain.
 		Author string `json:"author"`
 		// Force gives the name although repositories were pushed under it, or it is
 		// that of a registry.

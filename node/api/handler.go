@@ -44,6 +44,7 @@ type Options struct {
 	Images     Images       // nil: verify knows releases alone
 	Trust      Trust        // nil: /api/v1/trust is not found
 	Judgements Judgements   // nil: /api/v1/standing is not found
+	Claims     Claims       // nil: /api/v1/author/claims is not found
 	Restored   Restored     // nil: no data is restored
 	Statistics Statistics   // nil: /api/v1/stats/ is not found
 	Savings    Savings      // nil: /api/v1/stats/registries is not found
@@ -154,6 +155,7 @@ func (s *server) router() *router {
 	s.storage(mux)
 	s.trust(mux)
 	s.judgements(mux)
+	s.claims(mux)
 	s.limits(mux)
 	s.backups(mux)
 	s.stops(mux)

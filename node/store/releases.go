@@ -67,12 +67,17 @@ func releaseKeys(e *ledger.Entry) (keys [][]byte) {
 
 // ReleasesOf finds the releases of an image torrent, ordered by author, the
 // latest of each author first; none is no error.
-func (s *Store) ReleasesOf(infohash string) ([]ReleaseAt, error) { return s.releasesOf(infohash) }
+func (s *Store) ReleasesOf(infohash string) ([]ReleaseAt, error) { return s.releasesOf(infohash, "") }
 
 // ReleasesOfDigest finds the releases of an image by its root digest, in the
 // same order.
 func (s *Store) ReleasesOfDigest(d digest.Digest) ([]ReleaseAt, error) {
-	return s.releasesOf(d.String())
+	return s.releasesOf(d.String(), "")
+}
+
+// ReleasesOfDigestBy finds those of one author.
+func (s *Store) ReleasesOfDigestBy(d digest.Digest, author ledger.AuthorID) ([]ReleaseAt, error) {
+	return s.releasesOf(d.String(), string(author)+"/")
 }
 
 // DigestsFrom finds the images with releases whose digests begin so, "sha256:9a6baf4a709f":
@@ -94,12 +99,12 @@ func (s *Store) DigestsFrom(begins string) ([]digest.Digest, error) {
 	return all, err
 }
 
-func (s *Store) releasesOf(key string) ([]ReleaseAt, error) {
+func (s *Store) releasesOf(key, by string) ([]ReleaseAt, error) {
 	var all []ReleaseAt
 	err := s.view(func(txn *badger.Txn) error {
 		start := 0 // of the present author's
-		for rest := range each(txn, releasePrefix+key+"/", "", false) {
-			author, hex, _ := strings.Cut(rest, "/")
+		for rest := range each(txn, releasePrefix+key+"/"+by, "", false) {
+			author, hex, _ := strings.Cut(by+rest, "/")
 			n, err := strconv.ParseUint(hex, 16, 64)
 			if err != nil {
 				return fmt.Errorf("reading %s%s/%s: %w", releasePrefix, key, rest, ErrCorrupt)

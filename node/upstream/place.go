@@ -177,3 +177,10 @@ func (c *Client) keys(host string, plain bool) *login.Keys {
 	}
 	return login.New(cfg)
 }
+
+// IsNamed reports whether a host is a registry without asking it: Docker Hub, or one that the settings name.
+func (c *Client) IsNamed(host string) bool {
+	ref := Ref{Host: host}
+	_, mirrored, _ := c.placeOf(ref)
+	return mirrored || ref.isHub() || c.isPlain(host)
+}

@@ -107,7 +107,7 @@ func (x Images) found(r index.Record) logs.Found {
 	f := logs.Found{
 		Ref: x.Catalog.RefOf(r.Author, r.Repo, r.Tag), Digest: r.Digest.String(), Author: string(r.Author),
 		Title: r.Title, Description: r.Description, Labels: r.Labels, Platforms: r.Platforms,
-		Size: r.Size, Created: r.Created,
+		Size: r.Size, Created: r.Created, Names: x.Catalog.Claims().NamesOf(r.Author),
 	}
 	f.Signer, f.SignerName = x.Approval.SignerOf(r.Author)
 	if ih, err := metainfo.ParseInfohash(r.Infohash); err == nil {

@@ -3,6 +3,7 @@ package answers
 import (
 	"time"
 
+	"github.com/dockchains/dockchain/node/internal/claims"
 	"github.com/dockchains/dockchain/node/internal/domains"
 	"github.com/dockchains/dockchain/node/internal/keeping"
 	"github.com/dockchains/dockchain/node/internal/logs"
@@ -54,6 +55,8 @@ type Status struct {
 	Revoked []keeping.RevokedImage `json:"revoked,omitempty"`
 	// News counts what became of images that are on this machine; nil: there is nothing.
 	News *news.Counts `json:"news,omitempty"`
+	// ChangedNames are names whose hosts name another author than before, 10 at most.
+	ChangedNames []claims.ChangedName `json:"changed_names,omitempty"`
 	// JournalEndpoints are endpoints that receive what happens on this machine.
 	JournalEndpoints []JournalEndpoint `json:"journal_endpoints,omitempty"`
 	// JournalCopiedTo are nodes that keep a copy of this machine's journal.

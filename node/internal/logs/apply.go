@@ -49,6 +49,7 @@ func (c *Catalog) apply(entries []*ledger.Entry) error {
 	if err := errors.Join(c.Store.NoteReleases(entries...), c.Store.NoteAbout(entries...)); err != nil {
 		return err
 	}
+	c.Claims().NoteEntries(entries)
 	if err := c.Index.Apply(c.Ledger, entries...); err != nil {
 		return err
 	}

@@ -18,7 +18,8 @@ import (
 // AuthorStatus shows who signs for an author, as far as this node knows the log.
 type AuthorStatus struct {
 	Author string   `json:"author"`
-	Keys   []string `json:"keys"` // fingerprints
+	Names  []Name   `json:"names,omitempty"` // the domains and accounts that name the author
+	Keys   []string `json:"keys"`            // fingerprints
 	// VerifierKeys are the same keys as C2SP vkeys, with which other tools check the checkpoints of
 	// the log.
 	VerifierKeys  []string `json:"verifier_keys"`
@@ -65,7 +66,7 @@ func (signer *Signer) Author(ctx context.Context, name string) (AuthorStatus, er
 	}
 	s := AuthorStatus{
 		Author: string(author), Keys: []string{}, VerifierKeys: []string{}, Threshold: keys.Threshold,
-		Next: append([]string{}, keys.Next...), NextThreshold: keys.NextThreshold, Size: head.Size,
+		Next: append([]string{}, keys.Next...), NextThreshold: keys.NextThreshold, Size: head.Size, Names: signer.Catalog.Claims().NamesOf(author),
 	}
 	for _, k := range keys.Keys {
 		s.Keys = append(s.Keys, k.Fingerprint())

@@ -22,6 +22,7 @@ type Catalog struct {
 	refolding transfers.KeyedMutex // one change of what stands of a log at a time
 	hear      []func([]*ledger.Entry) error
 	also      atomic.Pointer[func([]*ledger.Entry)]
+	claims    atomic.Pointer[Claims]
 	pass      pass
 	hearers   hearers
 }

@@ -158,10 +158,11 @@ const (
 // Found is one search result: a release of an author or an image of another registry, which has no
 // author and is Shared.
 type Found struct {
-	Ref    string `json:"ref"` // with your name for the author, if there is one
+	Ref    string `json:"ref"` // with your name for the author or the author's domain, if there is one
 	Digest string `json:"digest"`
 	Magnet string `json:"magnet"`
 	Author string `json:"author"`
+	Names  []Name `json:"names,omitempty"` // the domains and accounts that name the author
 	// Signer is "me", "trusted" (a person you trust), "named" (you only gave the author a name) or
 	// "stranger"; left out for images of other registries.
 	Signer string `json:"signer,omitempty"`

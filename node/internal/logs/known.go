@@ -28,12 +28,13 @@ type KnownImage struct {
 
 // caller knows what this user calls people.
 type caller struct {
-	names map[ledger.AuthorID]string
-	trust *people.Trust
+	catalog *Catalog
+	names   map[ledger.AuthorID]string
+	trust   *people.Trust
 }
 
 func (c caller) name(author ledger.AuthorID) string {
-	name, ok := NameIn(c.names, author)
+	name, ok := c.catalog.NameIn(c.names, author)
 	if person, _, known := c.trust.Owner(string(author)); !ok && known {
 		return person
 	}
@@ -58,7 +59,7 @@ func (shares Shares) Known(ctx context.Context, trust *people.Trust, names ...st
 	if err != nil {
 		return nil, err
 	}
-	by := caller{called, trust}
+	by := caller{shares.Catalog, called, trust}
 	all, err := shares.Index.Known(ctx, MaxSaid, names...)
 	if err != nil {
 		return nil, err

@@ -335,6 +335,11 @@ func Says(st ledger.Statement) string {
 		if s.PredicateType == IndexesPredicate {
 			return fmt.Sprintf("lists the files in the layers of %s", s.Subject)
 		}
+		if c, err := ledger.NameClaimIn(s); err == nil && c.End {
+			return "gives up the name " + c.Name
+		} else if err == nil {
+			return "claims the name " + c.Name
+		}
 		if j, err := ledger.JudgementIn(s); err == nil {
 			return fmt.Sprintf("trusts the judgement of %s until %s", j.Of, j.Until.Format(time.DateOnly))
 		}

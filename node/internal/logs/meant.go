@@ -6,6 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/nameproof"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/store"
@@ -22,14 +23,19 @@ func (c *Catalog) Meant(text string) string {
 	}
 	name := image.Meant(text)
 	if host, rest, ok := strings.Cut(name, "/"); ok && rest != "" && c.IsRegistry != nil && c.IsRegistry(host) {
-		return rest
+		name = rest
+	}
+	if domain, rest, ok := strings.Cut(name, "/"); ok {
+		if ascii := nameproof.ASCII(domain); ascii != domain {
+			return ascii + "/" + rest
+		}
 	}
 	return name
 }
 
 // authorMeant writes the name or the id of an author as it is written.
 func authorMeant(name string) string {
-	return strings.ToLower(strings.TrimRight(typed.Word(name), "/"))
+	return nameproof.ASCII(strings.ToLower(strings.TrimRight(typed.Word(name), "/")))
 }
 
 // parseName reads AUTHOR/REPO[:TAG][@DIGEST] as it is meant.
@@ -37,7 +43,7 @@ func (c *Catalog) parseName(text string) (t Target, err error) {
 	t.Text = text
 	name, begins, short := image.ShortDigest(c.Meant(text))
 	if host, _, ok := strings.Cut(name, "/"); ok && strings.ContainsAny(host, ".:") {
-		if _, err := c.ResolveAuthor(host); err != nil {
+		if owner, err := c.OwnerOf(host); err != nil || owner == OwnerNone {
 			return t, fmt.Errorf("%w: %s: %w", problem.ErrNoAlias, host, problem.ErrOtherRegistry)
 		}
 	}

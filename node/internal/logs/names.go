@@ -33,6 +33,7 @@ func (c *Catalog) LearnPeople(all []ledger.AuthorID) {
 // prefer has what those released or share whom this user trusts found before what others did.
 // It waits until the people are known, so that a start ranks nothing twice.
 func (c *Catalog) prefer() error {
+	c.Claims().NoteTrust()
 	c.named.mu.Lock()
 	learned := c.named.learned
 	c.named.mu.Unlock()
@@ -83,7 +84,7 @@ type Owner int
 const (
 	OwnerNone   Owner = iota // of no author
 	OwnerMe                  // of this node's
-	OwnerAuthor              // of another, by petname or id
+	OwnerAuthor              // of another, by petname, domain or id
 )
 
 // OwnerOf tells whose names are that begin with a component. A petname wins over
@@ -96,8 +97,13 @@ func (c *Catalog) OwnerOf(first string) (Owner, error) {
 	if err != nil {
 		id, err = c.Store.Alias(first)
 	}
+	if errors.Is(err, store.ErrNotFound) {
+		if id, err = c.Claims().AuthorOf(first); err != nil {
+			return OwnerAuthor, nil // whoever resolves it says why it means nobody
+		}
+	}
 	switch {
-	case errors.Is(err, store.ErrNotFound):
+	case id == "" && err == nil:
 		return OwnerNone, nil
 	case err != nil:
 		return OwnerNone, err

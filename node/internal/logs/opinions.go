@@ -202,7 +202,7 @@ func (c *Catalog) eachAbout(subject string, trusted *people.Trust, f func(e *led
 			continue
 		}
 		var by speaker
-		by.name, by.named = NameIn(names, e.Author)
+		by.name, by.named = c.NameIn(names, e.Author)
 		by.person, _, _ = trusted.Owner(string(e.Author))
 		f(e, by)
 	}
@@ -267,9 +267,9 @@ func (c *Catalog) NamedAuthors() (map[ledger.AuthorID]string, error) {
 }
 
 // NameIn is what to call an author, and whether that is a name that this user gave.
-func NameIn(names map[ledger.AuthorID]string, author ledger.AuthorID) (name string, trusted bool) {
+func (c *Catalog) NameIn(names map[ledger.AuthorID]string, author ledger.AuthorID) (name string, trusted bool) {
 	if name, trusted = names[author]; !trusted {
-		name = string(author)
+		name = FirstOf(c.Claims().DomainOf(author), string(author))
 	}
 	return name, trusted
 }

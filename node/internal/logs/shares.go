@@ -116,7 +116,7 @@ func (shares Shares) sharers(places []store.EntryAt, image string, names map[led
 		}
 		heard = at.Author
 		s := Sharer{Author: e.Author, Entry: e.Index, Share: e.Share}
-		s.Called, _ = NameIn(names, e.Author)
+		s.Called, _ = shares.NameIn(names, e.Author)
 		all = append(all, s)
 	}
 	return all, more

@@ -192,6 +192,7 @@ func (q *Quotas) giveUp(ctx context.Context, author ledger.AuthorID) error {
 		return err
 	}
 	q.Catalog.Heads.Remove(author)
+	q.Catalog.Claims().NoteGone(author)
 	q.Bounds.stock.Remove(string(author))
 	q.Bounds.givenUp.Add(1)
 	q.log.Debug("log given up for want of room", "author", author)

@@ -87,7 +87,7 @@ func (c *Catalog) ParseTarget(s string) (Target, error) {
 }
 
 // ResolveAuthor finds the author that this user calls by a name: "me", a
-// petname, or the id itself.
+// petname, a domain, or the id itself.
 func (c *Catalog) ResolveAuthor(name string) (ledger.AuthorID, error) {
 	name = authorMeant(name)
 	if name == SelfAuthor {
@@ -97,14 +97,17 @@ func (c *Catalog) ResolveAuthor(name string) (ledger.AuthorID, error) {
 		return id, nil
 	}
 	id, err := c.Store.Alias(name)
-	if errors.Is(err, store.ErrNotFound) {
+	if !errors.Is(err, store.ErrNotFound) {
+		return id, err
+	}
+	if id, err = c.Claims().AuthorOf(name); id == "" && err == nil {
 		return "", fmt.Errorf("%w: %s", problem.ErrNoAlias, name)
 	}
 	return id, err
 }
 
-// RefOf writes a reference as this user would: with "me" or the petname where
-// the author has one.
+// RefOf writes a reference as this user would: with "me", the petname or the domain
+// where the author has one.
 func (c *Catalog) RefOf(author ledger.AuthorID, repo, tag string) string {
 	return image.Ref{Author: c.NameOf(author), Repo: repo, Tag: tag}.String()
 }
@@ -117,5 +120,5 @@ func (c *Catalog) NameOf(author ledger.AuthorID) string {
 	if names, err := c.Store.NamesOf(author); err == nil && len(names) > 0 {
 		return names[0]
 	}
-	return string(author)
+	return FirstOf(c.Claims().DomainOf(author), string(author))
 }

@@ -59,7 +59,7 @@ func (signer *Signer) vouchesBy(ctx context.Context, by ledger.AuthorID) ([]Vouc
 		if err != nil || why != "" {
 			return err
 		}
-		name, trusted := NameIn(names, s.For)
+		name, trusted := signer.Catalog.NameIn(names, s.For)
 		latest[s.For] = Voucher{Author: string(s.For), Name: name, Trusted: trusted, Entry: e.Index, Until: s.Expires}
 		return nil
 	})

@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/logs"
 	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -31,14 +32,14 @@ type Upstream interface {
 }
 
 // IsThirdParty reports whether a name is one in another registry: its first component
-// has a dot or a port, and is no petname.
+// has a dot or a port, and names no author.
 func (p *Puller) IsThirdParty(name string) bool {
 	first, _, ok := strings.Cut(name, "/")
 	if !ok || !upstream.IsHost(first) || strings.HasPrefix(strings.ToLower(name), "magnet:") {
 		return false
 	}
-	_, err := p.Store.Alias(first)
-	return err != nil
+	owner, _ := p.Catalog.OwnerOf(first)
+	return owner == logs.OwnerNone
 }
 
 // pullUpstream finds out what a name in another registry means. Its documents and

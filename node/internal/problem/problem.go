@@ -57,6 +57,10 @@ var (
 	ErrNoAlias = errors.New("unknown author name")
 	// ErrAliasTaken: a petname that means something else on this node.
 	ErrAliasTaken = errors.New("the name is already taken")
+	// ErrUnproven: a name that an author and its host do not both give.
+	ErrUnproven = errors.New("the name means no author")
+	// ErrChangedHands: its host names another author than before.
+	ErrChangedHands = errors.New("the name has changed hands")
 	// ErrNoEngine: the Docker Engine is needed and does not answer.
 	ErrNoEngine = errors.New("cannot reach the Docker Engine")
 	// ErrEngineDenied: there is a Docker Engine, and this user may not use it.

@@ -67,6 +67,8 @@ func Problems() []Problem {
 		{ErrNoPolicy, "no_policy", http.StatusNotFound, 10, "start the node with dockchain run --witness-policy FILE; dockchain witness --help explains the file"},
 		{policy.ErrMalformed, "bad_policy", http.StatusBadRequest, 2, "dockchain witness --help shows one; dockchain witness policy FILE checks it"},
 		{ErrNoAlias, "no_alias", http.StatusNotFound, 10, "name the author first: dockchain alias add NAME AUTHOR-ID; dockchain search -o json shows the ids"},
+		{ErrChangedHands, "changed_hands", http.StatusConflict, 4, "accept the new owner with dockchain alias add NAME, or keep the earlier one with dockchain alias add NAME AUTHOR-ID"},
+		{ErrUnproven, "unproven", http.StatusNotFound, 10, "use the author's id, which dockchain search -o json shows; if the name meant somebody here before, dockchain alias rm NAME forgets that"},
 		{ErrAliasTaken, "alias_taken", http.StatusConflict, 4, "choose another name for the author, or force this one with dockchain alias add --force"},
 		{bandwidth.ErrBadLimit, "bad_limit", http.StatusBadRequest, 2, "a rate is in bytes per second, such as 500kB, 5MB or 1MiB, or 0 for no limit; dockchain limits --help lists the classes of peers"},
 		{bandwidth.ErrNotKept, "not_kept", http.StatusInsufficientStorage, 1, "check with dockchain doctor whether the disk is full, and run the same command again"},

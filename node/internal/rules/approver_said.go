@@ -22,7 +22,7 @@ func (approver *Approver) said(ctx context.Context, trust *people.Trust, r peopl
 			if ctx.Err() != nil {
 				return all
 			}
-			all = append(all, approver.saidBy(p, k, u)...)
+			all = slices.Concat(all, approver.saidBy(p, k, u), approver.releasedThere(ctx, k, u))
 		}
 	}
 	return all

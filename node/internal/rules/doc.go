@@ -9,7 +9,8 @@
 // A signature is a release, by its publisher; an endorsement or another signature in the log
 // of somebody trusted (ledger.ImageSignature); an OpenPGP signature in whoever's log; or, of
 // an image of another registry, one of cosign that this registry has. Each is for one
-// repository and one digest.
+// repository and one digest. A release also signs its digest in a namespace of another registry
+// that names its author.
 //
 // [Verifier] tells whether images may be used that somebody has: releases by their
 // names and links, and images wherever they are, by what their bytes hash to.

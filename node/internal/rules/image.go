@@ -30,15 +30,22 @@ type VerifyRequest struct {
 // an image's that the Docker Engine has. Whoever shares an image of another registry neither
 // signed nor released it.
 func (verifier *Verifier) VerifyImage(ctx context.Context, req VerifyRequest, report func(transfers.Progress)) (Verified, error) {
-	v, same, err := verifier.verify(ctx, req, report)
+	v, img, err := verifier.verify(ctx, req, report)
+	if !req.Quick && ctx.Err() == nil {
+		v, err = verifier.withNamespace(ctx, req.Target, img, v, err)
+	}
 	if v.Author != "" || ctx.Err() != nil || isSource(req.Target) {
 		return v, err
+	}
+	var same []digest.Digest
+	if img != nil && err != nil {
+		same = verifier.same(ctx, *img)
 	}
 	return verifier.withSharers(ctx, req.Target, same, v, err)
 }
 
-// verify also gives the digests of an image that was read.
-func (verifier *Verifier) verify(ctx context.Context, req VerifyRequest, report func(transfers.Progress)) (v Verified, same []digest.Digest, err error) {
+// verify also gives the image, if one was read.
+func (verifier *Verifier) verify(ctx context.Context, req VerifyRequest, report func(transfers.Progress)) (v Verified, _ *Image, err error) {
 	report = transfers.Reporter(report)
 	var unreleased error
 	if !isSource(req.Target) {
@@ -70,12 +77,12 @@ func (verifier *Verifier) verify(ctx context.Context, req VerifyRequest, report 
 		return Verified{}, nil, err
 	}
 	if len(f.Verdict.Reasons) == 0 {
-		return Verified{}, verifier.same(ctx, img), fmt.Errorf("%w: %s: %s", problem.ErrNotFound, img.called(), f.why)
+		return Verified{}, &img, fmt.Errorf("%w: %s: %s", problem.ErrNotFound, img.called(), f.why)
 	}
 	if img.ID == "" && len(img.Configs) == 0 {
 		f.Local = false
 	}
-	return f.Verified, nil, nil
+	return f.Verified, &img, nil
 }
 
 // isSource tells whether a target says itself where the image is.

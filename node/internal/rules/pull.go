@@ -128,7 +128,7 @@ func (approver *Approver) Release(target string) func(context.Context, ledger.Au
 		if name := string(author) + "/" + repo; !slices.Contains(u.Repositories, name) {
 			u.Repositories = append(u.Repositories, name)
 		}
-		u.Digest, u.Publisher = d, author
+		u.Digest, u.Publisher, u.Domains = d, author, approver.byDomains(u.Repositories)
 		return decide(ctx, approver, target, u)
 	}
 }

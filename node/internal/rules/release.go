@@ -18,11 +18,12 @@ import (
 
 // Verified is the answer to "may this content be accepted here?".
 type Verified struct {
-	Ref    string `json:"ref"`
-	Digest string `json:"digest,omitempty"`
-	Author string `json:"author,omitempty"`
-	Magnet string `json:"magnet,omitempty"`
-	Local  bool   `json:"local"` // the bytes are on this node, and were hashed again
+	Ref    string      `json:"ref"`
+	Digest string      `json:"digest,omitempty"`
+	Author string      `json:"author,omitempty"`
+	Names  []logs.Name `json:"names,omitempty"` // the domains and accounts that name the author
+	Magnet string      `json:"magnet,omitempty"`
+	Local  bool        `json:"local"` // the bytes are on this node, and were hashed again
 	// Foreign is the number of layers that no node has, because their maker allows nobody else to
 	// distribute them. They are not checked. 0 if the image is not on this node.
 	Foreign int            `json:"foreign,omitempty"`
@@ -101,6 +102,7 @@ func (verifier *Verifier) record(ctx context.Context, t logs.Target, rec index.R
 // describe tells of a release what needs no proof.
 func (verifier *Verifier) describe(t logs.Target, rec index.Record) Verified {
 	v := Verified{Ref: verifier.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag), Digest: rec.Digest.String(), Author: string(rec.Author), Moved: t.Moved}
+	v.Names = verifier.Catalog.Claims().NamesOf(rec.Author)
 	if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil {
 		_, v.Local = verifier.Seeding.Holdings.Image(ih)
 		v.Magnet = verifier.Seeding.LinkTo(ih, rec.Author, rec.Repo+":"+rec.Tag, rec.Size).String()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/opencontainers/go-digest"
 
@@ -23,6 +24,8 @@ type Use struct {
 	Inside       []digest.Digest // indexes that have it in them: who signed them, signed it
 	Publisher    ledger.AuthorID // who released it under such a name; "": nobody
 	Outside      string          // HOST/REPO as it was asked for in another registry
+	// Domains are DOMAIN/REPO for the domains that name its author. A rule may have been written for one before it did.
+	Domains []string
 }
 
 // repositories finds what a target is called by its one names. own: it is this user's, and
@@ -47,13 +50,27 @@ func (approver *Approver) repositories(target string) (u Use, own bool, err erro
 	if u.Repositories[0] != first {
 		u.Repositories = append(u.Repositories, first)
 	}
+	u.Domains = approver.byDomains(u.Repositories)
 	return u, t.Author == approver.Me.ID, nil
+}
+
+func (approver *Approver) byDomains(repositories []string) (all []string) {
+	for _, r := range repositories {
+		author, repo, _ := strings.Cut(r, "/")
+		for _, n := range approver.Catalog.Claims().NamesOf(ledger.AuthorID(author)) {
+			if !n.Registry && !strings.Contains(n.Name, "/") {
+				all = append(all, n.Name+"/"+repo)
+			}
+		}
+	}
+	return all
 }
 
 // rules are those for the names of an image, each once.
 func rules(t *people.Trust, u Use) (all []people.Rule) {
-	for _, name := range u.Repositories {
+	for i, name := range slices.Concat(u.Repositories, u.Domains) {
 		r, ok := t.RuleFor(name)
+		ok = ok && (i < len(u.Repositories) || r.Images != "*") // an exception for the author holds
 		if ok && !slices.ContainsFunc(all, func(other people.Rule) bool { return other.Images == r.Images }) {
 			all = append(all, r)
 		}

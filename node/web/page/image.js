@@ -1,7 +1,7 @@
 // One image: whose it is, how to get it, what it consists of, and what others say of it.
 import {make, sheet, heading, soft, theirs, action, copier, choose, facts, label, write} from "./elements.js";
 import {ask, get, look, lost, query, pull, token} from "./node.js";
-import {ago, bytes, count, duration, isLink, linkName, named, parts, short, to} from "./words.js";
+import {ago, bytes, count, date, duration, isLink, linkName, named, parts, short, to} from "./words.js";
 import {badge, signer, stands, warnings} from "./signer.js";
 import {watch} from "./tray.js";
 import {arrived, layersOf, startOf, tree} from "./contents.js";
@@ -32,7 +32,7 @@ export async function imageView(box, ref, signal) {
   title.replaceChildren(named(tags.length > 1 && now ? whose + repository : image.ref));
   head.append(...[tags.length > 1 && now && choose("Tag", tags.includes(now) ? tags : [now, ...tags], now, t => location.hash = to(whose + repository + ":" + t)),
     make("span", {class: "end soft small line"}, [bytes(image.size), (image.platforms ?? []).map(p => p.replace("linux/", "")).slice(0, 3).join(", "), stands(image.standing),
-      ...warnings(image.shared), ago(image.created, !!image.shared)].filter(Boolean).map(s => make("span", {}, s)))].filter(Boolean));
+      ...warnings(image), ago(image.created, !!image.shared)].filter(Boolean).map(s => make("span", {}, s)))].filter(Boolean));
   haveOlder(image.ref, signal).then(e => e && head.append(e), () => {});
   const getting = verdict.accepted || verdict.unknown ? getIt(image, ref, pins.pins.some(p => p.digest === image.digest), signal) : null;
   box.append(...[image.description && theirs("p", image.description), verdictOf(verdict, image), getting,
@@ -122,7 +122,8 @@ function holders(image, peers) {
 function about(image) {
   const said = name => image.labels?.["org.opencontainers.image." + name], source = said("source");
   return sheet(heading("About"), facts([
-    ["Author", image.author && make("code", {title: image.author}, short(image.author))], ["Log", image.author && `entry ${image.entry} of ${image.log_size}`],
+    ["Author", image.author && make("code", {title: image.author}, short(image.author))],
+    ["Names", image.names && make("div", {}, image.names.map(n => make("div", {}, `${n.name} names this author (checked ${date(n.checked)})`)))], ["Log", image.author && `entry ${image.entry} of ${image.log_size}`],
     ["Source", source && (/^https?:\/\//i.test(source) ? make("a", {href: source, rel: "noopener noreferrer nofollow", target: "_blank"}, source) : theirs("span", source))],
     ["Revision", said("revision") && theirs("span", said("revision"))], ["Licence", said("licenses") && theirs("span", said("licenses"))], ["Platforms", (image.platforms ?? []).join(", ")], ["Digest", make("code", {}, image.digest)],
   ]));

@@ -89,7 +89,7 @@ function row(image, others) {
   const here = image.local ? "on this node" : image.local_platforms?.length ? image.local_platforms.join(", ").replaceAll("linux/", "") + " on this node" : "";
   const says = [[make("span", {class: kind + "-word"}, by), more], bytes(image.size),
     list.length > 0 && make("span", {class: "wide"}, list.slice(0, 2).join(", ") + (list.length > 2 ? ` and ${list.length - 2} more` : "")), stands(image.standing),
-    image.unwitnessed && "seen by " + image.unwitnessed, ...warnings(image.shared), here || make("span", {hidden: true, "data-digest": image.digest}, "on this node"), ago(image.created, !!image.shared)];
+    image.unwitnessed && "seen by " + image.unwitnessed, ...warnings(image), here || make("span", {hidden: true, "data-digest": image.digest}, "on this node"), ago(image.created, !!image.shared)];
   return make("li", {}, badge(kind, sign),
     make("p", {class: "name"}, make("a", {href: to(image.ref), class: "open"}, named(image.ref)), tags.length > 0 && make("span", {class: "soft small"}, " ", tags, others.length > 4 && ` and ${others.length - 4} more`)),
     copier(["Copy", make("span", {class: "wide"}, " pull")], image.ref, () => pull(image.ref)),

@@ -23,5 +23,5 @@ export function signer(image) {
 export const badge = (kind, sign) => make("span", {class: "who " + kind, "aria-hidden": "true"}, sign);
 export const stands = s => s && `standing ${s.score} by ${s.people === 1 ? "1 person" : s.people + " people"}`;
 
-// warnings speak against the name of a shared image.
-export const warnings = s => [s?.looks_like && make("span", {class: "no-word"}, "looks like " + s.looks_like.ref), s?.disputed && make("span", {class: "mind-word"}, "they disagree about what it is")].filter(Boolean);
+// warnings speak against the name of a shared image, or of an author.
+export const warnings = ({shared: s, names = []}) => [...names.map(n => n.looks_like && make("span", {class: "no-word"}, `${n.name} looks like ${n.looks_like}`)), s?.looks_like && make("span", {class: "no-word"}, "looks like " + s.looks_like.ref), s?.disputed && make("span", {class: "mind-word"}, "they disagree about what it is")].filter(Boolean);

@@ -1,0 +1,190 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dockchains/dockchain/internal/nameproof"
+	"github.com/dockchains/dockchain/node/api"
+)
+
+// claimEvery is how often the command has the host asked while it waits.
+const claimEvery = 3 * time.Second
+
+type claimOptions struct {
+	end, print, noWait bool
+	proposing
+}
+
+func newAuthorClaimCommand(g *global) *cobra.Command {
+	var o claimOptions
+	cmd := &cobra.Command{
+		Use:   "claim [NAME]",
+		Short: "Claim a domain or an account as your name",
+		Long: `Claim a name that people know. You prove it where only its owner can write, and every node checks
+that by itself:
+
+  alice.example      a line in https://alice.example/.well-known/dockchain
+  github.com/alice   the same in the file dockchain of the repository alice/alice
+  docker.io/alice    a tiny image, docker.io/alice/dockchain:author; also for other registries
+
+Others can then pull your images as alice.example/app:1.0. With a namespace, your release of app
+counts as your signature on docker.io/alice/app, if the digest is the same.
+
+The command prints the line, or pushes the image with the login of docker login. It then waits
+until the proof is there. After Ctrl-C, a running node keeps checking. Without NAME, the command
+lists your claims. You can have eight.`,
+		Example: `  dockchain author claim alice.example
+  dockchain author claim docker.io/alice
+  dockchain author claim
+  dockchain author claim alice.example --end`,
+		Args: cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 && (o.end || o.print || o.file != "") {
+				return &usageError{err: errors.New("name the domain or the account"), command: cmd.CommandPath()}
+			}
+			if len(args) == 0 {
+				return runClaims(cmd.Context(), g)
+			}
+			name, err := nameproof.Parse(args[0])
+			if err == nil && o.print && nameproof.KindOf(name) != nameproof.Namespace {
+				err = fmt.Errorf("--print is for namespaces of registries; %s needs only a line with your id", name)
+			}
+			if err != nil {
+				return &usageError{err: err, command: cmd.CommandPath()}
+			}
+			return runClaim(cmd.Context(), g, o, name)
+		},
+	}
+	o.addFlag(cmd)
+	f := cmd.Flags()
+	f.BoolVar(&o.end, "end", false, "give the name up")
+	f.BoolVar(&o.print, "print", false, "only write the image for a namespace to standard output, as an OCI archive")
+	f.BoolVar(&o.noWait, "no-wait", false, "do not wait for the proof")
+	cmd.MarkFlagsMutuallyExclusive("end", "print")
+	return cmd
+}
+
+func runClaim(ctx context.Context, g *global, o claimOptions, name string) error {
+	req := api.ClaimRequest{Name: name, Way: o.way()}
+	if o.end {
+		return g.say(ctx, o.proposing, "giving up "+name, func(ctx context.Context, c *api.Client) (api.Said, error) {
+			said, err := c.EndClaim(ctx, req)
+			return said, orSee("dockchain author claim", err)
+		})
+	}
+	if nameproof.KindOf(name) == nameproof.Namespace {
+		if err := proveNamespace(ctx, g, o, name); err != nil || o.print {
+			return err
+		}
+	}
+	res, err := askClaim(ctx, g, req)
+	if err != nil {
+		return err
+	}
+	if (res.Claim == nil || !res.Claim.Holds) && nameproof.KindOf(name) != nameproof.Namespace && g.ui.isTable() {
+		if err := g.ui.print(view{lines: []string{"put this line into " + nameproof.Place(name) + ":", res.Author}, copied: true}); err != nil {
+			return err
+		}
+	}
+	if res.Proposal != "" {
+		return g.proposed(o.proposing, res.Appended)
+	}
+	for told := ""; res.Claim != nil && !res.Claim.Holds && !res.Unchecked && !o.noWait; {
+		if res.Claim.Problem != told {
+			told = res.Claim.Problem
+			g.ui.note("waiting: %s", told)
+		}
+		select {
+		case <-ctx.Done():
+			g.ui.note("the claim stays, and a running node keeps checking it; to see how it stands: dockchain author claim")
+			return ctx.Err()
+		case <-time.After(claimEvery):
+		}
+		if res, err = askClaimAgain(ctx, g, req); err != nil {
+			return err
+		}
+	}
+	return g.ui.print(claimedView(res))
+}
+
+func askClaim(ctx context.Context, g *global, req api.ClaimRequest) (res api.Claimed, err error) {
+	err = g.withData(ctx, func(c *api.Client) error {
+		if res, err = c.Claim(ctx, req); err != nil {
+			return fmt.Errorf("claiming %s: %w", req.Name, err)
+		}
+		return nil
+	})
+	return res, err
+}
+
+// askClaimAgain does not bring back a claim that was ended meanwhile.
+func askClaimAgain(ctx context.Context, g *global, req api.ClaimRequest) (api.Claimed, error) {
+	req.Propose = true
+	res, err := askClaim(ctx, g, req)
+	if err == nil && res.Proposal != "" {
+		err = fmt.Errorf("claiming %s: the claim was ended meanwhile", req.Name)
+	}
+	return res, err
+}
+
+func claimedView(res api.Claimed) view {
+	c := res.Claim
+	if c == nil {
+		return saidView(res.Appended)
+	}
+	v := view{value: res, names: []string{c.Name}, lines: []string{c.Name + " names you"}}
+	if !c.Holds {
+		v.lines = []string{fmt.Sprintf("entry %d claims %s, which does not hold yet: %s", c.Entry, c.Name, c.Problem)}
+	} else if c.Registry {
+		v.lines = append(v.lines, "it has a registry, so "+c.Name+"/… stay the names of that registry's images")
+	}
+	return v
+}
+
+func runClaims(ctx context.Context, g *global) error {
+	return g.withData(ctx, func(c *api.Client) error {
+		all, err := c.Claims(ctx)
+		if err != nil {
+			return fmt.Errorf("listing your claims: %w", err)
+		}
+		v := view{value: all, list: anyList(all), header: []string{"NAME", "NAMES YOU", "CHECKED"}, none: "you claim no name; to claim one: dockchain author claim DOMAIN"}
+		for _, claim := range all {
+			checked := "not yet"
+			if !claim.Checked.IsZero() {
+				checked = claim.Checked.UTC().Format("2006-01-02 15:04 MST")
+			}
+			v.names, v.rows = append(v.names, claim.Name), append(v.rows, []string{claim.Name, yesNo(claim.Holds), checked})
+			if claim.Problem != "" {
+				v.lines = append(v.lines, claim.Name+": "+claim.Problem)
+			}
+		}
+		return g.ui.print(v)
+	})
+}
+
+// nameLines list the names of an author. They say no more than is known: a name makes nobody trustworthy.
+func nameLines(names []api.Name) (lines []string) {
+	for _, n := range names {
+		line := fmt.Sprintf("%s names this author (checked %s)", n.Name, n.Checked.UTC().Format(time.DateOnly))
+		if n.LooksLike != "" {
+			line += "; it looks like " + n.LooksLike + ", who is somebody else"
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+// lookalikes warns of names that look like those of people whom the user knows.
+func lookalikes(names []api.Name) string {
+	for _, n := range names {
+		if n.LooksLike != "" {
+			return n.Name + " looks like " + n.LooksLike + ", who is somebody else"
+		}
+	}
+	return ""
+}

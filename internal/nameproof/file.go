@@ -1,0 +1,51 @@
+package nameproof
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/typed"
+)
+
+// MaxFile bounds the file in bytes.
+const MaxFile = 16 << 10
+
+// ErrWebPage is what servers answer that have one page for every address.
+var ErrWebPage = errors.New("it is a web page, not the file; serve the file as it is, without a template")
+
+// AuthorIn reads the file, as any editor saved it. Its errors quote nothing of it: strangers wrote it.
+func AuthorIn(file []byte) (author ledger.AuthorID, err error) {
+	if len(file) > MaxFile {
+		file, err = file[:MaxFile], fmt.Errorf("it is longer than %d KiB; it needs only one line, with the author id", MaxFile>>10)
+	}
+	if strings.HasPrefix(strings.TrimLeft(string(file), "\ufeff \t\r\n"), "<") {
+		return "", ErrWebPage
+	}
+	if err != nil {
+		return "", err
+	}
+	text, err := typed.Decode(file)
+	if err != nil {
+		return "", errors.New("it is not plain text; save it as UTF-8")
+	}
+	for n, line := range strings.Split(text, "\n") {
+		line, _, _ = strings.Cut(line, "#")
+		if line = strings.ToLower(typed.Word(line)); line == "" {
+			continue
+		}
+		id, err := ledger.ParseAuthorID(line)
+		switch {
+		case err != nil:
+			return "", fmt.Errorf("its line %d is not a whole author id; begin comments with #", n+1)
+		case author != "" && id != author:
+			return "", errors.New("it has several author ids; keep one")
+		}
+		author = id
+	}
+	if author == "" {
+		return "", errors.New("it has no author id; add the line that dockchain author claim prints")
+	}
+	return author, nil
+}

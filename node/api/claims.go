@@ -1,0 +1,77 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/dockchains/dockchain/node/internal/claims"
+	"github.com/dockchains/dockchain/node/internal/logs"
+)
+
+// The names that authors claim.
+type (
+	Name         = logs.Name
+	ClaimRequest = claims.ClaimRequest
+	Claimed      = claims.Claimed
+	OwnClaim     = claims.OwnClaim
+	ChangedName  = claims.ChangedName
+)
+
+// Claims are the names that the node's author claims. A [Client] is one.
+type Claims interface {
+	Claims(context.Context) ([]OwnClaim, error)
+	Claim(context.Context, ClaimRequest) (Claimed, error)
+	EndClaim(context.Context, ClaimRequest) (Said, error)
+}
+
+type claimsAnswer struct {
+	Claims []OwnClaim `json:"claims"`
+}
+
+func (s *server) claims(mux *router) {
+	if s.Claims == nil {
+		return
+	}
+	mux.HandleFunc("GET /api/v1/author/claims", func(w http.ResponseWriter, r *http.Request) {
+		answer(w, r, func(ctx context.Context) (claimsAnswer, error) {
+			all, err := s.Claims.Claims(ctx)
+			return claimsAnswer{orEmpty(all)}, err
+		})
+	})
+	mux.HandleFunc("POST /api/v1/author/claims", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Claims.Claim) })
+	mux.HandleFunc("DELETE /api/v1/author/claims/{name...}", func(w http.ResponseWriter, r *http.Request) {
+		answer(w, r, func(ctx context.Context) (Said, error) {
+			return s.Claims.EndClaim(ctx, ClaimRequest{Name: r.PathValue("name"), Way: Way{Propose: r.URL.Query().Get("propose") == "true"}})
+		})
+	})
+}
+
+var _ Claims = (*Client)(nil)
+
+// Claims lists the names that the node's author claims.
+func (c *Client) Claims(ctx context.Context) ([]OwnClaim, error) {
+	var res claimsAnswer
+	err := c.call(ctx, http.MethodGet, "author/claims", nil, &res)
+	return res.Claims, err
+}
+
+// Claim claims a name, unless the log says so already, and asks its host.
+func (c *Client) Claim(ctx context.Context, req ClaimRequest) (Claimed, error) {
+	var res Claimed
+	err := c.call(ctx, http.MethodPost, "author/claims", req, &res)
+	return res, err
+}
+
+// EndClaim gives a name up.
+func (c *Client) EndClaim(ctx context.Context, req ClaimRequest) (Said, error) {
+	var res Said
+	path, err := namePath(req.Name)
+	if err != nil {
+		return res, err
+	}
+	if req.Propose {
+		path += "?propose=true"
+	}
+	err = c.call(ctx, http.MethodDelete, "author/claims/"+path, nil, &res)
+	return res, err
+}

@@ -1,0 +1,124 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/dockchains/dockchain/internal/nameproof"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/internal/claims"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/keeping"
+	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/typed"
+)
+
+// NamesConfig says whether the names that authors claim are checked. Its fields say their defaults.
+type NamesConfig = claims.Config
+
+func (n *Node) openClaims() (err error) {
+	around := claims.Surroundings{LocalLinks: n.cfg.LocalLinks, UserAgent: "dockchain/" + n.cfg.Version, IsRegistry: n.upstream.IsNamed}
+	if n.names, err = claims.Open(n.exchange.Rooms().Room, n.cfg.Names, around, n.log); err == nil {
+		n.onClose(n.names.Close)
+	}
+	return err
+}
+
+// pullsByDomain is the exchange as the registry has it.
+type pullsByDomain struct {
+	*exchange.Exchange
+	names *claims.Names
+}
+
+// Pull asks a domain without a registry whom it names.
+func (x pullsByDomain) Pull(ctx context.Context, req transfers.PullRequest) (got transfers.Pulled, err error) {
+	err = x.names.Using(ctx, req.Target, func() error {
+		got, err = x.Exchange.Pull(ctx, req)
+		return err
+	})
+	return got, err
+}
+
+// Fetch does the same.
+func (b backend) Fetch(ctx context.Context, req images.FetchRequest, report func(transfers.Progress)) (got images.Fetched, err error) {
+	err = b.node.names.Using(ctx, req.Target, func() error {
+		got, err = b.Exchange.Fetch(ctx, req, report)
+		return err
+	})
+	return got, err
+}
+
+// Pin does the same.
+func (b backend) Pin(ctx context.Context, req keeping.PinRequest, report func(transfers.Progress)) (got keeping.Pin, err error) {
+	err = b.node.names.Using(ctx, req.Target, func() error {
+		got, err = b.Exchange.Pin(ctx, req, report)
+		return err
+	})
+	return got, err
+}
+
+// SetAlias gives an author a name that means nothing else in the registry. The author may be given by a name that it
+// claims, or left out where the alias is that name.
+func (b backend) SetAlias(ctx context.Context, a logs.Alias) error {
+	claimed := a.Name
+	if a.Author == "" && strings.Contains(a.Name, ".") {
+		a.Author = a.Name
+		if name, err := nameproof.Parse(a.Name); err == nil {
+			a.Name = name
+		}
+	}
+	if strings.Contains(a.Author, ".") {
+		author, err := b.node.names.Ask(ctx, a.Author)
+		if err != nil && !errors.Is(err, problem.ErrChangedHands) { // else this is the user's decision
+			return err
+		}
+		claimed, a.Author = a.Author, string(author)
+	}
+	if err := b.node.setAlias(ctx, a); err != nil {
+		return err
+	}
+	author := ledger.AuthorID(strings.ToLower(typed.Word(a.Author)))
+	b.node.names.Decide(claimed, author)
+	b.node.names.CheckSoon(author)
+	return nil
+}
+
+func (n *Node) setAlias(ctx context.Context, a logs.Alias) error {
+	if !n.names.HidesNothing(a.Name) {
+		if err := n.registry.MayName(ctx, a); err != nil {
+			return err
+		}
+	}
+	a.Force = false
+	return n.exchange.SetAlias(ctx, a)
+}
+
+// RemoveAlias also forgets whom a name meant that no longer counts.
+func (b backend) RemoveAlias(ctx context.Context, name string) error {
+	err := b.Exchange.RemoveAlias(ctx, name)
+	if errors.Is(err, problem.ErrNoAlias) && b.node.names.Forget(name) {
+		return nil
+	}
+	return err
+}
+
+// claimMetrics counts the checks of names.
+type claimMetrics struct{ names *claims.Names }
+
+var namesChecked = limitDesc("names_checked_total", "Checks of names that authors claim: named, nobody, changed (another author than before), or away.", "result")
+
+// Describe implements prometheus.Collector.
+func (claimMetrics) Describe(out chan<- *prometheus.Desc) { out <- namesChecked }
+
+// Collect implements prometheus.Collector.
+func (m claimMetrics) Collect(out chan<- prometheus.Metric) {
+	for result, n := range m.names.Results() {
+		out <- prometheus.MustNewConstMetric(namesChecked, prometheus.CounterValue, float64(n), result)
+	}
+}

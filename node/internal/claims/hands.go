@@ -1,0 +1,93 @@
+package claims
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/dockchains/dockchain/internal/nameproof"
+	"github.com/dockchains/dockchain/ledger"
+)
+
+const (
+	// toldFor is how long a change of hands is reported that concerns nobody whom the user knows.
+	toldFor = 7 * day
+	// maxChanged bounds the names that are reported.
+	maxChanged = 10
+)
+
+// ChangedName is a name whose host names another author than before. It means nobody until you decide.
+type ChangedName struct {
+	Name   string    `json:"name"`
+	Before string    `json:"before"` // the author whom it named
+	Now    string    `json:"now"`    // the author whom it names
+	Since  time.Time `json:"since"`
+	// You gave the earlier author this name, so it still means that author here.
+	Kept bool `json:"kept,omitempty"`
+}
+
+// Changed lists the names that have changed hands, first those that matter to the user. Anybody can sell a domain to
+// themselves, so the others are not listed for long.
+func (n *Names) Changed() (all []ChangedName) {
+	known := n.known()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	rank := map[string]int{}
+	for _, name := range n.names {
+		if !name.hasChangedHands() || name.Declined == name.Says {
+			continue
+		}
+		if !name.Used && !known.authors[name.Means] {
+			if rank[name.text] = 1; n.Certain().Sub(name.Since) > toldFor {
+				continue
+			}
+		}
+		all = append(all, ChangedName{name.text, string(name.Means), string(name.Says), name.Since, known.given[name.text] == name.Means})
+	}
+	slices.SortFunc(all, func(a, b ChangedName) int {
+		return cmp.Or(rank[a.Name]-rank[b.Name], b.Since.Compare(a.Since), cmp.Compare(a.Name, b.Name))
+	})
+	return all[:min(len(all), maxChanged)]
+}
+
+// HidesNothing reports whether a domain is known to have no registry, which an alias of that name would hide.
+func (n *Names) HidesNothing(domain string) bool {
+	name := n.copyOf(domain)
+	return name.namesImages()
+}
+
+// Decide notes whom the user wants a name to mean: its present owner, or another one.
+func (n *Names) Decide(text string, author ledger.AuthorID) {
+	n.change(text, func(name *name) {
+		if name.Says == author && name.isConfirmed() {
+			name.Means = author
+		} else {
+			name.Declined = name.Says
+		}
+	})
+}
+
+// Forget drops whom a name has meant, if it no longer counts, and reports whether there was such a name.
+func (n *Names) Forget(text string) (was bool) {
+	n.change(text, func(name *name) {
+		if was = name.Means != "" && !name.counts(n.Certain()); was {
+			name.Means, name.Used, name.Declined = "", false, ""
+			name.settle()
+		}
+	})
+	return was
+}
+
+func (n *Names) change(text string, f func(*name)) {
+	text, err := nameproof.Parse(text)
+	if err != nil {
+		return
+	}
+	defer n.save()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if name := n.names[text]; name != nil {
+		f(name)
+		n.unsaved[nameKey+text], n.familiar = true, nil
+	}
+}

@@ -1,0 +1,113 @@
+package claims
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/kv"
+)
+
+const (
+	claimsKey, nameKey = "claims/", "claimed/"
+	// rememberedFor is how long a name that nobody claims or used here keeps whom it meant.
+	rememberedFor = 365 * day
+	// savedAtOnce bounds the records of a transaction.
+	savedAtOnce = 500
+)
+
+// load leaves out records that do not parse: logs and hosts have it all.
+func (n *Names) load() error {
+	now := n.Now()
+	err := n.Store.Storage().View(func(tx kv.Txn) error {
+		for text, b := range tx.Each(nameKey, "") {
+			var r record
+			if json.Unmarshal(b, &r) == nil {
+				n.name(text).record = r
+			}
+		}
+		for author, b := range tx.Each(claimsKey, "") {
+			var all []claim
+			if json.Unmarshal(b, &all) != nil {
+				continue
+			}
+			n.claims[ledger.AuthorID(author)] = all
+			for _, c := range all {
+				n.name(c.Name).admit(ledger.AuthorID(author), now)
+			}
+		}
+		return tx.Err()
+	})
+	if err != nil {
+		return fmt.Errorf("reading the names that authors claim: %w", err)
+	}
+	for _, name := range n.names {
+		name.plan(now, name.claimants[n.Me.ID])
+	}
+	return nil
+}
+
+// save writes the records that have changed. What fails is tried again the next time.
+func (n *Names) save() {
+	n.saving.Lock()
+	defer n.saving.Unlock()
+	n.mu.Lock()
+	values := make(map[string][]byte, len(n.unsaved))
+	for key := range n.unsaved {
+		values[key] = n.valueOf(key)
+	}
+	clear(n.unsaved)
+	n.mu.Unlock()
+	for keys := range slices.Chunk(slices.Collect(maps.Keys(values)), savedAtOnce) {
+		err := n.Store.Storage().Update(func(tx kv.Txn) (err error) {
+			for _, key := range keys {
+				if err = tx.Delete(key); err == nil && values[key] != nil {
+					err = tx.Set(key, values[key])
+				}
+				if err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			n.log.Debug("names are not saved", "err", err)
+			n.mu.Lock()
+			for _, key := range keys {
+				n.unsaved[key] = true
+			}
+			n.mu.Unlock()
+		}
+	}
+}
+
+// valueOf is nil for a record that is gone. The caller holds mu.
+func (n *Names) valueOf(key string) []byte {
+	if author, ok := strings.CutPrefix(key, claimsKey); ok {
+		if all := n.claims[ledger.AuthorID(author)]; all != nil {
+			return peers.Encode(all)
+		}
+	} else if name := n.names[strings.TrimPrefix(key, nameKey)]; name != nil {
+		return peers.Encode(name.record)
+	}
+	return nil
+}
+
+// tidy forgets names that nobody claims, and that nobody would miss. The caller holds mu.
+func (n *Names) tidy() {
+	now := n.Certain()
+	for text, name := range n.names {
+		keep := day // the claim may be on its way
+		if name.Means != "" {
+			keep = rememberedFor
+		}
+		if len(name.claimants) == 0 && !name.Used && now.Sub(name.Asked) > keep {
+			delete(n.names, text)
+			n.unsaved[nameKey+text] = true
+		}
+	}
+}

@@ -1,0 +1,107 @@
+package claims
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/dockchains/dockchain/internal/nameproof"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/problem"
+)
+
+// ClaimRequest asks to claim a name for this node's author.
+type ClaimRequest struct {
+	Name string `json:"name"` // a domain, github.com/ACCOUNT or REGISTRY/NAMESPACE
+	logs.Way
+}
+
+// OwnClaim is a name that this node's author claims.
+type OwnClaim struct {
+	Name  string `json:"name"`
+	Kind  string `json:"kind"`  // "domain", "github" or "namespace"
+	Entry uint64 `json:"entry"` // the claim in the author's log
+	Proof string `json:"proof"` // where the proof belongs
+	// The host names the author, or did so at most 30 days ago and is away since.
+	Holds    bool      `json:"holds"`
+	Checked  time.Time `json:"checked,omitzero"`   // when the host was last asked
+	Problem  string    `json:"problem,omitempty"`  // what is wrong, and the way out
+	Registry bool      `json:"registry,omitempty"` // the domain has a registry of its own, so it names no images
+}
+
+// Claimed is the entry of a claim, and how the claim stands.
+type Claimed struct {
+	logs.Appended
+	Claim *OwnClaim `json:"claim,omitempty"` // left out for a proposal
+	// The node does not check names, so the claim will not come to hold here.
+	Unchecked bool `json:"unchecked,omitempty"`
+}
+
+// Claims lists the names that this node's author claims.
+func (n *Names) Claims(context.Context) ([]OwnClaim, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	all := []OwnClaim{}
+	for _, c := range n.claims[n.Me.ID] {
+		name := n.names[c.Name]
+		own := OwnClaim{Name: c.Name, Kind: nameproof.KindOf(c.Name), Entry: c.Entry, Proof: nameproof.Place(c.Name), Checked: name.Asked, Problem: name.Problem, Registry: name.Registry}
+		if own.Holds = name.whyNot(n.Me.ID, n.Certain()) == nil; !own.Holds {
+			own.Problem = name.fault(n.Me.ID)
+		}
+		if !own.Holds && !n.cfg.Check {
+			own.Problem = "this node does not check names; start it with --check-names"
+		}
+		all = append(all, own)
+	}
+	return all, nil
+}
+
+// Claim signs a claim, unless the log has it, and asks its host.
+func (n *Names) Claim(ctx context.Context, req ClaimRequest) (Claimed, error) {
+	text, said, err := n.sign(ctx, req, false)
+	out := Claimed{Appended: said, Unchecked: !n.cfg.Check}
+	if err != nil || said.Proposal != "" {
+		return out, err
+	}
+	if n.cfg.Check {
+		n.check(ctx, text)
+	}
+	all, err := n.Claims(ctx)
+	if i := slices.IndexFunc(all, func(c OwnClaim) bool { return c.Name == text }); i >= 0 {
+		out.Claim = &all[i]
+	}
+	return out, err
+}
+
+// EndClaim signs the end of a claim.
+func (n *Names) EndClaim(ctx context.Context, req ClaimRequest) (logs.Appended, error) {
+	_, said, err := n.sign(ctx, req, true)
+	return said, err
+}
+
+func (n *Names) sign(ctx context.Context, req ClaimRequest, end bool) (text string, _ logs.Appended, err error) {
+	if text, err = nameproof.Parse(req.Name); err != nil {
+		return "", logs.Appended{}, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+	}
+	st, err := (&ledger.NameClaim{By: n.Me.ID, Name: text, End: end}).Attest()
+	if err != nil {
+		return "", logs.Appended{}, logs.BadEntry(err)
+	}
+	defer n.save()
+	said, err := n.Signing.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) {
+		n.reread(n.Me.ID)
+		all := n.claimsOf(n.Me.ID)
+		switch i := slices.IndexFunc(all, func(c claim) bool { return c.Name == text }); {
+		case i >= 0:
+			return all[i].Entry, !end, nil
+		case end:
+			return 0, false, fmt.Errorf("%w: you do not claim %s", problem.ErrNotFound, text)
+		case len(all) >= ledger.MaxClaims:
+			return 0, false, fmt.Errorf("%w: an author can claim %d names; end one first, with --end", problem.ErrBadRequest, ledger.MaxClaims)
+		}
+		return 0, false, nil
+	})
+	return text, said, err
+}

@@ -1,0 +1,153 @@
+package claims
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/dockchains/dockchain/internal/nameproof"
+)
+
+const maxRedirects = 3
+
+// page is an answer of a web server, up to a byte more than a file may have.
+type page struct {
+	*http.Response
+	body []byte
+}
+
+// get follows redirects only between a host and the same with or without "www.". Another one is the answer.
+func (h *hosts) get(ctx context.Context, address string) (page, error) {
+	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+	if err != nil {
+		return page{}, err
+	}
+	client := http.Client{Transport: h, CheckRedirect: func(next *http.Request, before []*http.Request) error {
+		if len(before) > maxRedirects || next.URL.Scheme != "https" || next.URL.User != nil || siteName(next.URL) != siteName(req.URL) {
+			return http.ErrUseLastResponse
+		}
+		return nil
+	}}
+	res, err := client.Do(req)
+	if err != nil {
+		return page{}, err
+	}
+	defer res.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(res.Body, nameproof.MaxFile+1))
+	return page{res, body}, err
+}
+
+func siteName(u *url.URL) string {
+	return strings.TrimPrefix(strings.TrimSuffix(strings.ToLower(u.Host), ":443"), "www.")
+}
+
+// askFile reads the file at an address. missing tells the way out if it is not there.
+func (h *hosts) askFile(ctx context.Context, address string, missing func(page) string) (a answer, found bool) {
+	p, err := h.get(ctx, address)
+	if err != nil {
+		return unanswered(address, err), true
+	}
+	said := fmt.Sprintf("%s answers %s", address, strings.TrimSpace(fmt.Sprint(p.StatusCode, " ", http.StatusText(p.StatusCode))))
+	switch code := p.StatusCode; {
+	case code == http.StatusOK:
+		if a.author, err = nameproof.AuthorIn(p.body); err != nil {
+			a.problem = fmt.Sprintf("%s, but %v", said, err)
+		}
+	case code == http.StatusNotFound, code == http.StatusGone:
+		return answer{problem: said + "; " + missing(p)}, false
+	case code/100 == 3:
+		a.problem = said + ", and leads to another host or in a circle; serve the file at this address, or with www. before the domain"
+	default:
+		a.problem, a.away = said+"; let everybody read the file, also programs", true
+	}
+	return a, true
+}
+
+func (h *hosts) askGitHub(ctx context.Context, name string) (first answer) {
+	for i, address := range nameproof.Files(name) {
+		a, found := h.askFile(ctx, address, func(page) string { return "commit the line to " + nameproof.Place(name) + ", and wait five minutes" })
+		if found {
+			return a
+		}
+		if i == 0 {
+			first = a
+		}
+	}
+	return first
+}
+
+// askDomain also finds out whether the domain has a registry, but only if its file names somebody. So those who
+// merely claim it cause one request.
+func (h *hosts) askDomain(ctx context.Context, domain string) answer {
+	a, _ := h.askFile(ctx, nameproof.Files(domain)[0], func(p page) string {
+		if strings.EqualFold(p.Header.Get("Server"), "github.com") {
+			return "GitHub Pages hides .well-known, unless the site has an empty file .nojekyll at its top"
+		}
+		return "put the file there"
+	})
+	if a.author == "" {
+		return a
+	}
+	var err error
+	if a.registry, err = h.hasRegistry(ctx, domain); err != nil {
+		return unanswered("https://"+domain+"/v2/", err)
+	}
+	return a
+}
+
+// hasRegistry asks as clients do. Many web servers answer every address with their first page.
+func (h *hosts) hasRegistry(ctx context.Context, domain string) (bool, error) {
+	p, err := h.get(ctx, "https://"+domain+"/v2/")
+	if err != nil {
+		return false, err
+	}
+	switch code := p.StatusCode; {
+	case p.Header.Get("Docker-Distribution-Api-Version") != "":
+		return true, nil
+	case code == http.StatusUnauthorized:
+		return p.Header.Get("Www-Authenticate") != "", nil
+	case code == http.StatusOK:
+		body := strings.TrimSpace(string(p.body))
+		return body == "" || body == "true" || strings.HasPrefix(body, "{"), nil
+	case code/100 == 3:
+		return strings.HasSuffix(strings.TrimSuffix(p.Header.Get("Location"), "/"), "/v2"), nil
+	case code >= http.StatusInternalServerError, code == http.StatusTooManyRequests:
+		return false, fmt.Errorf("it answers %d", code)
+	}
+	return false, nil
+}
+
+// unanswered says why an address gave no answer.
+func unanswered(address string, err error) answer {
+	var invalid x509.CertificateInvalidError
+	var unverified *tls.CertificateVerificationError
+	var dns *net.DNSError
+	var request *url.Error
+	if errors.As(err, &request) {
+		err = request.Err
+	}
+	why := fmt.Sprintf("%.300v; check that its server is running", err)
+	switch {
+	case errors.Is(err, errNear):
+		why = errNear.Error()
+	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
+		why = fmt.Sprintf("its certificate has expired or is not valid yet (it ends on %s); renew it, or correct this machine's clock", invalid.Cert.NotAfter.Format(time.DateOnly))
+	case errors.As(err, &unverified):
+		why = "its certificate is for another name, or from an authority that this machine does not trust; get one from a public authority"
+	case errors.As(err, &dns) && dns.IsNotFound:
+		why = "DNS does not know the host; check its spelling"
+	case errors.Is(err, context.DeadlineExceeded):
+		why = fmt.Sprintf("it did not answer within %v; check that its server is running", answerWithin)
+	}
+	return answer{away: true, problem: fmt.Sprintf("cannot read %s: %s", address, why)}
+}

@@ -46,7 +46,6 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/engine/watch"
 	"github.com/dockchains/dockchain/node/exchange"
-	"github.com/dockchains/dockchain/node/internal/answers"
 	"github.com/dockchains/dockchain/node/internal/claims"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/early"
@@ -431,29 +430,3 @@ func (n *Node) Registry() *registry.Registry { return n.registry }
 
 // Host is the peer-to-peer host, for a caller in this process; nil offline.
 func (n *Node) Host() *p2p.Host { return n.host }
-
-// Addresses are those in use.
-func (n *Node) Addresses() answers.Addresses {
-	a := answers.Addresses{Peer: []string{}}
-	if n.host == nil {
-		return a
-	}
-	a.Socket, a.Peer, a.BitTorrent = n.cfg.socketPath(), n.host.Addrs(), n.swarm.Addr()
-	a.GroupSocket = n.cfg.GroupSocket
-	if n.apiTCP != nil {
-		a.API = n.apiTCP.Addr().String()
-	}
-	if n.front != nil {
-		a.Registry = n.front.Addr().String()
-	}
-	if n.mirror != nil {
-		a.Mirror = n.mirror.Addr().String()
-	}
-	if n.metricsAlone != nil {
-		a.Metrics = n.metricsAlone.listener.Addr().String()
-	}
-	if n.events != nil {
-		a.Events = n.events.listener.Addr().String()
-	}
-	return a
-}

@@ -122,8 +122,8 @@ var rooms = []room{
 	{"testnet/harness", 6, "real nodes for tests, and hostile ones", []string{
 		"node", "node/api", "node/exchange", "node/image", "ledger", "p2p", "p2p/swarm",
 	}},
-	{"testnet/browser", 6, "the page in a real browser, against real nodes", []string{"reputation/runs", "node", "node/api", "node/exchange", "node/image", "testnet/harness"}},
-	{"testnet/netns", 6, "small internets with NAT, in network namespaces", nil},
+	{"testnet/browser", 6, "the page in a real browser, against real nodes", []string{"reputation/runs", "node", "node/api", "node/exchange", "node/image", "testnet/harness", "testnet/netns"}},
+	{"testnet/netns", 6, "small internets with NAT, DNS and web servers, in network namespaces", nil},
 	// The bench measures parts of the ledger and of the swarm by themselves.
 	{"testnet/bench", 6, "measurements, next to the fastest comparable programs", []string{
 		"node", "node/api", "node/exchange", "node/store", "node/kv", "node/journal", "node/engine", "ledger", "reputation", "reputation/runs",

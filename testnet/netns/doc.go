@@ -12,6 +12,8 @@
 // Public addresses are of 11.0.0.0/8, which programs take for public and which
 // lead nowhere outside the lab; those behind routers are of 192.168.0.0/16.
 //
+// [DNS] and [Web] play the hosts of that internet, and count what they are asked.
+//
 // What joins the places is a switch in this process: each place's way out is a
 // TUN device whose other end the switch holds. It does what tc netem would do, and
 // works where the kernel has no netem: packets wait for the link's rate, in a

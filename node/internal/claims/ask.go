@@ -22,7 +22,7 @@ const (
 	maxVain              = 1000
 )
 
-var errOff = fmt.Errorf("%w: this node does not check names; start it with --check-names, or use the author's id", problem.ErrUnproven)
+var errOff = fmt.Errorf("%w: this node does not check names; start it with --check-names", problem.ErrUnproven)
 
 // Ask asks the host of a name now, and finds the author who claims it too. If the name has changed hands, the error
 // says so, and comes with the new owner.

@@ -87,9 +87,7 @@ func (approver *Approver) askOthers(ctx context.Context, trust *people.Trust, r 
 	var why error
 	wg.Go(func() { fromRegistry, why = approver.cosigned(ctx, trust, r, u) })
 	unread := approver.learn(ctx, trust.PeopleOf(r))
-	if u.Outside != "" {
-		approver.Catalog.Claims().NamespaceOf(ctx, u.Repositories[0], true)
-	}
+	approver.checkNamespace(ctx, trust.PeopleOf(r), u)
 	wg.Wait()
 	a := trust.Answer(r, append(approver.said(ctx, trust, r, u), fromRegistry...), approver.Now())
 	if a.Enough() {

@@ -46,6 +46,23 @@ func (approver *Approver) releasedThere(ctx context.Context, k people.Key, u Use
 	return all
 }
 
+// checkNamespace asks whom the namespace of an image names, if one of some people has released that image.
+func (approver *Approver) checkNamespace(ctx context.Context, all []people.Person, u Use) {
+	if u.Outside == "" {
+		return
+	}
+	for _, p := range all {
+		for _, author := range p.Authors() {
+			for _, d := range u.digests() {
+				if places, _ := approver.Store.ReleasesOfDigestBy(d, author); len(places) > 0 { // releasedThere logs errors
+					approver.Catalog.Claims().NamespaceOf(ctx, u.Repositories[0], true)
+					return
+				}
+			}
+		}
+	}
+}
+
 // releasesBy are those of a digest in an author's repository, the latest first, however many strangers released it too.
 func (approver *Approver) releasesBy(ctx context.Context, author ledger.AuthorID, repo string, d digest.Digest) (all []index.Record, err error) {
 	places, err := approver.Store.ReleasesOfDigestBy(d, author)

@@ -1,0 +1,29 @@
+package node
+
+import "github.com/dockchains/dockchain/node/internal/answers"
+
+// Addresses are those in use.
+func (n *Node) Addresses() answers.Addresses {
+	a := answers.Addresses{Peer: []string{}}
+	if n.host == nil {
+		return a
+	}
+	a.Socket, a.Peer, a.BitTorrent = n.cfg.socketPath(), n.host.Addrs(), n.swarm.Addr()
+	a.GroupSocket = n.cfg.GroupSocket
+	if n.apiTCP != nil {
+		a.API = n.apiTCP.Addr().String()
+	}
+	if n.front != nil {
+		a.Registry = n.front.Addr().String()
+	}
+	if n.mirror != nil {
+		a.Mirror = n.mirror.Addr().String()
+	}
+	if n.metricsAlone != nil {
+		a.Metrics = n.metricsAlone.listener.Addr().String()
+	}
+	if n.events != nil {
+		a.Events = n.events.listener.Addr().String()
+	}
+	return a
+}

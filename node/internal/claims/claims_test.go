@@ -1,0 +1,254 @@
+package claims
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/logs/logstest"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/roomtest"
+	"github.com/dockchains/dockchain/node/internal/rules"
+	"github.com/dockchains/dockchain/testnet/netns"
+)
+
+const file = "/.well-known/dockchain"
+
+// world is an offline node with a clock of its own, and all hosts.
+type world struct {
+	*Names
+	t   *testing.T
+	web *netns.Web
+	now time.Time
+}
+
+func newWorld(t *testing.T) *world {
+	t.Helper()
+	t.Parallel()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	w := &world{t: t, now: time.Now()}
+	if w.web, err = netns.NewWeb(l); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = w.web.Close() })
+	d := roomtest.Domains(t)
+	d.Clock = func() time.Time { return w.now }
+	w.open(rules.Open(&mirror.Room{Room: &images.Room{Room: logstest.Open(t, d)}}, "", nil, roomtest.Quiet))
+	return w
+}
+
+func (w *world) open(r *rules.Room) {
+	w.t.Helper()
+	var err error
+	if w.Names, err = Open(r, Config{Check: true, Roots: w.web.Roots(), Dial: w.web.Dial}, Surroundings{IsRegistry: func(string) bool { return false }}, roomtest.Quiet); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+// claims has the log of an author arrive, after more claims; "-" before a name ends one.
+func (w *world) claims(a *roomtest.Author, names ...string) {
+	w.t.Helper()
+	for _, name := range names {
+		name, end := strings.CutPrefix(name, "-")
+		st, err := (&ledger.NameClaim{By: a.ID, Name: name, End: end}).Attest()
+		if err == nil {
+			_, err = a.Ledger.Append(w.t.Context(), a.ID, []ledger.Key{a.Key}, st)
+		}
+		if err != nil {
+			w.t.Fatal(err)
+		}
+	}
+	roomtest.Keep(w.t, w.Ledger, a)
+	head, _ := a.Ledger.Head(a.ID)
+	if _, err := w.Catalog.IndexLog(w.t.Context(), a.ID, 0, head.Size); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+// passes lets time go by in steps, with one check at most in each, as Run does.
+func (w *world) passes(d, step time.Duration) {
+	for end := w.now.Add(d); w.now.Before(end); {
+		w.now = w.now.Add(step)
+		if text := w.takeDue(); text != "" {
+			w.check(w.t.Context(), text)
+		}
+	}
+}
+
+func (w *world) names(author ledger.AuthorID) (all []string) {
+	for _, n := range w.NamesOf(author) {
+		all = append(all, n.Name)
+	}
+	return all
+}
+
+// A name is checked within an hour, and then once a week, also after a restart and when the clock was set back.
+func TestWhenNamesAreChecked(t *testing.T) {
+	w, alice := newWorld(t), roomtest.NewAuthor(t)
+	w.web.Put("alice.example"+file, string(alice.ID))
+	w.claims(alice, "alice.example")
+	checks := func(when string, want int) {
+		t.Helper()
+		if got := w.web.Asked(""); len(got) != 2*want || (want > 0) != (w.DomainOf(alice.ID) == "alice.example") {
+			t.Fatalf("%s: the host was asked %q, and alice is %q", when, got, w.DomainOf(alice.ID))
+		}
+	}
+	checks("at once", 0)
+	w.passes(time.Hour, 5*time.Second)
+	checks("after an hour", 1)
+	w.open(w.Room)
+	w.passes(6*day, time.Minute)
+	checks("after a restart and six days", 1)
+	w.passes(day+time.Minute, time.Minute)
+	checks("after a week", 2)
+	w.now = w.now.Add(-400 * day)
+	w.passes(2*time.Hour, time.Minute)
+	checks("with a clock that was set back", 3)
+}
+
+// Authors claim a name before they put up its proof.
+func TestProofThatComesLater(t *testing.T) {
+	w, alice := newWorld(t), roomtest.NewAuthor(t)
+	w.claims(alice, "alice.example")
+	w.passes(time.Hour, time.Minute)
+	w.web.Put("alice.example"+file, string(alice.ID))
+	if w.passes(2*time.Hour+time.Minute, time.Minute); w.DomainOf(alice.ID) == "" {
+		t.Errorf("the host was asked %q", w.web.Asked(""))
+	}
+}
+
+func TestLastClaimsCount(t *testing.T) {
+	w, alice := newWorld(t), roomtest.NewAuthor(t)
+	w.web.Put("", string(alice.ID))
+	var all []string
+	for i := range 11 {
+		all = append(all, fmt.Sprintf("a%d.example", i))
+	}
+	w.claims(alice, append(all, "-a9.example", "-a10.example", "a10.example")...)
+	w.passes(2*time.Hour, time.Minute)
+	if got, want := w.names(alice.ID), append(slices.Clone(all[2:9]), all[10]); !slices.Equal(got, want) {
+		t.Errorf("alice is %q, want %q", got, want)
+	}
+}
+
+// Logs that an older program took in have no records here.
+func TestClaimsThatCameUnheard(t *testing.T) {
+	w, alice := newWorld(t), roomtest.NewAuthor(t)
+	w.claims(alice, "alice.example")
+	if w.open(w.Room); len(w.claimsOf(alice.ID)) > 0 {
+		t.Fatal("the claim was saved")
+	}
+	if err := w.rereadAll(t.Context()); err != nil || len(w.claimsOf(alice.ID)) != 1 {
+		t.Errorf("alice claims %v, %v", w.claimsOf(alice.ID), err)
+	}
+}
+
+// Ten thousand authors claim one domain, and as many others below it.
+func TestThreatClaimsAimedAtAHost(t *testing.T) {
+	w, alice := newWorld(t), roomtest.NewAuthor(t)
+	for i := range 10_000 {
+		w.replace(ledger.AuthorID(fmt.Sprint("one", i)), []claim{{"victim.example", 1}})
+	}
+	if w.passes(time.Hour, 5*time.Second); len(w.web.Asked("")) != 1 {
+		t.Errorf("the host was asked %q", w.web.Asked(""))
+	}
+	for i := range 10_000 {
+		w.replace(ledger.AuthorID(fmt.Sprint("other", i)), []claim{{fmt.Sprintf("x%d.victim.example", i), 1}})
+	}
+	w.web.Put("alice.example"+file, string(alice.ID))
+	w.claims(alice, "alice.example")
+	if w.passes(61*time.Minute, 20*time.Second); len(w.web.Asked("")) > 65 || w.DomainOf(alice.ID) == "" {
+		t.Errorf("hosts were asked %d times in an hour, and alice is %q", len(w.web.Asked("")), w.DomainOf(alice.ID))
+	}
+}
+
+func answers(status int, header ...string) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		for pair := range slices.Chunk(header, 2) {
+			w.Header().Set(pair[0], pair[1])
+		}
+		w.WriteHeader(status)
+	})
+}
+
+// Each failure names the address, what came of it, and the way out.
+func TestWhatHostsAnswer(t *testing.T) {
+	w, alice := newWorld(t), roomtest.NewAuthor(t)
+	id := string(alice.ID)
+	leads := func(to string) http.Handler { return answers(http.StatusFound, "Location", to) }
+	w.web.Put("page.example", "<!doctype html><p>"+id)
+	w.web.Handle("pages.example", answers(http.StatusNotFound, "Server", "GitHub.com"))
+	w.web.Handle("down.example", answers(http.StatusBadGateway))
+	w.web.Expire("expired.example")
+	w.web.Put("www.moved.example"+file, id)
+	w.web.Handle("moved.example"+file, leads("https://www.moved.example"+file))
+	w.web.Handle("elsewhere.example", leads("https://www.moved.example"+file))
+	w.web.Handle("clear.example", leads("http://clear.example"+file))
+	w.web.Handle("circle.example", leads(file))
+	w.web.Put("endless.example", id+strings.Repeat("\n", 1<<20))
+	w.web.Commit("alice/alice", "dockchain", id)
+	w.web.Commit("acme/.github", "dockchain", id)
+	w.web.Handle("ghcr.io", answers(http.StatusForbidden))
+	for name, want := range map[string]struct {
+		words string
+		away  bool
+	}{
+		"missing.example":   {"https://missing.example/.well-known/dockchain answers 404 Not Found; put the file there", false},
+		"page.example":      {"answers 200 OK, but it is a web page", false},
+		"pages.example":     {".nojekyll", false},
+		"down.example":      {"answers 502", true},
+		"expired.example":   {"its certificate has expired", true},
+		"elsewhere.example": {"answers 302 Found, and leads to another host", false},
+		"clear.example":     {"answers 302", false},
+		"circle.example":    {"answers 302", false},
+		"endless.example":   {"longer than 16 KiB", false},
+		"github.com/nobody": {"https://raw.githubusercontent.com/nobody/nobody/HEAD/dockchain answers 404", false},
+		"ghcr.io/alice":     {"ghcr.io/alice/dockchain:author is private or does not exist (denied); new packages are private", false},
+		"quay.io/alice":     {"quay.io/alice/dockchain:author does not exist (404)", false},
+		"moved.example":     {}, "github.com/alice": {}, "github.com/acme": {},
+	} {
+		a := w.hosts.ask(t.Context(), name)
+		if !strings.Contains(a.problem, want.words) || a.away != want.away || (a.author == alice.ID) != (want.words == "") {
+			t.Errorf("%s: %+v, want %+v", name, a, want)
+		}
+	}
+}
+
+func TestWhichHostsHaveARegistry(t *testing.T) {
+	w := newWorld(t)
+	w.web.Put("shop.example", "<!doctype html>")
+	w.web.Put("zot.example", "{}")
+	w.web.Handle("hub.example", answers(http.StatusUnauthorized, "Www-Authenticate", `Bearer realm="https://hub.example/token"`))
+	w.web.Handle("vanity.example", answers(http.StatusTemporaryRedirect, "Location", "https://hub.example/v2/"))
+	w.web.Handle("blog.example", answers(http.StatusFound, "Location", "https://medium.example/@alice"))
+	for host, want := range map[string]bool{"plain": false, "shop": false, "blog": false, "zot": true, "hub": true, "vanity": true} {
+		if got, err := w.hosts.hasRegistry(t.Context(), host+".example"); got != want || err != nil {
+			t.Errorf("%s: %v, %v", host, got, err)
+		}
+	}
+}
+
+func TestWhichAddressesAreAsked(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string][2]bool{ // without and with local links
+		"11.0.0.1": {true, true}, "127.0.0.1": {false, true}, "10.1.2.3": {false, true}, "::ffff:192.168.0.1": {false, true}, "fe80::1": {}, "0.0.0.0": {},
+	} {
+		for i, local := range []bool{false, true} {
+			h := &hosts{Surroundings: Surroundings{LocalLinks: local}}
+			if err := h.mayReach(netip.MustParseAddr(text)); errors.Is(err, errNear) == want[i] {
+				t.Errorf("%s, local links %v: %v", text, local, err)
+			}
+		}
+	}
+}

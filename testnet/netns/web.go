@@ -1,0 +1,134 @@
+package netns
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// Web is one server with TLS for all hosts of a lab, with an authority of its own. It notes what is asked. Addresses
+// without a handler answer 404.
+type Web struct {
+	server    *http.Server
+	listener  net.Listener
+	key       *ecdsa.PrivateKey
+	authority *x509.Certificate
+
+	mu       sync.Mutex
+	handlers map[string]http.Handler
+	expired  map[string]bool
+	asked    map[string][]string
+}
+
+// NewWeb serves on a listener until Close.
+func NewWeb(l net.Listener) (w *Web, err error) {
+	w = &Web{listener: l, handlers: map[string]http.Handler{}, expired: map[string]bool{}, asked: map[string][]string{}}
+	if w.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
+		return nil, err
+	}
+	ca := &x509.Certificate{Subject: pkix.Name{CommonName: "lab"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign, NotAfter: time.Now().Add(24 * time.Hour)}
+	der, err := x509.CreateCertificate(rand.Reader, ca, ca, w.key.Public(), w.key)
+	if err != nil {
+		return nil, err
+	}
+	if w.authority, err = x509.ParseCertificate(der); err != nil {
+		return nil, err
+	}
+	w.server = &http.Server{Handler: w, ErrorLog: log.New(io.Discard, "", 0), ReadHeaderTimeout: time.Minute}
+	go func() { _ = w.server.Serve(tls.NewListener(l, &tls.Config{GetCertificate: w.certify})) }() // until Close
+	return w, nil
+}
+
+// Close stops the server.
+func (w *Web) Close() error { return w.server.Close() }
+
+func (w *Web) certify(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+	c := &x509.Certificate{DNSNames: []string{hello.ServerName}, NotAfter: w.authority.NotAfter}
+	w.mu.Lock()
+	if w.expired[hello.ServerName] {
+		c.NotAfter = time.Now().Add(-time.Hour)
+	}
+	w.mu.Unlock()
+	der, err := x509.CreateCertificate(rand.Reader, c, w.authority, w.key.Public(), w.key)
+	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: w.key}, err
+}
+
+// Authority is what clients have to trust, in PEM.
+func (w *Web) Authority() []byte {
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: w.authority.Raw})
+}
+
+// Roots is the same as a pool.
+func (w *Web) Roots() *x509.CertPool {
+	pool := x509.NewCertPool()
+	pool.AddCert(w.authority)
+	return pool
+}
+
+// Trusting is the same as settings of a client.
+func (w *Web) Trusting() *tls.Config { return &tls.Config{RootCAs: w.Roots()} }
+
+// Dial connects to the server whatever the address, for clients beside its listener.
+func (w *Web) Dial(ctx context.Context, network, _ string) (net.Conn, error) {
+	return new(net.Dialer).DialContext(ctx, network, w.listener.Addr().String())
+}
+
+// Handle serves HOST/PATH, or all other paths of HOST, or with "" all other hosts. Nil takes that back.
+func (w *Web) Handle(address string, h http.Handler) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.handlers[address] = h
+}
+
+// Put serves a text at HOST/PATH.
+func (w *Web) Put(address, text string) {
+	w.Handle(address, http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(out, text) }))
+}
+
+// Commit serves a file of a repository, OWNER/NAME, as GitHub does.
+func (w *Web) Commit(repository, file, text string) {
+	w.Put("raw.githubusercontent.com/"+repository+"/HEAD/"+file, text)
+}
+
+// Expire gives a host a certificate that has expired.
+func (w *Web) Expire(host string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.expired[host] = true
+}
+
+// Asked lists the requests that a host got, as "GET /v2/"; with "" those of all hosts.
+func (w *Web) Asked(host string) []string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Clone(w.asked[host])
+}
+
+// ServeHTTP implements http.Handler.
+func (w *Web) ServeHTTP(out http.ResponseWriter, req *http.Request) {
+	host, h := strings.TrimSuffix(req.Host, ":443"), http.NotFoundHandler()
+	w.mu.Lock()
+	for _, of := range []string{host, ""} {
+		w.asked[of] = append(w.asked[of], req.Method+" "+req.URL.Path)
+	}
+	for _, address := range []string{"", host, host + req.URL.Path} {
+		if w.handlers[address] != nil {
+			h = w.handlers[address]
+		}
+	}
+	w.mu.Unlock()
+	h.ServeHTTP(out, req)
+}

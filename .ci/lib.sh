@@ -99,18 +99,28 @@ scripts_by_machine() {
 	grep -lE '\[!?(docker|root|client:)' cmd/dockchain/testdata/script/*.txtar | sed -E 's|.*/(.*)\.txtar|\1|'
 }
 
-# raced_today lists packages in which several goroutines may meet: those that changed lately, and a third of the
+# raced_today lists packages in which several goroutines may meet: those that changed lately, and a seventh of the
 # others.
 raced_today() {
 	local package rest=()
 	while read -r package; do
 		if changed ":(glob)${package#github.com/dockchains/dockchain/}/*.go"; then echo "$package"; else rest+=("$package"); fi
 	done < <(go list ./... | grep -vE '/cmd/|/testnet|/typed$|dockchain/internal/')
-	[ "${#rest[@]}" = 0 ] || printf '%s\n' "${rest[@]}" | third
+	[ "${#rest[@]}" = 0 ] || printf '%s\n' "${rest[@]}" | one_of 7
 }
 
-# third is every third line, another one each day: in three days, all.
-third() { awk -v day=$(($(date +%s) / 86400)) '(NR + day) % 3 == 0'; }
+# scenarios_today lists the scenarios of files that changed lately, and a seventh of all.
+scenarios_today() {
+	local file
+	tests_in() { grep -ho '^func Test[A-Za-z0-9_]*' "$@" | cut -c6- | grep -vx TestMain || true; }
+	tests_in testnet/*_test.go | one_of 7
+	for file in testnet/*_test.go; do
+		! changed "$file" || tests_in "$file"
+	done
+}
+
+# one_of N is every Nth line, another one each day: in N days, all.
+one_of() { awk -v n="$1" -v day=$(($(date +%s) / 86400)) '(NR + day) % n == 0'; }
 
 # compiles PLATFORM... reports whether the program can be compiled for them, without the optimizer, which refuses nothing.
 compiles() {

@@ -58,7 +58,7 @@ var tenants = []struct {
 	{"github.com/dgraph-io/badger", []string{"node/store"}, nil},
 	{"github.com/moby/", []string{"node/engine"}, nil},
 	{"github.com/docker/", []string{"node/engine"}, nil},
-	{"github.com/google/go-containerregistry", []string{"node/transport", "node/upstream", "cmd/release"}, nil},
+	{"github.com/google/go-containerregistry", []string{"node/transport", "node/upstream", "internal/nameproof", "cmd/release"}, nil},
 	{"github.com/spf13/", []string{"cmd"}, nil},
 	{"github.com/vbauerster/mpb", []string{"cmd"}, nil},
 	{"github.com/blevesearch/", []string{"index"}, nil},
@@ -148,7 +148,7 @@ func (r room) forbidsOurs(name, ours string, test bool) string {
 		return ""
 	case test && to.layer <= r.layer && to.layer < 4:
 		return "" // a test may build what its package only has an interface to
-	case test && r.layer == 6:
+	case test && (r.layer == 6 || to.name == "testnet/netns"): // it stands on nothing of ours
 		return ""
 	}
 	return fmt.Sprintf("%s (layer %d) imports %s (layer %d), which the table does not have", name, r.layer, ours, to.layer)

@@ -54,7 +54,7 @@ var rooms = []room{
 	{"internal/gzipat", 0, "reads what a gzip file unpacks to from any place on", nil},
 	{"internal/layerindex", 0, "lists the files in a layer's tar, and writes an EROFS image of that list", nil},
 	{"typed", 0, "forgiving parsers for what people type and save: words, sizes, times, addresses, text files", nil},
-	{"internal/nameproof", 0, "the names that authors can claim, and the files and images that prove them; pure", []string{"ledger", "typed"}},
+	{"internal/nameproof", 0, "the names that authors can claim, and the files and images that prove them", []string{"ledger", "typed"}},
 	{"reputation", 0, "turns observations of peers into scores; pure, clock injected", []string{"internal/amounts"}},
 	{"reputation/runs", 0, "how images ran: events, kinds of ends, standing; pure", nil},
 	{"p2p/lan", 0, "which addresses are on the local network", nil},

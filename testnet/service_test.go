@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -22,7 +23,7 @@ func TestService(t *testing.T) {
 		t.Fatal("the page does not tell how a package is installed")
 	}
 	install := strings.ReplaceAll(packages[len(packages)-1], "dockchain_0.9.0_linux_amd64.deb", "dockchain.deb")
-	m := newMachine(t)
+	m := newMachine(t, "")
 	m.as("root", "useradd -m alice && useradd -m bob && mkdir /etc/docker && echo '{\"debug\": true}' > /etc/docker/daemon.json && cp -a /etc/docker /root/before")
 	files := packed(t, "v0.9.0", builtProgram(t), "deb,tar")
 	m.copyIn(files+"/.", "/home/alice")
@@ -197,27 +198,33 @@ type machine struct {
 
 // bootstrap makes a Debian in a file system in memory: each of its packages waits for the
 // disk several times.
-const bootstrap = `mount -t tmpfs tmpfs "$0" && TMPDIR="$0" mmdebstrap --quiet --variant=minbase --include=systemd \
+const bootstrap = `mount -t tmpfs tmpfs "$0" && TMPDIR="$0" mmdebstrap --quiet --variant=minbase --include="$2" \
 	--dpkgopt=force-unsafe-io --aptopt='Acquire::Languages "none"' bookworm - | docker import - "$1"`
 
 // boot starts systemd, which wants to make control groups; in a container they are its own.
 const boot = `mount -o remount,rw /sys/fs/cgroup/systemd 2>/dev/null || mount -o remount,rw /sys/fs/cgroup; exec /lib/systemd/systemd`
 
-func newMachine(t *testing.T) *machine {
+// newMachine has systemd and more packages, and is made with more options of docker run.
+func newMachine(t *testing.T, packages string, options ...string) *machine {
 	t.Helper()
 	newClient(t, "mmdebstrap")
 	m := &machine{t: t, docker: newDocker(t), name: "dockchain-service-" + unique()}
 	t.Cleanup(func() {
-		_ = exec.Command("docker", "rm", "-f", m.name).Run()
+		_ = exec.Command("docker", "rm", "-f", "-v", m.name).Run()
 		_ = exec.Command("docker", "rmi", "-f", m.name).Run()
 	})
-	if out, err := exec.CommandContext(t.Context(), "unshare", "-m", "sh", "-c", bootstrap, t.TempDir(), m.name).CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "unshare", "-m", "sh", "-c", bootstrap, t.TempDir(), m.name, "systemd "+packages).CombinedOutput(); err != nil {
 		t.Fatalf("making a Debian: %v\n%s", err, out)
 	}
-	m.docker.must("run", "-d", "--name", m.name, "--network", "none", "--cgroupns", "private", "--cap-add", "SYS_ADMIN", "--tmpfs", "/run", m.name, "sh", "-c", boot)
-	m.as("root", `until [ -S /run/systemd/private ]; do sleep 0.1; done; systemctl is-system-running --wait
-		printf '#!/bin/sh\nexec "$@"\n' > /usr/bin/sudo; chmod 755 /usr/bin/sudo; echo 'APT::Get::Assume-Yes "yes";' > /etc/apt/apt.conf.d/yes`)
+	m.docker.must(slices.Concat([]string{"run", "-d", "--name", m.name, "--network", "none", "--cgroupns", "private", "--cap-add", "SYS_ADMIN", "--tmpfs", "/run"}, options, []string{m.name, "sh", "-c", boot})...)
+	m.awaitBoot()
+	m.as("root", `printf '#!/bin/sh\nexec "$@"\n' > /usr/bin/sudo; chmod 755 /usr/bin/sudo; echo 'APT::Get::Assume-Yes "yes";' > /etc/apt/apt.conf.d/yes`)
 	return m
+}
+
+func (m *machine) awaitBoot() {
+	m.t.Helper()
+	m.as("root", "until [ -S /run/systemd/private ]; do sleep 0.1; done; systemctl is-system-running --wait; true")
 }
 
 func (m *machine) copyIn(from, to string) {

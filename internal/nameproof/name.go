@@ -5,7 +5,7 @@
 //	docker.io/alice    the image docker.io/alice/dockchain:author
 //
 // The file has one author id, and comments from # on. The image is a function of the author id, so that its digest
-// is enough. The package asks nobody.
+// is enough. Package push below it brings the image to a registry.
 package nameproof
 
 import (

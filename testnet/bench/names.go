@@ -89,7 +89,11 @@ func (n *namedNode) start(ctx context.Context, cfg node.Config) (err error) {
 	done := make(chan error)
 	go func() { done <- n.node.Run(ctx) }()
 	n.Client = api.NewLocalClient(n.node.Handler())
-	n.stop = sync.OnceValue(func() error { cancel(); return errors.Join(<-done, n.node.Close()) })
+	n.stop = sync.OnceValue(func() error {
+		cancel()
+		<-done // with the error of ctx
+		return n.node.Close()
+	})
 	return nil
 }
 

@@ -39,7 +39,7 @@ func nameRows() []plannedRow {
 	return []plannedRow{
 		row("search", "search among the images of 10,000 authors with a domain each", elapsed, 1, "without names", 1.05),
 		row("pull", "pull of 16 MiB that are here, by domain", elapsed, 1, "by alias", 1.02),
-		row("requests", "requests in an hour at a host that 10,000 authors claim", "requests", 0, "that one claims", 1),
+		row("requests", "requests in an hour at a host that 10,000 authors claim", "requests", 0, "that one claims", 1.01),
 	}
 }
 

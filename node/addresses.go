@@ -8,6 +8,11 @@ func (n *Node) Addresses() answers.Addresses {
 	if n.host == nil {
 		return a
 	}
+	if n.first != nil {
+		a = n.first.Addresses()
+		a.Peer, a.BitTorrent = n.host.Addrs(), ""
+		return a
+	}
 	a.Socket, a.Peer, a.BitTorrent = n.cfg.socketPath(), n.host.Addrs(), n.swarm.Addr()
 	a.GroupSocket = n.cfg.GroupSocket
 	if n.apiTCP != nil {

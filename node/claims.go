@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -90,6 +91,9 @@ func (b backend) SetAlias(ctx context.Context, a logs.Alias) error {
 }
 
 func (n *Node) setAlias(ctx context.Context, a logs.Alias) error {
+	if name := typed.Word(a.Name); n.further.find(name) != nil || name != "" && name == n.prefix() {
+		return fmt.Errorf("%w: %s is one of this node's networks; choose another name", problem.ErrBadRequest, name)
+	}
 	if !n.names.HidesNothing(a.Name) {
 		if err := n.registry.MayName(ctx, a); err != nil {
 			return err

@@ -29,6 +29,9 @@ type Config struct {
 	// Network names the network that the node joins. Default: the one that the
 	// data directory belongs to, else "public".
 	Network string
+	// Invitation is the name of a file with an invitation to a private network, or the line itself. In a new data
+	// directory that network is the first one; else it is a further one. Default none.
+	Invitation string
 	// Version is told to peers and by the API. Default "dev".
 	Version string
 
@@ -139,6 +142,8 @@ type Config struct {
 	// others can dial tell its address there: who asks learns that this address runs a node.
 	// A node that listens only on loopback does neither. Default true.
 	FindPeers bool
+	// FindPeersIfPrivate lets private networks do so too. Default false: alarms in companies react to BitTorrent.
+	FindPeersIfPrivate bool
 	// MainlineDHT announces image torrents to BitTorrent's own DHT, for ordinary
 	// clients. Default false.
 	MainlineDHT bool
@@ -332,7 +337,7 @@ func (c Config) Validate() error {
 	if c.WitnessMaxAge < 0 || c.WitnessMaxAge > 0 && !c.RequireWitnesses {
 		errs = append(errs, fmt.Errorf("witness-max-age: %v: it must not be negative, and needs require-witnesses", c.WitnessMaxAge))
 	}
-	if err := c.Site.Validate(); err != nil {
+	if err := c.validateSite(); err != nil {
 		errs = append(errs, fmt.Errorf("site: %w", err))
 	}
 	if err := forward.Validate(c.JournalEndpoints); err != nil {

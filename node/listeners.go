@@ -79,6 +79,9 @@ func isLoopback(addr string) bool {
 // isRegistry tells whether a host or host:port, as names of images begin with, is that of
 // this node's registry.
 func (n *Node) isRegistry(host string) bool {
+	if n.first != nil {
+		return n.first.isRegistry(host)
+	}
 	addr := n.cfg.Registry
 	if n.front != nil {
 		addr = n.front.Addr().String()
@@ -97,7 +100,7 @@ func (n *Node) isRegistry(host string) bool {
 // openDoors reads certificates and users before anything listens.
 func (n *Node) openDoors() (err error) {
 	c := n.cfg
-	n.registryDoor.Hosts = c.RegistryHosts
+	n.registryDoor.Hosts, n.apiDoor.Private = c.RegistryHosts, n.private != nil
 	if c.OnlyThisMachine {
 		n.registryDoor.Only, n.apiDoor.Only = isThisMachine, isThisMachine
 	}

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/dockchains/dockchain/internal/loader"
@@ -23,7 +24,9 @@ func (l loads) NextLoad(ctx context.Context, by api.Loader) (api.LoadJob, error)
 	return job, err
 }
 
-func (n *Node) loads() api.Loads { return loads{n.exchange.Rooms().Loads, &n.registryDoor} }
+func (n *Node) loads() api.Loads {
+	return loads{n.exchange.Rooms().Loads, &cmp.Or(n.first, n).registryDoor}
+}
 
 // load has Docker pull followed images, until ctx ends.
 func (n *Node) load(ctx context.Context) {
@@ -31,8 +34,11 @@ func (n *Node) load(ctx context.Context) {
 	if cfg.Find == nil {
 		cfg.Find = engine.FindAny
 	}
-	if n.front != nil {
-		cfg.Registry = loader.RegistryName(n.front.Addr().String(), n.cfg.RegistryHosts)
+	if front := cmp.Or(n.first, n).front; front != nil {
+		cfg.Registry = loader.RegistryName(front.Addr().String(), n.cfg.RegistryHosts)
+	}
+	if n.first != nil && cfg.Registry != "" {
+		cfg.Registry += "/" + n.prefix()
 	}
 	loader.Run(ctx, n.loads(), cfg, n.log.With("component", "loader"))
 }

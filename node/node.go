@@ -22,6 +22,10 @@
 //	links.json        the addresses in its magnet links, for commands while it does not run
 //	mainline          is there where images are announced to BitTorrent's own DHT unless
 //	                  told otherwise: in directories that were made so
+//	invitation        in a private network: its secret and this member's key, mode 0600
+//	called, left      that network's name on this machine, and whether this node has left it
+//	networks/NAME/    the data directory of a further network, with its port for peers
+//	networks/NAME.layers  the layers that were seen there
 //	.restoring/       a backup that is being restored: nothing here is in use yet
 package node
 
@@ -50,6 +54,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/early"
 	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/node/internal/news"
 	"github.com/dockchains/dockchain/node/journal"
 	"github.com/dockchains/dockchain/node/journal/forward"
@@ -94,6 +99,11 @@ type Node struct {
 	upstream   *upstream.Client
 	handler    http.Handler
 
+	private *private         // nil: the network is open
+	members *members.Members // likewise
+	first   *Node            // of a further network: the node whose listeners it uses
+	further *further
+
 	token     string
 	apiTCP    net.Listener // nil when off
 	apiSocket net.Listener
@@ -113,18 +123,25 @@ type Node struct {
 
 // New opens a node, with its listeners bound, so that addresses and failures are
 // known before Run.
-func New(cfg Config, log *slog.Logger) (*Node, error) { return open(cfg, log, true) }
+func New(cfg Config, log *slog.Logger) (*Node, error) { return open(cfg, log, true, nil) }
 
 // OpenOffline opens a data directory without any network, for commands while no
 // node runs. It takes the same lock.
-func OpenOffline(cfg Config, log *slog.Logger) (*Node, error) { return open(cfg, log, false) }
+func OpenOffline(cfg Config, log *slog.Logger) (*Node, error) { return open(cfg, log, false, nil) }
 
-func open(cfg Config, log *slog.Logger, online bool) (_ *Node, err error) {
+func open(cfg Config, log *slog.Logger, online bool, first *Node) (_ *Node, err error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
 	ctx := context.Background()
-	n := &Node{cfg: cfg.withServed(), log: log}
+	invitation, err := invited(ctx, cfg, log)
+	if err != nil {
+		return nil, err
+	}
+	n := &Node{cfg: cfg.withServed(), log: log, first: first}
+	if err := n.openPrivate(); err != nil {
+		return nil, err
+	}
 	n.told = newStopped()
 	defer func() {
 		if err != nil {
@@ -137,9 +154,12 @@ func open(cfg Config, log *slog.Logger, online bool) (_ *Node, err error) {
 	if err := n.openData(ctx); err != nil {
 		return nil, err
 	}
-	me, err := openAuthor(ctx, cfg.authorDir(), n.cfg.Network, cfg.workBits(), n.ledger)
+	me, err := openAuthor(ctx, cfg.authorDir(), n.cfg.Network, n.cfg.workBits(), n.ledger)
 	if err != nil {
 		return nil, fmt.Errorf("opening this node's author: %w", err)
+	}
+	if err := n.openMembers(me.ID); err != nil {
+		return nil, err
 	}
 	if err := n.openJournal(me); err != nil {
 		return nil, err
@@ -184,6 +204,10 @@ func open(cfg Config, log *slog.Logger, online bool) (_ *Node, err error) {
 	if err := n.exchange.TrustBroken(); online && err != nil {
 		return nil, fmt.Errorf("reading the people you trust: %w", err)
 	}
+	if err := n.useMembers(); err != nil {
+		return nil, err
+	}
+	n.exchange.Rooms().Seeding.MayLeave = n.mayLeave
 	if err := n.openClaims(); err != nil {
 		return nil, err
 	}
@@ -191,7 +215,10 @@ func open(cfg Config, log *slog.Logger, online bool) (_ *Node, err error) {
 		return nil, err
 	}
 	door := cfg.Door
-	door.Starter = n.early
+	door.Prefix = n.prefix()
+	if first == nil {
+		door.Starter, door.Further = n.early, func(name string) (http.Handler, error) { return n.further.registry(name) }
+	}
 	door.Blobs, door.Bucket, door.Exchange, door.Observer = n.blobs, n.store.Registry(), pullsByDomain{n.exchange, n.names}, n.notify
 	door.Referrers, door.Log, door.Now, door.IsOwn = n.exchange, log, cfg.Now, n.isRegistry
 	if door.Uploads.Now == nil {
@@ -215,25 +242,33 @@ func open(cfg Config, log *slog.Logger, online bool) (_ *Node, err error) {
 	if online {
 		turn = n.awaitTurn
 	}
+	if err := n.openFurther(); err != nil {
+		return nil, fmt.Errorf("reading the further networks: %w", err)
+	}
 	rooms, metrics := n.exchange.Rooms(), n.metrics()
 	n.handler = api.Handler(backend{n.exchange, n}, api.Options{
 		Version: cfg.Version, Metrics: metrics, Checks: n.checks(), Logs: n.ledger, Shelf: n.registry, IsRegistry: n.isRegistry, Log: log,
 		Witness: n.witness.Handler(func(err error) { log.Warn("cannot cosign a checkpoint", "err", err) }),
 		Page:    &api.Page{Files: web.Handler(), Token: func() string { return n.token }, URL: n.pageURL}, Looker: n.exchange,
 		Journal:    journalDoor{n},
-		Judgements: rooms.Standing, FullNames: rooms.Standing, Claims: n.names,
+		Judgements: rooms.Standing, FullNames: rooms.Standing, Claims: n.names, Networks: networks{n.further}, Further: n.further.handler,
 		WebSeed: rooms.Seeding, Turn: turn, Trust: backend{n.exchange, n}, Images: rooms.Verifying, Restored: rooms.Signing.Restoration,
 		Backups: n, Stop: n.told.stopper(online), Limits: n.limitsOfAPI(), Statistics: n.notify, Savings: rooms.Transfers.Savings, Site: rooms.Site, Readmes: n.exchange, Fetches: allFetches{rooms.Fetches, n.early, n.names}, Mounts: n.early, Preheating: rooms.Preheating, Loads: n.loads(), Shares: rooms.Sharing, News: n.news, Top: topImages{n.tally, n.exchange}, Stock: backend{n.exchange, n}, Remover: rooms.Retention, Events: n.notify.Handler(""), // the guards before it ask for a token
 	})
 	if online {
 		rooms.Site.About = n.aboutMe
 		n.joinRoads()
+	}
+	if online && first == nil {
 		if err := n.openAPI(); err != nil {
 			return nil, err
 		}
 		if err := n.openMetrics(metrics); err != nil {
 			return nil, err
 		}
+	}
+	if err := n.joinInvited(ctx, invitation); err != nil {
+		return nil, err
 	}
 	return n, nil
 }
@@ -251,6 +286,9 @@ func (n *Node) openData(ctx context.Context) (err error) {
 		return fmt.Errorf("opening the database: %w", err)
 	}
 	n.onClose(n.store.Close)
+	if err := n.markPrivate(); err != nil {
+		return err
+	}
 	if err := n.openClock(last); err != nil {
 		return err
 	}
@@ -262,6 +300,9 @@ func (n *Node) openData(ctx context.Context) (err error) {
 	}
 	if n.blobs, err = blobs.Open(n.cfg.Home); err != nil {
 		return fmt.Errorf("opening the blob store: %w", err)
+	}
+	if err := n.noteLayers(); err != nil {
+		return fmt.Errorf("noting which layers are private: %w", err)
 	}
 	n.ledger = ledger.New(n.store.Ledgers(), n.cfg.Network)
 	if n.index, err = openIndex(n.cfg.indexDir(), n.log); err != nil {
@@ -326,14 +367,14 @@ func (n *Node) openNetwork(x *exchange.Exchange) (err error) {
 	if err != nil {
 		return fmt.Errorf("opening the peer identity: %w", err)
 	}
-	n.host, err = p2p.New(p2p.Config{
+	n.host, err = p2p.New(n.amongMembers(p2p.Config{
 		Network: n.cfg.Network, Version: n.cfg.Version, Key: key, Listen: n.cfg.Peer, Announce: n.cfg.Announce,
 		Bootstrap: n.cfg.Bootstrap, MDNS: n.cfg.MDNS, Find: n.finding(),
 		LowWater: lowWater(n.cfg.Budget), HighWater: n.cfg.Budget.Peers, Streams: n.cfg.Budget.Connections,
 		Reach: reachOf(n.cfg.Reach), NoRelaying: n.cfg.NoRelaying, PortMapping: n.cfg.PortMapping, EncryptLAN: n.cfg.EncryptLAN,
 		Known: n.knownPeers, Seen: n.rememberPeer,
 		Validator: logs.Records{Check: x.CheckRecord, Compare: x.CompareRecords},
-	}, n.log)
+	}), n.log)
 	if err != nil {
 		return fmt.Errorf("joining the network: %w", err)
 	}
@@ -371,6 +412,12 @@ func (n *Node) serve(ctx context.Context) error {
 		g.Go(func() error { return n.bandwidth.Run(ctx) })
 		g.Go(func() error { return n.notify.Run(ctx) })
 		g.Go(func() error { return n.runJournal(ctx) })
+		g.Go(func() error { n.further.run(ctx); return nil })
+	}
+	if n.host != nil && n.members != nil {
+		g.Go(func() error { n.members.Run(ctx); return nil })
+	}
+	if n.apiSocket != nil {
 		g.Go(func() error { return api.Serve(ctx, n.apiSocket, api.GuardSocket(n.handler)) })
 	}
 	if n.forGroup != nil {

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"os"
+	"path/filepath"
 
 	"github.com/dockchains/dockchain/node/internal/mirror"
 )
@@ -38,4 +39,13 @@ func (n *Node) rateLimits() (all []mirror.RateLimit) {
 		})
 	}
 	return all
+}
+
+// validateSite wants a secret, unless a private network has one.
+func (c Config) validateSite() error {
+	site := c.Site
+	if _, err := os.Stat(filepath.Join(c.Home, invitationFile)); err == nil || c.Invitation != "" && IsNew(c.Home) && c.Network != defaultNetwork {
+		site.NetworkSecret = []byte("of the invitation")
+	}
+	return site.Validate()
 }

@@ -37,6 +37,10 @@ func (b backend) Status(ctx context.Context) (answers.Status, error) {
 	if err == nil {
 		s.Revoked, err = b.Rooms().Retention.Revoked(ctx)
 	}
+	if s.FurtherNetworks = b.node.further.names(); b.node.members != nil {
+		private := b.node.network()
+		s.Private = &private
+	}
 	s.RateLimits = b.node.rateLimits()
 	if err == nil {
 		s.News, err = b.node.news.Counts(ctx)
@@ -166,6 +170,7 @@ func (n *Node) metrics() http.Handler {
 	if n.host == nil {
 		return promhttp.HandlerFor(reg, promhttp.HandlerOpts{})
 	}
+	counter("strangers_refused_total", "Connections that the node's private networks refused.", func() float64 { return float64(n.further.strangers()) })
 	reg.MustRegister(copyMetrics{n})
 	reg.MustRegister(trafficMetrics{n.swarm.Stats, n.bandwidth.Status})
 	counter("swarm_sent_bytes_total", "Bytes of pieces sent to peers.", func() float64 { return float64(n.swarm.Stats().Sent) })

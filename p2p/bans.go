@@ -15,6 +15,8 @@ const maxBans = 4096
 
 // bans is the connection gater: peers on it can neither dial nor be dialled.
 type bans struct {
+	door *doorkeeper // nil: the network is open
+
 	mu    sync.Mutex
 	until map[peer.ID]time.Time
 }
@@ -71,4 +73,6 @@ func (b *bans) InterceptSecured(_ network.Direction, id peer.ID, _ network.ConnM
 	return !b.has(id)
 }
 
-func (b *bans) InterceptUpgraded(network.Conn) (bool, control.DisconnectReason) { return true, 0 }
+func (b *bans) InterceptUpgraded(c network.Conn) (bool, control.DisconnectReason) {
+	return b.door.proveQUIC(c) == nil, 0
+}

@@ -49,6 +49,9 @@ type Validator interface {
 type Config struct {
 	// Network names the network, 1-48 bytes of [a-z0-9._-]. Default "public".
 	Network string
+	// Members makes the network private: nothing runs on a connection before both ends have proved that they belong
+	// to it, and all is encrypted. Nil: it is open.
+	Members Members
 	// Version is told to peers as "dockchain/<version>". Default "dev".
 	Version string
 	// Key is the node's identity. Required; see LoadOrCreateKey.
@@ -140,6 +143,7 @@ func (c Config) withDefaults() Config {
 	if c.Network == "" {
 		c.Network = "public"
 	}
+	c.EncryptLAN = c.EncryptLAN || c.Members != nil
 	if c.Version == "" {
 		c.Version = "dev"
 	}

@@ -82,6 +82,7 @@ func New(cfg Config, log *slog.Logger) (_ *Host, err error) {
 		// A raw stream whose bytes take a TCP connection of their own.
 		plainProto: protocol.ID(prefix + "/plain/2.0.0"),
 	}
+	h.bans.door = newDoorkeeper(cfg.Members)
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, h.Close())
@@ -147,6 +148,9 @@ func (h *Host) Run(ctx context.Context) error {
 	g.Go(func() error { return h.pingPeers(ctx) })
 	g.Go(func() error { return h.watchCopies(ctx) })
 	g.Go(func() error { return h.watchWires(ctx) })
+	if h.bans.door != nil {
+		g.Go(func() error { return h.recheckMembers(ctx) })
+	}
 	if h.cfg.MDNS {
 		g.Go(func() error { return h.discover(ctx) })
 	}

@@ -51,6 +51,7 @@ const (
 type outside struct {
 	key     crypto.PrivKey         // of the host
 	sockets *quicreuse.ConnManager // that it listens with; set before it is open
+	door    *doorkeeper            // nil: the network is open
 
 	mu     sync.Mutex
 	addr   ma.Multiaddr // nil: not known
@@ -149,7 +150,7 @@ func (o *outside) ask(ctx context.Context, witnesses []peer.AddrInfo) (ma.Multia
 	}
 	errs := []error{ErrNoPeers}
 	for _, w := range witnesses {
-		addr, err := observed(ctx, t, w)
+		addr, err := o.observed(ctx, t, w)
 		if err == nil {
 			return addr, nil
 		}
@@ -159,7 +160,7 @@ func (o *outside) ask(ctx context.Context, witnesses []peer.AddrInfo) (ma.Multia
 }
 
 // observed is the address that a peer sees the dials of a transport come from.
-func observed(ctx context.Context, t transport.Transport, w peer.AddrInfo) (ma.Multiaddr, error) {
+func (o *outside) observed(ctx context.Context, t transport.Transport, w peer.AddrInfo) (ma.Multiaddr, error) {
 	ctx, cancel := context.WithTimeout(ctx, outsideTimeout)
 	defer cancel()
 	c, err := t.Dial(ctx, w.Addrs[0], w.ID)
@@ -167,6 +168,9 @@ func observed(ctx context.Context, t transport.Transport, w peer.AddrInfo) (ma.M
 		return nil, err
 	}
 	defer c.Close()
+	if err := o.door.proveQUIC(c); err != nil { // this dial passes no gater
+		return nil, err
+	}
 	s, err := c.OpenStream(ctx)
 	if err != nil {
 		return nil, err

@@ -58,6 +58,11 @@
 // plain connection does. Where there is none, as behind a firewall, all stays encrypted, and
 // streams to that peer are without offers for a while.
 //
+// # Private networks
+//
+// With [Config.Members] both ends of every connection prove that they know the network's secret and have a listed key
+// (members_proof.go), on all roads (members_roads.go). There are no plain streams.
+//
 // # Protocols
 //
 // All names carry the network, so that nodes of different networks that meet do

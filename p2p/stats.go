@@ -38,6 +38,7 @@ type Stats struct {
 
 	Announced, AnnounceFailed uint64 // DHT records
 	RecordsRefused            uint64 // by the validator
+	StrangersRefused          uint64 // connections to a private network
 }
 
 // RoadStats are numbers about one road.
@@ -95,6 +96,10 @@ func (h *Host) roadStats() (roads map[Road]RoadStats, punched int) {
 func (h *Host) Stats() Stats {
 	g, e, c := &h.gossip.stats, &h.gossip.evidence.stats, &h.stats
 	roads, punched := h.roadStats()
+	var strangers uint64
+	if h.bans.door != nil {
+		strangers = h.bans.door.refused.Load()
+	}
 	return Stats{
 		Peers: len(h.lib.Network().Peers()), Members: h.members(),
 		Table: h.dht.RoutingTable().Size(), Listeners: len(h.gossip.topic.ListPeers()), Planned: h.plan.len(),
@@ -108,5 +113,6 @@ func (h *Host) Stats() Stats {
 		StreamsAccepted: c.accepted.Load(), StreamsDialled: c.dialled.Load(),
 		DeadConns: c.deadConns.Load(), Roads: roads, Punched: punched,
 		Announced: c.announced.Load(), AnnounceFailed: c.announceFailed.Load(), RecordsRefused: c.badRecords.Load(),
+		StrangersRefused: strangers,
 	}
 }

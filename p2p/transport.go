@@ -15,8 +15,6 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/muxer/yamux"
 	"github.com/libp2p/go-libp2p/p2p/net/connmgr"
 	"github.com/libp2p/go-libp2p/p2p/net/swarm"
-	"github.com/libp2p/go-libp2p/p2p/security/noise"
-	libp2ptls "github.com/libp2p/go-libp2p/p2p/security/tls"
 	ma "github.com/multiformats/go-multiaddr"
 )
 
@@ -30,17 +28,14 @@ func newLibp2p(cfg Config, policy *addrPolicy, bans *bans, r *relays, plain *pla
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("setting connection limits: %w", err), limits.Close())
 	}
-	r.outside.key = cfg.Key
+	r.outside.key, r.outside.door = cfg.Key, bans.door
 	opts := []libp2p.Option{
 		libp2p.Identity(cfg.Key),
 		libp2p.UserAgent("dockchain/" + cfg.Version),
 		libp2p.ProtocolVersion("dockchain/" + cfg.Network),
 		libp2p.Transport(newTCPRoad(func() bool { return !policy.public.Load() }, plain.takeCall)),
 		libp2p.Transport(r.outside.transport),
-		// The one who dials decides by this order. Go's TLS takes AES-GCM only
-		// where the hardware of both ends does it.
-		libp2p.Security(libp2ptls.ID, newRecordTLS),
-		libp2p.Security(noise.ID, noise.New),
+		bans.door.security(),
 		libp2p.Muxer(yamux.ID, newMuxer()),
 		libp2p.ResourceManager(limits),
 		libp2p.ConnectionManager(conns),

@@ -19,6 +19,9 @@ type roadLab struct {
 	*netns.Lab
 	t   *testing.T
 	bin string
+	// founder is the first node of a lab whose nodes are all members of a private network.
+	founder *roadNode
+	private bool
 }
 
 func newRoadLab(t *testing.T) *roadLab {
@@ -35,7 +38,7 @@ func newRoadLab(t *testing.T) *roadLab {
 			t.Errorf("closing the lab: %v", err)
 		}
 	})
-	return &roadLab{lab, t, builtProgram(t)}
+	return &roadLab{Lab: lab, t: t, bin: builtProgram(t), private: strings.HasPrefix(t.Name(), "TestRoadsOfMembers/")}
 }
 
 // A roadNode is a node in a place.
@@ -50,6 +53,9 @@ type roadNode struct {
 func (l *roadLab) run(p *netns.Place, args ...string) *roadNode {
 	l.t.Helper()
 	before := p.Sent()
+	if l.private {
+		return l.runMember(p, args...)
+	}
 	return &roadNode{testnet.RunWithin(l.t, p.Within(), l.bin, testnet.Home(l.t), args...), p, l, before}
 }
 

@@ -33,7 +33,7 @@ func andSwarm(may []string) []string { return append(may, "p2p/swarm") }
 
 // doors adds the rooms of the exchange, whose narrow interfaces and documents the doors use.
 func doors(may ...string) []string {
-	for _, name := range []string{"answers", "domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "early", "news", "claims", "journalcopies"} {
+	for _, name := range []string{"answers", "domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "early", "news", "claims", "members", "journalcopies"} {
 		may = append(may, "node/internal/"+name)
 	}
 	return may
@@ -95,7 +95,8 @@ var rooms = []room{
 	{"node/internal/early", 3, "lets podman run an image before its layers are here: which layers are mounted, and the pieces that containers wait for", append(on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules"), "p2p/swarm", "internal/gzipat", "internal/layerindex")},
 	{"node/internal/news", 3, "news of the images on this machine: revoked, frozen, newer, moved", append(on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping"), "node/journal")},
 	{"node/internal/claims", 3, "checks the domains and accounts that authors claim, and remembers whom they name", append(on("domains", "problem", "peers", "transfers", "logs", "mirror", "rules"), "internal/nameproof", "p2p/reach")},
-	{"node/internal/answers", 3, "answers that concern several rooms: searches, status, repositories, statistics, events", on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "news", "claims")},
+	{"node/internal/members", 3, "private networks: invitations, the list of members, and whose connections and logs are taken", append(on("domains", "problem", "peers", "transfers", "logs"), "p2p")},
+	{"node/internal/answers", 3, "answers that concern several rooms: searches, status, repositories, statistics, events", on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "news", "claims", "members")},
 	{"node/internal/roomtest", 3, "stores and authors for the tests of these rooms", on("domains")},
 	{"node/internal/logs/logstest", 3, "the logs of an offline node, for tests of other packages", on("domains", "peers", "transfers", "logs", "roomtest")},
 	{"node/internal/journalcopies", 3, "copies of this machine's journal on other nodes, and of theirs here", append(on("domains", "problem", "peers", "logs"), "node/journal")},
@@ -122,8 +123,8 @@ var rooms = []room{
 	{"testnet/harness", 6, "real nodes for tests, and hostile ones", []string{
 		"node", "node/api", "node/exchange", "node/image", "ledger", "p2p", "p2p/swarm",
 	}},
-	{"testnet/browser", 6, "the page in a real browser, against real nodes", []string{"reputation/runs", "node", "node/api", "node/exchange", "node/image", "testnet/harness", "testnet/netns"}},
 	{"testnet/netns", 6, "small internets with NAT, DNS and web servers, in network namespaces", nil},
+	{"testnet/browser", 6, "the page in a real browser, against real nodes", []string{"reputation/runs", "node", "node/api", "node/exchange", "node/image", "testnet/harness", "testnet/netns"}},
 	// The bench measures parts of the ledger and of the swarm by themselves.
 	{"testnet/bench", 6, "measurements, next to the fastest comparable programs", []string{
 		"node", "node/api", "node/exchange", "node/store", "node/kv", "node/journal", "node/engine", "ledger", "reputation", "reputation/runs",

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -15,6 +16,9 @@ import (
 func alone(u *ui, s api.Status) []string {
 	if s.Addresses.Socket == "" || s.Peers > 0 {
 		return nil
+	}
+	if s.Private != nil && s.Private.State != "member" && s.Private.State != "waiting" {
+		return []string{"no peers: " + doctor.Membership(*s.Private)}
 	}
 	started := "just now"
 	if u.now().Sub(s.Started) >= time.Minute {

@@ -77,6 +77,7 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 			s, size, err = sealBackup(ctx, c, w, passphrase, o.images)
 			return err
 		}
+		defer g.tellOfFurther(ctx, c)
 		if stdout {
 			return seal(cmd.OutOrStdout())
 		}
@@ -90,6 +91,16 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 		return nil
 	}
 	return g.ui.print(backupView(backedUp{file, size, s}))
+}
+
+// tellOfFurther names the networks that a backup lacks.
+func (g *global) tellOfFurther(ctx context.Context, c *api.Client) {
+	all, _ := c.Networks(ctx) // an older node has none
+	for _, n := range all {
+		if !n.First && g.network == "" {
+			g.ui.note("The network %s is not in this backup. To back it up: %s", n.Name, g.typed("backup --network "+n.Name+" FILE"))
+		}
+	}
 }
 
 // sealingWork is that of each guess at the passphrase of a backup. Only tests have less.

@@ -29,6 +29,7 @@ type fileConfig struct {
 	Home             *string  `toml:"home"`
 	Output           *string  `toml:"output"`
 	Network          *string  `toml:"network"`
+	Invitation       *string  `toml:"invitation"`
 	Registry         *string  `toml:"registry"`
 	Mirror           *string  `toml:"mirror"`
 	Serve            []string `toml:"serve"`
@@ -131,6 +132,7 @@ func (c fileConfig) settings() []setting {
 		{"home", text(c.Home)},
 		{"output", text(c.Output)},
 		{"network", text(c.Network)},
+		{"invitation", text(c.Invitation)},
 		{"registry", text(c.Registry)},
 		{"mirror", text(c.Mirror)},
 		{"serve", c.Serve},
@@ -205,7 +207,8 @@ func (g *global) resolve(cmd *cobra.Command) error {
 	g.file = file
 	for _, s := range file.settings() {
 		flag := cmd.Flags().Lookup(s.flag())
-		if flag == nil || flag.Changed {
+		// The key is about the network that a node is made for, and does not choose among those that it has.
+		if flag == nil || flag.Changed || s.key == "network" && flag == cmd.Root().PersistentFlags().Lookup("network") {
 			continue
 		}
 		values := s.values

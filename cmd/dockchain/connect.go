@@ -42,7 +42,7 @@ func (g *global) withNode(ctx context.Context, do func(*api.Client) error) error
 		}
 		return err
 	}
-	return do(c)
+	return do(c.In(g.network))
 }
 
 // errRootsNode: with sudo the question went to the node of root, where people mean their own.
@@ -180,5 +180,5 @@ func (g *global) offlineWith(log *slog.Logger, policy, network string, work int,
 	defer func() { err = errors.Join(err, n.Close()) }()
 	c := api.NewLocalClient(n.Handler())
 	defer c.Close()
-	return do(c)
+	return do(c.In(g.network))
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
 	"github.com/dockchains/dockchain/internal/amounts"
@@ -26,7 +27,11 @@ func glanceView(u *ui, s api.Status) view {
 	if s.Addresses.Registry != "" {
 		state += ", registry " + localName(s.Addresses.Registry)
 	}
+	if len(s.FurtherNetworks) > 0 {
+		state += "; also in " + strings.Join(s.FurtherNetworks, ", ")
+	}
 	add("state", state)
+	add("access", accessOf(s))
 	peers := strconv.Itoa(s.Peers)
 	if way := doctor.Way(s.Joined); way != "" {
 		peers += ", joined by " + way

@@ -26,7 +26,7 @@ func commandHeadings() []heading {
 		under("Images and repositories", "images rm fetches preheat show standing load save share unshare pin unpin repo pulls news stats events journal setup"),
 		under("Authors", "trust alias author revoke endorse attest vouch judgement transfer accept"),
 		under("Logs and witnesses", "ledger witness"),
-		under("The node", "stop top peers limits gc index backup restore loader mounts"),
+		under("The node", "stop top peers network limits gc index backup restore loader mounts"),
 		under("This program", "completion man help version"),
 	}
 }
@@ -35,7 +35,7 @@ func commandHeadings() []heading {
 // file. What most people need is first.
 func runHeadings() []heading {
 	return []heading{
-		under("Start here", "bootstrap network registry mirror api peer bittorrent storage-quota upload-limit download-limit"),
+		under("Start here", "bootstrap network invitation registry mirror api peer bittorrent storage-quota upload-limit download-limit"),
 		under("Network", "find-peers site site-secret login-valid accept-preheat reach relay port-mapping mdns encrypt-lan"),
 		under("BitTorrent", "mainline-dht mainline-listen mainline-bootstrap tracker local-discovery web-seed local-links"),
 		under("Registry and API for other machines", "serve serve-public registry-cert registry-key registry-htpasswd registry-readers logins-for registry-host api-cert api-key metrics"),

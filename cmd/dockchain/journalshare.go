@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -56,7 +57,11 @@ func runJournalShare(ctx context.Context, g *global, o journalShareOptions) erro
 		case o.dryRun:
 			return g.ui.print(reportsView(r))
 		case !o.end && !o.yes && !r.On:
-			tellOfReports(g.ui, r)
+			who := "Everybody"
+			if s, err := c.Status(ctx); err == nil && s.Private != nil {
+				who = audience(s)
+			}
+			tellOfReports(g.ui, r, who)
 			if err := askToShare("Publish this?", "dockchain journal share"); err != nil {
 				return err
 			}
@@ -74,13 +79,13 @@ func runJournalShare(ctx context.Context, g *global, o journalShareOptions) erro
 }
 
 // tellOfReports says before it begins what becomes public.
-func tellOfReports(u *ui, r api.Reports) {
+func tellOfReports(u *ui, r api.Reports, who string) {
 	if len(r.Reports) == 0 {
-		u.note("Every four weeks, everybody will see which images you ran. You cannot undo this.")
+		u.note("Every four weeks, %s will see which images you ran. You cannot undo this.", strings.ToLower(who))
 		u.note("Nothing becomes public today.")
 		return
 	}
-	u.note("Everybody will see which images you ran, and you cannot undo this:")
+	u.note("%s will see which images you ran, and you cannot undo this:", who)
 	for _, one := range r.Reports {
 		u.note("  %s, on about %s", reportedName(one), plural(one.Days, "day"))
 	}

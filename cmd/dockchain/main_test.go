@@ -66,6 +66,9 @@ func TestEverySentinelHasAHint(t *testing.T) {
 		"ErrNoPolicy": api.ErrNoPolicy, "ErrBadPolicy": api.ErrBadPolicy,
 		"ErrUpstream": api.ErrUpstream, "ErrUpstreamDenied": api.ErrUpstreamDenied, "ErrUpstreamLimited": api.ErrUpstreamLimited,
 		"ErrPaused": api.ErrPaused, "ErrDamaged": api.ErrDamaged, "ErrKept": api.ErrKept, "ErrInUse": api.ErrInUse, "ErrBadLimit": api.ErrBadLimit, "ErrNotKept": api.ErrNotKept,
+		"ErrUnproven": api.ErrUnproven, "ErrChangedHands": api.ErrChangedHands,
+		"ErrNotMember": api.ErrNotMember, "ErrReadOnlyMember": api.ErrReadOnlyMember, "ErrNotFounder": api.ErrNotFounder, "ErrNoMember": api.ErrNoMember, "ErrMemberExists": api.ErrMemberExists,
+		"ErrNoNetwork": api.ErrNoNetwork, "ErrNetworkTaken": api.ErrNetworkTaken, "ErrBadInvitation": api.ErrBadInvitation, "ErrFromPrivate": api.ErrFromPrivate,
 		"ErrBadCertificate": api.ErrBadCertificate, "ErrBadUsers": api.ErrBadUsers, "ErrSiteSecret": api.ErrSiteSecret,
 	}
 	for _, file := range []string{"../../node/internal/problem/problem.go", "../../node/api/errors.go", "../../node/api/door.go", "../../node/api/limits.go", "../../node/api/users.go"} {

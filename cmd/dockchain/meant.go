@@ -78,7 +78,7 @@ func readerOf(f *pflag.Flag) reader {
 		switch f.Name {
 		case "peer":
 			return listed(typed.List, typed.PeerListen)
-		case "bootstrap":
+		case "bootstrap", "at":
 			return each(typed.JoinAddress)
 		}
 		return each(typed.PeerAddress)

@@ -38,8 +38,8 @@ func (g *global) say(ctx context.Context, p proposing, what string, do func(cont
 	})
 }
 
-// proposed writes a proposal into its file, which must be a new one.
-func (g *global) proposed(p proposing, s api.Said) error {
+// write puts a proposal into its file, which must be a new one.
+func (p proposing) write(s api.Said) error {
 	f, err := os.OpenFile(p.file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err == nil {
 		_, err = io.WriteString(f, s.Proposal)
@@ -47,6 +47,14 @@ func (g *global) proposed(p proposing, s api.Said) error {
 	}
 	if err != nil {
 		return fmt.Errorf("writing the proposal: %w", err)
+	}
+	return nil
+}
+
+// proposed writes a proposal, and tells what to do with it.
+func (g *global) proposed(p proposing, s api.Said) error {
+	if err := p.write(s); err != nil {
+		return err
 	}
 	return g.ui.print(view{value: s, names: []string{p.file}, lines: []string{
 		fmt.Sprintf("proposed entry %d, %s: %s", s.Entry, s.Type, oneLine(s.What)),

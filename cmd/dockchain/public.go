@@ -21,8 +21,7 @@ func (g *global) tellPublic(ctx context.Context, c *api.Client, name string) (to
 	}
 	g.ui.note("%s becomes public: everybody can see this name, your author id and everything in the image.", strings.TrimPrefix(name, "me/"))
 	g.ui.note("You cannot undo this: your log keeps every entry, and dockchain revoke only warns others.")
-	g.ui.note("To share with a few people only, run a network of your own: dockchain run --home DIR --network NAME")
-	g.ui.note("NAME is not a secret: anyone who knows it can join.")
+	g.ui.note("To share with a few people only, found a private network: dockchain network create NAME")
 	return true, nil
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/amounts"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -23,6 +24,7 @@ type publishOptions struct {
 	insecure    bool
 	readme      string
 	yes         bool
+	fromPrivate bool
 	proposing
 }
 
@@ -48,7 +50,8 @@ If a file or directory has several images, NAME chooses one, as REPO:TAG; @0 is 
 command reads files with your permissions, not the node's.
 
 On the public network, everybody can see what you publish, for good. Before your first publish,
-the command asks on a terminal and prints a notice elsewhere. --yes skips the question.`,
+the command asks on a terminal and prints a notice elsewhere. --yes skips the question. With
+--as NETWORK/me/NAME:TAG, only the members of that private network can see it.`,
 		Example: `  dockchain publish debian:12 --as me/debian:12
   dockchain publish me/app:1.0
   dockchain publish oci:./layout --as me/tools/app:1.0 --title "My app" --label team=blue
@@ -74,6 +77,7 @@ func (o *publishOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&o.platform, "platform", "", "`os/arch[/variant]`: the only platform to publish")
 	f.StringVar(&o.readme, "readme", "", "`file`: README of the image in Markdown, up to 64 KiB; - for standard input")
 	f.BoolVar(&o.yes, "yes", false, "skip the question before the first publish")
+	f.BoolVar(&o.fromPrivate, "from-private", false, "publish although a layer is known only from a private network")
 	f.BoolVar(&o.insecure, "insecure", false, "allow plain HTTP and unverified TLS for a docker:// source")
 }
 
@@ -114,6 +118,9 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 		if res.Proposal != "" {
 			return g.proposed(o.proposing, api.Said{Type: "release", What: res.Ref + " is " + res.Digest, Author: res.Author, Entry: res.Entry, Proposal: res.Proposal})
 		}
+		if g.network != "" && strings.Contains(res.Magnet, "&x.net=") {
+			res.Ref = g.network + "/" + res.Ref
+		}
 		v := publishedView(res)
 		v.spoken = spokenPublished(res)
 		return g.ui.print(v)
@@ -135,6 +142,9 @@ func spokenPublished(p api.Published) []spoken {
 		done = "already published"
 	}
 	link, _, _ := strings.Cut(p.Magnet, "&") // what follows only helps to find it sooner
+	if m, err := metainfo.ParseMagnet(p.Magnet); err == nil && m.Network != "" {
+		link, done = metainfo.Magnet{Infohash: m.Infohash, Network: m.Network}.String(), done+" for all members of "+m.Network
+	}
 	lines := []spoken{{good, done, "  " + p.Ref + "  " + briefDigest(p.Digest)}}
 	for _, l := range foreignLines(p.Foreign) {
 		lines = append(lines, spoken{look, l, ""})
@@ -144,7 +154,7 @@ func spokenPublished(p api.Published) []spoken {
 
 func (o *publishOptions) request(source string) (api.PublishRequest, error) {
 	req := api.PublishRequest{
-		As: o.as, Title: o.title, Description: o.description, Platform: o.platform, Insecure: o.insecure, Way: o.way(),
+		As: o.as, Title: o.title, Description: o.description, Platform: o.platform, Insecure: o.insecure, FromPrivate: o.fromPrivate, Way: o.way(),
 	}
 	for _, l := range o.labels {
 		key, value, ok := typed.Pair(l)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/backup"
 )
@@ -66,6 +67,12 @@ func runRestore(cmd *cobra.Command, g *global, o *restoreOptions, file string) e
 		}
 		defer f.Close()
 		from = f
+	}
+	if g.network != "" && !node.IsNew(g.home) { // beside the network that is there
+		if ledger.CheckMemberName(g.network) != nil {
+			return &usageError{err: fmt.Errorf("--network %s: no private network has such a name", g.network), command: cmd.CommandPath()}
+		}
+		g.home = node.FurtherHome(g.home, g.network)
 	}
 	if err := node.MayRestore(g.home); err != nil {
 		return fmt.Errorf("restoring a backup: %w", err)

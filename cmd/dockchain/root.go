@@ -19,8 +19,9 @@ type global struct {
 	env       func(string) (string, bool)
 	home      string
 	config    string
-	homeErr   error // why home is not known
-	homeNamed bool  // by --home or DOCKCHAIN_HOME
+	network   string // that the command is about; "": the node's first
+	homeErr   error  // why home is not known
+	homeNamed bool   // by --home or DOCKCHAIN_HOME
 	// service is the node of a package. Where asksService is set it is the one to ask, home
 	// is its data directory, and own would be that of the user.
 	service     service
@@ -49,24 +50,31 @@ them from anyone who has them. Every image is verified before it is accepted.`,
   dockchain publish debian:12 --as me/debian:12
   dockchain search debian
   dockchain fetch alice/debian:12 --load`,
-		Version:           version(),
-		SilenceErrors:     true,
-		SilenceUsage:      true,
-		Args:              cobra.NoArgs,
-		RunE:              func(cmd *cobra.Command, _ []string) error { return printFirstHelp(cmd) },
-		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error { return g.prepare(cmd) },
+		Version:       version(),
+		SilenceErrors: true,
+		SilenceUsage:  true,
+		Args:          cobra.NoArgs,
+		RunE:          func(cmd *cobra.Command, _ []string) error { return printFirstHelp(cmd) },
+		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
+			if err := g.prepare(cmd); err != nil {
+				return err
+			}
+			return g.chooseNetwork(cmd, args)
+		},
 	}
 	root.SetVersionTemplate("dockchain {{.Version}}\n")
 	root.SetOut(g.ui.out)
 	root.SetErr(g.ui.err)
 	useHelp(root)
 	g.addFlags(root.PersistentFlags())
+	// run and author create have a flag of that name with another meaning, which hides this one.
+	root.PersistentFlags().StringVar(&g.network, "network", "", "`name`: one of the node's networks (default: its first)")
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(formats(), cobra.ShellCompDirectiveNoFileComp))
 	_ = root.RegisterFlagCompletionFunc("color", cobra.FixedCompletions(colours(), cobra.ShellCompDirectiveNoFileComp))
 	_ = root.MarkPersistentFlagDirname("home")
 	root.AddCommand(
 		newRunCommand(g), newStopCommand(g), newQuickstartCommand(g), newPublishCommand(g), newFetchCommand(g), newSearchCommand(g),
-		newVerifyCommand(g), newShowCommand(g), newAliasCommand(g), newTrustCommand(g), newStatusCommand(g), newPeersCommand(g),
+		newVerifyCommand(g), newShowCommand(g), newAliasCommand(g), newTrustCommand(g), newStatusCommand(g), newPeersCommand(g), newNetworkCommand(g),
 		newIndexCommand(g), newLedgerCommand(g), newAuthorCommand(g), newRevokeCommand(g), newEndorseCommand(g), newAttestCommand(g), newVouchCommand(g), newJudgementCommand(g), newStandingCommand(g), newTransferCommand(g), newAcceptCommand(g), newWitnessCommand(g), newSetupCommand(g), newDoctorCommand(g), newVersionCommand(g), newManCommand(g), newAllTopic(), newExitCodesTopic(), newEnvironmentTopic(), newQuotasTopic(), newOutputTopic(),
 		newLimitsCommand(g), newStatsCommand(g), newEventsCommand(g), newPullsCommand(g), newNewsCommand(g), newFetchesCommand(g), newPreheatCommand(g), newImagesCommand(g), newRemoveCommand(g), newRepoCommand(g), newNotificationsTopic(), newRegistryTopic(), newBitTorrentTopic(),
 		newWebCommand(g), newTopCommand(g), newJournalCommand(g), newShareCommand(g), newUnshareCommand(g), newPinCommand(g), newUnpinCommand(g), newLoaderCommand(g), newMountsCommand(g), newGCCommand(g), newLoadCommand(g), newSaveCommand(g), newBackupCommand(g), newRestoreCommand(g),

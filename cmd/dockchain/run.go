@@ -73,6 +73,11 @@ environment. To limit the traffic with peers while the node runs, use dockchain 
   dockchain run --serve 10.0.0.0/8`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if cmd.Flags().Changed("invitation") {
+				if err := refuseSecret(cmd, o.node.Invitation); err != nil {
+					return err
+				}
+			}
 			if o.detach {
 				return runDetached(cmd.Context(), g, o)
 			}
@@ -86,7 +91,8 @@ environment. To limit the traffic with peers while the node runs, use dockchain 
 func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f, c := cmd.Flags(), &o.node
 	f.StringArrayVar(&c.Bootstrap, "bootstrap", c.Bootstrap, "`multiaddr`: node to join the network through, or HOST:PORT; repeatable")
-	f.StringVar(&c.Network, "network", "", "`name`: network to join (default: the data directory's, else public)")
+	f.StringVar(&c.Network, "network", "", "`name`: open network to join (default: the data directory's, else public)")
+	f.StringVar(&c.Invitation, "invitation", "", "`file`: invitation to a private network (dockchain network --help)")
 	f.StringVar(&c.Site.Name, "site", "", "`name`: site whose members share images pulled from registries, or off (default: the local network)")
 	f.StringVar(&c.Site.SecretFile, "site-secret", "", "`file`: secret shared by the members of --site")
 	f.Var((*spanOrNever)(&c.Site.LoginValid), "login-valid", "`time`: how long members of the site exchange an image behind a login while its registry is down, or 0 (default 24h)")
@@ -106,7 +112,8 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.BoolVar(&o.relay, "relay", true, "relay limited traffic for nodes behind NAT")
 	f.BoolVar(&c.PortMapping, "port-mapping", c.PortMapping, "open the ports of --peer and --bittorrent on the router, by UPnP or NAT-PMP")
 	f.BoolVar(&c.MDNS, "mdns", c.MDNS, "find nodes on the local network")
-	f.BoolVar(&c.FindPeers, "find-peers", c.FindPeers, "find nodes through BitTorrent's DHT when there are no peers; this reveals that your address runs a node")
+	f.Var(findPeersValue{c}, "find-peers", "find nodes through BitTorrent's DHT when there are no peers; this reveals that your address runs a node (default: in open networks)")
+	f.Lookup("find-peers").NoOptDefVal = "true"
 	f.BoolVar(&c.EncryptLAN, "encrypt-lan", false, "also encrypt traffic on the local network, at two thirds of the speed")
 
 	f.Var(mainlineValue{c}, "mainline-dht", "announce images in BitTorrent's DHT (default: in new data directories of the public network)")
@@ -165,6 +172,18 @@ func (v mainlineValue) Set(s string) (err error) {
 func (v mainlineValue) String() string { return "false" }
 func (v mainlineValue) Type() string   { return "bool" }
 
+// findPeersValue is --find-peers: as long as it is not set, private networks go without.
+type findPeersValue struct{ c *node.Config }
+
+func (v findPeersValue) Set(s string) (err error) {
+	v.c.FindPeers, err = strconv.ParseBool(s)
+	v.c.FindPeersIfPrivate = v.c.FindPeers
+	return err
+}
+
+func (v findPeersValue) String() string { return "false" }
+func (v findPeersValue) Type() string   { return "bool" }
+
 // checkNamesValue is --check-names: as long as it is not set, the network decides.
 type checkNamesValue struct{ c *node.NamesConfig }
 
@@ -221,6 +240,9 @@ func runRun(ctx context.Context, g *global, o *runOptions) error {
 			err = lastingError{err}
 		}
 		return err
+	}
+	if all, _ := node.NetworksIn(g.home); o.node.Network != "" && o.node.Network != publicNetwork && len(all) > 0 && !all[0].Private {
+		log.Info("the network is open: anybody who knows its name can join; dockchain network create makes a private one", "network", all[0].Name)
 	}
 	context.AfterFunc(ctx, func() { g.tellSystemd("STOPPING=1") })
 	err = serveAndTell(ctx, g, n, o.readyFile, ready)

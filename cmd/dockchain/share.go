@@ -23,6 +23,7 @@ type shareOptions struct {
 	platform     string
 	allPlatforms bool
 	yes          bool
+	fromPrivate  bool
 	proposing
 }
 
@@ -63,6 +64,7 @@ skips the questions. If only some images were shared, the exit code is 3.`,
 	f.StringVar(&o.platform, "platform", "", "`os/arch[/variant]`: platform to share (default: that of the node's machine)")
 	f.BoolVar(&o.allPlatforms, "all-platforms", false, "share all platforms of the image")
 	f.BoolVar(&o.yes, "yes", false, "skip the questions")
+	f.BoolVar(&o.fromPrivate, "from-private", false, "share although a layer is known only from a private network")
 	o.addFlag(cmd)
 	addLayersFlag(cmd, g)
 	cmd.MarkFlagsMutuallyExclusive("platform", "all-platforms")
@@ -119,7 +121,7 @@ func runShare(ctx context.Context, g *global, o shareOptions, names []string) er
 		shared := []api.SharedImage{}
 		err := g.each(names, "sharing", func(name string) error {
 			show, stop := g.ui.progress()
-			s, err := c.Share(ctx, api.ShareRequest{Name: name, Follow: o.follow, Platform: o.platform, AllPlatforms: o.allPlatforms, Way: o.way()}, show)
+			s, err := c.Share(ctx, api.ShareRequest{Name: name, Follow: o.follow, Platform: o.platform, AllPlatforms: o.allPlatforms, FromPrivate: o.fromPrivate, Way: o.way()}, show)
 			stop()
 			if s.Proposal != "" {
 				return g.proposed(o.proposing, api.Said{Type: "attest", What: s.Name + " is " + s.Digest, Entry: s.Entry, Proposal: s.Proposal})
@@ -150,12 +152,12 @@ func (o *shareOptions) agreed(ctx context.Context, g *global, c *api.Client, nam
 	if err != nil {
 		return err
 	}
-	g.ui.note("Everybody in the network %q will see:", s.Network)
+	g.ui.note("%s will see:", audience(s))
 	g.ui.note("  %s, and which image it is today", strings.Join(names, ", "))
 	g.ui.note("  your author id, %s", s.Author)
 	g.ui.note("  the addresses of this node, as long as you share")
 	g.ui.note("Your log keeps this for good. dockchain unshare only stops others from getting the image from you.")
-	if len(inner) > 0 {
+	if len(inner) > 0 && s.Private == nil {
 		g.ui.note("The registry of %s is not open to everybody, but the shared image will be.", strings.Join(inner, ", "))
 	}
 	g.ui.note("Check that the image's licences allow you to share it.")

@@ -111,6 +111,8 @@ func statusView(u *ui, s api.Status) view {
 	add("running", running)
 	add("version", s.Version)
 	add("network", s.Network)
+	add("access", accessOf(s))
+	add("other networks", strings.Join(s.FurtherNetworks, ", "))
 	add("peer", s.Peer)
 	add("author", s.Author)
 	addTrouble(add, s)

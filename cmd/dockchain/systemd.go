@@ -52,6 +52,6 @@ func (e lastingError) Unwrap() error { return e.error }
 func isLasting(err error) bool {
 	return slices.ContainsFunc([]error{
 		node.ErrNewerData, node.ErrOtherNetwork, node.ErrExposed, api.ErrBadCertificate, api.ErrBadUsers, api.ErrBadPolicy, api.ErrSiteSecret,
-		people.ErrBadFile, fs.ErrPermission, fs.ErrNotExist,
+		node.ErrClosedDoor, api.ErrBadInvitation, api.ErrNotMember, people.ErrBadFile, fs.ErrPermission, fs.ErrNotExist,
 	}, func(lasting error) bool { return errors.Is(err, lasting) })
 }

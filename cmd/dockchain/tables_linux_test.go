@@ -39,6 +39,7 @@ var tabled = []struct{ function, command string }{
 	{"keptEventsView", "events odd"},
 	{"limitsView", "limits"},
 	{"logView", "ledger log me"},
+	{"networksView", "network"},
 	{"newsView", "news"},
 	{"peersView", "peers"},
 	{"pinsView", "pin ls"},
@@ -59,7 +60,7 @@ var tabled = []struct{ function, command string }{
 	{"witnessView", "witness show"},
 	{"createdView", "author create"},
 	{"forPerson", "show me/five:1"},
-	{"addressesView", ""}, {"backupView", ""}, {"checkedView", ""}, {"imagesView", ""}, {"membersView", ""}, {"preheatedView", ""}, {"restoredView", ""}, {"severalFit", ""}, {"setupView", ""}, {"signaturesView", ""}, {"signedView", ""},
+	{"addressesView", ""}, {"backupView", ""}, {"checkedView", ""}, {"imagesView", ""}, {"membersView", ""}, {"preheatedView", ""}, {"restoredView", ""}, {"runClaims", ""}, {"severalFit", ""}, {"setupView", ""}, {"signaturesView", ""}, {"signedView", ""},
 }
 
 // Every function that fills a table is on the list.

@@ -22,11 +22,12 @@ const maxAnswer = 64 << 20
 // Client speaks the API. It is a Backend, so whatever works on an exchange
 // works on a node in another process.
 type Client struct {
-	base   string
-	token  string
-	engine string // the id of the Docker Engine that it lends; empty: none
-	files  string // that of its files
-	http   *http.Client
+	base    string
+	token   string
+	engine  string // the id of the Docker Engine that it lends; empty: none
+	files   string // that of its files
+	network string // that requests are for; empty: the first
+	http    *http.Client
 }
 
 var _ Backend = (*Client)(nil)
@@ -198,6 +199,9 @@ func (c *Client) do(ctx context.Context, method, path string, body any) (*http.R
 	}
 	if c.token != "" {
 		req.Header.Set("Authorization", "Bearer "+c.token)
+	}
+	if c.network != "" {
+		req.Header.Set(NetworkHeader, c.network)
 	}
 	if c.engine != "" {
 		req.Header.Set(engineHeader, c.engine)

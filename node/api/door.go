@@ -31,6 +31,8 @@ type Door struct {
 	Users, Readers *Users
 	// LoaderPassword lets [LoaderUser] pull where there are users. "": nobody has that login.
 	LoaderPassword string
+	// Private has the API want its token for logs and images too: they belong to a private network.
+	Private bool
 	// Only tells which clients are answered, by the address that they come from and that of
 	// ours which they came to; nil is anybody.
 	Only func(client, own netip.Addr) bool
@@ -78,7 +80,7 @@ func (d Door) Clients(next http.Handler) http.Handler {
 
 // API guards the JSON API, as GuardTCP.
 func (d Door) API(next http.Handler, token string) http.Handler {
-	return d.guardClient(guardHost(guardOrigin(guardToken(limitBody(next), token)), d.knows, writeError), writeError)
+	return d.guardClient(guardHost(guardOrigin(guardToken(limitBody(next), token, d.Private)), d.knows, writeError), writeError)
 }
 
 // knows tells whether a host is one of the names of this listener.

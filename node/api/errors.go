@@ -19,15 +19,17 @@ var (
 	// ErrSiteSecret: a site whose members could not know one another.
 	ErrSiteSecret = problem.ErrSiteSecret
 	// ErrNeedsOthers and the sentinels of proposals below: several people sign.
-	ErrNeedsOthers = problem.ErrNeedsOthers
-	ErrNotGiven    = problem.ErrNotGiven
-	ErrNotOpen     = problem.ErrNotOpen
-	ErrUndecided   = problem.ErrUndecided
-	ErrBadRequest  = problem.ErrBadRequest
-	ErrUnknownHash = problem.ErrUnknownHash
-	ErrNoAlias     = problem.ErrNoAlias
-	ErrAliasTaken  = problem.ErrAliasTaken
-	ErrNoEngine    = problem.ErrNoEngine
+	ErrNeedsOthers  = problem.ErrNeedsOthers
+	ErrNotGiven     = problem.ErrNotGiven
+	ErrNotOpen      = problem.ErrNotOpen
+	ErrUndecided    = problem.ErrUndecided
+	ErrBadRequest   = problem.ErrBadRequest
+	ErrUnknownHash  = problem.ErrUnknownHash
+	ErrNoAlias      = problem.ErrNoAlias
+	ErrAliasTaken   = problem.ErrAliasTaken
+	ErrUnproven     = problem.ErrUnproven
+	ErrChangedHands = problem.ErrChangedHands
+	ErrNoEngine     = problem.ErrNoEngine
 	// ErrEngineDenied: there is one, which the user may not use.
 	ErrEngineDenied = problem.ErrEngineDenied
 	// ErrNameTaken: there the name has another image. ErrNotLoaded: it did not take this

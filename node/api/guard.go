@@ -149,10 +149,10 @@ func foreign(r *http.Request) bool {
 	return err != nil || u.Host != r.Host
 }
 
-func guardToken(next http.Handler, token string) http.Handler {
+func guardToken(next http.Handler, token string, private bool) http.Handler {
 	want := sha256.Sum256([]byte(token))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if isPublic(r.URL.Path) {
+		if isPublic(r.URL.Path) && (!private || !isContent(r.URL.Path)) {
 			next.ServeHTTP(w, r)
 			return
 		}

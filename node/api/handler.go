@@ -38,6 +38,10 @@ type Options struct {
 	Limits     Limits       // nil: the node is offline
 	Log        *slog.Logger // nil: silent
 
+	Networks Networks // nil: /api/v1/networks is not found
+	// Further finds the API of the network that a request names; nil and no error: it is this one.
+	Further func(network string) (http.Handler, error)
+
 	Page   *Page  // nil: there is none
 	Looker Looker // nil: nothing is told of images but what is in the logs here
 
@@ -93,7 +97,7 @@ type server struct {
 	leaving    leaving
 }
 
-func (s *server) routes() http.Handler { return s.recovering(unhurried(s.router())) }
+func (s *server) routes() http.Handler { return s.toNetwork(s.recovering(unhurried(s.router()))) }
 
 // router has all routes, each told of by Routes.
 func (s *server) router() *router {
@@ -156,6 +160,7 @@ func (s *server) router() *router {
 	s.trust(mux)
 	s.judgements(mux)
 	s.claims(mux)
+	s.networks(mux)
 	s.limits(mux)
 	s.backups(mux)
 	s.stops(mux)

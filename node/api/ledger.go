@@ -49,7 +49,12 @@ func isPublic(p string) bool {
 	if isPageFile(p) {
 		return true
 	}
-	return (strings.HasPrefix(p, ledgerPrefix+"/") || strings.HasPrefix(p, webSeedPrefix+"/")) && path.Clean(p) == p
+	return isContent(p) && path.Clean(p) == p
+}
+
+// isContent reports whether a path is that of logs or images. A witness tells how long the logs are that it knows.
+func isContent(p string) bool {
+	return strings.HasPrefix(p, ledgerPrefix+"/") || strings.HasPrefix(p, webSeedPrefix+"/") || p == witnessPrefix+"/add-checkpoint"
 }
 
 // public adds the routes for other people's programs.

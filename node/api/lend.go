@@ -183,6 +183,7 @@ func (c *Client) offer(ctx context.Context) (io.ReadWriteCloser, error) {
 	}
 	req.Header.Set("Connection", "Upgrade")
 	req.Header.Set("Upgrade", "docker")
+	req.Header.Set(NetworkHeader, c.network)
 	if c.token != "" {
 		req.Header.Set("Authorization", "Bearer "+c.token)
 	}

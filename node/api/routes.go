@@ -84,6 +84,14 @@ func Routes() []RouteGroup {
 			{Pattern: "POST /api/v1/shares", Does: "Signs what a tag of another registry is today, and shares its image with everybody. This is public and permanent.", Body: ShareRequest{}, Answer: SharedImage{}, Stream: true},
 			{Pattern: "DELETE /api/v1/shares", Does: "Stops sharing it. What was signed stays in the log.", Query: "name=HOST/REPO:TAG"},
 		}},
+		{"Networks", []Route{
+			{Pattern: "GET /api/v1/networks", Does: "Lists the node's networks, the first one first. All other routes are about the first one, unless the header `Dockchain-Network` names another.", Answer: networksAnswer{}},
+			{Pattern: "POST /api/v1/networks", Does: "Joins a private network by an invitation, or founds one.", Body: NetworkRequest{}, Answer: Joined{}},
+			{Pattern: "DELETE /api/v1/networks/{name}", Does: "Leaves a private network.", Query: "remove=true (its images too) force=true (although this node founded it)", Answer: Left{}},
+			{Pattern: "GET /api/v1/networks/{name}/members", Does: "Lists all who were invited.", Answer: networkMembersAnswer{}},
+			{Pattern: "POST /api/v1/networks/{name}/members", Does: "Invites somebody. Only the founder's node can.", Body: InviteRequest{}, Answer: Invited{}},
+			{Pattern: "DELETE /api/v1/networks/{name}/members/{member}", Does: "Removes a member. Only the founder's node can.", Query: "propose=true", Answer: Said{}},
+		}},
 		{"News", []Route{
 			{Pattern: "GET /api/v1/news", Does: "Lists what became of the images on the node's machine: `revoked`, by an author whose log is `frozen`, a `newer` version exists, or the tag `moved`. With `from`, the `next` of an earlier answer, it lists only what came after that. With `wait`, the request waits for something new.", Query: "since=TIME from=NEXT wait=20s", Answer: NewsList{}},
 			{Pattern: "DELETE /api/v1/news/{id}", Does: "Marks an item as read."},

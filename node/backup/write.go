@@ -33,9 +33,13 @@ type Source struct {
 
 // Write writes the archive. An error in the middle is told in it too, for who reads it.
 func Write(ctx context.Context, w io.Writer, s Source) error {
-	s.About.Format, s.About.Data, s.About.Made = format, store.Format(), time.Now().UTC().Truncate(time.Second)
+	data, err := s.Store.DataFormat()
+	if err != nil {
+		return err
+	}
+	s.About.Format, s.About.Data, s.About.Made = format, data, time.Now().UTC().Truncate(time.Second)
 	a := &archive{ctx: ctx, Source: s, tar: tar.NewWriter(w)}
-	err := a.write()
+	err = a.write()
 	if err != nil && a.begun {
 		err = errors.Join(err, a.add(failedName, []byte(err.Error())))
 	}
@@ -133,7 +137,7 @@ func (a *archive) files() (map[string][]byte, error) {
 }
 
 // plainFiles are files of a data directory as they are.
-var plainFiles = []string{"network", "trust.toml", "api.token"}
+var plainFiles = []string{"network", "trust.toml", "api.token", "invitation", "called", "left"}
 
 // restoredFile is made anew with each restoring.
 const restoredFile = "restored"

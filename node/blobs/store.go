@@ -16,6 +16,8 @@ var algorithms = []digest.Algorithm{digest.SHA256, digest.SHA512}
 
 // Store is a directory of blobs. Its methods are safe for concurrent use.
 type Store struct {
+	added func(d digest.Digest, size int64) // may be nil
+
 	dir    string
 	files  files
 	hashes Hashes

@@ -148,8 +148,15 @@ func (s *Store) counting(d digest.Digest, change func() error) error {
 		}
 		delete(s.left, d)
 	}
+	if is && !was && s.added != nil {
+		s.added(d, after)
+	}
 	return err
 }
+
+// OnAdded has a function hear of each new blob before anybody can remove it. It is set before the first one comes, and
+// of the store it may call only Path.
+func (s *Store) OnAdded(added func(d digest.Digest, size int64)) { s.added = added }
 
 // sizeOf is the size of a file, in bytes.
 func sizeOf(path string) (int64, bool) {

@@ -47,8 +47,8 @@ func (r repository) writable() bool {
 
 // parseRepository finds out what a name means.
 func (r *Registry) parseRepository(name string) (repository, error) {
-	repo := repository{name: name, asked: name}
-	if len(name) > maxName {
+	repo := repository{name: r.withoutPrefix(name), asked: name}
+	if name = repo.name; len(repo.asked) > maxName {
 		return repo, badName("a name has at most 255 bytes")
 	}
 	first, rest, several := strings.Cut(name, "/")

@@ -68,6 +68,10 @@ type Config struct {
 	// that clients reach it by.
 	IsOwn func(host string) bool
 	Log   *slog.Logger
+	// Prefix is the name of the private network that this registry belongs to. It may stand before every name.
+	Prefix string
+	// Further finds the registry of another network on this node; nil and no error: there is none of that name.
+	Further func(network string) (http.Handler, error)
 
 	// Uploads bound what is not finished.
 	Uploads blobs.UploadLimits

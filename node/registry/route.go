@@ -95,8 +95,12 @@ func (r *Registry) serve(w http.ResponseWriter, req *http.Request, host string) 
 		host = ""
 	}
 	x := r.exchanged(w, req, host, ns)
+	r.sayPrivate(w)
 	if req.URL.Path == "/v2/" {
 		r.ping(x)
+		return
+	}
+	if r.passOn(x, w) {
 		return
 	}
 	select {
@@ -182,7 +186,7 @@ func notAllowed(w http.ResponseWriter, e endpoint) *Error {
 
 // denied says why nobody can push here.
 func (r *Registry) denied(x *exchanged) *Error {
-	first, _, _ := strings.Cut(x.repo.asked, "/")
+	first, _, _ := strings.Cut(r.withoutPrefix(x.repo.asked), "/")
 	why := r.whose(x.req.Context(), first) + ": push to me/NAME, and publish it with dockchain publish me/NAME"
 	if x.repo.owner == ownUpstream {
 		why = first + " is another registry: push there; this one only reads from it"

@@ -68,6 +68,9 @@ func (s *served) answer(x *exchanged) (err error) {
 	if x.repo, err = s.repositoryOf(x, verb, name); err != nil {
 		return err
 	}
+	if s.Prefix != "" && x.repo.owner != ownUpstream { // they are no members
+		return noRepo(x.repo.asked)
+	}
 	switch x.repo.owner {
 	case ownLocal:
 		return noRepo(x.repo.asked)

@@ -87,16 +87,16 @@ func (s *Store) Copy(images bool, begin func() error, yield func(key string, val
 	return c, err
 }
 
-// Format is that of the data which this program writes.
-func Format() int { return currentFormat }
+// Format is the newest format of the data which this program writes.
+func Format() int { return today().newest() }
 
 // Fill makes the database of a data directory out of the records that Copy gave, which
 // next gives until io.EOF, and which are of a format that may be older than Format. There
 // must be none yet.
 func Fill(dir string, format int, log *slog.Logger, next func() (key string, value []byte, err error)) (err error) {
 	switch {
-	case format > currentFormat:
-		return newer(dir, format, currentFormat)
+	case format > Format():
+		return newer(dir, format, Format())
 	case format < 1:
 		return fmt.Errorf("%w: format %d", ErrInvalid, format)
 	}

@@ -55,7 +55,7 @@ func TestCopyAndFill(t *testing.T) {
 		n++
 		return all[n-1].key, all[n-1].value, nil
 	}
-	if err := Fill(dir, currentFormat+1, testLog(t), next); !errors.Is(err, ErrVersion) {
+	if err := Fill(dir, Format()+1, testLog(t), next); !errors.Is(err, ErrVersion) {
 		t.Errorf("records of a newer format: %v", err)
 	}
 	if err := Fill(dir, currentFormat, testLog(t), next); err != nil {

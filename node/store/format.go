@@ -27,6 +27,8 @@ import (
 // number gets the file written before anything else is.
 const (
 	currentFormat = 1
+	// privateFormat is currentFormat in a private network. Older programs would open that data as an open network.
+	privateFormat = 2
 	versionKey    = "meta/version"
 	formatFile    = "format"
 )
@@ -135,6 +137,18 @@ func (s *Store) format() (int, error) {
 
 type versionRecord struct {
 	Version int `json:"version"`
+}
+
+// MarkPrivate gives the data the format of a private network, which programs without private networks refuse.
+func (s *Store) MarkPrivate() error { return s.claim(privateFormat) }
+
+// DataFormat is the format of this data.
+func (s *Store) DataFormat() (int, error) { return s.format() }
+
+// IsPrivate reports whether the data belongs to a private network.
+func (s *Store) IsPrivate() (bool, error) {
+	found, err := s.format()
+	return found == privateFormat, err
 }
 
 // claim makes the data directory one of this format, unless it is already.

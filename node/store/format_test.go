@@ -17,19 +17,19 @@ func TestNewerFormatIsLeftAlone(t *testing.T) {
 	for name, raise := range map[string]func(t *testing.T, dir string){
 		"the next format": func(t *testing.T, dir string) {
 			s := openAt(t, dir)
-			if err := s.claim(currentFormat + 1); err != nil {
+			if err := s.claim(Format() + 1); err != nil {
 				t.Fatal(err)
 			}
 			s.Close()
 		},
 		"after a crash": func(t *testing.T, dir string) {
-			write(t, filepath.Join(dir, formatFile), "2\n")
+			write(t, filepath.Join(dir, formatFile), "3\n")
 			write(t, filepath.Join(dir, "lock"), "12345\n")
 			write(t, filepath.Join(dir, "records", "00001.mem"), "whatever a newer program keeps there")
 		},
 		"in the records alone": func(t *testing.T, dir string) {
 			s := openAt(t, dir)
-			put(t, s, versionKey, `{"version":2}`)
+			put(t, s, versionKey, `{"version":3}`)
 			s.Close()
 		},
 		"of the database itself": func(t *testing.T, dir string) {

@@ -14,11 +14,15 @@ import (
 // layout is the format that a program writes, and how data gets there from older ones.
 type layout struct {
 	format     int
+	also       int         // a format that is opened as it is
 	migrations []migration // in the order of their formats
 }
 
-// today is the layout of this program. There was only one format so far.
-func today() layout { return layout{format: currentFormat} }
+// today is the layout of this program. No data has had to be converted so far.
+func today() layout { return layout{format: currentFormat, also: privateFormat} }
+
+// newest is the highest format that is opened.
+func (l layout) newest() int { return max(l.format, l.also) }
 
 // migration takes the records of one format to another.
 //
@@ -49,6 +53,9 @@ func (s *Store) migrate(l layout) error {
 	underway := err == nil
 	if err != nil && !errors.Is(err, ErrNotFound) {
 		return fmt.Errorf("reading what was begun: %w", err)
+	}
+	if found != 0 && found == l.also && !underway {
+		return nil
 	}
 	if found == 0 || found >= l.format && !underway {
 		return s.claim(l.format)

@@ -93,7 +93,7 @@ func Open(dir string, log *slog.Logger) (*Store, error) { return openAs(dir, log
 
 // openAs is Open for a program with these formats.
 func openAs(dir string, log *slog.Logger, l layout) (_ *Store, err error) {
-	if err := checkFiles(dir, l.format); err != nil {
+	if err := checkFiles(dir, l.newest()); err != nil {
 		return nil, err
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -111,7 +111,7 @@ func openAs(dir string, log *slog.Logger, l layout) (_ *Store, err error) {
 	if err := s.disk.open(); err != nil { // reading takes room too, in some file systems
 		return nil, fmt.Errorf("opening records: %w", err)
 	}
-	if err := checkRecords(dir, l.format); err != nil {
+	if err := checkRecords(dir, l.newest()); err != nil {
 		return nil, err
 	}
 	if err := s.lock.sign(); err != nil {

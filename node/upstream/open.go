@@ -75,7 +75,7 @@ func (c *Client) IsOpen(ctx context.Context, ref Ref) (bool, error) {
 // without that it gives to anybody.
 func (c *Client) HasLogin(ref Ref) bool {
 	p, _, err := c.placeOf(ref)
-	if err != nil {
+	if err != nil || c.IsPrivate(ref) {
 		return true
 	}
 	s := c.site(p)

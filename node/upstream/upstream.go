@@ -117,6 +117,7 @@ type common struct {
 	limit *rate.Limiter // nil: none
 
 	allowances allowances
+	private    sync.Map // by privateKey
 
 	requests, transfers, bytes, rateLimited atomic.Uint64
 }

@@ -54,10 +54,10 @@ func (c *Client) ask(ctx context.Context, method string, ref Ref, kind, what str
 	}
 	if bare, is := strings.CutPrefix(ref.path(), hubLibrary); is && mirrored && ref.isHub() && errors.Is(err, ErrNotFound) {
 		if other, otherErr := c.askAt(ctx, p, bare, method, kind, what, header); otherErr == nil {
-			return other, nil
+			return c.heedPrivate(ref, other, nil)
 		}
 	}
-	return res, err
+	return c.heedPrivate(ref, res, err)
 }
 
 // askAt makes a request at a place, with whatever it wants to be shown, and goes where it

@@ -7,6 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/domains"
 	"github.com/dockchains/dockchain/node/internal/keeping"
 	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/news"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -21,6 +22,10 @@ type Status struct {
 	Home      string    `json:"home"`
 	Addresses Addresses `json:"addresses"`
 	Peers     int       `json:"peers"` // number of connected peers
+	// Private is how the node stands in this network; nil: the network is open.
+	Private *members.Network `json:"private,omitempty"`
+	// FurtherNetworks are the names of the node's other networks, if this is its first.
+	FurtherNetworks []string `json:"further_networks,omitempty"`
 	// Joined is how a running node joined the network, or "" while it is alone: "known" (peers met
 	// before), "local-network", "bittorrent" (its DHT), "dns", "bootstrap" (of --bootstrap), "address"
 	// (given by a person or a link), or "called" (another node connected to this one).

@@ -383,7 +383,7 @@ func (d *download) torrent(ctx context.Context, b image.TorrentBlob, arr *transf
 	for quiet(err) && peers.Pause(alone, peers.LookEvery) {
 		// Nobody of ours delivers: let those help whom only ordinary clients reach,
 		// whose requests are shorter and slower.
-		job.Addrs, job.Public, job.Missing = d.outside.link.Peers, true, nil
+		job.Addrs, job.Public, job.Missing = d.outside.link.Peers, !d.x.Catalog.IsPrivate(), nil
 		job.Peers = d.x.Reputation.Rank(reputation.Peer, peers.PeerStrings(d.holders.List()))
 		res, err = d.inTurns(alone, b, job, content)
 	}

@@ -61,6 +61,9 @@ func (seeder *Seeder) SeekHolders(ctx context.Context, ih metainfo.Infohash) {
 // of what it does not have.
 func (seeder *Seeder) LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet {
 	m := metainfo.Magnet{Infohash: ih, Name: name, Size: size, Author: string(author), Trackers: seeder.Links.Trackers}
+	if seeder.Catalog.IsPrivate() {
+		m.Network = seeder.Ledger.Network()
+	}
 	if seeder.Links.Peers != nil {
 		m.Addrs, m.Peers = seeder.Links.Peers()
 	}

@@ -77,7 +77,7 @@ func (d *download) partial() string { return d.x.Blobs.Partial(d.flat()) }
 // fromOutside fetches the image by its image torrent when nodes are quiet. Only that
 // the content is not what was signed ends the download.
 func (d *download) fromOutside(ctx context.Context, c *Candidate, report func(transfers.Progress), refuse func(error)) {
-	if !d.awaitQuiet(ctx) {
+	if d.x.Catalog.IsPrivate() || !d.awaitQuiet(ctx) {
 		return
 	}
 	// The bytes are there twice while they are put into the store.

@@ -53,6 +53,9 @@ func (publisher *Publisher) Publish(ctx context.Context, req PublishRequest, rep
 	if err := image.CheckLayers(ctx, root, publisher.Seeding.ReadDocument); err != nil {
 		return Published{}, err
 	}
+	if err := publisher.Seeding.KeepPrivate(ctx, root.Digest, req.FromPrivate); err != nil {
+		return Published{}, err
+	}
 	toUpdate, stop := publisher.costs(ctx, ref, img)
 	defer stop()
 	indexing := publisher.index(ctx, img)

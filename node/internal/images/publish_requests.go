@@ -29,6 +29,8 @@ type PublishRequest struct {
 	Readme string `json:"readme,omitempty"`
 	// Insecure allows plain HTTP and unverified TLS for a docker:// source.
 	Insecure bool `json:"insecure,omitempty"`
+	// FromPrivate publishes to an open network although a layer is known only from a private one.
+	FromPrivate bool `json:"from_private,omitempty"`
 	// Pushed is the repository to which a "blobs:" source was pushed, "me/NAME", if it is not the one
 	// in As. Whatever refers to the image there is published too.
 	Pushed string `json:"pushed,omitempty"`

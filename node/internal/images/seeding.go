@@ -5,11 +5,15 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+
+	"github.com/opencontainers/go-digest"
 )
 
 // Seeder gives the images that are held.
 type Seeder struct {
 	*Room
+	// MayLeave refuses an image that has a layer of a private network; nil: none has. It is set before the node runs.
+	MayLeave func(ctx context.Context, root digest.Digest) error
 
 	log      *slog.Logger
 	Links    Links // for magnet links
@@ -60,4 +64,12 @@ func (seeder *Seeder) Run(ctx context.Context) {
 	wg.Go(func() { seeder.announceNews(ctx) })
 	wg.Go(func() { seeder.withdraw(ctx) })
 	wg.Wait()
+}
+
+// KeepPrivate asks MayLeave, unless the user said that the image may leave.
+func (seeder *Seeder) KeepPrivate(ctx context.Context, root digest.Digest, mayLeave bool) error {
+	if mayLeave || seeder.MayLeave == nil {
+		return nil
+	}
+	return seeder.MayLeave(ctx, root)
 }

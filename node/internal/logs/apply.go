@@ -50,6 +50,7 @@ func (c *Catalog) apply(entries []*ledger.Entry) error {
 		return err
 	}
 	c.Claims().NoteEntries(entries)
+	c.Members().NoteEntries(entries)
 	if err := c.Index.Apply(c.Ledger, entries...); err != nil {
 		return err
 	}

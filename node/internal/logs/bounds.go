@@ -26,7 +26,7 @@ import (
 //	                nobody's quota silences a proof
 //
 // A log that somebody here waits for, as in a fetch, is asked for at no rate, and
-// no log that came unasked keeps it out.
+// no log that came unasked keeps it out. A private network has no quotas for authors: it takes in only members' logs.
 
 // Bounds are the quotas with what they rest on.
 type Bounds struct {
@@ -119,7 +119,7 @@ func (q *Quotas) MayKeep(ctx context.Context, author ledger.AuthorID, inception 
 // it, and refuses one again that was refused a short while ago.
 func (q *Quotas) MayBegin(author ledger.AuthorID, from peer.ID) error {
 	trusted, err := q.Catalog.Trusts(author)
-	if err != nil || trusted || q.Bounds.isAsked(author) {
+	if err != nil || trusted || q.Catalog.IsPrivate() || q.Bounds.isAsked(author) {
 		return err
 	}
 	if err := q.Bounds.RefusedBefore(author); err != nil {
@@ -132,8 +132,7 @@ func (q *Quotas) MayBegin(author ledger.AuthorID, from peer.ID) error {
 func (q *Quotas) quotaOf(ctx context.Context, author ledger.AuthorID, inception []byte) (quota.Author, error) {
 	a := quota.Author{ID: string(author)}
 	trusted, err := q.Catalog.Trusts(author)
-	if err != nil || trusted {
-		a.Exempt = trusted
+	if a.Exempt = trusted || q.Catalog.IsPrivate(); err != nil || a.Exempt {
 		return a, err
 	}
 	e, err := ledger.DecodeEntry(author, 0, inception) // which checks the work

@@ -23,6 +23,7 @@ type Catalog struct {
 	hear      []func([]*ledger.Entry) error
 	also      atomic.Pointer[func([]*ledger.Entry)]
 	claims    atomic.Pointer[Claims]
+	members   atomic.Pointer[MemberList]
 	pass      pass
 	hearers   hearers
 }

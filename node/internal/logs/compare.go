@@ -36,6 +36,9 @@ func (p *Pull) compareFork(ctx context.Context, why error, instead func() error)
 	if err != nil {
 		return err
 	}
+	if err := p.X.Catalog.Members().MayTake(p.Author, 0, leaves); err != nil {
+		return err
+	}
 	if err := p.X.Ledger.Unstage(ctx, p.Author); err != nil {
 		return err
 	}

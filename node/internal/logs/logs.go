@@ -335,6 +335,9 @@ func Says(st ledger.Statement) string {
 		if s.PredicateType == IndexesPredicate {
 			return fmt.Sprintf("lists the files in the layers of %s", s.Subject)
 		}
+		if s.Subject == ledger.MembersSubject {
+			return saysOfMembers(s)
+		}
 		if c, err := ledger.NameClaimIn(s); err == nil && c.End {
 			return "gives up the name " + c.Name
 		} else if err == nil {

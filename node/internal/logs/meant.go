@@ -25,6 +25,9 @@ func (c *Catalog) Meant(text string) string {
 	if host, rest, ok := strings.Cut(name, "/"); ok && rest != "" && c.IsRegistry != nil && c.IsRegistry(host) {
 		name = rest
 	}
+	if network, rest, ok := strings.Cut(name, "/"); ok && network != "" && network == c.Members().Prefix() {
+		name = rest
+	}
 	if domain, rest, ok := strings.Cut(name, "/"); ok {
 		if ascii := nameproof.ASCII(domain); ascii != domain {
 			return ascii + "/" + rest

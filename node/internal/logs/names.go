@@ -44,9 +44,9 @@ func (c *Catalog) prefer() error {
 }
 
 // Trusts reports whether an author is this node's own, or its user gave it a name or trusts
-// who speaks by it.
+// who speaks by it, or it is a member's.
 func (c *Catalog) Trusts(author ledger.AuthorID) (bool, error) {
-	if author == c.Me.ID {
+	if author == c.Me.ID || c.Members().IsIn(author) {
 		return true, nil
 	}
 	c.named.mu.Lock()
@@ -54,8 +54,11 @@ func (c *Catalog) Trusts(author ledger.AuthorID) (bool, error) {
 	return c.named.authors[author] || slices.Contains(c.named.people, author), nil
 }
 
-// IsNamed reports whether this node's user gave an author a name.
+// IsNamed reports whether this node's user gave an author a name, or the founder of a private network did.
 func (c *Catalog) IsNamed(author ledger.AuthorID) bool {
+	if c.Members().Names()[author] != "" {
+		return true
+	}
 	c.named.mu.Lock()
 	defer c.named.mu.Unlock()
 	return c.named.authors[author]
@@ -95,7 +98,7 @@ func (c *Catalog) OwnerOf(first string) (Owner, error) {
 	}
 	id, err := ledger.ParseAuthorID(first)
 	if err != nil {
-		id, err = c.Store.Alias(first)
+		id, err = c.aliasOrMember(first)
 	}
 	if errors.Is(err, store.ErrNotFound) {
 		if id, err = c.Claims().AuthorOf(first); err != nil {
@@ -111,6 +114,27 @@ func (c *Catalog) OwnerOf(first string) (Owner, error) {
 		return OwnerMe, nil
 	}
 	return OwnerAuthor, nil
+}
+
+// aliasOrMember finds the author whom this user gave a name, or else the member who has it.
+func (c *Catalog) aliasOrMember(name string) (ledger.AuthorID, error) {
+	id, err := c.Store.Alias(name)
+	if member := c.Members().AuthorOf(name); member != "" && errors.Is(err, store.ErrNotFound) {
+		return member, nil
+	}
+	return id, err
+}
+
+// memberName is an author's name in a private network, unless an alias gives that name to another.
+func (c *Catalog) memberName(author ledger.AuthorID) string {
+	name := c.Members().Names()[author]
+	if name == "" {
+		return ""
+	}
+	if id, err := c.aliasOrMember(name); err != nil || id != author {
+		return ""
+	}
+	return name
 }
 
 // Released reports whether the ledger here has a release of a reference, whatever

@@ -263,6 +263,11 @@ func (c *Catalog) NamedAuthors() (map[ledger.AuthorID]string, error) {
 			names[a.Author] = a.Name
 		}
 	}
+	for author := range c.Members().Names() {
+		if name := c.memberName(author); name != "" && names[author] == "" {
+			names[author] = name
+		}
+	}
 	return names, nil
 }
 

@@ -48,10 +48,17 @@ const (
 
 type withoutMissing struct{}
 
-// Assure wants the log of this author to be whole before anything is signed, and nobody
-// else to sign with its key. It asks thoroughly once after a start and when there is
-// doubt, and else briefly.
-func (signer *Signer) Assure(ctx context.Context) (err error) {
+// Assure is called before anything is signed. In a private network it has the log say whose it is.
+func (signer *Signer) Assure(ctx context.Context) error {
+	if err := signer.assureWhole(ctx); err != nil {
+		return err
+	}
+	return signer.signMembership(ctx)
+}
+
+// assureWhole wants the log of this author to be whole, and nobody else to sign with its key. It asks thoroughly once
+// after a start and when there is doubt, and else briefly.
+func (signer *Signer) assureWhole(ctx context.Context) (err error) {
 	signer.Witnesses.Own.Mu.Lock()
 	defer signer.Witnesses.Own.Mu.Unlock()
 	defer func() {

@@ -186,6 +186,9 @@ func (p *Pull) extend(ctx context.Context, part *reconcile.Part) error {
 	if err != nil {
 		return err
 	}
+	if err := x.Catalog.Members().MayTake(p.Author, p.Head.Size, leaves); err != nil && len(leaves) > 0 {
+		return err
+	}
 	if err := x.Quotas.MayKeep(ctx, p.Author, inception, len(leaves), SizeOf(leaves)); err != nil {
 		return err
 	}
@@ -350,6 +353,9 @@ func (p *Pull) portion() int {
 
 // mayGrow wants room for all of the log, and for the part that has come.
 func (p *Pull) mayGrow(ctx context.Context, inception []byte, reached, size uint64, leaves [][]byte) error {
+	if err := p.X.Catalog.Members().MayTake(p.Author, reached, leaves); err != nil {
+		return err
+	}
 	st, err := p.X.Ledger.Staged(p.Author)
 	if err != nil && !errors.Is(err, ledger.ErrNotFound) {
 		return err

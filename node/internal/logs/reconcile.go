@@ -136,7 +136,7 @@ func (syncer *Syncer) takeHeads(ctx context.Context, from peer.ID, heads []recon
 				continue
 			}
 			syncer.log.Debug("not caught up", "peer", from, "author", author, "err", err)
-			if errors.Is(err, problem.ErrOverQuota) {
+			if errors.Is(err, problem.ErrOverQuota) || errors.Is(err, problem.ErrNotMember) {
 				continue // no fault of the peer's, and no reason not to take the next one
 			}
 			syncer.resumeLater(author, from)

@@ -91,6 +91,11 @@ func (shares Shares) trusted() map[ledger.AuthorID]bool {
 		all = map[ledger.AuthorID]bool{}
 	}
 	all[shares.Me.ID] = true
+	for author := range shares.Members().Names() {
+		if shares.Members().IsIn(author) {
+			all[author] = true
+		}
+	}
 	for _, author := range shares.named.people {
 		all[author] = true
 	}

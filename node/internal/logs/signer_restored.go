@@ -55,7 +55,7 @@ func (r *Restoration) Run(ctx context.Context) {
 	for pause := hearSoon; x.Me.Restored.Unsure() && ctx.Err() == nil; pause = min(2*pause, hearRarely) {
 		met := len(x.Net.Connected())
 		x.Publish.Lock()
-		err := x.Assure(ctx)
+		err := x.assureWhole(ctx)
 		x.Publish.Unlock()
 		if err != nil {
 			x.log.Debug("restored data signs nothing yet", "err", err)

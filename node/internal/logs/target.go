@@ -72,6 +72,12 @@ func (c *Catalog) ParseTarget(s string) (Target, error) {
 		if err != nil {
 			return t, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
 		}
+		if m.Network != "" && (m.Network != c.Ledger.Network() || !c.IsPrivate()) {
+			return t, fmt.Errorf("%w: the link belongs to the private network %s, which only its members can reach", problem.ErrNoNetwork, m.Network)
+		}
+		if c.IsPrivate() { // asking them would tell the infohash
+			m.Peers, m.Trackers, m.WebSeeds = nil, nil, nil
+		}
 		t.Magnet = &m
 		if m.Author != "" {
 			if t.Author, err = ledger.ParseAuthorID(m.Author); err != nil {
@@ -87,7 +93,7 @@ func (c *Catalog) ParseTarget(s string) (Target, error) {
 }
 
 // ResolveAuthor finds the author that this user calls by a name: "me", a
-// petname, a domain, or the id itself.
+// petname, a member's name, a domain, or the id itself.
 func (c *Catalog) ResolveAuthor(name string) (ledger.AuthorID, error) {
 	name = authorMeant(name)
 	if name == SelfAuthor {
@@ -96,7 +102,7 @@ func (c *Catalog) ResolveAuthor(name string) (ledger.AuthorID, error) {
 	if id, err := ledger.ParseAuthorID(name); err == nil {
 		return id, nil
 	}
-	id, err := c.Store.Alias(name)
+	id, err := c.aliasOrMember(name)
 	if !errors.Is(err, store.ErrNotFound) {
 		return id, err
 	}
@@ -120,5 +126,5 @@ func (c *Catalog) NameOf(author ledger.AuthorID) string {
 	if names, err := c.Store.NamesOf(author); err == nil && len(names) > 0 {
 		return names[0]
 	}
-	return FirstOf(c.Claims().DomainOf(author), string(author))
+	return FirstOf(c.memberName(author), c.Claims().DomainOf(author), string(author))
 }

@@ -21,8 +21,10 @@ type Config struct {
 	// are; capitals count for nothing. "off", "no" and "false" are Off. Default: none.
 	Name string
 	// SecretFile has what all members of the site know, and nobody else: a text of 16
-	// characters to 4 KiB. Required with Name.
+	// characters to 4 KiB. Required with Name, except in a private network.
 	SecretFile string
+	// NetworkSecret stands for SecretFile in a private network. The node sets it.
+	NetworkSecret []byte
 	// Machine is what members call this machine. Default: they know its peer ID.
 	Machine string
 	// AnswerWithin is how long neighbours are waited for, and three times that, at least
@@ -75,7 +77,7 @@ func (c Config) Validate() error {
 	switch n := utf8.RuneCountInString(c.Name); {
 	case n > maxName || !utf8.ValidString(c.Name) || strings.ContainsFunc(c.Name, unicode.IsControl):
 		return fmt.Errorf("the name has %d characters: use 1 to %d that are readable", n, maxName)
-	case c.Name != "" && c.SecretFile == "":
+	case c.Name != "" && c.SecretFile == "" && c.NetworkSecret == nil:
 		return fmt.Errorf("%w: %q is only a name, which anybody could use; add --site-secret FILE", problem.ErrSiteSecret, c.Name)
 	case c.Name == "" && c.SecretFile != "":
 		return errors.New("a secret without the name of its site: add --site NAME")

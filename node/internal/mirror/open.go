@@ -29,6 +29,9 @@ type Openness struct {
 	host   string
 	mayAsk func(context.Context, blobQuestion) bool
 
+	// isPrivate reports whether the registry has turned out to be that of a private network; nil: it cannot.
+	isPrivate func() bool
+
 	mu    sync.Mutex
 	given Given
 	then  []func(Given)
@@ -60,7 +63,7 @@ func (o *Openness) Settle(g Given) {
 	close(o.settled)
 	o.mu.Unlock()
 	for _, f := range then {
-		f(g)
+		f(o.unlessPrivate(g))
 	}
 }
 
@@ -68,16 +71,27 @@ func (o *Openness) Settle(g Given) {
 func (o *Openness) now() Given {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.given
+	return o.unlessPrivate(o.given)
 }
+
+// unlessPrivate gives nothing of a private network. Its registry says so before the first byte, and that may be after
+// Settle.
+func (o *Openness) unlessPrivate(g Given) Given {
+	if o.keepsAll() {
+		return ToUnknown
+	}
+	return g
+}
+
+func (o *Openness) keepsAll() bool { return o.isPrivate != nil && o.isPrivate() }
 
 // MayAsk reports whether neighbours are asked for it: also where nobody can tell now, for that
 // gives nothing away but a hash.
-func (o *Openness) MayAsk() bool { return o.now() != ToMembers }
+func (o *Openness) MayAsk() bool { return o.now() != ToMembers && !o.keepsAll() }
 
 // asks reports whether neighbours are asked for a blob.
 func (o *Openness) asks(ctx context.Context, q blobQuestion) bool {
-	if o.mayAsk == nil {
+	if o.mayAsk == nil || o.keepsAll() {
 		return o.MayAsk()
 	}
 	return o.mayAsk(ctx, q)
@@ -111,7 +125,7 @@ func (o *Openness) whenKnown(f func(Given)) {
 	default:
 		o.then = append(o.then, f)
 	}
-	given := o.given
+	given := o.unlessPrivate(o.given)
 	o.mu.Unlock()
 	if known {
 		f(given)

@@ -54,9 +54,16 @@ func (p *Puller) openness(ref upstream.Ref) *Openness {
 	if !ok {
 		return Settled(ToUnknown)
 	}
-	begin := NewOpenness
-	if u.HasLogin(ref) {
-		begin = func() *Openness { return p.behindLogin(ref) }
+	begin := func() *Openness {
+		o := NewOpenness()
+		if u.HasLogin(ref) {
+			o = p.behindLogin(ref)
+		}
+		if c, ok := u.(interface{ IsPrivate(upstream.Ref) bool }); ok {
+			asked := ref
+			o.isPrivate = func() bool { return c.IsPrivate(asked) }
+		}
+		return o
 	}
 	task, leave, err := p.opening.Join(ref.Name(), begin, func(ctx context.Context, t *transfers.Task[*Openness]) error {
 		if !u.HasLogin(ref) {

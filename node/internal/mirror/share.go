@@ -25,6 +25,8 @@ type ShareRequest struct {
 	// Platform is the only platform to share, os/arch[/variant]. "": that of the node's machine.
 	Platform     string `json:"platform,omitempty"`
 	AllPlatforms bool   `json:"all_platforms,omitempty"` // shares all platforms
+	// FromPrivate shares in an open network although a layer is known only from a private one.
+	FromPrivate bool `json:"from_private,omitempty"`
 	logs.Way
 }
 
@@ -93,6 +95,11 @@ func (sharer *Sharer) share(ctx context.Context, ref upstream.Ref, req ShareRequ
 		return Shared{}, fmt.Errorf("fetching %s: %w", ref, problem.SpaceError(err))
 	}
 	if err := image.CheckLayers(ctx, t.img.Root, sharer.Seeding.ReadDocument); err != nil {
+		return Shared{}, err
+	}
+	u, ok := sharer.Pullthrough.Upstream.(openUpstream)
+	isWorldwide := ok && !u.IsInner(ctx, ref) // so its layers are known from there
+	if err := sharer.Seeding.KeepPrivate(ctx, t.img.Root.Digest, req.FromPrivate || isWorldwide); err != nil {
 		return Shared{}, err
 	}
 	return sharer.give(ctx, b, t, req)

@@ -46,7 +46,10 @@ func openMembers(cfg Config, network string) (_ *members, err error) {
 		m.key, err = nobodysKey()
 		return m, err
 	}
-	secret, err := readSecret(cfg.SecretFile)
+	secret := cfg.NetworkSecret
+	if cfg.SecretFile != "" || secret == nil {
+		secret, err = readSecret(cfg.SecretFile)
+	}
 	if err == nil {
 		m.key, err = newSiteKey(secret, m.site, network)
 	}

@@ -57,6 +57,21 @@ var (
 	ErrNoAlias = errors.New("unknown author name")
 	// ErrAliasTaken: a petname that means something else on this node.
 	ErrAliasTaken = errors.New("the name is already taken")
+	// ErrNotMember: a node or a log does not belong to a private network.
+	ErrNotMember = errors.New("not a member")
+	// ErrReadOnlyMember: a member who may only read was about to sign.
+	ErrReadOnlyMember = errors.New("nobody would take in what this node signs")
+	// ErrNotFounder: only the founder's author changes the list of members.
+	ErrNotFounder = errors.New("only the founder can invite and remove")
+	// ErrNoMember and ErrMemberExists are about the name of a member, ErrNoNetwork and ErrNetworkTaken that of a network.
+	ErrNoMember     = errors.New("no such member")
+	ErrMemberExists = errors.New("the member's name is taken")
+	ErrNoNetwork    = errors.New("no such network")
+	ErrNetworkTaken = errors.New("the network's name is taken here")
+	// ErrBadInvitation: a text has no whole invitation.
+	ErrBadInvitation = errors.New("the invitation cannot be read")
+	// ErrFromPrivate: an image has a layer that is known only from a private network.
+	ErrFromPrivate = errors.New("it would leave a private network")
 	// ErrUnproven: a name that an author and its host do not both give.
 	ErrUnproven = errors.New("the name means no author")
 	// ErrChangedHands: its host names another author than before.

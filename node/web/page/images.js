@@ -1,6 +1,6 @@
 // The images that this node has heard of: filters, and a row for each repository.
-import {make, soft, theirs, chips, choose, copier, command} from "./elements.js";
-import {get, look, query, pull} from "./node.js";
+import {make, soft, theirs, chips, choose, copier} from "./elements.js";
+import {get, inThis, look, query, pull} from "./node.js";
 import {ago, bytes, count, named, parts, to} from "./words.js";
 import {badge, signer, stands, warnings} from "./signer.js";
 import {watch} from "./tray.js";
@@ -69,8 +69,8 @@ export async function imagesView(box, words, signal) {
 
 async function nothing(words, signal) {
   if (words || filter.which || filter.platform) return [soft("No image matches. A magnet link works at once: paste it above.")];
-  return (await look(signal)).peers ? [soft("This node has not heard of any image yet. To publish one of yours:"), command("dockchain publish IMAGE")]
-    : [soft("This node is alone, and has not heard of any image yet. It looks for others automatically. To connect to a node that you know:"), command("dockchain peers --connect ADDRESS")];
+  return (await look(signal)).peers ? [soft("This node has not heard of any image yet. To publish one of yours:"), inThis("dockchain publish IMAGE")]
+    : [soft("This node is alone, and has not heard of any image yet. It looks for others automatically. To connect to a node that you know:"), inThis("dockchain peers --connect ADDRESS")];
 }
 
 // folded has a row for each repository of an answer, with its best tag; the others stand beside it.

@@ -8,6 +8,7 @@ import {imageView} from "./image.js";
 import {activityView} from "./activity.js";
 import {storageView} from "./storage.js";
 import {peersView} from "./peers.js";
+import {chooser} from "./networks.js";
 import {alikeView} from "./alike.js";
 
 const views = [["Images", "#/"], ["Activity", "#/activity"], ["Storage", "#/storage"], ["Peers", "#/peers"]], words = at("words");
@@ -57,7 +58,7 @@ const isShort = text => /^bafkrei[a-z2-7]+(…|\.\.\.)/i.test(text);
 
 async function foot() {
   const s = token && await look().catch(() => null);
-  document.querySelector("footer").replaceChildren(...(s && token ? [`Network ${s.network} · version ${s.version} · `, make("button", {type: "button", class: "plain", click: signOut}, "Sign out")] : []));
+  document.querySelector("footer").replaceChildren(...(s && token ? ["Network ", await chooser(), ` · version ${s.version} · `, make("button", {type: "button", class: "plain", click: signOut}, "Sign out")] : []));
 }
 
 // ---- the search field and keys

@@ -9,6 +9,7 @@ class Refusal extends Error {
 }
 
 export let token = sessionStorage.getItem("token");
+export const network = sessionStorage.getItem("network") ?? ""; // "": the first
 export let lost = null; // a timer, while the node does not answer
 export let status = null; // the last one
 const watchers = {back: [], out: []};
@@ -20,7 +21,7 @@ export async function ask(method, path, body, signal) {
   try {
     res = await fetch("/api/v1/" + path, {
       method, signal, cache: "no-store", credentials: "omit", redirect: "error",
-      headers: {Authorization: "Bearer " + token, ...(body && {"Content-Type": "application/json"})},
+      headers: {Authorization: "Bearer " + token, "Dockchain-Network": network, ...(body && {"Content-Type": "application/json"})},
       body: body && JSON.stringify(body),
     });
     text = await res.text();
@@ -35,6 +36,10 @@ export async function ask(method, path, body, signal) {
   if (res.status === 204) return null;
   const stream = res.headers.get("Content-Type")?.startsWith("application/x-ndjson");
   const answer = JSON.parse(stream ? text.trim().split("\n").pop() : text || "{}");
+  if (answer.error?.code === "no_network" && path === "status") { // the node has left it
+    sessionStorage.removeItem("network");
+    location.reload();
+  }
   if (!res.ok || answer.error) throw new Refusal(res.status, answer.error);
   return stream ? answer.result : answer;
 }
@@ -90,4 +95,7 @@ export function registry() {
   return (loopback(host) || any && loopback(location.hostname) ? "localhost" : any ? location.hostname : host) + ":" + port;
 }
 // pull is the command that gets an image, and fetch the one of a node without a registry.
-export const pull = (ref, tool = localStorage.getItem("tool") ?? "docker") => registry() ? tool + " pull " + (tool === "podman" ? "--tls-verify=false " : "") + registry() + "/" + ref : "dockchain fetch " + ref + " --load";
+export const pull = (ref, tool = localStorage.getItem("tool") ?? "docker") => registry() ? tool + " pull " + (tool === "podman" ? "--tls-verify=false " : "") + registry() + "/" + full(ref) : "dockchain fetch " + full(ref) + " --load";
+const full = ref => (status?.private ? status.private.name + "/" : "") + ref;
+// inThis makes a command one of the network that the page shows.
+export const inThis = text => command(network ? text + " --network " + network : text);

@@ -1,7 +1,8 @@
 // The peers: how far away they are, how they are reached, and what they gave.
-import {command, copier, draw, heading, make, sheet, soft, table} from "./elements.js";
-import {get, look} from "./node.js";
+import {copier, draw, heading, make, sheet, soft, table} from "./elements.js";
+import {get, inThis, look} from "./node.js";
 import {bytes, count, duration} from "./words.js";
+import {members} from "./networks.js";
 import {plot} from "./plots.js";
 
 const roads = {tcp: "direct", quic: "direct, by QUIC", relay: "through a relay"}, slowest = 1000, listed = 200;
@@ -15,7 +16,8 @@ export async function peersView(box, _, signal) {
   title.append(make("span", {class: "soft"}, `${connected.length} connected, ${peers.length} known`));
   box.append(connected.length ? sheet(strip(connected), table(["Peer", "Road*", "#Latency", "#Gave today", "Known of it*"], connected.slice(0, listed).map(p => [make("code", {title: p.id}, p.id.slice(0, 4) + "…" + p.id.slice(-6)), road(p), p.latency_ms ? duration(p.latency_ms / 1000) : "", bytes(p.bytes_from ?? 0), make("span", {class: "small soft"}, (p.reasons ?? []).join("; ") || "nothing yet")])),
     connected.length > listed && soft("and " + count(connected.length - listed, "more peer")))
-    : sheet(make("p", {}, "This node is alone. It looks for others automatically. To connect to a node that you know:"), command("dockchain peers --connect ADDRESS")),
+    : sheet(make("p", {}, "This node is alone. It looks for others automatically. To connect to a node that you know:"), inThis("dockchain peers --connect ADDRESS")),
+  await members(signal),
   sheet(heading("Others reach this node at"), addresses.map(a => make("div", {class: "get"}, make("code", {}, a), copier("Copy", a, () => a)))));
 }
 

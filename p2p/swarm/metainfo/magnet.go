@@ -28,7 +28,7 @@ const (
 
 // A Magnet is a magnet link (BEP 9) as this network writes it:
 //
-//	magnet:?xt=urn:btih:<40 hex>&dn=<name>&xl=<bytes>&x.pe=<host:port>&x.dc=<multiaddr>&x.author=<id>&tr=<URL>&ws=<URL>
+//	magnet:?xt=urn:btih:<40 hex>&x.net=<name>&dn=<name>&xl=<bytes>&x.pe=<host:port>&x.dc=<multiaddr>&x.author=<id>&tr=<URL>&ws=<URL>
 //
 // Only xt is required. Parameters that are not listed (so, kt, …) are read over,
 // and so are URLs of another kind than a fetch can use. Beside a version 1 infohash
@@ -40,6 +40,7 @@ type Magnet struct {
 	Peers    []string // x.pe: host:port of BitTorrent clients
 	Addrs    []string // x.dc: multiaddrs of nodes, with /p2p/
 	Author   string   // x.author: id of the author whose release is meant
+	Network  string   // x.net: the private network that has the content
 	Trackers []string // tr: announce URLs, http, https or udp
 	WebSeeds []string // ws: http and https URLs of the content (BEP 19)
 }
@@ -133,6 +134,11 @@ func (p *magnetParser) set(key, value string) error {
 			return badMagnet("two different authors")
 		}
 		p.Author = value
+	case "x.net":
+		if value = strings.ToLower(value); len(value) > 48 || strings.Trim(value, "abcdefghijklmnopqrstuvwxyz0123456789_-") != "" {
+			return badMagnet("x.net %.60q", value)
+		}
+		p.Network = cmp.Or(p.Network, value)
 	case "tr":
 		p.Trackers = addURL(p.Trackers, value, CheckTracker)
 	case "ws":
@@ -246,6 +252,7 @@ func (m Magnet) String() string {
 			b.WriteString("&" + key + "=" + escape(value))
 		}
 	}
+	add("x.net", m.Network)
 	add("dn", m.Name)
 	if m.Size > 0 {
 		add("xl", strconv.FormatInt(m.Size, 10))

@@ -1,0 +1,145 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dockchains/dockchain/node/api"
+)
+
+type inviteOptions struct {
+	req     api.InviteRequest
+	expires time.Duration
+	proposing
+}
+
+func newNetworkInviteCommand(g *global) *cobra.Command {
+	var o inviteOptions
+	cmd := &cobra.Command{
+		Use:   "invite NAME",
+		Short: "Invite somebody to a network that you founded",
+		Long: `Invite somebody, and print the invitation. Send it as you would send a password: whoever has it is
+that member. It is printed only once, and works on any number of machines.
+
+All members know the newcomer's images as NAME/REPO:TAG. With --read-only, the member can fetch and
+give, but not publish; use that for CI runners and clusters. With --expires, the membership ends by
+itself; invite the same name again to go on.
+
+The invitation has up to three addresses of this node. If others reach it by another address, or
+should begin at a node that is always on, name that with --at.`,
+		Example: `  dockchain network invite bob
+  dockchain network invite ci --read-only --expires 90d > ci.invitation
+  dockchain network invite carol --network acme --at hub.acme.example:4747`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o.req.Name, o.req.Way = args[0], o.way()
+			if cmd.Flags().Changed("expires") {
+				o.req.Until = g.ui.now().Add(o.expires)
+			}
+			return runInvite(cmd.Context(), g, o)
+		},
+	}
+	o.addFlag(cmd)
+	f := cmd.Flags()
+	f.BoolVar(&o.req.ReadOnly, "read-only", false, "the member cannot publish")
+	f.Var((*durationValue)(&o.expires), "expires", "`time`: how long the membership lasts, such as 90d (default: until you remove it)")
+	f.StringArrayVar(&o.req.At, "at", nil, "`multiaddr`: member's node to begin at, or HOST:PORT; up to three (default: this node)")
+	return cmd
+}
+
+func runInvite(ctx context.Context, g *global, o inviteOptions) error {
+	return g.withData(ctx, func(c *api.Client) error {
+		network, err := g.founded(ctx, c)
+		var res api.Invited
+		if err == nil {
+			res, err = c.Invite(ctx, network, o.req)
+		}
+		if err != nil {
+			return fmt.Errorf("inviting %s: %w", o.req.Name, err)
+		}
+		if res.Proposal != "" {
+			if err := o.write(res.Appended); err != nil {
+				return err
+			}
+			g.ui.note("The invitation works once the others have signed the proposal: dockchain author sign %s --key FILE", o.file)
+		}
+		if err := g.ui.print(view{value: res, names: []string{res.Invitation}, lines: []string{res.Invitation}, copied: true}); err != nil {
+			return err
+		}
+		g.ui.note("Send this line to %s as you would send a password. It is not shown again. To use it: dockchain network join", res.Name)
+		if res.Addresses == 0 {
+			g.ui.note("It has no address, because this node has not run yet. So it works only on the local network, or with --bootstrap.")
+		}
+		return nil
+	})
+}
+
+// founded is the network that invite and rm are about: the one that was named, or the only one that fits.
+func (g *global) founded(ctx context.Context, c *api.Client) (string, error) {
+	if g.network != "" {
+		return g.network, nil
+	}
+	all, err := c.Networks(ctx)
+	if err != nil {
+		return "", err
+	}
+	all = slices.DeleteFunc(all, func(n api.Network) bool { return !n.Private })
+	if own := slices.DeleteFunc(slices.Clone(all), func(n api.Network) bool { return n.May != "invite" }); len(own) > 0 {
+		all = own
+	}
+	var names []string
+	for _, n := range all {
+		names = append(names, n.Name)
+	}
+	switch len(names) {
+	case 0:
+		return "", &usageError{err: errors.New("this node is in no private network; found one with dockchain network create NAME"), command: "dockchain network"}
+	case 1:
+		return names[0], nil
+	}
+	return "", &usageError{err: fmt.Errorf("this node is in %s; choose one with --network NAME", strings.Join(names, " and ")), command: "dockchain network"}
+}
+
+func newNetworkRemoveCommand(g *global) *cobra.Command {
+	var p proposing
+	cmd := &cobra.Command{
+		Use:     "rm NAME",
+		Aliases: []string{"remove"},
+		Short:   "Remove a member from a network that you founded",
+		Long: `Remove a member. Every node that hears of it cuts that member's connections, and refuses new ones.
+Nobody else has to change anything.
+
+The images that the member released stay, and nothing new of theirs is taken in. What the member
+has fetched, they keep: nobody can take that back.`,
+		Example: `  dockchain network rm bob`,
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			var isAlone bool
+			err := g.say(cmd.Context(), p, "removing "+args[0], func(ctx context.Context, c *api.Client) (api.Said, error) {
+				network, err := g.founded(ctx, c)
+				if err != nil {
+					return api.Said{}, err
+				}
+				s, err := c.In(network).Status(ctx)
+				isAlone = err == nil && s.Peers == 0
+				return c.RemoveMember(ctx, network, api.RemoveMemberRequest{Name: args[0], Way: p.way()})
+			})
+			if err != nil || p.file != "" {
+				return err
+			}
+			g.ui.note("%s keeps what they have fetched. The images that they released stay.", args[0])
+			if isAlone {
+				g.ui.note("No member is connected to this node. The others learn of the removal when it runs and meets one of them.")
+			}
+			return nil
+		},
+	}
+	p.addFlag(cmd)
+	return cmd
+}

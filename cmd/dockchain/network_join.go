@@ -1,0 +1,248 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"os/user"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
+	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/typed"
+)
+
+func newNetworkCreateCommand(g *global) *cobra.Command {
+	var member string
+	cmd := &cobra.Command{
+		Use:   "create NAME",
+		Short: "Found a private network",
+		Long: `Found a private network. This node takes part at once, and only its author can invite and remove
+members. Back it up: without its keys, the list of members can never change again.
+
+In a new data directory, the network is the node's first and only one. Otherwise it is a further
+one, with an author and a port for peers of its own.`,
+		Example: `  dockchain network create acme
+  dockchain network create acme --name alice`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := refuseSecret(cmd, args[0]); err != nil {
+				return err
+			}
+			if member == "" {
+				member = loginName(args[0])
+			}
+			n, err := g.addNetwork(cmd.Context(), api.NetworkRequest{Name: args[0], Member: member})
+			if err != nil {
+				return fmt.Errorf("creating the network %s: %w", args[0], err)
+			}
+			if err := g.ui.print(view{value: n, names: []string{n.Name}, lines: []string{"founded " + n.Name + "; its members know you as " + n.Member}}); err != nil {
+				return err
+			}
+			g.ui.note("Without this node's keys nobody can be invited or removed. To back them up: %s", g.typed("backup --network "+n.Name+" FILE"))
+			g.tellToRun(n)
+			g.ui.note("To let somebody in: %s", g.typed("network invite NAME"))
+			return nil
+		},
+	}
+	cmd.Flags().StringVar(&member, "name", "", "`name`: what members call you (default: your login name)")
+	return cmd
+}
+
+// loginName is "" where the user's name cannot be that of a member.
+func loginName(network string) string {
+	u, err := user.Current()
+	if err != nil {
+		return ""
+	}
+	name := strings.ReplaceAll(strings.ToLower(u.Username), ".", "-")
+	if name == "root" || strings.EqualFold(name, network) || ledger.CheckMemberName(name) != nil {
+		return ""
+	}
+	return name
+}
+
+func newNetworkJoinCommand(g *global) *cobra.Command {
+	var as string
+	cmd := &cobra.Command{
+		Use:   "join [FILE]",
+		Short: "Join a private network by an invitation",
+		Long: `Join a private network. The command reads the invitation from FILE, a pipe, DOCKCHAIN_INVITATION
+or the terminal. Text around it and line breaks in it do no harm. Do not give the line as an
+argument, because other users of this machine can see arguments.
+
+In a new data directory, the network is the node's first and only one. Otherwise it is a further
+one. A new invitation to a network that the node is in replaces the earlier one.`,
+		Example: `  dockchain network join
+  dockchain network join invitation.txt
+  dockchain network join --as acme-lab < invitation.txt`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if err := refuseSecret(cmd, args...); err != nil {
+				return err
+			}
+			return cobra.MaximumNArgs(1)(cmd, args)
+		},
+		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			text, err := g.readInvitation(cmd.InOrStdin(), args)
+			var n api.Joined
+			if err == nil {
+				g.ui.working("asking a member")
+				n, err = g.addNetwork(cmd.Context(), api.NetworkRequest{Name: as, Invitation: text})
+			}
+			if err != nil {
+				return fmt.Errorf("joining a network: %w", err)
+			}
+			return g.tellJoined(n)
+		},
+	}
+	cmd.Flags().StringVar(&as, "as", "", "`name`: the network's name on this machine, if its own is taken")
+	return cmd
+}
+
+func (g *global) tellJoined(n api.Joined) error {
+	if err := g.ui.print(view{value: n, names: []string{n.Name}, lines: []string{"joined " + n.Name + " as " + n.Member}}); err != nil {
+		return err
+	}
+	if !n.Met {
+		g.ui.note("No member has answered yet. A running node keeps trying; to see how it stands: %s", g.typed("network"))
+	} else if len(n.Listens) > 0 && n.State != "member" {
+		g.ui.note("%s", doctor.Membership(n.Network))
+	}
+	g.tellToRun(n)
+	g.ui.note("To see its images: %s", g.typed("search --network "+n.Name))
+	return nil
+}
+
+func (g *global) tellToRun(n api.Joined) {
+	if len(n.Listens) == 0 {
+		g.ui.note("To start the node: %s", g.typed("run"))
+	}
+}
+
+// errSecretShown: an invitation stands on the command line.
+var errSecretShown = errors.New("an invitation is a secret, and other users of this machine can see arguments; give it in a file, a pipe or DOCKCHAIN_INVITATION")
+
+// refuseSecret does not repeat what it refuses.
+func refuseSecret(cmd *cobra.Command, args ...string) error {
+	for _, arg := range args {
+		if node.IsInvitation(arg) {
+			return &usageError{err: errSecretShown, command: cmd.CommandPath()}
+		}
+	}
+	return nil
+}
+
+// maxInvitationText leaves room for a mail in UTF-16.
+const maxInvitationText = 128 << 10
+
+func (g *global) readInvitation(stdin io.Reader, args []string) (string, error) {
+	if len(args) == 1 && args[0] != "-" {
+		return node.ReadInvitation(g.meantPath(args[0]))
+	}
+	if named, _ := g.env("DOCKCHAIN_INVITATION"); named != "" && len(args) == 0 {
+		return node.ReadInvitation(named)
+	}
+	if f, ok := stdin.(*os.File); ok && isTerminal(f) {
+		return askInvitation(f, g.ui.err)
+	}
+	b, err := typed.ReadRaw(stdin, maxInvitationText)
+	if err != nil {
+		return "", fmt.Errorf("%w: %w", api.ErrBadInvitation, err)
+	}
+	return node.InvitationText(b)
+}
+
+// askInvitation reads without echo, until a line has the invitation's end or is empty.
+func askInvitation(tty *os.File, prompt io.Writer) (_ string, err error) {
+	fmt.Fprint(prompt, "Paste the invitation, which is not shown, and press Enter: ")
+	defer fmt.Fprintln(prompt)
+	before, err := term.MakeRaw(int(tty.Fd()))
+	if err != nil {
+		return "", err
+	}
+	defer func() { err = errors.Join(err, term.Restore(int(tty.Fd()), before)) }()
+	const interrupt, end = 3, 4 // Ctrl-C and Ctrl-D
+	var text []byte
+	for in := bufio.NewReader(tty); len(text) < maxInvitationText; {
+		b, err := in.ReadByte()
+		if b == interrupt {
+			return "", context.Canceled
+		}
+		isWhole := strings.Contains(strings.Join(strings.Fields(string(text[max(0, len(text)-64):])), ""), "sum=")
+		if err != nil || b == end || (b == '\r' || b == '\n') && in.Buffered() == 0 && (isWhole || len(text) == 0 || text[len(text)-1] == b) {
+			break
+		}
+		text = append(text, b)
+	}
+	return node.InvitationText(text)
+}
+
+// addNetwork asks the node, or makes a data directory where there is none.
+func (g *global) addNetwork(ctx context.Context, req api.NetworkRequest) (n api.Joined, err error) {
+	if g.homeErr == nil && !g.asksService && node.IsNew(g.home) {
+		if err := g.refuseOthers(); err != nil {
+			return n, err
+		}
+		return node.BeginPrivate(ctx, node.Config{Home: g.home, Version: version()}, req, slog.New(slog.DiscardHandler))
+	}
+	err = g.withData(ctx, func(c *api.Client) error {
+		n, err = c.AddNetwork(ctx, req)
+		return err
+	})
+	return n, err
+}
+
+func newNetworkLeaveCommand(g *global) *cobra.Command {
+	var keep bool
+	var req api.LeaveRequest
+	cmd := &cobra.Command{
+		Use:   "leave NAME",
+		Short: "Leave a private network",
+		Long: `Leave a private network: this node speaks to its members no more. With --keep, the images that it
+has stay, and you can still pull them. With --remove, they go; of a further network, your author's
+keys go too. Without either, the command asks.
+
+Your invitation stays valid until the founder removes you, and you can join with it again.`,
+		Example: `  dockchain network leave acme --keep
+  dockchain network leave acme --remove`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			req.Name = args[0]
+			if !keep && !req.Remove {
+				tty, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
+				if err != nil {
+					return &usageError{err: errors.New("say what becomes of its images: --keep or --remove"), command: cmd.CommandPath()}
+				}
+				defer tty.Close()
+				req.Remove = saysYes(tty, "Also remove the images of "+clean(req.Name)+" from this machine?")
+			}
+			return g.withData(cmd.Context(), func(c *api.Client) error {
+				left, err := c.Leave(cmd.Context(), req)
+				if err != nil {
+					return fmt.Errorf("leaving %s: %w", req.Name, err)
+				}
+				images := "its images stay here"
+				if left.Removed {
+					images = "its images are removed from the node; Docker keeps those that it pulled"
+				}
+				return g.ui.print(view{value: left, names: []string{left.Name}, lines: []string{"left " + left.Name + "; " + images}})
+			})
+		},
+	}
+	f := cmd.Flags()
+	f.BoolVar(&keep, "keep", false, "keep the network's images")
+	f.BoolVar(&req.Remove, "remove", false, "remove the network's images")
+	f.BoolVar(&req.Force, "force", false, "leave although this node founded the network")
+	cmd.MarkFlagsMutuallyExclusive("keep", "remove")
+	return cmd
+}

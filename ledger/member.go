@@ -1,0 +1,133 @@
+package ledger
+
+import (
+	"crypto/ed25519"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+)
+
+// A private network is a list of keys in the log of its founder. Two types of Attest make it, both with the subject
+// [MembersSubject]. Keys and signatures are in base64.
+//
+// MemberPredicate, in the founder's log, lets a key in or puts it out. The first such entry is the founder's own.
+//
+//	{"name":"ci","key":"…","read_only":true,"until":"2027-03-25T00:00:00Z"}
+//	{"name":"bob","key":"…","removed":true,"logs":{"AUTHOR-ID":7}}
+//
+// MembershipPredicate, in a member's log, says whose log it is. The member's key signs the lines "dockchain
+// membership", the founder's id, the author's id and the time.
+//
+//	{"founder":"AUTHOR-ID","key":"…","since":"2026-12-25T10:00:00Z","signature":"…"}
+const (
+	MemberPredicate     = "https://github.com/dockchains/dockchain/member/v1"
+	MembershipPredicate = "https://github.com/dockchains/dockchain/membership/v1"
+)
+
+// MembersSubject is the SHA-256 of "dockchain members".
+const MembersSubject digest.Digest = "sha256:d446c554358d3d55ae7b0329b6e2dcecb8e04b39707e75248eeee7fc9e1076aa"
+
+const (
+	// MaxMemberName bounds the name of a member, in bytes.
+	MaxMemberName = 32
+	// MaxRemovedLogs bounds the logs that one removal lists.
+	MaxRemovedLogs = 256
+)
+
+// Member lets a key into a private network, or puts it out for good.
+type Member struct {
+	Name     string            `json:"name"`
+	Key      ed25519.PublicKey `json:"key"`
+	ReadOnly bool              `json:"read_only,omitempty"` // nobody takes in its logs
+	Until    time.Time         `json:"until,omitzero"`
+	Removed  bool              `json:"removed,omitempty"`
+	// Logs says how many entries of a removed member's authors stay.
+	Logs map[AuthorID]uint64 `json:"logs,omitempty"`
+}
+
+// Attest is the statement that says so in the founder's log.
+func (m Member) Attest(founder AuthorID) (*Attest, error) {
+	errs := []error{
+		checkAuthor("the founder", founder), CheckMemberName(m.Name),
+		want(len(m.Key) == ed25519.PublicKeySize, "the key of a member has %d bytes", ed25519.PublicKeySize),
+		want(m.Removed || len(m.Logs) == 0, "only a removal lists logs"),
+		want(len(m.Logs) <= MaxRemovedLogs, "a removal lists at most %d logs", MaxRemovedLogs),
+	}
+	for author := range m.Logs {
+		errs = append(errs, checkAuthor("an author of the member", author))
+	}
+	m.Until = m.Until.UTC().Truncate(time.Second)
+	return aboutMembers(founder, MemberPredicate, m, errors.Join(errs...))
+}
+
+// MemberIn reads what Member.Attest wrote, and nothing that can be read in another way.
+func MemberIn(e *Entry) (m Member, ok bool) {
+	a, ok := e.Statement.(*Attest)
+	if !ok || a.PredicateType != MemberPredicate || json.Unmarshal(a.Predicate, &m) != nil {
+		return Member{}, false
+	}
+	again, err := m.Attest(e.Author)
+	return m, err == nil && a.Content == nil && again.isSame(a)
+}
+
+// Membership says that an author belongs to the member who has a key.
+type Membership struct {
+	Founder   AuthorID          `json:"founder"`
+	Key       ed25519.PublicKey `json:"key"`
+	Since     time.Time         `json:"since"`
+	Signature []byte            `json:"signature"`
+}
+
+// NewMembership has a member's key sign for an author.
+func NewMembership(founder, author AuthorID, key ed25519.PrivateKey, now time.Time) Membership {
+	m := Membership{Founder: founder, Key: ed25519.PublicKey(key[ed25519.SeedSize:]), Since: now.UTC().Truncate(time.Second)}
+	m.Signature = ed25519.Sign(key, m.signed(author))
+	return m
+}
+
+func (m Membership) signed(author AuthorID) []byte {
+	return fmt.Appendf(nil, "dockchain membership\n%s\n%s\n%s\n", m.Founder, author, m.Since.Format(time.RFC3339))
+}
+
+// Attest is the statement that says so in the author's log.
+func (m Membership) Attest(author AuthorID) (*Attest, error) {
+	m.Since = m.Since.UTC().Truncate(time.Second)
+	signed := len(m.Key) == ed25519.PublicKeySize && ed25519.Verify(m.Key, m.signed(author), m.Signature)
+	err := errors.Join(checkAuthor("the founder", m.Founder), checkAuthor("the author", author), want(signed, "the member's key did not sign for this author"))
+	return aboutMembers(author, MembershipPredicate, m, err)
+}
+
+// MembershipIn reads what Membership.Attest wrote for the entry's author, and verifies its signature.
+func MembershipIn(e *Entry) (m Membership, ok bool) {
+	a, ok := e.Statement.(*Attest)
+	if !ok || a.PredicateType != MembershipPredicate || json.Unmarshal(a.Predicate, &m) != nil {
+		return Membership{}, false
+	}
+	again, err := m.Attest(e.Author)
+	return m, err == nil && a.Content == nil && again.isSame(a)
+}
+
+func aboutMembers(by AuthorID, predicateType string, predicate any, err error) (*Attest, error) {
+	if err != nil {
+		return nil, err
+	}
+	b, err := json.Marshal(predicate)
+	if err != nil {
+		return nil, want(false, "%v", err)
+	}
+	return &Attest{Name: string(by), Subject: MembersSubject, PredicateType: predicateType, Predicate: b}, nil
+}
+
+// CheckMemberName says why a member cannot have a name. It stands where references have their author, so it has no
+// dot, which would make it a registry.
+func CheckMemberName(name string) error {
+	return errors.Join(
+		want(len(name) <= MaxMemberName && isRepo(name) && !strings.ContainsAny(name, "./"),
+			"%q: a name is at most %d lower-case letters and digits, with - or _ between them", clip(name), MaxMemberName),
+		want(name != "me" && name != "localhost", "%q means something else on every node", clip(name)),
+	)
+}

@@ -1,0 +1,210 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/dockchains/dockchain/node/internal/members"
+	"github.com/dockchains/dockchain/node/internal/problem"
+)
+
+// The networks of a node, and the members of private ones.
+type (
+	Network             = members.Network
+	NetworkMember       = members.Member
+	InviteRequest       = members.InviteRequest
+	Invited             = members.Invited
+	RemoveMemberRequest = members.RemoveRequest
+)
+
+// Errors of private networks.
+var (
+	ErrNotMember      = problem.ErrNotMember
+	ErrReadOnlyMember = problem.ErrReadOnlyMember
+	ErrNotFounder     = problem.ErrNotFounder
+	ErrNoMember       = problem.ErrNoMember
+	ErrMemberExists   = problem.ErrMemberExists
+	ErrNetworkTaken   = problem.ErrNetworkTaken
+	ErrNoNetwork      = problem.ErrNoNetwork
+	ErrBadInvitation  = problem.ErrBadInvitation
+	ErrFromPrivate    = problem.ErrFromPrivate
+)
+
+// NetworkRequest asks to join a private network, or without an invitation to found one.
+type NetworkRequest struct {
+	Name       string `json:"name,omitempty"`       // on this machine; default: the one in the invitation
+	Invitation string `json:"invitation,omitempty"` // a text that has the line
+	Member     string `json:"member,omitempty"`     // the founder's own name; default: "founder"
+}
+
+// Joined is a network that was founded or joined.
+type Joined struct {
+	Network
+	Met     bool `json:"met"`               // a member has accepted the invitation
+	Existed bool `json:"existed,omitempty"` // the node was in that network already, and uses this invitation now
+}
+
+// LeaveRequest asks to leave a private network.
+type LeaveRequest struct {
+	Name   string
+	Remove bool // its images too
+	Force  bool // although this node founded it
+}
+
+// Left is a network that the node has left.
+type Left struct {
+	Name    string `json:"name"`
+	Removed bool   `json:"removed"` // its images are gone
+}
+
+// Networks are those that a node takes part in. A [Client] is one.
+type Networks interface {
+	Networks(context.Context) ([]Network, error)
+	AddNetwork(context.Context, NetworkRequest) (Joined, error)
+	Leave(context.Context, LeaveRequest) (Left, error)
+	Members(ctx context.Context, network string) ([]NetworkMember, error)
+	Invite(ctx context.Context, network string, req InviteRequest) (Invited, error)
+	RemoveMember(ctx context.Context, network string, req RemoveMemberRequest) (Said, error)
+}
+
+type networksAnswer struct {
+	Networks []Network `json:"networks"`
+}
+
+type networkMembersAnswer struct {
+	Members []NetworkMember `json:"members"`
+}
+
+// NetworkHeader names the network that a request is for. Without it that is the node's first.
+const NetworkHeader = "Dockchain-Network"
+
+// toNetwork passes a request on to the further network that it names, unless it is about the whole process.
+func (s *server) toNetwork(first http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		route, isAPI := strings.CutPrefix(r.URL.Path, "/api/v1/")
+		route, _, _ = strings.Cut(route, "/")
+		name := members.Meant(r.Header.Get(NetworkHeader))
+		if name == "" || s.Further == nil || !isAPI || route == "networks" || route == "page" || route == "stop" {
+			first.ServeHTTP(w, r)
+			return
+		}
+		switch h, err := s.Further(name); {
+		case err != nil:
+			writeError(w, err)
+		case h == nil:
+			first.ServeHTTP(w, r)
+		default:
+			h.ServeHTTP(w, r)
+		}
+	})
+}
+
+func (s *server) networks(mux *router) {
+	if s.Networks == nil {
+		return
+	}
+	mux.HandleFunc("GET /api/v1/networks", func(w http.ResponseWriter, r *http.Request) {
+		answer(w, r, func(ctx context.Context) (networksAnswer, error) {
+			all, err := s.Networks.Networks(ctx)
+			return networksAnswer{all}, err
+		})
+	})
+	mux.HandleFunc("POST /api/v1/networks", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Networks.AddNetwork) })
+	mux.HandleFunc("DELETE /api/v1/networks/{name}", func(w http.ResponseWriter, r *http.Request) {
+		answer(w, r, func(ctx context.Context) (Left, error) {
+			q := r.URL.Query()
+			return s.Networks.Leave(ctx, LeaveRequest{Name: r.PathValue("name"), Remove: q.Get("remove") == "true", Force: q.Get("force") == "true"})
+		})
+	})
+	mux.HandleFunc("GET /api/v1/networks/{name}/members", func(w http.ResponseWriter, r *http.Request) {
+		answer(w, r, func(ctx context.Context) (networkMembersAnswer, error) {
+			all, err := s.Networks.Members(ctx, r.PathValue("name"))
+			return networkMembersAnswer{orEmpty(all)}, err
+		})
+	})
+	mux.HandleFunc("POST /api/v1/networks/{name}/members", func(w http.ResponseWriter, r *http.Request) {
+		change(w, r, func(ctx context.Context, req InviteRequest) (Invited, error) {
+			return s.Networks.Invite(ctx, r.PathValue("name"), req)
+		})
+	})
+	mux.HandleFunc("DELETE /api/v1/networks/{name}/members/{member}", func(w http.ResponseWriter, r *http.Request) {
+		answer(w, r, func(ctx context.Context) (Said, error) {
+			req := RemoveMemberRequest{Name: r.PathValue("member"), Way: Way{Propose: r.URL.Query().Get("propose") == "true"}}
+			return s.Networks.RemoveMember(ctx, r.PathValue("name"), req)
+		})
+	})
+}
+
+var _ Networks = (*Client)(nil)
+
+// In is a client of the same node for one of its networks; "": the first.
+func (c *Client) In(network string) *Client {
+	in := *c
+	in.network = network
+	return &in
+}
+
+// Networks lists the node's networks, the first one first.
+func (c *Client) Networks(ctx context.Context) ([]Network, error) {
+	var res networksAnswer
+	err := c.call(ctx, http.MethodGet, "networks", nil, &res)
+	return res.Networks, err
+}
+
+// AddNetwork joins or founds a private network.
+func (c *Client) AddNetwork(ctx context.Context, req NetworkRequest) (Joined, error) {
+	var res Joined
+	err := c.call(ctx, http.MethodPost, "networks", req, &res)
+	return res, err
+}
+
+// callNetwork calls networks/NAME and what follows.
+func (c *Client) callNetwork(ctx context.Context, method, name, rest string, body, res any) error {
+	if name = members.Meant(name); strings.Trim(name, ".") == "" || strings.Contains(name, "/") {
+		return members.CheckName(name)
+	}
+	return c.call(ctx, method, "networks/"+url.PathEscape(name)+rest, body, res)
+}
+
+// Leave has the node leave a private network.
+func (c *Client) Leave(ctx context.Context, req LeaveRequest) (Left, error) {
+	q := url.Values{}
+	for name, is := range map[string]bool{"remove": req.Remove, "force": req.Force} {
+		if is {
+			q.Set(name, "true")
+		}
+	}
+	var res Left
+	err := c.callNetwork(ctx, http.MethodDelete, req.Name, "?"+q.Encode(), nil, &res)
+	return res, err
+}
+
+// Members lists all who were invited to a private network.
+func (c *Client) Members(ctx context.Context, network string) ([]NetworkMember, error) {
+	var res networkMembersAnswer
+	err := c.callNetwork(ctx, http.MethodGet, network, "/members", nil, &res)
+	return res.Members, err
+}
+
+// Invite lets somebody into a network that the node founded.
+func (c *Client) Invite(ctx context.Context, network string, req InviteRequest) (Invited, error) {
+	var res Invited
+	err := c.callNetwork(ctx, http.MethodPost, network, "/members", req, &res)
+	return res, err
+}
+
+// RemoveMember puts somebody out of it.
+func (c *Client) RemoveMember(ctx context.Context, network string, req RemoveMemberRequest) (Said, error) {
+	var res Said
+	path, err := namePath(req.Name)
+	if err != nil {
+		return res, err
+	}
+	if req.Propose {
+		path += "?propose=true"
+	}
+	err = c.callNetwork(ctx, http.MethodDelete, network, "/members/"+path, nil, &res)
+	return res, err
+}

@@ -1,0 +1,356 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/dockchains/dockchain/node/internal/members"
+	"github.com/dockchains/dockchain/node/internal/news"
+	"github.com/dockchains/dockchain/node/internal/problem"
+)
+
+// Each network after the first is a node of its own in this process, with its data in networks/NAME. They share no
+// store, so no door of one can give what belongs to another. The first one's registry and API pass on what is theirs.
+
+const (
+	furtherDir = "networks"
+	portFile   = "port"
+	// firstFurtherPort is where the search for a new network's port begins.
+	firstFurtherPort = 4750
+	// maxFurther bounds the networks beside the first.
+	maxFurther = 32
+)
+
+// FurtherHome is the data directory of a further network.
+func FurtherHome(home, name string) string { return filepath.Join(home, furtherDir, name) }
+
+func isFurther(home string) bool {
+	dir := filepath.Dir(filepath.Clean(home))
+	_, err := os.Stat(filepath.Join(filepath.Dir(dir), "network"))
+	return filepath.Base(dir) == furtherDir && err == nil
+}
+
+// furtherNames are those of the further networks in a data directory.
+func furtherNames(home string) ([]string, error) {
+	entries, err := os.ReadDir(filepath.Join(home, furtherDir))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	var names []string
+	for _, e := range entries {
+		if _, err := os.Stat(filepath.Join(FurtherHome(home, e.Name()), invitationFile)); err == nil && members.CheckName(e.Name()) == nil {
+			names = append(names, e.Name())
+		}
+	}
+	return names, err
+}
+
+// further are the networks beside a node's own.
+type further struct {
+	first *Node
+	// changing is held while a network is added, opened or left.
+	changing sync.Mutex
+
+	mu      sync.RWMutex
+	all     map[string]*furtherNode
+	serving context.Context //nolint:containedctx // networks are added while the node runs; nil before
+}
+
+type furtherNode struct {
+	node     *Node // nil: it is not open
+	registry http.Handler
+	err      error // why not
+	stop     func()
+}
+
+// openFurther opens them all for a node that is to run. Offline each is opened when it is asked for.
+func (n *Node) openFurther() error {
+	n.further = &further{first: n, all: map[string]*furtherNode{}}
+	if n.first != nil {
+		return nil
+	}
+	n.onClose(n.further.close)
+	names, err := furtherNames(n.cfg.Home)
+	for _, name := range names {
+		n.further.all[name] = &furtherNode{}
+		if n.host != nil {
+			if _, err := n.further.open(name); err != nil {
+				n.log.Error("cannot open a network; the others go on", "network", name, "err", err)
+			}
+		}
+	}
+	return err
+}
+
+func (f *further) names() []string {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	return slices.Sorted(maps.Keys(f.all))
+}
+
+func (f *further) find(name string) *furtherNode {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	return f.all[name]
+}
+
+// node finds a network by its name here, the first one too.
+func (f *further) node(name string) (*Node, error) {
+	if name == f.first.prefix() || f.first.private == nil && name == f.first.cfg.Network {
+		return f.first, nil
+	}
+	if known := f.find(name); known != nil && known.node != nil {
+		return known.node, nil
+	}
+	f.changing.Lock()
+	defer f.changing.Unlock()
+	return f.nodeLocked(name)
+}
+
+// nodeLocked opens a further network, unless it is open. The caller holds changing.
+func (f *further) nodeLocked(name string) (*Node, error) {
+	switch known := f.find(name); {
+	case known != nil && known.node != nil:
+		return known.node, nil
+	case known == nil:
+		if names, _ := furtherNames(f.first.cfg.Home); !slices.Contains(names, name) { // else it was restored meanwhile
+			return nil, fmt.Errorf("%w: this node does not take part in %.64q", problem.ErrNoNetwork, name)
+		}
+	}
+	return f.open(name)
+}
+
+func (f *further) open(name string) (*Node, error) {
+	cfg, err := f.config(name)
+	var n *Node
+	if err == nil {
+		n, err = open(cfg, f.first.log.With("network", name), f.first.host != nil, f.first)
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if err != nil {
+		f.all[name] = &furtherNode{err: fmt.Errorf("opening the network %s: %w", name, err)}
+		return nil, f.all[name].err
+	}
+	f.all[name] = &furtherNode{node: n, registry: n.registry.Handler()}
+	f.start(name)
+	return n, nil
+}
+
+// config is the first network's, without listeners, and without what names its peers or tells others.
+func (f *further) config(name string) (c Config, err error) {
+	c = f.first.cfg
+	c.Home, c.Network, c.Invitation = FurtherHome(c.Home, name), "", ""
+	c.Registry, c.Mirror, c.API, c.GroupSocket, c.Metrics, c.Events, c.BitTorrent = "", "", "", "", "", "", ""
+	c.EventsCert, c.EventsKey, c.EventsTokenFile = "", "", ""
+	c.Serve, c.Announce, c.Bootstrap, c.Trackers, c.WebSeeds = nil, nil, nil, nil, nil
+	c.MainlineDHT, c.LocalDiscovery, c.MainlineListen = false, false, ""
+	c.WatchDocker, c.JournalEndpoints, c.JournalCopy, c.JournalCopiesOf, c.Notify = false, nil, nil, nil, NotifyConfig{}
+	c.Policy, c.RequireWitnesses, c.WitnessMaxAge = "", false, 0
+	c.Site.SecretFile, c.News.Endpoints = "", nil
+	if c.News.From == news.FromAll {
+		c.News.From = news.FromLocal
+	}
+	if f.first.host != nil {
+		c.Peer, err = furtherPeer(c.Home, c.Peer, f.takenPorts())
+	}
+	return c, err
+}
+
+// takenPorts are those of the other networks, which may not listen yet.
+func (f *further) takenPorts() (ports []int) {
+	names, _ := furtherNames(f.first.cfg.Home) // at worst a port is tried in vain
+	for _, name := range names {
+		if port, err := readPort(FurtherHome(f.first.cfg.Home, name)); err == nil {
+			ports = append(ports, port)
+		}
+	}
+	return ports
+}
+
+func readPort(home string) (int, error) {
+	b, err := os.ReadFile(filepath.Join(home, portFile))
+	if err != nil {
+		return 0, err
+	}
+	port, err := strconv.ParseUint(strings.TrimSpace(string(b)), 10, 16)
+	if err != nil {
+		return 0, fmt.Errorf("%s does not hold a port: %w", filepath.Join(home, portFile), err)
+	}
+	return int(port), nil
+}
+
+// furtherPeer are the first network's listeners with another port. That stays, because invitations name it.
+func furtherPeer(home string, first []string, taken []int) ([]string, error) {
+	port, err := readPort(home)
+	if errors.Is(err, fs.ErrNotExist) {
+		anyPort := slices.ContainsFunc(first, func(addr string) bool { return withPort(addr, 0) == addr })
+		if port, err = freePort(anyPort, taken); err == nil {
+			err = writeFileSynced(filepath.Join(home, portFile), fmt.Appendln(nil, port))
+		}
+	}
+	peer := make([]string, 0, len(first))
+	for _, addr := range first {
+		if addr = withPort(addr, port); !slices.Contains(peer, addr) {
+			peer = append(peer, addr)
+		}
+	}
+	return peer, err
+}
+
+func withPort(multiaddr string, port int) string {
+	parts := strings.Split(multiaddr, "/")
+	for i := 1; i < len(parts); i++ {
+		if parts[i-1] == "tcp" || parts[i-1] == "udp" {
+			parts[i] = strconv.Itoa(port)
+		}
+	}
+	return strings.Join(parts, "/")
+}
+
+// freePort finds one that is free for TCP and UDP.
+func freePort(anyPort bool, taken []int) (port int, err error) {
+	for next := firstFurtherPort; next < firstFurtherPort+4*maxFurther; next++ {
+		if port = next; anyPort {
+			port = 0
+		}
+		if port, err = tryPort(port); err == nil && !slices.Contains(taken, port) {
+			return port, nil
+		}
+	}
+	return 0, fmt.Errorf("finding a free port: %w", err)
+}
+
+func tryPort(port int) (int, error) {
+	tcp, err := net.ListenTCP("tcp", &net.TCPAddr{Port: port})
+	if err != nil {
+		return 0, err
+	}
+	defer tcp.Close()
+	port = tcp.Addr().(*net.TCPAddr).Port
+	udp, err := net.ListenUDP("udp", &net.UDPAddr{Port: port})
+	if err != nil {
+		return 0, err
+	}
+	return port, udp.Close()
+}
+
+// run serves them until ctx ends.
+func (f *further) run(ctx context.Context) {
+	f.mu.Lock()
+	f.serving = ctx
+	for name := range f.all {
+		f.start(name)
+	}
+	f.mu.Unlock()
+	<-ctx.Done()
+	for _, name := range f.names() {
+		if known := f.find(name); known != nil && known.stop != nil {
+			known.stop()
+		}
+	}
+}
+
+func (f *further) isServing() bool {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	return f.serving != nil
+}
+
+// start runs an open network, if the first one runs. The caller holds mu.
+func (f *further) start(name string) {
+	known := *f.all[name]
+	if f.serving == nil || known.node == nil || known.stop != nil {
+		return
+	}
+	ctx, cancel := context.WithCancel(f.serving)
+	ended := make(chan struct{})
+	known.stop = func() { cancel(); <-ended }
+	f.all[name] = &known
+	go func() {
+		defer close(ended)
+		if err := known.node.Run(ctx); ctx.Err() == nil {
+			f.first.log.Error("a network has stopped; the others go on", "network", name, "err", err)
+		}
+	}()
+}
+
+// shut stops and closes one. Its name stays taken.
+func (f *further) shut(name string) error {
+	f.mu.Lock()
+	known := f.all[name]
+	f.all[name] = &furtherNode{}
+	f.mu.Unlock()
+	if known == nil || known.node == nil {
+		return nil
+	}
+	if known.stop != nil {
+		known.stop()
+	}
+	return known.node.Close()
+}
+
+func (f *further) forget(name string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	delete(f.all, name)
+}
+
+func (f *further) close() error {
+	f.changing.Lock()
+	defer f.changing.Unlock()
+	var errs []error
+	for _, name := range f.names() {
+		errs = append(errs, f.shut(name))
+	}
+	return errors.Join(errs...)
+}
+
+// handler is the API of a network; nil: it is the first.
+func (f *further) handler(name string) (http.Handler, error) {
+	n, err := f.node(name)
+	if err != nil || n == f.first {
+		return nil, err
+	}
+	return n.handler, nil
+}
+
+// registry is that of the further network whose name a repository begins with; nil: there is none. The names of one that
+// does not open are refused: the first network must not take what is pushed under them.
+func (f *further) registry(name string) (http.Handler, error) {
+	known := f.find(name)
+	if known == nil {
+		return nil, nil
+	}
+	if known.node == nil {
+		if _, err := f.node(name); err != nil {
+			return nil, err
+		}
+		return f.registry(name)
+	}
+	return known.registry, nil
+}
+
+// strangers counts the connections that all networks refused.
+func (f *further) strangers() uint64 {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	count := f.first.host.Stats().StrangersRefused
+	for _, known := range f.all {
+		if known.node != nil {
+			count += known.node.host.Stats().StrangersRefused
+		}
+	}
+	return count
+}

@@ -1,0 +1,211 @@
+package members
+
+import (
+	"crypto/ed25519"
+	"crypto/hkdf"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base32"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/multiformats/go-multiaddr"
+
+	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/problem"
+)
+
+const (
+	// Scheme begins every invitation.
+	Scheme = "dockchain:"
+	// MaxText bounds the text that an invitation is looked for in, such as a whole mail.
+	MaxText = 64 << 10
+	// MaxName bounds the name of a network, so that its protocols' names have room for what comes of the secret.
+	MaxName = 24
+	// MaxAddresses bounds the addresses in an invitation.
+	MaxAddresses = 3
+
+	secretSize = 32
+)
+
+// Invitation is all that a node needs to join. It is one line:
+//
+//	dockchain:NETWORK?member=NAME[&until=SECONDS][&at=MULTIADDR]…&founder=AUTHOR-ID&secret=BASE32&key=BASE32&sum=HEX
+//
+// The sum is the first four bytes of the SHA-256 of all before "&sum=". Only the founder's log says what the key may do:
+// member and until are for messages.
+type Invitation struct {
+	Network string
+	Member  string
+	Until   time.Time
+	At      []string
+	Founder ledger.AuthorID
+	secret  []byte
+	key     ed25519.PrivateKey
+}
+
+// Format keeps secret and key out of every log and message.
+func (i Invitation) Format(f fmt.State, _ rune) {
+	_, _ = io.WriteString(f, "the invitation of "+i.Member+" to "+i.Network)
+}
+
+// Found makes the secret of a new network, and the founder's own invitation. The founder is set later.
+func Found(network, member string) (Invitation, error) {
+	if err := CheckName(network); err != nil {
+		return Invitation{}, err
+	}
+	i := Invitation{Network: network, secret: make([]byte, secretSize)}
+	_, _ = rand.Read(i.secret) // it cannot fail
+	return i.forAnother(member, time.Time{})
+}
+
+// forAnother is an invitation to the same network with a new key.
+func (i Invitation) forAnother(member string, until time.Time) (_ Invitation, err error) {
+	if err := ledger.CheckMemberName(member); err != nil {
+		return Invitation{}, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+	}
+	if member == i.Network {
+		return Invitation{}, fmt.Errorf("%w: a member cannot have the name of the network", problem.ErrBadRequest)
+	}
+	i.Member, i.Until, i.At = member, until.UTC().Truncate(time.Second), nil
+	_, i.key, err = ed25519.GenerateKey(nil)
+	return i, err
+}
+
+// CheckName says why a network cannot have a name.
+func CheckName(name string) error {
+	switch {
+	case name == "public" || name == "me" || name == "localhost":
+		return fmt.Errorf("%w: a private network cannot be called %s", problem.ErrBadRequest, name)
+	case len(name) > MaxName || ledger.CheckMemberName(name) != nil || ledger.CheckNetwork(name) != nil:
+		return fmt.Errorf("%w: a network's name is at most %d lower-case letters and digits, with - or _ between them, and no dot", problem.ErrBadRequest, MaxName)
+	}
+	return nil
+}
+
+func (i Invitation) public() ed25519.PublicKey { return ed25519.PublicKey(i.key[ed25519.SeedSize:]) }
+
+// IsSameNetwork reports whether two invitations lead to one network.
+func (i Invitation) IsSameNetwork(other Invitation) bool {
+	return i.Founder == other.Founder && i.WireName() == other.WireName()
+}
+
+// IsSameKey reports whether two invitations are for one member.
+func (i Invitation) IsSameKey(other Invitation) bool { return i.key.Equal(other.key) }
+
+// WireName is the network's name in protocols, multicast DNS and BitTorrent's DHT. Nobody can guess it.
+func (i Invitation) WireName() string {
+	return i.Network + "-" + hex.EncodeToString(i.derive("network", 10))
+}
+
+// SiteSecret is the secret of sites in this network.
+func (i Invitation) SiteSecret() []byte { return i.derive("site", secretSize) }
+
+func (i Invitation) derive(purpose string, size int) []byte {
+	b, _ := hkdf.Key(sha256.New, i.secret, nil, "dockchain members "+purpose, size) // only a size of thousands fails
+	return b
+}
+
+func letters() *base32.Encoding {
+	return base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
+}
+
+// Line is the invitation with its secrets.
+func (i Invitation) Line() string {
+	line := Scheme + i.Network + "?member=" + i.Member
+	if !i.Until.IsZero() {
+		line += fmt.Sprint("&until=", i.Until.Unix())
+	}
+	for _, addr := range i.At {
+		line += "&at=" + addr
+	}
+	line += "&founder=" + string(i.Founder) + "&secret=" + letters().EncodeToString(i.secret) + "&key=" + letters().EncodeToString(i.key.Seed())
+	return line + "&sum=" + sumOf(line)
+}
+
+func sumOf(line string) string {
+	sum := sha256.Sum256([]byte(line))
+	return hex.EncodeToString(sum[:4])
+}
+
+var (
+	beginning = grammar.Lazy(`(?i:dockchain):[a-z0-9_-]+\?member=`)
+	ending    = grammar.Lazy(`&sum=[0-9a-f]{8}`)
+)
+
+func badInvitation(why string) error { return fmt.Errorf("%w: %s", problem.ErrBadInvitation, why) }
+
+// Parse finds the invitation in a text, whatever a mail or a chat has done to its lines. No error quotes the text.
+func Parse(text string) (Invitation, error) {
+	if len(text) > MaxText {
+		return Invitation{}, badInvitation("the text is longer than 64 KiB")
+	}
+	text = strings.Map(func(r rune) rune {
+		if unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) || strings.ContainsRune(`>|\`, r) {
+			return -1
+		}
+		return r
+	}, text)
+	text = strings.NewReplacer("&amp;amp;", "&", "&amp;", "&", "&#38;", "&").Replace(text)
+	var line string
+	starts := beginning().FindAllStringIndex(text, -1)
+	for _, at := range starts {
+		rest := Scheme + text[at[0]+len(Scheme):]
+		end := ending().FindStringIndex(rest)
+		if end == nil {
+			return Invitation{}, badInvitation("its end is missing; copy the whole line, and put it in quotes in a shell")
+		}
+		if line != "" && line != rest[:end[1]] {
+			return Invitation{}, badInvitation("the text has several invitations; give only one")
+		}
+		line = rest[:end[1]]
+	}
+	if line == "" {
+		return Invitation{}, badInvitation("there is no line that begins with " + Scheme + "NETWORK?member=")
+	}
+	body, sum, _ := strings.Cut(line, "&sum=")
+	if sumOf(body) != sum {
+		return Invitation{}, badInvitation("a part is missing or was changed; copy the whole line again")
+	}
+	return read(body)
+}
+
+// read leaves out fields that it does not know.
+func read(body string) (i Invitation, err error) {
+	var fields string
+	var seed []byte
+	i.Network, fields, _ = strings.Cut(strings.TrimPrefix(body, Scheme), "?")
+	for field := range strings.SplitSeq(fields, "&") {
+		switch name, value, _ := strings.Cut(field, "="); name {
+		case "member":
+			i.Member = value
+		case "until":
+			var seconds int64
+			_, err = fmt.Sscan(value, &seconds)
+			i.Until = time.Unix(seconds, 0).UTC()
+		case "at":
+			_, err = multiaddr.NewMultiaddr(value)
+			i.At = append(i.At, value)
+		case "founder":
+			i.Founder, err = ledger.ParseAuthorID(value)
+		case "secret":
+			i.secret, err = letters().DecodeString(value)
+		case "key":
+			seed, err = letters().DecodeString(value)
+		}
+		if err != nil {
+			break
+		}
+	}
+	if err != nil || CheckName(i.Network) != nil || ledger.CheckMemberName(i.Member) != nil || i.Founder == "" ||
+		len(i.secret) != secretSize || len(seed) != ed25519.SeedSize || len(i.At) > MaxAddresses {
+		return Invitation{}, badInvitation("this version of dockchain did not write it")
+	}
+	i.key = ed25519.NewKeyFromSeed(seed)
+	return i, nil
+}

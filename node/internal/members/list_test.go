@@ -1,0 +1,152 @@
+package members
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/domains"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/roomtest"
+)
+
+// A bench is a node that gets logs which no honest node would send.
+type bench struct {
+	*Members
+	t       *testing.T
+	here    *domains.Domains
+	founder *roomtest.Author
+}
+
+func newBench(t *testing.T) *bench {
+	t.Helper()
+	b := &bench{t: t, here: roomtest.Domains(t), founder: roomtest.NewAuthor(t)}
+	i := sample(t)
+	i.Founder = b.founder.ID
+	var err error
+	if b.Members, err = Open(Config{Invitation: i, Me: b.here.Me.ID, Store: b.here.Store, Ledger: b.here.Ledger, Now: time.Now}, roomtest.Quiet); err != nil {
+		t.Fatal(err)
+	}
+	return b
+}
+
+func (b *bench) says(by *roomtest.Author, st *ledger.Attest, err error) *ledger.Proved {
+	b.t.Helper()
+	var p *ledger.Proved
+	if err == nil {
+		p, err = by.Ledger.Append(b.t.Context(), by.ID, []ledger.Key{by.Key}, st)
+	}
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	return p
+}
+
+// invite signs an entry of the founder, which this node has not heard of yet.
+func (b *bench) invite(name string, readOnly bool) (Invitation, *ledger.Proved) {
+	b.t.Helper()
+	i, err := b.Invitation().forAnother(name, time.Time{})
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	st, err := ledger.Member{Name: name, Key: i.public(), ReadOnly: readOnly}.Attest(b.founder.ID)
+	return i, b.says(b.founder, st, err)
+}
+
+func (b *bench) leaves(a *roomtest.Author) [][]byte {
+	b.t.Helper()
+	head, err := a.Ledger.Head(a.ID)
+	var all [][]byte
+	if err == nil {
+		all, err = a.Ledger.Leaves(a.ID, 0, head.Size)
+	}
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	return all
+}
+
+func (b *bench) hear(a *roomtest.Author) {
+	b.t.Helper()
+	roomtest.Keep(b.t, b.here.Ledger, a)
+	err := b.here.Ledger.EntriesOf(b.t.Context(), a.ID, 0, func(e *ledger.Entry) error { return b.here.Store.NoteAbout(e) })
+	if _, rerr := b.reread(); err != nil || rerr != nil {
+		b.t.Fatal(err, rerr)
+	}
+}
+
+func (b *bench) authorOf(i Invitation) *roomtest.Author {
+	b.t.Helper()
+	a := roomtest.NewAuthor(b.t)
+	st, err := ledger.NewMembership(i.Founder, a.ID, i.key, time.Now()).Attest(a.ID)
+	b.says(a, st, err)
+	a.Release(b.t, "1", strings.Repeat("a", 40))
+	return a
+}
+
+func TestWhoseLogsAreTakenIn(t *testing.T) {
+	t.Parallel()
+	b := newBench(t)
+	b.invite("alice", false)
+	forBob, _ := b.invite("bob", false)
+	forCI, _ := b.invite("ci", true)
+	b.hear(b.founder)
+	bob, unlisted := b.authorOf(forBob), sample(t)
+	unlisted.Founder = b.founder.ID
+	want := func(a *roomtest.Author, leaves [][]byte, refusal string) {
+		t.Helper()
+		if err := b.MayTake(a.ID, 0, leaves); refusal == "" && err != nil || refusal != "" && (!errors.Is(err, problem.ErrNotMember) || !strings.Contains(err.Error(), refusal)) {
+			t.Errorf("%v, want %q", err, refusal)
+		}
+	}
+	want(bob, b.leaves(bob), "")
+	for a, refusal := range map[*roomtest.Author]string{b.authorOf(forCI): "ci may only read", b.authorOf(unlisted): "no member", roomtest.NewAuthor(t): "no member"} {
+		want(a, b.leaves(a), refusal)
+		want(a, append(b.leaves(a)[:1], b.leaves(bob)[1]), refusal)
+	}
+
+	st, err := ledger.Member{Name: "bob", Key: forBob.public(), Removed: true, Logs: map[ledger.AuthorID]uint64{bob.ID: 3}}.Attest(b.founder.ID)
+	b.says(b.founder, st, err)
+	b.hear(b.founder)
+	want(bob, b.leaves(bob), "")
+	bob.Release(t, "2", strings.Repeat("b", 40))
+	want(bob, b.leaves(bob), "bob was removed")
+	again := b.authorOf(forBob)
+	want(again, b.leaves(again), "bob was removed")
+}
+
+func TestWhoseConnectionsAreTaken(t *testing.T) {
+	t.Parallel()
+	b := newBench(t)
+	anybody := sample(t).public()
+	if err := b.Admit(anybody, nil); err != nil {
+		t.Errorf("without a list the secret is enough: %v", err)
+	}
+	b.invite("alice", false)
+	b.hear(b.founder)
+	carol, proved := b.invite("carol", false)
+	eve := roomtest.NewAuthor(t)
+	st, err := ledger.Member{Name: "eve", Key: anybody}.Attest(eve.ID)
+	b.says(eve, st, err)
+	forged := b.says(eve, st, err)
+	if err := b.Admit(carol.public(), proved.Encode()); err != nil {
+		t.Errorf("carol shows her entry: %v", err)
+	}
+	for name, err := range map[string]error{
+		"carol without her entry": b.Admit(carol.public(), nil),
+		"carol's entry":           b.Admit(anybody, proved.Encode()),
+		"an entry of another log": b.Admit(anybody, forged.Encode()),
+	} {
+		if !errors.Is(err, errUnlisted) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+	st, err = ledger.Member{Name: "carol", Key: carol.public(), Removed: true}.Attest(b.founder.ID)
+	b.says(b.founder, st, err)
+	b.hear(b.founder)
+	if err := b.Admit(carol.public(), proved.Encode()); err == nil || !isFinal(err.Error()) {
+		t.Errorf("carol shows her entry after her removal: %v", err)
+	}
+}

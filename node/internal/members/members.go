@@ -1,0 +1,180 @@
+// Package members says who belongs to a private network. The list is in the founder's log (ledger.Member), and each
+// other log says whose it is (ledger.Membership). Package p2p asks whose connections to take, and package logs whose
+// entries.
+//
+// One record is in the bucket store.Storage:
+//
+//	members-seen -> {"KEY, base64":{"nodes":["PEER-ID",…],"seen":"TIME"},…}: whom this node was connected to
+package members
+
+import (
+	"context"
+	"crypto/ed25519"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+// Config is what the list stands on.
+type Config struct {
+	Invitation Invitation
+	Me         ledger.AuthorID // this node's author
+	Called     string          // the network's name on this machine
+	Left       bool            // this node has left, and keeps its images
+	Store      *store.Store
+	Ledger     *ledger.Ledger
+	Now        func() time.Time
+}
+
+// Host is the node's place in the network.
+type Host interface {
+	MemberKeys() map[peer.ID]ed25519.PublicKey
+	MembersChanged()
+}
+
+// Members is one private network as one node knows it. It implements p2p.Members and logs.MemberList.
+type Members struct {
+	cfg  Config
+	log  *slog.Logger
+	room *logs.Room
+	host Host // nil offline
+	// addresses are those that an invitation names.
+	addresses func() []string
+
+	invitation atomic.Pointer[Invitation]
+	left       atomic.Bool
+	list       atomic.Pointer[list]
+	shown      atomic.Pointer[[]byte]
+	reading    sync.Mutex // one reading of the list at a time, so that the newest stays
+
+	mu      sync.Mutex
+	changed chan struct{}               // closed and made anew when the list or refusal is another
+	refusal string                      // the latest answer of a member
+	offered map[ledger.AuthorID][]keyID // memberships in logs that are on their way here
+	seen    map[string]sighting
+}
+
+// Open reads the list, so that peers can be judged from the first connection on.
+func Open(cfg Config, log *slog.Logger) (*Members, error) {
+	m := &Members{cfg: cfg, log: log.With("component", "members"), changed: make(chan struct{}), offered: map[ledger.AuthorID][]keyID{}}
+	m.invitation.Store(&cfg.Invitation)
+	m.left.Store(cfg.Left)
+	if _, err := m.reread(); err != nil {
+		return nil, err
+	}
+	return m, m.loadSeen()
+}
+
+// Use has the logs heed the list. It is called before the node runs.
+func (m *Members) Use(r *logs.Room, host Host, addresses func() []string) error {
+	m.room, m.host, m.addresses = r, host, addresses
+	r.Catalog.UseMembers(m)
+	_, err := m.reread() // the index may have caught up meanwhile
+	r.Logsync.MembersChanged()
+	return err
+}
+
+// Invitation is the one that this node joined by.
+func (m *Members) Invitation() Invitation { return *m.invitation.Load() }
+
+// Renew has this node go on with another invitation to the same network.
+func (m *Members) Renew(i Invitation) error {
+	m.invitation.Store(&i)
+	m.left.Store(false)
+	m.Heard("")
+	_, err := m.reread()
+	return err
+}
+
+// Leave ends all connections, and takes no new ones.
+func (m *Members) Leave() {
+	m.left.Store(true)
+	if m.host != nil {
+		m.host.MembersChanged()
+	}
+}
+
+// reread reports whether the list is another than before.
+func (m *Members) reread() (changed bool, err error) {
+	m.reading.Lock()
+	defer m.reading.Unlock()
+	i := m.Invitation()
+	now, err := readList(m.cfg.Store, m.cfg.Ledger, i.Founder)
+	if err != nil {
+		return false, err
+	}
+	var shown []byte
+	if own := now.member(i.public()); own != nil {
+		p, err := m.cfg.Ledger.Prove(context.Background(), i.Founder, own.entry)
+		if err != nil {
+			return false, err
+		}
+		shown = p.Encode()
+	}
+	m.shown.Store(&shown)
+	before := m.list.Swap(now)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.tell()
+	return before == nil || !before.isSame(now), nil
+}
+
+// tell wakes those who wait for news. The caller holds mu.
+func (m *Members) tell() {
+	close(m.changed)
+	m.changed = make(chan struct{})
+}
+
+// NoteEntries implements logs.MemberList.
+func (m *Members) NoteEntries(entries []*ledger.Entry) {
+	founder := m.Invitation().Founder
+	matters := func(e *ledger.Entry) bool {
+		switch s := e.Statement.(type) {
+		case *ledger.Attest:
+			return s.Subject == ledger.MembersSubject
+		case *ledger.Recover, *ledger.Revoke:
+			return e.Author == founder
+		}
+		return false
+	}
+	if !slices.ContainsFunc(entries, matters) {
+		return
+	}
+	changed, err := m.reread()
+	if err != nil {
+		m.log.Error("cannot read the list of members; the earlier one stays in use", "err", err)
+	}
+	if !changed {
+		return
+	}
+	if m.host != nil {
+		m.host.MembersChanged()
+	}
+	m.room.Logsync.MembersChanged()
+}
+
+// AuthorOf implements logs.MemberList.
+func (m *Members) AuthorOf(name string) ledger.AuthorID { return m.list.Load().authors[name] }
+
+// Names implements logs.MemberList.
+func (m *Members) Names() map[ledger.AuthorID]string { return m.list.Load().names }
+
+// Prefix implements logs.MemberList.
+func (m *Members) Prefix() string { return m.cfg.Called }
+
+// IsIn implements logs.MemberList.
+func (m *Members) IsIn(author ledger.AuthorID) bool {
+	l := m.list.Load()
+	return author == m.Invitation().Founder || slices.ContainsFunc(l.keysOf[author], func(key keyID) bool {
+		listed := l.byKey[key]
+		return listed != nil && !listed.Removed && !listed.ReadOnly
+	})
+}

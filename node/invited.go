@@ -1,0 +1,136 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/internal/members"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/typed"
+)
+
+// IsNew reports whether a data directory belongs to no network yet.
+func IsNew(home string) bool {
+	for _, name := range []string{"network", invitationFile, "db", restoringDir} {
+		if _, err := os.Stat(filepath.Join(home, name)); !errors.Is(err, fs.ErrNotExist) {
+			return false
+		}
+	}
+	return true
+}
+
+// IsInvitation tells the line itself, or a part of it that has secrets, from the name of a file.
+func IsInvitation(s string) bool {
+	return strings.HasPrefix(strings.ToLower(strings.TrimLeft(s, " \t\r\n\"'<`")), members.Scheme) || strings.Contains(s, "?member=") || strings.Contains(s, "secret=")
+}
+
+// ReadInvitation gives the text of a file, or the line itself.
+func ReadInvitation(fileOrLine string) (string, error) {
+	if IsInvitation(fileOrLine) {
+		return fileOrLine, nil
+	}
+	f, err := os.Open(fileOrLine)
+	if err != nil {
+		return "", fmt.Errorf("reading the invitation: %w", err)
+	}
+	defer f.Close()
+	b, err := typed.ReadRaw(f, 2*members.MaxText)
+	if err != nil {
+		return "", fmt.Errorf("%w: %w", problem.ErrBadInvitation, err)
+	}
+	return InvitationText(b)
+}
+
+// InvitationText decodes what an editor saved, or a shell piped.
+func InvitationText(b []byte) (string, error) {
+	text, err := typed.Document(b)
+	if err != nil {
+		text = strings.ToValidUTF8(string(b), " ") // the line itself is ASCII
+	}
+	if strings.TrimSpace(text) == "" {
+		return "", fmt.Errorf("%w: it is empty", problem.ErrBadInvitation)
+	}
+	return text, nil
+}
+
+// BeginPrivate makes a private network the first one of a new data directory: it founds it, or joins by an invitation.
+// Of cfg it uses Home, Version, Bootstrap and Now. After a refusal nothing is written.
+func BeginPrivate(ctx context.Context, cfg Config, req api.NetworkRequest, log *slog.Logger) (out api.Joined, err error) {
+	if out.Met, err = writeFirst(ctx, cfg, req); err != nil {
+		return out, err
+	}
+	out.Network, err = begin(ctx, Config{Home: cfg.Home, Version: cfg.Version, Now: cfg.Now}, log)
+	return out, err
+}
+
+func writeFirst(ctx context.Context, cfg Config, req api.NetworkRequest) (met bool, err error) {
+	if !IsNew(cfg.Home) {
+		return false, fmt.Errorf("%w: %s", ErrHasData, cfg.Home)
+	}
+	i, called, err := invitationOf(req)
+	if err != nil {
+		return false, err
+	}
+	now := time.Now
+	if cfg.Now != nil {
+		now = cfg.Now
+	}
+	if i.Founder != unfounded() {
+		if met, err = members.Try(ctx, i, cfg.Bootstrap, now()); err != nil {
+			return met, err
+		}
+	}
+	return met, writePrivate(cfg.Home, i, called)
+}
+
+// invited reads Config.Invitation. In a new data directory it becomes the first network; else it is returned, for
+// joinInvited.
+func invited(ctx context.Context, cfg Config, log *slog.Logger) (string, error) {
+	if cfg.Invitation == "" {
+		return "", nil
+	}
+	text, err := ReadInvitation(cfg.Invitation)
+	if err != nil {
+		return "", err
+	}
+	i, err := members.Parse(text)
+	if err != nil || !IsNew(cfg.Home) || cfg.Network != "" && cfg.Network != i.Network {
+		return text, err
+	}
+	if err := cfg.checkDoors(); err != nil {
+		return "", err
+	}
+	met, err := writeFirst(ctx, cfg, api.NetworkRequest{Invitation: text})
+	if err == nil && !met {
+		log.Warn("no member has answered yet; the node keeps trying", "network", i.Network)
+	}
+	return "", err
+}
+
+// joinInvited adds the network of an invitation. One that the node has already changes nothing, even after it left.
+func (n *Node) joinInvited(ctx context.Context, text string) error {
+	if text == "" {
+		return nil
+	}
+	i, err := members.Parse(text)
+	if err != nil {
+		return err
+	}
+	all := networks{n.further}
+	all.changing.Lock()
+	known := all.same(i)
+	all.changing.Unlock()
+	if known != nil && known.members.Invitation().IsSameKey(i) {
+		return nil
+	}
+	_, err = all.AddNetwork(ctx, api.NetworkRequest{Invitation: text})
+	return err
+}

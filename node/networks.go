@@ -1,0 +1,310 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/members"
+	"github.com/dockchains/dockchain/node/internal/problem"
+)
+
+// networks are the first network and the further ones, as the API has them.
+type networks struct{ *further }
+
+// NetworksIn names the networks of a data directory from its files, the first one first. It opens nothing, so only Name,
+// Network, Private, First and Location are set.
+func NetworksIn(home string) ([]api.Network, error) {
+	names, err := furtherNames(home)
+	if err != nil {
+		return nil, err
+	}
+	b, err := os.ReadFile(filepath.Join(home, "network"))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	open := strings.TrimSpace(string(b))
+	all := []api.Network{{Name: open, Network: open, First: true, Location: home}}
+	for _, name := range names {
+		all = append(all, api.Network{Name: name, Network: name, Private: true, Location: FurtherHome(home, name)})
+	}
+	for i, n := range all {
+		if p, _ := readPrivate(n.Location); p != nil { // whoever opens it says what is wrong
+			all[i].Name, all[i].Network, all[i].Private = p.called, p.Network, true
+		}
+	}
+	return all, nil
+}
+
+// network tells how this node stands in its own.
+func (n *Node) network() api.Network {
+	s := api.Network{Name: n.cfg.Network, State: members.StateOpen}
+	if n.members != nil {
+		s = n.members.Network()
+	}
+	s.Network, s.First, s.Location = n.cfg.Network, n.first == nil, n.cfg.Home
+	if n.host != nil {
+		s.Peers, s.Listens = n.host.Stats().Members, n.host.Addrs()
+	}
+	return s
+}
+
+// Networks implements api.Networks.
+func (all networks) Networks(context.Context) ([]api.Network, error) {
+	list := []api.Network{all.first.network()}
+	names, err := furtherNames(all.first.cfg.Home) // one may have been restored meanwhile
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		if n, err := all.node(name); err != nil {
+			list = append(list, api.Network{Name: name, Private: true, State: members.StateBroken, Reason: err.Error(), Location: FurtherHome(all.first.cfg.Home, name)})
+		} else {
+			list = append(list, n.network())
+		}
+	}
+	return list, nil
+}
+
+// private finds a private network. Without a name it is the only one.
+func (all networks) private(name string) (*Node, error) {
+	n, err := all.node(members.Meant(name))
+	if err == nil && n.members == nil {
+		err = fmt.Errorf("%w: %s is an open network, which has no members", problem.ErrBadRequest, n.cfg.Network)
+	}
+	return n, err
+}
+
+// Members implements api.Networks.
+func (all networks) Members(_ context.Context, network string) ([]api.NetworkMember, error) {
+	n, err := all.private(network)
+	if err != nil {
+		return nil, err
+	}
+	return n.members.Members(), nil
+}
+
+// Invite implements api.Networks.
+func (all networks) Invite(ctx context.Context, network string, req api.InviteRequest) (api.Invited, error) {
+	n, err := all.private(network)
+	if err != nil {
+		return api.Invited{}, err
+	}
+	return n.members.Invite(ctx, req)
+}
+
+// RemoveMember implements api.Networks.
+func (all networks) RemoveMember(ctx context.Context, network string, req api.RemoveMemberRequest) (api.Said, error) {
+	n, err := all.private(network)
+	if err != nil {
+		return api.Said{}, err
+	}
+	return n.members.Remove(ctx, req)
+}
+
+// AddNetwork implements api.Networks.
+func (all networks) AddNetwork(ctx context.Context, req api.NetworkRequest) (api.Joined, error) {
+	i, called, err := invitationOf(req)
+	if err != nil {
+		return api.Joined{}, err
+	}
+	all.changing.Lock()
+	defer all.changing.Unlock()
+	known := all.same(i)
+	if known == nil {
+		err = all.mayAdd(ctx, called)
+	}
+	var out api.Joined
+	if err == nil && i.Founder != unfounded() {
+		out.Met, err = members.Try(ctx, i, nil, all.first.certain())
+	}
+	if err != nil {
+		return api.Joined{}, err
+	}
+	if out.Existed = known != nil; known != nil {
+		err = known.renew(ctx, i)
+	} else {
+		known, err = all.add(ctx, i, called)
+	}
+	if err != nil {
+		return api.Joined{}, err
+	}
+	if out.Met && all.isServing() {
+		known.members.AwaitListed(ctx)
+	}
+	out.Network = known.network()
+	return out, nil
+}
+
+// invitationOf reads the invitation of a request, or makes that of a founder.
+func invitationOf(req api.NetworkRequest) (i members.Invitation, called string, err error) {
+	called = members.Meant(req.Name)
+	if req.Invitation == "" {
+		i, err = members.Found(called, cmp.Or(members.Meant(req.Member), "founder"))
+		i.Founder = unfounded()
+		return i, called, err
+	}
+	if i, err = members.Parse(req.Invitation); err != nil {
+		return i, "", err
+	}
+	called = cmp.Or(called, i.Network)
+	return i, called, members.CheckName(called)
+}
+
+// same is the node of the network that an invitation leads to, or nil. The caller holds changing.
+func (all networks) same(i members.Invitation) *Node {
+	nodes := []*Node{all.first}
+	for _, name := range all.names() {
+		if n, err := all.nodeLocked(name); err == nil {
+			nodes = append(nodes, n)
+		}
+	}
+	for _, n := range nodes {
+		if n.members != nil && n.members.Invitation().IsSameNetwork(i) {
+			return n
+		}
+	}
+	return nil
+}
+
+// mayAdd wants a name that means nothing else in the registry.
+func (all networks) mayAdd(ctx context.Context, name string) error {
+	first := all.first
+	owner, err := first.exchange.OwnerOf(name)
+	switch {
+	case err != nil:
+		return err
+	case name == first.network().Name || all.find(name) != nil:
+		return fmt.Errorf("%w: this node takes part in another network called %s", problem.ErrNetworkTaken, name)
+	case owner != logs.OwnerNone:
+		return fmt.Errorf("%w: %s is the name of an author", problem.ErrNetworkTaken, name)
+	case len(all.names()) >= maxFurther:
+		return fmt.Errorf("%w: a node takes part in at most %d networks", problem.ErrBadRequest, maxFurther+1)
+	}
+	return first.registry.MayNameNetwork(ctx, name)
+}
+
+func (all networks) add(ctx context.Context, i members.Invitation, called string) (_ *Node, err error) {
+	home := FurtherHome(all.first.cfg.Home, called)
+	if err := os.RemoveAll(home); err != nil { // it has no invitation: its making or removal was cut short
+		return nil, err
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, all.shut(called), os.RemoveAll(home))
+			all.forget(called)
+		}
+	}()
+	if err := writePrivate(home, i, called); err != nil {
+		return nil, err
+	}
+	if i.Founder == unfounded() {
+		if _, err := begin(ctx, Config{Home: home, Version: all.first.cfg.Version, Now: all.first.cfg.Now}, all.first.log); err != nil {
+			return nil, err
+		}
+	}
+	return all.open(called)
+}
+
+// begin opens the data directory of a private network once, so that it has an author, and a founder's has a list.
+func begin(ctx context.Context, cfg Config, log *slog.Logger) (_ api.Network, err error) {
+	n, err := OpenOffline(cfg, log)
+	if err != nil {
+		return api.Network{}, err
+	}
+	defer func() { err = errors.Join(err, n.Close()) }()
+	err = n.members.ListFounder(ctx)
+	return n.network(), err
+}
+
+// meetAgainWithin is how long a new invitation waits for a member.
+const meetAgainWithin = 5 * time.Second
+
+// renew has a node go on with another invitation to its network, or come back after it left.
+func (n *Node) renew(ctx context.Context, i members.Invitation) error {
+	if was := n.members.Invitation(); n.exchange.Rooms().Logs.Me.ID == was.Founder && !was.IsSameKey(i) && n.network().State != members.StateLeft {
+		return fmt.Errorf("%w: this node founded %s; the invitation is for the node of %s", problem.ErrBadRequest, n.prefix(), i.Member)
+	}
+	if err := writePrivate(n.cfg.Home, i, n.prefix()); err != nil {
+		return err
+	}
+	if err := n.members.Renew(i); err != nil || n.host == nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, meetAgainWithin)
+	defer cancel()
+	for _, addr := range i.At {
+		if n.host.Connect(ctx, addr) == nil { // else it goes on trying by itself, at its own pace
+			break
+		}
+	}
+	return nil
+}
+
+// Leave implements api.Networks.
+func (all networks) Leave(ctx context.Context, req api.LeaveRequest) (api.Left, error) {
+	name := members.Meant(req.Name)
+	n, err := all.private(name)
+	isBroken := err != nil && all.find(name) != nil
+	if err != nil && (!isBroken || !req.Remove || !req.Force) {
+		return api.Left{}, err
+	}
+	all.changing.Lock()
+	defer all.changing.Unlock()
+	if !isBroken {
+		if s := n.network(); s.May == "invite" && !req.Force {
+			return api.Left{}, fmt.Errorf("%w: this node founded %s, and without it nobody can be invited or removed; back it up, and add --force", problem.ErrBadRequest, name)
+		}
+		if err := writeFileSynced(filepath.Join(n.cfg.Home, leftFile), nil); err != nil {
+			return api.Left{}, err
+		}
+		n.members.Leave()
+	}
+	out := api.Left{Name: name, Removed: req.Remove}
+	switch home := FurtherHome(all.first.cfg.Home, name); {
+	case !req.Remove:
+		return out, nil
+	case n == all.first:
+		return out, n.removeImages(ctx)
+	default:
+		if err := errors.Join(all.shut(name), os.Remove(filepath.Join(home, invitationFile))); err != nil {
+			return out, err
+		}
+		all.forget(name)
+		return out, os.RemoveAll(home)
+	}
+}
+
+// removeImages empties the first network, whose data directory cannot go while it is open.
+func (n *Node) removeImages(ctx context.Context) error {
+	var digests []string
+	err := n.eachImage(ctx, func(img api.ImageHere) { digests = append(digests, img.Digest) })
+	for _, d := range digests {
+		if _, failed := n.exchange.Rooms().Retention.Remove(ctx, api.RemoveRequest{Image: d, Yes: true}); !problem.NotFound(failed) {
+			err = errors.Join(err, failed)
+		}
+	}
+	return err
+}
+
+func (n *Node) eachImage(ctx context.Context, do func(api.ImageHere)) error {
+	const page = 1000
+	for offset := 0; ; offset += page {
+		here, err := backend{n.exchange, n}.Images(ctx, api.ImagesRequest{Limit: page, Offset: offset})
+		for _, img := range here.Images {
+			do(img)
+		}
+		if err != nil || len(here.Images) < page {
+			return err
+		}
+	}
+}

@@ -1,0 +1,190 @@
+package node
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/members"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/p2p"
+)
+
+// The files that make a data directory one of a private network.
+const (
+	invitationFile = "invitation"
+	calledFile     = "called"
+	leftFile       = "left"
+)
+
+// ErrClosedDoor: the configuration asks for something that would let images out of a private network.
+var ErrClosedDoor = errors.New("it is off in a private network")
+
+// private is what those files say.
+type private struct {
+	members.Invitation
+	called string
+	left   bool
+}
+
+// readPrivate is nil for the data directory of an open network.
+func readPrivate(home string) (*private, error) {
+	path := filepath.Join(home, invitationFile)
+	b, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	i, err := members.Parse(string(b))
+	if err != nil {
+		return nil, fmt.Errorf("reading %s: %w", path, err)
+	}
+	called, _ := os.ReadFile(filepath.Join(home, calledFile)) // without it the network has its own name
+	_, absent := os.Stat(filepath.Join(home, leftFile))
+	p := &private{i, cmp.Or(strings.TrimSpace(string(called)), i.Network), absent == nil}
+	if isFurther(home) {
+		p.called = filepath.Base(home)
+	}
+	return p, nil
+}
+
+// writePrivate makes a data directory one of a private network, or gives it another invitation.
+func writePrivate(home string, i members.Invitation, called string) error {
+	if err := makeHome(home); err != nil {
+		return fmt.Errorf("making the data directory: %w", err)
+	}
+	if err := writeFileSynced(filepath.Join(home, calledFile), []byte(called+"\n")); err != nil {
+		return err
+	}
+	if err := writeFileSynced(filepath.Join(home, invitationFile), []byte(i.Line()+"\n")); err != nil {
+		return err
+	}
+	if err := os.Remove(filepath.Join(home, leftFile)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// unfounded stands for the founder in the invitation of a new network, until its data directory has an author.
+func unfounded() ledger.AuthorID {
+	return ledger.AuthorIDOf([]byte("the author of this data directory"))
+}
+
+// openPrivate reads whether the network is private, and closes the doors that must be closed then. Nothing else has read
+// the configuration yet.
+func (n *Node) openPrivate() (err error) {
+	if n.private, err = readPrivate(n.cfg.Home); err != nil || n.private == nil {
+		return err
+	}
+	p, c := n.private, &n.cfg
+	if c.Network != "" && c.Network != p.Network && c.Network != p.called {
+		return fmt.Errorf("%w: %s belongs to %q, not to %q", ErrOtherNetwork, c.Home, p.called, c.Network)
+	}
+	if err := c.checkDoors(); err != nil {
+		return err
+	}
+	c.Network, c.WorkBits, c.EncryptLAN = p.Network, -1, true
+	c.BitTorrent, c.PEX, c.MainlineByHome, c.FindPeers = "", false, false, c.FindPeers && c.FindPeersIfPrivate
+	c.Site.NetworkSecret = p.SiteSecret()
+	c.Bootstrap = slices.Concat(c.Bootstrap, p.At)
+	return nil
+}
+
+// checkDoors names all that is asked for and off in a private network.
+func (c Config) checkDoors() error {
+	var errs []error
+	for _, door := range []struct {
+		flag  string
+		asked bool
+	}{
+		{"bittorrent", c.BitTorrent != "" && c.BitTorrent != DefaultConfig().BitTorrent},
+		{"mainline-dht", c.MainlineDHT}, {"local-discovery", c.LocalDiscovery},
+		{"tracker", len(c.Trackers) > 0}, {"web-seed", len(c.WebSeeds) > 0},
+	} {
+		if door.asked {
+			errs = append(errs, fmt.Errorf("%w: --%s: %w, because it is open to BitTorrent clients, which are no members", problem.ErrBadRequest, door.flag, ErrClosedDoor))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// markPrivate has older programs refuse the data of a private network, and refuses that data without its invitation.
+func (n *Node) markPrivate() error {
+	if n.private != nil {
+		return n.store.MarkPrivate()
+	}
+	is, err := n.store.IsPrivate()
+	if is {
+		return fmt.Errorf("%w: %s belongs to a private network, and its file %s is gone; restore it from a backup", problem.ErrBadInvitation, n.cfg.Home, invitationFile)
+	}
+	return err
+}
+
+// openMembers reads the list of members, before any peer can come.
+func (n *Node) openMembers(me ledger.AuthorID) (err error) {
+	p := n.private
+	if p == nil {
+		return nil
+	}
+	if p.Founder == unfounded() {
+		p.Founder = me
+		if err := writePrivate(n.cfg.Home, p.Invitation, p.called); err != nil {
+			return err
+		}
+	}
+	cfg := members.Config{Invitation: p.Invitation, Me: me, Called: p.called, Left: p.left, Store: n.store, Ledger: n.ledger, Now: n.certain}
+	if n.members, err = members.Open(cfg, n.log); err != nil {
+		return fmt.Errorf("reading the list of members: %w", err)
+	}
+	return nil
+}
+
+// useMembers has the logs heed that list.
+func (n *Node) useMembers() error {
+	if n.members == nil {
+		return nil
+	}
+	var host members.Host
+	addresses := func() []string { return readHints(n.cfg.linksFile()).Nodes }
+	if n.host != nil {
+		host, addresses = n.host, func() []string { return n.host.Hints(members.MaxAddresses) }
+		n.warnOfWitnesses()
+	}
+	return n.members.Use(n.exchange.Rooms().Logs.Room, host, addresses)
+}
+
+func (n *Node) warnOfWitnesses() {
+	rule, err := n.cfg.witnessRule()
+	if err != nil || rule.Policy == nil {
+		return
+	}
+	for _, w := range rule.Policy.Witnesses {
+		if strings.HasPrefix(w.URL, "http") {
+			n.log.Warn("a witness outside the private network sees your author's id, the sizes of its log, and when it grows", "witness", w.Name, "network", n.private.called)
+		}
+	}
+}
+
+// amongMembers makes the host one of a private network, if this is one.
+func (n *Node) amongMembers(c p2p.Config) p2p.Config {
+	if n.members != nil {
+		c.Network, c.Members = n.private.WireName(), n.members
+	}
+	return c
+}
+
+// prefix may stand before the names of this network's images; "": the network is open.
+func (n *Node) prefix() string {
+	if n.private == nil {
+		return ""
+	}
+	return n.private.called
+}

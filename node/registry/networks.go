@@ -1,0 +1,55 @@
+package registry
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// passOn hands a request to the further network whose name its repository begins with, and reports whether it did.
+func (r *Registry) passOn(x *exchanged, w http.ResponseWriter) bool {
+	_, name, _, ok := parsePath(x.req.URL.Path)
+	if !ok || r.Further == nil || x.host != "" || x.ns != "" {
+		return false
+	}
+	network, _, _ := strings.Cut(name, "/")
+	h, err := r.Further(network)
+	switch {
+	case err != nil:
+		r.refuse(x, refusal(http.StatusServiceUnavailable, "UNAVAILABLE", err.Error()))
+	case h != nil:
+		h.ServeHTTP(w, x.req)
+	}
+	return h != nil || err != nil
+}
+
+// sayPrivate keeps other nodes that read from this registry from giving their neighbours anything of it.
+func (r *Registry) sayPrivate(w http.ResponseWriter) {
+	if r.Prefix != "" {
+		w.Header().Set(upstream.PrivateHeader, "true")
+	}
+}
+
+// withoutPrefix is a name without that of this registry's network.
+func (r *Registry) withoutPrefix(name string) string {
+	if network, rest, ok := strings.Cut(name, "/"); ok && network == r.Prefix && network != "" {
+		return rest
+	}
+	return name
+}
+
+// MayNameNetwork says why a further network cannot have a name: repositories that were pushed here could not be pulled
+// any more.
+func (r *Registry) MayNameNetwork(_ context.Context, name string) error {
+	pushed, err := r.repositories.after(repoKey(name))("", r.Page)
+	for _, rest := range pushed {
+		if rest == "" || rest[0] == '/' {
+			return fmt.Errorf("%w: you pushed %s%s here, which could no longer be pulled", problem.ErrNetworkTaken, name, rest)
+		}
+	}
+	return err
+}

@@ -1,0 +1,27 @@
+// The node's networks: which one the page shows, and who belongs to a private one.
+import {command, heading, make, sheet, soft, table} from "./elements.js";
+import {get, network, status} from "./node.js";
+import {ago} from "./words.js";
+
+// chooser names the network, and changes it where the node has several.
+export async function chooser() {
+  const all = network || status.further_networks ? (await get("networks").catch(() => null))?.networks : null;
+  if (!all) return status.private?.name ?? status.network;
+  return make("select", {"aria-label": "Network", change: e => {
+    sessionStorage.setItem("network", e.target.value);
+    location.hash = "#/";
+    location.reload();
+  }}, all.map(n => make("option", {value: n.first ? "" : n.name, selected: n.first ? !network : n.name === network}, n.name)));
+}
+
+const day = time => time ? time.slice(0, 10) : "";
+
+export async function members(signal) {
+  const own = status.private;
+  if (!own) return "";
+  const all = (await get(`networks/${own.name}/members`, signal)).members.filter(m => m.state !== "removed");
+  return sheet(heading("Members of " + own.name),
+    own.state === "member" ? soft(`This node is a member, as ${own.member}${own.until ? ", until " + day(own.until) : ""}.`)
+      : [make("p", {}, `This node is not in: ${own.reason}. With a new invitation:`), command("dockchain network join")],
+    all.length > 0 && table(["Member", "May", "Until*", "#Nodes", "#Last seen*"], all.map(m => [m.name, m.state === "member" ? m.may : "nothing", day(m.until), m.online, m.me || m.online ? "now" : m.seen ? ago(m.seen) : "never"])));
+}

@@ -1,0 +1,166 @@
+package p2p
+
+import (
+	"crypto/cipher"
+	"crypto/ed25519"
+	"crypto/hkdf"
+	"crypto/sha256"
+	"crypto/tls"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"golang.org/x/crypto/chacha20poly1305"
+)
+
+// In a private network each end of a connection says one message after TLS, before anything else runs. The client
+// speaks first, and the server answers only those who know the secret.
+//
+//	<length, 2 bytes> sealed(0x00 <key, 32 bytes> <signature, 64 bytes> <shown>)   a proof
+//	<length, 2 bytes> sealed(0x01 <text>)                                          a refusal, by the server
+//
+// TLS gives both ends 32 bytes that nobody else has (RFC 9266). The speaker's label is "dockchain members", "client" or
+// "server", and its peer id, with spaces between. It signs the label and these bytes, and seals with ChaCha20-Poly1305
+// under HKDF-SHA256(secret, these bytes, label) and a nonce of zeros. So a message is good for one connection and one
+// direction, and is noise to those without the secret.
+const (
+	exporterLabel = "EXPORTER-dockchain-members"
+	saysProof     = 0
+	saysRefusal   = 1
+	// proofWithin leaves room for far links with loss.
+	proofWithin = 5 * time.Second
+	// maxShown bounds what a member shows beside its key; more is left out.
+	maxShown = 60 << 10
+	// maxRefusal bounds the text of a refusal.
+	maxRefusal = 200
+)
+
+var errNoProof = errors.New("it gave no proof that it is a member")
+
+// A speaker is one end of a connection.
+type speaker struct {
+	signed []byte // what its key signs
+	seal   cipher.AEAD
+}
+
+func newSpeaker(secret, binding []byte, id peer.ID, isClient bool) (speaker, error) {
+	label := "dockchain members server " + id.String()
+	if isClient {
+		label = "dockchain members client " + id.String()
+	}
+	key, err := hkdf.Key(sha256.New, secret, binding, label, chacha20poly1305.KeySize)
+	if err != nil {
+		return speaker{}, err
+	}
+	seal, err := chacha20poly1305.New(key)
+	return speaker{append([]byte(label), binding...), seal}, err
+}
+
+func (s speaker) say(w io.Writer, message []byte) error {
+	b := binary.BigEndian.AppendUint16(nil, uint16(len(message)+s.seal.Overhead())) //nolint:gosec // see maxShown
+	_, err := w.Write(s.seal.Seal(b, make([]byte, s.seal.NonceSize()), message, nil))
+	return err
+}
+
+func (s speaker) prove(w io.Writer, key ed25519.PrivateKey, shown []byte) error {
+	if len(shown) > maxShown {
+		shown = nil
+	}
+	return s.say(w, slices.Concat([]byte{saysProof}, key[ed25519.SeedSize:], ed25519.Sign(key, s.signed), shown))
+}
+
+// refusedError is what the other end said against this one.
+type refusedError string
+
+func (e refusedError) Error() string { return ErrNotMember.Error() + ": " + string(e) }
+func (e refusedError) Unwrap() error { return ErrNotMember }
+
+// hear reads what s says, and verifies it.
+func (s speaker) hear(r io.Reader) (key ed25519.PublicKey, shown []byte, err error) {
+	var size [2]byte
+	if _, err := io.ReadFull(r, size[:]); err != nil {
+		return nil, nil, fmt.Errorf("%w: %w", errNoProof, err)
+	}
+	sealed, err := io.ReadAll(io.LimitReader(r, int64(binary.BigEndian.Uint16(size[:]))))
+	if err != nil {
+		return nil, nil, fmt.Errorf("%w: %w", errNoProof, err)
+	}
+	const keyEnd, proofEnd = 1 + ed25519.PublicKeySize, 1 + ed25519.PublicKeySize + ed25519.SignatureSize
+	b, err := s.seal.Open(nil, make([]byte, s.seal.NonceSize()), sealed, nil)
+	switch {
+	case err != nil || len(b) == 0:
+		return nil, nil, errNoProof
+	case b[0] == saysRefusal:
+		return nil, nil, refusedError(printable(string(b[1:]), maxRefusal))
+	case b[0] != saysProof || len(b) < proofEnd || !ed25519.Verify(b[1:keyEnd], s.signed, b[keyEnd:proofEnd]):
+		return nil, nil, errNoProof
+	}
+	return b[1:keyEnd], b[proofEnd:], nil
+}
+
+// A meeting is a connection after TLS.
+type meeting struct {
+	io.ReadWriter
+	state         tls.ConnectionState
+	local, remote peer.ID
+	isClient      bool
+}
+
+// meet exchanges the proofs. told says that a refusal is on its way to the other end.
+func (d *doorkeeper) meet(m meeting) (told bool, err error) {
+	key, shown := d.Credentials()
+	if key == nil {
+		return false, errors.New("this node has left the network")
+	}
+	binding, err := m.state.ExportKeyingMaterial(exporterLabel, nil, 32)
+	if err != nil {
+		return false, err
+	}
+	we, err := newSpeaker(d.Secret(), binding, m.local, m.isClient)
+	if err != nil {
+		return false, err
+	}
+	they, err := newSpeaker(d.Secret(), binding, m.remote, !m.isClient)
+	if err != nil {
+		return false, err
+	}
+	if m.isClient {
+		if err := we.prove(m, key, shown); err != nil {
+			return false, err
+		}
+		return false, d.hearServer(m, they)
+	}
+	theirs, theyShow, err := they.hear(m)
+	if err != nil {
+		d.refused.Add(1)
+		return false, err
+	}
+	if err := d.admit(m.remote, theirs, theyShow); err != nil {
+		d.refused.Add(1)
+		return we.say(m, append([]byte{saysRefusal}, printable(err.Error(), maxRefusal)...)) == nil, err
+	}
+	return false, we.prove(m, key, shown)
+}
+
+func (d *doorkeeper) hearServer(m meeting, they speaker) error {
+	theirs, shown, err := they.hear(m)
+	var refusal refusedError
+	switch {
+	case errors.As(err, &refusal):
+		d.Heard(string(refusal))
+		return err
+	case errors.Is(err, io.EOF):
+		return ErrNotMember
+	case err != nil:
+		return err
+	}
+	if err := d.admit(m.remote, theirs, shown); err != nil {
+		return err
+	}
+	d.Heard("")
+	return nil
+}

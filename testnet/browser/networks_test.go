@@ -1,0 +1,45 @@
+package browser_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/node/api"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
+)
+
+// One page shows each network by itself: its images with their prefix, and its members.
+func TestNetworks(t *testing.T) {
+	needs.Program(t, "chromium")
+	n := testnet.New(t, 1).Start().Node(0)
+	c := api.NewLocalClient(n.Handler())
+	n.Publish("open:1", testnet.Image{Seed: 460, Layers: []int64{1000}})
+	_, err := c.AddNetwork(t.Context(), api.NetworkRequest{Name: "acme", Member: "alice"})
+	if err == nil {
+		_, err = c.Invite(t.Context(), "acme", api.InviteRequest{Name: "ci", ReadOnly: true})
+	}
+	if err == nil {
+		_, err = c.In("acme").Publish(t.Context(), api.PublishRequest{Source: "oci:" + testnet.Image{Seed: 461, Layers: []int64{1000}}.Lay(t).Dir, As: "me/inner:1"}, nil)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := open(t, browser(t, phone), phone, link(t, n))
+	b.says("open:1")
+	has[bool](b, `(s => !!s && (s.value = "acme", s.dispatchEvent(new Event("change")), true))(document.querySelector("footer select"))`)
+	b.says("inner:1")
+	if text := has[string](b, `document.body.innerText`); strings.Contains(text, "open:1") {
+		t.Errorf("acme shows an image of the public network:\n%s", text)
+	}
+	has[bool](b, `(location.hash = "#/image/me%2Finner%3A1", true)`)
+	b.says("/acme/me/inner:1")
+	has[bool](b, `(location.hash = "#/peers", true)`)
+	b.says("Members of acme")
+	b.says("This node is a member, as alice.")
+	b.says("--network acme")
+	b.fits("members")
+	if found := has[[]string](b, faults); len(found) > 0 {
+		t.Errorf("the page has %q", found)
+	}
+}

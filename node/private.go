@@ -93,7 +93,7 @@ func (n *Node) openPrivate() (err error) {
 	}
 	c.Network, c.WorkBits, c.EncryptLAN = p.Network, -1, true
 	c.BitTorrent, c.PEX, c.MainlineByHome, c.FindPeers = "", false, false, c.FindPeers && c.FindPeersIfPrivate
-	c.Site.NetworkSecret = p.SiteSecret()
+	c.Site.NetworkSecret = string(p.SiteSecret())
 	c.Bootstrap = slices.Concat(c.Bootstrap, p.At)
 	return nil
 }

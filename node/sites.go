@@ -45,7 +45,7 @@ func (n *Node) rateLimits() (all []mirror.RateLimit) {
 func (c Config) validateSite() error {
 	site := c.Site
 	if _, err := os.Stat(filepath.Join(c.Home, invitationFile)); err == nil || c.Invitation != "" && IsNew(c.Home) && c.Network != defaultNetwork {
-		site.NetworkSecret = []byte("of the invitation")
+		site.NetworkSecret = "of the invitation"
 	}
 	return site.Validate()
 }

@@ -248,3 +248,19 @@ func TestPrivateSite(t *testing.T) {
 		return err == nil && len(all) == 2
 	})
 }
+
+func TestPrivateNodeWarnsOfOutsideWitness(t *testing.T) {
+	t.Parallel()
+	outside := testnet.New(t, 1).Start().Node(0)
+	w, err := clientOf(outside).Witness(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	policy := filepath.Join(t.TempDir(), "policy")
+	if err := os.WriteFile(policy, []byte("witness w "+w.Key+" http://"+outside.Addresses().API+"/witness/\nquorum none\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if c := newCompany(t, func(cfg *node.Config) { cfg.Policy = policy }); !c.alice.Log("a witness outside the private network sees") {
+		t.Error("there is no warning")
+	}
+}

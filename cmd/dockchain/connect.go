@@ -42,6 +42,11 @@ func (g *global) withNode(ctx context.Context, do func(*api.Client) error) error
 		}
 		return err
 	}
+	if g.network != "" { // a node of an earlier release would take the command for its only network
+		if _, err := c.Networks(ctx); err != nil {
+			return fmt.Errorf("%w: the running node is too old to know --network; restart it: %w", api.ErrNoNetwork, err)
+		}
+	}
 	return do(c.In(g.network))
 }
 

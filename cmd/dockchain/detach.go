@@ -55,6 +55,7 @@ func runDetached(ctx context.Context, g *global, o *runOptions) error {
 	} else {
 		g.ui.note("The node runs in the background. Log: %s", logPath(g.home))
 	}
+	g.tellOpen()
 	g.ui.note("To stop it: %s", g.stopCommand())
 	return g.tellPage()
 }

@@ -35,8 +35,8 @@ func commandHeadings() []heading {
 // file. What most people need is first.
 func runHeadings() []heading {
 	return []heading{
-		under("Start here", "bootstrap network invitation registry mirror api peer bittorrent storage-quota upload-limit download-limit"),
-		under("Network", "find-peers site site-secret login-valid accept-preheat reach relay port-mapping mdns encrypt-lan"),
+		under("Start here", "bootstrap network registry mirror api peer bittorrent storage-quota upload-limit download-limit"),
+		under("Network", "invitation find-peers site site-secret login-valid accept-preheat reach relay port-mapping mdns encrypt-lan"),
 		under("BitTorrent", "mainline-dht mainline-listen mainline-bootstrap tracker local-discovery web-seed local-links"),
 		under("Registry and API for other machines", "serve serve-public registry-cert registry-key registry-htpasswd registry-readers logins-for registry-host api-cert api-key metrics"),
 		under("In a container", "only-this-machine"),

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
+	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -122,4 +123,11 @@ func accessOf(s api.Status) string {
 		return "open: anybody who knows the network's name can join"
 	}
 	return ""
+}
+
+// tellOpen says so where the node's first network only looks private.
+func (g *global) tellOpen() {
+	if all, _ := node.NetworksIn(g.home); len(all) > 0 && !all[0].Private && all[0].Name != publicNetwork {
+		g.ui.note("The network %s is open: anybody who knows its name can join.", all[0].Name)
+	}
 }

@@ -49,7 +49,7 @@ should begin at a node that is always on, name that with --at.`,
 	f := cmd.Flags()
 	f.BoolVar(&o.req.ReadOnly, "read-only", false, "the member cannot publish")
 	f.Var((*durationValue)(&o.expires), "expires", "`time`: how long the membership lasts, such as 90d (default: until you remove it)")
-	f.StringArrayVar(&o.req.At, "at", nil, "`multiaddr`: member's node to begin at, or HOST:PORT; up to three (default: this node)")
+	f.StringArrayVar(&o.req.At, "at", nil, "`multiaddr`: member's node to begin at, or HOST:PORT; up to three, instead of this node")
 	return cmd
 }
 

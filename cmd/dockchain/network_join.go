@@ -84,7 +84,7 @@ In a new data directory, the network is the node's first and only one. Otherwise
 one. A new invitation to a network that the node is in replaces the earlier one.`,
 		Example: `  dockchain network join
   dockchain network join invitation.txt
-  dockchain network join --as acme-lab < invitation.txt`,
+  dockchain network join invitation.txt --as acme-lab`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if err := refuseSecret(cmd, args...); err != nil {
 				return err

@@ -24,7 +24,7 @@ func TestNewerDataIsLeftAlone(t *testing.T) {
 	if code, _, stderr := say("author", "create", "--work", "-1"); code != 0 {
 		t.Fatalf("making data: exit code %d: %s", code, stderr)
 	}
-	if err := os.WriteFile(filepath.Join(home, "db", "format"), []byte("2\n"), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(home, "db", "format"), []byte("3\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	before := tree(t, home)
@@ -36,7 +36,7 @@ func TestNewerDataIsLeftAlone(t *testing.T) {
 		if code != 1 {
 			t.Errorf("%s: exit code %d, want 1", line, code)
 		}
-		for _, want := range []string{"newer", "format 2", "run the newer program", "copy of"} {
+		for _, want := range []string{"newer", "format 3", "run the newer program", "copy of"} {
 			if !strings.Contains(stdout+stderr, want) {
 				t.Errorf("%s does not say %q:\n%s%s", line, want, stdout, stderr)
 			}

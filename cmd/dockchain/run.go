@@ -241,9 +241,6 @@ func runRun(ctx context.Context, g *global, o *runOptions) error {
 		}
 		return err
 	}
-	if all, _ := node.NetworksIn(g.home); o.node.Network != "" && o.node.Network != publicNetwork && len(all) > 0 && !all[0].Private {
-		log.Info("the network is open: anybody who knows its name can join; dockchain network create makes a private one", "network", all[0].Name)
-	}
 	context.AfterFunc(ctx, func() { g.tellSystemd("STOPPING=1") })
 	err = serveAndTell(ctx, g, n, o.readyFile, ready)
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
@@ -303,6 +300,7 @@ func serveAndTell(told context.Context, g *global, n *node.Node, readyFile strin
 		if err := g.ui.print(g.readyView(ctx, n.Addresses())); err != nil {
 			return err
 		}
+		g.tellOpen()
 		return g.tellPage()
 	})
 	return tasks.Wait()

@@ -55,7 +55,7 @@ func TestMigration(t *testing.T) {
 		t.Fatalf("a migration that is cut short: error %v", err)
 	}
 	var newer *VersionError
-	if _, err := Open(dir, testLog(t)); !errors.As(err, &newer) || newer.Copy != kept || newer.Found != 2 {
+	if _, err := openAs(dir, testLog(t), layout{format: 1}); !errors.As(err, &newer) || newer.Copy != kept || newer.Found != 2 {
 		t.Fatalf("the older program says %v, want ErrVersion with %s", err, kept)
 	}
 	for range 2 {

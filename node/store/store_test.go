@@ -60,7 +60,7 @@ func TestOpenRefuses(t *testing.T) {
 		t.Parallel()
 		dir := t.TempDir()
 		s := openAt(t, dir)
-		put(t, s, versionKey, `{"version":2}`)
+		put(t, s, versionKey, `{"version":3}`)
 		s.Close()
 		if _, err := Open(dir, testLog(t)); !errors.Is(err, ErrVersion) {
 			t.Errorf("error %v, want ErrVersion", err)

@@ -76,6 +76,11 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("names: %w", err))
 		}
 	}
+	if needs(plan, "private") {
+		if err := r.private(ctx, s); err != nil {
+			return nil, cause(ctx, fmt.Errorf("private network: %w", err))
+		}
+	}
 	if needs(plan, "news") {
 		if err := r.news(ctx, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("news: %w", err))

@@ -24,7 +24,7 @@ type Config struct {
 	// characters to 4 KiB. Required with Name, except in a private network.
 	SecretFile string
 	// NetworkSecret stands for SecretFile in a private network. The node sets it.
-	NetworkSecret []byte
+	NetworkSecret string
 	// Machine is what members call this machine. Default: they know its peer ID.
 	Machine string
 	// AnswerWithin is how long neighbours are waited for, and three times that, at least
@@ -77,7 +77,7 @@ func (c Config) Validate() error {
 	switch n := utf8.RuneCountInString(c.Name); {
 	case n > maxName || !utf8.ValidString(c.Name) || strings.ContainsFunc(c.Name, unicode.IsControl):
 		return fmt.Errorf("the name has %d characters: use 1 to %d that are readable", n, maxName)
-	case c.Name != "" && c.SecretFile == "" && c.NetworkSecret == nil:
+	case c.Name != "" && c.SecretFile == "" && c.NetworkSecret == "":
 		return fmt.Errorf("%w: %q is only a name, which anybody could use; add --site-secret FILE", problem.ErrSiteSecret, c.Name)
 	case c.Name == "" && c.SecretFile != "":
 		return errors.New("a secret without the name of its site: add --site NAME")

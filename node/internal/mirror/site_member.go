@@ -46,8 +46,8 @@ func openMembers(cfg Config, network string) (_ *members, err error) {
 		m.key, err = nobodysKey()
 		return m, err
 	}
-	secret := cfg.NetworkSecret
-	if cfg.SecretFile != "" || secret == nil {
+	secret := []byte(cfg.NetworkSecret)
+	if cfg.SecretFile != "" || len(secret) == 0 {
 		secret, err = readSecret(cfg.SecretFile)
 	}
 	if err == nil {

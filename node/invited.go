@@ -27,14 +27,14 @@ func IsNew(home string) bool {
 	return true
 }
 
-// IsInvitation tells the line itself, or a part of it that has secrets, from the name of a file.
-func IsInvitation(s string) bool {
+// isInvitation tells the line itself, or a part of it that has secrets, from the name of a file.
+func isInvitation(s string) bool {
 	return strings.HasPrefix(strings.ToLower(strings.TrimLeft(s, " \t\r\n\"'<`")), members.Scheme) || strings.Contains(s, "?member=") || strings.Contains(s, "secret=")
 }
 
 // ReadInvitation gives the text of a file, or the line itself.
 func ReadInvitation(fileOrLine string) (string, error) {
-	if IsInvitation(fileOrLine) {
+	if isInvitation(fileOrLine) {
 		return fileOrLine, nil
 	}
 	f, err := os.Open(fileOrLine)

@@ -252,7 +252,7 @@ func TestPrivateSite(t *testing.T) {
 func TestPrivateNodeWarnsOfOutsideWitness(t *testing.T) {
 	t.Parallel()
 	outside := testnet.New(t, 1).Start().Node(0)
-	w, err := clientOf(outside).Witness(t.Context())
+	w, err := clientOf(outside).WitnessStatus(t.Context(), api.CosignedRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}

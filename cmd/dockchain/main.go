@@ -32,6 +32,10 @@ func main() {
 
 // execute runs one command line and gives its exit code.
 func execute(ctx context.Context, args []string, ui *ui, env func(string) (string, bool)) int {
+	if err := refuseSecret(args); err != nil {
+		ui.fail(err)
+		return exitCode(err)
+	}
 	g := &global{args: args, ui: ui, env: env, service: packaged()}
 	root := newRootCommand(g)
 	root.SetArgs(args)

@@ -35,9 +35,6 @@ one, with an author and a port for peers of its own.`,
   dockchain network create acme --name alice`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := refuseSecret(cmd, args[0]); err != nil {
-				return err
-			}
 			if member == "" {
 				member = loginName(args[0])
 			}
@@ -85,12 +82,7 @@ one. A new invitation to a network that the node is in replaces the earlier one.
 		Example: `  dockchain network join
   dockchain network join invitation.txt
   dockchain network join invitation.txt --as acme-lab`,
-		Args: func(cmd *cobra.Command, args []string) error {
-			if err := refuseSecret(cmd, args...); err != nil {
-				return err
-			}
-			return cobra.MaximumNArgs(1)(cmd, args)
-		},
+		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			text, err := g.readInvitation(cmd.InOrStdin(), args)
@@ -132,11 +124,11 @@ func (g *global) tellToRun(n api.Joined) {
 // errSecretShown: an invitation stands on the command line.
 var errSecretShown = errors.New("an invitation is a secret, and other users of this machine can see arguments; give it in a file, a pipe or DOCKCHAIN_INVITATION")
 
-// refuseSecret does not repeat what it refuses.
-func refuseSecret(cmd *cobra.Command, args ...string) error {
+// refuseSecret looks at a command line before anything else can repeat it in a message.
+func refuseSecret(args []string) error {
 	for _, arg := range args {
-		if node.IsInvitation(arg) {
-			return &usageError{err: errSecretShown, command: cmd.CommandPath()}
+		if strings.Contains(strings.ToLower(arg), "dockchain:") && strings.Contains(arg, "?member=") {
+			return &usageError{err: errSecretShown, command: "dockchain network join"}
 		}
 	}
 	return nil
@@ -152,7 +144,7 @@ func (g *global) readInvitation(stdin io.Reader, args []string) (string, error) 
 	if named, _ := g.env("DOCKCHAIN_INVITATION"); named != "" && len(args) == 0 {
 		return node.ReadInvitation(named)
 	}
-	if f, ok := stdin.(*os.File); ok && isTerminal(f) {
+	if f, ok := stdin.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
 		return askInvitation(f, g.ui.err)
 	}
 	b, err := typed.ReadRaw(stdin, maxInvitationText)

@@ -73,11 +73,6 @@ environment. To limit the traffic with peers while the node runs, use dockchain 
   dockchain run --serve 10.0.0.0/8`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if cmd.Flags().Changed("invitation") {
-				if err := refuseSecret(cmd, o.node.Invitation); err != nil {
-					return err
-				}
-			}
 			if o.detach {
 				return runDetached(cmd.Context(), g, o)
 			}

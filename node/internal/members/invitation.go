@@ -66,8 +66,8 @@ func Found(network, member string) (Invitation, error) {
 
 // forAnother is an invitation to the same network with a new key.
 func (i Invitation) forAnother(member string, until time.Time) (_ Invitation, err error) {
-	if err := ledger.CheckMemberName(member); err != nil {
-		return Invitation{}, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+	if ledger.CheckMemberName(member) != nil {
+		return Invitation{}, fmt.Errorf("%w: a member's name is at most %d letters and digits, with - or _ between them, and not me or localhost", problem.ErrBadRequest, ledger.MaxMemberName)
 	}
 	if member == i.Network {
 		return Invitation{}, fmt.Errorf("%w: a member cannot have the name of the network", problem.ErrBadRequest)

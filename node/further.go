@@ -6,14 +6,12 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
+	"syscall"
 
 	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/node/internal/news"
@@ -25,9 +23,6 @@ import (
 
 const (
 	furtherDir = "networks"
-	portFile   = "port"
-	// firstFurtherPort is where the search for a new network's port begins.
-	firstFurtherPort = 4750
 	// maxFurther bounds the networks beside the first.
 	maxFurther = 32
 )
@@ -137,6 +132,13 @@ func (f *further) open(name string) (*Node, error) {
 	if err == nil {
 		n, err = open(cfg, f.first.log.With("network", name), f.first.host != nil, f.first)
 	}
+	if errors.Is(err, syscall.EADDRINUSE) {
+		f.first.log.Warn("a network's port is taken, so it uses another one until the next start; its invitations do not lead here", "network", name, "err", err)
+		for i := range cfg.Peer {
+			cfg.Peer[i] = withPort(cfg.Peer[i], 0)
+		}
+		n, err = open(cfg, f.first.log.With("network", name), true, f.first)
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err != nil {
@@ -166,84 +168,6 @@ func (f *further) config(name string) (c Config, err error) {
 		c.Peer, err = furtherPeer(c.Home, c.Peer, f.takenPorts())
 	}
 	return c, err
-}
-
-// takenPorts are those of the other networks, which may not listen yet.
-func (f *further) takenPorts() (ports []int) {
-	names, _ := furtherNames(f.first.cfg.Home) // at worst a port is tried in vain
-	for _, name := range names {
-		if port, err := readPort(FurtherHome(f.first.cfg.Home, name)); err == nil {
-			ports = append(ports, port)
-		}
-	}
-	return ports
-}
-
-func readPort(home string) (int, error) {
-	b, err := os.ReadFile(filepath.Join(home, portFile))
-	if err != nil {
-		return 0, err
-	}
-	port, err := strconv.ParseUint(strings.TrimSpace(string(b)), 10, 16)
-	if err != nil {
-		return 0, fmt.Errorf("%s does not hold a port: %w", filepath.Join(home, portFile), err)
-	}
-	return int(port), nil
-}
-
-// furtherPeer are the first network's listeners with another port. That stays, because invitations name it.
-func furtherPeer(home string, first []string, taken []int) ([]string, error) {
-	port, err := readPort(home)
-	if errors.Is(err, fs.ErrNotExist) {
-		anyPort := slices.ContainsFunc(first, func(addr string) bool { return withPort(addr, 0) == addr })
-		if port, err = freePort(anyPort, taken); err == nil {
-			err = writeFileSynced(filepath.Join(home, portFile), fmt.Appendln(nil, port))
-		}
-	}
-	peer := make([]string, 0, len(first))
-	for _, addr := range first {
-		if addr = withPort(addr, port); !slices.Contains(peer, addr) {
-			peer = append(peer, addr)
-		}
-	}
-	return peer, err
-}
-
-func withPort(multiaddr string, port int) string {
-	parts := strings.Split(multiaddr, "/")
-	for i := 1; i < len(parts); i++ {
-		if parts[i-1] == "tcp" || parts[i-1] == "udp" {
-			parts[i] = strconv.Itoa(port)
-		}
-	}
-	return strings.Join(parts, "/")
-}
-
-// freePort finds one that is free for TCP and UDP.
-func freePort(anyPort bool, taken []int) (port int, err error) {
-	for next := firstFurtherPort; next < firstFurtherPort+4*maxFurther; next++ {
-		if port = next; anyPort {
-			port = 0
-		}
-		if port, err = tryPort(port); err == nil && !slices.Contains(taken, port) {
-			return port, nil
-		}
-	}
-	return 0, fmt.Errorf("finding a free port: %w", err)
-}
-
-func tryPort(port int) (int, error) {
-	tcp, err := net.ListenTCP("tcp", &net.TCPAddr{Port: port})
-	if err != nil {
-		return 0, err
-	}
-	defer tcp.Close()
-	port = tcp.Addr().(*net.TCPAddr).Port
-	udp, err := net.ListenUDP("udp", &net.UDPAddr{Port: port})
-	if err != nil {
-		return 0, err
-	}
-	return port, udp.Close()
 }
 
 // run serves them until ctx ends.

@@ -63,11 +63,11 @@ func (b *bans) has(id peer.ID) bool {
 	return ok
 }
 
-func (b *bans) InterceptPeerDial(id peer.ID) bool { return !b.has(id) }
+func (b *bans) InterceptPeerDial(id peer.ID) bool { return !b.has(id) && !b.door.isShut() }
 
 func (b *bans) InterceptAddrDial(peer.ID, ma.Multiaddr) bool { return true }
 
-func (b *bans) InterceptAccept(network.ConnMultiaddrs) bool { return true }
+func (b *bans) InterceptAccept(network.ConnMultiaddrs) bool { return !b.door.isShut() }
 
 func (b *bans) InterceptSecured(_ network.Direction, id peer.ID, _ network.ConnMultiaddrs) bool {
 	return !b.has(id)

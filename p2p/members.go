@@ -54,6 +54,15 @@ func newDoorkeeper(m Members) *doorkeeper {
 	return &doorkeeper{Members: m, changed: make(chan struct{}, 1), proofs: map[peer.ID]admitted{}}
 }
 
+// isShut reports whether this node has left its private network.
+func (d *doorkeeper) isShut() bool {
+	if d == nil {
+		return false
+	}
+	key, _ := d.Credentials()
+	return key == nil
+}
+
 func (d *doorkeeper) admit(p peer.ID, key ed25519.PublicKey, shown []byte) error {
 	if err := d.Admit(key, shown); err != nil {
 		return err

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"time"
 
 	"github.com/libp2p/go-libp2p"
 	"github.com/libp2p/go-libp2p/core/crypto"
@@ -123,10 +122,7 @@ func (d *doorkeeper) proveQUIC(c anyConn) error {
 	isClient := out.StreamID()%2 == 0 // RFC 9000, 2.1: after a hole was punched both ends have dialled
 	told, err := d.meet(meeting{streams, q.ConnectionState().TLS, c.LocalPeer(), c.RemotePeer(), isClient})
 	if told { // closing would drop it: the client does that
-		select {
-		case <-ctx.Done():
-		case <-time.After(time.Second):
-		}
+		<-ctx.Done()
 	}
 	return err
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -21,11 +22,11 @@ type clubMember struct {
 	*club
 	secret string
 	key    ed25519.PrivateKey
-	heard  chan string
+	heard  atomic.Pointer[string]
 }
 
 func (c *club) member(secret, seed string) *clubMember {
-	return &clubMember{c, secret, ed25519.NewKeyFromSeed(bytes.Repeat([]byte(seed), ed25519.SeedSize)), make(chan string, 100)}
+	return &clubMember{club: c, secret: secret, key: ed25519.NewKeyFromSeed(bytes.Repeat([]byte(seed), ed25519.SeedSize))}
 }
 
 func (c *club) remove(m *clubMember) {
@@ -36,7 +37,7 @@ func (c *club) remove(m *clubMember) {
 
 func (m *clubMember) Secret() []byte                            { return []byte(m.secret) }
 func (m *clubMember) Credentials() (ed25519.PrivateKey, []byte) { return m.key, []byte("shown") }
-func (m *clubMember) Heard(refusal string)                      { m.heard <- refusal }
+func (m *clubMember) Heard(refusal string)                      { m.heard.Store(&refusal) }
 
 func (c *club) Admit(key ed25519.PublicKey, shown []byte) error {
 	c.mu.Lock()
@@ -77,13 +78,8 @@ func TestOnlyMembersGetIn(t *testing.T) {
 			if err := bob.Connect(t.Context(), alice.Addrs()[0]); err == nil {
 				t.Error("bob got in again")
 			}
-			for refusal := range forBob.heard {
-				if refusal != "" {
-					if !strings.HasPrefix(refusal, "you are out") || strings.Contains(refusal, "\x1b") {
-						t.Errorf("bob heard %q", refusal)
-					}
-					break
-				}
+			if refusal := *forBob.heard.Load(); !strings.HasPrefix(refusal, "you are out") || strings.Contains(refusal, "\x1b") {
+				t.Errorf("bob heard %q", refusal)
 			}
 		})
 	}

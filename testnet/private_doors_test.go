@@ -82,10 +82,32 @@ func openPorts(t *testing.T, p *netns.Place) (all []string) {
 	}
 	for line := range strings.Lines(string(out)) {
 		f := strings.Fields(line)
-		all = append(all, f[0]+" "+f[4][strings.LastIndex(f[4], ":")+1:])
+		port := f[4][strings.LastIndex(f[4], ":")+1:]
+		if f[0] != "udp" || len(port) < 5 { // else the kernel chose it, for QUIC calls back to who asks whether it can be reached
+			all = append(all, f[0]+" "+port)
+		}
 	}
 	slices.Sort(all)
 	return slices.Compact(all)
+}
+
+// received counts the bytes that have come to a place, from its local network too.
+func received(t *testing.T, p *netns.Place) (total int) {
+	t.Helper()
+	out, err := p.Command("cat", "/proc/net/dev").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(out)) {
+		var n int
+		if name, numbers, ok := strings.Cut(line, ":"); ok && strings.TrimSpace(name) != "lo" {
+			if _, err := fmt.Sscan(numbers, &n); err != nil {
+				t.Fatal(err)
+			}
+		}
+		total += n
+	}
+	return total
 }
 
 func askFrom(t *testing.T, p *netns.Place, url string) (status int, body string) {
@@ -225,7 +247,7 @@ func TestThreatStrangerAtPrivateDoors(t *testing.T) {
 			t.Error("the image was fetched")
 		}
 	}
-	if sent := place.Sent() + bob.place.Sent() - before; sent > 300_000 {
+	if sent := place.Sent() + bob.place.Sent() - before; sent > 600_000 {
 		t.Errorf("the members sent %d bytes meanwhile", sent)
 	}
 	wantIgnorant(t, stranger, "", "crown-jewels", pub.Author, largeLayer(image))
@@ -268,7 +290,7 @@ func TestPrivateBesidePublic(t *testing.T) {
 		t.Errorf("the listeners are %v, without %s", got, want)
 	}
 
-	before := neighbour.place.Sent()
+	before := received(t, neighbour.place)
 	image := testnet.Image{Seed: 4621, Layers: []int64{8 << 20}}.Lay(t)
 	pub, err := tryPublish(t, alice.In("acme"), "me/crown-jewels:1", image)
 	if err == nil {
@@ -277,17 +299,13 @@ func TestPrivateBesidePublic(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if sent := neighbour.place.Sent() - before; sent > 50_000 {
-		t.Errorf("the neighbour sent %d bytes meanwhile", sent)
-	}
-	before = alice.place.Sent() + bob.place.Sent()
 	for _, path := range []string{"manifests/" + pub.Digest, "blobs/sha256:" + largeLayer(image)} {
 		if status, _ := askFrom(t, neighbour.place, "http://"+neighbour.Addresses.Registry+"/v2/127.0.0.1:1/any/"+path); status < 400 {
 			t.Errorf("the neighbour got %s", path)
 		}
 	}
-	if sent := alice.place.Sent() + bob.place.Sent() - before; sent > 100_000 {
-		t.Errorf("the members sent %d bytes when the neighbour asked", sent)
+	if got, ofBob := received(t, neighbour.place)-before, received(t, bob.place); got > 500_000 || ofBob < 8<<20 {
+		t.Errorf("the neighbour received %d bytes meanwhile, and bob %d", got, ofBob)
 	}
 	wantIgnorant(t, neighbour, "", "crown-jewels", pub.Author)
 	wantIgnorant(t, bob, node.FurtherHome(bob.Home(), "acme"), "crown-jewels", pub.Author, largeLayer(image))

@@ -3,6 +3,7 @@ package main_test
 import (
 	"bytes"
 	"compress/gzip"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -180,5 +181,25 @@ func TestThreatPrivateImageLeavesByAMirror(t *testing.T) {
 		if _, status := get(t, "http://"+neighbour.Addresses().Registry+"/v2/acme.example/me/app/"+kind+"/"+d.String()); status == http.StatusOK {
 			t.Errorf("the neighbour got %s", d)
 		}
+	}
+}
+
+// A further network whose port another program has taken still reaches its members.
+func TestFurtherPortIsTaken(t *testing.T) {
+	t.Parallel()
+	c := newCompany(t)
+	image := smallImage(t, 4617)
+	c.alice.PublishLayout("app:1", image)
+	bob := c.add(nil)
+	joined := addNetwork(t, clientOf(bob), api.NetworkRequest{Invitation: c.invite(api.InviteRequest{Name: "bob"})})
+	bob.Stop()
+	l, err := net.Listen("tcp", "127.0.0.1:"+strings.Split(joined.Listens[0], "/")[4])
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	pullLayout(t, bob.Start().Addresses().Registry, "acme/alice/app", "1", image)
+	if !bob.Log("a network's port is taken") {
+		t.Error("there is no warning")
 	}
 }

@@ -79,7 +79,7 @@ func TestPrivateRemovalWhileImagesFlow(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, func(cfg *node.Config) { cfg.UploadLimit = 2 << 20 })
 	bob, carol := c.hire("bob"), c.hire("carol")
-	pub := c.alice.Publish("app:1", testnet.Image{Seed: 4604, Layers: []int64{6 << 20}})
+	pub := c.alice.Publish("app:1", testnet.Image{Seed: 4604, Layers: []int64{16 << 20}})
 	ofCarol := carol.FetchLater(pub.Magnet, "")
 	remove := sync.OnceFunc(func() { c.remove("bob") })
 	_, err := clientOf(bob).Fetch(t.Context(), api.FetchRequest{Target: pub.Magnet, Timeout: 4 * time.Second}, func(p exchange.Progress) {

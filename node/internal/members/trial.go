@@ -34,15 +34,16 @@ func Try(ctx context.Context, i Invitation, more []string, now time.Time) (met b
 	if err != nil {
 		return false, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, trialWithin)
+	asking, cancel := context.WithCancel(ctx)
 	defer cancel()
 	t := &trial{Invitation: i, answered: cancel}
 	host, err := p2p.New(p2p.Config{Network: i.WireName(), Members: t, Key: key, Listen: []string{}, Bootstrap: at, DHT: p2p.ModeClient}, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return false, err
 	}
-	if err = host.Run(ctx); ctx.Err() != nil {
-		err = nil
+	defer time.AfterFunc(trialWithin, cancel).Stop()
+	if err = host.Run(asking); asking.Err() != nil {
+		err = ctx.Err()
 	}
 	err = errors.Join(err, host.Close())
 	t.mu.Lock()

@@ -1,0 +1,28 @@
+package node
+
+import (
+	"log/slog"
+	"testing"
+
+	"github.com/dockchains/dockchain/node/api"
+)
+
+// With the usual settings a private node sends BitTorrent's DHT nothing, and nothing in the open.
+func TestPrivateDefaults(t *testing.T) {
+	t.Parallel()
+	cfg := DefaultConfig()
+	cfg.Home = t.TempDir()
+	if _, err := BeginPrivate(t.Context(), cfg, api.NetworkRequest{Name: "acme"}, slog.New(slog.DiscardHandler)); err != nil {
+		t.Fatal(err)
+	}
+	for _, asked := range []bool{false, true} {
+		n := &Node{cfg: cfg}
+		n.cfg.FindPeersIfPrivate = asked
+		if err := n.openPrivate(); err != nil {
+			t.Fatal(err)
+		}
+		if c := n.cfg; n.finds() != asked || c.announcesToMainline() || c.BitTorrent != "" || c.PEX || !c.EncryptLAN {
+			t.Errorf("with --find-peers=%v it finds peers: %v, and announces: %v", asked, n.finds(), c.announcesToMainline())
+		}
+	}
+}

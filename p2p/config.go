@@ -188,10 +188,7 @@ func (c Config) Validate() error {
 		}
 	}
 	for _, a := range c.Bootstrap {
-		if _, err := ParseAddr(a); err == nil {
-			continue
-		}
-		if _, err := parsePlace(a); err != nil {
+		if err := CheckBootstrap(a); err != nil {
 			bad("bootstrap: %w", err)
 		}
 	}
@@ -220,6 +217,15 @@ func (c Config) Validate() error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// CheckBootstrap says why an address cannot be in Config.Bootstrap.
+func CheckBootstrap(addr string) error {
+	if _, err := ParseAddr(addr); err == nil {
+		return nil
+	}
+	_, err := parsePlace(addr)
+	return err
 }
 
 // ParseAddr parses a multiaddr that ends in /p2p/ID, such as

@@ -104,7 +104,7 @@ var rooms = []room{
 		"domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "answers", "journalcopies",
 	), "node/journal", "node/chunks"))},
 
-	{"node/registry", 4, "OCI `/v2`: pushes, pulls, pushed repositories", doors("node/image", "node/blobs", "node/kv", "p2p/press", "typed")},
+	{"node/registry", 4, "OCI `/v2`: pushes, pulls, pushed repositories", doors("node/image", "node/blobs", "node/kv", "node/upstream", "p2p/press", "typed")},
 	{"node/api", 4, "JSON `/api/v1`: handlers, guards, Go client", doors("node/journal", "node/bandwidth", "node/people", "node/markdown", "ledger", "reputation/runs", "node/image", "p2p/swarm/metainfo", "typed")},
 	{"node/web", 4, "the page: three files that use only `/api/v1`", nil},
 	{"node/engine", 4, "the Docker Engine, and below it the watcher of its events", doors("node/image", "node/transport", "reputation/runs")},

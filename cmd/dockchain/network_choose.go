@@ -12,14 +12,13 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // chooseNetwork finds the network that a command's images are named in, and takes its name off the arguments.
 func (g *global) chooseNetwork(cmd *cobra.Command, args []string) error {
 	g.network = strings.ToLower(g.network)
 	names := imageNames(cmd, args)
-	if !slices.ContainsFunc(names, func(name *string) bool { return strings.Contains(*name, "/") || metainfo.IsMagnet(*name) }) {
+	if !slices.ContainsFunc(names, func(name *string) bool { return strings.Contains(*name, "/") || api.NetworkOfLink(*name) != "" }) {
 		return nil
 	}
 	networks := g.networks(cmd.Context())
@@ -63,9 +62,8 @@ func imageNames(cmd *cobra.Command, args []string) (names []*string) {
 
 // isIn reports whether a name or a link says that it is of a network.
 func isIn(n api.Network, name string) bool {
-	if metainfo.IsMagnet(name) {
-		m, err := metainfo.ParseMagnet(name)
-		return err == nil && m.Network == n.Network
+	if network := api.NetworkOfLink(name); network != "" {
+		return network == n.Network
 	}
 	first, rest, several := strings.Cut(strings.ToLower(name), "/")
 	if strings.HasPrefix(first, "localhost:") || strings.HasPrefix(first, "127.0.0.1:") {

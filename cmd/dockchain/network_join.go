@@ -15,7 +15,6 @@ import (
 	"golang.org/x/term"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
-	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/typed"
@@ -62,7 +61,7 @@ func loginName(network string) string {
 		return ""
 	}
 	name := strings.ReplaceAll(strings.ToLower(u.Username), ".", "-")
-	if name == "root" || strings.EqualFold(name, network) || ledger.CheckMemberName(name) != nil {
+	if name == "root" || strings.EqualFold(name, network) || !api.IsMemberName(name) {
 		return ""
 	}
 	return name
@@ -85,7 +84,7 @@ one. A new invitation to a network that the node is in replaces the earlier one.
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			text, err := g.readInvitation(cmd.InOrStdin(), args)
+			text, err := g.givenInvitation(cmd.InOrStdin(), args)
 			var n api.Joined
 			if err == nil {
 				g.ui.working("asking a member")
@@ -137,7 +136,7 @@ func refuseSecret(args []string) error {
 // maxInvitationText leaves room for a mail in UTF-16.
 const maxInvitationText = 128 << 10
 
-func (g *global) readInvitation(stdin io.Reader, args []string) (string, error) {
+func (g *global) givenInvitation(stdin io.Reader, args []string) (string, error) {
 	if len(args) == 1 && args[0] != "-" {
 		return node.ReadInvitation(g.meantPath(args[0]))
 	}

@@ -11,7 +11,6 @@ import (
 
 	"github.com/dockchains/dockchain/internal/amounts"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -118,7 +117,7 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 		if res.Proposal != "" {
 			return g.proposed(o.proposing, api.Said{Type: "release", What: res.Ref + " is " + res.Digest, Author: res.Author, Entry: res.Entry, Proposal: res.Proposal})
 		}
-		if g.network != "" && strings.Contains(res.Magnet, "&x.net=") {
+		if g.network != "" && api.NetworkOfLink(res.Magnet) != "" {
 			res.Ref = g.network + "/" + res.Ref
 		}
 		v := publishedView(res)
@@ -142,8 +141,8 @@ func spokenPublished(p api.Published) []spoken {
 		done = "already published"
 	}
 	link, _, _ := strings.Cut(p.Magnet, "&") // what follows only helps to find it sooner
-	if m, err := metainfo.ParseMagnet(p.Magnet); err == nil && m.Network != "" {
-		link, done = metainfo.Magnet{Infohash: m.Infohash, Network: m.Network}.String(), done+" for all members of "+m.Network
+	if network := api.NetworkOfLink(p.Magnet); network != "" {
+		link, done = link+"&x.net="+network, done+" for all members of "+network
 	}
 	lines := []spoken{{good, done, "  " + p.Ref + "  " + briefDigest(p.Digest)}}
 	for _, l := range foreignLines(p.Foreign) {

@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/backup"
 )
 
@@ -69,7 +69,7 @@ func runRestore(cmd *cobra.Command, g *global, o *restoreOptions, file string) e
 		from = f
 	}
 	if g.network != "" && !node.IsNew(g.home) { // beside the network that is there
-		if ledger.CheckMemberName(g.network) != nil {
+		if !api.IsMemberName(g.network) {
 			return &usageError{err: fmt.Errorf("--network %s: no private network has such a name", g.network), command: cmd.CommandPath()}
 		}
 		g.home = node.FurtherHome(g.home, g.network)

@@ -6,8 +6,10 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // The networks of a node, and the members of private ones.
@@ -31,6 +33,18 @@ var (
 	ErrBadInvitation  = problem.ErrBadInvitation
 	ErrFromPrivate    = problem.ErrFromPrivate
 )
+
+// IsMemberName reports whether a member of a private network can have a name. Networks have such names too.
+func IsMemberName(name string) bool { return ledger.CheckMemberName(name) == nil }
+
+// NetworkOfLink is the private network that a magnet link names; "" for every other text.
+func NetworkOfLink(link string) string {
+	if !metainfo.IsMagnet(link) {
+		return ""
+	}
+	m, _ := metainfo.ParseMagnet(link) // whoever uses the link says what is wrong with it
+	return m.Network
+}
 
 // NetworkRequest asks to join a private network, or without an invitation to found one.
 type NetworkRequest struct {

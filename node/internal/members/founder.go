@@ -7,11 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/multiformats/go-multiaddr"
-
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/logs"
 	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/p2p"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -108,7 +107,7 @@ func (m *Members) addressesFor(asked []string) ([]string, error) {
 		return nil, fmt.Errorf("%w: an invitation has at most %d addresses", problem.ErrBadRequest, MaxAddresses)
 	}
 	for _, addr := range asked {
-		if _, err := multiaddr.NewMultiaddr(addr); err != nil || strings.ContainsAny(addr, "&>|\\ \t\r\n") {
+		if p2p.CheckBootstrap(addr) != nil || strings.ContainsAny(addr, "&>|\\ \t\r\n") {
 			return nil, fmt.Errorf("%w: %q is not HOST:PORT or a multiaddr", problem.ErrBadRequest, addr)
 		}
 	}

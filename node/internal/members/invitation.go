@@ -13,11 +13,10 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/multiformats/go-multiaddr"
-
 	"github.com/dockchains/dockchain/internal/grammar"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/p2p"
 )
 
 const (
@@ -189,7 +188,7 @@ func read(body string) (i Invitation, err error) {
 			_, err = fmt.Sscan(value, &seconds)
 			i.Until = time.Unix(seconds, 0).UTC()
 		case "at":
-			_, err = multiaddr.NewMultiaddr(value)
+			err = p2p.CheckBootstrap(value)
 			i.At = append(i.At, value)
 		case "founder":
 			i.Founder, err = ledger.ParseAuthorID(value)

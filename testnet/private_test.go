@@ -264,3 +264,14 @@ func TestPrivateNodeWarnsOfOutsideWitness(t *testing.T) {
 		t.Error("there is no warning")
 	}
 }
+
+// A runner with an empty disk pulls by a member's name as soon as its registry answers.
+func TestPrivatePullAtOnce(t *testing.T) {
+	t.Parallel()
+	c := newCompany(t)
+	image := smallImage(t, 4609)
+	c.alice.AwaitSearch("app", c.hire("bob").PublishLayout("app:1", image).Digest)
+	invitation := c.invite(api.InviteRequest{Name: "ci", ReadOnly: true})
+	runner := c.add(func(cfg *node.Config) { cfg.Invitation = invitation })
+	pullLayout(t, runner.Addresses().Registry, "acme/bob/app", "1", image)
+}

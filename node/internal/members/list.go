@@ -147,6 +147,16 @@ func (l *list) current(name string) *member {
 	return nil
 }
 
+// mayComeToName reports whether logs that are not here yet may give a name an author.
+func (l *list) mayComeToName(name string) bool {
+	if len(l.members) == 0 {
+		return ledger.CheckMemberName(name) == nil
+	}
+	return slices.ContainsFunc(l.members, func(m *member) bool {
+		return m.Name == name && !m.ReadOnly && (!m.Removed || len(m.Logs) > 0)
+	})
+}
+
 func (l *list) member(key ed25519.PublicKey) *member { return l.byKey[keyID(key)] }
 
 // isSame reports whether two lists let in and name the same.

@@ -42,10 +42,11 @@ type Host interface {
 
 // Members is one private network as one node knows it. It implements p2p.Members and logs.MemberList.
 type Members struct {
-	cfg  Config
-	log  *slog.Logger
-	room *logs.Room
-	host Host // nil offline
+	cfg    Config
+	log    *slog.Logger
+	opened time.Time
+	room   *logs.Room
+	host   Host // nil offline
 	// addresses are those that an invitation names.
 	addresses func() []string
 
@@ -64,7 +65,7 @@ type Members struct {
 
 // Open reads the list, so that peers can be judged from the first connection on.
 func Open(cfg Config, log *slog.Logger) (*Members, error) {
-	m := &Members{cfg: cfg, log: log.With("component", "members"), changed: make(chan struct{}), offered: map[ledger.AuthorID][]keyID{}}
+	m := &Members{cfg: cfg, opened: time.Now(), log: log.With("component", "members"), changed: make(chan struct{}), offered: map[ledger.AuthorID][]keyID{}}
 	m.invitation.Store(&cfg.Invitation)
 	m.left.Store(cfg.Left)
 	if _, err := m.reread(); err != nil {
@@ -161,8 +162,26 @@ func (m *Members) NoteEntries(entries []*ledger.Entry) {
 	m.room.Logsync.MembersChanged()
 }
 
-// AuthorOf implements logs.MemberList.
-func (m *Members) AuthorOf(name string) ledger.AuthorID { return m.list.Load().authors[name] }
+// namesWithin is how long after its start a node may still lack the logs that say whose a name is.
+const namesWithin = 15 * time.Second
+
+// AuthorOf implements logs.MemberList. A runner pulls as soon as its node serves, so in the first seconds a name waits
+// for the list, and a listed member's name for that member's log.
+func (m *Members) AuthorOf(name string) ledger.AuthorID {
+	for {
+		m.mu.Lock()
+		changed, refusal := m.changed, m.refusal
+		m.mu.Unlock()
+		l, left := m.list.Load(), time.Until(m.opened.Add(namesWithin))
+		if id := l.authors[name]; id != "" || left <= 0 || m.host == nil || m.left.Load() || isFinal(refusal) || !l.mayComeToName(name) {
+			return id
+		}
+		select {
+		case <-changed:
+		case <-time.After(left):
+		}
+	}
+}
 
 // Names implements logs.MemberList.
 func (m *Members) Names() map[ledger.AuthorID]string { return m.list.Load().names }

@@ -72,7 +72,7 @@ func isIn(n api.Network, name string) bool {
 	return several && first == n.Name
 }
 
-// networks are those of the node. Whoever cannot read its data directory asks it.
+// networks are those of the node. If this user cannot read its data directory, the node is asked.
 func (g *global) networks(ctx context.Context) []api.Network {
 	if g.homeErr != nil {
 		return nil

@@ -115,8 +115,8 @@ func newNetworkRemoveCommand(g *global) *cobra.Command {
 		Long: `Remove a member. Every node that hears of it cuts that member's connections, and refuses new ones.
 Nobody else has to change anything.
 
-The images that the member released stay, and nothing new of theirs is taken in. What the member
-has fetched, they keep: nobody can take that back.`,
+The images that the member released stay, but nodes accept no new ones. The member keeps the
+images that they have already fetched.`,
 		Example: `  dockchain network rm bob`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

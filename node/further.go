@@ -63,10 +63,9 @@ type further struct {
 }
 
 type furtherNode struct {
-	node     *Node // nil: it is not open
-	registry http.Handler
-	err      error // why not
-	stop     func()
+	node *Node // nil: it is not open
+	err  error // why not
+	stop func()
 }
 
 // openFurther opens them all for a node that is to run. Offline each is opened when it is asked for.
@@ -145,7 +144,7 @@ func (f *further) open(name string) (*Node, error) {
 		f.all[name] = &furtherNode{err: fmt.Errorf("opening the network %s: %w", name, err)}
 		return nil, f.all[name].err
 	}
-	f.all[name] = &furtherNode{node: n, registry: n.registry.Handler()}
+	f.all[name] = &furtherNode{node: n}
 	f.start(name)
 	return n, nil
 }
@@ -253,17 +252,14 @@ func (f *further) handler(name string) (http.Handler, error) {
 // registry is that of the further network whose name a repository begins with; nil: there is none. The names of one that
 // does not open are refused: the first network must not take what is pushed under them.
 func (f *further) registry(name string) (http.Handler, error) {
-	known := f.find(name)
-	if known == nil {
+	if f.find(name) == nil {
 		return nil, nil
 	}
-	if known.node == nil {
-		if _, err := f.node(name); err != nil {
-			return nil, err
-		}
-		return f.registry(name)
+	n, err := f.node(name)
+	if err != nil || n == f.first {
+		return nil, err
 	}
-	return known.registry, nil
+	return n.registry.Handler(), nil
 }
 
 // strangers counts the connections that all networks refused.

@@ -29,7 +29,7 @@ func IsNew(home string) bool {
 
 // isInvitation tells the line itself, or a part of it that has secrets, from the name of a file.
 func isInvitation(s string) bool {
-	return strings.HasPrefix(strings.ToLower(strings.TrimLeft(s, " \t\r\n\"'<`")), members.Scheme) || strings.Contains(s, "?member=") || strings.Contains(s, "secret=")
+	return strings.HasPrefix(strings.ToLower(strings.TrimLeft(s, " \t\r\n\"'<`")), members.Scheme) || strings.Contains(s, "?member=") || strings.Contains(s, "secret=") || strings.Contains(s, "&key=")
 }
 
 // ReadInvitation gives the text of a file, or the line itself.

@@ -75,7 +75,7 @@ func (all networks) Networks(context.Context) ([]api.Network, error) {
 	return list, nil
 }
 
-// private finds a private network. Without a name it is the only one.
+// private finds a private network.
 func (all networks) private(name string) (*Node, error) {
 	n, err := all.node(members.Meant(name))
 	if err == nil && n.members == nil {

@@ -377,6 +377,9 @@ func TestPrivateManual(t *testing.T) {
 		t.Errorf("bob is told\n%s", said)
 	}
 
+	if said := typed(runner, "! dockchain restore --network acme acme.backup"); !strings.Contains(said, "there is already data") {
+		t.Errorf("restoring under the name of the first network:\n%s", said)
+	}
 	typed(alice, "dockchain network leave acme --remove --force", "dockchain restore --network acme --nobody-else acme.backup")
 	if said := typed(alice, "dockchain network --all --network acme", "dockchain doctor || true"); !strings.Contains(said, "nothing: removed") || !strings.Contains(said, "acme: this node is a member, as alice") {
 		t.Errorf("after a restore alice is told\n%s", said)

@@ -68,7 +68,7 @@ func runRestore(cmd *cobra.Command, g *global, o *restoreOptions, file string) e
 		defer f.Close()
 		from = f
 	}
-	if g.network != "" && !node.IsNew(g.home) { // beside the network that is there
+	if all, _ := node.NetworksIn(g.home); g.network != "" && !node.IsNew(g.home) && len(all) > 0 && all[0].Name != g.network { // beside the first network
 		if !api.IsMemberName(g.network) {
 			return &usageError{err: fmt.Errorf("--network %s: no private network has such a name", g.network), command: cmd.CommandPath()}
 		}

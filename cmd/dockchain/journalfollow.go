@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"errors"
+	"io"
 	"time"
 
 	"github.com/dockchains/dockchain/node/api"
@@ -39,7 +41,7 @@ const (
 
 // patiently asks a node once more that was restarted meanwhile.
 func (g *global) patiently(ctx context.Context, c *api.Client, ask func() error) error {
-	for {
+	for unnoticed := false; ; {
 		err := ask()
 		if err == nil || ctx.Err() != nil {
 			return err
@@ -52,10 +54,16 @@ func (g *global) patiently(ctx context.Context, c *api.Client, ask func() error)
 				g.ui.note("dockchain: the node does not answer; waiting until it does")
 			}
 			if gone == nil && away {
+				unnoticed = false
 				break
 			}
 			if gone == nil && n == endsWithin {
-				return err // it was there all the time
+				// It seems to have been there all the time. But a restart can fit between two looks.
+				if unnoticed || !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
+					return err
+				}
+				unnoticed = true
+				break
 			}
 			select {
 			case <-ctx.Done():

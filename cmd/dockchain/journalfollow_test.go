@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 
 	"github.com/dockchains/dockchain/node/api"
@@ -33,20 +34,30 @@ func TestFollowsAfterRestart(t *testing.T) {
 	}
 	c := api.NewSocketClient(socket)
 	defer c.Close()
-	g := &global{ui: newUI(io.Discard, io.Discard)}
-	asked := 0
-	err = g.patiently(t.Context(), c, func() error {
-		if asked++; asked == 1 {
-			go start()
-			return io.EOF
+	var once sync.Once
+	g := &global{ui: newUI(io.Discard, onWrite(func() { once.Do(start) }))} // the node returns once it was missed
+	for _, restart := range []string{"noticed", "too quick to be noticed"} {
+		asked := 0
+		err = g.patiently(t.Context(), c, func() error {
+			if asked++; asked == 1 {
+				return io.EOF
+			}
+			return nil
+		})
+		if err != nil || asked != 2 {
+			t.Errorf("a restart that is %s: asked %d times: %v", restart, asked, err)
 		}
-		return nil
-	})
-	if err != nil || asked != 2 {
-		t.Errorf("asked %d times: %v", asked, err)
 	}
-	refused := errors.New("refused")
-	if err := g.patiently(t.Context(), c, func() error { return refused }); !errors.Is(err, refused) {
-		t.Errorf("a node that answers: %v", err)
+	for _, lasting := range []error{errors.New("refused"), io.EOF} {
+		if err := g.patiently(t.Context(), c, func() error { return lasting }); !errors.Is(err, lasting) {
+			t.Errorf("a node that answers: %v", err)
+		}
 	}
+}
+
+type onWrite func()
+
+func (f onWrite) Write(b []byte) (int, error) {
+	f()
+	return len(b), nil
 }

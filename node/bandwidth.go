@@ -28,6 +28,9 @@ type (
 	Rates           = swarm.Rates
 )
 
+// GuestClass is the class of people without a node, whose rate is Bandwidth.Guests.
+const GuestClass = bandwidth.Guests
+
 // ClassNames are the classes of peers, in the order of Limits.Classes.
 func ClassNames() []string {
 	var out []string

@@ -39,6 +39,9 @@ type pullsByDomain struct {
 
 // Pull asks a domain without a registry whom it names.
 func (x pullsByDomain) Pull(ctx context.Context, req transfers.PullRequest) (got transfers.Pulled, err error) {
+	if b := x.blockOfName(req.Target); b != nil {
+		return got, b.Refusal(req.Target)
+	}
 	err = x.names.Using(ctx, req.Target, func() error {
 		got, err = x.Exchange.Pull(ctx, req)
 		return err

@@ -46,6 +46,8 @@ type Config struct {
 	// and what authors published. Containers on this machine are served as well. Mirror is 127.0.0.1:5005
 	// then, if it has no address. Default none.
 	Serve []string
+	// Guests opens a door for people without a node. Default: none.
+	Guests GuestsConfig
 	// ServePublic allows public addresses in Serve. Default false.
 	ServePublic bool
 	// RegistryCert and RegistryKey are PEM files: the registry and the mirror speak
@@ -321,7 +323,7 @@ func (c Config) Validate() error {
 			errs = append(errs, fmt.Errorf("web-seed: %w", err))
 		}
 	}
-	errs = append(append(errs, c.validateDoors()...), c.validateServed())
+	errs = append(append(errs, c.validateDoors()...), c.validateServed(), c.Guests.Validate())
 	if _, err := c.guests(); err != nil {
 		errs = append(errs, err)
 	}

@@ -159,7 +159,7 @@ func (f *further) config(name string) (c Config, err error) {
 	c.MainlineDHT, c.LocalDiscovery, c.MainlineListen = false, false, ""
 	c.WatchDocker, c.JournalEndpoints, c.JournalCopy, c.JournalCopiesOf, c.Notify = false, nil, nil, nil, NotifyConfig{}
 	c.Policy, c.RequireWitnesses, c.WitnessMaxAge = "", false, 0
-	c.Site.SecretFile, c.News.Endpoints = "", nil
+	c.Site.SecretFile, c.News.Endpoints, c.Guests = "", nil, GuestsConfig{}
 	if c.News.From == news.FromAll {
 		c.News.From = news.FromLocal
 	}

@@ -16,6 +16,7 @@
 //	witness.key       what cosigns the logs of others, mode 0600
 //	mainline.nodes    nodes of BitTorrent's DHT to start from next time
 //	trust.toml        whom its user trusts, and whose signatures images need
+//	guests/           the certificate for guests and the account at its authority, mode 0600
 //	api.token         what TCP clients of the API show, mode 0600
 //	api.sock          where commands reach the running node
 //	node.log          what a node in the background logs, and node.log.1 what it did before
@@ -51,6 +52,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/claims"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/early"
+	"github.com/dockchains/dockchain/node/internal/guests"
 	"github.com/dockchains/dockchain/node/internal/logs"
 	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/node/internal/news"
@@ -90,6 +92,7 @@ type Node struct {
 	news       *news.News
 	early      *early.Starter
 	names      *claims.Names
+	guests     *guests.Door // nil: there is none
 	journalKey journalKey
 	watcher    *watch.Watcher // nil: the Docker Engine is not watched
 	exchange   *exchange.Exchange
@@ -236,6 +239,9 @@ func open(cfg Config, log *slog.Logger, online bool, first *Node) (_ *Node, err 
 	if err := n.openNews(me); err != nil {
 		return nil, err
 	}
+	if err := n.openGuests(); err != nil {
+		return nil, err
+	}
 	var turn api.Turn
 	if online {
 		turn = n.awaitTurn
@@ -249,7 +255,7 @@ func open(cfg Config, log *slog.Logger, online bool, first *Node) (_ *Node, err 
 		Witness: n.witness.Handler(func(err error) { log.Warn("cannot cosign a checkpoint", "err", err) }),
 		Page:    &api.Page{Files: web.Handler(), Token: func() string { return n.token }, URL: n.pageURL}, Looker: n.exchange,
 		Journal:    journalDoor{n},
-		Judgements: rooms.Standing, FullNames: rooms.Standing, Claims: n.names, Networks: networks{n.further}, Further: n.further.handler,
+		Judgements: rooms.Standing, FullNames: rooms.Standing, Claims: n.names, Blocks: rooms.Retention, Networks: networks{n.further}, Further: n.further.handler,
 		WebSeed: rooms.Seeding, Turn: turn, Trust: backend{n.exchange, n}, Images: rooms.Verifying, Restored: rooms.Signing.Restoration,
 		Backups: n, Stop: n.told.stopper(online), Limits: n.limitsOfAPI(), Statistics: n.notify, Savings: rooms.Transfers.Savings, Site: rooms.Site, Readmes: n.exchange, Fetches: allFetches{rooms.Fetches, n.early, n.names}, Mounts: n.early, Preheating: rooms.Preheating, Loads: n.loads(), Shares: rooms.Sharing, News: n.news, Top: topImages{n.tally, n.exchange}, Stock: backend{n.exchange, n}, Remover: rooms.Retention, Events: n.notify.Handler(""), // the guards before it ask for a token
 	})

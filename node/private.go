@@ -113,6 +113,9 @@ func (c Config) checkDoors() error {
 			errs = append(errs, fmt.Errorf("%w: --%s: %w, because it is open to BitTorrent clients, which are no members", problem.ErrBadRequest, door.flag, ErrClosedDoor))
 		}
 	}
+	if c.Guests.Name != "" {
+		errs = append(errs, fmt.Errorf("%w: --guests: %w, because guests are no members", problem.ErrBadRequest, ErrClosedDoor))
+	}
 	return errors.Join(errs...)
 }
 

@@ -47,12 +47,15 @@ func (n *Node) serve(ctx context.Context) error {
 		g.Go(func() error { n.load(ctx); return nil })
 	}
 	if n.front != nil {
-		h := n.registryDoor.Clients(n.withSearch(n.registry.Handler()))
+		h := n.registryDoor.Clients(n.guests.OwnerFirst(n.withSearch(n.registry.Handler())))
 		g.Go(func() error { return api.Serve(ctx, n.front, h) })
 	}
 	if n.mirror != nil {
-		h := n.registryDoor.Clients(n.registry.Mirror(mirrored))
+		h := n.registryDoor.Clients(n.guests.OwnerFirst(n.registry.Mirror(mirrored)))
 		g.Go(func() error { return api.Serve(ctx, n.mirror, h) })
+	}
+	if n.guests != nil {
+		g.Go(func() error { n.guests.Run(ctx); return nil })
 	}
 	if n.metricsAlone != nil {
 		g.Go(func() error { return api.Serve(ctx, n.metricsAlone.listener, n.metricsAlone.handler) })

@@ -174,11 +174,11 @@ func (n *Node) serveOthers(ctx context.Context, g *errgroup.Group) {
 		return
 	}
 	door := &servedOnly{ranges: all, containers: containerNetworks, log: n.log}
-	guests := strangers{all, n.upstream, n.exchange.Rooms().Pullthrough.AdmitGuest}
+	others := strangers{all, n.upstream, n.exchange.Rooms().Pullthrough.AdmitGuest}
 	n.log.Info("serving public images to other machines", "ranges", strings.Join(n.cfg.Serve, ","), "registry", n.cfg.Registry, "mirror", n.cfg.Mirror)
 	for _, s := range n.serving {
 		g.Go(func() error { return s.run(ctx) })
-		g.Go(func() error { return api.Serve(ctx, s.others, door.guard(n.registry.Served(s.host, guests))) })
+		g.Go(func() error { return api.Serve(ctx, s.others, door.guard(n.registry.Served(s.host, others))) })
 	}
 }
 

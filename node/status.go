@@ -45,7 +45,7 @@ func (b backend) Status(ctx context.Context) (answers.Status, error) {
 	if err == nil {
 		s.News, err = b.node.news.Counts(ctx)
 	}
-	s.ChangedNames = b.node.names.Changed()
+	s.ChangedNames, s.Guests = b.node.names.Changed(), b.node.guests.Status()
 	s.JournalEndpoints = b.node.journalEndpoints()
 	s.JournalCopiedTo, s.JournalCopies = b.JournalsCopied(b.node.journal.Size())
 	if s.Storage != nil {
@@ -68,6 +68,9 @@ func (b backend) Publish(ctx context.Context, req images.PublishRequest, report 
 	name, _ := strings.CutPrefix(got.Ref, logs.SelfAuthor+"/")
 	if err := b.node.registry.Released(name, digest.Digest(got.Digest)); err != nil {
 		b.node.log.Warn("a released image stays deleted in the registry", "ref", got.Ref, "err", err)
+	}
+	if repo, tag, ok := strings.Cut(name, ":"); ok && got.Proposal == "" {
+		got.Guests = b.node.guests.Links(repo, tag)
 	}
 	return got, nil
 }
@@ -143,6 +146,7 @@ func (n *Node) metrics() http.Handler {
 			return f(s)
 		}
 	}
+	reg.MustRegister(guestMetrics{n.guests})
 	gauge("images", "Images held and seeded.", status(func(s answers.Status) float64 { return float64(s.Images) }))
 	gauge("blob_bytes", "Bytes in the blob store.", status(func(s answers.Status) float64 { return float64(s.Bytes) }))
 	gauge("ledger_authors", "Authors whose logs are known.", status(func(s answers.Status) float64 { return float64(s.Authors) }))

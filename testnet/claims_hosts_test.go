@@ -95,8 +95,10 @@ type hostUser struct {
 	within []string
 }
 
-func (l *hostLab) user(args ...string) hostUser {
-	p, home := l.place(), testnet.Home(l.t)
+func (l *hostLab) user(args ...string) hostUser { return l.userAt(l.place(), args...) }
+
+func (l *hostLab) userAt(p *netns.Place, args ...string) hostUser {
+	home := testnet.Home(l.t)
 	within := append(p.WithinResolving(l.dir+"/resolv.conf"), "env", "-i", "PATH="+os.Getenv("PATH"), "HOME="+filepath.Dir(home), "DOCKCHAIN_HOME="+home,
 		"SSL_CERT_FILE="+l.dir+"/ca.pem", "DOCKER_CONFIG="+l.dir)
 	return hostUser{&roadNode{testnet.RunWithin(l.t, within, l.bin, home, append(args, "--reach", "public")...), p, l.roadLab, 0}, within}

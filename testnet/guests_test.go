@@ -1,137 +1,297 @@
 package main_test
 
 import (
-	"fmt"
+	"bytes"
+	"context"
+	"encoding/json"
+	"io"
+	"io/fs"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
-	"golang.org/x/crypto/bcrypt"
+	"github.com/google/go-containerregistry/pkg/name"
+	"github.com/google/go-containerregistry/pkg/v1/random"
+	"github.com/google/go-containerregistry/pkg/v1/remote"
+	"github.com/opencontainers/go-digest"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
-// usersFile has users whose passwords are their names.
-func usersFile(t *testing.T, names ...string) string {
+const (
+	guestHost    = "images.alice.example"
+	guestAddress = "198.51.100.77"
+)
+
+// forGuests has a node wait for a proxy.
+func forGuests(cfg *node.Config, show ...string) {
+	cfg.Guests = node.GuestsConfig{Name: guestHost, Listen: "127.0.0.1:0", Show: show, Contact: "abuse@alice.example"}
+}
+
+func guestsOf(t *testing.T, n *testnet.Node) *api.GuestsStatus {
 	t.Helper()
-	var lines []byte
-	for _, name := range names {
-		hash, err := bcrypt.GenerateFromPassword([]byte(name), bcrypt.MinCost)
-		if err != nil {
-			t.Fatal(err)
-		}
-		lines = fmt.Appendf(lines, "%s:%s\n", name, hash)
-	}
-	file := filepath.Join(t.TempDir(), "users")
-	if err := os.WriteFile(file, lines, 0o600); err != nil {
+	s, err := apiOf(n).Status(t.Context())
+	if err != nil {
 		t.Fatal(err)
 	}
-	return file
+	return s.Guests
 }
 
-// Users of a node's registry get private images of another one by its owner's login only if they are
-// named for that, also when the images are here already. Readers push nothing.
-func TestGuestsOfARegistry(t *testing.T) {
-	t.Parallel()
-	private, public := newOrigin(t), newOrigin(t)
-	l := testnet.Image{Seed: 97, Layers: []int64{5000}}.Lay(t)
-	private.push(l, "1.0")
-	private.wantLogin()
-	public.push(l, "1.0")
-	n := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
-		loggedIn(cfg)
-		cfg.RegistryHtpasswd, cfg.RegistryReaders, cfg.LoginsFor = usersFile(t, "alice", "bob"), usersFile(t, "carol"), "alice"
-	}).Start().Node(0)
-	ask := func(user, method, path string) int {
-		t.Helper()
-		req, err := http.NewRequestWithContext(t.Context(), method, "http://"+n.Addresses().Registry+"/v2/"+path, http.NoBody)
-		if err != nil {
-			t.Fatal(err)
-		}
-		req.SetBasicAuth(user, user)
-		res, err := http.DefaultClient.Do(req)
-		if err != nil {
-			t.Fatal(err)
-		}
-		_ = res.Body.Close()
-		return res.StatusCode
+// proxyOf stands for the web server in front of a node.
+type proxyOf struct {
+	t *testing.T
+	n *testnet.Node
+}
+
+func (p proxyOf) RoundTrip(req *http.Request) (*http.Response, error) {
+	req = req.Clone(req.Context())
+	req.URL.Scheme = "http"
+	req.Header.Set("X-Forwarded-For", guestAddress)
+	return (&http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return (&net.Dialer{}).DialContext(ctx, network, guestsOf(p.t, p.n).Listen)
+	}}).RoundTrip(req)
+}
+
+// gets wants a status and words; those after a "!" must not be there.
+func (p proxyOf) gets(path string, status int, words ...string) {
+	p.t.Helper()
+	wantAnswer(p.t, &http.Client{Transport: p}, "https://"+guestHost+path, status, words...)
+}
+
+func wantAnswer(t *testing.T, c *http.Client, url string, status int, words ...string) {
+	t.Helper()
+	res, err := c.Get(url)
+	if err != nil {
+		t.Fatal(err)
 	}
-	layer := layerOf(t, l, 5000).String()
-	for _, tt := range []struct {
-		user, host string
-		want       int
-	}{
-		{"alice", private.host, 200},
-		{"bob", private.host, 403},
-		{"carol", private.host, 403},
-		{"bob", public.host, 200},
-		{"carol", public.host, 200},
-		{"mallory", public.host, 401},
-	} {
-		repo := tt.host + "/org/app"
-		for _, path := range []string{"/manifests/1.0", "/manifests/" + l.Root.Digest.String(), "/blobs/" + layer} {
-			if got := ask(tt.user, "GET", repo+path); got != tt.want {
-				t.Errorf("%s gets %d of %s, want %d", tt.user, got, repo+path, tt.want)
-			}
-		}
+	defer res.Body.Close()
+	b, err := io.ReadAll(res.Body)
+	if err != nil || res.StatusCode != status {
+		t.Errorf("%s: %d %.300q, %v; want %d", url, res.StatusCode, b, err, status)
+		return
 	}
-	for user, want := range map[string]int{"alice": 202, "bob": 202, "carol": 403} {
-		if got := ask(user, "POST", "me/app/blobs/uploads/"); got != want {
-			t.Errorf("%s pushes and hears %d, want %d", user, got, want)
+	for _, w := range words {
+		if w, lacks := strings.CutPrefix(w, "!"); strings.Contains(string(b), w) == lacks {
+			t.Errorf("%s: has %q: %v:\n%.3000s", url, w, lacks, b)
 		}
 	}
 }
 
-// An image that anybody could have becomes private. Guests do not get its successor by the owner's login,
-// although the registry first seems to have no such image, or to be in trouble.
-func TestGuestsAfterItBecamePrivate(t *testing.T) {
+// image wants one status for an image by its tag, by its digest, and for a layer of it.
+func (p proxyOf) image(repo, tag string, l *testnet.Layout, layer digest.Digest, status int, words ...string) {
+	p.t.Helper()
+	for _, path := range []string{"/manifests/" + tag, "/manifests/" + l.Root.Digest.String(), "/blobs/" + layer.String()} {
+		p.gets("/v2/"+repo+path, status, words...)
+	}
+	p.gets("/"+repo+":"+tag, status, words...)
+}
+
+// pullsThrough has a client of a node's own registry pull REPO:TAG.
+func pullsThrough(t *testing.T, n *testnet.Node, image string) {
+	t.Helper()
+	at := strings.LastIndexByte(image, ':')
+	var m ocispec.Manifest
+	if err := json.Unmarshal(ask(t, "GET", "http://"+n.Addresses().Registry+"/v2/"+image[:at]+"/manifests/"+image[at+1:], "", nil), &m); err != nil {
+		t.Fatal(err)
+	}
+	for _, d := range append(m.Layers, m.Config) {
+		registryGives(t, n, image[:at]+"/blobs/"+d.Digest.String(), 200)
+	}
+}
+
+func sized(t *testing.T, seed uint64) (*testnet.Layout, digest.Digest) {
+	t.Helper()
+	l := testnet.Image{Seed: seed, Layers: []int64{5000}}.Lay(t)
+	return l, layerOf(t, l, 5000)
+}
+
+// Guests get what the owner shows and has, and make the node ask nobody.
+func TestThreatGuestReachesFurther(t *testing.T) {
 	t.Parallel()
-	for _, first := range []int{http.StatusNotFound, http.StatusServiceUnavailable} {
-		o := newOrigin(t)
-		o.push(testnet.Image{Seed: 98, Layers: []int64{5000}}.Lay(t), "1.0")
-		n := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
+	public, private, unshown := newOrigin(t), newOrigin(t), newOrigin(t)
+	net := testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
+		if i == 0 {
 			loggedIn(cfg)
-			cfg.RegistryHtpasswd = usersFile(t, "bob")
-		}).Start().Node(0)
-		pull := func() (status int, digest string) {
-			t.Helper()
-			req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+n.Addresses().Registry+"/v2/"+o.host+"/org/app/manifests/1.0", http.NoBody)
-			if err != nil {
-				t.Fatal(err)
-			}
-			req.SetBasicAuth("bob", "bob")
-			res, err := http.DefaultClient.Do(req)
-			if err != nil {
-				t.Fatal(err)
-			}
-			_ = res.Body.Close()
-			return res.StatusCode, res.Header.Get("Docker-Content-Digest")
+			forGuests(cfg, "bob/a*", public.host+"/org/app", private.host+"/*", "docker.io/library/*")
 		}
-		if got, _ := pull(); got != http.StatusOK {
-			t.Fatalf("bob gets %d of a public image", got)
+	}).Start().Connect().AwaitPeers(1)
+	alice, bob := net.Node(0), net.Node(1)
+	door := proxyOf{t, alice}
+
+	app, appLayer := sized(t, 4701)
+	alice.PublishLayout("app:1.0", app)
+	door.image("app", "1.0", app, appLayer, 200)
+	door.image("me/app", "1.0", app, appLayer, 200)
+
+	var bobs [3]*testnet.Layout
+	var bobsLayers [3]digest.Digest
+	for i, ref := range []string{"app:1", "app:2", "tool:1"} {
+		bobs[i], bobsLayers[i] = sized(t, 4710+uint64(i))
+		p := bob.PublishLayout(ref, bobs[i])
+		if err := apiOf(alice).SetAlias(t.Context(), api.Alias{Name: "bob", Author: p.Author}); err != nil {
+			t.Fatal(err)
 		}
-		secret := testnet.Image{Seed: 99, Layers: []int64{5000}}.Lay(t)
-		o.push(secret, "1.0")
-		o.wantLogin()
-		login, strangers := o.before, 0
-		o.set(func() {
-			o.before = func(w http.ResponseWriter, r *http.Request) bool {
-				if _, _, known := r.BasicAuth(); !known && strings.Contains(r.URL.Path, "/manifests/") {
-					o.set(func() { strangers++ })
-					if strangers <= 1 {
-						w.WriteHeader(first)
-						return true
-					}
-				}
-				return login(w, r)
-			}
-		})
-		n.Restart() // it asks again what is open
-		if got, digest := pull(); digest == secret.Root.Digest.String() {
-			t.Errorf("the registry said %d to a stranger: bob gets %d, and the private image", first, got)
+		if alice.AwaitSearch(ref[:3], p.Digest); i != 1 {
+			alice.Fetch("bob/" + ref)
 		}
 	}
+	door.image("bob/app", "1", bobs[0], bobsLayers[0], 200)
+	door.image("bob/app", "2", bobs[1], bobsLayers[1], 404)  // it is not on this disk
+	door.image("bob/tool", "1", bobs[2], bobsLayers[2], 404) // it is not shown
+	door.gets("/bob/app", 200, `content="noindex"`, `href="mailto:abuse@alice.example"`, "Report this image")
+	door.gets("/app", 200, "!noindex", "dockchain fetch 'magnet:", "!x.dc", "!127.0.0.1", "linux/amd64")
+
+	hidden := []digest.Digest{bobsLayers[0], bobsLayers[2]}
+	for i, o := range []*origin{public, private, unshown} {
+		l, layer := sized(t, 4720+uint64(i))
+		later, laterLayer := sized(t, 4730+uint64(i))
+		o.push(l, "1")
+		if o.push(later, "2"); o == private {
+			o.wantLogin()
+		}
+		pullsThrough(t, alice, o.host+"/org/app:1")
+		hidden = append(hidden, layer)
+		if o == public {
+			testnet.Await(t, "the image to be known as public", func() bool {
+				res, err := (&http.Client{Transport: door}).Head("https://" + guestHost + "/v2/" + o.host + "/org/app/manifests/1")
+				return err == nil && res.Body.Close() == nil && res.StatusCode == 200
+			})
+			door.image(o.host+"/org/app", "1", l, layer, 200)
+		}
+		defer func(asked int) {
+			if now := o.count("GET", "/v2/org/app/manifests/2") + o.count("HEAD", "/v2/org/app/manifests/2") + o.count("GET", o.blob(laterLayer)); now != asked {
+				t.Errorf("registry %d was asked %d times for a guest", i, now-asked)
+			}
+		}(o.count("HEAD", "/v2/org/app/manifests/2"))
+		if door.image(o.host+"/org/app", "2", later, laterLayer, 404); o != public {
+			door.image(o.host+"/org/app", "1", l, layer, 404)
+		}
+	}
+	door.gets("/v2/docker.io/library/x/manifests/latest", 404)
+
+	draft, err := random.Image(100, 1)
+	if err == nil {
+		err = remote.Write(repoAt(t, alice, "me/app").repo.Tag("draft"), draft)
+	}
+	m, merr := draft.Manifest()
+	if err != nil || merr != nil {
+		t.Fatal(err, merr)
+	}
+	door.gets("/v2/app/manifests/draft", 404)
+	for _, d := range append(hidden, digest.Digest(m.Layers[0].Digest.String())) {
+		door.gets("/v2/app/blobs/"+d.String(), 404) // a digest alone opens nothing
+	}
+	door.gets("/v2/app/tags/list", 200, `"tags":["1.0"]`)
+	door.gets("/v2/bob/app/tags/list", 200, `"tags":["1"]`)
+	door.gets("/v2/_catalog", 200, `["`+public.host+`/org/app","app","bob/app"]`)
+	door.gets("/v2/_catalog?n=1&last=app", 200, `["bob/app"]`)
+	door.gets("/?q=BOB", 200, `href="/bob/app"`, `!href="/app"`, "!tool")
+	if shown, err := apiOf(alice).Show(t.Context(), "bob/app:2"); err != nil || shown.Local {
+		t.Errorf("a guest made the node fetch an image: %v", err)
+	}
+
+	if _, err := apiOf(alice).Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1.0", Reason: "broken"}); err != nil {
+		t.Fatal(err)
+	}
+	door.image("app", "1.0", app, appLayer, 404)
+	door.gets("/v2/app/tags/list", 404)
+	door.gets("/", 200, `!href="/app"`)
+}
+
+// An image with its platforms and signatures reaches a guest, who is counted, and leaves no address behind.
+func TestGuestsAreCounted(t *testing.T) {
+	t.Parallel()
+	alice := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { forGuests(cfg) }).Start().Node(0)
+	door, c, mine := proxyOf{t, alice}, apiOf(alice), repoAt(t, alice, "me/app")
+	index, err := random.Index(1000, 1, 2)
+	if err == nil {
+		err = remote.WriteIndex(mine.repo.Tag("1.0"), index)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	sbom, _ := mine.attach(index).Digest()
+	root, _ := index.Digest()
+	p, err := c.Publish(t.Context(), api.PublishRequest{Source: "blobs:" + root.String(), As: "me/app:1.0", Readme: "# Hello\n\nread **this**"}, nil)
+	if want := (api.ForGuests{Image: guestHost + "/app:1.0", Page: "https://" + guestHost + "/app"}); err != nil || *p.Guests != want {
+		t.Fatalf("%+v, %v", p.Guests, err)
+	}
+	repo, err := name.NewRepository(guestHost + "/app")
+	if err != nil {
+		t.Fatal(err)
+	}
+	all, _ := index.IndexManifest()
+	door.gets("/v2/app/manifests/1.0", 200)
+	for _, m := range all.Manifests {
+		door.gets("/v2/app/manifests/"+m.Digest.String(), 200)
+	}
+	list, err := remote.Referrers(repo.Digest(p.Digest), remote.WithTransport(door))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := list.IndexManifest(); err != nil || len(got.Manifests) != 1 || got.Manifests[0].Digest != sbom {
+		t.Errorf("what refers to the image: %+v, %v", got, err)
+	}
+	door.gets("/v2/app/manifests/"+sbom.String(), 200)
+	door.gets("/v2/app/tags/list", 200, `["1.0"]`)
+	door.gets("/app", 200, "<strong>this</strong>", p.Author, `property="og:title"`, "!pulls")
+
+	alice.Restart()
+	c = apiOf(alice)
+	stats, err := c.Repository(t.Context(), "me/app")
+	if g := guestsOf(t, alice); err != nil || g.Pulls != 1 || g.Bytes == 0 || g.Limit != 10e9 || stats.Pulls != 1 ||
+		!slices.ContainsFunc(stats.ByTag, func(s api.StatsTag) bool { return s.Tag == "1.0" && s.Pulls == 1 }) ||
+		!slices.ContainsFunc(stats.ByActor, func(s api.StatsActor) bool { return s.Name == "guests" && s.Pulls == 1 }) {
+		t.Errorf("one pull is %+v, and %+v, %v", g, stats, err)
+	}
+
+	limits, err := c.SetLimits(t.Context(), api.LimitsRequest{Change: node.BandwidthChange{Classes: map[string]node.Rates{"guests": {Upload: 2e6}}}, Pause: true})
+	if last := limits.Classes[len(limits.Classes)-1]; err != nil || last.Name != "guests" || last.Upload != 2e6 {
+		t.Errorf("the limits are %+v, %v", limits, err)
+	}
+	door.gets("/v2/app/blobs/"+p.Digest, 503, "paused")
+	alice.Stop()
+	if alice.Log(guestAddress) || hasOnDisk(t, alice.Home(), guestAddress) {
+		t.Error("the address of a guest was written")
+	}
+}
+
+// hasOnDisk reports whether a file below a directory has a text.
+func hasOnDisk(t *testing.T, dir, text string) (has bool) {
+	t.Helper()
+	err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+		if err != nil || !e.Type().IsRegular() {
+			return err
+		}
+		f, err := os.Open(path)
+		if err != nil {
+			return err
+		}
+		defer f.Close()
+		b, err := io.ReadAll(io.LimitReader(f, 16<<20)) // larger ones are room that the database has set aside
+		has = has || bytes.Contains(b, []byte(text))
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return has
+}
+
+func TestGuestLacksALayer(t *testing.T) {
+	t.Parallel()
+	alice := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { forGuests(cfg) }).Start().Node(0)
+	l, layer := sized(t, 4740)
+	alice.PublishLayout("app:1.0", l)
+	if err := os.Remove(filepath.Join(alice.Home(), "blobs", "sha256", layer.Encoded())); err != nil {
+		t.Fatal(err)
+	}
+	proxyOf{t, alice}.gets("/v2/app/blobs/"+layer.String(), 404, "a file was removed", "dockchain fetch 'magnet:", "!"+alice.Home())
 }

@@ -178,6 +178,7 @@ func TestPrivateRefusedInvitations(t *testing.T) {
 		"bittorrent": {func(cfg *node.Config) { cfg.BitTorrent = "127.0.0.1:0" }, node.ErrClosedDoor, "--bittorrent"},
 		"mainline":   {func(cfg *node.Config) { cfg.MainlineDHT = true }, node.ErrClosedDoor, "--mainline-dht"},
 		"tracker":    {func(cfg *node.Config) { cfg.Trackers = []string{"http://127.0.0.1:1/announce"} }, node.ErrClosedDoor, "--tracker"},
+		"guests":     {func(cfg *node.Config) { cfg.Guests.Name = "images.example.org" }, node.ErrClosedDoor, "--guests"},
 		"web seed":   {func(cfg *node.Config) { cfg.WebSeeds = []string{"http://127.0.0.1:1/"} }, node.ErrClosedDoor, "--web-seed"},
 		"discovery":  {func(cfg *node.Config) { cfg.LocalDiscovery = true }, node.ErrClosedDoor, "--local-discovery"},
 	} {

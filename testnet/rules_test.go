@@ -33,7 +33,7 @@ func andSwarm(may []string) []string { return append(may, "p2p/swarm") }
 
 // doors adds the rooms of the exchange, whose narrow interfaces and documents the doors use.
 func doors(may ...string) []string {
-	for _, name := range []string{"answers", "domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "early", "news", "claims", "members", "journalcopies"} {
+	for _, name := range []string{"answers", "domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "early", "news", "claims", "members", "guests", "journalcopies"} {
 		may = append(may, "node/internal/"+name)
 	}
 	return may
@@ -97,6 +97,7 @@ var rooms = []room{
 	{"node/internal/claims", 3, "checks the domains and accounts that authors claim, and remembers whom they name", append(on("domains", "problem", "peers", "transfers", "logs", "mirror", "rules"), "internal/nameproof", "p2p/reach")},
 	{"node/internal/members", 3, "private networks: invitations, the list of members, and whose connections and logs are taken", append(on("domains", "problem", "peers", "transfers", "logs"), "p2p")},
 	{"node/internal/answers", 3, "answers that concern several rooms: searches, status, repositories, statistics, events", on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "news", "claims", "members")},
+	{"node/internal/guests", 3, "the door for people without a node: a registry that can only be read, pages, limits, its certificate", append(on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "answers"), "node/markdown", "internal/nameproof")},
 	{"node/internal/roomtest", 3, "stores and authors for the tests of these rooms", on("domains")},
 	{"node/internal/logs/logstest", 3, "the logs of an offline node, for tests of other packages", on("domains", "peers", "transfers", "logs", "roomtest")},
 	{"node/internal/journalcopies", 3, "copies of this machine's journal on other nodes, and of theirs here", append(on("domains", "problem", "peers", "logs"), "node/journal")},

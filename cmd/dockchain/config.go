@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -90,6 +91,7 @@ type fileConfig struct {
 	LANLimited    *bool    `toml:"lan_limited"`
 
 	limitConfig
+	guestsConfig
 	Storage       storageConfig       `toml:"storage"`
 	Limits        limitsConfig        `toml:"limits"`
 	Notifications notificationsConfig `toml:"notifications"`
@@ -191,7 +193,7 @@ func (c fileConfig) settings() []setting {
 		{"class_limit", c.ClassLimit},
 		{"lan_limited", truth(c.LANLimited)},
 	}
-	return append(append(append(all, c.limitConfig.settings()...), c.Storage.settings()...), c.News.settings()...)
+	return slices.Concat(all, c.guestsConfig.settings(text), c.limitConfig.settings(), c.Storage.settings(), c.News.settings())
 }
 
 func (s setting) flag() string        { return strings.ReplaceAll(s.key, "_", "-") }

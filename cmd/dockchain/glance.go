@@ -47,6 +47,7 @@ func glanceView(u *ui, s api.Status) view {
 	addTrouble(add, s)
 	addAway(add, u, s)
 	addRevoked(add, s)
+	addGuests(add, s)
 	addChangedNames(add, s)
 	add("news", newsInStatus(s.News))
 	if s.Site != nil && len(s.Site.Differ) > 0 {

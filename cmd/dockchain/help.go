@@ -23,7 +23,7 @@ func under(title, names string) heading { return heading{title, strings.Fields(n
 func commandHeadings() []heading {
 	return []heading{
 		under("Start here", "quickstart run web publish search fetch verify status doctor"),
-		under("Images and repositories", "images rm fetches preheat show standing load save share unshare pin unpin repo pulls news stats events journal setup"),
+		under("Images and repositories", "images rm block unblock fetches preheat show standing load save share unshare pin unpin repo pulls news stats events journal setup"),
 		under("Authors", "trust alias author revoke endorse attest vouch judgement transfer accept"),
 		under("Logs and witnesses", "ledger witness"),
 		under("The node", "stop top peers network limits gc index backup restore loader mounts"),
@@ -39,6 +39,7 @@ func runHeadings() []heading {
 		under("Network", "invitation find-peers site site-secret login-valid accept-preheat reach relay port-mapping mdns encrypt-lan"),
 		under("BitTorrent", "mainline-dht mainline-listen mainline-bootstrap tracker local-discovery web-seed local-links"),
 		under("Registry and API for other machines", "serve serve-public registry-cert registry-key registry-htpasswd registry-readers logins-for registry-host api-cert api-key metrics"),
+		under("People without a node", "guests guests-show guests-contact guests-htpasswd guests-traffic guests-pulls guests-listen guests-proxy guests-acme guests-cert guests-key"),
 		under("In a container", "only-this-machine"),
 		under("Other users of this machine", "group-socket"),
 		under("Notifications of other registries", "events events-cert events-key events-token-file"),

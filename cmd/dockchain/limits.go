@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/typed"
 )
@@ -41,6 +42,7 @@ both directions or for each:
   node    other dockchain nodes
   client  other BitTorrent clients
   relay   nodes that are reached through another node
+  guests  people without a node (dockchain run --guests); counted apart from --upload
 
 --pause stops all traffic with peers. Nothing is sent, running fetches wait, and new ones are
 rejected. The registry still serves images from this disk and from other registries, and logs are
@@ -161,7 +163,7 @@ func limitsView(u *ui, s api.LimitsStatus) view {
 	for _, c := range s.Classes {
 		v.names = append(v.names, c.Name)
 		v.rows = append(v.rows, trafficRow(c))
-		if c.Name != "lan" || s.LimitLAN {
+		if c.Name != node.GuestClass && (c.Name != "lan" || s.LimitLAN) {
 			all.UploadRate += c.UploadRate
 			all.DownloadRate += c.DownloadRate
 			all.Uploaded += c.Uploaded

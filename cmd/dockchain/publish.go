@@ -223,5 +223,5 @@ func publishedView(p api.Published) view {
 	if p.Readme != nil {
 		lines = append(lines, "with its README, "+amounts.Bytes(p.Readme.Size))
 	}
-	return view{value: p, names: []string{p.Ref}, lines: lines}
+	return view{value: p, names: []string{p.Ref}, lines: append(lines, guestLines(p.Guests)...)}
 }

@@ -18,7 +18,7 @@ func addRates(cmd *cobra.Command, c *node.Config) {
 	f, l := cmd.Flags(), &c.Bandwidth.Limits
 	f.Var(&byteRate{&l.Upload}, "upload-limit", "`rate`: most bytes per second sent to peers, such as 5MB (default no limit)")
 	f.Var(&byteRate{&l.Download}, "download-limit", "`rate`: most bytes per second received from peers (default no limit)")
-	f.Var(&classRates{limits: l}, "class-limit", "`CLASS=UP[:DOWN]`: limits for a class of peers (dockchain limits --help); repeatable")
+	f.Var(&classRates{limits: l, guests: &c.Bandwidth.Guests}, "class-limit", "`CLASS=UP[:DOWN]`: limits for a class of peers (dockchain limits --help); repeatable")
 	f.BoolVar(&l.LimitLAN, "lan-limited", false, "apply --upload-limit and --download-limit on the local network")
 }
 
@@ -67,11 +67,12 @@ func parseClassRate(s string) (class string, r node.Rates, err error) {
 	return class, r, err
 }
 
-func classNames() []string { return node.ClassNames() }
+func classNames() []string { return append(node.ClassNames(), node.GuestClass) }
 
 // classRates is a flag that sets the rates of classes, one at a time.
 type classRates struct {
 	limits *node.Limits          // of run
+	guests *int64                // of run
 	said   map[string]node.Rates // of limits
 }
 
@@ -82,6 +83,10 @@ func (v *classRates) Set(s string) error {
 	class, r, err := parseClassRate(s)
 	if err != nil {
 		return err
+	}
+	if v.limits != nil && class == node.GuestClass {
+		*v.guests = r.Upload
+		return nil
 	}
 	if v.limits != nil {
 		v.limits.Classes[slices.Index(classNames(), class)] = r

@@ -76,7 +76,7 @@ them from anyone who has them. Every image is verified before it is accepted.`,
 		newRunCommand(g), newStopCommand(g), newQuickstartCommand(g), newPublishCommand(g), newFetchCommand(g), newSearchCommand(g),
 		newVerifyCommand(g), newShowCommand(g), newAliasCommand(g), newTrustCommand(g), newStatusCommand(g), newPeersCommand(g), newNetworkCommand(g),
 		newIndexCommand(g), newLedgerCommand(g), newAuthorCommand(g), newRevokeCommand(g), newEndorseCommand(g), newAttestCommand(g), newVouchCommand(g), newJudgementCommand(g), newStandingCommand(g), newTransferCommand(g), newAcceptCommand(g), newWitnessCommand(g), newSetupCommand(g), newDoctorCommand(g), newVersionCommand(g), newManCommand(g), newAllTopic(), newExitCodesTopic(), newEnvironmentTopic(), newQuotasTopic(), newOutputTopic(),
-		newLimitsCommand(g), newStatsCommand(g), newEventsCommand(g), newPullsCommand(g), newNewsCommand(g), newFetchesCommand(g), newPreheatCommand(g), newImagesCommand(g), newRemoveCommand(g), newRepoCommand(g), newNotificationsTopic(), newRegistryTopic(), newBitTorrentTopic(),
+		newLimitsCommand(g), newStatsCommand(g), newEventsCommand(g), newPullsCommand(g), newNewsCommand(g), newFetchesCommand(g), newPreheatCommand(g), newImagesCommand(g), newRemoveCommand(g), newBlockCommand(g), newUnblockCommand(g), newRepoCommand(g), newNotificationsTopic(), newRegistryTopic(), newBitTorrentTopic(),
 		newWebCommand(g), newTopCommand(g), newJournalCommand(g), newShareCommand(g), newUnshareCommand(g), newPinCommand(g), newUnpinCommand(g), newLoaderCommand(g), newMountsCommand(g), newGCCommand(g), newLoadCommand(g), newSaveCommand(g), newBackupCommand(g), newRestoreCommand(g),
 	)
 	for _, c := range root.Commands() {

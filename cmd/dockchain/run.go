@@ -141,6 +141,7 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	o.addWitnessFlags(cmd)
 	f.IntVar(&c.WorkBits, "work", 0, "`bits`: proof of work when your author is created (default 18)")
 	addRates(cmd, c)
+	addGuestFlags(cmd, &c.Guests)
 	addLimits(cmd, &c.Quota)
 	addStorageFlags(cmd, &c.Storage)
 	f.Var((*durationValue)(&c.Journal.Keep), "journal-keep", "`time`: how long journal entries are kept (default 400 days)")

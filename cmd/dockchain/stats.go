@@ -56,10 +56,12 @@ func newStarCommand(g *global, on bool) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "star REPO",
 		Short:   "Star a repository",
+		Long:    "Star a repository. Only you see your stars, on this node. To tell others that an image is good, use dockchain endorse.",
 		Example: "  dockchain stats star me/app",
 		Args:    cobra.ExactArgs(1),
 	}
 	if !on {
+		cmd.Long = ""
 		cmd.Use, cmd.Short, cmd.Example = "unstar REPO", "Remove your star from a repository", "  dockchain stats unstar me/app"
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

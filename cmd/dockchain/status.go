@@ -118,6 +118,7 @@ func statusView(u *ui, s api.Status) view {
 	addTrouble(add, s)
 	add("home", s.Home)
 	add("registry", s.Addresses.Registry)
+	addGuests(add, s)
 	add("mirror", s.Addresses.Mirror)
 	add("api", s.Addresses.API)
 	add("metrics", s.Addresses.Metrics)

@@ -69,6 +69,8 @@ type (
 	LimitStatus     = logs.LimitStatus
 	SiteStatus      = mirror.Status
 	Addresses       = answers.Addresses
+	GuestsStatus    = answers.Guests
+	ForGuests       = images.ForGuests
 	LogRequest      = logs.LogRequest
 	Log             = logs.Log
 	LogEntry        = logs.LogEntry

@@ -100,7 +100,7 @@ func (d Door) Listen(ln net.Listener) net.Listener {
 	return tls.NewListener(ln, &tls.Config{
 		MinVersion:     tls.VersionTLS12,
 		NextProtos:     []string{"http/1.1"},
-		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return d.Certificate.current() },
+		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return d.Certificate.Current() },
 	})
 }
 
@@ -120,13 +120,13 @@ type Certificate struct {
 // LoadCertificate reads both files.
 func LoadCertificate(certFile, keyFile string) (*Certificate, error) {
 	c := &Certificate{certFile: certFile, keyFile: keyFile}
-	_, err := c.current()
+	_, err := c.Current()
 	return c, err
 }
 
-// current is the certificate in the files. While they are being replaced, and do
+// Current is the certificate in the files. While they are being replaced, and do
 // not fit each other, it is the one before.
-func (c *Certificate) current() (*tls.Certificate, error) {
+func (c *Certificate) Current() (*tls.Certificate, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	changed, err := modified(c.certFile, c.keyFile)
@@ -156,7 +156,7 @@ func loadPair(certFile, keyFile string) (tls.Certificate, error) {
 }
 
 func (c *Certificate) names(host string) bool {
-	cert, err := c.current()
+	cert, err := c.Current()
 	return err == nil && cert.Leaf != nil && cert.Leaf.VerifyHostname(host) == nil
 }
 
@@ -183,7 +183,7 @@ func (d Door) URL(ln net.Listener) string {
 	if d.Certificate == nil {
 		return "http://" + net.JoinHostPort(host, port) + "/"
 	}
-	if cert, err := d.Certificate.current(); err == nil && cert.Leaf != nil && cert.Leaf.VerifyHostname(host) != nil {
+	if cert, err := d.Certificate.Current(); err == nil && cert.Leaf != nil && cert.Leaf.VerifyHostname(host) != nil {
 		for _, name := range cert.Leaf.DNSNames {
 			if !strings.Contains(name, "*") {
 				host = name

@@ -49,6 +49,7 @@ type Options struct {
 	Trust      Trust        // nil: /api/v1/trust is not found
 	Judgements Judgements   // nil: /api/v1/standing is not found
 	Claims     Claims       // nil: /api/v1/author/claims is not found
+	Blocks     Blocks       // nil: /api/v1/blocks is not found
 	Restored   Restored     // nil: no data is restored
 	Statistics Statistics   // nil: /api/v1/stats/ is not found
 	Savings    Savings      // nil: /api/v1/stats/registries is not found
@@ -160,6 +161,7 @@ func (s *server) router() *router {
 	s.trust(mux)
 	s.judgements(mux)
 	s.claims(mux)
+	s.blocks(mux)
 	s.networks(mux)
 	s.limits(mux)
 	s.backups(mux)

@@ -123,6 +123,9 @@ func Routes() []RouteGroup {
 		{"Storage", []Route{
 			{Pattern: "GET /api/v1/images", Does: "Lists the images on this node, largest first, and what fills the data directory. Kinds of images are `published`, `pinned`, `fetched`, `lent` (kept for others) and `registry` (pulled from another registry). Other space is used by what is only `pushed` to the local registry, and by `unfinished`, `unneeded` and `database`. Files that several images share count once in the sums.", Query: "kind=KIND limit=100 offset=0", Answer: ImagesHere{}},
 			{Pattern: "DELETE /api/v1/images", Does: "Removes an image from the node's disk, and stops sharing it. Files that other images need stay. Images that you published, shared or pinned need `yes=true`.", Query: "image=TARGET yes=true", Answer: RemovedImage{}},
+			{Pattern: "GET /api/v1/blocks", Does: "Lists the images, repositories and authors that the node neither gives nor fetches, newest first.", Answer: blocksAnswer{}},
+			{Pattern: "PUT /api/v1/blocks", Does: "Blocks one of them, or changes the reason.", Body: BlockRequest{}, Answer: Block{}},
+			{Pattern: "DELETE /api/v1/blocks", Does: "Ends a block.", Query: "target=TARGET", Answer: Block{}},
 			{Pattern: "GET /api/v1/pins", Does: "Lists what stays on the disk, regardless of the quota.", Answer: Pins{}},
 			{Pattern: "POST /api/v1/pins", Does: "Keeps an image, and fetches it if it is not here.", Body: PinRequest{}, Answer: Pin{}, Stream: true},
 			{Pattern: "POST /api/v1/loads/next", Does: "Waits for the next followed image that a loader should have Docker pull. After 25 seconds without one, the job is empty.", Body: Loader{}, Answer: LoadJob{}},

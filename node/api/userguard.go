@@ -34,9 +34,9 @@ func (d Door) guardUsers(next http.Handler) http.Handler {
 		if isLoader {
 			r = r.WithContext(context.WithValue(r.Context(), loaderKey{}, true))
 		}
-		isUser := !isLoader && d.Users.has(r.Context(), name, password)
+		isUser := !isLoader && d.Users.Has(r.Context(), name, password)
 		switch {
-		case !isUser && !isLoader && !d.Readers.has(r.Context(), name, password):
+		case !isUser && !isLoader && !d.Readers.Has(r.Context(), name, password):
 			w.Header().Set("WWW-Authenticate", `Basic realm="dockchain", charset="UTF-8"`)
 			registryError(w, http.StatusUnauthorized, "UNAUTHORIZED", whyNot(name, password)+": docker login "+strings.Map(printable, r.Host))
 		case !isUser && r.Method != http.MethodGet && r.Method != http.MethodHead:
@@ -47,7 +47,7 @@ func (d Door) guardUsers(next http.Handler) http.Handler {
 	})
 }
 
-// has tells whether name and password are those of a user; nil has none.
-func (u *Users) has(ctx context.Context, name, password string) bool {
+// Has tells whether name and password are those of a user; nil has none.
+func (u *Users) Has(ctx context.Context, name, password string) bool {
 	return u != nil && name != "" && u.check(ctx, name, password)
 }

@@ -19,7 +19,7 @@ var ErrBadLimit = errors.New("bad limit")
 type Change struct {
 	Upload   *int64                 `json:"upload,omitempty"`
 	Download *int64                 `json:"download,omitempty"`
-	Classes  map[string]swarm.Rates `json:"classes,omitempty"` // by name: lan, node, client, relay
+	Classes  map[string]swarm.Rates `json:"classes,omitempty"` // by name: lan, node, client, relay, guests
 	LimitLAN *bool                  `json:"limit_lan,omitempty"`
 }
 
@@ -47,13 +47,13 @@ func (c Change) apply(l *swarm.Limits) {
 
 func (c Change) validate() error {
 	for name := range c.Classes {
-		if _, ok := swarm.ClassNamed(name); !ok {
-			return fmt.Errorf("%w: %q is not a class of peers: use one of %v", ErrBadLimit, name, swarm.Classes())
+		if _, ok := swarm.ClassNamed(name); !ok && name != Guests {
+			return fmt.Errorf("%w: %q is not a class of peers: use one of %v, or %s", ErrBadLimit, name, swarm.Classes(), Guests)
 		}
 	}
 	var l swarm.Limits
 	c.apply(&l)
-	if err := l.Validate(); err != nil {
+	if err := errors.Join(l.Validate(), swarm.Limits{Rates: c.Classes[Guests]}.Validate()); err != nil {
 		return fmt.Errorf("%w: %w", ErrBadLimit, err)
 	}
 	return nil
@@ -107,6 +107,8 @@ func (r Request) Validate() error {
 type Config struct {
 	Limits   swarm.Limits
 	Schedule Schedule
+	// Guests is how many bytes a second people without a node get together; 0: as many as Limits.Upload.
+	Guests int64
 	// Budget is told by Status, and that is all.
 	Budget Budget
 	// Kept keeps what the user says; nil: until the node ends.
@@ -127,7 +129,7 @@ const maxWindows = 100
 // Validate tells everything that is wrong at once.
 func (c Config) Validate() error {
 	var errs []error
-	if err := c.Limits.Validate(); err != nil {
+	if err := errors.Join(c.Limits.Validate(), swarm.Limits{Rates: swarm.Rates{Upload: c.Guests}}.Validate()); err != nil {
 		errs = append(errs, fmt.Errorf("%w: %w", ErrBadLimit, err))
 	}
 	if len(c.Schedule) > maxWindows {

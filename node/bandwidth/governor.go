@@ -30,11 +30,15 @@ type Governor struct {
 	told     *state // what the swarm knows
 	meters   [swarm.NumClasses]meter
 	at       time.Time // of the last measurement
+
+	guests     func() (bytes int64, connections int) // nil: they have no door
+	guestMeter meter
 }
 
 // state is what holds at a time.
 type state struct {
 	limits   swarm.Limits
+	guests   int64
 	paused   bool
 	by       string
 	until    time.Time // of the pause, where it is known
@@ -128,18 +132,20 @@ func (g *Governor) Set(r Request) error {
 
 // state is what holds at a time. The caller holds mu.
 func (g *Governor) state(now time.Time) state {
-	s := state{limits: g.cfg.Limits, window: g.cfg.Schedule.at(now), override: !g.override.Change.isEmpty()}
+	s := state{limits: g.cfg.Limits, guests: g.cfg.Guests, window: g.cfg.Schedule.at(now), override: !g.override.Change.isEmpty()}
 	if len(g.cfg.Schedule) > 0 {
 		s.schedule = g.cfg.Schedule.next(now)
 	}
 	if s.window >= 0 {
 		w := g.cfg.Schedule[s.window]
 		w.apply(&s.limits)
+		s.guests = w.guestRate(s.guests)
 		if w.Pause {
 			s.paused, s.by, s.until = true, BySchedule, s.schedule
 		}
 	}
 	g.override.Change.apply(&s.limits)
+	s.guests = g.override.Change.guestRate(s.guests)
 	if h := g.override.Hold; h != nil {
 		s.paused, s.by, s.until = h.Paused, ByCommand, h.Until
 	}
@@ -185,13 +191,20 @@ func (g *Governor) measure() {
 	}
 	g.at = now
 	for c, t := range g.swarm.Traffic() {
-		m := &g.meters[c]
-		up, down := t.TorrentUp+t.RequestUp, t.TorrentDown+t.RequestDown
-		follow := min(1, elapsed/2) // over two seconds
-		m.up += (float64(up-m.sumUp)/elapsed - m.up) * follow
-		m.down += (float64(down-m.sumDown)/elapsed - m.down) * follow
-		m.sumUp, m.sumDown = up, down
+		g.meters[c].add(t.TorrentUp+t.RequestUp, t.TorrentDown+t.RequestDown, elapsed)
 	}
+	if g.guests != nil {
+		bytes, _ := g.guests()
+		g.guestMeter.add(bytes, 0, elapsed)
+	}
+}
+
+// add takes in the sums after some seconds.
+func (m *meter) add(up, down int64, elapsed float64) {
+	follow := min(1, elapsed/2) // over two seconds
+	m.up += (float64(up-m.sumUp)/elapsed - m.up) * follow
+	m.down += (float64(down-m.sumDown)/elapsed - m.down) * follow
+	m.sumUp, m.sumDown = up, down
 }
 
 // Class is a class of peers, with its limits and traffic.
@@ -252,6 +265,11 @@ func (g *Governor) Status() Status {
 			Name: swarm.Class(c).String(), Rates: s.limits.Classes[c], UploadRate: m.up, DownloadRate: m.down,
 			Uploaded: t.TorrentUp + t.RequestUp, Downloaded: t.TorrentDown + t.RequestDown, Connections: t.Conns,
 		})
+	}
+	if g.guests != nil {
+		c := Class{Name: Guests, Rates: swarm.Rates{Upload: s.guestRate()}, UploadRate: g.guestMeter.up}
+		c.Uploaded, c.Connections = g.guests()
+		out.Classes = append(out.Classes, c)
 	}
 	return out
 }

@@ -120,6 +120,11 @@ func (r *Registry) findBlob(x *exchanged, d digest.Digest) (io.ReadSeeker, func(
 		if err != nil {
 			return nil, nil, err
 		}
+		if ok && x.req.Method == http.MethodGet { // a HEAD may be of a push of another image
+			if err := r.refuseBlocked(repo, d); err != nil {
+				return nil, nil, err
+			}
+		}
 		if ok {
 			if _, err := r.Blobs.Use(d); err != nil { // so that who found it finds it when its manifest comes
 				return nil, nil, err

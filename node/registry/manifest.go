@@ -67,6 +67,10 @@ func matches(req *http.Request, d digest.Digest) bool {
 // opener opens the bytes of what was found.
 type opener func() (io.ReadCloser, error)
 
+func (r *Registry) opener(d digest.Digest) opener {
+	return func() (io.ReadCloser, error) { return r.Blobs.Open(d) }
+}
+
 // findManifest looks in the repositories, and where that is not all there is, beyond it.
 func (r *Registry) findManifest(x *exchanged, ref reference) (found, opener, error) {
 	repo := x.repo
@@ -76,7 +80,7 @@ func (r *Registry) findManifest(x *exchanged, ref reference) (found, opener, err
 			return found{}, nil, err
 		}
 		if ok {
-			return m, func() (io.ReadCloser, error) { return r.Blobs.Open(m.digest) }, nil
+			return m, r.opener(m.digest), r.refuseBlocked(repo, m.digest)
 		}
 		if gone || repo.owner == ownLocal {
 			return found{}, nil, r.unknownManifest(repo, ref)

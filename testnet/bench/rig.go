@@ -71,6 +71,11 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("shared images: %w", err))
 		}
 	}
+	if needs(plan, "guests") {
+		if err := r.guests(ctx, s); err != nil {
+			return nil, cause(ctx, fmt.Errorf("guests: %w", err))
+		}
+	}
 	if needs(plan, "names") {
 		if err := r.names(ctx, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("names: %w", err))

@@ -66,6 +66,16 @@ func (w *Web) certify(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: w.key}, err
 }
 
+// Files are a certificate for a host and its key, in PEM, for another server.
+func (w *Web) Files(host string) (cert, key []byte, err error) {
+	c, err := w.certify(&tls.ClientHelloInfo{ServerName: host})
+	if err != nil {
+		return nil, nil, err
+	}
+	der, err := x509.MarshalPKCS8PrivateKey(w.key)
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Certificate[0]}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), err
+}
+
 // Authority is what clients have to trust, in PEM.
 func (w *Web) Authority() []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: w.authority.Raw})

@@ -86,6 +86,8 @@ type Patient struct {
 	Clients []Client
 	// Room tells the bytes and files that still fit on the disk of a directory.
 	Room func(dir string) (bytes, files uint64, err error)
+	// LookUp finds the addresses of a host. Default: that of the system.
+	LookUp func(ctx context.Context, host string) ([]string, error)
 	// Now is the clock.
 	Now func() time.Time
 }
@@ -94,7 +96,7 @@ type Patient struct {
 func Examine(ctx context.Context, p *Patient) []Line {
 	var lines []Line
 	for _, check := range []func(context.Context, *Patient) []Line{
-		checkConfig, checkData, checkDisk, checkStore, checkBlobs, checkRevoked, checkKeys, checkAuthor, checkNames, checkMembers, checkWitnesses,
+		checkConfig, checkData, checkDisk, checkStore, checkBlobs, checkRevoked, checkKeys, checkAuthor, checkNames, checkGuests, checkMembers, checkWitnesses,
 		checkPorts, checkRegistry, checkPeers, checkSite, checkRateLimits, checkClock, checkDocker, checkLoads, checkMounts, checkClients,
 	} {
 		lines = append(lines, check(ctx, p)...)

@@ -62,6 +62,8 @@ type Status struct {
 	News *news.Counts `json:"news,omitempty"`
 	// ChangedNames are names whose hosts name another author than before, 10 at most.
 	ChangedNames []claims.ChangedName `json:"changed_names,omitempty"`
+	// Guests is the door for people without a node, if there is one.
+	Guests *Guests `json:"guests,omitempty"`
 	// JournalEndpoints are endpoints that receive what happens on this machine.
 	JournalEndpoints []JournalEndpoint `json:"journal_endpoints,omitempty"`
 	// JournalCopiedTo are nodes that keep a copy of this machine's journal.
@@ -91,4 +93,16 @@ type Addresses struct {
 	GroupSocket string   `json:"group_socket,omitempty"` // path of the unix socket for a group, beside Socket
 	Peer        []string `json:"peer"`                   // libp2p multiaddrs with /p2p/
 	BitTorrent  string   `json:"bittorrent,omitempty"`   // host:port
+}
+
+// Guests is the door for people without a node.
+type Guests struct {
+	Name             string    `json:"name"`                       // the host by which they know the node
+	Listen           string    `json:"listen,omitempty"`           // host:port
+	BehindProxy      bool      `json:"behind_proxy,omitempty"`     // the listener speaks plain HTTP
+	Pulls            int64     `json:"pulls"`                      // today, in UTC
+	Bytes            int64     `json:"bytes"`                      // today, in UTC
+	Limit            int64     `json:"limit"`                      // bytes a day; 0: no limit
+	CertificateUntil time.Time `json:"certificate_until,omitzero"` // when the certificate expires
+	Problem          string    `json:"problem,omitempty"`          // why guests cannot pull, and what to do
 }

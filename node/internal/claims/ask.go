@@ -128,7 +128,7 @@ func (n *Names) askUnlessRegistry(ctx context.Context, domain string) (asked boo
 		name := n.copyOf(domain)
 		return n.Now().Sub(name.Asked).Abs() < vainFor+answerWithin, name.whyNot("", n.Certain())
 	}
-	if has, err := n.hosts.hasRegistry(ctx, domain); has || err != nil {
+	if has, err := n.hosts.hasRegistry(ctx, domain, ""); has || err != nil {
 		if has {
 			n.leaveAlone(domain, registryFor)
 		}

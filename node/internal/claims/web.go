@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/nameproof"
+	"github.com/dockchains/dockchain/ledger"
 )
 
 const maxRedirects = 3
@@ -99,19 +100,21 @@ func (h *hosts) askDomain(ctx context.Context, domain string) answer {
 		return a
 	}
 	var err error
-	if a.registry, err = h.hasRegistry(ctx, domain); err != nil {
+	if a.registry, err = h.hasRegistry(ctx, domain, a.author); err != nil {
 		return unanswered("https://"+domain+"/v2/", err)
 	}
 	return a
 }
 
-// hasRegistry asks as clients do. Many web servers answer every address with their first page.
-func (h *hosts) hasRegistry(ctx context.Context, domain string) (bool, error) {
+// hasRegistry asks as clients do, knowing whom the domain names, or not yet. Many web servers answer every address with their first page.
+func (h *hosts) hasRegistry(ctx context.Context, domain string, author ledger.AuthorID) (bool, error) {
 	p, err := h.get(ctx, "https://"+domain+"/v2/")
 	if err != nil {
 		return false, err
 	}
-	switch code := p.StatusCode; {
+	switch code, named := p.StatusCode, p.Header.Get("Dockchain-Author"); {
+	case named != "" && (author == "" || named == string(author)): // her node's door for guests
+		return false, nil
 	case p.Header.Get("Docker-Distribution-Api-Version") != "":
 		return true, nil
 	case code == http.StatusUnauthorized:

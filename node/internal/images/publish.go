@@ -1,6 +1,7 @@
 package images
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,7 +54,7 @@ func (publisher *Publisher) Publish(ctx context.Context, req PublishRequest, rep
 	if err := image.CheckLayers(ctx, root, publisher.Seeding.ReadDocument); err != nil {
 		return Published{}, err
 	}
-	if err := publisher.Seeding.KeepPrivate(ctx, root.Digest, req.FromPrivate); err != nil {
+	if err := cmp.Or(publisher.refuseBlocked(ref.Repo, root.Digest), publisher.Seeding.KeepPrivate(ctx, root.Digest, req.FromPrivate)); err != nil {
 		return Published{}, err
 	}
 	toUpdate, stop := publisher.costs(ctx, ref, img)

@@ -55,6 +55,15 @@ type Published struct {
 	Readme  *logs.AttestedContent `json:"readme,omitempty"`  // the README that was signed with it
 	// Proposal is a proposal for others to sign. The image is announced once it is in the log.
 	Proposal string `json:"proposal,omitempty"`
+	// Guests says how people without a node get it, if the node has a door for them.
+	Guests *ForGuests `json:"guests,omitempty"`
+}
+
+// ForGuests is how people without a node get an image.
+type ForGuests struct {
+	Image    string `json:"image"`              // its name for docker pull
+	Page     string `json:"page"`               // the URL of its page
+	Password bool   `json:"password,omitempty"` // both need a login
 }
 
 // Update is what it costs those who have the last release.

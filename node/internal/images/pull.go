@@ -187,6 +187,10 @@ func (fetcher *Fetcher) OpenReleased(ctx context.Context, name string, d digest.
 	if !seen {
 		return nil, fmt.Errorf("%w: %s", problem.ErrNotFound, d)
 	}
+	t, release := s.release()
+	if b := release.blockOf(fetcher.Trust.Blocks); b != nil { // since it was looked at
+		return nil, b.Refusal(t.Text)
+	}
 	if _, ok := s.documents[d]; ok {
 		return fetcher.openDocument(ctx, s, d)
 	}

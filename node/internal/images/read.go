@@ -47,6 +47,16 @@ func (r *Documents) Read(ctx context.Context, rec index.Record) (Readme, error) 
 	return Readme{Digest: s.Document.Digest.String(), Author: string(s.Author), Entry: s.Entry, Size: s.Document.Size, Text: string(b)}, nil
 }
 
+// Here gives the README of a release if it is on this disk, and else "". It asks nobody.
+func (r *Documents) Here(author ledger.AuthorID, image digest.Digest) (string, error) {
+	s, err := r.Of(ReadmeKind, author, image)
+	if s == nil || err != nil {
+		return "", err
+	}
+	b, err := r.kept(s.Kind, s.Author, s.Image, s.Document.Digest)
+	return string(b), err
+}
+
 // Shown names the README of a release, or is nil.
 func (r *Documents) Shown(rec index.Record) (*logs.AttestedContent, error) {
 	s, err := r.Of(ReadmeKind, rec.Author, rec.Digest)
@@ -146,7 +156,7 @@ func (r *Documents) askPeer(ctx context.Context, p peer.ID, s SignedDocument) ([
 	return b, nil
 }
 
-// Answer gives a document that is kept here, unless its author takes the image back.
+// Answer gives a document that is kept here, unless its author takes the image back, or it is blocked.
 func (r *Documents) Answer(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q ReadmeRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
@@ -162,7 +172,7 @@ func (r *Documents) Answer(_ context.Context, _ peer.ID, req []byte) ([]byte, er
 			b, err = r.kept(kind, author, q.Image, q.Digest)
 		}
 	}
-	if err != nil || b == nil || r.Trust.IsFrozen(author) || r.Trust.CheckStands(author, q.Image) != nil {
+	if err != nil || b == nil || r.Trust.IsFrozen(author) || r.Trust.CheckStands(author, q.Image) != nil || r.Trust.IsReleaseBlocked(author, q.Image) {
 		return nil, errors.Join(problem.ErrNotFound, err)
 	}
 	return b, nil

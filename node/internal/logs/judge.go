@@ -25,7 +25,7 @@ func (j *Judge) Verdict(ctx context.Context, c ledger.Claim) ledger.Verdict {
 	if c.Proved != nil {
 		c.Cosigned = j.cosigned(c.Proved.Author())
 	}
-	return j.Ledger.Verdict(ctx, c)
+	return j.Blocks.judge(j.Ledger.Verdict(ctx, c), c)
 }
 
 // LacksWitnesses tells that a verdict would be another one with more witnesses.
@@ -39,7 +39,7 @@ func LacksWitnesses(v ledger.Verdict) bool {
 }
 
 // IsFinal tells that nobody who is asked could bring a better verdict on a release than
-// this one: its author takes it back, or may say nothing new any more.
+// this one: its author takes it back or may say nothing new any more, or it is blocked.
 func (j *Judge) IsFinal(author ledger.AuthorID, v ledger.Verdict) bool {
 	failed := map[string]bool{}
 	for _, r := range v.Reasons {
@@ -48,7 +48,7 @@ func (j *Judge) IsFinal(author ledger.AuthorID, v ledger.Verdict) bool {
 	if v.Accepted || failed[ledger.RuleSigned] {
 		return false // anybody may send what is badly signed
 	}
-	return failed[ledger.RuleUnrevoked] || failed[ledger.RuleGrown] && author != "" && j.IsFrozen(author)
+	return failed[ledger.RuleUnrevoked] || failed[problem.RuleAllowed] || failed[ledger.RuleGrown] && author != "" && j.IsFrozen(author)
 }
 
 // CheckStands gives ledger.ErrRevoked, with the reason, for an image of which its author

@@ -39,6 +39,9 @@ type Room struct {
 func Open(p *peers.Peers, t *transfers.Transfers, cfg Config, log *slog.Logger) (_ *Room, err error) {
 	r := &Room{Domains: p.Domains, Peers: p, Transfers: t}
 	r.Trust = NewJudge(r, cfg.Rule, log)
+	if r.Trust.Blocks, err = openBlocks(r.Store.Storage(), r.Trust.Reconsider); err != nil {
+		return nil, err
+	}
 	if r.Catalog, err = NewCatalog(r, log); err != nil {
 		return nil, err
 	}

@@ -15,6 +15,7 @@ type Judge struct {
 	// refused. The Ledger was told to require it.
 	Rule     policy.Rule
 	Verdicts *Verdicts
+	Blocks   *Blocks // nil: there are none
 }
 
 // NewJudge makes a judge who has heard of nothing yet.

@@ -47,6 +47,13 @@ func (v *Verdicts) of(ih metainfo.Infohash) (is verdict, known bool, epoch int) 
 	return is, known, v.epoch
 }
 
+// Epoch changes whenever a verdict may have.
+func (v *Verdicts) Epoch() int {
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	return v.epoch
+}
+
 // set keeps a verdict that was asked for in an epoch.
 func (v *Verdicts) set(ih metainfo.Infohash, is verdict, epoch int) {
 	v.mu.Lock()

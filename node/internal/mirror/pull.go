@@ -32,6 +32,9 @@ func (p *Puller) Pull(ctx context.Context, req transfers.PullRequest) (transfers
 			err = p.mayHave(ctx, name, got.Root.Digest)
 		}
 		if err == nil {
+			err = p.refuseBlocked(name, got.Root.Digest)
+		}
+		if err == nil {
 			err = req.Approve(ctx, got.Root)
 		}
 		if err == nil && req.Wholly && !req.Peek {

@@ -86,6 +86,9 @@ func (sharer *Sharer) share(ctx context.Context, ref upstream.Ref, req ShareRequ
 	if err != nil {
 		return Shared{}, fmt.Errorf("asking for %s: %w", ref, err)
 	}
+	if err := sharer.Pullthrough.refuseBlocked(ref.Name(), root.Digest); err != nil {
+		return Shared{}, err
+	}
 	b := bringing{x: sharer, ref: ref, report: report}
 	t, err := b.pick(ctx, root, req)
 	if err != nil {

@@ -144,7 +144,7 @@ func (s *Site) gives(d digest.Digest, p peer.ID) (size int64, ok bool) {
 	s.shared.lock()
 	to := s.shared.all[d]
 	s.shared.mu.Unlock()
-	if (to == ToUnknown || to == ToInner && !s.isInside(p)) && !s.mayHave(p, d, "") {
+	if (to == ToUnknown || to == ToInner && !s.isInside(p)) && !s.mayHave(p, d, "") || s.Pullthrough.isWithheld(d) {
 		return 0, false
 	}
 	size, err := s.Blobs.Use(d)

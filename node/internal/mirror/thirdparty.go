@@ -52,6 +52,9 @@ func (p *Puller) pullUpstream(ctx context.Context, req transfers.PullRequest) (t
 	if p.Upstream == nil {
 		return transfers.Pulled{}, problem.ErrOffline
 	}
+	if err := p.refuseBlocked(ref.Name(), ref.Digest); err != nil {
+		return transfers.Pulled{}, err
+	}
 	if ref.Digest != "" {
 		got, err := p.pullByDigest(ctx, ref)
 		if was, ok := p.looked.find(req, ref); ok && err == nil {
@@ -109,6 +112,9 @@ func (p *Puller) IsHere(d image.Descriptor) bool {
 // OpenUpstream opens a blob of an image that was pulled by a name, and begins to
 // bring it if it is not here.
 func (p *Puller) OpenUpstream(ctx context.Context, name string, d digest.Digest) (transfers.Content, error) {
+	if err := p.refuseBlocked(name, d); err != nil {
+		return nil, err
+	}
 	want, ok := p.Grants.find(p, name, d)
 	if !ok {
 		return nil, fmt.Errorf("%w: %s was not pulled as part of %s", problem.ErrNotFound, d, name)

@@ -1,0 +1,108 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dockchains/dockchain/node/api"
+)
+
+func newBlockCommand(g *global) *cobra.Command {
+	var reason string
+	cmd := &cobra.Command{
+		Use:   "block [IMAGE|REPOSITORY|AUTHOR]...",
+		Short: "Take images down on this node, for good",
+		Long: `Take an image, a repository or all images of an author down on this node. The node gives them
+to nobody, stops announcing them, and does not fetch them again. Layers that other images have too
+stay available for these. Without an argument, the command lists all blocks.
+
+A name with a tag means the image that has the tag now, under all of its names. A name without a
+tag means the whole repository.
+
+Whoever asks for the image can read the reason. Other nodes are not told: to warn everybody about
+a release of yours, use dockchain revoke. A block frees no disk space; dockchain rm does.`,
+		Example: `  dockchain block alice/app:1.0 --reason 'claim of copyright, 12 March'
+  dockchain block docker.io/library/redis --reason 'not licensed for us'
+  dockchain block mallory --reason malware
+  dockchain block`,
+		ValidArgsFunction: g.completeImages,
+		RunE:              func(cmd *cobra.Command, args []string) error { return runBlock(cmd.Context(), g, reason, args) },
+	}
+	cmd.Flags().StringVar(&reason, "reason", "", "`text`: why it is blocked, which guests and other clients can read")
+	return cmd
+}
+
+func runBlock(ctx context.Context, g *global, reason string, targets []string) error {
+	if (len(targets) == 0) != (reason == "") {
+		return &usageError{err: errors.New("give both what to block and --reason TEXT; with neither, the command lists all blocks"), command: "dockchain block"}
+	}
+	if err := readTorrents(targets); err != nil {
+		return err
+	}
+	return g.withData(ctx, func(c *api.Client) error {
+		if len(targets) > 0 {
+			return g.changeBlocks(targets, "blocking", "blocked", func(target string) (api.Block, error) {
+				b, err := c.Block(ctx, api.BlockRequest{Target: target, Reason: reason})
+				return b, orSee("dockchain images", err)
+			})
+		}
+		all, err := c.Blocks(ctx)
+		if err != nil {
+			return fmt.Errorf("listing the blocks: %w", err)
+		}
+		if len(all) == 0 && g.ui.isTable() {
+			g.ui.note("nothing is blocked")
+			return nil
+		}
+		v := view{value: all, list: anyList(all), header: []string{"BLOCKED", "KIND", "SINCE", "REASON"}}
+		for _, b := range all {
+			v.names = append(v.names, b.Name)
+			v.rows = append(v.rows, []string{b.Name, b.Kind, b.Since.Local().Format("2006-01-02"), b.Reason})
+		}
+		return g.ui.print(v)
+	})
+}
+
+func newUnblockCommand(g *global) *cobra.Command {
+	return &cobra.Command{
+		Use:     "unblock IMAGE|REPOSITORY|AUTHOR...",
+		Short:   "End a block",
+		Long:    "End a block, as dockchain block lists it. The node gives the images again that are still on its disk.",
+		Example: "  dockchain unblock alice/app:1.0",
+		Args:    cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return g.withData(cmd.Context(), func(c *api.Client) error {
+				return g.changeBlocks(args, "unblocking", "unblocked", func(target string) (api.Block, error) {
+					b, err := c.Unblock(cmd.Context(), target)
+					return b, orSee("dockchain block", err)
+				})
+			})
+		},
+	}
+}
+
+func (g *global) changeBlocks(targets []string, doing, done string, change func(string) (api.Block, error)) error {
+	var all []api.Block
+	err := g.each(targets, doing, func(target string) error {
+		b, err := change(target)
+		if err == nil {
+			all = append(all, b)
+		}
+		return err
+	})
+	if len(all) == 0 {
+		return err
+	}
+	v := view{value: all, list: anyList(all)}
+	for _, b := range all {
+		line := fmt.Sprintf("%s the %s %s", done, b.Kind, b.Name)
+		if b.Kind == "image" && b.ID != b.Name {
+			line += "  " + b.ID
+		}
+		v.names, v.lines = append(v.names, b.Name), append(v.lines, line)
+	}
+	return errors.Join(err, g.ui.print(v))
+}

@@ -1,0 +1,86 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/node/api"
+)
+
+// renewBefore is when a certificate should have been renewed.
+const renewBefore = 7 * 24 * time.Hour
+
+// checkGuests looks at the door for people without a node: its listener, its name, and its certificate.
+func checkGuests(ctx context.Context, p *Patient) (lines []Line) {
+	if p.Node == nil {
+		return nil
+	}
+	s, err := p.Node.Status(ctx)
+	g := s.Guests
+	if err != nil || g == nil {
+		return nil
+	}
+	lines = checkGuestName(ctx, p, s)
+	switch until := g.CertificateUntil; {
+	case g.Problem != "":
+		return append(lines, fail("guests", "guests cannot pull from "+g.Name, g.Problem, "docs/guests.md describes ports, certificates and proxies")...)
+	case g.BehindProxy:
+		return append(lines, ok("guests", "the door waits for its proxy at "+g.Listen+"; "+GuestsToday(g))...)
+	case until.Sub(p.Now()) < renewBefore:
+		return append(lines, warn("guests", "the certificate ends on "+until.Format(time.DateOnly), "it has not been renewed", "renew the file of --guests-cert, or open port 443 to the internet")...)
+	default:
+		return append(lines, ok("guests", "the certificate is valid until "+until.Format(time.DateOnly)+"; "+GuestsToday(g))...)
+	}
+}
+
+// checkGuestName compares where the name leads with the addresses at which others see this node.
+func checkGuestName(ctx context.Context, p *Patient, s api.Status) []Line {
+	host, _, _ := strings.Cut(s.Guests.Name, ":")
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	lookUp := p.LookUp
+	if lookUp == nil {
+		lookUp = net.DefaultResolver.LookupHost
+	}
+	named, err := lookUp(ctx, host)
+	if err != nil {
+		return warn("guests", "DNS does not know "+host, err.Error(), "add an A or AAAA record with the public address of this machine or its proxy")
+	}
+	var own []string
+	for _, addr := range publicAddrs(s.Addresses.Peer) {
+		if parts := strings.Split(addr, "/"); len(parts) > 2 && !strings.Contains(addr, "/p2p-circuit") && !slices.Contains(own, parts[2]) {
+			if _, err := netip.ParseAddr(parts[2]); err == nil {
+				own = append(own, parts[2])
+			}
+		}
+	}
+	leads := host + " leads to " + strings.Join(named, ", ")
+	switch {
+	case slices.ContainsFunc(named, func(a string) bool { return slices.Contains(own, a) }):
+		return ok("guests", leads+", which is this node")
+	case s.Guests.BehindProxy:
+		return ok("guests", leads+", which must be the proxy")
+	case len(own) == 0:
+		return ok("guests", leads+"; the node does not know its own public address yet")
+	}
+	return warn("guests", host+" does not lead to this node", leads+", but others see this node at "+strings.Join(own, ", "), "correct its DNS record")
+}
+
+// GuestsToday says what they have had.
+func GuestsToday(g *api.GuestsStatus) string {
+	pulls, had := "pulls", amounts.Bytes(g.Bytes)
+	if g.Pulls == 1 {
+		pulls = "pull"
+	}
+	if g.Limit > 0 {
+		limit := amounts.Bytes(g.Limit)
+		had = strings.TrimSuffix(had, limit[strings.IndexByte(limit, ' '):]) + " of " + limit
+	}
+	return fmt.Sprintf("%d %s today, %s", g.Pulls, pulls, had)
+}

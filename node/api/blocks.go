@@ -1,0 +1,66 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+
+	"github.com/dockchains/dockchain/node/internal/keeping"
+	"github.com/dockchains/dockchain/node/internal/logs"
+)
+
+// What a node neither gives nor fetches.
+type (
+	Block        = logs.Block
+	BlockRequest = keeping.BlockRequest
+)
+
+// Blocks takes images, repositories and authors down. A [Client] is one.
+type Blocks interface {
+	Blocks(context.Context) ([]Block, error)
+	Block(context.Context, BlockRequest) (Block, error)
+	Unblock(ctx context.Context, target string) (Block, error)
+}
+
+type blocksAnswer struct {
+	Blocks []Block `json:"blocks"`
+}
+
+func (s *server) blocks(mux *router) {
+	if s.Blocks == nil {
+		return
+	}
+	mux.HandleFunc("GET /api/v1/blocks", func(w http.ResponseWriter, r *http.Request) {
+		answer(w, r, func(ctx context.Context) (blocksAnswer, error) {
+			all, err := s.Blocks.Blocks(ctx)
+			return blocksAnswer{orEmpty(all)}, err
+		})
+	})
+	mux.HandleFunc("PUT /api/v1/blocks", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Blocks.Block) })
+	mux.HandleFunc("DELETE /api/v1/blocks", func(w http.ResponseWriter, r *http.Request) {
+		answer(w, r, func(ctx context.Context) (Block, error) { return s.Blocks.Unblock(ctx, r.URL.Query().Get("target")) })
+	})
+}
+
+var _ Blocks = (*Client)(nil)
+
+// Blocks lists what is blocked, the newest first.
+func (c *Client) Blocks(ctx context.Context) ([]Block, error) {
+	var res blocksAnswer
+	err := c.call(ctx, http.MethodGet, "blocks", nil, &res)
+	return res.Blocks, err
+}
+
+// Block has the node neither give nor fetch an image, a repository, or the images of an author.
+func (c *Client) Block(ctx context.Context, req BlockRequest) (Block, error) {
+	var res Block
+	err := c.call(ctx, http.MethodPut, "blocks", req, &res)
+	return res, err
+}
+
+// Unblock ends a block.
+func (c *Client) Unblock(ctx context.Context, target string) (Block, error) {
+	var res Block
+	err := c.call(ctx, http.MethodDelete, "blocks?"+url.Values{"target": {target}}.Encode(), nil, &res)
+	return res, err
+}

@@ -1,0 +1,136 @@
+package guests
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// catalogue has the releases in one log by repository, so that no request reads a whole log. Whether a release is
+// given, it does not know.
+type catalogue struct {
+	mu    sync.RWMutex
+	head  ledger.Head // as far as the log was read
+	last  []byte      // its last entry then
+	repos map[string]*repoReleases
+	names []string // of these, in ascending order
+}
+
+// repoReleases only grows. The mutex of its catalogue guards it.
+type repoReleases struct {
+	all        []*release // in the order of the log
+	about      string     // of the last one, in lower case
+	tags       map[string]*release
+	byInfohash map[metainfo.Infohash][]*release
+	byDigest   map[digest.Digest][]*release
+}
+
+type release struct {
+	index      uint64
+	tag, about string
+	root       image.Descriptor
+	infohash   metainfo.Infohash
+	size       int64
+	created    time.Time
+
+	mu       sync.Mutex
+	verdicts map[bool]verdict // by whether it was asked for by its tag
+}
+
+// catalogueOf reads what is new in an author's log.
+func (s *Shown) catalogueOf(ctx context.Context, author ledger.AuthorID) (*catalogue, error) {
+	head, err := s.Ledger.Head(author)
+	if problem.NotFound(err) {
+		return &catalogue{}, nil
+	} else if err != nil {
+		return nil, err
+	}
+	s.mu.Lock()
+	c := s.authors[author]
+	if c == nil {
+		c = &catalogue{}
+		s.authors[author] = c
+	}
+	s.mu.Unlock()
+	c.mu.RLock()
+	isCurrent := c.head.Root == head.Root
+	c.mu.RUnlock()
+	if isCurrent {
+		return c, nil
+	}
+	return c, c.update(context.WithoutCancel(ctx), s.Ledger, author) // the next guest needs it too
+}
+
+func (c *catalogue) update(ctx context.Context, l *ledger.Ledger, author ledger.AuthorID) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	head, err := l.Head(author)
+	if err != nil || head.Root == c.head.Root {
+		return err
+	}
+	from := c.head.Size
+	if !bytes.Equal(c.last, leafBefore(l, author, from)) || c.last == nil { // the author gave that history up
+		from, c.repos = 0, map[string]*repoReleases{}
+	}
+	c.last = nil
+	err = l.EntriesOf(ctx, author, from, func(e *ledger.Entry) error {
+		if e.Release != nil && e.Index < head.Size {
+			c.add(e.Index, e.Release)
+		}
+		return nil
+	})
+	if from == 0 || len(c.names) != len(c.repos) {
+		c.names = slices.Sorted(maps.Keys(c.repos))
+	}
+	if err == nil {
+		c.head, c.last = head, leafBefore(l, author, head.Size)
+	}
+	return err
+}
+
+func leafBefore(l *ledger.Ledger, author ledger.AuthorID, size uint64) []byte {
+	if size == 0 {
+		return nil
+	}
+	leaves, err := l.Leaves(author, size-1, size)
+	if err != nil || len(leaves) == 0 {
+		return nil
+	}
+	return leaves[0]
+}
+
+func (c *catalogue) add(index uint64, r *ledger.Release) {
+	infohash, err := metainfo.ParseInfohash(r.Infohash)
+	if err != nil {
+		return
+	}
+	repo := c.repos[r.Repo]
+	if repo == nil {
+		repo = &repoReleases{tags: map[string]*release{}, byInfohash: map[metainfo.Infohash][]*release{}, byDigest: map[digest.Digest][]*release{}}
+		c.repos[r.Repo] = repo
+	}
+	one := &release{
+		index: index, tag: r.Tag, about: r.Description, infohash: infohash, size: r.Size, created: r.Created,
+		root: image.Descriptor{MediaType: r.Image.MediaType, Digest: r.Image.Digest, Size: r.Image.Size},
+	}
+	if one.about == "" {
+		one.about = r.Title
+	}
+	if !image.IsBesideTag(r.Tag) {
+		repo.about = strings.ToLower(r.Title + " " + r.Description)
+	}
+	repo.all, repo.tags[r.Tag] = append(repo.all, one), one
+	repo.byInfohash[infohash] = append(repo.byInfohash[infohash], one)
+	repo.byDigest[one.root.Digest] = append(repo.byDigest[one.root.Digest], one)
+}

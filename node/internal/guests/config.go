@@ -1,0 +1,192 @@
+package guests
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net"
+	"net/mail"
+	"net/netip"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/nameproof"
+	"github.com/dockchains/dockchain/node/upstream"
+	"github.com/dockchains/dockchain/typed"
+)
+
+// Config says who guests are, what they see, and what they may cost.
+type Config struct {
+	// Name is the host, perhaps with a port, by which guests know this node. Default: there is no door.
+	Name string
+	// Listen is the host:port of the door. Without Cert and ACME it is plain HTTP, for a proxy. Default: the port of Name,
+	// or 443, on all addresses.
+	Listen string
+	// Proxies are the addresses or ranges whose X-Forwarded-For is believed by a plain listener, beside loopback.
+	Proxies []string
+	// Cert and Key are PEM files. Default: the node gets a certificate from the authority whose directory is at the URL in
+	// ACME. Default: Let's Encrypt.
+	Cert, Key, ACME string
+	// Show are images of others that guests get too: AUTHOR/REPO or HOST/REPO, or the beginning of one and "*".
+	Show []string
+	// Contact is where images can be reported: an e-mail address or a URL. Show needs it.
+	Contact string
+	// Htpasswd is a file of users, NAME:HASH by line, with bcrypt. Default: nobody needs a password.
+	Htpasswd string
+	// Traffic is how many bytes guests get in a day, UTC. Default 10 GB; negative: no limit.
+	Traffic int64
+	// Pulls is how many an address gets in an hour. Default 100; negative: no limit.
+	Pulls int
+	// Patience is how long a request waits for its turn, and a third of the time that a guest has to take a part of an
+	// answer. Default 20 s.
+	Patience time.Duration
+}
+
+const (
+	defaultTraffic = 10e9
+	defaultPulls   = 100
+	// perAddress and inAll bound the requests that are answered at once. Further ones wait for their turn.
+	perAddress, inAll = 8, 256
+)
+
+var (
+	hostGrammar = grammar.Lazy(`^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$`)
+	nameGrammar = grammar.Lazy(`^[a-z0-9][a-z0-9._:-]*(/[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*)*$`)
+	tagGrammar  = grammar.Lazy(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
+)
+
+// settings are a Config that was checked, with its defaults.
+type settings struct {
+	Config
+	host    string // Name without its port
+	isPlain bool
+	proxies []netip.Prefix
+	show    []pattern
+	contact string // a URL
+}
+
+// Validate reports everything that is wrong at once.
+func (c Config) Validate() error {
+	_, err := c.settle()
+	return err
+}
+
+func (c Config) settle() (s settings, err error) {
+	s.Config = c
+	s.Traffic, s.Pulls, s.Patience = cmp.Or(c.Traffic, defaultTraffic), cmp.Or(c.Pulls, defaultPulls), cmp.Or(c.Patience, 20*time.Second)
+	if c.Name == "" {
+		if c.Listen+c.Cert+c.Key+c.ACME+c.Contact+c.Htpasswd != "" || len(c.Show)+len(c.Proxies) > 0 {
+			return s, errors.New("guests: the other settings for guests need the name by which they know this node, as in --guests images.example.org")
+		}
+		return s, nil
+	}
+	errs := []error{s.settleAddresses(), s.settleCertificate()}
+	for _, list := range c.Show {
+		for _, text := range typed.List(list) {
+			p, err := parsePattern(text)
+			s.show, errs = append(s.show, p), append(errs, err)
+		}
+	}
+	if s.Contact = typed.Word(c.Contact); s.Contact != "" {
+		s.contact, err = parseContact(s.Contact)
+	} else if len(c.Show) > 0 {
+		err = errors.New("guests-show: people must be able to report the images of others; add --guests-contact with an e-mail address or a URL")
+	}
+	return s, errors.Join(append(errs, err)...)
+}
+
+func (s *settings) settleAddresses() (err error) {
+	var port string
+	if s.host, port, err = parseHost(s.Name); err != nil {
+		return err
+	}
+	if s.Name = s.host; port != "443" {
+		s.Name += ":" + port
+	}
+	s.isPlain = s.Listen != "" && s.Cert == "" && s.ACME == ""
+	s.Listen = cmp.Or(s.Listen, ":"+port)
+	if _, _, err := net.SplitHostPort(s.Listen); err != nil {
+		return fmt.Errorf("guests-listen: %w", err)
+	}
+	for _, text := range s.Proxies {
+		p, err := netip.ParsePrefix(typed.Word(text))
+		if a, aerr := netip.ParseAddr(typed.Word(text)); aerr == nil {
+			p, err = netip.PrefixFrom(a.Unmap(), a.Unmap().BitLen()), nil
+		}
+		if err != nil || !s.isPlain {
+			return fmt.Errorf("guests-proxy: %q: use an address or a range, such as 172.17.0.0/16, together with a plain --guests-listen", text)
+		}
+		s.proxies = append(s.proxies, p)
+	}
+	return nil
+}
+
+func (s *settings) settleCertificate() error {
+	_, notAddress := netip.ParseAddr(s.host)
+	switch u, err := url.Parse(s.ACME); {
+	case (s.Cert == "") != (s.Key == ""):
+		return errors.New("guests-cert and guests-key: give both")
+	case s.Cert != "" && s.ACME != "":
+		return errors.New("guests-cert and guests-acme: use one of the two")
+	case s.ACME != "" && (err != nil || u.Scheme != "https" || u.Host == ""):
+		return fmt.Errorf("guests-acme: %q is not the https URL of an authority's directory", s.ACME)
+	case s.Cert == "" && !s.isPlain && s.host != "" && (notAddress == nil || !strings.Contains(s.host, ".")):
+		return fmt.Errorf("guests: no authority gives a certificate for %s; use a domain, --guests-cert, or --guests-listen behind a proxy", s.host)
+	}
+	return nil
+}
+
+// parseHost reads a name as people copy it, also from the address bar.
+func parseHost(text string) (host, port string, err error) {
+	name := strings.TrimSuffix(strings.TrimPrefix(strings.ToLower(typed.Word(text)), "https://"), "/")
+	host, port, hasPort := strings.Cut(name, ":")
+	if !hasPort {
+		port = "443"
+	}
+	host = nameproof.ASCII(strings.TrimSuffix(host, "."))
+	n, err := strconv.ParseUint(port, 10, 16)
+	if err != nil || n == 0 || !hostGrammar().MatchString(host) || !hasPort && !upstream.IsHost(host) {
+		return "", "", fmt.Errorf("guests: %q is not a name that docker can pull from, such as images.example.org", text)
+	}
+	return host, strconv.FormatUint(n, 10), nil
+}
+
+func parseContact(text string) (string, error) {
+	if u, err := url.Parse(text); err == nil && (u.Scheme == "https" || u.Scheme == "http") && u.Host != "" {
+		return u.String(), nil
+	}
+	a, err := mail.ParseAddress(strings.TrimPrefix(text, "mailto:"))
+	if err != nil {
+		return "", fmt.Errorf("guests-contact: %q is neither an e-mail address nor a URL", text)
+	}
+	return "mailto:" + a.Address, nil
+}
+
+// pattern is a repository of somebody else, or with isPrefix all whose names begin so.
+type pattern struct {
+	first, rest string // an author or a registry, and what follows the slash
+	isPrefix    bool
+}
+
+func parsePattern(text string) (p pattern, err error) {
+	name, isPrefix := strings.CutSuffix(strings.ToLower(typed.Word(text)), "*")
+	whole := name
+	if isPrefix {
+		whole += "x"
+	}
+	first, rest, ok := strings.Cut(name, "/")
+	if !ok || !nameGrammar().MatchString(whole) {
+		return p, fmt.Errorf("guests-show: %q: use a repository without a tag, such as bob/app or docker.io/library/postgres, or several, such as 'bob/*'", text)
+	}
+	if ref, err := upstream.ParseRef(name); err == nil && !isPrefix && upstream.IsHost(first) {
+		first, rest, _ = strings.Cut(ref.Repository(), "/")
+	}
+	return pattern{first, rest, isPrefix}, nil
+}
+
+func (p pattern) has(repo string) bool {
+	return repo == p.rest || p.isPrefix && strings.HasPrefix(repo, p.rest)
+}

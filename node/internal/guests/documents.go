@@ -1,0 +1,85 @@
+package guests
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"slices"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+)
+
+type files interface {
+	Open(d digest.Digest) (*os.File, error)
+}
+
+// loadSmall reads a manifest or a config, and verifies it: not all clients check what they get by a tag.
+func loadSmall(from files, d digest.Digest) ([]byte, error) {
+	f, err := from.Open(d)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return nil, err
+	}
+	if info.Size() > image.MaxManifest {
+		return nil, errHidden
+	}
+	b := make([]byte, info.Size())
+	if _, err := io.ReadFull(f, b); err != nil {
+		return nil, err
+	}
+	if d.Algorithm().FromBytes(b) != d {
+		return nil, fmt.Errorf("%s is damaged on the disk", d)
+	}
+	return b, nil
+}
+
+// loadDocument gives errHidden for a file that is no manifest or index.
+func loadDocument(from files, d digest.Digest) (*image.Document, []byte, error) {
+	b, err := loadSmall(from, d)
+	if err != nil {
+		return nil, nil, err
+	}
+	doc, err := image.Parse("", b)
+	if err != nil {
+		return nil, nil, errHidden
+	}
+	return doc, b, nil
+}
+
+// below are the files that a document lists, but for layers that only their vendor gives.
+func below(doc *image.Document) []image.Descriptor {
+	all := slices.DeleteFunc(slices.Concat(doc.Manifests, doc.Layers), func(d image.Descriptor) bool { return image.IsForeign(d.MediaType) })
+	if doc.Config != nil {
+		all = append(all, *doc.Config)
+	}
+	return all
+}
+
+// maxPlatforms bounds the manifests of an index that are looked at.
+const maxPlatforms = 64
+
+// wholeManifests are up to n of an image whose files are all on this disk, without attestations.
+func wholeManifests(from files, root image.Descriptor, n int) (whole []*image.Document) {
+	for next, looked := []image.Descriptor{root}, 0; len(next) > 0 && len(whole) < n && looked <= maxPlatforms; next, looked = next[1:], looked+1 {
+		doc, _, err := loadDocument(from, next[0].Digest)
+		switch {
+		case err != nil, next[0].Platform != nil && next[0].Platform.OS == "unknown":
+		case doc.Config == nil:
+			next = append(next, doc.Manifests...)
+		case !slices.ContainsFunc(below(doc), func(d image.Descriptor) bool { return !isHere(from, d.Digest) }):
+			whole = append(whole, doc)
+		}
+	}
+	return whole
+}
+
+func isHere(from files, d digest.Digest) bool {
+	f, err := from.Open(d)
+	return err == nil && f.Close() == nil
+}

@@ -1,0 +1,182 @@
+package guests
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"net/netip"
+	"os"
+	"sync"
+	"syscall"
+	"time"
+)
+
+const (
+	// maxOpen and maxOpenOfAddress bound connections, most of which are idle, or wait.
+	maxOpen, maxOpenOfAddress = 4 * inAll, 16 * perAddress
+	// tendEvery is how often the count of the day is saved, and a taken port is tried again.
+	tendEvery = 5 * time.Second
+)
+
+// listen opens the listener unless it is open, and gives it; nil: it cannot.
+func (d *Door) listen() net.Listener {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.listener != nil {
+		return d.listener
+	}
+	ln, err := net.Listen("tcp", d.Listen)
+	if err = d.explain(err); err != nil && d.trouble == nil {
+		d.log.Error("guests cannot get in; the node goes on, and tries again", "err", err)
+	}
+	d.listener, d.trouble = ln, err
+	return ln
+}
+
+func (d *Door) explain(err error) error {
+	const behind = "or put the node behind a web server with --guests-listen 127.0.0.1:8080"
+	switch {
+	case errors.Is(err, syscall.EADDRINUSE):
+		return fmt.Errorf("another program listens on %s; stop it, %s", d.Listen, behind)
+	case errors.Is(err, os.ErrPermission):
+		return fmt.Errorf("this user may not listen on %s; give the node the capability CAP_NET_BIND_SERVICE, %s", d.Listen, behind)
+	}
+	return err
+}
+
+// Run answers guests until ctx ends. Nothing that happens here ends the node.
+func (d *Door) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	// Not HTTP/2: the system could not send files itself, and long answers would share their deadlines.
+	s := &http.Server{
+		Handler: d, ReadHeaderTimeout: d.Patience / 2, ReadTimeout: d.Patience / 2, IdleTimeout: d.Patience, MaxHeaderBytes: 16 << 10,
+		BaseContext: func(net.Listener) context.Context { return ctx }, ConnContext: withConn, DisableGeneralOptionsHandler: true,
+		ErrorLog: log.New(io.Discard, "", 0), // it would have addresses
+	}
+	defer s.Close()
+	tick := time.NewTicker(min(tendEvery, d.Patience))
+	defer tick.Stop()
+	for serves := false; ; {
+		if ln := d.listen(); ln != nil && !serves {
+			serves = true
+			d.log.Info("guests can pull", "name", d.Name, "listen", ln.Addr())
+			wg.Go(func() { _ = s.Serve(d.secured(&listener{ln, d})) }) // it ends when it is closed
+			if d.tls != nil {
+				wg.Go(func() { d.tls.run(ctx) })
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+			d.traffic.save()
+			d.visitors.forget()
+		}
+	}
+}
+
+// listener bounds the connections.
+type listener struct {
+	net.Listener
+	door *Door
+}
+
+// Accept implements net.Listener.
+func (l *listener) Accept() (net.Conn, error) {
+	for {
+		c, err := l.Listener.Accept()
+		if err != nil {
+			return nil, err
+		}
+		from := c.RemoteAddr().(*net.TCPAddr).AddrPort().Addr()
+		one := &conn{TCPConn: c.(*net.TCPConn), all: &l.door.conns, from: networkOf(from), since: time.Now()}
+		if l.door.conns.admit(one, l.door.isProxy(from)) {
+			return one, nil
+		}
+		_ = c.Close()
+	}
+}
+
+// connections are the open ones. Where there are too many, the one goes that has rested longest: so connections that
+// never send a request keep nobody out.
+type connections struct {
+	mu   sync.Mutex
+	open map[*conn]bool // whether a request on it is being answered
+}
+
+type conn struct {
+	*net.TCPConn
+	all   *connections
+	from  netip.Prefix
+	since time.Time // it has rested; guarded by the mutex of all
+}
+
+func (c *conn) Close() error {
+	c.all.mu.Lock()
+	delete(c.all.open, c)
+	c.all.mu.Unlock()
+	return c.TCPConn.Close()
+}
+
+func (all *connections) admit(c *conn, isProxy bool) bool {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	same := 0
+	var oldest, oldestOfSame *conn
+	for other, works := range all.open {
+		if other.from == c.from {
+			same++
+		}
+		if !works && (oldest == nil || other.since.Before(oldest.since)) {
+			oldest = other
+		}
+		if !works && other.from == c.from && (oldestOfSame == nil || other.since.Before(oldestOfSame.since)) {
+			oldestOfSame = other
+		}
+	}
+	hasTooMany := same >= maxOpenOfAddress && !isProxy
+	if hasTooMany {
+		oldest = oldestOfSame
+	}
+	if hasTooMany || len(all.open) >= maxOpen {
+		if oldest == nil {
+			return false
+		}
+		delete(all.open, oldest)
+		_ = oldest.TCPConn.Close()
+	}
+	if all.open == nil {
+		all.open = map[*conn]bool{}
+	}
+	all.open[c] = false
+	return true
+}
+
+type connKey struct{}
+
+func withConn(ctx context.Context, c net.Conn) context.Context {
+	if secured, ok := c.(*tls.Conn); ok {
+		c = secured.NetConn()
+	}
+	return context.WithValue(ctx, connKey{}, c)
+}
+
+// work keeps the connection of a request open until rest is called.
+func (all *connections) work(ctx context.Context) (rest func()) {
+	c, _ := ctx.Value(connKey{}).(*conn)
+	set := func(works bool) {
+		all.mu.Lock()
+		defer all.mu.Unlock()
+		if _, isOpen := all.open[c]; isOpen {
+			all.open[c], c.since = works, time.Now()
+		}
+	}
+	set(true)
+	return func() { set(false) }
+}

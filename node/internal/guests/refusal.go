@@ -1,0 +1,92 @@
+package guests
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/node/internal/problem"
+)
+
+// refusal is an answer that docker prints, and that a browser shows.
+type refusal struct {
+	status     int
+	code, text string
+	wait       time.Duration
+}
+
+func (r *refusal) Error() string { return r.text }
+
+func tooMany(wait time.Duration, format string, args ...any) *refusal {
+	return &refusal{http.StatusTooManyRequests, "TOOMANYREQUESTS", fmt.Sprintf(format, args...), wait}
+}
+
+func inWords(wait time.Duration) string { return amounts.Duration(max(wait, time.Second)) }
+
+// overBudget says when pulls go on, and who has the image now.
+func (d *Door) overBudget(img Image) *refusal {
+	wait := d.traffic.untilTomorrow()
+	return tooMany(wait, "this node gives guests %s a day, and too little of that is left; it goes on at 00:00 UTC, in %s%s", amounts.Bytes(d.Traffic), inWords(wait), elsewhere(img))
+}
+
+// elsewhere ends a refusal with another way to get an image.
+func elsewhere(img Image) string {
+	switch {
+	case img.Magnet != "":
+		return ". Any dockchain node can get the image now: dockchain fetch '" + img.Magnet + "'"
+	case img.Name != "":
+		return ". Its own registry has the image: docker pull " + img.Name + "@" + img.Root.Digest.String()
+	}
+	return ""
+}
+
+// elsewhereOf does so for a request that has had no turn, and so has not shown a password.
+func (d *Door) elsewhereOf(q *request) string {
+	if d.IsUser != nil || q.last == "" {
+		return ""
+	}
+	img, _, _ := d.find(q) // else there is no other way either
+	return elsewhere(img)
+}
+
+// refuse tells guests nothing of the node: what is hidden looks like what does not exist.
+func (d *Door) refuse(q *request, err error) {
+	var r *refusal
+	var blocked *blockedError
+	switch {
+	case errors.As(err, &r):
+	case errors.As(err, &blocked):
+		r = &refusal{status: http.StatusUnavailableForLegalReasons, code: "DENIED", text: blocked.Error()}
+	case errors.Is(err, errHidden), problem.NotFound(err):
+		r = &refusal{status: http.StatusNotFound, code: unknownCode(q.URL.Path), text: "there is no such image here; " + d.url("") + " lists all"}
+	default:
+		r = &refusal{status: http.StatusInternalServerError, code: "UNKNOWN", text: "the node could not answer; its log tells its owner why"}
+		if !errors.Is(err, context.Canceled) {
+			d.log.Warn("cannot answer a guest", "err", err)
+		}
+	}
+	if r.status == http.StatusTooManyRequests {
+		q.w.Header().Set("Retry-After", strconv.Itoa(int(r.wait.Seconds())+1))
+		q.w.Header().Set("Connection", "close")
+	}
+	if q.isOfProgram() {
+		_ = q.sendJSON(r.status, "application/json", map[string]any{"errors": []map[string]any{{"code": r.code, "message": r.text, "detail": nil}}})
+		return
+	}
+	_ = d.render(q, r.status, "refusal", page{Title: http.StatusText(r.status), NoIndex: true, Text: strings.ToUpper(r.text[:1]) + r.text[1:] + "."})
+}
+
+func unknownCode(path string) string {
+	switch {
+	case strings.Contains(path, "/blobs/"):
+		return "BLOB_UNKNOWN"
+	case strings.Contains(path, "/manifests/"):
+		return "MANIFEST_UNKNOWN"
+	}
+	return "NAME_UNKNOWN"
+}

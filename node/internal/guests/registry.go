@@ -1,0 +1,248 @@
+package guests
+
+import (
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/problem"
+)
+
+// The parts of the OCI distribution specification that only read.
+
+func (d *Door) ping(q *request) error { return q.send(http.StatusOK, "application/json", []byte("{}")) }
+
+// find gives the image of a request for a tag or a digest, and the file that it wants.
+func (d *Door) find(q *request) (img Image, file digest.Digest, err error) {
+	repo, err := d.repository(q)
+	if err != nil {
+		return img, "", err
+	}
+	if tagGrammar().MatchString(q.last) {
+		img, err = repo.Tagged(q.Context(), q.last)
+		return img, img.Root.Digest, err
+	}
+	if file = digest.Digest(q.last); image.CheckDigest(file) != nil {
+		return img, "", errHidden
+	}
+	img, err = repo.With(q.Context(), file)
+	return img, file, err
+}
+
+// gone says of a file of a shown image that it is not on the disk.
+func gone(q *request, img Image, err error) error {
+	if !problem.NotFound(err) {
+		return err
+	}
+	text := "this part of the image is not on this node: it has only other platforms, or a file was removed. Its owner can fetch the image again"
+	return &refusal{status: http.StatusNotFound, code: unknownCode(q.URL.Path), text: text + elsewhere(img)}
+}
+
+func (d *Door) manifest(q *request) error {
+	img, file, err := d.find(q)
+	if err != nil {
+		return err
+	}
+	doc, b, err := loadDocument(d.images, file)
+	if err != nil {
+		return gone(q, img, err)
+	}
+	if !d.traffic.hasRoom(int64(len(b))) {
+		return d.overBudget(img)
+	}
+	if !image.IsBesideTag(img.Tag) {
+		if err := d.countPull(q, img, file); err != nil {
+			return err
+		}
+	}
+	q.w.Header().Set("Docker-Content-Digest", file.String())
+	q.w.Header().Set("ETag", strconv.Quote(file.String()))
+	return q.send(http.StatusOK, doc.MediaType, b)
+}
+
+// countPull counts the requests of one pull once: for the tag, for the index, and for the manifest of a platform.
+func (d *Door) countPull(q *request, img Image, file digest.Digest) error {
+	tag := q.last
+	if file.String() == tag {
+		tag = ""
+	}
+	counts, tag, wait := q.from.pull(pull{img.Root.Digest, tag}, file == img.Root.Digest, q.Method == http.MethodHead)
+	if wait > 0 {
+		return tooMany(wait, "this node gives an address %d pulls an hour; yours goes on in %s%s", d.Pulls, inWords(wait), elsewhere(img))
+	}
+	if counts {
+		d.traffic.countPull()
+		d.observe(q, img, answers.RegistryEvent{Tag: tag, MediaType: img.Root.MediaType, Digest: img.Root.Digest, Size: img.Root.Size})
+	}
+	return nil
+}
+
+// observe counts for the statistics, without anything that the guest sent.
+func (d *Door) observe(q *request, img Image, e answers.RegistryEvent) {
+	e.Action, e.Repository, e.Actor, e.Method, e.Addr, e.Time = answers.ActionPull, img.Local, "guests", http.MethodGet, q.from.alias, d.now()
+	e.URL = d.url("v2/" + img.Name + "/" + strings.TrimSuffix(strings.TrimPrefix(q.URL.Path, "/v2/"+q.name+"/"), q.last) + e.Digest.String())
+	d.Observe(q.Context(), e)
+}
+
+func (d *Door) blob(q *request) error {
+	if !strings.Contains(q.last, ":") {
+		return errHidden
+	}
+	img, file, err := d.find(q)
+	if err != nil {
+		return err
+	}
+	f, err := d.images.Open(file)
+	if err != nil {
+		return gone(q, img, err)
+	}
+	defer f.Close()
+	if _, paused := d.Rate(); paused {
+		return &refusal{status: http.StatusServiceUnavailable, code: "UNAVAILABLE", text: "the owner has paused this node's traffic" + elsewhere(img)}
+	}
+	if strings.Contains(q.Header.Get("Range"), ",") {
+		return &refusal{status: http.StatusRequestedRangeNotSatisfiable, code: "UNSUPPORTED", text: "ask for one range at a time"}
+	}
+	h := q.w.Header()
+	h.Set("Content-Type", "application/octet-stream")
+	h.Set("Docker-Content-Digest", file.String())
+	h.Set("ETag", strconv.Quote(file.String()))
+	q.w.admits = func(size int64) bool { return q.Method == http.MethodHead || d.traffic.hasRoom(size+headBytes) }
+	q.w.goesOn = func() bool { _, _, err := d.find(q); return err == nil }
+	http.ServeContent(q.w, q.Request, "", time.Time{}, f)
+	if q.w.status == 0 {
+		return d.overBudget(img)
+	}
+	if q.w.sent > 0 && q.w.status < http.StatusBadRequest {
+		d.observe(q, img, answers.RegistryEvent{MediaType: "application/octet-stream", Digest: file, Size: q.w.sent})
+	}
+	return nil
+}
+
+// referrers are in the index that publish released beside the image. For those of other registries, clients go on to
+// look for tags.
+func (d *Door) referrers(q *request) error {
+	subject := digest.Digest(q.last)
+	repo, err := d.repository(q)
+	if err != nil {
+		return err
+	}
+	if image.CheckDigest(subject) != nil {
+		return errHidden
+	}
+	list := []image.Descriptor{}
+	img, err := repo.Tagged(q.Context(), image.ReferrersTag(subject))
+	if err == nil {
+		doc, _, err := loadDocument(d.images, img.Root.Digest)
+		if err != nil {
+			return gone(q, img, err)
+		}
+		list = append(list, doc.Manifests...)
+	} else if !errors.Is(err, errHidden) {
+		return err
+	} else if _, err := repo.Newest(q.Context(), 1); err != nil {
+		return err
+	}
+	if wanted := q.URL.Query().Get("artifactType"); wanted != "" {
+		list = slices.DeleteFunc(list, func(d image.Descriptor) bool { return d.ArtifactType != wanted })
+		q.w.Header().Set("OCI-Filters-Applied", "artifactType")
+	}
+	return q.sendJSON(http.StatusOK, ocispec.MediaTypeImageIndex, map[string]any{"schemaVersion": 2, "mediaType": ocispec.MediaTypeImageIndex, "manifests": list})
+}
+
+// maxList bounds the entries of one answer, whatever a client asks for.
+const maxList = 200
+
+func (q *request) wanted(usual int) int {
+	n, err := strconv.Atoi(q.URL.Query().Get("n"))
+	if err != nil || n < 0 {
+		return usual
+	}
+	return min(n, maxList)
+}
+
+// cut makes a page of a list that has one entry more if another page follows.
+func (q *request) cut(list []string, n int) []string {
+	if len(list) > n && n > 0 {
+		q.w.Header().Set("Link", "<"+q.URL.Path+"?"+url.Values{"n": {strconv.Itoa(n)}, "last": {list[n-1]}}.Encode()+`>; rel="next"`)
+	}
+	return append([]string{}, list[:min(n, len(list))]...)
+}
+
+func (d *Door) tags(q *request) error {
+	repo, err := d.repository(q)
+	if err == nil {
+		_, err = repo.Newest(q.Context(), 1)
+	}
+	if err != nil {
+		return err
+	}
+	n := q.wanted(maxList)
+	return q.sendJSON(http.StatusOK, "application/json", map[string]any{"name": q.name, "tags": q.cut(repo.Tags(q.Context(), q.URL.Query().Get("last"), n+1), n)})
+}
+
+func (d *Door) catalog(q *request) error {
+	n := q.wanted(maxList)
+	all, err := d.images.List(q.Context(), nil, q.URL.Query().Get("last"), n+1)
+	if err != nil {
+		return err
+	}
+	var names []string
+	for _, img := range all {
+		names = append(names, img.Name)
+	}
+	return q.sendJSON(http.StatusOK, "application/json", map[string]any{"repositories": q.cut(names, n)})
+}
+
+// pingSearch and search are what docker search asks.
+func (d *Door) pingSearch(q *request) error {
+	q.w.Header().Set("X-Docker-Registry-Standalone", "true")
+	return q.send(http.StatusOK, "application/json", []byte(`{"standalone":true}`))
+}
+
+func (d *Door) search(q *request) error {
+	words := q.words()
+	all, err := d.images.List(q.Context(), words, "", q.wanted(25))
+	if err != nil {
+		return err
+	}
+	results := []map[string]any{}
+	for _, img := range all {
+		results = append(results, map[string]any{"name": img.Name, "description": oneLine(img.About, 160), "star_count": 0, "is_official": false, "is_automated": false})
+	}
+	return q.sendJSON(http.StatusOK, "application/json", map[string]any{"query": oneLine(strings.Join(words, " "), 160), "num_results": len(results), "results": results})
+}
+
+// words are those of a search.
+func (q *request) words() []string {
+	words := strings.Fields(strings.ToLower(q.URL.Query().Get("q")))
+	return words[:min(len(words), 8)]
+}
+
+func (q *request) sendJSON(status int, mediaType string, v any) error {
+	b, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	return q.send(status, mediaType, b)
+}
+
+func (q *request) send(status int, mediaType string, b []byte) error {
+	q.w.Header().Set("Content-Type", mediaType)
+	q.w.Header().Set("Content-Length", strconv.Itoa(len(b)))
+	q.w.WriteHeader(status)
+	if q.Method != http.MethodHead {
+		_, _ = q.w.Write(b) // a guest who went away is no error
+	}
+	return nil
+}

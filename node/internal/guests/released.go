@@ -1,0 +1,229 @@
+package guests
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// released is an author's repository.
+type released struct {
+	*Shown
+	in         *catalogue
+	releases   *repoReleases
+	author     ledger.AuthorID
+	repo, name string // in the log, and for guests
+}
+
+func (s *Shown) released(ctx context.Context, author ledger.AuthorID, repo, name string) (Repository, error) {
+	c, err := s.catalogueOf(ctx, author)
+	if err != nil {
+		return nil, err
+	}
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	if c.repos[repo] == nil {
+		return nil, errHidden
+	}
+	return &released{s, c, c.repos[repo], author, repo, name}, nil
+}
+
+// listReleased is List for one author, whose repositories have a prefix for guests.
+func (s *Shown) listReleased(ctx context.Context, author ledger.AuthorID, prefix string, p pattern, words []string, after string, n int) (found []Image, err error) {
+	c, err := s.catalogueOf(ctx, author)
+	if err != nil {
+		return nil, err
+	}
+	c.mu.RLock()
+	names := c.names
+	c.mu.RUnlock()
+	from, _ := slices.BinarySearchFunc(names, after, func(repo, after string) int { return cmp.Or(strings.Compare(prefix+repo, after), -1) })
+	for _, repo := range names[from:] {
+		if len(found) == n || ctx.Err() != nil {
+			break
+		}
+		c.mu.RLock()
+		releases := c.repos[repo]
+		fits := releases != nil && p.has(repo) && hasAll(words, prefix+repo, releases.about)
+		c.mu.RUnlock()
+		if fits {
+			newest, _ := (&released{s, c, releases, author, repo, prefix + repo}).Newest(ctx, 1) // else it is not listed
+			found = append(found, newest...)
+		}
+	}
+	return found, ctx.Err()
+}
+
+// all are the releases so far, which do not change.
+func (r *released) all() []*release {
+	r.in.mu.RLock()
+	defer r.in.mu.RUnlock()
+	return r.releases.all
+}
+
+// Tagged implements Repository.
+func (r *released) Tagged(ctx context.Context, tag string) (Image, error) {
+	one, err := r.tagged(tag)
+	if err != nil {
+		return Image{}, err
+	}
+	return r.give(ctx, one, true)
+}
+
+func (r *released) tagged(tag string) (*release, error) {
+	index, err := r.Ledger.Tagged(r.author, r.repo, tag)
+	if errors.Is(err, ledger.ErrNotFound) {
+		return nil, errHidden
+	} else if err != nil {
+		return nil, err
+	}
+	t, err := r.Catalog.Follow(logs.Target{Author: r.author, Ref: image.Ref{Repo: r.repo}})
+	if err != nil {
+		return nil, err
+	}
+	for _, m := range t.Moved { // a later owner may have given the tag to another image
+		if _, err := r.Ledger.Tagged(ledger.AuthorID(m.To), r.repo, tag); err == nil && m.Accept > 0 && t.Author != r.author {
+			return nil, errHidden
+		}
+	}
+	all := r.all()
+	i, ok := slices.BinarySearchFunc(all, index, func(one *release, index uint64) int { return cmp.Compare(one.index, index) })
+	if !ok {
+		return nil, errHidden
+	}
+	return all[i], nil
+}
+
+// With implements Repository.
+func (r *released) With(ctx context.Context, d digest.Digest) (Image, error) {
+	if b := r.Trust.Blocks.OfRepository(r.author, r.repo); b != nil {
+		return Image{}, &blockedError{b.Reason}
+	}
+	held := r.Seeding.Holdings.With(d)
+	r.in.mu.RLock()
+	var with []*release
+	for _, infohash := range held {
+		with = append(with, r.releases.byInfohash[infohash]...)
+	}
+	with = append(with, r.releases.byDigest[d]...) // these come first; they need not be here to be blocked
+	r.in.mu.RUnlock()
+	why := errHidden
+	for _, one := range slices.Backward(with) {
+		img, err := r.give(ctx, one, false)
+		if b := r.Trust.Blocks.Of(d.String()); err == nil && b != nil { // one platform of it
+			return Image{}, &blockedError{b.Reason}
+		} else if err == nil {
+			return img, nil
+		}
+		why = mostTelling(why, err)
+	}
+	return Image{}, why
+}
+
+// Tags implements Repository.
+func (r *released) Tags(ctx context.Context, after string, n int) (tags []string) {
+	r.in.mu.RLock()
+	all := slices.Collect(maps.Keys(r.releases.tags))
+	r.in.mu.RUnlock()
+	slices.Sort(all)
+	for _, tag := range all {
+		if len(tags) == n || ctx.Err() != nil {
+			break
+		}
+		if tag <= after || image.IsBesideTag(tag) && !strings.Contains(tag, ".") { // lists of referrers
+			continue
+		}
+		if _, err := r.Tagged(ctx, tag); err == nil {
+			tags = append(tags, tag)
+		}
+	}
+	return tags
+}
+
+// Newest implements Repository.
+func (r *released) Newest(ctx context.Context, n int) (found []Image, why error) {
+	if b := r.Trust.Blocks.OfRepository(r.author, r.repo); b != nil {
+		return nil, &blockedError{b.Reason}
+	}
+	why = errHidden
+	for _, one := range slices.Backward(r.all()) {
+		if len(found) == n || ctx.Err() != nil {
+			break
+		}
+		if _, here := r.Seeding.Holdings.Here(one.infohash); !here && r.Trust.Blocks.Of(one.root.Digest.String()) == nil || image.IsBesideTag(one.tag) {
+			continue
+		}
+		if now, _ := r.tagged(one.tag); now != one {
+			continue
+		}
+		if img, err := r.give(ctx, one, true); err == nil {
+			found = append(found, img)
+		} else {
+			why = mostTelling(why, err)
+		}
+	}
+	if len(found) > 0 {
+		return found, nil
+	}
+	return nil, why
+}
+
+// give is the image of a release that is accepted, and on this disk.
+func (r *released) give(ctx context.Context, one *release, byTag bool) (Image, error) {
+	if b := r.Trust.Blocks.Of(one.root.Digest.String(), one.infohash.String(), string(r.author)+"/"+r.repo, string(r.author)); b != nil {
+		return Image{}, &blockedError{b.Reason}
+	}
+	hold, here := r.Seeding.Holdings.Here(one.infohash)
+	if !here || hold.Map.Image.Digest != one.root.Digest || !r.isAccepted(ctx, one, byTag) {
+		return Image{}, errHidden
+	}
+	local := logs.SelfAuthor
+	if r.author != r.Me.ID {
+		local = r.Catalog.NameOf(r.author)
+	}
+	return Image{
+		Name: r.name, Repo: r.repo, Tag: one.tag, Root: one.root, About: one.about, Created: one.created, Author: r.author, IsOwn: r.author == r.Me.ID, Local: local + "/" + r.repo,
+		Magnet: metainfo.Magnet{Infohash: one.infohash, Name: r.repo + ":" + one.tag, Size: one.size, Author: string(r.author)}.String(),
+	}, nil
+}
+
+// verdict counts until the judge hears something new, and for a while: cosignatures grow old.
+type verdict struct {
+	accepted bool
+	epoch    int
+	at       time.Time
+}
+
+const verdictFor = time.Minute
+
+func (r *released) isAccepted(ctx context.Context, one *release, byTag bool) bool {
+	one.mu.Lock()
+	defer one.mu.Unlock()
+	epoch := r.Trust.Verdicts.Epoch()
+	if v, known := one.verdicts[byTag]; known && v.epoch == epoch && time.Since(v.at) < verdictFor {
+		return v.accepted
+	}
+	p, err := r.Ledger.Prove(ctx, r.author, one.index)
+	if err != nil {
+		return false
+	}
+	accepted := r.Trust.Verdict(ctx, ledger.Claim{Proved: p, Infohash: one.infohash.String(), Digest: one.root.Digest, Tagged: byTag}).Accepted
+	if one.verdicts == nil {
+		one.verdicts = map[bool]verdict{}
+	}
+	if ctx.Err() == nil {
+		one.verdicts[byTag] = verdict{accepted, epoch, time.Now()}
+	}
+	return accepted
+}

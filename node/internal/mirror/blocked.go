@@ -1,0 +1,76 @@
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/kv"
+)
+
+// Images of other registries have no release, and so no verdict that could obey a block. Their doors ask here.
+
+// BlockOf finds the block that keeps a file from being given under a name, HOST/REPO, or nil. A part of a blocked
+// image is given if another image of that name has it too.
+func (p *Puller) BlockOf(name string, d digest.Digest) *logs.Block {
+	blocks := p.Trust.Blocks
+	if b := cmp.Or(blocks.OfOutside(name), blocks.Of(d.String())); b != nil {
+		return b
+	}
+	if b := blocks.OfPart(d); b != nil && b.Kind == logs.BlockedImage && !p.isInOther(name, d, 0) {
+		return b
+	}
+	return nil
+}
+
+// isInOther reports whether an image of a name has a file, and is not blocked.
+func (p *Puller) isInOther(name string, d digest.Digest, depth int) bool {
+	around := p.IndexesWith(name, d)
+	for _, m := range p.ManifestsWith(name, d) {
+		around = append(around, m.Digest)
+	}
+	return depth <= image.MaxDepth && slices.ContainsFunc(around, func(in digest.Digest) bool {
+		if p.Trust.Blocks.Of(in.String()) != nil {
+			return false
+		}
+		b := p.Trust.Blocks.OfPart(in)
+		return b == nil || b.Kind != logs.BlockedImage || p.isInOther(name, in, depth+1)
+	})
+}
+
+// isWithheld reports whether only blocked images have a file. Neighbours ask without a name.
+func (p *Puller) isWithheld(d digest.Digest) bool {
+	if p.Trust.Blocks.OfPart(d) == nil || p.Seeding.MayGiveBlob(context.Background(), d) {
+		return false
+	}
+	names := map[string]bool{}
+	err := p.Store.Upstream().View(func(tx kv.Txn) error {
+		for key := range kv.Keys(tx, ImageKey, "") {
+			name, _, _ := strings.Cut(key, "@")
+			names[name] = true
+		}
+		return tx.Err()
+	})
+	for name := range names {
+		if _, has := p.Granted(name, d); has && p.BlockOf(name, d) == nil {
+			return false
+		}
+	}
+	if err != nil {
+		p.log.Warn("cannot read the images of other registries", "err", err)
+	}
+	return true
+}
+
+// refuseBlocked is the refusal of what BlockOf finds, or nil.
+func (p *Puller) refuseBlocked(name string, d digest.Digest) error {
+	if b := p.BlockOf(name, d); b != nil {
+		return b.Refusal(name)
+	}
+	return nil
+}

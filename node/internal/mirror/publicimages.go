@@ -1,0 +1,70 @@
+package mirror
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// PublicImage was pulled here from a registry that gives it without a login.
+type PublicImage struct {
+	Repository string // however it was written
+	Name       string // as it was
+	Tag        string // "": it has none here
+	Root       image.Descriptor
+	Checked    time.Time // when the registry last named it for the tag
+}
+
+// PublicImages lists those of some repositories, each of their tags once, the newest first. It asks nobody.
+func (p *Puller) PublicImages(wanted func(repository string) bool) (all []PublicImage, err error) {
+	err = p.Store.Upstream().View(func(tx kv.Txn) error {
+		var name, repository string
+		var tags map[digest.Digest][]PublicImage
+		for key := range kv.Keys(tx, ImageKey, "") {
+			if of, _, _ := strings.Cut(key, "@"); of != name {
+				name, repository, tags = of, "", nil
+				if ref, err := upstream.ParseRef(name); err == nil && wanted(ref.Repository()) {
+					repository = ref.Repository()
+					tags = tagsByDigest(tx, repository)
+				}
+			}
+			if repository == "" {
+				continue
+			}
+			b, err := tx.Get(ImageKey + key)
+			if err != nil {
+				return err
+			}
+			a, err := decodePulled(b)
+			if err != nil || !(pulled{p}).isOpen(a) {
+				continue
+			}
+			for _, img := range append(tags[a.Root.Digest], PublicImage{}) {
+				img.Repository, img.Name, img.Root = repository, name, a.Root
+				all = append(all, img)
+			}
+		}
+		return tx.Err()
+	})
+	slices.SortFunc(all, func(a, b PublicImage) int {
+		return cmp.Or(b.Checked.Compare(a.Checked), cmp.Compare(a.Repository, b.Repository), cmp.Compare(a.Tag, b.Tag))
+	})
+	return slices.CompactFunc(all, func(a, b PublicImage) bool { return a.Tag != "" && a.Tag == b.Tag && a.Repository == b.Repository }), err
+}
+
+func tagsByDigest(tx kv.Txn, repository string) map[digest.Digest][]PublicImage {
+	tags := map[digest.Digest][]PublicImage{}
+	for tag, b := range tx.Each(Key+repository+":", "") {
+		if a, err := DecodeAnswer(b); err == nil {
+			tags[a.Root.Digest] = append(tags[a.Root.Digest], PublicImage{Tag: tag, Checked: a.Checked})
+		}
+	}
+	return tags
+}

@@ -1,0 +1,187 @@
+package main_test
+
+import (
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-containerregistry/pkg/v1/mutate"
+	"github.com/google/go-containerregistry/pkg/v1/random"
+	"github.com/google/go-containerregistry/pkg/v1/remote"
+
+	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/api"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
+)
+
+const takenDown = "claim of <rights> by Example Ltd"
+
+func block(t *testing.T, n *testnet.Node, target, kind string) {
+	t.Helper()
+	if b, err := apiOf(n).Block(t.Context(), api.BlockRequest{Target: target, Reason: takenDown}); err != nil || b.Kind != kind {
+		t.Fatalf("blocking %s: %+v, %v", target, b, err)
+	}
+}
+
+func unblock(t *testing.T, n *testnet.Node, target string) {
+	t.Helper()
+	if _, err := apiOf(n).Unblock(t.Context(), target); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func registryGives(t *testing.T, n *testnet.Node, path string, status int, words ...string) {
+	t.Helper()
+	wantAnswer(t, http.DefaultClient, "http://"+n.Addresses().Registry+"/v2/"+path, status, words...)
+}
+
+// After a block no door gives a byte of an image, but for layers that another one has; also after a restore.
+func TestBlockClosesEveryDoor(t *testing.T) {
+	t.Parallel()
+	net := testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
+		if i == 0 {
+			forGuests(cfg)
+		}
+	}).Start().Connect().AwaitPeers(1)
+	alice, bob := net.Node(0), net.Node(1)
+	base := testnet.Blob{MediaType: "application/vnd.oci.image.layer.v1.tar", Data: tarLayer(t, 9000, "")}
+	bad := testnet.Image{Seed: 4750, Layers: []int64{2 << 20}, Blobs: []testnet.Blob{base}}.Lay(t)
+	good := testnet.Image{Seed: 4751, Layers: []int64{5000}, Blobs: []testnet.Blob{base}}.Lay(t)
+	own, shared := layerOf(t, bad, 2<<20), layerOf(t, bad, int64(len(base.Data)))
+	p := alice.PublishLayout("app:1.0", bad)
+	alice.PublishLayout("copy:1.0", bad)
+	other := alice.PublishLayout("app:1.1", good)
+	torrents := alice.Torrents(p.Magnet)
+	webSeed := "http://" + alice.Addresses().API + "/webseed/sha256-" + bad.Root.Digest.Encoded() + "/blobs/sha256/" + own.Encoded()
+	wantAnswer(t, http.DefaultClient, webSeed, 200)
+	client := func() bool { return shakesHands(t, alice.Addresses().BitTorrent, testnet.InfohashOf(t, p.Magnet)) }
+	if !client() {
+		t.Fatal("a BitTorrent client is not answered before the block")
+	}
+
+	block(t, alice, "me/app:1.0", "image")
+	door := proxyOf{t, alice}
+	door.image("app", "1.0", bad, own, 451, "Example Ltd", "!<rights>")
+	door.image("copy", "1.0", bad, own, 451)
+	door.gets("/v2/app/blobs/"+shared.String(), 200)
+	door.gets("/v2/app/tags/list", 200, `["1.1"]`)
+	registryGives(t, alice, "me/app/manifests/1.0", 403, "has blocked me/app:1.0")
+	registryGives(t, alice, "me/app/blobs/"+own.String(), 404)
+	wantAnswer(t, http.DefaultClient, webSeed, 404)
+	if client() {
+		t.Error("a BitTorrent client is answered")
+	}
+	still := alice.Torrents(other.Magnet)
+	for infohash := range torrents {
+		if _, _, ok := alice.Exchange().ResolveTorrent(infohash); ok && still[infohash].Info == nil {
+			t.Errorf("peers get the torrent %s", infohash)
+		}
+	}
+	if _, err := apiOf(bob).Fetch(t.Context(), api.FetchRequest{Target: p.Magnet, Timeout: time.Second}, nil); err == nil {
+		t.Error("a peer fetches it")
+	}
+	bob.Fetch(other.Magnet)
+	if _, err := apiOf(alice).Publish(t.Context(), api.PublishRequest{Source: "oci:" + bad.Dir, As: "me/again:1"}, nil); !errors.Is(err, api.ErrRejected) {
+		t.Errorf("it is published again: %v", err)
+	}
+
+	alice = alice.Restore(alice.Backup())
+	door.n = alice
+	door.gets("/v2/app/manifests/1.0", 451)
+	unblock(t, alice, "me/app:1.0")
+	door.image("app", "1.0", bad, own, 200)
+	testnet.Await(t, "the image to be seeded again", client)
+}
+
+// What is blocked is not fetched, by whatever name, link or wish of a peer.
+func TestBlockedIsNotFetched(t *testing.T) {
+	t.Parallel()
+	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
+	alice, bob := net.Node(0), net.Node(1)
+	p := alice.Publish("app:1.0", tinyImage(4760))
+	bob.AwaitSearch("app", p.Digest)
+	for target, kind := range map[string]string{p.Magnet: "image", p.Digest: "image", p.Author + "/app:1.0": "image", p.Author + "/app": "repository", p.Author: "author"} {
+		block(t, bob, target, kind)
+		for _, asked := range []string{p.Magnet, testnet.BareMagnet(t, p.Magnet), p.Author + "/app:1.0", p.Author + "/app@" + p.Digest} {
+			if text := bob.Refuses(asked, "allowed"); !strings.Contains(text, takenDown) {
+				t.Errorf("%s is refused with %q", asked, text)
+			}
+		}
+		registryGives(t, bob, p.Author+"/app/manifests/1.0", 403, "Example Ltd")
+		unblock(t, bob, target)
+	}
+	if all, err := apiOf(bob).Blocks(t.Context()); len(all) != 0 || err != nil {
+		t.Errorf("blocks are left: %v, %v", all, err)
+	}
+	bob.Fetch(p.Magnet)
+	for _, req := range []api.BlockRequest{{Target: p.Digest}, {Target: p.Digest, Reason: "\x1b[2J"}, {Reason: "x"}, {Target: "nobody", Reason: "x"}, {Target: p.Author + "/app:2", Reason: "x"}} {
+		if _, err := apiOf(bob).Block(t.Context(), req); err == nil {
+			t.Errorf("%+v is taken", req)
+		}
+	}
+}
+
+// Images without a release obey a block too: those of other registries, also for neighbours, and those that were pushed.
+func TestBlockWithoutRelease(t *testing.T) {
+	t.Parallel()
+	o := newOrigin(t)
+	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
+	n, neighbour := net.Node(0), net.Node(1)
+	base := testnet.Blob{MediaType: "application/vnd.oci.image.layer.v1.tar", Data: tarLayer(t, 2<<20, "")}
+	bad := testnet.Image{Seed: 4770, Layers: []int64{3 << 20}, Blobs: []testnet.Blob{base}}.Lay(t)
+	o.push(bad, "1")
+	o.push(testnet.Image{Seed: 4771, Layers: []int64{5000}, Blobs: []testnet.Blob{base}}.Lay(t), "2")
+	repo, own, shared := o.host+"/org/app", layerOf(t, bad, 3<<20), layerOf(t, bad, int64(len(base.Data)))
+	pullsThrough(t, n, repo+":1")
+	pullsThrough(t, n, repo+":2")
+	block(t, n, repo+":1", "image")
+	for _, path := range []string{"/manifests/1", "/manifests/" + bad.Root.Digest.String(), "/blobs/" + own.String()} {
+		registryGives(t, n, repo+path, 403, "Example Ltd")
+	}
+	pullsThrough(t, n, repo+":2")
+	pullsThrough(t, neighbour, repo+":1")
+	if got := o.sentOf(own); got < 2*(3<<20) {
+		t.Errorf("the registry sent %d bytes of the blocked layer, so the neighbour had some from the node", got)
+	}
+	block(t, n, repo, "repository")
+	registryGives(t, n, repo+"/manifests/2", 403)
+	registryGives(t, n, repo+"/blobs/"+shared.String(), 403)
+
+	first, err := random.Image(100, 2)
+	if err != nil {
+		t.Fatal(err)
+	}
+	layers, _ := first.Layers()
+	second, _ := random.Image(100, 1)
+	second, _ = mutate.AppendLayers(second, layers[0])
+	mine := repoAt(t, n, "me/app").repo
+	if err := errors.Join(remote.Write(mine.Tag("1"), first), remote.Write(mine.Tag("2"), second)); err != nil {
+		t.Fatal(err)
+	}
+	root, _ := first.Digest()
+	alone, _ := layers[1].Digest()
+	block(t, n, root.String(), "image")
+	registryGives(t, n, "me/app/manifests/1", 403)
+	registryGives(t, n, "me/app/blobs/"+alone.String(), 403)
+	pullsThrough(t, n, "me/app:2")
+}
+
+// shakesHands reports whether a BitTorrent client at an address answers for a torrent.
+func shakesHands(t *testing.T, addr string, infohash [20]byte) bool {
+	t.Helper()
+	c, err := net.Dial("tcp", addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	hello := "\x13BitTorrent protocol" + strings.Repeat("\x00", 8) + string(infohash[:]) + unique()[:20]
+	_, err = io.WriteString(c, hello)
+	if err = errors.Join(err, c.SetDeadline(time.Now().Add(20*time.Second))); err == nil {
+		_, err = io.ReadFull(c, make([]byte, len(hello)))
+	}
+	return err == nil
+}

@@ -1,0 +1,48 @@
+package browser_test
+
+import (
+	"net"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
+	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/exchange"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
+)
+
+// A guest finds an image on a phone, without JavaScript, and whatever its README has is text.
+func TestPageOfGuests(t *testing.T) {
+	alice := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
+		cfg.Guests = node.GuestsConfig{Name: "localhost:8080", Listen: "127.0.0.1:0"}
+	}).Start().Node(0)
+	const evil = `<img src=x onerror="window.pwned=1"><script>window.pwned=1</script>`
+	publish(t, alice, exchange.PublishRequest{
+		As: "me/evil:1", Description: "about " + evil,
+		Readme: "# head\n\nread `" + evil + "`\n\n" + evil + "\n\n[go](javascript:window.pwned=1) [out](https://example.org/)\n\n|a|b|\n|-|-|\n|1|2|\n\n```\ncode " + evil + "\n```\n",
+	}, testnet.Image{Seed: 8, Platforms: []string{"linux/amd64", "linux/arm64"}, Run: ocispec.ImageConfig{Cmd: []string{"run", evil}}})
+	publish(t, alice, exchange.PublishRequest{As: "me/other:1"}, testnet.Image{Seed: 9, Layers: []int64{10}})
+	s, err := api.NewLocalClient(alice.Handler()).Status(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, port, _ := net.SplitHostPort(s.Guests.Listen)
+	chromium := browser(t, phone, chromedp.Flag("blink-settings", "scriptEnabled=false"))
+	b := open(t, chromium, phone, "http://localhost:"+port+"/?q=ABOUT")
+	b.says("about " + evil)
+	if has[bool](b, `document.body.innerText.includes("other")`) {
+		t.Error("the search finds another image")
+	}
+	b = open(t, chromium, phone, has[string](b, `document.querySelector(".rows a").href`))
+	for _, text := range []string{"docker pull localhost:8080/evil:1", "dockchain fetch 'magnet:", "linux/amd64, linux/arm64", "run " + evil, "read " + evil, "code " + evil} {
+		b.says(text)
+	}
+	if has[bool](b, `document.querySelectorAll("img, script, [onerror], a[href^=javascript]").length > 0`) {
+		t.Error("what an author wrote is markup")
+	}
+	if !has[bool](b, `document.documentElement.scrollWidth <= innerWidth && getComputedStyle(document.querySelector("dl")).display == "grid"`) {
+		t.Error("the page has no style, or does not fit a phone")
+	}
+}

@@ -51,6 +51,7 @@ import (
 	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/node/internal/claims"
 	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/comparing"
 	"github.com/dockchains/dockchain/node/internal/early"
 	"github.com/dockchains/dockchain/node/internal/guests"
 	"github.com/dockchains/dockchain/node/internal/logs"
@@ -92,6 +93,7 @@ type Node struct {
 	news       *news.News
 	early      *early.Starter
 	names      *claims.Names
+	comparer   *comparing.Comparer
 	guests     *guests.Door // nil: there is none
 	journalKey journalKey
 	watcher    *watch.Watcher // nil: the Docker Engine is not watched
@@ -236,6 +238,7 @@ func open(cfg Config, log *slog.Logger, online bool, first *Node) (_ *Node, err 
 		return nil, fmt.Errorf("opening the registry: %w", err)
 	}
 	n.openTally()
+	n.comparer = comparing.New(n.exchange.Rooms().Room)
 	if err := n.openNews(me); err != nil {
 		return nil, err
 	}
@@ -255,7 +258,7 @@ func open(cfg Config, log *slog.Logger, online bool, first *Node) (_ *Node, err 
 		Witness: n.witness.Handler(func(err error) { log.Warn("cannot cosign a checkpoint", "err", err) }),
 		Page:    &api.Page{Files: web.Handler(), Token: func() string { return n.token }, URL: n.pageURL}, Looker: n.exchange,
 		Journal:    journalDoor{n},
-		Judgements: rooms.Standing, FullNames: rooms.Standing, Claims: n.names, Blocks: rooms.Retention, Networks: networks{n.further}, Further: n.further.handler,
+		Judgements: rooms.Standing, FullNames: rooms.Standing, Claims: n.names, Blocks: rooms.Retention, Comparer: n.comparer, Networks: networks{n.further}, Further: n.further.handler,
 		WebSeed: rooms.Seeding, Turn: turn, Trust: backend{n.exchange, n}, Images: rooms.Verifying, Restored: rooms.Signing.Restoration,
 		Backups: n, Stop: n.told.stopper(online), Limits: n.limitsOfAPI(), Statistics: n.notify, Savings: rooms.Transfers.Savings, Site: rooms.Site, Readmes: n.exchange, Fetches: allFetches{rooms.Fetches, n.early, n.names}, Mounts: n.early, Preheating: rooms.Preheating, Loads: n.loads(), Shares: rooms.Sharing, News: n.news, Top: topImages{n.tally, n.exchange}, Stock: backend{n.exchange, n}, Remover: rooms.Retention, Events: n.notify.Handler(""), // the guards before it ask for a token
 	})

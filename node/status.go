@@ -59,6 +59,15 @@ func (b backend) Status(ctx context.Context) (answers.Status, error) {
 	return s, err
 }
 
+// Show adds where a release was built from.
+func (b backend) Show(ctx context.Context, target string) (logs.Shown, error) {
+	s, err := b.Exchange.Show(ctx, target)
+	if err == nil {
+		b.node.comparer.Describe(ctx, &s)
+	}
+	return s, err
+}
+
 // Publish has the registry show what is released under a name that was deleted there.
 func (b backend) Publish(ctx context.Context, req images.PublishRequest, report func(transfers.Progress)) (images.Published, error) {
 	got, err := b.Exchange.Publish(ctx, req, report)

@@ -65,3 +65,8 @@ func (b backend) Trusted(ctx context.Context) (rules.TrustStatus, error) {
 	}
 	return s, err
 }
+
+// UnrequireAs takes a rule with a role away.
+func (b backend) UnrequireAs(ctx context.Context, images, role string) (rules.TrustStatus, error) {
+	return b.Rooms().Approval.UnrequireAs(ctx, images, role)
+}

@@ -33,7 +33,7 @@ func andSwarm(may []string) []string { return append(may, "p2p/swarm") }
 
 // doors adds the rooms of the exchange, whose narrow interfaces and documents the doors use.
 func doors(may ...string) []string {
-	for _, name := range []string{"answers", "domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "early", "news", "claims", "members", "guests", "journalcopies"} {
+	for _, name := range []string{"answers", "domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "early", "news", "claims", "members", "guests", "comparing", "journalcopies"} {
 		may = append(may, "node/internal/"+name)
 	}
 	return may
@@ -71,6 +71,7 @@ var rooms = []room{
 	{"node/chunks", 0, "cuts layers into chunks that survive small changes, and finds them in old layers; pure", nil},
 	{"node/kv", 0, "the part of the database that other packages see", nil},
 	{"node/internal/login", 0, "answers login requests of registries: passwords and tokens by host", []string{"typed"}},
+	{"node/internal/files", 0, "compares what two lists of layers unpack to; pure", nil},
 	{"node/internal/clock", 0, "how reliable the clock is, so that nothing is deleted because it jumped", []string{"node/kv"}},
 	{"index", 1, "catalogue and full-text search; can be rebuilt", []string{"ledger", "typed"}},
 	{"node/bandwidth", 1, "the limits that apply now: configuration, schedule, the user's changes", []string{"node/kv", "p2p/swarm", "typed"}}, // its limits and classes
@@ -98,6 +99,7 @@ var rooms = []room{
 	{"node/internal/members", 3, "private networks: invitations, the list of members, and whose connections and logs are taken", append(on("domains", "problem", "peers", "transfers", "logs"), "p2p")},
 	{"node/internal/answers", 3, "answers that concern several rooms: searches, status, repositories, statistics, events", on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "news", "claims", "members")},
 	{"node/internal/guests", 3, "the door for people without a node: a registry that can only be read, pages, limits, its certificate", append(on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "answers"), "node/markdown", "internal/nameproof")},
+	{"node/internal/comparing", 3, "compares images, finds their sources, and writes the scripts that build them again", append(on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "files"), "node/transport")},
 	{"node/internal/roomtest", 3, "stores and authors for the tests of these rooms", on("domains")},
 	{"node/internal/logs/logstest", 3, "the logs of an offline node, for tests of other packages", on("domains", "peers", "transfers", "logs", "roomtest")},
 	{"node/internal/journalcopies", 3, "copies of this machine's journal on other nodes, and of theirs here", append(on("domains", "problem", "peers", "logs"), "node/journal")},

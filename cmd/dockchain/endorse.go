@@ -12,6 +12,7 @@ import (
 type endorseOptions struct {
 	req                  api.EndorseRequest
 	key, text, signature string // of OpenPGP
+	rebuilt              string
 	proposing
 }
 
@@ -40,6 +41,7 @@ and add the signature with --openpgp-signature.
 dockchain verify and dockchain show list who vouches for an image, people you trust first.`,
 		Example: `  dockchain endorse alice/debian:12 --as security-review --comment reviewed
   dockchain endorse quay.io/org/app:1.0
+  dockchain endorse alice/app:1.1 --rebuilt docker-daemon:app:rebuilt
   dockchain endorse debian:12 --openpgp 6FD2ECE3`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -51,6 +53,7 @@ dockchain verify and dockchain show list who vouches for an image, people you tr
 	f := cmd.Flags()
 	f.StringVar(&o.req.Role, "as", "", "`role`: your role, such as release-manager")
 	f.StringVar(&o.req.Comment, "comment", "", "`text`: public comment, on one line")
+	f.StringVar(&o.rebuilt, "rebuilt", "", "`image`: your own build of it, named as for dockchain diff; signs as rebuilt, unless the two differ")
 	f.StringVar(&o.key, "openpgp", "", "`key`: your gpg key to sign with, by id, fingerprint or mail address")
 	f.StringVar(&o.text, "openpgp-text", "", "`file`: new file for the text that gpg signs on another machine; signs nothing here")
 	f.StringVar(&o.signature, "openpgp-signature", "", "`file`: gpg's signature of the text from --openpgp-text")
@@ -62,6 +65,11 @@ dockchain verify and dockchain show list who vouches for an image, people you tr
 func runEndorse(cmd *cobra.Command, g *global, o endorseOptions) error {
 	if err := g.meansPraise(o.req.Comment); err != nil {
 		return err
+	}
+	if cmd.Flags().Changed("rebuilt") {
+		if err := g.compareRebuilt(cmd.Context(), &o.req, o.rebuilt); err != nil {
+			return err
+		}
 	}
 	ways := 0
 	for _, name := range []string{"openpgp", "openpgp-text", "openpgp-signature"} {

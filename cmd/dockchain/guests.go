@@ -16,7 +16,7 @@ func addGuestFlags(cmd *cobra.Command, c *node.GuestsConfig) {
 	f := cmd.Flags()
 	f.StringVar(&c.Name, "guests", "", "`host`: name at which everybody can pull your releases and see their pages, such as images.example.org")
 	f.StringArrayVar(&c.Show, "guests-show", nil, "`repository`: images of others on this disk that guests get too, such as 'bob/*'; repeatable")
-	f.StringVar(&c.Contact, "guests-contact", "", "`address`: e-mail address or URL for reports about images; needed with --guests-show")
+	f.StringVar(&c.Contact, "guests-contact", "", "`contact`: e-mail address or URL for reports about images; needed with --guests-show")
 	f.StringVar(&c.Htpasswd, "guests-htpasswd", "", "`file`: users who may be guests, written by htpasswd -B (default: everybody)")
 	f.Var(limitOrOff{&c.Traffic}, "guests-traffic", "`size`: most bytes that guests get in a day, or off (default 10GB)")
 	f.Var(countOrOff{&c.Pulls}, "guests-pulls", "`number`: most pulls of one address in an hour, or off (default 100)")
@@ -27,7 +27,7 @@ func addGuestFlags(cmd *cobra.Command, c *node.GuestsConfig) {
 	f.StringVar(&c.Key, "guests-key", "", "`file`: key of that certificate, PEM")
 }
 
-// limitOrOff is a flag with a size above zero, or -1 for off.
+// limitOrOff is a flag with a size, or -1 for no limit.
 type limitOrOff struct{ n *int64 }
 
 func (limitOrOff) Type() string   { return "size" }
@@ -35,7 +35,7 @@ func (limitOrOff) String() string { return "" }
 
 func (v limitOrOff) Set(s string) (err error) {
 	if *v.n, err = typed.Limit(s); err == nil && *v.n == 0 {
-		*v.n, err = -1, notZero(s)
+		*v.n = -1
 	}
 	return err
 }
@@ -51,14 +51,6 @@ func (v countOrOff) Set(s string) error {
 	err := limitOrOff{&n}.Set(s)
 	*v.n = int(min(n, 1<<30))
 	return err
-}
-
-// notZero refuses a 0, which could mean nothing as well as no limit.
-func notZero(s string) error {
-	if _, err := typed.Size(s); err == nil {
-		return fmt.Errorf("%w: use an amount above zero, or off for no limit", typed.ErrBadWord)
-	}
-	return nil
 }
 
 // addGuests adds the lines of status about them.

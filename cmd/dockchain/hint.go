@@ -157,6 +157,8 @@ func hints() []nextStep {
 		{node.ErrLocked, "a node runs there already, or a command: dockchain status asks it. A second node needs --home DIR and its own ports"},
 		{errUnwell, "the lines marked fail say why, and suggest a fix"},
 		{errBadImages, "dockchain verify docker-daemon:IMAGE lists the reasons; replace the image with docker pull or dockchain fetch --load"},
+		{errDifferent, "the lines above show how; dockchain diff --help says what counts"},
+		{errOnlyLogs, "package managers write the time into these; to get the same files, remove them in the step that installs packages"},
 		{errPartial, "the lines above show what was left out"},
 		{syscall.EROFS, doctor.ReadOnlyFix},
 		{syscall.EADDRINUSE, "dockchain doctor shows which program uses the port, and the flag for another one; a second node gets free ports with --registry 127.0.0.1:0 --api 127.0.0.1:0 --bittorrent 127.0.0.1:0 --peer /ip4/0.0.0.0/tcp/0"},

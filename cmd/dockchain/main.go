@@ -93,11 +93,11 @@ func exitCode(err error) int {
 		return 130
 	case errors.As(err, &usage), is(setup.ErrBadAddress), is(errSeveral):
 		return 2
-	case is(errPartial), is(errAloneJournal):
+	case is(errPartial), is(errAloneJournal), is(errOnlyLogs):
 		return 3
 	case is(errBadProof), is(errOtherImage), is(errNoneBeside), is(api.ErrNoProof), is(errNoQuorum), is(errBadImages), is(errChangedJournal), is(api.ErrBadJournalProof):
 		return 12
-	case is(archive.ErrTooFew), is(backup.ErrDamaged):
+	case is(archive.ErrTooFew), is(backup.ErrDamaged), is(errDifferent):
 		return 12
 	case is(setup.ErrNothing):
 		return 10

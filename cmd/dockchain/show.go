@@ -82,6 +82,7 @@ func shownView(u *ui, s api.Shown) view {
 	if s.Shared == nil {
 		add("entry", fmt.Sprintf("%d of a log of %d", s.Entry, s.LogSize))
 	}
+	add("built from", oneLine(s.BuiltFrom))
 	add("revoked", oneLine(s.Revoked))
 	if s.Readme != nil {
 		add("readme", amounts.Bytes(s.Readme.Size)+", shown by --readme")

@@ -26,6 +26,7 @@ var tabled = []struct{ function, command string }{
 	{"allJournalsView", "journal --all"},
 	{"authorStandingView", "standing someone-with-a-really-long-short-name"},
 	{"authorView", "author show"},
+	{"runBlock", "block"},
 	{"collectedView", "gc --dry-run"},
 	{"cosignedView", "witness list"},
 	{"countedView", "standing"},

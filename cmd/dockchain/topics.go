@@ -23,11 +23,11 @@ func newExitCodesTopic() *cobra.Command {
     0  done
     1  an error
     2  the command line, a reference or a magnet link does not parse
-    3  only part of the work was done
+    3  only part of the work was done; dockchain diff: only logs and caches differ
     4  not permitted
    10  not found, or nobody had it within --timeout
    11  no node is running
-   12  verification failed
+   12  verification failed; dockchain diff: the images differ
    78  a service did not start, and a restart would not help; only dockchain run under systemd
        ($NOTIFY_SOCKET)
   130  interrupted`,

@@ -149,15 +149,20 @@ a rule could not be met without this person, the person stays until you change t
 
 func newTrustRequireCommand(g *global) *cobra.Command {
 	var of []string
+	var role string
 	cmd := &cobra.Command{
 		Use:   "require NUMBER IMAGES",
 		Short: "Require signatures for images",
 		Long: `Require signatures for images, by NUMBER of the people named with --of, or of all people you
 trust. IMAGES is a name, or a beginning with /* for all names below it. The longest match decides,
 and 0 requires no signatures. debian means docker.io/library/debian, and alice/* all images of an
-author. The publisher of an image counts as one who signed it.`,
+author. The publisher of an image counts as one who signed it.
+
+With --as, only signatures with that role count, and none of the publisher. Such a rule holds
+beside those without a role, or with another one.`,
 		Example: `  dockchain trust require 2 'quay.io/org/*' --of alice,bob,carol
   dockchain trust require 1 debian
+  dockchain trust require 2 'alice/*' --of bob,carol,dave --as rebuilt
   dockchain trust require 0 'quay.io/org/nightly/*'`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -165,7 +170,7 @@ author. The publisher of an image counts as one who signed it.`,
 			if err != nil || n < 0 {
 				return &usageError{err: fmt.Errorf("%s: want the number of signatures first", shorten(args[0], 80)), command: cmd.CommandPath()}
 			}
-			r := api.TrustRule{Images: args[1], Signatures: n}
+			r := api.TrustRule{Images: args[1], Signatures: n, As: role}
 			for _, names := range of {
 				r.Of = append(r.Of, typed.List(strings.ToLower(names))...)
 			}
@@ -175,11 +180,13 @@ author. The publisher of an image counts as one who signed it.`,
 		},
 	}
 	cmd.Flags().StringArrayVar(&of, "of", nil, "`names`: people whose signatures count, separated by commas")
+	cmd.Flags().StringVar(&role, "as", "", "`role`: count only signatures with this role, such as rebuilt")
 	return cmd
 }
 
 func newTrustUnrequireCommand(g *global) *cobra.Command {
-	return &cobra.Command{
+	var role string
+	cmd := &cobra.Command{
 		Use:     "unrequire IMAGES",
 		Short:   "Remove a signature rule",
 		Long:    "Remove the signature rule for some images. A more general rule may then apply to them.",
@@ -187,10 +194,12 @@ func newTrustUnrequireCommand(g *global) *cobra.Command {
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return runTrust(cmd.Context(), g, "removing the rule", func(c *api.Client, ctx context.Context) (api.TrustStatus, error) {
-				return c.Unrequire(ctx, args[0])
+				return c.UnrequireAs(ctx, args[0], role)
 			})
 		},
 	}
+	cmd.Flags().StringVar(&role, "as", "", "`role`: remove the rule that asks for this role")
+	return cmd
 }
 
 // runTrust does something with the people and rules, and shows what there is then.
@@ -238,6 +247,9 @@ func trustView(s api.TrustStatus) view {
 		text := fmt.Sprintf("%s needs %s of %s", r.Images, plural(r.Signatures, "signature"), of)
 		if r.Signatures == 0 {
 			text = r.Images + " needs no signature"
+		}
+		if r.As != "" {
+			text += ", as " + r.As
 		}
 		v.lines = append(v.lines, text)
 	}

@@ -50,6 +50,7 @@ type Options struct {
 	Judgements Judgements   // nil: /api/v1/standing is not found
 	Claims     Claims       // nil: /api/v1/author/claims is not found
 	Blocks     Blocks       // nil: /api/v1/blocks is not found
+	Comparer   Comparer     // nil: /api/v1/diff and /api/v1/rebuild are not found
 	Restored   Restored     // nil: no data is restored
 	Statistics Statistics   // nil: /api/v1/stats/ is not found
 	Savings    Savings      // nil: /api/v1/stats/registries is not found
@@ -162,6 +163,7 @@ func (s *server) router() *router {
 	s.judgements(mux)
 	s.claims(mux)
 	s.blocks(mux)
+	s.comparing(mux)
 	s.networks(mux)
 	s.limits(mux)
 	s.backups(mux)

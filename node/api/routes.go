@@ -74,9 +74,11 @@ func Routes() []RouteGroup {
 			{Pattern: "POST /api/v1/fetches", Does: "Fetches an image in the background, and answers at once. The fetch continues after a restart, and is retried until it succeeds. Asking twice for the same image starts one fetch.", Body: FetchAsked{}, Answer: FetchRecord{}},
 			{Pattern: "GET /api/v1/fetches", Does: "Lists these fetches, newest first, including those that ended in the last day.", Answer: fetchesAnswer{}},
 			{Pattern: "DELETE /api/v1/fetches/{id}", Does: "Stops a fetch and removes it from the list. You can also name it by its target."},
-			{Pattern: "POST /api/v1/engine/{id}", Does: "Lends the node a connection to the client's own Docker Engine, for `fetch`, `publish` and `verify` with the header `Dockchain-Engine: ID`. The request waits until the node needs the connection, then carries the Engine's API.", Plain: "101, and the connection"},
-			{Pattern: "POST /api/v1/files/{id}", Does: "Lends the node the file or directory that a request names, for `fetch`, `publish`, `verify` and `ledger/export` with the header `Dockchain-Files: ID`. This works only over the unix socket. The request waits until the node needs the files, then passes them on opened. `dockchain` does this; otherwise the node opens the path with its own permissions.", Plain: "101, and the connection"},
+			{Pattern: "POST /api/v1/engine/{id}", Does: "Lends the node a connection to the client's own Docker Engine, for `fetch`, `publish`, `verify`, `diff` and `rebuild` with the header `Dockchain-Engine: ID`. The request waits until the node needs the connection, then carries the Engine's API.", Plain: "101, and the connection"},
+			{Pattern: "POST /api/v1/files/{id}", Does: "Lends the node the file or directory that a request names, for `fetch`, `publish`, `verify`, `diff`, `rebuild` and `ledger/export` with the header `Dockchain-Files: ID`. This works only over the unix socket. The request waits until the node needs the files, then passes them on opened. `dockchain` does this; otherwise the node opens the path with its own permissions.", Plain: "101, and the connection"},
 			{Pattern: "POST /api/v1/verify", Does: "Checks whether an image is accepted, with every reason. It takes a release, or an image as `publish` takes it. A refusal is an answer, not an error.", Body: VerifyRequest{}, Answer: Verified{}, Stream: true},
+			{Pattern: "POST /api/v1/diff", Does: "Compares two images, file by file. It fetches the layers that it needs. That they differ is an answer, not an error.", Body: DiffRequest{}, Answer: Diff{}, Stream: true},
+			{Pattern: "POST /api/v1/rebuild", Does: "Writes a script that builds an image again from its source. It runs nothing.", Body: RebuildRequest{}, Answer: Rebuild{}, Stream: true},
 			{Pattern: "POST /api/v1/verify/all", Does: "Checks every image in the Docker Engine: `trusted`, `refused`, `unknown`, `altered`, or `unread` if its bytes could not be read.", Body: emptyRequest{}, Answer: CheckedAll{}, Stream: true},
 		}},
 		{"Shared images", []Route{
@@ -172,7 +174,7 @@ func Routes() []RouteGroup {
 			{Pattern: "POST /api/v1/trust/people", Does: "Adds keys to a person.", Body: TrustRequest{}, Answer: TrustStatus{}},
 			{Pattern: "DELETE /api/v1/trust/people/{name}", Does: "Removes a person, or only some of their keys.", Query: "key=ID", Answer: TrustStatus{}},
 			{Pattern: "POST /api/v1/trust/rules", Does: "Requires signatures for images.", Body: TrustRule{}, Answer: TrustStatus{}},
-			{Pattern: "DELETE /api/v1/trust/rules", Does: "Removes the rule for some images.", Query: "images=IMAGES", Answer: TrustStatus{}},
+			{Pattern: "DELETE /api/v1/trust/rules", Does: "Removes the rule for some images.", Query: "images=IMAGES as=ROLE", Answer: TrustStatus{}},
 		}},
 		{"What your author signs", []Route{
 			{Pattern: "POST /api/v1/revoke", Does: "Revokes a release or a key.", Body: RevokeRequest{}, Answer: Revoked{}},

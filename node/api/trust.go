@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -63,7 +64,14 @@ func (s *server) trust(mux *router) {
 	mux.HandleFunc("POST /api/v1/trust/rules", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Trust.Require) })
 	mux.HandleFunc("DELETE /api/v1/trust/rules", func(w http.ResponseWriter, r *http.Request) {
 		answer(w, r, func(ctx context.Context) (TrustStatus, error) {
-			return s.Trust.Unrequire(ctx, r.URL.Query().Get("images"))
+			images, role := r.URL.Query().Get("images"), r.URL.Query().Get("as")
+			if role == "" {
+				return s.Trust.Unrequire(ctx, images)
+			}
+			if t, ok := s.Trust.(rulesWithRoles); ok {
+				return t.UnrequireAs(ctx, images, role)
+			}
+			return TrustStatus{}, fmt.Errorf("%w: no rule has a role", ErrNotFound)
 		})
 	})
 }
@@ -110,4 +118,14 @@ func (c *Client) Require(ctx context.Context, r TrustRule) (TrustStatus, error) 
 // Unrequire takes the rule for some images away.
 func (c *Client) Unrequire(ctx context.Context, images string) (TrustStatus, error) {
 	return c.trust(ctx, http.MethodDelete, "trust/rules?"+url.Values{"images": {images}}.Encode(), nil)
+}
+
+// rulesWithRoles is a Trust whose rules can ask for a role.
+type rulesWithRoles interface {
+	UnrequireAs(ctx context.Context, images, role string) (TrustStatus, error)
+}
+
+// UnrequireAs takes the rule for some images away that asks for a role, or with "" for none.
+func (c *Client) UnrequireAs(ctx context.Context, images, role string) (TrustStatus, error) {
+	return c.trust(ctx, http.MethodDelete, "trust/rules?"+url.Values{"images": {images}, "as": {role}}.Encode(), nil)
 }

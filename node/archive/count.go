@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"fmt"
 	"net"
 	"slices"
 	"strings"
@@ -84,6 +85,9 @@ type need struct {
 // is needed if there are any.
 func (l *Loading) needs(names []string, signatures int) (all []need) {
 	for _, r := range l.rules(names) {
+		if r.As != "" { // it asks for none: see checkRoles
+			continue
+		}
 		n := need{max(r.Signatures, l.AtLeast), r.Of}
 		if l.Exactly > 0 {
 			n.signatures = l.Exactly
@@ -106,9 +110,10 @@ func (l *Loading) needs(names []string, signatures int) (all []need) {
 // rules are those that hold for an archive, by all that its names may mean.
 func (l *Loading) rules(names []string) (all []people.Rule) {
 	add := func(repository string) {
-		r, ok := l.Trust.RuleFor(repository)
-		if ok && !slices.ContainsFunc(all, func(other people.Rule) bool { return other.Images == r.Images }) {
-			all = append(all, r)
+		for _, r := range l.Trust.RulesFor(repository) {
+			if !slices.ContainsFunc(all, r.IsSame) {
+				all = append(all, r)
+			}
 		}
 	}
 	for _, name := range names {
@@ -152,4 +157,14 @@ func isLoopback(host string) bool {
 	}
 	ip := net.ParseIP(host)
 	return host == "localhost" || ip != nil && ip.IsLoopback()
+}
+
+// checkRoles refuses an archive under a rule that asks for a role, which its signatures cannot have.
+func (l *Loading) checkRoles(names []string) error {
+	for _, r := range l.rules(names) {
+		if r.As != "" && r.Signatures > 0 {
+			return fmt.Errorf("%w: load cannot check your rule that %s needs signatures as %s, because those of archives have no roles; fetch the image through a node", ErrTooFew, r.Images, r.As)
+		}
+	}
+	return nil
 }

@@ -166,6 +166,9 @@ func (l *Loading) pass(ctx context.Context, src *source, w io.Writer, res *Loade
 	if inner, ok := in.(*hashing); ok {
 		inner.end()
 	}
+	if err := l.checkRoles(sent.Names); err != nil {
+		return err
+	}
 	seen := look(src.signatures, by, src.name, time.Now(), data...)
 	var missing []string
 	res.Required, res.Provided, missing = seen.judge(l.needs(sent.Names, len(src.all)+len(src.unread)))

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -30,10 +31,16 @@ type Conn interface {
 
 // Serve answers the node until it, or ctx, has ended. Then nothing is left of files that
 // were not written whole.
-func (p Place) Serve(ctx context.Context, c Conn) {
+func (p Place) Serve(ctx context.Context, c Conn) { Places{p}.Serve(ctx, c) }
+
+// Places are several that one command names, at least one.
+type Places []Place
+
+// Serve is [Place.Serve] for whichever of them the node asks about.
+func (all Places) Serve(ctx context.Context, c Conn) {
 	defer c.Close()
 	defer context.AfterFunc(ctx, func() { _ = c.Close() })()
-	s := &serving{Place: p, conn: c, lines: bufio.NewScanner(c)}
+	s := &serving{Place: all[0], conn: c, lines: bufio.NewScanner(c)}
 	s.lines.Buffer(nil, maxLine)
 	defer func() {
 		if s.dir != nil {
@@ -42,6 +49,9 @@ func (p Place) Serve(ctx context.Context, c Conn) {
 	}()
 	for {
 		q, err := s.next()
+		if i := slices.IndexFunc(all, q.isAbout); i >= 0 && s.dir == nil {
+			s.Place = all[i]
+		}
 		if err == nil {
 			err = s.answer(ctx, q)
 		}
@@ -49,6 +59,10 @@ func (p Place) Serve(ctx context.Context, c Conn) {
 			return
 		}
 	}
+}
+
+func (q question) isAbout(p Place) bool {
+	return (&serving{Place: p}).has(q) || q.Do == "split" && q.Path == p.Path+":"+p.Name
 }
 
 type serving struct {

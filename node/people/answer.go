@@ -11,6 +11,7 @@ import (
 type Said struct {
 	Key   string // by its name, as [Key.ID] or a subkey has it
 	Fault *Fault // nil: it counts
+	Role  string // as what it was signed
 }
 
 // Words of a [Signer] besides those of a [Fault].
@@ -28,7 +29,8 @@ type Signer struct {
 
 // Answer is what a rule says of an image.
 type Answer struct {
-	Need    int // signatures
+	Need    int    // signatures
+	As      string // their role
 	Got     int
 	Signers []Signer // those that count first; strangers are not among them
 	Unsure  string   // why there may be more signatures; the end of a sentence
@@ -39,7 +41,7 @@ func (a Answer) Enough() bool { return a.Got >= a.Need }
 
 // Answer counts signatures for a rule, each person once.
 func (t *Trust) Answer(r Rule, said []Said, now time.Time) Answer {
-	a := Answer{Need: r.Signatures}
+	a := Answer{Need: r.Signatures, As: r.As}
 	asked := t.PeopleOf(r)
 	for _, p := range asked {
 		s := Signer{Name: p.Name, Word: Missing}
@@ -47,7 +49,7 @@ func (t *Trust) Answer(r Rule, said []Said, now time.Time) Answer {
 			s.Word, s.Why = f.Word, f.Why
 		}
 		for _, one := range said {
-			if by, _, ok := t.Owner(one.Key); !ok || by != p.Name {
+			if by, _, ok := t.Owner(one.Key); !ok || by != p.Name || r.As != "" && one.Role != r.As {
 				continue
 			}
 			if one.Fault == nil {
@@ -96,9 +98,13 @@ func (a Answer) Text() string {
 			others = append(others, s.Name+": "+Fault{s.Word, s.Why}.String())
 		}
 	}
-	text := "It has no signature that counts"
+	as := ""
+	if a.As != "" {
+		as = " as " + a.As
+	}
+	text := "It has no signature" + as + " that counts"
 	if len(good) > 0 {
-		text = "Signed by " + inWords(good, "and")
+		text = "Signed" + as + " by " + inWords(good, "and")
 	}
 	if a.Need == 0 {
 		return text + "; no rule requires more."

@@ -78,6 +78,9 @@ func (t *Trust) Require(r Rule, now time.Time) (err error) {
 	if r.fits, err = t.names().pattern(r.Images); err != nil {
 		return err
 	}
+	if r.As, err = roleMeant(r.As); err != nil {
+		return err
+	}
 	can := 0
 	for _, p := range t.PeopleOf(r) {
 		if p.State(now) == nil {
@@ -87,7 +90,7 @@ func (t *Trust) Require(r Rule, now time.Time) (err error) {
 	if r.Signatures < 0 || can < r.Signatures {
 		return fmt.Errorf("%w: %d signatures are required for %s, but only %d of its people have keys that count now", ErrUnfulfillable, r.Signatures, r.Images, can)
 	}
-	if i := slices.IndexFunc(t.Rules, func(old Rule) bool { return old.fits == r.fits }); i >= 0 {
+	if i := slices.IndexFunc(t.Rules, func(old Rule) bool { return old.fits == r.fits && old.As == r.As }); i >= 0 {
 		t.Rules[i] = r
 		return nil
 	}
@@ -96,12 +99,21 @@ func (t *Trust) Require(r Rule, now time.Time) (err error) {
 }
 
 // Forget takes the rule for some images away.
-func (t *Trust) Forget(images string) error {
+func (t *Trust) Forget(images string) error { return t.ForgetAs(images, "") }
+
+// ForgetAs does so for the rule that asks for a role.
+func (t *Trust) ForgetAs(images, role string) error {
 	fits, err := t.names().pattern(plainly(images))
+	if err == nil {
+		role, err = roleMeant(role)
+	}
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(t.Rules, func(r Rule) bool { return r.fits == fits })
+	i := slices.IndexFunc(t.Rules, func(r Rule) bool { return r.fits == fits && r.As == role })
+	if other := slices.IndexFunc(t.Rules, func(r Rule) bool { return r.fits == fits && r.As != "" }); i < 0 && other >= 0 {
+		return fmt.Errorf("%w: the rule for %s has a role; name it with --as %s", ErrUnknown, images, t.Rules[other].As)
+	}
 	if i < 0 {
 		return fmt.Errorf("%w: there is no rule for %s", ErrUnknown, images)
 	}

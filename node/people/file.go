@@ -24,6 +24,7 @@ type Rule struct {
 	Images     string   // a name, or a beginning with /*
 	Signatures int      // 0: none is needed, whatever a shorter rule says
 	Of         []string // empty: of anybody in the file
+	As         string   // the role that they must have; "": any, or none
 
 	fits pattern
 }
@@ -118,8 +119,11 @@ func (t *Trust) settleRule(i int) (err error) {
 	if r.fits, err = t.names().pattern(r.Images); err != nil {
 		return err
 	}
+	if r.As, err = roleMeant(r.As); err != nil {
+		return err
+	}
 	for _, other := range t.Rules[:i] {
-		if other.fits == r.fits {
+		if other.fits == r.fits && other.As == r.As {
 			return fmt.Errorf("%w: there are two rules for %s", ErrBadName, r.Images)
 		}
 	}
@@ -196,10 +200,12 @@ func (t *Trust) PeopleOf(r Rule) (all []Person) {
 	return all
 }
 
-// RuleFor is the rule for a repository, by its one name as [Names.Repository] gives it.
-func (t *Trust) RuleFor(repository string) (r Rule, ok bool) {
+// RuleFor is the rule without a role for a repository, by its one name as [Names.Repository] gives it.
+func (t *Trust) RuleFor(repository string) (r Rule, ok bool) { return t.ruleAs(repository, "") }
+
+func (t *Trust) ruleAs(repository, role string) (r Rule, ok bool) {
 	for _, other := range t.Rules {
-		if other.fits.fits(repository) && (!ok || other.fits.before(r.fits)) {
+		if other.As == role && other.fits.fits(repository) && (!ok || other.fits.before(r.fits)) {
 			r, ok = other, true
 		}
 	}
@@ -261,6 +267,9 @@ func (t *Trust) ruleTexts() []string {
 				all[i] += map[bool]string{true: ", "}[j > 0] + strconv.Quote(name)
 			}
 			all[i] += "]\n"
+		}
+		if r.As != "" { // earlier releases refuse a file with this key
+			all[i] += fmt.Sprintf("as = %q\n", r.As)
 		}
 	}
 	return all

@@ -133,6 +133,8 @@ func (r *reading) rule(path string, table map[string]any) error {
 			if err != nil || rule.Signatures < 0 {
 				return errors.New("use a number, such as 1")
 			}
+		case "as":
+			rule.As, err = tomlfile.Text(v)
 		case "of":
 			err = each(v, func(text string) error {
 				rule.Of = append(rule.Of, typed.List(strings.ToLower(text))...)
@@ -142,7 +144,7 @@ func (r *reading) rule(path string, table map[string]any) error {
 			return errUnknownKey
 		}
 		return err
-	}, "images, signatures and of")
+	}, "images, signatures, of and as")
 	if err == nil && rule.Signatures < 0 {
 		err = r.misfit(path, fmt.Errorf("the rule for %.100q does not say how many signatures it requires", rule.Images))
 	}

@@ -32,7 +32,7 @@ func TestHandWrittenFiles(t *testing.T) {
 	}
 	for file, want := range map[string]string{
 		person + "[[rule]]\nimages = 'debian'\nsignatures = 'two'\n":             "line 6: signatures: use a number",
-		person + "[[rule]]\nimages = 'debian'\nsignatures = 1\nfrom = 'carol'\n": "line 7: from is unknown; use images, signatures and of",
+		person + "[[rule]]\nimages = 'debian'\nsignatures = 1\nfrom = 'carol'\n": "line 7: from is unknown; use images, signatures, of and as",
 		person + "[[rule]]\nimages = 'debian'\n":                                 `line 4: the rule for "debian" does not say how many`,
 		person + "[[rule]]\nimages = 'debian'\nsignatures = 2\n":                 "line 4: the rule cannot be fulfilled",
 		person + person:         "line 4: this name cannot be used: carol appears twice",

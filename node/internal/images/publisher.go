@@ -1,8 +1,12 @@
 package images
 
 import (
+	"context"
 	"log/slog"
 	"sync"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
 // Publisher publishes images.
@@ -22,4 +26,9 @@ type Publisher struct {
 // NewPublisher knows where images may come from.
 func NewPublisher(r *Room, importers map[string]Importer, pushed Pushed, log *slog.Logger) *Publisher {
 	return &Publisher{Room: r, log: log, Importers: importers, Pushed: pushed}
+}
+
+// Import reads an image into the blob store, from a source as in a PublishRequest. Only a lease keeps it there.
+func (publisher *Publisher) Import(ctx context.Context, source string, insecure bool, report func(transfers.Progress)) (image.Descriptor, error) {
+	return publisher.importImage(ctx, PublishRequest{Source: source, Insecure: insecure}, report)
 }

@@ -195,10 +195,12 @@ type Shown struct {
 	LogSize   uint64           `json:"log_size"`          // entries of that log on this node
 	Revoked   string           `json:"revoked,omitempty"` // why its author revoked it
 	Blobs     []ShownBlob      `json:"blobs,omitempty"`
-	Holders   []string         `json:"holders,omitempty"` // peers known to have it
-	Tags      []string         `json:"tags,omitempty"`    // the first 100 tags of its repository
-	Moved     []Move           `json:"moved,omitempty"`   // how the name came to its present author
-	Readme    *AttestedContent `json:"readme,omitempty"`  // the README that its author signed
+	Holders   []string         `json:"holders,omitempty"`    // peers known to have it
+	Tags      []string         `json:"tags,omitempty"`       // the first 100 tags of its repository
+	Moved     []Move           `json:"moved,omitempty"`      // how the name came to its present author
+	Readme    *AttestedContent `json:"readme,omitempty"`     // the README that its author signed
+	BuiltFrom string           `json:"built_from,omitempty"` // its source, and who says so, in a line
+	Before    string           `json:"before,omitempty"`     // the image that was released in its repository before it
 	// AuthorStanding is the standing of everything that its author released.
 	AuthorStanding *runs.Standing `json:"author_standing,omitempty"`
 	Opinions

@@ -22,6 +22,8 @@ type EndorseRequest struct {
 	Ask     bool   `json:"ask,omitempty"`     // signs nothing; the answer has the text that a PGP key signs
 	// OpenPGP is a detached signature of that text, in base64, by the person who approves the image.
 	OpenPGP string `json:"openpgp,omitempty"`
+	// Digest is the image that the target must still mean; "": any.
+	Digest string `json:"digest,omitempty"`
 	Way
 }
 
@@ -32,6 +34,9 @@ func (signer *Signer) Endorse(ctx context.Context, req EndorseRequest, in Source
 	img, err := find.find(ctx, req.Target)
 	if err != nil {
 		return Appended{}, err
+	}
+	if req.Digest != "" && req.Digest != img.digest.String() {
+		return Appended{}, fmt.Errorf("%w: %s means %s now, and not %.100s", problem.ErrUndecided, req.Target, img.digest, req.Digest)
 	}
 	if err := find.maySign(img); err != nil {
 		return Appended{}, err

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
@@ -47,7 +48,8 @@ type CheckedSignature struct {
 	// unknown, of an OpenPGP key that is not in the file.
 	State  string `json:"state"`
 	Why    string `json:"why,omitempty"`
-	Author string `json:"author"` // whose log it is in, as are the next three
+	Role   string `json:"role,omitempty"` // as what it was signed
+	Author string `json:"author"`         // whose log it is in, as are the next three
 	Entry  uint64 `json:"entry"`
 	Type   string `json:"type"`
 	Size   uint64 `json:"size"` // of the log, as of which it is so
@@ -168,7 +170,7 @@ func lastColon(ref string) int { return bytes.LastIndexByte([]byte(ref), ':') }
 
 func (by Checking) signature(s ledger.Signature) CheckedSignature {
 	e := s.Entry
-	one := CheckedSignature{Key: string(e.Author), State: people.Good, Author: string(e.Author), Entry: e.Index, Type: e.Type, Size: s.Checkpoint.Size}
+	one := CheckedSignature{Key: string(e.Author), State: people.Good, Author: string(e.Author), Entry: e.Index, Type: e.Type, Size: s.Checkpoint.Size, Role: s.Image.Role}
 	if len(s.Image.OpenPGP) > 0 {
 		by.openPGP(&one, s.Image)
 	}
@@ -283,20 +285,28 @@ func (by Checking) ask(out *CheckedSignatures) {
 	if by.Trust == nil {
 		return
 	}
-	rule, ok := by.Trust.RuleFor(out.Repository)
-	if !ok {
-		return
+	for _, rule := range by.Trust.RulesFor(out.Repository) {
+		a := by.Trust.Answer(rule, by.said(rule, *out), by.Now)
+		if out.Rule == nil {
+			out.Rule = &CheckedRule{Images: rule.Images, OK: true}
+		}
+		out.Rule.OK, out.Rule.Text = out.Rule.OK && a.Enough(), strings.TrimSpace(out.Rule.Text+" "+a.Text())
 	}
-	var said []people.Said
-	for _, s := range out.Signatures {
-		switch s.State {
-		case people.Good:
-			said = append(said, people.Said{Key: s.Key})
-		case unknown, openpgp.Altered: // anybody can put somebody's name on one
+}
+
+// said are the signatures of a proof as a rule sees them.
+func (by Checking) said(rule people.Rule, proof CheckedSignatures) (all []people.Said) {
+	for _, s := range proof.Signatures {
+		name, _, _ := by.Trust.Owner(s.Key)
+		switch p := by.Trust.Person(name); {
+		case s.State == unknown, s.State == openpgp.Altered: // anybody can put somebody's name on one
+		case rule.As != "" && p != nil && p.Owns(proof.Repository):
+			all = append(all, p.AsPublisher(rule))
+		case s.State == people.Good:
+			all = append(all, people.Said{Key: s.Key, Role: s.Role})
 		default:
-			said = append(said, people.Said{Key: s.Key, Fault: &people.Fault{Word: s.State, Why: s.Why}})
+			all = append(all, people.Said{Key: s.Key, Role: s.Role, Fault: &people.Fault{Word: s.State, Why: s.Why}})
 		}
 	}
-	a := by.Trust.Answer(rule, said, by.Now)
-	out.Rule = &CheckedRule{Images: rule.Images, OK: a.Enough(), Text: a.Text()}
+	return all
 }

@@ -65,7 +65,7 @@ func (a *answers) set(key string, is people.Answer, now time.Time, news int) {
 // that is not enough, others are: the registry of the image for what cosign signed, and peers
 // for what the missing people said since.
 func (approver *Approver) answer(ctx context.Context, trust *people.Trust, changes int, r people.Rule, u Use) people.Answer {
-	key := fmt.Sprint(changes, r.Images, u.Publisher, u.Outside, strings.Join(u.Repositories, ","), u.digests())
+	key := fmt.Sprint(changes, r.Images, " ", r.As, " ", u.Publisher, u.Outside, strings.Join(u.Repositories, ","), u.digests())
 	a, known, news := approver.seen.get(key, approver.Now())
 	if known {
 		return a

@@ -17,7 +17,12 @@ import (
 
 // said are the signatures here on an image by the people of a rule.
 func (approver *Approver) said(ctx context.Context, trust *people.Trust, r people.Rule, u Use) (all []people.Said) {
+	u.role = r.As
 	for _, p := range trust.PeopleOf(r) {
+		if r.As != "" && approver.publishes(ctx, p, u) {
+			all = append(all, p.AsPublisher(r))
+			continue
+		}
 		for _, k := range p.Keys {
 			if ctx.Err() != nil {
 				return all
@@ -26,6 +31,14 @@ func (approver *Approver) said(ctx context.Context, trust *people.Trust, r peopl
 		}
 	}
 	return all
+}
+
+// publishes reports whether an image is a person's own: by its release, its repository, or its namespace in a registry.
+func (approver *Approver) publishes(ctx context.Context, p people.Person, u Use) bool {
+	return slices.Contains(p.Authors(), u.Publisher) || slices.ContainsFunc(u.Repositories, func(repository string) bool {
+		owner, _ := approver.Catalog.Claims().NamespaceOf(ctx, repository, false)
+		return p.Owns(repository) || slices.Contains(p.Authors(), owner)
+	})
 }
 
 // saidBy stops at the first signature of a person's key that counts.
@@ -97,9 +110,11 @@ func (approver *Approver) signature(k people.Key, at store.EntryAt, u Use) (s pe
 	}
 	switch said := e.Statement.(type) {
 	case *ledger.Endorse:
+		s.Role = said.Role
 		ok = k.Author != "" && slices.Contains(u.Repositories, string(said.Author)+"/"+said.Repo)
 	case *ledger.Attest:
 		signed, err := ledger.SignatureIn(said)
+		s.Role = signed.Role
 		if ok = err == nil && slices.Contains(u.Repositories, signed.Repository) && (len(signed.OpenPGP) > 0) == (k.OpenPGP != nil); ok && k.OpenPGP != nil {
 			if s.Fault = approver.openPGP(k, signed); s.Fault != nil && s.Fault.Word == openpgp.Altered {
 				approver.forged.add(forgery{at, s.Key}) // by a stranger
@@ -110,7 +125,7 @@ func (approver *Approver) signature(k people.Key, at store.EntryAt, u Use) (s pe
 	if why != "" && s.Fault == nil {
 		s.Fault = &people.Fault{Word: openpgp.Revoked, Why: why}
 	}
-	return s, ok
+	return s, ok && (u.role == "" || s.Role == u.role)
 }
 
 // tookBack tells whether a person took an image back in a log of her own, where somebody else

@@ -45,6 +45,7 @@ type TrustRule struct {
 	Images     string   `json:"images"`       // a name, or the beginning of names, with /* at its end
 	Signatures int      `json:"signatures"`   // 0: none are needed
 	Of         []string `json:"of,omitempty"` // people whose signatures count; empty: everybody in the file
+	As         string   `json:"as,omitempty"` // only signatures with this role count, and not the publisher's
 }
 
 // TrustRequest adds keys to a person.
@@ -98,7 +99,7 @@ func (approver *Approver) status(t *people.Trust) TrustStatus {
 		s.People = append(s.People, out)
 	}
 	for _, r := range t.Rules {
-		s.Rules = append(s.Rules, TrustRule{r.Images, r.Signatures, r.Of})
+		s.Rules = append(s.Rules, TrustRule{r.Images, r.Signatures, r.Of, r.As})
 	}
 	return s
 }
@@ -157,19 +158,24 @@ func (approver *Approver) Require(_ context.Context, r TrustRule) (TrustStatus, 
 				notes = append(notes, fmt.Sprintf("this node has no key of %s yet: dockchain trust add %s KEY", name, name))
 			}
 		}
-		return t.Require(people.Rule{Images: images, Signatures: r.Signatures, Of: r.Of}, approver.Now())
+		return t.Require(people.Rule{Images: images, Signatures: r.Signatures, Of: r.Of, As: r.As}, approver.Now())
 	})
 	s.Notes = notes
 	return s, err
 }
 
 // Unrequire takes the rule for some images away.
-func (approver *Approver) Unrequire(_ context.Context, images string) (TrustStatus, error) {
+func (approver *Approver) Unrequire(ctx context.Context, images string) (TrustStatus, error) {
+	return approver.UnrequireAs(ctx, images, "")
+}
+
+// UnrequireAs does so for the rule that asks for a role.
+func (approver *Approver) UnrequireAs(_ context.Context, images, role string) (TrustStatus, error) {
 	images, err := approver.lasting(images)
 	if err != nil {
 		return TrustStatus{}, err
 	}
-	return approver.changed(func(t *people.Trust) error { return t.Forget(images) })
+	return approver.changed(func(t *people.Trust) error { return t.ForgetAs(images, role) })
 }
 
 // lasting writes what a rule is for as it means the same on other machines: without this

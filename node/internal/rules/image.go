@@ -34,7 +34,7 @@ func (verifier *Verifier) VerifyImage(ctx context.Context, req VerifyRequest, re
 	if !req.Quick && ctx.Err() == nil {
 		v, err = verifier.withNamespace(ctx, req.Target, img, v, err)
 	}
-	if v.Author != "" || ctx.Err() != nil || isSource(req.Target) {
+	if v.Author != "" || ctx.Err() != nil || IsSource(req.Target) {
 		return v, err
 	}
 	var same []digest.Digest
@@ -48,7 +48,7 @@ func (verifier *Verifier) VerifyImage(ctx context.Context, req VerifyRequest, re
 func (verifier *Verifier) verify(ctx context.Context, req VerifyRequest, report func(transfers.Progress)) (v Verified, _ *Image, err error) {
 	report = transfers.Reporter(report)
 	var unreleased error
-	if !isSource(req.Target) {
+	if !IsSource(req.Target) {
 		v, err := verifier.Release(ctx, req, report)
 		if err == nil || verifier.Reader == nil || metainfo.IsMagnet(req.Target) || ctx.Err() != nil || !problem.NoRelease(err) {
 			return v, nil, err
@@ -85,8 +85,8 @@ func (verifier *Verifier) verify(ctx context.Context, req VerifyRequest, report 
 	return f.Verified, &img, nil
 }
 
-// isSource tells whether a target says itself where the image is.
-func isSource(target string) bool {
+// IsSource tells whether a target says itself where the image is.
+func IsSource(target string) bool {
 	kind, _, ok := strings.Cut(target, ":")
 	switch kind {
 	case "docker-daemon", "oci", "docker-archive", "oci-archive", "docker", "blobs":

@@ -26,6 +26,8 @@ type Use struct {
 	Outside      string          // HOST/REPO as it was asked for in another registry
 	// Domains are DOMAIN/REPO for the domains that name its author. A rule may have been written for one before it did.
 	Domains []string
+
+	role string // that signatures must have, while they are read for a rule
 }
 
 // repositories finds what a target is called by its one names. own: it is this user's, and
@@ -69,10 +71,11 @@ func (approver *Approver) byDomains(repositories []string) (all []string) {
 // rules are those for the names of an image, each once.
 func rules(t *people.Trust, u Use) (all []people.Rule) {
 	for i, name := range slices.Concat(u.Repositories, u.Domains) {
-		r, ok := t.RuleFor(name)
-		ok = ok && (i < len(u.Repositories) || r.Images != "*") // an exception for the author holds
-		if ok && !slices.ContainsFunc(all, func(other people.Rule) bool { return other.Images == r.Images }) {
-			all = append(all, r)
+		for _, r := range t.RulesFor(name) {
+			holds := i < len(u.Repositories) || r.Images != "*" // an exception for the author holds
+			if holds && !slices.ContainsFunc(all, r.IsSame) {
+				all = append(all, r)
+			}
 		}
 	}
 	return all

@@ -5,6 +5,7 @@ import {ago, bytes, count, date, duration, isLink, linkName, named, parts, short
 import {badge, signer, stands, warnings} from "./signer.js";
 import {watch} from "./tray.js";
 import {arrived, layersOf, startOf, tree} from "./contents.js";
+import {changes} from "./changes.js";
 import {opinions, whoShares} from "./said.js";
 import {removal} from "./remove.js";
 import {haveOlder} from "./news.js";
@@ -39,7 +40,7 @@ export async function imageView(box, ref, signal) {
     make("div", {class: "two"},
       make("div", {}, later(readme, make("span", {hidden: true}), r => sheet(make("p", {class: "small soft"}, "README, signed by its author"), make("div", {class: "readme", dir: "auto"}, tree(r.nodes)))),
         later(contents, sheet(heading("Layers"), soft("Looking for somebody who has it …")), c => layersOf(c, described, signal), e => sheet(heading("Layers"), soft(e.message)))),
-      make("div", {}, later(contents, make("span", {hidden: true}), startOf), holders(image, peers), image.shared && whoShares(image), opinions(image, signal), about(image)))].filter(Boolean));
+      make("div", {}, later(contents, make("span", {hidden: true}), startOf), changes(image, signal), holders(image, peers), image.shared && whoShares(image), opinions(image, signal), about(image)))].filter(Boolean));
 }
 
 // later puts something in the place of an element when it is known.

@@ -1,0 +1,65 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/dockchains/dockchain/node/internal/comparing"
+)
+
+// Comparisons of images, and how to build one again.
+type (
+	DiffRequest    = comparing.DiffRequest
+	Diff           = comparing.Diff
+	PlatformDiff   = comparing.PlatformDiff
+	FileDiff       = comparing.FileDiff
+	Setting        = comparing.Setting
+	RebuildRequest = comparing.RebuildRequest
+	Rebuild        = comparing.Rebuild
+)
+
+// The answers of a [Diff].
+const (
+	Same           = comparing.Same
+	SameFiles      = comparing.SameFiles
+	SameButForLogs = comparing.SameButForLogs
+	Different      = comparing.Different
+)
+
+// Comparer compares images. A [Client] is one.
+type Comparer interface {
+	Diff(context.Context, DiffRequest, func(Progress)) (Diff, error)
+	Rebuild(context.Context, RebuildRequest, func(Progress)) (Rebuild, error)
+}
+
+func (s *server) comparing(mux *router) {
+	if s.Comparer == nil {
+		return
+	}
+	mux.HandleFunc("POST /api/v1/diff", func(w http.ResponseWriter, r *http.Request) {
+		r, done := s.withLent(r)
+		defer done()
+		stream(s, w, r, s.Comparer.Diff)
+	})
+	mux.HandleFunc("POST /api/v1/rebuild", func(w http.ResponseWriter, r *http.Request) {
+		r, done := s.withLent(r)
+		defer done()
+		stream(s, w, r, s.Comparer.Rebuild)
+	})
+}
+
+var _ Comparer = (*Client)(nil)
+
+// Diff compares two images, file by file. That they differ is an answer, not an error.
+func (c *Client) Diff(ctx context.Context, req DiffRequest, progress func(Progress)) (Diff, error) {
+	var res Diff
+	err := c.stream(ctx, "diff", req, progress, &res)
+	return res, err
+}
+
+// Rebuild writes a script that builds an image again from its source.
+func (c *Client) Rebuild(ctx context.Context, req RebuildRequest, progress func(Progress)) (Rebuild, error) {
+	var res Rebuild
+	err := c.stream(ctx, "rebuild", req, progress, &res)
+	return res, err
+}

@@ -1,0 +1,223 @@
+package comparing
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/dockchains/dockchain/internal/grammar"
+)
+
+// All texts in a script are a stranger's. Each is checked for what its program could mistake, and then quoted for sh.
+var (
+	urlGrammar      = grammar.Lazy(`^((https|git)://|ssh://(\w[\w.-]*@)?)[\w\[][\w.:\[\]-]*/[^#?\s]+$|^\w[\w.-]*@\w[\w.-]*:[^#?\s-][^#?\s]*$`)
+	revisionGrammar = grammar.Lazy(`^\w[\w./+-]*$`)
+	commitGrammar   = grammar.Lazy(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
+	baseGrammar     = grammar.Lazy(`^\w[\w.:/-]*@sha256:[0-9a-f]{64}$`)
+	platformGrammar = grammar.Lazy(`^\w+(/\w+){1,2}$`)
+	epochGrammar    = grammar.Lazy(`^[0-9]{1,12}$`)
+	plainGrammar    = grammar.Lazy(`^[\w@%+=:,./-]+$`)
+	wordGrammar     = grammar.Lazy(`[a-z0-9]+([._-][a-z0-9]+)*`)
+)
+
+func isPrintable(text string) bool {
+	return len(text) <= 4096 && utf8.ValidString(text) && !strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) })
+}
+
+// check refuses what cannot stand in a script, or in a line for people.
+func (r recipe) check() error {
+	texts := []string{r.url, r.revision, r.dir, r.dockerfile, r.target}
+	for _, pairs := range []map[string]string{r.args, r.labels} {
+		for name, value := range pairs {
+			texts = append(texts, name+"="+value)
+		}
+	}
+	for _, text := range texts {
+		if !isPrintable(text) || strings.HasPrefix(text, "-") {
+			return fmt.Errorf("%.100q has control characters, begins with -, or is too long", text)
+		}
+	}
+	for _, p := range []string{r.dir, r.dockerfile} {
+		if strings.HasPrefix(p, "/") || strings.Contains(p, "://") || strings.Contains("/"+p+"/", "/../") {
+			return fmt.Errorf("the path %.100q leads out of the source", p)
+		}
+	}
+	for name, d := range r.bases {
+		if !baseGrammar().MatchString(name + "@" + d) {
+			return fmt.Errorf("the base image %.100q has no valid name and digest", name)
+		}
+	}
+	if !urlGrammar().MatchString(r.url) {
+		return fmt.Errorf("the source %.100q is not a URL of https, ssh or git without a password", r.url)
+	}
+	if r.revision != "" && !revisionGrammar().MatchString(r.revision) {
+		return fmt.Errorf("%.100q is not a commit", r.revision)
+	}
+	return nil
+}
+
+// String says where an image was built from, in a line.
+func (r recipe) String() string {
+	text := r.url
+	if r.dir != "" {
+		text += ", directory " + r.dir + ","
+	}
+	if commitGrammar().MatchString(r.revision) {
+		text += " at " + r.revision[:7]
+	} else if r.revision != "" {
+		text += " at " + r.revision
+	}
+	if text = strings.TrimSuffix(text, ",") + ", says " + r.says; r.isHint {
+		text += "; this is only a hint: it was built from a local directory"
+	}
+	return text
+}
+
+func quoted(word string) string {
+	if plainGrammar().MatchString(word) {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}
+
+// build is a recipe with the image that it should give.
+type build struct {
+	recipe
+	with      string
+	image     string // as the user named it
+	name      string // of its repository, or the same
+	platforms []string
+	usual     string // of these, for a builder that makes one
+	created   string // in seconds since 1970; "": it does not say
+	isDockers bool   // its manifest has Docker's format
+	insecure  bool
+
+	notes, commands []string
+}
+
+func (b *build) run(words ...string) {
+	for i, w := range words {
+		words[i] = quoted(w)
+	}
+	b.commands = append(b.commands, strings.Join(words, " "))
+}
+
+// script joins its commands with &&, so that a failed build is not taken for the one before.
+func (b *build) script() (string, error) {
+	if err := b.check(); err != nil {
+		return "", err
+	}
+	if !isPrintable(b.image) || strings.HasPrefix(b.image, "-") || slices.ContainsFunc(b.platforms, func(p string) bool { return !platformGrammar().MatchString(p) }) {
+		return "", fmt.Errorf("the name %.100q or the platforms %.100q cannot stand in a script", b.image, b.platforms)
+	}
+	b.notes = []string{"built from " + b.String()}
+	if !commitGrammar().MatchString(b.revision) {
+		b.notes = append(b.notes, b.revision+" is not a whole commit id, so it may mean other files by now")
+	}
+	options, context := b.options(), b.context()
+	short := b.shortName()
+	tag, file := short+":rebuilt", short+"-rebuilt.tar"
+	result := "oci-archive:" + file
+	switch isMany := len(b.platforms) > 1; {
+	case b.with == "docker":
+		b.build("docker build", append(options, "-t", tag), context)
+		result = "docker-daemon:" + tag
+	case b.with == "buildx" && isMany:
+		b.build("docker buildx build", append(options, "--output", "type=oci,dest="+file), context)
+	case b.with == "buildx":
+		b.build("docker buildx build", append(options, "--load", "-t", tag), context)
+		result = "docker-daemon:" + tag
+	case isMany:
+		b.commands = append(b.commands, "{ buildah manifest rm "+tag+" 2>/dev/null || true; }")
+		b.build("buildah build", append(options, "--manifest", tag), context)
+		b.run("buildah", "manifest", "push", "--all", tag, result)
+	default:
+		b.build("buildah build", append(options, "-t", tag), context)
+		b.run("buildah", "push", tag, result)
+	}
+	if b.run("dockchain", "diff", b.image, result); b.insecure {
+		b.commands[len(b.commands)-1] += " --insecure"
+	}
+	return "# " + strings.Join(b.notes, "\n# ") + "\n" + strings.Join(b.commands, " &&\n") + "\n", nil
+}
+
+// build runs a builder. Its context is quoted already.
+func (b *build) build(builder string, options []string, context string) {
+	b.run(append(strings.Fields(builder), options...)...)
+	b.commands[len(b.commands)-1] += " " + context
+}
+
+// shortName is a word for the result, from the last part of the image's name.
+func (b *build) shortName() string {
+	name, _, _ := strings.Cut(path.Base(strings.ToLower(b.name)), "@")
+	return cmp.Or(wordGrammar().FindString(name[:min(len(name), 64)]), "image")
+}
+
+func (b *build) options() []string {
+	all := []string{"--no-cache"}
+	args := map[string]string{"SOURCE_DATE_EPOCH": cmp.Or(b.created, "0")}
+	maps.Copy(args, b.args)
+	if b.with == "buildah" {
+		all = append(all, "--http-proxy=false", "--identity-label=false") // the proxy's address may have a password
+		if epoch := args["SOURCE_DATE_EPOCH"]; epochGrammar().MatchString(epoch) {
+			all = append(all, "--timestamp", epoch)
+		}
+		if b.isDockers {
+			all = append(all, "--format", "docker")
+		}
+	}
+	if b.with == "docker" && len(b.platforms) > 1 {
+		b.platforms, b.notes = []string{b.usual}, append(b.notes, "this builds "+b.usual+" alone; --with buildx or --with buildah builds all platforms")
+	}
+	if list := strings.Join(b.platforms, ","); list != thisMachine {
+		all = append(all, "--platform", list)
+	}
+	for _, name := range slices.Sorted(maps.Keys(args)) {
+		all = append(all, "--build-arg", name+"="+args[name])
+	}
+	for _, name := range slices.Sorted(maps.Keys(b.labels)) {
+		all = append(all, "--label", name+"="+b.labels[name])
+	}
+	if b.dockerfile != "" && b.dockerfile != "Dockerfile" && !b.isCloned() {
+		all = append(all, "-f", b.dockerfile)
+	}
+	if b.target != "" {
+		all = append(all, "--target", b.target)
+	}
+	return append(all, b.pins()...)
+}
+
+func (b *build) pins() (all []string) {
+	scheme := map[string]string{"buildx": "docker-image://", "buildah": "container-image://"}[b.with]
+	for _, name := range slices.Sorted(maps.Keys(b.bases)) {
+		if pinned := name + "@" + b.bases[name]; scheme != "" {
+			all = append(all, "--build-context", name+"="+scheme+pinned)
+		} else {
+			b.notes = append(b.notes, "Docker's old builder cannot pin the base image "+pinned+"; --with buildx or --with buildah can")
+		}
+	}
+	return all
+}
+
+// isCloned reports whether the script gets the source. Builders do so themselves, but not all of them know ssh.
+func (b *build) isCloned() bool {
+	return !strings.HasPrefix(b.url, "https://") && !strings.HasPrefix(b.url, "git://")
+}
+
+// context is where the builder finds the source, quoted.
+func (b *build) context() string {
+	if b.isCloned() {
+		b.commands = append(b.commands, `source=$(mktemp -d)`, fmt.Sprintf(`(umask 022 && cd "$source" && git init -q && git fetch -q %s %s && git checkout -q FETCH_HEAD)`, quoted(b.url), quoted(b.revision)))
+		return `-f "$source"` + quoted(path.Join("/", b.dir, cmp.Or(b.dockerfile, "Dockerfile"))) + ` "$source"` + quoted("/"+b.dir)
+	}
+	url := strings.TrimSuffix(b.url, "/")
+	if strings.HasPrefix(url, "https://") && !strings.HasSuffix(url, ".git") { // else builders take it for a file
+		url += ".git"
+	}
+	return quoted(strings.TrimSuffix(url+"#"+b.revision+":"+b.dir, ":"))
+}

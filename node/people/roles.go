@@ -1,0 +1,51 @@
+package people
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/typed"
+)
+
+var roleGrammar = grammar.Lazy(`^([a-z0-9]+([._-]+[a-z0-9]+)*)?$`)
+
+func roleMeant(text string) (string, error) {
+	role := strings.ToLower(typed.Word(text))
+	if len(role) > ledger.MaxRole || !roleGrammar().MatchString(role) {
+		return "", fmt.Errorf("%w: %.100q: a role is one word, such as rebuilt or security-review", ErrBadName, text)
+	}
+	return role, nil
+}
+
+// RulesFor are all rules that a repository must meet: for no role and for each role, that with the longest name.
+func (t *Trust) RulesFor(repository string) (all []Rule) {
+	roles := []string{""}
+	for _, r := range t.Rules {
+		if !slices.Contains(roles, r.As) {
+			roles = append(roles, r.As)
+		}
+	}
+	for _, role := range roles {
+		if r, ok := t.ruleAs(repository, role); ok {
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
+// IsSame reports whether two rules are for the same images and role.
+func (r Rule) IsSame(other Rule) bool { return r.Images == other.Images && r.As == other.As }
+
+// Owns reports whether a repository, by its one name, is of one of a person's authors.
+func (p Person) Owns(repository string) bool {
+	author, _, _ := strings.Cut(repository, "/")
+	return slices.Contains(p.Authors(), ledger.AuthorID(author))
+}
+
+// AsPublisher stands for all that a person signed of her own image: it does not count for a rule with a role.
+func (p Person) AsPublisher(r Rule) Said {
+	return Said{Key: p.Keys[0].ID(), Role: r.As, Fault: &Fault{Word: Missing, Why: p.Name + " published it"}}
+}

@@ -171,6 +171,9 @@ func lastColon(ref string) int { return bytes.LastIndexByte([]byte(ref), ':') }
 func (by Checking) signature(s ledger.Signature) CheckedSignature {
 	e := s.Entry
 	one := CheckedSignature{Key: string(e.Author), State: people.Good, Author: string(e.Author), Entry: e.Index, Type: e.Type, Size: s.Checkpoint.Size, Role: s.Image.Role}
+	if endorsed, ok := e.Statement.(*ledger.Endorse); ok {
+		one.Role = endorsed.Role
+	}
 	if len(s.Image.OpenPGP) > 0 {
 		by.openPGP(&one, s.Image)
 	}

@@ -3,6 +3,7 @@ package rules
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/opencontainers/go-digest"
@@ -18,6 +19,8 @@ const (
 	maxStrangers = 4096
 	// ofStranger bounds those of one log.
 	ofStranger = 16
+	// maxRoles bounds those of one key.
+	maxRoles = 8
 )
 
 // ProveSigned proves who signed an image in one repository, as far as it is known here:
@@ -80,34 +83,27 @@ func (p *places) add(at store.EntryAt) {
 	}
 }
 
-// placesOf adds the signature of a key that counts, or else the last one that does not, for
-// people to see why.
+// placesOf adds for each role the signature of a key that counts, or else the last one that does not, for people to see why.
 func (approver *Approver) placesOf(ctx context.Context, k people.Key, u Use, found *places) error {
 	if k.Cosign != nil {
 		return nil // no log has these
 	}
-	var last *store.EntryAt
-	counts := false
+	last, counts := map[string]store.EntryAt{}, map[string]bool{}
 	for _, subject := range subjectsOf(k, u.digests()) {
 		err := approver.Store.EachAbout(subject, k.Author, func(at store.EntryAt) bool {
-			if s, ok := approver.signature(k, at, u); ok {
-				last, counts = &at, s.Fault == nil
+			if s, ok := approver.signature(k, at, u); ok && !counts[s.Role] {
+				last[s.Role], counts[s.Role] = at, s.Fault == nil
 			}
-			return !counts && ctx.Err() == nil
+			return len(last) < maxRoles && ctx.Err() == nil
 		})
-		if err != nil || counts {
-			found.addIf(last)
+		if err != nil {
 			return err
 		}
 	}
-	found.addIf(last)
-	return ctx.Err()
-}
-
-func (p *places) addIf(at *store.EntryAt) {
-	if at != nil {
-		p.add(*at)
+	for _, role := range slices.Sorted(maps.Keys(last)) {
+		found.add(last[role])
 	}
+	return ctx.Err()
 }
 
 // otherPlaces adds what this user, authors with a name here, and strangers signed.

@@ -3,7 +3,6 @@ package images
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/opencontainers/go-digest"
@@ -25,12 +24,9 @@ const (
 // common with the next ones. known tells that there are images at all.
 func (u *Updater) sameRepo(ctx context.Context, author ledger.AuthorID, repo string) (layers []digest.Digest, known bool) {
 	images := 0
-	for _, hold := range u.newestFirst() {
+	for _, hold := range u.releasedIn(ctx, author, repo) {
 		if images == maxImages {
 			break
-		}
-		if len(u.tagsOf(ctx, hold.Record.Infohash, author, repo)) == 0 {
-			continue
 		}
 		images++
 		for _, b := range hold.Map.Blobs {
@@ -40,27 +36,6 @@ func (u *Updater) sameRepo(ctx context.Context, author ledger.AuthorID, repo str
 		}
 	}
 	return layers, images > 0
-}
-
-// tagsOf are those under which an author released an image in a repository.
-func (u *Updater) tagsOf(ctx context.Context, infohash string, author ledger.AuthorID, repo string) (tags []string) {
-	places, err := u.Store.ReleasesOf(infohash)
-	if err != nil {
-		return nil
-	}
-	enough := errors.New("enough")
-	for _, at := range places {
-		if at.Author != author {
-			continue
-		}
-		_ = u.Ledger.EntriesOf(ctx, author, at.Index, func(e *ledger.Entry) error {
-			if e.Release != nil && e.Release.Repo == repo {
-				tags = append(tags, e.Release.Tag)
-			}
-			return enough
-		})
-	}
-	return tags
 }
 
 func (u *Updater) isRaw(d digest.Digest) bool {

@@ -1,7 +1,6 @@
 package images
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -59,28 +58,21 @@ func (u *Updater) Cost(ctx context.Context, author ledger.AuthorID, repo, tag st
 // lastOf is the image that a tag had last beside one, or that was released last in its repository;
 // nil where there is none, or it is that one.
 func (u *Updater) lastOf(ctx context.Context, author ledger.AuthorID, repo, tag string, but digest.Digest, before time.Time) (last *Holding) {
-	for _, hold := range u.newestFirst() {
+	for _, hold := range u.releasedIn(ctx, author, repo) {
 		if hold.Record.Added.After(before) {
 			continue // this release itself, as a rule
 		}
-		tags := u.tagsOf(ctx, hold.Record.Infohash, author, repo)
-		if slices.Contains(tags, tag) && hold.Map.Image.Digest != but {
-			return hold
+		if slices.Contains(hold.tags, tag) && hold.Map.Image.Digest != but {
+			return hold.Holding
 		}
-		if last == nil && len(tags) > 0 {
-			last = hold
+		if last == nil {
+			last = hold.Holding
 		}
 	}
 	if last != nil && last.Map.Image.Digest == but {
 		return nil
 	}
 	return last
-}
-
-func (u *Updater) newestFirst() []*Holding {
-	return slices.SortedFunc(slices.Values(u.Seeding.Holdings.All()), func(a, b *Holding) int {
-		return cmp.Or(b.Record.Added.Compare(a.Record.Added), cmp.Compare(a.Record.Infohash, b.Record.Infohash))
-	})
 }
 
 // maxLater bounds the layers that are to be cut though nobody waits for it any more.

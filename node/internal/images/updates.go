@@ -19,6 +19,7 @@ type Updater struct {
 	making  chan struct{}      // one layer is cut at a time
 	waiting chan digest.Digest // layers to be cut that nobody waits for
 	rates   rates
+	names   releaseNames
 
 	remembered sync.Once
 	// Found is how many bytes that verified were found here.

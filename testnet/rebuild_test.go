@@ -130,7 +130,7 @@ func TestRulesAskForRebuilds(t *testing.T) {
 	}
 	dave.types("dockchain show alice/app:1.1", 0, "same but for logs; at home")
 
-	carol.types("dockchain revoke "+p.Digest+" --reason 'my mistake' --yes", 0)
+	carol.types("dockchain revoke "+p.Digest+" --reason 'my mistake'", 0)
 	dave.awaits("dockchain verify alice/app:1.1", 12, "Signed as rebuilt by bob,")
 	registryGives(t, dave.Node, "alice/app/manifests/1.1", 403)
 	registryGives(t, dave.Node, o.host+"/org/app/manifests/1", 403)
@@ -230,6 +230,7 @@ func TestSourcesOfImages(t *testing.T) {
 	at, err := beside.Digest()
 	must(err)
 	must(remote.Write(mine.Digest(at.String()), beside))
+	alice.types("dockchain publish me/app:1", 0)
 	says("1", "https://github.com/alice/app at 4b220de, says GitHub's attestation beside the image")
 	bob.types("dockchain rebuild docker://"+alice.Addresses().Registry+"/me/app:1", 0, "says GitHub's attestation")
 

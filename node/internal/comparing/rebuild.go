@@ -73,7 +73,7 @@ func (c *Comparer) Rebuild(ctx context.Context, req RebuildRequest, report func(
 	case b.revision == "":
 		return Rebuild{}, fmt.Errorf("%w: %s names the source %.200q, but no commit; name it with --revision COMMIT", problem.ErrNotFound, b.says, b.url)
 	}
-	if b.platforms, b.usual = namesOf(all), p.name; len(all) == 1 && m.config.OS == "" { // it names none
+	if b.platforms, b.usual = namesOf(all), p.name; len(all) == 1 && m.config.OS == "" && p.manifest.Platform == nil { // it names none
 		b.platforms = []string{thisMachine}
 	}
 	if !m.config.Created.IsZero() {

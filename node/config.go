@@ -237,6 +237,9 @@ type Config struct {
 	// however long. Authors have their logs cosigned again every six hours.
 	WitnessMaxAge time.Duration
 
+	// Dates says who dates the log and the journal. Default: nobody.
+	Dates DatesConfig
+
 	// File is the configuration file that all this was read from, for backups. Default:
 	// none.
 	File string
@@ -323,7 +326,7 @@ func (c Config) Validate() error {
 			errs = append(errs, fmt.Errorf("web-seed: %w", err))
 		}
 	}
-	errs = append(append(errs, c.validateDoors()...), c.validateServed(), c.Guests.Validate())
+	errs = append(append(errs, c.validateDoors()...), c.validateServed(), c.Guests.Validate(), c.Dates.Validate())
 	if _, err := c.guests(); err != nil {
 		errs = append(errs, err)
 	}

@@ -74,6 +74,14 @@ func (d journalDoor) VerifyJournal(ctx context.Context) (c api.JournalCheck, err
 	if c.Entries, c.Faults, err = j.Verify(ctx); err != nil {
 		return c, err
 	}
+	rooms := d.n.exchange.Rooms()
+	dates, err := j.Dates(ctx, rooms.Dates.Checker(), rooms.Now())
+	if err != nil && len(c.Faults) == 0 { // else they say why entries cannot be read
+		return c, err
+	}
+	if len(dates.Days)+len(dates.NotDated) > 0 || dates.Changed != nil {
+		c.Dates = &dates
+	}
 	c.Before = j.Predecessor()
 	c.Journal, c.Configured = j.Number(), d.n.exchange.HasWitnesses()
 	var asking sync.WaitGroup

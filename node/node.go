@@ -52,6 +52,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/claims"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/comparing"
+	"github.com/dockchains/dockchain/node/internal/dating"
 	"github.com/dockchains/dockchain/node/internal/early"
 	"github.com/dockchains/dockchain/node/internal/guests"
 	"github.com/dockchains/dockchain/node/internal/logs"
@@ -93,6 +94,7 @@ type Node struct {
 	news       *news.News
 	early      *early.Starter
 	names      *claims.Names
+	dater      *dating.Dater
 	comparer   *comparing.Comparer
 	guests     *guests.Door // nil: there is none
 	journalKey journalKey
@@ -211,6 +213,9 @@ func open(cfg Config, log *slog.Logger, online bool, first *Node) (_ *Node, err 
 		return nil, err
 	}
 	n.exchange.Rooms().Seeding.MayLeave = n.mayLeave
+	if n.dater, err = dating.New(n.exchange.Rooms().Trust.Room, n.journal, cfg.Dates, log); err != nil {
+		return nil, err
+	}
 	if err := n.openClaims(); err != nil {
 		return nil, err
 	}

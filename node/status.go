@@ -41,6 +41,7 @@ func (b backend) Status(ctx context.Context) (answers.Status, error) {
 		private := b.node.network()
 		s.Private = &private
 	}
+	s.Timestamps = b.node.dater.Status()
 	s.RateLimits = b.node.rateLimits()
 	if err == nil {
 		s.News, err = b.node.news.Counts(ctx)
@@ -155,7 +156,7 @@ func (n *Node) metrics() http.Handler {
 			return f(s)
 		}
 	}
-	reg.MustRegister(guestMetrics{n.guests})
+	reg.MustRegister(guestMetrics{n.guests}, dateMetrics{n.dater})
 	gauge("images", "Images held and seeded.", status(func(s answers.Status) float64 { return float64(s.Images) }))
 	gauge("blob_bytes", "Bytes in the blob store.", status(func(s answers.Status) float64 { return float64(s.Bytes) }))
 	gauge("ledger_authors", "Authors whose logs are known.", status(func(s answers.Status) float64 { return float64(s.Authors) }))

@@ -33,7 +33,7 @@ func andSwarm(may []string) []string { return append(may, "p2p/swarm") }
 
 // doors adds the rooms of the exchange, whose narrow interfaces and documents the doors use.
 func doors(may ...string) []string {
-	for _, name := range []string{"answers", "domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "early", "news", "claims", "members", "guests", "comparing", "journalcopies"} {
+	for _, name := range []string{"answers", "domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "early", "news", "claims", "members", "guests", "comparing", "dating", "journalcopies"} {
 		may = append(may, "node/internal/"+name)
 	}
 	return may
@@ -43,7 +43,7 @@ func doors(may ...string) []string {
 // it when the house is better for it, in the same commit.
 var rooms = []room{
 	{"internal/needs", 0, "skips tests on machines without some program, and lists them", nil},
-	{"ledger", 0, "entries, logs, checkpoints, proofs, the rules of the verdict; below it C2SP notes, witnesses, policies and tiles, fork proofs, sparse Merkle map, set reconciliation, limits and proof of work", []string{"internal/needs"}},
+	{"ledger", 0, "entries, logs, checkpoints, proofs, the rules of the verdict; below it C2SP notes, witnesses, policies and tiles, fork proofs, dates, sparse Merkle map, set reconciliation, limits and proof of work", []string{"internal/needs"}},
 	{"internal/grammar", 0, "regular expressions, compiled at their first use", nil},
 	{"internal/tomlfile", 0, "forgiving parser for TOML files that people edit, with line numbers of the keys", nil},
 	{"internal/durable", 0, "replaces whole files so that they survive a power cut", nil},
@@ -100,6 +100,7 @@ var rooms = []room{
 	{"node/internal/answers", 3, "answers that concern several rooms: searches, status, repositories, statistics, events", on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "news", "claims", "members")},
 	{"node/internal/guests", 3, "the door for people without a node: a registry that can only be read, pages, limits, its certificate", append(on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "answers"), "node/markdown", "internal/nameproof")},
 	{"node/internal/comparing", 3, "compares images, finds their sources, and writes the scripts that build them again", append(on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "files"), "node/transport")},
+	{"node/internal/dating", 3, "has timestamp authorities and Bitcoin date this node's log and journal", append(on("domains", "logs", "answers"), "node/journal")},
 	{"node/internal/roomtest", 3, "stores and authors for the tests of these rooms", on("domains")},
 	{"node/internal/logs/logstest", 3, "the logs of an offline node, for tests of other packages", on("domains", "peers", "transfers", "logs", "roomtest")},
 	{"node/internal/journalcopies", 3, "copies of this machine's journal on other nodes, and of theirs here", append(on("domains", "problem", "peers", "logs"), "node/journal")},

@@ -92,6 +92,7 @@ type fileConfig struct {
 
 	limitConfig
 	guestsConfig
+	datesConfig
 	Storage       storageConfig       `toml:"storage"`
 	Limits        limitsConfig        `toml:"limits"`
 	Notifications notificationsConfig `toml:"notifications"`
@@ -193,7 +194,7 @@ func (c fileConfig) settings() []setting {
 		{"class_limit", c.ClassLimit},
 		{"lan_limited", truth(c.LANLimited)},
 	}
-	return slices.Concat(all, c.guestsConfig.settings(text), c.limitConfig.settings(), c.Storage.settings(), c.News.settings())
+	return slices.Concat(all, c.guestsConfig.settings(text), c.datesConfig.settings(text), c.limitConfig.settings(), c.Storage.settings(), c.News.settings())
 }
 
 func (s setting) flag() string        { return strings.ReplaceAll(s.key, "_", "-") }

@@ -168,6 +168,7 @@ func (g *global) offlineWith(log *slog.Logger, policy, network string, work int,
 	settings := &cobra.Command{}
 	o.addWitnessFlags(settings)
 	addLimits(settings, &o.node.Quota)
+	addDateFlags(settings, &o.node.Dates)
 	addStorageFlags(settings, &o.node.Storage)
 	if err := g.resolve(settings); err != nil && g.configErr == nil {
 		return err

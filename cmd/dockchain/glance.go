@@ -48,6 +48,7 @@ func glanceView(u *ui, s api.Status) view {
 	addAway(add, u, s)
 	addRevoked(add, s)
 	addGuests(add, s)
+	addTimestamps(add, s, u.now(), false)
 	addChangedNames(add, s)
 	add("news", newsInStatus(s.News))
 	if s.Site != nil && len(s.Site.Differ) > 0 {

@@ -48,6 +48,7 @@ func runHeadings() []heading {
 		under("Storage", "keep-free keep-seeders lend share-room follow-every loader early-holders check-every gc-every gc-grace gc-settle gc-untagged"),
 		under("Bandwidth", "class-limit lan-limited"),
 		under("Trust and witnesses", "check-names offline-tags witness-policy require-witnesses witness-max-age work"),
+		under("Dates", "timestamp timestamp-ca bitcoin-calendar bitcoin-server bitcoin-headers"),
 		under("Limits on others", "limit-peer-entries limit-peer-bytes limit-peer-authors limit-peer-evidence limit-author-entries"+
 			" limit-author-bytes limit-new-authors limit-subjects limit-work limit-room limit-vouch-room limit-vouches limit-max-room"+
 			" limit-total limit-unused"),

@@ -26,8 +26,11 @@ func newJournalVerifyCommand(g *global) *cobra.Command {
 		Short: "Check the journal for tampering, even by root",
 		Long: `Check the journal for tampering, even by root. The command reads the whole journal and asks the
 witnesses what they saw of it. If entries are missing or changed, it names them and exits with
-code 12. It reports a missing journal for a week. Exit code 3 means that no witness has seen the
-journal, so root could rewrite all of it.
+code 12. It reports a missing journal for a week. Exit code 3 means that the journal has neither
+witnesses nor dates, so root could rewrite all of it.
+
+With dockchain run --timestamp, it also says which entries existed before which day, and names
+those that claim to be more than a day older. A date means "not later than", never "not earlier".
 
 Entries that no witness has cosigned yet are unproven. Usually these are the entries of the last
 second.
@@ -101,9 +104,14 @@ func judgeJournal(c api.JournalCheck, now time.Time) error {
 			wrong = append(wrong, "witness "+w.Witness+" "+journalSays(w, c.Entries))
 		}
 	}
+	if c.Dates != nil && c.Dates.Changed != nil {
+		d := *c.Dates.Changed
+		wrong = append(wrong, fmt.Sprintf("the date of %s is gone: before %s, %s dated others than those here", stretchOf(d), when(d.Before), d.By))
+	}
 	switch {
 	case len(wrong) > 0:
 		return fmt.Errorf("%w: %s", errChangedJournal, strings.Join(wrong, "; "))
+	case c.Dates != nil && len(c.Dates.Days) > 0:
 	case c.CosignedBy == 0 && (c.Entries > 0 || !c.Configured):
 		return errAloneJournal
 	}
@@ -148,6 +156,7 @@ func journalCheckView(c api.JournalCheck) view {
 	for _, l := range c.Lost {
 		v.lines = append(v.lines, missingJournal(l.Journal, l.Cosigned))
 	}
+	v.lines = append(v.lines, journalDateLines(c.Dates)...)
 	says := entries(c.Entries)
 	if c.CosignedBy > 0 {
 		says += fmt.Sprintf(", %d of them cosigned by %s", c.Cosigned, witnessesOf(c.CosignedBy))

@@ -33,6 +33,8 @@ func newLedgerLogCommand(g *global) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "log AUTHOR",
 		Short: "List the latest entries of an author's log",
+		Long: `List the latest entries of an author's log. If they have dates, from witnesses or from dockchain run
+--timestamp, BEFORE shows the earliest. A date means "not later than", never "not earlier".`,
 		Example: `  dockchain ledger log me
   dockchain ledger log alice --from 0 --limit 100 -o jsonl`,
 		Args: cobra.ExactArgs(1),
@@ -74,7 +76,7 @@ func logView(l api.Log) view {
 	if l.Frozen != "" {
 		v.lines = append(v.lines, "frozen: "+l.Frozen)
 	}
-	return v
+	return withDates(v, l.Entries)
 }
 
 func newLedgerShowCommand(g *global) *cobra.Command {

@@ -95,7 +95,7 @@ func runLedgerProve(ctx context.Context, g *global, target string, o proveOption
 }
 
 func proofView(p api.LedgerProof) view {
-	return view{value: p, names: []string{p.Ref}, lines: strings.Split(strings.TrimSuffix(p.Proof, "\n"), "\n")}
+	return view{value: p, names: []string{p.Ref}, lines: strings.Split(strings.TrimSpace(strings.TrimSuffix(p.Proof, "\n")+"\n"+p.Dates), "\n")}
 }
 
 func runLedgerAttach(ctx context.Context, g *global, target string) error {

@@ -22,8 +22,9 @@ import (
 var errBadProof = errors.New("the proof does not hold")
 
 type verifyProofOptions struct {
-	trust, policy string
-	stdin         io.Reader
+	roots, headers string // whose dates count
+	trust, policy  string
+	stdin          io.Reader
 }
 
 func newLedgerVerifyCommand(g *global) *cobra.Command {
@@ -33,7 +34,7 @@ func newLedgerVerifyCommand(g *global) *cobra.Command {
 		Short: "Check a proof offline",
 		Long: `Check a proof offline, without a node. FILE is the output of dockchain ledger prove in any of its
 formats; - is standard input. If the proof is invalid, the exit code is 12. A proof cannot show
-what an author said after its checkpoint.
+what an author said after its checkpoint. Its dates mean "not later than", never "not earlier".
 
 IMAGE is the image that you have, as an OCI layout or an archive. It must match the proof byte for
 byte. If the proof is stored beside the image, IMAGE alone is enough.
@@ -59,6 +60,7 @@ The people and rules in trust.toml of the data directory decide whose signatures
 	}
 	cmd.Flags().StringVar(&o.trust, "trust", "", "`file`: people and rules to use (default: trust.toml in the data directory)")
 	cmd.Flags().StringVar(&o.policy, "witness-policy", "", "`file`: witness policy (dockchain witness --help)")
+	addDateTrustFlags(cmd, &o.roots, &o.headers)
 	return cmd
 }
 
@@ -66,6 +68,9 @@ The people and rules in trust.toml of the data directory decide whose signatures
 // the command, and must be there.
 func (o verifyProofOptions) checking(ctx context.Context, g *global, policyNamed bool) (by api.Checking, err error) {
 	by.Now = time.Now()
+	if by.Dates, err = api.OpenDateTrust(o.roots, o.headers); err != nil {
+		return by, err
+	}
 	name := o.trust
 	var text []byte
 	switch {
@@ -173,7 +178,7 @@ func checkedView(p api.CheckedProof) view {
 	if p.Kind == api.ProofLatest {
 		says = "the proof holds: this is the latest release of its tag, and not revoked"
 	}
-	v := view{value: p, names: []string{p.Ref}, rows: entryRows(p.Entry), lines: []string{says}}
+	v := view{value: p, names: []string{p.Ref}, rows: entryRows(p.Entry), lines: append(dateLines(p.Dates, p.NotDated), says)}
 	if p.Ref == "" {
 		v.names = []string{p.Entry.Author}
 	} else {
@@ -193,6 +198,7 @@ func signaturesView(c api.CheckedSignatures) view {
 		if s.Why != "" {
 			note = append(note, s.Why)
 		}
+		note = append(note, dateLines(s.Dates, s.NotDated)...)
 		for _, w := range s.Witnesses {
 			note = append(note, fmt.Sprintf("seen by %s at %s", w.Name, w.Time.Format(time.RFC3339)))
 		}

@@ -27,6 +27,9 @@ func moveLines(moves []api.Move) []string {
 // opinionLines tell what others say of an image.
 func opinionLines(o api.Opinions) []string {
 	var lines []string
+	if o.Dated != nil {
+		lines = append(lines, o.Dated.String())
+	}
 	if n := len(o.Endorsements); n > 0 {
 		lines = append(lines, "endorsed by "+plural(n, "author")+known(o.Endorsements)+":")
 	}

@@ -158,7 +158,7 @@ func TestEveryKeyIsExplained(t *testing.T) {
 			t.Errorf("%s has no heading: give its flag one in help.go", s.key)
 		}
 	}
-	tables := map[reflect.Type]bool{reflect.TypeFor[storageConfig](): true, reflect.TypeFor[limitConfig](): true, reflect.TypeFor[guestsConfig](): true, reflect.TypeFor[journalTable](): true, reflect.TypeFor[newsTable](): true} // which have flags, or no keys of their own
+	tables := map[reflect.Type]bool{reflect.TypeFor[storageConfig](): true, reflect.TypeFor[limitConfig](): true, reflect.TypeFor[guestsConfig](): true, reflect.TypeFor[datesConfig](): true, reflect.TypeFor[journalTable](): true, reflect.TypeFor[newsTable](): true} // which have flags, or no keys of their own
 	for _, f := range fileTables() {
 		tables[reflect.TypeOf(f.table)] = true
 		for _, k := range fileKeys(f.table) {

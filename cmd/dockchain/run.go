@@ -142,6 +142,7 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.IntVar(&c.WorkBits, "work", 0, "`bits`: proof of work when your author is created (default 18)")
 	addRates(cmd, c)
 	addGuestFlags(cmd, &c.Guests)
+	addDateFlags(cmd, &c.Dates)
 	addLimits(cmd, &c.Quota)
 	addStorageFlags(cmd, &c.Storage)
 	f.Var((*durationValue)(&c.Journal.Keep), "journal-keep", "`time`: how long journal entries are kept (default 400 days)")

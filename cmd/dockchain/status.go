@@ -146,6 +146,7 @@ func statusView(u *ui, s api.Status) view {
 	add("catalogue", catalogue)
 	add("held", fmt.Sprintf("%s in %s, %s", plural(s.Images, "image"), plural(s.Blobs, "file"), amounts.Bytes(s.Bytes)))
 	addRevoked(add, s)
+	addTimestamps(add, s, u.now(), true)
 	addChangedNames(add, s)
 	add("news", newsInStatus(s.News))
 	addStorage(add, u, s.Storage)

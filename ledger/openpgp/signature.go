@@ -161,6 +161,21 @@ func (k *Key) maker(s *Signature) *part {
 // Check is why a signature by this key on what was written to data does not count now, or
 // nil where it does.
 func (k *Key) Check(s *Signature, data *Data, now time.Time) *Fault {
+	return k.check(s, data, now, now)
+}
+
+// CheckDated is Check for a signature that may have outlived its key. If the key has expired, made is asked for a time
+// before which the signature is proven to have existed. Revoked and weak keys never count, nor does a signature whose own
+// time is over.
+func (k *Key) CheckDated(s *Signature, data *Data, now time.Time, made func() time.Time) (f *Fault, outlived bool) {
+	if f = k.check(s, data, now, now); f == nil || f.Word != Expired || k.check(s, data, now, made()) != nil {
+		return f, false
+	}
+	return nil, true
+}
+
+// check judges the key as it was at some time.
+func (k *Key) check(s *Signature, data *Data, now, then time.Time) *Fault {
 	made := k.maker(s)
 	if made == nil {
 		return &Fault{Unfit, "it was made with another key"}
@@ -178,10 +193,10 @@ func (k *Key) Check(s *Signature, data *Data, now time.Time) *Fault {
 	if err := made.public.VerifySignature(sum, s.packet); err != nil {
 		return &Fault{Altered, "this is not what was signed"}
 	}
-	if f := k.parts[0].state(now); f != nil {
+	if f := k.parts[0].state(then); f != nil {
 		return f
 	}
-	if f := made.state(now); f != nil {
+	if f := made.state(then); f != nil {
 		return f
 	}
 	if !made.signs {

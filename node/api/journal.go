@@ -88,7 +88,8 @@ type JournalCheck struct {
 	Witnesses  []JournalSeen  `json:"witnesses"`  // the answer of each witness
 	Configured bool           `json:"configured"` // there are witnesses to ask
 	Before     *JournalBefore `json:"before,omitempty"`
-	Lost       []JournalLost  `json:"lost,omitempty"` // journals that witnesses saw and that are missing here
+	Lost       []JournalLost  `json:"lost,omitempty"`  // journals that witnesses saw and that are missing here
+	Dates      *JournalDates  `json:"dates,omitempty"` // what timestamp services prove of it
 	Refused    string         `json:"refused,omitempty"`
 }
 

@@ -35,6 +35,7 @@
 //	removed                   which entries are gone, and the hashes that the tree needs of them
 //	cosigned                  the newest checkpoint with its cosignatures, and what each
 //	                          witness cosigned last
+//	dated                     all stamps of timestamp services, a line each (package dated)
 //
 // A record is the length of the entry (4 bytes, big endian; the highest bit is set at the first
 // one of a batch), the entry, and its tree hash. A batch is synced before anybody hears that it

@@ -65,6 +65,8 @@ const (
 // Journal is open from Open to Close. Its methods may be called concurrently. Until there is
 // something to write it has no files.
 type Journal struct {
+	dating sync.Mutex // held while a stamp is added
+
 	cfg Config
 
 	writer chan struct{} // held by whoever writes

@@ -9,10 +9,14 @@ import (
 
 // Said is a signature that somebody looked at.
 type Said struct {
-	Key   string // by its name, as [Key.ID] or a subkey has it
-	Fault *Fault // nil: it counts
-	Role  string // as what it was signed
+	Key      string // by its name, as [Key.ID] or a subkey has it
+	Fault    *Fault // nil: it counts
+	Role     string // as what it was signed
+	Outlived bool   // its key has expired, and it has a date before that
 }
+
+// BeforeExpiry is the Why of a good signature that has outlived its key.
+const BeforeExpiry = "before the key expired"
 
 // Words of a [Signer] besides those of a [Fault].
 const (
@@ -53,7 +57,9 @@ func (t *Trust) Answer(r Rule, said []Said, now time.Time) Answer {
 				continue
 			}
 			if one.Fault == nil {
-				s = Signer{Name: p.Name, Word: Good}
+				if s = (Signer{Name: p.Name, Word: Good}); one.Outlived {
+					s.Why = BeforeExpiry
+				}
 				break
 			}
 			s.Word, s.Why = one.Fault.Word, one.Fault.Why
@@ -88,6 +94,10 @@ func (a Answer) Text() string {
 	var good, others []string
 	for _, s := range a.Signers {
 		switch {
+		case s.Word == Good && s.Why != "" && a.Got == 1:
+			good = append(good, s.Name+", "+s.Why)
+		case s.Word == Good && s.Why != "":
+			good = append(good, s.Name+" ("+s.Why+")")
 		case s.Word == Good:
 			good = append(good, s.Name)
 		case s.Word == Missing && s.Why == "":

@@ -76,6 +76,11 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("guests: %w", err))
 		}
 	}
+	if needs(plan, "dates") {
+		if err := r.dates(ctx, s); err != nil {
+			return nil, cause(ctx, fmt.Errorf("dates: %w", err))
+		}
+	}
 	if needs(plan, "diff") {
 		if err := r.diffs(ctx, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("diff: %w", err))

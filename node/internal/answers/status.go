@@ -62,6 +62,8 @@ type Status struct {
 	News *news.Counts `json:"news,omitempty"`
 	// ChangedNames are names whose hosts name another author than before, 10 at most.
 	ChangedNames []claims.ChangedName `json:"changed_names,omitempty"`
+	// Timestamps are the services that date the node's log and journal.
+	Timestamps []TimestampService `json:"timestamps,omitempty"`
 	// Guests is the door for people without a node, if there is one.
 	Guests *Guests `json:"guests,omitempty"`
 	// JournalEndpoints are endpoints that receive what happens on this machine.
@@ -105,4 +107,13 @@ type Guests struct {
 	Limit            int64     `json:"limit"`                      // bytes a day; 0: no limit
 	CertificateUntil time.Time `json:"certificate_until,omitzero"` // when the certificate expires
 	Problem          string    `json:"problem,omitempty"`          // why guests cannot pull, and what to do
+}
+
+// TimestampService is one that gives dates.
+type TimestampService struct {
+	Service      string    `json:"service"`           // a URL, or bitcoin
+	Dated        time.Time `json:"dated,omitzero"`    // when its last stamp came
+	Pending      int       `json:"pending,omitempty"` // stamps that wait for a block
+	FailingSince time.Time `json:"failing_since,omitzero"`
+	Problem      string    `json:"problem,omitempty"` // why it gives no dates
 }

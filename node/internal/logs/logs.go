@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/dated"
 	"github.com/dockchains/dockchain/ledger/tiles"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/problem"
@@ -37,12 +38,14 @@ type Log struct {
 
 // LogEntry is one entry of a log.
 type LogEntry struct {
-	Author    string          `json:"author"`
-	Index     uint64          `json:"index"`
-	Type      string          `json:"type"`
-	About     string          `json:"about"`               // what it says, in one line
-	SignedBy  []string        `json:"signed_by"`           // fingerprints of keys
-	Statement json.RawMessage `json:"statement,omitempty"` // the signed in-toto statement; not in lists
+	Author      string          `json:"author"`
+	Index       uint64          `json:"index"`
+	Type        string          `json:"type"`
+	About       string          `json:"about"`                  // what it says, in one line
+	SignedBy    []string        `json:"signed_by"`              // fingerprints of keys
+	Statement   json.RawMessage `json:"statement,omitempty"`    // the signed in-toto statement; not in lists
+	Dated       *Date           `json:"dated,omitempty"`        // its earliest date
+	DatePending bool            `json:"date_pending,omitempty"` // this node will ask for one
 }
 
 // Kinds of proofs.
@@ -57,7 +60,8 @@ type LedgerProof struct {
 	Author string `json:"author"`
 	Entry  uint64 `json:"entry"`
 	Kind   string `json:"kind"`
-	Proof  string `json:"proof"` // a ledger.Latest or ledger.Proved, encoded; or a C2SP tlog-proof
+	Proof  string `json:"proof"`           // a ledger.Latest or ledger.Proved, encoded; or a C2SP tlog-proof
+	Dates  string `json:"dates,omitempty"` // lines that date its entries; in a file they follow the proof
 }
 
 // CheckedProof is what a proof proves.
@@ -72,6 +76,8 @@ type CheckedProof struct {
 	Root     string   `json:"root"`
 	// Witnesses are those of the user's policy who saw the log like this.
 	Witnesses []CheckedWitness `json:"witnesses,omitempty"`
+	Dates     []Date           `json:"dates,omitempty"`     // the earliest first
+	NotDated  []string         `json:"not_dated,omitempty"` // why stamps in the proof do not count
 }
 
 // ExportedLog tells what an export wrote.
@@ -89,6 +95,7 @@ func (r *Reader) Log(ctx context.Context, req LogRequest) (Log, error) {
 			return Log{}, err
 		}
 		out, err := r.entriesOf(ctx, author, head, req)
+		r.Dates.describe(author, out.Entries)
 		if replaced, rerr := r.isAnother(author, head); !replaced {
 			return out, errors.Join(err, rerr)
 		}
@@ -334,6 +341,9 @@ func Says(st ledger.Statement) string {
 		}
 		if s.PredicateType == IndexesPredicate {
 			return fmt.Sprintf("lists the files in the layers of %s", s.Subject)
+		}
+		if e, ok := dated.EntryIn(s); ok {
+			return fmt.Sprintf("dates the entries up to %d", e.Size-1)
 		}
 		if s.Subject == ledger.MembersSubject {
 			return saysOfMembers(s)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/dated"
 	"github.com/dockchains/dockchain/ledger/openpgp"
 	"github.com/dockchains/dockchain/node/people"
 	"github.com/dockchains/dockchain/node/store"
@@ -33,6 +34,7 @@ const MaxOpinions = 100
 type Opinions struct {
 	Endorsements []Endorsement `json:"endorsements,omitempty"`
 	Attestations []Attestation `json:"attestations,omitempty"`
+	Dated        *Date         `json:"dated,omitempty"` // the earliest date of the release
 }
 
 // Endorsement is an author's signed approval of an image.
@@ -88,6 +90,9 @@ func (c *Catalog) EntryAt(at store.EntryAt) (e *ledger.Entry, why string, err er
 // trusts is heard first.
 func (c *Catalog) OpinionsOf(rec index.Record, trusted *people.Trust) (Opinions, error) {
 	var o Opinions
+	if rec.Index > 0 {
+		o.Dated = c.Dates.Earliest(rec.Author, rec.Index)
+	}
 	endorsed := map[string]Endorsement{} // by author or key, the newest of each
 	err := c.eachAbout(string(rec.Digest), trusted, func(e *ledger.Entry, by speaker) {
 		said := Endorsement{Author: string(e.Author), Name: by.name, Trusted: by.named, Entry: e.Index, Person: by.person}
@@ -99,10 +104,13 @@ func (c *Catalog) OpinionsOf(rec index.Record, trusted *people.Trust) (Opinions,
 			}
 		case *ledger.Attest:
 			if signed, err := ledger.SignatureIn(s); err == nil {
-				if signed.Repository == RepoOf(rec) && c.signedBy(signed, trusted, &said) && (said.Key != "" || e.Author != rec.Author) {
+				if signed.Repository == RepoOf(rec) && c.signedBy(signed, store.EntryAt{Author: e.Author, Index: e.Index}, trusted, &said) && (said.Key != "" || e.Author != rec.Author) {
 					endorsed[FirstOf(said.Key, said.Author)] = said
 				}
 				return
+			}
+			if s.PredicateType == dated.Predicate {
+				return // it is about a log
 			}
 			if _, ok := s.Readme(); (ok || s.PredicateType == IndexesPredicate) && e.Author == rec.Author {
 				return // it is a part of the release
@@ -142,7 +150,7 @@ func RepoOf(rec index.Record) string {
 
 // signedBy notes whose signature one on an image is. ok is false where it is not what it says
 // to be, or does not count any more.
-func (c *Catalog) signedBy(s ledger.ImageSignature, trusted *people.Trust, said *Endorsement) (ok bool) {
+func (c *Catalog) signedBy(s ledger.ImageSignature, at store.EntryAt, trusted *people.Trust, said *Endorsement) (ok bool) {
 	said.Role, said.Comment = s.Role, s.Comment
 	if len(s.OpenPGP) == 0 {
 		return true
@@ -160,7 +168,8 @@ func (c *Catalog) signedBy(s ledger.ImageSignature, trusted *people.Trust, said 
 	said.Person, _, _ = trusted.Owner(said.Key)
 	data := openpgp.Over(found...)
 	_, _ = data.Write(s.Text()) // hashes take all
-	return k.Check(found[0], data, c.Now()) == nil
+	fault, _ := k.CheckDated(found[0], data, c.Now(), c.Dates.TimeOf(at))
+	return fault == nil
 }
 
 // TrueFirst sorts that of which something is so before the rest.

@@ -33,6 +33,7 @@ type Room struct {
 	Witnesses *Witnesses
 	Copies    *CopyFinder
 	Signing   *Signer
+	Dates     *Dates
 }
 
 // Open reads what is remembered of all logs. Peers may ask the parts from then on.
@@ -48,6 +49,7 @@ func Open(p *peers.Peers, t *transfers.Transfers, cfg Config, log *slog.Logger) 
 	if r.Quotas, err = NewQuotas(r, cfg.Quota, log); err != nil {
 		return nil, err
 	}
+	r.Dates = &Dates{Room: r, log: log}
 	r.Forks = NewForks(r, log)
 	r.Logs = NewReader(r, log)
 	r.Logsync = NewSyncer(r, log)

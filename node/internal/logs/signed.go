@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/mod/sumdb/tlog"
+
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/openpgp"
 	"github.com/dockchains/dockchain/ledger/policy"
@@ -25,8 +27,10 @@ type Checking struct {
 	Trust  *people.Trust // whom the user trusts, and what images need; nil: nobody, and nothing
 	Policy string        // of witnesses, as C2SP tlog-policy has it; "": none is known
 	Now    time.Time
+	Dates  DateTrust // whose dates count
 
 	witnesses *policy.Policy
+	dates     *datesOfProof
 }
 
 // CheckedSignatures is who signed an image, and what the user's rules say of it.
@@ -55,6 +59,8 @@ type CheckedSignature struct {
 	Size   uint64 `json:"size"` // of the log, as of which it is so
 	// Witnesses are those of the user's policy who saw the log like this.
 	Witnesses []CheckedWitness `json:"witnesses,omitempty"`
+	Dates     []Date           `json:"dates,omitempty"`     // the earliest first
+	NotDated  []string         `json:"not_dated,omitempty"` // why stamps in the proof do not count
 }
 
 // CheckedWitness is a witness who saw a log.
@@ -87,7 +93,8 @@ func CheckSignatures(proof []byte, by Checking) (CheckedSignatures, error) {
 	if err != nil {
 		return CheckedSignatures{}, err
 	}
-	if p == nil {
+	by.dates = &datesOfProof{}
+	if by.dates.all, by.dates.broken = datesIn(proof); p == nil {
 		return by.release(proof)
 	}
 	out := CheckedSignatures{Kind: ProofSignatures, Repository: p.Repository, Digest: p.Digest.String()}
@@ -102,6 +109,9 @@ func CheckSignatures(proof []byte, by Checking) (CheckedSignatures, error) {
 		one := by.signature(s)
 		one.Witnesses = by.whoSaw(s.Note)
 		out.Signatures = append(out.Signatures, one)
+	}
+	if out.Release != nil {
+		out.Release.Dates, out.Release.NotDated = out.Signatures[0].Dates, out.Signatures[0].NotDated
 	}
 	by.ask(&out)
 	return out, nil
@@ -154,12 +164,15 @@ func (by Checking) release(proof []byte) (out CheckedSignatures, err error) {
 		return out, err
 	}
 	p.Witnesses = by.whoSaw(checkpointIn(proof))
+	if root, err := tlog.ParseHash(p.Root); err == nil {
+		p.Dates, p.NotDated = by.datesOf(p.Entry.Index, ledger.Checkpoint{Origin: p.Origin, Size: p.Size, Root: root})
+	}
 	out.Kind, out.Release = p.Kind, &p
 	if p.Digest == "" { // of another entry
 		return out, nil
 	}
 	out.Repository, out.Digest = p.Ref[:max(0, lastColon(p.Ref))], p.Digest
-	one := CheckedSignature{Key: p.Entry.Author, State: people.Good, Author: p.Entry.Author, Entry: p.Entry.Index, Type: p.Entry.Type, Size: p.Size, Witnesses: p.Witnesses}
+	one := CheckedSignature{Key: p.Entry.Author, State: people.Good, Author: p.Entry.Author, Entry: p.Entry.Index, Type: p.Entry.Type, Size: p.Size, Witnesses: p.Witnesses, Dates: p.Dates}
 	by.name(&one)
 	out.Signatures = []CheckedSignature{one}
 	by.ask(&out)
@@ -174,8 +187,9 @@ func (by Checking) signature(s ledger.Signature) CheckedSignature {
 	if endorsed, ok := e.Statement.(*ledger.Endorse); ok {
 		one.Role = endorsed.Role
 	}
+	one.Dates, one.NotDated = by.datesOf(e.Index, s.Checkpoint)
 	if len(s.Image.OpenPGP) > 0 {
-		by.openPGP(&one, s.Image)
+		by.openPGP(&one, s.Image, by.provenAt(one.Dates, s.Note))
 	}
 	by.name(&one)
 	if s.Revoked != "" && one.State == people.Good {
@@ -196,7 +210,7 @@ func (by Checking) name(one *CheckedSignature) {
 }
 
 // openPGP checks a signature by the keys in the user's file. Nobody else's can be checked.
-func (by Checking) openPGP(one *CheckedSignature, signed ledger.ImageSignature) {
+func (by Checking) openPGP(one *CheckedSignature, signed ledger.ImageSignature, made time.Time) {
 	found, err := openpgp.ReadSignatures(signed.OpenPGP)
 	if err != nil || len(found) != 1 {
 		one.Key, one.State, one.Why = "openpgp:", openpgp.Unfit, "it is not an OpenPGP signature"
@@ -214,8 +228,10 @@ func (by Checking) openPGP(one *CheckedSignature, signed ledger.ImageSignature) 
 			data := openpgp.Over(found...)
 			_, _ = data.Write(signed.Text()) // hashes take all
 			one.Key, one.State, one.Why = k.ID(), people.Good, ""
-			if f := k.OpenPGP.Check(found[0], data, by.Now); f != nil {
+			if f, outlived := k.OpenPGP.CheckDated(found[0], data, by.Now, func() time.Time { return made }); f != nil {
 				one.State, one.Why = f.Word, f.Why
+			} else if outlived {
+				one.Why = people.BeforeExpiry
 			}
 			return
 		}
@@ -306,7 +322,7 @@ func (by Checking) said(rule people.Rule, proof CheckedSignatures) (all []people
 		case rule.As != "" && p != nil && p.Owns(proof.Repository):
 			all = append(all, p.AsPublisher(rule))
 		case s.State == people.Good:
-			all = append(all, people.Said{Key: s.Key, Role: s.Role})
+			all = append(all, people.Said{Key: s.Key, Role: s.Role, Outlived: s.Why == people.BeforeExpiry})
 		default:
 			all = append(all, people.Said{Key: s.Key, Role: s.Role, Fault: &people.Fault{Word: s.State, Why: s.Why}})
 		}

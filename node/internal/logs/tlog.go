@@ -30,8 +30,10 @@ func (p LedgerProof) In(format string) (LedgerProof, error) {
 	case "", formatOwn:
 		return p, nil
 	case formatSigstore:
+		p.Dates = ""
 		return p.sigstore()
 	case formatTlog:
+		p.Dates = ""
 		if p.Kind == ProofSignatures {
 			return LedgerProof{}, fmt.Errorf("%w: a tlog-proof covers only the release; leave out the signatures", problem.ErrBadRequest)
 		}

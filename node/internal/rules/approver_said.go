@@ -116,7 +116,7 @@ func (approver *Approver) signature(k people.Key, at store.EntryAt, u Use) (s pe
 		signed, err := ledger.SignatureIn(said)
 		s.Role = signed.Role
 		if ok = err == nil && slices.Contains(u.Repositories, signed.Repository) && (len(signed.OpenPGP) > 0) == (k.OpenPGP != nil); ok && k.OpenPGP != nil {
-			if s.Fault = approver.openPGP(k, signed); s.Fault != nil && s.Fault.Word == openpgp.Altered {
+			if s.Fault, s.Outlived = approver.openPGP(k, signed, at); s.Fault != nil && s.Fault.Word == openpgp.Altered {
 				approver.forged.add(forgery{at, s.Key}) // by a stranger
 				return s, false
 			}
@@ -150,18 +150,19 @@ func (approver *Approver) tookBack(p people.Person, at store.EntryAt, u Use) *pe
 	return nil
 }
 
-// openPGP checks an OpenPGP signature on an image. Whose log it is in does not matter.
-func (approver *Approver) openPGP(k people.Key, signed ledger.ImageSignature) *people.Fault {
+// openPGP checks an OpenPGP signature on an image. Whose log it is in matters only for its date.
+func (approver *Approver) openPGP(k people.Key, signed ledger.ImageSignature, at store.EntryAt) (_ *people.Fault, outlived bool) {
 	found, err := openpgp.ReadSignatures(signed.OpenPGP)
 	if err != nil || len(found) != 1 {
-		return &people.Fault{Word: openpgp.Altered}
+		return &people.Fault{Word: openpgp.Altered}, false
 	}
 	data := openpgp.Over(found...)
 	_, _ = data.Write(signed.Text()) // hashes take all
-	if f := k.OpenPGP.Check(found[0], data, approver.Now()); f != nil {
-		return &people.Fault{Word: f.Word, Why: f.Why}
+	f, outlived := k.OpenPGP.CheckDated(found[0], data, approver.Now(), approver.Dates.TimeOf(at))
+	if f != nil {
+		return &people.Fault{Word: f.Word, Why: f.Why}, false
 	}
-	return nil
+	return nil, outlived
 }
 
 // cosigned are the signatures of cosign that the registry of an image has. An error says

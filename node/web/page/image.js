@@ -125,6 +125,7 @@ function about(image) {
   return sheet(heading("About"), facts([
     ["Author", image.author && make("code", {title: image.author}, short(image.author))],
     ["Names", image.names && make("div", {}, image.names.map(n => make("div", {}, `${n.name} names this author (checked ${date(n.checked)})`)))], ["Log", image.author && `entry ${image.entry} of ${image.log_size}`],
+    ["Dated", image.dated && theirs("span", `said before ${new Date(image.dated.before).toUTCString()}, by ${image.dated.by}`)],
     ["Source", source && (/^https?:\/\//i.test(source) ? make("a", {href: source, rel: "noopener noreferrer nofollow", target: "_blank"}, source) : theirs("span", source))],
     ["Revision", said("revision") && theirs("span", said("revision"))], ["Licence", said("licenses") && theirs("span", said("licenses"))], ["Platforms", (image.platforms ?? []).join(", ")], ["Digest", make("code", {}, image.digest)],
   ]));

@@ -1,0 +1,109 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
+	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/api"
+)
+
+// addDateFlags adds the flags of run that have the log and the journal dated.
+func addDateFlags(cmd *cobra.Command, c *node.DatesConfig) {
+	f := cmd.Flags()
+	f.StringArrayVar(&c.Services, "timestamp", nil, "`service`: URL of a timestamp authority, or bitcoin; it proves that your entries were made not later than some time; repeatable")
+	f.StringArrayVar(&c.Calendars, "bitcoin-calendar", nil, "`URL`: OpenTimestamps calendar, instead of the usual public ones; repeatable")
+	f.StringVar(&c.Server, "bitcoin-server", "", "`URL`: Esplora server for the headers of Bitcoin's blocks (default: two public ones)")
+	addDateTrustFlags(cmd, &c.Roots, &c.Headers)
+}
+
+// addDateTrustFlags adds those that say whose dates count.
+func addDateTrustFlags(cmd *cobra.Command, roots, headers *string) {
+	cmd.Flags().StringVar(roots, "timestamp-ca", "", "`file`: roots of timestamp authorities beside Mozilla's, PEM")
+	cmd.Flags().StringVar(headers, "bitcoin-headers", "", "`file`: headers of Bitcoin's blocks, 80 bytes each; only these blocks then give dates")
+}
+
+// datesConfig has the keys of these flags in the configuration file.
+type datesConfig struct {
+	Timestamp       []string `toml:"timestamp"`
+	TimestampCA     *string  `toml:"timestamp_ca"`
+	BitcoinCalendar []string `toml:"bitcoin_calendar"`
+	BitcoinServer   *string  `toml:"bitcoin_server"`
+	BitcoinHeaders  *string  `toml:"bitcoin_headers"`
+}
+
+func (c datesConfig) settings(text func(*string) []string) []setting {
+	return []setting{
+		{"timestamp", c.Timestamp}, {"timestamp_ca", text(c.TimestampCA)},
+		{"bitcoin_calendar", c.BitcoinCalendar}, {"bitcoin_server", text(c.BitcoinServer)}, {"bitcoin_headers", text(c.BitcoinHeaders)},
+	}
+}
+
+// addTimestamps adds the lines of status: for all services, or for those that need attention.
+func addTimestamps(add func(name, value string), s api.Status, now time.Time, all bool) {
+	for _, service := range s.Timestamps {
+		if text, isBad := doctor.OfTimestamps(service, now); isBad || all {
+			add("dates", text)
+		}
+	}
+}
+
+// withDates adds the column BEFORE to the table of a log, if it would say something.
+func withDates(v view, entries []api.LogEntry) view {
+	if !slices.ContainsFunc(entries, func(e api.LogEntry) bool { return e.Dated != nil || e.DatePending }) {
+		return v
+	}
+	v.header = slices.Insert(v.header, 1, "BEFORE")
+	for i, e := range entries {
+		before := "-"
+		if e.Dated != nil {
+			before = e.Dated.Before.Add(time.Minute - 1).UTC().Format("2006-01-02 15:04 UTC") // rounded up
+		} else if e.DatePending {
+			before = "pending"
+		}
+		v.rows[i] = slices.Insert(v.rows[i], 1, before)
+	}
+	return v
+}
+
+func dateLines(dates []api.Date, wrong []string) (lines []string) {
+	for _, d := range dates {
+		lines = append(lines, d.String())
+	}
+	return append(lines, wrong...)
+}
+
+// shownStretches are the last ones of a journal that a table has.
+const shownStretches = 10
+
+func journalDateLines(d *api.JournalDates) (lines []string) {
+	if d == nil {
+		return nil
+	}
+	for _, part := range []struct {
+		all    []api.JournalDated
+		format string
+	}{
+		{d.Days, "%s existed before %s, by %s"},
+		{d.Late, "%s: dated more than a day after the time that they claim, first before %s, by %s"},
+	} {
+		if more := len(part.all) - shownStretches; more > 0 {
+			lines, part.all = append(lines, fmt.Sprintf("(-o json has %d earlier lines of the next kind)", more)), part.all[more:]
+		}
+		for _, one := range part.all {
+			lines = append(lines, fmt.Sprintf(part.format, stretchOf(one), one.Before.UTC().Format(time.DateTime)+" UTC", one.By))
+		}
+	}
+	return append(lines, d.NotDated...)
+}
+
+func stretchOf(d api.JournalDated) string {
+	if d.From == d.To {
+		return fmt.Sprint("entry ", d.From)
+	}
+	return fmt.Sprintf("entries %d to %d", d.From, d.To)
+}

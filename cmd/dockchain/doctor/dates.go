@@ -1,0 +1,45 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/node/api"
+)
+
+// checkDates looks at the services that date the log and the journal.
+func checkDates(ctx context.Context, p *Patient) (lines []Line) {
+	if p.Node == nil {
+		return nil
+	}
+	s, _ := p.Node.Status(ctx) // another line says why the node does not answer
+	for _, service := range s.Timestamps {
+		if text, isBad := OfTimestamps(service, p.Now()); isBad {
+			lines = append(lines, warn("dates", service.Service+" gives no dates", text, "correct its address, or name another service with --timestamp")...)
+		} else {
+			lines = append(lines, ok("dates", text)...)
+		}
+	}
+	return lines
+}
+
+// OfTimestamps says how a service does, and reports whether somebody has to see to it.
+func OfTimestamps(s api.TimestampService, now time.Time) (text string, isBad bool) {
+	switch {
+	case s.Problem != "" && s.FailingSince.IsZero():
+		return s.Service + ": " + s.Problem, true
+	case s.Problem != "":
+		away := now.Sub(s.FailingSince)
+		return fmt.Sprintf("%s has not answered for %s: %s", s.Service, amounts.Duration(max(away, time.Second)), s.Problem), away >= 24*time.Hour
+	case s.Dated.IsZero():
+		text = s.Service + ": no stamp yet"
+	default:
+		text = s.Service + ": last stamp " + amounts.Ago(s.Dated, now)
+	}
+	if s.Pending > 0 {
+		text += fmt.Sprintf(", %d pending", s.Pending)
+	}
+	return text, false
+}

@@ -1,0 +1,166 @@
+package dated
+
+import (
+	"bytes"
+	"crypto"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/x509"
+	"math/big"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+	"unicode"
+
+	"github.com/digitorus/pkcs7"
+	"github.com/digitorus/timestamp"
+	"golang.org/x/crypto/cryptobyte"
+	"golang.org/x/crypto/cryptobyte/asn1"
+	"golang.org/x/crypto/x509roots/fallback/bundle"
+)
+
+// Authorities checks tokens of RFC 3161, against Mozilla's roots and some more.
+type Authorities struct {
+	Roots *x509.CertPool // nil: no more
+}
+
+var mozilla = sync.OnceValue(func() *x509.CertPool {
+	pool := x509.NewCertPool()
+	for root := range bundle.Roots() {
+		if c, err := x509.ParseCertificate(root.Certificate); err == nil {
+			pool.AddCertWithConstraint(c, root.Constraint)
+		}
+	}
+	return pool
+})
+
+// Request asks an authority about the text of a checkpoint. It has nothing but its hash and a random number.
+func Request(text string) ([]byte, error) {
+	sum := sha256.Sum256([]byte(text))
+	nonce, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 63))
+	if err != nil {
+		return nil, err
+	}
+	return (&timestamp.Request{HashAlgorithm: crypto.SHA256, HashedMessage: sum[:], Certificates: true, Nonce: nonce}).Marshal()
+}
+
+// Stamp makes one of an authority's response, if it holds. It has only the certificates that lead to a root.
+func (a Authorities) Stamp(response []byte, text string) (_ Stamp, err error) {
+	defer unlessPanic(&err)
+	t, err := timestamp.ParseResponse(response)
+	if err != nil {
+		return Stamp{}, notDated("the answer is no valid token: %.200q", err)
+	}
+	_, chain, err := a.verify(Stamp{Token: t.RawToken}, text)
+	if err != nil {
+		return Stamp{}, err
+	}
+	s := Stamp{Kind: Authority, Token: withoutCertificates(t.RawToken)}
+	for _, c := range chain[:max(len(chain)-1, 1)] {
+		s.Certificates = append(s.Certificates, c.Raw)
+	}
+	if s.Encode() == nil {
+		return Stamp{}, notDated("the token has more than %d bytes", MaxStamp)
+	}
+	return s, nil
+}
+
+// withoutCertificates leaves them out of a token, where they are not signed (RFC 5652, 5.1). A token that is not in DER
+// stays as it is.
+func withoutCertificates(token []byte) []byte {
+	first := asn1.Tag(0).ContextSpecific().Constructed()
+	in := cryptobyte.String(token)
+	var info, kind, content, signed, part cryptobyte.String
+	if !in.ReadASN1(&info, asn1.SEQUENCE) || !info.ReadASN1Element(&kind, asn1.OBJECT_IDENTIFIER) || !info.ReadASN1(&content, first) || !content.ReadASN1(&signed, asn1.SEQUENCE) {
+		return token
+	}
+	var kept []byte
+	for tag := first; !signed.Empty(); {
+		if !signed.ReadAnyASN1Element(&part, &tag) {
+			return token
+		}
+		if tag != first {
+			kept = append(kept, part...)
+		}
+	}
+	var b cryptobyte.Builder
+	b.AddASN1(asn1.SEQUENCE, func(b *cryptobyte.Builder) {
+		b.AddBytes(kind)
+		b.AddASN1(first, func(b *cryptobyte.Builder) {
+			b.AddASN1(asn1.SEQUENCE, func(b *cryptobyte.Builder) { b.AddBytes(kept) })
+		})
+	})
+	return b.BytesOrPanic()
+}
+
+// Check implements Checker.
+func (a Authorities) Check(s Stamp, text string) (before time.Time, by string, err error) {
+	defer unlessPanic(&err)
+	t, chain, err := a.verify(s, text)
+	if err != nil {
+		return before, "", err
+	}
+	return t.Time.Add(max(t.Accuracy, 0) + time.Second - 1).Truncate(time.Second).UTC(), nameOf(chain[0]), nil
+}
+
+// unlessPanic makes an error of what the library does on some broken tokens.
+func unlessPanic(err *error) {
+	if recover() != nil {
+		*err = notDated("the token is broken")
+	}
+}
+
+// verify does what the library leaves out: it checks no signature of a token without certificates, and no chain at all.
+func (a Authorities) verify(s Stamp, text string) (*timestamp.Timestamp, []*x509.Certificate, error) {
+	t, err := timestamp.Parse(s.Token)
+	if err != nil {
+		return nil, nil, notDated("the token is broken: %.200q", err)
+	}
+	if sum := sha256.Sum256([]byte(text)); t.HashAlgorithm != crypto.SHA256 || !bytes.Equal(t.HashedMessage, sum[:]) {
+		return nil, nil, notDated("the token is about something else")
+	}
+	signed, err := pkcs7.Parse(s.Token)
+	if err != nil {
+		return nil, nil, notDated("the token is broken: %.200q", err)
+	}
+	for _, der := range s.Certificates {
+		c, err := x509.ParseCertificate(der)
+		if err != nil {
+			return nil, nil, notDated("a certificate is broken: %.200q", err)
+		}
+		signed.Certificates = append(signed.Certificates, c)
+	}
+	signer := signed.GetOnlySigner()
+	if signer == nil || signed.Verify() != nil {
+		return nil, nil, notDated("the token is not signed by its certificate")
+	}
+	if !slices.Equal(signer.ExtKeyUsage, []x509.ExtKeyUsage{x509.ExtKeyUsageTimeStamping}) {
+		return nil, nil, notDated("the certificate of %s is not for timestamps", nameOf(signer))
+	}
+	how := x509.VerifyOptions{Roots: a.Roots, Intermediates: x509.NewCertPool(), CurrentTime: t.Time, KeyUsages: signer.ExtKeyUsage}
+	for _, c := range signed.Certificates {
+		how.Intermediates.AddCert(c)
+	}
+	var chains [][]*x509.Certificate
+	if a.Roots != nil {
+		chains, _ = signer.Verify(how) // else Mozilla's may know it
+	}
+	if len(chains) == 0 {
+		how.Roots = mozilla()
+		if chains, err = signer.Verify(how); err != nil {
+			return nil, nil, notDated("%s is no authority that this machine trusts for that time; --timestamp-ca FILE adds its root", nameOf(signer))
+		}
+	}
+	return t, slices.MinFunc(chains, func(x, y []*x509.Certificate) int { return len(x) - len(y) }), nil
+}
+
+// nameOf is a stranger's text until the chain holds.
+func nameOf(c *x509.Certificate) string {
+	name := append(c.Subject.Organization, c.Subject.CommonName)[0]
+	plain := []rune(strings.Join(strings.FieldsFunc(name, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " "))
+	if len(plain) == 0 {
+		return "an authority without a name"
+	}
+	return string(plain[:min(len(plain), 64)])
+}

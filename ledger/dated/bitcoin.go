@@ -1,0 +1,102 @@
+package dated
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"math/big"
+	"slices"
+	"time"
+)
+
+const (
+	// HeaderSize is that of a block's header, and Blocks how many a stamp has.
+	HeaderSize, Blocks = 80, 6
+	// MinDifficulty is a quarter of 120 trillion, which Bitcoin's has been above since 2025. To forge six headers with it
+	// costs as much work as one and a half real blocks.
+	MinDifficulty = 3e13
+	// minersClocks is how far the time in a header may be off.
+	minersClocks = 2 * time.Hour
+)
+
+// Chain checks stamps of Bitcoin.
+type Chain struct {
+	// MinDifficulty is what each header must have. Default MinDifficulty.
+	MinDifficulty float64
+	// Has reports whether a header is in the user's own copy of the chain; height is a hint. If it is set, it takes the
+	// place of MinDifficulty.
+	Has func(header []byte, height uint64) (bool, error)
+}
+
+// Check implements Checker.
+func (c Chain) Check(s Stamp, text string) (before time.Time, by string, err error) {
+	sum := sha256.Sum256([]byte(text))
+	paths, err := ParsePaths(s.Token, sum[:])
+	if err != nil {
+		return before, "", err
+	}
+	if len(s.Headers) != Blocks*HeaderSize {
+		return before, "", notDated("the stamp must have the headers of %d blocks", Blocks)
+	}
+	header := s.Headers[:HeaderSize]
+	i := slices.IndexFunc(paths, func(p Path) bool { return !p.IsPending && bytes.Equal(p.Message, header[36:68]) })
+	if i < 0 {
+		return before, "", notDated("the stamp is about something else, or of another block")
+	}
+	if err := c.checkWork(s.Headers); err != nil {
+		return before, "", err
+	}
+	if c.Has != nil {
+		if has, err := c.Has(header, paths[i].Height); err != nil {
+			return before, "", notDated("cannot read your headers of Bitcoin: %v", err)
+		} else if !has {
+			return before, "", notDated("the block %s is not among your headers of Bitcoin", BlockID(header))
+		}
+	}
+	mined := time.Unix(int64(binary.LittleEndian.Uint32(header[68:])), 0)
+	return mined.Add(minersClocks + time.Hour - 1).Truncate(time.Hour).UTC(), "Bitcoin's block " + BlockID(header), nil
+}
+
+func (c Chain) checkWork(headers []byte) error {
+	easiest := new(big.Float).SetInt(new(big.Int).Lsh(big.NewInt(0xffff), 208)) // the target of difficulty 1
+	floor, _ := easiest.Quo(easiest, big.NewFloat(cmp.Or(c.MinDifficulty, MinDifficulty))).Int(nil)
+	var last []byte
+	for header := range slices.Chunk(headers, HeaderSize) {
+		target := targetOf(binary.LittleEndian.Uint32(header[72:]))
+		switch {
+		case last != nil && !bytes.Equal(header[4:36], last):
+			return notDated("its blocks do not follow each other")
+		case new(big.Int).SetBytes(reversed(hashOf(header))).Cmp(target) > 0:
+			return notDated("a block lacks the work that it claims")
+		case c.Has == nil && target.Cmp(floor) > 0:
+			return notDated("its blocks have too little work to be Bitcoin's")
+		}
+		last = hashOf(header)
+	}
+	return nil
+}
+
+// targetOf reads the compact form: a byte of length, and three of digits, whose highest bit is a sign.
+func targetOf(bits uint32) *big.Int {
+	if bits&0x800000 != 0 {
+		return new(big.Int)
+	}
+	n := big.NewInt(int64(bits & 0x7fffff))
+	return n.Rsh(n.Lsh(n, 8*uint(bits>>24)), 24)
+}
+
+func hashOf(header []byte) []byte {
+	sum := sha256.Sum256(header)
+	sum = sha256.Sum256(sum[:])
+	return sum[:]
+}
+
+func reversed(b []byte) []byte {
+	slices.Reverse(b)
+	return b
+}
+
+// BlockID is the hash of a block as people write it.
+func BlockID(header []byte) string { return hex.EncodeToString(reversed(hashOf(header))) }

@@ -1,0 +1,104 @@
+// Package datedtest has services that give dates, for tests: Debian's openssl as a timestamp authority, and a calendar with
+// a chain of easy blocks.
+package datedtest
+
+import (
+	"crypto/x509"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+)
+
+// Authority answers requests of RFC 3161.
+type Authority struct {
+	Dir   string // has ca.pem, tsa.pem and tsa.key
+	Asked atomic.Int64
+	mu    sync.Mutex
+}
+
+const settings = `[tsa]
+default_tsa = one
+[one]
+serial = serial
+signer_cert = tsa.pem
+signer_key = tsa.key
+certs = ca.pem
+signer_digest = sha256
+default_policy = 1.2.3.4
+digests = sha256
+ess_cert_id_alg = sha256
+[signs]
+extendedKeyUsage = critical,timeStamping
+`
+
+// NewAuthority makes a root and an authority with a name, in an empty directory.
+func NewAuthority(dir, name string) (*Authority, error) {
+	a := &Authority{Dir: dir}
+	if err := os.WriteFile(filepath.Join(dir, "tsa.cnf"), []byte(settings), 0o600); err != nil {
+		return nil, err
+	}
+	const key = " -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
+	for _, line := range []string{
+		"req -x509 -days 3650 -subj /O=Root -keyout ca.key -out ca.pem" + key,
+		"req -subj /O=" + name + " -keyout tsa.key -out tsa.csr" + key,
+		"x509 -req -days 3650 -in tsa.csr -CA ca.pem -CAkey ca.key -extfile tsa.cnf -extensions signs -out tsa.pem",
+	} {
+		if _, err := a.OpenSSL(line); err != nil {
+			return nil, err
+		}
+	}
+	return a, nil
+}
+
+// OpenSSL runs it in the directory.
+func (a *Authority) OpenSSL(line string) ([]byte, error) {
+	cmd := exec.Command("openssl", strings.Fields(line)...)
+	var said strings.Builder
+	cmd.Dir, cmd.Stderr = a.Dir, &said
+	out, err := cmd.Output()
+	if err != nil {
+		return nil, fmt.Errorf("openssl %s: %w: %s%s", line, err, out, &said)
+	}
+	return out, nil
+}
+
+// Root is the file of its root.
+func (a *Authority) Root() string { return filepath.Join(a.Dir, "ca.pem") }
+
+// Roots is the same as a pool.
+func (a *Authority) Roots() *x509.CertPool {
+	pool := x509.NewCertPool()
+	b, _ := os.ReadFile(a.Root()) // else nothing verifies
+	pool.AppendCertsFromPEM(b)
+	return pool
+}
+
+// Reply answers a request.
+func (a *Authority) Reply(request []byte) ([]byte, error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.Asked.Add(1)
+	if err := os.WriteFile(filepath.Join(a.Dir, "query"), request, 0o600); err != nil {
+		return nil, err
+	}
+	return a.OpenSSL("ts -reply -config tsa.cnf -queryfile query")
+}
+
+// ServeHTTP implements http.Handler.
+func (a *Authority) ServeHTTP(w http.ResponseWriter, req *http.Request) {
+	b, err := io.ReadAll(req.Body)
+	if err == nil {
+		b, err = a.Reply(b)
+	}
+	if err != nil || req.Header.Get("Content-Type") != "application/timestamp-query" {
+		http.Error(w, fmt.Sprint(err), http.StatusBadRequest)
+		return
+	}
+	_, _ = w.Write(b)
+}

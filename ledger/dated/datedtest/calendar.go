@@ -1,0 +1,150 @@
+package datedtest
+
+import (
+	"bytes"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger/dated"
+)
+
+// Difficulty is below that of a Calendar's blocks.
+const Difficulty = 1e-7
+
+// Calendar is one of OpenTimestamps, and the Esplora server of its own chain. Every path that ends as theirs is served.
+type Calendar struct {
+	mu      sync.Mutex
+	waiting [][]byte          // commitments that no block has
+	dated   map[string][]byte // their timestamps from then on
+	blocks  [][]byte          // headers
+	in      [][][]byte        // the commitments of each
+}
+
+func operation(op byte, value []byte) []byte {
+	return slices.Concat([]byte{op}, binary.AppendUvarint(nil, uint64(len(value))), value)
+}
+
+// Submit takes a digest, and gives the timestamp that is pending.
+func (c *Calendar) Submit(digest []byte) []byte {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	nonce := []byte(rand.Text()[:16])
+	sum := sha256.Sum256(slices.Concat(digest, nonce))
+	c.waiting = append(c.waiting, sum[:])
+	return slices.Concat(operation(0xf0, nonce), []byte("\x08\x00\x83\xdf\xe3\x0d\x2e\xf9\x0c"), operation(0x8e, operation(0, []byte("https://never.example"))[1:]))
+}
+
+// Waiting counts the digests that no block has.
+func (c *Calendar) Waiting() int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.waiting)
+}
+
+// Mine adds blocks. The first has all that waits.
+func (c *Calendar) Mine(n int, at time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.dated == nil {
+		c.dated = map[string][]byte{}
+	}
+	for range n {
+		body, height := slices.Concat(append([][]byte{[]byte(rand.Text())}, c.waiting...)...), uint64(len(c.blocks))
+		for _, commitment := range c.waiting {
+			before, after, _ := bytes.Cut(body, commitment)
+			c.dated[string(commitment)] = dated.Path{Operations: slices.Concat(operation(0xf1, before), operation(0xf0, after), []byte{8, 8}), Height: height}.Token(nil)
+		}
+		last := make([]byte, 32)
+		if height > 0 {
+			last = twice(c.blocks[height-1])
+		}
+		header := binary.LittleEndian.AppendUint32(slices.Concat([]byte{2, 0, 0, 0}, last, twice(body)), uint32(at.Unix()))
+		header = append(header, 0xff, 0xff, 0x00, 0x1f, 0, 0, 0, 0) // 16 bits of work
+		for nonce := uint32(0); !bytes.HasSuffix(twice(header), []byte{0, 0}) || twice(header)[29] == 0xff; nonce++ {
+			binary.LittleEndian.PutUint32(header[76:], nonce)
+		}
+		c.blocks, c.in, c.waiting = append(c.blocks, header), append(c.in, c.waiting), nil
+	}
+}
+
+func twice(b []byte) []byte {
+	sum := sha256.Sum256(b)
+	sum = sha256.Sum256(sum[:])
+	return sum[:]
+}
+
+// Reorganise drops the last blocks, and puts as many empty ones in their place. The calendar notices it with the next.
+func (c *Calendar) Reorganise(n int, at time.Time) {
+	c.mu.Lock()
+	keep := len(c.blocks) - n
+	dropped := slices.Concat(append(c.in[keep:], c.waiting)...)
+	c.blocks, c.in, c.waiting = c.blocks[:keep], c.in[:keep], nil
+	c.mu.Unlock()
+	c.Mine(n, at)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.waiting = append(c.waiting, dropped...)
+}
+
+// Headers are those of all blocks.
+func (c *Calendar) Headers() []byte {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Concat(c.blocks...)
+}
+
+// Timestamp is that of a commitment in a block, or nil.
+func (c *Calendar) Timestamp(commitment []byte) []byte {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.dated[string(commitment)]
+}
+
+// ServeHTTP implements http.Handler.
+func (c *Calendar) ServeHTTP(w http.ResponseWriter, req *http.Request) {
+	path, last := req.URL.Path, req.URL.Path[strings.LastIndexByte(req.URL.Path, '/')+1:]
+	if digest, _ := io.ReadAll(req.Body); last == "digest" && len(digest) == sha256.Size {
+		_, _ = w.Write(c.Submit(digest))
+		return
+	}
+	if commitment, _ := hex.DecodeString(last); strings.Contains(path, "/timestamp/") && c.Timestamp(commitment) != nil {
+		_, _ = w.Write(c.Timestamp(commitment))
+		return
+	}
+	for height, header := range slices.Collect(slices.Chunk(c.Headers(), dated.HeaderSize)) {
+		if strings.HasSuffix(path, "/block-height/"+strconv.Itoa(height)) {
+			fmt.Fprint(w, dated.BlockID(header))
+			return
+		}
+		if strings.HasSuffix(path, "/block/"+dated.BlockID(header)+"/header") {
+			fmt.Fprintf(w, "%x", header)
+			return
+		}
+	}
+	http.NotFound(w, req)
+}
+
+// Stamp takes a hash all the way into the first blocks of an empty chain.
+func (c *Calendar) Stamp(sum [sha256.Size]byte, at time.Time) (dated.Stamp, error) {
+	c.Submit(make([]byte, sha256.Size)) // somebody else's
+	pending, err := dated.ParsePaths(c.Submit(sum[:]), sum[:])
+	if err != nil {
+		return dated.Stamp{}, err
+	}
+	c.Mine(dated.Blocks, at)
+	paths, err := dated.ParsePaths(c.Timestamp(pending[0].Message), pending[0].Message)
+	if err != nil {
+		return dated.Stamp{}, err
+	}
+	return dated.Stamp{Kind: dated.Bitcoin, Token: paths[0].Token(pending[0].Operations), Headers: c.Headers()}, nil
+}

@@ -1,0 +1,46 @@
+package node
+
+import (
+	"context"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/dockchains/dockchain/node/internal/dating"
+	"github.com/dockchains/dockchain/node/internal/logs"
+)
+
+// DatesConfig says who is asked for dates, and whose count. Its fields say their defaults.
+type DatesConfig = dating.Config
+
+// ProveRelease adds the dates of the release.
+func (b backend) ProveRelease(ctx context.Context, target string) (logs.LedgerProof, error) {
+	return b.withDates(ctx, target, b.Exchange.ProveRelease)
+}
+
+// ProveSignatures adds those of all signers.
+func (b backend) ProveSignatures(ctx context.Context, target string) (logs.LedgerProof, error) {
+	return b.withDates(ctx, target, b.Exchange.ProveSignatures)
+}
+
+func (b backend) withDates(ctx context.Context, target string, prove func(context.Context, string) (logs.LedgerProof, error)) (logs.LedgerProof, error) {
+	p, err := prove(ctx, target)
+	if err == nil {
+		b.Rooms().Dates.AddTo(ctx, &p)
+	}
+	return p, err
+}
+
+// dateMetrics count the requests for dates.
+type dateMetrics struct{ dater *dating.Dater }
+
+var timestamps = limitDesc("timestamps_total", "Requests for dates, by service and by result: dated, pending or failed.", "service", "result")
+
+// Describe implements prometheus.Collector.
+func (dateMetrics) Describe(out chan<- *prometheus.Desc) { out <- timestamps }
+
+// Collect implements prometheus.Collector.
+func (m dateMetrics) Collect(out chan<- prometheus.Metric) {
+	for r, n := range m.dater.Results() {
+		out <- prometheus.MustNewConstMetric(timestamps, prometheus.CounterValue, float64(n), r.Service, r.Result)
+	}
+}

@@ -1,0 +1,35 @@
+package dating
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/dockchains/dockchain/node/internal/answers"
+)
+
+// Status says how each service does.
+func (d *Dater) Status() (all []answers.TimestampService) {
+	for pair := range slices.Chunk(d.jobs, 2) { // of the log, and of the journal
+		s := answers.TimestampService{Service: shown(pair[0].service)}
+		for _, j := range pair {
+			r := j.shown.Load()
+			if r.Dated.After(s.Dated) {
+				s.Dated = r.Dated
+			}
+			if s.Pending += len(r.Pending); s.Problem == "" {
+				s.Problem, s.FailingSince = r.Problem, r.FailingSince
+			}
+		}
+		s.Problem = cmp.Or(d.whyNot(), s.Problem)
+		all = append(all, s)
+	}
+	return all
+}
+
+// Results counts the requests since the start.
+func (d *Dater) Results() map[Result]int64 {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return maps.Clone(d.results)
+}

@@ -1,0 +1,170 @@
+package journal
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/dated"
+	"github.com/dockchains/dockchain/reputation/runs"
+)
+
+// datedFile has a line for each stamp, as in a proof (package dated). A stamp leaves out certificates that an earlier line has.
+const datedFile = "dated"
+
+// Unsigned is the checkpoint of some size, as stamps are about it.
+func (j *Journal) Unsigned(size uint64) (ledger.Checkpoint, error) {
+	root, err := j.view().root(size)
+	if err != nil || size == 0 {
+		return ledger.Checkpoint{}, cmp.Or(err, ErrNoEntry)
+	}
+	return ledger.Checkpoint{Origin: j.Origin(), Size: size, Root: root}, nil
+}
+
+// stamps reads the file.
+func (j *Journal) stamps() (all []dated.Proof, err error) {
+	b, err := os.ReadFile(filepath.Join(j.dir(), datedFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	for line := range strings.Lines(string(b)) {
+		some, _ := dated.ParseProofs(line) // a crash may have torn one, whose stamp was asked for again
+		all = append(all, some...)
+	}
+	return all, err
+}
+
+// AddDate keeps a stamp for good.
+func (j *Journal) AddDate(of ledger.Checkpoint, s dated.Stamp) error {
+	j.dating.Lock()
+	defer j.dating.Unlock()
+	all, err := j.stamps()
+	if err != nil {
+		return fmt.Errorf("reading the dates of the journal: %w", err)
+	}
+	if slices.ContainsFunc(all, func(p dated.Proof) bool { return slices.EqualFunc(p.Stamp.Certificates, s.Certificates, bytes.Equal) }) {
+		s.Certificates = nil
+	}
+	f, err := os.OpenFile(filepath.Join(j.dir(), datedFile), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	if err != nil {
+		return fmt.Errorf("saving a date of the journal: %w", err)
+	}
+	_, err = f.WriteString("\n" + dated.Proof{Checkpoint: of, Stamp: s}.Line())
+	if err = errors.Join(err, f.Sync(), f.Close(), syncDir(j.dir())); err != nil {
+		return fmt.Errorf("saving a date of the journal: %w", err)
+	}
+	return nil
+}
+
+// Dated are entries that existed before some time.
+type Dated struct {
+	From   uint64    `json:"from"` // the first of them
+	To     uint64    `json:"to"`   // the last
+	Before time.Time `json:"before"`
+	By     string    `json:"by"` // an authority, or a block of Bitcoin
+}
+
+// Dates is what the stamps of a journal prove.
+type Dates struct {
+	Days []Dated `json:"days,omitempty"` // a stretch for each day, in UTC, on which entries got their first date
+	// Late are entries that claim to be more than a day older than their first date.
+	Late []Dated `json:"late,omitempty"`
+	// Changed are entries of which some were others when they got a date, or are missing.
+	Changed  *Dated   `json:"changed,omitempty"`
+	NotDated []string `json:"not_dated,omitempty"` // why stamps do not count
+}
+
+// lateAfter is how long an entry may wait for its first date.
+const lateAfter = 24 * time.Hour
+
+// Dates checks all stamps. An authority remembers nothing, so root can have a rewritten journal stamped again: but only
+// with the date of that day.
+func (j *Journal) Dates(ctx context.Context, c dated.Checker, now time.Time) (d Dates, err error) {
+	all, err := j.stamps()
+	if err != nil {
+		return d, fmt.Errorf("reading the dates of the journal: %w", err)
+	}
+	var first []Dated
+	var chains [][][]byte // that stamps have brought
+	for _, p := range all {
+		if len(p.Stamp.Certificates) > 0 {
+			chains = append(chains, p.Stamp.Certificates)
+		}
+		here, gone := j.Unsigned(p.Checkpoint.Size)
+		if p.Checkpoint.Size <= j.view().removed || ctx.Err() != nil {
+			continue // its entries have made room
+		}
+		p.Stamp.Certificates = slices.Concat(chains[max(0, len(chains)-16):]...)
+		one := Dated{To: p.Checkpoint.Size - 1}
+		if one.Before, one.By, err = c.Check(p.Stamp, p.Checkpoint.Text()); err == nil {
+			err = dated.CheckClock(p.Stamp.Kind, one.Before, now)
+		}
+		switch {
+		case err != nil && !slices.Contains(d.NotDated, err.Error()) && len(d.NotDated) < 8:
+			d.NotDated = append(d.NotDated, err.Error())
+		case err != nil:
+		case gone == nil && here == p.Checkpoint:
+			first = append(first, one)
+		case d.Changed == nil || one.To > d.Changed.To:
+			d.Changed = &one
+		}
+	}
+	first = firstDates(first, j.view().removed)
+	for _, one := range first {
+		if d.Changed != nil && one.To < d.Changed.To && !one.Before.After(d.Changed.Before) {
+			d.Changed.From = one.To + 1
+		}
+		if n := len(d.Days) - 1; n >= 0 && d.Days[n].Before.Truncate(24*time.Hour).Equal(one.Before.Truncate(24*time.Hour)) {
+			one.From, d.Days = d.Days[n].From, d.Days[:n]
+		}
+		d.Days = append(d.Days, one)
+	}
+	d.Late, err = j.late(ctx, first)
+	return d, err
+}
+
+// firstDates gives each entry from some number on the earliest of the dates that cover it, as stretches in their order.
+func firstDates(all []Dated, from uint64) (first []Dated) {
+	slices.SortFunc(all, func(a, b Dated) int { return cmp.Or(a.Before.Compare(b.Before), cmp.Compare(b.To, a.To)) })
+	for _, one := range all {
+		if one.To >= from {
+			one.From, from = from, one.To+1
+			first = append(first, one)
+		}
+	}
+	return first
+}
+
+func (j *Journal) late(ctx context.Context, first []Dated) (late []Dated, err error) {
+	if len(first) == 0 {
+		return nil, ctx.Err()
+	}
+	err = j.Read(ctx, first[0].From, func(n uint64, e runs.Event) error {
+		for len(first) > 0 && n > first[0].To {
+			first = first[1:]
+		}
+		switch last := len(late) - 1; {
+		case len(first) == 0:
+			return errEnough
+		case first[0].Before.Sub(e.At) <= lateAfter:
+		case last >= 0 && late[last].To == n-1 && late[last].Before.Equal(first[0].Before):
+			late[last].To = n
+		default:
+			late = append(late, Dated{n, n, first[0].Before, first[0].By})
+		}
+		return nil
+	})
+	if errors.Is(err, errEnough) {
+		err = nil
+	}
+	return late, err
+}

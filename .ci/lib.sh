@@ -31,7 +31,7 @@ apt_get() {
 
 install_clients() {
 	local clients=(
-		aria2 chromium transmission-daemon transmission-cli qbittorrent-nox util-linux buildah podman ca-certificates
+		age aria2 chromium transmission-daemon transmission-cli qbittorrent-nox util-linux buildah podman ca-certificates
 		containerd docker-registry gcc git gnupg isal libc6-dev mmdebstrap skopeo iproute2 nftables openssl procps strace
 	)
 	dpkg -s "${clients[@]}" >/dev/null 2>&1 || { apt_get update && apt_get install -y --no-install-recommends "${clients[@]}" >/dev/null; }

@@ -219,6 +219,10 @@ type Config struct {
 	// JournalCopy are nodes that are to keep a copy of it, by peer id or as a multiaddr that
 	// ends in /p2p/ID. Default: none.
 	JournalCopy []string
+	// JournalTrustees, by name or author id, make these copies sealed ones. JournalNeed of them can disclose days of
+	// it together; default: more than half.
+	JournalTrustees []string
+	JournalNeed     int
 	// JournalCopiesOf are authors, by name or id, whose journals are kept here if they bring
 	// them, beside those whom the user trusts or gave a name. Default: none.
 	JournalCopiesOf []string

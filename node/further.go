@@ -157,6 +157,7 @@ func (f *further) config(name string) (c Config, err error) {
 	c.EventsCert, c.EventsKey, c.EventsTokenFile = "", "", ""
 	c.Serve, c.Announce, c.Bootstrap, c.Trackers, c.WebSeeds = nil, nil, nil, nil, nil
 	c.MainlineDHT, c.LocalDiscovery, c.MainlineListen = false, false, ""
+	c.JournalTrustees, c.JournalNeed = nil, 0
 	c.WatchDocker, c.JournalEndpoints, c.JournalCopy, c.JournalCopiesOf, c.Notify = false, nil, nil, nil, NotifyConfig{}
 	c.Policy, c.RequireWitnesses, c.WitnessMaxAge = "", false, 0
 	c.Site.SecretFile, c.News.Endpoints, c.Guests = "", nil, GuestsConfig{}

@@ -27,11 +27,12 @@ func (n *Node) openJournalCopies() (journalcopies.Config, error) {
 	n.onClose(keeper.Close)
 	return journalcopies.Config{
 		Keeper: keeper, Of: n.cfg.JournalCopiesOf, To: n.cfg.JournalCopy, IsOld: func(err error) bool { return errors.Is(err, p2p.ErrUnknownOp) },
+		Sealer: func() journalcopies.Sealer { return n.sealer }, Seals: len(n.cfg.JournalTrustees) > 0,
 	}, nil
 }
 
 func (c Config) validateJournalCopies() error {
-	var errs []error
+	errs := []error{c.validateTrustees()}
 	for _, to := range c.JournalCopy {
 		if err := journalcopies.CheckPeer(to); err != nil {
 			errs = append(errs, fmt.Errorf("journal-copy: %w", err))

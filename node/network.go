@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -148,7 +149,7 @@ func (n *Node) joinRoads() {
 	n.host.OnConnect(x.Connected)
 	n.host.OnDisconnect(x.Disconnected)
 	n.host.SetClaim(func() p2p.Claim { return p2p.Claim(x.Voice()) })
-	for _, op := range append(x.Operations(), x.Rooms().Operations()...) {
+	for _, op := range slices.Concat(x.Operations(), x.Rooms().Operations(), n.sealer.Operations()) {
 		n.host.Handle(op.Name, op.MaxAnswer, func(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 			if err := n.mayGive(op.Name); err != nil {
 				return nil, err

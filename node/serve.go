@@ -41,6 +41,7 @@ func (n *Node) serve(ctx context.Context) error {
 		g.Go(func() error { n.keepHints(ctx); return nil })
 		g.Go(func() error { n.names.Run(ctx); return nil })
 		g.Go(func() error { n.dater.Run(ctx); return nil })
+		g.Go(func() error { n.sealer.Run(ctx); return nil })
 		g.Go(func() error { n.early.Run(ctx); return nil })
 		g.Go(func() error { return n.registry.Run(ctx) })
 	}

@@ -41,7 +41,7 @@ func (b backend) Status(ctx context.Context) (answers.Status, error) {
 		private := b.node.network()
 		s.Private = &private
 	}
-	s.Timestamps = b.node.dater.Status()
+	s.Timestamps, s.MissingKeys = b.node.dater.Status(), b.node.sealer.Problems()
 	s.RateLimits = b.node.rateLimits()
 	if err == nil {
 		s.News, err = b.node.news.Counts(ctx)

@@ -259,7 +259,7 @@ func TestSignaturesOutliveKeys(t *testing.T) {
 
 	trust, err := api.OpenDateTrust(l.Root(), "")
 	text, terr := os.ReadFile(filepath.Join(bob.Home(), "trust.toml"))
-	by := api.Checking{Now: l.now(), Dates: trust}
+	by := api.Checking{Now: l.now(), Dates: &trust}
 	if err != nil || terr != nil {
 		t.Fatal(err, terr)
 	}

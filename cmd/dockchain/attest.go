@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 
 	"github.com/opencontainers/go-digest"
 	"github.com/spf13/cobra"
@@ -24,6 +26,8 @@ var errPredicateTooLarge = errors.New("the predicate is too large for a log entr
 type attestOptions struct {
 	file, kind, mediaType string
 	byDigest              bool
+	readers               []string
+	trustees              api.Trustees
 	proposing
 }
 
@@ -40,11 +44,17 @@ another registry, or a digest that this node knows.
 
 FILE is the predicate of the statement, a JSON object of up to about 44 KB, or a whole in-toto
 statement about this image, which includes its type; - is standard input. With --by-digest the log
-entry refers to FILE by its digest, so FILE can have any size. You then distribute FILE yourself.`,
+entry refers to FILE by its digest, so FILE can have any size. You then distribute FILE yourself.
+
+With --for or --trustees the statement is sealed, and can have up to 64 KiB. Everybody sees that it
+exists, and for whom. Only you and its readers can read it, with dockchain open. Trustees cannot
+read it alone, but enough of them can disclose it later, without you.`,
 		Example: `  dockchain attest me/app:1.0 --predicate provenance.json --type https://slsa.dev/provenance/v1
   dockchain attest alice/app:1.0 --predicate statement.intoto.json
   dockchain attest me/app:1.0 --predicate sbom.spdx.json \
-    --type https://spdx.dev/Document --by-digest`,
+    --type https://spdx.dev/Document --by-digest
+  dockchain attest me/app:1.0 --predicate audit.json --type https://example.org/audit \
+    --for alice,bob --trustees carol,dave,erin --need 2`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error { return runAttest(cmd, g, o, args[0]) },
 	}
@@ -54,6 +64,11 @@ entry refers to FILE by its digest, so FILE can have any size. You then distribu
 	f.StringVar(&o.kind, "type", "", "`URI`: type of the predicate")
 	f.BoolVar(&o.byDigest, "by-digest", false, "refer to the file by its digest instead of including it")
 	f.StringVar(&o.mediaType, "media-type", "application/json", "`type`: media type of the file, with --by-digest")
+	f.StringSliceVar(&o.readers, "for", nil, "`people`: seal it, so that only they and you can read it")
+	f.StringSliceVar(&o.trustees.Trustees, "trustees", nil, "`people`: seal it, so that they can disclose it together; at most 7")
+	f.IntVar(&o.trustees.Need, "need", 0, "`number`: how many trustees it takes (default: more than half)")
+	cmd.MarkFlagsMutuallyExclusive("by-digest", "for")
+	cmd.MarkFlagsMutuallyExclusive("by-digest", "trustees")
 	return cmd
 }
 
@@ -61,11 +76,19 @@ func runAttest(cmd *cobra.Command, g *global, o attestOptions, target string) er
 	if o.file == "" {
 		return &usageError{err: errors.New("--predicate FILE is missing: the statement to attach"), command: cmd.CommandPath()}
 	}
+	f := cmd.Flags()
+	isSealed := f.Changed("for") || f.Changed("trustees") || f.Changed("need") // never public because a variable was empty
+	if isSealed && strings.Trim(strings.Join(slices.Concat(o.readers, o.trustees.Trustees), ""), " ") == "" {
+		return &usageError{err: errors.New("name readers with --for, or trustees with --trustees; --for me seals it for you alone"), command: cmd.CommandPath()}
+	}
 	req, err := o.request(cmd.InOrStdin(), target)
 	if err != nil {
 		return fmt.Errorf("reading %s: %w", o.file, err)
 	}
 	return g.say(cmd.Context(), o.proposing, "attesting "+shorten(target, 80), func(ctx context.Context, c *api.Client) (api.Said, error) {
+		if isSealed {
+			return c.Seal(ctx, api.SealRequest{AttestRequest: req, For: o.readers, Trustees: o.trustees})
+		}
 		return c.Attest(ctx, req)
 	})
 }

@@ -33,7 +33,7 @@ and add them with dockchain ledger append.`,
   dockchain author claim alice.example
   dockchain author rotate
   dockchain author recover --void-from 12`,
-	}, newAuthorCreateCommand(g), newAuthorShowCommand(g), newAuthorClaimCommand(g), newAuthorKeyCommand(g), newAuthorSignCommand(g), newAuthorRotateCommand(g), newAuthorRecoverCommand(g), newAuthorRetireCommand(g))
+	}, newAuthorCreateCommand(g), newAuthorShowCommand(g), newAuthorClaimCommand(g), newReaderKeyCommand(g), newAuthorKeyCommand(g), newAuthorSignCommand(g), newAuthorRotateCommand(g), newAuthorRecoverCommand(g), newAuthorRetireCommand(g))
 }
 
 func newAuthorShowCommand(g *global) *cobra.Command {

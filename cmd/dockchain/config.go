@@ -76,6 +76,8 @@ type fileConfig struct {
 	JournalKeep      *string  `toml:"journal_keep"`
 	JournalSize      *string  `toml:"journal_size"`
 	JournalCopy      []string `toml:"journal_copy"`
+	JournalTrustees  []string `toml:"journal_trustees"`
+	JournalNeed      *int     `toml:"journal_need"`
 	JournalCopiesOf  []string `toml:"journal_copies_of"`
 	LogLevel         *string  `toml:"log_level"`
 	LogFormat        *string  `toml:"log_format"`
@@ -181,6 +183,8 @@ func (c fileConfig) settings() []setting {
 		{"journal_keep", text(c.JournalKeep)},
 		{"journal_size", text(c.JournalSize)},
 		{"journal_copy", c.JournalCopy},
+		{"journal_trustees", c.JournalTrustees},
+		{"journal_need", number(c.JournalNeed)},
 		{"journal_copies_of", c.JournalCopiesOf},
 		{"log_level", text(c.LogLevel)},
 		{"log_format", text(c.LogFormat)},

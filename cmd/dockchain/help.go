@@ -24,7 +24,7 @@ func commandHeadings() []heading {
 	return []heading{
 		under("Start here", "quickstart run web publish search fetch verify status doctor"),
 		under("Images and repositories", "images rm block unblock fetches preheat show diff rebuild standing load save share unshare pin unpin repo pulls news stats events journal setup"),
-		under("Authors", "trust alias author revoke endorse attest vouch judgement transfer accept"),
+		under("Authors", "trust alias author revoke endorse attest open disclose vouch judgement transfer accept"),
 		under("Logs and witnesses", "ledger witness"),
 		under("The node", "stop top peers network limits gc index backup restore loader mounts"),
 		under("This program", "completion man help version"),
@@ -43,7 +43,7 @@ func runHeadings() []heading {
 		under("In a container", "only-this-machine"),
 		under("Other users of this machine", "group-socket"),
 		under("Notifications of other registries", "events events-cert events-key events-token-file"),
-		under("Journal of this machine", "watch-docker journal-keep journal-size journal-copy journal-copies-of"),
+		under("Journal of this machine", "watch-docker journal-keep journal-size journal-copy journal-trustees journal-need journal-copies-of"),
 		under("News of your images", "news"),
 		under("Storage", "keep-free keep-seeders lend share-room follow-every loader early-holders check-every gc-every gc-grace gc-settle gc-untagged"),
 		under("Bandwidth", "class-limit lan-limited"),

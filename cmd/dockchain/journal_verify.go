@@ -35,7 +35,8 @@ those that claim to be more than a day older. A date means "not later than", nev
 Entries that no witness has cosigned yet are unproven. Usually these are the entries of the last
 second.
 
-FILE is the output of dockchain journal prove. It is checked by itself, without a node.`,
+FILE is the output of dockchain journal prove. It is checked by itself, without a node. If it
+has sealed entries, you see those that were disclosed to you.`,
 		Example: `  dockchain journal verify
   dockchain journal verify -o json
   dockchain journal verify entry.proof`,
@@ -44,7 +45,7 @@ FILE is the output of dockchain journal prove. It is checked by itself, without 
 			if len(args) == 0 {
 				return runJournalVerify(cmd.Context(), g)
 			}
-			if err := runJournalCheck(g, cmd.InOrStdin(), args[0]); err != nil {
+			if err := runJournalCheck(cmd.Context(), g, cmd.InOrStdin(), args[0]); err != nil {
 				return fmt.Errorf("checking %s: %w", args[0], err)
 			}
 			return nil
@@ -180,15 +181,27 @@ func witnessesOf(n int) string {
 }
 
 func newJournalProveCommand(g *global) *cobra.Command {
-	return &cobra.Command{
-		Use:   "prove ENTRY",
-		Short: "Print a proof of one journal entry",
+	o, host := journalOptions{number: 1}, ""
+	cmd := &cobra.Command{
+		Use:   "prove [ENTRY]",
+		Short: "Print a proof of a journal entry, or of a stretch",
 		Long: `Print a proof that the journal had this entry when witnesses saw it. ENTRY is its number. The
 proof shows no other entry, and needs no node: dockchain journal verify FILE checks it. For other
-tools it is a C2SP tlog-proof, with the entry in its extra data.`,
-		Example: `  dockchain journal prove 4711 > entry.proof`,
-		Args:    cobra.ExactArgs(1),
+tools it is a C2SP tlog-proof, with the entry in its extra data.
+
+With --since, it proves all entries of that time, and that none is missing between them. --host
+takes them from the copy of another machine's journal. The command says which hours are missing.`,
+		Example: `  dockchain journal prove 4711 > entry.proof
+  dockchain journal prove --since 2026-03-03 --until 2026-03-05 > march.proof
+  dockchain journal prove --host web --since yesterday > web.proof`,
+		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			switch {
+			case len(args) == 0 && o.since != "":
+				return runProveStretch(cmd.Context(), g, host, o)
+			case len(args) == 0 || o.since+o.until+host != "":
+				return &usageError{err: errors.New("give either ENTRY, or --since TIME"), command: cmd.CommandPath()}
+			}
 			n, err := strconv.ParseUint(strings.TrimSpace(args[0]), 10, 63)
 			if err != nil {
 				return &usageError{err: fmt.Errorf("%s: want the number of an entry, which dockchain journal shows", args[0]), command: cmd.CommandPath()}
@@ -202,13 +215,21 @@ tools it is a C2SP tlog-proof, with the entry in its extra data.`,
 			})
 		},
 	}
+	f := cmd.Flags()
+	f.StringVar(&o.since, "since", "", "`time`: beginning of the stretch, as for dockchain journal")
+	f.StringVar(&o.until, "until", "", "`time`: its end (default: now)")
+	f.StringVar(&host, "host", "", "`author`: machine whose journal is copied here (default: this one)")
+	return cmd
 }
 
 // runJournalCheck checks a proof without a node.
-func runJournalCheck(g *global, stdin io.Reader, name string) error {
-	b, err := loadFile(stdin, name, api.MaxJournalProof)
+func runJournalCheck(ctx context.Context, g *global, stdin io.Reader, name string) error {
+	b, err := loadFile(stdin, name, api.MaxStretch)
 	if err != nil {
 		return err
+	}
+	if api.IsStretch(b) {
+		return runCheckStretch(ctx, g, b)
 	}
 	p, err := api.CheckJournalProof(b)
 	if err != nil {
@@ -217,11 +238,6 @@ func runJournalCheck(g *global, stdin io.Reader, name string) error {
 	v := journalView(g.ui, []api.JournalEntry{p.Entry})
 	v.value, v.list = p, nil
 	v.lines = []string{fmt.Sprintf("the proof holds: this is entry %d of journal %d of author %s", p.Number, p.Journal, p.Author)}
-	for _, w := range p.Witnesses {
-		v.lines = append(v.lines, "cosigned "+when(w.Time)+" by "+w.Key)
-	}
-	if len(p.Witnesses) == 0 {
-		v.lines = append(v.lines, "no witness had cosigned it: it is the author's word alone")
-	}
+	v.lines = append(v.lines, cosignedLines(p.Witnesses)...)
 	return g.ui.print(v)
 }

@@ -25,6 +25,7 @@ func runAllJournals(ctx context.Context, g *global, o journalOptions, req api.Jo
 		if err != nil {
 			return err
 		}
+		defer noteSealed(g.ui, page)
 		return g.ui.print(allJournalsView(g.ui, page.Entries))
 	})
 }
@@ -43,7 +44,15 @@ func followAllJournals(ctx context.Context, g *global, c *api.Client, req api.Jo
 		if err != nil {
 			return err
 		}
+		noteSealed(g.ui, page)
 		req.Ends, req.Limit, req.Wait = page.Next, maxAllJournals, followFor
+	}
+}
+
+// noteSealed counts the entries that cannot be shown.
+func noteSealed(u *ui, page api.HostEntries) {
+	for _, s := range page.Sealed {
+		u.note("not shown: %s of %s, from %s to %s: %s", entries(s.Entries), s.Host, when(s.Since), when(s.Until), oneLine(s.Why))
 	}
 }
 

@@ -68,7 +68,8 @@ The people and rules in trust.toml of the data directory decide whose signatures
 // the command, and must be there.
 func (o verifyProofOptions) checking(ctx context.Context, g *global, policyNamed bool) (by api.Checking, err error) {
 	by.Now = time.Now()
-	if by.Dates, err = api.OpenDateTrust(o.roots, o.headers); err != nil {
+	by.Dates = &api.DateTrust{}
+	if *by.Dates, err = api.OpenDateTrust(o.roots, o.headers); err != nil {
 		return by, err
 	}
 	name := o.trust

@@ -47,6 +47,10 @@ func opinionLines(o api.Opinions) []string {
 		lines = append(lines, "attested:")
 	}
 	for _, a := range o.Attestations {
+		if a.Sealed != nil {
+			lines = append(lines, sealedLines(a.Name, a.Entry, a.Sealed)...)
+			continue
+		}
 		line := fmt.Sprintf("  %s  by %s, entry %d", oneLine(a.PredicateType), a.Name, a.Entry)
 		if a.Content != nil {
 			line += fmt.Sprintf(", in %s (%s)", a.Content.Digest, amounts.Bytes(a.Content.Size))

@@ -146,6 +146,8 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	addLimits(cmd, &c.Quota)
 	addStorageFlags(cmd, &c.Storage)
 	f.Var((*durationValue)(&c.Journal.Keep), "journal-keep", "`time`: how long journal entries are kept (default 400 days)")
+	f.StringSliceVar(&c.JournalTrustees, "journal-trustees", nil, "`people`: seal the copies of the journal, so that only these people together can disclose them")
+	f.IntVar(&c.JournalNeed, "journal-need", 0, "`number`: how many of these trustees it takes (default: more than half)")
 	f.StringArrayVar(&c.JournalCopy, "journal-copy", nil, "`peer`: node that keeps a copy of this machine's journal, by peer id or multiaddr; repeatable")
 	f.StringArrayVar(&c.JournalCopiesOf, "journal-copies-of", nil, "`author`: author whose journal is accepted here, besides people you trust or gave a short name; repeatable")
 	f.Var((*byteCount)(&c.Journal.Size), "journal-size", "`size`: most disk space for the journal (default 1GB)")

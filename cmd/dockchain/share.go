@@ -166,13 +166,18 @@ func (o *shareOptions) agreed(ctx context.Context, g *global, c *api.Client, nam
 
 // askToShare asks on the terminal; an error says that nobody agreed.
 func askToShare(question, command string) error {
+	return askFirst(question, "nothing was shared", command)
+}
+
+// askFirst asks in the terminal. Without a yes, the error says that nothing was done.
+func askFirst(question, nothing, command string) error {
 	tty, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
 	if err != nil {
-		return &usageError{err: errors.New("nothing was shared: confirm with --yes"), command: command}
+		return &usageError{err: errors.New(nothing + ": confirm with --yes"), command: command}
 	}
 	defer tty.Close()
 	if !saysYes(tty, question) {
-		return errors.New("nothing was shared")
+		return errors.New(nothing)
 	}
 	return nil
 }

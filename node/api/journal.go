@@ -14,12 +14,13 @@ import (
 
 // What happened on the node's machine, as its journal has it.
 type (
-	JournalEntry  = journal.Entry
-	JournalProved = journal.Proved
-	JournalFault  = journal.Fault
-	JournalBefore = journal.Predecessor
-	JournalSeen   = logs.JournalSeen
-	JournalLost   = journal.LostJournal
+	JournalEntry   = journal.Entry
+	JournalProved  = journal.Proved
+	JournalWitness = journal.ProvedWitness
+	JournalFault   = journal.Fault
+	JournalBefore  = journal.Predecessor
+	JournalSeen    = logs.JournalSeen
+	JournalLost    = journal.LostJournal
 )
 
 // What a witness says of a journal.

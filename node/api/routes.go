@@ -103,6 +103,7 @@ func Routes() []RouteGroup {
 		{"Journal", []Route{
 			{Pattern: "GET /api/v1/journal", Does: "Lists what happened on the node's machine: the last entries, or those before a number. With `from`, the first entries from that number on. With `wait`, the request waits for a new entry. `next` is the `from` of the next request.", Query: "image=IMAGE container=CONTAINER since=TIME until=TIME limit=100 before=ENTRY from=ENTRY wait=20s", Answer: JournalPage{}},
 			{Pattern: "GET /api/v1/journal/all", Does: "Lists recent events on this machine, and on machines whose journals the node copies, by time. With `from`, the `next` of an earlier answer, it lists what came after that. With `wait`, the request waits for a new event.", Query: "image=IMAGE container=CONTAINER since=TIME until=TIME limit=100 from=NEXT wait=20s", Answer: HostEntries{}},
+			{Pattern: "GET /api/v1/journal/stretch", Does: "Proves all entries of some time, of this machine or of a copy, and says which times are missing.", Query: "since=TIME&until=TIME&host=AUTHOR", Answer: Stretch{}},
 			{Pattern: "GET /api/v1/journal/proof", Does: "Proves one entry to somebody without a node, without showing any other entry: a C2SP tlog-proof.", Query: "entry=ENTRY", Answer: JournalProof{}},
 			{Pattern: "GET /api/v1/journal/verify", Does: "Checks the whole journal, and asks the witnesses what they saw. If somebody changed it, that is an answer, not an error.", Answer: JournalCheck{}},
 		}},
@@ -180,6 +181,10 @@ func Routes() []RouteGroup {
 			{Pattern: "POST /api/v1/revoke", Does: "Revokes a release or a key.", Body: RevokeRequest{}, Answer: Revoked{}},
 			{Pattern: "POST /api/v1/endorse", Does: "Vouches for an image in any registry.", Body: EndorseRequest{}, Answer: Said{}},
 			{Pattern: "POST /api/v1/attest", Does: "Attaches a signed statement to an image, as an in-toto predicate.", Body: AttestRequest{}, Answer: Said{}},
+			{Pattern: "POST /api/v1/author/reader-key", Does: "Makes and announces the key with which the node's author reads sealed documents.", Body: ReaderKeyRequest{}, Answer: Said{}},
+			{Pattern: "POST /api/v1/seal", Does: "Attaches a statement to an image that only some people can read.", Body: SealRequest{}, Answer: Said{}},
+			{Pattern: "POST /api/v1/open", Does: "Reads a sealed document, or finds the keys to days of a sealed journal.", Body: OpenRequest{}, Answer: Opened{}},
+			{Pattern: "POST /api/v1/disclose", Does: "Lets more people read a sealed document, or days of a journal. This cannot be taken back.", Body: DiscloseRequest{}, Answer: Disclosed{}},
 			{Pattern: "POST /api/v1/vouch", Does: "Vouches for another author until a given time.", Body: VouchRequest{}, Answer: Said{}},
 			{Pattern: "POST /api/v1/judgement", Does: "Trusts another author's judgement of images until a given time.", Body: JudgementRequest{}, Answer: Said{}},
 			{Pattern: "POST /api/v1/transfer", Does: "Gives a repository to another author.", Body: TransferRequest{}, Answer: Said{}},

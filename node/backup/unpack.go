@@ -6,9 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"log/slog"
 	"os"
+	"path"
 	"path/filepath"
+	"slices"
 
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/errgroup"
@@ -33,6 +36,11 @@ func Unpack(ctx context.Context, r io.Reader, dir string, log *slog.Logger) (Sum
 	if !d.filled {
 		return s, fmt.Errorf("%w: it has no records", ErrDamaged)
 	}
+	for _, papers := range paperDirs {
+		if err := durable.SyncDir(filepath.Join(dir, papers)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return s, err
+		}
+	}
 	return s, errors.Join(durable.SyncDir(filepath.Join(dir, authorDir)), durable.SyncDir(dir))
 }
 
@@ -53,6 +61,11 @@ const (
 )
 
 func (d *directory) file(name string, content io.Reader) error {
+	if dir, _ := path.Split(name); slices.Contains(paperDirs, dir) {
+		if err := os.MkdirAll(filepath.Join(d.dir, dir), 0o700); err != nil {
+			return err
+		}
+	}
 	f, err := os.OpenFile(filepath.Join(d.dir, filepath.FromSlash(name)), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -113,13 +114,15 @@ func (a *archive) files() (map[string][]byte, error) {
 	for _, name := range plainFiles {
 		from[name] = filepath.Join(a.Home, name)
 	}
-	entries, err := os.ReadDir(filepath.Join(a.Home, authorDir))
-	if err != nil {
-		return nil, err
-	}
-	for _, e := range entries {
-		if name := authorDir + e.Name(); e.Type().IsRegular() && isFile(name) {
-			from[name] = filepath.Join(a.Home, name)
+	for _, dir := range append([]string{authorDir}, paperDirs...) {
+		entries, err := os.ReadDir(filepath.Join(a.Home, dir))
+		if err != nil && (dir == authorDir || !errors.Is(err, fs.ErrNotExist)) {
+			return nil, err
+		}
+		for _, e := range entries {
+			if name := dir + e.Name(); e.Type().IsRegular() && isFile(name) {
+				from[name] = filepath.Join(a.Home, name)
+			}
 		}
 	}
 	files := map[string][]byte{}
@@ -139,6 +142,9 @@ func (a *archive) files() (map[string][]byte, error) {
 // plainFiles are files of a data directory as they are.
 var plainFiles = []string{"network", "trust.toml", "api.token", "invitation", "called", "left"}
 
+// paperDirs have small documents, by the hex of their digests.
+var paperDirs = []string{"sealed/"}
+
 // restoredFile is made anew with each restoring.
 const restoredFile = "restored"
 
@@ -146,6 +152,9 @@ const restoredFile = "restored"
 func isFile(name string) bool {
 	if name == configName || slices.Contains(plainFiles, name) {
 		return true
+	}
+	if dir, hex := path.Split(name); slices.Contains(paperDirs, dir) {
+		return digest.SHA256.Validate(hex) == nil
 	}
 	base, ok := strings.CutPrefix(name, authorDir)
 	return ok && base != "" && base != restoredFile && base[0] != '.' && !strings.ContainsAny(base, `/\`) && filepath.IsLocal(base)

@@ -15,6 +15,9 @@ type JournalCopying = journalcopies.Config
 // CheckJournalPeer wants a peer id, or a multiaddr that ends in one.
 func CheckJournalPeer(text string) error { return journalcopies.CheckPeer(text) }
 
+// JournalCopier is the room, for the node.
+func (x *Exchange) JournalCopier() *journalcopies.Copier { return x.journalcopies }
+
 // CopyJournal has other nodes keep a copy of a journal, until ctx ends.
 func (x *Exchange) CopyJournal(ctx context.Context, j *journal.Journal, to []string) error {
 	return x.journalcopies.Bring(ctx, j, to)

@@ -40,6 +40,7 @@ func (x *Exchange) Operations() []peers.Operation {
 		{Name: peers.OpSigned, MaxAnswer: mirror.MaxSignedAnswer, Answer: x.rooms.Signatures.AnswerSigned},
 		{Name: peers.OpCopy, MaxAnswer: logs.MaxCopyAnswer, Answer: x.rooms.Copies.AnswerCopy},
 		{Name: journalcopies.Op, MaxAnswer: journalcopies.MaxAnswer, Answer: x.journalcopies.Take},
+		{Name: journalcopies.OpSealed, MaxAnswer: journalcopies.MaxAnswer, Answer: x.journalcopies.TakeSealed},
 		{Name: peers.OpReadme, MaxAnswer: ledger.MaxReadme, Answer: x.rooms.Documents.Answer},
 		{Name: peers.OpChunks, MaxAnswer: chunks.MaxList, Answer: x.rooms.Updates.AnswerChunks},
 		{Name: peers.OpTime, MaxAnswer: 20, Answer: x.rooms.Peers.AnswerTime},

@@ -104,6 +104,14 @@ func (j *Journal) Checkpoint(size uint64) ([]byte, error) {
 	return j.sign(j.Origin(), size, root)
 }
 
+// SealedOrigin is that of what SignSealed signs for a journal. No log has it.
+func SealedOrigin(origin string) string { return origin + "/sealed" }
+
+// SignSealed signs the hash of sealed entries on their way to a copy.
+func (j *Journal) SignSealed(sum tlog.Hash) ([]byte, error) {
+	return j.sign(SealedOrigin(j.Origin()), 1, sum)
+}
+
 func (j *Journal) sign(origin string, size uint64, root tlog.Hash) ([]byte, error) {
 	key, err := j.cfg.Signer()
 	if err != nil {

@@ -27,6 +27,8 @@ type Part struct {
 	Gone []tlog.Hash
 	// Entries are as the tree has them, each with its salt.
 	Entries [][]byte
+	// Sealed is their day if they are sealed. Each is then its hash, and after that itself, encrypted.
+	Sealed *LockedDay
 }
 
 // Part gives entries from a number on, up to so many bytes and at least one, as they are on the
@@ -66,7 +68,10 @@ func (j *Journal) Part(ctx context.Context, from uint64, bytes int) (Part, error
 
 // Copy is the journal of another machine. It is in the same files, and takes only what its
 // author signed.
-type Copy struct{ j *Journal }
+type Copy struct {
+	j     *Journal
+	locks map[Day][]byte // under mu of j; only the writer changes them
+}
 
 // OpenCopy opens the copy of the journal with a number, in a directory that has others too.
 // Without entries it has no files. By certain, a time that has come, entries are old.
@@ -78,13 +83,14 @@ func OpenCopy(dir string, number uint64, limits Limits, certain func() time.Time
 		},
 		number: number, writer: make(chan struct{}, 1), grown: make(chan struct{}),
 	}
+	c := &Copy{j, map[Day][]byte{}}
 	if _, err := os.Stat(j.dir()); errors.Is(err, fs.ErrNotExist) {
-		return &Copy{j}, nil
+		return c, nil
 	}
-	if err := j.load(); err != nil {
+	if err := errors.Join(j.load(), c.loadLocks()); err != nil {
 		return nil, fmt.Errorf("opening the copy of journal %d: %w", number, err)
 	}
-	return &Copy{j}, nil
+	return c, nil
 }
 
 func (l Limits) withDefaults() Limits {
@@ -152,11 +158,11 @@ func (c *Copy) Add(p Part, root tlog.Hash) (err error) {
 	}
 	records := make([]record, 0, end-v.size)
 	for _, leaf := range p.Entries[v.size-p.First:] {
-		e, err := DecodeEntry(leaf)
+		r, err := p.recordOf(leaf)
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrOther, err)
 		}
-		records = append(records, record{leaf: leaf, hash: tlog.RecordHash(leaf), at: e.At.UnixMilli()})
+		records = append(records, r)
 	}
 	if err := c.same(longer{v, records}, end, root); err != nil {
 		return err
@@ -169,10 +175,23 @@ func (c *Copy) Add(p Part, root tlog.Hash) (err error) {
 			return err
 		}
 	}
+	if p.Sealed != nil {
+		if err := c.keepLock(*p.Sealed); err != nil {
+			return err
+		}
+	}
 	if err := j.write(records); err != nil {
 		return err
 	}
 	return c.shed()
+}
+
+func (p Part) recordOf(entry []byte) (record, error) {
+	if p.Sealed != nil {
+		return sealedRecord(p.Sealed.Day, entry)
+	}
+	e, err := DecodeEntry(entry)
+	return record{leaf: entry, hash: tlog.RecordHash(entry), at: e.At.UnixMilli()}, err
 }
 
 func (c *Copy) same(tree tlog.HashReader, size uint64, want tlog.Hash) error {
@@ -254,6 +273,7 @@ func (c *Copy) shed() error {
 		}
 		r.Pieces = append(r.Pieces, piece{p, h})
 	}
+	defer c.dropLocks()
 	return j.drop(n, r)
 }
 

@@ -64,7 +64,7 @@ func cut(e *runs.Event) {
 // DecodeEntry reads the event of an entry.
 func DecodeEntry(leaf []byte) (runs.Event, error) {
 	var e runs.Event
-	if len(leaf) <= saltSize || len(leaf) > maxEntry {
+	if len(leaf) <= saltSize || len(leaf) > maxEntry || leaf[saltSize] == 0 {
 		return e, fmt.Errorf("%w: %d bytes", errBadEntry, len(leaf))
 	}
 	if err := json.Unmarshal(leaf[saltSize:], &e); err != nil {
@@ -85,7 +85,12 @@ type record struct {
 func (r record) size() int { return headSize + len(r.leaf) + tlog.HashSize }
 
 // isWhole reports whether the entry is the one that was written.
-func (r record) isWhole() bool { return tlog.RecordHash(r.leaf) == r.hash }
+func (r record) isWhole() bool {
+	if r.isSealed() {
+		return binary.BigEndian.Uint32(r.leaf[12:]) == r.checksum()
+	}
+	return tlog.RecordHash(r.leaf) == r.hash
+}
 
 func (r record) appendTo(b []byte) []byte {
 	head := uint32(len(r.leaf))

@@ -82,8 +82,9 @@ type Journal struct {
 	removed  removal
 	pieces   map[place]tlog.Hash
 	grown    chan struct{}
-	gaps     int64 // since it was opened
-	closed   bool  // under writer
+	ciphers  ciphers // of a copy: the days that are open
+	gaps     int64   // since it was opened
+	closed   bool    // under writer
 
 	known  subtrees
 	names  names
@@ -232,7 +233,7 @@ func (j *Journal) setPieces() {
 func (j *Journal) view() *view {
 	j.mu.RLock()
 	defer j.mu.RUnlock()
-	return &view{dir: j.dir(), segments: slices.Clone(j.segments), removed: j.removed.Before, pieces: j.pieces, size: j.size(), known: &j.known}
+	return &view{dir: j.dir(), segments: slices.Clone(j.segments), removed: j.removed.Before, pieces: j.pieces, size: j.size(), known: &j.known, ciphers: j.ciphers}
 }
 
 func (j *Journal) size() uint64 {

@@ -3,6 +3,7 @@ package journal
 import (
 	"bytes"
 	"context"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -19,6 +20,18 @@ type Filter struct {
 	Container string
 	// Since and Until bound when it happened.
 	Since, Until time.Time
+}
+
+// span is its time, in milliseconds since 1970.
+func (f Filter) span() (since, until int64) {
+	since, until = math.MinInt64, math.MaxInt64
+	if !f.Since.IsZero() {
+		since = f.Since.UnixMilli()
+	}
+	if !f.Until.IsZero() {
+		until = f.Until.UnixMilli()
+	}
+	return since, until
 }
 
 // wanted is a filter made ready.

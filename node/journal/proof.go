@@ -155,26 +155,33 @@ func checkProof(b []byte) (out Proved, err error) {
 	if err != nil {
 		return out, err
 	}
-	n, err := note.Parse(p.Checkpoint)
-	if err != nil {
-		return out, err
-	}
 	_, number, _ := witness.ParseJournal(c.Origin)
-	out = Proved{Entry: Entry{p.Index, event}, Author: author.Author(), Journal: number, Size: c.Size, Witnesses: []ProvedWitness{}}
-	if len(x.Witnesses) > maxWitnesses {
-		return out, fmt.Errorf("%w: %d witnesses", errBadEntry, len(x.Witnesses))
+	out = Proved{Entry: Entry{p.Index, event}, Author: author.Author(), Journal: number, Size: c.Size}
+	out.Witnesses, err = witnessesIn(p.Checkpoint, x.Witnesses)
+	return out, err
+}
+
+// witnessesIn checks that some keys cosigned a checkpoint.
+func witnessesIn(signed []byte, keys []string) ([]ProvedWitness, error) {
+	n, err := note.Parse(signed)
+	if err != nil {
+		return nil, err
 	}
-	for _, key := range x.Witnesses {
+	if len(keys) > maxWitnesses {
+		return nil, fmt.Errorf("%w: %d witnesses", errBadEntry, len(keys))
+	}
+	all := []ProvedWitness{}
+	for _, key := range keys {
 		k, err := note.ParseKey(key)
 		if err != nil {
-			return out, err
+			return nil, err
 		}
 		sig, ok, err := n.Find(k)
 		at, timed := note.Time(sig)
 		if err != nil || !ok || !timed {
-			return out, errors.Join(errBadEntry, err)
+			return nil, errors.Join(errBadEntry, err)
 		}
-		out.Witnesses = append(out.Witnesses, ProvedWitness{key, time.Unix(at, 0).UTC()})
+		all = append(all, ProvedWitness{key, time.Unix(at, 0).UTC()})
 	}
-	return out, nil
+	return all, nil
 }

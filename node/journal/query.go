@@ -25,6 +25,7 @@ func (j *Journal) Last(ctx context.Context, f Filter, before uint64, limit int) 
 		return nil, err
 	}
 	v, q := j.view(), query{wanted: w, before: before, limit: limit}
+	q.ciphers = v.ciphers
 	if before == 0 {
 		q.before = math.MaxUint64
 	}
@@ -44,6 +45,7 @@ type query struct {
 	limit  int
 	found  []Entry
 	buf    []byte
+	ciphers
 }
 
 func (q *query) segment(ctx context.Context, v *view, s *segment) error {
@@ -55,13 +57,7 @@ func (q *query) segment(ctx context.Context, v *view, s *segment) error {
 		return err
 	}
 	defer file.Close()
-	since, until := int64(math.MinInt64), int64(math.MaxInt64)
-	if !q.Since.IsZero() {
-		since = q.Since.UnixMilli()
-	}
-	if !q.Until.IsZero() {
-		until = q.Until.UnixMilli()
-	}
+	since, until := q.span()
 	for k := s.count() - 1; k >= 0 && len(q.found) < q.limit; k-- {
 		first := s.first + uint64(k)*blockSize
 		if first >= q.before || !s.block(k).covers(since, until) {
@@ -78,12 +74,12 @@ func (q *query) segment(ctx context.Context, v *view, s *segment) error {
 }
 
 func (q *query) block(file *os.File, s *segment, k int, first uint64) (err error) {
-	if q.buf, err = s.read(file, k, q.buf); err != nil || !q.maybe(q.buf) {
+	if q.buf, err = s.read(file, k, q.buf); err != nil || len(q.ciphers) == 0 && !q.maybe(q.buf) {
 		return err
 	}
 	var here []Entry
 	err = eachRecord(q.buf, first, func(n uint64, r record) error {
-		if n >= q.before || !q.maybe(r.leaf) {
+		if r = q.opened(r); n >= q.before || r.isSealed() || !q.maybe(r.leaf) {
 			return nil
 		}
 		if e, err := DecodeEntry(r.leaf); err == nil && r.isWhole() && q.has(e) {

@@ -120,7 +120,7 @@ func (v *view) walk(ctx context.Context, from uint64, since, until int64, f func
 					if n < from {
 						return nil
 					}
-					return f(n, r)
+					return f(n, v.ciphers.opened(r))
 				})
 			}
 			if err != nil {

@@ -82,7 +82,11 @@ func (s *segment) add(r record) {
 		s.open = block{offset: s.end}
 		s.tail = make([]tlog.Hash, 0, blockSize) // readers may hold the one before
 	}
-	s.open.note(r.at, len(s.tail) == 0)
+	if r.isSealed() { // it is of any time of its day
+		r.at = r.day().Begins().UnixMilli()
+		s.open.note(r.at+dayLength.Milliseconds()-1, len(s.tail) == 0)
+	}
+	s.open.note(r.at, len(s.tail) == 0 && !r.isSealed())
 	s.tail = append(s.tail, r.hash)
 	s.end += int64(r.size())
 	if len(s.tail) == blockSize {
@@ -151,7 +155,7 @@ func scan(first uint64, b []byte, sure uint64) *segment {
 		e, err := DecodeEntry(r.leaf)
 		r.at = e.At.UnixMilli()
 		s.add(r)
-		if err != nil {
+		if err != nil && !r.isSealed() {
 			s.markUnreadable()
 		}
 	}

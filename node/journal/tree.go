@@ -94,6 +94,7 @@ type view struct {
 	pieces   map[place]tlog.Hash
 	size     uint64
 	known    *subtrees
+	ciphers  ciphers
 }
 
 // subtrees remembers hashes of many blocks, which never change.

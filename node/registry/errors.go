@@ -53,6 +53,7 @@ var mappings = []struct {
 	status int
 	code   string
 }{
+	{problem.ErrSealed, http.StatusForbidden, "DENIED"},
 	{problem.ErrRejected, http.StatusForbidden, "DENIED"},
 	{blobs.ErrNoUpload, http.StatusNotFound, "BLOB_UPLOAD_UNKNOWN"},
 	{blobs.ErrUploadBusy, http.StatusConflict, "BLOB_UPLOAD_INVALID"},

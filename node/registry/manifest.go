@@ -162,6 +162,9 @@ func (r *Registry) sendDocument(x *exchanged, m found, open opener) error {
 	}
 	defer r.documents.Release(m.Size)
 	b, err := readDocument(m, open)
+	if err == nil {
+		err = refuseEncrypted(x, m.MediaType, b)
+	}
 	if err != nil {
 		return err
 	}

@@ -62,6 +62,8 @@ type Status struct {
 	News *news.Counts `json:"news,omitempty"`
 	// ChangedNames are names whose hosts name another author than before, 10 at most.
 	ChangedNames []claims.ChangedName `json:"changed_names,omitempty"`
+	// MissingKeys says which keys of readers and trustees the node lacks.
+	MissingKeys []string `json:"missing_keys,omitempty"`
 	// Timestamps are the services that date the node's log and journal.
 	Timestamps []TimestampService `json:"timestamps,omitempty"`
 	// Guests is the door for people without a node, if there is one.

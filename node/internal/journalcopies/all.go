@@ -21,6 +21,8 @@ type HostEntries struct {
 	// Next is the "from" of the next request: by author and journal, the number after that of the last
 	// entry.
 	Next copies.Ends `json:"next"`
+	// Sealed counts the entries of that time that this node cannot read. An answer to a request with "from" lacks it.
+	Sealed []SealedEntries `json:"sealed,omitempty"`
 }
 
 // All gives the last entries of this node's journal and of those that are copied here, by
@@ -31,16 +33,21 @@ func (copier *Copier) All(ctx context.Context, own *journal.Journal, f journal.F
 	for {
 		grown, all := own.Grown(), []copies.Machine{{Author: copier.Me.ID, Journal: own}}
 		var brought <-chan struct{}
+		var sealed []SealedEntries
 		if k := copier.cfg.Keeper; k != nil {
 			brought, all = k.Grown(), append(all, k.Machines()...)
+			var err error
+			if sealed, err = copier.unlockAll(ctx, f, from == nil); err != nil {
+				return HostEntries{}, err
+			}
 		}
 		if from == nil {
 			list, ends, err := copies.Last(ctx, all, f, limit)
-			return HostEntries{copier.hostEntries(list), ends}, err
+			return HostEntries{copier.hostEntries(list), ends, sealed}, err
 		}
 		list, ends, err := copies.After(ctx, all, f, from, limit)
 		if err != nil || len(list) > 0 {
-			return HostEntries{copier.hostEntries(list), ends}, err
+			return HostEntries{Entries: copier.hostEntries(list), Next: ends}, err
 		}
 		from = ends
 		select {

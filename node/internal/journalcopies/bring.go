@@ -176,18 +176,33 @@ func (copier *Copier) bring(ctx context.Context, j *journal.Journal, t *target) 
 
 // ask sends one part, with a checkpoint of the journal up to there.
 func (copier *Copier) ask(ctx context.Context, j *journal.Journal, t *target, p journal.Part) (has uint64, err error) {
+	if copier.cfg.Seals {
+		if p, err = p.Seal(func(day uint32) (journal.LockedDay, []byte, error) { return copier.cfg.Sealer().SealDay(ctx, day) }); err != nil {
+			return 0, err
+		}
+	}
 	signed, err := j.Checkpoint(p.First + uint64(len(p.Entries)))
 	if err != nil {
 		return 0, err
 	}
-	r := request{Checkpoint: string(signed), First: p.First, Entries: p.Entries}
+	r := request{Checkpoint: string(signed), First: p.First, Entries: p.Entries, Sealed: p.Sealed}
 	for _, h := range p.Gone {
 		r.Gone = append(r.Gone, h[:])
 	}
-	b, err := copier.Net.Request(ctx, t.id, Op, peers.Encode(r))
+	var b []byte
+	op, old := Op, errOld
+	if copier.cfg.Seals {
+		op, old = OpSealed, errOldForSealed
+		b, err = encodeSealed(j, r)
+	} else {
+		b = peers.Encode(r)
+	}
+	if err == nil {
+		b, err = copier.Net.Request(ctx, t.id, op, b)
+	}
 	if err != nil {
 		if copier.cfg.IsOld != nil && copier.cfg.IsOld(err) {
-			err = errOld
+			err = old
 		}
 		return 0, err
 	}

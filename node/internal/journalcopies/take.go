@@ -46,10 +46,11 @@ const (
 
 // request brings entries.
 type request struct {
-	Checkpoint string   `json:"checkpoint"`
-	First      uint64   `json:"first"`
-	Gone       [][]byte `json:"gone,omitempty"`
-	Entries    [][]byte `json:"entries,omitempty"`
+	Checkpoint string             `json:"checkpoint"`
+	First      uint64             `json:"first"`
+	Gone       [][]byte           `json:"gone,omitempty"`
+	Entries    [][]byte           `json:"entries,omitempty"`
+	Sealed     *journal.LockedDay `json:"sealed,omitempty"` // only with OpSealed
 }
 
 type answer struct {
@@ -79,6 +80,9 @@ type Config struct {
 	To []string
 	// IsOld tells that a peer does not know the operation.
 	IsOld func(error) bool
+	// Sealer gives the room that has the keys of sealed copies. With Seals, this node's journal is copied only so.
+	Sealer func() Sealer
+	Seals  bool
 }
 
 // New copies nothing yet.
@@ -93,10 +97,19 @@ func New(d *domains.Domains, c *logs.Catalog, cfg Config, log *slog.Logger) *Cop
 
 // Take takes in what a peer brings of its journal.
 func (copier *Copier) Take(ctx context.Context, from peer.ID, b []byte) ([]byte, error) {
+	r, err := decodeRequest(b)
+	if err != nil {
+		return nil, err
+	}
+	return copier.take(ctx, from, r, func(copies.Signed) error { return nil })
+}
+
+// take adds entries whose author signed them, and that pass one more check.
+func (copier *Copier) take(ctx context.Context, from peer.ID, r request, check func(copies.Signed) error) ([]byte, error) {
 	if copier.cfg.Keeper == nil {
 		return nil, problem.ErrNotFound
 	}
-	signed, part, err := decodeRequest(b)
+	signed, part, err := r.part()
 	if err != nil {
 		return nil, err
 	}
@@ -106,6 +119,9 @@ func (copier *Copier) Take(ctx context.Context, from peer.ID, b []byte) ([]byte,
 		copier.catalog.Logsync.Want(signed.Author, from)
 	}
 	if err == nil && a.Wrong == "" {
+		if err := check(signed); err != nil {
+			return nil, err
+		}
 		a.Size, a.Wrong, err = copier.cfg.Keeper.Add(signed, part)
 	}
 	if err != nil {
@@ -148,12 +164,16 @@ func (copier *Copier) wants(author ledger.AuthorID) (bool, error) {
 	}), nil
 }
 
-// decodeRequest reads what somebody brings. The signature is yet to be verified.
-func decodeRequest(b []byte) (s copies.Signed, p journal.Part, err error) {
-	var r request
-	if err := peers.DecodeStrict(b, &r); err != nil {
-		return s, p, err
+// decodeRequest reads what somebody brings for a plain copy.
+func decodeRequest(b []byte) (r request, err error) {
+	if err = peers.DecodeStrict(b, &r); err == nil && r.Sealed != nil {
+		err = fmt.Errorf("%w: sealed entries need their own signature", problem.ErrGarbage)
 	}
+	return r, err
+}
+
+// part is what a request brings. The signature is yet to be verified.
+func (r request) part() (s copies.Signed, p journal.Part, err error) {
 	n, err := note.Parse([]byte(r.Checkpoint))
 	if err != nil {
 		return s, p, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
@@ -166,7 +186,7 @@ func decodeRequest(b []byte) (s copies.Signed, p journal.Part, err error) {
 	if !ok || c.Size > 1<<62 || r.First > c.Size || len(r.Entries) > 0 && r.First+uint64(len(r.Entries)) != c.Size {
 		return s, p, fmt.Errorf("%w: it is not part of a journal", problem.ErrGarbage)
 	}
-	p = journal.Part{First: r.First, Entries: r.Entries}
+	p = journal.Part{First: r.First, Entries: r.Entries, Sealed: r.Sealed}
 	for _, h := range r.Gone {
 		if len(h) != tlog.HashSize {
 			return s, p, fmt.Errorf("%w: a hash of %d bytes", problem.ErrGarbage, len(h))

@@ -1,11 +1,14 @@
 package journalcopies
 
 import (
+	"bytes"
+	"crypto/sha256"
 	"testing"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/journal"
 )
 
 func FuzzDecodeRequest(f *testing.F) {
@@ -19,7 +22,8 @@ func FuzzDecodeRequest(f *testing.F) {
 	f.Add(peers.Encode(request{Checkpoint: string(signed), First: 2, Gone: [][]byte{make([]byte, 32)}}))
 	f.Add([]byte(`{}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		s, p, err := decodeRequest(b)
+		r, _ := decodeRequest(b)
+		s, p, err := r.part()
 		if err == nil && (s.Journal == 0 || s.Author == "" || len(p.Entries) > 0 && p.First+uint64(len(p.Entries)) != s.Size) {
 			t.Errorf("%+v, %+v", s, p)
 		}
@@ -47,6 +51,22 @@ func FuzzPeer(f *testing.F) {
 	f.Fuzz(func(t *testing.T, s string) {
 		if to, err := parseTarget(s); err == nil && to.id == "" {
 			t.Errorf("%q leads to nobody", s)
+		}
+	})
+}
+
+func FuzzDecodeSealed(f *testing.F) {
+	body := appendField(appendField(nil, peers.Encode(request{Sealed: &journal.LockedDay{}})), make([]byte, 60))
+	signed, err := ledger.SignCheckpoint(ledger.Checkpoint{Origin: "a/sealed", Size: 1, Root: sha256.Sum256(body)}, ledgertest.Key(1))
+	whole := append(appendField(nil, signed), body...)
+	if r, _, derr := decodeSealed(whole); err != nil || derr != nil || len(r.Entries) != 1 {
+		f.Fatal(r, err, derr)
+	}
+	f.Add(whole)
+	f.Add(whole[:len(whole)-1])
+	f.Fuzz(func(t *testing.T, b []byte) {
+		if _, got, err := decodeSealed(b); err == nil && bytes.Equal(got, signed) && !bytes.HasSuffix(b, body) {
+			t.Errorf("other entries pass under that signature: %q", b)
 		}
 	})
 }

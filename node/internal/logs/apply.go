@@ -59,7 +59,9 @@ func (c *Catalog) apply(entries []*ledger.Entry) error {
 		errs = append(errs, hear(entries))
 	}
 	if also := c.also.Load(); also != nil {
-		(*also)(entries)
+		for _, hear := range *also {
+			hear(entries)
+		}
 	}
 	return errors.Join(errs...)
 }

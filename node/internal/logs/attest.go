@@ -25,15 +25,15 @@ type AttestRequest struct {
 	Way
 }
 
-// Attest says something about an image: a release, or any that [Signer.Endorse] takes.
-func (signer *Signer) Attest(ctx context.Context, req AttestRequest, in Sources) (Appended, error) {
+// AttestOf is the statement that a request asks for.
+func (signer *Signer) AttestOf(ctx context.Context, req AttestRequest, in Sources) (*ledger.Attest, error) {
 	st := &ledger.Attest{PredicateType: typed.Word(req.PredicateType)}
 	if rec, err := signer.knownImage(ctx, req.Target); err == nil {
 		st.Name, st.Subject = rec.Repo+":"+rec.Tag, rec.Digest
 	} else {
 		img, err := imageFinder{signer, in}.find(ctx, req.Target)
 		if err != nil {
-			return Appended{}, err
+			return nil, err
 		}
 		st.Name, st.Subject = img.repository(), img.digest
 	}
@@ -42,8 +42,17 @@ func (signer *Signer) Attest(ctx context.Context, req AttestRequest, in Sources)
 	}
 	if len(req.Predicate) > 0 {
 		if err := predicateOf(st, req.Predicate); err != nil {
-			return Appended{}, err
+			return nil, err
 		}
+	}
+	return st, nil
+}
+
+// Attest says something about an image: a release, or any that [Signer.Endorse] takes.
+func (signer *Signer) Attest(ctx context.Context, req AttestRequest, in Sources) (Appended, error) {
+	st, err := signer.AttestOf(ctx, req, in)
+	if err != nil {
+		return Appended{}, err
 	}
 	return signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) {
 		return signer.findStatement(string(st.Subject), func(s ledger.Statement) bool {

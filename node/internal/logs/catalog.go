@@ -2,6 +2,7 @@ package logs
 
 import (
 	"log/slog"
+	"slices"
 	"sync/atomic"
 
 	"github.com/dockchains/dockchain/ledger"
@@ -21,7 +22,7 @@ type Catalog struct {
 	named     named
 	refolding transfers.KeyedMutex // one change of what stands of a log at a time
 	hear      []func([]*ledger.Entry) error
-	also      atomic.Pointer[func([]*ledger.Entry)]
+	also      atomic.Pointer[[]func([]*ledger.Entry)]
 	claims    atomic.Pointer[Claims]
 	members   atomic.Pointer[MemberList]
 	pass      pass
@@ -40,5 +41,11 @@ func NewCatalog(r *Room, log *slog.Logger) (*Catalog, error) {
 // It is called before any come.
 func (c *Catalog) OnEntries(hear ...func([]*ledger.Entry) error) { c.hear = hear }
 
-// AlsoHear has one more hear of them, after all others. It may be called while entries come.
-func (c *Catalog) AlsoHear(hear func([]*ledger.Entry)) { c.also.Store(&hear) }
+// AlsoHear has one more hear of them, after all others. It may be called while entries come, by one at a time.
+func (c *Catalog) AlsoHear(hear func([]*ledger.Entry)) {
+	all := []func([]*ledger.Entry){hear}
+	if before := c.also.Load(); before != nil {
+		all = slices.Concat(*before, all)
+	}
+	c.also.Store(&all)
+}

@@ -1,6 +1,7 @@
 package logs
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -63,7 +64,7 @@ func (by Checking) datesOf(index uint64, c ledger.Checkpoint) (all []Date, wrong
 			continue
 		}
 		checked++
-		before, who, err := p.Check(c, by.Dates)
+		before, who, err := p.Check(c, cmp.Or(by.Dates, &DateTrust{}))
 		if err == nil {
 			err = dated.CheckClock(p.Stamp.Kind, before, by.Now)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/tiles"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/sealed"
 )
 
 const (
@@ -344,6 +345,9 @@ func Says(st ledger.Statement) string {
 		}
 		if e, ok := dated.EntryIn(s); ok {
 			return fmt.Sprintf("dates the entries up to %d", e.Size-1)
+		}
+		if says := sealed.Says(s); says != "" {
+			return says
 		}
 		if s.Subject == ledger.MembersSubject {
 			return saysOfMembers(s)

@@ -62,6 +62,7 @@ type Attestation struct {
 	Size          int    `json:"size,omitempty"` // bytes of the predicate, if the entry contains it
 	// Content is where the predicate is, if the entry does not contain it.
 	Content *AttestedContent `json:"content,omitempty"`
+	Sealed  *Sealed          `json:"sealed,omitempty"` // only some people can read it
 }
 
 // Voucher says that an author vouches for another one until a given time.
@@ -116,7 +117,7 @@ func (c *Catalog) OpinionsOf(rec index.Record, trusted *people.Trust) (Opinions,
 				return // it is a part of the release
 			}
 			a := Attestation{Author: said.Author, Name: by.name, Trusted: by.named, Entry: e.Index, PredicateType: s.PredicateType, Size: len(s.Predicate)}
-			if s.Content != nil {
+			if a.Sealed = c.sealedIn(s, store.EntryAt{Author: e.Author, Index: e.Index}); s.Content != nil {
 				a.Content = &AttestedContent{s.Content.MediaType, s.Content.Digest.String(), s.Content.Size}
 			}
 			o.Attestations = append(o.Attestations, a)

@@ -27,7 +27,7 @@ type Checking struct {
 	Trust  *people.Trust // whom the user trusts, and what images need; nil: nobody, and nothing
 	Policy string        // of witnesses, as C2SP tlog-policy has it; "": none is known
 	Now    time.Time
-	Dates  DateTrust // whose dates count
+	Dates  *DateTrust // whose dates count; nil: the usual ones
 
 	witnesses *policy.Policy
 	dates     *datesOfProof

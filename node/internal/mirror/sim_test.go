@@ -89,6 +89,7 @@ func newVillage(t *testing.T, seed uint64, n, size int) *village {
 			Room: &Room{Room: &images.Room{Room: &logs.Room{Domains: d, Transfers: &transfers.Transfers{}}}}, Around: m, log: log,
 			wants: map[digest.Digest]*Want{}, given: map[digest.Digest]map[peer.ID]int{},
 		}
+		m.site.Trust, m.site.Pullthrough = &logs.Judge{}, &Puller{Room: m.site.Room}
 		if m.site.members, err = openMembers(Config{}, "test"); err != nil {
 			t.Fatal(err)
 		}

@@ -61,6 +61,10 @@ var (
 	ErrNotMember = errors.New("not a member")
 	// ErrReadOnlyMember: a member who may only read was about to sign.
 	ErrReadOnlyMember = errors.New("nobody would take in what this node signs")
+	// ErrSealed: this author has no key for it.
+	ErrSealed = errors.New("it is sealed")
+	// ErrNoReaderKey: somebody has none, or has lost it.
+	ErrNoReaderKey = errors.New("a reader's key is missing")
 	// ErrNotFounder: only the founder's author changes the list of members.
 	ErrNotFounder = errors.New("only the founder can invite and remove")
 	// ErrNoMember and ErrMemberExists are about the name of a member, ErrNoNetwork and ErrNetworkTaken that of a network.

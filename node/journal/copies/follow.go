@@ -2,6 +2,7 @@ package copies
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -32,13 +33,7 @@ func (m Machine) key() string {
 // Machines are those whose journals are copied here. One has several where its journal began anew,
 // or lacks entries in between.
 func (k *Keeper) Machines() (out []Machine) {
-	k.mu.Lock()
-	all := make([]*author, 0, len(k.authors))
-	for _, a := range k.authors {
-		all = append(all, a)
-	}
-	k.mu.Unlock()
-	for _, a := range all {
+	for _, a := range k.all() {
 		a.mu.Lock()
 		for _, p := range a.parts {
 			out = append(out, Machine{a.seen.Author, p})
@@ -46,6 +41,12 @@ func (k *Keeper) Machines() (out []Machine) {
 		a.mu.Unlock()
 	}
 	return out
+}
+
+func (k *Keeper) all() []*author {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return slices.Collect(maps.Values(k.authors))
 }
 
 // Grown is closed when something has come since the call.

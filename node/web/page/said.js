@@ -9,11 +9,21 @@ const saysWhat = [[/slsa\.dev\/provenance/, "how it was built"], [/spdx/i, "what
 export function opinions(image, signal) {
   const said = (image.endorsements ?? []).map(e => make("p", {}, make("b", {title: e.author}, e.person || short(e.name)), e.role && [" as ", theirs("span", e.role)], ": ", theirs("span", e.comment || "vouches for it"), !e.trusted && !e.person && make("span", {class: "mind-word small"}, " (a stranger)")));
   const attested = (image.attestations ?? []).filter(a => !a.predicate_type.endsWith("/readme/v1")).map(a => {
+    if (a.sealed) return sealedBy(a);
     const line = make("p", {}, make("b", {title: a.author}, short(a.name)), " says ", saysWhat.find(([type]) => type.test(a.predicate_type))?.[1] ?? a.predicate_type);
     if (/slsa\.dev\/provenance/.test(a.predicate_type) && !a.content) builtFrom(a, signal).then(found => line.append(...found), () => {});
     return line;
   });
   return sheet(heading("Said of it"), said, attested, said.length + attested.length === 0 && soft("Nothing yet."));
+}
+
+// sealedBy says what everybody can know of a sealed document.
+function sealedBy({author, name, entry, sealed}) {
+  const whom = names => names?.map(short).join(", ") || "everybody";
+  return make("p", {}, make("b", {title: author}, short(name)), " sealed a document on " + sealed.since.slice(0, 10), sealed.for && " for " + whom(sealed.for), ".",
+    sealed.trustees && ` ${sealed.need} of ${whom(sealed.trustees)} can disclose it.`,
+    (sealed.opened ?? []).map(d => ` ${short(d.by)} ${d.part ? "gave a trustee's part to" : "opened it for"} ${whom(d.to)}.`),
+    " ", make("code", {}, `dockchain open ${name} ${entry}`));
 }
 
 // builtFrom reads a provenance: version 1, or 0.2 with other names.

@@ -1,0 +1,116 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/dockchains/dockchain/node/internal/journalcopies"
+	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/sealing"
+	"github.com/dockchains/dockchain/node/journal"
+)
+
+// Documents and journals that only some people can read.
+type (
+	Sealed           = logs.Sealed
+	Trustees         = sealing.Trustees
+	ReaderKeyRequest = sealing.ReaderKeyRequest
+	SealRequest      = sealing.SealRequest
+	OpenRequest      = sealing.OpenRequest
+	Opened           = sealing.Opened
+	DiscloseRequest  = sealing.DiscloseRequest
+	Disclosed        = sealing.Disclosed
+	StretchRequest   = journalcopies.StretchRequest
+	Stretch          = journalcopies.Stretch
+	ProvedStretch    = journal.ProvedStretch
+	JournalKeys      = journal.Keys
+)
+
+// Why something cannot be read.
+var (
+	ErrSealed      = problem.ErrSealed
+	ErrNoReaderKey = problem.ErrNoReaderKey
+)
+
+// MaxStretch bounds the proof of a stretch, in bytes.
+const MaxStretch = journal.MaxStretch
+
+// IsStretch tells the proof of a stretch from that of one entry.
+func IsStretch(b []byte) bool { return journal.IsStretch(b) }
+
+// CheckStretch reads what ProveStretch gave, and needs nothing else for it. With keys from Open, it reads sealed entries too.
+func CheckStretch(b []byte, keys JournalKeys) ([]ProvedStretch, error) {
+	return journal.CheckStretch(b, keys)
+}
+
+// Sealer seals, opens and discloses. A [Client] is one.
+type Sealer interface {
+	ReaderKey(context.Context, ReaderKeyRequest) (Said, error)
+	Seal(context.Context, SealRequest) (Said, error)
+	Open(context.Context, OpenRequest) (Opened, error)
+	Disclose(context.Context, DiscloseRequest) (Disclosed, error)
+}
+
+// Stretches is a Journal that proves all entries of some time. A [Client] is one.
+type Stretches interface {
+	ProveStretch(context.Context, StretchRequest) (Stretch, error)
+}
+
+func (s *server) sealed(mux *router) {
+	if j, ok := s.Journal.(Stretches); ok {
+		mux.HandleFunc("GET /api/v1/journal/stretch", func(w http.ResponseWriter, r *http.Request) {
+			answer(w, r, func(ctx context.Context) (Stretch, error) {
+				req, err := journalRequest(r.URL.Query())
+				if err != nil {
+					return Stretch{}, err
+				}
+				return j.ProveStretch(ctx, StretchRequest{Host: r.URL.Query().Get("host"), Since: req.Since, Until: req.Until})
+			})
+		})
+	}
+	if s.Sealer == nil {
+		return
+	}
+	mux.HandleFunc("POST /api/v1/author/reader-key", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Sealer.ReaderKey) })
+	mux.HandleFunc("POST /api/v1/seal", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Sealer.Seal) })
+	mux.HandleFunc("POST /api/v1/open", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Sealer.Open) })
+	mux.HandleFunc("POST /api/v1/disclose", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Sealer.Disclose) })
+}
+
+var (
+	_ Sealer    = (*Client)(nil)
+	_ Stretches = (*Client)(nil)
+)
+
+// ReaderKey makes and announces the key with which the node's author reads sealed documents.
+func (c *Client) ReaderKey(ctx context.Context, req ReaderKeyRequest) (res Said, err error) {
+	err = c.call(ctx, http.MethodPost, "author/reader-key", req, &res)
+	return res, err
+}
+
+// Seal attaches a statement to an image that only some people can read.
+func (c *Client) Seal(ctx context.Context, req SealRequest) (res Said, err error) {
+	err = c.call(ctx, http.MethodPost, "seal", req, &res)
+	return res, err
+}
+
+// Open reads a sealed document.
+func (c *Client) Open(ctx context.Context, req OpenRequest) (res Opened, err error) {
+	err = c.call(ctx, http.MethodPost, "open", req, &res)
+	return res, err
+}
+
+// Disclose lets more people read a sealed document, or days of a journal.
+func (c *Client) Disclose(ctx context.Context, req DiscloseRequest) (res Disclosed, err error) {
+	err = c.call(ctx, http.MethodPost, "disclose", req, &res)
+	return res, err
+}
+
+// ProveStretch proves all entries of some time to somebody without a node.
+func (c *Client) ProveStretch(ctx context.Context, req StretchRequest) (res Stretch, err error) {
+	q := JournalRequest{Since: req.Since, Until: req.Until}.query()
+	q.Set("host", req.Host)
+	err = c.call(ctx, http.MethodGet, "journal/stretch?"+q.Encode(), nil, &res)
+	return res, err
+}

@@ -1,0 +1,163 @@
+package journalcopies
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/note"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/sealing"
+	"github.com/dockchains/dockchain/node/journal"
+	"github.com/dockchains/dockchain/node/journal/copies"
+)
+
+// OpSealed brings sealed entries, all of one day. Its request is a row of fields, each with its length before it as a varint:
+//
+//  1. a checkpoint with the origin "<that of the journal>/sealed", whose root is the SHA-256 of all that follows it. The tree
+//     covers only the entries' hashes, so without it another keeper could bring garbage first
+//  2. the request of Op, without entries, and with "sealed": the day and its lock
+//  3. each entry, as journal.Part has it
+const OpSealed = "journal-sealed"
+
+var errOldForSealed = fmt.Errorf("%w, if they are sealed; update it", errOld)
+
+// Sealer has the keys of sealed copies.
+type Sealer interface {
+	SealDay(ctx context.Context, day uint32) (journal.LockedDay, []byte, error)
+	OpenDays(ctx context.Context, author ledger.AuthorID, days []journal.LockedDay, fresh bool) []sealing.OpenedDay
+}
+
+func appendField(b, field []byte) []byte {
+	return append(binary.AppendUvarint(b, uint64(len(field))), field...)
+}
+
+func cutField(b []byte) (field, rest []byte, ok bool) {
+	n, size := binary.Uvarint(b)
+	if size <= 0 || n > uint64(len(b)-size) {
+		return nil, nil, false
+	}
+	return b[size : size+int(n)], b[size+int(n):], true
+}
+
+func encodeSealed(j *journal.Journal, r request) ([]byte, error) {
+	entries := r.Entries
+	r.Entries = nil
+	body := appendField(make([]byte, 0, partSize+partSize/2), peers.Encode(r))
+	for _, e := range entries {
+		body = appendField(body, e)
+	}
+	signed, err := j.SignSealed(sha256.Sum256(body))
+	return append(appendField(nil, signed), body...), err
+}
+
+// decodeSealed reads what somebody brings. The signatures are yet to be verified.
+func decodeSealed(b []byte) (r request, signed []byte, err error) {
+	signed, body, ok := cutField(b)
+	head, rest, hasHead := cutField(body)
+	if !ok || !hasHead {
+		return r, nil, fmt.Errorf("%w: it is cut short", problem.ErrGarbage)
+	}
+	if err := peers.DecodeStrict(head, &r); err != nil {
+		return r, nil, err
+	}
+	for r.Entries = nil; len(rest) > 0 && ok; {
+		var entry []byte
+		entry, rest, ok = cutField(rest)
+		r.Entries = append(r.Entries, entry)
+	}
+	var c ledger.Checkpoint
+	n, err := note.Parse(signed)
+	if err == nil {
+		c, err = ledger.ParseCheckpointText(n.Text)
+	}
+	if sum := sha256.Sum256(body); err != nil || !ok || (r.Sealed == nil) != (r.Entries == nil) || !bytes.Equal(c.Root[:], sum[:]) {
+		return r, nil, fmt.Errorf("%w: it is not what was signed", problem.ErrGarbage)
+	}
+	return r, signed, nil
+}
+
+// TakeSealed takes in what a peer brings for a sealed copy.
+func (copier *Copier) TakeSealed(ctx context.Context, from peer.ID, b []byte) ([]byte, error) {
+	r, signed, err := decodeSealed(b)
+	if err != nil {
+		return nil, err
+	}
+	return copier.take(ctx, from, r, func(s copies.Signed) error {
+		keys, err := copier.Ledger.Keys(s.Author)
+		if err == nil {
+			origin, _, _ := bytes.Cut(s.Checkpoint, []byte("\n"))
+			_, err = ledger.ParseCheckpoint(signed, journal.SealedOrigin(string(origin)), keys)
+		}
+		if err != nil {
+			return errors.Join(problem.ErrGarbage, err)
+		}
+		return nil
+	})
+}
+
+// SealedEntries are entries of a copy that this node cannot read.
+type SealedEntries struct {
+	Host    string    `json:"host"`
+	Entries uint64    `json:"entries"`
+	Since   time.Time `json:"since"` // the beginning of their first day
+	Until   time.Time `json:"until"` // the end of their last
+	Why     string    `json:"why"`   // of the last day
+}
+
+// unlock gives a copy the keys that this author has, and says of the other days why they are shut.
+func (copier *Copier) unlock(ctx context.Context, h copies.Held, fresh bool) map[journal.Day]string {
+	days := h.Locked()
+	if len(days) == 0 {
+		return nil
+	}
+	keys, shut := journal.Keys{}, map[journal.Day]string{}
+	for i, d := range copier.cfg.Sealer().OpenDays(ctx, h.Author, days, fresh) {
+		if d.Key != nil {
+			keys[days[i].Day] = d.Key
+		} else {
+			shut[days[i].Day] = d.Why
+		}
+	}
+	h.Unlock(keys)
+	return shut
+}
+
+// unlockAll opens what can be opened. With count, it counts the rest.
+func (copier *Copier) unlockAll(ctx context.Context, f journal.Filter, count bool) (all []SealedEntries, err error) {
+	for _, h := range copier.cfg.Keeper.Held("") {
+		why := copier.unlock(ctx, h, false)
+		if !count {
+			continue
+		}
+		counts, err := h.Shut(ctx, f)
+		if err != nil {
+			return nil, err
+		}
+		one := SealedEntries{Host: copier.catalog.NameOf(h.Author)}
+		for _, d := range h.Locked() {
+			if counts[d.Day] == 0 {
+				continue
+			}
+			if one.Entries == 0 {
+				one.Since = d.Begins()
+			}
+			one.Entries, one.Until, one.Why = one.Entries+counts[d.Day], d.Begins().AddDate(0, 0, 1), why[d.Day]
+			if one.Why == "" {
+				one.Why = "they are damaged: with the right key, they are not what the host signed"
+			}
+		}
+		if one.Entries > 0 {
+			all = append(all, one)
+		}
+	}
+	return all, nil
+}

@@ -1,0 +1,144 @@
+package papers
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/reputation"
+)
+
+const (
+	// lookFor is how long holders are looked for, and askWithin how long one may take.
+	lookFor, askWithin = 3 * time.Second, 3 * time.Second
+	// nextAfter is when the next peer is asked beside one that has not answered.
+	nextAfter = 150 * time.Millisecond
+	// maxHolders bounds those that are looked for, and maxConnected the other peers that are asked.
+	maxHolders, maxConnected = 16, 16
+)
+
+// ErrNobody says that a paper was asked for in vain.
+var ErrNobody = fmt.Errorf("%w: no node that can be reached has it now", problem.ErrNotFound)
+
+// Holders are those who may have some papers. They are looked for once, and who gave the last paper is asked first.
+type Holders struct {
+	shelf *Shelf
+	key   []byte
+
+	looking sync.Once
+	found   []peer.ID
+
+	mu   sync.Mutex
+	last peer.ID
+}
+
+// Holders are the nodes that announce a key in the DHT.
+func (s *Shelf) Holders(key []byte) *Holders { return &Holders{shelf: s, key: key} }
+
+// Announce says in the DHT that this node holds what a key stands for, until it stops.
+func (s *Shelf) Announce(ctx context.Context, key []byte) {
+	if net := s.peers.Net; net != nil {
+		ctx, cancel := context.WithTimeout(ctx, lookFor)
+		defer cancel()
+		_ = net.Provide(ctx, key) // it is tried again by itself
+	}
+}
+
+func (h *Holders) look(ctx context.Context) []peer.ID {
+	h.looking.Do(func() {
+		ctx, cancel := context.WithTimeout(ctx, lookFor)
+		defer cancel()
+		for info := range h.shelf.peers.Net.FindProviders(ctx, h.key, maxHolders) {
+			h.found = append(h.found, info.ID)
+		}
+	})
+	return h.found
+}
+
+func shuffled(all []peer.ID, most int) []peer.ID {
+	all = slices.Clone(all)
+	rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	return all[:min(len(all), most)]
+}
+
+// Ask gets a paper from a peer, and does not keep it.
+func (h *Holders) Ask(ctx context.Context, d digest.Digest) ([]byte, error) {
+	ps := h.shelf.peers
+	if ps.Net == nil {
+		return nil, problem.ErrOffline
+	}
+	if ps.IsPaused() {
+		return nil, problem.ErrPaused
+	}
+	h.mu.Lock()
+	last := h.last
+	h.mu.Unlock()
+	if last != "" {
+		if b := h.askEach(ctx, []peer.ID{last}, request{Digest: d}); b != nil {
+			return b, nil
+		}
+	}
+	near := shuffled(ps.Net.Connected(), maxConnected)
+	if b := h.askEach(ctx, near, request{Digest: d}); b != nil {
+		return b, nil
+	}
+	holders := shuffled(h.look(ctx), maxHolders)
+	far := slices.DeleteFunc(slices.Clone(holders), func(p peer.ID) bool { return slices.Contains(near, p) })
+	if b := h.askEach(ctx, far, request{Digest: d}); b != nil {
+		return b, nil
+	}
+	if b := h.askEach(ctx, append(far, near...), request{Digest: d, Insist: true}); b != nil {
+		return b, nil
+	}
+	return nil, ErrNobody
+}
+
+// askEach asks one after the other, so that a paper comes once. One that hangs delays the next for a moment.
+func (h *Holders) askEach(ctx context.Context, all []peer.ID, q request) []byte {
+	var asking sync.WaitGroup
+	defer asking.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	answers := make(chan []byte, len(all))
+	for open := 0; open+len(all) > 0; {
+		var next <-chan time.Time
+		if len(all) > 0 {
+			p := all[0]
+			all, open, next = all[1:], open+1, time.After(nextAfter)
+			asking.Go(func() { answers <- h.askOne(ctx, p, q) })
+		}
+		select {
+		case b := <-answers:
+			if open--; b != nil {
+				return b
+			}
+		case <-next:
+		}
+	}
+	return nil
+}
+
+func (h *Holders) askOne(ctx context.Context, p peer.ID, q request) []byte {
+	ctx, cancel := context.WithTimeout(ctx, askWithin)
+	defer cancel()
+	b, err := h.shelf.peers.Net.Request(ctx, p, h.shelf.cfg.Kind, peers.Encode(q))
+	if err != nil {
+		return nil
+	}
+	if digest.FromBytes(b) != q.Digest {
+		h.shelf.peers.Blame(p, reputation.BadPiece)
+		return nil
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.last = p
+	return b
+}

@@ -1,0 +1,53 @@
+package sealed
+
+import (
+	"bytes"
+	"errors"
+	"io"
+
+	"filippo.io/age"
+)
+
+// MaxDocument bounds a sealed file, in bytes.
+const MaxDocument = 64 << 10
+
+// Box is an age file for some recipients, "age1…".
+func Box(plain []byte, recipients ...string) ([]byte, error) {
+	var to []age.Recipient
+	for _, text := range recipients {
+		r, err := age.ParseX25519Recipient(text)
+		if err != nil {
+			return nil, err
+		}
+		to = append(to, r)
+	}
+	var b bytes.Buffer
+	w, err := age.Encrypt(&b, to...)
+	if err != nil {
+		return nil, err
+	}
+	_, err = w.Write(plain)
+	err = errors.Join(err, w.Close())
+	return b.Bytes(), err
+}
+
+// Unbox reads such a file.
+func Unbox(box []byte, with age.Identity) ([]byte, error) {
+	r, err := age.Decrypt(bytes.NewReader(box), with)
+	if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(r)
+}
+
+// KeyOf finds the key of a file that is for an identity.
+func KeyOf(box []byte, with age.Identity) ([]byte, error) {
+	header, err := age.ExtractHeader(bytes.NewReader(box))
+	if err != nil {
+		return nil, err
+	}
+	return age.DecryptHeader(header, with)
+}
+
+// UnboxBy reads a file with its key.
+func UnboxBy(box, key []byte) ([]byte, error) { return Unbox(box, age.NewInjectedFileKeyIdentity(key)) }

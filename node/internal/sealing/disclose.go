@@ -1,0 +1,112 @@
+package sealing
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/sealed"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+// DiscloseRequest asks to let more people read a sealed document, or days of a journal. It cannot be taken back.
+type DiscloseRequest struct {
+	Author string `json:"author"`          // a name or an author id
+	Entry  uint64 `json:"entry,omitempty"` // of that author's log
+	// Since and Until, instead of Entry, are a stretch of that author's journal. All days (UTC) that it touches are disclosed.
+	Since  time.Time `json:"since,omitzero"`
+	Until  time.Time `json:"until,omitzero"`    // default: now
+	To     []string  `json:"to"`                // names or author ids, or "all"
+	DryRun bool      `json:"dry_run,omitempty"` // only say what it would do
+	logs.Way
+}
+
+// Disclosed is what was disclosed, or would be.
+type Disclosed struct {
+	To    []string  `json:"to,omitempty"`   // empty: everybody
+	Need  int       `json:"need,omitempty"` // if you give a trustee's part: how many parts open it
+	Since time.Time `json:"since,omitzero"` // of a journal: the whole days
+	Until time.Time `json:"until,omitzero"`
+	// Entries are those of your log. A journal whose trustees changed takes one for each list that you are on.
+	Entries []logs.Appended `json:"entries,omitempty"`
+}
+
+// Disclose hands over a key if this author has it, and else its part as a trustee.
+func (s *Sealer) Disclose(ctx context.Context, req DiscloseRequest) (out Disclosed, err error) {
+	author, err := s.Catalog.ResolveAuthor(req.Author)
+	if err != nil {
+		return out, err
+	}
+	to, recipients, err := s.audience(ctx, req.To)
+	if err != nil {
+		return out, err
+	}
+	var all []sealed.Disclosure
+	if out.To = s.Catalog.NamesOf(to); req.Since.IsZero() {
+		all, err = s.ofDocument(ctx, store.EntryAt{Author: author, Index: req.Entry}, &out)
+	} else {
+		all, err = s.ofJournal(ctx, author, req.Since, req.Until, &out)
+	}
+	if err != nil || req.DryRun {
+		return out, err
+	}
+	for _, d := range all {
+		if d.To = to; to != nil {
+			if d.Secret, err = sealed.Box(d.Secret, recipients...); err != nil {
+				return out, err
+			}
+		}
+		said, err := s.Signing.AppendStatement(ctx, d.Attest(), req.Way, func() (uint64, bool, error) { return s.saidAlready(d) })
+		if err != nil {
+			return out, err
+		}
+		out.Entries = append(out.Entries, said)
+	}
+	return out, nil
+}
+
+// audience is nobody where it is everybody.
+func (s *Sealer) audience(ctx context.Context, names []string) (to []ledger.AuthorID, recipients []string, err error) {
+	switch names = words(names); {
+	case len(names) == 1 && strings.EqualFold(names[0], "all"):
+		return nil, nil, nil
+	case len(names) == 0 || slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, "all") }):
+		return nil, nil, fmt.Errorf("%w: disclose either to some people, or to all", problem.ErrBadRequest)
+	}
+	if to, err = s.people(names); err != nil {
+		return nil, nil, err
+	}
+	s.refresh(ctx, to...)
+	recipients, err = s.recipients(to)
+	return to, recipients, err
+}
+
+// saidAlready finds the same disclosure for everybody. One for people is made again: their keys may have changed.
+func (s *Sealer) saidAlready(d sealed.Disclosure) (entry uint64, is bool, err error) {
+	want := d.Attest()
+	err = s.Catalog.EachAttest(want.Subject, s.Me.ID, func(a *ledger.Attest, index uint64, stands bool) bool {
+		entry, is = index, stands && slices.Equal(a.Predicate, want.Predicate)
+		return !is
+	})
+	return entry, is, err
+}
+
+func (s *Sealer) ofDocument(ctx context.Context, at store.EntryAt, out *Disclosed) ([]sealed.Disclosure, error) {
+	of, err := s.documentAt(ctx, at)
+	if err != nil {
+		return nil, err
+	}
+	d := sealed.Disclosure{Author: at.Author, Entry: at.Index}
+	if d.IsPart = of.TrusteeNumber(s.Me.ID) >= 0 && at.Author != s.Me.ID && !slices.Contains(of.For, s.Me.ID); d.IsPart {
+		d.Secret, err = s.ownPart(of)
+		out.Need = of.Need
+	} else {
+		d.Secret, _, err = s.unseal(ctx, of)
+	}
+	return []sealed.Disclosure{d}, err
+}

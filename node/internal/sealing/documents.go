@@ -1,0 +1,217 @@
+package sealing
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/sealed"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+// SealRequest asks to attach a statement to an image that only some people can read.
+type SealRequest struct {
+	logs.AttestRequest
+	For []string `json:"for,omitempty"` // its readers, by name or author id; you are one anyway
+	Trustees
+}
+
+// statement is what a sealed file holds.
+type statement struct {
+	Type          string          `json:"_type"`
+	Subject       []subject       `json:"subject"`
+	PredicateType string          `json:"predicateType"`
+	Predicate     json.RawMessage `json:"predicate"`
+	Author        ledger.AuthorID `json:"author"`
+}
+
+type subject struct {
+	Name   string            `json:"name"`
+	Digest map[string]string `json:"digest"`
+}
+
+// Seal signs a sealed document.
+func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none logs.Appended, err error) {
+	readers, err := s.people(req.For)
+	if err != nil {
+		return none, err
+	}
+	trustees, need, err := s.trustees(req.Trustees)
+	if err != nil {
+		return none, err
+	}
+	a, err := s.Signing.AttestOf(ctx, req.AttestRequest, s.cfg.Sources)
+	if err != nil {
+		return none, err
+	}
+	plain, err := s.statementOf(a)
+	if err != nil {
+		return none, err
+	}
+	own, err := s.ownKey(ctx)
+	if err != nil {
+		return none, err
+	}
+	all := slices.Concat(readers, trustees)
+	s.refresh(ctx, all...)
+	recipients, err := s.recipients(all)
+	if err != nil {
+		return none, err
+	}
+	box, err := sealed.Box(plain, append(recipients[:len(readers)], own.Recipient().String())...)
+	if err == nil && len(box) > sealed.MaxDocument {
+		err = fmt.Errorf("%w: the sealed document has %d bytes, the limit is %d", problem.ErrBadRequest, len(box), sealed.MaxDocument)
+	}
+	if err != nil {
+		return none, err
+	}
+	key, err := sealed.KeyOf(box, own)
+	if err != nil {
+		return none, err
+	}
+	seal := sealed.Seal{At: s.Now().UTC().Truncate(time.Second), Size: int64(len(box)), For: readers, Need: need}
+	if seal.Document, err = s.shelf.Put(box); err == nil {
+		err = s.entrust(&seal, trustees, key, func(int) []byte { return sealed.Random() })
+	}
+	if err != nil {
+		return none, err
+	}
+	s.poke()
+	return s.Signing.AppendStatement(ctx, seal.Attest(a.Name, a.Subject), req.Way, func() (uint64, bool, error) { return 0, false, nil })
+}
+
+func (s *Sealer) statementOf(a *ledger.Attest) ([]byte, error) {
+	if a.Content != nil || len(a.Predicate) == 0 || a.Predicate[0] != '{' || !strings.Contains(a.PredicateType, ":") {
+		return nil, fmt.Errorf("%w: a sealed document is a JSON object, and needs a URI as its type", problem.ErrBadRequest)
+	}
+	var b bytes.Buffer
+	enc := json.NewEncoder(&b)
+	enc.SetEscapeHTML(false)
+	about := subject{a.Name, map[string]string{string(a.Subject.Algorithm()): a.Subject.Encoded()}}
+	err := enc.Encode(statement{"https://in-toto.io/Statement/v1", []subject{about}, a.PredicateType, []byte(asWritten(string(a.Predicate))), s.Me.ID})
+	return b.Bytes(), err
+}
+
+// asWritten undoes what Go's JSON does to three characters on the way through the API.
+func asWritten(json string) string {
+	return strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&").Replace(json)
+}
+
+// OpenRequest asks to read a sealed document, or for the keys to days of a journal.
+type OpenRequest struct {
+	Author string `json:"author"`          // a name or an author id
+	Entry  uint64 `json:"entry,omitempty"` // of that author's log
+	// Sealed asks for the file as it is, which needs no key.
+	Sealed bool `json:"sealed,omitempty"`
+	// Days, instead of Entry, are the sealed days in the proof of a stretch of that author's journal.
+	Days []LockedDay `json:"days,omitempty"`
+}
+
+// Opened is a sealed document, as far as it was asked for.
+type Opened struct {
+	Image         string          `json:"image,omitempty"` // digest of what it is about
+	Name          string          `json:"name,omitempty"`
+	PredicateType string          `json:"predicate_type,omitempty"`
+	Predicate     json.RawMessage `json:"predicate,omitempty"`
+	File          []byte          `json:"file,omitempty"` // the age file, with Sealed
+	Days          []OpenedDay     `json:"days,omitempty"` // in the order of the request
+}
+
+// Text is the predicate for people.
+func (o Opened) Text() (string, error) {
+	var b bytes.Buffer
+	err := json.Indent(&b, o.Predicate, "", "  ")
+	return asWritten(b.String()), err
+}
+
+// Open reads a document that this author may read.
+func (s *Sealer) Open(ctx context.Context, req OpenRequest) (Opened, error) {
+	author, err := s.Catalog.ResolveAuthor(req.Author)
+	if err != nil {
+		return Opened{}, err
+	}
+	if req.Days != nil {
+		return Opened{Days: s.OpenDays(ctx, author, req.Days, true)}, nil
+	}
+	of, err := s.documentAt(ctx, store.EntryAt{Author: author, Index: req.Entry})
+	if err != nil {
+		return Opened{}, err
+	}
+	out := Opened{Image: of.attest.Subject.String(), Name: of.attest.Name}
+	if req.Sealed {
+		out.File, err = s.file(ctx, of)
+		return out, err
+	}
+	_, st, err := s.unseal(ctx, of)
+	out.PredicateType, out.Predicate = st.PredicateType, st.Predicate
+	return out, err
+}
+
+func (s *Sealer) documentAt(ctx context.Context, at store.EntryAt) (seal, error) {
+	of, err := s.sealAt(at)
+	if problem.NotFound(err) {
+		s.refresh(ctx, at.Author)
+		of, err = s.sealAt(at)
+	}
+	if err == nil && of.IsJournal() {
+		err = fmt.Errorf("%w: that entry seals a journal: use dockchain journal --all, or dockchain disclose --journal", problem.ErrBadRequest)
+	}
+	return of, err
+}
+
+// unseal finds the key of a document, and reads it.
+func (s *Sealer) unseal(ctx context.Context, of seal) (key []byte, st statement, err error) {
+	have, err := s.secretsOf(ctx, of, false)
+	if err != nil {
+		return nil, st, err
+	}
+	isReader := of.at.Author == s.Me.ID || slices.Contains(of.For, s.Me.ID)
+	keys, why := have.keys(of.Lock, of.Context(of.at.Author), nil)
+	if !isReader && why != nil {
+		if have, err = s.secretsOf(ctx, of, true); err != nil {
+			return nil, st, err
+		}
+		if keys, why = have.keys(of.Lock, of.Context(of.at.Author), nil); keys == nil {
+			return nil, st, why
+		}
+	}
+	box, err := s.file(ctx, of)
+	if err != nil {
+		return nil, st, err
+	}
+	if isReader {
+		why = fmt.Errorf("%w: it is not for the key in %s", problem.ErrNoReaderKey, s.cfg.KeyFile)
+		if id, err := s.identity(); err == nil {
+			if key, err := sealed.KeyOf(box, id); err == nil {
+				keys = slices.Insert(keys, 0, givenKey{key, s.Me.ID})
+			}
+		}
+	}
+	var wrong []error
+	for _, k := range keys {
+		plain, err := sealed.UnboxBy(box, k.key)
+		if err == nil {
+			st, err = of.statementIn(plain)
+			return k.key, st, err
+		}
+		wrong = append(wrong, fmt.Errorf("%w: the key from %s does not open it", problem.ErrSealed, s.Catalog.NameOf(k.from)))
+	}
+	return nil, st, errors.Join(append(wrong, why)...)
+}
+
+// statementIn wants one by the seal's author, about its image.
+func (of seal) statementIn(plain []byte) (st statement, err error) {
+	about := of.attest.Subject
+	if json.Unmarshal(plain, &st) != nil || st.Author != of.at.Author || len(st.Subject) != 1 || st.Subject[0].Digest[string(about.Algorithm())] != about.Encoded() {
+		return statement{}, fmt.Errorf("%w: the document is by another author, or about another image, than its entry says", problem.ErrSealed)
+	}
+	return st, nil
+}

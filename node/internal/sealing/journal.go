@@ -1,0 +1,220 @@
+package sealing
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/sealed"
+	"github.com/dockchains/dockchain/node/journal"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+// LockedDay is a day of a sealed copy.
+type LockedDay = journal.LockedDay
+
+// OpenedDay has the key of one, or why there is none.
+type OpenedDay struct {
+	Key []byte `json:"key,omitempty"`
+	Why string `json:"why,omitempty"`
+}
+
+// checkTrustees is how often the node looks whether a trustee has another key.
+const checkTrustees = time.Minute
+
+// ownJournal is the seal under which this machine's journal is copied.
+type ownJournal struct {
+	mu      sync.Mutex
+	checked time.Time
+	seal    seal
+	secret  []byte
+}
+
+// All keys of a journal come from one secret.
+func seedOf(secret []byte, trustee int) []byte { return sealed.Derive(secret, "seed", trustee) }
+func partOf(seed []byte, day uint32) []byte    { return sealed.Derive(seed, "part", day) }
+func dayKey(secret []byte, day uint32) []byte  { return sealed.Derive(secret, "day", day) }
+
+func dayContext(author ledger.AuthorID, day uint32) string { return fmt.Sprint(author, " day ", day) }
+
+// dayLock is a lock with a hash of its key, which shows whether a key that somebody gave is right.
+type dayLock struct {
+	sealed.Lock
+	Check []byte `json:"check"`
+}
+
+// SealDay gives the key under which a day of this machine's journal is copied, and its lock.
+func (s *Sealer) SealDay(ctx context.Context, day uint32) (LockedDay, []byte, error) {
+	own := &s.journal
+	own.mu.Lock()
+	defer own.mu.Unlock()
+	if own.secret == nil || time.Since(own.checked) > checkTrustees {
+		found, secret, err := s.sealJournal(ctx)
+		if err != nil {
+			return LockedDay{}, nil, err
+		}
+		own.seal, own.secret, own.checked = found, secret, time.Now()
+	}
+	var parts [][]byte
+	for i := range own.seal.Trustees {
+		parts = append(parts, partOf(seedOf(own.secret, i), day))
+	}
+	key := dayKey(own.secret, day)
+	lock, err := json.Marshal(dayLock{sealed.NewLock(key, parts, own.seal.Need, dayContext(s.Me.ID, day)), sealed.Derive(key, "check")})
+	return LockedDay{Day: journal.Day{Seal: own.seal.at.Index, Day: day}, Lock: lock}, key, err
+}
+
+// sealsOf are those of an author's journals, the newest first.
+func (s *Sealer) sealsOf(author ledger.AuthorID) (all []seal, err error) {
+	err = s.Catalog.EachAttest(sealed.JournalSubject(author), author, func(a *ledger.Attest, index uint64, _ bool) bool {
+		if found, ok := sealed.SealIn(a); ok && found.IsJournal() {
+			all = append(all, seal{found, store.EntryAt{Author: author, Index: index}, a})
+		}
+		return true
+	})
+	return all, err
+}
+
+// sealJournal finds the seal for today's trustees and their keys, or makes one.
+func (s *Sealer) sealJournal(ctx context.Context) (seal, []byte, error) {
+	trustees, need, err := s.trustees(s.cfg.Journal)
+	if err != nil {
+		return seal{}, nil, err
+	}
+	own, err := s.ownKey(ctx)
+	if err != nil {
+		return seal{}, nil, err
+	}
+	recipients, err := s.recipients(trustees)
+	if err != nil {
+		s.refresh(ctx, trustees...)
+		if recipients, err = s.recipients(trustees); err != nil {
+			return seal{}, nil, err
+		}
+	}
+	all, err := s.sealsOf(s.Me.ID)
+	if err != nil {
+		return seal{}, nil, err
+	}
+	if len(all) > 0 && all[0].Need == need && len(all[0].Trustees) == len(trustees) && !slices.ContainsFunc(all[0].Trustees, func(t sealed.Trustee) bool {
+		i := slices.Index(trustees, t.Author)
+		return i < 0 || recipients[i] != t.Recipient
+	}) {
+		if secret, err := s.unbox(all[0].Own); err == nil {
+			return all[0], secret, nil
+		}
+	}
+	secret, made := sealed.Random(), sealed.Seal{At: s.Now().UTC().Truncate(time.Second), Need: need}
+	if made.Own, err = sealed.Box(secret, own.Recipient().String()); err == nil {
+		err = s.entrust(&made, trustees, nil, func(i int) []byte { return seedOf(secret, i) })
+	}
+	if err != nil {
+		return seal{}, nil, err
+	}
+	said, err := s.Signing.AppendStatement(ctx, made.Attest("journal", sealed.JournalSubject(s.Me.ID)), logs.Way{}, func() (uint64, bool, error) { return 0, false, nil })
+	return seal{Seal: made, at: store.EntryAt{Author: s.Me.ID, Index: said.Entry}}, secret, err
+}
+
+// OpenDays finds the keys of days of an author's journal. With fresh, it asks peers for disclosures if one is missing.
+func (s *Sealer) OpenDays(ctx context.Context, author ledger.AuthorID, days []LockedDay, fresh bool) []OpenedDay {
+	out := s.openDays(ctx, author, days, false)
+	if fresh && slices.ContainsFunc(out, func(d OpenedDay) bool { return d.Key == nil }) {
+		s.refresh(ctx, author)
+		out = s.openDays(ctx, author, days, true)
+	}
+	return out
+}
+
+func (s *Sealer) openDays(ctx context.Context, author ledger.AuthorID, days []LockedDay, fresh bool) []OpenedDay {
+	out, bySeal := make([]OpenedDay, len(days)), map[uint64]func() (secrets, error){}
+	for i, d := range days {
+		if bySeal[d.Seal] == nil {
+			bySeal[d.Seal] = sync.OnceValues(func() (secrets, error) {
+				of, err := s.sealAt(store.EntryAt{Author: author, Index: d.Seal})
+				if err != nil {
+					return secrets{}, err
+				}
+				return s.secretsOf(ctx, of, fresh)
+			})
+		}
+		have, err := bySeal[d.Seal]()
+		if err == nil {
+			out[i].Key, err = have.openDay(d)
+		}
+		if err != nil {
+			out[i].Why = err.Error()
+		}
+	}
+	return out
+}
+
+func (have secrets) openDay(d LockedDay) ([]byte, error) {
+	var lock dayLock
+	if err := json.Unmarshal(d.Lock, &lock); err != nil {
+		return nil, fmt.Errorf("%w: the lock of that day is damaged", problem.ErrSealed)
+	}
+	keys, why := have.keys(lock.Lock, dayContext(have.of.at.Author, d.Day.Day), &d.Day.Day)
+	if have.of.at.Author == have.s.Me.ID {
+		secret, _ := have.s.unbox(have.of.Own) // without it, the key is wrong
+		keys = append(keys, givenKey{dayKey(secret, d.Day.Day), have.s.Me.ID})
+	}
+	for _, k := range keys {
+		if slices.Equal(sealed.Derive(k.key, "check"), lock.Check) {
+			return k.key, nil
+		}
+		why = fmt.Errorf("%w: the key from %s does not open it", problem.ErrSealed, have.s.Catalog.NameOf(k.from))
+	}
+	return nil, why
+}
+
+// ofJournal has this author's secrets for some days, of each seal that it has any of.
+func (s *Sealer) ofJournal(ctx context.Context, author ledger.AuthorID, since, until time.Time, out *Disclosed) (all []sealed.Disclosure, err error) {
+	if until.IsZero() || until.After(s.Now()) {
+		until = s.Now()
+	}
+	first, last := journal.DayOf(since), journal.DayOf(until.Add(-1))
+	if !since.Before(until) || last-first >= sealed.MaxDays {
+		return nil, fmt.Errorf("%w: a stretch must have begun, end after its beginning, and have at most %d days", problem.ErrBadRequest, sealed.MaxDays)
+	}
+	out.Since, out.Until = journal.Day{Day: first}.Begins(), journal.Day{Day: last + 1}.Begins()
+	s.refresh(ctx, author)
+	seals, err := s.sealsOf(author)
+	if err != nil {
+		return nil, err
+	}
+	if len(seals) == 0 {
+		return nil, fmt.Errorf("%w: no sealed journal of %s is known here", problem.ErrNotFound, s.Catalog.NameOf(author))
+	}
+	for _, of := range seals {
+		d, derive := sealed.Disclosure{Author: author, Entry: of.at.Index, Day: first, Days: last - first + 1, IsPart: author != s.Me.ID}, dayKey
+		var secret []byte
+		if d.IsPart {
+			secret, err = s.ownPart(of)
+			derive = partOf
+		} else {
+			secret, err = s.unbox(of.Own)
+		}
+		if err != nil || secret == nil {
+			continue
+		}
+		for day := first; day <= last; day++ {
+			d.Secret = append(d.Secret, derive(secret, day)...)
+		}
+		if all = append(all, d); d.IsPart {
+			out.Need = max(out.Need, of.Need)
+		}
+	}
+	switch {
+	case all != nil:
+		return all, nil
+	case err != nil:
+		return nil, err
+	}
+	return nil, fmt.Errorf("%w: you are no trustee of the journal of %s", problem.ErrSealed, s.Catalog.NameOf(author))
+}

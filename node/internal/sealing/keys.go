@@ -1,0 +1,129 @@
+package sealing
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strings"
+
+	"filippo.io/age"
+
+	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/sealed"
+)
+
+// ReaderKeyRequest asks to announce the key with which you read sealed documents.
+type ReaderKeyRequest struct {
+	// Replace makes a new key although your log announces one whose file is lost.
+	Replace bool `json:"replace,omitempty"`
+	logs.Way
+}
+
+// identity reads this author's key.
+func (s *Sealer) identity() (*age.X25519Identity, error) {
+	b, err := os.ReadFile(s.cfg.KeyFile)
+	if err != nil {
+		return nil, err
+	}
+	id, err := age.ParseX25519Identity(strings.TrimSpace(string(b)))
+	if err != nil {
+		return nil, fmt.Errorf("%s is damaged", s.cfg.KeyFile) // the library's words may quote it
+	}
+	return id, nil
+}
+
+// announced is the last key that an author's log has, or "".
+func (s *Sealer) announced(author ledger.AuthorID) (recipient string, entry uint64, err error) {
+	err = s.Catalog.EachAttest(sealed.KeySubject(author), author, func(a *ledger.Attest, index uint64, stands bool) bool {
+		if stands {
+			recipient, entry = sealed.RecipientIn(a), index
+		}
+		return recipient == ""
+	})
+	return recipient, entry, err
+}
+
+// lostKey says why this author cannot read what others seal for it, or is nil.
+func (s *Sealer) lostKey() error {
+	recipient, _, err := s.announced(s.Me.ID)
+	if recipient == "" || err != nil {
+		return err
+	}
+	if id, err := s.identity(); err == nil && id.Recipient().String() == recipient {
+		return nil
+	}
+	return fmt.Errorf("%w: your log announces one, but %s does not have it; restore that file from a backup, or run dockchain author reader-key --replace", problem.ErrNoReaderKey, s.cfg.KeyFile)
+}
+
+// ReaderKey makes a key unless there is one, and announces it.
+func (s *Sealer) ReaderKey(ctx context.Context, req ReaderKeyRequest) (logs.Appended, error) {
+	s.keyMu.Lock()
+	defer s.keyMu.Unlock()
+	if err := s.lostKey(); err != nil && !req.Replace {
+		return logs.Appended{}, err
+	}
+	id, err := s.identity()
+	if errors.Is(err, fs.ErrNotExist) {
+		if id, err = age.GenerateX25519Identity(); err == nil {
+			err = problem.SpaceError(durable.Write(s.cfg.KeyFile, []byte(id.String()+"\n"), 0o600))
+		}
+	}
+	if err != nil {
+		return logs.Appended{}, err
+	}
+	own := id.Recipient().String()
+	return s.Signing.AppendStatement(ctx, sealed.Announce(s.Me.ID, own), req.Way, func() (uint64, bool, error) {
+		recipient, entry, err := s.announced(s.Me.ID)
+		return entry, recipient == own, err
+	})
+}
+
+// ownKey is that of an author who seals something. It is made and announced the first time.
+func (s *Sealer) ownKey(ctx context.Context) (*age.X25519Identity, error) {
+	if _, err := s.ReaderKey(ctx, ReaderKeyRequest{}); err != nil {
+		return nil, fmt.Errorf("announcing your reader's key (dockchain author reader-key): %w", err)
+	}
+	return s.identity()
+}
+
+// recipients are the keys of some authors, in their order.
+func (s *Sealer) recipients(authors []ledger.AuthorID) (all []string, err error) {
+	var without []ledger.AuthorID
+	for _, a := range authors {
+		recipient, _, err := s.announced(a)
+		if err != nil {
+			return nil, err
+		}
+		if all = append(all, recipient); recipient == "" {
+			without = append(without, a)
+		}
+	}
+	if without != nil {
+		return nil, fmt.Errorf("%w: %s must first run dockchain author reader-key, on a node that is online", problem.ErrNoReaderKey, s.listOf(without))
+	}
+	return all, nil
+}
+
+func (s *Sealer) listOf(authors []ledger.AuthorID) string {
+	return strings.Join(s.Catalog.NamesOf(authors), ", ")
+}
+
+// Problems are the keys that are missing: this author's, and those of the journal's trustees. It asks nobody.
+func (s *Sealer) Problems() (all []string) {
+	if err := s.lostKey(); err != nil {
+		all = append(all, err.Error())
+	}
+	trustees, _, err := s.trustees(s.cfg.Journal)
+	if err == nil {
+		_, err = s.recipients(trustees)
+	}
+	if err != nil {
+		all = append(all, "the journal is not copied: "+err.Error())
+	}
+	return all
+}

@@ -1,0 +1,118 @@
+// Package sealing seals documents and the copies of this machine's journal, opens them, and discloses them to others. Package
+// sealed has the formats.
+//
+// The reader's key is the file author/reader.key, as age writes it. Sealed documents are papers of the kind "sealed". Their author
+// keeps them, and so does everybody for whom they are, whether the image is here or not. Until one has come, the bucket store.Storage has
+//
+//	sealed-wanted/AUTHOR/ENTRY
+package sealing
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/papers"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/sealed"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/typed"
+)
+
+// Config says where things are, and who can open copies of the journal.
+type Config struct {
+	Home    string
+	KeyFile string
+	Sources logs.Sources // of the images that documents are about
+	Journal Trustees     // none: copies are plain
+}
+
+// Sealer is the room.
+type Sealer struct {
+	*logs.Room
+	cfg   Config
+	log   *slog.Logger
+	shelf *papers.Shelf
+	wake  chan struct{}
+
+	keyMu   sync.Mutex // while a reader's key is made
+	journal ownJournal
+}
+
+// New hears of sealed documents from now on.
+func New(r *logs.Room, cfg Config, log *slog.Logger) (*Sealer, error) {
+	shelf, err := papers.Open(r.Peers, papers.Config{Home: cfg.Home, Kind: "sealed", Max: sealed.MaxDocument})
+	if err != nil {
+		return nil, fmt.Errorf("opening the sealed documents: %w", err)
+	}
+	s := &Sealer{Room: r, cfg: cfg, log: log.With("component", "sealing"), shelf: shelf, wake: make(chan struct{}, 1)}
+	r.Catalog.AlsoHear(s.note)
+	return s, nil
+}
+
+// Operations are what this room answers peers.
+func (s *Sealer) Operations() []peers.Operation { return []peers.Operation{s.shelf.Operation()} }
+
+// seal is one with its place.
+type seal struct {
+	sealed.Seal
+	at     store.EntryAt
+	attest *ledger.Attest
+}
+
+func (s *Sealer) sealAt(at store.EntryAt) (seal, error) {
+	head, err := s.Ledger.Head(at.Author)
+	if err != nil || at.Index >= head.Size {
+		return seal{}, fmt.Errorf("%w: entry %d of %s is not here", problem.ErrNotFound, at.Index, s.Catalog.NameOf(at.Author))
+	}
+	e, _, err := s.Catalog.EntryAt(at)
+	if err != nil {
+		return seal{}, err
+	}
+	if a, ok := e.Statement.(*ledger.Attest); ok {
+		if found, ok := sealed.SealIn(a); ok {
+			return seal{found, at, a}, nil
+		}
+	}
+	return seal{}, fmt.Errorf("%w: entry %d of %s is not sealed: %s", problem.ErrBadRequest, at.Index, s.Catalog.NameOf(at.Author), logs.Says(e.Statement))
+}
+
+// people finds authors by names, which commas or spaces may separate.
+func (s *Sealer) people(names []string) (all []ledger.AuthorID, err error) {
+	for _, name := range words(names) {
+		id, err := s.Catalog.ResolveAuthor(typed.Word(name))
+		if err != nil {
+			return nil, err
+		}
+		if !slices.Contains(all, id) {
+			all = append(all, id)
+		}
+	}
+	if len(all) > sealed.MaxReaders {
+		return nil, fmt.Errorf("%w: %d people are named, the limit is %d", problem.ErrBadRequest, len(all), sealed.MaxReaders)
+	}
+	return all, nil
+}
+
+// refresh asks peers for the logs of some authors, as they are now.
+func (s *Sealer) refresh(ctx context.Context, authors ...ledger.AuthorID) {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	for _, a := range authors {
+		wg.Go(func() {
+			if _, err := s.Ledger.Head(a); err != nil {
+				s.Logsync.BringLog(ctx, a)
+			} else {
+				_, _ = s.Logsync.Refresh(ctx, a) // what is here has to do then
+			}
+		})
+	}
+}

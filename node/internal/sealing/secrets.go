@@ -1,0 +1,117 @@
+package sealing
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/sealed"
+)
+
+// secrets are all that this author has of one seal.
+type secrets struct {
+	s     *Sealer
+	of    seal
+	own   []byte            // its part or seed
+	given []logs.Disclosure // with their secrets in the open
+}
+
+// secretsOf reads what was disclosed to this author. With fresh, it first asks peers for what people have said lately.
+func (s *Sealer) secretsOf(ctx context.Context, of seal, fresh bool) (secrets, error) {
+	all, people, err := s.Catalog.DisclosuresOf(of.at, of.Seal)
+	if fresh && err == nil {
+		s.refresh(ctx, people...)
+		all, _, err = s.Catalog.DisclosuresOf(of.at, of.Seal)
+	}
+	have := secrets{s: s, of: of}
+	have.own, _ = s.ownPart(of) // others' may do without it
+	for _, d := range all {
+		if !d.IsFor(s.Me.ID) {
+			continue
+		}
+		if len(d.To) > 0 {
+			d.Secret, _ = s.unbox(d.Secret) // then it fits nothing, and is named as wrong
+		}
+		have.given = append(have.given, d)
+	}
+	return have, err
+}
+
+type givenKey struct {
+	key  []byte
+	from ledger.AuthorID
+}
+
+// secretIn is the one for a day, or with nil for a document. covers says whether the disclosure is about that.
+func secretIn(d logs.Disclosure, day *uint32) (secret []byte, covers bool) {
+	if day == nil {
+		return d.Secret, true
+	}
+	if *day < d.Day || *day-d.Day >= d.Days {
+		return nil, false
+	}
+	if at := int(*day-d.Day) * sealed.KeySize; len(d.Secret) == int(d.Days)*sealed.KeySize {
+		secret = d.Secret[at : at+sealed.KeySize]
+	}
+	return secret, true
+}
+
+// keys are those that may open a lock: from the trustees' parts first, and then as people gave them. why says what the parts lack.
+func (have secrets) keys(lock sealed.Lock, context string, day *uint32) (keys []givenKey, why error) {
+	of, me := have.of, have.s.Me.ID
+	parts := make([][]byte, len(of.Trustees))
+	if own := have.own; own != nil {
+		if day != nil {
+			own = partOf(own, *day)
+		}
+		if i := of.TrusteeNumber(me); lock.Fits(i, own, context) {
+			parts[i] = own
+		}
+	}
+	wrong := map[ledger.AuthorID]bool{}
+	for _, d := range have.given {
+		switch secret, covers := secretIn(d, day); {
+		case !covers:
+		case !d.IsPart && len(secret) == sealed.KeySize:
+			keys = append(keys, givenKey{secret, d.At.Author})
+		case d.IsPart && lock.Fits(of.TrusteeNumber(d.At.Author), secret, context):
+			parts[of.TrusteeNumber(d.At.Author)] = secret
+		default:
+			wrong[d.At.Author] = true
+		}
+	}
+	if key := lock.Open(parts, of.Need); key != nil && of.Need > 0 {
+		return append([]givenKey{{key, of.at.Author}}, keys...), nil
+	}
+	return keys, have.lacks(parts, wrong)
+}
+
+// lacks says who could open a seal for this author.
+func (have secrets) lacks(parts [][]byte, wrong map[ledger.AuthorID]bool) error {
+	s, of := have.s, have.of
+	var says []string
+	if !of.IsJournal() {
+		says = append(says, "its readers are "+s.listOf(append([]ledger.AuthorID{of.at.Author}, of.For...)))
+	}
+	var gave, others, bad []ledger.AuthorID
+	for i, t := range of.Trustees {
+		if parts[i] != nil {
+			gave = append(gave, t.Author)
+		} else if others = append(others, t.Author); wrong[t.Author] {
+			bad = append(bad, t.Author)
+		}
+	}
+	switch {
+	case gave != nil:
+		says = append(says, fmt.Sprintf("too few trustees have disclosed it to you: %d are needed, and you have the part of %s, but not of %s", of.Need, s.listOf(gave), s.listOf(others)))
+	case others != nil:
+		says = append(says, fmt.Sprintf("%d of the trustees %s can disclose it", of.Need, s.listOf(others)))
+	}
+	if bad != nil {
+		says = append(says, "the part from "+s.listOf(bad)+" is wrong")
+	}
+	return fmt.Errorf("%w: %s", problem.ErrSealed, strings.Join(says, "; "))
+}

@@ -1,0 +1,94 @@
+package sealing
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/sealed"
+)
+
+// Trustees are people of whom some can disclose a thing together.
+type Trustees struct {
+	Trustees []string `json:"trustees,omitempty"` // names or author ids, at most seven
+	Need     int      `json:"need,omitempty"`     // how many of them; default: more than half
+}
+
+func words(names []string) []string {
+	return strings.FieldsFunc(strings.Join(names, ","), func(r rune) bool { return r == ',' || r == ';' || unicode.IsSpace(r) })
+}
+
+// Validate says what is wrong with the numbers.
+func (t Trustees) Validate() error {
+	return t.fit(len(slices.Compact(slices.Sorted(slices.Values(words(t.Trustees))))))
+}
+
+func (t Trustees) fit(n int) error {
+	switch {
+	case n > sealed.MaxTrustees:
+		return fmt.Errorf("%d trustees are named, the limit is %d", n, sealed.MaxTrustees)
+	case t.Need < 0:
+		return fmt.Errorf("%d trustees cannot be needed", t.Need)
+	case t.Need > n:
+		return fmt.Errorf("too few trustees: %d named, and %d needed", n, t.Need)
+	}
+	return nil
+}
+
+func (s *Sealer) trustees(t Trustees) (all []ledger.AuthorID, need int, err error) {
+	if all, err = s.people(t.Trustees); err != nil {
+		return nil, 0, err
+	}
+	if err := t.fit(len(all)); err != nil {
+		return nil, 0, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+	}
+	return all, min(cmp.Or(t.Need, len(all)/2+1), len(all)), nil
+}
+
+// entrust gives each trustee a secret, and locks a key with them.
+func (s *Sealer) entrust(seal *sealed.Seal, trustees []ledger.AuthorID, key []byte, secret func(i int) []byte) error {
+	recipients, err := s.recipients(trustees)
+	if err != nil || len(trustees) == 0 {
+		return err
+	}
+	parts := make([][]byte, len(trustees))
+	for i, a := range trustees {
+		parts[i] = secret(i)
+		box, err := sealed.Box(parts[i], recipients[i])
+		if err != nil {
+			return err
+		}
+		seal.Trustees = append(seal.Trustees, sealed.Trustee{Author: a, Recipient: recipients[i], Box: box})
+	}
+	seal.Lock = sealed.NewLock(key, parts, seal.Need, seal.Context(s.Me.ID))
+	return nil
+}
+
+// ownPart is this author's part of a seal, or its seed; nil: it is no trustee.
+func (s *Sealer) ownPart(of seal) ([]byte, error) {
+	i := of.TrusteeNumber(s.Me.ID)
+	if i < 0 {
+		return nil, nil
+	}
+	part, err := s.unbox(of.Trustees[i].Box)
+	if err == nil && !of.Lock.Fits(i, part, of.Context(of.at.Author)) {
+		err = fmt.Errorf("%w: your part in entry %d of %s is wrong, or belongs to something else", problem.ErrSealed, of.at.Index, s.Catalog.NameOf(of.at.Author))
+	}
+	return part, err
+}
+
+func (s *Sealer) unbox(box []byte) ([]byte, error) {
+	id, err := s.identity()
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", problem.ErrNoReaderKey, err)
+	}
+	b, err := sealed.Unbox(box, id)
+	if err != nil {
+		return nil, fmt.Errorf("%w: it is not for the key in %s", problem.ErrNoReaderKey, s.cfg.KeyFile)
+	}
+	return b, nil
+}

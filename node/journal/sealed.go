@@ -1,0 +1,236 @@
+package journal
+
+import (
+	"bytes"
+	"context"
+	"crypto/aes"
+	"crypto/cipher"
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"maps"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"golang.org/x/mod/sumdb/tlog"
+)
+
+// A copy may hold sealed entries, beside plain ones. Such a record has the entry's true hash, and in the place of the entry
+//
+//	the seal (8 bytes), the day (4), a CRC-32 of all else (4), a zero byte, and the entry in AES-CTR
+//
+// The zero stands where the JSON of a plain entry begins. The counter begins as the hash does, which the salt makes unique, and the hash
+// shows whether the right key was used. The lock of each day is in a file lock-<seal>-<day>.
+const (
+	sealedHead = saltSize + 1
+	dayLength  = 24 * time.Hour
+	lockFile   = "lock-%d-%d"
+	// maxLock bounds one in bytes, and maxLocks those of a copy.
+	maxLock, maxLocks = 2 << 10, 10_000
+)
+
+// Day names the key of sealed entries.
+type Day struct {
+	Seal uint64 `json:"seal"` // the entry of the author's log that names the trustees
+	Day  uint32 `json:"day"`  // since 1970, in UTC
+}
+
+// LockedDay has what trustees need to find the key of a day.
+type LockedDay struct {
+	Day
+	Lock []byte `json:"lock"`
+}
+
+// DayOf counts the days since 1970.
+func DayOf(t time.Time) uint32 { return uint32(min(max(t.Unix(), 0)/86400, 1<<24-1)) }
+
+// Begins is the day's first moment.
+func (d Day) Begins() time.Time { return time.Unix(int64(d.Day)*86400, 0).UTC() }
+
+func (d Day) touches(since, until int64) bool {
+	return d.Begins().Add(dayLength).UnixMilli() > since && d.Begins().UnixMilli() < until
+}
+
+// Keys open days.
+type Keys map[Day][]byte
+
+// dayOfEntry reads no more than the time, which an entry begins with.
+func dayOfEntry(leaf []byte) uint32 {
+	if rest, ok := bytes.CutPrefix(leaf[min(len(leaf), saltSize):], []byte(`{"at":"`)); ok {
+		text, _, _ := bytes.Cut(rest, []byte(`"`))
+		if t := new(time.Time); t.UnmarshalText(text) == nil {
+			return DayOf(*t)
+		}
+	}
+	e, _ := DecodeEntry(leaf)
+	return DayOf(e.At)
+}
+
+// Seal gives the entries of a part as far as they are of one day, sealed. keyOf has the key of a day.
+func (p Part) Seal(keyOf func(day uint32) (LockedDay, []byte, error)) (Part, error) {
+	if len(p.Entries) == 0 {
+		return p, nil
+	}
+	day := dayOfEntry(p.Entries[0])
+	locked, key, err := keyOf(day)
+	if err != nil {
+		return Part{}, err
+	}
+	block, err := aes.NewCipher(key)
+	if err != nil {
+		return Part{}, err
+	}
+	out := Part{First: p.First, Gone: p.Gone, Sealed: &locked}
+	for _, leaf := range p.Entries {
+		if dayOfEntry(leaf) != day {
+			break
+		}
+		hash, b := tlog.RecordHash(leaf), make([]byte, tlog.HashSize+len(leaf))
+		cipher.NewCTR(block, hash[:aes.BlockSize]).XORKeyStream(b[copy(b, hash[:]):], leaf)
+		out.Entries = append(out.Entries, b)
+	}
+	return out, nil
+}
+
+// sealedRecord is that of an entry of a sealed part.
+func sealedRecord(d Day, entry []byte) (r record, err error) {
+	if n := len(entry) - tlog.HashSize; n <= saltSize || n > maxEntry-sealedHead {
+		return r, fmt.Errorf("%w: %d bytes", errBadEntry, n)
+	}
+	r = record{hash: tlog.Hash(entry), leaf: make([]byte, sealedHead, sealedHead+len(entry)-tlog.HashSize)}
+	r.leaf = append(r.leaf, entry[tlog.HashSize:]...)
+	binary.BigEndian.PutUint64(r.leaf, d.Seal)
+	binary.BigEndian.PutUint32(r.leaf[8:], d.Day)
+	binary.BigEndian.PutUint32(r.leaf[12:], r.checksum())
+	return r, nil
+}
+
+func (r record) isSealed() bool { return len(r.leaf) > sealedHead && r.leaf[saltSize] == 0 }
+
+func (r record) day() Day {
+	return Day{binary.BigEndian.Uint64(r.leaf), binary.BigEndian.Uint32(r.leaf[8:])}
+}
+
+func (r record) checksum() uint32 {
+	sum := crc32.Update(crc32.ChecksumIEEE(r.leaf[:12]), crc32.IEEETable, r.hash[:])
+	return crc32.Update(sum, crc32.IEEETable, r.leaf[sealedHead:])
+}
+
+// ciphers are those of the days that are open.
+type ciphers map[Day]cipher.Block
+
+func (k Keys) ciphers() ciphers {
+	all := ciphers{}
+	for d, key := range k {
+		if block, err := aes.NewCipher(key); err == nil {
+			all[d] = block
+		}
+	}
+	return all
+}
+
+// opened is the plain record, or the same one if its day is shut, or it is not what its author signed.
+func (c ciphers) opened(r record) record {
+	if len(c) == 0 || !r.isSealed() || c[r.day()] == nil {
+		return r
+	}
+	plain := record{leaf: make([]byte, len(r.leaf)-sealedHead), hash: r.hash}
+	cipher.NewCTR(c[r.day()], r.hash[:aes.BlockSize]).XORKeyStream(plain.leaf, r.leaf[sealedHead:])
+	if tlog.RecordHash(plain.leaf) != r.hash {
+		return r
+	}
+	return plain
+}
+
+// Unlock has a copy show the entries of some days, from now on. The keys stay in memory.
+func (c *Copy) Unlock(keys Keys) {
+	j := c.j
+	j.mu.Lock()
+	isOther := len(keys) != len(j.ciphers)
+	j.ciphers = keys.ciphers()
+	j.mu.Unlock()
+	if isOther {
+		j.names.mu.Lock()
+		defer j.names.mu.Unlock()
+		j.names.next, j.names.of = 0, nil
+	}
+}
+
+// Locked are the days of the copy's sealed entries, in order.
+func (c *Copy) Locked() (all []LockedDay) {
+	c.j.mu.RLock()
+	defer c.j.mu.RUnlock()
+	for d, lock := range c.locks {
+		all = append(all, LockedDay{d, lock})
+	}
+	slices.SortFunc(all, func(a, b LockedDay) int {
+		return slices.Compare([]uint64{uint64(a.Day.Day), a.Seal}, []uint64{uint64(b.Day.Day), b.Seal})
+	})
+	return all
+}
+
+func (c *Copy) lockPath(d Day) string {
+	return filepath.Join(c.j.dir(), fmt.Sprintf(lockFile, d.Seal, d.Day))
+}
+
+func (c *Copy) loadLocks() error {
+	files, err := os.ReadDir(c.j.dir())
+	for _, f := range files {
+		var d Day
+		if n, _ := fmt.Sscanf(f.Name(), lockFile, &d.Seal, &d.Day); n == 2 && err == nil {
+			c.locks[d], err = os.ReadFile(c.lockPath(d))
+		}
+	}
+	return err
+}
+
+// keepLock comes before the entries of its day. The caller is the writer.
+func (c *Copy) keepLock(d LockedDay) error {
+	if c.locks[d.Day] != nil {
+		return nil
+	}
+	if len(d.Lock) == 0 || len(d.Lock) > maxLock || len(c.locks) >= maxLocks {
+		return fmt.Errorf("%w: a lock of %d bytes, after %d others", errBadEntry, len(d.Lock), len(c.locks))
+	}
+	if err := writeSynced(c.lockPath(d.Day), d.Lock); err != nil {
+		return err
+	}
+	c.j.mu.Lock()
+	defer c.j.mu.Unlock()
+	c.locks[d.Day] = d.Lock
+	return nil
+}
+
+// dropLocks removes those of days whose entries made room. The caller is the writer.
+func (c *Copy) dropLocks() {
+	oldest := int64(math.MaxInt64)
+	for _, s := range c.j.segments {
+		for k := range s.count() {
+			oldest = min(oldest, s.block(k).oldest)
+		}
+	}
+	c.j.mu.Lock()
+	defer c.j.mu.Unlock()
+	maps.DeleteFunc(c.locks, func(d Day, _ []byte) bool {
+		return !d.touches(oldest, math.MaxInt64) && removeIfThere(c.lockPath(d)) == nil
+	})
+}
+
+// Shut counts the entries that cannot be read, of the days that a filter touches.
+func (c *Copy) Shut(ctx context.Context, f Filter) (map[Day]uint64, error) {
+	counts := map[Day]uint64{}
+	if len(c.Locked()) == 0 {
+		return counts, nil
+	}
+	since, until := f.span()
+	err := c.j.view().walk(ctx, 0, since, until, func(_ uint64, r record) error {
+		if r.isSealed() && r.day().touches(since, until) {
+			counts[r.day()]++
+		}
+		return nil
+	})
+	return counts, err
+}

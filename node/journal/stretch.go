@@ -1,0 +1,265 @@
+package journal
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/witness"
+	"github.com/dockchains/dockchain/reputation/runs"
+)
+
+// MaxStretch bounds the proof of a stretch, in bytes. That is enough for about 150,000 entries.
+const MaxStretch = 60 << 20
+
+// ErrLongStretch says that its proof would be over the limit.
+var ErrLongStretch = fmt.Errorf("the proof would have more than %d MiB: prove several shorter stretches", MaxStretch>>20)
+
+// stretch proves entries that follow each other without a gap, as one line of JSON. A file has a line for each journal that
+// has some of the time.
+type stretch struct {
+	Version    int      `json:"journal_stretch"`
+	Checkpoint string   `json:"checkpoint"`
+	Author     []byte   `json:"author"` // ledger.Proved: who speaks for the author
+	Witnesses  []string `json:"witnesses,omitempty"`
+	First      uint64   `json:"first"`
+	// Others are the hashes of the largest subtrees before the first entry, and then after the last.
+	Others []tlog.Hash `json:"others,omitempty"`
+	Days   []LockedDay `json:"days,omitempty"`
+	// Entries are the entry, or its hash and what a sealed copy has, or only its hash if it is of another time. A letter before each says which.
+	Entries [][]byte `json:"entries"`
+}
+
+const plainEntry, sealedEntry, otherEntry = 'e', 's', 'h'
+
+// IsStretch tells the proof of a stretch from that of one entry.
+func IsStretch(b []byte) bool {
+	return bytes.Contains(b[:min(len(b), 64)], []byte(`"journal_stretch"`))
+}
+
+// stretchOf collects the entries of a time, of those below a size.
+func (v *view) stretchOf(ctx context.Context, f Filter, size uint64) (s stretch, days []Day, err error) {
+	since, until := f.span()
+	w := f.plain()
+	shown, last, total := map[uint64][]byte{}, uint64(0), 0
+	err = v.walk(ctx, 0, since, until, func(n uint64, r record) error {
+		if n >= size {
+			return nil
+		}
+		if r.isSealed() && r.day().touches(since, until) {
+			if shown[n] = slices.Concat([]byte{sealedEntry}, r.hash[:], r.leaf); !slices.Contains(days, r.day()) {
+				days = append(days, r.day())
+			}
+		} else if e, err := DecodeEntry(r.leaf); err == nil && w.has(e) {
+			shown[n] = append([]byte{plainEntry}, r.leaf...)
+		} else {
+			return nil
+		}
+		if last = n; len(shown) == 1 {
+			s.First = n
+		}
+		if total += len(shown[n])*4/3 + 6; total+int(last-s.First+1-uint64(len(shown)))*47 > MaxStretch-1<<20 {
+			return ErrLongStretch
+		}
+		return nil
+	})
+	if err != nil || len(shown) == 0 {
+		return s, nil, err
+	}
+	var block []tlog.Hash
+	for n := s.First; n <= last; n++ {
+		if n%blockSize == 0 {
+			block = nil
+		}
+		if shown[n] == nil && block == nil {
+			if v.segmentOf(n) == nil {
+				return s, nil, fmt.Errorf("%w: number %d", ErrGone, n)
+			}
+			if block, err = v.leaves(v.segmentOf(n), n); err != nil {
+				return s, nil, err
+			}
+		}
+		if shown[n] == nil {
+			shown[n] = append([]byte{otherEntry}, block[n%blockSize][:]...)
+		}
+		s.Entries = append(s.Entries, shown[n])
+	}
+	return s, days, nil
+}
+
+func (s *stretch) end() uint64 { return s.First + uint64(len(s.Entries)) }
+
+// finish ties a stretch to a checkpoint of some size, and gives its line.
+func (s *stretch) finish(v *view, size uint64, signed []byte, author *ledger.Proved) ([]byte, error) {
+	s.Version, s.Checkpoint, s.Author = 1, string(signed), author.Encode()
+	for _, at := range append(parts(0, s.First), parts(s.end(), size)...) {
+		h, err := v.hash(at)
+		if err != nil {
+			return nil, err
+		}
+		s.Others = append(s.Others, h)
+	}
+	if _, _, err := s.verify(); err != nil { // as when somebody changed an entry
+		return nil, fmt.Errorf("%w: %w", ErrBadProof, err)
+	}
+	b, err := json.Marshal(s)
+	return append(b, '\n'), err
+}
+
+// ProveStretch shows somebody the entries of a time, and that none is missing between them. Nil: there are none. author is
+// as for Prove.
+func (j *Journal) ProveStretch(ctx context.Context, since, until time.Time, author *ledger.Proved) ([]byte, error) {
+	v := j.view()
+	s, _, err := v.stretchOf(ctx, Filter{Since: since, Until: until}, v.size)
+	if err != nil || s.Entries == nil {
+		return nil, err
+	}
+	var x extra
+	signed, size, err := j.signedWith(v, s.end()-1, &x)
+	if err != nil {
+		return nil, err
+	}
+	s.Witnesses = x.Witnesses
+	return s.finish(v, size, signed, author)
+}
+
+// ProveStretch is that of a Journal, up to a checkpoint that the author signed. Days that are shut stay sealed in it.
+func (c *Copy) ProveStretch(ctx context.Context, since, until time.Time, author *ledger.Proved, signed []byte) ([]byte, error) {
+	at, err := witness.VerifyJournal(author, signed)
+	if err != nil {
+		return nil, fmt.Errorf("its last checkpoint is not signed by the keys that the author has now: %w", err)
+	}
+	v := c.j.view()
+	s, days, err := v.stretchOf(ctx, Filter{Since: since, Until: until}, at.Size)
+	if err != nil || s.Entries == nil {
+		return nil, err
+	}
+	s.Days = slices.DeleteFunc(c.Locked(), func(d LockedDay) bool { return !slices.Contains(days, d.Day) })
+	return s.finish(v, at.Size, signed, author)
+}
+
+// Begins is about the time of the first entry that is kept, zero if there is none.
+func (j *Journal) Begins() time.Time {
+	if v := j.view(); len(v.segments) > 0 && v.segments[0].count() > 0 {
+		return time.UnixMilli(v.segments[0].block(0).oldest)
+	}
+	return time.Time{}
+}
+
+// Begins is that of a Journal.
+func (c *Copy) Begins() time.Time { return c.j.Begins() }
+
+// verify checks that the author signed these entries at these places.
+func (s *stretch) verify() (author *ledger.Proved, c ledger.Checkpoint, err error) {
+	if author, err = ledger.DecodeProved(s.Author); err != nil {
+		return nil, c, err
+	}
+	if c, err = witness.VerifyJournal(author, []byte(s.Checkpoint)); err != nil {
+		return nil, c, err
+	}
+	if s.Version != 1 || len(s.Entries) == 0 || c.Size > 1<<maxLevel || s.First >= c.Size || s.end() > c.Size {
+		return nil, c, errors.New("its entries are not in that journal")
+	}
+	others := append(parts(0, s.First), parts(s.end(), c.Size)...)
+	if len(others) != len(s.Others) {
+		return nil, c, fmt.Errorf("it has %d hashes, and needs %d", len(s.Others), len(others))
+	}
+	for _, b := range s.Entries {
+		if len(b) <= tlog.HashSize || b[0] == otherEntry && len(b) != 1+tlog.HashSize || !slices.Contains([]byte{plainEntry, sealedEntry, otherEntry}, b[0]) {
+			return nil, c, errBadEntry
+		}
+	}
+	var hash func(place) tlog.Hash
+	hash = func(p place) tlog.Hash {
+		if first := p.N << p.Level; first < s.First || first >= s.end() {
+			if i := slices.Index(others, p); i >= 0 {
+				return s.Others[i]
+			}
+		}
+		if p.Level > 0 {
+			return tlog.NodeHash(hash(place{p.Level - 1, 2 * p.N}), hash(place{p.Level - 1, 2*p.N + 1}))
+		}
+		if b := s.Entries[p.N-s.First]; b[0] != plainEntry {
+			return tlog.Hash(b[1:])
+		}
+		return tlog.RecordHash(s.Entries[p.N-s.First][1:])
+	}
+	tops := parts(0, c.Size)
+	root := hash(tops[len(tops)-1])
+	for _, p := range slices.Backward(tops[:len(tops)-1]) {
+		root = tlog.NodeHash(hash(p), root)
+	}
+	if root != c.Root {
+		return nil, c, errors.New("its entries are not those that the author signed")
+	}
+	return author, c, nil
+}
+
+// ProvedStretch is what the proof of a stretch proves of one journal.
+type ProvedStretch struct {
+	Author    ledger.AuthorID `json:"author"`
+	Journal   uint64          `json:"journal,string"` // its number
+	First     uint64          `json:"first"`
+	Last      uint64          `json:"last"`
+	Entries   []Entry         `json:"entries"`            // those that can be read
+	Withheld  int             `json:"withheld,omitempty"` // entries between them of which the proof has only the hash
+	Sealed    int             `json:"sealed,omitempty"`   // entries that could not be opened
+	Days      []LockedDay     `json:"days,omitempty"`     // of the entries that are sealed in the proof
+	Witnesses []ProvedWitness `json:"witnesses"`
+}
+
+// CheckStretch reads the proof of a stretch, and needs nothing else for it. With keys, it opens sealed entries.
+func CheckStretch(b []byte, keys Keys) (all []ProvedStretch, err error) {
+	for d := json.NewDecoder(bytes.NewReader(b)); len(all) == 0 || d.More(); {
+		var s stretch
+		var one ProvedStretch
+		if err = d.Decode(&s); err == nil {
+			one, err = s.check(keys.ciphers())
+		}
+		if err == nil && len(all) > 0 && one.Author != all[0].Author {
+			err = errors.New("it is of several authors")
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", ErrBadProof, err)
+		}
+		all = append(all, one)
+	}
+	return all, nil
+}
+
+func (s *stretch) check(with ciphers) (out ProvedStretch, err error) {
+	author, c, err := s.verify()
+	if err != nil {
+		return out, err
+	}
+	out = ProvedStretch{Author: author.Author(), First: s.First, Last: s.end() - 1, Days: s.Days, Entries: []Entry{}}
+	_, out.Journal, _ = witness.ParseJournal(c.Origin)
+	for i, b := range s.Entries {
+		r := record{leaf: b[1:]}
+		if b[0] == otherEntry {
+			out.Withheld++
+			continue
+		}
+		if b[0] == sealedEntry {
+			r = record{hash: tlog.Hash(b[1:]), leaf: b[1+tlog.HashSize:]}
+			if r = with.opened(r); tlog.RecordHash(r.leaf) != r.hash {
+				out.Sealed++
+				continue
+			}
+		}
+		var e runs.Event
+		if e, err = DecodeEntry(r.leaf); err != nil {
+			return out, err
+		}
+		out.Entries = append(out.Entries, Entry{s.First + uint64(i), e})
+	}
+	out.Witnesses, err = witnessesIn([]byte(s.Checkpoint), s.Witnesses)
+	return out, err
+}

@@ -1,0 +1,25 @@
+package registry
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/problem"
+)
+
+// refuseEncrypted tells Docker what it would find out late and say badly: it cannot decrypt layers. Other clients can.
+func refuseEncrypted(x *exchanged, mediaType string, manifest []byte) error {
+	const suffix = "+encrypted"
+	if !strings.HasPrefix(x.req.UserAgent(), "docker/") || !bytes.Contains(manifest, []byte("encrypted")) {
+		return nil
+	}
+	doc, err := image.Parse(mediaType, manifest)
+	if err != nil || !slices.ContainsFunc(doc.Layers, func(l image.Descriptor) bool { return strings.HasSuffix(l.MediaType, suffix) }) {
+		return nil //nolint:nilerr // that is for the client to find
+	}
+	return fmt.Errorf("%w: this image is encrypted, and Docker cannot decrypt it. With its private key, run: skopeo copy --decryption-key KEY docker://%s/%s:TAG docker-daemon:NAME:TAG",
+		problem.ErrSealed, x.req.Host, x.repo.asked)
+}

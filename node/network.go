@@ -149,7 +149,7 @@ func (n *Node) joinRoads() {
 	n.host.OnConnect(x.Connected)
 	n.host.OnDisconnect(x.Disconnected)
 	n.host.SetClaim(func() p2p.Claim { return p2p.Claim(x.Voice()) })
-	for _, op := range slices.Concat(x.Operations(), x.Rooms().Operations(), n.sealer.Operations()) {
+	for _, op := range slices.Concat(x.Operations(), x.Rooms().Operations(), n.sealer.Operations(), n.talk.Operations()) {
 		n.host.Handle(op.Name, op.MaxAnswer, func(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 			if err := n.mayGive(op.Name); err != nil {
 				return nil, err

@@ -59,6 +59,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/node/internal/news"
 	"github.com/dockchains/dockchain/node/internal/sealing"
+	"github.com/dockchains/dockchain/node/internal/talk"
 	"github.com/dockchains/dockchain/node/journal"
 	"github.com/dockchains/dockchain/node/journal/forward"
 	"github.com/dockchains/dockchain/node/journal/tally"
@@ -97,6 +98,7 @@ type Node struct {
 	names      *claims.Names
 	dater      *dating.Dater
 	sealer     *sealing.Sealer
+	talk       *talk.Talk
 	comparer   *comparing.Comparer
 	guests     *guests.Door // nil: there is none
 	journalKey journalKey
@@ -218,7 +220,7 @@ func open(cfg Config, log *slog.Logger, online bool, first *Node) (_ *Node, err 
 	if n.dater, err = dating.New(n.exchange.Rooms().Trust.Room, n.journal, cfg.Dates, log); err != nil {
 		return nil, err
 	}
-	if err := n.openSealing(); err != nil {
+	if err := errors.Join(n.openSealing(), n.openTalk()); err != nil {
 		return nil, err
 	}
 	if err := n.openClaims(); err != nil {
@@ -267,7 +269,7 @@ func open(cfg Config, log *slog.Logger, online bool, first *Node) (_ *Node, err 
 		Version: cfg.Version, Metrics: metrics, Checks: n.checks(), Logs: n.ledger, Shelf: n.registry, IsRegistry: n.isRegistry, Log: log,
 		Witness: n.witness.Handler(func(err error) { log.Warn("cannot cosign a checkpoint", "err", err) }),
 		Page:    &api.Page{Files: web.Handler(), Token: func() string { return n.token }, URL: n.pageURL}, Looker: n.exchange,
-		Journal: journalDoor{n}, Sealer: n.sealer,
+		Journal: journalDoor{n}, Sealer: n.sealer, Talk: n.talk,
 		Judgements: rooms.Standing, FullNames: rooms.Standing, Claims: n.names, Blocks: rooms.Retention, Comparer: n.comparer, Networks: networks{n.further}, Further: n.further.handler,
 		WebSeed: rooms.Seeding, Turn: turn, Trust: backend{n.exchange, n}, Images: rooms.Verifying, Restored: rooms.Signing.Restoration,
 		Backups: n, Stop: n.told.stopper(online), Limits: n.limitsOfAPI(), Statistics: n.notify, Savings: rooms.Transfers.Savings, Site: rooms.Site, Readmes: n.exchange, Fetches: allFetches{rooms.Fetches, n.early, n.names}, Mounts: n.early, Preheating: rooms.Preheating, Loads: n.loads(), Shares: rooms.Sharing, News: n.news, Top: topImages{n.tally, n.exchange}, Stock: backend{n.exchange, n}, Remover: rooms.Retention, Events: n.notify.Handler(""), // the guards before it ask for a token

@@ -42,6 +42,7 @@ func (n *Node) serve(ctx context.Context) error {
 		g.Go(func() error { n.names.Run(ctx); return nil })
 		g.Go(func() error { n.dater.Run(ctx); return nil })
 		g.Go(func() error { n.sealer.Run(ctx); return nil })
+		g.Go(func() error { n.talk.Run(ctx); return nil })
 		g.Go(func() error { n.early.Run(ctx); return nil })
 		g.Go(func() error { return n.registry.Run(ctx) })
 	}

@@ -46,6 +46,9 @@ func (b backend) Status(ctx context.Context) (answers.Status, error) {
 	if err == nil {
 		s.News, err = b.node.news.Counts(ctx)
 	}
+	if err == nil {
+		s.Talk, err = b.node.talk.Unread()
+	}
 	s.ChangedNames, s.Guests = b.node.names.Changed(), b.node.guests.Status()
 	s.JournalEndpoints = b.node.journalEndpoints()
 	s.JournalCopiedTo, s.JournalCopies = b.JournalsCopied(b.node.journal.Size())
@@ -60,11 +63,12 @@ func (b backend) Status(ctx context.Context) (answers.Status, error) {
 	return s, err
 }
 
-// Show adds where a release was built from.
+// Show adds where a release was built from, and the number of its threads.
 func (b backend) Show(ctx context.Context, target string) (logs.Shown, error) {
 	s, err := b.Exchange.Show(ctx, target)
 	if err == nil {
 		b.node.comparer.Describe(ctx, &s)
+		b.countTalk(&s.Found)
 	}
 	return s, err
 }

@@ -33,7 +33,7 @@ func andSwarm(may []string) []string { return append(may, "p2p/swarm") }
 
 // doors adds the rooms of the exchange, whose narrow interfaces and documents the doors use.
 func doors(may ...string) []string {
-	for _, name := range []string{"answers", "domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "early", "news", "claims", "members", "guests", "comparing", "dating", "sealing", "journalcopies"} {
+	for _, name := range []string{"answers", "domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "early", "news", "claims", "members", "guests", "comparing", "dating", "sealing", "talk", "journalcopies"} {
 		may = append(may, "node/internal/"+name)
 	}
 	return may
@@ -88,6 +88,7 @@ var rooms = []room{
 	{"node/internal/problem", 3, "the errors that people can meet, with codes and hints", append(on(), "node/bandwidth", "node/transport")},
 	{"node/internal/peers", 3, "requests to other nodes: wire format, effects on their reputation", andSwarm(on("domains", "problem"))},
 	{"node/internal/transfers", 3, "transfers that several clients wait for; lists of fetches and pulls, and the bytes that registries did not have to send", andSwarm(on("domains", "problem"))},
+	{"node/internal/sealed", 3, "formats of sealed documents and journals: age files, trustees' parts, disclosures", []string{"ledger"}},
 	{"node/internal/logs", 3, "logs of all authors: verdict, names, quotas, gossip, forks, witnesses, and signing for this node's author", append(on("domains", "problem", "peers", "transfers"), "internal/nameproof", "node/internal/sealed")},
 	{"node/internal/images", 3, "images on this node: publish, fetch, seed, load, and the documents attached to them", append(andSwarm(on("domains", "problem", "peers", "transfers", "logs")), "node/chunks", "p2p/press", "internal/layerindex", "internal/gzipat", "internal/durable")},
 	{"node/internal/mirror", 3, "images of other registries: tags, neighbours, sites, signatures, sharing", andSwarm(on("domains", "problem", "peers", "transfers", "logs", "images"))},
@@ -97,12 +98,12 @@ var rooms = []room{
 	{"node/internal/news", 3, "news of the images on this machine: revoked, frozen, newer, moved", append(on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping"), "node/journal")},
 	{"node/internal/claims", 3, "checks the domains and accounts that authors claim, and remembers whom they name", append(on("domains", "problem", "peers", "transfers", "logs", "mirror", "rules"), "internal/nameproof", "p2p/reach")},
 	{"node/internal/members", 3, "private networks: invitations, the list of members, and whose connections and logs are taken", append(on("domains", "problem", "peers", "transfers", "logs"), "p2p")},
-	{"node/internal/answers", 3, "answers that concern several rooms: searches, status, repositories, statistics, events", on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "news", "claims", "members")},
+	{"node/internal/papers", 3, "small documents that logs name by digest, on the disk and between nodes", append(on("problem", "peers"), "internal/durable")},
+	{"node/internal/talk", 3, "questions and answers about repositories: who sees which, and private texts", on("domains", "problem", "peers", "logs", "papers")},
+	{"node/internal/answers", 3, "answers that concern several rooms: searches, status, repositories, statistics, events", on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "news", "claims", "members", "talk")},
 	{"node/internal/guests", 3, "the door for people without a node: a registry that can only be read, pages, limits, its certificate", append(on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "answers"), "node/markdown", "internal/nameproof")},
 	{"node/internal/comparing", 3, "compares images, finds their sources, and writes the scripts that build them again", append(on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "files"), "node/transport")},
 	{"node/internal/dating", 3, "has timestamp authorities and Bitcoin date this node's log and journal", append(on("domains", "logs", "answers"), "node/journal")},
-	{"node/internal/sealed", 3, "formats of sealed documents and journals: age files, trustees' parts, disclosures", []string{"ledger"}},
-	{"node/internal/papers", 3, "small documents that logs name by digest, on the disk and between nodes", append(on("problem", "peers"), "internal/durable")},
 	{"node/internal/sealing", 3, "seals, opens and discloses documents and the days of journals", append(on("domains", "problem", "peers", "logs", "papers", "sealed"), "node/journal", "internal/durable")},
 	{"node/internal/roomtest", 3, "stores and authors for the tests of these rooms", on("domains")},
 	{"node/internal/logs/logstest", 3, "the logs of an offline node, for tests of other packages", on("domains", "peers", "transfers", "logs", "roomtest")},

@@ -24,8 +24,8 @@ func newEndorseCommand(g *global) *cobra.Command {
 		Long: `Vouch for an image with your signature. Your endorsement counts for the signature rules of people
 who trust you, and raises the image's standing with them, whatever the comment says.
 
-Do not use this for complaints. To report a problem with an image, attach a statement with
-dockchain attest. To withdraw your endorsement, use dockchain revoke DIGEST; this is final and
+Do not use this for complaints. To ask about an image or report trouble with it, use
+dockchain talk. To withdraw your endorsement, use dockchain revoke DIGEST; this is final and
 applies to all repositories.
 
 IMAGE is AUTHOR/REPO:TAG, a magnet link, an image that you pushed to this node, or a name in

@@ -51,6 +51,7 @@ func glanceView(u *ui, s api.Status) view {
 	addTimestamps(add, s, u.now(), false)
 	addChangedNames(add, s)
 	add("news", newsInStatus(s.News))
+	add("talk", talkInStatus(s.Talk))
 	if s.Site != nil && len(s.Site.Differ) > 0 {
 		add("site", siteOf(s.Site))
 	}

@@ -24,7 +24,7 @@ func commandHeadings() []heading {
 	return []heading{
 		under("Start here", "quickstart run web publish search fetch verify status doctor"),
 		under("Images and repositories", "images rm block unblock fetches preheat show diff rebuild standing load save share unshare pin unpin repo pulls news stats events journal setup"),
-		under("Authors", "trust alias author revoke endorse attest open disclose vouch judgement transfer accept"),
+		under("Authors", "trust alias author revoke endorse attest talk open disclose vouch judgement transfer accept"),
 		under("Logs and witnesses", "ledger witness"),
 		under("The node", "stop top peers network limits gc index backup restore loader mounts"),
 		under("This program", "completion man help version"),

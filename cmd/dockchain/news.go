@@ -68,7 +68,13 @@ func runNews(ctx context.Context, g *global, o newsOptions) error {
 		if err != nil {
 			return fmt.Errorf("reading the news: %w", err)
 		}
-		return g.ui.print(newsView(list))
+		v := newsView(list)
+		if s, err := c.Status(ctx); err == nil && s.Talk != nil {
+			if v.none, v.lines = "", append(v.lines, talkInStatus(s.Talk)); v.spoken != nil {
+				v.spoken = append(v.spoken, spoken{plainTone, "", talkInStatus(s.Talk)})
+			}
+		}
+		return g.ui.print(v)
 	})
 }
 

@@ -147,6 +147,9 @@ func foundView(u *ui, found []api.Found) view {
 		if alike := lookalikes(f.Names); alike != "" {
 			text = "[" + alike + "] " + text
 		}
+		if f.Talk > 0 {
+			text = "[" + plural(f.Talk, "thread") + "] " + text
+		}
 		age := u.age(f.Created)
 		if f.Shared != nil { // strangers choose no word of it
 			text, age = f.Shared.Summary(u.now()), u.ageInDays(f.Created)
@@ -199,6 +202,9 @@ func factsFound(f api.Found) string {
 	}
 	if f.Unwitnessed != "" {
 		text += "  seen by " + f.Unwitnessed
+	}
+	if f.Talk > 0 {
+		text += "  " + plural(f.Talk, "thread")
 	}
 	if f.Standing != nil {
 		text += fmt.Sprintf("  standing %d", f.Standing.Score)

@@ -83,6 +83,9 @@ func shownView(u *ui, s api.Shown) view {
 		add("entry", fmt.Sprintf("%d of a log of %d", s.Entry, s.LogSize))
 	}
 	add("built from", oneLine(s.BuiltFrom))
+	if s.Talk > 0 {
+		add("talk", plural(s.Talk, "thread")+": dockchain talk "+s.Ref)
+	}
 	add("revoked", oneLine(s.Revoked))
 	if s.Readme != nil {
 		add("readme", amounts.Bytes(s.Readme.Size)+", shown by --readme")

@@ -149,6 +149,7 @@ func statusView(u *ui, s api.Status) view {
 	addTimestamps(add, s, u.now(), true)
 	addChangedNames(add, s)
 	add("news", newsInStatus(s.News))
+	add("talk", talkInStatus(s.Talk))
 	addStorage(add, u, s.Storage)
 	addJournalEndpoints(add, u, s)
 	addJournalCopies(add, u, s)

@@ -61,7 +61,7 @@ var tabled = []struct{ function, command string }{
 	{"witnessView", "witness show"},
 	{"createdView", "author create"},
 	{"forPerson", "show me/five:1"},
-	{"withDates", ""}, {"addressesView", ""}, {"backupView", ""}, {"checkedView", ""}, {"imagesView", ""}, {"membersView", ""}, {"preheatedView", ""}, {"restoredView", ""}, {"runClaims", ""}, {"severalFit", ""}, {"setupView", ""}, {"signaturesView", ""}, {"signedView", ""},
+	{"withDates", ""}, {"inboxView", ""}, {"addressesView", ""}, {"backupView", ""}, {"checkedView", ""}, {"imagesView", ""}, {"membersView", ""}, {"preheatedView", ""}, {"restoredView", ""}, {"runClaims", ""}, {"severalFit", ""}, {"setupView", ""}, {"signaturesView", ""}, {"signedView", ""},
 }
 
 // Every function that fills a table is on the list.

@@ -49,6 +49,7 @@ type Options struct {
 	Trust      Trust        // nil: /api/v1/trust is not found
 	Judgements Judgements   // nil: /api/v1/standing is not found
 	Claims     Claims       // nil: /api/v1/author/claims is not found
+	Talk       Talk         // nil: /api/v1/talk is not found
 	Sealer     Sealer       // nil: /api/v1/seal, open and disclose are not found
 	Blocks     Blocks       // nil: /api/v1/blocks is not found
 	Comparer   Comparer     // nil: /api/v1/diff and /api/v1/rebuild are not found
@@ -165,6 +166,7 @@ func (s *server) router() *router {
 	s.claims(mux)
 	s.blocks(mux)
 	s.sealed(mux)
+	s.talk(mux)
 	s.comparing(mux)
 	s.networks(mux)
 	s.limits(mux)

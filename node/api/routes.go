@@ -94,6 +94,12 @@ func Routes() []RouteGroup {
 			{Pattern: "POST /api/v1/networks/{name}/members", Does: "Invites somebody. Only the founder's node can.", Body: InviteRequest{}, Answer: Invited{}},
 			{Pattern: "DELETE /api/v1/networks/{name}/members/{member}", Does: "Removes a member. Only the founder's node can.", Query: "propose=true", Answer: Said{}},
 		}},
+		{"Questions and answers", []Route{
+			{Pattern: "GET /api/v1/talk", Does: "Lists the threads about a repository, one thread, or with neither the inbox. With the `version` of an earlier answer as `after`, it waits for a change.", Query: "repo=AUTHOR/REPO&thread=ID&nodes=true&after=VERSION&wait=30s", Answer: threadsAnswer{}},
+			{Pattern: "POST /api/v1/talk", Does: "Begins a thread, sends a private text, says where a repository takes questions, or mutes somebody.", Body: SayRequest{}, Answer: TalkDone{}},
+			{Pattern: "POST /api/v1/talk/{thread}", Does: "Writes in a thread, marks it as read, closes it or hides it.", Body: ReplyRequest{}, Answer: TalkDone{}},
+			{Pattern: "DELETE /api/v1/talk/{thread}", Does: "Takes your texts in a thread back.", Query: "propose=true", Answer: TalkDone{}},
+		}},
 		{"News", []Route{
 			{Pattern: "GET /api/v1/news", Does: "Lists what became of the images on the node's machine: `revoked`, by an author whose log is `frozen`, a `newer` version exists, or the tag `moved`. With `from`, the `next` of an earlier answer, it lists only what came after that. With `wait`, the request waits for something new.", Query: "since=TIME from=NEXT wait=20s", Answer: NewsList{}},
 			{Pattern: "DELETE /api/v1/news/{id}", Does: "Marks an item as read."},

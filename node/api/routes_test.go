@@ -32,6 +32,7 @@ func TestRoutesAreTold(t *testing.T) {
 		Judgements: &Client{},
 		Claims:     &Client{},
 		Comparer:   &Client{},
+		Talk:       &Client{},
 		Blocks:     &Client{},
 		Sealer:     &Client{},
 		Networks:   &Client{},

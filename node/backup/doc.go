@@ -9,7 +9,7 @@
 //
 //	backup.json          what it is: the format, which data of whom, when
 //	config.toml          the configuration file, if there was one
-//	network trust.toml api.token author/… sealed/…
+//	network trust.toml api.token author/… sealed/… talk/… talk-private/…
 //	records/00001.gz …   the records of the database, as gzip files of a few MB
 //	blobs/sha256/…       files of images, if they were asked for
 //	end.json             how much it was; without it the archive was cut

@@ -143,7 +143,7 @@ func (a *archive) files() (map[string][]byte, error) {
 var plainFiles = []string{"network", "trust.toml", "api.token", "invitation", "called", "left"}
 
 // paperDirs have small documents, by the hex of their digests.
-var paperDirs = []string{"sealed/"}
+var paperDirs = []string{"sealed/", "talk/", "talk-private/"}
 
 // restoredFile is made anew with each restoring.
 const restoredFile = "restored"

@@ -86,6 +86,11 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("sealed: %w", err))
 		}
 	}
+	if needs(plan, "talk") {
+		if err := r.talk(ctx, s); err != nil {
+			return nil, cause(ctx, fmt.Errorf("talk: %w", err))
+		}
+	}
 	if needs(plan, "diff") {
 		if err := r.diffs(ctx, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("diff: %w", err))

@@ -10,6 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/news"
+	"github.com/dockchains/dockchain/node/internal/talk"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -62,6 +63,8 @@ type Status struct {
 	News *news.Counts `json:"news,omitempty"`
 	// ChangedNames are names whose hosts name another author than before, 10 at most.
 	ChangedNames []claims.ChangedName `json:"changed_names,omitempty"`
+	// Talk counts the questions and answers that you have not read; nil: there are none.
+	Talk *talk.Counts `json:"talk,omitempty"`
 	// MissingKeys says which keys of readers and trustees the node lacks.
 	MissingKeys []string `json:"missing_keys,omitempty"`
 	// Timestamps are the services that date the node's log and journal.

@@ -185,6 +185,8 @@ type Found struct {
 	Shared *Shared `json:"shared,omitempty"`
 	// Standing is how well it has proved itself to people you trust; nil: none of them says anything.
 	Standing *runs.Standing `json:"standing,omitempty"`
+	// Talk is the number of threads about its repository that you can see.
+	Talk int `json:"talk,omitempty"`
 }
 
 // Shown is a complete description of one image.

@@ -1,11 +1,13 @@
 package logs
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
@@ -345,6 +347,9 @@ func Says(st ledger.Statement) string {
 		}
 		if e, ok := dated.EntryIn(s); ok {
 			return fmt.Sprintf("dates the entries up to %d", e.Size-1)
+		}
+		if t, ok := ledger.TalkIn(s); ok {
+			return "talk about " + t.Repo + ": " + cmp.Or(strings.TrimSpace(t.Act+" "+t.URL), "a text")
 		}
 		if says := sealed.Says(s); says != "" {
 			return says

@@ -61,6 +61,8 @@ var (
 	ErrNotMember = errors.New("not a member")
 	// ErrReadOnlyMember: a member who may only read was about to sign.
 	ErrReadOnlyMember = errors.New("nobody would take in what this node signs")
+	// ErrNoQuestions: a repository or a thread takes no text of this author now.
+	ErrNoQuestions = errors.New("your text is not taken")
 	// ErrSealed: this author has no key for it.
 	ErrSealed = errors.New("it is sealed")
 	// ErrNoReaderKey: somebody has none, or has lost it.

@@ -70,6 +70,7 @@ func Problems() []Problem {
 		{ErrChangedHands, "changed_hands", http.StatusConflict, 4, "accept the new owner with dockchain alias add NAME, or keep the earlier one with dockchain alias add NAME AUTHOR-ID"},
 		{ErrNotMember, "not_member", http.StatusForbidden, 4, "dockchain network shows how this node stands; the network's founder can invite you again"},
 		{ErrReadOnlyMember, "read_only_member", http.StatusForbidden, 4, "push the image to the node of a member who may publish, or ask the founder for another invitation"},
+		{ErrNoQuestions, "no_questions", http.StatusForbidden, 4, "you can still report a hole with dockchain talk AUTHOR/REPO --private TEXT"},
 		{ErrSealed, "sealed", http.StatusForbidden, 4, "a reader, or enough trustees, can open it for you with dockchain disclose"},
 		{ErrNoReaderKey, "no_reader_key", http.StatusConflict, 4, "see dockchain author reader-key --help"},
 		{ErrNotFounder, "not_founder", http.StatusForbidden, 4, "ask the founder; dockchain network shows who that is"},

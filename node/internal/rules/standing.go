@@ -218,3 +218,9 @@ func (judge *StandingJudge) Settle() error {
 	}
 	return judge.Rescore()
 }
+
+// Circle are the authors whose word counts, in order: the user, the people whom he trusts, and those whose judgement they recommend.
+func (judge *StandingJudge) Circle() []ledger.AuthorID {
+	_ = judge.Settle() // else the last ones count, and Run says why
+	return judge.now.Load().circle
+}

@@ -30,6 +30,7 @@ const heededFor = 13 * ledger.ReportDays * 24 * time.Hour
 type table struct {
 	by      string // whom the user trusted
 	people  []Counted
+	circle  []ledger.AuthorID // all authors whose word counts, in order
 	repos   map[index.Repo]*runs.Standing
 	authors map[ledger.AuthorID]*runs.Standing
 }
@@ -66,6 +67,7 @@ func (judge *StandingJudge) Rescore() (err error) {
 	}
 	t := w.table()
 	t.by, t.people = keyOf(trusted), w.counted()
+	t.circle = slices.Sorted(maps.Keys(c.owner))
 	judge.now.Store(t)
 	ranks := make(map[index.Repo]int, len(t.repos))
 	for repo, s := range t.repos {

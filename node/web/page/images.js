@@ -4,6 +4,7 @@ import {get, inThis, look, query, pull} from "./node.js";
 import {ago, bytes, count, named, parts, to} from "./words.js";
 import {badge, signer, stands, warnings} from "./signer.js";
 import {watch} from "./tray.js";
+import {unread} from "./talk.js";
 import {newsList} from "./news.js";
 
 const pageSize = 25, filter = {which: "", platform: ""}, platforms = new Set(["linux/amd64", "linux/arm64"]);
@@ -51,7 +52,7 @@ export async function imagesView(box, words, signal) {
     if (words) return news.replaceChildren();
     newsList(signal).then(list => words || news.replaceChildren(...list));
     const s = await look(signal);
-    home.replaceChildren(make("a", {href: "#/peers"}, count(s.peers, "peer")), make("a", {href: "#/storage"}, `${count(s.images, "image")} here, ${bytes(s.bytes)}`),
+    home.replaceChildren(...unread(s.talk), make("a", {href: "#/peers"}, count(s.peers, "peer")), make("a", {href: "#/storage"}, `${count(s.images, "image")} here, ${bytes(s.bytes)}`),
       make("a", {href: "#/activity"}, bytes(s.today?.bytes_saved ?? 0) + " saved today"));
   };
   await Promise.all([glance(), find()]);

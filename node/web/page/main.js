@@ -8,6 +8,7 @@ import {imageView} from "./image.js";
 import {activityView} from "./activity.js";
 import {storageView} from "./storage.js";
 import {peersView} from "./peers.js";
+import {inboxView} from "./talk.js";
 import {chooser} from "./networks.js";
 import {alikeView} from "./alike.js";
 
@@ -47,7 +48,7 @@ async function render(why) {
   seek = null;
   if (!token) return box.append(signedOut(why));
   try {
-    const found = await ({image: imageView, activity: activityView, storage: storageView, mine: (b, _, s) => storageView(b, "published", s), peers: peersView}[view] ?? (isShort(of) ? alikeView : imagesView))(box, of, signal);
+    const found = await ({image: imageView, activity: activityView, storage: storageView, mine: (b, _, s) => storageView(b, "published", s), peers: peersView, talk: inboxView}[view] ?? (isShort(of) ? alikeView : imagesView))(box, of, signal);
     whole = true;
     if (!signal.aborted && view !== "image") seek = found;
   } catch (e) {

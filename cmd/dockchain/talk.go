@@ -1,0 +1,219 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/typed"
+)
+
+type talkOptions struct {
+	say                   api.SayRequest
+	reply                 api.ReplyRequest
+	takeBack, follow, yes bool
+	proposing
+}
+
+func newTalkCommand(g *global) *cobra.Command {
+	var o talkOptions
+	cmd := &cobra.Command{
+		Use:   "talk [AUTHOR/REPO|THREAD] [TEXT]",
+		Short: "Ask the people behind an image, and answer",
+		Long: `Ask the people behind an image, and answer. Without arguments, the command lists what waits for
+you. With a repository or a thread, it shows what was said. With a text too, it writes. TEXT is
+Markdown of up to 16 KiB; - is standard input.
+
+An answer publishes a question. Until the image's author has answered, only she and people who
+trust you see your text. That does not make it a secret. Report holes and claims of rights with
+--private: such a text goes to her node alone, and into no log.
+
+The author's answer publishes what the person who began the thread wrote. To publish somebody
+else's text too, she answers it by its own id. Times are those that writers claim.`,
+		Example: `  dockchain talk alice/app "It does not start on arm64"
+  dockchain talk
+  dockchain talk k3f9q2 "Fixed in 1.2"
+  dockchain talk alice/app
+  dockchain talk alice/app --private "There is a hole in it. Write to bob@example.org"
+  dockchain talk k3f9q2 --take-back
+  dockchain talk me/app --elsewhere https://github.com/alice/app/issues
+  dockchain talk --follow -o jsonl`,
+		Args: cobra.MaximumNArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error { return runTalk(cmd, g, o, args) },
+	}
+	o.addFlag(cmd)
+	f := cmd.Flags()
+	f.BoolVar(&o.say.Private, "private", false, "send the text to the image's author alone")
+	f.BoolVar(&o.takeBack, "take-back", false, "delete your texts in this thread, on every node that hears of it")
+	f.BoolVar(&o.reply.Close, "close", false, "end a thread about your image")
+	f.BoolVar(&o.reply.Hide, "hide", false, "take a thread about your image from the public")
+	f.StringVar(&o.say.Elsewhere, "elsewhere", "", "`URL`: send people with questions about your repository there")
+	f.BoolVar(&o.say.Off, "off", false, "take no questions about your repository")
+	f.BoolVar(&o.say.On, "on", false, "take them here again")
+	f.StringVar(&o.say.Mute, "mute", "", "`author`: delete this person's texts here, and fetch no more")
+	f.StringVar(&o.say.Unmute, "unmute", "", "`author`: show this person's texts again")
+	f.BoolVarP(&o.follow, "follow", "f", false, "keep printing questions and answers for you as they come")
+	f.BoolVar(&o.yes, "yes", false, "skip the question before your first text")
+	cmd.MarkFlagsMutuallyExclusive("private", "take-back", "close", "hide", "elsewhere", "off", "on", "mute", "unmute", "follow")
+	return cmd
+}
+
+// check wants the arguments that the flags need.
+func (o talkOptions) check(args []string, isRepo bool) error {
+	ofThread, ofRepo := o.takeBack || o.reply.Close || o.reply.Hide, o.say.Off || o.say.On || o.say.Elsewhere != ""
+	switch {
+	case (o.follow || o.say.Mute+o.say.Unmute != "") && len(args) > 0:
+		return errors.New("--follow, --mute and --unmute take no other argument")
+	case ofThread && (len(args) != 1 || isRepo):
+		return errors.New("name one thread, as dockchain talk lists it")
+	case ofRepo && (len(args) != 1 || !isRepo):
+		return errors.New("name one repository of yours, as me/REPO")
+	case o.say.Private && (len(args) != 2 || !isRepo):
+		return errors.New("--private needs AUTHOR/REPO and a text")
+	}
+	return nil
+}
+
+func runTalk(cmd *cobra.Command, g *global, o talkOptions, args []string) (err error) {
+	ctx, name, text := cmd.Context(), "", ""
+	if len(args) > 0 {
+		name = typed.Word(args[0])
+	}
+	isRepo := strings.ContainsAny(name, "/:")
+	if err := o.check(args, isRepo); err != nil {
+		return &usageError{err: err, command: cmd.CommandPath()}
+	}
+	if len(args) == 2 {
+		if text, err = textOf(cmd, args[1]); err != nil {
+			return fmt.Errorf("reading the text: %w", err)
+		}
+	}
+	if o.follow {
+		return g.withNode(ctx, func(c *api.Client) error { return followTalk(ctx, g, c) })
+	}
+	return g.withData(ctx, func(c *api.Client) error {
+		if text == "" && o.say == (api.SayRequest{}) && o.reply == (api.ReplyRequest{}) && !o.takeBack {
+			return showTalk(ctx, g, c, name, isRepo)
+		}
+		if text != "" && !o.say.Private && !o.yes {
+			if err := askBeforeFirstText(ctx, g, c); err != nil {
+				return err
+			}
+		}
+		var done api.TalkDone
+		o.say.Repo, o.say.Text, o.say.Way, o.reply.Text, o.reply.Way = name, text, o.way(), text, o.way()
+		switch {
+		case o.takeBack:
+			done, err = c.TakeBack(ctx, name, o.way())
+		case isRepo || name == "":
+			done, err = c.Say(ctx, o.say)
+		default:
+			done, err = c.Reply(ctx, name, o.reply)
+		}
+		return g.printDone(o.proposing, done, err)
+	})
+}
+
+func textOf(cmd *cobra.Command, arg string) (string, error) {
+	if arg != "-" {
+		return api.TidyTalk(arg)
+	}
+	b, err := loadFile(cmd.InOrStdin(), arg, 1<<20)
+	if err == nil {
+		b, err = typed.Saved(b)
+	}
+	if err != nil {
+		return "", err
+	}
+	return api.TidyTalk(string(b))
+}
+
+func askBeforeFirstText(ctx context.Context, g *global, c *api.Client) error {
+	inbox, err := c.Threads(ctx, api.TalkRequest{})
+	if err != nil || inbox.HasSpoken {
+		return err
+	}
+	s, err := c.Status(ctx)
+	if err != nil {
+		return err
+	}
+	g.ui.note("%s can read your text once it is answered, and your author id stands beside it.", audience(s))
+	g.ui.note("You can take it back, but copies may remain.")
+	return askFirst("Send it?", "nothing was sent", "dockchain talk")
+}
+
+func (g *global) printDone(p proposing, done api.TalkDone, err error) error {
+	if err != nil {
+		return fmt.Errorf("talking: %w", err)
+	}
+	if done.Signed != nil && done.Signed.Proposal != "" {
+		return g.proposed(p, *done.Signed)
+	}
+	v := view{value: done, lines: []string{done.Says}}
+	if done.Thread != "" {
+		v.names, v.lines = []string{done.Thread[:shortThread]}, []string{done.Thread[:shortThread] + "  " + done.Says}
+	}
+	return g.ui.print(v)
+}
+
+// showTalk marks as read what it has printed whole.
+func showTalk(ctx context.Context, g *global, c *api.Client, name string, isRepo bool) error {
+	req := api.TalkRequest{Thread: name}
+	if isRepo {
+		req = api.TalkRequest{Repo: name}
+	}
+	list, err := c.Threads(ctx, req)
+	if err != nil {
+		return fmt.Errorf("reading questions and answers: %w", err)
+	}
+	if name == "" {
+		return g.ui.print(inboxView(g.ui, list))
+	}
+	err = g.ui.print(threadsView(list, name))
+	for _, th := range list.Threads {
+		if err == nil && hasUnread(th) {
+			_, err = c.Reply(ctx, th.ID, api.ReplyRequest{Read: true})
+		}
+	}
+	return err
+}
+
+// talkEvent is one text that has come.
+type talkEvent struct {
+	Thread  string `json:"thread"`
+	About   string `json:"about"`
+	Private bool   `json:"private,omitempty"`
+	api.TalkText
+}
+
+// followTalk prints the texts that are unread and those that come, each once. It marks none as read.
+func followTalk(ctx context.Context, g *global, c *api.Client) error {
+	printed := map[string]bool{}
+	for req := (api.TalkRequest{Wait: followFor}); ; {
+		var list api.Threads
+		err := g.patiently(ctx, c, func() (err error) {
+			list, err = c.Threads(ctx, req)
+			return err
+		})
+		if err != nil {
+			return fmt.Errorf("following questions and answers: %w", err)
+		}
+		for _, th := range list.Threads {
+			for _, text := range th.Texts {
+				if !text.Unread || printed[text.ID] {
+					continue
+				}
+				printed[text.ID] = true
+				lines := append([]string{th.ID[:shortThread] + "  " + th.About}, textLines(th, text)...)
+				if err := g.ui.print(view{value: talkEvent{th.ID, th.About, th.Private, text}, names: []string{th.ID[:shortThread]}, lines: lines}); err != nil {
+					return err
+				}
+			}
+		}
+		req.After = list.Version
+	}
+}

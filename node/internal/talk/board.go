@@ -1,0 +1,332 @@
+package talk
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/base32"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+const (
+	// maxOfOne bounds the last entries of one author about one repository that are read.
+	maxOfOne = 5000
+	// maxThreads bounds the newest threads of a repository that are shown, beside the inbox, and maxTexts the last texts of one.
+	maxThreads, maxTexts = 500, 200
+	// maxBoards bounds those that stay in memory although their talk is not kept up to date.
+	maxBoards = 1000
+)
+
+// Why a text is shown here, the best reason first.
+const (
+	byMe = iota
+	byFriend
+	isPublic
+	byStranger // only in the inbox
+)
+
+// text is an entry that names one.
+type text struct {
+	ledger.Talk
+	at   store.EntryAt
+	id   string
+	rank int
+	// published says that everybody sees it.
+	published bool
+}
+
+type thread struct {
+	place          string // of its first text, which may be unknown here
+	texts          []*text
+	closed, hidden bool
+}
+
+// board is the talk about one repository, as far as this node may show it.
+type board struct {
+	repo      string
+	said      map[ledger.AuthorID][]*text // all entries of those whom it was read for
+	threads   []*thread                   // the newest first
+	off       bool
+	elsewhere string
+	isStale   bool
+}
+
+// idOf names a text, and the thread that it begins.
+func idOf(place string) string {
+	sum := sha256.Sum256([]byte(place))
+	return strings.ToLower(base32.StdEncoding.EncodeToString(sum[:10]))
+}
+
+func (x *text) place() string { return ledger.TalkPlace(x.at.Author, x.at.Index) }
+
+// catchUp takes in what was heard, and who counts now. The caller holds mu.
+func (t *Talk) catchUp() {
+	t.heardMu.Lock()
+	heard := t.heard
+	t.heard = nil
+	t.heardMu.Unlock()
+	if circle := t.cfg.Circle(); !slices.Equal(circle, t.circle) {
+		t.circle = circle
+		t.reconsider()
+	}
+	for _, h := range heard {
+		if h.repo != "" && !t.notes.has(aboutKey+h.repo) && (h.author == t.Me.ID || t.isMine(h.repo)) {
+			t.keepUp(h.repo)
+		}
+		boards := t.boards
+		if h.repo != "" {
+			boards = map[string]*board{h.repo: t.boards[h.repo]}
+		}
+		for repo, b := range boards {
+			if b == nil {
+				continue
+			}
+			owner, _ := ownerOf(repo)
+			_, wasRead := b.said[h.author]
+			if delete(b.said, h.author); wasRead || h.repo != "" && owner == t.Me.ID {
+				b.isStale, t.inbox = true, nil
+			}
+		}
+	}
+}
+
+// reconsider has all boards made again. The caller holds mu.
+func (t *Talk) reconsider() {
+	for _, b := range t.boards {
+		b.isStale = true
+	}
+	t.inbox = nil
+	signal(t.wake)
+}
+
+// keepUp has the talk about a repository kept up to date from now on. The caller holds mu.
+func (t *Talk) keepUp(repo string) {
+	if t.notes.has(aboutKey + repo) {
+		return
+	}
+	if err := t.notes.set(true, aboutKey, repo); err != nil {
+		t.log.Warn("cannot note that a repository has questions", "repo", repo, "err", err)
+	}
+	t.inbox = nil
+}
+
+// board gives that of a repository. The caller holds mu, and has caught up.
+func (t *Talk) board(repo string) (*board, error) {
+	b := t.boards[repo]
+	if b == nil {
+		if len(t.boards) >= maxBoards && len(t.boards)%maxBoards == 0 {
+			maps.DeleteFunc(t.boards, func(repo string, _ *board) bool { return !t.notes.has(aboutKey + repo) })
+		}
+		b = &board{repo: repo, said: map[ledger.AuthorID][]*text{}, isStale: true}
+		t.boards[repo] = b
+	}
+	if b.isStale {
+		if err := t.readBoard(b); err != nil {
+			return nil, err
+		}
+		b.isStale = false
+	}
+	return b, nil
+}
+
+// saidBy are an author's entries about a repository that count, in order.
+func (t *Talk) saidBy(b *board, author ledger.AuthorID) ([]*text, error) {
+	if all, ok := b.said[author]; ok {
+		return all, nil
+	}
+	var places []store.EntryAt
+	err := t.Store.EachAbout(string(ledger.TalkSubject(b.repo)), author, func(at store.EntryAt) bool {
+		places = append(places[max(len(places)+1-maxOfOne, 0):], at)
+		return true
+	})
+	var all []*text
+	for _, at := range places {
+		e, why, err := t.Catalog.EntryAt(at)
+		if err != nil {
+			continue // its log has made room, or this history was given up
+		}
+		if a, ok := e.Statement.(*ledger.Attest); ok {
+			if said, ok := ledger.TalkIn(a); ok && said.Repo == b.repo && (why == "" || said.Act == ledger.TalkTakeBack) {
+				all = append(all, &text{Talk: said, at: at, id: idOf(ledger.TalkPlace(author, at.Index))})
+			}
+		}
+	}
+	if err == nil {
+		b.said[author] = all
+	}
+	return all, err
+}
+
+// standing are the texts among an author's entries that are not taken back, nor over the limit of their day.
+func standing(all []*text, isOwner bool) (texts []*text) {
+	gone, ofDay := map[uint64]bool{}, map[int64]int{}
+	for _, x := range all {
+		for _, index := range x.Entries {
+			gone[index] = gone[index] || x.Act == ledger.TalkTakeBack && index < x.at.Index
+		}
+	}
+	for _, x := range all {
+		if x.Act != "" {
+			continue
+		}
+		day := x.At.Unix() / 86400
+		if ofDay[day]++; !gone[x.at.Index] && (isOwner || ofDay[day] <= perDay) {
+			texts = append(texts, x)
+		}
+	}
+	return texts
+}
+
+// decisions are those of a repository's author about one thread.
+type decisions struct {
+	closed, hidden bool
+	answered       map[ledger.AuthorID]uint64 // up to which entry she has answered somebody
+}
+
+// decide reads what a repository's author has said. A text of hers opens a thread again that she had closed or hidden.
+func (b *board) decide(said []*text) map[string]*decisions {
+	all, stands := map[string]*decisions{}, map[*text]bool{}
+	for _, x := range standing(said, true) {
+		stands[x] = true
+	}
+	b.off, b.elsewhere = false, ""
+	for _, x := range said {
+		place := cmp.Or(x.Thread, x.place())
+		if all[place] == nil {
+			all[place] = &decisions{answered: map[ledger.AuthorID]uint64{}}
+		}
+		switch d := all[place]; {
+		case x.Act == ledger.TalkClose:
+			d.closed = true
+		case x.Act == ledger.TalkHide:
+			d.hidden = true
+		case x.Act == ledger.TalkOff, x.Act == ledger.TalkOn, x.Act == ledger.TalkElsewhere:
+			b.off, b.elsewhere = x.Act == ledger.TalkOff, map[bool]string{true: x.URL}[x.Act == ledger.TalkElsewhere]
+		case stands[x]:
+			d.closed, d.hidden = false, false
+			for _, answered := range []string{x.Thread, x.Reply} {
+				if author, index, ok := ledger.ParseTalkPlace(answered); ok {
+					d.answered[author] = max(d.answered[author], index)
+				}
+			}
+		}
+	}
+	return all
+}
+
+// speakers are those whose entries are read. Only the repository's author hears everybody.
+func (t *Talk) speakers(b *board, decided map[string]*decisions) (map[ledger.AuthorID]bool, error) {
+	owner, _ := ownerOf(b.repo)
+	all := map[ledger.AuthorID]bool{owner: true, t.Me.ID: true}
+	for _, a := range t.circle {
+		all[a] = true
+	}
+	for _, d := range decided {
+		for a := range d.answered {
+			all[a] = true
+		}
+	}
+	if !t.isMine(b.repo) {
+		return all, nil
+	}
+	err := t.Store.EachAbout(string(ledger.TalkSubject(b.repo)), "", func(at store.EntryAt) bool {
+		all[at.Author] = true
+		return true
+	})
+	return all, err
+}
+
+func (t *Talk) readBoard(b *board) error {
+	owner, _ := ownerOf(b.repo)
+	hers, err := t.saidBy(b, owner)
+	if err != nil {
+		return err
+	}
+	decided := b.decide(hers)
+	speakers, err := t.speakers(b, decided)
+	if err != nil {
+		return err
+	}
+	threads := map[string]*thread{}
+	for author := range speakers {
+		said, err := t.saidBy(b, author)
+		if err != nil {
+			return err
+		}
+		if len(said) == 0 || t.notes.has(mutedKey+string(author)) {
+			continue
+		}
+		for _, x := range standing(said, author == owner) {
+			place := cmp.Or(x.Thread, x.place())
+			d := cmp.Or(decided[place], &decisions{})
+			if !t.rank(b, x, place, d) {
+				continue
+			}
+			if threads[place] == nil {
+				threads[place] = &thread{place: place, closed: d.closed, hidden: d.hidden}
+			}
+			threads[place].texts = append(threads[place].texts, x)
+		}
+	}
+	b.threads = inOrder(slices.Collect(maps.Values(threads)), t.Now())
+	return nil
+}
+
+// rank says why a text is shown here, and reports whether it is.
+func (t *Talk) rank(b *board, x *text, place string, d *decisions) bool {
+	owner, _ := ownerOf(b.repo)
+	asker, _, _ := ledger.ParseTalkPlace(place)
+	_, isFriend := slices.BinarySearch(t.circle, x.at.Author)
+	isAnswered := x.at.Author == owner || x.at.Index <= d.answered[x.at.Author]
+	switch x.published = isAnswered && !d.hidden; {
+	case x.at.Author == t.Me.ID:
+		x.rank = byMe
+	case isFriend:
+		x.rank = byFriend
+	case x.published, isAnswered && (owner == t.Me.ID || asker == t.Me.ID):
+		x.rank = isPublic
+	case owner == t.Me.ID && !d.closed && !d.hidden && (!b.off && b.elsewhere == "" || len(d.answered) > 0 || t.shelf.Has(x.Text)):
+		x.rank = byStranger
+	default:
+		return false
+	}
+	return true
+}
+
+// inOrder sorts by the times that authors claim, but puts an answer after what it answers, whatever their clocks say. A reply to
+// nothing, to itself or in a circle stays where its time puts it.
+func inOrder(threads []*thread, now time.Time) []*thread {
+	began := map[*thread]time.Time{}
+	for _, th := range threads {
+		slices.SortFunc(th.texts, func(a, b *text) int {
+			return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.at.Author, b.at.Author), cmp.Compare(a.at.Index, b.at.Index))
+		})
+		byPlace, sorted := map[string]*text{}, make([]*text, 0, len(th.texts))
+		for _, x := range th.texts {
+			byPlace[x.place()] = x
+		}
+		add := func(x *text) {
+			var chain []*text
+			for ; x != nil && byPlace[x.place()] != nil; x = byPlace[x.Reply] {
+				delete(byPlace, x.place())
+				chain = append(chain, x)
+			}
+			slices.Reverse(chain)
+			sorted = append(sorted, chain...)
+		}
+		add(byPlace[th.place])
+		for _, x := range th.texts {
+			add(x)
+		}
+		if th.texts, began[th] = sorted, sorted[0].At; began[th].After(now.Add(24 * time.Hour)) {
+			began[th] = time.Time{} // nobody gets the first place that way
+		}
+	}
+	slices.SortFunc(threads, func(a, b *thread) int { return cmp.Or(began[b].Compare(began[a]), cmp.Compare(b.place, a.place)) })
+	return threads
+}

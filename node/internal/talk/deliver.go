@@ -1,0 +1,176 @@
+package talk
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/problem"
+)
+
+// opPrivate brings a private text in two requests. The first finds a node of the repository's author:
+//
+//	talk-private {"repo":"bafkrei…/app","nonce":"…"}                → her signature on the nonce and both peer ids
+//	talk-private {"text":"<base64>","author":"…","signed":"…"}      → nothing, once the text is on her disk
+//
+// author is a ledger.Proved with the writer's keys, since his log may be nowhere else. Signatures have the form of checkpoints, with
+// an origin that no log has, and a hash as the root.
+const (
+	opPrivate        = "talk-private"
+	maxPrivateAnswer = 2 << 10
+)
+
+type delivery struct {
+	Repo   string `json:"repo,omitempty"`
+	Nonce  string `json:"nonce,omitempty"`
+	Text   []byte `json:"text,omitempty"`
+	Author []byte `json:"author,omitempty"`
+	Signed string `json:"signed,omitempty"`
+}
+
+// word is what an author signs of something.
+func (t *Talk) word(author ledger.AuthorID, purpose string, of ...any) ledger.Checkpoint {
+	return ledger.Checkpoint{Origin: ledger.Origin(t.Ledger.Network(), author) + "/talk-" + purpose, Size: 1, Root: sha256.Sum256(fmt.Appendln(nil, of...))}
+}
+
+func (t *Talk) signWord(purpose string, of ...any) ([]byte, error) {
+	key, err := t.cfg.Signer()
+	if err != nil {
+		return nil, err
+	}
+	return ledger.SignCheckpoint(t.word(t.Me.ID, purpose, of...), key)
+}
+
+func isSigned(signed []byte, want ledger.Checkpoint, keys ledger.KeyState) bool {
+	got, err := ledger.ParseCheckpoint(signed, want.Origin, keys)
+	return err == nil && got.Root == want.Root
+}
+
+// deliver sends what waits, again and again, until ctx ends.
+func (t *Talk) deliver(ctx context.Context) {
+	for pause := time.Second; ; pause = min(2*pause, 5*time.Minute) {
+		var again <-chan time.Time
+		for d, doc := range t.privateTexts() {
+			if doc.By == t.Me.ID && !t.notes.has(sentKey+d.String()) {
+				sending, cancel := context.WithTimeout(ctx, roundWithin)
+				if !t.send(sending, d, doc) {
+					again = time.After(pause)
+				}
+				cancel()
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-t.post:
+			pause = time.Second / 2
+		case <-again:
+		}
+	}
+}
+
+// send reports whether a text has arrived.
+func (t *Talk) send(ctx context.Context, d digest.Digest, doc ledger.TalkText) bool {
+	if t.Net == nil {
+		return false
+	}
+	owner, _ := ownerOf(doc.Repo)
+	_, _ = t.Logsync.Refresh(ctx, owner) // her keys may have been stolen
+	keys, err := t.Ledger.Keys(owner)
+	me, perr := t.Ledger.Prove(ctx, t.Me.ID, 0)
+	signed, serr := t.signWord("text", d)
+	if errors.Join(err, perr, serr) != nil || t.Trust.IsFrozen(owner) {
+		return false
+	}
+	keys.Threshold = 1 // any of several people may read it
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var arrived atomic.Bool
+	t.Peers.EachPeer(ctx, peers.LogKey(owner), func(p peer.ID) {
+		nonce := rand.Text()
+		proof, err := t.Peers.Request(ctx, p, opPrivate, peers.Encode(delivery{Repo: doc.Repo, Nonce: nonce}))
+		if err != nil || !isSigned(proof, t.word(owner, "node", nonce, t.Net.ID(), p), keys) {
+			return
+		}
+		b, err := t.private.Get(d) // unless it was taken back
+		if err == nil {
+			_, err = t.Peers.Request(ctx, p, opPrivate, peers.Encode(delivery{Text: b, Author: me.Encode(), Signed: string(signed)}))
+		}
+		if err == nil && t.notes.set(true, sentKey, d.String()) == nil {
+			arrived.Store(true)
+			cancel()
+		}
+	}, func() bool { return true })
+	return arrived.Load()
+}
+
+func decodeDelivery(b []byte) (q delivery, doc ledger.TalkText, by *ledger.Proved, err error) {
+	if err = peers.DecodeStrict(b, &q); err != nil || q.Text == nil {
+		return q, doc, nil, err
+	}
+	if doc, err = ledger.DecodeTalkText(q.Text); err == nil {
+		by, err = ledger.DecodeProved(q.Author)
+	}
+	if err != nil {
+		return q, doc, nil, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+	}
+	return q, doc, by, nil
+}
+
+func (t *Talk) answerPrivate(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
+	q, doc, by, err := decodeDelivery(req)
+	switch {
+	case err != nil:
+		return nil, err
+	case by == nil && t.isMine(q.Repo):
+		return t.signWord("node", q.Nonce, from, t.Net.ID())
+	case by == nil || !t.isMine(doc.Repo):
+		return nil, problem.ErrNotFound
+	}
+	_, head, err := by.Verify()
+	if err != nil || by.Author() != doc.By || doc.By == t.Me.ID {
+		return nil, problem.ErrGarbage
+	}
+	keys, err := by.KeysAt(head.Size)
+	if here, herr := t.Ledger.Head(doc.By); herr == nil && here.Size > head.Size {
+		keys, err = t.Ledger.Keys(doc.By)
+	}
+	if err != nil || !isSigned([]byte(q.Signed), t.word(doc.By, "text", digest.FromBytes(q.Text)), keys) {
+		return nil, problem.ErrGarbage
+	}
+	return nil, t.takePrivate(doc, q.Text)
+}
+
+// takePrivate refuses a text for which there is no room: its writer tries again.
+func (t *Talk) takePrivate(doc ledger.TalkText, b []byte) error {
+	t.writing.Lock()
+	defer t.writing.Unlock()
+	if t.private.Has(digest.FromBytes(b)) {
+		return nil
+	}
+	circle, his, strangers := t.cfg.Circle(), 0, 0
+	for _, other := range t.privateTexts() {
+		if other.By == doc.By {
+			his++
+		}
+		if !slices.Contains(circle, other.By) {
+			strangers++
+		}
+	}
+	if t.notes.has(mutedKey+string(doc.By)) || his >= perDay || strangers >= maxStrangers && !slices.Contains(circle, doc.By) {
+		return problem.ErrNotFound
+	}
+	defer t.tell()
+	_, err := t.private.Put(b)
+	return err
+}

@@ -1,0 +1,140 @@
+package talk
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+// repoOf finds AUTHOR-ID/REPO by a name, and the tag or digest that was typed with it, if any.
+func (t *Talk) repoOf(ctx context.Context, name string) (repo, version string, err error) {
+	target, err := t.Catalog.ParseTarget(name)
+	if err == nil && target.Magnet != nil {
+		err = fmt.Errorf("%w: name the image as AUTHOR/REPO, as dockchain show does for this link", problem.ErrBadRequest)
+	}
+	if err != nil {
+		return "", "", err
+	}
+	owner, ref := target.Author, target.Ref
+	o, err := t.Ledger.Ownership(owner, ref.Repo)
+	if !o.Owned && o.Transferred == "" && t.Net != nil {
+		ctx, cancel := context.WithTimeout(ctx, fetchWithin)
+		defer cancel()
+		t.hear(ctx, []ledger.AuthorID{owner})
+		o, err = t.Ledger.Ownership(owner, ref.Repo)
+	}
+	if err == nil && !o.Owned && o.Transferred == "" {
+		err = fmt.Errorf("%w: %s has no repository %s, as far as this node knows", problem.ErrNotFound, t.Catalog.NameOf(owner), ref.Repo)
+	}
+	if version = ref.Digest.String(); version == "" && strings.HasSuffix(strings.TrimSpace(name), ":"+ref.Tag) {
+		version = ref.Tag
+	}
+	return string(owner) + "/" + ref.Repo, version, err
+}
+
+// release is that of a tag, or with "" the newest.
+func (t *Talk) release(ctx context.Context, repo, tag string) (index.Record, error) {
+	owner, name := ownerOf(repo)
+	return t.Catalog.Newest(ctx, owner, name, func(has string) bool { return has == tag || tag == "" && !strings.HasPrefix(has, "sha256-") })
+}
+
+// about names a repository, with the tag under which an image came out last in it.
+func (t *Talk) about(repo string, image digest.Digest) string {
+	owner, name := ownerOf(repo)
+	text := t.Catalog.NameOf(owner) + "/" + name
+	if image == "" {
+		return text
+	}
+	places, _ := t.Store.ReleasesOfDigestBy(image, owner) // else it has no tag
+	for _, at := range slices.Backward(places) {
+		if e, _, err := t.Catalog.EntryAt(store.EntryAt(at)); err == nil && e.Release != nil && e.Release.Repo == name {
+			return text + ":" + e.Release.Tag
+		}
+	}
+	return text
+}
+
+// waits reports whether a thread lacks a word of the repository's author.
+func (t *Talk) waits(repo string, th shownThread) bool {
+	owner, _ := ownerOf(repo)
+	return !th.closed && !th.hidden && slices.ContainsFunc(th.texts, func(x text) bool { return !x.published && x.at.Author != owner })
+}
+
+// waitsFor names a repository's author, and what may keep her from answering.
+func (t *Talk) waitsFor(repo string) string {
+	owner, name := ownerOf(repo)
+	who := t.Catalog.NameOf(owner)
+	keys, _ := t.Ledger.Keys(owner)
+	o, _ := t.Ledger.Ownership(owner, name)
+	status, _ := t.Signing.Author(context.Background(), string(owner))
+	switch {
+	case o.Transferred != "":
+		return fmt.Sprintf("%s, who gave the repository away: ask about %s/%s", who, t.Catalog.NameOf(o.Transferred), name)
+	case status.Retired:
+		return who + ", who has retired and cannot answer"
+	case status.Frozen != "":
+		return who + ", whose log is frozen"
+	case keys.Threshold > 1:
+		return fmt.Sprintf("%s, for whom %d of %d people must sign", who, keys.Threshold, len(keys.Keys))
+	case owner == t.Me.ID:
+		return "you"
+	}
+	return who
+}
+
+func (t *Talk) describe(ctx context.Context, s shown, wanted func(shownThread) bool) (all []Thread) {
+	owner, _ := ownerOf(s.repo)
+	waitsFor := sync.OnceValue(func() string { return t.waitsFor(s.repo) })
+	newest := sync.OnceValue(func() index.Record {
+		rec, _ := t.release(ctx, s.repo, "") // all may be revoked
+		return rec
+	})
+	for _, th := range s.threads {
+		if !wanted(th) {
+			continue
+		}
+		one := Thread{ID: threadID(s.repo, th), IsYours: owner == t.Me.ID, Closed: th.closed, Hidden: th.hidden}
+		concerns, _ := t.concerns(s.repo, th)
+		var image digest.Digest
+		for _, x := range th.texts {
+			doc, fits := t.document(&x)
+			if !fits && (doc.Text != "" || t.isBad(&x)) {
+				continue
+			}
+			if one.Published = one.Published || x.published; image == "" {
+				image = doc.Image
+			}
+			one.Texts = append(one.Texts, Text{
+				ID: x.id, Author: string(x.at.Author), Name: t.Catalog.NameOf(x.at.Author), ByAuthor: x.at.Author == owner, Stranger: x.rank >= isPublic,
+				At: x.At, Published: x.published, Unread: concerns && t.isUnread(&x), Text: doc.Text,
+			})
+		}
+		if one.About = t.about(s.repo, image); image != "" && newest().Digest != image {
+			one.Newest = newest().Tag
+		}
+		if t.waits(s.repo, th) {
+			one.Waits = waitsFor()
+		}
+		if one.Texts != nil {
+			all = append(all, one)
+		}
+	}
+	return all
+}
+
+// isBad reports whether a text was fetched, and cannot be shown.
+func (t *Talk) isBad(x *text) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	h, isRead := t.headers[x.Text]
+	return isRead && !h.fits(x)
+}

@@ -1,0 +1,288 @@
+package talk
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/typed"
+)
+
+// fetchWithin is how long a reader waits for texts that are not here.
+const fetchWithin = 4 * time.Second
+
+// Request asks for threads: of a repository, one of them, or with neither the inbox.
+type Request struct {
+	Repo   string // AUTHOR/REPO; a tag may follow
+	Thread string // its id or that of one of its texts, or four letters and more of that
+	After  uint64 // the version of an earlier answer: wait until there may be something new
+	Wait   time.Duration
+}
+
+// Threads are those that you can see, the newest first. In the inbox, those of people whom you trust come before the others.
+type Threads struct {
+	Threads   []Thread `json:"threads"`
+	More      int      `json:"more,omitempty"`      // questions of strangers for which the inbox has no room
+	Off       bool     `json:"off,omitempty"`       // the repository's author takes no questions
+	Elsewhere string   `json:"elsewhere,omitempty"` // she takes them there
+	Muted     []string `json:"muted,omitempty"`     // in the inbox: the people whom you muted
+	HasSpoken bool     `json:"has_spoken"`          // you have written a public text before
+	Version   uint64   `json:"version"`
+}
+
+// Thread is a question with what follows it.
+type Thread struct {
+	ID        string `json:"id"`
+	About     string `json:"about"`            // the repository, with the tag that the first text was written for
+	Newest    string `json:"newest,omitempty"` // the repository's newest tag, if that is another one
+	IsYours   bool   `json:"yours,omitempty"`  // the repository is
+	Published bool   `json:"published"`        // everybody sees the thread
+	Private   bool   `json:"private,omitempty"`
+	Closed    bool   `json:"closed,omitempty"`
+	Hidden    bool   `json:"hidden,omitempty"`
+	Waits     string `json:"waits,omitempty"` // for whom, and what may keep her
+	Texts     []Text `json:"texts"`
+}
+
+// Text is what one person wrote.
+type Text struct {
+	ID        string    `json:"id"`
+	Author    string    `json:"author"`
+	Name      string    `json:"name"`                // your name for the author
+	ByAuthor  bool      `json:"by_author,omitempty"` // of the repository
+	Stranger  bool      `json:"stranger,omitempty"`  // the writer is none whose word counts for you
+	At        time.Time `json:"at"`                  // as the writer claims
+	Published bool      `json:"published"`
+	Unread    bool      `json:"unread,omitempty"`
+	Text      string    `json:"text"` // Markdown; empty: no node that has it could be reached yet
+}
+
+// Counts are the threads with texts that the user has not read.
+type Counts struct {
+	Questions int `json:"questions"` // about your images
+	Answers   int `json:"answers"`   // in threads that you wrote in
+}
+
+// String says it for people, or is "".
+func (c Counts) String() string {
+	var parts []string
+	plural := map[bool]string{false: "s"}
+	if c.Questions > 0 {
+		parts = append(parts, fmt.Sprintf("%d question%s about your images", c.Questions, plural[c.Questions == 1]))
+	}
+	if c.Answers > 0 {
+		parts = append(parts, fmt.Sprintf("%d answer%s for you", c.Answers, plural[c.Answers == 1]))
+	}
+	return strings.Join(parts, ", ")
+}
+
+func (t *Talk) hasEntries(repo string) (has bool) {
+	_ = t.Store.EachAbout(string(ledger.TalkSubject(repo)), "", func(store.EntryAt) bool {
+		has = true
+		return false
+	})
+	return has
+}
+
+// Count is how many threads the user can see about the repository of an image. It asks nobody.
+func (t *Talk) Count(ref string) int {
+	target, err := t.Catalog.ParseTarget(ref)
+	repo := string(target.Author) + "/" + target.Ref.Repo
+	if err != nil || !t.hasEntries(repo) {
+		return 0
+	}
+	all, err := t.shownOf(repo)
+	if err != nil {
+		return 0
+	}
+	return len(all[0].threads)
+}
+
+func (t *Talk) isUnread(x *text) bool {
+	return x.at.Author != t.Me.ID && t.shelf.Has(x.Text) && !t.notes.has(readKey+x.id)
+}
+
+// concerns reports whether a thread is about the user's repository or has a text of his, and whether he has something to read in it.
+func (t *Talk) concerns(repo string, th shownThread) (concerns, unread bool) {
+	owner, _ := ownerOf(repo)
+	concerns = owner == t.Me.ID && !th.closed || owner != t.Me.ID && slices.ContainsFunc(th.texts, func(x text) bool { return x.rank == byMe })
+	return concerns, concerns && slices.ContainsFunc(th.texts, func(x text) bool { return t.isUnread(&x) })
+}
+
+// Unread is nil where there is nothing to read.
+func (t *Talk) Unread() (*Counts, error) {
+	all, err := t.keptUp()
+	var c Counts
+	for _, s := range all {
+		for _, th := range s.threads {
+			if _, unread := t.concerns(s.repo, th); unread && t.isMine(s.repo) {
+				c.Questions++
+			} else if unread {
+				c.Answers++
+			}
+		}
+	}
+	for _, d := range t.private.All() {
+		if !t.notes.has(ownKey+d.String()) && !t.notes.has(readKey+idOf(d.String())) {
+			c.Questions++
+		}
+	}
+	if c == (Counts{}) {
+		return nil, err
+	}
+	return &c, err
+}
+
+// Threads fetches the texts that are missing, for a few seconds.
+func (t *Talk) Threads(ctx context.Context, req Request) (out Threads, err error) {
+	t.heardMu.Lock()
+	changed, version := t.changed, t.version
+	t.heardMu.Unlock()
+	if req.After == version {
+		select {
+		case <-changed:
+			req.After = 0
+			return t.Threads(ctx, req)
+		case <-ctx.Done():
+			return out, ctx.Err()
+		case <-time.After(req.Wait):
+		}
+	}
+	switch {
+	case req.Thread != "":
+		out, err = t.oneThread(ctx, req.Thread)
+	case req.Repo != "":
+		out, err = t.ofRepo(ctx, req.Repo)
+	default:
+		out, err = t.ofInbox(ctx)
+	}
+	out.Version, out.HasSpoken = version, slices.ContainsFunc(t.notes.all(ownKey), func(d string) bool { return !t.private.Has(digest.Digest(d)) })
+	if out.Threads == nil {
+		out.Threads = []Thread{}
+	}
+	return out, err
+}
+
+func (t *Talk) ofRepo(ctx context.Context, name string) (out Threads, err error) {
+	repo, _, err := t.repoOf(ctx, name)
+	if err != nil {
+		return out, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, fetchWithin)
+	defer cancel()
+	all, err := t.shownOf(repo)
+	if err == nil && all[0].unheard != nil {
+		asking, cancel := context.WithTimeout(ctx, fetchWithin/2)
+		t.hear(asking, all[0].unheard)
+		cancel()
+		all, err = t.shownOf(repo)
+	}
+	if err != nil {
+		return out, err
+	}
+	if len(all[0].threads) > 0 {
+		t.mu.Lock()
+		t.keepUp(repo)
+		t.mu.Unlock()
+		t.fetch(ctx, t.missing(all))
+	}
+	out = Threads{More: all[0].more, Off: all[0].off, Elsewhere: all[0].elsewhere}
+	out.Threads = append(t.privateThreads(repo), t.describe(context.WithoutCancel(ctx), all[0], func(shownThread) bool { return true })...)
+	return out, nil
+}
+
+func (t *Talk) ofInbox(ctx context.Context) (out Threads, err error) {
+	all, err := t.keptUp()
+	out.Threads = t.privateThreads("")
+	for _, s := range all {
+		out.More += s.more
+		out.Threads = append(out.Threads, t.describe(ctx, s, func(th shownThread) bool {
+			concerns, unread := t.concerns(s.repo, th)
+			return unread || concerns && t.waits(s.repo, th)
+		})...)
+	}
+	isStrangers := func(th Thread) bool {
+		return !slices.ContainsFunc(th.Texts, func(x Text) bool { return !x.Stranger })
+	}
+	slices.SortStableFunc(out.Threads, func(a, b Thread) int {
+		if order := trueFirst(isStrangers(b), isStrangers(a)); order != 0 {
+			return order
+		}
+		return b.Texts[0].At.Compare(a.Texts[0].At)
+	})
+	for _, author := range t.notes.all(mutedKey) {
+		out.Muted = append(out.Muted, t.Catalog.NameOf(ledger.AuthorID(author)))
+	}
+	slices.Sort(out.Muted)
+	return out, err
+}
+
+// found is a thread, and the text in it that somebody named.
+type found struct {
+	shown
+	thread  shownThread
+	named   *text         // nil: the thread itself
+	private digest.Digest // instead of all that
+}
+
+// find looks among the threads that the user has seen.
+func (t *Talk) find(id string) (f found, err error) {
+	if id = strings.ToLower(typed.Word(id)); len(id) < 4 {
+		return f, fmt.Errorf("%w: %q is neither a thread nor AUTHOR/REPO", problem.ErrBadRequest, id)
+	}
+	all, err := t.keptUp()
+	var ids []string
+	match := func(whole string, what found) {
+		if strings.HasPrefix(whole, id) && !slices.Contains(ids, whole) {
+			ids, f = append(ids, whole), what
+		}
+	}
+	for _, s := range all {
+		for _, th := range s.threads {
+			match(threadID(s.repo, th), found{shown: s, thread: th})
+			for i := range th.texts {
+				match(th.texts[i].id, found{shown: s, thread: th, named: &th.texts[i]})
+			}
+		}
+	}
+	for _, d := range t.private.All() {
+		match(idOf(d.String()), found{private: d})
+	}
+	switch {
+	case err == nil && len(ids) == 0:
+		err = fmt.Errorf("%w: no thread here is called %s; dockchain talk AUTHOR/REPO lists those of a repository", problem.ErrNotFound, id)
+	case len(ids) > 1:
+		err = fmt.Errorf("%w: %s can mean %s", problem.ErrBadRequest, id, strings.Join(ids, " or "))
+	}
+	return f, err
+}
+
+// threadID is that of its first text. A thread without one gets another, since anybody can claim to answer a text of another repository.
+func threadID(repo string, th shownThread) string {
+	if th.texts[0].place() == th.place {
+		return th.texts[0].id
+	}
+	return idOf(repo + " " + th.place)
+}
+
+func (t *Talk) oneThread(ctx context.Context, id string) (Threads, error) {
+	f, err := t.find(id)
+	if err != nil {
+		return Threads{}, err
+	}
+	if f.private != "" {
+		return Threads{Threads: slices.DeleteFunc(t.privateThreads(""), func(th Thread) bool { return th.ID != idOf(f.private.String()) })}, nil
+	}
+	f.threads = []shownThread{f.thread}
+	fetching, cancel := context.WithTimeout(ctx, fetchWithin)
+	defer cancel()
+	t.fetch(fetching, t.missing([]shown{f.shown}))
+	return Threads{Threads: t.describe(ctx, f.shown, func(shownThread) bool { return true })}, nil
+}

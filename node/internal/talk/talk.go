@@ -1,0 +1,224 @@
+// Package talk has questions and answers about repositories, and decides who sees which. ledger/talk.go has the formats.
+//
+// A node shows the texts of a repository's author, those that she answered, and those of its user's circle: the people whom he
+// trusts, and those whose judgement they recommend. Only the author's node looks at what anybody else says. A node fetches, keeps
+// and passes on only what it shows.
+//
+// Texts are papers of the kind "talk", and private ones of "talk-private". The bucket store.Storage has
+//
+//	talk/about/AUTHOR-ID/REPO  a repository whose talk is kept up to date here
+//	talk/read/ID               a text that the user has read
+//	talk/muted/AUTHOR-ID
+//	talk/own/DIGEST            a text that was written here; it stays while its entry is only proposed
+//	talk/sent/DIGEST           a private text that has arrived
+package talk
+
+import (
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/papers"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/kv"
+)
+
+const (
+	aboutKey, readKey, mutedKey, ownKey, sentKey = "about/", "read/", "muted/", "own/", "sent/"
+
+	// maxKept bounds the bytes of all texts.
+	maxKept = 256 << 20
+	// perDay bounds the texts of one author about another's repository.
+	perDay = 20
+	// maxStrangers bounds the open questions of strangers in the inbox, and apart from them their private texts.
+	maxStrangers = 100
+)
+
+// Config is what the room needs of the node.
+type Config struct {
+	Home string
+	// Circle are the authors whose word counts for the user, in order.
+	Circle func() []ledger.AuthorID
+	// Signer is the key that signs for the node's author.
+	Signer func() (ledger.Key, error)
+}
+
+// Talk is the room.
+type Talk struct {
+	*logs.Room
+	cfg            Config
+	log            *slog.Logger
+	shelf, private *papers.Shelf
+	wake, post     chan struct{} // of the loops for public and for private texts
+	notes          notes
+	writing        sync.Mutex // from the check of a text's limits until it is in the log
+
+	heardMu sync.Mutex
+	heard   []heard // since the boards were read
+	changed chan struct{}
+	version uint64
+
+	mu      sync.Mutex
+	boards  map[string]*board // by AUTHOR-ID/REPO
+	circle  []ledger.AuthorID
+	inbox   *inbox                   // nil: it is to be made again
+	headers map[digest.Digest]header // of texts that were read
+	worth   map[ledger.AuthorID]int  // bits of work
+}
+
+// New hears of talk from now on.
+func New(r *logs.Room, cfg Config, log *slog.Logger) (t *Talk, err error) {
+	t = &Talk{
+		Room: r, cfg: cfg, log: log.With("component", "talk"), wake: make(chan struct{}, 1), post: make(chan struct{}, 1), changed: make(chan struct{}), version: 1,
+		boards: map[string]*board{}, headers: map[digest.Digest]header{}, worth: map[ledger.AuthorID]int{},
+	}
+	gives := func(d digest.Digest) (gives, isOwn bool) { return true, t.notes.has(ownKey + d.String()) }
+	if t.shelf, err = papers.Open(r.Peers, papers.Config{Home: cfg.Home, Kind: "talk", Max: ledger.MaxTalkDocument, Gives: gives}); err == nil {
+		t.private, err = papers.Open(r.Peers, papers.Config{Home: cfg.Home, Kind: opPrivate})
+	}
+	if err == nil {
+		err = t.notes.load(r.Store.Storage())
+	}
+	if err != nil {
+		return nil, fmt.Errorf("opening questions and answers: %w", err)
+	}
+	r.Catalog.AlsoHear(t.note)
+	return t, nil
+}
+
+// Operations are what this room answers peers. Nobody can ask for a private text.
+func (t *Talk) Operations() []peers.Operation {
+	return []peers.Operation{t.shelf.Operation(), {Name: opPrivate, MaxAnswer: maxPrivateAnswer, Answer: t.answerPrivate}}
+}
+
+func ownerOf(repo string) (ledger.AuthorID, string) {
+	author, name, _ := strings.Cut(repo, "/")
+	return ledger.AuthorID(author), name
+}
+
+// isMine reports whether a repository is this author's, or was.
+func (t *Talk) isMine(repo string) bool {
+	owner, name := ownerOf(repo)
+	if owner != t.Me.ID {
+		return false
+	}
+	o, _ := t.Ledger.Ownership(owner, name)
+	return o.Owned || o.Transferred != ""
+}
+
+// heard says that somebody has said something: about a repository, or with "" about his keys.
+type heard struct {
+	author ledger.AuthorID
+	repo   string
+}
+
+// note is called while a log is locked, so it only remembers.
+func (t *Talk) note(entries []*ledger.Entry) {
+	var all []heard
+	for _, e := range entries {
+		switch s := e.Statement.(type) {
+		case *ledger.Attest:
+			if said, ok := ledger.TalkIn(s); ok {
+				all = append(all, heard{e.Author, said.Repo})
+			}
+		case *ledger.Revoke, *ledger.Recover:
+			all = append(all, heard{author: e.Author})
+		}
+	}
+	if all != nil {
+		t.heardMu.Lock()
+		t.heard = append(t.heard, all...)
+		t.heardMu.Unlock()
+		signal(t.wake)
+	}
+}
+
+func signal(c chan struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
+// tell wakes those who follow.
+func (t *Talk) tell() {
+	t.heardMu.Lock()
+	defer t.heardMu.Unlock()
+	close(t.changed)
+	t.changed, t.version = make(chan struct{}), t.version+1
+}
+
+// notes are the room's records, which have no values.
+type notes struct {
+	bucket kv.Bucket
+	mu     sync.Mutex
+	keys   map[string]map[string]bool // by what is before the first slash
+}
+
+func (n *notes) load(b kv.Bucket) error {
+	n.bucket, n.keys = b, map[string]map[string]bool{aboutKey: {}, readKey: {}, mutedKey: {}, ownKey: {}, sentKey: {}}
+	return b.View(func(tx kv.Txn) error {
+		for kind, keys := range n.keys {
+			for key := range kv.Keys(tx, "talk/"+kind, "") {
+				keys[key] = true
+			}
+		}
+		return tx.Err()
+	})
+}
+
+func (n *notes) has(key string) bool {
+	kind, rest, _ := strings.Cut(key, "/")
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.keys[kind+"/"][rest]
+}
+
+func (n *notes) all(kind string) (all []string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for key := range n.keys[kind] {
+		all = append(all, key)
+	}
+	return all
+}
+
+// set makes records, or removes them.
+func (n *notes) set(there bool, kind string, keys ...string) error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	var others []string
+	for _, key := range keys {
+		if n.keys[kind][key] != there {
+			others = append(others, key)
+		}
+	}
+	if others == nil {
+		return nil
+	}
+	err := n.bucket.Update(func(tx kv.Txn) (err error) {
+		for i := 0; i < len(others) && err == nil; i++ {
+			if there {
+				err = tx.Set("talk/"+kind+others[i], nil)
+			} else {
+				err = tx.Delete("talk/" + kind + others[i])
+			}
+		}
+		return err
+	})
+	if err != nil {
+		return problem.SpaceError(err)
+	}
+	for _, key := range others {
+		if n.keys[kind][key] = true; !there {
+			delete(n.keys[kind], key)
+		}
+	}
+	return nil
+}

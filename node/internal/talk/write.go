@@ -1,0 +1,320 @@
+package talk
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/problem"
+)
+
+// SayRequest begins a thread, or changes what is taken here. It has one of text, off, on, elsewhere, mute and unmute.
+type SayRequest struct {
+	Repo    string `json:"repo,omitempty"` // AUTHOR/REPO; a tag or digest says which release the text is for
+	Text    string `json:"text,omitempty"` // Markdown, at most 16 KiB
+	Private bool   `json:"private,omitempty"`
+
+	// For a repository of yours:
+	Off       bool   `json:"off,omitempty"`       // take no questions
+	On        bool   `json:"on,omitempty"`        // take them here again
+	Elsewhere string `json:"elsewhere,omitempty"` // send people to this URL
+
+	Mute   string `json:"mute,omitempty"` // an author whose texts are deleted here, and no longer fetched
+	Unmute string `json:"unmute,omitempty"`
+	logs.Way
+}
+
+// ReplyRequest does something in a thread. It has one of its fields.
+type ReplyRequest struct {
+	Text  string `json:"text,omitempty"`
+	Read  bool   `json:"read,omitempty"`  // mark its texts as read
+	Close bool   `json:"close,omitempty"` // as the repository's author; a private one is deleted
+	Hide  bool   `json:"hide,omitempty"`  // the same
+	logs.Way
+}
+
+// Done says what came of a request.
+type Done struct {
+	Thread string         `json:"thread,omitempty"`
+	Says   string         `json:"says"` // for people
+	Signed *logs.Appended `json:"signed,omitempty"`
+}
+
+func justOne(fields ...bool) error {
+	if len(slices.DeleteFunc(fields, func(is bool) bool { return !is })) != 1 {
+		return fmt.Errorf("%w: give a text, or one thing to do", problem.ErrBadRequest)
+	}
+	return nil
+}
+
+// Tidy makes a text as it was typed or pasted fit to be shown, or says why it is not.
+func Tidy(text string) (string, error) {
+	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(strings.TrimPrefix(text, "\ufeff"))
+	text = strings.TrimRight(strings.TrimLeft(text, "\n"), " \t\n")
+	if err := ledger.CheckTalk(text); err != nil {
+		return "", fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+	}
+	return text, nil
+}
+
+// Say begins a thread, or changes what is taken here.
+func (t *Talk) Say(ctx context.Context, req SayRequest) (Done, error) {
+	if err := justOne(req.Text != "", req.Off, req.On, req.Elsewhere != "", req.Mute != "", req.Unmute != ""); err != nil {
+		return Done{}, err
+	}
+	if req.Mute+req.Unmute != "" {
+		return t.mute(req.Mute+req.Unmute, req.Mute != "")
+	}
+	repo, version, err := t.repoOf(ctx, req.Repo)
+	if err != nil {
+		return Done{}, err
+	}
+	switch {
+	case req.Off:
+		return t.act(ctx, ledger.Talk{Repo: repo, Act: ledger.TalkOff}, req.Way, "it takes no more questions")
+	case req.On:
+		return t.act(ctx, ledger.Talk{Repo: repo, Act: ledger.TalkOn}, req.Way, "it takes questions here")
+	case req.Elsewhere != "":
+		if err := ledger.CheckTalkURL(req.Elsewhere); err != nil {
+			return Done{}, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		}
+		return t.act(ctx, ledger.Talk{Repo: repo, Act: ledger.TalkElsewhere, URL: req.Elsewhere}, req.Way, "people with questions are sent to "+req.Elsewhere)
+	}
+	return t.begin(ctx, t.present(repo), version, req)
+}
+
+// present is the name that a repository has now.
+func (t *Talk) present(repo string) string {
+	owner, name := ownerOf(repo)
+	for range 8 {
+		o, _ := t.Ledger.Ownership(owner, name)
+		if next, _ := t.Ledger.Ownership(o.Transferred, name); o.Transferred == "" || next.Accepted != owner && next.Transferred == "" {
+			break
+		}
+		owner = o.Transferred
+	}
+	return string(owner) + "/" + name
+}
+
+func (t *Talk) begin(ctx context.Context, repo, version string, req SayRequest) (_ Done, err error) {
+	doc := ledger.TalkText{By: t.Me.ID, Repo: repo}
+	if doc.Text, err = Tidy(req.Text); err != nil {
+		return Done{}, err
+	}
+	if doc.Image, err = digest.Parse(version); err != nil {
+		rec, err := t.release(ctx, repo, version)
+		if doc.Image = rec.Digest; err != nil && version != "" { // revoked, perhaps: a good reason to ask
+			owner, name := ownerOf(repo)
+			if _, err := t.Ledger.Tagged(owner, name, version); err != nil {
+				return Done{}, fmt.Errorf("%w: %s has no tag %s", problem.ErrNotFound, t.about(repo, ""), version)
+			}
+		}
+	}
+	if req.Private {
+		return t.sayPrivately(ctx, doc)
+	}
+	all, err := t.shownOf(repo)
+	if err != nil {
+		return Done{}, err
+	}
+	if s := all[0]; !t.isMine(repo) && s.off {
+		return Done{}, fmt.Errorf("%w: %s takes no questions", problem.ErrNoQuestions, t.about(repo, ""))
+	} else if !t.isMine(repo) && s.elsewhere != "" {
+		return Done{}, fmt.Errorf("%w: %s takes them at %s", problem.ErrNoQuestions, t.about(repo, ""), s.elsewhere)
+	}
+	return t.write(ctx, doc, ledger.Talk{}, req.Way)
+}
+
+// write keeps a text, and signs its entry.
+func (t *Talk) write(ctx context.Context, doc ledger.TalkText, said ledger.Talk, way logs.Way) (Done, error) {
+	t.writing.Lock()
+	defer t.writing.Unlock()
+	b := doc.Encode()
+	said.Repo, said.At, said.Size, said.Text = doc.Repo, t.Now().UTC().Truncate(time.Second), int64(len(b)), digest.FromBytes(b)
+	if err := t.mayWrite(said); err != nil {
+		return Done{}, err
+	}
+	err := t.notes.set(true, ownKey, said.Text.String())
+	if err == nil {
+		_, err = t.shelf.Put(b)
+	}
+	if err != nil {
+		return Done{}, err
+	}
+	signed, err := t.sign(ctx, said, way)
+	if err != nil && signed.Entry == 0 {
+		return Done{}, errors.Join(err, t.forget(t.shelf.Remove, said.Text))
+	}
+	done := Done{Thread: idOf(ledger.TalkPlace(t.Me.ID, signed.Entry)), Signed: &signed, Says: "everybody can read it"}
+	if !t.isMine(doc.Repo) {
+		done.Says = "it waits for " + t.waitsFor(doc.Repo) + "; until the answer, only people who trust you see it too"
+	}
+	return done, err
+}
+
+func (t *Talk) forget(remove func(digest.Digest) error, d digest.Digest) error {
+	return errors.Join(remove(d), t.notes.set(false, ownKey, d.String()), t.notes.set(false, sentKey, d.String()))
+}
+
+func (t *Talk) sign(ctx context.Context, said ledger.Talk, way logs.Way) (logs.Appended, error) {
+	return t.Signing.AppendStatement(ctx, said.Attest(), way, func() (uint64, bool, error) { return 0, false, nil })
+}
+
+// mayWrite refuses what no node would show.
+func (t *Talk) mayWrite(said ledger.Talk) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.catchUp()
+	b, err := t.board(said.Repo)
+	if err != nil {
+		return err
+	}
+	today := slices.DeleteFunc(slices.Clone(b.said[t.Me.ID]), func(x *text) bool { return x.Act != "" || x.At.Unix()/86400 != said.At.Unix()/86400 })
+	if len(today) >= perDay && !t.isMine(said.Repo) {
+		return fmt.Errorf("%w: you can write %d texts a day (UTC) about one repository", problem.ErrNoQuestions, perDay)
+	}
+	return nil
+}
+
+// act signs a decision of a repository's author, or a take-back, and deletes what is not shown any more.
+func (t *Talk) act(ctx context.Context, said ledger.Talk, way logs.Way, says string) (Done, error) {
+	if said.Act != ledger.TalkTakeBack && !t.isMine(said.Repo) {
+		return Done{}, fmt.Errorf("%w: only the author of %s decides that", problem.ErrNotYours, t.about(said.Repo, ""))
+	}
+	said.At = t.Now().UTC().Truncate(time.Second)
+	signed, err := t.sign(ctx, said, way)
+	if err == nil {
+		_, err = t.prune()
+	}
+	return Done{Says: says, Signed: &signed}, err
+}
+
+// Reply writes in a thread, or decides about it.
+func (t *Talk) Reply(ctx context.Context, id string, req ReplyRequest) (done Done, err error) {
+	if err := justOne(req.Text != "", req.Read, req.Close, req.Hide); err != nil {
+		return done, err
+	}
+	f, err := t.find(id)
+	if err != nil {
+		return done, err
+	}
+	if f.private != "" {
+		return t.replyToPrivate(f.private, req)
+	}
+	switch {
+	case req.Close:
+		done, err = t.act(ctx, ledger.Talk{Repo: f.repo, Act: ledger.TalkClose, Thread: f.thread.place}, req.Way, "the thread is closed; a text of yours opens it again")
+	case req.Hide:
+		done, err = t.act(ctx, ledger.Talk{Repo: f.repo, Act: ledger.TalkHide, Thread: f.thread.place}, req.Way, "the thread is no longer public; a text of yours publishes it again")
+	case req.Read:
+		done.Says = "marked as read"
+	default:
+		done, err = t.answer(ctx, f, req)
+	}
+	if done.Thread = threadID(f.repo, f.thread); err != nil {
+		return done, err
+	}
+	var read []string
+	for _, x := range f.thread.texts {
+		if t.isUnread(&x) {
+			read = append(read, x.id)
+		}
+	}
+	defer t.tell()
+	return done, t.notes.set(true, readKey, read...)
+}
+
+// answer replies to the text that was named, or else to the last one of whoever began the thread. The author's answer publishes it,
+// with what that person wrote there before. So a stranger who adds spam to a thread gains nothing.
+func (t *Talk) answer(ctx context.Context, f found, req ReplyRequest) (_ Done, err error) {
+	isMine := t.isMine(f.repo)
+	if f.thread.closed && !isMine {
+		return Done{}, fmt.Errorf("%w: the repository's author has closed this thread", problem.ErrNoQuestions)
+	}
+	asker, _, _ := ledger.ParseTalkPlace(f.thread.place)
+	to := f.named
+	for i, x := range f.thread.texts {
+		if f.named == nil && (!isMine || x.at.Author == asker && (to == nil || t.shelf.Has(x.Text))) {
+			to = &f.thread.texts[i]
+		}
+	}
+	if isMine && to != nil && !t.shelf.Has(to.Text) {
+		return Done{}, fmt.Errorf("%w: its text has not arrived yet, and your answer would publish it unread", problem.ErrNotFound)
+	}
+	doc := ledger.TalkText{By: t.Me.ID, Repo: f.repo, Reply: f.thread.place}
+	if to != nil {
+		doc.Reply = to.place()
+	}
+	if doc.Text, err = Tidy(req.Text); err != nil {
+		return Done{}, err
+	}
+	done, err := t.write(ctx, doc, ledger.Talk{Thread: f.thread.place, Reply: doc.Reply}, req.Way)
+	if isMine {
+		done.Says = "everybody can read it, and what you answered"
+	}
+	return done, err
+}
+
+// TakeBack removes the user's texts in a thread from every node that hears of it.
+func (t *Talk) TakeBack(ctx context.Context, id string, way logs.Way) (Done, error) {
+	f, err := t.find(id)
+	if err != nil {
+		return Done{}, err
+	}
+	if f.private != "" {
+		return t.takeBackPrivate(f.private)
+	}
+	said := ledger.Talk{Repo: f.repo, Act: ledger.TalkTakeBack}
+	var texts []digest.Digest
+	t.mu.Lock()
+	if b, err := t.board(f.repo); err == nil {
+		for _, x := range standing(b.said[t.Me.ID], true) {
+			if (x.Thread == f.thread.place || x.place() == f.thread.place) && len(texts) < ledger.MaxTakenBack {
+				said.Entries, texts = append(said.Entries, x.at.Index), append(texts, x.Text)
+			}
+		}
+	}
+	t.mu.Unlock()
+	if texts == nil {
+		return Done{}, fmt.Errorf("%w: you have no text in this thread", problem.ErrNotFound)
+	}
+	done, err := t.act(ctx, said, way, "your texts in this thread are deleted here, and on every node that hears of it")
+	for _, d := range texts {
+		if err == nil {
+			err = t.forget(t.shelf.Remove, d)
+		}
+	}
+	return done, err
+}
+
+func (t *Talk) mute(name string, mutes bool) (Done, error) {
+	author, err := t.Catalog.ResolveAuthor(name)
+	if err == nil && author == t.Me.ID {
+		err = fmt.Errorf("%w: that is you; --take-back removes your texts", problem.ErrBadRequest)
+	}
+	if err == nil {
+		err = t.notes.set(mutes, mutedKey, string(author))
+	}
+	if err != nil {
+		return Done{}, err
+	}
+	t.mu.Lock()
+	t.reconsider()
+	t.mu.Unlock()
+	if _, err = t.prune(); !mutes {
+		return Done{Says: "the texts of " + t.Catalog.NameOf(author) + " are shown again"}, err
+	}
+	for d, doc := range t.privateTexts() {
+		if doc.By == author {
+			err = errors.Join(err, t.private.Remove(d))
+		}
+	}
+	return Done{Says: "the texts of " + t.Catalog.NameOf(author) + " are deleted here, and no more are fetched"}, err
+}

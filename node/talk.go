@@ -1,0 +1,29 @@
+package node
+
+import (
+	"context"
+
+	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/talk"
+)
+
+func (n *Node) openTalk() (err error) {
+	rooms := n.exchange.Rooms()
+	n.talk, err = talk.New(rooms.Trust.Room, talk.Config{Home: n.cfg.Home, Circle: rooms.Standing.Circle, Signer: n.journalKey.now}, n.log)
+	return err
+}
+
+// Search adds the numbers of threads.
+func (b backend) Search(ctx context.Context, req logs.SearchRequest) ([]logs.Found, int, error) {
+	all, total, err := b.Exchange.Search(ctx, req)
+	for i := range all {
+		b.countTalk(&all[i])
+	}
+	return all, total, err
+}
+
+func (b backend) countTalk(f *logs.Found) {
+	if f.Shared == nil {
+		f.Talk = b.node.talk.Count(f.Ref)
+	}
+}

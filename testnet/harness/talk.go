@@ -1,0 +1,42 @@
+package testnet
+
+import (
+	"context"
+	"crypto/rand"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/exchange"
+)
+
+// MadeUp is an author who has no node, and whose log lies at somebody else's.
+type MadeUp struct {
+	ID  ledger.AuthorID
+	key ledger.Key
+	x   *exchange.Exchange
+}
+
+// MakeUp puts the log of a new author into a node, which does not gossip it.
+func MakeUp(ctx context.Context, x *exchange.Exchange) (m MadeUp, err error) {
+	m.x = x
+	if m.key, err = ledger.GenerateKey(rand.Reader); err != nil {
+		return m, err
+	}
+	l := x.Rooms().Ledger
+	if m.ID, err = l.Incept(ctx, ledger.Inception{Network: l.Network(), Keys: []ledger.PublicKey{m.key.Public()}, Threshold: 1}, m.key); err == nil {
+		_, err = x.Rooms().Catalog.IndexLog(ctx, m.ID, 0, 1)
+	}
+	return m, err
+}
+
+// Talks signs an entry that names a document, whatever that is.
+func (m MadeUp) Talks(ctx context.Context, said ledger.Talk, document []byte) error {
+	said.At, said.Text, said.Size = time.Now().UTC().Truncate(time.Second), digest.FromBytes(document), int64(len(document))
+	p, err := m.x.Rooms().Ledger.Append(ctx, m.ID, []ledger.Key{m.key}, said.Attest())
+	if err == nil {
+		_, err = m.x.Rooms().Catalog.IndexLog(ctx, m.ID, p.Index, p.Index+1)
+	}
+	return err
+}

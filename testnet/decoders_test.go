@@ -15,11 +15,12 @@ import (
 // trusted are functions that look like decoders and take nothing apart
 // themselves: what they hand on to is fuzzed.
 var trusted = map[string]string{
-	"cmd/dockchain.readProof":  "reads a file",
-	"index.DecodeValue":        "gives it back as it is",
-	"node/exchange.Readme":     "finds the release of a name",
-	"node/registry.answerJSON": "writes an answer",
-	"p2p/swarm.ParseMagnet":    "hands on to metainfo",
+	"cmd/dockchain.readProof":          "reads a file",
+	"index.DecodeValue":                "gives it back as it is",
+	"node/exchange.Readme":             "finds the release of a name",
+	"node/internal/talk.answerPrivate": "hands on to decodeDelivery",
+	"node/registry.answerJSON":         "writes an answer",
+	"p2p/swarm.ParseMagnet":            "hands on to metainfo",
 }
 
 // TestEveryDecoderIsFuzzed wants every function that takes bytes, text or a

@@ -241,7 +241,7 @@ func (f *flooder) says(t *testing.T, at *testnet.Node, repo string, document fun
 }
 
 // A thousand made-up authors flood a repository.
-func TestFloodOfQuestions(t *testing.T) {
+func TestThreatFloodOfQuestions(t *testing.T) {
 	t.Parallel()
 	people := talkers(t, "friend", "mallory")
 	alice, friend := people[0], people[1]

@@ -88,7 +88,7 @@ func runTalk(cmd *cobra.Command, g *global, o talkOptions, args []string) (err e
 		return &usageError{err: err, command: cmd.CommandPath()}
 	}
 	if len(args) == 2 {
-		if text, err = textOf(cmd, args[1]); err != nil {
+		if text, err = typedText(cmd, args[1]); err != nil {
 			return fmt.Errorf("reading the text: %w", err)
 		}
 	}
@@ -118,7 +118,7 @@ func runTalk(cmd *cobra.Command, g *global, o talkOptions, args []string) (err e
 	})
 }
 
-func textOf(cmd *cobra.Command, arg string) (string, error) {
+func typedText(cmd *cobra.Command, arg string) (string, error) {
 	if arg != "-" {
 		return api.TidyTalk(arg)
 	}

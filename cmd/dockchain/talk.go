@@ -22,7 +22,7 @@ type talkOptions struct {
 func newTalkCommand(g *global) *cobra.Command {
 	var o talkOptions
 	cmd := &cobra.Command{
-		Use:   "talk [AUTHOR/REPO|THREAD] [TEXT]",
+		Use:   "talk [AUTHOR/REPO|THREAD] [TEXT...]",
 		Short: "Ask the people behind an image, and answer",
 		Long: `Ask the people behind an image, and answer. Without arguments, the command lists what waits for
 you. With a repository or a thread, it shows what was said. With a text too, it writes. TEXT is
@@ -42,7 +42,7 @@ else's text too, she answers it by its own id. Times are those that writers clai
   dockchain talk k3f9q2 --take-back
   dockchain talk me/app --elsewhere https://github.com/alice/app/issues
   dockchain talk --follow -o jsonl`,
-		Args: cobra.MaximumNArgs(2),
+		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error { return runTalk(cmd, g, o, args) },
 	}
 	o.addFlag(cmd)
@@ -72,7 +72,7 @@ func (o talkOptions) check(args []string, isRepo bool) error {
 		return errors.New("name one thread, as dockchain talk lists it")
 	case ofRepo && (len(args) != 1 || !isRepo):
 		return errors.New("name one repository of yours, as me/REPO")
-	case o.say.Private && (len(args) != 2 || !isRepo):
+	case o.say.Private && (len(args) < 2 || !isRepo):
 		return errors.New("--private needs AUTHOR/REPO and a text")
 	}
 	return nil
@@ -87,8 +87,8 @@ func runTalk(cmd *cobra.Command, g *global, o talkOptions, args []string) (err e
 	if err := o.check(args, isRepo); err != nil {
 		return &usageError{err: err, command: cmd.CommandPath()}
 	}
-	if len(args) == 2 {
-		if text, err = typedText(cmd, args[1]); err != nil {
+	if len(args) > 1 {
+		if text, err = typedText(cmd, strings.Join(args[1:], " ")); err != nil {
 			return fmt.Errorf("reading the text: %w", err)
 		}
 	}

@@ -154,7 +154,12 @@ func TestTrusteesDisclose(t *testing.T) {
 func TestSealedJournal(t *testing.T) {
 	t.Parallel()
 	var copyTo, trustees []string
+	clock := &dateLab{t: t}
+	clock.pass(-3 * time.Hour) // the keeper's, until the host is gone
 	net := testnet.New(t, 5).Configure(func(i int, cfg *node.Config) {
+		if i == 1 {
+			cfg.Now = clock.now
+		}
 		if i == 0 {
 			cfg.JournalCopy, cfg.JournalTrustees = copyTo, trustees
 		}
@@ -196,6 +201,7 @@ func TestSealedJournal(t *testing.T) {
 	web.types("dockchain journal prove"+stretch+" > proof && dockchain journal verify proof", 0, "incident-two", "entries 303 to 605", "does not show 1 entry between them")
 	web.types("sed 's/\"first\":303/\"first\":302/' proof | dockchain journal verify -", 12)
 	web.Stop()
+	clock.pass(3 * time.Hour)
 	keeper.Restart().Connect(a.Node)
 
 	a.types("dockchain disclose --journal web --to keeper --yes --since 2099-01-01", 2, "must have begun")
@@ -212,6 +218,9 @@ func TestSealedJournal(t *testing.T) {
 	keeper.types("dockchain journal --all --container incident-two"+stretch+" | wc -l", 0, "3")
 	out := keeper.types("dockchain journal prove --host web --since "+day(20)+" > proof && dockchain journal verify proof --home nobody", 0,
 		"missing: nothing is known here of "+day(20)[:10]+" 00:00 to ", "while-plain", "incident-one", "302 entries cannot be read")
+	if n := strings.Count(out, "missing: "); n != 2 {
+		t.Errorf("%d times are missing, want those before the copy and after the host", n)
+	}
 	if strings.Contains(out, "shut-") || onDisk(t, keeper.Node, "shut-") || onDisk(t, keeper.Node, "incident-") || !onDisk(t, keeper.Node, "while-plain") {
 		t.Errorf("a day that was not opened can be read, or one that was is on the disk:\n%.2000s", out)
 	}

@@ -3,6 +3,7 @@ package main_test
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -118,6 +119,7 @@ func TestAskAnswerRead(t *testing.T) {
 		testnet.Await(t, fmt.Sprint("the words to leave ", u.Node), func() bool { return !onDisk(t, u.Node, question) })
 	}
 	dave.sees("alice/app", answer, "Back again")
+	dave.types("dockchain talk "+thread, 0, answer) // it keeps its id
 
 	alice.types("dockchain talk me/app --elsewhere https://example.org/issues", 0)
 	carol.awaits("dockchain talk alice/app", 0, "takes questions at https://example.org/issues")
@@ -225,14 +227,18 @@ func floodFrom(n *testnet.Node) *flooder {
 	return f
 }
 
+func (f *flooder) gives(document []byte) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.texts[digest.FromBytes(document)] = document
+}
+
 // says has a new author sign a document in the logs of some nodes.
 func (f *flooder) says(t *testing.T, at *testnet.Node, repo string, document func(by ledger.AuthorID) []byte) {
 	m, err := testnet.MakeUp(t.Context(), at.Exchange())
 	if err == nil {
 		b := document(m.ID)
-		f.mu.Lock()
-		f.texts[digest.FromBytes(b)] = b
-		f.mu.Unlock()
+		f.gives(b)
 		err = m.Talks(t.Context(), ledger.Talk{Repo: repo}, b)
 	}
 	if err != nil {
@@ -287,4 +293,23 @@ func TestBadTexts(t *testing.T) {
 	f.says(t, alice.Node, repo, func(ledger.AuthorID) []byte { return []byte("no JSON") })
 	alice.sees("me/app", "xgood\nabcdef  me/app\n  alice (the image's author)")
 	alice.types("dockchain talk me/app", 0, "| abcdef me/app | alice (the image's author)")
+
+	// A stranger holds his second text back, in the hope that the answer to the third publishes it.
+	m, err := testnet.MakeUp(t.Context(), alice.Exchange())
+	for i, text := range []string{"first", "held back", "third"} {
+		b, said := ledger.TalkText{By: m.ID, Repo: repo, Text: text}.Encode(), ledger.Talk{Repo: repo}
+		if i > 0 {
+			said.Thread = ledger.TalkPlace(m.ID, 1)
+		}
+		if i != 1 {
+			f.gives(b)
+		}
+		if err := errors.Join(err, m.Talks(t.Context(), said, b)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	alice.awaits("dockchain talk me/app | grep -c -e '| first' -e '| third'", 0, "2")
+	thread := strings.Fields(alice.types("dockchain talk | grep "+string(m.ID[:20]), 0))[0]
+	alice.says(thread, "an answer")
+	alice.types("dockchain talk "+thread+" | grep -c 'not public'", 0, "2")
 }

@@ -24,7 +24,7 @@ func runProveStretch(ctx context.Context, g *global, host string, o journalOptio
 		for _, s := range res.Sealed {
 			g.ui.note("%s stays sealed in the proof; people to whom it is disclosed can read it there", s)
 		}
-		return g.ui.print(view{value: res, lines: strings.Split(strings.TrimSuffix(res.Proof, "\n"), "\n")})
+		return g.ui.print(view{value: res, lines: strings.Split(strings.TrimSuffix(res.Proof, "\n"), "\n"), copied: true})
 	})
 }
 

@@ -73,7 +73,7 @@ AUTHOR and ENTRY say where it is in a log, as dockchain show lists it. Reading l
 					return err
 				}
 				g.ui.note("%s, about %s (%s)", oneLine(res.PredicateType), oneLine(res.Name), res.Image)
-				return g.ui.print(view{value: res, names: []string{res.Image}, lines: strings.Split(text, "\n")})
+				return g.ui.print(view{value: res, names: []string{res.Image}, lines: strings.Split(text, "\n"), copied: true})
 			})
 		},
 	}

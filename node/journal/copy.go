@@ -68,10 +68,7 @@ func (j *Journal) Part(ctx context.Context, from uint64, bytes int) (Part, error
 
 // Copy is the journal of another machine. It is in the same files, and takes only what its
 // author signed.
-type Copy struct {
-	j     *Journal
-	locks map[Day][]byte // under mu of j; only the writer changes them
-}
+type Copy struct{ j *Journal }
 
 // OpenCopy opens the copy of the journal with a number, in a directory that has others too.
 // Without entries it has no files. By certain, a time that has come, entries are old.
@@ -81,9 +78,9 @@ func OpenCopy(dir string, number uint64, limits Limits, certain func() time.Time
 		cfg: Config{
 			Dir: dir, Limits: limits, Now: certain, Certain: certain, Log: log, Notes: &kv.Mem{}, MaySign: func() error { return nil },
 		},
-		number: number, writer: make(chan struct{}, 1), grown: make(chan struct{}),
+		number: number, writer: make(chan struct{}, 1), grown: make(chan struct{}), locks: map[Day][]byte{},
 	}
-	c := &Copy{j, map[Day][]byte{}}
+	c := &Copy{j}
 	if _, err := os.Stat(j.dir()); errors.Is(err, fs.ErrNotExist) {
 		return c, nil
 	}

@@ -82,9 +82,10 @@ type Journal struct {
 	removed  removal
 	pieces   map[place]tlog.Hash
 	grown    chan struct{}
-	ciphers  ciphers // of a copy: the days that are open
-	gaps     int64   // since it was opened
-	closed   bool    // under writer
+	ciphers  ciphers        // of a copy: the days that are open
+	locks    map[Day][]byte // of a copy; only the writer changes them
+	gaps     int64          // since it was opened
+	closed   bool           // under writer
 
 	known  subtrees
 	names  names

@@ -163,7 +163,7 @@ func (c *Copy) Unlock(keys Keys) {
 func (c *Copy) Locked() (all []LockedDay) {
 	c.j.mu.RLock()
 	defer c.j.mu.RUnlock()
-	for d, lock := range c.locks {
+	for d, lock := range c.j.locks {
 		all = append(all, LockedDay{d, lock})
 	}
 	slices.SortFunc(all, func(a, b LockedDay) int {
@@ -181,7 +181,7 @@ func (c *Copy) loadLocks() error {
 	for _, f := range files {
 		var d Day
 		if n, _ := fmt.Sscanf(f.Name(), lockFile, &d.Seal, &d.Day); n == 2 && err == nil {
-			c.locks[d], err = os.ReadFile(c.lockPath(d))
+			c.j.locks[d], err = os.ReadFile(c.lockPath(d))
 		}
 	}
 	return err
@@ -189,18 +189,18 @@ func (c *Copy) loadLocks() error {
 
 // keepLock comes before the entries of its day. The caller is the writer.
 func (c *Copy) keepLock(d LockedDay) error {
-	if c.locks[d.Day] != nil {
+	if c.j.locks[d.Day] != nil {
 		return nil
 	}
-	if len(d.Lock) == 0 || len(d.Lock) > maxLock || len(c.locks) >= maxLocks {
-		return fmt.Errorf("%w: a lock of %d bytes, after %d others", errBadEntry, len(d.Lock), len(c.locks))
+	if len(d.Lock) == 0 || len(d.Lock) > maxLock || len(c.j.locks) >= maxLocks {
+		return fmt.Errorf("%w: a lock of %d bytes, after %d others", errBadEntry, len(d.Lock), len(c.j.locks))
 	}
 	if err := writeSynced(c.lockPath(d.Day), d.Lock); err != nil {
 		return err
 	}
 	c.j.mu.Lock()
 	defer c.j.mu.Unlock()
-	c.locks[d.Day] = d.Lock
+	c.j.locks[d.Day] = d.Lock
 	return nil
 }
 
@@ -214,7 +214,7 @@ func (c *Copy) dropLocks() {
 	}
 	c.j.mu.Lock()
 	defer c.j.mu.Unlock()
-	maps.DeleteFunc(c.locks, func(d Day, _ []byte) bool {
+	maps.DeleteFunc(c.j.locks, func(d Day, _ []byte) bool {
 		return !d.touches(oldest, math.MaxInt64) && removeIfThere(c.lockPath(d)) == nil
 	})
 }

@@ -42,6 +42,7 @@ type text struct {
 
 type thread struct {
 	place          string // of its first text, which may be unknown here
+	id             string
 	texts          []*text
 	closed, hidden bool
 }
@@ -268,9 +269,15 @@ func (t *Talk) readBoard(b *board) error {
 				continue
 			}
 			if threads[place] == nil {
-				threads[place] = &thread{place: place, closed: d.closed, hidden: d.hidden}
+				threads[place] = &thread{place: place, id: idOf(b.repo + " " + place), closed: d.closed, hidden: d.hidden}
 			}
 			threads[place].texts = append(threads[place].texts, x)
+		}
+	}
+	for place, th := range threads { // anybody can claim to answer a text of another repository, and must not get its id
+		author, _, _ := ledger.ParseTalkPlace(place)
+		if id := idOf(place); slices.ContainsFunc(b.said[author], func(x *text) bool { return x.id == id && x.Thread+x.Act == "" }) {
+			th.id = id
 		}
 	}
 	b.threads = inOrder(slices.Collect(maps.Values(threads)), t.Now())

@@ -102,7 +102,7 @@ func (t *Talk) describe(ctx context.Context, s shown, wanted func(shownThread) b
 		if !wanted(th) {
 			continue
 		}
-		one := Thread{ID: threadID(s.repo, th), IsYours: owner == t.Me.ID, Closed: th.closed, Hidden: th.hidden}
+		one := Thread{ID: th.id, IsYours: owner == t.Me.ID, Closed: th.closed, Hidden: th.hidden}
 		concerns, _ := t.concerns(s.repo, th)
 		var image digest.Digest
 		for _, x := range th.texts {

@@ -96,7 +96,7 @@ type shown struct {
 }
 
 type shownThread struct {
-	place          string
+	place, id      string
 	texts          []text
 	closed, hidden bool
 }
@@ -146,7 +146,7 @@ func (t *Talk) shownOne(repo string) (shown, error) {
 	}
 	out.more = in.more[repo]
 	for _, th := range b.threads {
-		one, isMine := shownThread{place: th.place, closed: th.closed, hidden: th.hidden}, false
+		one, isMine := shownThread{place: th.place, id: th.id, closed: th.closed, hidden: th.hidden}, false
 		for _, x := range th.texts {
 			if h, isRead := t.headers[x.Text]; (x.rank != byStranger || in.taken[x]) && (!isRead || h.fits(x)) {
 				one.texts, isMine = append(one.texts, *x), isMine || x.rank != isPublic

@@ -246,7 +246,7 @@ func (t *Talk) find(id string) (f found, err error) {
 	}
 	for _, s := range all {
 		for _, th := range s.threads {
-			match(threadID(s.repo, th), found{shown: s, thread: th})
+			match(th.id, found{shown: s, thread: th})
 			for i := range th.texts {
 				match(th.texts[i].id, found{shown: s, thread: th, named: &th.texts[i]})
 			}
@@ -262,14 +262,6 @@ func (t *Talk) find(id string) (f found, err error) {
 		err = fmt.Errorf("%w: %s can mean %s", problem.ErrBadRequest, id, strings.Join(ids, " or "))
 	}
 	return f, err
-}
-
-// threadID is that of its first text. A thread without one gets another, since anybody can claim to answer a text of another repository.
-func threadID(repo string, th shownThread) string {
-	if th.texts[0].place() == th.place {
-		return th.texts[0].id
-	}
-	return idOf(repo + " " + th.place)
 }
 
 func (t *Talk) oneThread(ctx context.Context, id string) (Threads, error) {

@@ -1,6 +1,7 @@
 package talk
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -218,7 +219,7 @@ func (t *Talk) Reply(ctx context.Context, id string, req ReplyRequest) (done Don
 	default:
 		done, err = t.answer(ctx, f, req)
 	}
-	if done.Thread = threadID(f.repo, f.thread); err != nil {
+	if done.Thread = f.thread.id; err != nil {
 		return done, err
 	}
 	var read []string
@@ -238,15 +239,11 @@ func (t *Talk) answer(ctx context.Context, f found, req ReplyRequest) (_ Done, e
 	if f.thread.closed && !isMine {
 		return Done{}, fmt.Errorf("%w: the repository's author has closed this thread", problem.ErrNoQuestions)
 	}
-	asker, _, _ := ledger.ParseTalkPlace(f.thread.place)
-	to := f.named
-	for i, x := range f.thread.texts {
-		if f.named == nil && (!isMine || x.at.Author == asker && (to == nil || t.shelf.Has(x.Text))) {
-			to = &f.thread.texts[i]
+	to := cmp.Or(f.named, &f.thread.texts[len(f.thread.texts)-1])
+	if isMine {
+		if to, err = t.lastRead(f); err != nil {
+			return Done{}, err
 		}
-	}
-	if isMine && to != nil && !t.shelf.Has(to.Text) {
-		return Done{}, fmt.Errorf("%w: its text has not arrived yet, and your answer would publish it unread", problem.ErrNotFound)
 	}
 	doc := ledger.TalkText{By: t.Me.ID, Repo: f.repo, Reply: f.thread.place}
 	if to != nil {
@@ -260,6 +257,29 @@ func (t *Talk) answer(ctx context.Context, f found, req ReplyRequest) (_ Done, e
 		done.Says = "everybody can read it, and what you answered"
 	}
 	return done, err
+}
+
+// lastRead is the text that a repository's author answers, or nil. None before it may be missing here, or its writer could
+// hold one back until it is published.
+func (t *Talk) lastRead(f found) (to *text, err error) {
+	writer, _, _ := ledger.ParseTalkPlace(f.thread.place)
+	if f.named != nil {
+		writer = f.named.at.Author
+	}
+	his := slices.DeleteFunc(slices.Clone(f.thread.texts), func(x text) bool { return x.at.Author != writer })
+	slices.SortFunc(his, func(a, b text) int { return cmp.Compare(a.at.Index, b.at.Index) })
+	for i, x := range his {
+		if !x.published && !t.shelf.Has(x.Text) {
+			break
+		}
+		if to = &his[i]; f.named != nil && x.id == f.named.id {
+			break
+		}
+	}
+	if to == nil && len(his) > 0 {
+		return nil, fmt.Errorf("%w: its text has not arrived yet, and your answer would publish it unread", problem.ErrNotFound)
+	}
+	return to, nil
 }
 
 // TakeBack removes the user's texts in a thread from every node that hears of it.

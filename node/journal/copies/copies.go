@@ -261,17 +261,21 @@ func (p *kept) note(signed []byte, now time.Time, log *slog.Logger) {
 	if now.Sub(p.noted).Abs() < noteEvery {
 		return
 	}
+	p.noted = now
 	if err := p.write(); err != nil {
 		log.Warn("cannot save the checkpoint of a copied journal", "err", err)
 	}
-	p.noted = now
 }
 
 func (p *kept) write() error {
 	if p.signed == nil {
 		return nil
 	}
-	return durable.Write(filepath.Join(p.Dir(), checkpointFile), p.signed, 0o600)
+	file := filepath.Join(p.Dir(), checkpointFile)
+	if err := durable.Write(file, p.signed, 0o600); err != nil {
+		return err
+	}
+	return os.Chtimes(file, p.noted, p.noted) // until when the copy is whole, also if its machine has long been silent
 }
 
 // makeRoom removes the oldest copies of an author that has too much.

@@ -107,6 +107,11 @@ func (k journalKey) now() (ledger.Key, error) {
 	if err := k.maySign(); err != nil {
 		return ledger.Key{}, err
 	}
+	return k.here()
+}
+
+// here is the author's key on this machine, also where others must sign with it.
+func (k journalKey) here() (ledger.Key, error) {
 	keys, err := k.ledger.Keys(k.author)
 	if err != nil {
 		return ledger.Key{}, err

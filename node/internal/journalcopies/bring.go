@@ -249,7 +249,7 @@ func (copier *Copier) note(t *target, err error) {
 		return
 	}
 	t.fails++
-	lasting := errors.Is(err, errOld) || errors.Is(err, errStranger) || errors.Is(err, errChanged) || errors.Is(err, errShorter)
+	lasting := errors.Is(err, errOld) || errors.Is(err, errOldForSealed) || errors.Is(err, errStranger) || errors.Is(err, errChanged) || errors.Is(err, errShorter)
 	if !t.told && (lasting || t.fails >= tellAfter) {
 		t.told = true
 		copier.log.Warn("a node does not copy this journal; trying again", "peer", t.id, "err", err)

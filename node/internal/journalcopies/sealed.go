@@ -28,7 +28,7 @@ import (
 //  3. each entry, as journal.Part has it
 const OpSealed = "journal-sealed"
 
-var errOldForSealed = fmt.Errorf("%w, if they are sealed; update it", errOld)
+var errOldForSealed = errors.New("it runs an older release, which keeps only plain copies, so it gets none; update it")
 
 // Sealer has the keys of sealed copies.
 type Sealer interface {

@@ -51,8 +51,12 @@ func (t *Talk) sayPrivately(ctx context.Context, doc ledger.TalkText) (Done, err
 		return Done{}, fmt.Errorf("%w: the repository is yours", problem.ErrBadRequest)
 	}
 	if _, err := t.cfg.Signer(); err != nil {
-		return Done{}, fmt.Errorf("%w: a private text is signed by one key: %w", problem.ErrBadRequest, err)
+		return Done{}, err
 	}
+	if keys, _ := t.Ledger.Keys(t.Me.ID); keys.Threshold > 1 {
+		return Done{}, fmt.Errorf("%w: several people must sign for your author, so send it as an author of your own", problem.ErrBadRequest)
+	}
+	owner, _ := ownerOf(doc.Repo)
 	doc.At = t.Now().UTC().Truncate(time.Second)
 	b := doc.Encode()
 	d := digest.FromBytes(b)
@@ -66,10 +70,10 @@ func (t *Talk) sayPrivately(ctx context.Context, doc ledger.TalkText) (Done, err
 	ctx, cancel := context.WithTimeout(ctx, fetchWithin)
 	defer cancel()
 	if t.send(ctx, d, doc) {
-		return Done{Thread: idOf(d.String()), Says: "a node of " + t.waitsFor(doc.Repo) + " has it, and nobody else"}, nil
+		return Done{Thread: idOf(d.String()), Says: "a node of " + t.Catalog.NameOf(owner) + " has it, and nobody else"}, nil
 	}
 	signal(t.post)
-	return Done{Thread: idOf(d.String()), Says: "it waits on your node until a node of " + t.waitsFor(doc.Repo) + " takes it; keep yours running"}, nil
+	return Done{Thread: idOf(d.String()), Says: "it waits on your node until a node of " + t.Catalog.NameOf(owner) + " takes it; keep yours running"}, nil
 }
 
 func (t *Talk) replyToPrivate(d digest.Digest, req ReplyRequest) (Done, error) {

@@ -45,7 +45,7 @@ type Config struct {
 	Home string
 	// Circle are the authors whose word counts for the user, in order.
 	Circle func() []ledger.AuthorID
-	// Signer is the key that signs for the node's author.
+	// Signer is the key of the node's author, or one of several.
 	Signer func() (ledger.Key, error)
 }
 

@@ -33,7 +33,7 @@ func TestActivity(t *testing.T) {
 	pulled(t, s.reader, "bob/kit-web", "1.5")
 	pulled(t, s.reader, "dalia/kit-arabic", "latest")
 	pulled(t, s.reader, "dalia/kit-arabic", "latest")
-	var saved, peers int64
+	var peers int64
 	testnet.Await(t, "the day's figures to be those of its pulls", func() bool {
 		days, err := s.reader.Exchange().Savings(t.Context(), exchange.FiguresRequest{})
 		if err != nil {
@@ -44,17 +44,25 @@ func TestActivity(t *testing.T) {
 			t.Fatal(err)
 		}
 		var sum int64
-		saved, peers = 0, 0
+		peers = 0
 		for _, d := range days {
-			saved, sum = saved+d.Saved, sum+d.FromPeers
+			sum += d.FromPeers
 		}
 		for _, p := range pulls {
 			peers += p.FromPeers
 		}
 		return len(pulls) >= 2 && sum == peers && peers > 800_000 // both images came from peers, once
 	})
-	b.do("reloading", chromedp.Reload())
-	b.says(bytesOf(saved) + " saved")
+	testnet.Await(t, "the page to show what was saved", func() bool { // the last layer may be counted after the client has it
+		b.do("reloading", chromedp.Reload())
+		b.says("B saved")
+		days, err := s.reader.Exchange().Savings(t.Context(), exchange.FiguresRequest{})
+		var saved int64
+		for _, d := range days {
+			saved += d.Saved
+		}
+		return err == nil && saved > peers && strings.Contains(b.text(), bytesOf(saved)+" saved")
+	})
 	b.says("Peers gave " + bytesOf(peers))
 	b.holds("one bar", `document.querySelectorAll("main section:first-of-type svg rect").length === 1`)
 	b.says("bob/kit-web:1.5")

@@ -38,7 +38,7 @@ type loadLab struct {
 
 func newLoadLab(t *testing.T, configure func(*node.Config)) *loadLab {
 	t.Helper()
-	docker := startEngine(t, nil, "none", "{}")
+	docker := startEngine(t, nil, bridge(t), "{}")
 	return loadLabWith(t, docker, strings.TrimPrefix(docker.args[1], "unix://"), configure)
 }
 

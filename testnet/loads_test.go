@@ -301,7 +301,7 @@ func TestFasterInflater(t *testing.T) {
 		t.Fatal(err)
 	}
 	path := "PATH=" + dir + ":" + os.Getenv("PATH")
-	docker := startEngine(t, []string{"env", path}, "none", "{}")
+	docker := startEngine(t, []string{"env", path}, bridge(t), "{}")
 	l := loadLabWith(t, docker, strings.TrimPrefix(docker.args[1], "unix://"), nil)
 	img := l.image(8001)
 	d := l.bob.Publish("app:1", img).Digest

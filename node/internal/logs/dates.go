@@ -43,6 +43,9 @@ type Dates struct {
 
 // stamps are those in one log, as far as its head.
 type stamps struct {
+	// isStale says that the store has noted a stamp since. It does that a moment after the head has moved.
+	isStale atomic.Bool
+
 	mu   sync.Mutex
 	head ledger.Head
 	all  []*stamp // by size, and then by their places
@@ -69,6 +72,19 @@ func (d *Dates) Checker() DateTrust {
 	return DateTrust{}
 }
 
+// note hears of entries once the store has noted them.
+func (d *Dates) note(entries []*ledger.Entry) {
+	for _, e := range entries {
+		if a, ok := e.Statement.(*ledger.Attest); ok && a.PredicateType == dated.Predicate {
+			d.mu.Lock()
+			if s := d.logs[e.Author]; s != nil {
+				s.isStale.Store(true)
+			}
+			d.mu.Unlock()
+		}
+	}
+}
+
 // with reads what is new in a log, and holds its stamps for do.
 func (d *Dates) with(author ledger.AuthorID, do func(*stamps)) {
 	head, err := d.Ledger.Head(author)
@@ -86,7 +102,7 @@ func (d *Dates) with(author ledger.AuthorID, do func(*stamps)) {
 	d.mu.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.head.Root != head.Root {
+	if s.isStale.Swap(false) || s.head.Root != head.Root {
 		d.update(s, author, head)
 	}
 	do(s)

@@ -50,6 +50,7 @@ func Open(p *peers.Peers, t *transfers.Transfers, cfg Config, log *slog.Logger) 
 		return nil, err
 	}
 	r.Dates = &Dates{Room: r, log: log}
+	r.Catalog.AlsoHear(r.Dates.note)
 	r.Forks = NewForks(r, log)
 	r.Logs = NewReader(r, log)
 	r.Logsync = NewSyncer(r, log)

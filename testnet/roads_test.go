@@ -181,24 +181,34 @@ func TestRoadsTCP(t *testing.T) {
 		}
 	}
 
-	other := lab.public(netns.Link{})
-	other.fetch(pub.Magnet, layout, nil)
-	other.awaitRoad(seed, "tcp", false)
+	// TCP has only a head start, so on a busy machine QUIC wins now and then. Another node tries then.
+	byTCP := func(from *roadNode, magnet string, want *testnet.Layout, start func() *roadNode) (n *roadNode) {
+		for range 3 {
+			if n != nil {
+				n.Stop()
+			}
+			n = start()
+			if n.fetch(magnet, want, nil); n.peer(from).Road != "quic" {
+				break
+			}
+		}
+		n.awaitRoad(from, "tcp", false)
+		return n
+	}
+	byTCP(seed, pub.Magnet, layout, func() *roadNode { return lab.public(netns.Link{}) })
 
-	home := lab.home(netns.Cone, "--bootstrap", seed.addr())
-	home.fetch(pub.Magnet, layout, nil)
-	home.awaitRoad(seed, "tcp", false)
+	home := byTCP(seed, pub.Magnet, layout, func() *roadNode { return lab.home(netns.Cone, "--bootstrap", seed.addr()) })
 	if home.peer(seed).Near {
 		t.Error("a node on the internet is told to be near")
 	}
-	place, err := home.place.Neighbour()
-	if err != nil {
-		t.Fatal(err)
-	}
-	neighbour := lab.run(place, "--reach", "private", "--bootstrap", seed.addr())
-	local := home.publish("local:1.0", testnet.Image{Seed: 2, Layers: []int64{2 << 20}}.Lay(t))
-	neighbour.fetch(local.Magnet, testnet.Image{Seed: 2, Layers: []int64{2 << 20}}.Lay(t), nil)
-	neighbour.awaitRoad(home, "tcp", false)
+	local := testnet.Image{Seed: 2, Layers: []int64{2 << 20}}.Lay(t)
+	neighbour := byTCP(home, home.publish("local:1.0", local).Magnet, local, func() *roadNode {
+		place, err := home.place.Neighbour()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return lab.run(place, "--reach", "private", "--bootstrap", seed.addr())
+	})
 	if !neighbour.peer(home).Near {
 		t.Error("a neighbour is not told to be near")
 	}

@@ -19,6 +19,9 @@ import (
 // first.
 func bridge(t *testing.T) string {
 	t.Helper()
+	if newDocker(t); os.Geteuid() != 0 {
+		needs.Docker(t, "a second one needs root and dockerd")
+	}
 	name := "dc" + unique()[:8]
 	for _, args := range [][]string{{"link", "add", name, "type", "bridge"}, {"addr", "add", "198.18.213.1/29", "dev", name}} {
 		if out, err := exec.Command("ip", args...).CombinedOutput(); err != nil {

@@ -85,6 +85,7 @@ func (s *Swarm) callbacks() torrent.Callbacks {
 				f.connected(pc)
 			}
 		}},
+		PeerClosed: []func(*torrent.Peer){forgetPieces},
 		PeerConnClosed: func(pc *torrent.PeerConn) {
 			if f := find(pc); f != nil {
 				f.disconnected(pc)

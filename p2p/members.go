@@ -20,8 +20,8 @@ type Members interface {
 	Credentials() (key ed25519.PrivateKey, shown []byte)
 	// Admit is nil for the key of a member. The error's text is sent to the other end, which knows the secret.
 	Admit(key ed25519.PublicKey, shown []byte) error
-	// Heard is told what a member answered this node: why it refuses it, or "".
-	Heard(refusal string)
+	// Heard is told what a member answered to a key of this node: why it refuses it, or "".
+	Heard(own ed25519.PrivateKey, refusal string)
 }
 
 // ErrNotMember says that one end of a connection does not take the other for a member of its private network.

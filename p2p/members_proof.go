@@ -132,7 +132,7 @@ func (d *doorkeeper) meet(m meeting) (told bool, err error) {
 		if err := we.prove(m, key, shown); err != nil {
 			return false, err
 		}
-		return false, d.hearServer(m, they)
+		return false, d.hearServer(m, they, key)
 	}
 	theirs, theyShow, err := they.hear(m)
 	if err != nil {
@@ -146,12 +146,12 @@ func (d *doorkeeper) meet(m meeting) (told bool, err error) {
 	return false, we.prove(m, key, shown)
 }
 
-func (d *doorkeeper) hearServer(m meeting, they speaker) error {
+func (d *doorkeeper) hearServer(m meeting, they speaker, own ed25519.PrivateKey) error {
 	theirs, shown, err := they.hear(m)
 	var refusal refusedError
 	switch {
 	case errors.As(err, &refusal):
-		d.Heard(string(refusal))
+		d.Heard(own, string(refusal))
 		return err
 	case errors.Is(err, io.EOF):
 		return ErrNotMember
@@ -161,6 +161,6 @@ func (d *doorkeeper) hearServer(m meeting, they speaker) error {
 	if err := d.admit(m.remote, theirs, shown); err != nil {
 		return err
 	}
-	d.Heard("")
+	d.Heard(own, "")
 	return nil
 }

@@ -35,9 +35,9 @@ func (c *club) remove(m *clubMember) {
 	c.out = map[string]bool{string(m.key[ed25519.SeedSize:]): true}
 }
 
-func (m *clubMember) Secret() []byte                            { return []byte(m.secret) }
-func (m *clubMember) Credentials() (ed25519.PrivateKey, []byte) { return m.key, []byte("shown") }
-func (m *clubMember) Heard(refusal string)                      { m.heard.Store(&refusal) }
+func (m *clubMember) Secret() []byte                             { return []byte(m.secret) }
+func (m *clubMember) Credentials() (ed25519.PrivateKey, []byte)  { return m.key, []byte("shown") }
+func (m *clubMember) Heard(_ ed25519.PrivateKey, refusal string) { m.heard.Store(&refusal) }
 
 func (c *club) Admit(key ed25519.PublicKey, shown []byte) error {
 	c.mu.Lock()

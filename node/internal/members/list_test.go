@@ -150,3 +150,22 @@ func TestWhoseConnectionsAreTaken(t *testing.T) {
 		t.Errorf("carol shows her entry after her removal: %v", err)
 	}
 }
+
+// A member answers to the old key when the node has a new invitation already.
+func TestLateRefusalOfAnEarlierKey(t *testing.T) {
+	t.Parallel()
+	b := newBench(t)
+	earlier := b.Invitation()
+	renewed, _ := b.invite("ci", false)
+	if err := b.Renew(renewed); err != nil {
+		t.Fatal(err)
+	}
+	b.Heard(earlier.key, "the invitation expired")
+	if state, why := b.state(); state != StateWaiting {
+		t.Errorf("after a refusal of the earlier key it is %s: %s", state, why)
+	}
+	b.Heard(renewed.key, "ci was removed")
+	if state, why := b.state(); state != StateRefused {
+		t.Errorf("after a refusal of its key it is %s: %s", state, why)
+	}
+}

@@ -90,7 +90,7 @@ func (m *Members) Invitation() Invitation { return *m.invitation.Load() }
 func (m *Members) Renew(i Invitation) error {
 	m.invitation.Store(&i)
 	m.left.Store(false)
-	m.Heard("")
+	m.Heard(i.key, "")
 	_, err := m.reread()
 	return err
 }

@@ -76,11 +76,11 @@ func expired(member, network string, until time.Time) error {
 	return fmt.Errorf("the invitation of %s to %s expired on %s", member, network, until.UTC().Format("2006-01-02 15:04 UTC"))
 }
 
-// Heard implements p2p.Members.
-func (m *Members) Heard(refusal string) {
+// Heard implements p2p.Members. An answer to the key of an earlier invitation may arrive late, and does not count.
+func (m *Members) Heard(own ed25519.PrivateKey, refusal string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if refusal == m.refusal {
+	if refusal == m.refusal || !own.Equal(m.Invitation().key) {
 		return
 	}
 	if refusal != "" {

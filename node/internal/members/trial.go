@@ -68,7 +68,7 @@ func (t *trial) Secret() []byte                            { return t.secret }
 func (t *trial) Credentials() (ed25519.PrivateKey, []byte) { return t.key, nil }
 func (t *trial) Admit(ed25519.PublicKey, []byte) error     { return nil }
 
-func (t *trial) Heard(refusal string) {
+func (t *trial) Heard(_ ed25519.PrivateKey, refusal string) {
 	if refusal != "" && !isFinal(refusal) {
 		return
 	}

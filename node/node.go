@@ -86,7 +86,7 @@ type Node struct {
 	index      *index.Index
 	reputation *reputation.Book
 	host       *p2p.Host           // nil offline
-	swarm      *swarm.Swarm        // nil offline
+	swarm      bitTorrent          // nil offline
 	bandwidth  *bandwidth.Governor // nil offline
 	witness    *witness.Witness
 	notify     *notify.Service
@@ -398,7 +398,7 @@ func (n *Node) openNetwork(x *exchange.Exchange) (err error) {
 		return fmt.Errorf("joining the network: %w", err)
 	}
 	n.onClose(n.host.Close)
-	n.swarm, err = swarm.New(swarm.Config{
+	sw, err := swarm.New(swarm.Config{
 		Dial: n.dialSwarm, Listen: n.cfg.BitTorrent, DHT: n.cfg.announcesToMainline(), Trackers: n.cfg.Trackers,
 		DHTListen: n.cfg.MainlineListen, DHTBootstrap: n.cfg.MainlineBootstrap, AskDHT: n.finds(), DHTNodes: n.cfg.dhtNodes(), LSD: n.cfg.LocalDiscovery, LocalLinks: n.cfg.LocalLinks,
 		PEX: n.cfg.PEX, Limits: n.cfg.limits(), LoopbackIsLAN: n.cfg.LoopbackLAN,
@@ -409,7 +409,8 @@ func (n *Node) openNetwork(x *exchange.Exchange) (err error) {
 	if err != nil {
 		return fmt.Errorf("opening the swarm: %w", err)
 	}
-	n.onClose(n.swarm.Close)
+	n.swarm = sw
+	n.onClose(sw.Close)
 	if at, err := netip.ParseAddrPort(n.swarm.Addr()); err == nil {
 		n.host.Forward(at)
 	}

@@ -22,10 +22,10 @@ import (
 // the test wants: whatever a question is, it answers what Answer was given, and
 // whatever torrent is asked for, it serves what Share was given.
 type Hostile struct {
-	Host *p2p.Host
-	t    testing.TB
-	log  *slog.Logger
-	sw   *swarm.Swarm
+	Host  *p2p.Host
+	t     testing.TB
+	log   *slog.Logger
+	stats func() swarm.Stats // a field with the Swarm would make all that import this compile the torrent library again
 
 	mu       sync.Mutex
 	torrents map[swarm.Infohash]Torrent
@@ -78,15 +78,15 @@ func (h *Hostile) open(keyFile string) error {
 	h.Host.SetGossip(func(context.Context, peer.ID, []byte) p2p.Judgement { return p2p.Accept },
 		func(context.Context, peer.ID, []byte) {})
 	h.Host.SetEvidence(func(context.Context, peer.ID, []byte) p2p.Judgement { return p2p.Accept }, nil)
-	h.sw = sw
-	h.run(sw)
+	h.stats = sw.Stats
+	h.run(sw.Run, sw.Close)
 	return nil
 }
 
-func (h *Hostile) run(sw *swarm.Swarm) {
+func (h *Hostile) run(runSwarm func(context.Context) error, closeSwarm func() error) {
 	ctx, stop := context.WithCancel(context.Background())
 	var wg sync.WaitGroup
-	for _, run := range []func(context.Context) error{h.Host.Run, sw.Run} {
+	for _, run := range []func(context.Context) error{h.Host.Run, runSwarm} {
 		wg.Go(func() {
 			if err := run(ctx); err != nil && !errors.Is(err, context.Canceled) {
 				h.t.Errorf("running a hostile peer: %v", err)
@@ -96,7 +96,7 @@ func (h *Hostile) run(sw *swarm.Swarm) {
 	h.t.Cleanup(func() {
 		stop()
 		wg.Wait()
-		if err := errors.Join(sw.Close(), h.Host.Close()); err != nil {
+		if err := errors.Join(closeSwarm(), h.Host.Close()); err != nil {
 			h.t.Errorf("closing a hostile peer: %v", err)
 		}
 	})
@@ -113,7 +113,7 @@ func (h *Hostile) resolve(ih swarm.Infohash) ([]byte, []swarm.Source, bool) {
 func (h *Hostile) ID() peer.ID { return h.Host.ID() }
 
 // Sent is how many bytes of pieces it got rid of.
-func (h *Hostile) Sent() int64 { return h.sw.Stats().Sent }
+func (h *Hostile) Sent() int64 { return h.stats().Sent }
 
 // Addr is a multiaddr under which it can be dialled.
 func (h *Hostile) Addr() string { return h.Host.Addrs()[0] }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"net"
 	"sync"
 	"time"
 
@@ -11,7 +12,6 @@ import (
 
 	"github.com/dockchains/dockchain/node/internal/rules"
 	"github.com/dockchains/dockchain/node/internal/transfers"
-	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
 // Config says when images start early. The zero value is the default.
@@ -22,12 +22,18 @@ type Config struct {
 	Patience time.Duration
 }
 
+// Swarm reaches the peers who have pieces.
+type Swarm interface {
+	OpenBeside(ctx context.Context, peer string) (net.Conn, error)
+	Ban(peer string)
+}
+
 // Starter mounts layers for podman, and brings the pieces that containers wait for.
 type Starter struct {
 	*rules.Room
 
 	cfg       Config
-	swarm     *swarm.Swarm // nil offline, where nobody is asked
+	swarm     Swarm // nil offline, where nobody is asked
 	log       *slog.Logger
 	ctx       context.Context // of all that it begins
 	stop      context.CancelFunc
@@ -48,7 +54,7 @@ type Starter struct {
 }
 
 // New reads which layers are mounted. It fetches nothing before Run.
-func New(r *rules.Room, sw *swarm.Swarm, cfg Config, log *slog.Logger) (*Starter, error) {
+func New(r *rules.Room, sw Swarm, cfg Config, log *slog.Logger) (*Starter, error) {
 	cfg.Holders, cfg.Patience = cmp.Or(cfg.Holders, 2), cmp.Or(cfg.Patience, time.Minute)
 	s := &Starter{
 		Room: r, swarm: sw, cfg: cfg, log: log.With("component", "early"), changed: make(chan struct{}), version: uint64(time.Now().UnixMilli()),

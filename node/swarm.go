@@ -1,0 +1,32 @@
+package node
+
+import (
+	"context"
+	"net"
+	"net/netip"
+
+	"github.com/dockchains/dockchain/node/bandwidth"
+	"github.com/dockchains/dockchain/node/internal/early"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/p2p/swarm"
+)
+
+// bitTorrent is what a node uses of a swarm.Swarm. Node does not name that type: each package that uses a Node would
+// compile the torrent library's generic code again, which takes seconds.
+type bitTorrent interface {
+	images.Swarm
+	bandwidth.Swarm
+	early.Swarm
+
+	Run(ctx context.Context) error
+	Addr() string
+	Accept(from string, c net.Conn)
+	AskMainline(ctx context.Context, key [20]byte, port uint16, heard func(netip.AddrPort)) error
+
+	Paused() bool
+	ClassOf(addr netip.Addr, relayed bool) swarm.Class
+	ClientAt(addr netip.Addr) swarm.Class
+	AwaitTurn(ctx context.Context, class swarm.Class, n int) error
+	AwaitUpload(ctx context.Context, class swarm.Class, n int)
+	Downloaded(class swarm.Class, n int)
+}

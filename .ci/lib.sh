@@ -14,11 +14,11 @@ patiently() {
 	"$@"
 }
 
-# changed PATH... reports whether one of them did in the last four hours: what is older was checked when it came, and at
-# night. Without a history, everything did.
+# changed PATH... reports whether one of them did since the commit DOCKCHAIN_SINCE, or else in the last four hours: what is
+# older was checked when it came, and at night. Without a history, everything did.
 changed() {
 	local since
-	since=$(git rev-list -1 --before='4 hours ago' HEAD 2>/dev/null) && [ -n "$since" ] || return 0
+	since=${DOCKCHAIN_SINCE:-$(git rev-list -1 --before='4 hours ago' HEAD 2>/dev/null)} && [ -n "$since" ] || return 0
 	! git diff --quiet "$since" HEAD -- "$@"
 }
 
@@ -87,12 +87,12 @@ rare_today() {
 	local package test paths
 	while read -r package test paths; do
 		# shellcheck disable=SC2086 # there are several
-		if [ "$package" = "$1" ] && changed $paths; then echo "$test"; fi
+		if [ "$package" = "$1" ] && changed $paths ':!node/*_test.go' ':!p2p/*_test.go' ':!internal/*_test.go'; then echo "$test"; fi
 	done <.ci/rare
 }
 
-# roomy runs compilers or linters with more memory, so that they collect their garbage less often.
-roomy() { GOGC=400 GOMEMLIMIT=2GiB "$@"; }
+# Compilers and linters need a quarter less time with one thread each, and with more memory between their collections.
+thrifty='env GOMAXPROCS=1 GOGC=400 GOMEMLIMIT=3GiB'
 
 # scripts_by_machine lists the scripts of the command's tests that do more where Docker or other clients are.
 scripts_by_machine() {

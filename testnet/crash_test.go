@@ -22,7 +22,7 @@ import (
 // Half of the 50 kills of the issue hit a publish, half a fetch.
 const (
 	kills      = 25
-	shortKills = 4
+	shortKills = 3
 )
 
 func rounds() int {

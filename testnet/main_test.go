@@ -1,12 +1,12 @@
 package main_test
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"sync"
 	"testing"
 
+	"github.com/dockchains/dockchain/internal/parallel"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
@@ -14,10 +14,7 @@ import (
 var program, earlier func() (string, error)
 
 func TestMain(m *testing.M) {
-	// Scenarios mostly wait for nodes, and not for a processor. -parallel decides where it is given.
-	if err := flag.Set("test.parallel", "6"); err != nil {
-		panic(err)
-	}
+	parallel.Tests(10)
 	os.Exit(runTests(m))
 }
 

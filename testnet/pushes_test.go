@@ -12,6 +12,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/nightly"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
@@ -20,7 +21,11 @@ import (
 // of what passes through it.
 func TestTwoHundredClients(t *testing.T) {
 	t.Parallel()
-	const clients, size, most = 200, 8 << 20, 300 << 20
+	const clients, most = 200, 300 << 20
+	size := 2 << 20 // all clients together push more than the node may have in memory
+	if nightly.Whole() {
+		size = 8 << 20
+	}
 	bin, err := program()
 	if err != nil {
 		t.Fatal(err)
@@ -52,12 +57,13 @@ func TestTwoHundredClients(t *testing.T) {
 	if _, err := mathrand.NewChaCha8([32]byte{7}).Read(shared); err != nil {
 		t.Fatal(err)
 	}
+	layer := digest.FromBytes(shared)
 	var wg sync.WaitGroup
 	for i := range clients {
 		wg.Go(func() {
 			repo := base + fmt.Sprint("app", i%10)
 			own := []byte(strings.Repeat(fmt.Sprint("own ", i, " "), 1000))
-			blobs := map[digest.Digest][]byte{digest.FromBytes(shared): shared, digest.FromBytes(own): own}
+			blobs := map[digest.Digest][]byte{layer: shared, digest.FromBytes(own): own}
 			for d, b := range blobs {
 				begun, _ := do("POST", repo+"/blobs/uploads/", "", nil, http.StatusAccepted)
 				if begun == nil {
@@ -73,7 +79,7 @@ func TestTwoHundredClients(t *testing.T) {
 			}
 			const manifestType = "application/vnd.oci.image.manifest.v1+json"
 			manifest := fmt.Appendf(nil, `{"schemaVersion":2,"mediaType":%q,"config":{"mediaType":"application/vnd.oci.empty.v1+json","digest":%q,"size":%d},"layers":[{"mediaType":"application/vnd.oci.image.layer.v1.tar","digest":%q,"size":%d}]}`,
-				manifestType, digest.FromBytes(own), len(own), digest.FromBytes(shared), size)
+				manifestType, digest.FromBytes(own), len(own), layer, size)
 			tag := fmt.Sprint("/manifests/v", i)
 			do("PUT", repo+tag, manifestType, manifest, http.StatusCreated)
 			if _, got := do("GET", repo+tag, "", nil, http.StatusOK); got != digest.FromBytes(manifest) {

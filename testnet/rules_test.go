@@ -48,6 +48,7 @@ var rooms = []room{
 	{"internal/tomlfile", 0, "forgiving parser for TOML files that people edit, with line numbers of the keys", nil},
 	{"internal/durable", 0, "replaces whole files so that they survive a power cut", nil},
 	{"internal/passphrase", 0, "normalizes passphrases and other secrets, however they were typed or saved", nil},
+	{"internal/parallel", 0, "lets tests that mostly wait run more at once", nil},
 	{"internal/nightly", 0, "whether tests try everything, or only a sample", nil},
 	{"internal/amounts", 0, "writes sizes and times for people", nil},
 	{"internal/diskspace", 0, "how much room a file system has", nil},

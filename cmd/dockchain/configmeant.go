@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/pelletier/go-toml/v2"
 
@@ -131,15 +132,20 @@ func plainKey(key string) string {
 
 // flagPlace is where the file has a setting that is a flag, by the name of the flag.
 func flagPlace(name string) (table, key string, ok bool) {
-	is := func(s setting) bool { return s.key == name }
-	if slices.ContainsFunc((storageConfig{}).settings(), is) {
+	if flagsOfStorage()[name] {
 		return "storage", storageKey(name), true
 	}
 	if name == "news" {
 		return "news", "from", true
 	}
-	return "", name, slices.ContainsFunc((fileConfig{}).settings(), is)
+	return "", name, flagsInFile()[name]
 }
+
+// Every start of the program asks these for each flag.
+var (
+	flagsInFile    = sync.OnceValue(func() map[string]bool { return keysOf(fileConfig{}.settings()) })
+	flagsOfStorage = sync.OnceValue(func() map[string]bool { return keysOf(storageConfig{}.settings()) })
+)
 
 // tomlFields are the types of a struct's fields by their keys.
 func tomlFields(t reflect.Type) map[string]reflect.Type {

@@ -30,12 +30,11 @@ type flagKeyGroup struct {
 // flagKeys are all of them, as the help of dockchain run groups them.
 func flagKeys() (groups []flagKeyGroup) {
 	root := newFlagsOfRun()
-	file := keysOf(fileConfig{}.settings())
 	for _, h := range append(runHeadings(), under("Every command", "home output")) {
 		g := flagKeyGroup{title: h.title}
 		for _, name := range h.names {
 			key := strings.ReplaceAll(name, "-", "_")
-			if !file[key] {
+			if !flagsInFile()[key] {
 				continue // a flag alone
 			}
 			k := flagKey{setting: setting{key: key}, pflag: root.Lookup(name)}

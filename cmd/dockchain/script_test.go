@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"net"
@@ -23,18 +22,14 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/dockchains/dockchain/internal/parallel"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/engine"
 )
 
 func TestMain(m *testing.M) {
 	sealingWork = 10 // backups that nobody keeps need not take a second to open
-	// Scripts mostly wait for programs, of which each sleeps for a second before it exits
-	// under the race detector: more of them at once than there are processors. -parallel
-	// still decides where it is given.
-	if err := flag.Set("test.parallel", "6"); err != nil {
-		panic(err)
-	}
+	parallel.Tests(6)
 	testscript.Main(m, map[string]func(){"dockchain": main})
 }
 
@@ -140,16 +135,16 @@ func scriptBecomes(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: becomes CODE COMMAND...")
 	}
-	deadline := time.Now().Add(patience)
+	began := time.Now()
 	for {
 		code, want := scriptRun(ts, args)
 		if code == want {
 			return
 		}
-		if time.Now().After(deadline) {
+		if time.Since(began) > patience {
 			ts.Fatalf("exit code is still %d, want %d", code, want)
 		}
-		time.Sleep(100 * time.Millisecond)
+		time.Sleep(min(100*time.Millisecond+time.Since(began)/4, time.Second))
 	}
 }
 

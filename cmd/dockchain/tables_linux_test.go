@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/rogpeppe/go-internal/txtar"
 
+	"github.com/dockchains/dockchain/internal/nightly"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/testnet/released"
 )
@@ -165,11 +166,12 @@ func TestTablesFitTerminals(t *testing.T) {
 	} {
 		s.output(t, line...)
 	}
+	widths := nightly.Sample(t, []uint16{80, 60}, 1)
 	for _, c := range tabled {
 		if c.command == "" {
 			continue
 		}
-		for _, width := range []uint16{80, 60} {
+		for _, width := range widths {
 			shown := s.sees(t, width, strings.Fields(c.command)...)
 			if strings.TrimSpace(shown) == "" || strings.Contains(shown, "--help") {
 				t.Errorf("dockchain %s shows %q", c.command, shown)

@@ -108,7 +108,7 @@ func TestPowerCut(t *testing.T) {
 	for _, m := range c.marks {
 		all = append(all, m.cuts(m.span)...)
 	}
-	for _, cut := range sample(t, all, 12) {
+	for _, cut := range sample(t, all, 6) {
 		c.resume(t, cut.mark, c.disk.cut(wal, cut.at, cut.hole))
 	}
 }

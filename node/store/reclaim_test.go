@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -166,6 +167,7 @@ func TestReopenUnderReadersAndWriters(t *testing.T) {
 			}
 		}
 		for seen := rounds.Load(); rounds.Load() == seen && !t.Failed(); {
+			runtime.Gosched()
 		}
 	}
 	done.Store(true)

@@ -11,7 +11,8 @@ const (
 	// Patience is how long a condition is awaited. Nothing that works takes
 	// nearly as long, on any machine.
 	Patience = 3 * time.Minute
-	pollEach = 10 * time.Millisecond
+	// The longer a condition is awaited, the more rarely it is tried: trying takes the processor from the nodes.
+	pollFirst, pollLast = 10 * time.Millisecond, 200 * time.Millisecond
 	// Short is the timeout for a fetch that must not find anything. What must be
 	// found, and refused, may take longer: see Node.Refuses.
 	Short = 3 * time.Second
@@ -36,15 +37,15 @@ func Await(t testing.TB, what string, cond func() bool) {
 // AwaitNil polls until try gives no error, or fails the test with the last one.
 func AwaitNil(t testing.TB, what string, try func() error) {
 	t.Helper()
-	deadline := time.Now().Add(Patience)
+	began := time.Now()
 	for {
 		err := try()
 		if err == nil {
 			return
 		}
-		if time.Now().After(deadline) {
+		if time.Since(began) > Patience {
 			t.Fatalf("waited %s in vain for %s: %v", Patience, what, err)
 		}
-		time.Sleep(pollEach)
+		time.Sleep(min(max(pollFirst, time.Since(began)/8), pollLast))
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/p2p"
@@ -43,6 +44,7 @@ func (n *Node) String() string { return fmt.Sprintf("node %d", n.index) }
 
 func (n *Node) open() error {
 	cfg := node.Loopback(n.home)
+	cfg.WorkBits = quota.DefaultWorkBits // the least that others accept
 	n.net.configure(n.index, &cfg)
 	nd, err := node.New(cfg, n.log)
 	if err != nil {

@@ -1,8 +1,6 @@
 package released
 
 import (
-	"encoding/json"
-	"errors"
 	"fmt"
 	"go/importer"
 	"go/token"
@@ -36,30 +34,32 @@ type promise struct {
 
 // LoadNames reads the names of the module in dir from what the compiler wrote.
 func LoadNames(dir string) (*Names, error) {
-	cmd := exec.Command("go", "list", "-export", "-deps", "-json=ImportPath,Export,Name,DepOnly", "./...")
+	libraries, err := list(dir, "-find", "-f", `{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}`, "./...")
+	if err != nil {
+		return nil, err
+	}
+	ours := slices.DeleteFunc(libraries, func(path string) bool { return isInternal(path) || path == module+"/testnet/released" })
+	compiled, err := list(dir, append([]string{"-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}"}, ours...)...)
+	if err != nil {
+		return nil, err
+	}
+	exports := map[string]string{}
+	for _, line := range compiled {
+		path, file, _ := strings.Cut(line, " ")
+		exports[path] = file
+	}
+	return newNames(ours, importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) }))
+}
+
+// list gives the lines of go list.
+func list(dir string, args ...string) ([]string, error) {
+	cmd := exec.Command("go", append([]string{"list"}, args...)...)
 	cmd.Dir, cmd.Stderr = dir, os.Stderr
 	out, err := cmd.Output()
 	if err != nil {
 		return nil, fmt.Errorf("listing packages: %w", err)
 	}
-	exports := map[string]string{}
-	var ours []string
-	for dec := json.NewDecoder(strings.NewReader(string(out))); ; {
-		var p struct {
-			ImportPath, Export, Name string
-			DepOnly                  bool
-		}
-		if err := dec.Decode(&p); errors.Is(err, io.EOF) {
-			break
-		} else if err != nil {
-			return nil, fmt.Errorf("listing packages: %w", err)
-		}
-		exports[p.ImportPath] = p.Export
-		if !p.DepOnly && p.Export != "" && p.Name != "main" && !isInternal(p.ImportPath) && p.ImportPath != module+"/testnet/released" {
-			ours = append(ours, p.ImportPath)
-		}
-	}
-	return newNames(ours, importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) }))
+	return strings.Split(strings.TrimSpace(string(out)), "\n"), nil
 }
 
 func newNames(paths []string, imports types.Importer) (*Names, error) {

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/parallel"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/journal"
@@ -38,6 +39,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
+	parallel.Tests(6)
 	os.Exit(m.Run())
 }
 

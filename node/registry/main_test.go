@@ -1,0 +1,12 @@
+package registry
+
+import (
+	"testing"
+
+	"github.com/dockchains/dockchain/internal/parallel"
+)
+
+func TestMain(m *testing.M) {
+	parallel.Tests(4)
+	m.Run()
+}

@@ -1,0 +1,12 @@
+package swarm
+
+import (
+	"testing"
+
+	"github.com/dockchains/dockchain/internal/parallel"
+)
+
+func TestMain(m *testing.M) {
+	parallel.Tests(8)
+	m.Run()
+}

@@ -115,7 +115,8 @@ func (t *Talk) describe(ctx context.Context, s shown, wanted func(shownThread) b
 			}
 			one.Texts = append(one.Texts, Text{
 				ID: x.id, Author: string(x.at.Author), Name: t.Catalog.NameOf(x.at.Author), ByAuthor: x.at.Author == owner, Stranger: x.rank >= isPublic,
-				At: x.At, Published: x.published, Unread: concerns && t.isUnread(&x), Text: doc.Text,
+				At: x.At, Published: x.published, Text: doc.Text,
+				Unread: concerns && doc.Text != "" && t.isUnread(&x), // it may have arrived since it was looked for
 			})
 		}
 		if one.About = t.about(s.repo, image); image != "" && newest().Digest != image {

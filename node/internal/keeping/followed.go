@@ -127,6 +127,10 @@ func (k *Keeper) pinFollowedRepo(ctx context.Context, key string, req PinRequest
 	if err := k.checkReleased(ctx, key, req.Target); err != nil {
 		return pinRecord{}, err
 	}
+	if unlock, ok := k.Keeping.Pins.bringing.TryLock(key); ok {
+		defer k.Keeping.Pins.wake()
+		defer unlock()
+	}
 	wanted, err := platformsOf(req.Platform)
 	if err == nil {
 		err = k.follow(key, wanted)
@@ -137,7 +141,7 @@ func (k *Keeper) pinFollowedRepo(ctx context.Context, key string, req PinRequest
 	if err != nil {
 		return pinRecord{}, err
 	}
-	rec, err := k.pinNewest(ctx, key, req, report)
+	rec, err := k.pinNewest(ctx, key, req, true, report)
 	if errors.Is(err, problem.ErrNotFound) { // it is pinned when there is one
 		return pinRecord{}, nil
 	}
@@ -252,8 +256,8 @@ func (k *Keeper) newest(ctx context.Context, key string) (index.Record, error) {
 }
 
 // pinNewest pins the newest release of what is followed, and then takes the pin of
-// the one before back.
-func (k *Keeper) pinNewest(ctx context.Context, key string, req PinRequest, report func(transfers.Progress)) (rec pinRecord, err error) {
+// the one before back. A release that the user removed comes back only if he asked just now.
+func (k *Keeper) pinNewest(ctx context.Context, key string, req PinRequest, asked bool, report func(transfers.Progress)) (rec pinRecord, err error) {
 	defer func() {
 		p := &k.Keeping.Pins
 		p.mu.Lock()
@@ -276,6 +280,9 @@ func (k *Keeper) pinNewest(ctx context.Context, key string, req PinRequest, repo
 	}
 	if known && f.Digest == r.Digest && have.platforms.cover(f.platforms) {
 		return have, nil
+	}
+	if !asked && k.Seeding.IsRemoved(r.Infohash) { // after the look at its pin, which a removal takes later
+		return rec, nil
 	}
 	release := k.Blobs.Lease()
 	defer release()
@@ -366,10 +373,12 @@ func (k *Keeper) KeepFollowed(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		if r, err := k.newest(ctx, key); err == nil && k.Seeding.IsRemoved(r.Infohash) {
-			continue // until there is a newer one
+		unlock, ok := k.Keeping.Pins.bringing.TryLock(key)
+		if !ok {
+			continue // the user's request does it. A second fetch might end after he has removed the image
 		}
-		if _, err := k.pinNewest(ctx, key, PinRequest{}, nil); err != nil && !errors.Is(err, problem.ErrNotFound) {
+		_, err := k.pinNewest(ctx, key, PinRequest{}, false, nil)
+		if unlock(); err != nil && !errors.Is(err, problem.ErrNotFound) {
 			k.log.Warn("cannot pin the newest release of a followed repository", "name", key, "err", err)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -56,6 +57,8 @@ func (p pinRecord) target() string {
 
 // pinList are those in force, as records of the bucket store.Storage.
 type pinList struct {
+	bringing transfers.KeyedMutex // by what is followed, while its newest release is fetched
+
 	mu      sync.Mutex
 	byRoot  map[digest.Digest]pinRecord
 	follows map[string]followRecord // by AUTHOR-ID/REPO[:TAG] or HOST/REPO:TAG

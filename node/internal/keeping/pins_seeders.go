@@ -176,6 +176,9 @@ func (k *Keeper) makeWhole(ctx context.Context, ih metainfo.Infohash, rec pinRec
 	if hold, held := k.Seeding.Holdings.Image(ih); held && images.IsWhole(ctx, k.Seeding, ih, hold) {
 		return nil
 	}
+	if !k.IsPinned(rec.Digest) {
+		return nil // it is missing because the user has just removed it
+	}
 	for _, platform := range rec.platforms.each() {
 		if platform != "" && k.Seeding.HasPlatform(ctx, ih, platform) && k.Seeding.IsPartHere(ctx, ih) {
 			continue

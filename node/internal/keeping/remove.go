@@ -72,7 +72,7 @@ func (r *removal) run(ctx context.Context) (out Removed, err error) {
 	if err != nil {
 		return out, err
 	}
-	for _, step := range []func(context.Context) error{r.unshare, r.unpin, r.letGo, r.unpin, r.untag} {
+	for _, step := range []func(context.Context) error{r.unshare, r.note, r.unpin, r.letGo, r.unpin, r.untag} {
 		if err := step(ctx); err != nil {
 			return out, err
 		}
@@ -109,6 +109,16 @@ func (r *removal) unshare(ctx context.Context) error {
 	return nil
 }
 
+// note comes before unpin: what follows a repository, and misses its pin, must find the reason.
+func (r *removal) note(context.Context) error {
+	for _, rec := range r.goes {
+		if err := r.Seeding.NoteRemoved(rec.Infohash); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // unpin is done twice: a followed repository may just be pinning it.
 func (r *removal) unpin(context.Context) error {
 	r.findPins()
@@ -124,9 +134,6 @@ func (r *removal) unpin(context.Context) error {
 func (r *removal) letGo(ctx context.Context) error {
 	for _, rec := range r.goes {
 		ih, err := metainfo.ParseInfohash(rec.Infohash)
-		if err == nil {
-			err = r.Seeding.NoteRemoved(rec.Infohash)
-		}
 		if err == nil {
 			err = images.LetGo(ctx, r.Seeding, ih)
 		}

@@ -32,8 +32,9 @@ type Task[T any] struct {
 	Done chan struct{}
 	Err  error // of the work; set before done is closed
 
-	joined int         // guarded by all.mu
-	timer  *time.Timer // guarded by all.mu; runs while joined is 0
+	givenUp bool        // guarded by all.mu; it is ending, because nobody waited
+	joined  int         // guarded by all.mu
+	timer   *time.Timer // guarded by all.mu; runs while joined is 0
 }
 
 // Tasks are those under way, at most one for each key.
@@ -61,7 +62,7 @@ func (ts *Tasks[T]) Join(key string, begin func() T, run func(context.Context, *
 	if ts.stopped {
 		return nil, nil, fmt.Errorf("%w: %w", problem.ErrOffline, errStopping)
 	}
-	if t = ts.live[key]; t == nil || t.Ended() {
+	if t = ts.live[key]; t == nil || t.givenUp || t.Ended() {
 		if ts.working >= ts.max {
 			return nil, nil, fmt.Errorf("%w: %d are under way", ErrBusy, ts.working)
 		}
@@ -70,17 +71,21 @@ func (ts *Tasks[T]) Join(key string, begin func() T, run func(context.Context, *
 	return t, ts.enter(t), nil
 }
 
-// begin starts the work. The caller holds mu.
+// begin starts the work, once the task that had the key has ended. The caller holds mu.
 func (ts *Tasks[T]) begin(key string, of T, run func(context.Context, *Task[T]) error) *Task[T] {
 	ctx, stop := context.WithCancelCause(context.Background())
 	t := &Task[T]{Of: of, all: ts, key: key, stop: stop, Done: make(chan struct{})}
-	if old := ts.live[key]; old != nil {
+	old := ts.live[key]
+	if old != nil {
 		old.timer.Stop()
 	}
 	ts.live[key] = t
 	ts.working++
-	t.timer = time.AfterFunc(ts.linger, func() { stop(errNobodyWaits) })
+	t.timer = time.AfterFunc(ts.linger, t.giveUp)
 	ts.running.Go(func() {
+		if old != nil {
+			<-old.Done
+		}
 		err := run(ctx, t)
 		stop(nil)
 		ts.mu.Lock()
@@ -98,6 +103,16 @@ func (ts *Tasks[T]) begin(key string, of T, run func(context.Context, *Task[T]) 
 		}
 	})
 	return t
+}
+
+// giveUp ends the work, unless somebody has just come.
+func (t *Task[T]) giveUp() {
+	t.all.mu.Lock()
+	defer t.all.mu.Unlock()
+	if t.joined == 0 {
+		t.givenUp = true
+		t.stop(errNobodyWaits)
+	}
 }
 
 func (ts *Tasks[T]) forget(t *Task[T]) {
@@ -130,7 +145,7 @@ func (ts *Tasks[T]) Find(match func(T) bool) (t *Task[T], leave func(), ok bool)
 	var failed *Task[T]
 	for _, t := range ts.live {
 		switch {
-		case !match(t.Of):
+		case !match(t.Of) || t.givenUp:
 		case t.Ended():
 			failed = t
 		default:

@@ -50,9 +50,15 @@ func (r *rig) followed(ctx context.Context, s series) error {
 	if err := os.WriteFile(config, []byte("{}"), 0o600); err != nil {
 		return err
 	}
+	// An Engine without a bridge of its own would delete that of the machine's Engine.
+	bridge := fmt.Sprint("dcbench", os.Getpid())
+	if out, err := exec.CommandContext(ctx, "sh", "-ec", `ip link add "$0" type bridge; ip addr add 198.18.213.9/29 dev "$0"`, bridge).CombinedOutput(); err != nil {
+		return fmt.Errorf("making a bridge: %w: %s", err, out)
+	}
+	defer func() { _ = exec.Command("ip", "link", "del", bridge).Run() }()
 	dockerd, err := startProcess(ctx, filepath.Join(r.dir, "dockerd.log"), os.Environ(), "dockerd", "--config-file", config, "-H", f.host,
 		"--data-root", filepath.Join(r.dir, "docker"), "--exec-root", filepath.Join(r.dir, "exec"), "--pidfile", filepath.Join(r.dir, "docker.pid"),
-		"--bridge", "none", "--iptables=false", "--ip6tables=false", "--ip-forward=false")
+		"--bridge", bridge, "--iptables=false", "--ip6tables=false", "--ip-forward=false")
 	if err != nil {
 		return err
 	}

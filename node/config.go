@@ -202,7 +202,8 @@ type Config struct {
 	Early EarlyConfig
 	// NoLoader leaves it to another program to load followed images into Docker. Default false.
 	NoLoader bool
-	// FindDocker finds the Engine that gets them. Default: that of the docker command, or else podman's service.
+	// FindDocker finds the Engine that gets them, and whose images there is news of.
+	// Default: that of the docker command, or else podman's service.
 	FindDocker func() (engine.Place, error)
 
 	// Journal says how much the journal of this machine keeps. Its fields say their

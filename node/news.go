@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/engine"
 	"github.com/dockchains/dockchain/node/internal/domains"
 	"github.com/dockchains/dockchain/node/internal/news"
 	"github.com/dockchains/dockchain/node/journal/forward"
@@ -23,7 +24,7 @@ func (n *Node) openNews(me domains.Author) (err error) {
 		n.log.Debug("this machine has no name", "err", err)
 	}
 	n.news, err = news.New(n.exchange.Rooms(), n.cfg.News, news.Sources{
-		Containers: n.tally.Running, Grown: n.journal.Grown, Docker: (&dockerImages{}).list,
+		Containers: n.tally.Running, Grown: n.journal.Grown, Docker: (&dockerImages{find: n.cfg.FindDocker}).list,
 		Sending: forward.Config{
 			Source: ledger.Origin(n.cfg.Network, me.ID), Host: host, Version: n.cfg.Version, Signer: n.journalKey.now, Now: n.cfg.Now, Log: n.log,
 		},
@@ -36,10 +37,24 @@ func (n *Node) openNews(me domains.Author) (err error) {
 
 // dockerImages lists the images of the local Docker. It is asked once for each whether it came from a
 // registry.
-type dockerImages struct{ pulled map[digest.Digest]bool }
+type dockerImages struct {
+	find   func() (engine.Place, error) // nil: as docker does
+	pulled map[digest.Digest]bool
+}
+
+func (d *dockerImages) open(ctx context.Context) (*engine.Engine, error) {
+	if d.find == nil {
+		return openEngine(ctx)
+	}
+	place, err := d.find()
+	if err != nil {
+		return nil, err
+	}
+	return place.Open(ctx)
+}
 
 func (d *dockerImages) list(ctx context.Context) ([]news.DockerImage, error) {
-	e, err := openEngine(ctx)
+	e, err := d.open(ctx)
 	if err != nil {
 		return nil, err
 	}

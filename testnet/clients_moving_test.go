@@ -1,6 +1,7 @@
 package main_test
 
 import (
+	"context"
 	mathrand "math/rand/v2"
 	"net/http"
 	"os"
@@ -101,8 +102,9 @@ func dockerPulls(t *testing.T, name string) func() (string, error) {
 	docker := newDocker(t)
 	repo, _ := strings.CutSuffix(name, ":1")
 	t.Cleanup(func() {
-		out, _ := docker.try("images", "--quiet", repo)
-		_, _ = docker.try(append([]string{"rmi", "-f"}, strings.Fields(out)...)...)
+		ctx := context.WithoutCancel(t.Context())
+		out, _ := docker.run(ctx, "images", "--quiet", repo)
+		_, _ = docker.run(ctx, append([]string{"rmi", "-f"}, strings.Fields(out)...)...)
 	})
 	return func() (string, error) { return docker.try("pull", name) }
 }

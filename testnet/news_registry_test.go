@@ -8,7 +8,6 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -17,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
+	dockerengine "github.com/dockchains/dockchain/node/engine"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
@@ -88,13 +88,8 @@ func (c *counter) pull(n *testnet.Node, repo, tag string) {
 	}
 }
 
-// isAbout tells its news from that of the images which other tests have in this machine's Docker.
-func (c *counter) isAbout(i api.NewsItem) bool { return strings.HasPrefix(i.Ref, c.host+"/") }
-
-func (c *counter) news(t *testing.T, n *testnet.Node) []api.NewsItem {
-	t.Helper()
-	return slices.DeleteFunc(newsOf(t, n).News, func(i api.NewsItem) bool { return !c.isAbout(i) })
-}
+// noDocker keeps a node from asking the registries of the images in this machine's Docker.
+func noDocker() (dockerengine.Place, error) { return dockerengine.Place{}, dockerengine.ErrNoEngine }
 
 // TestNewsOfMovedTags: a tag of docker-registry is another image than the one that was pulled. It is asked by
 // HEAD alone. While it refuses to answer, nothing is said about that.
@@ -104,6 +99,7 @@ func TestNewsOfMovedTags(t *testing.T) {
 	registry.push("org/app:latest", testnet.Image{Seed: 21, Layers: []int64{1000}})
 	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
 		cfg.Version, cfg.News.From, cfg.News.Every = "one", "all", 500*time.Millisecond
+		cfg.FindDocker = noDocker
 	}).Start()
 	bob := net.Node(0)
 	registry.pull(bob, "org/app", "latest")
@@ -111,7 +107,7 @@ func TestNewsOfMovedTags(t *testing.T) {
 		return func() bool { return registry.count(http.MethodHead, "dockchain/one") >= n }
 	}
 	testnet.Await(t, "the registry to be asked", asked(3))
-	if list := registry.news(t, bob); len(list) > 0 {
+	if list := newsOf(t, bob).News; len(list) > 0 {
 		t.Errorf("there is news of a tag that did not move: %+v", list)
 	}
 	for _, status := range []int{http.StatusTooManyRequests, http.StatusUnauthorized, http.StatusBadGateway} {
@@ -119,14 +115,14 @@ func TestNewsOfMovedTags(t *testing.T) {
 		before := registry.count(http.MethodHead, "dockchain/one")
 		testnet.Await(t, "the registry to refuse", asked(before+1))
 	}
-	if list := registry.news(t, bob); len(list) > 0 || bob.Log("level=WARN") {
+	if list := newsOf(t, bob).News; len(list) > 0 || bob.Log("level=WARN") {
 		t.Errorf("there is news of a registry that does not answer: %+v", list)
 	}
 	registry.answers(0)
 
 	registry.push("org/app:latest", testnet.Image{Seed: 22, Layers: []int64{1000}})
 	ref := registry.host + "/org/app:latest"
-	i := awaitNews(t, bob, "a tag that moved", func(i api.NewsItem) bool { return i.Kind == api.NewsMoved && registry.isAbout(i) })
+	i := awaitNews(t, bob, "a tag that moved", func(i api.NewsItem) bool { return i.Kind == api.NewsMoved })
 	if i.Ref != ref || i.Text != "its tag is another image since today" || i.Command != "docker pull "+ref {
 		t.Errorf("it says %+v", i)
 	}
@@ -134,11 +130,11 @@ func TestNewsOfMovedTags(t *testing.T) {
 		t.Errorf("%d manifests were read, which registries count as pulls", n)
 	}
 	bob.Restart()
-	if list := registry.news(t, bob); len(list) != 1 || list[0].ID != i.ID || !list[0].Since.Equal(i.Since) {
+	if list := newsOf(t, bob).News; len(list) != 1 || list[0].ID != i.ID || !list[0].Since.Equal(i.Since) {
 		t.Errorf("after a restart there is %+v, want %+v", list, i)
 	}
 	registry.pull(bob, "org/app", "latest")
-	testnet.Await(t, "the news to end with the next pull", func() bool { return len(registry.news(t, bob)) == 0 })
+	testnet.Await(t, "the news to end with the next pull", func() bool { return len(newsOf(t, bob).News) == 0 })
 }
 
 // TestNewsInSite: of two members of a site, one asks the registry.
@@ -152,6 +148,7 @@ func TestNewsInSite(t *testing.T) {
 	}
 	net := testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
 		cfg.Version, cfg.News.From, cfg.News.Every = []string{"one", "two"}[i], "all", 2*time.Second
+		cfg.FindDocker = noDocker
 		cfg.Site.Name, cfg.Site.SecretFile = "office", secret
 	}).Start().Connect().AwaitPeers(1)
 	for _, n := range net.Nodes() {
@@ -160,7 +157,7 @@ func TestNewsInSite(t *testing.T) {
 	}
 	registry.push("org/app:1", testnet.Image{Seed: 24, Layers: []int64{1000}})
 	for _, n := range net.Nodes() {
-		awaitNews(t, n, "a tag that moved", func(i api.NewsItem) bool { return i.Kind == api.NewsMoved && registry.isAbout(i) })
+		awaitNews(t, n, "a tag that moved", func(i api.NewsItem) bool { return i.Kind == api.NewsMoved })
 	}
 	if one, two := registry.count(http.MethodHead, "dockchain/one"), registry.count(http.MethodHead, "dockchain/two"); (one == 0) == (two == 0) {
 		t.Errorf("the members asked %d and %d times, want one of them alone to ask", one, two)

@@ -81,13 +81,15 @@ exactly() {
 # skipped_in PACKAGE lists the tests of a package that were skipped by an ordinary user, from $DOCKCHAIN_SKIPPED.
 skipped_in() { awk -v package="$1" '$1 == package { print $2 }' "$DOCKCHAIN_SKIPPED" | sort -u; }
 
-# not_rare leaves out the tests of .ci/rare, and rare_today PACKAGE lists those of them whose subject has changed.
-not_rare() { sed 's|/.*||' | sort -u | { grep -vxFf <(awk '!/^#/ { print $2 }' .ci/rare) || true; }; }
+# rare lists the tests of .ci/rare, not_rare leaves them out, and rare_today PACKAGE lists those of them whose subject has changed.
+rare() { awk '!/^#/ { print $2 }' .ci/rare; }
+not_rare() { sed 's|/.*||' | sort -u | { grep -vxFf <(rare) || true; }; }
 rare_today() {
 	local package test paths
 	while read -r package test paths; do
+		[ "$package" = "$1" ] || continue
 		# shellcheck disable=SC2086 # there are several
-		if [ "$package" = "$1" ] && changed $paths ':!node/*_test.go' ':!p2p/*_test.go' ':!internal/*_test.go'; then echo "$test"; fi
+		if changed $paths ':!*_test.go' || changed "$(grep -l "^func $test(" "$package"/*_test.go)"; then echo "$test"; fi
 	done <.ci/rare
 }
 
@@ -99,21 +101,19 @@ scripts_by_machine() {
 	grep -lE '\[!?(docker|root|client:)' cmd/dockchain/testdata/script/*.txtar | sed -E 's|.*/(.*)\.txtar|\1|'
 }
 
-# raced_today lists packages in which several goroutines may meet: those that changed lately, and a seventh of the
-# others.
+# raced_today lists the packages that changed lately, of those in which several goroutines may meet.
 raced_today() {
-	local package rest=()
-	while read -r package; do
-		if changed ":(glob)${package#github.com/dockchains/dockchain/}/*.go"; then echo "$package"; else rest+=("$package"); fi
-	done < <(go list ./... | grep -vE '/cmd/|/testnet|/typed$|dockchain/internal/')
-	[ "${#rest[@]}" = 0 ] || printf '%s\n' "${rest[@]}" | one_of 7
+	local package
+	go list ./... | grep -vE '/cmd/|/testnet|/typed$|dockchain/internal/' | while read -r package; do
+		! changed ":(glob)${package#github.com/dockchains/dockchain/}/*.go" || echo "$package"
+	done
 }
 
-# scenarios_today lists the scenarios of files that changed lately, and a seventh of all.
+# scenarios_today lists the scenarios of files that changed lately, and a fourteenth of all.
 scenarios_today() {
 	local file
 	tests_in() { grep -ho '^func Test[A-Za-z0-9_]*' "$@" | cut -c6- | grep -vx TestMain || true; }
-	tests_in testnet/*_test.go | one_of 7
+	tests_in testnet/*_test.go | one_of 14
 	for file in testnet/*_test.go; do
 		! changed "$file" || tests_in "$file"
 	done

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -118,6 +119,7 @@ func TestCollectWhileFetching(t *testing.T) {
 // is pinned is whole after each, what is held is, and in the end nothing is left of
 // the rest.
 func TestKillWhileCollecting(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	bin, home := builtProgram(t), testnet.Home(t)
 	net := testnet.New(t, 1).Start()

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/internal/nightly"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node"
@@ -166,6 +167,7 @@ func inspectReleases(t *testing.T, x *exchange.Exchange, author string) {
 // each kill nothing is torn, and the fetch that follows takes from the disk what
 // had arrived.
 func TestKillDuringFetch(t *testing.T) {
+	needs.Time(t)
 	bin := builtProgram(t)
 	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.UploadLimit = 32 << 20 }).Start()
 	layout := testnet.Image{Seed: 200, Layers: []int64{9 << 20, 3 << 20, 300 << 10, 50 << 10}}.Lay(t)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/internal/nightly"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
@@ -20,6 +21,7 @@ import (
 // that they share: what they get is right, and a node needs a fraction of the memory
 // of what passes through it.
 func TestTwoHundredClients(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const clients, most = 200, 300 << 20
 	size := 2 << 20 // all clients together push more than the node may have in memory

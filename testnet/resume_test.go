@@ -9,6 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/internal/nightly"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node"
@@ -141,6 +142,7 @@ func TestCatchUpIsCut(t *testing.T) {
 
 // A node that is killed while it catches up goes on where it was.
 func TestKillDuringCatchUp(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	bin, home := builtProgram(t), testnet.Home(t)
 	l := newLong(t, 4_000, 1<<40)

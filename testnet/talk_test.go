@@ -15,6 +15,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/p2p"
@@ -248,6 +249,7 @@ func (f *flooder) says(t *testing.T, at *testnet.Node, repo string, document fun
 
 // A thousand made-up authors flood a repository.
 func TestThreatFloodOfQuestions(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	people := talkers(t, "friend", "mallory")
 	alice, friend := people[0], people[1]

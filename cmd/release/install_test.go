@@ -18,6 +18,7 @@ import (
 	"golang.org/x/mod/module"
 	"golang.org/x/mod/zip"
 
+	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/internal/nightly"
 )
 
@@ -29,6 +30,7 @@ import (
 // By day go install says what it would do (-n): from which packages of which modules it would
 // make the program, all of which other tests compile. At night it does so.
 func TestGoInstall(t *testing.T) {
+	needs.Time(t)
 	if testing.Short() {
 		return // it is the same program whoever starts the compiler
 	}

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/tools/go/packages"
 
+	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/internal/nightly"
 )
 
@@ -17,6 +18,7 @@ import (
 // the compiler would, but without compiling all libraries anew: these are read without the
 // bodies of their functions. By day one is checked, another one each day, and at night all.
 func TestPlatforms(t *testing.T) {
+	needs.Time(t)
 	if testing.Short() {
 		return // the race detector finds nothing in it
 	}

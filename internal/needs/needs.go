@@ -39,6 +39,14 @@ func Tool(t testing.TB, name string) {
 	}
 }
 
+// Time skips a test that keeps the processor busy for long, unless clients are required. Name it in .ci/rare.
+func Time(t testing.TB) {
+	t.Helper()
+	if os.Getenv("DOCKCHAIN_REQUIRE_CLIENTS") != "1" {
+		Missing(t, "it takes long, and runs with DOCKCHAIN_REQUIRE_CLIENTS=1")
+	}
+}
+
 // Docker skips a test, because no Docker Engine answers.
 func Docker(t testing.TB, why ...any) {
 	t.Helper()

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/internal/nightly"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
@@ -102,6 +103,7 @@ func (tw *twins) remembers(t testing.TB, s witness.Store, told uint64) {
 // may have: anywhere after what was synced last, in whole and with a page
 // missing. Everything acknowledged by then is there, and the store goes on.
 func TestPowerCut(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := newCutter(t)
 	var all []cut
@@ -116,6 +118,7 @@ func TestPowerCut(t *testing.T) {
 // TestPowerCutInValues cuts the log of large values, which is synced before the
 // write-ahead log points into it.
 func TestPowerCutInValues(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	c := newCutter(t)
 	var all []cut

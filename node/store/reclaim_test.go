@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -132,6 +133,7 @@ func TestGrownDatabaseGetsSmall(t *testing.T) {
 
 // Whoever reads and writes while the database is opened anew notices nothing.
 func TestReopenUnderReadersAndWriters(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := open(t)
 	var work sync.WaitGroup

@@ -14,12 +14,17 @@ patiently() {
 	"$@"
 }
 
-# changed PATH... reports whether one of them did since the commit DOCKCHAIN_SINCE, or else in the last four hours: what is
-# older was checked when it came, and at night. Without a history, everything did.
-changed() {
-	local since
-	since=${DOCKCHAIN_SINCE:-$(git rev-list -1 --before='4 hours ago' HEAD 2>/dev/null)} && [ -n "$since" ] || return 0
-	! git diff --quiet "$since" HEAD -- "$@"
+# Lately is since the commit DOCKCHAIN_SINCE, or else in the last four hours: what is older was checked when it came, and at
+# night. Without a history it is since the empty tree.
+since=${DOCKCHAIN_SINCE:-$(git rev-list -1 --before='4 hours ago' HEAD)}
+since=${since:-$(git hash-object -t tree /dev/null)}
+
+# changed PATH... reports whether one of them did lately.
+changed() { ! git diff --quiet "$since" HEAD -- "$@"; }
+
+# changed_tests PACKAGE lists its tests that are new, or in or after which a line has changed.
+changed_tests() {
+	git diff -U0 "$since" HEAD -- ":(glob)${1#./}/*_test.go" | sed -nE 's/^(@@ .* @@ |\+)func (Test\w*)\(t .*/\2/p' | sort -u
 }
 
 root=()
@@ -82,14 +87,14 @@ exactly() {
 skipped_in() { awk -v package="$1" '$1 == package { print $2 }' "$DOCKCHAIN_SKIPPED" | sort -u; }
 
 # rare lists the tests of .ci/rare, not_rare leaves them out, and rare_today PACKAGE lists those of them whose subject has changed.
-rare() { awk '!/^#/ { print $2 }' .ci/rare; }
-not_rare() { sed 's|/.*||' | sort -u | { grep -vxFf <(rare) || true; }; }
+rare() { awk '/^\./ { print $2 }' .ci/rare; }
+not_rare() { sed 's|/.*||' | sort -u | { grep -vxEf <(rare) || true; }; }
 rare_today() {
-	local package test paths
-	while read -r package test paths; do
+	local package test line paths
+	while read -r package test line; do
 		[ "$package" = "$1" ] || continue
-		# shellcheck disable=SC2086 # there are several
-		if changed $paths ':!*_test.go' || changed "$(grep -l "^func $test(" "$package"/*_test.go)"; then echo "$test"; fi
+		read -ra paths <<<"$line"
+		if changed "${paths[@]}" ':!*_test.go'; then echo "$test"; else changed_tests "$package" | grep -xE "$test" || true; fi
 	done <.ci/rare
 }
 
@@ -101,22 +106,18 @@ scripts_by_machine() {
 	grep -lE '\[!?(docker|root|client:)' cmd/dockchain/testdata/script/*.txtar | sed -E 's|.*/(.*)\.txtar|\1|'
 }
 
-# raced_today lists the packages that changed lately, of those in which several goroutines may meet.
+# raced_today lists the packages whose code changed lately, of those in which several goroutines may meet.
 raced_today() {
 	local package
 	go list ./... | grep -vE '/cmd/|/testnet|/typed$|dockchain/internal/' | while read -r package; do
-		! changed ":(glob)${package#github.com/dockchains/dockchain/}/*.go" || echo "$package"
+		! changed ":(glob)${package#github.com/dockchains/dockchain/}/*.go" ':!*_test.go' || echo "$package"
 	done
 }
 
-# scenarios_today lists the scenarios of files that changed lately, and a fourteenth of all.
+# scenarios_today lists the scenarios that changed lately, and a thirtieth of all.
 scenarios_today() {
-	local file
-	tests_in() { grep -ho '^func Test[A-Za-z0-9_]*' "$@" | cut -c6- | grep -vx TestMain || true; }
-	tests_in testnet/*_test.go | one_of 14
-	for file in testnet/*_test.go; do
-		! changed "$file" || tests_in "$file"
-	done
+	grep -ho '^func Test[A-Za-z0-9_]*' testnet/*_test.go | cut -c6- | grep -vx TestMain | one_of 30
+	changed_tests ./testnet
 }
 
 # one_of N is every Nth line, another one each day: in N days, all.

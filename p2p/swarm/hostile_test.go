@@ -413,13 +413,17 @@ func TestGateKeepsOneVisitorFromTakingAllRoom(t *testing.T) {
 	alice, bob := tn.node("alice"), tn.node("bob")
 	bl := newBlob(t, 15, 1<<20)
 	alice.shelf.put(bl.info, bl.source())
+	var silent []net.Conn // all are made first: the gate does not wait long for any
 	for range 3 * maxPerPeer {
 		near, far, err := tcpPair(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = near.Close() })
-		go alice.Accept("eve", far) // and says nothing
+		silent = append(silent, far)
+	}
+	for _, c := range silent {
+		go alice.Accept("eve", c)
 	}
 	await(t, "eve to fill her share", func() bool {
 		alice.gate.mu.Lock()

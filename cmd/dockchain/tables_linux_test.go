@@ -184,7 +184,9 @@ func TestTablesFitTerminals(t *testing.T) {
 	if shown := s.sees(t, 80, "images"); !strings.Contains(shown, long) {
 		t.Errorf("a name is cut:\n%s", shown)
 	}
-	if shown, piped := s.sees(t, 80, "images", "-o", "wide", "--color", "never"), s.output(t, "images"); !strings.Contains(shown, piped) {
+	before := s.output(t, "images") // the node may count holders in between, once
+	shown := s.sees(t, 80, "images", "-o", "wide", "--color", "never")
+	if piped := s.output(t, "images"); !strings.Contains(shown, before) && !strings.Contains(shown, piped) {
 		t.Errorf("-o wide shows\n%s\na pipe gets\n%s", shown, piped)
 	}
 }

@@ -14,7 +14,7 @@ import (
 var program, earlier func() (string, error)
 
 func TestMain(m *testing.M) {
-	parallel.Tests(10)
+	parallel.Tests(6)
 	os.Exit(runTests(m))
 }
 

@@ -7,6 +7,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	parallel.Tests(8)
+	parallel.Tests(4)
 	m.Run()
 }

@@ -90,11 +90,12 @@ skipped_in() { awk -v package="$1" '$1 == package { print $2 }' "$DOCKCHAIN_SKIP
 rare() { awk '/^\./ { print $2 }' .ci/rare; }
 not_rare() { sed 's|/.*||' | sort -u | { grep -vxEf <(rare) || true; }; }
 rare_today() {
-	local package test line paths
+	local package test line paths files
 	while read -r package test line; do
 		[ "$package" = "$1" ] || continue
 		read -ra paths <<<"$line"
-		if changed "${paths[@]}" ':!*_test.go'; then echo "$test"; else changed_tests "$package" | grep -xE "$test" || true; fi
+		mapfile -t files < <(grep -lE "^func ($test)\(" "$package"/*_test.go)
+		if changed "${paths[@]}" ':!*_test.go' || changed "${files[@]}"; then echo "$test"; fi
 	done <.ci/rare
 }
 

@@ -72,10 +72,10 @@ func (a *arrival) take(id peer.ID) Way {
 
 // noteArrival is told of each peer that came.
 func (h *Host) noteArrival(id peer.ID) {
-	way := h.arrival.take(id)
 	if !h.isMember(id) {
 		return
 	}
+	way := h.arrival.take(id)
 	if way == "" {
 		way = ByCall
 		for _, c := range h.lib.Network().ConnsToPeer(id) {
@@ -95,7 +95,8 @@ func (h *Host) noteArrival(id peer.ID) {
 }
 
 // noteParting is told when somebody left.
-func (h *Host) noteParting() {
+func (h *Host) noteParting(id peer.ID) {
+	h.arrival.take(id)
 	if h.members() > 0 {
 		return
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
@@ -63,7 +64,7 @@ func TestLoopbackFindsNobody(t *testing.T) {
 func TestCallersAreRemembered(t *testing.T) {
 	t.Parallel()
 	for _, many := range []bool{false, true} {
-		seen := make(chan []string, 1)
+		seen := make(chan []string, 2)
 		var known []string
 		if many {
 			nobody := newGate(t)
@@ -84,16 +85,39 @@ func TestCallersAreRemembered(t *testing.T) {
 		run(t, h)
 		caller := startHost(t, nil)
 		connect(t, caller, h)
-		receive(t, "the caller", met) // callbacks come after it was remembered
-		select {
-		case addrs := <-seen:
-			if many || !slices.Contains(addrs, caller.Addrs()[0]) {
-				t.Errorf("knowing %d others, it remembers %v", len(known), addrs)
+		receive(t, "the caller", met)
+		if !many {
+			if addrs := receive(t, "the caller to be remembered", seen); !slices.Contains(addrs, caller.Addrs()[0]) {
+				t.Errorf("it remembers %v", addrs)
 			}
-		default:
-			if !many {
-				t.Error("the caller is not remembered")
-			}
+			continue
 		}
+		await(t, "the caller to count", func() bool { return h.CameBy() == ByCall })
+		connect(t, startHost(t, nil), h)
+		receive(t, "the next caller", met) // peers are seen to one after the other
+		if len(seen) > 0 {
+			t.Errorf("knowing %d others, it remembers %v", len(known), <-seen)
+		}
+	}
+}
+
+// A peer may name its protocols only after it has connected, as one does that dials at its start.
+func TestLateMemberIsRemembered(t *testing.T) {
+	t.Parallel()
+	seen, met := make(chan peer.ID, 2), make(chan peer.ID, 2)
+	h := openHost(t, func(c *Config) { c.Seen = func(id peer.ID, _ []string) { seen <- id } })
+	h.OnConnect(func(id peer.ID) { met <- id })
+	run(t, h)
+	late := stranger(t)
+	if err := late.Connect(t.Context(), infoOf(h)); err != nil {
+		t.Fatal(err)
+	}
+	receive(t, "the stranger", met)
+	late.SetStreamHandler(h.syncProto, func(s network.Stream) { s.Close() })
+	if id := receive(t, "the member to be remembered", seen); id != late.ID() || h.CameBy() != ByCall {
+		t.Errorf("it remembers %s, and came by %q", id, h.CameBy())
+	}
+	if len(met) > 0 {
+		t.Error("it is told of twice")
 	}
 }

@@ -18,8 +18,8 @@ import (
 // bounded by the number of peers.
 type presence struct {
 	mu      sync.Mutex
-	here    map[peer.ID]bool // connected and identified now
-	told    map[peer.ID]bool // what the callbacks know
+	here    map[peer.ID]role // connected and identified now
+	told    map[peer.ID]role // what the callbacks and the host know
 	queue   []peer.ID
 	queued  map[peer.ID]bool
 	arrived []func(peer.ID)
@@ -29,9 +29,19 @@ type presence struct {
 	lost    *signal // somebody left
 }
 
+// A role is what a peer is known as. One that dials just after its start may name its protocols
+// only in a second message, and is a stranger until then.
+type role uint8
+
+const (
+	roleAbsent role = iota
+	roleStranger
+	roleMember
+)
+
 func newPresence() *presence {
 	return &presence{
-		here: map[peer.ID]bool{}, told: map[peer.ID]bool{}, queued: map[peer.ID]bool{},
+		here: map[peer.ID]role{}, told: map[peer.ID]role{}, queued: map[peer.ID]bool{},
 		wake: make(chan struct{}, 1), joined: newSignal(), lost: newSignal(),
 	}
 }
@@ -80,22 +90,26 @@ func (h *Host) note(e any) {
 	switch e := e.(type) {
 	case event.EvtPeerIdentificationCompleted:
 		h.keepCard(e.SignedPeerRecord)
-		if h.lib.Network().Connectedness(e.Peer) == network.Connected {
-			h.seen.mark(e.Peer, true)
+		switch {
+		case h.lib.Network().Connectedness(e.Peer) != network.Connected:
+		case h.isMember(e.Peer):
+			h.seen.mark(e.Peer, roleMember)
+		default:
+			h.seen.mark(e.Peer, roleStranger)
 		}
 	case event.EvtPeerConnectednessChanged:
 		if e.Connectedness == network.NotConnected {
 			h.relays.gone(e.Peer)
-			h.seen.mark(e.Peer, false)
+			h.seen.mark(e.Peer, roleAbsent)
 		}
 	}
 }
 
-func (p *presence) mark(id peer.ID, here bool) {
+func (p *presence) mark(id peer.ID, as role) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if here {
-		p.here[id] = true
+	if as != roleAbsent {
+		p.here[id] = as
 	} else {
 		delete(p.here, id)
 	}
@@ -111,23 +125,26 @@ func (p *presence) mark(id peer.ID, here bool) {
 }
 
 // next returns the next peer whose state the callbacks do not know, and the
-// callbacks to tell.
+// callbacks to tell: none where only its role has changed.
 func (p *presence) next() (id peer.ID, here bool, tell []func(peer.ID), ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for len(p.queue) > 0 {
 		id, p.queue = p.queue[0], p.queue[1:]
 		delete(p.queued, id)
-		here = p.here[id]
-		if here == p.told[id] {
-			continue
+		is, was := p.here[id], p.told[id]
+		switch {
+		case is == was:
+		case is == roleAbsent:
+			delete(p.told, id)
+			return id, false, slices.Clip(p.left), true
+		case was == roleAbsent:
+			p.told[id] = is
+			return id, true, slices.Clip(p.arrived), true
+		default:
+			p.told[id] = is
+			return id, true, nil, true
 		}
-		if here {
-			p.told[id] = true
-			return id, here, p.arrived[:len(p.arrived):len(p.arrived)], true
-		}
-		delete(p.told, id)
-		return id, here, p.left[:len(p.left):len(p.left)], true
 	}
 	return "", false, nil, false
 }
@@ -148,7 +165,7 @@ func (h *Host) tell(ctx context.Context) error {
 			h.noteArrival(id)
 			h.welcome(id)
 		} else {
-			h.noteParting()
+			h.noteParting(id)
 			h.log.Debug("peer disconnected", "peer", id)
 			h.seen.lost.set()
 		}

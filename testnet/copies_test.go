@@ -159,9 +159,16 @@ func TestCopiesAtOnce(t *testing.T) {
 		t.Errorf("the one that was decided for: %v", err)
 	}
 	awaitRefused(t, b, 976, exchange.ErrReplaced)
-	if _, err := b.Exchange().RecoverKeys(t.Context(), exchange.RecoverRequest{Alone: true}); !errors.Is(err, exchange.ErrReplaced) {
-		t.Errorf("the other one changes the keys too, which would freeze the log for good: %v", err)
-	}
+	testnet.AwaitNil(t, "the other one to know that it is replaced", func() error {
+		_, err := b.Exchange().RecoverKeys(t.Context(), exchange.RecoverRequest{Alone: true})
+		if err == nil {
+			t.Fatal("the other one changes the keys too, which would freeze the log for good")
+		}
+		if errors.Is(err, exchange.ErrReplaced) {
+			return nil
+		}
+		return err // between the two changes of keys, it lacks the next one
+	})
 	a.Stop() // as `dockchain author recover --alone` says
 	if err := os.Remove(filepath.Join(a.Home(), "peer.key")); err != nil {
 		t.Fatal(err)

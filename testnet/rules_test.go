@@ -52,6 +52,7 @@ var rooms = []room{
 	{"internal/nightly", 0, "whether tests try everything, or only a sample", nil},
 	{"internal/amounts", 0, "writes sizes and times for people", nil},
 	{"internal/diskspace", 0, "how much room a file system has", nil},
+	{"internal/scratch", 0, "keeps the files of tests in memory", []string{"internal/diskspace"}},
 	{"internal/gzipat", 0, "reads what a gzip file unpacks to from any place on", nil},
 	{"internal/layerindex", 0, "lists the files in a layer's tar, and writes an EROFS image of that list", nil},
 	{"typed", 0, "forgiving parsers for what people type and save: words, sizes, times, addresses, text files", nil},

@@ -22,7 +22,9 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/dockchains/dockchain/internal/nightly"
 	"github.com/dockchains/dockchain/internal/parallel"
+	"github.com/dockchains/dockchain/internal/scratch"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/engine"
 )
@@ -30,7 +32,8 @@ import (
 func TestMain(m *testing.M) {
 	sealingWork = 10 // backups that nobody keeps need not take a second to open
 	parallel.Tests(6)
-	testscript.Main(m, map[string]func(){"dockchain": main})
+	scratch.InMemory()
+	testscript.Main(m, map[string]func(){"dockchain": main, relayServer: serveRelay})
 }
 
 // TestScripts runs testdata/script. Beside testscript's own commands there are
@@ -45,9 +48,10 @@ func TestMain(m *testing.M) {
 //	get URL [SOCKET]         prints what a node answers, over TCP or at its socket
 //
 // and the conditions [docker], [root] and [client:PROGRAM]. Nodes find ports and no
-// neighbours by the environment.
+// neighbours by the environment. By day most commands of a script share one process: see internal/relay.
 func TestScripts(t *testing.T) {
 	t.Parallel()
+	relay := buildRelay(t)
 	testscript.Run(t, testscript.Params{
 		Dir:                 "testdata/script",
 		RequireExplicitExec: true,
@@ -63,7 +67,10 @@ func TestScripts(t *testing.T) {
 			e.Setenv("DOCKER_HOST", os.Getenv("DOCKER_HOST"))
 			e.Setenv("RUN", strings.ToLower(rand.Text())) // for names that others see
 			e.Defer(func() { stopAll(t, e.WorkDir) })
-			return nil
+			if nightly.Whole() {
+				return nil
+			}
+			return relayCommands(e, relay)
 		},
 		Condition: func(condition string) (bool, error) {
 			switch condition {

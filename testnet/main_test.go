@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/internal/parallel"
+	"github.com/dockchains/dockchain/internal/scratch"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
@@ -15,6 +16,7 @@ var program, earlier func() (string, error)
 
 func TestMain(m *testing.M) {
 	parallel.Tests(6)
+	scratch.InMemory()
 	os.Exit(runTests(m))
 }
 

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/spf13/cobra"
@@ -103,12 +104,18 @@ func badLinks(page, text string) []string {
 
 // anchors are how the headings of a page are linked to.
 func anchors(text string) []string {
+	if all, ok := knownAnchors.Load(text); ok {
+		return all.([]string)
+	}
 	var all []string
 	for _, m := range titleLine.FindAllStringSubmatch(codeBlock.ReplaceAllString(text, ""), -1) {
 		all = append(all, anchor(m[1]))
 	}
+	knownAnchors.Store(text, all)
 	return all
 }
+
+var knownAnchors sync.Map // by the text of a page
 
 // badCommands gives a sentence for each command line that the program would not
 // take: whole ones in blocks, after a prompt, and the beginnings of some in prose.

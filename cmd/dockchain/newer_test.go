@@ -1,8 +1,9 @@
 package main
 
 import (
-	"crypto/sha256"
 	"fmt"
+	"hash/crc32"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -83,11 +84,16 @@ func tree(t *testing.T, dir string) string {
 		}
 		fmt.Fprint(&all, path, " ", info.Mode(), " ", info.ModTime())
 		if info.Mode().IsRegular() {
-			b, err := os.ReadFile(path)
+			f, err := os.Open(path)
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(&all, " %x", sha256.Sum256(b))
+			defer f.Close()
+			sum := crc32.NewIEEE()
+			if _, err := io.Copy(sum, f); err != nil {
+				return err
+			}
+			fmt.Fprintf(&all, " %x", sum.Sum32())
 		}
 		fmt.Fprintln(&all)
 		return nil

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/scratch"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 )
@@ -184,6 +185,7 @@ func TestMain(m *testing.M) {
 	if dir := os.Getenv(killDir); dir != "" && len(os.Args) == 1 {
 		writeUntilKilled(dir)
 	}
+	scratch.InMemory()
 	os.Exit(m.Run())
 }
 

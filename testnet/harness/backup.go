@@ -1,10 +1,14 @@
 package testnet
 
 import (
+	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"golang.org/x/sys/unix"
 )
 
 // Backup copies the data of a stopped node and gives the directory of the copy.
@@ -53,10 +57,34 @@ func copyTree(from, to string) error {
 		case !info.Mode().IsRegular():
 			return nil // the socket of a node that did not stop in order
 		}
-		b, err := os.ReadFile(path)
-		if err != nil {
+		return copyFile(path, filepath.Join(to, name), info)
+	})
+}
+
+// copyFile leaves out the holes of a file: the database's logs and its reserve are large, and mostly empty.
+func copyFile(from, to string, info fs.FileInfo) (err error) {
+	src, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer src.Close()
+	dst, err := os.OpenFile(to, os.O_CREATE|os.O_EXCL|os.O_WRONLY, info.Mode().Perm())
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, dst.Close()) }()
+	for end := int64(0); ; {
+		start, err := src.Seek(end, unix.SEEK_DATA)
+		if errors.Is(err, unix.ENXIO) { // there is no more
+			return dst.Truncate(info.Size())
+		} else if err != nil {
 			return err
 		}
-		return os.WriteFile(filepath.Join(to, name), b, info.Mode().Perm())
-	})
+		if end, err = src.Seek(start, unix.SEEK_HOLE); err != nil {
+			return err
+		}
+		if _, err := io.Copy(io.NewOffsetWriter(dst, start), io.NewSectionReader(src, start, end-start)); err != nil {
+			return err
+		}
+	}
 }

@@ -253,4 +253,14 @@ require (
 	zombiezen.com/go/sqlite v0.13.1 // indirect
 )
 
-tool honnef.co/go/tools/cmd/staticcheck
+tool (
+	github.com/dockchains/dockchain/testnet/bench
+	github.com/dockchains/dockchain/testnet/herdsim
+	honnef.co/go/tools/cmd/staticcheck
+)
+
+// The programs that measure take long to compile, and are no part of ./...; .ci/run names them.
+ignore (
+	./testnet/bench
+	./testnet/herdsim
+)

@@ -27,6 +27,9 @@ changed_tests() {
 	git diff -U0 "$since" HEAD -- ":(glob)${1#./}/*_test.go" | sed -nE 's/^(@@ .* @@ |\+)func (Test\w*)\(t .*/\2/p' | sort -u
 }
 
+# go.mod keeps the programs that measure out of ./..., and some tests need the tag "full".
+measuring=(./testnet/bench ./testnet/herdsim)
+
 root=()
 [ "$(id -u)" = 0 ] || root=(sudo)
 
@@ -43,7 +46,7 @@ install_clients() {
 }
 
 fetch_modules() {
-	CGO_ENABLED=0 go list -deps -test ./... tool >/dev/null &&
+	CGO_ENABLED=0 go list -tags full -deps -test ./... "${measuring[@]}" tool >/dev/null &&
 		CGO_ENABLED=1 go list -tags=nosqlite -deps -test ./... >/dev/null &&
 		(cd ledger/tiles/oracle && go list -deps -test ./... >/dev/null) &&
 		(cd ledger/sigstore && go list -deps -test ./... >/dev/null) &&
@@ -86,6 +89,9 @@ exactly() {
 # skipped_in PACKAGE lists the tests of a package that were skipped by an ordinary user, from $DOCKCHAIN_SKIPPED.
 skipped_in() { awk -v package="$1" '$1 == package { print $2 }' "$DOCKCHAIN_SKIPPED" | sort -u; }
 
+# tests_in PACKAGE lists all its tests.
+tests_in() { grep -ho '^func Test[A-Za-z0-9_]*' "$1"/*_test.go | cut -c6- | grep -vx TestMain; }
+
 # rare lists the tests of .ci/rare, not_rare leaves them out, and rare_today PACKAGE lists those of them whose subject has changed.
 rare() { awk '/^\./ { print $2 }' .ci/rare; }
 not_rare() { sed 's|/.*||' | sort -u | { grep -vxEf <(rare) || true; }; }
@@ -117,7 +123,7 @@ raced_today() {
 
 # scenarios_today lists the scenarios that changed lately, and a thirtieth of all.
 scenarios_today() {
-	grep -ho '^func Test[A-Za-z0-9_]*' testnet/*_test.go | cut -c6- | grep -vx TestMain | one_of 30
+	tests_in testnet | one_of 30
 	changed_tests ./testnet
 }
 

@@ -1,4 +1,5 @@
-// Package browser_test uses the node's page as people do: in Chromium, against real nodes.
+//go:build full
+
 package browser_test
 
 import (

@@ -100,7 +100,7 @@ func hashFile(ctx context.Context, r *io.SectionReader, size int64, unseen *Stat
 					return fmt.Errorf("reading at byte %d of %d: %w", off, size, err)
 				}
 			}
-			return nil
+			return gctx.Err()
 		})
 	}
 	g.Go(func() error {

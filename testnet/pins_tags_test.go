@@ -53,9 +53,10 @@ func TestSiteFollowsTag(t *testing.T) {
 	if asked, sent := round(15*time.Minute, isSecond), o.sentOf(largestOf(second)); asked != 1 || sent > 3<<20 {
 		t.Errorf("the registry was asked %d times, and sent %d bytes of a layer of 2 MiB", asked, sent)
 	}
-	if pins, err := net.Node(0).Exchange().Pins(t.Context()); err != nil || len(pins.Pins) != 1 || !pins.Pins[0].Whole {
-		t.Errorf("after the change, these are pinned: %+v, %v", pins, err)
-	}
+	testnet.Await(t, "only the new image to be pinned", func() bool {
+		pins, err := net.Node(0).Exchange().Pins(t.Context())
+		return err == nil && len(pins.Pins) == 1 && pins.Pins[0].Whole && pins.Pins[0].Digest == second.Root.Digest.String()
+	})
 
 	var limited atomic.Int64
 	o.set(func() {

@@ -20,10 +20,15 @@ import (
 
 // Build builds the program as its users get it, into a directory. What go run links stays in the
 // build cache, unlike what go build does, and -exec has it copied rather than started.
+//
+// The plain go test of an ordinary user builds it as Go likes, with cgo where a C compiler is: else all would be
+// compiled twice. The tests that pack it or put it into other systems do not run there.
 func Build(dir string) (binary string, err error) {
 	binary = filepath.Join(dir, "dockchain")
 	cmd := exec.Command("go", "run", "-exec", "cp", "github.com/dockchains/dockchain/cmd/dockchain", binary)
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if os.Geteuid() == 0 || os.Getenv("CGO_ENABLED") != "" || os.Getenv("DOCKCHAIN_REQUIRE_CLIENTS") == "1" {
+		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	}
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("building the program: %w\n%s", err, out)
 	}

@@ -147,6 +147,7 @@ func (j *job) note(err error) {
 // finish completes what calendars promised, and keeps what is complete.
 func (j *job) finish(ctx context.Context) {
 	var failed error
+	began := j.Now()
 	j.Pending = slices.DeleteFunc(slices.Clone(j.Pending), func(p pending) bool {
 		if !j.of.beginsWith(p.Of) || j.Certain().Sub(p.Since) > giveUpAfter && p.Stamp == nil {
 			return true
@@ -167,7 +168,7 @@ func (j *job) finish(ctx context.Context) {
 		return err == nil
 	})
 	if ctx.Err() == nil {
-		if j.Looked = j.Now(); failed != nil || !j.Failed {
+		if j.Looked = began; failed != nil || !j.Failed {
 			j.note(failed)
 		}
 	}

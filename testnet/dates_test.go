@@ -78,6 +78,7 @@ func logOf(t *testing.T, n *testnet.Node) []api.LogEntry {
 
 // Alice publishes and has her log dated; bob fetches, and checks a proof without a node.
 func TestDatesOfAnAuthority(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	l := newDateLab(t)
 	net := testnet.New(t, 3).Configure(func(i int, cfg *node.Config) {
@@ -128,6 +129,7 @@ func TestDatesOfAnAuthority(t *testing.T) {
 
 // Services that misbehave delay no other, are asked again later, and are named after a day.
 func TestBadTimestampServices(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	l := newDateLab(t)
 	var mended atomic.Bool

@@ -15,7 +15,7 @@ import (
 var program, earlier func() (string, error)
 
 func TestMain(m *testing.M) {
-	parallel.Tests(6)
+	parallel.Tests(10)
 	scratch.InMemory()
 	os.Exit(runTests(m))
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/internal/needs"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
@@ -94,6 +95,7 @@ func builtAt(t *testing.T, second int64, img testnet.Image, files ...string) *te
 
 // Bob and carol rebuild alice's image, and dave pulls only what two have rebuilt. The same with an image of a registry.
 func TestRulesAskForRebuilds(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	o := newOrigin(t)
 	net := testnet.New(t, 4).Start().Connect().AwaitPeers(3)

@@ -62,6 +62,7 @@ func onDisk(t *testing.T, n *testnet.Node, text string) (found bool) {
 }
 
 func TestSealedDocuments(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	people := acquainted(t, testnet.New(t, 4).Start().Connect().AwaitPeers(3), "dave", "alice", "bob", "carol")
 	dave, alice, bob, carol := people[0], people[1], people[2], people[3]
@@ -111,6 +112,7 @@ func TestSealedDocuments(t *testing.T) {
 
 // Any two of three trustees disclose a document after its author is gone, and one never does.
 func TestTrusteesDisclose(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	people := acquainted(t, testnet.New(t, 5).Start().Connect().AwaitPeers(4), "dave", "a", "b", "c", "carol")
 	dave, trustees, carol := people[0], people[1:4], people[4]
@@ -152,6 +154,7 @@ func TestTrusteesDisclose(t *testing.T) {
 
 // The host is destroyed. Two trustees and the keeper of the copy still prove what ran, on the days that they open and on no other.
 func TestSealedJournal(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	var copyTo, trustees []string
 	clock := &dateLab{t: t}

@@ -58,6 +58,7 @@ func (u shellUser) sees(repo string, texts ...string) {
 }
 
 func TestAskAnswerRead(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	people := talkers(t, "bob", "carol", "dave")
 	alice, bob, carol, dave := people[0], people[1], people[2], people[3]
@@ -143,6 +144,7 @@ func TestAskAnswerRead(t *testing.T) {
 
 // People with different friends see different pages.
 func TestTalkAmongFriends(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	people := talkers(t, "bob", "carol", "dave", "erin")
 	alice, bob, carol, dave, erin := people[0], people[1], people[2], people[3], people[4]
@@ -171,6 +173,7 @@ func TestTalkAmongFriends(t *testing.T) {
 
 // A private text waits for a node that proves the author's key, and is in no log.
 func TestPrivateTalk(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	people := talkers(t, "bob", "mallory")
 	alice, bob, mallory := people[0], people[1], people[2]

@@ -39,7 +39,8 @@ func Tool(t testing.TB, name string) {
 	}
 }
 
-// Time skips a test that keeps the processor busy for long, unless clients are required. Name it in .ci/rare.
+// Time skips a test that keeps the processor busy for long, unless clients are required. .ci/run runs it each
+// time, or as .ci/rare says.
 func Time(t testing.TB) {
 	t.Helper()
 	if os.Getenv("DOCKCHAIN_REQUIRE_CLIENTS") != "1" {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -87,8 +88,14 @@ func TestThirdPartyImage(t *testing.T) {
 			t.Errorf("%s was transferred %d times, %d of %d bytes", d, n, o.sentOf(d), size)
 		}
 	}
-	p.awaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
-		return r.State == exchange.PullDone && r.FromUpstream >= 3<<20 && r.FromPeers == 0 && strings.Contains(r.Why, "nobody has released")
+	testnet.AwaitNil(t, "the list of pulls", func() error { // a client that comes late has a pull of its own
+		all, err := p.n.Exchange().Pulls(t.Context(), exchange.PullsRequest{Limit: 50})
+		if err != nil || slices.ContainsFunc(all, func(r exchange.PullRecord) bool {
+			return r.State == exchange.PullDone && r.FromUpstream >= 3<<20 && r.FromPeers == 0 && strings.Contains(r.Why, "nobody has released")
+		}) {
+			return err
+		}
+		return fmt.Errorf("it says %+v", all)
 	})
 	if s, err := net.Node(0).Exchange().Status(t.Context()); err != nil || s.Images != 0 {
 		t.Errorf("%d images are held that nobody signed (%v)", s.Images, err)

@@ -52,7 +52,11 @@ func (p *Puller) proveOpen(name string, blobs ...image.Descriptor) {
 	}
 	for _, d := range blobs {
 		ref, err := upstream.ParseRef(name + "@" + d.Digest.String())
-		if err != nil || d.Size == 0 || p.Site.IsShared(d.Digest) || p.Site.isBehind(hostOf(ref), d.Digest) || p.Site.wanted(d.Digest) != nil || !p.IsHere(d) || !p.elsewhere.begins(ref.String(), p.Now()) {
+		// A transfer may end meanwhile. It makes a blob be here, then shared, and then no longer wanted.
+		if err != nil || d.Size == 0 || !p.IsHere(d) || p.Site.wanted(d.Digest) != nil {
+			continue
+		}
+		if p.Site.IsShared(d.Digest) || p.Site.isBehind(hostOf(ref), d.Digest) || !p.elsewhere.begins(ref.String(), p.Now()) {
 			continue
 		}
 		_, leave, err := p.opening.Join("proof of "+ref.String(), NewOpenness, func(ctx context.Context, _ *transfers.Task[*Openness]) error {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -30,6 +31,7 @@ type question struct {
 
 	isFirst bool          // its first word counts, as an old answer can serve
 	busy    chan struct{} // closed when that was none that counts, and it is asked on
+	only    atomic.Bool   // no old answer could serve when it was sent: one that is here now is as new as its own
 	root    image.Descriptor
 }
 
@@ -134,6 +136,7 @@ func (ts *Tags) run(ctx context.Context, t *turn, q *question) (err error) {
 	}
 	close(q.sent)
 	q.isFirst = q.known || len(ts.site.Members()) > 0 || ts.peopleKnow(q.ref)
+	q.only.Store(!q.isFirst && q.last.Root.Digest == "")
 	if q.isFirst {
 		err = ts.try(upstream.Promptly(ctx), t, q)
 	}

@@ -37,8 +37,10 @@ func (ts *Tags) answer(ctx context.Context, ref upstream.Ref) (transfers.Pulled,
 		within = backWithin
 	}
 	if !ts.isAnswered(ctx, q, within) {
-		if old, ok := ts.older(ctx, ref); ok && !isAnswered(q) {
-			return old, nil
+		if !q.Of.only.Load() {
+			if old, ok := ts.older(ctx, ref); ok && !isAnswered(q) {
+				return old, nil
+			}
 		}
 		if gone.err != nil && !q.Ended() {
 			return transfers.Pulled{}, gone.err

@@ -108,6 +108,10 @@ rare_today() {
 # Compilers and linters need a quarter less time with one thread each, and with more memory between their collections.
 thrifty='env GOMAXPROCS=1 GOGC=400 GOMEMLIMIT=3GiB'
 
+# The GOFLAGS of both scripts. With -trimpath all copies of the code use one build cache. Nothing here reads what
+# debuggers need, and go test need not vet again.
+quickly="-trimpath -gcflags=all=-dwarf=false -vet=off '-toolexec=$thrifty'"
+
 # scripts_by_machine lists the scripts of the command's tests that do more where Docker or other clients are.
 scripts_by_machine() {
 	grep -lE '\[!?(docker|root|client:)' cmd/dockchain/testdata/script/*.txtar | sed -E 's|.*/(.*)\.txtar|\1|'

@@ -6,6 +6,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -17,17 +18,18 @@ import (
 )
 
 // TestPlatforms checks the types of the program for platforms that have a download, as
-// the compiler would, but without compiling all libraries anew: these are read without the
-// bodies of their functions. By day one is checked, another one each day, and at night all.
+// the compiler would, but without making code. Libraries are checked too: a new version of one may
+// forget a platform. By day one platform is checked, another one each day, and at night all.
 func TestPlatforms(t *testing.T) {
 	needs.Time(t)
 	if testing.Short() {
 		return // the race detector finds nothing in it
 	}
-	root, err := filepath.Abs("../..")
+	goroot, err := exec.CommandContext(t.Context(), "go", "env", "GOROOT").Output()
 	if err != nil {
 		t.Fatal(err)
 	}
+	standard := filepath.Join(strings.TrimSpace(string(goroot)), "src")
 	for _, p := range nightly.Sample(t, platforms[1:], 1) { // tests run on the first
 		t.Run(p.os+"-"+p.arch, func(t *testing.T) {
 			config := &packages.Config{
@@ -35,7 +37,7 @@ func TestPlatforms(t *testing.T) {
 				Mode: packages.NeedName | packages.NeedFiles | packages.NeedCompiledGoFiles | packages.NeedImports | packages.NeedDeps |
 					packages.NeedTypes | packages.NeedTypesSizes | packages.NeedSyntax | packages.NeedModule,
 				Env:       p.environ(),
-				ParseFile: parseWith(root),
+				ParseFile: parseBesides(standard),
 			}
 			roots, err := packages.Load(config, "github.com/dockchains/dockchain/cmd/dockchain")
 			if err != nil {
@@ -43,7 +45,7 @@ func TestPlatforms(t *testing.T) {
 			}
 			seen := 0
 			packages.Visit(roots, nil, func(pkg *packages.Package) {
-				if !strings.HasPrefix(pkg.PkgPath, "github.com/dockchains/") {
+				if pkg.Module == nil {
 					return
 				}
 				seen++
@@ -51,18 +53,18 @@ func TestPlatforms(t *testing.T) {
 					t.Error(err)
 				}
 			})
-			if seen < 15 {
+			if seen < 500 {
 				t.Errorf("only %d packages were looked at", seen)
 			}
 		})
 	}
 }
 
-// parseWith reads files with the bodies of functions below root, and without them elsewhere.
-func parseWith(root string) func(*token.FileSet, string, []byte) (*ast.File, error) {
+// parseBesides reads files whole, but those below root without the bodies of their functions.
+func parseBesides(root string) func(*token.FileSet, string, []byte) (*ast.File, error) {
 	return func(files *token.FileSet, name string, src []byte) (*ast.File, error) {
 		f, err := parser.ParseFile(files, name, src, parser.SkipObjectResolution)
-		if err != nil || strings.HasPrefix(name, root+string(filepath.Separator)) {
+		if err != nil || !strings.HasPrefix(name, root+string(filepath.Separator)) {
 			return f, err
 		}
 		for _, d := range f.Decls {

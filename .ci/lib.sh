@@ -37,10 +37,11 @@ apt_get() {
 	"${root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -qq -o Acquire::Retries=3 -o DPkg::Lock::Timeout=120 "$@"
 }
 
+# install_clients [PACKAGE...] installs what tests run, and these.
 install_clients() {
 	local clients=(
 		age aria2 chromium transmission-daemon transmission-cli qbittorrent-nox util-linux buildah podman ca-certificates
-		containerd docker-registry gcc git gnupg isal libc6-dev mmdebstrap skopeo iproute2 nftables openssl procps strace
+		containerd docker-registry gcc git gnupg isal libc6-dev mmdebstrap skopeo iproute2 nftables openssl procps strace "$@"
 	)
 	dpkg -s "${clients[@]}" >/dev/null 2>&1 || { apt_get update && apt_get install -y --no-install-recommends "${clients[@]}" >/dev/null; }
 }

@@ -61,11 +61,9 @@ type pace struct {
 	rate  int64     // in the time before, bytes a second; 0: it is not known yet
 }
 
-// paceOver is the time over which a rate is taken.
-const paceOver = 3 * time.Second
-
-func (p *pace) measure(now time.Time) {
-	if took := now.Sub(p.since); took >= paceOver {
+// measure takes the rate over as long a time as a neighbour may be silent: a shorter pause does not make it slow.
+func (p *pace) measure(now time.Time, over time.Duration) {
+	if took := now.Sub(p.since); took >= over {
 		p.rate = max(1, int64(float64(p.got-p.then)/took.Seconds()))
 		p.since, p.then = now, p.got
 	}
@@ -188,7 +186,7 @@ func (p *Part) Read(b []byte) (int, error) {
 		p.waited, p.due = 0, p.got+leastOf
 	}
 	if n > 0 {
-		p.measure(time.Now())
+		p.measure(time.Now(), p.want.site.silence())
 		return n, nil // what is wrong comes again
 	}
 	switch {

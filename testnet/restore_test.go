@@ -70,8 +70,9 @@ func TestThreatRestoreFromBackupFork(t *testing.T) {
 }
 
 // restored is an author whose data directory is an old copy, with one release; a
-// witness saw another, and can be asked for cosignatures only.
-func restored(t *testing.T, seed uint64) (net *testnet.Net, witness, author *testnet.Node, id, policy string) {
+// witness saw another, and can be asked for cosignatures only. A copy that remembers
+// the witness as a peer waits some seconds for it before each word.
+func restored(t *testing.T, seed uint64, remembers bool) (net *testnet.Net, witness, author *testnet.Node, id, policy string) {
 	t.Helper()
 	net = testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Policy = policy }).Start()
 	witness = net.Node(0)
@@ -80,10 +81,12 @@ func restored(t *testing.T, seed uint64) (net *testnet.Net, witness, author *tes
 	if err := os.WriteFile(policy, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	author = net.Add(witness)
-	author.AwaitPeers(1)
+	author = net.Add()
+	if remembers {
+		author.Connect(witness)
+		author.AwaitPeers(1)
+	}
 	first := author.Publish("app:1", tinyImage(seed))
-	awaitSameLog(t, first.Author, 2, net.Nodes()...)
 	author.Stop()
 	old := author.Backup()
 	author.Start().Connect(witness)
@@ -103,7 +106,7 @@ func restored(t *testing.T, seed uint64) (net *testnet.Net, witness, author *tes
 // is more, and nothing is signed before it is here.
 func TestWitnessStopsRestoredBackup(t *testing.T) {
 	t.Parallel()
-	net, witness, author, id, _ := restored(t, 910)
+	net, witness, author, id, _ := restored(t, 910, false)
 	layout := tinyImage(912).Lay(t)
 	signs := map[string]func() error{
 		"a release": func() error {
@@ -154,7 +157,7 @@ func TestWitnessStopsRestoredBackup(t *testing.T) {
 // without it. Whoever has the other history gives it up, the witness too.
 func TestRestoredBackupGoesOnWithoutMissing(t *testing.T) {
 	t.Parallel()
-	net, witness, author, id, policy := restored(t, 930)
+	net, witness, author, id, policy := restored(t, 930, false)
 	testnet.AwaitNil(t, "the recovery", func() error { // a slow witness has not answered
 		_, err := author.Exchange().RecoverKeys(t.Context(), exchange.RecoverRequest{WithoutMissing: true})
 		if err != nil && !errors.Is(err, exchange.ErrUnwitnessed) {
@@ -196,7 +199,7 @@ func TestNoWitnessNoWord(t *testing.T) {
 // from the witness and signs nothing more.
 func TestThreatRestoreFromBackupSignedTwice(t *testing.T) {
 	t.Parallel()
-	net, witness, author, id, policy := restored(t, 940)
+	net, witness, author, id, policy := restored(t, 940, true)
 	author.Stop()
 	net.Configure(func(int, *node.Config) {})
 	author.Start()

@@ -212,7 +212,7 @@ func TestCopiesWithOwnIDs(t *testing.T) {
 // The witnesses of the policy say how long the log is, in the place of three peers.
 func TestRestoredAsksWitnesses(t *testing.T) {
 	t.Parallel()
-	net, witness, author, id, _ := restored(t, 1050)
+	net, witness, author, id, _ := restored(t, 1050, true)
 	author.Stop()
 	if err := node.MarkRestored(author.Home()); err != nil {
 		t.Fatal(err)

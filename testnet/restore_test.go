@@ -87,6 +87,9 @@ func restored(t *testing.T, seed uint64, remembers bool) (net *testnet.Net, witn
 		author.AwaitPeers(1)
 	}
 	first := author.Publish("app:1", tinyImage(seed))
+	if remembers {
+		awaitSameLog(t, first.Author, 2, net.Nodes()...)
+	}
 	author.Stop()
 	old := author.Backup()
 	author.Start().Connect(witness)

@@ -36,8 +36,6 @@ const (
 	// waits for each connection.
 	copiesWithin   = 5 * time.Second
 	instanceWithin = 2 * time.Second
-	// askBackWithin bounds the question that comes before the answer to one.
-	askBackWithin = time.Second
 	// lookAgain is how often peers are asked about a copy that was seen, copyGone how
 	// long it counts when nobody can tell any more.
 	lookAgain = 20 * time.Second
@@ -64,7 +62,7 @@ type copies struct {
 	met    chan peer.ID // to be asked
 
 	mu   sync.Mutex
-	said map[challenge]peer.ID // who is asked now
+	said map[challenge]*question // what is asked now
 	seen map[instanceNumber]Copy
 	near map[peer.ID]peer.AddrInfo // on the local network, by the ids of their runs
 }
@@ -81,7 +79,7 @@ func (c *copies) alias() peer.ID {
 func newCopies() *copies {
 	return &copies{
 		number: newNumber(), met: make(chan peer.ID, 64),
-		said: map[challenge]peer.ID{}, seen: map[instanceNumber]Copy{},
+		said: map[challenge]*question{}, seen: map[instanceNumber]Copy{},
 		near: map[peer.ID]peer.AddrInfo{},
 	}
 }
@@ -120,7 +118,7 @@ func (h *Host) Copies() []Copy {
 func (h *Host) SeekCopies(ctx context.Context) []Copy {
 	var wg sync.WaitGroup
 	for _, id := range h.whoSeesCopies() {
-		wg.Go(func() { h.askForCopies(ctx, id) })
+		wg.Go(func() { h.askForCopies(ctx, h.copies.begin(id)) })
 	}
 	wg.Go(func() { h.seekNear(ctx) })
 	wg.Wait()
@@ -151,26 +149,6 @@ func (c *copies) meet(id peer.ID) {
 	}
 }
 
-// askBack asks a peer that passed a challenge on, before it gets the answer: it is about
-// to tell somebody of this node, who is to be known here by then. That may be this node
-// itself, over another connection; and who is asked already, or told lately, is not asked.
-func (h *Host) askBack(ctx context.Context, id peer.ID, said challenge) {
-	c := h.copies
-	c.mu.Lock()
-	_, own := c.said[said]
-	needless := own || slices.Contains(slices.Collect(maps.Values(c.said)), id)
-	for _, s := range c.seen {
-		needless = needless || s.By == id && time.Since(s.Seen) < lookAgain
-	}
-	c.mu.Unlock()
-	if needless {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, askBackWithin)
-	defer cancel()
-	h.askForCopies(ctx, id)
-}
-
 // watchCopies asks the peers that are met, and again while there is a copy.
 func (h *Host) watchCopies(ctx context.Context) error {
 	var wg sync.WaitGroup
@@ -190,19 +168,19 @@ func (h *Host) watchCopies(ctx context.Context) error {
 			slots <- struct{}{}
 			wg.Go(func() {
 				defer func() { <-slots }()
-				h.askForCopies(ctx, id)
+				h.askForCopies(ctx, h.copies.begin(id))
 			})
 		}
 	}
 }
 
-func (h *Host) askForCopies(ctx context.Context, id peer.ID) {
+func (h *Host) askForCopies(ctx context.Context, q *question) {
 	ctx, cancel := context.WithTimeout(ctx, copiesWithin)
 	defer cancel()
-	saw := h.copies.seenBy(id)
-	h.learnCopies(network.WithNoDial(ctx, "copies"), id)
-	if saw && !h.copies.seenBy(id) {
-		h.connectAnew(ctx, id)
+	saw := h.copies.seenBy(q.to)
+	h.learnCopies(network.WithNoDial(ctx, "copies"), q)
+	if saw && !h.copies.seenBy(q.to) {
+		h.connectAnew(ctx, q.to)
 	}
 }
 
@@ -220,19 +198,18 @@ func (h *Host) connectAnew(ctx context.Context, id peer.ID) {
 }
 
 // learnCopies asks one peer.
-func (h *Host) learnCopies(ctx context.Context, id peer.ID) {
-	said := newChallenge()
-	defer h.copies.begin(id, said)()
-	b, err := h.Request(ctx, id, opCopies, said[:])
+func (h *Host) learnCopies(ctx context.Context, q *question) {
+	defer h.copies.end(q)
+	b, err := h.Request(ctx, q.to, opCopies, q.said[:])
 	var told []sighting
 	if err == nil {
 		told, err = readSightings(b)
 	}
 	if err != nil { // as of an older program, which does not know the question
-		h.log.Debug("copies of this node not asked for", "peer", id, "err", err)
+		h.log.Debug("copies of this node not asked for", "peer", q.to, "err", err)
 		return
 	}
-	h.believe(Copy{By: id}, said, told)
+	h.believe(Copy{By: q.to}, q.said, told)
 }
 
 // believe keeps those of whom a peer told that answered a challenge with this node's key.
@@ -268,18 +245,6 @@ func (c *copies) seenBy(id peer.ID) bool {
 		}
 	}
 	return false
-}
-
-// begin remembers what a peer is asked now, until end is called.
-func (c *copies) begin(id peer.ID, what challenge) (end func()) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.said[what] = id
-	return func() {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		delete(c.said, what)
-	}
 }
 
 // keep has what a peer sees now in the place of what it saw, and gives what is new.

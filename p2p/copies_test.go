@@ -2,7 +2,9 @@ package p2p
 
 import (
 	"context"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/network"
@@ -78,6 +80,82 @@ func TestCopiesNoticeEachOther(t *testing.T) {
 		conns := first.lib.Network().ConnsToPeer(hub.ID())
 		return len(conns) == 1 && conns[0].ID() != before
 	})
+}
+
+// slowCopies has a hub answer late over the connections that it has now. The channel tells of each question.
+func slowCopies(hub *Host, by time.Duration) <-chan struct{} {
+	asked, slow := make(chan struct{}, 100), hub.lib.Network().Conns()
+	hub.server.add(opCopies, maxSightingSize, func(ctx context.Context, from network.Conn, said []byte) ([]byte, error) {
+		if slices.Contains(slow, from) {
+			asked <- struct{}{}
+			<-time.After(by)
+		}
+		return hub.answerCopies(ctx, from, said)
+	})
+	return asked
+}
+
+// settledCopy is a node that a hub knows, and that has asked it once.
+func settledCopy(t *testing.T, key crypto.PrivKey) (hub, first *Host) {
+	t.Helper()
+	hub, first = startHost(t, nil), startHost(t, withKey(key))
+	met := make(chan struct{}, 100)
+	hub.server.add(opCopies, maxSightingSize, func(context.Context, network.Conn, []byte) ([]byte, error) {
+		met <- struct{}{}
+		return nil, nil
+	})
+	connect(t, first, hub)
+	receive(t, "the question of who is met", met)
+	await(t, "its answer", func() bool {
+		first.copies.mu.Lock()
+		defer first.copies.mu.Unlock()
+		return len(first.copies.said) == 0
+	})
+	return hub, first
+}
+
+// A copy that comes second and asks twice is known to the first by the time of either answer.
+func TestFirstCopyKnowsBeforeTheSecond(t *testing.T) {
+	t.Parallel()
+	key := testKey(t)
+	hub, first := settledCopy(t, key)
+	asked := slowCopies(hub, askBackWithin/10)
+	second := startHost(t, withKey(key))
+	connect(t, second, hub)
+	receive(t, "the first to ask back", asked)
+	await(t, "the second to see the first", func() bool { return len(second.SeekCopies(t.Context())) == 1 })
+	if got := first.Copies(); len(got) != 1 {
+		t.Errorf("the first sees %+v", got)
+	}
+}
+
+// Where the way to the common peer is too slow for that, the first learns it soon after.
+func TestFirstCopyOnASlowLink(t *testing.T) {
+	t.Parallel()
+	key := testKey(t)
+	hub, first := settledCopy(t, key)
+	slowCopies(hub, askBackWithin*3/2)
+	connect(t, startHost(t, withKey(key)), hub)
+	await(t, "the first to see the second", func() bool { return len(first.Copies()) == 1 })
+}
+
+// Copies that ask back at the same time do not wait for each other.
+func TestAskingBackWaitsForNobody(t *testing.T) {
+	t.Parallel()
+	c, hub := newCopies(), peer.ID("hub")
+	mine, _ := c.nextAskBack(hub, newChallenge())
+	if mine == nil {
+		t.Fatal("nobody asks back")
+	}
+	if again, wait := c.nextAskBack(hub, newChallenge()); again != nil || wait == nil {
+		t.Errorf("a second question: asks again %v, waits %v", again != nil, wait != nil)
+	}
+	theirs, _ := newCopies().nextAskBack(hub, newChallenge())
+	for whose, q := range map[string]*question{"its own": mine, "that of a copy": theirs} {
+		if again, wait := c.nextAskBack(hub, q.said); again != nil || wait != nil {
+			t.Errorf("%s question: asks again %v, waits %v", whose, again != nil, wait != nil)
+		}
+	}
 }
 
 // Connections that a node left behind, as when it moved from Wi-Fi to a cable, are no
@@ -181,5 +259,21 @@ func TestNearCopies(t *testing.T) {
 	}
 	if got := h.SeekCopies(t.Context()); len(got) != 0 {
 		t.Errorf("after the copy has gone: %+v", got)
+	}
+}
+
+// Several copies that run at once all notice all the others.
+func TestSeveralCopies(t *testing.T) {
+	t.Parallel()
+	key, hub := testKey(t), startHost(t, nil)
+	var all []*Host
+	for range 3 {
+		all = append(all, startHost(t, withKey(key)))
+	}
+	for _, h := range all {
+		connect(t, h, hub)
+	}
+	for _, h := range all {
+		await(t, "both others to be found", func() bool { return len(h.SeekCopies(t.Context())) == 2 })
 	}
 }

@@ -56,6 +56,18 @@ func (n trusting) refuses(what, target, says string) {
 	}
 }
 
+// goesOnRefusing awaits a new reason: the last refusal stands for a moment after the news has come.
+func (n trusting) goesOnRefusing(what, target, says string) {
+	n.t.Helper()
+	testnet.Await(n.t, what, func() bool {
+		err := n.pull(target)
+		if !errors.Is(err, exchange.ErrRejected) {
+			n.t.Fatalf("%s, %s: %v, want a refusal", n, what, err)
+		}
+		return strings.Contains(err.Error(), says)
+	})
+}
+
 func (n trusting) awaitRefusal(what, target, says string) {
 	n.t.Helper()
 	testnet.Await(n.t, what, func() bool {
@@ -103,7 +115,7 @@ func TestTwoOfThreeSign(t *testing.T) {
 	endorse(t, bob, one.Author+"/copy:1")
 	endorse(t, bob, app+":2")
 	user.awaitPull("bob's word on another digest", app+":2")
-	user.refuses("bob signed another repository and another digest", app+":1", "bob did not")
+	user.goesOnRefusing("bob signed another repository and another digest", app+":1", "bob did not")
 
 	user.Stop()
 	endorse(t, carol, app+":1")

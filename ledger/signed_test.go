@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 )
@@ -223,6 +224,7 @@ func TestSignedElsewhere(t *testing.T) {
 // TestSignedFlipped: with any bit flipped, a proof is refused, or means the same. Of the long
 // proof, with a release and changed keys, it is one bit of each byte.
 func TestSignedFlipped(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	l := ledger.New(ledger.NewMem(), "public")
 	repository, d, places := signed(t, l)

@@ -58,6 +58,7 @@ func TestCollectWhatWasDeleted(t *testing.T) {
 // Two nodes fetch, while their collectors have everything give way that may, and all
 // of what they were told is here is.
 func TestCollectWhileFetching(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	net := testnet.New(t, 3).Configure(storing(node.Storage{Quota: 5_000_000})).Start().Connect().AwaitPeers(2)
 	base := testnet.Image{Seed: 1, Layers: []int64{400_000}}

@@ -37,6 +37,7 @@ func rounds() int {
 // written is whole, its log holds whole entries only, and the same publish
 // afterwards gives the image exactly one release.
 func TestKillDuringPublish(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	bin, home := builtProgram(t), testnet.Home(t)
 	rnd := rand.New(rand.NewPCG(1, 2))

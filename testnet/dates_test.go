@@ -174,6 +174,7 @@ func TestBadTimestampServices(t *testing.T) {
 
 // A stamp waits for its block through a restart, a calendar that vanishes and a chain that is reorganised.
 func TestDatesOfBitcoin(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	l := &dateLab{t: t}
 	var chain, other datedtest.Calendar
@@ -281,6 +282,7 @@ func TestSignaturesOutliveKeys(t *testing.T) {
 
 // A journal without witnesses has dates. Root can rewrite it and have it stamped again, and it shows.
 func TestDatesOfAJournal(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	l := newDateLab(t)
 	alice := userOf(t, testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { l.configure(cfg, l.url) }).Start().Node(0))
@@ -310,6 +312,7 @@ func TestDatesOfAJournal(t *testing.T) {
 
 // Witnesses give dates too, and the first one of an entry stays.
 func TestDatesOfWitnesses(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	l := &dateLab{t: t}
 	var policy string

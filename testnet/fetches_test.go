@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
@@ -160,6 +161,7 @@ var sentCounter = regexp.MustCompile(`(?m)^dockchain_traffic_bytes_total\{class=
 
 // A node that is killed goes on with what it had acknowledged, from the bytes that are here.
 func TestFetchOutlivesAKill(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	bin, home := builtProgram(t), testnet.Home(t)
 	net := testnet.New(t, 1).Configure(slowly).Start()

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
@@ -122,6 +123,7 @@ func rewritten(r []byte) []byte {
 
 // Whatever root does to the files, verify tells.
 func TestJournalRewritten(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	author, three := journaling(t)
 	write(t, author, 0, 300)

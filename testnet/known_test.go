@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/internal/nightly"
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node"
@@ -55,6 +56,7 @@ func TestSharedImageIsFound(t *testing.T) {
 // Hundreds of made-up authors who say something else of a famous name, and fill others that look
 // like it, neither hide it nor choose what is shown of it.
 func TestThreatMadeUpSharers(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const registry = "docker.io"
 	crowd := 200

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/internal/nightly"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
@@ -18,6 +19,7 @@ import (
 // TestTwentyNodes publishes on one of twenty nodes, of which each knows four
 // others. All find the image by search, and one that joins later by its link.
 func TestTwentyNodes(t *testing.T) {
+	needs.Time(t)
 	n := 20
 	if !nightly.Whole() {
 		n = 8
@@ -168,6 +170,7 @@ func TestNobodyHasIt(t *testing.T) {
 // TestHangingHolder pauses a holder in the middle of a fetch: the bytes that are
 // missing come from another one.
 func TestHangingHolder(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	bin := builtProgram(t)
 	net := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.UploadLimit = 8 << 20 }).Start().Connect().AwaitPeers(1)

@@ -155,6 +155,7 @@ func TestRulesAskForRebuilds(t *testing.T) {
 
 // Each platform gets its answer, and a rebuild of one does not vouch for all.
 func TestDiffOfPlatforms(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	alice := userOf(t, testnet.New(t, 1).Start().Node(0))
 	var many []string
@@ -183,6 +184,7 @@ func TestDiffOfPlatforms(t *testing.T) {
 
 // The source is the first that exists. These documents are written as BuildKit and GitHub write them.
 func TestSourcesOfImages(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 	alice, bob := userOf(t, net.Node(0)), userOf(t, net.Node(1))

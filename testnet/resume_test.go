@@ -99,6 +99,7 @@ func (l *long) follows(t *testing.T, setAlias func(exchange.Alias) error) {
 // A long log arrives over connections that are cut after some hundred thousand
 // bytes, and little of it comes twice.
 func TestCatchUpIsCut(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	entries := 100_000
 	if !nightly.Whole() {

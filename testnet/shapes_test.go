@@ -157,6 +157,7 @@ func TestZstdForDocker(t *testing.T) {
 
 // TestTwoGiBLayer is the one shape that takes its time.
 func TestTwoGiBLayer(t *testing.T) {
+	needs.Time(t)
 	size := uint64(2 << 30)
 	if !nightly.Whole() {
 		size = 128 << 20

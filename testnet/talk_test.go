@@ -286,6 +286,7 @@ func TestThreatFloodOfQuestions(t *testing.T) {
 
 // Texts that cannot be shown are left out, and not kept.
 func TestBadTexts(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	people := talkers(t, "mallory")
 	alice := people[0]

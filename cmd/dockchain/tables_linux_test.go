@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/rogpeppe/go-internal/txtar"
 
+	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/internal/nightly"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/testnet/released"
@@ -142,6 +143,7 @@ func tooWide(shown string, width int) (lines []string) {
 
 // No table is wider than the terminal, on a node with the data of a release and with long names.
 func TestTablesFitTerminals(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	s := newSeat(t, "")
 	s.home = filepath.Join(released.Unpack(t, promises+"e6f5ef7"), "a")

@@ -226,6 +226,7 @@ func slowEngine(t *testing.T, archive string, packing time.Duration) (host strin
 
 // What the first minutes look like, on two machines.
 func TestFirstMinutes(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	dir := t.TempDir()
 	program, archive := filepath.Join(dir, "program"), filepath.Join(dir, "hello.tar")

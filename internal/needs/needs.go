@@ -8,6 +8,7 @@
 package needs
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -39,12 +40,12 @@ func Tool(t testing.TB, name string) {
 	}
 }
 
-// Time skips a test that keeps the processor busy for long, unless clients are required. .ci/run runs it each
-// time, or as .ci/rare says.
+// Time skips a test that keeps the processor busy for more than a second or waits long, unless tests were
+// chosen with -run or clients are required. .ci/run runs it each time, or as .ci/rare says.
 func Time(t testing.TB) {
 	t.Helper()
-	if os.Getenv("DOCKCHAIN_REQUIRE_CLIENTS") != "1" {
-		Missing(t, "it takes long, and runs with DOCKCHAIN_REQUIRE_CLIENTS=1")
+	if os.Getenv("DOCKCHAIN_REQUIRE_CLIENTS") != "1" && flag.Lookup("test.run").Value.String() == "" {
+		Missing(t, "it takes long: go test -run . runs it too")
 	}
 }
 

@@ -143,6 +143,7 @@ func checkOutcome(t *testing.T, op operation, dir string, data []byte, reported 
 // TestFaults makes each change to the disk fail in turn, before or after it
 // took effect.
 func TestFaults(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	data := faultData()
 	for _, op := range operations {

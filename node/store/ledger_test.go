@@ -18,6 +18,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/internal/nightly"
 	"github.com/dockchains/dockchain/internal/scratch"
 	"github.com/dockchains/dockchain/ledger"
@@ -37,11 +38,13 @@ var ledgers = ledgertest.Harness[ledger.Store]{
 }
 
 func TestLedgersConform(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	ledgertest.TestStore(t, ledgers)
 }
 
 func TestLedgersSweep(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	ledgertest.TestSweep(t, ledgers)
 }

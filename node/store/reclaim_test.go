@@ -60,6 +60,7 @@ func readLast(t testing.TB, s *Store) []byte {
 // A database is about as large as what it holds, however often that was replaced: in
 // small values, which are in the tables, and in large ones, which are in value logs.
 func TestStaleRecordsTakeNoRoom(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	for _, size := range []int{900, 30_000} {
 		t.Run(fmt.Sprint(size, " bytes"), func(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/p2p/press"
 )
 
@@ -195,6 +196,7 @@ func endlessFrame() []byte {
 }
 
 func TestWrongPackedBlocks(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	bl := blobOf(t, textBytes(34, 3<<20))
 	truth := (&impostor{blob: bl}).truth

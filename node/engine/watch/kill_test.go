@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/internal/parallel"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
@@ -129,6 +130,7 @@ func written(t testing.TB, dir string) (n int64) {
 // TestKilled: a watcher is killed 20 times while containers come and go. Each event is in its
 // journal once, or in a gap.
 func TestKilled(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	m, dir := newMock(t), t.TempDir()
 	type happened struct {
@@ -199,6 +201,7 @@ func TestKilled(t *testing.T) {
 
 // TestBurst: 20,000 events at once are kept without a gap.
 func TestBurst(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	const n = 20_000
 	m, dir := newMock(t), t.TempDir()

@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/roomtest"
 	"github.com/dockchains/dockchain/node/people"
@@ -133,6 +134,7 @@ func TestTransferred(t *testing.T) {
 // TestThreatStrangersJudge: whatever strangers say of an image changes nothing, and crowds nobody
 // out, though they fill each list that they can.
 func TestThreatStrangersJudge(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	w := newStandingWorld(t)
 	a := authors(t, 3)

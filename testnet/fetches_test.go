@@ -126,6 +126,7 @@ func TestFetchOutlivesItsReader(t *testing.T) {
 
 // What nobody has comes when somebody does.
 func TestFetchWaitsForSomebody(t *testing.T) {
+	needs.Time(t)
 	t.Parallel()
 	net := testnet.New(t, 2).Start()
 	pub := net.Node(0).Publish("app:1.0", testnet.Image{Seed: 701, Layers: []int64{1 << 20}})

@@ -15,6 +15,7 @@ import (
 	"github.com/libp2p/go-libp2p"
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/host"
+	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/peerstore"
 	"github.com/libp2p/go-libp2p/p2p/security/noise"
@@ -92,9 +93,19 @@ func startHost(t testing.TB, change func(*Config)) *Host {
 
 func connect(t testing.TB, from, to *Host) {
 	t.Helper()
-	if err := from.Connect(t.Context(), to.Addrs()[0]); err != nil {
-		t.Fatal(err)
-	}
+	dial(t, func() error { return from.Connect(t.Context(), to.Addrs()[0]) })
+}
+
+// dial tries again after a handshake that took too long, as one can on a busy machine.
+func dial(t testing.TB, try func() error) {
+	t.Helper()
+	await(t, "a handshake in time", func() bool {
+		err := try()
+		if err != nil && !errors.Is(err, context.DeadlineExceeded) {
+			t.Fatal(err)
+		}
+		return err == nil
+	})
 }
 
 // stranger is a libp2p host that is none of ours.
@@ -123,9 +134,7 @@ func infoOf(h *Host) peer.AddrInfo {
 func introduce(t testing.TB, s host.Host, h *Host) {
 	t.Helper()
 	s.Peerstore().AddAddrs(h.ID(), infoOf(h).Addrs, peerstore.PermanentAddrTTL)
-	if err := s.Connect(t.Context(), infoOf(h)); err != nil {
-		t.Fatal(err)
-	}
+	dial(t, func() error { return s.Connect(network.WithForceDirectDial(t.Context(), "no backoff"), infoOf(h)) })
 }
 
 // patience is how long a test waits for what must come, on however busy a

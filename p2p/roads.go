@@ -54,7 +54,8 @@ const (
 	directHeadStart = 1500 * time.Millisecond
 	// addressDelay lies between the dials to addresses of one kind.
 	addressDelay = 100 * time.Millisecond
-	// dialAddrTimeout is all that one address may cost, handshakes included.
+	// dialAddrTimeout is all that one address may cost, handshakes included. On the local network libp2p
+	// allows five seconds.
 	dialAddrTimeout = 8 * time.Second
 )
 

@@ -13,6 +13,7 @@ import (
 	"github.com/libp2p/go-libp2p"
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
 	"github.com/libp2p/go-libp2p/core/host"
+	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/protocol"
 	"github.com/libp2p/go-libp2p/p2p/security/noise"
@@ -46,9 +47,9 @@ func stranger(t *testing.T, victim *testnet.Node) host.Host {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := h.Connect(t.Context(), *info); err != nil {
-		t.Fatal(err)
-	}
+	testnet.Dial(t, "a stranger", func(ctx context.Context) error {
+		return h.Connect(network.WithForceDirectDial(ctx, "no backoff"), *info)
+	})
 	return h
 }
 

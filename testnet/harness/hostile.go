@@ -122,13 +122,9 @@ func (h *Hostile) Addr() string { return h.Host.Addrs()[0] }
 // of the network.
 func (h *Hostile) Connect(n *Node) *Hostile {
 	h.t.Helper()
-	ctx, cancel := Deadline(h.t)
-	defer cancel()
 	Await(h.t, fmt.Sprintf("%s to meet the hostile peer %s", n, h.ID()), func() bool {
 		// Of a node that was just restarted the connection before may still seem to be there.
-		if err := h.Host.Connect(ctx, n.Addr()); err != nil {
-			h.t.Fatalf("connecting a hostile peer: %v", err)
-		}
+		h.ConnectAddr(n.Addr())
 		return slices.Contains(n.Members(), h.ID())
 	})
 	Await(h.t, "the hostile peer to be heard", func() bool {
@@ -141,11 +137,7 @@ func (h *Hostile) Connect(n *Node) *Hostile {
 // ConnectAddr connects it to any peer.
 func (h *Hostile) ConnectAddr(addr string) {
 	h.t.Helper()
-	ctx, cancel := Deadline(h.t)
-	defer cancel()
-	if err := h.Host.Connect(ctx, addr); err != nil {
-		h.t.Fatalf("connecting a hostile peer: %v", err)
-	}
+	Dial(h.t, "a hostile peer", func(ctx context.Context) error { return h.Host.Connect(ctx, addr) })
 }
 
 // Answer sets what it answers to an operation. Until then it knows none.

@@ -115,11 +115,7 @@ func (n *Node) Connect(other *Node) {
 // ConnectAddr connects to a multiaddr.
 func (n *Node) ConnectAddr(addr string) {
 	n.t.Helper()
-	ctx, cancel := Deadline(n.t)
-	defer cancel()
-	if err := n.Exchange().Connect(ctx, addr); err != nil {
-		n.t.Fatalf("connecting %s: %v", n, err)
-	}
+	Dial(n.t, n.String(), func(ctx context.Context) error { return n.Exchange().Connect(ctx, addr) })
 }
 
 // AwaitPeers waits until the node is connected to k members of the network, who

@@ -75,9 +75,14 @@ func TestOnlyMembersGetIn(t *testing.T) {
 			c.remove(forBob)
 			alice.MembersChanged()
 			await(t, "bob to be cut off", func() bool { return len(alice.Peers()) == 0 && len(bob.Peers()) == 0 })
-			if err := bob.Connect(t.Context(), alice.Addrs()[0]); err == nil {
-				t.Error("bob got in again")
-			}
+			// If alice calls him meanwhile, he believes in that connection until she hangs up.
+			await(t, "bob to be refused", func() bool {
+				err := bob.Connect(t.Context(), alice.Addrs()[0])
+				if alice.hasConn(bob.ID()) {
+					t.Fatal("bob got in again")
+				}
+				return err != nil
+			})
 			if refusal := *forBob.heard.Load(); !strings.HasPrefix(refusal, "you are out") || strings.Contains(refusal, "\x1b") {
 				t.Errorf("bob heard %q", refusal)
 			}

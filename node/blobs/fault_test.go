@@ -245,7 +245,7 @@ func smallDisk(t *testing.T) string {
 
 // TestDiskFull fills a small file system for real.
 func TestDiskFull(t *testing.T) {
-	t.Parallel()
+	// Not in parallel: a process that another test starts holds our open files for a moment, and with them their room.
 	dir := smallDisk(t)
 	s, err := Open(filepath.Join(dir, "data"))
 	if err != nil {

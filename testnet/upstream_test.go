@@ -168,7 +168,7 @@ func TestRegistryGoesOnWhereTheSwarmStops(t *testing.T) {
 	}
 	b.victim.Stop()
 	b.Configure(func(_ int, cfg *node.Config) {
-		cfg.Pull.SwarmBudget, cfg.Pull.SwarmPatience = 20*time.Second, time.Second
+		cfg.Pull.SwarmBudget = 20 * time.Second
 	})
 	b.victim.Start()
 	b.Cut(b.publisher, b.victim)

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 )
 
 const (
@@ -52,7 +52,7 @@ func applyUntilKilled(dir string) {
 func TestKilled(t *testing.T) {
 	t.Parallel()
 	rounds := 4
-	if !nightly.Whole() {
+	if !testenv.Nightly() {
 		rounds = 1
 	}
 	fresh := openAt(t, "")

@@ -9,8 +9,6 @@ import (
 	flog "github.com/transparency-dev/formats/log"
 	xnote "golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
-
-	"github.com/dockchains/dockchain/internal/needs"
 )
 
 // edits calls f with every text that is one edit from good: a byte left out,
@@ -43,7 +41,6 @@ func edits(good []byte, f func(bad []byte)) {
 // one edit from a sound note or entry is refused, or means something else and
 // re-encodes to itself; and of notes, x/mod and transparency-dev say the same.
 func TestThreatMalleableEncodings(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	t.Run("checkpoint", func(t *testing.T) {
 		t.Parallel()

@@ -11,7 +11,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 )
@@ -224,7 +223,6 @@ func TestSignedElsewhere(t *testing.T) {
 // TestSignedFlipped: with any bit flipped, a proof is refused, or means the same. Of the long
 // proof, with a release and changed keys, it is one bit of each byte.
 func TestSignedFlipped(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	l := ledger.New(ledger.NewMem(), "public")
 	repository, d, places := signed(t, l)

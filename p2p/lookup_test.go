@@ -10,8 +10,6 @@ import (
 
 	dht "github.com/libp2p/go-libp2p-kad-dht"
 	"github.com/libp2p/go-libp2p/core/peer"
-
-	"github.com/dockchains/dockchain/internal/needs"
 )
 
 func providersOf(ctx context.Context, h *Host, key string, max int) []peer.ID {
@@ -26,7 +24,6 @@ func providersOf(ctx context.Context, h *Host, key string, max int) []peer.ID {
 // publishes and leaves a value and a provider record, and one that comes later
 // finds both, and the provider by its id alone.
 func TestJoinerFindsRecords(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	const n = 19
 	first := startHost(t, nil)

@@ -15,8 +15,6 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	ma "github.com/multiformats/go-multiaddr"
 	manet "github.com/multiformats/go-multiaddr/net"
-
-	"github.com/dockchains/dockchain/internal/needs"
 )
 
 const testRelay = "/ip4/1.2.3.4/tcp/1/p2p/12D3KooWQYhTNQdmr3ArTeUHRYzFg94BKyTkoWBDWez9kSCVe2Xo/p2p-circuit"
@@ -179,7 +177,6 @@ func (s sink) Write(b []byte) (int, error) {
 // TestDeadConnectionIsClosed: a connection whose way was cut without a word is
 // closed while a stream waits on it; one that is merely quiet stays.
 func TestDeadConnectionIsClosed(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	a, b, quiet := startHost(t, nil), startHost(t, nil), startHost(t, nil)
 	for _, h := range []*Host{b, quiet} {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 )
 
 // TestManyKeysAreFound has two nodes of a small network announce 10,000 images each, and
@@ -17,7 +17,7 @@ import (
 func TestManyKeysAreFound(t *testing.T) {
 	t.Parallel()
 	keys := 10_000
-	if !nightly.Whole() {
+	if !testenv.Nightly() {
 		keys = 2_000
 	}
 	hub := startHost(t, nil)

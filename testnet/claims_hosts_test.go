@@ -16,7 +16,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/netns"
 )
@@ -35,7 +35,7 @@ type hostLab struct {
 func newHostLab(t *testing.T) *hostLab {
 	t.Helper()
 	l := &hostLab{roadLab: newRoadLab(t), dir: t.TempDir()}
-	l.hub = serveDockerRegistry(t, needs.Program(t, "docker-registry"), t.TempDir(), "  relativeurls: true\n")
+	l.hub = serveDockerRegistry(t, testenv.Program(t, "docker-registry"), t.TempDir(), "  relativeurls: true\n")
 	l.servers = l.place()
 	listener, err := l.servers.Listen(":443")
 	if err == nil {
@@ -132,7 +132,7 @@ func (u hostUser) awaits(line, word string) {
 // People claim and use all kinds of names, with the commands of docs/authors.md.
 func TestClaimsAtHosts(t *testing.T) {
 	t.Parallel()
-	needs.Program(t, "skopeo")
+	testenv.Program(t, "skopeo")
 	l := newHostLab(t)
 	alice := l.user()
 	bob := l.user("--bootstrap", alice.addr())

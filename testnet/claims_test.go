@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
@@ -301,7 +300,6 @@ func TestThreatBorrowedName(t *testing.T) {
 
 // A claim is an entry like others: proposed, voided, and kept by a backup with what was checked.
 func TestClaimIsAnEntry(t *testing.T) {
-	needs.Time(t)
 	l := newClaimLab(t)
 	ctx, alice := t.Context(), apiOf(l.alice)
 	pub := l.alice.Publish("app:1", tinyImage(4506))

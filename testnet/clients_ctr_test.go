@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
-	"github.com/dockchains/dockchain/internal/needs"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
@@ -40,7 +39,7 @@ func newCtr(t *testing.T) client {
 		})
 		return c
 	}
-	needs.Missing(t, "no containerd answers")
+	t.Fatal("no containerd answers")
 	return client{}
 }
 

@@ -12,7 +12,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
@@ -21,7 +20,7 @@ func newDocker(t *testing.T) client {
 	t.Helper()
 	docker := newClient(t, "docker")
 	if out, err := docker.try("version", "--format", "{{.Server.Version}}"); err != nil {
-		needs.Docker(t, err, out)
+		t.Fatal(err, out)
 	}
 	docker.env = []string{"DOCKER_CONFIG=" + t.TempDir()}
 	return docker

@@ -10,7 +10,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
@@ -20,7 +19,7 @@ import (
 func bridge(t *testing.T) string {
 	t.Helper()
 	if newDocker(t); os.Geteuid() != 0 {
-		needs.Docker(t, "a second one needs root and dockerd")
+		t.Fatal("a second one needs root and dockerd")
 	}
 	name := "dc" + unique()[:8]
 	for _, args := range [][]string{{"link", "add", name, "type", "bridge"}, {"addr", "add", "198.18.213.1/29", "dev", name}} {
@@ -44,7 +43,7 @@ func startEngine(t *testing.T, within []string, bridge, settings string) client 
 	docker := newDocker(t)
 	dockerd, err := exec.LookPath("dockerd")
 	if err != nil || os.Geteuid() != 0 {
-		needs.Docker(t, "a second one needs root and dockerd")
+		t.Fatal("a second one needs root and dockerd")
 	}
 	dir, err := os.MkdirTemp("", "dockchain-engine-") // short: its sockets are in it
 	if err != nil {

@@ -13,7 +13,6 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
@@ -92,7 +91,6 @@ func mirrored(t *testing.T, n *testnet.Node, registry string) map[string]func(ta
 // A registry refuses the node what it gives to others: clients that have the node as a
 // mirror pull all the same.
 func TestPullsGoOnWhereTheNodeIsRefused(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	faults := map[string]http.HandlerFunc{"hangs": silent}
 	for _, code := range []int{401, 403, 404, 429, 500} {

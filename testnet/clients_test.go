@@ -17,7 +17,7 @@ import (
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
@@ -33,13 +33,12 @@ type client struct {
 // newClient finds a program.
 func newClient(t *testing.T, name string, args ...string) client {
 	t.Helper()
-	return client{t: t, path: needs.Program(t, name), args: args}
+	return client{t: t, path: testenv.Program(t, name), args: args}
 }
 
 // toolClient builds a program of the module testnet/clients.
 func toolClient(t *testing.T, name, pkg string) client {
 	t.Helper()
-	needs.Tool(t, name)
 	cmd := exec.CommandContext(t.Context(), "go", "tool", "-n", pkg) // it stays in the build cache
 	cmd.Dir, cmd.Env = "clients", append(os.Environ(), "CGO_ENABLED=0")
 	var said bytes.Buffer

@@ -7,7 +7,6 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
@@ -16,7 +15,6 @@ import (
 // publish and fetch with one another; an author's older statement, told again, takes
 // nothing back anywhere, nor does a start with another clock.
 func TestThreatClockOfNodes(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	const years, day = 10 * 365 * 24 * time.Hour, 24 * time.Hour
 	var stepped atomic.Bool

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -58,7 +57,6 @@ func TestCollectWhatWasDeleted(t *testing.T) {
 // Two nodes fetch, while their collectors have everything give way that may, and all
 // of what they were told is here is.
 func TestCollectWhileFetching(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	net := testnet.New(t, 3).Configure(storing(node.Storage{Quota: 5_000_000})).Start().Connect().AwaitPeers(2)
 	base := testnet.Image{Seed: 1, Layers: []int64{400_000}}
@@ -120,7 +118,6 @@ func TestCollectWhileFetching(t *testing.T) {
 // is pinned is whole after each, what is held is, and in the end nothing is left of
 // the rest.
 func TestKillWhileCollecting(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	bin, home := builtProgram(t), testnet.Home(t)
 	net := testnet.New(t, 1).Start()

@@ -10,7 +10,6 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/p2p"
@@ -183,7 +182,6 @@ func TestCopiesAtOnce(t *testing.T) {
 // Copies that signed where nobody could tell them have a frozen log. The machine that is to
 // go on thaws it, and the other one follows.
 func TestCopiesThatForked(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	hub, a, b, author := copied(t, 980)
 	hub.Stop()

@@ -12,8 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/needs"
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
@@ -27,7 +26,7 @@ const (
 )
 
 func rounds() int {
-	if !nightly.Whole() {
+	if !testenv.Nightly() {
 		return shortKills
 	}
 	return kills
@@ -37,7 +36,6 @@ func rounds() int {
 // written is whole, its log holds whole entries only, and the same publish
 // afterwards gives the image exactly one release.
 func TestKillDuringPublish(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	bin, home := builtProgram(t), testnet.Home(t)
 	rnd := rand.New(rand.NewPCG(1, 2))
@@ -168,7 +166,6 @@ func inspectReleases(t *testing.T, x *exchange.Exchange, author string) {
 // each kill nothing is torn, and the fetch that follows takes from the disk what
 // had arrived.
 func TestKillDuringFetch(t *testing.T) {
-	needs.Time(t)
 	bin := builtProgram(t)
 	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.UploadLimit = 32 << 20 }).Start()
 	layout := testnet.Image{Seed: 200, Layers: []int64{9 << 20, 3 << 20, 300 << 10, 50 << 10}}.Lay(t)

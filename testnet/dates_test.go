@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/ledger/dated"
 	"github.com/dockchains/dockchain/ledger/dated/datedtest"
 	"github.com/dockchains/dockchain/ledger/openpgp/gpgtest"
@@ -34,7 +34,7 @@ type dateLab struct {
 
 func newDateLab(t *testing.T) *dateLab {
 	t.Helper()
-	needs.Program(t, "openssl")
+	testenv.Program(t, "openssl")
 	a, err := datedtest.NewAuthority(t.TempDir(), "Clocks")
 	if err != nil {
 		t.Fatal(err)
@@ -78,7 +78,6 @@ func logOf(t *testing.T, n *testnet.Node) []api.LogEntry {
 
 // Alice publishes and has her log dated; bob fetches, and checks a proof without a node.
 func TestDatesOfAnAuthority(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	l := newDateLab(t)
 	net := testnet.New(t, 3).Configure(func(i int, cfg *node.Config) {
@@ -129,7 +128,6 @@ func TestDatesOfAnAuthority(t *testing.T) {
 
 // Services that misbehave delay no other, are asked again later, and are named after a day.
 func TestBadTimestampServices(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	l := newDateLab(t)
 	var mended atomic.Bool
@@ -174,7 +172,6 @@ func TestBadTimestampServices(t *testing.T) {
 
 // A stamp waits for its block through a restart, a calendar that vanishes and a chain that is reorganised.
 func TestDatesOfBitcoin(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	l := &dateLab{t: t}
 	var chain, other datedtest.Calendar
@@ -282,7 +279,6 @@ func TestSignaturesOutliveKeys(t *testing.T) {
 
 // A journal without witnesses has dates. Root can rewrite it and have it stamped again, and it shows.
 func TestDatesOfAJournal(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	l := newDateLab(t)
 	alice := userOf(t, testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { l.configure(cfg, l.url) }).Start().Node(0))
@@ -312,7 +308,6 @@ func TestDatesOfAJournal(t *testing.T) {
 
 // Witnesses give dates too, and the first one of an entry stays.
 func TestDatesOfWitnesses(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	l := &dateLab{t: t}
 	var policy string

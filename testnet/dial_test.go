@@ -9,13 +9,11 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 	manet "github.com/multiformats/go-multiaddr/net"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
 // A scenario does not fail because a handshake took too long, whether before TLS or in it.
 func TestSlowHandshakeIsMadeAgain(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	for name, answered := range map[string]int64{"silent": 0, "in TLS": 64} {
 		t.Run(name, func(t *testing.T) {

@@ -8,7 +8,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
@@ -20,7 +19,7 @@ func smallDisk(t *testing.T, mib int) (dir string, resize func(mib int)) {
 	dir = t.TempDir()
 	size := func(mib int) string { return fmt.Sprintf("size=%dm", mib) }
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, size(mib)); err != nil {
-		needs.Missing(t, "a small disk, which takes root: ", err)
+		t.Fatal("a small disk, which takes root: ", err)
 	}
 	t.Cleanup(func() {
 		if err := syscall.Unmount(dir, syscall.MNT_DETACH); err != nil {

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
@@ -20,7 +19,7 @@ import (
 func needDocker(t *testing.T) {
 	t.Helper()
 	if out, err := exec.CommandContext(t.Context(), "docker", "version").CombinedOutput(); err != nil {
-		needs.Docker(t, err, string(out))
+		t.Fatal(err, string(out))
 	}
 }
 

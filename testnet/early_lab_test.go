@@ -22,7 +22,6 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/internal/mounts"
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -122,7 +121,7 @@ func newEarlyLab(t *testing.T, n int, configure func(*node.Config)) *earlyLab {
 func earlyLabWith(t *testing.T, n int, configure func(*node.Config), packed bool) *earlyLab {
 	t.Helper()
 	if err := mounts.Check(); err != nil {
-		needs.Missing(t, err)
+		t.Fatal(err)
 	}
 	l := (&earlyLab{t: t}).another()
 	l.nodes = testnet.New(t, n).Configure(func(_ int, cfg *node.Config) {

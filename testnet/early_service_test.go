@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/internal/mounts"
-	"github.com/dockchains/dockchain/internal/needs"
 )
 
 // TestEarlyService does what docs/early.md says on a fresh Debian with systemd, podman and the package. The machine
@@ -14,7 +13,7 @@ import (
 func TestEarlyService(t *testing.T) {
 	t.Parallel()
 	if err := mounts.Check(); err != nil {
-		needs.Missing(t, err)
+		t.Fatal(err)
 	}
 	m := newMachine(t, "podman crun", "--device", "/dev/fuse", "--device", "/dev/loop-control", "--device-cgroup-rule", "b 7:* rmw", "--security-opt", "seccomp=unconfined", "--volume", "/var/lib")
 	m.copyIn(debPackage(t, "v1.0.0", builtProgram(t)), "/root/dockchain.deb")

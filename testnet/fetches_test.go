@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
@@ -126,7 +125,6 @@ func TestFetchOutlivesItsReader(t *testing.T) {
 
 // What nobody has comes when somebody does.
 func TestFetchWaitsForSomebody(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	net := testnet.New(t, 2).Start()
 	pub := net.Node(0).Publish("app:1.0", testnet.Image{Seed: 701, Layers: []int64{1 << 20}})
@@ -162,7 +160,6 @@ var sentCounter = regexp.MustCompile(`(?m)^dockchain_traffic_bytes_total\{class=
 
 // A node that is killed goes on with what it had acknowledged, from the bytes that are here.
 func TestFetchOutlivesAKill(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	bin, home := builtProgram(t), testnet.Home(t)
 	net := testnet.New(t, 1).Configure(slowly).Start()

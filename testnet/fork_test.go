@@ -3,7 +3,7 @@ package main_test
 import (
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/evidence"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -35,7 +35,7 @@ func awaitFrozen(t *testing.T, n *testnet.Node, author ledger.AuthorID) {
 func TestThreatEquivocationBelowQuorum(t *testing.T) {
 	t.Parallel()
 	size := 20
-	if !nightly.Whole() {
+	if !testenv.Nightly() {
 		size = 6
 	}
 	net := testnet.New(t, size).Start().Connect().AwaitPeers(testnet.Neighbours)

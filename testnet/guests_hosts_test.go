@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
@@ -57,7 +57,7 @@ func (l *hostLab) startPebble(pebble client) (directory string) {
 func TestGuestsOnTheInternet(t *testing.T) {
 	t.Parallel()
 	for _, program := range []string{"skopeo", "podman"} {
-		needs.Program(t, program)
+		testenv.Program(t, program)
 	}
 	pebble := toolClient(t, "pebble", "github.com/letsencrypt/pebble/v2/cmd/pebble")
 	l := newHostLab(t)

@@ -11,7 +11,6 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
@@ -123,7 +122,6 @@ func rewritten(r []byte) []byte {
 
 // Whatever root does to the files, verify tells.
 func TestJournalRewritten(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	author, three := journaling(t)
 	write(t, author, 0, 300)

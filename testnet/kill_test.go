@@ -14,8 +14,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/dockchains/dockchain/internal/needs"
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/witness"
@@ -27,7 +26,7 @@ import (
 
 // killRounds is how often each of the tests below kills a node.
 func killRounds() int {
-	if !nightly.Whole() {
+	if !testenv.Nightly() {
 		return 2
 	}
 	return 8
@@ -37,7 +36,6 @@ func killRounds() int {
 // publishes, gossips and has its checkpoints cosigned. What it acknowledged is in
 // its log afterwards, and neither peers nor witnesses ever saw another history.
 func TestKillWhilePublishingWithWitnesses(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	bin, home := builtProgram(t), testnet.Home(t)
 	net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
@@ -152,7 +150,6 @@ func (o overHost) AddCheckpoint(ctx context.Context, body []byte) (witness.Answe
 // TestKillWhileWitnessing kills a witness at random moments while it cosigns. It
 // cosigns neither less afterwards nor another history, and it goes on.
 func TestKillWhileWitnessing(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	bin, home := builtProgram(t), testnet.Home(t)
 	net := testnet.New(t, 0)
@@ -261,7 +258,6 @@ func awaitAuthor(t *testing.T, p *testnet.Process, author ledger.AuthorID) {
 // of many authors from a peer. Each log here is a part of the peer's, entry by
 // entry, and the node reads on from there.
 func TestKillWhileCatchingUp(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	bin := builtProgram(t)
 	net := testnet.New(t, 1).Start()

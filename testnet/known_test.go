@@ -7,8 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/dockchains/dockchain/internal/needs"
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
@@ -56,11 +55,10 @@ func TestSharedImageIsFound(t *testing.T) {
 // Hundreds of made-up authors who say something else of a famous name, and fill others that look
 // like it, neither hide it nor choose what is shown of it.
 func TestThreatMadeUpSharers(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	const registry = "docker.io"
 	crowd := 200
-	if nightly.Whole() {
+	if testenv.Nightly() {
 		crowd = 1000
 	}
 	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {

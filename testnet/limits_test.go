@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
@@ -23,7 +22,6 @@ import (
 // may go without progress: it stands, goes on when traffic does, and the registry
 // serves all the while what is here. A new fetch is refused.
 func TestPausedNode(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	net := testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
 		if i == 0 {

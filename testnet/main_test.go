@@ -6,8 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/parallel"
-	"github.com/dockchains/dockchain/internal/scratch"
+	"github.com/dockchains/dockchain/internal/testenv"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
@@ -15,8 +14,8 @@ import (
 var program, earlier func() (string, error)
 
 func TestMain(m *testing.M) {
-	parallel.Tests(10)
-	scratch.InMemory()
+	testenv.Parallel(10)
+	testenv.TempInMemory()
 	os.Exit(runTests(m))
 }
 

@@ -9,8 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/needs"
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -19,9 +18,8 @@ import (
 // TestTwentyNodes publishes on one of twenty nodes, of which each knows four
 // others. All find the image by search, and one that joins later by its link.
 func TestTwentyNodes(t *testing.T) {
-	needs.Time(t)
 	n := 20
-	if !nightly.Whole() {
+	if !testenv.Nightly() {
 		n = 8
 	}
 	net := testnet.New(t, n).Start().Connect().AwaitPeers(testnet.Neighbours)
@@ -170,7 +168,6 @@ func TestNobodyHasIt(t *testing.T) {
 // TestHangingHolder pauses a holder in the middle of a fetch: the bytes that are
 // missing come from another one.
 func TestHangingHolder(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	bin := builtProgram(t)
 	net := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.UploadLimit = 8 << 20 }).Start().Connect().AwaitPeers(1)

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	dockerengine "github.com/dockchains/dockchain/node/engine"
@@ -32,7 +32,7 @@ type counter struct {
 
 func newCounter(t *testing.T) *counter {
 	t.Helper()
-	behind := serveDockerRegistry(t, needs.Program(t, "docker-registry"), t.TempDir(), "")
+	behind := serveDockerRegistry(t, testenv.Program(t, "docker-registry"), t.TempDir(), "")
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: behind})
 	c := &counter{t: t, asked: map[string]int{}}
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -28,7 +28,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/random"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
@@ -37,7 +37,7 @@ import (
 // of real pushes and pulls, and wants each counted once.
 func TestDockerRegistryNotifies(t *testing.T) {
 	t.Parallel()
-	binary := needs.Program(t, "docker-registry")
+	binary := testenv.Program(t, "docker-registry")
 	dir := t.TempDir()
 	cert, key := writeCertificate(t, dir)
 	token := filepath.Join(dir, "token")

@@ -21,7 +21,6 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -195,7 +194,7 @@ func startContainerd(t *testing.T, env []string, within ...string) client {
 	t.Helper()
 	ctr, containerd := newClient(t, "ctr"), newClient(t, "containerd")
 	if os.Geteuid() != 0 {
-		needs.Missing(t, "containerd needs root")
+		t.Fatal("containerd needs root")
 	}
 	dir, err := os.MkdirTemp("", "dockchain-ctr-") // short: its sockets are in it
 	if err != nil {

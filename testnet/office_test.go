@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/netns"
@@ -19,7 +19,7 @@ func (l *roadLab) office(hub *roadNode) []*roadNode {
 		l.t.Fatal(err)
 	}
 	nodes := make([]*roadNode, 40)
-	if !nightly.Whole() {
+	if !testenv.Nightly() {
 		nodes = nodes[:12]
 	}
 	for i := range nodes {

@@ -15,7 +15,6 @@ import (
 
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
@@ -23,7 +22,6 @@ import (
 // TestOwnRegistryIsCountedAndTold pushes to a node's own registry and pulls from it,
 // kills it, and wants everything counted and told to an endpoint that was away.
 func TestOwnRegistryIsCountedAndTold(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	type event struct {
 		ID, Action string

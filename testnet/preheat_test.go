@@ -7,7 +7,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
@@ -61,7 +60,6 @@ func (p puller) hasAll(l *testnet.Layout) bool {
 // All members of a site have an image when the command ends, but for those that cannot: it says why. Two such
 // commands at once cost no more.
 func TestPreheat(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	const small, refusing = 3, 4
 	o, m := newPreheatLab(t, 5, func(i int, cfg *node.Config) {
@@ -106,7 +104,6 @@ func TestPreheat(t *testing.T) {
 
 // Only members that were named fetch. One that leaves in the middle is named, and the others go on.
 func TestPreheatIsInterrupted(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	o, m := newPreheatLab(t, 3, nil)
 	l := testnet.Image{Seed: 621, Layers: []int64{8 << 20}}.Lay(t)

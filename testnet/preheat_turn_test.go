@@ -9,14 +9,12 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
 // As long as a client takes an image from a node, what that fetches for others only trickles.
 func TestPullsGoBeforePreheats(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	o, m := newPreheatLab(t, 2, nil)
 	wanted, ahead := testnet.Image{Seed: 622, Layers: []int64{32 << 20}}.Lay(t), testnet.Image{Seed: 623, Layers: []int64{24 << 20}}.Lay(t)

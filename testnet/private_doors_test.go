@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -314,7 +314,7 @@ func TestPrivateBesidePublic(t *testing.T) {
 // The commands of the manual work as they stand, on three machines.
 func TestPrivateManual(t *testing.T) {
 	t.Parallel()
-	needs.Program(t, "docker")
+	testenv.Program(t, "docker")
 	lab := newRoadLab(t)
 	blocks := consoleBlocks(t, "../docs/network.md", "Private networks")
 	if len(blocks) != 5 {

@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
@@ -77,7 +76,6 @@ func TestPrivateNamesAndRemoval(t *testing.T) {
 }
 
 func TestPrivateRemovalWhileImagesFlow(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	c := newCompany(t, func(cfg *node.Config) { cfg.UploadLimit = 2 << 20 })
 	bob, carol := c.hire("bob"), c.hire("carol")

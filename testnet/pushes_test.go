@@ -12,8 +12,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/needs"
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
@@ -21,11 +20,10 @@ import (
 // that they share: what they get is right, and a node needs a fraction of the memory
 // of what passes through it.
 func TestTwoHundredClients(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	const clients, most = 200, 300 << 20
 	size := 2 << 20 // all clients together push more than the node may have in memory
-	if nightly.Whole() {
+	if testenv.Nightly() {
 		size = 8 << 20
 	}
 	bin, err := program()

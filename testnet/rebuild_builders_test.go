@@ -9,15 +9,15 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
 // Alice builds with buildah on a real Debian. Bob runs the script of rebuild with each builder, as docs/rebuilding.md says.
 func TestRebuildWithBuilders(t *testing.T) {
 	t.Parallel()
-	needs.Program(t, "buildah")
-	needs.Program(t, "mmdebstrap")
+	testenv.Program(t, "buildah")
+	testenv.Program(t, "mmdebstrap")
 	docker := newDocker(t)
 	nodes := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 	alice, bob := userOf(t, nodes.Node(0)), userOf(t, nodes.Node(1))

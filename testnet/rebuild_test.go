@@ -22,7 +22,6 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
@@ -95,7 +94,6 @@ func builtAt(t *testing.T, second int64, img testnet.Image, files ...string) *te
 
 // Bob and carol rebuild alice's image, and dave pulls only what two have rebuilt. The same with an image of a registry.
 func TestRulesAskForRebuilds(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	o := newOrigin(t)
 	net := testnet.New(t, 4).Start().Connect().AwaitPeers(3)
@@ -155,7 +153,6 @@ func TestRulesAskForRebuilds(t *testing.T) {
 
 // Each platform gets its answer, and a rebuild of one does not vouch for all.
 func TestDiffOfPlatforms(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	alice := userOf(t, testnet.New(t, 1).Start().Node(0))
 	var many []string
@@ -184,7 +181,6 @@ func TestDiffOfPlatforms(t *testing.T) {
 
 // The source is the first that exists. These documents are written as BuildKit and GitHub write them.
 func TestSourcesOfImages(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 	alice, bob := userOf(t, net.Node(0)), userOf(t, net.Node(1))

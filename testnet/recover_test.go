@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/evidence"
 	"github.com/dockchains/dockchain/node/exchange"
@@ -28,7 +27,6 @@ func awaitStands(t *testing.T, n *testnet.Node, author ledger.AuthorID, want uin
 // decides; every node has the owner's log then, the thief's stays dead, and what
 // is released after that reaches those who come later.
 func TestThreatStolenSigningKey(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	net := testnet.New(t, 5).Start().Connect().AwaitPeers(4)
 	owner, deceived := net.Node(0), net.Node(4)

@@ -14,7 +14,6 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/random"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -108,7 +107,6 @@ func (p pushed) wants(to partial.Describable, want ...partial.Describable) {
 // TestReferrersTravel: signatures and SBOMs that were pushed beside an image, its platforms
 // and each other are seen by those who get it from its author, also those made later.
 func TestReferrersTravel(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 	a, b := net.Node(0), net.Node(1)

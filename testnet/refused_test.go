@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
@@ -27,7 +26,6 @@ func refusedAtOnce(t *testing.T, n *testnet.Node, what, target string, want erro
 // reason that the author gave: where it is here and where it is not, by nodes that know the
 // author and by those that do not, and when the author is away.
 func TestRevokedIsRefusedAtOnce(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 	publisher, holder := net.Node(0), net.Node(1)
@@ -70,7 +68,6 @@ func TestRevokedIsRefusedAtOnce(t *testing.T) {
 
 // So is what is asked for by a digest that its author did not release.
 func TestWrongDigestIsRefusedAtOnce(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 	p := net.Node(0).Publish("app:1", testnet.Image{Seed: 43, Layers: []int64{1000}})

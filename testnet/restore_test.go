@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
@@ -202,7 +201,6 @@ func TestNoWitnessNoWord(t *testing.T) {
 // An author who signed another word with an old copy, asking nobody, hears of it
 // from the witness and signs nothing more.
 func TestThreatRestoreFromBackupSignedTwice(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	net, witness, author, id, policy := restored(t, 940, true)
 	author.Stop()

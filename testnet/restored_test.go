@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
@@ -212,7 +211,6 @@ func TestCopiesWithOwnIDs(t *testing.T) {
 
 // The witnesses of the policy say how long the log is, in the place of three peers.
 func TestRestoredAsksWitnesses(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	net, witness, author, id, _ := restored(t, 1050, true)
 	author.Stop()

@@ -9,8 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/needs"
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
@@ -99,10 +98,9 @@ func (l *long) follows(t *testing.T, setAlias func(exchange.Alias) error) {
 // A long log arrives over connections that are cut after some hundred thousand
 // bytes, and little of it comes twice.
 func TestCatchUpIsCut(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	entries := 100_000
-	if !nightly.Whole() {
+	if !testenv.Nightly() {
 		entries = 5_000
 	}
 	l := newLong(t, entries, 400<<10)
@@ -143,7 +141,6 @@ func TestCatchUpIsCut(t *testing.T) {
 
 // A node that is killed while it catches up goes on where it was.
 func TestKillDuringCatchUp(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	bin, home := builtProgram(t), testnet.Home(t)
 	l := newLong(t, 4_000, 1<<40)

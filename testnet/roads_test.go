@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -27,7 +26,7 @@ type roadLab struct {
 func newRoadLab(t *testing.T) *roadLab {
 	t.Helper()
 	if err := netns.Supported(); err != nil {
-		needs.Missing(t, err)
+		t.Fatal(err)
 	}
 	lab, err := netns.New()
 	if err != nil {

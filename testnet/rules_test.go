@@ -42,17 +42,14 @@ func doors(may ...string) []string {
 // rooms is the table of the design, from which the map in docs/design.md is made. Change
 // it when the house is better for it, in the same commit.
 var rooms = []room{
-	{"internal/needs", 0, "skips tests on machines without some program, and lists them", nil},
-	{"ledger", 0, "entries, logs, checkpoints, proofs, the rules of the verdict; below it C2SP notes, witnesses, policies and tiles, fork proofs, dates, sparse Merkle map, set reconciliation, limits and proof of work", []string{"internal/needs"}},
+	{"internal/diskspace", 0, "the size and free space of a file system", nil},
+	{"internal/testenv", 0, "the environment of tests; below it throw-away Debian machines with two generations of clients", []string{"internal/diskspace"}},
+	{"ledger", 0, "entries, logs, checkpoints, proofs, the rules of the verdict; below it C2SP notes, witnesses, policies and tiles, fork proofs, dates, sparse Merkle map, set reconciliation, limits and proof of work", []string{"internal/testenv"}},
 	{"internal/grammar", 0, "regular expressions, compiled at their first use", nil},
 	{"internal/tomlfile", 0, "forgiving parser for TOML files that people edit, with line numbers of the keys", nil},
 	{"internal/durable", 0, "replaces whole files so that they survive a power cut", nil},
 	{"internal/passphrase", 0, "normalizes passphrases and other secrets, however they were typed or saved", nil},
-	{"internal/parallel", 0, "lets tests that mostly wait run more at once", nil},
-	{"internal/nightly", 0, "whether tests try everything, or only a sample", nil},
 	{"internal/amounts", 0, "writes sizes and times for people", nil},
-	{"internal/diskspace", 0, "how much room a file system has", nil},
-	{"internal/scratch", 0, "keeps the files of tests in memory", []string{"internal/diskspace"}},
 	{"internal/gzipat", 0, "reads what a gzip file unpacks to from any place on", nil},
 	{"internal/layerindex", 0, "lists the files in a layer's tar, and writes an EROFS image of that list", nil},
 	{"typed", 0, "forgiving parsers for what people type and save: words, sizes, times, addresses, text files", nil},

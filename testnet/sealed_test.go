@@ -13,7 +13,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
@@ -62,7 +62,6 @@ func onDisk(t *testing.T, n *testnet.Node, text string) (found bool) {
 }
 
 func TestSealedDocuments(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	people := acquainted(t, testnet.New(t, 4).Start().Connect().AwaitPeers(3), "dave", "alice", "bob", "carol")
 	dave, alice, bob, carol := people[0], people[1], people[2], people[3]
@@ -106,13 +105,12 @@ func TestSealedDocuments(t *testing.T) {
 	dave.types("dockchain disclose me 3 --to all --yes && dockchain disclose me 3 --to ALL --yes", 0, "to everybody", "says so already")
 	bob.awaits("dockchain open dave 3", 0, "a hole in")
 
-	needs.Program(t, "age")
+	testenv.Program(t, "age")
 	dave.types("dockchain open me 3 --sealed audit.age && age -d -i $DOCKCHAIN_HOME/author/reader.key audit.age", 0, `"predicate":{"finding":"a hole in <app>"}`, "in-toto.io/Statement/v1")
 }
 
 // Any two of three trustees disclose a document after its author is gone, and one never does.
 func TestTrusteesDisclose(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	people := acquainted(t, testnet.New(t, 5).Start().Connect().AwaitPeers(4), "dave", "a", "b", "c", "carol")
 	dave, trustees, carol := people[0], people[1:4], people[4]
@@ -154,7 +152,6 @@ func TestTrusteesDisclose(t *testing.T) {
 
 // The host is destroyed. Two trustees and the keeper of the copy still prove what ran, on the days that they open and on no other.
 func TestSealedJournal(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	var copyTo, trustees []string
 	clock := &dateLab{t: t}
@@ -232,8 +229,8 @@ func TestSealedJournal(t *testing.T) {
 
 func TestEncryptedImage(t *testing.T) {
 	needDocker(t)
-	needs.Program(t, "skopeo")
-	needs.Program(t, "openssl")
+	testenv.Program(t, "skopeo")
+	testenv.Program(t, "openssl")
 	t.Parallel()
 	alice := userOf(t, testnet.New(t, 1).Start().Node(0))
 	name := alice.Addresses().Registry + "/me/secret:1"

@@ -17,7 +17,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 	"golang.org/x/crypto/bcrypt"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/netns"
@@ -36,7 +36,7 @@ type serveLab struct {
 
 func newServeLab(t *testing.T) *serveLab {
 	t.Helper()
-	registry := needs.Program(t, "docker-registry")
+	registry := testenv.Program(t, "docker-registry")
 	l := &serveLab{roadLab: newRoadLab(t)}
 	var outside [2]*netns.Place
 	for i := range outside {
@@ -162,7 +162,7 @@ func TestServedMachines(t *testing.T) {
 	inside, outside := l.machine(), l.machine()
 	l.start(inside.Inside.String())
 	node := l.at.Inside.String()
-	own := newClient(t, l.at.Within()[0], append(l.at.Within()[1:], needs.Program(t, "skopeo"), "--insecure-policy")...)
+	own := newClient(t, l.at.Within()[0], append(l.at.Within()[1:], testenv.Program(t, "skopeo"), "--insecure-policy")...)
 	own.must("copy", "--preserve-digests", "--dest-tls-verify=false", "--dest-creds", "alice:secret", "oci:"+secret.Dir, "docker://"+l.private+"/team/api:1")
 	own.must("copy", "--preserve-digests", "--dest-tls-verify=false", "oci:"+pushed.Dir, "docker://localhost:5000/me/draft:1")
 	if _, err := l.node.Publish(t.Context(), exchange.PublishRequest{Source: "oci:" + released.Dir, As: "me/app:1"}, nil); err != nil {
@@ -217,7 +217,7 @@ func TestServedMachines(t *testing.T) {
 // client runs a program in a place.
 func (l *serveLab) client(t *testing.T, p *netns.Place, program string, args ...string) client {
 	t.Helper()
-	line := slices.Concat(p.WithinNet(), []string{needs.Program(t, program)}, args)
+	line := slices.Concat(p.WithinNet(), []string{testenv.Program(t, program)}, args)
 	return newClient(t, line[0], line[1:]...)
 }
 

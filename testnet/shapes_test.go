@@ -14,8 +14,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/internal/needs"
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
@@ -157,13 +156,12 @@ func TestZstdForDocker(t *testing.T) {
 
 // TestTwoGiBLayer is the one shape that takes its time.
 func TestTwoGiBLayer(t *testing.T) {
-	needs.Time(t)
 	size := uint64(2 << 30)
-	if !nightly.Whole() {
+	if !testenv.Nightly() {
 		size = 128 << 20
 	}
 	if free := freeBytes(t, os.TempDir()); free < 6*size {
-		needs.Missing(t, fmt.Sprintf("%d MiB of room; there are %d", 6*size>>20, free>>20))
+		t.Fatal(fmt.Sprintf("%d MiB of room; there are %d", 6*size>>20, free>>20))
 	}
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 	layout := testnet.Image{Seed: 430, Layers: []int64{int64(size)}}.Lay(t)

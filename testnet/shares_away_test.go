@@ -11,7 +11,6 @@ import (
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -45,7 +44,6 @@ func offlineTrusted(cfg *node.Config) { cfg.Pull.TrustPeople = true }
 // TestPullSharedWhileAway: what somebody shares is pulled by its digest while the registry gives
 // nothing, all of it from peers, also of an index of which one platform is shared.
 func TestPullSharedWhileAway(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	for _, away := range []struct {
 		name string

@@ -8,7 +8,6 @@ import (
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 
 	"github.com/dockchains/dockchain/node/exchange"
@@ -51,7 +50,6 @@ func TestShareNames(t *testing.T) {
 // TestShareAway: where one gives a platform of an image and another one all, it comes also when
 // either is away, and the registry with them.
 func TestShareAway(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	o := newOrigin(t)
 	l := testnet.Image{Seed: 391, Layers: []int64{2 << 20}, Platforms: []string{"linux/" + runtime.GOARCH, "linux/riscv64"}}.Lay(t)

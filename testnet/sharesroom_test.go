@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -28,7 +27,6 @@ func spareImages(t *testing.T, n *testnet.Node) map[string]bool {
 // TestShareRoom: a node holds what somebody trusted shares and few have, within its room and the
 // quota; that gives way first, and goes when the room is taken away.
 func TestShareRoom(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	o := newOrigin(t)
 	room := int64(10 << 20)
@@ -98,7 +96,6 @@ func TestShareRoom(t *testing.T) {
 // TestShareRoomForRarer: where the room is full, an image that enough others hold by now gives way
 // to one that few have.
 func TestShareRoomForRarer(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	o := newOrigin(t)
 	const others = 8

@@ -6,14 +6,12 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
 // A node that signs nothing leaves nothing with others, who get its author's log with the first
 // signature.
 func TestSilentAuthorsLeaveNothing(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	net := testnet.New(t, 1).Start()
 	stays := net.Node(0)

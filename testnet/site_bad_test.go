@@ -11,7 +11,6 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
@@ -29,7 +28,6 @@ func largestOf(l *testnet.Layout) (d digest.Digest) {
 // Of what neighbours give, clients see nothing before its digest matched, but for what the
 // registry vouches for: so those that wait get the head of the answer, and stay.
 func TestSiteWaitingClient(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	o := newOrigin(t)
 	l := testnet.Image{Seed: 91, Layers: []int64{14 << 20}}.Lay(t)

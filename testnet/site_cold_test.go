@@ -4,7 +4,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
@@ -22,7 +21,6 @@ func site(n *testnet.Net) *testnet.Net {
 
 // Neighbours who want the same image at the same moment have its registry give it once.
 func TestSiteColdStart(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	o := newOrigin(t)
 	l := testnet.Image{Seed: 90, Layers: []int64{4 << 20, 2 << 20, 70_000, 5000}}.Lay(t)

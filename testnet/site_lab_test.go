@@ -11,8 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/needs"
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/netns"
@@ -46,7 +45,7 @@ func newTeamLab(t *testing.T, nodes int) *siteLab { return openSiteLab(t, nodes,
 
 func openSiteLab(t *testing.T, nodes int, team bool) *siteLab {
 	t.Helper()
-	skopeo, registry := newClient(t, "skopeo"), needs.Program(t, "docker-registry")
+	skopeo, registry := newClient(t, "skopeo"), testenv.Program(t, "docker-registry")
 	l := &siteLab{roadLab: newRoadLab(t), team: team}
 	place := func(p *netns.Place, err error) *netns.Place {
 		t.Helper()
@@ -219,7 +218,7 @@ func (l *siteLab) fetched(d *siteDesk) int64 {
 // registry.
 func TestSiteLab(t *testing.T) {
 	nodes := 20
-	if !nightly.Whole() {
+	if !testenv.Nightly() {
 		nodes = 12
 	}
 	l := newSiteLab(t, nodes)

@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -120,7 +119,6 @@ func (m *team) gets(i int, l *testnet.Layout) error {
 // Of an image behind a login the registry gives one copy to all members who log in, and who does not gets
 // nothing. While the registry is away, who was given the image lately gets it from the others.
 func TestSiteSharesBehindLogins(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	m := newTeam(t, "alice", "bob", "carol", "dave", "")
 	first := testnet.Image{Seed: 610, Layers: []int64{4 << 20, 70_000}}.Lay(t)

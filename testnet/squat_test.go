@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/p2p/swarm"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -54,7 +53,6 @@ func TestSquattedInfohash(t *testing.T) {
 // Many authors put the infohash of somebody else's image on releases of content
 // that nobody has. Who fetches that link is held up, and gets the image.
 func TestSquattersWithoutContent(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 	publisher, victim := net.Node(0), net.Node(1)

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/p2p/swarm"
@@ -71,7 +70,6 @@ func layersOn(n *testnet.Node, l *testnet.Layout) (here int) {
 // were unused the longest; never what it pinned or released itself. What it gave up
 // it can fetch again.
 func TestQuotaMakesRoom(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	net := testnet.New(t, 2).Configure(storing(node.Storage{Quota: 4_000_000})).Start().Connect().AwaitPeers(1)
 	from, n := net.Node(0), net.Node(1)

@@ -15,7 +15,6 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/p2p"
@@ -58,7 +57,6 @@ func (u shellUser) sees(repo string, texts ...string) {
 }
 
 func TestAskAnswerRead(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	people := talkers(t, "bob", "carol", "dave")
 	alice, bob, carol, dave := people[0], people[1], people[2], people[3]
@@ -144,7 +142,6 @@ func TestAskAnswerRead(t *testing.T) {
 
 // People with different friends see different pages.
 func TestTalkAmongFriends(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	people := talkers(t, "bob", "carol", "dave", "erin")
 	alice, bob, carol, dave, erin := people[0], people[1], people[2], people[3], people[4]
@@ -173,7 +170,6 @@ func TestTalkAmongFriends(t *testing.T) {
 
 // A private text waits for a node that proves the author's key, and is in no log.
 func TestPrivateTalk(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	people := talkers(t, "bob", "mallory")
 	alice, bob, mallory := people[0], people[1], people[2]
@@ -252,7 +248,6 @@ func (f *flooder) says(t *testing.T, at *testnet.Node, repo string, document fun
 
 // A thousand made-up authors flood a repository.
 func TestThreatFloodOfQuestions(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	people := talkers(t, "friend", "mallory")
 	alice, friend := people[0], people[1]
@@ -286,7 +281,6 @@ func TestThreatFloodOfQuestions(t *testing.T) {
 
 // Texts that cannot be shown are left out, and not kept.
 func TestBadTexts(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	people := talkers(t, "mallory")
 	alice := people[0]

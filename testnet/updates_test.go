@@ -14,7 +14,6 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -139,7 +138,6 @@ func TestPublishTellsWhatAnUpdateCosts(t *testing.T) {
 
 // An update that was cut short goes on with what is missing, and not with whole pieces.
 func TestUpdateGoesOn(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	nodes := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.UploadLimit = 2 << 20 }).Start().Connect()
 	alice, bob := nodes.Node(0), nodes.Node(1)

@@ -14,7 +14,6 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -48,7 +47,6 @@ func (p puller) awaitRecord(name string, says func(exchange.PullRecord) bool) {
 
 // An image that only its registry has is brought from there, once however many ask.
 func TestThirdPartyImage(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	o := newOrigin(t)
 	l := testnet.Image{Seed: 80, Layers: []int64{3 << 20, 5000}}.Lay(t)

@@ -10,13 +10,11 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node/api"
 )
 
 // Whoever follows a journal goes on when the node was restarted, and hears of other errors.
 func TestFollowsAfterRestart(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	dir, err := os.MkdirTemp("", "f") // short: a socket lies in it
 	if err != nil {

@@ -9,8 +9,6 @@ import (
 	"testing"
 
 	"github.com/opencontainers/go-digest"
-
-	"github.com/dockchains/dockchain/internal/needs"
 )
 
 func TestQuickstart(t *testing.T) {
@@ -48,13 +46,13 @@ func TestSharedFiles(t *testing.T) {
 	t.Parallel()
 	loader, libraries, err := sharedFiles("/bin/sh")
 	if os.IsNotExist(err) || runtime.GOOS != "linux" {
-		needs.Missing(t, "no /bin/sh of this system to look at")
+		t.Fatal("no /bin/sh of this system to look at")
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
 	if loader == "" {
-		needs.Missing(t, "/bin/sh is static here")
+		t.Fatal("/bin/sh is static here")
 	}
 	for name, path := range libraries {
 		if filepath.Base(path) != name || !filepath.IsAbs(path) {

@@ -22,17 +22,15 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/dockchains/dockchain/internal/nightly"
-	"github.com/dockchains/dockchain/internal/parallel"
-	"github.com/dockchains/dockchain/internal/scratch"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/engine"
 )
 
 func TestMain(m *testing.M) {
 	sealingWork = 10 // backups that nobody keeps need not take a second to open
-	parallel.Tests(6)
-	scratch.InMemory()
+	testenv.Parallel(6)
+	testenv.TempInMemory()
 	testscript.Main(m, map[string]func(){"dockchain": main, relayServer: serveRelay})
 }
 
@@ -67,7 +65,7 @@ func TestScripts(t *testing.T) {
 			e.Setenv("DOCKER_HOST", os.Getenv("DOCKER_HOST"))
 			e.Setenv("RUN", strings.ToLower(rand.Text())) // for names that others see
 			e.Defer(func() { stopAll(t, e.WorkDir) })
-			if nightly.Whole() {
+			if testenv.Nightly() {
 				return nil
 			}
 			return relayCommands(e, relay)

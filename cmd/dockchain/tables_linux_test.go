@@ -14,8 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/rogpeppe/go-internal/txtar"
 
-	"github.com/dockchains/dockchain/internal/needs"
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/testnet/released"
 )
@@ -143,7 +142,6 @@ func tooWide(shown string, width int) (lines []string) {
 
 // No table is wider than the terminal, on a node with the data of a release and with long names.
 func TestTablesFitTerminals(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	s := newSeat(t, "")
 	s.home = filepath.Join(released.Unpack(t, promises+"e6f5ef7"), "a")
@@ -168,7 +166,7 @@ func TestTablesFitTerminals(t *testing.T) {
 	} {
 		s.output(t, line...)
 	}
-	widths := nightly.Sample(t, []uint16{80, 60}, 1)
+	widths := testenv.Sample(t, []uint16{80, 60}, 1)
 	for _, c := range tabled {
 		if c.command == "" {
 			continue

@@ -16,8 +16,6 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/dockchains/dockchain/internal/needs"
 )
 
 // openTerminal gives both ends of a pseudoterminal: what a person sees and types, and what a program has.
@@ -25,7 +23,7 @@ func openTerminal(t *testing.T, width uint16) (person, program *os.File) {
 	t.Helper()
 	person, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
 	if err != nil {
-		needs.Missing(t, "a pseudoterminal: ", err)
+		t.Fatal("a pseudoterminal: ", err)
 	}
 	t.Cleanup(func() { person.Close() })
 	fd := int(person.Fd())
@@ -226,7 +224,6 @@ func slowEngine(t *testing.T, archive string, packing time.Duration) (host strin
 
 // What the first minutes look like, on two machines.
 func TestFirstMinutes(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	dir := t.TempDir()
 	program, archive := filepath.Join(dir, "program"), filepath.Join(dir, "hello.tar")

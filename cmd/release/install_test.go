@@ -18,8 +18,7 @@ import (
 	"golang.org/x/mod/module"
 	"golang.org/x/mod/zip"
 
-	"github.com/dockchains/dockchain/internal/needs"
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 )
 
 // TestGoInstall does what the first line of the README says, with a module proxy of
@@ -30,7 +29,6 @@ import (
 // By day go install says what it would do (-n): from which packages of which modules it would
 // make the program, all of which other tests compile. At night it does so.
 func TestGoInstall(t *testing.T) {
-	needs.Time(t)
 	if testing.Short() {
 		return // it is the same program whoever starts the compiler
 	}
@@ -62,10 +60,10 @@ func TestGoInstall(t *testing.T) {
 	}
 	cached := filepath.Join(strings.TrimSpace(string(out)), "cache", "download")
 	modules := filepath.Join(dir, "modules")
-	if !nightly.Whole() {
+	if !testenv.Nightly() {
 		borrow(t, mod, strings.TrimSpace(string(out)), modules)
 	}
-	install := exec.CommandContext(t.Context(), "go", "install", "-n="+strconv.FormatBool(!nightly.Whole()), release.Path+"/cmd/dockchain@latest")
+	install := exec.CommandContext(t.Context(), "go", "install", "-n="+strconv.FormatBool(!testenv.Nightly()), release.Path+"/cmd/dockchain@latest")
 	install.Dir = dir
 	install.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=", "GOSUMDB=off",
 		"GOPROXY=file://"+string(proxy)+",file://"+cached, "GOPATH="+filepath.Join(dir, "go"), "GOBIN="+filepath.Join(dir, "bin"),
@@ -77,7 +75,7 @@ func TestGoInstall(t *testing.T) {
 		t.Fatalf("go install: %v\n%s", err, out)
 	}
 	var info *buildinfo.BuildInfo
-	if nightly.Whole() {
+	if testenv.Nightly() {
 		info = installed(t, filepath.Join(dir, "bin", "dockchain"), release.Version)
 	} else {
 		info = planned(t, out)

@@ -14,8 +14,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-
-	"github.com/dockchains/dockchain/internal/needs"
 )
 
 // program answers as dockchain does where a release asks it.
@@ -29,7 +27,6 @@ esac
 // Each file has what it should have, and the same bytes the second time, elsewhere.
 func TestRelease(t *testing.T) {
 	t.Parallel()
-	needs.Tool(t, "nfpm")
 	var first map[string][]byte
 	for range 2 {
 		dir := t.TempDir()

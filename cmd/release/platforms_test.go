@@ -1,4 +1,4 @@
-//go:build full
+//go:build e2e
 
 package main
 
@@ -13,15 +13,13 @@ import (
 
 	"golang.org/x/tools/go/packages"
 
-	"github.com/dockchains/dockchain/internal/needs"
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 )
 
 // TestPlatforms checks the types of the program for platforms that have a download, as
 // the compiler would, but without making code. Libraries are checked too: a new version of one may
 // forget a platform. By day one platform is checked, another one each day, and at night all.
 func TestPlatforms(t *testing.T) {
-	needs.Time(t)
 	if testing.Short() {
 		return // the race detector finds nothing in it
 	}
@@ -30,7 +28,7 @@ func TestPlatforms(t *testing.T) {
 		t.Fatal(err)
 	}
 	standard := filepath.Join(strings.TrimSpace(string(goroot)), "src")
-	for _, p := range nightly.Sample(t, platforms[1:], 1) { // tests run on the first
+	for _, p := range testenv.Sample(t, platforms[1:], 1) { // tests run on the first
 		t.Run(p.os+"-"+p.arch, func(t *testing.T) {
 			config := &packages.Config{
 				Context: t.Context(),

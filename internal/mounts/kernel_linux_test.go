@@ -20,7 +20,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/dockchains/dockchain/internal/layerindex"
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -47,7 +46,7 @@ func mountTar(t *testing.T, headers ...tar.Header) (layer, at string) {
 func mountFile(t *testing.T, layer string, size int64) (at string) {
 	t.Helper()
 	if err := Check(); err != nil {
-		needs.Missing(t, err)
+		t.Fatal(err)
 	}
 	dir, at := t.TempDir(), t.TempDir()
 	f, err := os.Open(layer)

@@ -19,7 +19,7 @@ import (
 	"github.com/digitorus/pkcs7"
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/dated"
 	"github.com/dockchains/dockchain/ledger/dated/datedtest"
@@ -40,7 +40,7 @@ func must[T any](v T, err error) T {
 }
 
 func signed(t testing.TB) (*datedtest.Authority, dated.Authorities, dated.Stamp) {
-	needs.Program(t, "openssl")
+	testenv.Program(t, "openssl")
 	a := must(datedtest.NewAuthority(t.TempDir(), "Clocks"))
 	trust := dated.Authorities{Roots: a.Roots()}
 	return a, trust, must(trust.Stamp(must(a.Reply(must(dated.Request(text)))), text))

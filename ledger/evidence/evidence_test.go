@@ -12,7 +12,6 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/evidence"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
@@ -48,7 +47,6 @@ func convicts(t *testing.T, what string, p *evidence.Proof, author ledger.Author
 // TestEveryFork: of two histories, every two checkpoints that cannot both be
 // true are proven, and no others.
 func TestEveryFork(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	size := 9
 	if testing.Short() {

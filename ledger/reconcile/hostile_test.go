@@ -7,14 +7,11 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-
-	"github.com/dockchains/dockchain/internal/needs"
 )
 
 // TestLyingResponder lets a responder lie in its own way until the session has
 // had enough.
 func TestLyingResponder(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	mine, _ := differ(rand.New(rand.NewPCG(5, 5)), 20_000, 0)
 	for name, lie := range map[string]func(r *rand.Rand, i int, g *group) []result{

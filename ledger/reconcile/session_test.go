@@ -12,7 +12,7 @@ import (
 
 	gocmp "github.com/google/go-cmp/cmp"
 
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/ledger"
 )
 
@@ -116,7 +116,7 @@ func differ(r *rand.Rand, n, d int) (mine, theirs []Head) {
 func TestFindsWhatNaiveComparisonFinds(t *testing.T) {
 	t.Parallel()
 	sizes := []int{0, 1, 7, 9, 33, 100, 1000, 3000, 12000}
-	if !nightly.Whole() {
+	if !testenv.Nightly() {
 		sizes = sizes[:7]
 	}
 	for _, n := range sizes {
@@ -172,7 +172,7 @@ func TestEmptyAndFull(t *testing.T) {
 func TestTraffic(t *testing.T) {
 	t.Parallel()
 	n, d := 100_000, 1_000
-	if !nightly.Whole() {
+	if !testenv.Nightly() {
 		n, d = 10_000, 100
 	}
 	r := rand.New(rand.NewPCG(1, 2))

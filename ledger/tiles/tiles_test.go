@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/tiles"
@@ -25,7 +25,7 @@ import (
 func TestReadServed(t *testing.T) {
 	t.Parallel()
 	sizes := []int{1, 2, 255, 256, 257, 511, 512, 1000}
-	if nightly.Whole() {
+	if testenv.Nightly() {
 		sizes = append(sizes, 70_000)
 	}
 	for _, size := range sizes {

@@ -3,10 +3,10 @@ package api
 import (
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/parallel"
+	"github.com/dockchains/dockchain/internal/testenv"
 )
 
 func TestMain(m *testing.M) {
-	parallel.Tests(6)
+	testenv.Parallel(6)
 	m.Run()
 }

@@ -5,13 +5,10 @@ import (
 	"net"
 	"testing"
 	"time"
-
-	"github.com/dockchains/dockchain/internal/needs"
 )
 
 // An answer may take longer than a request has time to come, and than the answer has to be taken.
 func TestLongAnswers(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	const timeout = time.Second
 	late := func(ctx context.Context) error { // after all deadlines of the server

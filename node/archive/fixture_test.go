@@ -16,7 +16,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/ledger/openpgp/gpgtest"
 	"github.com/dockchains/dockchain/node/archive"
 	"github.com/dockchains/dockchain/node/engine"
@@ -33,7 +32,7 @@ func openEngine(t *testing.T) *engine.Engine {
 	if !errors.Is(err, engine.ErrNoEngine) {
 		t.Fatal(err)
 	}
-	needs.Docker(t, err)
+	t.Fatal(err)
 	return nil
 }
 

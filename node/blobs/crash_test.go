@@ -15,8 +15,6 @@ import (
 	"testing"
 
 	"github.com/opencontainers/go-digest"
-
-	"github.com/dockchains/dockchain/internal/needs"
 )
 
 // crashVariable makes the test binary a child that is killed in the middle of
@@ -98,7 +96,6 @@ func killed(err error) bool {
 // TestCrash kills a process before and after each change it makes to the disk,
 // and in the middle of each write.
 func TestCrash(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	data := faultData()
 	for _, op := range operations {

@@ -13,8 +13,6 @@ import (
 	"time"
 
 	"github.com/opencontainers/go-digest"
-
-	"github.com/dockchains/dockchain/internal/needs"
 )
 
 // operation is one way to change the store, for fault and crash tests.
@@ -143,7 +141,6 @@ func checkOutcome(t *testing.T, op operation, dir string, data []byte, reported 
 // TestFaults makes each change to the disk fail in turn, before or after it
 // took effect.
 func TestFaults(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	data := faultData()
 	for _, op := range operations {
@@ -233,7 +230,7 @@ func smallDisk(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=1m"); err != nil {
-		needs.Missing(t, "a small disk, which takes root (TestFaults covers the same): ", err)
+		t.Fatal("a small disk, which takes root (TestFaults covers the same): ", err)
 	}
 	t.Cleanup(func() {
 		if err := syscall.Unmount(dir, 0); err != nil {

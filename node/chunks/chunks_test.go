@@ -11,7 +11,7 @@ import (
 	"testing/iotest"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 )
 
 // file is one of a tar that a test makes.
@@ -255,7 +255,7 @@ func BenchmarkCut(b *testing.B) {
 func TestManySmallFiles(t *testing.T) {
 	t.Parallel()
 	n := 100_000
-	if !nightly.Whole() {
+	if !testenv.Nightly() {
 		n = 10_000
 	}
 	of := func(changed int) List {

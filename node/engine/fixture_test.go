@@ -20,7 +20,6 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 )
@@ -36,7 +35,7 @@ func open(t *testing.T) *Engine {
 	if !errors.Is(err, ErrNoEngine) {
 		t.Fatal(err)
 	}
-	needs.Docker(t, err)
+	t.Fatal(err)
 	return nil
 }
 

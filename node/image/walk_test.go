@@ -10,8 +10,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
-
-	"github.com/dockchains/dockchain/internal/needs"
 )
 
 // walked is what a test expects of a walk; Blobs as "role size" lines.
@@ -244,7 +242,6 @@ func TestWalkNamesForeignLayers(t *testing.T) {
 }
 
 func TestWalkBad(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	tests := []struct {
 		name string

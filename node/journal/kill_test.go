@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/kv"
@@ -77,7 +77,7 @@ func TestKill(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "journal")
 	rounds := 20
-	if !nightly.Whole() {
+	if !testenv.Nightly() {
 		rounds = 4
 	}
 	durable := map[string]int{}

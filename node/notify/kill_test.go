@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node/internal/answers"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -127,7 +127,7 @@ func TestKill(t *testing.T) {
 	dir := t.TempDir()
 	k := newSink(t, nil)
 	rounds := 12
-	if !nightly.Whole() {
+	if !testenv.Nightly() {
 		rounds = 3
 	}
 	var mu sync.Mutex

@@ -8,7 +8,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node/internal/answers"
 	"github.com/dockchains/dockchain/node/kv"
 )
@@ -52,7 +51,6 @@ func pullOf(s *Service, client int, at time.Time) {
 // Pulls share what they write, those of many clients too, and all are counted after a
 // stop.
 func TestPullsAreWrittenTogether(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	for _, clients := range []int{1, 100} {
 		t.Run(fmt.Sprint(clients, " clients"), func(t *testing.T) {

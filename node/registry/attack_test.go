@@ -19,7 +19,6 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 )
@@ -253,7 +252,6 @@ func TestUploadsAreBoundedCVE201711468(t *testing.T) {
 
 // Who sends nothing, or takes nothing, is cut.
 func TestSlowClientsAreCut(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	f := newFixture(t, func(c *Config) { c.Stall = 2 * time.Second })
 	d := f.pushBlob("a/b", make([]byte, 32<<20))

@@ -3,12 +3,11 @@ package registry
 import (
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/parallel"
-	"github.com/dockchains/dockchain/internal/scratch"
+	"github.com/dockchains/dockchain/internal/testenv"
 )
 
 func TestMain(m *testing.M) {
-	parallel.Tests(4)
-	scratch.InMemory()
+	testenv.Parallel(4)
+	testenv.TempInMemory()
 	m.Run()
 }

@@ -12,8 +12,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/witness"
@@ -103,7 +102,6 @@ func (tw *twins) remembers(t testing.TB, s witness.Store, told uint64) {
 // may have: anywhere after what was synced last, in whole and with a page
 // missing. Everything acknowledged by then is there, and the store goes on.
 func TestPowerCut(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	c := newCutter(t)
 	var all []cut
@@ -118,7 +116,6 @@ func TestPowerCut(t *testing.T) {
 // TestPowerCutInValues cuts the log of large values, which is synced before the
 // write-ahead log points into it.
 func TestPowerCutInValues(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	c := newCutter(t)
 	var all []cut
@@ -163,7 +160,7 @@ func sample(t *testing.T, all []cut, n int) []cut {
 	slices.SortStableFunc(all, func(a, b cut) int { return cmp.Compare(a.place, b.place) })
 	whole := slices.DeleteFunc(slices.Clone(all), func(c cut) bool { return c.hole })
 	holes := slices.DeleteFunc(all, func(c cut) bool { return !c.hole })
-	return append(nightly.Sample(t, whole, n/2), nightly.Sample(t, holes, n/2)...)
+	return append(testenv.Sample(t, whole, n/2), testenv.Sample(t, holes, n/2)...)
 }
 
 const page = 4096

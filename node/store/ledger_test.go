@@ -18,9 +18,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
-	"github.com/dockchains/dockchain/internal/needs"
-	"github.com/dockchains/dockchain/internal/nightly"
-	"github.com/dockchains/dockchain/internal/scratch"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 )
@@ -38,13 +36,11 @@ var ledgers = ledgertest.Harness[ledger.Store]{
 }
 
 func TestLedgersConform(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	ledgertest.TestStore(t, ledgers)
 }
 
 func TestLedgersSweep(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	ledgertest.TestSweep(t, ledgers)
 }
@@ -188,7 +184,7 @@ func TestMain(m *testing.M) {
 	if dir := os.Getenv(killDir); dir != "" && len(os.Args) == 1 {
 		writeUntilKilled(dir)
 	}
-	scratch.InMemory()
+	testenv.TempInMemory()
 	os.Exit(m.Run())
 }
 
@@ -229,7 +225,7 @@ func writeUntilKilled(dir string) {
 func TestKilled(t *testing.T) {
 	t.Parallel()
 	rounds := 5
-	if !nightly.Whole() {
+	if !testenv.Nightly() {
 		rounds = 2
 	}
 	dir := t.TempDir()

@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -60,7 +59,6 @@ func readLast(t testing.TB, s *Store) []byte {
 // A database is about as large as what it holds, however often that was replaced: in
 // small values, which are in the tables, and in large ones, which are in value logs.
 func TestStaleRecordsTakeNoRoom(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	for _, size := range []int{900, 30_000} {
 		t.Run(fmt.Sprint(size, " bytes"), func(t *testing.T) {
@@ -134,7 +132,6 @@ func TestGrownDatabaseGetsSmall(t *testing.T) {
 
 // Whoever reads and writes while the database is opened anew notices nothing.
 func TestReopenUnderReadersAndWriters(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	s := open(t)
 	var work sync.WaitGroup

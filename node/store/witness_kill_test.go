@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/ledger"
 )
 
@@ -75,7 +75,7 @@ func TestKillTheWitness(t *testing.T) {
 func TestWitnessKilled(t *testing.T) {
 	t.Parallel()
 	rounds := 5
-	if !nightly.Whole() {
+	if !testenv.Nightly() {
 		rounds = 2
 	}
 	dir := t.TempDir()

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -25,7 +25,7 @@ func skopeo(t *testing.T, args ...string) string {
 
 func TestSkopeoReadsOurs(t *testing.T) {
 	t.Parallel()
-	needs.Program(t, "skopeo")
+	testenv.Program(t, "skopeo")
 	b := newBuilder(t)
 	all := shapes(b)
 	for _, shape := range []string{"one layer", "one layer twice", "zstd", "multi-platform"} {
@@ -82,7 +82,7 @@ func configFrom(t *testing.T, b builder, root image.Descriptor) string {
 
 func TestWeReadSkopeos(t *testing.T) {
 	t.Parallel()
-	needs.Program(t, "skopeo")
+	testenv.Program(t, "skopeo")
 	b := newBuilder(t)
 	base := b.layer("base", uncompressed)
 	root := b.manifest("amd64", base, b.layer("top", uncompressed), base)
@@ -115,7 +115,7 @@ func TestWeReadSkopeos(t *testing.T) {
 // found there by its name.
 func TestSkopeoSharesALayout(t *testing.T) {
 	t.Parallel()
-	needs.Program(t, "skopeo")
+	testenv.Program(t, "skopeo")
 	b := newBuilder(t)
 	app, web := b.manifest("amd64", b.layer("app", gzipped)), b.manifest("amd64", b.layer("web", gzipped))
 	dir := filepath.Join(t.TempDir(), "layout")
@@ -140,7 +140,7 @@ func TestSkopeoSharesALayout(t *testing.T) {
 // podman goes by manifest.json, and shows the whole name.
 func TestPodmanNamesOurs(t *testing.T) {
 	t.Parallel()
-	podman := needs.Program(t, "podman")
+	podman := testenv.Program(t, "podman")
 	b := newBuilder(t)
 	dir := t.TempDir()
 	for name, want := range map[string]string{"app:1.0": "docker.io/library/app:1.0", "team/app:1.0": "docker.io/team/app:1.0", "quay.io/org/app:1": "quay.io/org/app:1"} {

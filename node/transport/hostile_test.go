@@ -15,7 +15,6 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -183,7 +182,6 @@ func (z *zeros) Read(p []byte) (int, error) {
 }
 
 func TestBombsAreDefused(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	const part, size = 1 << 26, freeExpansion + 1<<26
 	member := func(write func(io.Writer) error) []byte { // parts of a gzip file follow one another (RFC 1952, 2.2)

@@ -16,7 +16,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -378,7 +378,7 @@ func TestArchiveOfOldDocker(t *testing.T) {
 
 func TestPlainDir(t *testing.T) {
 	t.Parallel()
-	needs.Program(t, "skopeo")
+	testenv.Program(t, "skopeo")
 	b := newBuilder(t)
 	for name, root := range shapes(b) {
 		if name == "foreign layer" || name == "artifact" || name == "sha512" || name == "nested index" || name == "no layer" {

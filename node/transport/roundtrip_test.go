@@ -14,7 +14,7 @@ import (
 	"github.com/opencontainers/image-spec/specs-go"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 )
@@ -55,7 +55,7 @@ func TestEveryShapeGoesEveryWay(t *testing.T) {
 	t.Parallel()
 	b := newBuilder(t)
 	all := shapes(b)
-	if nightly.Whole() {
+	if testenv.Nightly() {
 		all["200 layers"] = b.manyLayers()
 	}
 	for shape, root := range all {

@@ -17,7 +17,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -155,7 +155,7 @@ func TestWrongPieceOfAnImageIsNotServed(t *testing.T) {
 // the directory.
 func TestOrdinaryClient(t *testing.T) {
 	t.Parallel()
-	aria2c := needs.Program(t, "aria2c")
+	aria2c := testenv.Program(t, "aria2c")
 	al := newAlbum(t, 80)
 	tn := newTown(t)
 	alice := tn.node("alice", ordinary, func(c *Config) { c.PEX = true })
@@ -206,7 +206,7 @@ func TestOrdinaryClient(t *testing.T) {
 // A blob's bytes reach ordinary clients and nodes alike; here the client seeds.
 func TestFetchFromOrdinaryClient(t *testing.T) {
 	t.Parallel()
-	aria2c := needs.Program(t, "aria2c")
+	aria2c := testenv.Program(t, "aria2c")
 	al := newAlbum(t, 90)
 	dir := t.TempDir()
 	for i, f := range al.files {

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/dockchains/dockchain/internal/needs"
 )
 
 // ownNetwork runs the test once more in a network namespace with nothing in it but
@@ -26,7 +24,7 @@ func ownNetwork(t *testing.T) bool {
 		args = append(args, "--user", "--map-root-user")
 	}
 	if out, err := exec.CommandContext(t.Context(), "unshare", append(slices.Clone(args), "ip", "link")...).CombinedOutput(); err != nil {
-		needs.Missing(t, "a network namespace: ", err, string(out))
+		t.Fatal("a network namespace: ", err, string(out))
 	}
 	args = append(args, "sh", "-ec", `ip link set lo up multicast on; ip addr add 10.77.0.1/24 dev lo; ip route add 224.0.0.0/4 dev lo; exec "$0" "$@"`,
 		os.Args[0], "-test.run", "^"+t.Name()+"$", "-test.count", "1", "-test.timeout", "2m")

@@ -3,12 +3,11 @@ package swarm
 import (
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/parallel"
-	"github.com/dockchains/dockchain/internal/scratch"
+	"github.com/dockchains/dockchain/internal/testenv"
 )
 
 func TestMain(m *testing.M) {
-	parallel.Tests(8)
-	scratch.InMemory()
+	testenv.Parallel(8)
+	testenv.TempInMemory()
 	m.Run()
 }

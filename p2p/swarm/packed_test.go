@@ -14,7 +14,6 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/p2p/press"
 )
 
@@ -196,7 +195,6 @@ func endlessFrame() []byte {
 }
 
 func TestWrongPackedBlocks(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	bl := blobOf(t, textBytes(34, 3<<20))
 	truth := (&impostor{blob: bl}).truth

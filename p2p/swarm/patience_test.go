@@ -5,8 +5,6 @@ import (
 	"net"
 	"testing"
 	"time"
-
-	"github.com/dockchains/dockchain/internal/needs"
 )
 
 // A slowLink takes so many bytes a second.
@@ -28,7 +26,6 @@ func (c slowLink) Write(b []byte) (n int, err error) {
 // On a slow link a piece takes longer than patience lasts. That is borne where enough
 // arrives, and only there.
 func TestSlowLinks(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	for name, least := range map[string]int64{"enough": 1 << 10, "too little": 1 << 20, "nothing counts": 0} {
 		t.Run(name, func(t *testing.T) {

@@ -6,8 +6,6 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
-
-	"github.com/dockchains/dockchain/internal/needs"
 )
 
 // A fetch that a test watches.
@@ -37,7 +35,6 @@ func watch(t *testing.T, r *resident, job Job) *watched {
 
 // The limit is changed while a fetch runs that would take an hour under the old one.
 func TestLimitsChangeWhileBytesFlow(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	for _, way := range []string{"upload", "download"} {
 		t.Run(way, func(t *testing.T) {
@@ -138,7 +135,6 @@ func TestLANIsFree(t *testing.T) {
 // While paused nothing passes, nobody is let in, and a fetch waits, beyond its
 // patience; then it goes on where it was.
 func TestPauseAndResume(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	for _, who := range []string{"giver", "taker"} {
 		t.Run(who, func(t *testing.T) {

@@ -17,8 +17,6 @@ import (
 	"github.com/anacrolix/torrent/metainfo"
 	pp "github.com/anacrolix/torrent/peer_protocol"
 	"golang.org/x/time/rate"
-
-	"github.com/dockchains/dockchain/internal/needs"
 )
 
 // A stranger is a BitTorrent client that knows nothing of ours: anacrolix's library as
@@ -110,7 +108,6 @@ func plainHerd(t testing.TB, bl blob, st stranger, n, limit int, change func(i i
 // Nodes that ask one ordinary client at the same time give to each other what they
 // get, and it sends little more than one copy.
 func TestPlainHerd(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	bl := newBlob(t, 96, 24<<20)
 	st := newStranger(t, bl, 4<<20)

@@ -8,8 +8,6 @@ import (
 	"syscall"
 	"testing"
 	"time"
-
-	"github.com/dockchains/dockchain/internal/needs"
 )
 
 // slow is a source that hands out the blob a few pieces at a time.
@@ -179,7 +177,7 @@ func TestHolesAreNotTakenForData(t *testing.T) {
 func TestDiskFull(t *testing.T) {
 	dir := t.TempDir()
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=4m"); err != nil {
-		needs.Missing(t, "a small disk, which takes root: ", err)
+		t.Fatal("a small disk, which takes root: ", err)
 	}
 	t.Cleanup(func() {
 		if err := syscall.Unmount(dir, 0); err != nil {

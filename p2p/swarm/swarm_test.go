@@ -21,7 +21,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 )
 
 // A town is a network of swarms that reach each other by name, over loopback TCP.
@@ -320,7 +320,7 @@ func within(t testing.TB, d time.Duration) context.Context {
 func TestFetchLayer(t *testing.T) {
 	t.Parallel()
 	sizes := []int{1, 16 << 10, 256 << 10, 256<<10 + 1, 3<<20 + 7}
-	if nightly.Whole() {
+	if testenv.Nightly() {
 		sizes = append(sizes, 66<<20)
 	}
 	for _, size := range sizes {

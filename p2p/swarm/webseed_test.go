@@ -15,8 +15,6 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
-
-	"github.com/dockchains/dockchain/internal/needs"
 )
 
 // website lays an album out as a web server would have it, with its .torrent file.
@@ -94,7 +92,6 @@ func (c *counting) Write(b []byte) (int, error) {
 
 // Web seeds that are of no use are left, for peers and better ones to do it all.
 func TestWebSeedsThatFail(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	al := newAlbum(t, 510)
 	files := http.FileServer(http.Dir(website(t, al)))

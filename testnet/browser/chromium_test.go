@@ -1,4 +1,4 @@
-//go:build full
+//go:build e2e
 
 package browser_test
 
@@ -14,7 +14,7 @@ import (
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/chromedp"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
@@ -46,7 +46,7 @@ type tab struct {
 // browser starts Chromium.
 func browser(t *testing.T, s size, flags ...chromedp.ExecAllocatorOption) context.Context {
 	t.Helper()
-	path := needs.Program(t, "chromium")
+	path := testenv.Program(t, "chromium")
 	options := slices.Concat(chromedp.DefaultExecAllocatorOptions[:], []chromedp.ExecAllocatorOption{
 		chromedp.ExecPath(path), chromedp.NoSandbox, chromedp.WindowSize(s.width, s.height), chromedp.StartTimeout(testnet.Patience),
 	}, flags)

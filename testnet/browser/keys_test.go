@@ -1,4 +1,4 @@
-//go:build full
+//go:build e2e
 
 package browser_test
 
@@ -12,7 +12,6 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 
@@ -48,7 +47,7 @@ func pulls(t *testing.T, command, digest string) {
 // has it by tag, by digest and as a link.
 func TestCopiedCommands(t *testing.T) {
 	if out, err := exec.Command("docker", "version").CombinedOutput(); err != nil {
-		needs.Docker(t, err, string(out))
+		t.Fatal(err, string(out))
 	}
 	alice, reader := pair(t)
 	p := publish(t, alice, exchange.PublishRequest{As: "me/clipped:1.0"}, testnet.Image{Seed: 9, Blobs: []testnet.Blob{{MediaType: ocispec.MediaTypeImageLayer, Data: oneFile(t, "copied")}}})

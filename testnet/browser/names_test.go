@@ -1,4 +1,4 @@
-//go:build full
+//go:build e2e
 
 package browser_test
 
@@ -6,7 +6,7 @@ import (
 	"net"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
@@ -16,7 +16,7 @@ import (
 
 // The page names an image by its author's domain, lists all names as text, and marks one that looks like a friend's.
 func TestNames(t *testing.T) {
-	needs.Program(t, "chromium")
+	testenv.Program(t, "chromium")
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -1,4 +1,4 @@
-//go:build full
+//go:build e2e
 
 package browser_test
 
@@ -6,14 +6,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
 // One page shows each network by itself: its images with their prefix, and its members.
 func TestNetworks(t *testing.T) {
-	needs.Program(t, "chromium")
+	testenv.Program(t, "chromium")
 	n := testnet.New(t, 1).Start().Node(0)
 	c := api.NewLocalClient(n.Handler())
 	n.Publish("open:1", testnet.Image{Seed: 460, Layers: []int64{1000}})

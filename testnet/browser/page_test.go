@@ -1,4 +1,4 @@
-//go:build full
+//go:build e2e
 
 package browser_test
 
@@ -18,7 +18,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/node/image"
@@ -28,7 +28,7 @@ import (
 // pair is a publisher and a reader, who calls the other alice.
 func pair(t *testing.T) (alice, reader *testnet.Node) {
 	t.Helper()
-	needs.Program(t, "chromium")
+	testenv.Program(t, "chromium")
 	port := freePort(t)
 	nodes := testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
 		if i == 1 {

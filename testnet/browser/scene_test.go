@@ -1,4 +1,4 @@
-//go:build full
+//go:build e2e
 
 package browser_test
 
@@ -16,7 +16,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -34,7 +34,7 @@ const arabic = "خادم ويب صغير مع إعدادات عربية"
 // newScene has bob, whom the reader trusts, dalia, who only has a name, and a stranger.
 func newScene(t *testing.T) *scene {
 	t.Helper()
-	needs.Program(t, "chromium")
+	testenv.Program(t, "chromium")
 	port := freePort(t)
 	nodes := testnet.New(t, 4).Configure(func(i int, cfg *node.Config) {
 		if i == 0 {

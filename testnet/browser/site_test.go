@@ -1,4 +1,4 @@
-//go:build full
+//go:build e2e
 
 package browser_test
 
@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -16,7 +16,7 @@ import (
 
 // On request, Activity is about all members of the site, and names who does not answer.
 func TestActivityOfSite(t *testing.T) {
-	needs.Program(t, "chromium")
+	testenv.Program(t, "chromium")
 	secret := filepath.Join(t.TempDir(), "secret")
 	if err := os.WriteFile(secret, []byte("what only this page knows"), 0o600); err != nil {
 		t.Fatal(err)

@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
@@ -70,7 +69,7 @@ func get(addr string) error {
 func newLab(t *testing.T) *netns.Lab {
 	t.Helper()
 	if err := netns.Supported(); err != nil {
-		needs.Missing(t, err)
+		t.Fatal(err)
 	}
 	lab, err := netns.New()
 	if err != nil {

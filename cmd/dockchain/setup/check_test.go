@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 )
 
 // program is a client's own that says no to files with a word in them.
@@ -53,7 +53,7 @@ func TestProgramSaysNo(t *testing.T) {
 // containerd itself reads what is written, however the file looked.
 func TestContainerdReadsIt(t *testing.T) {
 	t.Parallel()
-	containerd := needs.Program(t, "containerd")
+	containerd := testenv.Program(t, "containerd")
 	for _, text := range []string{
 		"version = 2\n",
 		"# none yet",

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 )
 
 // GPG is somebody who has keys, with GnuPG itself.
@@ -29,7 +29,7 @@ func New(t *testing.T) GPG {
 // For makes a home without keys.
 func For(t testing.TB) GPG {
 	t.Helper()
-	needs.Program(t, "gpg")
+	testenv.Program(t, "gpg")
 	home, err := os.MkdirTemp("", "gpg") // short: sockets lie in it
 	if err != nil {
 		t.Fatal(err)

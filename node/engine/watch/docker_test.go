@@ -22,7 +22,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node/engine"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
@@ -40,7 +39,7 @@ func openDocker(t testing.TB) *docker {
 	t.Helper()
 	e, err := engine.Open(t.Context())
 	if errors.Is(err, engine.ErrNoEngine) {
-		needs.Docker(t, err)
+		t.Fatal(err)
 	}
 	if err != nil {
 		t.Fatal(err)

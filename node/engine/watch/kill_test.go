@@ -17,8 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/needs"
-	"github.com/dockchains/dockchain/internal/parallel"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/journal"
@@ -40,7 +39,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	parallel.Tests(6)
+	testenv.Parallel(6)
 	os.Exit(m.Run())
 }
 
@@ -130,7 +129,6 @@ func written(t testing.TB, dir string) (n int64) {
 // TestKilled: a watcher is killed 20 times while containers come and go. Each event is in its
 // journal once, or in a gap.
 func TestKilled(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	m, dir := newMock(t), t.TempDir()
 	type happened struct {
@@ -201,7 +199,6 @@ func TestKilled(t *testing.T) {
 
 // TestBurst: 20,000 events at once are kept without a gap.
 func TestBurst(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	const n = 20_000
 	m, dir := newMock(t), t.TempDir()

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -18,7 +18,7 @@ import (
 // else's.
 func openPodman(t *testing.T) *docker {
 	t.Helper()
-	path := needs.Program(t, "podman")
+	path := testenv.Program(t, "podman")
 	dir, err := os.MkdirTemp("", "dcw") // a socket's path is short
 	if err != nil {
 		t.Fatal(err)

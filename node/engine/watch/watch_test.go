@@ -13,7 +13,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -169,7 +168,6 @@ func TestFound(t *testing.T) {
 
 // TestNothingStopsTheReading: neither a disk nor an inspection that hangs.
 func TestNothingStopsTheReading(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	for name, hang := range map[string]func(m *mock, j *file, stall chan struct{}){
 		"journal":    func(_ *mock, j *file, stall chan struct{}) { j.stall = stall },

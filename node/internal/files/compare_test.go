@@ -16,8 +16,6 @@ import (
 	"time"
 
 	"github.com/opencontainers/go-digest"
-
-	"github.com/dockchains/dockchain/internal/needs"
 )
 
 // tarOf writes entries: "dir/", "file=bytes", "link->target", "name=>other", each perhaps followed by "|mode 4755",
@@ -147,7 +145,6 @@ func TestCommonLayersAreNotRead(t *testing.T) {
 
 // Whatever the layers are, leaving out the common ones changes no answer.
 func TestShortCutAgrees(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	random := rand.New(rand.NewPCG(48, 1))
 	text := func() string {
@@ -184,7 +181,6 @@ type zeros struct{}
 func (zeros) Read(b []byte) (int, error) { clear(b); return len(b), nil }
 
 func TestBadLayers(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	streamed := func(write func(*tar.Writer) error) Layer {
 		return Layer{Open: func(context.Context) (io.ReadCloser, error) {

@@ -11,7 +11,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -144,7 +143,6 @@ func TestAllPlacesTaken(t *testing.T) {
 
 // Connections that never finish a request are bounded, and neither keep a guest out nor end a download.
 func TestHalfOpenConnections(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	const size = 32 << 20
 	d := openDoor(t, Config{Patience: time.Minute}, size, &kv.Mem{})

@@ -10,13 +10,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/needs"
+	"github.com/dockchains/dockchain/internal/testenv"
 )
 
 // What skopeo login leaves, which is podman's too, is found: for a registry, and for a
 // part of it.
 func TestSkopeoLogin(t *testing.T) {
-	needs.Program(t, "skopeo")
+	testenv.Program(t, "skopeo")
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if user, password, _ := r.BasicAuth(); user+"'s" != password {
 			w.Header().Set("WWW-Authenticate", `Basic realm="x"`)

@@ -10,7 +10,6 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
@@ -59,7 +58,6 @@ func lies(m *villager, c net.Conn, q takeRequest) {
 
 // What bad neighbours do costs little time and few copies, and no pull fails.
 func TestBadNeighbours(t *testing.T) {
-	needs.Time(t)
 	for _, c := range []struct {
 		name   string
 		n      int

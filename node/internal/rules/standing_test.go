@@ -8,7 +8,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/dockchains/dockchain/index"
-	"github.com/dockchains/dockchain/internal/needs"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/roomtest"
 	"github.com/dockchains/dockchain/node/people"
@@ -134,7 +133,6 @@ func TestTransferred(t *testing.T) {
 // TestThreatStrangersJudge: whatever strangers say of an image changes nothing, and crowds nobody
 // out, though they fill each list that they can.
 func TestThreatStrangersJudge(t *testing.T) {
-	needs.Time(t)
 	t.Parallel()
 	w := newStandingWorld(t)
 	a := authors(t, 3)

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/nightly"
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node/journal"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/reputation/runs"
@@ -76,7 +76,7 @@ func child(dir, url string) error {
 func TestKilledBetweenSendingAndNoting(t *testing.T) {
 	t.Parallel()
 	rounds := 8
-	if !nightly.Whole() {
+	if !testenv.Nightly() {
 		rounds = 3
 	}
 	var victim atomic.Pointer[os.Process]

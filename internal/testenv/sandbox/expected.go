@@ -1,0 +1,23 @@
+//go:build linux
+
+package sandbox
+
+// An expectedFailure is a test that fails with one release because of a known fault in the product. The test still
+// runs. It counts as failed if it passes, or if it fails with another message.
+type expectedFailure struct {
+	pkg     string // relative to the module
+	test    string // as inside the sandbox, without the release
+	release Release
+	message string // part of the test's output
+}
+
+var expectedFailures = []expectedFailure{}
+
+func expectedFailuresOf(pkg string, release Release) (found []expectedFailure) {
+	for _, e := range expectedFailures {
+		if e.pkg == pkg && e.release == release {
+			found = append(found, e)
+		}
+	}
+	return found
+}

@@ -16,27 +16,23 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 const takenDown = "claim of <rights> by Example Ltd"
 
 func block(t *testing.T, n *testnet.Node, target, kind string) {
 	t.Helper()
-	if b, err := apiOf(n).Block(t.Context(), api.BlockRequest{Target: target, Reason: takenDown}); err != nil || b.Kind != kind {
+	if b, err := fixture.APIOf(n).Block(t.Context(), api.BlockRequest{Target: target, Reason: takenDown}); err != nil || b.Kind != kind {
 		t.Fatalf("blocking %s: %+v, %v", target, b, err)
 	}
 }
 
 func unblock(t *testing.T, n *testnet.Node, target string) {
 	t.Helper()
-	if _, err := apiOf(n).Unblock(t.Context(), target); err != nil {
+	if _, err := fixture.APIOf(n).Unblock(t.Context(), target); err != nil {
 		t.Fatal(err)
 	}
-}
-
-func registryGives(t *testing.T, n *testnet.Node, path string, status int, words ...string) {
-	t.Helper()
-	wantAnswer(t, http.DefaultClient, "http://"+n.Addresses().Registry+"/v2/"+path, status, words...)
 }
 
 // After a block no door gives a byte of an image, but for layers that another one has; also after a restore.
@@ -48,16 +44,16 @@ func TestBlockClosesEveryDoor(t *testing.T) {
 		}
 	}).Start().Connect().AwaitPeers(1)
 	alice, bob := net.Node(0), net.Node(1)
-	base := testnet.Blob{MediaType: "application/vnd.oci.image.layer.v1.tar", Data: tarLayer(t, 9000, "")}
+	base := testnet.Blob{MediaType: "application/vnd.oci.image.layer.v1.tar", Data: fixture.TarLayer(t, 9000, "")}
 	bad := testnet.Image{Seed: 4750, Layers: []int64{2 << 20}, Blobs: []testnet.Blob{base}}.Lay(t)
 	good := testnet.Image{Seed: 4751, Layers: []int64{5000}, Blobs: []testnet.Blob{base}}.Lay(t)
-	own, shared := layerOf(t, bad, 2<<20), layerOf(t, bad, int64(len(base.Data)))
+	own, shared := fixture.LayerOfSize(t, bad, 2<<20), fixture.LayerOfSize(t, bad, int64(len(base.Data)))
 	p := alice.PublishLayout("app:1.0", bad)
 	alice.PublishLayout("copy:1.0", bad)
 	other := alice.PublishLayout("app:1.1", good)
 	torrents := alice.Torrents(p.Magnet)
 	webSeed := "http://" + alice.Addresses().API + "/webseed/sha256-" + bad.Root.Digest.Encoded() + "/blobs/sha256/" + own.Encoded()
-	wantAnswer(t, http.DefaultClient, webSeed, 200)
+	fixture.WantResponse(t, http.DefaultClient, webSeed, 200)
 	client := func() bool { return shakesHands(t, alice.Addresses().BitTorrent, testnet.InfohashOf(t, p.Magnet)) }
 	if !client() {
 		t.Fatal("a BitTorrent client is not answered before the block")
@@ -69,9 +65,9 @@ func TestBlockClosesEveryDoor(t *testing.T) {
 	door.image("copy", "1.0", bad, own, 451)
 	door.gets("/v2/app/blobs/"+shared.String(), 200)
 	door.gets("/v2/app/tags/list", 200, `["1.1"]`)
-	registryGives(t, alice, "me/app/manifests/1.0", 403, "has blocked me/app:1.0")
-	registryGives(t, alice, "me/app/blobs/"+own.String(), 404)
-	wantAnswer(t, http.DefaultClient, webSeed, 404)
+	fixture.WantRegistryResponse(t, alice, "me/app/manifests/1.0", 403, "has blocked me/app:1.0")
+	fixture.WantRegistryResponse(t, alice, "me/app/blobs/"+own.String(), 404)
+	fixture.WantResponse(t, http.DefaultClient, webSeed, 404)
 	if client() {
 		t.Error("a BitTorrent client is answered")
 	}
@@ -81,11 +77,11 @@ func TestBlockClosesEveryDoor(t *testing.T) {
 			t.Errorf("peers get the torrent %s", infohash)
 		}
 	}
-	if _, err := apiOf(bob).Fetch(t.Context(), api.FetchRequest{Target: p.Magnet, Timeout: time.Second}, nil); err == nil {
+	if _, err := fixture.APIOf(bob).Fetch(t.Context(), api.FetchRequest{Target: p.Magnet, Timeout: time.Second}, nil); err == nil {
 		t.Error("a peer fetches it")
 	}
 	bob.Fetch(other.Magnet)
-	if _, err := apiOf(alice).Publish(t.Context(), api.PublishRequest{Source: "oci:" + bad.Dir, As: "me/again:1"}, nil); !errors.Is(err, api.ErrRejected) {
+	if _, err := fixture.APIOf(alice).Publish(t.Context(), api.PublishRequest{Source: "oci:" + bad.Dir, As: "me/again:1"}, nil); !errors.Is(err, api.ErrRejected) {
 		t.Errorf("it is published again: %v", err)
 	}
 
@@ -102,7 +98,7 @@ func TestBlockedIsNotFetched(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 	alice, bob := net.Node(0), net.Node(1)
-	p := alice.Publish("app:1.0", tinyImage(4760))
+	p := alice.Publish("app:1.0", fixture.TinyImage(4760))
 	bob.AwaitSearch("app", p.Digest)
 	for target, kind := range map[string]string{p.Magnet: "image", p.Digest: "image", p.Author + "/app:1.0": "image", p.Author + "/app": "repository", p.Author: "author"} {
 		block(t, bob, target, kind)
@@ -111,15 +107,15 @@ func TestBlockedIsNotFetched(t *testing.T) {
 				t.Errorf("%s is refused with %q", asked, text)
 			}
 		}
-		registryGives(t, bob, p.Author+"/app/manifests/1.0", 403, "Example Ltd")
+		fixture.WantRegistryResponse(t, bob, p.Author+"/app/manifests/1.0", 403, "Example Ltd")
 		unblock(t, bob, target)
 	}
-	if all, err := apiOf(bob).Blocks(t.Context()); len(all) != 0 || err != nil {
+	if all, err := fixture.APIOf(bob).Blocks(t.Context()); len(all) != 0 || err != nil {
 		t.Errorf("blocks are left: %v, %v", all, err)
 	}
 	bob.Fetch(p.Magnet)
 	for _, req := range []api.BlockRequest{{Target: p.Digest}, {Target: p.Digest, Reason: "\x1b[2J"}, {Reason: "x"}, {Target: "nobody", Reason: "x"}, {Target: p.Author + "/app:2", Reason: "x"}} {
-		if _, err := apiOf(bob).Block(t.Context(), req); err == nil {
+		if _, err := fixture.APIOf(bob).Block(t.Context(), req); err == nil {
 			t.Errorf("%+v is taken", req)
 		}
 	}
@@ -128,28 +124,28 @@ func TestBlockedIsNotFetched(t *testing.T) {
 // Images without a release obey a block too: those of other registries, also for neighbours, and those that were pushed.
 func TestBlockWithoutRelease(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 	n, neighbour := net.Node(0), net.Node(1)
-	base := testnet.Blob{MediaType: "application/vnd.oci.image.layer.v1.tar", Data: tarLayer(t, 2<<20, "")}
+	base := testnet.Blob{MediaType: "application/vnd.oci.image.layer.v1.tar", Data: fixture.TarLayer(t, 2<<20, "")}
 	bad := testnet.Image{Seed: 4770, Layers: []int64{3 << 20}, Blobs: []testnet.Blob{base}}.Lay(t)
-	o.push(bad, "1")
-	o.push(testnet.Image{Seed: 4771, Layers: []int64{5000}, Blobs: []testnet.Blob{base}}.Lay(t), "2")
-	repo, own, shared := o.host+"/org/app", layerOf(t, bad, 3<<20), layerOf(t, bad, int64(len(base.Data)))
-	pullsThrough(t, n, repo+":1")
-	pullsThrough(t, n, repo+":2")
+	o.Push(bad, "1")
+	o.Push(testnet.Image{Seed: 4771, Layers: []int64{5000}, Blobs: []testnet.Blob{base}}.Lay(t), "2")
+	repo, own, shared := o.Host+"/org/app", fixture.LayerOfSize(t, bad, 3<<20), fixture.LayerOfSize(t, bad, int64(len(base.Data)))
+	fixture.PullThrough(t, n, repo+":1")
+	fixture.PullThrough(t, n, repo+":2")
 	block(t, n, repo+":1", "image")
 	for _, path := range []string{"/manifests/1", "/manifests/" + bad.Root.Digest.String(), "/blobs/" + own.String()} {
-		registryGives(t, n, repo+path, 403, "Example Ltd")
+		fixture.WantRegistryResponse(t, n, repo+path, 403, "Example Ltd")
 	}
-	pullsThrough(t, n, repo+":2")
-	pullsThrough(t, neighbour, repo+":1")
-	if got := o.sentOf(own); got < 2*(3<<20) {
+	fixture.PullThrough(t, n, repo+":2")
+	fixture.PullThrough(t, neighbour, repo+":1")
+	if got := o.SentOf(own); got < 2*(3<<20) {
 		t.Errorf("the registry sent %d bytes of the blocked layer, so the neighbour had some from the node", got)
 	}
 	block(t, n, repo, "repository")
-	registryGives(t, n, repo+"/manifests/2", 403)
-	registryGives(t, n, repo+"/blobs/"+shared.String(), 403)
+	fixture.WantRegistryResponse(t, n, repo+"/manifests/2", 403)
+	fixture.WantRegistryResponse(t, n, repo+"/blobs/"+shared.String(), 403)
 
 	first, err := random.Image(100, 2)
 	if err != nil {
@@ -158,16 +154,16 @@ func TestBlockWithoutRelease(t *testing.T) {
 	layers, _ := first.Layers()
 	second, _ := random.Image(100, 1)
 	second, _ = mutate.AppendLayers(second, layers[0])
-	mine := repoAt(t, n, "me/app").repo
+	mine := fixture.RepoAt(t, n, "me/app").Repo
 	if err := errors.Join(remote.Write(mine.Tag("1"), first), remote.Write(mine.Tag("2"), second)); err != nil {
 		t.Fatal(err)
 	}
 	root, _ := first.Digest()
 	alone, _ := layers[1].Digest()
 	block(t, n, root.String(), "image")
-	registryGives(t, n, "me/app/manifests/1", 403)
-	registryGives(t, n, "me/app/blobs/"+alone.String(), 403)
-	pullsThrough(t, n, "me/app:2")
+	fixture.WantRegistryResponse(t, n, "me/app/manifests/1", 403)
+	fixture.WantRegistryResponse(t, n, "me/app/blobs/"+alone.String(), 403)
+	fixture.PullThrough(t, n, "me/app:2")
 }
 
 // shakesHands reports whether a BitTorrent client at an address answers for a torrent.
@@ -178,7 +174,7 @@ func shakesHands(t *testing.T, addr string, infohash [20]byte) bool {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	hello := "\x13BitTorrent protocol" + strings.Repeat("\x00", 8) + string(infohash[:]) + unique()[:20]
+	hello := "\x13BitTorrent protocol" + strings.Repeat("\x00", 8) + string(infohash[:]) + fixture.Unique()[:20]
 	_, err = io.WriteString(c, hello)
 	if err = errors.Join(err, c.SetDeadline(time.Now().Add(20*time.Second))); err == nil {
 		_, err = io.ReadFull(c, make([]byte, len(hello)))

@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/p2p"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // copied are two nodes with one data directory, of which an author made a release, and a
@@ -23,8 +24,8 @@ func copied(t *testing.T, seed uint64) (hub, a, b *testnet.Node, author string) 
 	net := testnet.New(t, 3)
 	hub, a, b = net.Node(0).Start(), net.Node(1).Start(), net.Node(2)
 	join(hub, a)
-	author = a.Publish("app:1", tinyImage(seed)).Author
-	awaitSameLog(t, author, 2, hub, a)
+	author = a.Publish("app:1", fixture.TinyImage(seed)).Author
+	fixture.AwaitSameLog(t, author, 2, hub, a)
 	a.Stop()
 	b.Restore(a.Backup())
 	return hub, a, b, author
@@ -40,7 +41,7 @@ func join(hub *testnet.Node, nodes ...*testnet.Node) {
 // publishing tries to publish.
 func publishing(t *testing.T, n *testnet.Node, tag string, seed uint64) error {
 	t.Helper()
-	_, err := n.Exchange().Publish(t.Context(), exchange.PublishRequest{Source: "oci:" + tinyImage(seed).Lay(t).Dir, As: "me/app:" + tag}, nil)
+	_, err := n.Exchange().Publish(t.Context(), exchange.PublishRequest{Source: "oci:" + fixture.TinyImage(seed).Lay(t).Dir, As: "me/app:" + tag}, nil)
 	return err
 }
 
@@ -65,7 +66,7 @@ func TestCopiesInTurn(t *testing.T) {
 		if err := publishing(t, n, fmt.Sprint("turn", i), 951+uint64(i)); err != nil {
 			t.Fatalf("turn %d: %v", i, err)
 		}
-		awaitSameLog(t, author, 3+uint64(i), hub, n)
+		fixture.AwaitSameLog(t, author, 3+uint64(i), hub, n)
 		n.Stop()
 	}
 }
@@ -77,17 +78,17 @@ func TestCopiesBesideOlderNodes(t *testing.T) {
 	hub, a, b, author := copied(t, 960)
 	hub.Host().Handle("copies", 0, func(context.Context, peer.ID, []byte) ([]byte, error) { return nil, p2p.ErrUnknownOp })
 	join(hub, a.Start())
-	a.Publish("app:2", tinyImage(961))
-	awaitSameLog(t, author, 3, hub, a)
+	a.Publish("app:2", fixture.TinyImage(961))
+	fixture.AwaitSameLog(t, author, 3, hub, a)
 	a.Stop() // of two connections with one peer id, the hub hears the gossip of only one
 	join(hub, b.Start())
-	b.Publish("app:3", tinyImage(962))
-	awaitSameLog(t, author, 4, hub, b)
+	b.Publish("app:3", fixture.TinyImage(962))
+	fixture.AwaitSameLog(t, author, 4, hub, b)
 	join(hub, a.Start())
-	if got := a.Publish("app:4", tinyImage(963)); got.Entry != 4 {
+	if got := a.Publish("app:4", fixture.TinyImage(963)); got.Entry != 4 {
 		t.Errorf("signed as entry %d, want 4", got.Entry)
 	}
-	awaitSameLog(t, author, 5, a)
+	fixture.AwaitSameLog(t, author, 5, a)
 }
 
 // An author whose database is lost has the log from others before it signs.
@@ -95,8 +96,8 @@ func TestLostDatabaseForksNothing(t *testing.T) {
 	t.Parallel()
 	hub, a, b, author := copied(t, 990)
 	join(hub, a.Start())
-	a.Publish("app:2", tinyImage(991))
-	awaitSameLog(t, author, 3, hub, a)
+	a.Publish("app:2", fixture.TinyImage(991))
+	fixture.AwaitSameLog(t, author, 3, hub, a)
 	a.Stop()
 	for _, name := range []string{"db", "index", "blobs", "staging", "peer.key"} {
 		if err := os.RemoveAll(filepath.Join(b.Home(), name)); err != nil {
@@ -113,7 +114,7 @@ func TestLostDatabaseForksNothing(t *testing.T) {
 	if err := publishing(t, b, "3", 992); err != nil {
 		t.Error(err)
 	}
-	awaitSameLog(t, author, 4, hub, b)
+	fixture.AwaitSameLog(t, author, 4, hub, b)
 }
 
 // Copies that run at the same time notice it before they sign, until one of them stops or
@@ -138,11 +139,11 @@ func TestCopiesAtOnce(t *testing.T) {
 			t.Errorf("status of %s: %+v, %v", n, s.Copies, err)
 		}
 	}
-	awaitSameLog(t, author, 3, hub)
+	fixture.AwaitSameLog(t, author, 3, hub)
 
 	b.Stop()
 	testnet.AwaitNil(t, "the one that is left to sign", func() error { return publishing(t, a, "3", 973) })
-	awaitSameLog(t, author, 4, hub, a)
+	fixture.AwaitSameLog(t, author, 4, hub, a)
 
 	join(hub, b.Start())
 	awaitRefused(t, a, 974, exchange.ErrCopied) // it may sign once more before it hears of the other, who is yet to sign
@@ -174,9 +175,9 @@ func TestCopiesAtOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	join(hub, a.Start())
-	awaitSameLog(t, author, end, hub, a, b)
+	fixture.AwaitSameLog(t, author, end, hub, a, b)
 	awaitRefused(t, b, 977, ledger.ErrBadSignature)
-	awaitSameLog(t, author, end, hub, a, b)
+	fixture.AwaitSameLog(t, author, end, hub, a, b)
 }
 
 // Copies that signed where nobody could tell them have a frozen log. The machine that is to
@@ -194,7 +195,7 @@ func TestCopiesThatForked(t *testing.T) {
 	}
 	hub.Start()
 	join(hub, a.Start())
-	awaitSameLog(t, author, 3, hub)
+	fixture.AwaitSameLog(t, author, 3, hub)
 	a.Stop()
 	join(hub, b.Start())
 	awaitRefused(t, b, 983, exchange.ErrOwnFrozen)
@@ -207,11 +208,11 @@ func TestCopiesThatForked(t *testing.T) {
 	if err := publishing(t, b, "after", 984); err != nil {
 		t.Error(err)
 	}
-	awaitSameLog(t, author, 5, hub, b)
+	fixture.AwaitSameLog(t, author, 5, hub, b)
 	b.Stop()
 	join(hub, a.Start())
 	if err := publishing(t, a, "later", 985); err != nil {
 		t.Error(err)
 	}
-	awaitSameLog(t, author, 6, hub, a)
+	fixture.AwaitSameLog(t, author, 6, hub, a)
 }

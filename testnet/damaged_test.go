@@ -10,6 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // layerFile is the file of the largest blob that a node has.
@@ -33,7 +34,7 @@ func TestDamagedLayerIsFetchedAgain(t *testing.T) {
 	t.Parallel()
 	nodes := testnet.New(t, 2).Start().Connect()
 	alice, bob := nodes.Node(0), nodes.Node(1)
-	image := alice.Publish("app:1", releaseOf(t, 81, -1))
+	image := alice.Publish("app:1", fixture.VersionedImage(t, 81, -1))
 	bob.Fetch(image.Magnet)
 	layer := layerFile(t, bob)
 	if err := errors.Join(os.Chmod(layer, 0o600), overwrite(layer, 4_000_000, 1000)); err != nil {
@@ -79,12 +80,12 @@ func TestRestOfOwnImageStays(t *testing.T) {
 	if _, err := n.Exchange().Fetch(t.Context(), exchange.FetchRequest{Target: p.Magnet, Timeout: time.Second}, nil); err == nil {
 		t.Fatal("a layer came that nobody has")
 	}
-	collect(t, n, -1)
+	fixture.Collect(t, n, -1)
 	if got := layersOn(n, l); got != len(l.Blobs)-1 {
 		t.Errorf("%d files are left of %d, one of which was lost", got, len(l.Blobs))
 	}
 	n.PublishLayout("app:1", l)
-	if collect(t, n, 0); layersOn(n, l) != len(l.Blobs) || !holds(t, n, p) {
+	if fixture.Collect(t, n, 0); layersOn(n, l) != len(l.Blobs) || !fixture.Holds(t, n, p) {
 		t.Error("published again, it is not here whole")
 	}
 }

@@ -3,7 +3,6 @@ package main_test
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"io"
 	"io/fs"
 	"net"
@@ -11,33 +10,27 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/google/go-containerregistry/pkg/name"
 	"github.com/google/go-containerregistry/pkg/v1/random"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/opencontainers/go-digest"
-	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
-)
-
-const (
-	guestHost    = "images.alice.example"
-	guestAddress = "198.51.100.77"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // forGuests has a node wait for a proxy.
 func forGuests(cfg *node.Config, show ...string) {
-	cfg.Guests = node.GuestsConfig{Name: guestHost, Listen: "127.0.0.1:0", Show: show, Contact: "abuse@alice.example"}
+	cfg.Guests = node.GuestsConfig{Name: fixture.GuestHost, Listen: "127.0.0.1:0", Show: show, Contact: "abuse@alice.example"}
 }
 
 func guestsOf(t *testing.T, n *testnet.Node) *api.GuestsStatus {
 	t.Helper()
-	s, err := apiOf(n).Status(t.Context())
+	s, err := fixture.APIOf(n).Status(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,7 +46,7 @@ type proxyOf struct {
 func (p proxyOf) RoundTrip(req *http.Request) (*http.Response, error) {
 	req = req.Clone(req.Context())
 	req.URL.Scheme = "http"
-	req.Header.Set("X-Forwarded-For", guestAddress)
+	req.Header.Set("X-Forwarded-For", fixture.GuestAddress)
 	return (&http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, network, guestsOf(p.t, p.n).Listen)
 	}}).RoundTrip(req)
@@ -62,26 +55,7 @@ func (p proxyOf) RoundTrip(req *http.Request) (*http.Response, error) {
 // gets wants a status and words; those after a "!" must not be there.
 func (p proxyOf) gets(path string, status int, words ...string) {
 	p.t.Helper()
-	wantAnswer(p.t, &http.Client{Transport: p}, "https://"+guestHost+path, status, words...)
-}
-
-func wantAnswer(t *testing.T, c *http.Client, url string, status int, words ...string) {
-	t.Helper()
-	res, err := c.Get(url)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer res.Body.Close()
-	b, err := io.ReadAll(res.Body)
-	if err != nil || res.StatusCode != status {
-		t.Errorf("%s: %d %.300q, %v; want %d", url, res.StatusCode, b, err, status)
-		return
-	}
-	for _, w := range words {
-		if w, lacks := strings.CutPrefix(w, "!"); strings.Contains(string(b), w) == lacks {
-			t.Errorf("%s: has %q: %v:\n%.3000s", url, w, lacks, b)
-		}
-	}
+	fixture.WantResponse(p.t, &http.Client{Transport: p}, "https://"+fixture.GuestHost+path, status, words...)
 }
 
 // image wants one status for an image by its tag, by its digest, and for a layer of it.
@@ -93,33 +67,20 @@ func (p proxyOf) image(repo, tag string, l *testnet.Layout, layer digest.Digest,
 	p.gets("/"+repo+":"+tag, status, words...)
 }
 
-// pullsThrough has a client of a node's own registry pull REPO:TAG.
-func pullsThrough(t *testing.T, n *testnet.Node, image string) {
-	t.Helper()
-	at := strings.LastIndexByte(image, ':')
-	var m ocispec.Manifest
-	if err := json.Unmarshal(ask(t, "GET", "http://"+n.Addresses().Registry+"/v2/"+image[:at]+"/manifests/"+image[at+1:], "", nil), &m); err != nil {
-		t.Fatal(err)
-	}
-	for _, d := range append(m.Layers, m.Config) {
-		registryGives(t, n, image[:at]+"/blobs/"+d.Digest.String(), 200)
-	}
-}
-
 func sized(t *testing.T, seed uint64) (*testnet.Layout, digest.Digest) {
 	t.Helper()
 	l := testnet.Image{Seed: seed, Layers: []int64{5000}}.Lay(t)
-	return l, layerOf(t, l, 5000)
+	return l, fixture.LayerOfSize(t, l, 5000)
 }
 
 // Guests get what the owner shows and has, and make the node ask nobody.
 func TestThreatGuestReachesFurther(t *testing.T) {
 	t.Parallel()
-	public, private, unshown := newOrigin(t), newOrigin(t), newOrigin(t)
+	public, private, unshown := fixture.NewOrigin(t), fixture.NewOrigin(t), fixture.NewOrigin(t)
 	net := testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
 		if i == 0 {
 			loggedIn(cfg)
-			forGuests(cfg, "bob/a*", public.host+"/org/app", private.host+"/*", "docker.io/library/*")
+			forGuests(cfg, "bob/a*", public.Host+"/org/app", private.Host+"/*", "docker.io/library/*")
 		}
 	}).Start().Connect().AwaitPeers(1)
 	alice, bob := net.Node(0), net.Node(1)
@@ -135,7 +96,7 @@ func TestThreatGuestReachesFurther(t *testing.T) {
 	for i, ref := range []string{"app:1", "app:2", "tool:1"} {
 		bobs[i], bobsLayers[i] = sized(t, 4710+uint64(i))
 		p := bob.PublishLayout(ref, bobs[i])
-		if err := apiOf(alice).SetAlias(t.Context(), api.Alias{Name: "bob", Author: p.Author}); err != nil {
+		if err := fixture.APIOf(alice).SetAlias(t.Context(), api.Alias{Name: "bob", Author: p.Author}); err != nil {
 			t.Fatal(err)
 		}
 		if alice.AwaitSearch(ref[:3], p.Digest); i != 1 {
@@ -149,36 +110,36 @@ func TestThreatGuestReachesFurther(t *testing.T) {
 	door.gets("/app", 200, "!noindex", "dockchain fetch 'magnet:", "!x.dc", "!127.0.0.1", "linux/amd64")
 
 	hidden := []digest.Digest{bobsLayers[0], bobsLayers[2]}
-	for i, o := range []*origin{public, private, unshown} {
+	for i, o := range []*fixture.Origin{public, private, unshown} {
 		l, layer := sized(t, 4720+uint64(i))
 		later, laterLayer := sized(t, 4730+uint64(i))
-		o.push(l, "1")
-		if o.push(later, "2"); o == private {
-			o.wantLogin()
+		o.Push(l, "1")
+		if o.Push(later, "2"); o == private {
+			o.RequireLogin()
 		}
-		pullsThrough(t, alice, o.host+"/org/app:1")
+		fixture.PullThrough(t, alice, o.Host+"/org/app:1")
 		hidden = append(hidden, layer)
 		if o == public {
 			testnet.Await(t, "the image to be known as public", func() bool {
-				res, err := (&http.Client{Transport: door}).Head("https://" + guestHost + "/v2/" + o.host + "/org/app/manifests/1")
+				res, err := (&http.Client{Transport: door}).Head("https://" + fixture.GuestHost + "/v2/" + o.Host + "/org/app/manifests/1")
 				return err == nil && res.Body.Close() == nil && res.StatusCode == 200
 			})
-			door.image(o.host+"/org/app", "1", l, layer, 200)
+			door.image(o.Host+"/org/app", "1", l, layer, 200)
 		}
 		defer func(asked int) {
-			if now := o.count("GET", "/v2/org/app/manifests/2") + o.count("HEAD", "/v2/org/app/manifests/2") + o.count("GET", o.blob(laterLayer)); now != asked {
+			if now := o.Count("GET", "/v2/org/app/manifests/2") + o.Count("HEAD", "/v2/org/app/manifests/2") + o.Count("GET", o.BlobPath(laterLayer)); now != asked {
 				t.Errorf("registry %d was asked %d times for a guest", i, now-asked)
 			}
-		}(o.count("HEAD", "/v2/org/app/manifests/2"))
-		if door.image(o.host+"/org/app", "2", later, laterLayer, 404); o != public {
-			door.image(o.host+"/org/app", "1", l, layer, 404)
+		}(o.Count("HEAD", "/v2/org/app/manifests/2"))
+		if door.image(o.Host+"/org/app", "2", later, laterLayer, 404); o != public {
+			door.image(o.Host+"/org/app", "1", l, layer, 404)
 		}
 	}
 	door.gets("/v2/docker.io/library/x/manifests/latest", 404)
 
 	draft, err := random.Image(100, 1)
 	if err == nil {
-		err = remote.Write(repoAt(t, alice, "me/app").repo.Tag("draft"), draft)
+		err = remote.Write(fixture.RepoAt(t, alice, "me/app").Repo.Tag("draft"), draft)
 	}
 	m, merr := draft.Manifest()
 	if err != nil || merr != nil {
@@ -190,14 +151,14 @@ func TestThreatGuestReachesFurther(t *testing.T) {
 	}
 	door.gets("/v2/app/tags/list", 200, `"tags":["1.0"]`)
 	door.gets("/v2/bob/app/tags/list", 200, `"tags":["1"]`)
-	door.gets("/v2/_catalog", 200, `["`+public.host+`/org/app","app","bob/app"]`)
+	door.gets("/v2/_catalog", 200, `["`+public.Host+`/org/app","app","bob/app"]`)
 	door.gets("/v2/_catalog?n=1&last=app", 200, `["bob/app"]`)
 	door.gets("/?q=BOB", 200, `href="/bob/app"`, `!href="/app"`, "!tool")
-	if shown, err := apiOf(alice).Show(t.Context(), "bob/app:2"); err != nil || shown.Local {
+	if shown, err := fixture.APIOf(alice).Show(t.Context(), "bob/app:2"); err != nil || shown.Local {
 		t.Errorf("a guest made the node fetch an image: %v", err)
 	}
 
-	if _, err := apiOf(alice).Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1.0", Reason: "broken"}); err != nil {
+	if _, err := fixture.APIOf(alice).Revoke(t.Context(), api.RevokeRequest{Target: "me/app:1.0", Reason: "broken"}); err != nil {
 		t.Fatal(err)
 	}
 	door.image("app", "1.0", app, appLayer, 404)
@@ -209,21 +170,21 @@ func TestThreatGuestReachesFurther(t *testing.T) {
 func TestGuestsAreCounted(t *testing.T) {
 	t.Parallel()
 	alice := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { forGuests(cfg) }).Start().Node(0)
-	door, c, mine := proxyOf{t, alice}, apiOf(alice), repoAt(t, alice, "me/app")
+	door, c, mine := proxyOf{t, alice}, fixture.APIOf(alice), fixture.RepoAt(t, alice, "me/app")
 	index, err := random.Index(1000, 1, 2)
 	if err == nil {
-		err = remote.WriteIndex(mine.repo.Tag("1.0"), index)
+		err = remote.WriteIndex(mine.Repo.Tag("1.0"), index)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	sbom, _ := mine.attach(index).Digest()
+	sbom, _ := mine.Attach(index).Digest()
 	root, _ := index.Digest()
 	p, err := c.Publish(t.Context(), api.PublishRequest{Source: "blobs:" + root.String(), As: "me/app:1.0", Readme: "# Hello\n\nread **this**"}, nil)
-	if want := (api.ForGuests{Image: guestHost + "/app:1.0", Page: "https://" + guestHost + "/app"}); err != nil || *p.Guests != want {
+	if want := (api.ForGuests{Image: fixture.GuestHost + "/app:1.0", Page: "https://" + fixture.GuestHost + "/app"}); err != nil || *p.Guests != want {
 		t.Fatalf("%+v, %v", p.Guests, err)
 	}
-	repo, err := name.NewRepository(guestHost + "/app")
+	repo, err := name.NewRepository(fixture.GuestHost + "/app")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -244,7 +205,7 @@ func TestGuestsAreCounted(t *testing.T) {
 	door.gets("/app", 200, "<strong>this</strong>", p.Author, `property="og:title"`, "!pulls")
 
 	alice.Restart()
-	c = apiOf(alice)
+	c = fixture.APIOf(alice)
 	stats, err := c.Repository(t.Context(), "me/app")
 	if g := guestsOf(t, alice); err != nil || g.Pulls != 1 || g.Bytes == 0 || g.Limit != 10e9 || stats.Pulls != 1 ||
 		!slices.ContainsFunc(stats.ByTag, func(s api.StatsTag) bool { return s.Tag == "1.0" && s.Pulls == 1 }) ||
@@ -258,7 +219,7 @@ func TestGuestsAreCounted(t *testing.T) {
 	}
 	door.gets("/v2/app/blobs/"+p.Digest, 503, "paused")
 	alice.Stop()
-	if alice.Log(guestAddress) || hasOnDisk(t, alice.Home(), guestAddress) {
+	if alice.Log(fixture.GuestAddress) || hasOnDisk(t, alice.Home(), fixture.GuestAddress) {
 		t.Error("the address of a guest was written")
 	}
 }

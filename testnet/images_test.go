@@ -10,6 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // The list of images has each once, the largest first, and its sums are what the data
@@ -26,7 +27,7 @@ func TestImagesHere(t *testing.T) {
 	n.Fetch(first.Magnet)
 	n.Fetch(second.Magnet)
 	own := n.Publish("mine:1", testnet.Image{Seed: 711, Layers: []int64{4 << 20}})
-	_, c := overSocket(t, n)
+	_, c := fixture.FetchQueueOf(t, n)
 	if _, err := c.Pin(t.Context(), exchange.PinRequest{Target: second.Digest}, nil); err != nil {
 		t.Fatal(err)
 	}
@@ -76,7 +77,7 @@ func TestImagesHaveOnesOwnName(t *testing.T) {
 	if own.Digest != theirs.Digest {
 		t.Fatalf("two images: %s and %s", own.Digest, theirs.Digest)
 	}
-	_, c := overSocket(t, n)
+	_, c := fixture.FetchQueueOf(t, n)
 	testnet.Await(t, "the list to have the new name", func() bool {
 		here, err := c.Images(t.Context(), api.ImagesRequest{})
 		if err != nil {

@@ -16,7 +16,7 @@ import (
 // table of the design.
 func TestImportRules(t *testing.T) {
 	t.Parallel()
-	cmd := exec.Command("go", "list", "-tags=full", "-json=ImportPath,Imports,TestImports,XTestImports",
+	cmd := exec.Command("go", "list", "-tags=e2e", "-json=ImportPath,Imports,TestImports,XTestImports",
 		module+"/...", module+"/testnet/bench", module+"/testnet/herdsim") // go.mod leaves these two out of patterns
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr

@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/reputation/runs"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // journaling is a node whose journal two of three nodes witness.
@@ -24,7 +25,7 @@ func journaling(t *testing.T) (author *testnet.Node, three []*testnet.Node) {
 	path := ""
 	net := testnet.New(t, 3).Configure(func(_ int, cfg *node.Config) { cfg.Policy = path }).Start()
 	three = net.Nodes()[:3:3]
-	path, _ = writePolicy(t, three)
+	path, _ = fixture.WritePolicy(t, three)
 	author = net.Add(three...)
 	author.AwaitPeers(3)
 	return author, three
@@ -44,13 +45,11 @@ func write(t *testing.T, n *testnet.Node, from, to int) {
 	}
 }
 
-func journalOf(n *testnet.Node) *api.Client { return api.NewLocalClient(n.Handler()) }
-
 // awaitSeen waits until all three witnesses cosigned so many entries.
 func awaitSeen(t *testing.T, n *testnet.Node, size uint64) {
 	t.Helper()
 	testnet.AwaitNil(t, "the journal to be cosigned", func() error {
-		c, err := journalOf(n).VerifyJournal(t.Context())
+		c, err := fixture.APIOf(n).VerifyJournal(t.Context())
 		if err == nil && (c.Cosigned != size || c.CosignedBy != 3 || len(c.Faults) > 0) {
 			err = fmt.Errorf("%+v", c)
 		}
@@ -75,7 +74,7 @@ func TestJournalIsCosigned(t *testing.T) {
 	write(t, author, 500, 600)
 	awaitSeen(t, author, 600)
 
-	res, err := journalOf(author).ProveJournal(t.Context(), 300)
+	res, err := fixture.APIOf(author).ProveJournal(t.Context(), 300)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,7 +82,7 @@ func TestJournalIsCosigned(t *testing.T) {
 	if err != nil || p.Name != "web-300" || len(p.Witnesses) == 0 {
 		t.Errorf("%+v, %v", p, err)
 	}
-	author.Publish("app:1", tinyImage(1100))
+	author.Publish("app:1", fixture.TinyImage(1100))
 	for _, w := range three {
 		log, err := w.Exchange().Log(t.Context(), exchange.LogRequest{Author: string(author.Exchange().Me.ID)})
 		if err == nil && log.Frozen != "" {
@@ -190,7 +189,7 @@ func TestJournalRewritten(t *testing.T) {
 		author.Start()
 		join(author, three...)
 		testnet.AwaitNil(t, c.name+": verify to tell", func() error {
-			got, err := journalOf(author).VerifyJournal(t.Context())
+			got, err := fixture.APIOf(author).VerifyJournal(t.Context())
 			if err != nil {
 				return err
 			}
@@ -228,7 +227,7 @@ func TestJournalDeletedWithItsNumber(t *testing.T) {
 	join(author, three...)
 	awaitLost := func(what string, entries uint64, noticed bool) {
 		testnet.AwaitNil(t, what, func() error {
-			got, err := journalOf(author).VerifyJournal(t.Context())
+			got, err := fixture.APIOf(author).VerifyJournal(t.Context())
 			if err == nil && (got.Entries != entries || len(got.Lost) != 1 || got.Lost[0].Journal != number || got.Lost[0].Cosigned != 100 || got.Lost[0].Noticed.IsZero() == noticed) {
 				err = fmt.Errorf("%+v", got)
 			}
@@ -248,8 +247,8 @@ func TestJournalDeletedWithItsNumber(t *testing.T) {
 func TestRestoredJournal(t *testing.T) {
 	t.Parallel()
 	author, three := journaling(t)
-	id := author.Publish("app:1", tinyImage(1101)).Author
-	awaitSameLog(t, id, 2, three...)
+	id := author.Publish("app:1", fixture.TinyImage(1101)).Author
+	fixture.AwaitSameLog(t, id, 2, three...)
 	write(t, author, 0, 100)
 	awaitSeen(t, author, 100)
 	number := author.Journal().Number()
@@ -265,7 +264,7 @@ func TestRestoredJournal(t *testing.T) {
 	join(author, three...)
 	write(t, author, 0, 10)
 	testnet.AwaitNil(t, "the new journal to name the old one", func() error {
-		got, err := journalOf(author).VerifyJournal(t.Context())
+		got, err := fixture.APIOf(author).VerifyJournal(t.Context())
 		if err != nil {
 			return err
 		}
@@ -275,7 +274,7 @@ func TestRestoredJournal(t *testing.T) {
 		}
 		return nil
 	})
-	page, err := journalOf(author).JournalEntries(t.Context(), api.JournalRequest{})
+	page, err := fixture.APIOf(author).JournalEntries(t.Context(), api.JournalRequest{})
 	if err != nil || page.Entries[0].Action != "follows" || page.Entries[0].ID != fmt.Sprint(number) {
 		t.Errorf("%+v, %v", page, err)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // copying is a node that keeps copies, and two machines that have theirs copied there. It gave the
@@ -40,7 +41,7 @@ func callIt(t *testing.T, by *testnet.Node, name string, who *testnet.Node) {
 
 func allOf(t *testing.T, keeper *testnet.Node, req api.JournalRequest) ([]api.HostEntry, error) {
 	t.Helper()
-	page, err := journalOf(keeper).AllJournals(t.Context(), req)
+	page, err := fixture.APIOf(keeper).AllJournals(t.Context(), req)
 	return page.Entries, err
 }
 
@@ -48,7 +49,7 @@ func allOf(t *testing.T, keeper *testnet.Node, req api.JournalRequest) ([]api.Ho
 func awaitCopy(t *testing.T, keeper *testnet.Node, host string, entries uint64, wrong string) {
 	t.Helper()
 	testnet.AwaitNil(t, fmt.Sprintf("%d entries of %s, %q", entries, host, wrong), func() error {
-		s, err := journalOf(keeper).Status(t.Context())
+		s, err := fixture.APIOf(keeper).Status(t.Context())
 		if err == nil && !slices.ContainsFunc(s.JournalCopies, func(c api.JournalCopy) bool {
 			return c.Name == host && c.Entries == entries && c.Wrong == wrong
 		}) {
@@ -61,7 +62,7 @@ func awaitCopy(t *testing.T, keeper *testnet.Node, host string, entries uint64, 
 func awaitCopiedTo(t *testing.T, n *testnet.Node, trouble string) {
 	t.Helper()
 	testnet.AwaitNil(t, "the machine to say "+trouble, func() error {
-		s, err := journalOf(n).Status(t.Context())
+		s, err := fixture.APIOf(n).Status(t.Context())
 		if err == nil && (len(s.JournalCopiedTo) != 1 || !strings.Contains(s.JournalCopiedTo[0].Error, trouble) || trouble == "" && s.JournalCopiedTo[0].Behind != 0) {
 			err = fmt.Errorf("%+v", s.JournalCopiedTo)
 		}
@@ -149,7 +150,7 @@ func TestJournalCopyOverACut(t *testing.T) {
 	net.Cut(web, keeper)
 	write(t, web, 100, 3000)
 	testnet.Await(t, "the cut to be noticed", func() bool {
-		s, err := journalOf(web).Status(t.Context())
+		s, err := fixture.APIOf(web).Status(t.Context())
 		return err == nil && s.JournalCopiedTo[0].Error != "" && s.JournalCopiedTo[0].Behind >= 2900 // more where the last answer was cut off
 	})
 	net.Heal(web, keeper)
@@ -201,14 +202,14 @@ func TestAllJournalsAreFollowed(t *testing.T) {
 	write(t, keeper, 0, 3)
 	write(t, web, 10, 13)
 	awaitCopy(t, keeper, "web", 3, "")
-	page, err := journalOf(keeper).AllJournals(t.Context(), api.JournalRequest{Limit: 4})
+	page, err := fixture.APIOf(keeper).AllJournals(t.Context(), api.JournalRequest{Limit: 4})
 	if err != nil || len(page.Entries) != 4 {
 		t.Fatalf("%+v, %v", page, err)
 	}
 	seen := map[string]int{}
 	follow := func(want int) {
 		for len(seen) < want {
-			page, err = journalOf(keeper).AllJournals(t.Context(), api.JournalRequest{Ends: page.Next, Limit: 100, Wait: time.Second})
+			page, err = fixture.APIOf(keeper).AllJournals(t.Context(), api.JournalRequest{Ends: page.Next, Limit: 100, Wait: time.Second})
 			if err != nil {
 				t.Fatal(err)
 			}

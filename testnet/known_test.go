@@ -12,23 +12,24 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // An image that people share is one answer, whoever disagrees with whom the reader trusts; what
 // she does not trust is told beside it.
 func TestSharedImageIsFound(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	good, bad := testnet.Image{Seed: 901, Layers: []int64{5000}}.Lay(t), testnet.Image{Seed: 902, Layers: []int64{5000}}.Lay(t)
-	net := sharers(t, 3)
+	net := fixture.DistantNodes(t, 3)
 	alice, mallory, reader := net.Node(0), net.Node(1), net.Node(2)
-	name := o.host + "/org/app:1.0"
-	o.push(good, "1.0")
-	share(t, alice, exchange.ShareRequest{Name: name})
-	o.push(bad, "1.0")
-	share(t, mallory, exchange.ShareRequest{Name: name})
-	awaitWord(t, reader, alice)
-	awaitWord(t, reader, mallory)
+	name := o.Host + "/org/app:1.0"
+	o.Push(good, "1.0")
+	fixture.Share(t, alice, exchange.ShareRequest{Name: name})
+	o.Push(bad, "1.0")
+	fixture.Share(t, mallory, exchange.ShareRequest{Name: name})
+	fixture.AwaitLogApplied(t, reader, alice)
+	fixture.AwaitLogApplied(t, reader, mallory)
 	sees := func(disputed bool, first string) {
 		t.Helper()
 		testnet.Await(t, "the reader to find it", func() bool { f := reader.Search("app"); return len(f) == 1 && f[0].Shared.People == 2 })
@@ -38,7 +39,7 @@ func TestSharedImageIsFound(t *testing.T) {
 		}
 	}
 	sees(true, "")
-	namesAs(t, reader, alice, "alice")
+	fixture.SetAlias(t, reader, alice, "alice")
 	sees(false, good.Root.Digest.String())
 	shown, err := reader.Exchange().Show(t.Context(), name)
 	if err != nil || cmp.Diff([]string{"alice"}, shown.Shared.Trusted) != "" || cmp.Diff([]string{"alice"}, shown.Shared.Digests[0].Trusted) != "" || shown.Shared.Digests[1].Digest != bad.Root.Digest.String() {

@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // TestPausedNode pauses a node in the middle of a fetch, for longer than the fetch
@@ -97,19 +98,19 @@ func TestWebSeedIsUnderTheLimits(t *testing.T) {
 	c := api.NewSocketClient(n.Addresses().Socket)
 	defer c.Close()
 	url := "http://" + n.Addresses().API + "/webseed/" + strings.Replace(l.Root.Digest.String(), ":", "-", 1) +
-		"/blobs/sha256/" + layerOf(t, l, size).Encoded()
+		"/blobs/sha256/" + fixture.LayerOfSize(t, l, size).Encoded()
 	set := func(r api.LimitsRequest) {
 		if _, err := c.SetLimits(t.Context(), r); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if b, status := get(t, url); status != http.StatusOK || len(b) != size {
+	if b, status := fixture.Get(t, url); status != http.StatusOK || len(b) != size {
 		t.Errorf("%d, %d bytes", status, len(b))
 	}
 	counted := regexp.MustCompile(`(?m)^dockchain_traffic_bytes_total{class="client",direction="up",kind="torrent"} (\S+)$`)
 	sent := func() float64 {
 		t.Helper()
-		b, status := get(t, "http://"+n.Addresses().API+"/metrics")
+		b, status := fixture.Get(t, "http://"+n.Addresses().API+"/metrics")
 		found := counted.FindSubmatch(b)
 		if found == nil {
 			t.Fatalf("metrics: %d %s", status, b)
@@ -124,11 +125,11 @@ func TestWebSeedIsUnderTheLimits(t *testing.T) {
 		t.Errorf("%.0f bytes are counted of %d", got, size)
 	}
 	set(api.LimitsRequest{Pause: true})
-	if b, status := get(t, url); status != http.StatusServiceUnavailable {
+	if b, status := fixture.Get(t, url); status != http.StatusServiceUnavailable {
 		t.Errorf("while paused: %d, %d bytes", status, len(b))
 	}
 	set(api.LimitsRequest{Resume: true})
-	if _, status := get(t, url); status != http.StatusOK || sent() != 2*size {
+	if _, status := fixture.Get(t, url); status != http.StatusOK || sent() != 2*size {
 		t.Errorf("afterwards: %d, %.0f bytes counted", status, sent())
 	}
 }

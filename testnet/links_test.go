@@ -1,16 +1,13 @@
 package main_test
 
 import (
-	"fmt"
 	"log/slog"
-	"os"
 	"strings"
 	"testing"
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
-	"github.com/dockchains/dockchain/testnet/netns"
 )
 
 // TestLinksAreAlike: whatever names an image names the same addresses, those of who has it.
@@ -76,47 +73,4 @@ func TestLinksAreAlike(t *testing.T) {
 	if err != nil || shown.Magnet != pub.Magnet {
 		t.Errorf("without its node show gives %s, %v, want %s", shown.Magnet, err, pub.Magnet)
 	}
-}
-
-// TestLinkThroughRouter: a router forwards the port for BitTorrent clients, and a link from
-// behind it opens in one that has nothing but its defaults.
-func TestLinkThroughRouter(t *testing.T) {
-	t.Parallel()
-	lab := newRoadLab(t)
-	place, err := lab.Home(netns.Cone, netns.Link{})
-	if err == nil {
-		err = place.ForwardPorts()
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	node := lab.run(place, "--port-mapping", "--bittorrent", "0.0.0.0:4748")
-	layout := testnet.Image{Seed: 6, Layers: []int64{1 << 20}}.Lay(t)
-	pub := node.publish("app:1.0", layout)
-	if private := "&x.pe=" + place.Inside.String() + ":4748"; !strings.Contains(pub.Magnet, private) {
-		t.Logf("at first the link names %s", pub.Magnet) // the router was quick
-	}
-	outside := "&x.pe=" + place.Addr.String() + ":"
-	var link string
-	testnet.AwaitNil(t, "the link to name the router's address", func() error {
-		shown, err := node.Show(t.Context(), pub.Ref)
-		if link = shown.Magnet; err == nil && (!strings.Contains(link, outside) || !strings.Contains(link, "&x.dc=/ip4/"+place.Addr.String()+"/")) {
-			err = fmt.Errorf("it is %s", link)
-		}
-		return err
-	})
-	if strings.Contains(link, place.Inside.String()) {
-		t.Errorf("a private address is told beside a public one: %s", link)
-	}
-	client, err := lab.Public(netns.Link{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := t.TempDir()
-	cmd := client.Command("aria2c", "--seed-time=0", "--dir", dir, link)
-	cmd.Env = append(os.Environ(), "HOME="+t.TempDir())
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	awaitLayout(t, dir, layout)
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // usersFile has users whose passwords are their names.
@@ -36,11 +37,11 @@ func usersFile(t *testing.T, names ...string) string {
 // named for that, also when the images are here already. Readers push nothing.
 func TestGuestsOfARegistry(t *testing.T) {
 	t.Parallel()
-	private, public := newOrigin(t), newOrigin(t)
+	private, public := fixture.NewOrigin(t), fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 97, Layers: []int64{5000}}.Lay(t)
-	private.push(l, "1.0")
-	private.wantLogin()
-	public.push(l, "1.0")
+	private.Push(l, "1.0")
+	private.RequireLogin()
+	public.Push(l, "1.0")
 	n := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
 		loggedIn(cfg)
 		cfg.RegistryHtpasswd, cfg.RegistryReaders, cfg.LoginsFor = usersFile(t, "alice", "bob"), usersFile(t, "carol"), "alice"
@@ -59,17 +60,17 @@ func TestGuestsOfARegistry(t *testing.T) {
 		_ = res.Body.Close()
 		return res.StatusCode
 	}
-	layer := layerOf(t, l, 5000).String()
+	layer := fixture.LayerOfSize(t, l, 5000).String()
 	for _, tt := range []struct {
 		user, host string
 		want       int
 	}{
-		{"alice", private.host, 200},
-		{"bob", private.host, 403},
-		{"carol", private.host, 403},
-		{"bob", public.host, 200},
-		{"carol", public.host, 200},
-		{"mallory", public.host, 401},
+		{"alice", private.Host, 200},
+		{"bob", private.Host, 403},
+		{"carol", private.Host, 403},
+		{"bob", public.Host, 200},
+		{"carol", public.Host, 200},
+		{"mallory", public.Host, 401},
 	} {
 		repo := tt.host + "/org/app"
 		for _, path := range []string{"/manifests/1.0", "/manifests/" + l.Root.Digest.String(), "/blobs/" + layer} {
@@ -90,15 +91,15 @@ func TestGuestsOfARegistry(t *testing.T) {
 func TestGuestsAfterItBecamePrivate(t *testing.T) {
 	t.Parallel()
 	for _, first := range []int{http.StatusNotFound, http.StatusServiceUnavailable} {
-		o := newOrigin(t)
-		o.push(testnet.Image{Seed: 98, Layers: []int64{5000}}.Lay(t), "1.0")
+		o := fixture.NewOrigin(t)
+		o.Push(testnet.Image{Seed: 98, Layers: []int64{5000}}.Lay(t), "1.0")
 		n := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
 			loggedIn(cfg)
 			cfg.RegistryHtpasswd = usersFile(t, "bob")
 		}).Start().Node(0)
 		pull := func() (status int, digest string) {
 			t.Helper()
-			req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+n.Addresses().Registry+"/v2/"+o.host+"/org/app/manifests/1.0", http.NoBody)
+			req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+n.Addresses().Registry+"/v2/"+o.Host+"/org/app/manifests/1.0", http.NoBody)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -114,13 +115,13 @@ func TestGuestsAfterItBecamePrivate(t *testing.T) {
 			t.Fatalf("bob gets %d of a public image", got)
 		}
 		secret := testnet.Image{Seed: 99, Layers: []int64{5000}}.Lay(t)
-		o.push(secret, "1.0")
-		o.wantLogin()
-		login, strangers := o.before, 0
-		o.set(func() {
-			o.before = func(w http.ResponseWriter, r *http.Request) bool {
+		o.Push(secret, "1.0")
+		o.RequireLogin()
+		login, strangers := o.Intercept, 0
+		o.Set(func() {
+			o.Intercept = func(w http.ResponseWriter, r *http.Request) bool {
 				if _, _, known := r.BasicAuth(); !known && strings.Contains(r.URL.Path, "/manifests/") {
-					o.set(func() { strangers++ })
+					o.Set(func() { strangers++ })
 					if strangers <= 1 {
 						w.WriteHeader(first)
 						return true

@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // TestTwentyNodes publishes on one of twenty nodes, of which each knows four
@@ -169,7 +170,7 @@ func TestNobodyHasIt(t *testing.T) {
 // missing come from another one.
 func TestHangingHolder(t *testing.T) {
 	t.Parallel()
-	bin := builtProgram(t)
+	bin := fixture.Program(t)
 	net := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.UploadLimit = 8 << 20 }).Start().Connect().AwaitPeers(1)
 	publisher, fetcher := net.Node(0), net.Node(1)
 	layout := testnet.Image{Seed: 305, Layers: []int64{6 << 20}}.Lay(t)

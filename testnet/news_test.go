@@ -9,39 +9,14 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
-
-// newsOf lists what a node reports.
-func newsOf(t *testing.T, n *testnet.Node) api.NewsList {
-	t.Helper()
-	c := api.NewLocalClient(n.Handler())
-	defer c.Close()
-	list, err := c.News(t.Context(), api.NewsRequest{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return list
-}
-
-// awaitNews waits for one item that is as wanted, and for no other.
-func awaitNews(t *testing.T, n *testnet.Node, what string, is func(api.NewsItem) bool) (i api.NewsItem) {
-	t.Helper()
-	testnet.Await(t, n.String()+" to report "+what, func() bool {
-		list := newsOf(t, n).News
-		if len(list) != 1 || !is(list[0]) {
-			return false
-		}
-		i = list[0]
-		return true
-	})
-	return i
-}
 
 func namedAuthors(t *testing.T) (net *testnet.Net, alice, bob *testnet.Node) {
 	t.Helper()
 	net = testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 	alice, bob = net.Node(0), net.Node(1)
-	namesAs(t, bob, alice, "alice")
+	fixture.SetAlias(t, bob, alice, "alice")
 	return net, alice, bob
 }
 
@@ -52,19 +27,19 @@ func TestNewsOfFetchedImages(t *testing.T) {
 	_, alice, bob := namedAuthors(t)
 	alice.Publish("app:1.0", testnet.Image{Seed: 1, Layers: []int64{1000}})
 	bob.Fetch("alice/app:1.0")
-	if list := newsOf(t, bob).News; len(list) > 0 {
+	if list := fixture.NewsOf(t, bob).News; len(list) > 0 {
 		t.Errorf("there is news of the newest image: %+v", list)
 	}
 	alice.Publish("app:1.1-rc1", testnet.Image{Seed: 2, Layers: []int64{1000}})
 	alice.Publish("app:1.1", testnet.Image{Seed: 3, Layers: []int64{1000}})
 	alice.Publish("other:7", testnet.Image{Seed: 4, Layers: []int64{1000}})
-	newer := awaitNews(t, bob, "a newer version", func(i api.NewsItem) bool { return i.Kind == api.NewsNewer && i.Newer == "alice/app:1.1" })
+	newer := fixture.AwaitNews(t, bob, "a newer version", func(i api.NewsItem) bool { return i.Kind == api.NewsNewer && i.Newer == "alice/app:1.1" })
 	if newer.Ref != "alice/app:1.0" || newer.Text != "you have 1.0" || newer.Command != "dockchain fetch alice/app:1.1 --load" {
 		t.Errorf("it says %+v", newer)
 	}
 
 	alice.Publish("app:1.2", testnet.Image{Seed: 6, Layers: []int64{1000}})
-	last := awaitNews(t, bob, "the newest version alone", func(i api.NewsItem) bool { return i.Newer == "alice/app:1.2" })
+	last := fixture.AwaitNews(t, bob, "the newest version alone", func(i api.NewsItem) bool { return i.Newer == "alice/app:1.2" })
 	if last.ID != newer.ID {
 		t.Errorf("who releases often is told of again: %+v", last)
 	}
@@ -76,7 +51,7 @@ func TestNewsOfFetchedImages(t *testing.T) {
 	}
 	bob.Start()
 	bob.Connect(alice)
-	revoked := awaitNews(t, bob, "a revoked image", func(i api.NewsItem) bool { return i.Kind == api.NewsRevoked })
+	revoked := fixture.AwaitNews(t, bob, "a revoked image", func(i api.NewsItem) bool { return i.Kind == api.NewsRevoked })
 	if !strings.HasPrefix(revoked.Reason, "CVE-2026-1 long") || len([]rune(revoked.Reason)) != 120 || revoked.Newer != "alice/app:1.2" {
 		t.Errorf("it says %+v", revoked)
 	}
@@ -88,10 +63,10 @@ func TestNewsOfFetchedImages(t *testing.T) {
 	}
 
 	bob.Fetch("alice/app:1.2")
-	awaitNews(t, bob, "that the old one can go", func(i api.NewsItem) bool { return i.Command == "dockchain rm alice/app:1.0" })
+	fixture.AwaitNews(t, bob, "that the old one can go", func(i api.NewsItem) bool { return i.Command == "dockchain rm alice/app:1.0" })
 
 	alice.Publish("app:1.0", testnet.Image{Seed: 5, Layers: []int64{1000}})
-	again := awaitNews(t, bob, "the image that was released again", func(i api.NewsItem) bool { return i.Kind != api.NewsRevoked })
+	again := fixture.AwaitNews(t, bob, "the image that was released again", func(i api.NewsItem) bool { return i.Kind != api.NewsRevoked })
 	if again.Kind != api.NewsNewer || again.ID == revoked.ID {
 		t.Errorf("it is the same item: %+v", again)
 	}
@@ -111,7 +86,7 @@ func TestNewsOfMany(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	i := awaitNews(t, bob, "all of them", func(i api.NewsItem) bool { return strings.Contains(i.Text, "2 others") })
+	i := fixture.AwaitNews(t, bob, "all of them", func(i api.NewsItem) bool { return strings.Contains(i.Text, "2 others") })
 	if i.Kind != api.NewsRevoked || i.Text != "its author revoked it; so are 2 others that you have" || i.Command != "dockchain search app" {
 		t.Errorf("it says %+v", i)
 	}
@@ -120,13 +95,13 @@ func TestNewsOfMany(t *testing.T) {
 	if err := c.MuteNews(t.Context(), "alice/app:1.0", true); err != nil {
 		t.Fatal(err)
 	}
-	if list := newsOf(t, bob); len(list.News) > 0 || len(list.Muted) != 1 || list.Muted[0] != "alice/app" {
+	if list := fixture.NewsOf(t, bob); len(list.News) > 0 || len(list.Muted) != 1 || list.Muted[0] != "alice/app" {
 		t.Errorf("what is muted is told: %+v", list)
 	}
 	if err := c.MuteNews(t.Context(), "alice/app", false); err != nil {
 		t.Fatal(err)
 	}
-	if list := newsOf(t, bob); len(list.News) != 1 || len(list.Muted) > 0 || list.News[0].ID != i.ID {
+	if list := fixture.NewsOf(t, bob); len(list.News) != 1 || len(list.Muted) > 0 || list.News[0].ID != i.ID {
 		t.Errorf("what is not muted any more is not told: %+v", list)
 	}
 	for _, err := range []error{c.MuteNews(t.Context(), "alice/app", false), c.ReadNews(t.Context(), "none")} {
@@ -152,7 +127,7 @@ func TestNewsOfFrozenAuthors(t *testing.T) {
 	liar.Connect(bob).Gossip(last.Encode())
 	awaitFrozen(t, bob, alice.Exchange().Me.ID)
 	testnet.Await(t, "news of the frozen log", func() bool {
-		return slices.ContainsFunc(newsOf(t, bob).News, func(i api.NewsItem) bool {
+		return slices.ContainsFunc(fixture.NewsOf(t, bob).News, func(i api.NewsItem) bool {
 			return i.Kind == api.NewsFrozen && strings.Contains(i.Ref, "alice") && i.Command != ""
 		})
 	})

@@ -12,11 +12,11 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // TestOwnRegistryIsCountedAndTold pushes to a node's own registry and pulls from it,
@@ -56,20 +56,20 @@ func TestOwnRegistryIsCountedAndTold(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	bin, home := builtProgram(t), testnet.Home(t)
+	bin, home := fixture.Program(t), testnet.Home(t)
 	p := testnet.Run(t, bin, home, "--config", config)
 	repo := p.Addresses.Registry + "/tests/app"
-	app := randomImage(t)
-	put(t, repo+":1.0", app)
-	got, err := remote.Image(reference(t, repo+":1.0"), remote.WithContext(t.Context()))
+	app := fixture.RandomImage(t)
+	fixture.PushImage(t, repo+":1.0", app)
+	got, err := remote.Image(fixture.ParseReference(t, repo+":1.0"), remote.WithContext(t.Context()))
 	if err != nil {
 		t.Fatal(err)
 	}
-	pulled := readAll(t, got)
-	if err := remote.Delete(reference(t, repo+":1.0"), remote.WithContext(t.Context())); err != nil {
+	pulled := fixture.ReadLayers(t, got)
+	if err := remote.Delete(fixture.ParseReference(t, repo+":1.0"), remote.WithContext(t.Context())); err != nil {
 		t.Fatal(err)
 	}
-	awaitStats(t, p, "tests/app", func(d exchange.RepositoryDetail) bool { return d.Pulls == 1 && d.BytesPulled == pulled })
+	fixture.AwaitStats(t, p, "tests/app", func(d exchange.RepositoryDetail) bool { return d.Pulls == 1 && d.BytesPulled == pulled })
 	p.Kill()
 	mu.Lock()
 	up = true
@@ -84,7 +84,7 @@ func TestOwnRegistryIsCountedAndTold(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d.Pushes != 1 || d.Pulls != 1 || d.Deletes != 1 || d.BytesPushed != blobBytes(t, app) || d.BytesPulled != pulled || d.ByTag[0].Tag != "1.0" || d.ByTag[0].Deleted.IsZero() {
+	if d.Pushes != 1 || d.Pulls != 1 || d.Deletes != 1 || d.BytesPushed != fixture.BlobSize(t, app) || d.BytesPulled != pulled || d.ByTag[0].Tag != "1.0" || d.ByTag[0].Deleted.IsZero() {
 		t.Errorf("%+v", d)
 	}
 	if err := p.Star(t.Context(), "tests/app", true); err != nil {

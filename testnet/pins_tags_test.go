@@ -11,21 +11,22 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // Three members of a site follow a tag. One asks the registry for all, waits as long as a 429 demands, and the
 // registry gives each layer once.
 func TestSiteFollowsTag(t *testing.T) {
 	t.Parallel()
-	o, secret := newOrigin(t), officeSecret(t)
+	o, secret := fixture.NewOrigin(t), officeSecret(t)
 	var ahead atomic.Int64
 	net := testnet.New(t, 3).Configure(func(_ int, cfg *node.Config) {
 		cfg.Site.Name, cfg.Site.SecretFile, cfg.Site.AnswerWithin = "office", secret, testnet.Patience
 		cfg.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 	}).Start().Connect().AwaitPeers(2)
-	name := o.host + "/org/app:1"
+	name := o.Host + "/org/app:1"
 	first := testnet.Image{Seed: 701, Layers: []int64{1000}, Platforms: []string{"linux/amd64", "linux/arm64"}}.Lay(t)
-	o.push(first, "1")
+	o.Push(first, "1")
 	for _, n := range net.Nodes() {
 		testnet.Await(t, n.String()+" to meet the others", func() bool { return len(n.Exchange().Rooms().Site.Members()) == 2 })
 		p, err := n.Exchange().Pin(t.Context(), api.PinRequest{Target: name, Follow: true, Platform: "linux/arm64"}, nil)
@@ -34,7 +35,7 @@ func TestSiteFollowsTag(t *testing.T) {
 		}
 	}
 	heads := func() (n int) {
-		o.set(func() { n = o.counts["HEAD /v2/org/app/manifests/1"] })
+		o.Set(func() { n = o.Counts["HEAD /v2/org/app/manifests/1"] })
 		return n
 	}
 	round := func(pass time.Duration, is func(api.Followed) bool) (asked int) {
@@ -42,15 +43,15 @@ func TestSiteFollowsTag(t *testing.T) {
 		before := heads()
 		ahead.Add(int64(pass))
 		for _, n := range net.Nodes() {
-			awaitFollowed(t, n, name, is)
+			fixture.AwaitFollowed(t, n, name, is)
 		}
 		return heads() - before
 	}
 
 	second := testnet.Image{Seed: 702, Layers: []int64{2 << 20}}.Lay(t)
-	o.push(second, "1")
+	o.Push(second, "1")
 	isSecond := func(f api.Followed) bool { return f.Digest == second.Root.Digest.String() && f.Error == "" }
-	if asked, sent := round(15*time.Minute, isSecond), o.sentOf(largestOf(second)); asked != 1 || sent > 3<<20 {
+	if asked, sent := round(15*time.Minute, isSecond), o.SentOf(fixture.LargestBlob(second)); asked != 1 || sent > 3<<20 {
 		t.Errorf("the registry was asked %d times, and sent %d bytes of a layer of 2 MiB", asked, sent)
 	}
 	testnet.Await(t, "only the new image to be pinned", func() bool {
@@ -59,8 +60,8 @@ func TestSiteFollowsTag(t *testing.T) {
 	})
 
 	var limited atomic.Int64
-	o.set(func() {
-		o.before = func(w http.ResponseWriter, _ *http.Request) bool {
+	o.Set(func() {
+		o.Intercept = func(w http.ResponseWriter, _ *http.Request) bool {
 			limited.Add(1)
 			w.Header().Set("Retry-After", "3000")
 			w.WriteHeader(http.StatusTooManyRequests)
@@ -75,19 +76,19 @@ func TestSiteFollowsTag(t *testing.T) {
 	if limited.Load() != 1 {
 		t.Errorf("a registry that wants 50 minutes of rest was asked %d times in 45", limited.Load())
 	}
-	o.set(func() { o.before = nil })
+	o.Set(func() { o.Intercept = nil })
 	round(6*time.Minute, isSecond)
 }
 
 // What can go wrong when somebody follows a tag.
 func TestFollowTagMistakes(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	x := testnet.New(t, 1).Start().Node(0).Exchange()
 	l := testnet.Image{Seed: 703, Layers: []int64{1000}}.Lay(t)
-	o.push(l, "latest")
-	o.push(l, "1")
-	repo := o.host + "/org/app"
+	o.Push(l, "latest")
+	o.Push(l, "1")
+	repo := o.Host + "/org/app"
 	for want, req := range map[string]api.PinRequest{
 		"not found":        {Target: repo + ":2", Follow: true},
 		"without a digest": {Target: repo + "@" + l.Root.Digest.String(), Follow: true},

@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // pin pins an image on a node.
@@ -31,7 +32,7 @@ func pin(t *testing.T, n *testnet.Node, req exchange.PinRequest) exchange.Pin {
 // it gives it on.
 func TestPinKeepsAnImageAvailable(t *testing.T) {
 	t.Parallel()
-	net := testnet.New(t, 3).Configure(storing(node.Storage{})).Start().Connect().AwaitPeers(2)
+	net := testnet.New(t, 3).Configure(fixture.WithStorage(node.Storage{})).Start().Connect().AwaitPeers(2)
 	layout := testnet.Image{Seed: 1, Layers: []int64{300_000, 100_000}}.Lay(t)
 	pub := net.Node(0).PublishLayout("app:1", layout)
 	keeper, other := net.Node(1), net.Node(2)
@@ -41,10 +42,10 @@ func TestPinKeepsAnImageAvailable(t *testing.T) {
 	}
 	other.Fetch(pub.Magnet)
 	for _, n := range net.Nodes()[1:] {
-		collect(t, n, 0)
+		fixture.Collect(t, n, 0)
 	}
-	if !holds(t, keeper, pub) || holds(t, other, pub) {
-		t.Errorf("the keeper holds it: %t, the other: %t", holds(t, keeper, pub), holds(t, other, pub))
+	if !fixture.Holds(t, keeper, pub) || fixture.Holds(t, other, pub) {
+		t.Errorf("the keeper holds it: %t, the other: %t", fixture.Holds(t, keeper, pub), fixture.Holds(t, other, pub))
 	}
 	net.Node(0).Stop()
 	keeper.Restart().Connect(other)
@@ -103,10 +104,10 @@ func TestHoldersComeBack(t *testing.T) {
 	lender := net.Add(net.Nodes()...)
 	lender.AwaitPeers(4)
 	net.Node(0).Stop()
-	testnet.Await(t, "the lender to hold it", func() bool { return holds(t, lender, pub) })
+	testnet.Await(t, "the lender to hold it", func() bool { return fixture.Holds(t, lender, pub) })
 	holders(keepers[0], 3)
 	holders(keepers[1], 3)
-	if holds(t, net.Node(3), pub) {
+	if fixture.Holds(t, net.Node(3), pub) {
 		t.Error("a node lends more than it has")
 	}
 	if s, err := lender.Exchange().Status(t.Context()); err != nil || s.Storage.Lent < 300_000 {
@@ -122,15 +123,15 @@ func TestHoldersComeBack(t *testing.T) {
 	}
 	testnet.Await(t, "what was lost to come back", func() bool { return layersOn(keepers[1], layout) == len(layout.Blobs) })
 	// The lender needs its room.
-	collect(t, lender, 0)
-	testnet.Await(t, "the lender to be asked again", func() bool { return holds(t, lender, pub) })
+	fixture.Collect(t, lender, 0)
+	testnet.Await(t, "the lender to be asked again", func() bool { return fixture.Holds(t, lender, pub) })
 }
 
 // What is followed is pinned in its newest release, of whatever tag, and the one
 // before may go.
 func TestFollowNewestRelease(t *testing.T) {
 	t.Parallel()
-	net := testnet.New(t, 2).Configure(storing(node.Storage{})).Start().Connect().AwaitPeers(1)
+	net := testnet.New(t, 2).Configure(fixture.WithStorage(node.Storage{})).Start().Connect().AwaitPeers(1)
 	from, n := net.Node(0), net.Node(1)
 	first := from.Publish("app:1", small(1, 100))
 	name := first.Author + "/app"
@@ -153,12 +154,12 @@ func TestFollowNewestRelease(t *testing.T) {
 		}
 		return err
 	})
-	if n.Restart(); !holds(t, n, second) {
+	if n.Restart(); !fixture.Holds(t, n, second) {
 		t.Error("the newest release is not held")
 	}
-	collect(t, n, 0)
-	if holds(t, n, first) || !holds(t, n, second) {
-		t.Errorf("the first is held: %t, the second: %t", holds(t, n, first), holds(t, n, second))
+	fixture.Collect(t, n, 0)
+	if fixture.Holds(t, n, first) || !fixture.Holds(t, n, second) {
+		t.Errorf("the first is held: %t, the second: %t", fixture.Holds(t, n, first), fixture.Holds(t, n, second))
 	}
 	if err := n.Exchange().Unpin(t.Context(), name); err != nil {
 		t.Fatal(err)

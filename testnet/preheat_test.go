@@ -11,50 +11,27 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // newPreheatLab is a site of some machines, machine-0 and so on.
-func newPreheatLab(t *testing.T, machines int, change func(i int, cfg *node.Config)) (*origin, []puller) {
+func newPreheatLab(t *testing.T, machines int, change func(i int, cfg *node.Config)) (*fixture.Origin, []fixture.Puller) {
 	t.Helper()
-	o, secret := newOrigin(t), officeSecret(t)
+	o, secret := fixture.NewOrigin(t), officeSecret(t)
 	net := site(testnet.New(t, machines).Configure(func(i int, cfg *node.Config) {
 		cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret, Machine: fmt.Sprint("machine-", i), AnswerWithin: testnet.Patience}
 		if change != nil {
 			change(i, cfg)
 		}
 	}))
-	all := make([]puller, machines)
+	all := make([]fixture.Puller, machines)
 	for i, n := range net.Nodes() {
-		all[i] = puller{t, n}
+		all[i] = fixture.NewPuller(t, n)
 	}
 	for _, p := range all {
-		testnet.Await(t, "the members of a site", func() bool { return p.n.Exchange().Rooms().Site.Status().Members == machines-1 })
+		testnet.Await(t, "the members of a site", func() bool { return p.Node.Exchange().Rooms().Site.Status().Members == machines-1 })
 	}
 	return o, all
-}
-
-func (p puller) preheat(ctx context.Context, req api.PreheatRequest) map[string]api.Preheated {
-	p.t.Helper()
-	c := api.NewSocketClient(node.SocketPath(p.n.Home()))
-	defer c.Close()
-	all, err := c.Preheat(ctx, req, func(api.Progress) {})
-	if err != nil && ctx.Err() == nil {
-		p.t.Fatalf("preheating: %v", err)
-	}
-	out := map[string]api.Preheated{}
-	for _, one := range all {
-		out[one.Name] = one
-	}
-	return out
-}
-
-func (p puller) hasAll(l *testnet.Layout) bool {
-	for d := range l.Blobs {
-		if !p.has(d) {
-			return false
-		}
-	}
-	return true
 }
 
 // All members of a site have an image when the command ends, but for those that cannot: it says why. Two such
@@ -71,12 +48,12 @@ func TestPreheat(t *testing.T) {
 		}
 	})
 	l := testnet.Image{Seed: 620, Layers: []int64{4 << 20, 70_000}}.Lay(t)
-	o.push(l, "1")
-	name := o.host + "/org/app:1"
+	o.Push(l, "1")
+	name := o.Host + "/org/app:1"
 	var wg sync.WaitGroup
 	for i := range 2 {
 		wg.Go(func() {
-			got := m[i].preheat(t.Context(), api.PreheatRequest{Images: []string{name}, Site: true})
+			got := m[i].Preheat(t.Context(), api.PreheatRequest{Images: []string{name}, Site: true})
 			for j := range m {
 				p := got[fmt.Sprint("machine-", j)]
 				switch {
@@ -84,19 +61,19 @@ func TestPreheat(t *testing.T) {
 					t.Errorf("a member without room: %+v", p)
 				case j == refusing && (p.State != api.FetchFailed || !strings.Contains(p.Why, "--accept-preheat")):
 					t.Errorf("a member that does not take part: %+v", p)
-				case j < small && (p.State != api.FetchDone || p.Digest != l.Root.Digest.String() || !m[j].hasAll(l)):
+				case j < small && (p.State != api.FetchDone || p.Digest != l.Root.Digest.String() || !m[j].HasAll(l)):
 					t.Errorf("member %d: %+v", j, p)
 				}
 			}
 		})
 	}
 	wg.Wait()
-	if sent := o.sentOf(largestOf(l)); float64(sent) > 1.2*float64(4<<20) {
+	if sent := o.SentOf(fixture.LargestBlob(l)); float64(sent) > 1.2*float64(4<<20) {
 		t.Errorf("the registry sent %d bytes of a layer", sent)
 	}
-	o.srv.Close()
+	o.Server.Close()
 	for _, p := range m[:small] {
-		if got := p.pull(name); got.Root.Digest != l.Root.Digest {
+		if got := p.Pull(name); got.Root.Digest != l.Root.Digest {
 			t.Errorf("with the registry away, a member pulls %s", got.Root.Digest)
 		}
 	}
@@ -107,35 +84,35 @@ func TestPreheatIsInterrupted(t *testing.T) {
 	t.Parallel()
 	o, m := newPreheatLab(t, 3, nil)
 	l := testnet.Image{Seed: 621, Layers: []int64{8 << 20}}.Lay(t)
-	o.push(l, "1")
-	o.slowly(1 << 20)
-	req := api.PreheatRequest{Images: []string{o.host + "/org/app:1"}, Members: []string{"Machine-1"}}
+	o.Push(l, "1")
+	o.Throttle(1 << 20)
+	req := api.PreheatRequest{Images: []string{o.Host + "/org/app:1"}, Members: []string{"Machine-1"}}
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		m[0].preheat(ctx, req)
+		m[0].Preheat(ctx, req)
 	}()
-	layer := largestOf(l)
-	begun := func() bool { return o.sentOf(layer) > 1<<20 }
+	layer := fixture.LargestBlob(l)
+	begun := func() bool { return o.SentOf(layer) > 1<<20 }
 	testnet.Await(t, "a member to fetch", begun)
 	stop()
 	<-ended
-	if m[0].has(l.Root.Digest) || m[2].has(l.Root.Digest) {
+	if m[0].Has(l.Root.Digest) || m[2].Has(l.Root.Digest) {
 		t.Error("it reaches others than those it names")
 	}
 
-	o.slowly(4 << 20)
+	o.Throttle(4 << 20)
 	gone := make(chan map[string]api.Preheated)
-	go func() { gone <- m[0].preheat(t.Context(), api.PreheatRequest{Images: req.Images, Site: true}) }()
-	testnet.Await(t, "members to fetch", func() bool { return o.sentOf(layer) > 3<<20 })
-	m[2].n.Stop()
+	go func() { gone <- m[0].Preheat(t.Context(), api.PreheatRequest{Images: req.Images, Site: true}) }()
+	testnet.Await(t, "members to fetch", func() bool { return o.SentOf(layer) > 3<<20 })
+	m[2].Node.Stop()
 	got := <-gone
 	if p := got["machine-2"]; p.State != api.FetchFailed || !strings.Contains(p.Why, "does not answer") {
 		t.Errorf("a member that left: %+v", p)
 	}
 	for _, i := range []int{0, 1} {
-		if p := got[fmt.Sprint("machine-", i)]; p.State != api.FetchDone || !m[i].hasAll(l) {
+		if p := got[fmt.Sprint("machine-", i)]; p.State != api.FetchDone || !m[i].HasAll(l) {
 			t.Errorf("member %d, where another one left: %+v", i, p)
 		}
 	}

@@ -15,16 +15,8 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
-
-func addNetwork(t *testing.T, c *api.Client, req api.NetworkRequest) api.Joined {
-	t.Helper()
-	got, err := c.AddNetwork(t.Context(), req)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return got
-}
 
 // One registry serves the public network and two private ones, also after a restart.
 func TestFurtherNetworks(t *testing.T) {
@@ -36,18 +28,18 @@ func TestFurtherNetworks(t *testing.T) {
 	pushLayout(t, bob.Addresses().Registry, "acme/old", "1", public)
 	invitation := c.invite(api.InviteRequest{Name: "bob"})
 	_, err := clientOf(bob).AddNetwork(t.Context(), api.NetworkRequest{Invitation: invitation})
-	wantRefusal(t, "a name that a repository has", err, api.ErrNetworkTaken, "acme/old")
+	fixture.WantRefusal(t, "a name that a repository has", err, api.ErrNetworkTaken, "acme/old")
 	if _, err := os.Stat(filepath.Join(bob.Home(), "networks")); err == nil {
 		t.Error("a refusal left files")
 	}
-	joined := addNetwork(t, clientOf(bob), api.NetworkRequest{Invitation: invitation, Name: "work"})
+	joined := fixture.AddNetwork(t, clientOf(bob), api.NetworkRequest{Invitation: invitation, Name: "work"})
 	if joined.Name != "work" || joined.Network.Network != "acme" || joined.State != "member" || !joined.Met {
 		t.Errorf("joined %+v", joined)
 	}
-	addNetwork(t, clientOf(bob), api.NetworkRequest{Name: "home"})
+	fixture.AddNetwork(t, clientOf(bob), api.NetworkRequest{Name: "home"})
 	_, err = clientOf(bob).AddNetwork(t.Context(), api.NetworkRequest{Name: "home"})
-	wantRefusal(t, "founding twice", err, api.ErrNetworkTaken, "home")
-	wantRefusal(t, "an alias like a network", clientOf(bob).SetAlias(t.Context(), api.Alias{Name: "home", Author: joined.Founder, Force: true}), api.ErrBadRequest, "networks")
+	fixture.WantRefusal(t, "founding twice", err, api.ErrNetworkTaken, "home")
+	fixture.WantRefusal(t, "an alias like a network", clientOf(bob).SetAlias(t.Context(), api.Alias{Name: "home", Author: joined.Founder, Force: true}), api.ErrBadRequest, "networks")
 	pushLayout(t, bob.Addresses().Registry, "home/me/app", "1", ofBob)
 	bob.PublishLayout("app:1", public)
 
@@ -56,7 +48,7 @@ func TestFurtherNetworks(t *testing.T) {
 		pullLayout(t, registry, "work/alice/app", "1", ofAlice)
 		pullLayout(t, registry, "home/me/app", "1", ofBob)
 		pullLayout(t, registry, "me/app", "1", public)
-		if list, _ := get(t, "http://"+registry+"/v2/_catalog"); strings.Contains(string(list), "home") || strings.Contains(string(list), "alice") {
+		if list, _ := fixture.Get(t, "http://"+registry+"/v2/_catalog"); strings.Contains(string(list), "home") || strings.Contains(string(list), "alice") {
 			t.Errorf("the public network lists %s", list)
 		}
 		bob.Restart()
@@ -71,11 +63,11 @@ func TestFurtherNetworks(t *testing.T) {
 	bob.Restart()
 	testnet.Await(t, "bob to be gone", func() bool { return len(c.alice.Members()) == 0 })
 	pullLayout(t, bob.Addresses().Registry, "work/alice/app", "1", ofAlice)
-	if back := addNetwork(t, clientOf(bob), api.NetworkRequest{Invitation: invitation}); back.Name != "work" || back.State != "member" {
+	if back := fixture.AddNetwork(t, clientOf(bob), api.NetworkRequest{Invitation: invitation}); back.Name != "work" || back.State != "member" {
 		t.Errorf("bob came back as %+v", back)
 	}
 	_, err = clientOf(bob).Leave(t.Context(), api.LeaveRequest{Name: "home", Remove: true})
-	wantRefusal(t, "the founder leaves", err, api.ErrBadRequest, "--force")
+	fixture.WantRefusal(t, "the founder leaves", err, api.ErrBadRequest, "--force")
 	if _, err := clientOf(bob).Leave(t.Context(), api.LeaveRequest{Name: "work", Remove: true}); err != nil {
 		t.Fatal(err)
 	}
@@ -86,7 +78,7 @@ func TestFurtherNetworks(t *testing.T) {
 		t.Errorf("after leaving, a pull gets %d", status)
 	}
 	_, err = clientOf(bob).In("work").Status(t.Context())
-	wantRefusal(t, "asking a network that was left", err, api.ErrNoNetwork, "work")
+	fixture.WantRefusal(t, "asking a network that was left", err, api.ErrNoNetwork, "work")
 }
 
 func TestFirstNetworkIsLeft(t *testing.T) {
@@ -101,7 +93,7 @@ func TestFirstNetworkIsLeft(t *testing.T) {
 	if here, err := clientOf(bob.Restart()).Images(t.Context(), api.ImagesRequest{}); err != nil || len(here.Images) > 0 {
 		t.Errorf("bob still has %+v: %v", here.Images, err)
 	}
-	awaitState(t, clientOf(bob), "left", "")
+	fixture.AwaitMembership(t, clientOf(bob), "left", "")
 }
 
 // A layer that is known only from a private network is not published, pushed out or shared, whatever it is called.
@@ -109,13 +101,13 @@ func TestThreatPrivateImageLeavesByPublishing(t *testing.T) {
 	t.Parallel()
 	n := testnet.New(t, 1).Start().Node(0)
 	public, acme := clientOf(n), clientOf(n).In("acme")
-	addNetwork(t, public, api.NetworkRequest{Name: "acme"})
+	fixture.AddNetwork(t, public, api.NetworkRequest{Name: "acme"})
 	base, secret := testnet.Blob{MediaType: "application/vnd.oci.image.layer.v1.tar", Data: []byte("a public base")}, testnet.Blob{MediaType: "application/vnd.oci.image.layer.v1.tar", Data: []byte("a secret")}
 	image := func(title string, layers ...testnet.Blob) *testnet.Layout {
 		return testnet.Image{Title: title, Blobs: layers}.Lay(t)
 	}
 	n.PublishLayout("base:1", image("base", base))
-	inside, err := tryPublish(t, acme, "acme/me/app:1", image("app", base, secret))
+	inside, err := fixture.TryPublish(t, acme, "acme/me/app:1", image("app", base, secret))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,8 +124,8 @@ func TestThreatPrivateImageLeavesByPublishing(t *testing.T) {
 	}
 	repacked := testnet.Blob{MediaType: secret.MediaType + "+gzip", Data: packed.Bytes(), DiffID: digest.FromBytes(secret.Data)}
 	for _, layer := range []testnet.Blob{secret, repacked} {
-		_, err = tryPublish(t, public, "me/copy:1", image("copy", base, layer))
-		wantRefusal(t, "publishing", err, api.ErrFromPrivate, "layer 2, "+digest.FromBytes(layer.Data).String()+", is known here only from acme")
+		_, err = fixture.TryPublish(t, public, "me/copy:1", image("copy", base, layer))
+		fixture.WantRefusal(t, "publishing", err, api.ErrFromPrivate, "layer 2, "+digest.FromBytes(layer.Data).String()+", is known here only from acme")
 	}
 	yes := true
 	if _, err := public.SetRepo(t.Context(), "me/pushed", api.RepositorySettings{PublishOnPush: &yes}); err != nil {
@@ -145,7 +137,7 @@ func TestThreatPrivateImageLeavesByPublishing(t *testing.T) {
 	inner := testnet.New(t, 1).Start().Node(0).Addresses().Registry
 	pushLayout(t, inner, "team/app", "1", image("shared", secret))
 	_, err = public.Share(t.Context(), api.ShareRequest{Name: inner + "/team/app:1"}, nil)
-	wantRefusal(t, "sharing", err, api.ErrFromPrivate, "acme")
+	fixture.WantRefusal(t, "sharing", err, api.ErrFromPrivate, "acme")
 	if got := len(n.Search("")); got != 2 {
 		t.Errorf("the public network has %d releases, want base and tool", got)
 	}
@@ -169,7 +161,7 @@ func TestThreatPrivateImageLeavesByAMirror(t *testing.T) {
 	pullLayout(t, front.Addresses().Registry, "acme.example/me/app", "1", secret)
 	pullLayout(t, front.Addresses().Registry, "open.example/me/app", "1", open)
 	_, err := clientOf(front).Share(t.Context(), api.ShareRequest{Name: "acme.example/me/app:1"}, nil)
-	wantRefusal(t, "sharing", err, api.ErrNotOpen, "")
+	fixture.WantRefusal(t, "sharing", err, api.ErrNotOpen, "")
 	c.alice.Stop()
 	plain.Stop()
 	pullLayout(t, neighbour.Addresses().Registry, "open.example/me/app", open.Root.Digest.String(), open)
@@ -178,7 +170,7 @@ func TestThreatPrivateImageLeavesByAMirror(t *testing.T) {
 		if d == secret.Root.Digest {
 			kind = "manifests"
 		}
-		if _, status := get(t, "http://"+neighbour.Addresses().Registry+"/v2/acme.example/me/app/"+kind+"/"+d.String()); status == http.StatusOK {
+		if _, status := fixture.Get(t, "http://"+neighbour.Addresses().Registry+"/v2/acme.example/me/app/"+kind+"/"+d.String()); status == http.StatusOK {
 			t.Errorf("the neighbour got %s", d)
 		}
 	}
@@ -191,7 +183,7 @@ func TestFurtherPortIsTaken(t *testing.T) {
 	image := smallImage(t, 4617)
 	c.alice.PublishLayout("app:1", image)
 	bob := c.add(nil)
-	joined := addNetwork(t, clientOf(bob), api.NetworkRequest{Invitation: c.invite(api.InviteRequest{Name: "bob"})})
+	joined := fixture.AddNetwork(t, clientOf(bob), api.NetworkRequest{Invitation: c.invite(api.InviteRequest{Name: "bob"})})
 	bob.Stop()
 	l, err := net.Listen("tcp", "127.0.0.1:"+strings.Split(joined.Listens[0], "/")[4])
 	if err != nil {

@@ -1,17 +1,14 @@
 package main_test
 
 import (
-	"errors"
-	"fmt"
-	"log/slog"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // A company has a private network, acme, which is the first one of all its nodes. Alice founded it.
@@ -22,13 +19,6 @@ type company struct {
 
 	mu     sync.Mutex
 	change map[int]func(*node.Config)
-}
-
-func found(t *testing.T, home string) {
-	t.Helper()
-	if _, err := node.BeginPrivate(t.Context(), node.Config{Home: home}, api.NetworkRequest{Name: "acme", Member: "alice"}, slog.New(slog.DiscardHandler)); err != nil {
-		t.Fatal(err)
-	}
 }
 
 func newCompany(t *testing.T, change ...func(*node.Config)) *company {
@@ -45,7 +35,7 @@ func newCompany(t *testing.T, change ...func(*node.Config)) *company {
 		}
 	})
 	c.alice = c.Node(0)
-	found(t, c.alice.Home())
+	fixture.FoundNetwork(t, c.alice.Home())
 	c.Start()
 	return c
 }
@@ -79,7 +69,7 @@ func (c *company) join(invitation string, change ...func(*node.Config)) *testnet
 			f(cfg)
 		}
 	})
-	awaitState(c.t, clientOf(n), "member", "")
+	fixture.AwaitMembership(c.t, clientOf(n), "member", "")
 	n.AwaitPeers(1)
 	return n
 }
@@ -96,39 +86,7 @@ func (c *company) remove(name string) {
 	}
 }
 
-// awaitState waits until a node stands so in acme, for a reason that has a text.
-func awaitState(t *testing.T, c *api.Client, state, reason string) {
-	t.Helper()
-	testnet.AwaitNil(t, "a node to be "+state, func() error {
-		s, err := c.In("acme").Status(t.Context())
-		if err == nil && (!strings.Contains(state, s.Private.State) || !strings.Contains(s.Private.Reason, reason)) {
-			err = fmt.Errorf("it is %+v", s.Private)
-		}
-		return err
-	})
-}
-
-func awaitMember(t *testing.T, c *api.Client, name, state string) {
-	t.Helper()
-	testnet.Await(t, "a node to list "+name+" as "+state, func() bool {
-		all, _ := c.Members(t.Context(), "acme")
-		return slices.ContainsFunc(all, func(m api.NetworkMember) bool { return m.Name == name && m.State == state })
-	})
-}
-
-func wantRefusal(t *testing.T, what string, err, want error, text string) {
-	t.Helper()
-	if !errors.Is(err, want) || !strings.Contains(fmt.Sprint(err), text) {
-		t.Errorf("%s: %v; want %q with %q", what, err, want, text)
-	}
-}
-
 func smallImage(t *testing.T, seed uint64) *testnet.Layout {
 	t.Helper()
 	return testnet.Image{Seed: seed, Layers: []int64{100_000}}.Lay(t)
-}
-
-func tryPublish(t *testing.T, c *api.Client, as string, l *testnet.Layout) (api.Published, error) {
-	t.Helper()
-	return c.Publish(t.Context(), api.PublishRequest{Source: "oci:" + l.Dir, As: as}, nil)
 }

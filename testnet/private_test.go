@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // All members know an image by one name. A removal leaves what was released, and nothing that comes later is taken in,
@@ -53,15 +54,15 @@ func TestPrivateNamesAndRemoval(t *testing.T) {
 	c.remove("bob")
 	carol.AwaitSearch("app", bob.PublishLayout("app:2", late).Digest)
 	c.Heal(c.alice, carol)
-	awaitMember(t, clientOf(carol), "bob", "removed")
+	fixture.AwaitMember(t, clientOf(carol), "bob", "removed")
 	testnet.Await(t, "carol to cut bob off", func() bool { return !slices.Contains(carol.Members(), bob.ID()) })
 	testnet.Await(t, "alice to refuse bob's new entry", func() bool { return c.alice.Log("bob was removed from acme") })
 	if c.alice.Finds("app", late.Root.Digest.String()) {
 		t.Error("alice took in what bob released after his removal")
 	}
-	awaitState(t, clientOf(bob), "refused or removed", "bob was removed from acme")
-	_, err := tryPublish(t, clientOf(bob), "me/app:3", late)
-	wantRefusal(t, "bob publishes", err, api.ErrNotMember, "bob was removed")
+	fixture.AwaitMembership(t, clientOf(bob), "refused or removed", "bob was removed from acme")
+	_, err := fixture.TryPublish(t, clientOf(bob), "me/app:3", late)
+	fixture.WantRefusal(t, "bob publishes", err, api.ErrNotMember, "bob was removed")
 
 	dave := c.hire("dave")
 	dave.AwaitSearch("app", pub.Digest)
@@ -107,18 +108,18 @@ func TestPrivateOldListAndClocks(t *testing.T) {
 	}
 	c := newCompany(t, clock(0))
 	bob, carol := c.hire("bob", clock(-24*time.Hour)), c.hire("carol")
-	awaitMember(t, clientOf(bob), "carol", "member")
+	fixture.AwaitMember(t, clientOf(bob), "carol", "member")
 	pub := bob.Publish("app:1", testnet.Image{Seed: 4605, Layers: []int64{1000}})
 	bob.Stop()
 	away.Store(int64(7 * 24 * time.Hour))
 	c.remove("carol")
 	dave := c.hire("dave", clock(24*time.Hour))
 	forErin := c.invite(api.InviteRequest{Name: "erin", At: []string{dave.Addr()}})
-	awaitMember(t, clientOf(dave), "erin", "member")
+	fixture.AwaitMember(t, clientOf(dave), "erin", "member")
 	c.alice.Stop()
 
 	dave.Connect(bob.Start())
-	awaitMember(t, clientOf(bob), "carol", "removed")
+	fixture.AwaitMember(t, clientOf(bob), "carol", "removed")
 	if err := carol.Exchange().Connect(t.Context(), bob.Addr()); err == nil {
 		testnet.Await(t, "bob to cut carol off", func() bool { return !slices.Contains(bob.Members(), carol.ID()) })
 	}
@@ -143,16 +144,16 @@ func TestPrivateReadOnlyAndExpiry(t *testing.T) {
 	if got := c.alice.Fetch(pub.Magnet); got.Sources[ci.ID().String()] == 0 {
 		t.Errorf("a read-only member gives too, but the bytes came from %v", got.Sources)
 	}
-	_, err := tryPublish(t, clientOf(ci), "me/app:1", smallImage(t, 4607))
-	wantRefusal(t, "ci publishes", err, api.ErrReadOnlyMember, "ci may only read")
+	_, err := fixture.TryPublish(t, clientOf(ci), "me/app:1", smallImage(t, 4607))
+	fixture.WantRefusal(t, "ci publishes", err, api.ErrReadOnlyMember, "ci may only read")
 	_, err = clientOf(ci).Invite(t.Context(), "acme", api.InviteRequest{Name: "mallory"})
-	wantRefusal(t, "ci invites", err, api.ErrNotFounder, "alice")
+	fixture.WantRefusal(t, "ci invites", err, api.ErrNotFounder, "alice")
 
 	later.Store(int64(2 * time.Hour))
 	testnet.Await(t, "alice to cut ci off", func() bool { return !slices.Contains(c.alice.Members(), ci.ID()) })
-	awaitState(t, clientOf(ci), "expired", "expired on")
+	fixture.AwaitMembership(t, clientOf(ci), "expired", "expired on")
 	_, err = clientOf(ci).AddNetwork(t.Context(), api.NetworkRequest{Invitation: invitation})
-	wantRefusal(t, "joining too late", err, api.ErrNotMember, "expired on")
+	fixture.WantRefusal(t, "joining too late", err, api.ErrNotMember, "expired on")
 
 	again, err := clientOf(ci).AddNetwork(t.Context(), api.NetworkRequest{Invitation: c.invite(api.InviteRequest{Name: "ci"})})
 	if err != nil || !again.Existed || again.State != "member" || again.May != "publish" {
@@ -189,17 +190,17 @@ func TestPrivateRefusedInvitations(t *testing.T) {
 		if err == nil {
 			_ = n.Close()
 		}
-		wantRefusal(t, name, err, test.want, test.text)
+		fixture.WantRefusal(t, name, err, test.want, test.text)
 		if _, err := os.Stat(cfg.Home); err == nil {
 			t.Errorf("%s: the data directory was made", name)
 		}
 	}
 	_, err := clientOf(c.alice).Invite(t.Context(), "acme", api.InviteRequest{Name: "bob"})
-	wantRefusal(t, "a second bob", err, api.ErrMemberExists, "bob")
+	fixture.WantRefusal(t, "a second bob", err, api.ErrMemberExists, "bob")
 	_, err = clientOf(c.alice).RemoveMember(t.Context(), "acme", api.RemoveMemberRequest{Name: "alice"})
-	wantRefusal(t, "removing the founder", err, api.ErrBadRequest, "founded")
+	fixture.WantRefusal(t, "removing the founder", err, api.ErrBadRequest, "founded")
 	_, err = clientOf(c.alice).RemoveMember(t.Context(), "acme", api.RemoveMemberRequest{Name: "carol"})
-	wantRefusal(t, "removing twice", err, api.ErrNoMember, "carol")
+	fixture.WantRefusal(t, "removing twice", err, api.ErrNoMember, "carol")
 }
 
 // A backup has secret and key. The data has a format that earlier programs refuse, and never opens as an open network.
@@ -220,7 +221,7 @@ func TestPrivateBackupAndFormat(t *testing.T) {
 	}
 	c.alice.Start().Connect(bob)
 	c.hire("carol")
-	awaitMember(t, clientOf(bob), "carol", "member")
+	fixture.AwaitMember(t, clientOf(bob), "carol", "member")
 
 	bob.Stop()
 	for _, n := range []*testnet.Node{c.alice, bob} {
@@ -235,7 +236,7 @@ func TestPrivateBackupAndFormat(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := node.OpenOffline(node.Config{Home: bob.Home()}, slog.New(slog.DiscardHandler))
-	wantRefusal(t, "opening without the invitation", err, api.ErrBadInvitation, "belongs to a private network")
+	fixture.WantRefusal(t, "opening without the invitation", err, api.ErrBadInvitation, "belongs to a private network")
 }
 
 // A site needs no secret of its own among members.

@@ -14,46 +14,27 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
-
-// get asks a node's registry as a client does, over a connection of its own, and reads so many bytes.
-func (p puller) get(path string, most int64) (read int64, header http.Header) {
-	p.t.Helper()
-	client := &http.Client{Transport: &http.Transport{}}
-	defer client.CloseIdleConnections()
-	res, err := client.Get("http://" + p.n.Addresses().Registry + "/v2/" + path)
-	if err != nil {
-		p.t.Fatal(err)
-	}
-	defer res.Body.Close()
-	if res.StatusCode != http.StatusOK {
-		p.t.Fatalf("%s: %s", path, res.Status)
-	}
-	read, err = io.Copy(io.Discard, io.LimitReader(res.Body, most))
-	if err != nil {
-		p.t.Fatal(err)
-	}
-	return read, res.Header
-}
 
 // Each pull of a client is a row of its own. One that it broke off failed, though the layer goes on
 // arriving, and says what took the time.
 func TestPullsAreRows(t *testing.T) {
 	t.Parallel()
 	const size = 3 << 20
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 1400, Layers: []int64{size}}.Lay(t)
-	o.push(l, "1.0")
+	o.Push(l, "1.0")
 	net := testnet.New(t, 1).Start()
-	p, name := puller{t, net.Node(0)}, o.host+"/org/app"
-	layer := name + "/blobs/" + layerOf(t, l, size).String()
-	o.slowly(1 << 20)
-	p.get(name+"/manifests/1.0", size)
-	p.get(layer, 1000)
+	p, name := fixture.NewPuller(t, net.Node(0)), o.Host+"/org/app"
+	layer := name + "/blobs/" + fixture.LayerOfSize(t, l, size).String()
+	o.Throttle(1 << 20)
+	p.Get(name+"/manifests/1.0", size)
+	p.Get(layer, 1000)
 	rows := func(want ...string) {
 		t.Helper()
 		testnet.AwaitNil(t, fmt.Sprint("the rows to be ", want), func() error {
-			list, err := p.n.Exchange().Pulls(t.Context(), exchange.PullsRequest{})
+			list, err := p.Node.Exchange().Pulls(t.Context(), exchange.PullsRequest{})
 			if err != nil {
 				return err
 			}
@@ -72,17 +53,17 @@ func TestPullsAreRows(t *testing.T) {
 	}
 	rows(exchange.PullFailed)
 	testnet.AwaitNil(t, "the layer to arrive", func() error {
-		if !p.has(layerOf(t, l, size)) {
+		if !p.Has(fixture.LayerOfSize(t, l, size)) {
 			return fmt.Errorf("it is not here")
 		}
 		return nil
 	})
 	rows(exchange.PullFailed)
-	p.awaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
+	p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
 		return r.FromUpstream > size && strings.Contains(r.Why, "the client left") && strings.Contains(r.Why, "the registry gave")
 	})
-	p.get(name+"/manifests/1.0", size)
-	if n, _ := p.get(layer, size); n != size {
+	p.Get(name+"/manifests/1.0", size)
+	if n, _ := p.Get(layer, size); n != size {
 		t.Errorf("%d bytes of the layer came", n)
 	}
 	rows(exchange.PullDone, exchange.PullFailed)
@@ -100,20 +81,20 @@ func names(text string) (all []string) {
 // that the dashboard and the alert rules use.
 func TestMetricsAlone(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 1410, Layers: []int64{5000}}.Lay(t)
-	o.push(l, "1.0")
-	o.set(func() {
-		o.before = func(w http.ResponseWriter, _ *http.Request) bool {
+	o.Push(l, "1.0")
+	o.Set(func() {
+		o.Intercept = func(w http.ResponseWriter, _ *http.Request) bool {
 			w.Header().Set("RateLimit-Limit", "100;w=21600")
 			w.Header().Set("RateLimit-Remaining", "17;w=21600")
 			return false
 		}
 	})
 	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Metrics = "127.0.0.1:0" }).Start()
-	p := puller{t, net.Node(0)}
-	p.get(o.host+"/org/app/manifests/1.0", 1<<20)
-	at := "http://" + p.n.Addresses().Metrics
+	p := fixture.NewPuller(t, net.Node(0))
+	p.Get(o.Host+"/org/app/manifests/1.0", 1<<20)
+	at := "http://" + p.Node.Addresses().Metrics
 	for _, path := range []string{"/", "/api/v1/status", "/healthz", "/v2/", "/metrics/x"} {
 		res, err := http.Get(at + path)
 		if err != nil {
@@ -133,14 +114,14 @@ func TestMetricsAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	scraped := string(b)
-	if !strings.Contains(scraped, `dockchain_rate_limit_remaining{registry="`+o.host+`"} 17`) {
+	if !strings.Contains(scraped, `dockchain_rate_limit_remaining{registry="`+o.Host+`"} 17`) {
 		t.Error("the rate limit of the registry is missing")
 	}
-	token, err := os.ReadFile(filepath.Join(p.n.Home(), "api.token"))
+	token, err := os.ReadFile(filepath.Join(p.Node.Home(), "api.token"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, secret := range []string{"org/app", strings.TrimSpace(string(token)), p.n.Home()} {
+	for _, secret := range []string{"org/app", strings.TrimSpace(string(token)), p.Node.Home()} {
 		if strings.Contains(scraped, secret) {
 			t.Errorf("the metrics have %s", secret)
 		}
@@ -172,16 +153,16 @@ func TestSiteShowsPulls(t *testing.T) {
 	if err := os.WriteFile(secret, []byte("another secret of this test alone\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 1420, Layers: []int64{5000}}.Lay(t)
-	o.push(l, "1.0")
+	o.Push(l, "1.0")
 	net := testnet.New(t, 3).Configure(func(i int, cfg *node.Config) {
 		if i < 2 {
 			cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret, Machine: fmt.Sprint("machine-", i)}
 		}
 	}).Start().Connect()
 	for _, n := range net.Nodes() {
-		puller{t, n}.get(o.host+"/org/app/manifests/1.0", 1<<20)
+		fixture.NewPuller(t, n).Get(o.Host+"/org/app/manifests/1.0", 1<<20)
 	}
 	site := net.Node(0).Exchange().Rooms().Site
 	testnet.AwaitNil(t, "the pulls of both members", func() error {

@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // notary is a witness that is no node: it signs what it is told to.
@@ -187,7 +188,7 @@ func TestReadersAskWitnesses(t *testing.T) {
 		}
 	}).Start().Connect().AwaitPeers(3)
 	three, author := net.Nodes()[:3:3], net.Node(3)
-	path, _ = writePolicy(t, three)
+	path, _ = fixture.WritePolicy(t, three)
 	pub := author.Publish("app:1.0", testnet.Image{Seed: 5, Layers: []int64{100}})
 	for _, n := range three {
 		n.AwaitSearch("app", pub.Digest)
@@ -252,7 +253,7 @@ func TestOwnReleasesAreGivenOnceWitnessed(t *testing.T) {
 	net := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) {
 		cfg.Policy, cfg.RequireWitnesses = path, path != ""
 	}).Start().Connect().AwaitPeers(1)
-	path, _ = writePolicy(t, net.Nodes()[:2:2])
+	path, _ = fixture.WritePolicy(t, net.Nodes()[:2:2])
 	author := net.Add(net.Node(0), net.Node(1))
 	for i, tag := range []string{"1.0", "2.0"} {
 		layout := testnet.Image{Seed: uint64(40 + i), Layers: []int64{100}}.Lay(t)

@@ -8,6 +8,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/evidence"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // awaitStands waits until a node has frozen a log above so many entries.
@@ -30,9 +31,9 @@ func TestThreatStolenSigningKey(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 5).Start().Connect().AwaitPeers(4)
 	owner, deceived := net.Node(0), net.Node(4)
-	first := owner.Publish("app:1", tinyImage(930))
+	first := owner.Publish("app:1", fixture.TinyImage(930))
 	id := ledger.AuthorID(first.Author)
-	awaitSameLog(t, first.Author, 2, net.Nodes()...)
+	fixture.AwaitSameLog(t, first.Author, 2, net.Nodes()...)
 	thief := owner.Steal()
 
 	// One node hears the thief's history before the owner's next word.
@@ -48,9 +49,9 @@ func TestThreatStolenSigningKey(t *testing.T) {
 	}
 	thief.Serve(liar)
 	liar.Connect(deceived).Gossip(last.Encode())
-	awaitSameLog(t, first.Author, 5, deceived)
-	second := owner.Publish("app:2", tinyImage(931))
-	awaitSameLog(t, first.Author, 3, net.Nodes()[:4]...)
+	fixture.AwaitSameLog(t, first.Author, 5, deceived)
+	second := owner.Publish("app:2", fixture.TinyImage(931))
+	fixture.AwaitSameLog(t, first.Author, 3, net.Nodes()[:4]...)
 
 	for _, n := range net.Nodes()[:4] {
 		net.Heal(n, deceived)
@@ -87,10 +88,10 @@ func TestThreatStolenSigningKey(t *testing.T) {
 	if got.VoidFrom != 2 || len(got.Dropped) != 1 || got.Dropped[0].Index != 2 || !got.CanSign {
 		t.Errorf("recovered %+v", got)
 	}
-	awaitSameLog(t, first.Author, 4, net.Nodes()...)
-	again := owner.PublishLayout("app:2", tinyImage(931).Lay(t))
-	third := owner.Publish("app:3", tinyImage(932))
-	awaitSameLog(t, first.Author, 6, net.Nodes()...)
+	fixture.AwaitSameLog(t, first.Author, 4, net.Nodes()...)
+	again := owner.PublishLayout("app:2", fixture.TinyImage(931).Lay(t))
+	third := owner.Publish("app:3", fixture.TinyImage(932))
+	fixture.AwaitSameLog(t, first.Author, 6, net.Nodes()...)
 	for _, n := range net.Nodes() {
 		n.AwaitSearch("app", again.Digest)
 		n.AwaitSearch("app", third.Digest)
@@ -111,12 +112,12 @@ func TestThreatStolenSigningKey(t *testing.T) {
 	thief.Serve(teller)
 	teller.Connect(net.Node(1)).Gossip(worst.Encode())
 	newcomer := net.Add(net.Node(1), net.Node(3))
-	awaitSameLog(t, first.Author, 6, net.Nodes()...)
+	fixture.AwaitSameLog(t, first.Author, 6, net.Nodes()...)
 	newcomer.Fetch(first.Author + "/app:3")
 	owner.Restart().Connect(net.Node(1))
 	owner.AwaitPeers(1)
-	owner.Publish("app:4", tinyImage(933))
-	awaitSameLog(t, first.Author, 7, owner, net.Node(1), newcomer)
+	owner.Publish("app:4", fixture.TinyImage(933))
+	fixture.AwaitSameLog(t, first.Author, 7, owner, net.Node(1), newcomer)
 	if owner.Finds("app", digestOf(t, stolen)) {
 		t.Error("after a restart, the owner finds what the thief released")
 	}

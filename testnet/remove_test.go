@@ -18,6 +18,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // remover removes images from a node, as commands do.
@@ -28,7 +29,7 @@ type remover struct {
 
 func (r remover) try(image string, yes bool) (api.RemovedImage, error) {
 	r.t.Helper()
-	_, c := overSocket(r.t, r.n)
+	_, c := fixture.FetchQueueOf(r.t, r.n)
 	return c.Remove(r.t.Context(), api.RemoveRequest{Image: image, Yes: yes})
 }
 
@@ -51,7 +52,7 @@ func (r remover) refuses(image string, yes bool, want error) {
 // names are those of the images on the node.
 func (r remover) names() (names []string) {
 	r.t.Helper()
-	_, c := overSocket(r.t, r.n)
+	_, c := fixture.FetchQueueOf(r.t, r.n)
 	here, err := c.Images(r.t.Context(), api.ImagesRequest{})
 	if err != nil {
 		r.t.Fatal(err)
@@ -83,8 +84,8 @@ func TestRemoveFetched(t *testing.T) {
 	}
 	check := func(when string) {
 		t.Helper()
-		if holds(t, n, one) || !holds(t, n, two) || layersOn(n, kept) != len(kept.Blobs) || layersOn(n, gone) != 1 {
-			t.Errorf("%s: gives one %t, two %t; %d files of %d, and %d of what went", when, holds(t, n, one), holds(t, n, two), layersOn(n, kept), len(kept.Blobs), layersOn(n, gone))
+		if fixture.Holds(t, n, one) || !fixture.Holds(t, n, two) || layersOn(n, kept) != len(kept.Blobs) || layersOn(n, gone) != 1 {
+			t.Errorf("%s: gives one %t, two %t; %d files of %d, and %d of what went", when, fixture.Holds(t, n, one), fixture.Holds(t, n, two), layersOn(n, kept), len(kept.Blobs), layersOn(n, gone))
 		}
 		if names := r.names(); len(names) != 1 || !strings.HasSuffix(names[0], "/two:1") {
 			t.Errorf("%s: the images are %q", when, names)
@@ -122,16 +123,16 @@ func TestRemoveNames(t *testing.T) {
 	}
 	n.Fetch(name + "1")
 	got := r.remove(name + "1.0")
-	if !slices.Equal(got.Left, []string{name + "1"}) || got.Freed != 0 || !holds(t, n, pub) {
+	if !slices.Equal(got.Left, []string{name + "1"}) || got.Freed != 0 || !fixture.Holds(t, n, pub) {
 		t.Errorf("one name went: %+v", got)
 	}
 	r.refuses(name+"1.0", true, api.ErrNotFound)
-	if got := r.remove(name + "1"); len(got.Left) > 0 || got.Freed < 100_000 || holds(t, n, pub) {
+	if got := r.remove(name + "1"); len(got.Left) > 0 || got.Freed < 100_000 || fixture.Holds(t, n, pub) {
 		t.Errorf("the last name went: %+v", got)
 	}
 	n.Fetch(name + "1")
 	n.Fetch(name + "1.0")
-	if got := r.remove(pub.Digest[:20]); len(got.Left) > 0 || holds(t, n, pub) {
+	if got := r.remove(pub.Digest[:20]); len(got.Left) > 0 || fixture.Holds(t, n, pub) {
 		t.Errorf("by its digest it goes whole: %+v", got)
 	}
 }
@@ -150,18 +151,18 @@ func TestRemovePublished(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.refuses("me/app:1", false, api.ErrKept)
-	if !holds(t, n, pub) {
+	if !fixture.Holds(t, n, pub) {
 		t.Fatal("it went without a yes")
 	}
 	r.remove("me/app:1")
 	n.Restart()
-	if holds(t, n, pub) || len(r.names()) != 0 || layersOn(n, l) != len(l.Blobs) {
-		t.Errorf("after a restart it is given: %t, the images are %q, %d files are here", holds(t, n, pub), r.names(), layersOn(n, l))
+	if fixture.Holds(t, n, pub) || len(r.names()) != 0 || layersOn(n, l) != len(l.Blobs) {
+		t.Errorf("after a restart it is given: %t, the images are %q, %d files are here", fixture.Holds(t, n, pub), r.names(), layersOn(n, l))
 	}
-	if _, err := n.Exchange().Publish(t.Context(), req, nil); err != nil || !holds(t, n, pub) {
+	if _, err := n.Exchange().Publish(t.Context(), req, nil); err != nil || !fixture.Holds(t, n, pub) {
 		t.Errorf("published again: %v", err)
 	}
-	if n.Restart(); !holds(t, n, pub) {
+	if n.Restart(); !fixture.Holds(t, n, pub) {
 		t.Error("and then it went with a restart")
 	}
 }
@@ -169,7 +170,7 @@ func TestRemovePublished(t *testing.T) {
 // A followed repository does not bring back what was removed, but its next release.
 func TestRemoveFollowed(t *testing.T) {
 	t.Parallel()
-	net := testnet.New(t, 2).Configure(storing(node.Storage{CheckEvery: 100 * time.Millisecond})).Start().Connect().AwaitPeers(1)
+	net := testnet.New(t, 2).Configure(fixture.WithStorage(node.Storage{CheckEvery: 100 * time.Millisecond})).Start().Connect().AwaitPeers(1)
 	first := net.Node(0).Publish("app:1", small(903, 100))
 	n, r := net.Node(1), remover{t, net.Node(1)}
 	pin(t, n, exchange.PinRequest{Target: first.Author + "/app", Follow: true})
@@ -185,17 +186,17 @@ func TestRemoveFollowed(t *testing.T) {
 		}
 		for _, held := range all {
 			if held.Root.Digest.String() == second.Digest {
-				return holds(t, n, second)
+				return fixture.Holds(t, n, second)
 			}
 		}
 		return false
 	})
-	if holds(t, n, first) {
+	if fixture.Holds(t, n, first) {
 		t.Error("what was removed came back")
 	}
 	r.remove(second.Digest)
 	pin(t, n, exchange.PinRequest{Target: first.Author + "/app", Follow: true})
-	if !holds(t, n, second) {
+	if !fixture.Holds(t, n, second) {
 		t.Error("who asks for it anew does not get it")
 	}
 }
@@ -203,18 +204,18 @@ func TestRemoveFollowed(t *testing.T) {
 // An image of another registry goes with its last tag here, and the next pull asks that registry.
 func TestRemovePulled(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 905, Layers: []int64{200_000}, Platforms: []string{"linux/amd64", "linux/arm64"}}.Lay(t)
-	o.pushAll(l, "1.0")
-	o.pushAll(l, "latest")
+	o.PushAll(l, "1.0")
+	o.PushAll(l, "latest")
 	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.Fresh = time.Hour }).Start()
-	p, r, name := puller{t, net.Node(0)}, remover{t, net.Node(0)}, o.host+"/org/app"
+	p, r, name := fixture.NewPuller(t, net.Node(0)), remover{t, net.Node(0)}, o.Host+"/org/app"
 	platform := platformsOf(t, l)[0]
 	pull := func(tag string) {
 		t.Helper()
-		p.pull(name + ":" + tag)
-		for _, d := range []digest.Digest{l.Root.Digest, platform, layerOf(t, l, 200_000)} {
-			if _, err := io.Copy(io.Discard, p.open(name, d)); err != nil {
+		p.Pull(name + ":" + tag)
+		for _, d := range []digest.Digest{l.Root.Digest, platform, fixture.LayerOfSize(t, l, 200_000)} {
+			if _, err := io.Copy(io.Discard, p.Open(name, d)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -222,14 +223,14 @@ func TestRemovePulled(t *testing.T) {
 	pull("1.0")
 	pull("latest")
 	asked := func() int {
-		return o.count("HEAD", "/v2/org/app/manifests/1.0") + o.count("GET", "/v2/org/app/manifests/1.0")
+		return o.Count("HEAD", "/v2/org/app/manifests/1.0") + o.Count("GET", "/v2/org/app/manifests/1.0")
 	}
 	before := asked()
 	if got := r.remove(name + ":1.0"); !slices.Equal(got.Left, []string{name + ":latest"}) || got.Freed != 0 {
 		t.Errorf("one tag went: %+v", got)
 	}
-	if got := r.remove(name); len(got.Left) > 0 || got.Freed < 200_000 || layersOn(p.n, l) != 0 { // latest
-		t.Errorf("the last tag went: %+v, and %d files are here", got, layersOn(p.n, l))
+	if got := r.remove(name); len(got.Left) > 0 || got.Freed < 200_000 || layersOn(p.Node, l) != 0 { // latest
+		t.Errorf("the last tag went: %+v, and %d files are here", got, layersOn(p.Node, l))
 	}
 	r.refuses(name, true, api.ErrNotFound)
 	if pull("1.0"); asked() == before {
@@ -260,17 +261,17 @@ func platformsOf(t *testing.T, l *testnet.Layout) (all []digest.Digest) {
 // What is on its way here, or to a client, is not removed under them.
 func TestRemoveUnderWay(t *testing.T) {
 	t.Parallel()
-	net := testnet.New(t, 2).Configure(slowly).Start().Connect().AwaitPeers(1)
+	net := testnet.New(t, 2).Configure(fixture.SlowSeeder).Start().Connect().AwaitPeers(1)
 	pub := net.Node(0).Publish("app:1.0", testnet.Image{Seed: 906, Layers: []int64{5 << 20}})
 	n := net.Node(1)
-	list, _ := overSocket(t, n)
+	list, _ := fixture.FetchQueueOf(t, n)
 	name := pub.Author + "/app:1.0"
 	r := remover{t, n}
-	f := list.ask(name)
-	list.await(f.ID, "under way", begun)
+	f := list.Ask(name)
+	list.Await(f.ID, "under way", begun)
 	r.refuses(name, true, api.ErrInUse)
-	list.awaitState(f.ID, api.FetchDone)
-	if r.remove(name); holds(t, n, pub) {
+	list.AwaitState(f.ID, api.FetchDone)
+	if r.remove(name); fixture.Holds(t, n, pub) {
 		t.Error("it is here after its end")
 	}
 }
@@ -278,14 +279,14 @@ func TestRemoveUnderWay(t *testing.T) {
 // A pull from another registry ends before its image can go.
 func TestRemoveWhilePulled(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 907, Layers: []int64{1 << 20}}.Lay(t)
-	o.push(l, "1.0")
+	o.Push(l, "1.0")
 	net := testnet.New(t, 1).Start()
-	p, r, name := puller{t, net.Node(0)}, remover{t, net.Node(0)}, o.host+"/org/app:1.0"
-	p.pull(name)
-	o.slowly(500_000)
-	c := p.open(o.host+"/org/app", layerOf(t, l, 1<<20))
+	p, r, name := fixture.NewPuller(t, net.Node(0)), remover{t, net.Node(0)}, o.Host+"/org/app:1.0"
+	p.Pull(name)
+	o.Throttle(500_000)
+	c := p.Open(o.Host+"/org/app", fixture.LayerOfSize(t, l, 1<<20))
 	if _, err := io.ReadFull(c, make([]byte, 1)); err != nil {
 		t.Fatal(err)
 	}
@@ -297,31 +298,7 @@ func TestRemoveWhilePulled(t *testing.T) {
 		_, err := r.try(name, false)
 		return err
 	})
-	if layersOn(p.n, l) != 0 {
-		t.Errorf("%d files are left", layersOn(p.n, l))
+	if layersOn(p.Node, l) != 0 {
+		t.Errorf("%d files are left", layersOn(p.Node, l))
 	}
-}
-
-// On a full disk an image can be removed, and there is room for another.
-func TestRemoveOnAFullDisk(t *testing.T) {
-	dir, _ := smallDisk(t, 60)
-	net := testnet.New(t, 1).Start()
-	first := net.Node(0).Publish("first:1", testnet.Image{Seed: 908, Layers: []int64{14 << 20}})
-	second := net.Node(0).Publish("second:1", testnet.Image{Seed: 909, Layers: []int64{5 << 20}})
-	p := testnet.Run(t, builtProgram(t), filepath.Join(dir, "home"), "--keep-free", "0", "--bootstrap", net.Node(0).Addr())
-	ctx, cancel := testnet.Deadline(t)
-	defer cancel()
-	if _, err := p.Fetch(ctx, exchange.FetchRequest{Target: first.Magnet, Timeout: testnet.Patience}, nil); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(dir, "others"), make([]byte, 60<<20), 0o600); err == nil {
-		t.Fatal("the disk is not full")
-	}
-	if got, err := p.Remove(ctx, api.RemoveRequest{Image: first.Digest}); err != nil || got.Freed < 14<<20 {
-		t.Fatalf("removing from a full disk: %+v (%v)", got, err)
-	}
-	if _, err := p.Fetch(ctx, exchange.FetchRequest{Target: second.Magnet, Timeout: testnet.Patience}, nil); err != nil {
-		t.Errorf("fetching when there is room again: %v", err)
-	}
-	p.Stop()
 }

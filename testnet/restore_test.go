@@ -11,31 +11,8 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
-
-// awaitSameLog waits until nodes have a log of so many entries, all the same, and
-// none of them has frozen it.
-func awaitSameLog(t *testing.T, author string, size uint64, nodes ...*testnet.Node) {
-	t.Helper()
-	root := ""
-	for _, n := range nodes {
-		testnet.AwaitNil(t, n.String()+" to have the log", func() error {
-			got, err := n.Exchange().Log(t.Context(), exchange.LogRequest{Author: author})
-			switch {
-			case err != nil:
-				return err
-			case got.Size != size || got.Frozen != "":
-				return fmt.Errorf("%d entries, want %d; frozen: %q", got.Size, size, got.Frozen)
-			case root != "" && got.Root != root:
-				return errors.New("another log of the same size")
-			}
-			root = got.Root
-			return nil
-		})
-	}
-}
-
-func tinyImage(seed uint64) testnet.Image { return testnet.Image{Seed: seed, Layers: []int64{100}} }
 
 // An author whose data directory is an old copy has what it signed since from its
 // peers before it signs the next word: nothing forks.
@@ -43,8 +20,8 @@ func TestThreatRestoreFromBackupFork(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
 	author := net.Node(0)
-	first := author.Publish("app:1", tinyImage(900))
-	awaitSameLog(t, first.Author, 2, net.Nodes()...)
+	first := author.Publish("app:1", fixture.TinyImage(900))
+	fixture.AwaitSameLog(t, first.Author, 2, net.Nodes()...)
 	author.Stop()
 	old := author.Backup()
 	author.Start()
@@ -52,21 +29,21 @@ func TestThreatRestoreFromBackupFork(t *testing.T) {
 		author.Connect(n)
 	}
 	author.AwaitPeers(2)
-	author.Publish("app:2", tinyImage(901))
+	author.Publish("app:2", fixture.TinyImage(901))
 	if _, err := author.Exchange().RotateKeys(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	author.Publish("app:3", tinyImage(902))
-	awaitSameLog(t, first.Author, 5, net.Nodes()...)
+	author.Publish("app:3", fixture.TinyImage(902))
+	fixture.AwaitSameLog(t, first.Author, 5, net.Nodes()...)
 
 	author.Stop()
 	author.Restore(old).Start()
 	author.Connect(net.Node(1))
 	author.AwaitPeers(1)
-	if got := author.Publish("app:4", tinyImage(903)); got.Entry != 5 {
+	if got := author.Publish("app:4", fixture.TinyImage(903)); got.Entry != 5 {
 		t.Errorf("signed as entry %d, want 5", got.Entry)
 	}
-	awaitSameLog(t, first.Author, 6, net.Nodes()...)
+	fixture.AwaitSameLog(t, first.Author, 6, net.Nodes()...)
 }
 
 // restored is an author whose data directory is an old copy, with one release; a
@@ -86,17 +63,17 @@ func restored(t *testing.T, seed uint64, remembers bool) (net *testnet.Net, witn
 		author.Connect(witness)
 		author.AwaitPeers(1)
 	}
-	first := author.Publish("app:1", tinyImage(seed))
+	first := author.Publish("app:1", fixture.TinyImage(seed))
 	if remembers {
-		awaitSameLog(t, first.Author, 2, net.Nodes()...)
+		fixture.AwaitSameLog(t, first.Author, 2, net.Nodes()...)
 	}
 	author.Stop()
 	old := author.Backup()
 	author.Start().Connect(witness)
 	author.AwaitPeers(1)
-	author.Publish("app:2", tinyImage(seed+1))
-	awaitSameLog(t, first.Author, 3, net.Nodes()...)
-	awaitCosigned(t, author, ledger.AuthorID(first.Author), readPolicy(t, policy), 3)
+	author.Publish("app:2", fixture.TinyImage(seed+1))
+	fixture.AwaitSameLog(t, first.Author, 3, net.Nodes()...)
+	awaitCosigned(t, author, ledger.AuthorID(first.Author), fixture.ReadPolicy(t, policy), 3)
 
 	peer := author.ID()
 	author.Stop()
@@ -110,7 +87,7 @@ func restored(t *testing.T, seed uint64, remembers bool) (net *testnet.Net, witn
 func TestWitnessStopsRestoredBackup(t *testing.T) {
 	t.Parallel()
 	net, witness, author, id, _ := restored(t, 910, false)
-	layout := tinyImage(912).Lay(t)
+	layout := fixture.TinyImage(912).Lay(t)
 	signs := map[string]func() error{
 		"a release": func() error {
 			_, err := author.Exchange().Publish(t.Context(), exchange.PublishRequest{Source: "oci:" + layout.Dir, As: "me/app:3"}, nil)
@@ -146,14 +123,14 @@ func TestWitnessStopsRestoredBackup(t *testing.T) {
 			return err
 		})
 	}
-	awaitSameLog(t, id, 2, author)
+	fixture.AwaitSameLog(t, id, 2, author)
 
 	net.Heal(witness, author)
-	awaitSameLog(t, id, 3, net.Nodes()...)
-	if got := author.Publish("app:3", tinyImage(912)); got.Entry != 3 {
+	fixture.AwaitSameLog(t, id, 3, net.Nodes()...)
+	if got := author.Publish("app:3", fixture.TinyImage(912)); got.Entry != 3 {
 		t.Errorf("signed as entry %d, want 3", got.Entry)
 	}
-	awaitSameLog(t, id, 4, net.Nodes()...)
+	fixture.AwaitSameLog(t, id, 4, net.Nodes()...)
 }
 
 // Where what is missing cannot be had at all, the key that was committed to goes on
@@ -168,12 +145,12 @@ func TestRestoredBackupGoesOnWithoutMissing(t *testing.T) {
 		}
 		return err
 	})
-	if got := author.Publish("app:3", tinyImage(932)); got.Entry != 3 {
+	if got := author.Publish("app:3", fixture.TinyImage(932)); got.Entry != 3 {
 		t.Errorf("signed as entry %d, want 3", got.Entry)
 	}
 	net.Heal(witness, author)
-	awaitSameLog(t, id, 4, net.Nodes()...)
-	awaitCosigned(t, author, ledger.AuthorID(id), readPolicy(t, policy), 4)
+	fixture.AwaitSameLog(t, id, 4, net.Nodes()...)
+	awaitCosigned(t, author, ledger.AuthorID(id), fixture.ReadPolicy(t, policy), 4)
 }
 
 // An author who wants a quorum does not sign while no witness answers.
@@ -188,7 +165,7 @@ func TestNoWitnessNoWord(t *testing.T) {
 		t.Fatal(err)
 	}
 	author := net.Add()
-	layout := tinyImage(920).Lay(t)
+	layout := fixture.TinyImage(920).Lay(t)
 	_, err := author.Exchange().Publish(t.Context(), exchange.PublishRequest{Source: "oci:" + layout.Dir, As: "me/app:1"}, nil)
 	if !errors.Is(err, exchange.ErrUnwitnessed) {
 		t.Errorf("got %v, want ErrUnwitnessed", err)
@@ -206,13 +183,13 @@ func TestThreatRestoreFromBackupSignedTwice(t *testing.T) {
 	author.Stop()
 	net.Configure(func(int, *node.Config) {})
 	author.Start()
-	if got := author.Publish("app:3", tinyImage(942)); got.Entry != 2 {
+	if got := author.Publish("app:3", fixture.TinyImage(942)); got.Entry != 2 {
 		t.Fatalf("signed as entry %d, want 2: a second history", got.Entry)
 	}
 	author.Stop()
 	net.Configure(func(_ int, cfg *node.Config) { cfg.Policy = policy })
 	author.Start()
-	layout := tinyImage(943).Lay(t)
+	layout := fixture.TinyImage(943).Lay(t)
 	testnet.AwaitNil(t, "the next word to be forbidden", func() error { // a slow witness has not answered
 		_, err := author.Exchange().Publish(t.Context(), exchange.PublishRequest{Source: "oci:" + layout.Dir, As: "me/app:4"}, nil)
 		switch {
@@ -224,7 +201,7 @@ func TestThreatRestoreFromBackupSignedTwice(t *testing.T) {
 		t.Fatalf("signing after two histories: %v, want ErrDiverged", err)
 		return nil
 	})
-	awaitSameLog(t, id, 3, author)
+	fixture.AwaitSameLog(t, id, 3, author)
 	testnet.AwaitNil(t, "the witness to have convicted it", func() error {
 		got, err := witness.Exchange().Log(t.Context(), exchange.LogRequest{Author: id})
 		if err == nil && got.Frozen == "" {

@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // restoreTo gives a stopped node the data that dockchain restore makes of a backup.
@@ -58,8 +59,8 @@ func TestRestoredAsksPeers(t *testing.T) {
 	net := testnet.New(t, 4)
 	author, first, second, back := net.Node(0).Start(), net.Node(1).Start(), net.Node(2).Start(), net.Node(3)
 	join(author, first, second)
-	id := author.Publish("app:1", tinyImage(1000)).Author
-	awaitSameLog(t, id, 2, first, second)
+	id := author.Publish("app:1", fixture.TinyImage(1000)).Author
+	fixture.AwaitSameLog(t, id, 2, first, second)
 	liar := net.Hostile().Connect(first)
 	ctx, cancel := testnet.Deadline(t)
 	defer cancel()
@@ -72,8 +73,8 @@ func TestRestoredAsksPeers(t *testing.T) {
 	backup := author.Backup()
 	author.Start()
 	join(author, first, second)
-	author.Publish("app:2", tinyImage(1001))
-	awaitSameLog(t, id, 3, first, second)
+	author.Publish("app:2", fixture.TinyImage(1001))
+	fixture.AwaitSameLog(t, id, 3, first, second)
 	author.Stop()
 	second.Stop()
 
@@ -87,7 +88,7 @@ func TestRestoredAsksPeers(t *testing.T) {
 	liar.Connect(back)
 	join(back, second.Start())
 	signs(t, back, "3", 1003)
-	awaitSameLog(t, id, 4, back, first, second)
+	fixture.AwaitSameLog(t, id, 4, back, first, second)
 }
 
 // Peers who never had the log do not get it from restored data, and say nothing: it needs
@@ -96,7 +97,7 @@ func TestRestoredAmongStrangers(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 4)
 	author := net.Node(0).Start()
-	id := author.Publish("app:1", tinyImage(1010)).Author
+	id := author.Publish("app:1", fixture.TinyImage(1010)).Author
 	author.Stop()
 	restoreTo(t, author, author.Backup()).Start()
 	for _, n := range net.Nodes()[1:] {
@@ -139,7 +140,7 @@ func TestRestoredAmongStrangers(t *testing.T) {
 		join(author, n)
 	}
 	signs(t, author, "2", 1012)
-	awaitSameLog(t, id, 3, net.Nodes()...)
+	fixture.AwaitSameLog(t, id, 3, net.Nodes()...)
 }
 
 // The original goes on beside a restored node, and the user says with a change of keys
@@ -152,7 +153,7 @@ func TestRestoredBesideOriginal(t *testing.T) {
 			seed := 1020 + 10*uint64(i)
 			net := testnet.New(t, 2)
 			original, back := net.Node(0).Start(), net.Node(1)
-			original.Publish("app:1", tinyImage(seed))
+			original.Publish("app:1", fixture.TinyImage(seed))
 			original.Stop()
 			backup := original.Backup()
 			restoreTo(t, back, backup).Start()
@@ -196,7 +197,7 @@ func TestCopiesWithOwnIDs(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2)
 	a, b := net.Node(0).Start(), net.Node(1)
-	a.Publish("app:1", tinyImage(1040))
+	a.Publish("app:1", fixture.TinyImage(1040))
 	a.Stop()
 	restoreTo(t, b, a.Backup()).Start()
 	if _, err := b.Exchange().NobodyElse(t.Context()); err != nil {
@@ -221,14 +222,14 @@ func TestRestoredAsksWitnesses(t *testing.T) {
 	awaitRefused(t, author, 1052, exchange.ErrBehind)
 	net.Heal(witness, author)
 	signs(t, author, "3", 1053)
-	awaitSameLog(t, id, 4, witness, author)
+	fixture.AwaitSameLog(t, id, 4, witness, author)
 }
 
 // Who lost the signing key alone goes on with the next one.
 func TestLostSigningKey(t *testing.T) {
 	t.Parallel()
 	n := testnet.New(t, 1).Start().Node(0)
-	n.Publish("app:1", tinyImage(1060))
+	n.Publish("app:1", fixture.TinyImage(1060))
 	n.Stop()
 	if err := os.Remove(filepath.Join(n.Home(), "author", "signing.key")); err != nil {
 		t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // pullAsMirror reads an image as containerd does, whose mirror a node is, and gives its size.
@@ -63,15 +64,15 @@ func figuresOf(t *testing.T, registry string, nodes ...*testnet.Node) (sum excha
 // got was saved.
 func TestSavings(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 94, Layers: []int64{3 << 20, 70_000, 5000}}.Lay(t)
-	o.push(l, "1.0")
+	o.Push(l, "1.0")
 	net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
 	nodes := []*testnet.Node{net.Node(0), net.Node(1), net.Node(2)}
 	var mu sync.Mutex
 	var got int64
 	pull := func(n *testnet.Node) {
-		size := pullAsMirror(t, n, o.host, l)
+		size := pullAsMirror(t, n, o.Host, l)
 		mu.Lock()
 		defer mu.Unlock()
 		got += size
@@ -84,14 +85,14 @@ func TestSavings(t *testing.T) {
 	pull(nodes[0]) // it is there
 	same := func() error {
 		var sent int64
-		o.set(func() {
-			for path, n := range o.bytes {
+		o.Set(func() {
+			for path, n := range o.Bytes {
 				if strings.Contains(path, "/blobs/") || strings.Contains(path, "/manifests/") {
 					sent += n
 				}
 			}
 		})
-		f, err := figuresOf(t, o.host, nodes...)
+		f, err := figuresOf(t, o.Host, nodes...)
 		if err == nil && (f.FromUpstream != sent || f.Saved != got-sent || f.Pulls != 4 || f.Asked < 1) {
 			err = fmt.Errorf("%+v, where the registry sent %d bytes and clients got %d", f, sent, got)
 		}

@@ -3,8 +3,6 @@ package main_test
 import (
 	"archive/tar"
 	"bytes"
-	"compress/gzip"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -14,8 +12,8 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/internal/testenv"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // TestShapes sends each shape of image from the node that publishes it through a
@@ -59,13 +57,13 @@ func shapes(t *testing.T) map[string]testnet.Image {
 		many.Layers = append(many.Layers, int64(100+i))
 	}
 	file := tarOf(t, entry{"etc/motd", "hello"}, entry{"empty", ""})
-	twice := gzipLayer(t, tarOf(t, entry{"twice", "twice"}))
+	twice := fixture.GzipLayer(t, tarOf(t, entry{"twice", "twice"}))
 	return map[string]testnet.Image{
 		"platforms":        {Seed: 400, Layers: []int64{1 << 20}, Platforms: []string{"linux/amd64", "linux/arm64", "linux/s390x"}},
 		"nested-index":     {Seed: 401, Layers: []int64{5000}, Platforms: []string{"linux/amd64", "linux/arm64"}, Nested: true},
-		"layer-twice":      {Seed: 402, Blobs: []testnet.Blob{twice, gzipLayer(t, file), twice}},
-		"empty-layer":      {Seed: 403, Blobs: []testnet.Blob{gzipLayer(t, tarOf(t)), {MediaType: ocispec.MediaTypeImageLayer, Data: tarOf(t)}}},
-		"empty-file":       {Seed: 404, Blobs: []testnet.Blob{gzipLayer(t, tarOf(t, entry{"empty", ""}))}},
+		"layer-twice":      {Seed: 402, Blobs: []testnet.Blob{twice, fixture.GzipLayer(t, file), twice}},
+		"empty-layer":      {Seed: 403, Blobs: []testnet.Blob{fixture.GzipLayer(t, tarOf(t)), {MediaType: ocispec.MediaTypeImageLayer, Data: tarOf(t)}}},
+		"empty-file":       {Seed: 404, Blobs: []testnet.Blob{fixture.GzipLayer(t, tarOf(t, entry{"empty", ""}))}},
 		"zero-bytes":       {Seed: 405, Layers: []int64{100}, Blobs: []testnet.Blob{{MediaType: ocispec.MediaTypeImageLayer}}},
 		"zstd":             {Seed: 406, Blobs: []testnet.Blob{zstdLayer(t, file)}},
 		"two-hundred":      many,
@@ -97,19 +95,6 @@ func tarOf(t *testing.T, entries ...entry) []byte {
 		t.Fatal(err)
 	}
 	return b.Bytes()
-}
-
-func gzipLayer(t *testing.T, content []byte) testnet.Blob {
-	t.Helper()
-	var b bytes.Buffer
-	w := gzip.NewWriter(&b)
-	if _, err := w.Write(content); err != nil {
-		t.Fatal(err)
-	}
-	if err := w.Close(); err != nil {
-		t.Fatal(err)
-	}
-	return testnet.Blob{MediaType: ocispec.MediaTypeImageLayerGzip, Data: b.Bytes(), DiffID: digest.FromBytes(content)}
 }
 
 func zstdLayer(t *testing.T, content []byte) testnet.Blob {
@@ -152,22 +137,4 @@ func TestZstdForDocker(t *testing.T) {
 		}
 		return
 	}
-}
-
-// TestTwoGiBLayer is the one shape that takes its time.
-func TestTwoGiBLayer(t *testing.T) {
-	size := uint64(2 << 30)
-	if !testenv.Nightly() {
-		size = 128 << 20
-	}
-	if free := freeBytes(t, os.TempDir()); free < 6*size {
-		t.Fatal(fmt.Sprintf("%d MiB of room; there are %d", 6*size>>20, free>>20))
-	}
-	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
-	layout := testnet.Image{Seed: 430, Layers: []int64{int64(size)}}.Lay(t)
-	pub := net.Node(0).PublishLayout("big:1", layout)
-	out := filepath.Join(t.TempDir(), "out")
-	got := net.Node(1).FetchTo(testnet.BareMagnet(t, pub.Magnet), "oci:"+out)
-	testnet.SameLayout(t, layout, out)
-	t.Logf("%d bytes in %.1f s", got.BytesFromPeers, got.Seconds)
 }

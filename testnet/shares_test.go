@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,75 +16,8 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
-
-// pushAll puts an image of several platforms into the registry.
-func (o *origin) pushAll(l *testnet.Layout, tag string) {
-	o.t.Helper()
-	var index ocispec.Index
-	if err := json.Unmarshal(o.read(l, l.Root.Digest), &index); err != nil {
-		o.t.Fatal(err)
-	}
-	for d := range l.Blobs {
-		o.send(http.MethodPost, "/v2/org/app/blobs/uploads/?digest="+d.String(), "application/octet-stream", o.read(l, d))
-	}
-	for _, m := range index.Manifests {
-		o.send(http.MethodPut, "/v2/org/app/manifests/"+m.Digest.String(), m.MediaType, o.read(l, m.Digest))
-	}
-	o.push(l, tag)
-}
-
-// sharers are nodes that are no neighbours, so that they know each other's images by what is
-// shared alone.
-func sharers(t *testing.T, n int, more ...func(*node.Config)) *testnet.Net {
-	t.Helper()
-	return testnet.New(t, n).Configure(func(_ int, cfg *node.Config) {
-		cfg.Site.Off = true
-		cfg.Pull.Fresh = -1
-		for _, f := range more {
-			f(cfg)
-		}
-	}).Start().Connect().AwaitPeers(n - 1)
-}
-
-func share(t *testing.T, n *testnet.Node, req exchange.ShareRequest) exchange.SharedImage {
-	t.Helper()
-	got, err := tryShare(t, n, req)
-	if err != nil {
-		t.Fatalf("sharing %s: %v", req.Name, err)
-	}
-	return got
-}
-
-func tryShare(t *testing.T, n *testnet.Node, req exchange.ShareRequest) (exchange.SharedImage, error) {
-	t.Helper()
-	ctx, cancel := testnet.Deadline(t)
-	defer cancel()
-	return n.Exchange().Share(ctx, req, nil)
-}
-
-// awaitWord waits until a node has read what another one's log says, and goes by it.
-func awaitWord(t *testing.T, n, of *testnet.Node) {
-	t.Helper()
-	testnet.AwaitNil(t, n.String()+" to read the log of "+of.String(), func() error {
-		ours, err := n.Exchange().Ledger.Head(of.Exchange().Me.ID)
-		if err != nil {
-			return err
-		}
-		theirs, err := of.Exchange().Ledger.Head(of.Exchange().Me.ID)
-		if applied := n.Exchange().Index.Applied()[of.Exchange().Me.ID]; err == nil && min(ours.Size, applied) < theirs.Size {
-			err = errors.New("it has less")
-		}
-		return err
-	})
-}
-
-func namesAs(t *testing.T, n, other *testnet.Node, name string) {
-	t.Helper()
-	if err := n.Exchange().SetAlias(t.Context(), exchange.Alias{Name: name, Author: string(other.Exchange().Me.ID)}); err != nil {
-		t.Fatal(err)
-	}
-}
 
 func isSaidIn(v ledger.Verdict, text string) bool {
 	for _, r := range v.Reasons {
@@ -100,22 +32,22 @@ func isSaidIn(v ledger.Verdict, text string) bool {
 // both have restarted; and it is nobody's release.
 func TestShare(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 301, Layers: []int64{3 << 20, 5000}}.Lay(t)
-	o.push(l, "1.0")
-	net := sharers(t, 3)
+	o.Push(l, "1.0")
+	net := fixture.DistantNodes(t, 3)
 	a, b, c := net.Node(0), net.Node(1), net.Node(2)
-	name := o.host + "/org/app:1.0"
-	got := share(t, a, exchange.ShareRequest{Name: name})
+	name := o.Host + "/org/app:1.0"
+	got := fixture.Share(t, a, exchange.ShareRequest{Name: name})
 	if got.Name != name || got.Digest != l.Root.Digest.String() || got.Existed || !got.Given || got.Platform != "linux/amd64" {
 		t.Errorf("shared %+v", got)
 	}
-	if again := share(t, a, exchange.ShareRequest{Name: " " + strings.ToUpper(o.host) + "/org/app:1.0\n"}); !again.Existed || again.Entry != got.Entry {
+	if again := fixture.Share(t, a, exchange.ShareRequest{Name: " " + strings.ToUpper(o.Host) + "/org/app:1.0\n"}); !again.Existed || again.Entry != got.Entry {
 		t.Errorf("shared again: %+v", again)
 	}
-	o.srv.Close()
-	awaitWord(t, b, a)
-	namesAs(t, b, a, "alice")
+	o.Server.Close()
+	fixture.AwaitLogApplied(t, b, a)
+	fixture.SetAlias(t, b, a, "alice")
 
 	by := b.Fetch(got.Magnet)
 	if by.Ref != name || by.Author != "" || by.SharedBy != string(a.Exchange().Me.ID) || by.Digest != got.Digest || !isSaidIn(by.Verdict, "shares "+name) || isSaidIn(by.Verdict, "released") {
@@ -150,22 +82,22 @@ func TestShare(t *testing.T) {
 // Of an image for several platforms one is shared, with what the tag was, or all.
 func TestSharePlatforms(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 311, Layers: []int64{2 << 20}, Platforms: []string{"linux/amd64", "linux/arm64"}}.Lay(t)
-	o.pushAll(l, "1.0")
-	net := sharers(t, 3)
+	o.PushAll(l, "1.0")
+	net := fixture.DistantNodes(t, 3)
 	a, b, c := net.Node(0), net.Node(1), net.Node(2)
-	name := o.host + "/org/app"
-	got := share(t, a, exchange.ShareRequest{Name: name + ":1.0", Platform: "linux/arm64"})
+	name := o.Host + "/org/app"
+	got := fixture.Share(t, a, exchange.ShareRequest{Name: name + ":1.0", Platform: "linux/arm64"})
 	if got.Digest != l.Root.Digest.String() || got.Platform != "linux/arm64" {
 		t.Errorf("shared %+v", got)
 	}
-	whole := share(t, c, exchange.ShareRequest{Name: name + ":1.0", AllPlatforms: true})
+	whole := fixture.Share(t, c, exchange.ShareRequest{Name: name + ":1.0", AllPlatforms: true})
 	if whole.Digest != got.Digest || whole.Magnet == got.Magnet || whole.Size <= got.Size {
 		t.Errorf("shared whole: %+v", whole)
 	}
-	o.srv.Close()
-	awaitWord(t, b, a)
+	o.Server.Close()
+	fixture.AwaitLogApplied(t, b, a)
 	c.Stop()
 	ctx, cancel := testnet.Deadline(t)
 	defer cancel()
@@ -183,13 +115,13 @@ func TestSharePlatforms(t *testing.T) {
 // has to choose.
 func TestShareFollowed(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	one, two := testnet.Image{Seed: 321, Layers: []int64{2 << 20}}.Lay(t), testnet.Image{Seed: 322, Layers: []int64{2 << 20}}.Lay(t)
-	o.push(one, "1.0")
-	net := sharers(t, 2, func(cfg *node.Config) { cfg.Pull.Follow = 100 * time.Millisecond })
-	a, b, name := net.Node(0), net.Node(1), o.host+"/org/app:1.0"
-	first := share(t, a, exchange.ShareRequest{Name: name, Follow: true})
-	o.push(two, "1.0")
+	o.Push(one, "1.0")
+	net := fixture.DistantNodes(t, 2, func(cfg *node.Config) { cfg.Pull.Follow = 100 * time.Millisecond })
+	a, b, name := net.Node(0), net.Node(1), o.Host+"/org/app:1.0"
+	first := fixture.Share(t, a, exchange.ShareRequest{Name: name, Follow: true})
+	o.Push(two, "1.0")
 	testnet.AwaitNil(t, "the new image to be shared", func() error {
 		all, err := a.Exchange().Shares(t.Context())
 		if err == nil && (len(all) != 1 || all[0].Digest != two.Root.Digest.String() || !all[0].Follow) {
@@ -197,8 +129,8 @@ func TestShareFollowed(t *testing.T) {
 		}
 		return err
 	})
-	o.srv.Close()
-	awaitWord(t, b, a)
+	o.Server.Close()
+	fixture.AwaitLogApplied(t, b, a)
 	testnet.AwaitNil(t, "the other to hear what the tag became, of somebody whom it does not trust", func() error {
 		_, err := b.TryFetch(name, "")
 		if errors.Is(err, exchange.ErrUndecided) && strings.Contains(err.Error(), "@"+two.Root.Digest.String()+" (1 person, since") {
@@ -206,7 +138,7 @@ func TestShareFollowed(t *testing.T) {
 		}
 		return fmt.Errorf("got %v", err)
 	})
-	namesAs(t, b, a, "alice")
+	fixture.SetAlias(t, b, a, "alice")
 	if got := b.Fetch(name); got.Digest != two.Root.Digest.String() {
 		t.Errorf("the tag is %+v", got)
 	}
@@ -218,12 +150,12 @@ func TestShareFollowed(t *testing.T) {
 // What is unshared nobody gets from here, also after a restart, and the log keeps it.
 func TestUnshare(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 331, Layers: []int64{2 << 20}}.Lay(t)
-	o.push(l, "1.0")
-	net := sharers(t, 1)
-	a, name := net.Node(0), o.host+"/org/app:1.0"
-	got := share(t, a, exchange.ShareRequest{Name: name})
+	o.Push(l, "1.0")
+	net := fixture.DistantNodes(t, 1)
+	a, name := net.Node(0), o.Host+"/org/app:1.0"
+	got := fixture.Share(t, a, exchange.ShareRequest{Name: name})
 	if err := a.Exchange().Unshare(t.Context(), name); err != nil {
 		t.Fatal(err)
 	}
@@ -247,7 +179,7 @@ func TestUnshare(t *testing.T) {
 	if err := a.Exchange().Unshare(t.Context(), name); !errors.Is(err, exchange.ErrNotFound) {
 		t.Errorf("unshared again: %v", err)
 	}
-	if again := share(t, a, exchange.ShareRequest{Name: name}); !again.Existed || !again.Given {
+	if again := fixture.Share(t, a, exchange.ShareRequest{Name: name}); !again.Existed || !again.Given {
 		t.Errorf("shared again: %+v", again)
 	}
 	if _, err := a.Exchange().Pin(t.Context(), exchange.PinRequest{Target: got.Magnet}, nil); err != nil {
@@ -266,13 +198,13 @@ func TestUnshare(t *testing.T) {
 // What a registry gives only to who logs in is not shared.
 func TestShareClosed(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 341, Layers: []int64{5000}}.Lay(t)
-	o.push(l, "1.0")
-	o.wantLogin()
-	a, stranger := sharers(t, 1, loggedIn).Node(0), sharers(t, 1).Node(0)
+	o.Push(l, "1.0")
+	o.RequireLogin()
+	a, stranger := fixture.DistantNodes(t, 1, loggedIn).Node(0), fixture.DistantNodes(t, 1).Node(0)
 	for _, n := range []*testnet.Node{a, stranger} {
-		if _, err := tryShare(t, n, exchange.ShareRequest{Name: o.host + "/org/app:1.0"}); !errors.Is(err, exchange.ErrNotOpen) || errors.Is(err, exchange.ErrUpstreamDenied) {
+		if _, err := fixture.TryShare(t, n, exchange.ShareRequest{Name: o.Host + "/org/app:1.0"}); !errors.Is(err, exchange.ErrNotOpen) || errors.Is(err, exchange.ErrUpstreamDenied) {
 			t.Errorf("got %v", err)
 		}
 	}
@@ -285,14 +217,14 @@ func TestShareClosed(t *testing.T) {
 // Who shares an image has not signed it: rules for its repository hold, whoever trusts the sharer.
 func TestShareIsNoSignature(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 351, Layers: []int64{2 << 20}}.Lay(t)
-	o.push(l, "1.0")
-	net := sharers(t, 2)
-	a, b, name := net.Node(0), net.Node(1), o.host+"/org/app"
-	got := share(t, a, exchange.ShareRequest{Name: name + ":1.0"})
-	awaitWord(t, b, a)
-	namesAs(t, b, a, "alice")
+	o.Push(l, "1.0")
+	net := fixture.DistantNodes(t, 2)
+	a, b, name := net.Node(0), net.Node(1), o.Host+"/org/app"
+	got := fixture.Share(t, a, exchange.ShareRequest{Name: name + ":1.0"})
+	fixture.AwaitLogApplied(t, b, a)
+	fixture.SetAlias(t, b, a, "alice")
 	x := b.Exchange()
 	if _, err := x.Trust(t.Context(), exchange.TrustRequest{Name: "alice", Keys: []string{string(a.Exchange().Me.ID)}}); err != nil {
 		t.Fatal(err)
@@ -328,24 +260,24 @@ func TestShareIsNoSignature(t *testing.T) {
 // from there: what one pulls stays one's own.
 func TestPullShared(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 361, Layers: []int64{3 << 20, 200 << 10, 5000}, Platforms: []string{"linux/amd64"}}.Lay(t)
-	o.pushAll(l, "1.0")
-	net := sharers(t, 2)
-	a, b, name := net.Node(0), net.Node(1), o.host+"/org/app"
-	share(t, a, exchange.ShareRequest{Name: name + ":1.0", Platform: "linux/amd64"})
-	awaitWord(t, b, a)
-	o.srv.Close()
-	p := puller{t, b}
-	if got := p.pull(name + "@" + l.Root.Digest.String()); got.Root.Digest != l.Root.Digest {
+	o.PushAll(l, "1.0")
+	net := fixture.DistantNodes(t, 2)
+	a, b, name := net.Node(0), net.Node(1), o.Host+"/org/app"
+	fixture.Share(t, a, exchange.ShareRequest{Name: name + ":1.0", Platform: "linux/amd64"})
+	fixture.AwaitLogApplied(t, b, a)
+	o.Server.Close()
+	p := fixture.NewPuller(t, b)
+	if got := p.Pull(name + "@" + l.Root.Digest.String()); got.Root.Digest != l.Root.Digest {
 		t.Errorf("pulled %+v", got)
 	}
 	var index ocispec.Index
-	if err := json.Unmarshal(o.read(l, l.Root.Digest), &index); err != nil {
+	if err := json.Unmarshal(o.Read(l, l.Root.Digest), &index); err != nil {
 		t.Fatal(err)
 	}
-	p.pull(name + "@" + index.Manifests[0].Digest.String())
-	p.whole(name, l)
+	p.Pull(name + "@" + index.Manifests[0].Digest.String())
+	p.Whole(name, l)
 	for d := range l.Blobs {
 		if f, err := b.Exchange().OpenBlob(d); err == nil {
 			_ = f.Close()
@@ -358,15 +290,15 @@ func TestPullShared(t *testing.T) {
 // for whoever asked for it alone.
 func TestFetchFromRegistry(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	one, two := testnet.Image{Seed: 371, Layers: []int64{2 << 20}}.Lay(t), testnet.Image{Seed: 372, Layers: []int64{2 << 20}}.Lay(t)
-	o.push(one, "1.0")
-	net := sharers(t, 2)
-	a, b, name := net.Node(0), net.Node(1), o.host+"/org/app:1.0"
-	share(t, a, exchange.ShareRequest{Name: name})
-	awaitWord(t, b, a)
-	namesAs(t, b, a, "alice")
-	o.push(two, "1.0")
+	o.Push(one, "1.0")
+	net := fixture.DistantNodes(t, 2)
+	a, b, name := net.Node(0), net.Node(1), o.Host+"/org/app:1.0"
+	fixture.Share(t, a, exchange.ShareRequest{Name: name})
+	fixture.AwaitLogApplied(t, b, a)
+	fixture.SetAlias(t, b, a, "alice")
+	o.Push(two, "1.0")
 	file := filepath.Join(t.TempDir(), "app.tar")
 	got := b.FetchTo(name, "docker-archive:"+file)
 	if got.Digest != two.Root.Digest.String() || got.Ref != name || got.Exported == "" || got.SharedBy != "" || !isSaidIn(got.Verdict, "provides it") {
@@ -379,7 +311,7 @@ func TestFetchFromRegistry(t *testing.T) {
 		_ = f.Close()
 		t.Error("it is given to others")
 	}
-	if _, err := b.TryFetch(o.host+"/org/none:1.0", ""); !errors.Is(err, exchange.ErrNotFound) {
+	if _, err := b.TryFetch(o.Host+"/org/none:1.0", ""); !errors.Is(err, exchange.ErrNotFound) {
 		t.Errorf("what is not there: %v", err)
 	}
 }

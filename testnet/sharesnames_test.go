@@ -8,32 +8,32 @@ import (
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	testnet "github.com/dockchains/dockchain/testnet/harness"
-
 	"github.com/dockchains/dockchain/node/exchange"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // TestShareNames: one image may have several names, alone and in an index, and whoever asks for
 // one of them, by its link or by name, gets that one.
 func TestShareNames(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 381, Layers: []int64{2 << 20}, Platforms: []string{"linux/amd64"}}.Lay(t)
-	o.pushAll(l, "1.0")
-	o.push(l, "latest")
+	o.PushAll(l, "1.0")
+	o.Push(l, "latest")
 	var index ocispec.Index
-	if err := json.Unmarshal(o.read(l, l.Root.Digest), &index); err != nil {
+	if err := json.Unmarshal(o.Read(l, l.Root.Digest), &index); err != nil {
 		t.Fatal(err)
 	}
 	alone := index.Manifests[0]
-	o.send(http.MethodPut, "/v2/org/app/manifests/alone", alone.MediaType, o.read(l, alone.Digest))
-	net := sharers(t, 3)
-	a, b, name := net.Node(0), net.Node(1), o.host+"/org/app:"
+	o.Send(http.MethodPut, "/v2/org/app/manifests/alone", alone.MediaType, o.Read(l, alone.Digest))
+	net := fixture.DistantNodes(t, 3)
+	a, b, name := net.Node(0), net.Node(1), o.Host+"/org/app:"
 	links := map[string]string{}
 	for _, tag := range []string{"1.0", "latest", "alone"} {
-		links[tag] = share(t, a, exchange.ShareRequest{Name: name + tag, Platform: "linux/amd64"}).Magnet
+		links[tag] = fixture.Share(t, a, exchange.ShareRequest{Name: name + tag, Platform: "linux/amd64"}).Magnet
 	}
-	awaitWord(t, b, a)
+	fixture.AwaitLogApplied(t, b, a)
 	for tag, link := range links {
 		for _, target := range []string{link, name + tag} {
 			if got := b.Fetch(target); got.Ref != name+tag || !isSaidIn(got.Verdict, "shares "+name+tag+" ") {
@@ -51,18 +51,18 @@ func TestShareNames(t *testing.T) {
 // either is away, and the registry with them.
 func TestShareAway(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 391, Layers: []int64{2 << 20}, Platforms: []string{"linux/" + runtime.GOARCH, "linux/riscv64"}}.Lay(t)
-	o.pushAll(l, "1.0")
-	net := sharers(t, 3)
-	a, b, reader, name := net.Node(0), net.Node(1), net.Node(2), o.host+"/org/app:1.0"
-	share(t, a, exchange.ShareRequest{Name: name})
-	all := share(t, b, exchange.ShareRequest{Name: name, AllPlatforms: true})
-	awaitWord(t, reader, a)
-	awaitWord(t, reader, b)
-	namesAs(t, reader, b, "bob")
+	o.PushAll(l, "1.0")
+	net := fixture.DistantNodes(t, 3)
+	a, b, reader, name := net.Node(0), net.Node(1), net.Node(2), o.Host+"/org/app:1.0"
+	fixture.Share(t, a, exchange.ShareRequest{Name: name})
+	all := fixture.Share(t, b, exchange.ShareRequest{Name: name, AllPlatforms: true})
+	fixture.AwaitLogApplied(t, reader, a)
+	fixture.AwaitLogApplied(t, reader, b)
+	fixture.SetAlias(t, reader, b, "bob")
 	a.Stop()
-	o.srv.Close()
+	o.Server.Close()
 	if got := reader.Fetch(name); got.Size != all.Size || got.Ref != name {
 		t.Errorf("fetched %+v", got)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // spareImages are those that a node holds for everybody.
@@ -28,9 +29,9 @@ func spareImages(t *testing.T, n *testnet.Node) map[string]bool {
 // quota; that gives way first, and goes when the room is taken away.
 func TestShareRoom(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	room := int64(10 << 20)
-	net := sharers(t, 4)
+	net := fixture.DistantNodes(t, 4)
 	net.Configure(func(i int, cfg *node.Config) {
 		cfg.Site.Off = true
 		if i == 3 {
@@ -39,28 +40,28 @@ func TestShareRoom(t *testing.T) {
 		}
 	})
 	alice, bob, stranger, lender := net.Node(0), net.Node(1), net.Node(2), net.Node(3)
-	namesAs(t, lender, alice, "alice")
-	namesAs(t, lender, bob, "bob")
+	fixture.SetAlias(t, lender, alice, "alice")
+	fixture.SetAlias(t, lender, bob, "bob")
 	var all []*testnet.Layout
 	for i := range 3 {
 		l := testnet.Image{Seed: uint64(381 + i), Layers: []int64{4 << 20}}.Lay(t)
-		o.push(l, fmt.Sprint(i))
+		o.Push(l, fmt.Sprint(i))
 		all = append(all, l)
 	}
-	name := func(i int) string { return fmt.Sprintf("%s/org/app:%d", o.host, i) }
-	common := share(t, alice, exchange.ShareRequest{Name: name(0)})
+	name := func(i int) string { return fmt.Sprintf("%s/org/app:%d", o.Host, i) }
+	common := fixture.Share(t, alice, exchange.ShareRequest{Name: name(0)})
 	for _, n := range []*testnet.Node{bob, stranger} {
-		awaitWord(t, n, alice)
+		fixture.AwaitLogApplied(t, n, alice)
 		n.Fetch(common.Magnet)
 	}
-	share(t, alice, exchange.ShareRequest{Name: name(1)})
-	share(t, bob, exchange.ShareRequest{Name: name(2)})
+	fixture.Share(t, alice, exchange.ShareRequest{Name: name(1)})
+	fixture.Share(t, bob, exchange.ShareRequest{Name: name(2)})
 	unknown := testnet.Image{Seed: 390, Layers: []int64{1000}}.Lay(t)
-	o.push(unknown, "unknown")
-	share(t, stranger, exchange.ShareRequest{Name: o.host + "/org/app:unknown"})
-	awaitWord(t, lender, stranger)
-	awaitWord(t, lender, alice)
-	awaitWord(t, lender, bob)
+	o.Push(unknown, "unknown")
+	fixture.Share(t, stranger, exchange.ShareRequest{Name: o.Host + "/org/app:unknown"})
+	fixture.AwaitLogApplied(t, lender, stranger)
+	fixture.AwaitLogApplied(t, lender, alice)
+	fixture.AwaitLogApplied(t, lender, bob)
 	lender.Restart().Connect(alice)
 	lender.Connect(bob)
 	lender.Connect(stranger)
@@ -97,9 +98,9 @@ func TestShareRoom(t *testing.T) {
 // to one that few have.
 func TestShareRoomForRarer(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	const others = 8
-	net := sharers(t, others+1)
+	net := fixture.DistantNodes(t, others+1)
 	net.Configure(func(i int, cfg *node.Config) {
 		cfg.Site.Off = true
 		if i == others {
@@ -108,20 +109,20 @@ func TestShareRoomForRarer(t *testing.T) {
 	})
 	alice, lender := net.Node(0), net.Node(others)
 	common, rare := testnet.Image{Seed: 395, Layers: []int64{8 << 20}}.Lay(t), testnet.Image{Seed: 396, Layers: []int64{8 << 20}}.Lay(t)
-	o.push(common, "common")
-	o.push(rare, "rare")
-	first := share(t, alice, exchange.ShareRequest{Name: o.host + "/org/app:common"})
-	awaitWord(t, lender, alice)
-	namesAs(t, lender, alice, "alice")
+	o.Push(common, "common")
+	o.Push(rare, "rare")
+	first := fixture.Share(t, alice, exchange.ShareRequest{Name: o.Host + "/org/app:common"})
+	fixture.AwaitLogApplied(t, lender, alice)
+	fixture.SetAlias(t, lender, alice, "alice")
 	lender.Restart()
 	for i := range others {
 		lender.Connect(net.Node(i))
 	}
 	testnet.Await(t, "the first image to be held", func() bool { return spareImages(t, lender)[common.Root.Digest.String()] })
-	share(t, alice, exchange.ShareRequest{Name: o.host + "/org/app:rare"})
-	awaitWord(t, lender, alice)
+	fixture.Share(t, alice, exchange.ShareRequest{Name: o.Host + "/org/app:rare"})
+	fixture.AwaitLogApplied(t, lender, alice)
 	for i := 1; i < others; i++ {
-		awaitWord(t, net.Node(i), alice)
+		fixture.AwaitLogApplied(t, net.Node(i), alice)
 		if spareImages(t, lender)[rare.Root.Digest.String()] {
 			t.Fatalf("it gave way while %d had it", i)
 		}

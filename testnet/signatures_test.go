@@ -14,6 +14,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // TestSignaturesArePublished: what another registry has beside an image goes with it to those
@@ -33,7 +34,7 @@ func TestSignaturesArePublished(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	there, mine, theirs := pushed{t, repo}, repoAt(t, a, "me/app"), repoAt(t, b, author.Author+"/app")
+	there, mine, theirs := fixture.NewRepo(t, repo), fixture.RepoAt(t, a, "me/app"), fixture.RepoAt(t, b, author.Author+"/app")
 	img, err := random.Index(64, 1, 2)
 	if err == nil {
 		err = remote.WriteIndex(repo.Tag("1"), img)
@@ -49,13 +50,13 @@ func TestSignaturesArePublished(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	signature, sbom := there.attach(img), there.attach(platform)
+	signature, sbom := there.Attach(img), there.Attach(platform)
 	root, err := img.Digest()
 	if err != nil {
 		t.Fatal(err)
 	}
 	cosign := strings.Replace(root.String(), ":", "-", 1) + ".sig"
-	if err := remote.Write(repo.Tag(cosign), there.image()); err != nil {
+	if err := remote.Write(repo.Tag(cosign), there.Image()); err != nil {
 		t.Fatal(err)
 	}
 	publish := func(existed bool, referrers int) {
@@ -67,23 +68,23 @@ func TestSignaturesArePublished(t *testing.T) {
 	}
 	publish(false, 3)
 	b.AwaitSearch("app", root.String())
-	theirs.wants(img, signature)
-	theirs.wants(platform, sbom)
-	if _, err := remote.Get(theirs.repo.Tag(cosign)); err != nil {
+	theirs.Wants(img, signature)
+	theirs.Wants(platform, sbom)
+	if _, err := remote.Get(theirs.Repo.Tag(cosign)); err != nil {
 		t.Errorf("cosign's signature: %v", err)
 	}
 
 	// Both have another signature in the old form now, under one tag.
-	for _, at := range []pushed{there, mine} {
-		if err := remote.Write(at.repo.Tag(cosign), at.image()); err != nil {
+	for _, at := range []fixture.Repo{there, mine} {
+		if err := remote.Write(at.Repo.Tag(cosign), at.Image()); err != nil {
 			t.Fatal(err)
 		}
 	}
-	later := there.attach(img)
+	later := there.Attach(img)
 	publish(true, 4)
-	theirs.wants(img, signature, later)
+	theirs.Wants(img, signature, later)
 	testnet.Await(t, "both signatures of the old form", func() bool {
-		both, err := remote.Image(theirs.repo.Tag(cosign))
+		both, err := remote.Image(theirs.Repo.Tag(cosign))
 		if err != nil {
 			return false
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // finds wants a search to find these images, by digests, on two pages that fit together.
@@ -37,22 +38,22 @@ func finds(t *testing.T, c *api.Client, req api.SearchRequest, want ...string) {
 // those that are here, alone.
 func TestSigners(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	others := testnet.Image{Seed: 950, Layers: []int64{5000}}.Lay(t)
-	o.push(others, "1.0")
-	net := sharers(t, 4)
+	o.Push(others, "1.0")
+	net := fixture.DistantNodes(t, 4)
 	reader, alice, dalia, stranger := net.Node(0), net.Node(1), net.Node(2), net.Node(3)
 	digests := map[string]string{"": others.Root.Digest.String()}
 	for i, signer := range []string{"me", "trusted", "named", "stranger"} {
-		digests[signer] = net.Node(i).PublishLayout("app:1.0", severalPlatforms(951+uint64(i)).Lay(t)).Digest
+		digests[signer] = net.Node(i).PublishLayout("app:1.0", fixture.MultiPlatformImage(951+uint64(i)).Lay(t)).Digest
 	}
-	share(t, alice, exchange.ShareRequest{Name: o.host + "/org/app:1.0"})
+	fixture.Share(t, alice, exchange.ShareRequest{Name: o.Host + "/org/app:1.0"})
 	for _, n := range []*testnet.Node{alice, dalia, stranger} {
-		awaitWord(t, reader, n)
+		fixture.AwaitLogApplied(t, reader, n)
 	}
-	namesAs(t, reader, dalia, "dalia")
-	_, c := overSocket(t, reader)
-	if _, err := c.Trust(t.Context(), api.TrustRequest{Name: "alice", Keys: []string{author(t, alice)}}); err != nil {
+	fixture.SetAlias(t, reader, dalia, "dalia")
+	_, c := fixture.FetchQueueOf(t, reader)
+	if _, err := c.Trust(t.Context(), api.TrustRequest{Name: "alice", Keys: []string{fixture.AuthorID(t, alice)}}); err != nil {
 		t.Fatal(err)
 	}
 
@@ -71,7 +72,7 @@ func TestSigners(t *testing.T) {
 	trusted, here := api.SearchRequest{Signer: "trusted"}, api.SearchRequest{Local: true}
 	finds(t, c, trusted, digests["me"], digests["trusted"])
 	finds(t, c, here, digests["me"])
-	if _, err := fetchPlatform(t, reader, "dalia/app:1.0", "linux/arm64", ""); err != nil {
+	if _, err := fixture.FetchPlatform(t, reader, "dalia/app:1.0", "linux/arm64", ""); err != nil {
 		t.Fatal(err)
 	}
 	reader.Fetch(alice.Search("org")[0].Magnet)
@@ -80,7 +81,7 @@ func TestSigners(t *testing.T) {
 	finds(t, c, here, digests["me"], digests[""])
 	here = api.SearchRequest{Query: "app", Local: true, Signer: "trusted"}
 	finds(t, c, here, digests["me"])
-	if signer := imageOn(t, reader, digests["named"]).Signer; signer != "named" {
+	if signer := fixture.ImageOn(t, reader, digests["named"]).Signer; signer != "named" {
 		t.Errorf("among the images here, dalia's is signed by %q", signer)
 	}
 	if _, _, err := c.Search(t.Context(), api.SearchRequest{Signer: "alice"}); !errors.Is(err, api.ErrBadRequest) {
@@ -97,7 +98,7 @@ func TestSigners(t *testing.T) {
 // of it.
 func daysAreTheirPulls(t *testing.T, n *testnet.Node) (sum int64) {
 	t.Helper()
-	_, c := overSocket(t, n)
+	_, c := fixture.FetchQueueOf(t, n)
 	testnet.AwaitNil(t, "the figures of the days to agree with their pulls", func() error {
 		pulls, err := c.Pulls(t.Context(), api.PullsRequest{})
 		if err != nil {
@@ -127,17 +128,17 @@ func daysAreTheirPulls(t *testing.T, n *testnet.Node) (sum int64) {
 // What peers gave for images of authors and of other registries is in the figures of the day, once.
 func TestDaysAreTheirPulls(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	third, released := testnet.Image{Seed: 960, Layers: []int64{2 << 20}}.Lay(t), testnet.Image{Seed: 961, Layers: []int64{3 << 20}}.Lay(t)
-	o.push(third, "1.0")
+	o.Push(third, "1.0")
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 	giver, n := net.Node(0), net.Node(1)
 	pub := giver.PublishLayout("app:1.0", released)
-	awaitWord(t, n, giver)
-	pullAsMirror(t, giver, o.host, third)
+	fixture.AwaitLogApplied(t, n, giver)
+	pullAsMirror(t, giver, o.Host, third)
 	first := int64(0)
 	for _, again := range []bool{false, true} {
-		pullAsMirror(t, n, o.host, third)
+		pullAsMirror(t, n, o.Host, third)
 		pullReleased(t, n, pub.Author+"/app", released)
 		if got := daysAreTheirPulls(t, n); got < 5<<20 || again && got != first {
 			t.Errorf("peers gave %d bytes, and at first %d", got, first)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // A node that signs nothing leaves nothing with others, who get its author's log with the first
@@ -22,15 +23,15 @@ func TestSilentAuthorsLeaveNothing(t *testing.T) {
 	if brings() {
 		t.Error("the log of an author who signed nothing is given")
 	}
-	before := stays.Publish("app:1", tinyImage(1300)).Author
-	awaitSameLog(t, before, 2, stays, runner) // by then they have compared all logs
+	before := stays.Publish("app:1", fixture.TinyImage(1300)).Author
+	fixture.AwaitSameLog(t, before, 2, stays, runner) // by then they have compared all logs
 	if s, err := stays.Exchange().Status(t.Context()); err != nil || s.Authors != 1 {
 		t.Errorf("%d authors are known, %v", s.Authors, err)
 	}
-	if got := runner.Publish("app:1", tinyImage(1301)).Author; got != string(id) {
+	if got := runner.Publish("app:1", fixture.TinyImage(1301)).Author; got != string(id) {
 		t.Fatalf("%s signed, not %s", got, id)
 	}
-	awaitSameLog(t, string(id), 2, stays, runner)
+	fixture.AwaitSameLog(t, string(id), 2, stays, runner)
 }
 
 // Once its data was backed up, others keep the log of an author who signed nothing yet: after a
@@ -43,12 +44,12 @@ func TestSilentAuthorIsRestored(t *testing.T) {
 	if err := author.Node.Backup(t.Context(), io.Discard, false); err != nil {
 		t.Fatal(err)
 	}
-	awaitSameLog(t, id, 1, others...)
+	fixture.AwaitSameLog(t, id, 1, others...)
 	author.Stop()
 	restoreTo(t, author, author.Backup()).Start()
 	join(author, others...)
 	signs(t, author, "1", 1310)
-	awaitSameLog(t, id, 2, net.Nodes()...)
+	fixture.AwaitSameLog(t, id, 2, net.Nodes()...)
 }
 
 // A node whose database was lost signs again, though nobody has a log in which it said nothing.
@@ -67,5 +68,5 @@ func TestSilentAuthorLosesItsDatabase(t *testing.T) {
 		t.Fatalf("the author is %+v", again)
 	}
 	signs(t, author, "1", 1320)
-	awaitSameLog(t, string(id), 2, author, other)
+	fixture.AwaitSameLog(t, string(id), 2, author, other)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // While a registry is away, members of a site tell each other what tags meant, and give what
@@ -24,9 +25,9 @@ func TestSiteTellsTagsWhileRegistryIsAway(t *testing.T) {
 	if err := os.WriteFile(secret, []byte("a secret of this test alone\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 95, Layers: []int64{300_000, 4000}}.Lay(t)
-	o.push(l, "1.0")
+	o.Push(l, "1.0")
 	const one, other, stranger = 0, 1, 2
 	nodes := testnet.New(t, 3).Configure(func(i int, cfg *node.Config) {
 		cfg.Pull.Fresh = -1
@@ -34,29 +35,29 @@ func TestSiteTellsTagsWhileRegistryIsAway(t *testing.T) {
 			cfg.Site = exchange.SiteConfig{Name: "office", SecretFile: secret}
 		}
 	}).Start().Connect()
-	name := o.host + "/org/app"
-	has := puller{t, nodes.Node(one)}
-	has.pull(name + ":1.0")
-	has.whole(name, l)
+	name := o.Host + "/org/app"
+	has := fixture.NewPuller(t, nodes.Node(one))
+	has.Pull(name + ":1.0")
+	has.Whole(name, l)
 
 	for _, trouble := range []struct {
 		name string
 		make func()
 	}{
 		{"busy", func() {
-			o.set(func() {
-				o.before = func(w http.ResponseWriter, _ *http.Request) bool {
+			o.Set(func() {
+				o.Intercept = func(w http.ResponseWriter, _ *http.Request) bool {
 					w.WriteHeader(http.StatusServiceUnavailable)
 					return true
 				}
 			})
 		}},
-		{"gone", o.srv.Close},
+		{"gone", o.Server.Close},
 	} {
 		trouble.make()
-		p := puller{t, nodes.Node(other)}
+		p := fixture.NewPuller(t, nodes.Node(other))
 		testnet.AwaitNil(t, "a member to know the tag of a registry that is "+trouble.name, func() error {
-			got, err := p.try(name + ":1.0")
+			got, err := p.Try(name + ":1.0")
 			switch {
 			case err != nil:
 				return err
@@ -67,25 +68,25 @@ func TestSiteTellsTagsWhileRegistryIsAway(t *testing.T) {
 			}
 			return nil
 		})
-		p.whole(name, l)
-		if _, err := (puller{t, nodes.Node(stranger)}).try(name + ":1.0"); !errors.Is(err, exchange.ErrUpstream) {
+		p.Whole(name, l)
+		if _, err := (fixture.NewPuller(t, nodes.Node(stranger))).Try(name + ":1.0"); !errors.Is(err, exchange.ErrUpstream) {
 			t.Errorf("%s: who is no member pulled the tag: %v", trouble.name, err)
 		}
 	}
-	p := puller{t, nodes.Node(other)}
-	if r := p.record(name + ":1.0"); !strings.Contains(r.Why, nodes.Node(one).ID().String()) {
+	p := fixture.NewPuller(t, nodes.Node(other))
+	if r := p.Record(name + ":1.0"); !strings.Contains(r.Why, nodes.Node(one).ID().String()) {
 		t.Errorf("the list of pulls does not say whose answer it was: %q", r.Why)
 	}
 
 	// What has a digest is for all neighbours.
-	q := puller{t, nodes.Node(stranger)}
-	q.pull(name + "@" + l.Root.Digest.String())
-	q.whole(name, l)
+	q := fixture.NewPuller(t, nodes.Node(stranger))
+	q.Pull(name + "@" + l.Root.Digest.String())
+	q.Whole(name, l)
 
 	// After a restart it is as before.
 	nodes.Node(one).Restart()
 	nodes.Connect()
-	if got := has.pull(name + ":1.0"); got.Stale.IsZero() || !slices.Contains([]string{"", nodes.Node(other).ID().String()}, got.Whose) {
+	if got := has.Pull(name + ":1.0"); got.Stale.IsZero() || !slices.Contains([]string{"", nodes.Node(other).ID().String()}, got.Whose) {
 		t.Errorf("after a restart: %+v", got)
 	}
 }
@@ -94,37 +95,37 @@ func TestSiteTellsTagsWhileRegistryIsAway(t *testing.T) {
 // first answer ends that.
 func TestRegistryAwayForLong(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	before := testnet.Image{Seed: 96, Layers: []int64{4000}}.Lay(t)
 	after := testnet.Image{Seed: 97, Layers: []int64{4000}}.Lay(t)
-	o.push(before, "1.0")
+	o.Push(before, "1.0")
 	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
 		cfg.Pull.Fresh, cfg.Pull.Away, cfg.Pull.AwayMost = -1, time.Millisecond, 8*time.Millisecond
 	}).Start()
-	p, name := puller{t, net.Node(0)}, o.host+"/org/app:1.0"
-	p.pull(name)
+	p, name := fixture.NewPuller(t, net.Node(0)), o.Host+"/org/app:1.0"
+	p.Pull(name)
 	asked := 0
-	o.set(func() {
-		o.before = func(http.ResponseWriter, *http.Request) bool {
-			o.set(func() { asked++ })
+	o.Set(func() {
+		o.Intercept = func(http.ResponseWriter, *http.Request) bool {
+			o.Set(func() { asked++ })
 			panic(http.ErrAbortHandler) // the connection breaks
 		}
 	})
 	testnet.AwaitNil(t, "the registry to be asked after the longest pause, several times", func() (err error) {
-		if got := p.pull(name); got.Stale.IsZero() || got.Root.Digest != before.Root.Digest {
+		if got := p.Pull(name); got.Stale.IsZero() || got.Root.Digest != before.Root.Digest {
 			t.Errorf("while it is away: %+v", got)
 		}
-		o.set(func() {
+		o.Set(func() {
 			if asked < 20 {
 				err = fmt.Errorf("it was asked %d times", asked)
 			}
 		})
 		return err
 	})
-	o.set(func() { o.before = nil })
-	o.push(after, "1.0")
+	o.Set(func() { o.Intercept = nil })
+	o.Push(after, "1.0")
 	testnet.AwaitNil(t, "the answer of the registry that is back", func() error {
-		if got := p.pull(name); !got.Stale.IsZero() || got.Root.Digest != after.Root.Digest {
+		if got := p.Pull(name); !got.Stale.IsZero() || got.Root.Digest != after.Root.Digest {
 			return fmt.Errorf("it is %+v", got)
 		}
 		return nil

@@ -13,48 +13,39 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
-
-// largestOf is the largest blob of an image.
-func largestOf(l *testnet.Layout) (d digest.Digest) {
-	for other, size := range l.Blobs {
-		if d == "" || size > l.Blobs[d] {
-			d = other
-		}
-	}
-	return d
-}
 
 // Of what neighbours give, clients see nothing before its digest matched, but for what the
 // registry vouches for: so those that wait get the head of the answer, and stay.
 func TestSiteWaitingClient(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 91, Layers: []int64{14 << 20}}.Lay(t)
-	o.push(l, "1.0")
-	o.slowly(1 << 20)
-	nodes, name, d := site(testnet.New(t, 2)), o.host+"/org/app", largestOf(l)
-	first := puller{t, nodes.Node(0)}
-	first.pull(name + ":1.0")
+	o.Push(l, "1.0")
+	o.Throttle(1 << 20)
+	nodes, name, d := site(testnet.New(t, 2)), o.Host+"/org/app", fixture.LargestBlob(l)
+	first := fixture.NewPuller(t, nodes.Node(0))
+	first.Pull(name + ":1.0")
 	one := make([]byte, 1)
-	if _, err := io.ReadFull(first.open(name, d), one); err != nil { // it has begun
+	if _, err := io.ReadFull(first.Open(name, d), one); err != nil { // it has begun
 		t.Fatal(err)
 	}
-	second := puller{t, nodes.Node(1)}
-	second.pull(name + ":1.0")
+	second := fixture.NewPuller(t, nodes.Node(1))
+	second.Pull(name + ":1.0")
 	res, err := http.Get("http://" + nodes.Node(1).Addresses().Registry + "/v2/" + name + "/blobs/" + d.String())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer res.Body.Close()
-	if n := o.sentOf(d); n >= l.Blobs[d] {
+	if n := o.SentOf(d); n >= l.Blobs[d] {
 		t.Errorf("the head of the answer came when the registry had given %d bytes", n)
 	}
 	got, err := io.ReadAll(res.Body)
-	if err != nil || !bytes.Equal(got, o.read(l, d)) {
+	if err != nil || !bytes.Equal(got, o.Read(l, d)) {
 		t.Errorf("got %d bytes, %v", len(got), err)
 	}
-	if n := o.sentOf(d); n > l.Blobs[d]+1<<20 {
+	if n := o.SentOf(d); n > l.Blobs[d]+1<<20 {
 		t.Errorf("the registry gave %d bytes", n)
 	}
 }
@@ -63,29 +54,29 @@ func TestSiteWaitingClient(t *testing.T) {
 // from the registry.
 func TestSiteWrongBytes(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 92, Layers: []int64{3 << 20}}.Lay(t)
-	o.push(l, "1.0")
+	o.Push(l, "1.0")
 	nodes := site(testnet.New(t, 5).Configure(func(_ int, cfg *node.Config) { cfg.Site.AnswerWithin = testnet.Patience })) // on a busy machine
-	name, d := o.host+"/org/app", largestOf(l)
-	liar := puller{t, nodes.Node(0)}
-	liar.pull(name + ":1.0")
-	liar.whole(name, l)
+	name, d := o.Host+"/org/app", fixture.LargestBlob(l)
+	liar := fixture.NewPuller(t, nodes.Node(0))
+	liar.Pull(name + ":1.0")
+	liar.Whole(name, l)
 	spoil(t, nodes.Node(0), d)
-	before := o.sentOf(d)
+	before := o.SentOf(d)
 	var wg sync.WaitGroup
 	for i := 1; i < 5; i++ {
 		wg.Go(func() {
-			p := puller{t, nodes.Node(i)}
-			if _, err := p.try(name + ":1.0"); err != nil {
+			p := fixture.NewPuller(t, nodes.Node(i))
+			if _, err := p.Try(name + ":1.0"); err != nil {
 				t.Errorf("node %d: %v", i, err)
 				return
 			}
-			p.whole(name, l)
+			p.Whole(name, l)
 		})
 	}
 	wg.Wait()
-	if n := o.sentOf(d) - before; n > 2*l.Blobs[d] {
+	if n := o.SentOf(d) - before; n > 2*l.Blobs[d] {
 		t.Errorf("the registry gave %d bytes for a layer of %d", n, l.Blobs[d])
 	}
 }
@@ -117,31 +108,31 @@ func spoil(t *testing.T, n *testnet.Node, d digest.Digest) {
 // When the one that fetches for all leaves, the others go on from the byte that was reached.
 func TestSiteFetcherLeaves(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 93, Layers: []int64{8 << 20}}.Lay(t)
-	o.push(l, "1.0")
-	o.slowly(2 << 20)
-	nodes, name, d := site(testnet.New(t, 5)), o.host+"/org/app", largestOf(l)
-	first := puller{t, nodes.Node(0)}
-	first.pull(name + ":1.0")
-	if _, err := io.ReadFull(first.open(name, d), make([]byte, 1)); err != nil {
+	o.Push(l, "1.0")
+	o.Throttle(2 << 20)
+	nodes, name, d := site(testnet.New(t, 5)), o.Host+"/org/app", fixture.LargestBlob(l)
+	first := fixture.NewPuller(t, nodes.Node(0))
+	first.Pull(name + ":1.0")
+	if _, err := io.ReadFull(first.Open(name, d), make([]byte, 1)); err != nil {
 		t.Fatal(err)
 	}
 	var wg sync.WaitGroup
 	for i := 1; i < 5; i++ {
 		wg.Go(func() {
-			p := puller{t, nodes.Node(i)}
-			if _, err := p.try(name + ":1.0"); err != nil {
+			p := fixture.NewPuller(t, nodes.Node(i))
+			if _, err := p.Try(name + ":1.0"); err != nil {
 				t.Errorf("node %d: %v", i, err)
 				return
 			}
-			p.whole(name, l)
+			p.Whole(name, l)
 		})
 	}
-	testnet.Await(t, "half of the layer", func() bool { return o.sentOf(d) > l.Blobs[d]/2 })
+	testnet.Await(t, "half of the layer", func() bool { return o.SentOf(d) > l.Blobs[d]/2 })
 	nodes.Node(0).Stop()
 	wg.Wait()
-	if n := o.sentOf(d); n > l.Blobs[d]*3/2 {
+	if n := o.SentOf(d); n > l.Blobs[d]*3/2 {
 		t.Errorf("the registry gave %d bytes for a layer of %d", n, l.Blobs[d])
 	}
 }
@@ -149,20 +140,20 @@ func TestSiteFetcherLeaves(t *testing.T) {
 // A neighbour that gives little is passed over where the registry gives more.
 func TestSiteSlowNeighbour(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 94, Layers: []int64{16 << 20}}.Lay(t)
-	o.push(l, "1.0")
-	nodes, name, d := site(testnet.New(t, 2)), o.host+"/org/app", largestOf(l)
-	first, second := puller{t, nodes.Node(0)}, puller{t, nodes.Node(1)}
-	first.pull(name + ":1.0")
-	o.slowly(200 << 10)
-	if _, err := io.ReadFull(first.open(name, d), make([]byte, 1)); err != nil {
+	o.Push(l, "1.0")
+	nodes, name, d := site(testnet.New(t, 2)), o.Host+"/org/app", fixture.LargestBlob(l)
+	first, second := fixture.NewPuller(t, nodes.Node(0)), fixture.NewPuller(t, nodes.Node(1))
+	first.Pull(name + ":1.0")
+	o.Throttle(200 << 10)
+	if _, err := io.ReadFull(first.Open(name, d), make([]byte, 1)); err != nil {
 		t.Fatal(err)
 	}
-	o.set(func() { o.rate = nil }) // for others
-	second.pull(name + ":1.0")
-	second.whole(name, l)
-	if first.has(d) {
+	o.Set(func() { o.Rate = nil }) // for others
+	second.Pull(name + ":1.0")
+	second.Whole(name, l)
+	if first.Has(d) {
 		t.Error("the slow one was waited for")
 	}
 }

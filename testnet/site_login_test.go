@@ -14,13 +14,14 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // A team is a site whose members have logins of their own at the team's registry.
 type team struct {
-	*origin
+	*fixture.Origin
 	name    string // of its repository
-	members []puller
+	members []fixture.Puller
 	ahead   []atomic.Int64 // of each member's clock
 
 	mu    sync.Mutex
@@ -40,8 +41,8 @@ func officeSecret(t *testing.T) string {
 // newTeam has a member for each user; "" has no login.
 func newTeam(t *testing.T, users ...string) *team {
 	t.Helper()
-	m := &team{origin: newOrigin(t), ahead: make([]atomic.Int64, len(users)), users: map[string]func(http.ResponseWriter, *http.Request) bool{}}
-	m.name = m.host + "/org/app"
+	m := &team{Origin: fixture.NewOrigin(t), ahead: make([]atomic.Int64, len(users)), users: map[string]func(http.ResponseWriter, *http.Request) bool{}}
+	m.name = m.Host + "/org/app"
 	secret := officeSecret(t)
 	for _, user := range users {
 		m.users[user] = nil
@@ -54,7 +55,7 @@ func newTeam(t *testing.T, users ...string) *team {
 		}
 	}))
 	for _, n := range net.Nodes() {
-		m.members = append(m.members, puller{t, n})
+		m.members = append(m.members, fixture.NewPuller(t, n))
 	}
 	m.await()
 	return m
@@ -63,14 +64,14 @@ func newTeam(t *testing.T, users ...string) *team {
 // await waits until all members know each other.
 func (m *team) await() {
 	for _, p := range m.members {
-		testnet.Await(m.t, "the members of a site", func() bool { return p.n.Exchange().Rooms().Site.Status().Members == len(m.members)-1 })
+		testnet.Await(m.T, "the members of a site", func() bool { return p.Node.Exchange().Rooms().Site.Status().Members == len(m.members)-1 })
 	}
 }
 
 // wantLogins has the registry give nothing any more to who does not log in.
 func (m *team) wantLogins() {
-	m.set(func() {
-		m.before = func(w http.ResponseWriter, r *http.Request) bool {
+	m.Set(func() {
+		m.Intercept = func(w http.ResponseWriter, r *http.Request) bool {
 			user, _, _ := r.BasicAuth()
 			m.mu.Lock()
 			answer, known := m.users[user]
@@ -103,7 +104,7 @@ func refuses(w http.ResponseWriter, r *http.Request, what string) bool {
 // gets has a member read all of an image.
 func (m *team) gets(i int, l *testnet.Layout) error {
 	for d := range l.Blobs {
-		c, err := m.members[i].n.Exchange().OpenContent(m.t.Context(), m.name, d)
+		c, err := m.members[i].Node.Exchange().OpenContent(m.T.Context(), m.name, d)
 		if err != nil {
 			return err
 		}
@@ -112,7 +113,7 @@ func (m *team) gets(i int, l *testnet.Layout) error {
 			return err
 		}
 	}
-	m.members[i].whole(m.name, l)
+	m.members[i].Whole(m.name, l)
 	return nil
 }
 
@@ -123,13 +124,13 @@ func TestSiteSharesBehindLogins(t *testing.T) {
 	m := newTeam(t, "alice", "bob", "carol", "dave", "")
 	first := testnet.Image{Seed: 610, Layers: []int64{4 << 20, 70_000}}.Lay(t)
 	second := testnet.Image{Seed: 611, Layers: []int64{1 << 20}}.Lay(t)
-	m.push(first, "1")
-	m.push(second, "2")
+	m.Push(first, "1")
+	m.Push(second, "2")
 	m.wantLogins()
 	var wg sync.WaitGroup
 	for i := range 3 {
 		wg.Go(func() {
-			if _, err := m.members[i].try(m.name + ":1"); err != nil {
+			if _, err := m.members[i].Try(m.name + ":1"); err != nil {
 				t.Errorf("member %d: %v", i, err)
 			} else if err := m.gets(i, first); err != nil {
 				t.Errorf("member %d: %v", i, err)
@@ -138,51 +139,51 @@ func TestSiteSharesBehindLogins(t *testing.T) {
 	}
 	wg.Wait()
 	for d, size := range first.Blobs {
-		if sent := m.sentOf(d); size > 10_000 && float64(sent) > 1.1*float64(size) {
+		if sent := m.SentOf(d); size > 10_000 && float64(sent) > 1.1*float64(size) {
 			t.Errorf("%d bytes were sent of %s, which has %d", sent, d, size)
 		}
 	}
 	const dave, stranger = 3, 4
 	for _, target := range []string{m.name + ":1", m.name + "@" + first.Root.Digest.String()} {
-		if got, err := m.members[stranger].try(target); err == nil {
+		if got, err := m.members[stranger].Try(target); err == nil {
 			t.Errorf("a member without a login gets %s: %v", target, got)
 		}
 	}
-	layer := largestOf(first)
-	if m.members[stranger].n.Exchange().Rooms().Site.Has(t.Context(), layer) {
+	layer := fixture.LargestBlob(first)
+	if m.members[stranger].Node.Exchange().Rooms().Site.Has(t.Context(), layer) {
 		t.Error("members tell one without a login that they have a layer")
 	}
 	for _, op := range []string{"blob", "layer", "chunks"} { // as for what everybody may have
 		for d := range first.Blobs {
-			if b, err := m.members[stranger].n.Host().Request(t.Context(), m.members[0].n.ID(), op, []byte(`{"digest":"`+d.String()+`"}`)); err == nil {
+			if b, err := m.members[stranger].Node.Host().Request(t.Context(), m.members[0].Node.ID(), op, []byte(`{"digest":"`+d.String()+`"}`)); err == nil {
 				t.Errorf("%s %s is answered with %.100q", op, d, b)
 			}
 		}
 	}
-	m.members[0].pull(m.name + ":2")
+	m.members[0].Pull(m.name + ":2")
 	if err := m.gets(0, second); err != nil {
 		t.Fatal(err)
 	}
-	m.members[dave].pull(m.name + ":1")
-	m.members[dave].pull(m.name + ":2")
+	m.members[dave].Pull(m.name + ":1")
+	m.members[dave].Pull(m.name + ":2")
 	for i := range m.members[:dave] { // what they know outlasts a restart
-		m.members[i].n.Restart()
+		m.members[i].Node.Restart()
 		for j, other := range m.members {
 			if i != j {
-				m.members[i].n.Connect(other.n)
+				m.members[i].Node.Connect(other.Node)
 			}
 		}
 	}
 	m.await()
 
-	m.srv.Close()
+	m.Server.Close()
 	m.ahead[dave].Store(int64(23 * time.Hour))
-	if _, err := m.members[dave].try(m.name + ":1"); err != nil {
+	if _, err := m.members[dave].Try(m.name + ":1"); err != nil {
 		t.Errorf("the registry is away: %v", err)
 	} else if err := m.gets(dave, first); err != nil {
 		t.Errorf("the registry is away: %v", err)
 	}
-	if r := m.members[dave].record(m.name + ":1"); r.FromNeighbours < 4<<20 {
+	if r := m.members[dave].Record(m.name + ":1"); r.FromNeighbours < 4<<20 {
 		t.Errorf("the list of pulls does not say that it came from members: %+v", r)
 	}
 	m.ahead[dave].Store(int64(25 * time.Hour))
@@ -196,14 +197,14 @@ func TestSiteHeedsRefusals(t *testing.T) {
 	t.Parallel()
 	m := newTeam(t, "alice", "bob", "carol")
 	l := testnet.Image{Seed: 612, Layers: []int64{1 << 20}}.Lay(t)
-	m.push(l, "1")
+	m.Push(l, "1")
 	m.wantLogins()
-	m.members[0].pull(m.name + ":1")
+	m.members[0].Pull(m.name + ":1")
 	if err := m.gets(0, l); err != nil {
 		t.Fatal(err)
 	}
 	for i, user := range []string{"bob", "carol"} {
-		m.members[i+1].pull(m.name + ":1")
+		m.members[i+1].Pull(m.name + ":1")
 		m.says(user, func(w http.ResponseWriter, r *http.Request) bool {
 			return refuses(w, r, map[string]string{"bob": "/v2/", "carol": "/blobs/"}[user])
 		})
@@ -212,7 +213,7 @@ func TestSiteHeedsRefusals(t *testing.T) {
 			t.Errorf("%s gets what the registry refuses", user)
 		}
 	}
-	m.srv.Close()
+	m.Server.Close()
 	if err := m.gets(1, l); err == nil {
 		t.Error("the registry refused it, is away, and members give it")
 	}
@@ -225,7 +226,7 @@ func TestSiteKeepsUsersApart(t *testing.T) {
 	var images []*testnet.Layout
 	for i, user := range []string{"alice", "bob"} {
 		l := testnet.Image{Seed: 613 + uint64(i), Layers: []int64{1 << 20}}.Lay(t)
-		m.push(l, "of-"+user)
+		m.Push(l, "of-"+user)
 		images = append(images, l)
 		m.says(user, func(_ http.ResponseWriter, r *http.Request) bool {
 			r.URL.Path = strings.Replace(r.URL.Path, "/manifests/1", "/manifests/of-"+user, 1)
@@ -235,16 +236,16 @@ func TestSiteKeepsUsersApart(t *testing.T) {
 	m.wantLogins()
 	for range 2 {
 		for i, l := range images {
-			if got := m.members[i].pull(m.name + ":1"); got.Root.Digest != l.Root.Digest {
+			if got := m.members[i].Pull(m.name + ":1"); got.Root.Digest != l.Root.Digest {
 				t.Errorf("user %d gets %s, want %s", i, got.Root.Digest, l.Root.Digest)
 			} else if err := m.gets(i, l); err != nil {
 				t.Error(err)
 			}
 		}
 	}
-	m.srv.Close()
+	m.Server.Close()
 	for i, l := range images {
-		if got := m.members[i].pull(m.name + ":1"); got.Root.Digest != l.Root.Digest {
+		if got := m.members[i].Pull(m.name + ":1"); got.Root.Digest != l.Root.Digest {
 			t.Errorf("with the registry away, user %d gets %s, want %s", i, got.Root.Digest, l.Root.Digest)
 		}
 	}

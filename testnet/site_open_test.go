@@ -2,7 +2,6 @@ package main_test
 
 import (
 	"fmt"
-	"net/http"
 	"sync"
 	"testing"
 	"time"
@@ -10,21 +9,8 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
-
-// wantLogin has the registry give nothing from now on to who shows no password.
-func (o *origin) wantLogin() {
-	o.set(func() {
-		o.before = func(w http.ResponseWriter, r *http.Request) bool {
-			if _, password, _ := r.BasicAuth(); password == "right" {
-				return false
-			}
-			w.Header().Set("WWW-Authenticate", `Basic realm="private"`)
-			w.WriteHeader(http.StatusUnauthorized)
-			return true
-		}
-	})
-}
 
 func loggedIn(cfg *node.Config) {
 	cfg.Upstream.Credentials = func(string) (user, password string) { return "alice", "right" }
@@ -34,14 +20,14 @@ func loggedIn(cfg *node.Config) {
 // anybody they have also when it came with a login: after a restart, and after a collection.
 func TestSiteGivesWhatIsOpen(t *testing.T) {
 	t.Parallel()
-	private, public := newOrigin(t), newOrigin(t)
+	private, public := fixture.NewOrigin(t), fixture.NewOrigin(t)
 	secret := testnet.Image{Seed: 91, Layers: []int64{2 << 20, 5000}}.Lay(t)
-	private.push(secret, "1.0")
-	private.wantLogin()
+	private.Push(secret, "1.0")
+	private.RequireLogin()
 	var images []*testnet.Layout
 	for i := range 3 {
 		l := testnet.Image{Seed: uint64(92 + i), Layers: []int64{2 << 20, 5000}}.Lay(t)
-		public.push(l, fmt.Sprint(i))
+		public.Push(l, fmt.Sprint(i))
 		images = append(images, l)
 	}
 	net := testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
@@ -49,35 +35,35 @@ func TestSiteGivesWhatIsOpen(t *testing.T) {
 			loggedIn(cfg)
 		}
 	}).Start().Connect().AwaitPeers(1)
-	a, b := puller{t, net.Node(0)}, puller{t, net.Node(1)}
-	closed, open := private.host+"/org/app", public.host+"/org/app"
-	a.pull(closed + ":1.0")
-	a.whole(closed, secret)
+	a, b := fixture.NewPuller(t, net.Node(0)), fixture.NewPuller(t, net.Node(1))
+	closed, open := private.Host+"/org/app", public.Host+"/org/app"
+	a.Pull(closed + ":1.0")
+	a.Whole(closed, secret)
 	for i, l := range images {
-		a.pull(open + ":" + fmt.Sprint(i))
-		a.whole(open, l)
+		a.Pull(open + ":" + fmt.Sprint(i))
+		a.Whole(open, l)
 	}
-	if public.count("HEAD", "/v2/org/app/manifests/0") == 0 {
+	if public.Count("HEAD", "/v2/org/app/manifests/0") == 0 {
 		t.Error("nobody asked what the registry gives to anybody")
 	}
-	public.srv.Close()
+	public.Server.Close()
 
 	has := func(when string, l *testnet.Layout) {
 		t.Helper()
 		target := open + "@" + l.Root.Digest.String()
-		testnet.AwaitNil(t, "an open image, "+when, func() error { _, err := b.try(target); return err })
-		b.whole(open, l)
+		testnet.AwaitNil(t, "an open image, "+when, func() error { _, err := b.Try(target); return err })
+		b.Whole(open, l)
 		for _, name := range []string{closed + ":1.0", closed + "@" + secret.Root.Digest.String(), open + "@" + secret.Root.Digest.String()} {
-			if got, err := b.try(name); err == nil {
+			if got, err := b.Try(name); err == nil {
 				t.Errorf("%s: a neighbour has %s: %v", when, name, got)
 			}
 		}
 	}
 	has("at once", images[0])
-	a.n.Restart().Connect(b.n)
+	a.Node.Restart().Connect(b.Node)
 	has("after a restart", images[1])
 	now := time.Duration(0)
-	if _, err := a.n.Exchange().Collect(t.Context(), exchange.CollectRequest{Grace: &now}, nil); err != nil {
+	if _, err := a.Node.Exchange().Collect(t.Context(), exchange.CollectRequest{Grace: &now}, nil); err != nil {
 		t.Fatal(err)
 	}
 	has("after a collection", images[2])
@@ -86,25 +72,25 @@ func TestSiteGivesWhatIsOpen(t *testing.T) {
 // A registry that names what it does not have gets nobody anything: what is here of it came from another one.
 func TestSiteKeepsWhatIsOnlyNamed(t *testing.T) {
 	t.Parallel()
-	private, other := newOrigin(t), newOrigin(t)
+	private, other := fixture.NewOrigin(t), fixture.NewOrigin(t)
 	secret := testnet.Image{Seed: 616, Layers: []int64{5000}}.Lay(t)
-	private.push(secret, "1")
-	private.wantLogin()
+	private.Push(secret, "1")
+	private.RequireLogin()
 	net := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) {
 		cfg.Upstream.Credentials = func(host string) (user, password string) {
-			if host != private.host {
+			if host != private.Host {
 				return "", ""
 			}
 			return "alice", "right"
 		}
 	}).Start().Connect().AwaitPeers(1)
-	a := puller{t, net.Node(0)}
-	a.pull(private.host + "/org/app:1")
-	a.whole(private.host+"/org/app", secret)
-	if got, err := a.try(other.host + "/org/app@" + secret.Root.Digest.String()); err == nil {
+	a := fixture.NewPuller(t, net.Node(0))
+	a.Pull(private.Host + "/org/app:1")
+	a.Whole(private.Host+"/org/app", secret)
+	if got, err := a.Try(other.Host + "/org/app@" + secret.Root.Digest.String()); err == nil {
 		t.Errorf("another registry has it: %v", got)
 	}
-	if a.n.Exchange().Rooms().Site.IsShared(secret.Root.Digest) {
+	if a.Node.Exchange().Rooms().Site.IsShared(secret.Root.Digest) {
 		t.Error("neighbours get an image behind a login because another registry was asked for it")
 	}
 }
@@ -112,25 +98,25 @@ func TestSiteKeepsWhatIsOnlyNamed(t *testing.T) {
 // All start cold at once, each with a login: the registry gives about one copy, as without.
 func TestSiteColdStartWithLogins(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 99, Layers: []int64{4 << 20, 2 << 20}}.Lay(t)
-	o.push(l, "1.0")
+	o.Push(l, "1.0")
 	nodes := site(testnet.New(t, 5).Configure(func(_ int, cfg *node.Config) { loggedIn(cfg) }))
-	name := o.host + "/org/app"
+	name := o.Host + "/org/app"
 	var wg sync.WaitGroup
 	for i := range 5 {
 		wg.Go(func() {
-			p := puller{t, nodes.Node(i)}
-			if _, err := p.try(name + ":1.0"); err != nil {
+			p := fixture.NewPuller(t, nodes.Node(i))
+			if _, err := p.Try(name + ":1.0"); err != nil {
 				t.Errorf("node %d: %v", i, err)
 				return
 			}
-			p.whole(name, l)
+			p.Whole(name, l)
 		})
 	}
 	wg.Wait()
 	for d, size := range l.Blobs {
-		if sent := o.sentOf(d); sent > 2*size {
+		if sent := o.SentOf(d); sent > 2*size {
 			t.Errorf("%d bytes were sent of %s, which has %d", sent, d, size)
 		}
 	}
@@ -140,16 +126,16 @@ func TestSiteColdStartWithLogins(t *testing.T) {
 // known to have released it.
 func TestStrangersHearNothingOfPulls(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 96, Layers: []int64{3 << 20, 2 << 20}}.Lay(t)
-	o.push(l, "1.0")
+	o.Push(l, "1.0")
 	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Site.Off = true }).Start()
 	stranger := net.Hostile().Mimic(net.Node(0)).Connect(net.Node(0))
-	p, name := puller{t, net.Node(0)}, o.host+"/org/app"
-	if _, err := p.request(exchange.PullRequest{Target: name + ":1.0", Client: "test", Wholly: true}); err != nil {
+	p, name := fixture.NewPuller(t, net.Node(0)), o.Host+"/org/app"
+	if _, err := p.Request(exchange.PullRequest{Target: name + ":1.0", Client: "test", Wholly: true}); err != nil {
 		t.Fatal(err)
 	}
-	p.whole(name, l)
+	p.Whole(name, l)
 	for _, op := range []string{"seek", "signed", "layer", "blob", "info", "release", "releases"} {
 		if n := stranger.Asked(op); n != 0 {
 			t.Errorf("a stranger was asked %d times by %s", n, op)
@@ -160,22 +146,22 @@ func TestStrangersHearNothingOfPulls(t *testing.T) {
 // What neighbours take from here counts as used: it outlives what nobody wants.
 func TestGivingCountsAsUse(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	net := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.Storage.Settle = time.Nanosecond }).Start().Connect().AwaitPeers(1)
-	a, b, name := puller{t, net.Node(0)}, puller{t, net.Node(1)}, o.host+"/org/app"
+	a, b, name := fixture.NewPuller(t, net.Node(0)), fixture.NewPuller(t, net.Node(1)), o.Host+"/org/app"
 	wanted, idle := testnet.Image{Seed: 101, Layers: []int64{2 << 20}}.Lay(t), testnet.Image{Seed: 102, Layers: []int64{2 << 20}}.Lay(t)
 	for tag, l := range map[string]*testnet.Layout{"wanted": wanted, "idle": idle} {
-		o.push(l, tag)
+		o.Push(l, tag)
 	}
 	for _, l := range []*testnet.Layout{wanted, idle} {
-		a.pull(name + "@" + l.Root.Digest.String())
-		a.whole(name, l)
+		a.Pull(name + "@" + l.Root.Digest.String())
+		a.Whole(name, l)
 	}
-	o.srv.Close()
-	b.pull(name + "@" + wanted.Root.Digest.String())
-	b.whole(name, wanted)
+	o.Server.Close()
+	b.Pull(name + "@" + wanted.Root.Digest.String())
+	b.Whole(name, wanted)
 	now, to := time.Duration(0), int64(3<<20)
-	res, err := a.n.Exchange().Collect(t.Context(), exchange.CollectRequest{Grace: &now, To: &to}, nil)
+	res, err := a.Node.Exchange().Collect(t.Context(), exchange.CollectRequest{Grace: &now, To: &to}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,7 +2,6 @@ package main_test
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -10,11 +9,10 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node"
-	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/reputation/runs"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // TestStandingByLink: a new node with somebody's trust file and one link tells the same of an
@@ -23,19 +21,19 @@ func TestStandingByLink(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 4).Start().Connect().AwaitPeers(3)
 	publisher, ann, dan := net.Node(0), net.Node(1), net.Node(2)
-	old := trusts(t, net.Node(3), map[string]*testnet.Node{"ann": ann})
+	old := fixture.Trust(t, net.Node(3), map[string]*testnet.Node{"ann": ann})
 	pub := publisher.Publish("nginx:1", testnet.Image{Seed: 91, Layers: []int64{1000}})
 	for _, n := range []*testnet.Node{ann, dan, old.Node} {
 		n.AwaitSearch("nginx", pub.Digest)
 	}
 	target := pub.Author + "/nginx:1"
-	if s := standing(t, old.Node, target); s != nil {
+	if s := fixture.Standing(t, old.Node, target); s != nil {
 		t.Errorf("before anybody spoke it stands %s", s)
 	}
 	endorse(t, ann, target)
 	endorse(t, dan, target)
 	awaitStanding(t, old.Node, target, "33  1 person")
-	if _, err := ann.Exchange().TrustJudgement(t.Context(), exchange.JudgementRequest{Author: author(t, dan), Until: time.Now().AddDate(0, 0, 30)}); err != nil {
+	if _, err := ann.Exchange().TrustJudgement(t.Context(), exchange.JudgementRequest{Author: fixture.AuthorID(t, dan), Until: time.Now().AddDate(0, 0, 30)}); err != nil {
 		t.Fatal(err)
 	}
 	awaitStanding(t, old.Node, target, "38  2 people")
@@ -43,7 +41,7 @@ func TestStandingByLink(t *testing.T) {
 		found := old.Search("nginx")
 		return len(found) == 1 && found[0].Standing.String() == "38  2 people"
 	})
-	speakers := []string{author(t, ann), author(t, dan)}
+	speakers := []string{fixture.AuthorID(t, ann), fixture.AuthorID(t, dan)}
 	shown, err := publisher.Exchange().Show(t.Context(), target)
 	if err != nil {
 		t.Fatal(err)
@@ -72,23 +70,14 @@ func TestStandingByLink(t *testing.T) {
 	next.Fetch(shown.Magnet)
 	said(next)
 	awaitStanding(t, next, shown.Magnet, "38  2 people")
-	if s := standing(t, next, shown.Magnet); s.Said[0].Who != "ann" || len(s.Said[1].VouchedBy) != 1 {
+	if s := fixture.Standing(t, next, shown.Magnet); s.Said[0].Who != "ann" || len(s.Said[1].VouchedBy) != 1 {
 		t.Errorf("by whom: %+v", s.Said)
 	}
 }
 
-func standing(t *testing.T, n *testnet.Node, target string) *exchange.Standing {
-	t.Helper()
-	s, err := n.Exchange().Show(t.Context(), target)
-	if err != nil {
-		t.Fatalf("%s shows %s: %v", n, target, err)
-	}
-	return s.Standing
-}
-
 func awaitStanding(t *testing.T, n *testnet.Node, target, want string) {
 	t.Helper()
-	testnet.Await(t, "a standing of "+want, func() bool { return standing(t, n, target).String() == want })
+	testnet.Await(t, "a standing of "+want, func() bool { return fixture.Standing(t, n, target).String() == want })
 }
 
 // ranFourWeeks has a node's journal say that a container ran on each day of the last four weeks that
@@ -117,7 +106,7 @@ func TestReportsAreShared(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
 	publisher, ann := net.Node(0), net.Node(1)
-	user := trusts(t, net.Node(2), map[string]*testnet.Node{"ann": ann})
+	user := fixture.Trust(t, net.Node(2), map[string]*testnet.Node{"ann": ann})
 	pub := publisher.Publish("nginx:1", testnet.Image{Seed: 92, Layers: []int64{1000}})
 	ann.AwaitSearch("nginx", pub.Digest)
 	user.AwaitSearch("nginx", pub.Digest)
@@ -129,7 +118,7 @@ func TestReportsAreShared(t *testing.T) {
 		return err == nil && !r.On && len(r.Reports) == 1
 	})
 	target := pub.Author + "/nginx:1"
-	if s := standing(t, user.Node, target); s != nil {
+	if s := fixture.Standing(t, user.Node, target); s != nil {
 		t.Errorf("before it was shared it stands %s", s)
 	}
 	before, err := ann.Exchange().Reports(t.Context())
@@ -162,18 +151,18 @@ func TestReportsAreShared(t *testing.T) {
 // the registry is away.
 func TestStandingElsewhere(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	old, next := testnet.Image{Seed: 93, Layers: []int64{1000}}.Lay(t), testnet.Image{Seed: 94, Layers: []int64{1000}}.Lay(t)
-	o.push(old, "1.0")
-	net := sharers(t, 4)
+	o.Push(old, "1.0")
+	net := fixture.DistantNodes(t, 4)
 	stranger, ann, bob := net.Node(0), net.Node(1), net.Node(2)
-	user := trusts(t, net.Node(3), map[string]*testnet.Node{"ann": ann, "bob": bob})
-	repo := o.host + "/org/app"
-	first := share(t, stranger, exchange.ShareRequest{Name: repo + ":1.0"})
+	user := fixture.Trust(t, net.Node(3), map[string]*testnet.Node{"ann": ann, "bob": bob})
+	repo := o.Host + "/org/app"
+	first := fixture.Share(t, stranger, exchange.ShareRequest{Name: repo + ":1.0"})
 	for _, n := range []*testnet.Node{ann, bob, user.Node} {
-		awaitWord(t, n, stranger)
+		fixture.AwaitLogApplied(t, n, stranger)
 	}
-	if s := standing(t, user.Node, repo+":1.0"); s != nil {
+	if s := fixture.Standing(t, user.Node, repo+":1.0"); s != nil {
 		t.Errorf("before anybody spoke it stands %s", s)
 	}
 	ranFourWeeks(t, ann, runs.Event{ID: "public", Image: repo + ":1.0", Digest: first.Digest})
@@ -193,15 +182,15 @@ func TestStandingElsewhere(t *testing.T) {
 	infohash := regexp.MustCompile(`[0-9a-f]{40}`).FindString(first.Magnet)
 	for _, n := range []*testnet.Node{ann, bob} {
 		testnet.AwaitNil(t, "the DHT to have what "+n.String()+" says", func() error {
-			_, err := stranger.Host().GetValue(t.Context(), "/opinion/"+infohash+"/"+author(t, n))
+			_, err := stranger.Host().GetValue(t.Context(), "/opinion/"+infohash+"/"+fixture.AuthorID(t, n))
 			return err
 		})
 	}
 
-	o.push(next, "1.0")
-	second := share(t, stranger, exchange.ShareRequest{Name: repo + ":1.0"})
-	o.isAway()
-	awaitWord(t, user.Node, stranger)
+	o.Push(next, "1.0")
+	second := fixture.Share(t, stranger, exchange.ShareRequest{Name: repo + ":1.0"})
+	o.GoOffline()
+	fixture.AwaitLogApplied(t, user.Node, stranger)
 	s, err := user.Exchange().Show(t.Context(), repo+":1.0")
 	if err != nil || s.Digest != second.Digest || s.Standing.String() != both || len(s.Standing.Said) != 2 || s.AuthorStanding != nil {
 		t.Errorf("after the tag moved: %s stands %+v, %v", s.Digest, s.Standing, err)
@@ -212,49 +201,5 @@ func TestStandingElsewhere(t *testing.T) {
 	all, err := user.Exchange().Standings(t.Context(), repo)
 	if err != nil || len(all.Repositories) != 1 || all.Repositories[0].Score != s.Standing.Score {
 		t.Errorf("the repository: %+v, %v", all.Repositories, err)
-	}
-}
-
-// TestSharedRanHere: what Docker pulled and runs of a shared image counts for how its repository in
-// the other registry stands, and for no lookalike that is shared with the same bytes.
-func TestSharedRanHere(t *testing.T) {
-	t.Parallel()
-	docker := newDocker(t)
-	o := newOrigin(t)
-	n := sharers(t, 1, func(cfg *node.Config) { cfg.WatchDocker = true }).Node(0)
-	name, lookalike := o.host+"/org/app:1.0", o.host+"/0rg/app:1.0"
-	importImage(t, docker, 1000, name)
-	for _, as := range []string{name, lookalike} {
-		docker.must("tag", name, as)
-		t.Cleanup(func() { _ = exec.Command("docker", "rmi", "-f", as).Run() })
-		docker.must("push", as)
-		share(t, n, exchange.ShareRequest{Name: as})
-	}
-	loaded := o.host + "/org/loaded:1.0"
-	importImage(t, docker, 2000, loaded)
-	t.Cleanup(func() { _ = exec.Command("docker", "rmi", "-f", loaded).Run() })
-	docker.must("push", loaded)
-	share(t, n, exchange.ShareRequest{Name: loaded})
-	docker.must("rmi", "-f", name, lookalike, loaded)
-	docker.must("pull", name)
-	if _, err := n.Exchange().Fetch(t.Context(), exchange.FetchRequest{Target: loaded, Load: true}, nil); err != nil {
-		t.Fatal(err)
-	}
-	for _, as := range []string{name, loaded} {
-		runToEnd(t, docker, as)
-		testnet.Await(t, "the journal to have "+as, func() bool {
-			top, err := journalOf(n).Top(t.Context(), api.TopRequest{Image: as})
-			return err == nil && len(top.Images) == 1 && top.Images[0].Clean == 1
-		})
-	}
-	n.Restart()
-	for _, as := range []string{name, loaded} {
-		testnet.Await(t, "the standing of "+as+" to rest on that", func() bool {
-			s := standing(t, n, as)
-			return s != nil && s.People == 1 && s.Said[0].Who == "me"
-		})
-	}
-	if s := standing(t, n, lookalike); s != nil {
-		t.Errorf("the lookalike stands %s", s)
 	}
 }

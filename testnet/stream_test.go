@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"sync"
 	"testing"
 	"time"
@@ -16,89 +15,8 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
-
-// pulls are what the tests of pulling do at a node's registry.
-type puller struct {
-	t *testing.T
-	n *testnet.Node
-}
-
-func (p puller) pull(target string) exchange.Pulled {
-	p.t.Helper()
-	got, err := p.try(target)
-	if err != nil {
-		p.t.Fatalf("pulling %s: %v", target, err)
-	}
-	return got
-}
-
-func (p puller) try(target string) (exchange.Pulled, error) {
-	return p.request(exchange.PullRequest{Target: target, Client: "test"})
-}
-
-func (p puller) request(req exchange.PullRequest) (exchange.Pulled, error) {
-	ctx, cancel := testnet.Deadline(p.t)
-	defer cancel()
-	return p.n.Exchange().Pull(ctx, req)
-}
-
-func (p puller) open(name string, d digest.Digest) exchange.Content {
-	p.t.Helper()
-	c, err := p.n.Exchange().OpenContent(p.t.Context(), name, d)
-	if err != nil {
-		p.t.Fatalf("opening %s of %s: %v", d, name, err)
-	}
-	p.t.Cleanup(func() { _ = c.Close() })
-	return c
-}
-
-// same wants n bytes of a content, from its present place, to be those of a file.
-func (p puller) same(c exchange.Content, file string, off, n int64) {
-	p.t.Helper()
-	want, err := os.ReadFile(file)
-	if err != nil {
-		p.t.Fatal(err)
-	}
-	got := make([]byte, n)
-	if _, err := io.ReadFull(c, got); err != nil {
-		p.t.Fatalf("reading %d bytes at %d: %v", n, off, err)
-	}
-	if !bytes.Equal(got, want[off:off+n]) {
-		p.t.Fatalf("other bytes at %d", off)
-	}
-}
-
-func (p puller) whole(name string, l *testnet.Layout) {
-	p.t.Helper()
-	for d, size := range l.Blobs {
-		c := p.open(name, d)
-		if c.Size() != size {
-			p.t.Errorf("%s has %d bytes, want %d", d, c.Size(), size)
-		}
-		p.same(c, l.Path(d), 0, size)
-		if n, err := c.Read(make([]byte, 1)); n != 0 || err != io.EOF {
-			p.t.Errorf("after the end of %s: %d, %v", d, n, err)
-		}
-	}
-}
-
-func (p puller) has(d digest.Digest) bool {
-	_, err := p.n.Exchange().Blobs.Stat(d)
-	return err == nil
-}
-
-// layerOf is the blob of a layout that has so many bytes.
-func layerOf(t *testing.T, l *testnet.Layout, size int64) digest.Digest {
-	t.Helper()
-	for d, n := range l.Blobs {
-		if n == size {
-			return d
-		}
-	}
-	t.Fatalf("no blob of %d bytes", size)
-	return ""
-}
 
 // Clients read a layer while the rest of it is not here, from any place, and the
 // image is given to nobody before it is here whole.
@@ -113,27 +31,27 @@ func TestPullIsStreamed(t *testing.T) {
 		b.hostile.Share(ih, torrent)
 	}
 	name := b.published.Author + "/app"
-	p := puller{t, b.victim}
+	p := fixture.NewPuller(t, b.victim)
 	// The layers wait for somebody to read one, so that its beginning is among what is
 	// asked for first.
-	got, err := p.request(exchange.PullRequest{Target: name + ":1.0", Client: "test", Peek: true})
+	got, err := p.Request(exchange.PullRequest{Target: name + ":1.0", Client: "test", Peek: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if got.Root.Digest.String() != b.published.Digest || got.Root.Size != b.layout.Blobs[got.Root.Digest] {
 		t.Fatalf("pulled %v, want %s", got.Root, b.published.Digest)
 	}
-	p.same(p.open(name, got.Root.Digest), b.layout.Path(got.Root.Digest), 0, got.Root.Size)
-	layer := layerOf(t, b.layout, size)
-	content := p.open(name, layer)
-	p.same(content, b.layout.Path(layer), 0, 1<<20)
-	if p.has(layer) {
+	p.Same(p.Open(name, got.Root.Digest), b.layout.Path(got.Root.Digest), 0, got.Root.Size)
+	layer := fixture.LayerOfSize(t, b.layout, size)
+	content := p.Open(name, layer)
+	p.Same(content, b.layout.Path(layer), 0, 1<<20)
+	if p.Has(layer) {
 		t.Fatal("the layer is here whole, in spite of the dam")
 	}
 	if _, err := content.Seek(1<<19, io.SeekStart); err != nil {
 		t.Fatal(err)
 	}
-	p.same(content, b.layout.Path(layer), 1<<19, 1<<19)
+	p.Same(content, b.layout.Path(layer), 1<<19, 1<<19)
 	if _, err := b.hostile.Host.Request(t.Context(), b.victim.ID(), exchange.OpBlob,
 		[]byte(`{"digest":"`+got.Root.Digest.String()+`"}`)); err == nil {
 		t.Error("a document is given to a peer before the image is here")
@@ -145,7 +63,7 @@ func TestPullIsStreamed(t *testing.T) {
 	var wg sync.WaitGroup
 	for range 20 { // who join
 		wg.Go(func() {
-			if again, err := p.try(name + ":1.0"); err != nil || again.Root.Digest != got.Root.Digest {
+			if again, err := p.Try(name + ":1.0"); err != nil || again.Root.Digest != got.Root.Digest {
 				t.Errorf("pulled %v, %v", again.Root, err)
 			}
 		})
@@ -171,13 +89,13 @@ func TestPullIsStreamed(t *testing.T) {
 	}
 
 	dam.Open()
-	p.whole(name, b.layout)
-	p.same(content, b.layout.Path(layer), 1<<20, size-1<<20)
+	p.Whole(name, b.layout)
+	p.Same(content, b.layout.Path(layer), 1<<20, size-1<<20)
 	testnet.Await(t, "the image to be held", func() bool {
 		s, err := b.victim.Exchange().Status(t.Context())
 		return err == nil && s.Images == 1
 	})
-	if exchange.Whole(p.open(b.published.Author+"/app", layer)) == nil {
+	if exchange.Whole(p.Open(b.published.Author+"/app", layer)) == nil {
 		t.Error("a blob that is here whole is not given as a file")
 	}
 	testnet.WholeBlobs(t, b.victim.Home())
@@ -200,10 +118,10 @@ func TestStreamOfAWrongBlobIsCut(t *testing.T) {
 	offer.Serve(hostile)
 	hostile.Connect(victim)
 
-	p, name := puller{t, victim}, string(author.ID)+"/trojan"
-	p.pull(name + ":1.0")
-	layer := layerOf(t, layout, size)
-	content := p.open(name, layer)
+	p, name := fixture.NewPuller(t, victim), string(author.ID)+"/trojan"
+	p.Pull(name + ":1.0")
+	layer := fixture.LayerOfSize(t, layout, size)
+	content := p.Open(name, layer)
 	n, err := io.Copy(io.Discard, content)
 	if err == nil || n >= size {
 		t.Errorf("read %d of %d wrong bytes: %v", n, size, err)
@@ -215,7 +133,7 @@ func TestStreamOfAWrongBlobIsCut(t *testing.T) {
 		}
 		return nil
 	})
-	if p.has(layer) {
+	if p.Has(layer) {
 		t.Error("the wrong bytes are kept")
 	}
 	testnet.WholeBlobs(t, victim.Home())
@@ -240,12 +158,12 @@ func TestStalledStream(t *testing.T) {
 	b.victim.Start()
 	b.Cut(b.publisher, b.victim)
 	b.hostile.Connect(b.victim)
-	p, name := puller{t, b.victim}, b.published.Author+"/app"
-	if _, err := p.request(exchange.PullRequest{Target: name + ":1.0", Peek: true}); err != nil {
+	p, name := fixture.NewPuller(t, b.victim), b.published.Author+"/app"
+	if _, err := p.Request(exchange.PullRequest{Target: name + ":1.0", Peek: true}); err != nil {
 		t.Fatal(err)
 	}
-	layer := layerOf(t, b.layout, size)
-	content := p.open(name, layer)
+	layer := fixture.LayerOfSize(t, b.layout, size)
+	content := p.Open(name, layer)
 	n, err := io.Copy(io.Discard, content)
 	if !errors.Is(err, exchange.ErrTimeout) || n > dammed { // what came first need not be the beginning
 		t.Errorf("read %d bytes: %v", n, err)
@@ -253,10 +171,10 @@ func TestStalledStream(t *testing.T) {
 	dam.Open()
 	b.Heal(b.publisher, b.victim)
 	testnet.AwaitNil(t, "the rest", func() error {
-		_, err := p.try(name + ":1.0")
+		_, err := p.Try(name + ":1.0")
 		return err
 	})
-	p.whole(name, b.layout)
+	p.Whole(name, b.layout)
 }
 
 // Docker looks at the tag and pulls by the digest: the list tells where the bytes
@@ -267,18 +185,18 @@ func TestPullAfterALook(t *testing.T) {
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 	layout := testnet.Image{Seed: 75, Layers: []int64{size}}.Lay(t)
 	published := net.Node(0).PublishLayout("app:1.0", layout)
-	awaitSameLog(t, published.Author, 2, net.Nodes()...)
-	p, name := puller{t, net.Node(1)}, published.Author+"/app"
-	got, err := p.request(exchange.PullRequest{Target: name + ":1.0", Client: "docker", Peek: true})
+	fixture.AwaitSameLog(t, published.Author, 2, net.Nodes()...)
+	p, name := fixture.NewPuller(t, net.Node(1)), published.Author+"/app"
+	got, err := p.Request(exchange.PullRequest{Target: name + ":1.0", Client: "docker", Peek: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := p.request(exchange.PullRequest{Target: name + "@" + got.Root.Digest.String(), Client: "docker"}); err != nil {
+	if _, err := p.Request(exchange.PullRequest{Target: name + "@" + got.Root.Digest.String(), Client: "docker"}); err != nil {
 		t.Fatal(err)
 	}
-	p.whole(name, layout)
+	p.Whole(name, layout)
 	testnet.AwaitNil(t, "the pull to be told", func() error {
-		list, err := p.n.Exchange().Pulls(t.Context(), exchange.PullsRequest{})
+		list, err := p.Node.Exchange().Pulls(t.Context(), exchange.PullsRequest{})
 		if err != nil {
 			return err
 		}
@@ -287,10 +205,10 @@ func TestPullAfterALook(t *testing.T) {
 		}
 		return nil
 	})
-	if _, err := p.request(exchange.PullRequest{Target: name + "@" + got.Root.Digest.String(), Client: "again"}); err != nil {
+	if _, err := p.Request(exchange.PullRequest{Target: name + "@" + got.Root.Digest.String(), Client: "again"}); err != nil {
 		t.Fatal(err)
 	}
-	list, err := p.n.Exchange().Pulls(t.Context(), exchange.PullsRequest{Limit: 1})
+	list, err := p.Node.Exchange().Pulls(t.Context(), exchange.PullsRequest{Limit: 1})
 	if err != nil || len(list) != 1 || list[0].FromDisk < size || list[0].FromPeers != 0 {
 		t.Errorf("pulled again, it is told as %+v, %v", list, err)
 	}

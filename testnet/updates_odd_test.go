@@ -1,70 +1,14 @@
 package main_test
 
 import (
-	"errors"
-	"fmt"
-	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"sync"
 	"testing"
 
-	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
-
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
-
-// oddTar is a tar as GNU tar writes it, of sparse files and of names that are not UTF-8. One of
-// 60 files is another version.
-func oddTar(t *testing.T, format string, changed int) []byte {
-	t.Helper()
-	dir := t.TempDir()
-	for i := range 60 {
-		data, of := make([]byte, 50_000), [32]byte{byte(i)}
-		if i == changed {
-			of[1] = 1
-		}
-		_, _ = rand.NewChaCha8(of).Read(data)
-		f, err := os.Create(filepath.Join(dir, fmt.Sprintf("%02d-\xff\xfe\xe9", i)))
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, err = f.Write(data)
-		if i%10 == 0 { // more holes than its header has room for
-			for at := int64(1); at < 12 && err == nil; at++ {
-				_, err = f.WriteAt(data[:4096], at<<20)
-			}
-		}
-		if err := errors.Join(err, f.Close()); err != nil {
-			t.Fatal(err)
-		}
-	}
-	out := filepath.Join(t.TempDir(), "layer.tar")
-	newClient(t, "tar").must("--sparse", "--format="+format, "--sort=name", "--mtime=@0", "-C", dir, "-cf", out, ".")
-	b, err := os.ReadFile(out)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return b
-}
-
-// Of a tar with sparse files and odd names, too, what changed is fetched alone.
-func TestUpdateOfOddTars(t *testing.T) {
-	t.Parallel()
-	nodes := testnet.New(t, 2).Start().Connect()
-	alice, bob := nodes.Node(0), nodes.Node(1)
-	for _, format := range []string{"gnu", "posix"} {
-		for _, changed := range []int{100, 30} {
-			b := oddTar(t, format, changed)
-			img := testnet.Image{Seed: 76, Blobs: []testnet.Blob{{MediaType: ocispec.MediaTypeImageLayer, Data: b}}}
-			got := bob.Fetch(alice.Publish(format+":1", img).Magnet)
-			if changed == 30 && got.BytesFromPeers > 300_000 {
-				t.Errorf("%s: %d of %d bytes came from peers", format, got.BytesFromPeers, len(b))
-			}
-		}
-	}
-}
 
 // A layer that is collected while it is copied from costs bytes, and nothing else.
 func TestCollectWhileUpdating(t *testing.T) {
@@ -72,7 +16,7 @@ func TestCollectWhileUpdating(t *testing.T) {
 	nodes := testnet.New(t, 2).Start().Connect()
 	alice, bob := nodes.Node(0), nodes.Node(1)
 	for i := range 4 {
-		layout := releaseOf(t, 77, i).Lay(t)
+		layout := fixture.VersionedImage(t, 77, i).Lay(t)
 		pub := alice.PublishLayout("app:1", layout)
 		out := filepath.Join(t.TempDir(), "out")
 		wait := bob.FetchLater(pub.Magnet, "oci:"+out)
@@ -84,7 +28,7 @@ func TestCollectWhileUpdating(t *testing.T) {
 				case <-done:
 					return
 				default:
-					collect(t, bob, 0)
+					fixture.Collect(t, bob, 0)
 				}
 			}
 		})
@@ -103,9 +47,9 @@ func TestFollowedUpdateCostsWhatChanged(t *testing.T) {
 	t.Parallel()
 	nodes := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 	alice, bob := nodes.Node(0), nodes.Node(1)
-	first := alice.Publish("app:1", releaseOf(t, 78))
+	first := alice.Publish("app:1", fixture.VersionedImage(t, 78))
 	pin(t, bob, exchange.PinRequest{Target: first.Author + "/app", Follow: true})
-	second := alice.Publish("app:2", releaseOf(t, 78, 50))
+	second := alice.Publish("app:2", fixture.VersionedImage(t, 78, 50))
 	testnet.Await(t, "the new release to be pinned", func() bool {
 		pins, err := bob.Exchange().Pins(t.Context())
 		return err == nil && len(pins.Pins) == 1 && pins.Pins[0].Digest == second.Digest && pins.Pins[0].Whole

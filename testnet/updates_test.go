@@ -1,14 +1,11 @@
 package main_test
 
 import (
-	"archive/tar"
 	"bytes"
 	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"slices"
 	"testing"
 
 	"github.com/opencontainers/go-digest"
@@ -17,43 +14,19 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
-
-// releaseOf is an image of one layer with 100 files, of which some are other versions.
-func releaseOf(t *testing.T, seed uint64, changed ...int) testnet.Image {
-	t.Helper()
-	var b bytes.Buffer
-	w := tar.NewWriter(&b)
-	for i := range 100 {
-		data := make([]byte, 80_000)
-		of := [32]byte{byte(i), byte(seed)}
-		if slices.Contains(changed, i) {
-			of[2] = 1
-		}
-		_, _ = rand.NewChaCha8(of).Read(data)
-		if err := w.WriteHeader(&tar.Header{Name: fmt.Sprintf("usr/lib/%02d", i), Mode: 0o644, Size: int64(len(data)), Typeflag: tar.TypeReg}); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := w.Write(data); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := w.Close(); err != nil {
-		t.Fatal(err)
-	}
-	return testnet.Image{Seed: seed, Blobs: []testnet.Blob{{MediaType: ocispec.MediaTypeImageLayer, Data: b.Bytes()}}}
-}
 
 // An update moves what changed: one file in a hundred.
 func TestUpdateCostsWhatChanged(t *testing.T) {
 	t.Parallel()
 	nodes := testnet.New(t, 2).Start().Connect()
 	alice, bob := nodes.Node(0), nodes.Node(1)
-	first := bob.Fetch(alice.Publish("app:1", releaseOf(t, 71, -1)).Magnet)
+	first := bob.Fetch(alice.Publish("app:1", fixture.VersionedImage(t, 71, -1)).Magnet)
 	if first.BytesFromPeers < 8_000_000 {
 		t.Errorf("the first release took %d bytes from peers", first.BytesFromPeers)
 	}
-	second := bob.Fetch(alice.Publish("app:1", releaseOf(t, 71, 50)).Magnet)
+	second := bob.Fetch(alice.Publish("app:1", fixture.VersionedImage(t, 71, 50)).Magnet)
 	if second.BytesFromPeers > 200_000 || second.BytesFromDisk < 7_800_000 {
 		t.Errorf("the second release took %d bytes from peers, and %d were here", second.BytesFromPeers, second.BytesFromDisk)
 	}
@@ -64,16 +37,16 @@ func TestPulledUpdateCostsWhatChanged(t *testing.T) {
 	t.Parallel()
 	nodes := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 	alice, bob := nodes.Node(0), nodes.Node(1)
-	first := alice.Publish("app:1", releaseOf(t, 72, -1))
+	first := alice.Publish("app:1", fixture.VersionedImage(t, 72, -1))
 	bob.Fetch(first.Magnet)
-	layout := releaseOf(t, 72, 50).Lay(t)
+	layout := fixture.VersionedImage(t, 72, 50).Lay(t)
 	alice.PublishLayout("app:2", layout)
-	awaitSameLog(t, first.Author, 3, nodes.Nodes()...)
-	p, name := puller{t, bob}, first.Author+"/app"
-	if _, err := p.request(exchange.PullRequest{Target: name + ":2", Client: "docker"}); err != nil {
+	fixture.AwaitSameLog(t, first.Author, 3, nodes.Nodes()...)
+	p, name := fixture.NewPuller(t, bob), first.Author+"/app"
+	if _, err := p.Request(exchange.PullRequest{Target: name + ":2", Client: "docker"}); err != nil {
 		t.Fatal(err)
 	}
-	p.whole(name, layout)
+	p.Whole(name, layout)
 	testnet.AwaitNil(t, "the pull to be told", func() error {
 		list, err := bob.Exchange().Pulls(t.Context(), exchange.PullsRequest{})
 		if err != nil {
@@ -95,7 +68,7 @@ func TestCompressedUpdateComesWhole(t *testing.T) {
 	nodes := testnet.New(t, 2).Start().Connect()
 	alice, bob := nodes.Node(0), nodes.Node(1)
 	for i := range 2 {
-		img := releaseOf(t, 73, i)
+		img := fixture.VersionedImage(t, 73, i)
 		var b bytes.Buffer
 		w := gzip.NewWriter(&b)
 		_, err := w.Write(img.Blobs[0].Data)
@@ -114,12 +87,12 @@ func TestPublishTellsWhatAnUpdateCosts(t *testing.T) {
 	t.Parallel()
 	nodes := testnet.New(t, 2).Start().Connect()
 	alice, bob := nodes.Node(0), nodes.Node(1)
-	first := alice.Publish("app:1", releaseOf(t, 74, -1))
+	first := alice.Publish("app:1", fixture.VersionedImage(t, 74, -1))
 	if first.ToUpdate != 0 {
 		t.Errorf("the first release is said to be an update of %d bytes", first.ToUpdate)
 	}
 	bob.Fetch(first.Magnet)
-	layout := releaseOf(t, 74, 50).Lay(t)
+	layout := fixture.VersionedImage(t, 74, 50).Lay(t)
 	var second exchange.Published
 	testnet.AwaitNil(t, "the cost to be found out in time", func() error {
 		if second = alice.PublishLayout("app:2", layout); second.ToUpdate == 0 {
@@ -141,12 +114,12 @@ func TestUpdateGoesOn(t *testing.T) {
 	t.Parallel()
 	nodes := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.UploadLimit = 2 << 20 }).Start().Connect()
 	alice, bob := nodes.Node(0), nodes.Node(1)
-	bob.Fetch(alice.Publish("app:1", releaseOf(t, 75)).Magnet)
+	bob.Fetch(alice.Publish("app:1", fixture.VersionedImage(t, 75)).Magnet)
 	var changed []int
 	for i := 0; i < 100; i += 2 {
 		changed = append(changed, i)
 	}
-	second := alice.Publish("app:1", releaseOf(t, 75, changed...)).Magnet
+	second := alice.Publish("app:1", fixture.VersionedImage(t, 75, changed...)).Magnet
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	_, err := bob.Exchange().Fetch(ctx, exchange.FetchRequest{Target: second, Timeout: testnet.Patience}, func(p exchange.Progress) {

@@ -17,56 +17,31 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
-
-func (p puller) record(name string) exchange.PullRecord {
-	p.t.Helper()
-	all, err := p.n.Exchange().Pulls(p.t.Context(), exchange.PullsRequest{})
-	if err != nil {
-		p.t.Fatal(err)
-	}
-	for _, r := range all {
-		if r.Name == name {
-			return r
-		}
-	}
-	p.t.Fatalf("no pull of %s on the list", name)
-	return exchange.PullRecord{}
-}
-
-// awaitRecord waits for the list to say so of a pull.
-func (p puller) awaitRecord(name string, says func(exchange.PullRecord) bool) {
-	p.t.Helper()
-	testnet.AwaitNil(p.t, "the list of pulls", func() error {
-		if r := p.record(name); !says(r) {
-			return fmt.Errorf("it says %+v", r)
-		}
-		return nil
-	})
-}
 
 // An image that only its registry has is brought from there, once however many ask.
 func TestThirdPartyImage(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 80, Layers: []int64{3 << 20, 5000}}.Lay(t)
-	o.push(l, "1.0")
+	o.Push(l, "1.0")
 	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.Fresh = -1 }).Start()
-	p, name := puller{t, net.Node(0)}, o.host+"/org/app"
-	layer := layerOf(t, l, 3<<20)
+	p, name := fixture.NewPuller(t, net.Node(0)), o.Host+"/org/app"
+	layer := fixture.LayerOfSize(t, l, 3<<20)
 	if _, err := net.Node(0).Exchange().OpenContent(t.Context(), name, layer); !errors.Is(err, exchange.ErrNotFound) {
 		t.Errorf("a layer that nobody pulled: %v", err)
 	}
 	var wg sync.WaitGroup
 	for range 50 {
 		wg.Go(func() {
-			got, err := p.try(name + ":1.0")
+			got, err := p.Try(name + ":1.0")
 			if err != nil || got.Root.Digest != l.Root.Digest || !got.Stale.IsZero() {
 				t.Errorf("pulled %v, %v", got, err)
 				return
 			}
 			for d := range l.Blobs {
-				c, err := p.n.Exchange().OpenContent(t.Context(), name, d)
+				c, err := p.Node.Exchange().OpenContent(t.Context(), name, d)
 				if err != nil {
 					t.Errorf("opening %s: %v", d, err)
 					return
@@ -84,12 +59,12 @@ func TestThirdPartyImage(t *testing.T) {
 		if d == l.Root.Digest {
 			continue
 		}
-		if n := o.count("GET", o.blob(d)); n != 1 || o.sentOf(d) != size {
-			t.Errorf("%s was transferred %d times, %d of %d bytes", d, n, o.sentOf(d), size)
+		if n := o.Count("GET", o.BlobPath(d)); n != 1 || o.SentOf(d) != size {
+			t.Errorf("%s was transferred %d times, %d of %d bytes", d, n, o.SentOf(d), size)
 		}
 	}
 	testnet.AwaitNil(t, "the list of pulls", func() error { // a client that comes late has a pull of its own
-		all, err := p.n.Exchange().Pulls(t.Context(), exchange.PullsRequest{Limit: 50})
+		all, err := p.Node.Exchange().Pulls(t.Context(), exchange.PullsRequest{Limit: 50})
 		if err != nil || slices.ContainsFunc(all, func(r exchange.PullRecord) bool {
 			return r.State == exchange.PullDone && r.FromUpstream >= 3<<20 && r.FromPeers == 0 && strings.Contains(r.Why, "nobody has released")
 		}) {
@@ -101,23 +76,23 @@ func TestThirdPartyImage(t *testing.T) {
 		t.Errorf("%d images are held that nobody signed (%v)", s.Images, err)
 	}
 	manifests := "/v2/org/app/manifests/" // registries count each that is read as a pull
-	if n := o.count("GET", manifests+"1.0") + o.count("GET", manifests+l.Root.Digest.String()); n != 1 {
+	if n := o.Count("GET", manifests+"1.0") + o.Count("GET", manifests+l.Root.Digest.String()); n != 1 {
 		t.Errorf("the manifest was read %d times", n)
 	}
 
 	// The registry is gone: what is here is given, and the answer says how old it is.
 	net.Node(0).Restart()
-	o.srv.Close()
-	got := p.pull(name + ":1.0")
+	o.Server.Close()
+	got := p.Pull(name + ":1.0")
 	if got.Stale.IsZero() {
 		t.Error("an answer of before is not marked as one")
 	}
-	p.whole(name, l)
-	p.pull(name + "@" + l.Root.Digest.String())
-	p.awaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
+	p.Whole(name, l)
+	p.Pull(name + "@" + l.Root.Digest.String())
+	p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
 		return strings.Contains(r.Why, "does not answer") && r.FromDisk > 3<<20
 	})
-	if _, err := p.try(name + ":other"); !errors.Is(err, exchange.ErrUpstream) {
+	if _, err := p.Try(name + ":other"); !errors.Is(err, exchange.ErrUpstream) {
 		t.Errorf("a tag that was never asked for: %v", err)
 	}
 }
@@ -126,23 +101,23 @@ func TestThirdPartyImage(t *testing.T) {
 // asked for a byte of them.
 func TestThirdPartyLayersFromTheSwarm(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	const size = 6 << 20
 	l := testnet.Image{Seed: 81, Layers: []int64{size, 4000}}.Lay(t)
-	o.push(l, "1.0")
+	o.Push(l, "1.0")
 	net := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) {
 		cfg.Pull.SwarmBudget = 20 * time.Second // as slow as a machine may be
 	}).Start().Connect().AwaitPeers(1)
 	pub := net.Node(0).PublishLayout("app:1.0", l)
 	net.Node(1).AwaitSearch("app", pub.Digest)
-	p, name := puller{t, net.Node(1)}, o.host+"/org/app"
-	p.pull(name + ":1.0")
-	p.whole(name, l)
-	layer := layerOf(t, l, size)
-	if n := o.sentOf(layer); n != 0 {
+	p, name := fixture.NewPuller(t, net.Node(1)), o.Host+"/org/app"
+	p.Pull(name + ":1.0")
+	p.Whole(name, l)
+	layer := fixture.LayerOfSize(t, l, size)
+	if n := o.SentOf(layer); n != 0 {
 		t.Errorf("the registry sent %d bytes of a layer that a peer has", n)
 	}
-	p.awaitRecord(name+":1.0", func(r exchange.PullRecord) bool { return r.FromPeers == size })
+	p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool { return r.FromPeers == size })
 	// Somebody released it: it is held now, and given to others.
 	testnet.Await(t, "the image to be held", func() bool {
 		s, err := net.Node(1).Exchange().Status(t.Context())
@@ -155,9 +130,9 @@ func TestThirdPartyLayersFromTheSwarm(t *testing.T) {
 func TestRegistryGoesOnWhereTheSwarmStops(t *testing.T) {
 	t.Parallel()
 	const size, dammed = 8 << 20, 4 << 20
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	b := newBetween(t, testnet.Image{Seed: 82, Layers: []int64{size}})
-	o.push(b.layout, "1.0")
+	o.Push(b.layout, "1.0")
 	dam := testnet.NewDam(dammed)
 	t.Cleanup(dam.Open)
 	for ih, torrent := range b.publisher.Torrents("me/app:1.0") {
@@ -171,14 +146,14 @@ func TestRegistryGoesOnWhereTheSwarmStops(t *testing.T) {
 	b.victim.Start()
 	b.Cut(b.publisher, b.victim)
 	b.hostile.Connect(b.victim)
-	p, name := puller{t, b.victim}, o.host+"/org/app"
-	p.pull(name + ":1.0")
-	p.whole(name, b.layout)
-	sent := o.sentOf(layerOf(t, b.layout, size))
+	p, name := fixture.NewPuller(t, b.victim), o.Host+"/org/app"
+	p.Pull(name + ":1.0")
+	p.Whole(name, b.layout)
+	sent := o.SentOf(fixture.LayerOfSize(t, b.layout, size))
 	if sent == 0 || sent >= size {
 		t.Errorf("the registry sent %d of %d bytes", sent, size)
 	}
-	p.awaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
+	p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
 		return r.FromPeers > 0 && r.FromUpstream >= sent && strings.Contains(r.Why, "stalled after")
 	})
 }
@@ -187,19 +162,19 @@ func TestRegistryGoesOnWhereTheSwarmStops(t *testing.T) {
 func TestRegistryBreaksOff(t *testing.T) {
 	t.Parallel()
 	const size = 3 << 20
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 83, Layers: []int64{size}}.Lay(t)
-	o.push(l, "1.0")
-	layer := layerOf(t, l, size)
-	o.set(func() { o.cut[o.blob(layer)] = 1 << 20 })
+	o.Push(l, "1.0")
+	layer := fixture.LayerOfSize(t, l, size)
+	o.Set(func() { o.Cut[o.BlobPath(layer)] = 1 << 20 })
 	net := testnet.New(t, 1).Start()
-	p, name := puller{t, net.Node(0)}, o.host+"/org/app"
-	p.pull(name + ":1.0")
-	p.whole(name, l)
-	if n := o.count("GET", o.blob(layer)); n != 2 {
-		t.Errorf("the layer was asked for %d times: %q", n, o.ranges)
+	p, name := fixture.NewPuller(t, net.Node(0)), o.Host+"/org/app"
+	p.Pull(name + ":1.0")
+	p.Whole(name, l)
+	if n := o.Count("GET", o.BlobPath(layer)); n != 2 {
+		t.Errorf("the layer was asked for %d times: %q", n, o.Ranges)
 	}
-	if n := o.sentOf(layer); n >= size+size/2 {
+	if n := o.SentOf(layer); n >= size+size/2 {
 		t.Errorf("%d bytes were sent of %d", n, size)
 	}
 }
@@ -209,14 +184,14 @@ func TestRegistryBreaksOff(t *testing.T) {
 func TestRegistryGivesWrongBytes(t *testing.T) {
 	t.Parallel()
 	const size = 1 << 20
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 84, Layers: []int64{size}}.Lay(t)
-	o.push(l, "1.0")
-	layer := layerOf(t, l, size)
+	o.Push(l, "1.0")
+	layer := fixture.LayerOfSize(t, l, size)
 	evil := bytes.Repeat([]byte("evil"), size/4)
-	o.set(func() {
-		o.before = func(w http.ResponseWriter, r *http.Request) bool {
-			if r.URL.Path != o.blob(layer) {
+	o.Set(func() {
+		o.Intercept = func(w http.ResponseWriter, r *http.Request) bool {
+			if r.URL.Path != o.BlobPath(layer) {
 				return false
 			}
 			http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(evil))
@@ -224,19 +199,19 @@ func TestRegistryGivesWrongBytes(t *testing.T) {
 		}
 	})
 	net := testnet.New(t, 1).Start()
-	p, name := puller{t, net.Node(0)}, o.host+"/org/app"
-	p.pull(name + ":1.0")
-	n, err := io.Copy(io.Discard, p.open(name, layer))
+	p, name := fixture.NewPuller(t, net.Node(0)), o.Host+"/org/app"
+	p.Pull(name + ":1.0")
+	n, err := io.Copy(io.Discard, p.Open(name, layer))
 	if !errors.Is(err, exchange.ErrUpstream) && n >= size || err == nil {
 		t.Errorf("read %d wrong bytes: %v", n, err)
 	}
 	testnet.WholeBlobs(t, net.Node(0).Home())
-	if p.has(layer) {
+	if p.Has(layer) {
 		t.Error("wrong bytes are kept")
 	}
-	o.set(func() { o.before = nil })
+	o.Set(func() { o.Intercept = nil })
 	testnet.AwaitNil(t, "the right bytes", func() error {
-		c, err := p.n.Exchange().OpenContent(t.Context(), name, layer)
+		c, err := p.Node.Exchange().OpenContent(t.Context(), name, layer)
 		if err != nil {
 			return err
 		}
@@ -244,7 +219,7 @@ func TestRegistryGivesWrongBytes(t *testing.T) {
 		_, err = io.Copy(io.Discard, c)
 		return err
 	})
-	p.whole(name, l)
+	p.Whole(name, l)
 }
 
 // A peer that gives other bytes than the digest says, in a torrent that it made up:
@@ -252,10 +227,10 @@ func TestRegistryGivesWrongBytes(t *testing.T) {
 func TestPeerMakesUpATorrentOfALayer(t *testing.T) {
 	t.Parallel()
 	const size = 2 << 20
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 85, Layers: []int64{size}}.Lay(t)
-	o.push(l, "1.0")
-	layer := layerOf(t, l, size)
+	o.Push(l, "1.0")
+	layer := fixture.LayerOfSize(t, l, size)
 	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.SwarmBudget = 5 * time.Second }).Start()
 	hostile := net.Hostile()
 	offer := testnet.NewOffer(t, l, "trojan:1.0", func(_ digest.Digest, b []byte) []byte {
@@ -281,9 +256,9 @@ func TestPeerMakesUpATorrentOfALayer(t *testing.T) {
 		}
 		return err
 	})
-	p, name := puller{t, net.Node(0)}, o.host+"/org/app"
-	p.pull(name + ":1.0")
-	p.whole(name, l)
+	p, name := fixture.NewPuller(t, net.Node(0)), o.Host+"/org/app"
+	p.Pull(name + ":1.0")
+	p.Whole(name, l)
 	if hostile.Asked("stream") == 0 {
 		t.Error("the peer was not asked")
 	}
@@ -293,26 +268,26 @@ func TestPeerMakesUpATorrentOfALayer(t *testing.T) {
 // A registry that wants to be left alone is, and what it said before serves.
 func TestRateLimitedRegistry(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 86, Layers: []int64{1000}}.Lay(t)
-	o.push(l, "1.0")
+	o.Push(l, "1.0")
 	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.Fresh = -1 }).Start()
-	p, name := puller{t, net.Node(0)}, o.host+"/org/app"
-	p.pull(name + ":1.0")
-	p.whole(name, l)
-	o.set(func() {
-		o.before = func(w http.ResponseWriter, _ *http.Request) bool {
+	p, name := fixture.NewPuller(t, net.Node(0)), o.Host+"/org/app"
+	p.Pull(name + ":1.0")
+	p.Whole(name, l)
+	o.Set(func() {
+		o.Intercept = func(w http.ResponseWriter, _ *http.Request) bool {
 			w.Header().Set("Retry-After", "3600")
 			w.WriteHeader(http.StatusTooManyRequests)
 			return true
 		}
 	})
 	for range 5 {
-		if got := p.pull(name + ":1.0"); got.Stale.IsZero() {
+		if got := p.Pull(name + ":1.0"); got.Stale.IsZero() {
 			t.Error("an answer of before is not marked as one")
 		}
 	}
-	if n := o.count("HEAD", "/v2/org/app/manifests/1.0"); n != 1 {
+	if n := o.Count("HEAD", "/v2/org/app/manifests/1.0"); n != 1 {
 		t.Errorf("it was asked %d times although it forbade it", n)
 	}
 }
@@ -322,27 +297,27 @@ func TestRateLimitedRegistry(t *testing.T) {
 func TestSwarmGoesOnWhereTheRegistryFails(t *testing.T) {
 	t.Parallel()
 	const size = 2 << 20
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 87, Layers: []int64{size}}.Lay(t)
-	o.push(l, "1.0")
-	layer := layerOf(t, l, size)
-	o.set(func() {
-		o.before = func(w http.ResponseWriter, r *http.Request) bool {
-			if r.URL.Path == o.blob(layer) {
+	o.Push(l, "1.0")
+	layer := fixture.LayerOfSize(t, l, size)
+	o.Set(func() {
+		o.Intercept = func(w http.ResponseWriter, r *http.Request) bool {
+			if r.URL.Path == o.BlobPath(layer) {
 				w.WriteHeader(http.StatusInternalServerError)
 			}
-			return r.URL.Path == o.blob(layer)
+			return r.URL.Path == o.BlobPath(layer)
 		}
 	})
 	net := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.Pull.SwarmBudget = 1 }).Start().Connect().AwaitPeers(1)
 	net.Node(0).PublishLayout("app:1.0", l)
-	p, name := puller{t, net.Node(1)}, o.host+"/org/app"
-	p.pull(name + ":1.0")
-	p.whole(name, l)
-	if o.count("GET", o.blob(layer)) == 0 {
+	p, name := fixture.NewPuller(t, net.Node(1)), o.Host+"/org/app"
+	p.Pull(name + ":1.0")
+	p.Whole(name, l)
+	if o.Count("GET", o.BlobPath(layer)) == 0 {
 		t.Error("the registry was not asked")
 	}
-	p.awaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
+	p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
 		return r.FromPeers == size && strings.Contains(r.Why, "the registry failed")
 	})
 }
@@ -350,11 +325,11 @@ func TestSwarmGoesOnWhereTheRegistryFails(t *testing.T) {
 // Docker and others reach all of it through the registry's own listener.
 func TestThirdPartyImageThroughTheRegistry(t *testing.T) {
 	t.Parallel()
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 88, Layers: []int64{300 << 10}}.Lay(t)
-	o.push(l, "1.0")
+	o.Push(l, "1.0")
 	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.Fresh = -1 }).Start()
-	base := "http://" + net.Node(0).Addresses().Registry + "/v2/" + o.host + "/org/app"
+	base := "http://" + net.Node(0).Addresses().Registry + "/v2/" + o.Host + "/org/app"
 	get := func(path, ranges string) (*http.Response, []byte) {
 		t.Helper()
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, base+path, nil)
@@ -379,8 +354,8 @@ func TestThirdPartyImageThroughTheRegistry(t *testing.T) {
 	if res.StatusCode != 200 || digest.FromBytes(b) != l.Root.Digest || res.Header.Get("Warning") != "" {
 		t.Fatalf("%s %q %q", res.Status, res.Header.Get("Warning"), b)
 	}
-	layer := layerOf(t, l, 300<<10)
-	if res, b := get("/blobs/"+layer.String(), "bytes=1000-1999"); res.StatusCode != 206 || !bytes.Equal(b, o.read(l, layer)[1000:2000]) {
+	layer := fixture.LayerOfSize(t, l, 300<<10)
+	if res, b := get("/blobs/"+layer.String(), "bytes=1000-1999"); res.StatusCode != 206 || !bytes.Equal(b, o.Read(l, layer)[1000:2000]) {
 		t.Errorf("a range of the layer: %s, %d bytes", res.Status, len(b))
 	}
 	if res, b := get("/blobs/"+layer.String(), ""); res.StatusCode != 200 || digest.FromBytes(b) != layer {
@@ -389,7 +364,7 @@ func TestThirdPartyImageThroughTheRegistry(t *testing.T) {
 	if res, b := get("/manifests/2.0", ""); res.StatusCode != 404 {
 		t.Errorf("a tag that is not there: %s %s", res.Status, b)
 	}
-	o.srv.Close()
+	o.Server.Close()
 	if res, b := get("/manifests/1.0", ""); res.StatusCode != 200 || digest.FromBytes(b) != l.Root.Digest || !strings.Contains(res.Header.Get("Warning"), "does not answer") {
 		t.Errorf("with the registry gone: %s %q", res.Status, res.Header.Get("Warning"))
 	}

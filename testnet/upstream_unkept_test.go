@@ -11,23 +11,24 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // A node without room for an image hands it on from its registry, and keeps nothing.
 func TestThirdPartyImageWithoutRoom(t *testing.T) {
 	t.Parallel()
 	const size = 3 << 20
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 89, Layers: []int64{size}}.Lay(t)
-	o.push(l, "1.0")
-	layer := layerOf(t, l, size)
-	o.set(func() { o.cut[o.blob(layer)] = 1 << 20 })
+	o.Push(l, "1.0")
+	layer := fixture.LayerOfSize(t, l, size)
+	o.Set(func() { o.Cut[o.BlobPath(layer)] = 1 << 20 })
 	n := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Storage.Quota = 1 << 20 }).Start().Node(0)
-	p, name := puller{t, n}, o.host+"/org/app"
-	if _, err := p.request(exchange.PullRequest{Target: name + ":1.0", Wholly: true}); err != nil {
+	p, name := fixture.NewPuller(t, n), o.Host+"/org/app"
+	if _, err := p.Request(exchange.PullRequest{Target: name + ":1.0", Wholly: true}); err != nil {
 		t.Fatal(err)
 	}
-	c := p.open(name, layer)
+	c := p.Open(name, layer)
 	for range 2 { // again from the start
 		if _, err := c.Seek(0, io.SeekStart); err != nil {
 			t.Fatal(err)
@@ -37,10 +38,10 @@ func TestThirdPartyImageWithoutRoom(t *testing.T) {
 			t.Errorf("read %d bytes: %v", len(b), err)
 		}
 	}
-	if p.has(layer) {
+	if p.Has(layer) {
 		t.Error("it was kept")
 	}
-	p.awaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
+	p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
 		return r.State == exchange.PullDone && r.FromUpstream >= size && strings.Contains(r.Why, "not kept")
 	})
 }
@@ -50,13 +51,13 @@ func TestThirdPartyImageWithoutRoom(t *testing.T) {
 func TestRegistryRefusesRanges(t *testing.T) {
 	t.Parallel()
 	const size = 3 << 20
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 90, Layers: []int64{size}}.Lay(t)
-	o.push(l, "1.0")
-	layer := layerOf(t, l, size)
-	o.set(func() {
-		o.cut[o.blob(layer)] = 1 << 20
-		o.before = func(w http.ResponseWriter, r *http.Request) bool {
+	o.Push(l, "1.0")
+	layer := fixture.LayerOfSize(t, l, size)
+	o.Set(func() {
+		o.Cut[o.BlobPath(layer)] = 1 << 20
+		o.Intercept = func(w http.ResponseWriter, r *http.Request) bool {
 			if ranges := r.Header.Get("Range"); ranges == "" || strings.HasPrefix(ranges, "bytes=0-") {
 				return false
 			}
@@ -64,26 +65,26 @@ func TestRegistryRefusesRanges(t *testing.T) {
 			return true
 		}
 	})
-	p, name := puller{t, testnet.New(t, 1).Start().Node(0)}, o.host+"/org/app"
-	p.pull(name + ":1.0")
-	p.whole(name, l)
-	p.awaitRecord(name+":1.0", func(r exchange.PullRecord) bool { return strings.Contains(r.Why, "was asked for all of it") })
+	p, name := fixture.NewPuller(t, testnet.New(t, 1).Start().Node(0)), o.Host+"/org/app"
+	p.Pull(name + ":1.0")
+	p.Whole(name, l)
+	p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool { return strings.Contains(r.Why, "was asked for all of it") })
 }
 
 // A registry that falls silent in the middle of a layer is asked for the rest.
 func TestRegistryFallsSilent(t *testing.T) {
 	t.Parallel()
 	const size = 3 << 20
-	o := newOrigin(t)
+	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 91, Layers: []int64{size}}.Lay(t)
-	o.push(l, "1.0")
-	layer := layerOf(t, l, size)
-	o.set(func() { o.hold[o.blob(layer)] = 1 << 20 })
+	o.Push(l, "1.0")
+	layer := fixture.LayerOfSize(t, l, size)
+	o.Set(func() { o.Hold[o.BlobPath(layer)] = 1 << 20 })
 	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.Patience = testnet.Patience / 20 }).Start()
-	p, name := puller{t, net.Node(0)}, o.host+"/org/app"
-	p.pull(name + ":1.0")
-	p.whole(name, l)
-	if n := o.sentOf(layer); n >= size+size/2 {
+	p, name := fixture.NewPuller(t, net.Node(0)), o.Host+"/org/app"
+	p.Pull(name + ":1.0")
+	p.Whole(name, l)
+	if n := o.SentOf(layer); n >= size+size/2 {
 		t.Errorf("%d bytes were sent of %d", n, size)
 	}
 }

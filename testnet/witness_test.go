@@ -2,9 +2,6 @@ package main_test
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/dockchains/dockchain/ledger"
@@ -13,41 +10,8 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
-
-// writePolicy writes a policy of two out of some nodes, of which the first is
-// asked over HTTP and the others over libp2p.
-func writePolicy(t *testing.T, nodes []*testnet.Node) (path string, p *policy.Policy) {
-	t.Helper()
-	var text, names strings.Builder
-	for i, n := range nodes {
-		address := exchange.PeerScheme + n.ID().String()
-		if i == 0 {
-			address = "http://" + n.Addresses().API + "/witness/"
-		}
-		fmt.Fprintf(&text, "witness w%d %s %s\n", i, n.WitnessKey(), address)
-		fmt.Fprintf(&names, " w%d", i)
-	}
-	fmt.Fprintf(&text, "group all 2%s\nquorum all\n", &names)
-	path = filepath.Join(t.TempDir(), "policy")
-	if err := os.WriteFile(path, []byte(text.String()), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path, readPolicy(t, path)
-}
-
-func readPolicy(t *testing.T, path string) *policy.Policy {
-	t.Helper()
-	b, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	p, err := policy.Parse(b)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return p
-}
 
 // What an author says is cosigned by two of three nodes behind its back, and
 // others have the cosignatures too: by gossip, and when they ask.
@@ -57,7 +21,7 @@ func TestReleasesAreCosigned(t *testing.T) {
 	required := false
 	net := testnet.New(t, 3).Configure(func(_ int, cfg *node.Config) { cfg.Policy, cfg.RequireWitnesses = path, required }).Start().Connect().AwaitPeers(2)
 	three := net.Nodes()[:3:3]
-	path, rule := writePolicy(t, three)
+	path, rule := fixture.WritePolicy(t, three)
 	author, reader := net.Add(three...), net.Add(three...)
 	author.AwaitPeers(3)
 	reader.AwaitPeers(3)

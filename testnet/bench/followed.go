@@ -18,6 +18,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -46,31 +47,17 @@ type follower struct {
 // followed has Docker pull an image by hand and has the node load it, in turns.
 func (r *rig) followed(ctx context.Context, s series) error {
 	f := &follower{host: "unix://" + filepath.Join(r.dir, "docker.sock")}
-	config := filepath.Join(r.dir, "daemon.json")
-	if err := os.WriteFile(config, []byte("{}"), 0o600); err != nil {
-		return err
-	}
-	// An Engine without a bridge of its own would delete that of the machine's Engine.
-	bridge := fmt.Sprint("dcbench", os.Getpid())
-	if out, err := exec.CommandContext(ctx, "sh", "-ec", `ip link add "$0" type bridge; ip addr add 198.18.213.9/29 dev "$0"`, bridge).CombinedOutput(); err != nil {
-		return fmt.Errorf("making a bridge: %w: %s", err, out)
-	}
-	defer func() { _ = exec.Command("ip", "link", "del", bridge).Run() }()
-	dockerd, err := startProcess(ctx, filepath.Join(r.dir, "dockerd.log"), os.Environ(), "dockerd", "--config-file", config, "-H", f.host,
-		"--data-root", filepath.Join(r.dir, "docker"), "--exec-root", filepath.Join(r.dir, "exec"), "--pidfile", filepath.Join(r.dir, "docker.pid"),
-		"--bridge", bridge, "--iptables=false", "--ip6tables=false", "--ip-forward=false")
+	machine, stop, err := f.startEngine(ctx, r.dir)
 	if err != nil {
 		return err
 	}
-	defer dockerd.stop()
-	if err := await(ctx, dockerd, func() (bool, error) { return f.docker(ctx, "version") == nil, nil }); err != nil {
-		return err
-	}
-	if f.nodeProcess, err = r.startNode(ctx, "follower", "--loader=false"); err != nil {
+	defer stop()
+	if f.nodeProcess, err = r.startNodeAt(ctx, machine, "follower", "--loader=false"); err != nil {
 		return err
 	}
 	defer f.remove()
-	loader, err := startProcess(ctx, filepath.Join(r.dir, "loader.log"), append(r.nodeEnv(f.home), "DOCKER_HOST="+f.host), r.binary,
+	env := append(r.nodeEnv(f.home), "DOCKER_HOST="+f.host)
+	loader, err := startProcessAt(ctx, machine, filepath.Join(r.dir, "loader.log"), env, r.binary,
 		"loader", "--socket", f.addresses.Socket, "--registry", f.addresses.Registry)
 	if err != nil {
 		return err
@@ -88,6 +75,30 @@ func (r *rig) followed(ctx context.Context, s series) error {
 		}
 	}
 	return nil
+}
+
+// startEngine starts the follower's Docker Engine in a sandbox, with its images in dir on the real disk. It returns the
+// sandbox's network, in which the Engine can reach a node on loopback.
+func (f *follower) startEngine(ctx context.Context, dir string) (machine spot, stop func(), err error) {
+	config := sandbox.Config{Release: sandbox.Bookworm, Bind: []string{dir}}
+	cmd, err := config.Command(ctx, "dockerd", "--host", f.host, "--data-root", filepath.Join(dir, "docker"))
+	if err != nil {
+		return spot{}, nil, err
+	}
+	dockerd, err := startCommand(cmd, filepath.Join(dir, "dockerd.log"))
+	if err != nil {
+		return spot{}, nil, err
+	}
+	var namespace string
+	err = await(ctx, dockerd, func() (bool, error) { return f.docker(ctx, "version") == nil, nil })
+	if err == nil {
+		namespace, err = sandbox.NetworkNamespace(cmd)
+	}
+	if err != nil {
+		dockerd.stop()
+		return spot{}, nil, err
+	}
+	return spot{exec: []string{"nsenter", "--net=" + namespace}, ip: loopback.ip}, dockerd.stop, nil
 }
 
 func (f *follower) round(ctx context.Context, r *rig, releases [2]string, s series) error {

@@ -1,5 +1,4 @@
-// Package browser has the tests that use the node's page as people do: in Chromium, against real nodes. The
-// library that drives the browser takes long to compile, so they need a tag:
+// Package browser has the tests that use the node's page as people do: in Chromium, against real nodes.
 //
-//	go test -tags full ./testnet/browser
+//	go test -tags e2e ./testnet/browser
 package browser

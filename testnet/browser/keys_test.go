@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 
+	"github.com/dockchains/dockchain/internal/testenv"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 )
 
@@ -46,8 +47,8 @@ func pulls(t *testing.T, command, digest string) {
 // From a search, one click or one key copies the whole command that pulls an image. The image's page
 // has it by tag, by digest and as a link.
 func TestCopiedCommands(t *testing.T) {
-	if out, err := exec.Command("docker", "version").CombinedOutput(); err != nil {
-		t.Fatal(err, string(out))
+	if out, err := exec.Command(testenv.Program(t, "docker"), "version").CombinedOutput(); err != nil {
+		t.Fatalf("this test needs a running Docker Engine: %v: %s", err, out)
 	}
 	alice, reader := pair(t)
 	p := publish(t, alice, exchange.PublishRequest{As: "me/clipped:1.0"}, testnet.Image{Seed: 9, Blobs: []testnet.Blob{{MediaType: ocispec.MediaTypeImageLayer, Data: oneFile(t, "copied")}}})

@@ -13,20 +13,23 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
 )
 
-// Build builds the program as its users get it, into a directory. What go run links stays in the
-// build cache, unlike what go build does, and -exec has it copied rather than started.
-//
-// The plain go test of an ordinary user builds it as Go likes, with cgo where a C compiler is: else all would be
-// compiled twice. The tests that pack it or put it into other systems do not run there.
+// Build builds the program into a directory. With the tag e2e it is static, as users get it, because those tests put it
+// into containers. Otherwise it has cgo if Go's default says so, so that the tests' packages are not compiled twice.
 func Build(dir string) (binary string, err error) {
 	binary = filepath.Join(dir, "dockchain")
-	cmd := exec.Command("go", "run", "-exec", "cp", "github.com/dockchains/dockchain/cmd/dockchain", binary)
-	if os.Geteuid() == 0 || os.Getenv("CGO_ENABLED") != "" || os.Getenv("DOCKCHAIN_REQUIRE_CLIENTS") == "1" {
+	// Unlike go build, go run keeps the linked program in the build cache. -exec copies it instead of starting it.
+	args := []string{"run", "-exec", "cp"}
+	if testenv.E2E {
+		args = append(args, "-trimpath") // shares compiled packages with the builds of releases
+	}
+	cmd := exec.Command("go", append(args, "github.com/dockchains/dockchain/cmd/dockchain", binary)...)
+	if testenv.E2E || os.Getenv("CGO_ENABLED") != "" {
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	}
 	if out, err := cmd.CombinedOutput(); err != nil {

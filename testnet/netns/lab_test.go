@@ -1,3 +1,5 @@
+//go:build e2e
+
 package netns_test
 
 import (
@@ -12,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
@@ -68,8 +71,9 @@ func get(addr string) error {
 
 func newLab(t *testing.T) *netns.Lab {
 	t.Helper()
-	if err := netns.Supported(); err != nil {
-		t.Fatal(err)
+	testenv.Root(t)
+	for _, program := range []string{"ip", "nft", "sysctl"} {
+		testenv.Program(t, program)
 	}
 	lab, err := netns.New()
 	if err != nil {

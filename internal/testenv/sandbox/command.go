@@ -5,6 +5,7 @@ package sandbox
 import (
 	"context"
 	_ "embed"
+	"fmt"
 	"os"
 	"os/exec"
 	"strings"
@@ -52,6 +53,17 @@ func (c Config) Command(ctx context.Context, name string, args ...string) (*exec
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	return cmd, nil
+}
+
+// NetworkNamespace returns the path of a sandbox's network namespace, for nsenter. The command must come from
+// [Config.Command], and its program must be running.
+func NetworkNamespace(cmd *exec.Cmd) (string, error) {
+	// The script's only child has created the namespaces.
+	child, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", cmd.Process.Pid))
+	if err != nil {
+		return "", fmt.Errorf("finding the sandbox's process: %w", err)
+	}
+	return "/proc/" + strings.TrimSpace(string(child)) + "/ns/net", nil
 }
 
 // Current returns the release of the sandbox that this process is in, or "" on the real machine.

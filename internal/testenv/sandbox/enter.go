@@ -59,7 +59,7 @@ func rerun(t *testing.T, release Release, test string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	module := filepath.Dir(env["GOMOD"])
+	module := testenv.ModulePath()
 	config := Config{
 		Release: release,
 		Dir:     dir,
@@ -110,7 +110,7 @@ func testEnviron(env map[string]string) []string {
 }
 
 var readGoEnv = sync.OnceValues(func() (env map[string]string, err error) {
-	out, err := exec.Command("go", "env", "-json", "GOROOT", "GOMOD", "GOMODCACHE", "GOCACHE", "GOFLAGS").Output()
+	out, err := exec.Command("go", "env", "-json", "GOROOT", "GOMODCACHE", "GOCACHE", "GOFLAGS").Output()
 	if err != nil {
 		return nil, fmt.Errorf("running go env: %w", err)
 	}

@@ -33,9 +33,9 @@ func (r Release) packages() []string {
 		"openssl", "procps", "tini", "xz-utils", "zstd",
 	}
 	if r == Sid {
-		packages = append(packages, "docker-cli", "docker-buildx", "docker-compose", "cosign", "prometheus", "promtool")
+		return append(packages, "docker-cli", "docker-buildx", "docker-compose", "cosign", "prometheus", "promtool")
 	}
-	return packages
+	return append(packages, "aria2", "qbittorrent-nox", "transmission-cli", "transmission-daemon")
 }
 
 // Tree returns the release's root file system, and builds it if the cache does not have it. Callers must not change it.

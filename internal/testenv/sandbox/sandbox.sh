@@ -38,7 +38,7 @@ outside() {
 
 	(
 		for cgroup in "${cgroups[@]}"; do echo "$BASHPID" >"$cgroup/cgroup.procs"; done
-		exec unshare --mount --net --pid --ipc --uts --cgroup --fork --kill-child \
+		exec setpriv --pdeathsig KILL unshare --mount --net --pid --ipc --uts --cgroup --fork --kill-child \
 			bash -c "$BASH_EXECUTION_STRING" "$0" inside "$@"
 	) <&0 &
 	child=$!

@@ -1,0 +1,40 @@
+//go:build e2e
+
+package clients
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+
+	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/tool"
+)
+
+// Docker pulls by a domain that the node has not checked yet. A rule that was written for it before holds.
+func TestDockerPullsByDomain(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t) {
+		return
+	}
+	docker := tool.Docker(t)
+	l := fixture.NewClaimLab(t)
+	l.Quiet.Store(true)
+	l.Bob.Restart().Connect(l.Alice)
+	repo := "alice.example/" + fixture.Unique()
+	pub := l.Alice.Publish(strings.TrimPrefix(repo, "alice.example/")+":1", testnet.Image{Blobs: []testnet.Blob{{MediaType: "application/vnd.oci.image.layer.v1.tar", Data: fixture.TarLayer(t, 4502, "")}}})
+	l.Says("trust add carol " + fixture.AuthorID(t, l.Carol))
+	l.Says("trust require 1 alice.example/*", "alice.example/*")
+	l.Proves(l.Alice, "alice.example")
+	name := fixture.Localhost(t, l.Bob.Addresses().Registry) + "/" + repo + ":1"
+	if out, err := docker.Try("pull", name); err == nil || !strings.Contains(out, "carol") {
+		t.Fatalf("docker pull: %v\n%s", err, out)
+	}
+	l.Says("trust add alice.example", pub.Author)
+	t.Cleanup(func() { _ = exec.Command("docker", "rmi", name).Run() })
+	fixture.WantWords(t, "docker pull", docker.Must("pull", name), pub.Digest)
+	if out := l.Says("status"); strings.Contains(out, "has not answered") {
+		t.Errorf("status says\n%s", out)
+	}
+}

@@ -1,0 +1,50 @@
+//go:build e2e
+
+package clients
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/tool"
+)
+
+// TestDockerPullsShared: six nodes, of which one shares an image. The Docker Engine gets it
+// through another one by its tag, after its registry is gone, and runs it; a third fetches it.
+func TestDockerPullsShared(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t) {
+		return
+	}
+	docker := tool.Docker(t)
+	o := fixture.NewOrigin(t)
+	net := fixture.DistantNodes(t, 6, func(cfg *node.Config) {
+		cfg.Upstream.Instead = map[string]string{"registry.example": o.Host}
+		fixture.TrustPeopleOffline(cfg)
+	})
+	first, last, other := net.Node(0), net.Node(5), net.Node(4)
+	repo := "org/" + fixture.Unique()
+	there := o.Host + "/" + repo + ":1"
+	word := importImage(t, docker, 3<<20, there)
+	docker.Must("push", there)
+	docker.Must("rmi", there)
+	got := fixture.Share(t, first, exchange.ShareRequest{Name: "registry.example/" + repo + ":1"})
+	o.Server.Close()
+	for _, n := range net.Nodes()[1:] {
+		fixture.AwaitLogApplied(t, n, first)
+	}
+	fixture.TrustAuthor(t, last, first, "alice")
+	name := fixture.Localhost(t, last.Addresses().Registry) + "/registry.example/" + repo + ":1"
+	t.Cleanup(func() { _ = exec.Command("docker", "rmi", "-f", name).Run() })
+	docker.Must("pull", name)
+	if out := docker.Must("run", "--rm", "--network", "none", name); strings.TrimSpace(out) != word {
+		t.Errorf("%s says %q, want %q", name, out, word)
+	}
+	if by := other.Fetch(got.Magnet); by.Digest != got.Digest || by.Ref != got.Name {
+		t.Errorf("fetched %+v, want %+v", by, got)
+	}
+}

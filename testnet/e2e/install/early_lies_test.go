@@ -1,0 +1,110 @@
+//go:build e2e
+
+package install
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
+)
+
+// keptTar is what a node keeps of a layer that is a gzip file.
+type keptTar struct {
+	Digest      digest.Digest
+	Size        int64
+	Index, Info []byte
+	Places      json.RawMessage
+}
+
+// lie has alice sign and give what is not so of the lowest layer, in the image lie:1.
+func (l *earlyLab) lie(change func(*keptTar)) {
+	l.t.Helper()
+	img := earlyImage(l.t, "lie")
+	img.Blobs[0] = quickGzip(img.Blobs[0])
+	path := filepath.Join(l.alice.Home(), "chunks", "tars", digest.FromBytes(img.Blobs[0].Data).Encoded())
+	b, err := os.ReadFile(path)
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	var tar keptTar
+	begin := binary.BigEndian.Uint64(b[len(b)-8:])
+	err = json.Unmarshal(b[begin:len(b)-8], &tar)
+	change(&tar)
+	text, encoded := json.Marshal(tar)
+	if err := errors.Join(err, encoded, os.WriteFile(path, slices.Concat(b[:begin], text, b[len(b)-8:]), 0o600)); err != nil {
+		l.t.Fatal(err)
+	}
+	img.Blobs[0].DiffID = tar.Digest
+	l.alice.Publish("lie:1", img)
+}
+
+// An author's lie shows when all of the layer is here. Then it is withdrawn, also from containers that run.
+func TestEarlyStartOfALie(t *testing.T) {
+	t.Parallel()
+	for why, change := range map[string]func(*keptTar){
+		"other files than the index": func(tar *keptTar) { tar.Index = bytes.Replace(tar.Index, []byte("data/10"), []byte("data/xx"), 1) },
+		"it unpacks to other bytes": func(tar *keptTar) {
+			other := digest.FromString("another layer")
+			tar.Digest, tar.Info = other, bytes.Replace(tar.Info, []byte(tar.Digest.Encoded()), []byte(other.Encoded()), 1)
+		},
+	} {
+		t.Run(why, func(t *testing.T) {
+			t.Parallel()
+			l := earlyLabWith(t, 2, nil, true)
+			l.lie(change)
+			bob := l.useNode(1)
+			l.limit(l.alice, 4*trickle)
+			c := l.run("alice/lie:1")
+			l.limit(l.alice, 0)
+			l.awaitMounts("a withdrawn layer", func(m api.MountsStatus) bool {
+				return slices.ContainsFunc(m.Layers, func(l api.MountStatus) bool { return l.State == api.MountFailed && strings.Contains(l.Why, why) })
+			})
+			testnet.Await(t, "the layer to be unmounted", func() bool {
+				files, _ := filepath.Glob(l.dir + "/mounts/store/overlay/*/diff/reader")
+				return len(files) == 0
+			})
+			c.fails("data/20", eio)
+			if out := l.command(bob.Home(), "doctor"); !strings.Contains(out, "a layer of alice/lie:1 is not mounted") {
+				t.Errorf("doctor says\n%s", out)
+			}
+			l.podman.Must("rmi", "--force", l.registry+"/alice/lie:1")
+		})
+	}
+}
+
+// An index that cannot be, and a rule that needs somebody else's signature, make it an ordinary pull.
+func TestEarlyStartIsRefused(t *testing.T) {
+	t.Parallel()
+	l := earlyLabWith(t, 3, nil, true)
+	l.lie(func(tar *keptTar) { tar.Index = tar.Index[:len(tar.Index)-3] })
+	bob, carol := l.useNode(1), l.nodes.Node(2)
+	l.run("alice/lie:1").reads("word", []byte("lie"))
+	if out := l.command(bob.Home(), "fetches"); !strings.Contains(out, "no early start: the layer cannot be mounted") {
+		t.Errorf("fetches says\n%s", out)
+	}
+
+	l.alice.Publish("app:2", testnet.Image{Blobs: []testnet.Blob{fixture.TarOfFiles(t, 33, earlyFile)}})
+	fixture.Trust(t, bob, map[string]*testnet.Node{"carol": carol}).Requires(1, "alice/*")
+	if out := l.command(carol.Home(), "endorse", fixture.AuthorID(t, l.alice)+"/app:2"); strings.Contains(out, "dockchain:") {
+		t.Fatal(out)
+	}
+	testnet.AwaitNil(t, "a pull with carol's signature", func() error {
+		_, err := l.podman.Try("pull", "--tls-verify=false", l.registry+"/alice/app:2")
+		return err
+	})
+	if out := l.command(bob.Home(), "fetches"); !strings.Contains(out, "no early start: your rules need the signatures of others") {
+		t.Errorf("fetches says\n%s", out)
+	}
+}

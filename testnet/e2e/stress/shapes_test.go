@@ -1,0 +1,31 @@
+//go:build e2e
+
+package stress
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/dockchains/dockchain/internal/testenv"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
+)
+
+// TestTwoGiBLayer is the one shape that takes its time.
+func TestTwoGiBLayer(t *testing.T) {
+	size := uint64(2 << 30)
+	if !testenv.Nightly() {
+		size = 128 << 20
+	}
+	if free := freeBytes(t, os.TempDir()); free < 6*size {
+		t.Fatal(fmt.Sprintf("%d MiB of room; there are %d", 6*size>>20, free>>20))
+	}
+	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
+	layout := testnet.Image{Seed: 430, Layers: []int64{int64(size)}}.Lay(t)
+	pub := net.Node(0).PublishLayout("big:1", layout)
+	out := filepath.Join(t.TempDir(), "out")
+	got := net.Node(1).FetchTo(testnet.BareMagnet(t, pub.Magnet), "oci:"+out)
+	testnet.SameLayout(t, layout, out)
+	t.Logf("%d bytes in %.1f s", got.BytesFromPeers, got.Seconds)
+}

@@ -17,6 +17,7 @@ import (
 
 // A domain names images from its first check on, for as long as both sides say so.
 func TestDomainNamesImages(t *testing.T) {
+	t.Parallel()
 	l := fixture.NewClaimLab(t)
 	pub := l.Alice.Publish("app:1", fixture.TinyImage(4501))
 	l.Quiet.Store(true)
@@ -74,6 +75,7 @@ func TestDomainNamesImages(t *testing.T) {
 
 // The next owner of a domain gets neither the name nor the trust, until the user says so.
 func TestThreatSoldDomain(t *testing.T) {
+	t.Parallel()
 	l := fixture.NewClaimLab(t)
 	old, next := l.Alice.Publish("app:1", fixture.TinyImage(4503)), l.Carol.Publish("app:1", fixture.TinyImage(4504))
 	l.Proves(l.Alice, "alice.example")
@@ -105,6 +107,7 @@ func TestThreatSoldDomain(t *testing.T) {
 
 // A stranger claims a famous domain, one that looks like a friend's, and one with a registry.
 func TestThreatBorrowedName(t *testing.T) {
+	t.Parallel()
 	l := fixture.NewClaimLab(t)
 	pub := l.Carol.Publish("app:1", fixture.TinyImage(4505))
 	l.Proves(l.Alice, "alice.example")
@@ -139,6 +142,7 @@ func TestThreatBorrowedName(t *testing.T) {
 
 // A claim is an entry like others: proposed, voided, and kept by a backup with what was checked.
 func TestClaimIsAnEntry(t *testing.T) {
+	t.Parallel()
 	l := fixture.NewClaimLab(t)
 	ctx, alice := t.Context(), fixture.APIOf(l.Alice)
 	pub := l.Alice.Publish("app:1", fixture.TinyImage(4506))

@@ -132,7 +132,8 @@ var decoding = []string{"parse", "decode", "unmarshal", "scan", "read", "judge",
 
 // isDecoder goes by the name and by what comes in.
 func (f *function) isDecoder() bool {
-	if f.test || f.pkg == "testnet" || strings.HasPrefix(f.pkg, "testnet/") || strings.HasSuffix(f.pkg, "test") {
+	if f.test || f.pkg == "testnet" || strings.HasPrefix(f.pkg, "testnet/") || strings.HasSuffix(f.pkg, "test") ||
+		within(f.pkg, "internal/testenv") {
 		return false
 	}
 	name := strings.ToLower(f.name)

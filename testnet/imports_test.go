@@ -59,7 +59,7 @@ var tenants = []struct {
 	{"github.com/dgraph-io/badger", []string{"node/store"}, nil},
 	{"github.com/moby/", []string{"node/engine"}, nil},
 	{"github.com/docker/", []string{"node/engine"}, nil},
-	{"github.com/google/go-containerregistry", []string{"node/transport", "node/upstream", "internal/nameproof", "cmd/release"}, nil},
+	{"github.com/google/go-containerregistry", []string{"node/transport", "node/upstream", "internal/nameproof", "cmd/release", "testnet/internal"}, nil},
 	{"github.com/spf13/", []string{"cmd"}, nil},
 	{"github.com/vbauerster/mpb", []string{"cmd"}, nil},
 	{"github.com/blevesearch/", []string{"index"}, nil},

@@ -140,7 +140,7 @@ var rooms = []room{
 	{"testnet/herdsim", 6, "simulates the swarm's rules with thousands of nodes", []string{"p2p/swarm"}},
 	{"cmd/release/image", 6, "writes the container image", nil},
 	{"testnet/released", 6, "names, output and data of earlier releases", nil},
-	{"testnet/internal", 6, "images, stand-in registries, clients and assertions that scenarios share", []string{"ledger", "node", "node/api", "node/exchange", "testnet/harness", "testnet/netns"}},
+	{"testnet/internal", 6, "images, stand-in registries, clients and assertions that scenarios share", []string{"ledger", "p2p/swarm", "node", "node/api", "node/exchange", "testnet/harness", "testnet/netns"}},
 	{"testnet/e2e", 6, "scenarios that need root, other programs or much time", nil},
 	{"testnet", 6, "scenarios, and the rules for this table", []string{"reputation/runs", "node", "node/api", "node/exchange", "testnet/harness", "testnet/netns"}},
 }

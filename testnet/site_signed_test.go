@@ -19,7 +19,7 @@ func TestSiteTellsWhoSigned(t *testing.T) {
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 	a := fixture.NewPuller(t, net.Node(0))
 	a.Pull(name + ":bare")
-	users := []fixture.TrustingNode{{net.Node(0), t}, {net.Node(1), t}}
+	users := []fixture.TrustingNode{fixture.Trust(t, net.Node(0), nil), fixture.Trust(t, net.Node(1), nil)}
 	for _, user := range users {
 		if _, err := user.Exchange().Trust(t.Context(), exchange.TrustRequest{Name: "alice", Keys: []string{key}}); err != nil {
 			t.Fatal(err)

@@ -11,8 +11,6 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
-
-	lacks "github.com/dockchains/dockchain/internal/needs"
 )
 
 func TestQuantile(t *testing.T) {
@@ -149,7 +147,6 @@ func TestLeafSize(t *testing.T) {
 // TestWorkloads runs those that take no fixed time, at the smallest scale: each
 // row finds its series, and the figures are possible ones.
 func TestWorkloads(t *testing.T) {
-	lacks.Time(t)
 	t.Parallel()
 	for name, ranges := range map[string]map[string][2]float64{
 		loadReplay:  {"per-core": {1, 1e7}},

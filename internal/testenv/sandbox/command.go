@@ -48,7 +48,10 @@ func (c Config) Command(ctx context.Context, name string, args ...string) (*exec
 		line = append(line, "--bind", path)
 	}
 	cmd := exec.CommandContext(ctx, "bash", append(append(line, "--", name), args...)...)
-	cmd.Env = append([]string{"PATH=" + systemPath, "HOME=/root", "LANG=C.UTF-8"}, c.Env...)
+	cmd.Env = append([]string{
+		"PATH=" + systemPath, "HOME=/root", "LANG=C.UTF-8",
+		"PODMAN_IGNORE_CGROUPSV1_WARNING=1", // the sandbox has the same cgroup version as the machine
+	}, c.Env...)
 	// SIGTERM lets the script remove its cgroups.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }

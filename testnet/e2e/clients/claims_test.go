@@ -3,7 +3,6 @@
 package clients
 
 import (
-	"os/exec"
 	"strings"
 	"testing"
 
@@ -32,7 +31,6 @@ func TestDockerPullsByDomain(t *testing.T) {
 		t.Fatalf("docker pull: %v\n%s", err, out)
 	}
 	l.Says("trust add alice.example", pub.Author)
-	t.Cleanup(func() { _ = exec.Command("docker", "rmi", name).Run() })
 	fixture.WantWords(t, "docker pull", docker.Must("pull", name), pub.Digest)
 	if out := l.Says("status"); strings.Contains(out, "has not answered") {
 		t.Errorf("status says\n%s", out)

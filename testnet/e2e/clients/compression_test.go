@@ -5,11 +5,11 @@ package clients
 import (
 	"net/http"
 	"net/http/httptest"
-	"os/exec"
 	"strings"
 	"sync"
 	"testing"
 
+	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
 )
@@ -34,12 +34,12 @@ func TestDockerGetsLayersCompressed(t *testing.T) {
 	}))
 	t.Cleanup(srv.Close)
 	name := fixture.Localhost(t, srv.Listener.Addr().String()) + "/me/app:1"
-	t.Cleanup(func() { _ = exec.Command("docker", "rmi", "-f", name).Run() })
 	docker.Must("pull", name)
 	if out := docker.Must("image", "inspect", "--format", "{{.RepoDigests}}", name); !strings.Contains(out, layout.Root.Digest.String()) {
 		t.Errorf("the Engine has %s", out)
 	}
-	if _, ok := encodings.Load("gzip"); !ok {
-		t.Error("nothing came compressed")
+	want := map[sandbox.Release]string{sandbox.Bookworm: "gzip", sandbox.Sid: "zstd"}[sandbox.Current()]
+	if _, ok := encodings.Load(want); !ok {
+		t.Errorf("nothing was compressed with %s", want)
 	}
 }

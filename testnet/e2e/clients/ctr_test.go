@@ -47,7 +47,7 @@ func TestCtr(t *testing.T) {
 				t.Fatal(err)
 			}
 			for image, want := range map[string]string{addr + "/me/app:1": l.Root.Digest.String(), upstream.Host + "/org/app:1": other.Root.Digest.String()} {
-				ctr.Must("images", "pull", "--hosts-dir", dir, "--snapshotter", "native", image)
+				ctr.Must("images", "pull", "--hosts-dir", dir, image)
 				if out := ctr.Must("images", "ls", "name=="+image); !strings.Contains(out, want) {
 					t.Errorf("%s: %s is %s, want %s", name, image, out, want)
 				}
@@ -61,7 +61,7 @@ func TestCtr(t *testing.T) {
 		t.Errorf("the node has %s", got)
 	}
 	upstream.Server.Close()
-	ctr.Must("images", "pull", "--hosts-dir", hosts, "--snapshotter", "native", upstream.Host+"/org/app@"+other.Root.Digest.String())
+	ctr.Must("images", "pull", "--hosts-dir", hosts, upstream.Host+"/org/app@"+other.Root.Digest.String())
 }
 
 // TestPodmanConfiguration: skopeo, which reads the same files as podman, knows by what

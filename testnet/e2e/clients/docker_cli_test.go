@@ -14,6 +14,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
@@ -36,8 +37,7 @@ func helloProgram(t *testing.T) (path, word string) {
 	return filepath.Join(dir, "hello"), word
 }
 
-// importImage makes an image in the Engine that prints a word, with so many random
-// bytes; its names are removed in the end.
+// importImage makes an image in the Engine that prints a word, with so many random bytes.
 func importImage(t *testing.T, docker tool.Client, size int, names ...string) string {
 	t.Helper()
 	program, word := helloProgram(t)
@@ -48,7 +48,6 @@ func importImage(t *testing.T, docker tool.Client, size int, names ...string) st
 	}
 	for _, name := range names {
 		docker.Must("tag", names[0], name)
-		t.Cleanup(func() { _ = exec.Command("docker", "rmi", "-f", name).Run() })
 	}
 	return word
 }
@@ -83,7 +82,8 @@ func TestDocker(t *testing.T) {
 	docker.Must("tag", mine, addr+"/bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku/app:1")
 	out, err := docker.Try("push", addr+"/bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku/app:1")
 	docker.Must("rmi", addr+"/bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku/app:1")
-	if err == nil || !strings.Contains(out, "denied: bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku is another author") {
+	prefix := map[sandbox.Release]string{sandbox.Bookworm: "denied: ", sandbox.Sid: "error from registry: "}[sandbox.Current()]
+	if err == nil || !strings.Contains(out, prefix+"bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku is another author") {
 		t.Errorf("pushing for another author: %v: %s", err, out)
 	}
 }
@@ -152,7 +152,6 @@ func TestDockerResumes(t *testing.T) {
 	srv := httptest.NewServer(proxy)
 	t.Cleanup(srv.Close)
 	name := fixture.Localhost(t, srv.Listener.Addr().String()) + "/" + repo + ":1"
-	t.Cleanup(func() { _ = exec.Command("docker", "rmi", "-f", name).Run() })
 	docker.Must("pull", name)
 	if out := docker.Must("run", "--rm", "--network", "none", name); strings.TrimSpace(out) != word {
 		t.Errorf("it says %q, want %q", out, word)

@@ -60,7 +60,6 @@ func hello(t *testing.T, name string) {
 	if err := errors.Join(load.Start(), tar.Run(), load.Wait()); err != nil {
 		t.Fatalf("importing: %v\n%s", err, &said)
 	}
-	t.Cleanup(func() { _, _ = docker(t, "rmi", "-f", name) })
 }
 
 // TestDockerPushPullRun pushes with the real client to a node that publishes on
@@ -84,7 +83,6 @@ func TestDockerPushPullRun(t *testing.T) {
 	}
 	pushed := pusher.Addresses().Registry + "/" + repo + ":1"
 	mustDocker(t, "tag", local, pushed)
-	t.Cleanup(func() { _, _ = docker(t, "rmi", "-f", pushed) })
 	if out := mustDocker(t, "push", pushed); !strings.Contains(out, "digest: sha256:") {
 		t.Errorf("docker push: %s", out)
 	}
@@ -101,7 +99,6 @@ func TestDockerPushPullRun(t *testing.T) {
 
 	author := string(pusher.Exchange().Me.ID)
 	pulled := puller.Addresses().Registry + "/" + author + "/" + unique + ":1"
-	t.Cleanup(func() { _, _ = docker(t, "rmi", "-f", pulled) })
 	mustDocker(t, "rmi", pushed)
 	mustDocker(t, "pull", pulled)
 	if a, b := mustDocker(t, "inspect", "-f", "{{.Id}}", pulled), mustDocker(t, "inspect", "-f", "{{.Id}}", local); a != b {
@@ -110,7 +107,9 @@ func TestDockerPushPullRun(t *testing.T) {
 	if out := mustDocker(t, "run", "--rm", "--network", "none", pulled); out != "hello from "+local {
 		t.Errorf("docker run: %s", out)
 	}
-	if out, err := docker(t, "push", pulled); err == nil || !strings.Contains(out, "another author") {
+	forged := strings.TrimSuffix(pulled, ":1") + ":2" // containerd sends nothing for a tag that is up to date
+	mustDocker(t, "tag", pulled, forged)
+	if out, err := docker(t, "push", forged); err == nil || !strings.Contains(out, "another author") {
 		t.Errorf("a push under the name of another: %v: %s", err, out)
 	}
 }

@@ -4,7 +4,6 @@ package clients
 
 import (
 	"fmt"
-	"os/exec"
 	"testing"
 
 	"github.com/dockchains/dockchain/node"
@@ -20,7 +19,6 @@ import (
 func runToEnd(t *testing.T, docker tool.Client, image string) {
 	t.Helper()
 	name := fixture.Unique()
-	t.Cleanup(func() { _ = exec.Command("docker", "rm", "-f", name).Run() })
 	docker.Must("run", "--name", name, "--network", "none", image)
 }
 
@@ -51,7 +49,6 @@ func TestRanHere(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = exec.Command("docker", "rmi", "-f", got.Loaded).Run() })
 	runToEnd(t, docker, got.Loaded)
 	var ran api.RanImage
 	testnet.AwaitNil(t, "the journal to have it", func() error {

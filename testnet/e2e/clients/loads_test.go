@@ -3,18 +3,19 @@
 package clients
 
 import (
+	"context"
 	"io"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"golang.org/x/crypto/bcrypt"
 
+	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -265,12 +266,10 @@ func TestLoadsIntoPodman(t *testing.T) {
 		"--tmpdir", filepath.Join(dir, "tmp"), "--cgroup-manager", "cgroupfs", "--events-backend", "none")
 	socket := filepath.Join(dir, "podman.sock")
 	service := exec.Command(podman.Path, append(podman.Args, "system", "service", "--time", "0", "unix://"+socket)...)
-	service.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	if err := service.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _, _ = service.Process.Kill(), service.Wait() })
-	testnet.AwaitNil(t, "podman's service", func() error { _, err := os.Stat(socket); return err })
+	sandbox.StartDaemon(t, service, func(ctx context.Context) error {
+		_, err := tool.New(t, "docker", "-H", "unix://"+socket).Run(ctx, "version")
+		return err
+	})
 	l := loadLabWith(t, podman, socket, nil)
 	const app = "alice/app:1"
 	d := l.release("app:1", 6001)
@@ -325,7 +324,11 @@ func TestFasterInflater(t *testing.T) {
 	igzip, dir := tool.New(t, "igzip"), t.TempDir()
 	ran := filepath.Join(dir, "ran")
 	script := "#!/bin/bash\ntouch " + ran + "\nexec -a unpigz " + igzip.Path + " \"$@\"\n"
-	if err := os.WriteFile(filepath.Join(dir, "unpigz"), []byte(script), 0o700); err != nil {
+	inflater := "unpigz"
+	if sandbox.Current() == sandbox.Sid {
+		inflater, script = "igzip", strings.Replace(script, "-a unpigz ", "", 1) // containerd 2 finds it by itself
+	}
+	if err := os.WriteFile(filepath.Join(dir, inflater), []byte(script), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	path := "PATH=" + dir + ":" + os.Getenv("PATH")

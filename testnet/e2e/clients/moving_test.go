@@ -3,7 +3,6 @@
 package clients
 
 import (
-	"context"
 	mathrand "math/rand/v2"
 	"net/http"
 	"os"
@@ -107,12 +106,6 @@ func TestMovingTag(t *testing.T) {
 
 func dockerPulls(t *testing.T, name string) func() (string, error) {
 	docker := tool.Docker(t)
-	repo, _ := strings.CutSuffix(name, ":1")
-	t.Cleanup(func() {
-		ctx := context.WithoutCancel(t.Context())
-		out, _ := docker.Run(ctx, "images", "--quiet", repo)
-		_, _ = docker.Run(ctx, append([]string{"rmi", "-f"}, strings.Fields(out)...)...)
-	})
 	return func() (string, error) { return docker.Try("pull", name) }
 }
 
@@ -155,7 +148,7 @@ func containerdPulls(t *testing.T, n *testnet.Node) func() (string, error) {
 	}
 	return func() (string, error) {
 		const name = "quay.io/org/app:1"
-		if out, err := ctr.Try("images", "pull", "--hosts-dir", filepath.Join(root, "etc", "containerd", "certs.d"), "--snapshotter", "native", name); err != nil {
+		if out, err := ctr.Try("images", "pull", "--hosts-dir", filepath.Join(root, "etc", "containerd", "certs.d"), name); err != nil {
 			return out, err
 		}
 		return ctr.Try("images", "ls", "name=="+name)

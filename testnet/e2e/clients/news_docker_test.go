@@ -40,8 +40,6 @@ func TestNewsOfDocker(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = exec.Command("docker", "rmi", "-f", got.Loaded).Run() })
-	t.Cleanup(func() { _ = exec.Command("docker", "rm", "-f", container).Run() })
 	docker.Must("run", "--detach", "--name", container, "--network", "none", got.Loaded)
 	if _, err := alice.Exchange().Revoke(ctx, exchange.RevokeRequest{Target: "me/" + repo + ":1.0", Reason: "a hole"}); err != nil {
 		t.Fatal(err)
@@ -78,5 +76,4 @@ func importSleeper(t *testing.T, name string) {
 	if out, err := load.CombinedOutput(); err != nil {
 		t.Fatalf("docker import: %v\n%s", err, out)
 	}
-	t.Cleanup(func() { _ = exec.Command("docker", "rmi", "-f", name).Run() })
 }

@@ -3,7 +3,6 @@
 package clients
 
 import (
-	"os/exec"
 	"strings"
 	"testing"
 
@@ -39,7 +38,6 @@ func TestDockerPullsShared(t *testing.T) {
 	}
 	fixture.TrustAuthor(t, last, first, "alice")
 	name := fixture.Localhost(t, last.Addresses().Registry) + "/registry.example/" + repo + ":1"
-	t.Cleanup(func() { _ = exec.Command("docker", "rmi", "-f", name).Run() })
 	docker.Must("pull", name)
 	if out := docker.Must("run", "--rm", "--network", "none", name); strings.TrimSpace(out) != word {
 		t.Errorf("%s says %q, want %q", name, out, word)

@@ -3,7 +3,6 @@
 package clients
 
 import (
-	"os/exec"
 	"strings"
 	"testing"
 
@@ -39,7 +38,6 @@ func TestDockerPullsFromNeighbour(t *testing.T) {
 	docker.Must("rmi", there)
 	for i := range 2 {
 		name := fixture.Localhost(t, nodes.Node(i).Addresses().Registry) + "/registry.example/" + repo + pinned
-		t.Cleanup(func() { _ = exec.Command("docker", "rmi", "-f", name).Run() })
 		docker.Must("pull", name)
 		if out := docker.Must("run", "--rm", "--network", "none", name); strings.TrimSpace(out) != word {
 			t.Errorf("%s says %q, want %q", name, out, word)
@@ -62,7 +60,7 @@ func TestCtrPullsFromNeighbour(t *testing.T) {
 	o.Push(l, "1")
 	for i := range 2 {
 		name := fixture.Localhost(t, nodes.Node(i).Addresses().Registry) + "/registry.example/org/app@" + l.Root.Digest.String()
-		ctr.Must("images", "pull", "--plain-http", "--snapshotter", "native", name)
+		ctr.Must("images", "pull", "--plain-http", name)
 		ctr.Must("images", "rm", "--sync", name)
 		o.Server.Close()
 	}

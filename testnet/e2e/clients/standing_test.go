@@ -3,7 +3,6 @@
 package clients
 
 import (
-	"os/exec"
 	"testing"
 
 	"github.com/dockchains/dockchain/node"
@@ -28,13 +27,11 @@ func TestSharedRanHere(t *testing.T) {
 	importImage(t, docker, 1000, name)
 	for _, as := range []string{name, lookalike} {
 		docker.Must("tag", name, as)
-		t.Cleanup(func() { _ = exec.Command("docker", "rmi", "-f", as).Run() })
 		docker.Must("push", as)
 		fixture.Share(t, n, exchange.ShareRequest{Name: as})
 	}
 	loaded := o.Host + "/org/loaded:1.0"
 	importImage(t, docker, 2000, loaded)
-	t.Cleanup(func() { _ = exec.Command("docker", "rmi", "-f", loaded).Run() })
 	docker.Must("push", loaded)
 	fixture.Share(t, n, exchange.ShareRequest{Name: loaded})
 	docker.Must("rmi", "-f", name, lookalike, loaded)

@@ -133,7 +133,7 @@ func (g *guarded) containerd() taker {
 	g.setUp("containerd", setup.Options{Root: strict, Strict: true})
 	g.setUp("containerd", setup.Options{Root: plain})
 	pull := func(root, ref string) (string, error) {
-		return ctr.Try("images", "pull", "--hosts-dir", filepath.Join(root, "etc", "containerd", "certs.d"), "--snapshotter", "native", ref)
+		return ctr.Try("images", "pull", "--hosts-dir", filepath.Join(root, "etc", "containerd", "certs.d"), ref)
 	}
 	return taker{
 		pull: func(ref string) (string, error) { return pull(strict, "example.com/org/app"+ref) },
@@ -158,7 +158,6 @@ func (g *guarded) docker() taker {
 			_ = exec.Command("docker", "rmi", "--force", id).Run()
 		}
 	}
-	g.T.Cleanup(remove)
 	return taker{
 		pull:   func(ref string) (string, error) { return docker.Try("pull", name+ref) },
 		left:   images,

@@ -73,7 +73,6 @@ func TestVerifyDockerImages(t *testing.T) {
 	tag := func(name, as string) {
 		t.Helper()
 		mustDocker(t, "tag", name, as)
-		t.Cleanup(func() { _, _ = docker(t, "rmi", as) })
 	}
 	released := bob.Addresses().Registry + "/" + pub.Author + "/" + unique + ":1"
 	tag(evil, released)

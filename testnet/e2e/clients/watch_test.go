@@ -111,7 +111,7 @@ func (w *watched) take(when, tag string, byNode bool) time.Duration {
 }
 
 func (w *watched) try(tag string) (string, error) {
-	return w.ctr.Try("images", "pull", "--hosts-dir", w.certs(), "--snapshotter", "native", "example.com/org/app:"+tag)
+	return w.ctr.Try("images", "pull", "--hosts-dir", w.certs(), "example.com/org/app:"+tag)
 }
 
 func (w *watched) judge(when, out string, err error, byNode bool) {

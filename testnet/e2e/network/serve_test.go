@@ -258,7 +258,7 @@ func (l *serveLab) setUp(t *testing.T, p *netns.Place, want *testnet.Layout) {
 	})
 	t.Run("containerd", func(t *testing.T) {
 		ctr := tool.StartContainerd(t, nil, p.WithinNet()...)
-		ctr.Must("images", "pull", "--hosts-dir", filepath.Join(root, "etc/containerd/certs.d"), "--snapshotter", "native", name)
+		ctr.Must("images", "pull", "--hosts-dir", filepath.Join(root, "etc/containerd/certs.d"), name)
 		if out := ctr.Must("images", "ls"); !strings.Contains(out, digest) {
 			t.Errorf("containerd has %s", out)
 		}

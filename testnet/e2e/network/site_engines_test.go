@@ -45,7 +45,7 @@ func pullWithEngines(t *testing.T, l *siteLab, copies float64) {
 		}
 		ctr := tool.StartContainerd(t, nil, d.place.WithinNet()...)
 		pulls = append(pulls, func() (string, error) {
-			if out, err := ctr.Try("images", "pull", "--plain-http", "--snapshotter", "native", name); err != nil {
+			if out, err := ctr.Try("images", "pull", "--plain-http", name); err != nil {
 				return out, err
 			}
 			return ctr.Try("images", "ls", "name=="+name)

@@ -100,7 +100,7 @@ func TestClientsGetLayersCompressed(t *testing.T) {
 	}
 	ctr := tool.StartContainerd(t, nil, client.WithinNet()...)
 	cheap("containerd", func() {
-		ctr.Must("images", "pull", "--skip-verify", "--user", "alice:secret", "--snapshotter", "native", name)
+		ctr.Must("images", "pull", "--skip-verify", "--user", "alice:secret", name)
 	})
 	if out := ctr.Must("images", "ls", "name=="+name); !strings.Contains(out, layout.Root.Digest.String()) {
 		t.Errorf("containerd has %s", out)

@@ -17,10 +17,13 @@ import (
 const module = "github.com/dockchains/dockchain"
 
 // Names are the exported names of a program, with their types. A type is known by the name
-// that other modules use, so it may move to an internal package and stay as an alias.
+// that other modules use, so it may move to an internal package and stay as an alias. A type
+// without such a name is known by its place in the type of a public name: Open#2 is the second
+// defined type in the signature of Open.
 type Names struct {
 	imports types.Importer
 	public  map[*types.TypeName]string // what other modules call a type
+	routes  map[string]*types.TypeName // indirect types, by route
 	of      map[string]promise         // by name and kind, such as "node/api.Status.Peers field"
 	reader  *types.Package             // has the names that types are written with
 }
@@ -63,7 +66,13 @@ func list(dir string, args ...string) ([]string, error) {
 }
 
 func newNames(paths []string, imports types.Importer) (*Names, error) {
-	n := &Names{imports, map[*types.TypeName]string{}, map[string]promise{}, types.NewPackage("", "")}
+	n := &Names{
+		imports: imports,
+		public:  map[*types.TypeName]string{},
+		routes:  map[string]*types.TypeName{},
+		of:      map[string]promise{},
+		reader:  types.NewPackage("", ""),
+	}
 	var exported []types.Object
 	for _, path := range paths {
 		p, err := imports.Import(path)
@@ -84,6 +93,7 @@ func newNames(paths []string, imports types.Importer) (*Names, error) {
 	for _, o := range exported {
 		n.add(nameOf(o), o)
 	}
+	n.addIndirect()
 	return n, nil
 }
 
@@ -118,9 +128,9 @@ func (n *Names) Broken(promised []byte) []string {
 		if strings.HasPrefix(typ, "(") {
 			typ = "func" + typ
 		}
-		now, ok := n.of[key]
+		now, ok := n.lookup(key)
 		if !ok {
-			now, ok = n.of[stronger.Replace(key)]
+			now, ok = n.lookup(stronger.Replace(key))
 		}
 		if !ok {
 			broken = append(broken, key+" is gone")
@@ -143,6 +153,8 @@ var (
 //	node/api.Status struct
 //	node/api.Status.Peers field int json:"peers"
 //	node/api.Client.Close method() error
+//	node/api.Contents.Layers field []node/api.Contents.Layers#1 json:"layers"
+//	node/api.Contents.Layers#1.Size field int64 json:"size"
 func (n *Names) Text() []byte {
 	var b []byte
 	for _, key := range slices.Sorted(maps.Keys(n.of)) {
@@ -153,7 +165,7 @@ func (n *Names) Text() []byte {
 		line := key
 		if p.typ != nil {
 			text := n.text(p.typ)
-			if !n.is(p.typ, text) {
+			if name, _, _ := strings.Cut(key, " "); slices.Contains(existenceOnly, name) || !n.is(p.typ, text) {
 				text = unnamed
 			}
 			line += " " + text
@@ -163,54 +175,68 @@ func (n *Names) Text() []byte {
 	return b
 }
 
-// unnamed stands for a type that other modules cannot write down.
+// unnamed stands for a type that is not promised.
 const unnamed = "?"
 
 var (
-	twice     = regexp.MustCompile(`( func| method| valuemethod) func\(`)
-	qualified = regexp.MustCompile(`\w[\w./-]*\.\w+`)
-	resultVar = regexp.MustCompile(`#rv\d+ `) // what the compiler calls a result without a name
-	notName   = regexp.MustCompile(`\W`)
+	twice        = regexp.MustCompile(`( func| method| valuemethod) func\(`)
+	routePattern = regexp.MustCompile(`\w[\w./#-]*#\d+`)
+	qualified    = regexp.MustCompile(routePattern.String() + `|\w[\w./-]*\.\w+`)
+	resultVar    = regexp.MustCompile(`#rv\d+ `) // what the compiler calls a result without a name
+	notName      = regexp.MustCompile(`\W`)
 )
 
+// text writes t with public names and routes only.
 func (n *Names) text(t types.Type) string {
 	if t == nil {
 		return ""
 	}
 	s := resultVar.ReplaceAllString(types.TypeString(t, shortPath), "")
-	return eachName(s, func(path, name string) string {
-		if !isInternal(path) {
-			return path + "." + name
+	defined := definedTypes(t)
+	return qualified.ReplaceAllStringFunc(s, func(name string) string {
+		var o types.Object
+		if i := slices.IndexFunc(defined, func(o *types.TypeName) bool { return o.Pkg() != nil && nameOf(o) == name }); i >= 0 {
+			o = defined[i]
+		} else if path, base := cutLast(name, "."); n.load(path) != nil {
+			o = n.load(path).Scope().Lookup(base) // an alias
 		}
-		if p := n.load(path); p != nil {
-			if public := n.public[named(p.Scope().Lookup(name))]; public != "" {
-				return public
-			}
+		switch {
+		case o == nil || nameable(o):
+			return name
+		case n.public[named(o)] != "":
+			return n.public[named(o)]
+		case named(o) != o:
+			return n.text(types.Unalias(o.Type()))
 		}
 		return unnamed
 	})
 }
 
-// is tells whether a type is the one that was written down.
+// is reports whether t is the type that text describes.
 func (n *Names) is(t types.Type, text string) bool {
-	expr := eachName(text, func(path, name string) string {
-		pkg := "_" + notName.ReplaceAllString(path, "_")
-		if n.reader.Scope().Lookup(pkg) == nil {
-			if p := n.load(path); p != nil {
-				n.reader.Scope().Insert(types.NewPkgName(token.NoPos, n.reader, pkg, p))
-			}
-		}
-		return pkg + "." + name
-	})
+	expr := qualified.ReplaceAllStringFunc(text, n.declare)
 	v, err := types.Eval(token.NewFileSet(), n.reader, token.NoPos, expr)
 	return err == nil && v.IsType() && types.Identical(v.Type, t)
 }
 
-func eachName(text string, replace func(path, name string) string) string {
-	return qualified.ReplaceAllStringFunc(text, func(s string) string {
-		i := strings.LastIndexByte(s, '.')
-		return replace(s[:i], s[i+1:])
-	})
+// declare returns a Go expression for a qualified name or a route, and declares in n.reader what it needs.
+func (n *Names) declare(name string) string {
+	scope := n.reader.Scope()
+	if routePattern.MatchString(name) {
+		id := fmt.Sprintf("_%x", name)
+		if t := n.follow(name); t != nil {
+			scope.Insert(types.NewTypeName(token.NoPos, n.reader, id, t.Type()))
+		}
+		return id
+	}
+	path, base := cutLast(name, ".")
+	pkg := "_" + notName.ReplaceAllString(path, "_")
+	if scope.Lookup(pkg) == nil {
+		if p := n.load(path); p != nil {
+			scope.Insert(types.NewPkgName(token.NoPos, n.reader, pkg, p))
+		}
+	}
+	return pkg + "." + base
 }
 
 // load gives the package of a short path.

@@ -73,7 +73,7 @@ func TestBroken(t *testing.T) {
 		"a parameter renamed":   {pkg: "a", old: "Add(item T)", new: "Add(T)"},
 		"a method for values":   {pkg: "a", old: "(*Config) Close", new: "(Config) Close"},
 		"an own field":          {pkg: "a", old: "log   string", new: "Name string"},
-		"a hidden type differs": {pkg: "a", old: "Hidden() *base", new: "Hidden() *Base"},
+		"a hidden type differs": {pkg: "a", old: "Hidden() *base", new: "Hidden() *Base", breaks: "a.Hidden#1.Name field is gone"},
 		"a type moved":          {pkg: "a", old: "type Base struct{ ID int }", new: "type Base = inner.Base", moved: "type Base struct{ ID int }"},
 		"a type moved, renamed": {pkg: "a", old: "type Base struct{ ID int }", new: "type Another = inner.Thing; type Base = inner.Thing", moved: "type Thing struct{ ID int }"},
 		"an interface moved":    {pkg: "a", old: "type Store interface{ Get(key string) ([]byte, error) }", new: "type Store = inner.Store", moved: "type Store interface{ Get(key string) ([]byte, error) }"},

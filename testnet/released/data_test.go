@@ -1,6 +1,7 @@
 package released_test
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -21,7 +22,8 @@ import (
 // expected is what a newer program must answer from the data of a release: a is the
 // author's own directory, b one that fetched from it.
 type expected struct {
-	Author  string
+	Author  string            // of a
+	Other   string            // the author of b
 	A, B    map[string]string // digests by the name to pull
 	Revoked map[string]string // in a
 	Magnets map[string]string // the beginnings of links, by digest
@@ -34,6 +36,11 @@ type expected struct {
 	}
 	Trusted, Rules, Pinned []string                          // in b
 	Backup                 struct{ File, Passphrase string } // of a, without images
+
+	Talk    struct{ Thread, Question, Answer string } // in a and b
+	Sealed  sealedDocument
+	Blocked map[string][]string // names of images, by data directory
+	Private privateNetwork
 }
 
 // Data of every release opens whole, and once more after this program had it.
@@ -51,7 +58,9 @@ func TestReleasedData(t *testing.T) {
 				t.Fatal(err)
 			}
 			var want expected
-			if err := json.Unmarshal(b, &want); err != nil {
+			d := json.NewDecoder(bytes.NewReader(b))
+			d.DisallowUnknownFields() // an unknown field would be a promise that nothing checks
+			if err := d.Decode(&want); err != nil {
 				t.Fatal(err)
 			}
 			dir := released.Unpack(t, filepath.Dir(file))
@@ -64,11 +73,19 @@ func TestReleasedData(t *testing.T) {
 						checkRelease(t, c, name, digest, want.Magnets[digest])
 					}
 					if home == "a" {
-						checkAuthor(t, c, want)
+						checkAuthor(t, c, want.Author)
 						checkSaid(t, n, c, want)
 						checkJournal(t, c, want)
 					} else {
 						checkTrust(t, c, want)
+						if want.Other != "" {
+							checkAuthor(t, c, want.Other)
+						}
+					}
+					checkTalk(t, c, want)
+					checkBlocked(t, n, c, want.Blocked[home])
+					if home == want.Sealed.Reader {
+						checkSealed(t, c, want.Sealed)
 					}
 					_ = c.Close()
 					n.stop()
@@ -77,15 +94,20 @@ func TestReleasedData(t *testing.T) {
 			if want.Backup.File != "" {
 				checkBackup(t, dir, want)
 			}
+			if want.Private.Network != "" {
+				for range 2 {
+					checkPrivate(t, dir, want)
+				}
+			}
 		})
 	}
 }
 
-func checkAuthor(t *testing.T, c *api.Client, want expected) {
+func checkAuthor(t *testing.T, c *api.Client, author string) {
 	t.Helper()
 	s, err := c.Status(t.Context())
-	if err != nil || s.Author != want.Author {
-		t.Errorf("the data belongs to %s, %v, want %s", s.Author, err, want.Author)
+	if err != nil || s.Author != author {
+		t.Errorf("the data belongs to %s, %v, want %s", s.Author, err, author)
 	}
 	a, err := c.Author(t.Context(), "me")
 	if err != nil || !a.CanSign || a.Frozen != "" {
@@ -180,7 +202,7 @@ func checkBackup(t *testing.T, dir string, want expected) {
 	n := start(t, home)
 	c := api.NewTCPClient(n.Addresses().API, n.token)
 	defer c.Close()
-	checkAuthor(t, c, want)
+	checkAuthor(t, c, want.Author)
 	for name, digest := range want.A {
 		s, err := c.Show(t.Context(), name)
 		if err != nil || s.Digest != digest || !strings.HasPrefix(s.Magnet, want.Magnets[digest]) {

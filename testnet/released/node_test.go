@@ -2,18 +2,22 @@ package released_test
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"flag"
+	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/engine"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -31,7 +35,12 @@ func start(t *testing.T, home string) *running {
 	t.Helper()
 	forgetPorts(t, home)
 	cfg := node.Loopback(home)
+	if invitation := filepath.Join(home, "invitation"); exists(invitation) {
+		forgetInvitationPorts(t, invitation)
+		cfg.BitTorrent = "" // not allowed in a private network
+	}
 	cfg.Pull.Patience = time.Second // with peers who might have what is refused here
+	cfg.FindDocker = func() (engine.Place, error) { return engine.Place{}, errors.New("no Docker in this test") }
 	n, err := node.New(cfg, slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})))
 	if err != nil {
 		t.Fatal(err)
@@ -74,6 +83,31 @@ func forgetPorts(t *testing.T, home string) {
 		peers[i].Addrs = []string{"/ip4/127.0.0.1/tcp/0"}
 	}
 	if err := errors.Join(err, s.SavePeers(peers...), s.Close()); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+var tcpPort = regexp.MustCompile(`/tcp/\d+`)
+
+// forgetInvitationPorts sets the ports in a member's invitation to 0, so that the node does not dial
+// the founder's old address. It verifies the invitation's checksum first, and then updates it.
+func forgetInvitationPorts(t *testing.T, file string) {
+	t.Helper()
+	b, err := os.ReadFile(file)
+	if err == nil {
+		_, err = node.ReadInvitation(file)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	line, _, _ := strings.Cut(tcpPort.ReplaceAllString(string(b), "/tcp/0"), "&sum=")
+	sum := sha256.Sum256([]byte(line))
+	if err := os.WriteFile(file, fmt.Appendf(nil, "%s&sum=%x\n", line, sum[:4]), 0o600); err != nil {
 		t.Fatal(err)
 	}
 }

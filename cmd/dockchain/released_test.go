@@ -105,6 +105,55 @@ var newerOutput = []string{
 	"trust add maker AUTHOR", "trust require 1 quay.io/org/* --of maker", "trust",
 }
 
+// freshOutput lists commands that are new in 79119c3, to run in this order on a new node.
+// LAYOUT and PREDICATE stand for paths.
+var freshOutput = []string{
+	"publish oci:LAYOUT --as me/app:1",
+	"author reader-key",
+	"attest me/app:1 --type https://example.com/test --predicate PREDICATE --for me",
+	"open me 3",
+	"disclose me 3 --to all --yes",
+	"publish oci:LAYOUT --as me/app:2",
+	"diff me/app:1 me/app:2",
+	"rebuild me/app:1 --source https://example.com/app.git --revision main",
+	"author claim alice.example --no-wait",
+	"author claim",
+	"author claim alice.example --end",
+	"talk me/app Hello --yes",
+	"talk me/app",
+	"talk",
+	"news",
+	"block me/app:2 --reason test",
+	"block",
+	"unblock me/app:2",
+	"rm me/app:2 --yes",
+	"network create acme",
+	"network invite bob --network acme",
+	"network",
+	"network rm bob --network acme",
+	"network leave acme --remove --force",
+}
+
+// addFreshOutput adds what the commands of freshOutput print, and what stop prints afterwards.
+func addFreshOutput(t *testing.T, documents map[string][]byte, paths *strings.Replacer) {
+	t.Helper()
+	home := filepath.Join(t.TempDir(), "home")
+	run := func(line string) {
+		args := append(strings.Fields(paths.Replace(line)), "--home", home, "-o", "json")
+		code, out, stderr := executeIn(t.Context(), nil, args...)
+		if code != 0 {
+			t.Errorf("%s: exit code %d: %s", line, code, stderr)
+		}
+		documents["dockchain "+line] = []byte(out)
+	}
+	stop := startIsolatedNode(t, home)
+	for _, line := range freshOutput {
+		run(line)
+	}
+	stop()
+	run("stop") // with a running node it would wait for the end of this process
+}
+
 // What -o json prints has every field that it had, with the same type: of answers with
 // everything in them, and of those that a node gives.
 func TestReleasedOutput(t *testing.T) {
@@ -115,6 +164,9 @@ func TestReleasedOutput(t *testing.T) {
 	views["save"] = savedView(archive.Saved{Existed: true, Signatures: []string{"debian.tar.asc"}})
 	views["load"] = loadedView(archive.Loaded{Images: []string{"debian:12"}, Signers: []people.Signer{{Why: "the key is revoked"}}})
 	views["verify --all"] = imagesView(api.CheckedAll{Images: []api.Checked{{Names: []string{"debian:12"}, Ref: "alice/debian:12", Author: "alice"}}})
+	for name, v := range fullViews(newUI(nil, nil)) {
+		views["all fields of "+name] = v
+	}
 	for name, v := range views {
 		var out bytes.Buffer
 		if err := (&ui{out: &out, format: formatJSON, now: time.Now}).print(v); err != nil {
@@ -130,6 +182,7 @@ func TestReleasedOutput(t *testing.T) {
 	if _, err := buildLayout(t.Context(), layout, predicate, "test"); err != nil {
 		t.Fatal(err)
 	}
+	addFreshOutput(t, documents, strings.NewReplacer("PREDICATE", predicate, "LAYOUT", layout))
 	env := loopbackEnv(home)
 	say := func(ctx context.Context, line ...string) (int, []byte, string) {
 		var out bytes.Buffer

@@ -1,6 +1,7 @@
 package released_test
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"path/filepath"
@@ -11,9 +12,10 @@ import (
 	"github.com/dockchains/dockchain/testnet/released"
 )
 
-// requests are made of the author's node in this order, on the data of a release and while
-// another one is connected; its id and the size of its log take the place of AUTHOR and SIZE.
-var requests = map[string][]string{"8170be9": {
+// requests lists, for each data directory of a release, the requests to send to its node in order.
+// The node is connected to its partner. AUTHOR stands for its author's id, and SIZE for the size of
+// that author's log. The text of a request names its answer, so it must be unique.
+var requests = map[string][]string{"8170be9/a": {
 	`GET /api/v1/version`,
 	`GET /api/v1/status`,
 	`GET /api/v1/activity`,
@@ -53,7 +55,7 @@ var requests = map[string][]string{"8170be9": {
 	`POST /api/v1/author/retire {}`,
 	`GET /v1/search?q=one`,
 	`GET /api/v1/show?ref=me/never-was`,
-}, "e6f5ef7": {
+}, "e6f5ef7/a": {
 	`GET /api/v1/images`,
 	`GET /api/v1/contents?ref=me/five:1`,
 	`GET /api/v1/readme?ref=me/five:1`,
@@ -71,15 +73,54 @@ var requests = map[string][]string{"8170be9": {
 	`POST /api/v1/trust/people {"name":"friend","keys":["AUTHOR"]}`,
 	`POST /api/v1/trust/rules {"images":"quay.io/org/*","signatures":1,"of":["friend"]}`,
 	`GET /api/v1/trust`,
+}, "79119c3/a": {
+	`GET /api/v1/names?ref=five:1`,
+	`POST /api/v1/diff {"from":"me/five:1","to":"me/eight:1"}`,
+	`POST /api/v1/rebuild {"target":"me/five:1","source":"https://example.com/five.git","revision":"main"}`,
+	`GET /api/v1/journal/stretch?since=2026-01-01T00:00:00Z`,
+	`GET /api/v1/mounts`,
+	`POST /api/v1/mounts/sync {"dir":"/never-was","version":0,"mounts":[]}`,
+	`GET /api/v1/mounts/never-was`,
+	`POST /api/v1/author/claims {"name":"alice.example"}`,
+	`GET /api/v1/author/claims`,
+	`DELETE /api/v1/author/claims/alice.example`,
+	`POST /api/v1/author/reader-key {}`,
+	`POST /api/v1/seal {"target":"me/five:1","predicate_type":"https://example.com/test","predicate":{},"for":["me"]}`,
+	`POST /api/v1/disclose {"author":"me","entry":7,"to":["all"]}`,
+	`GET /api/v1/talk?repo=me/five&nodes=true`,
+	`POST /api/v1/talk/ugx4mu {"text":"It also runs on amd64."}`,
+	`POST /api/v1/talk {"repo":"me/five","text":"A new release is coming."}`,
+	`GET /api/v1/talk`,
+	`DELETE /api/v1/talk/ugx4mu`,
+	`POST /api/v1/networks {"name":"lab"}`,
+	`DELETE /api/v1/networks/lab?remove=true&force=true`,
+}, "79119c3/b": {
+	`POST /api/v1/open {"author":"maker","entry":7}`,
+	`GET /api/v1/blocks`,
+	`PUT /api/v1/blocks {"target":"maker/five","reason":"a test"}`,
+	`DELETE /api/v1/blocks?target=maker/five`,
+	`PUT /api/v1/news/muted/maker/five`,
+	`GET /api/v1/news`,
+	`DELETE /api/v1/news/muted/maker/five`,
+	`DELETE /api/v1/images?image=me/six:1&yes=true`,
+}, "79119c3/p": {
+	`GET /api/v1/networks`,
+	`POST /api/v1/networks/acme/members {"name":"carol","read_only":true}`,
+	`GET /api/v1/networks/acme/members`,
+	`DELETE /api/v1/networks/acme/members/carol`,
 }}
+
+// partners maps a data directory to another one of the same release and network.
+var partners = map[string]string{"a": "b", "b": "a", "p": "q"}
 
 // What the API answers has every field that it had, with the same type.
 func TestReleasedAnswers(t *testing.T) {
 	t.Parallel()
 	answers := map[string][]byte{}
-	for release, lines := range requests {
+	for data, lines := range requests {
+		release, home, _ := strings.Cut(data, "/")
 		dir := released.Unpack(t, "testdata/"+release)
-		n, other := start(t, filepath.Join(dir, "a")), start(t, filepath.Join(dir, "b"))
+		n, other := start(t, filepath.Join(dir, home)), start(t, filepath.Join(dir, partners[home]))
 		if err := other.Exchange().Connect(t.Context(), n.Addresses().Peer[0]); err != nil {
 			t.Fatal(err)
 		}
@@ -96,7 +137,12 @@ func TestReleasedAnswers(t *testing.T) {
 			if answers[r] = last(answer); status >= 400 && !strings.Contains(r, "never-was") {
 				t.Errorf("%s: status %d: %s", r, status, answer)
 			}
+			if status < 400 && bytes.HasPrefix(answers[r], []byte(`{"error":`)) {
+				t.Errorf("%s: the stream ends with %s", r, answers[r])
+			}
 		}
+		other.stop()
+		n.stop()
 	}
 	released.Compare(t, "testdata/answers.txt", *update, answers)
 }

@@ -1,6 +1,6 @@
 // Package released holds what releases promised. Its tests, and those named Released in
-// cmd/dockchain, fail when the program breaks a promise. Commits 8170be9 and e6f5ef7 count
-// as released.
+// cmd/dockchain, fail when the program breaks a promise. Commits 8170be9, e6f5ef7 and
+// 79119c3 count as released.
 //
 //	testdata/names.txt       exported Go names with their types, see [Names]
 //	testdata/commands.txt    each command with its flags
@@ -11,6 +11,16 @@
 //	                         program must answer from them
 //
 // Each release keeps the promises of those before it, so one file holds them all.
+//
+// # Internal types
+//
+// The exported fields and methods of an internal type are promised if other modules can reach
+// them, through an alias, a field or a signature. names.txt refers to such a type by its public
+// alias. If it has none, NAME#N stands for the Nth defined type in the type of NAME. Internal
+// packages and types can therefore be renamed. The name of an embedded field must stay: when you
+// rename its type, embed an alias with the old name.
+//
+// Exchange.Rooms is an exception. The method must exist, but its result is not promised.
 //
 // # Add a release
 //
@@ -26,7 +36,8 @@
 //   - Run the tests a few times. Add a question mark to the type of each field that is
 //     sometimes missing: number?.
 //   - If the release has new routes or commands that answer in JSON, add requests for them to
-//     answers_test.go and to cmd/dockchain/released_test.go.
+//     answers_test.go and to cmd/dockchain/released_test.go. Add new views to
+//     cmd/dockchain/released_views_test.go, which covers their optional fields.
 //   - If the release writes anything new to the disk, add its data. Run two nodes: a publishes
 //     images, and b fetches from it. Use the new features, stop both nodes, and pack their data
 //     directories in testdata/COMMIT/data.tar.gz, without db/reserve. Write an expected.json

@@ -204,9 +204,9 @@ func (c fileConfig) settings() []setting {
 func (s setting) flag() string        { return strings.ReplaceAll(s.key, "_", "-") }
 func (s setting) environment() string { return "DOCKCHAIN_" + strings.ToUpper(s.key) }
 
-// resolve fills the flags that were not given from the environment, and what is
-// not there from the file. Every key of the file is checked, whichever command
-// runs.
+// resolve sets the flags that are bound to a setting (see bindSettings) and missing from the
+// command line. It uses the environment, or else the file. Every key of the file is checked,
+// whichever command runs.
 func (g *global) resolve(cmd *cobra.Command) error {
 	g.configNamed = g.configNamed || cmd.Flags().Changed("config")
 	// The environment is heeded beside a file that cannot be used, for doctor.
@@ -214,8 +214,7 @@ func (g *global) resolve(cmd *cobra.Command) error {
 	g.file = file
 	for _, s := range file.settings() {
 		flag := cmd.Flags().Lookup(s.flag())
-		// The key is about the network that a node is made for, and does not choose among those that it has.
-		if flag == nil || flag.Changed || s.key == "network" && flag == cmd.Root().PersistentFlags().Lookup("network") {
+		if flag == nil || flag.Changed || !isSetting(flag) {
 			continue
 		}
 		values := s.values

@@ -170,6 +170,7 @@ func (g *global) offlineWith(log *slog.Logger, policy, network string, work int,
 	addLimits(settings, &o.node.Quota)
 	addDateFlags(settings, &o.node.Dates)
 	addStorageFlags(settings, &o.node.Storage)
+	bindAllSettings(settings.Flags())
 	if err := g.resolve(settings); err != nil && g.configErr == nil {
 		return err
 	}

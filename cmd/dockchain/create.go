@@ -82,6 +82,9 @@ sign, and dockchain ledger append starts the log.`,
   dockchain author create --home ./second --network lab -o name`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if work.room != "" && !cmd.Flags().Changed("work") {
+				work.bits = 0 // --quota overrides the setting
+			}
 			if asked, err := s.asked(cmd); asked || err != nil {
 				return g.proposeAuthor(cmd.Context(), s, network, work, err)
 			}
@@ -91,6 +94,7 @@ sign, and dockchain ledger append starts the log.`,
 	s.addFlags(cmd)
 	work.addFlags(cmd)
 	cmd.Flags().StringVar(&network, "network", "", "`name`: network of the author (default: the data directory's, else public)")
+	bindSettings(cmd.Flags(), "network", "work")
 	return cmd
 }
 

@@ -58,6 +58,7 @@ check fails, the exit code is 1. Without a running node, the command opens the d
 	f.StringVar(&c.BitTorrent, "bittorrent", c.BitTorrent, "`address`: the BitTorrent listener")
 	f.StringVar(&c.Policy, "witness-policy", "", "`file`: witness policy")
 	f.IntVar(&samples, "blobs", samples, "`number`: image files to hash")
+	bindSettings(f, "registry", "mirror", "api", "bittorrent", "witness-policy")
 	return cmd
 }
 

@@ -61,6 +61,7 @@ The people and rules in trust.toml of the data directory decide whose signatures
 	cmd.Flags().StringVar(&o.trust, "trust", "", "`file`: people and rules to use (default: trust.toml in the data directory)")
 	cmd.Flags().StringVar(&o.policy, "witness-policy", "", "`file`: witness policy (dockchain witness --help)")
 	addDateTrustFlags(cmd, &o.roots, &o.headers)
+	bindSettings(cmd.Flags(), "witness-policy", "timestamp-ca", "bitcoin-headers")
 	return cmd
 }
 

@@ -40,6 +40,7 @@ all names that are not in the node's own registry. A node that you run yourself 
 	f.StringVar(&o.socket, "socket", "", "`file`: the node's socket (default: the one that other commands use)")
 	f.StringVar(&o.registry, "registry", o.registry, "`address`: the node's registry")
 	f.StringArrayVar(&o.hosts, "registry-host", nil, "`name`: the registry's name, if it does not listen on loopback")
+	bindSettings(f, "registry", "registry-host")
 	return cmd
 }
 

@@ -97,6 +97,7 @@ func (g *global) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&g.config, "config", "", "`file`: configuration (default ~/.config/dockchain/config.toml)")
 	f.StringVar(&g.ui.colour, "color", colourAuto, "`auto|always|never`: colours; auto is for terminals, unless NO_COLOR is set")
 	f.StringVarP(&g.ui.format, "output", "o", formatTable, "`format`: table, wide (all columns), json, jsonl or name")
+	bindSettings(f, "home", "output")
 }
 
 // prepare resolves flags, environment and file once, before a command runs.

@@ -157,6 +157,7 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.TextVar(&o.logLevel, "log-level", &o.logLevel, "`debug|info|warn|error`: lowest level that is logged")
 	f.Lookup("log-level").DefValue = "info"
 	f.StringVar(&o.logFormat, "log-format", "text", "`text|json`: format of the log")
+	bindAllSettings(f)
 }
 
 // mainlineValue is --mainline-dht: as long as it is not set, the data directory decides.

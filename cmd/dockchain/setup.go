@@ -109,6 +109,7 @@ it says so. Copies of the original files are kept below /etc/dockchain/setup or
 	f.BoolVar(&o.undo, "undo", false, "undo the setup")
 	f.BoolVar(&o.watch, "watch", false, "keep running, and bypass the node while it does not answer (containerd)")
 	f.StringVar(&o.Root, "root", "/", "`directory`: root of the client's file system")
+	bindSettings(f, "registry", "mirror")
 	cmd.AddCommand(newSetupDataCommand(g))
 	return cmd
 }

@@ -158,6 +158,7 @@ func newEnvironmentTopic() *cobra.Command {
 		Short: "Environment variables and the configuration file",
 		Long: `Each flag of dockchain run can also be set in the environment or in the configuration file.
 A flag overrides the environment, which overrides the file, which overrides the default.
+Other commands use a setting only for a flag that means the same, such as doctor --registry.
 
 The configuration file is the one that --config or $DOCKCHAIN_CONFIG names, else
 $XDG_CONFIG_HOME/dockchain/config.toml, where $XDG_CONFIG_HOME defaults to ~/.config. It is TOML,

@@ -18,6 +18,9 @@ type container struct {
 	Command     []string
 	Args        []string
 	Env         []struct{ Name, Value string }
+	Security    struct {
+		RunAsUser *int `yaml:"runAsUser"`
+	} `yaml:"securityContext"`
 }
 
 // cluster is what that file says, as far as this program has to understand it.
@@ -87,5 +90,25 @@ func TestClusterCommands(t *testing.T) {
 	}
 	if err != nil || o.node.Site.SecretFile != secret || o.node.MDNS {
 		t.Errorf("%+v, %v", o.node.Site, err)
+	}
+}
+
+// The image sets HOME=/data, which only the node's user may enter. The pod's root containers have
+// dropped the capability to enter it anyway, so they need another home.
+func TestClusterRootContainersHaveOwnHome(t *testing.T) {
+	t.Parallel()
+	containers, _ := cluster(t)
+	roots := 0
+	for _, c := range containers {
+		if user := c.Security.RunAsUser; user == nil || *user != 0 {
+			continue
+		}
+		roots++
+		if !slices.Contains(c.Env, struct{ Name, Value string }{"HOME", "/"}) {
+			t.Errorf("container %s runs as root without HOME=/", c.Name)
+		}
+	}
+	if roots != 2 {
+		t.Errorf("%d containers run as root, want 2", roots)
 	}
 }

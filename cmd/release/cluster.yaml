@@ -77,6 +77,9 @@ spec:
         - name: data
           image: localhost/dockchain:latest
           args: [setup, data, /data]
+          env:
+            - name: HOME
+              value: / # the image's HOME is /data, which only the node's user may enter
           securityContext:
             runAsUser: 0
             allowPrivilegeEscalation: false
@@ -140,6 +143,9 @@ spec:
         - name: containerd
           image: localhost/dockchain:latest
           args: [setup, containerd, --watch, --root, /host]
+          env:
+            - name: HOME
+              value: / # the image's HOME is /data, which only the node's user may enter
           resources:
             requests:
               cpu: 10m

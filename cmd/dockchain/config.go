@@ -247,7 +247,8 @@ func (g *global) resolve(cmd *cobra.Command) error {
 	return fileErr
 }
 
-// readConfig reads the configuration file; one that nobody named may be absent.
+// readConfig reads the configuration file. The default file may be missing. If it cannot be read,
+// for example because HOME belongs to another user, readConfig warns once and ignores it.
 func (g *global) readConfig(named bool) (fileConfig, error) {
 	var c fileConfig
 	path := g.config
@@ -259,15 +260,17 @@ func (g *global) readConfig(named bool) (fileConfig, error) {
 		}
 	}
 	path = g.meantPath(path)
-	f, err := os.Open(path)
-	if errors.Is(err, fs.ErrNotExist) && !named {
+	b, err := readConfigFile(path)
+	if _, unreadable := errors.AsType[*fs.PathError](err); unreadable {
+		if named {
+			return c, fmt.Errorf("reading the configuration: %w", err)
+		}
+		if !errors.Is(err, fs.ErrNotExist) && g.configSkipped == nil {
+			g.configSkipped = err
+			g.ui.tell("dockchain: warning:", look, " cannot read the default configuration file, continuing without it: "+err.Error())
+		}
 		return c, nil
 	}
-	if err != nil {
-		return c, fmt.Errorf("reading the configuration: %w", err)
-	}
-	defer f.Close()
-	b, err := typed.ReadRaw(f, maxConfig)
 	var text string
 	if err == nil {
 		text, err = typed.Decode(b)
@@ -283,6 +286,15 @@ func (g *global) readConfig(named bool) (fileConfig, error) {
 		c.notes[i] = path + ": " + n
 	}
 	return c, nil
+}
+
+func readConfigFile(path string) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return typed.ReadRaw(f, maxConfig)
 }
 
 func (g *global) configPath() string {

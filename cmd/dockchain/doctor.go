@@ -72,6 +72,9 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 		Clients: g.clients(), Installed: doctor.Installed, StartsEarly: isThere(setup.UnitOf("/")),
 		Listeners: map[string]string{"registry": c.Registry, "mirror": c.Mirror, "api": c.API, "bittorrent": c.BitTorrent, "peer": peerPort(c.Peer)},
 	}
+	if !g.configNamed {
+		p.ConfigSkipped = g.configSkipped
+	}
 	if g.asksService {
 		p.Start, p.Closed = "sudo systemctl start dockchain", os.Geteuid() != 0 && belongsToAnother(g.home)
 	}

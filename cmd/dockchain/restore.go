@@ -113,6 +113,9 @@ func (g *global) placeSettings() (string, error) {
 	if err != nil {
 		return from, err
 	}
+	if g.configSkipped != nil {
+		return from, nil // commands could not read it at the default path
+	}
 	to := g.configPath()
 	usual, homeErr := g.dataHome()
 	c, err := decodeConfig(string(b))

@@ -33,6 +33,8 @@ type global struct {
 	// configErr is what is wrong with the configuration, for a command that is
 	// tolerant.
 	configErr error
+	// configSkipped is why the default configuration file could not be read, or nil.
+	configSkipped error
 	// configNamed tells that --config was given.
 	configNamed bool
 	file        fileConfig // as far as it is no flag

@@ -66,6 +66,8 @@ type Patient struct {
 	Policy string
 	// ConfigErr is what is wrong with configuration file and environment.
 	ConfigErr error
+	// ConfigSkipped is why the default configuration file could not be read, or nil.
+	ConfigSkipped error
 
 	// Node is nil where the data cannot be opened, with OpenErr, or is not there.
 	Node    Node
@@ -119,6 +121,10 @@ func fail(check, text, cause, mend string) []Line {
 func checkConfig(_ context.Context, p *Patient) []Line {
 	if p.ConfigErr != nil {
 		return fail("config", "the configuration has an error", p.ConfigErr.Error(), "correct the line named above; dockchain help environment lists the keys")
+	}
+	if p.ConfigSkipped != nil {
+		return warn("config", "the configuration file cannot be read, so it is ignored", p.ConfigSkipped.Error(),
+			"make the path readable, or name another file with --config")
 	}
 	return ok("config", "every setting is valid")
 }

@@ -1,0 +1,56 @@
+package main
+
+import (
+	"encoding/json"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// A default configuration path that cannot be read is one warning. A path that the user named is an error.
+func TestUnreadableConfiguration(t *testing.T) {
+	t.Parallel()
+	// Permission bits do not stop root, so these faults are of other kinds.
+	for name, obstruct := range map[string]func(t *testing.T, path string){
+		"file in place of the directory": func(t *testing.T, path string) { writeFile(t, filepath.Dir(path), "") },
+		"directory in place of the file": func(t *testing.T, path string) { writeFile(t, filepath.Join(path, "x"), "") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			home, data := t.TempDir(), filepath.Join(t.TempDir(), "data")
+			path := filepath.Join(home, ".config", "dockchain", "config.toml")
+			obstruct(t, path)
+
+			// Without a node, author create reads the settings twice.
+			env := map[string]string{"HOME": home, "DOCKCHAIN_HOME": data, "DOCKCHAIN_WORK": "-1", "DOCKCHAIN_OUTPUT": "json"}
+			code, stdout, stderr := executeIn(t.Context(), env, "author", "create")
+			if code != 0 || !json.Valid([]byte(stdout)) {
+				t.Errorf("exit code %d, want 0 and JSON: %s%s", code, stdout, stderr)
+			}
+			if strings.Count(stderr, "dockchain: warning: ") != 1 || !strings.Contains(stderr, path) {
+				t.Errorf("stderr is %q, want one warning about %s", stderr, path)
+			}
+
+			if code, _, stderr := executeIn(t.Context(), env, "version", "--config", path); code == 0 {
+				t.Errorf("--config: no error: %s", stderr)
+			}
+			env["DOCKCHAIN_CONFIG"] = path
+			if code, _, stderr := executeIn(t.Context(), env, "version"); code == 0 {
+				t.Errorf("DOCKCHAIN_CONFIG: no error: %s", stderr)
+			}
+		})
+	}
+}
+
+// At the default path, a missing file is no warning, and a malformed one is an error.
+func TestDefaultConfiguration(t *testing.T) {
+	t.Parallel()
+	env := map[string]string{"HOME": t.TempDir()}
+	if code, _, stderr := executeIn(t.Context(), env, "version"); code != 0 || stderr != "" {
+		t.Errorf("no file: exit code %d: %s", code, stderr)
+	}
+	writeFile(t, filepath.Join(env["HOME"], ".config", "dockchain", "config.toml"), "no_such_key = 1\n")
+	if code, _, stderr := executeIn(t.Context(), env, "version"); code == 0 || !strings.Contains(stderr, "unknown key") {
+		t.Errorf("unknown key: exit code %d: %s", code, stderr)
+	}
+}

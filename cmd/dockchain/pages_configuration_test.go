@@ -24,7 +24,11 @@ func configurationPage(t *testing.T) string {
 		"The file is `~/.config/dockchain/config.toml` (`$XDG_CONFIG_HOME/dockchain/config.toml`), or the one that `--config` or\n"+
 			"`DOCKCHAIN_CONFIG` names. It is TOML, and a key that nobody knows is an error. [`dockchain run`](commands.md#dockchain-run)\n"+
 			"reads it when it starts. A whole one, which works as it stands:",
-		fenced("toml", string(example)))
+		fenced("toml", string(example)),
+		"If the default file cannot be read, commands print a warning and continue without it. A file that you name must be\n"+
+			"readable.",
+		"Other commands use a key or variable only for a flag that means the same as that of `run`. For example, `registry`\n"+
+			"also sets `doctor --registry`, but `site` does not set `status --site`.")
 	var links []string
 	for _, g := range flagKeys() {
 		links = append(links, "["+g.title+"]("+anchor(g.title)+")")

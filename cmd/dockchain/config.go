@@ -267,7 +267,7 @@ func (g *global) readConfig(named bool) (fileConfig, error) {
 		}
 		if !errors.Is(err, fs.ErrNotExist) && g.configSkipped == nil {
 			g.configSkipped = err
-			g.ui.tell("dockchain: warning:", look, " cannot read the default configuration file, continuing without it: "+err.Error())
+			g.ui.tell("dockchain: warning:", look, " ignoring the default configuration file: "+err.Error())
 		}
 		return c, nil
 	}

@@ -46,6 +46,7 @@ var rooms = []room{
 	{"internal/testenv", 0, "the environment of tests; below it throw-away Debian machines with two generations of clients", []string{"internal/diskspace"}},
 	{"ledger", 0, "entries, logs, checkpoints, proofs, the rules of the verdict; below it C2SP notes, witnesses, policies and tiles, fork proofs, dates, sparse Merkle map, set reconciliation, limits and proof of work", []string{"internal/testenv"}},
 	{"internal/grammar", 0, "regular expressions, compiled at their first use", nil},
+	{"internal/statusline", 0, "puts the reason for refusing a HEAD request into the status line", nil},
 	{"internal/tomlfile", 0, "forgiving parser for TOML files that people edit, with line numbers of the keys", nil},
 	{"internal/durable", 0, "replaces whole files so that they survive a power cut", nil},
 	{"internal/passphrase", 0, "normalizes passphrases and other secrets, however they were typed or saved", nil},

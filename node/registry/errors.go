@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"syscall"
 
+	"github.com/dockchains/dockchain/internal/statusline"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/problem"
@@ -124,7 +125,9 @@ func (r *Registry) refuse(x *exchanged, err error) {
 	})
 	x.w.Header().Set("Content-Type", "application/json")
 	x.w.Header().Set("Content-Length", strconv.Itoa(len(body)))
-	if x.refuseHead(e) {
+	if (e.Status == http.StatusForbidden || e.Status == http.StatusBadGateway) &&
+		statusline.Send(x.w.ResponseWriter, x.req, e.Status, e.Message, x.w.stall) {
+		x.w.began, x.w.status = true, e.Status
 		return
 	}
 	x.w.WriteHeader(e.Status)

@@ -108,6 +108,20 @@ func TestBytesOfADay(t *testing.T) {
 	}
 }
 
+// containerd resolves a tag with HEAD, and shows only the status line.
+func TestRefusedHeadHasReason(t *testing.T) {
+	t.Parallel()
+	d := openDoor(t, Config{Traffic: 1_000_000}, 400_000, &kv.Mem{})
+	d.traffic.add(1_000_000)
+	conn := d.dial("127.0.0.1", "HEAD"+strings.TrimPrefix(get(manifestPath, "192.0.2.1"), "GET"))
+	response, err := io.ReadAll(conn)
+	status, headers, _ := strings.Cut(string(response), "\r\n")
+	if err != nil || !strings.HasPrefix(status, "HTTP/1.1 429 ") || !strings.Contains(status, "00:00 UTC") ||
+		!strings.Contains(headers, "Retry-After: ") {
+		t.Errorf("got %q, %v", response, err)
+	}
+}
+
 // Guests who take nothing hold their places for a while only, and others of their address wait for a turn.
 func TestSlowGuests(t *testing.T) {
 	t.Parallel()

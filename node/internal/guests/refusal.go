@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/statusline"
 	"github.com/dockchains/dockchain/node/internal/problem"
 )
 
@@ -75,6 +76,12 @@ func (d *Door) refuse(q *request, err error) {
 		q.w.Header().Set("Connection", "close")
 	}
 	if q.isOfProgram() {
+		if (r.status == http.StatusTooManyRequests || r.status == http.StatusUnavailableForLegalReasons) &&
+			statusline.Send(q.w.ResponseWriter, q.Request, r.status, r.text, d.Patience) {
+			q.w.status = r.status
+			d.traffic.add(headBytes)
+			return
+		}
 		_ = q.sendJSON(r.status, "application/json", map[string]any{"errors": []map[string]any{{"code": r.code, "message": r.text, "detail": nil}}})
 		return
 	}

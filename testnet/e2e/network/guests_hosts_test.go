@@ -109,7 +109,7 @@ func TestGuestsOnTheInternet(t *testing.T) {
 	alice.Stop()
 	testnet.RunWithin(t, alice.within, l.bin, alice.Home(), "--guests", fixture.GuestHost, "--guests-acme", acme, "--guests-traffic", "6.25MB")
 	alice.awaits("dockchain doctor", "the certificate is valid until")
-	if out, err := docker.Try("pull", fixture.GuestHost+"/both:1.0"); err == nil || !strings.Contains(out, "toomanyrequests") || !strings.Contains(out, "00:00 UTC") {
+	if out, err := docker.Try("pull", fixture.GuestHost+"/both:1.0"); err == nil || !strings.Contains(strings.ToLower(strings.ReplaceAll(out, " ", "")), "toomanyrequests") || !strings.Contains(out, "00:00 UTC") {
 		t.Errorf("docker says beyond the day's traffic: %s", out)
 	}
 	if !certificateIn(t, alice.Home()).Equal(before) {

@@ -99,8 +99,11 @@ func TestClientsGetLayersCompressed(t *testing.T) {
 		saved = status.Saved
 	}
 	ctr := tool.StartContainerd(t, nil, client.WithinNet()...)
+	hosts, registry := t.TempDir(), place.Addr.String()+":5000"
+	tool.New(t, "sh").Must("-ec", `mkdir "$0"; echo "$1" >"$0/hosts.toml"`,
+		filepath.Join(hosts, registry), "[host.'https://"+registry+"']\nskip_verify = true")
 	cheap("containerd", func() {
-		ctr.Must("images", "pull", "--skip-verify", "--user", "alice:secret", name)
+		ctr.Must("images", "pull", "--hosts-dir", hosts, "--user", "alice:secret", name)
 	})
 	if out := ctr.Must("images", "ls", "name=="+name); !strings.Contains(out, layout.Root.Digest.String()) {
 		t.Errorf("containerd has %s", out)

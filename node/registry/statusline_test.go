@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/dockchains/dockchain/internal/statusline"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -18,7 +19,7 @@ func TestRefusedHeadTellsWhy(t *testing.T) {
 	t.Parallel()
 	x := &troubled{fakeExchange: newFakeExchange()}
 	f := newFixture(t, func(cfg *Config) { cfg.Exchange = x })
-	reason := ledger.Reason{Rule: "trusted", Text: "ein Schlüssel fehlt\r\nX-Made-Up: 1\r\n\r\n" + strings.Repeat("é", 2*maxPhrase)}
+	reason := ledger.Reason{Rule: "trusted", Text: "ein Schlüssel fehlt\r\nX-Made-Up: 1\r\n\r\n" + strings.Repeat("é", 2*statusline.MaxReason)}
 	x.pull = &problem.RejectedError{Ref: "quay.io/org/app:1", Verdict: ledger.Verdict{Reasons: []ledger.Reason{reason}}}
 	for name, url := range doors(f) {
 		for range 2 { // the connection ends, and the next request has another one
@@ -28,7 +29,7 @@ func TestRefusedHeadTellsWhy(t *testing.T) {
 			}
 			_ = res.Body.Close()
 			if res.StatusCode != http.StatusForbidden || !strings.HasPrefix(res.Status, "403 Forbidden: ") || !strings.Contains(res.Status, "ein Schlüssel fehlt") ||
-				len(res.Status) > maxPhrase+50 || res.Header.Get("X-Made-Up") != "" || res.Header.Get("Docker-Distribution-Api-Version") == "" {
+				len(res.Status) > statusline.MaxReason+50 || res.Header.Get("X-Made-Up") != "" || res.Header.Get("Docker-Distribution-Api-Version") == "" {
 				t.Errorf("%s: %s, %v", name, res.Status, res.Header)
 			}
 		}

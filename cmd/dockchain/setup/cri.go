@@ -192,6 +192,13 @@ func planCRIIn(main string, p *Plan, o Options, old record) (criCerts, error) {
 	if len(c.files) == 0 {
 		return usual, p.editCRI(main, configPath{table: criFile{version: 2}.table(), value: defaultCerts}, o, old)
 	}
+	if c.files[0].version < 2 && atLeast(versionOf(o, "containerd"), 2, 1) {
+		// containerd 2.1 ignores [plugins.cri.registry] in a file of version 1, but reads the table of version 3 there.
+		c.merges = true
+		for i := range c.files {
+			c.files[i].version = 3
+		}
+	}
 	if c.off() {
 		p.note("%s turns off the CRI plugin, which Kubernetes pulls with; it needs no change", main)
 		return usual, nil

@@ -3,6 +3,7 @@ package setup
 import (
 	"errors"
 	"maps"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -200,5 +201,26 @@ func testSeveralFolders(t *testing.T, files map[string]string, strict bool) {
 	write(t, path, strings.TrimPrefix(read(t, path), "oom_score = 1\n"))
 	if d := cmp.Diff(before, tree(t, root)); d != "" {
 		t.Errorf("strict %v: %s", strict, d)
+	}
+}
+
+// In a file without a version, the setting goes into the table that the installed containerd reads.
+func TestConfigPathInVersion1(t *testing.T) {
+	// Not in parallel: a process that another test starts could hold the new script open for writing.
+	for version, plugin := range map[string]string{"1.7.24": "cri", "2.1.9": "io.containerd.cri.v1.images"} {
+		dir := lay(t, map[string]string{mainConfig: "root = '/x'\n"})
+		containerd := filepath.Join(dir, "containerd")
+		if err := os.WriteFile(containerd, []byte("#!/bin/sh\necho containerd "+version+"\n"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		o := Options{Root: "/", Look: func(string) (string, error) { return containerd, nil }}
+		var p Plan
+		if _, err := planCRIIn(filepath.Join(dir, mainConfig), &p, o, record{}); err != nil || len(p.Files) != 1 {
+			t.Fatalf("containerd %s: %d files, %v", version, len(p.Files), err)
+		}
+		doc, err := tomlIn([]byte(p.Files[0].Content))
+		if err != nil || at(doc, "plugins", plugin, "registry", configPathKey) != defaultCerts {
+			t.Errorf("containerd %s gets %q, %v", version, p.Files[0].Content, err)
+		}
 	}
 }

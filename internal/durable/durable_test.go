@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/internal/testenv"
 )
 
 func TestWrite(t *testing.T) {
@@ -48,9 +49,14 @@ func TestWhatCannotBeSynced(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.Chmod(dir, 0o700) })
-	if err := durable.Write(filepath.Join(dir, "file"), []byte("x"), 0o600); err != nil {
-		t.Error(err)
-	}
+	testenv.Unprivileged(t, func() {
+		if _, err := os.ReadDir(dir); err == nil {
+			t.Error("the folder can be read")
+		}
+		if err := durable.Write(filepath.Join(dir, "file"), []byte("x"), 0o600); err != nil {
+			t.Error(err)
+		}
+	})
 	if _, err := os.Stat("/proc/self"); err != nil {
 		return // another system
 	}

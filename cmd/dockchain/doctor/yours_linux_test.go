@@ -3,32 +3,15 @@ package doctor
 import (
 	"os"
 	"path/filepath"
-	"runtime"
-	"syscall"
 	"testing"
-)
 
-// asAnother calls do as a user who may not open files of mode 0.
-func asAnother(t *testing.T, do func()) {
-	t.Helper()
-	if os.Geteuid() == 0 {
-		runtime.LockOSThread() // the user for files is the thread's
-		defer runtime.UnlockOSThread()
-		if err := syscall.Setfsuid(65534); err != nil {
-			t.Fatal(err)
-		}
-		defer func() { _ = syscall.Setfsuid(0) }()
-	}
-	do()
-}
+	"github.com/dockchains/dockchain/internal/testenv"
+)
 
 // What a node left that somebody ran with sudo is found wherever it is.
 func TestNotYours(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	if err := os.Chmod(filepath.Dir(home), 0o755); err != nil {
-		t.Fatal(err)
-	}
 	file := filepath.Join(home, "db", "records", "2.vlog")
 	image := filepath.Join(home, "blobs", "sha256", "ab")
 	for _, path := range []string{file, image} {
@@ -60,7 +43,7 @@ func TestNotYours(t *testing.T) {
 			}
 		}
 		shut(0)
-		asAnother(t, func() {
+		testenv.Unprivileged(t, func() {
 			if got := NotYours(c.at); got != c.want {
 				t.Errorf("of %s with %q closed: %q, want %q", c.at, c.closed, got, c.want)
 			}

@@ -26,10 +26,14 @@ func New(t *testing.T) GPG {
 	return For(t)
 }
 
-// For makes a home without keys.
+// For makes a home without keys. If gpg is missing, it skips the test, or fails it with the build tag e2e.
 func For(t testing.TB) GPG {
 	t.Helper()
-	testenv.Program(t, "gpg")
+	if testenv.E2E {
+		testenv.Program(t, "gpg")
+	} else if _, err := exec.LookPath("gpg"); err != nil {
+		t.Skip("gpg is not installed")
+	}
 	home, err := os.MkdirTemp("", "gpg") // short: sockets lie in it
 	if err != nil {
 		t.Fatal(err)

@@ -143,8 +143,9 @@ func TestTakenBackIsNotFound(t *testing.T) {
 		if diff := cmp.Diff(want, dump(t, x, w.id)); diff != "" {
 			t.Errorf("applied twice:\n%s", diff)
 		}
+		random := mathrand.New(mathrand.NewPCG(1, 2))
 		for _, size := range []int{1, 3, len(w.entries)} {
-			mathrand.Shuffle(len(w.entries), func(i, j int) { w.entries[i], w.entries[j] = w.entries[j], w.entries[i] })
+			random.Shuffle(len(w.entries), func(i, j int) { w.entries[i], w.entries[j] = w.entries[j], w.entries[i] })
 			if err := x.Reset(); err != nil {
 				t.Fatal(err)
 			}

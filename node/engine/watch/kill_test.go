@@ -156,13 +156,14 @@ func TestKilled(t *testing.T) {
 			}
 		}
 	}()
+	random := rand.New(rand.NewPCG(1, 2))
 	for i := range 20 {
 		before := written(t, dir)
 		cmd := launch(t, dir, m)
 		if i%2 == 1 { // the others may be killed while they begin
 			await(t, "the watcher to keep something", func() bool { return written(t, dir) > before })
 		}
-		time.Sleep(time.Duration(rand.IntN(400)) * time.Millisecond)
+		time.Sleep(time.Duration(random.IntN(400)) * time.Millisecond)
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 		if i == 10 {

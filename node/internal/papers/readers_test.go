@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -20,8 +21,9 @@ import (
 // and nobody else, which is the worst case for her.
 type crowd struct {
 	domains.Network
-	writer *Shelf
-	paper  []byte
+	writer  *Shelf
+	paper   []byte
+	lookups atomic.Uint64 // seeds the order of providers
 
 	mu      sync.Mutex
 	holders []peer.ID
@@ -33,7 +35,8 @@ func (c *crowd) Connected() []peer.ID { return []peer.ID{"writer"} }
 
 func (c *crowd) FindProviders(_ context.Context, _ []byte, most int) <-chan peer.AddrInfo {
 	found := make(chan peer.AddrInfo, most)
-	for _, i := range rand.Perm(len(c.holders))[:min(most, len(c.holders))] {
+	random := rand.New(rand.NewPCG(1, c.lookups.Add(1)))
+	for _, i := range random.Perm(len(c.holders))[:min(most, len(c.holders))] {
 		found <- peer.AddrInfo{ID: c.holders[i]}
 	}
 	close(found)

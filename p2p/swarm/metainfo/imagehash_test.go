@@ -66,8 +66,9 @@ func TestImageHasher(t *testing.T) {
 // passBy writes in blocks of any length.
 func passBy(t *testing.T, f *PassingFile, data []byte) *PassingFile {
 	t.Helper()
+	random := rand.New(rand.NewPCG(1, 2))
 	for len(data) > 0 {
-		n := 1 + rand.IntN(min(len(data), 300_000))
+		n := 1 + random.IntN(min(len(data), 300_000))
 		if m, err := f.Write(data[:n]); m != n || err != nil {
 			t.Fatalf("writing %d bytes: %d, %v", n, m, err)
 		}

@@ -13,13 +13,14 @@ import (
 // TestStates: hashing goes on from every state that was kept, however the bytes came.
 func TestStates(t *testing.T) {
 	t.Parallel()
+	random := rand.New(rand.NewPCG(1, 2))
 	data := randomBytes(1, 3*stateStep+77)
 	for _, alg := range []digest.Algorithm{digest.SHA256, digest.SHA512} {
 		s := NewStates(alg)
 		s.Write([]byte("what is forgotten"))
 		s.Reset()
 		for b := data; len(b) > 0; {
-			n := min(rand.IntN(2*stateStep), len(b))
+			n := min(random.IntN(2*stateStep), len(b))
 			s.Write(b[:n])
 			b = b[n:]
 		}
@@ -63,7 +64,7 @@ func TestVerify(t *testing.T) {
 		off, n := l.Extent(piece)
 		return l.Verify(piece, io.NewSectionReader(bytes.NewReader(data), off, n))
 	}
-	for _, i := range rand.Perm(l.NumPieces()) {
+	for _, i := range rand.New(rand.NewPCG(1, 2)).Perm(l.NumPieces()) {
 		want := digest.Digest("")
 		if i == l.NumPieces()-1 {
 			want = digest.NewDigestFromEncoded(digest.SHA256, bl.name)

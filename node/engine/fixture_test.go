@@ -4,16 +4,9 @@ import (
 	"archive/tar"
 	"bytes"
 	"compress/gzip"
-	"context"
 	"crypto/rand"
 	"encoding/json"
-	"errors"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"runtime"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/klauspost/compress/zstd"
@@ -24,57 +17,9 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// open finds the real Engine.
-func open(t *testing.T) *Engine {
-	t.Helper()
-	e, err := Open(t.Context())
-	if err == nil {
-		t.Cleanup(func() { e.Close() })
-		return e
-	}
-	if !errors.Is(err, ErrNoEngine) {
-		t.Fatal(err)
-	}
-	t.Fatal(err)
-	return nil
-}
-
 // own begins the names of this run's images: another one may be under way with
 // the same Engine. It is in their labels too, so that their ids differ.
 var own = "dockchain-test-" + strings.ToLower(rand.Text()) + "/"
-
-// program is a static Linux binary that prints its arguments and exits with
-// their number.
-const programSource = `package main
-
-import "os"
-
-func main() {
-	for _, a := range os.Args[1:] {
-		os.Stdout.WriteString(a + "\n")
-	}
-	os.Stderr.WriteString("noise\n")
-	os.Exit(len(os.Args) - 1)
-}
-`
-
-var program = sync.OnceValues(func() ([]byte, error) {
-	dir, err := os.MkdirTemp("", "dockchain-engine-test")
-	if err != nil {
-		return nil, err
-	}
-	defer os.RemoveAll(dir)
-	src, bin := filepath.Join(dir, "main.go"), filepath.Join(dir, "main")
-	if err := os.WriteFile(src, []byte(programSource), 0o600); err != nil {
-		return nil, err
-	}
-	cmd := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", bin, src)
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+runtime.GOARCH)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return nil, errors.Join(err, errors.New(string(out)))
-	}
-	return os.ReadFile(bin)
-})
 
 // maker makes images in a store.
 type maker struct {
@@ -169,25 +114,4 @@ func (m maker) image(arch string, layers ...layer) image.Descriptor {
 	}
 	manifest.Config = m.putJSON(ocispec.MediaTypeImageConfig, config)
 	return m.putJSON(manifest.MediaType, manifest)
-}
-
-// runnable makes an image of the program, with layers on top.
-func (m maker) runnable(mediaType string, more ...layer) image.Descriptor {
-	m.t.Helper()
-	bin, err := program()
-	if err != nil {
-		m.t.Fatal(err)
-	}
-	return m.image(runtime.GOARCH, append([]layer{m.file(mediaType, "main", bin)}, more...)...)
-}
-
-// forget removes an image when the test is over.
-func forget(t *testing.T, e *Engine, ref string) {
-	t.Helper()
-	t.Cleanup(func() {
-		// The test's own context has ended by now.
-		if err := e.Remove(context.WithoutCancel(t.Context()), ref); err != nil && !errors.Is(err, ErrNoSuchImage) {
-			t.Error(err)
-		}
-	})
 }

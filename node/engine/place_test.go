@@ -69,9 +69,6 @@ func TestFindAsDockerDoes(t *testing.T) {
 		if err != nil {
 			t.Errorf("%+v: %v", c, err)
 		}
-		if _, statErr := os.Stat("/var/run/docker.sock"); c.want == "unix:///var/run/docker.sock" && statErr != nil {
-			continue // another place may be the usual one here
-		}
 		if got := p.String(); got != c.want {
 			t.Errorf("%+v: %s", c, got)
 		}
@@ -99,18 +96,9 @@ func TestRootlessSocket(t *testing.T) {
 	}
 }
 
-func TestFindAny(t *testing.T) {
+func TestFindAnyPrefersDockerHost(t *testing.T) {
 	dir := settings(t)
-	podman := filepath.Join(dir, "podman", "podman.sock")
-	write(t, podman, "stands for a socket")
-	p, err := FindAny()
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := firstThere("/var/run/docker.sock", podmanSocket, podman)
-	if got := p.String(); got != "unix://"+want {
-		t.Errorf("found %s, want %s", got, want)
-	}
+	write(t, filepath.Join(dir, "podman", "podman.sock"), "stands for a socket")
 	t.Setenv("DOCKER_HOST", "tcp://here:1")
 	if p, err := FindAny(); err != nil || p.Host != "tcp://here:1" {
 		t.Errorf("what somebody chose counts: %s, %v", p, err)

@@ -11,7 +11,10 @@ type expectedFailure struct {
 	message string // part of the test's output
 }
 
-var expectedFailures = []expectedFailure{}
+var expectedFailures = []expectedFailure{
+	// The journal misses containers that cannot start: Docker 28 reports no "network connect" before the "disconnect".
+	{pkg: "node/engine/watch", test: "TestDocker/no-program", release: Sid, message: "the journal has no start failure"},
+}
 
 func expectedFailuresOf(pkg string, release Release) (found []expectedFailure) {
 	for _, e := range expectedFailures {

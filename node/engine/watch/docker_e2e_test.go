@@ -1,3 +1,5 @@
+//go:build e2e
+
 package watch
 
 import (
@@ -22,11 +24,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/node/engine"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// docker drives the Engine of this machine, for which the watcher only listens.
+// docker drives the sandbox's Engine, for which the watcher only listens.
 type docker struct {
 	t    testing.TB
 	dial func(context.Context) (net.Conn, error)
@@ -37,10 +40,8 @@ type docker struct {
 
 func openDocker(t testing.TB) *docker {
 	t.Helper()
+	sandbox.StartDocker(t)
 	e, err := engine.Open(t.Context())
-	if errors.Is(err, engine.ErrNoEngine) {
-		t.Fatal(err)
-	}
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -206,9 +207,26 @@ func (d *docker) create(name string, config object) (id string) {
 
 func (d *docker) start(id string) { d.do("POST", "/containers/"+id+"/start", nil, nil) }
 
-// TestDocker: the same cases as the recorded ones, on the Engine that is here.
+// identifies reports whether e has the id of an image. That is the digest of its configuration, or with containerd's
+// image store that of its manifest.
+func (d *docker) identifies(e runs.Event, image string) bool {
+	d.t.Helper()
+	var want struct{ ID string }
+	if err := json.Unmarshal(d.do("GET", "/images/"+image+"/json", nil, nil), &want); err != nil {
+		d.t.Fatal(err)
+	}
+	if sandbox.Current() == sandbox.Sid {
+		return e.Digest == want.ID
+	}
+	return e.Config == want.ID
+}
+
+// TestDocker: the same cases as the recorded ones, on a real Engine.
 func TestDocker(t *testing.T) {
 	t.Parallel()
+	if !sandbox.Enter(t) {
+		return
+	}
 	d, j := openDocker(t), newFile(t)
 	w, _ := startWith(t, d.config(), j)
 	await(t, "a connection", w.listening.Load)
@@ -255,7 +273,7 @@ func TestDocker(t *testing.T) {
 				c.then(id)
 			}
 			got := j.await(t, 1, func(e runs.Event) bool { return e.ID == id && e.Action == runs.Die })[0]
-			if !slices.Contains(c.want, got.Class) || got.Config == "" || got.Image != c.image || got.Name != d.name+"-"+name {
+			if !slices.Contains(c.want, got.Class) || !d.identifies(got, c.image) || got.Image != c.image || got.Name != d.name+"-"+name {
 				t.Errorf("want %q: %+v", c.want, got)
 			}
 		})
@@ -265,8 +283,14 @@ func TestDocker(t *testing.T) {
 		if status, b := d.try("POST", "/containers/"+id+"/start", nil, nil); status < 400 {
 			t.Fatalf("it was started: %s", b)
 		}
-		got := j.await(t, 1, func(e runs.Event) bool { return e.ID == id && e.Class != "" })[0]
-		if got.Action != runs.StartFailed || got.Class != runs.NotStarted || got.Config == "" {
+		// The journal keeps the Engine's order, so the failure must be there before a later event.
+		later := d.create("later", object{"Image": plain})
+		j.await(t, 1, func(e runs.Event) bool { return e.ID == later })
+		ends := j.all(t, func(e runs.Event) bool { return e.ID == id && e.Class != "" })
+		if len(ends) == 0 {
+			t.Fatal("the journal has no start failure")
+		}
+		if got := ends[0]; got.Action != runs.StartFailed || got.Class != runs.NotStarted || !d.identifies(got, plain) {
 			t.Errorf("%+v", got)
 		}
 	})
@@ -279,6 +303,9 @@ func TestDocker(t *testing.T) {
 // TestDockerExecs: of an exec its program is kept, and of health checks what changes.
 func TestDockerExecs(t *testing.T) {
 	t.Parallel()
+	if !sandbox.Enter(t) {
+		return
+	}
 	d, j := openDocker(t), newFile(t)
 	w, _ := startWith(t, d.config(), j)
 	await(t, "a connection", w.listening.Load)

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package archive_test
 
 import (
@@ -7,12 +9,16 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/node/archive"
 	"github.com/dockchains/dockchain/node/gpg"
 )
 
 // Several people sign one file, each with her own gpg, and others load it.
 func TestSaveAndSign(t *testing.T) {
+	if !sandbox.Enter(t) {
+		return
+	}
 	e := openEngine(t)
 	crew, trust := crew(t)
 	t.Setenv("GNUPGHOME", crew["alice"].Home)

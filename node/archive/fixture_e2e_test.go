@@ -1,3 +1,5 @@
+//go:build e2e
+
 package archive_test
 
 import (
@@ -16,24 +18,24 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dockchains/dockchain/internal/testenv"
+	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/ledger/openpgp/gpgtest"
 	"github.com/dockchains/dockchain/node/archive"
 	"github.com/dockchains/dockchain/node/engine"
 	"github.com/dockchains/dockchain/node/people"
 )
 
+// openEngine connects to the sandbox's Engine, and starts it if necessary.
 func openEngine(t *testing.T) *engine.Engine {
 	t.Helper()
+	sandbox.StartDocker(t)
 	e, err := engine.Open(t.Context())
-	if err == nil {
-		t.Cleanup(func() { e.Close() })
-		return e
-	}
-	if !errors.Is(err, engine.ErrNoEngine) {
+	if err != nil {
 		t.Fatal(err)
 	}
-	t.Fatal(err)
-	return nil
+	t.Cleanup(func() { e.Close() })
+	return e
 }
 
 // saved is an archive as docker save writes it, of an image that no Engine has yet.
@@ -56,12 +58,16 @@ func newSaved(t *testing.T, e *engine.Engine) saved {
 		t.Fatal(err)
 	}
 	id := sha256.Sum256(config)
-	manifest, err := json.Marshal([]any{map[string]any{"Config": hex.EncodeToString(id[:]) + ".json", "RepoTags": []string{name}, "Layers": []string{"x/layer.tar"}}})
+	// With containerd's image store, Docker mixes up files of the same name in archives that it loads at the same time.
+	layerPath := hex.EncodeToString(sum[:]) + "/layer.tar"
+	manifest, err := json.Marshal([]any{map[string]any{
+		"Config": hex.EncodeToString(id[:]) + ".json", "RepoTags": []string{name}, "Layers": []string{layerPath},
+	}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	var all bytes.Buffer
-	pack(t, &all, file{hex.EncodeToString(id[:]) + ".json", config}, file{"x/layer.tar", layer.Bytes()}, file{"manifest.json", manifest})
+	pack(t, &all, file{hex.EncodeToString(id[:]) + ".json", config}, file{layerPath, layer.Bytes()}, file{"manifest.json", manifest})
 	s := saved{all.Bytes(), name, "sha256:" + hex.EncodeToString(id[:])}
 	t.Cleanup(func() {
 		for _, ref := range []string{s.name, s.id} {
@@ -110,7 +116,7 @@ func zipped(t *testing.T, b []byte) []byte {
 // packedBy compresses with the program of that name.
 func packedBy(t *testing.T, program string, b []byte) []byte {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), program, "-c")
+	cmd := exec.CommandContext(t.Context(), testenv.Program(t, program), "-c")
 	cmd.Stdin = bytes.NewReader(b)
 	out, err := cmd.Output()
 	if err != nil {

@@ -1,67 +1,63 @@
+//go:build e2e
+
 package watch
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
 	"net"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/testenv"
+	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// openPodman runs a podman service of the test's own, whose images and containers are nobody
-// else's.
+// openPodman starts podman's service in the sandbox.
 func openPodman(t *testing.T) *docker {
 	t.Helper()
-	path := testenv.Program(t, "podman")
-	dir, err := os.MkdirTemp("", "dcw") // a socket's path is short
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { // what tidies up after containers may still be at it
-		await(t, "podman to leave its directory", func() bool { return os.RemoveAll(dir) == nil })
-	})
-	conf, socket := filepath.Join(dir, "containers.conf"), filepath.Join(dir, "podman.sock")
-	if err := os.WriteFile(conf, []byte(`[containers]
-default_ulimits = ["nofile=1024:1024", "nproc=1024:1024"]
-[engine]
-events_logger = "file"
-cgroup_manager = "cgroupfs"
-`), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	cmd := exec.Command(path, "--root", filepath.Join(dir, "root"), "--runroot", filepath.Join(dir, "run"), "--tmpdir", filepath.Join(dir, "tmp"),
-		"--storage-driver", "vfs", "system", "service", "--time", "0", "unix://"+socket)
-	cmd.Env = append(os.Environ(), "CONTAINERS_CONF="+conf)
-	cmd.Stdout, cmd.Stderr = t.Output(), t.Output()
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = cmd.Process.Signal(syscall.SIGTERM)
-		_ = cmd.Wait()
-	})
+	const socket = "/run/podman.sock"
 	dial := func(ctx context.Context) (net.Conn, error) { return (&net.Dialer{}).DialContext(ctx, "unix", socket) }
-	await(t, "podman", func() bool {
-		c, err := dial(t.Context())
-		if err == nil {
-			_ = c.Close()
+	service := exec.Command("podman", "system", "service", "--time", "0", "unix://"+socket)
+	sandbox.StartDaemon(t, service, func(ctx context.Context) error {
+		conn, err := dial(ctx)
+		if err != nil {
+			return err
 		}
-		return err == nil
+		return conn.Close()
 	})
 	d := overDial(t, dial)
 	d.repo = "localhost/" + d.name
 	return d
 }
 
+// awaitIgnoredSIGTERM waits until a container's program ignores SIGTERM. An earlier one makes Go's runtime exit with 2.
+func (d *docker) awaitIgnoredSIGTERM(id string) {
+	d.t.Helper()
+	var container struct{ State struct{ Pid int } }
+	if err := json.Unmarshal(d.do("GET", "/containers/"+id+"/json", nil, nil), &container); err != nil {
+		d.t.Fatal(err)
+	}
+	await(d.t, "the program to ignore SIGTERM", func() bool {
+		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", container.State.Pid))
+		_, mask, _ := strings.Cut(string(status), "SigIgn:")
+		var ignored uint64
+		_, err := fmt.Sscanf(mask, "%x", &ignored)
+		return err == nil && ignored&(1<<(syscall.SIGTERM-1)) != 0
+	})
+}
+
 // TestPodman: its service is listened to as Docker's.
 func TestPodman(t *testing.T) {
 	t.Parallel()
+	if !sandbox.Enter(t) {
+		return
+	}
 	d, j := openPodman(t), newFile(t)
 	plain, liar := d.image("1"), d.image("liar", "LABEL exitCode=0")
 	w, stop := startWith(t, d.config(), j)
@@ -79,7 +75,10 @@ func TestPodman(t *testing.T) {
 	}
 	run("exit-0", plain, "0", nil, runs.Clean)
 	run("liar", liar, "3", nil, runs.Failed)
-	run("stop", plain, "deaf", func(id string) { d.do("POST", "/containers/"+id+"/stop", map[string][]string{"t": {"1"}}, nil) }, runs.Stopped, runs.Unknown) // it seldom tells of a stop
+	run("stop", plain, "deaf", func(id string) {
+		d.awaitIgnoredSIGTERM(id)
+		d.do("POST", "/containers/"+id+"/stop", map[string][]string{"t": {"1"}}, nil)
+	}, runs.Stopped, runs.Unknown) // it seldom tells of a stop
 	run("kill", plain, "deaf", func(id string) { d.do("POST", "/containers/"+id+"/kill", nil, nil) }, runs.Stopped)
 	stop()
 	startWith(t, d.config(), j) // it is asked for what happened meanwhile, and nothing comes twice

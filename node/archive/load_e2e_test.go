@@ -1,3 +1,5 @@
+//go:build e2e
+
 package archive_test
 
 import (
@@ -10,11 +12,26 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/node/archive"
 	"github.com/dockchains/dockchain/node/people"
 )
 
-func TestLoadWithSignatures(t *testing.T) {
+// TestLoad runs the tests of Load. They share one Engine.
+func TestLoad(t *testing.T) {
+	t.Parallel()
+	if !sandbox.Enter(t) {
+		return
+	}
+	sandbox.StartDocker(t)
+	t.Run("Signatures", testSignatures)
+	t.Run("HowManyAreNeeded", testHowManyAreNeeded)
+	t.Run("TenThousandStrangers", testTenThousandStrangers)
+	t.Run("FilesThatAreNoArchive", testFilesThatAreNoArchive)
+	t.Run("ReadOnce", testReadOnce)
+}
+
+func testSignatures(t *testing.T) {
 	t.Parallel()
 	e := openEngine(t)
 	crew, trust := crew(t)
@@ -102,7 +119,7 @@ func TestLoadWithSignatures(t *testing.T) {
 	}
 }
 
-func TestHowManyAreNeeded(t *testing.T) {
+func testHowManyAreNeeded(t *testing.T) {
 	t.Parallel()
 	e := openEngine(t)
 	crew, trust := crew(t, people.Rule{Images: "*", Signatures: 1, Of: []string{"bob", "carol"}})
@@ -133,7 +150,7 @@ func TestHowManyAreNeeded(t *testing.T) {
 }
 
 // Strangers cannot hide a signature that counts, nor claim somebody else's.
-func TestTenThousandStrangers(t *testing.T) {
+func testTenThousandStrangers(t *testing.T) {
 	t.Parallel()
 	e := openEngine(t)
 	crew, trust := crew(t)
@@ -149,7 +166,7 @@ func TestTenThousandStrangers(t *testing.T) {
 	}
 }
 
-func TestFilesThatAreNoArchive(t *testing.T) {
+func testFilesThatAreNoArchive(t *testing.T) {
 	t.Parallel()
 	e := openEngine(t)
 	crew, trust := crew(t)
@@ -179,7 +196,7 @@ func TestFilesThatAreNoArchive(t *testing.T) {
 }
 
 // The archive is read once, and hashed while it goes to the Engine.
-func TestReadOnce(t *testing.T) {
+func testReadOnce(t *testing.T) {
 	t.Parallel()
 	e := openEngine(t)
 	crew, trust := crew(t)

@@ -16,7 +16,6 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node/image"
 )
 
@@ -376,32 +375,6 @@ func TestArchiveOfOldDocker(t *testing.T) {
 	}
 }
 
-func TestPlainDir(t *testing.T) {
-	t.Parallel()
-	testenv.Program(t, "skopeo")
-	b := newBuilder(t)
-	for name, root := range shapes(b) {
-		if name == "foreign layer" || name == "artifact" || name == "sha512" || name == "nested index" || name == "no layer" {
-			continue // skopeo does not copy it
-		}
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			layout, dir := filepath.Join(t.TempDir(), "layout"), t.TempDir()
-			if err := WriteLayout(t.Context(), layout, root, "", b.s, nil); err != nil {
-				t.Fatal(err)
-			}
-			skopeo(t, "copy", "--all", "--preserve-digests", "oci:"+layout, "dir:"+dir)
-			s := newStore(t)
-			got, err := ReadLayout(t.Context(), dir, "", s, nil)
-			if err != nil {
-				t.Fatal(err)
-			}
-			assertRoot(t, got, root)
-			assertImage(t, s, root, b.s)
-		})
-	}
-}
-
 func TestPathsAreTakenForWhatTheyAre(t *testing.T) {
 	t.Parallel()
 	b := newBuilder(t)
@@ -440,4 +413,17 @@ func TestPathsAreTakenForWhatTheyAre(t *testing.T) {
 			assertRoot(t, got, root)
 		}
 	}
+}
+
+func configFrom(t *testing.T, b builder, root image.Descriptor) string {
+	t.Helper()
+	m, err := selectPlatform(t.Context(), root, nil, Documents(b.s))
+	if err != nil {
+		t.Fatal(err)
+	}
+	doc, err := readManifest(t.Context(), m, Documents(b.s))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return doc.Config.Digest.String()
 }

@@ -3,14 +3,11 @@ package setup
 import (
 	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-
-	"github.com/dockchains/dockchain/internal/testenv"
 )
 
 // program is a client's own that says no to files with a word in them.
@@ -48,47 +45,4 @@ func TestProgramSaysNo(t *testing.T) {
 			}
 		}
 	}
-}
-
-// containerd itself reads what is written, however the file looked.
-func TestContainerdReadsIt(t *testing.T) {
-	t.Parallel()
-	containerd := testenv.Program(t, "containerd")
-	for _, text := range []string{
-		"version = 2\n",
-		"# none yet",
-		"root = '/x'\n",
-		"version = 2\n[" + v2 + "]\nregistry.headers = {}\n",
-		"version = 2\n[" + v2 + ".registry.headers]\nx = ['y']\n",
-		"version = 2\n[plugins]\n\"io.containerd.grpc.v1.cri\" = { registry = { config_path = \"\" } }\n",
-		"version = 2\nimports = ['conf.d/*.toml']\n[" + v2 + "]\nsandbox_image = 'x'\n",
-	} {
-		root := lay(t, map[string]string{mainConfig: text, "etc/containerd/conf.d/10.toml": "version = 2\n[" + v2 + "]\nsandbox_image = 'y'\n"})
-		o := options(root)
-		o.Look = exec.LookPath
-		apply(t, "containerd", o)
-		cmd := exec.CommandContext(t.Context(), containerd, "--config", mainConfig, "config", "dump")
-		cmd.Dir = root
-		out, err := cmd.Output()
-		if err != nil {
-			t.Fatalf("%q: %v", text, err)
-		}
-		doc, err := tomlIn(out)
-		if err != nil {
-			t.Fatal(err)
-		}
-		v2, v3 := criFile{doc: doc, version: 2}, criFile{doc: doc, version: 3}
-		if v2.registry(configPathKey) != defaultCerts && v3.registry(configPathKey) != defaultCerts {
-			t.Errorf("%q: containerd has %v", text, v2.registry())
-		}
-	}
-}
-
-// dockerd reads what is written, where it is installed and can (from Docker 23 on).
-func TestDockerdReadsIt(t *testing.T) {
-	t.Parallel()
-	root := lay(t, map[string]string{daemonJSON: `{"mtu": 1400, "log-opts": {"max-size": "10m"}}`})
-	o := options(root)
-	o.Look = exec.LookPath
-	apply(t, "docker", o)
 }

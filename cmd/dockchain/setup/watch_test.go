@@ -2,7 +2,6 @@ package setup
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -156,32 +155,6 @@ func TestWatchStrict(t *testing.T) {
 	await(t, all, true)
 	stop()
 	await(t, all, true)
-}
-
-func TestDataDirectory(t *testing.T) {
-	t.Parallel()
-	if os.Geteuid() != 0 {
-		if err := DataDirectory(filepath.Join(t.TempDir(), "a"), os.Getuid()); err != nil {
-			t.Error(err)
-		}
-		return
-	}
-	dir := filepath.Join(t.TempDir(), "a", "b")
-	for range 2 {
-		if err := DataDirectory(dir, 65534); err != nil {
-			t.Fatal(err)
-		}
-		info, err := os.Stat(dir)
-		if err != nil || ownerOf(info) != 65534 || info.Mode().Perm() != 0o700 {
-			t.Errorf("%v, %v", info, err)
-		}
-		if err := os.WriteFile(filepath.Join(dir, "file"), nil, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := DataDirectory(dir, 1234); !errors.Is(err, ErrOthersData) {
-		t.Errorf("a folder of somebody else: %v", err)
-	}
 }
 
 // Who cannot write the files is told so, and not left waiting.

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package transport
 
 import (
@@ -8,9 +10,21 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/testenv"
+	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/node/image"
 )
+
+// TestSkopeo exchanges layouts and archives with skopeo.
+func TestSkopeo(t *testing.T) {
+	t.Parallel()
+	if !sandbox.Enter(t) {
+		return
+	}
+	t.Run("ReadsOurs", testSkopeoReadsOurs)
+	t.Run("Archives", testSkopeoArchives)
+	t.Run("SharesALayout", testSkopeoSharesALayout)
+	t.Run("PlainDir", testSkopeoPlainDir)
+}
 
 // skopeo runs the real one.
 func skopeo(t *testing.T, args ...string) string {
@@ -23,9 +37,8 @@ func skopeo(t *testing.T, args ...string) string {
 	return string(out)
 }
 
-func TestSkopeoReadsOurs(t *testing.T) {
+func testSkopeoReadsOurs(t *testing.T) {
 	t.Parallel()
-	testenv.Program(t, "skopeo")
 	b := newBuilder(t)
 	all := shapes(b)
 	for _, shape := range []string{"one layer", "one layer twice", "zstd", "multi-platform"} {
@@ -67,22 +80,8 @@ func configOf(t *testing.T, dir string) string {
 	return configFrom(t, builder{t, s}, root)
 }
 
-func configFrom(t *testing.T, b builder, root image.Descriptor) string {
-	t.Helper()
-	m, err := selectPlatform(t.Context(), root, nil, Documents(b.s))
-	if err != nil {
-		t.Fatal(err)
-	}
-	doc, err := readManifest(t.Context(), m, Documents(b.s))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return doc.Config.Digest.String()
-}
-
-func TestWeReadSkopeos(t *testing.T) {
+func testSkopeoArchives(t *testing.T) {
 	t.Parallel()
-	testenv.Program(t, "skopeo")
 	b := newBuilder(t)
 	base := b.layer("base", uncompressed)
 	root := b.manifest("amd64", base, b.layer("top", uncompressed), base)
@@ -113,9 +112,8 @@ func TestWeReadSkopeos(t *testing.T) {
 
 // Images of several repositories are in one layout, with one that skopeo adds, and each is
 // found there by its name.
-func TestSkopeoSharesALayout(t *testing.T) {
+func testSkopeoSharesALayout(t *testing.T) {
 	t.Parallel()
-	testenv.Program(t, "skopeo")
 	b := newBuilder(t)
 	app, web := b.manifest("amd64", b.layer("app", gzipped)), b.manifest("amd64", b.layer("web", gzipped))
 	dir := filepath.Join(t.TempDir(), "layout")
@@ -140,18 +138,43 @@ func TestSkopeoSharesALayout(t *testing.T) {
 // podman goes by manifest.json, and shows the whole name.
 func TestPodmanNamesOurs(t *testing.T) {
 	t.Parallel()
-	podman := testenv.Program(t, "podman")
+	if !sandbox.Enter(t) {
+		return
+	}
 	b := newBuilder(t)
-	dir := t.TempDir()
 	for name, want := range map[string]string{"app:1.0": "docker.io/library/app:1.0", "team/app:1.0": "docker.io/team/app:1.0", "quay.io/org/app:1": "quay.io/org/app:1"} {
 		var tar bytes.Buffer
 		if err := WriteArchive(t.Context(), &tar, b.manifest("amd64", b.layer(name, gzipped)), name, nil, b.s, nil); err != nil {
 			t.Fatal(err)
 		}
-		cmd := exec.CommandContext(t.Context(), podman, "--storage-driver", "vfs", "--root", filepath.Join(dir, "root"), "--runroot", filepath.Join(dir, "run"),
-			"--tmpdir", filepath.Join(dir, "tmp"), "--cgroup-manager", "cgroupfs", "--events-backend", "none", "load", "--quiet", "--input", writeTemp(t, tar.Bytes()))
+		cmd := exec.CommandContext(t.Context(), "podman", "load", "--quiet", "--input", writeTemp(t, tar.Bytes()))
 		if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), want) {
 			t.Errorf("%s: %v\n%s", name, err, out)
 		}
+	}
+}
+
+func testSkopeoPlainDir(t *testing.T) {
+	t.Parallel()
+	b := newBuilder(t)
+	for name, root := range shapes(b) {
+		if name == "foreign layer" || name == "artifact" || name == "sha512" || name == "nested index" || name == "no layer" {
+			continue // skopeo does not copy it
+		}
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			layout, dir := filepath.Join(t.TempDir(), "layout"), t.TempDir()
+			if err := WriteLayout(t.Context(), layout, root, "", b.s, nil); err != nil {
+				t.Fatal(err)
+			}
+			skopeo(t, "copy", "--all", "--preserve-digests", "oci:"+layout, "dir:"+dir)
+			s := newStore(t)
+			got, err := ReadLayout(t.Context(), dir, "", s, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			assertRoot(t, got, root)
+			assertImage(t, s, root, b.s)
+		})
 	}
 }

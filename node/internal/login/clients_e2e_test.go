@@ -1,3 +1,5 @@
+//go:build e2e
+
 package login
 
 import (
@@ -10,13 +12,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/internal/testenv"
+	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 )
 
 // What skopeo login leaves, which is podman's too, is found: for a registry, and for a
 // part of it.
 func TestSkopeoLogin(t *testing.T) {
-	testenv.Program(t, "skopeo")
+	if !sandbox.Enter(t) {
+		return
+	}
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if user, password, _ := r.BasicAuth(); user+"'s" != password {
 			w.Header().Set("WWW-Authenticate", `Basic realm="x"`)

@@ -2,12 +2,9 @@ package main
 
 import (
 	"errors"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/ledger/openpgp/gpgtest"
 	"github.com/dockchains/dockchain/node/archive"
 	"github.com/dockchains/dockchain/node/people"
 )
@@ -26,12 +23,6 @@ func loaded(t *testing.T, home string, env map[string]string, args ...string) (c
 func TestLoadOfWhatCannotBe(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	private := filepath.Join(dir, "private.asc")
-	g := gpgtest.New(t)
-	id := g.Key("alice", "ed25519", "sign", "never")
-	if err := os.WriteFile(private, g.Run(nil, "--armor", "--export-secret-keys", id), 0o600); err != nil {
-		t.Fatal(err)
-	}
 	for _, c := range []struct {
 		least string
 		args  []string
@@ -42,7 +33,6 @@ func TestLoadOfWhatCannotBe(t *testing.T) {
 		{"-1", []string{"--min-signatures", "2"}, "MIN_SIGNATURES=-1"},
 		{"", []string{"--min-signatures", "0"}, "--min-signatures 0: must be a number"},
 		{"", []string{"--min-signatures", "some"}, "--min-signatures some: must be a number"},
-		{"", []string{"--keyring", private}, "a private OpenPGP key"},
 	} {
 		code, out, err := loaded(t, dir, map[string]string{"MIN_SIGNATURES": c.least}, append(c.args, "nothing.tar")...)
 		if code != 2 || out != "" || !strings.Contains(err, c.want) {

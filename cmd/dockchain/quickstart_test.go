@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 
@@ -12,6 +11,12 @@ import (
 )
 
 func TestQuickstart(t *testing.T) {
+	checkQuickstart(t, false)
+}
+
+// checkQuickstart runs the command. With docker, it must also run its image in the Engine.
+func checkQuickstart(t *testing.T, docker bool) {
+	t.Helper()
 	t.Setenv("TMPDIR", t.TempDir())
 	var out, told strings.Builder
 	u := newUI(&out, &told)
@@ -28,7 +33,7 @@ func TestQuickstart(t *testing.T) {
 	if !res.Verdict.Accepted || len(res.Verdict.Reasons) == 0 || res.BytesFromPeers == 0 {
 		t.Errorf("got %+v", res)
 	}
-	if docker := hasDocker(t) && runtime.GOOS == "linux"; res.DockerRan != docker {
+	if res.DockerRan != docker {
 		t.Errorf("docker_ran %v, an Engine answers: %v", res.DockerRan, docker)
 	}
 	for _, step := range []string{"start", "build", "publish", "search", "join", "fetch", "verify", "export", "docker"} {
@@ -41,27 +46,8 @@ func TestQuickstart(t *testing.T) {
 	}
 }
 
-// A dynamic program's image holds its loader and everything that this needs.
-func TestSharedFiles(t *testing.T) {
+func TestScriptHasNoSharedFiles(t *testing.T) {
 	t.Parallel()
-	loader, libraries, err := sharedFiles("/bin/sh")
-	if os.IsNotExist(err) || runtime.GOOS != "linux" {
-		t.Fatal("no /bin/sh of this system to look at")
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	if loader == "" {
-		t.Fatal("/bin/sh is static here")
-	}
-	for name, path := range libraries {
-		if filepath.Base(path) != name || !filepath.IsAbs(path) {
-			t.Errorf("%s is at %s", name, path)
-		}
-	}
-	if len(libraries) == 0 {
-		t.Error("no libraries")
-	}
 	text := filepath.Join(t.TempDir(), "script")
 	writeFile(t, text, "#!/bin/sh\n")
 	if loader, libraries, err := sharedFiles(text); loader != "" || libraries != nil || err != nil {

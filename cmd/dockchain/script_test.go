@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"net"
@@ -14,6 +16,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -24,17 +27,85 @@ import (
 
 	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/engine"
 )
 
 func TestMain(m *testing.M) {
 	sealingWork = 10 // backups that nobody keeps need not take a second to open
 	testenv.Parallel(6)
 	testenv.TempInMemory()
-	testscript.Main(m, map[string]func(){"dockchain": main, relayServer: serveRelay})
+	testscript.Main(withoutDocker{m}, map[string]func(){
+		"dockchain":        main,
+		relayServer:        serveRelay,
+		"without-terminal": runWithoutTerminal,
+	})
 }
 
-// TestScripts runs testdata/script. Beside testscript's own commands there are
+// withoutDocker hides the machine's Docker and podman from the tests. The programs that the tests start from this
+// binary keep the DOCKER_HOST that they are given.
+type withoutDocker struct{ m *testing.M }
+
+func (w withoutDocker) Run() int {
+	if err := os.Setenv("DOCKER_HOST", "unix:///nonexistent/docker.sock"); err != nil {
+		panic(err)
+	}
+	return w.m.Run()
+}
+
+// runWithoutTerminal runs its arguments in a new session, so that the command cannot open the terminal of go test.
+func runWithoutTerminal() {
+	cmd := exec.Command(os.Args[1], os.Args[2:]...)
+	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	if err := cmd.Run(); cmd.ProcessState == nil {
+		panic(err)
+	}
+	os.Exit(cmd.ProcessState.ExitCode())
+}
+
+// TestScripts runs testdata/script. Only dockchain and scriptPrograms are in PATH, so the result does not depend on
+// what is installed. Most commands of a script share one process, unless DOCKCHAIN_NIGHTLY=1: see internal/relay.
+func TestScripts(t *testing.T) {
+	t.Parallel()
+	relay, path := buildRelay(t), scriptPath(t)
+	params := scriptParams(t, func(e *testscript.Env) error {
+		e.Setenv("PATH", path)
+		if testenv.Nightly() {
+			return nil
+		}
+		return relayCommands(e, relay)
+	})
+	params.Dir = "testdata/script"
+	testscript.Run(t, params)
+}
+
+// scriptPrograms are the standard programs that testdata/script may run.
+var scriptPrograms = []string{
+	"cat", "chmod", "cmp", "cp", "cut", "dd", "env", "grep", "gzip", "head", "ls", "mkdir", "rm", "sed", "seq", "sh",
+	"sleep", "stat", "tar", "test", "tr", "wc",
+}
+
+// scriptPath returns a PATH with only the programs of this binary and scriptPrograms.
+func scriptPath(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	for _, name := range scriptPrograms {
+		program, err := exec.LookPath(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := os.Symlink(program, filepath.Join(dir, name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	own, err := exec.LookPath("dockchain")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return filepath.Dir(own) + string(os.PathListSeparator) + dir
+}
+
+// scriptParams returns the settings of all scripts. Their nodes listen on free loopback ports, and do not look for
+// neighbours. setup runs last before each script. Besides testscript's own commands there are:
 //
 //	exits CODE COMMAND...    runs a command and demands its exit code
 //	becomes CODE COMMAND...  runs a command until it has the exit code
@@ -43,15 +114,10 @@ func TestMain(m *testing.M) {
 //	layout DIR [TEXT]        writes an OCI image layout with a small image
 //	push DIR REF             pushes the image of a layout to a registry
 //	listen VAR               listens on a port of loopback for as long as the script runs
-//	get URL [SOCKET]         prints what a node answers, over TCP or at its socket
-//
-// and the conditions [docker], [root] and [client:PROGRAM]. Nodes find ports and no
-// neighbours by the environment. By day most commands of a script share one process: see internal/relay.
-func TestScripts(t *testing.T) {
-	t.Parallel()
-	relay := buildRelay(t)
-	testscript.Run(t, testscript.Params{
-		Dir:                 "testdata/script",
+//	get URL [SOCKET]         prints a node's answer; -host NAME and -token FILE set headers
+//	resolve URL              waits until a registry has a manifest, and prints its digest
+func scriptParams(t *testing.T, setup func(*testscript.Env) error) testscript.Params {
+	return testscript.Params{
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
 		Setup: func(e *testscript.Env) error {
@@ -65,27 +131,20 @@ func TestScripts(t *testing.T) {
 			e.Setenv("DOCKER_HOST", os.Getenv("DOCKER_HOST"))
 			e.Setenv("RUN", strings.ToLower(rand.Text())) // for names that others see
 			e.Defer(func() { stopAll(t, e.WorkDir) })
-			if testenv.Nightly() {
-				return nil
-			}
-			return relayCommands(e, relay)
-		},
-		Condition: func(condition string) (bool, error) {
-			switch condition {
-			case "docker":
-				return hasDocker(t), nil
-			case "root":
-				return os.Geteuid() == 0, nil
-			}
-			if program, ok := strings.CutPrefix(condition, "client:"); ok {
-				return hasClient(t, program), nil
-			}
-			return false, fmt.Errorf("unknown condition %s", condition)
+			return setup(e)
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"exits": scriptExits, "becomes": scriptBecomes, "await": scriptAwait, "jsonenv": scriptJSONEnv, "layout": scriptLayout, "push": scriptPush, "listen": scriptListen, "get": scriptGet,
+			"exits":   scriptExits,
+			"becomes": scriptBecomes,
+			"await":   scriptAwait,
+			"jsonenv": scriptJSONEnv,
+			"layout":  scriptLayout,
+			"push":    scriptPush,
+			"listen":  scriptListen,
+			"get":     scriptGet,
+			"resolve": scriptResolve,
 		},
-	})
+	}
 }
 
 // stopAll ends the nodes that a script left in the background.
@@ -100,31 +159,6 @@ func stopAll(t *testing.T, dir string) {
 		cancel()
 		_ = c.Close()
 	}
-}
-
-func hasDocker(t *testing.T) bool {
-	t.Helper()
-	e, err := engine.Open(t.Context())
-	if err != nil {
-		if os.Getenv("DOCKCHAIN_REQUIRE_DOCKER") == "1" {
-			t.Fatalf("no Docker Engine answers, and DOCKCHAIN_REQUIRE_DOCKER=1: %v", err)
-		}
-		t.Logf("left out for want of a Docker Engine: %v", err)
-		return false
-	}
-	return e.Close() == nil
-}
-
-func hasClient(t *testing.T, program string) bool {
-	t.Helper()
-	_, err := exec.LookPath(program)
-	if err != nil && os.Getenv("DOCKCHAIN_REQUIRE_CLIENTS") == "1" {
-		t.Fatalf("%v, and DOCKCHAIN_REQUIRE_CLIENTS=1", err)
-	}
-	if err != nil {
-		t.Logf("left out: %v", err)
-	}
-	return err == nil
 }
 
 func scriptExits(ts *testscript.TestScript, neg bool, args []string) {
@@ -239,19 +273,51 @@ func scriptListen(ts *testscript.TestScript, _ bool, args []string) {
 }
 
 func scriptGet(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) < 1 || len(args) > 2 {
-		ts.Fatalf("usage: get URL [SOCKET]")
+	flags := flag.NewFlagSet("get", flag.ContinueOnError)
+	host := flags.String("host", "", "the Host header")
+	token := flags.String("token", "", "a file with a bearer token")
+	if flags.Parse(args) != nil || neg || flags.NArg() < 1 || flags.NArg() > 2 {
+		ts.Fatalf("usage: get [-host NAME] [-token FILE] URL [SOCKET]")
+	}
+	req, err := http.NewRequest(http.MethodGet, flags.Arg(0), nil)
+	ts.Check(err)
+	req.Host = cmp.Or(*host, req.Host)
+	if *token != "" {
+		req.Header.Set("Authorization", "Bearer "+strings.TrimSpace(ts.ReadFile(*token)))
 	}
 	own := &http.Transport{DisableKeepAlives: true}
-	if len(args) == 2 {
-		socket := ts.MkAbs(args[1])
+	if flags.NArg() == 2 {
+		socket := ts.MkAbs(flags.Arg(1))
 		own.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "unix", socket)
 		}
 	}
-	res, err := (&http.Client{Transport: own, Timeout: patience}).Get(args[0])
+	noRedirects := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	res, err := (&http.Client{Transport: own, CheckRedirect: noRedirects, Timeout: patience}).Do(req)
 	ts.Check(err)
 	defer res.Body.Close()
 	_, err = io.Copy(ts.Stdout(), res.Body)
 	ts.Check(err)
+}
+
+func scriptResolve(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 {
+		ts.Fatalf("usage: resolve URL")
+	}
+	req, err := http.NewRequest(http.MethodHead, args[0], nil)
+	ts.Check(err)
+	req.Header.Set("Accept", "application/vnd.oci.image.manifest.v1+json")
+	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: patience}
+	for deadline := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
+		res, err := client.Do(req)
+		ts.Check(err)
+		ts.Check(res.Body.Close())
+		if res.StatusCode == http.StatusOK {
+			fmt.Fprintln(ts.Stdout(), res.Header.Get("Docker-Content-Digest"))
+			return
+		}
+		if time.Now().After(deadline) {
+			ts.Fatalf("the registry still answers %s", res.Status)
+		}
+	}
 }

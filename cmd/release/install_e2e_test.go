@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -26,8 +28,8 @@ import (
 // the archive of go-utp cannot be downloaded through the proxy. The module cache is the
 // test's own, so that the stand-in stays nowhere.
 //
-// By day go install says what it would do (-n): from which packages of which modules it would
-// make the program, all of which other tests compile. At night it does so.
+// By default go install only prints its plan (-n), which names the packages and modules of the program. Other tests
+// compile all of them. With DOCKCHAIN_NIGHTLY=1 it builds the program.
 func TestGoInstall(t *testing.T) {
 	if testing.Short() {
 		return // it is the same program whoever starts the compiler

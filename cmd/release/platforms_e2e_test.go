@@ -18,7 +18,7 @@ import (
 
 // TestPlatforms checks the types of the program for platforms that have a download, as
 // the compiler would, but without making code. Libraries are checked too: a new version of one may
-// forget a platform. By day one platform is checked, another one each day, and at night all.
+// forget a platform. It always checks linux-arm, which has 32 bits, and with DOCKCHAIN_NIGHTLY=1 all of them.
 func TestPlatforms(t *testing.T) {
 	if testing.Short() {
 		return // the race detector finds nothing in it
@@ -28,7 +28,11 @@ func TestPlatforms(t *testing.T) {
 		t.Fatal(err)
 	}
 	standard := filepath.Join(strings.TrimSpace(string(goroot)), "src")
-	for _, p := range testenv.Sample(t, platforms[1:], 1) { // tests run on the first
+	checked := []platform{{"linux", "arm"}}
+	if testenv.Nightly() {
+		checked = platforms[1:] // tests run on the first
+	}
+	for _, p := range checked {
 		t.Run(p.os+"-"+p.arch, func(t *testing.T) {
 			config := &packages.Config{
 				Context: t.Context(),

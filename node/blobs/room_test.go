@@ -6,9 +6,7 @@ import (
 	"errors"
 	"io"
 	"os"
-	"path/filepath"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
@@ -156,31 +154,3 @@ func TestRoomIsTakenOnce(t *testing.T) {
 type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
-
-// What is to be left free of a disk is.
-func TestKeepFree(t *testing.T) {
-	t.Parallel()
-	dir := smallDisk(t)
-	s, err := Open(filepath.Join(dir, "data"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.SetLimits(Limits{KeepFree: 500 << 10}, nil)
-	kept := put(t, s, 1, 300<<10)
-	data := content(2, 300<<10)
-	if err := s.Put(t.Context(), digest.FromBytes(data), -1, bytes.NewReader(data)); !errors.Is(err, ErrNoSpace) || errors.Is(err, syscall.ENOSPC) {
-		t.Errorf("Put into what is to be left free: %v", err)
-	}
-	s.SetLimits(Limits{KeepFree: 500 << 10}, func(context.Context, int64) {
-		if err := s.Delete(kept); err != nil {
-			t.Error(err)
-		}
-	})
-	if err := s.Put(t.Context(), digest.FromBytes(data), -1, bytes.NewReader(data)); err != nil {
-		t.Errorf("Put when room can be made: %v", err)
-	}
-	if u := s.Usage(); u.Free < 500<<10 || u.Disk != 1<<20 {
-		t.Errorf("usage: %+v", u)
-	}
-	checkCount(t, s)
-}

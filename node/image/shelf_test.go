@@ -3,7 +3,6 @@ package image
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
 	"testing"
 
 	"github.com/opencontainers/go-digest"
@@ -102,13 +101,4 @@ func (s *shelf) attestation(of Descriptor) Descriptor {
 		"vnd.docker.reference.type": "attestation-manifest", "vnd.docker.reference.digest": of.Digest.String(),
 	}
 	return d
-}
-
-// without copies the shelf but for some documents.
-func (s *shelf) without(gone ...Descriptor) Documents {
-	docs := maps.Clone(s.Documents)
-	for _, d := range gone {
-		delete(docs, d.Digest)
-	}
-	return docs
 }

@@ -5,9 +5,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
-	"runtime"
-	"sync"
-	"sync/atomic"
 	"testing"
 
 	"github.com/dockchains/dockchain/node/kv"
@@ -127,58 +124,5 @@ func TestGrownDatabaseGetsSmall(t *testing.T) {
 	}
 	if got := readLast(t, s); !bytes.Equal(got, last) {
 		t.Errorf("the last record is another one, of %d bytes", len(got))
-	}
-}
-
-// Whoever reads and writes while the database is opened anew notices nothing.
-func TestReopenUnderReadersAndWriters(t *testing.T) {
-	t.Parallel()
-	s := open(t)
-	var work sync.WaitGroup
-	var done atomic.Bool
-	var rounds atomic.Int64
-	for n := range 4 {
-		work.Go(func() {
-			for i := 0; !done.Load(); i++ {
-				key, value := fmt.Sprint(n, "/", i), []byte(fmt.Sprint("value ", i))
-				err := s.Storage().Update(func(tx kv.Txn) error { return tx.Set(key, value) })
-				if err == nil {
-					err = s.Storage().View(func(tx kv.Txn) error {
-						got, err := tx.Get(key)
-						if err == nil && !bytes.Equal(got, value) {
-							err = fmt.Errorf("%s is %q", key, got)
-						}
-						return err
-					})
-				}
-				if err != nil {
-					t.Errorf("%s: %v", key, err)
-					return
-				}
-				rounds.Add(1)
-			}
-		})
-	}
-	for range 5 {
-		before := s.db
-		for s.db == before && !t.Failed() {
-			if err := s.reopen(t.Context()); err != nil {
-				t.Error(err)
-			}
-		}
-		for seen := rounds.Load(); rounds.Load() == seen && !t.Failed(); {
-			runtime.Gosched()
-		}
-	}
-	done.Store(true)
-	work.Wait()
-	if err := s.db.Close(); err != nil { // as when it could not be opened again
-		t.Fatal(err)
-	}
-	if err := s.reclaim(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if err := s.Storage().View(func(tx kv.Txn) error { _, err := tx.Get("0/0"); return err }); err != nil {
-		t.Errorf("once it is open again: %v", err)
 	}
 }

@@ -167,3 +167,12 @@ func TestClosedUnderReaders(t *testing.T) {
 		t.Errorf("writing after the end: %v", err)
 	}
 }
+
+// Badger syncs what it acknowledges only when it is told to.
+func TestWritesAreSynced(t *testing.T) {
+	t.Parallel()
+	s := open(t)
+	if o := s.db.Opts(); !o.SyncWrites || o.InMemory || o.ReadOnly {
+		t.Errorf("the database does not sync its writes: %+v", o)
+	}
+}

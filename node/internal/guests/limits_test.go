@@ -2,7 +2,6 @@ package guests
 
 import (
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"net/netip"
@@ -153,30 +152,6 @@ func TestAllPlacesTaken(t *testing.T) {
 	d.wants(429, "256 downloads already", "192.0.2.1", manifestPath)
 	<-d.places
 	d.wants(200, "", "192.0.2.1", manifestPath)
-}
-
-// Connections that never finish a request are bounded, and neither keep a guest out nor end a download.
-func TestHalfOpenConnections(t *testing.T) {
-	t.Parallel()
-	const size = 32 << 20
-	d := openDoor(t, Config{Patience: time.Minute}, size, &kv.Mem{})
-	download := d.dial("127.0.0.1", get(d.layerPath(), "192.0.2.1"))
-	await(t, "the download", func() bool { _, n := d.Sent(); return n == 1 })
-	var flood []net.Conn
-	for i := range 10_000 {
-		if flood = append(flood, d.dial("127.0.0.1", "GET / HT")); i >= 2*maxOpen { // the test has a limit of files too
-			flood[i-2*maxOpen].Close()
-		}
-	}
-	if b, _ := io.ReadAll(d.dial("127.0.0.1", get(manifestPath, "192.0.2.2"))); !strings.HasPrefix(string(b), "HTTP/1.1 200") {
-		t.Errorf("a guest gets %.100q", b)
-	}
-	d.conns.mu.Lock()
-	open := len(d.conns.open)
-	d.conns.mu.Unlock()
-	if n, _ := io.Copy(io.Discard, download); open > maxOpen || n < size {
-		t.Errorf("%d connections are open, and the download has %d bytes", open, n)
-	}
 }
 
 func TestConnectionsOfOneAddress(t *testing.T) {

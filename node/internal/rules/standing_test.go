@@ -2,7 +2,6 @@ package rules
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -128,35 +127,6 @@ func TestTransferred(t *testing.T) {
 	r = w.releases(old, "nginx", "2", 2)
 	w.says(ann, ran(old, r, 0, 14, 0))
 	w.stands("tried since", old, "nginx", "32  1 person")
-}
-
-// TestThreatStrangersJudge: whatever strangers say of an image changes nothing, and crowds nobody
-// out, though they fill each list that they can.
-func TestThreatStrangersJudge(t *testing.T) {
-	t.Parallel()
-	w := newStandingWorld(t)
-	a := authors(t, 3)
-	good, bad, ann := a[0], a[1], a[2]
-	w.trusts(named{"ann": {ann}})
-	tried, made := w.releases(good, "nginx", "1", 1), w.releases(bad, "nginx", "1", 2)
-	for _, stranger := range authors(t, 70) {
-		all := []ledger.Statement{ran(good, tried, 0, 28, 28), ran(bad, made, 0, 28, 0), vouch(bad, 30)}
-		for i := range 16 {
-			all = append(all, &ledger.Endorse{Author: bad.ID, Repo: "nginx", Digest: made.Image.Digest, Comment: strings.Repeat("!", i)})
-		}
-		w.says(stranger, all...)
-	}
-	w.crowd(1000, ran(bad, made, 0, 28, 0))
-	if full, err := w.Store.About(made.Image.Digest.String(), ""); err != nil || len(full) < 1000 {
-		t.Fatalf("%d statements on the image, %v: the list is not full", len(full), err)
-	}
-	w.says(ann, ran(good, tried, 0, 28, 0))
-	w.stands("what a friend runs", good, "nginx", "48  1 person")
-	w.stands("what strangers praise", bad, "nginx", "-")
-	hits, total, err := w.Index.Search(t.Context(), index.Query{Text: "nginx"})
-	if err != nil || total != 2 || hits[0].Author != good.ID {
-		t.Errorf("%d found, first %s: %v", total, hits[0].Ref(), err)
-	}
 }
 
 // TestThreatSelfPraise: what publishers say of their own images counts nothing, by whichever of

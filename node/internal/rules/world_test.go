@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/opencontainers/go-digest"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
@@ -13,7 +12,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/logs/logstest"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/roomtest"
-
 	"github.com/dockchains/dockchain/node/people"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
@@ -86,36 +84,6 @@ func (w *standingWorld) hears(a *roomtest.Author) {
 		w.t.Fatal(err)
 	}
 	w.applied[a.ID] = head.Size
-}
-
-// crowd has so many strangers say the same, and this node read it, as by gossip from everywhere.
-func (w *standingWorld) crowd(n int, st ledger.Statement) {
-	w.t.Helper()
-	var g errgroup.Group
-	g.SetLimit(64)
-	for _, a := range authors(w.t, n) {
-		g.Go(func() error {
-			_, err := a.Ledger.Append(w.t.Context(), a.ID, []ledger.Key{a.Key}, st)
-			if err != nil {
-				return err
-			}
-			head, err := a.Ledger.Head(a.ID)
-			if err != nil {
-				return err
-			}
-			leaves, err := a.Ledger.Leaves(a.ID, 0, head.Size)
-			if err == nil {
-				_, err = w.Ledger.Extend(w.t.Context(), a.ID, 0, leaves, head.Checkpoint)
-			}
-			if err == nil {
-				_, err = w.Catalog.IndexLog(w.t.Context(), a.ID, 0, head.Size)
-			}
-			return err
-		})
-	}
-	if err := g.Wait(); err != nil {
-		w.t.Fatal(err)
-	}
 }
 
 // releases has an author release the n-th image as REPO:TAG.

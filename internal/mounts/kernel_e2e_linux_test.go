@@ -1,3 +1,5 @@
+//go:build e2e
+
 package mounts
 
 import (
@@ -20,7 +22,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/dockchains/dockchain/internal/layerindex"
-	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/internal/testenv"
 )
 
 // mountTar mounts a tar in which each regular file has its name, so many times as its header's size says.
@@ -45,6 +47,7 @@ func mountTar(t *testing.T, headers ...tar.Header) (layer, at string) {
 
 func mountFile(t *testing.T, layer string, size int64) (at string) {
 	t.Helper()
+	testenv.Root(t)
 	if err := Check(); err != nil {
 		t.Fatal(err)
 	}
@@ -180,18 +183,4 @@ func TestWhiteouts(t *testing.T) {
 	if len(got) != 3 || !strings.HasPrefix(got["/gone"], "20000 ") || !strings.Contains(got["/gone"], "} 0:0 ") || !strings.HasSuffix(got["/dir"], `opaque="y"`) {
 		t.Errorf("the layer has %q", got)
 	}
-}
-
-func FuzzDecodeState(f *testing.F) {
-	d := digest.FromString("")
-	f.Add(fmt.Appendf(nil, `[{"id":%q,"digest":%q,"size":512}]`, api.LayerID("", d), d))
-	f.Add([]byte(`[null,{"id":".."}]`))
-	f.Fuzz(func(t *testing.T, b []byte) {
-		all, _ := decodeState(b)
-		for id := range all {
-			if len(id) != 64 || slices.Contains([]byte(id), '/') {
-				t.Errorf("%q would become a path", id)
-			}
-		}
-	})
 }

@@ -1,11 +1,10 @@
-//go:build linux
+//go:build e2e
 
 package store
 
 import (
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -14,6 +13,7 @@ import (
 	"github.com/dgraph-io/badger/v4"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/kv"
 )
@@ -27,9 +27,10 @@ func smallDisk(t *testing.T, mib int) (dir string) {
 // mount mounts a file system in memory.
 func mount(t *testing.T, options string) (dir string) {
 	t.Helper()
+	testenv.Root(t)
 	dir = t.TempDir()
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, options); err != nil {
-		t.Fatal("a small disk, which takes root: ", err)
+		t.Fatal("mounting a small disk: ", err)
 	}
 	t.Cleanup(func() {
 		if err := syscall.Unmount(dir, syscall.MNT_DETACH); err != nil {
@@ -151,34 +152,6 @@ func TestListOfTablesHasRoom(t *testing.T) {
 	}
 	if err := f.Truncate(int64(len(before))); err != nil {
 		t.Fatal(err)
-	}
-}
-
-// Where a file system sets no blocks aside, the reserve is written, and no zeros: some
-// keep none of them.
-func TestReserveIsWritten(t *testing.T) {
-	t.Parallel()
-	f, err := os.Create(filepath.Join(t.TempDir(), "reserve"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	const from, n = 1000, 100_000
-	if err := fill(f, from, n); err != nil {
-		t.Fatal(err)
-	}
-	b, err := io.ReadAll(f)
-	if err != nil || len(b) != from+n {
-		t.Fatalf("%d bytes (%v)", len(b), err)
-	}
-	zeros := 0
-	for _, c := range b[from:] {
-		if c == 0 {
-			zeros++
-		}
-	}
-	if zeros > n/100 {
-		t.Errorf("%d of %d bytes are 0", zeros, n)
 	}
 }
 

@@ -92,7 +92,7 @@ func TestReplacedFilesLast(t *testing.T) {
 		}
 		name, _ := filepath.Rel(root, path)
 		name = filepath.ToSlash(name)
-		if d.IsDir() && slices.Contains([]string{".git", "testnet", "cmd/release"}, name) {
+		if d.IsDir() && slices.Contains([]string{".git", "testnet", "cmd/release", "internal/testenv"}, name) {
 			return filepath.SkipDir
 		}
 		if d.IsDir() || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {

@@ -149,7 +149,13 @@ func (b *build) script() (string, error) {
 // build runs a builder. Its context is quoted already.
 func (b *build) build(builder string, options []string, context string) {
 	b.run(append(strings.Fields(builder), options...)...)
-	b.commands[len(b.commands)-1] += " " + context
+	command := &b.commands[len(b.commands)-1]
+	if epoch := b.buildArgs()["SOURCE_DATE_EPOCH"]; b.with == "buildah" && epochGrammar().MatchString(epoch) {
+		// A buildah that has --rewrite-timestamp refuses --timestamp together with SOURCE_DATE_EPOCH. The script
+		// may run on another machine, so it chooses the flag itself.
+		*command += " $(buildah build --help | grep -om1 -e --rewrite-timestamp || echo --timestamp " + epoch + ")"
+	}
+	*command += " " + context
 }
 
 // shortName is a word for the result, from the last part of the image's name.
@@ -158,15 +164,18 @@ func (b *build) shortName() string {
 	return cmp.Or(wordGrammar().FindString(name[:min(len(name), 64)]), "image")
 }
 
-func (b *build) options() []string {
-	all := []string{"--no-cache"}
+// buildArgs returns the recipe's build arguments. SOURCE_DATE_EPOCH defaults to the image's creation time.
+func (b *build) buildArgs() map[string]string {
 	args := map[string]string{"SOURCE_DATE_EPOCH": cmp.Or(b.created, "0")}
 	maps.Copy(args, b.args)
+	return args
+}
+
+func (b *build) options() []string {
+	all := []string{"--no-cache"}
+	args := b.buildArgs()
 	if b.with == "buildah" {
 		all = append(all, "--http-proxy=false", "--identity-label=false") // the proxy's address may have a password
-		if epoch := args["SOURCE_DATE_EPOCH"]; epochGrammar().MatchString(epoch) {
-			all = append(all, "--timestamp", epoch)
-		}
 		if b.isDockers {
 			all = append(all, "--format", "docker")
 		}

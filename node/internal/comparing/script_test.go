@@ -47,8 +47,9 @@ func TestScripts(t *testing.T) {
 				"docker build --no-cache " + options + " -t app:rebuilt" + context + "dockchain diff alice/app:1.1 docker-daemon:app:rebuilt\n",
 			"buildx": first + "docker buildx build --no-cache " + options + " --build-context debian:12=docker-image://" + pinned + " --load -t app:rebuilt" + context +
 				"dockchain diff alice/app:1.1 docker-daemon:app:rebuilt\n",
-			"buildah": first + "buildah build --no-cache --http-proxy=false --identity-label=false --timestamp 5 " + options + " --build-context debian:12=container-image://" + pinned +
-				" -t app:rebuilt" + context + "buildah push app:rebuilt oci-archive:app-rebuilt.tar &&\ndockchain diff alice/app:1.1 oci-archive:app-rebuilt.tar\n",
+			"buildah": first + "buildah build --no-cache --http-proxy=false --identity-label=false " + options + " --build-context debian:12=container-image://" + pinned +
+				" -t app:rebuilt $(buildah build --help | grep -om1 -e --rewrite-timestamp || echo --timestamp 5)" +
+				context + "buildah push app:rebuilt oci-archive:app-rebuilt.tar &&\ndockchain diff alice/app:1.1 oci-archive:app-rebuilt.tar\n",
 		} {
 			if got, err := buildOf(predicate, with).script(); got != want || err != nil {
 				t.Errorf("%v\n%s\nwant\n%s", err, got, want)

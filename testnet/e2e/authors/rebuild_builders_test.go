@@ -27,7 +27,7 @@ func TestRebuildWithBuilders(t *testing.T) {
 	alice, bob := userOf(t, nodes.Node(0)), userOf(t, nodes.Node(1))
 	name := "app" + fixture.Unique()
 	alice.types(`set -e; programs='/bin/sh /usr/bin/ln /usr/bin/rm /usr/bin/chmod /usr/bin/tac'
-mkdir -p base/etc base/usr/local/bin
+mkdir -p base/dev base/etc base/proc base/run base/sys base/usr/local/bin
 cp --parents --dereference $programs $(ldd $programs | grep -o '/lib[^ ]*' | sort -u) base
 tar -C base -cf base.tar .`, 0)
 	alice.types("docker import base.tar localhost/"+name+"-base:1 && docker save -o base.saved localhost/"+name+"-base:1", 0)
@@ -49,7 +49,11 @@ END
 commit() { git add . && git -c user.name=A -c user.email=a@example.org commit -qm "$1"; }
 commit first && git rev-parse HEAD && echo later > app && commit second`, 0))
 	url := "git://" + serveGit(t, alice.dir) + "/app.git"
-	alice.types("buildah build -q --timestamp 1700000000 --identity-label=false --build-arg SOURCE_DATE_EPOCH=1700000000 -t app '"+url+"#"+commit+"' && buildah push -q app oci-archive:app.tar", 0)
+	fixTimes := "--rewrite-timestamp"
+	if sandbox.Current() == sandbox.Bookworm {
+		fixTimes = "--timestamp 1700000000"
+	}
+	alice.types("buildah build -q "+fixTimes+" --identity-label=false --build-arg SOURCE_DATE_EPOCH=1700000000 -t app '"+url+"#"+commit+"' && buildah push -q app oci-archive:app.tar", 0)
 	alice.types("dockchain publish oci-archive:app.tar --as me/"+name+":1.1 --yes --label org.opencontainers.image.source="+url+" --label org.opencontainers.image.revision="+commit, 0)
 	bob.types("dockchain alias add alice "+alice.id(), 0)
 	image := "alice/" + name + ":1.1"

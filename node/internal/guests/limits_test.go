@@ -2,6 +2,7 @@ package guests
 
 import (
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"net/netip"

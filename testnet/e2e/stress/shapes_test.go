@@ -3,7 +3,6 @@
 package stress
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -19,7 +18,7 @@ func TestTwoGiBLayer(t *testing.T) {
 		size = 128 << 20
 	}
 	if free := freeBytes(t, os.TempDir()); free < 6*size {
-		t.Fatal(fmt.Sprintf("%d MiB of room; there are %d", 6*size>>20, free>>20))
+		t.Fatalf("this test needs %d MiB of free disk space, and has %d", 6*size>>20, free>>20)
 	}
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 	layout := testnet.Image{Seed: 430, Layers: []int64{int64(size)}}.Lay(t)

@@ -69,7 +69,7 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 	c := o.node
 	p := &doctor.Patient{
 		Home: g.home, Policy: c.Policy, ConfigErr: g.configErr, Samples: samples, Room: doctor.Room, Now: time.Now, OpenEngine: openEngine,
-		Clients: g.clients(), Installed: doctor.Installed, StartsEarly: isThere(setup.UnitOf("/")),
+		Clients: g.clients(), Installed: doctor.Installed, StartsEarly: isThere(setup.UnitOf(systemRoot)),
 		Listeners: map[string]string{"registry": c.Registry, "mirror": c.Mirror, "api": c.API, "bittorrent": c.BitTorrent, "peer": peerPort(c.Peer)},
 	}
 	if !g.configNamed {
@@ -100,7 +100,7 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 // clients are the programs that dockchain setup made ask a node.
 func (g *global) clients() []doctor.Client {
 	var all []doctor.Client
-	for _, o := range g.surroundings().Both(setup.Options{Root: "/"}) {
+	for _, o := range g.surroundings().Both(setup.Options{Root: systemRoot}) {
 		for _, s := range setup.Stands(o) {
 			command := "dockchain setup " + s.Client
 			if !s.User {

@@ -31,6 +31,7 @@ import (
 
 func TestMain(m *testing.M) {
 	sealingWork = 10 // backups that nobody keeps need not take a second to open
+	systemRoot = "/nonexistent"
 	testenv.Parallel(6)
 	testenv.TempInMemory()
 	testscript.Main(withoutDocker{m}, map[string]func(){

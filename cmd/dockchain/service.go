@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
@@ -19,13 +20,17 @@ type service struct {
 	unit                 string // the file that is there while the package is installed
 }
 
-// packaged is the service of the packages.
+// systemRoot is where commands look for the packaged service and doctor looks for the configuration of container
+// clients. Only tests change it.
+var systemRoot = "/"
+
+// packaged returns the paths of the service that the packages install.
 func packaged() service {
 	return service{
-		socket: "/run/dockchain/api.sock",
-		home:   "/var/lib/dockchain",
-		config: "/etc/dockchain/config.toml",
-		unit:   "/usr/lib/systemd/system/dockchain.service",
+		socket: filepath.Join(systemRoot, "run/dockchain/api.sock"),
+		home:   filepath.Join(systemRoot, "var/lib/dockchain"),
+		config: filepath.Join(systemRoot, "etc/dockchain/config.toml"),
+		unit:   filepath.Join(systemRoot, "usr/lib/systemd/system/dockchain.service"),
 	}
 }
 

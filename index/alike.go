@@ -24,7 +24,7 @@ type Sharers struct {
 // [typed.Shape]): those that somebody shares whom the user prefers, and the few of which most is
 // shared. Before them comes the one asked for. It is empty where nothing looks like that.
 func (index *Index) Alike(ctx context.Context, repo string) ([]Sharers, error) {
-	others, err := index.othersLike(ctx, repo)
+	others, err := index.lookalikes(ctx, repo)
 	if err != nil {
 		return nil, fmt.Errorf("looking up names like %s: %w", repo, err)
 	}
@@ -33,7 +33,7 @@ func (index *Index) Alike(ctx context.Context, repo string) ([]Sharers, error) {
 	}
 	var all []Sharers
 	for _, r := range append([]string{repo}, others...) {
-		people, err := index.count(ctx, fieldSharer, exact(fieldFrom, r))
+		people, err := index.count(ctx, fieldSharer, exact(fieldShareRepo, r))
 		if err != nil {
 			return nil, fmt.Errorf("counting the people who share %s: %w", r, err)
 		}
@@ -48,15 +48,15 @@ func (index *Index) Alike(ctx context.Context, repo string) ([]Sharers, error) {
 	return all, nil
 }
 
-// maxAlike is how many repositories are compared with one besides those that the preferred share.
-const maxAlike = 3
+// maxLookalikes is how many repositories are compared with one besides those that the preferred share.
+const maxLookalikes = 3
 
-func (index *Index) othersLike(ctx context.Context, repo string) ([]string, error) {
-	if alone, err := index.looksAlone(repo); alone || err != nil {
+func (index *Index) lookalikes(ctx context.Context, repo string) ([]string, error) {
+	if alone, err := index.hasNoLookalike(repo); alone || err != nil {
 		return nil, err
 	}
-	of := exact(fieldOf, looks(repo))
-	shared, err := index.count(ctx, fieldFrom, of)
+	of := exact(fieldShareKeys, lookalikeTerm(repo))
+	shared, err := index.count(ctx, fieldShareRepo, of)
 	if err != nil {
 		return nil, err
 	}
@@ -64,12 +64,12 @@ func (index *Index) othersLike(ctx context.Context, repo string) ([]string, erro
 	most := slices.SortedFunc(maps.Keys(shared), func(a, b string) int {
 		return cmp.Or(shared[b]-shared[a], strings.Compare(a, b))
 	})
-	most = most[:min(len(most), maxAlike)]
+	most = most[:min(len(most), maxLookalikes)]
 	friends := index.preferred()
 	if len(friends) == 0 {
 		return most, nil
 	}
-	known, err := index.count(ctx, fieldFrom, every(of, oneOf(fieldSharer, friends)))
+	known, err := index.count(ctx, fieldShareRepo, allOf(of, oneOf(fieldSharer, friends)))
 	delete(known, repo)
 	for other := range known {
 		if !slices.Contains(most, other) {
@@ -79,30 +79,30 @@ func (index *Index) othersLike(ctx context.Context, repo string) ([]string, erro
 	return most, err
 }
 
-// looksAlone tells, as is so of nearly all, that no other repository looks like one: then all that
+// hasNoLookalike tells, as is so of nearly all, that no other repository looks like one: then all that
 // is said of what looks like it is said of it. To count that costs next to nothing.
-func (index *Index) looksAlone(repo string) (alone bool, err error) {
+func (index *Index) hasNoLookalike(repo string) (alone bool, err error) {
 	index.mu.RLock()
 	defer index.mu.RUnlock()
-	err = guard(func() error {
+	err = catchCorruption(func() error {
 		in, err := index.snapshot()
 		if err != nil {
 			return err
 		}
 		defer in.Close()
-		like, err := having(in, fieldOf, looks(repo))
+		like, err := docFrequency(in, fieldShareKeys, lookalikeTerm(repo))
 		if err != nil {
 			return err
 		}
-		its, err := having(in, fieldFrom, repo)
+		its, err := docFrequency(in, fieldShareRepo, repo)
 		alone = like == its
 		return err
 	})
 	return alone, err
 }
 
-// having counts the documents with a term.
-func having(in *scorch.IndexSnapshot, field, term string) (n uint64, err error) {
+// docFrequency counts the documents with a term.
+func docFrequency(in *scorch.IndexSnapshot, field, term string) (n uint64, err error) {
 	for _, s := range in.Segments() {
 		dict, err := s.Segment().Dictionary(field)
 		if err != nil {

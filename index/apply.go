@@ -12,10 +12,10 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// logMark is how much of a log was applied: every entry under Next, and none
+// logCursor is how much of a log was applied: every entry under Next, and none
 // from Top on. In between there may be gaps: an entry can be heard of, with
 // its proof, before those that precede it.
-type logMark struct {
+type logCursor struct {
 	Next uint64 `json:"next"`
 	Top  uint64 `json:"top"`
 }
@@ -32,8 +32,8 @@ const maxBatch = 1000
 // batches of up to 1,000 entries ago, and [Index.Applied] with it: whoever
 // opens an index applies what the ledger has beyond that.
 func (index *Index) Apply(l Ledger, entries ...*ledger.Entry) error {
-	index.fold.Lock()
-	defer index.fold.Unlock()
+	index.applyMu.Lock()
+	defer index.applyMu.Unlock()
 	for len(entries) > 0 {
 		n := min(len(entries), maxBatch)
 		if err := index.applyBatch(l, entries[:n]); err != nil {
@@ -47,60 +47,60 @@ func (index *Index) Apply(l Ledger, entries ...*ledger.Entry) error {
 func (index *Index) applyBatch(l Ledger, entries []*ledger.Entry) error {
 	index.mu.RLock()
 	defer index.mu.RUnlock()
-	c := newChange()
+	c := newChangeSet()
 	var shares []*ledger.Entry
-	reaches := map[ledger.AuthorID]map[reach]bool{}
+	reaches := map[ledger.AuthorID]map[entryScope]bool{}
 	for _, e := range entries {
-		mark, changed := c.marks[e.Author]
+		mark, changed := c.cursors[e.Author]
 		if !changed {
 			mark = index.logs[e.Author]
 		}
 		if e.Release != nil {
-			if err := index.consider(c.newest, l, e); err != nil {
+			if err := index.applyRelease(c.newest, l, e); err != nil {
 				return err
 			}
 		}
 		if e.Share != nil {
 			shares = append(shares, e)
 		}
-		if in, ok := reachOf(e); ok {
+		if in, ok := scopeOf(e); ok {
 			if reaches[e.Author] == nil {
-				reaches[e.Author] = map[reach]bool{}
+				reaches[e.Author] = map[entryScope]bool{}
 			}
 			reaches[e.Author][in] = true
 		}
 		if next := mark.after(e.Index); next != mark || changed {
-			c.marks[e.Author] = next
+			c.cursors[e.Author] = next
 		}
 	}
-	if err := index.hear(c, l, shares); err != nil {
+	if err := index.applyShares(c, l, shares); err != nil {
 		return err
 	}
-	if err := index.reconsiderAll(c, l, reaches); err != nil {
+	if err := index.refreshAffected(c, l, reaches); err != nil {
 		return err
 	}
-	if err := index.settle(c); err != nil {
+	if err := index.updateNames(c); err != nil {
 		return err
 	}
 	return index.write(c)
 }
 
-// change is what one batch changes of the documents, by their ids.
-type change struct {
-	newest map[string]Record
-	words  map[string]*Word
-	names  map[string]*name // nil: it goes
-	gone   []string
-	marks  map[ledger.AuthorID]logMark
-	ranked bool // the user prefers others than before
+// changeSet is what one batch changes of the documents, by their ids.
+type changeSet struct {
+	newest           map[string]Record
+	shares           map[string]*Word
+	names            map[string]*sharedName // nil: it goes
+	deleted          []string
+	cursors          map[ledger.AuthorID]logCursor
+	preferredChanged bool // the user prefers others than before
 }
 
-func newChange() *change {
-	return &change{newest: map[string]Record{}, words: map[string]*Word{}, names: map[string]*name{}, marks: map[ledger.AuthorID]logMark{}}
+func newChangeSet() *changeSet {
+	return &changeSet{newest: map[string]Record{}, shares: map[string]*Word{}, names: map[string]*sharedName{}, cursors: map[ledger.AuthorID]logCursor{}}
 }
 
 // after is the mark when the entry at index is applied too.
-func (m logMark) after(index uint64) logMark {
+func (m logCursor) after(index uint64) logCursor {
 	if index == m.Next {
 		m.Next++
 	}
@@ -136,7 +136,7 @@ type document interface {
 	document(x *Index) (map[string]any, error)
 }
 
-func (index *Index) write(c *change) error {
+func (index *Index) write(c *changeSet) error {
 	batch := index.idx.NewBatch()
 	put := func(id string, d document) error {
 		doc, err := d.document(index)
@@ -151,7 +151,7 @@ func (index *Index) write(c *change) error {
 			return err
 		}
 	}
-	for id, w := range c.words {
+	for id, w := range c.shares {
 		if err := put(id, w); err != nil {
 			return err
 		}
@@ -163,27 +163,27 @@ func (index *Index) write(c *change) error {
 			return err
 		}
 	}
-	for author, mark := range c.marks {
+	for author, mark := range c.cursors {
 		if err := put(logID(author), mark); err != nil {
 			return err
 		}
 	}
-	for _, id := range c.gone {
+	for _, id := range c.deleted {
 		batch.Delete(id)
 	}
 	if batch.Size() == 0 {
 		return nil
 	}
-	if err := guard(func() error { return index.idx.Batch(batch) }); err != nil {
+	if err := catchCorruption(func() error { return index.idx.Batch(batch) }); err != nil {
 		return err
 	}
-	for author, mark := range c.marks {
+	for author, mark := range c.cursors {
 		index.logs[author] = mark
 	}
 	return nil
 }
 
-func (m logMark) document(*Index) (map[string]any, error) {
+func (m logCursor) document(*Index) (map[string]any, error) {
 	stored, err := json.Marshal(m)
 	return map[string]any{fieldKind: kindLog, fieldRec: string(stored)}, err
 }
@@ -194,8 +194,8 @@ func logID(author ledger.AuthorID) string { return "l/" + string(author) }
 // Applied says, for each author, how many entries from the start of the log
 // are applied without a gap: fold the log from there on to catch up.
 func (index *Index) Applied() map[ledger.AuthorID]uint64 {
-	index.fold.Lock()
-	defer index.fold.Unlock()
+	index.applyMu.Lock()
+	defer index.applyMu.Unlock()
 	out := make(map[ledger.AuthorID]uint64, len(index.logs))
 	for author, mark := range index.logs {
 		out[author] = mark.Next
@@ -204,17 +204,17 @@ func (index *Index) Applied() map[ledger.AuthorID]uint64 {
 }
 
 // loadLogs reads the marks back, in pages.
-func (index *Index) loadLogs() (map[ledger.AuthorID]logMark, error) {
-	logs := map[ledger.AuthorID]logMark{}
-	req := listing(exact(fieldKind, kindLog), maxBatch)
+func (index *Index) loadLogs() (map[ledger.AuthorID]logCursor, error) {
+	logs := map[ledger.AuthorID]logCursor{}
+	req := listRequest(exact(fieldKind, kindLog), maxBatch)
 	for {
 		res, err := index.idx.SearchInContext(context.Background(), req)
 		if err != nil {
 			return nil, err
 		}
 		for _, hit := range res.Hits {
-			var mark logMark
-			if err := rec(hit.Fields, &mark); err != nil {
+			var mark logCursor
+			if err := decodeRecord(hit.Fields, &mark); err != nil {
 				return nil, err
 			}
 			logs[ledger.AuthorID(hit.ID[len("l/"):])] = mark
@@ -226,8 +226,8 @@ func (index *Index) loadLogs() (map[ledger.AuthorID]logMark, error) {
 	}
 }
 
-// listing asks for the records of all documents that match, by id.
-func listing(q query, size int) *bleve.SearchRequest {
+// listRequest asks for the records of all documents that match, by id.
+func listRequest(q query, size int) *bleve.SearchRequest {
 	req := bleve.NewSearchRequestOptions(q, size, 0, false)
 	req.Fields, req.Score = []string{fieldRec}, "none"
 	req.SortBy([]string{"_id"})

@@ -12,45 +12,45 @@ import (
 	blevesearch "github.com/blevesearch/bleve/v2/search"
 )
 
-// best collects the first answers of a query. Bleve could sort them too, but would read the id and
+// topCollector collects the first answers of a query. Bleve could sort them too, but would read the id and
 // the place of each from its files for that, which costs more than to find them.
-type best struct {
-	size   int
-	by     uint16 // what counts of a place
-	scored bool   // then the best match comes first, and the rest of equal ones
-	ranks  *ranks
-	in     *scorch.IndexSnapshot
-	err    error
+type topCollector struct {
+	size     int
+	sortMask uint16 // what counts of a place
+	scored   bool   // then the best match comes first, and the rest of equal ones
+	ranks    *rankCache
+	snapshot *scorch.IndexSnapshot
+	err      error
 
-	part // of the answer at hand
-	kept []found
+	segmentRange // of the answer at hand
+	top          []candidate
 }
 
-// part is a segment of the index, by the numbers of its documents.
-type part struct {
+// segmentRange is a segment of the index, by the numbers of its documents.
+type segmentRange struct {
 	*segmentRanks
 	segment     *scorch.SegmentSnapshot
 	first, next uint64
 }
 
-type found struct {
-	doc   uint64
-	place uint16
-	tie   uint64
-	score float64
-	id    []byte // in a file that is mapped while the search lasts; read when it is needed
+type candidate struct {
+	doc      uint64
+	sortBits uint16
+	tie      uint64
+	score    float64
+	id       []byte // in a file that is mapped while the search lasts; read when it is needed
 }
 
-// first finds the first answers to a query, in order, and the score of the best match of all.
-func (index *Index) first(ctx context.Context, q query, b best) ([]answer, float64, error) {
+// topResults finds the first answers to a query, in order, and the score of the best match of all.
+func (index *Index) topResults(ctx context.Context, q query, b topCollector) ([]searchResult, float64, error) {
 	req := bleve.NewSearchRequestOptions(q, 0, 0, false)
 	if !b.scored {
 		req.Score = "none"
 	}
 	b.ranks = index.ranks.Load()
-	var answers []answer
+	var answers []searchResult
 	var collect blevesearch.MakeDocumentMatchHandler = func(c *blevesearch.SearchContext) (blevesearch.DocumentMatchHandler, bool, error) {
-		b.in = c.IndexReader.(*scorch.IndexSnapshot) // as create makes them
+		b.snapshot = c.IndexReader.(*scorch.IndexSnapshot) // as create makes them
 		return func(hit *blevesearch.DocumentMatch) error {
 			if hit == nil {
 				answers = b.sorted()
@@ -68,34 +68,34 @@ func (index *Index) first(ctx context.Context, q query, b best) ([]answer, float
 	return answers, res.MaxScore, nil
 }
 
-func (b *best) add(doc uint64, score float64) {
+func (b *topCollector) add(doc uint64, score float64) {
 	if doc < b.first || doc >= b.next {
-		if b.part = b.partOf(doc); b.err == nil {
-			b.segmentRanks, b.err = b.ranks.of(b.segment, b.in.Segments())
+		if b.segmentRange = b.segmentOf(doc); b.err == nil {
+			b.segmentRanks, b.err = b.ranks.forSegment(b.segment, b.snapshot.Segments())
 		}
 		if b.err != nil {
 			return
 		}
 	}
-	f := found{doc: doc, place: b.places[doc-b.first] & b.by}
+	f := candidate{doc: doc, sortBits: b.sortBits[doc-b.first] & b.sortMask}
 	if b.scored {
 		f.score = score
 	}
-	if b.ties != nil && f.place&byPreferred == 0 {
+	if b.ties != nil && f.sortBits&byPreferred == 0 {
 		f.tie = b.ties[doc-b.first]
 	}
 	switch {
-	case len(b.kept) < b.size:
+	case len(b.top) < b.size:
 		heap.Push(b, f)
-	case b.compare(&f, &b.kept[0]) < 0:
-		b.kept[0] = f
+	case b.compare(&f, &b.top[0]) < 0:
+		b.top[0] = f
 		heap.Fix(b, 0)
 	}
 }
 
-func (b *best) partOf(doc uint64) part {
-	var p part
-	for _, s := range b.in.Segments() {
+func (b *topCollector) segmentOf(doc uint64) segmentRange {
+	var p segmentRange
+	for _, s := range b.snapshot.Segments() {
 		p.segment, p.first, p.next = s, p.next, p.next+uint64(s.FullSize())
 		if doc < p.next {
 			break
@@ -104,10 +104,10 @@ func (b *best) partOf(doc uint64) part {
 	return p
 }
 
-func (b *best) compare(f, g *found) int {
+func (b *topCollector) compare(f, g *candidate) int {
 	switch {
-	case f.place != g.place:
-		return cmp.Compare(g.place, f.place)
+	case f.sortBits != g.sortBits:
+		return cmp.Compare(g.sortBits, f.sortBits)
 	case f.score != g.score:
 		return cmp.Compare(g.score, f.score)
 	case f.tie != g.tie:
@@ -116,31 +116,31 @@ func (b *best) compare(f, g *found) int {
 	return bytes.Compare(b.id(f), b.id(g))
 }
 
-func (b *best) id(f *found) []byte {
+func (b *topCollector) id(f *candidate) []byte {
 	if f.id == nil && b.err == nil {
-		p := b.part
+		p := b.segmentRange
 		if f.doc < p.first || f.doc >= p.next {
-			p = b.partOf(f.doc)
+			p = b.segmentOf(f.doc)
 		}
 		f.id, b.err = p.segment.DocID(f.doc - p.first)
 	}
 	return f.id
 }
 
-func (b *best) sorted() []answer {
-	slices.SortFunc(b.kept, func(f, g found) int { return b.compare(&f, &g) })
-	answers := make([]answer, len(b.kept))
-	for n := range b.kept {
-		f := &b.kept[n]
-		answers[n] = answer{string(b.id(f)), f.score, f.place}
+func (b *topCollector) sorted() []searchResult {
+	slices.SortFunc(b.top, func(f, g candidate) int { return b.compare(&f, &g) })
+	answers := make([]searchResult, len(b.top))
+	for n := range b.top {
+		f := &b.top[n]
+		answers[n] = searchResult{string(b.id(f)), f.score, f.sortBits}
 	}
 	return answers
 }
 
 // The last of those that are kept is on top of a heap.
 
-func (b *best) Len() int           { return len(b.kept) }
-func (b *best) Less(i, j int) bool { return b.compare(&b.kept[i], &b.kept[j]) > 0 }
-func (b *best) Swap(i, j int)      { b.kept[i], b.kept[j] = b.kept[j], b.kept[i] }
-func (b *best) Push(f any)         { b.kept = append(b.kept, f.(found)) }
-func (b *best) Pop() any           { panic("index: none is taken out") }
+func (b *topCollector) Len() int           { return len(b.top) }
+func (b *topCollector) Less(i, j int) bool { return b.compare(&b.top[i], &b.top[j]) > 0 }
+func (b *topCollector) Swap(i, j int)      { b.top[i], b.top[j] = b.top[j], b.top[i] }
+func (b *topCollector) Push(f any)         { b.top = append(b.top, f.(candidate)) }
+func (b *topCollector) Pop() any           { panic("index: none is taken out") }

@@ -78,11 +78,11 @@ const (
 	fieldInfohash = "infohash" // of the image torrent
 	fieldPlatform = "platform" // os/arch, and os/arch/variant
 	fieldLabel    = "label"    // key, and key=value
-	fieldBegins   = "begins"   // beginnings of words, and of what is in words
+	fieldPrefixes = "begins"   // beginnings of words, and of what is in words
 	fieldName     = "name"     // words of the repository
 	fieldTitle    = "title"    // words
 	fieldText     = "text"     // words of the description
-	fieldMore     = "more"     // words of tag, labels and platforms
+	fieldExtra    = "more"     // words of tag, labels and platforms
 
 	kindRelease = "release"
 	kindRevoked = "revoked" // a release that does not count
@@ -90,25 +90,25 @@ const (
 	// asks for it by name finds it.
 	kindReferrers = "referrers"
 	kindLog       = "log"
-	// kindFound is what a search finds: releases and names that somebody shares are this too.
-	kindFound = "found"
+	// kindSearchable is what a search finds: releases and names that somebody shares are this too.
+	kindSearchable = "found"
 )
 
 // kinds are those of a release or name.
 func kinds(kind string) string {
 	if kind == kindRelease || kind == kindShared {
-		return several(kind, kindFound)
+		return joinTerms(kind, kindSearchable)
 	}
 	return kind
 }
 
-// several are terms of one field, none of which has a space. As a list they would be as many
+// joinTerms are terms of one field, none of which has a space. As a list they would be as many
 // fields, of which each costs as much as this.
-func several(terms ...string) string { return strings.Join(terms, " ") }
+func joinTerms(terms ...string) string { return strings.Join(terms, " ") }
 
 // referrersTag is the tag of an index of what refers to an image (the fallback of the OCI
 // distribution specification).
-var referrersTag = grammar.Lazy(`^sha256-[0-9a-f]{64}$`)
+var referrersTag = grammar.New(`^sha256-[0-9a-f]{64}$`)
 
 const wordsAnalyzer = "words"
 
@@ -124,10 +124,10 @@ func newMapping() mapping.IndexMapping {
 	for _, name := range []string{fieldAuthor, fieldTag, fieldDigest, fieldInfohash, fieldPlatform, fieldLabel, fieldOrder} {
 		field(name, keyword.Name, false)
 	}
-	for _, name := range []string{fieldSharer, fieldFrom, fieldSaid} {
+	for _, name := range []string{fieldSharer, fieldShareRepo, fieldClaim} {
 		field(name, keyword.Name, true)
 	}
-	for _, name := range []string{fieldKind, fieldRepo, fieldOf, fieldBy, fieldWords, fieldBegins, fieldName, fieldTitle, fieldText, fieldMore} {
+	for _, name := range []string{fieldKind, fieldRepo, fieldShareKeys, fieldPreferredBy, fieldWords, fieldPrefixes, fieldName, fieldTitle, fieldText, fieldExtra} {
 		field(name, wordsAnalyzer, false)
 	}
 	doc.AddSubDocumentMapping("_all", bleve.NewDocumentDisabledMapping()) // nobody searches in it
@@ -138,7 +138,7 @@ func newMapping() mapping.IndexMapping {
 	m := bleve.NewIndexMapping()
 	m.DefaultMapping = doc
 	if err := m.AddCustomAnalyzer(wordsAnalyzer, map[string]any{
-		"type": custom.Name, "tokenizer": spacesTokenizer,
+		"type": custom.Name, "tokenizer": spaceTokenizerName,
 	}); err != nil { // only for a tokenizer that is not linked in
 		panic(fmt.Sprintf("index: %v", err))
 	}
@@ -168,19 +168,19 @@ func (r Record) document(x *Index) (map[string]any, error) {
 		fieldAuthor:   string(r.Author),
 		fieldRepo:     r.Repo,
 		fieldTag:      r.Tag,
-		fieldWords:    several(joined(r.Repo), joined(base)),
+		fieldWords:    joinTerms(phraseTerm(r.Repo), phraseTerm(base)),
 		fieldDigest:   r.Digest.String(),
 		fieldInfohash: r.Infohash,
 		fieldPlatform: platformTerms(r.Platforms),
 		fieldLabel:    labelTerms(r.Labels),
-		fieldBegins:   several(beginnings(r.Repo, base)...),
-		fieldName:     distinct(r.Repo),
-		fieldTitle:    distinct(r.Title),
-		fieldText:     distinct(r.Description),
-		fieldMore:     distinct(more...),
+		fieldPrefixes: joinTerms(prefixTerms(r.Repo, base)...),
+		fieldName:     distinctWords(r.Repo),
+		fieldTitle:    distinctWords(r.Title),
+		fieldText:     distinctWords(r.Description),
+		fieldExtra:    distinctWords(more...),
 		fieldRec:      string(stored),
 	}
-	place{x.prefers(r.Author), x.standing(r)}.put(doc, len(r.Repo))
+	sortKey{x.prefers(r.Author), x.standing(r)}.put(doc, len(r.Repo))
 	return doc, nil
 }
 
@@ -210,34 +210,34 @@ func labelTerms(labels map[string]string) []string {
 // rather than looked for in the dictionary, so that a short beginning costs no
 // more than a word, whoever fills the dictionary.
 const (
-	minBeginning = 2
-	maxBeginning = 24
+	minPrefix = 2
+	maxPrefix = 24
 )
 
 // beginning marks whether one of the whole name or one of a word is meant.
 const (
-	ofName = "^"
-	ofWord = "~"
+	namePrefixMark = "^"
+	wordPrefixMark = "~"
 )
 
-func beginnings(repo, base string) []string {
+func prefixTerms(repo, base string) []string {
 	var terms []string
 	add := func(mark, s string) {
 		n := 0
 		for i := range s {
-			if n >= minBeginning {
+			if n >= minPrefix {
 				terms = append(terms, mark+s[:i])
 			}
-			if n++; n > maxBeginning {
+			if n++; n > maxPrefix {
 				return
 			}
 		}
 		terms = append(terms, mark+s)
 	}
-	add(ofName, joined(repo))
-	add(ofName, joined(base))
-	for _, w := range words(repo) {
-		add(ofWord, w)
+	add(namePrefixMark, phraseTerm(repo))
+	add(namePrefixMark, phraseTerm(base))
+	for _, w := range splitWords(repo) {
+		add(wordPrefixMark, w)
 	}
 	slices.Sort(terms)
 	return slices.Compact(terms)
@@ -246,13 +246,13 @@ func beginnings(repo, base string) []string {
 // maxWord bounds a word in bytes; what is longer is cut.
 const maxWord = 64
 
-// words splits text: see the package comment.
-func words(s string) []string {
+// splitWords splits text: see the package comment.
+func splitWords(s string) []string {
 	var out []string
 	var word []rune
 	flush := func() {
 		if len(word) > 0 {
-			out = append(out, cut(string(word)))
+			out = append(out, truncateWord(string(word)))
 			word = word[:0]
 		}
 	}
@@ -271,8 +271,8 @@ func words(s string) []string {
 	return out
 }
 
-// cut shortens a word to maxWord bytes of whole characters.
-func cut(s string) string {
+// truncateWord shortens a word to maxWord bytes of whole characters.
+func truncateWord(s string) string {
 	if len(s) <= maxWord {
 		return s
 	}
@@ -283,17 +283,17 @@ func cut(s string) string {
 	return s[:n]
 }
 
-// joined is the words of a text as one term.
-func joined(s string) string { return asOne(words(s)) }
+// phraseTerm is the words of a text as one term.
+func phraseTerm(s string) string { return joinWords(splitWords(s)) }
 
-func asOne(ws []string) string { return strings.Join(ws, ".") }
+func joinWords(ws []string) string { return strings.Join(ws, ".") }
 
-// distinct is the words of texts, each once: repeating a word must not lift a
+// distinctWords is the words of texts, each once: repeating a word must not lift a
 // release over others.
-func distinct(texts ...string) string {
+func distinctWords(texts ...string) string {
 	var ws []string
 	for _, s := range texts {
-		ws = append(ws, words(s)...)
+		ws = append(ws, splitWords(s)...)
 	}
 	slices.Sort(ws)
 	return strings.Join(slices.Compact(ws), " ")

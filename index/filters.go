@@ -18,11 +18,11 @@ func (index *Index) filters(ctx context.Context, q Query) ([]query, error) {
 			both = append(both, exact(field, value))
 		}
 	}
-	releases := q.ofReleases()
+	releases := q.releaseClauses()
 	if len(releases) == 0 {
-		return append(both, exact(fieldKind, kindFound)), nil
+		return append(both, exact(fieldKind, kindSearchable)), nil
 	}
-	one := every(append(releases, q.kindOfRelease())...)
+	one := allOf(append(releases, q.kindOfRelease())...)
 	if len(q.Labels) > 0 || q.Authors != nil {
 		return append(both, one), nil
 	}
@@ -31,7 +31,7 @@ func (index *Index) filters(ctx context.Context, q Query) ([]query, error) {
 		shared = append(shared, bleve.NewDocIDQuery(nameIDs(q.Among.Names)))
 	}
 	if q.Author != "" {
-		shared = append(shared, exact(fieldBy, q.Author))
+		shared = append(shared, exact(fieldPreferredBy, q.Author))
 	}
 	if q.Digest != "" || q.Infohash != "" {
 		ids, err := index.sharedAs(ctx, q)
@@ -40,11 +40,11 @@ func (index *Index) filters(ctx context.Context, q Query) ([]query, error) {
 		}
 		shared = append(shared, bleve.NewDocIDQuery(ids))
 	}
-	return append(both, anyOf(one, every(shared...))), nil
+	return append(both, anyOf(one, allOf(shared...))), nil
 }
 
-// ofReleases are the clauses that hold for releases, and for other images in another way.
-func (q Query) ofReleases() []query {
+// releaseClauses are the clauses that hold for releases, and for other images in another way.
+func (q Query) releaseClauses() []query {
 	var fs []query
 	for field, value := range map[string]string{
 		fieldAuthor: q.Author, fieldPlatform: q.Platform, fieldDigest: q.Digest, fieldInfohash: q.Infohash,
@@ -66,20 +66,20 @@ func (q Query) ofReleases() []query {
 	if q.Among != nil {
 		fs = append(fs, oneOf(fieldInfohash, q.Among.Infohashes))
 	}
-	if q.asksReferrers() {
+	if q.wantsReferrers() {
 		fs = append(fs, q.kindOfRelease())
 	}
 	return fs
 }
 
 func (q Query) kindOfRelease() query {
-	if q.asksReferrers() {
+	if q.wantsReferrers() {
 		return anyOf(exact(fieldKind, kindRelease), exact(fieldKind, kindReferrers))
 	}
 	return exact(fieldKind, kindRelease)
 }
 
-func (q Query) asksReferrers() bool {
+func (q Query) wantsReferrers() bool {
 	return q.Digest != "" || q.Infohash != "" || referrersTag().MatchString(q.Tag) || slices.ContainsFunc(strings.Fields(q.Text), referrersTag().MatchString)
 }
 
@@ -88,10 +88,10 @@ func (index *Index) sharedAs(ctx context.Context, q Query) ([]string, error) {
 	var clauses []query
 	for _, value := range []string{q.Digest, q.Infohash} {
 		if value != "" {
-			clauses = append(clauses, exact(fieldOf, short(value)))
+			clauses = append(clauses, exact(fieldShareKeys, shortHash(value)))
 		}
 	}
-	names, err := index.namesIn(ctx, every(clauses...))
+	names, err := index.namesIn(ctx, allOf(clauses...))
 	return nameIDs(names), err
 }
 
@@ -99,9 +99,9 @@ func (index *Index) sharedAs(ctx context.Context, q Query) ([]string, error) {
 func (index *Index) NamesOf(ctx context.Context, infohashes []string) ([]string, error) {
 	terms := make([]string, len(infohashes))
 	for i, ih := range infohashes {
-		terms[i] = short(ih)
+		terms[i] = shortHash(ih)
 	}
-	names, err := index.namesIn(ctx, oneOf(fieldOf, terms))
+	names, err := index.namesIn(ctx, oneOf(fieldShareKeys, terms))
 	if err != nil {
 		return nil, fmt.Errorf("looking up the names of images: %w", err)
 	}
@@ -110,7 +110,7 @@ func (index *Index) NamesOf(ctx context.Context, infohashes []string) ([]string,
 
 // namesIn are the names in the claims that match.
 func (index *Index) namesIn(ctx context.Context, q query) (names []string, err error) {
-	said, err := index.count(ctx, fieldSaid, q)
+	said, err := index.count(ctx, fieldClaim, q)
 	for term := range said {
 		full, _, _ := strings.Cut(term, " ")
 		names = append(names, full)

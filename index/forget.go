@@ -8,28 +8,28 @@ import (
 
 // Forget takes out everything of an author, as if nothing of it had been applied.
 func (index *Index) Forget(author ledger.AuthorID) error {
-	index.fold.Lock()
-	defer index.fold.Unlock()
+	index.applyMu.Lock()
+	defer index.applyMu.Unlock()
 	index.mu.RLock()
 	defer index.mu.RUnlock()
-	c := newChange()
+	c := newChangeSet()
 	err := index.each(exact(fieldAuthor, string(author)), func(r Record) error {
-		c.gone = append(c.gone, releaseID(r.Ref()))
+		c.deleted = append(c.deleted, releaseID(r.Ref()))
 		return nil
 	})
 	if err == nil {
-		err = index.eachWord(exact(fieldSharer, string(author)), func(w *Word) error {
-			id := wordID(author, w.Name)
+		err = index.eachShare(exact(fieldSharer, string(author)), func(w *Word) error {
+			id := shareID(author, w.Name)
 			w.Claim = nil
-			c.words[id], c.gone = w, append(c.gone, id)
+			c.shares[id], c.deleted = w, append(c.deleted, id)
 			return nil
 		})
 	}
 	if err == nil {
-		err = index.settle(c)
+		err = index.updateNames(c)
 	}
 	if err == nil {
-		c.gone = append(c.gone, logID(author))
+		c.deleted = append(c.deleted, logID(author))
 		err = index.write(c)
 	}
 	if err != nil {

@@ -83,12 +83,12 @@ type Index struct {
 	idx    bleve.Index
 	closed bool
 
-	friends   atomic.Pointer[map[ledger.AuthorID]bool] // whom the user prefers; changes under fold
-	standings atomic.Pointer[map[Repo]int]             // of repositories; changes under fold
+	preferredSet atomic.Pointer[map[ledger.AuthorID]bool] // whom the user prefers; changes under fold
+	standings    atomic.Pointer[map[Repo]int]             // of repositories; changes under fold
 
-	fold  sync.Mutex                  // held while applying, so that what is newest is decided once; taken before mu
-	logs  map[ledger.AuthorID]logMark // guarded by fold
-	ranks atomic.Pointer[ranks]       // what answers are sorted by
+	applyMu sync.Mutex                    // held while applying, so that what is newest is decided once; taken before mu
+	logs    map[ledger.AuthorID]logCursor // guarded by fold
+	ranks   atomic.Pointer[rankCache]     // what answers are sorted by
 }
 
 // Open opens the index in dir, making it where there is none; "" is an empty
@@ -121,11 +121,11 @@ func Create(dir string, log *slog.Logger) (*Index, error) {
 }
 
 func newIndex(dir string, log *slog.Logger) *Index {
-	if err := registerSpaces(); err != nil {
+	if err := registerTokenizer(); err != nil {
 		panic(err) // of a name that is taken
 	}
 	x := &Index{dir: dir, log: log}
-	x.ranks.Store(&ranks{})
+	x.ranks.Store(&rankCache{})
 	return x
 }
 
@@ -149,13 +149,13 @@ func (index *Index) create() error {
 	if err := idx.SetInternal(versionKey, []byte(version)); err != nil {
 		return errors.Join(err, idx.Close())
 	}
-	index.idx, index.logs = idx, map[ledger.AuthorID]logMark{}
-	index.ranks.Load().forget()
-	if index.friends.Load() == nil {
-		index.friends.Store(&map[ledger.AuthorID]bool{})
+	index.idx, index.logs = idx, map[ledger.AuthorID]logCursor{}
+	index.ranks.Load().reset()
+	if index.preferredSet.Load() == nil {
+		index.preferredSet.Store(&map[ledger.AuthorID]bool{})
 		index.standings.Store(&map[Repo]int{})
 	}
-	return index.savePlaces()
+	return index.saveSortState()
 }
 
 // open takes over what is on disk. Everything that is wrong with it is
@@ -165,7 +165,7 @@ func (index *Index) open() error {
 	if err := checkSegments(filepath.Join(index.dir, "store")); err != nil {
 		return fmt.Errorf("%w: %w", ErrRebuild, err)
 	}
-	return guard(func() error {
+	return catchCorruption(func() error {
 		idx, err := bleve.OpenUsing(index.dir, bleveConfig())
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrRebuild, err)
@@ -189,15 +189,15 @@ func (index *Index) check() error {
 	if index.logs, err = index.loadLogs(); err != nil {
 		return fmt.Errorf("%w: %w", ErrRebuild, err)
 	}
-	if err := index.loadPlaces(); err != nil {
+	if err := index.loadSortState(); err != nil {
 		return fmt.Errorf("%w: %w", ErrRebuild, err)
 	}
 	return nil
 }
 
-// guard runs f on files that may be damaged: a panic of the library and a
+// catchCorruption runs f on files that may be damaged: a panic of the library and a
 // fault in its mapped files become ErrRebuild.
-func guard(f func() error) (err error) {
+func catchCorruption(f func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if r := recover(); r != nil {
@@ -209,8 +209,8 @@ func guard(f func() error) (err error) {
 
 // Reset empties the index, for folding it again. Searches meanwhile wait.
 func (index *Index) Reset() error {
-	index.fold.Lock()
-	defer index.fold.Unlock()
+	index.applyMu.Lock()
+	defer index.applyMu.Unlock()
 	index.mu.Lock()
 	defer index.mu.Unlock()
 	if index.closed {
@@ -239,8 +239,8 @@ func (index *Index) Close() error {
 	return nil
 }
 
-// flushTime bounds how long Close waits for what is written behind.
-const flushTime = 10 * time.Second
+// flushTimeout bounds how long Close waits for what is written behind.
+const flushTimeout = 10 * time.Second
 
 // flush waits until everything applied is on disk.
 func (index *Index) flush() error {
@@ -256,7 +256,7 @@ func (index *Index) flush() error {
 	select {
 	case err := <-done:
 		return err
-	case <-time.After(flushTime):
+	case <-time.After(flushTimeout):
 		return errors.New("it could not be written to disk in time; missing entries will be applied again")
 	}
 }
@@ -278,15 +278,15 @@ func (index *Index) snapshot() (*scorch.IndexSnapshot, error) {
 func (index *Index) run(ctx context.Context, req *bleve.SearchRequest) (res *bleve.SearchResult, err error) {
 	index.mu.RLock()
 	defer index.mu.RUnlock()
-	err = guard(func() error {
+	err = catchCorruption(func() error {
 		res, err = index.idx.SearchInContext(ctx, req)
 		return err
 	})
 	return res, err
 }
 
-// rec reads the stored record of a document.
-func rec(fields map[string]any, v any) error {
+// decodeRecord reads the stored record of a document.
+func decodeRecord(fields map[string]any, v any) error {
 	s, ok := fields[fieldRec].(string)
 	if !ok {
 		return fmt.Errorf("%w: document without record", ErrRebuild)

@@ -38,11 +38,11 @@ type Said struct {
 func (index *Index) Known(ctx context.Context, most int, names ...string) (map[string]*Known, error) {
 	all := map[string]*Known{}
 	for part := range slices.Chunk(names, maxBatch) {
-		counted, err := index.tally(ctx, part)
+		counted, err := index.countShares(ctx, part)
 		if err != nil {
 			return nil, fmt.Errorf("looking up who shares images: %w", err)
 		}
-		if err := index.exemplify(ctx, counted, most); err != nil {
+		if err := index.loadSampleClaims(ctx, counted, most); err != nil {
 			return nil, fmt.Errorf("looking up statements about images: %w", err)
 		}
 		for full, t := range counted {
@@ -52,30 +52,30 @@ func (index *Index) Known(ctx context.Context, most int, names ...string) (map[s
 	return all, nil
 }
 
-// tally is what is said of one name, by digests.
-type tally struct {
-	people  int
-	groups  map[string]*group // by short digests
-	friends []*Word
-	sorted  []*group
+// shareCounts is what is said of one name, by digests.
+type shareCounts struct {
+	authors   int
+	groups    map[string]*digestGroup // by short digests
+	preferred []*Word
+	sorted    []*digestGroup
 }
 
-// group are those who say the same digest.
-type group struct {
-	digest            string // short
-	people, preferred int
-	first, last       string         // days
-	given             map[string]int // how many say the same to the letter, by terms
-	claim             *Claim         // of one of them
+// digestGroup are those who say the same digest.
+type digestGroup struct {
+	digest             string // short
+	authors, preferred int
+	first, last        string         // days
+	claimCounts        map[string]int // how many say the same to the letter, by terms
+	claim              *Claim         // of one of them
 }
 
-func (index *Index) tally(ctx context.Context, names []string) (map[string]*tally, error) {
-	of := oneOf(fieldOf, names)
-	said, err := index.count(ctx, fieldSaid, of)
+func (index *Index) countShares(ctx context.Context, names []string) (map[string]*shareCounts, error) {
+	of := oneOf(fieldShareKeys, names)
+	said, err := index.count(ctx, fieldClaim, of)
 	if err != nil || len(said) == 0 {
 		return nil, err
 	}
-	all := map[string]*tally{}
+	all := map[string]*shareCounts{}
 	for term, n := range said {
 		parts := strings.Split(term, " ")
 		if len(parts) != 4 {
@@ -84,23 +84,23 @@ func (index *Index) tally(ctx context.Context, names []string) (map[string]*tall
 		full, digest, day := parts[0], parts[1], parts[3]
 		t := all[full]
 		if t == nil {
-			t = &tally{groups: map[string]*group{}}
+			t = &shareCounts{groups: map[string]*digestGroup{}}
 			all[full] = t
 		}
 		g := t.groups[digest]
 		if g == nil {
-			g = &group{digest: digest, first: day, last: day, given: map[string]int{}}
+			g = &digestGroup{digest: digest, first: day, last: day, claimCounts: map[string]int{}}
 			t.groups[digest] = g
 		}
-		t.people += n
-		g.people += n
-		g.given[term] += n
+		t.authors += n
+		g.authors += n
+		g.claimCounts[term] += n
 		g.first, g.last = min(g.first, day), max(g.last, day)
 	}
 	if friends := index.preferred(); len(friends) > 0 {
 		index.mu.RLock()
 		defer index.mu.RUnlock()
-		err = index.eachWord(every(of, oneOf(fieldSharer, friends)), func(w *Word) error {
+		err = index.eachShare(allOf(of, oneOf(fieldSharer, friends)), func(w *Word) error {
 			if t := all[w.Name]; t != nil && w.Claim != nil {
 				t.prefer(w)
 			}
@@ -108,39 +108,39 @@ func (index *Index) tally(ctx context.Context, names []string) (map[string]*tall
 		})
 	}
 	for _, t := range all {
-		t.sorted = slices.SortedFunc(maps.Values(t.groups), func(a, b *group) int {
-			return cmp.Or(b.preferred-a.preferred, b.people-a.people, strings.Compare(a.first, b.first), strings.Compare(a.digest, b.digest))
+		t.sorted = slices.SortedFunc(maps.Values(t.groups), func(a, b *digestGroup) int {
+			return cmp.Or(b.preferred-a.preferred, b.authors-a.authors, strings.Compare(a.first, b.first), strings.Compare(a.digest, b.digest))
 		})
 	}
 	return all, err
 }
 
-func (t *tally) prefer(w *Word) {
-	t.friends = append(t.friends, w)
-	if g := t.groups[short(string(w.Digest))]; g != nil {
+func (t *shareCounts) prefer(w *Word) {
+	t.preferred = append(t.preferred, w)
+	if g := t.groups[shortHash(string(w.Digest))]; g != nil {
 		g.preferred++
 		g.claim = cmp.Or(g.claim, w.Claim)
 	}
 }
 
-// exemplify finds for each digest that is told what somebody says who gives what most do.
-func (index *Index) exemplify(ctx context.Context, all map[string]*tally, most int) error {
-	wanted := map[string]*group{}
+// loadSampleClaims finds for each digest that is told what somebody says who gives what most do.
+func (index *Index) loadSampleClaims(ctx context.Context, all map[string]*shareCounts, most int) error {
+	wanted := map[string]*digestGroup{}
 	for _, t := range all {
 		for _, g := range t.sorted[:min(len(t.sorted), most)] {
 			if g.claim == nil {
-				wanted[g.usual()] = g
+				wanted[g.mostCommon()] = g
 			}
 		}
 	}
 	take := func(terms []string, size int) error {
-		res, err := index.run(ctx, listing(oneOf(fieldSaid, terms), size))
+		res, err := index.run(ctx, listRequest(oneOf(fieldClaim, terms), size))
 		if err != nil {
 			return err
 		}
 		for _, hit := range res.Hits {
 			var w Word
-			if err := rec(hit.Fields, &w); err != nil {
+			if err := decodeRecord(hit.Fields, &w); err != nil {
 				return err
 			}
 			if w.Claim == nil {
@@ -167,21 +167,21 @@ func (index *Index) exemplify(ctx context.Context, all map[string]*tally, most i
 	return nil
 }
 
-// usual is the term of what most of a group say, and of equal ones the first.
-func (g *group) usual() string {
-	return slices.MinFunc(slices.Collect(maps.Keys(g.given)), func(a, b string) int {
-		return cmp.Or(g.given[b]-g.given[a], strings.Compare(a, b))
+// mostCommon is the term of what most of a group say, and of equal ones the first.
+func (g *digestGroup) mostCommon() string {
+	return slices.MinFunc(slices.Collect(maps.Keys(g.claimCounts)), func(a, b string) int {
+		return cmp.Or(g.claimCounts[b]-g.claimCounts[a], strings.Compare(a, b))
 	})
 }
 
-func (t *tally) known(most int) *Known {
-	k := &Known{People: t.people, Preferred: t.friends}
+func (t *shareCounts) known(most int) *Known {
+	k := &Known{People: t.authors, Preferred: t.preferred}
 	for _, g := range t.sorted {
 		if g.claim == nil || len(k.Said) == most {
 			k.More++
 			continue
 		}
-		s := Said{Claim: *g.claim, People: g.people, Preferred: g.preferred}
+		s := Said{Claim: *g.claim, People: g.authors, Preferred: g.preferred}
 		s.Since, _ = time.Parse(time.DateOnly, g.first) // as it was formatted
 		s.Last, _ = time.Parse(time.DateOnly, g.last)
 		k.Said = append(k.Said, s)

@@ -29,15 +29,15 @@ func (index *Index) Resolve(author ledger.AuthorID, repo, tag string) (Record, e
 // record reads one record by ref; the caller holds x.mu.
 func (index *Index) record(ref string) (Record, error) {
 	var r Record
-	err := guard(func() error {
-		res, err := index.idx.Search(listing(bleve.NewDocIDQuery([]string{releaseID(ref)}), 1))
+	err := catchCorruption(func() error {
+		res, err := index.idx.Search(listRequest(bleve.NewDocIDQuery([]string{releaseID(ref)}), 1))
 		if err != nil {
 			return err
 		}
 		if len(res.Hits) == 0 {
 			return ErrNotFound
 		}
-		return rec(res.Hits[0].Fields, &r)
+		return decodeRecord(res.Hits[0].Fields, &r)
 	})
 	return r, err
 }
@@ -61,13 +61,13 @@ func (index *Index) Tags(author ledger.AuthorID, repo string) ([]Record, error) 
 
 func (index *Index) list(all ...query) ([]Record, error) {
 	all = append(all, exact(fieldKind, kindRelease))
-	res, err := index.run(context.Background(), listing(every(all...), maxRecords))
+	res, err := index.run(context.Background(), listRequest(allOf(all...), maxRecords))
 	if err != nil {
 		return nil, fmt.Errorf("looking up in index: %w", err)
 	}
 	records := make([]Record, len(res.Hits))
 	for i, hit := range res.Hits {
-		if err := rec(hit.Fields, &records[i]); err != nil {
+		if err := decodeRecord(hit.Fields, &records[i]); err != nil {
 			return nil, fmt.Errorf("looking up %s: %w", strings.TrimPrefix(hit.ID, "r/"), err)
 		}
 	}
@@ -76,7 +76,7 @@ func (index *Index) list(all ...query) ([]Record, error) {
 
 // Len is the number of images that can be found: releases, and names that somebody shares.
 func (index *Index) Len() (int, error) {
-	req := bleve.NewSearchRequestOptions(exact(fieldKind, kindFound), 0, 0, false)
+	req := bleve.NewSearchRequestOptions(exact(fieldKind, kindSearchable), 0, 0, false)
 	req.Score = "none"
 	res, err := index.run(context.Background(), req)
 	if err != nil {

@@ -13,11 +13,11 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// name is an image of another registry that somebody shares: one document, however many do.
+// sharedName is an image of another registry that somebody shares: one document, however many do.
 // Nothing in it is a stranger's choice but the name.
-type name struct {
-	full string            // HOST/REPO:TAG
-	by   []ledger.AuthorID // who share it whom the user prefers
+type sharedName struct {
+	full        string            // HOST/REPO:TAG
+	preferredBy []ledger.AuthorID // who share it whom the user prefers
 }
 
 func nameID(full string) string { return "s/" + full }
@@ -27,8 +27,8 @@ func splitName(full string) (repo, tag string) {
 	return full[:colon], full[colon+1:]
 }
 
-// familiar is a repository as people say it, and as Docker shows it.
-func familiar(repo string) string {
+// familiarName is a repository as people say it, and as Docker shows it.
+func familiarName(repo string) string {
 	rest, ok := strings.CutPrefix(repo, "docker.io/")
 	if !ok {
 		return repo
@@ -36,50 +36,50 @@ func familiar(repo string) string {
 	return strings.TrimPrefix(rest, "library/")
 }
 
-func (n *name) document(x *Index) (map[string]any, error) {
+func (n *sharedName) document(x *Index) (map[string]any, error) {
 	repo, tag := splitName(n.full)
 	stored, err := json.Marshal(map[string]string{"repo": repo, "tag": tag})
 	if err != nil {
 		return nil, fmt.Errorf("encoding %s: %w", n.full, err)
 	}
-	known := familiar(repo)
+	known := familiarName(repo)
 	base := known[strings.LastIndexByte(known, '/')+1:]
-	by := make([]string, len(n.by))
-	for i, author := range n.by {
+	by := make([]string, len(n.preferredBy))
+	for i, author := range n.preferredBy {
 		by[i] = string(author)
 	}
 	doc := map[string]any{
-		fieldKind:   kinds(kindShared),
-		fieldBy:     several(by...),
-		fieldRepo:   several(repo, known),
-		fieldTag:    tag,
-		fieldWords:  several(joined(repo), joined(known), joined(base)),
-		fieldBegins: several(beginnings(known, base)...),
-		fieldName:   distinct(known),
-		fieldMore:   distinct(repo, tag),
-		fieldRec:    string(stored),
+		fieldKind:        kinds(kindShared),
+		fieldPreferredBy: joinTerms(by...),
+		fieldRepo:        joinTerms(repo, known),
+		fieldTag:         tag,
+		fieldWords:       joinTerms(phraseTerm(repo), phraseTerm(known), phraseTerm(base)),
+		fieldPrefixes:    joinTerms(prefixTerms(known, base)...),
+		fieldName:        distinctWords(known),
+		fieldExtra:       distinctWords(repo, tag),
+		fieldRec:         string(stored),
 	}
-	place{len(by) > 0, x.standing(Record{Repo: repo})}.put(doc, len(known))
+	sortKey{len(by) > 0, x.standing(Record{Repo: repo})}.put(doc, len(known))
 	return doc, nil
 }
 
-// settle puts into c the names that appear or go, or that others share than before of those
+// updateNames puts into c the names that appear or go, or that others share than before of those
 // whom the user prefers, by what c has of words.
-func (index *Index) settle(c *change) error {
+func (index *Index) updateNames(c *changeSet) error {
 	byName := map[string][]*Word{}
 	var strange []string // ids of names of which strangers say something new
-	for _, w := range c.words {
+	for _, w := range c.shares {
 		byName[w.Name] = append(byName[w.Name], w)
 	}
 	for full, words := range byName {
-		if c.ranked || slices.ContainsFunc(words, func(w *Word) bool { return w.Claim == nil || index.prefers(w.Author) }) {
-			if err := index.settleName(c, full, words); err != nil {
+		if c.preferredChanged || slices.ContainsFunc(words, func(w *Word) bool { return w.Claim == nil || index.prefers(w.Author) }) {
+			if err := index.updateName(c, full, words); err != nil {
 				return err
 			}
 			continue
 		}
 		strange = append(strange, nameID(full))
-		c.names[nameID(full)] = &name{full: full}
+		c.names[nameID(full)] = &sharedName{full: full}
 	}
 	for ids := range slices.Chunk(strange, maxBatch) {
 		if err := index.each(bleve.NewDocIDQuery(ids), func(r Record) error {
@@ -92,8 +92,8 @@ func (index *Index) settle(c *change) error {
 	return nil
 }
 
-// settleName looks at all who share a name; some of them say something else now.
-func (index *Index) settleName(c *change, full string, now []*Word) error {
+// updateName looks at all who share a name; some of them say something else now.
+func (index *Index) updateName(c *changeSet, full string, now []*Word) error {
 	by, shared := map[ledger.AuthorID]bool{}, false
 	hear := func(w *Word) {
 		shared = true
@@ -106,37 +106,37 @@ func (index *Index) settleName(c *change, full string, now []*Word) error {
 			hear(w)
 		}
 	}
-	of := exact(fieldOf, full)
+	of := exact(fieldShareKeys, full)
 	before := func(w *Word) error {
-		if c.words[wordID(w.Author, full)] == nil {
+		if c.shares[shareID(w.Author, full)] == nil {
 			hear(w)
 		}
 		return nil
 	}
 	if friends := index.preferred(); len(friends) > 0 {
-		if err := index.eachWord(every(of, oneOf(fieldSharer, friends)), before); err != nil {
+		if err := index.eachShare(allOf(of, oneOf(fieldSharer, friends)), before); err != nil {
 			return err
 		}
 	}
 	if !shared {
-		err := index.eachWord(of, func(w *Word) error {
+		err := index.eachShare(of, func(w *Word) error {
 			if before(w); shared {
-				return errEnough
+				return errStopIteration
 			}
 			return nil
 		})
-		if err != nil && !errors.Is(err, errEnough) {
+		if err != nil && !errors.Is(err, errStopIteration) {
 			return err
 		}
 	}
 	c.names[nameID(full)] = nil
 	if shared {
-		c.names[nameID(full)] = &name{full: full, by: slices.Sorted(maps.Keys(by))}
+		c.names[nameID(full)] = &sharedName{full: full, preferredBy: slices.Sorted(maps.Keys(by))}
 	}
 	return nil
 }
 
-var errEnough = errors.New("enough")
+var errStopIteration = errors.New("enough")
 
 // oneOf matches any of some exact terms.
 func oneOf[T ~string](field string, values []T) query {

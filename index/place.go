@@ -10,29 +10,29 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// place is where a document comes among others that match as well: first what is of whom the user
+// sortKey is where a document comes among others that match as well: first what is of whom the user
 // prefers, then what has the higher standing. For the rest see shuffle.
-type place struct {
+type sortKey struct {
 	preferred bool
 	standing  int // 0 to 100
 }
 
 // put writes a place into a document, and the length of its name.
-func (p place) put(doc map[string]any, length int) {
+func (p sortKey) put(doc map[string]any, length int) {
 	doc[fieldOrder] = p.term() + string([]byte{byte(min(length, maxOrder))})
 }
 
 const (
-	bestStanding = 100
-	firstPlace   = 16  // the byte of the best place
-	maxOrder     = 250 // the index puts 255 between terms
+	maxStanding   = 100
+	firstSortByte = 16  // the byte of the best place
+	maxOrder      = 250 // the index puts 255 between terms
 )
 
 // term is one byte, the lower the better.
-func (p place) term() string {
-	b := firstPlace + bestStanding - p.standing
+func (p sortKey) term() string {
+	b := firstSortByte + maxStanding - p.standing
 	if !p.preferred {
-		b += bestStanding + 1
+		b += maxStanding + 1
 	}
 	return string([]byte{byte(b)})
 }
@@ -45,20 +45,20 @@ const (
 	byLength    uint16 = 0x00ff
 )
 
-// bitsIn reads what put wrote; 0 is no place.
-func bitsIn(term string) (bits uint16) {
+// parseSortBits reads what put wrote; 0 is no place.
+func parseSortBits(term string) (bits uint16) {
 	if len(term) != 2 {
 		return 0
 	}
-	b := int(term[0]) - firstPlace
-	if b <= bestStanding {
+	b := int(term[0]) - firstSortByte
+	if b <= maxStanding {
 		bits = byPreferred
 	}
-	return bits | uint16(bestStanding-b%(bestStanding+1))<<8 | byLength - uint16(term[1])
+	return bits | uint16(maxStanding-b%(maxStanding+1))<<8 | byLength - uint16(term[1])
 }
 
-func placeIn(bits uint16) place {
-	return place{preferred: bits&byPreferred != 0, standing: int(bits & byStanding >> 8)}
+func sortKeyFromBits(bits uint16) sortKey {
+	return sortKey{preferred: bits&byPreferred != 0, standing: int(bits & byStanding >> 8)}
 }
 
 // standingKey holds the standings by which the documents were placed, as JSON by AUTHOR/REPO, or
@@ -74,8 +74,8 @@ type Repo struct {
 // Stand tells the standing of repositories, from 1 to 100; all others have none. It is
 // remembered, and costs only what changes.
 func (index *Index) Stand(all map[Repo]int) error {
-	index.fold.Lock()
-	defer index.fold.Unlock()
+	index.applyMu.Lock()
+	defer index.applyMu.Unlock()
 	index.mu.RLock()
 	defer index.mu.RUnlock()
 	was, now := *index.standings.Load(), maps.Clone(all)
@@ -84,7 +84,7 @@ func (index *Index) Stand(all map[Repo]int) error {
 		return nil
 	}
 	index.standings.Store(&now)
-	err := index.placeAgain(was, now)
+	err := index.reindexStandings(was, now)
 	if err == nil {
 		err = index.saveStandings()
 	}
@@ -95,16 +95,16 @@ func (index *Index) Stand(all map[Repo]int) error {
 	return nil
 }
 
-// placeAgain writes anew the releases, and the shared names, of repositories that stand otherwise
+// reindexStandings writes anew the releases, and the shared names, of repositories that stand otherwise
 // than before.
-func (index *Index) placeAgain(was, now map[Repo]int) error {
-	c := newChange()
+func (index *Index) reindexStandings(was, now map[Repo]int) error {
+	c := newChangeSet()
 	flush := func(size int) error {
 		if len(c.newest)+len(c.names) < size {
 			return nil
 		}
 		full := c
-		c = newChange()
+		c = newChangeSet()
 		return index.write(full)
 	}
 	for _, sets := range [][2]map[Repo]int{{was, now}, {now, was}} {
@@ -117,10 +117,10 @@ func (index *Index) placeAgain(was, now map[Repo]int) error {
 			if repo.Author == "" {
 				of = exact(fieldKind, kindShared)
 			}
-			if err := index.each(every(of, exact(fieldRepo, repo.Name)), func(r Record) error {
+			if err := index.each(allOf(of, exact(fieldRepo, repo.Name)), func(r Record) error {
 				if repo.Author != "" {
 					c.newest[releaseID(r.Ref())] = r
-				} else if err := index.settleName(c, r.Ref(), []*Word{{Claim: &Claim{}}}); err != nil { // somebody shares it: it is here
+				} else if err := index.updateName(c, r.Ref(), []*Word{{Claim: &Claim{}}}); err != nil { // somebody shares it: it is here
 					return err
 				}
 				return flush(maxBatch)
@@ -133,7 +133,7 @@ func (index *Index) placeAgain(was, now map[Repo]int) error {
 }
 
 func (index *Index) standing(r Record) int {
-	return min((*index.standings.Load())[Repo{r.Author, r.Repo}], bestStanding)
+	return min((*index.standings.Load())[Repo{r.Author, r.Repo}], maxStanding)
 }
 
 func (index *Index) saveStandings() error {
@@ -148,13 +148,13 @@ func (index *Index) saveStandings() error {
 	return index.idx.SetInternal(standingKey, stored)
 }
 
-// savePlaces notes by what documents are placed.
-func (index *Index) savePlaces() error {
+// saveSortState notes by what documents are placed.
+func (index *Index) saveSortState() error {
 	return errors.Join(index.savePreferred(), index.saveStandings())
 }
 
-// loadPlaces is told by what documents are placed.
-func (index *Index) loadPlaces() error {
+// loadSortState is told by what documents are placed.
+func (index *Index) loadSortState() error {
 	now := map[Repo]int{}
 	index.standings.Store(&now)
 	stored, err := index.idx.GetInternal(standingKey)

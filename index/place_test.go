@@ -181,7 +181,7 @@ func BenchmarkSearchMany(b *testing.B) {
 			}
 			with, without := tiers(q.Text, ws), tiers(q.Text, ws)
 			for i := range without {
-				without[i].by &= byLength
+				without[i].sortMask &= byLength
 			}
 			took := map[string][]time.Duration{}
 			for b.Loop() {

@@ -15,43 +15,43 @@ var preferredKey = []byte("dockchain/preferred")
 // Prefer tells whom the user trusts. What these released or share comes first within each step
 // of the order of answers. It is remembered, and costs only what changes.
 func (index *Index) Prefer(authors []ledger.AuthorID) error {
-	index.fold.Lock()
-	defer index.fold.Unlock()
+	index.applyMu.Lock()
+	defer index.applyMu.Unlock()
 	index.mu.RLock()
 	defer index.mu.RUnlock()
-	was, now := index.friends.Load(), map[ledger.AuthorID]bool{}
+	was, now := index.preferredSet.Load(), map[ledger.AuthorID]bool{}
 	for _, a := range authors {
 		now[a] = true
 	}
 	if maps.Equal(*was, now) {
 		return nil
 	}
-	index.friends.Store(&now)
-	err := index.rankAgain(*was, now)
+	index.preferredSet.Store(&now)
+	err := index.reindexPreferred(*was, now)
 	if err == nil {
 		err = index.savePreferred()
 	}
 	if err != nil {
-		index.friends.Store(was)
+		index.preferredSet.Store(was)
 		return fmt.Errorf("ranking again in the index: %w", err)
 	}
 	return nil
 }
 
-// rankAgain writes anew what belongs to those who are in one of two sets alone.
-func (index *Index) rankAgain(was, now map[ledger.AuthorID]bool) error {
-	c := newChange()
-	c.ranked = true
+// reindexPreferred writes anew what belongs to those who are in one of two sets alone.
+func (index *Index) reindexPreferred(was, now map[ledger.AuthorID]bool) error {
+	c := newChangeSet()
+	c.preferredChanged = true
 	flush := func(size int) error {
-		if len(c.newest)+len(c.words) < size {
+		if len(c.newest)+len(c.shares) < size {
 			return nil
 		}
-		if err := index.settle(c); err != nil {
+		if err := index.updateNames(c); err != nil {
 			return err
 		}
 		full := c
-		c = newChange()
-		c.ranked = true
+		c = newChangeSet()
+		c.preferredChanged = true
 		return index.write(full)
 	}
 	for _, sets := range [][2]map[ledger.AuthorID]bool{{was, now}, {now, was}} {
@@ -65,8 +65,8 @@ func (index *Index) rankAgain(was, now map[ledger.AuthorID]bool) error {
 			}); err != nil {
 				return err
 			}
-			if err := index.eachWord(exact(fieldSharer, string(author)), func(w *Word) error {
-				c.words[wordID(author, w.Name)] = w
+			if err := index.eachShare(exact(fieldSharer, string(author)), func(w *Word) error {
+				c.shares[shareID(author, w.Name)] = w
 				return flush(maxBatch)
 			}); err != nil {
 				return err
@@ -86,7 +86,7 @@ func (index *Index) savePreferred() error {
 
 func (index *Index) loadPreferred() error {
 	now := map[ledger.AuthorID]bool{}
-	index.friends.Store(&now)
+	index.preferredSet.Store(&now)
 	stored, err := index.idx.GetInternal(preferredKey)
 	if err != nil || stored == nil {
 		return err
@@ -101,8 +101,8 @@ func (index *Index) loadPreferred() error {
 	return nil
 }
 
-func (index *Index) prefers(author ledger.AuthorID) bool { return (*index.friends.Load())[author] }
+func (index *Index) prefers(author ledger.AuthorID) bool { return (*index.preferredSet.Load())[author] }
 
 func (index *Index) preferred() []ledger.AuthorID {
-	return slices.Sorted(maps.Keys(*index.friends.Load()))
+	return slices.Sorted(maps.Keys(*index.preferredSet.Load()))
 }

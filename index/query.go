@@ -69,7 +69,7 @@ func Parse(text string) (Query, error) {
 	}
 	var rest []string
 	for _, w := range strings.Fields(text) {
-		word, err := q.take(w)
+		word, err := q.parseWord(w)
 		if err != nil {
 			return Query{}, err
 		}
@@ -81,26 +81,26 @@ func Parse(text string) (Query, error) {
 	return q, nil
 }
 
-// tagGrammar is that of the OCI distribution specification.
-var tagGrammar = grammar.Lazy(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,127}$`)
+// tagRegexp is that of the OCI distribution specification.
+var tagRegexp = grammar.New(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,127}$`)
 
-// take reads one word: it sets a filter, or gives back what is to be searched.
-func (q *Query) take(w string) (rest string, err error) {
+// parseWord reads one word: it sets a filter, or gives back what is to be searched.
+func (q *Query) parseWord(w string) (rest string, err error) {
 	if ih, ok := infohash(w); ok {
-		return "", set(&q.Infohash, "infohash", ih)
+		return "", setOnce(&q.Infohash, "infohash", ih)
 	}
 	if d, err := digest.Parse(w); err == nil {
-		return "", set(&q.Digest, "digest", d.String())
+		return "", setOnce(&q.Digest, "digest", d.String())
 	}
 	if _, err := ledger.ParseAuthorID(w); err == nil {
-		return "", set(&q.Author, "author", w)
+		return "", setOnce(&q.Author, "author", w)
 	}
 	if author, name, ok := strings.Cut(w, "/"); ok {
 		if _, err := ledger.ParseAuthorID(author); err == nil {
-			if err := set(&q.Author, "author", author); err != nil {
+			if err := setOnce(&q.Author, "author", author); err != nil {
 				return "", err
 			}
-			return q.take(name)
+			return q.parseWord(name)
 		}
 	}
 	key, value, ok := strings.Cut(w, ":")
@@ -109,18 +109,18 @@ func (q *Query) take(w string) (rest string, err error) {
 	}
 	switch key {
 	case "author":
-		return "", set(&q.Author, key, value)
+		return "", setOnce(&q.Author, key, value)
 	case "platform":
-		return "", set(&q.Platform, key, strings.ToLower(value))
+		return "", setOnce(&q.Platform, key, strings.ToLower(value))
 	case "repo":
-		return "", set(&q.Repo, key, value)
+		return "", setOnce(&q.Repo, key, value)
 	case "tag":
-		return "", set(&q.Tag, key, value)
+		return "", setOnce(&q.Tag, key, value)
 	case "label":
 		return "", q.label(value)
 	}
-	if len(words(key)) > 0 && tagGrammar().MatchString(value) {
-		return key, set(&q.Tag, "tag", value)
+	if len(splitWords(key)) > 0 && tagRegexp().MatchString(value) {
+		return key, setOnce(&q.Tag, "tag", value)
 	}
 	return w, nil
 }
@@ -140,8 +140,8 @@ func (q *Query) label(s string) error {
 	return nil
 }
 
-// set fills in a filter once.
-func set(field *string, name, value string) error {
+// setOnce fills in a filter once.
+func setOnce(field *string, name, value string) error {
 	switch {
 	case value == "":
 		return fmt.Errorf("%w: empty %s", ErrBadQuery, name)
@@ -182,7 +182,7 @@ func (q Query) read() (Query, []string, error) {
 		{"infohash", &q.Infohash, typed.Infohash},
 	} {
 		if f.typed != "" {
-			if err := set(f.field, f.name, f.typed); err != nil {
+			if err := setOnce(f.field, f.name, f.typed); err != nil {
 				return q, nil, err
 			}
 		}
@@ -196,7 +196,7 @@ func (q Query) read() (Query, []string, error) {
 	if q.Limit == 0 {
 		q.Limit = defaultLimit
 	}
-	ws := words(q.Text)
+	ws := splitWords(q.Text)
 	return q, ws, q.check(ws)
 }
 

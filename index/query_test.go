@@ -85,7 +85,7 @@ func TestWords(t *testing.T) {
 		strings.Repeat("é", 100):      {strings.Repeat("é", 32)},
 		"x" + strings.Repeat("é", 99): {"x" + strings.Repeat("é", 31)},
 	} {
-		if got := words(text); !slices.Equal(got, want) {
+		if got := splitWords(text); !slices.Equal(got, want) {
 			t.Errorf("words(%q) = %q, want %q", text, got, want)
 		}
 	}
@@ -94,11 +94,11 @@ func TestWords(t *testing.T) {
 func TestBeginnings(t *testing.T) {
 	t.Parallel()
 	want := []string{"^ab", "^abc", "^abc.", "^abc.d", "^x.", "^x.a", "^x.ab", "^x.abc", "^x.abc.", "^x.abc.d", "~ab", "~abc", "~d", "~x"}
-	if diff := cmp.Diff(want, beginnings("x/abc-d", "abc-d")); diff != "" {
+	if diff := cmp.Diff(want, prefixTerms("x/abc-d", "abc-d")); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	long := strings.Repeat("é", 180)
-	if got := beginnings(long, long); len(got) != 2*(maxBeginning-minBeginning+1) {
+	if got := prefixTerms(long, long); len(got) != 2*(maxPrefix-minPrefix+1) {
 		t.Errorf("%d beginnings: %q", len(got), got)
 	}
 }
@@ -107,7 +107,7 @@ func FuzzWords(f *testing.F) {
 	f.Add("My-App 漢字\xff")
 	f.Add(strings.Repeat("é", 100))
 	f.Fuzz(func(t *testing.T, s string) {
-		for _, w := range words(s) {
+		for _, w := range splitWords(s) {
 			if w == "" || len(w) > maxWord || utf8.ValidString(s) && !utf8.ValidString(w) {
 				t.Fatalf("word %q of %q", w, s)
 			}

@@ -7,25 +7,25 @@ import (
 	"github.com/blevesearch/bleve/v2/index/scorch"
 )
 
-// ranks are what answers are sorted by besides their match, by the numbers that documents have
+// rankCache are what answers are sorted by besides their match, by the numbers that documents have
 // in the files of the index. Reading it out of these for each answer costs more than searching.
-type ranks struct {
-	by cipher.Block // of equal answers; nil: there is no secret. See Index.Shuffle
+type rankCache struct {
+	cipher cipher.Block // of equal answers; nil: there is no secret. See Index.Shuffle
 
-	mu   sync.Mutex
-	made map[uint64]*segmentRanks // by segments, which never change; made by the first who searches one
+	mu       sync.Mutex
+	segments map[uint64]*segmentRanks // by segments, which never change; made by the first who searches one
 }
 
 type segmentRanks struct {
-	places []uint16 // see bitsIn
-	ties   []uint64 // see shuffle
+	sortBits []uint16 // see parseSortBits
+	ties     []uint64 // see shuffle
 }
 
-// of gives those of a segment, and forgets what is of none in use.
-func (r *ranks) of(s *scorch.SegmentSnapshot, inUse []*scorch.SegmentSnapshot) (*segmentRanks, error) {
+// forSegment gives those of a segment, and forgets what is of none in use.
+func (r *rankCache) forSegment(s *scorch.SegmentSnapshot, inUse []*scorch.SegmentSnapshot) (*segmentRanks, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if known := r.made[s.Id()]; known != nil {
+	if known := r.segments[s.Id()]; known != nil {
 		return known, nil
 	}
 	made, err := r.read(s)
@@ -34,23 +34,23 @@ func (r *ranks) of(s *scorch.SegmentSnapshot, inUse []*scorch.SegmentSnapshot) (
 	}
 	kept := map[uint64]*segmentRanks{s.Id(): made}
 	for _, other := range inUse {
-		if known := r.made[other.Id()]; known != nil {
+		if known := r.segments[other.Id()]; known != nil {
 			kept[other.Id()] = known
 		}
 	}
-	r.made = kept
+	r.segments = kept
 	return made, nil
 }
 
-// forget is for an index whose segments have the numbers of others that were.
-func (r *ranks) forget() {
+// reset is for an index whose segments have the numbers of others that were.
+func (r *rankCache) reset() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.made = nil
+	r.segments = nil
 }
 
-func (r *ranks) read(s *scorch.SegmentSnapshot) (*segmentRanks, error) {
-	made := &segmentRanks{places: make([]uint16, s.FullSize())}
+func (r *rankCache) read(s *scorch.SegmentSnapshot) (*segmentRanks, error) {
+	made := &segmentRanks{sortBits: make([]uint16, s.FullSize())}
 	dict, err := s.Segment().Dictionary(fieldOrder)
 	if err != nil {
 		return nil, err
@@ -68,7 +68,7 @@ func (r *ranks) read(s *scorch.SegmentSnapshot) (*segmentRanks, error) {
 		if err != nil {
 			return nil, err
 		}
-		place, each := bitsIn(term.Term), docs.Iterator(false, false, false, nil)
+		place, each := parseSortBits(term.Term), docs.Iterator(false, false, false, nil)
 		for {
 			doc, err := each.Next()
 			if err != nil {
@@ -77,19 +77,19 @@ func (r *ranks) read(s *scorch.SegmentSnapshot) (*segmentRanks, error) {
 			if doc == nil {
 				break
 			}
-			made.places[doc.Number()] = place
+			made.sortBits[doc.Number()] = place
 		}
 	}
-	return made, r.shuffle(s, made)
+	return made, r.fillTies(s, made)
 }
 
-func (r *ranks) shuffle(s *scorch.SegmentSnapshot, made *segmentRanks) error {
-	if r.by == nil {
+func (r *rankCache) fillTies(s *scorch.SegmentSnapshot, made *segmentRanks) error {
+	if r.cipher == nil {
 		return nil
 	}
-	made.ties = make([]uint64, len(made.places))
-	by := shuffle{by: r.by}
-	for n, place := range made.places {
+	made.ties = make([]uint64, len(made.sortBits))
+	by := tiebreaker{cipher: r.cipher}
+	for n, place := range made.sortBits {
 		if place == 0 {
 			continue // nobody finds it
 		}
@@ -97,7 +97,7 @@ func (r *ranks) shuffle(s *scorch.SegmentSnapshot, made *segmentRanks) error {
 		if err != nil {
 			return err
 		}
-		made.ties[n] = by.of(id)
+		made.ties[n] = by.key(id)
 	}
 	return nil
 }

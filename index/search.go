@@ -76,57 +76,57 @@ type search struct {
 	x       *Index
 	filters []query
 	want    int             // answers, from the first
-	found   []answer        // so far, in order
+	found   []searchResult  // so far, in order
 	seen    map[string]bool // their ids
 }
 
-type answer struct {
-	id    string
-	score float64
-	place uint16
+type searchResult struct {
+	id       string
+	score    float64
+	sortBits uint16
 }
 
 // tier is one of the steps of the order of answers.
 type tier struct {
-	q      query
-	by     uint16  // what counts of an answer's place
-	scored bool    // then the best match first
-	lo, hi float64 // scores are between these
+	q        query
+	sortMask uint16  // what counts of an answer's place
+	scored   bool    // then the best match first
+	lo, hi   float64 // scores are between these
 }
 
 // tiers of a query with words; one that lists everything without.
 func tiers(text string, ws []string) []tier {
 	if len(ws) == 0 {
-		return []tier{{by: byPreferred | byStanding}}
+		return []tier{{sortMask: byPreferred | byStanding}}
 	}
-	typed := asOne(ws)
+	typed := joinWords(ws)
 	whole := func(q query, score float64) tier {
-		return tier{q: q, by: byPreferred | byStanding | byLength, lo: score, hi: score}
+		return tier{q: q, sortMask: byPreferred | byStanding | byLength, lo: score, hi: score}
 	}
 	scored := func(by uint16, q query, lo, hi float64) tier {
-		return tier{q: q, by: by, scored: true, lo: lo, hi: hi}
+		return tier{q: q, sortMask: by, scored: true, lo: lo, hi: hi}
 	}
 	return []tier{
 		whole(exact(fieldRepo, text), 1),
 		whole(exact(fieldWords, typed), 0.9),
-		scored(byPreferred|byStanding, all(ws, literalIn(inName)), 0.7, 0.8),
-		scored(byPreferred|byStanding, all(ws, literalIn(inTitle)), 0.6, 0.7),
-		scored(byPreferred|byStanding, all(ws, literalIn(anywhere)), 0.5, 0.6),
-		whole(nearName(typed), 0.45),
-		whole(all(ws, nearIn(inName)), 0.4),
-		whole(all(ws, nearIn(anywhere)), 0.35),
-		scored(byPreferred, some(ws, inName), 0.2, 0.3),
-		scored(byPreferred, some(ws, anywhere), 0.1, 0.2),
+		scored(byPreferred|byStanding, matchAllWords(ws, literalIn(inName)), 0.7, 0.8),
+		scored(byPreferred|byStanding, matchAllWords(ws, literalIn(inTitle)), 0.6, 0.7),
+		scored(byPreferred|byStanding, matchAllWords(ws, literalIn(anywhere)), 0.5, 0.6),
+		whole(fuzzyName(typed), 0.45),
+		whole(matchAllWords(ws, fuzzyIn(inName)), 0.4),
+		whole(matchAllWords(ws, fuzzyIn(anywhere)), 0.35),
+		scored(byPreferred, matchAnyWord(ws, inName), 0.2, 0.3),
+		scored(byPreferred, matchAnyWord(ws, anywhere), 0.1, 0.2),
 	}
 }
 
 // tier adds the answers of one tier that were not found before.
 func (s *search) tier(ctx context.Context, t tier) error {
-	clauses := []query{unscored{every(s.filters...)}}
+	clauses := []query{unscored{allOf(s.filters...)}}
 	if t.q != nil {
 		clauses = append(clauses, t.q)
 	}
-	first, highest, err := s.x.first(ctx, every(clauses...), best{size: s.want + len(s.seen), by: t.by, scored: t.scored})
+	first, highest, err := s.x.topResults(ctx, allOf(clauses...), topCollector{size: s.want + len(s.seen), sortMask: t.sortMask, scored: t.scored})
 	if err != nil {
 		return err
 	}
@@ -138,17 +138,17 @@ func (s *search) tier(ctx context.Context, t tier) error {
 		match := a.score
 		a.score = t.lo
 		if t.scored && highest > 0 {
-			a.score += (t.hi - t.lo) * t.among(placeIn(a.place), match/highest)
+			a.score += (t.hi - t.lo) * t.relativeScore(sortKeyFromBits(a.sortBits), match/highest)
 		}
 		s.found = append(s.found, a)
 	}
 	return nil
 }
 
-// among is how far up an answer is in its tier, from 0 to 1, by its place and its match.
-func (t tier) among(p place, match float64) float64 {
-	if t.by&byStanding != 0 {
-		match = (float64(p.standing) + match) / (bestStanding + 1)
+// relativeScore is how far up an answer is in its tier, from 0 to 1, by its place and its match.
+func (t tier) relativeScore(p sortKey, match float64) float64 {
+	if t.sortMask&byStanding != 0 {
+		match = (float64(p.standing) + match) / (maxStanding + 1)
 	}
 	if p.preferred {
 		match++
@@ -160,9 +160,9 @@ func (t tier) among(p place, match float64) float64 {
 func (s *search) total(ctx context.Context, ws []string) (int, error) {
 	clauses := slices.Clone(s.filters)
 	if len(ws) > 0 {
-		clauses = append(clauses, anyOf(nearName(asOne(ws)), all(ws, nearIn(anywhere)), some(ws, anywhere)))
+		clauses = append(clauses, anyOf(fuzzyName(joinWords(ws)), matchAllWords(ws, fuzzyIn(anywhere)), matchAnyWord(ws, anywhere)))
 	}
-	req := bleve.NewSearchRequestOptions(every(clauses...), 0, 0, false)
+	req := bleve.NewSearchRequestOptions(allOf(clauses...), 0, 0, false)
 	req.Score = "none"
 	res, err := s.x.run(ctx, req)
 	if err != nil {
@@ -172,7 +172,7 @@ func (s *search) total(ctx context.Context, ws []string) (int, error) {
 }
 
 // read fetches the records of answers. One that went away meanwhile is left out.
-func (index *Index) read(ctx context.Context, page []answer) ([]Hit, error) {
+func (index *Index) read(ctx context.Context, page []searchResult) ([]Hit, error) {
 	hits := make([]Hit, 0, len(page))
 	if len(page) == 0 {
 		return hits, nil
@@ -181,14 +181,14 @@ func (index *Index) read(ctx context.Context, page []answer) ([]Hit, error) {
 	for i, a := range page {
 		ids[i] = a.id
 	}
-	res, err := index.run(ctx, listing(bleve.NewDocIDQuery(ids), len(ids)))
+	res, err := index.run(ctx, listRequest(bleve.NewDocIDQuery(ids), len(ids)))
 	if err != nil {
 		return nil, err
 	}
 	records := make(map[string]Record, len(res.Hits))
 	for _, hit := range res.Hits {
 		var r Record
-		if err := rec(hit.Fields, &r); err != nil {
+		if err := decodeRecord(hit.Fields, &r); err != nil {
 			return nil, err
 		}
 		records[hit.ID] = r
@@ -215,8 +215,8 @@ func term(field, value string, boost float64) query {
 	return t
 }
 
-func every(qs ...query) query { return oneOrAll(qs, bleve.NewConjunctionQuery(qs...)) }
-func anyOf(qs ...query) query { return oneOrAll(qs, bleve.NewDisjunctionQuery(qs...)) }
+func allOf(qs ...query) query { return simplifyClauses(qs, bleve.NewConjunctionQuery(qs...)) }
+func anyOf(qs ...query) query { return simplifyClauses(qs, bleve.NewDisjunctionQuery(qs...)) }
 
 // unscored finds what a query finds, and does not read what its scores would need.
 type unscored struct{ query }
@@ -226,9 +226,9 @@ func (u unscored) Searcher(ctx context.Context, in blevindex.IndexReader, m mapp
 	return u.query.Searcher(ctx, in, m, o)
 }
 
-// oneOrAll leaves out what would hold a single clause. Where no scores are asked for, bleve joins the
+// simplifyClauses leaves out what would hold a single clause. Where no scores are asked for, bleve joins the
 // answers of terms as sets, but looks into no such holder and goes through its answers one by one.
-func oneOrAll(qs []query, all query) query {
+func simplifyClauses(qs []query, all query) query {
 	if len(qs) == 1 {
 		return qs[0]
 	}
@@ -243,7 +243,7 @@ type textField struct {
 
 // textFields, the most telling first; a search is in some of the first ones.
 var (
-	anywhere = []textField{{fieldName, 6}, {fieldTitle, 3}, {fieldText, 1}, {fieldMore, 1}}
+	anywhere = []textField{{fieldName, 6}, {fieldTitle, 3}, {fieldText, 1}, {fieldExtra, 1}}
 	inTitle  = anywhere[:2]
 	inName   = anywhere[:1]
 )
@@ -259,17 +259,17 @@ func literalIn(fields []textField) func(w string) query {
 	}
 }
 
-// fuzzyFrom is the length in characters from which a word may have an error.
-const fuzzyFrom = 4
+// minFuzzyLen is the length in characters from which a word may have an error.
+const minFuzzyLen = 4
 
-// nearIn finds a word as it is, as the beginning of a name's word, and, in name
+// fuzzyIn finds a word as it is, as the beginning of a name's word, and, in name
 // or title, with one letter wrong, missing, too many or swapped with its
 // neighbour. Longer texts are left out: who fills them with every misspelling
 // of a word would make each search for it go through all of them.
-func nearIn(fields []textField) func(w string) query {
+func fuzzyIn(fields []textField) func(w string) query {
 	return func(w string) query {
-		qs := []query{literalIn(fields)(w), exact(fieldBegins, ofWord+w)}
-		if utf8.RuneCountInString(w) >= fuzzyFrom {
+		qs := []query{literalIn(fields)(w), exact(fieldPrefixes, wordPrefixMark+w)}
+		if utf8.RuneCountInString(w) >= minFuzzyLen {
 			for _, f := range fields[:min(len(fields), len(inTitle))] {
 				qs = append(qs, fuzzy(f.name, w))
 			}
@@ -278,11 +278,11 @@ func nearIn(fields []textField) func(w string) query {
 	}
 }
 
-// nearName finds repositories, or their last components, that begin with what
+// fuzzyName finds repositories, or their last components, that begin with what
 // was typed or are one error away from it.
-func nearName(typed string) query {
-	begins := exact(fieldBegins, ofName+typed)
-	if utf8.RuneCountInString(typed) < fuzzyFrom {
+func fuzzyName(typed string) query {
+	begins := exact(fieldPrefixes, namePrefixMark+typed)
+	if utf8.RuneCountInString(typed) < minFuzzyLen {
 		return begins
 	}
 	return anyOf(begins, fuzzy(fieldWords, typed))
@@ -295,17 +295,17 @@ func fuzzy(field, s string) query {
 	return f
 }
 
-// all finds what one finds for every word.
-func all(ws []string, one func(string) query) query {
+// matchAllWords finds what one finds for every word.
+func matchAllWords(ws []string, one func(string) query) query {
 	qs := make([]query, len(ws))
 	for i, w := range ws {
 		qs[i] = one(w)
 	}
-	return every(qs...)
+	return allOf(qs...)
 }
 
-// some finds what has at least one of the words.
-func some(ws []string, fields []textField) query {
+// matchAnyWord finds what has at least one of the words.
+func matchAnyWord(ws []string, fields []textField) query {
 	qs := make([]query, len(ws))
 	for i, w := range ws {
 		qs[i] = literalIn(fields)(w)

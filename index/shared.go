@@ -31,9 +31,9 @@ func claimOf(s *ledger.Share) *Claim {
 	return &Claim{Digest: s.Root().Digest, Infohash: s.Infohash, Size: s.Size, Platforms: s.Platforms, Since: s.Created.UTC()}
 }
 
-// short stands for a text in a term. The dictionary of the index has each of them, and long ones
+// shortHash stands for a text in a term. The dictionary of the index has each of them, and long ones
 // that nobody can foresee are what folding costs most.
-func short(text string) string {
+func shortHash(text string) string {
 	sum := sha256.Sum256([]byte(text))
 	return base64.RawURLEncoding.EncodeToString(sum[:9])
 }
@@ -41,8 +41,8 @@ func short(text string) string {
 // term is a claim about a name as one term, by which those who say the same are counted: the
 // name, what the tag was, what is given for it, and the day.
 func (c *Claim) term(name string) string {
-	given := short(fmt.Sprint(c.Infohash, " ", c.Size, " ", c.Platforms))
-	return strings.Join([]string{name, short(string(c.Digest)), given[:6], c.Since.Format(time.DateOnly)}, " ")
+	given := shortHash(fmt.Sprint(c.Infohash, " ", c.Size, " ", c.Platforms))
+	return strings.Join([]string{name, shortHash(string(c.Digest)), given[:6], c.Since.Format(time.DateOnly)}, " ")
 }
 
 // Word is what one author says of one name.
@@ -58,24 +58,24 @@ type Word struct {
 	Description string `json:"description,omitempty"`
 }
 
-// lastWords is how many entries of an author about one name are looked at for one that counts.
-const lastWords = 4
+// maxShareHistory is how many entries of an author about one name are looked at for one that counts.
+const maxShareHistory = 4
 
-func wordID(author ledger.AuthorID, name string) string { return "w/" + string(author) + "/" + name }
+func shareID(author ledger.AuthorID, name string) string { return "w/" + string(author) + "/" + name }
 
 // Fields of words and names, besides those of releases.
 const (
-	fieldSharer = "sharer" // of a word: its author
-	fieldOf     = "of"     // of a word that counts: HOST/REPO:TAG, what HOST/REPO looks like, and the short digest and infohash
-	fieldFrom   = "from"   // of a word that counts: HOST/REPO
-	fieldSaid   = "said"   // of a word that counts: its claim
-	fieldBy     = "by"     // of a name: those who share it whom the user prefers
+	fieldSharer      = "sharer" // of a word: its author
+	fieldShareKeys   = "of"     // of a word that counts: HOST/REPO:TAG, what HOST/REPO looks like, and the short digest and infohash
+	fieldShareRepo   = "from"   // of a word that counts: HOST/REPO
+	fieldClaim       = "said"   // of a word that counts: its claim
+	fieldPreferredBy = "by"     // of a name: those who share it whom the user prefers
 
 	kindShared = "shared"
 )
 
-// looks is the term in fieldOf for what a repository looks like.
-func looks(repo string) string { return "~" + typed.Shape(repo) }
+// lookalikeTerm is the term in fieldShareKeys for what a repository looks like.
+func lookalikeTerm(repo string) string { return "~" + typed.Shape(repo) }
 
 func (w *Word) document(*Index) (map[string]any, error) {
 	stored, err := json.Marshal(w)
@@ -85,53 +85,53 @@ func (w *Word) document(*Index) (map[string]any, error) {
 	doc := map[string]any{fieldSharer: string(w.Author), fieldRec: string(stored)}
 	if w.Claim != nil {
 		repo, _ := splitName(w.Name)
-		doc[fieldOf] = several(w.Name, looks(repo), short(string(w.Digest)), short(w.Infohash))
-		doc[fieldFrom], doc[fieldSaid] = repo, w.term(w.Name)
+		doc[fieldShareKeys] = joinTerms(w.Name, lookalikeTerm(repo), shortHash(string(w.Digest)), shortHash(w.Infohash))
+		doc[fieldShareRepo], doc[fieldClaim] = repo, w.term(w.Name)
 	}
 	return doc, nil
 }
 
-// hear puts into c what the shares among entries make of what their authors say.
-func (index *Index) hear(c *change, l Ledger, shares []*ledger.Entry) error {
+// applyShares puts into c what the shares among entries make of what their authors say.
+func (index *Index) applyShares(c *changeSet, l Ledger, shares []*ledger.Entry) error {
 	var ids []string // of words that may be here
 	heard := map[string][]*ledger.Entry{}
 	for _, e := range shares {
-		id := wordID(e.Author, e.Share.Name())
+		id := shareID(e.Author, e.Share.Name())
 		if heard[id] == nil && index.logs[e.Author].Top > 0 {
 			ids = append(ids, id)
 		}
 		heard[id] = append(heard[id], e)
 	}
 	if len(ids) > 0 {
-		if err := index.eachWord(bleve.NewDocIDQuery(ids), func(w *Word) error {
-			c.words[wordID(w.Author, w.Name)] = w
+		if err := index.eachShare(bleve.NewDocIDQuery(ids), func(w *Word) error {
+			c.shares[shareID(w.Author, w.Name)] = w
 			return nil
 		}); err != nil {
 			return err
 		}
 	}
 	for id, entries := range heard {
-		w := c.words[id]
+		w := c.shares[id]
 		if w == nil {
 			w = &Word{Author: entries[0].Author, Name: entries[0].Share.Name()}
-			c.words[id] = w
+			c.shares[id] = w
 		}
 		for _, e := range entries {
 			w.Said = append(w.Said, e.Index)
 		}
 		slices.SortFunc(w.Said, func(a, b uint64) int { return cmp.Compare(b, a) })
 		w.Said = slices.Compact(w.Said)
-		w.Said = w.Said[:min(len(w.Said), lastWords)]
-		if err := w.weigh(l, entries); err != nil {
+		w.Said = w.Said[:min(len(w.Said), maxShareHistory)]
+		if err := w.resolveLatest(l, entries); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// weigh finds the last of what was said that its author did not take back. Some of the entries
+// resolveLatest finds the last of what was said that its author did not take back. Some of the entries
 // are at hand.
-func (w *Word) weigh(l Ledger, atHand []*ledger.Entry) error {
+func (w *Word) resolveLatest(l Ledger, atHand []*ledger.Entry) error {
 	have := func(index uint64) int {
 		return slices.IndexFunc(atHand, func(e *ledger.Entry) bool { return e.Index == index })
 	}
@@ -162,25 +162,25 @@ func (w *Word) weigh(l Ledger, atHand []*ledger.Entry) error {
 	return nil
 }
 
-// rehear puts into c what has changed of what an author says within reach.
-func (index *Index) rehear(c *change, l Ledger, author ledger.AuthorID, in reach) error {
+// refreshShares puts into c what has changed of what an author says within reach.
+func (index *Index) refreshShares(c *changeSet, l Ledger, author ledger.AuthorID, in entryScope) error {
 	q := exact(fieldSharer, string(author))
 	switch {
 	case in.ref != "":
 		return nil // of releases alone
 	case in.digest != "":
-		q = every(q, exact(fieldOf, short(in.digest.String())))
+		q = allOf(q, exact(fieldShareKeys, shortHash(in.digest.String())))
 	}
-	return index.eachWord(q, func(w *Word) error {
-		if c.words[wordID(author, w.Name)] != nil {
+	return index.eachShare(q, func(w *Word) error {
+		if c.shares[shareID(author, w.Name)] != nil {
 			return nil // it was weighed just now
 		}
-		c.words[wordID(author, w.Name)] = w
-		return w.weigh(l, nil)
+		c.shares[shareID(author, w.Name)] = w
+		return w.resolveLatest(l, nil)
 	})
 }
 
-// eachWord calls f with the words that match; the caller holds x.mu.
-func (index *Index) eachWord(q query, f func(*Word) error) error {
+// eachShare calls f with the words that match; the caller holds x.mu.
+func (index *Index) eachShare(q query, f func(*Word) error) error {
 	return eachOf(index, q, f)
 }

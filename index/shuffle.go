@@ -18,25 +18,25 @@ func (index *Index) Shuffle(secret []byte) {
 	if err != nil {
 		panic(err) // of a key of another length alone
 	}
-	index.ranks.Store(&ranks{by: block})
+	index.ranks.Store(&rankCache{cipher: block})
 }
 
-// shuffle sorts equal answers by whose they are, as only this node can. What is of whom the user
+// tiebreaker sorts equal answers by whose they are, as only this node can. What is of whom the user
 // prefers stays together; see best.add.
-type shuffle struct {
-	by  cipher.Block
-	mac [aes.BlockSize]byte
-	in  [aes.BlockSize]byte
+type tiebreaker struct {
+	cipher cipher.Block
+	mac    [aes.BlockSize]byte
+	in     [aes.BlockSize]byte
 
 	owner string // of the document before, which often has the same
 	value uint64
 }
 
-// of is by what a document comes before others, the lower the earlier: half of it is by the owner, and
+// key is by what a document comes before others, the lower the earlier: half of it is by the owner, and
 // half are the next four bytes of its id, which spare those who sort many documents of one owner most
 // looks into the files.
-func (s *shuffle) of(id []byte) uint64 {
-	owner, rest := ownerIn(id)
+func (s *tiebreaker) key(id []byte) uint64 {
+	owner, rest := ownerOf(id)
 	if string(owner) != s.owner {
 		s.owner = string(owner)
 		s.sum(s.owner)
@@ -47,8 +47,8 @@ func (s *shuffle) of(id []byte) uint64 {
 	return s.value | uint64(binary.BigEndian.Uint32(next[:]))
 }
 
-// ownerIn is whose a document is by its id: an author's, or of a repository elsewhere.
-func ownerIn(id []byte) (owner, rest []byte) {
+// ownerOf is whose a document is by its id: an author's, or of a repository elsewhere.
+func ownerOf(id []byte) (owner, rest []byte) {
 	if ref, ok := bytes.CutPrefix(id, []byte("r/")); ok {
 		owner, rest, _ = bytes.Cut(ref, []byte("/"))
 		return owner, rest
@@ -60,21 +60,21 @@ func ownerIn(id []byte) (owner, rest []byte) {
 // sum is made for every document that a search can find, and a tenth of what a hash would cost: of an
 // author's id it is its last 16 characters, encrypted, and of a name a CBC-MAC after its length, so
 // that no name is the beginning of another.
-func (s *shuffle) sum(owner string) {
+func (s *tiebreaker) sum(owner string) {
 	s.mac = [aes.BlockSize]byte{}
 	if isAuthor := !strings.HasPrefix(owner, "s/") && len(owner) >= aes.BlockSize; isAuthor {
 		copy(s.mac[:], owner[len(owner)-aes.BlockSize:])
-		s.by.Encrypt(s.mac[:], s.mac[:])
+		s.cipher.Encrypt(s.mac[:], s.mac[:])
 		return
 	}
 	binary.BigEndian.PutUint64(s.mac[:], uint64(len(owner)))
-	s.by.Encrypt(s.mac[:], s.mac[:])
+	s.cipher.Encrypt(s.mac[:], s.mac[:])
 	for len(owner) > 0 {
 		n := copy(s.in[:], owner)
 		for i := range n {
 			s.mac[i] ^= s.in[i]
 		}
-		s.by.Encrypt(s.mac[:], s.mac[:])
+		s.cipher.Encrypt(s.mac[:], s.mac[:])
 		owner = owner[n:]
 	}
 }

@@ -15,10 +15,10 @@ type Ledger interface {
 	Leaves(author ledger.AuthorID, from, to uint64) ([][]byte, error)
 }
 
-// consider puts into newest what a release makes of its tag: the latest release
+// applyRelease puts into newest what a release makes of its tag: the latest release
 // that the ledger has of it. Of a tag without one, and of a log that the ledger
 // does not have, the release with the highest index counts.
-func (index *Index) consider(newest map[string]Record, l Ledger, e *ledger.Entry) error {
+func (index *Index) applyRelease(newest map[string]Record, l Ledger, e *ledger.Entry) error {
 	s, err := standing(l, e)
 	if err != nil {
 		return err
@@ -71,38 +71,38 @@ func releaseAt(l Ledger, author ledger.AuthorID, index uint64) (*ledger.Entry, e
 	return e, err
 }
 
-// reach is which releases of an author an entry may take back or give back.
-type reach struct {
+// entryScope is which releases of an author an entry may take back or give back.
+type entryScope struct {
 	ref    string        // one tag
 	digest digest.Digest // one image
 	all    bool
 }
 
-func reachOf(e *ledger.Entry) (reach, bool) {
+func scopeOf(e *ledger.Entry) (entryScope, bool) {
 	switch s := e.Statement.(type) {
 	case *ledger.Recover:
-		return reach{all: true}, true
+		return entryScope{all: true}, true
 	case *ledger.Revoke:
 		switch {
 		case s.Digest != "":
-			return reach{digest: s.Digest}, true
+			return entryScope{digest: s.Digest}, true
 		case s.Tag != "":
-			return reach{ref: ref(e.Author, s.Repo, s.Tag)}, true
+			return entryScope{ref: ref(e.Author, s.Repo, s.Tag)}, true
 		}
-		return reach{all: true}, true // what a key signed
+		return entryScope{all: true}, true // what a key signed
 	}
-	return reach{}, false
+	return entryScope{}, false
 }
 
-// reconsider puts into newest what has changed for the releases within reach
+// refreshReleases puts into newest what has changed for the releases within reach
 // that are in the index.
-func (index *Index) reconsider(newest map[string]Record, l Ledger, author ledger.AuthorID, in reach) error {
+func (index *Index) refreshReleases(newest map[string]Record, l Ledger, author ledger.AuthorID, in entryScope) error {
 	var q query
 	switch {
 	case in.ref != "":
 		q = bleve.NewDocIDQuery([]string{releaseID(in.ref)})
 	case in.digest != "":
-		q = every(exact(fieldAuthor, string(author)), exact(fieldDigest, in.digest.String()))
+		q = allOf(exact(fieldAuthor, string(author)), exact(fieldDigest, in.digest.String()))
 	default:
 		q = exact(fieldAuthor, string(author))
 	}
@@ -111,7 +111,7 @@ func (index *Index) reconsider(newest map[string]Record, l Ledger, author ledger
 		if err != nil {
 			return err
 		}
-		return index.consider(newest, l, e)
+		return index.applyRelease(newest, l, e)
 	})
 }
 
@@ -122,10 +122,10 @@ func (index *Index) each(q query, f func(Record) error) error {
 
 // eachOf calls f with what documents hold that match, in the order of their ids.
 func eachOf[T any](x *Index, q query, f func(*T) error) error {
-	req := listing(q, maxBatch)
+	req := listRequest(q, maxBatch)
 	for {
 		var res *bleve.SearchResult
-		err := guard(func() (err error) {
+		err := catchCorruption(func() (err error) {
 			res, err = x.idx.Search(req)
 			return err
 		})
@@ -134,7 +134,7 @@ func eachOf[T any](x *Index, q query, f func(*T) error) error {
 		}
 		for _, hit := range res.Hits {
 			r := new(T)
-			if err := rec(hit.Fields, r); err != nil {
+			if err := decodeRecord(hit.Fields, r); err != nil {
 				return err
 			}
 			if err := f(r); err != nil {
@@ -148,21 +148,21 @@ func eachOf[T any](x *Index, q query, f func(*T) error) error {
 	}
 }
 
-// reconsiderAll looks at each release, and each shared image, within reach of some entries;
+// refreshAffected looks at each release, and each shared image, within reach of some entries;
 // what is all of an author's covers the rest.
-func (index *Index) reconsiderAll(c *change, l Ledger, reaches map[ledger.AuthorID]map[reach]bool) error {
+func (index *Index) refreshAffected(c *changeSet, l Ledger, reaches map[ledger.AuthorID]map[entryScope]bool) error {
 	if l == nil {
 		return nil
 	}
 	for author, ins := range reaches {
-		if ins[reach{all: true}] {
-			ins = map[reach]bool{{all: true}: true}
+		if ins[entryScope{all: true}] {
+			ins = map[entryScope]bool{{all: true}: true}
 		}
 		for in := range ins {
-			if err := index.reconsider(c.newest, l, author, in); err != nil {
+			if err := index.refreshReleases(c.newest, l, author, in); err != nil {
 				return fmt.Errorf("releases of %s: %w", author, err)
 			}
-			if err := index.rehear(c, l, author, in); err != nil {
+			if err := index.refreshShares(c, l, author, in); err != nil {
 				return fmt.Errorf("images that %s shares: %w", author, err)
 			}
 		}

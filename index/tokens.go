@@ -8,21 +8,21 @@ import (
 	"github.com/blevesearch/bleve/v2/registry"
 )
 
-// spaces takes a text apart at its spaces. The tokenizer of Bleve that does so makes room for
+// spaceTokenizer takes a text apart at its spaces. The tokenizer of Bleve that does so makes room for
 // 1,024 words each time, which is a fifth of what folding costs.
-type spaces struct{}
+type spaceTokenizer struct{}
 
-const spacesTokenizer = "dockchain-spaces"
+const spaceTokenizerName = "dockchain-spaces"
 
-// registerSpaces tells Bleve of it, which finds tokenizers by their names alone.
-var registerSpaces = sync.OnceValue(func() error {
-	return registry.RegisterTokenizer(spacesTokenizer, func(map[string]any, *registry.Cache) (analysis.Tokenizer, error) {
-		return spaces{}, nil
+// registerTokenizer tells Bleve of it, which finds tokenizers by their names alone.
+var registerTokenizer = sync.OnceValue(func() error {
+	return registry.RegisterTokenizer(spaceTokenizerName, func(map[string]any, *registry.Cache) (analysis.Tokenizer, error) {
+		return spaceTokenizer{}, nil
 	})
 })
 
 // Tokenize implements analysis.Tokenizer.
-func (spaces) Tokenize(text []byte) analysis.TokenStream {
+func (spaceTokenizer) Tokenize(text []byte) analysis.TokenStream {
 	tokens := make([]analysis.Token, bytes.Count(text, []byte(" "))+1)
 	all, at := make(analysis.TokenStream, 0, len(tokens)), 0
 	for word := range bytes.SplitSeq(text, []byte(" ")) {

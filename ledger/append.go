@@ -31,16 +31,16 @@ func (l *Ledger) Incept(ctx context.Context, in Inception, key Key) (AuthorID, e
 	if err := entry.VerifySignatures(in.KeyState()); err != nil {
 		return "", fmt.Errorf("starting log: %w", err)
 	}
-	return author, l.locked(ctx, author, func(s *state) error {
+	return author, l.withLock(ctx, author, func(s *logState) error {
 		if s.head.Size > 0 {
 			return nil
 		}
 		if s.frozen {
 			return ErrFrozen
 		}
-		b := &batch{facts: inceptionFacts(&in), leaves: [][]byte{leaf}}
-		b.hashes = b.edge.push(tlog.RecordHash(leaf))
-		signed, err := SignCheckpoint(Checkpoint{Origin: Origin(l.network, author), Size: 1, Root: b.edge.root()}, key)
+		b := &batch{authorState: inceptionState(&in), leaves: [][]byte{leaf}}
+		b.hashes = b.frontier.push(tlog.RecordHash(leaf))
+		signed, err := SignCheckpoint(Checkpoint{Origin: Origin(l.network, author), Size: 1, Root: b.frontier.root()}, key)
 		if err != nil {
 			return err
 		}
@@ -52,8 +52,8 @@ func (l *Ledger) Incept(ctx context.Context, in Inception, key Key) (AuthorID, e
 	})
 }
 
-// job is one append that waits for its turn.
-type job struct {
+// appendJob is one append that waits for its turn.
+type appendJob struct {
 	statement Statement
 	keys      []Key
 
@@ -102,30 +102,30 @@ func (l *Ledger) Append(ctx context.Context, author AuthorID, keys []Key, st Sta
 		return nil, fmt.Errorf("appending %s: %w", st.Type(), err)
 	}
 	if g := l.guard.Load(); g != nil && g.author == author {
-		if err := g.ask(ctx); err != nil {
+		if err := g.check(ctx); err != nil {
 			return nil, fmt.Errorf("appending %s: %w", st.Type(), err)
 		}
 	}
-	p, err := l.append(ctx, author, &job{statement: st, keys: keys, done: make(chan struct{})})
+	p, err := l.append(ctx, author, &appendJob{statement: st, keys: keys, done: make(chan struct{})})
 	if err != nil {
 		return nil, fmt.Errorf("appending %s: %w", st.Type(), err)
 	}
 	return p, nil
 }
 
-func (l *Ledger) append(ctx context.Context, author AuthorID, j *job) (*Proved, error) {
+func (l *Ledger) append(ctx context.Context, author AuthorID, j *appendJob) (*Proved, error) {
 	s := l.acquire(author)
 	defer l.release(s)
 	s.enqueue(j)
 	select {
 	case <-j.done: // somebody else's turn took ours along
-	case s.turn <- struct{}{}:
+	case s.lock <- struct{}{}:
 		for !j.finished() {
 			l.appendQueue(context.WithoutCancel(ctx), s)
 		}
-		<-s.turn
+		<-s.lock
 	case <-ctx.Done():
-		if s.withdraw(j) {
+		if s.cancel(j) {
 			return nil, ctx.Err()
 		}
 		<-j.done
@@ -133,7 +133,7 @@ func (l *Ledger) append(ctx context.Context, author AuthorID, j *job) (*Proved, 
 	return j.proved, j.err
 }
 
-func (j *job) finished() bool {
+func (j *appendJob) finished() bool {
 	select {
 	case <-j.done:
 		return true
@@ -142,14 +142,14 @@ func (j *job) finished() bool {
 	}
 }
 
-func (s *state) enqueue(j *job) {
+func (s *logState) enqueue(j *appendJob) {
 	s.queueMu.Lock()
 	defer s.queueMu.Unlock()
 	s.queue = append(s.queue, j)
 }
 
-// withdraw reports whether j was still waiting, and takes it out if so.
-func (s *state) withdraw(j *job) bool {
+// cancel reports whether j was still waiting, and takes it out if so.
+func (s *logState) cancel(j *appendJob) bool {
 	s.queueMu.Lock()
 	defer s.queueMu.Unlock()
 	for i, waiting := range s.queue {
@@ -161,7 +161,7 @@ func (s *state) withdraw(j *job) bool {
 	return false
 }
 
-func (s *state) take(limit int) []*job {
+func (s *logState) dequeue(limit int) []*appendJob {
 	s.queueMu.Lock()
 	defer s.queueMu.Unlock()
 	n := min(limit, len(s.queue))
@@ -171,8 +171,8 @@ func (s *state) take(limit int) []*job {
 }
 
 // appendQueue writes what waits, up to a batch. The caller has the turn.
-func (l *Ledger) appendQueue(ctx context.Context, s *state) {
-	jobs := s.take(maxBatch)
+func (l *Ledger) appendQueue(ctx context.Context, s *logState) {
+	jobs := s.dequeue(maxBatch)
 	err := l.appendJobs(ctx, s, jobs)
 	for _, j := range jobs {
 		if err != nil && j.err == nil {
@@ -184,7 +184,7 @@ func (l *Ledger) appendQueue(ctx context.Context, s *state) {
 
 // appendJobs sets err of the jobs that cannot be written and proved of the
 // others. An error of its own means that none was.
-func (l *Ledger) appendJobs(ctx context.Context, s *state, jobs []*job) error {
+func (l *Ledger) appendJobs(ctx context.Context, s *logState, jobs []*appendJob) error {
 	if err := l.load(s); err != nil {
 		return err
 	}
@@ -194,7 +194,7 @@ func (l *Ledger) appendJobs(ctx context.Context, s *state, jobs []*job) error {
 	if s.frozen {
 		return l.appendFrozen(ctx, s, jobs)
 	}
-	b := &batch{first: s.edge.clone(), edge: s.edge.clone(), facts: s.facts.branch()}
+	b := &batch{first: s.frontier.clone(), frontier: s.frontier.clone(), authorState: s.authorState.branch()}
 	signed, err := l.sign(s, b, jobs)
 	if err != nil || signed == nil {
 		return err
@@ -204,8 +204,8 @@ func (l *Ledger) appendJobs(ctx context.Context, s *state, jobs []*job) error {
 
 // appendFrozen is appendJobs of a frozen log, which takes one key event and
 // nothing else.
-func (l *Ledger) appendFrozen(ctx context.Context, s *state, jobs []*job) error {
-	isEvent := func(j *job) bool { _, ok := j.statement.(keyEvent); return ok }
+func (l *Ledger) appendFrozen(ctx context.Context, s *logState, jobs []*appendJob) error {
+	isEvent := func(j *appendJob) bool { _, ok := j.statement.(keyEvent); return ok }
 	at := slices.IndexFunc(jobs, isEvent)
 	if s.final || at < 0 {
 		return ErrFrozen
@@ -215,11 +215,11 @@ func (l *Ledger) appendFrozen(ctx context.Context, s *state, jobs []*job) error 
 			j.err = ErrFrozen
 		}
 	}
-	base, err := l.cutAt(s, s.head.Size)
+	base, err := l.stateAt(s, s.head.Size)
 	if err != nil {
 		return err
 	}
-	b := &batch{first: s.edge.clone(), edge: s.edge.clone(), facts: base.facts.branch()}
+	b := &batch{first: s.frontier.clone(), frontier: s.frontier.clone(), authorState: base.authorState.branch()}
 	signed, err := l.sign(base, b, jobs[at:at+1])
 	if err != nil || signed == nil {
 		return err
@@ -229,8 +229,8 @@ func (l *Ledger) appendFrozen(ctx context.Context, s *state, jobs []*job) error 
 
 // sign adds what can be written to b, proven, and returns the checkpoint over it;
 // nil, if there is nothing.
-func (l *Ledger) sign(s *state, b *batch, jobs []*job) ([]byte, error) {
-	past := b.past(l, s)
+func (l *Ledger) sign(s *logState, b *batch, jobs []*appendJob) ([]byte, error) {
+	past := b.history(l, s)
 	var keys []Key
 	for _, j := range jobs {
 		j.err = b.add(s.author, j, past)
@@ -247,18 +247,18 @@ func (l *Ledger) sign(s *state, b *batch, jobs []*job) ([]byte, error) {
 	if err := b.sign(s.author); err != nil {
 		return nil, err
 	}
-	keys = slices.DeleteFunc(slices.Clone(keys), func(k Key) bool { return !b.facts.keys.Has(k.Public()) })
-	signed, err := SignCheckpoint(Checkpoint{Origin: Origin(l.network, s.author), Size: b.edge.size, Root: b.edge.root()}, keys...)
+	keys = slices.DeleteFunc(slices.Clone(keys), func(k Key) bool { return !b.authorState.keys.Has(k.Public()) })
+	signed, err := SignCheckpoint(Checkpoint{Origin: Origin(l.network, s.author), Size: b.frontier.size, Root: b.frontier.root()}, keys...)
 	if err != nil {
 		return nil, err
 	}
-	events, err := l.proveKeyEvents(append(slices.Clip(s.events), b.events...), b.edge.size, l.batchReader(s, b))
+	events, err := l.proveKeyEvents(append(slices.Clip(s.events), b.events...), b.frontier.size, l.batchReader(s, b))
 	if err != nil {
 		return nil, fmt.Errorf("proving key events of %s: %w", s.author, err)
 	}
 	for i, j := range b.jobs {
 		index := b.first.size + uint64(i)
-		proof, err := tlog.ProveRecord(int64(b.edge.size), int64(index), b)
+		proof, err := tlog.ProveRecord(int64(b.frontier.size), int64(index), b)
 		if err != nil {
 			return nil, fmt.Errorf("proving entry %d of %s: %w", index, s.author, err)
 		}
@@ -270,19 +270,19 @@ func (l *Ledger) sign(s *state, b *batch, jobs []*job) ([]byte, error) {
 // batch is a run of new entries. It answers for all stored hashes that proofs
 // of these entries need: what the run completed, and the edge it began at.
 type batch struct {
-	first  edge
-	edge   edge
-	facts  *facts
-	jobs   []*job
-	roots  []statemap.Hash // of the state after each job
-	leaves [][]byte        // of the jobs that are signed
-	events []KeyEvent
-	hashes []tlog.Hash
-	broken error // the batch cannot be used any more
+	first       frontier
+	frontier    frontier
+	authorState *authorState
+	jobs        []*appendJob
+	roots       []statemap.Hash // of the state after each job
+	leaves      [][]byte        // of the jobs that are signed
+	events      []KeyEvent
+	hashes      []tlog.Hash
+	broken      error // the batch cannot be used any more
 }
 
-// past reads entries of the log with the batch behind it.
-func (b *batch) past(l *Ledger, s *state) history {
+// history reads entries of the log with the batch behind it.
+func (b *batch) history(l *Ledger, s *logState) entryIterator {
 	return func(to uint64, fn func(*Entry) error) error {
 		if err := l.entries(s.author, 0, min(to, b.first.size), fn); err != nil {
 			return err
@@ -303,21 +303,21 @@ func (b *batch) past(l *Ledger, s *state) history {
 	}
 }
 
-func (b *batch) add(author AuthorID, j *job, past history) error {
+func (b *batch) add(author AuthorID, j *appendJob, past entryIterator) error {
 	index := b.first.size + uint64(len(b.jobs))
 	if index >= maxLogSize {
 		return fmt.Errorf("%w: log is full", ErrTooLarge)
 	}
-	if err := b.facts.keys.maySign(j.statement, j.keys); err != nil {
+	if err := b.authorState.keys.maySign(j.statement, j.keys); err != nil {
 		return fmt.Errorf("signing for %s: %w", author, err)
 	}
-	if err := b.facts.allowed(index, j.statement); err != nil {
+	if err := b.authorState.checkAllowed(index, j.statement); err != nil {
 		return err
 	}
-	if err := b.facts.apply(index, j.statement, past); err != nil {
+	if err := b.authorState.apply(index, j.statement, past); err != nil {
 		return err
 	}
-	b.jobs, b.roots = append(b.jobs, j), append(b.roots, b.facts.tree.Root())
+	b.jobs, b.roots = append(b.jobs, j), append(b.roots, b.authorState.tree.Root())
 	if _, ok := j.statement.(keyEvent); ok {
 		return b.sign(author)
 	}
@@ -343,7 +343,7 @@ func (b *batch) sign(author AuthorID) error {
 		if _, ok := b.jobs[from+i].statement.(keyEvent); ok {
 			b.events = append(b.events, KeyEvent{Index: b.first.size + uint64(from+i), Entry: leaf})
 		}
-		b.hashes = append(b.hashes, b.edge.push(tlog.RecordHash(leaf))...)
+		b.hashes = append(b.hashes, b.frontier.push(tlog.RecordHash(leaf))...)
 	}
 	return nil
 }
@@ -381,7 +381,7 @@ func (s KeyState) maySign(st Statement, keys []Key) error {
 // ReadHashes implements tlog.HashReader.
 func (b *batch) ReadHashes(indexes []int64) ([]tlog.Hash, error) {
 	base := tlog.StoredHashCount(int64(b.first.size))
-	edgeAt := edgeIndexes(b.first.size)
+	edgeAt := frontierIndexes(b.first.size)
 	out := make([]tlog.Hash, 0, len(indexes))
 	for _, index := range indexes {
 		if index >= base && index < base+int64(len(b.hashes)) {

@@ -56,7 +56,7 @@ func (a *Approach) Goal() Checkpoint { return a.goal }
 // When they are, and yet no log may have them, the author is at fault, and
 // nothing beyond the head is kept any more; ErrWrongState freezes the log.
 func (a *Approach) Add(ctx context.Context, leaves [][]byte, growth []tlog.Hash) (done bool, err error) {
-	err = a.ledger.locked(ctx, a.author, func(s *state) error {
+	err = a.ledger.withLock(ctx, a.author, func(s *logState) error {
 		done, err = a.add(ctx, s, leaves, growth)
 		return err
 	})
@@ -66,20 +66,20 @@ func (a *Approach) Add(ctx context.Context, leaves [][]byte, growth []tlog.Hash)
 	return done, nil
 }
 
-func (a *Approach) add(ctx context.Context, s *state, leaves [][]byte, growth []tlog.Hash) (bool, error) {
+func (a *Approach) add(ctx context.Context, s *logState, leaves [][]byte, growth []tlog.Hash) (bool, error) {
 	if s.frozen {
 		return false, ErrFrozen
 	}
 	l := a.ledger
-	v, err := l.ahead(ctx, s)
+	v, err := l.stagedState(ctx, s)
 	if err != nil {
 		return false, err
 	}
-	b := &batch{first: v.edge, edge: v.edge.clone(), leaves: leaves, facts: v.facts}
+	b := &batch{first: v.frontier, frontier: v.frontier.clone(), leaves: leaves, authorState: v.authorState}
 	if err := a.covers(b, growth); err != nil {
 		return false, err
 	}
-	s.ahead = nil // until what it would be is known again
+	s.staged = nil // until what it would be is known again
 	if v.head.Size == 0 {
 		if err := l.checkInception(s.author, leaves); err != nil {
 			return false, err
@@ -87,7 +87,7 @@ func (a *Approach) add(ctx context.Context, s *state, leaves [][]byte, growth []
 	}
 	wrong, err := l.staging().replayPart(ctx, v, b, true)
 	if err == nil && wrong != nil {
-		err = a.accuse(ctx, s, v, b, wrong, growth)
+		err = a.recordStateFault(ctx, s, v, b, wrong, growth)
 	}
 	if err != nil && ctx.Err() == nil {
 		err = errors.Join(err, l.unstage(ctx, s))
@@ -95,24 +95,24 @@ func (a *Approach) add(ctx context.Context, s *state, leaves [][]byte, growth []
 	if err != nil {
 		return false, err
 	}
-	if b.edge.size < a.goal.Size {
-		return false, a.keep(ctx, s, v, b)
+	if b.frontier.size < a.goal.Size {
+		return false, a.stage(ctx, s, v, b)
 	}
-	return true, a.arrive(ctx, s, v, b)
+	return true, a.commit(ctx, s, v, b)
 }
 
 // covers wants the goal to commit to what b makes of the log.
 func (a *Approach) covers(b *batch, growth []tlog.Hash) error {
-	if len(b.leaves) == 0 || uint64(len(b.leaves)) > a.goal.Size || b.edge.size+uint64(len(b.leaves)) > a.goal.Size {
-		return fmt.Errorf("%w: %d entries after %d, the checkpoint is over %d", ErrBadRange, len(b.leaves), b.edge.size, a.goal.Size)
+	if len(b.leaves) == 0 || uint64(len(b.leaves)) > a.goal.Size || b.frontier.size+uint64(len(b.leaves)) > a.goal.Size {
+		return fmt.Errorf("%w: %d entries after %d, the checkpoint is over %d", ErrBadRange, len(b.leaves), b.frontier.size, a.goal.Size)
 	}
 	for _, leaf := range b.leaves {
 		if len(leaf) > MaxLeaf {
 			return fmt.Errorf("%w: entry of %d bytes, the limit is %d", ErrTooLarge, len(leaf), MaxLeaf)
 		}
-		b.hashes = append(b.hashes, b.edge.push(tlog.RecordHash(leaf))...)
+		b.hashes = append(b.hashes, b.frontier.push(tlog.RecordHash(leaf))...)
 	}
-	reached := Checkpoint{Size: b.edge.size, Root: b.edge.root()}
+	reached := Checkpoint{Size: b.frontier.size, Root: b.frontier.root()}
 	if reached.Size == a.goal.Size {
 		if reached.Root != a.goal.Root || len(growth) > 0 {
 			return ErrBadRange
@@ -125,14 +125,14 @@ func (a *Approach) covers(b *batch, growth []tlog.Hash) error {
 	return nil
 }
 
-// keep stages a part.
-func (a *Approach) keep(ctx context.Context, s, v *state, b *batch) error {
+// stage stages a part.
+func (a *Approach) stage(ctx context.Context, s, v *logState, b *batch) error {
 	l := a.ledger
 	st, err := l.store.Staged(s.author)
 	if err != nil && !errors.Is(err, ErrNotFound) {
 		return err
 	}
-	st.Size = b.edge.size
+	st.Size = b.frontier.size
 	for _, leaf := range b.leaves {
 		st.Bytes += int64(len(leaf))
 	}
@@ -145,33 +145,33 @@ func (a *Approach) keep(ctx context.Context, s, v *state, b *batch) error {
 		return err
 	}
 	v.advance(b)
-	s.ahead = v
+	s.staged = v
 	return nil
 }
 
-// arrive commits the last part, and with it all that is staged.
-func (a *Approach) arrive(ctx context.Context, s, v *state, b *batch) error {
+// commit commits the last part, and with it all that is staged.
+func (a *Approach) commit(ctx context.Context, s, v *logState, b *batch) error {
 	l := a.ledger
-	if err := a.note.verifyCheckpoint(a.goal.Origin, b.facts.keys.KeyState); err != nil {
+	if err := a.note.verifyCheckpoint(a.goal.Origin, b.authorState.keys.KeyState); err != nil {
 		return errors.Join(err, l.unstage(ctx, s))
 	}
-	head := Head{Author: s.author, Size: b.edge.size, Root: b.edge.root(), Checkpoint: a.note.encode()}
-	if err := l.store.Commit(ctx, s.author, v.head.Size, b.leaves, b.hashes, b.facts.changes(), head); err != nil {
+	head := Head{Author: s.author, Size: b.frontier.size, Root: b.frontier.root(), Checkpoint: a.note.encode()}
+	if err := l.store.Commit(ctx, s.author, v.head.Size, b.leaves, b.hashes, b.authorState.changes(), head); err != nil {
 		s.loaded = false
 		return fmt.Errorf("committing to log of %s: %w", s.author, err)
 	}
-	b.facts.settle()
+	b.authorState.commit()
 	v.advance(b)
-	s.inception, s.events, s.facts, s.head, s.edge = v.inception, v.events, b.facts, head, b.edge
+	s.inception, s.events, s.authorState, s.head, s.frontier = v.inception, v.events, b.authorState, head, b.frontier
 	return nil
 }
 
-// accuse is Ledger.accuse of an entry of a part.
-func (a *Approach) accuse(ctx context.Context, s, v *state, b *batch, wrong *Entry, growth []tlog.Hash) error {
+// recordStateFault is Ledger.accuse of an entry of a part.
+func (a *Approach) recordStateFault(ctx context.Context, s, v *logState, b *batch, wrong *Entry, growth []tlog.Hash) error {
 	if s.head.Size == 0 {
 		return fmt.Errorf("%w: entry %d", ErrWrongState, wrong.Index)
 	}
-	r := newThrough(b.edge.size, a.goal.Size, a.ledger.staging().batchReader(v, b), growth)
+	r := newPrefixProver(b.frontier.size, a.goal.Size, a.ledger.staging().batchReader(v, b), growth)
 	p, err := DecodeProved(a.target)
 	if err != nil {
 		return err
@@ -200,12 +200,12 @@ func (a *Approach) accuse(ctx context.Context, s, v *state, b *batch, wrong *Ent
 // Reached is how far a log reaches here, with what is kept beyond its head, and
 // its root there; 0 of an unknown author.
 func (l *Ledger) Reached(ctx context.Context, author AuthorID) (size uint64, root tlog.Hash, err error) {
-	err = l.locked(ctx, author, func(s *state) error {
-		v, err := l.ahead(ctx, s)
+	err = l.withLock(ctx, author, func(s *logState) error {
+		v, err := l.stagedState(ctx, s)
 		if err != nil {
 			return err
 		}
-		size, root = v.head.Size, v.edge.root()
+		size, root = v.head.Size, v.frontier.root()
 		return nil
 	})
 	return size, root, err
@@ -216,11 +216,11 @@ func (l *Ledger) Staged(author AuthorID) (Stage, error) { return l.store.Staged(
 
 // Unstage drops what is kept beyond the head of a log.
 func (l *Ledger) Unstage(ctx context.Context, author AuthorID) error {
-	return l.locked(ctx, author, func(s *state) error { return l.unstage(ctx, s) })
+	return l.withLock(ctx, author, func(s *logState) error { return l.unstage(ctx, s) })
 }
 
-func (l *Ledger) unstage(ctx context.Context, s *state) error {
-	s.ahead = nil
+func (l *Ledger) unstage(ctx context.Context, s *logState) error {
+	s.staged = nil
 	return l.store.Unstage(context.WithoutCancel(ctx), s.author)
 }
 
@@ -238,32 +238,32 @@ func (s stagingStore) Hashes(author AuthorID, indexes []int64) ([]tlog.Hash, err
 // staging reads what is staged too. It is for reading alone.
 func (l *Ledger) staging() *Ledger { return &Ledger{store: stagingStore{l.store}, network: l.network} }
 
-// ahead is the log of s as far as it is staged, read again from the store where
+// stagedState is the log of s as far as it is staged, read again from the store where
 // it is not known. The caller has the turn.
-func (l *Ledger) ahead(ctx context.Context, s *state) (*state, error) {
-	if s.ahead != nil {
-		return s.ahead, nil
+func (l *Ledger) stagedState(ctx context.Context, s *logState) (*logState, error) {
+	if s.staged != nil {
+		return s.staged, nil
 	}
-	v := &state{author: s.author, inception: s.inception, events: s.events, head: s.head, edge: s.edge.clone()}
-	if s.facts != nil {
-		v.facts = s.facts.branch()
+	v := &logState{author: s.author, inception: s.inception, events: s.events, head: s.head, frontier: s.frontier.clone()}
+	if s.authorState != nil {
+		v.authorState = s.authorState.branch()
 	}
 	st, err := l.store.Staged(s.author)
 	if err != nil && !errors.Is(err, ErrNotFound) {
 		return nil, err
 	}
 	for v.head.Size < st.Size {
-		if err := l.readAhead(ctx, v, min(st.Size, v.head.Size+4*readChunk)); err != nil {
+		if err := l.loadStaged(ctx, v, min(st.Size, v.head.Size+4*readChunk)); err != nil {
 			return nil, err
 		}
 	}
-	s.ahead = v
+	s.staged = v
 	return v, nil
 }
 
-// readAhead adds staged entries up to to. Their signatures were verified before
+// loadStaged adds staged entries up to to. Their signatures were verified before
 // they were staged.
-func (l *Ledger) readAhead(ctx context.Context, v *state, to uint64) error {
+func (l *Ledger) loadStaged(ctx context.Context, v *logState, to uint64) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -271,9 +271,9 @@ func (l *Ledger) readAhead(ctx context.Context, v *state, to uint64) error {
 	if err != nil {
 		return fmt.Errorf("reading what is staged of %s: %w", v.author, err)
 	}
-	b := &batch{first: v.edge, edge: v.edge.clone(), leaves: leaves, facts: v.facts}
+	b := &batch{first: v.frontier, frontier: v.frontier.clone(), leaves: leaves, authorState: v.authorState}
 	for _, leaf := range leaves {
-		b.edge.push(tlog.RecordHash(leaf))
+		b.frontier.push(tlog.RecordHash(leaf))
 	}
 	if _, err := l.staging().replayPart(ctx, v, b, false); err != nil {
 		return fmt.Errorf("reading what is staged of %s: %w", v.author, err)
@@ -284,7 +284,7 @@ func (l *Ledger) readAhead(ctx context.Context, v *state, to uint64) error {
 
 // replayPart adds a part up, whose facts are those before it, and verifies the
 // signatures if they are not known to be good.
-func (l *Ledger) replayPart(ctx context.Context, v *state, b *batch, signed bool) (wrong *Entry, err error) {
+func (l *Ledger) replayPart(ctx context.Context, v *logState, b *batch, signed bool) (wrong *Entry, err error) {
 	entries, err := decodeEntries(ctx, v.author, v.head.Size, b.leaves)
 	if err != nil {
 		return nil, err
@@ -297,10 +297,10 @@ func (l *Ledger) replayPart(ctx context.Context, v *state, b *batch, signed bool
 }
 
 // advance makes v the log with a part behind it.
-func (v *state) advance(b *batch) {
+func (v *logState) advance(b *batch) {
 	if v.head.Size == 0 && len(b.leaves) > 0 {
 		v.inception = bytes.Clone(b.leaves[0])
 	}
-	v.head.Size, v.head.Root, v.edge, v.facts = b.edge.size, b.edge.root(), b.edge, b.facts
+	v.head.Size, v.head.Root, v.frontier, v.authorState = b.frontier.size, b.frontier.root(), b.frontier, b.authorState
 	v.events = append(slices.Clip(v.events), b.events...)
 }

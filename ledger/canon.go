@@ -37,22 +37,22 @@ func appendBase64(b, raw []byte) []byte {
 	return append(b, '"')
 }
 
-// reader takes canonical JSON apart from the front. Its first error sticks, and
+// jsonReader takes canonical JSON apart from the front. Its first error sticks, and
 // everything after it reads as zero.
-type reader struct {
+type jsonReader struct {
 	all  []byte
 	text string // all, for strings to be parts of; empty: each is a copy
 	pos  int
 	err  error
 }
 
-func (r *reader) fail(format string, args ...any) {
+func (r *jsonReader) fail(format string, args ...any) {
 	if r.err == nil {
 		r.err = fmt.Errorf("byte %d: %s", r.pos, fmt.Sprintf(format, args...))
 	}
 }
 
-func (r *reader) rest() []byte {
+func (r *jsonReader) rest() []byte {
 	if r.err != nil {
 		return nil
 	}
@@ -60,14 +60,14 @@ func (r *reader) rest() []byte {
 }
 
 // lit takes s, which must come next.
-func (r *reader) lit(s string) {
+func (r *jsonReader) lit(s string) {
 	if !r.opt(s) {
 		r.fail("want %s", s)
 	}
 }
 
 // opt takes s if it comes next.
-func (r *reader) opt(s string) bool {
+func (r *jsonReader) opt(s string) bool {
 	rest := r.rest()
 	if len(rest) < len(s) || string(rest[:len(s)]) != s {
 		return false
@@ -77,7 +77,7 @@ func (r *reader) opt(s string) bool {
 }
 
 // end wants nothing to be left.
-func (r *reader) end() error {
+func (r *jsonReader) end() error {
 	if r.err == nil && r.pos != len(r.all) {
 		r.fail("unexpected data at the end")
 	}
@@ -85,7 +85,7 @@ func (r *reader) end() error {
 }
 
 // str takes a string of at most limit bytes.
-func (r *reader) str(limit int) string {
+func (r *jsonReader) str(limit int) string {
 	r.lit(`"`)
 	rest := r.rest()
 	end := bytes.IndexByte(rest, '"')
@@ -124,7 +124,7 @@ func (r *reader) str(limit int) string {
 }
 
 // checked moves on by a string whose content is raw, or fails.
-func (r *reader) checked(raw []byte, advance, limit int) []byte {
+func (r *jsonReader) checked(raw []byte, advance, limit int) []byte {
 	switch {
 	case r.err != nil:
 		return nil
@@ -149,7 +149,7 @@ func hasRawControl(b []byte) bool {
 }
 
 // num takes an integer of 0 to limit without leading zeros.
-func (r *reader) num(limit uint64) uint64 {
+func (r *jsonReader) num(limit uint64) uint64 {
 	rest := r.rest()
 	n := 0
 	for n < len(rest) && n < 20 && rest[n] >= '0' && rest[n] <= '9' {
@@ -165,7 +165,7 @@ func (r *reader) num(limit uint64) uint64 {
 }
 
 // base64 takes a string of base64 that decodes to at most limit bytes.
-func (r *reader) base64(limit int) []byte {
+func (r *jsonReader) base64(limit int) []byte {
 	r.lit(`"`)
 	rest := r.rest()
 	end := bytes.IndexByte(rest, '"')
@@ -184,7 +184,7 @@ func (r *reader) base64(limit int) []byte {
 }
 
 // list takes '[' item ',' item … ']' of 1 to limit items.
-func (r *reader) list(limit int, item func(i int)) {
+func (r *jsonReader) list(limit int, item func(i int)) {
 	r.lit("[")
 	for i := 0; r.err == nil; i++ {
 		if i == limit {
@@ -200,7 +200,7 @@ func (r *reader) list(limit int, item func(i int)) {
 }
 
 // dict takes '{' "key": value ',' … '}' of 1 to limit members with ascending keys.
-func (r *reader) dict(limit, maxKey int, value func(key string)) {
+func (r *jsonReader) dict(limit, maxKey int, value func(key string)) {
 	r.lit("{")
 	last := ""
 	for i := 0; r.err == nil; i++ {
@@ -223,7 +223,7 @@ func (r *reader) dict(limit, maxKey int, value func(key string)) {
 
 // any takes any canonical value and ignores it: predicates of unknown types
 // must be well-formed too. Members may come in any order but not twice.
-func (r *reader) any(depth int) {
+func (r *jsonReader) any(depth int) {
 	rest := r.rest()
 	if depth == 0 || len(rest) == 0 {
 		r.fail("want a value, nested less deeply")
@@ -251,7 +251,7 @@ func (r *reader) any(depth int) {
 
 // members takes the rest of an object after its '{' or ',': at least one
 // member, none of which is in seen.
-func (r *reader) members(depth int, seen map[string]bool) {
+func (r *jsonReader) members(depth int, seen map[string]bool) {
 	for r.err == nil {
 		key := r.str(MaxLeaf)
 		if seen[key] {

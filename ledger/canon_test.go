@@ -35,7 +35,7 @@ func TestReaderStrings(t *testing.T) {
 		{``, "", false},
 		{`"a" `, "", false},
 	} {
-		r := &reader{all: []byte(tc.in)}
+		r := &jsonReader{all: []byte(tc.in)}
 		got := r.str(32)
 		if err := r.end(); (err == nil) != tc.ok || tc.ok && got != tc.want {
 			t.Errorf("%s: %q, %v, want %q, %v", tc.in, got, err, tc.want, tc.ok)
@@ -50,7 +50,7 @@ func TestReaderNumbers(t *testing.T) {
 		"1.0": false, "1e2": false, "": false, "x": false, "18446744073709551616": false,
 		"99999999999999999999999": false,
 	} {
-		r := &reader{all: []byte(in)}
+		r := &jsonReader{all: []byte(in)}
 		r.num(100)
 		if err := r.end(); (err == nil) != ok {
 			t.Errorf("%q: %v, want ok %v", in, err, ok)
@@ -66,7 +66,7 @@ func TestReaderBase64(t *testing.T) {
 		`"QQ"`:   false, `"QQ="`: false, `"QQ==="`: false, `"Q Q=="`: false, "\"QQ\n==\"": false, "\"QQ==\n\"": false,
 		`"_w=="`: false, `"QUJDRA=="`: false, `"QQ==`: false, `QQ==`: false,
 	} {
-		r := &reader{all: []byte(in)}
+		r := &jsonReader{all: []byte(in)}
 		r.base64(3)
 		if err := r.end(); (err == nil) != ok {
 			t.Errorf("%s: %v, want ok %v", in, err, ok)
@@ -86,7 +86,7 @@ func TestReaderAny(t *testing.T) {
 		strings.Repeat(`{"a":`, 100000) + strings.Repeat("}", 100000): false,
 		strings.Repeat(`[`, 100000):                                   false,
 	} {
-		r := &reader{all: []byte(in)}
+		r := &jsonReader{all: []byte(in)}
 		r.any(8)
 		if err := r.end(); (err == nil) != ok {
 			t.Errorf("%.60s: %v, want ok %v", in, err, ok)
@@ -100,7 +100,7 @@ func TestReaderDict(t *testing.T) {
 		`{"a":"x"}`: true, `{"a":"x","b":"y"}`: true, `{"":"x"}`: true,
 		`{}`: false, `{"b":"x","a":"y"}`: false, `{"a":"x","a":"y"}`: false, `{"a":"x","b":"y","c":"z"}`: false, `{"abc":"x"}`: false,
 	} {
-		r := &reader{all: []byte(in)}
+		r := &jsonReader{all: []byte(in)}
 		r.dict(2, 2, func(string) { r.str(9) })
 		if err := r.end(); (err == nil) != ok {
 			t.Errorf("%s: %v, want ok %v", in, err, ok)
@@ -114,12 +114,12 @@ func FuzzReader(f *testing.F) {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, in []byte) {
-		r := &reader{all: in}
+		r := &jsonReader{all: in}
 		r.any(8)
 		if r.end() == nil && !json.Valid(in) {
 			t.Errorf("%q was accepted and is no JSON", in)
 		}
-		r = &reader{all: in}
+		r = &jsonReader{all: in}
 		if s := r.str(1000); r.end() == nil {
 			var want string
 			if err := json.Unmarshal(in, &want); err != nil || want != s {

@@ -83,7 +83,7 @@ func parseCheckpointText(text string) (Checkpoint, error) {
 	if len(lines) < 4 || lines[0] == "\n" {
 		return Checkpoint{}, fmt.Errorf("%w: want origin, size and root in lines", ErrBadCheckpoint)
 	}
-	r := &reader{all: []byte(strings.TrimSuffix(lines[1], "\n"))}
+	r := &jsonReader{all: []byte(strings.TrimSuffix(lines[1], "\n"))}
 	size := r.num(maxLogSize)
 	if r.end() != nil {
 		return Checkpoint{}, fmt.Errorf("%w: size is not a decimal number of at most %d", ErrBadCheckpoint, uint64(maxLogSize))

@@ -66,17 +66,17 @@ func CheckClaimedName(name string) error {
 	domain, port, hasPort := strings.Cut(host, ":")
 	switch {
 	case len(name) > MaxClaimedName:
-		return want(false, "a name has at most %d characters", MaxClaimedName)
+		return checkField(false, "a name has at most %d characters", MaxClaimedName)
 	case !isDomain(domain):
-		return want(false, "%q is not a domain", clip(domain))
+		return checkField(false, "%q is not a domain", clip(domain))
 	case !inside && len(domain) > MaxClaimedDomain:
-		return want(false, "a domain that names an author has at most %d characters", MaxClaimedDomain)
+		return checkField(false, "a domain that names an author has at most %d characters", MaxClaimedDomain)
 	case hasPort && !inside:
-		return want(false, "a domain that names an author has no port")
+		return checkField(false, "a domain that names an author has no port")
 	case hasPort && (!isDigits(port) || len(port) > 5 || port[0] == '0' || port == "443"):
-		return want(false, "%q is not a port other than 443", clip(port))
+		return checkField(false, "%q is not a port other than 443", clip(port))
 	case inside && !isRepo(namespace):
-		return want(false, "a namespace is lower-case words joined by . _ - or /")
+		return checkField(false, "a namespace is lower-case words joined by . _ - or /")
 	}
 	return nil
 }

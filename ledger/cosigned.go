@@ -17,7 +17,7 @@ func (l *Ledger) Cosigned(ctx context.Context, author AuthorID, signed []byte, k
 		return false, fmt.Errorf("%w: %w", ErrBadCheckpoint, err)
 	}
 	added := false
-	err = l.locked(ctx, author, func(s *state) error {
+	err = l.withLock(ctx, author, func(s *logState) error {
 		if s.head.Size == 0 {
 			return ErrUnknownAuthor
 		}

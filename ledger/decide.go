@@ -7,9 +7,9 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// parting is the index of the first entry among leaves, which begin at first,
+// divergenceIndex is the index of the first entry among leaves, which begin at first,
 // that is not the one that is here; beyond the last one, if all are.
-func (l *Ledger) parting(s *state, first uint64, leaves [][]byte) (uint64, error) {
+func (l *Ledger) divergenceIndex(s *logState, first uint64, leaves [][]byte) (uint64, error) {
 	for i, leaf := range leaves[:min(uint64(len(leaves)), s.head.Size-first)] {
 		at := first + uint64(i)
 		ours, err := l.store.Hashes(s.author, []int64{tlog.StoredHashIndex(0, int64(at))})
@@ -23,9 +23,9 @@ func (l *Ledger) parting(s *state, first uint64, leaves [][]byte) (uint64, error
 	return first + min(uint64(len(leaves)), s.head.Size-first), nil
 }
 
-// decide judges a log that parts from the one here at an index, from where leaves
+// resolveDivergence judges a log that parts from the one here at an index, from where leaves
 // go on, or that extends a frozen one.
-func (l *Ledger) decide(ctx context.Context, s *state, at uint64, leaves [][]byte, n note, c Checkpoint, signed []byte) ([]*Entry, error) {
+func (l *Ledger) resolveDivergence(ctx context.Context, s *logState, at uint64, leaves [][]byte, n note, c Checkpoint, signed []byte) ([]*Entry, error) {
 	ours := len(s.events) > 0 && s.events[len(s.events)-1].Index >= at
 	theirs := firstKeyEvent(s.author, at, leaves)
 	switch {
@@ -34,7 +34,7 @@ func (l *Ledger) decide(ctx context.Context, s *state, at uint64, leaves [][]byt
 	case s.final, theirs == nil && at == s.head.Size && s.head.Size >= s.common:
 		return nil, ErrFrozen
 	}
-	base, err := l.cutAt(s, at)
+	base, err := l.stateAt(s, at)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,7 @@ func (l *Ledger) decide(ctx context.Context, s *state, at uint64, leaves [][]byt
 	}
 	fork := &ForkError{Author: s.author, Ours: s.head.Checkpoint, Theirs: signed}
 	if theirs == nil && at < s.head.Size {
-		if err := n.verifyCheckpoint(c.Origin, base.facts.keys.KeyState); err != nil {
+		if err := n.verifyCheckpoint(c.Origin, base.authorState.keys.KeyState); err != nil {
 			return nil, err
 		}
 		return nil, fork
@@ -82,11 +82,11 @@ func firstKeyEvent(author AuthorID, at uint64, leaves [][]byte) *Entry {
 	return nil
 }
 
-// cutAt is the log of s as it was at a size, to try entries on.
-func (l *Ledger) cutAt(s *state, size uint64) (*state, error) {
-	cut := &state{author: s.author, inception: s.inception, stands: size, loaded: true, head: Head{Author: s.author, Size: size}}
+// stateAt is the log of s as it was at a size, to try entries on.
+func (l *Ledger) stateAt(s *logState, size uint64) (*logState, error) {
+	cut := &logState{author: s.author, inception: s.inception, validSize: size, loaded: true, head: Head{Author: s.author, Size: size}}
 	var err error
-	if cut.facts, err = l.factsAt(s.author, size); err != nil {
+	if cut.authorState, err = l.authorStateAt(s.author, size); err != nil {
 		return nil, err
 	}
 	for _, event := range s.events {
@@ -94,17 +94,17 @@ func (l *Ledger) cutAt(s *state, size uint64) (*state, error) {
 			cut.events = append(cut.events, event)
 		}
 	}
-	if cut.edge, err = l.edgeAt(s.author, size); err != nil {
+	if cut.frontier, err = l.frontierAt(s.author, size); err != nil {
 		return nil, err
 	}
-	cut.head.Root = cut.edge.root()
+	cut.head.Root = cut.frontier.root()
 	cut.head.Checkpoint = s.head.Checkpoint
 	return cut, nil
 }
 
 // lowerFault lets a key event at an index overcome what is kept against its
 // author.
-func (l *Ledger) lowerFault(ctx context.Context, s *state, index uint64) error {
+func (l *Ledger) lowerFault(ctx context.Context, s *logState, index uint64) error {
 	f, err := l.store.Fault(s.author)
 	if errors.Is(err, ErrNotFound) || err == nil && f.Common <= index {
 		return nil
@@ -117,14 +117,14 @@ func (l *Ledger) lowerFault(ctx context.Context, s *state, index uint64) error {
 }
 
 // rewrite makes the log of s that of its first at entries with b behind them.
-func (l *Ledger) rewrite(ctx context.Context, s *state, at uint64, b *batch, signed []byte) error {
+func (l *Ledger) rewrite(ctx context.Context, s *logState, at uint64, b *batch, signed []byte) error {
 	s.loaded = false
-	stored, err := l.loadFacts(s.author)
+	stored, err := l.loadAuthorState(s.author)
 	if err != nil {
 		return err
 	}
-	head := Head{Author: s.author, Size: b.edge.size, Root: b.edge.root(), Checkpoint: signed}
-	changes := stored.difference(b.facts)
+	head := Head{Author: s.author, Size: b.frontier.size, Root: b.frontier.root(), Checkpoint: signed}
+	changes := stored.diff(b.authorState)
 	if at == s.head.Size {
 		err = l.store.Commit(ctx, s.author, at, b.leaves, b.hashes, changes, head)
 	} else {

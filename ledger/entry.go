@@ -50,7 +50,7 @@ func DecodeEntry(author AuthorID, index uint64, leaf []byte) (*Entry, error) {
 		return nil, err
 	}
 	e := &Entry{Author: author, Index: index, Leaf: leaf, envelope: env}
-	r := &reader{all: env.payload, text: string(env.payload)}
+	r := &jsonReader{all: env.payload, text: string(env.payload)}
 	head := r.statementHead()
 	if r.err == nil && (index == 0) != (head.predicateType == typeInception) {
 		return nil, fmt.Errorf("%w: the inception must be entry 0 and nothing else, this is entry %d", ErrBadEntry, index)
@@ -66,7 +66,7 @@ func DecodeEntry(author AuthorID, index uint64, leaf []byte) (*Entry, error) {
 	return e, nil
 }
 
-func (e *Entry) readInception(r *reader, head statementHead) error {
+func (e *Entry) readInception(r *jsonReader, head statementHead) error {
 	in, state := r.inception()
 	r.lit("}")
 	if err := r.end(); err != nil {
@@ -88,7 +88,7 @@ func (e *Entry) readInception(r *reader, head statementHead) error {
 	return nil
 }
 
-func (e *Entry) readPredicate(r *reader, head statementHead) error {
+func (e *Entry) readPredicate(r *jsonReader, head statementHead) error {
 	r.lit(`{"author":`)
 	author := r.str(authorIDLen)
 	r.lit(`,"seq":`)
@@ -114,7 +114,7 @@ func (e *Entry) readPredicate(r *reader, head statementHead) error {
 		return fmt.Errorf("%w: it was written as entry %d and stands at %d", ErrBadEntry, seq, e.Index)
 	}
 	if e.Statement == nil {
-		return want(isText(e.Type, maxPredicateType) && strings.Contains(e.Type, "://"), "the predicate type is not a URI")
+		return checkField(isText(e.Type, maxPredicateType) && strings.Contains(e.Type, "://"), "the predicate type is not a URI")
 	}
 	if err := e.Statement.Check(); err != nil {
 		return err
@@ -125,7 +125,7 @@ func (e *Entry) readPredicate(r *reader, head statementHead) error {
 	if a, ok := e.Statement.(*Attest); ok && a.PredicateType == SharePredicate {
 		e.Share, _ = ShareIn(a) // else it is a predicate like others
 	}
-	return want(bytes.Equal(head.subject, e.Statement.subject(e.Author)), "the subject is not what the %s is about", e.Type)
+	return checkField(bytes.Equal(head.subject, e.Statement.subject(e.Author)), "the subject is not what the %s is about", e.Type)
 }
 
 // VerifySignatures wants enough distinct keys of the author to have signed, and

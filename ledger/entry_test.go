@@ -122,7 +122,7 @@ func TestGolden(t *testing.T) {
 		t.Fatal(err)
 	}
 	author, release := mustEncode(t, k, testRelease())
-	var e edge
+	var e frontier
 	proof := e.push(tlog.RecordHash(inception))
 	e.push(tlog.RecordHash(release))
 	checkpoint := mustSign(t, Checkpoint{Origin: Origin("public", author), Size: 2, Root: e.root()}, k)

@@ -88,7 +88,7 @@ func decodeEnvelope(leaf []byte) (envelope, error) {
 	if len(leaf) > MaxLeaf {
 		return envelope{}, fmt.Errorf("%w: entry of %d bytes, the limit is %d", ErrTooLarge, len(leaf), MaxLeaf)
 	}
-	r := &reader{all: leaf}
+	r := &jsonReader{all: leaf}
 	e := r.envelope()
 	if err := r.end(); err != nil {
 		return envelope{}, fmt.Errorf("%w: envelope: %w", ErrBadEntry, err)
@@ -96,7 +96,7 @@ func decodeEnvelope(leaf []byte) (envelope, error) {
 	return e, nil
 }
 
-func (r *reader) envelope() envelope {
+func (r *jsonReader) envelope() envelope {
 	var e envelope
 	r.lit(`{"payloadType":"` + payloadType + `","payload":`)
 	e.payload = r.base64(MaxLeaf)

@@ -14,7 +14,7 @@ func NextState(author AuthorID, leaves [][]byte, s Statement) statemap.Hash {
 		}
 		return nil
 	}
-	f := newFacts()
+	f := newAuthorState()
 	for i, leaf := range leaves {
 		e, err := DecodeEntry(author, uint64(i), leaf)
 		if err != nil {
@@ -22,7 +22,7 @@ func NextState(author AuthorID, leaves [][]byte, s Statement) statemap.Hash {
 		}
 		entries = append(entries, e)
 		if e.Inception != nil {
-			f = inceptionFacts(e.Inception)
+			f = inceptionState(e.Inception)
 		} else if err := f.apply(e.Index, e.Statement, past); err != nil {
 			panic(err)
 		}

@@ -29,7 +29,7 @@ import (
 // signed before.
 func (l *Ledger) Extend(ctx context.Context, author AuthorID, first uint64, leaves [][]byte, checkpoint []byte) ([]*Entry, error) {
 	var added []*Entry
-	err := l.locked(ctx, author, func(s *state) error {
+	err := l.withLock(ctx, author, func(s *logState) error {
 		var err error
 		added, err = l.extend(ctx, s, first, leaves, checkpoint)
 		return err
@@ -40,7 +40,7 @@ func (l *Ledger) Extend(ctx context.Context, author AuthorID, first uint64, leav
 	return added, nil
 }
 
-func (l *Ledger) extend(ctx context.Context, s *state, first uint64, leaves [][]byte, checkpoint []byte) ([]*Entry, error) {
+func (l *Ledger) extend(ctx context.Context, s *logState, first uint64, leaves [][]byte, checkpoint []byte) ([]*Entry, error) {
 	if first > s.head.Size {
 		return nil, fmt.Errorf("%w: %d are here, these begin at %d", ErrGap, s.head.Size, first)
 	}
@@ -54,12 +54,12 @@ func (l *Ledger) extend(ctx context.Context, s *state, first uint64, leaves [][]
 		return nil, err
 	}
 	if s.head.Size > 0 && first+uint64(len(leaves)) == c.Size {
-		at, err := l.parting(s, first, leaves)
+		at, err := l.divergenceIndex(s, first, leaves)
 		if err != nil {
 			return nil, err
 		}
 		if at < min(s.head.Size, c.Size) || s.frozen && c.Size > s.head.Size {
-			return l.decide(ctx, s, at, leaves[at-first:], n, c, checkpoint)
+			return l.resolveDivergence(ctx, s, at, leaves[at-first:], n, c, checkpoint)
 		}
 	}
 	if c.Size <= s.head.Size {
@@ -105,7 +105,7 @@ func (l *Ledger) checkInception(author AuthorID, leaves [][]byte) error {
 }
 
 // compareOlder judges a checkpoint that is not longer than what is here.
-func (l *Ledger) compareOlder(s *state, n note, c Checkpoint, signed []byte) error {
+func (l *Ledger) compareOlder(s *logState, n note, c Checkpoint, signed []byte) error {
 	keys, err := l.keysAt(s, c.Size)
 	if err != nil {
 		return err
@@ -129,30 +129,30 @@ func (l *Ledger) compareOlder(s *state, n note, c Checkpoint, signed []byte) err
 // grow computes the tree of the entries that are here up to first and of
 // leaves, and wants it to be the one that the checkpoint commits to. The
 // signatures of the checkpoint are not yet verified, unless it is a fork.
-func (l *Ledger) grow(s *state, first uint64, leaves [][]byte, n note, c Checkpoint, signed []byte) (*batch, error) {
-	start, err := l.edgeAt(s.author, first)
+func (l *Ledger) grow(s *logState, first uint64, leaves [][]byte, n note, c Checkpoint, signed []byte) (*batch, error) {
+	start, err := l.frontierAt(s.author, first)
 	if err != nil {
 		return nil, err
 	}
-	b := &batch{first: start.clone(), edge: start}
+	b := &batch{first: start.clone(), frontier: start}
 	atHead := start.root()
 	for _, leaf := range leaves {
 		if len(leaf) > MaxLeaf {
 			return nil, fmt.Errorf("%w: entry of %d bytes, the limit is %d", ErrTooLarge, len(leaf), MaxLeaf)
 		}
-		stored := b.edge.push(tlog.RecordHash(leaf))
-		if b.edge.size > s.head.Size {
+		stored := b.frontier.push(tlog.RecordHash(leaf))
+		if b.frontier.size > s.head.Size {
 			b.hashes = append(b.hashes, stored...)
 		}
-		if b.edge.size == s.head.Size {
-			atHead = b.edge.root()
+		if b.frontier.size == s.head.Size {
+			atHead = b.frontier.root()
 		}
 	}
-	if b.edge.root() != c.Root {
+	if b.frontier.root() != c.Root {
 		return nil, ErrBadRange
 	}
 	if s.head.Size > 0 && atHead != s.head.Root {
-		if err := n.verifyCheckpoint(c.Origin, s.facts.keys.KeyState); err != nil {
+		if err := n.verifyCheckpoint(c.Origin, s.authorState.keys.KeyState); err != nil {
 			return nil, err
 		}
 		return nil, &ForkError{Author: s.author, Ours: s.head.Checkpoint, Theirs: signed}
@@ -163,7 +163,7 @@ func (l *Ledger) grow(s *state, first uint64, leaves [][]byte, n note, c Checkpo
 
 // verify wants everything that b adds to be right, and sets its facts and key
 // events. An entry that is wrong only in its state freezes the log.
-func (l *Ledger) verify(ctx context.Context, s *state, b *batch, n note) ([]*Entry, error) {
+func (l *Ledger) verify(ctx context.Context, s *logState, b *batch, n note) ([]*Entry, error) {
 	entries, err := decodeEntries(ctx, s.author, s.head.Size, b.leaves)
 	if err != nil {
 		return nil, err
@@ -172,21 +172,21 @@ func (l *Ledger) verify(ctx context.Context, s *state, b *batch, n note) ([]*Ent
 	if err != nil {
 		return nil, err
 	}
-	if err := n.verifyCheckpoint(Origin(l.network, s.author), b.facts.keys.KeyState); err != nil {
+	if err := n.verifyCheckpoint(Origin(l.network, s.author), b.authorState.keys.KeyState); err != nil {
 		return nil, err
 	}
 	if err := verifyEntries(ctx, entries, keys); err != nil {
 		return nil, err
 	}
 	if wrong != nil {
-		return nil, l.accuse(ctx, s, b, wrong, n)
+		return nil, l.recordStateFault(ctx, s, b, wrong, n)
 	}
 	return entries, nil
 }
 
 // replay adds entries up, and returns who spoke for the author before each of
 // them, and the first that commits to a wrong state.
-func (b *batch) replay(l *Ledger, s *state, entries []*Entry) (keys []KeyState, wrong *Entry, err error) {
+func (b *batch) replay(l *Ledger, s *logState, entries []*Entry) (keys []KeyState, wrong *Entry, err error) {
 	past := func(to uint64, fn func(*Entry) error) error {
 		if err := l.entries(s.author, 0, min(to, s.head.Size), fn); err != nil {
 			return err
@@ -198,38 +198,38 @@ func (b *batch) replay(l *Ledger, s *state, entries []*Entry) (keys []KeyState, 
 		}
 		return nil
 	}
-	if s.facts != nil && b.facts == nil {
-		b.facts = s.facts.branch()
+	if s.authorState != nil && b.authorState == nil {
+		b.authorState = s.authorState.branch()
 	}
 	keys = make([]KeyState, len(entries))
 	for i, e := range entries {
 		if e.Inception != nil {
-			b.facts = inceptionFacts(e.Inception)
+			b.authorState = inceptionState(e.Inception)
 			keys[i] = e.Inception.KeyState()
 			continue
 		}
-		keys[i] = b.facts.keys.KeyState
+		keys[i] = b.authorState.keys.KeyState
 		if e.keySet() != nil { // before anybody reads the log again for a recover that nobody signed
 			if err := e.VerifySignatures(keys[i]); err != nil {
 				return nil, nil, err
 			}
 		}
-		if err := b.facts.apply(e.Index, e.Statement, past); err != nil {
+		if err := b.authorState.apply(e.Index, e.Statement, past); err != nil {
 			return nil, nil, fmt.Errorf("entry %d: %w", e.Index, err)
 		}
 		if e.keySet() != nil {
 			b.events = append(b.events, KeyEvent{Index: e.Index, Entry: e.Leaf})
 		}
-		if wrong == nil && b.facts.tree.Root() != e.State {
+		if wrong == nil && b.authorState.tree.Root() != e.State {
 			wrong = e
 		}
 	}
 	return keys, wrong, nil
 }
 
-// accuse keeps the proof that the author logged an entry with a wrong state,
+// recordStateFault keeps the proof that the author logged an entry with a wrong state,
 // and returns ErrWrongState.
-func (l *Ledger) accuse(ctx context.Context, s *state, b *batch, wrong *Entry, n note) error {
+func (l *Ledger) recordStateFault(ctx context.Context, s *logState, b *batch, wrong *Entry, n note) error {
 	if s.head.Size > 0 {
 		p, err := l.proveIn(s, b, wrong, n.encode())
 		if err != nil {
@@ -243,13 +243,13 @@ func (l *Ledger) accuse(ctx context.Context, s *state, b *batch, wrong *Entry, n
 }
 
 // proveIn proves an entry in the log as b makes it.
-func (l *Ledger) proveIn(s *state, b *batch, e *Entry, signed []byte) (*Proved, error) {
+func (l *Ledger) proveIn(s *logState, b *batch, e *Entry, signed []byte) (*Proved, error) {
 	r := l.batchReader(s, b)
-	events, err := l.proveKeyEvents(append(slices.Clip(s.events), b.events...), b.edge.size, r)
+	events, err := l.proveKeyEvents(append(slices.Clip(s.events), b.events...), b.frontier.size, r)
 	if err != nil {
 		return nil, err
 	}
-	proof, err := tlog.ProveRecord(int64(b.edge.size), int64(e.Index), r)
+	proof, err := tlog.ProveRecord(int64(b.frontier.size), int64(e.Index), r)
 	if err != nil {
 		return nil, err
 	}

@@ -17,32 +17,32 @@ type Item struct {
 	Value []byte // nil in a change: the key is gone
 }
 
-// facts are what the entries of a log add up to.
-type facts struct {
+// authorState are what the entries of a log add up to.
+type authorState struct {
 	keys    keyLog
 	items   map[string][]byte // as committed; shared by branches, and changed by none
 	changed map[string][]byte // on top of that; nil: gone
 	tree    statemap.Map      // of both
 }
 
-// history calls fn with the entries 0 to to-1 of the log.
-type history func(to uint64, fn func(*Entry) error) error
+// entryIterator calls fn with the entries 0 to to-1 of the log.
+type entryIterator func(to uint64, fn func(*Entry) error) error
 
-func newFacts() *facts {
-	return &facts{items: map[string][]byte{}, changed: map[string][]byte{}}
+func newAuthorState() *authorState {
+	return &authorState{items: map[string][]byte{}, changed: map[string][]byte{}}
 }
 
-// inceptionFacts is how every log begins.
-func inceptionFacts(in *Inception) *facts {
-	f := newFacts()
+// inceptionState is how every log begins.
+func inceptionState(in *Inception) *authorState {
+	f := newAuthorState()
 	f.keys = keyLog{KeyState: in.KeyState(), events: []uint64{0}, spent: in.keySet().cost()}
 	f.set(itemKeys, f.keys.encode())
 	return f
 }
 
-// loadFacts is what was committed.
-func loadFacts(items []Item) (*facts, error) {
-	f := newFacts()
+// loadAuthorState is what was committed.
+func loadAuthorState(items []Item) (*authorState, error) {
+	f := newAuthorState()
 	for _, it := range items {
 		f.items[it.Key] = it.Value
 		f.tree.Set([]byte(it.Key), it.Value)
@@ -53,12 +53,12 @@ func loadFacts(items []Item) (*facts, error) {
 }
 
 // branch is a copy to try entries on.
-func (f *facts) branch() *facts {
-	return &facts{keys: f.keys, items: f.items, changed: maps.Clone(f.changed), tree: f.tree}
+func (f *authorState) branch() *authorState {
+	return &authorState{keys: f.keys, items: f.items, changed: maps.Clone(f.changed), tree: f.tree}
 }
 
 // changes are what has changed since the last settle, in the order of the keys.
-func (f *facts) changes() []Item {
+func (f *authorState) changes() []Item {
 	out := make([]Item, 0, len(f.changed))
 	for _, key := range slices.Sorted(maps.Keys(f.changed)) {
 		out = append(out, Item{key, f.changed[key]})
@@ -66,9 +66,9 @@ func (f *facts) changes() []Item {
 	return out
 }
 
-// settle takes the changes as committed. Other branches of the same origin
+// commit takes the changes as committed. Other branches of the same origin
 // cannot be used any more.
-func (f *facts) settle() {
+func (f *authorState) commit() {
 	for key, value := range f.changed {
 		if value == nil {
 			delete(f.items, key)
@@ -79,20 +79,20 @@ func (f *facts) settle() {
 	f.changed = map[string][]byte{}
 }
 
-func (f *facts) get(key string) []byte {
+func (f *authorState) get(key string) []byte {
 	if value, ok := f.changed[key]; ok {
 		return value
 	}
 	return f.items[key]
 }
 
-func (f *facts) set(key string, value []byte) {
+func (f *authorState) set(key string, value []byte) {
 	f.changed[key] = value
 	f.tree.Set([]byte(key), value)
 }
 
 // all is every key with its value.
-func (f *facts) all() map[string][]byte {
+func (f *authorState) all() map[string][]byte {
 	out := maps.Clone(f.items)
 	for key, value := range f.changed {
 		if value == nil {
@@ -107,7 +107,7 @@ func (f *facts) all() map[string][]byte {
 // apply makes the facts those after an entry of index. Statements that the
 // author was not entitled to change nothing; an error means that no log may
 // have this entry there, and that nothing was changed.
-func (f *facts) apply(index uint64, s Statement, past history) error {
+func (f *authorState) apply(index uint64, s Statement, past entryIterator) error {
 	if f.get(itemRetired) != nil {
 		return fmt.Errorf("%w: entry %d comes after its end", ErrRetired, index)
 	}
@@ -120,22 +120,22 @@ func (f *facts) apply(index uint64, s Statement, past history) error {
 		f.revoke(index, s)
 	case *Transfer:
 		if f.owns(s.Repo) {
-			f.set(itemRepo+s.Repo, ownership{is: isTransferred, other: s.To, index: index}.encode())
+			f.set(itemRepo+s.Repo, ownership{status: isTransferred, other: s.To, index: index}.encode())
 		}
 	case *Accept:
-		if f.repo(s.Repo).is != isAccepted {
-			f.set(itemRepo+s.Repo, ownership{is: isAccepted, other: s.From, transfer: s.Transfer, index: index}.encode())
+		if f.repo(s.Repo).status != isAccepted {
+			f.set(itemRepo+s.Repo, ownership{status: isAccepted, other: s.From, transfer: s.Transfer, index: index}.encode())
 		}
 	}
 	return nil
 }
 
-// allowed says why the author should not sign a statement, although the log
+// checkAllowed says why the author should not sign a statement, although the log
 // would take it.
-func (f *facts) allowed(index uint64, s Statement) error {
+func (f *authorState) checkAllowed(index uint64, s Statement) error {
 	switch s := s.(type) {
 	case *Release:
-		if o := f.repo(s.Repo); o.is == isTransferred {
+		if o := f.repo(s.Repo); o.status == isTransferred {
 			return fmt.Errorf("%w: %s was transferred to %s in entry %d", ErrTransferred, s.Repo, o.other, o.index)
 		}
 		if r, ok := f.revocation(itemRevokedDigest + string(s.Image.Digest)); ok {
@@ -145,7 +145,7 @@ func (f *facts) allowed(index uint64, s Statement) error {
 		if s.LastValid >= index {
 			return fmt.Errorf("%w: revoking up to entry %d in entry %d", ErrBadEntry, s.LastValid, index)
 		}
-		if s.Key != "" && !f.keys.canLose(s.Key) {
+		if s.Key != "" && !f.keys.canRevoke(s.Key) {
 			return fmt.Errorf("%w: too few keys would be left; rotate or recover instead", ErrBadEntry)
 		}
 	case *Transfer:
@@ -153,33 +153,33 @@ func (f *facts) allowed(index uint64, s Statement) error {
 			return fmt.Errorf("%w: %s does not belong to the author", ErrTransferred, s.Repo)
 		}
 	case *Accept:
-		if o := f.repo(s.Repo); o.is == isAccepted {
+		if o := f.repo(s.Repo); o.status == isAccepted {
 			return fmt.Errorf("%w: %s was accepted from %s in entry %d", ErrTransferred, s.Repo, o.other, o.index)
 		}
 	}
 	return nil
 }
 
-func (f *facts) release(index uint64, r *Release) {
-	switch o := f.repo(r.Repo); o.is {
+func (f *authorState) release(index uint64, r *Release) {
+	switch o := f.repo(r.Repo); o.status {
 	case isTransferred:
 		return
 	case "":
-		f.set(itemRepo+r.Repo, ownership{is: isOwned, index: index}.encode())
+		f.set(itemRepo+r.Repo, ownership{status: isOwned, index: index}.encode())
 	}
-	f.set(tagItem(r.Repo, r.Tag), tagged{r.Image.Digest, r.Infohash, index}.encode())
+	f.set(tagItem(r.Repo, r.Tag), tagValue{r.Image.Digest, r.Infohash, index}.encode())
 }
 
-func (f *facts) revoke(index uint64, s *Revoke) {
+func (f *authorState) revoke(index uint64, s *Revoke) {
 	var key string
 	switch {
 	case s.Digest != "":
 		key = itemRevokedDigest + string(s.Digest)
 	case s.Key != "":
-		if !f.keys.canLose(s.Key) {
+		if !f.keys.canRevoke(s.Key) {
 			return
 		}
-		if f.keys.lose(s.Key) {
+		if f.keys.revoke(s.Key) {
 			f.set(itemKeys, f.keys.encode())
 		}
 		key = itemRevokedKey + s.Key
@@ -193,7 +193,7 @@ func (f *facts) revoke(index uint64, s *Revoke) {
 	f.set(key, r.encode())
 }
 
-func (f *facts) changeKeys(index uint64, s keyEvent, past history) error {
+func (f *authorState) changeKeys(index uint64, s keyEvent, past entryIterator) error {
 	next, err := f.keys.after(index, s)
 	if err != nil {
 		return err
@@ -206,17 +206,17 @@ func (f *facts) changeKeys(index uint64, s keyEvent, past history) error {
 	f.keys = next
 	f.set(itemKeys, f.keys.encode())
 	if _, ok := s.(*Retire); ok {
-		f.set(itemRetired, retired{index}.encode())
+		f.set(itemRetired, retiredValue{index}.encode())
 	}
 	return nil
 }
 
 // rewind makes the facts those before entry to, which no key event follows.
-func (f *facts) rewind(to uint64, past history) error {
-	was := newFacts()
+func (f *authorState) rewind(to uint64, past entryIterator) error {
+	was := newAuthorState()
 	err := past(to, func(e *Entry) error {
 		if e.Inception != nil {
-			was = inceptionFacts(e.Inception)
+			was = inceptionState(e.Inception)
 			return nil
 		}
 		if k, ok := e.Statement.(keyEvent); ok {
@@ -247,19 +247,19 @@ func (f *facts) rewind(to uint64, past history) error {
 	return nil
 }
 
-func (f *facts) owns(repo string) bool {
-	is := f.repo(repo).is
+func (f *authorState) owns(repo string) bool {
+	is := f.repo(repo).status
 	return is == isOwned || is == isAccepted
 }
 
 // repo, tag and revocation read items that were written here, or that an
 // author's signature and the root cover.
-func (f *facts) repo(name string) ownership {
+func (f *authorState) repo(name string) ownership {
 	o, _ := decodeOwnership(f.get(itemRepo + name))
 	return o
 }
 
-func (f *facts) revocation(key string) (revocation, bool) {
+func (f *authorState) revocation(key string) (revocation, bool) {
 	b := f.get(key)
 	if b == nil {
 		return revocation{}, false
@@ -270,8 +270,8 @@ func (f *facts) revocation(key string) (revocation, bool) {
 
 func tagItem(repo, tag string) string { return itemTag + repo + ":" + tag }
 
-// tagged is the value of a tag.
-type tagged struct {
+// tagValue is the value of a tag.
+type tagValue struct {
 	digest   digest.Digest
 	infohash string
 	index    uint64

@@ -54,56 +54,56 @@ func (l *Ledger) Fault(author AuthorID) (Fault, error) {
 
 // loadStanding reads the facts of a log, and whether it is frozen. What a crash
 // left of a freezing is made up for.
-func (l *Ledger) loadStanding(s *state, head Head) (*facts, error) {
-	f, err := l.loadFacts(s.author)
+func (l *Ledger) loadStanding(s *logState, head Head) (*authorState, error) {
+	f, err := l.loadAuthorState(s.author)
 	if err != nil {
 		return nil, err
 	}
-	s.stands = head.Size
+	s.validSize = head.Size
 	fault, err := l.store.Fault(s.author)
 	if err != nil && !errors.Is(err, ErrNotFound) {
 		return nil, fmt.Errorf("reading faults of %s: %w", s.author, err)
 	}
 	if err == nil && !fault.overcome(f.keys.events) {
-		s.frozen, s.final, s.common, s.stands = true, fault.Final(), fault.Common, min(fault.Common, head.Size)
+		s.frozen, s.final, s.common, s.validSize = true, fault.Final(), fault.Common, min(fault.Common, head.Size)
 	}
-	last, err := l.entry(s.author, s.stands-1)
+	last, err := l.entry(s.author, s.validSize-1)
 	if err != nil || f.tree.Root() == last.State {
 		return f, err
 	}
 	if !s.frozen {
 		return nil, fmt.Errorf("reading state of %s: %w: it is not that of entry %d", s.author, ErrWrongState, last.Index)
 	}
-	was, err := l.factsAt(s.author, s.stands)
+	was, err := l.authorStateAt(s.author, s.validSize)
 	if err != nil {
 		return nil, err
 	}
-	if err := l.store.Commit(context.Background(), s.author, head.Size, nil, nil, f.difference(was), head); err != nil {
+	if err := l.store.Commit(context.Background(), s.author, head.Size, nil, nil, f.diff(was), head); err != nil {
 		return nil, fmt.Errorf("freezing log of %s: %w", s.author, err)
 	}
-	return l.loadFacts(s.author)
+	return l.loadAuthorState(s.author)
 }
 
-// loadFacts reads the author's state as it is stored.
-func (l *Ledger) loadFacts(author AuthorID) (*facts, error) {
+// loadAuthorState reads the author's state as it is stored.
+func (l *Ledger) loadAuthorState(author AuthorID) (*authorState, error) {
 	items, err := l.store.States(author)
 	if err != nil {
 		return nil, fmt.Errorf("reading state of %s: %w", author, err)
 	}
-	f, err := loadFacts(items)
+	f, err := loadAuthorState(items)
 	if err != nil {
 		return nil, fmt.Errorf("reading state of %s: %w", author, err)
 	}
 	return f, nil
 }
 
-// factsAt adds the first size entries of a log up again.
-func (l *Ledger) factsAt(author AuthorID, size uint64) (*facts, error) {
-	var f *facts
+// authorStateAt adds the first size entries of a log up again.
+func (l *Ledger) authorStateAt(author AuthorID, size uint64) (*authorState, error) {
+	var f *authorState
 	past := func(to uint64, fn func(*Entry) error) error { return l.entries(author, 0, to, fn) }
 	err := past(size, func(e *Entry) error {
 		if e.Inception != nil {
-			f = inceptionFacts(e.Inception)
+			f = inceptionState(e.Inception)
 			return nil
 		}
 		return f.apply(e.Index, e.Statement, past)
@@ -114,9 +114,9 @@ func (l *Ledger) factsAt(author AuthorID, size uint64) (*facts, error) {
 	return f, nil
 }
 
-// difference are the changes that make g of what f has committed.
-func (f *facts) difference(g *facts) []Item {
-	d := &facts{changed: map[string][]byte{}}
+// diff are the changes that make g of what f has committed.
+func (f *authorState) diff(g *authorState) []Item {
+	d := &authorState{changed: map[string][]byte{}}
 	want := g.all()
 	for key := range f.items {
 		if want[key] == nil {
@@ -149,7 +149,7 @@ func (l *Ledger) moreKeyEvents(events []KeyEvent, author AuthorID, from, to uint
 // ErrSuperseded says that a key event has decided the matter already. Whoever
 // calls it has verified the evidence.
 func (l *Ledger) Freeze(ctx context.Context, author AuthorID, f Fault) (fresh bool, err error) {
-	err = l.locked(ctx, author, func(s *state) error {
+	err = l.withLock(ctx, author, func(s *logState) error {
 		old, err := l.store.Fault(author)
 		switch {
 		case err != nil && !errors.Is(err, ErrNotFound):
@@ -165,7 +165,7 @@ func (l *Ledger) Freeze(ctx context.Context, author AuthorID, f Fault) (fresh bo
 	return fresh, err
 }
 
-func (l *Ledger) freeze(ctx context.Context, s *state, f Fault) error {
+func (l *Ledger) freeze(ctx context.Context, s *logState, f Fault) error {
 	if len(f.Evidence) > MaxEvidence || f.Common == 0 || f.Kind == "" || !isText(f.Kind, maxFaultKind) {
 		return fmt.Errorf("freezing log of %s: %w: evidence of %d bytes", s.author, ErrTooLarge, len(f.Evidence))
 	}
@@ -206,7 +206,7 @@ func (l *Ledger) Accuse(ctx context.Context, p *Proved) error {
 	if err := l.checkNetwork(c, e.Author); err != nil {
 		return err
 	}
-	return l.locked(ctx, e.Author, func(s *state) error {
+	return l.withLock(ctx, e.Author, func(s *logState) error {
 		switch {
 		case s.frozen:
 			return ErrFrozen
@@ -221,7 +221,7 @@ func (l *Ledger) Accuse(ctx context.Context, p *Proved) error {
 		if err := l.checkKeyEvents(p, e.Author, s.head.Size); err != nil {
 			return err
 		}
-		f := s.facts.branch()
+		f := s.authorState.branch()
 		err := f.apply(e.Index, e.Statement, func(to uint64, fn func(*Entry) error) error { return l.entries(s.author, 0, to, fn) })
 		if err != nil || f.tree.Root() == e.State {
 			return fmt.Errorf("accusing %s: %w: entry %d commits to the right state", e.Author, errors.Join(ErrBadProof, err), e.Index)
@@ -230,10 +230,10 @@ func (l *Ledger) Accuse(ctx context.Context, p *Proved) error {
 	})
 }
 
-// isHere tells whether an entry is among those of the log here that stand,
+// hasEntry tells whether an entry is among those of the log here that stand,
 // whatever log its proof is of. Of a log that is not frozen and of which no
 // history was given up, it says nothing.
-func (l *Ledger) isHere(e *Entry) bool {
+func (l *Ledger) hasEntry(e *Entry) bool {
 	_, err := l.store.Fault(e.Author)
 	size, failed := l.StandingSize(e.Author)
 	if err != nil || failed != nil || e.Index >= size {

@@ -30,14 +30,14 @@ const (
 )
 
 func isHex(s string, length int) bool {
-	return len(s) == length && all(s, func(c byte) bool { return isDigit(c) || c >= 'a' && c <= 'f' })
+	return len(s) == length && allBytes(s, func(c byte) bool { return isDigit(c) || c >= 'a' && c <= 'f' })
 }
 
 func isDigit(c byte) bool { return c >= '0' && c <= '9' }
 func isLower(c byte) bool { return c >= 'a' && c <= 'z' || isDigit(c) }
 func isWord(c byte) bool  { return isLower(c) || c >= 'A' && c <= 'Z' || c == '_' }
 
-func all(s string, ok func(byte) bool) bool {
+func allBytes(s string, ok func(byte) bool) bool {
 	for i := range len(s) {
 		if !ok(s[i]) {
 			return false
@@ -49,7 +49,7 @@ func all(s string, ok func(byte) bool) bool {
 // isNetwork: it becomes part of protocol names and of origins.
 func isNetwork(s string) bool {
 	return s != "" && len(s) <= maxNetwork && isLower(s[0]) &&
-		all(s, func(c byte) bool { return isLower(c) || c == '-' || c == '.' || c == '_' })
+		allBytes(s, func(c byte) bool { return isLower(c) || c == '-' || c == '.' || c == '_' })
 }
 
 // isRepo is the grammar of a repository name in the OCI distribution spec:
@@ -89,7 +89,7 @@ func isRepoComponent(s string) bool {
 // isTag is the grammar of a tag in the OCI distribution spec.
 func isTag(s string) bool {
 	return s != "" && len(s) <= MaxTag && isWord(s[0]) &&
-		all(s, func(c byte) bool { return isWord(c) || c == '.' || c == '-' })
+		allBytes(s, func(c byte) bool { return isWord(c) || c == '.' || c == '-' })
 }
 
 // isPlatform: os/arch or os/arch/variant.
@@ -99,7 +99,7 @@ func isPlatform(s string) bool {
 		return false
 	}
 	for _, p := range parts {
-		if p == "" || !all(p, func(c byte) bool { return isWord(c) || c == '.' || c == '-' }) {
+		if p == "" || !allBytes(p, func(c byte) bool { return isWord(c) || c == '.' || c == '-' }) {
 			return false
 		}
 	}
@@ -110,7 +110,7 @@ func isPlatform(s string) bool {
 func isMediaType(s string) bool {
 	kind, sub, ok := strings.Cut(s, "/")
 	name := func(s string) bool {
-		return s != "" && isWord(s[0]) && all(s, func(c byte) bool {
+		return s != "" && isWord(s[0]) && allBytes(s, func(c byte) bool {
 			return isWord(c) || strings.IndexByte("!#$&-^.+", c) >= 0
 		})
 	}
@@ -141,8 +141,8 @@ func isUnprintable(r rune) bool {
 		r >= '\u202a' && r <= '\u202e' || r >= '\u2066' && r <= '\u2069'
 }
 
-// want makes the error for a field that is not what it should be.
-func want(ok bool, format string, args ...any) error {
+// checkField makes the error for a field that is not what it should be.
+func checkField(ok bool, format string, args ...any) error {
 	if ok {
 		return nil
 	}

@@ -14,8 +14,8 @@ type Holder struct {
 	Next string // fingerprint
 }
 
-// holderMark begins an encoded holder.
-const holderMark = "dockchain-holder"
+// holderPrefix begins an encoded holder.
+const holderPrefix = "dockchain-holder"
 
 // MaxHolder bounds an encoded holder in bytes.
 const MaxHolder = 160
@@ -24,7 +24,7 @@ const MaxHolder = 160
 //
 //	dockchain-holder+<base64 of 0x01 || public key>+<fingerprint of the next key>
 func (h Holder) Encode() []byte {
-	b := []byte(holderMark + "+")
+	b := []byte(holderPrefix + "+")
 	b = base64.StdEncoding.AppendEncode(b, h.Key.encoded())
 	return fmt.Appendf(b, "+%s\n", h.Next)
 }
@@ -32,8 +32,8 @@ func (h Holder) Encode() []byte {
 // ParseHolder reads what Encode wrote. A base64 may contain a plus.
 func ParseHolder(b []byte) (Holder, error) {
 	var h Holder
-	bad := fmt.Errorf("%w: use a line like %s+KEY+FINGERPRINT", ErrBadKey, holderMark)
-	s, ok := strings.CutPrefix(string(b[:min(len(b), MaxHolder)]), holderMark+"+")
+	bad := fmt.Errorf("%w: use a line like %s+KEY+FINGERPRINT", ErrBadKey, holderPrefix)
+	s, ok := strings.CutPrefix(string(b[:min(len(b), MaxHolder)]), holderPrefix+"+")
 	if !ok || len(b) > MaxHolder {
 		return h, bad
 	}

@@ -48,7 +48,7 @@ func EncodeInception(in Inception, keys ...Key) ([]byte, error) {
 
 // CheckNetwork wants the name of a network.
 func CheckNetwork(name string) error {
-	return want(isNetwork(name), "network name %q: use lower-case letters, digits and . _ -", clip(name))
+	return checkField(isNetwork(name), "network name %q: use lower-case letters, digits and . _ -", clip(name))
 }
 
 func (in *Inception) check() error {
@@ -59,7 +59,7 @@ func (in *Inception) check() error {
 		return err
 	}
 	w := in.Work
-	return want(w == Work{} || w.Bits >= 1 && w.Bits <= maxWork && w.Nonce <= maxSafeInteger && in.worth(w.Nonce) >= w.Bits,
+	return checkField(w == Work{} || w.Bits >= 1 && w.Bits <= maxWork && w.Nonce <= maxSafeInteger && in.workBits(w.Nonce) >= w.Bits,
 		"proof of work is not worth the %d bits that it claims", w.Bits)
 }
 
@@ -71,7 +71,7 @@ func (in *Inception) Mine(ctx context.Context, bits int) (Work, error) {
 	}
 	challenge := in.challenge()
 	for nonce := uint64(0); nonce <= maxSafeInteger; nonce++ {
-		if worth(challenge, nonce) >= bits {
+		if workBits(challenge, nonce) >= bits {
 			return Work{bits, nonce}, nil
 		}
 		if nonce%(1<<16) == 0 && ctx.Err() != nil {
@@ -81,12 +81,12 @@ func (in *Inception) Mine(ctx context.Context, bits int) (Work, error) {
 	return Work{}, fmt.Errorf("proof of work: %w: there is none of %d bits", ErrTooLarge, bits)
 }
 
-func (in *Inception) worth(nonce uint64) int { return worth(in.challenge(), nonce) }
+func (in *Inception) workBits(nonce uint64) int { return workBits(in.challenge(), nonce) }
 
 func (in *Inception) challenge() [32]byte { return sha256.Sum256(in.appendFields(nil)) }
 
-// worth is the number of leading zero bits.
-func worth(challenge [32]byte, nonce uint64) int {
+// workBits is the number of leading zero bits.
+func workBits(challenge [32]byte, nonce uint64) int {
 	var b [40]byte // appending to the challenge would allocate, which takes longer than the hash
 	copy(b[:], challenge[:])
 	binary.BigEndian.PutUint64(b[32:], nonce)
@@ -103,7 +103,7 @@ func worth(challenge [32]byte, nonce uint64) int {
 
 // state is the root of the state after the inception.
 func (in *Inception) state() statemap.Hash {
-	f := inceptionFacts(in)
+	f := inceptionState(in)
 	return f.tree.Root()
 }
 
@@ -128,7 +128,7 @@ func (in *Inception) predicate() []byte {
 }
 
 // inception takes the predicate; the state in it is returned beside it.
-func (r *reader) inception() (*Inception, statemap.Hash) {
+func (r *jsonReader) inception() (*Inception, statemap.Hash) {
 	in := &Inception{}
 	r.lit(`{"network":`)
 	in.Network = r.str(maxNetwork)

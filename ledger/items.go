@@ -76,14 +76,14 @@ func (k *keyLog) isVoid(index uint64) bool {
 	return slices.ContainsFunc(k.void, func(v interval) bool { return index >= v.from && index < v.to })
 }
 
-// canLose says whether enough keys are left without one.
-func (k *keyLog) canLose(fingerprint string) bool {
+// canRevoke says whether enough keys are left without one.
+func (k *keyLog) canRevoke(fingerprint string) bool {
 	_, in := k.byFingerprint(fingerprint)
 	return !in || len(k.Keys) > k.Threshold
 }
 
-// lose reports whether the key was in use; it is no more.
-func (k *keyLog) lose(fingerprint string) bool {
+// revoke reports whether the key was in use; it is no more.
+func (k *keyLog) revoke(fingerprint string) bool {
 	key, ok := k.byFingerprint(fingerprint)
 	if ok {
 		k.Keys = slices.DeleteFunc(slices.Clone(k.Keys), func(other PublicKey) bool { return other == key })
@@ -142,8 +142,8 @@ func decodeKeyLog(value []byte) (keyLog, error) {
 
 // itemReader reads an object whose first member is written as if it came after
 // others.
-func itemReader(value []byte) *reader {
-	r := &reader{all: slices.Clone(value)}
+func itemReader(value []byte) *jsonReader {
+	r := &jsonReader{all: slices.Clone(value)}
 	if len(value) == 0 || value[0] != '{' {
 		r.fail("want an object")
 		return r
@@ -152,7 +152,7 @@ func itemReader(value []byte) *reader {
 	return r
 }
 
-func itemEnd(r *reader, what string) error {
+func itemEnd(r *jsonReader, what string) error {
 	r.lit("}")
 	if err := r.end(); err != nil {
 		return fmt.Errorf("%w: state of %s: %w", ErrBadEntry, what, err)
@@ -160,14 +160,14 @@ func itemEnd(r *reader, what string) error {
 	return nil
 }
 
-func (t tagged) encode() []byte {
+func (t tagValue) encode() []byte {
 	b := appendMember(nil, "digest", string(t.digest))
 	b[0] = '{'
 	return append(appendNumber(appendMember(b, "infohash", t.infohash), "index", t.index), '}')
 }
 
-func decodeTagged(value []byte) (tagged, error) {
-	var t tagged
+func decodeTagValue(value []byte) (tagValue, error) {
+	var t tagValue
 	r := itemReader(value)
 	r.lit(`,"digest":`)
 	t.digest = digest.Digest(r.str(maxDigest))
@@ -176,14 +176,14 @@ func decodeTagged(value []byte) (tagged, error) {
 	r.lit(`,"index":`)
 	t.index = r.num(maxLogSize)
 	if err := itemEnd(r, "a tag"); err != nil {
-		return tagged{}, err
+		return tagValue{}, err
 	}
-	return t, want(isDigest(t.digest) && isHex(t.infohash, infohashLen), "state of a tag: want a digest and an infohash")
+	return t, checkField(isDigest(t.digest) && isHex(t.infohash, infohashLen), "state of a tag: want a digest and an infohash")
 }
 
 // ownership is the value of a repository.
 type ownership struct {
-	is       string // isOwned, isTransferred or isAccepted
+	status   string // isOwned, isTransferred or isAccepted
 	other    AuthorID
 	transfer uint64 // of isAccepted: index in the log of other
 	index    uint64
@@ -196,9 +196,9 @@ const (
 )
 
 func (o ownership) encode() []byte {
-	b := appendMember(nil, "is", o.is)
+	b := appendMember(nil, "is", o.status)
 	b[0] = '{'
-	switch o.is {
+	switch o.status {
 	case isTransferred:
 		b = appendMember(b, "to", string(o.other))
 	case isAccepted:
@@ -212,12 +212,12 @@ func decodeOwnership(value []byte) (ownership, error) {
 	r := itemReader(value)
 	switch {
 	case r.opt(`,"is":"owned"`):
-		o.is = isOwned
+		o.status = isOwned
 	case r.opt(`,"is":"transferred","to":`):
-		o.is, o.other = isTransferred, r.author()
+		o.status, o.other = isTransferred, r.author()
 	default:
 		r.lit(`,"is":"accepted","from":`)
-		o.is, o.other = isAccepted, r.author()
+		o.status, o.other = isAccepted, r.author()
 		r.lit(`,"transfer":`)
 		o.transfer = r.num(maxLogSize)
 	}
@@ -235,9 +235,9 @@ type revocation struct {
 	lastValid uint64
 }
 
-// hits says whether it takes back what entry index says. Of a tag, later
+// covers says whether it takes back what entry index says. Of a tag, later
 // releases count again.
-func (v revocation) hits(index uint64, isTag bool) bool {
+func (v revocation) covers(index uint64, isTag bool) bool {
 	return index > v.lastValid && (!isTag || index < v.index)
 }
 
@@ -257,10 +257,10 @@ func decodeRevocation(value []byte) (revocation, error) {
 	return v, itemEnd(r, "a revocation")
 }
 
-// retired is the value of the item "retired".
-type retired struct{ index uint64 }
+// retiredValue is the value of the item "retired".
+type retiredValue struct{ index uint64 }
 
-func (v retired) encode() []byte {
+func (v retiredValue) encode() []byte {
 	b := appendNumber(nil, "index", v.index)
 	b[0] = '{'
 	return append(b, '}')

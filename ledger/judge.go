@@ -43,7 +43,7 @@ func JudgementIn(a *Attest) (*Judgement, error) {
 		return nil, errNoJudgement
 	}
 	j := &Judgement{}
-	r := &reader{all: a.Predicate, text: string(a.Predicate)}
+	r := &jsonReader{all: a.Predicate, text: string(a.Predicate)}
 	r.lit(`{"trusts":`)
 	j.Of = r.author()
 	r.lit(`,"until":`)

@@ -38,7 +38,7 @@ const MaxLatest = MaxProved + 128<<10
 // ErrRevoked that the author takes the latest back.
 func (l *Ledger) ProveLatest(ctx context.Context, author AuthorID, repo, tag string) (*Latest, error) {
 	var p *Latest
-	err := l.locked(ctx, author, func(s *state) (err error) {
+	err := l.withLock(ctx, author, func(s *logState) (err error) {
 		if s.head.Size == 0 {
 			return ErrUnknownAuthor
 		}
@@ -51,13 +51,13 @@ func (l *Ledger) ProveLatest(ctx context.Context, author AuthorID, repo, tag str
 	return p, nil
 }
 
-func (l *Ledger) proveLatest(s *state, repo, tag string) (*Latest, error) {
-	f := s.facts
+func (l *Ledger) proveLatest(s *logState, repo, tag string) (*Latest, error) {
+	f := s.authorState
 	value := f.get(tagItem(repo, tag))
 	if value == nil {
 		return nil, ErrNotFound
 	}
-	at, err := decodeTagged(value)
+	at, err := decodeTagValue(value)
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +135,7 @@ func (l *Ledger) CheckLatest(p *Latest) (*Entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	err = l.checkGrown(p.Last, last, c)
+	err = l.checkConsistent(p.Last, last, c)
 	var behind *Behind
 	if errors.As(err, &behind) {
 		return e, err // it knows more than this node
@@ -155,7 +155,7 @@ func (l *Ledger) CheckLatest(p *Latest) (*Entry, error) {
 
 // release verifies the release itself, and returns who spoke for the author
 // then.
-func (p *Latest) release(v *proven, c Checkpoint) (*Entry, KeyState, error) {
+func (p *Latest) release(v *verifiedProof, c Checkpoint) (*Entry, KeyState, error) {
 	if len(p.Release.Entry) == 0 {
 		if v.entry.Release == nil {
 			return nil, KeyState{}, fmt.Errorf("%w: the last entry is not a release", ErrBadProof)
@@ -165,7 +165,7 @@ func (p *Latest) release(v *proven, c Checkpoint) (*Entry, KeyState, error) {
 	if p.Release.Index >= p.Last.Index {
 		return nil, KeyState{}, fmt.Errorf("%w: entry %d does not come before the last", ErrBadProof, p.Release.Index)
 	}
-	r, keys, err := v.earlier(p.Release)
+	r, keys, err := v.verifyEarlier(p.Release)
 	if err != nil {
 		return nil, KeyState{}, err
 	}
@@ -191,7 +191,7 @@ func (p *Latest) Proved() (*Proved, error) {
 }
 
 // released is a release before the last entry.
-func (p *Latest) released(v *proven) *Proved {
+func (p *Latest) released(v *verifiedProof) *Proved {
 	return &Proved{
 		Inception: p.Last.Inception, KeyEvents: p.Last.keyEventsWithEntry(v),
 		Entry: p.Release.Entry, Index: p.Release.Index, Checkpoint: p.Last.Checkpoint, Proof: p.Release.Proof,
@@ -199,7 +199,7 @@ func (p *Latest) released(v *proven) *Proved {
 }
 
 // keyEventsWithEntry are all key events of the log.
-func (p *Proved) keyEventsWithEntry(v *proven) []KeyEvent {
+func (p *Proved) keyEventsWithEntry(v *verifiedProof) []KeyEvent {
 	if _, ok := v.entry.Statement.(keyEvent); !ok {
 		return p.KeyEvents
 	}
@@ -210,7 +210,7 @@ func (p *Proved) keyEventsWithEntry(v *proven) []KeyEvent {
 // revoke it.
 func (p *Latest) verifyState(root statemap.Hash, e *Entry, keys KeyState) error {
 	r := e.Release
-	tag := tagged{r.Image.Digest, r.Infohash, e.Index}.encode()
+	tag := tagValue{r.Image.Digest, r.Infohash, e.Index}.encode()
 	if !bytes.Equal(p.Tag.Value, tag) {
 		return fmt.Errorf("%w: the state does not name entry %d as the latest %s:%s", ErrBadProof, e.Index, r.Repo, r.Tag)
 	}
@@ -223,13 +223,13 @@ func (p *Latest) verifyState(root statemap.Hash, e *Entry, keys KeyState) error 
 	switch o, err := decodeOwnership(p.Repo.Value); {
 	case err != nil:
 		return err
-	case o.is == isTransferred:
+	case o.status == isTransferred:
 		return fmt.Errorf("%w: %s was transferred to %s in entry %d", ErrTransferred, r.Repo, o.other, o.index)
 	}
-	if err := p.Digest.unrevoked(root, itemRevokedDigest+string(r.Image.Digest), e.Index, false); err != nil {
+	if err := p.Digest.checkUnrevoked(root, itemRevokedDigest+string(r.Image.Digest), e.Index, false); err != nil {
 		return err
 	}
-	if err := p.TagRevoked.unrevoked(root, itemRevokedTag+r.Repo+":"+r.Tag, e.Index, true); err != nil {
+	if err := p.TagRevoked.checkUnrevoked(root, itemRevokedTag+r.Repo+":"+r.Tag, e.Index, true); err != nil {
 		return err
 	}
 	return verifySigners(root, e, keys, p.Signers)
@@ -244,7 +244,7 @@ func verifySigners(root statemap.Hash, e *Entry, keys KeyState, shown []StatePro
 	}
 	good := 0
 	for i, fingerprint := range signers {
-		err := shown[i].unrevoked(root, itemRevokedKey+fingerprint, e.Index, false)
+		err := shown[i].checkUnrevoked(root, itemRevokedKey+fingerprint, e.Index, false)
 		switch {
 		case err == nil:
 			good++
@@ -271,8 +271,8 @@ func (s StateProof) verify(root statemap.Hash, key string) error {
 	return nil
 }
 
-// unrevoked wants nothing to revoke what entry index says.
-func (s StateProof) unrevoked(root statemap.Hash, key string, index uint64, isTag bool) error {
+// checkUnrevoked wants nothing to revoke what entry index says.
+func (s StateProof) checkUnrevoked(root statemap.Hash, key string, index uint64, isTag bool) error {
 	if err := s.verify(root, key); err != nil || s.Value == nil {
 		return err
 	}
@@ -280,7 +280,7 @@ func (s StateProof) unrevoked(root statemap.Hash, key string, index uint64, isTa
 	if err != nil {
 		return err
 	}
-	if v.hits(index, isTag) {
+	if v.covers(index, isTag) {
 		return fmt.Errorf("%w: %s, in entry %d", ErrRevoked, clip(key), v.index)
 	}
 	return nil
@@ -334,7 +334,7 @@ func DecodeLatest(b []byte) (*Latest, error) {
 		return nil, fmt.Errorf("%w: proof of %d bytes, the limit is %d", ErrTooLarge, len(b), MaxLatest)
 	}
 	p := &Latest{}
-	r := &reader{all: b}
+	r := &jsonReader{all: b}
 	r.lit(`{"last":`)
 	p.Last = r.proved()
 	if r.opt(`,"release":{`) {
@@ -345,10 +345,10 @@ func DecodeLatest(b []byte) (*Latest, error) {
 	}
 	for _, m := range p.proofs() {
 		r.lit(`,"` + m.name + `":`)
-		*m.proof = r.stateProof(maxShown)
+		*m.proof = r.stateProof(maxProofValue)
 	}
 	r.lit(`,"signers":`)
-	r.list(MaxKeys, func(int) { p.Signers = append(p.Signers, r.stateProof(maxShown)) })
+	r.list(MaxKeys, func(int) { p.Signers = append(p.Signers, r.stateProof(maxProofValue)) })
 	r.lit("}")
 	if err := r.end(); err != nil {
 		return nil, fmt.Errorf("%w: proof of a latest release: %w", ErrBadEntry, err)
@@ -356,7 +356,7 @@ func DecodeLatest(b []byte) (*Latest, error) {
 	return p, nil
 }
 
-func (r *reader) stateProof(limit int) StateProof {
+func (r *jsonReader) stateProof(limit int) StateProof {
 	var s StateProof
 	r.lit("{")
 	if r.opt(`"value":`) {
@@ -376,6 +376,6 @@ func (r *reader) stateProof(limit int) StateProof {
 	return s
 }
 
-// maxShown bounds the values that are shown here: of tags, repositories and
+// maxProofValue bounds the values that are shown here: of tags, repositories and
 // revocations.
-const maxShown = 512
+const maxProofValue = 512

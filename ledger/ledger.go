@@ -22,25 +22,25 @@ type Ledger struct {
 	// witnesses judges what they have seen, in verdicts; nil: nobody asks.
 	witnesses WitnessRule
 
-	mu     sync.Mutex
-	states map[AuthorID]*state // those in use and some recent ones
-	items  int                 // in the idle ones
-	sweeps bool                // sweep is going to be called
+	mu             sync.Mutex
+	states         map[AuthorID]*logState // those in use and some recent ones
+	items          int                    // in the idle ones
+	sweepScheduled bool                   // sweep is going to be called
 
-	guard atomic.Pointer[guard]
+	guard atomic.Pointer[signGuard]
 }
 
-// guard is asked before an author signs here.
-type guard struct {
+// signGuard is asked before an author signs here.
+type signGuard struct {
 	author AuthorID
-	ask    func(context.Context) error
+	check  func(context.Context) error
 }
 
 // Guard has ask called before anything is appended to an author's log, which
 // its error prevents: whoever signs must know that the log here is all that the
 // author signed. ask may extend that log.
 func (l *Ledger) Guard(author AuthorID, ask func(context.Context) error) {
-	l.guard.Store(&guard{author, ask})
+	l.guard.Store(&signGuard{author, ask})
 }
 
 // Bounds of what is kept in memory of logs that nobody writes to: logs, about
@@ -48,113 +48,113 @@ func (l *Ledger) Guard(author AuthorID, ask func(context.Context) error) {
 const (
 	maxIdleStates = 4096
 	maxIdleItems  = 1 << 17
-	// maxIdle is how long they are kept at least; none is for more than twice that.
-	maxIdle = 5 * time.Minute
+	// idleTTL is how long they are kept at least; none is for more than twice that.
+	idleTTL = 5 * time.Minute
 )
 
 // New returns the ledger of a network over a store that holds no other
 // network's.
 func New(s Store, network string) *Ledger {
-	return &Ledger{store: s, network: network, states: map[AuthorID]*state{}}
+	return &Ledger{store: s, network: network, states: map[AuthorID]*logState{}}
 }
 
 // Network is the name that authors of this ledger carry in their inceptions.
 func (l *Ledger) Network() string { return l.network }
 
-// state is what writing to one log needs. Whoever has put a token into turn
+// logState is what writing to one log needs. Whoever has put a token into turn
 // may read and change the fields below it.
-type state struct {
-	author AuthorID
-	users  int       // under Ledger.mu
-	items  int       // under Ledger.mu; of facts, when it was last used
-	used   time.Time // under Ledger.mu; last
+type logState struct {
+	author   AuthorID
+	refs     int       // under Ledger.mu
+	items    int       // under Ledger.mu; of facts, when it was last used
+	lastUsed time.Time // under Ledger.mu; last
 
-	turn      chan struct{}
-	loaded    bool
-	inception []byte     // leaf 0; nil: unknown author
-	events    []KeyEvent // key events after it
-	facts     *facts     // what the entries add up to; nil: unknown author
-	frozen    bool       // no more than the first stands count
-	stands    uint64     // facts are those after so many entries; those of head, unless frozen
-	common    uint64     // of the fault that it is frozen for
-	final     bool       // frozen for good
-	head      Head       // Size 0: unknown author
-	edge      edge
-	ahead     *state // the log with what is staged beyond it; nil: not known
+	lock        chan struct{}
+	loaded      bool
+	inception   []byte       // leaf 0; nil: unknown author
+	events      []KeyEvent   // key events after it
+	authorState *authorState // what the entries add up to; nil: unknown author
+	frozen      bool         // no more than the first stands count
+	validSize   uint64       // facts are those after so many entries; those of head, unless frozen
+	common      uint64       // of the fault that it is frozen for
+	final       bool         // frozen for good
+	head        Head         // Size 0: unknown author
+	frontier    frontier
+	staged      *logState // the log with what is staged beyond it; nil: not known
 
 	queueMu sync.Mutex
-	queue   []*job
+	queue   []*appendJob
 }
 
 // acquire returns the state of an author, for release to take back.
-func (l *Ledger) acquire(author AuthorID) *state {
+func (l *Ledger) acquire(author AuthorID) *logState {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	s, ok := l.states[author]
 	if !ok {
-		s = &state{author: author, turn: make(chan struct{}, 1)}
+		s = &logState{author: author, lock: make(chan struct{}, 1)}
 		l.states[author] = s
 	}
-	if s.users == 0 {
+	if s.refs == 0 {
 		l.items -= s.items
 	}
-	s.users++
+	s.refs++
 	return s
 }
 
-func (l *Ledger) release(s *state) {
+func (l *Ledger) release(s *logState) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	s.users--
-	if s.users > 0 {
+	s.refs--
+	if s.refs > 0 {
 		return
 	}
-	if s.facts != nil {
-		s.items = s.facts.tree.Len()
+	if s.authorState != nil {
+		s.items = s.authorState.tree.Len()
 	}
-	if s.ahead != nil && s.ahead.facts != nil {
-		s.items += len(s.ahead.facts.changed)
+	if s.staged != nil && s.staged.authorState != nil {
+		s.items += len(s.staged.authorState.changed)
 	}
 	l.items += s.items
-	s.used = time.Now()
-	if !l.sweeps {
-		l.sweeps = true
-		time.AfterFunc(maxIdle, l.sweep)
+	s.lastUsed = time.Now()
+	if !l.sweepScheduled {
+		l.sweepScheduled = true
+		time.AfterFunc(idleTTL, l.evictIdle)
 	}
 	for author, idle := range l.states {
 		if len(l.states) <= maxIdleStates && l.items <= maxIdleItems {
 			return
 		}
-		if idle.users == 0 {
+		if idle.refs == 0 {
 			l.items -= idle.items
 			delete(l.states, author)
 		}
 	}
 }
 
-// sweep forgets the states that nobody used for a while: after many logs came they would
+// evictIdle forgets the states that nobody used for a while: after many logs came they would
 // take up memory for good.
-func (l *Ledger) sweep() {
+func (l *Ledger) evictIdle() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for author, s := range l.states {
-		if s.users == 0 && time.Since(s.used) >= maxIdle {
+		if s.refs == 0 && time.Since(s.lastUsed) >= idleTTL {
 			l.items -= s.items
 			delete(l.states, author)
 		}
 	}
-	if l.sweeps = len(l.states) > 0; l.sweeps {
-		time.AfterFunc(maxIdle, l.sweep)
+	if l.sweepScheduled = len(l.states) > 0; l.sweepScheduled {
+		time.AfterFunc(idleTTL, l.evictIdle)
 	}
 }
 
-// locked runs fn while nobody else writes to the log.
-func (l *Ledger) locked(ctx context.Context, author AuthorID, fn func(*state) error) error {
+// withLock runs fn while nobody else writes to the log.
+func (l *Ledger) withLock(ctx context.Context, author AuthorID, fn func(*logState) error) error {
 	s := l.acquire(author)
 	defer l.release(s)
 	select {
-	case s.turn <- struct{}{}:
-		defer func() { <-s.turn }()
+	case s.lock <- struct{}{}:
+		defer func() { <-s.lock }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -166,12 +166,12 @@ func (l *Ledger) locked(ctx context.Context, author AuthorID, fn func(*state) er
 
 // load reads the state from the store unless it is known. The caller has the
 // turn.
-func (l *Ledger) load(s *state) error {
+func (l *Ledger) load(s *logState) error {
 	if s.loaded {
 		return nil
 	}
-	s.inception, s.events, s.facts, s.head, s.edge, s.ahead = nil, nil, nil, Head{Author: s.author}, edge{}, nil
-	s.frozen, s.final, s.stands = false, false, 0
+	s.inception, s.events, s.authorState, s.head, s.frontier, s.staged = nil, nil, nil, Head{Author: s.author}, frontier{}, nil
+	s.frozen, s.final, s.validSize = false, false, 0
 	head, err := l.store.Head(s.author)
 	if errors.Is(err, ErrUnknownAuthor) {
 		_, err := l.store.Fault(s.author)
@@ -188,7 +188,7 @@ func (l *Ledger) load(s *state) error {
 	if err != nil {
 		return err
 	}
-	e, err := l.edgeAt(s.author, head.Size)
+	e, err := l.frontierAt(s.author, head.Size)
 	if err != nil {
 		return err
 	}
@@ -201,12 +201,12 @@ func (l *Ledger) load(s *state) error {
 	}
 	events, err := l.keyEvents(s.author, f.keys.events, head.Size)
 	if err == nil && s.frozen {
-		events, err = l.moreKeyEvents(events, s.author, s.stands, head.Size)
+		events, err = l.moreKeyEvents(events, s.author, s.validSize, head.Size)
 	}
 	if err != nil {
 		return err
 	}
-	s.inception, s.events, s.facts, s.head, s.edge, s.loaded = in.Leaf, events, f, head, e, true
+	s.inception, s.events, s.authorState, s.head, s.frontier, s.loaded = in.Leaf, events, f, head, e, true
 	return nil
 }
 
@@ -229,7 +229,7 @@ func (l *Ledger) keyEvents(author AuthorID, indexes []uint64, size uint64) ([]Ke
 
 // keysAt is who spoke for the author after the first size entries, as the last
 // key event says.
-func (l *Ledger) keysAt(s *state, size uint64) (KeyState, error) {
+func (l *Ledger) keysAt(s *logState, size uint64) (KeyState, error) {
 	leaf, index := s.inception, uint64(0)
 	for _, event := range s.events {
 		if event.Index < size {
@@ -257,21 +257,21 @@ func (l *Ledger) entry(author AuthorID, index uint64) (*Entry, error) {
 
 func (l *Ledger) inception(author AuthorID) (*Entry, error) { return l.entry(author, 0) }
 
-// edgeAt returns the right edge that the log had at a size.
-func (l *Ledger) edgeAt(author AuthorID, size uint64) (edge, error) {
+// frontierAt returns the right edge that the log had at a size.
+func (l *Ledger) frontierAt(author AuthorID, size uint64) (frontier, error) {
 	if size == 0 {
-		return edge{}, nil
+		return frontier{}, nil
 	}
-	nodes, err := l.store.Hashes(author, edgeIndexes(size))
+	nodes, err := l.store.Hashes(author, frontierIndexes(size))
 	if err != nil {
-		return edge{}, fmt.Errorf("reading hashes of %s: %w", author, err)
+		return frontier{}, fmt.Errorf("reading hashes of %s: %w", author, err)
 	}
-	return edge{size, nodes}, nil
+	return frontier{size, nodes}, nil
 }
 
 // rootAt returns the root that the log had at a size.
 func (l *Ledger) rootAt(author AuthorID, size uint64) (tlog.Hash, error) {
-	e, err := l.edgeAt(author, size)
+	e, err := l.frontierAt(author, size)
 	if err != nil {
 		return tlog.Hash{}, err
 	}
@@ -286,14 +286,14 @@ func (l *Ledger) hashReader(author AuthorID) tlog.HashReader {
 
 // commit writes what a batch adds to the log of s, and brings s up to date. The
 // caller has the turn.
-func (l *Ledger) commit(ctx context.Context, s *state, b *batch, signed []byte) error {
-	head := Head{Author: s.author, Size: b.edge.size, Root: b.edge.root(), Checkpoint: bytes.Clone(signed)}
-	if err := l.store.Commit(ctx, s.author, s.head.Size, b.leaves, b.hashes, b.facts.changes(), head); err != nil {
+func (l *Ledger) commit(ctx context.Context, s *logState, b *batch, signed []byte) error {
+	head := Head{Author: s.author, Size: b.frontier.size, Root: b.frontier.root(), Checkpoint: bytes.Clone(signed)}
+	if err := l.store.Commit(ctx, s.author, s.head.Size, b.leaves, b.hashes, b.authorState.changes(), head); err != nil {
 		s.loaded = false // whether or not the store has it is for the store to say
 		return fmt.Errorf("committing to log of %s: %w", s.author, err)
 	}
-	b.facts.settle()
-	s.head, s.edge, s.facts, s.ahead, s.stands = head, b.edge, b.facts, nil, head.Size
+	b.authorState.commit()
+	s.head, s.frontier, s.authorState, s.staged, s.validSize = head, b.frontier, b.authorState, nil, head.Size
 	s.events = append(slices.Clip(s.events), b.events...)
 	return nil
 }
@@ -305,11 +305,11 @@ func (l *Ledger) Forget(ctx context.Context, author AuthorID) error {
 	s := l.acquire(author)
 	defer l.release(s)
 	select {
-	case s.turn <- struct{}{}:
-		defer func() { <-s.turn }()
+	case s.lock <- struct{}{}:
+		defer func() { <-s.lock }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	s.loaded, s.facts = false, nil
+	s.loaded, s.authorState = false, nil
 	return l.store.Forget(ctx, author)
 }

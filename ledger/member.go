@@ -53,15 +53,15 @@ type Member struct {
 func (m Member) Attest(founder AuthorID) (*Attest, error) {
 	errs := []error{
 		checkAuthor("the founder", founder), CheckMemberName(m.Name),
-		want(len(m.Key) == ed25519.PublicKeySize, "the key of a member has %d bytes", ed25519.PublicKeySize),
-		want(m.Removed || len(m.Logs) == 0, "only a removal lists logs"),
-		want(len(m.Logs) <= MaxRemovedLogs, "a removal lists at most %d logs", MaxRemovedLogs),
+		checkField(len(m.Key) == ed25519.PublicKeySize, "the key of a member has %d bytes", ed25519.PublicKeySize),
+		checkField(m.Removed || len(m.Logs) == 0, "only a removal lists logs"),
+		checkField(len(m.Logs) <= MaxRemovedLogs, "a removal lists at most %d logs", MaxRemovedLogs),
 	}
 	for author := range m.Logs {
 		errs = append(errs, checkAuthor("an author of the member", author))
 	}
 	m.Until = m.Until.UTC().Truncate(time.Second)
-	return aboutMembers(founder, MemberPredicate, m, errors.Join(errs...))
+	return membersAttest(founder, MemberPredicate, m, errors.Join(errs...))
 }
 
 // MemberIn reads what Member.Attest wrote, and nothing that can be read in another way.
@@ -97,8 +97,8 @@ func (m Membership) signed(author AuthorID) []byte {
 func (m Membership) Attest(author AuthorID) (*Attest, error) {
 	m.Since = m.Since.UTC().Truncate(time.Second)
 	signed := len(m.Key) == ed25519.PublicKeySize && ed25519.Verify(m.Key, m.signed(author), m.Signature)
-	err := errors.Join(checkAuthor("the founder", m.Founder), checkAuthor("the author", author), want(signed, "the member's key did not sign for this author"))
-	return aboutMembers(author, MembershipPredicate, m, err)
+	err := errors.Join(checkAuthor("the founder", m.Founder), checkAuthor("the author", author), checkField(signed, "the member's key did not sign for this author"))
+	return membersAttest(author, MembershipPredicate, m, err)
 }
 
 // MembershipIn reads what Membership.Attest wrote for the entry's author, and verifies its signature.
@@ -111,13 +111,13 @@ func MembershipIn(e *Entry) (m Membership, ok bool) {
 	return m, err == nil && a.Content == nil && again.isSame(a)
 }
 
-func aboutMembers(by AuthorID, predicateType string, predicate any, err error) (*Attest, error) {
+func membersAttest(by AuthorID, predicateType string, predicate any, err error) (*Attest, error) {
 	if err != nil {
 		return nil, err
 	}
 	b, err := json.Marshal(predicate)
 	if err != nil {
-		return nil, want(false, "%v", err)
+		return nil, checkField(false, "%v", err)
 	}
 	return &Attest{Name: string(by), Subject: MembersSubject, PredicateType: predicateType, Predicate: b}, nil
 }
@@ -126,8 +126,8 @@ func aboutMembers(by AuthorID, predicateType string, predicate any, err error) (
 // dot, which would make it a registry.
 func CheckMemberName(name string) error {
 	return errors.Join(
-		want(len(name) <= MaxMemberName && isRepo(name) && !strings.ContainsAny(name, "./"),
+		checkField(len(name) <= MaxMemberName && isRepo(name) && !strings.ContainsAny(name, "./"),
 			"%q: a name is at most %d lower-case letters and digits, with - or _ between them", clip(name), MaxMemberName),
-		want(name != "me" && name != "localhost", "%q means something else on every node", clip(name)),
+		checkField(name != "me" && name != "localhost", "%q means something else on every node", clip(name)),
 	)
 }

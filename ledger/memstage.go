@@ -51,8 +51,8 @@ func (m *Mem) Staged(author AuthorID) (Stage, error) {
 	return Stage{}, fmt.Errorf("%w: nothing of %s is staged", ErrNotFound, author)
 }
 
-// ahead is the log of an author with what is staged. The caller has the lock.
-func (m *Mem) ahead(author AuthorID) (leaves [][]byte, hashes []tlog.Hash) {
+// withStaged is the log of an author with what is staged. The caller has the lock.
+func (m *Mem) withStaged(author AuthorID) (leaves [][]byte, hashes []tlog.Hash) {
 	if log := m.logs[author]; log != nil {
 		leaves, hashes = slices.Clip(log.leaves), slices.Clip(log.hashes)
 	}
@@ -66,7 +66,7 @@ func (m *Mem) ahead(author AuthorID) (leaves [][]byte, hashes []tlog.Hash) {
 func (m *Mem) StagedLeaves(author AuthorID, from, to uint64) ([][]byte, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	leaves, _ := m.ahead(author)
+	leaves, _ := m.withStaged(author)
 	if from > to || to > uint64(len(leaves)) || len(leaves) == 0 {
 		return nil, fmt.Errorf("%w: staged entries %d to %d of %s", ErrNotFound, from, to, author)
 	}
@@ -77,7 +77,7 @@ func (m *Mem) StagedLeaves(author AuthorID, from, to uint64) ([][]byte, error) {
 func (m *Mem) StagedHashes(author AuthorID, indexes []int64) ([]tlog.Hash, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	_, hashes := m.ahead(author)
+	_, hashes := m.withStaged(author)
 	out := make([]tlog.Hash, 0, len(indexes))
 	for _, i := range indexes {
 		if i < 0 || i >= int64(len(hashes)) {

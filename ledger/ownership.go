@@ -32,8 +32,8 @@ func (l *Ledger) Ownership(author AuthorID, repo string) (Ownership, error) {
 }
 
 func (o ownership) public() Ownership {
-	p := Ownership{Owned: o.is == isOwned || o.is == isAccepted, Index: o.index}
-	switch o.is {
+	p := Ownership{Owned: o.status == isOwned || o.status == isAccepted, Index: o.index}
+	switch o.status {
 	case isTransferred:
 		p.Transferred = o.other
 	case isAccepted:
@@ -74,7 +74,7 @@ func (l *Ledger) acceptedBefore(author AuthorID, repo string, from AuthorID, tra
 	if err != nil {
 		return 0, err
 	}
-	f, at := newFacts(), uint64(0)
+	f, at := newAuthorState(), uint64(0)
 	err = l.entries(author, 0, head.Size, func(e *Entry) error {
 		switch s := e.Statement.(type) {
 		case *Release:
@@ -89,7 +89,7 @@ func (l *Ledger) acceptedBefore(author AuthorID, repo string, from AuthorID, tra
 			if s.Repo != repo {
 				return nil
 			}
-			if s.From == from && s.Transfer == transfer && f.repo(repo).is != isAccepted && !keys.isVoid(e.Index) && at == 0 {
+			if s.From == from && s.Transfer == transfer && f.repo(repo).status != isAccepted && !keys.isVoid(e.Index) && at == 0 {
 				at = e.Index
 			}
 		default:

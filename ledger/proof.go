@@ -34,17 +34,17 @@ func CheckConsistency(proof []tlog.Hash, older, newer Checkpoint) error {
 	return nil
 }
 
-// edge is the right edge of a growing tree: the roots of its largest complete
+// frontier is the right edge of a growing tree: the roots of its largest complete
 // subtrees, left to right, one for each bit set in size. It is all that
 // appending needs.
-type edge struct {
+type frontier struct {
 	size  uint64
 	nodes []tlog.Hash
 }
 
 // push adds a leaf and returns the hashes that it completes, in the order in
 // which tlog stores them.
-func (e *edge) push(leaf tlog.Hash) []tlog.Hash {
+func (e *frontier) push(leaf tlog.Hash) []tlog.Hash {
 	stored := []tlog.Hash{leaf}
 	h := leaf
 	for n := e.size; n&1 == 1; n >>= 1 {
@@ -59,7 +59,7 @@ func (e *edge) push(leaf tlog.Hash) []tlog.Hash {
 }
 
 // root is the RFC 6962 tree hash.
-func (e *edge) root() tlog.Hash {
+func (e *frontier) root() tlog.Hash {
 	if e.size == 0 {
 		empty, _ := tlog.TreeHash(0, nil)
 		return empty
@@ -71,12 +71,12 @@ func (e *edge) root() tlog.Hash {
 	return h
 }
 
-func (e *edge) clone() edge {
-	return edge{e.size, append(make([]tlog.Hash, 0, len(e.nodes)+1), e.nodes...)}
+func (e *frontier) clone() frontier {
+	return frontier{e.size, append(make([]tlog.Hash, 0, len(e.nodes)+1), e.nodes...)}
 }
 
-// edgeIndexes are where tlog stores the nodes of the edge of a tree.
-func edgeIndexes(size uint64) []int64 {
+// frontierIndexes are where tlog stores the nodes of the edge of a tree.
+func frontierIndexes(size uint64) []int64 {
 	var out []int64
 	start := uint64(0)
 	for level := 40; level >= 0; level-- {

@@ -123,7 +123,7 @@ func (c inclusion) changes(r *rand.Rand) []change {
 	add("no leaf", func(c *inclusion) { c.Leaf = tlog.Hash{} })
 	add("another root", func(c *inclusion) { c.Root = randomHash(r) })
 	add("no root", func(c *inclusion) { c.Root = tlog.Hash{} })
-	add("the root of nothing", func(c *inclusion) { c.Root = (&edge{}).root() })
+	add("the root of nothing", func(c *inclusion) { c.Root = (&frontier{}).root() })
 	add("leaf and root swapped", func(c *inclusion) { c.Leaf, c.Root = c.Root, c.Leaf })
 	for what, hashes := range changedHashes(r, c.Proof, c.Leaf, c.Root) {
 		add(what, func(c *inclusion) { c.Proof = hashes })
@@ -145,8 +145,8 @@ func (c growth) changes(r *rand.Rand) []change {
 	add("no log", func(c *growth) { c.Newer = 0 })
 	add("another root before", func(c *growth) { c.OlderRoot = randomHash(r) })
 	add("another root", func(c *growth) { c.NewerRoot = randomHash(r) })
-	add("the root of nothing before", func(c *growth) { c.OlderRoot = (&edge{}).root() })
-	add("the root of nothing", func(c *growth) { c.NewerRoot = (&edge{}).root() })
+	add("the root of nothing before", func(c *growth) { c.OlderRoot = (&frontier{}).root() })
+	add("the root of nothing", func(c *growth) { c.NewerRoot = (&frontier{}).root() })
 	add("roots swapped", func(c *growth) { c.OlderRoot, c.NewerRoot = c.NewerRoot, c.OlderRoot })
 	add("sizes swapped", func(c *growth) { c.Older, c.Newer = c.Newer, c.Older })
 	for what, hashes := range changedHashes(r, c.Proof, c.OlderRoot, c.NewerRoot) {

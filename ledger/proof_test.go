@@ -12,7 +12,7 @@ import (
 
 // tree is a log of hashes made by pushing onto an edge.
 type tree struct {
-	edge   edge
+	edge   frontier
 	hashes []tlog.Hash
 }
 
@@ -42,7 +42,7 @@ func TestEdgeIsTlog(t *testing.T) {
 	t.Parallel()
 	const n = 300
 	tr := &tree{}
-	edges := []edge{tr.edge.clone()} // by size
+	edges := []frontier{tr.edge.clone()} // by size
 	for range n {
 		tr.push()
 		edges = append(edges, tr.edge.clone())
@@ -70,7 +70,7 @@ func TestEdgeIsTlog(t *testing.T) {
 		if err != nil || root != then.root() {
 			t.Fatalf("root of %d: %v, want %v: %v", size, then.root(), root, err)
 		}
-		nodes, err := tr.ReadHashes(edgeIndexes(uint64(size)))
+		nodes, err := tr.ReadHashes(frontierIndexes(uint64(size)))
 		if err != nil || !slices.Equal(nodes, then.nodes) {
 			t.Fatalf("edge of %d is not where edgeIndexes says: %v", size, err)
 		}

@@ -40,7 +40,7 @@ func (l *Ledger) Propose(ctx context.Context, author AuthorID, st Statement, key
 		return nil, fmt.Errorf("proposing %s: %w", st.Type(), err)
 	}
 	var p *Proposal
-	err := l.locked(ctx, author, func(s *state) (err error) {
+	err := l.withLock(ctx, author, func(s *logState) (err error) {
 		p, err = l.propose(s, st, keys)
 		return err
 	})
@@ -50,15 +50,15 @@ func (l *Ledger) Propose(ctx context.Context, author AuthorID, st Statement, key
 	return p, nil
 }
 
-func (l *Ledger) propose(s *state, st Statement, keys []Key) (*Proposal, error) {
+func (l *Ledger) propose(s *logState, st Statement, keys []Key) (*Proposal, error) {
 	if s.head.Size == 0 {
 		return nil, fmt.Errorf("%w: %s", ErrUnknownAuthor, s.author)
 	}
 	if s.frozen {
 		return nil, ErrFrozen
 	}
-	f, index := s.facts.branch(), s.head.Size
-	if err := f.allowed(index, st); err != nil {
+	f, index := s.authorState.branch(), s.head.Size
+	if err := f.checkAllowed(index, st); err != nil {
 		return nil, err
 	}
 	past := func(to uint64, fn func(*Entry) error) error { return l.entries(s.author, 0, to, fn) }
@@ -69,7 +69,7 @@ func (l *Ledger) propose(s *state, st Statement, keys []Key) (*Proposal, error) 
 	if err != nil {
 		return nil, err
 	}
-	p := &Proposal{Edge: slices.Clone(s.edge.nodes), Entry: leaf}
+	p := &Proposal{Edge: slices.Clone(s.frontier.nodes), Entry: leaf}
 	if p.Last, err = l.prove(s.author, index-1); err != nil {
 		return nil, err
 	}
@@ -107,8 +107,8 @@ func (p *Proposed) IsSigned() bool {
 // IsComplete says that the checkpoint does not either.
 func (p *Proposed) IsComplete() bool { return p.IsSigned() && len(p.Confirmed) >= p.Must }
 
-// signing is a proposal taken apart and verified.
-type signing struct {
+// parsedProposal is a proposal taken apart and verified.
+type parsedProposal struct {
 	Proposed
 	envelope envelope
 	keys     KeyState // who signs
@@ -126,13 +126,13 @@ func (p *Proposal) Verify() (Proposed, error) {
 	return s.Proposed, nil
 }
 
-func (p *Proposal) open() (*signing, error) {
+func (p *Proposal) open() (*parsedProposal, error) {
 	env, err := decodeEnvelope(p.Entry)
 	if err != nil {
 		return nil, err
 	}
-	s := &signing{envelope: env}
-	at, before := edge{nodes: slices.Clone(p.Edge)}, KeyState{}
+	s := &parsedProposal{envelope: env}
+	at, before := frontier{nodes: slices.Clone(p.Edge)}, KeyState{}
 	author := AuthorIDOf(p.Entry)
 	if p.Last != nil {
 		if before, at.size, err = p.openLast(s); err != nil {
@@ -164,7 +164,7 @@ func (p *Proposal) open() (*signing, error) {
 }
 
 // openLast verifies the log that the proposal continues.
-func (p *Proposal) openLast(s *signing) (KeyState, uint64, error) {
+func (p *Proposal) openLast(s *parsedProposal) (KeyState, uint64, error) {
 	v, err := p.Last.verifySigned()
 	if err != nil {
 		return KeyState{}, 0, err
@@ -176,8 +176,8 @@ func (p *Proposal) openLast(s *signing) (KeyState, uint64, error) {
 	if v.retired > 0 {
 		return KeyState{}, 0, ErrRetired
 	}
-	at := edge{size: c.Size, nodes: p.Edge}
-	if p.Last.Index != c.Size-1 || len(p.Edge) != len(edgeIndexes(c.Size)) || at.root() != c.Root {
+	at := frontier{size: c.Size, nodes: p.Edge}
+	if p.Last.Index != c.Size-1 || len(p.Edge) != len(frontierIndexes(c.Size)) || at.root() != c.Root {
 		return KeyState{}, 0, fmt.Errorf("%w: the proposal does not continue its log", ErrBadProof)
 	}
 	s.Network = v.inception.Inception.Network
@@ -185,7 +185,7 @@ func (p *Proposal) openLast(s *signing) (KeyState, uint64, error) {
 }
 
 // count verifies the signatures on the entry.
-func (s *signing) count(before KeyState) error {
+func (s *parsedProposal) count(before KeyState) error {
 	s.Must = s.keys.Threshold
 	for _, k := range s.keys.Keys {
 		s.Keys = append(s.Keys, k.Fingerprint())
@@ -209,7 +209,7 @@ func (s *signing) count(before KeyState) error {
 
 // openCheckpoint verifies who signed the checkpoint, in an order that nobody
 // chooses: that of the keys.
-func (s *signing) openCheckpoint(signed []byte) error {
+func (s *parsedProposal) openCheckpoint(signed []byte) error {
 	s.note = note{text: s.next.text()}
 	if len(signed) == 0 {
 		return nil
@@ -233,7 +233,7 @@ func (s *signing) openCheckpoint(signed []byte) error {
 	return nil
 }
 
-func (s *signing) byNoteKey(sig c2sp.Sig) (PublicKey, bool) {
+func (s *parsedProposal) byNoteKey(sig c2sp.Sig) (PublicKey, bool) {
 	for _, k := range s.keys.Keys {
 		if sig.Name == s.next.Origin && noteKeyID(sig.Name, k) == sig.ID {
 			return k, true
@@ -353,7 +353,7 @@ func DecodeProposal(b []byte) (*Proposal, error) {
 		return nil, fmt.Errorf("%w: proposal of %d bytes, the limit is %d", ErrTooLarge, len(b), MaxProposal)
 	}
 	p := &Proposal{}
-	r := &reader{all: b}
+	r := &jsonReader{all: b}
 	r.lit("{")
 	if r.opt(`"last":`) {
 		p.Last = r.proved()

@@ -68,7 +68,7 @@ func DecodeProved(b []byte) (*Proved, error) {
 	if len(b) > MaxProved {
 		return nil, fmt.Errorf("%w: proved entry of %d bytes, the limit is %d", ErrTooLarge, len(b), MaxProved)
 	}
-	r := &reader{all: b}
+	r := &jsonReader{all: b}
 	p := r.proved()
 	if err := r.end(); err != nil {
 		return nil, fmt.Errorf("%w: proved entry: %w", ErrBadEntry, err)
@@ -76,7 +76,7 @@ func DecodeProved(b []byte) (*Proved, error) {
 	return p, nil
 }
 
-func (r *reader) proved() *Proved {
+func (r *jsonReader) proved() *Proved {
 	p := &Proved{}
 	r.lit(`{"inception":`)
 	p.Inception = r.leaf()
@@ -101,14 +101,14 @@ func (r *reader) proved() *Proved {
 	return p
 }
 
-func (r *reader) logged() (leaf []byte, index uint64) {
+func (r *jsonReader) logged() (leaf []byte, index uint64) {
 	r.lit(`"entry":`)
 	leaf = r.leaf()
 	r.lit(`,"index":`)
 	return leaf, r.num(maxLogSize)
 }
 
-func (r *reader) hashes() []tlog.Hash {
+func (r *jsonReader) hashes() []tlog.Hash {
 	var out []tlog.Hash
 	if !r.opt("[]") {
 		r.list(maxProof, func(int) { out = append(out, r.hash()) })
@@ -117,7 +117,7 @@ func (r *reader) hashes() []tlog.Hash {
 }
 
 // leaf takes an envelope and returns its exact bytes, in memory of their own.
-func (r *reader) leaf() []byte {
+func (r *jsonReader) leaf() []byte {
 	start := r.pos
 	r.envelope()
 	leaf := bytes.Clone(r.all[start:r.pos])
@@ -127,7 +127,7 @@ func (r *reader) leaf() []byte {
 	return leaf
 }
 
-func (r *reader) hash() tlog.Hash {
+func (r *jsonReader) hash() tlog.Hash {
 	raw := r.base64(tlog.HashSize)
 	if len(raw) != tlog.HashSize {
 		r.fail("want a hash of %d bytes", tlog.HashSize)
@@ -171,18 +171,18 @@ func FollowKeys(inception []byte, events []KeyEvent) (*Entry, KeyState, error) {
 	return v.inception, v.log.KeyState, nil
 }
 
-// proven is what a Proved says, its signatures verified.
-type proven struct {
+// verifiedProof is what a Proved says, its signatures verified.
+type verifiedProof struct {
 	inception, entry *Entry
 	keys             KeyState   // who spoke for the author before the entry
 	log              keyLog     // after the last key event
-	eras             []KeyState // after each of the key events
+	keyStates        []KeyState // after each of the key events
 	retired          uint64     // index of the end; 0: none
 }
 
-// earlier verifies the signatures of an entry before the last key event too, and returns who
+// verifyEarlier verifies the signatures of an entry before the last key event too, and returns who
 // spoke for the author then.
-func (v *proven) earlier(at KeyEvent) (*Entry, KeyState, error) {
+func (v *verifiedProof) verifyEarlier(at KeyEvent) (*Entry, KeyState, error) {
 	e, err := DecodeEntry(v.inception.Author, at.Index, at.Entry)
 	if err != nil {
 		return nil, KeyState{}, fmt.Errorf("reading entry %d: %w", at.Index, err)
@@ -191,19 +191,19 @@ func (v *proven) earlier(at KeyEvent) (*Entry, KeyState, error) {
 	if era == 0 {
 		return nil, KeyState{}, fmt.Errorf("%w: entry 0 only names the keys", ErrBadProof)
 	}
-	keys := v.eras[era-1]
+	keys := v.keyStates[era-1]
 	return e, keys, e.VerifySignatures(keys)
 }
 
-func (p *Proved) verifySigned() (*proven, error) {
+func (p *Proved) verifySigned() (*verifiedProof, error) {
 	author := p.Author()
 	in, err := DecodeEntry(author, 0, p.Inception)
 	if err != nil {
 		return nil, fmt.Errorf("reading inception: %w", err)
 	}
-	v := &proven{inception: in, log: inceptionFacts(in.Inception).keys}
+	v := &verifiedProof{inception: in, log: inceptionState(in.Inception).keys}
 	v.keys = v.log.KeyState
-	v.eras = []KeyState{v.keys}
+	v.keyStates = []KeyState{v.keys}
 	if err := in.VerifySignatures(v.keys); err != nil {
 		return nil, err
 	}
@@ -231,7 +231,7 @@ func (p *Proved) verifySigned() (*proven, error) {
 	return v, nil
 }
 
-func (v *proven) readEntry(p *Proved) error {
+func (v *verifiedProof) readEntry(p *Proved) error {
 	e, err := DecodeEntry(p.Author(), p.Index, p.Entry)
 	if err != nil {
 		return fmt.Errorf("reading entry %d: %w", p.Index, err)
@@ -240,10 +240,10 @@ func (v *proven) readEntry(p *Proved) error {
 	if err := e.VerifySignatures(v.keys); err != nil {
 		return err
 	}
-	return v.follow(e)
+	return v.applyKeyEvent(e)
 }
 
-func (v *proven) readEvent(author AuthorID, event KeyEvent) error {
+func (v *verifiedProof) readEvent(author AuthorID, event KeyEvent) error {
 	e, err := DecodeEntry(author, event.Index, event.Entry)
 	if err != nil {
 		return fmt.Errorf("reading key event %d: %w", event.Index, err)
@@ -254,11 +254,11 @@ func (v *proven) readEvent(author AuthorID, event KeyEvent) error {
 	if err := e.VerifySignatures(v.log.KeyState); err != nil {
 		return err
 	}
-	return v.follow(e)
+	return v.applyKeyEvent(e)
 }
 
-// follow takes a verified entry for what it does to the keys.
-func (v *proven) follow(e *Entry) error {
+// applyKeyEvent takes a verified entry for what it does to the keys.
+func (v *verifiedProof) applyKeyEvent(e *Entry) error {
 	if v.retired > 0 {
 		return fmt.Errorf("%w: entry %d comes after its end", ErrRetired, e.Index)
 	}
@@ -270,14 +270,14 @@ func (v *proven) follow(e *Entry) error {
 	if v.log, err = v.log.after(e.Index, k); err != nil {
 		return err
 	}
-	v.eras = append(v.eras, v.log.KeyState)
+	v.keyStates = append(v.keyStates, v.log.KeyState)
 	if _, ok := k.(*Retire); ok {
 		v.retired = e.Index
 	}
 	return nil
 }
 
-func (p *Proved) verifyLogged(v *proven) (Checkpoint, error) {
+func (p *Proved) verifyLogged(v *verifiedProof) (Checkpoint, error) {
 	origin := Origin(v.inception.Inception.Network, v.inception.Author)
 	c, err := ParseCheckpoint(p.Checkpoint, origin, v.log.KeyState)
 	if err != nil {
@@ -319,7 +319,7 @@ func (l *Ledger) proveKeyEvents(events []KeyEvent, size uint64, r tlog.HashReade
 }
 
 // batchReader reads the hashes of a log with a batch behind it.
-func (l *Ledger) batchReader(s *state, b *batch) tlog.HashReader {
+func (l *Ledger) batchReader(s *logState, b *batch) tlog.HashReader {
 	base := tlog.StoredHashCount(int64(s.head.Size))
 	return tlog.HashReaderFunc(func(indexes []int64) ([]tlog.Hash, error) {
 		out := make([]tlog.Hash, len(indexes))

@@ -214,7 +214,7 @@ func (l *Ledger) Check(p *Proved) (*Entry, error) {
 	if err := l.checkNetwork(c, e.Author); err != nil {
 		return nil, err
 	}
-	err = l.checkGrown(p, e, c)
+	err = l.checkConsistent(p, e, c)
 	var behind *Behind
 	if err != nil && !errors.As(err, &behind) {
 		return nil, err
@@ -229,8 +229,8 @@ func (l *Ledger) checkNetwork(c Checkpoint, author AuthorID) error {
 	return nil
 }
 
-// checkGrown compares a verified proof with the log that is here.
-func (l *Ledger) checkGrown(p *Proved, e *Entry, c Checkpoint) error {
+// checkConsistent compares a verified proof with the log that is here.
+func (l *Ledger) checkConsistent(p *Proved, e *Entry, c Checkpoint) error {
 	head, err := l.store.Head(e.Author)
 	if errors.Is(err, ErrUnknownAuthor) {
 		return &Behind{Author: e.Author, Want: c.Size}

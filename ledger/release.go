@@ -42,21 +42,21 @@ func (*Release) Type() string { return TypeRelease }
 func (r *Release) Check() error {
 	switch { // and no call of want where all is well, which is paid for every entry that is read
 	case !isRepo(r.Repo):
-		return want(false, "repository %q: use lower-case words joined by . _ - or /, at most %d bytes", clip(r.Repo), MaxRepo)
+		return checkField(false, "repository %q: use lower-case words joined by . _ - or /, at most %d bytes", clip(r.Repo), MaxRepo)
 	case !isTag(r.Tag):
-		return want(false, "tag %q: use letters, digits and . _ -, at most %d bytes", clip(r.Tag), MaxTag)
+		return checkField(false, "tag %q: use letters, digits and . _ -, at most %d bytes", clip(r.Tag), MaxTag)
 	case r.Size < 0 || r.Size > maxSafeInteger:
-		return want(false, "size %d", r.Size)
+		return checkField(false, "size %d", r.Size)
 	case !isHex(r.Infohash, infohashLen):
-		return want(false, "infohash: use %d lower-case hex characters", infohashLen)
+		return checkField(false, "infohash: use %d lower-case hex characters", infohashLen)
 	case r.Layers < 0 || r.Layers > MaxLayers:
-		return want(false, "%d layers, the limit is %d", r.Layers, MaxLayers)
+		return checkField(false, "%d layers, the limit is %d", r.Layers, MaxLayers)
 	case !isText(r.Title, MaxTitle):
-		return want(false, "title: use one line of at most %d bytes", MaxTitle)
+		return checkField(false, "title: use one line of at most %d bytes", MaxTitle)
 	case !isText(r.Description, MaxDescription):
-		return want(false, "description: use one line of at most %d bytes", MaxDescription)
+		return checkField(false, "description: use one line of at most %d bytes", MaxDescription)
 	case len(r.Platforms) > MaxPlatforms:
-		return want(false, "%d platforms, the limit is %d", len(r.Platforms), MaxPlatforms)
+		return checkField(false, "%d platforms, the limit is %d", len(r.Platforms), MaxPlatforms)
 	}
 	for _, err := range []error{r.Image.check("image"), r.Torrents.check("torrent map"), checkYear("created", r.Created), r.checkLabels()} {
 		if err != nil {
@@ -80,14 +80,14 @@ func (r *Release) checkLabels() error {
 		total += len(k) + len(v)
 	}
 	if len(r.Labels) > MaxLabels || total > MaxLabelBytes {
-		return want(false, "%d labels of %d bytes, the limit is %d labels of %d bytes", len(r.Labels), total, MaxLabels, MaxLabelBytes)
+		return checkField(false, "%d labels of %d bytes, the limit is %d labels of %d bytes", len(r.Labels), total, MaxLabels, MaxLabelBytes)
 	}
 	return nil
 }
 
 func (d Descriptor) check(what string) error {
 	if !isMediaType(d.MediaType) || !isDigest(d.Digest) || d.Size < 0 || d.Size > maxSafeInteger {
-		return want(false, "%s: use a media type, a sha256 or sha512 digest and a size", what)
+		return checkField(false, "%s: use a media type, a sha256 or sha512 digest and a size", what)
 	}
 	return nil
 }
@@ -146,9 +146,9 @@ func (d Descriptor) append(b []byte) []byte {
 	return append(b, '}')
 }
 
-func (r *Release) readFields(in *reader) { in.release(r) }
+func (r *Release) readFields(in *jsonReader) { in.release(r) }
 
-func (r *reader) release(rel *Release) {
+func (r *jsonReader) release(rel *Release) {
 	r.lit(`,"repo":`)
 	rel.Repo = r.str(MaxRepo)
 	r.lit(`,"tag":`)
@@ -168,7 +168,7 @@ func (r *reader) release(rel *Release) {
 	rel.Created = r.time("created")
 }
 
-func (r *reader) releaseOptional(rel *Release) {
+func (r *jsonReader) releaseOptional(rel *Release) {
 	if r.opt(`,"title":`) {
 		rel.Title = r.nonEmpty(MaxTitle)
 	}
@@ -184,7 +184,7 @@ func (r *reader) releaseOptional(rel *Release) {
 	}
 }
 
-func (r *reader) nonEmpty(limit int) string {
+func (r *jsonReader) nonEmpty(limit int) string {
 	s := r.str(limit)
 	if s == "" {
 		r.fail("an empty optional member must be left out")
@@ -192,7 +192,7 @@ func (r *reader) nonEmpty(limit int) string {
 	return s
 }
 
-func (r *reader) descriptor() Descriptor {
+func (r *jsonReader) descriptor() Descriptor {
 	var d Descriptor
 	r.lit(`{"mediaType":`)
 	d.MediaType = r.str(maxMediaType)

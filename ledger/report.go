@@ -73,21 +73,21 @@ func (s *Report) Repository() string {
 func (s *Report) checkImage() error {
 	if s.Author == "" {
 		host, repo, _ := strings.Cut(s.Repo, "/")
-		return want(isRegistry(host) && repo != "" && isRepository(s.Repo) && s.Release == 0, "what ran: use an author, or HOST/REPO")
+		return checkField(isRegistry(host) && repo != "" && isRepository(s.Repo) && s.Release == 0, "what ran: use an author, or HOST/REPO")
 	}
 	if err := checkAuthor("who released what ran", s.Author); err != nil {
 		return err
 	}
-	return want(isRepo(s.Repo) && s.Release >= 1 && s.Release <= maxLogSize, "what ran: use a repository and an entry")
+	return checkField(isRepo(s.Repo) && s.Release >= 1 && s.Release <= maxLogSize, "what ran: use a repository and an entry")
 }
 
 func (s *Report) check() error {
 	for _, err := range []error{
 		s.checkImage(),
-		want(isDigest(s.Digest), "what ran: use a digest"),
+		checkField(isDigest(s.Digest), "what ran: use a digest"),
 		checkYear("from", s.From),
-		want(s.From.Equal(ReportFrom(s.From)), "the four weeks of a report begin on %s, not %s", ReportFrom(s.From).Format(time.DateOnly), s.From.Format(timeLayout)),
-		want(s.Days >= 1 && s.Days <= ReportDays && s.Bad >= 0 && s.Bad <= s.Days, "%d bad days of %d", s.Bad, s.Days),
+		checkField(s.From.Equal(ReportFrom(s.From)), "the four weeks of a report begin on %s, not %s", ReportFrom(s.From).Format(time.DateOnly), s.From.Format(timeLayout)),
+		checkField(s.Days >= 1 && s.Days <= ReportDays && s.Bad >= 0 && s.Bad <= s.Days, "%d bad days of %d", s.Bad, s.Days),
 	} {
 		if err != nil {
 			return err
@@ -104,7 +104,7 @@ func ReportIn(a *Attest) (*Report, error) {
 		return nil, errNoReport
 	}
 	s := &Report{Digest: a.Subject}
-	r := &reader{all: a.Predicate, text: string(a.Predicate)}
+	r := &jsonReader{all: a.Predicate, text: string(a.Predicate)}
 	if r.opt(`{"repository":`) {
 		s.Repo = r.str(MaxRepository)
 	} else {

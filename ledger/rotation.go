@@ -55,7 +55,7 @@ func (*Retire) Type() string { return TypeRetire }
 
 // Check implements Statement.
 func (k *KeySet) Check() error {
-	if err := want(len(k.Keys) > 0 && len(k.Keys) <= MaxKeys && len(k.Next) <= MaxKeys, "want 1 to %d keys", MaxKeys); err != nil {
+	if err := checkField(len(k.Keys) > 0 && len(k.Keys) <= MaxKeys && len(k.Next) <= MaxKeys, "want 1 to %d keys", MaxKeys); err != nil {
 		return err
 	}
 	for i, key := range k.Keys {
@@ -71,11 +71,11 @@ func (k *KeySet) Check() error {
 			return fmt.Errorf("%w: next key %d is not a fingerprint, or appears twice", ErrBadEntry, i)
 		}
 	}
-	if err := want(k.Threshold >= 1 && k.Threshold <= len(k.Keys), "threshold %d of %d keys", k.Threshold, len(k.Keys)); err != nil {
+	if err := checkField(k.Threshold >= 1 && k.Threshold <= len(k.Keys), "threshold %d of %d keys", k.Threshold, len(k.Keys)); err != nil {
 		return err
 	}
 	least := min(len(k.Next), 1)
-	return want(k.NextThreshold >= least && k.NextThreshold <= len(k.Next), "threshold %d of %d next keys", k.NextThreshold, len(k.Next))
+	return checkField(k.NextThreshold >= least && k.NextThreshold <= len(k.Next), "threshold %d of %d next keys", k.NextThreshold, len(k.Next))
 }
 
 // Check implements Statement.
@@ -83,7 +83,7 @@ func (e *Recover) Check() error {
 	if err := e.KeySet.Check(); err != nil {
 		return err
 	}
-	return want(e.VoidFrom >= 1 && e.VoidFrom <= maxLogSize, "void from entry %d", e.VoidFrom)
+	return checkField(e.VoidFrom >= 1 && e.VoidFrom <= maxLogSize, "void from entry %d", e.VoidFrom)
 }
 
 // Check implements Statement.
@@ -91,7 +91,7 @@ func (e *Retire) Check() error {
 	if err := e.KeySet.Check(); err != nil {
 		return err
 	}
-	return want(len(e.Next) == 0, "a retired author has no next keys")
+	return checkField(len(e.Next) == 0, "a retired author has no next keys")
 }
 
 // subject lists the keys by their fingerprints.
@@ -126,7 +126,7 @@ func (e *Recover) appendFields(b []byte) []byte {
 	return appendNumber(e.KeySet.appendFields(b), "voidFrom", e.VoidFrom)
 }
 
-func (k *KeySet) readFields(r *reader) {
+func (k *KeySet) readFields(r *jsonReader) {
 	r.lit(`,"keys":`)
 	r.list(MaxKeys, func(int) { k.Keys = append(k.Keys, r.publicKey()) })
 	r.lit(`,"threshold":`)
@@ -138,13 +138,13 @@ func (k *KeySet) readFields(r *reader) {
 	}
 }
 
-func (e *Recover) readFields(r *reader) {
+func (e *Recover) readFields(r *jsonReader) {
 	e.KeySet.readFields(r)
 	r.lit(`,"voidFrom":`)
 	e.VoidFrom = r.num(maxLogSize)
 }
 
-func (r *reader) publicKey() PublicKey {
+func (r *jsonReader) publicKey() PublicKey {
 	var k PublicKey
 	raw := r.base64(1 + len(k))
 	if len(raw) != 1+len(k) || raw[0] != algEd25519 {

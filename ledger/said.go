@@ -87,12 +87,12 @@ func (s *Revoke) Check() error {
 		}
 	}
 	for _, err := range []error{
-		want(n == 1, "want one of a digest, a tag and a key to revoke"),
-		want(s.Digest == "" || isDigest(s.Digest), "revoked digest: use sha256 or sha512"),
-		want(s.Repo == "" && s.Tag == "" || isRepo(s.Repo) && isTag(s.Tag), "revoked tag: use repo and tag"),
-		want(s.Key == "" || isHex(s.Key, fingerprintLen), "revoked key: use a fingerprint"),
-		want(s.LastValid <= maxLogSize, "last valid entry %d", s.LastValid),
-		want(isText(s.Reason, MaxReason), "reason: use one line of at most %d bytes", MaxReason),
+		checkField(n == 1, "want one of a digest, a tag and a key to revoke"),
+		checkField(s.Digest == "" || isDigest(s.Digest), "revoked digest: use sha256 or sha512"),
+		checkField(s.Repo == "" && s.Tag == "" || isRepo(s.Repo) && isTag(s.Tag), "revoked tag: use repo and tag"),
+		checkField(s.Key == "" || isHex(s.Key, fingerprintLen), "revoked key: use a fingerprint"),
+		checkField(s.LastValid <= maxLogSize, "last valid entry %d", s.LastValid),
+		checkField(isText(s.Reason, MaxReason), "reason: use one line of at most %d bytes", MaxReason),
 	} {
 		if err != nil {
 			return err
@@ -129,7 +129,7 @@ func (s *Revoke) appendFields(b []byte) []byte {
 	return b
 }
 
-func (s *Revoke) readFields(r *reader) {
+func (s *Revoke) readFields(r *jsonReader) {
 	switch {
 	case r.opt(`,"digest":`):
 		s.Digest = digest.Digest(r.nonEmpty(maxDigest))
@@ -148,11 +148,11 @@ func (s *Revoke) readFields(r *reader) {
 	}
 }
 
-// wantRemarks checks what a signer says besides.
-func wantRemarks(role, comment string) error {
+// checkRemarks checks what a signer says besides.
+func checkRemarks(role, comment string) error {
 	return cmp.Or(
-		want(role == "" || len(role) <= MaxRole && isRepoComponent(role), "role %q: use lower-case words joined by . _ or -, at most %d bytes", clip(role), MaxRole),
-		want(isText(comment, MaxReason), "comment: use one line of at most %d bytes", MaxReason),
+		checkField(role == "" || len(role) <= MaxRole && isRepoComponent(role), "role %q: use lower-case words joined by . _ or -, at most %d bytes", clip(role), MaxRole),
+		checkField(isText(comment, MaxReason), "comment: use one line of at most %d bytes", MaxReason),
 	)
 }
 
@@ -165,8 +165,8 @@ func (s *Endorse) Check() error {
 		return err
 	}
 	for _, err := range []error{
-		want(isRepo(s.Repo) && isDigest(s.Digest), "endorsed image: use a repository and a digest"),
-		wantRemarks(s.Role, s.Comment),
+		checkField(isRepo(s.Repo) && isDigest(s.Digest), "endorsed image: use a repository and a digest"),
+		checkRemarks(s.Role, s.Comment),
 	} {
 		if err != nil {
 			return err
@@ -192,7 +192,7 @@ func (s *Endorse) appendFields(b []byte) []byte {
 	return b
 }
 
-func (s *Endorse) readFields(r *reader) {
+func (s *Endorse) readFields(r *jsonReader) {
 	r.lit(`,"of":`)
 	s.Author = r.author()
 	r.lit(`,"repo":`)
@@ -213,11 +213,11 @@ func (*Attest) Type() string { return TypeAttest }
 // Check implements Statement.
 func (s *Attest) Check() error {
 	for _, err := range []error{
-		want(isText(s.Name, MaxTitle), "name: use one line of at most %d bytes", MaxTitle),
-		want(isDigest(s.Subject), "attested content: use a digest"),
-		want(isText(s.PredicateType, maxPredicateType) && strings.Contains(s.PredicateType, "://"), "the attested predicate type is not a URI"),
-		want((len(s.Predicate) > 0) != (s.Content != nil), "want the predicate itself or its digest"),
-		want(s.Content != nil || isCompactObject(s.Predicate), "predicate: use a JSON object of at most %d bytes when quoted, without white space", MaxPredicate),
+		checkField(isText(s.Name, MaxTitle), "name: use one line of at most %d bytes", MaxTitle),
+		checkField(isDigest(s.Subject), "attested content: use a digest"),
+		checkField(isText(s.PredicateType, maxPredicateType) && strings.Contains(s.PredicateType, "://"), "the attested predicate type is not a URI"),
+		checkField((len(s.Predicate) > 0) != (s.Content != nil), "want the predicate itself or its digest"),
+		checkField(s.Content != nil || isCompactObject(s.Predicate), "predicate: use a JSON object of at most %d bytes when quoted, without white space", MaxPredicate),
 	} {
 		if err != nil {
 			return err
@@ -250,7 +250,7 @@ func (s *Attest) appendFields(b []byte) []byte {
 	return appendMember(b, "predicate", string(s.Predicate))
 }
 
-func (s *Attest) readFields(r *reader) {
+func (s *Attest) readFields(r *jsonReader) {
 	r.lit(`,"name":`)
 	s.Name = r.str(MaxTitle)
 	r.lit(`,"subject":`)
@@ -274,7 +274,7 @@ func (s *Transfer) Check() error {
 	if err := checkAuthor("receiver", s.To); err != nil {
 		return err
 	}
-	return want(isRepo(s.Repo), "transferred repository %q", clip(s.Repo))
+	return checkField(isRepo(s.Repo), "transferred repository %q", clip(s.Repo))
 }
 
 func (s *Transfer) subject(AuthorID) []byte {
@@ -285,7 +285,7 @@ func (s *Transfer) appendFields(b []byte) []byte {
 	return appendMember(appendMember(b, "repo", s.Repo), "to", string(s.To))
 }
 
-func (s *Transfer) readFields(r *reader) {
+func (s *Transfer) readFields(r *jsonReader) {
 	r.lit(`,"repo":`)
 	s.Repo = r.str(MaxRepo)
 	r.lit(`,"to":`)
@@ -300,7 +300,7 @@ func (s *Accept) Check() error {
 	if err := checkAuthor("giver", s.From); err != nil {
 		return err
 	}
-	return want(isRepo(s.Repo) && s.Transfer >= 1 && s.Transfer <= maxLogSize, "accepted repository %q of entry %d", clip(s.Repo), s.Transfer)
+	return checkField(isRepo(s.Repo) && s.Transfer >= 1 && s.Transfer <= maxLogSize, "accepted repository %q of entry %d", clip(s.Repo), s.Transfer)
 }
 
 func (s *Accept) subject(AuthorID) []byte {
@@ -312,7 +312,7 @@ func (s *Accept) appendFields(b []byte) []byte {
 	return appendNumber(b, "transfer", s.Transfer)
 }
 
-func (s *Accept) readFields(r *reader) {
+func (s *Accept) readFields(r *jsonReader) {
 	r.lit(`,"repo":`)
 	s.Repo = r.str(MaxRepo)
 	r.lit(`,"from":`)
@@ -334,7 +334,7 @@ func (s *Vouch) Check() error {
 
 func checkYear(what string, t time.Time) error {
 	if year := t.UTC().Year(); year < 1970 || year > 9999 {
-		return want(false, "%s: year %d", what, year)
+		return checkField(false, "%s: year %d", what, year)
 	}
 	return nil
 }
@@ -346,7 +346,7 @@ func (s *Vouch) appendFields(b []byte) []byte {
 	return appendMember(b, "expires", s.Expires.UTC().Format(timeLayout))
 }
 
-func (s *Vouch) readFields(r *reader) {
+func (s *Vouch) readFields(r *jsonReader) {
 	r.lit(`,"for":`)
 	s.For = r.author()
 	r.lit(`,"expires":`)
@@ -355,7 +355,7 @@ func (s *Vouch) readFields(r *reader) {
 
 const timeLayout = "2006-01-02T15:04:05Z"
 
-func (r *reader) time(what string) time.Time {
+func (r *jsonReader) time(what string) time.Time {
 	s := r.str(len(timeLayout))
 	t, err := time.Parse(timeLayout, s)
 	if err != nil || t.Format(timeLayout) != s {

@@ -230,10 +230,10 @@ func itemSeeds(t testing.TB) []string {
 	for _, b := range [][]byte{
 		keyLog{KeyState: set.State(), events: []uint64{0}, spent: 7}.encode(),
 		keyLog{KeyState: set.State(), events: []uint64{0, 5, 9}, void: []interval{{3, 5}, {6, 9}}, spent: 100}.encode(),
-		tagged{digest.FromString("x"), strings.Repeat("0a", 20), 7}.encode(),
-		ownership{is: isOwned, index: 3}.encode(),
-		ownership{is: isTransferred, other: other, index: 3}.encode(),
-		ownership{is: isAccepted, other: other, transfer: 9, index: 3}.encode(),
+		tagValue{digest.FromString("x"), strings.Repeat("0a", 20), 7}.encode(),
+		ownership{status: isOwned, index: 3}.encode(),
+		ownership{status: isTransferred, other: other, index: 3}.encode(),
+		ownership{status: isAccepted, other: other, transfer: 9, index: 3}.encode(),
 		revocation{5, 2}.encode(),
 	} {
 		out = append(out, string(b))
@@ -247,7 +247,7 @@ func decodesToItself(t *testing.T, b []byte) bool {
 	var again []byte
 	if k, err := decodeKeyLog(b); err == nil {
 		again = k.encode()
-	} else if v, err := decodeTagged(b); err == nil {
+	} else if v, err := decodeTagValue(b); err == nil {
 		again = v.encode()
 	} else if v, err := decodeOwnership(b); err == nil {
 		again = v.encode()

@@ -55,10 +55,10 @@ func (s *Share) attestName() string {
 
 func (s *Share) check() error {
 	if !isRegistry(s.Registry) {
-		return want(false, "registry %q: use a host, or host:port, in lower-case letters", clip(s.Registry))
+		return checkField(false, "registry %q: use a host, or host:port, in lower-case letters", clip(s.Registry))
 	}
 	if !s.Created.Equal(s.Created.UTC().Truncate(24 * time.Hour)) {
-		return want(false, "the day that an image was seen has no time: %s", s.Created.Format(timeLayout))
+		return checkField(false, "the day that an image was seen has no time: %s", s.Created.Format(timeLayout))
 	}
 	if s.Index != nil {
 		if err := s.Index.check("index"); err != nil {
@@ -71,7 +71,7 @@ func (s *Share) check() error {
 // isRegistry wants a dot or a port, or localhost, as Docker does: else it is part of a name.
 func isRegistry(s string) bool {
 	return len(s) <= maxRegistry && (s == "localhost" || strings.ContainsAny(s, ".:")) &&
-		all(s, func(c byte) bool { return isLower(c) || strings.IndexByte(".-:[]", c) >= 0 })
+		allBytes(s, func(c byte) bool { return isLower(c) || strings.IndexByte(".-:[]", c) >= 0 })
 }
 
 var errNoShare = errors.New("it shares no image")
@@ -82,7 +82,7 @@ func ShareIn(a *Attest) (*Share, error) {
 		return nil, errNoShare
 	}
 	s := &Share{}
-	r := &reader{all: a.Predicate, text: string(a.Predicate)}
+	r := &jsonReader{all: a.Predicate, text: string(a.Predicate)}
 	r.lit(`{"registry":`)
 	s.Registry = r.str(maxRegistry)
 	if r.opt(`,"index":`) {

@@ -117,7 +117,7 @@ func (l *SignedLog) verify(repository string, d digest.Digest) ([]Signature, err
 			return nil, fmt.Errorf("%w: entry %d of %s does not sign this image", ErrBadProof, e.Index, e.Author)
 		}
 		if v.log.isVoid(e.Index) {
-			s.Revoked = becauseVoid
+			s.Revoked = reasonVoid
 		}
 		if err := l.Entries[i].verify(root, &s, l.Digest, keys); err != nil {
 			return nil, err
@@ -129,7 +129,7 @@ func (l *SignedLog) verify(repository string, d digest.Digest) ([]Signature, err
 
 // verifyKeys wants the state to know the same changes of keys as the proof: one that was
 // left out could have taken entries back.
-func (l *SignedLog) verifyKeys(root statemap.Hash, v *proven) error {
+func (l *SignedLog) verifyKeys(root statemap.Hash, v *verifiedProof) error {
 	if l.Keys.Value == nil {
 		return fmt.Errorf("%w: no keys in the state", ErrBadProof)
 	}
@@ -147,7 +147,7 @@ func (l *SignedLog) verifyKeys(root statemap.Hash, v *proven) error {
 }
 
 // entry verifies that an entry is in the log and was signed by those who spoke for the author.
-func (l *SignedLog) entry(i int, v *proven, c Checkpoint) (*Entry, KeyState, error) {
+func (l *SignedLog) entry(i int, v *verifiedProof, c Checkpoint) (*Entry, KeyState, error) {
 	at := l.Entries[i].KeyEvent
 	if len(at.Entry) == 0 {
 		return v.entry, v.keys, nil
@@ -155,7 +155,7 @@ func (l *SignedLog) entry(i int, v *proven, c Checkpoint) (*Entry, KeyState, err
 	if at.Index >= l.Last.Index {
 		return nil, KeyState{}, fmt.Errorf("%w: entry %d does not come before the last", ErrBadProof, at.Index)
 	}
-	e, keys, err := v.earlier(at)
+	e, keys, err := v.verifyEarlier(at)
 	if err != nil {
 		return nil, KeyState{}, err
 	}
@@ -174,14 +174,14 @@ func (p *SignedEntry) verify(root statemap.Hash, s *Signature, revoked StateProo
 		return nil
 	}
 	e := s.Entry
-	if err := revoke(revoked.hit(e.Index, false, "the image")); err != nil {
+	if err := revoke(revoked.revocationError(e.Index, false, "the image")); err != nil {
 		return err
 	}
 	if r := e.Release; r != nil {
 		if err := p.verifyRelease(root, s, revoke); err != nil {
 			return err
 		}
-	} else if p.Tag.isShown() || p.Repo.isShown() || p.TagRevoked.isShown() {
+	} else if p.Tag.isPresent() || p.Repo.isPresent() || p.TagRevoked.isPresent() {
 		return fmt.Errorf("%w: the state of a tag, but no release", ErrBadProof)
 	}
 	if err := revoke(verifySigners(root, e, keys, p.Signers)); err != nil {
@@ -208,14 +208,14 @@ func (p *SignedEntry) verifyRelease(root statemap.Hash, s *Signature, revoke fun
 			return err
 		}
 	}
-	if o.is == isTransferred && e.Index > o.index {
+	if o.status == isTransferred && e.Index > o.index {
 		s.Revoked = fmt.Sprintf("the repository %s was transferred to %s in entry %d", r.Repo, o.other, o.index)
 	}
-	if err := revoke(p.TagRevoked.hit(e.Index, true, r.Repo+":"+r.Tag)); err != nil {
+	if err := revoke(p.TagRevoked.revocationError(e.Index, true, r.Repo+":"+r.Tag)); err != nil {
 		return err
 	}
-	latest := tagged{r.Image.Digest, r.Infohash, e.Index}.encode()
-	s.Latest = o.is != isTransferred && bytes.Equal(p.Tag.Value, latest)
+	latest := tagValue{r.Image.Digest, r.Infohash, e.Index}.encode()
+	s.Latest = o.status != isTransferred && bytes.Equal(p.Tag.Value, latest)
 	return nil
 }
 
@@ -232,16 +232,16 @@ func SignatureOf(e *Entry) (ImageSignature, error) {
 	return ImageSignature{}, errNoSignature
 }
 
-// isShown tells a proof from the zero value.
-func (s StateProof) isShown() bool { return s.Value != nil || !s.Proof.IsZero() }
+// isPresent tells a proof from the zero value.
+func (s StateProof) isPresent() bool { return s.Value != nil || !s.Proof.IsZero() }
 
-// hit is ErrRevoked where a revocation, which was verified, takes back what entry index says.
-func (s StateProof) hit(index uint64, isTag bool, what string) error {
+// revocationError is ErrRevoked where a revocation, which was verified, takes back what entry index says.
+func (s StateProof) revocationError(index uint64, isTag bool, what string) error {
 	if s.Value == nil {
 		return nil
 	}
 	v, err := decodeRevocation(s.Value)
-	if err == nil && v.hits(index, isTag) {
+	if err == nil && v.covers(index, isTag) {
 		err = fmt.Errorf("%w: entry %d revokes %s", ErrRevoked, v.index, what)
 	}
 	return err

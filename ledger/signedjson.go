@@ -35,7 +35,7 @@ func (l *SignedLog) append(b []byte) []byte {
 
 func (p *SignedEntry) append(b []byte) []byte {
 	b = append(b, '{')
-	if p.Tag.isShown() {
+	if p.Tag.isPresent() {
 		for _, m := range p.ofRelease() {
 			b = append(append(append(b, '"'), m.name...), `":`...)
 			b = append(m.proof.append(b), ',')
@@ -60,7 +60,7 @@ func DecodeSigned(b []byte) (*Signed, error) {
 		return nil, fmt.Errorf("%w: proof of %d bytes, the limit is %d", ErrTooLarge, len(b), MaxSigned)
 	}
 	p := &Signed{}
-	r := &reader{all: b}
+	r := &jsonReader{all: b}
 	r.lit(`{"repository":`)
 	p.Repository = r.str(MaxRepository)
 	r.lit(`,"digest":`)
@@ -83,34 +83,34 @@ func DecodeSigned(b []byte) (*Signed, error) {
 	return p, nil
 }
 
-func (r *reader) signedLog(limit int) (l SignedLog) {
+func (r *jsonReader) signedLog(limit int) (l SignedLog) {
 	r.lit(`{"last":`)
 	l.Last = r.proved()
 	r.lit(`,"keys":`)
 	l.Keys = r.stateProof(MaxItem)
 	r.lit(`,"digest":`)
-	l.Digest = r.stateProof(maxShown)
+	l.Digest = r.stateProof(maxProofValue)
 	r.lit(`,"signed":`)
 	r.list(limit, func(int) { l.Entries = append(l.Entries, r.signedEntry()) })
 	r.lit("}")
 	return l
 }
 
-func (r *reader) signedEntry() (p SignedEntry) {
+func (r *jsonReader) signedEntry() (p SignedEntry) {
 	r.lit("{")
 	if r.opt(`"tag":`) {
-		p.Tag = r.stateProof(maxShown)
+		p.Tag = r.stateProof(maxProofValue)
 		r.lit(`,"repo":`)
-		p.Repo = r.stateProof(maxShown)
+		p.Repo = r.stateProof(maxProofValue)
 		r.lit(`,"tagRevoked":`)
-		p.TagRevoked = r.stateProof(maxShown)
+		p.TagRevoked = r.stateProof(maxProofValue)
 		r.lit(",")
-		if !p.Tag.isShown() {
+		if !p.Tag.isPresent() {
 			r.fail("the state of a tag shows nothing")
 		}
 	}
 	r.lit(`"signers":`)
-	r.list(MaxKeys, func(int) { p.Signers = append(p.Signers, r.stateProof(maxShown)) })
+	r.list(MaxKeys, func(int) { p.Signers = append(p.Signers, r.stateProof(maxProofValue)) })
 	if r.opt(",") {
 		p.Entry, p.Index = r.logged()
 		r.lit(`,"proof":`)

@@ -14,7 +14,7 @@ import (
 // now. ErrFrozen says that the state of the log proves nothing any more.
 func (l *Ledger) ProveSigned(ctx context.Context, author AuthorID, d digest.Digest, indexes ...uint64) (*SignedLog, error) {
 	var p *SignedLog
-	err := l.locked(ctx, author, func(s *state) (err error) {
+	err := l.withLock(ctx, author, func(s *logState) (err error) {
 		switch {
 		case s.head.Size == 0:
 			return ErrUnknownAuthor
@@ -30,8 +30,8 @@ func (l *Ledger) ProveSigned(ctx context.Context, author AuthorID, d digest.Dige
 	return p, nil
 }
 
-func (l *Ledger) proveSigned(s *state, d digest.Digest, indexes []uint64) (_ *SignedLog, err error) {
-	f := s.facts
+func (l *Ledger) proveSigned(s *logState, d digest.Digest, indexes []uint64) (_ *SignedLog, err error) {
+	f := s.authorState
 	show := func(key string) StateProof { return StateProof{f.get(key), f.tree.Prove([]byte(key))} }
 	p := &SignedLog{Keys: show(itemKeys), Digest: show(itemRevokedDigest + string(d))}
 	if p.Last, err = l.prove(s.author, s.head.Size-1); err != nil {

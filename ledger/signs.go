@@ -85,9 +85,9 @@ func (s ImageSignature) check() error {
 		return fmt.Errorf("%w: an OpenPGP signature of %d bytes, the limit is %d", ErrTooLarge, len(s.OpenPGP), MaxOpenPGP)
 	}
 	return cmp.Or(
-		want(isRepository(s.Repository), "signed repository %q: use AUTHOR-ID/REPO or HOST/REPO", clip(s.Repository)),
-		want(isDigest(s.Digest), "signed image: use a digest"),
-		wantRemarks(s.Role, s.Comment),
+		checkField(isRepository(s.Repository), "signed repository %q: use AUTHOR-ID/REPO or HOST/REPO", clip(s.Repository)),
+		checkField(isDigest(s.Digest), "signed image: use a digest"),
+		checkRemarks(s.Role, s.Comment),
 	)
 }
 
@@ -95,7 +95,7 @@ func (s ImageSignature) check() error {
 func isRepository(s string) bool {
 	root, name, ok := strings.Cut(s, "/")
 	return ok && root != "" && name != "" && len(s) <= MaxRepository &&
-		all(s, func(c byte) bool { return isLower(c) || strings.IndexByte("_.-/:[]", c) >= 0 })
+		allBytes(s, func(c byte) bool { return isLower(c) || strings.IndexByte("_.-/:[]", c) >= 0 })
 }
 
 var errNoSignature = errors.New("it signs no image")

@@ -15,8 +15,8 @@ type Standing struct {
 	Latest  uint64 // index of the latest release of the tag; 0: none that counts
 }
 
-// becauseVoid is why an entry that its author took back with new keys does not count.
-const becauseVoid = "it was signed with compromised keys"
+// reasonVoid is why an entry that its author took back with new keys does not count.
+const reasonVoid = "it was signed with compromised keys"
 
 // Standing looks a verified release up in the state of its author's log, or a [Share], of
 // which there is no latest.
@@ -45,12 +45,12 @@ func (l *Ledger) standing(e *Entry) (Standing, error) {
 	}
 	s := Standing{Known: true}
 	if e.Share != nil {
-		if s.Revoked = l.faulted(e); s.Revoked == "" {
+		if s.Revoked = l.faultReason(e); s.Revoked == "" {
 			s.Revoked, err = l.stands(e)
 		}
 		return s, err
 	}
-	if s.Revoked, err = l.revoked(e, keys); err != nil {
+	if s.Revoked, err = l.revokedReason(e, keys); err != nil {
 		return Standing{}, err
 	}
 	value, err = l.store.State(e.Author, tagItem(e.Release.Repo, e.Release.Tag))
@@ -60,13 +60,13 @@ func (l *Ledger) standing(e *Entry) (Standing, error) {
 	case err != nil:
 		return Standing{}, err
 	}
-	at, err := decodeTagged(value)
+	at, err := decodeTagValue(value)
 	s.Latest = at.index
 	return s, err
 }
 
-// faulted says that an entry does not count because its author broke the rules, or "".
-func (l *Ledger) faulted(e *Entry) string {
+// faultReason says that an entry does not count because its author broke the rules, or "".
+func (l *Ledger) faultReason(e *Entry) string {
 	f, err := l.Fault(e.Author)
 	if err != nil || e.Index < f.Common {
 		return ""
@@ -74,13 +74,13 @@ func (l *Ledger) faulted(e *Entry) string {
 	return fmt.Sprintf("its author provably broke the rules (%s), and only the entries before %d are valid", f.Kind, f.Common)
 }
 
-// revoked says why a release does not count, or "".
-func (l *Ledger) revoked(e *Entry, keys keyLog) (string, error) {
-	if why := l.faulted(e); why != "" {
+// revokedReason says why a release does not count, or "".
+func (l *Ledger) revokedReason(e *Entry, keys keyLog) (string, error) {
+	if why := l.faultReason(e); why != "" {
 		return why, nil
 	}
 	if keys.isVoid(e.Index) {
-		return becauseVoid, nil
+		return reasonVoid, nil
 	}
 	r := e.Release
 	for _, c := range []struct {
@@ -90,19 +90,19 @@ func (l *Ledger) revoked(e *Entry, keys keyLog) (string, error) {
 		{itemRevokedDigest + string(r.Image.Digest), "the image", false},
 		{itemRevokedTag + r.Repo + ":" + r.Tag, fmt.Sprintf("%s:%s", r.Repo, r.Tag), true},
 	} {
-		v, hit, err := l.hit(e, c.key, c.isTag)
+		v, hit, err := l.findRevocation(e, c.key, c.isTag)
 		if err != nil {
 			return "", err
 		}
 		if hit {
-			return fmt.Sprintf("entry %d revokes %s%s", v.index, c.what, l.because(e.Author, v)), nil
+			return fmt.Sprintf("entry %d revokes %s%s", v.index, c.what, l.authorReason(e.Author, v)), nil
 		}
 	}
 	value, err := l.store.State(e.Author, itemRepo+r.Repo)
 	if err != nil && !errors.Is(err, ErrNotFound) {
 		return "", err
 	}
-	if o, err := decodeOwnership(value); err == nil && o.is == isTransferred && e.Index > o.index {
+	if o, err := decodeOwnership(value); err == nil && o.status == isTransferred && e.Index > o.index {
 		return fmt.Sprintf("the repository %s was transferred to %s in entry %d", r.Repo, o.other, o.index), nil
 	}
 	return l.keysRevoked(e, keys)
@@ -129,7 +129,7 @@ func (l *Ledger) stands(e *Entry) (string, error) {
 		return "", err
 	}
 	if keys.isVoid(e.Index) {
-		return becauseVoid, nil
+		return reasonVoid, nil
 	}
 	var about digest.Digest
 	switch s := e.Statement.(type) {
@@ -139,19 +139,19 @@ func (l *Ledger) stands(e *Entry) (string, error) {
 		about = s.Subject
 	}
 	if about != "" {
-		v, hit, err := l.hit(e, itemRevokedDigest+string(about), false)
+		v, hit, err := l.findRevocation(e, itemRevokedDigest+string(about), false)
 		if err != nil {
 			return "", err
 		}
 		if hit {
-			return fmt.Sprintf("entry %d revokes it%s", v.index, l.because(e.Author, v)), nil
+			return fmt.Sprintf("entry %d revokes it%s", v.index, l.authorReason(e.Author, v)), nil
 		}
 	}
 	return l.keysRevoked(e, keys)
 }
 
-// because is the reason that an author gave for a revocation, or "".
-func (l *Ledger) because(author AuthorID, v revocation) string {
+// authorReason is the reason that an author gave for a revocation, or "".
+func (l *Ledger) authorReason(author AuthorID, v revocation) string {
 	e, err := l.entry(author, v.index)
 	if err != nil {
 		return ""
@@ -163,7 +163,7 @@ func (l *Ledger) because(author AuthorID, v revocation) string {
 	return fmt.Sprintf(", saying %q", r.Reason)
 }
 
-func (l *Ledger) hit(e *Entry, key string, isTag bool) (revocation, bool, error) {
+func (l *Ledger) findRevocation(e *Entry, key string, isTag bool) (revocation, bool, error) {
 	value, err := l.store.State(e.Author, key)
 	if errors.Is(err, ErrNotFound) {
 		return revocation{}, false, nil
@@ -172,14 +172,14 @@ func (l *Ledger) hit(e *Entry, key string, isTag bool) (revocation, bool, error)
 		return revocation{}, false, err
 	}
 	v, err := decodeRevocation(value)
-	return v, v.hits(e.Index, isTag), err
+	return v, v.covers(e.Index, isTag), err
 }
 
 // keysRevoked says that too few of the keys that signed are left.
 func (l *Ledger) keysRevoked(e *Entry, keys keyLog) (string, error) {
 	left, by := 0, revocation{}
 	for _, fingerprint := range e.signers() {
-		v, hit, err := l.hit(e, itemRevokedKey+fingerprint, false)
+		v, hit, err := l.findRevocation(e, itemRevokedKey+fingerprint, false)
 		if err != nil {
 			return "", err
 		}
@@ -196,7 +196,7 @@ func (l *Ledger) keysRevoked(e *Entry, keys keyLog) (string, error) {
 	if err != nil || left >= threshold {
 		return "", err
 	}
-	return fmt.Sprintf("entry %d revokes the key that signed it%s", by.index, l.because(e.Author, by)), nil
+	return fmt.Sprintf("entry %d revokes the key that signed it%s", by.index, l.authorReason(e.Author, by)), nil
 }
 
 // thresholdAt is how many keys had to sign an entry.

@@ -28,16 +28,16 @@ func TestStatesAreBounded(t *testing.T) {
 // TestIdleItemsAreBounded: so are those with large states.
 func TestIdleItemsAreBounded(t *testing.T) {
 	t.Parallel()
-	f := newFacts()
+	f := newAuthorState()
 	for i := range 1000 {
 		f.set(fmt.Sprint(i), nil)
 	}
 	l := New(NewMem(), "public")
 	used := l.acquire("in use")
-	used.facts = f
+	used.authorState = f
 	for i := range 3 * maxIdleItems / 1000 {
 		s := l.acquire(AuthorID(fmt.Sprint(i)))
-		s.facts = f.branch()
+		s.authorState = f.branch()
 		l.release(s)
 		if i%3 == 0 { // and used once more
 			l.release(l.acquire(s.author))
@@ -45,8 +45,8 @@ func TestIdleItemsAreBounded(t *testing.T) {
 	}
 	items := 0
 	for _, s := range l.states {
-		if s.users == 0 && s.facts != nil {
-			items += s.facts.tree.Len()
+		if s.refs == 0 && s.authorState != nil {
+			items += s.authorState.tree.Len()
 		}
 	}
 	if items > maxIdleItems || items != l.items {
@@ -65,11 +65,11 @@ func TestIdleStatesAreForgotten(t *testing.T) {
 		used := l.acquire("in use")
 		for i := range 100 {
 			s := l.acquire(AuthorID(fmt.Sprint(i)))
-			s.facts = newFacts()
-			s.facts.set("x", nil)
+			s.authorState = newAuthorState()
+			s.authorState.set("x", nil)
 			l.release(s)
 		}
-		time.Sleep(2 * maxIdle)
+		time.Sleep(2 * idleTTL)
 		synctest.Wait()
 		l.mu.Lock()
 		defer l.mu.Unlock()

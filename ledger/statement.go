@@ -36,7 +36,7 @@ type Statement interface {
 
 	subject(author AuthorID) []byte
 	appendFields(b []byte) []byte // members of the predicate, each after a comma
-	readFields(r *reader)
+	readFields(r *jsonReader)
 }
 
 // newStatement returns an empty statement of a type, or nil.
@@ -153,7 +153,7 @@ func (h statementHead) statement() (string, Statement) {
 	return h.predicateType, nil
 }
 
-func (r *reader) statementHead() statementHead {
+func (r *jsonReader) statementHead() statementHead {
 	var h statementHead
 	r.lit(`{"_type":"https://in-toto.io/Statement/v1","subject":`)
 	start := r.pos
@@ -191,7 +191,7 @@ func appendNumber(b []byte, name string, n uint64) []byte {
 	return strconv.AppendUint(b, n, 10)
 }
 
-func (r *reader) stateHash() statemap.Hash {
+func (r *jsonReader) stateHash() statemap.Hash {
 	raw := r.base64(len(statemap.Hash{}))
 	if len(raw) != len(statemap.Hash{}) {
 		r.fail("want a hash of %d bytes", len(statemap.Hash{}))
@@ -200,7 +200,7 @@ func (r *reader) stateHash() statemap.Hash {
 	return statemap.Hash(raw)
 }
 
-func (r *reader) author() AuthorID {
+func (r *jsonReader) author() AuthorID {
 	s := r.str(authorIDLen)
 	if r.err != nil {
 		return ""

@@ -22,7 +22,7 @@ func (l *Ledger) Tagged(author AuthorID, repo, tag string) (uint64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("resolving %s/%s:%s: %w", author, repo, tag, err)
 	}
-	at, err := decodeTagged(value)
+	at, err := decodeTagValue(value)
 	return at.index, err
 }
 
@@ -51,7 +51,7 @@ func (l *Ledger) tags(author AuthorID, repo, after string, limit int) ([]Tag, er
 		if len(revoked) == 0 {
 			continue // as of most authors
 		}
-		if tags[i].Revoked, err = l.isTakenBack(author, it.Value); err != nil {
+		if tags[i].Revoked, err = l.isTagRevoked(author, it.Value); err != nil {
 			return nil, err
 		}
 	}
@@ -62,7 +62,7 @@ func (l *Ledger) tags(author AuthorID, repo, after string, limit int) ([]Tag, er
 // takes, of those that count, or ErrNotFound.
 func (l *Ledger) Newest(author AuthorID, repo string, wanted func(tag string) bool) (uint64, error) {
 	const page = 1000
-	var found []kept
+	var found []storedTag
 	for after := ""; ; {
 		items, err := l.itemsAfter(author, tagItem(repo, ""), after, page)
 		if err != nil {
@@ -72,27 +72,27 @@ func (l *Ledger) Newest(author AuthorID, repo string, wanted func(tag string) bo
 			if after = it.Key; !wanted(it.Key) {
 				continue
 			}
-			at, err := decodeTagged(it.Value)
+			at, err := decodeTagValue(it.Value)
 			if err != nil {
 				return 0, err
 			}
-			found = append(found, kept{at.index, it.Value})
+			found = append(found, storedTag{at.index, it.Value})
 		}
 		if len(items) < page {
 			break
 		}
 	}
-	slices.SortFunc(found, func(a, b kept) int { return cmp.Compare(b.index, a.index) })
+	slices.SortFunc(found, func(a, b storedTag) int { return cmp.Compare(b.index, a.index) })
 	for _, f := range found {
-		if back, err := l.isTakenBack(author, f.value); !back {
+		if back, err := l.isTagRevoked(author, f.value); !back {
 			return f.index, err
 		}
 	}
 	return 0, fmt.Errorf("%w: a release of %s/%s", ErrNotFound, author, repo)
 }
 
-// kept is a tag's release as the state of a log has it.
-type kept struct {
+// storedTag is a tag's release as the state of a log has it.
+type storedTag struct {
 	index uint64
 	value []byte
 }
@@ -104,7 +104,7 @@ func (l *Ledger) TagsOf(author AuthorID, repo string, d digest.Digest) ([]string
 	for after := ""; ; {
 		items, err := l.itemsAfter(author, tagItem(repo, ""), after, page)
 		for _, it := range items {
-			at, derr := decodeTagged(it.Value)
+			at, derr := decodeTagValue(it.Value)
 			if err = errors.Join(err, derr); at.digest == d {
 				tags = append(tags, it.Key)
 			}
@@ -119,9 +119,9 @@ func (l *Ledger) TagsOf(author AuthorID, repo string, d digest.Digest) ([]string
 	}
 }
 
-// isTakenBack says whether the release that a tag stands for is revoked.
-func (l *Ledger) isTakenBack(author AuthorID, value []byte) (bool, error) {
-	at, err := decodeTagged(value)
+// isTagRevoked says whether the release that a tag stands for is revoked.
+func (l *Ledger) isTagRevoked(author AuthorID, value []byte) (bool, error) {
+	at, err := decodeTagValue(value)
 	if err != nil {
 		return false, err
 	}
@@ -147,15 +147,15 @@ func (l *Ledger) Repos(author AuthorID, after string, limit int) ([]string, erro
 	return repos, nil
 }
 
-// ranger is a Store that reads a part of a state without the rest: StatesAfter returns
+// statePager is a Store that reads a part of a state without the rest: StatesAfter returns
 // up to limit items whose keys begin with prefix, from the first that is greater than
 // prefix+after. Their keys lack the prefix.
-type ranger interface {
+type statePager interface {
 	StatesAfter(author AuthorID, prefix, after string, limit int) ([]Item, error)
 }
 
 func (l *Ledger) itemsAfter(author AuthorID, prefix, after string, limit int) ([]Item, error) {
-	if s, ok := l.store.(ranger); ok {
+	if s, ok := l.store.(statePager); ok {
 		return s.StatesAfter(author, prefix, after, limit)
 	}
 	all, err := l.store.States(author)

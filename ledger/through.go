@@ -6,10 +6,10 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// through proves entries of a log of which only the beginning is here: from the
+// prefixProver proves entries of a log of which only the beginning is here: from the
 // hashes up to size, and the consistency proof (RFC 6962, section 2.1.2) from
 // there to goal. That proof has every subtree after size that is needed.
-type through struct {
+type prefixProver struct {
 	size, goal uint64
 	stored     tlog.HashReader // up to size
 	after      map[subtree]tlog.Hash
@@ -21,10 +21,10 @@ type subtree struct{ lo, hi uint64 }
 // split is where the two halves of a subtree meet.
 func (t subtree) split() uint64 { return t.lo + 1<<(bits.Len64(t.hi-t.lo-1)-1) }
 
-// newThrough takes the subtrees after size out of a verified consistency proof,
+// newPrefixProver takes the subtrees after size out of a verified consistency proof,
 // whose last hash is the nearest to the root.
-func newThrough(size, goal uint64, stored tlog.HashReader, growth []tlog.Hash) *through {
-	r := &through{size, goal, stored, map[subtree]tlog.Hash{}}
+func newPrefixProver(size, goal uint64, stored tlog.HashReader, growth []tlog.Hash) *prefixProver {
+	r := &prefixProver{size, goal, stored, map[subtree]tlog.Hash{}}
 	for t := (subtree{0, goal}); t.hi != size && len(growth) > 0; growth = growth[:len(growth)-1] {
 		mid, last := t.split(), growth[len(growth)-1]
 		if size <= mid {
@@ -39,7 +39,7 @@ func newThrough(size, goal uint64, stored tlog.HashReader, growth []tlog.Hash) *
 
 // prove is the inclusion proof (RFC 6962, section 2.1.1) of an entry before size
 // in the log of goal.
-func (r *through) prove(index uint64) ([]tlog.Hash, error) {
+func (r *prefixProver) prove(index uint64) ([]tlog.Hash, error) {
 	var proof []tlog.Hash
 	for t := (subtree{0, r.goal}); t.hi-t.lo > 1; {
 		mid := t.split()
@@ -57,7 +57,7 @@ func (r *through) prove(index uint64) ([]tlog.Hash, error) {
 	return proof, nil
 }
 
-func (r *through) hash(t subtree) (tlog.Hash, error) {
+func (r *prefixProver) hash(t subtree) (tlog.Hash, error) {
 	if h, ok := r.after[t]; ok {
 		return h, nil
 	}

@@ -16,7 +16,7 @@ func TestThrough(t *testing.T) {
 	for range 300 {
 		goal := 1 + rnd.Uint64N(200)
 		size := 1 + rnd.Uint64N(goal)
-		var e edge
+		var e frontier
 		var hashes []tlog.Hash
 		for i := range goal {
 			hashes = append(hashes, e.push(tlog.RecordHash([]byte{byte(i), byte(rnd.Uint32())}))...)
@@ -45,7 +45,7 @@ func TestThrough(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := newThrough(size, goal, begin, growth).prove(index)
+		got, err := newPrefixProver(size, goal, begin, growth).prove(index)
 		if err != nil || !slices.Equal(got, want) {
 			t.Fatalf("entry %d of %d through %d: %d hashes, %v, want %d", index, goal, size, len(got), err, len(want))
 		}

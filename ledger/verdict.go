@@ -53,19 +53,19 @@ type Claim struct {
 // Verdict is the one function that says whether content may be accepted. Every
 // rule is reported, including those that could not be checked.
 func (l *Ledger) Verdict(ctx context.Context, c Claim) Verdict {
-	t := &trial{ledger: l, claim: c}
+	t := &evaluation{ledger: l, claim: c}
 	v := Verdict{Accepted: true}
 	for _, rule := range []struct {
 		name  string
 		check func() (ok bool, text string)
 	}{
-		{RuleSigned, t.signed},
-		{RuleLogged, t.logged},
-		{RuleGrown, t.grown},
-		{RuleWitnessed, t.witnessed},
-		{RuleUnrevoked, t.unrevoked},
-		{RuleLatest, t.latest},
-		{RuleContent, t.content},
+		{RuleSigned, t.checkSigned},
+		{RuleLogged, t.checkLogged},
+		{RuleGrown, t.checkGrown},
+		{RuleWitnessed, t.checkWitnessed},
+		{RuleUnrevoked, t.checkUnrevoked},
+		{RuleLatest, t.checkLatest},
+		{RuleContent, t.checkContent},
 	} {
 		ok, text := rule.name == RuleLatest, "Not checked, because the check was interrupted."
 		if ctx.Err() == nil {
@@ -77,21 +77,21 @@ func (l *Ledger) Verdict(ctx context.Context, c Claim) Verdict {
 	return v
 }
 
-// trial carries what a rule found out to the rules after it.
-type trial struct {
+// evaluation carries what a rule found out to the rules after it.
+type evaluation struct {
 	ledger *Ledger
 	claim  Claim
 
-	proven     *proven    // set by signed
-	entry      *Entry     // of proven
-	checkpoint Checkpoint // set by logged
+	proven     *verifiedProof // set by signed
+	entry      *Entry         // of proven
+	checkpoint Checkpoint     // set by logged
 	isLogged   bool
 	isGrown    bool      // set by grown
 	seenSize   uint64    // set by witnessed: of the log that counts
 	standing   *Standing // set by unrevoked
 }
 
-func (t *trial) signed() (bool, string) {
+func (t *evaluation) checkSigned() (bool, string) {
 	if t.claim.Proved == nil {
 		return false, "Nobody vouches for this content: no signed release of it is known here."
 	}
@@ -114,14 +114,14 @@ func (t *trial) signed() (bool, string) {
 }
 
 // noun is what the entry is for people, and says what its author does with the image.
-func (t *trial) noun() (noun, says string) {
+func (t *evaluation) noun() (noun, says string) {
 	if t.entry.Share != nil {
 		return "share", "shares"
 	}
 	return "release", "released"
 }
 
-func (t *trial) logged() (bool, string) {
+func (t *evaluation) checkLogged() (bool, string) {
 	if t.entry == nil {
 		return false, "Not checked, because there is no properly signed release."
 	}
@@ -134,7 +134,7 @@ func (t *trial) logged() (bool, string) {
 	return true, fmt.Sprintf("The %s is entry %d of %d in its author's log.", noun, t.entry.Index, c.Size)
 }
 
-func (t *trial) grown() (bool, string) {
+func (t *evaluation) checkGrown() (bool, string) {
 	ok, text := t.growth()
 	t.isGrown = ok
 	if !t.isLogged {
@@ -146,12 +146,12 @@ func (t *trial) grown() (bool, string) {
 	return ok, text
 }
 
-func (t *trial) growth() (bool, string) {
+func (t *evaluation) growth() (bool, string) {
 	if !t.isLogged {
 		return false, "Not checked, because the release is not proven to be in its author's log."
 	}
 	noun, _ := t.noun()
-	err := t.ledger.checkGrown(t.claim.Proved, t.entry, t.checkpoint)
+	err := t.ledger.checkConsistent(t.claim.Proved, t.entry, t.checkpoint)
 	var behind *Behind
 	switch {
 	case err == nil:
@@ -162,7 +162,7 @@ func (t *trial) growth() (bool, string) {
 		return true, fmt.Sprintf("This node read the %s in its author's log before; the log has grown since.", noun)
 	case errors.As(err, &behind):
 		return false, fmt.Sprintf("The log has grown to %d entries, and this node has only %d. It cannot rule out that older entries were changed until it has read the others.", behind.Want, behind.Have)
-	case t.ledger.isHere(t.entry):
+	case t.ledger.hasEntry(t.entry):
 		return true, fmt.Sprintf("The proof belongs to an abandoned history, but this node has the %s in its copy of the log.", noun)
 	case errors.Is(err, ErrSuperseded):
 		return false, fmt.Sprintf("The author %s abandoned this history of the log, with keys that the log had committed to.", t.entry.Author)
@@ -173,13 +173,13 @@ func (t *trial) growth() (bool, string) {
 	}
 }
 
-func (t *trial) unrevoked() (bool, string) {
+func (t *evaluation) checkUnrevoked() (bool, string) {
 	if t.entry == nil {
 		return false, "Not checked, because there is no properly signed release."
 	}
 	noun, _ := t.noun()
 	if t.proven.log.isVoid(t.entry.Index) {
-		return false, fmt.Sprintf("The %s is no longer valid: %s.", noun, becauseVoid)
+		return false, fmt.Sprintf("The %s is no longer valid: %s.", noun, reasonVoid)
 	}
 	s, err := t.ledger.Standing(t.entry)
 	if err != nil {
@@ -196,7 +196,7 @@ func (t *trial) unrevoked() (bool, string) {
 	}
 }
 
-func (t *trial) latest() (bool, string) {
+func (t *evaluation) checkLatest() (bool, string) {
 	switch {
 	case t.standing == nil:
 		return true, "Not checked, because nothing is known about the release."
@@ -220,7 +220,7 @@ func (t *trial) latest() (bool, string) {
 	}
 }
 
-func (t *trial) content() (bool, string) {
+func (t *evaluation) checkContent() (bool, string) {
 	if t.entry == nil {
 		return false, "Not checked, because there is no properly signed release to compare with."
 	}

@@ -12,12 +12,12 @@ type verifier func(key PublicKey, msg, sig []byte) bool
 // verifyEntries wants the signatures of all entries to be right; keys is who spoke
 // for the author before each of them.
 func verifyEntries(ctx context.Context, entries []*Entry, keys []KeyState) error {
-	by := prepare(entries, keys)
+	by := prepareKeys(entries, keys)
 	return parallel(ctx, len(entries), func(i int) error { return entries[i].verifySignatures(keys[i], by) })
 }
 
-// prepare makes the keys ready that signed more than one of entries.
-func prepare(entries []*Entry, keys []KeyState) verifier {
+// prepareKeys makes the keys ready that signed more than one of entries.
+func prepareKeys(entries []*Entry, keys []KeyState) verifier {
 	signed := map[string]int{} // by fingerprint
 	for _, e := range entries {
 		for _, s := range e.envelope.signatures {

@@ -21,14 +21,14 @@ type WitnessRule interface {
 // before the first one.
 func (l *Ledger) Require(rule WitnessRule) { l.witnesses = rule }
 
-func (t *trial) witnessed() (bool, string) {
+func (t *evaluation) checkWitnessed() (bool, string) {
 	switch {
 	case t.ledger.witnesses == nil:
 		return true, "This node does not require witnesses."
 	case !t.isLogged:
 		return false, "Not checked, because the release is not proven to be in its author's log."
 	}
-	notes, err := t.sightings()
+	notes, err := t.candidateCheckpoints()
 	if err != nil {
 		return false, fmt.Sprintf("Cannot look up what witnesses have seen: %v.", err)
 	}
@@ -37,10 +37,10 @@ func (t *trial) witnessed() (bool, string) {
 	return ok, text
 }
 
-// sightings are the checkpoints that witnesses may have cosigned: the one of the
+// candidateCheckpoints are the checkpoints that witnesses may have cosigned: the one of the
 // proof, the newest here, and those that the claim brings. They have the release
 // in their log, and do not contradict what is here.
-func (t *trial) sightings() ([][]byte, error) {
+func (t *evaluation) candidateCheckpoints() ([][]byte, error) {
 	notes := [][]byte{t.claim.Proved.Checkpoint}
 	head, err := t.ledger.Head(t.entry.Author)
 	if errors.Is(err, ErrUnknownAuthor) || err == nil && (!t.isGrown || head.Size <= t.entry.Index) {
@@ -72,7 +72,7 @@ func (t *trial) sightings() ([][]byte, error) {
 
 // isOutOfDate reports whether the witnesses saw more of the log than is here, so
 // that the tag may have been released again.
-func (t *trial) isOutOfDate() (bool, error) {
+func (t *evaluation) isOutOfDate() (bool, error) {
 	if t.ledger.witnesses == nil || !t.ledger.witnesses.IsRequired() || t.claim.Content == nil {
 		return false, nil
 	}

@@ -8,8 +8,8 @@ func (n *Node) Addresses() answers.Addresses {
 	if n.host == nil {
 		return a
 	}
-	if n.first != nil {
-		a = n.first.Addresses()
+	if n.primary != nil {
+		a = n.primary.Addresses()
 		a.Peer, a.BitTorrent = n.host.Addrs(), ""
 		return a
 	}
@@ -18,14 +18,14 @@ func (n *Node) Addresses() answers.Addresses {
 	if n.apiTCP != nil {
 		a.API = n.apiTCP.Addr().String()
 	}
-	if n.front != nil {
-		a.Registry = n.front.Addr().String()
+	if n.registryListener != nil {
+		a.Registry = n.registryListener.Addr().String()
 	}
-	if n.mirror != nil {
-		a.Mirror = n.mirror.Addr().String()
+	if n.mirrorListener != nil {
+		a.Mirror = n.mirrorListener.Addr().String()
 	}
-	if n.metricsAlone != nil {
-		a.Metrics = n.metricsAlone.listener.Addr().String()
+	if n.metricsServer != nil {
+		a.Metrics = n.metricsServer.listener.Addr().String()
 	}
 	if n.events != nil {
 		a.Events = n.events.listener.Addr().String()

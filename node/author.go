@@ -30,8 +30,8 @@ const (
 	nextKeyFile     = "next.key"
 	upcomingKeyFile = "upcoming.key"
 	authorIDFile    = "id"
-	againFile       = "again" // the log was lost with the database, and begun again
-	givenFile       = "given" // others have the log, though it may say nothing yet
+	restartedFile   = "again" // the log was lost with the database, and begun again
+	sharedFile      = "given" // others have the log, though it may say nothing yet
 	workFile        = "work"  // bits and nonce: the proof of work in the inception
 )
 
@@ -47,9 +47,9 @@ func openAuthor(ctx context.Context, dir, network string, bits int, l *ledger.Le
 	f := authorFiles{dir}
 	id, err := f.id()
 	if errors.Is(err, fs.ErrNotExist) {
-		id, err = f.begin(ctx, network, bits, l)
+		id, err = f.initLog(ctx, network, bits, l)
 	} else if err == nil {
-		err = f.beginAgain(ctx, id, network, l)
+		err = f.reinitLog(ctx, id, network, l)
 	}
 	if err != nil {
 		return domains.Author{}, err
@@ -68,11 +68,11 @@ func openAuthor(ctx context.Context, dir, network string, bits int, l *ledger.Le
 		return domains.Author{}, fmt.Errorf("checking whether the author was restored: %w", err)
 	}
 	if restored {
-		a.Restored = domains.NewRestored(f.settleRestored)
+		a.Restored = domains.NewRestored(f.clearRestoredMark)
 	}
-	_, err = os.Stat(f.path(againFile))
+	_, err = os.Stat(f.path(restartedFile))
 	a.Again = err == nil
-	_, err = os.Stat(f.path(givenFile))
+	_, err = os.Stat(f.path(sharedFile))
 	a.Given = err == nil || a.Again || restored
 	return a, nil
 }
@@ -101,12 +101,12 @@ func (f authorFiles) id() (ledger.AuthorID, error) {
 	return id, nil
 }
 
-// begin makes keys where none are, and begins their author's log.
-func (f authorFiles) begin(ctx context.Context, network string, bits int, l *ledger.Ledger) (ledger.AuthorID, error) {
+// initLog makes keys where none are, and begins their author's log.
+func (f authorFiles) initLog(ctx context.Context, network string, bits int, l *ledger.Ledger) (ledger.AuthorID, error) {
 	if _, err := os.Stat(f.path(proposedFile)); err == nil {
 		return "", ErrProposed
 	}
-	next, key, err := f.firstKeys()
+	next, key, err := f.initialKeys()
 	if err != nil {
 		return "", err
 	}
@@ -121,9 +121,9 @@ func (f authorFiles) begin(ctx context.Context, network string, bits int, l *led
 	return id, writeFileSynced(f.path(authorIDFile), []byte(id+"\n"))
 }
 
-// firstKeys reads the keys of an author whose log may not have begun, or makes
+// initialKeys reads the keys of an author whose log may not have begun, or makes
 // them, next first: where signing is and next is not, next was lost.
-func (f authorFiles) firstKeys() (next, signing ledger.Key, err error) {
+func (f authorFiles) initialKeys() (next, signing ledger.Key, err error) {
 	signing, found, err := loadKey(f.path(signingKeyFile))
 	if err != nil {
 		return next, signing, err
@@ -139,13 +139,13 @@ func (f authorFiles) firstKeys() (next, signing ledger.Key, err error) {
 	return next, signing, err
 }
 
-// beginAgain begins the log of a known author where it was lost, as long as its
+// reinitLog begins the log of a known author where it was lost, as long as its
 // first keys are here.
-func (f authorFiles) beginAgain(ctx context.Context, id ledger.AuthorID, network string, l *ledger.Ledger) error {
+func (f authorFiles) reinitLog(ctx context.Context, id ledger.AuthorID, network string, l *ledger.Ledger) error {
 	if _, err := l.Head(id); !errors.Is(err, ledger.ErrUnknownAuthor) {
 		return err
 	}
-	if begun, err := f.beginSigned(ctx, l); begun || err != nil {
+	if begun, err := f.initMultisigLog(ctx, l); begun || err != nil {
 		return err
 	}
 	next, err := f.Next()
@@ -157,7 +157,7 @@ func (f authorFiles) beginAgain(ctx context.Context, id ledger.AuthorID, network
 		return errors.Join(err, fmt.Errorf("neither the log of this author, %s, nor its signing key is here", id))
 	}
 	in := inception(network, next, key)
-	if in.Work, _, err = f.work(); err != nil {
+	if in.Work, _, err = f.readWork(); err != nil {
 		return err
 	}
 	leaf, err := ledger.EncodeInception(in, key)
@@ -167,7 +167,7 @@ func (f authorFiles) beginAgain(ctx context.Context, id ledger.AuthorID, network
 	if ledger.AuthorIDOf(leaf) != id {
 		return fmt.Errorf("the log of this author, %s, is missing, and its keys are not the first ones: restore the database that belongs to %s", id, f.dir)
 	}
-	if err := writeFileSynced(f.path(againFile), nil); err != nil {
+	if err := writeFileSynced(f.path(restartedFile), nil); err != nil {
 		return err
 	}
 	_, err = l.Incept(ctx, in, key)
@@ -188,7 +188,7 @@ func inception(network string, next, key ledger.Key) ledger.Inception {
 // withWork adds the work that was done before for an inception, or does it. The
 // log of an author who did none may have begun, and stays.
 func (f authorFiles) withWork(ctx context.Context, in ledger.Inception, key ledger.Key, bits int, l *ledger.Ledger) (ledger.Inception, error) {
-	work, found, err := f.work()
+	work, found, err := f.readWork()
 	if err != nil || found {
 		in.Work = work
 		return in, err
@@ -206,8 +206,8 @@ func (f authorFiles) withWork(ctx context.Context, in ledger.Inception, key ledg
 	return in, writeFileSynced(f.path(workFile), fmt.Appendf(nil, "%d %d\n", in.Work.Bits, in.Work.Nonce))
 }
 
-// work reads what work was done for the inception, if any was.
-func (f authorFiles) work() (w ledger.Work, found bool, err error) {
+// readWork reads what work was done for the inception, if any was.
+func (f authorFiles) readWork() (w ledger.Work, found bool, err error) {
 	b, err := os.ReadFile(f.path(workFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return w, false, nil

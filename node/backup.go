@@ -16,7 +16,7 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, images bool) error {
 	if err != nil {
 		return err
 	}
-	if err := n.giveLog(ctx, files); err != nil {
+	if err := n.shareLog(ctx, files); err != nil {
 		return fmt.Errorf("giving others the author's log: %w", err)
 	}
 	_, off := os.Stat(mainlineFile(n.cfg.Home))
@@ -26,13 +26,13 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, images bool) error {
 	})
 }
 
-// giveLog has others keep the log of this node's author from now on: after a restore they are asked
+// shareLog has others keep the log of this node's author from now on: after a restore they are asked
 // how long it is.
-func (n *Node) giveLog(ctx context.Context, files authorFiles) error {
-	if _, err := os.Stat(files.path(givenFile)); err != nil {
-		if err := writeFileSynced(files.path(givenFile), nil); err != nil {
+func (n *Node) shareLog(ctx context.Context, files authorFiles) error {
+	if _, err := os.Stat(files.path(sharedFile)); err != nil {
+		if err := writeFileSynced(files.path(sharedFile), nil); err != nil {
 			return err
 		}
 	}
-	return n.exchange.Rooms().Signing.GiveLog(ctx)
+	return n.exchange.Rooms().Signer.ExposeLog(ctx)
 }

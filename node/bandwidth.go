@@ -110,16 +110,16 @@ func (n *Node) awaitUpload(ctx context.Context, to peer.ID, bytes int) {
 	}
 }
 
-// awaitTurn lets what the web seed sends wait for its turn, and refuses while paused.
-func (n *Node) awaitTurn(ctx context.Context, to netip.Addr, bytes int) error {
+// awaitWebSeed lets what the web seed sends wait for its turn, and refuses while paused.
+func (n *Node) awaitWebSeed(ctx context.Context, to netip.Addr, bytes int) error {
 	if n.swarm.Paused() {
 		return problem.ErrPaused
 	}
 	return n.swarm.AwaitTurn(ctx, n.swarm.ClientAt(to), bytes)
 }
 
-// mayGive refuses content while paused; what keeps logs going is answered.
-func (n *Node) mayGive(op string) error {
+// checkNotPaused refuses content while paused; what keeps logs going is answered.
+func (n *Node) checkNotPaused(op string) error {
 	switch op {
 	case peers.OpBlob, peers.OpInfo, peers.OpLayer, peers.OpChunks, peers.OpSeek:
 		if n.swarm.Paused() {
@@ -132,7 +132,7 @@ func (n *Node) mayGive(op string) error {
 // limitsAPI is the node as the API shows and sets its limits.
 type limitsAPI struct{ n *Node }
 
-func (n *Node) limitsOfAPI() api.Limits {
+func (n *Node) apiLimits() api.Limits {
 	if n.bandwidth == nil {
 		return nil
 	}
@@ -164,21 +164,21 @@ type trafficMetrics struct {
 }
 
 var (
-	trafficBytes   = limitDesc("traffic_bytes_total", "Bytes to and from peers, including protocol overhead: of torrents, and of direct requests.", "direction", "class", "kind")
-	trafficLimit   = limitDesc("traffic_limit_bytes", "Current limits, in bytes per second; 0: no limit.", "direction", "class")
-	trafficConns   = limitDesc("swarm_connections", "BitTorrent connections, including those inside libp2p.", "class")
-	trafficBudget  = limitDesc("swarm_budget", "Limits on what may be open for peers.", "of")
-	trafficPaused  = limitDesc("swarm_paused", "1 while traffic with peers is paused.")
-	swarmTorrents  = limitDesc("swarm_torrents", "Torrents that are loaded, and those with connected peers.", "state")
-	swarmFailures  = limitDesc("swarm_dial_failures_total", "Connections to peers that could not be made.")
-	swarmBanned    = limitDesc("swarm_banned_total", "Peers that were banned, once for each torrent for which they sent wrong data.")
-	swarmRefused   = limitDesc("swarm_refused_total", "Connections of peers refused because the budget was used up.")
-	trafficFigures = []*prometheus.Desc{trafficBytes, trafficLimit, trafficConns, trafficBudget, trafficPaused, swarmTorrents, swarmFailures, swarmBanned, swarmRefused}
+	trafficBytes  = limitDesc("traffic_bytes_total", "Bytes to and from peers, including protocol overhead: of torrents, and of direct requests.", "direction", "class", "kind")
+	trafficLimit  = limitDesc("traffic_limit_bytes", "Current limits, in bytes per second; 0: no limit.", "direction", "class")
+	trafficConns  = limitDesc("swarm_connections", "BitTorrent connections, including those inside libp2p.", "class")
+	trafficBudget = limitDesc("swarm_budget", "Limits on what may be open for peers.", "of")
+	trafficPaused = limitDesc("swarm_paused", "1 while traffic with peers is paused.")
+	swarmTorrents = limitDesc("swarm_torrents", "Torrents that are loaded, and those with connected peers.", "state")
+	swarmFailures = limitDesc("swarm_dial_failures_total", "Connections to peers that could not be made.")
+	swarmBanned   = limitDesc("swarm_banned_total", "Peers that were banned, once for each torrent for which they sent wrong data.")
+	swarmRefused  = limitDesc("swarm_refused_total", "Connections of peers refused because the budget was used up.")
+	trafficDescs  = []*prometheus.Desc{trafficBytes, trafficLimit, trafficConns, trafficBudget, trafficPaused, swarmTorrents, swarmFailures, swarmBanned, swarmRefused}
 )
 
 // Describe implements prometheus.Collector.
 func (m trafficMetrics) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range trafficFigures {
+	for _, d := range trafficDescs {
 		out <- d
 	}
 }

@@ -13,12 +13,12 @@ import (
 
 // BlockOf finds the block of an author's repository, or of an image.
 func (x pullsByDomain) BlockOf(name string, d digest.Digest) *logs.Block {
-	return cmp.Or(x.Rooms().Trust.Blocks.Of(d.String()), x.blockOfName(name))
+	return cmp.Or(x.Rooms().Validator.Blocks.Of(d.String()), x.blockOfName(name))
 }
 
 // BlockOfPart finds the block of an image that has a file.
 func (x pullsByDomain) BlockOfPart(d digest.Digest) *logs.Block {
-	if b := x.Rooms().Trust.Blocks.OfPart(d); b != nil && b.Kind == logs.BlockedImage {
+	if b := x.Rooms().Validator.Blocks.OfBlob(d); b != nil && b.Kind == logs.BlockedImage {
 		return b
 	}
 	return nil
@@ -27,14 +27,14 @@ func (x pullsByDomain) BlockOfPart(d digest.Digest) *logs.Block {
 // blockOfName finds the block of AUTHOR/REPO, which a tag or digest may follow.
 func (x pullsByDomain) blockOfName(name string) *logs.Block {
 	rooms := x.Rooms()
-	if rooms.Trust.Blocks.IsEmpty() || !strings.Contains(name, "/") {
+	if rooms.Validator.Blocks.IsEmpty() || !strings.Contains(name, "/") {
 		return nil
 	}
 	t, err := rooms.Catalog.ParseTarget(name)
 	if err != nil {
 		return nil
 	}
-	return cmp.Or(rooms.Trust.Blocks.OfRepository(t.Author, t.Ref.Repo), rooms.Trust.Blocks.Of(t.Ref.Digest.String()))
+	return cmp.Or(rooms.Validator.Blocks.OfRepository(t.Author, t.Ref.Repo), rooms.Validator.Blocks.Of(t.Ref.Digest.String()))
 }
 
 // OpenContent gives nothing by a blocked name, also where another image has the same file.

@@ -24,7 +24,7 @@ import (
 type NamesConfig = claims.Config
 
 func (n *Node) openClaims() (err error) {
-	around := claims.Surroundings{LocalLinks: n.cfg.LocalLinks, UserAgent: "dockchain/" + n.cfg.Version, IsRegistry: n.upstream.IsNamed}
+	around := claims.Deps{LocalLinks: n.cfg.LocalLinks, UserAgent: "dockchain/" + n.cfg.Version, IsRegistry: n.upstream.IsNamed}
 	if n.names, err = claims.Open(n.exchange.Rooms().Room, n.cfg.Names, around, n.log); err == nil {
 		n.onClose(n.names.Close)
 	}
@@ -42,7 +42,7 @@ func (x pullsByDomain) Pull(ctx context.Context, req transfers.PullRequest) (got
 	if b := x.blockOfName(req.Target); b != nil {
 		return got, b.Refusal(req.Target)
 	}
-	err = x.names.Using(ctx, req.Target, func() error {
+	err = x.names.WithDomainLookup(ctx, req.Target, func() error {
 		got, err = x.Exchange.Pull(ctx, req)
 		return err
 	})
@@ -51,7 +51,7 @@ func (x pullsByDomain) Pull(ctx context.Context, req transfers.PullRequest) (got
 
 // Fetch does the same.
 func (b backend) Fetch(ctx context.Context, req images.FetchRequest, report func(transfers.Progress)) (got images.Fetched, err error) {
-	err = b.node.names.Using(ctx, req.Target, func() error {
+	err = b.node.names.WithDomainLookup(ctx, req.Target, func() error {
 		got, err = b.Exchange.Fetch(ctx, req, report)
 		return err
 	})
@@ -60,7 +60,7 @@ func (b backend) Fetch(ctx context.Context, req images.FetchRequest, report func
 
 // Pin does the same.
 func (b backend) Pin(ctx context.Context, req keeping.PinRequest, report func(transfers.Progress)) (got keeping.Pin, err error) {
-	err = b.node.names.Using(ctx, req.Target, func() error {
+	err = b.node.names.WithDomainLookup(ctx, req.Target, func() error {
 		got, err = b.Exchange.Pin(ctx, req, report)
 		return err
 	})
@@ -78,7 +78,7 @@ func (b backend) SetAlias(ctx context.Context, a logs.Alias) error {
 		}
 	}
 	if strings.Contains(a.Author, ".") {
-		author, err := b.node.names.Ask(ctx, a.Author)
+		author, err := b.node.names.Lookup(ctx, a.Author)
 		if err != nil && !errors.Is(err, problem.ErrChangedHands) { // else this is the user's decision
 			return err
 		}
@@ -88,16 +88,16 @@ func (b backend) SetAlias(ctx context.Context, a logs.Alias) error {
 		return err
 	}
 	author := ledger.AuthorID(strings.ToLower(typed.Word(a.Author)))
-	b.node.names.Decide(claimed, author)
+	b.node.names.SetOwner(claimed, author)
 	b.node.names.CheckSoon(author)
 	return nil
 }
 
 func (n *Node) setAlias(ctx context.Context, a logs.Alias) error {
-	if name := typed.Word(a.Name); n.further.find(name) != nil || name != "" && name == n.prefix() {
+	if name := typed.Word(a.Name); n.secondaries.find(name) != nil || name != "" && name == n.prefix() {
 		return fmt.Errorf("%w: %s is one of this node's networks; choose another name", problem.ErrBadRequest, name)
 	}
-	if !n.names.HidesNothing(a.Name) {
+	if !n.names.HasNoRegistry(a.Name) {
 		if err := n.registry.MayName(ctx, a); err != nil {
 			return err
 		}

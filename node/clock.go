@@ -42,8 +42,8 @@ func lastWritten(dir string) (last time.Time) {
 	return last
 }
 
-// relyOn has the exchange know how far the clock can be relied on, before anybody asks it anything.
-func (n *Node) relyOn(join func(*exchange.Exchange) (exchange.Outside, error)) func(*exchange.Exchange) (exchange.Outside, error) {
+// attachClock has the exchange know how far the clock can be relied on, before anybody asks it anything.
+func (n *Node) attachClock(join func(*exchange.Exchange) (exchange.Outside, error)) func(*exchange.Exchange) (exchange.Outside, error) {
 	return func(x *exchange.Exchange) (exchange.Outside, error) {
 		if n.clock != nil {
 			x.Rooms().Doubts = n.clock
@@ -52,8 +52,8 @@ func (n *Node) relyOn(join func(*exchange.Exchange) (exchange.Outside, error)) f
 	}
 }
 
-// timeOfPeers is what the clocks of connected peers say, in the middle.
-func (n *Node) timeOfPeers(ctx context.Context) (time.Time, bool) {
+// medianPeerTime is what the clocks of connected peers say, in the middle.
+func (n *Node) medianPeerTime(ctx context.Context) (time.Time, bool) {
 	s, err := n.exchange.Clock(ctx)
 	return s.Now.Add(-time.Duration(s.Ahead * float64(time.Second))), err == nil && s.Peers > 0
 }
@@ -65,8 +65,8 @@ func (n *Node) now() time.Time {
 	return n.cfg.Now()
 }
 
-// certain is a time that has come for certain, by which things are old.
-func (n *Node) certain() time.Time {
+// safeNow is a time that has come for certain, by which things are old.
+func (n *Node) safeNow() time.Time {
 	if n.clock == nil {
 		return n.now()
 	}

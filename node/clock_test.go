@@ -42,7 +42,7 @@ func TestClockAtTheNextStart(t *testing.T) {
 	}
 	n := open()
 	defer n.Close()
-	if d := n.exchange.Rooms().Doubt(); d < 700*24*time.Hour || time.Since(n.certain()) < 700*24*time.Hour {
+	if d := n.exchange.Rooms().Doubt(); d < 700*24*time.Hour || time.Since(n.safeNow()) < 700*24*time.Hour {
 		t.Errorf("%v are in doubt", d)
 	}
 }

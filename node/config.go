@@ -331,7 +331,7 @@ func (c Config) Validate() error {
 			errs = append(errs, fmt.Errorf("web-seed: %w", err))
 		}
 	}
-	errs = append(append(errs, c.validateDoors()...), c.validateServed(), c.Guests.Validate(), c.Dates.Validate())
+	errs = append(append(errs, c.validateListeners()...), c.validateServed(), c.Guests.Validate(), c.Dates.Validate())
 	if _, err := c.guests(); err != nil {
 		errs = append(errs, err)
 	}

@@ -30,17 +30,17 @@ func (b backend) withDates(ctx context.Context, target string, prove func(contex
 	return p, err
 }
 
-// dateMetrics count the requests for dates.
-type dateMetrics struct{ dater *dating.Dater }
+// timestampMetrics count the requests for dates.
+type timestampMetrics struct{ stamper *dating.Stamper }
 
-var timestamps = limitDesc("timestamps_total", "Requests for dates, by service and by result: dated, pending or failed.", "service", "result")
+var timestampRequests = limitDesc("timestamps_total", "Requests for dates, by service and by result: dated, pending or failed.", "service", "result")
 
 // Describe implements prometheus.Collector.
-func (dateMetrics) Describe(out chan<- *prometheus.Desc) { out <- timestamps }
+func (timestampMetrics) Describe(out chan<- *prometheus.Desc) { out <- timestampRequests }
 
 // Collect implements prometheus.Collector.
-func (m dateMetrics) Collect(out chan<- prometheus.Metric) {
-	for r, n := range m.dater.Results() {
-		out <- prometheus.MustNewConstMetric(timestamps, prometheus.CounterValue, float64(n), r.Service, r.Result)
+func (m timestampMetrics) Collect(out chan<- prometheus.Metric) {
+	for r, n := range m.stamper.Results() {
+		out <- prometheus.MustNewConstMetric(timestampRequests, prometheus.CounterValue, float64(n), r.Service, r.Result)
 	}
 }

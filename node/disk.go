@@ -7,30 +7,30 @@ import (
 	"time"
 )
 
-// diskLook is whether the disk takes files, as was seen last.
-type diskLook struct {
-	mu    sync.Mutex
-	at    time.Time
-	wrong string
+// diskCheck is whether the disk takes files, as was seen last.
+type diskCheck struct {
+	mu      sync.Mutex
+	at      time.Time
+	problem string
 }
 
-// lookFresh is how long a look serves: pages ask for the status all the time.
-const lookFresh = 5 * time.Second
+// diskCheckTTL is how long a look serves: pages ask for the status all the time.
+const diskCheckTTL = 5 * time.Second
 
 // fault is why no file can be made in a directory, as on a disk whose inodes are used up. "": it can.
-func (d *diskLook) fault(dir string) string {
+func (d *diskCheck) fault(dir string) string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if !d.at.IsZero() && time.Since(d.at) < lookFresh {
-		return d.wrong
+	if !d.at.IsZero() && time.Since(d.at) < diskCheckTTL {
+		return d.problem
 	}
 	f, err := os.CreateTemp(dir, ".status-*")
 	if err == nil {
 		err = errors.Join(f.Close(), os.Remove(f.Name()))
 	}
-	d.at, d.wrong = time.Now(), ""
+	d.at, d.problem = time.Now(), ""
 	if err != nil {
-		d.wrong = err.Error()
+		d.problem = err.Error()
 	}
-	return d.wrong
+	return d.problem
 }

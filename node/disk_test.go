@@ -8,7 +8,7 @@ import (
 // The status names a disk that takes no files.
 func TestDiskThatTakesNoFiles(t *testing.T) {
 	t.Parallel()
-	var well, bad diskLook
+	var well, bad diskCheck
 	if wrong := well.fault(t.TempDir()); wrong != "" {
 		t.Errorf("a directory that takes files: %s", wrong)
 	}

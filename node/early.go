@@ -16,28 +16,28 @@ import (
 // EarlyConfig says when podman starts images before their layers are here. Its fields say their defaults.
 type EarlyConfig = early.Config
 
-type detached = keeping.Fetches
+type backgroundFetches = keeping.Fetches
 
 // allFetches lists the images that podman pulled among the fetches in the background.
 type allFetches struct {
-	*detached
-	early *early.Starter
-	names *claims.Names
+	*backgroundFetches
+	starter *early.Starter
+	names   *claims.Names
 }
 
 // AskFetch implements api.Fetches.
 func (all allFetches) AskFetch(ctx context.Context, req keeping.Request) (keeping.Record, error) {
-	_ = all.names.Using(ctx, req.Target, func() error { // the record says what is wrong with it
+	_ = all.names.WithDomainLookup(ctx, req.Target, func() error { // the record says what is wrong with it
 		_, err := all.names.Catalog.ParseTarget(req.Target)
 		return err
 	})
-	return all.detached.AskFetch(ctx, req)
+	return all.backgroundFetches.AskFetch(ctx, req)
 }
 
 // Fetches implements api.Fetches.
 func (all allFetches) Fetches(ctx context.Context) ([]api.FetchRecord, error) {
-	list, err := all.detached.Fetches(ctx)
-	pulled := all.early.Fetches()
+	list, err := all.backgroundFetches.Fetches(ctx)
+	pulled := all.starter.Fetches()
 	for _, f := range pulled {
 		r := api.FetchRecord{ID: "podman-" + f.Manifest.Encoded()[:8], Target: f.Image, Ref: f.Image, Digest: f.Manifest.String(), Started: f.Started, Ended: f.Ended}
 		r.Done, r.Total, r.Rate, r.Peers, r.Why = f.Done, f.Total, f.Rate, f.Peers, f.Why
@@ -64,21 +64,21 @@ func (all allFetches) Fetches(ctx context.Context) ([]api.FetchRecord, error) {
 }
 
 // mountMetrics counts the layers that podman has from here.
-type mountMetrics struct{ early *early.Starter }
+type mountMetrics struct{ starter *early.Starter }
 
-var earlyMounts = limitDesc("early_mounts", "Layers that are mounted for podman: early (still being fetched), whole, or failed.", "state")
+var lazyMounts = limitDesc("early_mounts", "Layers that are mounted for podman: early (still being fetched), whole, or failed.", "state")
 
 // Describe implements prometheus.Collector.
-func (mountMetrics) Describe(out chan<- *prometheus.Desc) { out <- earlyMounts }
+func (mountMetrics) Describe(out chan<- *prometheus.Desc) { out <- lazyMounts }
 
 // Collect implements prometheus.Collector.
 func (m mountMetrics) Collect(out chan<- prometheus.Metric) {
-	all, _ := m.early.Mounts(context.Background()) // it reads memory
+	all, _ := m.starter.Mounts(context.Background()) // it reads memory
 	counts := map[string]float64{early.Early: 0, early.Whole: 0, early.Failed: 0}
 	for _, l := range all.Layers {
 		counts[l.State]++
 	}
 	for state, n := range counts {
-		out <- prometheus.MustNewConstMetric(earlyMounts, prometheus.GaugeValue, n, state)
+		out <- prometheus.MustNewConstMetric(lazyMounts, prometheus.GaugeValue, n, state)
 	}
 }

@@ -45,8 +45,8 @@ func (c Config) validateEvents() error {
 	return errors.Join(errs...)
 }
 
-// eventsDoor is the listener for notifications with what stands behind it.
-type eventsDoor struct {
+// eventsServer is the listener for notifications with what stands behind it.
+type eventsServer struct {
 	listener net.Listener
 	handler  http.Handler
 }
@@ -77,7 +77,7 @@ func (n *Node) openEvents() error {
 	}
 	mux := http.NewServeMux()
 	mux.Handle("/events", n.notify.Handler(token))
-	n.events = &eventsDoor{l, door.Clients(mux)}
+	n.events = &eventsServer{l, door.Clients(mux)}
 	return nil
 }
 

@@ -22,7 +22,7 @@ func (b backend) ExportLog(ctx context.Context, name, dir string) (res logs.Expo
 	if _, ok := api.LentFiles(ctx); !ok {
 		return b.Exchange.ExportLog(ctx, name, dir)
 	}
-	ctx = onClient(ctx)
+	ctx = withClientFiles(ctx)
 	added, err := os.MkdirTemp("", "dockchain-*")
 	if err != nil {
 		return res, err

@@ -7,12 +7,12 @@ import (
 	"github.com/dockchains/dockchain/p2p"
 )
 
-// finds says whether this node looks for members in BitTorrent's DHT, and is found there.
-func (n *Node) finds() bool { return n.cfg.FindPeers && !p2p.OnlyLoopback(n.cfg.Peer) }
+// discoveryEnabled says whether this node looks for members in BitTorrent's DHT, and is found there.
+func (n *Node) discoveryEnabled() bool { return n.cfg.FindPeers && !p2p.OnlyLoopback(n.cfg.Peer) }
 
-// finding is how the host does that; nil: not at all.
-func (n *Node) finding() p2p.FindFunc {
-	if !n.finds() {
+// discoveryConfig is how the host does that; nil: not at all.
+func (n *Node) discoveryConfig() p2p.FindFunc {
+	if !n.discoveryEnabled() {
 		return nil
 	}
 	return func(ctx context.Context, at p2p.Rendezvous, port uint16, heard func(netip.AddrPort)) error {

@@ -19,7 +19,7 @@ func TestWhoFindsPeers(t *testing.T) {
 		"playground": {Loopback(t.TempDir()), false}, "playground that wants to": {playground, false},
 	} {
 		n := &Node{cfg: test.cfg}
-		if got := n.finding() != nil; got != test.want || n.finds() != test.want {
+		if got := n.discoveryConfig() != nil; got != test.want || n.discoveryEnabled() != test.want {
 			t.Errorf("%s: %t", name, got)
 		}
 	}

@@ -24,7 +24,7 @@ func (n *Node) openForwarding(me domains.Author) (err error) {
 	key := journalKey{ledger: n.ledger, author: me.ID, files: authorFiles{n.cfg.authorDir()}}
 	n.forwarding, err = forward.New(forward.Config{
 		Journal: n.journal, Endpoints: n.cfg.JournalEndpoints, Source: ledger.Origin(n.cfg.Network, me.ID), Host: host, Version: n.cfg.Version,
-		Signer: key.now, Places: n.store.Storage(), Now: n.cfg.Now, Log: n.log,
+		Signer: key.current, Places: n.store.Storage(), Now: n.cfg.Now, Log: n.log,
 	})
 	return err
 }
@@ -51,7 +51,7 @@ type forwardMetrics struct {
 }
 
 var (
-	endpointBehind = limitDesc("journal_endpoint_behind", "Entries of the journal that an endpoint does not have yet.", "endpoint")
+	endpointLag    = limitDesc("journal_endpoint_behind", "Entries of the journal that an endpoint does not have yet.", "endpoint")
 	endpointAge    = limitDesc("journal_endpoint_behind_seconds", "Age in seconds of the oldest of these entries; 0: it has all.", "endpoint")
 	endpointStatus = limitDesc("journal_endpoint_status", "HTTP status of an endpoint's last answer; 0: none came.", "endpoint")
 	endpointEvents = limitDesc("journal_endpoint_entries_total", "Entries for an endpoint: delivered, and of those refused; and attempts that failed.", "endpoint", "event")
@@ -59,7 +59,7 @@ var (
 
 // Describe implements prometheus.Collector.
 func (m forwardMetrics) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{endpointBehind, endpointAge, endpointStatus, endpointEvents} {
+	for _, d := range []*prometheus.Desc{endpointLag, endpointAge, endpointStatus, endpointEvents} {
 		out <- d
 	}
 }
@@ -71,7 +71,7 @@ func (m forwardMetrics) Collect(out chan<- prometheus.Metric) {
 		if !s.Oldest.IsZero() {
 			age = max(0, m.now().Sub(s.Oldest).Seconds())
 		}
-		for d, v := range map[*prometheus.Desc]float64{endpointBehind: float64(s.Behind), endpointAge: age, endpointStatus: float64(s.LastStatus)} {
+		for d, v := range map[*prometheus.Desc]float64{endpointLag: float64(s.Behind), endpointAge: age, endpointStatus: float64(s.LastStatus)} {
 			out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, s.Name)
 		}
 		for event, v := range map[string]int64{"delivered": s.Delivered, "refused": s.Refused, "failure": s.Failures} {
@@ -80,8 +80,8 @@ func (m forwardMetrics) Collect(out chan<- prometheus.Metric) {
 	}
 }
 
-// measureForwarding adds them to those of the node.
-func (n *Node) measureForwarding(reg *prometheus.Registry) {
+// registerForwardMetrics adds them to those of the node.
+func (n *Node) registerForwardMetrics(reg *prometheus.Registry) {
 	if n.forwarding == nil {
 		return
 	}

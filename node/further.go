@@ -22,23 +22,23 @@ import (
 // store, so no door of one can give what belongs to another. The first one's registry and API pass on what is theirs.
 
 const (
-	furtherDir = "networks"
-	// maxFurther bounds the networks beside the first.
-	maxFurther = 32
+	secondaryDir = "networks"
+	// maxSecondaries bounds the networks beside the first.
+	maxSecondaries = 32
 )
 
 // FurtherHome is the data directory of a further network.
-func FurtherHome(home, name string) string { return filepath.Join(home, furtherDir, name) }
+func FurtherHome(home, name string) string { return filepath.Join(home, secondaryDir, name) }
 
-func isFurther(home string) bool {
+func isSecondary(home string) bool {
 	dir := filepath.Dir(filepath.Clean(home))
 	_, err := os.Stat(filepath.Join(filepath.Dir(dir), "network"))
-	return filepath.Base(dir) == furtherDir && err == nil
+	return filepath.Base(dir) == secondaryDir && err == nil
 }
 
-// furtherNames are those of the further networks in a data directory.
-func furtherNames(home string) ([]string, error) {
-	entries, err := os.ReadDir(filepath.Join(home, furtherDir))
+// secondaryNames are those of the further networks in a data directory.
+func secondaryNames(home string) ([]string, error) {
+	entries, err := os.ReadDir(filepath.Join(home, secondaryDir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -51,35 +51,35 @@ func furtherNames(home string) ([]string, error) {
 	return names, err
 }
 
-// further are the networks beside a node's own.
-type further struct {
-	first *Node
-	// changing is held while a network is added, opened or left.
-	changing sync.Mutex
+// secondaries are the networks beside a node's own.
+type secondaries struct {
+	primary *Node
+	// changeMu is held while a network is added, opened or left.
+	changeMu sync.Mutex
 
-	mu      sync.RWMutex
-	all     map[string]*furtherNode
-	serving context.Context //nolint:containedctx // networks are added while the node runs; nil before
+	mu     sync.RWMutex
+	all    map[string]*secondaryNode
+	runCtx context.Context //nolint:containedctx // networks are added while the node runs; nil before
 }
 
-type furtherNode struct {
+type secondaryNode struct {
 	node *Node // nil: it is not open
 	err  error // why not
 	stop func()
 }
 
-// openFurther opens them all for a node that is to run. Offline each is opened when it is asked for.
-func (n *Node) openFurther() error {
-	n.further = &further{first: n, all: map[string]*furtherNode{}}
-	if n.first != nil {
+// openSecondaries opens them all for a node that is to run. Offline each is opened when it is asked for.
+func (n *Node) openSecondaries() error {
+	n.secondaries = &secondaries{primary: n, all: map[string]*secondaryNode{}}
+	if n.primary != nil {
 		return nil
 	}
-	n.onClose(n.further.close)
-	names, err := furtherNames(n.cfg.Home)
+	n.onClose(n.secondaries.close)
+	names, err := secondaryNames(n.cfg.Home)
 	for _, name := range names {
-		n.further.all[name] = &furtherNode{}
+		n.secondaries.all[name] = &secondaryNode{}
 		if n.host != nil {
-			if _, err := n.further.open(name); err != nil {
+			if _, err := n.secondaries.open(name); err != nil {
 				n.log.Error("cannot open a network; the others go on", "network", name, "err", err)
 			}
 		}
@@ -87,71 +87,71 @@ func (n *Node) openFurther() error {
 	return err
 }
 
-func (f *further) names() []string {
+func (f *secondaries) names() []string {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	return slices.Sorted(maps.Keys(f.all))
 }
 
-func (f *further) find(name string) *furtherNode {
+func (f *secondaries) find(name string) *secondaryNode {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	return f.all[name]
 }
 
 // node finds a network by its name here, the first one too.
-func (f *further) node(name string) (*Node, error) {
-	if name == f.first.prefix() || f.first.private == nil && name == f.first.cfg.Network {
-		return f.first, nil
+func (f *secondaries) node(name string) (*Node, error) {
+	if name == f.primary.prefix() || f.primary.private == nil && name == f.primary.cfg.Network {
+		return f.primary, nil
 	}
 	if known := f.find(name); known != nil && known.node != nil {
 		return known.node, nil
 	}
-	f.changing.Lock()
-	defer f.changing.Unlock()
+	f.changeMu.Lock()
+	defer f.changeMu.Unlock()
 	return f.nodeLocked(name)
 }
 
 // nodeLocked opens a further network, unless it is open. The caller holds changing.
-func (f *further) nodeLocked(name string) (*Node, error) {
+func (f *secondaries) nodeLocked(name string) (*Node, error) {
 	switch known := f.find(name); {
 	case known != nil && known.node != nil:
 		return known.node, nil
 	case known == nil:
-		if names, _ := furtherNames(f.first.cfg.Home); !slices.Contains(names, name) { // else it was restored meanwhile
+		if names, _ := secondaryNames(f.primary.cfg.Home); !slices.Contains(names, name) { // else it was restored meanwhile
 			return nil, fmt.Errorf("%w: this node does not take part in %.64q", problem.ErrNoNetwork, name)
 		}
 	}
 	return f.open(name)
 }
 
-func (f *further) open(name string) (*Node, error) {
+func (f *secondaries) open(name string) (*Node, error) {
 	cfg, err := f.config(name)
 	var n *Node
 	if err == nil {
-		n, err = open(cfg, f.first.log.With("network", name), f.first.host != nil, f.first)
+		n, err = open(cfg, f.primary.log.With("network", name), f.primary.host != nil, f.primary)
 	}
 	if errors.Is(err, syscall.EADDRINUSE) {
-		f.first.log.Warn("a network's port is taken, so it uses another one until the next start; its invitations do not lead here", "network", name, "err", err)
+		f.primary.log.Warn("a network's port is taken, so it uses another one until the next start; its invitations do not lead here", "network", name, "err", err)
 		for i := range cfg.Peer {
 			cfg.Peer[i] = withPort(cfg.Peer[i], 0)
 		}
-		n, err = open(cfg, f.first.log.With("network", name), true, f.first)
+		n, err = open(cfg, f.primary.log.With("network", name), true, f.primary)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if err != nil {
-		f.all[name] = &furtherNode{err: fmt.Errorf("opening the network %s: %w", name, err)}
+		f.all[name] = &secondaryNode{err: fmt.Errorf("opening the network %s: %w", name, err)}
 		return nil, f.all[name].err
 	}
-	f.all[name] = &furtherNode{node: n}
+	f.all[name] = &secondaryNode{node: n}
 	f.start(name)
 	return n, nil
 }
 
 // config is the first network's, without listeners, and without what names its peers or tells others.
-func (f *further) config(name string) (c Config, err error) {
-	c = f.first.cfg
+func (f *secondaries) config(name string) (c Config, err error) {
+	c = f.primary.cfg
 	c.Home, c.Network, c.Invitation = FurtherHome(c.Home, name), "", ""
 	c.Registry, c.Mirror, c.API, c.GroupSocket, c.Metrics, c.Events, c.BitTorrent = "", "", "", "", "", "", ""
 	c.EventsCert, c.EventsKey, c.EventsTokenFile = "", "", ""
@@ -164,16 +164,16 @@ func (f *further) config(name string) (c Config, err error) {
 	if c.News.From == news.FromAll {
 		c.News.From = news.FromLocal
 	}
-	if f.first.host != nil {
-		c.Peer, err = furtherPeer(c.Home, c.Peer, f.takenPorts())
+	if f.primary.host != nil {
+		c.Peer, err = secondaryListenAddrs(c.Home, c.Peer, f.takenPorts())
 	}
 	return c, err
 }
 
 // run serves them until ctx ends.
-func (f *further) run(ctx context.Context) {
+func (f *secondaries) run(ctx context.Context) {
 	f.mu.Lock()
-	f.serving = ctx
+	f.runCtx = ctx
 	for name := range f.all {
 		f.start(name)
 	}
@@ -186,35 +186,35 @@ func (f *further) run(ctx context.Context) {
 	}
 }
 
-func (f *further) isServing() bool {
+func (f *secondaries) isServing() bool {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
-	return f.serving != nil
+	return f.runCtx != nil
 }
 
 // start runs an open network, if the first one runs. The caller holds mu.
-func (f *further) start(name string) {
+func (f *secondaries) start(name string) {
 	known := *f.all[name]
-	if f.serving == nil || known.node == nil || known.stop != nil {
+	if f.runCtx == nil || known.node == nil || known.stop != nil {
 		return
 	}
-	ctx, cancel := context.WithCancel(f.serving)
+	ctx, cancel := context.WithCancel(f.runCtx)
 	ended := make(chan struct{})
 	known.stop = func() { cancel(); <-ended }
 	f.all[name] = &known
 	go func() {
 		defer close(ended)
 		if err := known.node.Run(ctx); ctx.Err() == nil {
-			f.first.log.Error("a network has stopped; the others go on", "network", name, "err", err)
+			f.primary.log.Error("a network has stopped; the others go on", "network", name, "err", err)
 		}
 	}()
 }
 
-// shut stops and closes one. Its name stays taken.
-func (f *further) shut(name string) error {
+// closeNetwork stops and closes one. Its name stays taken.
+func (f *secondaries) closeNetwork(name string) error {
 	f.mu.Lock()
 	known := f.all[name]
-	f.all[name] = &furtherNode{}
+	f.all[name] = &secondaryNode{}
 	f.mu.Unlock()
 	if known == nil || known.node == nil {
 		return nil
@@ -225,26 +225,26 @@ func (f *further) shut(name string) error {
 	return known.node.Close()
 }
 
-func (f *further) forget(name string) {
+func (f *secondaries) forget(name string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.all, name)
 }
 
-func (f *further) close() error {
-	f.changing.Lock()
-	defer f.changing.Unlock()
+func (f *secondaries) close() error {
+	f.changeMu.Lock()
+	defer f.changeMu.Unlock()
 	var errs []error
 	for _, name := range f.names() {
-		errs = append(errs, f.shut(name))
+		errs = append(errs, f.closeNetwork(name))
 	}
 	return errors.Join(errs...)
 }
 
 // handler is the API of a network; nil: it is the first.
-func (f *further) handler(name string) (http.Handler, error) {
+func (f *secondaries) handler(name string) (http.Handler, error) {
 	n, err := f.node(name)
-	if err != nil || n == f.first {
+	if err != nil || n == f.primary {
 		return nil, err
 	}
 	return n.handler, nil
@@ -252,22 +252,22 @@ func (f *further) handler(name string) (http.Handler, error) {
 
 // registry is that of the further network whose name a repository begins with; nil: there is none. The names of one that
 // does not open are refused: the first network must not take what is pushed under them.
-func (f *further) registry(name string) (http.Handler, error) {
+func (f *secondaries) registry(name string) (http.Handler, error) {
 	if f.find(name) == nil {
 		return nil, nil
 	}
 	n, err := f.node(name)
-	if err != nil || n == f.first {
+	if err != nil || n == f.primary {
 		return nil, err
 	}
 	return n.registry.Handler(), nil
 }
 
-// strangers counts the connections that all networks refused.
-func (f *further) strangers() uint64 {
+// refusedConns counts the connections that all networks refused.
+func (f *secondaries) refusedConns() uint64 {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
-	count := f.first.host.Stats().StrangersRefused
+	count := f.primary.host.Stats().StrangersRefused
 	for _, known := range f.all {
 		if known.node != nil {
 			count += known.node.host.Stats().StrangersRefused

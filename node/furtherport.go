@@ -15,15 +15,15 @@ import (
 
 const (
 	portFile = "port"
-	// firstFurtherPort is where the search for a new network's port begins.
-	firstFurtherPort = 4750
+	// firstSecondaryPort is where the search for a new network's port begins.
+	firstSecondaryPort = 4750
 )
 
 // takenPorts are those of the other networks, which may not listen yet.
-func (f *further) takenPorts() (ports []int) {
-	names, _ := furtherNames(f.first.cfg.Home) // at worst a port is tried in vain
+func (f *secondaries) takenPorts() (ports []int) {
+	names, _ := secondaryNames(f.primary.cfg.Home) // at worst a port is tried in vain
 	for _, name := range names {
-		if port, err := readPort(FurtherHome(f.first.cfg.Home, name)); err == nil {
+		if port, err := readPort(FurtherHome(f.primary.cfg.Home, name)); err == nil {
 			ports = append(ports, port)
 		}
 	}
@@ -42,8 +42,8 @@ func readPort(home string) (int, error) {
 	return int(port), nil
 }
 
-// furtherPeer are the first network's listeners with another port. That stays, because invitations name it.
-func furtherPeer(home string, first []string, taken []int) ([]string, error) {
+// secondaryListenAddrs are the first network's listeners with another port. That stays, because invitations name it.
+func secondaryListenAddrs(home string, first []string, taken []int) ([]string, error) {
 	port, err := readPort(home)
 	if errors.Is(err, fs.ErrNotExist) {
 		anyPort := slices.ContainsFunc(first, func(addr string) bool { return withPort(addr, 0) == addr })
@@ -73,7 +73,7 @@ func withPort(multiaddr string, port int) string {
 // freePort finds one that is free for TCP and UDP. Any port is still below those that systems give to outgoing
 // connections, one of which could have it at the next start.
 func freePort(anyPort bool, taken []int) (port int, err error) {
-	for next := firstFurtherPort; next < firstFurtherPort+4*maxFurther; next++ {
+	for next := firstSecondaryPort; next < firstSecondaryPort+4*maxSecondaries; next++ {
 		if port = next; anyPort {
 			port = 10_000 + rand.N(20_000)
 		}

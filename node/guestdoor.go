@@ -19,7 +19,7 @@ func (n *Node) openGuests() (err error) {
 	if cfg.Name == "" || n.host == nil {
 		return nil
 	}
-	around := guests.Surroundings{Dir: filepath.Join(n.cfg.Home, "guests"), Rate: n.bandwidth.OfGuests, Observe: n.notify.Observe}
+	around := guests.Deps{Dir: filepath.Join(n.cfg.Home, "guests"), Rate: n.bandwidth.OfGuests, Observe: n.notify.Observe}
 	if cfg.Cert != "" {
 		cert, err := api.LoadCertificate(cfg.Cert, cfg.Key)
 		if err != nil {
@@ -43,7 +43,7 @@ func (n *Node) openGuests() (err error) {
 }
 
 // guestMetrics count what guests asked and got.
-type guestMetrics struct{ door *guests.Door }
+type guestMetrics struct{ server *guests.Server }
 
 var (
 	guestRequests = limitDesc("guests_requests_total", "Requests of guests, by the HTTP status of the answer.", "code")
@@ -58,12 +58,12 @@ func (guestMetrics) Describe(out chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (m guestMetrics) Collect(out chan<- prometheus.Metric) {
-	if m.door == nil {
+	if m.server == nil {
 		return
 	}
-	for status, n := range m.door.Requests() {
+	for status, n := range m.server.Requests() {
 		out <- prometheus.MustNewConstMetric(guestRequests, prometheus.CounterValue, float64(n), strconv.Itoa(status))
 	}
-	bytes, _ := m.door.Sent()
+	bytes, _ := m.server.Sent()
 	out <- prometheus.MustNewConstMetric(guestBytes, prometheus.CounterValue, float64(bytes))
 }

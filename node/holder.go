@@ -29,14 +29,14 @@ type SignedProposal struct {
 
 // LoadProposal reads a file with a proposal.
 func LoadProposal(name string) (string, error) {
-	p, err := proposalIn(name)
+	p, err := readProposalFile(name)
 	if err != nil {
 		return "", err
 	}
 	return string(p.Encode()), nil
 }
 
-func proposalIn(name string) (*ledger.Proposal, error) {
+func readProposalFile(name string) (*ledger.Proposal, error) {
 	text, err := typed.ReadFile(name, 4*ledger.MaxProposal) // white space goes
 	if err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func readProposal(text []byte) (*ledger.Proposal, error) {
 // SignProposal signs the proposal in a file with the keys in others, and writes it
 // back; without keys it only tells what it is.
 func SignProposal(name string, keyFiles []string) (SignedProposal, error) {
-	p, err := proposalIn(name)
+	p, err := readProposalFile(name)
 	if err != nil {
 		return SignedProposal{}, err
 	}
@@ -87,7 +87,7 @@ func SignProposal(name string, keyFiles []string) (SignedProposal, error) {
 		}
 	}
 	res := SignedProposal{
-		Author: string(said.Entry.Author), Entry: said.Entry.Index, Type: said.Entry.Type, What: logs.About(said.Entry),
+		Author: string(said.Entry.Author), Entry: said.Entry.Index, Type: said.Entry.Type, What: logs.DescribeEntry(said.Entry),
 		Keys: said.Keys, Must: said.Must, Signed: said.Signed, Confirmed: said.Confirmed, Complete: said.IsComplete(), Changed: changed,
 	}
 	if said.Entry.Inception != nil && !said.IsSigned() {

@@ -40,16 +40,16 @@ func (r imageReader) Read(ctx context.Context, source string, insecure bool, rep
 	case kind == "docker" && strings.HasPrefix(rest, "//"):
 		img, err = r.fromRegistry(ctx, h, strings.TrimPrefix(rest, "//"), insecure, report)
 	case kind == "oci" || kind == "docker-archive" || kind == "oci-archive":
-		ctx, path, name := placeOf(ctx, rest)
-		img, err = hashed(h.HashPath(ctx, path, name, report))
+		ctx, path, name := resolvePath(ctx, rest)
+		img, err = hashResult(h.HashPath(ctx, path, name, report))
 	default:
 		img, err = fromEngine(ctx, strings.TrimPrefix(source, images.EngineTransport+":"), report)
 	}
 	return img, errors.Join(err, h.Close())
 }
 
-// hashed tells an image that is not what it says from one that cannot be read.
-func hashed(p transport.Passed, err error) (rules.Image, error) {
+// hashResult tells an image that is not what it says from one that cannot be read.
+func hashResult(p transport.Passed, err error) (rules.Image, error) {
 	if transport.IsAltered(err) {
 		return rules.Image{Altered: err}, nil
 	}
@@ -62,7 +62,7 @@ func (r imageReader) fromRegistry(ctx context.Context, h *transport.Hasher, name
 	if err == nil {
 		p, err = h.Check(ctx, root)
 	}
-	img, err := hashed(p, err)
+	img, err := hashResult(p, err)
 	name, _, _ = strings.Cut(name, "@")
 	img.Names = []string{name}
 	return img, err
@@ -85,12 +85,12 @@ func fromEngine(ctx context.Context, ref string, report func(string, int64, int6
 		img.Names = []string{name} // the others may be under other rules
 	}
 	var out rules.Image
-	err = e.Hash(ctx, []engine.Image{img}, report, func(img engine.Image, p transport.Passed, err error) { out = inEngine(img, p, err) })
+	err = e.Hash(ctx, []engine.Image{img}, report, func(img engine.Image, p transport.Passed, err error) { out = engineResult(img, p, err) })
 	return out, err
 }
 
-// inEngine is an image of the Engine after it was hashed, or could not be.
-func inEngine(img engine.Image, p transport.Passed, err error) rules.Image {
+// engineResult is an image of the Engine after it was hashed, or could not be.
+func engineResult(img engine.Image, p transport.Passed, err error) rules.Image {
 	out := rules.Image{ID: img.ID, Names: img.Names, Origins: img.Origins, Root: p.Root.Digest, Configs: p.Configs}
 	if engine.IsAltered(err) {
 		out.Altered = err
@@ -121,7 +121,7 @@ func (imageReader) ReadEngine(ctx context.Context, report func(done, total int64
 	}, func(img engine.Image, p transport.Passed, err error) {
 		known[img.ID] = true
 		if !errors.Is(err, engine.ErrNoSuchImage) {
-			found(inEngine(img, p, err))
+			found(engineResult(img, p, err))
 		}
 	})
 	if !errors.Is(err, engine.ErrNoEngine) || len(known) == 0 {
@@ -129,7 +129,7 @@ func (imageReader) ReadEngine(ctx context.Context, report func(done, total int64
 	}
 	for _, img := range all { // the Engine stopped: what is known is worth telling
 		if !known[img.ID] {
-			found(inEngine(img, transport.Passed{}, err))
+			found(engineResult(img, transport.Passed{}, err))
 		}
 	}
 	return nil

@@ -64,14 +64,14 @@ func InvitationText(b []byte) (string, error) {
 // BeginPrivate makes a private network the first one of a new data directory: it founds it, or joins by an invitation.
 // Of cfg it uses Home, Version, Bootstrap and Now. After a refusal nothing is written.
 func BeginPrivate(ctx context.Context, cfg Config, req api.NetworkRequest, log *slog.Logger) (out api.Joined, err error) {
-	if out.Met, err = writeFirst(ctx, cfg, req); err != nil {
+	if out.Met, err = initPrimary(ctx, cfg, req); err != nil {
 		return out, err
 	}
-	out.Network, err = begin(ctx, Config{Home: cfg.Home, Version: cfg.Version, Now: cfg.Now}, log)
+	out.Network, err = initPrivateDir(ctx, Config{Home: cfg.Home, Version: cfg.Version, Now: cfg.Now}, log)
 	return out, err
 }
 
-func writeFirst(ctx context.Context, cfg Config, req api.NetworkRequest) (met bool, err error) {
+func initPrimary(ctx context.Context, cfg Config, req api.NetworkRequest) (met bool, err error) {
 	if !IsNew(cfg.Home) {
 		return false, fmt.Errorf("%w: %s", ErrHasData, cfg.Home)
 	}
@@ -83,17 +83,17 @@ func writeFirst(ctx context.Context, cfg Config, req api.NetworkRequest) (met bo
 	if cfg.Now != nil {
 		now = cfg.Now
 	}
-	if i.Founder != unfounded() {
-		if met, err = members.Try(ctx, i, cfg.Bootstrap, now()); err != nil {
+	if i.Founder != placeholderFounder() {
+		if met, err = members.ProbeInvitation(ctx, i, cfg.Bootstrap, now()); err != nil {
 			return met, err
 		}
 	}
 	return met, writePrivate(cfg.Home, i, called)
 }
 
-// invited reads Config.Invitation. In a new data directory it becomes the first network; else it is returned, for
+// applyInvitation reads Config.Invitation. In a new data directory it becomes the first network; else it is returned, for
 // joinInvited.
-func invited(ctx context.Context, cfg Config, log *slog.Logger) (string, error) {
+func applyInvitation(ctx context.Context, cfg Config, log *slog.Logger) (string, error) {
 	if cfg.Invitation == "" {
 		return "", nil
 	}
@@ -105,10 +105,10 @@ func invited(ctx context.Context, cfg Config, log *slog.Logger) (string, error) 
 	if err != nil || !IsNew(cfg.Home) || cfg.Network != "" && cfg.Network != i.Network {
 		return text, err
 	}
-	if err := cfg.checkDoors(); err != nil {
+	if err := cfg.checkPrivateOptions(); err != nil {
 		return "", err
 	}
-	met, err := writeFirst(ctx, cfg, api.NetworkRequest{Invitation: text})
+	met, err := initPrimary(ctx, cfg, api.NetworkRequest{Invitation: text})
 	if err == nil && !met {
 		log.Warn("no member has answered yet; the node keeps trying", "network", i.Network)
 	}
@@ -124,10 +124,10 @@ func (n *Node) joinInvited(ctx context.Context, text string) error {
 	if err != nil {
 		return err
 	}
-	all := networks{n.further}
-	all.changing.Lock()
-	known := all.same(i)
-	all.changing.Unlock()
+	all := networksAPI{n.secondaries}
+	all.changeMu.Lock()
+	known := all.findByInvitation(i)
+	all.changeMu.Unlock()
 	if known != nil && known.members.Invitation().IsSameKey(i) {
 		return nil
 	}

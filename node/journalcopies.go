@@ -19,7 +19,7 @@ import (
 // openJournalCopies opens what is kept here of the journals of other machines.
 func (n *Node) openJournalCopies() (journalcopies.Config, error) {
 	keeper, err := journals.Open(journals.Config{
-		Dir: filepath.Join(n.cfg.Home, "journal-copies"), Limits: n.cfg.Journal, Now: n.cfg.Now, Certain: n.certain, Log: n.log.With("component", "journal"),
+		Dir: filepath.Join(n.cfg.Home, "journal-copies"), Limits: n.cfg.Journal, Now: n.cfg.Now, Certain: n.safeNow, Log: n.log.With("component", "journal"),
 	})
 	if err != nil {
 		return journalcopies.Config{}, err
@@ -50,7 +50,7 @@ func (n *Node) copyJournals(ctx context.Context) error {
 }
 
 // AllJournals implements api.AllJournals.
-func (d journalDoor) AllJournals(ctx context.Context, req api.JournalRequest) (api.HostEntries, error) {
+func (d journalAPI) AllJournals(ctx context.Context, req api.JournalRequest) (api.HostEntries, error) {
 	f := journal.Filter{Image: req.Image, Container: req.Container, Since: req.Since, Until: req.Until}
 	return d.n.exchange.AllJournals(ctx, d.n.journal, f, req.Ends, req.Limit, req.Wait)
 }
@@ -59,14 +59,14 @@ func (d journalDoor) AllJournals(ctx context.Context, req api.JournalRequest) (a
 type copyMetrics struct{ n *Node }
 
 var (
-	copySilent = limitDesc("journal_copy_silent", "1: a machine whose journal is copied here is silent.", "author")
-	copyWrong  = limitDesc("journal_copy_wrong", "1: the journal on its machine no longer matches the copy here.", "author")
-	copyBehind = limitDesc("journal_copied_behind", "Entries of this machine's journal that a node has not copied yet.", "peer")
+	copySilent   = limitDesc("journal_copy_silent", "1: a machine whose journal is copied here is silent.", "author")
+	copyMismatch = limitDesc("journal_copy_wrong", "1: the journal on its machine no longer matches the copy here.", "author")
+	copyLag      = limitDesc("journal_copied_behind", "Entries of this machine's journal that a node has not copied yet.", "peer")
 )
 
 // Describe implements prometheus.Collector.
 func (m copyMetrics) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{copySilent, copyWrong, copyBehind} {
+	for _, d := range []*prometheus.Desc{copySilent, copyMismatch, copyLag} {
 		out <- d
 	}
 }
@@ -80,9 +80,9 @@ func (m copyMetrics) Collect(out chan<- prometheus.Metric) {
 	to, here := m.n.exchange.JournalsCopied(m.n.journal.Size())
 	for _, c := range here {
 		gauge(copySilent, is[c.Silent], c.Author)
-		gauge(copyWrong, is[c.Wrong != ""], c.Author)
+		gauge(copyMismatch, is[c.Wrong != ""], c.Author)
 	}
 	for _, t := range to {
-		gauge(copyBehind, float64(t.Behind), t.Peer)
+		gauge(copyLag, float64(t.Behind), t.Peer)
 	}
 }

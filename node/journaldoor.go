@@ -14,13 +14,13 @@ import (
 	"github.com/dockchains/dockchain/node/journal"
 )
 
-// journalDoor gives the journal to the API.
-type journalDoor struct{ n *Node }
+// journalAPI gives the journal to the API.
+type journalAPI struct{ n *Node }
 
-var _ api.Journal = journalDoor{}
+var _ api.Journal = journalAPI{}
 
-// refused says why no journal is kept, "" where one is.
-func (d journalDoor) refused() (string, error) {
+// disabledReason says why no journal is kept, "" where one is.
+func (d journalAPI) disabledReason() (string, error) {
 	err := d.n.journalKey.maySign()
 	if errors.Is(err, journal.ErrSeveralKeys) {
 		return err.Error(), nil
@@ -29,9 +29,9 @@ func (d journalDoor) refused() (string, error) {
 }
 
 // JournalEntries implements api.Journal.
-func (d journalDoor) JournalEntries(ctx context.Context, req api.JournalRequest) (page api.JournalPage, err error) {
+func (d journalAPI) JournalEntries(ctx context.Context, req api.JournalRequest) (page api.JournalPage, err error) {
 	j := d.n.journal
-	if page.Refused, err = d.refused(); err != nil || page.Refused != "" {
+	if page.Refused, err = d.disabledReason(); err != nil || page.Refused != "" {
 		return page, err
 	}
 	f := journal.Filter{Image: req.Image, Container: req.Container, Since: req.Since, Until: req.Until}
@@ -48,7 +48,7 @@ func (d journalDoor) JournalEntries(ctx context.Context, req api.JournalRequest)
 }
 
 // ProveJournal implements api.Journal.
-func (d journalDoor) ProveJournal(ctx context.Context, entry uint64) (api.JournalProof, error) {
+func (d journalAPI) ProveJournal(ctx context.Context, entry uint64) (api.JournalProof, error) {
 	id := d.n.exchange.Me.ID
 	head, err := d.n.ledger.Head(id)
 	if err != nil {
@@ -66,9 +66,9 @@ func (d journalDoor) ProveJournal(ctx context.Context, entry uint64) (api.Journa
 }
 
 // VerifyJournal implements api.Journal.
-func (d journalDoor) VerifyJournal(ctx context.Context) (c api.JournalCheck, err error) {
+func (d journalAPI) VerifyJournal(ctx context.Context) (c api.JournalCheck, err error) {
 	j := d.n.journal
-	if c.Refused, err = d.refused(); err != nil || c.Refused != "" {
+	if c.Refused, err = d.disabledReason(); err != nil || c.Refused != "" {
 		return c, err
 	}
 	if c.Entries, c.Faults, err = j.Verify(ctx); err != nil {

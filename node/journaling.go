@@ -31,7 +31,7 @@ func (n *Node) openJournal(me domains.Author) (err error) {
 	}
 	n.journal, err = journal.Open(journal.Config{
 		Dir: filepath.Join(n.cfg.Home, "journal"), Origin: ledger.Origin(n.cfg.Network, me.ID), Limits: n.cfg.Journal,
-		MaySign: key.maySign, Signer: key.now, Notes: n.store.Storage(), Restored: restored, Now: n.cfg.Now, Certain: n.certain, Log: n.log.With("component", "journal"),
+		MaySign: key.maySign, Signer: key.current, Notes: n.store.Storage(), Restored: restored, Now: n.cfg.Now, Certain: n.safeNow, Log: n.log.With("component", "journal"),
 	})
 	if err != nil {
 		return err
@@ -46,7 +46,7 @@ func (n *Node) runJournal(ctx context.Context) error {
 	if n.watcher != nil {
 		g.Go(func() error { n.watcher.Run(ctx); return nil })
 	}
-	g.Go(func() error { n.keepJournal(ctx); return nil })
+	g.Go(func() error { n.maintainJournal(ctx); return nil })
 	g.Go(func() error { n.tally.Run(ctx); return nil })
 	g.Go(func() error { return n.forwarding.Run(ctx) })
 	g.Go(func() error { n.news.Run(ctx); return nil })
@@ -54,8 +54,8 @@ func (n *Node) runJournal(ctx context.Context) error {
 	return g.Wait()
 }
 
-// keepJournal has witnesses cosign it, and removes what is old.
-func (n *Node) keepJournal(ctx context.Context) {
+// maintainJournal has witnesses cosign it, and removes what is old.
+func (n *Node) maintainJournal(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	wg.Go(func() { n.exchange.KeepJournal(ctx, n.journal) })
@@ -103,15 +103,15 @@ func (k journalKey) maySign() error {
 	return err
 }
 
-func (k journalKey) now() (ledger.Key, error) {
+func (k journalKey) current() (ledger.Key, error) {
 	if err := k.maySign(); err != nil {
 		return ledger.Key{}, err
 	}
-	return k.here()
+	return k.local()
 }
 
-// here is the author's key on this machine, also where others must sign with it.
-func (k journalKey) here() (ledger.Key, error) {
+// local is the author's key on this machine, also where others must sign with it.
+func (k journalKey) local() (ledger.Key, error) {
 	keys, err := k.ledger.Keys(k.author)
 	if err != nil {
 		return ledger.Key{}, err

@@ -21,8 +21,8 @@ type limitMetrics struct {
 	stats  func() quota.Stats
 }
 
-// A figure is one number of limitMetrics.
-type figure struct {
+// A limitMetric is one number of limitMetrics.
+type limitMetric struct {
 	desc  *prometheus.Desc
 	kind  prometheus.ValueType
 	value func(logs.LimitStatus, quota.Stats) float64
@@ -37,16 +37,16 @@ var (
 	refusedCounter = limitDesc("quota_refused_total", "What a limit refused.", "limit")
 )
 
-func limitFigures() []figure {
-	gauge := func(name, help string, f func(logs.LimitStatus, quota.Stats) float64) figure {
-		return figure{limitDesc(name, help), prometheus.GaugeValue, f}
+func limitMetricTable() []limitMetric {
+	gauge := func(name, help string, f func(logs.LimitStatus, quota.Stats) float64) limitMetric {
+		return limitMetric{limitDesc(name, help), prometheus.GaugeValue, f}
 	}
-	counter := func(name, help string, f func(logs.LimitStatus, quota.Stats) float64) figure {
-		return figure{limitDesc(name, help), prometheus.CounterValue, f}
+	counter := func(name, help string, f func(logs.LimitStatus, quota.Stats) float64) limitMetric {
+		return limitMetric{limitDesc(name, help), prometheus.CounterValue, f}
 	}
 	type l = logs.LimitStatus
 	type s = quota.Stats
-	return []figure{
+	return []limitMetric{
 		gauge("ledger_others", "Authors whose logs are kept, without this node's own.", func(l l, _ s) float64 { return float64(l.Authors) }),
 		gauge("ledger_bytes", "Bytes of all entries of these logs.", func(l l, _ s) float64 { return float64(l.Bytes) }),
 		gauge("ledger_largest_bytes", "Bytes of the entries of the largest of these logs.", func(l l, _ s) float64 { return float64(l.Largest) }),
@@ -65,7 +65,7 @@ func limitFigures() []figure {
 func (m limitMetrics) Describe(out chan<- *prometheus.Desc) {
 	out <- limitGauge
 	out <- refusedCounter
-	for _, f := range limitFigures() {
+	for _, f := range limitMetricTable() {
 		out <- f.desc
 	}
 }
@@ -79,7 +79,7 @@ func (m limitMetrics) Collect(out chan<- prometheus.Metric) {
 	for rule, n := range l.Refused {
 		out <- prometheus.MustNewConstMetric(refusedCounter, prometheus.CounterValue, float64(n), rule)
 	}
-	for _, f := range limitFigures() {
+	for _, f := range limitMetricTable() {
 		out <- prometheus.MustNewConstMetric(f.desc, f.kind, f.value(l, s))
 	}
 }

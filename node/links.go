@@ -30,12 +30,12 @@ func (n *Node) peerHints() (libp2p, bittorrent []string) {
 	return libp2p, bitTorrentHints(n.swarm.Addr(), n.host.Hints(4*maxHints))
 }
 
-// keepHints writes down what links say, whenever that has changed.
-func (n *Node) keepHints(ctx context.Context) {
+// saveHints writes down what links say, whenever that has changed.
+func (n *Node) saveHints(ctx context.Context) {
 	const often = time.Minute
 	kept := readHints(n.cfg.linksFile())
 	for {
-		now := linkHints{Trackers: openTrackers(n.cfg.Trackers), WebSeeds: n.cfg.WebSeeds}
+		now := linkHints{Trackers: publicTrackers(n.cfg.Trackers), WebSeeds: n.cfg.WebSeeds}
 		now.Nodes, now.Clients = n.peerHints()
 		if !reflect.DeepEqual(now, kept) {
 			b, err := json.Marshal(now)
@@ -95,9 +95,9 @@ func bitTorrentHints(listen string, libp2p []string) []string {
 // enough to be pasted.
 const maxHints = 2
 
-// openTrackers are those whose URL names no more than a place where anybody may
+// publicTrackers are those whose URL names no more than a place where anybody may
 // announce: a longer path or a query may be the passkey of this node's user.
-func openTrackers(urls []string) []string {
+func publicTrackers(urls []string) []string {
 	var out []string
 	for _, s := range urls {
 		u, err := url.Parse(s)

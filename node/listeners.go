@@ -20,31 +20,31 @@ import (
 // in. The node does not start.
 var ErrExposed = errors.New("reachable from other machines")
 
-// doorConfig is one kind of listener as the configuration has it.
-type doorConfig struct {
-	name, addr             string
-	cert, key              string
-	certOption, keyOption  string
-	users, usersOption     string
-	wantsUsers, isLoopback bool
+// listenerConfig is one kind of listener as the configuration has it.
+type listenerConfig struct {
+	name, addr                string
+	cert, key                 string
+	certOption, keyOption     string
+	users, usersOption        string
+	requiresUsers, isLoopback bool
 }
 
-func (c Config) doors() []doorConfig {
-	registry := func(name, addr string) doorConfig {
-		return doorConfig{
+func (c Config) listeners() []listenerConfig {
+	registry := func(name, addr string) listenerConfig {
+		return listenerConfig{
 			name: name, addr: addr, cert: c.RegistryCert, key: c.RegistryKey, certOption: "registry-cert", keyOption: "registry-key",
-			users: cmp.Or(c.RegistryHtpasswd, c.RegistryReaders), usersOption: "registry-htpasswd", wantsUsers: true, isLoopback: isLoopback(addr),
+			users: cmp.Or(c.RegistryHtpasswd, c.RegistryReaders), usersOption: "registry-htpasswd", requiresUsers: true, isLoopback: isLoopback(addr),
 		}
 	}
-	return []doorConfig{
+	return []listenerConfig{
 		registry("registry", c.Registry), registry("mirror", c.Mirror),
 		{name: "api", addr: c.API, cert: c.APICert, key: c.APIKey, certOption: "api-cert", keyOption: "api-key", isLoopback: isLoopback(c.API)},
 	}
 }
 
-// validateDoors wants TLS and credentials of what is reachable from other machines.
-func (c Config) validateDoors() (errs []error) {
-	for _, d := range c.doors() {
+// validateListeners wants TLS and credentials of what is reachable from other machines.
+func (c Config) validateListeners() (errs []error) {
+	for _, d := range c.listeners() {
 		if d.addr == "" {
 			continue
 		}
@@ -54,13 +54,13 @@ func (c Config) validateDoors() (errs []error) {
 		if _, _, err := net.SplitHostPort(d.addr); err != nil || d.isLoopback || c.OnlyThisMachine { // Validate tells what is wrong with it
 			continue
 		}
-		if d.wantsUsers && d.cert == "" && d.key == "" && len(c.Serve) > 0 {
+		if d.requiresUsers && d.cert == "" && d.key == "" && len(c.Serve) > 0 {
 			continue // others may only read what is public
 		}
 		if d.cert == "" && d.key == "" {
 			errs = append(errs, fmt.Errorf("%s: %s is %w: it needs %s and %s", d.name, d.addr, ErrExposed, d.certOption, d.keyOption))
 		}
-		if d.wantsUsers && d.users == "" {
+		if d.requiresUsers && d.users == "" {
 			errs = append(errs, fmt.Errorf("%s: %s is %w: it needs %s, which says who may use it", d.name, d.addr, ErrExposed, d.usersOption))
 		}
 	}
@@ -79,12 +79,12 @@ func isLoopback(addr string) bool {
 // isRegistry tells whether a host or host:port, as names of images begin with, is that of
 // this node's registry.
 func (n *Node) isRegistry(host string) bool {
-	if n.first != nil {
-		return n.first.isRegistry(host)
+	if n.primary != nil {
+		return n.primary.isRegistry(host)
 	}
 	addr := n.cfg.Registry
-	if n.front != nil {
-		addr = n.front.Addr().String()
+	if n.registryListener != nil {
+		addr = n.registryListener.Addr().String()
 	}
 	if addr == "" {
 		return false
@@ -97,30 +97,30 @@ func (n *Node) isRegistry(host string) bool {
 	return err == nil && askedErr == nil && port == asked && isLoopback(host)
 }
 
-// openDoors reads certificates and users before anything listens.
-func (n *Node) openDoors() (err error) {
+// loadListenerAuth reads certificates and users before anything listens.
+func (n *Node) loadListenerAuth() (err error) {
 	c := n.cfg
-	n.registryDoor.Hosts, n.apiDoor.Private = c.RegistryHosts, n.private != nil
+	n.registryGuard.Hosts, n.apiGuard.Private = c.RegistryHosts, n.private != nil
 	if c.OnlyThisMachine {
-		n.registryDoor.Only, n.apiDoor.Only = isThisMachine, isThisMachine
+		n.registryGuard.Only, n.apiGuard.Only = isThisMachine, isThisMachine
 	}
-	if n.registryDoor.Certificate, err = certificate(c.RegistryCert, c.RegistryKey); err != nil {
+	if n.registryGuard.Certificate, err = certificate(c.RegistryCert, c.RegistryKey); err != nil {
 		return fmt.Errorf("opening the registry: %w", err)
 	}
 	if c.RegistryHtpasswd != "" {
-		if n.registryDoor.Users, err = api.LoadUsers(c.RegistryHtpasswd); err != nil {
+		if n.registryGuard.Users, err = api.LoadUsers(c.RegistryHtpasswd); err != nil {
 			return fmt.Errorf("opening the registry: %w", err)
 		}
 	}
 	if c.RegistryReaders != "" {
-		if n.registryDoor.Readers, err = api.LoadUsers(c.RegistryReaders); err != nil {
+		if n.registryGuard.Readers, err = api.LoadUsers(c.RegistryReaders); err != nil {
 			return fmt.Errorf("opening the registry: %w", err)
 		}
 	}
 	if c.RegistryHtpasswd != "" || c.RegistryReaders != "" {
-		n.registryDoor.LoaderPassword = rand.Text()
+		n.registryGuard.LoaderPassword = rand.Text()
 	}
-	if n.apiDoor.Certificate, err = certificate(c.APICert, c.APIKey); err != nil {
+	if n.apiGuard.Certificate, err = certificate(c.APICert, c.APIKey); err != nil {
 		return fmt.Errorf("opening the API: %w", err)
 	}
 	return nil
@@ -163,14 +163,14 @@ func (n *Node) withSearch(next http.Handler) http.Handler {
 	return mux
 }
 
-// mirrored is the registry whose names the mirror's clients mean: Docker has no
+// mirroredRegistry is the registry whose names the mirror's clients mean: Docker has no
 // mirrors of another.
-const mirrored = "docker.io"
+const mirroredRegistry = "docker.io"
 
 // pageURL is where browsers find the node's page; "" where its API listens on no address.
 func (n *Node) pageURL() string {
 	if n.apiTCP == nil {
 		return ""
 	}
-	return n.apiDoor.URL(n.apiTCP)
+	return n.apiGuard.URL(n.apiTCP)
 }

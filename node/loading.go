@@ -9,35 +9,35 @@ import (
 	"github.com/dockchains/dockchain/node/engine"
 )
 
-// loads hands out the images to load, with the password that the registry's door wants.
-type loads struct {
+// loadsAPI hands out the images to load, with the password that the registry's door wants.
+type loadsAPI struct {
 	api.Loads
-	door *api.Door
+	guard *api.Door
 }
 
 // NextLoad implements api.Loads.
-func (l loads) NextLoad(ctx context.Context, by api.Loader) (api.LoadJob, error) {
+func (l loadsAPI) NextLoad(ctx context.Context, by api.Loader) (api.LoadJob, error) {
 	job, err := l.Loads.NextLoad(ctx, by)
 	if job.Name != "" {
-		job.Password = l.door.LoaderPassword
+		job.Password = l.guard.LoaderPassword
 	}
 	return job, err
 }
 
 func (n *Node) loads() api.Loads {
-	return loads{n.exchange.Rooms().Loads, &cmp.Or(n.first, n).registryDoor}
+	return loadsAPI{n.exchange.Rooms().Loads, &cmp.Or(n.primary, n).registryGuard}
 }
 
-// load has Docker pull followed images, until ctx ends.
-func (n *Node) load(ctx context.Context) {
+// runLoader has Docker pull followed images, until ctx ends.
+func (n *Node) runLoader(ctx context.Context) {
 	cfg := loader.Config{Find: n.cfg.FindDocker}
 	if cfg.Find == nil {
 		cfg.Find = engine.FindAny
 	}
-	if front := cmp.Or(n.first, n).front; front != nil {
+	if front := cmp.Or(n.primary, n).registryListener; front != nil {
 		cfg.Registry = loader.RegistryName(front.Addr().String(), n.cfg.RegistryHosts)
 	}
-	if n.first != nil && cfg.Registry != "" {
+	if n.primary != nil && cfg.Registry != "" {
 		cfg.Registry += "/" + n.prefix()
 	}
 	loader.Run(ctx, n.loads(), cfg, n.log.With("component", "loader"))

@@ -6,16 +6,16 @@ import (
 	"net/http"
 )
 
-// metricsDoor is the listener that serves metrics and nothing else. Whoever reaches it may read them:
+// metricsServer is the listener that serves metrics and nothing else. Whoever reaches it may read them:
 // they have figures, and names of registries, endpoints, authors and peers, but none of images, clients
 // or keys.
-type metricsDoor struct {
+type metricsServer struct {
 	listener net.Listener
 	handler  http.Handler
 }
 
-// scrapesAtOnce bounds the scrapes that are answered at the same time, as each reads through the node.
-const scrapesAtOnce = 4
+// maxConcurrentScrapes bounds the scrapes that are answered at the same time, as each reads through the node.
+const maxConcurrentScrapes = 4
 
 // openMetrics opens that listener, if there is to be one.
 func (n *Node) openMetrics(metrics http.Handler) error {
@@ -27,12 +27,12 @@ func (n *Node) openMetrics(metrics http.Handler) error {
 		return fmt.Errorf("listening for metrics: %w", err)
 	}
 	n.onClose(l.Close)
-	n.metricsAlone = &metricsDoor{l, onlyMetrics(metrics)}
+	n.metricsServer = &metricsServer{l, onlyMetrics(metrics)}
 	return nil
 }
 
 func onlyMetrics(metrics http.Handler) http.Handler {
-	turns := make(chan struct{}, scrapesAtOnce)
+	turns := make(chan struct{}, maxConcurrentScrapes)
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
 		select {

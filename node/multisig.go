@@ -51,7 +51,7 @@ func (c Config) ProposeAuthor(ctx context.Context, threshold int, lines []string
 	if err := writeFileSynced(f.path(proposedFile), nil); err != nil { // before there are keys to begin with
 		return "", err
 	}
-	next, key, err := f.firstKeys()
+	next, key, err := f.initialKeys()
 	if err != nil {
 		return "", err
 	}
@@ -114,9 +114,9 @@ func (c Config) IsProposed() bool {
 	return err == nil && !c.HasAuthor()
 }
 
-// beginSigned begins a log with the first entry that several signed, where there
+// initMultisigLog begins a log with the first entry that several signed, where there
 // is one.
-func (f authorFiles) beginSigned(ctx context.Context, l *ledger.Ledger) (bool, error) {
+func (f authorFiles) initMultisigLog(ctx context.Context, l *ledger.Ledger) (bool, error) {
 	b, err := os.ReadFile(f.path(inceptionFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil

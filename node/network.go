@@ -20,20 +20,20 @@ import (
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// network is the host as the exchange sees it.
-type network struct {
+// networkAdapter is the host as the exchange sees it.
+type networkAdapter struct {
 	*p2p.Host
 	node *Node
 }
 
 // Request counts the answer as downloaded.
-func (n network) Request(ctx context.Context, to peer.ID, op string, req []byte) ([]byte, error) {
+func (n networkAdapter) Request(ctx context.Context, to peer.ID, op string, req []byte) ([]byte, error) {
 	b, err := n.Host.Request(ctx, to, op, req)
 	n.node.swarm.Downloaded(n.node.classOf(to), len(b))
 	return b, err
 }
 
-func (n network) Connected() []peer.ID {
+func (n networkAdapter) Connected() []peer.ID {
 	var out []peer.ID
 	for _, p := range n.Host.Peers() {
 		if p.Member {
@@ -43,7 +43,7 @@ func (n network) Connected() []peer.ID {
 	return out
 }
 
-func (n network) PeerInfos() []domains.PeerInfo {
+func (n networkAdapter) PeerInfos() []domains.PeerInfo {
 	peers := n.Host.Peers()
 	out := make([]domains.PeerInfo, len(peers))
 	for i, p := range peers {
@@ -56,36 +56,36 @@ func (n network) PeerInfos() []domains.PeerInfo {
 	return out
 }
 
-// around are the neighbours as the exchange sees them.
-type around struct{ n *Node }
+// neighbourAdapter are the neighbours as the exchange sees them.
+type neighbourAdapter struct{ n *Node }
 
-func (a around) IsNear(p peer.ID) bool { return a.n.host.IsNear(p) }
+func (a neighbourAdapter) IsNear(p peer.ID) bool { return a.n.host.IsNear(p) }
 
 // IsHere reports whether a connected peer runs on this machine.
-func (a around) IsHere(p peer.ID) bool {
+func (a neighbourAdapter) IsHere(p peer.ID) bool {
 	addr, relayed := a.n.host.Via(p)
 	return !relayed && addr.IsLoopback()
 }
 
-func (a around) IsNamed(p peer.ID) bool { return a.n.host.IsNamed(p) }
+func (a neighbourAdapter) IsNamed(p peer.ID) bool { return a.n.host.IsNamed(p) }
 
-func (a around) Favour(p peer.ID) { a.n.host.Favour(p) }
+func (a neighbourAdapter) Favour(p peer.ID) { a.n.host.Favour(p) }
 
-func (a around) Card(p peer.ID) []byte { return a.n.host.Card(p) }
+func (a neighbourAdapter) Card(p peer.ID) []byte { return a.n.host.Card(p) }
 
-func (a around) Meet(p peer.ID, card []byte) error { return a.n.host.Meet(p, card) }
+func (a neighbourAdapter) Meet(p peer.ID, card []byte) error { return a.n.host.Meet(p, card) }
 
-func (a around) OpenStream(ctx context.Context, p peer.ID) (net.Conn, error) {
+func (a neighbourAdapter) OpenStream(ctx context.Context, p peer.ID) (net.Conn, error) {
 	return a.n.swarm.OpenBeside(ctx, p.String())
 }
 
-// giveBeside hands a stream that is about no torrent to whom its first byte says.
-func (n *Node) giveBeside(x *exchange.Exchange) func(from string, c net.Conn) {
+// routeSideStream hands a stream that is about no torrent to whom its first byte says.
+func (n *Node) routeSideStream(x *exchange.Exchange) func(from string, c net.Conn) {
 	return func(from string, c net.Conn) {
 		p, err := peer.Decode(from)
 		first := make([]byte, 1)
 		if err == nil {
-			err = c.SetReadDeadline(time.Now().Add(firstByteWithin))
+			err = c.SetReadDeadline(time.Now().Add(firstByteTimeout))
 		}
 		if err == nil {
 			_, err = io.ReadFull(c, first)
@@ -93,38 +93,38 @@ func (n *Node) giveBeside(x *exchange.Exchange) func(from string, c net.Conn) {
 		switch {
 		case err != nil:
 			_ = c.Close()
-		case first[0] == early.Greeting:
-			n.early.Give(p, c)
+		case first[0] == early.StreamMagic:
+			n.lazyPull.ServeStream(p, c)
 		default:
-			x.GiveNeighbour(context.Background(), p, &unread{c, first})
+			x.GiveNeighbour(context.Background(), p, &prefixedConn{c, first})
 		}
 	}
 }
 
-// firstByteWithin is how long a peer may take to say what it opened a stream for.
-const firstByteWithin = 10 * time.Second
+// firstByteTimeout is how long a peer may take to say what it opened a stream for.
+const firstByteTimeout = 10 * time.Second
 
-// unread is a connection with bytes that were read from it too soon.
-type unread struct {
+// prefixedConn is a connection with bytes that were read from it too soon.
+type prefixedConn struct {
 	net.Conn
-	first []byte
+	prefix []byte
 }
 
-func (u *unread) Read(b []byte) (int, error) {
-	if len(u.first) == 0 {
+func (u *prefixedConn) Read(b []byte) (int, error) {
+	if len(u.prefix) == 0 {
 		return u.Conn.Read(b)
 	}
-	n := copy(b, u.first)
-	u.first = u.first[n:]
+	n := copy(b, u.prefix)
+	u.prefix = u.prefix[n:]
 	return n, nil
 }
 
-// copies are the nodes with this node's key as the exchange sees them.
-type copies struct{ host *p2p.Host }
+// copiesAdapter are the nodes with this node's key as the exchange sees them.
+type copiesAdapter struct{ host *p2p.Host }
 
-func (c copies) Copies() []domains.Copy { return copiesOf(c.host.Copies()) }
+func (c copiesAdapter) Copies() []domains.Copy { return copiesOf(c.host.Copies()) }
 
-func (c copies) SeekCopies(ctx context.Context) []domains.Copy {
+func (c copiesAdapter) SeekCopies(ctx context.Context) []domains.Copy {
 	return copiesOf(c.host.SeekCopies(ctx))
 }
 
@@ -139,19 +139,19 @@ func copiesOf(seen []p2p.Copy) []domains.Copy {
 	return out
 }
 
-// joinRoads gives the host its callers: gossip, requests and new peers go to the
+// registerHandlers gives the host its callers: gossip, requests and new peers go to the
 // exchange, raw streams to the swarm.
-func (n *Node) joinRoads() {
+func (n *Node) registerHandlers() {
 	x := n.exchange
-	n.host.SetGossip(judging(x.Judge), x.Receive)
-	n.host.SetEvidence(judging(x.JudgeEvidence), nil)
+	n.host.SetGossip(gossipValidator(x.Judge), x.Receive)
+	n.host.SetEvidence(gossipValidator(x.JudgeEvidence), nil)
 	n.host.SetScore(x.PeerScore)
 	n.host.OnConnect(x.Connected)
 	n.host.OnDisconnect(x.Disconnected)
 	n.host.SetClaim(func() p2p.Claim { return p2p.Claim(x.Voice()) })
 	for _, op := range slices.Concat(x.Operations(), x.Rooms().Operations(), n.sealer.Operations(), n.talk.Operations()) {
 		n.host.Handle(op.Name, op.MaxAnswer, func(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
-			if err := n.mayGive(op.Name); err != nil {
+			if err := n.checkNotPaused(op.Name); err != nil {
 				return nil, err
 			}
 			b, err := op.Answer(ctx, from, req)
@@ -162,8 +162,8 @@ func (n *Node) joinRoads() {
 	n.host.HandleStream(func(from peer.ID, c net.Conn) { n.swarm.Accept(from.String(), c) })
 }
 
-// judging says the exchange's judgements in the words of the host.
-func judging(judge func(context.Context, peer.ID, []byte) logs.Judgement) func(context.Context, peer.ID, []byte) p2p.Judgement {
+// gossipValidator says the exchange's judgements in the words of the host.
+func gossipValidator(judge func(context.Context, peer.ID, []byte) logs.Judgement) func(context.Context, peer.ID, []byte) p2p.Judgement {
 	return func(ctx context.Context, from peer.ID, data []byte) p2p.Judgement {
 		switch judge(ctx, from, data) {
 		case logs.Accept:
@@ -181,7 +181,7 @@ func remoteError(err error) error {
 	switch {
 	case errors.Is(err, problem.ErrNotFound):
 		return p2p.ErrNotFound
-	case errors.Is(err, problem.ErrGarbage):
+	case errors.Is(err, problem.ErrMalformed):
 		return fmt.Errorf("%w: %w", p2p.ErrBadRequest, err)
 	}
 	return err
@@ -203,8 +203,8 @@ func (n *Node) dialSwarm(ctx context.Context, id string) (net.Conn, error) {
 	return n.host.DialStream(ctx, p)
 }
 
-// cardOf is what others must know of a peer to dial it.
-func (n *Node) cardOf(id string) []byte {
+// peerRecord is what others must know of a peer to dial it.
+func (n *Node) peerRecord(id string) []byte {
 	p, err := peer.Decode(id)
 	if err != nil {
 		return nil
@@ -212,8 +212,8 @@ func (n *Node) cardOf(id string) []byte {
 	return n.host.Card(p)
 }
 
-// meetPeer remembers how a peer can be reached that another one introduced.
-func (n *Node) meetPeer(id string, card []byte) error {
+// addPeerRecord remembers how a peer can be reached that another one introduced.
+func (n *Node) addPeerRecord(id string, card []byte) error {
 	p, err := peer.Decode(id)
 	if err != nil {
 		return err

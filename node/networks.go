@@ -18,13 +18,13 @@ import (
 	"github.com/dockchains/dockchain/node/internal/problem"
 )
 
-// networks are the first network and the further ones, as the API has them.
-type networks struct{ *further }
+// networksAPI are the first network and the further ones, as the API has them.
+type networksAPI struct{ *secondaries }
 
 // NetworksIn names the networks of a data directory from its files, the first one first. It opens nothing, so only Name,
 // Network, Private, First and Location are set.
 func NetworksIn(home string) ([]api.Network, error) {
-	names, err := furtherNames(home)
+	names, err := secondaryNames(home)
 	if err != nil {
 		return nil, err
 	}
@@ -39,19 +39,19 @@ func NetworksIn(home string) ([]api.Network, error) {
 	}
 	for i, n := range all {
 		if p, _ := readPrivate(n.Location); p != nil { // whoever opens it says what is wrong
-			all[i].Name, all[i].Network, all[i].Private = p.called, p.Network, true
+			all[i].Name, all[i].Network, all[i].Private = p.localName, p.Network, true
 		}
 	}
 	return all, nil
 }
 
-// network tells how this node stands in its own.
-func (n *Node) network() api.Network {
+// networkStatus tells how this node stands in its own.
+func (n *Node) networkStatus() api.Network {
 	s := api.Network{Name: n.cfg.Network, State: members.StateOpen}
 	if n.members != nil {
 		s = n.members.Network()
 	}
-	s.Network, s.First, s.Location = n.cfg.Network, n.first == nil, n.cfg.Home
+	s.Network, s.First, s.Location = n.cfg.Network, n.primary == nil, n.cfg.Home
 	if n.host != nil {
 		s.Peers, s.Listens = n.host.Stats().Members, n.host.Addrs()
 	}
@@ -59,25 +59,25 @@ func (n *Node) network() api.Network {
 }
 
 // Networks implements api.Networks.
-func (all networks) Networks(context.Context) ([]api.Network, error) {
-	list := []api.Network{all.first.network()}
-	names, err := furtherNames(all.first.cfg.Home) // one may have been restored meanwhile
+func (all networksAPI) Networks(context.Context) ([]api.Network, error) {
+	list := []api.Network{all.primary.networkStatus()}
+	names, err := secondaryNames(all.primary.cfg.Home) // one may have been restored meanwhile
 	if err != nil {
 		return nil, err
 	}
 	for _, name := range names {
 		if n, err := all.node(name); err != nil {
-			list = append(list, api.Network{Name: name, Private: true, State: members.StateBroken, Reason: err.Error(), Location: FurtherHome(all.first.cfg.Home, name)})
+			list = append(list, api.Network{Name: name, Private: true, State: members.StateBroken, Reason: err.Error(), Location: FurtherHome(all.primary.cfg.Home, name)})
 		} else {
-			list = append(list, n.network())
+			list = append(list, n.networkStatus())
 		}
 	}
 	return list, nil
 }
 
 // private finds a private network.
-func (all networks) private(name string) (*Node, error) {
-	n, err := all.node(members.Meant(name))
+func (all networksAPI) private(name string) (*Node, error) {
+	n, err := all.node(members.NormalizeName(name))
 	if err == nil && n.members == nil {
 		err = fmt.Errorf("%w: %s is an open network, which has no members", problem.ErrBadRequest, n.cfg.Network)
 	}
@@ -85,7 +85,7 @@ func (all networks) private(name string) (*Node, error) {
 }
 
 // Members implements api.Networks.
-func (all networks) Members(_ context.Context, network string) ([]api.NetworkMember, error) {
+func (all networksAPI) Members(_ context.Context, network string) ([]api.NetworkMember, error) {
 	n, err := all.private(network)
 	if err != nil {
 		return nil, err
@@ -94,7 +94,7 @@ func (all networks) Members(_ context.Context, network string) ([]api.NetworkMem
 }
 
 // Invite implements api.Networks.
-func (all networks) Invite(ctx context.Context, network string, req api.InviteRequest) (api.Invited, error) {
+func (all networksAPI) Invite(ctx context.Context, network string, req api.InviteRequest) (api.Invited, error) {
 	n, err := all.private(network)
 	if err != nil {
 		return api.Invited{}, err
@@ -103,7 +103,7 @@ func (all networks) Invite(ctx context.Context, network string, req api.InviteRe
 }
 
 // RemoveMember implements api.Networks.
-func (all networks) RemoveMember(ctx context.Context, network string, req api.RemoveMemberRequest) (api.Said, error) {
+func (all networksAPI) RemoveMember(ctx context.Context, network string, req api.RemoveMemberRequest) (api.Said, error) {
 	n, err := all.private(network)
 	if err != nil {
 		return api.Said{}, err
@@ -112,26 +112,26 @@ func (all networks) RemoveMember(ctx context.Context, network string, req api.Re
 }
 
 // AddNetwork implements api.Networks.
-func (all networks) AddNetwork(ctx context.Context, req api.NetworkRequest) (api.Joined, error) {
+func (all networksAPI) AddNetwork(ctx context.Context, req api.NetworkRequest) (api.Joined, error) {
 	i, called, err := invitationOf(req)
 	if err != nil {
 		return api.Joined{}, err
 	}
-	all.changing.Lock()
-	defer all.changing.Unlock()
-	known := all.same(i)
+	all.changeMu.Lock()
+	defer all.changeMu.Unlock()
+	known := all.findByInvitation(i)
 	if known == nil {
-		err = all.mayAdd(ctx, called)
+		err = all.checkName(ctx, called)
 	}
 	var out api.Joined
-	if err == nil && i.Founder != unfounded() {
-		out.Met, err = members.Try(ctx, i, nil, all.first.certain())
+	if err == nil && i.Founder != placeholderFounder() {
+		out.Met, err = members.ProbeInvitation(ctx, i, nil, all.primary.safeNow())
 	}
 	if err != nil {
 		return api.Joined{}, err
 	}
 	if out.Existed = known != nil; known != nil {
-		err = known.renew(ctx, i)
+		err = known.rejoin(ctx, i)
 	} else {
 		known, err = all.add(ctx, i, called)
 	}
@@ -141,16 +141,16 @@ func (all networks) AddNetwork(ctx context.Context, req api.NetworkRequest) (api
 	if out.Met && all.isServing() {
 		known.members.AwaitListed(ctx)
 	}
-	out.Network = known.network()
+	out.Network = known.networkStatus()
 	return out, nil
 }
 
 // invitationOf reads the invitation of a request, or makes that of a founder.
 func invitationOf(req api.NetworkRequest) (i members.Invitation, called string, err error) {
-	called = members.Meant(req.Name)
+	called = members.NormalizeName(req.Name)
 	if req.Invitation == "" {
-		i, err = members.Found(called, cmp.Or(members.Meant(req.Member), "founder"))
-		i.Founder = unfounded()
+		i, err = members.NewNetwork(called, cmp.Or(members.NormalizeName(req.Member), "founder"))
+		i.Founder = placeholderFounder()
 		return i, called, err
 	}
 	if i, err = members.Parse(req.Invitation); err != nil {
@@ -160,9 +160,9 @@ func invitationOf(req api.NetworkRequest) (i members.Invitation, called string, 
 	return i, called, members.CheckName(called)
 }
 
-// same is the node of the network that an invitation leads to, or nil. The caller holds changing.
-func (all networks) same(i members.Invitation) *Node {
-	nodes := []*Node{all.first}
+// findByInvitation is the node of the network that an invitation leads to, or nil. The caller holds changing.
+func (all networksAPI) findByInvitation(i members.Invitation) *Node {
+	nodes := []*Node{all.primary}
 	for _, name := range all.names() {
 		if n, err := all.nodeLocked(name); err == nil {
 			nodes = append(nodes, n)
@@ -176,62 +176,62 @@ func (all networks) same(i members.Invitation) *Node {
 	return nil
 }
 
-// mayAdd wants a name that means nothing else in the registry.
-func (all networks) mayAdd(ctx context.Context, name string) error {
-	first := all.first
+// checkName wants a name that means nothing else in the registry.
+func (all networksAPI) checkName(ctx context.Context, name string) error {
+	first := all.primary
 	owner, err := first.exchange.OwnerOf(name)
 	switch {
 	case err != nil:
 		return err
-	case name == first.network().Name || all.find(name) != nil:
+	case name == first.networkStatus().Name || all.find(name) != nil:
 		return fmt.Errorf("%w: this node takes part in another network called %s", problem.ErrNetworkTaken, name)
 	case owner != logs.OwnerNone:
 		return fmt.Errorf("%w: %s is the name of an author", problem.ErrNetworkTaken, name)
-	case len(all.names()) >= maxFurther:
-		return fmt.Errorf("%w: a node takes part in at most %d networks", problem.ErrBadRequest, maxFurther+1)
+	case len(all.names()) >= maxSecondaries:
+		return fmt.Errorf("%w: a node takes part in at most %d networks", problem.ErrBadRequest, maxSecondaries+1)
 	}
 	return first.registry.MayNameNetwork(ctx, name)
 }
 
-func (all networks) add(ctx context.Context, i members.Invitation, called string) (_ *Node, err error) {
-	home := FurtherHome(all.first.cfg.Home, called)
+func (all networksAPI) add(ctx context.Context, i members.Invitation, called string) (_ *Node, err error) {
+	home := FurtherHome(all.primary.cfg.Home, called)
 	if err := os.RemoveAll(home); err != nil { // it has no invitation: its making or removal was cut short
 		return nil, err
 	}
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, all.shut(called), os.RemoveAll(home))
+			err = errors.Join(err, all.closeNetwork(called), os.RemoveAll(home))
 			all.forget(called)
 		}
 	}()
 	if err := writePrivate(home, i, called); err != nil {
 		return nil, err
 	}
-	if i.Founder == unfounded() {
-		if _, err := begin(ctx, Config{Home: home, Version: all.first.cfg.Version, Now: all.first.cfg.Now}, all.first.log); err != nil {
+	if i.Founder == placeholderFounder() {
+		if _, err := initPrivateDir(ctx, Config{Home: home, Version: all.primary.cfg.Version, Now: all.primary.cfg.Now}, all.primary.log); err != nil {
 			return nil, err
 		}
 	}
 	return all.open(called)
 }
 
-// begin opens the data directory of a private network once, so that it has an author, and a founder's has a list.
-func begin(ctx context.Context, cfg Config, log *slog.Logger) (_ api.Network, err error) {
+// initPrivateDir opens the data directory of a private network once, so that it has an author, and a founder's has a list.
+func initPrivateDir(ctx context.Context, cfg Config, log *slog.Logger) (_ api.Network, err error) {
 	n, err := OpenOffline(cfg, log)
 	if err != nil {
 		return api.Network{}, err
 	}
 	defer func() { err = errors.Join(err, n.Close()) }()
-	err = n.members.ListFounder(ctx)
-	return n.network(), err
+	err = n.members.EnsureFounder(ctx)
+	return n.networkStatus(), err
 }
 
-// meetAgainWithin is how long a new invitation waits for a member.
-const meetAgainWithin = 5 * time.Second
+// rejoinTimeout is how long a new invitation waits for a member.
+const rejoinTimeout = 5 * time.Second
 
-// renew has a node go on with another invitation to its network, or come back after it left.
-func (n *Node) renew(ctx context.Context, i members.Invitation) error {
-	if was := n.members.Invitation(); n.exchange.Rooms().Logs.Me.ID == was.Founder && !was.IsSameKey(i) && n.network().State != members.StateLeft {
+// rejoin has a node go on with another invitation to its network, or come back after it left.
+func (n *Node) rejoin(ctx context.Context, i members.Invitation) error {
+	if was := n.members.Invitation(); n.exchange.Rooms().Reader.Me.ID == was.Founder && !was.IsSameKey(i) && n.networkStatus().State != members.StateLeft {
 		return fmt.Errorf("%w: this node founded %s; the invitation is for the node of %s", problem.ErrBadRequest, n.prefix(), i.Member)
 	}
 	if err := writePrivate(n.cfg.Home, i, n.prefix()); err != nil {
@@ -240,7 +240,7 @@ func (n *Node) renew(ctx context.Context, i members.Invitation) error {
 	if err := n.members.Renew(i); err != nil || n.host == nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, meetAgainWithin)
+	ctx, cancel := context.WithTimeout(ctx, rejoinTimeout)
 	defer cancel()
 	for _, addr := range i.At {
 		if n.host.Connect(ctx, addr) == nil { // else it goes on trying by itself, at its own pace
@@ -251,17 +251,17 @@ func (n *Node) renew(ctx context.Context, i members.Invitation) error {
 }
 
 // Leave implements api.Networks.
-func (all networks) Leave(ctx context.Context, req api.LeaveRequest) (api.Left, error) {
-	name := members.Meant(req.Name)
+func (all networksAPI) Leave(ctx context.Context, req api.LeaveRequest) (api.Left, error) {
+	name := members.NormalizeName(req.Name)
 	n, err := all.private(name)
 	isBroken := err != nil && all.find(name) != nil
 	if err != nil && (!isBroken || !req.Remove || !req.Force) {
 		return api.Left{}, err
 	}
-	all.changing.Lock()
-	defer all.changing.Unlock()
+	all.changeMu.Lock()
+	defer all.changeMu.Unlock()
 	if !isBroken {
-		if s := n.network(); s.May == "invite" && !req.Force {
+		if s := n.networkStatus(); s.May == "invite" && !req.Force {
 			return api.Left{}, fmt.Errorf("%w: this node founded %s, and without it nobody can be invited or removed; back it up, and add --force", problem.ErrBadRequest, name)
 		}
 		if err := writeFileSynced(filepath.Join(n.cfg.Home, leftFile), nil); err != nil {
@@ -270,13 +270,13 @@ func (all networks) Leave(ctx context.Context, req api.LeaveRequest) (api.Left, 
 		n.members.Leave()
 	}
 	out := api.Left{Name: name, Removed: req.Remove}
-	switch home := FurtherHome(all.first.cfg.Home, name); {
+	switch home := FurtherHome(all.primary.cfg.Home, name); {
 	case !req.Remove:
 		return out, nil
-	case n == all.first:
+	case n == all.primary:
 		return out, n.removeImages(ctx)
 	default:
-		if err := errors.Join(all.shut(name), os.Remove(filepath.Join(home, invitationFile))); err != nil {
+		if err := errors.Join(all.closeNetwork(name), os.Remove(filepath.Join(home, invitationFile))); err != nil {
 			return out, err
 		}
 		all.forget(name)
@@ -289,7 +289,7 @@ func (n *Node) removeImages(ctx context.Context) error {
 	var digests []string
 	err := n.eachImage(ctx, func(img api.ImageHere) { digests = append(digests, img.Digest) })
 	for _, d := range digests {
-		if _, failed := n.exchange.Rooms().Retention.Remove(ctx, api.RemoveRequest{Image: d, Yes: true}); !problem.NotFound(failed) {
+		if _, failed := n.exchange.Rooms().Collector.Remove(ctx, api.RemoveRequest{Image: d, Yes: true}); !problem.IsNotFound(failed) {
 			err = errors.Join(err, failed)
 		}
 	}

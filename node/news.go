@@ -26,11 +26,11 @@ func (n *Node) openNews(me domains.Author) (err error) {
 	n.news, err = news.New(n.exchange.Rooms(), n.cfg.News, news.Sources{
 		Containers: n.tally.Running, Grown: n.journal.Grown, Docker: (&dockerImages{find: n.cfg.FindDocker}).list,
 		Sending: forward.Config{
-			Source: ledger.Origin(n.cfg.Network, me.ID), Host: host, Version: n.cfg.Version, Signer: n.journalKey.now, Now: n.cfg.Now, Log: n.log,
+			Source: ledger.Origin(n.cfg.Network, me.ID), Host: host, Version: n.cfg.Version, Signer: n.journalKey.current, Now: n.cfg.Now, Log: n.log,
 		},
 	}, n.log)
 	if err == nil && n.host != nil {
-		n.host.Handle(news.Op, news.MaxAnswer, n.news.Answer)
+		n.host.Handle(news.Op, news.MaxResponse, n.news.HandleTag)
 	}
 	return err
 }

@@ -80,7 +80,7 @@ type Node struct {
 
 	store      *store.Store
 	clock      *clock.Clock // nil: the configuration has one
-	disk       diskLook
+	disk       diskCheck
 	blobs      *blobs.Store
 	ledger     *ledger.Ledger
 	index      *index.Index
@@ -94,13 +94,13 @@ type Node struct {
 	tally      *tally.Tally
 	forwarding *forward.Service // of the journal; nil offline
 	news       *news.News
-	early      *early.Starter
+	lazyPull   *early.Starter
 	names      *claims.Names
-	dater      *dating.Dater
+	stamper    *dating.Stamper
 	sealer     *sealing.Sealer
 	talk       *talk.Talk
 	comparer   *comparing.Comparer
-	guests     *guests.Door // nil: there is none
+	guests     *guests.Server // nil: there is none
 	journalKey journalKey
 	watcher    *watch.Watcher // nil: the Docker Engine is not watched
 	exchange   *exchange.Exchange
@@ -108,26 +108,26 @@ type Node struct {
 	upstream   *upstream.Client
 	handler    http.Handler
 
-	private *private         // nil: the network is open
-	members *members.Members // likewise
-	first   *Node            // of a further network: the node whose listeners it uses
-	further *further
+	private     *privateState    // nil: the network is open
+	members     *members.Members // likewise
+	primary     *Node            // of a further network: the node whose listeners it uses
+	secondaries *secondaries
 
-	token     string
-	apiTCP    net.Listener // nil when off
-	apiSocket net.Listener
-	forGroup  net.Listener // commands of a group; nil when off
-	front     net.Listener // of the registry; nil when off
-	mirror    net.Listener // of docker.io; nil when off
-	events    *eventsDoor  // nil when off
-	serving   []serving    // to machines without a node
+	token            string
+	apiTCP           net.Listener // nil when off
+	apiSocket        net.Listener
+	groupSocket      net.Listener     // commands of a group; nil when off
+	registryListener net.Listener     // of the registry; nil when off
+	mirrorListener   net.Listener     // of docker.io; nil when off
+	events           *eventsServer    // nil when off
+	remoteListeners  []remoteListener // to machines without a node
 
-	metricsAlone *metricsDoor // nil when off
+	metricsServer *metricsServer // nil when off
 
-	told stopped
+	stopSignal stopSignal
 
-	registryDoor, apiDoor api.Door
-	closers               []func() error
+	registryGuard, apiGuard api.Door
+	closers                 []func() error
 }
 
 // New opens a node, with its listeners bound, so that addresses and failures are
@@ -143,15 +143,15 @@ func open(cfg Config, log *slog.Logger, online bool, first *Node) (_ *Node, err 
 		return nil, err
 	}
 	ctx := context.Background()
-	invitation, err := invited(ctx, cfg, log)
+	invitation, err := applyInvitation(ctx, cfg, log)
 	if err != nil {
 		return nil, err
 	}
-	n := &Node{cfg: cfg.withServed(), log: log, first: first}
+	n := &Node{cfg: cfg.withServed(), log: log, primary: first}
 	if err := n.openPrivate(); err != nil {
 		return nil, err
 	}
-	n.told = newStopped()
+	n.stopSignal = newStopSignal()
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, n.Close())
@@ -200,10 +200,10 @@ func open(cfg Config, log *slog.Logger, online bool, first *Node) (_ *Node, err 
 	if online {
 		x.Join = n.join
 		x.PeerHints = n.peerHints
-		x.LinkTrackers, x.LinkWebSeeds = openTrackers(cfg.Trackers), cfg.WebSeeds
+		x.LinkTrackers, x.LinkWebSeeds = publicTrackers(cfg.Trackers), cfg.WebSeeds
 		x.Upstream = n.upstream
 	}
-	x.Join = n.relyOn(x.Join)
+	x.Join = n.attachClock(x.Join)
 	if x.JournalCopying, err = n.openJournalCopies(); err != nil {
 		return nil, err
 	}
@@ -216,8 +216,8 @@ func open(cfg Config, log *slog.Logger, online bool, first *Node) (_ *Node, err 
 	if err := n.useMembers(); err != nil {
 		return nil, err
 	}
-	n.exchange.Rooms().Seeding.MayLeave = n.mayLeave
-	if n.dater, err = dating.New(n.exchange.Rooms().Trust.Room, n.journal, cfg.Dates, log); err != nil {
+	n.exchange.Rooms().Seeder.LeakCheck = n.checkPrivateLayers
+	if n.stamper, err = dating.New(n.exchange.Rooms().Validator.Room, n.journal, cfg.Dates, log); err != nil {
 		return nil, err
 	}
 	if err := errors.Join(n.openSealing(), n.openTalk()); err != nil {
@@ -226,23 +226,23 @@ func open(cfg Config, log *slog.Logger, online bool, first *Node) (_ *Node, err 
 	if err := n.openClaims(); err != nil {
 		return nil, err
 	}
-	if n.early, err = early.New(n.exchange.Rooms().Room, n.swarm, cfg.Early, log); err != nil {
+	if n.lazyPull, err = early.New(n.exchange.Rooms().Room, n.swarm, cfg.Early, log); err != nil {
 		return nil, err
 	}
 	door := cfg.Door
 	door.Prefix = n.prefix()
 	if first == nil {
-		door.Starter, door.Further = n.early, func(name string) (http.Handler, error) { return n.further.registry(name) }
+		door.Starter, door.Further = n.lazyPull, func(name string) (http.Handler, error) { return n.secondaries.registry(name) }
 	}
 	door.Blobs, door.Bucket, door.Exchange, door.Observer = n.blobs, n.store.Registry(), pullsByDomain{n.exchange, n.names}, n.notify
 	door.Referrers, door.Log, door.Now, door.IsOwn = n.exchange, log, cfg.Now, n.isRegistry
 	if door.Uploads.Now == nil {
-		door.Uploads.Now = n.certain
+		door.Uploads.Now = n.safeNow
 	}
 	if g, err := cfg.guests(); err != nil {
 		return nil, err
 	} else if g != nil {
-		g.admit = n.exchange.Rooms().Pullthrough.AdmitGuest
+		g.admit = n.exchange.Rooms().Puller.AdmitGuest
 		door.Guests = g
 	}
 	n.registry, err = registry.New(door)
@@ -259,24 +259,24 @@ func open(cfg Config, log *slog.Logger, online bool, first *Node) (_ *Node, err 
 	}
 	var turn api.Turn
 	if online {
-		turn = n.awaitTurn
+		turn = n.awaitWebSeed
 	}
-	if err := n.openFurther(); err != nil {
+	if err := n.openSecondaries(); err != nil {
 		return nil, fmt.Errorf("reading the further networks: %w", err)
 	}
 	rooms, metrics := n.exchange.Rooms(), n.metrics()
 	n.handler = api.Handler(backend{n.exchange, n}, api.Options{
-		Version: cfg.Version, Metrics: metrics, Checks: n.checks(), Logs: n.ledger, Shelf: n.registry, IsRegistry: n.isRegistry, Log: log,
+		Version: cfg.Version, Metrics: metrics, Checks: n.readinessChecks(), Logs: n.ledger, Shelf: n.registry, IsRegistry: n.isRegistry, Log: log,
 		Witness: n.witness.Handler(func(err error) { log.Warn("cannot cosign a checkpoint", "err", err) }),
 		Page:    &api.Page{Files: web.Handler(), Token: func() string { return n.token }, URL: n.pageURL}, Looker: n.exchange,
-		Journal: journalDoor{n}, Sealer: n.sealer, Talk: n.talk,
-		Judgements: rooms.Standing, FullNames: rooms.Standing, Claims: n.names, Blocks: rooms.Retention, Comparer: n.comparer, Networks: networks{n.further}, Further: n.further.handler,
-		WebSeed: rooms.Seeding, Turn: turn, Trust: backend{n.exchange, n}, Images: rooms.Verifying, Restored: rooms.Signing.Restoration,
-		Backups: n, Stop: n.told.stopper(online), Limits: n.limitsOfAPI(), Statistics: n.notify, Savings: rooms.Transfers.Savings, Site: rooms.Site, Readmes: n.exchange, Fetches: allFetches{rooms.Fetches, n.early, n.names}, Mounts: n.early, Preheating: rooms.Preheating, Loads: n.loads(), Shares: rooms.Sharing, News: n.news, Top: topImages{n.tally, n.exchange}, Stock: backend{n.exchange, n}, Remover: rooms.Retention, Events: n.notify.Handler(""), // the guards before it ask for a token
+		Journal: journalAPI{n}, Sealer: n.sealer, Talk: n.talk,
+		Judgements: rooms.Rater, FullNames: rooms.Rater, Claims: n.names, Blocks: rooms.Collector, Comparer: n.comparer, Networks: networksAPI{n.secondaries}, Further: n.secondaries.handler,
+		WebSeed: rooms.Seeder, Turn: turn, Trust: backend{n.exchange, n}, Images: rooms.Verifier, Restored: rooms.Signer.Restoration,
+		Backups: n, Stop: n.stopSignal.stopper(online), Limits: n.apiLimits(), Statistics: n.notify, Savings: rooms.Transfers.Savings, Site: rooms.Site, Readmes: n.exchange, Fetches: allFetches{rooms.Fetches, n.lazyPull, n.names}, Mounts: n.lazyPull, Preheating: rooms.Preheater, Loads: n.loads(), Shares: rooms.Sharer, News: n.news, Top: topImages{n.tally, n.exchange}, Stock: backend{n.exchange, n}, Remover: rooms.Collector, Events: n.notify.Handler(""), // the guards before it ask for a token
 	})
 	if online {
-		rooms.Site.About = n.aboutMe
-		n.joinRoads()
+		rooms.Site.LocalStatus = n.memberStatus
+		n.registerHandlers()
 	}
 	if online && first == nil {
 		if err := n.openAPI(); err != nil {
@@ -320,7 +320,7 @@ func (n *Node) openData(ctx context.Context) (err error) {
 	if n.blobs, err = blobs.Open(n.cfg.Home); err != nil {
 		return fmt.Errorf("opening the blob store: %w", err)
 	}
-	if err := n.noteLayers(); err != nil {
+	if err := n.trackLayers(); err != nil {
 		return fmt.Errorf("noting which layers are private: %w", err)
 	}
 	n.ledger = ledger.New(n.store.Ledgers(), n.cfg.Network)
@@ -328,7 +328,7 @@ func (n *Node) openData(ctx context.Context) (err error) {
 		return fmt.Errorf("opening the index: %w", err)
 	}
 	n.onClose(n.index.Close)
-	n.reputation = reputation.New(reputation.Config{Now: n.certain})
+	n.reputation = reputation.New(reputation.Config{Now: n.safeNow})
 	if err := n.store.LoadReputation(n.reputation); err != nil {
 		return fmt.Errorf("reading reputation: %w", err)
 	}
@@ -377,7 +377,7 @@ func (n *Node) join(x *exchange.Exchange) (exchange.Outside, error) {
 	if err := n.openNetwork(x); err != nil {
 		return out, err
 	}
-	out.Net, out.Swarm, out.Paused, out.Copies, out.Around = network{n.host, n}, n.swarm, n.swarm.Paused, copies{n.host}, around{n}
+	out.Net, out.Swarm, out.Paused, out.Copies, out.Around = networkAdapter{n.host, n}, n.swarm, n.swarm.Paused, copiesAdapter{n.host}, neighbourAdapter{n}
 	return out, nil
 }
 
@@ -386,9 +386,9 @@ func (n *Node) openNetwork(x *exchange.Exchange) (err error) {
 	if err != nil {
 		return fmt.Errorf("opening the peer identity: %w", err)
 	}
-	n.host, err = p2p.New(n.amongMembers(p2p.Config{
+	n.host, err = p2p.New(n.restrictToMembers(p2p.Config{
 		Network: n.cfg.Network, Version: n.cfg.Version, Key: key, Listen: n.cfg.Peer, Announce: n.cfg.Announce,
-		Bootstrap: n.cfg.Bootstrap, MDNS: n.cfg.MDNS, Find: n.finding(),
+		Bootstrap: n.cfg.Bootstrap, MDNS: n.cfg.MDNS, Find: n.discoveryConfig(),
 		LowWater: lowWater(n.cfg.Budget), HighWater: n.cfg.Budget.Peers, Streams: n.cfg.Budget.Connections,
 		Reach: reachOf(n.cfg.Reach), NoRelaying: n.cfg.NoRelaying, PortMapping: n.cfg.PortMapping, EncryptLAN: n.cfg.EncryptLAN,
 		Known: n.knownPeers, Seen: n.rememberPeer,
@@ -400,10 +400,10 @@ func (n *Node) openNetwork(x *exchange.Exchange) (err error) {
 	n.onClose(n.host.Close)
 	sw, err := swarm.New(swarm.Config{
 		Dial: n.dialSwarm, Listen: n.cfg.BitTorrent, DHT: n.cfg.announcesToMainline(), Trackers: n.cfg.Trackers,
-		DHTListen: n.cfg.MainlineListen, DHTBootstrap: n.cfg.MainlineBootstrap, AskDHT: n.finds(), DHTNodes: n.cfg.dhtNodes(), LSD: n.cfg.LocalDiscovery, LocalLinks: n.cfg.LocalLinks,
+		DHTListen: n.cfg.MainlineListen, DHTBootstrap: n.cfg.MainlineBootstrap, AskDHT: n.discoveryEnabled(), DHTNodes: n.cfg.dhtNodes(), LSD: n.cfg.LocalDiscovery, LocalLinks: n.cfg.LocalLinks,
 		PEX: n.cfg.PEX, Limits: n.cfg.limits(), LoopbackIsLAN: n.cfg.LoopbackLAN,
 		Conns: n.cfg.Budget.Connections, ConnsPerTorrent: n.cfg.Budget.ConnectionsPerTorrent, RequestMemory: n.cfg.Budget.RequestMemory,
-		Resolve: x.ResolveTorrent, Observe: x.ObserveSwarm, Beside: n.giveBeside(x), Card: n.cardOf, Meet: n.meetPeer,
+		Resolve: x.ResolveTorrent, Observe: x.ObserveSwarm, Beside: n.routeSideStream(x), Card: n.peerRecord, Meet: n.addPeerRecord,
 		OutsidePort: func() uint16 { return n.host.Forwarded().Port() },
 	}, n.log)
 	if err != nil {

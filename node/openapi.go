@@ -21,25 +21,25 @@ func (n *Node) openAPI() (err error) {
 	}
 	n.onClose(n.apiSocket.Close)
 	if n.cfg.GroupSocket != "" {
-		if n.forGroup, err = api.ListenGroupSocket(n.cfg.GroupSocket); err != nil {
+		if n.groupSocket, err = api.ListenGroupSocket(n.cfg.GroupSocket); err != nil {
 			return fmt.Errorf("listening for commands of a group: %w", err)
 		}
-		n.onClose(n.forGroup.Close)
+		n.onClose(n.groupSocket.Close)
 	}
-	if err := n.openDoors(); err != nil {
+	if err := n.loadListenerAuth(); err != nil {
 		return err
 	}
-	if n.apiTCP, err = n.listen(n.cfg.forContainer(n.cfg.API), n.apiDoor); err != nil {
+	if n.apiTCP, err = n.listen(n.cfg.forContainer(n.cfg.API), n.apiGuard); err != nil {
 		return fmt.Errorf("listening for the API: %w", err)
 	}
-	if n.front, err = n.listenToAll(n.cfg.Registry, ""); err != nil {
+	if n.registryListener, err = n.listenShared(n.cfg.Registry, ""); err != nil {
 		return fmt.Errorf("listening for registry clients: %w", err)
 	}
-	if n.mirror, err = n.listenToAll(n.cfg.Mirror, mirrored); err != nil {
+	if n.mirrorListener, err = n.listenShared(n.cfg.Mirror, mirroredRegistry); err != nil {
 		return fmt.Errorf("listening for clients of the mirror: %w", err)
 	}
-	if n.front != nil {
-		n.notify.SetAddr(n.front.Addr())
+	if n.registryListener != nil {
+		n.notify.SetAddr(n.registryListener.Addr())
 	}
 	if err := n.openEvents(); err != nil {
 		return fmt.Errorf("listening for notifications: %w", err)

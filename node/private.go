@@ -18,23 +18,23 @@ import (
 
 // The files that make a data directory one of a private network.
 const (
-	invitationFile = "invitation"
-	calledFile     = "called"
-	leftFile       = "left"
+	invitationFile  = "invitation"
+	networkNameFile = "called"
+	leftFile        = "left"
 )
 
 // ErrClosedDoor: the configuration asks for something that would let images out of a private network.
 var ErrClosedDoor = errors.New("it is off in a private network")
 
-// private is what those files say.
-type private struct {
+// privateState is what those files say.
+type privateState struct {
 	members.Invitation
-	called string
-	left   bool
+	localName string
+	left      bool
 }
 
 // readPrivate is nil for the data directory of an open network.
-func readPrivate(home string) (*private, error) {
+func readPrivate(home string) (*privateState, error) {
 	path := filepath.Join(home, invitationFile)
 	b, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -47,11 +47,11 @@ func readPrivate(home string) (*private, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading %s: %w", path, err)
 	}
-	called, _ := os.ReadFile(filepath.Join(home, calledFile)) // without it the network has its own name
+	called, _ := os.ReadFile(filepath.Join(home, networkNameFile)) // without it the network has its own name
 	_, absent := os.Stat(filepath.Join(home, leftFile))
-	p := &private{i, cmp.Or(strings.TrimSpace(string(called)), i.Network), absent == nil}
-	if isFurther(home) {
-		p.called = filepath.Base(home)
+	p := &privateState{i, cmp.Or(strings.TrimSpace(string(called)), i.Network), absent == nil}
+	if isSecondary(home) {
+		p.localName = filepath.Base(home)
 	}
 	return p, nil
 }
@@ -61,10 +61,10 @@ func writePrivate(home string, i members.Invitation, called string) error {
 	if err := makeHome(home); err != nil {
 		return fmt.Errorf("making the data directory: %w", err)
 	}
-	if err := writeFileSynced(filepath.Join(home, calledFile), []byte(called+"\n")); err != nil {
+	if err := writeFileSynced(filepath.Join(home, networkNameFile), []byte(called+"\n")); err != nil {
 		return err
 	}
-	if err := writeFileSynced(filepath.Join(home, invitationFile), []byte(i.Line()+"\n")); err != nil {
+	if err := writeFileSynced(filepath.Join(home, invitationFile), []byte(i.Encode()+"\n")); err != nil {
 		return err
 	}
 	if err := os.Remove(filepath.Join(home, leftFile)); !errors.Is(err, fs.ErrNotExist) {
@@ -73,8 +73,8 @@ func writePrivate(home string, i members.Invitation, called string) error {
 	return nil
 }
 
-// unfounded stands for the founder in the invitation of a new network, until its data directory has an author.
-func unfounded() ledger.AuthorID {
+// placeholderFounder stands for the founder in the invitation of a new network, until its data directory has an author.
+func placeholderFounder() ledger.AuthorID {
 	return ledger.AuthorIDOf([]byte("the author of this data directory"))
 }
 
@@ -85,10 +85,10 @@ func (n *Node) openPrivate() (err error) {
 		return err
 	}
 	p, c := n.private, &n.cfg
-	if c.Network != "" && c.Network != p.Network && c.Network != p.called {
-		return fmt.Errorf("%w: %s belongs to %q, not to %q", ErrOtherNetwork, c.Home, p.called, c.Network)
+	if c.Network != "" && c.Network != p.Network && c.Network != p.localName {
+		return fmt.Errorf("%w: %s belongs to %q, not to %q", ErrOtherNetwork, c.Home, p.localName, c.Network)
 	}
-	if err := c.checkDoors(); err != nil {
+	if err := c.checkPrivateOptions(); err != nil {
 		return err
 	}
 	c.Network, c.WorkBits, c.EncryptLAN = p.Network, -1, true
@@ -98,8 +98,8 @@ func (n *Node) openPrivate() (err error) {
 	return nil
 }
 
-// checkDoors names all that is asked for and off in a private network.
-func (c Config) checkDoors() error {
+// checkPrivateOptions names all that is asked for and off in a private network.
+func (c Config) checkPrivateOptions() error {
 	var errs []error
 	for _, door := range []struct {
 		flag  string
@@ -137,13 +137,13 @@ func (n *Node) openMembers(me ledger.AuthorID) (err error) {
 	if p == nil {
 		return nil
 	}
-	if p.Founder == unfounded() {
+	if p.Founder == placeholderFounder() {
 		p.Founder = me
-		if err := writePrivate(n.cfg.Home, p.Invitation, p.called); err != nil {
+		if err := writePrivate(n.cfg.Home, p.Invitation, p.localName); err != nil {
 			return err
 		}
 	}
-	cfg := members.Config{Invitation: p.Invitation, Me: me, Called: p.called, Left: p.left, Store: n.store, Ledger: n.ledger, Now: n.certain}
+	cfg := members.Config{Invitation: p.Invitation, Me: me, Called: p.localName, Left: p.left, Store: n.store, Ledger: n.ledger, Now: n.safeNow}
 	if n.members, err = members.Open(cfg, n.log); err != nil {
 		return fmt.Errorf("reading the list of members: %w", err)
 	}
@@ -161,7 +161,7 @@ func (n *Node) useMembers() error {
 		host, addresses = n.host, func() []string { return n.host.Hints(members.MaxAddresses) }
 		n.warnOfWitnesses()
 	}
-	return n.members.Use(n.exchange.Rooms().Logs.Room, host, addresses)
+	return n.members.Attach(n.exchange.Rooms().Reader.Room, host, addresses)
 }
 
 func (n *Node) warnOfWitnesses() {
@@ -171,13 +171,13 @@ func (n *Node) warnOfWitnesses() {
 	}
 	for _, w := range rule.Policy.Witnesses {
 		if strings.HasPrefix(w.URL, "http") {
-			n.log.Warn("a witness outside the private network sees your author's id, the sizes of its log, and when it grows", "witness", w.Name, "network", n.private.called)
+			n.log.Warn("a witness outside the private network sees your author's id, the sizes of its log, and when it grows", "witness", w.Name, "network", n.private.localName)
 		}
 	}
 }
 
-// amongMembers makes the host one of a private network, if this is one.
-func (n *Node) amongMembers(c p2p.Config) p2p.Config {
+// restrictToMembers makes the host one of a private network, if this is one.
+func (n *Node) restrictToMembers(c p2p.Config) p2p.Config {
 	if n.members != nil {
 		c.Network, c.Members = n.private.WireName(), n.members
 	}
@@ -189,5 +189,5 @@ func (n *Node) prefix() string {
 	if n.private == nil {
 		return ""
 	}
-	return n.private.called
+	return n.private.localName
 }

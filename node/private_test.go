@@ -21,8 +21,8 @@ func TestPrivateDefaults(t *testing.T) {
 		if err := n.openPrivate(); err != nil {
 			t.Fatal(err)
 		}
-		if c := n.cfg; n.finds() != asked || c.announcesToMainline() || c.BitTorrent != "" || c.PEX || !c.EncryptLAN {
-			t.Errorf("with --find-peers=%v it finds peers: %v, and announces: %v", asked, n.finds(), c.announcesToMainline())
+		if c := n.cfg; n.discoveryEnabled() != asked || c.announcesToMainline() || c.BitTorrent != "" || c.PEX || !c.EncryptLAN {
+			t.Errorf("with --find-peers=%v it finds peers: %v, and announces: %v", asked, n.discoveryEnabled(), c.announcesToMainline())
 		}
 	}
 }

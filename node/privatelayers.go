@@ -21,16 +21,16 @@ import (
 // layersSuffix makes the name of a members.LayerFile from that of a further network's data directory.
 const layersSuffix = ".layers"
 
-// noteLayers has a further network list the layers that it sees, for the first one.
-func (n *Node) noteLayers() error {
-	if n.private == nil || !isFurther(n.cfg.Home) {
+// trackLayers has a further network list the layers that it sees, for the first one.
+func (n *Node) trackLayers() error {
+	if n.private == nil || !isSecondary(n.cfg.Home) {
 		return nil
 	}
 	file, err := members.OpenLayerFile(filepath.Clean(n.cfg.Home) + layersSuffix)
 	if err != nil {
 		return err
 	}
-	note := func(d digest.Digest, size int64) error { return file.Note(n.blobs.Path(d), size) }
+	note := func(d digest.Digest, size int64) error { return file.Record(n.blobs.Path(d), size) }
 	n.blobs.OnAdded(func(d digest.Digest, size int64) {
 		if err := note(d, size); err != nil {
 			n.log.Warn("cannot note which layers are private; the next start does", "err", err)
@@ -39,9 +39,9 @@ func (n *Node) noteLayers() error {
 	return n.blobs.Walk(note)
 }
 
-// mayLeave refuses an image for an open network that has a layer known only from a private one.
-func (n *Node) mayLeave(ctx context.Context, root digest.Digest) error {
-	entries, err := os.ReadDir(filepath.Join(n.cfg.Home, furtherDir))
+// checkPrivateLayers refuses an image for an open network that has a layer known only from a private one.
+func (n *Node) checkPrivateLayers(ctx context.Context, root digest.Digest) error {
+	entries, err := os.ReadDir(filepath.Join(n.cfg.Home, secondaryDir))
 	if n.private != nil || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -55,7 +55,7 @@ func (n *Node) mayLeave(ctx context.Context, root digest.Digest) error {
 		if !ok {
 			continue
 		}
-		file, err := members.OpenLayerFile(filepath.Join(n.cfg.Home, furtherDir, e.Name()))
+		file, err := members.OpenLayerFile(filepath.Join(n.cfg.Home, secondaryDir, e.Name()))
 		if err != nil {
 			return err
 		}
@@ -77,7 +77,7 @@ func (n *Node) mayLeave(ctx context.Context, root digest.Digest) error {
 func (n *Node) publicLayers(ctx context.Context) (map[digest.Digest]bool, error) {
 	public := map[digest.Digest]bool{}
 	err := n.eachImage(ctx, func(img api.ImageHere) {
-		if ref, err := upstream.ParseRef(img.Ref); img.Magnet == "" && (err != nil || !n.isWorldwide(ctx, ref, img.Digest)) {
+		if ref, err := upstream.ParseRef(img.Ref); img.Magnet == "" && (err != nil || !n.isPublicImage(ctx, ref, img.Digest)) {
 			return
 		}
 		for _, l := range members.LayersOf(digest.Digest(img.Digest), n.blobs.Path) {
@@ -87,7 +87,7 @@ func (n *Node) publicLayers(ctx context.Context) (map[digest.Digest]bool, error)
 	return public, err
 }
 
-func (n *Node) isWorldwide(ctx context.Context, ref upstream.Ref, root string) bool {
+func (n *Node) isPublicImage(ctx context.Context, ref upstream.Ref, root string) bool {
 	if n.upstream.IsInner(ctx, ref) {
 		return false
 	}

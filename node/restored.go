@@ -38,8 +38,8 @@ func (f authorFiles) isRestored() (bool, error) {
 	return err == nil, err
 }
 
-// settleRestored takes the mark away.
-func (f authorFiles) settleRestored() error {
+// clearRestoredMark takes the mark away.
+func (f authorFiles) clearRestoredMark() error {
 	if err := os.Remove(f.path(restoredFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

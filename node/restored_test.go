@@ -19,7 +19,7 @@ func TestMarkRestored(t *testing.T) {
 		is(true)
 	}
 	for range 2 {
-		if err := (authorFiles{Config{Home: home}.authorDir()}).settleRestored(); err != nil {
+		if err := (authorFiles{Config{Home: home}.authorDir()}).clearRestoredMark(); err != nil {
 			t.Fatal(err)
 		}
 		is(false)

@@ -12,15 +12,15 @@ type savingsMetrics struct {
 }
 
 var (
-	pullsCounter  = limitDesc("pulls_total", "Images that clients pulled, by registry.", "registry")
-	askedCounter  = limitDesc("pulls_asked_total", "Pulls for which the registry gave something.", "registry")
-	pulledCounter = limitDesc("pulled_bytes_total", "Bytes for pulls: from the registry, from neighbours, from other peers, and to clients of what was here.", "registry", "source")
-	savedCounter  = limitDesc("saved_bytes_total", "Bytes that clients got and the registry did not have to send.", "registry")
+	pullsCounter         = limitDesc("pulls_total", "Images that clients pulled, by registry.", "registry")
+	upstreamPullsCounter = limitDesc("pulls_asked_total", "Pulls for which the registry gave something.", "registry")
+	pulledCounter        = limitDesc("pulled_bytes_total", "Bytes for pulls: from the registry, from neighbours, from other peers, and to clients of what was here.", "registry", "source")
+	savedCounter         = limitDesc("saved_bytes_total", "Bytes that clients got and the registry did not have to send.", "registry")
 )
 
 // Describe implements prometheus.Collector.
 func (m savingsMetrics) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{pullsCounter, askedCounter, pulledCounter, savedCounter} {
+	for _, d := range []*prometheus.Desc{pullsCounter, upstreamPullsCounter, pulledCounter, savedCounter} {
 		out <- d
 	}
 }
@@ -32,7 +32,7 @@ func (m savingsMetrics) Collect(out chan<- prometheus.Metric) {
 	}
 	for registry, f := range m.since() {
 		count(pullsCounter, f.Pulls, registry)
-		count(askedCounter, f.Asked, registry)
+		count(upstreamPullsCounter, f.Asked, registry)
 		count(savedCounter, f.Saved, registry)
 		count(pulledCounter, f.FromUpstream, registry, "registry")
 		count(pulledCounter, f.FromNeighbours, registry, "neighbours")

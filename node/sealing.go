@@ -28,14 +28,14 @@ func (c Config) validateTrustees() error {
 
 func (n *Node) openSealing() (err error) {
 	rooms := n.exchange.Rooms()
-	n.sealer, err = sealing.New(rooms.Trust.Room, sealing.Config{
+	n.sealer, err = sealing.New(rooms.Validator.Room, sealing.Config{
 		Home: n.cfg.Home, KeyFile: filepath.Join(n.cfg.authorDir(), "reader.key"), Journal: n.cfg.journalTrustees(),
-		Sources: logs.SourcesOf(rooms.Pullthrough, n.exchange.Pushed),
+		Sources: logs.SourcesOf(rooms.Puller, n.exchange.Pushed),
 	}, n.log)
 	return err
 }
 
 // ProveStretch implements api.Stretches.
-func (d journalDoor) ProveStretch(ctx context.Context, req api.StretchRequest) (api.Stretch, error) {
+func (d journalAPI) ProveStretch(ctx context.Context, req api.StretchRequest) (api.Stretch, error) {
 	return d.n.exchange.JournalCopier().Prove(ctx, d.n.journal, req)
 }

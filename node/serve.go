@@ -13,7 +13,7 @@ func (n *Node) serve(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return n.store.Run(ctx) })
 	if n.clock != nil {
-		g.Go(func() error { n.clock.Run(ctx, n.timeOfPeers); return nil })
+		g.Go(func() error { n.clock.Run(ctx, n.medianPeerTime); return nil })
 	}
 	g.Go(func() error { return n.exchange.Run(ctx) })
 	if n.host != nil {
@@ -22,7 +22,7 @@ func (n *Node) serve(ctx context.Context) error {
 		g.Go(func() error { return n.bandwidth.Run(ctx) })
 		g.Go(func() error { return n.notify.Run(ctx) })
 		g.Go(func() error { return n.runJournal(ctx) })
-		g.Go(func() error { n.further.run(ctx); return nil })
+		g.Go(func() error { n.secondaries.run(ctx); return nil })
 	}
 	if n.host != nil && n.members != nil {
 		g.Go(func() error { n.members.Run(ctx); return nil })
@@ -30,40 +30,40 @@ func (n *Node) serve(ctx context.Context) error {
 	if n.apiSocket != nil {
 		g.Go(func() error { return api.Serve(ctx, n.apiSocket, api.GuardSocket(n.handler)) })
 	}
-	if n.forGroup != nil {
-		g.Go(func() error { return api.Serve(ctx, n.forGroup, api.GuardSocket(n.handler)) })
+	if n.groupSocket != nil {
+		g.Go(func() error { return api.Serve(ctx, n.groupSocket, api.GuardSocket(n.handler)) })
 	}
 	if n.apiTCP != nil {
-		g.Go(func() error { return api.Serve(ctx, n.apiTCP, n.apiDoor.API(n.handler, n.token)) })
+		g.Go(func() error { return api.Serve(ctx, n.apiTCP, n.apiGuard.API(n.handler, n.token)) })
 	}
 	if n.host != nil {
-		g.Go(func() error { n.meetTrusted(ctx); return nil })
-		g.Go(func() error { n.keepHints(ctx); return nil })
+		g.Go(func() error { n.syncTrusted(ctx); return nil })
+		g.Go(func() error { n.saveHints(ctx); return nil })
 		g.Go(func() error { n.names.Run(ctx); return nil })
-		g.Go(func() error { n.dater.Run(ctx); return nil })
+		g.Go(func() error { n.stamper.Run(ctx); return nil })
 		g.Go(func() error { n.sealer.Run(ctx); return nil })
 		g.Go(func() error { n.talk.Run(ctx); return nil })
-		g.Go(func() error { n.early.Run(ctx); return nil })
+		g.Go(func() error { n.lazyPull.Run(ctx); return nil })
 		g.Go(func() error { return n.registry.Run(ctx) })
 	}
 	if n.host != nil && !n.cfg.NoLoader {
-		g.Go(func() error { n.load(ctx); return nil })
+		g.Go(func() error { n.runLoader(ctx); return nil })
 	}
-	if n.front != nil {
-		h := n.registryDoor.Clients(n.guests.OwnerFirst(n.withSearch(n.registry.Handler())))
-		g.Go(func() error { return api.Serve(ctx, n.front, h) })
+	if n.registryListener != nil {
+		h := n.registryGuard.Clients(n.guests.PrioritizeOwner(n.withSearch(n.registry.Handler())))
+		g.Go(func() error { return api.Serve(ctx, n.registryListener, h) })
 	}
-	if n.mirror != nil {
-		h := n.registryDoor.Clients(n.guests.OwnerFirst(n.registry.Mirror(mirrored)))
-		g.Go(func() error { return api.Serve(ctx, n.mirror, h) })
+	if n.mirrorListener != nil {
+		h := n.registryGuard.Clients(n.guests.PrioritizeOwner(n.registry.Mirror(mirroredRegistry)))
+		g.Go(func() error { return api.Serve(ctx, n.mirrorListener, h) })
 	}
 	if n.guests != nil {
 		g.Go(func() error { n.guests.Run(ctx); return nil })
 	}
-	if n.metricsAlone != nil {
-		g.Go(func() error { return api.Serve(ctx, n.metricsAlone.listener, n.metricsAlone.handler) })
+	if n.metricsServer != nil {
+		g.Go(func() error { return api.Serve(ctx, n.metricsServer.listener, n.metricsServer.handler) })
 	}
-	n.serveOthers(ctx, g)
+	n.serveRemote(ctx, g)
 	if n.events != nil {
 		g.Go(func() error { return api.Serve(ctx, n.events.listener, n.events.handler) })
 	}

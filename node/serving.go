@@ -30,24 +30,24 @@ func privateRanges() []netip.Prefix {
 	}
 }
 
-// otherInner are the remaining ranges that the internet does not lead to.
-func otherInner() []netip.Prefix {
+// otherPrivateRanges are the remaining ranges that the internet does not lead to.
+func otherPrivateRanges() []netip.Prefix {
 	return []netip.Prefix{netip.MustParsePrefix("100.64.0.0/10"), netip.MustParsePrefix("169.254.0.0/16"), netip.MustParsePrefix("127.0.0.0/8")}
 }
 
-// ranges are the addresses of machines without a node.
-type ranges []netip.Prefix
+// addrRanges are the addresses of machines without a node.
+type addrRanges []netip.Prefix
 
-func (r ranges) has(a netip.Addr) bool {
+func (r addrRanges) has(a netip.Addr) bool {
 	a = a.Unmap().WithZone("")
 	return slices.ContainsFunc(r, func(p netip.Prefix) bool { return p.Contains(a) })
 }
 
 // isSite reports whether an address is in a private network that is served.
-func (r ranges) isSite(a netip.Addr) bool { return reach.Of(a) == reach.Site && r.has(a) }
+func (r addrRanges) isSite(a netip.Addr) bool { return reach.Of(a) == reach.Site && r.has(a) }
 
-// served reads Serve.
-func (c Config) served() (all ranges, err error) {
+// servedRanges reads Serve.
+func (c Config) servedRanges() (all addrRanges, err error) {
 	var errs []error
 	for _, text := range c.Serve {
 		some, err := parseRange(text)
@@ -62,24 +62,24 @@ func (c Config) served() (all ranges, err error) {
 	return all, errors.Join(errs...)
 }
 
-func parseRange(text string) (ranges, error) {
+func parseRange(text string) (addrRanges, error) {
 	text = strings.TrimSpace(text)
 	if strings.EqualFold(text, "private") {
 		return privateRanges(), nil
 	}
 	if a, err := netip.ParseAddr(text); err == nil {
 		a = a.Unmap().WithZone("")
-		return ranges{netip.PrefixFrom(a, a.BitLen())}, nil
+		return addrRanges{netip.PrefixFrom(a, a.BitLen())}, nil
 	}
 	p, err := netip.ParsePrefix(text)
 	if err != nil || p.Addr().Is4In6() {
 		return nil, fmt.Errorf("%q is not a range of addresses: use a network such as 10.0.0.0/8, a single address such as 10.0.3.7, or private", text)
 	}
-	return ranges{p.Masked()}, nil
+	return addrRanges{p.Masked()}, nil
 }
 
 func isPublic(p netip.Prefix) bool {
-	return !slices.ContainsFunc(append(privateRanges(), otherInner()...), func(inner netip.Prefix) bool {
+	return !slices.ContainsFunc(append(privateRanges(), otherPrivateRanges()...), func(inner netip.Prefix) bool {
 		return inner.Bits() <= p.Bits() && inner.Contains(p.Addr())
 	})
 }
@@ -96,13 +96,13 @@ func (c Config) validateServed() error {
 	if len(c.Serve) > 0 && c.OnlyThisMachine {
 		return errors.New("serve: it opens the registry to other machines, and only-this-machine closes it to them; use one of the two")
 	}
-	_, err := c.served()
+	_, err := c.servedRanges()
 	return err
 }
 
 // containerNetworks are the interfaces of the networks that containers are in by default: Docker's, and
 // podman's with either of its network programs.
-func containerNetworks() (all ranges) {
+func containerNetworks() (all addrRanges) {
 	for _, name := range []string{"docker0", "podman0", "cni-podman0"} {
 		i, err := net.InterfaceByName(name)
 		if err != nil {
@@ -121,16 +121,16 @@ func containerNetworks() (all ranges) {
 	return all
 }
 
-// serving is a listener of the registry or the mirror that others may use too.
-type serving struct {
-	*sorter
+// remoteListener is a listener of the registry or the mirror that others may use too.
+type remoteListener struct {
+	*listenerMux
 	host string // whose names its clients mean
 }
 
-// listenToAll is listen for the registry and the mirror, which Config.Serve opens to others.
-func (n *Node) listenToAll(addr, host string) (net.Listener, error) {
-	d := n.registryDoor
-	where, keeps := servedAt(addr, d.Certificate != nil)
+// listenShared is listen for the registry and the mirror, which Config.Serve opens to others.
+func (n *Node) listenShared(addr, host string) (net.Listener, error) {
+	d := n.registryGuard
+	where, keeps := servedAddr(addr, d.Certificate != nil)
 	if len(n.cfg.Serve) == 0 || where == "" {
 		return n.listen(n.cfg.forContainer(addr), d)
 	}
@@ -139,14 +139,14 @@ func (n *Node) listenToAll(addr, host string) (net.Listener, error) {
 		return nil, err
 	}
 	n.onClose(l.Close)
-	s := newSorter(l, addr, keeps)
-	n.serving = append(n.serving, serving{s, host})
-	return d.Listen(s.users), nil
+	s := newListenerMux(l, addr, keeps)
+	n.remoteListeners = append(n.remoteListeners, remoteListener{s, host})
+	return d.Listen(s.local), nil
 }
 
-// servedAt is where a listener has to be for others to reach it: "" if it stays as it was configured. An
+// servedAddr is where a listener has to be for others to reach it: "" if it stays as it was configured. An
 // address that users log in to, with TLS, keeps that; the remaining ones are for everybody.
-func servedAt(addr string, hasTLS bool) (where string, keeps bool) {
+func servedAddr(addr string, hasTLS bool) (where string, keeps bool) {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
 		return "", false
@@ -163,38 +163,38 @@ func servedAt(addr string, hasTLS bool) (where string, keeps bool) {
 	return ":" + port, true
 }
 
-// serveOthers answers machines without a node.
-func (n *Node) serveOthers(ctx context.Context, g *errgroup.Group) {
-	if len(n.serving) == 0 {
+// serveRemote answers machines without a node.
+func (n *Node) serveRemote(ctx context.Context, g *errgroup.Group) {
+	if len(n.remoteListeners) == 0 {
 		return
 	}
-	all, err := n.cfg.served()
+	all, err := n.cfg.servedRanges()
 	if err != nil {
 		g.Go(func() error { return err }) // Validate saw it before
 		return
 	}
-	door := &servedOnly{ranges: all, containers: containerNetworks, log: n.log}
-	others := strangers{all, n.upstream, n.exchange.Rooms().Pullthrough.AdmitGuest}
+	door := &rangeFilter{ranges: all, containers: containerNetworks, log: n.log}
+	others := remoteClients{all, n.upstream, n.exchange.Rooms().Puller.AdmitGuest}
 	n.log.Info("serving public images to other machines", "ranges", strings.Join(n.cfg.Serve, ","), "registry", n.cfg.Registry, "mirror", n.cfg.Mirror)
-	for _, s := range n.serving {
+	for _, s := range n.remoteListeners {
 		g.Go(func() error { return s.run(ctx) })
-		g.Go(func() error { return api.Serve(ctx, s.others, door.guard(n.registry.Served(s.host, others))) })
+		g.Go(func() error { return api.Serve(ctx, s.remote, door.guard(n.registry.Served(s.host, others))) })
 	}
 }
 
-// strangers are the clients on machines without a node: nobody's login is for them, and no registry that
+// remoteClients are the clients on machines without a node: nobody's login is for them, and no registry that
 // only this machine can reach.
-type strangers struct {
-	ranges   ranges
+type remoteClients struct {
+	ranges   addrRanges
 	upstream *upstream.Client
 	admit    func(ctx context.Context, name, reference string) (context.Context, error)
 }
 
 // IsGuest implements registry.Guests.
-func (strangers) IsGuest(*http.Request) bool { return true }
+func (remoteClients) IsGuest(*http.Request) bool { return true }
 
 // AdmitGuest implements registry.Guests.
-func (s strangers) AdmitGuest(ctx context.Context, name, reference string) (context.Context, error) {
+func (s remoteClients) AdmitGuest(ctx context.Context, name, reference string) (context.Context, error) {
 	host, _, _ := strings.Cut(name, "/")
 	ref, err := upstream.ParseRef(name + ":latest") // whichever: only the registry counts
 	if err != nil {

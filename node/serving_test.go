@@ -49,7 +49,7 @@ func TestServedRanges(t *testing.T) {
 		} else if err != nil {
 			t.Errorf("%q: %v", tt.text, err)
 		}
-		all, _ := cfg.served()
+		all, _ := cfg.servedRanges()
 		for _, a := range tt.has {
 			if !all.has(netip.MustParseAddr(a)) {
 				t.Errorf("%q is without %s", tt.text, a)
@@ -89,7 +89,7 @@ func TestServedAddresses(t *testing.T) {
 		{"10.9.9.1:5000", true, ":5000", true},
 		{"", false, "", false},
 	} {
-		if where, keeps := servedAt(tt.addr, tt.hasTLS); where != tt.where || keeps != tt.keeps {
+		if where, keeps := servedAddr(tt.addr, tt.hasTLS); where != tt.where || keeps != tt.keeps {
 			t.Errorf("%s, TLS %v: %q %v", tt.addr, tt.hasTLS, where, keeps)
 		}
 	}
@@ -99,9 +99,9 @@ func TestServedAddresses(t *testing.T) {
 func TestServedOnly(t *testing.T) {
 	t.Parallel()
 	var log strings.Builder
-	o := &servedOnly{
-		ranges: ranges{netip.MustParsePrefix("10.9.9.0/24")}, log: slog.New(slog.NewTextHandler(&log, nil)),
-		containers: func() ranges { return ranges{netip.MustParsePrefix("172.17.0.0/16")} },
+	o := &rangeFilter{
+		ranges: addrRanges{netip.MustParsePrefix("10.9.9.0/24")}, log: slog.New(slog.NewTextHandler(&log, nil)),
+		containers: func() addrRanges { return addrRanges{netip.MustParsePrefix("172.17.0.0/16")} },
 	}
 	h := o.guard(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	ask := func(from string, header ...string) int {
@@ -145,9 +145,9 @@ func TestSorter(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := newSorter(l, "127.0.0.1:0", false)
-	if s.users.Addr().String() != l.Addr().String() {
-		t.Errorf("users are told %s of %s", s.users.Addr(), l.Addr())
+	s := newListenerMux(l, "127.0.0.1:0", false)
+	if s.local.Addr().String() != l.Addr().String() {
+		t.Errorf("users are told %s of %s", s.local.Addr(), l.Addr())
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 3)
@@ -155,8 +155,8 @@ func TestSorter(t *testing.T) {
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, word) })
 	}
 	go func() { ended <- s.run(ctx) }()
-	go func() { ended <- api.Serve(ctx, s.users, says("user")) }()
-	go func() { ended <- api.Serve(ctx, s.others, says("other")) }()
+	go func() { ended <- api.Serve(ctx, s.local, says("user")) }()
+	go func() { ended <- api.Serve(ctx, s.remote, says("other")) }()
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	res, err := client.Get("http://" + l.Addr().String())
 	if err != nil {
@@ -167,11 +167,11 @@ func TestSorter(t *testing.T) {
 	}
 	_ = res.Body.Close()
 	other := fakeConn{from: "10.9.9.2:1", at: "10.9.9.1:5000"}
-	if s.partOf(other) != s.others {
+	if s.listenerFor(other) != s.remote {
 		t.Error("another machine is taken for this one")
 	}
 	s.own = netip.MustParseAddr("10.9.9.1")
-	if s.partOf(other) != s.users {
+	if s.listenerFor(other) != s.local {
 		t.Error("the address that users log in to does not stay theirs")
 	}
 	cancel()

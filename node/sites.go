@@ -17,8 +17,8 @@ func (n *Node) siteConfig() mirror.Config {
 	return c
 }
 
-// aboutMe describes this node to the other members of its site.
-func (n *Node) aboutMe(ctx context.Context) mirror.MemberStatus {
+// memberStatus describes this node to the other members of its site.
+func (n *Node) memberStatus(ctx context.Context) mirror.MemberStatus {
 	m := mirror.MemberStatus{Version: n.cfg.Version, RateLimits: n.rateLimits()}
 	s, err := n.exchange.Status(ctx)
 	if err != nil {

@@ -15,28 +15,28 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// sorter is one listener for two kinds of clients, told apart by their address, since Linux gives
+// listenerMux is one listener for two kinds of clients, told apart by their address, since Linux gives
 // nobody a port on all addresses while another has it on loopback. What clients say of themselves, as
 // in X-Forwarded-For, plays no part.
-type sorter struct {
+type listenerMux struct {
 	net.Listener
-	own    netip.Addr // where this node's user may be met besides loopback; invalid: nowhere
-	users  *sorted    // as if nobody else were served
-	others *sorted    // in plain HTTP, which Docker wants of its mirrors
+	own    netip.Addr   // where this node's user may be met besides loopback; invalid: nowhere
+	local  *subListener // as if nobody else were served
+	remote *subListener // in plain HTTP, which Docker wants of its mirrors
 }
 
-// sorted are the connections of one kind.
-type sorted struct {
-	from   *sorter
+// subListener are the connections of one kind.
+type subListener struct {
+	mux    *listenerMux
 	addr   net.Addr
 	conns  chan net.Conn
 	closed chan struct{}
 	once   sync.Once
 }
 
-// newSorter shares out what a listener accepts. The user's part has the address that was configured.
-func newSorter(l net.Listener, configured string, keeps bool) *sorter {
-	s := &sorter{Listener: l}
+// newListenerMux shares out what a listener accepts. The user's part has the address that was configured.
+func newListenerMux(l net.Listener, configured string, keeps bool) *listenerMux {
+	s := &listenerMux{Listener: l}
 	addr := l.Addr()
 	host, _, _ := net.SplitHostPort(configured)
 	ip, err := netip.ParseAddr(host)
@@ -49,17 +49,17 @@ func newSorter(l net.Listener, configured string, keeps bool) *sorter {
 			s.own = ip
 		}
 	}
-	part := func(addr net.Addr) *sorted {
-		return &sorted{from: s, addr: addr, conns: make(chan net.Conn), closed: make(chan struct{})}
+	part := func(addr net.Addr) *subListener {
+		return &subListener{mux: s, addr: addr, conns: make(chan net.Conn), closed: make(chan struct{})}
 	}
-	s.users, s.others = part(addr), part(l.Addr())
+	s.local, s.remote = part(addr), part(l.Addr())
 	return s
 }
 
 // run accepts until the listener is closed.
-func (s *sorter) run(ctx context.Context) error {
-	defer s.users.end()
-	defer s.others.end()
+func (s *listenerMux) run(ctx context.Context) error {
+	defer s.local.shutdown()
+	defer s.remote.shutdown()
 	stop := context.AfterFunc(ctx, func() { _ = s.Close() })
 	defer stop()
 	for {
@@ -67,7 +67,7 @@ func (s *sorter) run(ctx context.Context) error {
 		var passing interface{ Temporary() bool } // as when too many files are open
 		switch {
 		case err == nil:
-			s.partOf(c).take(c)
+			s.listenerFor(c).deliver(c)
 		case errors.Is(err, net.ErrClosed):
 			return nil
 		case errors.As(err, &passing) && passing.Temporary():
@@ -78,11 +78,11 @@ func (s *sorter) run(ctx context.Context) error {
 	}
 }
 
-func (s *sorter) partOf(c net.Conn) *sorted {
+func (s *listenerMux) listenerFor(c net.Conn) *subListener {
 	if from := addrOf(c.RemoteAddr()); from.IsLoopback() || s.own.IsValid() && s.own == addrOf(c.LocalAddr()) {
-		return s.users
+		return s.local
 	}
-	return s.others
+	return s.remote
 }
 
 func addrOf(a net.Addr) netip.Addr {
@@ -93,7 +93,7 @@ func addrOf(a net.Addr) netip.Addr {
 	return ap.Addr().Unmap().WithZone("")
 }
 
-func (p *sorted) take(c net.Conn) {
+func (p *subListener) deliver(c net.Conn) {
 	select {
 	case p.conns <- c:
 	case <-p.closed:
@@ -102,7 +102,7 @@ func (p *sorted) take(c net.Conn) {
 }
 
 // Accept implements net.Listener.
-func (p *sorted) Accept() (net.Conn, error) {
+func (p *subListener) Accept() (net.Conn, error) {
 	select {
 	case c := <-p.conns:
 		return c, nil
@@ -111,36 +111,36 @@ func (p *sorted) Accept() (net.Conn, error) {
 	}
 }
 
-func (p *sorted) end() { p.once.Do(func() { close(p.closed) }) }
+func (p *subListener) shutdown() { p.once.Do(func() { close(p.closed) }) }
 
 // Close implements net.Listener.
-func (p *sorted) Close() error {
-	p.end()
+func (p *subListener) Close() error {
+	p.shutdown()
 	return nil
 }
 
 // Addr implements net.Listener.
-func (p *sorted) Addr() net.Addr { return p.addr }
+func (p *subListener) Addr() net.Addr { return p.addr }
 
 // maxRefused bounds the addresses that the log has of clients outside of Config.Serve.
 const maxRefused = 1000
 
-// servedOnly lets clients from some ranges in, those of this machine and of its containers.
-type servedOnly struct {
-	ranges     ranges
-	containers func() ranges
+// rangeFilter lets clients from some ranges in, those of this machine and of its containers.
+type rangeFilter struct {
+	ranges     addrRanges
+	containers func() addrRanges
 	log        *slog.Logger
 
 	mu      sync.Mutex
 	refused map[netip.Addr]bool
 }
 
-func (o *servedOnly) guard(next http.Handler) http.Handler {
+func (o *rangeFilter) guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		client, err := netip.ParseAddrPort(r.RemoteAddr)
 		from := client.Addr().Unmap().WithZone("")
 		if err != nil || !o.isServed(r, from) {
-			o.tell(from)
+			o.logRefusal(from)
 			api.RefuseClient(w, fmt.Errorf("%w: this node does not serve %s; its owner can, with dockchain run --serve %[2]s", api.ErrRefused, from))
 			return
 		}
@@ -159,7 +159,7 @@ func isBrowser(r *http.Request) bool {
 	return slices.ContainsFunc([]string{"Origin", "Sec-Fetch-Site", "Accept-Language"}, func(name string) bool { return r.Header.Get(name) != "" })
 }
 
-func (o *servedOnly) isServed(r *http.Request, from netip.Addr) bool {
+func (o *rangeFilter) isServed(r *http.Request, from netip.Addr) bool {
 	if o.ranges.has(from) {
 		return true
 	}
@@ -167,8 +167,8 @@ func (o *servedOnly) isServed(r *http.Request, from netip.Addr) bool {
 	return ok && addrOf(at) == from || o.containers().has(from)
 }
 
-// tell logs each address once.
-func (o *servedOnly) tell(from netip.Addr) {
+// logRefusal logs each address once.
+func (o *rangeFilter) logRefusal(from netip.Addr) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.refused[from] || len(o.refused) > maxRefused {

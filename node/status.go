@@ -35,13 +35,13 @@ func (b backend) Status(ctx context.Context) (answers.Status, error) {
 	s, err := b.Exchange.Status(ctx)
 	s.Version, s.Network, s.Home, s.Addresses = b.node.cfg.Version, b.node.cfg.Network, b.node.cfg.Home, b.node.Addresses()
 	if err == nil {
-		s.Revoked, err = b.Rooms().Retention.Revoked(ctx)
+		s.Revoked, err = b.Rooms().Collector.Revoked(ctx)
 	}
-	if s.FurtherNetworks = b.node.further.names(); b.node.members != nil {
-		private := b.node.network()
+	if s.FurtherNetworks = b.node.secondaries.names(); b.node.members != nil {
+		private := b.node.networkStatus()
 		s.Private = &private
 	}
-	s.Timestamps, s.MissingKeys = b.node.dater.Status(), b.node.sealer.Problems()
+	s.Timestamps, s.MissingKeys = b.node.stamper.Status(), b.node.sealer.Problems()
 	s.RateLimits = b.node.rateLimits()
 	if err == nil {
 		s.News, err = b.node.news.Counts(ctx)
@@ -124,8 +124,8 @@ func (n *Node) rememberPeer(id peer.ID, addrs []string) {
 	}
 }
 
-// checks are the conditions of readiness.
-func (n *Node) checks() []api.Check {
+// readinessChecks are the conditions of readiness.
+func (n *Node) readinessChecks() []api.Check {
 	return []api.Check{
 		{Name: "data", Run: func(context.Context) error {
 			_, err := os.Stat(n.cfg.Home)
@@ -160,7 +160,7 @@ func (n *Node) metrics() http.Handler {
 			return f(s)
 		}
 	}
-	reg.MustRegister(guestMetrics{n.guests}, dateMetrics{n.dater})
+	reg.MustRegister(guestMetrics{n.guests}, timestampMetrics{n.stamper})
 	gauge("images", "Images held and seeded.", status(func(s answers.Status) float64 { return float64(s.Images) }))
 	gauge("blob_bytes", "Bytes in the blob store.", status(func(s answers.Status) float64 { return float64(s.Bytes) }))
 	gauge("ledger_authors", "Authors whose logs are known.", status(func(s answers.Status) float64 { return float64(s.Authors) }))
@@ -181,14 +181,14 @@ func (n *Node) metrics() http.Handler {
 	}
 	reg.MustRegister(storageMetrics{n.exchange.StorageFigures})
 	rooms := n.exchange.Rooms()
-	reg.MustRegister(pullMetrics{n.cfg.Version, rooms.Transfers.PullList.Ended, n.rateLimits, rooms.Tags.Away})
-	reg.MustRegister(newsMetrics{n.news}, mountMetrics{n.early}, claimMetrics{n.names})
+	reg.MustRegister(pullMetrics{n.cfg.Version, rooms.Transfers.PullList.Outcomes, n.rateLimits, rooms.Tags.Unreachable})
+	reg.MustRegister(newsMetrics{n.news}, mountMetrics{n.lazyPull}, claimMetrics{n.names})
 	reg.MustRegister(savingsMetrics{n.exchange.SavingsSince})
-	n.measureForwarding(reg)
+	n.registerForwardMetrics(reg)
 	if n.host == nil {
 		return promhttp.HandlerFor(reg, promhttp.HandlerOpts{})
 	}
-	counter("strangers_refused_total", "Connections that the node's private networks refused.", func() float64 { return float64(n.further.strangers()) })
+	counter("strangers_refused_total", "Connections that the node's private networks refused.", func() float64 { return float64(n.secondaries.refusedConns()) })
 	reg.MustRegister(copyMetrics{n})
 	reg.MustRegister(trafficMetrics{n.swarm.Stats, n.bandwidth.Status})
 	counter("swarm_sent_bytes_total", "Bytes of pieces sent to peers.", func() float64 { return float64(n.swarm.Stats().Sent) })
@@ -199,7 +199,7 @@ func (n *Node) metrics() http.Handler {
 	counter("found_bytes_total", "Bytes of fetched layers that were copied from layers already here.", func() float64 { return float64(n.exchange.Found()) })
 	host := n.host.Stats
 	gauge("peers", "Peers connected.", func() float64 { return float64(host().Peers) })
-	reg.MustRegister(roadMetrics{host})
+	reg.MustRegister(transportMetrics{host})
 	counter("dead_connections_total", "Connections closed because they gave no sign of life while in use.", func() float64 { return float64(host().DeadConns) })
 	gauge("gossip_graylisted", "Peers whose gossip is ignored because of what they sent.", func() float64 { return float64(host().Graylisted) })
 	counter("gossip_accepted_total", "Gossiped entries verified and passed on.", func() float64 { return float64(host().GossipAccepted) })

@@ -5,23 +5,23 @@ import (
 	"errors"
 )
 
-// stopped ends when somebody stops the node by its API.
-type stopped struct {
+// stopSignal ends when somebody stops the node by its API.
+type stopSignal struct {
 	context.Context
-	now func()
+	trigger func()
 }
 
-func newStopped() stopped {
+func newStopSignal() stopSignal {
 	ctx, cancel := context.WithCancel(context.Background())
-	return stopped{ctx, cancel}
+	return stopSignal{ctx, cancel}
 }
 
 // stopper is for the API; a data directory that a command has opened is nothing to stop.
-func (s stopped) stopper(online bool) func() {
+func (s stopSignal) stopper(online bool) func() {
 	if !online {
 		return nil
 	}
-	return s.now
+	return s.trigger
 }
 
 // Run serves until ctx ends, an essential part fails or somebody stops the node by its API,
@@ -29,9 +29,9 @@ func (s stopped) stopper(online bool) func() {
 func (n *Node) Run(ctx context.Context) error {
 	serving, end := context.WithCancel(ctx)
 	defer end()
-	defer context.AfterFunc(n.told, end)()
+	defer context.AfterFunc(n.stopSignal, end)()
 	err := n.serve(serving)
-	if n.told.Err() != nil && ctx.Err() == nil && errors.Is(err, context.Canceled) {
+	if n.stopSignal.Err() != nil && ctx.Err() == nil && errors.Is(err, context.Canceled) {
 		return nil
 	}
 	return err

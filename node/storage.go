@@ -12,24 +12,24 @@ type Storage = keeping.StorageConfig
 
 // storageMetrics shows what is on the disk, and what was collected.
 type storageMetrics struct {
-	figures func() keeping.StorageFigures
+	stats func() keeping.StorageFigures
 }
 
-type storageFigure struct {
+type storageMetric struct {
 	desc  *prometheus.Desc
 	kind  prometheus.ValueType
 	value func(keeping.StorageFigures) float64
 }
 
-func storageFigures() []storageFigure {
+func storageMetricTable() []storageMetric {
 	type s = keeping.StorageFigures
-	gauge := func(name, help string, f func(s) float64) storageFigure {
-		return storageFigure{prometheus.NewDesc("dockchain_storage_"+name, help, nil, nil), prometheus.GaugeValue, f}
+	gauge := func(name, help string, f func(s) float64) storageMetric {
+		return storageMetric{prometheus.NewDesc("dockchain_storage_"+name, help, nil, nil), prometheus.GaugeValue, f}
 	}
-	counter := func(name, help string, f func(s) float64) storageFigure {
-		return storageFigure{prometheus.NewDesc("dockchain_gc_"+name, help, nil, nil), prometheus.CounterValue, f}
+	counter := func(name, help string, f func(s) float64) storageMetric {
+		return storageMetric{prometheus.NewDesc("dockchain_gc_"+name, help, nil, nil), prometheus.CounterValue, f}
 	}
-	return []storageFigure{
+	return []storageMetric{
 		gauge("used_bytes", "Bytes of all content files, with those under way.", func(f s) float64 { return float64(f.Used()) }),
 		gauge("staged_bytes", "Bytes of these that are being transferred, or reserved for transfers.", func(f s) float64 { return float64(f.Staged) }),
 		gauge("quota_bytes", "Bytes that all content files may have; 0 for no limit.", func(f s) float64 { return float64(f.Quota) }),
@@ -47,15 +47,15 @@ func storageFigures() []storageFigure {
 
 // Describe implements prometheus.Collector.
 func (m storageMetrics) Describe(out chan<- *prometheus.Desc) {
-	for _, f := range storageFigures() {
+	for _, f := range storageMetricTable() {
 		out <- f.desc
 	}
 }
 
 // Collect implements prometheus.Collector.
 func (m storageMetrics) Collect(out chan<- prometheus.Metric) {
-	now := m.figures()
-	for _, f := range storageFigures() {
+	now := m.stats()
+	for _, f := range storageMetricTable() {
 		out <- prometheus.MustNewConstMetric(f.desc, f.kind, f.value(now))
 	}
 }

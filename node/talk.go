@@ -9,7 +9,7 @@ import (
 
 func (n *Node) openTalk() (err error) {
 	rooms := n.exchange.Rooms()
-	n.talk, err = talk.New(rooms.Trust.Room, talk.Config{Home: n.cfg.Home, Circle: rooms.Standing.Circle, Signer: n.journalKey.here}, n.log)
+	n.talk, err = talk.New(rooms.Validator.Room, talk.Config{Home: n.cfg.Home, Circle: rooms.Rater.Circle, Signer: n.journalKey.local}, n.log)
 	return err
 }
 

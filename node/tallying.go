@@ -11,7 +11,7 @@ import (
 
 // openTally opens what the journal says of images.
 func (n *Node) openTally() {
-	n.tally = tally.Open(n.journal, filepath.Join(n.cfg.Home, "tally"), n.certain, n.log.With("component", "journal"))
+	n.tally = tally.Open(n.journal, filepath.Join(n.cfg.Home, "tally"), n.safeNow, n.log.With("component", "journal"))
 	n.tally.Known = n.exchange.LoadedAs
 	n.exchange.CountRuns(n.tally)
 }

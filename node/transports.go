@@ -27,24 +27,24 @@ import (
 func importers(b *blobs.Store, registries *upstream.Client) map[string]images.Importer {
 	return map[string]images.Importer{
 		"oci": func(ctx context.Context, ref string, req images.PublishRequest, report func(string, int64, int64)) (image.Descriptor, error) {
-			ctx, dir, name := placeOf(ctx, ref)
+			ctx, dir, name := resolvePath(ctx, ref)
 			root, err := transport.ReadLayout(ctx, dir, name, b, report)
 			return root, attachLayout(ctx, dir, root, b, req, err)
 		},
 		"oci-archive": func(ctx context.Context, ref string, req images.PublishRequest, report func(string, int64, int64)) (image.Descriptor, error) {
-			ctx, path, name := placeOf(ctx, ref)
+			ctx, path, name := resolvePath(ctx, ref)
 			root, err := transport.ReadArchive(ctx, path, name, b, report)
 			return root, attachLayout(ctx, path, root, b, req, err)
 		},
 		"docker-archive": func(ctx context.Context, ref string, _ images.PublishRequest, report func(string, int64, int64)) (image.Descriptor, error) {
-			ctx, path, name := placeOf(ctx, ref)
+			ctx, path, name := resolvePath(ctx, ref)
 			return transport.ReadArchive(ctx, path, name, b, report)
 		},
 		"blobs": func(_ context.Context, ref string, _ images.PublishRequest, _ func(string, int64, int64)) (image.Descriptor, error) {
 			return storedRoot(b, ref)
 		},
 		"docker": func(ctx context.Context, ref string, req images.PublishRequest, report func(string, int64, int64)) (image.Descriptor, error) {
-			return transport.ReadRegistry(ctx, ref, transport.RegistryOptions{Insecure: req.Insecure, Upstream: registries, Attach: attachingTo(req)}, b, report)
+			return transport.ReadRegistry(ctx, ref, transport.RegistryOptions{Insecure: req.Insecure, Upstream: registries, Attach: registryAttachFunc(req)}, b, report)
 		},
 		images.EngineTransport: func(ctx context.Context, ref string, _ images.PublishRequest, report func(string, int64, int64)) (image.Descriptor, error) {
 			e, err := openEngine(ctx)
@@ -61,16 +61,16 @@ func importers(b *blobs.Store, registries *upstream.Client) map[string]images.Im
 	}
 }
 
-// attachingTo is attaching for who is asked for registries.
-func attachingTo(req images.PublishRequest) *transport.Attach {
-	if attach := attaching(req); attach != nil {
+// registryAttachFunc is attaching for who is asked for registries.
+func registryAttachFunc(req images.PublishRequest) *transport.Attach {
+	if attach := attachFunc(req); attach != nil {
 		return &attach
 	}
 	return nil
 }
 
-// attaching hands on what a source has beside an image; nil: nobody wants it.
-func attaching(req images.PublishRequest) transport.Attach {
+// attachFunc hands on what a source has beside an image; nil: nobody wants it.
+func attachFunc(req images.PublishRequest) transport.Attach {
 	if req.Attach == nil {
 		return nil
 	}
@@ -85,7 +85,7 @@ func attaching(req images.PublishRequest) transport.Attach {
 
 // attachLayout does so for an image that was read from a layout without an error.
 func attachLayout(ctx context.Context, path string, root image.Descriptor, b *blobs.Store, req images.PublishRequest, err error) error {
-	if attach := attaching(req); err == nil && attach != nil {
+	if attach := attachFunc(req); err == nil && attach != nil {
 		return transport.AttachLayout(ctx, path, root, b, attach)
 	}
 	return err
@@ -128,32 +128,32 @@ func openEngine(ctx context.Context) (e *engine.Engine, err error) {
 		e, err = engine.Open(ctx)
 	}
 	if errors.Is(err, engine.ErrNotAllowed) {
-		err = problemOf{err, problem.ErrEngineDenied}
+		err = classifiedError{err, problem.ErrEngineDenied}
 	}
 	if errors.Is(err, engine.ErrNoEngine) {
-		err = problemOf{err, problem.ErrNoEngine}
+		err = classifiedError{err, problem.ErrNoEngine}
 	}
 	return e, err
 }
 
-// problemOf is an error of a package that knows no problems, with the one that it is. What
+// classifiedError is an error of a package that knows no problems, with the one that it is. What
 // it says is all that is to be said.
-type problemOf struct {
+type classifiedError struct {
 	error
-	is error
+	kind error
 }
 
-func (p problemOf) Unwrap() []error { return []error{p.error, p.is} }
+func (p classifiedError) Unwrap() []error { return []error{p.error, p.kind} }
 
 // exporters are where a fetched image can be written to.
 func exporters() map[string]images.Exporter {
 	return map[string]images.Exporter{
 		"oci": func(ctx context.Context, root image.Descriptor, src images.Source, path, refName, platform string, report func(string, int64, int64)) error {
-			root, err := pick(ctx, root, platform, src)
+			root, err := selectManifest(ctx, root, platform, src)
 			if err != nil {
 				return err
 			}
-			ctx, dir, chosen := placeOf(ctx, path)
+			ctx, dir, chosen := resolvePath(ctx, path)
 			if chosen == "" {
 				return transport.SaveLayout(ctx, dir, root, refName, src, report)
 			}
@@ -163,11 +163,11 @@ func exporters() map[string]images.Exporter {
 			return transport.WriteLayout(ctx, dir, root, chosen, src, report)
 		},
 		"oci-archive": func(ctx context.Context, root image.Descriptor, src images.Source, path, refName, platform string, report func(string, int64, int64)) error {
-			root, err := pick(ctx, root, platform, src)
+			root, err := selectManifest(ctx, root, platform, src)
 			if err != nil {
 				return err
 			}
-			ctx, file, chosen := placeOf(ctx, path)
+			ctx, file, chosen := resolvePath(ctx, path)
 			write := transport.WriteArchive
 			if chosen != "" && !transport.IsTagOf(refName, chosen) {
 				if err := transport.CheckRefName(chosen); err != nil {
@@ -178,11 +178,11 @@ func exporters() map[string]images.Exporter {
 			return transport.DiskOf(ctx).Write(ctx, file, func(w io.Writer) error { return write(ctx, w, root, refName, nil, src, report) })
 		},
 		"docker-archive": func(ctx context.Context, root image.Descriptor, src images.Source, path, refName, platform string, report func(string, int64, int64)) error {
-			root, err := pick(ctx, root, platform, src)
+			root, err := selectManifest(ctx, root, platform, src)
 			if err != nil {
 				return err
 			}
-			ctx, file, chosen := placeOf(ctx, path)
+			ctx, file, chosen := resolvePath(ctx, path)
 			if chosen != "" && !transport.IsTagOf(refName, chosen) {
 				if refName, err = transport.DockerName(chosen); err != nil {
 					return fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
@@ -193,23 +193,23 @@ func exporters() map[string]images.Exporter {
 	}
 }
 
-// onClient makes paths lead to where the client of a request is, if that lends its files.
-func onClient(ctx context.Context) context.Context {
+// withClientFiles makes paths lead to where the client of a request is, if that lends its files.
+func withClientFiles(ctx context.Context) context.Context {
 	if dial, ok := api.LentFiles(ctx); ok {
 		ctx = transport.On(ctx, lent.Disk{Dial: dial})
 	}
 	return ctx
 }
 
-// placeOf takes a path apart, and gives a context in which it is to be used.
-func placeOf(ctx context.Context, ref string) (_ context.Context, path, name string) {
-	ctx = onClient(ctx)
+// resolvePath takes a path apart, and gives a context in which it is to be used.
+func resolvePath(ctx context.Context, ref string) (_ context.Context, path, name string) {
+	ctx = withClientFiles(ctx)
 	path, name = transport.DiskOf(ctx).Split(ctx, ref)
 	return ctx, path, name
 }
 
-// pick is the manifest of one platform, or the whole where none is asked for.
-func pick(ctx context.Context, root image.Descriptor, platform string, src images.Source) (image.Descriptor, error) {
+// selectManifest is the manifest of one platform, or the whole where none is asked for.
+func selectManifest(ctx context.Context, root image.Descriptor, platform string, src images.Source) (image.Descriptor, error) {
 	p, err := parsePlatform(platform)
 	if err != nil || p == nil {
 		return root, err
@@ -237,8 +237,8 @@ func (d dockerEngine) Load(ctx context.Context, root image.Descriptor, src image
 	return err
 }
 
-// Answers makes it an images.AnsweringEngine.
-func (dockerEngine) Answers(ctx context.Context) error {
+// Ping makes it an images.AnsweringEngine.
+func (dockerEngine) Ping(ctx context.Context) error {
 	e, err := openEngine(ctx)
 	if err != nil {
 		return err
@@ -265,7 +265,7 @@ func (dockerEngine) LoadAs(ctx context.Context, root image.Descriptor, src image
 		transport.ErrElsewhere: problem.ErrElsewhere, image.ErrBadReference: problem.ErrBadRequest,
 	} {
 		if errors.Is(err, ours) {
-			return "", problemOf{err, as}
+			return "", classifiedError{err, as}
 		}
 	}
 	return id, err

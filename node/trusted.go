@@ -11,9 +11,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/rules"
 )
 
-// nameTrusted gives the authors whom the user trusts their names, so that alice/app is hers
+// aliasTrusted gives the authors whom the user trusts their names, so that alice/app is hers
 // here too, and tells which names mean something else already.
-func (n *Node) nameTrusted(ctx context.Context) (notes []string) {
+func (n *Node) aliasTrusted(ctx context.Context) (notes []string) {
 	for _, a := range n.exchange.Unnamed() {
 		n.names.CheckSoon(ledger.AuthorID(a.Author))
 		switch err := n.setAlias(ctx, a); {
@@ -26,9 +26,9 @@ func (n *Node) nameTrusted(ctx context.Context) (notes []string) {
 	return notes
 }
 
-// meetTrusted names them and reads what they signed.
-func (n *Node) meetTrusted(ctx context.Context) {
-	for _, note := range n.nameTrusted(ctx) {
+// syncTrusted names them and reads what they signed.
+func (n *Node) syncTrusted(ctx context.Context) {
+	for _, note := range n.aliasTrusted(ctx) {
 		n.log.Info("a name is already taken", "note", note)
 	}
 	n.exchange.MeetTrusted()
@@ -41,7 +41,7 @@ func (b backend) Trust(ctx context.Context, req rules.TrustRequest) (rules.Trust
 			return rules.TrustStatus{}, fmt.Errorf("%w: a person needs a short name; give one with dockchain alias add NAME %s, and trust NAME", problem.ErrBadRequest, domain)
 		}
 		if _, err := b.node.store.Alias(domain); err != nil {
-			author, err := b.node.names.Ask(ctx, domain)
+			author, err := b.node.names.Lookup(ctx, domain)
 			if err != nil {
 				return rules.TrustStatus{}, err
 			}
@@ -52,7 +52,7 @@ func (b backend) Trust(ctx context.Context, req rules.TrustRequest) (rules.Trust
 	if err != nil {
 		return s, err
 	}
-	s.Notes = append(s.Notes, b.node.nameTrusted(ctx)...)
+	s.Notes = append(s.Notes, b.node.aliasTrusted(ctx)...)
 	b.Exchange.MeetTrusted()
 	return s, nil
 }
@@ -61,12 +61,12 @@ func (b backend) Trust(ctx context.Context, req rules.TrustRequest) (rules.Trust
 func (b backend) Trusted(ctx context.Context) (rules.TrustStatus, error) {
 	s, err := b.Exchange.Trusted(ctx)
 	if err == nil {
-		s.Notes = b.node.nameTrusted(ctx)
+		s.Notes = b.node.aliasTrusted(ctx)
 	}
 	return s, err
 }
 
 // UnrequireAs takes a rule with a role away.
 func (b backend) UnrequireAs(ctx context.Context, images, role string) (rules.TrustStatus, error) {
-	return b.Rooms().Approval.UnrequireAs(ctx, images, role)
+	return b.Rooms().Approver.UnrequireAs(ctx, images, role)
 }

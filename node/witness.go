@@ -23,9 +23,9 @@ func (n *Node) openWitness(x *exchange.Exchange) (exchange.Outside, error) {
 	n.witness, err = witness.New(witness.Config{
 		Name: n.cfg.Network + "/w/" + key.Public().Fingerprint()[:16],
 		Key:  key, Logs: witness.BoundJournals(witness.Authors(n.ledger), n.store.Witness()), Store: n.store.Witness(),
-		Now:     n.certain, // what it signed in the future once, it would have to sign so until then
+		Now:     n.safeNow, // what it signed in the future once, it would have to sign so until then
 		Fork:    func(origin string, _, theirs []byte) { x.Contradicted(context.Background(), origin, theirs) },
-		GivenUp: n.gaveUp,
+		GivenUp: n.isHistoryAbandoned,
 	})
 	if err != nil {
 		return exchange.Outside{}, fmt.Errorf("opening this node's witness: %w", err)
@@ -33,9 +33,9 @@ func (n *Node) openWitness(x *exchange.Exchange) (exchange.Outside, error) {
 	return exchange.Outside{Witness: n.witness}, nil
 }
 
-// gaveUp tells whether the author of what was cosigned has decided for another
+// isHistoryAbandoned tells whether the author of what was cosigned has decided for another
 // history, which is here.
-func (n *Node) gaveUp(ctx context.Context, origin string, r witness.Record) bool {
+func (n *Node) isHistoryAbandoned(ctx context.Context, origin string, r witness.Record) bool {
 	_, name, _ := strings.Cut(origin, "/l/")
 	author, err := ledger.ParseAuthorID(name)
 	if err != nil {

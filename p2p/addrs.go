@@ -43,18 +43,18 @@ func (p *addrPolicy) announced(all []ma.Multiaddr) []ma.Multiaddr {
 	public := slices.ContainsFunc(all, isPublicDirect)
 	p.public.Store(public)
 	if public && !p.allowPrivate {
-		return keep(all, isPublicDirect)
+		return filterAddrs(all, isPublicDirect)
 	}
-	if beyond := keep(all, func(a ma.Multiaddr) bool { return !manet.IsIPLoopback(a) }); len(beyond) > 0 {
+	if beyond := filterAddrs(all, func(a ma.Multiaddr) bool { return !manet.IsIPLoopback(a) }); len(beyond) > 0 {
 		return beyond
 	}
 	return all
 }
 
-// believed filters the addresses that others tell in the DHT.
-func (p *addrPolicy) believed(told []ma.Multiaddr) []ma.Multiaddr {
+// filterRemote filters the addresses that others tell in the DHT.
+func (p *addrPolicy) filterRemote(told []ma.Multiaddr) []ma.Multiaddr {
 	if p.public.Load() && !p.allowPrivate {
-		return keep(told, isPublic)
+		return filterAddrs(told, isPublic)
 	}
 	return told
 }
@@ -76,7 +76,7 @@ func isPublic(a ma.Multiaddr) bool {
 	return manet.IsPublicAddr(a)
 }
 
-func keep(addrs []ma.Multiaddr, ok func(ma.Multiaddr) bool) []ma.Multiaddr {
+func filterAddrs(addrs []ma.Multiaddr, ok func(ma.Multiaddr) bool) []ma.Multiaddr {
 	var out []ma.Multiaddr
 	for _, a := range addrs {
 		if ok(a) {

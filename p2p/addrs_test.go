@@ -64,7 +64,7 @@ func TestAddressPolicy(t *testing.T) {
 		if diff := cmp.Diff(tt.announced, spaced(p.announced(multiaddrs(tt.own)))); diff != "" {
 			t.Errorf("%s: announced (-want +got):\n%s", label, diff)
 		}
-		if diff := cmp.Diff(tt.believed, spaced(p.believed(multiaddrs(told)))); diff != "" {
+		if diff := cmp.Diff(tt.believed, spaced(p.filterRemote(multiaddrs(told)))); diff != "" {
 			t.Errorf("%s: believed (-want +got):\n%s", label, diff)
 		}
 	}
@@ -114,12 +114,12 @@ func TestHintsLeadFarthest(t *testing.T) {
 		{loop + lan + public, "192.168.1.5", public},
 		{"", "", ""},
 	} {
-		got := farthest(multiaddrs(test.own), net.ParseIP(test.out), []net.IP{net.IPv4(172, 17, 0, 1)})
+		got := mostReachable(multiaddrs(test.own), net.ParseIP(test.out), []net.IP{net.IPv4(172, 17, 0, 1)})
 		if !slices.EqualFunc(got, multiaddrs(test.want), ma.Multiaddr.Equal) {
 			t.Errorf("of %stowards %q: %v, want %s", test.own, test.out, got, test.want)
 		}
 	}
-	if got := keep(multiaddrs("/p2p-circuit "+testRelay+" "+lan), leadsHere); !slices.EqualFunc(got, multiaddrs(testRelay+" "+lan), ma.Multiaddr.Equal) {
+	if got := filterAddrs(multiaddrs("/p2p-circuit "+testRelay+" "+lan), isDialable); !slices.EqualFunc(got, multiaddrs(testRelay+" "+lan), ma.Multiaddr.Equal) {
 		t.Errorf("these are told to lead here: %v", got)
 	}
 }
@@ -136,7 +136,7 @@ func TestWayToHolder(t *testing.T) {
 		{bridge + lan, "", ""}, // nobody knows where that is
 	} {
 		via, _ := netip.ParseAddr(test.via)
-		got := wayTo(multiaddrs(test.told), via, false)
+		got := bestAddr(multiaddrs(test.told), via, false)
 		if want := append(multiaddrs(test.want), nil)[0]; want == nil && got != nil || want != nil && !want.Equal(got) {
 			t.Errorf("%s by %q: %v, want %s", test.told, test.via, got, test.want)
 		}

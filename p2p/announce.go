@@ -13,12 +13,12 @@ import (
 )
 
 const (
-	maxPlanned       = 1 << 20
+	maxAnnouncements = 1 << 20
 	maxAnnouncing    = 4 // at once
 	announceTimeout  = time.Minute
 	announceInterval = 5 * time.Second // the plan is looked through at most this often
-	firstRetry       = 5 * time.Second
-	lastRetry        = 10 * time.Minute
+	minAnnounceRetry = 5 * time.Second
+	maxAnnounceRetry = 10 * time.Minute
 )
 
 // staleValue is how kad-dht refuses a value older than the one it keeps.
@@ -26,24 +26,24 @@ const staleValue = "can't replace a newer value with an older value"
 
 // announcement is one record that this node keeps in the DHT.
 type announcement struct {
-	key   string
-	value []byte // nil: a provider record
-	place place  // of a provider record
-	next  time.Time
-	table int // size of the routing table when last announced
-	fails int
-	busy  bool
+	key       string
+	value     []byte // nil: a provider record
+	kadID     kadID  // of a provider record
+	next      time.Time
+	tableSize int // size of the routing table when last announced
+	fails     int
+	busy      bool
 }
 
 // announcements is what this node keeps in the DHT, in memory only.
 type announcements struct {
-	soon  chan struct{} // provider records were planned
+	wake  chan struct{} // provider records were planned
 	mu    sync.Mutex
 	items map[string]*announcement // by "p" or "v" and key
 }
 
 func newAnnouncements() *announcements {
-	return &announcements{soon: make(chan struct{}, 1), items: map[string]*announcement{}}
+	return &announcements{wake: make(chan struct{}, 1), items: map[string]*announcement{}}
 }
 
 func (p *announcements) len() int {
@@ -56,12 +56,12 @@ func (p *announcements) len() int {
 func (p *announcements) forget(a *announcement) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if id := planID(a.key, a.value != nil); p.items[id] == a {
+	if id := announcementID(a.key, a.value != nil); p.items[id] == a {
 		delete(p.items, id)
 	}
 }
 
-func planID(key string, isValue bool) string {
+func announcementID(key string, isValue bool) string {
 	if isValue {
 		return "v" + key
 	}
@@ -72,9 +72,9 @@ func planID(key string, isValue bool) string {
 func (p *announcements) add(key string, value []byte) (*announcement, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	id := planID(key, value != nil)
-	if _, ok := p.items[id]; !ok && len(p.items) >= maxPlanned {
-		return nil, fmt.Errorf("%w: %d records announced already", ErrTooLarge, maxPlanned)
+	id := announcementID(key, value != nil)
+	if _, ok := p.items[id]; !ok && len(p.items) >= maxAnnouncements {
+		return nil, fmt.Errorf("%w: %d records announced already", ErrTooLarge, maxAnnouncements)
 	}
 	a := newAnnouncement(key, value)
 	a.busy = true
@@ -85,7 +85,7 @@ func (p *announcements) add(key string, value []byte) (*announcement, error) {
 func newAnnouncement(key string, value []byte) *announcement {
 	a := &announcement{key: key, value: value}
 	if value == nil {
-		a.place = placeOf(a.hash())
+		a.kadID = kadIDOf(a.hash())
 	}
 	return a
 }
@@ -99,22 +99,22 @@ func (a *announcement) hash() multihash.Multihash {
 	return c.Hash()
 }
 
-// plan adds provider records that are not there yet, to be announced soon.
-func (p *announcements) plan(keys [][]byte) error {
+// schedule adds provider records that are not there yet, to be announced soon.
+func (p *announcements) schedule(keys [][]byte) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, key := range keys {
-		id := planID(string(key), false)
+		id := announcementID(string(key), false)
 		if p.items[id] != nil {
 			continue
 		}
-		if len(p.items) >= maxPlanned {
-			return fmt.Errorf("%w: %d records announced already", ErrTooLarge, maxPlanned)
+		if len(p.items) >= maxAnnouncements {
+			return fmt.Errorf("%w: %d records announced already", ErrTooLarge, maxAnnouncements)
 		}
 		p.items[id] = newAnnouncement(string(key), nil)
 	}
 	select {
-	case p.soon <- struct{}{}:
+	case p.wake <- struct{}{}:
 	default:
 	}
 	return nil
@@ -123,7 +123,7 @@ func (p *announcements) plan(keys [][]byte) error {
 func (p *announcements) remove(key string, isValue bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	delete(p.items, planID(key, isValue))
+	delete(p.items, announcementID(key, isValue))
 }
 
 // due takes up to n provider records whose time has come, or for which the routing table
@@ -143,13 +143,13 @@ func (p *announcements) take(now time.Time, table, n int, values bool) []*announ
 	defer p.mu.Unlock()
 	var out []*announcement
 	for _, a := range p.items {
-		grown := table >= 2*a.table && table > a.table
+		grown := table >= 2*a.tableSize && table > a.tableSize
 		if !a.busy && (a.value != nil) == values && (grown || !now.Before(a.next)) {
 			out = append(out, a)
 		}
 	}
 	if !values {
-		slices.SortFunc(out, func(a, b *announcement) int { return bytes.Compare(a.place[:], b.place[:]) })
+		slices.SortFunc(out, func(a, b *announcement) int { return bytes.Compare(a.kadID[:], b.kadID[:]) })
 	}
 	out = out[:min(len(out), n)]
 	for _, a := range out {
@@ -163,13 +163,13 @@ func (p *announcements) take(now time.Time, table, n int, values bool) []*announ
 func (p *announcements) done(a *announcement, err error, now time.Time, table int, every time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	a.busy, a.table = false, table
+	a.busy, a.tableSize = false, table
 	if err == nil {
 		a.fails = 0
 		a.next = now.Add(every - rand.N(every/10+1))
 		return
 	}
-	a.next = now.Add(min(firstRetry<<min(a.fails, 10), lastRetry))
+	a.next = now.Add(min(minAnnounceRetry<<min(a.fails, 10), maxAnnounceRetry))
 	a.fails++
 }
 
@@ -178,17 +178,17 @@ func (p *announcements) done(a *announcement, err error, now time.Time, table in
 // error means that the first attempt failed (ErrNoPeers when the node is alone);
 // it is tried again all the same.
 func (h *Host) Provide(ctx context.Context, key []byte) error {
-	a, err := h.plan.add(string(key), nil)
+	a, err := h.announcements.add(string(key), nil)
 	if err != nil {
 		return fmt.Errorf("announcing provider: %w", err)
 	}
-	return h.attempt(ctx, a)
+	return h.announceOnce(ctx, a)
 }
 
 // ProvideAll does so for many keys, and does not wait: they are announced within minutes,
 // those that lie near one another together.
 func (h *Host) ProvideAll(keys ...[]byte) error {
-	if err := h.plan.plan(keys); err != nil {
+	if err := h.announcements.schedule(keys); err != nil {
 		return fmt.Errorf("announcing providers: %w", err)
 	}
 	return nil
@@ -196,7 +196,7 @@ func (h *Host) ProvideAll(keys ...[]byte) error {
 
 // StopProvide stops announcing a key. Records that peers hold run out by
 // themselves within two days.
-func (h *Host) StopProvide(key []byte) { h.plan.remove(string(key), false) }
+func (h *Host) StopProvide(key []byte) { h.announcements.remove(string(key), false) }
 
 // PutValue puts a record into the DHT and keeps it there like Provide does. A
 // value that the validator refuses (its error), or that is older than the one
@@ -205,34 +205,34 @@ func (h *Host) PutValue(ctx context.Context, key string, value []byte) error {
 	if err := h.records.Validate(key, value); err != nil {
 		return fmt.Errorf("putting record: %w", err)
 	}
-	a, err := h.plan.add(key, append(make([]byte, 0, len(value)), value...))
+	a, err := h.announcements.add(key, append(make([]byte, 0, len(value)), value...))
 	if err != nil {
 		return fmt.Errorf("putting record: %w", err)
 	}
-	return h.attempt(ctx, a)
+	return h.announceOnce(ctx, a)
 }
 
 // StopValue stops keeping a record in the DHT.
-func (h *Host) StopValue(key string) { h.plan.remove(key, true) }
+func (h *Host) StopValue(key string) { h.announcements.remove(key, true) }
 
-// attempt announces once and plans the next time.
-func (h *Host) attempt(ctx context.Context, a *announcement) error {
+// announceOnce announces once and plans the next time.
+func (h *Host) announceOnce(ctx context.Context, a *announcement) error {
 	ctx, cancel := context.WithTimeout(ctx, announceTimeout)
 	defer cancel()
 	table := h.dht.RoutingTable().Size()
-	return h.attempted(a, h.put(ctx, a), table)
+	return h.recordAnnounce(a, h.put(ctx, a), table)
 }
 
-// attempted notes what came of announcing a record.
-func (h *Host) attempted(a *announcement, err error, table int) error {
+// recordAnnounce notes what came of announcing a record.
+func (h *Host) recordAnnounce(a *announcement, err error, table int) error {
 	switch {
 	case err != nil && err.Error() == staleValue:
 		err = ErrStale
-		h.plan.forget(a)
+		h.announcements.forget(a)
 	case err != nil && table == 0:
 		err = ErrNoPeers
 	}
-	h.plan.done(a, err, time.Now(), table, h.cfg.Reannounce)
+	h.announcements.done(a, err, time.Now(), table, h.cfg.Reannounce)
 	if err != nil {
 		h.stats.announceFailed.Add(1)
 		return fmt.Errorf("announcing: %w", oneLine(err))
@@ -256,7 +256,7 @@ func (h *Host) put(ctx context.Context, a *announcement) error {
 // announces a batch, and says whether there was one.
 func (h *Host) announce(ctx context.Context, soon <-chan struct{}, some func(ctx context.Context, table int) bool) error {
 	for {
-		joined := h.seen.joined.wait()
+		joined := h.presence.joined.wait()
 		for ctx.Err() == nil {
 			if table := h.dht.RoutingTable().Size(); table == 0 || !some(ctx, table) {
 				break
@@ -280,18 +280,18 @@ func (h *Host) announce(ctx context.Context, soon <-chan struct{}, some func(ctx
 }
 
 func (h *Host) announceProviders(ctx context.Context, table int) bool {
-	batch := h.plan.due(time.Now(), table, sweepKeys)
-	h.sweep(ctx, batch)
+	batch := h.announcements.due(time.Now(), table, provideBatchSize)
+	h.provideBatch(ctx, batch)
 	return len(batch) > 0
 }
 
 func (h *Host) announceValues(ctx context.Context, table int) bool {
-	batch := h.plan.dueValues(time.Now(), table, 256)
+	batch := h.announcements.dueValues(time.Now(), table, 256)
 	var wg sync.WaitGroup
 	for part := range slices.Chunk(batch, max(1, (len(batch)+maxAnnouncing-1)/maxAnnouncing)) {
 		wg.Go(func() {
 			for _, a := range part {
-				if err := h.attempt(ctx, a); err != nil {
+				if err := h.announceOnce(ctx, a); err != nil {
 					h.log.Debug("record not announced", "err", err)
 				}
 			}

@@ -26,35 +26,35 @@ const (
 // maxExpected bounds whom an arrival waits for.
 const maxExpected = 1024
 
-// arrival notes by which way the node came in.
-type arrival struct {
+// joinTracker notes by which way the node came in.
+type joinTracker struct {
 	mu       sync.Mutex
 	expected map[peer.ID]Way // who is being dialled
 	way      Way             // empty while there are no members
 }
 
-func newArrival() *arrival { return &arrival{expected: map[peer.ID]Way{}} }
+func newJoinTracker() *joinTracker { return &joinTracker{expected: map[peer.ID]Way{}} }
 
 // CameBy is the way by which the node came into the network, empty while it is alone.
 func (h *Host) CameBy() Way {
-	h.arrival.mu.Lock()
-	defer h.arrival.mu.Unlock()
-	return h.arrival.way
+	h.joinTracker.mu.Lock()
+	defer h.joinTracker.mu.Unlock()
+	return h.joinTracker.way
 }
 
 // connectBy connects to a peer that was found by a way.
 func (h *Host) connectBy(ctx context.Context, info peer.AddrInfo, way Way) error {
-	if h.lib.Network().Connectedness(info.ID) != network.Connected {
-		h.arrival.expect(info.ID, way)
+	if h.base.Network().Connectedness(info.ID) != network.Connected {
+		h.joinTracker.expect(info.ID, way)
 	}
 	err := h.connect(ctx, info)
 	if err != nil {
-		h.arrival.take(info.ID)
+		h.joinTracker.take(info.ID)
 	}
 	return err
 }
 
-func (a *arrival) expect(id peer.ID, way Way) {
+func (a *joinTracker) expect(id peer.ID, way Way) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if len(a.expected) < maxExpected {
@@ -62,7 +62,7 @@ func (a *arrival) expect(id peer.ID, way Way) {
 	}
 }
 
-func (a *arrival) take(id peer.ID) Way {
+func (a *joinTracker) take(id peer.ID) Way {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	way := a.expected[id]
@@ -70,37 +70,37 @@ func (a *arrival) take(id peer.ID) Way {
 	return way
 }
 
-// noteArrival is told of each peer that came.
-func (h *Host) noteArrival(id peer.ID) {
+// recordJoin is told of each peer that came.
+func (h *Host) recordJoin(id peer.ID) {
 	if !h.isMember(id) {
 		return
 	}
-	way := h.arrival.take(id)
+	way := h.joinTracker.take(id)
 	if way == "" {
 		way = ByCall
-		for _, c := range h.lib.Network().ConnsToPeer(id) {
+		for _, c := range h.base.Network().ConnsToPeer(id) {
 			switch {
 			case c.Stat().Direction == network.DirOutbound:
 				way = ByAddress
-			case h.cfg.MDNS && isNear(c.RemoteMultiaddr()): // of two neighbours one calls
+			case h.cfg.MDNS && isLANAddr(c.RemoteMultiaddr()): // of two neighbours one calls
 				way = ByNeighbour
 			}
 		}
 	}
-	h.arrival.mu.Lock()
-	defer h.arrival.mu.Unlock()
-	if h.arrival.way == "" {
-		h.arrival.way = way
+	h.joinTracker.mu.Lock()
+	defer h.joinTracker.mu.Unlock()
+	if h.joinTracker.way == "" {
+		h.joinTracker.way = way
 	}
 }
 
-// noteParting is told when somebody left.
-func (h *Host) noteParting(id peer.ID) {
-	h.arrival.take(id)
-	if h.members() > 0 {
+// recordLeave is told when somebody left.
+func (h *Host) recordLeave(id peer.ID) {
+	h.joinTracker.take(id)
+	if h.memberCount() > 0 {
 		return
 	}
-	h.arrival.mu.Lock()
-	defer h.arrival.mu.Unlock()
-	h.arrival.way = ""
+	h.joinTracker.mu.Lock()
+	defer h.joinTracker.mu.Unlock()
+	h.joinTracker.way = ""
 }

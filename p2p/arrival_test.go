@@ -30,7 +30,7 @@ func TestWayIn(t *testing.T) {
 
 	alone, h := openHost(t, nil), startHost(t, nil)
 	stop := run(t, alone)
-	if err := h.visit(t.Context(), multiaddrOf(netip.MustParseAddrPort("127.0.0.1"+strings.Replace(at(t, alone, ""), "/tcp/", ":", 1))), ByBitTorrent); err != nil {
+	if err := h.dialMember(t.Context(), multiaddrOf(netip.MustParseAddrPort("127.0.0.1"+strings.Replace(at(t, alone, ""), "/tcp/", ":", 1))), ByBitTorrent); err != nil {
 		t.Fatal(err)
 	}
 	await(t, "the way in to be known", func() bool { return h.CameBy() == ByBitTorrent })

@@ -13,17 +13,17 @@ import (
 // maxBans bounds the list; the ban that would end first makes room.
 const maxBans = 4096
 
-// bans is the connection gater: peers on it can neither dial nor be dialled.
-type bans struct {
-	door *doorkeeper // nil: the network is open
+// banList is the connection gater: peers on it can neither dial nor be dialled.
+type banList struct {
+	auth *authenticator // nil: the network is open
 
 	mu    sync.Mutex
 	until map[peer.ID]time.Time
 }
 
-func newBans() *bans { return &bans{until: map[peer.ID]time.Time{}} }
+func newBanList() *banList { return &banList{until: map[peer.ID]time.Time{}} }
 
-func (b *bans) set(id peer.ID, d time.Duration) {
+func (b *banList) set(id peer.ID, d time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	delete(b.until, id)
@@ -31,13 +31,13 @@ func (b *bans) set(id peer.ID, d time.Duration) {
 		return
 	}
 	if len(b.until) >= maxBans {
-		b.makeRoom()
+		b.evict()
 	}
 	b.until[id] = time.Now().Add(d)
 }
 
-// makeRoom drops the bans that are over, else the one that ends first.
-func (b *bans) makeRoom() {
+// evict drops the bans that are over, else the one that ends first.
+func (b *banList) evict() {
 	now := time.Now()
 	var first peer.ID
 	for id, t := range b.until {
@@ -52,7 +52,7 @@ func (b *bans) makeRoom() {
 	}
 }
 
-func (b *bans) has(id peer.ID) bool {
+func (b *banList) has(id peer.ID) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	t, ok := b.until[id]
@@ -63,16 +63,16 @@ func (b *bans) has(id peer.ID) bool {
 	return ok
 }
 
-func (b *bans) InterceptPeerDial(id peer.ID) bool { return !b.has(id) && !b.door.isShut() }
+func (b *banList) InterceptPeerDial(id peer.ID) bool { return !b.has(id) && !b.auth.hasLeft() }
 
-func (b *bans) InterceptAddrDial(peer.ID, ma.Multiaddr) bool { return true }
+func (b *banList) InterceptAddrDial(peer.ID, ma.Multiaddr) bool { return true }
 
-func (b *bans) InterceptAccept(network.ConnMultiaddrs) bool { return !b.door.isShut() }
+func (b *banList) InterceptAccept(network.ConnMultiaddrs) bool { return !b.auth.hasLeft() }
 
-func (b *bans) InterceptSecured(_ network.Direction, id peer.ID, _ network.ConnMultiaddrs) bool {
+func (b *banList) InterceptSecured(_ network.Direction, id peer.ID, _ network.ConnMultiaddrs) bool {
 	return !b.has(id)
 }
 
-func (b *bans) InterceptUpgraded(c network.Conn) (bool, control.DisconnectReason) {
-	return b.door.proveQUIC(c) == nil, 0
+func (b *banList) InterceptUpgraded(c network.Conn) (bool, control.DisconnectReason) {
+	return b.auth.proveQUIC(c) == nil, 0
 }

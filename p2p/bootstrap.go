@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	enoughMembers = 4 // with fewer the node dials those it knows
+	minMembers    = 4 // with fewer the node dials those it knows
 	maxCandidates = 64
 	maxDials      = 8 // at once
-	firstBackoff  = time.Second
-	lastBackoff   = 5 * time.Minute
+	minBackoff    = time.Second
+	maxBackoff    = 5 * time.Minute
 	dialTimeout   = 20 * time.Second
 )
 
@@ -28,7 +28,7 @@ type backoff struct {
 // failed doubles the delay, up to a limit, and shortens it by up to a quarter
 // at random, so that nodes which lost the same peer do not return in step.
 func (b *backoff) failed(now time.Time) {
-	b.delay = min(max(2*b.delay, firstBackoff), lastBackoff)
+	b.delay = min(max(2*b.delay, minBackoff), maxBackoff)
 	b.next = now.Add(b.delay - rand.N(b.delay/4))
 }
 
@@ -36,9 +36,9 @@ func (b *backoff) failed(now time.Time) {
 func (h *Host) bootstrap(ctx context.Context) error {
 	history := map[peer.ID]*backoff{}
 	for {
-		lost := h.seen.lost.wait()
-		wait := lastBackoff
-		if h.members() < enoughMembers {
+		lost := h.presence.lost.wait()
+		wait := maxBackoff
+		if h.memberCount() < minMembers {
 			wait = h.dialCandidates(ctx, history)
 		}
 		timer := time.NewTimer(wait)
@@ -53,9 +53,9 @@ func (h *Host) bootstrap(ctx context.Context) error {
 	}
 }
 
-func (h *Host) members() int {
+func (h *Host) memberCount() int {
 	n := 0
-	for _, id := range h.lib.Network().Peers() {
+	for _, id := range h.base.Network().Peers() {
 		if h.isMember(id) {
 			n++
 		}
@@ -105,7 +105,7 @@ func (h *Host) dialCandidates(ctx context.Context, history map[peer.ID]*backoff)
 		})
 	}
 	wg.Wait()
-	wait := lastBackoff
+	wait := maxBackoff
 	for _, b := range history {
 		if !b.next.IsZero() {
 			wait = min(wait, max(time.Until(b.next), 100*time.Millisecond))
@@ -126,7 +126,7 @@ func (h *Host) candidates() map[peer.ID]peer.AddrInfo {
 	for _, s := range addrs {
 		info, err := ParseAddr(s)
 		if err != nil || info.ID == h.ID() || h.bans.has(info.ID) ||
-			h.lib.Network().Connectedness(info.ID) == network.Connected {
+			h.base.Network().Connectedness(info.ID) == network.Connected {
 			continue
 		}
 		info.Addrs = append(info.Addrs, out[info.ID].Addrs...)

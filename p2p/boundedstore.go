@@ -14,9 +14,9 @@ import (
 
 // Bounds of the values that this node keeps for the DHT; see providerStore for the rest.
 const (
-	maxValueEntries = 20_000
-	maxValueBytes   = 24 << 20
-	shareOfOwner    = 8 // one owner may fill at most an eighth
+	maxValueEntries   = 20_000
+	maxValueBytes     = 24 << 20
+	ownerShareDivisor = 8 // one owner may fill at most an eighth
 )
 
 // boundedStore is a datastore in memory, bounded in entries and bytes; the entry
@@ -26,12 +26,12 @@ type boundedStore struct {
 	maxEntries, maxBytes int
 	owner                func(key string) string
 
-	mu    sync.Mutex
-	bytes int
-	depth int                                 // of the deepest parent key so far
-	dirs  map[string]map[string]*list.Element // parent key, name
-	age   *list.List                          // of *book, oldest first
-	owned map[string]*list.List               // of *book, oldest first, by owner
+	mu      sync.Mutex
+	bytes   int
+	depth   int                                 // of the deepest parent key so far
+	dirs    map[string]map[string]*list.Element // parent key, name
+	byAge   *list.List                          // of *book, oldest first
+	byOwner map[string]*list.List               // of *book, oldest first, by owner
 }
 
 type storedRecord struct {
@@ -46,7 +46,7 @@ var _ ds.Batching = (*boundedStore)(nil)
 func newBoundedStore(maxEntries, maxBytes int, owner func(string) string) *boundedStore {
 	return &boundedStore{
 		maxEntries: maxEntries, maxBytes: maxBytes, owner: owner,
-		dirs: map[string]map[string]*list.Element{}, age: list.New(), owned: map[string]*list.List{},
+		dirs: map[string]map[string]*list.Element{}, byAge: list.New(), byOwner: map[string]*list.List{},
 	}
 }
 
@@ -60,13 +60,13 @@ func writerOf(key string) string {
 	return path.Base(string(b))
 }
 
-func split(key string) (dir, name string) {
+func splitKey(key string) (dir, name string) {
 	dir, name = path.Split(key)
 	return strings.TrimSuffix(dir, "/"), name
 }
 
 func (s *boundedStore) find(key string) *list.Element {
-	dir, name := split(key)
+	dir, name := splitKey(key)
 	return s.dirs[dir][name]
 }
 
@@ -103,43 +103,43 @@ func (s *boundedStore) Put(_ context.Context, key ds.Key, value []byte) error {
 	if b.size() > s.maxBytes {
 		return nil // would push out everything and still not fit
 	}
-	s.makeRoom(b)
-	dir, name := split(k)
+	s.evict(b)
+	dir, name := splitKey(k)
 	s.depth = max(s.depth, strings.Count(dir, "/"))
 	if s.dirs[dir] == nil {
 		s.dirs[dir] = map[string]*list.Element{}
 	}
-	s.dirs[dir][name] = s.age.PushBack(b)
-	if s.owned[b.owner] == nil {
-		s.owned[b.owner] = list.New()
+	s.dirs[dir][name] = s.byAge.PushBack(b)
+	if s.byOwner[b.owner] == nil {
+		s.byOwner[b.owner] = list.New()
 	}
-	b.inOwned = s.owned[b.owner].PushBack(b)
+	b.inOwned = s.byOwner[b.owner].PushBack(b)
 	s.bytes += b.size()
 	return nil
 }
 
 func (b *storedRecord) size() int { return len(b.key) + len(b.value) }
 
-func (s *boundedStore) makeRoom(b *storedRecord) {
-	own := s.owned[b.owner]
-	if b.owner != "" && own != nil && own.Len() >= max(1, s.maxEntries/shareOfOwner) {
+func (s *boundedStore) evict(b *storedRecord) {
+	own := s.byOwner[b.owner]
+	if b.owner != "" && own != nil && own.Len() >= max(1, s.maxEntries/ownerShareDivisor) {
 		s.drop(s.find(own.Front().Value.(*storedRecord).key))
 	}
-	for s.age.Len() >= s.maxEntries || s.bytes+b.size() > s.maxBytes {
-		s.drop(s.age.Front())
+	for s.byAge.Len() >= s.maxEntries || s.bytes+b.size() > s.maxBytes {
+		s.drop(s.byAge.Front())
 	}
 }
 
 func (s *boundedStore) drop(e *list.Element) {
-	b := s.age.Remove(e).(*storedRecord)
+	b := s.byAge.Remove(e).(*storedRecord)
 	s.bytes -= b.size()
-	dir, name := split(b.key)
+	dir, name := splitKey(b.key)
 	if delete(s.dirs[dir], name); len(s.dirs[dir]) == 0 {
 		delete(s.dirs, dir)
 	}
-	own := s.owned[b.owner]
+	own := s.byOwner[b.owner]
 	if own.Remove(b.inOwned); own.Len() == 0 {
-		delete(s.owned, b.owner)
+		delete(s.byOwner, b.owner)
 	}
 }
 

@@ -88,9 +88,9 @@ func TestBoundedStoreIsADatastore(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if ours.bytes != 0 || ours.age.Len() != 0 || len(ours.dirs) != 0 || len(ours.owned) != 0 {
+	if ours.bytes != 0 || ours.byAge.Len() != 0 || len(ours.dirs) != 0 || len(ours.byOwner) != 0 {
 		t.Errorf("an emptied shelf keeps %d bytes, %d entries, %d keys, %d owners",
-			ours.bytes, ours.age.Len(), len(ours.dirs), len(ours.owned))
+			ours.bytes, ours.byAge.Len(), len(ours.dirs), len(ours.byOwner))
 	}
 }
 
@@ -128,7 +128,7 @@ func TestOneWriterCannotFillTheStore(t *testing.T) {
 	if s.find(key(0, "honest")) == nil {
 		t.Error("the honest record is gone")
 	}
-	if got := s.owned["greedy"].Len(); got != 10 {
+	if got := s.byOwner["greedy"].Len(); got != 10 {
 		t.Errorf("the greedy author has %d records of 80, want an eighth", got)
 	}
 	if s.find(key(999, "greedy")) == nil {

@@ -9,27 +9,27 @@ import (
 )
 
 const (
-	relayRate  = 1 << 20 // bytes a second through relays, all raw streams together
-	relayBurst = 32 << 10
-	relayTerm  = time.Hour
+	relayRate         = 1 << 20 // bytes a second through relays, all raw streams together
+	relayBurst        = 32 << 10
+	relayBudgetPeriod = time.Hour
 )
 
 // relayBudget is what raw streams may move through relays, in and out: others pay
 // for it.
 type relayBudget struct {
-	max  int64 // bytes in a term
-	pace *rate.Limiter
+	max     int64 // bytes in a term
+	limiter *rate.Limiter
 
-	mu    sync.Mutex
-	used  int64
-	began time.Time // of the term
+	mu          sync.Mutex
+	used        int64
+	periodStart time.Time // of the term
 }
 
 func newRelayBudget(max int64) *relayBudget {
-	return &relayBudget{max: max, pace: rate.NewLimiter(relayRate, relayBurst)}
+	return &relayBudget{max: max, limiter: rate.NewLimiter(relayRate, relayBurst)}
 }
 
-func (b *relayBudget) spent() bool {
+func (b *relayBudget) exhausted() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.renew(time.Now())
@@ -38,8 +38,8 @@ func (b *relayBudget) spent() bool {
 
 // renew begins a new term when the old one is over. The caller holds mu.
 func (b *relayBudget) renew(now time.Time) {
-	if now.Sub(b.began) >= relayTerm {
-		b.began, b.used = now, 0
+	if now.Sub(b.periodStart) >= relayBudgetPeriod {
+		b.periodStart, b.used = now, 0
 	}
 }
 
@@ -53,5 +53,5 @@ func (b *relayBudget) take(ctx context.Context, n int) error {
 	if over {
 		return ErrRelayBudget
 	}
-	return b.pace.WaitN(ctx, n)
+	return b.limiter.WaitN(ctx, n)
 }

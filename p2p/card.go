@@ -14,19 +14,19 @@ import (
 const (
 	// MaxCard bounds a card, in bytes.
 	MaxCard = 2 << 10
-	// cardAddrs bounds the addresses taken from one.
-	cardAddrs = 16
-	// cardLife is how long they are remembered.
-	cardLife = 10 * time.Minute
+	// maxPeerRecordAddrs bounds the addresses taken from one.
+	maxPeerRecordAddrs = 16
+	// peerRecordTTL is how long they are remembered.
+	peerRecordTTL = 10 * time.Minute
 )
 
 // ErrBadCard: a card is not what its peer signed.
 var ErrBadCard = errors.New("card of a peer is not valid")
 
-// keepCard keeps what a peer said of itself when it connected, for as long as its
+// storePeerRecord keeps what a peer said of itself when it connected, for as long as its
 // addresses are remembered.
-func (h *Host) keepCard(env *record.Envelope) {
-	if storedRecord, ok := peerstore.GetCertifiedAddrBook(h.lib.Peerstore()); ok && env != nil {
+func (h *Host) storePeerRecord(env *record.Envelope) {
+	if storedRecord, ok := peerstore.GetCertifiedAddrBook(h.base.Peerstore()); ok && env != nil {
 		if _, err := storedRecord.ConsumePeerRecord(env, peerstore.RecentlyConnectedAddrTTL); err != nil {
 			h.log.Debug("card of a peer is not kept", "err", err)
 		}
@@ -37,7 +37,7 @@ func (h *Host) keepCard(env *record.Envelope) {
 // signed envelope with a peer record (libp2p RFC 0002 and 0003), nil where the peer
 // gave none, or none that fits.
 func (h *Host) Card(id peer.ID) []byte {
-	storedRecord, ok := peerstore.GetCertifiedAddrBook(h.lib.Peerstore())
+	storedRecord, ok := peerstore.GetCertifiedAddrBook(h.base.Peerstore())
 	if !ok {
 		return nil
 	}
@@ -59,22 +59,22 @@ func (h *Host) Meet(id peer.ID, card []byte) error {
 	if id == h.ID() {
 		return errors.New("it is this node's own")
 	}
-	if h.lib.Network().Connectedness(id) == network.Connected {
+	if h.base.Network().Connectedness(id) == network.Connected {
 		return nil // it said itself how, and in a herd everybody introduces everybody
 	}
-	rec, err := readCard(id, card)
+	rec, err := parsePeerRecord(id, card)
 	if err != nil {
 		return err
 	}
-	addrs := h.policy.believed(rec.Addrs)
+	addrs := h.policy.filterRemote(rec.Addrs)
 	if len(addrs) == 0 {
 		return fmt.Errorf("%w: none of its addresses is usable here", ErrBadCard)
 	}
-	h.lib.Peerstore().AddAddrs(id, addrs[:min(len(addrs), cardAddrs)], cardLife)
+	h.base.Peerstore().AddAddrs(id, addrs[:min(len(addrs), maxPeerRecordAddrs)], peerRecordTTL)
 	return nil
 }
 
-func readCard(id peer.ID, card []byte) (*peer.PeerRecord, error) {
+func parsePeerRecord(id peer.ID, card []byte) (*peer.PeerRecord, error) {
 	if len(card) > MaxCard {
 		return nil, fmt.Errorf("%w: %d bytes", ErrBadCard, len(card))
 	}

@@ -102,7 +102,7 @@ func TestBadCards(t *testing.T) {
 			t.Errorf("%s: got %v", name, err)
 		}
 	}
-	if got := h.lib.Peerstore().Addrs(otherID); len(got) != 0 {
+	if got := h.base.Peerstore().Addrs(otherID); len(got) != 0 {
 		t.Errorf("addresses from bad cards: %v", got)
 	}
 }
@@ -120,7 +120,7 @@ func FuzzCard(f *testing.F) {
 	}
 	f.Add(b)
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if rec, err := readCard(id, b); err == nil && rec.PeerID != id {
+		if rec, err := parsePeerRecord(id, b); err == nil && rec.PeerID != id {
 			t.Errorf("card of %s taken for that of %s", rec.PeerID, id)
 		}
 	})

@@ -26,8 +26,8 @@ import (
 // clock is ahead is refused by everybody, also after the clock was mended, and a board whose clock
 // begins in 1970 refuses everybody. The times prove nothing, so these certificates are always valid.
 
-// validAlways is a new certificate's frame. It serves for one identity.
-func validAlways() (libp2ptls.IdentityOption, error) {
+// certTemplate is a new certificate's frame. It serves for one identity.
+func certTemplate() (libp2ptls.IdentityOption, error) {
 	var numbers [2]*big.Int
 	for i := range numbers {
 		n, err := rand.Int(rand.Reader, big.NewInt(1<<62))
@@ -44,24 +44,24 @@ func validAlways() (libp2ptls.IdentityOption, error) {
 	}), nil
 }
 
-// A tlsRoad is libp2p's TLS with such a certificate: libp2p's own constructor takes none.
-type tlsRoad struct {
+// A tlsTransport is libp2p's TLS with such a certificate: libp2p's own constructor takes none.
+type tlsTransport struct {
 	id       protocol.ID
 	self     peer.ID
 	identity *libp2ptls.Identity
 	muxers   []string
 }
 
-func newTLS(id protocol.ID, key crypto.PrivKey, muxers []upgrader.StreamMuxer) (*tlsRoad, error) {
+func newTLS(id protocol.ID, key crypto.PrivKey, muxers []upgrader.StreamMuxer) (*tlsTransport, error) {
 	self, err := peer.IDFromPrivateKey(key)
 	if err != nil {
 		return nil, err
 	}
-	always, err := validAlways()
+	always, err := certTemplate()
 	if err != nil {
 		return nil, err
 	}
-	t := &tlsRoad{id: id, self: self}
+	t := &tlsTransport{id: id, self: self}
 	for _, m := range muxers {
 		t.muxers = append(t.muxers, string(m.ID))
 	}
@@ -70,11 +70,11 @@ func newTLS(id protocol.ID, key crypto.PrivKey, muxers []upgrader.StreamMuxer) (
 }
 
 // ID implements sec.SecureTransport.
-func (t *tlsRoad) ID() protocol.ID { return t.id }
+func (t *tlsTransport) ID() protocol.ID { return t.id }
 
 // secure shakes hands on one side of a connection, and closes it if that fails. The multiplexer is
 // agreed upon along with it.
-func (t *tlsRoad) secure(ctx context.Context, insecure net.Conn, p peer.ID, side func(net.Conn, *tls.Config) *tls.Conn) (sec.SecureConn, error) {
+func (t *tlsTransport) secure(ctx context.Context, insecure net.Conn, p peer.ID, side func(net.Conn, *tls.Config) *tls.Conn) (sec.SecureConn, error) {
 	cfg, keys := t.identity.ConfigForPeer(p)
 	cfg.NextProtos = append(slices.Clone(t.muxers), cfg.NextProtos...)
 	c := side(insecure, cfg)

@@ -22,14 +22,14 @@ func TestCertificateHoldsWhateverTheClockSays(t *testing.T) {
 	}
 	from, to, _ := tlsPair(t)
 	for name, c := range map[string]any{"who dials": to, "who is dialled": from} {
-		holds(name, c.(*gatheringConn).SecureConn.(*tlsConn).ConnectionState().PeerCertificates[0])
+		holds(name, c.(*batchingConn).SecureConn.(*tlsConn).ConnectionState().PeerCertificates[0])
 	}
 
 	key, _, err := crypto.GenerateEd25519Key(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	always, err := validAlways() // as QUIC has it
+	always, err := certTemplate() // as QUIC has it
 	if err != nil {
 		t.Fatal(err)
 	}

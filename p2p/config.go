@@ -122,10 +122,10 @@ type Config struct {
 	// peer that a relay leads to already. Default 4 s.
 	DirectPatience time.Duration
 
-	headStart time.Duration // of TCP over QUIC, see cheapestFirst
+	headStart time.Duration // of TCP over QUIC, see rankDials
 }
 
-var networkName = sync.OnceValue(func() *regexp.Regexp {
+var networkNameRegexp = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,47}$`)
 })
 
@@ -171,7 +171,7 @@ func (c Config) Validate() error {
 	c = c.withDefaults()
 	var errs []error
 	bad := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
-	if !networkName().MatchString(c.Network) {
+	if !networkNameRegexp().MatchString(c.Network) {
 		bad("network %q: use 1-48 characters of a-z 0-9 . _ -", c.Network)
 	}
 	if c.Key == nil {
@@ -224,7 +224,7 @@ func CheckBootstrap(addr string) error {
 	if _, err := ParseAddr(addr); err == nil {
 		return nil
 	}
-	_, err := parsePlace(addr)
+	_, err := parseJoinAddr(addr)
 	return err
 }
 

@@ -32,16 +32,16 @@ const (
 	opCopies   = "copies"
 	opInstance = "instance"
 
-	// copiesWithin bounds a question about copies, instanceWithin what who is asked
+	// copiesTimeout bounds a question about copies, instanceTimeout what who is asked
 	// waits for each connection.
-	copiesWithin   = 5 * time.Second
-	instanceWithin = 2 * time.Second
-	// lookAgain is how often peers are asked about a copy that was seen, copyGone how
+	copiesTimeout   = 5 * time.Second
+	instanceTimeout = 2 * time.Second
+	// copyPollInterval is how often peers are asked about a copy that was seen, copyTTL how
 	// long it counts when nobody can tell any more.
-	lookAgain = 20 * time.Second
-	copyGone  = 10 * time.Minute
-	// maxSeekers bounds the peers that are asked at once.
-	maxSeekers = 16
+	copyPollInterval = 20 * time.Second
+	copyTTL          = 10 * time.Minute
+	// maxCopyQueries bounds the peers that are asked at once.
+	maxCopyQueries = 16
 )
 
 // Copy is another node that runs with this node's key: one of the two has a copy of the
@@ -55,32 +55,32 @@ type Copy struct {
 	Seen   time.Time // the last time
 }
 
-// copies are those known to this run of the node.
-type copies struct {
-	number instanceNumber
-	claims atomic.Pointer[func() Claim]
-	met    chan peer.ID // to be asked
+// copyTracker are those known to this run of the node.
+type copyTracker struct {
+	instance instanceID
+	claims   atomic.Pointer[func() Claim]
+	toQuery  chan peer.ID // to be asked
 
-	mu   sync.Mutex
-	said map[challenge]*question // what is asked now
-	seen map[instanceNumber]Copy
-	near map[peer.ID]peer.AddrInfo // on the local network, by the ids of their runs
+	mu      sync.Mutex
+	pending map[challenge]*copyQuery // what is asked now
+	seen    map[instanceID]Copy
+	lan     map[peer.ID]peer.AddrInfo // on the local network, by the ids of their runs
 }
 
 // alias is the peer id of this run.
-func (c *copies) alias() peer.ID {
-	id, err := multihash.Sum(c.number[:], multihash.SHA2_256, -1)
+func (c *copyTracker) alias() peer.ID {
+	id, err := multihash.Sum(c.instance[:], multihash.SHA2_256, -1)
 	if err != nil {
 		return "" // sha2-256 is always there
 	}
 	return peer.ID(id)
 }
 
-func newCopies() *copies {
-	return &copies{
-		number: newNumber(), met: make(chan peer.ID, 64),
-		said: map[challenge]*question{}, seen: map[instanceNumber]Copy{},
-		near: map[peer.ID]peer.AddrInfo{},
+func newCopyTracker() *copyTracker {
+	return &copyTracker{
+		instance: newInstanceID(), toQuery: make(chan peer.ID, 64),
+		pending: map[challenge]*copyQuery{}, seen: map[instanceID]Copy{},
+		lan: map[peer.ID]peer.AddrInfo{},
 	}
 }
 
@@ -109,7 +109,7 @@ func (h *Host) Copies() []Copy {
 	c := h.copies
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	maps.DeleteFunc(c.seen, func(_ instanceNumber, s Copy) bool { return time.Since(s.Seen) > copyGone })
+	maps.DeleteFunc(c.seen, func(_ instanceID, s Copy) bool { return time.Since(s.Seen) > copyTTL })
 	return slices.SortedFunc(maps.Values(c.seen), func(a, b Copy) int { return a.Seen.Compare(b.Seen) })
 }
 
@@ -117,34 +117,34 @@ func (h *Host) Copies() []Copy {
 // their answers or the end of the context.
 func (h *Host) SeekCopies(ctx context.Context) []Copy {
 	var wg sync.WaitGroup
-	for _, id := range h.whoSeesCopies() {
-		wg.Go(func() { h.askForCopies(ctx, h.copies.begin(id)) })
+	for _, id := range h.copyObservers() {
+		wg.Go(func() { h.runCopyQuery(ctx, h.copies.begin(id)) })
 	}
-	wg.Go(func() { h.seekNear(ctx) })
+	wg.Go(func() { h.pollLANCopies(ctx) })
 	wg.Wait()
 	return h.Copies()
 }
 
-// whoSeesCopies are some members, first those who told of a copy.
-func (h *Host) whoSeesCopies() []peer.ID {
+// copyObservers are some members, first those who told of a copy.
+func (h *Host) copyObservers() []peer.ID {
 	var ids []peer.ID
 	for _, c := range h.Copies() {
 		if !c.Near {
 			ids = append(ids, c.By)
 		}
 	}
-	for _, id := range h.lib.Network().Peers() {
+	for _, id := range h.base.Network().Peers() {
 		if h.isMember(id) && !slices.Contains(ids, id) {
 			ids = append(ids, id)
 		}
 	}
-	return ids[:min(len(ids), maxSeekers)]
+	return ids[:min(len(ids), maxCopyQueries)]
 }
 
-// meet has a peer asked soon.
-func (c *copies) meet(id peer.ID) {
+// enqueue has a peer asked soon.
+func (c *copyTracker) enqueue(id peer.ID) {
 	select {
-	case c.met <- id:
+	case c.toQuery <- id:
 	default: // asked with the others, before anything is signed
 	}
 }
@@ -153,8 +153,8 @@ func (c *copies) meet(id peer.ID) {
 func (h *Host) watchCopies(ctx context.Context) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	slots := make(chan struct{}, maxSeekers)
-	tick := time.NewTicker(lookAgain)
+	slots := make(chan struct{}, maxCopyQueries)
+	tick := time.NewTicker(copyPollInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -164,79 +164,79 @@ func (h *Host) watchCopies(ctx context.Context) error {
 			if len(h.Copies()) > 0 {
 				h.SeekCopies(ctx)
 			}
-		case id := <-h.copies.met:
+		case id := <-h.copies.toQuery:
 			slots <- struct{}{}
 			wg.Go(func() {
 				defer func() { <-slots }()
-				h.askForCopies(ctx, h.copies.begin(id))
+				h.runCopyQuery(ctx, h.copies.begin(id))
 			})
 		}
 	}
 }
 
-func (h *Host) askForCopies(ctx context.Context, q *question) {
-	ctx, cancel := context.WithTimeout(ctx, copiesWithin)
+func (h *Host) runCopyQuery(ctx context.Context, q *copyQuery) {
+	ctx, cancel := context.WithTimeout(ctx, copiesTimeout)
 	defer cancel()
 	saw := h.copies.seenBy(q.to)
-	h.learnCopies(network.WithNoDial(ctx, "copies"), q)
+	h.queryCopies(network.WithNoDial(ctx, "copies"), q)
 	if saw && !h.copies.seenBy(q.to) {
-		h.connectAnew(ctx, q.to)
+		h.reconnect(ctx, q.to)
 	}
 }
 
-// connectAnew parts from a peer that was connected to a copy too, and comes back: of two
+// reconnect parts from a peer that was connected to a copy too, and comes back: of two
 // with one id it heard the gossip of one, which need not be this node.
-func (h *Host) connectAnew(ctx context.Context, id peer.ID) {
-	conns := h.lib.Network().ConnsToPeer(id)
+func (h *Host) reconnect(ctx context.Context, id peer.ID) {
+	conns := h.base.Network().ConnsToPeer(id)
 	if !slices.ContainsFunc(conns, func(c network.Conn) bool { return c.Stat().Direction == network.DirOutbound }) {
 		return // it may not be possible to dial it
 	}
-	info := peer.AddrInfo{ID: id, Addrs: h.lib.Peerstore().Addrs(id)}
+	info := peer.AddrInfo{ID: id, Addrs: h.base.Peerstore().Addrs(id)}
 	if err := errors.Join(h.Disconnect(id), h.connect(ctx, info)); err != nil {
 		h.log.Debug("peer that knew a copy of this node not connected anew", "peer", id, "err", err)
 	}
 }
 
-// learnCopies asks one peer.
-func (h *Host) learnCopies(ctx context.Context, q *question) {
+// queryCopies asks one peer.
+func (h *Host) queryCopies(ctx context.Context, q *copyQuery) {
 	defer h.copies.end(q)
-	b, err := h.Request(ctx, q.to, opCopies, q.said[:])
-	var told []sighting
+	b, err := h.Request(ctx, q.to, opCopies, q.challenge[:])
+	var told []observation
 	if err == nil {
-		told, err = readSightings(b)
+		told, err = decodeObservations(b)
 	}
 	if err != nil { // as of an older program, which does not know the question
 		h.log.Debug("copies of this node not asked for", "peer", q.to, "err", err)
 		return
 	}
-	h.believe(Copy{By: q.to}, q.said, told)
+	h.verifyCopies(Copy{By: q.to}, q.challenge, told)
 }
 
-// believe keeps those of whom a peer told that answered a challenge with this node's key.
-func (h *Host) believe(as Copy, said challenge, told []sighting) {
+// verifyCopies keeps those of whom a peer told that answered a challenge with this node's key.
+func (h *Host) verifyCopies(as Copy, said challenge, told []observation) {
 	mine, rank, err := h.claim()
 	if err != nil {
 		h.log.Warn("cannot detect copies of this node", "err", err)
 		return
 	}
-	found := map[instanceNumber]Copy{}
+	found := map[instanceID]Copy{}
 	for _, s := range told {
 		ok, err := h.cfg.Key.GetPublic().Verify(s.signed(h.cfg.Network, said), s.signature)
-		if err != nil || !ok || s.number == h.copies.number {
+		if err != nil || !ok || s.instance == h.copies.instance {
 			continue
 		}
 		as.Addr, as.Seen = s.addr, time.Now()
 		as.Speaks = s.claim == mine && s.rank > 0 && s.rank >= rank
 		as.Above = as.Speaks && s.rank > rank
-		found[s.number] = as
+		found[s.instance] = as
 	}
-	for _, c := range h.copies.keep(as.By, found) {
+	for _, c := range h.copies.update(as.By, found) {
 		h.log.Warn("another node runs with this node's key: one of them has a copy of the other's data directory", "addr", c.Addr, "seen_by", c.By)
 	}
 }
 
 // seenBy reports whether a peer told of a copy.
-func (c *copies) seenBy(id peer.ID) bool {
+func (c *copyTracker) seenBy(id peer.ID) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, s := range c.seen {
@@ -247,8 +247,8 @@ func (c *copies) seenBy(id peer.ID) bool {
 	return false
 }
 
-// keep has what a peer sees now in the place of what it saw, and gives what is new.
-func (c *copies) keep(by peer.ID, found map[instanceNumber]Copy) (fresh []Copy) {
+// update has what a peer sees now in the place of what it saw, and gives what is new.
+func (c *copyTracker) update(by peer.ID, found map[instanceID]Copy) (fresh []Copy) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for number, s := range found {
@@ -256,18 +256,18 @@ func (c *copies) keep(by peer.ID, found map[instanceNumber]Copy) (fresh []Copy) 
 			fresh = append(fresh, s)
 		}
 	}
-	maps.DeleteFunc(c.seen, func(_ instanceNumber, s Copy) bool { return s.By == by })
+	maps.DeleteFunc(c.seen, func(_ instanceID, s Copy) bool { return s.By == by })
 	maps.Copy(c.seen, found)
 	return fresh
 }
 
-// answerInstance says which run of the node this is.
-func (h *Host) answerInstance(ctx context.Context, from network.Conn, req []byte) ([]byte, error) {
+// handleInstance says which run of the node this is.
+func (h *Host) handleInstance(ctx context.Context, from network.Conn, req []byte) ([]byte, error) {
 	if len(req) != challengeSize {
 		return nil, fmt.Errorf("%w: a challenge of %d bytes", ErrBadRequest, len(req))
 	}
-	h.askBack(ctx, from.RemotePeer(), challenge(req))
-	a := instanceAnswer{number: h.copies.number}
+	h.reverseQuery(ctx, from.RemotePeer(), challenge(req))
+	a := instanceResponse{instance: h.copies.instance}
 	var err error
 	if a.claim, a.rank, err = h.claim(); err != nil {
 		return nil, err
@@ -278,50 +278,50 @@ func (h *Host) answerInstance(ctx context.Context, from network.Conn, req []byte
 	return a.encode(), nil
 }
 
-// answerCopies hands the challenge to who is at the other connections of the peer.
-func (h *Host) answerCopies(ctx context.Context, from network.Conn, req []byte) ([]byte, error) {
+// handleCopies hands the challenge to who is at the other connections of the peer.
+func (h *Host) handleCopies(ctx context.Context, from network.Conn, req []byte) ([]byte, error) {
 	if len(req) != challengeSize {
 		return nil, fmt.Errorf("%w: a challenge of %d bytes", ErrBadRequest, len(req))
 	}
-	others := slices.DeleteFunc(slices.Clone(h.lib.Network().ConnsToPeer(from.RemotePeer())), func(c network.Conn) bool {
+	others := slices.DeleteFunc(slices.Clone(h.base.Network().ConnsToPeer(from.RemotePeer())), func(c network.Conn) bool {
 		return c.ID() == from.ID() || c.IsClosed()
 	})
 	slices.SortFunc(others, func(a, b network.Conn) int { return b.Stat().Opened.Compare(a.Stat().Opened) })
-	others = others[:min(len(others), maxSightings)]
-	ctx, cancel := context.WithTimeout(ctx, instanceWithin)
+	others = others[:min(len(others), maxObservations)]
+	ctx, cancel := context.WithTimeout(ctx, instanceTimeout)
 	defer cancel()
-	answers := make([]*sighting, len(others))
+	answers := make([]*observation, len(others))
 	var wg sync.WaitGroup
 	for i, c := range others {
-		wg.Go(func() { answers[i] = h.lookAt(ctx, c, req) })
+		wg.Go(func() { answers[i] = h.queryInstance(ctx, c, req) })
 	}
 	wg.Wait()
-	var all []sighting
+	var all []observation
 	for _, s := range answers {
 		if s != nil {
 			all = append(all, *s)
 		}
 	}
-	return encodeSightings(all), nil
+	return encodeObservations(all), nil
 }
 
-// lookAt asks who is at the other end of a connection. Nil: nobody answers.
-func (h *Host) lookAt(ctx context.Context, c network.Conn, said []byte) *sighting {
-	b, err := h.requestOver(ctx, c, opInstance, said)
+// queryInstance asks who is at the other end of a connection. Nil: nobody answers.
+func (h *Host) queryInstance(ctx context.Context, c network.Conn, said []byte) *observation {
+	b, err := h.requestOnConn(ctx, c, opInstance, said)
 	if err != nil {
 		return nil
 	}
 	a, err := readInstance(b)
 	addr := c.RemoteMultiaddr().String()
-	if err != nil || len(addr) > maxSightingAddr {
+	if err != nil || len(addr) > maxObservationAddr {
 		return nil
 	}
-	return &sighting{addr, a}
+	return &observation{addr, a}
 }
 
-// requestOver is Request over one connection and no other.
-func (h *Host) requestOver(ctx context.Context, c network.Conn, op string, req []byte) ([]byte, error) {
-	stream, err := c.NewStream(overRelay(ctx, "request"))
+// requestOnConn is Request over one connection and no other.
+func (h *Host) requestOnConn(ctx context.Context, c network.Conn, op string, req []byte) ([]byte, error) {
+	stream, err := c.NewStream(allowRelay(ctx, "request"))
 	if err != nil {
 		return nil, err
 	}
@@ -334,7 +334,7 @@ func (h *Host) requestOver(ctx context.Context, c network.Conn, op string, req [
 	if err := errors.Join(stream.SetProtocol(h.syncProto), multistream.SelectProtoOrFail(h.syncProto, stream)); err != nil {
 		return nil, err
 	}
-	code, res, err := exchange(stream, op, req, h.answerLimit(op))
+	code, res, err := roundTrip(stream, op, req, h.responseLimit(op))
 	if err == nil && code != codeOK {
 		err = &RemoteError{Peer: c.RemotePeer(), Code: code, Text: printable(string(res), maxErrorText)}
 	}

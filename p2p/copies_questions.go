@@ -13,51 +13,51 @@ import (
 // this node.
 
 const (
-	// askBackWithin bounds how long an answer is held back for that.
-	askBackWithin = time.Second
-	// askBackMark begins the challenge of who asks back. The answer to it waits for no
+	// reverseQueryTimeout bounds how long an answer is held back for that.
+	reverseQueryTimeout = time.Second
+	// reverseQueryPrefix begins the challenge of who asks back. The answer to it waits for no
 	// question that is under way already, or several copies would wait for each other.
-	askBackMark = "back"
+	reverseQueryPrefix = "back"
 )
 
-// question is one about copies that a peer has yet to answer.
-type question struct {
-	to   peer.ID
-	said challenge
-	done chan struct{}
+// copyQuery is one about copies that a peer has yet to answer.
+type copyQuery struct {
+	to        peer.ID
+	challenge challenge
+	done      chan struct{}
 }
 
-func (c challenge) asksBack() bool { return bytes.HasPrefix(c[:], []byte(askBackMark)) }
+func (c challenge) isReverse() bool { return bytes.HasPrefix(c[:], []byte(reverseQueryPrefix)) }
 
 // begin remembers that a peer is asked, until end is called.
-func (c *copies) begin(to peer.ID) *question {
+func (c *copyTracker) begin(to peer.ID) *copyQuery {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.beginLocked(to, newChallenge())
 }
 
-func (c *copies) beginLocked(to peer.ID, said challenge) *question {
-	q := &question{to, said, make(chan struct{})}
-	c.said[said] = q
+func (c *copyTracker) beginLocked(to peer.ID, said challenge) *copyQuery {
+	q := &copyQuery{to, said, make(chan struct{})}
+	c.pending[said] = q
 	return q
 }
 
-func (c *copies) end(q *question) {
+func (c *copyTracker) end(q *copyQuery) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	delete(c.said, q.said)
+	delete(c.pending, q.challenge)
 	close(q.done)
 }
 
-// askBack asks a peer that passed a challenge on, or waits for who does so already.
-func (h *Host) askBack(ctx context.Context, id peer.ID, heard challenge) {
-	ctx, cancel := context.WithTimeout(ctx, askBackWithin)
+// reverseQuery asks a peer that passed a challenge on, or waits for who does so already.
+func (h *Host) reverseQuery(ctx context.Context, id peer.ID, heard challenge) {
+	ctx, cancel := context.WithTimeout(ctx, reverseQueryTimeout)
 	defer cancel()
-	switch ask, wait := h.copies.nextAskBack(id, heard); {
+	switch ask, wait := h.copies.nextReverseQuery(id, heard); {
 	case ask != nil:
-		h.askForCopies(ctx, ask)
+		h.runCopyQuery(ctx, ask)
 		if deadline, _ := ctx.Deadline(); !time.Now().Before(deadline) {
-			h.copies.meet(id) // the link is slow: once more, with nobody waiting
+			h.copies.enqueue(id) // the link is slow: once more, with nobody waiting
 		}
 	case wait != nil:
 		select {
@@ -67,25 +67,25 @@ func (h *Host) askBack(ctx context.Context, id peer.ID, heard challenge) {
 	}
 }
 
-// nextAskBack gives the question that a challenge calls for, which is begun, or the one to wait for.
+// nextReverseQuery gives the question that a challenge calls for, which is begun, or the one to wait for.
 // There is neither if the challenge is this node's own, come over another connection, if the peer
 // told of a copy lately, or if this node asks of its own accord: the copy may hold that answer back.
-func (c *copies) nextAskBack(id peer.ID, heard challenge) (ask, wait *question) {
+func (c *copyTracker) nextReverseQuery(id peer.ID, heard challenge) (ask, wait *copyQuery) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.said[heard] != nil {
+	if c.pending[heard] != nil {
 		return nil, nil
 	}
 	for _, s := range c.seen {
-		if s.By == id && time.Since(s.Seen) < lookAgain {
+		if s.By == id && time.Since(s.Seen) < copyPollInterval {
 			return nil, nil
 		}
 	}
-	for _, q := range c.said {
+	for _, q := range c.pending {
 		if q.to != id {
 			continue
 		}
-		if heard.asksBack() || !q.said.asksBack() {
+		if heard.isReverse() || !q.challenge.isReverse() {
 			return nil, nil
 		}
 		wait = q
@@ -94,6 +94,6 @@ func (c *copies) nextAskBack(id peer.ID, heard challenge) (ask, wait *question) 
 		return nil, wait
 	}
 	said := newChallenge()
-	copy(said[:], askBackMark)
+	copy(said[:], reverseQueryPrefix)
 	return c.beginLocked(id, said), nil
 }

@@ -15,20 +15,20 @@ import (
 
 // FuzzInstances: what peers tell of instances is read within its limits, in one spelling.
 func FuzzInstances(f *testing.F) {
-	one := sighting{"/ip4/192.0.2.1/tcp/4747", instanceAnswer{number: instanceNumber{1}, claim: claim{2}, signature: []byte("signature")}}
-	f.Add(encodeSightings(nil))
-	f.Add(encodeSightings([]sighting{one, one}))
-	f.Add(encodeSightings([]sighting{one, one, one, one, one}))
+	one := observation{"/ip4/192.0.2.1/tcp/4747", instanceResponse{instance: instanceID{1}, claim: claim{2}, signature: []byte("signature")}}
+	f.Add(encodeObservations(nil))
+	f.Add(encodeObservations([]observation{one, one}))
+	f.Add(encodeObservations([]observation{one, one, one, one, one}))
 	f.Add([]byte{3, 'a', 'b'})
 	f.Fuzz(func(t *testing.T, b []byte) {
-		all, err := readSightings(b)
+		all, err := decodeObservations(b)
 		if err != nil {
 			return
 		}
-		if len(all) > maxSightings {
+		if len(all) > maxObservations {
 			t.Errorf("%d instances of one peer", len(all))
 		}
-		if got := encodeSightings(all); string(got) != string(b) {
+		if got := encodeObservations(all); string(got) != string(b) {
 			t.Errorf("%x is read, and written as %x", b, got)
 		}
 	})
@@ -74,23 +74,23 @@ func TestCopiesNoticeEachOther(t *testing.T) {
 	if err := second.Close(); err != nil {
 		t.Error(err)
 	}
-	before := first.lib.Network().ConnsToPeer(hub.ID())[0].ID()
+	before := first.base.Network().ConnsToPeer(hub.ID())[0].ID()
 	await(t, "the copy to be gone", func() bool { return len(first.SeekCopies(t.Context())) == 0 })
 	await(t, "the hub to be met anew, which mixed the two up", func() bool {
-		conns := first.lib.Network().ConnsToPeer(hub.ID())
+		conns := first.base.Network().ConnsToPeer(hub.ID())
 		return len(conns) == 1 && conns[0].ID() != before
 	})
 }
 
 // slowCopies has a hub answer late over the connections that it has now. The channel tells of each question.
 func slowCopies(hub *Host, by time.Duration) <-chan struct{} {
-	asked, slow := make(chan struct{}, 100), hub.lib.Network().Conns()
-	hub.server.add(opCopies, maxSightingSize, func(ctx context.Context, from network.Conn, said []byte) ([]byte, error) {
+	asked, slow := make(chan struct{}, 100), hub.base.Network().Conns()
+	hub.server.add(opCopies, maxObservationSize, func(ctx context.Context, from network.Conn, said []byte) ([]byte, error) {
 		if slices.Contains(slow, from) {
 			asked <- struct{}{}
 			<-time.After(by)
 		}
-		return hub.answerCopies(ctx, from, said)
+		return hub.handleCopies(ctx, from, said)
 	})
 	return asked
 }
@@ -100,7 +100,7 @@ func settledCopy(t *testing.T, key crypto.PrivKey) (hub, first *Host) {
 	t.Helper()
 	hub, first = startHost(t, nil), startHost(t, withKey(key))
 	met := make(chan struct{}, 100)
-	hub.server.add(opCopies, maxSightingSize, func(context.Context, network.Conn, []byte) ([]byte, error) {
+	hub.server.add(opCopies, maxObservationSize, func(context.Context, network.Conn, []byte) ([]byte, error) {
 		met <- struct{}{}
 		return nil, nil
 	})
@@ -109,7 +109,7 @@ func settledCopy(t *testing.T, key crypto.PrivKey) (hub, first *Host) {
 	await(t, "its answer", func() bool {
 		first.copies.mu.Lock()
 		defer first.copies.mu.Unlock()
-		return len(first.copies.said) == 0
+		return len(first.copies.pending) == 0
 	})
 	return hub, first
 }
@@ -119,7 +119,7 @@ func TestFirstCopyKnowsBeforeTheSecond(t *testing.T) {
 	t.Parallel()
 	key := testKey(t)
 	hub, first := settledCopy(t, key)
-	asked := slowCopies(hub, askBackWithin/10)
+	asked := slowCopies(hub, reverseQueryTimeout/10)
 	second := startHost(t, withKey(key))
 	connect(t, second, hub)
 	receive(t, "the first to ask back", asked)
@@ -134,7 +134,7 @@ func TestFirstCopyOnASlowLink(t *testing.T) {
 	t.Parallel()
 	key := testKey(t)
 	hub, first := settledCopy(t, key)
-	slowCopies(hub, askBackWithin*3/2)
+	slowCopies(hub, reverseQueryTimeout*3/2)
 	connect(t, startHost(t, withKey(key)), hub)
 	await(t, "the first to see the second", func() bool { return len(first.Copies()) == 1 })
 }
@@ -142,17 +142,17 @@ func TestFirstCopyOnASlowLink(t *testing.T) {
 // Copies that ask back at the same time do not wait for each other.
 func TestAskingBackWaitsForNobody(t *testing.T) {
 	t.Parallel()
-	c, hub := newCopies(), peer.ID("hub")
-	mine, _ := c.nextAskBack(hub, newChallenge())
+	c, hub := newCopyTracker(), peer.ID("hub")
+	mine, _ := c.nextReverseQuery(hub, newChallenge())
 	if mine == nil {
 		t.Fatal("nobody asks back")
 	}
-	if again, wait := c.nextAskBack(hub, newChallenge()); again != nil || wait == nil {
+	if again, wait := c.nextReverseQuery(hub, newChallenge()); again != nil || wait == nil {
 		t.Errorf("a second question: asks again %v, waits %v", again != nil, wait != nil)
 	}
-	theirs, _ := newCopies().nextAskBack(hub, newChallenge())
-	for whose, q := range map[string]*question{"its own": mine, "that of a copy": theirs} {
-		if again, wait := c.nextAskBack(hub, q.said); again != nil || wait != nil {
+	theirs, _ := newCopyTracker().nextReverseQuery(hub, newChallenge())
+	for whose, q := range map[string]*copyQuery{"its own": mine, "that of a copy": theirs} {
+		if again, wait := c.nextReverseQuery(hub, q.challenge); again != nil || wait != nil {
 			t.Errorf("%s question: asks again %v, waits %v", whose, again != nil, wait != nil)
 		}
 	}
@@ -167,7 +167,7 @@ func TestOneNodeIsNoCopy(t *testing.T) {
 	stop := run(t, h)
 	connect(t, h, hub)
 	at := infoOf(hub).Addrs[0]
-	road := h.lib.Network().(interface {
+	road := h.base.Network().(interface {
 		TransportForDialing(ma.Multiaddr) transport.Transport
 	}).TransportForDialing(at)
 	left, err := road.Dial(t.Context(), at, hub.ID()) // nobody serves this end
@@ -175,7 +175,7 @@ func TestOneNodeIsNoCopy(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { left.Close() })
-	await(t, "two connections", func() bool { return len(hub.lib.Network().ConnsToPeer(h.ID())) == 2 })
+	await(t, "two connections", func() bool { return len(hub.base.Network().ConnsToPeer(h.ID())) == 2 })
 	if got := h.SeekCopies(t.Context()); len(got) != 0 {
 		t.Errorf("a node with a connection left behind sees %+v", got)
 	}
@@ -200,12 +200,12 @@ func TestCopiesCannotBeMadeUp(t *testing.T) {
 	connect(t, victim, liar)
 	await(t, "the liar to be known", func() bool { return victim.isMember(liar.ID()) })
 	own := func(ctx context.Context, from network.Conn, said []byte) ([]byte, error) {
-		return liar.requestOver(ctx, from, opInstance, said)
+		return liar.requestOnConn(ctx, from, opInstance, said)
 	}
 	answered := make(chan struct{}, 100)
 	for name, answer := range map[string]func(context.Context, network.Conn, []byte) ([]byte, error){
 		"its own key": func(_ context.Context, _ network.Conn, said []byte) ([]byte, error) {
-			a := instanceAnswer{number: newNumber()}
+			a := instanceResponse{instance: newInstanceID()}
 			var err error
 			a.signature, err = liar.cfg.Key.Sign(a.signed("test", challenge(said)))
 			return a.encode(), err
@@ -220,14 +220,14 @@ func TestCopiesCannotBeMadeUp(t *testing.T) {
 		},
 		"nothing": func(context.Context, network.Conn, []byte) ([]byte, error) { return nil, ErrUnknownOp },
 	} {
-		liar.server.add(opCopies, maxSightingSize, func(ctx context.Context, from network.Conn, said []byte) ([]byte, error) {
+		liar.server.add(opCopies, maxObservationSize, func(ctx context.Context, from network.Conn, said []byte) ([]byte, error) {
 			b, err := answer(ctx, from, said)
 			answered <- struct{}{}
 			if err != nil {
 				return nil, err
 			}
 			a, err := readInstance(b)
-			return encodeSightings([]sighting{{"/ip4/192.0.2.1/tcp/1", a}}), err
+			return encodeObservations([]observation{{"/ip4/192.0.2.1/tcp/1", a}}), err
 		})
 		if got := victim.SeekCopies(t.Context()); len(got) != 0 {
 			t.Errorf("a copy is made of %s: %+v", name, got)
@@ -243,7 +243,7 @@ func TestNearCopies(t *testing.T) {
 	h, other := openHost(t, withKey(key)), openHost(t, withKey(key))
 	claims(h, "author", 1)
 	claims(other, "author", 1)
-	seen := nearCopies{t.Context(), h}
+	seen := lanCopyFinder{t.Context(), h}
 	// An address as that of the loopback leads each of them to itself.
 	seen.HandlePeerFound(peer.AddrInfo{ID: other.copies.alias(), Addrs: append(infoOf(h).Addrs, infoOf(other).Addrs...)})
 	got := h.Copies()

@@ -15,23 +15,23 @@ import (
 // Bounds of looking for members among strangers' addresses. What is found there may lead to
 // machines that never asked for it.
 const (
-	quietFor      = 5 * time.Second // for known peers and the local network to bring members
-	quietForNew   = time.Second     // for the local network, where no peer is known
-	maxFound      = 32              // addresses that are dialled after one lookup
-	maxKnocksAt   = 8               // at once
-	knockTimeout  = 5 * time.Second
-	maxKnocks     = 64 // in knocksIn
-	knocksIn      = time.Hour
-	leftAloneFor  = 24 * time.Hour // who was no member, or not there
-	maxMisses     = 4              // dials of a peer that said who it is, before it is left alone too
-	lookupTimeout = 90 * time.Second
-	firstLookup   = time.Second // between the first two lookups; twice as long each time
-	lastLookup    = time.Hour
-	renewedAfter  = 10 * time.Minute // since when it may be short again
+	discoveryDelay        = 5 * time.Second // for known peers and the local network to bring members
+	discoveryDelayNoPeers = time.Second     // for the local network, where no peer is known
+	maxFound              = 32              // addresses that are dialled after one lookup
+	maxConcurrentProbes   = 8               // at once
+	probeTimeout          = 5 * time.Second
+	maxProbes             = 64 // in probeWindow
+	probeWindow           = time.Hour
+	probeCooldown         = 24 * time.Hour // who was no member, or not there
+	maxMisses             = 4              // dials of a peer that said who it is, before it is left alone too
+	lookupTimeout         = 90 * time.Second
+	minLookupInterval     = time.Second // between the first two lookups; twice as long each time
+	maxLookupInterval     = time.Hour
+	backoffResetInterval  = 10 * time.Minute // since when it may be short again
 
-	announceHereEvery = 15 * time.Minute // mainline DHT forgets after half an hour
-	announceAhead     = 6 * time.Hour
-	announceRetry     = time.Minute
+	rendezvousInterval   = 15 * time.Minute // mainline DHT forgets after half an hour
+	rendezvousLeadTime   = 6 * time.Hour
+	rendezvousRetryDelay = time.Minute
 )
 
 // A FindFunc asks the place where the members of a network meet for their addresses, and
@@ -39,22 +39,22 @@ const (
 // reached there, at the address that this node is seen by.
 type FindFunc func(ctx context.Context, at Rendezvous, port uint16, heard func(netip.AddrPort)) error
 
-// A seeker finds members for a node that has few, and lets itself be found.
-type seeker struct {
+// A memberFinder finds members for a node that has few, and lets itself be found.
+type memberFinder struct {
 	network string
 	find    FindFunc
 	log     *slog.Logger
 
-	port    func() uint16 // where others can dial this node; 0: nowhere
-	members func() int
-	knows   func() bool               // whether there are peers to dial that it has heard of
-	lost    func() <-chan struct{}    // closed when somebody leaves
-	isHere  func(netip.AddrPort) bool // it is this node's address, or a connected peer's
-	visit   func(context.Context, ma.Multiaddr) error
+	port              func() uint16 // where others can dial this node; 0: nowhere
+	members           func() int
+	knowsPeers        func() bool               // whether there are peers to dial that it has heard of
+	lost              func() <-chan struct{}    // closed when somebody leaves
+	isSelfOrConnected func(netip.AddrPort) bool // it is this node's address, or a connected peer's
+	dial              func(context.Context, ma.Multiaddr) error
 
 	mu     sync.Mutex
-	knocks []time.Time                  // guarded by mu; within knocksIn, oldest first
-	failed map[netip.AddrPort]time.Time // guarded by mu; within leftAloneFor
+	probes []time.Time                  // guarded by mu; within probeWindow, oldest first
+	failed map[netip.AddrPort]time.Time // guarded by mu; within probeCooldown
 	missed map[netip.AddrPort]int       // guarded by mu
 }
 
@@ -63,50 +63,50 @@ func (h *Host) findMembers(ctx context.Context) error {
 	if h.cfg.Find == nil || OnlyLoopback(h.cfg.Listen) {
 		return nil
 	}
-	s := &seeker{
+	s := &memberFinder{
 		network: h.cfg.Network, find: h.cfg.Find, log: h.log,
-		port: h.openPort, members: h.members, knows: h.knowsPeers, lost: h.seen.lost.wait, isHere: h.isHere,
-		visit:  func(ctx context.Context, a ma.Multiaddr) error { return h.visit(ctx, a, ByBitTorrent) },
+		port: h.publicPort, members: h.memberCount, knowsPeers: h.knowsPeers, lost: h.presence.lost.wait, isSelfOrConnected: h.isSelfOrConnected,
+		dial:   func(ctx context.Context, a ma.Multiaddr) error { return h.dialMember(ctx, a, ByBitTorrent) },
 		failed: map[netip.AddrPort]time.Time{},
 	}
 	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() error { return s.seek(ctx) })
+	g.Go(func() error { return s.run(ctx) })
 	g.Go(func() error { return s.announce(ctx) })
 	return g.Wait()
 }
 
-// A pause is how long lookups are apart.
-type pause struct {
-	length  time.Duration
-	next    time.Time
-	renewed time.Time
+// A lookupBackoff is how long lookups are apart.
+type lookupBackoff struct {
+	delay     time.Duration
+	next      time.Time
+	lastReset time.Time
 }
 
-func (p *pause) lengthen(now time.Time) {
-	p.length = min(max(2*p.length, firstLookup), lastLookup)
-	p.next = now.Add(p.length)
+func (p *lookupBackoff) increase(now time.Time) {
+	p.delay = min(max(2*p.delay, minLookupInterval), maxLookupInterval)
+	p.next = now.Add(p.delay)
 }
 
-// renew makes the pauses short again, unless that was a moment ago: somebody who comes and
+// reset makes the pauses short again, unless that was a moment ago: somebody who comes and
 // goes does not make this node ask all the time.
-func (p *pause) renew(now time.Time) {
-	if p.renewed.IsZero() || now.Sub(p.renewed) >= renewedAfter {
-		*p = pause{renewed: now}
+func (p *lookupBackoff) reset(now time.Time) {
+	if p.lastReset.IsZero() || now.Sub(p.lastReset) >= backoffResetInterval {
+		*p = lookupBackoff{lastReset: now}
 	}
 }
 
-// seek looks for members while the node has few.
-func (s *seeker) seek(ctx context.Context) error {
-	var p pause
+// run looks for members while the node has few.
+func (s *memberFinder) run(ctx context.Context) error {
+	var p lookupBackoff
 	few, met := time.Now(), false // since when there are few members, and whether any
 	for {
 		lost, now := s.lost(), time.Now()
-		wait := lastLookup
+		wait := maxLookupInterval
 		switch n := s.members(); {
-		case n >= enoughMembers:
+		case n >= minMembers:
 			few, met = time.Time{}, true
 		case n == 0 && met:
-			p.renew(now)
+			p.reset(now)
 			met = false
 			fallthrough
 		default:
@@ -114,9 +114,9 @@ func (s *seeker) seek(ctx context.Context) error {
 			if few.IsZero() {
 				few = now
 			}
-			if wait = max(few.Add(s.patience()).Sub(now), p.next.Sub(now)); wait <= 0 {
-				s.look(ctx)
-				p.lengthen(time.Now())
+			if wait = max(few.Add(s.initialDelay()).Sub(now), p.next.Sub(now)); wait <= 0 {
+				s.lookup(ctx)
+				p.increase(time.Now())
 				continue
 			}
 		}
@@ -133,53 +133,53 @@ func (s *seeker) seek(ctx context.Context) error {
 	}
 }
 
-// patience is how long others may take to bring members.
-func (s *seeker) patience() time.Duration {
-	if s.knows() {
-		return quietFor
+// initialDelay is how long others may take to bring members.
+func (s *memberFinder) initialDelay() time.Duration {
+	if s.knowsPeers() {
+		return discoveryDelay
 	}
-	return quietForNew
+	return discoveryDelayNoPeers
 }
 
 func (h *Host) knowsPeers() bool {
 	return len(h.cfg.Bootstrap) > 0 || h.cfg.Known != nil && len(h.cfg.Known()) > 0
 }
 
-// look asks once, and dials some of those it hears of while it still listens.
-func (s *seeker) look(ctx context.Context) {
+// lookup asks once, and dials some of those it hears of while it still listens.
+func (s *memberFinder) lookup(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	found := newFound(s.mayVisit)
+	found := newLookupResults(s.shouldDial)
 	var wg sync.WaitGroup
-	for range maxKnocksAt {
+	for range maxConcurrentProbes {
 		wg.Go(func() {
-			for s.members() < enoughMembers {
-				at, ok := found.take(ctx)
-				if !ok || !s.mayKnockNow(time.Now()) {
+			for s.members() < minMembers {
+				at, ok := found.next(ctx)
+				if !ok || !s.allowProbe(time.Now()) {
 					return
 				}
-				s.knock(ctx, at)
+				s.probe(ctx, at)
 			}
 		})
 	}
 	err := s.find(ctx, RendezvousOf(s.network, time.Now()), 0, found.add)
 	found.end()
 	wg.Wait()
-	s.log.Debug("members were looked for", "heard", found.heard, "dialled", found.taken, "err", err)
+	s.log.Debug("members were looked for", "heard", found.count, "dialled", found.taken, "err", err)
 }
 
-func (s *seeker) knock(ctx context.Context, at netip.AddrPort) {
-	ctx, cancel := context.WithTimeout(ctx, knockTimeout)
+func (s *memberFinder) probe(ctx context.Context, at netip.AddrPort) {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	err := s.visit(ctx, multiaddrOf(at))
+	err := s.dial(ctx, multiaddrOf(at))
 	if err == nil {
 		return
 	}
 	s.log.Debug("no member is found", "addr", at, "err", err)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if _, is := errors.AsType[*missedError](err); is { // it may be busy, or a NAT still has the connection that asked
-		if s.missed == nil || len(s.missed) >= maxKnocks {
+	if _, is := errors.AsType[*peerDialError](err); is { // it may be busy, or a NAT still has the connection that asked
+		if s.missed == nil || len(s.missed) >= maxProbes {
 			s.missed = map[netip.AddrPort]int{}
 		}
 		if s.missed[at]++; s.missed[at] < maxMisses {
@@ -189,9 +189,9 @@ func (s *seeker) knock(ctx context.Context, at netip.AddrPort) {
 	s.failed[at] = time.Now()
 }
 
-// mayVisit says whether it makes sense to dial an address, and harms nobody.
-func (s *seeker) mayVisit(at netip.AddrPort) bool {
-	if !mayKnock(at) || s.isHere(at) {
+// shouldDial says whether it makes sense to dial an address, and harms nobody.
+func (s *memberFinder) shouldDial(at netip.AddrPort) bool {
+	if !isSafeToDial(at) || s.isSelfOrConnected(at) {
 		return false
 	}
 	s.mu.Lock()
@@ -200,33 +200,33 @@ func (s *seeker) mayVisit(at netip.AddrPort) bool {
 	return !failed
 }
 
-// mayKnockNow counts a dial if there may be one more. It forgets what is long ago.
-func (s *seeker) mayKnockNow(now time.Time) bool {
+// allowProbe counts a dial if there may be one more. It forgets what is long ago.
+func (s *memberFinder) allowProbe(now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for at, when := range s.failed {
-		if now.Sub(when) >= leftAloneFor {
+		if now.Sub(when) >= probeCooldown {
 			delete(s.failed, at)
 		}
 	}
-	for len(s.knocks) > 0 && now.Sub(s.knocks[0]) >= knocksIn {
-		s.knocks = s.knocks[1:]
+	for len(s.probes) > 0 && now.Sub(s.probes[0]) >= probeWindow {
+		s.probes = s.probes[1:]
 	}
-	if len(s.knocks) >= maxKnocks {
+	if len(s.probes) >= maxProbes {
 		return false
 	}
-	s.knocks = append(s.knocks, now)
+	s.probes = append(s.probes, now)
 	return true
 }
 
 // announce tells where this node is while others can dial it, for today and for the time
 // around midnight.
-func (s *seeker) announce(ctx context.Context) error {
+func (s *memberFinder) announce(ctx context.Context) error {
 	for {
-		wait := announceRetry
+		wait := rendezvousRetryDelay
 		if port := s.port(); port >= 1024 || port == 443 {
-			if err := s.tell(ctx, port); err == nil {
-				wait = announceHereEvery
+			if err := s.announceOnce(ctx, port); err == nil {
+				wait = rendezvousInterval
 			}
 		}
 		select {
@@ -237,10 +237,10 @@ func (s *seeker) announce(ctx context.Context) error {
 	}
 }
 
-func (s *seeker) tell(ctx context.Context, port uint16) error {
+func (s *memberFinder) announceOnce(ctx context.Context, port uint16) error {
 	now := time.Now()
 	places := []Rendezvous{RendezvousOf(s.network, now)}
-	if next := RendezvousOf(s.network, now.Add(announceAhead)); next != places[0] {
+	if next := RendezvousOf(s.network, now.Add(rendezvousLeadTime)); next != places[0] {
 		places = append(places, next)
 	}
 	for _, at := range places {

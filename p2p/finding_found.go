@@ -11,56 +11,56 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// maxHeard bounds the networks of which one lookup keeps an address.
-const maxHeard = 4096
+// maxLookupSites bounds the networks of which one lookup keeps an address.
+const maxLookupSites = 4096
 
-// found are the addresses that one lookup gives, to be taken while more come: one of each
+// lookupResults are the addresses that one lookup gives, to be taken while more come: one of each
 // network, in no order that somebody else could choose.
-type found struct {
-	may   func(netip.AddrPort) bool
-	heard int // addresses that may be dialled; read it when the lookup ended
+type lookupResults struct {
+	allow func(netip.AddrPort) bool
+	count int // addresses that may be dialled; read it when the lookup ended
 	taken int
 
 	mu    sync.Mutex
 	sites map[netip.Prefix]bool
-	rest  []netip.AddrPort // not taken yet
-	over  bool
+	queue []netip.AddrPort // not taken yet
+	done  bool
 	more  *signal
 }
 
-func newFound(may func(netip.AddrPort) bool) *found {
-	return &found{may: may, sites: map[netip.Prefix]bool{}, more: newSignal()}
+func newLookupResults(may func(netip.AddrPort) bool) *lookupResults {
+	return &lookupResults{allow: may, sites: map[netip.Prefix]bool{}, more: newSignal()}
 }
 
-func (f *found) add(at netip.AddrPort) {
+func (f *lookupResults) add(at netip.AddrPort) {
 	at = netip.AddrPortFrom(at.Addr().Unmap(), at.Port())
-	if !f.may(at) {
+	if !f.allow(at) {
 		return
 	}
 	site := siteOfAddr(at.Addr())
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.sites[site] || len(f.sites) >= maxHeard {
+	if f.sites[site] || len(f.sites) >= maxLookupSites {
 		return
 	}
 	f.sites[site] = true
-	f.rest = append(f.rest, at)
-	f.heard++
-	f.more.set()
+	f.queue = append(f.queue, at)
+	f.count++
+	f.more.broadcast()
 }
 
 // end says that no more come.
-func (f *found) end() {
+func (f *lookupResults) end() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.over = true
-	f.more.set()
+	f.done = true
+	f.more.broadcast()
 }
 
-// take waits for an address; false: there are no more, or enough were taken.
-func (f *found) take(ctx context.Context) (netip.AddrPort, bool) {
+// next waits for an address; false: there are no more, or enough were taken.
+func (f *lookupResults) next(ctx context.Context) (netip.AddrPort, bool) {
 	for {
-		at, more, ok := f.try()
+		at, more, ok := f.tryNext()
 		if more == nil {
 			return at, ok
 		}
@@ -72,19 +72,19 @@ func (f *found) take(ctx context.Context) (netip.AddrPort, bool) {
 	}
 }
 
-// try gives an address, or what to wait for.
-func (f *found) try() (at netip.AddrPort, more <-chan struct{}, ok bool) {
+// tryNext gives an address, or what to wait for.
+func (f *lookupResults) tryNext() (at netip.AddrPort, more <-chan struct{}, ok bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	switch n := len(f.rest); {
-	case f.taken >= maxFound, n == 0 && f.over:
+	switch n := len(f.queue); {
+	case f.taken >= maxFound, n == 0 && f.done:
 		return at, nil, false
 	case n == 0:
 		return at, f.more.wait(), false
 	default:
 		i := rand.IntN(n)
-		at, f.rest[i] = f.rest[i], f.rest[n-1]
-		f.rest = f.rest[:n-1]
+		at, f.queue[i] = f.queue[i], f.queue[n-1]
+		f.queue = f.queue[:n-1]
 		f.taken++
 		return at, nil, true
 	}
@@ -95,14 +95,14 @@ func multiaddrOf(at netip.AddrPort) ma.Multiaddr {
 	return a
 }
 
-// isHere says whether an address is this node's, or that of a peer who is connected.
-func (h *Host) isHere(at netip.AddrPort) bool {
+// isSelfOrConnected says whether an address is this node's, or that of a peer who is connected.
+func (h *Host) isSelfOrConnected(at netip.AddrPort) bool {
 	a := multiaddrOf(at)
 	if ma.Contains(h.addrs(), a) {
 		return true
 	}
-	for _, id := range h.lib.Network().Peers() {
-		if ma.Contains(h.lib.Peerstore().Addrs(id), a) {
+	for _, id := range h.base.Network().Peers() {
+		if ma.Contains(h.base.Peerstore().Addrs(id), a) {
 			return true
 		}
 	}

@@ -27,9 +27,9 @@ func RendezvousOf(network string, at time.Time) Rendezvous {
 	return sha1.Sum(fmt.Appendf(nil, "dockchain rendezvous 1\n%s\n%s\n", network, at.UTC().Format(time.DateOnly)))
 }
 
-// special are the networks of the internet's numbers where no member is, and nobody may be
+// reservedPrefixes are the networks of the internet's numbers where no member is, and nobody may be
 // sent by strangers (the registries of IANA for special purposes, and what clouds use).
-var special = func() (out []netip.Prefix) {
+var reservedPrefixes = func() (out []netip.Prefix) {
 	for _, s := range []string{
 		"0.0.0.0/8", "10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12",
 		"192.0.0.0/24", "192.0.2.0/24", "192.31.196.0/24", "192.52.193.0/24", "192.88.99.0/24", "192.168.0.0/16",
@@ -44,15 +44,15 @@ var special = func() (out []netip.Prefix) {
 
 var globalUnicast = netip.MustParsePrefix("2000::/3")
 
-// mayKnock says whether an address that strangers gave may be dialled: liars must not make
+// isSafeToDial says whether an address that strangers gave may be dialled: liars must not make
 // nodes knock at other people's doors, nor at those of the network around them.
-func mayKnock(at netip.AddrPort) bool {
+func isSafeToDial(at netip.AddrPort) bool {
 	ip := at.Addr()
 	if !ip.IsValid() || ip.Zone() != "" || ip.Is6() && !globalUnicast.Contains(ip) {
 		return false
 	}
 	return (at.Port() >= 1024 || at.Port() == 443) &&
-		!slices.ContainsFunc(special, func(p netip.Prefix) bool { return p.Contains(ip) })
+		!slices.ContainsFunc(reservedPrefixes, func(p netip.Prefix) bool { return p.Contains(ip) })
 }
 
 // siteOfAddr is the network that an address belongs to: whoever has one address of it may
@@ -66,21 +66,21 @@ func siteOfAddr(ip netip.Addr) netip.Prefix {
 	return p
 }
 
-// openPort is the TCP port at which everybody can dial this node, as far as it knows; 0 where
+// publicPort is the TCP port at which everybody can dial this node, as far as it knows; 0 where
 // nobody can.
-func (h *Host) openPort() uint16 {
+func (h *Host) publicPort() uint16 {
 	if h.cfg.Reach == ReachPrivate {
 		return 0
 	}
-	open := keep(h.lib.Addrs(), isPublicDirect)
-	if n, ok := h.lib.(interface {
+	open := filterAddrs(h.base.Addrs(), isPublicDirect)
+	if n, ok := h.base.(interface {
 		ConfirmedAddrs() (reachable, unreachable, unknown []ma.Multiaddr)
 	}); ok {
 		_, closed, _ := n.ConfirmedAddrs()
-		open = keep(open, func(a ma.Multiaddr) bool { return !ma.Contains(closed, a) })
+		open = filterAddrs(open, func(a ma.Multiaddr) bool { return !ma.Contains(closed, a) })
 	}
 	if h.cfg.Reach == ReachPublic { // also where it does not see its address
-		open = append(open, keep(h.lib.Network().ListenAddresses(), func(a ma.Multiaddr) bool { return !manet.IsIPLoopback(a) })...)
+		open = append(open, filterAddrs(h.base.Network().ListenAddresses(), func(a ma.Multiaddr) bool { return !manet.IsIPLoopback(a) })...)
 	}
 	for _, a := range open {
 		if port := tcpPort(a); port != 0 {

@@ -40,11 +40,11 @@ func TestWhereToKnock(t *testing.T) {
 		"[::1]:4747": false, "[::]:4747": false, "[fe80::1]:4747": false, "[fe80::1%eth0]:4747": false, "[fd00::1]:4747": false, "[ff02::1]:4747": false,
 		"[64:ff9b::a00:1]:4747": false, "[2002:a00:1::]:4747": false, "[2001:db8::1]:4747": false, "[::a00:1]:4747": false, "[2001::1]:4747": false,
 	} {
-		if got := mayKnock(netip.MustParseAddrPort(s)); got != want {
+		if got := isSafeToDial(netip.MustParseAddrPort(s)); got != want {
 			t.Errorf("%s: %t", s, got)
 		}
 	}
-	if mayKnock(netip.AddrPort{}) {
+	if isSafeToDial(netip.AddrPort{}) {
 		t.Error("no address may be dialled")
 	}
 }
@@ -66,13 +66,13 @@ type world struct {
 }
 
 // seeker is one that finds the addresses given, at each of which visit is called.
-func (w *world) seeker(port uint16, answer func() []netip.AddrPort, visit func(context.Context) error) *seeker {
+func (w *world) seeker(port uint16, answer func() []netip.AddrPort, visit func(context.Context) error) *memberFinder {
 	w.left, w.told, w.visited = newSignal(), map[Rendezvous]int{}, map[netip.AddrPort]time.Time{}
-	return &seeker{
+	return &memberFinder{
 		network: "test", log: slog.New(slog.DiscardHandler), failed: map[netip.AddrPort]time.Time{},
 		port: func() uint16 { return port }, members: func() int { return int(w.members.Load()) }, lost: w.left.wait,
-		knows:  func() bool { return !w.fresh },
-		isHere: func(at netip.AddrPort) bool { return at == netip.MustParseAddrPort("11.9.9.9:4747") },
+		knowsPeers:        func() bool { return !w.fresh },
+		isSelfOrConnected: func(at netip.AddrPort) bool { return at == netip.MustParseAddrPort("11.9.9.9:4747") },
 		find: func(_ context.Context, at Rendezvous, port uint16, heard func(netip.AddrPort)) error {
 			w.mu.Lock()
 			if port != 0 {
@@ -87,7 +87,7 @@ func (w *world) seeker(port uint16, answer func() []netip.AddrPort, visit func(c
 			}
 			return nil
 		},
-		visit: func(ctx context.Context, a ma.Multiaddr) error {
+		dial: func(ctx context.Context, a ma.Multiaddr) error {
 			defer w.enter(a)()
 			return visit(ctx)
 		},
@@ -99,7 +99,7 @@ func (w *world) enter(a ma.Multiaddr) (leave func()) {
 	at := netip.MustParseAddrPort(addr.String())
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if last, ok := w.visited[at]; ok && time.Since(last) < leftAloneFor {
+	if last, ok := w.visited[at]; ok && time.Since(last) < probeCooldown {
 		w.again++
 	}
 	w.visited[at] = time.Now()
@@ -132,16 +132,16 @@ func TestAloneAsksLessAndLess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, began := &world{}, time.Now()
 		s := w.seeker(0, func() []netip.AddrPort { return nil }, nil)
-		stop := start(t, s.seek)
+		stop := start(t, s.run)
 		time.Sleep(24 * time.Hour)
 		stop()
-		if first := w.asked[0].Sub(began); first != quietFor {
+		if first := w.asked[0].Sub(began); first != discoveryDelay {
 			t.Errorf("asked first after %s", first)
 		}
 		if n := len(w.asked); n < 24 || n > 40 {
 			t.Errorf("asked %d times in a day", n)
 		}
-		if last := w.asked[len(w.asked)-1].Sub(w.asked[len(w.asked)-2]); last != lastLookup {
+		if last := w.asked[len(w.asked)-1].Sub(w.asked[len(w.asked)-2]); last != maxLookupInterval {
 			t.Errorf("asks each %s at last", last)
 		}
 	})
@@ -153,10 +153,10 @@ func TestNewNodeAsksSoon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, began := &world{fresh: true}, time.Now()
 		s := w.seeker(0, func() []netip.AddrPort { return nil }, nil)
-		stop := start(t, s.seek)
-		time.Sleep(quietForNew + 1)
+		stop := start(t, s.run)
+		time.Sleep(discoveryDelayNoPeers + 1)
 		stop()
-		if len(w.asked) != 1 || w.asked[0].Sub(began) != quietForNew {
+		if len(w.asked) != 1 || w.asked[0].Sub(began) != discoveryDelayNoPeers {
 			t.Errorf("asked at %v", w.asked)
 		}
 	})
@@ -173,7 +173,7 @@ func TestLiarsHaveFewDialled(t *testing.T) {
 			lies = append(lies, netip.AddrPortFrom(netip.AddrFrom4([4]byte{11, 1, byte(i % 200), byte(i / 200)}), 4747))
 		}
 		s := w.seeker(0, func() []netip.AddrPort { return lies }, func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() })
-		stop := start(t, s.seek)
+		stop := start(t, s.run)
 		time.Sleep(3 * 24 * time.Hour)
 		stop()
 		for i, from := range w.knocks {
@@ -188,7 +188,7 @@ func TestLiarsHaveFewDialled(t *testing.T) {
 			}
 		}
 		first := slices.IndexFunc(w.knocks, func(k time.Time) bool { return !k.Before(w.asked[1]) })
-		if w.most != maxKnocksAt || w.again != 0 || first > maxFound || len(w.knocks) < 2*64 {
+		if w.most != maxConcurrentProbes || w.again != 0 || first > maxFound || len(w.knocks) < 2*64 {
 			t.Errorf("%d dials, %d at once, %d of the first lookup, %d to who had failed", len(w.knocks), w.most, first, w.again)
 		}
 		for at := range w.visited {
@@ -213,9 +213,9 @@ func TestMissedPeerIsDialledAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{}
 		s := w.seeker(0, func() []netip.AddrPort { return []netip.AddrPort{netip.MustParseAddrPort("11.0.0.1:4747")} }, func(context.Context) error {
-			return &missedError{context.DeadlineExceeded}
+			return &peerDialError{context.DeadlineExceeded}
 		})
-		defer start(t, s.seek)()
+		defer start(t, s.run)()
 		for _, passes := range []time.Duration{time.Minute, 10 * time.Hour} {
 			time.Sleep(passes)
 			if _, knocks := w.seen(); len(knocks) != maxMisses {
@@ -232,24 +232,24 @@ func TestMembersEndTheSearch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{}
 		s := w.seeker(0, func() []netip.AddrPort { return []netip.AddrPort{netip.MustParseAddrPort("11.0.0.1:4747")} }, func(context.Context) error {
-			w.members.Store(enoughMembers)
+			w.members.Store(minMembers)
 			return nil
 		})
-		stop := start(t, s.seek)
+		stop := start(t, s.run)
 		time.Sleep(10 * time.Hour)
 		if asked, knocks := w.seen(); len(asked) != 1 || len(knocks) != 1 {
 			t.Errorf("%d lookups, %d dials", len(asked), len(knocks))
 		}
 		gone := time.Now()
 		w.members.Store(0)
-		w.left.set()
+		w.left.broadcast()
 		time.Sleep(time.Minute)
-		if asked, _ := w.seen(); len(asked) != 2 || asked[1].Sub(gone) != quietFor {
+		if asked, _ := w.seen(); len(asked) != 2 || asked[1].Sub(gone) != discoveryDelay {
 			t.Errorf("%d lookups", len(asked))
 		}
 		for range 24 * 60 {
 			w.members.Store(0)
-			w.left.set()
+			w.left.broadcast()
 			time.Sleep(30 * time.Second)
 			w.members.Store(1)
 			time.Sleep(30 * time.Second)

@@ -98,7 +98,7 @@ func FuzzReadMessage(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if !isWord(word) || len(payload) > 1000 {
+		if !isToken(word) || len(payload) > 1000 {
 			t.Errorf("took word %q and %d bytes", word, len(payload))
 		}
 		if !bytes.Equal(message(word, string(payload)), in) {

@@ -27,24 +27,24 @@ func FuzzGates(f *testing.F) {
 	f.Add("//", []byte{}, 0)
 	f.Add("/pk/x", make([]byte, MaxValue), 100)
 	f.Fuzz(func(t *testing.T, key string, value []byte, limit int) {
-		gate := &recordGate{app: bounded{t}, stats: &counters{}}
+		gate := &recordValidator{app: bounded{t}, stats: &counters{}}
 		if err := gate.Validate(key, value); err == nil && gate.stats.badRecords.Load() > 0 {
 			t.Errorf("a good record under %q counts as bad", key)
 		}
 		if i, err := gate.Select(key, [][]byte{value}); err == nil {
 			t.Errorf("selected %d of 1", i)
 		}
-		c := &channel{max: limit}
-		if got := c.judge(t.Context(), "peer", value); got == Accept {
+		c := &gossipTopic{max: limit}
+		if got := c.validate(t.Context(), "peer", value); got == Accept {
 			t.Error("accepted for an application that is not there")
 		}
-		c.handlers.Store(&handlers{validate: func(_ context.Context, _ peer.ID, data []byte) Judgement {
+		c.handlers.Store(&gossipHandlers{validate: func(_ context.Context, _ peer.ID, data []byte) Judgement {
 			if len(data) > limit {
 				t.Errorf("asked about %d bytes, the limit is %d", len(data), limit)
 			}
 			return Accept
 		}})
-		if got := c.judge(t.Context(), "peer", value); (got == Accept) != (len(value) <= limit) {
+		if got := c.validate(t.Context(), "peer", value); (got == Accept) != (len(value) <= limit) {
 			t.Errorf("%d bytes under a limit of %d: %v", len(value), limit, got)
 		}
 	})
@@ -60,11 +60,11 @@ func FuzzOutsideAddr(f *testing.F) {
 	}
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, b []byte) {
-		a, err := outsideAddr(b)
+		a, err := parseObservedAddr(b)
 		if err != nil {
 			return
 		}
-		if via, relayed := viaOf(a); relayed || !via.IsGlobalUnicast() || via.IsPrivate() || roadOf(a) != RoadQUIC {
+		if via, relayed := remoteIP(a); relayed || !via.IsGlobalUnicast() || via.IsPrivate() || transportOf(a) != RoadQUIC {
 			t.Errorf("%s is believed", a)
 		}
 	})

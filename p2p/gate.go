@@ -10,27 +10,27 @@ import (
 	"time"
 )
 
-// recordGate bounds records before the application's validator sees them.
-type recordGate struct {
+// recordValidator bounds records before the application's validator sees them.
+type recordValidator struct {
 	app   Validator
 	stats *counters
-	good  recentRecords
+	valid recentRecords
 }
 
-func (g *recordGate) Validate(key string, value []byte) error {
-	if g.good.has(key, value) {
+func (g *recordValidator) Validate(key string, value []byte) error {
+	if g.valid.has(key, value) {
 		return nil
 	}
 	err := g.check(key, value)
 	if err != nil {
 		g.stats.badRecords.Add(1)
 	} else {
-		g.good.note(key, value)
+		g.valid.add(key, value)
 	}
 	return err
 }
 
-func (g *recordGate) check(key string, value []byte) error {
+func (g *recordValidator) check(key string, value []byte) error {
 	if err := checkRecord(key, value); err != nil {
 		return err
 	}
@@ -40,11 +40,11 @@ func (g *recordGate) check(key string, value []byte) error {
 	return g.app.Validate(key, value)
 }
 
-func (g *recordGate) Select(key string, values [][]byte) (int, error) {
+func (g *recordValidator) Select(key string, values [][]byte) (int, error) {
 	if g.app == nil || len(values) == 0 {
 		return 0, fmt.Errorf("%w: nothing to select from", ErrBadRecord)
 	}
-	if len(values) == 2 && bytes.Equal(values[0], values[1]) && g.good.has(key, values[0]) {
+	if len(values) == 2 && bytes.Equal(values[0], values[1]) && g.valid.has(key, values[0]) {
 		return 0, nil // announced again
 	}
 	i, err := g.app.Select(key, values)
@@ -65,9 +65,9 @@ func checkRecord(key string, value []byte) error {
 	return nil
 }
 
-// goodFor is how long a record that was found good passes without being looked at
+// validRecordTTL is how long a record that was found good passes without being looked at
 // again: kad-dht asks about each that it puts four times in a row.
-const goodFor = time.Second
+const validRecordTTL = time.Second
 
 // recentRecords are the last records that were found good.
 type recentRecords struct {
@@ -94,14 +94,14 @@ func (g *recentRecords) has(key string, value []byte) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for i := range g.last {
-		if g.last[i].sum == sum && time.Since(g.last[i].at) < goodFor {
+		if g.last[i].sum == sum && time.Since(g.last[i].at) < validRecordTTL {
 			return true
 		}
 	}
 	return false
 }
 
-func (g *recentRecords) note(key string, value []byte) {
+func (g *recentRecords) add(key string, value []byte) {
 	sum := recordSum(key, value)
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -23,7 +23,7 @@ func (f *fickle) Select(string, [][]byte) (int, error) { f.asked++; return 1, ni
 func TestRecentRecordsPass(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		app := &fickle{}
-		gate := &recordGate{app: app, stats: &counters{}}
+		gate := &recordValidator{app: app, stats: &counters{}}
 		validate := func(key string, wantErr error, asked int) {
 			t.Helper()
 			before := app.asked
@@ -44,11 +44,11 @@ func TestRecentRecordsPass(t *testing.T) {
 			t.Errorf("selected %d of two, %v", i, err)
 		}
 		app.err = ErrBadRecord
-		time.Sleep(goodFor)
+		time.Sleep(validRecordTTL)
 		validate("/a/b", ErrBadRecord, 1)
 		validate("/a/b", ErrBadRecord, 1)
 		app.err = nil
-		for i := range len(gate.good.last) + 1 {
+		for i := range len(gate.valid.last) + 1 {
 			validate("/n/"+strconv.Itoa(i), nil, 1)
 		}
 		validate("/n/0", nil, 1) // others took its place

@@ -25,8 +25,8 @@ const (
 	Reject                  // drop, and blame the peer that sent it
 )
 
-// handlers are what the application thinks of messages.
-type handlers struct {
+// gossipHandlers are what the application thinks of messages.
+type gossipHandlers struct {
 	validate func(ctx context.Context, from peer.ID, data []byte) Judgement
 	receive  func(ctx context.Context, from peer.ID, data []byte)
 }
@@ -34,17 +34,17 @@ type handlers struct {
 // gossip are the topics of the network: entries, and evidence against authors,
 // which has one of its own so that no flood of entries can hold it up.
 type gossip struct {
-	channel  // of entries
-	evidence channel
-	stop     context.CancelFunc
-	score    atomic.Pointer[func(peer.ID) float64]
+	gossipTopic // of entries
+	evidence    gossipTopic
+	stop        context.CancelFunc
+	score       atomic.Pointer[func(peer.ID) float64]
 	// graylisted are the peers whose messages are not looked at, as of the last
 	// time that they were counted.
 	graylisted atomic.Int64
 }
 
-// inspectEvery is how often scores are looked at, for the statistics alone.
-const inspectEvery = time.Second
+// inspectInterval is how often scores are looked at, for the statistics alone.
+const inspectInterval = time.Second
 
 func (g *gossip) inspect(scores map[peer.ID]float64) {
 	n := int64(0)
@@ -56,21 +56,21 @@ func (g *gossip) inspect(scores map[peer.ID]float64) {
 	g.graylisted.Store(n)
 }
 
-// channel is one topic.
-type channel struct {
+// gossipTopic is one topic.
+type gossipTopic struct {
 	self     peer.ID
 	max      int // bytes of a message
 	topic    *pubsub.Topic
 	messages *pubsub.Subscription
-	handlers atomic.Pointer[handlers]
+	handlers atomic.Pointer[gossipHandlers]
 	stats    gossipCounters
 }
 
 const (
-	gossipQueue     = 1024 // messages; the default of 32 loses some under load
-	gossipChecks    = 256  // validations at once
-	validateTimeout = 10 * time.Second
-	rpcOverhead     = 64 << 10 // topic names and control messages beside the data
+	gossipQueue          = 1024 // messages; the default of 32 loses some under load
+	maxGossipValidations = 256  // validations at once
+	validateTimeout      = 10 * time.Second
+	rpcOverhead          = 64 << 10 // topic names and control messages beside the data
 )
 
 // newGossip joins the topics below a prefix. Of one address, so many peers are a site.
@@ -95,13 +95,13 @@ func newGossip(h host.Host, prefix string, site int) (_ *gossip, err error) {
 		pubsub.WithSubscriptionFilter(pubsub.WrapLimitSubscriptionFilter(
 			pubsub.NewAllowlistSubscriptionFilter(entries, evidence), 16)),
 		pubsub.WithPeerScore(scoreParams(g.appScore, site, entries, evidence), scoreThresholds()),
-		pubsub.WithPeerScoreInspect(g.inspect, inspectEvery),
+		pubsub.WithPeerScoreInspect(g.inspect, inspectInterval),
 		pubsub.WithLogger(slog.New(slog.DiscardHandler)),
 	)
 	if err != nil {
 		return nil, err
 	}
-	if err := g.channel.open(ps, h.ID(), entries, MaxGossip); err != nil {
+	if err := g.gossipTopic.open(ps, h.ID(), entries, MaxGossip); err != nil {
 		return nil, err
 	}
 	if err := g.evidence.open(ps, h.ID(), evidence, MaxEvidence); err != nil {
@@ -110,10 +110,10 @@ func newGossip(h host.Host, prefix string, site int) (_ *gossip, err error) {
 	return g, nil
 }
 
-func (c *channel) open(ps *pubsub.PubSub, self peer.ID, topic string, max int) (err error) {
+func (c *gossipTopic) open(ps *pubsub.PubSub, self peer.ID, topic string, max int) (err error) {
 	c.self, c.max = self, max
 	if err := ps.RegisterTopicValidator(topic, c.check,
-		pubsub.WithValidatorTimeout(validateTimeout), pubsub.WithValidatorConcurrency(gossipChecks)); err != nil {
+		pubsub.WithValidatorTimeout(validateTimeout), pubsub.WithValidatorConcurrency(maxGossipValidations)); err != nil {
 		return fmt.Errorf("registering validator: %w", err)
 	}
 	if c.topic, err = ps.Join(topic); err != nil {
@@ -159,7 +159,7 @@ func (h *Host) SetGossip(
 	validate func(ctx context.Context, from peer.ID, data []byte) Judgement,
 	receive func(ctx context.Context, from peer.ID, data []byte),
 ) {
-	h.gossip.handlers.Store(&handlers{validate, receive})
+	h.gossip.handlers.Store(&gossipHandlers{validate, receive})
 }
 
 // SetEvidence is SetGossip for the topic of evidence against authors; receive may
@@ -168,7 +168,7 @@ func (h *Host) SetEvidence(
 	validate func(ctx context.Context, from peer.ID, data []byte) Judgement,
 	receive func(ctx context.Context, from peer.ID, data []byte),
 ) {
-	h.gossip.evidence.handlers.Store(&handlers{validate, receive})
+	h.gossip.evidence.handlers.Store(&gossipHandlers{validate, receive})
 }
 
 // SetScore sets what the application thinks of peers, from -1 (cut off) to 1.
@@ -187,7 +187,7 @@ func (h *Host) PublishEvidence(ctx context.Context, data []byte) error {
 	return h.gossip.evidence.publish(ctx, data)
 }
 
-func (c *channel) publish(ctx context.Context, data []byte) error {
+func (c *gossipTopic) publish(ctx context.Context, data []byte) error {
 	if len(data) > c.max {
 		return fmt.Errorf("publishing %d bytes: %w: limit is %d", len(data), ErrTooLarge, c.max)
 	}
@@ -199,11 +199,11 @@ func (c *channel) publish(ctx context.Context, data []byte) error {
 	return nil
 }
 
-func (c *channel) check(ctx context.Context, from peer.ID, m *pubsub.Message) pubsub.ValidationResult {
+func (c *gossipTopic) check(ctx context.Context, from peer.ID, m *pubsub.Message) pubsub.ValidationResult {
 	if from == c.self {
 		return pubsub.ValidationAccept
 	}
-	switch c.judge(ctx, from, m.GetData()) {
+	switch c.validate(ctx, from, m.GetData()) {
 	case Accept:
 		c.stats.accepted.Add(1)
 		return pubsub.ValidationAccept
@@ -216,7 +216,7 @@ func (c *channel) check(ctx context.Context, from peer.ID, m *pubsub.Message) pu
 	}
 }
 
-func (c *channel) judge(ctx context.Context, from peer.ID, data []byte) Judgement {
+func (c *gossipTopic) validate(ctx context.Context, from peer.ID, data []byte) Judgement {
 	if len(data) > c.max {
 		return Reject
 	}
@@ -228,7 +228,7 @@ func (c *channel) judge(ctx context.Context, from peer.ID, data []byte) Judgemen
 }
 
 // deliver hands accepted messages to the application.
-func (c *channel) deliver(ctx context.Context) error {
+func (c *gossipTopic) deliver(ctx context.Context) error {
 	for {
 		m, err := c.messages.Next(ctx)
 		if err != nil {

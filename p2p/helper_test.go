@@ -127,7 +127,7 @@ func stranger(t testing.TB) host.Host {
 }
 
 func infoOf(h *Host) peer.AddrInfo {
-	return peer.AddrInfo{ID: h.ID(), Addrs: h.lib.Network().ListenAddresses()}
+	return peer.AddrInfo{ID: h.ID(), Addrs: h.base.Network().ListenAddresses()}
 }
 
 // introduce connects a stranger to one of our hosts.

@@ -14,17 +14,17 @@ import (
 // at a relay. Bridges of containers and loopback are named where there is nothing else.
 func (h *Host) Hints(n int) []string {
 	all := h.addrs()
-	open := slices.DeleteFunc(keep(all, func(a ma.Multiaddr) bool { return !isRelayed(a) }), h.isClosed)
-	direct := farthest(open, outward(), bridged())
-	if relayed := keep(all, isRelayed); len(relayed) > 0 && !slices.ContainsFunc(direct, isPublic) {
+	open := slices.DeleteFunc(filterAddrs(all, func(a ma.Multiaddr) bool { return !isRelayed(a) }), h.isUnreachable)
+	direct := mostReachable(open, outboundAddr(), bridgeAddrs())
+	if relayed := filterAddrs(all, isRelayed); len(relayed) > 0 && !slices.ContainsFunc(direct, isPublic) {
 		direct = append(direct[:min(len(direct), n-1)], relayed[0])
 	}
 	return fullAddrs(h.ID(), direct[:min(len(direct), n)])
 }
 
-// isClosed tells that others tried a public address of this node in vain.
-func (h *Host) isClosed(a ma.Multiaddr) bool {
-	tried, ok := h.lib.(interface {
+// isUnreachable tells that others tried a public address of this node in vain.
+func (h *Host) isUnreachable(a ma.Multiaddr) bool {
+	tried, ok := h.base.(interface {
 		ConfirmedAddrs() (reachable, unreachable, unknown []ma.Multiaddr)
 	})
 	if !ok || !isPublic(a) {
@@ -34,11 +34,11 @@ func (h *Host) isClosed(a ma.Multiaddr) bool {
 	return slices.ContainsFunc(unreachable, a.Equal)
 }
 
-// farthest are those of direct addresses that lead here from farthest away: public ones;
+// mostReachable are those of direct addresses that lead here from farthest away: public ones;
 // else that of the interface by which this machine reaches others, whose IP is out; else
 // those of other networks, then those of bridges to what runs on this machine, and last
 // loopback. What has the IP out comes first.
-func farthest(addrs []ma.Multiaddr, out net.IP, bridges []net.IP) []ma.Multiaddr {
+func mostReachable(addrs []ma.Multiaddr, out net.IP, bridges []net.IP) []ma.Multiaddr {
 	has := func(a ma.Multiaddr, ips ...net.IP) bool {
 		of, err := manet.ToIP(a)
 		return err == nil && slices.ContainsFunc(ips, of.Equal)
@@ -60,7 +60,7 @@ func farthest(addrs []ma.Multiaddr, out net.IP, bridges []net.IP) []ma.Multiaddr
 	for _, a := range addrs {
 		best = min(best, rank(a))
 	}
-	found := keep(addrs, func(a ma.Multiaddr) bool { return rank(a) == best })
+	found := filterAddrs(addrs, func(a ma.Multiaddr) bool { return rank(a) == best })
 	first := func(a ma.Multiaddr) int {
 		if has(a, out) {
 			return 0
@@ -71,9 +71,9 @@ func farthest(addrs []ma.Multiaddr, out net.IP, bridges []net.IP) []ma.Multiaddr
 	return found
 }
 
-// outward is the address that this machine takes towards others, by its routes; nothing
+// outboundAddr is the address that this machine takes towards others, by its routes; nothing
 // is sent. It is nil where there is no route.
-func outward() net.IP {
+func outboundAddr() net.IP {
 	c, err := net.Dial("udp4", "198.51.100.1:9") // reserved for documentation (RFC 5737)
 	if err != nil {
 		return nil
@@ -86,9 +86,9 @@ func outward() net.IP {
 	return to.IP
 }
 
-// bridged are the addresses of this machine on bridges, as container engines make them.
+// bridgeAddrs are the addresses of this machine on bridges, as container engines make them.
 // Other systems than Linux are taken to have none.
-func bridged() (ips []net.IP) {
+func bridgeAddrs() (ips []net.IP) {
 	bridges, _ := filepath.Glob("/sys/class/net/*/bridge")
 	for _, path := range bridges {
 		i, err := net.InterfaceByName(filepath.Base(filepath.Dir(path)))

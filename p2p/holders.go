@@ -13,46 +13,46 @@ import (
 
 // What is remembered of who provides what.
 const (
-	maxHeldKeys  = 4096
-	maxHoldersOf = 8 // of each key
+	maxHolderKeys    = 4096
+	maxHoldersPerKey = 8 // of each key
 )
 
-// holders are the peers that lookups found, with the addresses that these gave, by key. The
+// holderCache are the peers that lookups found, with the addresses that these gave, by key. The
 // key looked up longest ago makes room.
-type holders struct {
+type holderCache struct {
 	mu    sync.Mutex
-	of    map[string][]peer.AddrInfo
+	byKey map[string][]peer.AddrInfo
 	order []string
 }
 
-func newHolders() *holders { return &holders{of: map[string][]peer.AddrInfo{}} }
+func newHolderCache() *holderCache { return &holderCache{byKey: map[string][]peer.AddrInfo{}} }
 
-func (s *holders) note(key []byte, info peer.AddrInfo) {
+func (s *holderCache) add(key []byte, info peer.AddrInfo) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	known, ok := s.of[string(key)]
+	known, ok := s.byKey[string(key)]
 	if !ok {
-		if len(s.order) == maxHeldKeys {
-			delete(s.of, s.order[0])
+		if len(s.order) == maxHolderKeys {
+			delete(s.byKey, s.order[0])
 			s.order = s.order[1:]
 		}
 		s.order = append(s.order, string(key))
 	}
 	known = slices.DeleteFunc(slices.Clone(known), func(k peer.AddrInfo) bool { return k.ID == info.ID })
-	s.of[string(key)] = append(known[max(0, len(known)-maxHoldersOf+1):], info)
+	s.byKey[string(key)] = append(known[max(0, len(known)-maxHoldersPerKey+1):], info)
 }
 
-func (s *holders) known(key []byte) []peer.AddrInfo {
+func (s *holderCache) get(key []byte) []peer.AddrInfo {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.of[string(key)]
+	return s.byKey[string(key)]
 }
 
 // Holders gives an address each of up to max peers that provide a key, as this node was
 // told or found out before: nobody is asked. Those connected come first. Peers at whose
 // addresses others could not reach them are left out.
 func (h *Host) Holders(key []byte, max int) []string {
-	all := h.holders.known(key)
+	all := h.holders.get(key)
 	if c, err := providerKey(key); err == nil {
 		told, _ := h.dht.ProviderStore().GetProviders(context.Background(), c.Hash()) // none once it is closed
 		all = slices.Concat(told, all)
@@ -64,11 +64,11 @@ func (h *Host) Holders(key []byte, max int) []string {
 			continue
 		}
 		via, relayed := h.Via(info.ID)
-		addrs := append(slices.Clone(info.Addrs), h.lib.Peerstore().Addrs(info.ID)...)
+		addrs := append(slices.Clone(info.Addrs), h.base.Peerstore().Addrs(info.ID)...)
 		if !OnlyLoopback(h.cfg.Listen) {
-			addrs = keep(addrs, func(a ma.Multiaddr) bool { return !manet.IsIPLoopback(a) })
+			addrs = filterAddrs(addrs, func(a ma.Multiaddr) bool { return !manet.IsIPLoopback(a) })
 		}
-		a := wayTo(h.policy.believed(addrs), via, relayed)
+		a := bestAddr(h.policy.filterRemote(addrs), via, relayed)
 		if a == nil {
 			continue
 		}
@@ -83,9 +83,9 @@ func (h *Host) Holders(key []byte, max int) []string {
 	return near[:min(len(near), max)]
 }
 
-// wayTo is the address of a peer that leads to it from most places: a public one, or that by
+// bestAddr is the address of a peer that leads to it from most places: a public one, or that by
 // which this node is connected to it, or one at a relay; nil if there is none.
-func wayTo(addrs []ma.Multiaddr, via netip.Addr, relayed bool) ma.Multiaddr {
+func bestAddr(addrs []ma.Multiaddr, via netip.Addr, relayed bool) ma.Multiaddr {
 	slices.SortStableFunc(addrs, func(a, b ma.Multiaddr) int { return transportRank(a) - transportRank(b) })
 	connected := func(a ma.Multiaddr) bool {
 		ip, err := manet.ToIP(a)

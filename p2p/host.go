@@ -22,30 +22,30 @@ import (
 
 // Host is a node's place in the network.
 type Host struct {
-	cfg     Config
-	log     *slog.Logger
-	bans    *bans
-	policy  *addrPolicy
-	lib     host.Host // as libp2p made it
-	net     host.Host // the same, finding addresses of peers in the DHT
-	dht     *dht.IpfsDHT
-	gossip  *gossip
-	server  *server
-	plan    *announcements
-	pace    *rate.Limiter // of announcing in batches
-	seen    *presence
-	streams streamHandler
-	wires   *wires
-	budget  *relayBudget
-	relays  *relays
-	plain   *plainRoad
-	stats   counters
-	records *recordGate
-	copies  *copies
-	joining *joining
-	holders *holders
-	arrival *arrival
-	closers []func() error
+	cfg            Config
+	log            *slog.Logger
+	bans           *banList
+	policy         *addrPolicy
+	base           host.Host // as libp2p made it
+	routed         host.Host // the same, finding addresses of peers in the DHT
+	dht            *dht.IpfsDHT
+	gossip         *gossip
+	server         *requestServer
+	announcements  *announcements
+	provideLimiter *rate.Limiter // of announcing in batches
+	presence       *presence
+	streams        streamHandler
+	conns          *connTracker
+	budget         *relayBudget
+	relays         *relayManager
+	plain          *plainTransport
+	stats          counters
+	records        *recordValidator
+	copies         *copyTracker
+	joinState      *joinState
+	holders        *holderCache
+	joinTracker    *joinTracker
+	closers        []func() error
 
 	kadProto, syncProto, btProto, plainProto protocol.ID
 }
@@ -72,59 +72,59 @@ func New(cfg Config, log *slog.Logger) (_ *Host, err error) {
 	cfg = cfg.withDefaults()
 	prefix := "/dockchain/" + cfg.Network
 	h := &Host{
-		cfg: cfg, log: log, bans: newBans(), policy: newAddrPolicy(cfg),
-		plan: newAnnouncements(), pace: rate.NewLimiter(sweepRate, sweepBurst), seen: newPresence(), wires: newWires(),
-		budget: newRelayBudget(cfg.RelayBytes), relays: newRelays(), plain: newPlainRoad(cfg.EncryptLAN), copies: newCopies(),
-		joining: newJoining(cfg.Bootstrap), holders: newHolders(), arrival: newArrival(),
+		cfg: cfg, log: log, bans: newBanList(), policy: newAddrPolicy(cfg),
+		announcements: newAnnouncements(), provideLimiter: rate.NewLimiter(provideRate, provideBurst), presence: newPresence(), conns: newConnTracker(),
+		budget: newRelayBudget(cfg.RelayBytes), relays: newRelayManager(), plain: newPlainTransport(cfg.EncryptLAN), copies: newCopyTracker(),
+		joinState: newJoinState(cfg.Bootstrap), holders: newHolderCache(), joinTracker: newJoinTracker(),
 		kadProto:  protocol.ID(prefix + "/kad/1.0.0"),
 		syncProto: protocol.ID(prefix + "/sync/1.0.0"),
 		btProto:   protocol.ID(prefix + "/bt/1.0.0"),
 		// A raw stream whose bytes take a TCP connection of their own.
 		plainProto: protocol.ID(prefix + "/plain/2.0.0"),
 	}
-	h.bans.door = newDoorkeeper(cfg.Members)
+	h.bans.auth = newAuthenticator(cfg.Members)
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, h.Close())
 		}
 	}()
 
-	if h.lib, err = newLibp2p(cfg, h.policy, h.bans, h.relays, h.plain, h.btProto, h.plainProto); err != nil {
+	if h.base, err = newLibp2p(cfg, h.policy, h.bans, h.relays, h.plain, h.btProto, h.plainProto); err != nil {
 		return nil, fmt.Errorf("opening libp2p host: %w", err)
 	}
-	h.onClose(h.lib.Close)
+	h.onClose(h.base.Close)
 	h.relays.host.Store(h)
-	h.records = &recordGate{app: cfg.Validator, stats: &h.stats}
+	h.records = &recordValidator{app: cfg.Validator, stats: &h.stats}
 
 	if h.dht, err = h.newDHT(protocol.ID(prefix)); err != nil {
 		return nil, fmt.Errorf("opening dht: %w", err)
 	}
 	h.onClose(h.dht.Close)
-	h.net = routedhost.Wrap(h.lib, finder{h})
+	h.routed = routedhost.Wrap(h.base, peerRouter{h})
 
-	if h.gossip, err = newGossip(h.lib, prefix, siteShare(connsOf(cfg))); err != nil {
+	if h.gossip, err = newGossip(h.base, prefix, siteShare(connLimit(cfg))); err != nil {
 		return nil, fmt.Errorf("opening gossip: %w", err)
 	}
 	h.onClose(h.gossip.close)
 
-	h.server = newServer(cfg, log, &h.stats)
-	h.server.add(opInstance, answerSize+maxSignature, h.answerInstance)
-	h.server.add(opCopies, maxSightingSize, h.answerCopies)
-	h.lib.SetStreamHandler(h.syncProto, h.server.serve)
-	h.lib.SetStreamHandler(h.btProto, h.acceptStream)
+	h.server = newRequestServer(cfg, log, &h.stats)
+	h.server.add(opInstance, instanceResponseSize+maxSignature, h.handleInstance)
+	h.server.add(opCopies, maxObservationSize, h.handleCopies)
+	h.base.SetStreamHandler(h.syncProto, h.server.serve)
+	h.base.SetStreamHandler(h.btProto, h.acceptStream)
 	if !cfg.EncryptLAN {
-		h.lib.SetStreamHandler(h.plainProto, h.acceptMoving)
+		h.base.SetStreamHandler(h.plainProto, h.acceptSwitching)
 	}
-	h.lib.Network().Notify(&network.NotifyBundle{ConnectedF: h.onConn})
+	h.base.Network().Notify(&network.NotifyBundle{ConnectedF: h.onConn})
 
 	// Peers may come from the moment of listening on, and say only once who they are.
 	if err := h.watchPeers(); err != nil {
 		return nil, err
 	}
-	if err := listen(h.lib, cfg.Listen); err != nil {
+	if err := listen(h.base, cfg.Listen); err != nil {
 		return nil, err
 	}
-	h.relays.ports.changed.set()
+	h.relays.ports.changed.broadcast()
 	return h, nil
 }
 
@@ -133,22 +133,22 @@ func (h *Host) onClose(f func() error) { h.closers = append(h.closers, f) }
 // Run keeps the node in the network until the context ends: it bootstraps,
 // announces, passes gossip on and tells of peers that come and go.
 func (h *Host) Run(ctx context.Context) error {
-	if err := h.seekRelays(); err != nil {
+	if err := h.requestRelays(); err != nil {
 		return fmt.Errorf("seeking relays: %w", err)
 	}
 	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() error { return h.tell(ctx) })
+	g.Go(func() error { return h.dispatchPresence(ctx) })
 	g.Go(func() error { return h.gossip.deliver(ctx) })
 	g.Go(func() error { return h.gossip.evidence.deliver(ctx) })
 	g.Go(func() error { return h.bootstrap(ctx) })
-	g.Go(func() error { return h.joinPlaces(ctx) })
+	g.Go(func() error { return h.joinLoop(ctx) })
 	g.Go(func() error { return h.findMembers(ctx) })
-	g.Go(func() error { return h.announce(ctx, h.plan.soon, h.announceProviders) })
+	g.Go(func() error { return h.announce(ctx, h.announcements.wake, h.announceProviders) })
 	g.Go(func() error { return h.announce(ctx, nil, h.announceValues) })
 	g.Go(func() error { return h.pingPeers(ctx) })
 	g.Go(func() error { return h.watchCopies(ctx) })
-	g.Go(func() error { return h.watchWires(ctx) })
-	if h.bans.door != nil {
+	g.Go(func() error { return h.watchConns(ctx) })
+	if h.bans.auth != nil {
 		g.Go(func() error { return h.recheckMembers(ctx) })
 	}
 	if h.cfg.MDNS {
@@ -172,7 +172,7 @@ func (h *Host) Close() error {
 }
 
 // ID returns the node's peer id.
-func (h *Host) ID() peer.ID { return h.lib.ID() }
+func (h *Host) ID() peer.ID { return h.base.ID() }
 
 // Addrs returns the multiaddrs, each ending in /p2p/ID, under which this node
 // can be dialled: those it listens on, with their actual ports, and those it is
@@ -182,29 +182,29 @@ func (h *Host) Addrs() []string {
 }
 
 func (h *Host) addrs() []ma.Multiaddr {
-	addrs, err := h.lib.Network().InterfaceListenAddresses()
+	addrs, err := h.base.Network().InterfaceListenAddresses()
 	if err != nil {
-		addrs = h.lib.Network().ListenAddresses()
+		addrs = h.base.Network().ListenAddresses()
 	}
-	addrs = ma.Unique(append(slices.Clone(addrs), h.lib.Addrs()...))
-	addrs = keep(addrs, leadsHere)
+	addrs = ma.Unique(append(slices.Clone(addrs), h.base.Addrs()...))
+	addrs = filterAddrs(addrs, isDialable)
 	slices.SortStableFunc(addrs, func(a, b ma.Multiaddr) int { return transportRank(a) - transportRank(b) })
 	return addrs
 }
 
-// leadsHere leaves out the place that libp2p keeps for relays before it has one.
-func leadsHere(a ma.Multiaddr) bool {
+// isDialable leaves out the place that libp2p keeps for relays before it has one.
+func isDialable(a ma.Multiaddr) bool {
 	first, _ := ma.SplitFirst(a)
 	return first != nil && first.Protocol().Code != ma.P_CIRCUIT
 }
 
 // Peers returns the connected peers, ordered by id.
 func (h *Host) Peers() []PeerInfo {
-	ids := h.lib.Network().Peers()
+	ids := h.base.Network().Peers()
 	slices.Sort(ids)
 	var out []PeerInfo
 	for _, id := range ids {
-		conns := h.lib.Network().ConnsToPeer(id)
+		conns := h.base.Network().ConnsToPeer(id)
 		if len(conns) == 0 {
 			continue // gone in the meantime
 		}
@@ -216,11 +216,11 @@ func (h *Host) Peers() []PeerInfo {
 // isPunched is whether a peer is reached through a hole in a NAT. To neighbours no NAT is in the
 // way, whoever introduced them.
 func (h *Host) isPunched(id peer.ID, best ma.Multiaddr) bool {
-	return roadOf(best) != RoadRelay && !isNear(best) && h.relays.isPunched(id)
+	return transportOf(best) != RoadRelay && !isLANAddr(best) && h.relays.isPunched(id)
 }
 
 func (h *Host) describe(id peer.ID, conns []network.Conn) PeerInfo {
-	info := PeerInfo{ID: id, Latency: h.lib.Peerstore().LatencyEWMA(id), Member: h.isMember(id)}
+	info := PeerInfo{ID: id, Latency: h.base.Peerstore().LatencyEWMA(id), Member: h.isMember(id)}
 	oldest := conns[0]
 	for _, c := range conns {
 		info.Addrs = append(info.Addrs, c.RemoteMultiaddr().String())
@@ -229,13 +229,13 @@ func (h *Host) describe(id peer.ID, conns []network.Conn) PeerInfo {
 		}
 	}
 	best := bestConn(conns).RemoteMultiaddr()
-	info.Road, info.Near = roadOf(best), isNear(best)
+	info.Road, info.Near = transportOf(best), isLANAddr(best)
 	info.Punched = h.isPunched(id, best)
 	info.Direction = "in"
 	if oldest.Stat().Direction == network.DirOutbound {
 		info.Direction = "out"
 	}
-	if v, err := h.lib.Peerstore().Get(id, "AgentVersion"); err == nil {
+	if v, err := h.base.Peerstore().Get(id, "AgentVersion"); err == nil {
 		agent, _ := v.(string)
 		info.Agent = printable(agent, 64)
 	}
@@ -244,7 +244,7 @@ func (h *Host) describe(id peer.ID, conns []network.Conn) PeerInfo {
 
 // isMember says whether the peer takes part in this network's DHT.
 func (h *Host) isMember(id peer.ID) bool {
-	spoken, err := h.lib.Peerstore().SupportsProtocols(id, h.kadProto, h.syncProto)
+	spoken, err := h.base.Peerstore().SupportsProtocols(id, h.kadProto, h.syncProto)
 	return err == nil && len(spoken) > 0
 }
 
@@ -270,10 +270,10 @@ func (h *Host) connect(ctx context.Context, info peer.AddrInfo) error {
 		return fmt.Errorf("connecting to %s: %w", info.ID, ErrBlocked)
 	}
 	// Who calls this paces the attempts itself, or is a person who wants one now.
-	if n, ok := h.lib.Network().(interface{ Backoff() *swarm.DialBackoff }); ok {
+	if n, ok := h.base.Network().(interface{ Backoff() *swarm.DialBackoff }); ok {
 		n.Backoff().Clear(info.ID)
 	}
-	if err := h.net.Connect(overRelay(ctx, "connect"), info); err != nil {
+	if err := h.routed.Connect(allowRelay(ctx, "connect"), info); err != nil {
 		return fmt.Errorf("connecting to %s: %w", info.ID, oneLine(err))
 	}
 	return nil
@@ -281,7 +281,7 @@ func (h *Host) connect(ctx context.Context, info peer.AddrInfo) error {
 
 // Disconnect closes all connections to a peer.
 func (h *Host) Disconnect(id peer.ID) error {
-	if err := h.lib.Network().ClosePeer(id); err != nil {
+	if err := h.base.Network().ClosePeer(id); err != nil {
 		return fmt.Errorf("disconnecting %s: %w", id, err)
 	}
 	return nil

@@ -73,7 +73,7 @@ func TestTCPIsPreferred(t *testing.T) {
 	if err := a.Connect(t.Context(), told...); err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range a.lib.Network().ConnsToPeer(b.ID()) {
+	for _, c := range a.base.Network().ConnsToPeer(b.ID()) {
 		if transportRank(c.RemoteMultiaddr()) != 0 {
 			t.Errorf("connected over %s", c.RemoteMultiaddr())
 		}
@@ -106,8 +106,8 @@ func TestTLSIsPreferred(t *testing.T) {
 		t.Fatal(err)
 	}
 	for id, want := range map[peer.ID]protocol.ID{b.ID(): libp2ptls.ID, caller.ID(): noise.ID, called.ID(): noise.ID} {
-		await(t, "a connection with "+string(want), func() bool { return len(a.lib.Network().ConnsToPeer(id)) > 0 })
-		for _, c := range a.lib.Network().ConnsToPeer(id) {
+		await(t, "a connection with "+string(want), func() bool { return len(a.base.Network().ConnsToPeer(id)) > 0 })
+		for _, c := range a.base.Network().ConnsToPeer(id) {
 			if got := c.ConnState().Security; got != want {
 				t.Errorf("connected with %s instead of %s", got, want)
 			}
@@ -132,7 +132,7 @@ func TestPortInUse(t *testing.T) {
 	for _, listen := range tcpAndQUIC {
 		h := openHost(t, func(c *Config) { c.Listen = []string{listen} })
 		cfg := testConfig(t)
-		cfg.Listen = []string{h.lib.Network().ListenAddresses()[0].String()}
+		cfg.Listen = []string{h.base.Network().ListenAddresses()[0].String()}
 		if strings.Contains(listen, "tcp") {
 			cfg.Listen = append([]string{"/ip4/127.0.0.1/udp/0/quic-v1"}, cfg.Listen...) // one that works
 		}
@@ -270,7 +270,7 @@ func TestBlock(t *testing.T) {
 
 func TestBansEndAndAreBounded(t *testing.T) {
 	t.Parallel()
-	b := newBans()
+	b := newBanList()
 	b.set("short", time.Nanosecond)
 	await(t, "ban to end", func() bool { return !b.has("short") })
 	b.set("first", time.Hour)
@@ -304,7 +304,7 @@ func TestBootstrap(t *testing.T) {
 			seen[id] = addrs
 		}
 	})
-	has := func(id peer.ID) bool { return len(h.lib.Network().ConnsToPeer(id)) > 0 }
+	has := func(id peer.ID) bool { return len(h.base.Network().ConnsToPeer(id)) > 0 }
 	await(t, "listed and known peer", func() bool { return has(listed.ID()) && has(known.ID()) })
 	await(t, "the late peer to be missed", func() bool { return gate.missed.Load() > 0 })
 	gate.open(startHost(t, func(c *Config) { c.Key = lateKey }))
@@ -357,7 +357,7 @@ func (g *gate) addr() string {
 }
 
 func (g *gate) open(h *Host) {
-	_, addr, _ := manet.DialArgs(h.lib.Network().ListenAddresses()[0])
+	_, addr, _ := manet.DialArgs(h.base.Network().ListenAddresses()[0])
 	g.to.Store(&addr)
 }
 
@@ -387,12 +387,12 @@ func TestBackoffGrowsToALimit(t *testing.T) {
 	last := time.Duration(0)
 	for range 20 {
 		b.failed(now)
-		if b.delay < last || b.delay > lastBackoff || b.next.Sub(now) > b.delay || b.next.Sub(now) < b.delay/2 {
+		if b.delay < last || b.delay > maxBackoff || b.next.Sub(now) > b.delay || b.next.Sub(now) < b.delay/2 {
 			t.Fatalf("delay %s after %s, next in %s", b.delay, last, b.next.Sub(now))
 		}
 		last = b.delay
 	}
-	if last != lastBackoff {
+	if last != maxBackoff {
 		t.Errorf("delay ends at %s", last)
 	}
 }

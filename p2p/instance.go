@@ -18,8 +18,8 @@ import (
 // starts, and signs with the key that they share.
 
 const (
-	numberSize    = 16
-	challengeSize = 32
+	instanceIDSize = 16
+	challengeSize  = 32
 	// maxSignature bounds those of any kind of key.
 	maxSignature = 512
 	// instanceDomain keeps these signatures apart from all else that a peer key signs.
@@ -27,17 +27,17 @@ const (
 )
 
 type (
-	instanceNumber [numberSize]byte
+	instanceID [instanceIDSize]byte
 	// A challenge is said by who wants to know, so that an answer is of now.
 	challenge [challengeSize]byte
 	// A claim tells copies alone as whom one of them speaks.
-	claim [numberSize]byte
+	claim [instanceIDSize]byte
 )
 
-// answerSize is that of an answer without its signature.
-const answerSize = 2*numberSize + 4
+// instanceResponseSize is that of an answer without its signature.
+const instanceResponseSize = 2*instanceIDSize + 4
 
-func newNumber() (n instanceNumber) {
+func newInstanceID() (n instanceID) {
 	rand.Read(n[:])
 	return n
 }
@@ -47,37 +47,37 @@ func newChallenge() (c challenge) {
 	return c
 }
 
-// instanceAnswer is what a run of a node says to a challenge:
+// instanceResponse is what a run of a node says to a challenge:
 // number (16 bytes), claim (16 bytes), rank (4 bytes, big endian), signature.
-type instanceAnswer struct {
-	number    instanceNumber
+type instanceResponse struct {
+	instance  instanceID
 	claim     claim
 	rank      uint32 // see SetClaim
 	signature []byte
 }
 
-func (a instanceAnswer) signed(network string, c challenge) []byte {
+func (a instanceResponse) signed(network string, c challenge) []byte {
 	b := append([]byte(instanceDomain), network...)
 	b = append(append(b, 0), c[:]...)
 	return a.append(b)
 }
 
-func (a instanceAnswer) append(b []byte) []byte {
-	return binary.BigEndian.AppendUint32(append(append(b, a.number[:]...), a.claim[:]...), a.rank)
+func (a instanceResponse) append(b []byte) []byte {
+	return binary.BigEndian.AppendUint32(append(append(b, a.instance[:]...), a.claim[:]...), a.rank)
 }
 
-func (a instanceAnswer) encode() []byte {
+func (a instanceResponse) encode() []byte {
 	return append(a.append(nil), a.signature...)
 }
 
-func readInstance(b []byte) (a instanceAnswer, err error) {
-	if len(b) <= answerSize || len(b) > answerSize+maxSignature {
+func readInstance(b []byte) (a instanceResponse, err error) {
+	if len(b) <= instanceResponseSize || len(b) > instanceResponseSize+maxSignature {
 		return a, fmt.Errorf("%w: an instance of %d bytes", ErrBadFrame, len(b))
 	}
-	copy(a.number[:], b)
-	copy(a.claim[:], b[numberSize:])
-	a.rank = binary.BigEndian.Uint32(b[2*numberSize:])
-	a.signature = b[answerSize:]
+	copy(a.instance[:], b)
+	copy(a.claim[:], b[instanceIDSize:])
+	a.rank = binary.BigEndian.Uint32(b[2*instanceIDSize:])
+	a.signature = b[instanceResponseSize:]
 	return a, nil
 }
 
@@ -96,21 +96,21 @@ func sealClaim(key crypto.PrivKey, text string) (c claim, err error) {
 	return c, nil
 }
 
-// sighting is an instance with the address under which a peer sees it.
-type sighting struct {
+// observation is an instance with the address under which a peer sees it.
+type observation struct {
 	addr string
-	instanceAnswer
+	instanceResponse
 }
 
 const (
-	// maxSightings bounds the connections of one peer that another one looks at.
-	maxSightings    = 4
-	maxSightingAddr = 256
-	maxSightingSize = maxSightings * (maxSightingAddr + answerSize + maxSignature + 8)
+	// maxObservations bounds the connections of one peer that another one looks at.
+	maxObservations    = 4
+	maxObservationAddr = 256
+	maxObservationSize = maxObservations * (maxObservationAddr + instanceResponseSize + maxSignature + 8)
 )
 
-// encodeSightings writes two frames for each: address and answer.
-func encodeSightings(all []sighting) []byte {
+// encodeObservations writes two frames for each: address and answer.
+func encodeObservations(all []observation) []byte {
 	var b []byte
 	for _, s := range all {
 		b = appendFrame(appendFrame(b, []byte(s.addr)), s.encode())
@@ -118,21 +118,21 @@ func encodeSightings(all []sighting) []byte {
 	return b
 }
 
-func readSightings(b []byte) ([]sighting, error) {
+func decodeObservations(b []byte) ([]observation, error) {
 	r := bufio.NewReader(bytes.NewReader(b))
-	var all []sighting
-	for len(all) <= maxSightings {
+	var all []observation
+	for len(all) <= maxObservations {
 		if _, err := r.Peek(1); err != nil {
 			return all, nil
 		}
-		addr, err := readFrame(r, maxSightingAddr)
+		addr, err := readFrame(r, maxObservationAddr)
 		if err != nil {
 			return nil, err
 		}
 		if _, err := ma.NewMultiaddr(string(addr)); err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrBadFrame, err)
 		}
-		answer, err := readFrame(r, answerSize+maxSignature)
+		answer, err := readFrame(r, instanceResponseSize+maxSignature)
 		if err != nil {
 			return nil, err
 		}
@@ -140,7 +140,7 @@ func readSightings(b []byte) ([]sighting, error) {
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, sighting{string(addr), a})
+		all = append(all, observation{string(addr), a})
 	}
-	return nil, fmt.Errorf("%w: more than %d instances", ErrTooLarge, maxSightings)
+	return nil, fmt.Errorf("%w: more than %d instances", ErrTooLarge, maxObservations)
 }

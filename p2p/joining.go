@@ -19,40 +19,40 @@ import (
 )
 
 const (
-	maxVisits = 32 // in one round
-	maxNamed  = 1024
-	maxNested = 4 // names that lead to names
+	maxJoinDials = 32 // in one round
+	maxNamed     = 1024
+	maxDNSDepth  = 4 // names that lead to names
 )
 
-// errForeign: somebody answers there who is not of this network.
-var errForeign = errors.New("it belongs to another network, or to none")
+// errWrongNetwork: somebody answers there who is not of this network.
+var errWrongNetwork = errors.New("it belongs to another network, or to none")
 
-// joining is about addresses to join by that do not say whose they are, as the name of a
+// joinState is about addresses to join by that do not say whose they are, as the name of a
 // service behind which nodes come and go. Each round looks the names up again and finds out
 // who answers.
-type joining struct {
-	places []ma.Multiaddr
+type joinState struct {
+	addrs []ma.Multiaddr
 
 	mu    sync.Mutex
 	named map[peer.ID]bool // whom the places led to, and those that the user named by id
 }
 
-// newJoining expects a validated configuration.
-func newJoining(bootstrap []string) *joining {
-	j := &joining{named: map[peer.ID]bool{}}
+// newJoinState expects a validated configuration.
+func newJoinState(bootstrap []string) *joinState {
+	j := &joinState{named: map[peer.ID]bool{}}
 	for _, s := range bootstrap {
 		if info, err := ParseAddr(s); err == nil {
 			j.named[info.ID] = true
-		} else if a, err := parsePlace(s); err == nil {
-			j.places = append(j.places, a)
+		} else if a, err := parseJoinAddr(s); err == nil {
+			j.addrs = append(j.addrs, a)
 		}
 	}
 	return j
 }
 
-// parsePlace reads a multiaddr without a peer id, as /dns/seed.example/tcp/4747 or
+// parseJoinAddr reads a multiaddr without a peer id, as /dns/seed.example/tcp/4747 or
 // /dnsaddr/seed.example.
-func parsePlace(s string) (ma.Multiaddr, error) {
+func parseJoinAddr(s string) (ma.Multiaddr, error) {
 	a, err := ma.NewMultiaddr(s)
 	if err != nil {
 		return nil, fmt.Errorf("%w %q: %w", ErrBadAddress, s, err)
@@ -67,18 +67,18 @@ func parsePlace(s string) (ma.Multiaddr, error) {
 
 // IsNamed says whether the peer is one of those to join by.
 func (h *Host) IsNamed(id peer.ID) bool {
-	h.joining.mu.Lock()
-	defer h.joining.mu.Unlock()
-	return h.joining.named[id]
+	h.joinState.mu.Lock()
+	defer h.joinState.mu.Unlock()
+	return h.joinState.named[id]
 }
 
 // Favour keeps the connections to a peer before those to others where there are too many.
-func (h *Host) Favour(id peer.ID) { h.lib.ConnManager().TagPeer(id, "site", favoured) }
+func (h *Host) Favour(id peer.ID) { h.base.ConnManager().TagPeer(id, "site", favouredWeight) }
 
-// favoured outweighs what the DHT and gossip say of a peer's use.
-const favoured = 100
+// favouredWeight outweighs what the DHT and gossip say of a peer's use.
+const favouredWeight = 100
 
-func (j *joining) name(id peer.ID, is bool) {
+func (j *joinState) setNamed(id peer.ID, is bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if !is {
@@ -88,15 +88,15 @@ func (j *joining) name(id peer.ID, is bool) {
 	}
 }
 
-// joinPlaces goes to the places while the node has few members.
-func (h *Host) joinPlaces(ctx context.Context) error {
-	if len(h.joining.places) == 0 {
+// joinLoop goes to the places while the node has few members.
+func (h *Host) joinLoop(ctx context.Context) error {
+	if len(h.joinState.addrs) == 0 {
 		return nil
 	}
 	var b backoff
 	for {
-		lost := h.seen.lost.wait()
-		if h.members() < enoughMembers && h.visitPlaces(ctx) > 0 {
+		lost := h.presence.lost.wait()
+		if h.memberCount() < minMembers && h.dialJoinAddrs(ctx) > 0 {
 			b = backoff{}
 		}
 		b.failed(time.Now())
@@ -106,7 +106,7 @@ func (h *Host) joinPlaces(ctx context.Context) error {
 		case <-timer.C:
 		case <-lost:
 			b = backoff{}
-			timer.Reset(firstBackoff)
+			timer.Reset(minBackoff)
 			select {
 			case <-ctx.Done():
 			case <-timer.C:
@@ -119,13 +119,13 @@ func (h *Host) joinPlaces(ctx context.Context) error {
 	}
 }
 
-// visitPlaces connects to some of those who are there, and counts them.
-func (h *Host) visitPlaces(ctx context.Context) (met int) {
+// dialJoinAddrs connects to some of those who are there, and counts them.
+func (h *Host) dialJoinAddrs(ctx context.Context) (met int) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	var found []ma.Multiaddr
 	fromDNS := map[string]bool{}
-	for _, p := range h.joining.places {
+	for _, p := range h.joinState.addrs {
 		addrs, err := resolve(ctx, p)
 		if err != nil {
 			h.log.Debug("nobody to join by is found", "addr", p, "err", err)
@@ -137,23 +137,23 @@ func (h *Host) visitPlaces(ctx context.Context) (met int) {
 			}
 		}
 	}
-	found = slices.DeleteFunc(ma.Unique(found), h.isOwnOrHere)
+	found = slices.DeleteFunc(ma.Unique(found), h.isKnownJoinAddr)
 	mathrand.Shuffle(len(found), func(i, j int) { found[i], found[j] = found[j], found[i] })
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	slots := make(chan struct{}, maxDials)
-	for _, a := range found[:min(len(found), maxVisits)] {
+	for _, a := range found[:min(len(found), maxJoinDials)] {
 		wg.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
-			if h.members() >= enoughMembers {
+			if h.memberCount() >= minMembers {
 				return
 			}
 			way := ByBootstrap
 			if fromDNS[string(a.Bytes())] {
 				way = ByDNS
 			}
-			if err := h.visit(ctx, a, way); err != nil {
+			if err := h.dialMember(ctx, a, way); err != nil {
 				h.log.Debug("nobody to join by is reached", "addr", a, "err", err)
 				return
 			}
@@ -169,7 +169,7 @@ func (h *Host) visitPlaces(ctx context.Context) (met int) {
 // resolve gives the addresses that a name has now.
 func resolve(ctx context.Context, a ma.Multiaddr) ([]ma.Multiaddr, error) {
 	all := []ma.Multiaddr{a}
-	for range maxNested {
+	for range maxDNSDepth {
 		if !slices.ContainsFunc(all, madns.Matches) {
 			return all, nil
 		}
@@ -189,27 +189,27 @@ func resolve(ctx context.Context, a ma.Multiaddr) ([]ma.Multiaddr, error) {
 	return slices.DeleteFunc(all, madns.Matches), nil
 }
 
-// isOwnOrHere tells addresses where there is nobody new: those of this node, and those of
+// isKnownJoinAddr tells addresses where there is nobody new: those of this node, and those of
 // connected peers, who are named by that.
-func (h *Host) isOwnOrHere(a ma.Multiaddr) bool {
-	if own, err := h.lib.Network().InterfaceListenAddresses(); err == nil && ma.Contains(own, a) {
+func (h *Host) isKnownJoinAddr(a ma.Multiaddr) bool {
+	if own, err := h.base.Network().InterfaceListenAddresses(); err == nil && ma.Contains(own, a) {
 		return true
 	}
-	for _, id := range h.lib.Network().Peers() {
-		if ma.Contains(h.lib.Peerstore().Addrs(id), a) && h.isMember(id) {
-			h.joining.name(id, true)
+	for _, id := range h.base.Network().Peers() {
+		if ma.Contains(h.base.Peerstore().Addrs(id), a) && h.isMember(id) {
+			h.joinState.setNamed(id, true)
 			return true
 		}
 	}
 	return false
 }
 
-// visit connects to whoever is at an address, which was found by a way, and stays if it is of
+// dialMember connects to whoever is at an address, which was found by a way, and stays if it is of
 // this network.
-func (h *Host) visit(ctx context.Context, a ma.Multiaddr, way Way) error {
+func (h *Host) dialMember(ctx context.Context, a ma.Multiaddr, way Way) error {
 	info, err := peer.AddrInfoFromP2pAddr(a)
 	if err != nil { // it does not say who is there
-		id, err := h.whoIsAt(ctx, a)
+		id, err := h.probePeerID(ctx, a)
 		if err != nil {
 			return err
 		}
@@ -218,31 +218,31 @@ func (h *Host) visit(ctx context.Context, a ma.Multiaddr, way Way) error {
 	if info.ID == h.ID() {
 		return errors.New("it is this node")
 	}
-	wasHere := h.lib.Network().Connectedness(info.ID) == network.Connected
+	wasHere := h.base.Network().Connectedness(info.ID) == network.Connected
 	wasNamed := h.IsNamed(info.ID)
 	if way != ByBitTorrent { // where strangers name each other
-		h.joining.name(info.ID, true) // before it is told to have come
+		h.joinState.setNamed(info.ID, true) // before it is told to have come
 	}
 	if err := h.connectBy(ctx, *info, way); err != nil {
-		return &missedError{err}
+		return &peerDialError{err}
 	}
 	if h.isMember(info.ID) {
 		return nil
 	}
-	h.joining.name(info.ID, wasNamed)
+	h.joinState.setNamed(info.ID, wasNamed)
 	if wasHere && !h.hasDialled(info.ID) { // else it was dialled in the moment in which it was named
-		return errForeign
+		return errWrongNetwork
 	}
-	return errors.Join(errForeign, h.Disconnect(info.ID))
+	return errors.Join(errWrongNetwork, h.Disconnect(info.ID))
 }
 
-// missedError is that a peer is known to be at an address, and could not be connected to this time.
-type missedError struct{ error }
+// peerDialError is that a peer is known to be at an address, and could not be connected to this time.
+type peerDialError struct{ error }
 
-func (e *missedError) Unwrap() error { return e.error }
+func (e *peerDialError) Unwrap() error { return e.error }
 
-// whoIsAt asks for somebody who cannot be there: the refusal names who is.
-func (h *Host) whoIsAt(ctx context.Context, a ma.Multiaddr) (peer.ID, error) {
+// probePeerID asks for somebody who cannot be there: the refusal names who is.
+func (h *Host) probePeerID(ctx context.Context, a ma.Multiaddr) (peer.ID, error) {
 	_, key, err := crypto.GenerateEd25519Key(rand.Reader)
 	if err != nil {
 		return "", err
@@ -252,10 +252,10 @@ func (h *Host) whoIsAt(ctx context.Context, a ma.Multiaddr) (peer.ID, error) {
 		return "", err
 	}
 	defer func() {
-		h.lib.Peerstore().ClearAddrs(nobody)
-		h.lib.Peerstore().RemovePeer(nobody)
+		h.base.Peerstore().ClearAddrs(nobody)
+		h.base.Peerstore().RemovePeer(nobody)
 	}()
-	err = h.lib.Connect(ctx, peer.AddrInfo{ID: nobody, Addrs: []ma.Multiaddr{a}})
+	err = h.base.Connect(ctx, peer.AddrInfo{ID: nobody, Addrs: []ma.Multiaddr{a}})
 	var other sec.ErrPeerIDMismatch
 	if errors.As(err, &other) {
 		return other.Actual, nil

@@ -13,7 +13,7 @@ import (
 // at is where a host listens, without its id.
 func at(t *testing.T, h *Host, host string) string {
 	t.Helper()
-	port, err := h.lib.Network().ListenAddresses()[0].ValueForProtocol(ma.P_TCP)
+	port, err := h.base.Network().ListenAddresses()[0].ValueForProtocol(ma.P_TCP)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,17 +29,17 @@ func TestJoinByPlace(t *testing.T) {
 		stop := run(t, first)
 		where := at(t, first, host)
 		h := startHost(t, func(c *Config) { c.Bootstrap = []string{where} })
-		await(t, "a node to be joined at "+where, func() bool { return h.members() == 1 })
+		await(t, "a node to be joined at "+where, func() bool { return h.memberCount() == 1 })
 		if !h.IsNamed(first.ID()) || h.IsNamed(h.ID()) {
 			t.Errorf("who was found at %s is not named", where)
 		}
 		stop()
-		listen := first.lib.Network().ListenAddresses()[0].String()
+		listen := first.base.Network().ListenAddresses()[0].String()
 		if err := first.Close(); err != nil {
 			t.Fatal(err)
 		}
 		second := startHost(t, func(c *Config) { c.Listen = []string{listen} })
-		await(t, "the next node there to be joined", func() bool { return h.IsNamed(second.ID()) && h.members() == 1 })
+		await(t, "the next node there to be joined", func() bool { return h.IsNamed(second.ID()) && h.memberCount() == 1 })
 	}
 }
 
@@ -61,11 +61,11 @@ func TestForeignPlaces(t *testing.T) {
 			foreign.Addrs()[0].String(), at(t, other, "/ip4/127.0.0.1"), at(t, good, "/ip4/127.0.0.1"),
 		}
 	})
-	h.joining.places = append(h.joining.places, ma.StringCast(at(t, h, "/ip4/127.0.0.1")), ma.StringCast(at(t, h, "/dns/localhost")))
+	h.joinState.addrs = append(h.joinState.addrs, ma.StringCast(at(t, h, "/ip4/127.0.0.1")), ma.StringCast(at(t, h, "/dns/localhost")))
 	run(t, h)
-	await(t, "the good one to be joined", func() bool { return h.members() == 1 })
+	await(t, "the good one to be joined", func() bool { return h.memberCount() == 1 })
 	await(t, "the foreign ones to be left", func() bool {
-		return h.lib.Network().Connectedness(foreign.ID()) != network.Connected && h.lib.Network().Connectedness(other.ID()) != network.Connected
+		return h.base.Network().Connectedness(foreign.ID()) != network.Connected && h.base.Network().Connectedness(other.ID()) != network.Connected
 	})
 	if !h.IsNamed(good.ID()) || h.IsNamed(h.ID()) {
 		t.Error("the wrong ones are named")
@@ -77,7 +77,7 @@ func FuzzPlace(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
-		if a, err := parsePlace(s); err == nil && (strings.Contains(a.String(), "/p2p/") || len(a) < 1) {
+		if a, err := parseJoinAddr(s); err == nil && (strings.Contains(a.String(), "/p2p/") || len(a) < 1) {
 			t.Errorf("%q is read as %s", s, a)
 		}
 	})

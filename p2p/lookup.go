@@ -15,11 +15,11 @@ import (
 )
 
 func (h *Host) newDHT(prefix protocol.ID) (*dht.IpfsDHT, error) {
-	return dht.New(h.lib,
+	return dht.New(h.base,
 		dht.ProtocolPrefix(prefix),
 		dht.Mode(dhtMode(h.cfg)),
 		dht.Validator(h.records),
-		dht.AddressFilter(h.policy.believed),
+		dht.AddressFilter(h.policy.filterRemote),
 		dht.ValueDatastore(newBoundedStore(maxValueEntries, maxValueBytes, writerOf)),
 		dht.ProviderDatastore(newProviderStore(maxProviderRecords)),
 	)
@@ -72,7 +72,7 @@ func (h *Host) FindProviders(ctx context.Context, key []byte, max int) <-chan pe
 			if info.ID == h.ID() || h.bans.has(info.ID) {
 				continue
 			}
-			h.holders.note(key, info)
+			h.holders.add(key, info)
 			select {
 			case out <- info:
 			case <-ctx.Done():
@@ -129,15 +129,15 @@ func (h *Host) awaitTable(ctx context.Context) error {
 	return nil
 }
 
-// A finder finds the addresses of a peer in the DHT. Unlike the DHT itself it
+// A peerRouter finds the addresses of a peer in the DHT. Unlike the DHT itself it
 // takes those that the lookup brought for good also when the DHT did not get
 // through to the peer, as happens to one that was connected a moment ago.
-type finder struct{ h *Host }
+type peerRouter struct{ h *Host }
 
-func (f finder) FindPeer(ctx context.Context, id peer.ID) (peer.AddrInfo, error) {
+func (f peerRouter) FindPeer(ctx context.Context, id peer.ID) (peer.AddrInfo, error) {
 	var err error
 	for range 2 { // the first to be asked may have been in the same state
-		if len(f.h.lib.Network().Peers()) > 0 { // the table has one of them soon
+		if len(f.h.base.Network().Peers()) > 0 { // the table has one of them soon
 			if err := f.h.awaitTable(ctx); err != nil {
 				return peer.AddrInfo{}, err
 			}
@@ -146,7 +146,7 @@ func (f finder) FindPeer(ctx context.Context, id peer.ID) (peer.AddrInfo, error)
 		if info, err = f.h.dht.FindPeer(ctx, id); err == nil {
 			return info, nil
 		}
-		if addrs := f.h.lib.Peerstore().Addrs(id); len(addrs) > 0 && ctx.Err() == nil {
+		if addrs := f.h.base.Peerstore().Addrs(id); len(addrs) > 0 && ctx.Err() == nil {
 			return peer.AddrInfo{ID: id, Addrs: addrs}, nil
 		}
 		// The only one in the table may have left it just then.

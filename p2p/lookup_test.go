@@ -30,7 +30,7 @@ func TestPeersAreFoundByID(t *testing.T) {
 	await(t, "b to know both", func() bool { return b.Stats().Table == 2 })
 	await(t, "a to know b", func() bool { return a.Stats().Table >= 1 })
 	a.Disconnect(c.ID()) // should they have met
-	a.lib.Peerstore().ClearAddrs(c.ID())
+	a.base.Peerstore().ClearAddrs(c.ID())
 	await(t, "c to answer", func() bool { // it may still be hanging up
 		_, err := a.Request(t.Context(), c.ID(), "echo", nil)
 		return err == nil
@@ -106,11 +106,11 @@ func TestPutValueRefusesBadRecords(t *testing.T) {
 func TestSelectIsChecked(t *testing.T) {
 	t.Parallel()
 	for _, app := range []Validator{nil, choose(-1), choose(2)} {
-		if i, err := (&recordGate{app: app, stats: &counters{}}).Select("/a/b", [][]byte{nil, nil}); err == nil {
+		if i, err := (&recordValidator{app: app, stats: &counters{}}).Select("/a/b", [][]byte{nil, nil}); err == nil {
 			t.Errorf("Select = %d", i)
 		}
 	}
-	if i, err := (&recordGate{app: choose(1), stats: &counters{}}).Select("/a/b", [][]byte{nil, nil}); i != 1 || err != nil {
+	if i, err := (&recordValidator{app: choose(1), stats: &counters{}}).Select("/a/b", [][]byte{nil, nil}); i != 1 || err != nil {
 		t.Errorf("Select = %d, %v", i, err)
 	}
 }
@@ -227,8 +227,8 @@ func TestAnnouncementsFallDue(t *testing.T) {
 		"table doubled":          {nil, 10, 0, 20, true, [2]time.Duration{}},
 		"table grew a little":    {nil, 10, 0, 19, false, [2]time.Duration{}},
 		"first peers":            {ErrNoPeers, 0, 0, 1, true, [2]time.Duration{}},
-		"failed, a moment ago":   {ErrNoPeers, 5, time.Second, 5, false, [2]time.Duration{firstRetry, firstRetry}},
-		"failed, some time ago":  {ErrNoPeers, 5, firstRetry, 5, true, [2]time.Duration{firstRetry, firstRetry}},
+		"failed, a moment ago":   {ErrNoPeers, 5, time.Second, 5, false, [2]time.Duration{minAnnounceRetry, minAnnounceRetry}},
+		"failed, some time ago":  {ErrNoPeers, 5, minAnnounceRetry, 5, true, [2]time.Duration{minAnnounceRetry, minAnnounceRetry}},
 		"still alone, and tried": {ErrNoPeers, 0, 0, 0, false, [2]time.Duration{}},
 	}
 	for name, tt := range tests {
@@ -260,12 +260,12 @@ func TestRetriesSlowDown(t *testing.T) {
 	now, last := time.Now(), time.Duration(0)
 	for range 50 {
 		p.done(a, ErrNoPeers, now, 1, time.Hour)
-		if wait := a.next.Sub(now); wait < last || wait > lastRetry {
+		if wait := a.next.Sub(now); wait < last || wait > maxAnnounceRetry {
 			t.Fatalf("wait %s after %s", wait, last)
 		}
 		last = a.next.Sub(now)
 	}
-	if last != lastRetry {
+	if last != maxAnnounceRetry {
 		t.Errorf("wait ends at %s", last)
 	}
 }

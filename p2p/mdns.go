@@ -23,19 +23,19 @@ const (
 	mdnsPrefix = "dnsaddr="
 	// maxNeighbourAddrs bounds the addresses that one neighbour is believed to have.
 	maxNeighbourAddrs = 16
-	// maxMeetings bounds the neighbours that are called at once.
-	maxMeetings = 64
-	// yield is how long the one of two neighbours with the greater id waits for the other's
+	// maxNeighbourDials bounds the neighbours that are called at once.
+	maxNeighbourDials = 64
+	// tieBreakDelay is how long the one of two neighbours with the greater id waits for the other's
 	// call, as both hear of each other.
-	yield = 500 * time.Millisecond
-	// doubtTimeout bounds the question whether a connection lives.
-	doubtTimeout = 2 * time.Second
+	tieBreakDelay = 500 * time.Millisecond
+	// livenessTimeout bounds the question whether a connection lives.
+	livenessTimeout = 2 * time.Second
 )
 
 // discover finds peers of the same network on the local one by multicast DNS, and copies of
 // this node. It is optional: where multicast is not to be had it says so and tries again later.
 func (h *Host) discover(ctx context.Context) error {
-	n := &neighbours{host: h, ctx: ctx, slots: make(chan struct{}, maxMeetings)}
+	n := &neighbours{host: h, ctx: ctx, slots: make(chan struct{}, maxNeighbourDials)}
 	for {
 		err := mdns.Run(ctx, h.log, n.service(), h.copyService(ctx))
 		if ctx.Err() != nil {
@@ -66,7 +66,7 @@ func mdnsInstance(id peer.ID) string {
 
 // mdnsText is what a peer says of itself on a network where this node has these addresses.
 func (h *Host) mdnsText(id peer.ID, at []netip.Addr) (out []string) {
-	for _, a := range fullAddrs(id, listeningAt(h.lib.Network().ListenAddresses(), at)) {
+	for _, a := range fullAddrs(id, listeningAt(h.base.Network().ListenAddresses(), at)) {
 		out = append(out, mdnsPrefix+a)
 	}
 	return out
@@ -107,7 +107,7 @@ func parseNeighbour(text []string) (info peer.AddrInfo, ok bool) {
 		}
 		info.ID, info.Addrs = one.ID, append(info.Addrs, one.Addrs...)
 	}
-	if outward := keep(info.Addrs, func(a ma.Multiaddr) bool { return !manet.IsIPLoopback(a) }); len(outward) > 0 {
+	if outward := filterAddrs(info.Addrs, func(a ma.Multiaddr) bool { return !manet.IsIPLoopback(a) }); len(outward) > 0 {
 		info.Addrs = outward
 	}
 	info.Addrs = info.Addrs[:min(len(info.Addrs), maxNeighbourAddrs)]
@@ -129,7 +129,7 @@ func (n *neighbours) service() mdns.Service {
 		Known: n.known,
 		Found: func(text []string) {
 			if info, ok := parseNeighbour(text); ok && info.ID != h.ID() {
-				n.found(info)
+				n.onFound(info)
 			}
 		},
 	}
@@ -137,16 +137,16 @@ func (n *neighbours) service() mdns.Service {
 
 // known are the neighbours that are connected: all others are to answer.
 func (n *neighbours) known() (out []string) {
-	for _, id := range n.host.lib.Network().Peers() {
-		if slices.ContainsFunc(n.host.lib.Network().ConnsToPeer(id), func(c network.Conn) bool { return isNear(c.RemoteMultiaddr()) }) {
+	for _, id := range n.host.base.Network().Peers() {
+		if slices.ContainsFunc(n.host.base.Network().ConnsToPeer(id), func(c network.Conn) bool { return isLANAddr(c.RemoteMultiaddr()) }) {
 			out = append(out, mdnsInstance(id))
 		}
 	}
 	return out
 }
 
-// found connects to who is not connected yet.
-func (n *neighbours) found(info peer.AddrInfo) {
+// onFound connects to who is not connected yet.
+func (n *neighbours) onFound(info peer.AddrInfo) {
 	select {
 	case n.slots <- struct{}{}:
 	default:
@@ -156,40 +156,40 @@ func (n *neighbours) found(info peer.AddrInfo) {
 		defer func() { <-n.slots }()
 		ctx, cancel := context.WithTimeout(n.ctx, dialTimeout)
 		defer cancel()
-		if err := n.meet(ctx, info); err != nil {
+		if err := n.connect(ctx, info); err != nil {
 			n.host.log.Debug("neighbour not reached", "peer", info.ID, "err", err)
 		}
 	}()
 }
 
-func (n *neighbours) meet(ctx context.Context, info peer.AddrInfo) error {
-	if n.host.hasAt(ctx, info) {
+func (n *neighbours) connect(ctx context.Context, info peer.AddrInfo) error {
+	if n.host.isConnectedAt(ctx, info) {
 		return nil
 	}
 	if n.host.ID() > info.ID {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(yield):
+		case <-time.After(tieBreakDelay):
 		}
 	}
 	return n.host.connectBy(ctx, info, ByNeighbour)
 }
 
-// hasAt says whether a neighbour is connected. One that was connected elsewhere may have moved,
+// isConnectedAt says whether a neighbour is connected. One that was connected elsewhere may have moved,
 // and left connections behind that died without a word.
-func (h *Host) hasAt(ctx context.Context, info peer.AddrInfo) bool {
-	conns := h.lib.Network().ConnsToPeer(info.ID)
+func (h *Host) isConnectedAt(ctx context.Context, info peer.AddrInfo) bool {
+	conns := h.base.Network().ConnsToPeer(info.ID)
 	if slices.ContainsFunc(conns, func(c network.Conn) bool {
 		return slices.ContainsFunc(info.Addrs, func(a ma.Multiaddr) bool { return sameHost(a, c.RemoteMultiaddr()) })
 	}) {
 		return true
 	}
-	ctx, cancel := context.WithTimeout(overRelay(ctx, "ping"), doubtTimeout)
+	ctx, cancel := context.WithTimeout(allowRelay(ctx, "ping"), livenessTimeout)
 	defer cancel()
 	alive := false
 	for _, c := range conns {
-		if err := signOfLife(ctx, c); err == nil {
+		if err := pingConn(ctx, c); err == nil {
 			alive = true
 			continue
 		}

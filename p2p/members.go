@@ -27,35 +27,35 @@ type Members interface {
 // ErrNotMember says that one end of a connection does not take the other for a member of its private network.
 var ErrNotMember = errors.New("it does not take this node for a member")
 
-// recheckEvery is how soon a membership that runs out ends its connections.
-const recheckEvery = 2 * time.Second
+// recheckInterval is how soon a membership that runs out ends its connections.
+const recheckInterval = 2 * time.Second
 
-// A doorkeeper asks for proofs on all roads, and remembers who gave which.
-type doorkeeper struct {
+// A authenticator asks for proofs on all roads, and remembers who gave which.
+type authenticator struct {
 	Members
 	refused atomic.Uint64
 	changed chan struct{}
 
 	mu     sync.Mutex
-	proofs map[peer.ID]admitted
+	proofs map[peer.ID]memberProof
 }
 
-type admitted struct {
-	key   ed25519.PublicKey
-	shown []byte
-	at    time.Time
+type memberProof struct {
+	key         ed25519.PublicKey
+	credentials []byte
+	at          time.Time
 }
 
-// newDoorkeeper is nil for an open network.
-func newDoorkeeper(m Members) *doorkeeper {
+// newAuthenticator is nil for an open network.
+func newAuthenticator(m Members) *authenticator {
 	if m == nil {
 		return nil
 	}
-	return &doorkeeper{Members: m, changed: make(chan struct{}, 1), proofs: map[peer.ID]admitted{}}
+	return &authenticator{Members: m, changed: make(chan struct{}, 1), proofs: map[peer.ID]memberProof{}}
 }
 
-// isShut reports whether this node has left its private network.
-func (d *doorkeeper) isShut() bool {
+// hasLeft reports whether this node has left its private network.
+func (d *authenticator) hasLeft() bool {
 	if d == nil {
 		return false
 	}
@@ -63,21 +63,21 @@ func (d *doorkeeper) isShut() bool {
 	return key == nil
 }
 
-func (d *doorkeeper) admit(p peer.ID, key ed25519.PublicKey, shown []byte) error {
+func (d *authenticator) admit(p peer.ID, key ed25519.PublicKey, shown []byte) error {
 	if err := d.Admit(key, shown); err != nil {
 		return err
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.proofs[p] = admitted{key, shown, time.Now()}
+	d.proofs[p] = memberProof{key, shown, time.Now()}
 	return nil
 }
 
 // proofsOf are those of the peers that are connected, or are about to be.
-func (d *doorkeeper) proofsOf(connected func(peer.ID) bool) map[peer.ID]admitted {
+func (d *authenticator) proofsOf(connected func(peer.ID) bool) map[peer.ID]memberProof {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	all := map[peer.ID]admitted{}
+	all := map[peer.ID]memberProof{}
 	for p, a := range d.proofs {
 		if connected(p) {
 			all[p] = a
@@ -91,30 +91,30 @@ func (d *doorkeeper) proofsOf(connected func(peer.ID) bool) map[peer.ID]admitted
 // MemberKeys are the keys that the connected peers of a private network proved.
 func (h *Host) MemberKeys() map[peer.ID]ed25519.PublicKey {
 	keys := map[peer.ID]ed25519.PublicKey{}
-	if h.bans.door != nil {
-		for p, a := range h.bans.door.proofsOf(h.hasConn) {
+	if h.bans.auth != nil {
+		for p, a := range h.bans.auth.proofsOf(h.hasConn) {
 			keys[p] = a.key
 		}
 	}
 	return keys
 }
 
-func (h *Host) hasConn(p peer.ID) bool { return len(h.lib.Network().ConnsToPeer(p)) > 0 }
+func (h *Host) hasConn(p peer.ID) bool { return len(h.base.Network().ConnsToPeer(p)) > 0 }
 
 // MembersChanged has the peers cut off that Members no longer admits.
 func (h *Host) MembersChanged() {
-	if h.bans.door == nil {
+	if h.bans.auth == nil {
 		return
 	}
 	select {
-	case h.bans.door.changed <- struct{}{}:
+	case h.bans.auth.changed <- struct{}{}:
 	default:
 	}
 }
 
 func (h *Host) recheckMembers(ctx context.Context) error {
-	d := h.bans.door
-	tick := time.NewTicker(recheckEvery)
+	d := h.bans.auth
+	tick := time.NewTicker(recheckInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -124,7 +124,7 @@ func (h *Host) recheckMembers(ctx context.Context) error {
 		case <-tick.C:
 		}
 		for p, a := range d.proofsOf(h.hasConn) {
-			if err := d.Admit(a.key, a.shown); err != nil {
+			if err := d.Admit(a.key, a.credentials); err != nil {
 				h.log.Info("disconnected a peer", "peer", p, "reason", err)
 				_ = h.Disconnect(p) // the next round tries again
 			}

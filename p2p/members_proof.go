@@ -29,48 +29,48 @@ import (
 // direction, and is noise to those without the secret.
 const (
 	exporterLabel = "EXPORTER-dockchain-members"
-	saysProof     = 0
-	saysRefusal   = 1
-	// proofWithin leaves room for far links with loss.
-	proofWithin = 5 * time.Second
-	// maxShown bounds what a member shows beside its key; more is left out.
-	maxShown = 60 << 10
+	msgProof      = 0
+	msgRefusal    = 1
+	// proofTimeout leaves room for far links with loss.
+	proofTimeout = 5 * time.Second
+	// maxCredentials bounds what a member shows beside its key; more is left out.
+	maxCredentials = 60 << 10
 	// maxRefusal bounds the text of a refusal.
 	maxRefusal = 200
 )
 
 var errNoProof = errors.New("it gave no proof that it is a member")
 
-// A speaker is one end of a connection.
-type speaker struct {
+// A handshakeParty is one end of a connection.
+type handshakeParty struct {
 	signed []byte // what its key signs
-	seal   cipher.AEAD
+	aead   cipher.AEAD
 }
 
-func newSpeaker(secret, binding []byte, id peer.ID, isClient bool) (speaker, error) {
+func newHandshakeParty(secret, binding []byte, id peer.ID, isClient bool) (handshakeParty, error) {
 	label := "dockchain members server " + id.String()
 	if isClient {
 		label = "dockchain members client " + id.String()
 	}
 	key, err := hkdf.Key(sha256.New, secret, binding, label, chacha20poly1305.KeySize)
 	if err != nil {
-		return speaker{}, err
+		return handshakeParty{}, err
 	}
 	seal, err := chacha20poly1305.New(key)
-	return speaker{append([]byte(label), binding...), seal}, err
+	return handshakeParty{append([]byte(label), binding...), seal}, err
 }
 
-func (s speaker) say(w io.Writer, message []byte) error {
-	b := binary.BigEndian.AppendUint16(nil, uint16(len(message)+s.seal.Overhead())) //nolint:gosec // see maxShown
-	_, err := w.Write(s.seal.Seal(b, make([]byte, s.seal.NonceSize()), message, nil))
+func (s handshakeParty) send(w io.Writer, message []byte) error {
+	b := binary.BigEndian.AppendUint16(nil, uint16(len(message)+s.aead.Overhead())) //nolint:gosec // see maxCredentials
+	_, err := w.Write(s.aead.Seal(b, make([]byte, s.aead.NonceSize()), message, nil))
 	return err
 }
 
-func (s speaker) prove(w io.Writer, key ed25519.PrivateKey, shown []byte) error {
-	if len(shown) > maxShown {
+func (s handshakeParty) prove(w io.Writer, key ed25519.PrivateKey, shown []byte) error {
+	if len(shown) > maxCredentials {
 		shown = nil
 	}
-	return s.say(w, slices.Concat([]byte{saysProof}, key[ed25519.SeedSize:], ed25519.Sign(key, s.signed), shown))
+	return s.send(w, slices.Concat([]byte{msgProof}, key[ed25519.SeedSize:], ed25519.Sign(key, s.signed), shown))
 }
 
 // refusedError is what the other end said against this one.
@@ -79,8 +79,8 @@ type refusedError string
 func (e refusedError) Error() string { return ErrNotMember.Error() + ": " + string(e) }
 func (e refusedError) Unwrap() error { return ErrNotMember }
 
-// hear reads what s says, and verifies it.
-func (s speaker) hear(r io.Reader) (key ed25519.PublicKey, shown []byte, err error) {
+// receive reads what s says, and verifies it.
+func (s handshakeParty) receive(r io.Reader) (key ed25519.PublicKey, shown []byte, err error) {
 	var size [2]byte
 	if _, err := io.ReadFull(r, size[:]); err != nil {
 		return nil, nil, fmt.Errorf("%w: %w", errNoProof, err)
@@ -90,28 +90,28 @@ func (s speaker) hear(r io.Reader) (key ed25519.PublicKey, shown []byte, err err
 		return nil, nil, fmt.Errorf("%w: %w", errNoProof, err)
 	}
 	const keyEnd, proofEnd = 1 + ed25519.PublicKeySize, 1 + ed25519.PublicKeySize + ed25519.SignatureSize
-	b, err := s.seal.Open(nil, make([]byte, s.seal.NonceSize()), sealed, nil)
+	b, err := s.aead.Open(nil, make([]byte, s.aead.NonceSize()), sealed, nil)
 	switch {
 	case err != nil || len(b) == 0:
 		return nil, nil, errNoProof
-	case b[0] == saysRefusal:
+	case b[0] == msgRefusal:
 		return nil, nil, refusedError(printable(string(b[1:]), maxRefusal))
-	case b[0] != saysProof || len(b) < proofEnd || !ed25519.Verify(b[1:keyEnd], s.signed, b[keyEnd:proofEnd]):
+	case b[0] != msgProof || len(b) < proofEnd || !ed25519.Verify(b[1:keyEnd], s.signed, b[keyEnd:proofEnd]):
 		return nil, nil, errNoProof
 	}
 	return b[1:keyEnd], b[proofEnd:], nil
 }
 
-// A meeting is a connection after TLS.
-type meeting struct {
+// A handshakeConn is a connection after TLS.
+type handshakeConn struct {
 	io.ReadWriter
 	state         tls.ConnectionState
 	local, remote peer.ID
 	isClient      bool
 }
 
-// meet exchanges the proofs. told says that a refusal is on its way to the other end.
-func (d *doorkeeper) meet(m meeting) (told bool, err error) {
+// handshake exchanges the proofs. told says that a refusal is on its way to the other end.
+func (d *authenticator) handshake(m handshakeConn) (told bool, err error) {
 	key, shown := d.Credentials()
 	if key == nil {
 		return false, errors.New("this node has left the network")
@@ -120,11 +120,11 @@ func (d *doorkeeper) meet(m meeting) (told bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	we, err := newSpeaker(d.Secret(), binding, m.local, m.isClient)
+	we, err := newHandshakeParty(d.Secret(), binding, m.local, m.isClient)
 	if err != nil {
 		return false, err
 	}
-	they, err := newSpeaker(d.Secret(), binding, m.remote, !m.isClient)
+	they, err := newHandshakeParty(d.Secret(), binding, m.remote, !m.isClient)
 	if err != nil {
 		return false, err
 	}
@@ -132,22 +132,22 @@ func (d *doorkeeper) meet(m meeting) (told bool, err error) {
 		if err := we.prove(m, key, shown); err != nil {
 			return false, err
 		}
-		return false, d.hearServer(m, they, key)
+		return false, d.verifyServer(m, they, key)
 	}
-	theirs, theyShow, err := they.hear(m)
+	theirs, theyShow, err := they.receive(m)
 	if err != nil {
 		d.refused.Add(1)
 		return false, err
 	}
 	if err := d.admit(m.remote, theirs, theyShow); err != nil {
 		d.refused.Add(1)
-		return we.say(m, append([]byte{saysRefusal}, printable(err.Error(), maxRefusal)...)) == nil, err
+		return we.send(m, append([]byte{msgRefusal}, printable(err.Error(), maxRefusal)...)) == nil, err
 	}
 	return false, we.prove(m, key, shown)
 }
 
-func (d *doorkeeper) hearServer(m meeting, they speaker, own ed25519.PrivateKey) error {
-	theirs, shown, err := they.hear(m)
+func (d *authenticator) verifyServer(m handshakeConn, they handshakeParty, own ed25519.PrivateKey) error {
+	theirs, shown, err := they.receive(m)
 	var refusal refusedError
 	switch {
 	case errors.As(err, &refusal):

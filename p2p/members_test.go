@@ -90,9 +90,9 @@ func TestOnlyMembersGetIn(t *testing.T) {
 	}
 }
 
-func testSpeaker(t testing.TB, secret, binding, id string, isClient bool) speaker {
+func testSpeaker(t testing.TB, secret, binding, id string, isClient bool) handshakeParty {
 	t.Helper()
-	s, err := newSpeaker([]byte(secret), []byte(binding), peer.ID(id), isClient)
+	s, err := newHandshakeParty([]byte(secret), []byte(binding), peer.ID(id), isClient)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -110,15 +110,15 @@ func TestProofIsBound(t *testing.T) {
 	if bytes.Contains(said.Bytes(), key[ed25519.SeedSize:]) {
 		t.Error("the key is readable")
 	}
-	got, shown, err := testSpeaker(t, "secret", "connection", "bob", true).hear(bytes.NewReader(said.Bytes()))
+	got, shown, err := testSpeaker(t, "secret", "connection", "bob", true).receive(bytes.NewReader(said.Bytes()))
 	if err != nil || !got.Equal(key.Public()) || string(shown) != "shown" {
 		t.Errorf("heard %x, %q: %v", got, shown, err)
 	}
-	for name, s := range map[string]speaker{
+	for name, s := range map[string]handshakeParty{
 		"secret": testSpeaker(t, "other", "connection", "bob", true), "connection": testSpeaker(t, "secret", "other", "bob", true),
 		"peer": testSpeaker(t, "secret", "connection", "eve", true), "direction": testSpeaker(t, "secret", "connection", "bob", false),
 	} {
-		if _, _, err := s.hear(bytes.NewReader(said.Bytes())); !errors.Is(err, errNoProof) {
+		if _, _, err := s.receive(bytes.NewReader(said.Bytes())); !errors.Is(err, errNoProof) {
 			t.Errorf("with another %s: %v", name, err)
 		}
 	}
@@ -130,17 +130,17 @@ func FuzzProof(f *testing.F) {
 	s := testSpeaker(f, "secret", "connection", "bob", true)
 	f.Add([]byte{})
 	f.Add([]byte("\x01no"))
-	f.Add(append(append([]byte{saysProof}, key[ed25519.SeedSize:]...), ed25519.Sign(key, s.signed)...))
-	f.Add(append(append([]byte{saysProof}, key[ed25519.SeedSize:]...), ed25519.Sign(key, []byte("another connection"))...))
+	f.Add(append(append([]byte{msgProof}, key[ed25519.SeedSize:]...), ed25519.Sign(key, s.signed)...))
+	f.Add(append(append([]byte{msgProof}, key[ed25519.SeedSize:]...), ed25519.Sign(key, []byte("another connection"))...))
 	f.Fuzz(func(t *testing.T, message []byte) {
-		if _, _, err := s.hear(bytes.NewReader(message)); err == nil {
+		if _, _, err := s.receive(bytes.NewReader(message)); err == nil {
 			t.Error("bytes without a seal are a proof")
 		}
 		var said bytes.Buffer
-		if err := s.say(&said, message[:min(len(message), maxShown)]); err != nil {
+		if err := s.send(&said, message[:min(len(message), maxCredentials)]); err != nil {
 			t.Fatal(err)
 		}
-		if got, _, err := s.hear(&said); err == nil && !ed25519.Verify(got, s.signed, message[33:97]) {
+		if got, _, err := s.receive(&said); err == nil && !ed25519.Verify(got, s.signed, message[33:97]) {
 			t.Errorf("%x is a proof", message)
 		}
 	})

@@ -15,50 +15,52 @@ import (
 // What is said on the encrypted stream of a moving one: see "Plain streams" in the package
 // comment.
 const (
-	sayOffer = 1
-	sayPart  = 2 // a length, 4 bytes, and so many bytes
-	sayMove  = 3
-	sayMoved = 4
+	msgOffer    = 1
+	msgData     = 2 // a length, 4 bytes, and so many bytes
+	msgSwitch   = 3
+	msgSwitched = 4
 
-	partHead = 1 + 4
-	// maxPart bounds the bytes said at once.
-	maxPart = 1 << 20
-	// onePart is how many are copied to go out in one write.
-	onePart = 16 << 10
+	dataHeaderSize = 1 + 4
+	// maxDataSize bounds the bytes said at once.
+	maxDataSize = 1 << 20
+	// maxCoalescedData is how many are copied to go out in one write.
+	maxCoalescedData = 16 << 10
 )
 
-// errBadMove: the peer does not keep to the protocol of plain streams.
-var errBadMove = errors.New("peer broke the protocol of plain streams")
+// errPlainProtocol: the peer does not keep to the protocol of plain streams.
+var errPlainProtocol = errors.New("peer broke the protocol of plain streams")
 
-// A moving stream begins encrypted. Each direction moves to a connection of its own
+// A switchingStream stream begins encrypted. Each direction moves to a connection of its own
 // without a cipher when there is one and the receiver trusts the sender.
-type moving struct {
+type switchingStream struct {
 	stream network.Stream
 	in     *bufio.Reader // from the stream
 	left   int           // of the part that is read
 
-	// offered gets the offer of the peer, in a goroutine of its own. Nil where this end
+	// onOffer gets the offer of the peer, in a goroutine of its own. Nil where this end
 	// made one.
-	offered func(offer)
-	// broken is called when the stream ends after what comes has moved.
-	broken func()
+	onOffer func(plainOffer)
+	// onBroken is called when the stream ends after what comes has moved.
+	onBroken func()
 
-	w sync.Mutex // held while something is written
+	writeMu sync.Mutex // held while something is written
 
 	// mu guards what follows. It may be taken while w is held.
-	mu             sync.Mutex
-	plain          net.Conn // nil until there is one
-	closed         bool
-	trusts, asked  bool // the peer; and it was told
-	trusted        bool // by the peer
-	comes, goes    bool // on plain: what is read, what is written
-	readBy, sentBy time.Time
+	mu                          sync.Mutex
+	plain                       net.Conn // nil until there is one
+	closed                      bool
+	trusts, switchRequested     bool // the peer; and it was told
+	trusted                     bool // by the peer
+	readsPlain, writesPlain     bool // on plain: what is read, what is written
+	readDeadline, writeDeadline time.Time
 }
 
-func newMoving(s network.Stream) *moving { return &moving{stream: s, in: bufio.NewReader(s)} }
+func newSwitchingStream(s network.Stream) *switchingStream {
+	return &switchingStream{stream: s, in: bufio.NewReader(s)}
+}
 
 // attach gives the stream a connection to move to.
-func (m *moving) attach(c net.Conn) {
+func (m *switchingStream) attach(c net.Conn) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.closed || m.plain != nil {
@@ -66,41 +68,41 @@ func (m *moving) attach(c net.Conn) {
 		return
 	}
 	m.plain = c
-	m.askToMove()
+	m.requestSwitch()
 }
 
 // trust has what comes move as soon as it can.
-func (m *moving) trust() {
+func (m *switchingStream) trust() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.trusts = true
-	m.askToMove()
+	m.requestSwitch()
 }
 
-// askToMove tells the peer, once. The caller holds mu.
-func (m *moving) askToMove() {
-	if m.trusts && m.plain != nil && !m.asked {
-		m.asked = true
+// requestSwitch tells the peer, once. The caller holds mu.
+func (m *switchingStream) requestSwitch() {
+	if m.trusts && m.plain != nil && !m.switchRequested {
+		m.switchRequested = true
 		go func() {
-			m.w.Lock()
-			defer m.w.Unlock()
-			_, _ = m.stream.Write([]byte{sayMove}) // who reads hears of an error
+			m.writeMu.Lock()
+			defer m.writeMu.Unlock()
+			_, _ = m.stream.Write([]byte{msgSwitch}) // who reads hears of an error
 		}()
 	}
 }
 
-// hasMoved says whether what comes does so without a cipher.
-func (m *moving) hasMoved() bool {
+// hasSwitched says whether what comes does so without a cipher.
+func (m *switchingStream) hasSwitched() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.comes
+	return m.readsPlain
 }
 
 // Read implements io.Reader.
-func (m *moving) Read(b []byte) (int, error) {
+func (m *switchingStream) Read(b []byte) (int, error) {
 	for {
 		m.mu.Lock()
-		comes := m.comes
+		comes := m.readsPlain
 		m.mu.Unlock()
 		if comes {
 			return m.plain.Read(b)
@@ -110,24 +112,24 @@ func (m *moving) Read(b []byte) (int, error) {
 			m.left -= n
 			return n, err
 		}
-		if err := m.hear(); err != nil {
+		if err := m.readControl(); err != nil {
 			return 0, err
 		}
 	}
 }
 
-// hear takes in what the peer says beside parts, and the head of one. When a deadline ends
+// readControl takes in what the peer says beside parts, and the head of one. When a deadline ends
 // it, it can be called again.
-func (m *moving) hear() error {
+func (m *switchingStream) readControl() error {
 	kind, err := m.in.Peek(1)
 	if err != nil {
 		return err
 	}
 	size := 1
 	switch kind[0] {
-	case sayPart:
-		size = partHead
-	case sayOffer:
+	case msgData:
+		size = dataHeaderSize
+	case msgOffer:
 		size += offerSize
 	}
 	b, err := m.in.Peek(size)
@@ -135,46 +137,46 @@ func (m *moving) hear() error {
 		return err
 	}
 	_, _ = m.in.Discard(size) // it is in the buffer, and stays there until more is read
-	return m.heed(b[0], b[1:])
+	return m.handleControl(b[0], b[1:])
 }
 
-func (m *moving) heed(kind byte, b []byte) error {
+func (m *switchingStream) handleControl(kind byte, b []byte) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	switch {
-	case kind == sayPart && !m.comes:
+	case kind == msgData && !m.readsPlain:
 		n := binary.BigEndian.Uint32(b)
-		if n == 0 || n > maxPart {
-			return errBadMove
+		if n == 0 || n > maxDataSize {
+			return errPlainProtocol
 		}
 		m.left = int(n)
-	case kind == sayOffer && m.offered != nil:
-		go m.offered(parseOffer(b))
-		m.offered = nil
-	case kind == sayMove && !m.trusted:
+	case kind == msgOffer && m.onOffer != nil:
+		go m.onOffer(parseOffer(b))
+		m.onOffer = nil
+	case kind == msgSwitch && !m.trusted:
 		m.trusted = true
-	case kind == sayMoved && m.asked && !m.comes:
-		m.comes = true
+	case kind == msgSwitched && m.switchRequested && !m.readsPlain:
+		m.readsPlain = true
 		_ = m.stream.SetReadDeadline(time.Time{})
-		_ = m.plain.SetReadDeadline(m.readBy)
+		_ = m.plain.SetReadDeadline(m.readDeadline)
 		go m.watch()
 	default:
-		return errBadMove
+		return errPlainProtocol
 	}
 	return nil
 }
 
 // watch goes on to hear when what comes has moved, until the stream ends.
-func (m *moving) watch() {
-	for m.hear() == nil {
+func (m *switchingStream) watch() {
+	for m.readControl() == nil {
 	}
-	m.broken()
+	m.onBroken()
 }
 
-// out is where this end writes without a cipher, nil while it does not. The caller holds w.
-func (m *moving) out() (net.Conn, error) {
+// plainWriter is where this end writes without a cipher, nil while it does not. The caller holds w.
+func (m *switchingStream) plainWriter() (net.Conn, error) {
 	m.mu.Lock()
-	plain, goes, may := m.plain, m.goes, m.trusted && m.plain != nil
+	plain, goes, may := m.plain, m.writesPlain, m.trusted && m.plain != nil
 	m.mu.Unlock()
 	if goes || !may {
 		if !goes {
@@ -182,21 +184,21 @@ func (m *moving) out() (net.Conn, error) {
 		}
 		return plain, nil
 	}
-	if _, err := m.stream.Write([]byte{sayMoved}); err != nil {
+	if _, err := m.stream.Write([]byte{msgSwitched}); err != nil {
 		return nil, err
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.goes = true
+	m.writesPlain = true
 	_ = m.stream.SetWriteDeadline(time.Time{})
-	return plain, plain.SetWriteDeadline(m.sentBy)
+	return plain, plain.SetWriteDeadline(m.writeDeadline)
 }
 
 // Write implements io.Writer.
-func (m *moving) Write(b []byte) (written int, err error) {
-	m.w.Lock()
-	defer m.w.Unlock()
-	out, err := m.out()
+func (m *switchingStream) Write(b []byte) (written int, err error) {
+	m.writeMu.Lock()
+	defer m.writeMu.Unlock()
+	out, err := m.plainWriter()
 	if err != nil {
 		return 0, err
 	}
@@ -204,10 +206,10 @@ func (m *moving) Write(b []byte) (written int, err error) {
 		return out.Write(b)
 	}
 	for len(b) > 0 {
-		part := b[:min(len(b), maxPart)]
-		head := binary.BigEndian.AppendUint32(append(make([]byte, 0, partHead), sayPart), uint32(len(part)))
+		part := b[:min(len(b), maxDataSize)]
+		head := binary.BigEndian.AppendUint32(append(make([]byte, 0, dataHeaderSize), msgData), uint32(len(part)))
 		first := 0 // bytes of the part that go out with its head
-		if len(part) <= onePart {
+		if len(part) <= maxCoalescedData {
 			head, first = append(head, part...), len(part)
 		}
 		if _, err := m.stream.Write(head); err != nil {
@@ -227,10 +229,10 @@ func (m *moving) Write(b []byte) (written int, err error) {
 }
 
 // sendFile writes head and a part of a file; see streamConn.SendFile.
-func (m *moving) sendFile(head []byte, f *os.File, off, n int64) (sent int64, err error) {
-	m.w.Lock()
-	defer m.w.Unlock()
-	out, err := m.out()
+func (m *switchingStream) sendFile(head []byte, f *os.File, off, n int64) (sent int64, err error) {
+	m.writeMu.Lock()
+	defer m.writeMu.Unlock()
+	out, err := m.plainWriter()
 	if err != nil {
 		return 0, err
 	}
@@ -241,35 +243,35 @@ func (m *moving) sendFile(head []byte, f *os.File, off, n int64) (sent int64, er
 	return sendFile(tcp, head, f, off, n)
 }
 
-// SetDeadline implements byteRoad.
-func (m *moving) SetDeadline(t time.Time) error {
+// SetDeadline implements byteStream.
+func (m *switchingStream) SetDeadline(t time.Time) error {
 	return errors.Join(m.SetReadDeadline(t), m.SetWriteDeadline(t))
 }
 
-// SetReadDeadline implements byteRoad.
-func (m *moving) SetReadDeadline(t time.Time) error {
+// SetReadDeadline implements byteStream.
+func (m *switchingStream) SetReadDeadline(t time.Time) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.readBy = t
-	if m.comes {
+	m.readDeadline = t
+	if m.readsPlain {
 		return m.plain.SetReadDeadline(t)
 	}
 	return m.stream.SetReadDeadline(t)
 }
 
-// SetWriteDeadline implements byteRoad.
-func (m *moving) SetWriteDeadline(t time.Time) error {
+// SetWriteDeadline implements byteStream.
+func (m *switchingStream) SetWriteDeadline(t time.Time) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.sentBy = t
-	if m.goes {
+	m.writeDeadline = t
+	if m.writesPlain {
 		return m.plain.SetWriteDeadline(t)
 	}
 	return m.stream.SetWriteDeadline(t)
 }
 
-// leave closes the connection without a cipher, now or when it comes.
-func (m *moving) leave() error {
+// closePlain closes the connection without a cipher, now or when it comes.
+func (m *switchingStream) closePlain() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.closed {

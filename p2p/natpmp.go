@@ -18,32 +18,32 @@ import (
 // How routers are asked by NAT-PMP (RFC 6886). They forget a port after pmpLifetime, and one
 // that does not answer is asked again: it may be starting, or another one.
 const (
-	pmpTimeout  = 2 * time.Second // of one question
-	pmpAgain    = time.Minute
-	pmpLifetime = 10 * time.Minute
+	pmpTimeout       = 2 * time.Second // of one question
+	pmpRetryInterval = time.Minute
+	pmpLifetime      = 10 * time.Minute
 )
 
 // natPMP asks the router by NAT-PMP, beside libp2p's manager, which finds routers with UPnP
 // alone: go-netroute 0.4 does not tell it the gateway.
 type natPMP struct {
 	basichost.NATManager
-	ports morePorts
+	ports extraPortNetwork
 	stop  context.CancelFunc
 	done  chan struct{}
 
-	mu      sync.Mutex
-	outside map[inner]netip.AddrPort
+	mu       sync.Mutex
+	external map[internalPort]netip.AddrPort
 }
 
-// inner is a port of this node that a router can forward.
-type inner struct {
+// internalPort is a port of this node that a router can forward.
+type internalPort struct {
 	protocol string // "tcp" or "udp"
 	port     uint16
 }
 
-// innerOf is the port of a listening address, and what comes after it there; false where
+// internalPortOf is the port of a listening address, and what comes after it there; false where
 // nobody could come by a router.
-func innerOf(a ma.Multiaddr) (of inner, rest ma.Multiaddr, ok bool) {
+func internalPortOf(a ma.Multiaddr) (of internalPort, rest ma.Multiaddr, ok bool) {
 	if len(a) < 2 || manet.IsIPLoopback(a) {
 		return of, nil, false
 	}
@@ -52,30 +52,30 @@ func innerOf(a ma.Multiaddr) (of inner, rest ma.Multiaddr, ok bool) {
 		return of, nil, false
 	}
 	at, err := netip.ParseAddrPort(to.String())
-	return inner{to.Network(), at.Port()}, a[2:], err == nil && at.Port() != 0
+	return internalPort{to.Network(), at.Port()}, a[2:], err == nil && at.Port() != 0
 }
 
-func newNATPMP(upnp basichost.NATManager, ports morePorts) *natPMP {
+func newNATPMP(upnp basichost.NATManager, ports extraPortNetwork) *natPMP {
 	ctx, stop := context.WithCancel(context.Background())
-	p := &natPMP{NATManager: upnp, ports: ports, stop: stop, done: make(chan struct{}), outside: map[inner]netip.AddrPort{}}
+	p := &natPMP{NATManager: upnp, ports: ports, stop: stop, done: make(chan struct{}), external: map[internalPort]netip.AddrPort{}}
 	go func() {
 		defer close(p.done)
 		for ctx.Err() == nil {
 			changed := ports.ports.changed.wait()
-			p.ask(ctx)
+			p.mapPorts(ctx)
 			select {
 			case <-ctx.Done():
 			case <-changed:
-			case <-time.After(pmpAgain):
+			case <-time.After(pmpRetryInterval):
 			}
 		}
 	}()
 	return p
 }
 
-// ask has the router forward all ports that others may come by.
-func (p *natPMP) ask(ctx context.Context) {
-	outside := map[inner]netip.AddrPort{}
+// mapPorts has the router forward all ports that others may come by.
+func (p *natPMP) mapPorts(ctx context.Context) {
+	outside := map[internalPort]netip.AddrPort{}
 	for _, gateway := range lan.Gateways() {
 		c := natpmp.NewClientWithTimeout(gateway.AsSlice(), pmpTimeout)
 		at, err := c.GetExternalAddress()
@@ -83,7 +83,7 @@ func (p *natPMP) ask(ctx context.Context) {
 			continue
 		}
 		for _, a := range p.ports.ListenAddresses() {
-			of, _, ok := innerOf(a)
+			of, _, ok := internalPortOf(a)
 			if _, asked := outside[of]; !ok || asked || ctx.Err() != nil {
 				continue
 			}
@@ -94,21 +94,21 @@ func (p *natPMP) ask(ctx context.Context) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.outside = outside
+	p.external = outside
 }
 
 // HasDiscoveredNAT implements basichost.NATManager.
 func (p *natPMP) HasDiscoveredNAT() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return len(p.outside) > 0 || p.NATManager.HasDiscoveredNAT()
+	return len(p.external) > 0 || p.NATManager.HasDiscoveredNAT()
 }
 
 // GetMapping implements basichost.NATManager: nil where nothing is forwarded to the address.
 func (p *natPMP) GetMapping(a ma.Multiaddr) ma.Multiaddr {
-	of, rest, ok := innerOf(a)
+	of, rest, ok := internalPortOf(a)
 	p.mu.Lock()
-	at, known := p.outside[of]
+	at, known := p.external[of]
 	p.mu.Unlock()
 	if !ok || !known {
 		return p.NATManager.GetMapping(a)

@@ -19,8 +19,8 @@ import (
 // id that it takes for this run, since nobody answers to its own. Who is found is asked
 // from that other id for its instance.
 
-// maxNear bounds the copies on the local network that are asked again.
-const maxNear = 8
+// maxLANCopies bounds the copies on the local network that are asked again.
+const maxLANCopies = 8
 
 // copyService is told and looked for beside that of the network.
 func (h *Host) copyService(ctx context.Context) mdns.Service {
@@ -30,72 +30,72 @@ func (h *Host) copyService(ctx context.Context) mdns.Service {
 		Text: func(at []netip.Addr) []string { return h.mdnsText(id, at) },
 		Found: func(text []string) {
 			if info, ok := parseNeighbour(text); ok && info.ID != id {
-				go nearCopies{ctx, h}.HandlePeerFound(info)
+				go lanCopyFinder{ctx, h}.HandlePeerFound(info)
 			}
 		},
 	}
 }
 
-type nearCopies struct {
+type lanCopyFinder struct {
 	ctx  context.Context
 	host *Host
 }
 
 // HandlePeerFound asks who was found; called for every answer heard.
-func (n nearCopies) HandlePeerFound(info peer.AddrInfo) {
+func (n lanCopyFinder) HandlePeerFound(info peer.AddrInfo) {
 	c := n.host.copies
 	c.mu.Lock()
-	if _, known := c.near[info.ID]; known || len(c.near) >= maxNear {
+	if _, known := c.lan[info.ID]; known || len(c.lan) >= maxLANCopies {
 		c.mu.Unlock()
 		return
 	}
-	c.near[info.ID] = info
+	c.lan[info.ID] = info
 	c.mu.Unlock()
-	n.host.askNear(n.ctx, info)
+	n.host.checkLANCopy(n.ctx, info)
 }
 
-// seekNear asks those again that were found, and forgets who does not answer.
-func (h *Host) seekNear(ctx context.Context) {
+// pollLANCopies asks those again that were found, and forgets who does not answer.
+func (h *Host) pollLANCopies(ctx context.Context) {
 	h.copies.mu.Lock()
-	near := slices.Collect(maps.Values(h.copies.near))
+	near := slices.Collect(maps.Values(h.copies.lan))
 	h.copies.mu.Unlock()
 	for _, info := range near {
-		h.askNear(ctx, info)
+		h.checkLANCopy(ctx, info)
 	}
 }
 
-func (h *Host) askNear(ctx context.Context, info peer.AddrInfo) {
-	ctx, cancel := context.WithTimeout(ctx, copiesWithin)
+func (h *Host) checkLANCopy(ctx context.Context, info peer.AddrInfo) {
+	ctx, cancel := context.WithTimeout(ctx, copiesTimeout)
 	defer cancel()
 	said := newChallenge()
-	told, err := h.lookNear(ctx, info, said)
+	told, err := h.queryLANInstance(ctx, info, said)
 	if err != nil {
 		h.log.Debug("neighbour with this node's peer id does not answer", "err", err)
 		h.copies.mu.Lock()
-		delete(h.copies.near, info.ID)
+		delete(h.copies.lan, info.ID)
 		h.copies.mu.Unlock()
 	}
-	h.believe(Copy{By: info.ID, Near: true}, said, told)
+	h.verifyCopies(Copy{By: info.ID, Near: true}, said, told)
 }
 
-// lookNear asks for an instance at addresses of this node's own peer id. Some of them may
+// queryLANInstance asks for an instance at addresses of this node's own peer id. Some of them may
 // lead to this node itself, as that of the loopback does, so each is asked by itself.
-func (h *Host) lookNear(ctx context.Context, info peer.AddrInfo, said challenge) ([]sighting, error) {
+func (h *Host) queryLANInstance(ctx context.Context, info peer.AddrInfo, said challenge) ([]observation, error) {
 	asker, err := libp2p.New(libp2p.NoListenAddrs, libp2p.DisableRelay(), libp2p.DisableMetrics(), libp2p.Transport(tcp.NewTCPTransport))
 	if err != nil {
 		return nil, err
 	}
 	defer asker.Close()
-	addrs := keep(info.Addrs, func(a ma.Multiaddr) bool { return roadOf(a) == RoadTCP })
-	for _, addr := range addrs[:min(len(addrs), cardAddrs)] {
+	addrs := filterAddrs(info.Addrs, func(a ma.Multiaddr) bool { return transportOf(a) == RoadTCP })
+	for _, addr := range addrs[:min(len(addrs), maxPeerRecordAddrs)] {
 		asker.Peerstore().ClearAddrs(h.ID())
 		if err := asker.Connect(ctx, peer.AddrInfo{ID: h.ID(), Addrs: []ma.Multiaddr{addr}}); err != nil {
 			h.log.Debug("neighbour with this node's peer id not reached", "addr", addr, "err", oneLine(err))
 			continue
 		}
 		for _, c := range asker.Network().ConnsToPeer(h.ID()) {
-			if found := h.lookAt(ctx, c, said[:]); found != nil && found.number != h.copies.number {
-				return []sighting{*found}, nil
+			if found := h.queryInstance(ctx, c, said[:]); found != nil && found.instance != h.copies.instance {
+				return []observation{*found}, nil
 			}
 		}
 		if err := asker.Network().ClosePeer(h.ID()); err != nil {

@@ -32,36 +32,36 @@ import (
 // connected peer would be taken for another way to this node: the question is put
 // in the name of a key made for it.
 const (
-	// outsideFresh is how long nobody is asked again, and outsideFor how long an
+	// observedRefreshInterval is how long nobody is asked again, and observedAddrTTL how long an
 	// answer is told on: NATs keep the port of a socket that is silent for two
 	// minutes (RFC 4787, 4.3), many for half a minute only.
-	outsideFresh = 10 * time.Second
-	outsideFor   = 30 * time.Second
-	// outsideTimeout bounds one question, handshake included.
-	outsideTimeout = 3 * time.Second
-	// outsidePatience is how long making a hole waits for the answer.
-	outsidePatience = time.Second
-	// maxAsked members are asked, one after the other.
-	maxAsked = 2
+	observedRefreshInterval = 10 * time.Second
+	observedAddrTTL         = 30 * time.Second
+	// observeTimeout bounds one question, handshake included.
+	observeTimeout = 3 * time.Second
+	// observeWaitTimeout is how long making a hole waits for the answer.
+	observeWaitTimeout = time.Second
+	// maxObservers members are asked, one after the other.
+	maxObservers = 2
 	// maxIdentify is the size of an answer, in bytes: the one libp2p allows.
 	maxIdentify = 8 << 10
 )
 
-// outside is the address of the QUIC socket as others see it.
-type outside struct {
+// addrObserver is the address of the QUIC socket as others see it.
+type addrObserver struct {
 	key     crypto.PrivKey         // of the host
 	sockets *quicreuse.ConnManager // that it listens with; set before it is open
-	door    *doorkeeper            // nil: the network is open
+	auth    *authenticator         // nil: the network is open
 
-	mu     sync.Mutex
-	addr   ma.Multiaddr // nil: not known
-	at     time.Time
-	asking chan struct{} // closed when the answer is there; nil: nobody is asked
+	mu       sync.Mutex
+	addr     ma.Multiaddr // nil: not known
+	at       time.Time
+	inFlight chan struct{} // closed when the answer is there; nil: nobody is asked
 }
 
 // transport is a constructor for libp2p.Transport, which calls it for the host and,
 // with other keys and sockets, for those that find out who can be dialled.
-func (o *outside) transport(key crypto.PrivKey, sockets *quicreuse.ConnManager, psk pnet.PSK, gater connmgr.ConnectionGater, limits network.ResourceManager) (transport.Transport, error) {
+func (o *addrObserver) transport(key crypto.PrivKey, sockets *quicreuse.ConnManager, psk pnet.PSK, gater connmgr.ConnectionGater, limits network.ResourceManager) (transport.Transport, error) {
 	if key.Equals(o.key) {
 		o.sockets = sockets
 	}
@@ -69,69 +69,69 @@ func (o *outside) transport(key crypto.PrivKey, sockets *quicreuse.ConnManager, 
 }
 
 func newQUIC(key crypto.PrivKey, sockets *quicreuse.ConnManager, psk pnet.PSK, gater connmgr.ConnectionGater, limits network.ResourceManager) (transport.Transport, error) {
-	always, err := validAlways()
+	always, err := certTemplate()
 	if err != nil {
 		return nil, err
 	}
 	return quic.NewTransport(key, sockets, psk, gater, limits, quic.WithTLSIdentityOption(always))
 }
 
-// lookOutside asks members for the address of the QUIC socket of a node behind NAT,
+// refreshObservedAddr asks members for the address of the QUIC socket of a node behind NAT,
 // unless it is known or they are asked already.
-func (h *Host) lookOutside() {
-	o := h.relays.outside
-	if h.policy.public.Load() || !slices.ContainsFunc(h.lib.Network().ListenAddresses(), isQUIC) {
+func (h *Host) refreshObservedAddr() {
+	o := h.relays.observer
+	if h.policy.public.Load() || !slices.ContainsFunc(h.base.Network().ListenAddresses(), isQUIC) {
 		return
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.asking != nil || time.Since(o.at) < outsideFresh {
+	if o.inFlight != nil || time.Since(o.at) < observedRefreshInterval {
 		return
 	}
 	done := make(chan struct{})
-	o.asking = done
+	o.inFlight = done
 	go func() {
-		addr, err := o.ask(context.Background(), h.witnesses())
+		addr, err := o.query(context.Background(), h.addrObservers())
 		if err != nil {
 			h.log.Debug("address of the QUIC socket is not known", "err", oneLine(err))
 		}
 		o.mu.Lock()
 		defer o.mu.Unlock()
-		o.addr, o.at, o.asking = addr, time.Now(), nil
+		o.addr, o.at, o.inFlight = addr, time.Now(), nil
 		close(done)
 	}()
 }
 
-// known waits a little for an answer that is on its way; nil when there is none.
-func (o *outside) known() ma.Multiaddr {
+// await waits a little for an answer that is on its way; nil when there is none.
+func (o *addrObserver) await() ma.Multiaddr {
 	o.mu.Lock()
-	asking := o.asking
+	asking := o.inFlight
 	o.mu.Unlock()
 	if asking != nil {
 		select {
 		case <-asking:
-		case <-time.After(outsidePatience):
+		case <-time.After(observeWaitTimeout):
 		}
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if time.Since(o.at) >= outsideFor {
+	if time.Since(o.at) >= observedAddrTTL {
 		return nil
 	}
 	return o.addr
 }
 
-// witnesses are QUIC addresses of connected members that are reached at public
+// addrObservers are QUIC addresses of connected members that are reached at public
 // addresses, those who relay first.
-func (h *Host) witnesses() []peer.AddrInfo {
+func (h *Host) addrObservers() []peer.AddrInfo {
 	var out []peer.AddrInfo
 	for _, info := range h.relayCandidates() {
-		info.Addrs = keep(info.Addrs, isQUIC)
+		info.Addrs = filterAddrs(info.Addrs, isQUIC)
 		if len(info.Addrs) > 0 {
 			out = append(out, info)
 		}
 	}
-	return out[:min(len(out), maxAsked)]
+	return out[:min(len(out), maxObservers)]
 }
 
 func isQUIC(a ma.Multiaddr) bool {
@@ -139,7 +139,7 @@ func isQUIC(a ma.Multiaddr) bool {
 	return err == nil
 }
 
-func (o *outside) ask(ctx context.Context, witnesses []peer.AddrInfo) (ma.Multiaddr, error) {
+func (o *addrObserver) query(ctx context.Context, witnesses []peer.AddrInfo) (ma.Multiaddr, error) {
 	key, _, err := crypto.GenerateEd25519Key(rand.Reader)
 	if err != nil {
 		return nil, err
@@ -160,15 +160,15 @@ func (o *outside) ask(ctx context.Context, witnesses []peer.AddrInfo) (ma.Multia
 }
 
 // observed is the address that a peer sees the dials of a transport come from.
-func (o *outside) observed(ctx context.Context, t transport.Transport, w peer.AddrInfo) (ma.Multiaddr, error) {
-	ctx, cancel := context.WithTimeout(ctx, outsideTimeout)
+func (o *addrObserver) observed(ctx context.Context, t transport.Transport, w peer.AddrInfo) (ma.Multiaddr, error) {
+	ctx, cancel := context.WithTimeout(ctx, observeTimeout)
 	defer cancel()
 	c, err := t.Dial(ctx, w.Addrs[0], w.ID)
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
-	if err := o.door.proveQUIC(c); err != nil { // this dial passes no gater
+	if err := o.auth.proveQUIC(c); err != nil { // this dial passes no gater
 		return nil, err
 	}
 	s, err := c.OpenStream(ctx)
@@ -186,11 +186,11 @@ func (o *outside) observed(ctx context.Context, t transport.Transport, w peer.Ad
 	if err := pbio.NewDelimitedReader(s, maxIdentify).ReadMsg(&told); err != nil {
 		return nil, err
 	}
-	return outsideAddr(told.GetObservedAddr())
+	return parseObservedAddr(told.GetObservedAddr())
 }
 
-// outsideAddr parses what a peer says it sees: a public address of QUIC.
-func outsideAddr(b []byte) (ma.Multiaddr, error) {
+// parseObservedAddr parses what a peer says it sees: a public address of QUIC.
+func parseObservedAddr(b []byte) (ma.Multiaddr, error) {
 	a, err := ma.NewMultiaddrBytes(b)
 	if err != nil {
 		return nil, fmt.Errorf("reading observed address: %w", err)
@@ -204,15 +204,15 @@ func outsideAddr(b []byte) (ma.Multiaddr, error) {
 
 // FilterLocal implements holepunch.AddrFilter: it adds the address of the QUIC
 // socket to those that the other end is told.
-func (o *outside) FilterLocal(_ peer.ID, addrs []ma.Multiaddr) []ma.Multiaddr {
+func (o *addrObserver) FilterLocal(_ peer.ID, addrs []ma.Multiaddr) []ma.Multiaddr {
 	if slices.ContainsFunc(addrs, isQUIC) {
 		return addrs
 	}
-	if a := o.known(); a != nil {
+	if a := o.await(); a != nil {
 		return append(slices.Clone(addrs), a)
 	}
 	return addrs
 }
 
 // FilterRemote implements holepunch.AddrFilter.
-func (o *outside) FilterRemote(_ peer.ID, addrs []ma.Multiaddr) []ma.Multiaddr { return addrs }
+func (o *addrObserver) FilterRemote(_ peer.ID, addrs []ma.Multiaddr) []ma.Multiaddr { return addrs }

@@ -22,8 +22,8 @@ func (h *Host) pingPeers(ctx context.Context) error {
 	tick := time.NewTicker(pingInterval)
 	defer tick.Stop()
 	for {
-		joined := h.seen.joined.wait()
-		h.pingRound(ctx, func(id peer.ID) bool { return h.lib.Peerstore().LatencyEWMA(id) == 0 })
+		joined := h.presence.joined.wait()
+		h.pingRound(ctx, func(id peer.ID) bool { return h.base.Peerstore().LatencyEWMA(id) == 0 })
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
@@ -37,7 +37,7 @@ func (h *Host) pingPeers(ctx context.Context) error {
 func (h *Host) pingRound(ctx context.Context, want func(peer.ID) bool) {
 	var wg sync.WaitGroup
 	slots := make(chan struct{}, maxPings)
-	for _, id := range h.lib.Network().Peers() {
+	for _, id := range h.base.Network().Peers() {
 		if !want(id) {
 			continue
 		}
@@ -46,7 +46,7 @@ func (h *Host) pingRound(ctx context.Context, want func(peer.ID) bool) {
 			defer func() { <-slots }()
 			ctx, cancel := context.WithTimeout(network.WithNoDial(ctx, "ping"), pingTimeout)
 			defer cancel()
-			if r := <-ping.Ping(ctx, h.lib, id); r.Error != nil && ctx.Err() == nil {
+			if r := <-ping.Ping(ctx, h.base, id); r.Error != nil && ctx.Err() == nil {
 				h.log.Debug("peer not pinged", "peer", id, "err", r.Error)
 			}
 		})

@@ -25,72 +25,72 @@ import (
 // see "Plain streams" in the package comment. Here the two ends find each other.
 
 const (
-	callMagic = "dcpl"
-	callSize  = len(callMagic) + len(secret{})
+	plainMagic     = "dcpl"
+	plainHelloSize = len(plainMagic) + len(plainToken{})
 	// offerSize is that of an offer: a port, and both secrets.
-	offerSize = 2 + 2*len(secret{})
+	offerSize = 2 + 2*len(plainToken{})
 
-	// callPatience bounds the call to a neighbour, and the wait for one.
-	callPatience = 3 * time.Second
-	// encryptedFor is how long a neighbour gets encrypted streams who could not be called,
+	// plainDialTimeout bounds the call to a neighbour, and the wait for one.
+	plainDialTimeout = 3 * time.Second
+	// plainCooldown is how long a neighbour gets encrypted streams who could not be called,
 	// as when a firewall lets in only what it knows, or whose bytes were wrong.
-	encryptedFor = 10 * time.Minute
+	plainCooldown = 10 * time.Minute
 )
 
-// errNoAnswer: somebody else was called.
-var errNoAnswer = errors.New("the call was not answered by the peer")
+// errWrongPeer: somebody else was called.
+var errWrongPeer = errors.New("the call was not answered by the peer")
 
-// A secret is said once, by who was told it over the encrypted connection.
-type secret [16]byte
+// A plainToken is said once, by who was told it over the encrypted connection.
+type plainToken [16]byte
 
-// An offer tells a neighbour how to call.
-type offer struct {
-	port   uint16
-	call   secret // what the caller says first
-	answer secret // what it hears then
+// An plainOffer tells a neighbour how to call.
+type plainOffer struct {
+	port       uint16
+	dialToken  plainToken // what the caller says first
+	replyToken plainToken // what it hears then
 }
 
-func (o offer) encode() []byte {
+func (o plainOffer) encode() []byte {
 	b := make([]byte, 0, offerSize)
 	b = binary.BigEndian.AppendUint16(b, o.port)
-	b = append(b, o.call[:]...)
-	return append(b, o.answer[:]...)
+	b = append(b, o.dialToken[:]...)
+	return append(b, o.replyToken[:]...)
 }
 
 // parseOffer reads offerSize bytes.
-func parseOffer(b []byte) offer {
-	return offer{binary.BigEndian.Uint16(b), secret(b[2:]), secret(b[2+len(secret{}):])}
+func parseOffer(b []byte) plainOffer {
+	return plainOffer{binary.BigEndian.Uint16(b), plainToken(b[2:]), plainToken(b[2+len(plainToken{}):])}
 }
 
-// plainRoad is what a host needs for plain streams.
-type plainRoad struct {
+// plainTransport is what a host needs for plain streams.
+type plainTransport struct {
 	off bool
 	lan lan.Neighbours
 
 	mu     sync.Mutex
-	offers map[secret]chan net.Conn // that nobody took up yet
+	offers map[plainToken]chan net.Conn // that nobody took up yet
 
-	deaf    lately // could not be called
-	doubted lately // their bytes may have been changed on the way
+	unreachable cooldownSet // could not be called
+	suspect     cooldownSet // their bytes may have been changed on the way
 }
 
-func newPlainRoad(off bool) *plainRoad {
-	return &plainRoad{off: off, offers: map[secret]chan net.Conn{}}
+func newPlainTransport(off bool) *plainTransport {
+	return &plainTransport{off: off, offers: map[plainToken]chan net.Conn{}}
 }
 
-// lately are the neighbours of whom something was true within encryptedFor.
-type lately struct {
+// cooldownSet are the neighbours of whom something was true within plainCooldown.
+type cooldownSet struct {
 	mu    sync.Mutex
 	until map[peer.ID]time.Time
 }
 
-func (l *lately) has(id peer.ID) bool {
+func (l *cooldownSet) has(id peer.ID) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return time.Now().Before(l.until[id])
 }
 
-func (l *lately) add(id peer.ID) {
+func (l *cooldownSet) add(id peer.ID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := time.Now()
@@ -98,31 +98,31 @@ func (l *lately) add(id peer.ID) {
 		l.until = map[peer.ID]time.Time{}
 	}
 	maps.DeleteFunc(l.until, func(_ peer.ID, until time.Time) bool { return now.After(until) })
-	l.until[id] = now.Add(encryptedFor)
+	l.until[id] = now.Add(plainCooldown)
 }
 
-// fits says whether the other end of a connection is near enough.
-func (p *plainRoad) fits(c network.Conn) bool {
-	if p.off || c == nil || c.Stat().Limited || roadOf(c.RemoteMultiaddr()) != RoadTCP {
+// isEligible says whether the other end of a connection is near enough.
+func (p *plainTransport) isEligible(c network.Conn) bool {
+	if p.off || c == nil || c.Stat().Limited || transportOf(c.RemoteMultiaddr()) != RoadTCP {
 		return false
 	}
-	addr, _ := viaOf(c.RemoteMultiaddr())
+	addr, _ := remoteIP(c.RemoteMultiaddr())
 	return addr.IsLoopback() || p.lan.Has(addr)
 }
 
-// takeUp calls the peer that made an offer on a stream, and gives the stream the connection.
-func (h *Host) takeUp(o offer, m *moving) {
-	c, err := h.call(m.stream.Conn(), o)
+// acceptOffer calls the peer that made an offer on a stream, and gives the stream the connection.
+func (h *Host) acceptOffer(o plainOffer, m *switchingStream) {
+	c, err := h.dialPlain(m.stream.Conn(), o)
 	if err != nil {
 		h.log.Debug("neighbour is reached by encrypted streams only", "peer", m.stream.Conn().RemotePeer(), "err", err)
-		h.plain.deaf.add(m.stream.Conn().RemotePeer())
+		h.plain.unreachable.add(m.stream.Conn().RemotePeer())
 		return
 	}
 	m.attach(c)
 }
 
-// call opens a connection without a cipher to the other end of an encrypted one.
-func (h *Host) call(to network.Conn, o offer) (net.Conn, error) {
+// dialPlain opens a connection without a cipher to the other end of an encrypted one.
+func (h *Host) dialPlain(to network.Conn, o plainOffer) (net.Conn, error) {
 	at, err := manet.ToNetAddr(to.RemoteMultiaddr())
 	if err != nil {
 		return nil, err
@@ -134,66 +134,66 @@ func (h *Host) call(to network.Conn, o offer) (net.Conn, error) {
 	if to.Stat().Direction != network.DirOutbound {
 		port = strconv.Itoa(int(o.port))
 	}
-	d := net.Dialer{KeepAliveConfig: keepAlive, Timeout: callPatience}
+	d := net.Dialer{KeepAliveConfig: keepAlive, Timeout: plainDialTimeout}
 	c, err := d.Dial("tcp", net.JoinHostPort(host, port))
 	if err != nil {
 		return nil, err
 	}
 	tune(c)
-	if err := introduceTo(c, o); err != nil {
+	if err := plainHandshake(c, o); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
 	return c, nil
 }
 
-// introduceTo says what the offer asks for, and hears whether it is the peer that
+// plainHandshake says what the offer asks for, and hears whether it is the peer that
 // answers.
-func introduceTo(c net.Conn, o offer) error {
-	if err := c.SetDeadline(time.Now().Add(callPatience)); err != nil {
+func plainHandshake(c net.Conn, o plainOffer) error {
+	if err := c.SetDeadline(time.Now().Add(plainDialTimeout)); err != nil {
 		return err
 	}
-	if _, err := c.Write(append([]byte(callMagic), o.call[:]...)); err != nil {
+	if _, err := c.Write(append([]byte(plainMagic), o.dialToken[:]...)); err != nil {
 		return err
 	}
-	var heard secret
+	var heard plainToken
 	if _, err := io.ReadFull(c, heard[:]); err != nil {
 		return err
 	}
-	if heard != o.answer {
-		return errNoAnswer
+	if heard != o.replyToken {
+		return errWrongPeer
 	}
 	return c.SetDeadline(time.Time{})
 }
 
-// acceptMoving takes a stream that a peer opened, and offers it a connection to move to.
-func (h *Host) acceptMoving(s network.Stream) {
+// acceptSwitching takes a stream that a peer opened, and offers it a connection to move to.
+func (h *Host) acceptSwitching(s network.Stream) {
 	if h.streams.f.Load() == nil {
 		s.Reset()
 		return
 	}
-	m := newMoving(s)
-	if port := h.portFor(s.Conn()); port != 0 && h.plain.fits(s.Conn()) && !h.plain.doubted.has(s.Conn().RemotePeer()) {
-		o := offer{port: port}
-		_, _ = rand.Read(o.call[:]) // never fails
-		_, _ = rand.Read(o.answer[:])
+	m := newSwitchingStream(s)
+	if port := h.portFor(s.Conn()); port != 0 && h.plain.isEligible(s.Conn()) && !h.plain.suspect.has(s.Conn().RemotePeer()) {
+		o := plainOffer{port: port}
+		_, _ = rand.Read(o.dialToken[:]) // never fails
+		_, _ = rand.Read(o.replyToken[:])
 		called := h.plain.expect(o)
-		if _, err := s.Write(append([]byte{sayOffer}, o.encode()...)); err != nil {
+		if _, err := s.Write(append([]byte{msgOffer}, o.encode()...)); err != nil {
 			h.plain.withdraw(o, called)
 			s.Reset()
 			return
 		}
 		go h.plain.await(o, called, m)
 	}
-	h.accepted(s, m)
+	h.dispatchStream(s, m)
 }
 
 // await gives a stream the connection of who takes up the offer.
-func (p *plainRoad) await(o offer, called <-chan net.Conn, m *moving) {
-	late := time.NewTimer(2 * callPatience)
+func (p *plainTransport) await(o plainOffer, called <-chan net.Conn, m *switchingStream) {
+	late := time.NewTimer(2 * plainDialTimeout)
 	defer late.Stop()
 	select {
 	case c := <-called:
-		if _, err := c.Write(o.answer[:]); err != nil || c.SetDeadline(time.Time{}) != nil {
+		if _, err := c.Write(o.replyToken[:]); err != nil || c.SetDeadline(time.Time{}) != nil {
 			_ = c.Close()
 			return
 		}
@@ -204,17 +204,17 @@ func (p *plainRoad) await(o offer, called <-chan net.Conn, m *moving) {
 }
 
 // expect has who takes up an offer come out of a channel.
-func (p *plainRoad) expect(o offer) <-chan net.Conn {
+func (p *plainTransport) expect(o plainOffer) <-chan net.Conn {
 	called := make(chan net.Conn, 1)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.offers[o.call] = called
+	p.offers[o.dialToken] = called
 	return called
 }
 
-func (p *plainRoad) withdraw(o offer, called <-chan net.Conn) {
+func (p *plainTransport) withdraw(o plainOffer, called <-chan net.Conn) {
 	p.mu.Lock()
-	delete(p.offers, o.call)
+	delete(p.offers, o.dialToken)
 	p.mu.Unlock()
 	select {
 	case c := <-called: // taken up meanwhile
@@ -223,16 +223,16 @@ func (p *plainRoad) withdraw(o offer, called <-chan net.Conn) {
 	}
 }
 
-// takeCall hands a connection that began as a call does to who waits for it. It has
+// handleConn hands a connection that began as a call does to who waits for it. It has
 // a deadline.
-func (p *plainRoad) takeCall(c net.Conn) {
-	var b [callSize]byte
+func (p *plainTransport) handleConn(c net.Conn) {
+	var b [plainHelloSize]byte
 	_, err := io.ReadFull(c, b[:])
-	if err != nil || !bytes.HasPrefix(b[:], []byte(callMagic)) {
+	if err != nil || !bytes.HasPrefix(b[:], []byte(plainMagic)) {
 		_ = c.Close()
 		return
 	}
-	said := secret(b[len(callMagic):])
+	said := plainToken(b[len(plainMagic):])
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	called, ok := p.offers[said]
@@ -241,7 +241,7 @@ func (p *plainRoad) takeCall(c net.Conn) {
 		return
 	}
 	delete(p.offers, said)
-	if begun, ok := c.(*begunConn); ok {
+	if begun, ok := c.(*peekedConn); ok {
 		c = begun.Conn // what was read of it has been given
 	}
 	called <- c // has room for one
@@ -249,8 +249,8 @@ func (p *plainRoad) takeCall(c net.Conn) {
 
 // portFor is where the peer at the other end of a connection can call, 0 for nowhere.
 func (h *Host) portFor(c network.Conn) uint16 {
-	here, _ := viaOf(c.LocalMultiaddr())
-	for _, a := range h.lib.Network().ListenAddresses() {
+	here, _ := remoteIP(c.LocalMultiaddr())
+	for _, a := range h.base.Network().ListenAddresses() {
 		at, err := manet.ToNetAddr(a)
 		if err != nil {
 			continue
@@ -270,7 +270,7 @@ func (h *Host) portFor(c network.Conn) uint16 {
 // covers says whether who listens on an unspecified address is reached at another.
 func covers(unspecified, ip netip.Addr) bool { return unspecified.Is4() == ip.Is4() }
 
-// plainable says whether streams to a peer may move to plain connections.
-func (h *Host) plainable(to peer.ID) bool {
-	return slices.ContainsFunc(h.lib.Network().ConnsToPeer(to), h.plain.fits) && !h.plain.deaf.has(to) && !h.plain.doubted.has(to)
+// allowsPlain says whether streams to a peer may move to plain connections.
+func (h *Host) allowsPlain(to peer.ID) bool {
+	return slices.ContainsFunc(h.base.Network().ConnsToPeer(to), h.plain.isEligible) && !h.plain.unreachable.has(to) && !h.plain.suspect.has(to)
 }

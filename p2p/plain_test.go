@@ -19,7 +19,7 @@ import (
 // moves says whether a raw stream may move to a connection without a cipher.
 func moves(t *testing.T, c net.Conn) bool {
 	t.Helper()
-	_, ok := c.(*streamConn).bytes.(*moving)
+	_, ok := c.(*streamConn).bytes.(*switchingStream)
 	return ok
 }
 
@@ -33,7 +33,7 @@ func move(t *testing.T, a, b net.Conn) {
 			hear(t, ends[1], "to")
 			say(t, ends[1], "fro")
 			hear(t, ends[0], "fro")
-			return ends[0].(*streamConn).bytes.(*moving).hasMoved()
+			return ends[0].(*streamConn).bytes.(*switchingStream).hasSwitched()
 		})
 	}
 }
@@ -41,7 +41,7 @@ func move(t *testing.T, a, b net.Conn) {
 // portOf is where a host listens.
 func portOf(t *testing.T, h *Host) string {
 	t.Helper()
-	for _, c := range h.lib.Network().ListenAddresses() {
+	for _, c := range h.base.Network().ListenAddresses() {
 		if port, err := c.ValueForProtocol(6); err == nil {
 			return "127.0.0.1:" + port
 		}
@@ -54,7 +54,7 @@ func portOf(t *testing.T, h *Host) string {
 func TestNeighboursMoveToPlainConnections(t *testing.T) {
 	t.Parallel()
 	_, _, dialled, accepted := streams(t, tcpAndQUIC[:1])
-	comes := func(c net.Conn) bool { return c.(*streamConn).bytes.(*moving).hasMoved() }
+	comes := func(c net.Conn) bool { return c.(*streamConn).bytes.(*switchingStream).hasSwitched() }
 	dialled.(*streamConn).Trust()
 	await(t, "the stream to move", func() bool {
 		say(t, dialled, "to")
@@ -174,12 +174,12 @@ func TestPlainCallsAreAuthenticated(t *testing.T) {
 			t.Errorf("%s: %d bytes and %v, want it closed", what, n, err)
 		}
 	}
-	hungUp("a guess", append([]byte(callMagic), make([]byte, 16)...))
+	hungUp("a guess", append([]byte(plainMagic), make([]byte, 16)...))
 	hungUp("something that begins so", []byte("d123456789012345678901234"))
 
-	o := offer{call: secret{1}, answer: secret{2}}
+	o := plainOffer{dialToken: plainToken{1}, replyToken: plainToken{2}}
 	called := b.plain.expect(o)
-	call := append([]byte(callMagic), o.call[:]...)
+	call := append([]byte(plainMagic), o.dialToken[:]...)
 	c, err := net.Dial("tcp", portOf(t, b))
 	if err != nil {
 		t.Fatal(err)
@@ -213,7 +213,7 @@ func TestDoubtedStreamsAreEncryptedNext(t *testing.T) {
 	if moves(t, c) || moves(t, other) {
 		t.Error("the next stream that was dialled by who doubts moves")
 	}
-	offers := func() map[secret]chan net.Conn {
+	offers := func() map[plainToken]chan net.Conn {
 		a.plain.mu.Lock()
 		defer a.plain.mu.Unlock()
 		return maps.Clone(a.plain.offers)
@@ -245,14 +245,14 @@ func TestStreamsAreEncryptedWhereNobodyCanCall(t *testing.T) {
 		if err != nil {
 			return
 		}
-		io.CopyN(io.Discard, c, int64(callSize))
-		c.Write(make([]byte, len(secret{})))
+		io.CopyN(io.Discard, c, int64(plainHelloSize))
+		c.Write(make([]byte, len(plainToken{})))
 		c.Close()
 	}()
-	b.lib.SetStreamHandler(b.plainProto, func(s network.Stream) {
-		o := offer{port: impostor.Addr().(*net.TCPAddr).AddrPort().Port(), answer: secret{1}}
-		s.Write(append([]byte{sayOffer}, o.encode()...))
-		b.accepted(s, newMoving(s))
+	b.base.SetStreamHandler(b.plainProto, func(s network.Stream) {
+		o := plainOffer{port: impostor.Addr().(*net.TCPAddr).AddrPort().Port(), replyToken: plainToken{1}}
+		s.Write(append([]byte{msgOffer}, o.encode()...))
+		b.dispatchStream(s, newSwitchingStream(s))
 	})
 	c, err := a.DialStream(t.Context(), b.ID())
 	if err != nil {
@@ -265,10 +265,10 @@ func TestStreamsAreEncryptedWhereNobodyCanCall(t *testing.T) {
 	hear(t, other, "hello")
 	say(t, other, "hello")
 	hear(t, c, "hello")
-	await(t, "the call to fail", func() bool { return a.plain.deaf.has(b.ID()) })
+	await(t, "the call to fail", func() bool { return a.plain.unreachable.has(b.ID()) })
 	say(t, other, "goes on")
 	hear(t, c, "goes on")
-	if c.(*streamConn).bytes.(*moving).hasMoved() {
+	if c.(*streamConn).bytes.(*switchingStream).hasSwitched() {
 		t.Error("a stream moved to somebody else")
 	}
 	next, err := a.DialStream(t.Context(), b.ID())
@@ -285,7 +285,7 @@ func TestStreamsAreEncryptedWhereNobodyCanCall(t *testing.T) {
 func TestSilentCallersAreWaitedForApart(t *testing.T) {
 	t.Parallel()
 	a, b := openHost(t, nil), openHost(t, nil)
-	for range maxSorting + 10 {
+	for range maxSniffing + 10 {
 		c, err := net.Dial("tcp", portOf(t, b))
 		if err != nil {
 			t.Fatal(err)
@@ -297,17 +297,17 @@ func TestSilentCallersAreWaitedForApart(t *testing.T) {
 
 // Whatever a peer says on the encrypted stream of a moving one, it is read or refused.
 func FuzzMoving(f *testing.F) {
-	o := offer{port: 4747, call: secret{1}, answer: secret{2}}
-	f.Add(append([]byte{sayOffer}, o.encode()...))
-	f.Add([]byte{sayPart, 0, 0, 0, 2, 'h', 'i', sayMove, sayPart, 0, 0, 0, 1, '!'})
-	f.Add([]byte{sayMoved})
-	f.Add([]byte{sayPart, 0xff, 0xff, 0xff, 0xff})
+	o := plainOffer{port: 4747, dialToken: plainToken{1}, replyToken: plainToken{2}}
+	f.Add(append([]byte{msgOffer}, o.encode()...))
+	f.Add([]byte{msgData, 0, 0, 0, 2, 'h', 'i', msgSwitch, msgData, 0, 0, 0, 1, '!'})
+	f.Add([]byte{msgSwitched})
+	f.Add([]byte{msgData, 0xff, 0xff, 0xff, 0xff})
 	f.Fuzz(func(t *testing.T, b []byte) {
-		m := newMoving(saidStream{Reader: bytes.NewReader(b)})
-		heard := make(chan offer, 1)
-		m.offered = func(o offer) { heard <- o }
+		m := newSwitchingStream(saidStream{Reader: bytes.NewReader(b)})
+		heard := make(chan plainOffer, 1)
+		m.onOffer = func(o plainOffer) { heard <- o }
 		got, err := io.ReadAll(m)
-		if len(got) > len(b) || m.hasMoved() {
+		if len(got) > len(b) || m.hasSwitched() {
 			t.Errorf("%x is read as %x, %v", b, got, err)
 		}
 	})

@@ -12,44 +12,44 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// ports has the router forward a port beside those that libp2p listens on: it is one more
+// portMapper has the router forward a port beside those that libp2p listens on: it is one more
 // of them to what talks to the router, which is libp2p's own.
-type ports struct {
+type portMapper struct {
 	router  basichost.NATManager // nil: it is not asked
 	changed *signal              // of the ports
 
-	mu     sync.Mutex
-	also   ma.Multiaddr // nil: no other port
-	heeds  []network.Notifiee
-	listen network.Network
+	mu        sync.Mutex
+	extra     ma.Multiaddr // nil: no other port
+	notifiees []network.Notifiee
+	listen    network.Network
 }
 
-func (p *ports) open(n network.Network) basichost.NATManager {
+func (p *portMapper) open(n network.Network) basichost.NATManager {
 	p.listen = n
-	more := morePorts{n, p}
+	more := extraPortNetwork{n, p}
 	p.router = newNATPMP(basichost.NewNATManager(more), more)
 	return p.router
 }
 
-// morePorts is a network that listens on the other port too.
-type morePorts struct {
+// extraPortNetwork is a network that listens on the other port too.
+type extraPortNetwork struct {
 	network.Network
-	ports *ports
+	ports *portMapper
 }
 
-func (m morePorts) ListenAddresses() []ma.Multiaddr {
+func (m extraPortNetwork) ListenAddresses() []ma.Multiaddr {
 	m.ports.mu.Lock()
 	defer m.ports.mu.Unlock()
 	all := slices.Clone(m.Network.ListenAddresses())
-	if m.ports.also != nil {
-		all = append(all, m.ports.also)
+	if m.ports.extra != nil {
+		all = append(all, m.ports.extra)
 	}
 	return all
 }
 
-func (m morePorts) Notify(f network.Notifiee) {
+func (m extraPortNetwork) Notify(f network.Notifiee) {
 	m.ports.mu.Lock()
-	m.ports.heeds = append(m.ports.heeds, f)
+	m.ports.notifiees = append(m.ports.notifiees, f)
 	m.ports.mu.Unlock()
 	m.Network.Notify(f)
 }
@@ -63,10 +63,10 @@ func (h *Host) Forward(listen netip.AddrPort) {
 		return
 	}
 	p.mu.Lock()
-	p.also = also
-	heeds := slices.Clone(p.heeds)
+	p.extra = also
+	heeds := slices.Clone(p.notifiees)
 	p.mu.Unlock()
-	p.changed.set()
+	p.changed.broadcast()
 	for _, f := range heeds {
 		f.Listen(p.listen, also)
 	}
@@ -77,7 +77,7 @@ func (h *Host) Forward(listen netip.AddrPort) {
 func (h *Host) Forwarded() netip.AddrPort {
 	p := h.relays.ports
 	p.mu.Lock()
-	also := p.also
+	also := p.extra
 	p.mu.Unlock()
 	if also == nil {
 		return netip.AddrPort{}

@@ -17,16 +17,16 @@ import (
 // faster than the callbacks run is told of once or not at all, so the queue is
 // bounded by the number of peers.
 type presence struct {
-	mu      sync.Mutex
-	here    map[peer.ID]role // connected and identified now
-	told    map[peer.ID]role // what the callbacks and the host know
-	queue   []peer.ID
-	queued  map[peer.ID]bool
-	arrived []func(peer.ID)
-	left    []func(peer.ID)
-	wake    chan struct{}
-	joined  *signal // a member of the network arrived
-	lost    *signal // somebody left
+	mu           sync.Mutex
+	current      map[peer.ID]role // connected and identified now
+	notified     map[peer.ID]role // what the callbacks and the host know
+	queue        []peer.ID
+	queued       map[peer.ID]bool
+	onConnect    []func(peer.ID)
+	onDisconnect []func(peer.ID)
+	wake         chan struct{}
+	joined       *signal // a member of the network arrived
+	lost         *signal // somebody left
 }
 
 // A role is what a peer is known as. One that dials just after its start may name its protocols
@@ -35,13 +35,13 @@ type role uint8
 
 const (
 	roleAbsent role = iota
-	roleStranger
+	roleNonMember
 	roleMember
 )
 
 func newPresence() *presence {
 	return &presence{
-		here: map[peer.ID]role{}, told: map[peer.ID]role{}, queued: map[peer.ID]bool{},
+		current: map[peer.ID]role{}, notified: map[peer.ID]role{}, queued: map[peer.ID]bool{},
 		wake: make(chan struct{}, 1), joined: newSignal(), lost: newSignal(),
 	}
 }
@@ -50,22 +50,22 @@ func newPresence() *presence {
 // and told its protocols, including those already connected when Run starts.
 // Functions are called one after the other and must return soon.
 func (h *Host) OnConnect(f func(peer.ID)) {
-	h.seen.mu.Lock()
-	defer h.seen.mu.Unlock()
-	h.seen.arrived = append(h.seen.arrived, f)
+	h.presence.mu.Lock()
+	defer h.presence.mu.Unlock()
+	h.presence.onConnect = append(h.presence.onConnect, f)
 }
 
 // OnDisconnect registers a function that is called when the last connection to
 // a peer that OnConnect told of is closed.
 func (h *Host) OnDisconnect(f func(peer.ID)) {
-	h.seen.mu.Lock()
-	defer h.seen.mu.Unlock()
-	h.seen.left = append(h.seen.left, f)
+	h.presence.mu.Lock()
+	defer h.presence.mu.Unlock()
+	h.presence.onDisconnect = append(h.presence.onDisconnect, f)
 }
 
 // watchPeers records who is here until the host closes.
 func (h *Host) watchPeers() error {
-	events, err := h.lib.EventBus().Subscribe([]any{
+	events, err := h.base.EventBus().Subscribe([]any{
 		new(event.EvtPeerIdentificationCompleted), new(event.EvtPeerConnectednessChanged),
 	}, eventbus.BufSize(1024), eventbus.Name("dockchain/p2p"))
 	if err != nil {
@@ -75,7 +75,7 @@ func (h *Host) watchPeers() error {
 	go func() {
 		defer close(done)
 		for e := range events.Out() { // it never blocks here: the event bus would stall
-			h.note(e)
+			h.onEvent(e)
 		}
 	}()
 	h.onClose(func() error {
@@ -86,21 +86,21 @@ func (h *Host) watchPeers() error {
 	return nil
 }
 
-func (h *Host) note(e any) {
+func (h *Host) onEvent(e any) {
 	switch e := e.(type) {
 	case event.EvtPeerIdentificationCompleted:
-		h.keepCard(e.SignedPeerRecord)
+		h.storePeerRecord(e.SignedPeerRecord)
 		switch {
-		case h.lib.Network().Connectedness(e.Peer) != network.Connected:
+		case h.base.Network().Connectedness(e.Peer) != network.Connected:
 		case h.isMember(e.Peer):
-			h.seen.mark(e.Peer, roleMember)
+			h.presence.mark(e.Peer, roleMember)
 		default:
-			h.seen.mark(e.Peer, roleStranger)
+			h.presence.mark(e.Peer, roleNonMember)
 		}
 	case event.EvtPeerConnectednessChanged:
 		if e.Connectedness == network.NotConnected {
-			h.relays.gone(e.Peer)
-			h.seen.mark(e.Peer, roleAbsent)
+			h.relays.forget(e.Peer)
+			h.presence.mark(e.Peer, roleAbsent)
 		}
 	}
 }
@@ -109,11 +109,11 @@ func (p *presence) mark(id peer.ID, as role) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if as != roleAbsent {
-		p.here[id] = as
+		p.current[id] = as
 	} else {
-		delete(p.here, id)
+		delete(p.current, id)
 	}
-	if p.here[id] == p.told[id] || p.queued[id] {
+	if p.current[id] == p.notified[id] || p.queued[id] {
 		return
 	}
 	p.queued[id] = true
@@ -132,42 +132,42 @@ func (p *presence) next() (id peer.ID, here bool, tell []func(peer.ID), ok bool)
 	for len(p.queue) > 0 {
 		id, p.queue = p.queue[0], p.queue[1:]
 		delete(p.queued, id)
-		is, was := p.here[id], p.told[id]
+		is, was := p.current[id], p.notified[id]
 		switch {
 		case is == was:
 		case is == roleAbsent:
-			delete(p.told, id)
-			return id, false, slices.Clip(p.left), true
+			delete(p.notified, id)
+			return id, false, slices.Clip(p.onDisconnect), true
 		case was == roleAbsent:
-			p.told[id] = is
-			return id, true, slices.Clip(p.arrived), true
+			p.notified[id] = is
+			return id, true, slices.Clip(p.onConnect), true
 		default:
-			p.told[id] = is
+			p.notified[id] = is
 			return id, true, nil, true
 		}
 	}
 	return "", false, nil, false
 }
 
-// tell runs the callbacks, and what the host itself does about peers.
-func (h *Host) tell(ctx context.Context) error {
+// dispatchPresence runs the callbacks, and what the host itself does about peers.
+func (h *Host) dispatchPresence(ctx context.Context) error {
 	for {
-		id, here, callbacks, ok := h.seen.next()
+		id, here, callbacks, ok := h.presence.next()
 		if !ok {
 			select {
 			case <-ctx.Done():
 				return ctx.Err()
-			case <-h.seen.wake:
+			case <-h.presence.wake:
 			}
 			continue
 		}
 		if here {
-			h.noteArrival(id)
-			h.welcome(id)
+			h.recordJoin(id)
+			h.onPeerJoined(id)
 		} else {
-			h.noteParting(id)
+			h.recordLeave(id)
 			h.log.Debug("peer disconnected", "peer", id)
-			h.seen.lost.set()
+			h.presence.lost.broadcast()
 		}
 		for _, f := range callbacks {
 			f(id)
@@ -175,25 +175,25 @@ func (h *Host) tell(ctx context.Context) error {
 	}
 }
 
-// welcome remembers the addresses of a peer, and wakes what waits for members.
-func (h *Host) welcome(id peer.ID) {
+// onPeerJoined remembers the addresses of a peer, and wakes what waits for members.
+func (h *Host) onPeerJoined(id peer.ID) {
 	h.log.Debug("peer connected", "peer", id)
 	if h.isMember(id) {
-		h.seen.joined.set()
-		h.copies.meet(id)
+		h.presence.joined.broadcast()
+		h.copies.enqueue(id)
 	}
 	if h.cfg.Seen == nil || !h.isMember(id) {
 		return
 	}
 	if h.hasDialled(id) || h.knowsFew() {
-		addrs := h.policy.believed(h.lib.Peerstore().Addrs(id))
+		addrs := h.policy.filterRemote(h.base.Peerstore().Addrs(id))
 		h.cfg.Seen(id, fullAddrs(id, addrs[:min(len(addrs), 16)]))
 	}
 }
 
 // hasDialled reports whether a connected peer is known to be where it says.
 func (h *Host) hasDialled(id peer.ID) bool {
-	return slices.ContainsFunc(h.lib.Network().ConnsToPeer(id), func(c network.Conn) bool {
+	return slices.ContainsFunc(h.base.Network().ConnsToPeer(id), func(c network.Conn) bool {
 		return c.Stat().Direction == network.DirOutbound
 	})
 }
@@ -230,7 +230,7 @@ func (s *signal) wait() <-chan struct{} {
 	return s.ch
 }
 
-func (s *signal) set() {
+func (s *signal) broadcast() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	close(s.ch)

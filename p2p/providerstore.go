@@ -18,27 +18,27 @@ import (
 // ten nodes with 10,000 images each. So many take about 60 MB, fewer less.
 const maxProviderRecords = 500_000
 
-// providersUnder is where kad-dht keeps provider records: below it the key, a multihash, and
+// providersPrefix is where kad-dht keeps provider records: below it the key, a multihash, and
 // below that the peer, both in base32.
-const providersUnder = "/providers/"
+const providersPrefix = "/providers/"
 
 // A providerStore is a datastore in memory for provider records, and for nothing else, which
 // is why one takes little more than its key. When it is full, the peer with most records
 // makes room with the one that it told longest ago: all others keep what they told.
 type providerStore struct {
-	most int
+	maxRecords int
 
 	mu      sync.Mutex
-	records []provided         // by number; number 0 is none
+	records []providerRecord   // by number; number 0 is none
 	free    int32              // first of the unused, linked by next
 	count   int                // of those used
 	first   map[[32]byte]int32 // of a key
-	by      map[string]*provider
-	largest largestFirst
+	byPeer  map[string]*provider
+	largest providerHeap
 }
 
-// provided is one record.
-type provided struct {
+// providerRecord is one record.
+type providerRecord struct {
 	key          [32]byte
 	at           int64 // when it was told, in unix nanoseconds
 	by           *provider
@@ -51,19 +51,19 @@ type provider struct {
 	id             string // in base32
 	count          int
 	oldest, newest int32
-	rank           int // in largestFirst
+	heapIndex      int // in providerHeap
 }
 
 var _ ds.Batching = (*providerStore)(nil)
 
 func newProviderStore(most int) *providerStore {
-	return &providerStore{most: most, records: make([]provided, 1), first: map[[32]byte]int32{}, by: map[string]*provider{}}
+	return &providerStore{maxRecords: most, records: make([]providerRecord, 1), first: map[[32]byte]int32{}, byPeer: map[string]*provider{}}
 }
 
-// cut takes the datastore's key of a record apart. All keys that this network looks for are
+// parseProviderKey takes the datastore's key of a record apart. All keys that this network looks for are
 // SHA-256.
-func cut(key string) (of [32]byte, by string, ok bool) {
-	rest, ok := strings.CutPrefix(key, providersUnder)
+func parseProviderKey(key string) (of [32]byte, by string, ok bool) {
+	rest, ok := strings.CutPrefix(key, providersPrefix)
 	if !ok {
 		return of, "", false
 	}
@@ -76,15 +76,15 @@ func cut(key string) (of [32]byte, by string, ok bool) {
 }
 
 // entry is a record as the datastore's user knows it.
-func (r *provided) entry() query.Entry {
+func (r *providerRecord) entry() query.Entry {
 	name := base32.RawStdEncoding.EncodeToString(append([]byte{multihash.SHA2_256, 32}, r.key[:]...))
 	value := binary.AppendVarint(nil, r.at)
-	return query.Entry{Key: providersUnder + name + "/" + r.by.id, Value: value, Size: len(value)}
+	return query.Entry{Key: providersPrefix + name + "/" + r.by.id, Value: value, Size: len(value)}
 }
 
 // find gives the number of a record, 0 if there is none. The caller holds mu.
 func (s *providerStore) find(key string) int32 {
-	of, by, ok := cut(key)
+	of, by, ok := parseProviderKey(key)
 	if !ok {
 		return 0
 	}
@@ -120,7 +120,7 @@ func (s *providerStore) GetSize(ctx context.Context, key ds.Key) (int, error) {
 
 // Put keeps a record; what is none that anybody would look for is passed over.
 func (s *providerStore) Put(_ context.Context, key ds.Key, value []byte) error {
-	of, id, ok := cut(key.String())
+	of, id, ok := parseProviderKey(key.String())
 	at, n := binary.Varint(value)
 	if !ok || n <= 0 || id == "" {
 		return nil
@@ -130,26 +130,26 @@ func (s *providerStore) Put(_ context.Context, key ds.Key, value []byte) error {
 	if i := s.find(key.String()); i != 0 {
 		s.drop(i)
 	}
-	who := s.by[id]
+	who := s.byPeer[id]
 	if who == nil {
 		who = &provider{id: id}
 	}
-	if s.count >= s.most {
+	if s.count >= s.maxRecords {
 		if who.count == 0 || who.count < s.largest[0].count {
 			s.drop(s.largest[0].oldest)
 		} else {
 			s.drop(who.oldest)
 		}
 	}
-	s.add(provided{key: of, at: at, by: who})
+	s.add(providerRecord{key: of, at: at, by: who})
 	return nil
 }
 
 // add puts a record in. The caller holds mu.
-func (s *providerStore) add(r provided) {
+func (s *providerStore) add(r providerRecord) {
 	who := r.by
 	if who.count == 0 {
-		s.by[who.id] = who
+		s.byPeer[who.id] = who
 		heap.Push(&s.largest, who)
 	}
 	r.next, r.older = s.first[r.key], who.newest
@@ -169,7 +169,7 @@ func (s *providerStore) add(r provided) {
 	who.newest = i
 	s.count++
 	who.count++
-	heap.Fix(&s.largest, who.rank)
+	heap.Fix(&s.largest, who.heapIndex)
 }
 
 // drop takes a record out. The caller holds mu.
@@ -195,15 +195,15 @@ func (s *providerStore) drop(i int32) {
 	} else {
 		r.by.newest = r.older
 	}
-	s.records[i] = provided{next: s.free}
+	s.records[i] = providerRecord{next: s.free}
 	s.free = i
 	s.count--
 	if r.by.count--; r.by.count > 0 {
-		heap.Fix(&s.largest, r.by.rank)
+		heap.Fix(&s.largest, r.by.heapIndex)
 		return
 	}
-	heap.Remove(&s.largest, r.by.rank)
-	delete(s.by, r.by.id)
+	heap.Remove(&s.largest, r.by.heapIndex)
+	delete(s.byPeer, r.by.id)
 }
 
 func (s *providerStore) Delete(_ context.Context, key ds.Key) error {
@@ -218,7 +218,7 @@ func (s *providerStore) Delete(_ context.Context, key ds.Key) error {
 // Query gives the records of one key at once, and all records one by one: there may be many.
 func (s *providerStore) Query(_ context.Context, q query.Query) (query.Results, error) {
 	prefix := path.Clean("/" + q.Prefix)
-	if of, by, ok := cut(prefix); ok && by == "" {
+	if of, by, ok := parseProviderKey(prefix); ok && by == "" {
 		var found []query.Entry
 		s.mu.Lock()
 		for i := s.first[of]; i != 0; i = s.records[i].next {
@@ -245,23 +245,23 @@ func (s *providerStore) Close() error                       { return nil }
 
 func (s *providerStore) Batch(context.Context) (ds.Batch, error) { return ds.NewBasicBatch(s), nil }
 
-// largestFirst is a heap of providers.
-type largestFirst []*provider
+// providerHeap is a heap of providers.
+type providerHeap []*provider
 
-func (l largestFirst) Len() int           { return len(l) }
-func (l largestFirst) Less(i, j int) bool { return l[i].count > l[j].count }
-func (l largestFirst) Swap(i, j int) {
+func (l providerHeap) Len() int           { return len(l) }
+func (l providerHeap) Less(i, j int) bool { return l[i].count > l[j].count }
+func (l providerHeap) Swap(i, j int) {
 	l[i], l[j] = l[j], l[i]
-	l[i].rank, l[j].rank = i, j
+	l[i].heapIndex, l[j].heapIndex = i, j
 }
 
-func (l *largestFirst) Push(x any) {
+func (l *providerHeap) Push(x any) {
 	p := x.(*provider)
-	p.rank = len(*l)
+	p.heapIndex = len(*l)
 	*l = append(*l, p)
 }
 
-func (l *largestFirst) Pop() any {
+func (l *providerHeap) Pop() any {
 	last := len(*l) - 1
 	p := (*l)[last]
 	(*l)[last], *l = nil, (*l)[:last]

@@ -74,8 +74,8 @@ func TestProviderStoreIsADatastore(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if ours.count != 0 || len(ours.first) != 0 || len(ours.by) != 0 || len(ours.largest) != 0 {
-		t.Errorf("an emptied store keeps %d records, %d keys, %d peers", ours.count, len(ours.first), len(ours.by))
+	if ours.count != 0 || len(ours.first) != 0 || len(ours.byPeer) != 0 || len(ours.largest) != 0 {
+		t.Errorf("an emptied store keeps %d records, %d keys, %d peers", ours.count, len(ours.first), len(ours.byPeer))
 	}
 }
 

@@ -13,35 +13,35 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/net/upgrader"
 )
 
-// A recordTLS is libp2p's TLS, which sends the records of one write with one system
+// A batchingTLS is libp2p's TLS, which sends the records of one write with one system
 // call, and takes in several with one. By itself it does so for each record of
 // 16 KiB, and wakes the other end as often: a quarter of what a transfer costs.
-type recordTLS struct{ *tlsRoad }
+type batchingTLS struct{ *tlsTransport }
 
-func newRecordTLS(id protocol.ID, key crypto.PrivKey, muxers []upgrader.StreamMuxer) (*recordTLS, error) {
+func newBatchingTLS(id protocol.ID, key crypto.PrivKey, muxers []upgrader.StreamMuxer) (*batchingTLS, error) {
 	t, err := newTLS(id, key, muxers)
-	return &recordTLS{t}, err
+	return &batchingTLS{t}, err
 }
 
 // SecureInbound implements sec.SecureTransport.
-func (t *recordTLS) SecureInbound(ctx context.Context, insecure net.Conn, p peer.ID) (sec.SecureConn, error) {
+func (t *batchingTLS) SecureInbound(ctx context.Context, insecure net.Conn, p peer.ID) (sec.SecureConn, error) {
 	raw := &recordConn{Conn: insecure}
 	c, err := t.secure(ctx, raw, p, tls.Server)
-	return raw.under(c), err
+	return raw.wrapTLS(c), err
 }
 
 // SecureOutbound implements sec.SecureTransport.
-func (t *recordTLS) SecureOutbound(ctx context.Context, insecure net.Conn, p peer.ID) (sec.SecureConn, error) {
+func (t *batchingTLS) SecureOutbound(ctx context.Context, insecure net.Conn, p peer.ID) (sec.SecureConn, error) {
 	raw := &recordConn{Conn: insecure}
 	c, err := t.secure(ctx, raw, p, tls.Client)
-	return raw.under(c), err
+	return raw.wrapTLS(c), err
 }
 
-// recordsSize is how many bytes of records are gathered: those of the longest
+// recordBufferSize is how many bytes of records are gathered: those of the longest
 // message of the multiplexer, or what has come meanwhile.
-const recordsSize = 72 << 10
+const recordBufferSize = 72 << 10
 
-var recordBuffers = sync.Pool{New: func() any { return new([recordsSize]byte) }}
+var recordBuffers = sync.Pool{New: func() any { return new([recordBufferSize]byte) }}
 
 // A recordConn is what lies under TLS. It holds a buffer while one is of use, and
 // none while the connection is idle.
@@ -50,11 +50,11 @@ type recordConn struct {
 
 	// mu guards what is gathered of a write.
 	mu  sync.Mutex
-	out *[recordsSize]byte // nil: what is written goes out at once
+	out *[recordBufferSize]byte // nil: what is written goes out at once
 	n   int
 
 	// Of the reading side, which TLS has one of at a time.
-	in         *[recordsSize]byte
+	in         *[recordBufferSize]byte
 	begin, end int
 	more       bool // the last read was filled: there is more, or soon
 }
@@ -66,28 +66,28 @@ func (c *recordConn) Write(b []byte) (int, error) {
 	if c.out == nil {
 		return c.Conn.Write(b)
 	}
-	if len(b) > recordsSize-c.n {
+	if len(b) > recordBufferSize-c.n {
 		if err := c.flush(); err != nil {
 			return 0, err
 		}
 	}
-	if len(b) > recordsSize {
+	if len(b) > recordBufferSize {
 		return c.Conn.Write(b)
 	}
 	c.n += copy(c.out[c.n:], b)
 	return len(b), nil
 }
 
-func (c *recordConn) hold() {
+func (c *recordConn) cork() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.out == nil {
-		c.out = recordBuffers.Get().(*[recordsSize]byte)
+		c.out = recordBuffers.Get().(*[recordBufferSize]byte)
 	}
 }
 
-// release writes what was gathered.
-func (c *recordConn) release() error {
+// uncork writes what was gathered.
+func (c *recordConn) uncork() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.out == nil {
@@ -112,14 +112,14 @@ func (c *recordConn) flush() error {
 // Read takes in what is there, and gives it in the portions that TLS asks for.
 func (c *recordConn) Read(b []byte) (int, error) {
 	if c.begin == c.end {
-		if !c.more || len(b) >= recordsSize {
+		if !c.more || len(b) >= recordBufferSize {
 			c.dropInput()
 			n, err := c.Conn.Read(b)
 			c.more = n == len(b)
 			return n, err
 		}
 		if c.in == nil {
-			c.in = recordBuffers.Get().(*[recordsSize]byte)
+			c.in = recordBuffers.Get().(*[recordBufferSize]byte)
 		}
 		n, err := c.Conn.Read(c.in[:])
 		c.begin, c.end = 0, n
@@ -144,30 +144,30 @@ func (c *recordConn) dropInput() {
 	}
 }
 
-// under is the TLS connection that runs over this one.
-func (c *recordConn) under(s sec.SecureConn) sec.SecureConn {
+// wrapTLS is the TLS connection that runs over this one.
+func (c *recordConn) wrapTLS(s sec.SecureConn) sec.SecureConn {
 	if s == nil {
 		return nil
 	}
-	return &gatheringConn{s, c}
+	return &batchingConn{s, c}
 }
 
-// A gatheringConn is a TLS connection whose every write is sent as a whole.
-type gatheringConn struct {
+// A batchingConn is a TLS connection whose every write is sent as a whole.
+type batchingConn struct {
 	sec.SecureConn
 	raw *recordConn
 }
 
-// oneRecord is what fits into one record, and is sent at once anyway.
-const oneRecord = 1 << 10
+// maxRecordPayload is what fits into one record, and is sent at once anyway.
+const maxRecordPayload = 1 << 10
 
-func (c *gatheringConn) Write(b []byte) (int, error) {
-	if len(b) <= oneRecord {
+func (c *batchingConn) Write(b []byte) (int, error) {
+	if len(b) <= maxRecordPayload {
 		return c.SecureConn.Write(b)
 	}
-	c.raw.hold()
+	c.raw.cork()
 	n, err := c.SecureConn.Write(b)
-	if rerr := c.raw.release(); err == nil && rerr != nil {
+	if rerr := c.raw.uncork(); err == nil && rerr != nil {
 		return 0, rerr
 	}
 	return n, err

@@ -38,7 +38,7 @@ func (c *tallyConn) count() int {
 // tlsPair is the ends of a TLS connection over TCP, and what lies under the first.
 func tlsPair(t *testing.T) (from, to sec.SecureConn, below *tallyConn) {
 	t.Helper()
-	end := func() (*recordTLS, peer.ID) {
+	end := func() (*batchingTLS, peer.ID) {
 		key, _, err := crypto.GenerateEd25519Key(nil)
 		if err != nil {
 			t.Fatal(err)
@@ -47,7 +47,7 @@ func tlsPair(t *testing.T) (from, to sec.SecureConn, below *tallyConn) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, err := newRecordTLS(libp2ptls.ID, key, []upgrader.StreamMuxer{})
+		s, err := newBatchingTLS(libp2ptls.ID, key, []upgrader.StreamMuxer{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -134,7 +134,7 @@ func TestRecordsHoldNothingWhenIdle(t *testing.T) {
 	if _, err := io.ReadFull(to, make([]byte, 1)); err != nil {
 		t.Fatal(err)
 	}
-	raw := from.(*gatheringConn).raw
+	raw := from.(*batchingConn).raw
 	if raw.out != nil || raw.n != 0 {
 		t.Error("the writing side holds a buffer")
 	}

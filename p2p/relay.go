@@ -25,50 +25,50 @@ const (
 	circuitBytes    = 32 << 20 // each way, until the circuit is reset
 	circuitTime     = 10 * time.Minute
 	circuitsPerPeer = 64  // open at once: a site may want the same image
-	reservations    = 128 // open at once
-	// reservedFor is longer than the clock of a peer is ahead, as a rule: it would take its
+	maxReservations = 128 // open at once
+	// reservationTTL is longer than the clock of a peer is ahead, as a rule: it would take its
 	// place for past. A place is free again as soon as the peer is gone.
-	reservedFor  = 3 * time.Hour
-	callsPerPeer = 32 // within callsIn
-	callsInAll   = 1024
-	callsIn      = 10 * time.Minute
+	reservationTTL     = 3 * time.Hour
+	maxConnectsPerPeer = 32 // within connectWindow
+	maxConnects        = 1024
+	connectWindow      = 10 * time.Minute
 
-	wantRelays      = 2
-	relayCandidates = 16
-	relayRetry      = time.Minute
-	relaySearch     = 5 * time.Second // between two searches for candidates
+	wantRelays          = 2
+	relayCandidates     = 16
+	relayRetry          = time.Minute
+	relaySearchInterval = 5 * time.Second // between two searches for candidates
 
 	// punchTimeout bounds each attempt at a hole, and the direct dial before.
 	punchTimeout = 5 * time.Second
 )
 
-// relays is what the host does about peers that cannot be dialled: it relays for
+// relayManager is what the host does about peers that cannot be dialled: it relays for
 // them, or asks others to relay for it, and makes holes in NATs.
-type relays struct {
-	host    atomic.Pointer[Host] // nil until it is open
-	outside *outside
-	ports   *ports
+type relayManager struct {
+	host     atomic.Pointer[Host] // nil until it is open
+	observer *addrObserver
+	ports    *portMapper
 
-	mu      sync.Mutex
-	calls   map[peer.ID]int // that a peer made through this node since began
-	all     int
-	began   time.Time
-	punched map[peer.ID]bool // reached through a hole in a NAT
+	mu            sync.Mutex
+	connects      map[peer.ID]int // that a peer made through this node since began
+	totalConnects int
+	windowStart   time.Time
+	punched       map[peer.ID]bool // reached through a hole in a NAT
 }
 
-func newRelays() *relays {
-	return &relays{outside: &outside{}, ports: &ports{changed: newSignal()}, calls: map[peer.ID]int{}, punched: map[peer.ID]bool{}}
+func newRelayManager() *relayManager {
+	return &relayManager{observer: &addrObserver{}, ports: &portMapper{changed: newSignal()}, connects: map[peer.ID]int{}, punched: map[peer.ID]bool{}}
 }
 
-func (r *relays) options(cfg Config) []libp2p.Option {
+func (r *relayManager) options(cfg Config) []libp2p.Option {
 	opts := []libp2p.Option{
 		libp2p.EnableNATService(), // tells others whether they can be reached
 		libp2p.EnableAutoNATv2(),  // the same, address by address
 		libp2p.EnableRelay(),
-		libp2p.EnableHolePunching(holepunch.WithTracer(r), holepunch.WithAddrFilter(r.outside), holepunch.DirectDialTimeout(punchTimeout)),
+		libp2p.EnableHolePunching(holepunch.WithTracer(r), holepunch.WithAddrFilter(r.observer), holepunch.DirectDialTimeout(punchTimeout)),
 		libp2p.EnableAutoRelayWithPeerSource(r.source,
 			autorelay.WithNumRelays(wantRelays), autorelay.WithMaxCandidates(relayCandidates), autorelay.WithMinCandidates(1),
-			autorelay.WithBootDelay(0), autorelay.WithBackoff(relayRetry), autorelay.WithMinInterval(relaySearch)),
+			autorelay.WithBootDelay(0), autorelay.WithBackoff(relayRetry), autorelay.WithMinInterval(relaySearchInterval)),
 	}
 	if !cfg.NoRelaying {
 		opts = append(opts, libp2p.EnableRelayService(relay.WithResources(relayResources()), relay.WithACL(r)))
@@ -89,14 +89,14 @@ func (r *relays) options(cfg Config) []libp2p.Option {
 func relayResources() relay.Resources {
 	res := relay.DefaultResources()
 	res.Limit = &relay.RelayLimit{Duration: circuitTime, Data: circuitBytes}
-	res.MaxCircuits, res.MaxReservations, res.BufferSize = circuitsPerPeer, reservations, 16<<10
-	res.MaxReservationsPerIP, res.MaxReservationsPerASN = reservations/2, reservations
-	res.ReservationTTL = reservedFor
+	res.MaxCircuits, res.MaxReservations, res.BufferSize = circuitsPerPeer, maxReservations, 16<<10
+	res.MaxReservationsPerIP, res.MaxReservationsPerASN = maxReservations/2, maxReservations
+	res.ReservationTTL = reservationTTL
 	return res
 }
 
 // source gives candidates to libp2p's autorelay.
-func (r *relays) source(ctx context.Context, n int) <-chan peer.AddrInfo {
+func (r *relayManager) source(ctx context.Context, n int) <-chan peer.AddrInfo {
 	out := make(chan peer.AddrInfo)
 	go func() {
 		defer close(out)
@@ -121,14 +121,14 @@ func (r *relays) source(ctx context.Context, n int) <-chan peer.AddrInfo {
 // node reached at a public address.
 func (h *Host) relayCandidates() []peer.AddrInfo {
 	var out []peer.AddrInfo
-	for _, id := range h.lib.Network().Peers() {
-		spoken, err := h.lib.Peerstore().SupportsProtocols(id, proto.ProtoIDv2Hop)
+	for _, id := range h.base.Network().Peers() {
+		spoken, err := h.base.Peerstore().SupportsProtocols(id, proto.ProtoIDv2Hop)
 		if err != nil || len(spoken) == 0 || !h.isMember(id) || h.bans.has(id) {
 			continue
 		}
-		for _, c := range h.lib.Network().ConnsToPeer(id) {
+		for _, c := range h.base.Network().ConnsToPeer(id) {
 			if isPublicDirect(c.RemoteMultiaddr()) {
-				out = append(out, peer.AddrInfo{ID: id, Addrs: keep(h.lib.Peerstore().Addrs(id), isPublicDirect)})
+				out = append(out, peer.AddrInfo{ID: id, Addrs: filterAddrs(h.base.Peerstore().Addrs(id), isPublicDirect)})
 				break
 			}
 		}
@@ -137,7 +137,7 @@ func (h *Host) relayCandidates() []peer.AddrInfo {
 }
 
 // AllowReserve implements relay.ACLFilter: places are for members of the network.
-func (r *relays) AllowReserve(p peer.ID, _ ma.Multiaddr) bool {
+func (r *relayManager) AllowReserve(p peer.ID, _ ma.Multiaddr) bool {
 	h := r.host.Load()
 	return h != nil && h.mayReserve(p)
 }
@@ -145,28 +145,28 @@ func (r *relays) AllowReserve(p peer.ID, _ ma.Multiaddr) bool {
 // mayReserve refuses those who speak other protocols than this network's. Who has
 // not told its protocols yet is let in: it may have been quicker than they.
 func (h *Host) mayReserve(p peer.ID) bool {
-	told, err := h.lib.Peerstore().GetProtocols(p)
+	told, err := h.base.Peerstore().GetProtocols(p)
 	return !h.bans.has(p) && (err != nil || len(told) == 0 || h.isMember(p))
 }
 
 // AllowConnect implements relay.ACLFilter: a peer may call so often.
-func (r *relays) AllowConnect(src peer.ID, _ ma.Multiaddr, _ peer.ID) bool {
+func (r *relayManager) AllowConnect(src peer.ID, _ ma.Multiaddr, _ peer.ID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if now := time.Now(); now.Sub(r.began) > callsIn {
-		r.began, r.all = now, 0
-		clear(r.calls)
+	if now := time.Now(); now.Sub(r.windowStart) > connectWindow {
+		r.windowStart, r.totalConnects = now, 0
+		clear(r.connects)
 	}
-	if r.all >= callsInAll || r.calls[src] >= callsPerPeer {
+	if r.totalConnects >= maxConnects || r.connects[src] >= maxConnectsPerPeer {
 		return false
 	}
-	r.all++
-	r.calls[src]++
+	r.totalConnects++
+	r.connects[src]++
 	return true
 }
 
 // Trace implements holepunch.EventTracer.
-func (r *relays) Trace(e *holepunch.Event) {
+func (r *relayManager) Trace(e *holepunch.Event) {
 	if end, ok := e.Evt.(*holepunch.EndHolePunchEvt); ok && end.Success {
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -174,34 +174,34 @@ func (r *relays) Trace(e *holepunch.Event) {
 	}
 }
 
-func (r *relays) isPunched(id peer.ID) bool {
+func (r *relayManager) isPunched(id peer.ID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.punched[id]
 }
 
-// gone forgets a peer to which there is no connection any more.
-func (r *relays) gone(id peer.ID) {
+// forget forgets a peer to which there is no connection any more.
+func (r *relayManager) forget(id peer.ID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.punched, id)
 }
 
-// seekRelays has a node that sees no public address of its own ask for places at
+// requestRelays has a node that sees no public address of its own ask for places at
 // relays at once. libp2p would wait until peers have found, within minutes, that
 // it cannot be dialled; what they find counts from then on.
-func (h *Host) seekRelays() error {
+func (h *Host) requestRelays() error {
 	if h.cfg.Reach != ReachAuto || OnlyLoopback(h.cfg.Listen) || h.policy.public.Load() {
 		return nil
 	}
-	e, err := h.lib.EventBus().Emitter(new(event.EvtLocalReachabilityChanged))
+	e, err := h.base.EventBus().Emitter(new(event.EvtLocalReachabilityChanged))
 	if err != nil {
 		return err
 	}
 	return errors.Join(e.Emit(event.EvtLocalReachabilityChanged{Reachability: network.ReachabilityUnknown}), e.Close())
 }
 
-// overRelay allows what a context opens to go through a relay.
-func overRelay(ctx context.Context, why string) context.Context {
+// allowRelay allows what a context opens to go through a relay.
+func allowRelay(ctx context.Context, why string) context.Context {
 	return network.WithAllowLimitedConn(ctx, why)
 }

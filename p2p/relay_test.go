@@ -20,7 +20,7 @@ func TestRelayKeepsPlacesForFastClocks(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	for i := range reservations / 2 {
+	for i := range maxReservations / 2 {
 		place, err := client.Reserve(t.Context(), stranger(t), peer.AddrInfo{ID: host.ID(), Addrs: host.Addrs()})
 		if err != nil {
 			t.Fatalf("place %d: %v", i+1, err)

@@ -15,7 +15,7 @@ import (
 // node's own handler of the operation allows, else MaxAnswer. Without a
 // deadline in the context it ends after twice the configured RequestTimeout.
 func (h *Host) Request(ctx context.Context, to peer.ID, op string, req []byte) ([]byte, error) {
-	if !isWord(op) || len(req) > MaxRequest {
+	if !isToken(op) || len(req) > MaxRequest {
 		return nil, fmt.Errorf("requesting %q with %d bytes: %w", op, len(req), ErrTooLarge)
 	}
 	h.stats.sent.Add(1)
@@ -33,7 +33,7 @@ func (h *Host) request(ctx context.Context, to peer.ID, op string, req []byte) (
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*h.cfg.RequestTimeout)
 	defer cancel()
-	stream, err := h.net.NewStream(overRelay(ctx, "request"), to, h.syncProto)
+	stream, err := h.routed.NewStream(allowRelay(ctx, "request"), to, h.syncProto)
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func (h *Host) request(ctx context.Context, to peer.ID, op string, req []byte) (
 	if d, ok := ctx.Deadline(); ok {
 		stream.SetDeadline(d)
 	}
-	code, res, err := exchange(stream, op, req, h.answerLimit(op))
+	code, res, err := roundTrip(stream, op, req, h.responseLimit(op))
 	switch {
 	case ctx.Err() != nil && err != nil:
 		return nil, fmt.Errorf("%w: %w", ctx.Err(), err)
@@ -57,10 +57,10 @@ func (h *Host) request(ctx context.Context, to peer.ID, op string, req []byte) (
 	return res, nil
 }
 
-// exchange writes the request and reads the answer. A peer that refuses before
+// roundTrip writes the request and reads the answer. A peer that refuses before
 // it has read everything may stop reading, so a failed write is reported only if
 // there is no answer either.
-func exchange(stream network.Stream, op string, req []byte, max int) (string, []byte, error) {
+func roundTrip(stream network.Stream, op string, req []byte, max int) (string, []byte, error) {
 	msg := appendFrame(make([]byte, 0, len(op)+len(req)+8), []byte(op))
 	msg = appendFrame(msg, req)
 	_, writeErr := stream.Write(msg)
@@ -82,7 +82,7 @@ func exchange(stream network.Stream, op string, req []byte, max int) (string, []
 	return code, res, nil
 }
 
-func (h *Host) answerLimit(op string) int {
+func (h *Host) responseLimit(op string) int {
 	if o, ok := h.server.op(op); ok {
 		return o.max
 	}

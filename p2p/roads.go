@@ -21,7 +21,7 @@ const (
 // Roads lists them, cheapest first.
 func Roads() []Road { return []Road{RoadTCP, RoadQUIC, RoadRelay} }
 
-func roadOf(a ma.Multiaddr) Road { return Roads()[transportRank(a)] }
+func transportOf(a ma.Multiaddr) Road { return Roads()[transportRank(a)] }
 
 // transportRank is 0 for direct TCP, 1 for other direct and 2 for relayed
 // addresses.
@@ -40,16 +40,16 @@ func transportRank(a ma.Multiaddr) int {
 
 func isRelayed(a ma.Multiaddr) bool { return transportRank(a) == 2 }
 
-// isNear says that an address is of this machine or its local network.
-func isNear(a ma.Multiaddr) bool {
+// isLANAddr says that an address is of this machine or its local network.
+func isLANAddr(a ma.Multiaddr) bool {
 	return !isRelayed(a) && (manet.IsIPLoopback(a) || manet.IsPrivateAddr(a) || manet.IsIP6LinkLocal(a))
 }
 
 const (
 	// tcpHeadStart is what TCP has over QUIC.
 	tcpHeadStart = 300 * time.Millisecond
-	// nearHeadStart is what the local network has over the world outside.
-	nearHeadStart = 50 * time.Millisecond
+	// lanHeadStart is what the local network has over the world outside.
+	lanHeadStart = 50 * time.Millisecond
 	// directHeadStart is what all of them have over relays.
 	directHeadStart = 1500 * time.Millisecond
 	// addressDelay lies between the dials to addresses of one kind.
@@ -59,24 +59,24 @@ const (
 	dialAddrTimeout = 8 * time.Second
 )
 
-// cheapestFirst orders the dials to a peer: TCP on the local network at once, TCP
+// rankDials orders the dials to a peer: TCP on the local network at once, TCP
 // elsewhere next, then QUIC, then relays. None waits for the one before it to
 // fail, so a dead address costs its delay, a fraction of a second. A TCP
 // connection in the middle of its handshake holds the later dials back, so a
 // dearer road is used only where the cheaper ones cannot pass.
-func cheapestFirst(headStart time.Duration) network.DialRanker {
+func rankDials(headStart time.Duration) network.DialRanker {
 	return func(addrs []ma.Multiaddr) []network.AddrDelay {
 		var kinds [5][]ma.Multiaddr // near TCP, TCP, near QUIC, QUIC, relay
 		for _, a := range addrs {
 			kind := 2 * transportRank(a)
-			if kind < 4 && !isNear(a) {
+			if kind < 4 && !isLANAddr(a) {
 				kind++
 			}
 			kinds[kind] = append(kinds[kind], a)
 		}
 		var out []network.AddrDelay
 		var at time.Duration
-		for kind, delay := range []time.Duration{0, nearHeadStart, headStart, nearHeadStart, directHeadStart} {
+		for kind, delay := range []time.Duration{0, lanHeadStart, headStart, lanHeadStart, directHeadStart} {
 			if len(out) > 0 {
 				at += delay
 			}

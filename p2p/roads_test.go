@@ -29,7 +29,7 @@ func TestCheapestFirst(t *testing.T) {
 		in = append(in, ma.StringCast(cheapest[(i*3+2)%len(cheapest)]))
 	}
 	var last time.Duration
-	for i, r := range cheapestFirst(tcpHeadStart)(in) {
+	for i, r := range rankDials(tcpHeadStart)(in) {
 		if r.Addr.String() != cheapest[i] {
 			t.Errorf("place %d: %s, want %s", i, r.Addr, cheapest[i])
 		}
@@ -41,11 +41,11 @@ func TestCheapestFirst(t *testing.T) {
 	if last > 5*time.Second {
 		t.Errorf("the last road is tried after %s only", last)
 	}
-	if got := cheapestFirst(tcpHeadStart)(in[:0]); len(got) != 0 {
+	if got := rankDials(tcpHeadStart)(in[:0]); len(got) != 0 {
 		t.Errorf("nothing ranked as %v", got)
 	}
 	for _, a := range cheapest {
-		if got := cheapestFirst(tcpHeadStart)([]ma.Multiaddr{ma.StringCast(a)}); got[0].Delay != 0 {
+		if got := rankDials(tcpHeadStart)([]ma.Multiaddr{ma.StringCast(a)}); got[0].Delay != 0 {
 			t.Errorf("%s alone is dialled after %s", a, got[0].Delay)
 		}
 	}
@@ -56,7 +56,7 @@ func TestRoadOf(t *testing.T) {
 	for addr, want := range map[string]Road{
 		"/ip4/8.8.8.8/tcp/1": RoadTCP, "/ip6/::1/udp/1/quic-v1": RoadQUIC, testRelay: RoadRelay,
 	} {
-		if got := roadOf(ma.StringCast(addr)); got != want {
+		if got := transportOf(ma.StringCast(addr)); got != want {
 			t.Errorf("%s is of the road %s, want %s", addr, got, want)
 		}
 	}
@@ -64,7 +64,7 @@ func TestRoadOf(t *testing.T) {
 		"/ip4/10.1.2.3/tcp/1": true, "/ip4/127.0.0.1/udp/1/quic-v1": true, "/ip4/8.8.8.8/tcp/1": false,
 		strings.Replace(testRelay, "1.2.3.4", "192.168.1.1", 1): false,
 	} {
-		if isNear(ma.StringCast(addr)) != want {
+		if isLANAddr(ma.StringCast(addr)) != want {
 			t.Errorf("near of %s is not %t", addr, want)
 		}
 	}
@@ -83,17 +83,17 @@ func TestRelayBudget(t *testing.T) {
 		if took := time.Since(start); took < 2*relayBurst*time.Second/relayRate {
 			t.Errorf("three bursts passed within %s", took)
 		}
-		if b.spent() {
+		if b.exhausted() {
 			t.Error("spent before its time")
 		}
 		if err := b.take(t.Context(), relayBurst); !errors.Is(err, ErrRelayBudget) {
 			t.Errorf("over the budget: %v", err)
 		}
-		if !b.spent() {
+		if !b.exhausted() {
 			t.Error("not spent")
 		}
-		time.Sleep(relayTerm)
-		if b.spent() || b.take(t.Context(), 1) != nil {
+		time.Sleep(relayBudgetPeriod)
+		if b.exhausted() || b.take(t.Context(), 1) != nil {
 			t.Error("no new budget in the next term")
 		}
 		closed, stop := context.WithCancel(t.Context())
@@ -107,8 +107,8 @@ func TestRelayBudget(t *testing.T) {
 func TestRelayCallsAreBounded(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		r := newRelays()
-		for i := range callsPerPeer {
+		r := newRelayManager()
+		for i := range maxConnectsPerPeer {
 			if !r.AllowConnect("a", nil, "b") {
 				t.Fatalf("call %d refused", i)
 			}
@@ -116,7 +116,7 @@ func TestRelayCallsAreBounded(t *testing.T) {
 		if r.AllowConnect("a", nil, "b") {
 			t.Error("one too many of a peer")
 		}
-		for i := range callsInAll - callsPerPeer {
+		for i := range maxConnects - maxConnectsPerPeer {
 			if !r.AllowConnect(peer.ID(rune(i+1000)), nil, "b") {
 				t.Fatalf("call %d of others refused", i)
 			}
@@ -124,7 +124,7 @@ func TestRelayCallsAreBounded(t *testing.T) {
 		if r.AllowConnect("c", nil, "b") {
 			t.Error("one too many of all")
 		}
-		time.Sleep(callsIn + 1)
+		time.Sleep(connectWindow + 1)
 		if !r.AllowConnect("a", nil, "b") {
 			t.Error("refused for ever")
 		}
@@ -186,7 +186,7 @@ func TestDeadConnectionIsClosed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, to, err := manet.DialArgs(b.lib.Network().ListenAddresses()[0])
+	_, to, err := manet.DialArgs(b.base.Network().ListenAddresses()[0])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -212,7 +212,7 @@ func TestDeadConnectionIsClosed(t *testing.T) {
 	way.cut = true
 	way.mu.Unlock()
 	await(t, "the dead connection to be closed", func() bool { return a.Stats().DeadConns == 1 })
-	if len(a.lib.Network().ConnsToPeer(quiet.ID())) == 0 {
+	if len(a.base.Network().ConnsToPeer(quiet.ID())) == 0 {
 		t.Error("the connection to a quiet peer was closed too")
 	}
 }

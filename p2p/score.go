@@ -45,7 +45,7 @@ func scoreParams(app func(peer.ID) float64, site int, topics ...string) *pubsub.
 		TopicScoreCap:               50,
 		IPColocationFactorWeight:    -1,
 		IPColocationFactorThreshold: site,
-		IPColocationFactorWhitelist: ownNetworks(),
+		IPColocationFactorWhitelist: privateNetworks(),
 		BehaviourPenaltyWeight:      -1,
 		BehaviourPenaltyThreshold:   6,
 		BehaviourPenaltyDecay:       decay(10 * time.Minute),
@@ -71,9 +71,9 @@ func scoreParams(app func(peer.ID) float64, site int, topics ...string) *pubsub.
 	return params
 }
 
-// ownNetworks are those where many nodes behind one address are no sign of one
+// privateNetworks are those where many nodes behind one address are no sign of one
 // person playing many.
-func ownNetworks() []*net.IPNet {
+func privateNetworks() []*net.IPNet {
 	var out []*net.IPNet
 	for _, cidr := range []string{
 		"127.0.0.0/8", "::1/128", "10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7", "fe80::/10",

@@ -21,20 +21,20 @@ type operation struct {
 	handle func(ctx context.Context, from network.Conn, req []byte) ([]byte, error)
 }
 
-// server answers direct requests.
-type server struct {
+// requestServer answers direct requests.
+type requestServer struct {
 	cfg   Config
 	log   *slog.Logger
 	stats *counters
 
-	mu    sync.Mutex
-	ops   map[string]operation
-	busy  map[peer.ID]int // requests being answered
-	total int
+	mu       sync.Mutex
+	ops      map[string]operation
+	inFlight map[peer.ID]int // requests being answered
+	total    int
 }
 
-func newServer(cfg Config, log *slog.Logger, stats *counters) *server {
-	return &server{cfg: cfg, log: log, stats: stats, ops: map[string]operation{}, busy: map[peer.ID]int{}}
+func newRequestServer(cfg Config, log *slog.Logger, stats *counters) *requestServer {
+	return &requestServer{cfg: cfg, log: log, stats: stats, ops: map[string]operation{}, inFlight: map[peer.ID]int{}}
 }
 
 // Handle sets the handler of an operation, whose answers are at most max bytes
@@ -45,49 +45,49 @@ func (h *Host) Handle(op string, max int, f func(ctx context.Context, from peer.
 	})
 }
 
-func (s *server) add(op string, max int, f func(ctx context.Context, from network.Conn, req []byte) ([]byte, error)) {
+func (s *requestServer) add(op string, max int, f func(ctx context.Context, from network.Conn, req []byte) ([]byte, error)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.ops[op] = operation{min(max, MaxAnswer), f}
 }
 
-func (s *server) op(name string) (operation, bool) {
+func (s *requestServer) op(name string) (operation, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	op, ok := s.ops[name]
 	return op, ok
 }
 
-// enter takes a place for a request of the peer, if there is one.
-func (s *server) enter(from peer.ID) bool {
+// acquire takes a place for a request of the peer, if there is one.
+func (s *requestServer) acquire(from peer.ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.busy[from] >= s.cfg.RequestsPerPeer || s.total >= s.cfg.Requests {
+	if s.inFlight[from] >= s.cfg.RequestsPerPeer || s.total >= s.cfg.Requests {
 		return false
 	}
-	s.busy[from]++
+	s.inFlight[from]++
 	s.total++
 	return true
 }
 
-func (s *server) leave(from peer.ID) {
+func (s *requestServer) release(from peer.ID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.total--
-	if s.busy[from]--; s.busy[from] == 0 {
-		delete(s.busy, from)
+	if s.inFlight[from]--; s.inFlight[from] == 0 {
+		delete(s.inFlight, from)
 	}
 }
 
 // serve handles one stream.
-func (s *server) serve(stream network.Stream) {
+func (s *requestServer) serve(stream network.Stream) {
 	from := stream.Conn().RemotePeer()
-	if !s.enter(from) {
+	if !s.acquire(from) {
 		s.stats.refused.Add(1)
-		s.answer(stream, nil, fmt.Errorf("%w: too many requests at once", ErrBusy))
+		s.respond(stream, nil, fmt.Errorf("%w: too many requests at once", ErrBusy))
 		return
 	}
-	defer s.leave(from)
+	defer s.release(from)
 
 	stream.SetReadDeadline(time.Now().Add(s.cfg.RequestTimeout))
 	name, req, err := readMessage(stream, func(name string) (int, error) {
@@ -99,18 +99,18 @@ func (s *server) serve(stream network.Stream) {
 	if err != nil {
 		s.stats.broken.Add(1)
 		s.log.Debug("direct request refused", "peer", from, "err", err)
-		s.answer(stream, nil, err)
+		s.respond(stream, nil, err)
 		return
 	}
 	res, err := s.handle(stream.Conn(), name, req)
-	if s.answer(stream, res, err) {
+	if s.respond(stream, res, err) {
 		s.stats.served.Add(1)
 	} else {
 		s.stats.broken.Add(1)
 	}
 }
 
-func (s *server) handle(from network.Conn, name string, req []byte) ([]byte, error) {
+func (s *requestServer) handle(from network.Conn, name string, req []byte) ([]byte, error) {
 	op, _ := s.op(name)
 	ctx, cancel := context.WithTimeout(context.Background(), s.cfg.RequestTimeout)
 	defer cancel()
@@ -124,8 +124,8 @@ func (s *server) handle(from network.Conn, name string, req []byte) ([]byte, err
 	return res, err
 }
 
-// answer writes the answer and ends the stream.
-func (s *server) answer(stream network.Stream, res []byte, err error) bool {
+// respond writes the answer and ends the stream.
+func (s *requestServer) respond(stream network.Stream, res []byte, err error) bool {
 	code := codeOK
 	if err != nil {
 		var text string

@@ -12,23 +12,23 @@ import (
 // of a cloud's NAT. It gets half of the connections at most, so that others always find
 // room. libp2p's own limit is 8, for hosts that live in the open.
 //
-// On own networks, see ownNetworks, every node has an address of its own and is somebody
+// On own networks, see privateNetworks, every node has an address of its own and is somebody
 // whom the operator let in: only the limits of all connections hold there.
 
-// leastOfSite is what a site gets however few connections there are.
-const leastOfSite = 16
+// minSiteConns is what a site gets however few connections there are.
+const minSiteConns = 16
 
 // siteShare is how many of all connections one site may have.
-func siteShare(conns int) int { return max(conns/2, leastOfSite) }
+func siteShare(conns int) int { return max(conns/2, minSiteConns) }
 
 // Sites are told apart by prefixes of their addresses: IPv6 gives a site a /56 or a /48.
 const (
-	siteOfIP4, siteOfIP6, wideSiteOfIP6 = 32, 56, 48
+	sitePrefixIP4, sitePrefixIP6, wideSitePrefixIP6 = 32, 56, 48
 
-	// arrivalsPerSecond is how fast a site may connect, after as many at once as it may
+	// siteConnRate is how fast a site may connect, after as many at once as it may
 	// have: each node tries several of a host's addresses.
-	arrivalsPerSecond = 10
-	triesPerNode      = 4
+	siteConnRate = 10
+	triesPerNode = 4
 )
 
 // siteLimits bound the connections of one site, and how fast they come.
@@ -36,7 +36,7 @@ func siteLimits(conns int) []rcmgr.Option {
 	site := siteShare(conns)
 	var own4, own6 []rcmgr.NetworkPrefixLimit
 	var unhurried []rate.PrefixLimit
-	for _, n := range ownNetworks() {
+	for _, n := range privateNetworks() {
 		ones, _ := n.Mask.Size()
 		ip, _ := netip.AddrFromSlice(n.IP)
 		prefix := netip.PrefixFrom(ip.Unmap(), ones)
@@ -47,18 +47,18 @@ func siteLimits(conns int) []rcmgr.Option {
 			own6 = append(own6, limit)
 		}
 	}
-	arrivals := rate.Limit{RPS: arrivalsPerSecond, Burst: triesPerNode * site}
+	arrivals := rate.Limit{RPS: siteConnRate, Burst: triesPerNode * site}
 	return []rcmgr.Option{
 		rcmgr.WithNetworkPrefixLimit(own4, own6),
 		rcmgr.WithLimitPerSubnet(
-			[]rcmgr.ConnLimitPerSubnet{{PrefixLength: siteOfIP4, ConnCount: site}},
-			[]rcmgr.ConnLimitPerSubnet{{PrefixLength: siteOfIP6, ConnCount: site}, {PrefixLength: wideSiteOfIP6, ConnCount: site}},
+			[]rcmgr.ConnLimitPerSubnet{{PrefixLength: sitePrefixIP4, ConnCount: site}},
+			[]rcmgr.ConnLimitPerSubnet{{PrefixLength: sitePrefixIP6, ConnCount: site}, {PrefixLength: wideSitePrefixIP6, ConnCount: site}},
 		),
 		rcmgr.WithConnRateLimiters(&rate.Limiter{
 			NetworkPrefixLimits: unhurried,
 			SubnetRateLimiter: rate.SubnetLimiter{
-				IPv4SubnetLimits: []rate.SubnetLimit{{PrefixLength: siteOfIP4, Limit: arrivals}},
-				IPv6SubnetLimits: []rate.SubnetLimit{{PrefixLength: siteOfIP6, Limit: arrivals}, {PrefixLength: wideSiteOfIP6, Limit: arrivals}},
+				IPv4SubnetLimits: []rate.SubnetLimit{{PrefixLength: sitePrefixIP4, Limit: arrivals}},
+				IPv6SubnetLimits: []rate.SubnetLimit{{PrefixLength: sitePrefixIP6, Limit: arrivals}, {PrefixLength: wideSitePrefixIP6, Limit: arrivals}},
 			},
 		}),
 	}

@@ -64,7 +64,7 @@ func TestOneSiteLeavesRoom(t *testing.T) {
 	for open(fmt.Sprintf("/ip4/203.0.113.5/tcp/%d", 1000+n)) == nil {
 		n++
 	}
-	if want := siteShare(connsOf(cfg)); n != want {
+	if want := siteShare(connLimit(cfg)); n != want {
 		t.Errorf("one address gets %d connections, want %d", n, want)
 	}
 	if err := open("/ip4/203.0.113.6/tcp/4747"); err != nil {

@@ -8,62 +8,62 @@ import (
 )
 
 const (
-	// sortPatience is how long a connection may take to say what it is.
-	sortPatience = 10 * time.Second
-	// maxSorting bounds those that have not said it.
-	maxSorting = 256
+	// sniffTimeout is how long a connection may take to say what it is.
+	sniffTimeout = 10 * time.Second
+	// maxSniffing bounds those that have not said it.
+	maxSniffing = 256
 )
 
-// A sorter is a listener that keeps connections that begin as calls do (see
-// plainRoad) apart from libp2p's, which begin with the length of
+// A listenerMux is a listener that keeps connections that begin as calls do (see
+// plainTransport) apart from libp2p's, which begin with the length of
 // "/multistream/1.0.0\n".
-type sorter struct {
+type listenerMux struct {
 	net.Listener
-	take func(net.Conn) // gets the calls, with a deadline
+	onPlain func(net.Conn) // gets the calls, with a deadline
 
-	sorted  chan sorted
-	sorting chan struct{} // has one for each that is being sorted
-	once    sync.Once
-	closed  chan struct{}
+	accepted chan acceptResult
+	slots    chan struct{} // has one for each that is being sorted
+	once     sync.Once
+	closed   chan struct{}
 }
 
-type sorted struct {
+type acceptResult struct {
 	c   net.Conn
 	err error
 }
 
-func newSorter(l net.Listener, take func(net.Conn)) *sorter {
-	s := &sorter{Listener: l, take: take, sorted: make(chan sorted), sorting: make(chan struct{}, maxSorting), closed: make(chan struct{})}
+func newListenerMux(l net.Listener, take func(net.Conn)) *listenerMux {
+	s := &listenerMux{Listener: l, onPlain: take, accepted: make(chan acceptResult), slots: make(chan struct{}, maxSniffing), closed: make(chan struct{})}
 	go s.run()
 	return s
 }
 
 // run accepts until the listener is closed.
-func (s *sorter) run() {
+func (s *listenerMux) run() {
 	for {
 		c, err := s.Listener.Accept()
 		if errors.Is(err, net.ErrClosed) {
 			return
 		}
 		if err != nil {
-			s.give(sorted{err: err})
+			s.deliver(acceptResult{err: err})
 			continue
 		}
 		select {
-		case s.sorting <- struct{}{}:
+		case s.slots <- struct{}{}:
 			go func() {
-				defer func() { <-s.sorting }()
-				s.sort(c)
+				defer func() { <-s.slots }()
+				s.sniff(c)
 			}()
 		default: // libp2p has limits of its own
-			s.give(sorted{c: c})
+			s.deliver(acceptResult{c: c})
 		}
 	}
 }
 
-func (s *sorter) sort(c net.Conn) {
+func (s *listenerMux) sniff(c net.Conn) {
 	var first [1]byte
-	err := c.SetDeadline(time.Now().Add(sortPatience))
+	err := c.SetDeadline(time.Now().Add(sniffTimeout))
 	if err == nil {
 		_, err = c.Read(first[:])
 	}
@@ -71,21 +71,21 @@ func (s *sorter) sort(c net.Conn) {
 		_ = c.Close()
 		return
 	}
-	begun := &begunConn{Conn: c, first: first[:]}
-	if first[0] == callMagic[0] {
-		s.take(begun)
+	begun := &peekedConn{Conn: c, peeked: first[:]}
+	if first[0] == plainMagic[0] {
+		s.onPlain(begun)
 		return
 	}
 	if err := c.SetDeadline(time.Time{}); err != nil {
 		_ = c.Close()
 		return
 	}
-	s.give(sorted{c: begun})
+	s.deliver(acceptResult{c: begun})
 }
 
-func (s *sorter) give(a sorted) {
+func (s *listenerMux) deliver(a acceptResult) {
 	select {
-	case s.sorted <- a:
+	case s.accepted <- a:
 	case <-s.closed:
 		if a.c != nil {
 			_ = a.c.Close()
@@ -94,9 +94,9 @@ func (s *sorter) give(a sorted) {
 }
 
 // Accept implements net.Listener for libp2p.
-func (s *sorter) Accept() (net.Conn, error) {
+func (s *listenerMux) Accept() (net.Conn, error) {
 	select {
-	case a := <-s.sorted:
+	case a := <-s.accepted:
 		return a.c, a.err
 	case <-s.closed:
 		return nil, net.ErrClosed
@@ -104,21 +104,21 @@ func (s *sorter) Accept() (net.Conn, error) {
 }
 
 // Close implements net.Listener.
-func (s *sorter) Close() error {
+func (s *listenerMux) Close() error {
 	s.once.Do(func() { close(s.closed) })
 	return s.Listener.Close()
 }
 
-// A begunConn is a connection of which the first bytes were read; they come again.
-type begunConn struct {
+// A peekedConn is a connection of which the first bytes were read; they come again.
+type peekedConn struct {
 	net.Conn
-	first []byte
+	peeked []byte
 }
 
-func (c *begunConn) Read(b []byte) (int, error) {
-	if len(c.first) > 0 {
-		n := copy(b, c.first)
-		c.first = c.first[n:]
+func (c *peekedConn) Read(b []byte) (int, error) {
+	if len(c.peeked) > 0 {
+		n := copy(b, c.peeked)
+		c.peeked = c.peeked[n:]
 		return n, nil
 	}
 	return c.Conn.Read(b)

@@ -47,19 +47,19 @@ type RoadStats struct {
 	In, Out uint64 // bytes of raw streams
 }
 
-// roadCounters count the bytes of raw streams.
-type roadCounters struct{ in, out atomic.Uint64 }
+// transportCounters count the bytes of raw streams.
+type transportCounters struct{ in, out atomic.Uint64 }
 
 type gossipCounters struct{ published, accepted, ignored, rejected atomic.Uint64 }
 
 type counters struct {
 	served, refused, broken, sent, failed atomic.Uint64
 	accepted, dialled, deadConns          atomic.Uint64
-	tcp, quic, relay                      roadCounters
+	tcp, quic, relay                      transportCounters
 	announced, announceFailed, badRecords atomic.Uint64
 }
 
-func (c *counters) road(r Road) *roadCounters {
+func (c *counters) forTransport(r Road) *transportCounters {
 	switch r {
 	case RoadTCP:
 		return &c.tcp
@@ -70,18 +70,18 @@ func (c *counters) road(r Road) *roadCounters {
 	}
 }
 
-func (h *Host) roadStats() (roads map[Road]RoadStats, punched int) {
+func (h *Host) transportStats() (roads map[Road]RoadStats, punched int) {
 	roads = map[Road]RoadStats{}
 	for _, r := range Roads() {
-		c := h.stats.road(r)
+		c := h.stats.forTransport(r)
 		roads[r] = RoadStats{In: c.in.Load(), Out: c.out.Load()}
 	}
-	for _, id := range h.lib.Network().Peers() {
-		c := bestConn(h.lib.Network().ConnsToPeer(id))
+	for _, id := range h.base.Network().Peers() {
+		c := bestConn(h.base.Network().ConnsToPeer(id))
 		if c == nil {
 			continue // gone in the meantime
 		}
-		road := roadOf(c.RemoteMultiaddr())
+		road := transportOf(c.RemoteMultiaddr())
 		s := roads[road]
 		s.Peers++
 		roads[road] = s
@@ -95,14 +95,14 @@ func (h *Host) roadStats() (roads map[Road]RoadStats, punched int) {
 // Stats returns the current numbers.
 func (h *Host) Stats() Stats {
 	g, e, c := &h.gossip.stats, &h.gossip.evidence.stats, &h.stats
-	roads, punched := h.roadStats()
+	roads, punched := h.transportStats()
 	var strangers uint64
-	if h.bans.door != nil {
-		strangers = h.bans.door.refused.Load()
+	if h.bans.auth != nil {
+		strangers = h.bans.auth.refused.Load()
 	}
 	return Stats{
-		Peers: len(h.lib.Network().Peers()), Members: h.members(),
-		Table: h.dht.RoutingTable().Size(), Listeners: len(h.gossip.topic.ListPeers()), Planned: h.plan.len(),
+		Peers: len(h.base.Network().Peers()), Members: h.memberCount(),
+		Table: h.dht.RoutingTable().Size(), Listeners: len(h.gossip.topic.ListPeers()), Planned: h.announcements.len(),
 		Graylisted:      int(h.gossip.graylisted.Load()),
 		GossipPublished: g.published.Load(), GossipAccepted: g.accepted.Load(),
 		GossipIgnored: g.ignored.Load(), GossipRejected: g.rejected.Load(),

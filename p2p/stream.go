@@ -29,16 +29,16 @@ func (h *Host) HandleStream(f func(from peer.ID, c net.Conn)) { h.streams.f.Stor
 
 func (h *Host) acceptStream(s network.Stream) {
 	f := h.streams.f.Load()
-	if f == nil || s.Conn().Stat().Limited && h.budget.spent() {
+	if f == nil || s.Conn().Stat().Limited && h.budget.exhausted() {
 		s.Reset()
 		return
 	}
-	h.accepted(s, s)
+	h.dispatchStream(s, s)
 }
 
-func (h *Host) accepted(s network.Stream, bytes byteRoad) {
+func (h *Host) dispatchStream(s network.Stream, bytes byteStream) {
 	h.stats.accepted.Add(1)
-	(*h.streams.f.Load())(s.Conn().RemotePeer(), h.wires.attach(h, s, bytes, nil))
+	(*h.streams.f.Load())(s.Conn().RemotePeer(), h.conns.attach(h, s, bytes, nil))
 }
 
 // DialStream opens a raw stream to a peer, connecting to it first if need be, by
@@ -56,34 +56,34 @@ func (h *Host) DialStream(ctx context.Context, to peer.ID) (net.Conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("dialling %s: %w", to, oneLine(err))
 	}
-	bytes := byteRoad(s)
+	bytes := byteStream(s)
 	if s.Protocol() == h.plainProto {
-		m := newMoving(s)
-		m.offered = func(o offer) { h.takeUp(o, m) }
+		m := newSwitchingStream(s)
+		m.onOffer = func(o plainOffer) { h.acceptOffer(o, m) }
 		bytes = m
 	}
 	h.stats.dialled.Add(1)
 	tag := "stream/" + strconv.FormatUint(h.streams.serial.Add(1), 10)
-	h.lib.ConnManager().Protect(to, tag)
-	return h.wires.attach(h, s, bytes, func() { h.lib.ConnManager().Unprotect(to, tag) }), nil
+	h.base.ConnManager().Protect(to, tag)
+	return h.conns.attach(h, s, bytes, func() { h.base.ConnManager().Unprotect(to, tag) }), nil
 }
 
 func (h *Host) openStream(ctx context.Context, to peer.ID) (network.Stream, error) {
-	if wait := h.directPatience(to); wait > 0 {
+	if wait := h.directWait(to); wait > 0 {
 		// A relay is dialled too, as the way to a hole in the peer's NAT.
 		direct, cancel := context.WithTimeout(ctx, wait+dialAddrTimeout)
 		defer cancel()
-		if err := h.net.Connect(overRelay(direct, "bt"), peer.AddrInfo{ID: to}); err != nil {
+		if err := h.routed.Connect(allowRelay(direct, "bt"), peer.AddrInfo{ID: to}); err != nil {
 			return nil, err
 		}
 		if s, err := h.openDirect(ctx, to, wait); err == nil || !h.onlyRelayed(to) {
 			return s, err
 		}
 	}
-	if h.budget.spent() {
+	if h.budget.exhausted() {
 		return nil, ErrRelayBudget
 	}
-	return h.net.NewStream(overRelay(ctx, "bt"), to, h.rawProtocols(to)...)
+	return h.routed.NewStream(allowRelay(ctx, "bt"), to, h.rawProtocols(to)...)
 }
 
 func (h *Host) openDirect(ctx context.Context, to peer.ID, wait time.Duration) (network.Stream, error) {
@@ -93,12 +93,12 @@ func (h *Host) openDirect(ctx context.Context, to peer.ID, wait time.Duration) (
 		defer cancel()
 		go h.dialDirect(to)
 	}
-	return h.net.NewStream(ctx, to, h.rawProtocols(to)...)
+	return h.routed.NewStream(ctx, to, h.rawProtocols(to)...)
 }
 
 // rawProtocols are those of a raw stream to a peer, the preferred one first.
 func (h *Host) rawProtocols(to peer.ID) []protocol.ID {
-	if h.plainable(to) {
+	if h.allowsPlain(to) {
 		return []protocol.ID{h.plainProto, h.btProto}
 	}
 	return []protocol.ID{h.btProto}
@@ -109,30 +109,30 @@ func (h *Host) rawProtocols(to peer.ID) []protocol.ID {
 func (h *Host) dialDirect(to peer.ID) {
 	ctx, cancel := context.WithTimeout(network.WithForceDirectDial(context.Background(), "bt"), dialAddrTimeout)
 	defer cancel()
-	if err := h.lib.Connect(ctx, peer.AddrInfo{ID: to}); err != nil {
+	if err := h.base.Connect(ctx, peer.AddrInfo{ID: to}); err != nil {
 		h.log.Debug("peer at a relay is not reached directly", "peer", to, "err", oneLine(err))
 	}
 }
 
-// directPatience is how much longer a stream should wait for a direct connection:
+// directWait is how much longer a stream should wait for a direct connection:
 // nothing when the peer has been connected through a relay for long.
-func (h *Host) directPatience(to peer.ID) time.Duration {
+func (h *Host) directWait(to peer.ID) time.Duration {
 	if !h.onlyRelayed(to) {
 		return h.cfg.DirectPatience
 	}
 	wait := h.cfg.DirectPatience
-	for _, c := range h.lib.Network().ConnsToPeer(to) {
+	for _, c := range h.base.Network().ConnsToPeer(to) {
 		wait = min(wait, h.cfg.DirectPatience-time.Since(c.Stat().Opened))
 	}
 	return wait
 }
 
 func (h *Host) onlyRelayed(to peer.ID) bool {
-	return h.lib.Network().Connectedness(to) == network.Limited
+	return h.base.Network().Connectedness(to) == network.Limited
 }
 
-// A byteRoad carries the bytes of a raw stream.
-type byteRoad interface {
+// A byteStream carries the bytes of a raw stream.
+type byteStream interface {
 	io.ReadWriter
 	SetDeadline(time.Time) error
 	SetReadDeadline(time.Time) error
@@ -143,17 +143,17 @@ type byteRoad interface {
 // flight, as a client that leaves wants it, and deadlines never fail, because
 // anacrolix/torrent takes an error there for a bug and panics.
 type streamConn struct {
-	stream network.Stream
-	bytes  byteRoad // the stream, or a moving one
-	plain  *plainRoad
-	wire   *wire
-	count  *roadCounters
-	budget *relayBudget // nil on a direct road
-	done   func()       // may be nil
-	once   sync.Once
-	closed context.Context
-	stop   context.CancelFunc
-	dialed bool
+	stream  network.Stream
+	bytes   byteStream // the stream, or a moving one
+	plain   *plainTransport
+	tracked *trackedConn
+	count   *transportCounters
+	budget  *relayBudget // nil on a direct road
+	done    func()       // may be nil
+	once    sync.Once
+	closed  context.Context
+	stop    context.CancelFunc
+	dialed  bool
 }
 
 func (c *streamConn) Read(b []byte) (int, error) {
@@ -162,13 +162,13 @@ func (c *streamConn) Read(b []byte) (int, error) {
 	}
 	n, err := c.bytes.Read(b)
 	if n > 0 {
-		c.wire.heardNow()
+		c.tracked.touch()
 		c.count.in.Add(uint64(n))
-		if berr := c.pay(n); berr != nil {
+		if berr := c.waitBudget(n); berr != nil {
 			return n, berr
 		}
 	}
-	return n, timeout(err)
+	return n, normalizeTimeout(err)
 }
 
 func (c *streamConn) Write(b []byte) (int, error) {
@@ -177,7 +177,7 @@ func (c *streamConn) Write(b []byte) (int, error) {
 		part := b
 		if c.budget != nil {
 			part = b[:min(len(b), relayBurst)]
-			if err := c.pay(len(part)); err != nil {
+			if err := c.waitBudget(len(part)); err != nil {
 				return written, err
 			}
 		}
@@ -185,7 +185,7 @@ func (c *streamConn) Write(b []byte) (int, error) {
 		written += n
 		c.count.out.Add(uint64(n))
 		if b = b[n:]; err != nil || len(b) == 0 {
-			return written, timeout(err)
+			return written, normalizeTimeout(err)
 		}
 	}
 }
@@ -194,19 +194,19 @@ func (c *streamConn) Write(b []byte) (int, error) {
 // is errors.ErrUnsupported, and nothing was written, where the stream has no connection of
 // its own or the system no such way.
 func (c *streamConn) SendFile(head []byte, f *os.File, off, n int64) error {
-	m, ok := c.bytes.(*moving)
+	m, ok := c.bytes.(*switchingStream)
 	if !ok {
 		return errors.ErrUnsupported
 	}
 	sent, err := m.sendFile(head, f, off, n)
 	c.count.out.Add(uint64(sent))
-	return timeout(err)
+	return normalizeTimeout(err)
 }
 
 // Trust says that the peer sent what is right: on the local network it may do so without a
 // cipher from now on.
 func (c *streamConn) Trust() {
-	if m, ok := c.bytes.(*moving); ok {
+	if m, ok := c.bytes.(*switchingStream); ok {
 		m.trust()
 	}
 }
@@ -215,20 +215,20 @@ func (c *streamConn) Trust() {
 // a cipher, it is true: all such streams with the peer end, and raw streams to and from it
 // are encrypted for a while.
 func (c *streamConn) Doubt() bool {
-	if m, ok := c.bytes.(*moving); !ok || !m.hasMoved() {
+	if m, ok := c.bytes.(*switchingStream); !ok || !m.hasSwitched() {
 		return false
 	}
 	id := c.stream.Conn().RemotePeer()
-	c.plain.doubted.add(id)
-	go c.wire.all.end(id, func(other *streamConn) bool { // a peer that does not read holds it up
-		_, moves := other.bytes.(*moving)
+	c.plain.suspect.add(id)
+	go c.tracked.tracker.closeStreams(id, func(other *streamConn) bool { // a peer that does not read holds it up
+		_, moves := other.bytes.(*switchingStream)
 		return moves
 	})
 	return true
 }
 
-// pay waits until bytes may move through a relay; an error says that they may not.
-func (c *streamConn) pay(n int) error {
+// waitBudget waits until bytes may move through a relay; an error says that they may not.
+func (c *streamConn) waitBudget(n int) error {
 	if c.budget == nil {
 		return nil
 	}
@@ -239,9 +239,9 @@ func (c *streamConn) pay(n int) error {
 	return err
 }
 
-// timeout makes the errors of passed deadlines, which yamux and QUIC have of
+// normalizeTimeout makes the errors of passed deadlines, which yamux and QUIC have of
 // their own, the one that net.Conn promises.
-func timeout(err error) error {
+func normalizeTimeout(err error) error {
 	var t interface{ Timeout() bool }
 	if errors.As(err, &t) && t.Timeout() {
 		return os.ErrDeadlineExceeded
@@ -252,14 +252,14 @@ func timeout(err error) error {
 func (c *streamConn) Close() error {
 	c.once.Do(func() {
 		c.stop()
-		c.wire.detach(c)
+		c.tracked.detach(c)
 		if c.done != nil {
 			c.done()
 		}
 	})
 	err := c.stream.Reset()
-	if m, ok := c.bytes.(*moving); ok {
-		err = errors.Join(err, m.leave())
+	if m, ok := c.bytes.(*switchingStream); ok {
+		err = errors.Join(err, m.closePlain())
 	}
 	return err
 }

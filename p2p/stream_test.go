@@ -128,11 +128,11 @@ func TestOpenStreamsProtectTheConnection(t *testing.T) {
 	}
 	dialled.Close()
 	dialled.Close()
-	if !a.lib.ConnManager().IsProtected(b.ID(), "") {
+	if !a.base.ConnManager().IsProtected(b.ID(), "") {
 		t.Error("connection with an open stream is not protected")
 	}
 	second.Close()
-	if a.lib.ConnManager().IsProtected(b.ID(), "stream/1") || a.lib.ConnManager().IsProtected(b.ID(), "stream/2") {
+	if a.base.ConnManager().IsProtected(b.ID(), "stream/1") || a.base.ConnManager().IsProtected(b.ID(), "stream/2") {
 		t.Error("connection without streams is protected")
 	}
 }

@@ -22,21 +22,21 @@ import (
 // near one another, and each of these peers gets the records of them in one go. So 10,000
 // images take minutes, where a lookup for each key takes days.
 const (
-	sweepKeys = 4096 // of a batch
-	// sweepPart is how many records a peer gets before it has to answer, which keeps them
+	provideBatchSize = 4096 // of a batch
+	// provideChunkSize is how many records a peer gets before it has to answer, which keeps them
 	// within the window of a stream.
-	sweepPart = 512
-	// sweepRate bounds the bytes a second that batches send, sweepBurst those at once.
-	sweepRate, sweepBurst = 1 << 20, 256 << 10
+	provideChunkSize = 512
+	// provideRate bounds the bytes a second that batches send, provideBurst those at once.
+	provideRate, provideBurst = 1 << 20, 256 << 10
 )
 
-// A place is where a key or a peer lies in the DHT.
-type place [sha256.Size]byte
+// A kadID is where a key or a peer lies in the DHT.
+type kadID [sha256.Size]byte
 
-func placeOf(b []byte) place { return sha256.Sum256(b) }
+func kadIDOf(b []byte) kadID { return sha256.Sum256(b) }
 
-// shared is how many bits two places have in common before they part.
-func (p place) shared(o place) int {
+// commonPrefixLen is how many bits two places have in common before they part.
+func (p kadID) commonPrefixLen(o kadID) int {
 	for i := range p {
 		if x := p[i] ^ o[i]; x != 0 {
 			return 8*i + bits.LeadingZeros8(x)
@@ -45,24 +45,24 @@ func (p place) shared(o place) int {
 	return 8 * len(p)
 }
 
-func (p place) distance(o place) place {
+func (p kadID) distance(o kadID) kadID {
 	for i := range p {
 		p[i] ^= o[i]
 	}
 	return p
 }
 
-// alike is how many of the records, which are in the order of their places, may be left to
+// countSameRegion is how many of the records, which are in the order of their places, may be left to
 // the peers that are nearest to the first: at least half of them are among the nearest of
 // each. most is how many peers a lookup finds where there are enough.
-func alike(batch []*announcement, nearest []peer.ID, most int) int {
+func countSameRegion(batch []*announcement, nearest []peer.ID, most int) int {
 	if len(nearest) < most {
 		return len(batch) // they are all there are
 	}
-	first, far := batch[0].place, place{}
-	distances := make([]place, len(nearest))
+	first, far := batch[0].kadID, kadID{}
+	distances := make([]kadID, len(nearest))
 	for i, id := range nearest {
-		distances[i] = first.distance(placeOf([]byte(id)))
+		distances[i] = first.distance(kadIDOf([]byte(id)))
 		if bytes.Compare(distances[i][:], far[:]) > 0 {
 			far = distances[i]
 		}
@@ -71,30 +71,30 @@ func alike(batch []*announcement, nearest []peer.ID, most int) int {
 	// the two distances part.
 	parts := make([]int, len(distances))
 	for i, d := range distances {
-		parts[i] = d.shared(far) + 1
+		parts[i] = d.commonPrefixLen(far) + 1
 	}
 	slices.Sort(parts)
 	same := parts[len(parts)/2-1]
 	n := 1
-	for n < len(batch) && batch[n].place.shared(first) >= same {
+	for n < len(batch) && batch[n].kadID.commonPrefixLen(first) >= same {
 		n++
 	}
 	return n
 }
 
-// sweep announces provider records, which are in the order of their places.
-func (h *Host) sweep(ctx context.Context, batch []*announcement) {
+// provideBatch announces provider records, which are in the order of their places.
+func (h *Host) provideBatch(ctx context.Context, batch []*announcement) {
 	for len(batch) > 0 {
 		table, n := h.dht.RoutingTable().Size(), 1
 		look, cancel := context.WithTimeout(ctx, announceTimeout)
 		nearest, err := h.dht.GetClosestPeers(look, string(batch[0].hash()))
 		cancel()
 		if err == nil {
-			n = alike(batch, nearest, h.dht.BucketSize())
+			n = countSameRegion(batch, nearest, h.dht.BucketSize())
 			err = h.provideTo(ctx, nearest, batch[:n])
 		}
 		for _, a := range batch[:n] {
-			if err := h.attempted(a, err, table); err != nil {
+			if err := h.recordAnnounce(a, err, table); err != nil {
 				h.log.Debug("record not announced", "err", err)
 			}
 		}
@@ -110,7 +110,7 @@ func (h *Host) provideTo(ctx context.Context, to []peer.ID, batch []*announcemen
 		return errors.New("this node has no address")
 	}
 	var parts [][]byte
-	for part := range slices.Chunk(batch, sweepPart) {
+	for part := range slices.Chunk(batch, provideChunkSize) {
 		var b bytes.Buffer
 		w := pbio.NewDelimitedWriter(&b)
 		for _, a := range part {
@@ -133,7 +133,7 @@ func (h *Host) provideTo(ctx context.Context, to []peer.ID, batch []*announcemen
 	var wg sync.WaitGroup
 	for _, id := range to {
 		wg.Go(func() {
-			if err := h.hand(ctx, id, parts); err != nil {
+			if err := h.sendDHTMessages(ctx, id, parts); err != nil {
 				h.log.Debug("peer did not take records", "peer", id, "err", oneLine(err))
 				return
 			}
@@ -147,18 +147,18 @@ func (h *Host) provideTo(ctx context.Context, to []peer.ID, batch []*announcemen
 	return nil
 }
 
-// hand gives a peer messages of the DHT, and waits for its answer after each part.
-func (h *Host) hand(ctx context.Context, to peer.ID, parts [][]byte) error {
+// sendDHTMessages gives a peer messages of the DHT, and waits for its answer after each part.
+func (h *Host) sendDHTMessages(ctx context.Context, to peer.ID, parts [][]byte) error {
 	open, cancel := context.WithTimeout(ctx, announceTimeout)
 	defer cancel()
-	s, err := h.lib.NewStream(open, to, h.kadProto)
+	s, err := h.base.NewStream(open, to, h.kadProto)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
 	r := pbio.NewDelimitedReader(s, network.MessageSizeMax)
 	for _, part := range parts {
-		if err := h.pace.WaitN(ctx, len(part)); err != nil {
+		if err := h.provideLimiter.WaitN(ctx, len(part)); err != nil {
 			return errors.Join(err, s.Reset())
 		}
 		err := s.SetDeadline(time.Now().Add(announceTimeout))

@@ -68,10 +68,10 @@ func TestKeysThatGoTogether(t *testing.T) {
 		for i := range ids {
 			ids[i] = peer.ID(fmt.Sprint(size, "/", i))
 		}
-		nearest := func(p place) []peer.ID {
+		nearest := func(p kadID) []peer.ID {
 			all := slices.Clone(ids)
 			slices.SortFunc(all, func(a, b peer.ID) int {
-				da, db := p.distance(placeOf([]byte(a))), p.distance(placeOf([]byte(b)))
+				da, db := p.distance(kadIDOf([]byte(a))), p.distance(kadIDOf([]byte(b)))
 				return bytes.Compare(da[:], db[:])
 			})
 			return all[:min(len(all), most)]
@@ -81,16 +81,16 @@ func TestKeysThatGoTogether(t *testing.T) {
 		for range 5_000 {
 			keys = append(keys, fmt.Append(nil, rng.Uint64()))
 		}
-		if err := plan.plan(keys); err != nil {
+		if err := plan.schedule(keys); err != nil {
 			t.Fatal(err)
 		}
 		batch, lookups := plan.due(plan.items["p"+string(keys[0])].next.Add(1), 1, len(keys)), 0
 		for ; len(batch) > 0; lookups++ {
-			to := nearest(batch[0].place)
-			n := alike(batch, to, most)
+			to := nearest(batch[0].kadID)
+			n := countSameRegion(batch, to, most)
 			for _, a := range []*announcement{batch[rng.IntN(n)], batch[n-1]} {
 				among := 0
-				for _, id := range nearest(a.place) {
+				for _, id := range nearest(a.kadID) {
 					if slices.Contains(to, id) {
 						among++
 					}

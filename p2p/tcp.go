@@ -21,32 +21,32 @@ import (
 // answers no probe of the kernel either, is closed.
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 6 * time.Second, Interval: 2 * time.Second, Count: 3}
 
-// ackPatience is how long what was sent may stay unacknowledged (Linux).
-const ackPatience = 12 * time.Second
+// ackTimeout is how long what was sent may stay unacknowledged (Linux).
+const ackTimeout = 12 * time.Second
 
 // connectTimeout bounds the TCP handshake.
 const connectTimeout = 5 * time.Second
 
-// A tcpRoad is libp2p's TCP transport over sockets set up as this package wants
+// A tcpTransport is libp2p's TCP transport over sockets set up as this package wants
 // them. Dials leave from a port of their own, but for those that need a hole in
 // the NAT before this node: these leave from the port that it listens on, so that
 // the address which the other end sees is the one to punch.
-type tcpRoad struct {
+type tcpTransport struct {
 	*tcp.TcpTransport
-	upgrader transport.Upgrader
-	behind   func() bool    // no public address is known
-	calls    func(net.Conn) // gets calls, see sorter
+	upgrader  transport.Upgrader
+	behindNAT func() bool    // no public address is known
+	onPlain   func(net.Conn) // gets calls, see sorter
 
 	mu    sync.Mutex
 	ports map[bool]int // that are listened on, by whether they are of IPv6
 }
 
-var _ transport.DialUpdater = (*tcpRoad)(nil)
+var _ transport.DialUpdater = (*tcpTransport)(nil)
 
-// newTCPRoad returns a constructor for libp2p.Transport.
-func newTCPRoad(behind func() bool, calls func(net.Conn)) func(transport.Upgrader, network.ResourceManager) (*tcpRoad, error) {
-	return func(u transport.Upgrader, limits network.ResourceManager) (_ *tcpRoad, err error) {
-		t := &tcpRoad{upgrader: u, behind: behind, calls: calls, ports: map[bool]int{}}
+// newTCPTransport returns a constructor for libp2p.Transport.
+func newTCPTransport(behind func() bool, calls func(net.Conn)) func(transport.Upgrader, network.ResourceManager) (*tcpTransport, error) {
+	return func(u transport.Upgrader, limits network.ResourceManager) (_ *tcpTransport, err error) {
+		t := &tcpTransport{upgrader: u, behindNAT: behind, onPlain: calls, ports: map[bool]int{}}
 		t.TcpTransport, err = tcp.NewTCPTransport(u, limits, nil,
 			tcp.WithConnectionTimeout(connectTimeout),
 			tcp.WithDialerForAddr(func(ma.Multiaddr) (tcp.ContextDialer, error) { return t, nil }))
@@ -58,13 +58,13 @@ func newTCPRoad(behind func() bool, calls func(net.Conn)) func(transport.Upgrade
 type dialledKey struct{}
 
 // Dial implements transport.Transport.
-func (t *tcpRoad) Dial(ctx context.Context, addr ma.Multiaddr, p peer.ID) (transport.CapableConn, error) {
+func (t *tcpTransport) Dial(ctx context.Context, addr ma.Multiaddr, p peer.ID) (transport.CapableConn, error) {
 	return t.DialWithUpdates(ctx, addr, p, nil)
 }
 
 // DialWithUpdates implements transport.DialUpdater. libp2p sets the keep-alive of
 // what it dialled, in its own way: it is set again.
-func (t *tcpRoad) DialWithUpdates(ctx context.Context, addr ma.Multiaddr, p peer.ID, updates chan<- transport.DialUpdate) (transport.CapableConn, error) {
+func (t *tcpTransport) DialWithUpdates(ctx context.Context, addr ma.Multiaddr, p peer.ID, updates chan<- transport.DialUpdate) (transport.CapableConn, error) {
 	var socket *net.TCPConn
 	c, err := t.TcpTransport.DialWithUpdates(context.WithValue(ctx, dialledKey{}, &socket), addr, p, updates)
 	if err == nil && socket != nil {
@@ -73,8 +73,8 @@ func (t *tcpRoad) DialWithUpdates(ctx context.Context, addr ma.Multiaddr, p peer
 	return c, err
 }
 
-// DialContext opens a connection; see tcpRoad.
-func (t *tcpRoad) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+// DialContext opens a connection; see tcpTransport.
+func (t *tcpTransport) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	if port := t.sourcePort(ctx, address); port != 0 {
 		d := net.Dialer{LocalAddr: &net.TCPAddr{Port: port}, Control: sharePort, KeepAliveConfig: keepAlive}
 		if c, err := d.DialContext(ctx, network, address); err == nil || !portTaken(err) {
@@ -86,7 +86,7 @@ func (t *tcpRoad) DialContext(ctx context.Context, network, address string) (net
 	return t.dialled(ctx, c, err)
 }
 
-func (t *tcpRoad) dialled(ctx context.Context, c net.Conn, err error) (net.Conn, error) {
+func (t *tcpTransport) dialled(ctx context.Context, c net.Conn, err error) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -101,12 +101,12 @@ func (t *tcpRoad) dialled(ctx context.Context, c net.Conn, err error) (net.Conn,
 // that hole punching coordinates may meet one that comes from the other end's
 // listening port: they know who of the two is the client of the one connection
 // that comes of it (RFC 9293, 3.5).
-func (t *tcpRoad) sourcePort(ctx context.Context, address string) int {
+func (t *tcpTransport) sourcePort(ctx context.Context, address string) int {
 	to, err := netip.ParseAddrPort(address)
 	if err != nil || !to.Addr().IsGlobalUnicast() || to.Addr().IsPrivate() {
 		return 0
 	}
-	if punching, _, _ := network.GetSimultaneousConnect(ctx); !punching && !t.behind() {
+	if punching, _, _ := network.GetSimultaneousConnect(ctx); !punching && !t.behindNAT() {
 		return 0
 	}
 	t.mu.Lock()
@@ -117,7 +117,7 @@ func (t *tcpRoad) sourcePort(ctx context.Context, address string) int {
 // Listen binds an address. The port is this node's alone: with SO_REUSEPORT from
 // the start two nodes could share one, each losing half its callers. Afterwards
 // it is set, so that dials can leave from there.
-func (t *tcpRoad) Listen(addr ma.Multiaddr) (transport.Listener, error) {
+func (t *tcpTransport) Listen(addr ma.Multiaddr) (transport.Listener, error) {
 	netw, at, err := manet.DialArgs(addr)
 	if err != nil {
 		return nil, err
@@ -128,16 +128,16 @@ func (t *tcpRoad) Listen(addr ma.Multiaddr) (transport.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	t.remember(l)
-	wrapped, err := manet.WrapNetListener(newSorter(tuningListener{l}, t.calls))
+	t.recordPort(l)
+	wrapped, err := manet.WrapNetListener(newListenerMux(tuningListener{l}, t.onPlain))
 	if err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
 	return t.upgrader.UpgradeGatedMaListener(t, t.upgrader.GateMaListener(wrapped)), nil
 }
 
-// remember notes a port that dials can leave from.
-func (t *tcpRoad) remember(l net.Listener) {
+// recordPort notes a port that dials can leave from.
+func (t *tcpTransport) recordPort(l net.Listener) {
 	tl, ok := l.(*net.TCPListener)
 	if !ok {
 		return

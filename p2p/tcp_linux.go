@@ -27,7 +27,7 @@ const farRoundTrip = 5 * time.Millisecond
 // the usual one: BBR waits between packets, which costs a quarter of the rate and more CPU
 // where nothing is in the way.
 func setUp(fd uintptr) error {
-	err := unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(ackPatience.Milliseconds()))
+	err := unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(ackTimeout.Milliseconds()))
 	info, ierr := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
 	if ierr != nil {
 		return errors.Join(err, ierr)

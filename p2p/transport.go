@@ -19,7 +19,7 @@ import (
 )
 
 // newLibp2p makes a host that does not listen yet.
-func newLibp2p(cfg Config, policy *addrPolicy, bans *bans, r *relays, plain *plainRoad, raw ...protocol.ID) (_ host.Host, err error) {
+func newLibp2p(cfg Config, policy *addrPolicy, bans *banList, r *relayManager, plain *plainTransport, raw ...protocol.ID) (_ host.Host, err error) {
 	limits, err := newLimits(cfg, raw)
 	if err != nil {
 		return nil, fmt.Errorf("setting resource limits: %w", err)
@@ -28,20 +28,20 @@ func newLibp2p(cfg Config, policy *addrPolicy, bans *bans, r *relays, plain *pla
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("setting connection limits: %w", err), limits.Close())
 	}
-	r.outside.key, r.outside.door = cfg.Key, bans.door
+	r.observer.key, r.observer.auth = cfg.Key, bans.auth
 	opts := []libp2p.Option{
 		libp2p.Identity(cfg.Key),
 		libp2p.UserAgent("dockchain/" + cfg.Version),
 		libp2p.ProtocolVersion("dockchain/" + cfg.Network),
-		libp2p.Transport(newTCPRoad(func() bool { return !policy.public.Load() }, plain.takeCall)),
-		libp2p.Transport(r.outside.transport),
-		bans.door.security(),
+		libp2p.Transport(newTCPTransport(func() bool { return !policy.public.Load() }, plain.handleConn)),
+		libp2p.Transport(r.observer.transport),
+		bans.auth.security(),
 		libp2p.Muxer(yamux.ID, newMuxer()),
 		libp2p.ResourceManager(limits),
 		libp2p.ConnectionManager(conns),
 		libp2p.ConnectionGater(bans),
 		libp2p.AddrsFactory(policy.announced),
-		libp2p.SwarmOpts(swarm.WithDialRanker(cheapestFirst(cfg.headStart)), swarm.WithDialTimeout(dialAddrTimeout)),
+		libp2p.SwarmOpts(swarm.WithDialRanker(rankDials(cfg.headStart)), swarm.WithDialTimeout(dialAddrTimeout)),
 		libp2p.DisableMetrics(),
 	}
 	if OnlyLoopback(cfg.Listen) {
@@ -54,18 +54,18 @@ func newLibp2p(cfg Config, policy *addrPolicy, bans *bans, r *relays, plain *pla
 // they leave room for what the configuration allows, and bounds the raw streams, of
 // all peers and of one.
 func newLimits(cfg Config, raw []protocol.ID) (network.ResourceManager, error) {
-	return rcmgr.NewResourceManager(rcmgr.NewFixedLimiter(limitsOf(cfg, raw).AutoScale()), siteLimits(connsOf(cfg))...)
+	return rcmgr.NewResourceManager(rcmgr.NewFixedLimiter(limitsOf(cfg, raw).AutoScale()), siteLimits(connLimit(cfg))...)
 }
 
-// connsOf is how many connections must fit. The connection manager closes what is above
+// connLimit is how many connections must fit. The connection manager closes what is above
 // HighWater now and then, not at once, and nothing within its grace period: half as much
 // again comes on top.
-func connsOf(cfg Config) int { return cfg.HighWater * 3 / 2 }
+func connLimit(cfg Config) int { return cfg.HighWater * 3 / 2 }
 
 func limitsOf(cfg Config, raw []protocol.ID) *rcmgr.ScalingLimitConfig {
 	limits := rcmgr.DefaultLimits
 	libp2p.SetDefaultServiceLimits(&limits)
-	s, conns := &limits.SystemBaseLimit, connsOf(cfg)
+	s, conns := &limits.SystemBaseLimit, connLimit(cfg)
 	s.Conns, s.ConnsInbound, s.ConnsOutbound = max(s.Conns, conns), max(s.ConnsInbound, conns), max(s.ConnsOutbound, conns)
 	s.FD = max(s.FD, conns)
 	streams := cfg.Streams + 8*conns // with requests, gossip and DHT
@@ -86,9 +86,9 @@ func EveryAddress() []string {
 	return []string{"/ip4/0.0.0.0/tcp/4747", "/ip4/0.0.0.0/udp/4747/quic-v1", "/ip6/::/tcp/4747", "/ip6/::/udp/4747/quic-v1"}
 }
 
-// isMissing reports whether all addresses of IPv6 were asked for on a machine that has none,
+// isIPv6Unavailable reports whether all addresses of IPv6 were asked for on a machine that has none,
 // as many containers are.
-func isMissing(listen string, err error) bool {
+func isIPv6Unavailable(listen string, err error) bool {
 	return strings.HasPrefix(listen, "/ip6/::/") && (errors.Is(err, syscall.EAFNOSUPPORT) || errors.Is(err, syscall.EADDRNOTAVAIL))
 }
 
@@ -104,7 +104,7 @@ func listen(h host.Host, addrs []string) error {
 			return fmt.Errorf("listening on %s: %w", s, err)
 		}
 		err = binder.AddListenAddr(a)
-		if len(h.Network().ListenAddresses()) > 0 && isMissing(s, err) {
+		if len(h.Network().ListenAddresses()) > 0 && isIPv6Unavailable(s, err) {
 			continue
 		}
 		if errors.Is(err, syscall.EADDRINUSE) {

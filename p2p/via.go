@@ -10,13 +10,13 @@ import (
 
 // Via is the address at the other end of the connection that carries a stream, and
 // whether that is a relay's.
-func (c *streamConn) Via() (netip.Addr, bool) { return viaOf(c.stream.Conn().RemoteMultiaddr()) }
+func (c *streamConn) Via() (netip.Addr, bool) { return remoteIP(c.stream.Conn().RemoteMultiaddr()) }
 
 // Via is the same of the connection to a peer: a direct one, where there is one.
 // Without a connection the address is the zero one.
 func (h *Host) Via(id peer.ID) (addr netip.Addr, relayed bool) {
-	for _, c := range h.lib.Network().ConnsToPeer(id) {
-		if addr, relayed = viaOf(c.RemoteMultiaddr()); !relayed {
+	for _, c := range h.base.Network().ConnsToPeer(id) {
+		if addr, relayed = remoteIP(c.RemoteMultiaddr()); !relayed {
 			return addr, false
 		}
 	}
@@ -30,7 +30,7 @@ func (h *Host) IsNear(id peer.ID) bool {
 	return !relayed && (addr.IsLoopback() || h.plain.lan.Has(addr))
 }
 
-func viaOf(a ma.Multiaddr) (addr netip.Addr, relayed bool) {
+func remoteIP(a ma.Multiaddr) (addr netip.Addr, relayed bool) {
 	if ip, err := manet.ToIP(a); err == nil {
 		addr, _ = netip.AddrFromSlice(ip)
 	}

@@ -26,7 +26,7 @@ func TestVia(t *testing.T) {
 			t.Fatal(err)
 		}
 		addr, _ := netip.ParseAddr(want.addr)
-		if got, relayed := viaOf(a); got != addr || relayed != want.relayed {
+		if got, relayed := remoteIP(a); got != addr || relayed != want.relayed {
 			t.Errorf("%s goes via %v, relayed %v", text, got, relayed)
 		}
 	}

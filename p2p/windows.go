@@ -26,12 +26,12 @@ import (
 //
 // How large a window is to be is a field of its stream that it lets nobody set.
 const (
-	mostWindow = 16 << 20 // bytes
-	// growWithin is the round trips, leastRoundTrip and mostRoundTrip bound one: on a
+	maxWindow = 16 << 20 // bytes
+	// growRoundTrips is the round trips, minRoundTrip and maxRoundTrip bound one: on a
 	// local network, where it takes 0.1 ms, a window could not be filled within four.
-	growWithin     = 4
-	leastRoundTrip = 10 * time.Millisecond
-	mostRoundTrip  = time.Second
+	growRoundTrips = 4
+	minRoundTrip   = 10 * time.Millisecond
+	maxRoundTrip   = time.Second
 	// lossyRoundTrips is how many real ones are taken for one: a lost packet holds up
 	// what came behind it.
 	lossyRoundTrips = 2
@@ -85,7 +85,7 @@ func (c *muxedConn) OpenStream(ctx context.Context) (network.MuxedStream, error)
 	if err != nil {
 		return nil, err
 	}
-	return c.widening(s), nil
+	return c.wrapStream(s), nil
 }
 
 // AcceptStream implements network.MuxedConn.
@@ -94,12 +94,12 @@ func (c *muxedConn) AcceptStream() (network.MuxedStream, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.widening(s), nil
+	return c.wrapStream(s), nil
 }
 
-// widening wraps a stream of yamux, which libp2p knows by a type of its own that is
+// wrapStream wraps a stream of yamux, which libp2p knows by a type of its own that is
 // the same.
-func (c *muxedConn) widening(s network.MuxedStream) network.MuxedStream {
+func (c *muxedConn) wrapStream(s network.MuxedStream) network.MuxedStream {
 	v := reflect.ValueOf(s)
 	if v.Kind() != reflect.Pointer || !v.Type().ConvertibleTo(reflect.TypeFor[*yamux.Stream]()) {
 		return s
@@ -130,7 +130,7 @@ func (s *muxedStream) Read(b []byte) (int, error) {
 	n, err := s.MuxedStream.Read(b)
 	if s.read += uint32(n); s.read >= *s.window/2 {
 		now := time.Now()
-		if *s.window < mostWindow && now.Sub(s.since) < growWithin*s.conn.roundTrip() && s.reserve(*s.window) {
+		if *s.window < maxWindow && now.Sub(s.since) < growRoundTrips*s.conn.roundTrip() && s.reserve(*s.window) {
 			*s.window *= 2 // granted with the next Read
 		}
 		s.read, s.since = 0, now
@@ -139,7 +139,7 @@ func (s *muxedStream) Read(b []byte) (int, error) {
 }
 
 func (c *muxedConn) roundTrip() time.Duration {
-	return min(max(leastRoundTrip, lossyRoundTrips*c.session.RTT()), mostRoundTrip)
+	return min(max(minRoundTrip, lossyRoundTrips*c.session.RTT()), maxRoundTrip)
 }
 
 // reserve takes the memory of a growing window from what the peer may take up.

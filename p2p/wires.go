@@ -19,40 +19,40 @@ import (
 // nothing for a while is asked for a sign of life; the asking becomes rarer the
 // longer nothing was wanted of it.
 const (
-	watchEach   = time.Second
-	quietFirst  = 3 * time.Second
-	quietMost   = 15 * time.Second
-	signTimeout = 5 * time.Second
+	connCheckInterval   = time.Second
+	minIdleBeforePing   = 3 * time.Second
+	maxConnPingInterval = 15 * time.Second
+	connPingTimeout     = 5 * time.Second
 	// relayLinger is how long a relayed connection stays open beside a direct one,
 	// for what is in flight.
 	relayLinger = 10 * time.Second
 )
 
-// wires are the connections that raw streams run on.
-type wires struct {
+// connTracker are the connections that raw streams run on.
+type connTracker struct {
 	mu sync.Mutex
-	m  map[network.Conn]*wire
+	m  map[network.Conn]*trackedConn
 }
 
-// A wire is a connection with raw streams.
-type wire struct {
-	all     *wires
-	conn    network.Conn
-	heard   atomic.Int64 // when bytes came or a sign of life, Unix nanoseconds
-	asking  atomic.Bool
-	asked   atomic.Int64         // when it was last asked
-	streams map[*streamConn]bool // guarded by wires.mu
+// A trackedConn is a connection with raw streams.
+type trackedConn struct {
+	tracker    *connTracker
+	conn       network.Conn
+	lastActive atomic.Int64 // when bytes came or a sign of life, Unix nanoseconds
+	pinging    atomic.Bool
+	lastPing   atomic.Int64         // when it was last asked
+	streams    map[*streamConn]bool // guarded by wires.mu
 }
 
-func newWires() *wires { return &wires{m: map[network.Conn]*wire{}} }
+func newConnTracker() *connTracker { return &connTracker{m: map[network.Conn]*trackedConn{}} }
 
 // attach makes a stream a connection, whose bytes take a road. done, nil for one that the
 // peer opened, is called when it is closed.
-func (ws *wires) attach(h *Host, s network.Stream, bytes byteRoad, done func()) *streamConn {
-	road := roadOf(s.Conn().RemoteMultiaddr())
-	c := &streamConn{stream: s, bytes: bytes, plain: h.plain, count: h.stats.road(road), done: done, dialed: done != nil}
-	if m, ok := bytes.(*moving); ok {
-		m.broken = func() { _ = c.Close() }
+func (ws *connTracker) attach(h *Host, s network.Stream, bytes byteStream, done func()) *streamConn {
+	road := transportOf(s.Conn().RemoteMultiaddr())
+	c := &streamConn{stream: s, bytes: bytes, plain: h.plain, count: h.stats.forTransport(road), done: done, dialed: done != nil}
+	if m, ok := bytes.(*switchingStream); ok {
+		m.onBroken = func() { _ = c.Close() }
 	}
 	if s.Conn().Stat().Limited {
 		c.budget = h.budget
@@ -62,34 +62,34 @@ func (ws *wires) attach(h *Host, s network.Stream, bytes byteRoad, done func()) 
 	defer ws.mu.Unlock()
 	w := ws.m[s.Conn()]
 	if w == nil {
-		w = &wire{all: ws, conn: s.Conn(), streams: map[*streamConn]bool{}}
-		w.heardNow()
+		w = &trackedConn{tracker: ws, conn: s.Conn(), streams: map[*streamConn]bool{}}
+		w.touch()
 		ws.m[s.Conn()] = w
 	}
 	w.streams[c] = true
-	c.wire = w
+	c.tracked = w
 	return c
 }
 
-func (w *wire) detach(c *streamConn) {
-	w.all.mu.Lock()
-	defer w.all.mu.Unlock()
+func (w *trackedConn) detach(c *streamConn) {
+	w.tracker.mu.Lock()
+	defer w.tracker.mu.Unlock()
 	delete(w.streams, c)
 	if len(w.streams) == 0 {
-		delete(w.all.m, w.conn)
+		delete(w.tracker.m, w.conn)
 	}
 }
 
-func (w *wire) heardNow() { w.heard.Store(time.Now().UnixNano()) }
+func (w *trackedConn) touch() { w.lastActive.Store(time.Now().UnixNano()) }
 
-// abandon cuts off the streams that this node dialled to a peer through relays:
+// closeRelayed cuts off the streams that this node dialled to a peer through relays:
 // there is a direct connection now.
-func (ws *wires) abandon(id peer.ID) {
-	ws.end(id, func(c *streamConn) bool { return c.dialed && c.wire.conn.Stat().Limited })
+func (ws *connTracker) closeRelayed(id peer.ID) {
+	ws.closeStreams(id, func(c *streamConn) bool { return c.dialed && c.tracked.conn.Stat().Limited })
 }
 
-// end cuts off those raw streams with a peer that are to end.
-func (ws *wires) end(id peer.ID, which func(*streamConn) bool) {
+// closeStreams cuts off those raw streams with a peer that are to end.
+func (ws *connTracker) closeStreams(id peer.ID, which func(*streamConn) bool) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	for conn, w := range ws.m {
@@ -104,47 +104,47 @@ func (ws *wires) end(id peer.ID, which func(*streamConn) bool) {
 	}
 }
 
-// watchWires closes connections that died without a word, as when a cable is
+// watchConns closes connections that died without a word, as when a cable is
 // pulled, so that other roads are tried within seconds.
-func (h *Host) watchWires(ctx context.Context) error {
-	tick := time.NewTicker(watchEach)
+func (h *Host) watchConns(ctx context.Context) error {
+	tick := time.NewTicker(connCheckInterval)
 	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case now := <-tick.C:
-			for _, w := range h.wires.quiet(now) {
-				go h.askSign(ctx, w)
+			for _, w := range h.conns.dueForPing(now) {
+				go h.checkLiveness(ctx, w)
 			}
 		}
 	}
 }
 
-// quiet are the wires to be asked for a sign of life now.
-func (ws *wires) quiet(now time.Time) []*wire {
+// dueForPing are the wires to be asked for a sign of life now.
+func (ws *connTracker) dueForPing(now time.Time) []*trackedConn {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
-	var out []*wire
+	var out []*trackedConn
 	for _, w := range ws.m {
-		silence := now.Sub(time.Unix(0, w.heard.Load()))
-		since := now.Sub(time.Unix(0, w.asked.Load()))
-		if silence >= quietFirst && since >= min(max(silence/2, quietFirst), quietMost) && w.asking.CompareAndSwap(false, true) {
-			w.asked.Store(now.UnixNano())
+		silence := now.Sub(time.Unix(0, w.lastActive.Load()))
+		since := now.Sub(time.Unix(0, w.lastPing.Load()))
+		if silence >= minIdleBeforePing && since >= min(max(silence/2, minIdleBeforePing), maxConnPingInterval) && w.pinging.CompareAndSwap(false, true) {
+			w.lastPing.Store(now.UnixNano())
 			out = append(out, w)
 		}
 	}
 	return out
 }
 
-// askSign closes the connection of a wire that gives no sign of life.
-func (h *Host) askSign(ctx context.Context, w *wire) {
-	defer w.asking.Store(false)
-	before := w.heard.Load()
-	ctx, cancel := context.WithTimeout(overRelay(ctx, "ping"), signTimeout)
+// checkLiveness closes the connection of a wire that gives no sign of life.
+func (h *Host) checkLiveness(ctx context.Context, w *trackedConn) {
+	defer w.pinging.Store(false)
+	before := w.lastActive.Load()
+	ctx, cancel := context.WithTimeout(allowRelay(ctx, "ping"), connPingTimeout)
 	defer cancel()
-	err := signOfLife(ctx, w.conn)
-	if err == nil || w.heard.Load() != before || w.conn.IsClosed() || context.Cause(ctx) == context.Canceled {
+	err := pingConn(ctx, w.conn)
+	if err == nil || w.lastActive.Load() != before || w.conn.IsClosed() || context.Cause(ctx) == context.Canceled {
 		return
 	}
 	h.stats.deadConns.Add(1)
@@ -154,9 +154,9 @@ func (h *Host) askSign(ctx context.Context, w *wire) {
 	}
 }
 
-// signOfLife has the peer answer a ping (github.com/libp2p/specs, ping) on this
+// pingConn has the peer answer a ping (github.com/libp2p/specs, ping) on this
 // very connection: there may be another one that lives.
-func signOfLife(ctx context.Context, c network.Conn) error {
+func pingConn(ctx context.Context, c network.Conn) error {
 	s, err := c.NewStream(ctx)
 	if err != nil {
 		return err
@@ -188,12 +188,12 @@ func signOfLife(ctx context.Context, c network.Conn) error {
 // needless, and one through a relay is the way to a hole.
 func (h *Host) onConn(_ network.Network, c network.Conn) {
 	if c.Stat().Limited {
-		h.lookOutside()
+		h.refreshObservedAddr()
 		return
 	}
 	id := c.RemotePeer()
-	h.wires.abandon(id)
-	for _, other := range h.lib.Network().ConnsToPeer(id) {
+	h.conns.closeRelayed(id)
+	for _, other := range h.base.Network().ConnsToPeer(id) {
 		if other.Stat().Limited {
 			time.AfterFunc(relayLinger, func() { other.Close() })
 		}

@@ -6,15 +6,15 @@ import (
 	"slices"
 )
 
-// forget makes room on a full shelf, an eighth of it at once so that the
+// evict makes room on a full shelf, an eighth of it at once so that the
 // sorting is paid once for many newcomers.
 //
 // Those with good and those with bad standing are counted apart, and the
 // larger camp gives up its members nearest to neutral. So a crowd of throwaway
 // identities can push out neither the misdeeds that are remembered nor the
 // peers that proved themselves: newcomers displace each other.
-func (b *Book) forget(k Kind) {
-	shelf := b.shelves[k]
+func (b *Book) evict(k Kind) {
+	shelf := b.byKind[k]
 	now := b.now()
 	type member struct {
 		id    string

@@ -34,50 +34,50 @@ var weights = [numEvents]float64{BadPiece: 1, BadSignature: 2, BrokenPromise: 0.
 // halfGood is the verified bytes at which the good part reaches one half.
 const halfGood = 64 << 20
 
-// maxTally keeps tallies in a range where float64 arithmetic stays exact for
+// maxSum keeps tallies in a range where float64 arithmetic stays exact for
 // whole numbers and nothing overflows.
-const maxTally = 1 << 52
+const maxSum = 1 << 52
 
-// tally is a decaying sum.
-type tally struct {
+// decayingSum is a decaying sum.
+type decayingSum struct {
 	weight float64 // of what happened, halved every half-life since
 	last   int64   // when it last happened, unix seconds; 0 for never
 }
 
 // history is all that is known of one subject.
 type history struct {
-	at      int64 // the time the weights are decayed to, unix seconds
-	tallies [numEvents]tally
-	delays  tally  // seconds waited, summed; decays with answers
-	answers tally  // answers timed
-	hours   []hour // what happened in the last 24 hours, oldest first: reasons count in it
+	at        int64 // the time the weights are decayed to, unix seconds
+	sums      [numEvents]decayingSum
+	delays    decayingSum  // seconds waited, summed; decays with answers
+	responses decayingSum  // answers timed
+	hours     []hourBucket // what happened in the last 24 hours, oldest first: reasons count in it
 }
 
-// hour counts the events of one hour since 1970.
-type hour struct {
+// hourBucket counts the events of one hour since 1970.
+type hourBucket struct {
 	hour   int64
 	counts [numEvents]int64
 }
 
-const day = 24 // hours kept in history.hours
+const hoursKept = 24 // hours kept in history.hours
 
-func (h *history) note(e Event, n, now int64) {
-	n = min(n, maxTally)
-	t := &h.tallies[e]
-	t.weight = min(t.weight+float64(n), maxTally)
+func (h *history) record(e Event, n, now int64) {
+	n = min(n, maxSum)
+	t := &h.sums[e]
+	t.weight = min(t.weight+float64(n), maxSum)
 	t.last = now
 	this := now / 3600
 	if len(h.hours) == 0 || h.hours[len(h.hours)-1].hour < this {
-		h.hours = append(h.hours, hour{hour: this})
+		h.hours = append(h.hours, hourBucket{hour: this})
 	}
 	last := &h.hours[len(h.hours)-1]
-	last.counts[e] = min(last.counts[e]+n, maxTally)
+	last.counts[e] = min(last.counts[e]+n, maxSum)
 }
 
-func (h *history) noteLatency(d time.Duration) {
-	h.delays.weight = min(h.delays.weight+d.Seconds(), maxTally)
-	h.answers.weight = min(h.answers.weight+1, maxTally)
-	h.delays.last, h.answers.last = h.at, h.at
+func (h *history) recordLatency(d time.Duration) {
+	h.delays.weight = min(h.delays.weight+d.Seconds(), maxSum)
+	h.responses.weight = min(h.responses.weight+1, maxSum)
+	h.delays.last, h.responses.last = h.at, h.at
 }
 
 // decay brings the history to now. Times before h.at change nothing.
@@ -86,23 +86,23 @@ func (h *history) decay(now int64, halfLife time.Duration) {
 		return
 	}
 	f := math.Exp2(-float64(now-h.at) / halfLife.Seconds())
-	for e := range h.tallies {
-		h.tallies[e].weight *= f
+	for e := range h.sums {
+		h.sums[e].weight *= f
 	}
 	h.delays.weight *= f
-	h.answers.weight *= f
+	h.responses.weight *= f
 	h.at = now
-	h.hours = slices.DeleteFunc(h.hours, func(x hour) bool { return x.hour <= now/3600-day })
+	h.hours = slices.DeleteFunc(h.hours, func(x hourBucket) bool { return x.hour <= now/3600-hoursKept })
 }
 
 func (h *history) good() float64 {
-	v := h.tallies[Verified].weight
+	v := h.sums[Verified].weight
 	return v / (v + halfGood)
 }
 
 func (h *history) bad() float64 {
 	b := 0.0
-	for e, t := range h.tallies {
+	for e, t := range h.sums {
 		b += weights[e] * t.weight
 	}
 	return 1 - math.Exp2(-b)
@@ -116,14 +116,14 @@ func (h *history) score() float64 {
 // latency is the average of timed answers, recent ones counting more; 0 when
 // there was none, or none lately.
 func (h *history) latency() time.Duration {
-	if h.answers.weight < 1e-3 {
+	if h.responses.weight < 1e-3 {
 		return 0
 	}
-	return time.Duration(h.delays.weight / h.answers.weight * float64(time.Second))
+	return time.Duration(h.delays.weight / h.responses.weight * float64(time.Second))
 }
 
-// near maps latency to (-1, 1): 0 when unknown or 100 ms, more when nearer.
-func (h *history) near() float64 {
+// latencyScore maps latency to (-1, 1): 0 when unknown or 100 ms, more when nearer.
+func (h *history) latencyScore() float64 {
 	l := h.latency().Seconds()
 	if l == 0 {
 		return 0

@@ -27,26 +27,26 @@ var phrases = map[Kind][numEvents]phrase{
 
 type phrase struct{ one, many, some string }
 
-// faint is the weight under which a past event is not worth a sentence.
-const faint = 0.01
+// minReasonWeight is the weight under which a past event is not worth a sentence.
+const minReasonWeight = 0.01
 
-// tellingOrder is that of the reasons: what weighs most against the subject
+// reasonOrder is that of the reasons: what weighs most against the subject
 // first, the good last.
-var tellingOrder = [...]Event{BadSignature, BadPiece, BrokenPromise, Timeout, Verified}
+var reasonOrder = [...]Event{BadSignature, BadPiece, BrokenPromise, Timeout, Verified}
 
 // reasons explains the score: an event of the last day with its number, an
 // older one that still weighs with its age. The history is decayed to now.
 func (h *history) reasons(k Kind, now int64) []string {
 	out := []string{}
-	for _, e := range tellingOrder {
-		p, t := phrases[k][e], h.tallies[e]
+	for _, e := range reasonOrder {
+		p, t := phrases[k][e], h.sums[e]
 		switch n := h.lastDay(e); {
 		case n == 1 && e != Verified:
 			out = append(out, fmt.Sprintf(p.one, "1")+" in the last day")
 		case n > 0:
-			out = append(out, fmt.Sprintf(p.many, amount(e, n))+" in the last day")
-		case t.last > 0 && t.weight*weightOrByte(e) >= faint:
-			out = append(out, p.some+" "+age(now-t.last))
+			out = append(out, fmt.Sprintf(p.many, formatAmount(e, n))+" in the last day")
+		case t.last > 0 && t.weight*weightOrByte(e) >= minReasonWeight:
+			out = append(out, p.some+" "+formatAge(now-t.last))
 		}
 	}
 	if l := h.latency(); l > 0 {
@@ -58,7 +58,7 @@ func (h *history) reasons(k Kind, now int64) []string {
 func (h *history) lastDay(e Event) int64 {
 	n := int64(0)
 	for _, x := range h.hours {
-		n = min(n+x.counts[e], maxTally)
+		n = min(n+x.counts[e], maxSum)
 	}
 	return n
 }
@@ -72,14 +72,14 @@ func weightOrByte(e Event) float64 {
 	return weights[e]
 }
 
-func amount(e Event, n int64) string {
+func formatAmount(e Event, n int64) string {
 	if e == Verified {
 		return amounts.Bytes(n)
 	}
 	return fmt.Sprint(n)
 }
 
-func age(seconds int64) string {
+func formatAge(seconds int64) string {
 	switch days := seconds / 86400; {
 	case days <= 1:
 		return "a day ago"

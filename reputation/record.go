@@ -31,7 +31,7 @@ func (b *Book) Changed() []Change {
 	out := make([]Change, 0, len(b.dirty))
 	for s := range b.dirty {
 		c := Change{Subject: s}
-		if h := b.shelves[s.Kind][s.ID]; h != nil { // forgotten and seen again counts as seen
+		if h := b.byKind[s.Kind][s.ID]; h != nil { // forgotten and seen again counts as seen
 			c.Record = h.encode()
 		}
 		out = append(out, c)
@@ -60,29 +60,29 @@ func (b *Book) Restore(s Subject, record []byte) error {
 	now := b.now()
 	h.clampTo(now)
 	h.decay(now, b.cfg.HalfLife)
-	b.shelves[s.Kind][s.ID] = h
+	b.byKind[s.Kind][s.ID] = h
 	delete(b.dirty, s)
-	if len(b.shelves[s.Kind]) > b.cfg.MaxSubjects {
-		b.forget(s.Kind)
+	if len(b.byKind[s.Kind]) > b.cfg.MaxSubjects {
+		b.evict(s.Kind)
 	}
 	return nil
 }
 
-// wire is the record; see the package comment.
-type wire struct {
+// wireRecord is the record; see the package comment.
+type wireRecord struct {
 	Version       int        `json:"v"`
 	At            int64      `json:"at"`
-	Verified      *wireTally `json:"verified,omitempty"`
-	BadPiece      *wireTally `json:"bad_piece,omitempty"`
-	BadSignature  *wireTally `json:"bad_signature,omitempty"`
-	BrokenPromise *wireTally `json:"broken_promise,omitempty"`
-	Timeout       *wireTally `json:"timeout,omitempty"`
-	Delays        *wireTally `json:"delays,omitempty"`
-	Answers       *wireTally `json:"answers,omitempty"`
+	Verified      *wireSum   `json:"verified,omitempty"`
+	BadPiece      *wireSum   `json:"bad_piece,omitempty"`
+	BadSignature  *wireSum   `json:"bad_signature,omitempty"`
+	BrokenPromise *wireSum   `json:"broken_promise,omitempty"`
+	Timeout       *wireSum   `json:"timeout,omitempty"`
+	Delays        *wireSum   `json:"delays,omitempty"`
+	Answers       *wireSum   `json:"answers,omitempty"`
 	Hours         []wireHour `json:"hours,omitempty"`
 }
 
-type wireTally struct {
+type wireSum struct {
 	Weight float64 `json:"w"`
 	Last   int64   `json:"last"`
 }
@@ -93,30 +93,30 @@ type wireHour struct {
 }
 
 // slots pairs each tally of a history with its field on the wire.
-func (w *wire) slots(h *history) map[*tally]**wireTally {
-	return map[*tally]**wireTally{
-		&h.tallies[Verified]:      &w.Verified,
-		&h.tallies[BadPiece]:      &w.BadPiece,
-		&h.tallies[BadSignature]:  &w.BadSignature,
-		&h.tallies[BrokenPromise]: &w.BrokenPromise,
-		&h.tallies[Timeout]:       &w.Timeout,
-		&h.delays:                 &w.Delays,
-		&h.answers:                &w.Answers,
+func (w *wireRecord) slots(h *history) map[*decayingSum]**wireSum {
+	return map[*decayingSum]**wireSum{
+		&h.sums[Verified]:      &w.Verified,
+		&h.sums[BadPiece]:      &w.BadPiece,
+		&h.sums[BadSignature]:  &w.BadSignature,
+		&h.sums[BrokenPromise]: &w.BrokenPromise,
+		&h.sums[Timeout]:       &w.Timeout,
+		&h.delays:              &w.Delays,
+		&h.responses:           &w.Answers,
 	}
 }
 
 func (h *history) encode() []byte {
-	w := wire{Version: 1, At: h.at}
+	w := wireRecord{Version: 1, At: h.at}
 	for t, slot := range w.slots(h) {
 		if t.last != 0 {
-			*slot = &wireTally{t.weight, t.last}
+			*slot = &wireSum{t.weight, t.last}
 		}
 	}
 	for _, x := range h.hours {
 		w.Hours = append(w.Hours, wireHour{x.hour, x.counts[:]})
 	}
 	b, err := json.Marshal(w)
-	if err != nil { // only for infinite weights, which maxTally rules out
+	if err != nil { // only for infinite weights, which maxSum rules out
 		panic(fmt.Sprintf("reputation: encoding record: %v", err))
 	}
 	return b
@@ -128,14 +128,14 @@ func decodeHistory(b []byte) (*history, error) {
 	}
 	dec := json.NewDecoder(bytes.NewReader(b))
 	dec.DisallowUnknownFields()
-	var w wire
+	var w wireRecord
 	if err := dec.Decode(&w); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBadRecord, err)
 	}
 	if _, err := dec.Token(); err != io.EOF {
 		return nil, fmt.Errorf("%w: trailing data", ErrBadRecord)
 	}
-	if w.Version != 1 || w.At <= 0 || w.At > maxTally || len(w.Hours) > day+1 {
+	if w.Version != 1 || w.At <= 0 || w.At > maxSum || len(w.Hours) > hoursKept+1 {
 		return nil, fmt.Errorf("%w: out of range", ErrBadRecord)
 	}
 	h := &history{at: w.At}
@@ -143,8 +143,8 @@ func decodeHistory(b []byte) (*history, error) {
 		if *slot == nil {
 			continue
 		}
-		*t = tally{(*slot).Weight, (*slot).Last}
-		if !(t.weight >= 0 && t.weight <= maxTally) || t.last <= 0 || t.last > w.At {
+		*t = decayingSum{(*slot).Weight, (*slot).Last}
+		if !(t.weight >= 0 && t.weight <= maxSum) || t.last <= 0 || t.last > w.At {
 			return nil, fmt.Errorf("%w: tally out of range", ErrBadRecord)
 		}
 	}
@@ -158,9 +158,9 @@ func (h *history) decodeHours(hours []wireHour) error {
 			return fmt.Errorf("%w: hours out of order", ErrBadRecord)
 		}
 		before = x.Hour
-		y := hour{hour: x.Hour}
+		y := hourBucket{hour: x.Hour}
 		for e, n := range x.Counts {
-			if n < 0 || n > maxTally {
+			if n < 0 || n > maxSum {
 				return fmt.Errorf("%w: count out of range", ErrBadRecord)
 			}
 			y.counts[e] = n
@@ -177,7 +177,7 @@ func (h *history) clampTo(now int64) {
 	}
 	shift := h.at - now
 	h.at = now
-	for t := range (&wire{}).slots(h) {
+	for t := range (&wireRecord{}).slots(h) {
 		if t.last != 0 {
 			t.last = max(t.last-shift, 1)
 		}
@@ -189,7 +189,7 @@ func (h *history) clampTo(now int64) {
 	for i := range h.hours {
 		h.hours[i].hour -= hourShift
 	}
-	h.hours = slices.DeleteFunc(h.hours, func(x hour) bool { return x.hour < 0 })
+	h.hours = slices.DeleteFunc(h.hours, func(x hourBucket) bool { return x.hour < 0 })
 }
 
 func cmpSubject(x, y Subject) int {

@@ -72,7 +72,7 @@ type Book struct {
 	cfg Config
 
 	mu       sync.Mutex
-	shelves  map[Kind]map[string]*history // each at most cfg.MaxSubjects
+	byKind   map[Kind]map[string]*history // each at most cfg.MaxSubjects
 	dirty    map[Subject]struct{}         // changed or forgotten since the last Changed
 	lastTime int64                        // the latest time seen, unix seconds: the clock never runs backwards here
 }
@@ -89,9 +89,9 @@ func New(cfg Config) *Book {
 		cfg.Now = time.Now
 	}
 	return &Book{
-		cfg:     cfg,
-		shelves: map[Kind]map[string]*history{Peer: {}, Author: {}},
-		dirty:   map[Subject]struct{}{},
+		cfg:    cfg,
+		byKind: map[Kind]map[string]*history{Peer: {}, Author: {}},
+		dirty:  map[Subject]struct{}{},
 	}
 }
 
@@ -104,7 +104,7 @@ func (b *Book) Observe(s Subject, e Event, n int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	now := b.now()
-	b.open(s, now).note(e, n, now)
+	b.getOrCreate(s, now).record(e, n, now)
 	b.touch(s)
 }
 
@@ -117,7 +117,7 @@ func (b *Book) ObserveLatency(s Subject, d time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	now := b.now()
-	b.open(s, now).noteLatency(min(max(d, time.Microsecond), 10*time.Minute))
+	b.getOrCreate(s, now).recordLatency(min(max(d, time.Microsecond), 10*time.Minute))
 	b.touch(s)
 }
 
@@ -125,7 +125,7 @@ func (b *Book) ObserveLatency(s Subject, d time.Duration) {
 func (b *Book) Score(s Subject) float64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	h := b.shelves[s.Kind][s.ID]
+	h := b.byKind[s.Kind][s.ID]
 	if h == nil {
 		return 0
 	}
@@ -156,8 +156,8 @@ func (b *Book) Standings(k Kind) []Standing {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	now := b.now()
-	all := make([]Standing, 0, len(b.shelves[k]))
-	for id := range b.shelves[k] {
+	all := make([]Standing, 0, len(b.byKind[k]))
+	for id := range b.byKind[k] {
 		all = append(all, b.standing(Subject{k, id}, now))
 	}
 	slices.SortFunc(all, func(x, y Standing) int {
@@ -168,7 +168,7 @@ func (b *Book) Standings(k Kind) []Standing {
 
 func (b *Book) standing(s Subject, now int64) Standing {
 	st := Standing{Subject: s, Reasons: []string{}}
-	if h := b.shelves[s.Kind][s.ID]; h != nil {
+	if h := b.byKind[s.Kind][s.ID]; h != nil {
 		h.decay(now, b.cfg.HalfLife)
 		st.Score, st.Latency, st.Reasons = h.score(), h.latency(), h.reasons(s.Kind, now)
 		st.LastDay = h.lastDay(Verified)
@@ -176,9 +176,9 @@ func (b *Book) standing(s Subject, now int64) Standing {
 	return st
 }
 
-// nearness is the most that latency counts for in Rank: it orders peers that
+// latencyWeight is the most that latency counts for in Rank: it orders peers that
 // have proved about equally much, and never lifts a bad peer over a good one.
-const nearness = 0.05
+const latencyWeight = 0.05
 
 // Rank orders sources for a fetch, best first, without changing ids. Strangers
 // come after proven peers and before those with misdeeds. Ties keep the
@@ -193,9 +193,9 @@ func (b *Book) Rank(k Kind, ids []string) []string {
 	rs := make([]ranked, len(ids))
 	for i, id := range ids {
 		rs[i].id = id
-		if h := b.shelves[k][id]; h != nil {
+		if h := b.byKind[k][id]; h != nil {
 			h.decay(now, b.cfg.HalfLife)
-			rs[i].value = h.score() + nearness*h.near()
+			rs[i].value = h.score() + latencyWeight*h.latencyScore()
 		}
 	}
 	b.mu.Unlock()
@@ -211,7 +211,7 @@ func (b *Book) Rank(k Kind, ids []string) []string {
 func (b *Book) Len(k Kind) int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return len(b.shelves[k])
+	return len(b.byKind[k])
 }
 
 // now is the clock in unix seconds, held back from running backwards.
@@ -220,12 +220,12 @@ func (b *Book) now() int64 {
 	return b.lastTime
 }
 
-// open gives the history of s, decayed to now, making one where there is none.
-func (b *Book) open(s Subject, now int64) *history {
-	h := b.shelves[s.Kind][s.ID]
+// getOrCreate gives the history of s, decayed to now, making one where there is none.
+func (b *Book) getOrCreate(s Subject, now int64) *history {
+	h := b.byKind[s.Kind][s.ID]
 	if h == nil {
 		h = &history{at: now}
-		b.shelves[s.Kind][s.ID] = h
+		b.byKind[s.Kind][s.ID] = h
 	}
 	h.decay(now, b.cfg.HalfLife)
 	return h
@@ -234,8 +234,8 @@ func (b *Book) open(s Subject, now int64) *history {
 // touch marks s as changed and makes room when its shelf is over its bound.
 func (b *Book) touch(s Subject) {
 	b.dirty[s] = struct{}{}
-	if len(b.shelves[s.Kind]) > b.cfg.MaxSubjects {
-		b.forget(s.Kind)
+	if len(b.byKind[s.Kind]) > b.cfg.MaxSubjects {
+		b.evict(s.Kind)
 	}
 }
 

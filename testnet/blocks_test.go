@@ -140,7 +140,7 @@ func TestBlockWithoutRelease(t *testing.T) {
 	}
 	fixture.PullThrough(t, n, repo+":2")
 	fixture.PullThrough(t, neighbour, repo+":1")
-	if got := o.SentOf(own); got < 2*(3<<20) {
+	if got := o.BytesSent(own); got < 2*(3<<20) {
 		t.Errorf("the registry sent %d bytes of the blocked layer, so the neighbour had some from the node", got)
 	}
 	block(t, n, repo, "repository")

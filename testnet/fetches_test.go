@@ -22,12 +22,12 @@ func TestFetchOutlivesItsReader(t *testing.T) {
 	n := net.Node(1)
 	list, c := fixture.FetchQueueOf(t, n)
 	name := pub.Author + "/app:1.0"
-	first := list.Ask(name)
+	first := list.Start(name)
 	if _, err := c.Fetch(t.Context(), api.FetchRequest{Target: "no/such"}, nil); err == nil {
 		t.Error("another one is fetched")
 	}
 	_ = c.Close()
-	if again := list.Ask("  " + name + " "); again.ID != first.ID {
+	if again := list.Start("  " + name + " "); again.ID != first.ID {
 		t.Errorf("asked for twice it is two fetches: %+v and %+v", first, again)
 	}
 	last := int64(0)
@@ -59,7 +59,7 @@ func TestFetchWaitsForSomebody(t *testing.T) {
 	net := testnet.New(t, 2).Start()
 	pub := net.Node(0).Publish("app:1.0", testnet.Image{Seed: 701, Layers: []int64{1 << 20}})
 	list, _ := fixture.FetchQueueOf(t, net.Node(1))
-	byName, byLink := list.Ask(pub.Author+"/app:1.0"), list.Ask(testnet.BareMagnet(t, pub.Magnet))
+	byName, byLink := list.Start(pub.Author+"/app:1.0"), list.Start(testnet.BareMagnet(t, pub.Magnet))
 	waits := list.AwaitState(byName.ID, api.FetchWaiting)
 	if waits.Why == "" {
 		t.Errorf("it does not say why it waits: %+v", waits)
@@ -81,7 +81,7 @@ func TestFetchIsStoppedAlone(t *testing.T) {
 	pub := net.Node(0).PublishLayout("app:1.0", layout)
 	n := net.Node(1)
 	list, _ := fixture.FetchQueueOf(t, n)
-	r := list.Ask(pub.Magnet)
+	r := list.Start(pub.Magnet)
 	list.Await(r.ID, "under way", begun)
 	pullWhole(t, t.Context(), n, pub.Author+"/app", pub.Digest)
 	url := "http://" + n.Addresses().Registry + "/v2/" + pub.Author + "/app/blobs/" + fixture.LayerOfSize(t, layout, size).String()
@@ -113,12 +113,12 @@ func TestFetchIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	list, _ := fixture.FetchQueueOf(t, net.Node(1))
-	got := list.AwaitState(list.Ask(pub.Magnet).ID, api.FetchFailed)
+	got := list.AwaitState(list.Start(pub.Magnet).ID, api.FetchFailed)
 	if got.Code != "rejected" || got.Verdict == nil || got.Verdict.Accepted || len(got.Verdict.Reasons) == 0 || got.Why == "" {
 		t.Errorf("it ended as %+v", got)
 	}
 	for target, code := range map[string]string{"magnet:?xt=nothing": "unknown_hash", "a b": "bad_request", "nobody/app:1.0": "no_alias"} {
-		if got := list.Ask(target); got.State != api.FetchFailed || got.Code != code {
+		if got := list.Start(target); got.State != api.FetchFailed || got.Code != code {
 			t.Errorf("%s: %+v", target, got)
 		}
 	}

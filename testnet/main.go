@@ -49,23 +49,23 @@ func start(ctx context.Context, args []string, out, errOut io.Writer) int {
 	if *verbose {
 		log = slog.New(slog.NewTextHandler(errOut, nil))
 	}
-	if err := play(ctx, *nodes, out, log); err != nil && !errors.Is(err, context.Canceled) {
+	if err := runPlayground(ctx, *nodes, out, log); err != nil && !errors.Is(err, context.Canceled) {
 		fmt.Fprintln(errOut, "testnet:", err)
 		return 1
 	}
 	return 0
 }
 
-func play(ctx context.Context, count int, out io.Writer, log *slog.Logger) (err error) {
+func runPlayground(ctx context.Context, count int, out io.Writer, log *slog.Logger) (err error) {
 	dir, err := os.MkdirTemp("", "dockchain-testnet-")
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	g, ctx := errgroup.WithContext(ctx)
-	nodes, err := open(ctx, g, dir, count, log)
+	nodes, err := startNodes(ctx, g, dir, count, log)
 	if err == nil {
-		err = show(ctx, out, dir, nodes)
+		err = publishSample(ctx, out, dir, nodes)
 	}
 	if err == nil {
 		<-ctx.Done()
@@ -80,8 +80,8 @@ func play(ctx context.Context, count int, out io.Writer, log *slog.Logger) (err 
 	return err
 }
 
-// open starts the nodes, each joined to the four before it.
-func open(ctx context.Context, g *errgroup.Group, dir string, count int, log *slog.Logger) (nodes []*node.Node, err error) {
+// startNodes starts the nodes, each joined to the four before it.
+func startNodes(ctx context.Context, g *errgroup.Group, dir string, count int, log *slog.Logger) (nodes []*node.Node, err error) {
 	for i := range count {
 		n, err := node.New(node.Loopback(filepath.Join(dir, fmt.Sprint(i))), log.With("node", i))
 		if err != nil {
@@ -98,8 +98,8 @@ func open(ctx context.Context, g *errgroup.Group, dir string, count int, log *sl
 	return nodes, nil
 }
 
-// show publishes a sample and tells how to play.
-func show(ctx context.Context, out io.Writer, dir string, nodes []*node.Node) error {
+// publishSample publishes a sample and tells how to play.
+func publishSample(ctx context.Context, out io.Writer, dir string, nodes []*node.Node) error {
 	sample, err := testnet.Image{
 		Seed: 1, Layers: []int64{8 << 20, 1 << 20, 30 << 10},
 		Platforms: []string{"linux/amd64", "linux/arm64"}, Title: "Weather station",

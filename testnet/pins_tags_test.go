@@ -51,7 +51,7 @@ func TestSiteFollowsTag(t *testing.T) {
 	second := testnet.Image{Seed: 702, Layers: []int64{2 << 20}}.Lay(t)
 	o.Push(second, "1")
 	isSecond := func(f api.Followed) bool { return f.Digest == second.Root.Digest.String() && f.Error == "" }
-	if asked, sent := round(15*time.Minute, isSecond), o.SentOf(fixture.LargestBlob(second)); asked != 1 || sent > 3<<20 {
+	if asked, sent := round(15*time.Minute, isSecond), o.BytesSent(fixture.LargestBlob(second)); asked != 1 || sent > 3<<20 {
 		t.Errorf("the registry was asked %d times, and sent %d bytes of a layer of 2 MiB", asked, sent)
 	}
 	testnet.Await(t, "only the new image to be pinned", func() bool {

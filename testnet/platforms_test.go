@@ -73,7 +73,7 @@ func TestHeadOfALayerBringsNone(t *testing.T) {
 		t.Errorf("a layer has %d bytes, want %d", c.Size(), layout.Blobs[own])
 	}
 	fixture.WantPlatforms(t, p.Node, layout)
-	p.Same(c, layout.Path(own), 0, c.Size())
+	p.WantBytes(c, layout.Path(own), 0, c.Size())
 	fixture.WantPlatforms(t, p.Node, layout, "riscv64")
 }
 

@@ -68,7 +68,7 @@ func TestPreheat(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if sent := o.SentOf(fixture.LargestBlob(l)); float64(sent) > 1.2*float64(4<<20) {
+	if sent := o.BytesSent(fixture.LargestBlob(l)); float64(sent) > 1.2*float64(4<<20) {
 		t.Errorf("the registry sent %d bytes of a layer", sent)
 	}
 	o.Server.Close()
@@ -94,7 +94,7 @@ func TestPreheatIsInterrupted(t *testing.T) {
 		m[0].Preheat(ctx, req)
 	}()
 	layer := fixture.LargestBlob(l)
-	begun := func() bool { return o.SentOf(layer) > 1<<20 }
+	begun := func() bool { return o.BytesSent(layer) > 1<<20 }
 	testnet.Await(t, "a member to fetch", begun)
 	stop()
 	<-ended
@@ -105,7 +105,7 @@ func TestPreheatIsInterrupted(t *testing.T) {
 	o.Throttle(4 << 20)
 	gone := make(chan map[string]api.Preheated)
 	go func() { gone <- m[0].Preheat(t.Context(), api.PreheatRequest{Images: req.Images, Site: true}) }()
-	testnet.Await(t, "members to fetch", func() bool { return o.SentOf(layer) > 3<<20 })
+	testnet.Await(t, "members to fetch", func() bool { return o.BytesSent(layer) > 3<<20 })
 	m[2].Node.Stop()
 	got := <-gone
 	if p := got["machine-2"]; p.State != api.FetchFailed || !strings.Contains(p.Why, "does not answer") {

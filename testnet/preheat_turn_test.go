@@ -33,10 +33,10 @@ func TestPullsGoBeforePreheats(t *testing.T) {
 		got <- m[0].Preheat(t.Context(), api.PreheatRequest{Images: []string{name + ":2"}, Members: []string{"machine-1"}})
 	}()
 	layer := fixture.LargestBlob(ahead)
-	testnet.Await(t, "a preheat to begin", func() bool { return o.SentOf(layer) > 0 })
+	testnet.Await(t, "a preheat to begin", func() bool { return o.BytesSent(layer) > 0 })
 	begun := time.Now()
 	testnet.Await(t, "time in which all of it could come", func() bool { return time.Since(begun) > 2*time.Second })
-	if n := m[1].Partly(layer); m[1].Has(layer) || n == 0 || n > 16<<20 {
+	if n := m[1].PartialSize(layer); m[1].Has(layer) || n == 0 || n > 16<<20 {
 		t.Errorf("while a client takes an image, %d bytes of another one came; all of it: %v", n, m[1].Has(layer))
 	}
 	if _, err := io.Copy(io.Discard, res.Body); err != nil {

@@ -35,7 +35,7 @@ func newCompany(t *testing.T, change ...func(*node.Config)) *company {
 		}
 	})
 	c.alice = c.Node(0)
-	fixture.FoundNetwork(t, c.alice.Home())
+	fixture.CreateNetwork(t, c.alice.Home())
 	c.Start()
 	return c
 }

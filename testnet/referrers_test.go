@@ -61,10 +61,10 @@ func TestReferrersTravel(t *testing.T) {
 	}
 	publish(false, 4)
 	b.AwaitSearch("app", root.String())
-	theirs.Wants(img, signature)
-	theirs.Wants(platform, sbom)
-	theirs.Wants(sbom, signed)
-	theirs.Wants(signed)
+	theirs.AwaitReferrers(img, signature)
+	theirs.AwaitReferrers(platform, sbom)
+	theirs.AwaitReferrers(sbom, signed)
+	theirs.AwaitReferrers(signed)
 	if _, err := remote.Get(theirs.Repo.Tag(cosign.TagStr())); err != nil {
 		t.Errorf("cosign's signature: %v", err)
 	}
@@ -75,14 +75,14 @@ func TestReferrersTravel(t *testing.T) {
 
 	later := mine.Attach(img)
 	publish(true, 5)
-	theirs.Wants(img, signature, later)
+	theirs.AwaitReferrers(img, signature, later)
 
 	on := true
 	if _, err := a.Registry().SetRepo(t.Context(), "me/app", exchange.RepositorySettings{PublishOnPush: &on}); err != nil {
 		t.Fatal(err)
 	}
 	last := mine.Attach(img)
-	theirs.Wants(img, signature, later, last)
+	theirs.AwaitReferrers(img, signature, later, last)
 
 	d, err := later.Digest()
 	if err == nil {
@@ -91,16 +91,16 @@ func TestReferrersTravel(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	mine.Wants(img, signature, last)
+	mine.AwaitReferrers(img, signature, last)
 	publish(true, 5)
-	theirs.Wants(img, signature, last)
+	theirs.AwaitReferrers(img, signature, last)
 
 	if err := a.Registry().RemoveRepo(t.Context(), "me/app"); err != nil {
 		t.Fatal(err)
 	}
-	mine.Wants(img, signature, last)
+	mine.AwaitReferrers(img, signature, last)
 	publish(true, 0)
-	theirs.Wants(img, signature, last)
+	theirs.AwaitReferrers(img, signature, last)
 
 	// Who follows the repository has its newest image, not its newest signature.
 	if p := pin(t, b, exchange.PinRequest{Target: author.Author + "/app", Follow: true}); p.Digest != root.String() {

@@ -267,7 +267,7 @@ func TestRemoveUnderWay(t *testing.T) {
 	list, _ := fixture.FetchQueueOf(t, n)
 	name := pub.Author + "/app:1.0"
 	r := remover{t, n}
-	f := list.Ask(name)
+	f := list.Start(name)
 	list.Await(f.ID, "under way", begun)
 	r.refuses(name, true, api.ErrInUse)
 	list.AwaitState(f.ID, api.FetchDone)

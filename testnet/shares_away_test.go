@@ -69,7 +69,7 @@ func TestPullSharedWhileAway(t *testing.T) {
 					t.Fatal(err)
 				}
 				for _, d := range append(one.Layers, one.Config) {
-					p.Same(p.Open(name, d.Digest), l.Path(d.Digest), 0, d.Size)
+					p.WantBytes(p.Open(name, d.Digest), l.Path(d.Digest), 0, d.Size)
 				}
 			}
 			if r := p.Record(pinned); r.FromPeers < 3<<20 || r.FromUpstream > 0 {
@@ -109,7 +109,7 @@ func TestOfflineTags(t *testing.T) {
 	if got.Root.Digest != one.Root.Digest || len(got.People) != 2 || !strings.Contains(got.Old(), "according to alice and bob") && !strings.Contains(got.Old(), "according to bob and alice") {
 		t.Errorf("all agree: %+v: %s", got, got.Old())
 	}
-	p.Whole(o.Host+"/org/app", one)
+	p.WantAllBlobs(o.Host+"/org/app", one)
 	if r := p.Record(name); !strings.Contains(r.Why, "whom you trust") {
 		t.Errorf("the list of pulls says %q", r.Why)
 	}
@@ -150,5 +150,5 @@ func TestSharerWhoLies(t *testing.T) {
 	o.Server.Close()
 	p := fixture.NewPuller(t, reader)
 	p.Pull(name + "@" + l.Root.Digest.String())
-	p.Whole(name, l)
+	p.WantAllBlobs(name, l)
 }

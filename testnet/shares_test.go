@@ -277,7 +277,7 @@ func TestPullShared(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.Pull(name + "@" + index.Manifests[0].Digest.String())
-	p.Whole(name, l)
+	p.WantAllBlobs(name, l)
 	for d := range l.Blobs {
 		if f, err := b.Exchange().OpenBlob(d); err == nil {
 			_ = f.Close()

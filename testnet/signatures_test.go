@@ -68,8 +68,8 @@ func TestSignaturesArePublished(t *testing.T) {
 	}
 	publish(false, 3)
 	b.AwaitSearch("app", root.String())
-	theirs.Wants(img, signature)
-	theirs.Wants(platform, sbom)
+	theirs.AwaitReferrers(img, signature)
+	theirs.AwaitReferrers(platform, sbom)
 	if _, err := remote.Get(theirs.Repo.Tag(cosign)); err != nil {
 		t.Errorf("cosign's signature: %v", err)
 	}
@@ -82,7 +82,7 @@ func TestSignaturesArePublished(t *testing.T) {
 	}
 	later := there.Attach(img)
 	publish(true, 4)
-	theirs.Wants(img, signature, later)
+	theirs.AwaitReferrers(img, signature, later)
 	testnet.Await(t, "both signatures of the old form", func() bool {
 		both, err := remote.Image(theirs.Repo.Tag(cosign))
 		if err != nil {

@@ -33,16 +33,16 @@ func TestTwoOfThreeSign(t *testing.T) {
 	alice.PublishLayout("copy:1", img)
 	two := alice.Publish("app:2", testnet.Image{Seed: 52, Layers: []int64{1000}})
 	app := one.Author + "/app"
-	user.Requires(2, one.Author+"/*")
+	user.Require(2, one.Author+"/*")
 	user.AwaitSearch("app", one.Digest)
 	bob.AwaitSearch("app", two.Digest)
 	carol.AwaitSearch("app", two.Digest)
 
-	user.Refuses("only its publisher", app+":1", "Signed by alice, and 2 are needed")
+	user.WantRefusal("only its publisher", app+":1", "Signed by alice, and 2 are needed")
 	endorse(t, bob, one.Author+"/copy:1")
 	endorse(t, bob, app+":2")
 	user.AwaitPull("bob's word on another digest", app+":2")
-	user.GoesOnRefusing("bob signed another repository and another digest", app+":1", "bob did not")
+	user.AwaitRefusalChange("bob signed another repository and another digest", app+":1", "bob did not")
 
 	user.Stop()
 	endorse(t, carol, app+":1")
@@ -51,7 +51,7 @@ func TestTwoOfThreeSign(t *testing.T) {
 	user.AwaitPull("what carol said meanwhile", app+":1")
 
 	stranger := fixture.Trust(t, net.Add(carol), people) // has met neither of them
-	stranger.Requires(2, one.Author+"/*")
+	stranger.Require(2, one.Author+"/*")
 	if err := stranger.Pull(app + ":1"); err != nil {
 		t.Errorf("a new node's first pull: %v", err)
 	}
@@ -64,7 +64,7 @@ func TestTwoOfThreeSign(t *testing.T) {
 		n.Stop()
 	}
 	user.Restart()
-	user.Refuses("alone, after a restart", app+":1", "overlooked something")
+	user.WantRefusal("alone, after a restart", app+":1", "overlooked something")
 	if err := user.Pull(app + ":2"); err != nil {
 		t.Errorf("alone, what two signed: %v", err)
 	}
@@ -80,8 +80,8 @@ func TestSignedInAnotherRegistry(t *testing.T) {
 	p := origin.Publish("app:1", testnet.Image{Seed: 53, Layers: []int64{1000}})
 	name := origin.Addresses().Registry + "/me/app"
 	user.AwaitSearch("other", bob.Publish("other:1", testnet.Image{Seed: 54, Layers: []int64{1000}}).Digest)
-	user.Requires(1, name)
-	user.Refuses("unsigned", name+":1", "bob did not")
+	user.Require(1, name)
+	user.WantRefusal("unsigned", name+":1", "bob did not")
 	said := endorse(t, bob, name+":1")
 	if want := name + "@" + p.Digest; said.Image != want {
 		t.Errorf("signed %s, want %s", said.Image, want)

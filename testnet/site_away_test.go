@@ -38,7 +38,7 @@ func TestSiteTellsTagsWhileRegistryIsAway(t *testing.T) {
 	name := o.Host + "/org/app"
 	has := fixture.NewPuller(t, nodes.Node(one))
 	has.Pull(name + ":1.0")
-	has.Whole(name, l)
+	has.WantAllBlobs(name, l)
 
 	for _, trouble := range []struct {
 		name string
@@ -68,7 +68,7 @@ func TestSiteTellsTagsWhileRegistryIsAway(t *testing.T) {
 			}
 			return nil
 		})
-		p.Whole(name, l)
+		p.WantAllBlobs(name, l)
 		if _, err := (fixture.NewPuller(t, nodes.Node(stranger))).Try(name + ":1.0"); !errors.Is(err, exchange.ErrUpstream) {
 			t.Errorf("%s: who is no member pulled the tag: %v", trouble.name, err)
 		}
@@ -81,7 +81,7 @@ func TestSiteTellsTagsWhileRegistryIsAway(t *testing.T) {
 	// What has a digest is for all neighbours.
 	q := fixture.NewPuller(t, nodes.Node(stranger))
 	q.Pull(name + "@" + l.Root.Digest.String())
-	q.Whole(name, l)
+	q.WantAllBlobs(name, l)
 
 	// After a restart it is as before.
 	nodes.Node(one).Restart()

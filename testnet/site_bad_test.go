@@ -38,14 +38,14 @@ func TestSiteWaitingClient(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer res.Body.Close()
-	if n := o.SentOf(d); n >= l.Blobs[d] {
+	if n := o.BytesSent(d); n >= l.Blobs[d] {
 		t.Errorf("the head of the answer came when the registry had given %d bytes", n)
 	}
 	got, err := io.ReadAll(res.Body)
 	if err != nil || !bytes.Equal(got, o.Read(l, d)) {
 		t.Errorf("got %d bytes, %v", len(got), err)
 	}
-	if n := o.SentOf(d); n > l.Blobs[d]+1<<20 {
+	if n := o.BytesSent(d); n > l.Blobs[d]+1<<20 {
 		t.Errorf("the registry gave %d bytes", n)
 	}
 }
@@ -61,9 +61,9 @@ func TestSiteWrongBytes(t *testing.T) {
 	name, d := o.Host+"/org/app", fixture.LargestBlob(l)
 	liar := fixture.NewPuller(t, nodes.Node(0))
 	liar.Pull(name + ":1.0")
-	liar.Whole(name, l)
+	liar.WantAllBlobs(name, l)
 	spoil(t, nodes.Node(0), d)
-	before := o.SentOf(d)
+	before := o.BytesSent(d)
 	var wg sync.WaitGroup
 	for i := 1; i < 5; i++ {
 		wg.Go(func() {
@@ -72,11 +72,11 @@ func TestSiteWrongBytes(t *testing.T) {
 				t.Errorf("node %d: %v", i, err)
 				return
 			}
-			p.Whole(name, l)
+			p.WantAllBlobs(name, l)
 		})
 	}
 	wg.Wait()
-	if n := o.SentOf(d) - before; n > 2*l.Blobs[d] {
+	if n := o.BytesSent(d) - before; n > 2*l.Blobs[d] {
 		t.Errorf("the registry gave %d bytes for a layer of %d", n, l.Blobs[d])
 	}
 }
@@ -126,13 +126,13 @@ func TestSiteFetcherLeaves(t *testing.T) {
 				t.Errorf("node %d: %v", i, err)
 				return
 			}
-			p.Whole(name, l)
+			p.WantAllBlobs(name, l)
 		})
 	}
-	testnet.Await(t, "half of the layer", func() bool { return o.SentOf(d) > l.Blobs[d]/2 })
+	testnet.Await(t, "half of the layer", func() bool { return o.BytesSent(d) > l.Blobs[d]/2 })
 	nodes.Node(0).Stop()
 	wg.Wait()
-	if n := o.SentOf(d); n > l.Blobs[d]*3/2 {
+	if n := o.BytesSent(d); n > l.Blobs[d]*3/2 {
 		t.Errorf("the registry gave %d bytes for a layer of %d", n, l.Blobs[d])
 	}
 }
@@ -152,7 +152,7 @@ func TestSiteSlowNeighbour(t *testing.T) {
 	}
 	o.Set(func() { o.Rate = nil }) // for others
 	second.Pull(name + ":1.0")
-	second.Whole(name, l)
+	second.WantAllBlobs(name, l)
 	if first.Has(d) {
 		t.Error("the slow one was waited for")
 	}

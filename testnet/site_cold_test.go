@@ -41,7 +41,7 @@ func TestSiteColdStart(t *testing.T) {
 				t.Errorf("node %d pulled %s: %v, %v", i/2, what, got, err)
 				return
 			}
-			p.Whole(name, l)
+			p.WantAllBlobs(name, l)
 		})
 	}
 	wg.Wait()
@@ -81,7 +81,7 @@ func TestSiteWithFullDisk(t *testing.T) {
 				t.Errorf("node %d: %v", i, err)
 				return
 			}
-			p.Whole(name, l)
+			p.WantAllBlobs(name, l)
 		})
 	}
 	wg.Wait()

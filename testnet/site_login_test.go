@@ -113,7 +113,7 @@ func (m *team) gets(i int, l *testnet.Layout) error {
 			return err
 		}
 	}
-	m.members[i].Whole(m.name, l)
+	m.members[i].WantAllBlobs(m.name, l)
 	return nil
 }
 
@@ -139,7 +139,7 @@ func TestSiteSharesBehindLogins(t *testing.T) {
 	}
 	wg.Wait()
 	for d, size := range first.Blobs {
-		if sent := m.SentOf(d); size > 10_000 && float64(sent) > 1.1*float64(size) {
+		if sent := m.BytesSent(d); size > 10_000 && float64(sent) > 1.1*float64(size) {
 			t.Errorf("%d bytes were sent of %s, which has %d", sent, d, size)
 		}
 	}
@@ -150,7 +150,7 @@ func TestSiteSharesBehindLogins(t *testing.T) {
 		}
 	}
 	layer := fixture.LargestBlob(first)
-	if m.members[stranger].Node.Exchange().Rooms().Site.Has(t.Context(), layer) {
+	if m.members[stranger].Node.Exchange().Rooms().Site.NeighbourHas(t.Context(), layer) {
 		t.Error("members tell one without a login that they have a layer")
 	}
 	for _, op := range []string{"blob", "layer", "chunks"} { // as for what everybody may have

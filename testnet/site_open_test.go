@@ -38,10 +38,10 @@ func TestSiteGivesWhatIsOpen(t *testing.T) {
 	a, b := fixture.NewPuller(t, net.Node(0)), fixture.NewPuller(t, net.Node(1))
 	closed, open := private.Host+"/org/app", public.Host+"/org/app"
 	a.Pull(closed + ":1.0")
-	a.Whole(closed, secret)
+	a.WantAllBlobs(closed, secret)
 	for i, l := range images {
 		a.Pull(open + ":" + fmt.Sprint(i))
-		a.Whole(open, l)
+		a.WantAllBlobs(open, l)
 	}
 	if public.Count("HEAD", "/v2/org/app/manifests/0") == 0 {
 		t.Error("nobody asked what the registry gives to anybody")
@@ -52,7 +52,7 @@ func TestSiteGivesWhatIsOpen(t *testing.T) {
 		t.Helper()
 		target := open + "@" + l.Root.Digest.String()
 		testnet.AwaitNil(t, "an open image, "+when, func() error { _, err := b.Try(target); return err })
-		b.Whole(open, l)
+		b.WantAllBlobs(open, l)
 		for _, name := range []string{closed + ":1.0", closed + "@" + secret.Root.Digest.String(), open + "@" + secret.Root.Digest.String()} {
 			if got, err := b.Try(name); err == nil {
 				t.Errorf("%s: a neighbour has %s: %v", when, name, got)
@@ -86,7 +86,7 @@ func TestSiteKeepsWhatIsOnlyNamed(t *testing.T) {
 	}).Start().Connect().AwaitPeers(1)
 	a := fixture.NewPuller(t, net.Node(0))
 	a.Pull(private.Host + "/org/app:1")
-	a.Whole(private.Host+"/org/app", secret)
+	a.WantAllBlobs(private.Host+"/org/app", secret)
 	if got, err := a.Try(other.Host + "/org/app@" + secret.Root.Digest.String()); err == nil {
 		t.Errorf("another registry has it: %v", got)
 	}
@@ -111,12 +111,12 @@ func TestSiteColdStartWithLogins(t *testing.T) {
 				t.Errorf("node %d: %v", i, err)
 				return
 			}
-			p.Whole(name, l)
+			p.WantAllBlobs(name, l)
 		})
 	}
 	wg.Wait()
 	for d, size := range l.Blobs {
-		if sent := o.SentOf(d); sent > 2*size {
+		if sent := o.BytesSent(d); sent > 2*size {
 			t.Errorf("%d bytes were sent of %s, which has %d", sent, d, size)
 		}
 	}
@@ -135,7 +135,7 @@ func TestStrangersHearNothingOfPulls(t *testing.T) {
 	if _, err := p.Request(exchange.PullRequest{Target: name + ":1.0", Client: "test", Wholly: true}); err != nil {
 		t.Fatal(err)
 	}
-	p.Whole(name, l)
+	p.WantAllBlobs(name, l)
 	for _, op := range []string{"seek", "signed", "layer", "blob", "info", "release", "releases"} {
 		if n := stranger.Asked(op); n != 0 {
 			t.Errorf("a stranger was asked %d times by %s", n, op)
@@ -155,11 +155,11 @@ func TestGivingCountsAsUse(t *testing.T) {
 	}
 	for _, l := range []*testnet.Layout{wanted, idle} {
 		a.Pull(name + "@" + l.Root.Digest.String())
-		a.Whole(name, l)
+		a.WantAllBlobs(name, l)
 	}
 	o.Server.Close()
 	b.Pull(name + "@" + wanted.Root.Digest.String())
-	b.Whole(name, wanted)
+	b.WantAllBlobs(name, wanted)
 	now, to := time.Duration(0), int64(3<<20)
 	res, err := a.Node.Exchange().Collect(t.Context(), exchange.CollectRequest{Grace: &now, To: &to}, nil)
 	if err != nil {

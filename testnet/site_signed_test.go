@@ -24,7 +24,7 @@ func TestSiteTellsWhoSigned(t *testing.T) {
 		if _, err := user.Exchange().Trust(t.Context(), exchange.TrustRequest{Name: "alice", Keys: []string{key}}); err != nil {
 			t.Fatal(err)
 		}
-		user.Requires(1, name)
+		user.Require(1, name)
 	}
 	if err := users[0].Pull(name + ":signed"); err != nil {
 		t.Fatal(err)

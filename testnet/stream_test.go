@@ -41,17 +41,17 @@ func TestPullIsStreamed(t *testing.T) {
 	if got.Root.Digest.String() != b.published.Digest || got.Root.Size != b.layout.Blobs[got.Root.Digest] {
 		t.Fatalf("pulled %v, want %s", got.Root, b.published.Digest)
 	}
-	p.Same(p.Open(name, got.Root.Digest), b.layout.Path(got.Root.Digest), 0, got.Root.Size)
+	p.WantBytes(p.Open(name, got.Root.Digest), b.layout.Path(got.Root.Digest), 0, got.Root.Size)
 	layer := fixture.LayerOfSize(t, b.layout, size)
 	content := p.Open(name, layer)
-	p.Same(content, b.layout.Path(layer), 0, 1<<20)
+	p.WantBytes(content, b.layout.Path(layer), 0, 1<<20)
 	if p.Has(layer) {
 		t.Fatal("the layer is here whole, in spite of the dam")
 	}
 	if _, err := content.Seek(1<<19, io.SeekStart); err != nil {
 		t.Fatal(err)
 	}
-	p.Same(content, b.layout.Path(layer), 1<<19, 1<<19)
+	p.WantBytes(content, b.layout.Path(layer), 1<<19, 1<<19)
 	if _, err := b.hostile.Host.Request(t.Context(), b.victim.ID(), exchange.OpBlob,
 		[]byte(`{"digest":"`+got.Root.Digest.String()+`"}`)); err == nil {
 		t.Error("a document is given to a peer before the image is here")
@@ -89,8 +89,8 @@ func TestPullIsStreamed(t *testing.T) {
 	}
 
 	dam.Open()
-	p.Whole(name, b.layout)
-	p.Same(content, b.layout.Path(layer), 1<<20, size-1<<20)
+	p.WantAllBlobs(name, b.layout)
+	p.WantBytes(content, b.layout.Path(layer), 1<<20, size-1<<20)
 	testnet.Await(t, "the image to be held", func() bool {
 		s, err := b.victim.Exchange().Status(t.Context())
 		return err == nil && s.Images == 1
@@ -174,7 +174,7 @@ func TestStalledStream(t *testing.T) {
 		_, err := p.Try(name + ":1.0")
 		return err
 	})
-	p.Whole(name, b.layout)
+	p.WantAllBlobs(name, b.layout)
 }
 
 // Docker looks at the tag and pulls by the digest: the list tells where the bytes
@@ -194,7 +194,7 @@ func TestPullAfterALook(t *testing.T) {
 	if _, err := p.Request(exchange.PullRequest{Target: name + "@" + got.Root.Digest.String(), Client: "docker"}); err != nil {
 		t.Fatal(err)
 	}
-	p.Whole(name, layout)
+	p.WantAllBlobs(name, layout)
 	testnet.AwaitNil(t, "the pull to be told", func() error {
 		list, err := p.Node.Exchange().Pulls(t.Context(), exchange.PullsRequest{})
 		if err != nil {

@@ -46,7 +46,7 @@ func TestPulledUpdateCostsWhatChanged(t *testing.T) {
 	if _, err := p.Request(exchange.PullRequest{Target: name + ":2", Client: "docker"}); err != nil {
 		t.Fatal(err)
 	}
-	p.Whole(name, layout)
+	p.WantAllBlobs(name, layout)
 	testnet.AwaitNil(t, "the pull to be told", func() error {
 		list, err := bob.Exchange().Pulls(t.Context(), exchange.PullsRequest{})
 		if err != nil {

@@ -21,22 +21,22 @@ import (
 // it, and goes away when all that was sent is here.
 func leave(t *testing.T, o *fixture.Origin, n *testnet.Node, seed uint64) (l *testnet.Layout, layer digest.Digest, name string) {
 	t.Helper()
-	l = testnet.Image{Seed: seed, Layers: []int64{fixture.LeftSize}}.Lay(t)
+	l = testnet.Image{Seed: seed, Layers: []int64{fixture.ResumeLayerSize}}.Lay(t)
 	o.Push(l, "1.0")
-	layer, name = fixture.LayerOfSize(t, l, fixture.LeftSize), o.Host+"/org/app"
-	o.Set(func() { o.Hold[o.BlobPath(layer)] = fixture.LeftAt })
+	layer, name = fixture.LayerOfSize(t, l, fixture.ResumeLayerSize), o.Host+"/org/app"
+	o.Set(func() { o.Hold[o.BlobPath(layer)] = fixture.ResumeOffset })
 	p := fixture.NewPuller(t, n)
 	p.Pull(name + ":1.0")
 	c, err := n.Exchange().OpenContent(t.Context(), name, layer)
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.Same(c, l.Path(layer), 0, fixture.LeftAt)
+	p.WantBytes(c, l.Path(layer), 0, fixture.ResumeOffset)
 	if err := c.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if sent := o.SentOf(layer); sent != fixture.LeftAt {
-		t.Fatalf("the registry sent %d bytes, want %d", sent, fixture.LeftAt)
+	if sent := o.BytesSent(layer); sent != fixture.ResumeOffset {
+		t.Fatalf("the registry sent %d bytes, want %d", sent, fixture.ResumeOffset)
 	}
 	return l, layer, name
 }
@@ -50,10 +50,10 @@ func TestRegistryGoesOnAfterARestart(t *testing.T) {
 	n.Restart()
 	p := fixture.NewPuller(t, n)
 	p.Pull(name + ":1.0")
-	p.Whole(name, l)
-	o.WantRest(layer)
+	p.WantAllBlobs(name, l)
+	o.WantResumed(layer)
 	p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
-		return strings.Contains(r.Why, fmt.Sprintf("started before and continued at byte %d", fixture.LeftAt))
+		return strings.Contains(r.Why, fmt.Sprintf("started before and continued at byte %d", fixture.ResumeOffset))
 	})
 }
 
@@ -64,11 +64,11 @@ func TestRegistryGoesOnAfterAllLeft(t *testing.T) {
 	n := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.Linger = time.Millisecond }).Start().Node(0)
 	_, layer, name := leave(t, o, n, 181)
 	testnet.Await(t, "the transfer to be given up", func() (given bool) {
-		o.Set(func() { given = o.Left > 0 })
+		o.Set(func() { given = o.Disconnects > 0 })
 		return given
 	})
 	fixture.NewPuller(t, n).Read(name, layer)
-	o.WantRest(layer)
+	o.WantResumed(layer)
 }
 
 // What the disk kept of it wrongly is fetched anew, all of it.
@@ -78,12 +78,12 @@ func TestRegistryGoesOnFromWrongBytes(t *testing.T) {
 	n := testnet.New(t, 1).Start().Node(0)
 	_, layer, name := leave(t, o, n, 182)
 	n.Stop()
-	if err := os.WriteFile(filepath.Join(n.Home(), "staging", "fetch", "sha256-"+layer.Encoded()), bytes.Repeat([]byte("evil"), fixture.LeftAt/4), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(n.Home(), "staging", "fetch", "sha256-"+layer.Encoded()), bytes.Repeat([]byte("evil"), fixture.ResumeOffset/4), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	n.Start()
 	fixture.NewPuller(t, n).Read(name, layer)
-	if sent := o.SentOf(layer); sent != fixture.LeftAt+(fixture.LeftSize-fixture.LeftAt)+fixture.LeftSize {
+	if sent := o.BytesSent(layer); sent != fixture.ResumeOffset+(fixture.ResumeLayerSize-fixture.ResumeOffset)+fixture.ResumeLayerSize {
 		t.Errorf("the registry sent %d bytes", sent)
 	}
 	testnet.WholeBlobs(t, n.Home())

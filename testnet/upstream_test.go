@@ -59,8 +59,8 @@ func TestThirdPartyImage(t *testing.T) {
 		if d == l.Root.Digest {
 			continue
 		}
-		if n := o.Count("GET", o.BlobPath(d)); n != 1 || o.SentOf(d) != size {
-			t.Errorf("%s was transferred %d times, %d of %d bytes", d, n, o.SentOf(d), size)
+		if n := o.Count("GET", o.BlobPath(d)); n != 1 || o.BytesSent(d) != size {
+			t.Errorf("%s was transferred %d times, %d of %d bytes", d, n, o.BytesSent(d), size)
 		}
 	}
 	testnet.AwaitNil(t, "the list of pulls", func() error { // a client that comes late has a pull of its own
@@ -87,7 +87,7 @@ func TestThirdPartyImage(t *testing.T) {
 	if got.Stale.IsZero() {
 		t.Error("an answer of before is not marked as one")
 	}
-	p.Whole(name, l)
+	p.WantAllBlobs(name, l)
 	p.Pull(name + "@" + l.Root.Digest.String())
 	p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool {
 		return strings.Contains(r.Why, "does not answer") && r.FromDisk > 3<<20
@@ -112,9 +112,9 @@ func TestThirdPartyLayersFromTheSwarm(t *testing.T) {
 	net.Node(1).AwaitSearch("app", pub.Digest)
 	p, name := fixture.NewPuller(t, net.Node(1)), o.Host+"/org/app"
 	p.Pull(name + ":1.0")
-	p.Whole(name, l)
+	p.WantAllBlobs(name, l)
 	layer := fixture.LayerOfSize(t, l, size)
-	if n := o.SentOf(layer); n != 0 {
+	if n := o.BytesSent(layer); n != 0 {
 		t.Errorf("the registry sent %d bytes of a layer that a peer has", n)
 	}
 	p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool { return r.FromPeers == size })
@@ -148,8 +148,8 @@ func TestRegistryGoesOnWhereTheSwarmStops(t *testing.T) {
 	b.hostile.Connect(b.victim)
 	p, name := fixture.NewPuller(t, b.victim), o.Host+"/org/app"
 	p.Pull(name + ":1.0")
-	p.Whole(name, b.layout)
-	sent := o.SentOf(fixture.LayerOfSize(t, b.layout, size))
+	p.WantAllBlobs(name, b.layout)
+	sent := o.BytesSent(fixture.LayerOfSize(t, b.layout, size))
 	if sent == 0 || sent >= size {
 		t.Errorf("the registry sent %d of %d bytes", sent, size)
 	}
@@ -170,11 +170,11 @@ func TestRegistryBreaksOff(t *testing.T) {
 	net := testnet.New(t, 1).Start()
 	p, name := fixture.NewPuller(t, net.Node(0)), o.Host+"/org/app"
 	p.Pull(name + ":1.0")
-	p.Whole(name, l)
+	p.WantAllBlobs(name, l)
 	if n := o.Count("GET", o.BlobPath(layer)); n != 2 {
 		t.Errorf("the layer was asked for %d times: %q", n, o.Ranges)
 	}
-	if n := o.SentOf(layer); n >= size+size/2 {
+	if n := o.BytesSent(layer); n >= size+size/2 {
 		t.Errorf("%d bytes were sent of %d", n, size)
 	}
 }
@@ -219,7 +219,7 @@ func TestRegistryGivesWrongBytes(t *testing.T) {
 		_, err = io.Copy(io.Discard, c)
 		return err
 	})
-	p.Whole(name, l)
+	p.WantAllBlobs(name, l)
 }
 
 // A peer that gives other bytes than the digest says, in a torrent that it made up:
@@ -258,7 +258,7 @@ func TestPeerMakesUpATorrentOfALayer(t *testing.T) {
 	})
 	p, name := fixture.NewPuller(t, net.Node(0)), o.Host+"/org/app"
 	p.Pull(name + ":1.0")
-	p.Whole(name, l)
+	p.WantAllBlobs(name, l)
 	if hostile.Asked("stream") == 0 {
 		t.Error("the peer was not asked")
 	}
@@ -274,7 +274,7 @@ func TestRateLimitedRegistry(t *testing.T) {
 	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.Fresh = -1 }).Start()
 	p, name := fixture.NewPuller(t, net.Node(0)), o.Host+"/org/app"
 	p.Pull(name + ":1.0")
-	p.Whole(name, l)
+	p.WantAllBlobs(name, l)
 	o.Set(func() {
 		o.Intercept = func(w http.ResponseWriter, _ *http.Request) bool {
 			w.Header().Set("Retry-After", "3600")
@@ -313,7 +313,7 @@ func TestSwarmGoesOnWhereTheRegistryFails(t *testing.T) {
 	net.Node(0).PublishLayout("app:1.0", l)
 	p, name := fixture.NewPuller(t, net.Node(1)), o.Host+"/org/app"
 	p.Pull(name + ":1.0")
-	p.Whole(name, l)
+	p.WantAllBlobs(name, l)
 	if o.Count("GET", o.BlobPath(layer)) == 0 {
 		t.Error("the registry was not asked")
 	}

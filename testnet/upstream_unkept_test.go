@@ -67,7 +67,7 @@ func TestRegistryRefusesRanges(t *testing.T) {
 	})
 	p, name := fixture.NewPuller(t, testnet.New(t, 1).Start().Node(0)), o.Host+"/org/app"
 	p.Pull(name + ":1.0")
-	p.Whole(name, l)
+	p.WantAllBlobs(name, l)
 	p.AwaitRecord(name+":1.0", func(r exchange.PullRecord) bool { return strings.Contains(r.Why, "was asked for all of it") })
 }
 
@@ -83,8 +83,8 @@ func TestRegistryFallsSilent(t *testing.T) {
 	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.Patience = testnet.Patience / 20 }).Start()
 	p, name := fixture.NewPuller(t, net.Node(0)), o.Host+"/org/app"
 	p.Pull(name + ":1.0")
-	p.Whole(name, l)
-	if n := o.SentOf(layer); n >= size+size/2 {
+	p.WantAllBlobs(name, l)
+	if n := o.BytesSent(layer); n >= size+size/2 {
 		t.Errorf("%d bytes were sent of %d", n, size)
 	}
 }

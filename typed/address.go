@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/internal/grammar"
 )
 
-const wantAddress = "use HOST:PORT, such as 127.0.0.1:5000"
+const addressHint = "use HOST:PORT, such as 127.0.0.1:5000"
 
 // Listen reads where to listen, as HOST:PORT: "127.0.0.1:5000", "localhost:5000", ":5000" for
 // all of the machine's addresses, "http://127.0.0.1:5000/", "[::1]:5000" and "::1:5000".
@@ -22,16 +22,16 @@ func Listen(s, usual string) (string, error) {
 	}
 	scheme, rest := cutScheme(word)
 	if scheme == "https" {
-		return "", unclear("the address", s, "write "+strings.TrimRight(rest, "/")+" without https://; a certificate makes it speak TLS")
+		return "", syntaxError("the address", s, "write "+strings.TrimRight(rest, "/")+" without https://; a certificate makes it speak TLS")
 	}
-	host, port, why := hostAndPort(rest)
+	host, port, why := splitHostPort(rest)
 	if why != "" {
-		return "", unclear("the address", s, why)
+		return "", syntaxError("the address", s, why)
 	}
 	usualHost, usualPort, _ := net.SplitHostPort(usual)
 	switch {
 	case port == "" && usualPort == "":
-		return "", unclear("the address", s, "it has no port: write "+net.JoinHostPort(host, "PORT"))
+		return "", syntaxError("the address", s, "it has no port: write "+net.JoinHostPort(host, "PORT"))
 	case port == "":
 		port = usualPort
 	case host == "" && !strings.Contains(rest, ":"): // a port alone
@@ -43,7 +43,7 @@ func Listen(s, usual string) (string, error) {
 }
 
 // schemes begin URLs, also where one slash of them was lost.
-var schemes = grammar.Lazy(`^(?i:(https?|tcp|udp|ws)://?)`)
+var schemes = grammar.New(`^(?i:(https?|tcp|udp|ws)://?)`)
 
 func cutScheme(s string) (scheme, rest string) {
 	m := schemes().FindStringSubmatch(s)
@@ -54,23 +54,23 @@ func cutScheme(s string) (scheme, rest string) {
 }
 
 var (
-	hostName = grammar.Lazy(`^[a-z0-9_]([a-z0-9_.-]*[a-z0-9_.])?$`)
-	zoned    = grammar.Lazy(`^[0-9a-f.:]+(%[a-z0-9_.-]+)?$`) // an IP address
-	digits   = grammar.Lazy(`^[0-9]+$`)
-	portName = grammar.Lazy(`^[a-zA-Z][a-zA-Z0-9-]*$`)
+	hostNameRegexp = grammar.New(`^[a-z0-9_]([a-z0-9_.-]*[a-z0-9_.])?$`)
+	zonedIPRegexp  = grammar.New(`^[0-9a-f.:]+(%[a-z0-9_.-]+)?$`) // an IP address
+	digitsRegexp   = grammar.New(`^[0-9]+$`)
+	portNameRegexp = grammar.New(`^[a-zA-Z][a-zA-Z0-9-]*$`)
 )
 
-// hostAndPort takes an address apart, of which either may be missing; * is each address.
+// splitHostPort takes an address apart, of which either may be missing; * is each address.
 // why is what is wrong with it.
-func hostAndPort(s string) (host, port, why string) {
+func splitHostPort(s string) (host, port, why string) {
 	s = strings.TrimRight(s, "/")
-	if fields := strings.Fields(s); len(fields) == 2 && digits().MatchString(fields[1]) { // HOST PORT
+	if fields := strings.Fields(s); len(fields) == 2 && digitsRegexp().MatchString(fields[1]) { // HOST PORT
 		s = strings.TrimRight(fields[0], ":") + ":" + fields[1]
 	}
 	switch {
 	case strings.Contains(s, "/"):
-		return "", "", wantAddress + ", without a path"
-	case digits().MatchString(s):
+		return "", "", addressHint + ", without a path"
+	case digitsRegexp().MatchString(s):
 		port = s
 	case strings.Count(s, ":") > 1 && !strings.Contains(s, "["):
 		host, port, why = bareIPv6(s)
@@ -79,7 +79,7 @@ func hostAndPort(s string) (host, port, why string) {
 	case strings.Contains(s, ":"):
 		var err error
 		if host, port, err = net.SplitHostPort(s); err != nil {
-			return "", "", wantAddress
+			return "", "", addressHint
 		}
 	default:
 		host = s
@@ -88,11 +88,11 @@ func hostAndPort(s string) (host, port, why string) {
 	switch _, err := netip.ParseAddr(host); {
 	case why != "":
 		return "", "", why
-	case err == nil && zoned().MatchString(host), host == "", host == "*":
-	case !hostName().MatchString(host), digits().MatchString(host):
-		return "", "", wantAddress
+	case err == nil && zonedIPRegexp().MatchString(host), host == "", host == "*":
+	case !hostNameRegexp().MatchString(host), digitsRegexp().MatchString(host):
+		return "", "", addressHint
 	}
-	if n, err := strconv.ParseUint(port, 10, 16); port != "" && err != nil && !portName().MatchString(port) {
+	if n, err := strconv.ParseUint(port, 10, 16); port != "" && err != nil && !portNameRegexp().MatchString(port) {
 		return "", "", "a port is a number from 0 to 65535"
 	} else if err == nil {
 		port = strconv.FormatUint(n, 10)
@@ -117,16 +117,16 @@ func bareIPv6(s string) (host, port, why string) {
 	case wholeErr == nil:
 		return s, "", ""
 	}
-	return "", "", wantAddress
+	return "", "", addressHint
 }
 
 // Host reads the name of a host, also where it was copied out of a URL. A port after it is
 // left out.
 func Host(s string) (string, error) {
 	_, rest := cutScheme(Word(s))
-	host, _, why := hostAndPort(rest)
+	host, _, why := splitHostPort(rest)
 	if why != "" || host == "" || host == "*" {
-		return "", unclear("the name", s, "use the name of one host, such as hub.example")
+		return "", syntaxError("the name", s, "use the name of one host, such as hub.example")
 	}
 	return strings.TrimSuffix(host, "."), nil
 }
@@ -134,12 +134,12 @@ func Host(s string) (string, error) {
 // Dial reads the address of another program, HOST:PORT, with a usual port.
 func Dial(s, usualPort string) (string, error) {
 	_, rest := cutScheme(Word(s))
-	host, port, why := hostAndPort(rest)
+	host, port, why := splitHostPort(rest)
 	if port == "" {
 		port = usualPort
 	}
 	if why != "" || host == "" || host == "*" {
-		return "", unclear("the address", s, wantAddress)
+		return "", syntaxError("the address", s, addressHint)
 	}
 	return net.JoinHostPort(host, port), nil
 }
@@ -151,7 +151,7 @@ const peerPort = "4747"
 // there.
 func PeerListen(s string) ([]string, error) {
 	word := Word(s)
-	if a, ok := multiaddr(word); ok {
+	if a, ok := normalizeMultiaddr(word); ok {
 		return []string{a}, nil
 	}
 	usual := "0.0.0.0:" + peerPort
@@ -167,7 +167,7 @@ func PeerListen(s string) ([]string, error) {
 		host = "127.0.0.1"
 	}
 	if _, err := netip.ParseAddr(host); err != nil {
-		return nil, unclear("the address", s, "use an IP address of this machine, such as /ip4/0.0.0.0/tcp/"+port)
+		return nil, syntaxError("the address", s, "use an IP address of this machine, such as /ip4/0.0.0.0/tcp/"+port)
 	}
 	ip := ipPart(host)
 	return []string{ip + "/tcp/" + port, ip + "/udp/" + port + "/quic-v1"}, nil
@@ -179,23 +179,23 @@ func PeerAddress(s string) (string, error) {
 	word := Word(s)
 	const where = "; on that node, dockchain status --all shows it as address"
 	address, id, _ := strings.Cut(word, "/p2p/")
-	if a, ok := multiaddr(word); ok {
+	if a, ok := normalizeMultiaddr(word); ok {
 		if !strings.Contains(a, "/p2p/") && !strings.Contains(a, "/ipfs/") {
-			return "", unclear("the address", s, "the node's id is missing: use "+strings.TrimRight(a, "/")+"/p2p/ID"+where)
+			return "", syntaxError("the address", s, "the node's id is missing: use "+strings.TrimRight(a, "/")+"/p2p/ID"+where)
 		}
 		return a, nil
 	}
 	if strings.HasPrefix(word, "12D3KooW") || strings.HasPrefix(word, "Qm") {
-		return "", unclear("the address", s, "this is only the node's id: use /ip4/ADDRESS/tcp/"+peerPort+"/p2p/"+word+where)
+		return "", syntaxError("the address", s, "this is only the node's id: use /ip4/ADDRESS/tcp/"+peerPort+"/p2p/"+word+where)
 	}
 	address, err := Dial(address, peerPort)
 	if err != nil {
-		return "", unclear("the address", s, "use /ip4/ADDRESS/tcp/PORT/p2p/ID"+where)
+		return "", syntaxError("the address", s, "use /ip4/ADDRESS/tcp/PORT/p2p/ID"+where)
 	}
 	host, port, _ := net.SplitHostPort(address)
 	full := ipPart(host) + "/tcp/" + port + "/p2p/"
 	if id = strings.Trim(id, "/"); id == "" {
-		return "", unclear("the address", s, "the node's id is missing: use "+full+"ID"+where)
+		return "", syntaxError("the address", s, "the node's id is missing: use "+full+"ID"+where)
 	}
 	return full + id, nil
 }
@@ -204,9 +204,9 @@ func PeerAddress(s string) (string, error) {
 // without the id of the node there.
 func JoinAddress(s string) (string, error) {
 	word := Word(s)
-	if a, ok := multiaddr(word); ok {
+	if a, ok := normalizeMultiaddr(word); ok {
 		if a = strings.TrimRight(a, "/"); a == "" {
-			return "", unclear("the address", s, wantAddress)
+			return "", syntaxError("the address", s, addressHint)
 		}
 		return a, nil
 	}
@@ -219,7 +219,7 @@ func JoinAddress(s string) (string, error) {
 	}
 	host, port, _ := net.SplitHostPort(address)
 	if _, err := strconv.ParseUint(port, 10, 16); err != nil { // the name of a service
-		return "", unclear("the address", s, wantAddress)
+		return "", syntaxError("the address", s, addressHint)
 	}
 	return ipPart(host) + "/tcp/" + port, nil
 }
@@ -235,12 +235,12 @@ func ipPart(host string) string {
 	return "/ip6/" + host
 }
 
-var multi = grammar.Lazy(`^/?(?i:ip4|ip6|dns|dns4|dns6|dnsaddr)/`)
+var multiaddrRegexp = grammar.New(`^/?(?i:ip4|ip6|dns|dns4|dns6|dnsaddr)/`)
 
-// multiaddr knows a text that is meant as one, and writes its protocols in lower case. What
+// normalizeMultiaddr knows a text that is meant as one, and writes its protocols in lower case. What
 // is an id stays as it is.
-func multiaddr(s string) (string, bool) {
-	if !strings.HasPrefix(s, "/") && !multi().MatchString(s) {
+func normalizeMultiaddr(s string) (string, bool) {
+	if !strings.HasPrefix(s, "/") && !multiaddrRegexp().MatchString(s) {
 		return "", false
 	}
 	end := len(s)
@@ -257,20 +257,20 @@ func URL(s string) (string, error) {
 	word := strings.ReplaceAll(Word(s), " ", "%20")
 	scheme, rest, ok := strings.Cut(word, "://")
 	if !ok {
-		return "", unclear("the URL", s, "it has no scheme: write https://"+word)
+		return "", syntaxError("the URL", s, "it has no scheme: write https://"+word)
 	}
 	return strings.ToLower(scheme) + "://" + rest, nil
 }
 
-// nextURL is where another URL begins in a list.
-var nextURL = grammar.Lazy(`[,; ]+[a-zA-Z][a-zA-Z0-9]*://`)
+// nextURLRegexp is where another URL begins in a list.
+var nextURLRegexp = grammar.New(`[,; ]+[a-zA-Z][a-zA-Z0-9]*://`)
 
 // URLs is a list of URLs as it was typed into one value. A comma inside a URL ends none.
 func URLs(s string) (all []string) {
 	s = Word(s)
 	for s != "" {
 		end, next := len(s), len(s)
-		if m := nextURL().FindStringIndex(s); m != nil {
+		if m := nextURLRegexp().FindStringIndex(s); m != nil {
 			end = m[0]
 			next = end + len(s[end:]) - len(strings.TrimLeft(s[end:], ",; "))
 		}
@@ -295,9 +295,9 @@ func Folder(s string) (string, error) {
 // also where it was copied out of a URL.
 func Site(s string) (string, error) {
 	scheme, rest := cutScheme(Word(s))
-	host, port, why := hostAndPort(strings.TrimSuffix(rest, "/v2/"))
+	host, port, why := splitHostPort(strings.TrimSuffix(rest, "/v2/"))
 	if why != "" || host == "" || host == "*" {
-		return "", unclear("the registry", s, "use HOST or HOST:PORT, such as quay.io")
+		return "", syntaxError("the registry", s, "use HOST or HOST:PORT, such as quay.io")
 	}
 	if port == "" || scheme == "https" && port == "443" {
 		return host, nil

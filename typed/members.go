@@ -11,9 +11,9 @@ const maxMembersDepth = 16
 
 // Members puts the members of all objects in compact JSON in the order of names, which a
 // formatter may have sorted. Others come after these. What is no JSON stays as it is.
-func Members(b []byte, names []string) []byte { return ordered(b, names, maxMembersDepth) }
+func Members(b []byte, names []string) []byte { return orderMembers(b, names, maxMembersDepth) }
 
-func ordered(b []byte, names []string, depth int) []byte {
+func orderMembers(b []byte, names []string, depth int) []byte {
 	d := json.NewDecoder(bytes.NewReader(b))
 	begin, err := d.Token()
 	if depth == 0 || err != nil || begin != json.Delim('{') && begin != json.Delim('[') {
@@ -41,7 +41,7 @@ func ordered(b []byte, names []string, depth int) []byte {
 		if d.Decode(&value) != nil {
 			return b
 		}
-		m.text = ordered(value, names, depth-1)
+		m.text = orderMembers(value, names, depth-1)
 		members = append(members, m)
 	}
 	if _, err := d.Token(); err != nil || d.InputOffset() != int64(len(b)) {

@@ -14,13 +14,13 @@ import (
 // ErrEncrypted: a private key that is of no use without its passphrase.
 var ErrEncrypted = errors.New("the key is encrypted with a passphrase")
 
-// pemEdges are the lines around what PEM encodes. Whoever pastes one loses line ends.
-var pemEdges = grammar.Lazy(`[ \n]*(-----(BEGIN|END) [A-Z0-9 ]+-----)[ \n]*`)
+// pemBoundaryRegexp are the lines around what PEM encodes. Whoever pastes one loses line ends.
+var pemBoundaryRegexp = grammar.New(`[ \n]*(-----(BEGIN|END) [A-Z0-9 ]+-----)[ \n]*`)
 
 // PEM gives PEM as strict readers want it: also indented as YAML has it, or in one line as
 // variables and JSON have it. A key with a passphrase is ErrEncrypted.
 func PEM(b []byte) ([]byte, error) {
-	if why := inBinary(b); why != "" {
+	if why := binaryFormatHint(b); why != "" {
 		return nil, fmt.Errorf("%w: %s", ErrNotText, why)
 	}
 	text, err := Saved(b)
@@ -31,7 +31,7 @@ func PEM(b []byte) ([]byte, error) {
 		return nil, ErrEncrypted
 	}
 	s := strings.ReplaceAll(string(text), `\n`, "\n")
-	lines := strings.Split(pemEdges().ReplaceAllString(s, "\n$1\n"), "\n")
+	lines := strings.Split(pemBoundaryRegexp().ReplaceAllString(s, "\n$1\n"), "\n")
 	for i, line := range lines {
 		lines[i] = strings.TrimFunc(line, isBlank)
 	}
@@ -41,8 +41,8 @@ func PEM(b []byte) ([]byte, error) {
 	return []byte(s + "\n"), nil
 }
 
-// inBinary tells what a file of a certificate or key is that is in no text, and how it becomes one.
-func inBinary(b []byte) string {
+// binaryFormatHint tells what a file of a certificate or key is that is in no text, and how it becomes one.
+func binaryFormatHint(b []byte) string {
 	if len(b) < 8 || b[0] != 0x30 || b[1] < 0x81 || b[1] > 0x84 { // a long SEQUENCE; no text in UTF-8 begins so
 		return ""
 	}
@@ -87,10 +87,10 @@ func Token(b []byte) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	s, _ := unquoted(strings.TrimSpace(string(text)))
+	s, _ := trimQuotes(strings.TrimSpace(string(text)))
 	for _, before := range []string{"authorization:", "bearer "} {
 		if len(s) >= len(before) && strings.EqualFold(s[:len(before)], before) {
-			s, _ = unquoted(strings.TrimSpace(s[len(before):]))
+			s, _ = trimQuotes(strings.TrimSpace(s[len(before):]))
 		}
 	}
 	switch {

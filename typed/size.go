@@ -8,37 +8,37 @@ import (
 	"github.com/dockchains/dockchain/internal/grammar"
 )
 
-// units are of 1000, and with an i, as in KiB, of 1024.
-var units = map[string]float64{
+// sizeUnits are of 1000, and with an i, as in KiB, of 1024.
+var sizeUnits = map[string]float64{
 	"": 1, "k": 1e3, "m": 1e6, "g": 1e9, "t": 1e12, "p": 1e15,
 	"ki": 1 << 10, "mi": 1 << 20, "gi": 1 << 30, "ti": 1 << 40, "pi": 1 << 50,
 }
 
-const wantSize = "use a number, such as 500kB, 5MB, 1.5GB or 64MiB"
+const sizeHint = "use a number, such as 500kB, 5MB, 1.5GB or 64MiB"
 
-// measure is a number and its unit.
-var measure = grammar.Lazy(`^\+?([0-9][0-9.,'’_ ]*(?:[eE][+-]?[0-9]{1,3})?|\.[0-9]+) ?([a-zA-Z ]*)$`)
+// quantityRegexp is a number and its unit.
+var quantityRegexp = grammar.New(`^\+?([0-9][0-9.,'’_ ]*(?:[eE][+-]?[0-9]{1,3})?|\.[0-9]+) ?([a-zA-Z ]*)$`)
 
 // Amount reads a number of bytes or things, with or without a unit: "5 MB", "5mb", "1.5GiB",
 // "5M", "5,000,000". kB, MB and GB are of 1000, KiB, MiB and GiB of 1024, whichever letters
 // are capitals.
 func Amount(s string) (float64, error) {
-	n, unit, err := amount(s)
+	n, unit, err := parseAmount(s)
 	if err != nil {
 		return 0, err
 	}
-	size, ok := units[unit]
+	size, ok := sizeUnits[unit]
 	if !ok {
-		return 0, unclear("the size", s, wantSize)
+		return 0, syntaxError("the size", s, sizeHint)
 	}
 	return bounded(s, n*size)
 }
 
-// amount is a number and the unit after it, without the letters for bytes.
-func amount(s string) (n float64, unit string, err error) {
-	m := measure().FindStringSubmatch(Word(s))
+// parseAmount is a number and the unit after it, without the letters for bytes.
+func parseAmount(s string) (n float64, unit string, err error) {
+	m := quantityRegexp().FindStringSubmatch(Word(s))
 	if m == nil {
-		return 0, "", unclear("the size", s, wantSize)
+		return 0, "", syntaxError("the size", s, sizeHint)
 	}
 	unit = strings.ToLower(strings.ReplaceAll(m[2], " ", ""))
 	for _, bytes := range []string{"bytes", "byte", "b"} {
@@ -52,16 +52,16 @@ func amount(s string) (n float64, unit string, err error) {
 			unit = short
 		}
 	}
-	n, why := number(strings.TrimSpace(m[1]), unit != "")
+	n, why := parseNumber(strings.TrimSpace(m[1]), unit != "")
 	if why != "" {
-		return 0, "", unclear("the size", s, why)
+		return 0, "", syntaxError("the size", s, why)
 	}
 	return n, unit, nil
 }
 
 func bounded(s string, n float64) (float64, error) {
 	if math.IsNaN(n) || n > 1<<62 {
-		return 0, unclear("the size", s, "it is too large")
+		return 0, syntaxError("the size", s, "it is too large")
 	}
 	return n, nil
 }
@@ -69,18 +69,18 @@ func bounded(s string, n float64) (float64, error) {
 // Numbers as people write them. Where a comma or a point and three digits end one that has a unit,
 // it may be a fraction or thousands: half of the world writes the one so, and half the other.
 var (
-	plain       = grammar.Lazy(`^([0-9]+\.?[0-9]*|\.[0-9]+)([eE][+-]?[0-9]+)?$`)
-	unclearly   = grammar.Lazy(`^([1-9][0-9]{0,2})([.,])([0-9]{3})$`)
-	english     = grammar.Lazy(`^[1-9][0-9]{0,2}(,[0-9]{3})+(\.[0-9]+)?$`)
-	continental = grammar.Lazy(`^[1-9][0-9]{0,2}((\.[0-9]{3}){2,}|(\.[0-9]{3})+,[0-9]+)$`)
-	spaced      = grammar.Lazy(`^[1-9][0-9]{0,2}(['’_ ][0-9]{3})+([.,][0-9]+)?$`)
-	comma       = grammar.Lazy(`^[0-9]+,[0-9]+$`)
+	plainNumberRegexp       = grammar.New(`^([0-9]+\.?[0-9]*|\.[0-9]+)([eE][+-]?[0-9]+)?$`)
+	ambiguousNumberRegexp   = grammar.New(`^([1-9][0-9]{0,2})([.,])([0-9]{3})$`)
+	englishNumberRegexp     = grammar.New(`^[1-9][0-9]{0,2}(,[0-9]{3})+(\.[0-9]+)?$`)
+	continentalNumberRegexp = grammar.New(`^[1-9][0-9]{0,2}((\.[0-9]{3}){2,}|(\.[0-9]{3})+,[0-9]+)$`)
+	spacedNumberRegexp      = grammar.New(`^[1-9][0-9]{0,2}(['’_ ][0-9]{3})+([.,][0-9]+)?$`)
+	decimalCommaRegexp      = grammar.New(`^[0-9]+,[0-9]+$`)
 )
 
-// number reads digits with what groups them and begins their fraction. measured: a unit
+// parseNumber reads digits with what groups them and begins their fraction. measured: a unit
 // comes after it, so that it need not be whole.
-func number(s string, measured bool) (n float64, why string) {
-	if m := unclearly().FindStringSubmatch(s); m != nil && measured {
+func parseNumber(s string, measured bool) (n float64, why string) {
+	if m := ambiguousNumberRegexp().FindStringSubmatch(s); m != nil && measured {
 		fraction := m[1] // in other than three digits, which nobody takes for thousands
 		if digits := strings.TrimRight(m[3], "0"); len(digits) == 3 {
 			fraction += "." + digits + "0"
@@ -90,19 +90,19 @@ func number(s string, measured bool) (n float64, why string) {
 		return 0, "its " + map[string]string{",": "comma", ".": "point"}[m[2]] + " can mean two things: write " + m[1] + m[3] + " or " + fraction
 	}
 	switch {
-	case plain().MatchString(s):
-	case english().MatchString(s):
+	case plainNumberRegexp().MatchString(s):
+	case englishNumberRegexp().MatchString(s):
 		s = strings.ReplaceAll(s, ",", "")
-	case continental().MatchString(s):
+	case continentalNumberRegexp().MatchString(s):
 		s = strings.ReplaceAll(strings.ReplaceAll(s, ".", ""), ",", ".")
-	case spaced().MatchString(s), comma().MatchString(s):
+	case spacedNumberRegexp().MatchString(s), decimalCommaRegexp().MatchString(s):
 		s = strings.NewReplacer("'", "", "’", "", "_", "", " ", "", ",", ".").Replace(s)
 	default:
-		return 0, wantSize
+		return 0, sizeHint
 	}
 	n, err := strconv.ParseFloat(s, 64)
 	if err != nil {
-		return 0, wantSize
+		return 0, sizeHint
 	}
 	return n, ""
 }
@@ -114,7 +114,7 @@ func Size(s string) (int64, error) {
 	}
 	n, err := Amount(s)
 	if err == nil && n != math.Trunc(n) {
-		err = unclear("the size", s, "use a whole number")
+		err = syntaxError("the size", s, "use a whole number")
 	}
 	return int64(n), err
 }
@@ -137,25 +137,25 @@ func Limit(s string) (int64, error) {
 }
 
 var (
-	// perSecond ends a rate.
-	perSecond = grammar.Lazy(`(?i) ?(?:/ ?s(?:ec(?:ond)?)?|per sec(?:ond)?|ps)\.?$`)
-	bits      = grammar.Lazy(`(?i)bits?$`)
-	// maybeBits are megabits for some, and megabytes for others.
-	maybeBits = grammar.Lazy(`^([^A-Za-z]*?) ?(?:([MGT])b|([kKmMgGtT])bps)$`)
+	// perSecondRegexp ends a rate.
+	perSecondRegexp = grammar.New(`(?i) ?(?:/ ?s(?:ec(?:ond)?)?|per sec(?:ond)?|ps)\.?$`)
+	bitsRegexp      = grammar.New(`(?i)bits?$`)
+	// maybeBitsRegexp are megabits for some, and megabytes for others.
+	maybeBitsRegexp = grammar.New(`^([^A-Za-z]*?) ?(?:([MGT])b|([kKmMgGtT])bps)$`)
 )
 
 // Rate reads bytes a second, as a Limit with or without "/s". Bits are to be spelled out.
 func Rate(s string) (int64, error) {
 	word := Word(s)
-	bare := perSecond().ReplaceAllString(word, "")
-	if at := bits().FindStringIndex(bare); at != nil {
+	bare := perSecondRegexp().ReplaceAllString(word, "")
+	if at := bitsRegexp().FindStringIndex(bare); at != nil {
 		n, err := Amount(bare[:at[0]])
 		return int64(n / 8), err
 	}
 	for _, text := range []string{word, bare} {
-		if m := maybeBits().FindStringSubmatch(text); m != nil {
+		if m := maybeBitsRegexp().FindStringSubmatch(text); m != nil {
 			unit := strings.ToUpper(m[2] + m[3])
-			return 0, unclear("the rate", s, "bits or bytes? Write "+m[1]+unit+"B or "+m[1]+unit+"bit")
+			return 0, syntaxError("the rate", s, "bits or bytes? Write "+m[1]+unit+"B or "+m[1]+unit+"bit")
 		}
 	}
 	return Limit(bare)

@@ -76,7 +76,7 @@ func isBlank(r rune) bool {
 // Decode gives a text in UTF-8, of which each line ends in \n, and changes nothing else. It
 // comes in UTF-8 or UTF-16, with or without a byte-order mark. A comment, from # on, may be
 // in any encoding: nobody reads it but people.
-func Decode(b []byte) (string, error) { return decode(b, commentOf) }
+func Decode(b []byte) (string, error) { return decode(b, commentStart) }
 
 // Document is Decode for a text without comments, as Markdown is, whose headings begin with #.
 func Document(b []byte) (string, error) {
@@ -84,15 +84,15 @@ func Document(b []byte) (string, error) {
 }
 
 func decode(b []byte, commentOf func(line string) int) (string, error) {
-	s, err := unicodeOf(b)
+	s, err := decodeUTF16(b)
 	if err != nil {
 		return "", err
 	}
 	s = strings.TrimSuffix(strings.TrimPrefix(s, "\ufeff"), "\x1a") // DOS ended texts so
 	if strings.ContainsRune(s, '\r') {
-		s = lineEnds(s)
+		s = normalizeNewlines(s)
 	}
-	for _, k := range otherKinds {
+	for _, k := range nonTextFormats {
 		begin := s[:min(len(s), len(k.begins))]
 		if begin == k.begins || utf8.ValidString(begin) && strings.EqualFold(begin, k.begins) { // bytes that are no letters are all alike to EqualFold
 			return "", fmt.Errorf("%w: it is %s; save it as plain text", ErrNotText, k.is)
@@ -115,14 +115,14 @@ func decode(b []byte, commentOf func(line string) int) (string, error) {
 	return strings.Join(lines, "\n"), nil
 }
 
-// otherKinds are what word processors and browsers save in place of text.
-var otherKinds = []struct{ begins, is string }{
+// nonTextFormats are what word processors and browsers save in place of text.
+var nonTextFormats = []struct{ begins, is string }{
 	{`{\rtf`, "an RTF document"}, {"PK\x03\x04", "a document or archive"}, {"%PDF-", "a PDF document"},
 	{"\xd0\xcf\x11\xe0", "a Word document"}, {"<!doctype html", "a web page"}, {"<html", "a web page"}, {"\x1f\x8b", "compressed"},
 }
 
-// lineEnds makes \n of \r\n, of \r alone, and of \r\r\n, which is twice converted.
-func lineEnds(s string) string {
+// normalizeNewlines makes \n of \r\n, of \r alone, and of \r\r\n, which is twice converted.
+func normalizeNewlines(s string) string {
 	var out strings.Builder
 	out.Grow(len(s))
 	for {
@@ -143,9 +143,9 @@ func lineEnds(s string) string {
 	}
 }
 
-// commentOf tells where the comment of a line begins: at a # after white space that is in
+// commentStart tells where the comment of a line begins: at a # after white space that is in
 // no quotes.
-func commentOf(line string) int {
+func commentStart(line string) int {
 	var quote byte
 	for i := range len(line) {
 		switch c := line[i]; {
@@ -162,9 +162,9 @@ func commentOf(line string) int {
 	return len(line)
 }
 
-// unicodeOf takes UTF-16 for what it is. The rest stays.
-func unicodeOf(b []byte) (string, error) {
-	order := wideOrder(b)
+// decodeUTF16 takes UTF-16 for what it is. The rest stays.
+func decodeUTF16(b []byte) (string, error) {
+	order := utf16ByteOrder(b)
 	if order == nil {
 		return string(b), nil
 	}
@@ -178,9 +178,9 @@ func unicodeOf(b []byte) (string, error) {
 	return string(utf16.Decode(units)), nil
 }
 
-// wideOrder is the byte order of UTF-16, or nil for another encoding. Without a mark it is
+// utf16ByteOrder is the byte order of UTF-16, or nil for another encoding. Without a mark it is
 // known by its zeros: what this program reads is mostly ASCII.
-func wideOrder(b []byte) binary.ByteOrder {
+func utf16ByteOrder(b []byte) binary.ByteOrder {
 	switch {
 	case bytes.HasPrefix(b, []byte{0xff, 0xfe}):
 		return binary.LittleEndian

@@ -9,19 +9,19 @@ import (
 	"github.com/dockchains/dockchain/internal/grammar"
 )
 
-const wantTime = "use a time such as 30m, 1h30m or 2 days"
+const timeHint = "use a time such as 30m, 1h30m or 2 days"
 
 var (
-	// part is a number and its unit, in a time.
-	part = grammar.Lazy(`^(?:,|and )? ?([0-9]+(?:[.,][0-9]+)?|[.,][0-9]+) ?([a-zµμ]*)\.? ?`)
-	// colons is a time as a stopwatch has it.
-	colons = grammar.Lazy(`^([0-9]+):([0-5][0-9])(?::([0-5][0-9]))?$`)
-	// iso is one of ISO 8601: P1DT2H30M.
-	iso = grammar.Lazy(`^P([0-9]+W|[0-9]+D)?(?:T([0-9HMS.,]+))?$`)
+	// durationPartRegexp is a number and its unit, in a time.
+	durationPartRegexp = grammar.New(`^(?:,|and )? ?([0-9]+(?:[.,][0-9]+)?|[.,][0-9]+) ?([a-zµμ]*)\.? ?`)
+	// stopwatchRegexp is a time as a stopwatch has it.
+	stopwatchRegexp = grammar.New(`^([0-9]+):([0-5][0-9])(?::([0-5][0-9]))?$`)
+	// isoDurationRegexp is one of ISO 8601: P1DT2H30M.
+	isoDurationRegexp = grammar.New(`^P([0-9]+W|[0-9]+D)?(?:T([0-9HMS.,]+))?$`)
 )
 
-// spans are units of time, by how they are abbreviated and called.
-var spans = []struct {
+// timeUnits are units of time, by how they are abbreviated and called.
+var timeUnits = []struct {
 	names string
 	unit  time.Duration
 }{
@@ -37,9 +37,9 @@ var spans = []struct {
 	{" y yr year years ", 365 * 24 * time.Hour},
 }
 
-// spanOf finds a unit by any of its names.
-func spanOf(name string) int {
-	for i, s := range spans {
+// timeUnitOf finds a unit by any of its names.
+func timeUnitOf(name string) int {
+	for i, s := range timeUnits {
 		if name != "" && strings.Contains(s.names, " "+name+" ") {
 			return i
 		}
@@ -54,50 +54,50 @@ func Duration(s string) (time.Duration, error) {
 	if d, err := time.ParseDuration(word); err == nil {
 		return d, nil
 	}
-	if m := iso().FindStringSubmatch(word); m != nil && m[1]+m[2] != "" {
+	if m := isoDurationRegexp().FindStringSubmatch(word); m != nil && m[1]+m[2] != "" {
 		word = m[1] + m[2]
 	}
 	rest, minus := strings.CutPrefix(strings.ToLower(word), "-")
 	rest = strings.TrimPrefix(rest, "+")
-	if m := colons().FindStringSubmatch(rest); m != nil {
+	if m := stopwatchRegexp().FindStringSubmatch(rest); m != nil {
 		if m[3] == "" {
-			return 0, unclear("the time", s, "hours or minutes? Write "+m[1]+"h"+m[2]+"m or "+m[1]+"m"+m[2]+"s")
+			return 0, syntaxError("the time", s, "hours or minutes? Write "+m[1]+"h"+m[2]+"m or "+m[1]+"m"+m[2]+"s")
 		}
 		rest = m[1] + "h" + m[2] + "m" + m[3] + "s"
 	}
-	total, last := 0.0, len(spans)
+	total, last := 0.0, len(timeUnits)
 	for rest != "" {
-		m := part().FindStringSubmatch(rest)
+		m := durationPartRegexp().FindStringSubmatch(rest)
 		if m == nil {
-			return 0, unclear("the time", s, wantTime)
+			return 0, syntaxError("the time", s, timeHint)
 		}
 		rest = rest[len(m[0]):]
-		at := spanOf(m[2])
+		at := timeUnitOf(m[2])
 		if m[2] == "" && rest == "" && last >= 4 && last <= 6 { // 1h30, 1m30, 1d12
 			at = last - 1
 		}
 		if at < 0 || at >= last {
-			return 0, unclear("the time", s, wantTime)
+			return 0, syntaxError("the time", s, timeHint)
 		}
 		n, err := strconv.ParseFloat(strings.Replace(m[1], ",", ".", 1), 64)
 		if err != nil {
-			return 0, unclear("the time", s, wantTime)
+			return 0, syntaxError("the time", s, timeHint)
 		}
-		total, last = total+n*float64(spans[at].unit), at
+		total, last = total+n*float64(timeUnits[at].unit), at
 	}
 	switch {
-	case last == len(spans):
-		return 0, unclear("the time", s, wantTime)
+	case last == len(timeUnits):
+		return 0, syntaxError("the time", s, timeHint)
 	case total >= math.MaxInt64:
-		return 0, unclear("the time", s, "it is too long")
+		return 0, syntaxError("the time", s, "it is too long")
 	case minus:
 		total = -total
 	}
 	return time.Duration(math.Round(total)), nil
 }
 
-// clock is a time of day, with or without minutes and with or without am and pm.
-var clock = grammar.Lazy(`^([0-9]{1,2})(?:([0-9]{2})|[:.h]([0-9]{2})(?::[0-9]{2})?)?h? ?(?:(a|p)\.?m\.?|uhr|o'?clock)?$`)
+// clockRegexp is a time of day, with or without minutes and with or without am and pm.
+var clockRegexp = grammar.New(`^([0-9]{1,2})(?:([0-9]{2})|[:.h]([0-9]{2})(?::[0-9]{2})?)?h? ?(?:(a|p)\.?m\.?|uhr|o'?clock)?$`)
 
 // Clock reads a time of day as minutes from midnight: "08:30", "8:30", "8", "8h30", "8:30 pm".
 // 24:00 is one, too.
@@ -109,15 +109,15 @@ func Clock(s string) (int, error) {
 	case "noon":
 		return 12 * 60, nil
 	}
-	m := clock().FindStringSubmatch(word)
+	m := clockRegexp().FindStringSubmatch(word)
 	if m == nil {
-		return 0, unclear("the time of day", s, "use HH:MM, from 00:00 to 24:00")
+		return 0, syntaxError("the time of day", s, "use HH:MM, from 00:00 to 24:00")
 	}
 	hour, _ := strconv.Atoi(m[1]) // digits
 	minute, _ := strconv.Atoi("0" + m[2] + m[3])
 	if m[4] != "" {
 		if hour < 1 || hour > 12 {
-			return 0, unclear("the time of day", s, "use HH:MM, from 00:00 to 24:00")
+			return 0, syntaxError("the time of day", s, "use HH:MM, from 00:00 to 24:00")
 		}
 		hour %= 12
 		if m[4] == "p" {
@@ -125,7 +125,7 @@ func Clock(s string) (int, error) {
 		}
 	}
 	if minute > 59 || hour*60+minute > 24*60 {
-		return 0, unclear("the time of day", s, "use HH:MM, from 00:00 to 24:00")
+		return 0, syntaxError("the time of day", s, "use HH:MM, from 00:00 to 24:00")
 	}
 	return hour*60 + minute, nil
 }
@@ -148,7 +148,7 @@ func Weekdays(s string) (days [7]bool, err error) {
 		}
 		from, to := weekday(first), weekday(last)
 		if from < 0 || to < 0 {
-			return days, unclear("the days", s, "use mon, mon-fri, or several with commas")
+			return days, syntaxError("the days", s, "use mon, mon-fri, or several with commas")
 		}
 		for day := from; ; day = (day + 1) % 7 {
 			days[day] = true
@@ -158,7 +158,7 @@ func Weekdays(s string) (days [7]bool, err error) {
 		}
 	}
 	if days == [7]bool{} {
-		return days, unclear("the days", s, "use mon, mon-fri, or several with commas")
+		return days, syntaxError("the days", s, "use mon, mon-fri, or several with commas")
 	}
 	return days, nil
 }

@@ -12,8 +12,8 @@ import (
 // two ways. Its message says what to write.
 var ErrBadWord = errors.New("cannot be read")
 
-// unclear tells what to write instead of s.
-func unclear(kind, s, why string) error {
+// syntaxError tells what to write instead of s.
+func syntaxError(kind, s, why string) error {
 	return fmt.Errorf("%s %.200q %w: %s", kind, s, ErrBadWord, why)
 }
 
@@ -37,7 +37,7 @@ func Word(s string) string {
 	}, s)
 	for {
 		s = strings.TrimSpace(s)
-		inner, quoted := unquoted(s)
+		inner, quoted := trimQuotes(s)
 		if !quoted {
 			return s
 		}
@@ -48,8 +48,8 @@ func Word(s string) string {
 // quotes are those that go together, whichever of them opens and closes.
 var quotes = []string{`"“”„‟«»＂`, "'‘’‚‛‹›`´", "<>"}
 
-// unquoted takes off one pair of quotes.
-func unquoted(s string) (string, bool) {
+// trimQuotes takes off one pair of quotes.
+func trimQuotes(s string) (string, bool) {
 	first, width := utf8.DecodeRuneInString(s)
 	last, end := utf8.DecodeLastRuneInString(s)
 	if len(s) < width+end {
@@ -67,7 +67,7 @@ func unquoted(s string) (string, bool) {
 // typed into one value. It is for words that have none of these.
 func List(s string) []string {
 	var out []string
-	for _, one := range strings.FieldsFunc(unlisted(Word(s)), func(r rune) bool { return r == ',' || r == ';' || r == ' ' }) {
+	for _, one := range strings.FieldsFunc(trimBrackets(Word(s)), func(r rune) bool { return r == ',' || r == ';' || r == ' ' }) {
 		if one = Word(one); one != "" {
 			out = append(out, one)
 		}
@@ -75,9 +75,9 @@ func List(s string) []string {
 	return out
 }
 
-// unlisted takes off the brackets around a list, and none of an address in it, as
+// trimBrackets takes off the brackets around a list, and none of an address in it, as
 // [::1]:4747. One of the pair may have been forgotten.
-func unlisted(s string) string {
+func trimBrackets(s string) string {
 	open := strings.Count(s, "[") - strings.Count(s, "]")
 	switch end := strings.IndexByte(s, ']'); {
 	case open > 0:
@@ -98,7 +98,7 @@ func Bool(s string) (bool, error) {
 	case "false", "no", "off", "0", "f", "n", "disable", "disabled", "none", "never":
 		return false, nil
 	}
-	return false, unclear("the value", s, "use true or false")
+	return false, syntaxError("the value", s, "use true or false")
 }
 
 // Pair takes key=value apart. Of the white space around both none is meant; what is inside
@@ -106,18 +106,18 @@ func Bool(s string) (bool, error) {
 func Pair(s string) (key, value string, ok bool) {
 	key, value, ok = strings.Cut(s, "=")
 	key = Word(key)
-	value = strings.TrimFunc(value, isAround)
-	if inner, quoted := unquoted(value); quoted && !strings.ContainsAny(value, "<>") {
+	value = strings.TrimFunc(value, isPadding)
+	if inner, quoted := trimQuotes(value); quoted && !strings.ContainsAny(value, "<>") {
 		value = inner
 	}
 	return key, value, ok && key != ""
 }
 
-// isAround tells what around a text is none of it.
-func isAround(r rune) bool {
+// isPadding tells what around a text is none of it.
+func isPadding(r rune) bool {
 	return unicode.IsSpace(r) || unicode.IsControl(r) || r == '\ufeff' || r == '\u200b' || r == '\u2060'
 }
 
 // Text is a text that people read, without the white space around it. Nothing in it is
 // changed.
-func Text(s string) string { return strings.TrimFunc(s, isAround) }
+func Text(s string) string { return strings.TrimFunc(s, isPadding) }

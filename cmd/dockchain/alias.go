@@ -13,7 +13,7 @@ import (
 )
 
 func newAliasCommand(g *global) *cobra.Command {
-	return group(&cobra.Command{
+	return newGroupCommand(&cobra.Command{
 		Use:   "alias",
 		Short: "Give authors short names",
 		Long: `Give authors short names. An author's id cannot be imitated, but it is long. A short name exists
@@ -116,7 +116,7 @@ func runAliasList(ctx context.Context, g *global) error {
 
 func runAliasRemove(ctx context.Context, g *global, names []string) error {
 	return g.withData(ctx, func(c *api.Client) error {
-		return g.each(names, "removing", func(name string) error { return orSee("dockchain alias ls", c.RemoveAlias(ctx, name)) })
+		return g.forEach(names, "removing", func(name string) error { return withListHint("dockchain alias ls", c.RemoveAlias(ctx, name)) })
 	})
 }
 
@@ -125,7 +125,7 @@ func aliasView(a api.Alias) view {
 }
 
 func aliasesView(aliases []api.Alias) view {
-	v := view{value: aliases, list: anyList(aliases), header: []string{"NAME", "AUTHOR"}, none: "no author has a short name yet; to add one: dockchain alias add NAME AUTHOR-ID"}
+	v := view{value: aliases, list: anyList(aliases), header: []string{"NAME", "AUTHOR"}, emptyHint: "no author has a short name yet; to add one: dockchain alias add NAME AUTHOR-ID"}
 	for _, a := range aliases {
 		v.names = append(v.names, a.Name)
 		v.rows = append(v.rows, []string{a.Name, a.Author})

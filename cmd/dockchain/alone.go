@@ -11,9 +11,9 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// alone tells a user whose node runs without peers that it does, since when it looks for
+// noPeersHint tells a user whose node runs without peers that it does, since when it looks for
 // some, and how to meet others. Nothing, where there are peers or no node runs.
-func alone(u *ui, s api.Status) []string {
+func noPeersHint(u *ui, s api.Status) []string {
 	if s.Addresses.Socket == "" || s.Peers > 0 {
 		return nil
 	}
@@ -30,8 +30,8 @@ func alone(u *ui, s api.Status) []string {
 	}
 }
 
-// notesAlone tells a person the same after a list.
-func (g *global) notesAlone(ctx context.Context, c *api.Client) error {
+// noteNoPeers tells a person the same after a list.
+func (g *global) noteNoPeers(ctx context.Context, c *api.Client) error {
 	if !g.ui.isTable() {
 		return nil
 	}
@@ -39,14 +39,14 @@ func (g *global) notesAlone(ctx context.Context, c *api.Client) error {
 	if err != nil {
 		return fmt.Errorf("reading the status: %w", err)
 	}
-	for _, n := range alone(g.ui, s) {
+	for _, n := range noPeersHint(g.ui, s) {
 		g.ui.note("%s", n)
 	}
 	return nil
 }
 
-// tellAlone says before a fetch by name, which waits for peers, that there are none.
-func (g *global) tellAlone(ctx context.Context, c *api.Client, target string) (told bool) {
+// warnNoPeers says before a fetch by name, which waits for peers, that there are none.
+func (g *global) warnNoPeers(ctx context.Context, c *api.Client, target string) (told bool) {
 	if strings.HasPrefix(strings.ToLower(target), "magnet:") { // it names some
 		return false
 	}
@@ -54,8 +54,8 @@ func (g *global) tellAlone(ctx context.Context, c *api.Client, target string) (t
 		return false
 	}
 	s, err := c.Status(ctx)
-	notes := alone(g.ui, s)
-	if err != nil || notes == nil || isMine(target) {
+	notes := noPeersHint(g.ui, s)
+	if err != nil || notes == nil || isOwnName(target) {
 		return false
 	}
 	for _, n := range notes {
@@ -64,28 +64,28 @@ func (g *global) tellAlone(ctx context.Context, c *api.Client, target string) (t
 	return true
 }
 
-// isMine tells of a name that nobody else can know more of.
-func isMine(target string) bool { return strings.HasPrefix(strings.ToLower(target), "me/") }
+// isOwnName tells of a name that nobody else can know more of.
+func isOwnName(target string) bool { return strings.HasPrefix(strings.ToLower(target), "me/") }
 
-// aloneError is that something was not found by a node without peers.
-type aloneError struct {
+// noPeersError is that something was not found by a node without peers.
+type noPeersError struct {
 	error
 	hint string
 }
 
-func (e *aloneError) Unwrap() error { return e.error }
+func (e *noPeersError) Unwrap() error { return e.error }
 
-// orAlone says of what was not found that there was nobody to ask.
-func (g *global) orAlone(ctx context.Context, c *api.Client, target string, err error) error {
-	if !errors.Is(err, api.ErrNotFound) && !errors.Is(err, api.ErrTimeout) || isMine(target) {
+// wrapNoPeers says of what was not found that there was nobody to ask.
+func (g *global) wrapNoPeers(ctx context.Context, c *api.Client, target string, err error) error {
+	if !errors.Is(err, api.ErrNotFound) && !errors.Is(err, api.ErrTimeout) || isOwnName(target) {
 		return err
 	}
 	s, serr := c.Status(ctx)
 	if serr != nil {
 		return err
 	}
-	if notes := alone(g.ui, s); notes != nil {
-		return &aloneError{err, strings.Join(notes, ". ")}
+	if notes := noPeersHint(g.ui, s); notes != nil {
+		return &noPeersError{err, strings.Join(notes, ". ")}
 	}
 	return err
 }

@@ -28,7 +28,7 @@ type attestOptions struct {
 	byDigest              bool
 	readers               []string
 	trustees              api.Trustees
-	proposing
+	proposeFlag
 }
 
 func newAttestCommand(g *global) *cobra.Command {
@@ -85,7 +85,7 @@ func runAttest(cmd *cobra.Command, g *global, o attestOptions, target string) er
 	if err != nil {
 		return fmt.Errorf("reading %s: %w", o.file, err)
 	}
-	return g.say(cmd.Context(), o.proposing, "attesting "+shorten(target, 80), func(ctx context.Context, c *api.Client) (api.Said, error) {
+	return g.appendOrPropose(cmd.Context(), o.proposeFlag, "attesting "+shorten(target, 80), func(ctx context.Context, c *api.Client) (api.Said, error) {
 		if isSealed {
 			return c.Seal(ctx, api.SealRequest{AttestRequest: req, For: o.readers, Trustees: o.trustees})
 		}
@@ -93,14 +93,14 @@ func runAttest(cmd *cobra.Command, g *global, o attestOptions, target string) er
 	})
 }
 
-// notJSON is a bad request, and what helps is what helps with a file that is no text.
-type notJSON struct{}
+// notJSONError is a bad request, and what helps is what helps with a file that is no text.
+type notJSONError struct{}
 
-func (notJSON) Error() string   { return api.ErrBadRequest.Error() + ": it is not valid JSON" }
-func (notJSON) Unwrap() []error { return []error{api.ErrBadRequest, typed.ErrNotText} }
+func (notJSONError) Error() string   { return api.ErrBadRequest.Error() + ": it is not valid JSON" }
+func (notJSONError) Unwrap() []error { return []error{api.ErrBadRequest, typed.ErrNotText} }
 
 func (o attestOptions) request(stdin io.Reader, target string) (api.AttestRequest, error) {
-	req := api.AttestRequest{Target: target, PredicateType: o.kind, Way: o.way()}
+	req := api.AttestRequest{Target: target, PredicateType: o.kind, Way: o.mode()}
 	in, err := openFile(stdin, o.file)
 	if err != nil {
 		return req, err
@@ -120,7 +120,7 @@ func (o attestOptions) request(stdin io.Reader, target string) (api.AttestReques
 		return req, errPredicateTooLarge
 	}
 	if b, err = typed.Saved(b); err == nil && !json.Valid(b) {
-		err = notJSON{}
+		err = notJSONError{}
 	}
 	req.Predicate = b
 	return req, err

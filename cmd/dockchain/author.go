@@ -12,7 +12,7 @@ import (
 )
 
 func newAuthorCommand(g *global) *cobra.Command {
-	return group(&cobra.Command{
+	return newGroupCommand(&cobra.Command{
 		Use:   "author",
 		Short: "Manage the keys and names of an author",
 		Long: `Show and change the keys of an author.
@@ -69,7 +69,7 @@ sigstore tools, which read the bundles of --format sigstore.`,
 }
 
 func newAuthorRotateCommand(g *global) *cobra.Command {
-	var s several
+	var s multisigFlags
 	cmd := &cobra.Command{
 		Use:   "rotate",
 		Short: "Replace your signing key with the next one",
@@ -87,7 +87,7 @@ next key and theirs, and they sign the proposal.`,
   dockchain author rotate --key-of bob.pub --threshold 2 --propose rotate.proposal`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if asked, err := s.asked(cmd); asked || err != nil {
+			if asked, err := s.enabled(cmd); asked || err != nil {
 				return g.proposeKeys(cmd.Context(), s, 0, err)
 			}
 			return runRotate(cmd.Context(), g)
@@ -106,10 +106,10 @@ func runRotate(ctx context.Context, g *global) error {
 				v.lines = append(v.lines, "the node at "+c.Addr+" can no longer sign")
 			}
 			if c.Peer == "" {
-				v.lines = append(v.lines, startAnew)
+				v.lines = append(v.lines, newPeerIDHint)
 			}
 		}
-		v.lines = append(v.lines, backupDue)
+		v.lines = append(v.lines, backupReminder)
 		return v
 	}, func(ctx context.Context, c *api.Client) (api.AuthorStatus, error) {
 		s, err := c.Status(ctx)
@@ -121,11 +121,11 @@ func runRotate(ctx context.Context, g *global) error {
 	})
 }
 
-// startAnew is said where a copy with this node's peer id is left behind.
-const startAnew = "restart this node: it then gets a peer id of its own"
+// newPeerIDHint is said where a copy with this node's peer id is left behind.
+const newPeerIDHint = "restart this node: it then gets a peer id of its own"
 
 // proposeKeys proposes a change of keys for others to sign.
-func (g *global) proposeKeys(ctx context.Context, s several, voidFrom uint64, err error) error {
+func (g *global) proposeKeys(ctx context.Context, s multisigFlags, voidFrom uint64, err error) error {
 	if err != nil {
 		return err
 	}
@@ -133,7 +133,7 @@ func (g *global) proposeKeys(ctx context.Context, s several, voidFrom uint64, er
 	if err != nil {
 		return err
 	}
-	return g.say(ctx, s.proposing, "changing keys", func(ctx context.Context, c *api.Client) (api.Said, error) {
+	return g.appendOrPropose(ctx, s.proposeFlag, "changing keys", func(ctx context.Context, c *api.Client) (api.Said, error) {
 		return c.ProposeKeys(ctx, api.KeyChange{Threshold: s.threshold, Holders: holders, VoidFrom: voidFrom})
 	})
 }

@@ -15,15 +15,15 @@ import (
 func pemView(a api.AuthorStatus) view {
 	v := view{value: a, names: []string{a.Author}}
 	for _, verifier := range a.VerifierKeys {
-		if text, err := pemOf(verifier); err == nil { // a key of another kind has none of this
+		if text, err := vkeyToPEM(verifier); err == nil { // a key of another kind has none of this
 			v.lines = append(v.lines, strings.Split(strings.TrimSpace(text), "\n")...)
 		}
 	}
 	return v
 }
 
-// pemOf writes the key of a C2SP vkey, NAME+ID+KEY, as a PKIX public key in PEM.
-func pemOf(verifier string) (string, error) {
+// vkeyToPEM writes the key of a C2SP vkey, NAME+ID+KEY, as a PKIX public key in PEM.
+func vkeyToPEM(verifier string) (string, error) {
 	parts := strings.SplitN(verifier, "+", 3) // the key may have a + in it
 	b, err := base64.StdEncoding.DecodeString(parts[len(parts)-1])
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 func newAuthorRecoverCommand(g *global) *cobra.Command {
 	var voidFrom uint64
 	var req api.RecoverRequest
-	var s several
+	var s multisigFlags
 	cmd := &cobra.Command{
 		Use:   "recover [--void-from ENTRY]",
 		Short: "Replace stolen keys, and revoke what they signed",
@@ -39,7 +39,7 @@ the log is frozen or you add --void-from.`,
   dockchain author recover --alone`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if asked, err := s.asked(cmd); asked || err != nil {
+			if asked, err := s.enabled(cmd); asked || err != nil {
 				if err == nil && voidFrom == 0 {
 					err = &usageError{err: errors.New("--void-from ENTRY is missing: the first entry to take back"), command: cmd.CommandPath()}
 				}
@@ -68,7 +68,7 @@ func runAuthorRecover(ctx context.Context, g *global, req api.RecoverRequest) er
 		if req.Alone {
 			v.lines = append(v.lines, "copies of this data directory can no longer sign; restart the node: it then gets a peer id of its own")
 		}
-		v.lines = append(v.lines, backupDue)
+		v.lines = append(v.lines, backupReminder)
 		return g.ui.print(v)
 	})
 }

@@ -60,28 +60,28 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 		return &usageError{err: errors.New("a backup cannot be shown on a terminal: name a file"), command: cmd.CommandPath()}
 	}
 	if !stdout {
-		file = g.meantPath(file)
-		if err := mayWrite(file, o.force); err != nil {
-			return fmt.Errorf("writing a backup: %w", noFile(err))
+		file = g.expandPath(file)
+		if err := checkWritable(file, o.force); err != nil {
+			return fmt.Errorf("writing a backup: %w", wrapNoFile(err))
 		}
 	}
-	passphrase, err := o.passphrase.choose(ctx, g)
+	passphrase, err := o.passphrase.readNew(ctx, g)
 	if err != nil {
 		return err
 	}
-	g.ui.working("writing the backup")
+	g.ui.startSpinner("writing the backup")
 	var s backup.Summary
 	var size int64
 	err = g.withData(ctx, func(c *api.Client) error {
 		seal := func(w io.Writer) error {
-			s, size, err = sealBackup(ctx, c, w, passphrase, o.images)
+			s, size, err = encryptBackup(ctx, c, w, passphrase, o.images)
 			return err
 		}
-		defer g.tellOfFurther(ctx, c)
+		defer g.warnSecondaryNetworks(ctx, c)
 		if stdout {
 			return seal(cmd.OutOrStdout())
 		}
-		return writeWhole(file, o.force, seal)
+		return writeAtomic(file, o.force, seal)
 	})
 	if err != nil {
 		return fmt.Errorf("writing a backup: %w", err)
@@ -90,31 +90,31 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 		g.ui.note("dockchain: wrote %s; nobody can open the backup without the passphrase", amounts.Bytes(size))
 		return nil
 	}
-	return g.ui.print(backupView(backedUp{file, size, s}))
+	return g.ui.print(backupView(backupResult{file, size, s}))
 }
 
-// tellOfFurther names the networks that a backup lacks.
-func (g *global) tellOfFurther(ctx context.Context, c *api.Client) {
+// warnSecondaryNetworks names the networks that a backup lacks.
+func (g *global) warnSecondaryNetworks(ctx context.Context, c *api.Client) {
 	all, _ := c.Networks(ctx) // an older node has none
 	for _, n := range all {
 		if !n.First && g.network == "" {
-			g.ui.note("The network %s is not in this backup. To back it up: %s", n.Name, g.typed("backup --network "+n.Name+" FILE"))
+			g.ui.note("The network %s is not in this backup. To back it up: %s", n.Name, g.commandLine("backup --network "+n.Name+" FILE"))
 		}
 	}
 }
 
-// sealingWork is that of each guess at the passphrase of a backup. Only tests have less.
-var sealingWork = backup.Work
+// scryptWorkFactor is that of each guess at the passphrase of a backup. Only tests have less.
+var scryptWorkFactor = backup.Work
 
-// sealBackup writes what the node gives, so that only the passphrase opens it.
-func sealBackup(ctx context.Context, c *api.Client, w io.Writer, passphrase string, images bool) (s backup.Summary, size int64, err error) {
+// encryptBackup writes what the node gives, so that only the passphrase opens it.
+func encryptBackup(ctx context.Context, c *api.Client, w io.Writer, passphrase string, images bool) (s backup.Summary, size int64, err error) {
 	archive, err := c.Backup(ctx, images)
 	if err != nil {
 		return s, 0, err
 	}
 	defer archive.Close()
-	counted := &counter{w: w}
-	sealed, err := backup.SealWith(counted, passphrase, sealingWork)
+	counted := &countingWriter{w: w}
+	sealed, err := backup.SealWith(counted, passphrase, scryptWorkFactor)
 	if err != nil {
 		return s, 0, err
 	}
@@ -124,19 +124,19 @@ func sealBackup(ctx context.Context, c *api.Client, w io.Writer, passphrase stri
 	return s, counted.n, err
 }
 
-type counter struct {
+type countingWriter struct {
 	w io.Writer
 	n int64
 }
 
-func (c *counter) Write(p []byte) (int, error) {
+func (c *countingWriter) Write(p []byte) (int, error) {
 	n, err := c.w.Write(p)
 	c.n += int64(n)
 	return n, err
 }
 
-// mayWrite wants a place where a file can be made, before anything is asked or read.
-func mayWrite(file string, force bool) error {
+// checkWritable wants a place where a file can be made, before anything is asked or read.
+func checkWritable(file string, force bool) error {
 	info, err := os.Stat(file)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -152,16 +152,16 @@ func mayWrite(file string, force bool) error {
 	return nil
 }
 
-// writeWhole has a file appear under its name when all of it is on the disk, for this user
+// writeAtomic has a file appear under its name when all of it is on the disk, for this user
 // alone.
-func writeWhole(file string, force bool, write func(io.Writer) error) error {
+func writeAtomic(file string, force bool, write func(io.Writer) error) error {
 	f, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+"-*") // mode 0600
 	if err != nil {
 		return err
 	}
 	err = write(f)
 	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
-		err = mayWrite(file, force) // somebody may have made it meanwhile
+		err = checkWritable(file, force) // somebody may have made it meanwhile
 	}
 	if err == nil {
 		err = os.Rename(f.Name(), file)
@@ -176,20 +176,20 @@ func writeWhole(file string, force bool, write func(io.Writer) error) error {
 	return errors.Join(dir.Sync(), dir.Close())
 }
 
-// backedUp is what -o json prints.
-type backedUp struct {
+// backupResult is what -o json prints.
+type backupResult struct {
 	File string `json:"file"`
 	Size int64  `json:"size"` // of the file
 	backup.Summary
 }
 
-func backupView(b backedUp) view {
-	v := view{value: b, names: []string{b.File}, rows: append([][]string{{"file", b.File + ", " + amounts.Bytes(b.Size)}}, contentsOf(b.Summary)...)}
+func backupView(b backupResult) view {
+	v := view{value: b, names: []string{b.File}, rows: append([][]string{{"file", b.File + ", " + amounts.Bytes(b.Size)}}, backupRows(b.Summary)...)}
 	v.lines = append(v.lines, "Keep the passphrase: without it nobody opens the file.")
 	return v
 }
 
-func contentsOf(s backup.Summary) [][]string {
+func backupRows(s backup.Summary) [][]string {
 	images := "not in it; dockchain backup --images adds them"
 	if s.Images {
 		images = plural(s.Files, "file") + ", " + amounts.Bytes(s.Total.Bytes)

@@ -155,7 +155,7 @@ func TestBackupWithoutNode(t *testing.T) {
 }
 
 // usersWork is what the program has before TestMain takes less.
-var usersWork = sealingWork
+var usersWork = scryptWorkFactor
 
 func TestBackupsAreHardToOpen(t *testing.T) {
 	t.Parallel()

@@ -46,7 +46,7 @@ func runBlock(ctx context.Context, g *global, reason string, targets []string) e
 		if len(targets) > 0 {
 			return g.changeBlocks(targets, "blocking", "blocked", func(target string) (api.Block, error) {
 				b, err := c.Block(ctx, api.BlockRequest{Target: target, Reason: reason})
-				return b, orSee("dockchain images", err)
+				return b, withListHint("dockchain images", err)
 			})
 		}
 		all, err := c.Blocks(ctx)
@@ -77,7 +77,7 @@ func newUnblockCommand(g *global) *cobra.Command {
 			return g.withData(cmd.Context(), func(c *api.Client) error {
 				return g.changeBlocks(args, "unblocking", "unblocked", func(target string) (api.Block, error) {
 					b, err := c.Unblock(cmd.Context(), target)
-					return b, orSee("dockchain block", err)
+					return b, withListHint("dockchain block", err)
 				})
 			})
 		},
@@ -86,7 +86,7 @@ func newUnblockCommand(g *global) *cobra.Command {
 
 func (g *global) changeBlocks(targets []string, doing, done string, change func(string) (api.Block, error)) error {
 	var all []api.Block
-	err := g.each(targets, doing, func(target string) error {
+	err := g.forEach(targets, doing, func(target string) error {
 		b, err := change(target)
 		if err == nil {
 			all = append(all, b)

@@ -7,14 +7,14 @@ import (
 	"sync"
 )
 
-// maxLog is how large the log of a node in the background gets, in bytes. Beside it there is
+// maxLogSize is how large the log of a node in the background gets, in bytes. Beside it there is
 // one of the same size with what came before.
-const maxLog = 10 << 20
+const maxLogSize = 10 << 20
 
-// boundedLog writes to a file that this process has as its standard error. The file
+// rotatingLog writes to a file that this process has as its standard error. The file
 // cannot be replaced, so its content is copied to the old file, and then it is emptied. A crash report of
 // the Go runtime is written there, too.
-type boundedLog struct {
+type rotatingLog struct {
 	mu   sync.Mutex
 	file *os.File // opened to append, and to read
 	old  string   // the file for what came before
@@ -22,19 +22,19 @@ type boundedLog struct {
 	size int64
 }
 
-func newBoundedLog(file *os.File, old string, max int64) (*boundedLog, error) {
+func newRotatingLog(file *os.File, old string, max int64) (*rotatingLog, error) {
 	info, err := file.Stat()
 	if err != nil {
 		return nil, fmt.Errorf("opening the log: %w", err)
 	}
-	return &boundedLog{file: file, old: old, max: max, size: info.Size()}, nil
+	return &rotatingLog{file: file, old: old, max: max, size: info.Size()}, nil
 }
 
-func (l *boundedLog) Write(b []byte) (int, error) {
+func (l *rotatingLog) Write(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.size > 0 && l.size+int64(len(b)) > l.max {
-		if err := l.begin(); err != nil {
+		if err := l.rotate(); err != nil {
 			fmt.Fprintf(l.file, "cannot start a new log file: %v\n", err)
 		}
 		l.size = 0 // where that failed, it is tried again as much later
@@ -44,8 +44,8 @@ func (l *boundedLog) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// begin copies the log, and empties it. A crash in between leaves it twice.
-func (l *boundedLog) begin() error {
+// rotate copies the log, and empties it. A crash in between leaves it twice.
+func (l *rotatingLog) rotate() error {
 	old, err := os.OpenFile(l.old, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err

@@ -18,7 +18,7 @@ func TestBoundedLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	l, err := newBoundedLog(f, path+".1", 40)
+	l, err := newRotatingLog(f, path+".1", 40)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,12 +12,12 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// claimEvery is how often the command has the host asked while it waits.
-const claimEvery = 3 * time.Second
+// claimPollInterval is how often the command has the host asked while it waits.
+const claimPollInterval = 3 * time.Second
 
 type claimOptions struct {
 	end, print, noWait bool
-	proposing
+	proposeFlag
 }
 
 func newAuthorClaimCommand(g *global) *cobra.Command {
@@ -70,11 +70,11 @@ lists your claims. You can have eight.`,
 }
 
 func runClaim(ctx context.Context, g *global, o claimOptions, name string) error {
-	req := api.ClaimRequest{Name: name, Way: o.way()}
+	req := api.ClaimRequest{Name: name, Way: o.mode()}
 	if o.end {
-		return g.say(ctx, o.proposing, "giving up "+name, func(ctx context.Context, c *api.Client) (api.Said, error) {
+		return g.appendOrPropose(ctx, o.proposeFlag, "giving up "+name, func(ctx context.Context, c *api.Client) (api.Said, error) {
 			said, err := c.EndClaim(ctx, req)
-			return said, orSee("dockchain author claim", err)
+			return said, withListHint("dockchain author claim", err)
 		})
 	}
 	if nameproof.KindOf(name) == nameproof.Namespace {
@@ -82,17 +82,17 @@ func runClaim(ctx context.Context, g *global, o claimOptions, name string) error
 			return err
 		}
 	}
-	res, err := askClaim(ctx, g, req)
+	res, err := requestClaim(ctx, g, req)
 	if err != nil {
 		return err
 	}
 	if (res.Claim == nil || !res.Claim.Holds) && nameproof.KindOf(name) != nameproof.Namespace && g.ui.isTable() {
-		if err := g.ui.print(view{lines: []string{"put this line into " + nameproof.Place(name) + ":", res.Author}, copied: true}); err != nil {
+		if err := g.ui.print(view{lines: []string{"put this line into " + nameproof.Location(name) + ":", res.Author}, noWrap: true}); err != nil {
 			return err
 		}
 	}
 	if res.Proposal != "" {
-		return g.proposed(o.proposing, res.Appended)
+		return g.saveProposal(o.proposeFlag, res.Appended)
 	}
 	for told := ""; res.Claim != nil && !res.Claim.Holds && !res.Unchecked && !o.noWait; {
 		if res.Claim.Problem != told {
@@ -103,16 +103,16 @@ func runClaim(ctx context.Context, g *global, o claimOptions, name string) error
 		case <-ctx.Done():
 			g.ui.note("the claim stays, and a running node keeps checking it; to see how it stands: dockchain author claim")
 			return ctx.Err()
-		case <-time.After(claimEvery):
+		case <-time.After(claimPollInterval):
 		}
-		if res, err = askClaimAgain(ctx, g, req); err != nil {
+		if res, err = recheckClaim(ctx, g, req); err != nil {
 			return err
 		}
 	}
 	return g.ui.print(claimedView(res))
 }
 
-func askClaim(ctx context.Context, g *global, req api.ClaimRequest) (res api.Claimed, err error) {
+func requestClaim(ctx context.Context, g *global, req api.ClaimRequest) (res api.Claimed, err error) {
 	err = g.withData(ctx, func(c *api.Client) error {
 		if res, err = c.Claim(ctx, req); err != nil {
 			return fmt.Errorf("claiming %s: %w", req.Name, err)
@@ -122,10 +122,10 @@ func askClaim(ctx context.Context, g *global, req api.ClaimRequest) (res api.Cla
 	return res, err
 }
 
-// askClaimAgain does not bring back a claim that was ended meanwhile.
-func askClaimAgain(ctx context.Context, g *global, req api.ClaimRequest) (api.Claimed, error) {
+// recheckClaim does not bring back a claim that was ended meanwhile.
+func recheckClaim(ctx context.Context, g *global, req api.ClaimRequest) (api.Claimed, error) {
 	req.Propose = true
-	res, err := askClaim(ctx, g, req)
+	res, err := requestClaim(ctx, g, req)
 	if err == nil && res.Proposal != "" {
 		err = fmt.Errorf("claiming %s: the claim was ended meanwhile", req.Name)
 	}
@@ -135,7 +135,7 @@ func askClaimAgain(ctx context.Context, g *global, req api.ClaimRequest) (api.Cl
 func claimedView(res api.Claimed) view {
 	c := res.Claim
 	if c == nil {
-		return saidView(res.Appended)
+		return statementView(res.Appended)
 	}
 	v := view{value: res, names: []string{c.Name}, lines: []string{c.Name + " names you"}}
 	if !c.Holds {
@@ -152,7 +152,7 @@ func runClaims(ctx context.Context, g *global) error {
 		if err != nil {
 			return fmt.Errorf("listing your claims: %w", err)
 		}
-		v := view{value: all, list: anyList(all), header: []string{"NAME", "NAMES YOU", "CHECKED"}, none: "you claim no name; to claim one: dockchain author claim DOMAIN"}
+		v := view{value: all, list: anyList(all), header: []string{"NAME", "NAMES YOU", "CHECKED"}, emptyHint: "you claim no name; to claim one: dockchain author claim DOMAIN"}
 		for _, claim := range all {
 			checked := "not yet"
 			if !claim.Checked.IsZero() {
@@ -179,8 +179,8 @@ func nameLines(names []api.Name) (lines []string) {
 	return lines
 }
 
-// lookalikes warns of names that look like those of people whom the user knows.
-func lookalikes(names []api.Name) string {
+// lookalikeWarnings warns of names that look like those of people whom the user knows.
+func lookalikeWarnings(names []api.Name) string {
 	for _, n := range names {
 		if n.LooksLike != "" {
 			return n.Name + " looks like " + n.LooksLike + ", who is somebody else"

@@ -23,12 +23,12 @@ func proveNamespace(ctx context.Context, g *global, o claimOptions, namespace st
 	var img nameproof.Image
 	if err := g.withData(ctx, func(c *api.Client) error {
 		me, err := c.Author(ctx, "me")
-		img = nameproof.ImageOf(me.Author)
+		img = nameproof.NewImage(me.Author)
 		return err
 	}); err != nil {
 		return fmt.Errorf("claiming %s: %w", namespace, err)
 	}
-	place := nameproof.Place(namespace)
+	place := nameproof.Location(namespace)
 	if o.print {
 		if f, ok := g.ui.out.(*os.File); ok && isTerminal(f) {
 			return &usageError{err: errors.New("--print writes an archive; redirect it into a file: > proof.tar"), command: "dockchain author claim"}

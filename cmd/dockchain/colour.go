@@ -11,11 +11,11 @@ import (
 type tone int
 
 const (
-	plainTone tone = iota
-	good
-	look // here: it is for the reader to judge
-	wrong
-	strong // a name
+	tonePlain tone = iota
+	toneOK
+	toneWarn // here: it is for the reader to judge
+	toneError
+	toneBold // a name
 )
 
 // Values of --color.
@@ -25,23 +25,23 @@ const (
 	colourNever  = "never"
 )
 
-func colours() []string { return []string{colourAuto, colourAlways, colourNever} }
+func colourModes() []string { return []string{colourAuto, colourAlways, colourNever} }
 
-// paints tells whether what goes to w has colours. NO_COLOR is as https://no-color.org has it: any
+// useColour tells whether what goes to w has colours. NO_COLOR is as https://no-color.org has it: any
 // value but the empty one turns them off, and a flag is stronger.
-func (u *ui) paints(w io.Writer) bool {
+func (u *ui) useColour(w io.Writer) bool {
 	switch u.colour {
 	case colourAlways:
 		return true
 	case colourNever:
 		return false
 	}
-	return os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb" && widthOf(w) > 0
+	return os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb" && terminalWidth(w) > 0
 }
 
-// paint colours a text that has no control bytes.
-func paint(t tone, s string) string {
-	code := map[tone]string{good: "32", look: "33", wrong: "31", strong: "1"}[t]
+// colourize colours a text that has no control bytes.
+func colourize(t tone, s string) string {
+	code := map[tone]string{toneOK: "32", toneWarn: "33", toneError: "31", toneBold: "1"}[t]
 	if code == "" || s == "" {
 		return s
 	}
@@ -51,24 +51,24 @@ func paint(t tone, s string) string {
 // toneOf is that of the words which say how something stands at the beginning of a line.
 func toneOf(word string) tone {
 	for t, words := range map[tone][]string{
-		good:  {"ok", "accepted", "accepted:", "trusted", "good", "done"},
-		look:  {"warn", "revoked:", "revoked", "frozen", "restored", "replaced"},
-		wrong: {"fail", "FAIL", "refused", "refused:", "rejected:", "altered", "failed"},
+		toneOK:    {"ok", "accepted", "accepted:", "trusted", "good", "done"},
+		toneWarn:  {"warn", "revoked:", "revoked", "frozen", "restored", "replaced"},
+		toneError: {"fail", "FAIL", "refused", "refused:", "rejected:", "altered", "failed"},
 	} {
 		if slices.Contains(words, word) {
 			return t
 		}
 	}
-	return plainTone
+	return tonePlain
 }
 
-// painted colours the first word of each line that says how something stands.
-func painted(text string) string {
+// colourizeStates colours the first word of each line that says how something stands.
+func colourizeStates(text string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
 		words := strings.TrimLeft(line, " ")
 		word, _, _ := strings.Cut(strings.TrimRight(words, "\n"), " ")
-		b.WriteString(line[:len(line)-len(words)] + paint(toneOf(word), word) + words[len(word):])
+		b.WriteString(line[:len(line)-len(words)] + colourize(toneOf(word), word) + words[len(word):])
 	}
 	return b.String()
 }

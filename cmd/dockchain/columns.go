@@ -6,16 +6,16 @@ import (
 	"golang.org/x/text/width"
 )
 
-// columns counts those that a terminal needs for a text without control characters.
-func columns(s string) int {
+// displayWidth counts those that a terminal needs for a text without control characters.
+func displayWidth(s string) int {
 	n := 0
 	for _, r := range s {
-		n += columnsOf(r)
+		n += runeWidth(r)
 	}
 	return n
 }
 
-func columnsOf(r rune) int {
+func runeWidth(r rune) int {
 	switch {
 	case r < 0x300:
 		return 1
@@ -28,14 +28,14 @@ func columnsOf(r rune) int {
 	return 1
 }
 
-// cut shortens a text to so many columns.
-func cut(s string, most int) string {
-	if columns(s) <= most {
+// truncateWidth shortens a text to so many columns.
+func truncateWidth(s string, most int) string {
+	if displayWidth(s) <= most {
 		return s
 	}
 	n := 0
 	for i, r := range s {
-		if n += columnsOf(r); n > most-1 {
+		if n += runeWidth(r); n > most-1 {
 			return s[:i] + "…"
 		}
 	}

@@ -7,13 +7,13 @@ import (
 	"github.com/dockchains/dockchain/internal/grammar"
 )
 
-// complaint is a comment as people write it about what disappointed them. It is only for a question.
-var complaint = grammar.Lazy(`(?i)\b(doe?s ?n[o'’]?t|don['’]t|not (start|work|run|safe|trust)\w*|can ?no?['’]?t|won['’]t|broken|crash\w*|fail(s|ed|ing)?|bug(s|gy)?|malware|virus|vulnerab\w+|insecure|unsafe|useless|terrible)\b`)
+// complaintRegexp is a comment as people write it about what disappointed them. It is only for a question.
+var complaintRegexp = grammar.New(`(?i)\b(doe?s ?n[o'’]?t|don['’]t|not (start|work|run|safe|trust)\w*|can ?no?['’]?t|won['’]t|broken|crash\w*|fail(s|ed|ing)?|bug(s|gy)?|malware|virus|vulnerab\w+|insecure|unsafe|useless|terrible)\b`)
 
-// meansPraise asks whoever endorses an image with a comment that reads like a complaint: the signature
+// confirmEndorsement asks whoever endorses an image with a comment that reads like a complaint: the signature
 // vouches for the image whatever the comment says. Scripts are told, and go on.
-func (g *global) meansPraise(comment string) error {
-	if !complaint().MatchString(comment) {
+func (g *global) confirmEndorsement(comment string) error {
+	if !complaintRegexp().MatchString(comment) {
 		return nil
 	}
 	g.ui.note("dockchain: this endorses the image and raises its standing, whatever the comment says; to take it back: dockchain revoke DIGEST")
@@ -25,7 +25,7 @@ func (g *global) meansPraise(comment string) error {
 		return nil //nolint:nilerr // there is nobody to ask
 	}
 	defer tty.Close()
-	if !saysYes(tty, "Endorse it?") {
+	if !promptYesNo(tty, "Endorse it?") {
 		return errors.New("nothing was signed")
 	}
 	return nil

@@ -8,7 +8,7 @@ func TestComplaint(t *testing.T) {
 		"does not start": true, "doesn't work": true, "Broken since 1.2": true, "crashes at night": true, "cannot be trusted": true, "contains malware": true,
 		"reviewed": false, "": false, "runs well in production": false, "tested on arm64": false,
 	} {
-		if got := complaint().MatchString(comment); got != want {
+		if got := complaintRegexp().MatchString(comment); got != want {
 			t.Errorf("%q: %v", comment, got)
 		}
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// maxConfig bounds the configuration file, in bytes.
-const maxConfig = 1 << 20
+// maxConfigSize bounds the configuration file, in bytes.
+const maxConfigSize = 1 << 20
 
 // fileConfig is the configuration file. Each key is the flag of the same name
 // with _ for -, and DOCKCHAIN_ with its capitals is the environment's:
@@ -92,15 +92,15 @@ type fileConfig struct {
 	ClassLimit    []string `toml:"class_limit"`
 	LANLimited    *bool    `toml:"lan_limited"`
 
-	limitConfig
+	quotaConfig
 	guestsConfig
 	datesConfig
 	Storage       storageConfig       `toml:"storage"`
 	Limits        limitsConfig        `toml:"limits"`
 	Notifications notificationsConfig `toml:"notifications"`
-	Journal       journalTable        `toml:"journal"`
-	News          newsTable           `toml:"news"`
-	Door          doorConfig          `toml:"door"`
+	Journal       journalConfig       `toml:"journal"`
+	News          newsConfig          `toml:"news"`
+	Door          registryConfig      `toml:"door"`
 	Upstream      upstreamConfig      `toml:"upstream"`
 
 	lines tomlfile.Lines
@@ -198,19 +198,19 @@ func (c fileConfig) settings() []setting {
 		{"class_limit", c.ClassLimit},
 		{"lan_limited", truth(c.LANLimited)},
 	}
-	return slices.Concat(all, c.guestsConfig.settings(text), c.datesConfig.settings(text), c.limitConfig.settings(), c.Storage.settings(), c.News.settings())
+	return slices.Concat(all, c.guestsConfig.settings(text), c.datesConfig.settings(text), c.quotaConfig.settings(), c.Storage.settings(), c.News.settings())
 }
 
-func (s setting) flag() string        { return strings.ReplaceAll(s.key, "_", "-") }
-func (s setting) environment() string { return "DOCKCHAIN_" + strings.ToUpper(s.key) }
+func (s setting) flag() string   { return strings.ReplaceAll(s.key, "_", "-") }
+func (s setting) envVar() string { return "DOCKCHAIN_" + strings.ToUpper(s.key) }
 
-// resolve sets the flags that are bound to a setting (see bindSettings) and missing from the
+// resolveSettings sets the flags that are bound to a setting (see bindSettings) and missing from the
 // command line. It uses the environment, or else the file. Every key of the file is checked,
 // whichever command runs.
-func (g *global) resolve(cmd *cobra.Command) error {
-	g.configNamed = g.configNamed || cmd.Flags().Changed("config")
+func (g *global) resolveSettings(cmd *cobra.Command) error {
+	g.configSet = g.configSet || cmd.Flags().Changed("config")
 	// The environment is heeded beside a file that cannot be used, for doctor.
-	file, fileErr := g.readConfig(g.configNamed)
+	file, fileErr := g.readConfig(g.configSet)
 	g.file = file
 	for _, s := range file.settings() {
 		flag := cmd.Flags().Lookup(s.flag())
@@ -218,7 +218,7 @@ func (g *global) resolve(cmd *cobra.Command) error {
 			continue
 		}
 		values := s.values
-		v, ok := g.env(s.environment())
+		v, ok := g.env(s.envVar())
 		inEnvironment := ok && v != ""
 		if inEnvironment {
 			values = []string{v}
@@ -228,7 +228,7 @@ func (g *global) resolve(cmd *cobra.Command) error {
 		}
 		var err error
 		if list, ok := flag.Value.(interface{ Replace([]string) error }); ok {
-			if _, splits := list.(*meantList); !splits && len(values) == 1 {
+			if _, splits := list.(*normalizedList); !splits && len(values) == 1 {
 				values = strings.FieldsFunc(values[0], func(r rune) bool { return r == ',' })
 			}
 			err = list.Replace(values)
@@ -236,10 +236,10 @@ func (g *global) resolve(cmd *cobra.Command) error {
 			err = flag.Value.Set(values[0])
 		}
 		if err != nil {
-			from := s.environment()
+			from := s.envVar()
 			if !inEnvironment {
-				table, key, _ := flagPlace(s.key)
-				from = "the configuration file: " + file.lines.Before(tomlfile.Joined(table, key)) + tomlfile.Joined(table, key)
+				table, key, _ := flagLocation(s.key)
+				from = "the configuration file: " + file.lines.Prefix(tomlfile.JoinKey(table, key)) + tomlfile.JoinKey(table, key)
 			}
 			return errors.Join(fileErr, fmt.Errorf("%s: %w", from, err))
 		}
@@ -259,7 +259,7 @@ func (g *global) readConfig(named bool) (fileConfig, error) {
 			return c, nil
 		}
 	}
-	path = g.meantPath(path)
+	path = g.expandPath(path)
 	b, err := readConfigFile(path)
 	if _, unreadable := errors.AsType[*fs.PathError](err); unreadable {
 		if named {
@@ -267,7 +267,7 @@ func (g *global) readConfig(named bool) (fileConfig, error) {
 		}
 		if !errors.Is(err, fs.ErrNotExist) && g.configSkipped == nil {
 			g.configSkipped = err
-			g.ui.tell("dockchain: warning:", look, " ignoring the default configuration file: "+err.Error())
+			g.ui.printMarked("dockchain: warning:", toneWarn, " ignoring the default configuration file: "+err.Error())
 		}
 		return c, nil
 	}
@@ -294,7 +294,7 @@ func readConfigFile(path string) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	return typed.ReadRaw(f, maxConfig)
+	return typed.ReadRaw(f, maxConfigSize)
 }
 
 func (g *global) configPath() string {

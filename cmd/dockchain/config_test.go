@@ -26,7 +26,7 @@ func resolved(t *testing.T, env map[string]string, args ...string) (*global, *ru
 	o := &runOptions{}
 	cmd := &cobra.Command{Use: "run", RunE: func(*cobra.Command, []string) error { return nil }}
 	o.addFlags(cmd)
-	readAsMeant(cmd)
+	normalizeFlags(cmd)
 	root.AddCommand(cmd)
 	root.SetArgs(append([]string{"run"}, args...))
 	return g, o, root.Execute()
@@ -231,8 +231,8 @@ func TestEnvironmentTopicIsComplete(t *testing.T) {
 	t.Parallel()
 	topic := newEnvironmentTopic().Long
 	for _, s := range (fileConfig{}).settings() {
-		_, key, _ := flagPlace(s.key)
-		for _, word := range []string{"--" + s.flag() + " ", s.environment() + " ", key + " = "} {
+		_, key, _ := flagLocation(s.key)
+		for _, word := range []string{"--" + s.flag() + " ", s.envVar() + " ", key + " = "} {
 			if !strings.Contains(topic, word) {
 				t.Errorf("help environment does not tell %q", word)
 			}

@@ -17,9 +17,9 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// meantFile gives each key of a configuration file the name and the kind of value that the
+// configDecoder gives each key of a configuration file the name and the kind of value that the
 // program knows, where what is there can be meant in one way.
-type meantFile struct {
+type configDecoder struct {
 	lines tomlfile.Lines
 	root  map[string]any // what it gives
 	errs  []error
@@ -32,8 +32,8 @@ func decodeConfig(text string) (c fileConfig, err error) {
 	if err != nil {
 		return c, err
 	}
-	f := &meantFile{lines: lines, root: map[string]any{}}
-	f.fitTable("", given, reflect.TypeFor[fileConfig](), f.root)
+	f := &configDecoder{lines: lines, root: map[string]any{}}
+	f.decodeTable("", given, reflect.TypeFor[fileConfig](), f.root)
 	if len(f.errs) > 0 {
 		return c, errors.Join(f.errs...)
 	}
@@ -45,17 +45,17 @@ func decodeConfig(text string) (c fileConfig, err error) {
 	return c, err
 }
 
-func (f *meantFile) misfit(path, format string, args ...any) {
-	f.errs = append(f.errs, fmt.Errorf("%s%s", f.lines.Before(path), fmt.Sprintf(format, args...)))
+func (f *configDecoder) errorf(path, format string, args ...any) {
+	f.errs = append(f.errs, fmt.Errorf("%s%s", f.lines.Prefix(path), fmt.Sprintf(format, args...)))
 }
 
-// fitTable fills out with what a table has for the fields of a struct.
-func (f *meantFile) fitTable(path string, in map[string]any, t reflect.Type, out map[string]any) {
+// decodeTable fills out with what a table has for the fields of a struct.
+func (f *configDecoder) decodeTable(path string, in map[string]any, t reflect.Type, out map[string]any) {
 	fields := tomlFields(t)
 	for _, given := range slices.Sorted(maps.Keys(in)) {
-		at, key, to := tomlfile.Joined(path, given), plainKey(given), out
+		at, key, to := tomlfile.JoinKey(path, given), normalizeKey(given), out
 		field, known := fields[key]
-		if table, flag, ok := flagPlace(key); !known && ok {
+		if table, flag, ok := flagLocation(key); !known && ok {
 			// The key of a flag means the same below any heading.
 			if key, to = flag, f.root; table != "" {
 				if to, _ = f.root[table].(map[string]any); to == nil {
@@ -69,25 +69,25 @@ func (f *meantFile) fitTable(path string, in map[string]any, t reflect.Type, out
 			}
 		}
 		if !known {
-			f.misfit(at, "unknown key %s; the nearest is %s", at, nearestKey(key, path, fields))
+			f.errorf(at, "unknown key %s; the nearest is %s", at, nearestKey(key, path, fields))
 			continue
 		}
 		if to[key] == nil && field.Kind() == reflect.Struct && field != reflect.TypeFor[fileDuration]() {
 			to[key] = map[string]any{} // keys below it may belong there by another name
 		}
-		v, err := f.fitValue(at, in[given], field, to[key])
+		v, err := f.decodeValue(at, in[given], field, to[key])
 		if err != nil {
-			f.misfit(at, "%s: %v", at, err)
+			f.errorf(at, "%s: %v", at, err)
 			continue
 		}
 		if _, table := v.(map[string]any); to[key] != nil && !table {
-			f.misfit(at, "%s is set twice", at)
+			f.errorf(at, "%s is set twice", at)
 		}
 		to[key] = v
 		if _, one := in[given].(map[string]any); one && !sameKind(v, in[given]) {
-			f.notes = append(f.notes, fmt.Sprintf("%s[%s] is read as [[%[2]s]]", f.lines.Before(at), at))
+			f.notes = append(f.notes, fmt.Sprintf("%s[%s] is read as [[%[2]s]]", f.lines.Prefix(at), at))
 		} else if !sameKind(v, in[given]) {
-			f.notes = append(f.notes, fmt.Sprintf("%s%s = %s is read as %s", f.lines.Before(at), at, inTOML(in[given]), inTOML(v)))
+			f.notes = append(f.notes, fmt.Sprintf("%s%s = %s is read as %s", f.lines.Prefix(at), at, formatTOML(in[given]), formatTOML(v)))
 		}
 	}
 }
@@ -106,8 +106,8 @@ func sameKind(a, b any) bool {
 	return kind(a) == kind(b)
 }
 
-// inTOML is a value as a configuration file has it.
-func inTOML(v any) string {
+// formatTOML is a value as a configuration file has it.
+func formatTOML(v any) string {
 	b, err := toml.Marshal(map[string]any{"v": v})
 	if err != nil {
 		return fmt.Sprint(v)
@@ -123,28 +123,28 @@ func cmpOr(a, b string) string {
 	return b
 }
 
-// plainKey is a key as the file has it, also where it is written as the flag is, or as the
+// normalizeKey is a key as the file has it, also where it is written as the flag is, or as the
 // variable.
-func plainKey(key string) string {
+func normalizeKey(key string) string {
 	key = strings.ReplaceAll(strings.ToLower(typed.Word(key)), "-", "_")
 	return strings.TrimPrefix(strings.TrimLeft(key, "_"), "dockchain_")
 }
 
-// flagPlace is where the file has a setting that is a flag, by the name of the flag.
-func flagPlace(name string) (table, key string, ok bool) {
-	if flagsOfStorage()[name] {
+// flagLocation is where the file has a setting that is a flag, by the name of the flag.
+func flagLocation(name string) (table, key string, ok bool) {
+	if storageFlags()[name] {
 		return "storage", storageKey(name), true
 	}
 	if name == "news" {
 		return "news", "from", true
 	}
-	return "", name, flagsInFile()[name]
+	return "", name, topLevelFlags()[name]
 }
 
 // Every start of the program asks these for each flag.
 var (
-	flagsInFile    = sync.OnceValue(func() map[string]bool { return keysOf(fileConfig{}.settings()) })
-	flagsOfStorage = sync.OnceValue(func() map[string]bool { return keysOf(storageConfig{}.settings()) })
+	topLevelFlags = sync.OnceValue(func() map[string]bool { return settingKeys(fileConfig{}.settings()) })
+	storageFlags  = sync.OnceValue(func() map[string]bool { return settingKeys(storageConfig{}.settings()) })
 )
 
 // tomlFields are the types of a struct's fields by their keys.
@@ -160,8 +160,8 @@ func tomlFields(t reflect.Type) map[string]reflect.Type {
 	return fields
 }
 
-// fitValue is one as its field wants it; had is what the field has of another place already.
-func (f *meantFile) fitValue(path string, v any, t reflect.Type, had any) (any, error) {
+// decodeValue is one as its field wants it; had is what the field has of another place already.
+func (f *configDecoder) decodeValue(path string, v any, t reflect.Type, had any) (any, error) {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
@@ -177,7 +177,7 @@ func (f *meantFile) fitValue(path string, v any, t reflect.Type, had any) (any, 
 		return text, nil
 	case t.Kind() == reflect.Struct:
 		in, ok := v.(map[string]any)
-		if text, is := v.(string); is && t == reflect.TypeFor[newsTable]() { // as the flag has it
+		if text, is := v.(string); is && t == reflect.TypeFor[newsConfig]() { // as the flag has it
 			in, ok = map[string]any{"from": text}, true
 		}
 		if !ok {
@@ -187,14 +187,14 @@ func (f *meantFile) fitValue(path string, v any, t reflect.Type, had any) (any, 
 		if out == nil {
 			out = map[string]any{}
 		}
-		f.fitTable(path, in, t, out)
+		f.decodeTable(path, in, t, out)
 		return out, nil
 	case t.Kind() == reflect.Slice && t.Elem().Kind() == reflect.Struct:
-		return f.fitTables(path, v, t.Elem())
+		return f.decodeTableArray(path, v, t.Elem())
 	case t.Kind() == reflect.Slice:
-		return texts(v, true)
+		return coerceStrings(v, true)
 	case t.Kind() == reflect.Map:
-		return byName(path, v, t.Elem().Kind() == reflect.Slice)
+		return coerceMap(path, v, t.Elem().Kind() == reflect.Slice)
 	case t.Kind() == reflect.Bool:
 		text, err := tomlfile.Text(v)
 		if err != nil {
@@ -202,20 +202,20 @@ func (f *meantFile) fitValue(path string, v any, t reflect.Type, had any) (any, 
 		}
 		return typed.Bool(text)
 	case t.Kind() == reflect.Int, t.Kind() == reflect.Int64:
-		return wholeNumber(v)
+		return coerceInt(v)
 	}
 	return tomlfile.Text(v)
 }
 
-// fitTables are those of [[path]]; one alone may stand below [path].
-func (f *meantFile) fitTables(path string, v any, t reflect.Type) (any, error) {
+// decodeTableArray are those of [[path]]; one alone may stand below [path].
+func (f *configDecoder) decodeTableArray(path string, v any, t reflect.Type) (any, error) {
 	list, ok := v.([]any)
 	if !ok {
 		list = []any{v}
 	}
 	out := []any{}
 	for i, one := range list {
-		table, err := f.fitValue(fmt.Sprintf("%s[%d]", path, i), one, t, nil)
+		table, err := f.decodeValue(fmt.Sprintf("%s[%d]", path, i), one, t, nil)
 		if err != nil {
 			return nil, fmt.Errorf("want tables, [[%s]]", path)
 		}
@@ -224,8 +224,8 @@ func (f *meantFile) fitTables(path string, v any, t reflect.Type) (any, error) {
 	return out, nil
 }
 
-// byName is a table whose keys are free: hosts, or headers.
-func byName(path string, v any, lists bool) (any, error) {
+// coerceMap is a table whose keys are free: hosts, or headers.
+func coerceMap(path string, v any, lists bool) (any, error) {
 	in, ok := v.(map[string]any)
 	if !ok {
 		return nil, fmt.Errorf(`want a table, as %s = { "name" = "value" }`, path)
@@ -234,7 +234,7 @@ func byName(path string, v any, lists bool) (any, error) {
 	for name, v := range in {
 		var err error
 		if lists {
-			out[name], err = texts(v, false)
+			out[name], err = coerceStrings(v, false)
 		} else {
 			out[name], err = tomlfile.Text(v)
 		}
@@ -245,8 +245,8 @@ func byName(path string, v any, lists bool) (any, error) {
 	return out, nil
 }
 
-// texts is a list, of which one may stand alone; split: with commas between several.
-func texts(v any, split bool) ([]string, error) {
+// coerceStrings is a list, of which one may stand alone; split: with commas between several.
+func coerceStrings(v any, split bool) ([]string, error) {
 	list, ok := v.([]any)
 	if !ok {
 		text, err := tomlfile.Text(v)
@@ -266,7 +266,7 @@ func texts(v any, split bool) ([]string, error) {
 	return out, nil
 }
 
-func wholeNumber(v any) (any, error) {
+func coerceInt(v any) (any, error) {
 	text, err := tomlfile.Text(v)
 	if err != nil {
 		return nil, err
@@ -296,11 +296,11 @@ func nearestKey(key, path string, fields map[string]reflect.Type) string {
 		}
 	}
 	for _, name := range known {
-		consider(name, tomlfile.Joined(path, name))
+		consider(name, tomlfile.JoinKey(path, name))
 	}
 	for _, s := range (fileConfig{}).settings() {
-		table, name, _ := flagPlace(s.key)
-		consider(s.key, tomlfile.Joined(table, name))
+		table, name, _ := flagLocation(s.key)
+		consider(s.key, tomlfile.JoinKey(table, name))
 	}
 	return best
 }

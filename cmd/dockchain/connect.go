@@ -19,7 +19,7 @@ import (
 
 // socket is where commands reach the node.
 func (g *global) socket() string {
-	if g.asksService {
+	if g.useService {
 		return g.service.socket
 	}
 	return node.SocketPath(g.home)
@@ -33,12 +33,12 @@ func (g *global) withNode(ctx context.Context, do func(*api.Client) error) error
 	c := api.NewSocketClient(g.socket())
 	defer c.Close()
 	if _, err := c.Version(ctx); err != nil {
-		if g.asksService {
-			err = ofService(err)
-		} else if user, _ := g.env("SUDO_USER"); user != "" && user != "root" && !g.homeNamed && errors.Is(err, api.ErrNotRunning) {
-			err = reasonedError{errRootsNode, err}
-		} else if !g.homeNamed && errors.Is(err, api.ErrNotRunning) && g.service.runs(ctx) {
-			err = reasonedError{errOwnStopped, err}
+		if g.useService {
+			err = serviceError(err)
+		} else if user, _ := g.env("SUDO_USER"); user != "" && user != "root" && !g.homeSet && errors.Is(err, api.ErrNotRunning) {
+			err = causeError{errRootNode, err}
+		} else if !g.homeSet && errors.Is(err, api.ErrNotRunning) && g.service.running(ctx) {
+			err = causeError{errUserNodeStopped, err}
 		}
 		return err
 	}
@@ -50,56 +50,56 @@ func (g *global) withNode(ctx context.Context, do func(*api.Client) error) error
 	return do(c.In(g.network))
 }
 
-// errRootsNode: with sudo the question went to the node of root, where people mean their own.
-var errRootsNode = errors.New("root's node is not running")
+// errRootNode: with sudo the question went to the node of root, where people mean their own.
+var errRootNode = errors.New("root's node is not running")
 
-// errOthersData: root is about to write where the node of somebody else does.
-var errOthersData = errors.New("the data belongs to another user")
+// errForeignDataDir: root is about to write where the node of somebody else does.
+var errForeignDataDir = errors.New("the data belongs to another user")
 
-// errNotYours: root had the data, mostly by sudo dockchain run, and its user cannot open it any more.
-var errNotYours = fmt.Errorf("you cannot open it: %w", fs.ErrPermission)
+// errDataDirOwner: root had the data, mostly by sudo dockchain run, and its user cannot open it any more.
+var errDataDirOwner = fmt.Errorf("you cannot open it: %w", fs.ErrPermission)
 
-// errMounted: a folder of the machine is the data directory of a container, whose user may not
+// errMountNotWritable: a folder of the machine is the data directory of a container, whose user may not
 // write there.
-var errMounted = errors.New("the mounted folder belongs to another user")
+var errMountNotWritable = errors.New("the mounted folder belongs to another user")
 
-// refuseOthers ends what root is about to do with the data of somebody else, or in the home
+// rejectForeignDataDir ends what root is about to do with the data of somebody else, or in the home
 // directory that sudo -E, or sudo on a Mac, leaves named: that user's node could not read what
 // root writes. In a container volumes belong to anybody, and where a node of root's began the
 // data it goes on.
-func (g *global) refuseOthers() error {
+func (g *global) rejectForeignDataDir() error {
 	db := filepath.Join(g.home, "db")
 	if _, err := os.Stat(db); os.Geteuid() != 0 || node.InContainer() || err == nil && !belongsToAnother(db) {
 		return nil
 	}
 	dir := g.home
-	for dir != filepath.Dir(dir) && !g.homeNamed {
+	for dir != filepath.Dir(dir) && !g.homeSet {
 		if _, err := os.Stat(dir); err == nil {
 			break
 		}
 		dir = filepath.Dir(dir)
 	}
 	if belongsToAnother(dir) {
-		return fmt.Errorf("opening %s: %w", g.home, errOthersData)
+		return fmt.Errorf("opening %s: %w", g.home, errForeignDataDir)
 	}
 	return nil
 }
 
-// orNotYours says why the data could not be opened, where that is it: what the database says
+// wrapOwnerError says why the data could not be opened, where that is it: what the database says
 // then is long, and tells no way out.
-func (g *global) orNotYours(err error) error {
+func (g *global) wrapOwnerError(err error) error {
 	if path := doctor.NotYours(g.home); err != nil && path != "" {
-		return fmt.Errorf("%s: %w", path, errNotYours)
+		return fmt.Errorf("%s: %w", path, errDataDirOwner)
 	}
 	if errors.Is(err, fs.ErrPermission) && node.InContainer() {
-		return reasonedError{err, errMounted}
+		return causeError{err, errMountNotWritable}
 	}
 	return err
 }
 
-// lockedWithin is how long a command waits for another one that has the data
+// lockTimeout is how long a command waits for another one that has the data
 // directory open, or for a node that has it and does not answer yet.
-const lockedWithin = 5 * time.Second
+const lockTimeout = 5 * time.Second
 
 // withData calls do with the running node, or where none runs with the data
 // directory opened for as long as do takes: no listeners, no network.
@@ -110,7 +110,7 @@ func (g *global) withData(ctx context.Context, do func(*api.Client) error) error
 // withDataOf is withData of a network that is yet to be chosen, if there is no
 // data so far, and of an author who is yet to do so many bits of work.
 func (g *global) withDataOf(ctx context.Context, network string, work int, do func(*api.Client) error) error {
-	for deadline := time.Now().Add(lockedWithin); ; {
+	for deadline := time.Now().Add(lockTimeout); ; {
 		err := g.withNode(ctx, do)
 		if !errors.Is(err, api.ErrNotRunning) {
 			return err
@@ -118,7 +118,7 @@ func (g *global) withDataOf(ctx context.Context, network string, work int, do fu
 		if _, statErr := os.Stat(g.home); errors.Is(statErr, fs.ErrNotExist) {
 			return err // nothing was ever here; a question must not make it
 		}
-		if g.asksService && belongsToAnother(g.home) {
+		if g.useService && belongsToAnother(g.home) {
 			return err
 		}
 		err = g.offline(network, work, do)
@@ -136,7 +136,7 @@ func (g *global) withDataOf(ctx context.Context, network string, work int, do fu
 // newNode makes a node as soon as no command has the data directory open. It waits
 // for no other node, which would keep it.
 func (g *global) newNode(ctx context.Context, cfg node.Config, log *slog.Logger) (*node.Node, error) {
-	ctx, cancel := context.WithTimeout(ctx, lockedWithin)
+	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
 	defer cancel()
 	for {
 		n, err := node.New(cfg, log)
@@ -162,16 +162,16 @@ func (g *global) offline(network string, work int, do func(*api.Client) error) e
 // environment and file.
 func (g *global) offlineWith(log *slog.Logger, policy, network string, work int, do func(*api.Client) error) (err error) {
 	if os.Geteuid() == 0 && belongsToAnother(g.home) {
-		return fmt.Errorf("opening %s: %w", g.home, errOthersData) // its node could not read what root writes
+		return fmt.Errorf("opening %s: %w", g.home, errForeignDataDir) // its node could not read what root writes
 	}
 	o := &runOptions{node: node.DefaultConfig()}
 	settings := &cobra.Command{}
 	o.addWitnessFlags(settings)
-	addLimits(settings, &o.node.Quota)
+	addQuotaFlags(settings, &o.node.Quota)
 	addDateFlags(settings, &o.node.Dates)
 	addStorageFlags(settings, &o.node.Storage)
 	bindAllSettings(settings.Flags())
-	if err := g.resolve(settings); err != nil && g.configErr == nil {
+	if err := g.resolveSettings(settings); err != nil && g.configErr == nil {
 		return err
 	}
 	cfg := o.node
@@ -182,7 +182,7 @@ func (g *global) offlineWith(log *slog.Logger, policy, network string, work int,
 	}
 	n, err := node.OpenOffline(cfg, log)
 	if err != nil {
-		return fmt.Errorf("opening %s: %w", g.home, g.orNotYours(err))
+		return fmt.Errorf("opening %s: %w", g.home, g.wrapOwnerError(err))
 	}
 	defer func() { err = errors.Join(err, n.Close()) }()
 	c := api.NewLocalClient(n.Handler())

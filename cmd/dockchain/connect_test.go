@@ -58,7 +58,7 @@ func TestNodeWaitsForACommand(t *testing.T) {
 	if code, _, stderr := a.sayAt("run"); code == 0 || !strings.Contains(stderr, "data directory is in use") {
 		t.Errorf("a second node: exit code %d: %s", code, stderr)
 	}
-	if took := time.Since(started); took > lockedWithin {
+	if took := time.Since(started); took > lockTimeout {
 		t.Errorf("a second node waited %s for the first", took)
 	}
 }

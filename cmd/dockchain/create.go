@@ -25,40 +25,40 @@ type createdAuthor struct {
 
 // workOptions say how much work goes into a new author.
 type workOptions struct {
-	bits int
-	room string
+	bits  int
+	quota string
 }
 
 func (o *workOptions) addFlags(cmd *cobra.Command) {
 	cmd.Flags().IntVar(&o.bits, "work", 0, "`bits`: proof of work in the first entry, -1 for none (default 18)")
-	cmd.Flags().StringVar(&o.room, "quota", "", "`bytes`: log size that other nodes should accept, such as 64MB; more takes more work")
+	cmd.Flags().StringVar(&o.quota, "quota", "", "`bytes`: log size that other nodes should accept, such as 64MB; more takes more work")
 }
 
-// errNoSuchWork is a quota that no work gives.
-var errNoSuchWork = errors.New("no amount of work gives that much room")
+// errQuotaUnreachable is a quota that no work gives.
+var errQuotaUnreachable = errors.New("no amount of work gives that much room")
 
 // workBits are those asked for; 0: the default.
 func (o *workOptions) workBits() (int, error) {
-	if o.room == "" {
+	if o.quota == "" {
 		return o.bits, nil
 	}
 	if o.bits != 0 {
 		return 0, errors.New("--work and --quota set the same thing: use only one of them")
 	}
-	bytes, err := typed.Size(o.room)
+	bytes, err := typed.Size(o.quota)
 	if err != nil {
 		return 0, fmt.Errorf("--quota: %w", err)
 	}
 	bits, ok := node.Quota{}.WorkFor(bytes)
 	if !ok {
-		return 0, fmt.Errorf("--quota %s: %w: at most %s", o.room, errNoSuchWork, amounts.Bytes(node.Quota{}.WithDefaults().Max.Bytes))
+		return 0, fmt.Errorf("--quota %s: %w: at most %s", o.quota, errQuotaUnreachable, amounts.Bytes(node.Quota{}.WithDefaults().Max.Bytes))
 	}
 	return bits, nil
 }
 
 func newAuthorCreateCommand(g *global) *cobra.Command {
 	var network string
-	var s several
+	var s multisigFlags
 	var work workOptions
 	cmd := &cobra.Command{
 		Use:   "create",
@@ -82,10 +82,10 @@ sign, and dockchain ledger append starts the log.`,
   dockchain author create --home ./second --network lab -o name`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if work.room != "" && !cmd.Flags().Changed("work") {
+			if work.quota != "" && !cmd.Flags().Changed("work") {
 				work.bits = 0 // --quota overrides the setting
 			}
-			if asked, err := s.asked(cmd); asked || err != nil {
+			if asked, err := s.enabled(cmd); asked || err != nil {
 				return g.proposeAuthor(cmd.Context(), s, network, work, err)
 			}
 			return runAuthorCreate(cmd.Context(), g, network, work)
@@ -99,7 +99,7 @@ sign, and dockchain ledger append starts the log.`,
 }
 
 func runAuthorCreate(ctx context.Context, g *global, network string, work workOptions) error {
-	if err := g.useOwn(); err != nil {
+	if err := g.useUserHome(); err != nil {
 		return err
 	}
 	cfg := node.DefaultConfig()
@@ -134,8 +134,8 @@ func runAuthorCreate(ctx context.Context, g *global, network string, work workOp
 }
 
 // proposeAuthor proposes an author for whom several people speak.
-func (g *global) proposeAuthor(ctx context.Context, s several, network string, work workOptions, err error) error {
-	if err := errors.Join(err, g.useOwn()); err != nil {
+func (g *global) proposeAuthor(ctx context.Context, s multisigFlags, network string, work workOptions, err error) error {
+	if err := errors.Join(err, g.useUserHome()); err != nil {
 		return err
 	}
 	holders, err := s.holders()
@@ -154,7 +154,7 @@ func (g *global) proposeAuthor(ctx context.Context, s several, network string, w
 	if err != nil {
 		return fmt.Errorf("proposing the author: %w", err)
 	}
-	return g.proposed(s.proposing, api.Said{
+	return g.saveProposal(s.proposeFlag, api.Said{
 		Type: "inception", What: fmt.Sprintf("an author whose entries need %d of %d keys", s.threshold, len(holders)+1), Proposal: proposal,
 	})
 }

@@ -77,8 +77,8 @@ func dateLines(dates []api.Date, wrong []string) (lines []string) {
 	return append(lines, wrong...)
 }
 
-// shownStretches are the last ones of a journal that a table has.
-const shownStretches = 10
+// maxShownRanges are the last ones of a journal that a table has.
+const maxShownRanges = 10
 
 func journalDateLines(d *api.JournalDates) (lines []string) {
 	if d == nil {
@@ -91,17 +91,17 @@ func journalDateLines(d *api.JournalDates) (lines []string) {
 		{d.Days, "%s existed before %s, by %s"},
 		{d.Late, "%s: dated more than a day after the time that they claim, first before %s, by %s"},
 	} {
-		if more := len(part.all) - shownStretches; more > 0 {
+		if more := len(part.all) - maxShownRanges; more > 0 {
 			lines, part.all = append(lines, fmt.Sprintf("(-o json has %d earlier lines of the next kind)", more)), part.all[more:]
 		}
 		for _, one := range part.all {
-			lines = append(lines, fmt.Sprintf(part.format, stretchOf(one), one.Before.UTC().Format(time.DateTime)+" UTC", one.By))
+			lines = append(lines, fmt.Sprintf(part.format, formatRange(one), one.Before.UTC().Format(time.DateTime)+" UTC", one.By))
 		}
 	}
 	return append(lines, d.NotDated...)
 }
 
-func stretchOf(d api.JournalDated) string {
+func formatRange(d api.JournalDated) string {
 	if d.From == d.To {
 		return fmt.Sprint("entry ", d.From)
 	}

@@ -22,27 +22,27 @@ import (
 // dockchain run as a process of its own, which writes its log to node.log in the data
 // directory and its addresses to a pipe, once it serves. Its end closes the pipe too.
 
-// readyPipe is the variable by which the process knows that it is one, and readyFD the number
+// readyPipeEnv is the variable by which the process knows that it is one, and readyFD the number
 // of that pipe in it: the first after standard error.
 const (
-	readyPipe = "DOCKCHAIN_READY_PIPE"
-	readyFD   = 3
+	readyPipeEnv = "DOCKCHAIN_READY_PIPE"
+	readyFD      = 3
 )
 
 // runDetached starts the node in the background, and returns when it serves. One that runs
 // already is what was asked for.
 func runDetached(ctx context.Context, g *global, o *runOptions) error {
-	if g.asksService && g.service.runs(ctx) {
-		return errServiceRuns
+	if g.useService && g.service.running(ctx) {
+		return errServiceRunning
 	}
-	if err := errors.Join(o.configure(g), g.refuseOthers()); err != nil {
+	if err := errors.Join(o.configure(g), g.rejectForeignDataDir()); err != nil {
 		return err
 	}
-	addresses, runs := g.running(ctx)
+	addresses, runs := g.runningAddresses(ctx)
 	if !runs {
 		var err error
 		if addresses, err = startDetached(ctx, g); err != nil {
-			if addresses, runs = g.running(ctx); !runs { // another command may have been quicker
+			if addresses, runs = g.runningAddresses(ctx); !runs { // another command may have been quicker
 				return err
 			}
 		}
@@ -55,13 +55,13 @@ func runDetached(ctx context.Context, g *global, o *runOptions) error {
 	} else {
 		g.ui.note("The node runs in the background. Log: %s", logPath(g.home))
 	}
-	g.tellOpen()
+	g.warnOpenNetwork()
 	g.ui.note("To stop it: %s", g.stopCommand())
-	return g.tellPage()
+	return g.printWebHint()
 }
 
-// running gives the addresses of the node that runs with this data directory.
-func (g *global) running(ctx context.Context) (a api.Addresses, runs bool) {
+// runningAddresses gives the addresses of the node that runs with this data directory.
+func (g *global) runningAddresses(ctx context.Context) (a api.Addresses, runs bool) {
 	err := g.withNode(ctx, func(c *api.Client) error {
 		s, err := c.Status(ctx)
 		a = s.Addresses
@@ -72,7 +72,7 @@ func (g *global) running(ctx context.Context) (a api.Addresses, runs bool) {
 
 // stopCommand is what stops the node of this data directory.
 func (g *global) stopCommand() string {
-	if !g.homeNamed {
+	if !g.homeSet {
 		return "dockchain stop"
 	}
 	return "dockchain stop --home " + g.home
@@ -86,7 +86,7 @@ func startDetached(ctx context.Context, g *global) (a api.Addresses, err error) 
 	}
 	log, err := os.OpenFile(logPath(g.home), os.O_CREATE|os.O_APPEND|os.O_RDWR, 0o600)
 	if err != nil {
-		return a, fmt.Errorf("opening the node's log: %w", g.orNotYours(err))
+		return a, fmt.Errorf("opening the node's log: %w", g.wrapOwnerError(err))
 	}
 	defer log.Close()
 	before, err := log.Seek(0, io.SeekEnd)
@@ -107,7 +107,7 @@ func startDetached(ctx context.Context, g *global) (a api.Addresses, err error) 
 	if ctx.Err() != nil {
 		return a, ctx.Err()
 	}
-	why := whyEnded(log, before, errors.Join(err, ended))
+	why := exitErrorFromLog(log, before, errors.Join(err, ended))
 	if errors.Is(missing, fs.ErrNotExist) { // only the log is there, or the database too, which stays
 		if entries, err := os.ReadDir(g.home); err == nil && len(entries) == 1 {
 			_ = os.RemoveAll(g.home)
@@ -133,32 +133,32 @@ func (g *global) startProcess(log *os.File) (ready *os.File, child *exec.Cmd, er
 		args = args[:n-1]
 	}
 	child = exec.Command(program, append(args[:len(args):len(args)], "--detach=false")...)
-	child.Env = append(os.Environ(), readyPipe+"="+strconv.Itoa(readyFD))
+	child.Env = append(os.Environ(), readyPipeEnv+"="+strconv.Itoa(readyFD))
 	child.Args[0] = os.Args[0]
-	child.Stderr, child.ExtraFiles, child.SysProcAttr = log, []*os.File{w}, ownSession()
-	keepFiles()
+	child.Stderr, child.ExtraFiles, child.SysProcAttr = log, []*os.File{w}, newSessionAttr()
+	closeOnExecInherited()
 	if err := child.Start(); err != nil {
 		return nil, nil, errors.Join(err, ready.Close())
 	}
 	return ready, child, nil
 }
 
-// endedError is what a node said, such as why it did not start, with its hint and exit code.
-type endedError struct {
-	said, hint string
-	code       int
+// nodeExitError is what a node said, such as why it did not start, with its hint and exit code.
+type nodeExitError struct {
+	message, hint string
+	code          int
 }
 
-func (e *endedError) Error() string { return e.said }
+func (e *nodeExitError) Error() string { return e.message }
 
-// whyEnded reads it out of the log, from where the process began.
-func whyEnded(log *os.File, from int64, cause error) error {
-	e := &endedError{said: "the node did not start: " + fmt.Sprint(cause), hint: "see its log: " + log.Name(), code: 1}
+// exitErrorFromLog reads it out of the log, from where the process began.
+func exitErrorFromLog(log *os.File, from int64, cause error) error {
+	e := &nodeExitError{message: "the node did not start: " + fmt.Sprint(cause), hint: "see its log: " + log.Name(), code: 1}
 	var exit *exec.ExitError
 	if errors.As(cause, &exit) && exit.ExitCode() > 0 {
 		e.code = exit.ExitCode()
 	}
-	b, err := io.ReadAll(io.LimitReader(io.NewSectionReader(log, from, maxLog), maxLog))
+	b, err := io.ReadAll(io.LimitReader(io.NewSectionReader(log, from, maxLogSize), maxLogSize))
 	if err != nil {
 		return errors.Join(e, err)
 	}
@@ -169,7 +169,7 @@ func whyEnded(log *os.File, from int64, cause error) error {
 		case hint:
 			e.hint = next
 		case ours:
-			e.said = text
+			e.message = text
 		}
 	}
 	return e
@@ -177,17 +177,17 @@ func whyEnded(log *os.File, from int64, cause error) error {
 
 func logPath(home string) string { return filepath.Join(home, "node.log") }
 
-// inBackground has a process that startProcess started write its log to the file that it has as
+// initDetached has a process that startProcess started write its log to the file that it has as
 // its standard error, and gives the pipe. Any other has none.
-func (g *global) inBackground() (*os.File, error) {
-	if os.Getenv(readyPipe) != strconv.Itoa(readyFD) {
+func (g *global) initDetached() (*os.File, error) {
+	if os.Getenv(readyPipeEnv) != strconv.Itoa(readyFD) {
 		return nil, nil
 	}
-	if err := os.Unsetenv(readyPipe); err != nil { // what the node starts is no node
+	if err := os.Unsetenv(readyPipeEnv); err != nil { // what the node starts is no node
 		return nil, err
 	}
 	syscall.CloseOnExec(readyFD)
-	log, err := newBoundedLog(os.Stderr, logPath(g.home)+".1", maxLog)
+	log, err := newRotatingLog(os.Stderr, logPath(g.home)+".1", maxLogSize)
 	if err != nil {
 		return nil, err
 	}
@@ -195,8 +195,8 @@ func (g *global) inBackground() (*os.File, error) {
 	return os.NewFile(readyFD, "ready pipe"), nil
 }
 
-// tellReady writes the addresses to who started the process, and lets go of the pipe.
-func tellReady(pipe *os.File, a api.Addresses) error {
+// notifyReady writes the addresses to who started the process, and lets go of the pipe.
+func notifyReady(pipe *os.File, a api.Addresses) error {
 	if pipe == nil {
 		return nil
 	}

@@ -20,8 +20,8 @@ var (
 	errOnlyLogs  = errors.New("only logs and caches differ")
 )
 
-// listedFiles are those that diff shows without --all.
-const listedFiles = 20
+// maxListedFiles are those that diff shows without --all.
+const maxListedFiles = 20
 
 func newDiffCommand(g *global) *cobra.Command {
 	var req api.DiffRequest
@@ -47,7 +47,7 @@ and the worst one decides the exit code.`,
 		ValidArgsFunction: g.completeImages,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if req.From, req.To = args[0], args[1]; !all && g.ui.isTable() {
-				req.Limit = listedFiles
+				req.Limit = maxListedFiles
 			}
 			return runDiff(cmd.Context(), g, req)
 		},
@@ -112,9 +112,9 @@ func withImages(ctx context.Context, c *api.Client, targets []*string, do func(*
 
 // diffView lists up to limit differences of each platform; 0: all.
 func diffView(d api.Diff, limit int) view {
-	v := view{value: d, list: anyList(d.Platforms), copied: true}
+	v := view{value: d, list: anyList(d.Platforms), noWrap: true}
 	for _, p := range d.Platforms {
-		head := summaryOf(p)
+		head := diffSummary(p)
 		if len(d.Platforms)+len(d.OnlyFrom)+len(d.OnlyTo) > 1 {
 			head = p.Platform + ": " + head
 		}
@@ -139,7 +139,7 @@ func diffView(d api.Diff, limit int) view {
 	return v
 }
 
-func summaryOf(p api.PlatformDiff) string {
+func diffSummary(p api.PlatformDiff) string {
 	all := plural(p.Compared, "file")
 	if p.UnreadLayers > 0 {
 		all += " above " + plural(p.UnreadLayers, "common layer")

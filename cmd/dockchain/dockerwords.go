@@ -12,9 +12,9 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// elsewhere are the words that docker, git and package managers have for what a command of
+// commandSynonyms are the words that docker, git and package managers have for what a command of
 // dockchain does.
-func elsewhere() map[string]string {
+func commandSynonyms() map[string]string {
 	words := map[string]string{}
 	for command, others := range map[string]string{
 		"fetch":   "pull get download install clone",
@@ -37,11 +37,11 @@ func elsewhere() map[string]string {
 	return words
 }
 
-// meant says of a command line that did not parse what it may have been meant to be.
-func meant(cmd *cobra.Command, err error) string {
+// suggestUsage says of a command line that did not parse what it may have been meant to be.
+func suggestUsage(cmd *cobra.Command, err error) string {
 	var name string
 	if _, failed := fmt.Sscanf(err.Error(), "unknown command %q", &name); failed == nil {
-		if command, ok := elsewhere()[strings.ToLower(name)]; ok && !cmd.HasParent() {
+		if command, ok := commandSynonyms()[strings.ToLower(name)]; ok && !cmd.HasParent() {
 			if c, _, err := cmd.Find([]string{command}); err == nil {
 				return "here it is called: " + c.UseLine()
 			}
@@ -56,16 +56,16 @@ func meant(cmd *cobra.Command, err error) string {
 		return ""
 	}
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
-		return nearFlag(cmd, unknown.GetSpecifiedName())
+		return suggestFlag(cmd, unknown.GetSpecifiedName())
 	}
-	if _, ok := errors.AsType[*wrongCountError](err); ok {
+	if _, ok := errors.AsType[*argCountError](err); ok {
 		return "usage: " + cmd.UseLine()
 	}
 	return ""
 }
 
-// nearFlag asks whether a flag was meant that is spelled nearly like one that does not exist.
-func nearFlag(cmd *cobra.Command, name string) string {
+// suggestFlag asks whether a flag was meant that is spelled nearly like one that does not exist.
+func suggestFlag(cmd *cobra.Command, name string) string {
 	near, least := "", min(2, len(name)/2)+1
 	for _, flags := range []*pflag.FlagSet{cmd.Flags(), cmd.InheritedFlags()} {
 		flags.VisitAll(func(f *pflag.Flag) {
@@ -80,8 +80,8 @@ func nearFlag(cmd *cobra.Command, name string) string {
 	return "did you mean --" + near + "?"
 }
 
-// helpOfNone has help refuse what is no command, and begin with the dozen that people need first.
-func helpOfNone(root *cobra.Command) {
+// configureHelpCommand has help refuse what is no command, and begin with the dozen that people need first.
+func configureHelpCommand(root *cobra.Command) {
 	root.InitDefaultHelpCmd()
 	for _, help := range root.Commands() {
 		if help.Name() != "help" {
@@ -100,7 +100,7 @@ func helpOfNone(root *cobra.Command) {
 		help.Run = nil
 		help.RunE = func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return printFirstHelp(root)
+				return printShortHelp(root)
 			}
 			explain(cmd, args)
 			return nil
@@ -108,8 +108,8 @@ func helpOfNone(root *cobra.Command) {
 	}
 }
 
-// without is the command that has none of the name that the error tells: cmd, but for help.
-func without(cmd *cobra.Command, err error) *cobra.Command {
+// unknownCommandParent is the command that has none of the name that the error tells: cmd, but for help.
+func unknownCommandParent(cmd *cobra.Command, err error) *cobra.Command {
 	var name, path string
 	if _, failed := fmt.Sscanf(err.Error(), "unknown command %q for %q", &name, &path); failed != nil {
 		return cmd
@@ -120,12 +120,12 @@ func without(cmd *cobra.Command, err error) *cobra.Command {
 	return cmd
 }
 
-// tooMuch is the error of a command that takes no argument and got one. To cobra that is an
+// unexpectedArgError is the error of a command that takes no argument and got one. To cobra that is an
 // unknown command, and to those who know docker an image that the node shall run.
-func tooMuch(cmd *cobra.Command, err error) error {
+func unexpectedArgError(cmd *cobra.Command, err error) error {
 	var name string
 	if _, failed := fmt.Sscanf(err.Error(), "unknown command %q", &name); failed != nil || cmd.HasSubCommands() {
-		return miscounted(err)
+		return rewordArgCount(err)
 	}
 	if cmd.CommandPath() == "dockchain run" {
 		return fmt.Errorf("dockchain run starts the node, not an image: fetch %s with --load, then start it with docker run", name)
@@ -133,17 +133,17 @@ func tooMuch(cmd *cobra.Command, err error) error {
 	return errors.New(cmd.CommandPath() + " takes only flags: remove " + name)
 }
 
-// wrongCountError is a command line with too many or too few arguments.
-type wrongCountError struct{ want, got string }
+// argCountError is a command line with too many or too few arguments.
+type argCountError struct{ want, got string }
 
-func (e *wrongCountError) Error() string { return "want " + e.want + ", got " + e.got }
+func (e *argCountError) Error() string { return "want " + e.want + ", got " + e.got }
 
-// ofArguments is how cobra counts them: "accepts at most 1 arg(s), received 2".
-var ofArguments = grammar.Lazy(`^(?:accepts|requires) (.*\d) arg\(s\), (?:only )?received (\d+)$`)
+// argCountRegexp is how cobra counts them: "accepts at most 1 arg(s), received 2".
+var argCountRegexp = grammar.New(`^(?:accepts|requires) (.*\d) arg\(s\), (?:only )?received (\d+)$`)
 
-// miscounted says in words what cobra says of the number of arguments.
-func miscounted(err error) error {
-	m := ofArguments().FindStringSubmatch(err.Error())
+// rewordArgCount says in words what cobra says of the number of arguments.
+func rewordArgCount(err error) error {
+	m := argCountRegexp().FindStringSubmatch(err.Error())
 	if m == nil {
 		return err
 	}
@@ -151,5 +151,5 @@ func miscounted(err error) error {
 	if strings.HasSuffix(" "+m[1], " 1") {
 		want = m[1] + " argument"
 	}
-	return &wrongCountError{want, m[2]}
+	return &argCountError{want, m[2]}
 }

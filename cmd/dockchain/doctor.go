@@ -23,11 +23,11 @@ import (
 	"github.com/dockchains/dockchain/node/engine"
 )
 
-// tolerant marks a command that runs though the configuration cannot be used.
-const tolerant = "tolerant"
+// allowBadConfig marks a command that runs though the configuration cannot be used.
+const allowBadConfig = "tolerant"
 
-// errUnwell: a check failed.
-var errUnwell = errors.New("problems found")
+// errChecksFailed: a check failed.
+var errChecksFailed = errors.New("problems found")
 
 func newDoctorCommand(g *global) *cobra.Command {
 	o := &runOptions{node: node.DefaultConfig()}
@@ -45,7 +45,7 @@ check fails, the exit code is 1. Without a running node, the command opens the d
   dockchain doctor --blobs 100000
   dockchain doctor -o json`,
 		Args:        cobra.NoArgs,
-		Annotations: map[string]string{tolerant: "yes"},
+		Annotations: map[string]string{allowBadConfig: "yes"},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			g.readServiceConfig(cmd)
 			return runDoctor(cmd.Context(), g, o, samples)
@@ -69,13 +69,13 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 	c := o.node
 	p := &doctor.Patient{
 		Home: g.home, Policy: c.Policy, ConfigErr: g.configErr, Samples: samples, Room: doctor.Room, Now: time.Now, OpenEngine: openEngine,
-		Clients: g.clients(), Installed: doctor.Installed, StartsEarly: isThere(setup.UnitOf(systemRoot)),
+		Clients: g.clients(), Installed: doctor.Installed, StartsEarly: pathExists(setup.UnitOf(systemRoot)),
 		Listeners: map[string]string{"registry": c.Registry, "mirror": c.Mirror, "api": c.API, "bittorrent": c.BitTorrent, "peer": peerPort(c.Peer)},
 	}
-	if !g.configNamed {
+	if !g.configSet {
 		p.ConfigSkipped = g.configSkipped
 	}
-	if g.asksService {
+	if g.useService {
 		p.Start, p.Closed = "sudo systemctl start dockchain", os.Geteuid() != 0 && belongsToAnother(g.home)
 	}
 	var lines []doctor.Line
@@ -86,21 +86,21 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 		lines = doctor.Examine(ctx, p)
 		return nil
 	}
-	if err := attend(ctx, g, p, examine); err != nil {
+	if err := withDoctorNode(ctx, g, p, examine); err != nil {
 		return err
 	}
 	if err := ctx.Err(); err != nil {
 		return err
 	}
 	err := g.ui.print(doctorView(g.ui, lines))
-	g.tellService()
-	return errors.Join(err, verdictOf(lines))
+	g.noteService()
+	return errors.Join(err, doctorError(lines))
 }
 
 // clients are the programs that dockchain setup made ask a node.
 func (g *global) clients() []doctor.Client {
 	var all []doctor.Client
-	for _, o := range g.surroundings().Both(setup.Options{Root: systemRoot}) {
+	for _, o := range g.setupEnvironment().Both(setup.Options{Root: systemRoot}) {
 		for _, s := range setup.Stands(o) {
 			command := "dockchain setup " + s.Client
 			if !s.User {
@@ -134,8 +134,8 @@ func peerPort(listen []string) string {
 	return ""
 }
 
-// attend calls examine with the running node, with its data, or with neither.
-func attend(ctx context.Context, g *global, p *doctor.Patient, examine func(*api.Client) error) error {
+// withDoctorNode calls examine with the running node, with its data, or with neither.
+func withDoctorNode(ctx context.Context, g *global, p *doctor.Patient, examine func(*api.Client) error) error {
 	err := g.withNode(ctx, func(c *api.Client) error {
 		p.Running = true
 		return examine(c)
@@ -143,13 +143,13 @@ func attend(ctx context.Context, g *global, p *doctor.Patient, examine func(*api
 	if err == nil || p.Running || ctx.Err() != nil || errors.Is(err, errNotInGroup) {
 		return err
 	}
-	if g.asksService && belongsToAnother(g.home) {
+	if g.useService && belongsToAnother(g.home) {
 		return examine(nil)
 	}
 	if _, err := os.Stat(filepath.Join(g.home, "db")); errors.Is(err, fs.ErrNotExist) {
 		return examine(nil)
 	}
-	notes := &noteHandler{}
+	notes := &warningCollector{}
 	opened := false
 	err = g.offlineWith(slog.New(notes), p.Policy, "", 0, func(c *api.Client) error {
 		opened, p.Notes = true, notes.all()
@@ -170,7 +170,7 @@ func openEngine(ctx context.Context) (doctor.Engine, error) {
 	return e, nil
 }
 
-func verdictOf(lines []doctor.Line) error {
+func doctorError(lines []doctor.Line) error {
 	failed := []string{}
 	for _, l := range lines {
 		if l.State == doctor.Fail && !slices.Contains(failed, l.Check) {
@@ -180,49 +180,49 @@ func verdictOf(lines []doctor.Line) error {
 	if len(failed) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w: %s", errUnwell, strings.Join(failed, ", "))
+	return fmt.Errorf("%w: %s", errChecksFailed, strings.Join(failed, ", "))
 }
 
 func doctorView(u *ui, lines []doctor.Line) view {
-	v := view{value: lines, list: anyList(lines), ids: true}
+	v := view{value: lines, list: anyList(lines), shortIDs: true}
 	for _, l := range lines {
 		v.names = append(v.names, l.Check+" "+l.State)
 		v.rows = append(v.rows, []string{l.State, l.Check, l.Text})
 		if l.Cause != "" {
-			v.rows = append(v.rows, []string{"", "", u.plainly("  why: ", "  because: ") + l.Cause})
+			v.rows = append(v.rows, []string{"", "", u.reword("  why: ", "  because: ") + l.Cause})
 		}
 		if l.Tip != "" {
 			v.rows = append(v.rows, []string{"", "", l.Tip})
 		}
 		if l.Mend != "" {
-			v.rows = append(v.rows, []string{"", "", u.plainly("  fix: ", "  mend it: ") + l.Mend})
+			v.rows = append(v.rows, []string{"", "", u.reword("  fix: ", "  mend it: ") + l.Mend})
 		}
 	}
 	return v
 }
 
-// noteHandler keeps what is warned of.
-type noteHandler struct {
-	mu    sync.Mutex
-	notes []string
+// warningCollector keeps what is warned of.
+type warningCollector struct {
+	mu       sync.Mutex
+	warnings []string
 }
 
-func (h *noteHandler) all() []string {
+func (h *warningCollector) all() []string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return slices.Clone(h.notes)
+	return slices.Clone(h.warnings)
 }
 
-func (h *noteHandler) Enabled(_ context.Context, l slog.Level) bool { return l >= slog.LevelWarn }
+func (h *warningCollector) Enabled(_ context.Context, l slog.Level) bool { return l >= slog.LevelWarn }
 
-func (h *noteHandler) Handle(_ context.Context, r slog.Record) error {
+func (h *warningCollector) Handle(_ context.Context, r slog.Record) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if len(h.notes) < 16 {
-		h.notes = append(h.notes, r.Message)
+	if len(h.warnings) < 16 {
+		h.warnings = append(h.warnings, r.Message)
 	}
 	return nil
 }
 
-func (h *noteHandler) WithAttrs([]slog.Attr) slog.Handler { return h }
-func (h *noteHandler) WithGroup(string) slog.Handler      { return h }
+func (h *warningCollector) WithAttrs([]slog.Attr) slog.Handler { return h }
+func (h *warningCollector) WithGroup(string) slog.Handler      { return h }

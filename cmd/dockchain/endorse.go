@@ -13,7 +13,7 @@ type endorseOptions struct {
 	req                  api.EndorseRequest
 	key, text, signature string // of OpenPGP
 	rebuilt              string
-	proposing
+	proposeFlag
 }
 
 func newEndorseCommand(g *global) *cobra.Command {
@@ -45,7 +45,7 @@ dockchain verify and dockchain show list who vouches for an image, people you tr
   dockchain endorse debian:12 --openpgp 6FD2ECE3`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			o.req.Target, o.req.Way = args[0], o.way()
+			o.req.Target, o.req.Way = args[0], o.mode()
 			return runEndorse(cmd, g, o)
 		},
 	}
@@ -63,7 +63,7 @@ dockchain verify and dockchain show list who vouches for an image, people you tr
 }
 
 func runEndorse(cmd *cobra.Command, g *global, o endorseOptions) error {
-	if err := g.meansPraise(o.req.Comment); err != nil {
+	if err := g.confirmEndorsement(o.req.Comment); err != nil {
 		return err
 	}
 	if cmd.Flags().Changed("rebuilt") {
@@ -87,7 +87,7 @@ func runEndorse(cmd *cobra.Command, g *global, o endorseOptions) error {
 }
 
 func (g *global) endorse(ctx context.Context, o endorseOptions) error {
-	return g.say(ctx, o.proposing, "endorsing "+shorten(o.req.Target, 200), func(ctx context.Context, c *api.Client) (api.Said, error) {
+	return g.appendOrPropose(ctx, o.proposeFlag, "endorsing "+shorten(o.req.Target, 200), func(ctx context.Context, c *api.Client) (api.Said, error) {
 		return c.Endorse(ctx, o.req)
 	})
 }

@@ -71,7 +71,7 @@ func runEndorseOpenPGP(cmd *cobra.Command, g *global, o endorseOptions) error {
 // signatures has gpg sign, or reads what it signed elsewhere.
 func (o endorseOptions) signatures(ctx context.Context, stdin io.Reader, g *global, asked api.Said) ([]*gpg.Signed, error) {
 	if o.signature != "" {
-		file, err := loadFile(stdin, fromHome(o.signature), maxSignatureFile)
+		file, err := loadFile(stdin, expandTilde(o.signature), maxSignatureFile)
 		if err != nil {
 			return nil, err
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 func newEventsCommand(g *global) *cobra.Command {
-	return group(&cobra.Command{
+	return newGroupCommand(&cobra.Command{
 		Use:   "events",
 		Short: "Show registry notifications that could not be used or sent",
 		Long: `Show registry notifications that this node kept because of a problem. odd lists notifications from
@@ -21,12 +21,12 @@ many are kept, see dockchain help notifications.`,
 		Example: `  dockchain events odd
   dockchain events dead -o json`,
 	},
-		newKeptEventsCommand(g, api.OddEvents, "List notifications that could not be understood"),
-		newKeptEventsCommand(g, api.DeadEvents, "List notifications that an endpoint did not accept"),
+		newStoredEventsCommand(g, api.OddEvents, "List notifications that could not be understood"),
+		newStoredEventsCommand(g, api.DeadEvents, "List notifications that an endpoint did not accept"),
 	)
 }
 
-func newKeptEventsCommand(g *global, kind, short string) *cobra.Command {
+func newStoredEventsCommand(g *global, kind, short string) *cobra.Command {
 	var limit int
 	cmd := &cobra.Command{
 		Use:     kind,
@@ -38,11 +38,11 @@ func newKeptEventsCommand(g *global, kind, short string) *cobra.Command {
 				return &usageError{err: fmt.Errorf("--limit %d: must be 0 or more", limit), command: "dockchain events " + kind}
 			}
 			return g.withData(cmd.Context(), func(c *api.Client) error {
-				list, err := keptEvents(cmd.Context(), c, kind, limit)
+				list, err := listStoredEvents(cmd.Context(), c, kind, limit)
 				if err != nil {
 					return fmt.Errorf("reading the stored notifications: %w", err)
 				}
-				return g.ui.print(keptEventsView(list))
+				return g.ui.print(storedEventsView(list))
 			})
 		},
 	}
@@ -50,8 +50,8 @@ func newKeptEventsCommand(g *global, kind, short string) *cobra.Command {
 	return cmd
 }
 
-// keptEvents asks for pages until there are as many as are wanted; a limit of 0 is all.
-func keptEvents(ctx context.Context, c *api.Client, kind string, limit int) ([]api.KeptEvent, error) {
+// listStoredEvents asks for pages until there are as many as are wanted; a limit of 0 is all.
+func listStoredEvents(ctx context.Context, c *api.Client, kind string, limit int) ([]api.KeptEvent, error) {
 	list := []api.KeptEvent{}
 	req := api.KeptEventsRequest{Kind: kind}
 	for {
@@ -70,11 +70,11 @@ func keptEvents(ctx context.Context, c *api.Client, kind string, limit int) ([]a
 	}
 }
 
-func keptEventsView(list []api.KeptEvent) view {
-	v := view{value: list, list: anyList(list), header: []string{"WHEN", "ENDPOINT", "BYTES", "WHY"}, none: "no notification was rejected or given up"}
+func storedEventsView(list []api.KeptEvent) view {
+	v := view{value: list, list: anyList(list), header: []string{"WHEN", "ENDPOINT", "BYTES", "WHY"}, emptyHint: "no notification was rejected or given up"}
 	for _, e := range list {
 		v.names = append(v.names, e.ID)
-		v.rows = append(v.rows, []string{when(e.At), orDash(e.Endpoint), amounts.Bytes(int64(len(e.Event))), e.Reason})
+		v.rows = append(v.rows, []string{formatTimestamp(e.At), orDash(e.Endpoint), amounts.Bytes(int64(len(e.Event))), e.Reason})
 	}
 	return v
 }

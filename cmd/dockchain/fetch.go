@@ -89,54 +89,54 @@ func runFetch(ctx context.Context, g *global, o fetchOptions, target string) err
 	}
 	var res api.Fetched
 	fetch := func(c *api.Client) (err error) {
-		asks, enough := search(ctx, c, target, o.timeout)
+		asks, enough := peerSearchMessage(ctx, c, target, o.timeout)
 		defer enough()
-		show, stop := g.ui.progressOf(asks)
+		show, stop := g.ui.progressWithWait(asks)
 		defer stop()
 		res, err = c.Fetch(ctx, req, show)
 		return err
 	}
-	if _, path, _, ok := splitPath(req.Export); ok && path == standardOutput {
+	if _, path, _, ok := splitPath(req.Export); ok && path == stdoutPath {
 		g.ui.out = g.ui.err // the image is all that goes there
 	}
-	return g.withNodeOrOwn(ctx, func(c *api.Client, own bool) error {
-		if target, err = g.full(ctx, c, bareFetched, target); err != nil {
+	return g.withNodeOrTemp(ctx, func(c *api.Client, own bool) error {
+		if target, err = g.expandName(ctx, c, bareFetched, target); err != nil {
 			return err
 		}
 		req.Target = target
-		told := !own && g.tellAlone(ctx, c, target)
+		told := !own && g.warnNoPeers(ctx, c, target)
 		err := withFiles(ctx, c, req.Export, true, func(c *api.Client) error {
 			return withEngine(ctx, c, req.Load, fetch)
 		})
 		if err != nil && !told {
-			err = g.orAlone(ctx, c, target, err)
+			err = g.wrapNoPeers(ctx, c, target, err)
 		}
 		if err != nil {
 			return fmt.Errorf("fetching %s: %w", shorten(target, 80), err)
 		}
 		v := fetchedView(g.ui, res)
-		v.spoken = spokenFetched(res, target)
+		v.tty = fetchedTTYLines(res, target)
 		return g.ui.print(v)
 	})
 }
 
-// spokenFetched tells a person who signed it, and what it is called where that was not typed.
-func spokenFetched(f api.Fetched, target string) []spoken {
-	signed, _ := signedBy(signerOf(f.Ref, f.Author), signerName(f.Ref))
+// fetchedTTYLines tells a person who signed it, and what it is called where that was not typed.
+func fetchedTTYLines(f api.Fetched, target string) []ttyLine {
+	signed, _ := signedBy(signerKind(f.Ref, f.Author), signerName(f.Ref))
 	if f.SharedBy != "" {
 		signed = "signed by nobody, shared by " + shortIDs(f.SharedBy)
 	}
-	lines := []spoken{{good, "accepted", "  " + signed}}
+	lines := []ttyLine{{toneOK, "accepted", "  " + signed}}
 	switch {
 	case f.Loaded != "" && f.Loaded != target:
-		lines = append(lines, spoken{plainTone, "loaded", "    docker run " + f.Loaded})
+		lines = append(lines, ttyLine{tonePlain, "loaded", "    docker run " + f.Loaded})
 	case f.Exported != "":
-		lines = append(lines, spoken{plainTone, "written", "   " + f.Exported})
+		lines = append(lines, ttyLine{tonePlain, "written", "   " + f.Exported})
 	case f.Loaded == "" && f.Ref != target:
-		lines = append(lines, spoken{plainTone, "name", "      " + shortIDs(f.Ref)})
+		lines = append(lines, ttyLine{tonePlain, "name", "      " + shortIDs(f.Ref)})
 	}
 	for _, l := range foreignLines(f.Foreign) {
-		lines = append(lines, spoken{look, l, ""})
+		lines = append(lines, ttyLine{toneWarn, l, ""})
 	}
 	return lines
 }
@@ -162,7 +162,7 @@ func (o *fetchOptions) request(target string) (api.FetchRequest, error) {
 	var err error
 	out := o.export
 	if kind, rest, ok := strings.Cut(out, ":"); ok && (rest == "-" || strings.HasPrefix(rest, "-:")) {
-		out = kind + ":" + standardOutput + rest[1:]
+		out = kind + ":" + stdoutPath + rest[1:]
 	}
 	if req.Export, err = absoluteSource(out); err != nil {
 		return req, err
@@ -171,7 +171,7 @@ func (o *fetchOptions) request(target string) (api.FetchRequest, error) {
 	if !ok || !strings.HasPrefix(strings.ToLower(o.export), kind+":") {
 		return req, usage("--export %s: use oci:DIR or docker-archive:FILE", o.export)
 	}
-	if _, path, _, _ := splitPath(req.Export); path == standardOutput && isTerminal(os.Stdout) {
+	if _, path, _, _ := splitPath(req.Export); path == stdoutPath && isTerminal(os.Stdout) {
 		return req, usage("--export %s: an image cannot be shown on a terminal; use a pipe or a file", o.export)
 	}
 	if name != "" && kind == "docker-archive" {
@@ -185,8 +185,8 @@ func (o *fetchOptions) request(target string) (api.FetchRequest, error) {
 	return req, nil
 }
 
-// onWire tells in how many bytes the content came, where that is less by a tenth or more.
-func onWire(f api.Fetched) string {
+// wireSizeText tells in how many bytes the content came, where that is less by a tenth or more.
+func wireSizeText(f api.Fetched) string {
 	if f.BytesOnWire == 0 || f.BytesOnWire > f.BytesFromPeers-f.BytesFromPeers/10 {
 		return ""
 	}
@@ -196,12 +196,12 @@ func onWire(f api.Fetched) string {
 func fetchedView(u *ui, f api.Fetched) view {
 	lines := []string{
 		fmt.Sprintf("fetched %s  %s  %s", f.Ref, f.Digest, amounts.Bytes(f.Size)),
-		fmt.Sprintf("%s from peers%s, %s were here, in %.1f s", amounts.Bytes(f.BytesFromPeers), onWire(f), amounts.Bytes(f.BytesFromDisk), f.Seconds),
+		fmt.Sprintf("%s from peers%s, %s were here, in %.1f s", amounts.Bytes(f.BytesFromPeers), wireSizeText(f), amounts.Bytes(f.BytesFromDisk), f.Seconds),
 	}
-	lines = append(lines, moveLines(f.Moved)...)
+	lines = append(lines, transferLines(f.Moved)...)
 	lines = append(lines, reasonLines(f.Verdict)...)
 	if f.SharedBy == "" {
-		lines = append(lines, strangerLines(u, f.Ref, f.Verdict)...)
+		lines = append(lines, untrustedAuthorLines(u, f.Ref, f.Verdict)...)
 	}
 	lines = append(lines, foreignLines(f.Foreign)...)
 	if f.Loaded != "" {

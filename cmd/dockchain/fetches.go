@@ -44,7 +44,7 @@ arrived are kept for a while, so a later fetch can use them.`,
 				return err
 			}
 			return g.withData(cmd.Context(), func(c *api.Client) error {
-				return g.each(args, "stopping", func(which string) error { return orSee("dockchain fetches", c.StopFetch(cmd.Context(), which)) })
+				return g.forEach(args, "stopping", func(which string) error { return withListHint("dockchain fetches", c.StopFetch(cmd.Context(), which)) })
 			})
 		},
 	})
@@ -57,7 +57,7 @@ func (o *fetchOptions) detachFetch(ctx context.Context, g *global, target string
 		return &usageError{err: fmt.Errorf("--detach only downloads the image and cannot be combined with --load, --load-as, --export or --platform; run dockchain fetch again with them when the image is here"), command: "dockchain fetch"}
 	}
 	return g.withNode(ctx, func(c *api.Client) error {
-		full, err := g.full(ctx, c, bareFetched, target)
+		full, err := g.expandName(ctx, c, bareFetched, target)
 		if err != nil {
 			return err
 		}
@@ -79,8 +79,8 @@ func (o *fetchOptions) detachFetch(ctx context.Context, g *global, target string
 
 func fetchesView(u *ui, list []api.FetchRecord) view {
 	v := view{
-		value: list, list: anyList(list), ids: true, header: []string{"IMAGE", "STATE", "HERE", "SIZE", "RATE", "STARTED", "ID", "WHY"},
-		none: "no fetches in the background; to start one: dockchain fetch --detach AUTHOR/REPO:TAG",
+		value: list, list: anyList(list), shortIDs: true, header: []string{"IMAGE", "STATE", "HERE", "SIZE", "RATE", "STARTED", "ID", "WHY"},
+		emptyHint: "no fetches in the background; to start one: dockchain fetch --detach AUTHOR/REPO:TAG",
 	}
 	for _, r := range list {
 		name, size, rate := r.Ref, "-", "-"
@@ -94,7 +94,7 @@ func fetchesView(u *ui, list []api.FetchRecord) view {
 			rate = amounts.Bytes(int64(r.Rate)) + "/s"
 		}
 		v.names = append(v.names, name)
-		v.rows = append(v.rows, []string{u.upTo(name, 60), r.State, amounts.Bytes(r.Done), size, rate, when(r.Started), r.ID, orDash(r.Why)})
+		v.rows = append(v.rows, []string{u.truncateForPipe(name, 60), r.State, amounts.Bytes(r.Done), size, rate, formatTimestamp(r.Started), r.ID, orDash(r.Why)})
 	}
 	return v
 }

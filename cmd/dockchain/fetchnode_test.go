@@ -24,10 +24,10 @@ func TestLacksNode(t *testing.T) {
 		lacks bool
 	}{
 		"none":                       {global{}, stopped, true},
-		"beside a stopped service":   {global{service: service{unit: unit}}, stopped, false},
-		"another, which is named":    {global{service: service{unit: unit}, homeNamed: true}, stopped, true},
-		"the service runs":           {global{}, reasonedError{errOwnStopped, stopped}, false},
-		"the user's, and not root's": {global{}, reasonedError{errRootsNode, stopped}, false},
+		"beside a stopped service":   {global{service: systemService{unit: unit}}, stopped, false},
+		"another, which is named":    {global{service: systemService{unit: unit}, homeSet: true}, stopped, true},
+		"the service runs":           {global{}, causeError{errUserNodeStopped, stopped}, false},
+		"the user's, and not root's": {global{}, causeError{errRootNode, stopped}, false},
 		"it runs":                    {global{}, api.ErrBroken, false},
 	} {
 		if got := c.g.lacksNode(c.err); got != c.lacks {
@@ -38,14 +38,14 @@ func TestLacksNode(t *testing.T) {
 
 func TestOnFreePorts(t *testing.T) {
 	t.Parallel()
-	cfg := onFreePorts(node.Config{
+	cfg := withFreePorts(node.Config{
 		Peer:       []string{"/ip4/0.0.0.0/tcp/4747", "/ip6/::/udp/4747/quic-v1"},
 		BitTorrent: "0.0.0.0:4748",
 	})
 	if want := []string{"/ip4/0.0.0.0/tcp/0", "/ip6/::/udp/0/quic-v1"}; !slices.Equal(cfg.Peer, want) || cfg.BitTorrent != "0.0.0.0:0" {
 		t.Errorf("%q and %s", cfg.Peer, cfg.BitTorrent)
 	}
-	if cfg := onFreePorts(node.Config{}); cfg.BitTorrent != "" {
+	if cfg := withFreePorts(node.Config{}); cfg.BitTorrent != "" {
 		t.Errorf("a listener that is off is on: %s", cfg.BitTorrent)
 	}
 }

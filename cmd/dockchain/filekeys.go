@@ -29,16 +29,16 @@ type flagKeyGroup struct {
 
 // flagKeys are all of them, as the help of dockchain run groups them.
 func flagKeys() (groups []flagKeyGroup) {
-	root := newFlagsOfRun()
-	for _, h := range append(runHeadings(), under("Every command", "home output")) {
+	root := newRunFlagSet()
+	for _, h := range append(runHeadings(), newHeading("Every command", "home output")) {
 		g := flagKeyGroup{title: h.title}
 		for _, name := range h.names {
 			key := strings.ReplaceAll(name, "-", "_")
-			if !flagsInFile()[key] {
+			if !topLevelFlags()[key] {
 				continue // a flag alone
 			}
 			k := flagKey{setting: setting{key: key}, pflag: root.Lookup(name)}
-			k.table, _, _ = flagPlace(key)
+			k.table, _, _ = flagLocation(key)
 			g.keys = append(g.keys, k)
 		}
 		groups = append(groups, g)
@@ -46,7 +46,7 @@ func flagKeys() (groups []flagKeyGroup) {
 	return groups
 }
 
-func keysOf(settings []setting) map[string]bool {
+func settingKeys(settings []setting) map[string]bool {
 	keys := make(map[string]bool, len(settings))
 	for _, s := range settings {
 		keys[s.key] = true
@@ -54,25 +54,25 @@ func keysOf(settings []setting) map[string]bool {
 	return keys
 }
 
-// newFlagsOfRun are the flags of dockchain run, the global ones too.
-func newFlagsOfRun() *pflag.FlagSet {
+// newRunFlagSet are the flags of dockchain run, the global ones too.
+func newRunFlagSet() *pflag.FlagSet {
 	cmd := &cobra.Command{}
 	(&runOptions{node: node.DefaultConfig()}).addFlags(cmd)
 	(&global{ui: &ui{}}).addFlags(cmd.Flags())
 	return cmd.Flags()
 }
 
-// inFile is how the file spells the key: "registry", or "[storage] quota".
-func (k flagKey) inFile() string {
+// configKey is how the file spells the key: "registry", or "[storage] quota".
+func (k flagKey) configKey() string {
 	if k.table != "" {
-		_, key, _ := flagPlace(k.key)
+		_, key, _ := flagLocation(k.key)
 		return "[" + k.table + "] " + key
 	}
 	return k.key
 }
 
-// shape is how the file spells the value.
-func (k flagKey) shape() string {
+// valueSyntax is how the file spells the value.
+func (k flagKey) valueSyntax() string {
 	value, _ := pflag.UnquoteUsage(k.pflag)
 	_, list := k.pflag.Value.(interface{ Replace([]string) error })
 	switch t := k.pflag.Value.Type(); {
@@ -89,11 +89,11 @@ func (k flagKey) shape() string {
 // fileKey is a key that only the configuration file has. The tags of its field tell of
 // it: value is the default, example a value where there is none, about the meaning.
 type fileKey struct {
-	name    string
-	kind    string // "text", "number", "time", "true or false", "list", "table"
-	value   string // the default in TOML, "" where there is none
-	example string // in TOML, "" where value shows how it looks
-	about   string
+	name        string
+	kind        string // "text", "number", "time", "true or false", "list", "table"
+	value       string // the default in TOML, "" where there is none
+	example     string // in TOML, "" where value shows how it looks
+	description string
 }
 
 // fileKeys are those of a table, which is a struct. Tables below it are left out.
@@ -102,7 +102,7 @@ func fileKeys(table any) (keys []fileKey) {
 		if f.Type.Kind() == reflect.Slice && f.Type.Elem().Kind() == reflect.Struct {
 			continue
 		}
-		k := fileKey{name: f.Tag.Get("toml"), value: f.Tag.Get("value"), example: f.Tag.Get("example"), about: f.Tag.Get("about")}
+		k := fileKey{name: f.Tag.Get("toml"), value: f.Tag.Get("value"), example: f.Tag.Get("example"), description: f.Tag.Get("about")}
 		switch f.Type {
 		case reflect.TypeFor[string]():
 			k.kind = "text"
@@ -118,38 +118,38 @@ func fileKeys(table any) (keys []fileKey) {
 			k.kind = "table"
 		}
 		if k.kind == "text" || k.kind == "time" {
-			k.value, k.example = inQuotes(k.value), inQuotes(k.example)
+			k.value, k.example = quoteValue(k.value), quoteValue(k.example)
 		}
 		keys = append(keys, k)
 	}
 	return keys
 }
 
-func inQuotes(s string) string {
+func quoteValue(s string) string {
 	if s == "" {
 		return ""
 	}
 	return `"` + s + `"`
 }
 
-// shown is a value that the key may have.
-func (k fileKey) shown() string {
+// sampleValue is a value that the key may have.
+func (k fileKey) sampleValue() string {
 	if k.example != "" {
 		return k.example
 	}
 	return k.value
 }
 
-// tableText shows a table in a help text, with each key and what it means.
-func tableText(header string, table any) string {
+// configTableHelp shows a table in a help text, with each key and what it means.
+func configTableHelp(header string, table any) string {
 	var b strings.Builder
 	width := 0
 	for _, k := range fileKeys(table) {
-		width = max(width, min(len(k.name+k.shown())+3, 36))
+		width = max(width, min(len(k.name+k.sampleValue())+3, 36))
 	}
 	b.WriteString("  " + header + "\n")
 	for _, k := range fileKeys(table) {
-		fmt.Fprintf(&b, "  %-*s  # %s\n", width, k.name+" = "+k.shown(), k.about)
+		fmt.Fprintf(&b, "  %-*s  # %s\n", width, k.name+" = "+k.sampleValue(), k.description)
 	}
 	return b.String()
 }

@@ -15,10 +15,10 @@ func withFiles(ctx context.Context, c *api.Client, named string, write bool, do 
 	if !ok {
 		return do(c)
 	}
-	return withPlace(ctx, c, lent.Place{Path: path, Name: name, Write: write}, do)
+	return withLocation(ctx, c, lent.Place{Path: path, Name: name, Write: write}, do)
 }
 
-func withPlace(ctx context.Context, c *api.Client, place lent.Place, do func(*api.Client) error) error {
+func withLocation(ctx context.Context, c *api.Client, place lent.Place, do func(*api.Client) error) error {
 	if !lent.Works {
 		return do(c)
 	}

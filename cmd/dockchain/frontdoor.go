@@ -9,9 +9,9 @@ import (
 	"github.com/dockchains/dockchain/node"
 )
 
-// doorConfig is the table [door] of the configuration file: what clients of the
+// registryConfig is the table [door] of the configuration file: what clients of the
 // registry may take.
-type doorConfig struct {
+type registryConfig struct {
 	Uploads       int          `toml:"uploads" value:"1024" about:"pushed blobs under way at once"`
 	UploadBytes   int64        `toml:"upload_bytes" value:"274877906944" about:"bytes of all of them together"`
 	UploadIdle    fileDuration `toml:"upload_idle" value:"24h" about:"time without a byte after which one is given up"`
@@ -36,8 +36,8 @@ type upstreamConfig struct {
 	SwarmPatience  fileDuration      `toml:"swarm_patience" value:"5s" about:"time that peers may bring nothing, before the registry is asked too"`
 }
 
-// applyDoor sets what the tables say; what they leave out keeps its default.
-func (c fileConfig) applyDoor(n *node.Config) error {
+// applyRegistry sets what the tables say; what they leave out keeps its default.
+func (c fileConfig) applyRegistry(n *node.Config) error {
 	d, u := c.Door, c.Upstream
 	var errs []error
 	for key, v := range map[string]int64{
@@ -83,6 +83,6 @@ shows where the bytes came from.
 
 You can change the limits in the configuration file. These are the defaults:
 
-` + tableText("[door]", doorConfig{}) + "\n" + tableText("[upstream]", upstreamConfig{}),
+` + configTableHelp("[door]", registryConfig{}) + "\n" + configTableHelp("[upstream]", upstreamConfig{}),
 	}
 }

@@ -25,7 +25,7 @@ func TestRegistryTopic(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := node.DefaultConfig()
-	if err := c.applyDoor(&n); err != nil {
+	if err := c.applyRegistry(&n); err != nil {
 		t.Fatal(err)
 	}
 	if n.Door.Uploads.Sessions != 1024 || n.Door.Requests != 1024 || n.Pull.Patience != 30*time.Second || n.Upstream.InAll != 24 || !n.UpstreamLogin {
@@ -41,7 +41,7 @@ func TestDoorConfig(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := g.file.applyDoor(&o.node); err != nil {
+	if err := g.file.applyRegistry(&o.node); err != nil {
 		t.Fatal(err)
 	}
 	n := o.node
@@ -59,7 +59,7 @@ func TestDoorConfig(t *testing.T) {
 		writeFile(t, file, text)
 		g, o, err := resolved(t, nil, "--config", file)
 		if err == nil {
-			err = g.file.applyDoor(&o.node)
+			err = g.file.applyRegistry(&o.node)
 		}
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q in it", text, err, want)

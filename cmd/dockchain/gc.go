@@ -16,7 +16,7 @@ type gcOptions struct {
 	untagged bool
 	grace    time.Duration
 	to       byteCount
-	graced   bool
+	graceSet bool
 	toSet    bool
 }
 
@@ -49,7 +49,7 @@ now.`,
   dockchain gc --grace 0s`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			o.graced, o.toSet = cmd.Flags().Changed("grace"), cmd.Flags().Changed("to")
+			o.graceSet, o.toSet = cmd.Flags().Changed("grace"), cmd.Flags().Changed("to")
 			return runGC(cmd.Context(), g, o)
 		},
 	}
@@ -63,7 +63,7 @@ now.`,
 
 func runGC(ctx context.Context, g *global, o gcOptions) error {
 	req := api.CollectRequest{DryRun: o.dryRun, Untagged: o.untagged}
-	if o.graced {
+	if o.graceSet {
 		if o.grace < 0 {
 			return &usageError{err: fmt.Errorf("--grace %s: must not be negative", o.grace), command: "dockchain gc"}
 		}
@@ -83,7 +83,7 @@ func runGC(ctx context.Context, g *global, o gcOptions) error {
 }
 
 func collectedView(u *ui, c api.Collected) view {
-	v := view{value: c, list: anyList(c.Items), ids: true}
+	v := view{value: c, list: anyList(c.Items), shortIDs: true}
 	if len(c.Items) > 0 {
 		v.header = []string{"WHAT", "NAME", "BYTES", "WHY"}
 	}
@@ -102,17 +102,17 @@ func collectedView(u *ui, c api.Collected) view {
 	if c.DryRun {
 		did, used = "would free", "used then"
 	}
-	line := fmt.Sprintf("%s %s in %s; %s %s; %s are %s", did, amounts.Bytes(c.Freed), plural(c.Files, "file"), plural(c.Images, "image"), gaveWay(u), amounts.Bytes(c.Used), used)
+	line := fmt.Sprintf("%s %s in %s; %s %s; %s are %s", did, amounts.Bytes(c.Freed), plural(c.Files, "file"), plural(c.Images, "image"), evictionText(u), amounts.Bytes(c.Used), used)
 	if c.Quota > 0 {
 		line += " of " + amounts.Bytes(c.Quota)
 	}
 	v.lines = []string{line}
 	if c.Recent > 0 {
-		v.lines = append(v.lines, amounts.Bytes(c.Recent)+u.plainly(" of unneeded files are too new to be removed; to remove them too: dockchain gc --grace 0s",
+		v.lines = append(v.lines, amounts.Bytes(c.Recent)+u.reword(" of unneeded files are too new to be removed; to remove them too: dockchain gc --grace 0s",
 			" more came lately and stay for now, though nothing needs them: dockchain gc --grace 0s removes them"))
 	}
 	return v
 }
 
-// gaveWay is what happened to images for which there was no room.
-func gaveWay(u *ui) string { return u.plainly("removed to make room", "gave way") }
+// evictionText is what happened to images for which there was no room.
+func evictionText(u *ui) string { return u.reword("removed to make room", "gave way") }

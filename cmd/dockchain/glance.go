@@ -11,8 +11,8 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// glanceView is the status in five lines for a person, and a line for each problem.
-func glanceView(u *ui, s api.Status) view {
+// statusSummaryView is the status in five lines for a person, and a line for each problem.
+func statusSummaryView(u *ui, s api.Status) view {
 	v := view{value: s, names: []string{s.Peer}}
 	add := func(name, value string) {
 		if value != "" {
@@ -31,29 +31,29 @@ func glanceView(u *ui, s api.Status) view {
 		state += "; also in " + strings.Join(s.FurtherNetworks, ", ")
 	}
 	add("state", state)
-	add("access", accessOf(s))
+	add("access", accessText(s))
 	peers := strconv.Itoa(s.Peers)
 	if way := doctor.Way(s.Joined); way != "" {
 		peers += ", joined by " + way
 	}
 	add("peers", peers)
 	add("images", fmt.Sprintf("%d here, %s; %d known", s.Images, amounts.Bytes(s.Bytes), s.Releases))
-	add("disk", diskOf(u, s))
+	add("disk", diskSummary(u, s))
 	today := "no pulls"
 	if s.Today != nil {
-		today = todayOf(u, s.Today)
+		today = todaySummary(u, s.Today)
 	}
 	add("today", today)
-	addTrouble(add, s)
-	addAway(add, u, s)
+	addAuthorProblems(add, s)
+	addUnreachable(add, u, s)
 	addRevoked(add, s)
 	addGuests(add, s)
 	addTimestamps(add, s, u.now(), false)
 	addChangedNames(add, s)
-	add("news", newsInStatus(s.News))
-	add("talk", talkInStatus(s.Talk))
+	add("news", newsStatusLine(s.News))
+	add("talk", talkStatusLine(s.Talk))
 	if s.Site != nil && len(s.Site.Differ) > 0 {
-		add("site", siteOf(s.Site))
+		add("site", siteSummary(s.Site))
 	}
 	addJournalEndpoints(add, u, api.Status{JournalEndpoints: slices.DeleteFunc(slices.Clone(s.JournalEndpoints), func(e api.JournalEndpoint) bool { return e.Error == "" })})
 	addJournalCopies(add, u, api.Status{
@@ -63,23 +63,23 @@ func glanceView(u *ui, s api.Status) view {
 	return v
 }
 
-// diskOf is what is used of the disk, and what is free.
-func diskOf(u *ui, s api.Status) string {
+// diskSummary is what is used of the disk, and what is free.
+func diskSummary(u *ui, s api.Status) string {
 	if s.Storage == nil {
 		return amounts.Bytes(s.Bytes) + " used"
 	}
 	if s.Storage.Fault != "" {
 		return "cannot write files: " + s.Storage.Fault + "; dockchain doctor shows more"
 	}
-	return usedOf(u, s.Storage)
+	return diskUsageText(u, s.Storage)
 }
 
-func todayOf(u *ui, t *api.PullFigures) string {
-	return fmt.Sprintf("%s, %d %s, %s saved", plural(int(t.Pulls), "pull"), t.Asked, u.plainly("from registries", "asked of registries"), amounts.Bytes(t.Saved))
+func todaySummary(u *ui, t *api.PullFigures) string {
+	return fmt.Sprintf("%s, %d %s, %s saved", plural(int(t.Pulls), "pull"), t.Asked, u.reword("from registries", "asked of registries"), amounts.Bytes(t.Saved))
 }
 
-// addAway tells of registries that do not answer.
-func addAway(add func(name, value string), u *ui, s api.Status) {
+// addUnreachable tells of registries that do not answer.
+func addUnreachable(add func(name, value string), u *ui, s api.Status) {
 	for _, r := range s.RegistriesAway {
 		text := r.Host + " has not answered for " + u.age(r.Since)
 		if r.Old > 0 {

@@ -17,17 +17,17 @@ type heading struct {
 	names []string
 }
 
-func under(title, names string) heading { return heading{title, strings.Fields(names)} }
+func newHeading(title, names string) heading { return heading{title, strings.Fields(names)} }
 
 // commandHeadings group the commands of dockchain.
 func commandHeadings() []heading {
 	return []heading{
-		under("Start here", "quickstart run web publish search fetch verify status doctor"),
-		under("Images and repositories", "images rm block unblock fetches preheat show diff rebuild standing load save share unshare pin unpin repo pulls news stats events journal setup"),
-		under("Authors", "trust alias author revoke endorse attest talk open disclose vouch judgement transfer accept"),
-		under("Logs and witnesses", "ledger witness"),
-		under("The node", "stop top peers network limits gc index backup restore loader mounts"),
-		under("This program", "completion man help version"),
+		newHeading("Start here", "quickstart run web publish search fetch verify status doctor"),
+		newHeading("Images and repositories", "images rm block unblock fetches preheat show diff rebuild standing load save share unshare pin unpin repo pulls news stats events journal setup"),
+		newHeading("Authors", "trust alias author revoke endorse attest talk open disclose vouch judgement transfer accept"),
+		newHeading("Logs and witnesses", "ledger witness"),
+		newHeading("The node", "stop top peers network limits gc index backup restore loader mounts"),
+		newHeading("This program", "completion man help version"),
 	}
 }
 
@@ -35,41 +35,41 @@ func commandHeadings() []heading {
 // file. What most people need is first.
 func runHeadings() []heading {
 	return []heading{
-		under("Start here", "bootstrap network registry mirror api peer bittorrent storage-quota upload-limit download-limit"),
-		under("Network", "invitation find-peers site site-secret login-valid accept-preheat reach relay port-mapping mdns encrypt-lan"),
-		under("BitTorrent", "mainline-dht mainline-listen mainline-bootstrap tracker local-discovery web-seed local-links"),
-		under("Registry and API for other machines", "serve serve-public registry-cert registry-key registry-htpasswd registry-readers logins-for registry-host api-cert api-key metrics"),
-		under("People without a node", "guests guests-show guests-contact guests-htpasswd guests-traffic guests-pulls guests-listen guests-proxy guests-acme guests-cert guests-key"),
-		under("In a container", "only-this-machine"),
-		under("Other users of this machine", "group-socket"),
-		under("Notifications of other registries", "events events-cert events-key events-token-file"),
-		under("Journal of this machine", "watch-docker journal-keep journal-size journal-copy journal-trustees journal-need journal-copies-of"),
-		under("News of your images", "news"),
-		under("Storage", "keep-free keep-seeders lend share-room follow-every loader early-holders check-every gc-every gc-grace gc-settle gc-untagged"),
-		under("Bandwidth", "class-limit lan-limited"),
-		under("Trust and witnesses", "check-names offline-tags witness-policy require-witnesses witness-max-age work"),
-		under("Dates", "timestamp timestamp-ca bitcoin-calendar bitcoin-server bitcoin-headers"),
-		under("Limits on others", "limit-peer-entries limit-peer-bytes limit-peer-authors limit-peer-evidence limit-author-entries"+
+		newHeading("Start here", "bootstrap network registry mirror api peer bittorrent storage-quota upload-limit download-limit"),
+		newHeading("Network", "invitation find-peers site site-secret login-valid accept-preheat reach relay port-mapping mdns encrypt-lan"),
+		newHeading("BitTorrent", "mainline-dht mainline-listen mainline-bootstrap tracker local-discovery web-seed local-links"),
+		newHeading("Registry and API for other machines", "serve serve-public registry-cert registry-key registry-htpasswd registry-readers logins-for registry-host api-cert api-key metrics"),
+		newHeading("People without a node", "guests guests-show guests-contact guests-htpasswd guests-traffic guests-pulls guests-listen guests-proxy guests-acme guests-cert guests-key"),
+		newHeading("In a container", "only-this-machine"),
+		newHeading("Other users of this machine", "group-socket"),
+		newHeading("Notifications of other registries", "events events-cert events-key events-token-file"),
+		newHeading("Journal of this machine", "watch-docker journal-keep journal-size journal-copy journal-trustees journal-need journal-copies-of"),
+		newHeading("News of your images", "news"),
+		newHeading("Storage", "keep-free keep-seeders lend share-room follow-every loader early-holders check-every gc-every gc-grace gc-settle gc-untagged"),
+		newHeading("Bandwidth", "class-limit lan-limited"),
+		newHeading("Trust and witnesses", "check-names offline-tags witness-policy require-witnesses witness-max-age work"),
+		newHeading("Dates", "timestamp timestamp-ca bitcoin-calendar bitcoin-server bitcoin-headers"),
+		newHeading("Limits on others", "limit-peer-entries limit-peer-bytes limit-peer-authors limit-peer-evidence limit-author-entries"+
 			" limit-author-bytes limit-new-authors limit-subjects limit-work limit-room limit-vouch-room limit-vouches limit-max-room"+
 			" limit-total limit-unused"),
-		under("Logs and scripts", "detach log-level log-format ready-file"),
+		newHeading("Logs and scripts", "detach log-level log-format ready-file"),
 	}
 }
 
-// row is a line of a list: a name, and what it means.
-type row struct{ name, text string }
+// helpRow is a line of a list: a name, and what it means.
+type helpRow struct{ name, text string }
 
-// list is one with its title, "" where it goes on without one.
-type list struct {
+// helpSection is one with its title, "" where it goes on without one.
+type helpSection struct {
 	title string
-	rows  []row
+	rows  []helpRow
 }
 
-// firstCommands are those that people need first, in the order of a first day.
-const firstCommands = "run web publish search fetch images verify status trust share rm doctor quickstart"
+// commonCommands are those that people need first, in the order of a first day.
+const commonCommands = "run web publish search fetch images verify status trust share rm doctor quickstart"
 
-// useHelp has all commands print their help as it is written here, as wide as the terminal.
-func useHelp(root *cobra.Command) {
+// installHelp has all commands print their help as it is written here, as wide as the terminal.
+func installHelp(root *cobra.Command) {
 	root.SetHelpFunc(func(c *cobra.Command, _ []string) {
 		_, _ = io.WriteString(c.OutOrStdout(), helpText(c, textWidth(c.OutOrStdout())))
 	})
@@ -95,17 +95,17 @@ func helpText(c *cobra.Command, width int) string {
 	return text
 }
 
-// firstHelp is for who has just begun: a dozen commands, and where the others are.
-func firstHelp(root *cobra.Command, width int) string {
-	l := list{title: "Start here"}
-	for _, name := range strings.Fields(firstCommands) {
+// shortHelp is for who has just begun: a dozen commands, and where the others are.
+func shortHelp(root *cobra.Command, width int) string {
+	l := helpSection{title: "Start here"}
+	for _, name := range strings.Fields(commonCommands) {
 		if c, _, err := root.Find([]string{name}); err == nil && c != root {
-			l.rows = append(l.rows, row{name, c.Short})
+			l.rows = append(l.rows, helpRow{name, c.Short})
 		}
 	}
 	var b strings.Builder
 	b.WriteString(reflow(root.Long, width) + "\n")
-	writeLists(&b, []list{l}, width)
+	writeSections(&b, []helpSection{l}, width)
 	b.WriteString("\n" + reflow("dockchain COMMAND --help  explains a command\ndockchain help all        lists every command, and topics to read", width) + "\n")
 	return b.String()
 }
@@ -115,7 +115,7 @@ func usageText(c *cobra.Command, width int) string {
 	var b strings.Builder
 	b.WriteString("Usage:\n")
 	for _, l := range synopsis(c) {
-		b.WriteString(strings.Join(indented(l, 2, width), "\n") + "\n")
+		b.WriteString(strings.Join(wrapIndented(l, 2, width), "\n") + "\n")
 	}
 	if len(c.Aliases) > 0 {
 		fmt.Fprintf(&b, "\nAlso called:\n  %s\n", strings.Join(c.Aliases, ", "))
@@ -123,10 +123,10 @@ func usageText(c *cobra.Command, width int) string {
 	if c.Example != "" {
 		b.WriteString("\nExamples:\n" + reflowCommands(c.Example, width) + "\n")
 	}
-	writeLists(&b, commandLists(c), width)
-	writeLists(&b, append(flagLists(c), globalFlags(c)), width)
-	if topics := topicList(c); len(topics.rows) > 0 {
-		writeLists(&b, []list{topics}, width)
+	writeSections(&b, commandSections(c), width)
+	writeSections(&b, append(flagSections(c), globalFlags(c)), width)
+	if topics := topicSection(c); len(topics.rows) > 0 {
+		writeSections(&b, []helpSection{topics}, width)
 	}
 	if c.HasAvailableSubCommands() {
 		fmt.Fprintf(&b, "\n%s COMMAND --help explains a command.\n", c.CommandPath())
@@ -146,25 +146,25 @@ func synopsis(c *cobra.Command) (lines []string) {
 	return lines
 }
 
-// commandLists are the commands below c.
-func commandLists(c *cobra.Command) []list {
-	rows := map[string]row{}
+// commandSections are the commands below c.
+func commandSections(c *cobra.Command) []helpSection {
+	rows := map[string]helpRow{}
 	var names []string
 	for _, sub := range c.Commands() {
 		if sub.IsAvailableCommand() || sub.Name() == "help" {
-			rows[sub.Name()] = row{sub.Name(), sub.Short}
+			rows[sub.Name()] = helpRow{sub.Name(), sub.Short}
 			names = append(names, sub.Name())
 		}
 	}
 	if c.HasParent() {
-		return grouped(nil, "Commands", names, rows)
+		return groupRows(nil, "Commands", names, rows)
 	}
-	return grouped(commandHeadings(), "Others", names, rows)
+	return groupRows(commandHeadings(), "Others", names, rows)
 }
 
-// flagLists are the flags of c alone.
-func flagLists(c *cobra.Command) []list {
-	rows := map[string]row{}
+// flagSections are the flags of c alone.
+func flagSections(c *cobra.Command) []helpSection {
+	rows := map[string]helpRow{}
 	var names []string
 	c.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
 		if !f.Hidden && f.Name != "help" && f.Name != "version" {
@@ -173,36 +173,36 @@ func flagLists(c *cobra.Command) []list {
 		}
 	})
 	if c.CommandPath() == "dockchain run" {
-		return grouped(runHeadings(), "Others", names, rows)
+		return groupRows(runHeadings(), "Others", names, rows)
 	}
-	return grouped(nil, "Flags", names, rows)
+	return groupRows(nil, "Flags", names, rows)
 }
 
 // globalFlags are those that each command has.
-func globalFlags(c *cobra.Command) list {
-	l := list{title: "Global flags"}
+func globalFlags(c *cobra.Command) helpSection {
+	l := helpSection{title: "Global flags"}
 	c.Root().PersistentFlags().VisitAll(func(f *pflag.Flag) { l.rows = append(l.rows, flagRow(f)) })
-	l.rows = append(l.rows, row{"-h, --help", "show this help"})
+	l.rows = append(l.rows, helpRow{"-h, --help", "show this help"})
 	if !c.HasParent() {
-		l.rows = append(l.rows, row{"-v, --version", "show the version"})
+		l.rows = append(l.rows, helpRow{"-v, --version", "show the version"})
 	}
 	return l
 }
 
-func topicList(c *cobra.Command) list {
-	l := list{title: "More to read, with dockchain help"}
+func topicSection(c *cobra.Command) helpSection {
+	l := helpSection{title: "More to read, with dockchain help"}
 	for _, sub := range c.Commands() {
 		if sub.IsAdditionalHelpTopicCommand() {
-			l.rows = append(l.rows, row{sub.Name(), sub.Short})
+			l.rows = append(l.rows, helpRow{sub.Name(), sub.Short})
 		}
 	}
 	return l
 }
 
-// grouped puts rows below their headings, and what has none at the end.
-func grouped(headings []heading, rest string, names []string, rows map[string]row) (out []list) {
+// groupRows puts rows below their headings, and what has none at the end.
+func groupRows(headings []heading, rest string, names []string, rows map[string]helpRow) (out []helpSection) {
 	for _, h := range headings {
-		l := list{title: h.title}
+		l := helpSection{title: h.title}
 		for _, name := range h.names {
 			if i := slices.Index(names, name); i >= 0 {
 				l.rows = append(l.rows, rows[name])
@@ -212,7 +212,7 @@ func grouped(headings []heading, rest string, names []string, rows map[string]ro
 		out = append(out, l)
 	}
 	if len(names) > 0 {
-		l := list{title: rest}
+		l := helpSection{title: rest}
 		for _, name := range names {
 			l.rows = append(l.rows, rows[name])
 		}
@@ -223,7 +223,7 @@ func grouped(headings []heading, rest string, names []string, rows map[string]ro
 
 // flagRow tells of a flag: "--tracker URL" and what it does. Where its usage begins with
 // the name of the value, as "`URL`: a tracker", that is not said twice.
-func flagRow(f *pflag.Flag) row {
+func flagRow(f *pflag.Flag) helpRow {
 	value, text := pflag.UnquoteUsage(f)
 	text = strings.TrimPrefix(text, value+": ")
 	name := "--" + f.Name
@@ -233,14 +233,14 @@ func flagRow(f *pflag.Flag) row {
 	if value != "" {
 		name += " " + value
 	}
-	if d := defaultOf(f); d != "" {
+	if d := flagDefault(f); d != "" {
 		text += " (default " + d + ")"
 	}
-	return row{name, text}
+	return helpRow{name, text}
 }
 
-// defaultOf is the default of a flag, "" where that is nothing.
-func defaultOf(f *pflag.Flag) string {
+// flagDefault is the default of a flag, "" where that is nothing.
+func flagDefault(f *pflag.Flag) string {
 	switch f.DefValue {
 	case "false", "0", "0s", "[]":
 		return ""
@@ -254,13 +254,13 @@ func defaultOf(f *pflag.Flag) string {
 	return f.DefValue
 }
 
-// writeLists writes lists whose texts begin in one column. A name that is too long for it has
+// writeSections writes lists whose texts begin in one column. A name that is too long for it has
 // a line of its own.
-func writeLists(b *strings.Builder, lists []list, width int) {
+func writeSections(b *strings.Builder, lists []helpSection, width int) {
 	column := 0
 	for _, l := range lists {
 		for _, r := range l.rows {
-			column = max(column, len(l.indent(r))+columns(r.name)+2)
+			column = max(column, len(l.indent(r))+displayWidth(r.name)+2)
 		}
 	}
 	for _, l := range lists {
@@ -269,21 +269,21 @@ func writeLists(b *strings.Builder, lists []list, width int) {
 		}
 		fmt.Fprintf(b, "\n%s:\n", l.title)
 		for _, r := range l.rows {
-			b.WriteString(strings.Join(hanging{l.indent(r) + r.name, r.text, column}.lines(width), "\n") + "\n")
+			b.WriteString(strings.Join(hangingIndent{l.indent(r) + r.name, r.text, column}.lines(width), "\n") + "\n")
 		}
 	}
 }
 
 // indent leaves room for short names where a flag of the list has one.
-func (l list) indent(r row) string {
-	short := func(r row) bool { return strings.HasPrefix(r.name, "-") && !strings.HasPrefix(r.name, "--") }
+func (l helpSection) indent(r helpRow) string {
+	short := func(r helpRow) bool { return strings.HasPrefix(r.name, "-") && !strings.HasPrefix(r.name, "--") }
 	if slices.ContainsFunc(l.rows, short) && !short(r) {
 		return "      "
 	}
 	return "  "
 }
 
-func printFirstHelp(root *cobra.Command) error {
-	_, err := io.WriteString(root.OutOrStdout(), firstHelp(root, textWidth(root.OutOrStdout())))
+func printShortHelp(root *cobra.Command) error {
+	_, err := io.WriteString(root.OutOrStdout(), shortHelp(root, textWidth(root.OutOrStdout())))
 	return err
 }

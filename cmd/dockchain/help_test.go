@@ -56,16 +56,16 @@ func TestEverythingHasAHeading(t *testing.T) {
 // A help text fits into a terminal, with the global flags at its end.
 func TestHelpFits(t *testing.T) {
 	t.Parallel()
-	for _, width := range []int{narrowest, usual, helpWidth} {
+	for _, width := range []int{minWidth, defaultWidth, helpWidth} {
 		var walk func(*cobra.Command)
 		walk = func(c *cobra.Command) {
 			text := helpText(c, width)
 			for _, l := range strings.Split(text, "\n") {
 				// One word may be too long: a magnet link, or the address of a node.
-				if columns(l) > width && len(strings.Fields(strings.TrimSuffix(l, `\`))) > 1 {
+				if displayWidth(l) > width && len(strings.Fields(strings.TrimSuffix(l, `\`))) > 1 {
 					t.Errorf("%s: over %d columns: %s", c.CommandPath(), width, l)
 				}
-				if columns(l) > usual && width == usual {
+				if displayWidth(l) > defaultWidth && width == defaultWidth {
 					t.Errorf("%s: does not fit the usual terminal: %s", c.CommandPath(), l)
 				}
 			}
@@ -88,7 +88,7 @@ func TestShortTextsAreShort(t *testing.T) {
 	t.Parallel()
 	var walk func(*cobra.Command)
 	walk = func(c *cobra.Command) {
-		if columns(c.Short) > 60 {
+		if displayWidth(c.Short) > 60 {
 			t.Errorf("%s: over 60 columns: %s", c.CommandPath(), c.Short)
 		}
 		for _, sub := range c.Commands() {

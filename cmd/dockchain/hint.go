@@ -34,11 +34,11 @@ func hint(err error) string {
 	if errors.As(err, &usage) && usage.command != "" {
 		return usage.command + " --help"
 	}
-	var listed *listedError
+	var listed *notListedError
 	if errors.As(err, &listed) {
 		return listed.list + " lists what there is"
 	}
-	var nobody *aloneError
+	var nobody *noPeersError
 	if errors.As(err, &nobody) {
 		return nobody.hint
 	}
@@ -46,7 +46,7 @@ func hint(err error) string {
 	if errors.As(err, &short) {
 		return short.hint
 	}
-	var ended *endedError
+	var ended *nodeExitError
 	if errors.As(err, &ended) {
 		return ended.hint
 	}
@@ -66,37 +66,37 @@ func hint(err error) string {
 	return text
 }
 
-// listedError is that something is not on a list of this node's own.
-type listedError struct {
+// notListedError is that something is not on a list of this node's own.
+type notListedError struct {
 	error
 	list string // the command that shows the list
 }
 
-func (e *listedError) Unwrap() error { return e.error }
+func (e *notListedError) Unwrap() error { return e.error }
 
-// orSee names the list that what was not found would be on.
-func orSee(list string, err error) error {
+// withListHint names the list that what was not found would be on.
+func withListHint(list string, err error) error {
 	if errors.Is(err, api.ErrNotFound) || errors.Is(err, api.ErrNoAlias) {
-		return &listedError{err, list}
+		return &notListedError{err, list}
 	}
 	return err
 }
 
-type nextStep struct {
+type errorHint struct {
 	err  error
 	text string
 }
 
 // hints are those after errors of this program; what a node answers has its own. They are
 // in the order of asking, the particular before the general.
-func hints() []nextStep {
-	return []nextStep{
+func hints() []errorHint {
+	return []errorHint{
 		{errNotInGroup, "add yourself to it with sudo usermod -aG dockchain $USER, and log in again; or start a node of your own with dockchain run"},
 		{errServiceStopped, "start it with sudo systemctl start dockchain; journalctl -u dockchain shows why it stopped. Or start a node of your own with dockchain run"},
-		{errOthersData, "a node needs no root: run the same command without sudo, as the owner of the data (ls -ld shows who)"},
-		{errRootsNode, "without sudo the same command asks your own node; start one with dockchain run, also without sudo"},
-		{errMounted, "the folder must belong to the container's user, by default 65534: sudo chown -R 65534:65534 FOLDER"},
-		{errNotYours, "if it was yours before you ran dockchain with sudo, run sudo chown -R $(id -u) on it, and use no sudo from then on; otherwise choose another directory with --home DIR"},
+		{errForeignDataDir, "a node needs no root: run the same command without sudo, as the owner of the data (ls -ld shows who)"},
+		{errRootNode, "without sudo the same command asks your own node; start one with dockchain run, also without sudo"},
+		{errMountNotWritable, "the folder must belong to the container's user, by default 65534: sudo chown -R 65534:65534 FOLDER"},
+		{errDataDirOwner, "if it was yours before you ran dockchain with sudo, run sudo chown -R $(id -u) on it, and use no sudo from then on; otherwise choose another directory with --home DIR"},
 		{typed.ErrEncrypted, "remove the passphrase with openssl pkey -in KEY -out PLAIN-KEY, and keep that file private (chmod 600)"},
 		{typed.ErrNotText, "save the file as plain text in UTF-8"},
 		{setup.ErrNotAllowed, "run it as root: sudo dockchain setup …; --print shows what it would write"},
@@ -119,7 +119,7 @@ func hints() []nextStep {
 		{errNotCounted, "nothing was written; use a valid key, and sign exactly the text that --openpgp-text writes for this image"},
 		{errNoFile, "check the path"},
 		{errUnsigned, "put a signature beside it, as FILE.6FD2ECE3.sig or FILE.asc (dockchain save --openpgp makes one), or name one after FILE"},
-		{errStrangers, "trust somebody with dockchain trust add NAME KEY-FILE, or only this time with --keyring KEY-FILE"},
+		{errUntrustedSigners, "trust somebody with dockchain trust add NAME KEY-FILE, or only this time with --keyring KEY-FILE"},
 		{archive.ErrNotCounted, "remove digest-algo and textmode from gpg.conf, or use a valid key; the file is saved, and the same command signs it"},
 		{archive.ErrNotOne, "unpack it, and load its images one by one"},
 		{archive.ErrSigned, "save it to another file, or remove the signatures if nobody needs them"},
@@ -127,11 +127,11 @@ func hints() []nextStep {
 		{errReadmeTooLarge, "shorten it, and link to the rest; pictures are left out anyway. Nothing was signed"},
 		{errPredicateTooLarge, "refer to the file by its digest with --by-digest"},
 		{api.ErrNoProof, "use the complete output of dockchain ledger prove TARGET; send it as an attachment, not in the text of a mail"},
-		{errOtherImage, "this proof does not cover it. Older versions of docker save write another manifest; dockchain fetch --export and skopeo copy keep the signed one"},
-		{errNoneBeside, "name the file with the proof first: dockchain ledger verify FILE IMAGE; oras cp -r copies proofs together with an image"},
+		{errImageMismatch, "this proof does not cover it. Older versions of docker save write another manifest; dockchain fetch --export and skopeo copy keep the signed one"},
+		{errNoAttachedProof, "name the file with the proof first: dockchain ledger verify FILE IMAGE; oras cp -r copies proofs together with an image"},
 		{errBadProof, "do not rely on it; anyone who runs a node can create a new one with dockchain ledger prove TARGET"},
 		{errChangedJournal, "somebody with root access changed it or restored an old copy: examine this machine from another one. To start a new journal, which refers to this one, stop the node and move the directory journal out of its data"},
-		{errAloneJournal, "name witnesses, which are other nodes, with dockchain run --witness-policy FILE; see dockchain witness --help"},
+		{errUnwitnessedJournal, "name witnesses, which are other nodes, with dockchain run --witness-policy FILE; see dockchain witness --help"},
 		{errNoJournal, "start a separate node, whose author has one key: dockchain run --home DIR --watch-docker"},
 		{api.ErrBadJournalProof, "use the complete output of dockchain journal prove"},
 		{errNoQuorum, "see that its witnesses can be reached (dockchain witness policy), and try again; until they have seen it, others may be shown a different log"},
@@ -151,11 +151,11 @@ func hints() []nextStep {
 		{errExists, "choose another name, or overwrite it with --force"},
 		{errNoPassphrase, "without a terminal, write the passphrase to a file, and name it with --passphrase-file FILE"},
 		{errWeakPassphrase, "use several unrelated words, or the output of openssl rand -base64 24"},
-		{errServiceRuns, "dockchain status asks it. A second node needs --home DIR and its own ports"},
+		{errServiceRunning, "dockchain status asks it. A second node needs --home DIR and its own ports"},
 		{errStopService, "stop it with sudo systemctl stop dockchain; for another node, use --home DIR"},
-		{errOwnStopped, "start yours with dockchain run, or move its data directory away to use the service's node"},
+		{errUserNodeStopped, "start yours with dockchain run, or move its data directory away to use the service's node"},
 		{node.ErrLocked, "a node runs there already, or a command: dockchain status asks it. A second node needs --home DIR and its own ports"},
-		{errUnwell, "the lines marked fail say why, and suggest a fix"},
+		{errChecksFailed, "the lines marked fail say why, and suggest a fix"},
 		{errBadImages, "dockchain verify docker-daemon:IMAGE lists the reasons; replace the image with docker pull or dockchain fetch --load"},
 		{errDifferent, "the lines above show how; dockchain diff --help says what counts"},
 		{errOnlyLogs, "package managers write the time into these; to get the same files, remove them in the step that installs packages"},

@@ -24,18 +24,18 @@ func addLayersFlag(cmd *cobra.Command, g *global) {
 type imageBar struct {
 	now func() time.Time
 
-	mu    sync.Mutex
-	line  *mpb.Bar              // guarded by mu; nil: it is not on the screen
-	steps map[string]*stepTotal // guarded by mu
-	last  api.Progress          // guarded by mu; the step under way, as a whole
-	began time.Time             // guarded by mu; when that step did
-	from  int64                 // guarded by mu; bytes that were done then
+	mu         sync.Mutex
+	line       *mpb.Bar              // guarded by mu; nil: it is not on the screen
+	steps      map[string]*stepTotal // guarded by mu
+	last       api.Progress          // guarded by mu; the step under way, as a whole
+	started    time.Time             // guarded by mu; when that step did
+	startBytes int64                 // guarded by mu; bytes that were done then
 }
 
 // showImage adds what is told of a layer to the line.
-func (b *bars) showImage(p api.Progress) {
+func (b *progressBars) showImage(p api.Progress) {
 	b.mu.Lock()
-	b.counts()
+	b.hideWait()
 	b.mu.Unlock()
 	i := &b.image
 	i.mu.Lock()
@@ -48,7 +48,7 @@ func (b *bars) showImage(p api.Progress) {
 	s.add(p)
 	sum := s.sum(p.Step)
 	if i.last.Step != p.Step {
-		i.began, i.from = i.now(), sum.Done
+		i.started, i.startBytes = i.now(), sum.Done
 	}
 	i.last = sum
 	if i.line == nil {
@@ -56,8 +56,8 @@ func (b *bars) showImage(p api.Progress) {
 	}
 }
 
-// rests takes the line off the screen, unless some of the step is still to be done.
-func (i *imageBar) rests(always bool) bool {
+// hideIfDone takes the line off the screen, unless some of the step is still to be done.
+func (i *imageBar) hideIfDone(always bool) bool {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if i.line != nil && (always || i.last.Total > 0 && i.last.Done >= i.last.Total) {
@@ -70,55 +70,55 @@ func (i *imageBar) rests(always bool) bool {
 func (i *imageBar) fill(w io.Writer, s decor.Statistics) error {
 	i.mu.Lock()
 	p, pace := i.last, i.last.Rate
-	if passed := i.now().Sub(i.began); passed >= 2*time.Second {
-		pace = float64(p.Done-i.from) / passed.Seconds() // what is left would jump with the rate
+	if passed := i.now().Sub(i.started); passed >= 2*time.Second {
+		pace = float64(p.Done-i.startBytes) / passed.Seconds() // what is left would jump with the rate
 	}
 	i.mu.Unlock()
 	if p.Rate < 1 {
 		p.Rate = pace
 	}
-	_, err := io.WriteString(w, clean(progressLine(p, pace, s.AvailableWidth)))
+	_, err := io.WriteString(w, sanitize(progressLine(p, pace, s.AvailableWidth)))
 	return err
 }
 
 const (
-	longestBar  = 20
-	shortestBar = 6
+	maxBarWidth = 20
+	minBarWidth = 6
 )
 
 // progressLine is step, bar, bytes, rate, time left and peers, as far as there is room: first the
 // step goes, and then the last of the others.
 func progressLine(p api.Progress, pace float64, width int) string {
 	label := p.Step + " "
-	parts := []string{fmt.Sprintf("%13s", amountLeft(p))}
-	if rate := rate(p); rate != "" {
+	parts := []string{fmt.Sprintf("%13s", formatDoneOfTotal(p))}
+	if rate := progressRate(p); rate != "" {
 		parts = append(parts, fmt.Sprintf("%9s", rate))
 	}
 	if left := timeLeft(p, pace); left != "" {
 		parts = append(parts, fmt.Sprintf("%9s", left))
 	}
 	if p.Peers > 0 {
-		parts = append(parts, sources(p))
+		parts = append(parts, progressSources(p))
 	}
 	for {
 		text := strings.Join(parts, "  ")
-		room := width - columns(label+text) - 1
+		room := width - displayWidth(label+text) - 1
 		switch {
 		case p.Total <= 0 && room >= 0:
 			return label + text
-		case room >= shortestBar:
-			return label + barOf(p, min(room, longestBar)) + " " + text
+		case room >= minBarWidth:
+			return label + renderBar(p, min(room, maxBarWidth)) + " " + text
 		case label != "":
 			label = ""
 		case len(parts) > 1:
 			parts = parts[:len(parts)-1]
 		default:
-			return cut(text, width)
+			return truncateWidth(text, width)
 		}
 	}
 }
 
-func barOf(p api.Progress, width int) string {
+func renderBar(p api.Progress, width int) string {
 	inside := width - 2
 	done := int(float64(inside) * min(float64(p.Done)/float64(p.Total), 1))
 	bar := strings.Repeat("=", done)
@@ -128,8 +128,8 @@ func barOf(p api.Progress, width int) string {
 	return "[" + bar + strings.Repeat("-", inside-done) + "]"
 }
 
-// amountLeft is "116 of 277 MB".
-func amountLeft(p api.Progress) string {
+// formatDoneOfTotal is "116 of 277 MB".
+func formatDoneOfTotal(p api.Progress) string {
 	done, total := amounts.Bytes(p.Done), amounts.Bytes(p.Total)
 	switch number, unit, _ := strings.Cut(done, " "); {
 	case p.Total <= 0:

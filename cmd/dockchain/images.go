@@ -42,7 +42,7 @@ only, a column names these.`,
 				if err != nil {
 					return fmt.Errorf("listing images: %w", err)
 				}
-				return g.ui.print(imagesHereView(g.ui, here, quiet))
+				return g.ui.print(localImagesView(g.ui, here, quiet))
 			})
 		},
 	}
@@ -67,7 +67,7 @@ func allImages(ctx context.Context, c *api.Client, kind string) (api.ImagesHere,
 	return all, err
 }
 
-func imagesHereView(u *ui, here api.ImagesHere, quiet bool) view {
+func localImagesView(u *ui, here api.ImagesHere, quiet bool) view {
 	v := view{value: here, list: anyList(here.Images)}
 	if quiet {
 		for _, i := range here.Images {
@@ -77,9 +77,9 @@ func imagesHereView(u *ui, here api.ImagesHere, quiet bool) view {
 		return v
 	}
 	v.header = []string{"IMAGE", "SIZE", "KIND", "HOLDERS", "USED", "DIGEST"}
-	v.none = "no images yet; to get one: dockchain fetch AUTHOR/REPO:TAG; to share one of yours: dockchain publish IMAGE"
+	v.emptyHint = "no images yet; to get one: dockchain fetch AUTHOR/REPO:TAG; to share one of yours: dockchain publish IMAGE"
 	if slices.ContainsFunc(here.Kinds, func(k api.KindHere) bool { return k.Images > 0 }) {
-		v.none = "no images of this kind"
+		v.emptyHint = "no images of this kind"
 	}
 	partly := slices.ContainsFunc(here.Images, func(i api.ImageHere) bool { return i.Partial })
 	if partly {
@@ -96,10 +96,10 @@ func imagesHereView(u *ui, here api.ImagesHere, quiet bool) view {
 			v.lines = append(v.lines, fmt.Sprintf("revoked: %s: %s", i.Ref, i.Revoked))
 		}
 		v.names = append(v.names, i.Ref)
-		v.rows = append(v.rows, []string{i.Ref, amounts.Bytes(i.Size), kind, holders, when(i.Used), i.Digest})
+		v.rows = append(v.rows, []string{i.Ref, amounts.Bytes(i.Size), kind, holders, formatTimestamp(i.Used), i.Digest})
 		if partly {
 			row := v.rows[len(v.rows)-1]
-			v.rows[len(v.rows)-1] = slices.Insert(row, len(row)-1, platformsHere(i))
+			v.rows[len(v.rows)-1] = slices.Insert(row, len(row)-1, localPlatforms(i))
 		}
 	}
 	for _, k := range here.Kinds {
@@ -111,8 +111,8 @@ func imagesHereView(u *ui, here api.ImagesHere, quiet bool) view {
 	return v
 }
 
-// platformsHere says for which platforms an image is here.
-func platformsHere(i api.ImageHere) string {
+// localPlatforms says for which platforms an image is here.
+func localPlatforms(i api.ImageHere) string {
 	if !i.Partial {
 		return "all"
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 func newIndexCommand(g *global) *cobra.Command {
-	return group(&cobra.Command{
+	return newGroupCommand(&cobra.Command{
 		Use:     "index",
 		Short:   "Manage the search index",
 		Example: `  dockchain index rebuild`,
@@ -29,8 +29,8 @@ func newIndexRebuildCommand(g *global) *cobra.Command {
 	}
 }
 
-// rebuilt is the answer of index rebuild.
-type rebuilt struct {
+// reindexResult is the answer of index rebuild.
+type reindexResult struct {
 	Entries int `json:"entries"`
 }
 
@@ -42,11 +42,11 @@ func runIndexRebuild(ctx context.Context, g *global) error {
 		if err != nil {
 			return fmt.Errorf("rebuilding the index: %w", err)
 		}
-		return g.ui.print(rebuiltView(n))
+		return g.ui.print(reindexView(n))
 	})
 }
 
-func rebuiltView(n int) view {
+func reindexView(n int) view {
 	text := strconv.Itoa(n)
-	return view{value: rebuilt{n}, names: []string{text}, lines: []string{"read " + text + " of the ledger's entries"}}
+	return view{value: reindexResult{n}, names: []string{text}, lines: []string{"read " + text + " of the ledger's entries"}}
 }

@@ -68,10 +68,10 @@ func (o journalOptions) request(now time.Time) (req api.JournalRequest, err erro
 	if o.number < 1 {
 		return req, fmt.Errorf("-n %d: must be 1 or more", o.number)
 	}
-	if req.Since, err = timeOf(o.since, now); err != nil {
+	if req.Since, err = parseTime(o.since, now); err != nil {
 		return req, fmt.Errorf("--since: %w", err)
 	}
-	if req.Until, err = timeOf(o.until, now); err != nil {
+	if req.Until, err = parseTime(o.until, now); err != nil {
 		return req, fmt.Errorf("--until: %w", err)
 	}
 	return req, nil
@@ -89,7 +89,7 @@ func runJournal(ctx context.Context, g *global, o journalOptions) error {
 		return g.withNode(ctx, func(c *api.Client) error { return followJournal(ctx, g, c, req, o.number) })
 	}
 	return g.withData(ctx, func(c *api.Client) error {
-		list, _, err := lastOfJournal(ctx, c, req, o.number)
+		list, _, err := tailJournal(ctx, c, req, o.number)
 		if err != nil {
 			return err
 		}
@@ -97,9 +97,9 @@ func runJournal(ctx context.Context, g *global, o journalOptions) error {
 	})
 }
 
-// lastOfJournal asks for pages, the last one first, until there are as many entries as are
+// tailJournal asks for pages, the last one first, until there are as many entries as are
 // wanted. next is the number after all that there were.
-func lastOfJournal(ctx context.Context, c *api.Client, req api.JournalRequest, number int) (list []api.JournalEntry, next uint64, err error) {
+func tailJournal(ctx context.Context, c *api.Client, req api.JournalRequest, number int) (list []api.JournalEntry, next uint64, err error) {
 	for first := true; len(list) < number; first = false {
 		req.Limit = min(number-len(list), 1000)
 		page, err := c.JournalEntries(ctx, req)
@@ -121,13 +121,13 @@ func lastOfJournal(ctx context.Context, c *api.Client, req api.JournalRequest, n
 	return list, next, nil
 }
 
-// followFor is how long one request waits for something to happen.
-const followFor = 20 * time.Second
+// longPollTimeout is how long one request waits for something to happen.
+const longPollTimeout = 20 * time.Second
 
 // printMore prints a part of a list that goes on: its header stands above the first one.
 func (u *ui) printMore(v view, first bool) error {
-	if v.none = ""; !first {
-		if v.further = true; !u.toPerson() {
+	if v.emptyHint = ""; !first {
+		if v.noHeader = true; !u.isTTY() {
 			v.header = nil
 		}
 		if len(v.rows) == 0 {
@@ -140,7 +140,7 @@ func (u *ui) printMore(v view, first bool) error {
 func journalView(u *ui, list []api.JournalEntry) view {
 	v := view{
 		value: list, list: anyList(list), header: []string{"ENTRY", "WHEN", "WHAT", "CONTAINER", "IMAGE", "MORE"},
-		none: "no matching entries in the journal; dockchain run --watch-docker records what Docker does",
+		emptyHint: "no matching entries in the journal; dockchain run --watch-docker records what Docker does",
 	}
 	if list == nil {
 		v.value = []api.JournalEntry{}
@@ -160,14 +160,14 @@ func journalView(u *ui, list []api.JournalEntry) view {
 			}
 		}
 		v.rows = append(v.rows, []string{
-			strconv.FormatUint(e.Number, 10), when(e.At), string(e.Kind) + " " + e.Action, orDash(container), orDash(u.upTo(image, 60)), orDash(moreOf(e)),
+			strconv.FormatUint(e.Number, 10), formatTimestamp(e.At), string(e.Kind) + " " + e.Action, orDash(container), orDash(u.truncateForPipe(image, 60)), orDash(entryDetails(e)),
 		})
 	}
 	return v
 }
 
-// moreOf is what else an entry says.
-func moreOf(e api.JournalEntry) string {
+// entryDetails is what else an entry says.
+func entryDetails(e api.JournalEntry) string {
 	var more []string
 	add := func(text string, there bool) {
 		if there {
@@ -182,7 +182,7 @@ func moreOf(e api.JournalEntry) string {
 	add("ran "+e.Program, e.Program != "")
 	add(e.Health, e.Health != "")
 	if e.Since != nil {
-		add("since "+when(*e.Since), true)
+		add("since "+formatTimestamp(*e.Since), true)
 	}
 	add(e.Why, e.Why != "")
 	return strings.Join(more, ", ")

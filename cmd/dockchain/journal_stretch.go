@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-func runProveStretch(ctx context.Context, g *global, host string, o journalOptions) error {
+func runProveRange(ctx context.Context, g *global, host string, o journalOptions) error {
 	times, err := o.request(g.ui.now())
 	if err != nil {
 		return &usageError{err: err, command: "dockchain journal prove"}
@@ -16,7 +16,7 @@ func runProveStretch(ctx context.Context, g *global, host string, o journalOptio
 	return g.withData(ctx, func(c *api.Client) error {
 		res, err := c.ProveStretch(ctx, api.StretchRequest{Host: host, Since: times.Since, Until: times.Until})
 		if err != nil {
-			return fmt.Errorf("proving a stretch of the journal: %w", orSee("dockchain journal --all", err))
+			return fmt.Errorf("proving a stretch of the journal: %w", withListHint("dockchain journal --all", err))
 		}
 		for _, s := range res.Missing {
 			g.ui.note("missing: nothing is known here of %s", s)
@@ -24,17 +24,17 @@ func runProveStretch(ctx context.Context, g *global, host string, o journalOptio
 		for _, s := range res.Sealed {
 			g.ui.note("%s stays sealed in the proof; people to whom it is disclosed can read it there", s)
 		}
-		return g.ui.print(view{value: res, lines: strings.Split(strings.TrimSuffix(res.Proof, "\n"), "\n"), copied: true})
+		return g.ui.print(view{value: res, lines: strings.Split(strings.TrimSuffix(res.Proof, "\n"), "\n"), noWrap: true})
 	})
 }
 
-// runCheckStretch needs no node, except for the keys of sealed days.
-func runCheckStretch(ctx context.Context, g *global, b []byte) error {
+// runCheckRange needs no node, except for the keys of sealed days.
+func runCheckRange(ctx context.Context, g *global, b []byte) error {
 	all, err := api.CheckStretch(b, nil)
 	if err != nil {
 		return err
 	}
-	keys, why := keysOfStretch(ctx, g, all)
+	keys, why := rangeKeys(ctx, g, all)
 	if len(keys) > 0 {
 		if all, err = api.CheckStretch(b, keys); err != nil {
 			return err
@@ -46,20 +46,20 @@ func runCheckStretch(ctx context.Context, g *global, b []byte) error {
 		list = append(list, p.Entries...)
 		lines = append(lines, fmt.Sprintf("the proof holds: these are entries %d to %d of journal %d of author %s", p.First, p.Last, p.Journal, p.Author))
 		if p.Withheld > 0 {
-			lines = append(lines, "it does not show "+entries(uint64(p.Withheld))+" between them")
+			lines = append(lines, "it does not show "+formatEntryCount(uint64(p.Withheld))+" between them")
 		}
 		if p.Sealed > 0 {
-			lines = append(lines, entries(uint64(p.Sealed))+" cannot be read: "+why)
+			lines = append(lines, formatEntryCount(uint64(p.Sealed))+" cannot be read: "+why)
 		}
 		lines = append(lines, cosignedLines(p.Witnesses)...)
 	}
 	v := journalView(g.ui, list)
-	v.value, v.lines, v.none = all, lines, ""
+	v.value, v.lines, v.emptyHint = all, lines, ""
 	return g.ui.print(v)
 }
 
-// keysOfStretch are those that this user has of the sealed days in a proof. why is about the others.
-func keysOfStretch(ctx context.Context, g *global, all []api.ProvedStretch) (keys api.JournalKeys, why string) {
+// rangeKeys are those that this user has of the sealed days in a proof. why is about the others.
+func rangeKeys(ctx context.Context, g *global, all []api.ProvedStretch) (keys api.JournalKeys, why string) {
 	req := api.OpenRequest{Author: string(all[0].Author)}
 	for _, p := range all {
 		req.Days = append(req.Days, p.Days...)
@@ -87,7 +87,7 @@ func keysOfStretch(ctx context.Context, g *global, all []api.ProvedStretch) (key
 
 func cosignedLines(all []api.JournalWitness) (lines []string) {
 	for _, w := range all {
-		lines = append(lines, "cosigned "+when(w.Time)+" by "+w.Key)
+		lines = append(lines, "cosigned "+formatTimestamp(w.Time)+" by "+w.Key)
 	}
 	if len(all) == 0 {
 		return []string{"no witness had cosigned it: it is the author's word alone"}

@@ -16,8 +16,8 @@ import (
 
 // What is wrong with a journal.
 var (
-	errChangedJournal = errors.New("the journal was changed")
-	errAloneJournal   = errors.New("no witness has cosigned the journal, so anyone with root access here could have rewritten it")
+	errChangedJournal     = errors.New("the journal was changed")
+	errUnwitnessedJournal = errors.New("no witness has cosigned the journal, so anyone with root access here could have rewritten it")
 )
 
 func newJournalVerifyCommand(g *global) *cobra.Command {
@@ -54,7 +54,7 @@ has sealed entries, you see those that were disclosed to you.`,
 }
 
 func runJournalVerify(ctx context.Context, g *global) error {
-	g.ui.working("reading the journal, and asking witnesses")
+	g.ui.startSpinner("reading the journal, and asking witnesses")
 	return g.withNode(ctx, func(c *api.Client) error {
 		res, err := c.VerifyJournal(ctx)
 		if err == nil && res.Refused != "" {
@@ -64,7 +64,7 @@ func runJournalVerify(ctx context.Context, g *global) error {
 			err = g.ui.print(journalCheckView(res))
 		}
 		if err == nil {
-			err = judgeJournal(res, g.ui.now())
+			err = journalCheckError(res, g.ui.now())
 		}
 		if err != nil {
 			return fmt.Errorf("verifying the journal: %w", err)
@@ -73,27 +73,27 @@ func runJournalVerify(ctx context.Context, g *global) error {
 	})
 }
 
-// alarmFor is how long a journal that disappeared is an error, though another one has begun.
-const alarmFor = 7 * 24 * time.Hour
+// lostJournalTTL is how long a journal that disappeared is an error, though another one has begun.
+const lostJournalTTL = 7 * 24 * time.Hour
 
 func missingJournal(number, cosigned uint64) string {
-	return fmt.Sprintf("journal %d, of which witnesses had cosigned %s, is missing here", number, entries(cosigned))
+	return fmt.Sprintf("journal %d, of which witnesses had cosigned %s, is missing here", number, formatEntryCount(cosigned))
 }
 
-// isAlarm reports whether a journal disappeared lately. Witnesses know when it was there, whatever
+// recentlyLost reports whether a journal disappeared lately. Witnesses know when it was there, whatever
 // is written here.
-func isAlarm(l api.JournalLost, now time.Time) bool {
-	return l.Noticed.IsZero() || now.Sub(l.Noticed) < alarmFor || now.Sub(l.Last) < alarmFor
+func recentlyLost(l api.JournalLost, now time.Time) bool {
+	return l.Noticed.IsZero() || now.Sub(l.Noticed) < lostJournalTTL || now.Sub(l.Last) < lostJournalTTL
 }
 
-// judgeJournal is nil where witnesses saw what is here.
-func judgeJournal(c api.JournalCheck, now time.Time) error {
+// journalCheckError is nil where witnesses saw what is here.
+func journalCheckError(c api.JournalCheck, now time.Time) error {
 	var wrong []string
-	if b := c.Before; b != nil && !b.Restored && now.Sub(b.Time) < alarmFor {
+	if b := c.Before; b != nil && !b.Restored && now.Sub(b.Time) < lostJournalTTL {
 		wrong = append(wrong, missingJournal(b.Journal, b.Cosigned))
 	}
 	for _, l := range c.Lost {
-		if isAlarm(l, now) {
+		if recentlyLost(l, now) {
 			wrong = append(wrong, missingJournal(l.Journal, l.Cosigned))
 		}
 	}
@@ -102,25 +102,25 @@ func judgeJournal(c api.JournalCheck, now time.Time) error {
 	}
 	for _, w := range c.Witnesses {
 		if w.IsBad() {
-			wrong = append(wrong, "witness "+w.Witness+" "+journalSays(w, c.Entries))
+			wrong = append(wrong, "witness "+w.Witness+" "+witnessStateText(w, c.Entries))
 		}
 	}
 	if c.Dates != nil && c.Dates.Changed != nil {
 		d := *c.Dates.Changed
-		wrong = append(wrong, fmt.Sprintf("the date of %s is gone: before %s, %s dated others than those here", stretchOf(d), when(d.Before), d.By))
+		wrong = append(wrong, fmt.Sprintf("the date of %s is gone: before %s, %s dated others than those here", formatRange(d), formatTimestamp(d.Before), d.By))
 	}
 	switch {
 	case len(wrong) > 0:
 		return fmt.Errorf("%w: %s", errChangedJournal, strings.Join(wrong, "; "))
 	case c.Dates != nil && len(c.Dates.Days) > 0:
 	case c.CosignedBy == 0 && (c.Entries > 0 || !c.Configured):
-		return errAloneJournal
+		return errUnwitnessedJournal
 	}
 	return nil
 }
 
-// journalSays is what a witness says, in words.
-func journalSays(w api.JournalSeen, here uint64) string {
+// witnessStateText is what a witness says, in words.
+func witnessStateText(w api.JournalSeen, here uint64) string {
 	switch w.State {
 	case api.JournalSame:
 		return fmt.Sprintf("cosigned %d entries", w.Size)
@@ -141,7 +141,7 @@ func journalCheckView(c api.JournalCheck) view {
 	}
 	for _, w := range c.Witnesses {
 		v.names = append(v.names, w.Witness)
-		line := w.Witness + " " + journalSays(w, c.Entries)
+		line := w.Witness + " " + witnessStateText(w, c.Entries)
 		if w.Why != "" {
 			line += ": " + oneLine(w.Why)
 		}
@@ -150,7 +150,7 @@ func journalCheckView(c api.JournalCheck) view {
 		}
 	}
 	if b := c.Before; b != nil && b.Restored {
-		v.lines = append(v.lines, fmt.Sprintf("this node was restored from a backup: journal %d went before this one, with %s that witnesses had cosigned", b.Journal, entries(b.Cosigned)))
+		v.lines = append(v.lines, fmt.Sprintf("this node was restored from a backup: journal %d went before this one, with %s that witnesses had cosigned", b.Journal, formatEntryCount(b.Cosigned)))
 	} else if b != nil {
 		v.lines = append(v.lines, missingJournal(b.Journal, b.Cosigned))
 	}
@@ -158,22 +158,22 @@ func journalCheckView(c api.JournalCheck) view {
 		v.lines = append(v.lines, missingJournal(l.Journal, l.Cosigned))
 	}
 	v.lines = append(v.lines, journalDateLines(c.Dates)...)
-	says := entries(c.Entries)
+	says := formatEntryCount(c.Entries)
 	if c.CosignedBy > 0 {
-		says += fmt.Sprintf(", %d of them cosigned by %s", c.Cosigned, witnessesOf(c.CosignedBy))
+		says += fmt.Sprintf(", %d of them cosigned by %s", c.Cosigned, formatWitnessCount(c.CosignedBy))
 	}
 	v.lines = append(v.lines, says)
 	return v
 }
 
-func entries(n uint64) string {
+func formatEntryCount(n uint64) string {
 	if n == 1 {
 		return "1 entry"
 	}
 	return strconv.FormatUint(n, 10) + " entries"
 }
 
-func witnessesOf(n int) string {
+func formatWitnessCount(n int) string {
 	if n == 1 {
 		return "1 witness"
 	}
@@ -198,7 +198,7 @@ takes them from the copy of another machine's journal. The command says which ho
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case len(args) == 0 && o.since != "":
-				return runProveStretch(cmd.Context(), g, host, o)
+				return runProveRange(cmd.Context(), g, host, o)
 			case len(args) == 0 || o.since+o.until+host != "":
 				return &usageError{err: errors.New("give either ENTRY, or --since TIME"), command: cmd.CommandPath()}
 			}
@@ -209,7 +209,7 @@ takes them from the copy of another machine's journal. The command says which ho
 			return g.withData(cmd.Context(), func(c *api.Client) error {
 				res, err := c.ProveJournal(cmd.Context(), n)
 				if err != nil {
-					return fmt.Errorf("proving entry %d of the journal: %w", n, orSee("dockchain journal", err))
+					return fmt.Errorf("proving entry %d of the journal: %w", n, withListHint("dockchain journal", err))
 				}
 				return g.ui.print(view{value: res, names: []string{args[0]}, lines: strings.Split(strings.TrimSuffix(res.Proof, "\n"), "\n")})
 			})
@@ -229,7 +229,7 @@ func runJournalCheck(ctx context.Context, g *global, stdin io.Reader, name strin
 		return err
 	}
 	if api.IsStretch(b) {
-		return runCheckStretch(ctx, g, b)
+		return runCheckRange(ctx, g, b)
 	}
 	p, err := api.CheckJournalProof(b)
 	if err != nil {

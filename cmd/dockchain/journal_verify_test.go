@@ -25,7 +25,7 @@ func TestJudgeLostJournal(t *testing.T) {
 		"seen after it was so": {now.Add(-time.Hour), long, true},
 	} {
 		check := api.JournalCheck{Configured: true, Entries: 3, Cosigned: 3, CosignedBy: 2, Lost: []api.JournalLost{{Journal: 77, Cosigned: 1000, Last: c.last, Noticed: c.noticed}}}
-		err := judgeJournal(check, now)
+		err := journalCheckError(check, now)
 		if errors.Is(err, errChangedJournal) != c.alarm || c.alarm && !strings.Contains(err.Error(), "journal 77, of which witnesses had cosigned 1000 entries, is missing here") {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -34,7 +34,7 @@ func runAllJournals(ctx context.Context, g *global, o journalOptions, req api.Jo
 func followAllJournals(ctx context.Context, g *global, c *api.Client, req api.JournalRequest) error {
 	for header := true; ; header = false {
 		var page api.HostEntries
-		err := g.patiently(ctx, c, func() (err error) {
+		err := g.retryAfterRestart(ctx, c, func() (err error) {
 			page, err = c.AllJournals(ctx, req)
 			return err
 		})
@@ -45,14 +45,14 @@ func followAllJournals(ctx context.Context, g *global, c *api.Client, req api.Jo
 			return err
 		}
 		noteSealed(g.ui, page)
-		req.Ends, req.Limit, req.Wait = page.Next, maxAllJournals, followFor
+		req.Ends, req.Limit, req.Wait = page.Next, maxAllJournals, longPollTimeout
 	}
 }
 
 // noteSealed counts the entries that cannot be shown.
 func noteSealed(u *ui, page api.HostEntries) {
 	for _, s := range page.Sealed {
-		u.note("not shown: %s of %s, from %s to %s: %s", entries(s.Entries), s.Host, when(s.Since), when(s.Until), oneLine(s.Why))
+		u.note("not shown: %s of %s, from %s to %s: %s", formatEntryCount(s.Entries), s.Host, formatTimestamp(s.Since), formatTimestamp(s.Until), oneLine(s.Why))
 	}
 }
 
@@ -69,7 +69,7 @@ func allJournalsView(u *ui, list []api.HostEntry) view {
 	}
 	v.header = slices.Insert(slices.Clone(v.header), 0, "HOST")
 	for i, e := range list {
-		v.rows[i] = slices.Insert(v.rows[i], 0, u.upTo(e.Host, 20))
+		v.rows[i] = slices.Insert(v.rows[i], 0, u.truncateForPipe(e.Host, 20))
 	}
 	return v
 }
@@ -77,7 +77,7 @@ func allJournalsView(u *ui, list []api.HostEntry) view {
 // addJournalCopies tells who keeps a copy of this machine's journal, and of whom one is kept here.
 func addJournalCopies(add func(name, value string), u *ui, s api.Status) {
 	for _, t := range s.JournalCopiedTo {
-		text := shorten(t.Peer, 60) + hasAll(u)
+		text := shorten(t.Peer, 60) + upToDateText(u)
 		switch {
 		case t.Behind > 0:
 			text = fmt.Sprintf("%s is %d behind", shorten(t.Peer, 60), t.Behind)
@@ -100,12 +100,12 @@ func addJournalCopies(add func(name, value string), u *ui, s api.Status) {
 		switch c.Wrong {
 		case "":
 		case "shorter":
-			text += u.plainly("; ENTRIES ARE MISSING on that machine, but are kept here", "; it LACKS ENTRIES on its machine that are kept here")
+			text += u.reword("; ENTRIES ARE MISSING on that machine, but are kept here", "; it LACKS ENTRIES on its machine that are kept here")
 		default:
-			text += u.plainly("; it WAS CHANGED on that machine; the original is kept here", "; it WAS CHANGED on its machine: what is kept here is what it was")
+			text += u.reword("; it WAS CHANGED on that machine; the original is kept here", "; it WAS CHANGED on its machine: what is kept here is what it was")
 		}
 		if c.Missed > 0 {
-			text += fmt.Sprintf(u.plainly("; %d entries were deleted there before they were copied", "; %d made room there before they were copied"), c.Missed)
+			text += fmt.Sprintf(u.reword("; %d entries were deleted there before they were copied", "; %d made room there before they were copied"), c.Missed)
 		}
 		add("journal of", text)
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// journalTable is the table [journal] of the configuration file.
-type journalTable struct {
+// journalConfig is the table [journal] of the configuration file.
+type journalConfig struct {
 	Endpoints []journalEndpointConfig `toml:"endpoints"`
 }
 
@@ -31,7 +31,7 @@ type journalEndpointConfig struct {
 }
 
 // endpoints reads the files that the table names.
-func (c journalTable) endpoints() ([]node.JournalEndpoint, error) {
+func (c journalConfig) endpoints() ([]node.JournalEndpoint, error) {
 	var out []node.JournalEndpoint
 	var errs []error
 	for _, e := range c.Endpoints {
@@ -42,11 +42,11 @@ func (c journalTable) endpoints() ([]node.JournalEndpoint, error) {
 		var err error
 		if e.TokenFile != "" {
 			endpoint.Token, err = typed.ReadToken(e.TokenFile)
-			errs = append(errs, inEndpoint(e.Name, err))
+			errs = append(errs, endpointError(e.Name, err))
 		}
 		if e.CAFile != "" {
 			endpoint.CA, err = typed.ReadPEM(e.CAFile)
-			errs = append(errs, inEndpoint(e.Name, err))
+			errs = append(errs, endpointError(e.Name, err))
 		}
 		out = append(out, endpoint)
 	}
@@ -59,14 +59,14 @@ func journalEndpointsHelp() string {
 into the journal: as CloudEvents, or as logs of OpenTelemetry, signed with the key of this node's
 author (RFC 9421). An endpoint that is away gets everything later, and nothing is given up.
 
-` + tableText("[[journal.endpoints]]", journalEndpointConfig{}) + `
+` + configTableHelp("[[journal.endpoints]]", journalEndpointConfig{}) + `
 `
 }
 
 // addJournalEndpoints tells who of them has all of the journal, and who has not.
 func addJournalEndpoints(add func(name, value string), u *ui, s api.Status) {
 	for _, e := range s.JournalEndpoints {
-		text := e.Name + hasAll(u)
+		text := e.Name + upToDateText(u)
 		if e.Behind > 0 {
 			text = fmt.Sprintf("%s is %d behind", e.Name, e.Behind)
 		}
@@ -83,5 +83,5 @@ func addJournalEndpoints(add func(name, value string), u *ui, s api.Status) {
 	}
 }
 
-// hasAll is said of whoever misses nothing of the journal.
-func hasAll(u *ui) string { return u.plainly(" is up to date", " has all") }
+// upToDateText is said of whoever misses nothing of the journal.
+func upToDateText(u *ui) string { return u.reword(" is up to date", " has all") }

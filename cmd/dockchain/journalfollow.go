@@ -11,7 +11,7 @@ import (
 
 // followJournal prints what comes until it is interrupted, also after the node was started again.
 func followJournal(ctx context.Context, g *global, c *api.Client, req api.JournalRequest, number int) error {
-	list, next, err := lastOfJournal(ctx, c, req, number)
+	list, next, err := tailJournal(ctx, c, req, number)
 	if err != nil {
 		return err
 	}
@@ -19,8 +19,8 @@ func followJournal(ctx context.Context, g *global, c *api.Client, req api.Journa
 		if err := g.ui.printMore(journalView(g.ui, list), header); err != nil {
 			return err
 		}
-		req.From, req.Limit, req.Wait = &next, 1000, followFor
-		err := g.patiently(ctx, c, func() error {
+		req.From, req.Limit, req.Wait = &next, 1000, longPollTimeout
+		err := g.retryAfterRestart(ctx, c, func() error {
 			page, err := c.JournalEntries(ctx, req)
 			if err == nil {
 				list, next = page.Entries, page.Next
@@ -34,13 +34,13 @@ func followJournal(ctx context.Context, g *global, c *api.Client, req api.Journa
 }
 
 const (
-	askBack = 500 * time.Millisecond
-	// endsWithin is how long a node may go on answering that gave up a question because it ends.
-	endsWithin = 4
+	reconnectInterval = 500 * time.Millisecond
+	// shutdownTimeout is how long a node may go on answering that gave up a question because it ends.
+	shutdownTimeout = 4
 )
 
-// patiently asks a node once more that was restarted meanwhile.
-func (g *global) patiently(ctx context.Context, c *api.Client, ask func() error) error {
+// retryAfterRestart asks a node once more that was restarted meanwhile.
+func (g *global) retryAfterRestart(ctx context.Context, c *api.Client, ask func() error) error {
 	for unnoticed := false; ; {
 		err := ask()
 		if err == nil || ctx.Err() != nil {
@@ -57,7 +57,7 @@ func (g *global) patiently(ctx context.Context, c *api.Client, ask func() error)
 				unnoticed = false
 				break
 			}
-			if gone == nil && n == endsWithin {
+			if gone == nil && n == shutdownTimeout {
 				// It seems to have been there all the time. But a restart can fit between two looks.
 				if unnoticed || !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
 					return err
@@ -68,7 +68,7 @@ func (g *global) patiently(ctx context.Context, c *api.Client, ask func() error)
 			select {
 			case <-ctx.Done():
 				return err
-			case <-time.After(askBack):
+			case <-time.After(reconnectInterval):
 			}
 		}
 	}

@@ -38,7 +38,7 @@ func TestFollowsAfterRestart(t *testing.T) {
 	g := &global{ui: newUI(io.Discard, onWrite(func() { once.Do(start) }))} // the node returns once it was missed
 	for _, restart := range []string{"noticed", "too quick to be noticed"} {
 		asked := 0
-		err = g.patiently(t.Context(), c, func() error {
+		err = g.retryAfterRestart(t.Context(), c, func() error {
 			if asked++; asked == 1 {
 				return io.EOF
 			}
@@ -49,7 +49,7 @@ func TestFollowsAfterRestart(t *testing.T) {
 		}
 	}
 	for _, lasting := range []error{errors.New("refused"), io.EOF} {
-		if err := g.patiently(t.Context(), c, func() error { return lasting }); !errors.Is(err, lasting) {
+		if err := g.retryAfterRestart(t.Context(), c, func() error { return lasting }); !errors.Is(err, lasting) {
 			t.Errorf("a node that answers: %v", err)
 		}
 	}

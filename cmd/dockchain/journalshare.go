@@ -61,8 +61,8 @@ func runJournalShare(ctx context.Context, g *global, o journalShareOptions) erro
 			if s, err := c.Status(ctx); err == nil && s.Private != nil {
 				who = audience(s)
 			}
-			tellOfReports(g.ui, r, who)
-			if err := askToShare("Publish this?", "dockchain journal share"); err != nil {
+			printReportsNotice(g.ui, r, who)
+			if err := confirmShare("Publish this?", "dockchain journal share"); err != nil {
 				return err
 			}
 		}
@@ -78,8 +78,8 @@ func runJournalShare(ctx context.Context, g *global, o journalShareOptions) erro
 	})
 }
 
-// tellOfReports says before it begins what becomes public.
-func tellOfReports(u *ui, r api.Reports, who string) {
+// printReportsNotice says before it begins what becomes public.
+func printReportsNotice(u *ui, r api.Reports, who string) {
 	if len(r.Reports) == 0 {
 		u.note("Every four weeks, %s will see which images you ran. You cannot undo this.", strings.ToLower(who))
 		u.note("Nothing becomes public today.")
@@ -94,7 +94,7 @@ func tellOfReports(u *ui, r api.Reports, who string) {
 
 // reportsView shows all that becomes public.
 func reportsView(r api.Reports) view {
-	v := view{value: r, header: []string{"IMAGE", "DIGEST", "RELEASE", "FOUR WEEKS FROM", "DAYS", "BAD"}, none: "nothing to publish: in the last full four weeks, you ran no image that somebody else released or shares in this network"}
+	v := view{value: r, header: []string{"IMAGE", "DIGEST", "RELEASE", "FOUR WEEKS FROM", "DAYS", "BAD"}, emptyHint: "nothing to publish: in the last full four weeks, you ran no image that somebody else released or shares in this network"}
 	for _, one := range r.Reports {
 		name, release := reportedName(one), "-"
 		if one.Author != "" {

@@ -13,7 +13,7 @@ import (
 func newJudgementCommand(g *global) *cobra.Command {
 	var days int
 	var end bool
-	var p proposing
+	var p proposeFlag
 	cmd := &cobra.Command{
 		Use:   "judgement AUTHOR",
 		Short: "Recommend an author as a judge of images",
@@ -37,8 +37,8 @@ word counts for you.`,
 			if end {
 				until = time.Now().UTC()
 			}
-			return g.say(cmd.Context(), p, "trusting the judgement of "+shorten(args[0], 80), func(ctx context.Context, c *api.Client) (api.Said, error) {
-				return c.TrustJudgement(ctx, api.JudgementRequest{Author: args[0], Until: until, Way: p.way()})
+			return g.appendOrPropose(cmd.Context(), p, "trusting the judgement of "+shorten(args[0], 80), func(ctx context.Context, c *api.Client) (api.Said, error) {
+				return c.TrustJudgement(ctx, api.JudgementRequest{Author: args[0], Until: until, Way: p.mode()})
 			})
 		},
 	}

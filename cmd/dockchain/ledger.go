@@ -13,7 +13,7 @@ import (
 )
 
 func newLedgerCommand(g *global) *cobra.Command {
-	return group(&cobra.Command{
+	return newGroupCommand(&cobra.Command{
 		Use:   "ledger",
 		Short: "Read, prove and export the logs of authors",
 		Long: `Read, prove and export the logs of authors.
@@ -107,7 +107,7 @@ func runLedgerShow(ctx context.Context, g *global, author string, index uint64) 
 }
 
 func entryView(e api.LogEntry) view {
-	v := view{value: e, names: []string{strconv.FormatUint(e.Index, 10)}, rows: entryRows(e), copied: true}
+	v := view{value: e, names: []string{strconv.FormatUint(e.Index, 10)}, rows: entryRows(e), noWrap: true}
 	v.lines = []string{string(e.Statement)}
 	return v
 }
@@ -143,7 +143,7 @@ func runLedgerExport(ctx context.Context, g *global, author, dir string) error {
 	}
 	return g.withData(ctx, func(c *api.Client) error {
 		var res api.ExportedLog
-		err := withPlace(ctx, c, lent.Place{Path: dir, Write: true}, func(c *api.Client) (err error) {
+		err := withLocation(ctx, c, lent.Place{Path: dir, Write: true}, func(c *api.Client) (err error) {
 			res, err = c.ExportLog(ctx, author, dir)
 			return err
 		})

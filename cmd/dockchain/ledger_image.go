@@ -10,14 +10,14 @@ import (
 	"github.com/dockchains/dockchain/node/transport"
 )
 
-// errOtherImage is an image that is not the one which a proof is about.
-var errOtherImage = errors.New("this is not the image that was signed")
+// errImageMismatch is an image that is not the one which a proof is about.
+var errImageMismatch = errors.New("this is not the image that was signed")
 
-// errNoneBeside is an image without a proof beside it.
-var errNoneBeside = errors.New("there is no proof with this image")
+// errNoAttachedProof is an image without a proof beside it.
+var errNoAttachedProof = errors.New("there is no proof with this image")
 
-// isProved wants an image in a layout or archive to be the one with a digest, whole.
-func isProved(ctx context.Context, source, want string) error {
+// checkProvedImage wants an image in a layout or archive to be the one with a digest, whole.
+func checkProvedImage(ctx context.Context, source, want string) error {
 	scratch, err := transport.NewScratch()
 	if err != nil {
 		return err
@@ -32,7 +32,7 @@ func isProved(ctx context.Context, source, want string) error {
 func sameImage(ctx context.Context, scratch *transport.Scratch, path, ref, want string) error {
 	read := func(ref string) (string, error) {
 		d, err := transport.ReadArchive(ctx, path, ref, scratch, nil)
-		return d.Digest.String(), altered(ctx, err)
+		return d.Digest.String(), classifyImageError(ctx, err)
 	}
 	found, err := read(want)
 	if err != nil && !errors.Is(err, transport.ErrNoSuchImage) {
@@ -48,12 +48,12 @@ func sameImage(ctx context.Context, scratch *transport.Scratch, path, ref, want 
 	case named == want, err == nil && named == found:
 		return nil
 	}
-	return fmt.Errorf("%w: the image is %s, but the proof is about %s", errOtherImage, named, want)
+	return fmt.Errorf("%w: the image is %s, but the proof is about %s", errImageMismatch, named, want)
 }
 
-// verifyBeside checks the proofs that are beside an image in a layout or archive, and takes
+// verifyAttached checks the proofs that are beside an image in a layout or archive, and takes
 // the first that the user's rules let pass.
-func verifyBeside(ctx context.Context, g *global, by api.Checking, source string) error {
+func verifyAttached(ctx context.Context, g *global, by api.Checking, source string) error {
 	scratch, err := transport.NewScratch()
 	if err != nil {
 		return err
@@ -64,7 +64,7 @@ func verifyBeside(ctx context.Context, g *global, by api.Checking, source string
 	if err != nil {
 		return err
 	}
-	found, err := api.CheckedSignatures{}, errNoneBeside
+	found, err := api.CheckedSignatures{}, errNoAttachedProof
 	for _, one := range all {
 		res, cerr := checkProof(one.Content, by)
 		if cerr == nil && res.Digest != one.Subject.String() {
@@ -83,11 +83,11 @@ func verifyBeside(ctx context.Context, g *global, by api.Checking, source string
 	if err != nil {
 		return err
 	}
-	return g.tellProof(found)
+	return g.printProof(found)
 }
 
-// altered tells what was changed in an image from what is none, or only a part of one.
-func altered(ctx context.Context, err error) error {
+// classifyImageError tells what was changed in an image from what is none, or only a part of one.
+func classifyImageError(ctx context.Context, err error) error {
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
@@ -96,5 +96,5 @@ func altered(ctx context.Context, err error) error {
 			return err
 		}
 	}
-	return fmt.Errorf("%w: %w", errOtherImage, err)
+	return fmt.Errorf("%w: %w", errImageMismatch, err)
 }

@@ -48,7 +48,7 @@ The people and rules in trust.toml of the data directory decide whose signatures
 		Args: cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.stdin = cmd.InOrStdin()
-			by, err := o.checking(cmd.Context(), g, cmd.Flags().Changed("witness-policy"))
+			by, err := o.loadPolicies(cmd.Context(), g, cmd.Flags().Changed("witness-policy"))
 			if err != nil {
 				return fmt.Errorf("reading the people you trust: %w", err)
 			}
@@ -65,9 +65,9 @@ The people and rules in trust.toml of the data directory decide whose signatures
 	return cmd
 }
 
-// checking reads by what proofs are judged. policyNamed tells that the policy was given with
+// loadPolicies reads by what proofs are judged. policyNamed tells that the policy was given with
 // the command, and must be there.
-func (o verifyProofOptions) checking(ctx context.Context, g *global, policyNamed bool) (by api.Checking, err error) {
+func (o verifyProofOptions) loadPolicies(ctx context.Context, g *global, policyNamed bool) (by api.Checking, err error) {
 	by.Now = time.Now()
 	by.Dates = &api.DateTrust{}
 	if *by.Dates, err = api.OpenDateTrust(o.roots, o.headers); err != nil {
@@ -76,8 +76,8 @@ func (o verifyProofOptions) checking(ctx context.Context, g *global, policyNamed
 	name := o.trust
 	var text []byte
 	switch {
-	case name == "" && g.asksService:
-		if by.Trust, err = g.trust(ctx); err != nil {
+	case name == "" && g.useService:
+		if by.Trust, err = g.loadTrust(ctx); err != nil {
 			return by, err
 		}
 	case name == "" && g.homeErr == nil:
@@ -107,7 +107,7 @@ func (o verifyProofOptions) checking(ctx context.Context, g *global, policyNamed
 
 func runLedgerVerify(ctx context.Context, g *global, stdin io.Reader, by api.Checking, args []string) error {
 	if len(args) == 1 && isImage(args[0]) {
-		return verifyBeside(ctx, g, by, args[0])
+		return verifyAttached(ctx, g, by, args[0])
 	}
 	proof, err := readProof(stdin, args[0])
 	if err != nil {
@@ -118,11 +118,11 @@ func runLedgerVerify(ctx context.Context, g *global, stdin io.Reader, by api.Che
 		return err
 	}
 	if len(args) == 2 {
-		if err := isProved(ctx, args[1], res.Digest); err != nil {
+		if err := checkProvedImage(ctx, args[1], res.Digest); err != nil {
 			return err
 		}
 	}
-	return g.tellProof(res)
+	return g.printProof(res)
 }
 
 func checkProof(proof []byte, by api.Checking) (api.CheckedSignatures, error) {
@@ -133,8 +133,8 @@ func checkProof(proof []byte, by api.Checking) (api.CheckedSignatures, error) {
 	return res, err
 }
 
-// tellProof shows what a proof proves, and gives the refusal of the user's rules.
-func (g *global) tellProof(res api.CheckedSignatures) error {
+// printProof shows what a proof proves, and gives the refusal of the user's rules.
+func (g *global) printProof(res api.CheckedSignatures) error {
 	v := signaturesView(res)
 	if res.Kind != api.ProofSignatures {
 		v = checkedView(*res.Release)
@@ -222,7 +222,7 @@ func isImage(name string) bool {
 		}
 	}
 	_, path, _, ok := splitPath(name)
-	if !ok && !isThere(path) {
+	if !ok && !pathExists(path) {
 		return false
 	}
 	f, err := os.Open(path)

@@ -52,7 +52,7 @@ The configuration file has the keys upload_limit, download_limit, class_limit an
 the flags of dockchain run. Only the file has the table [limits] and any number of
 [[limits.schedule]]. The first schedule that matches the time applies:
 
-` + tableText("[limits]", limitsConfig{}) + "\n" + tableText("[[limits.schedule]]", windowConfig{}) + `
+` + configTableHelp("[limits]", limitsConfig{}) + "\n" + configTableHelp("[[limits.schedule]]", windowConfig{}) + `
   [[limits.schedule]]
   from = "02:00"
   to = "03:00"
@@ -62,7 +62,7 @@ the flags of dockchain run. Only the file has the table [limits] and any number 
   dockchain limits --class lan=0 --class client=1MB:2MB
   dockchain limits --pause=30m
   dockchain limits --resume`,
-		Args: func(cmd *cobra.Command, args []string) error { return o.pause.takeTime(cmd, args) },
+		Args: func(cmd *cobra.Command, args []string) error { return o.pause.consumeDuration(cmd, args) },
 		RunE: func(cmd *cobra.Command, _ []string) error { return runLimits(cmd.Context(), g, o) },
 	}
 	o.addFlags(cmd)
@@ -83,8 +83,8 @@ func (o *limitsOptions) addFlags(cmd *cobra.Command) {
 
 // pauseFlag is a flag that may have a time.
 type pauseFlag struct {
-	said bool
-	time time.Duration
+	set      bool
+	duration time.Duration
 }
 
 func (v *pauseFlag) Type() string   { return "duration" }
@@ -98,13 +98,13 @@ func (v *pauseFlag) Set(s string) error {
 	if err != nil {
 		return err
 	}
-	v.said, v.time = true, d
+	v.set, v.duration = true, d
 	return nil
 }
 
-// takeTime takes the time that stands after --pause with a space between, as an argument.
-func (v *pauseFlag) takeTime(cmd *cobra.Command, args []string) error {
-	if len(args) == 0 || !v.said || v.time != 0 {
+// consumeDuration takes the time that stands after --pause with a space between, as an argument.
+func (v *pauseFlag) consumeDuration(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 || !v.set || v.duration != 0 {
 		return cobra.NoArgs(cmd, args)
 	}
 	if err := v.Set(strings.Join(args, " ")); err != nil {
@@ -115,8 +115,8 @@ func (v *pauseFlag) takeTime(cmd *cobra.Command, args []string) error {
 
 // request is what the flags ask for; false: nothing.
 func (o limitsOptions) request() (r api.LimitsRequest, asked bool, err error) {
-	r = api.LimitsRequest{Pause: o.pause.said, For: o.pause.time, Resume: o.resume, Reset: o.reset}
-	if r.Change, err = changeOf(o.upload, o.download, o.classes); err != nil {
+	r = api.LimitsRequest{Pause: o.pause.set, For: o.pause.duration, Resume: o.resume, Reset: o.reset}
+	if r.Change, err = parseRateChange(o.upload, o.download, o.classes); err != nil {
 		return r, false, err
 	}
 	switch limited := o.lan == "limited"; o.lan {
@@ -175,7 +175,7 @@ func limitsView(u *ui, s api.LimitsStatus) view {
 	v.lines = append(v.lines, "")
 	v.lines = append(v.lines, stateLines(u, s)...)
 	b := s.Budget
-	v.lines = append(v.lines, fmt.Sprintf(u.plainly("connections: %d of %d, at most %d per torrent; libp2p: at most %d peers; memory for requests: %s",
+	v.lines = append(v.lines, fmt.Sprintf(u.reword("connections: %d of %d, at most %d per torrent; libp2p: at most %d peers; memory for requests: %s",
 		"connections: %d of %d, %d at most of a torrent; libp2p: %d peers at most; memory for requests: %s"),
 		s.Connections, b.Connections, b.ConnectionsPerTorrent, b.Peers, amounts.Bytes(b.RequestMemory)))
 	return v
@@ -186,16 +186,16 @@ func stateLines(u *ui, s api.LimitsStatus) (out []string) {
 	if s.Paused {
 		line := "paused by " + map[string]string{"schedule": "the schedule", "command": "dockchain limits --pause"}[s.PausedBy]
 		if !s.PausedUntil.IsZero() {
-			line += ", until " + moment(s.PausedUntil)
+			line += ", until " + formatTime(s.PausedUntil)
 		}
 		out = append(out, line)
 	}
 	var schedule []string
 	if s.Window != "" {
-		schedule = append(schedule, s.Window+u.plainly(" applies", " holds"))
+		schedule = append(schedule, s.Window+u.reword(" applies", " holds"))
 	}
 	if !s.Next.IsZero() {
-		schedule = append(schedule, "next change "+moment(s.Next))
+		schedule = append(schedule, "next change "+formatTime(s.Next))
 	}
 	if len(schedule) > 0 {
 		out = append(out, "schedule: "+strings.Join(schedule, ", "))
@@ -206,7 +206,7 @@ func stateLines(u *ui, s api.LimitsStatus) (out []string) {
 	return out
 }
 
-func moment(t time.Time) string { return t.Format("2006-01-02 15:04 MST") }
+func formatTime(t time.Time) string { return t.Format("2006-01-02 15:04 MST") }
 
 // trafficRow is a line of the table.
 func trafficRow(c api.LimitsClass) []string {

@@ -12,10 +12,10 @@ import (
 	"strings"
 )
 
-// sharedFiles tells what a program needs beside itself to run on Linux: the
+// sharedLibraries tells what a program needs beside itself to run on Linux: the
 // loader that its PT_INTERP names and, by name, the libraries of DT_NEEDED and
 // what those need. A static program, and one that is no ELF file, needs nothing.
-func sharedFiles(program string) (loader string, libraries map[string]string, err error) {
+func sharedLibraries(program string) (loader string, libraries map[string]string, err error) {
 	if ok, err := isELF(program); !ok || err != nil {
 		return "", nil, err
 	}

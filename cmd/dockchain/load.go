@@ -22,14 +22,14 @@ import (
 
 // Why an archive is refused where the list of who signed it does not tell.
 var (
-	errUnsigned  = errors.New("it has no signature")
-	errStrangers = errors.New("nobody you trust has signed it")
-	errNoFile    = errors.New("no such file")
+	errUnsigned         = errors.New("it has no signature")
+	errUntrustedSigners = errors.New("nobody you trust has signed it")
+	errNoFile           = errors.New("no such file")
 )
 
 type loadOptions struct {
-	least    string
-	keyrings []string
+	minSignatures string
+	keyrings      []string
 }
 
 func newLoadCommand(g *global) *cobra.Command {
@@ -55,7 +55,7 @@ few signatures, nothing is loaded and the exit code is 12.`,
   dockchain load app.tar signatures.asc --keyring release-keys.asc`,
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			l, err := o.loading(cmd, g, args)
+			l, err := o.request(cmd, g, args)
 			if err != nil {
 				return err
 			}
@@ -63,45 +63,45 @@ few signatures, nothing is loaded and the exit code is 12.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.least, "min-signatures", "", "`number`: people who must have signed the file; overrides all rules")
+	f.StringVar(&o.minSignatures, "min-signatures", "", "`number`: people who must have signed the file; overrides all rules")
 	f.StringArrayVar(&o.keyrings, "keyring", nil, "`file`: OpenPGP keys to trust this time; repeatable")
 	addLayersFlag(cmd, g)
 	return cmd
 }
 
-func (o *loadOptions) loading(cmd *cobra.Command, g *global, args []string) (l archive.Loading, err error) {
+func (o *loadOptions) request(cmd *cobra.Command, g *global, args []string) (l archive.Loading, err error) {
 	usage := func(err error) error { return &usageError{err: err, command: cmd.CommandPath()} }
 	if cmd.Flags().Changed("min-signatures") {
-		if l.Exactly, err = signatures(o.least); err != nil {
+		if l.Exactly, err = parseSignatureCount(o.minSignatures); err != nil {
 			return l, usage(fmt.Errorf("--min-signatures %w", err))
 		}
 	}
 	if text, _ := g.env("MIN_SIGNATURES"); text != "" {
-		if l.AtLeast, err = signatures(text); err != nil {
+		if l.AtLeast, err = parseSignatureCount(text); err != nil {
 			return l, usage(fmt.Errorf("MIN_SIGNATURES=%w", err))
 		}
 	}
 	for _, name := range o.keyrings {
-		b, err := os.ReadFile(g.meantPath(name))
+		b, err := os.ReadFile(g.expandPath(name))
 		if err != nil {
-			return l, fmt.Errorf("reading --keyring: %w", noFile(err))
+			return l, fmt.Errorf("reading --keyring: %w", wrapNoFile(err))
 		}
 		if err := l.TrustKeyring(b); err != nil {
 			return l, usage(fmt.Errorf("--keyring %s: %w", name, err))
 		}
 	}
 	for _, name := range args[1:] {
-		l.Signatures = append(l.Signatures, g.meantPath(name))
+		l.Signatures = append(l.Signatures, g.expandPath(name))
 	}
 	if args[0] == "-" {
 		l.Stream = cmd.InOrStdin()
 	} else {
-		l.File = g.meantPath(args[0])
+		l.File = g.expandPath(args[0])
 	}
 	return l, nil
 }
 
-func signatures(text string) (int, error) {
+func parseSignatureCount(text string) (int, error) {
 	n, err := strconv.Atoi(typed.Word(text))
 	if err != nil || n < 1 {
 		return 0, fmt.Errorf("%s: must be a number, 1 or more", shorten(text, 40))
@@ -111,7 +111,7 @@ func signatures(text string) (int, error) {
 
 func runLoad(ctx context.Context, g *global, l archive.Loading, name string) (err error) {
 	doing := "loading " + shorten(name, 80)
-	if l.Trust, err = g.trust(ctx); err != nil {
+	if l.Trust, err = g.loadTrust(ctx); err != nil {
 		return fmt.Errorf("%s: reading the people you trust: %w", doing, err)
 	}
 	e, err := engine.Open(ctx)
@@ -126,28 +126,28 @@ func runLoad(ctx context.Context, g *global, l archive.Loading, name string) (er
 	res, err := archive.Load(ctx, e, l)
 	stop()
 	if errors.Is(err, archive.ErrTooFew) {
-		err = whyTooFew(err, res.Signers)
+		err = explainTooFewSigners(err, res.Signers)
 	}
 	if err == nil || errors.Is(err, archive.ErrTooFew) {
 		err = errors.Join(g.ui.print(loadedView(res)), err)
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", doing, noFile(err))
+		return fmt.Errorf("%s: %w", doing, wrapNoFile(err))
 	}
 	return nil
 }
 
-// noFile tells a file that this command did not find from one that the node did not.
-func noFile(err error) error {
+// wrapNoFile tells a file that this command did not find from one that the node did not.
+func wrapNoFile(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
-		return reasonedError{err, errNoFile}
+		return causeError{err, errNoFile}
 	}
 	return err
 }
 
-// trust is whom the user trusts: by the file in the data directory or, where that is not for
+// loadTrust is whom the user trusts: by the file in the data directory or, where that is not for
 // this user to read, by the node.
-func (g *global) trust(ctx context.Context) (*people.Trust, error) {
+func (g *global) loadTrust(ctx context.Context) (*people.Trust, error) {
 	if g.homeErr != nil {
 		return nil, g.homeErr
 	}
@@ -166,7 +166,7 @@ func (g *global) trust(ctx context.Context) (*people.Trust, error) {
 	if errors.Is(asked, errNotInGroup) {
 		return &people.Trust{}, nil // the rules of those who use the service are not this user's
 	}
-	if asked != nil && g.asksService {
+	if asked != nil && g.useService {
 		return nil, asked
 	}
 	if asked != nil {
@@ -175,20 +175,20 @@ func (g *global) trust(ctx context.Context) (*people.Trust, error) {
 	return people.Read(text)
 }
 
-// reasonedError is an error with a reason that has a next step of its own.
-type reasonedError struct {
+// causeError is an error with a reason that has a next step of its own.
+type causeError struct {
 	error
-	why error
+	cause error
 }
 
-func (e reasonedError) Unwrap() []error { return []error{e.error, e.why} }
+func (e causeError) Unwrap() []error { return []error{e.error, e.cause} }
 
-func whyTooFew(err error, signers []people.Signer) error {
+func explainTooFewSigners(err error, signers []people.Signer) error {
 	if !slices.ContainsFunc(signers, func(s people.Signer) bool { return s.Word != people.Missing }) {
-		return reasonedError{err, errUnsigned}
+		return causeError{err, errUnsigned}
 	}
 	if !slices.ContainsFunc(signers, func(s people.Signer) bool { return s.Word != people.Missing && s.Word != archive.Unknown }) {
-		return reasonedError{err, errStrangers}
+		return causeError{err, errUntrustedSigners}
 	}
 	return err
 }

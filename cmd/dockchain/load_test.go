@@ -50,7 +50,7 @@ func TestLoadedView(t *testing.T) {
 	if err := u.print(loadedView(l)); err != nil {
 		t.Fatal(err)
 	}
-	u.fail(errors.Join(whyTooFew(archive.ErrTooFew, l.Signers)))
+	u.fail(errors.Join(explainTooFewSigners(archive.ErrTooFew, l.Signers)))
 	want := "good     alice\nexpired  dave   since 2020-01-02; ask for the renewed key\n"
 	if out.String() != want || said.String() != "dockchain: too few signatures\n" {
 		t.Errorf("%s%s", out.String(), said.String())

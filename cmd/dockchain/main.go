@@ -32,34 +32,34 @@ func main() {
 
 // execute runs one command line and gives its exit code.
 func execute(ctx context.Context, args []string, ui *ui, env func(string) (string, bool)) int {
-	if err := refuseSecret(args); err != nil {
+	if err := rejectSecretInArgs(args); err != nil {
 		ui.fail(err)
 		return exitCode(err)
 	}
-	g := &global{args: args, ui: ui, env: env, service: packaged()}
+	g := &global{args: args, ui: ui, env: env, service: packagedService()}
 	root := newRootCommand(g)
 	root.SetArgs(args)
 	cmd, err := root.ExecuteContextC(ctx)
-	ui.rest()
+	ui.stopSpinner()
 	if err == nil {
 		return 0
 	}
 	if !g.started { // cobra did not like the line
-		cmd = without(cmd, err)
-		err = &usageError{err: misread(cmd, args, tooMuch(cmd, err)), command: cmd.CommandPath()}
+		cmd = unknownCommandParent(cmd, err)
+		err = &usageError{err: explainFlagLookalike(cmd, args, unexpectedArgError(cmd, err)), command: cmd.CommandPath()}
 	}
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		err = errInterrupted
 	}
 	ui.fail(err)
 	if !g.started {
-		if more := meant(cmd, err); more != "" {
+		if more := suggestUsage(cmd, err); more != "" {
 			ui.note("dockchain: %s", more)
 		}
 	}
-	var lasting lastingError
+	var lasting permanentError
 	if (!g.started && cmd.Name() == "run" || errors.As(err, &lasting)) && g.isService() {
-		return exitLasting
+		return exitPermanent
 	}
 	return exitCode(err)
 }
@@ -83,7 +83,7 @@ func (e *usageError) Unwrap() error { return e.err }
 func exitCode(err error) int {
 	var usage *usageError
 	is := func(target error) bool { return errors.Is(err, target) }
-	var ended *endedError
+	var ended *nodeExitError
 	switch {
 	case err == nil:
 		return 0
@@ -91,17 +91,17 @@ func exitCode(err error) int {
 		return ended.code
 	case is(errInterrupted):
 		return 130
-	case errors.As(err, &usage), is(setup.ErrBadAddress), is(errSeveral):
+	case errors.As(err, &usage), is(setup.ErrBadAddress), is(errAmbiguousName):
 		return 2
-	case is(errPartial), is(errAloneJournal), is(errOnlyLogs):
+	case is(errPartial), is(errUnwitnessedJournal), is(errOnlyLogs):
 		return 3
-	case is(errBadProof), is(errOtherImage), is(errNoneBeside), is(api.ErrNoProof), is(errNoQuorum), is(errBadImages), is(errChangedJournal), is(api.ErrBadJournalProof):
+	case is(errBadProof), is(errImageMismatch), is(errNoAttachedProof), is(api.ErrNoProof), is(errNoQuorum), is(errBadImages), is(errChangedJournal), is(api.ErrBadJournalProof):
 		return 12
 	case is(archive.ErrTooFew), is(backup.ErrDamaged), is(errDifferent):
 		return 12
 	case is(setup.ErrNothing):
 		return 10
-	case is(errStranger), is(errStopService), is(setup.ErrNotAllowed), is(backup.ErrPassphrase), is(node.ErrHasData):
+	case is(errUnknownAuthor), is(errStopService), is(setup.ErrNotAllowed), is(backup.ErrPassphrase), is(node.ErrHasData):
 		return 4
 	}
 	if code, _, known := api.Advice(err); known {

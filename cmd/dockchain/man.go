@@ -45,7 +45,7 @@ func writeManual(c *cobra.Command, dir string) (n int, err error) {
 		return 0, err
 	}
 	n = 1
-	for _, sub := range manBelow(c) {
+	for _, sub := range manChildren(c) {
 		more, err := writeManual(sub, dir)
 		if err != nil {
 			return 0, err
@@ -55,8 +55,8 @@ func writeManual(c *cobra.Command, dir string) (n int, err error) {
 	return n, nil
 }
 
-// manBelow are the commands and topics below c that people are told of.
-func manBelow(c *cobra.Command) (subs []*cobra.Command) {
+// manChildren are the commands and topics below c that people are told of.
+func manChildren(c *cobra.Command) (subs []*cobra.Command) {
 	for _, sub := range c.Commands() {
 		if sub.IsAvailableCommand() || sub.IsAdditionalHelpTopicCommand() && !sub.Hidden && sub.Name() != "help" && sub.Name() != allTopic {
 			subs = append(subs, sub)
@@ -79,67 +79,67 @@ func manName(c *cobra.Command) string { return strings.ReplaceAll(c.CommandPath(
 // program always writes the same.
 func manPage(c *cobra.Command) string {
 	var b strings.Builder
-	heading := func(title string) { fmt.Fprintf(&b, ".SH %s\n", roff(strings.ToUpper(title))) }
+	heading := func(title string) { fmt.Fprintf(&b, ".SH %s\n", escapeRoff(strings.ToUpper(title))) }
 	section := manSection(c)
-	fmt.Fprintf(&b, ".TH %s %s \"\" \"dockchain %s\" \"dockchain\"\n", roff(strings.ToUpper(manName(c))), section, roff(version()))
+	fmt.Fprintf(&b, ".TH %s %s \"\" \"dockchain %s\" \"dockchain\"\n", escapeRoff(strings.ToUpper(manName(c))), section, escapeRoff(version()))
 	heading("Name")
-	fmt.Fprintf(&b, "%s \\- %s\n", roff(manName(c)), roff(c.Short))
+	fmt.Fprintf(&b, "%s \\- %s\n", escapeRoff(manName(c)), escapeRoff(c.Short))
 	if section == "1" {
 		heading("Synopsis")
-		b.WriteString(asTyped(strings.Join(synopsis(c), "\n")))
+		b.WriteString(roffVerbatim(strings.Join(synopsis(c), "\n")))
 	}
 	heading("Description")
 	if c.Long == "" {
-		b.WriteString(roff(c.Short) + ".\n")
+		b.WriteString(escapeRoff(c.Short) + ".\n")
 	}
 	for _, paragraph := range strings.Split(c.Long, "\n\n") {
 		b.WriteString(".PP\n")
 		if strings.Contains("\n"+paragraph, "\n ") { // a table or a command
-			b.WriteString(asTyped(paragraph))
+			b.WriteString(roffVerbatim(paragraph))
 		} else {
-			b.WriteString(roff(paragraph) + "\n")
+			b.WriteString(escapeRoff(paragraph) + "\n")
 		}
 	}
 	if section == "1" {
-		lists := append(append(commandLists(c), flagLists(c)...), globalFlags(c))
+		lists := append(append(commandSections(c), flagSections(c)...), globalFlags(c))
 		for _, l := range lists {
 			if len(l.rows) == 0 {
 				continue
 			}
 			heading(l.title)
 			for _, r := range l.rows {
-				fmt.Fprintf(&b, ".TP\n.B %s\n%s\n", roff(r.name), roff(r.text))
+				fmt.Fprintf(&b, ".TP\n.B %s\n%s\n", escapeRoff(r.name), escapeRoff(r.text))
 			}
 		}
 	}
 	if c.Example != "" {
 		heading("Examples")
-		b.WriteString(asTyped(c.Example))
+		b.WriteString(roffVerbatim(c.Example))
 	}
-	if also := manAlso(c); len(also) > 0 {
+	if also := manSeeAlso(c); len(also) > 0 {
 		heading("See also")
-		b.WriteString(roff(strings.Join(also, ", ")) + "\n")
+		b.WriteString(escapeRoff(strings.Join(also, ", ")) + "\n")
 	}
 	return b.String()
 }
 
-// manAlso names the pages beside that of c: the one above and those below.
-func manAlso(c *cobra.Command) (names []string) {
+// manSeeAlso names the pages beside that of c: the one above and those below.
+func manSeeAlso(c *cobra.Command) (names []string) {
 	if c.HasParent() {
 		names = append(names, manName(c.Parent())+"(1)")
 	}
-	for _, sub := range manBelow(c) {
+	for _, sub := range manChildren(c) {
 		names = append(names, manName(sub)+"("+manSection(sub)+")")
 	}
 	return names
 }
 
-// asTyped keeps the lines of text.
-func asTyped(text string) string { return ".nf\n" + roff(text) + "\n.fi\n" }
+// roffVerbatim keeps the lines of text.
+func roffVerbatim(text string) string { return ".nf\n" + escapeRoff(text) + "\n.fi\n" }
 
-// roff writes text so that nothing in it is an instruction to man: a backslash anywhere,
+// escapeRoff writes text so that nothing in it is an instruction to man: a backslash anywhere,
 // a dot or a quote that begins a line.
-func roff(text string) string {
+func escapeRoff(text string) string {
 	text = strings.NewReplacer(`\`, `\e`, "-", `\-`).Replace(text)
 	lines := strings.Split(text, "\n")
 	for i, l := range lines {

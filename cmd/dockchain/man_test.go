@@ -51,7 +51,7 @@ func TestManualPages(t *testing.T) {
 
 func TestRoff(t *testing.T) {
 	t.Parallel()
-	if got, want := roff("a-b\n.TH\n'x' \\n"), "a\\-b\n\\&.TH\n\\&'x' \\en"; got != want {
+	if got, want := escapeRoff("a-b\n.TH\n'x' \\n"), "a\\-b\n\\&.TH\n\\&'x' \\en"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

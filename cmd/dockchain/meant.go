@@ -17,43 +17,43 @@ import (
 // the environment or the configuration file. How it is read says the flag's type, or the
 // word for its value in the help text.
 
-// reader gives what was typed as the flag wants it: one value, or several of a list.
-type reader func(typed string) ([]string, error)
+// normalizer gives what was typed as the flag wants it: one value, or several of a list.
+type normalizer func(typed string) ([]string, error)
 
-// readAsMeant does that for the flags of a command and of all below it.
-func readAsMeant(cmd *cobra.Command) {
+// normalizeFlags does that for the flags of a command and of all below it.
+func normalizeFlags(cmd *cobra.Command) {
 	for _, flags := range []*pflag.FlagSet{cmd.PersistentFlags(), cmd.Flags()} {
 		flags.VisitAll(func(f *pflag.Flag) {
-			read := readerOf(f)
+			read := normalizerFor(f)
 			if _, done := f.Value.(interface{ asMeant() }); done || read == nil {
 				return
 			}
 			if list, ok := f.Value.(listValue); ok {
-				f.Value = &meantList{listValue: list, read: read}
+				f.Value = &normalizedList{listValue: list, normalize: read}
 				return
 			}
-			f.Value = &meantValue{Value: f.Value, read: read}
+			f.Value = &normalizedValue{Value: f.Value, normalize: read}
 			if f.DefValue == "0s" { // pflag knows it for none by its own type alone
 				f.DefValue = "0"
 			}
 		})
 	}
 	for _, c := range cmd.Commands() {
-		readAsMeant(c)
+		normalizeFlags(c)
 	}
 }
 
-// readerOf is nil for a flag that reads by itself, and for texts and paths.
-func readerOf(f *pflag.Flag) reader {
+// normalizerFor is nil for a flag that reads by itself, and for texts and paths.
+func normalizerFor(f *pflag.Flag) normalizer {
 	switch f.Value.Type() {
 	case "bool":
-		return one(func(s string) (string, error) {
+		return singleValue(func(s string) (string, error) {
 			yes, err := typed.Bool(s)
 			return fmt.Sprint(yes), err
 		})
 	case "duration":
 		plain := f.Value
-		return one(func(s string) (string, error) {
+		return singleValue(func(s string) (string, error) {
 			d, err := typed.Duration(s)
 			if err != nil && plain.Set(typed.Word(s)) == nil { // off
 				return typed.Word(s), nil
@@ -61,7 +61,7 @@ func readerOf(f *pflag.Flag) reader {
 			return d.String(), err
 		})
 	case "int", "uint64", "number":
-		return one(word)
+		return singleValue(normalizeWord)
 	case "string", "stringArray", "":
 	default:
 		return nil
@@ -71,43 +71,43 @@ func readerOf(f *pflag.Flag) reader {
 		return nil
 	case "address":
 		if f.Value.Type() == "stringArray" {
-			return each(func(s string) (string, error) { return typed.Dial(s, dhtPort) })
+			return eachValue(func(s string) (string, error) { return typed.Dial(s, dhtPort) })
 		}
-		return one(func(s string) (string, error) { return typed.Listen(s, f.DefValue) })
+		return singleValue(func(s string) (string, error) { return typed.Listen(s, f.DefValue) })
 	case "multiaddr":
 		switch f.Name {
 		case "peer":
-			return listed(typed.List, typed.PeerListen)
+			return commaSeparated(typed.List, typed.PeerListen)
 		case "bootstrap", "at":
-			return each(typed.JoinAddress)
+			return eachValue(typed.JoinAddress)
 		}
-		return each(typed.PeerAddress)
+		return eachValue(typed.PeerAddress)
 	case "URL":
 		if f.Name == "web-seed" {
-			return listed(typed.URLs, one(typed.Folder))
+			return commaSeparated(typed.URLs, singleValue(typed.Folder))
 		}
-		return listed(typed.URLs, one(typed.URL))
+		return commaSeparated(typed.URLs, singleValue(typed.URL))
 	case "name":
 		if f.Name == "registry-host" {
-			return each(typed.Host)
+			return eachValue(typed.Host)
 		}
 	case "registry":
-		return each(typed.Site)
+		return eachValue(typed.Site)
 	case "range":
-		return each(word)
+		return eachValue(normalizeWord)
 	case "format", "column", "asc|desc", "auto|public|private", "free|limited", "text|json", "debug|info|warn|error", "auto|always|never":
-		return one(choice)
+		return singleValue(normalizeChoice)
 	}
-	return one(word)
+	return singleValue(normalizeWord)
 }
 
 // dhtPort is where nodes of BitTorrent's DHT usually listen.
 const dhtPort = "6881"
 
-func word(s string) (string, error) { return typed.Word(s), nil }
+func normalizeWord(s string) (string, error) { return typed.Word(s), nil }
 
-// choice is one of a few words of ours.
-func choice(s string) (string, error) {
+// normalizeChoice is one of a few words of ours.
+func normalizeChoice(s string) (string, error) {
 	switch s = strings.ToLower(typed.Word(s)); s {
 	case "warning":
 		return "warn", nil
@@ -117,15 +117,15 @@ func choice(s string) (string, error) {
 	return s, nil
 }
 
-func one(read func(string) (string, error)) reader {
+func singleValue(read func(string) (string, error)) normalizer {
 	return func(s string) ([]string, error) {
 		v, err := read(s)
 		return []string{v}, err
 	}
 }
 
-// listed reads a list in one value: A,B.
-func listed(split func(string) []string, read reader) reader {
+// commaSeparated reads a list in one value: A,B.
+func commaSeparated(split func(string) []string, read normalizer) normalizer {
 	return func(s string) (all []string, err error) {
 		for _, s := range split(s) {
 			v, err := read(s)
@@ -138,18 +138,20 @@ func listed(split func(string) []string, read reader) reader {
 	}
 }
 
-func each(read func(string) (string, error)) reader { return listed(typed.List, one(read)) }
-
-// meantValue is a flag with one value.
-type meantValue struct {
-	pflag.Value
-	read reader
+func eachValue(read func(string) (string, error)) normalizer {
+	return commaSeparated(typed.List, singleValue(read))
 }
 
-func (*meantValue) asMeant() {}
+// normalizedValue is a flag with one value.
+type normalizedValue struct {
+	pflag.Value
+	normalize normalizer
+}
 
-func (v *meantValue) Set(s string) error {
-	all, err := v.read(s)
+func (*normalizedValue) asMeant() {}
+
+func (v *normalizedValue) Set(s string) error {
+	all, err := v.normalize(s)
 	switch {
 	case err != nil:
 		return err
@@ -165,15 +167,15 @@ type listValue interface {
 	pflag.SliceValue
 }
 
-type meantList struct {
+type normalizedList struct {
 	listValue
-	read reader
+	normalize normalizer
 }
 
-func (*meantList) asMeant() {}
+func (*normalizedList) asMeant() {}
 
-func (v *meantList) Set(s string) error {
-	all, err := v.read(s)
+func (v *normalizedList) Set(s string) error {
+	all, err := v.normalize(s)
 	for _, one := range all {
 		err = errors.Join(err, v.listValue.Set(one))
 	}
@@ -181,10 +183,10 @@ func (v *meantList) Set(s string) error {
 }
 
 // Replace sets those of the environment or the configuration file.
-func (v *meantList) Replace(list []string) error {
+func (v *normalizedList) Replace(list []string) error {
 	var all []string
 	for _, s := range list {
-		some, err := v.read(s)
+		some, err := v.normalize(s)
 		if err != nil {
 			return err
 		}
@@ -193,8 +195,8 @@ func (v *meantList) Replace(list []string) error {
 	return v.listValue.Replace(all)
 }
 
-// badFlag names the flag alone where the error tells what was typed.
-func badFlag(_ *cobra.Command, err error) error {
+// flagError names the flag alone where the error tells what was typed.
+func flagError(_ *cobra.Command, err error) error {
 	var bad *pflag.InvalidValueError
 	if errors.As(err, &bad) && errors.Is(err, typed.ErrBadWord) {
 		return fmt.Errorf("--%s: %w", bad.GetFlag().Name, bad.Unwrap())
@@ -202,8 +204,8 @@ func badFlag(_ *cobra.Command, err error) error {
 	return err
 }
 
-// misread adds to the error of a command line what on it reads like a flag and is none.
-func misread(cmd *cobra.Command, args []string, err error) error {
+// explainFlagLookalike adds to the error of a command line what on it reads like a flag and is none.
+func explainFlagLookalike(cmd *cobra.Command, args []string, err error) error {
 	for i, arg := range args {
 		name := strings.TrimLeft(arg, "–—−-")
 		if first, _ := utf8.DecodeRuneInString(name); unicode.IsLetter(first) && !strings.HasPrefix(arg, "-") && name != arg {

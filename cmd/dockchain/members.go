@@ -22,7 +22,7 @@ func runMembers(ctx context.Context, g *global) error {
 }
 
 func membersView(u *ui, all []api.MemberStatus) view {
-	v := view{value: all, list: anyList(all), header: []string{"NAME", "STATE", "PULLS", "SAVED", "SIZE", "PULLS LEFT", "VERSION", "ID"}, ids: true}
+	v := view{value: all, list: anyList(all), header: []string{"NAME", "STATE", "PULLS", "SAVED", "SIZE", "PULLS LEFT", "VERSION", "ID"}, shortIDs: true}
 	for _, m := range all {
 		v.names = append(v.names, m.Peer)
 		if m.Silent {
@@ -38,15 +38,15 @@ func membersView(u *ui, all []api.MemberStatus) view {
 			left = append(left, fmt.Sprintf("%d of %d from %s", l.Remaining, l.Limit, l.Registry))
 		}
 		v.rows = append(v.rows, []string{
-			orDash(m.Name), "running for " + u.age(m.Started), count(today.Pulls), amounts.Bytes(today.Saved), amounts.Bytes(m.Bytes),
+			orDash(m.Name), "running for " + u.age(m.Started), formatCount(today.Pulls), amounts.Bytes(today.Saved), amounts.Bytes(m.Bytes),
 			orDash(strings.Join(left, ", ")), orDash(m.Version), m.Peer,
 		})
 	}
 	return v
 }
 
-// noteSilent names the members that are missing in an answer about the site.
-func (u *ui) noteSilent(silent []api.SiteMember) {
+// noteUnresponsive names the members that are missing in an answer about the site.
+func (u *ui) noteUnresponsive(silent []api.SiteMember) {
 	if len(silent) == 0 {
 		return
 	}
@@ -61,19 +61,19 @@ func (u *ui) noteSilent(silent []api.SiteMember) {
 	u.note("%s did not answer, so their pulls are missing: %s", plural(len(silent), "member"), strings.Join(names, ", "))
 }
 
-// noteLimits tells how much registries still allow. Without an answer it tells nothing.
-func (u *ui) noteLimits(ctx context.Context, c *api.Client) {
+// noteRateLimits tells how much registries still allow. Without an answer it tells nothing.
+func (u *ui) noteRateLimits(ctx context.Context, c *api.Client) {
 	s, err := c.Status(ctx)
 	if err != nil || !u.isTable() {
 		return
 	}
 	for _, l := range s.RateLimits {
-		u.note("%s", allowance(l))
+		u.note("%s", rateLimitText(l))
 	}
 }
 
-// allowance tells what a registry still allows.
-func allowance(l api.RateLimit) string {
+// rateLimitText tells what a registry still allows.
+func rateLimitText(l api.RateLimit) string {
 	text := fmt.Sprintf("%s allows %d more of %s", l.Registry, l.Remaining, plural(l.Limit, "pull"))
 	if l.Window > 0 {
 		text += " in " + amounts.Duration(time.Duration(l.Window)*time.Second)

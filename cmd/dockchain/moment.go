@@ -9,9 +9,9 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// timeOf reads a time as people and docker logs write it: a date with or without a time of day, that
+// parseTime reads a time as people and docker logs write it: a date with or without a time of day, that
 // time alone, "today" and "yesterday", seconds since 1970, or how long ago it was. Empty is no time.
-func timeOf(text string, now time.Time) (time.Time, error) {
+func parseTime(text string, now time.Time) (time.Time, error) {
 	text = typed.Word(text)
 	if text == "" {
 		return time.Time{}, nil
@@ -21,10 +21,10 @@ func timeOf(text string, now time.Time) (time.Time, error) {
 			return t, nil
 		}
 	}
-	if t, ok := sinceEpoch(text); ok {
+	if t, ok := parseUnixTime(text); ok {
 		return t.In(now.Location()), nil
 	}
-	if t, ok := onDay(strings.ToLower(text), now); ok {
+	if t, ok := parseRelativeDay(strings.ToLower(text), now); ok {
 		return t, nil
 	}
 	ago, err := typed.Duration(strings.TrimSuffix(text, " ago"))
@@ -34,9 +34,9 @@ func timeOf(text string, now time.Time) (time.Time, error) {
 	return now.Add(-ago), nil
 }
 
-// sinceEpoch reads Unix time in seconds, with a fraction or not, as date +%s prints it. A number with
+// parseUnixTime reads Unix time in seconds, with a fraction or not, as date +%s prints it. A number with
 // fewer digits is not meant so.
-func sinceEpoch(text string) (time.Time, bool) {
+func parseUnixTime(text string) (time.Time, bool) {
 	whole, fraction, _ := strings.Cut(strings.TrimPrefix(text, "@"), ".")
 	seconds, err := strconv.ParseInt(whole, 10, 64)
 	nanos, fractionErr := strconv.ParseInt((fraction + "000000000")[:9], 10, 64)
@@ -46,8 +46,8 @@ func sinceEpoch(text string) (time.Time, bool) {
 	return time.Unix(seconds, nanos), true
 }
 
-// onDay reads "today", "yesterday 14:00" and "14:00". A time of day alone is the last one.
-func onDay(text string, now time.Time) (time.Time, bool) {
+// parseRelativeDay reads "today", "yesterday 14:00" and "14:00". A time of day alone is the last one.
+func parseRelativeDay(text string, now time.Time) (time.Time, bool) {
 	if text == "now" {
 		return now, true
 	}

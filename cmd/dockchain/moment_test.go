@@ -16,12 +16,12 @@ func TestTimeOf(t *testing.T) {
 		"14:00": at(22, 14, 0), "16:00": at(21, 16, 0), "24h": at(21, 15, 30), "2 days ago": at(20, 15, 30),
 		"1797858000": at(21, 14, 0), "@1797858000": at(21, 14, 0), "1797858000.000": at(21, 14, 0),
 	} {
-		if got, err := timeOf(text, now); err != nil || !got.Equal(want) {
+		if got, err := parseTime(text, now); err != nil || !got.Equal(want) {
 			t.Errorf("%q is %v, %v, want %v", text, got, err, want)
 		}
 	}
 	for _, text := range []string{"24", "tomorrow", "yesterday noonish", "1797858000000", "2026-13-01", "-1h"} {
-		if got, err := timeOf(text, now); err == nil {
+		if got, err := parseTime(text, now); err == nil {
 			t.Errorf("%q is %v", text, got)
 		}
 	}

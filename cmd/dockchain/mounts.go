@@ -15,7 +15,7 @@ import (
 )
 
 func newMountsCommand(g *global) *cobra.Command {
-	cfg := mounts.Config{Dir: mounts.DefaultDir, Podman: setup.DefaultGraphRoot, Grace: time.Minute, Patience: time.Minute}
+	cfg := mounts.Config{Dir: mounts.DefaultDir, Podman: setup.DefaultGraphRoot, Grace: time.Minute, ReadTimeout: time.Minute}
 	cmd := &cobra.Command{
 		Use:   "mounts",
 		Short: "Mount layers so that podman starts images early",
@@ -34,7 +34,7 @@ fail until it runs again.`,
 	f.StringVar(&cfg.Dir, "dir", cfg.Dir, "`directory`: where the layers are mounted")
 	f.StringVar(&cfg.Podman, "graphroot", cfg.Podman, "`directory`: podman's own storage")
 	f.DurationVar(&cfg.Grace, "grace", cfg.Grace, "`time`: how long a layer stays that podman does not use")
-	f.DurationVar(&cfg.Patience, "timeout", cfg.Patience, "`time`: how long a read waits for a node that is not running")
+	f.DurationVar(&cfg.ReadTimeout, "timeout", cfg.ReadTimeout, "`time`: how long a read waits for a node that is not running")
 	return cmd
 }
 
@@ -51,8 +51,8 @@ func runMounts(ctx context.Context, g *global, cfg mounts.Config) (err error) {
 	log := slog.New(slog.NewTextHandler(g.ui.err, nil))
 	cfg.Socket = cmp.Or(cfg.Socket, g.socket())
 	cfg.Ready = func() {
-		log.Info("mounting layers for podman", "store", mounts.StoreOf(cfg.Dir))
-		g.tellSystemd("READY=1")
+		log.Info("mounting layers for podman", "store", mounts.StoreDir(cfg.Dir))
+		g.sdNotify("READY=1")
 	}
 	c := api.NewSocketClient(cfg.Socket)
 	defer c.Close()

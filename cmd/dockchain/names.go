@@ -18,12 +18,12 @@ import (
 // the short one gets into no request, file or log.
 
 var (
-	// errSeveral: others may have made an id or a name that looks like the one that is meant.
-	errSeveral = errors.New("is ambiguous")
-	// errStranger: nobody is there to say whether the only image of a name is the one that is meant.
-	errStranger = errors.New("someone you do not know")
-	// errNotFetched: somebody was there, and said no.
-	errNotFetched = errors.New("nothing was fetched")
+	// errAmbiguousName: others may have made an id or a name that looks like the one that is meant.
+	errAmbiguousName = errors.New("is ambiguous")
+	// errUnknownAuthor: nobody is there to say whether the only image of a name is the one that is meant.
+	errUnknownAuthor = errors.New("someone you do not know")
+	// errFetchDeclined: somebody was there, and said no.
+	errFetchDeclined = errors.New("nothing was fetched")
 )
 
 // nameError is one of these, with what to type instead.
@@ -34,23 +34,23 @@ type nameError struct {
 
 func (e *nameError) Unwrap() error { return e.error }
 
-// shortName tells how an argument of a command may be cut short.
-type shortName int
+// nameKind tells how an argument of a command may be cut short.
+type nameKind int
 
 const (
-	plainName   shortName = iota // not at all
-	shortAuthor                  // an author by a short id
-	shortImage                   // an image by the short id of its author
-	bareImage                    // also without its author
-	bareFetched                  // and the command fetches it, so that a stranger's is asked about
-	shortEither                  // an image as bareImage, with a tag, or an author by a short id
+	plainName   nameKind = iota // not at all
+	shortAuthor                 // an author by a short id
+	shortImage                  // an image by the short id of its author
+	bareImage                   // also without its author
+	bareFetched                 // and the command fetches it, so that a stranger's is asked about
+	shortEither                 // an image as bareImage, with a tag, or an author by a short id
 )
 
-// shortNames are the arguments of commands that are names, by position; the last holds for all
+// nameArgs are the arguments of commands that are names, by position; the last holds for all
 // after it. Where a bare name has another meaning it keeps that: verify has Docker's images,
 // endorse and attest have those of Docker Hub. fetch reads its own, with the node that it needs.
-func shortNames() map[string][]shortName {
-	return map[string][]shortName{
+func nameArgs() map[string][]nameKind {
+	return map[string][]nameKind{
 		"show": {bareImage}, "rm": {bareImage}, "verify": {shortImage}, "pin": {bareFetched}, "preheat": {bareFetched}, "unpin": {bareImage}, "fetches stop": {bareImage},
 		"endorse": {shortImage}, "attest": {shortImage}, "revoke": {shortImage}, "accept": {shortImage},
 		"ledger prove": {bareImage}, "ledger log": {shortAuthor}, "ledger show": {shortAuthor, plainName}, "ledger export": {shortAuthor, plainName},
@@ -59,9 +59,9 @@ func shortNames() map[string][]shortName {
 	}
 }
 
-// takeShortNames has these commands take them, also for flags that name an author.
-func (g *global) takeShortNames(root *cobra.Command) {
-	for path, kinds := range shortNames() {
+// acceptShortNames has these commands take them, also for flags that name an author.
+func (g *global) acceptShortNames(root *cobra.Command) {
+	for path, kinds := range nameArgs() {
 		cmd, _, err := root.Find(strings.Fields(path))
 		if err != nil {
 			panic("no command " + path)
@@ -69,7 +69,7 @@ func (g *global) takeShortNames(root *cobra.Command) {
 		run := cmd.RunE
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
 			for i := range args {
-				full, err := g.fullHere(cmd.Context(), kinds[min(i, len(kinds)-1)], args[i])
+				full, err := g.expandNameLocally(cmd.Context(), kinds[min(i, len(kinds)-1)], args[i])
 				if err != nil {
 					return err
 				}
@@ -80,7 +80,7 @@ func (g *global) takeShortNames(root *cobra.Command) {
 				if f == nil || !f.Changed {
 					continue
 				}
-				full, err := g.fullHere(cmd.Context(), shortAuthor, f.Value.String())
+				full, err := g.expandNameLocally(cmd.Context(), shortAuthor, f.Value.String())
 				if err != nil {
 					return fmt.Errorf("--%s: %w", name, err)
 				}
@@ -93,22 +93,22 @@ func (g *global) takeShortNames(root *cobra.Command) {
 	}
 }
 
-// fullHere gives the full name for what was typed, by the running node or the data directory.
+// expandNameLocally gives the full name for what was typed, by the running node or the data directory.
 // Where neither can be asked, the command says so better.
-func (g *global) fullHere(ctx context.Context, kind shortName, name string) (full string, err error) {
+func (g *global) expandNameLocally(ctx context.Context, kind nameKind, name string) (full string, err error) {
 	full = name
-	if !kind.mayBe(name) {
+	if !kind.mayBeShort(name) {
 		return name, nil
 	}
 	_ = g.withData(ctx, func(c *api.Client) error {
-		full, err = g.full(ctx, c, kind, name)
+		full, err = g.expandName(ctx, c, kind, name)
 		return nil
 	})
 	return full, err
 }
 
-// mayBe tells without a node whether a name may be a short one.
-func (kind shortName) mayBe(name string) bool {
+// mayBeShort tells without a node whether a name may be a short one.
+func (kind nameKind) mayBeShort(name string) bool {
 	author, _, several := strings.Cut(typed.Word(name), "/")
 	_, _, _, short := typed.ShortID(author)
 	switch kind {
@@ -128,9 +128,9 @@ func isBare(name string) bool {
 	return isInEngine(name) && !strings.HasPrefix(name, "docker-daemon:") && !strings.HasPrefix(name, "magnet:") && !strings.HasSuffix(name, ".torrent")
 }
 
-// full gives the full name for a short one, and any other as it is.
-func (g *global) full(ctx context.Context, c *api.Client, kind shortName, name string) (string, error) {
-	if !kind.mayBe(name) {
+// expandName gives the full name for a short one, and any other as it is.
+func (g *global) expandName(ctx context.Context, c *api.Client, kind nameKind, name string) (string, error) {
+	if !kind.mayBeShort(name) {
 		return name, nil
 	}
 	var found []api.FullName
@@ -150,16 +150,16 @@ func (g *global) full(ctx context.Context, c *api.Client, kind shortName, name s
 	case len(found) == 0:
 		return name, nil
 	case len(found) > 1:
-		return "", g.severalFit(name, found)
+		return "", g.reportAmbiguous(name, found)
 	}
 	if kind == bareFetched && !found[0].Known && !strings.Contains(name, "/") {
-		return found[0].Name, g.agreeToStranger(name, found[0])
+		return found[0].Name, g.confirmUnknownAuthor(name, found[0])
 	}
 	return found[0].Name, nil
 }
 
-// severalFit lists what a name may mean, beside the error.
-func (g *global) severalFit(name string, found []api.FullName) error {
+// reportAmbiguous lists what a name may mean, beside the error.
+func (g *global) reportAmbiguous(name string, found []api.FullName) error {
 	v := view{header: []string{"NAME", "STANDING"}}
 	for _, f := range found {
 		v.rows = append(v.rows, []string{f.Name, f.Standing.String()})
@@ -167,14 +167,14 @@ func (g *global) severalFit(name string, found []api.FullName) error {
 	if err := (&ui{out: g.ui.err, err: g.ui.err, format: formatTable, now: g.ui.now}).print(v); err != nil {
 		return err
 	}
-	return &nameError{fmt.Errorf("%s %w: it matches %d names", name, errSeveral, len(found)), "type the full name of the one you mean, as listed above"}
+	return &nameError{fmt.Errorf("%s %w: it matches %d names", name, errAmbiguousName, len(found)), "type the full name of the one you mean, as listed above"}
 }
 
-// agreeToStranger asks whether an image is meant that somebody unknown released under a name.
-func (g *global) agreeToStranger(name string, f api.FullName) error {
-	if !atTerminal() {
+// confirmUnknownAuthor asks whether an image is meant that somebody unknown released under a name.
+func (g *global) confirmUnknownAuthor(name string, f api.FullName) error {
+	if !isInteractive() {
 		return &nameError{
-			fmt.Errorf("%s is by %s, %w", name, f.Author, errStranger),
+			fmt.Errorf("%s is by %s, %w", name, f.Author, errUnknownAuthor),
 			"use the full name to fetch it: " + f.Name,
 		}
 	}
@@ -183,14 +183,14 @@ func (g *global) agreeToStranger(name string, f api.FullName) error {
 		return fmt.Errorf("asking you whether to fetch %s: %w", f.Name, err)
 	}
 	defer tty.Close()
-	if !saysYes(tty, fmt.Sprintf("%s is by %s, someone you do not know. Fetch it?", name, cutID(f.Author))) {
-		return errNotFetched
+	if !promptYesNo(tty, fmt.Sprintf("%s is by %s, someone you do not know. Fetch it?", name, abbreviateID(f.Author))) {
+		return errFetchDeclined
 	}
 	return nil
 }
 
-// cutID writes an author id without its middle, as people can type it.
-func cutID(id string) string {
+// abbreviateID writes an author id without its middle, as people can type it.
+func abbreviateID(id string) string {
 	if len(id) < 20 {
 		return id
 	}

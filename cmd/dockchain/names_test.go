@@ -26,11 +26,11 @@ func TestShortNames(t *testing.T) {
 		{"oci:hello", false, false, false},
 		{"blobs:sha256:0123", false, false, false},
 	} {
-		if either := c.author || c.bare && c.name == "hello:1"; shortEither.mayBe(c.name) != either {
+		if either := c.author || c.bare && c.name == "hello:1"; shortEither.mayBeShort(c.name) != either {
 			t.Errorf("%s as an image or an author: %t, want %t", c.name, !either, either)
 		}
-		for kind, want := range map[shortName]bool{plainName: false, shortAuthor: c.author, shortImage: c.image, bareImage: c.bare, bareFetched: c.bare} {
-			if got := kind.mayBe(c.name); got != want {
+		for kind, want := range map[nameKind]bool{plainName: false, shortAuthor: c.author, shortImage: c.image, bareImage: c.bare, bareFetched: c.bare} {
+			if got := kind.mayBeShort(c.name); got != want {
 				t.Errorf("%s as %d: %t, want %t", c.name, kind, got, want)
 			}
 		}
@@ -42,7 +42,7 @@ func TestTakeShortNames(t *testing.T) {
 	t.Parallel()
 	newRootCommand(&global{ui: &ui{}}) // panics for one that is not
 	const id = "bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku"
-	if got := cutID(id); got != "bafkreih…vyku" || !shortAuthor.mayBe(got) {
+	if got := abbreviateID(id); got != "bafkreih…vyku" || !shortAuthor.mayBeShort(got) {
 		t.Errorf("%s is cut to %s", id, got)
 	}
 }

@@ -114,8 +114,8 @@ func audience(s api.Status) string {
 	return fmt.Sprintf("Everybody in the network %q", s.Network)
 }
 
-// accessOf says who is in a network other than the public one.
-func accessOf(s api.Status) string {
+// accessText says who is in a network other than the public one.
+func accessText(s api.Status) string {
 	switch {
 	case s.Private != nil:
 		return "private; " + doctor.Membership(*s.Private)
@@ -125,8 +125,8 @@ func accessOf(s api.Status) string {
 	return ""
 }
 
-// tellOpen says so where the node's first network only looks private.
-func (g *global) tellOpen() {
+// warnOpenNetwork says so where the node's first network only looks private.
+func (g *global) warnOpenNetwork() {
 	if all, _ := node.NetworksIn(g.home); len(all) > 0 && !all[0].Private && all[0].Name != publicNetwork {
 		g.ui.note("The network %s is open: anybody who knows its name can join.", all[0].Name)
 	}

@@ -24,7 +24,7 @@ func (g *global) chooseNetwork(cmd *cobra.Command, args []string) error {
 	networks := g.networks(cmd.Context())
 	chosen := g.network
 	for _, name := range names {
-		i := slices.IndexFunc(networks, func(n api.Network) bool { return n.Private && isIn(n, *name) })
+		i := slices.IndexFunc(networks, func(n api.Network) bool { return n.Private && inNetwork(n, *name) })
 		if i < 0 {
 			continue
 		}
@@ -60,8 +60,8 @@ func imageNames(cmd *cobra.Command, args []string) (names []*string) {
 	return names
 }
 
-// isIn reports whether a name or a link says that it is of a network.
-func isIn(n api.Network, name string) bool {
+// inNetwork reports whether a name or a link says that it is of a network.
+func inNetwork(n api.Network, name string) bool {
 	if network := api.NetworkOfLink(name); network != "" {
 		return network == n.Network
 	}

@@ -16,7 +16,7 @@ import (
 type inviteOptions struct {
 	req     api.InviteRequest
 	expires time.Duration
-	proposing
+	proposeFlag
 }
 
 func newNetworkInviteCommand(g *global) *cobra.Command {
@@ -38,7 +38,7 @@ should begin at a node that is always on, name that with --at.`,
   dockchain network invite carol --network acme --at hub.acme.example:4747`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			o.req.Name, o.req.Way = args[0], o.way()
+			o.req.Name, o.req.Way = args[0], o.mode()
 			if cmd.Flags().Changed("expires") {
 				o.req.Until = g.ui.now().Add(o.expires)
 			}
@@ -55,7 +55,7 @@ should begin at a node that is always on, name that with --at.`,
 
 func runInvite(ctx context.Context, g *global, o inviteOptions) error {
 	return g.withData(ctx, func(c *api.Client) error {
-		network, err := g.founded(ctx, c)
+		network, err := g.foundedNetwork(ctx, c)
 		var res api.Invited
 		if err == nil {
 			res, err = c.Invite(ctx, network, o.req)
@@ -69,7 +69,7 @@ func runInvite(ctx context.Context, g *global, o inviteOptions) error {
 			}
 			g.ui.note("The invitation works once the others have signed the proposal: dockchain author sign %s --key FILE", o.file)
 		}
-		if err := g.ui.print(view{value: res, names: []string{res.Invitation}, lines: []string{res.Invitation}, copied: true}); err != nil {
+		if err := g.ui.print(view{value: res, names: []string{res.Invitation}, lines: []string{res.Invitation}, noWrap: true}); err != nil {
 			return err
 		}
 		g.ui.note("Send this line to %s as you would send a password. It is not shown again. To use it: dockchain network join", res.Name)
@@ -80,8 +80,8 @@ func runInvite(ctx context.Context, g *global, o inviteOptions) error {
 	})
 }
 
-// founded is the network that invite and rm are about: the one that was named, or the only one that fits.
-func (g *global) founded(ctx context.Context, c *api.Client) (string, error) {
+// foundedNetwork is the network that invite and rm are about: the one that was named, or the only one that fits.
+func (g *global) foundedNetwork(ctx context.Context, c *api.Client) (string, error) {
 	if g.network != "" {
 		return g.network, nil
 	}
@@ -107,7 +107,7 @@ func (g *global) founded(ctx context.Context, c *api.Client) (string, error) {
 }
 
 func newNetworkRemoveCommand(g *global) *cobra.Command {
-	var p proposing
+	var p proposeFlag
 	cmd := &cobra.Command{
 		Use:     "rm NAME",
 		Aliases: []string{"remove"},
@@ -121,14 +121,14 @@ images that they have already fetched.`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var isAlone bool
-			err := g.say(cmd.Context(), p, "removing "+args[0], func(ctx context.Context, c *api.Client) (api.Said, error) {
-				network, err := g.founded(ctx, c)
+			err := g.appendOrPropose(cmd.Context(), p, "removing "+args[0], func(ctx context.Context, c *api.Client) (api.Said, error) {
+				network, err := g.foundedNetwork(ctx, c)
 				if err != nil {
 					return api.Said{}, err
 				}
 				s, err := c.In(network).Status(ctx)
 				isAlone = err == nil && s.Peers == 0
-				return c.RemoveMember(ctx, network, api.RemoveMemberRequest{Name: args[0], Way: p.way()})
+				return c.RemoveMember(ctx, network, api.RemoveMemberRequest{Name: args[0], Way: p.mode()})
 			})
 			if err != nil || p.file != "" {
 				return err

@@ -44,9 +44,9 @@ one, with an author and a port for peers of its own.`,
 			if err := g.ui.print(view{value: n, names: []string{n.Name}, lines: []string{"founded " + n.Name + "; its members know you as " + n.Member}}); err != nil {
 				return err
 			}
-			g.ui.note("Without this node's keys nobody can be invited or removed. To back them up: %s", g.typed("backup --network "+n.Name+" FILE"))
-			g.tellToRun(n)
-			g.ui.note("To let somebody in: %s", g.typed("network invite NAME"))
+			g.ui.note("Without this node's keys nobody can be invited or removed. To back them up: %s", g.commandLine("backup --network "+n.Name+" FILE"))
+			g.printRunHint(n)
+			g.ui.note("To let somebody in: %s", g.commandLine("network invite NAME"))
 			return nil
 		},
 	}
@@ -84,50 +84,50 @@ one. A new invitation to a network that the node is in replaces the earlier one.
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			text, err := g.givenInvitation(cmd.InOrStdin(), args)
+			text, err := g.readInvitation(cmd.InOrStdin(), args)
 			var n api.Joined
 			if err == nil {
-				g.ui.working("asking a member")
+				g.ui.startSpinner("asking a member")
 				n, err = g.addNetwork(cmd.Context(), api.NetworkRequest{Name: as, Invitation: text})
 			}
 			if err != nil {
 				return fmt.Errorf("joining a network: %w", err)
 			}
-			return g.tellJoined(n)
+			return g.printJoined(n)
 		},
 	}
 	cmd.Flags().StringVar(&as, "as", "", "`name`: the network's name on this machine, if its own is taken")
 	return cmd
 }
 
-func (g *global) tellJoined(n api.Joined) error {
+func (g *global) printJoined(n api.Joined) error {
 	if err := g.ui.print(view{value: n, names: []string{n.Name}, lines: []string{"joined " + n.Name + " as " + n.Member}}); err != nil {
 		return err
 	}
 	if !n.Met {
-		g.ui.note("No member has answered yet. A running node keeps trying; to see how it stands: %s", g.typed("network"))
+		g.ui.note("No member has answered yet. A running node keeps trying; to see how it stands: %s", g.commandLine("network"))
 	} else if len(n.Listens) > 0 && n.State != "member" {
 		g.ui.note("%s", doctor.Membership(n.Network))
 	}
-	g.tellToRun(n)
-	g.ui.note("To see its images: %s", g.typed("search --network "+n.Name))
+	g.printRunHint(n)
+	g.ui.note("To see its images: %s", g.commandLine("search --network "+n.Name))
 	return nil
 }
 
-func (g *global) tellToRun(n api.Joined) {
+func (g *global) printRunHint(n api.Joined) {
 	if len(n.Listens) == 0 {
-		g.ui.note("To start the node: %s", g.typed("run"))
+		g.ui.note("To start the node: %s", g.commandLine("run"))
 	}
 }
 
-// errSecretShown: an invitation stands on the command line.
-var errSecretShown = errors.New("an invitation is a secret, and other users of this machine can see arguments; give it in a file, a pipe or DOCKCHAIN_INVITATION")
+// errSecretInArgs: an invitation stands on the command line.
+var errSecretInArgs = errors.New("an invitation is a secret, and other users of this machine can see arguments; give it in a file, a pipe or DOCKCHAIN_INVITATION")
 
-// refuseSecret looks at a command line before anything else can repeat it in a message.
-func refuseSecret(args []string) error {
+// rejectSecretInArgs looks at a command line before anything else can repeat it in a message.
+func rejectSecretInArgs(args []string) error {
 	for _, arg := range args {
 		if strings.Contains(strings.ToLower(arg), "dockchain:") && strings.Contains(arg, "?member=") {
-			return &usageError{err: errSecretShown, command: "dockchain network join"}
+			return &usageError{err: errSecretInArgs, command: "dockchain network join"}
 		}
 	}
 	return nil
@@ -136,15 +136,15 @@ func refuseSecret(args []string) error {
 // maxInvitationText leaves room for a mail in UTF-16.
 const maxInvitationText = 128 << 10
 
-func (g *global) givenInvitation(stdin io.Reader, args []string) (string, error) {
+func (g *global) readInvitation(stdin io.Reader, args []string) (string, error) {
 	if len(args) == 1 && args[0] != "-" {
-		return node.ReadInvitation(g.meantPath(args[0]))
+		return node.ReadInvitation(g.expandPath(args[0]))
 	}
 	if named, _ := g.env("DOCKCHAIN_INVITATION"); named != "" && len(args) == 0 {
 		return node.ReadInvitation(named)
 	}
 	if f, ok := stdin.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
-		return askInvitation(f, g.ui.err)
+		return promptInvitation(f, g.ui.err)
 	}
 	b, err := typed.ReadRaw(stdin, maxInvitationText)
 	if err != nil {
@@ -153,8 +153,8 @@ func (g *global) givenInvitation(stdin io.Reader, args []string) (string, error)
 	return node.InvitationText(b)
 }
 
-// askInvitation reads without echo, until a line has the invitation's end or is empty.
-func askInvitation(tty *os.File, prompt io.Writer) (_ string, err error) {
+// promptInvitation reads without echo, until a line has the invitation's end or is empty.
+func promptInvitation(tty *os.File, prompt io.Writer) (_ string, err error) {
 	fmt.Fprint(prompt, "Paste the invitation, which is not shown, and press Enter: ")
 	defer fmt.Fprintln(prompt)
 	before, err := term.MakeRaw(int(tty.Fd()))
@@ -180,8 +180,8 @@ func askInvitation(tty *os.File, prompt io.Writer) (_ string, err error) {
 
 // addNetwork asks the node, or makes a data directory where there is none.
 func (g *global) addNetwork(ctx context.Context, req api.NetworkRequest) (n api.Joined, err error) {
-	if g.homeErr == nil && !g.asksService && node.IsNew(g.home) {
-		if err := g.refuseOthers(); err != nil {
+	if g.homeErr == nil && !g.useService && node.IsNew(g.home) {
+		if err := g.rejectForeignDataDir(); err != nil {
 			return n, err
 		}
 		return node.BeginPrivate(ctx, node.Config{Home: g.home, Version: version()}, req, slog.New(slog.DiscardHandler))
@@ -215,7 +215,7 @@ Your invitation stays valid until the founder removes you, and you can join with
 					return &usageError{err: errors.New("say what becomes of its images: --keep or --remove"), command: cmd.CommandPath()}
 				}
 				defer tty.Close()
-				req.Remove = saysYes(tty, "Also remove the images of "+clean(req.Name)+" from this machine?")
+				req.Remove = promptYesNo(tty, "Also remove the images of "+sanitize(req.Name)+" from this machine?")
 			}
 			return g.withData(cmd.Context(), func(c *api.Client) error {
 				left, err := c.Leave(cmd.Context(), req)

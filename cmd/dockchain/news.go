@@ -47,7 +47,7 @@ a chat, a phone or a mail gateway: see dockchain help notifications.`,
 }
 
 func runNews(ctx context.Context, g *global, o newsOptions) error {
-	since, err := timeOf(o.since, g.ui.now())
+	since, err := parseTime(o.since, g.ui.now())
 	if err != nil {
 		return &usageError{err: fmt.Errorf("--since: %w", err), command: "dockchain news"}
 	}
@@ -70,8 +70,8 @@ func runNews(ctx context.Context, g *global, o newsOptions) error {
 		}
 		v := newsView(list)
 		if s, err := c.Status(ctx); err == nil && s.Talk != nil {
-			if v.none, v.lines = "", append(v.lines, talkInStatus(s.Talk)); v.spoken != nil {
-				v.spoken = append(v.spoken, spoken{plainTone, "", talkInStatus(s.Talk)})
+			if v.emptyHint, v.lines = "", append(v.lines, talkStatusLine(s.Talk)); v.tty != nil {
+				v.tty = append(v.tty, ttyLine{tonePlain, "", talkStatusLine(s.Talk)})
 			}
 		}
 		return g.ui.print(v)
@@ -80,17 +80,17 @@ func runNews(ctx context.Context, g *global, o newsOptions) error {
 
 // muteNews changes what is left out.
 func (g *global) muteNews(ctx context.Context, c *api.Client, o newsOptions) error {
-	if err := g.each(o.mute, "muting", func(name string) error { return c.MuteNews(ctx, name, true) }); err != nil {
+	if err := g.forEach(o.mute, "muting", func(name string) error { return c.MuteNews(ctx, name, true) }); err != nil {
 		return err
 	}
-	return g.each(o.unmute, "unmuting", func(name string) error { return c.MuteNews(ctx, name, false) })
+	return g.forEach(o.unmute, "unmuting", func(name string) error { return c.MuteNews(ctx, name, false) })
 }
 
 // followNews prints what there is and what comes, until it is interrupted, also after the node was started again.
 func followNews(ctx context.Context, g *global, c *api.Client, req api.NewsRequest) error {
 	for first := true; ; first = false {
 		var list api.NewsList
-		err := g.patiently(ctx, c, func() (err error) {
+		err := g.retryAfterRestart(ctx, c, func() (err error) {
 			list, err = c.News(ctx, req)
 			return err
 		})
@@ -101,14 +101,14 @@ func followNews(ctx context.Context, g *global, c *api.Client, req api.NewsReque
 		if err := g.ui.printMore(newsView(list), first); err != nil {
 			return err
 		}
-		req.From, req.Wait = list.Next, followFor
+		req.From, req.Wait = list.Next, longPollTimeout
 	}
 }
 
 // newsView leaves out what was read.
 func newsView(list api.NewsList) view {
 	list.News = slices.DeleteFunc(list.News, func(i api.NewsItem) bool { return i.Read })
-	v := view{value: list, list: anyList(list.News), none: "no news of the images that you have"}
+	v := view{value: list, list: anyList(list.News), emptyHint: "no news of the images that you have"}
 	for _, i := range list.News {
 		kind, ref := i.Kind, i.Ref
 		switch i.Kind {
@@ -117,13 +117,13 @@ func newsView(list api.NewsList) view {
 		case api.NewsMoved:
 			kind = "rebuilt"
 		}
-		t := plainTone
+		t := tonePlain
 		if i.Kind == api.NewsRevoked || i.Kind == api.NewsFrozen {
-			t = wrong
+			t = toneError
 		}
-		v.spoken = append(v.spoken, spoken{t, kind, "  " + shortIDs(ref) + "  " + i.Text}) // the command below it can be copied
+		v.tty = append(v.tty, ttyLine{t, kind, "  " + shortIDs(ref) + "  " + i.Text}) // the command below it can be copied
 		if i.Command != "" {
-			v.spoken = append(v.spoken, spoken{plainTone, "", "  " + i.Command})
+			v.tty = append(v.tty, ttyLine{tonePlain, "", "  " + i.Command})
 		}
 		v.names = append(v.names, i.Ref)
 		v.rows = append(v.rows, []string{kind, ref, i.Text, i.Command})
@@ -133,15 +133,15 @@ func newsView(list api.NewsList) view {
 	}
 	if len(list.Muted) > 0 {
 		v.lines = []string{"muted: " + strings.Join(list.Muted, ", ")}
-		if v.spoken != nil {
-			v.spoken = append(v.spoken, spoken{plainTone, "", v.lines[0]})
+		if v.tty != nil {
+			v.tty = append(v.tty, ttyLine{tonePlain, "", v.lines[0]})
 		}
 	}
 	return v
 }
 
-// newsInStatus is a line about it; "" where there is nothing.
-func newsInStatus(c *api.NewsCounts) string {
+// newsStatusLine is a line about it; "" where there is nothing.
+func newsStatusLine(c *api.NewsCounts) string {
 	if c == nil {
 		return ""
 	}
@@ -160,14 +160,14 @@ func newsInStatus(c *api.NewsCounts) string {
 	return strings.Join(parts, ", ") + ": dockchain news"
 }
 
-// newsTable is the table [news] of the configuration file.
-type newsTable struct {
+// newsConfig is the table [news] of the configuration file.
+type newsConfig struct {
 	From      *string                 `toml:"from"`
 	Endpoints []journalEndpointConfig `toml:"endpoints"`
 }
 
 // settings are those with a flag.
-func (c newsTable) settings() []setting {
+func (c newsConfig) settings() []setting {
 	s := setting{key: "news"}
 	if c.From != nil {
 		s.values = []string{*c.From}

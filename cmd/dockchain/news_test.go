@@ -56,7 +56,7 @@ func TestNewsInStatus(t *testing.T) {
 		"2 images that you run were revoked: dockchain news":           {Kinds: map[string]int{"revoked": 2}, Running: map[string]int{"revoked": 2}},
 		"1 revoked, 2 with a newer version, 1 rebuilt: dockchain news": {Kinds: map[string]int{"revoked": 1, "newer": 2, "moved": 1}},
 	} {
-		if got := newsInStatus(c); got != want {
+		if got := newsStatusLine(c); got != want {
 			t.Errorf("it says %q, want %q", got, want)
 		}
 	}

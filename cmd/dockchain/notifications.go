@@ -63,18 +63,18 @@ func (c notificationsConfig) config() (node.NotifyConfig, error) {
 		var err error
 		if e.TokenFile != "" {
 			endpoint.Token, err = typed.ReadToken(e.TokenFile)
-			errs = append(errs, inEndpoint(e.Name, err))
+			errs = append(errs, endpointError(e.Name, err))
 		}
 		if e.CAFile != "" {
 			endpoint.CA, err = typed.ReadPEM(e.CAFile)
-			errs = append(errs, inEndpoint(e.Name, err))
+			errs = append(errs, endpointError(e.Name, err))
 		}
 		out.Endpoints = append(out.Endpoints, endpoint)
 	}
 	return out, errors.Join(errs...)
 }
 
-func inEndpoint(name string, err error) error {
+func endpointError(name string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -112,11 +112,11 @@ notifications to the API itself, at http://127.0.0.1:4780/events.
 The node can also notify other services about events of its own registry, if you name them in the
 configuration file. Only name and url are required:
 
-` + tableText("[[notifications.endpoints]]", endpointsConfig{}) + `
+` + configTableHelp("[[notifications.endpoints]]", endpointsConfig{}) + `
 Events wait on the disk until an endpoint has them, and are sent in order, at least
 once: an event that comes twice has the same id. What is remembered is limited:
 
-` + tableText("[notifications]", notificationsConfig{}) + `
+` + configTableHelp("[notifications]", notificationsConfig{}) + `
 ` + journalEndpointsHelp() + newsEndpointsHelp() + `/metrics tells what came and what waits: dockchain_events_total,
 dockchain_notifications_* and dockchain_journal_endpoint_*.`,
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// moveLines tell how a name came to its author.
-func moveLines(moves []api.Move) []string {
+// transferLines tell how a name came to its author.
+func transferLines(moves []api.Move) []string {
 	var lines []string
 	for _, m := range moves {
 		line := fmt.Sprintf("moved: entry %d of %s gives %s to %s", m.Transfer, m.From, m.Repo, m.To)
@@ -31,10 +31,10 @@ func opinionLines(o api.Opinions) []string {
 		lines = append(lines, o.Dated.String())
 	}
 	if n := len(o.Endorsements); n > 0 {
-		lines = append(lines, "endorsed by "+plural(n, "author")+known(o.Endorsements)+":")
+		lines = append(lines, "endorsed by "+plural(n, "author")+knownCountText(o.Endorsements)+":")
 	}
 	for _, e := range o.Endorsements {
-		line := "  " + endorser(e)
+		line := "  " + endorserName(e)
 		if e.Role != "" {
 			line += " as " + e.Role
 		}
@@ -60,8 +60,8 @@ func opinionLines(o api.Opinions) []string {
 	return lines
 }
 
-// known tells how many of them this user knows, and how.
-func known(all []api.Endorsement) string {
+// knownCountText tells how many of them this user knows, and how.
+func knownCountText(all []api.Endorsement) string {
 	trusted, named := 0, 0
 	for _, e := range all {
 		if e.Person != "" {
@@ -77,8 +77,8 @@ func known(all []api.Endorsement) string {
 	return fmt.Sprintf(", %d of whom you named", named)
 }
 
-// endorser names who stands by an image.
-func endorser(e api.Endorsement) string {
+// endorserName names who stands by an image.
+func endorserName(e api.Endorsement) string {
 	switch {
 	case e.Person != "" && e.Key != "":
 		return e.Person + ", with OpenPGP,"
@@ -94,8 +94,8 @@ func voucherText(v api.Voucher) string {
 	return fmt.Sprintf("%s  until %s", v.Name, v.Until.UTC().Format(time.DateOnly))
 }
 
-// saidView is the answer to whatever is said in a log.
-func saidView(s api.Said) view {
+// statementView is the answer to whatever is said in a log.
+func statementView(s api.Said) view {
 	line := fmt.Sprintf("signed entry %d, %s: %s", s.Entry, s.Type, oneLine(s.What))
 	if s.Existed {
 		line = fmt.Sprintf("entry %d says so already, %s: %s", s.Entry, s.Type, oneLine(s.What))

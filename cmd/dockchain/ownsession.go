@@ -6,12 +6,12 @@ import (
 	"syscall"
 )
 
-// ownSession has a process outlive the terminal that it is started from.
-func ownSession() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
+// newSessionAttr has a process outlive the terminal that it is started from.
+func newSessionAttr() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
 
-// keepFiles keeps what this process was given beside its standard streams from those that it
+// closeOnExecInherited keeps what this process was given beside its standard streams from those that it
 // starts: the lock of a script, or a pipe that somebody reads to its end.
-func keepFiles() {
+func closeOnExecInherited() {
 	files, err := os.ReadDir("/dev/fd")
 	if err != nil {
 		return

@@ -13,7 +13,7 @@ func commandsPage(t *testing.T) string {
 	p := newPage(t, "commands.md")
 	p.add("# Commands",
 		"`dockchain run` is a node; the other commands ask the one that runs. `dockchain COMMAND --help` tells the same as this page.")
-	for _, l := range commandLists(p.root) {
+	for _, l := range commandSections(p.root) {
 		var links []string
 		for _, r := range l.rows {
 			c, _, err := p.root.Find([]string{r.name})
@@ -34,7 +34,7 @@ func commandsPage(t *testing.T) string {
 	}
 	p.WriteString("- All of them: [global flags](#global-flags), [exit codes](#exit-codes), [output](#output)\n\n")
 
-	for _, l := range commandLists(p.root) {
+	for _, l := range commandSections(p.root) {
 		p.add("## " + l.title)
 		for _, r := range l.rows {
 			c, _, _ := p.root.Find([]string{r.name})
@@ -90,7 +90,7 @@ func (p *page) command(c *cobra.Command, level string) {
 	if len(c.Aliases) > 0 {
 		p.add("Also called " + code(strings.Join(c.Aliases, "`, `")) + ".")
 	}
-	lists := flagLists(c)
+	lists := flagSections(c)
 	if len(lists) == 1 {
 		p.flags(lists[0].rows)
 	} else if len(lists) > 1 { // run: the rest is in the configuration's page
@@ -115,7 +115,7 @@ func (p *page) command(c *cobra.Command, level string) {
 	}
 }
 
-func (p *page) flags(rows []row) {
+func (p *page) flags(rows []helpRow) {
 	var cells [][]string
 	for _, r := range rows {
 		cells = append(cells, []string{code(r.name), strings.ReplaceAll(p.marked(r.text), "|", `\|`)})

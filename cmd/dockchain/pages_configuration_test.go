@@ -75,7 +75,7 @@ func configurationPage(t *testing.T) string {
 			if k.example != "" {
 				kind += ", as " + code(k.example)
 			}
-			rows = append(rows, []string{code(k.name), kind, value, p.marked(k.about)})
+			rows = append(rows, []string{code(k.name), kind, value, p.marked(k.description)})
 		}
 		p.table([]string{"Key", "Value", "Default", "Meaning"}, rows)
 	}
@@ -111,7 +111,7 @@ func (p *page) keyRow(k flagKey) []string {
 	if strings.Contains(text, "; repeatable") {
 		value, text = "list of "+value, strings.Replace(text, "; repeatable", "", 1)
 	}
-	return []string{code(k.inFile()), code("--"+k.flag()) + "<br>" + code(k.environment()), value, byDefault, p.marked(text)}
+	return []string{code(k.configKey()), code("--"+k.flag()) + "<br>" + code(k.envVar()), value, byDefault, p.marked(text)}
 }
 
 type fileTable struct {
@@ -124,7 +124,7 @@ func fileTables() []fileTable {
 	return []fileTable{
 		{"[limits]", "Limits on what peers may open.", limitsConfig{}},
 		{"[[limits.schedule]]", "Limits at some hours. There may be several, of which the first one that holds counts.", windowConfig{}},
-		{"[door]", "Limits on what clients of the registry may take.", doorConfig{}},
+		{"[door]", "Limits on what clients of the registry may take.", registryConfig{}},
 		{"[upstream]", "How other registries are asked.", upstreamConfig{}},
 		{"[notifications]", "How much is remembered of what registries tell.", notificationsConfig{}},
 		{"[[notifications.endpoints]]", "Who is told what the node's own registry does. There may be 16.", endpointsConfig{}},
@@ -162,11 +162,11 @@ func TestEveryKeyIsExplained(t *testing.T) {
 			t.Errorf("%s has no heading: give its flag one in help.go", s.key)
 		}
 	}
-	tables := map[reflect.Type]bool{reflect.TypeFor[storageConfig](): true, reflect.TypeFor[limitConfig](): true, reflect.TypeFor[guestsConfig](): true, reflect.TypeFor[datesConfig](): true, reflect.TypeFor[journalTable](): true, reflect.TypeFor[newsTable](): true} // which have flags, or no keys of their own
+	tables := map[reflect.Type]bool{reflect.TypeFor[storageConfig](): true, reflect.TypeFor[quotaConfig](): true, reflect.TypeFor[guestsConfig](): true, reflect.TypeFor[datesConfig](): true, reflect.TypeFor[journalConfig](): true, reflect.TypeFor[newsConfig](): true} // which have flags, or no keys of their own
 	for _, f := range fileTables() {
 		tables[reflect.TypeOf(f.table)] = true
 		for _, k := range fileKeys(f.table) {
-			if k.about == "" || k.shown() == "" {
+			if k.description == "" || k.sampleValue() == "" {
 				t.Errorf("%s %s: its field needs the tags about, and value or example", f.header, k.name)
 			}
 		}

@@ -22,7 +22,7 @@ var (
 	errWeakPassphrase = errors.New("the passphrase is too short: use at least 8 characters, because it is all that protects your keys")
 )
 
-const passphraseVariable = "DOCKCHAIN_PASSPHRASE"
+const passphraseEnv = "DOCKCHAIN_PASSPHRASE"
 
 // passphraseSource is where the passphrase of a backup comes from.
 type passphraseSource struct{ file string }
@@ -31,41 +31,41 @@ func (p *passphraseSource) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&p.file, "passphrase-file", "", "`file`: passphrase, on one line")
 }
 
-// choose gives one to seal with: what is typed is asked for twice.
-func (p *passphraseSource) choose(ctx context.Context, g *global) (string, error) {
-	text, err := p.given(g)
+// readNew gives one to seal with: what is typed is asked for twice.
+func (p *passphraseSource) readNew(ctx context.Context, g *global) (string, error) {
+	text, err := p.readConfigured(g)
 	if err == nil && text == "" {
-		if text, err = askTwice(ctx); err != nil {
+		if text, err = promptPasswordTwice(ctx); err != nil {
 			return "", err
 		}
 	}
-	if err == nil && utf8.RuneCountInString(passphrase.Prepare(text)) < 8 {
+	if err == nil && utf8.RuneCountInString(passphrase.Normalize(text)) < 8 {
 		err = errWeakPassphrase
 	}
 	return text, err
 }
 
-// know gives the one that a file was sealed with.
-func (p *passphraseSource) know(ctx context.Context, g *global) (string, error) {
-	text, err := p.given(g)
+// readExisting gives the one that a file was sealed with.
+func (p *passphraseSource) readExisting(ctx context.Context, g *global) (string, error) {
+	text, err := p.readConfigured(g)
 	if err == nil && text == "" {
-		return ask(ctx, "Passphrase of the backup: ")
+		return promptPassword(ctx, "Passphrase of the backup: ")
 	}
 	return text, err
 }
 
-// given is empty where nobody gave one.
-func (p *passphraseSource) given(g *global) (string, error) {
+// readConfigured is empty where nobody gave one.
+func (p *passphraseSource) readConfigured(g *global) (string, error) {
 	if p.file == "" {
-		text, _ := g.env(passphraseVariable)
-		if passphrase.Prepare(text) == "" {
+		text, _ := g.env(passphraseEnv)
+		if passphrase.Normalize(text) == "" {
 			return "", nil
 		}
 		return text, nil
 	}
 	b, err := typed.ReadFile(p.file, 64<<10)
 	if err != nil {
-		return "", fmt.Errorf("reading the passphrase: %w", noFile(err))
+		return "", fmt.Errorf("reading the passphrase: %w", wrapNoFile(err))
 	}
 	text := strings.TrimSuffix(string(b), "\n")
 	if text == "" || strings.Contains(text, "\n") {
@@ -77,21 +77,21 @@ func (p *passphraseSource) given(g *global) (string, error) {
 	return text, nil
 }
 
-func askTwice(ctx context.Context) (string, error) {
-	text, err := ask(ctx, "Passphrase for the backup: ")
+func promptPasswordTwice(ctx context.Context) (string, error) {
+	text, err := promptPassword(ctx, "Passphrase for the backup: ")
 	if err != nil {
 		return "", err
 	}
-	again, err := ask(ctx, "Repeat the passphrase: ")
-	if err == nil && passphrase.Prepare(again) != passphrase.Prepare(text) {
+	again, err := promptPassword(ctx, "Repeat the passphrase: ")
+	if err == nil && passphrase.Normalize(again) != passphrase.Normalize(text) {
 		err = errors.New("the two passphrases differ; nothing was written")
 	}
 	return text, err
 }
 
-// ask reads a line from the terminal without showing it, also where standard input is a
+// promptPassword reads a line from the terminal without showing it, also where standard input is a
 // file. An interrupt leaves the terminal as it was.
-func ask(ctx context.Context, question string) (string, error) {
+func promptPassword(ctx context.Context, question string) (string, error) {
 	tty, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
 	if err != nil {
 		return "", errNoPassphrase

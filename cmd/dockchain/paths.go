@@ -9,25 +9,25 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// meantPaths reads the paths among a command's flags as they are meant, wherever they come
+// expandPaths reads the paths among a command's flags as they are meant, wherever they come
 // from: shells put the home directory in place of ~ only at the beginning of a word, so not
 // in --home=~/x, in DOCKCHAIN_HOME="~/x" or in the configuration file.
-func (g *global) meantPaths(cmd *cobra.Command) error {
+func (g *global) expandPaths(cmd *cobra.Command) error {
 	var err error
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		if name, _ := pflag.UnquoteUsage(f); err != nil || f.Value.Type() != "string" || name != "file" && name != "directory" {
 			return
 		}
 		if typed := f.Value.String(); typed != "" {
-			err = f.Value.Set(g.meantPath(typed))
+			err = f.Value.Set(g.expandPath(typed))
 		}
 	})
 	return err
 }
 
-// meantPath is a path without spaces around it, and with the home directory for ~. What is
+// expandPath is a path without spaces around it, and with the home directory for ~. What is
 // there under the very name that was typed is meant literally.
-func (g *global) meantPath(typed string) string {
+func (g *global) expandPath(typed string) string {
 	if _, err := os.Lstat(typed); err == nil {
 		return typed
 	}

@@ -23,7 +23,7 @@ func TestMeantPath(t *testing.T) {
 		"~/old":         "~/old", // data that is there already
 		"with space/in": "with space/in",
 	} {
-		if got := g.meantPath(typed); got != want {
+		if got := g.expandPath(typed); got != want {
 			t.Errorf("%q means %q, want %q", typed, got, want)
 		}
 	}

@@ -58,11 +58,11 @@ func runPeers(ctx context.Context, g *global, o peersOptions) error {
 		if slices.ContainsFunc(peers, func(p api.PeerStatus) bool { return p.Connected }) {
 			return nil
 		}
-		return g.notesAlone(ctx, c)
+		return g.noteNoPeers(ctx, c)
 	})
 }
 
-func road(p api.PeerStatus) string {
+func peerTransport(p api.PeerStatus) string {
 	s := orDash(p.Road)
 	if p.Near {
 		s += ", near"
@@ -85,14 +85,14 @@ func peersView(u *ui, peers []api.PeerStatus) view {
 		latency := "-"
 		if p.LatencyMS > 0 {
 			latency = strconv.FormatFloat(p.LatencyMS, 'f', 1, 64) + " ms"
-			if u.toPerson() {
+			if u.isTTY() {
 				latency = amounts.Duration(time.Duration(p.LatencyMS * float64(time.Millisecond)))
 			}
 		}
 		v.names = append(v.names, p.ID)
 		v.rows = append(v.rows, []string{
-			p.ID, yesNo(p.Connected), road(p), latency, strconv.FormatFloat(p.Score, 'f', 2, 64),
-			u.upTo(orDash(p.Agent), 30), orDash(strings.Join(p.Reasons, "; ")),
+			p.ID, yesNo(p.Connected), peerTransport(p), latency, strconv.FormatFloat(p.Score, 'f', 2, 64),
+			u.truncateForPipe(orDash(p.Agent), 30), orDash(strings.Join(p.Reasons, "; ")),
 		})
 	}
 	return v

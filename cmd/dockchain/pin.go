@@ -107,7 +107,7 @@ func runPin(ctx context.Context, g *global, o pinOptions, targets []string) erro
 	}
 	return with(ctx, func(c *api.Client) error {
 		var pinned []api.Pin
-		err := g.each(targets, "pinning", func(target string) error {
+		err := g.forEach(targets, "pinning", func(target string) error {
 			show, stop := g.ui.progress()
 			p, err := c.Pin(ctx, api.PinRequest{Target: target, Follow: o.follow, Load: o.load, NoFetch: o.noFetch, Timeout: o.timeout, Platform: o.platform}, show)
 			stop()
@@ -117,18 +117,18 @@ func runPin(ctx context.Context, g *global, o pinOptions, targets []string) erro
 			return err
 		})
 		if len(pinned) > 0 {
-			err = errors.Join(err, g.ui.print(pinsView(pinned, time.Now())), notLoaded(pinned[len(pinned)-1].Loader))
+			err = errors.Join(err, g.ui.print(pinsView(pinned, time.Now())), notLoadedError(pinned[len(pinned)-1].Loader))
 		}
 		return err
 	})
 }
 
-// notLoaded is the error of a pin whose image cannot get into Docker yet.
-func notLoaded(p *api.LoadProblem) error {
+// notLoadedError is the error of a pin whose image cannot get into Docker yet.
+func notLoadedError(p *api.LoadProblem) error {
 	if p == nil {
 		return nil
 	}
-	return &endedError{said: "the node follows the image, but cannot load it yet: " + p.Why, hint: p.Fix, code: 3}
+	return &nodeExitError{message: "the node follows the image, but cannot load it yet: " + p.Why, hint: p.Fix, code: 3}
 }
 
 func runUnpin(ctx context.Context, g *global, targets []string) error {
@@ -136,7 +136,7 @@ func runUnpin(ctx context.Context, g *global, targets []string) error {
 		return err
 	}
 	return g.withData(ctx, func(c *api.Client) error {
-		return g.each(targets, "unpinning", func(target string) error { return orSee("dockchain pin ls", c.Unpin(ctx, target)) })
+		return g.forEach(targets, "unpinning", func(target string) error { return withListHint("dockchain pin ls", c.Unpin(ctx, target)) })
 	})
 }
 

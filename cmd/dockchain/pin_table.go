@@ -11,8 +11,8 @@ import (
 
 // pinsView has the column DOCKER only if some of the pins are loaded.
 func pinsView(pins []api.Pin, now time.Time) view {
-	v := view{value: pins, list: anyList(pins), ids: true, header: []string{"IMAGE", "SIZE", "HERE", "HOLDERS", "DIGEST", "WHY"}}
-	v.none = "no pinned images; to keep an image: dockchain pin AUTHOR/REPO:TAG; to keep the newest release: dockchain pin --follow AUTHOR/REPO"
+	v := view{value: pins, list: anyList(pins), shortIDs: true, header: []string{"IMAGE", "SIZE", "HERE", "HOLDERS", "DIGEST", "WHY"}}
+	v.emptyHint = "no pinned images; to keep an image: dockchain pin AUTHOR/REPO:TAG; to keep the newest release: dockchain pin --follow AUTHOR/REPO"
 	loads, beforeWhy := slices.ContainsFunc(pins, func(p api.Pin) bool { return p.Docker != nil }), len(v.header)-1
 	if loads {
 		v.header = slices.Insert(v.header, beforeWhy, "DOCKER")
@@ -20,7 +20,7 @@ func pinsView(pins []api.Pin, now time.Time) view {
 	for _, p := range pins {
 		row := pinRow(p)
 		if loads {
-			row = slices.Insert(row, beforeWhy, inDocker(p.Docker, now))
+			row = slices.Insert(row, beforeWhy, dockerStateText(p.Docker, now))
 		}
 		v.names, v.rows = append(v.names, pinName(p)), append(v.rows, row)
 	}
@@ -64,7 +64,7 @@ func followLine(f api.Followed, now time.Time) string {
 	return line
 }
 
-func inDocker(d *api.InDocker, now time.Time) string {
+func dockerStateText(d *api.InDocker, now time.Time) string {
 	switch {
 	case d == nil:
 		return "-"

@@ -11,7 +11,7 @@ import (
 func TestPlainWords(t *testing.T) {
 	t.Parallel()
 	u := newUI(nil, nil)
-	u.person = true
+	u.forceTTY = true
 	u.now = func() time.Time { return time.Date(2026, 11, 20, 12, 5, 0, 0, time.UTC) }
 	views := goldenViews(u)
 	for name, want := range map[string]string{
@@ -25,7 +25,7 @@ func TestPlainWords(t *testing.T) {
 		"status-watch": "4 dials failed, 1 peer banned, 0 connections refused",
 	} {
 		var out bytes.Buffer
-		if err := (&ui{out: &out, format: formatTable, now: u.now, person: true}).print(views[name]); err != nil {
+		if err := (&ui{out: &out, format: formatTable, now: u.now, forceTTY: true}).print(views[name]); err != nil {
 			t.Fatal(err)
 		}
 		if text := out.String(); !strings.Contains(text, want) || strings.Contains(text, "%!") {

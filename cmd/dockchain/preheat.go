@@ -57,12 +57,12 @@ func runPreheat(ctx context.Context, g *global, req api.PreheatRequest) error {
 		if err := g.ui.print(preheatedView(g.ui, all)); err != nil {
 			return err
 		}
-		return preheatFailed(all)
+		return preheatError(all)
 	})
 }
 
-// preheatFailed tells how many members lack an image.
-func preheatFailed(all []api.Preheated) error {
+// preheatError tells how many members lack an image.
+func preheatError(all []api.Preheated) error {
 	failed := 0
 	for _, p := range all {
 		if p.State != api.FetchDone {
@@ -87,7 +87,7 @@ func preheatedView(u *ui, all []api.Preheated) view {
 		if p.State == api.FetchDone {
 			size, took = amounts.Bytes(p.Size), amounts.Duration(time.Duration(p.Seconds*float64(time.Second)))
 		}
-		v.rows = append(v.rows, []string{name, u.upTo(p.Image, 60), p.State, size, took, orDash(p.Why)})
+		v.rows = append(v.rows, []string{name, u.truncateForPipe(p.Image, 60), p.State, size, took, orDash(p.Why)})
 	}
 	return v
 }

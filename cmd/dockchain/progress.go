@@ -16,64 +16,64 @@ import (
 
 // progress shows how a transfer goes: bars on a terminal, plain lines elsewhere, and nothing if
 // the output is for a program. Call the returned stop before you print anything else.
-func (u *ui) progress() (show func(api.Progress), stop func()) { return u.progressOf(nil) }
+func (u *ui) progress() (show func(api.Progress), stop func()) { return u.progressWithWait(nil) }
 
-// progressOf does so for a transfer that begins with a step without a known size. On a terminal,
+// progressWithWait does so for a transfer that begins with a step without a known size. On a terminal,
 // first describes that step; with nil, the name of the step is shown.
-func (u *ui) progressOf(first waiting) (show func(api.Progress), stop func()) {
-	u.rest()
+func (u *ui) progressWithWait(first waitMessage) (show func(api.Progress), stop func()) {
+	u.stopSpinner()
 	switch {
 	case u.format == formatJSON || u.format == formatJSONL:
 		return func(api.Progress) {}, func() {}
 	case u.terminal:
-		b := newBars(u.err, u.patience)
+		b := newProgressBars(u.err, u.progressDelay)
 		b.layers, b.image.now = u.layers, u.now
 		b.first = first
 		if first != nil {
-			b.await(first)
+			b.showWait(first)
 		}
 		return b.show, b.stop
 	}
-	p := &plain{w: u.err, now: u.now, steps: map[string]*stepTotal{}}
+	p := &plainProgress{w: u.err, now: u.now, steps: map[string]*stepTotal{}}
 	return p.show, func() {}
 }
 
 // maxBars is where finished bars begin to leave the screen.
 const maxBars = 16
 
-// bars shows a bar for an image, or for each item (a layer, as a rule).
-type bars struct {
+// progressBars shows a bar for an image, or for each item (a layer, as a rule).
+type progressBars struct {
 	container *mpb.Progress
-	first     waiting
+	first     waitMessage
 	layers    bool
 	image     imageBar
 
-	mu     sync.Mutex
-	bars   map[string]*bar // guarded by mu
-	awaits *mpb.Bar        // guarded by mu; the line of what cannot be counted, nil: there is none
+	mu      sync.Mutex
+	bars    map[string]*progressBar // guarded by mu
+	waitBar *mpb.Bar                // guarded by mu; the line of what cannot be counted, nil: there is none
 }
 
-type bar struct {
+type progressBar struct {
 	*mpb.Bar
 	mu   sync.Mutex
 	last api.Progress // guarded by mu
 }
 
-// newBars draws nothing before a time, so that what is done at once leaves the screen alone.
-func newBars(w io.Writer, after time.Duration) *bars {
+// newProgressBars draws nothing before a time, so that what is done at once leaves the screen alone.
+func newProgressBars(w io.Writer, after time.Duration) *progressBars {
 	options := []mpb.ContainerOption{mpb.WithOutput(w), mpb.WithRefreshRate(120 * time.Millisecond), mpb.WithAutoRefresh()}
 	if after > 0 {
 		begin := make(chan struct{})
 		time.AfterFunc(after, func() { close(begin) })
 		options = append(options, mpb.WithRenderDelay(begin))
 	}
-	return &bars{container: mpb.New(options...), bars: map[string]*bar{}, image: imageBar{steps: map[string]*stepTotal{}}}
+	return &progressBars{container: mpb.New(options...), bars: map[string]*progressBar{}, image: imageBar{steps: map[string]*stepTotal{}}}
 }
 
-func (b *bars) show(p api.Progress) {
+func (b *progressBars) show(p api.Progress) {
 	if p.Done == 0 && p.Total <= 0 {
-		if b.image.rests(false) && (b.first == nil || p.Step != "find" && p.Step != "import") {
-			b.await(counting(uncounted(p)))
+		if b.image.hideIfDone(false) && (b.first == nil || p.Step != "find" && p.Step != "import") {
+			b.showWait(elapsedMessage(stepWaitMessage(p)))
 		}
 		return
 	}
@@ -83,12 +83,12 @@ func (b *bars) show(p api.Progress) {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.counts()
+	b.hideWait()
 	key := p.Step + " " + p.Item
 	it, ok := b.bars[key]
 	if !ok {
 		if len(b.bars) >= maxBars {
-			b.makeRoom()
+			b.dropFinished()
 		}
 		it = b.add(p)
 		b.bars[key] = it
@@ -105,8 +105,8 @@ func (b *bars) show(p api.Progress) {
 	}
 }
 
-// makeRoom takes finished bars off the screen.
-func (b *bars) makeRoom() {
+// dropFinished takes finished bars off the screen.
+func (b *progressBars) dropFinished() {
 	for key, it := range b.bars {
 		if it.finished() {
 			it.Abort(true)
@@ -115,8 +115,8 @@ func (b *bars) makeRoom() {
 	}
 }
 
-func (b *bars) add(p api.Progress) *bar {
-	it := &bar{last: p}
+func (b *progressBars) add(p api.Progress) *progressBar {
+	it := &progressBar{last: p}
 	read := func(f func(api.Progress) string) decor.Decorator {
 		return decor.Any(func(decor.Statistics) string {
 			it.mu.Lock()
@@ -126,24 +126,24 @@ func (b *bars) add(p api.Progress) *bar {
 	}
 	it.Bar = b.container.AddBar(0, // only a bar made without a total can get others later
 		mpb.BarWidth(20), mpb.BarRemoveOnComplete(),
-		mpb.PrependDecorators(read(func(p api.Progress) string { return clean(p.Step + " " + shortItem(p.Item)) })),
-		mpb.AppendDecorators(read(amount), read(rate), read(sources)),
+		mpb.PrependDecorators(read(func(p api.Progress) string { return sanitize(p.Step + " " + shortItem(p.Item)) })),
+		mpb.AppendDecorators(read(progressAmount), read(progressRate), read(progressSources)),
 	)
 	return it
 }
 
 // finished tells whether all of it was done. The bar itself would tell by what its last
 // drawing may still write to.
-func (it *bar) finished() bool {
+func (it *progressBar) finished() bool {
 	it.mu.Lock()
 	defer it.mu.Unlock()
 	return it.last.Total > 0 && it.last.Done >= it.last.Total
 }
 
-func (b *bars) stop() {
-	b.image.rests(true)
+func (b *progressBars) stop() {
+	b.image.hideIfDone(true)
 	b.mu.Lock()
-	b.counts()
+	b.hideWait()
 	for _, it := range b.bars {
 		if !it.finished() {
 			it.Abort(true) // what comes after it says how it went
@@ -153,9 +153,9 @@ func (b *bars) stop() {
 	b.container.Wait()
 }
 
-// plain tells a line for each step, and then one per 10 % or 5 s of it. What
+// plainProgress tells a line for each step, and then one per 10 % or 5 s of it. What
 // there is to do grows as items appear.
-type plain struct {
+type plainProgress struct {
 	w   io.Writer
 	now func() time.Time
 
@@ -164,15 +164,15 @@ type plain struct {
 }
 
 type stepTotal struct {
-	items       map[string]api.Progress
-	done, total int64
-	told        time.Time
-	toldDone    int64
+	items        map[string]api.Progress
+	done, total  int64
+	reportedAt   time.Time
+	reportedDone int64
 }
 
-const tellEvery = 5 * time.Second
+const progressInterval = 5 * time.Second
 
-func (p *plain) show(next api.Progress) {
+func (p *plainProgress) show(next api.Progress) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s, known := p.steps[next.Step]
@@ -182,12 +182,12 @@ func (p *plain) show(next api.Progress) {
 	}
 	s.add(next)
 	now := p.now()
-	tenth := s.total > 0 && (s.done-s.toldDone)*10 >= s.total
-	if known && !tenth && now.Sub(s.told) < tellEvery {
+	tenth := s.total > 0 && (s.done-s.reportedDone)*10 >= s.total
+	if known && !tenth && now.Sub(s.reportedAt) < progressInterval {
 		return
 	}
-	s.told, s.toldDone = now, s.done
-	fmt.Fprintln(p.w, clean(s.line(next)))
+	s.reportedAt, s.reportedDone = now, s.done
+	fmt.Fprintln(p.w, sanitize(s.line(next)))
 }
 
 func (s *stepTotal) add(next api.Progress) {
@@ -218,11 +218,11 @@ func (s *stepTotal) line(next api.Progress) string {
 	if s.total > 0 {
 		words = append(words, fmt.Sprintf("%3d %%", s.done*100/s.total))
 	}
-	words = append(words, amount(sum), rate(sum), sources(sum))
+	words = append(words, progressAmount(sum), progressRate(sum), progressSources(sum))
 	return strings.Join(strings.Fields(strings.Join(words, " ")), " ")
 }
 
-func amount(p api.Progress) string {
+func progressAmount(p api.Progress) string {
 	switch {
 	case p.Total > 0:
 		return amounts.Bytes(p.Done) + " of " + amounts.Bytes(p.Total)
@@ -232,14 +232,14 @@ func amount(p api.Progress) string {
 	return ""
 }
 
-func rate(p api.Progress) string {
+func progressRate(p api.Progress) string {
 	if p.Rate < 1 {
 		return ""
 	}
 	return amounts.Bytes(int64(p.Rate)) + "/s"
 }
 
-func sources(p api.Progress) string {
+func progressSources(p api.Progress) string {
 	if p.Peers == 0 {
 		return ""
 	}

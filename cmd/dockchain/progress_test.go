@@ -123,13 +123,13 @@ func TestProgressLineFits(t *testing.T) {
 		40:  "[====>--------] 116 of 277 MB  12.3 MB/s",
 		10:  "116 of 27…",
 	} {
-		if got := progressLine(p, p.Rate, width); got != want || columns(got) > width {
+		if got := progressLine(p, p.Rate, width); got != want || displayWidth(got) > width {
 			t.Errorf("%d: got %q, want %q", width, got, want)
 		}
 	}
 	for width := range 120 {
 		for _, p := range []api.Progress{{Step: "import", Done: 999_000, Total: 999_900_000_000, Rate: 1, Peers: 1000}, {Step: "hash", Done: 7}, p} {
-			if got := progressLine(p, p.Rate, width+1); columns(got) > width+1 {
+			if got := progressLine(p, p.Rate, width+1); displayWidth(got) > width+1 {
 				t.Errorf("%d: %q is wider", width+1, got)
 			}
 		}

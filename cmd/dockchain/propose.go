@@ -14,32 +14,32 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// proposing is the flag of commands whose entry several people sign.
-type proposing struct{ file string }
+// proposeFlag is the flag of commands whose entry several people sign.
+type proposeFlag struct{ file string }
 
-func (p *proposing) addFlag(cmd *cobra.Command) {
+func (p *proposeFlag) addFlag(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&p.file, "propose", "", "`file`: new file for a proposal that others sign; changes nothing yet")
 	_ = cmd.MarkFlagFilename("propose")
 }
 
-func (p proposing) way() api.Way { return api.Way{Propose: p.file != ""} }
+func (p proposeFlag) mode() api.Way { return api.Way{Propose: p.file != ""} }
 
-// say says something in the log of the node's author, or proposes it.
-func (g *global) say(ctx context.Context, p proposing, what string, do func(context.Context, *api.Client) (api.Said, error)) error {
+// appendOrPropose says something in the log of the node's author, or proposes it.
+func (g *global) appendOrPropose(ctx context.Context, p proposeFlag, what string, do func(context.Context, *api.Client) (api.Said, error)) error {
 	return g.withData(ctx, func(c *api.Client) error {
 		res, err := do(ctx, c)
 		if err != nil {
 			return fmt.Errorf("%s: %w", what, err)
 		}
 		if res.Proposal != "" {
-			return g.proposed(p, res)
+			return g.saveProposal(p, res)
 		}
-		return g.ui.print(saidView(res))
+		return g.ui.print(statementView(res))
 	})
 }
 
 // write puts a proposal into its file, which must be a new one.
-func (p proposing) write(s api.Said) error {
+func (p proposeFlag) write(s api.Said) error {
 	f, err := os.OpenFile(p.file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err == nil {
 		_, err = io.WriteString(f, s.Proposal)
@@ -51,8 +51,8 @@ func (p proposing) write(s api.Said) error {
 	return nil
 }
 
-// proposed writes a proposal, and tells what to do with it.
-func (g *global) proposed(p proposing, s api.Said) error {
+// saveProposal writes a proposal, and tells what to do with it.
+func (g *global) saveProposal(p proposeFlag, s api.Said) error {
 	if err := p.write(s); err != nil {
 		return err
 	}
@@ -187,7 +187,7 @@ func runLedgerAppend(ctx context.Context, g *global, name string) error {
 			return err
 		}
 		return g.withData(ctx, func(*api.Client) error { // which begins the log
-			return g.ui.print(saidView(api.Said{Type: "inception", What: "made " + string(id), Author: string(id)}))
+			return g.ui.print(statementView(api.Said{Type: "inception", What: "made " + string(id), Author: string(id)}))
 		})
 	}
 	return g.withData(ctx, func(c *api.Client) error {
@@ -195,25 +195,25 @@ func runLedgerAppend(ctx context.Context, g *global, name string) error {
 		if err != nil {
 			return err
 		}
-		return g.ui.print(saidView(res))
+		return g.ui.print(statementView(res))
 	})
 }
 
-// several are the flags of commands that name the other holders of keys.
-type several struct {
+// multisigFlags are the flags of commands that name the other holders of keys.
+type multisigFlags struct {
 	threshold int
 	pubs      []string
-	proposing
+	proposeFlag
 }
 
-func (s *several) addFlags(cmd *cobra.Command) {
+func (s *multisigFlags) addFlags(cmd *cobra.Command) {
 	cmd.Flags().IntVar(&s.threshold, "threshold", 1, "`number`: how many of the keys must sign")
 	cmd.Flags().StringArrayVar(&s.pubs, "key-of", nil, "`file`: another person's NAME.pub, from dockchain author key; repeatable")
 	s.addFlag(cmd)
 }
 
-// asked tells whether several people are meant to sign.
-func (s *several) asked(cmd *cobra.Command) (bool, error) {
+// enabled tells whether several people are meant to sign.
+func (s *multisigFlags) enabled(cmd *cobra.Command) (bool, error) {
 	asked := s.file != "" || len(s.pubs) > 0 || s.threshold != 1
 	if asked && s.file == "" {
 		return true, &usageError{err: errors.New("others must sign this: write a proposal for them with --propose FILE"), command: cmd.CommandPath()}
@@ -224,7 +224,7 @@ func (s *several) asked(cmd *cobra.Command) (bool, error) {
 	return asked, nil
 }
 
-func (s *several) holders() ([]string, error) {
+func (s *multisigFlags) holders() ([]string, error) {
 	var lines []string
 	for _, name := range s.pubs {
 		line, err := node.LoadHolder(name)

@@ -14,9 +14,9 @@ import (
 
 const publicNetwork = "public"
 
-// tellPublic says before the first release of a data directory who will see it.
-func (g *global) tellPublic(ctx context.Context, c *api.Client, name string) (told bool, err error) {
-	if first, err := becomesPublic(ctx, c); err != nil || !first {
+// warnPublic says before the first release of a data directory who will see it.
+func (g *global) warnPublic(ctx context.Context, c *api.Client, name string) (told bool, err error) {
+	if first, err := isFirstPublicRelease(ctx, c); err != nil || !first {
 		return false, err
 	}
 	g.ui.note("%s becomes public: everybody can see this name, your author id and everything in the image.", strings.TrimPrefix(name, "me/"))
@@ -25,22 +25,22 @@ func (g *global) tellPublic(ctx context.Context, c *api.Client, name string) (to
 	return true, nil
 }
 
-// becomesPublic tells whether the next release is the first one, and for everybody to see.
-func becomesPublic(ctx context.Context, c *api.Client) (bool, error) {
-	if released, err := hasSaid(ctx, c, func(e api.LogEntry) bool { return e.Type == "release" }); released || err != nil {
+// isFirstPublicRelease tells whether the next release is the first one, and for everybody to see.
+func isFirstPublicRelease(ctx context.Context, c *api.Client) (bool, error) {
+	if released, err := hasLogEntry(ctx, c, func(e api.LogEntry) bool { return e.Type == "release" }); released || err != nil {
 		return false, err
 	}
 	s, err := c.Status(ctx)
 	return err == nil && s.Network == publicNetwork, err
 }
 
-// agreeToPublish has whoever sits at a terminal agree before the first time, and tells others.
-func (o *publishOptions) agreeToPublish(ctx context.Context, g *global, c *api.Client, name, source string) error {
+// confirmPublish has whoever sits at a terminal agree before the first time, and tells others.
+func (o *publishOptions) confirmPublish(ctx context.Context, g *global, c *api.Client, name, source string) error {
 	if !isTerminal(os.Stdin) || !isTerminal(os.Stdout) {
-		_, err := g.tellPublic(ctx, c, name)
+		_, err := g.warnPublic(ctx, c, name)
 		return err
 	}
-	first, err := becomesPublic(ctx, c)
+	first, err := isFirstPublicRelease(ctx, c)
 	if err != nil || !first || o.yes {
 		return err
 	}
@@ -50,17 +50,17 @@ func (o *publishOptions) agreeToPublish(ctx context.Context, g *global, c *api.C
 	}
 	defer tty.Close()
 	what := strings.TrimPrefix(name, "me/")
-	if size := sizeBefore(ctx, c, source); size > 0 {
+	if size := estimateSize(ctx, c, source); size > 0 {
 		what += ", " + amounts.Bytes(size) + ","
 	}
-	if !saysYes(tty, clean(what)+" becomes public under your name, for good. Publish?") {
+	if !promptYesNo(tty, sanitize(what)+" becomes public under your name, for good. Publish?") {
 		return errNotPublished
 	}
 	return nil
 }
 
-// sizeBefore is that of an image before it is read, 0 where that takes more than a question.
-func sizeBefore(ctx context.Context, c *api.Client, source string) int64 {
+// estimateSize is that of an image before it is read, 0 where that takes more than a question.
+func estimateSize(ctx context.Context, c *api.Client, source string) int64 {
 	if digest, ok := strings.CutPrefix(source, "blobs:"); ok {
 		shown, err := c.Show(ctx, digest)
 		if err != nil {
@@ -85,8 +85,8 @@ func sizeBefore(ctx context.Context, c *api.Client, source string) int64 {
 
 var errNotPublished = errors.New("nothing was published")
 
-// hasSaid looks for an entry in the log of the node's author.
-func hasSaid(ctx context.Context, c *api.Client, is func(api.LogEntry) bool) (bool, error) {
+// hasLogEntry looks for an entry in the log of the node's author.
+func hasLogEntry(ctx context.Context, c *api.Client, is func(api.LogEntry) bool) (bool, error) {
 	for from := uint64(0); ; {
 		log, err := c.Log(ctx, api.LogRequest{Author: "me", From: &from, Limit: 100})
 		if errors.Is(err, api.ErrNotFound) { // several people have yet to begin it

@@ -24,7 +24,7 @@ type publishOptions struct {
 	readme      string
 	yes         bool
 	fromPrivate bool
-	proposing
+	proposeFlag
 }
 
 func newPublishCommand(g *global) *cobra.Command {
@@ -85,12 +85,12 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 	if err != nil {
 		return err
 	}
-	if req.Readme, err = givenReadme(stdin, o.readme, source); err != nil {
+	if req.Readme, err = readReadme(stdin, o.readme, source); err != nil {
 		return err
 	}
 	var res api.Published
 	publish := func(c *api.Client) (err error) {
-		show, stop := g.ui.progressOf(counting(untilFirstByte(req.Source)))
+		show, stop := g.ui.progressWithWait(elapsedMessage(sourceWaitMessage(req.Source)))
 		defer stop()
 		res, err = c.Publish(ctx, req, show)
 		return err
@@ -102,7 +102,7 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 		if pushed, _, _ := strings.Cut(source, ":"); strings.HasPrefix(source, "me/") && strings.HasPrefix(req.Source, "blobs:") {
 			req.Pushed = pushed // with its signatures, whatever it is published as
 		}
-		if err = o.agreeToPublish(ctx, g, c, req.As, req.Source); err != nil {
+		if err = o.confirmPublish(ctx, g, c, req.As, req.Source); err != nil {
 			return fmt.Errorf("publishing %s: %w", source, err)
 		}
 		err = withFiles(ctx, c, req.Source, false, func(c *api.Client) error {
@@ -112,30 +112,30 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 			err = fmt.Errorf("%w (docker://%s is the image in its registry)", err, req.Source)
 		}
 		if err != nil {
-			return fmt.Errorf("publishing %s: %w%s", source, err, fileCalled(source))
+			return fmt.Errorf("publishing %s: %w%s", source, err, withFileHint(source))
 		}
 		if res.Proposal != "" {
-			return g.proposed(o.proposing, api.Said{Type: "release", What: res.Ref + " is " + res.Digest, Author: res.Author, Entry: res.Entry, Proposal: res.Proposal})
+			return g.saveProposal(o.proposeFlag, api.Said{Type: "release", What: res.Ref + " is " + res.Digest, Author: res.Author, Entry: res.Entry, Proposal: res.Proposal})
 		}
 		if g.network != "" && api.NetworkOfLink(res.Magnet) != "" {
 			res.Ref = g.network + "/" + res.Ref
 		}
 		v := publishedView(res)
-		v.spoken = spokenPublished(res)
+		v.tty = publishedTTYLines(res)
 		return g.ui.print(v)
 	})
 }
 
-// untilFirstByte says what goes on before the first byte of a source comes.
-func untilFirstByte(source string) string {
+// sourceWaitMessage says what goes on before the first byte of a source comes.
+func sourceWaitMessage(source string) string {
 	if isInEngine(source) {
 		return "Docker is exporting " + strings.TrimPrefix(source, "docker-daemon:")
 	}
 	return "reading " + shortItem(source)
 }
 
-// spokenPublished tells a person that it is done, and how others get it.
-func spokenPublished(p api.Published) []spoken {
+// publishedTTYLines tells a person that it is done, and how others get it.
+func publishedTTYLines(p api.Published) []ttyLine {
 	done := "published"
 	if p.Existed {
 		done = "already published"
@@ -144,16 +144,16 @@ func spokenPublished(p api.Published) []spoken {
 	if network := api.NetworkOfLink(p.Magnet); network != "" {
 		link, done = link+"&x.net="+network, done+" for all members of "+network
 	}
-	lines := []spoken{{good, done, "  " + p.Ref + "  " + briefDigest(p.Digest)}}
+	lines := []ttyLine{{toneOK, done, "  " + p.Ref + "  " + briefDigest(p.Digest)}}
 	for _, l := range foreignLines(p.Foreign) {
-		lines = append(lines, spoken{look, l, ""})
+		lines = append(lines, ttyLine{toneWarn, l, ""})
 	}
-	return append(lines, spoken{plainTone, "elsewhere", "  dockchain fetch '" + link + "' --load"})
+	return append(lines, ttyLine{tonePlain, "elsewhere", "  dockchain fetch '" + link + "' --load"})
 }
 
 func (o *publishOptions) request(source string) (api.PublishRequest, error) {
 	req := api.PublishRequest{
-		As: o.as, Title: o.title, Description: o.description, Platform: o.platform, Insecure: o.insecure, FromPrivate: o.fromPrivate, Way: o.way(),
+		As: o.as, Title: o.title, Description: o.description, Platform: o.platform, Insecure: o.insecure, FromPrivate: o.fromPrivate, Way: o.mode(),
 	}
 	for _, l := range o.labels {
 		key, value, ok := typed.Pair(l)
@@ -173,7 +173,7 @@ func (o *publishOptions) request(source string) (api.PublishRequest, error) {
 		return req, err
 	}
 	if req.As == "" {
-		if req.As = nameAfter(source); req.As == "" {
+		if req.As = refFromSource(source); req.As == "" {
 			err = &usageError{err: fmt.Errorf("%s has no name: choose one with --as me/NAME:TAG", source), command: "dockchain publish"}
 		}
 	}

@@ -55,7 +55,7 @@ func runPulls(ctx context.Context, g *global, o pullsOptions) error {
 		return g.withNode(ctx, func(c *api.Client) error { return followPulls(ctx, g, c) })
 	}
 	if o.site {
-		return g.withNode(ctx, func(c *api.Client) error { return pullsOfSite(ctx, g, c, o.number) })
+		return g.withNode(ctx, func(c *api.Client) error { return runSitePulls(ctx, g, c, o.number) })
 	}
 	return g.withData(ctx, func(c *api.Client) error {
 		list, err := c.Pulls(ctx, api.PullsRequest{Limit: o.number})
@@ -66,8 +66,8 @@ func runPulls(ctx context.Context, g *global, o pullsOptions) error {
 	})
 }
 
-// pullsOfSite lists what went through all members of the site.
-func pullsOfSite(ctx context.Context, g *global, c *api.Client, number int) error {
+// runSitePulls lists what went through all members of the site.
+func runSitePulls(ctx context.Context, g *global, c *api.Client, number int) error {
 	list, silent, err := c.SitePulls(ctx, api.PullsRequest{Limit: number})
 	if err != nil {
 		return fmt.Errorf("listing the pulls of the site: %w", err)
@@ -75,12 +75,12 @@ func pullsOfSite(ctx context.Context, g *global, c *api.Client, number int) erro
 	if err := g.ui.print(pullsView(g.ui, list)); err != nil {
 		return err
 	}
-	g.ui.noteSilent(silent)
+	g.ui.noteUnresponsive(silent)
 	return nil
 }
 
-// followEvery is how often a node is asked for pulls that ended.
-const followEvery = 500 * time.Millisecond
+// pullsPollInterval is how often a node is asked for pulls that ended.
+const pullsPollInterval = 500 * time.Millisecond
 
 // followPulls prints each pull that has ended since the command began.
 func followPulls(ctx context.Context, g *global, c *api.Client) error {
@@ -93,7 +93,7 @@ func followPulls(ctx context.Context, g *global, c *api.Client) error {
 		after = latest[0].ID
 	}
 	told := map[uint64]bool{}
-	tick := time.NewTicker(followEvery)
+	tick := time.NewTicker(pullsPollInterval)
 	defer tick.Stop()
 	for {
 		list, err := c.Pulls(ctx, api.PullsRequest{Limit: 1000, After: after})
@@ -103,7 +103,7 @@ func followPulls(ctx context.Context, g *global, c *api.Client) error {
 		slices.Reverse(list)
 		var ended []api.PullRecord
 		for _, r := range list {
-			if r.State != api.PullRunning && !told[r.ID] && g.ui.now().Sub(lastByte(r)) > time.Second {
+			if r.State != api.PullRunning && !told[r.ID] && g.ui.now().Sub(lastByteTime(r)) > time.Second {
 				told[r.ID] = true
 				ended = append(ended, r)
 			}
@@ -126,16 +126,16 @@ func followPulls(ctx context.Context, g *global, c *api.Client) error {
 	}
 }
 
-// lastByte is when the last one of a pull came.
-func lastByte(r api.PullRecord) time.Time {
+// lastByteTime is when the last one of a pull came.
+func lastByteTime(r api.PullRecord) time.Time {
 	return r.Started.Add(time.Duration(r.Seconds * float64(time.Second)))
 }
 
 func pullsView(u *ui, list []api.PullRecord) view {
 	v := view{
-		value: list, list: anyList(list), ids: true,
-		header: []string{"WHEN", "IMAGE", "STATE", "PEERS", "NEIGHBOURS", "REGISTRY", "DISK", u.plainly("TOOK", "SECONDS"), "CLIENT", "WHY"},
-		none:   "no pulls through the registry yet; try docker pull ADDRESS/AUTHOR/REPO:TAG, with the registry's address from dockchain status. To send Docker's other pulls through the node, use dockchain setup docker",
+		value: list, list: anyList(list), shortIDs: true,
+		header:    []string{"WHEN", "IMAGE", "STATE", "PEERS", "NEIGHBOURS", "REGISTRY", "DISK", u.reword("TOOK", "SECONDS"), "CLIENT", "WHY"},
+		emptyHint: "no pulls through the registry yet; try docker pull ADDRESS/AUTHOR/REPO:TAG, with the registry's address from dockchain status. To send Docker's other pulls through the node, use dockchain setup docker",
 	}
 	site := slices.ContainsFunc(list, func(r api.PullRecord) bool { return r.Member != "" })
 	if site {
@@ -143,13 +143,13 @@ func pullsView(u *ui, list []api.PullRecord) view {
 	}
 	for _, r := range list {
 		took := strconv.FormatFloat(r.Seconds, 'f', 1, 64)
-		if u.toPerson() {
+		if u.isTTY() {
 			took = amounts.Duration(time.Duration(r.Seconds * float64(time.Second)))
 		}
 		v.names = append(v.names, r.Name)
 		v.rows = append(v.rows, []string{
-			when(r.Started), r.Name, r.State, amounts.Bytes(r.FromPeers), amounts.Bytes(r.FromNeighbours), amounts.Bytes(r.FromUpstream), amounts.Bytes(r.FromDisk),
-			took, u.upTo(orDash(r.Client), 24), orDash(r.Why),
+			formatTimestamp(r.Started), r.Name, r.State, amounts.Bytes(r.FromPeers), amounts.Bytes(r.FromNeighbours), amounts.Bytes(r.FromUpstream), amounts.Bytes(r.FromDisk),
+			took, u.truncateForPipe(orDash(r.Client), 24), orDash(r.Why),
 		})
 		if site {
 			last := len(v.rows) - 1

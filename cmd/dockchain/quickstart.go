@@ -18,8 +18,8 @@ import (
 	"github.com/dockchains/dockchain/node/engine"
 )
 
-// quickstartWithin bounds the whole story; a step that hangs must end it.
-const quickstartWithin = 5 * time.Minute
+// quickstartTimeout bounds the whole story; a step that hangs must end it.
+const quickstartTimeout = 5 * time.Minute
 
 type quickstartOptions struct{ keep bool }
 
@@ -68,9 +68,9 @@ func runQuickstart(ctx context.Context, g *global, o quickstartOptions) (err err
 		}
 		err = errors.Join(err, os.RemoveAll(base))
 	}()
-	story, cancel := context.WithTimeoutCause(ctx, quickstartWithin, errors.New("quickstart took too long"))
+	story, cancel := context.WithTimeoutCause(ctx, quickstartTimeout, errors.New("quickstart took too long"))
 	defer cancel()
-	if err := q.tell(story); err != nil {
+	if err := q.run(story); err != nil {
 		if story.Err() != nil && ctx.Err() == nil {
 			err = errors.Join(context.Cause(story), err)
 		}
@@ -106,15 +106,15 @@ type quickstart struct {
 	res     quickstartResult
 }
 
-// step is one chapter: its name in the result's seconds, what is told before,
+// quickstartStep is one chapter: its name in the result's seconds, what is told before,
 // and what is done, which tells how it went.
-type step struct {
+type quickstartStep struct {
 	name, before string
 	do           func(context.Context) (after string, err error)
 }
 
-func (q *quickstart) tell(ctx context.Context) error {
-	steps := []step{
+func (q *quickstart) run(ctx context.Context) error {
+	steps := []quickstartStep{
 		{"start", "starting two nodes on loopback", q.start},
 		{"build", "building an image of this program, FROM scratch", q.build},
 		{"publish", "publishing it, signed, on node 1", q.publish},

@@ -21,7 +21,7 @@ func TestQuickstartWithDocker(t *testing.T) {
 // A dynamic program's image holds its loader and everything that this needs.
 func TestSharedFiles(t *testing.T) {
 	t.Parallel()
-	loader, libraries, err := sharedFiles(testenv.Program(t, "dash"))
+	loader, libraries, err := sharedLibraries(testenv.Program(t, "dash"))
 	if err != nil {
 		t.Fatal(err)
 	}

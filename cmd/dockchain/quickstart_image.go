@@ -34,7 +34,7 @@ func buildLayout(ctx context.Context, dir, program, version string) (told string
 		return "", err
 	}
 	b := &layoutBuilder{dir: dir}
-	loader, libraries, err := sharedFiles(program)
+	loader, libraries, err := sharedLibraries(program)
 	if err != nil {
 		return "", fmt.Errorf("finding the libraries of %s: %w", program, err)
 	}

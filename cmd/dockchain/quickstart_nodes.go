@@ -56,7 +56,7 @@ func (l *localNodes) start(ctx context.Context, base, network string, bootstrap 
 		failed(fmt.Errorf("the node stopped: %w", err))
 		local.ended <- err
 	}()
-	if err := awaitAnswer(answering, local.addresses.Socket); err != nil {
+	if err := waitForSocket(answering, local.addresses.Socket); err != nil {
 		return nil, context.Cause(answering)
 	}
 	return local, nil

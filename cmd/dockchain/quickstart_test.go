@@ -50,7 +50,7 @@ func TestScriptHasNoSharedFiles(t *testing.T) {
 	t.Parallel()
 	text := filepath.Join(t.TempDir(), "script")
 	writeFile(t, text, "#!/bin/sh\n")
-	if loader, libraries, err := sharedFiles(text); loader != "" || libraries != nil || err != nil {
+	if loader, libraries, err := sharedLibraries(text); loader != "" || libraries != nil || err != nil {
 		t.Errorf("a script needs %q, %v, %v", loader, libraries, err)
 	}
 }

@@ -14,15 +14,15 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// limitFlags are those of run that limit what others may bring here.
-type limitFlags struct {
+// quotaFlag are those of run that limit what others may bring here.
+type quotaFlag struct {
 	flag  string
 	value pflag.Value
 	usage string
 }
 
-func limitsOf(q *node.Quota) []limitFlags {
-	return []limitFlags{
+func quotaFlags(q *node.Quota) []quotaFlag {
+	return []quotaFlag{
 		{"limit-peer-entries", rateValue{&q.PeerEntries}, "`RATE:BURST`: log entries from one peer"},
 		{"limit-peer-bytes", rateValue{&q.PeerBytes}, "`RATE:BURST`: log bytes from one peer"},
 		{"limit-author-entries", rateValue{&q.AuthorEntries}, "`RATE:BURST`: log entries by one author"},
@@ -32,26 +32,26 @@ func limitsOf(q *node.Quota) []limitFlags {
 		{"limit-peer-evidence", rateValue{&q.PeerEvidence}, "`RATE:BURST`: unproven evidence from one peer"},
 		{"limit-subjects", (*countValue)(&q.MaxSubjects), "`number`: peers, and authors, whose rates are tracked"},
 		{"limit-work", (*countValue)(&q.WorkBits), "`bits`: minimum proof of work of an author without vouches, -1 for none"},
-		{"limit-room", roomValue{&q.Base.Entries, &q.Base.Bytes}, "`ENTRIES:BYTES`: log size of an author with that work; each extra bit doubles it"},
-		{"limit-vouch-room", roomValue{&q.PerVouch.Entries, &q.PerVouch.Bytes}, "`ENTRIES:BYTES`: additional log size for each vouch of a trusted author"},
+		{"limit-room", quotaValue{&q.Base.Entries, &q.Base.Bytes}, "`ENTRIES:BYTES`: log size of an author with that work; each extra bit doubles it"},
+		{"limit-vouch-room", quotaValue{&q.PerVouch.Entries, &q.PerVouch.Bytes}, "`ENTRIES:BYTES`: additional log size for each vouch of a trusted author"},
 		{"limit-vouches", (*countValue)(&q.MaxVouches), "`number`: most vouches that count for one author"},
-		{"limit-max-room", roomValue{&q.Max.Entries, &q.Max.Bytes}, "`ENTRIES:BYTES`: maximum log size of one author"},
-		{"limit-total", roomValue{&q.Total.Authors, &q.Total.Bytes}, "`AUTHORS:BYTES`: maximum for the logs of all other authors"},
+		{"limit-max-room", quotaValue{&q.Max.Entries, &q.Max.Bytes}, "`ENTRIES:BYTES`: maximum log size of one author"},
+		{"limit-total", quotaValue{&q.Total.Authors, &q.Total.Bytes}, "`AUTHORS:BYTES`: maximum for the logs of all other authors"},
 		{"limit-unused", (*durationValue)(&q.Unused), "`time`: until an unused log may be replaced by an equal one"},
 	}
 }
 
-func addLimits(cmd *cobra.Command, q *node.Quota) {
+func addQuotaFlags(cmd *cobra.Command, q *node.Quota) {
 	*q = q.WithDefaults()
 	q.Now = nil
-	for _, l := range limitsOf(q) {
+	for _, l := range quotaFlags(q) {
 		cmd.Flags().Var(l.value, l.flag, l.usage)
 	}
 }
 
-// limitConfig are the limits in the configuration file: numbers, or what their
+// quotaConfig are the limits in the configuration file: numbers, or what their
 // flags take.
-type limitConfig struct {
+type quotaConfig struct {
 	PeerEntries   any `toml:"limit_peer_entries"`
 	PeerBytes     any `toml:"limit_peer_bytes"`
 	AuthorEntries any `toml:"limit_author_entries"`
@@ -69,7 +69,7 @@ type limitConfig struct {
 	Unused        any `toml:"limit_unused"`
 }
 
-func (c limitConfig) settings() []setting {
+func (c quotaConfig) settings() []setting {
 	var out []setting
 	add := func(key string, v any) {
 		s := setting{key: "limit_" + key}
@@ -98,8 +98,8 @@ func (c limitConfig) settings() []setting {
 
 var errBadLimit = errors.New("not a limit")
 
-// amountText writes a number as typed.Size reads it.
-func amountText(n int64) string {
+// formatSize writes a number as typed.Size reads it.
+func formatSize(n int64) string {
 	for i, unit := range []string{"TiB", "GiB", "MiB", "KiB"} {
 		if size := int64(1) << (10 * (4 - i)); n >= size && n%size == 0 {
 			return strconv.FormatInt(n/size, 10) + unit
@@ -108,8 +108,8 @@ func amountText(n int64) string {
 	return strconv.FormatInt(n, 10)
 }
 
-// pair takes a value with one colon apart.
-func pair(s, form string) (first, second string, err error) {
+// splitPair takes a value with one colon apart.
+func splitPair(s, form string) (first, second string, err error) {
 	first, second, ok := strings.Cut(typed.Word(s), ":")
 	if !ok {
 		return "", "", fmt.Errorf("%w: %q: want %s", errBadLimit, s, form)
@@ -128,13 +128,13 @@ func (v rateValue) String() string {
 	}
 	perSecond := strconv.FormatFloat(v.PerSecond, 'g', -1, 64)
 	if n := int64(v.PerSecond); float64(n) == v.PerSecond {
-		perSecond = amountText(n)
+		perSecond = formatSize(n)
 	}
-	return perSecond + ":" + amountText(v.Burst)
+	return perSecond + ":" + formatSize(v.Burst)
 }
 
 func (v rateValue) Set(s string) error {
-	rate, burst, err := pair(s, "RATE:BURST, the number per second and the number at once")
+	rate, burst, err := splitPair(s, "RATE:BURST, the number per second and the number at once")
 	if err != nil {
 		return err
 	}
@@ -153,20 +153,20 @@ func (v rateValue) Set(s string) error {
 	return nil
 }
 
-// roomValue is a flag as 2000:4MiB.
-type roomValue struct{ count, bytes *int64 }
+// quotaValue is a flag as 2000:4MiB.
+type quotaValue struct{ count, bytes *int64 }
 
-func (v roomValue) Type() string { return "room" }
+func (v quotaValue) Type() string { return "room" }
 
-func (v roomValue) String() string {
+func (v quotaValue) String() string {
 	if v.count == nil {
 		return ""
 	}
-	return strconv.FormatInt(*v.count, 10) + ":" + amountText(*v.bytes)
+	return strconv.FormatInt(*v.count, 10) + ":" + formatSize(*v.bytes)
 }
 
-func (v roomValue) Set(s string) error {
-	first, second, err := pair(s, "two numbers, such as 2000:4MiB")
+func (v quotaValue) Set(s string) error {
+	first, second, err := splitPair(s, "two numbers, such as 2000:4MiB")
 	if err != nil {
 		return err
 	}
@@ -223,19 +223,19 @@ func (v *durationValue) Set(s string) error {
 	return nil
 }
 
-// spanOrNever is a time, or with 0 none at all, which the configuration has below 0: there, 0 is the default.
-type spanOrNever time.Duration
+// durationOrNever is a time, or with 0 none at all, which the configuration has below 0: there, 0 is the default.
+type durationOrNever time.Duration
 
-func (v *spanOrNever) Type() string { return "duration" }
+func (v *durationOrNever) Type() string { return "duration" }
 
-func (v *spanOrNever) String() string {
+func (v *durationOrNever) String() string {
 	if *v < 0 {
 		return "0"
 	}
 	return (*durationValue)(v).String()
 }
 
-func (v *spanOrNever) Set(s string) error {
+func (v *durationOrNever) Set(s string) error {
 	if d, err := typed.Duration(s); err == nil && d == 0 {
 		*v = -1
 		return nil
@@ -244,13 +244,13 @@ func (v *spanOrNever) Set(s string) error {
 }
 
 func newQuotasTopic() *cobra.Command {
-	flags := newFlagsOfRun()
-	limits := list{title: "Limits"}
-	for _, l := range limitsOf(&node.Quota{}) {
+	flags := newRunFlagSet()
+	limits := helpSection{title: "Limits"}
+	for _, l := range quotaFlags(&node.Quota{}) {
 		limits.rows = append(limits.rows, flagRow(flags.Lookup(l.flag)))
 	}
 	var text strings.Builder
-	writeLists(&text, []list{limits}, helpWidth)
+	writeSections(&text, []helpSection{limits}, helpWidth)
 	return &cobra.Command{
 		Use:   "quotas",
 		Short: "Limits on what a node stores for others",

@@ -74,8 +74,8 @@ func FuzzLimit(f *testing.F) {
 			}
 		}
 		var n, b, n2, b2 int64
-		if (roomValue{&n, &b}).Set(s) == nil {
-			if err := (roomValue{&n2, &b2}).Set(roomValue{&n, &b}.String()); err != nil || n != n2 || b != b2 {
+		if (quotaValue{&n, &b}).Set(s) == nil {
+			if err := (quotaValue{&n2, &b2}).Set(quotaValue{&n, &b}.String()); err != nil || n != n2 || b != b2 {
 				t.Errorf("%q is %d:%d, read again %d:%d (%v)", s, n, b, n2, b2, err)
 			}
 		}

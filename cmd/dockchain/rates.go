@@ -13,8 +13,8 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// addRates adds the flags of run that limit the traffic with peers.
-func addRates(cmd *cobra.Command, c *node.Config) {
+// addRateFlags adds the flags of run that limit the traffic with peers.
+func addRateFlags(cmd *cobra.Command, c *node.Config) {
 	f, l := cmd.Flags(), &c.Bandwidth.Limits
 	f.Var(&byteRate{&l.Upload}, "upload-limit", "`rate`: most bytes per second sent to peers, such as 5MB (default no limit)")
 	f.Var(&byteRate{&l.Download}, "download-limit", "`rate`: most bytes per second received from peers (default no limit)")
@@ -31,7 +31,7 @@ func (v *byteRate) String() string {
 	if v == nil || v.n == nil {
 		return "0"
 	}
-	return rateText(*v.n)
+	return formatRate(*v.n)
 }
 
 func (v *byteRate) Set(s string) (err error) {
@@ -39,14 +39,14 @@ func (v *byteRate) Set(s string) (err error) {
 	return err
 }
 
-// rateText writes a rate as typed.Rate reads it.
-func rateText(n int64) string {
+// formatRate writes a rate as typed.Rate reads it.
+func formatRate(n int64) string {
 	for i, unit := range []string{"GB", "MB", "kB"} {
 		if size := []int64{1e9, 1e6, 1e3}[i]; n >= size && n%size == 0 {
 			return fmt.Sprintf("%d%s", n/size, unit)
 		}
 	}
-	return amountText(n)
+	return formatSize(n)
 }
 
 // parseClassRate reads "client=1MB:2MB", up and down, or "lan=0" for both ways.
@@ -71,9 +71,9 @@ func classNames() []string { return append(node.ClassNames(), node.GuestClass) }
 
 // classRates is a flag that sets the rates of classes, one at a time.
 type classRates struct {
-	limits *node.Limits          // of run
-	guests *int64                // of run
-	said   map[string]node.Rates // of limits
+	limits    *node.Limits          // of run
+	guests    *int64                // of run
+	overrides map[string]node.Rates // of limits
 }
 
 func (v *classRates) Type() string   { return "class" }
@@ -92,10 +92,10 @@ func (v *classRates) Set(s string) error {
 		v.limits.Classes[slices.Index(classNames(), class)] = r
 		return nil
 	}
-	if v.said == nil {
-		v.said = map[string]node.Rates{}
+	if v.overrides == nil {
+		v.overrides = map[string]node.Rates{}
 	}
-	v.said[class] = r
+	v.overrides[class] = r
 	return nil
 }
 
@@ -157,12 +157,12 @@ func (c windowConfig) window() (node.BandwidthWindow, error) {
 		return w, err
 	}
 	w.Pause = c.Pause
-	w.Change, err = changeOf(c.Upload, c.Download, c.Class)
+	w.Change, err = parseRateChange(c.Upload, c.Download, c.Class)
 	return w, err
 }
 
-// changeOf reads the rates that are given; empty ones stay as they are.
-func changeOf(upload, download string, classes []string) (c api.LimitsChange, err error) {
+// parseRateChange reads the rates that are given; empty ones stay as they are.
+func parseRateChange(upload, download string, classes []string) (c api.LimitsChange, err error) {
 	for _, given := range []struct {
 		text string
 		to   **int64
@@ -180,6 +180,6 @@ func changeOf(upload, download string, classes []string) (c api.LimitsChange, er
 	if err := set.Replace(classes); err != nil {
 		return c, err
 	}
-	c.Classes = set.said
+	c.Classes = set.overrides
 	return c, nil
 }

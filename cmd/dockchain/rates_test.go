@@ -167,11 +167,11 @@ func requestOf(t *testing.T, line string) (api.LimitsRequest, bool, error) {
 // Each frame of --watch takes the place of the one before.
 func TestFramesFit(t *testing.T) {
 	t.Parallel()
-	frame, n := fit("one\ntwo, which is long\nthree\n", 10, 24, 0)
+	frame, n := redrawFrame("one\ntwo, which is long\nthree\n", 10, 24, 0)
 	if n != 3 || frame != "one\x1b[K\ntwo, whi…\x1b[K\nthree\x1b[K\n\x1b[J" {
 		t.Errorf("%d lines: %q", n, frame)
 	}
-	frame, n = fit("one\ntwo\nthree\n", 80, 3, 5)
+	frame, n = redrawFrame("one\ntwo\nthree\n", 80, 3, 5)
 	if n != 2 || frame != "\x1b[2A\rone\x1b[K\ntwo\x1b[K\n\x1b[J" {
 		t.Errorf("%d lines: %q", n, frame)
 	}
@@ -183,12 +183,12 @@ func FuzzRate(f *testing.F) {
 	f.Add("0", "lan=0", "24:00", "sat")
 	f.Fuzz(func(t *testing.T, rate, class, clock, days string) {
 		if n, err := typed.Rate(rate); err == nil {
-			if again, err := typed.Rate(rateText(n)); err != nil || again != n {
-				t.Errorf("%q is %d, written %q, read %d, %v", rate, n, rateText(n), again, err)
+			if again, err := typed.Rate(formatRate(n)); err != nil || again != n {
+				t.Errorf("%q is %d, written %q, read %d, %v", rate, n, formatRate(n), again, err)
 			}
 		}
 		if name, r, err := parseClassRate(class); err == nil {
-			again, r2, err := parseClassRate(name + "=" + rateText(r.Upload) + ":" + rateText(r.Download))
+			again, r2, err := parseClassRate(name + "=" + formatRate(r.Upload) + ":" + formatRate(r.Download))
 			if err != nil || again != name || r2 != r {
 				t.Errorf("%q is %s %+v, read again %s %+v, %v", class, name, r, again, r2, err)
 			}

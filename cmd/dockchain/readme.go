@@ -11,41 +11,41 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// maxReadme bounds a README, in bytes of UTF-8.
-const maxReadme = 64 << 10
+// maxReadmeSize bounds a README, in bytes of UTF-8.
+const maxReadmeSize = 64 << 10
 
 var (
 	// errReadmeTooLarge is a README that no image can have.
-	errReadmeTooLarge = fmt.Errorf("the README is too large: the limit is %d bytes", maxReadme)
+	errReadmeTooLarge = fmt.Errorf("the README is too large: the limit is %d bytes", maxReadmeSize)
 	errReadmeEmpty    = &usageError{err: errors.New("the README is empty"), command: "dockchain publish"}
 )
 
-// givenReadme reads a Markdown document as people save it. Spaces at the ends of its lines say
+// readReadme reads a Markdown document as people save it. Spaces at the ends of its lines say
 // something, and stay.
-func givenReadme(stdin io.Reader, name, source string) (string, error) {
+func readReadme(stdin io.Reader, name, source string) (string, error) {
 	if name == "" {
 		return "", nil
 	}
 	if name == "-" && isTerminal(os.Stdin) {
 		return "", &usageError{err: errors.New("--readme - would read from the terminal: name a file, or pipe one in"), command: "dockchain publish"}
 	}
-	if _, path, _, ok := splitPath(source); name == "-" && ok && (path == "-" || path == standardInput) {
+	if _, path, _, ok := splitPath(source); name == "-" && ok && (path == "-" || path == stdinPath) {
 		return "", &usageError{err: errors.New("standard input already has the image: name a file with --readme"), command: "dockchain publish"}
 	}
-	text, err := documentFrom(stdin, name)
+	text, err := readDocument(stdin, name)
 	if err != nil {
 		return "", fmt.Errorf("reading %s: %w", name, err)
 	}
 	return text, nil
 }
 
-func documentFrom(stdin io.Reader, name string) (string, error) {
+func readDocument(stdin io.Reader, name string) (string, error) {
 	in, err := openFile(stdin, name)
 	if err != nil {
 		return "", err
 	}
 	defer in.Close()
-	const most = 2*maxReadme + 2 // in UTF-16, with a mark
+	const most = 2*maxReadmeSize + 2 // in UTF-16, with a mark
 	b, err := io.ReadAll(io.LimitReader(in, most+1))
 	if err != nil {
 		return "", err
@@ -57,7 +57,7 @@ func documentFrom(stdin io.Reader, name string) (string, error) {
 	switch {
 	case err != nil:
 		return "", err
-	case len(text) > maxReadme:
+	case len(text) > maxReadmeSize:
 		return "", errReadmeTooLarge
 	case oneLine(text) == "":
 		return "", errReadmeEmpty
@@ -73,9 +73,9 @@ func runReadme(ctx context.Context, g *global, target string) error {
 			return g.ui.print(view{value: res, names: []string{res.Digest}, text: res.Text})
 		}
 		if s, serr := c.Show(ctx, target); errors.Is(err, api.ErrNotFound) && serr == nil && s.Readme == nil {
-			err = &aloneError{err, "dockchain show " + s.Ref + " shows what is known about the image; its author can add a README with dockchain publish --readme FILE"}
+			err = &noPeersError{err, "dockchain show " + s.Ref + " shows what is known about the image; its author can add a README with dockchain publish --readme FILE"}
 		} else {
-			err = g.orAlone(ctx, c, target, err)
+			err = g.wrapNoPeers(ctx, c, target, err)
 		}
 		return fmt.Errorf("showing the README of %s: %w", shorten(target, 80), err)
 	})

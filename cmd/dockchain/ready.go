@@ -7,44 +7,44 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// meetWithin is how long a node that serves waits for its first peer before it says how many it has.
-const meetWithin = 2 * time.Second
+// firstPeerTimeout is how long a node that serves waits for its first peer before it says how many it has.
+const firstPeerTimeout = 2 * time.Second
 
 // readyView says that a node serves: at a terminal in a few lines, elsewhere by its addresses.
 func (g *global) readyView(ctx context.Context, a api.Addresses) view {
 	v := addressesView(a)
-	if g.ui.toPerson() {
-		v.spoken = g.spokenReady(ctx, a)
+	if g.ui.isTTY() {
+		v.tty = g.readyTTYLines(ctx, a)
 	}
 	return v
 }
 
-// spokenReady tells a person that the node serves, and what to do next. dockchain status --all has
+// readyTTYLines tells a person that the node serves, and what to do next. dockchain status --all has
 // the addresses.
-func (g *global) spokenReady(ctx context.Context, a api.Addresses) []spoken {
+func (g *global) readyTTYLines(ctx context.Context, a api.Addresses) []ttyLine {
 	text := " · " + peersAtStart(ctx, a.Socket)
 	if a.Registry != "" {
 		text += " · registry " + localName(a.Registry)
 	}
-	return []spoken{
-		{good, "ready", text},
-		{plainTone, "  to share an image   " + g.typed("publish IMAGE"), ""},
-		{plainTone, "  to find images      " + g.typed("search WORD"), ""},
+	return []ttyLine{
+		{toneOK, "ready", text},
+		{tonePlain, "  to share an image   " + g.commandLine("publish IMAGE"), ""},
+		{tonePlain, "  to find images      " + g.commandLine("search WORD"), ""},
 	}
 }
 
-// tellPage tells a person last what most people do next.
-func (g *global) tellPage() error {
-	if !g.ui.toPerson() {
+// printWebHint tells a person last what most people do next.
+func (g *global) printWebHint() error {
+	if !g.ui.isTTY() {
 		return nil
 	}
-	return g.ui.print(view{spoken: []spoken{{plainTone, g.typed("web") + " opens its page", ""}}})
+	return g.ui.print(view{tty: []ttyLine{{tonePlain, g.commandLine("web") + " opens its page", ""}}})
 }
 
 func peersAtStart(ctx context.Context, socket string) string {
 	c := api.NewSocketClient(socket)
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(ctx, meetWithin)
+	ctx, cancel := context.WithTimeout(ctx, firstPeerTimeout)
 	defer cancel()
 	for {
 		if s, err := c.Status(ctx); err == nil && s.Peers > 0 {
@@ -58,9 +58,9 @@ func peersAtStart(ctx context.Context, socket string) string {
 	}
 }
 
-// typed is a command line that asks the node of this command.
-func (g *global) typed(command string) string {
-	if named, _ := g.env("DOCKCHAIN_HOME"); g.homeNamed && named == "" {
+// commandLine is a command line that asks the node of this command.
+func (g *global) commandLine(command string) string {
+	if named, _ := g.env("DOCKCHAIN_HOME"); g.homeSet && named == "" {
 		return "dockchain --home " + g.home + " " + command
 	}
 	return "dockchain " + command

@@ -78,11 +78,11 @@ func (g *global) compareRebuilt(ctx context.Context, req *api.EndorseRequest, re
 		if err != nil || from != "blobs:"+digest {
 			from = meant.Image
 		}
-		d, err := g.diff(ctx, c, api.DiffRequest{From: from, To: rebuilt, Thorough: true, Limit: listedFiles})
+		d, err := g.diff(ctx, c, api.DiffRequest{From: from, To: rebuilt, Thorough: true, Limit: maxListedFiles})
 		if err != nil {
 			return err
 		}
-		for _, line := range diffView(d, listedFiles).lines {
+		for _, line := range diffView(d, maxListedFiles).lines {
 			g.ui.note("%s", line)
 		}
 		switch {

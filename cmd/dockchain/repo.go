@@ -13,7 +13,7 @@ import (
 )
 
 func newRepoCommand(g *global) *cobra.Command {
-	return group(&cobra.Command{
+	return newGroupCommand(&cobra.Command{
 		Use:   "repo",
 		Short: "Manage the repositories of the local registry",
 		Long: `Manage the repositories of the local registry, to which you push images with docker push
@@ -100,7 +100,7 @@ func runRepoShow(ctx context.Context, g *global, name string) error {
 	return g.withData(ctx, func(c *api.Client) error {
 		repo, err := c.Repo(ctx, name)
 		if err != nil {
-			return fmt.Errorf("showing %s: %w", name, orSee("dockchain repo ls", err))
+			return fmt.Errorf("showing %s: %w", name, withListHint("dockchain repo ls", err))
 		}
 		return g.ui.print(repoView(g.ui, repo))
 	})
@@ -109,7 +109,7 @@ func runRepoShow(ctx context.Context, g *global, name string) error {
 func runRepoSet(ctx context.Context, g *global, name string, set api.RepositorySettings) error {
 	return g.withData(ctx, func(c *api.Client) error {
 		if set.PublishOnPush != nil && *set.PublishOnPush && strings.HasPrefix(name, "me/") {
-			if _, err := g.tellPublic(ctx, c, name); err != nil {
+			if _, err := g.warnPublic(ctx, c, name); err != nil {
 				return fmt.Errorf("changing %s: %w", name, err)
 			}
 		}
@@ -123,12 +123,12 @@ func runRepoSet(ctx context.Context, g *global, name string, set api.RepositoryS
 
 func runRepoRemove(ctx context.Context, g *global, names []string) error {
 	return g.withData(ctx, func(c *api.Client) error {
-		return g.each(names, "removing", func(name string) error { return orSee("dockchain repo ls", c.RemoveRepo(ctx, name)) })
+		return g.forEach(names, "removing", func(name string) error { return withListHint("dockchain repo ls", c.RemoveRepo(ctx, name)) })
 	})
 }
 
 func reposView(all []api.Repository) view {
-	v := view{value: all, list: anyList(all), header: []string{"NAME", "TAGS", "PUBLISHES", "WAITING"}, none: "no repositories yet; to push an image: docker push ADDRESS/me/REPO:TAG, with the registry's address from dockchain status"}
+	v := view{value: all, list: anyList(all), header: []string{"NAME", "TAGS", "PUBLISHES", "WAITING"}, emptyHint: "no repositories yet; to push an image: docker push ADDRESS/me/REPO:TAG, with the registry's address from dockchain status"}
 	for _, r := range all {
 		publishes := "by hand"
 		if r.PublishOnPush {
@@ -144,7 +144,7 @@ func repoView(u *ui, r api.Repository) view {
 	v := view{value: r, header: []string{"TAG", "DIGEST", "PUSHED", "STATE"}}
 	for _, t := range r.Tags {
 		pushed := t.Pushed.Format("2006-01-02 15:04")
-		if u.toPerson() {
+		if u.isTTY() {
 			pushed = u.ago(t.Pushed)
 		}
 		v.names = append(v.names, r.Name+":"+t.Tag)

@@ -55,15 +55,15 @@ type restoreOptions struct {
 }
 
 func runRestore(cmd *cobra.Command, g *global, o *restoreOptions, file string) error {
-	if err := g.useOwn(); err != nil {
+	if err := g.useUserHome(); err != nil {
 		return err
 	}
 	from := cmd.InOrStdin()
 	if file != "-" {
-		file = g.meantPath(file)
+		file = g.expandPath(file)
 		f, err := os.Open(file)
 		if err != nil {
-			return fmt.Errorf("restoring a backup: %w", noFile(err))
+			return fmt.Errorf("restoring a backup: %w", wrapNoFile(err))
 		}
 		defer f.Close()
 		from = f
@@ -77,23 +77,23 @@ func runRestore(cmd *cobra.Command, g *global, o *restoreOptions, file string) e
 	if err := node.MayRestore(g.home); err != nil {
 		return fmt.Errorf("restoring a backup: %w", err)
 	}
-	passphrase, err := o.passphrase.know(cmd.Context(), g)
+	passphrase, err := o.passphrase.readExisting(cmd.Context(), g)
 	if err != nil {
 		return err
 	}
-	g.ui.working("restoring the backup")
-	s, err := unseal(cmd.Context(), from, passphrase, g.home, o.nobodyElse)
+	g.ui.startSpinner("restoring the backup")
+	s, err := restoreBackup(cmd.Context(), from, passphrase, g.home, o.nobodyElse)
 	if err != nil {
 		return fmt.Errorf("restoring %s: %w", file, err)
 	}
-	r := restored{Home: g.home, Asks: !o.nobodyElse, Summary: s}
-	if r.Settings, err = g.placeSettings(); err != nil {
+	r := restoreResult{Home: g.home, Asks: !o.nobodyElse, Summary: s}
+	if r.Settings, err = g.installConfig(); err != nil {
 		return fmt.Errorf("the data is restored, but its configuration file is still in %s: %w", g.home, err)
 	}
 	return g.ui.print(restoredView(g.ui, r))
 }
 
-func unseal(ctx context.Context, from io.Reader, passphrase, home string, nobodyElse bool) (backup.Summary, error) {
+func restoreBackup(ctx context.Context, from io.Reader, passphrase, home string, nobodyElse bool) (backup.Summary, error) {
 	archive, err := backup.Unseal(from, passphrase)
 	if err != nil {
 		return backup.Summary{}, err
@@ -101,10 +101,10 @@ func unseal(ctx context.Context, from io.Reader, passphrase, home string, nobody
 	return node.Restore(ctx, archive, home, nobodyElse, slog.New(slog.DiscardHandler))
 }
 
-// placeSettings moves the configuration file of the backup to where this user's commands
+// installConfig moves the configuration file of the backup to where this user's commands
 // look for one, if there is none. Of a data directory that is not the usual one, as that of
 // a service, nobody knows where that is. It gives the path where the file is.
-func (g *global) placeSettings() (string, error) {
+func (g *global) installConfig() (string, error) {
 	from := filepath.Join(g.home, "config.toml")
 	b, err := os.ReadFile(from)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -119,7 +119,7 @@ func (g *global) placeSettings() (string, error) {
 	to := g.configPath()
 	usual, homeErr := g.dataHome()
 	c, err := decodeConfig(string(b))
-	if homeErr != nil || g.home != usual || g.file.path != "" || to == "" || err != nil || c.Home != nil && g.meantPath(*c.Home) != g.home {
+	if homeErr != nil || g.home != usual || g.file.path != "" || to == "" || err != nil || c.Home != nil && g.expandPath(*c.Home) != g.home {
 		return from, nil //nolint:nilerr // of a file that this program does not read
 	}
 	if _, err := os.Lstat(to); !errors.Is(err, fs.ErrNotExist) {
@@ -128,7 +128,7 @@ func (g *global) placeSettings() (string, error) {
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return from, err
 	}
-	err = writeWhole(to, false, func(w io.Writer) error {
+	err = writeAtomic(to, false, func(w io.Writer) error {
 		_, err := io.Copy(w, bytes.NewReader(b))
 		return err
 	})
@@ -138,18 +138,18 @@ func (g *global) placeSettings() (string, error) {
 	return to, os.Remove(from)
 }
 
-// restored is what -o json prints.
-type restored struct {
+// restoreResult is what -o json prints.
+type restoreResult struct {
 	Home     string `json:"home"`
 	Settings string `json:"settings,omitempty"` // where the configuration file is
 	Asks     bool   `json:"asks"`               // others, before it signs
 	backup.Summary
 }
 
-func restoredView(u *ui, r restored) view {
+func restoredView(u *ui, r restoreResult) view {
 	v := view{value: r, names: []string{r.Home}, rows: append([][]string{
 		{"data", r.Home}, {"as of", r.Made.Format("2006-01-02 15:04 MST")},
-	}, contentsOf(r.Summary)...)}
+	}, backupRows(r.Summary)...)}
 	switch r.Settings {
 	case "":
 	case filepath.Join(r.Home, "config.toml"):
@@ -158,7 +158,7 @@ func restoredView(u *ui, r restored) view {
 		v.lines = append(v.lines, "The configuration file is "+r.Settings+".")
 	}
 	if r.Asks {
-		v.lines = append(v.lines, u.plainly("Start the node now. It signs nothing until other nodes have confirmed how long your log is; dockchain status shows this.",
+		v.lines = append(v.lines, u.reword("Start the node now. It signs nothing until other nodes have confirmed how long your log is; dockchain status shows this.",
 			"Nothing is signed until others have said how long your log is: start the node, and dockchain status tells."))
 	}
 	return v

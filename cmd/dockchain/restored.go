@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// backupDue is said after a change of keys.
-const backupDue = "make a new backup: older ones can no longer change the keys"
+// backupReminder is said after a change of keys.
+const backupReminder = "make a new backup: older ones can no longer change the keys"
 
 // runNobodyElse has restored data sign without asking others.
 func runNobodyElse(ctx context.Context, g *global) error {

@@ -12,7 +12,7 @@ import (
 
 func newRevokeCommand(g *global) *cobra.Command {
 	var req api.RevokeRequest
-	var p proposing
+	var p proposeFlag
 	cmd := &cobra.Command{
 		Use:   "revoke TARGET",
 		Short: "Revoke a release",
@@ -40,7 +40,7 @@ deleted.`,
 
 func newRevokeKeyCommand(g *global) *cobra.Command {
 	var req api.RevokeRequest
-	var p proposing
+	var p proposeFlag
 	cmd := &cobra.Command{
 		Use:   "key FINGERPRINT --last-valid ENTRY",
 		Short: "Revoke what a stolen key signed",
@@ -66,15 +66,15 @@ Your only key cannot be revoked; replace it with dockchain author rotate or reco
 	return cmd
 }
 
-func runRevoke(ctx context.Context, g *global, p proposing, req api.RevokeRequest) error {
-	req.Way = p.way()
+func runRevoke(ctx context.Context, g *global, p proposeFlag, req api.RevokeRequest) error {
+	req.Way = p.mode()
 	return g.withData(ctx, func(c *api.Client) error {
 		res, err := c.Revoke(ctx, req)
 		if err != nil {
 			return fmt.Errorf("revoking %s: %w", shorten(req.Target+req.Key, 80), err)
 		}
 		if res.Proposal != "" {
-			return g.proposed(p, api.Said{Type: "revoke", What: res.What, Author: res.Author, Entry: res.Entry, Proposal: res.Proposal})
+			return g.saveProposal(p, api.Said{Type: "revoke", What: res.What, Author: res.Author, Entry: res.Entry, Proposal: res.Proposal})
 		}
 		return g.ui.print(revokedView(res))
 	})

@@ -50,17 +50,17 @@ func runRemove(ctx context.Context, g *global, yes bool, targets []string) error
 	}
 	return g.withData(ctx, func(c *api.Client) error {
 		var removed []api.RemovedImage
-		err := g.each(targets, "removing", func(target string) error {
+		err := g.forEach(targets, "removing", func(target string) error {
 			got, err := c.Remove(ctx, api.RemoveRequest{Image: target, Yes: yes})
 			if errors.Is(err, api.ErrKept) {
-				if err = g.agreeToRemove(target, err); err == nil {
+				if err = g.confirmRemove(target, err); err == nil {
 					got, err = c.Remove(ctx, api.RemoveRequest{Image: target, Yes: true})
 				}
 			}
 			if err == nil {
 				removed = append(removed, got)
 			}
-			return notRemoved(ctx, c, target, err)
+			return explainNotRemoved(ctx, c, target, err)
 		})
 		if len(removed) > 0 {
 			err = errors.Join(err, g.ui.print(removedView(removed)))
@@ -74,25 +74,25 @@ func runRemove(ctx context.Context, g *global, yes bool, targets []string) error
 	})
 }
 
-// notRemoved tells of an image that was pushed to the local registry alone where that is.
-func notRemoved(ctx context.Context, c *api.Client, target string, err error) error {
+// explainNotRemoved tells of an image that was pushed to the local registry alone where that is.
+func explainNotRemoved(ctx context.Context, c *api.Client, target string, err error) error {
 	if !errors.Is(err, api.ErrNotFound) {
-		return orSee("dockchain images", err)
+		return withListHint("dockchain images", err)
 	}
 	repo, tag := target, "latest"
 	if at := strings.LastIndex(target, ":"); at > strings.LastIndex(target, "/") {
 		repo, tag = target[:at], target[at+1:]
 	}
 	if r, rerr := c.Repo(ctx, repo); rerr == nil && slices.ContainsFunc(r.Tags, func(t api.RepositoryTag) bool { return t.Tag == tag }) {
-		return &listedError{fmt.Errorf("%w among the images: it is only in the local registry; to remove that repository, use dockchain repo rm %s", api.ErrNotFound, r.Name), "dockchain repo show " + r.Name}
+		return &notListedError{fmt.Errorf("%w among the images: it is only in the local registry; to remove that repository, use dockchain repo rm %s", api.ErrNotFound, r.Name), "dockchain repo show " + r.Name}
 	}
-	return orSee("dockchain images", err)
+	return withListHint("dockchain images", err)
 }
 
-var errStays = errors.New("it was not removed")
+var errRemoveDeclined = errors.New("it was not removed")
 
-// agreeToRemove has whoever sits at a terminal agree to what the node would not do without being asked.
-func (g *global) agreeToRemove(target string, asks error) error {
+// confirmRemove has whoever sits at a terminal agree to what the node would not do without being asked.
+func (g *global) confirmRemove(target string, asks error) error {
 	if !isTerminal(os.Stdin) || !isTerminal(os.Stdout) {
 		return asks
 	}
@@ -102,8 +102,8 @@ func (g *global) agreeToRemove(target string, asks error) error {
 	}
 	defer tty.Close()
 	g.ui.note("%s: %s.", target, strings.TrimPrefix(asks.Error(), api.ErrKept.Error()+": "))
-	if !saysYes(tty, "Remove it?") {
-		return errStays
+	if !promptYesNo(tty, "Remove it?") {
+		return errRemoveDeclined
 	}
 	return nil
 }
@@ -125,12 +125,12 @@ func removedView(all []api.RemovedImage) view {
 	return v
 }
 
-// completeWithin bounds how long a shell waits for names.
-const completeWithin = time.Second
+// completionTimeout bounds how long a shell waits for names.
+const completionTimeout = time.Second
 
 // completeImages gives a shell the names of the images on this disk, if a node runs.
 func (g *global) completeImages(cmd *cobra.Command, args []string, begun string) (names []string, _ cobra.ShellCompDirective) {
-	ctx, cancel := context.WithTimeout(cmd.Context(), completeWithin)
+	ctx, cancel := context.WithTimeout(cmd.Context(), completionTimeout)
 	defer cancel()
 	if err := g.prepare(cmd); err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp

@@ -14,19 +14,19 @@ import (
 // global is what all commands share: the flags of every command, the
 // environment and the one who prints.
 type global struct {
-	args      []string // the command line
-	ui        *ui
-	env       func(string) (string, bool)
-	home      string
-	config    string
-	network   string // that the command is about; "": the node's first
-	homeErr   error  // why home is not known
-	homeNamed bool   // by --home or DOCKCHAIN_HOME
-	// service is the node of a package. Where asksService is set it is the one to ask, home
+	args    []string // the command line
+	ui      *ui
+	env     func(string) (string, bool)
+	home    string
+	config  string
+	network string // that the command is about; "": the node's first
+	homeErr error  // why home is not known
+	homeSet bool   // by --home or DOCKCHAIN_HOME
+	// service is the node of a package. Where useService is set it is the one to ask, home
 	// is its data directory, and own would be that of the user.
-	service     service
-	asksService bool
-	own         struct {
+	service    systemService
+	useService bool
+	own        struct {
 		home string
 		err  error
 	}
@@ -35,10 +35,10 @@ type global struct {
 	configErr error
 	// configSkipped is why the default configuration file could not be read, or nil.
 	configSkipped error
-	// configNamed tells that --config was given.
-	configNamed bool
-	file        fileConfig // as far as it is no flag
-	started     bool       // the command line parsed; errors from here on are not usage
+	// configSet tells that --config was given.
+	configSet bool
+	file      fileConfig // as far as it is no flag
+	started   bool       // the command line parsed; errors from here on are not usage
 }
 
 func newRootCommand(g *global) *cobra.Command {
@@ -56,7 +56,7 @@ them from anyone who has them. Every image is verified before it is accepted.`,
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		Args:          cobra.NoArgs,
-		RunE:          func(cmd *cobra.Command, _ []string) error { return printFirstHelp(cmd) },
+		RunE:          func(cmd *cobra.Command, _ []string) error { return printShortHelp(cmd) },
 		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
 			if err := g.prepare(cmd); err != nil {
 				return err
@@ -67,12 +67,12 @@ them from anyone who has them. Every image is verified before it is accepted.`,
 	root.SetVersionTemplate("dockchain {{.Version}}\n")
 	root.SetOut(g.ui.out)
 	root.SetErr(g.ui.err)
-	useHelp(root)
+	installHelp(root)
 	g.addFlags(root.PersistentFlags())
 	// run and author create have a flag of that name with another meaning, which hides this one.
 	root.PersistentFlags().StringVar(&g.network, "network", "", "`name`: one of the node's networks (default: its first)")
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(formats(), cobra.ShellCompDirectiveNoFileComp))
-	_ = root.RegisterFlagCompletionFunc("color", cobra.FixedCompletions(colours(), cobra.ShellCompDirectiveNoFileComp))
+	_ = root.RegisterFlagCompletionFunc("color", cobra.FixedCompletions(colourModes(), cobra.ShellCompDirectiveNoFileComp))
 	_ = root.MarkPersistentFlagDirname("home")
 	root.AddCommand(
 		newRunCommand(g), newStopCommand(g), newQuickstartCommand(g), newPublishCommand(g), newFetchCommand(g), newSearchCommand(g),
@@ -86,10 +86,10 @@ them from anyone who has them. Every image is verified before it is accepted.`,
 			c.ValidArgsFunction = cobra.NoFileCompletions
 		}
 	}
-	g.takeShortNames(root)
-	helpOfNone(root)
-	readAsMeant(root)
-	root.SetFlagErrorFunc(badFlag)
+	g.acceptShortNames(root)
+	configureHelpCommand(root)
+	normalizeFlags(root)
+	root.SetFlagErrorFunc(flagError)
 	return root
 }
 
@@ -104,22 +104,22 @@ func (g *global) addFlags(f *pflag.FlagSet) {
 
 // prepare resolves flags, environment and file once, before a command runs.
 func (g *global) prepare(cmd *cobra.Command) error {
-	if g.configErr = g.resolve(cmd); g.configErr != nil && cmd.Annotations[tolerant] == "" {
+	if g.configErr = g.resolveSettings(cmd); g.configErr != nil && cmd.Annotations[allowBadConfig] == "" {
 		return g.configErr
 	}
-	if err := g.meantPaths(cmd); err != nil {
+	if err := g.expandPaths(cmd); err != nil {
 		return err
 	}
 	if !slices.Contains(formats(), g.ui.format) {
 		return fmt.Errorf("-o %s: use table, wide, json, jsonl or name", g.ui.format)
 	}
-	if !slices.Contains(colours(), g.ui.colour) {
+	if !slices.Contains(colourModes(), g.ui.colour) {
 		return fmt.Errorf("--color %s: use auto, always or never", g.ui.colour)
 	}
 	g.started = true
-	g.ui.goesOn(cmd)
+	g.ui.spinnerForCommand(cmd)
 	named := g.home != ""
-	g.homeNamed = named
+	g.homeSet = named
 	if !named {
 		g.home, g.homeErr = g.dataHome()
 	}
@@ -147,16 +147,16 @@ func (g *global) dataHome() (string, error) {
 	return filepath.Join(home, ".local", "share", "dockchain"), nil
 }
 
-// group is a command that only holds others.
-func group(cmd *cobra.Command, children ...*cobra.Command) *cobra.Command {
+// newGroupCommand is a command that only holds others.
+func newGroupCommand(cmd *cobra.Command, children ...*cobra.Command) *cobra.Command {
 	cmd.Args = cobra.NoArgs
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 	cmd.AddCommand(children...)
 	return cmd
 }
 
-// each does the same with all, and tells whether it was done with some.
-func (g *global) each(all []string, doing string, do func(string) error) error {
+// forEach does the same with all, and tells whether it was done with some.
+func (g *global) forEach(all []string, doing string, do func(string) error) error {
 	var errs []error
 	for _, one := range all {
 		if err := do(one); err != nil {

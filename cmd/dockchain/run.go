@@ -90,7 +90,7 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&c.Invitation, "invitation", "", "`file`: invitation to a private network (dockchain network --help)")
 	f.StringVar(&c.Site.Name, "site", "", "`name`: site whose members share images pulled from registries, or off (default: the local network)")
 	f.StringVar(&c.Site.SecretFile, "site-secret", "", "`file`: secret shared by the members of --site")
-	f.Var((*spanOrNever)(&c.Site.LoginValid), "login-valid", "`time`: how long members of the site exchange an image behind a login while its registry is down, or 0 (default 24h)")
+	f.Var((*durationOrNever)(&c.Site.LoginValid), "login-valid", "`time`: how long members of the site exchange an image behind a login while its registry is down, or 0 (default 24h)")
 	f.IntVar(&c.Early.Holders, "early-holders", 2, "`number`: nodes that must have an image before podman starts it early")
 	f.BoolVar(&o.loader, "loader", true, "load followed images into Docker; false leaves that to dockchain loader")
 	f.BoolVar(&o.preheat, "accept-preheat", true, "fetch images that members of the site ask for with dockchain preheat")
@@ -140,10 +140,10 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 
 	o.addWitnessFlags(cmd)
 	f.IntVar(&c.WorkBits, "work", 0, "`bits`: proof of work when your author is created (default 18)")
-	addRates(cmd, c)
+	addRateFlags(cmd, c)
 	addGuestFlags(cmd, &c.Guests)
 	addDateFlags(cmd, &c.Dates)
-	addLimits(cmd, &c.Quota)
+	addQuotaFlags(cmd, &c.Quota)
 	addStorageFlags(cmd, &c.Storage)
 	f.Var((*durationValue)(&c.Journal.Keep), "journal-keep", "`time`: how long journal entries are kept (default 400 days)")
 	f.StringSliceVar(&c.JournalTrustees, "journal-trustees", nil, "`people`: seal the copies of the journal, so that only these people together can disclose them")
@@ -209,21 +209,21 @@ func (o *runOptions) addWitnessFlags(cmd *cobra.Command) {
 }
 
 func runRun(ctx context.Context, g *global, o *runOptions) error {
-	ready, err := g.inBackground()
+	ready, err := g.initDetached()
 	if err != nil {
 		return err
 	}
-	log, err := newLogger(logs{g.ui}, o.logFormat, &o.logLevel)
+	log, err := newLogger(logWriter{g.ui}, o.logFormat, &o.logLevel)
 	if err != nil {
 		return err
 	}
-	if g.asksService && g.service.runs(ctx) {
-		return errServiceRuns // before anything is made that would hide it
+	if g.useService && g.service.running(ctx) {
+		return errServiceRunning // before anything is made that would hide it
 	}
 	if err := o.configure(g); err != nil {
-		return lastingError{err}
+		return permanentError{err}
 	}
-	if err := g.refuseOthers(); err != nil {
+	if err := g.rejectForeignDataDir(); err != nil {
 		return err
 	}
 	if err := removeReadyFile(o.readyFile); err != nil {
@@ -232,17 +232,17 @@ func runRun(ctx context.Context, g *global, o *runOptions) error {
 	for _, n := range g.file.notes {
 		g.ui.note("dockchain: reading the configuration: %s", n)
 	}
-	g.ui.working("starting the node")
+	g.ui.startSpinner("starting the node")
 	n, err := g.newNode(ctx, o.node, log)
 	if err != nil {
-		err = fmt.Errorf("starting the node: %w", g.orNotYours(err))
-		if isLasting(err) {
-			err = lastingError{err}
+		err = fmt.Errorf("starting the node: %w", g.wrapOwnerError(err))
+		if isPermanent(err) {
+			err = permanentError{err}
 		}
 		return err
 	}
-	context.AfterFunc(ctx, func() { g.tellSystemd("STOPPING=1") })
-	err = serveAndTell(ctx, g, n, o.readyFile, ready)
+	context.AfterFunc(ctx, func() { g.sdNotify("STOPPING=1") })
+	err = serveAndNotify(ctx, g, n, o.readyFile, ready)
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		err = nil // being told to stop is how a node ends
 	}
@@ -251,7 +251,7 @@ func runRun(ctx context.Context, g *global, o *runOptions) error {
 
 // configure adds what is no flag, and says what is wrong with all of it.
 func (o *runOptions) configure(g *global) error {
-	if err := g.useOwn(); err != nil {
+	if err := g.useUserHome(); err != nil {
 		return err
 	}
 	o.node.NoRelaying, o.node.Site.NoPreheat, o.node.NoLoader = !o.relay, !o.preheat, !o.loader
@@ -263,10 +263,10 @@ func (o *runOptions) configure(g *global) error {
 	if o.node.JournalEndpoints, err = g.file.Journal.endpoints(); err != nil {
 		return fmt.Errorf("reading the configuration: journal: %w", err)
 	}
-	if o.node.News.Endpoints, err = (journalTable{g.file.News.Endpoints}).endpoints(); err != nil {
+	if o.node.News.Endpoints, err = (journalConfig{g.file.News.Endpoints}).endpoints(); err != nil {
 		return fmt.Errorf("reading the configuration: news: %w", err)
 	}
-	if err := g.file.applyDoor(&o.node); err != nil {
+	if err := g.file.applyRegistry(&o.node); err != nil {
 		return fmt.Errorf("reading the configuration: %w", err)
 	}
 	if err := g.file.Limits.apply(&o.node); err != nil {
@@ -278,8 +278,8 @@ func (o *runOptions) configure(g *global) error {
 	return nil
 }
 
-// serveAndTell runs a node, and tells its addresses once it answers.
-func serveAndTell(told context.Context, g *global, n *node.Node, readyFile string, ready *os.File) error {
+// serveAndNotify runs a node, and tells its addresses once it answers.
+func serveAndNotify(told context.Context, g *global, n *node.Node, readyFile string, ready *os.File) error {
 	running, ended := context.WithCancel(told)
 	tasks, ctx := errgroup.WithContext(running)
 	tasks.Go(func() error {
@@ -287,26 +287,26 @@ func serveAndTell(told context.Context, g *global, n *node.Node, readyFile strin
 		return n.Run(ctx)
 	})
 	tasks.Go(func() error {
-		if err := awaitAnswer(ctx, n.Addresses().Socket); err != nil {
+		if err := waitForSocket(ctx, n.Addresses().Socket); err != nil {
 			return told.Err()
 		}
 		if err := writeReadyFile(readyFile, n.Addresses()); err != nil {
 			return err
 		}
-		if err := tellReady(ready, n.Addresses()); err != nil {
+		if err := notifyReady(ready, n.Addresses()); err != nil {
 			return err
 		}
-		g.tellSystemd("READY=1")
+		g.sdNotify("READY=1")
 		if err := g.ui.print(g.readyView(ctx, n.Addresses())); err != nil {
 			return err
 		}
-		g.tellOpen()
-		return g.tellPage()
+		g.warnOpenNetwork()
+		return g.printWebHint()
 	})
 	return tasks.Wait()
 }
 
-func awaitAnswer(ctx context.Context, socket string) error {
+func waitForSocket(ctx context.Context, socket string) error {
 	c := api.NewSocketClient(socket)
 	defer c.Close()
 	for {

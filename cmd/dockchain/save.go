@@ -31,7 +31,7 @@ standard output.`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if args[1] != "-" {
-				return runSave(cmd.Context(), g, archive.Saving{Image: args[0], File: g.meantPath(args[1]), Keys: keys})
+				return runSave(cmd.Context(), g, archive.Saving{Image: args[0], File: g.expandPath(args[1]), Keys: keys})
 			}
 			if len(keys) > 0 {
 				return &usageError{err: errors.New("--openpgp can only sign a file: name one instead of -"), command: cmd.CommandPath()}
@@ -50,8 +50,8 @@ func runSave(ctx context.Context, g *global, s archive.Saving) error {
 		return fmt.Errorf("%s: %w", doing, noEngineError{err})
 	}
 	defer e.Close()
-	g.ui.working("Docker is exporting " + s.Image)
-	s.Signing = g.ui.rest
+	g.ui.startSpinner("Docker is exporting " + s.Image)
+	s.Signing = g.ui.stopSpinner
 	res, err := archive.Save(ctx, e, s)
 	if err != nil {
 		return fmt.Errorf("%s: %w", doing, err)

@@ -92,8 +92,8 @@ func TestFilesAsSaved(t *testing.T) {
 			c, err := notificationsConfig{Endpoints: []endpointsConfig{{Name: "ci", URL: "https://ci.example", CAFile: f}}}.config()
 			return c.Validate(), err
 		}},
-		{"magnet link", link + "\n", func(f string) (any, error) { return targetOf(f) }},
-		{"magnet link as a shortcut", "[InternetShortcut]\nURL=" + link + "\n", func(f string) (any, error) { return targetOf(f) }},
+		{"magnet link", link + "\n", func(f string) (any, error) { return resolveTarget(f) }},
+		{"magnet link as a shortcut", "[InternetShortcut]\nURL=" + link + "\n", func(f string) (any, error) { return resolveTarget(f) }},
 	} {
 		t.Run(kind.name, func(t *testing.T) {
 			t.Parallel()

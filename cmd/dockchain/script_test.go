@@ -30,7 +30,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	sealingWork = 10 // backups that nobody keeps need not take a second to open
+	scryptWorkFactor = 10 // backups that nobody keeps need not take a second to open
 	systemRoot = "/nonexistent"
 	testenv.Parallel(6)
 	testenv.TempInMemory()

@@ -16,7 +16,7 @@ import (
 
 func newReaderKeyCommand(g *global) *cobra.Command {
 	var req api.ReaderKeyRequest
-	var p proposing
+	var p proposeFlag
 	cmd := &cobra.Command{
 		Use:   "reader-key",
 		Short: "Announce the key with which you read sealed documents",
@@ -26,8 +26,8 @@ rotate leaves it alone. It is the file author/reader.key in the data directory, 
 		Example: "  dockchain author reader-key",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			req.Way = p.way()
-			return g.say(cmd.Context(), p, "announcing your reader's key", func(ctx context.Context, c *api.Client) (api.Said, error) {
+			req.Way = p.mode()
+			return g.appendOrPropose(cmd.Context(), p, "announcing your reader's key", func(ctx context.Context, c *api.Client) (api.Said, error) {
 				return c.ReaderKey(ctx, req)
 			})
 		},
@@ -37,7 +37,7 @@ rotate leaves it alone. It is the file author/reader.key in the data directory, 
 	return cmd
 }
 
-func entryNumber(cmd *cobra.Command, text string) (uint64, error) {
+func parseEntryNumber(cmd *cobra.Command, text string) (uint64, error) {
 	n, err := strconv.ParseUint(typed.Word(text), 10, 63)
 	if err != nil {
 		return 0, &usageError{err: fmt.Errorf("%s: want the number of an entry, which dockchain show and dockchain ledger log list", text), command: cmd.CommandPath()}
@@ -56,7 +56,7 @@ AUTHOR and ENTRY say where it is in a log, as dockchain show lists it. Reading l
   dockchain open dave 7 --sealed audit.age`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			n, err := entryNumber(cmd, args[1])
+			n, err := parseEntryNumber(cmd, args[1])
 			if err != nil {
 				return err
 			}
@@ -73,7 +73,7 @@ AUTHOR and ENTRY say where it is in a log, as dockchain show lists it. Reading l
 					return err
 				}
 				g.ui.note("%s, about %s (%s)", oneLine(res.PredicateType), oneLine(res.Name), res.Image)
-				return g.ui.print(view{value: res, names: []string{res.Image}, lines: strings.Split(text, "\n"), copied: true})
+				return g.ui.print(view{value: res, names: []string{res.Image}, lines: strings.Split(text, "\n"), noWrap: true})
 			})
 		},
 	}
@@ -85,7 +85,7 @@ type discloseOptions struct {
 	to                    []string
 	journal, since, until string
 	yes                   bool
-	proposing
+	proposeFlag
 }
 
 func newDiscloseCommand(g *global) *cobra.Command {
@@ -129,7 +129,7 @@ its first minute to its last. Times have the forms that dockchain journal accept
 }
 
 func (o discloseOptions) request(cmd *cobra.Command, g *global, args []string) (req api.DiscloseRequest, err error) {
-	req = api.DiscloseRequest{Author: o.journal, To: o.to, Way: o.way()}
+	req = api.DiscloseRequest{Author: o.journal, To: o.to, Way: o.mode()}
 	times, err := journalOptions{since: o.since, until: o.until, number: 1}.request(g.ui.now())
 	switch req.Since, req.Until = times.Since, times.Until; {
 	case err != nil:
@@ -137,7 +137,7 @@ func (o discloseOptions) request(cmd *cobra.Command, g *global, args []string) (
 		err = errors.New("--to is missing: who can read it from now on")
 	case len(args) == 2 && o.journal+o.since+o.until == "":
 		req.Author = args[0]
-		req.Entry, err = entryNumber(cmd, args[1])
+		req.Entry, err = parseEntryNumber(cmd, args[1])
 		return req, err
 	case len(args) > 0 || o.journal == "" || req.Since.IsZero():
 		err = errors.New("give either AUTHOR and ENTRY, or --journal HOST and --since TIME")
@@ -156,15 +156,15 @@ func runDisclose(ctx context.Context, g *global, c *api.Client, o discloseOption
 	}
 	what := fmt.Sprintf("entry %d of %s", req.Entry, req.Author)
 	if !res.Since.IsZero() {
-		what = fmt.Sprintf("the journal of %s from %s to %s", req.Author, when(res.Since), when(res.Until))
+		what = fmt.Sprintf("the journal of %s from %s to %s", req.Author, formatTimestamp(res.Since), formatTimestamp(res.Until))
 	}
 	if res.Need > 0 {
-		g.ui.note("With the parts of %s, %s can read %s, for good.", plural(res.Need, "trustee"), whomOf(res.To), what)
+		g.ui.note("With the parts of %s, %s can read %s, for good.", plural(res.Need, "trustee"), recipientsText(res.To), what)
 	} else {
-		g.ui.note("From now on, %s can read %s, for good.", whomOf(res.To), what)
+		g.ui.note("From now on, %s can read %s, for good.", recipientsText(res.To), what)
 	}
 	if !o.yes {
-		if err := askFirst("Disclose it?", "nothing was disclosed", "dockchain disclose"); err != nil {
+		if err := confirm("Disclose it?", "nothing was disclosed", "dockchain disclose"); err != nil {
 			return err
 		}
 	}
@@ -175,15 +175,15 @@ func runDisclose(ctx context.Context, g *global, c *api.Client, o discloseOption
 	v := view{value: res}
 	for _, said := range res.Entries {
 		if said.Proposal != "" {
-			return g.proposed(o.proposing, said)
+			return g.saveProposal(o.proposeFlag, said)
 		}
-		one := saidView(said)
+		one := statementView(said)
 		v.names, v.lines = append(v.names, one.names...), append(v.lines, one.lines...)
 	}
 	return g.ui.print(v)
 }
 
-func whomOf(names []string) string {
+func recipientsText(names []string) string {
 	if len(names) == 0 {
 		return "everybody"
 	}
@@ -194,21 +194,21 @@ func whomOf(names []string) string {
 func sealedLines(by string, entry uint64, s *api.Sealed) []string {
 	line := fmt.Sprintf("  a sealed document  by %s, entry %d, since %s", by, entry, s.Since.UTC().Format("2006-01-02"))
 	if len(s.For) > 0 {
-		line += ", for " + whomOf(s.For)
+		line += ", for " + recipientsText(s.For)
 	}
 	lines := []string{line}
 	if s.Dated != nil {
 		lines = append(lines, "    "+s.Dated.String())
 	}
 	if len(s.Trustees) > 0 {
-		lines = append(lines, fmt.Sprintf("    %d of %s can disclose it", s.Need, whomOf(s.Trustees)))
+		lines = append(lines, fmt.Sprintf("    %d of %s can disclose it", s.Need, recipientsText(s.Trustees)))
 	}
 	for _, d := range s.Opened {
 		did := "opened it for"
 		if d.IsPart {
 			did = "gave a trustee's part to"
 		}
-		lines = append(lines, fmt.Sprintf("    %s %s %s, in entry %d", d.By, did, whomOf(d.To), d.Entry))
+		lines = append(lines, fmt.Sprintf("    %s %s %s, in entry %d", d.By, did, recipientsText(d.To), d.Entry))
 	}
 	return lines
 }

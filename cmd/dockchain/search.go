@@ -64,24 +64,24 @@ func runSearch(ctx context.Context, g *global, o searchOptions, words []string) 
 		if err != nil {
 			return fmt.Errorf("searching: %w", err)
 		}
-		if err := g.ui.print(foundView(g.ui, found)); err != nil {
+		if err := g.ui.print(searchView(g.ui, found)); err != nil {
 			return err
 		}
 		if len(found) == 0 {
-			return whyNothing(ctx, g, c, req, total)
+			return noResultsHint(ctx, g, c, req, total)
 		}
 		if shown := o.offset + len(found); shown < total {
 			g.ui.note("%d of %d; for more: --offset %d", len(found), total, shown)
 		}
-		return g.notesAlone(ctx, c)
+		return g.noteNoPeers(ctx, c)
 	})
 }
 
-// whyNothing says of a search without answers how much there is to be searched, who could
+// noResultsHint says of a search without answers how much there is to be searched, who could
 // tell of more, and what is called alike.
-func whyNothing(ctx context.Context, g *global, c *api.Client, req api.SearchRequest, total int) error {
+func noResultsHint(ctx context.Context, g *global, c *api.Client, req api.SearchRequest, total int) error {
 	if total > 0 {
-		g.ui.note("%s found, but --offset %d skips all of them", countOf(total, "image"), req.Offset)
+		g.ui.note("%s found, but --offset %d skips all of them", countPhrase(total, "image"), req.Offset)
 		return nil
 	}
 	s, err := c.Status(ctx)
@@ -89,10 +89,10 @@ func whyNothing(ctx context.Context, g *global, c *api.Client, req api.SearchReq
 		return fmt.Errorf("searching: %w", err)
 	}
 	if s.Releases > 0 {
-		g.ui.note("nothing matches; %s known here: to list them, use dockchain search", countOf(s.Releases, "image"))
+		g.ui.note("nothing matches; %s known here: to list them, use dockchain search", countPhrase(s.Releases, "image"))
 	}
 	alike := map[string]bool{}
-	for _, words := range append([]string{req.Query}, beginnings(req.Query)...) {
+	for _, words := range append([]string{req.Query}, wordPrefixes(req.Query)...) {
 		found, _, err := c.Search(ctx, api.SearchRequest{Query: words, Limit: 3}) // without --author and --platform
 		if err != nil {
 			return fmt.Errorf("searching: %w", err)
@@ -110,8 +110,8 @@ func whyNothing(ctx context.Context, g *global, c *api.Client, req api.SearchReq
 	return nil
 }
 
-// beginnings are those of words that may have been mistyped further on.
-func beginnings(query string) []string {
+// wordPrefixes are those of words that may have been mistyped further on.
+func wordPrefixes(query string) []string {
 	var out []string
 	for _, word := range strings.Fields(query) {
 		if r := []rune(word); len(r) > 3 && !strings.Contains(word, ":") {
@@ -121,17 +121,17 @@ func beginnings(query string) []string {
 	return out
 }
 
-// countOf counts things of which something is said.
-func countOf(n int, one string) string {
+// countPhrase counts things of which something is said.
+func countPhrase(n int, one string) string {
 	if n == 1 {
 		return plural(n, one) + " is"
 	}
 	return plural(n, one) + " are"
 }
 
-func foundView(u *ui, found []api.Found) view {
+func searchView(u *ui, found []api.Found) view {
 	v := view{
-		value: found, list: anyList(found), spoken: spokenFound(u, found),
+		value: found, list: anyList(found), tty: searchTTYLines(u, found),
 		header: []string{"IMAGE", "DIGEST", "SIZE", "PLATFORMS", "AGE", "HERE", "DESCRIPTION"},
 	}
 	for _, f := range found {
@@ -144,7 +144,7 @@ func foundView(u *ui, found []api.Found) view {
 			text = "[seen by " + f.Unwitnessed + "] " + text
 		}
 		text = shorten(oneLine(text), 60)
-		if alike := lookalikes(f.Names); alike != "" {
+		if alike := lookalikeWarnings(f.Names); alike != "" {
 			text = "[" + alike + "] " + text
 		}
 		if f.Talk > 0 {
@@ -168,31 +168,31 @@ func foundView(u *ui, found []api.Found) view {
 	return v
 }
 
-// spokenFound tells a person of each image its name, and below it who signed it.
-func spokenFound(u *ui, found []api.Found) []spoken {
-	lines, width := []spoken{}, tableWidth(u.out)
+// searchTTYLines tells a person of each image its name, and below it who signed it.
+func searchTTYLines(u *ui, found []api.Found) []ttyLine {
+	lines, width := []ttyLine{}, tableWidth(u.out)
 	for _, f := range found {
-		lines = append(lines, spoken{strong, shortIDs(f.Ref), ""})
-		by, t := signedFor(f)
-		rest := factsFound(f)
-		by = cut("  "+clean(by), width-columns(rest))
+		lines = append(lines, ttyLine{toneBold, shortIDs(f.Ref), ""})
+		by, t := signedOrSharedBy(f)
+		rest := searchResultDetails(f)
+		by = truncateWidth("  "+sanitize(by), width-displayWidth(rest))
 		text := cmp.Or(oneLine(f.Description), oneLine(f.Title))
 		if f.Shared != nil { // strangers choose no word of it
 			text = ""
 		}
-		if room := width - columns(by+rest) - gap; text != "" && room >= leastText {
-			rest += "  " + cut(clean(text), room)
+		if room := width - displayWidth(by+rest) - columnGap; text != "" && room >= minLastColumnWidth {
+			rest += "  " + truncateWidth(sanitize(text), room)
 		}
-		lines = append(lines, spoken{t, by, rest})
-		if text := cmp.Or(doubts(f.Shared), lookalikes(f.Names)); text != "" {
-			lines = append(lines, spoken{look, cut("  "+clean(text), width), ""})
+		lines = append(lines, ttyLine{t, by, rest})
+		if text := cmp.Or(shareWarnings(f.Shared), lookalikeWarnings(f.Names)); text != "" {
+			lines = append(lines, ttyLine{toneWarn, truncateWidth("  "+sanitize(text), width), ""})
 		}
 	}
 	return lines
 }
 
-// factsFound are size and place of an image, and what speaks for or against it.
-func factsFound(f api.Found) string {
+// searchResultDetails are size and place of an image, and what speaks for or against it.
+func searchResultDetails(f api.Found) string {
 	text := "  " + amounts.Bytes(f.Size)
 	switch {
 	case f.Local:
@@ -209,7 +209,7 @@ func factsFound(f api.Found) string {
 	if f.Standing != nil {
 		text += fmt.Sprintf("  standing %d", f.Standing.Score)
 	}
-	return clean(text)
+	return sanitize(text)
 }
 
 // ageInDays is for what has a day and no hour.

@@ -12,10 +12,10 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// service is where the node of a package runs, as another user and for a group: see
+// systemService is where the node of a package runs, as another user and for a group: see
 // dockchain.service in cmd/release/files. Commands ask it where their user has no data of
 // their own. The zero value is none.
-type service struct {
+type systemService struct {
 	socket, home, config string
 	unit                 string // the file that is there while the package is installed
 }
@@ -24,9 +24,9 @@ type service struct {
 // clients. Only tests change it.
 var systemRoot = "/"
 
-// packaged returns the paths of the service that the packages install.
-func packaged() service {
-	return service{
+// packagedService returns the paths of the service that the packages install.
+func packagedService() systemService {
+	return systemService{
 		socket: filepath.Join(systemRoot, "run/dockchain/api.sock"),
 		home:   filepath.Join(systemRoot, "var/lib/dockchain"),
 		config: filepath.Join(systemRoot, "etc/dockchain/config.toml"),
@@ -39,14 +39,14 @@ var (
 	errNotInGroup = errors.New("not permitted: only members of the group dockchain may use this machine's node")
 	// errServiceStopped: the service is installed, and does not run.
 	errServiceStopped = errors.New("the service dockchain is not running")
-	// errServiceRuns: a second node beside the service's is none that somebody wants by accident.
-	errServiceRuns = errors.New("a node already runs on this machine, as the service dockchain")
-	// errOwnStopped: this user has data of his own, and the service's node is another.
-	errOwnStopped = errors.New("your own node is not running, but the service dockchain is")
+	// errServiceRunning: a second node beside the service's is none that somebody wants by accident.
+	errServiceRunning = errors.New("a node already runs on this machine, as the service dockchain")
+	// errUserNodeStopped: this user has data of his own, and the service's node is another.
+	errUserNodeStopped = errors.New("your own node is not running, but the service dockchain is")
 )
 
-// runs tells whether the service's node answers, or would answer others.
-func (s service) runs(ctx context.Context) bool {
+// running tells whether the service's node answers, or would answer others.
+func (s systemService) running(ctx context.Context) bool {
 	if s.socket == "" {
 		return false
 	}
@@ -57,7 +57,7 @@ func (s service) runs(ctx context.Context) bool {
 }
 
 // installed tells whether there is such a service, running or not.
-func (s service) installed() bool {
+func (s systemService) installed() bool {
 	for _, path := range []string{s.socket, s.unit} {
 		if _, err := os.Lstat(path); path != "" && (err == nil || errors.Is(err, fs.ErrPermission)) {
 			return true
@@ -76,43 +76,43 @@ func (g *global) chooseNode() {
 		}
 	}
 	if g.service.installed() {
-		g.asksService, g.home, g.homeErr = true, g.service.home, nil
+		g.useService, g.home, g.homeErr = true, g.service.home, nil
 	}
 }
 
-// useOwn is for commands that make data: it is the user's own.
-func (g *global) useOwn() error {
-	if g.asksService {
-		g.asksService, g.home, g.homeErr = false, g.own.home, g.own.err
+// useUserHome is for commands that make data: it is the user's own.
+func (g *global) useUserHome() error {
+	if g.useService {
+		g.useService, g.home, g.homeErr = false, g.own.home, g.own.err
 	}
 	return g.homeErr
 }
 
-// ofService says why the service does not answer, in its own words.
-func ofService(err error) error {
+// serviceError says why the service does not answer, in its own words.
+func serviceError(err error) error {
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		return reasonedError{errNotInGroup, err}
+		return causeError{errNotInGroup, err}
 	case errors.Is(err, api.ErrNotRunning):
-		return reasonedError{errServiceStopped, err}
+		return causeError{errServiceStopped, err}
 	}
 	return err
 }
 
-// tellService says that it is the service's node that answered.
-func (g *global) tellService() {
-	if g.asksService {
+// noteService says that it is the service's node that answered.
+func (g *global) noteService() {
+	if g.useService {
 		g.ui.note("this is the node of the service dockchain; to use another one, choose its data directory with --home")
 	}
 }
 
 // readServiceConfig has a command see the settings of the service, where that is asked.
 func (g *global) readServiceConfig(cmd *cobra.Command) {
-	if !g.asksService || g.configNamed {
+	if !g.useService || g.configSet {
 		return
 	}
 	home := g.home
-	g.config, g.configNamed = g.service.config, true
-	g.configErr = g.resolve(cmd)
+	g.config, g.configSet = g.service.config, true
+	g.configErr = g.resolveSettings(cmd)
 	g.home = home // the service is told it by a flag
 }

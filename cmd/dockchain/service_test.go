@@ -21,7 +21,7 @@ import (
 func TestServiceIsAsked(t *testing.T) {
 	t.Setenv("HOME", "") // the home of whoever runs the test may have data
 	dir := t.TempDir()
-	s := service{socket: filepath.Join(dir, "run", "api.sock"), home: filepath.Join(dir, "service"), unit: filepath.Join(dir, "unit")}
+	s := systemService{socket: filepath.Join(dir, "run", "api.sock"), home: filepath.Join(dir, "service"), unit: filepath.Join(dir, "unit")}
 	full := filepath.Join(dir, "full")
 	for _, made := range []string{s.home, filepath.Join(full, "dockchain")} {
 		if err := os.MkdirAll(made, 0o700); err != nil {
@@ -52,8 +52,8 @@ func TestServiceIsAsked(t *testing.T) {
 		g := &global{ui: newUI(&said, &said), service: s, env: func(k string) (string, bool) { v, ok := tt.env[k]; return v, ok }}
 		root := newRootCommand(g)
 		root.SetArgs(tt.args)
-		if err := root.ExecuteContext(t.Context()); g.asksService != tt.asked || exitCode(err) != tt.code {
-			t.Errorf("%s: asks the service: %v, %v", name, g.asksService, err)
+		if err := root.ExecuteContext(t.Context()); g.useService != tt.asked || exitCode(err) != tt.code {
+			t.Errorf("%s: asks the service: %v, %v", name, g.useService, err)
 		}
 	}
 }
@@ -82,7 +82,7 @@ func TestSystemdIsTold(t *testing.T) {
 		}
 		home := filepath.Join(t.TempDir(), "home")
 		env := func(key string) (string, bool) {
-			if key == notifySocket {
+			if key == notifySocketEnv {
 				return socket, true
 			}
 			return loopbackEnv(home)(key)
@@ -121,10 +121,10 @@ func TestSystemdIsTold(t *testing.T) {
 			want int
 			args []string
 		}{
-			{exitLasting, []string{"run"}},
-			{exitLasting, append(other, "run", "--no-such-flag")},
-			{exitLasting, append(other, "run", "--config", filepath.Join(home, "none.toml"))},
-			{exitLasting, append(other, "run", "--registry", "0.0.0.0:0")},
+			{exitPermanent, []string{"run"}},
+			{exitPermanent, append(other, "run", "--no-such-flag")},
+			{exitPermanent, append(other, "run", "--config", filepath.Join(home, "none.toml"))},
+			{exitPermanent, append(other, "run", "--registry", "0.0.0.0:0")},
 			{1, append(other, "run", "--registry", taken.Addr().String())},
 			{1, []string{"alias", "ls"}},
 		} {
@@ -148,8 +148,8 @@ func TestBesideTheService(t *testing.T) {
 		defer close(served)
 		_ = execute(ctx, []string{"run"}, newUI(t.Output(), t.Output()), loopbackEnv(theirs)) // it is asked below
 	}()
-	s := service{socket: node.SocketPath(theirs), home: theirs}
-	for !s.runs(t.Context()) {
+	s := systemService{socket: node.SocketPath(theirs), home: theirs}
+	for !s.running(t.Context()) {
 		select {
 		case <-served:
 			t.Fatal("the service's node ended")
@@ -169,7 +169,7 @@ func TestBesideTheService(t *testing.T) {
 		return root.ExecuteContext(t.Context())
 	}
 	own := filepath.Join(dir, "dockchain")
-	if err := try("run"); !errors.Is(err, errServiceRuns) {
+	if err := try("run"); !errors.Is(err, errServiceRunning) {
 		t.Errorf("run: %v", err)
 	}
 	if _, err := os.Stat(own); !errors.Is(err, os.ErrNotExist) {
@@ -181,7 +181,7 @@ func TestBesideTheService(t *testing.T) {
 	if err := os.MkdirAll(own, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := try("peers"); !errors.Is(err, errOwnStopped) || exitCode(err) != 11 {
+	if err := try("peers"); !errors.Is(err, errUserNodeStopped) || exitCode(err) != 11 {
 		t.Errorf("with a node of one's own that does not run: %v", err)
 	}
 }
@@ -189,7 +189,7 @@ func TestBesideTheService(t *testing.T) {
 func TestOfService(t *testing.T) {
 	t.Parallel()
 	for want, err := range map[int]error{4: syscall.EACCES, 11: fmt.Errorf("%w: x", api.ErrNotRunning)} {
-		if err := ofService(err); exitCode(err) != want || !strings.Contains(hint(err), "dockchain run") {
+		if err := serviceError(err); exitCode(err) != want || !strings.Contains(hint(err), "dockchain run") {
 			t.Errorf("%v: exit code %d, hint %q", err, exitCode(err), hint(err))
 		}
 	}

@@ -37,8 +37,8 @@ func sampleValue(t *testing.T, name string) (value string, visible bool) {
 	var accepted string
 	for _, value := range sampleValues {
 		run := &cobra.Command{}
-		run.Flags().AddFlagSet(newFlagsOfRun())
-		readAsMeant(run)
+		run.Flags().AddFlagSet(newRunFlagSet())
+		normalizeFlags(run)
 		f := run.Flag(name)
 		before := f.Value.String()
 		if f.Value.Set(value) != nil {
@@ -65,8 +65,8 @@ func everySetting(t *testing.T, home string) map[string]map[string]string {
 		if !ok {
 			value, _ = sampleValue(t, s.flag())
 		}
-		variables[s.environment()] = value
-		table, key, _ := flagPlace(s.key)
+		variables[s.envVar()] = value
+		table, key, _ := flagLocation(s.key)
 		tables[table] += fmt.Sprintf("%s = %q\n", key, value)
 	}
 	var text strings.Builder
@@ -79,7 +79,7 @@ func everySetting(t *testing.T, home string) map[string]map[string]string {
 	for _, table := range fileTables() { // these keys have no flags and no variables
 		fmt.Fprintln(&text, table.header)
 		for _, k := range fileKeys(table.table) {
-			fmt.Fprintf(&text, "%s = %s\n", k.name, k.shown())
+			fmt.Fprintf(&text, "%s = %s\n", k.name, k.sampleValue())
 		}
 	}
 	file := filepath.Join(t.TempDir(), "config.toml")

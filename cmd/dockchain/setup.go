@@ -88,7 +88,7 @@ it says so. Copies of the original files are kept below /etc/dockchain/setup or
 			}
 			var notes []string
 			if o.remote == "" {
-				notes = o.askNode(cmd.Context(), g, cmd.Flags().Changed)
+				notes = o.queryNode(cmd.Context(), g, cmd.Flags().Changed)
 			} else if err := o.useRemote(cmd.Context(), args[0], cmd.Flags().Changed); err != nil {
 				return err
 			}
@@ -124,7 +124,7 @@ func watchSetup(ctx context.Context, g *global, client string, o *setupOptions) 
 		return err
 	}
 	o.Look = exec.LookPath
-	chosen, err := g.surroundings().Choose(client, o.Options)
+	chosen, err := g.setupEnvironment().Choose(client, o.Options)
 	if err != nil {
 		return err
 	}
@@ -153,7 +153,7 @@ func runSetup(ctx context.Context, g *global, client string, o *setupOptions, no
 	}
 	p, err := setup.Plan{}, setup.ErrNothing
 	if !o.early {
-		p, err = planSetup(g.surroundings(), client, o)
+		p, err = planSetup(g.setupEnvironment(), client, o)
 	}
 	if len(early) > 0 && errors.Is(err, setup.ErrNothing) {
 		return g.ui.print(setupView(setup.Plan{Client: client, Files: early, Next: "nothing: podman downloads images before it starts them"}, o.print))
@@ -194,8 +194,8 @@ func planSetup(s setup.Surroundings, client string, o *setupOptions) (p setup.Pl
 	return p, err
 }
 
-// surroundings reads what tells whose configuration a client has.
-func (g *global) surroundings() setup.Surroundings {
+// setupEnvironment reads what tells whose configuration a client has.
+func (g *global) setupEnvironment() setup.Surroundings {
 	get := func(name string) string {
 		value, _ := g.env(name)
 		return value
@@ -215,9 +215,9 @@ func (g *global) surroundings() setup.Surroundings {
 		s.Docker, s.DockerSays = place.Host, "docker context "+place.Context
 	case place.Chosen:
 		s.Docker, s.DockerSays = place.Host, "DOCKER_HOST"
-	case isThere(socket):
+	case pathExists(socket):
 		s.Docker = place.Host
-	case isThere(sudo):
+	case pathExists(sudo):
 		s.Docker, s.DockerSays = "unix://"+sudo, "SUDO_UID"
 	}
 	return s

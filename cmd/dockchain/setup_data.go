@@ -21,7 +21,7 @@ If the folder contains another user's files, it is left unchanged, and the comma
 		Example: `  dockchain setup data /var/lib/dockchain`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			dir := g.meantPath(args[0])
+			dir := g.expandPath(args[0])
 			if err := setup.DataDirectory(dir, user); err != nil {
 				return fmt.Errorf("creating a data directory: %w", err)
 			}

@@ -22,7 +22,7 @@ import (
 // setupEarly has podman look where the node mounts layers, and installs the service that mounts them. podman is set up
 // to use the node at all, unless it is already.
 func setupEarly(ctx context.Context, g *global, o *setupOptions, notes []string) error {
-	e, err := earlyFor(ctx, g, o)
+	e, err := detectEarlySupport(ctx, g, o)
 	if err != nil {
 		return err
 	}
@@ -32,7 +32,7 @@ func setupEarly(ctx context.Context, g *global, o *setupOptions, notes []string)
 	}
 	plans := []setup.Plan{p}
 	if !slices.ContainsFunc(setup.Stands(o.Options), func(s setup.Standing) bool { return s.Client == "podman" }) {
-		mirrors, err := planSetup(g.surroundings(), "podman", o)
+		mirrors, err := planSetup(g.setupEnvironment(), "podman", o)
 		if err != nil {
 			return err
 		}
@@ -61,8 +61,8 @@ func setupEarly(ctx context.Context, g *global, o *setupOptions, notes []string)
 	return g.ui.print(setupView(p, false))
 }
 
-// earlyFor finds out whether this machine can do it, and how.
-func earlyFor(ctx context.Context, g *global, o *setupOptions) (e setup.Early, err error) {
+// detectEarlySupport finds out whether this machine can do it, and how.
+func detectEarlySupport(ctx context.Context, g *global, o *setupOptions) (e setup.Early, err error) {
 	if o.Root == "/" && node.InContainer() {
 		return e, fmt.Errorf("%w: this is a container, whose mounts podman on the machine does not see", mounts.ErrCannot)
 	}
@@ -84,7 +84,7 @@ func earlyFor(ctx context.Context, g *global, o *setupOptions) (e setup.Early, e
 	if strings.Contains(program, "/go-build") {
 		return e, errors.New("a service needs an installed program, and this one is a temporary file of go run")
 	}
-	e = setup.Early{Root: o.Root, Store: mounts.StoreOf(mounts.DefaultDir), Command: []string{program, "mounts", "--socket", socket}}
+	e = setup.Early{Root: o.Root, Store: mounts.StoreDir(mounts.DefaultDir), Command: []string{program, "mounts", "--socket", socket}}
 	e.Storage, err = o.podmanStorage(ctx)
 	return e, err
 }
@@ -100,7 +100,7 @@ func (o *setupOptions) podmanStorage(ctx context.Context) (setup.Storage, error)
 	return setup.StorageOf(o.Root, info.Store)
 }
 
-func (o *setupOptions) hasSystemd() bool { return o.Root == "/" && isThere("/run/systemd/system") }
+func (o *setupOptions) hasSystemd() bool { return o.Root == "/" && pathExists("/run/systemd/system") }
 
 func systemctl(ctx context.Context, commands ...string) error {
 	for _, c := range commands {
@@ -131,7 +131,7 @@ func undoEarly(ctx context.Context, o *setupOptions) ([]setup.File, error) {
 	if err := mounts.CheckUnused(dir, filepath.Join(o.Root, storage.GraphRoot)); err != nil {
 		return nil, err
 	}
-	if o.hasSystemd() && isThere(setup.UnitOf(o.Root)) {
+	if o.hasSystemd() && pathExists(setup.UnitOf(o.Root)) {
 		if err := systemctl(ctx, "disable --now "+setup.MountsUnit); err != nil {
 			return nil, err
 		}

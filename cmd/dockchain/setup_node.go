@@ -14,16 +14,16 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// tellWithin bounds how long a node may take to tell its addresses.
-const tellWithin = 5 * time.Second
+// nodeStatusTimeout bounds how long a node may take to tell its addresses.
+const nodeStatusTimeout = 5 * time.Second
 
-// askNode takes the addresses that nobody gave on the command line from the node that runs, and
+// queryNode takes the addresses that nobody gave on the command line from the node that runs, and
 // tells what it could not learn.
-func (o *setupOptions) askNode(ctx context.Context, g *global, given func(flag string) bool) (notes []string) {
+func (o *setupOptions) queryNode(ctx context.Context, g *global, given func(flag string) bool) (notes []string) {
 	if given("registry") && given("mirror") {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, tellWithin)
+	ctx, cancel := context.WithTimeout(ctx, nodeStatusTimeout)
 	defer cancel()
 	s, ok := g.statusForSetup(ctx)
 	if !ok {
@@ -36,14 +36,14 @@ func (o *setupOptions) askNode(ctx context.Context, g *global, given func(flag s
 		if s.Addresses.Registry == "" {
 			notes = append(notes, "the node has no registry, but clients need one: dockchain run --registry "+o.Registry)
 		} else {
-			o.Registry = fromHere(s.Addresses.Registry)
-			if name := certifiedName(ctx, o.Registry); name != "" {
+			o.Registry = localDialAddress(s.Addresses.Registry)
+			if name := certAddress(ctx, o.Registry); name != "" {
 				notes = append(notes, "the node's registry uses TLS, so clients need a name from its certificate: --registry "+name)
 			}
 		}
 	}
 	if !given("mirror") && s.Addresses.Mirror != "" {
-		o.Mirror = fromHere(s.Addresses.Mirror)
+		o.Mirror = localDialAddress(s.Addresses.Mirror)
 	}
 	return notes
 }
@@ -59,7 +59,7 @@ func (g *global) statusForSetup(ctx context.Context) (s api.Status, ok bool) {
 		return s, true
 	}
 	name, _ := g.env("SUDO_USER")
-	if name == "" || g.homeNamed {
+	if name == "" || g.homeSet {
 		return s, false
 	}
 	u, err := user.Lookup(name)
@@ -71,9 +71,9 @@ func (g *global) statusForSetup(ctx context.Context) (s api.Status, ok bool) {
 	return s, ask(c) == nil
 }
 
-// certifiedName is a listener of this machine as its certificate names it, "" where it speaks
+// certAddress is a listener of this machine as its certificate names it, "" where it speaks
 // plain HTTP.
-func certifiedName(ctx context.Context, addr string) string {
+func certAddress(ctx context.Context, addr string) string {
 	d := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}} // it is looked at, and told nothing
 	conn, err := d.DialContext(ctx, "tcp", addr)
 	if err != nil {
@@ -87,8 +87,8 @@ func certifiedName(ctx context.Context, addr string) string {
 	return net.JoinHostPort(name, port)
 }
 
-// fromHere is how programs of this machine reach a listener: one on all addresses by loopback.
-func fromHere(addr string) string {
+// localDialAddress is how programs of this machine reach a listener: one on all addresses by loopback.
+func localDialAddress(addr string) string {
 	if a, err := netip.ParseAddrPort(addr); err == nil && a.Addr().IsUnspecified() {
 		return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), a.Port()).String()
 	}

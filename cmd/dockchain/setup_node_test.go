@@ -11,17 +11,17 @@ import (
 func TestAddressesForSetup(t *testing.T) {
 	t.Parallel()
 	for addr, want := range map[string]string{"0.0.0.0:5000": "127.0.0.1:5000", "[::]:5001": "127.0.0.1:5001", "192.0.2.7:5000": "192.0.2.7:5000", "hub.example:443": "hub.example:443"} {
-		if got := fromHere(addr); got != want {
+		if got := localDialAddress(addr); got != want {
 			t.Errorf("%s: %s", addr, got)
 		}
 	}
 	plain, secure := httptest.NewServer(http.NotFoundHandler()), httptest.NewTLSServer(http.NotFoundHandler())
 	defer plain.Close()
 	defer secure.Close()
-	if got := certifiedName(t.Context(), plain.Listener.Addr().String()); got != "" {
+	if got := certAddress(t.Context(), plain.Listener.Addr().String()); got != "" {
 		t.Errorf("plain HTTP: %s", got)
 	}
-	if got := certifiedName(t.Context(), secure.Listener.Addr().String()); !strings.HasPrefix(got, "example.com:") {
+	if got := certAddress(t.Context(), secure.Listener.Addr().String()); !strings.HasPrefix(got, "example.com:") {
 		t.Errorf("TLS: %s", got)
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// remoteWithin bounds how long a node on another machine may take to answer.
-const remoteWithin = 10 * time.Second
+// remoteTimeout bounds how long a node on another machine may take to answer.
+const remoteTimeout = 10 * time.Second
 
 // errNoNode: nothing was written, so clients go on to the registries as before.
 var errNoNode = errors.New("nothing was changed, because clients could not use the node")
@@ -19,7 +19,7 @@ var errNoNode = errors.New("nothing was changed, because clients could not use t
 // useRemote takes the addresses of the node on another machine that --node names, and makes sure that it
 // serves this one. Other settings of the command line stay.
 func (o *setupOptions) useRemote(ctx context.Context, client string, given func(flag string) bool) error {
-	host, port, err := remoteAddress(o.remote)
+	host, port, err := parseRemoteAddress(o.remote)
 	if err != nil {
 		return &usageError{err: err, command: "dockchain setup"}
 	}
@@ -33,22 +33,22 @@ func (o *setupOptions) useRemote(ctx context.Context, client string, given func(
 	if o.undo {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, remoteWithin)
+	ctx, cancel := context.WithTimeout(ctx, remoteTimeout)
 	defer cancel()
 	asked := []string{o.Registry}
 	if client == "docker" {
 		asked = append(asked, o.Mirror)
 	}
 	for _, addr := range asked {
-		if err := unusable(ctx, addr); err != nil {
+		if err := probeRemote(ctx, addr); err != nil {
 			return fmt.Errorf("%w: %s: %w", errNoNode, addr, err)
 		}
 	}
 	return nil
 }
 
-// remoteAddress reads HOST[:PORT].
-func remoteAddress(text string) (host, port string, err error) {
+// parseRemoteAddress reads HOST[:PORT].
+func parseRemoteAddress(text string) (host, port string, err error) {
 	text = strings.TrimSuffix(strings.TrimPrefix(strings.TrimPrefix(text, "http://"), "https://"), "/")
 	host, port, err = net.SplitHostPort(text)
 	if err != nil {
@@ -63,8 +63,8 @@ func remoteAddress(text string) (host, port string, err error) {
 	return host, port, nil
 }
 
-// unusable tells why a listener is no node that this machine can pull through.
-func unusable(ctx context.Context, addr string) error {
+// probeRemote tells why a listener is no node that this machine can pull through.
+func probeRemote(ctx context.Context, addr string) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+addr+"/v2/", http.NoBody)
 	if err != nil {
 		return err
@@ -78,7 +78,7 @@ func unusable(ctx context.Context, addr string) error {
 	switch {
 	case res.StatusCode == http.StatusForbidden:
 		return errors.New("it does not serve this machine; on its own, run dockchain run --serve with the range of this one")
-	case certifiedName(ctx, addr) != "":
+	case certAddress(ctx, addr) != "":
 		return errors.New("it uses TLS; name it with --registry and --mirror instead of --node, as in its certificate")
 	case res.StatusCode != http.StatusOK, res.Header.Get("Server") != "dockchain":
 		return fmt.Errorf("another program answers there (%s)", res.Status)

@@ -13,7 +13,7 @@ func TestRemoteAddress(t *testing.T) {
 		"10.0.3.7": "10.0.3.7 5000", "cache.lan:5001": "cache.lan 5001", "http://10.0.3.7:5000/": "10.0.3.7 5000", "fd00::7": "fd00::7 5000", "[fd00::7]:5001": "fd00::7 5001",
 		"": "", "a:b:c": "", "10.0.3.7/24": "", ":5000": "", "a b": "",
 	} {
-		host, port, err := remoteAddress(text)
+		host, port, err := parseRemoteAddress(text)
 		if got := strings.TrimSpace(host + " " + port); got != want || (err != nil) != (want == "") {
 			t.Errorf("%q: %q, %v", text, got, err)
 		}
@@ -34,18 +34,18 @@ func TestAnswers(t *testing.T) {
 	} {
 		server := httptest.NewServer(h)
 		defer server.Close()
-		err := unusable(t.Context(), server.Listener.Addr().String())
+		err := probeRemote(t.Context(), server.Listener.Addr().String())
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}
 	secure := httptest.NewTLSServer(says(200, "dockchain"))
 	addr := secure.Listener.Addr().String()
-	if err := unusable(t.Context(), addr); err == nil || !strings.Contains(err.Error(), "uses TLS") {
+	if err := probeRemote(t.Context(), addr); err == nil || !strings.Contains(err.Error(), "uses TLS") {
 		t.Errorf("TLS: %v", err)
 	}
 	secure.Close()
-	if err := unusable(t.Context(), addr); err == nil || !strings.Contains(err.Error(), "dockchain run --serve") {
+	if err := probeRemote(t.Context(), addr); err == nil || !strings.Contains(err.Error(), "dockchain run --serve") {
 		t.Errorf("nobody: %v", err)
 	}
 }

@@ -24,7 +24,7 @@ type shareOptions struct {
 	allPlatforms bool
 	yes          bool
 	fromPrivate  bool
-	proposing
+	proposeFlag
 }
 
 func newShareCommand(g *global) *cobra.Command {
@@ -91,7 +91,7 @@ func runUnshare(ctx context.Context, g *global, c *api.Client, names []string) e
 	if err != nil {
 		return fmt.Errorf("listing your shared images: %w", err)
 	}
-	err = g.each(names, "unsharing", func(name string) error { return orSee("dockchain share", c.Unshare(ctx, name)) })
+	err = g.forEach(names, "unsharing", func(name string) error { return withListHint("dockchain share", c.Unshare(ctx, name)) })
 	left, lerr := c.Shares(ctx)
 	pins, perr := c.Pins(ctx)
 	if lerr != nil || perr != nil {
@@ -115,16 +115,16 @@ func runShare(ctx context.Context, g *global, o shareOptions, names []string) er
 		return &usageError{err: errors.New("--propose needs a single name, because each proposal is a file of its own"), command: "dockchain share"}
 	}
 	return g.withNode(ctx, func(c *api.Client) error {
-		if err := o.agreed(ctx, g, c, names); err != nil {
+		if err := o.confirm(ctx, g, c, names); err != nil {
 			return err
 		}
 		shared := []api.SharedImage{}
-		err := g.each(names, "sharing", func(name string) error {
+		err := g.forEach(names, "sharing", func(name string) error {
 			show, stop := g.ui.progress()
-			s, err := c.Share(ctx, api.ShareRequest{Name: name, Follow: o.follow, Platform: o.platform, AllPlatforms: o.allPlatforms, FromPrivate: o.fromPrivate, Way: o.way()}, show)
+			s, err := c.Share(ctx, api.ShareRequest{Name: name, Follow: o.follow, Platform: o.platform, AllPlatforms: o.allPlatforms, FromPrivate: o.fromPrivate, Way: o.mode()}, show)
 			stop()
 			if s.Proposal != "" {
-				return g.proposed(o.proposing, api.Said{Type: "attest", What: s.Name + " is " + s.Digest, Entry: s.Entry, Proposal: s.Proposal})
+				return g.saveProposal(o.proposeFlag, api.Said{Type: "attest", What: s.Name + " is " + s.Digest, Entry: s.Entry, Proposal: s.Proposal})
 			}
 			if err == nil {
 				shared = append(shared, s)
@@ -138,12 +138,12 @@ func runShare(ctx context.Context, g *global, o shareOptions, names []string) er
 	})
 }
 
-// agreed tells before the first time what others will see, and has the user agree.
-func (o *shareOptions) agreed(ctx context.Context, g *global, c *api.Client, names []string) error {
+// confirm tells before the first time what others will see, and has the user agree.
+func (o *shareOptions) confirm(ctx context.Context, g *global, c *api.Client, names []string) error {
 	if o.yes {
 		return nil
 	}
-	before, err := hasSaid(ctx, c, func(e api.LogEntry) bool { return e.Type == "attest" && strings.HasPrefix(e.About, "shares ") })
+	before, err := hasLogEntry(ctx, c, func(e api.LogEntry) bool { return e.Type == "attest" && strings.HasPrefix(e.About, "shares ") })
 	inner := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !upstream.HasInnerName(name) })
 	if before && len(inner) == 0 || err != nil {
 		return err
@@ -161,28 +161,28 @@ func (o *shareOptions) agreed(ctx context.Context, g *global, c *api.Client, nam
 		g.ui.note("The registry of %s is not open to everybody, but the shared image will be.", strings.Join(inner, ", "))
 	}
 	g.ui.note("Check that the image's licences allow you to share it.")
-	return askToShare("Share it?", "dockchain share")
+	return confirmShare("Share it?", "dockchain share")
 }
 
-// askToShare asks on the terminal; an error says that nobody agreed.
-func askToShare(question, command string) error {
-	return askFirst(question, "nothing was shared", command)
+// confirmShare asks on the terminal; an error says that nobody agreed.
+func confirmShare(question, command string) error {
+	return confirm(question, "nothing was shared", command)
 }
 
-// askFirst asks in the terminal. Without a yes, the error says that nothing was done.
-func askFirst(question, nothing, command string) error {
+// confirm asks in the terminal. Without a yes, the error says that nothing was done.
+func confirm(question, nothing, command string) error {
 	tty, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
 	if err != nil {
 		return &usageError{err: errors.New(nothing + ": confirm with --yes"), command: command}
 	}
 	defer tty.Close()
-	if !saysYes(tty, question) {
+	if !promptYesNo(tty, question) {
 		return errors.New(nothing)
 	}
 	return nil
 }
 
-func saysYes(tty *os.File, question string) bool {
+func promptYesNo(tty *os.File, question string) bool {
 	fmt.Fprint(tty, question+" [y/N] ")
 	answer, err := bufio.NewReader(tty).ReadString('\n')
 	word := strings.ToLower(typed.Word(answer))
@@ -215,7 +215,7 @@ func sharedView(all []api.SharedImage) view {
 
 func sharesView(all []api.SharedImage) view {
 	v := view{value: all, list: anyList(all), header: []string{"NAME", "PLATFORM", "SIZE", "SINCE", "FOLLOWED", "DIGEST"}}
-	v.none = "no shared images; to share an image of another registry: dockchain share NAME"
+	v.emptyHint = "no shared images; to share an image of another registry: dockchain share NAME"
 	for _, s := range all {
 		followed := "no"
 		if s.Follow {

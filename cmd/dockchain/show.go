@@ -43,14 +43,14 @@ func runShow(ctx context.Context, g *global, target string, files bool) error {
 	return g.withData(ctx, func(c *api.Client) error {
 		res, err := c.Show(ctx, target)
 		if err != nil {
-			return fmt.Errorf("showing %s: %w", shorten(target, 80), g.orAlone(ctx, c, target, err))
+			return fmt.Errorf("showing %s: %w", shorten(target, 80), g.wrapNoPeers(ctx, c, target, err))
 		}
 		v := shownView(g.ui, res)
 		if top, err := c.Top(ctx, api.TopRequest{Image: res.Digest, Limit: 1}); err == nil && len(top.Images) == 1 {
-			v.lines = append([]string{ranLine(top.Images[0])}, v.lines...)
+			v.lines = append([]string{runStatsLine(top.Images[0])}, v.lines...)
 		}
-		if g.ui.toPerson() {
-			v = v.forPerson(ctx, g, c, res, files)
+		if g.ui.isTTY() {
+			v = v.withTTYSummary(ctx, g, c, res, files)
 		}
 		return g.ui.print(v)
 	})
@@ -103,7 +103,7 @@ func shownView(u *ui, s api.Shown) view {
 		}
 		add("file", b.Digest+"  "+amounts.Bytes(b.Size)+here)
 	}
-	v.lines = slices.Concat(nameLines(s.Names), moveLines(s.Moved), standingLines(u, s.Standing, s.AuthorStanding), opinionLines(s.Opinions))
+	v.lines = slices.Concat(nameLines(s.Names), transferLines(s.Moved), standingLines(u, s.Standing, s.AuthorStanding), opinionLines(s.Opinions))
 	v.lines = append(v.lines, sharedLines(u, s.Shared)...)
 	v.lines = append(v.lines, s.Magnet)
 	return v

@@ -8,34 +8,34 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// forPerson puts first who signed an image and whether it may be used, and last how to get it.
-func (v view) forPerson(ctx context.Context, g *global, c *api.Client, s api.Shown, files bool) view {
-	by, t := signedFor(s.Found)
-	v.first = []spoken{{strong, shortIDs(s.Ref), ""}}
+// withTTYSummary puts first who signed an image and whether it may be used, and last how to get it.
+func (v view) withTTYSummary(ctx context.Context, g *global, c *api.Client, s api.Shown, files bool) view {
+	by, t := signedOrSharedBy(s.Found)
+	v.ttyHeader = []ttyLine{{toneBold, shortIDs(s.Ref), ""}}
 	checked, err := c.VerifyImage(ctx, api.VerifyRequest{Target: s.Ref, Quick: true}, nil)
 	accepted := s.Revoked == ""
 	switch {
 	case !accepted:
-		v.first = append(v.first, spoken{wrong, "refused", "  " + by + ", revoked: " + oneLine(s.Revoked)})
+		v.ttyHeader = append(v.ttyHeader, ttyLine{toneError, "refused", "  " + by + ", revoked: " + oneLine(s.Revoked)})
 	case err != nil:
-		v.first = append(v.first, spoken{t, by, ""})
+		v.ttyHeader = append(v.ttyHeader, ttyLine{t, by, ""})
 	case checked.Verdict.Accepted:
-		v.first = append(v.first, spoken{good, "accepted", "  " + by})
+		v.ttyHeader = append(v.ttyHeader, ttyLine{toneOK, "accepted", "  " + by})
 	default:
 		accepted = false
-		v.first = append(v.first, spoken{wrong, "refused", "  " + by})
+		v.ttyHeader = append(v.ttyHeader, ttyLine{toneError, "refused", "  " + by})
 		for _, r := range checked.Verdict.Reasons {
 			if !r.OK {
-				v.first = append(v.first, spoken{wrong, "  FAIL", "  " + r.Text})
+				v.ttyHeader = append(v.ttyHeader, ttyLine{toneError, "  FAIL", "  " + r.Text})
 			}
 		}
 	}
-	v.first = append(v.first, spoken{})
+	v.ttyHeader = append(v.ttyHeader, ttyLine{})
 	v.rows = slices.DeleteFunc(v.rows, func(row []string) bool {
 		return row[0] == "image" || row[0] == "revoked" || row[0] == "file" && !files
 	})
 	if accepted {
-		v.last = []spoken{{}, {plainTone, g.pullCommand(ctx, c, s), ""}}
+		v.ttyFooter = []ttyLine{{}, {tonePlain, g.pullCommand(ctx, c, s), ""}}
 	}
 	return v
 }
@@ -44,7 +44,7 @@ func (v view) forPerson(ctx context.Context, g *global, c *api.Client, s api.Sho
 func (g *global) pullCommand(ctx context.Context, c *api.Client, s api.Shown) string {
 	status, err := c.Status(ctx)
 	if err != nil || status.Addresses.Registry == "" {
-		return g.typed("fetch " + s.Ref + " --load")
+		return g.commandLine("fetch " + s.Ref + " --load")
 	}
 	return "docker pull " + localName(status.Addresses.Registry) + "/" + s.Ref
 }

@@ -9,22 +9,22 @@ import (
 
 // Kinds of signers, as this user knows them. Images of other registries have none.
 const (
-	signerMe       = "me"
-	signerTrusted  = "trusted"
-	signerNamed    = "named"
-	signerStranger = "stranger"
+	signerMe      = "me"
+	signerTrusted = "trusted"
+	signerNamed   = "named"
+	signerUnknown = "stranger"
 )
 
-// signerOf tells of which kind the author of a release is. Its name has the alias where the author
+// signerKind tells of which kind the author of a release is. Its name has the alias where the author
 // has one, and else the author's id.
-func signerOf(ref, author string) string {
+func signerKind(ref, author string) string {
 	switch name := signerName(ref); {
 	case author == "":
 		return ""
 	case name == "me":
 		return signerMe
 	case name == author:
-		return signerStranger
+		return signerUnknown
 	}
 	return signerNamed
 }
@@ -38,32 +38,32 @@ func signerName(ref string) string {
 func signedBy(signer, name string) (string, tone) {
 	switch signer {
 	case signerMe:
-		return "signed by you", plainTone
+		return "signed by you", tonePlain
 	case signerTrusted:
-		return "signed by " + name + ", whom you trust", plainTone
+		return "signed by " + name + ", whom you trust", tonePlain
 	case signerNamed:
-		return "signed by " + name, plainTone
-	case signerStranger:
-		return "signed by a stranger", look
+		return "signed by " + name, tonePlain
+	case signerUnknown:
+		return "signed by a stranger", toneWarn
 	}
-	return "signed by nobody", look
+	return "signed by nobody", toneWarn
 }
 
-// signedFor is signedBy for a release, or for an image of another registry, which people share.
-func signedFor(f api.Found) (string, tone) {
+// signedOrSharedBy is signedBy for a release, or for an image of another registry, which people share.
+func signedOrSharedBy(f api.Found) (string, tone) {
 	signer, name := f.Signer, f.SignerName
 	if signer == "" { // the running node is an older one
-		signer, name = signerOf(f.Ref, f.Author), signerName(f.Ref)
+		signer, name = signerKind(f.Ref, f.Author), signerName(f.Ref)
 	}
 	text, t := signedBy(signer, name)
 	if f.Shared != nil {
-		text += ", shared by " + sharers(f.Shared)
+		text += ", shared by " + sharersText(f.Shared)
 	}
 	return text, t
 }
 
-// sharers names up to two of those whom the user trusts, and counts the others.
-func sharers(s *api.Shared) string {
+// sharersText names up to two of those whom the user trusts, and counts the others.
+func sharersText(s *api.Shared) string {
 	names := make([]string, 0, 3)
 	for _, name := range s.Trusted[:min(len(s.Trusted), 2)] {
 		if name == "me" {
@@ -73,7 +73,7 @@ func sharers(s *api.Shared) string {
 	}
 	switch others := s.People - len(names); {
 	case len(names) == 0:
-		return peopleWho(s.People)
+		return peopleCountText(s.People)
 	case others == 1:
 		names = append(names, "1 other")
 	case others > 1:
@@ -86,8 +86,8 @@ func sharers(s *api.Shared) string {
 	return strings.Join(names[:last], ", ") + " and " + names[last]
 }
 
-// doubts are what people should know before they get an image that others share.
-func doubts(s *api.Shared) string {
+// shareWarnings are what people should know before they get an image that others share.
+func shareWarnings(s *api.Shared) string {
 	var out []string
 	if s != nil && s.LooksLike != nil {
 		out = append(out, s.LooksLike.String())

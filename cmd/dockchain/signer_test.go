@@ -16,16 +16,16 @@ func TestSignedFor(t *testing.T) {
 		want  string
 		tone  tone
 	}{
-		{api.Found{Ref: "me/app:1", Author: "bafk"}, "signed by you", plainTone},
-		{api.Found{Ref: "dalia/app:1", Author: "bafk"}, "signed by dalia", plainTone},
-		{api.Found{Ref: "bafk/app:1", Author: "bafk"}, "signed by a stranger", look},
-		{shared(2), "signed by nobody, shared by 2 people", look},
-		{shared(1, "me"), "signed by nobody, shared by you", look},
-		{shared(2, "bob"), "signed by nobody, shared by bob and 1 other", look},
-		{shared(2, "bob", "ann"), "signed by nobody, shared by bob and ann", look},
-		{shared(9, "bob", "ann", "cyd"), "signed by nobody, shared by bob, ann and 7 others", look},
+		{api.Found{Ref: "me/app:1", Author: "bafk"}, "signed by you", tonePlain},
+		{api.Found{Ref: "dalia/app:1", Author: "bafk"}, "signed by dalia", tonePlain},
+		{api.Found{Ref: "bafk/app:1", Author: "bafk"}, "signed by a stranger", toneWarn},
+		{shared(2), "signed by nobody, shared by 2 people", toneWarn},
+		{shared(1, "me"), "signed by nobody, shared by you", toneWarn},
+		{shared(2, "bob"), "signed by nobody, shared by bob and 1 other", toneWarn},
+		{shared(2, "bob", "ann"), "signed by nobody, shared by bob and ann", toneWarn},
+		{shared(9, "bob", "ann", "cyd"), "signed by nobody, shared by bob, ann and 7 others", toneWarn},
 	} {
-		if got, tone := signedFor(tt.found); got != tt.want || tone != tt.tone {
+		if got, tone := signedOrSharedBy(tt.found); got != tt.want || tone != tt.tone {
 			t.Errorf("%s: got %q in %d, want %q in %d", tt.found.Ref, got, tone, tt.want, tt.tone)
 		}
 	}
@@ -37,12 +37,12 @@ func TestSignedFor(t *testing.T) {
 func TestColumns(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]int{"": 0, "abc": 3, "漢字": 4, "e\u0301": 1, "🙂": 2, "é…": 2} {
-		if got := columns(text); got != want {
+		if got := displayWidth(text); got != want {
 			t.Errorf("%q takes %d, want %d", text, got, want)
 		}
 	}
 	for most, want := range map[int]string{9: "漢字 one", 8: "漢字 one", 7: "漢字 o…", 4: "漢…", 1: "…"} {
-		if got := cut("漢字 one", most); got != want {
+		if got := truncateWidth("漢字 one", most); got != want {
 			t.Errorf("%d: got %q, want %q", most, got, want)
 		}
 	}

@@ -13,10 +13,10 @@ import (
 // directory.
 func pathTransports() []string { return []string{"oci", "docker-archive", "oci-archive"} }
 
-// standardInput is the path that - stands for, and standardOutput in what is written.
+// stdinPath is the path that - stands for, and stdoutPath in what is written.
 const (
-	standardInput  = "/dev/stdin"
-	standardOutput = "/dev/stdout"
+	stdinPath  = "/dev/stdin"
+	stdoutPath = "/dev/stdout"
 )
 
 // splitPath takes "oci:DIR[:REF]" apart, and a path that stands alone; ok is
@@ -32,49 +32,49 @@ func splitPath(source string) (kind, path, ref string, ok bool) {
 		}
 		rest := strings.TrimSpace(source[len(t)+1:])
 		if after, found := strings.CutPrefix(rest, "//"); found { // as in docker://HOST
-			if path, ref := transport.SplitPath(after); isThere(path) || !isThere("/"+path) {
+			if path, ref := transport.SplitPath(after); pathExists(path) || !pathExists("/"+path) {
 				return t, path, ref, true
 			}
 		}
-		path, ref := transport.SplitPath(fromHome(rest))
+		path, ref := transport.SplitPath(expandTilde(rest))
 		return t, path, ref, true
 	}
-	return lonePath(source)
+	return detectBarePath(source)
 }
 
-// lonePath knows a layout or an archive without its kind before it. A name that
+// detectBarePath knows a layout or an archive without its kind before it. A name that
 // could as well be of a Docker image must be one on the disk.
-func lonePath(source string) (kind, path, ref string, ok bool) {
+func detectBarePath(source string) (kind, path, ref string, ok bool) {
 	if strings.HasPrefix(source, "me/") {
 		return "", "", "", false
 	}
-	path, ref = transport.SplitPath(fromHome(source))
+	path, ref = transport.SplitPath(expandTilde(source))
 	plain := filepath.IsAbs(path) || strings.HasPrefix(source, "./") || strings.HasPrefix(source, "../")
 	packed := withoutExtension(path) != path
 	switch st, err := os.Stat(path); {
 	case err == nil && st.IsDir():
-		return "oci", path, ref, plain || isThere(filepath.Join(path, "oci-layout"))
+		return "oci", path, ref, plain || pathExists(filepath.Join(path, "oci-layout"))
 	case err == nil || packed:
 		return "docker-archive", path, ref, plain || packed
 	}
 	return "oci", path, ref, plain
 }
 
-// fileCalled tells of a file whose name was taken for that of an image, which is none or cannot be had.
-func fileCalled(source string) string {
-	if _, _, _, isPath := splitPath(source); isPath || !isThere(source) {
+// withFileHint tells of a file whose name was taken for that of an image, which is none or cannot be had.
+func withFileHint(source string) string {
+	if _, _, _, isPath := splitPath(source); isPath || !pathExists(source) {
 		return ""
 	}
 	return fmt.Sprintf("; did you mean the file ./%s?", source)
 }
 
-func isThere(path string) bool {
+func pathExists(path string) bool {
 	_, err := os.Stat(path)
 	return err == nil
 }
 
-// fromHome reads the ~ that a shell leaves alone after a colon.
-func fromHome(path string) string {
+// expandTilde reads the ~ that a shell leaves alone after a colon.
+func expandTilde(path string) string {
 	if rest, ok := strings.CutPrefix(path, "~/"); ok {
 		if home, err := os.UserHomeDir(); err == nil {
 			return home + "/" + rest
@@ -100,13 +100,13 @@ func withoutExtension(path string) string {
 func absoluteSource(source string) (string, error) {
 	kind, path, ref, ok := splitPath(source)
 	if !ok {
-		return absoluteName(strings.TrimSpace(source))
+		return normalizeImageName(strings.TrimSpace(source))
 	}
 	if path == "" {
 		return "", &usageError{err: fmt.Errorf("%s has no path", source)}
 	}
 	if path == "-" {
-		path = standardInput
+		path = stdinPath
 	}
 	path, err := filepath.Abs(path)
 	if err != nil {
@@ -121,14 +121,14 @@ func absoluteSource(source string) (string, error) {
 // checkStream refuses to wait for an archive that somebody would have to type.
 func checkStream(source string) error {
 	_, path, _, ok := splitPath(source)
-	if ok && (path == "-" || path == standardInput) && isTerminal(os.Stdin) {
+	if ok && (path == "-" || path == stdinPath) && isTerminal(os.Stdin) {
 		return &usageError{err: fmt.Errorf("%s would read from the terminal; to read an image from a pipe: docker save NAME | dockchain … -", source)}
 	}
 	return nil
 }
 
-// absoluteName reads the name of an image as it is copied out of a browser.
-func absoluteName(source string) (string, error) {
+// normalizeImageName reads the name of an image as it is copied out of a browser.
+func normalizeImageName(source string) (string, error) {
 	source = strings.TrimRight(source, "/")
 	for _, scheme := range []string{"https://", "http://"} {
 		if name, ok := strings.CutPrefix(strings.TrimPrefix(source, "docker://"), scheme); ok {
@@ -138,9 +138,9 @@ func absoluteName(source string) (string, error) {
 	return source, nil
 }
 
-// nameAfter derives the reference to publish as from a source: the registry's
+// refFromSource derives the reference to publish as from a source: the registry's
 // host and library/ go, a file gives its base name. "" where nothing fits.
-func nameAfter(source string) string {
+func refFromSource(source string) string {
 	source = strings.TrimSpace(source)
 	kind, path, ref, isPath := splitPath(source)
 	if strings.HasPrefix(ref, "@") || strings.HasPrefix(ref, "sha256:") { // a place or a digest is no name
@@ -152,7 +152,7 @@ func nameAfter(source string) string {
 	case isPath && isStream(path):
 		return "" // it has a number at most
 	case isPath:
-		return named(withoutExtension(filepath.Base(path)), ref)
+		return ownRef(withoutExtension(filepath.Base(path)), ref)
 	case strings.HasPrefix(source, "blobs:"):
 		return ""
 	}
@@ -166,11 +166,11 @@ func nameAfter(source string) string {
 		repo = rest
 	}
 	repo = strings.TrimPrefix(strings.TrimPrefix(repo, "library/"), "me/")
-	return named(repo, tag)
+	return ownRef(repo, tag)
 }
 
-// named writes me/repo:tag with a repo that the grammar takes.
-func named(repo, tag string) string {
+// ownRef writes me/repo:tag with a repo that the grammar takes.
+func ownRef(repo, tag string) string {
 	var parts []string
 	for _, part := range strings.Split(strings.ToLower(repo), "/") {
 		part = strings.Map(func(r rune) rune {

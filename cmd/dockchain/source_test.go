@@ -38,7 +38,7 @@ func TestNameAfter(t *testing.T) {
 		"docker-archive:/dev/stdin":                         "",
 		"docker-archive:-:app:1":                            "me/app:1",
 	} {
-		if got := nameAfter(source); got != want {
+		if got := refFromSource(source); got != want {
 			t.Errorf("%s: got %q, want %q", source, got, want)
 		}
 	}
@@ -98,7 +98,7 @@ func TestFileCalledLikeAnImage(t *testing.T) {
 		t.Fatal(err)
 	}
 	for source, want := range map[string]string{"img/app.zip": "; did you mean the file ./img/app.zip?", "img/other": "", "./img/app.zip": "", "debian:12": ""} {
-		if got := fileCalled(source); got != want {
+		if got := withFileHint(source); got != want {
 			t.Errorf("%s: %q, want %q", source, got, want)
 		}
 	}

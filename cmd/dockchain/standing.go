@@ -48,7 +48,7 @@ func runStanding(ctx context.Context, g *global, author string) error {
 }
 
 func countedView(s api.Standings) view {
-	v := view{value: s, header: []string{"WHO", "COUNTS", "BECAUSE"}, none: "nobody's opinion counts yet; to trust somebody: dockchain trust add NAME KEY"}
+	v := view{value: s, header: []string{"WHO", "COUNTS", "BECAUSE"}, emptyHint: "nobody's opinion counts yet; to trust somebody: dockchain trust add NAME KEY"}
 	for _, p := range s.People {
 		because := "you trust them"
 		switch {
@@ -69,7 +69,7 @@ func countedView(s api.Standings) view {
 }
 
 func authorStandingView(u *ui, s api.Standings, author string) view {
-	v := view{value: s, ids: true, header: []string{"IMAGE", "STANDING"}, none: "nobody whose opinion counts has said anything about the images of " + shorten(author, 80)}
+	v := view{value: s, shortIDs: true, header: []string{"IMAGE", "STANDING"}, emptyHint: "nobody whose opinion counts has said anything about the images of " + shorten(author, 80)}
 	for _, r := range s.Repositories {
 		v.names = append(v.names, r.Ref)
 		v.rows = append(v.rows, []string{r.Ref, r.Standing.String()})
@@ -97,26 +97,26 @@ func standingLines(u *ui, s, author *api.Standing) []string {
 	if s == nil {
 		return nil
 	}
-	lines := []string{fmt.Sprintf(u.plainly("standing %d of 100, based on %s:", "stands %d of 100, by %s:"), s.Score, peopleWho(s.People))}
+	lines := []string{fmt.Sprintf(u.reword("standing %d of 100, based on %s:", "stands %d of 100, by %s:"), s.Score, peopleCountText(s.People))}
 	for _, p := range s.Said {
-		lines = append(lines, "  "+partText(p))
+		lines = append(lines, "  "+contributionText(p))
 	}
 	if author != nil && author.Score != s.Score {
-		lines = append(lines, fmt.Sprintf(u.plainly("all images of this author: standing %d, based on %s", "all images of its author stand %d, by %s"),
-			author.Score, peopleWho(author.People)))
+		lines = append(lines, fmt.Sprintf(u.reword("all images of this author: standing %d, based on %s", "all images of its author stand %d, by %s"),
+			author.Score, peopleCountText(author.People)))
 	}
 	return lines
 }
 
-func peopleWho(n int) string {
+func peopleCountText(n int) string {
 	if n == 1 {
 		return "1 person"
 	}
 	return fmt.Sprintf("%d people", n)
 }
 
-// partText is what one person says of an image.
-func partText(p api.RanSaid) string {
+// contributionText is what one person says of an image.
+func contributionText(p api.RanSaid) string {
 	var parts []string
 	if days := p.Clean + p.Bad; days > 0 {
 		text := "ran it on " + plural(days, "day")

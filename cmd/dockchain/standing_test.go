@@ -13,11 +13,11 @@ func TestStandingColumn(t *testing.T) {
 	t.Parallel()
 	one, other := api.Found{Ref: "alice/nginx:1", Standing: &api.Standing{Score: 80, People: 4}}, api.Found{Ref: "bob/nginx:1"}
 	u := &ui{}
-	v := foundView(u, []api.Found{one, other})
+	v := searchView(u, []api.Found{one, other})
 	if v.header[1] != "STANDING" || v.rows[0][1] != "80  4 people" || v.rows[1][1] != "-" || len(v.rows[1]) != len(v.header) {
 		t.Errorf("%q, %q", v.header, v.rows)
 	}
-	if v = foundView(u, []api.Found{other}); len(v.header) != 7 || len(v.rows[0]) != 7 {
+	if v = searchView(u, []api.Found{other}); len(v.header) != 7 || len(v.rows[0]) != 7 {
 		t.Errorf("where nobody counts: %q", v.header)
 	}
 }

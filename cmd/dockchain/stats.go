@@ -119,7 +119,7 @@ func allStats(ctx context.Context, c *api.Client, o statsOptions) ([]api.Reposit
 }
 
 func statsView(list []api.RepositoryStats, drec bool) view {
-	v := view{value: list, list: anyList(list), header: []string{"REPOSITORY", "PULLS", "PUSHES", "STARS", "LAST PULL", "LAST PUSH", "ACTORS"}, none: "no pulls, pushes or stars yet"}
+	v := view{value: list, list: anyList(list), header: []string{"REPOSITORY", "PULLS", "PUSHES", "STARS", "LAST PULL", "LAST PUSH", "ACTORS"}, emptyHint: "no pulls, pushes or stars yet"}
 	if drec {
 		old := make([]api.DRECStats, len(list))
 		for i, r := range list {
@@ -130,41 +130,41 @@ func statsView(list []api.RepositoryStats, drec bool) view {
 	for _, r := range list {
 		v.names = append(v.names, r.Name)
 		v.rows = append(v.rows, []string{
-			r.Name, count(r.Pulls), count(r.Pushes), count(r.Stars), when(r.LastPull), when(r.LastPush), strconv.Itoa(r.Actors),
+			r.Name, formatCount(r.Pulls), formatCount(r.Pushes), formatCount(r.Stars), formatTimestamp(r.LastPull), formatTimestamp(r.LastPush), strconv.Itoa(r.Actors),
 		})
 	}
 	return v
 }
 
 func repositoryView(d api.RepositoryDetail) view {
-	v := view{value: d, names: []string{d.Name}, ids: true}
+	v := view{value: d, names: []string{d.Name}, shortIDs: true}
 	row := func(cells ...string) { v.rows = append(v.rows, cells) }
 	row("repository", d.Name)
-	row("pulls", count(d.Pulls), when(d.FirstPull)+" to "+when(d.LastPull))
-	row("pushes", count(d.Pushes), when(d.FirstPush)+" to "+when(d.LastPush))
-	row("stars", count(d.Stars))
-	row("deletes", count(d.Deletes))
+	row("pulls", formatCount(d.Pulls), formatTimestamp(d.FirstPull)+" to "+formatTimestamp(d.LastPull))
+	row("pushes", formatCount(d.Pushes), formatTimestamp(d.FirstPush)+" to "+formatTimestamp(d.LastPush))
+	row("stars", formatCount(d.Stars))
+	row("deletes", formatCount(d.Deletes))
 	row("bytes", amounts.Bytes(d.BytesPulled)+" pulled", amounts.Bytes(d.BytesPushed)+" pushed")
 	if !d.Deleted.IsZero() {
-		row("deleted", when(d.Deleted))
+		row("deleted", formatTimestamp(d.Deleted))
 	}
 	for _, t := range d.ByTag {
 		gone := ""
 		if !t.Deleted.IsZero() {
-			gone = "deleted " + when(t.Deleted)
+			gone = "deleted " + formatTimestamp(t.Deleted)
 		}
-		row("tag", t.Tag, counts(t.Pulls, t.Pushes), gone)
+		row("tag", t.Tag, formatPullsPushes(t.Pulls, t.Pushes), gone)
 	}
 	for _, a := range d.ByActor {
-		row("actor", a.Name, counts(a.Pulls, a.Pushes), when(a.Last))
+		row("actor", a.Name, formatPullsPushes(a.Pulls, a.Pushes), formatTimestamp(a.Last))
 	}
 	for _, h := range d.History {
-		row("day", h.Day, counts(h.Pulls, h.Pushes), "")
+		row("day", h.Day, formatPullsPushes(h.Pulls, h.Pushes), "")
 	}
 	return v
 }
 
-func counts(pulls, pushes int64) string {
+func formatPullsPushes(pulls, pushes int64) string {
 	return strings.Join([]string{plural(int(pulls), "pull"), pluralES(int(pushes), "push")}, ", ")
 }
 
@@ -175,9 +175,9 @@ func pluralES(n int, one string) string {
 	return strconv.Itoa(n) + " " + one + "es"
 }
 
-func count(n int64) string { return strconv.FormatInt(n, 10) }
+func formatCount(n int64) string { return strconv.FormatInt(n, 10) }
 
-func when(t time.Time) string {
+func formatTimestamp(t time.Time) string {
 	if t.IsZero() {
 		return "-"
 	}

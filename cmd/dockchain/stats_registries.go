@@ -60,8 +60,8 @@ func runStatsRegistries(ctx context.Context, g *global, o registriesOptions) err
 			if err := g.ui.print(registriesView(list, o.daily)); err != nil {
 				return err
 			}
-			g.ui.noteSilent(silent)
-			g.ui.noteLimits(ctx, c)
+			g.ui.noteUnresponsive(silent)
+			g.ui.noteRateLimits(ctx, c)
 			return nil
 		})
 	}
@@ -73,14 +73,14 @@ func runStatsRegistries(ctx context.Context, g *global, o registriesOptions) err
 		if err := g.ui.print(registriesView(list, o.daily)); err != nil {
 			return err
 		}
-		g.ui.noteLimits(ctx, c)
+		g.ui.noteRateLimits(ctx, c)
 		return nil
 	})
 }
 
 func registriesView(list []api.RegistryFigures, daily bool) view {
 	v := view{
-		value: list, list: anyList(list), none: "no pulls through the registry in this time",
+		value: list, list: anyList(list), emptyHint: "no pulls through the registry in this time",
 		header: []string{"REGISTRY", "PULLS", "ASKED", "FROM IT", "NEIGHBOURS", "OTHER PEERS", "DISK", "SAVED"},
 	}
 	if daily {
@@ -89,7 +89,7 @@ func registriesView(list []api.RegistryFigures, daily bool) view {
 	for _, r := range list {
 		v.names = append(v.names, r.Registry)
 		row := []string{
-			r.Registry, count(r.Pulls), count(r.Asked), amounts.Bytes(r.FromUpstream), amounts.Bytes(r.FromNeighbours),
+			r.Registry, formatCount(r.Pulls), formatCount(r.Asked), amounts.Bytes(r.FromUpstream), amounts.Bytes(r.FromNeighbours),
 			amounts.Bytes(r.FromPeers - r.FromNeighbours), amounts.Bytes(r.FromDisk), amounts.Bytes(r.Saved),
 		}
 		if daily {

@@ -58,13 +58,13 @@ func runStatus(ctx context.Context, g *global, o statusOptions) error {
 			return fmt.Errorf("reading the status: %w", err)
 		}
 		show := statusView
-		if g.ui.toPerson() && !o.all {
-			show = glanceView
+		if g.ui.isTTY() && !o.all {
+			show = statusSummaryView
 		}
 		if err := g.ui.print(show(g.ui, s)); err != nil || !g.ui.isTable() {
 			return err
 		}
-		g.tellService()
+		g.noteService()
 		for _, next := range nextSteps(g.ui, s) {
 			g.ui.note("%s", next)
 		}
@@ -77,23 +77,23 @@ func nextSteps(u *ui, s api.Status) []string {
 	if s.Addresses.Socket == "" {
 		return []string{"no node is running; to start one: dockchain run"}
 	}
-	out := alone(u, s)
+	out := noPeersHint(u, s)
 	switch {
 	case s.Indexing != nil:
-		out = append(out, fmt.Sprintf("the index is not complete yet, so searches find less: %s", partRead(s)))
+		out = append(out, fmt.Sprintf("the index is not complete yet, so searches find less: %s", indexProgress(s)))
 	case s.Releases == 0:
-		out = append(out, noImages)
+		out = append(out, noImagesHint)
 	}
 	return out
 }
 
-// partRead is how far the index is.
-func partRead(s api.Status) string {
+// indexProgress is how far the index is.
+func indexProgress(s api.Status) string {
 	return fmt.Sprintf("%d %% of the ledger read", 100*s.Indexing.Done/s.Indexing.Total)
 }
 
-// noImages tells how there come to be some.
-const noImages = "this node knows no images yet; to publish one of yours: dockchain publish IMAGE --as me/NAME:TAG; to get one by its magnet link: dockchain fetch 'LINK'"
+// noImagesHint tells how there come to be some.
+const noImagesHint = "this node knows no images yet; to publish one of yours: dockchain publish IMAGE --as me/NAME:TAG; to get one by its magnet link: dockchain fetch 'LINK'"
 
 func statusView(u *ui, s api.Status) view {
 	v := view{value: s, names: []string{s.Peer}}
@@ -111,18 +111,18 @@ func statusView(u *ui, s api.Status) view {
 	add("running", running)
 	add("version", s.Version)
 	add("network", s.Network)
-	add("access", accessOf(s))
+	add("access", accessText(s))
 	add("other networks", strings.Join(s.FurtherNetworks, ", "))
 	add("peer", s.Peer)
 	add("author", s.Author)
-	addTrouble(add, s)
+	addAuthorProblems(add, s)
 	add("home", s.Home)
 	add("registry", s.Addresses.Registry)
 	addGuests(add, s)
 	add("mirror", s.Addresses.Mirror)
 	add("api", s.Addresses.API)
 	add("metrics", s.Addresses.Metrics)
-	if u.toPerson() { // to whom dockchain run does not tell them
+	if u.isTTY() { // to whom dockchain run does not tell them
 		add("socket", s.Addresses.Socket)
 		add("group socket", s.Addresses.GroupSocket)
 		add("events", s.Addresses.Events)
@@ -133,39 +133,39 @@ func statusView(u *ui, s api.Status) view {
 	}
 	add("peers", strconv.Itoa(s.Peers))
 	add("joined by", doctor.Way(s.Joined))
-	add("site", siteOf(s.Site))
-	addAway(add, u, s)
+	add("site", siteSummary(s.Site))
+	addUnreachable(add, u, s)
 	for _, l := range s.RateLimits {
-		add("rate limit", allowance(l))
+		add("rate limit", rateLimitText(l))
 	}
 	add("ledger", fmt.Sprintf("%s of %s", plural(int(s.Entries), "record"), plural(s.Authors, "author")))
 	catalogue := plural(s.Releases, "image")
 	if s.Indexing != nil {
-		catalogue += ", " + partRead(s)
+		catalogue += ", " + indexProgress(s)
 	}
 	add("catalogue", catalogue)
 	add("held", fmt.Sprintf("%s in %s, %s", plural(s.Images, "image"), plural(s.Blobs, "file"), amounts.Bytes(s.Bytes)))
 	addRevoked(add, s)
 	addTimestamps(add, s, u.now(), true)
 	addChangedNames(add, s)
-	add("news", newsInStatus(s.News))
-	add("talk", talkInStatus(s.Talk))
+	add("news", newsStatusLine(s.News))
+	add("talk", talkStatusLine(s.Talk))
 	addStorage(add, u, s.Storage)
 	addJournalEndpoints(add, u, s)
 	addJournalCopies(add, u, s)
 	if t := s.Today; t != nil {
-		add("today", todayOf(u, t))
+		add("today", todaySummary(u, t))
 	}
 	if l := s.Limits; l != nil {
 		add("of others", fmt.Sprintf("%s of %.0f, %s of %s", plural(int(l.Authors), "author"), l.Limits["total_authors"],
 			amounts.Bytes(l.Bytes), amounts.Bytes(int64(l.Limits["total_bytes"]))))
-		add("over quota", refusalsOf(l))
+		add("over quota", refusalsSummary(l))
 	}
 	if s.Saved > 0 {
 		add("saved", amounts.Bytes(s.Saved)+" on the wire, by compressing")
 	}
 	if s.Found > 0 {
-		add("found", amounts.Bytes(s.Found)+u.plainly(" of new layers reused from layers on this disk", " of new layers in those that were here"))
+		add("found", amounts.Bytes(s.Found)+u.reword(" of new layers reused from layers on this disk", " of new layers in those that were here"))
 	}
 	for _, t := range s.Transfers {
 		add("fetching", fmt.Sprintf("%s  %s of %s, %s/s, %s", shorten(t.Target, 60), amounts.Bytes(t.Done), amounts.Bytes(t.Total),
@@ -174,8 +174,8 @@ func statusView(u *ui, s api.Status) view {
 	return v
 }
 
-// siteOf tells with whom the node shares what registries gave.
-func siteOf(s *api.SiteStatus) string {
+// siteSummary tells with whom the node shares what registries gave.
+func siteSummary(s *api.SiteStatus) string {
 	switch {
 	case s == nil:
 		return ""
@@ -191,8 +191,8 @@ func siteOf(s *api.SiteStatus) string {
 	return text
 }
 
-// addTrouble tells what keeps the node's author from signing.
-func addTrouble(add func(name, value string), s api.Status) {
+// addAuthorProblems tells what keeps the node's author from signing.
+func addAuthorProblems(add func(name, value string), s api.Status) {
 	if s.Restored != "" && !s.Replaced {
 		add("restored", "this node does not sign yet: "+s.Restored+"; "+doctor.RestoredFix)
 	}
@@ -220,8 +220,8 @@ func addTrouble(add func(name, value string), s api.Status) {
 	}
 }
 
-// refusalsOf counts what limits refused, by the name of the limit.
-func refusalsOf(l *api.LimitStatus) string {
+// refusalsSummary counts what limits refused, by the name of the limit.
+func refusalsSummary(l *api.LimitStatus) string {
 	var out []string
 	for _, limit := range slices.Sorted(maps.Keys(l.Refused)) {
 		if n := l.Refused[limit]; n > 0 {

@@ -26,21 +26,21 @@ runs, there is nothing to do, and the exit code is 0.`,
 	}
 }
 
-// stopped is what it tells.
-type stopped struct {
+// stopResult is what it tells.
+type stopResult struct {
 	Home    string `json:"home"`
 	Stopped bool   `json:"stopped"` // false: none ran
 }
 
 func runStop(ctx context.Context, g *global) error {
-	if g.asksService {
+	if g.useService {
 		return errStopService
 	}
 	err := g.withNode(ctx, func(c *api.Client) error { return c.Stop(ctx) })
-	res := stopped{Home: g.home, Stopped: err == nil}
+	res := stopResult{Home: g.home, Stopped: err == nil}
 	line := "stopped the node of " + g.home
 	switch {
-	case errors.Is(err, api.ErrNotRunning) && !errors.Is(err, errRootsNode) && !errors.Is(err, errOwnStopped):
+	case errors.Is(err, api.ErrNotRunning) && !errors.Is(err, errRootNode) && !errors.Is(err, errUserNodeStopped):
 		line = "no node is running with " + g.home
 	case err != nil:
 		return fmt.Errorf("stopping the node: %w", err)

@@ -86,7 +86,7 @@ func addStorageFlags(cmd *cobra.Command, s *node.Storage) {
 	f := cmd.Flags()
 	f.Var((*spaceLimit)(&s.Quota), "storage-quota", "`size`: most disk space for images, such as 50GB (default no limit)")
 	f.Var((*keepFree)(&s.KeepFree), "keep-free", "`size`: disk space to leave free, 0 for none (default 1GB, or 5% of a small disk)")
-	f.Var((*timeOrOff)(&s.Every), "gc-every", "`time`: interval between removals of unneeded files, or off (default 1h)")
+	f.Var((*durationOrOff)(&s.Every), "gc-every", "`time`: interval between removals of unneeded files, or off (default 1h)")
 	f.Var((*durationValue)(&s.Grace), "gc-grace", "`time`: minimum age of unneeded files (default 24h)")
 	f.Var((*durationValue)(&s.Settle), "gc-settle", "`time`: how long an image stays after use, regardless of the quota (default 1m)")
 	f.BoolVar(&s.Untagged, "gc-untagged", false, "also remove untagged images that were pushed")
@@ -106,7 +106,7 @@ func (v *byteCount) String() string {
 	if *v == 0 {
 		return ""
 	}
-	return amountText(int64(*v))
+	return formatSize(int64(*v))
 }
 
 func (v *byteCount) Set(s string) error {
@@ -154,12 +154,12 @@ func (v *keepFree) Set(s string) error {
 	return nil
 }
 
-// timeOrOff is a flag as 1h, or off.
-type timeOrOff time.Duration
+// durationOrOff is a flag as 1h, or off.
+type durationOrOff time.Duration
 
-func (v *timeOrOff) Type() string { return "duration" }
+func (v *durationOrOff) Type() string { return "duration" }
 
-func (v *timeOrOff) String() string {
+func (v *durationOrOff) String() string {
 	switch {
 	case *v == 0:
 		return ""
@@ -169,7 +169,7 @@ func (v *timeOrOff) String() string {
 	return time.Duration(*v).String()
 }
 
-func (v *timeOrOff) Set(s string) error {
+func (v *durationOrOff) Set(s string) error {
 	switch strings.ToLower(typed.Word(s)) {
 	case "off", "none", "never", "no", "false":
 		*v = -1
@@ -183,7 +183,7 @@ func addStorage(add func(name, value string), u *ui, s *api.StorageStatus) {
 	if s == nil {
 		return
 	}
-	add("storage", usedOf(u, s))
+	add("storage", diskUsageText(u, s))
 	if s.Fault != "" {
 		add("disk", "cannot write files: "+s.Fault+"; dockchain doctor shows more")
 	}
@@ -194,9 +194,9 @@ func addStorage(add func(name, value string), u *ui, s *api.StorageStatus) {
 		add("share room", fmt.Sprintf("%s of %s, %s", amounts.Bytes(room.Bytes), amounts.Bytes(room.Size), plural(room.Images, "image")))
 	}
 	if s.Runs > 0 {
-		gc := fmt.Sprintf("%s, %s removed, %s %s", plural(int(s.Runs), "run"), amounts.Bytes(s.Collected), plural(int(s.Evicted), "image"), gaveWay(u))
+		gc := fmt.Sprintf("%s, %s removed, %s %s", plural(int(s.Runs), "run"), amounts.Bytes(s.Collected), plural(int(s.Evicted), "image"), evictionText(u))
 		if s.Refused > 0 {
-			gc += fmt.Sprintf(", %s %s", u.plainly("disk too full", "no room"), plural(int(s.Refused), "time"))
+			gc += fmt.Sprintf(", %s %s", u.reword("disk too full", "no room"), plural(int(s.Refused), "time"))
 		}
 		add("gc", gc)
 	}
@@ -215,14 +215,14 @@ func addStorage(add func(name, value string), u *ui, s *api.StorageStatus) {
 	}
 }
 
-// usedOf is what images use of the disk, and what is free there.
-func usedOf(u *ui, s *api.StorageStatus) string {
+// diskUsageText is what images use of the disk, and what is free there.
+func diskUsageText(u *ui, s *api.StorageStatus) string {
 	used := amounts.Bytes(s.Used)
 	if s.Quota > 0 {
 		used += " of " + amounts.Bytes(s.Quota)
 	}
 	if s.Free > 0 {
-		used += fmt.Sprintf("; %s free on the disk, %s %s", amounts.Bytes(s.Free), amounts.Bytes(s.KeepFree), u.plainly("must stay free", "kept so"))
+		used += fmt.Sprintf("; %s free on the disk, %s %s", amounts.Bytes(s.Free), amounts.Bytes(s.KeepFree), u.reword("must stay free", "kept so"))
 	}
 	return used
 }

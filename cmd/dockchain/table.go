@@ -12,13 +12,13 @@ import (
 // A table at a terminal fits its width: columns leave while it is too wide, the least important
 // first, and then the last one is cut. Pipes, files and -o wide get all of it.
 
-// nameTitles are those of columns with names. The first of them in a table stays and is never cut.
-func nameTitles() []string {
+// nameColumns are those of columns with names. The first of them in a table stays and is never cut.
+func nameColumns() []string {
 	return []string{"IMAGE", "NAME", "REPOSITORY", "REGISTRY", "PEER", "PEERS", "WHO", "AUTHOR", "WITNESS", "TAG"}
 }
 
-// leaving are the titles of all other columns, in the order in which they leave.
-func leaving() []string {
+// columnDropOrder are the titles of all other columns, in the order in which they leave.
+func columnDropOrder() []string {
 	return []string{
 		"DIGEST", "ID", "VERSION", "CLIENT", "AGENT", "ORIGIN", "ACTORS", "CONNECTIONS", "NEIGHBOURS", "PLATFORMS", "STARTED", "ENTRY", "ENDPOINT",
 		"RELEASE", "TOOK", "SECONDS", "FROM IT", "OTHER PEERS", "SCORE", "CONNECTED", "SENT", "RECEIVED", "ASKED", "DISK", "REGISTRY", "PEERS", "RATE", "STARS",
@@ -30,28 +30,28 @@ func leaving() []string {
 }
 
 const (
-	gap       = 2  // columns of the terminal between those of a table
-	leastText = 16 // to which the last column of a table may be cut
+	columnGap          = 2  // columns of the terminal between those of a table
+	minLastColumnWidth = 16 // to which the last column of a table may be cut
 )
 
 // table is one for a terminal.
 type table struct {
-	width   int
-	titles  []string
-	rows    [][]string
-	further bool // without titles
-	name    int  // the column with names, -1: none
-	widths  []int
-	right   []bool // columns of figures
+	width      int
+	titles     []string
+	rows       [][]string
+	noHeader   bool // without titles
+	name       int  // the column with names, -1: none
+	widths     []int
+	alignRight []bool // columns of figures
 }
 
 func (u *ui) newTable(v view, width int) *table {
-	t := &table{width: width, further: v.further, titles: slices.Clone(v.header)}
-	t.name = slices.IndexFunc(v.header, func(title string) bool { return slices.Contains(nameTitles(), title) })
+	t := &table{width: width, noHeader: v.noHeader, titles: slices.Clone(v.header)}
+	t.name = slices.IndexFunc(v.header, func(title string) bool { return slices.Contains(nameColumns(), title) })
 	for _, row := range v.rows {
 		cells := make([]string, len(t.titles))
 		for i := range min(len(row), len(cells)) {
-			cells[i] = clean(u.short(row[i]))
+			cells[i] = sanitize(u.abbreviate(row[i]))
 		}
 		t.rows = append(t.rows, cells)
 	}
@@ -60,63 +60,63 @@ func (u *ui) newTable(v view, width int) *table {
 	return t
 }
 
-// figure is a number, a size, a rate or a time that something took.
-var figure = regexp.MustCompile(`^-?[\d.,]+( ([kMGTPE]?B(/s)?|µs|ms|s|min|h|days))?$|^[\d.]+%$`)
+// numericRegexp is a number, a size, a rate or a time that something took.
+var numericRegexp = regexp.MustCompile(`^-?[\d.,]+( ([kMGTPE]?B(/s)?|µs|ms|s|min|h|days))?$|^[\d.]+%$`)
 
 func (t *table) measure() {
-	t.widths, t.right = make([]int, len(t.titles)), make([]bool, len(t.titles))
+	t.widths, t.alignRight = make([]int, len(t.titles)), make([]bool, len(t.titles))
 	for i, title := range t.titles {
-		t.widths[i] = columns(title)
+		t.widths[i] = displayWidth(title)
 		figures := 0
 		for _, row := range t.rows {
-			t.widths[i] = max(t.widths[i], columns(row[i]))
+			t.widths[i] = max(t.widths[i], displayWidth(row[i]))
 			switch {
-			case figure.MatchString(row[i]):
+			case numericRegexp.MatchString(row[i]):
 				figures++
 			case row[i] != "" && row[i] != "-" && row[i] != "none":
 				figures -= len(t.rows)
 			}
 		}
-		t.right[i] = figures > 0 && i != t.name
+		t.alignRight[i] = figures > 0 && i != t.name
 	}
 }
 
 // fit lets columns leave, and cuts the last one. A name that is longer than half the terminal has a
 // line of its own, so that the others keep their columns.
 func (t *table) fit() {
-	if t.least(true) <= t.width {
-		t.cutLast()
+	if t.minWidth(true) <= t.width {
+		t.truncateLast()
 		return
 	}
 	if t.name >= 0 {
 		t.widths[t.name] = min(t.widths[t.name], t.width/2)
 	}
-	for _, title := range leaving() {
-		for i := len(t.titles) - 1; i >= 0 && t.least(false) > t.width; i-- {
+	for _, title := range columnDropOrder() {
+		for i := len(t.titles) - 1; i >= 0 && t.minWidth(false) > t.width; i-- {
 			if t.titles[i] == title && i != t.name {
 				t.remove(i)
 			}
 		}
 	}
-	t.cutLast()
+	t.truncateLast()
 }
 
-// least is how wide the table is with its last column cut. whole: only where no word is lost by that.
-func (t *table) least(whole bool) int {
-	sum := gap * (len(t.widths) - 1)
+// minWidth is how wide the table is with its last column cut. whole: only where no word is lost by that.
+func (t *table) minWidth(whole bool) int {
+	sum := columnGap * (len(t.widths) - 1)
 	for i, w := range t.widths {
-		if i == len(t.widths)-1 && t.canCut(i) && !whole {
-			w = min(w, max(leastText, columns(t.titles[i])))
+		if i == len(t.widths)-1 && t.canTruncate(i) && !whole {
+			w = min(w, max(minLastColumnWidth, displayWidth(t.titles[i])))
 		}
 		sum += w
 	}
 	return sum
 }
 
-func (t *table) canCut(i int) bool { return i != t.name && !t.right[i] }
+func (t *table) canTruncate(i int) bool { return i != t.name && !t.alignRight[i] }
 
 func (t *table) remove(i int) {
-	t.titles, t.widths, t.right = slices.Delete(t.titles, i, i+1), slices.Delete(t.widths, i, i+1), slices.Delete(t.right, i, i+1)
+	t.titles, t.widths, t.alignRight = slices.Delete(t.titles, i, i+1), slices.Delete(t.widths, i, i+1), slices.Delete(t.alignRight, i, i+1)
 	for r := range t.rows {
 		t.rows[r] = slices.Delete(t.rows[r], i, i+1)
 	}
@@ -125,34 +125,34 @@ func (t *table) remove(i int) {
 	}
 }
 
-func (t *table) cutLast() {
+func (t *table) truncateLast() {
 	last := len(t.widths) - 1
-	over := t.least(true) - t.width
-	if over <= 0 || !t.canCut(last) {
+	over := t.minWidth(true) - t.width
+	if over <= 0 || !t.canTruncate(last) {
 		return
 	}
 	t.widths[last] = max(t.widths[last]-over, 1)
 	for _, row := range t.rows {
-		row[last] = cut(row[last], t.widths[last])
+		row[last] = truncateWidth(row[last], t.widths[last])
 	}
 }
 
-// text writes the table, with names and states in colour if it is to be painted.
-func (t *table) text(painted bool) string {
+// render writes the table, with names and states in colour if it is to be painted.
+func (t *table) render(painted bool) string {
 	var b strings.Builder
-	if !t.further {
-		t.line(&b, t.titles, func(int, string) tone { return plainTone })
+	if !t.noHeader {
+		t.line(&b, t.titles, func(int, string) tone { return tonePlain })
 	}
 	for _, row := range t.rows {
 		t.line(&b, row, func(i int, cell string) tone {
 			switch {
 			case !painted:
 			case i == t.name:
-				return strong
+				return toneBold
 			case t.titles[i] == "STATE":
 				return toneOf(cell)
 			}
-			return plainTone
+			return tonePlain
 		})
 	}
 	return b.String()
@@ -162,64 +162,64 @@ func (t *table) text(painted bool) string {
 func (t *table) line(b *strings.Builder, cells []string, toneOf func(int, string) tone) {
 	at, start := 0, 0
 	for i, cell := range cells {
-		wide, begin := columns(cell), start
-		start += t.widths[i] + gap
+		wide, begin := displayWidth(cell), start
+		start += t.widths[i] + columnGap
 		if wide == 0 {
 			continue
 		}
-		if t.right[i] {
+		if t.alignRight[i] {
 			begin += t.widths[i] - wide
 		}
 		if wide > t.widths[i] && begin+wide > t.width {
 			begin = 0
 		}
-		if at > 0 && at+gap > begin {
+		if at > 0 && at+columnGap > begin {
 			b.WriteByte('\n')
 			at = 0
 		}
 		if wide > t.width { // several names, between which there is room for a new line
 			parts := wrap(cell, t.width)
-			cell, wide = strings.Join(parts, "\n"), columns(parts[len(parts)-1])
+			cell, wide = strings.Join(parts, "\n"), displayWidth(parts[len(parts)-1])
 		}
-		b.WriteString(strings.Repeat(" ", begin-at) + paint(toneOf(i, cell), cell))
+		b.WriteString(strings.Repeat(" ", begin-at) + colourize(toneOf(i, cell), cell))
 		at = begin + wide
 	}
 	b.WriteByte('\n')
 }
 
 var (
-	authorID    = regexp.MustCompile(`\bbafkrei[a-z2-7]{52}\b`)
-	peerID      = regexp.MustCompile(`\b12D3KooW[1-9A-HJ-NP-Za-km-z]{44}\b`)
-	wholeDigest = regexp.MustCompile(`\bsha256:[0-9a-f]{64}\b`)
-	wholeLink   = regexp.MustCompile(`\b(magnet:\?xt=urn:btih:[0-9a-f]{40})&\S+`)
-	closeUnit   = regexp.MustCompile(`(^|[ (])(\d[\d.]*)(µs|ms|s)($|[ ,;:).])`)
-	zeroTenths  = regexp.MustCompile(`\b(\d+)\.0 ([kMGT]?B)\b`)
-	wholeTime   = regexp.MustCompile(`\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)`)
+	authorIDRegexp     = regexp.MustCompile(`\bbafkrei[a-z2-7]{52}\b`)
+	peerIDRegexp       = regexp.MustCompile(`\b12D3KooW[1-9A-HJ-NP-Za-km-z]{44}\b`)
+	digestRegexp       = regexp.MustCompile(`\bsha256:[0-9a-f]{64}\b`)
+	linkRegexp         = regexp.MustCompile(`\b(magnet:\?xt=urn:btih:[0-9a-f]{40})&\S+`)
+	unspacedUnitRegexp = regexp.MustCompile(`(^|[ (])(\d[\d.]*)(µs|ms|s)($|[ ,;:).])`)
+	zeroTenthsRegexp   = regexp.MustCompile(`\b(\d+)\.0 ([kMGT]?B)\b`)
+	timestampRegexp    = regexp.MustCompile(`\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)`)
 )
 
-// short writes ids, digests, links, times and sizes of a table for people. Names stay whole.
-func (u *ui) short(cell string) string {
+// abbreviate writes ids, digests, links, times and sizes of a table for people. Names stay whole.
+func (u *ui) abbreviate(cell string) string {
 	if day, err := time.Parse(time.DateOnly, cell); err == nil {
 		return amounts.Day(day, u.now())
 	}
-	cell = wholeTime.ReplaceAllStringFunc(cell, func(text string) string {
+	cell = timestampRegexp.ReplaceAllStringFunc(cell, func(text string) string {
 		t, err := time.Parse(time.RFC3339, text)
 		if err != nil {
 			return text
 		}
 		return amounts.Ago(t, u.now())
 	})
-	cell = zeroTenths.ReplaceAllString(closeUnit.ReplaceAllString(cell, "$1$2 $3$4"), "$1 $2") // as nodes write them
-	return wholeLink.ReplaceAllString(briefDigest(shortIDs(cell)), "$1")
+	cell = zeroTenthsRegexp.ReplaceAllString(unspacedUnitRegexp.ReplaceAllString(cell, "$1$2 $3$4"), "$1 $2") // as nodes write them
+	return linkRegexp.ReplaceAllString(briefDigest(shortIDs(cell)), "$1")
 }
 
 // shortIDs shortens the ids of authors and peers in the middle: bafkreid…wu6y. Names stay whole.
 func shortIDs(text string) string {
-	text = authorID.ReplaceAllStringFunc(text, cutID)
-	return peerID.ReplaceAllStringFunc(text, cutID)
+	text = authorIDRegexp.ReplaceAllStringFunc(text, abbreviateID)
+	return peerIDRegexp.ReplaceAllStringFunc(text, abbreviateID)
 }
 
 // briefDigest keeps as much as tells images apart.
 func briefDigest(text string) string {
-	return wholeDigest.ReplaceAllStringFunc(text, func(d string) string { return d[:len("sha256:")+12] })
+	return digestRegexp.ReplaceAllStringFunc(text, func(d string) string { return d[:len("sha256:")+12] })
 }

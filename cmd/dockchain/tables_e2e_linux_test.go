@@ -50,7 +50,7 @@ func TestTablesFitTerminals(t *testing.T) {
 				t.Errorf("dockchain %s shows %q", c.command, shown)
 			}
 			for _, line := range tooWide(shown, int(width)) {
-				t.Errorf("dockchain %s at %d columns has a line of %d: %s", c.command, width, columns(line), line)
+				t.Errorf("dockchain %s at %d columns has a line of %d: %s", c.command, width, displayWidth(line), line)
 			}
 		}
 	}

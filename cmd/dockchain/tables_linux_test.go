@@ -32,11 +32,11 @@ var tabled = []struct{ function, command string }{
 	{"doctorView", "doctor"},
 	{"entryView", "ledger show me 1"},
 	{"fetchesView", "fetches"},
-	{"foundView", "search"},
-	{"glanceView", "status"},
-	{"imagesHereView", "images"},
+	{"searchView", "search"},
+	{"statusSummaryView", "status"},
+	{"localImagesView", "images"},
 	{"journalView", "journal"},
-	{"keptEventsView", "events odd"},
+	{"storedEventsView", "events odd"},
 	{"limitsView", "limits"},
 	{"logView", "ledger log me"},
 	{"networksView", "network"},
@@ -52,7 +52,7 @@ var tabled = []struct{ function, command string }{
 	{"reposView", "repo ls"},
 	{"sharesView", "share"},
 	{"shownView", "show me/five:1 --files"},
-	{"sightedView", "witness check me/five:1"},
+	{"witnessCheckView", "witness check me/five:1"},
 	{"statsView", "stats"},
 	{"statusView", "status --all"},
 	{"topView", "top"},
@@ -131,7 +131,7 @@ func isTablePart(field ast.Expr) bool {
 func tooWide(shown string, width int) (lines []string) {
 	for line := range strings.Lines(control.ReplaceAllString(shown, "")) {
 		line = strings.TrimRight(line[strings.LastIndexByte(strings.TrimRight(line, "\r\n"), '\r')+1:], "\r\n")
-		if columns(line) > width && len(strings.Fields(line)) > 1 && !strings.HasPrefix(line, "docker pull ") {
+		if displayWidth(line) > width && len(strings.Fields(line)) > 1 && !strings.HasPrefix(line, "docker pull ") {
 			lines = append(lines, line)
 		}
 	}
@@ -143,7 +143,7 @@ func TestViewsFitTerminals(t *testing.T) {
 	t.Parallel()
 	for _, width := range []int{60, 80, 200} {
 		u := newUI(nil, nil)
-		u.person = true
+		u.forceTTY = true
 		views := goldenViews(u)
 		long := strings.Repeat("a-name/", 9) + "app:1"
 		views["verify --all"] = imagesView(api.CheckedAll{Images: []api.Checked{{Names: []string{"debian:12", long}, State: "refused", Why: strings.Repeat("revoked ", 20)}}})
@@ -152,13 +152,13 @@ func TestViewsFitTerminals(t *testing.T) {
 		failed.State, failed.Done, failed.Total, failed.Why = api.FetchFailed, 1e7, 9e9, strings.Repeat("nobody has it ", 9)
 		views["fetches"] = fetchesView(u, []api.FetchRecord{failed})
 		for name, v := range views {
-			if v.text != "" || v.spoken != nil || v.rows == nil {
+			if v.text != "" || v.tty != nil || v.rows == nil {
 				continue
 			}
-			shown := u.fitted(v, width, false)
+			shown := u.writeFitted(v, width, false)
 			for _, line := range tooWide(shown, width) {
-				if !v.copied || !slices.Contains(v.lines, line) {
-					t.Errorf("%s at %d columns has a line of %d: %s", name, width, columns(line), line)
+				if !v.noWrap || !slices.Contains(v.lines, line) {
+					t.Errorf("%s at %d columns has a line of %d: %s", name, width, displayWidth(line), line)
 				}
 			}
 		}

@@ -16,7 +16,7 @@ type talkOptions struct {
 	say                   api.SayRequest
 	reply                 api.ReplyRequest
 	takeBack, follow, yes bool
-	proposing
+	proposeFlag
 }
 
 func newTalkCommand(g *global) *cobra.Command {
@@ -88,7 +88,7 @@ func runTalk(cmd *cobra.Command, g *global, o talkOptions, args []string) (err e
 		return &usageError{err: err, command: cmd.CommandPath()}
 	}
 	if len(args) > 1 {
-		if text, err = typedText(cmd, strings.Join(args[1:], " ")); err != nil {
+		if text, err = readTextArg(cmd, strings.Join(args[1:], " ")); err != nil {
 			return fmt.Errorf("reading the text: %w", err)
 		}
 	}
@@ -100,25 +100,25 @@ func runTalk(cmd *cobra.Command, g *global, o talkOptions, args []string) (err e
 			return showTalk(ctx, g, c, name, isRepo)
 		}
 		if text != "" && !o.say.Private && !o.yes {
-			if err := askBeforeFirstText(ctx, g, c); err != nil {
+			if err := confirmFirstPost(ctx, g, c); err != nil {
 				return err
 			}
 		}
 		var done api.TalkDone
-		o.say.Repo, o.say.Text, o.say.Way, o.reply.Text, o.reply.Way = name, text, o.way(), text, o.way()
+		o.say.Repo, o.say.Text, o.say.Way, o.reply.Text, o.reply.Way = name, text, o.mode(), text, o.mode()
 		switch {
 		case o.takeBack:
-			done, err = c.TakeBack(ctx, name, o.way())
+			done, err = c.TakeBack(ctx, name, o.mode())
 		case isRepo || name == "":
 			done, err = c.Say(ctx, o.say)
 		default:
 			done, err = c.Reply(ctx, name, o.reply)
 		}
-		return g.printDone(o.proposing, done, err)
+		return g.printDone(o.proposeFlag, done, err)
 	})
 }
 
-func typedText(cmd *cobra.Command, arg string) (string, error) {
+func readTextArg(cmd *cobra.Command, arg string) (string, error) {
 	if arg != "-" {
 		return api.TidyTalk(arg)
 	}
@@ -132,7 +132,7 @@ func typedText(cmd *cobra.Command, arg string) (string, error) {
 	return api.TidyTalk(string(b))
 }
 
-func askBeforeFirstText(ctx context.Context, g *global, c *api.Client) error {
+func confirmFirstPost(ctx context.Context, g *global, c *api.Client) error {
 	inbox, err := c.Threads(ctx, api.TalkRequest{})
 	if err != nil || inbox.HasSpoken {
 		return err
@@ -143,19 +143,19 @@ func askBeforeFirstText(ctx context.Context, g *global, c *api.Client) error {
 	}
 	g.ui.note("%s can read your text once it is answered, and your author id stands beside it.", audience(s))
 	g.ui.note("You can take it back, but copies may remain.")
-	return askFirst("Send it?", "nothing was sent", "dockchain talk")
+	return confirm("Send it?", "nothing was sent", "dockchain talk")
 }
 
-func (g *global) printDone(p proposing, done api.TalkDone, err error) error {
+func (g *global) printDone(p proposeFlag, done api.TalkDone, err error) error {
 	if err != nil {
 		return fmt.Errorf("talking: %w", err)
 	}
 	if done.Signed != nil && done.Signed.Proposal != "" {
-		return g.proposed(p, *done.Signed)
+		return g.saveProposal(p, *done.Signed)
 	}
 	v := view{value: done, lines: []string{done.Says}}
 	if done.Thread != "" {
-		v.names, v.lines = []string{done.Thread[:shortThread]}, []string{done.Thread[:shortThread] + "  " + done.Says}
+		v.names, v.lines = []string{done.Thread[:shortThreadIDLen]}, []string{done.Thread[:shortThreadIDLen] + "  " + done.Says}
 	}
 	return g.ui.print(v)
 }
@@ -193,9 +193,9 @@ type talkEvent struct {
 // followTalk prints the texts that are unread and those that come, each once. It marks none as read.
 func followTalk(ctx context.Context, g *global, c *api.Client) error {
 	printed := map[string]bool{}
-	for req := (api.TalkRequest{Wait: followFor}); ; {
+	for req := (api.TalkRequest{Wait: longPollTimeout}); ; {
 		var list api.Threads
-		err := g.patiently(ctx, c, func() (err error) {
+		err := g.retryAfterRestart(ctx, c, func() (err error) {
 			list, err = c.Threads(ctx, req)
 			return err
 		})
@@ -208,8 +208,8 @@ func followTalk(ctx context.Context, g *global, c *api.Client) error {
 					continue
 				}
 				printed[text.ID] = true
-				lines := append([]string{th.ID[:shortThread] + "  " + th.About}, textLines(th, text)...)
-				if err := g.ui.print(view{value: talkEvent{th.ID, th.About, th.Private, text}, names: []string{th.ID[:shortThread]}, lines: lines}); err != nil {
+				lines := append([]string{th.ID[:shortThreadIDLen] + "  " + th.About}, quoteLines(th, text)...)
+				if err := g.ui.print(view{value: talkEvent{th.ID, th.About, th.Private, text}, names: []string{th.ID[:shortThreadIDLen]}, lines: lines}); err != nil {
 					return err
 				}
 			}

@@ -9,10 +9,10 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// shortThread is how many letters of a thread's id people see.
-const shortThread = 6
+// shortThreadIDLen is how many letters of a thread's id people see.
+const shortThreadIDLen = 6
 
-const notArrived = "(no node that has this text could be reached yet)"
+const notArrivedText = "(no node that has this text could be reached yet)"
 
 func hasUnread(th api.Thread) bool {
 	return slices.ContainsFunc(th.Texts, func(t api.TalkText) bool { return t.Unread })
@@ -51,15 +51,15 @@ func moreQuestions(list api.Threads) []string {
 func inboxView(u *ui, list api.Threads) view {
 	v := view{
 		value: list, list: anyList(list.Threads), header: []string{"THREAD", "ABOUT", "FROM", "AGE", "TEXT"}, lines: moreQuestions(list),
-		none: "nothing waits for you; dockchain talk AUTHOR/REPO shows what was said about an image",
+		emptyHint: "nothing waits for you; dockchain talk AUTHOR/REPO shows what was said about an image",
 	}
 	for _, th := range list.Threads {
 		text := th.Texts[len(th.Texts)-1]
 		if i := slices.IndexFunc(th.Texts, func(t api.TalkText) bool { return t.Unread }); i >= 0 {
 			text = th.Texts[i]
 		}
-		v.names = append(v.names, th.ID[:shortThread])
-		v.rows = append(v.rows, []string{th.ID[:shortThread], th.About, text.Name, u.age(text.At), shorten(cmp.Or(oneLine(text.Text), notArrived), 60) + inBrackets(threadNotes(th))})
+		v.names = append(v.names, th.ID[:shortThreadIDLen])
+		v.rows = append(v.rows, []string{th.ID[:shortThreadIDLen], th.About, text.Name, u.age(text.At), shorten(cmp.Or(oneLine(text.Text), notArrivedText), 60) + inBrackets(threadNotes(th))})
 	}
 	if len(list.Muted) > 0 {
 		v.lines = append(v.lines, "muted: "+strings.Join(list.Muted, ", "))
@@ -67,8 +67,8 @@ func inboxView(u *ui, list api.Threads) view {
 	return v
 }
 
-// textLines put a bar before each line of a text, so that none can pass for a line of the command.
-func textLines(th api.Thread, t api.TalkText) []string {
+// quoteLines put a bar before each line of a text, so that none can pass for a line of the command.
+func quoteLines(th api.Thread, t api.TalkText) []string {
 	head := "  " + t.Name
 	if t.ByAuthor {
 		head += " (the image's author)"
@@ -78,10 +78,10 @@ func textLines(th api.Thread, t api.TalkText) []string {
 		head += ", not public"
 	}
 	if t.ID != th.ID {
-		head += "  [" + t.ID[:shortThread] + "]"
+		head += "  [" + t.ID[:shortThreadIDLen] + "]"
 	}
 	if t.Text == "" {
-		return []string{head, "  " + notArrived}
+		return []string{head, "  " + notArrivedText}
 	}
 	lines := []string{head}
 	for line := range strings.SplitSeq(t.Text, "\n") {
@@ -91,12 +91,12 @@ func textLines(th api.Thread, t api.TalkText) []string {
 }
 
 func threadsView(list api.Threads, name string) view {
-	v := view{value: list, list: anyList(list.Threads), copied: true}
+	v := view{value: list, list: anyList(list.Threads), noWrap: true}
 	for _, th := range list.Threads {
-		v.names = append(v.names, th.ID[:shortThread])
-		v.lines = append(v.lines, th.ID[:shortThread]+"  "+th.About+inBrackets(threadNotes(th)))
+		v.names = append(v.names, th.ID[:shortThreadIDLen])
+		v.lines = append(v.lines, th.ID[:shortThreadIDLen]+"  "+th.About+inBrackets(threadNotes(th)))
 		for _, t := range th.Texts {
-			v.lines = append(v.lines, textLines(th, t)...)
+			v.lines = append(v.lines, quoteLines(th, t)...)
 		}
 	}
 	switch v.lines = append(v.lines, moreQuestions(list)...); {
@@ -110,8 +110,8 @@ func threadsView(list api.Threads, name string) view {
 	return v
 }
 
-// talkInStatus is a line about what is unread; "" where there is nothing.
-func talkInStatus(c *api.TalkCounts) string {
+// talkStatusLine is a line about what is unread; "" where there is nothing.
+func talkStatusLine(c *api.TalkCounts) string {
 	if c == nil {
 		return ""
 	}

@@ -9,16 +9,16 @@ import (
 
 // Widths of text, in columns.
 const (
-	narrowest = 60  // below that nothing more is broken
-	usual     = 80  // where there is no terminal
-	helpWidth = 100 // longer lines are hard to read, however wide the terminal
+	minWidth     = 60  // below that nothing more is broken
+	defaultWidth = 80  // where there is no terminal
+	helpWidth    = 100 // longer lines are hard to read, however wide the terminal
 )
 
 // isTerminal asks for one that bars can be drawn on: some have no size.
-func isTerminal(f *os.File) bool { return widthOf(f) > 0 }
+func isTerminal(f *os.File) bool { return terminalWidth(f) > 0 }
 
-// widthOf is that of a terminal, and 0 of everything else.
-func widthOf(w io.Writer) int {
+// terminalWidth is that of a terminal, and 0 of everything else.
+func terminalWidth(w io.Writer) int {
 	f, ok := w.(*os.File)
 	if !ok || f == nil || !cwriter.IsTerminal(int(f.Fd())) {
 		return 0
@@ -32,18 +32,18 @@ func widthOf(w io.Writer) int {
 
 // tableWidth is that of a table for w.
 func tableWidth(w io.Writer) int {
-	width := widthOf(w)
+	width := terminalWidth(w)
 	if width == 0 {
-		return usual
+		return defaultWidth
 	}
-	return max(width, narrowest)
+	return max(width, minWidth)
 }
 
 // textWidth is where lines of a text for w end.
 func textWidth(w io.Writer) int {
-	width := widthOf(w)
+	width := terminalWidth(w)
 	if width == 0 {
-		return usual
+		return defaultWidth
 	}
-	return min(max(width, narrowest), helpWidth)
+	return min(max(width, minWidth), helpWidth)
 }

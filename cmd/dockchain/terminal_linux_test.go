@@ -160,7 +160,7 @@ func TestTextFitsTerminals(t *testing.T) {
 			shown := control.ReplaceAllString(s.sees(t, width, args...), "")
 			for line := range strings.Lines(shown) {
 				isWord := len(strings.Fields(line)) < 2 // as a path, which has to be copied whole
-				if n := columns(strings.TrimRight(line, "\n")); n > int(width) && !isWord {
+				if n := displayWidth(strings.TrimRight(line, "\n")); n > int(width) && !isWord {
 					t.Errorf("%v at %d columns: %d: %s", args, width, n, line)
 				}
 			}
@@ -266,7 +266,7 @@ func TestFirstMinutes(t *testing.T) {
 	want("images", b.output(t, "images"), `(?m)^0 images, `) // it was said before the download
 	want("fetch", b.sees(t, 80, "fetch", ref), `(?m)^accepted  signed by a stranger\n$`)
 	for line := range strings.Lines(control.ReplaceAllString(b.sees(t, 80, "verify", ref), "")) {
-		if line = line[strings.LastIndexByte(line, '\r')+1:]; columns(line) > 81 && !strings.Contains(line, "sha256:") {
+		if line = line[strings.LastIndexByte(line, '\r')+1:]; displayWidth(line) > 81 && !strings.Contains(line, "sha256:") {
 			t.Errorf("verify has a wide line: %s", line)
 		}
 	}

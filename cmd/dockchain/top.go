@@ -59,16 +59,16 @@ func runTop(ctx context.Context, g *global, req api.TopRequest) error {
 
 func topView(top api.TopImages, req api.TopRequest) view {
 	v := view{value: top, list: anyList(top.Images), header: []string{"IMAGE", "RELEASE", "DAYS", "BAD", "RUNNING", "LAST", "ENDS"}}
-	v.none = "no images have run yet, as far as this node knows; to record them: dockchain run --watch-docker"
+	v.emptyHint = "no images have run yet, as far as this node knows; to record them: dockchain run --watch-docker"
 	if req.Worst || req.Image != "" {
-		v.none = "the journal has no such images"
+		v.emptyHint = "the journal has no such images"
 	}
 	for _, i := range top.Images {
 		name := cmp.Or(i.Name, i.Digest, i.Config)
 		v.names = append(v.names, name)
 		v.rows = append(v.rows, []string{
 			name, cmp.Or(i.Release, shortDigest(cmp.Or(i.Digest, i.Config))), strconv.Itoa(i.Clean + i.Bad), strconv.Itoa(i.Bad),
-			strconv.Itoa(i.Running), i.Last.Format(time.DateOnly), endsOf(i.Ends),
+			strconv.Itoa(i.Running), i.Last.Format(time.DateOnly), exitSummary(i.Ends),
 		})
 	}
 	if more := top.Total - len(top.Images); more > 0 {
@@ -77,13 +77,13 @@ func topView(top api.TopImages, req api.TopRequest) view {
 	return v
 }
 
-// ranLine tells how an image did on this machine.
-func ranLine(i api.RanImage) string {
+// runStatsLine tells how an image did on this machine.
+func runStatsLine(i api.RanImage) string {
 	line := "ran here on " + plural(i.Clean+i.Bad, "day")
 	if i.Bad > 0 {
 		line += fmt.Sprintf(", %d of them bad", i.Bad)
 	}
-	if ends := endsOf(i.Ends); ends != "" {
+	if ends := exitSummary(i.Ends); ends != "" {
 		line += ": " + ends
 	}
 	return line
@@ -92,8 +92,8 @@ func ranLine(i api.RanImage) string {
 // shortDigest is enough of one to find it by.
 func shortDigest(d string) string { return d[:min(len(d), len("sha256:")+12)] }
 
-// endsOf tells how containers ended, the most frequent first.
-func endsOf[C ~string](ends map[C]int) string {
+// exitSummary tells how containers ended, the most frequent first.
+func exitSummary[C ~string](ends map[C]int) string {
 	var out []string
 	for _, end := range slices.SortedFunc(maps.Keys(ends), func(a, b C) int { return cmp.Or(cmp.Compare(ends[b], ends[a]), cmp.Compare(a, b)) }) {
 		out = append(out, fmt.Sprintf("%d %s", ends[end], end))

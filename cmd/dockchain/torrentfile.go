@@ -15,18 +15,18 @@ import (
 // readTorrents puts magnet links in place of the files among targets that hold one.
 func readTorrents(targets []string) (err error) {
 	for i := range targets {
-		if targets[i], err = targetOf(targets[i]); err != nil {
+		if targets[i], err = resolveTarget(targets[i]); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// targetOf is what names an image for the node. A .torrent file is read here, on this
+// resolveTarget is what names an image for the node. A .torrent file is read here, on this
 // machine, and becomes the magnet link that says the same.
-func targetOf(arg string) (string, error) {
+func resolveTarget(arg string) (string, error) {
 	if !strings.EqualFold(filepath.Ext(arg), ".torrent") {
-		return linkIn(arg), nil
+		return readLinkFile(arg), nil
 	}
 	b, err := loadFile(nil, arg, api.MaxTorrentFile)
 	if errors.Is(err, fs.ErrNotExist) && strings.Count(arg, "/") == 1 && arg[0] != '.' && arg[0] != '/' {
@@ -42,9 +42,9 @@ func targetOf(arg string) (string, error) {
 	return link, nil
 }
 
-// linkIn is the magnet link that a file holds, alone or as the shortcut of a desktop, or
+// readLinkFile is the magnet link that a file holds, alone or as the shortcut of a desktop, or
 // the name itself where it is of no such file.
-func linkIn(name string) string {
+func readLinkFile(name string) string {
 	if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() || info.Size() > maxLinkFile {
 		return name
 	}

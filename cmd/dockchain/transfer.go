@@ -11,7 +11,7 @@ import (
 
 func newTransferCommand(g *global) *cobra.Command {
 	req := api.TransferRequest{}
-	var p proposing
+	var p proposeFlag
 	cmd := &cobra.Command{
 		Use:   "transfer me/REPO --to AUTHOR",
 		Short: "Transfer a repository to another author",
@@ -25,8 +25,8 @@ transfer counts, and you cannot undo it. The new author can transfer the reposit
 			if req.To == "" {
 				return &usageError{err: errors.New("--to AUTHOR is missing: the new owner"), command: cmd.CommandPath()}
 			}
-			req.Name, req.Way = args[0], p.way()
-			return g.say(cmd.Context(), p, "transferring "+shorten(req.Name, 80), func(ctx context.Context, c *api.Client) (api.Said, error) {
+			req.Name, req.Way = args[0], p.mode()
+			return g.appendOrPropose(cmd.Context(), p, "transferring "+shorten(req.Name, 80), func(ctx context.Context, c *api.Client) (api.Said, error) {
 				return c.Transfer(ctx, req)
 			})
 		},
@@ -37,7 +37,7 @@ transfer counts, and you cannot undo it. The new author can transfer the reposit
 }
 
 func newAcceptCommand(g *global) *cobra.Command {
-	var p proposing
+	var p proposeFlag
 	cmd := &cobra.Command{
 		Use:   "accept AUTHOR/REPO",
 		Short: "Accept a repository from another author",
@@ -46,8 +46,8 @@ yours: alice/app becomes me/app. Anyone who asks for alice/app is led to you.`,
 		Example: `  dockchain accept alice/app`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return g.say(cmd.Context(), p, "accepting "+shorten(args[0], 80), func(ctx context.Context, c *api.Client) (api.Said, error) {
-				return c.AcceptRepository(ctx, api.AcceptRequest{Name: args[0], Way: p.way()})
+			return g.appendOrPropose(cmd.Context(), p, "accepting "+shorten(args[0], 80), func(ctx context.Context, c *api.Client) (api.Said, error) {
+				return c.AcceptRepository(ctx, api.AcceptRequest{Name: args[0], Way: p.mode()})
 			})
 		},
 	}

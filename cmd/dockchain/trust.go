@@ -17,7 +17,7 @@ import (
 )
 
 func newTrustCommand(g *global) *cobra.Command {
-	cmd := group(&cobra.Command{
+	cmd := newGroupCommand(&cobra.Command{
 		Use:   "trust",
 		Short: "Manage people you trust and signatures images need",
 		Long: `Manage the people you trust, and the signatures that images need. Without a subcommand, both are
@@ -78,10 +78,10 @@ of their keys sign.`,
 
 // keysFor gives the keys that an argument means, each as a text.
 func (g *global) keysFor(cmd *cobra.Command, arg string) ([]string, error) {
-	if err := keptElsewhere(arg); err != nil {
+	if err := rejectKeyURI(arg); err != nil {
 		return nil, err
 	}
-	text, err := loadFile(cmd.InOrStdin(), fromHome(arg), people.MaxFile)
+	text, err := loadFile(cmd.InOrStdin(), expandTilde(arg), people.MaxFile)
 	if errors.Is(err, fs.ErrNotExist) && !strings.ContainsAny(arg, "/\\") {
 		if _, err := people.ReadKeys([]byte(arg)); err == nil || people.CheckName(strings.ToLower(typed.Word(arg))) == nil && !strings.Contains(arg, ".") {
 			return []string{arg}, nil // an id, or a name that the node knows
@@ -98,8 +98,8 @@ func (g *global) keysFor(cmd *cobra.Command, arg string) ([]string, error) {
 	return all, err
 }
 
-// keptElsewhere refuses the address of a key, as cosign takes them, and says how it becomes a file.
-func keptElsewhere(arg string) error {
+// rejectKeyURI refuses the address of a key, as cosign takes them, and says how it becomes a file.
+func rejectKeyURI(arg string) error {
 	scheme, _, is := strings.Cut(typed.Word(arg), "://")
 	switch {
 	case !is && !strings.HasPrefix(arg, "pkcs11:"):
@@ -110,14 +110,14 @@ func keptElsewhere(arg string) error {
 	return fmt.Errorf("%w: it says where the key is; write it to a file with cosign public-key --key %s > cosign.pub, and name that file", people.ErrBadKey, shorten(arg, 80))
 }
 
-// keysAtOnce is how many bytes of keys one request has.
-const keysAtOnce = api.MaxBody / 4
+// maxKeyBatchBytes is how many bytes of keys one request has.
+const maxKeyBatchBytes = api.MaxBody / 4
 
 func runTrustAdd(ctx context.Context, g *global, req api.TrustRequest) error {
 	return runTrust(ctx, g, "trusting "+req.Name, func(c *api.Client, ctx context.Context) (api.TrustStatus, error) {
 		for size, from := 0, 0; ; size = 0 {
 			to := from
-			for to < len(req.Keys) && (to == from || size < keysAtOnce) {
+			for to < len(req.Keys) && (to == from || size < maxKeyBatchBytes) {
 				size += len(req.Keys[to])
 				to++
 			}
@@ -220,9 +220,9 @@ func runTrust(ctx context.Context, g *global, doing string, do func(*api.Client,
 }
 
 func trustView(s api.TrustStatus) view {
-	v := view{value: s, header: []string{"WHO", "KEY", "STATE", "NAMES"}, none: "you trust nobody yet, and images need no signatures; to trust somebody: dockchain trust add NAME KEY"}
+	v := view{value: s, header: []string{"WHO", "KEY", "STATE", "NAMES"}, emptyHint: "you trust nobody yet, and images need no signatures; to trust somebody: dockchain trust add NAME KEY"}
 	if len(s.Rules) > 0 {
-		v.none = "you trust nobody yet; to trust somebody: dockchain trust add NAME KEY"
+		v.emptyHint = "you trust nobody yet; to trust somebody: dockchain trust add NAME KEY"
 	}
 	for _, p := range s.People {
 		v.names = append(v.names, p.Name)

@@ -37,45 +37,45 @@ type ui struct {
 	colour   string // of --color
 	terminal bool   // err is one
 	layers   bool   // of --layers
-	person   bool   // out is one, whatever it seems to be
+	forceTTY bool   // out is one, whatever it seems to be
 	now      func() time.Time
 
-	patience time.Duration // before a terminal shows progress
-	resting  sync.Mutex
-	busy     *busy // guarded by resting; nil: nothing shows that a command goes on
+	progressDelay time.Duration // before a terminal shows progress
+	spinnerMu     sync.Mutex
+	spinner       *spinner // guarded by resting; nil: nothing shows that a command goes on
 }
 
 func newUI(out, err io.Writer) *ui {
 	u := &ui{out: out, err: err, format: formatTable, now: time.Now}
 	if f, ok := err.(*os.File); ok {
 		u.terminal = isTerminal(f) && os.Getenv("TERM") != "dumb"
-		u.patience = busyAfter
+		u.progressDelay = spinnerDelay
 	}
 	return u
 }
 
 // view is an answer in every format that it can be asked for in.
 type view struct {
-	value   any      // of json; also of jsonl where list is nil
-	list    []any    // of jsonl, a line each
-	names   []string // of name, a line each
-	header  []string // of table
-	further bool     // the header was printed with earlier rows
-	rows    [][]string
-	lines   []string // of table, after the rows; as they are, without alignment
-	text    string   // of table, in its place: a document with its own lines and tabs
-	none    string   // beside a table without rows: why that is so, and what would change it
-	spoken  []spoken // at a terminal, in the place of the table
-	first   []spoken // at a terminal, before everything else: the result
-	last    []spoken // at a terminal, after it: the next step
-	ids     bool     // rows and lines without a header have short ids at a terminal too
-	copied  bool     // its lines are there to be copied, and not broken at a terminal
+	value     any      // of json; also of jsonl where list is nil
+	list      []any    // of jsonl, a line each
+	names     []string // of name, a line each
+	header    []string // of table
+	noHeader  bool     // the header was printed with earlier rows
+	rows      [][]string
+	lines     []string  // of table, after the rows; as they are, without alignment
+	text      string    // of table, in its place: a document with its own lines and tabs
+	emptyHint string    // beside a table without rows: why that is so, and what would change it
+	tty       []ttyLine // at a terminal, in the place of the table
+	ttyHeader []ttyLine // at a terminal, before everything else: the result
+	ttyFooter []ttyLine // at a terminal, after it: the next step
+	shortIDs  bool      // rows and lines without a header have short ids at a terminal too
+	noWrap    bool      // its lines are there to be copied, and not broken at a terminal
 }
 
 // print writes an answer. What peers chose is made harmless here, in all
 // formats.
 func (u *ui) print(v view) error {
-	u.rest()
+	u.stopSpinner()
 	var b bytes.Buffer
 	switch u.format {
 	case formatJSON:
@@ -94,7 +94,7 @@ func (u *ui) print(v view) error {
 		}
 	case formatName:
 		for _, name := range v.names {
-			fmt.Fprintln(&b, clean(name))
+			fmt.Fprintln(&b, sanitize(name))
 		}
 	default:
 		u.writeTable(&b, v)
@@ -102,8 +102,8 @@ func (u *ui) print(v view) error {
 	if _, err := u.out.Write(b.Bytes()); err != nil {
 		return fmt.Errorf("writing the answer: %w", err)
 	}
-	if v.none != "" && len(v.rows) == 0 && u.isTable() {
-		u.note("%s", v.none)
+	if v.emptyHint != "" && len(v.rows) == 0 && u.isTable() {
+		u.note("%s", v.emptyHint)
 	}
 	return nil
 }
@@ -139,21 +139,21 @@ func surrogates(r rune) (hi, lo rune) {
 
 // writeTable writes what people read: at a terminal with colours, and as wide as that is.
 func (u *ui) writeTable(b *bytes.Buffer, v view) {
-	if u.toPerson() && v.spoken != nil {
-		b.WriteString(u.speak(v.spoken))
+	if u.isTTY() && v.tty != nil {
+		b.WriteString(u.writeTTYLines(v.tty))
 		return
 	}
-	if u.toPerson() && v.text == "" {
-		b.WriteString(u.speakWithin(v.first, tableWidth(u.out)) + u.fitted(v, tableWidth(u.out), u.paints(u.out)) + u.speak(v.last))
+	if u.isTTY() && v.text == "" {
+		b.WriteString(u.writeTTYWrapped(v.ttyHeader, tableWidth(u.out)) + u.writeFitted(v, tableWidth(u.out), u.useColour(u.out)) + u.writeTTYLines(v.ttyFooter))
 		return
 	}
-	if v.text != "" || !u.paints(u.out) {
+	if v.text != "" || !u.useColour(u.out) {
 		writeTable(b, v)
 		return
 	}
 	var text bytes.Buffer
 	writeTable(&text, v)
-	b.WriteString(painted(text.String()))
+	b.WriteString(colourizeStates(text.String()))
 }
 
 func writeTable(b *bytes.Buffer, v view) {
@@ -163,7 +163,7 @@ func writeTable(b *bytes.Buffer, v view) {
 			if i > 0 {
 				fmt.Fprint(w, "\t")
 			}
-			fmt.Fprint(w, clean(cell))
+			fmt.Fprint(w, sanitize(cell))
 		}
 		fmt.Fprintln(w)
 	}
@@ -175,14 +175,14 @@ func writeTable(b *bytes.Buffer, v view) {
 	}
 	_ = w.Flush() // into memory
 	for _, l := range v.lines {
-		fmt.Fprintln(b, clean(l))
+		fmt.Fprintln(b, sanitize(l))
 	}
 	for line := range strings.Lines(v.text) {
 		for i, part := range strings.Split(strings.TrimSuffix(line, "\n"), "\t") {
 			if i > 0 {
 				b.WriteByte('\t')
 			}
-			b.WriteString(clean(part))
+			b.WriteString(sanitize(part))
 		}
 		b.WriteByte('\n')
 	}
@@ -193,28 +193,28 @@ func (u *ui) isTable() bool { return u.format == formatTable || u.format == form
 
 // note tells something that is no data.
 func (u *ui) note(format string, args ...any) {
-	u.tell("", plainTone, fmt.Sprintf(format, args...))
+	u.printMarked("", tonePlain, fmt.Sprintf(format, args...))
 }
 
-// tell writes a line that begins with a mark in a tone. A terminal gets it in lines that fit.
-func (u *ui) tell(mark string, t tone, text string) {
-	u.rest()
-	text = clean(mark + text)
-	if width := textWidth(u.err); widthOf(u.err) > 0 && columns(text) > width {
+// printMarked writes a line that begins with a mark in a tone. A terminal gets it in lines that fit.
+func (u *ui) printMarked(mark string, t tone, text string) {
+	u.stopSpinner()
+	text = sanitize(mark + text)
+	if width := textWidth(u.err); terminalWidth(u.err) > 0 && displayWidth(text) > width {
 		words := strings.TrimLeft(text, " ")
-		text = strings.Join(indented(words, len(text)-len(words), width), "\n")
+		text = strings.Join(wrapIndented(words, len(text)-len(words), width), "\n")
 	}
-	if u.paints(u.err) {
-		text = paint(t, mark) + strings.TrimPrefix(text, mark)
+	if u.useColour(u.err) {
+		text = colourize(t, mark) + strings.TrimPrefix(text, mark)
 	}
 	fmt.Fprintln(u.err, text)
 }
 
 // fail tells an error in one line, and the next step in another.
 func (u *ui) fail(err error) {
-	u.tell("dockchain:", wrong, " "+oneLine(strings.ReplaceAll(strings.TrimSpace(err.Error()), "\n", "; ")))
+	u.printMarked("dockchain:", toneError, " "+oneLine(strings.ReplaceAll(strings.TrimSpace(err.Error()), "\n", "; ")))
 	if h := hint(err); h != "" {
-		u.tell("dockchain: hint:", look, " "+h)
+		u.printMarked("dockchain: hint:", toneWarn, " "+h)
 	}
 }
 
@@ -222,9 +222,9 @@ func (u *ui) fail(err error) {
 // several.
 func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
 
-// clean escapes what could move the cursor, recolour or reverse the text of a
+// sanitize escapes what could move the cursor, recolour or reverse the text of a
 // terminal: control bytes, invisible and bidirectional marks, broken UTF-8.
-func clean(s string) string {
+func sanitize(s string) string {
 	var b strings.Builder
 	for i := 0; i < len(s); {
 		r, n := utf8.DecodeRuneInString(s[i:])
@@ -257,9 +257,9 @@ func shorten(s string, max int) string {
 	return string([]rune(s)[:max-1]) + "…"
 }
 
-// upTo keeps a column narrow in pipes, as released. A terminal's table cuts where it has to.
-func (u *ui) upTo(s string, max int) string {
-	if u.toPerson() {
+// truncateForPipe keeps a column narrow in pipes, as released. A terminal's table cuts where it has to.
+func (u *ui) truncateForPipe(s string, max int) string {
+	if u.isTTY() {
 		return s
 	}
 	return shorten(s, max)
@@ -271,7 +271,7 @@ func (u *ui) age(t time.Time) string {
 		return "-"
 	}
 	switch d := u.now().Sub(t); {
-	case u.toPerson():
+	case u.isTTY():
 		return amounts.Duration(d)
 	case d < time.Minute:
 		return "now"

@@ -88,8 +88,8 @@ func goldenViews(u *ui) map[string]view {
 		Total: backup.Total{Contents: backup.Contents{Logs: 3, Entries: 40, Names: 1, Pins: 2, Records: 400}, Files: 12, Bytes: 124_000_000},
 	}
 	return map[string]view{
-		"backup":  backupView(backedUp{"/mnt/dockchain.age", 124_500_000, kept}),
-		"restore": restoredView(u, restored{"/srv/dockchain", "/srv/dockchain/config.toml", true, kept}),
+		"backup":  backupView(backupResult{"/mnt/dockchain.age", 124_500_000, kept}),
+		"restore": restoredView(u, restoreResult{"/srv/dockchain", "/srv/dockchain/config.toml", true, kept}),
 		"limits":  limitsView(u, limits),
 		"status-watch": activityView(u, api.Activity{
 			Time: created, Peers: 3, Limits: limits,
@@ -113,8 +113,8 @@ func goldenViews(u *ui) map[string]view {
 			BytesFromPeers: 100_000_000, BytesOnWire: 39_000_000, BytesFromDisk: 24_000_000, Seconds: 1.25,
 			Sources: map[string]int64{"12D3KooWA": 100_000_000}, Loaded: "debian:12", Exported: "/tmp/debian",
 		}),
-		"search":       foundView(u, []api.Found{found, bare}),
-		"search-empty": foundView(u, []api.Found{}),
+		"search":       searchView(u, []api.Found{found, bare}),
+		"search-empty": searchView(u, []api.Found{}),
 		"verify":       verifiedView(u, api.Verified{Ref: "alice/debian:12", Digest: d, Author: author, Magnet: magnet, Local: true, Verdict: verdict}),
 		"show": shownView(u, api.Shown{
 			Found: found, MediaType: "application/vnd.oci.image.index.v1+json", Entry: 4, LogSize: 9, Revoked: "entry 8 takes debian:12 back" + hostile,
@@ -145,7 +145,7 @@ func goldenViews(u *ui) map[string]view {
 				RateLimits: []api.RateLimit{{Registry: "docker.io", Limit: 100, Remaining: 17, Window: 21600, Checked: created}}},
 			{Member: api.SiteMember{Peer: "12D3KooWB", Name: "ci-2" + hostile}, Silent: true},
 		}),
-		"index-rebuild": rebuiltView(12),
+		"index-rebuild": reindexView(12),
 		"stats":         statsView([]api.RepositoryStats{statsOf(created), {Name: "empty"}}, false),
 		"stats-drec":    statsView([]api.RepositoryStats{statsOf(created), {Name: "empty"}}, true),
 		"stats-repo": repositoryView(api.RepositoryDetail{
@@ -154,8 +154,8 @@ func goldenViews(u *ui) map[string]view {
 			ByActor: []api.StatsActor{{Name: hostile, Pushes: 1, First: created, Last: created}},
 		}),
 		"stats-registries": registriesView([]api.RegistryFigures{{Registry: "docker.io", Day: "2026-11-20", PullFigures: pulledOf()}, {Registry: "others"}}, true),
-		"events-odd":       keptEventsView([]api.KeptEvent{{ID: "00000000000000000007", At: created, Reason: "unknown action" + hostile, Event: json.RawMessage(`{"action":"dance"}`)}}),
-		"events-dead": keptEventsView([]api.KeptEvent{{ID: "hook 00000000000000000008", At: created, Endpoint: "hook", Reason: "it answers 400", Event: json.RawMessage(`{"id":"1","action":"push"}`)},
+		"events-odd":       storedEventsView([]api.KeptEvent{{ID: "00000000000000000007", At: created, Reason: "unknown action" + hostile, Event: json.RawMessage(`{"action":"dance"}`)}}),
+		"events-dead": storedEventsView([]api.KeptEvent{{ID: "hook 00000000000000000008", At: created, Endpoint: "hook", Reason: "it answers 400", Event: json.RawMessage(`{"id":"1","action":"push"}`)},
 			{ID: "hook 00000000000000000009", Reason: "its record is damaged", Event: json.RawMessage("null")}}),
 		"author": authorView(api.AuthorStatus{Author: author, Keys: []string{d[7:]}, VerifierKeys: []string{"dockchain/l/" + author + "+00000000+AQ=="}, Threshold: 1, Next: []string{d[7:]}, NextThreshold: 1,
 			Size: 7, Retired: true, Frozen: "fork " + hostile, CanSign: true}),
@@ -173,7 +173,7 @@ func goldenViews(u *ui) map[string]view {
 			Groups: []api.PolicyGroup{{Name: "both", Threshold: 2, Members: []string{"alice", "bob" + hostile}}},
 			Logs:   []string{"example.com/log+67cde1a3+ATr0" + hostile}, Quorum: "both",
 		}),
-		"witness-check": sightedView(api.Sighted{
+		"witness-check": witnessCheckView(api.Sighted{
 			Author: author, Entry: new(uint64), LogSize: 9, Size: 7, Time: &created, Policy: true, Required: true, Asked: 1, Of: 2, Unknown: 1, Why: "1 of 2 witnesses" + hostile,
 			Witnesses: []api.SightingWitness{{Name: "alice", Key: "public/w/0123456789abcdef+cb7f1e0a+BAAA", Time: &created}, {Name: "bob", Key: "k"}},
 		}),
@@ -341,7 +341,7 @@ func TestJSONSurvivesEscaping(t *testing.T) {
 func FuzzClean(f *testing.F) {
 	f.Add(hostile)
 	f.Add("\xc2\x9b\U000e0001\u2066")
-	f.Fuzz(func(t *testing.T, s string) { checkHarmless(t, strings.ReplaceAll(clean(s), "\n", "")) })
+	f.Fuzz(func(t *testing.T, s string) { checkHarmless(t, strings.ReplaceAll(sanitize(s), "\n", "")) })
 }
 
 // loadedPins are followed images in each state that they can have in Docker.

@@ -81,7 +81,7 @@ func runVerify(ctx context.Context, g *global, o verifyOptions, target string) e
 		res, err := verifyTarget(ctx, g, c, o, target)
 		_, _, _, isPath := splitPath(target)
 		if !isPath && (errors.Is(err, api.ErrNotFound) || errors.Is(err, api.ErrNoEngine)) { // Docker's comes first
-			full, ferr := g.full(ctx, c, bareImage, target)
+			full, ferr := g.expandName(ctx, c, bareImage, target)
 			if ferr != nil {
 				return ferr
 			}
@@ -90,7 +90,7 @@ func runVerify(ctx context.Context, g *global, o verifyOptions, target string) e
 			}
 		}
 		if err != nil {
-			return fmt.Errorf("verifying %s: %w%s", shorten(target, 80), g.orAlone(ctx, c, target, err), fileCalled(target))
+			return fmt.Errorf("verifying %s: %w%s", shorten(target, 80), g.wrapNoPeers(ctx, c, target, err), withFileHint(target))
 		}
 		if err := g.ui.print(verifiedView(g.ui, res)); err != nil {
 			return err
@@ -140,25 +140,25 @@ func verifiedView(u *ui, v api.Verified) view {
 	if v.Author != "" {
 		about = append(about, "author "+v.Author)
 	}
-	about = slices.Concat(about, nameLines(v.Names), moveLines(v.Moved))
+	about = slices.Concat(about, nameLines(v.Names), transferLines(v.Moved))
 	lines := slices.Concat(about, reasonLines(v.Verdict))
-	if u.toPerson() { // the result comes first
-		lines = slices.Concat(reasonsForPerson(v.Verdict), about)
+	if u.isTTY() { // the result comes first
+		lines = slices.Concat(reasonsForTTY(v.Verdict), about)
 	}
 	if v.Shared == nil && !slices.ContainsFunc(v.Endorsements, func(e api.Endorsement) bool { return e.Name == "me" }) {
-		lines = append(lines, strangerLines(u, v.Ref, v.Verdict)...)
+		lines = append(lines, untrustedAuthorLines(u, v.Ref, v.Verdict)...)
 	}
 	lines = append(lines, opinionLines(v.Opinions)...)
 	lines = append(lines, sharedLines(u, v.Shared)...)
 	if v.Verdict.Accepted && !v.Local {
 		lines = append(lines, "this node has not downloaded all of the image: only the release was checked")
 	}
-	return view{value: v, names: []string{v.Ref}, lines: append(lines, foreignLines(v.Foreign)...), ids: true}
+	return view{value: v, names: []string{v.Ref}, lines: append(lines, foreignLines(v.Foreign)...), shortIDs: true}
 }
 
-// strangerLines tell of a release that it is what its author released, and that this is all: it
+// untrustedAuthorLines tell of a release that it is what its author released, and that this is all: it
 // is not the user's own, and no rule and nobody trusted speaks for it.
-func strangerLines(u *ui, ref string, v api.Verdict) []string {
+func untrustedAuthorLines(u *ui, ref string, v api.Verdict) []string {
 	if !v.Accepted || strings.HasPrefix(ref, "me/") {
 		return nil
 	}
@@ -167,7 +167,7 @@ func strangerLines(u *ui, ref string, v api.Verdict) []string {
 			return nil
 		}
 	}
-	return []string{u.plainly("nobody you trust vouches for this image, and anyone can use any name; to trust its author: dockchain trust add NAME AUTHOR",
+	return []string{u.reword("nobody you trust vouches for this image, and anyone can use any name; to trust its author: dockchain trust add NAME AUTHOR",
 		"nobody whom you trust stands behind it, and anybody can give an image any name: dockchain trust add NAME AUTHOR says whom you trust")}
 }
 
@@ -179,8 +179,8 @@ func foreignLines(n int) []string {
 	return []string{"not whole: without " + plural(n, "layer") + " that only its maker may distribute; clients need the maker's server for it"}
 }
 
-// reasonsForPerson are those with the failed checks first.
-func reasonsForPerson(v api.Verdict) []string {
+// reasonsForTTY are those with the failed checks first.
+func reasonsForTTY(v api.Verdict) []string {
 	lines := reasonLines(v)
 	if !v.Accepted {
 		lines[0] = "refused:"

@@ -27,12 +27,12 @@ func runVerifyAll(ctx context.Context, g *global) error {
 		if err := g.ui.print(imagesView(all)); err != nil {
 			return err
 		}
-		return judgeAll(all)
+		return verifyAllError(all)
 	})
 }
 
-// judgeAll is the error that the images make together.
-func judgeAll(all api.CheckedAll) error {
+// verifyAllError is the error that the images make together.
+func verifyAllError(all api.CheckedAll) error {
 	count := map[string]int{}
 	for _, img := range all.Images {
 		count[img.State]++
@@ -54,7 +54,7 @@ func judgeAll(all api.CheckedAll) error {
 }
 
 func imagesView(all api.CheckedAll) view {
-	v := view{value: all, list: []any{}, header: []string{"STATE", "IMAGE", "WHY"}, none: "Docker has no images"}
+	v := view{value: all, list: []any{}, header: []string{"STATE", "IMAGE", "WHY"}, emptyHint: "Docker has no images"}
 	for _, img := range all.Images {
 		names := img.Names
 		if len(names) == 0 {

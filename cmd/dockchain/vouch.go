@@ -13,7 +13,7 @@ import (
 func newVouchCommand(g *global) *cobra.Command {
 	var days int
 	var end bool
-	var p proposing
+	var p proposeFlag
 	cmd := &cobra.Command{
 		Use:   "vouch AUTHOR",
 		Short: "Vouch for an author, so that nodes keep more of their log",
@@ -32,8 +32,8 @@ author id. Your latest word on an author counts, so you can extend a vouch or en
 			if end {
 				until = time.Now().UTC()
 			}
-			return g.say(cmd.Context(), p, "vouching for "+shorten(args[0], 80), func(ctx context.Context, c *api.Client) (api.Said, error) {
-				return c.Vouch(ctx, api.VouchRequest{Author: args[0], Until: until, Way: p.way()})
+			return g.appendOrPropose(cmd.Context(), p, "vouching for "+shorten(args[0], 80), func(ctx context.Context, c *api.Client) (api.Said, error) {
+				return c.Vouch(ctx, api.VouchRequest{Author: args[0], Until: until, Way: p.mode()})
 			})
 		},
 	}

@@ -11,11 +11,11 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// waiting says what goes on that cannot be counted, and has done so for a while.
-type waiting func(since time.Duration) string
+// waitMessage says what goes on that cannot be counted, and has done so for a while.
+type waitMessage func(since time.Duration) string
 
-// uncounted says it of a step without bytes.
-func uncounted(p api.Progress) string {
+// stepWaitMessage says it of a step without bytes.
+func stepWaitMessage(p api.Progress) string {
 	doing := map[string]string{
 		"find": "looking for", "import": "reading", "hash": "hashing", "verify": "verifying", "announce": "announcing",
 		"load": "loading", "export": "writing", "index": "indexing", "look": "looking for unneeded files", "remove": "removing",
@@ -29,40 +29,40 @@ func uncounted(p api.Progress) string {
 	return doing
 }
 
-// counting says a text, and for how long already.
-func counting(text string) waiting {
+// elapsedMessage says a text, and for how long already.
+func elapsedMessage(text string) waitMessage {
 	return func(since time.Duration) string {
 		if since < time.Second {
 			return text
 		}
-		return text + ", " + passed(since)
+		return text + ", " + formatElapsed(since)
 	}
 }
 
-// await shows a line for that in the place of the one before.
-func (b *bars) await(w waiting) {
+// showWait shows a line for that in the place of the one before.
+func (b *progressBars) showWait(w waitMessage) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.counts()
+	b.hideWait()
 	began := time.Now()
 	line := decor.Any(func(decor.Statistics) string {
 		since := time.Since(began)
-		return clean(w(since))
+		return sanitize(w(since))
 	})
-	b.awaits = b.container.New(0, mpb.SpinnerStyle().PositionLeft(), mpb.BarWidth(2), mpb.AppendDecorators(line))
+	b.waitBar = b.container.New(0, mpb.SpinnerStyle().PositionLeft(), mpb.BarWidth(2), mpb.AppendDecorators(line))
 }
 
-// counts takes the line away as soon as there is something to count.
-func (b *bars) counts() {
-	if b.awaits != nil {
-		b.awaits.Abort(true)
-		b.awaits = nil
+// hideWait takes the line away as soon as there is something to count.
+func (b *progressBars) hideWait() {
+	if b.waitBar != nil {
+		b.waitBar.Abort(true)
+		b.waitBar = nil
 	}
 }
 
-// search says of a fetch whom the node asks, and for how long it will. The returned stop ends the
+// peerSearchMessage says of a fetch whom the node asks, and for how long it will. The returned stop ends the
 // questions that this takes.
-func search(ctx context.Context, c *api.Client, target string, timeout time.Duration) (w waiting, stop func()) {
+func peerSearchMessage(ctx context.Context, c *api.Client, target string, timeout time.Duration) (w waitMessage, stop func()) {
 	ctx, stop = context.WithCancel(ctx)
 	var peers atomic.Int64
 	peers.Store(-1)
@@ -85,8 +85,8 @@ func search(ctx context.Context, c *api.Client, target string, timeout time.Dura
 		case since < time.Second || left <= 0 || n < 0:
 			return "looking for " + shortItem(target)
 		case n == 0:
-			return "no peers yet; looking for some, for " + passed(left) + " more"
+			return "no peers yet; looking for some, for " + formatElapsed(left) + " more"
 		}
-		return "nobody has it yet; asking " + plural(n, "peer") + " for " + passed(left) + " more"
+		return "nobody has it yet; asking " + plural(n, "peer") + " for " + formatElapsed(left) + " more"
 	}, stop
 }

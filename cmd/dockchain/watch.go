@@ -16,18 +16,18 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// watchEvery is how often --watch asks.
-const watchEvery = time.Second
+// watchInterval is how often --watch asks.
+const watchInterval = time.Second
 
 // watchStatus shows what the node does until ctx ends, which is how it is meant to
 // end.
 func watchStatus(ctx context.Context, g *global, c *api.Client) error {
 	screen := newScreen(g.ui)
-	tick := time.NewTicker(watchEvery)
+	tick := time.NewTicker(watchInterval)
 	defer tick.Stop()
 	for {
 		var a api.Activity
-		err := g.patiently(ctx, c, func() (err error) {
+		err := g.retryAfterRestart(ctx, c, func() (err error) {
 			a, err = c.Activity(ctx)
 			return err
 		})
@@ -55,7 +55,7 @@ func activityView(u *ui, a api.Activity) view {
 	v.lines = append(v.lines, fmt.Sprintf("%s connected over libp2p; %s, %d of them active",
 		plural(a.Peers, "peer"), plural(a.Limits.Loaded, "torrent")+" loaded", a.Limits.Active))
 	if l := a.Limits; l.Unreachable+l.Banned+l.Refused > 0 {
-		v.lines = append(v.lines, fmt.Sprintf("%s %s, %s banned, %s refused", plural(int(l.Unreachable), "dial"), u.plainly("failed", "in vain"), plural(int(l.Banned), "peer"), plural(int(l.Refused), "connection")))
+		v.lines = append(v.lines, fmt.Sprintf("%s %s, %s banned, %s refused", plural(int(l.Unreachable), "dial"), u.reword("failed", "in vain"), plural(int(l.Banned), "peer"), plural(int(l.Refused), "connection")))
 	}
 	for _, t := range a.Transfers {
 		line := "fetching " + shorten(t.Target, 60) + "  " + amounts.Bytes(t.Done)
@@ -97,10 +97,10 @@ func (s *screen) show(v view) error {
 	if err != nil {
 		return fmt.Errorf("writing the answer: %w", err)
 	}
-	s.u.rest()
+	s.u.stopSpinner()
 	var b bytes.Buffer
-	b.WriteString(s.u.fitted(v, width-1, false))
-	frame, lines := fit(b.String(), width, height, s.shown)
+	b.WriteString(s.u.writeFitted(v, width-1, false))
+	frame, lines := redrawFrame(b.String(), width, height, s.shown)
 	s.shown = lines
 	if _, err := io.WriteString(s.u.out, frame); err != nil {
 		return fmt.Errorf("writing the answer: %w", err)
@@ -108,10 +108,10 @@ func (s *screen) show(v view) error {
 	return nil
 }
 
-// fit makes a text take the place of the lines that are there: it goes up to the
+// redrawFrame makes a text take the place of the lines that are there: it goes up to the
 // first one, cuts what does not fit on the terminal, and clears what is left. The
 // text has no control bytes, which writeTable sees to.
-func fit(text string, width, height, before int) (frame string, lines int) {
+func redrawFrame(text string, width, height, before int) (frame string, lines int) {
 	all := strings.Split(strings.TrimRight(text, "\n"), "\n")
 	all = all[:min(len(all), max(height-1, 1))]
 	var b strings.Builder
@@ -119,7 +119,7 @@ func fit(text string, width, height, before int) (frame string, lines int) {
 		fmt.Fprintf(&b, "\x1b[%dA\r", min(before, max(height-1, 1)))
 	}
 	for _, l := range all {
-		b.WriteString(cut(l, max(width-1, 1)))
+		b.WriteString(truncateWidth(l, max(width-1, 1)))
 		b.WriteString("\x1b[K\n")
 	}
 	b.WriteString("\x1b[J")

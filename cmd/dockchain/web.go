@@ -45,7 +45,7 @@ func runWeb(ctx context.Context, g *global, printed bool) error {
 		if err != nil {
 			return fmt.Errorf("asking for a link to the page: %w", err)
 		}
-		browser := browserHere()
+		browser := browserCommand()
 		if !printed && browser != nil {
 			err := openPage(ctx, c, browser, link)
 			if err == nil || ctx.Err() != nil {
@@ -115,9 +115,9 @@ func writeRedirect(url string) (_ string, err error) {
 	return filepath.Abs(f.Name())
 }
 
-// browserHere is the command that opens a file in this user's browser, nil where there is
+// browserCommand is the command that opens a file in this user's browser, nil where there is
 // none: over ssh, in a container, and for root, as whom browsers refuse to run.
-func browserHere() []string {
+func browserCommand() []string {
 	if words := strings.Fields(os.Getenv("BROWSER")); len(words) > 0 {
 		return words
 	}

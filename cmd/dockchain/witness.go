@@ -13,7 +13,7 @@ import (
 )
 
 func newWitnessCommand(g *global) *cobra.Command {
-	return group(&cobra.Command{
+	return newGroupCommand(&cobra.Command{
 		Use:   "witness",
 		Short: "Manage this node as a witness, and its own witnesses",
 		Long: `Manage this node as a witness of logs, and the witnesses of your own log.

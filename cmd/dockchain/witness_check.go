@@ -37,7 +37,7 @@ func runWitnessCheck(ctx context.Context, g *global, target string) error {
 			err = api.ErrNoPolicy
 		}
 		if err == nil {
-			err = g.ui.print(sightedView(res))
+			err = g.ui.print(witnessCheckView(res))
 		}
 		if err == nil && !res.Quorum {
 			err = errNoQuorum
@@ -49,7 +49,7 @@ func runWitnessCheck(ctx context.Context, g *global, target string) error {
 	})
 }
 
-func sightedView(s api.Sighted) view {
+func witnessCheckView(s api.Sighted) view {
 	v := view{value: s, list: anyList(s.Witnesses), header: []string{"WITNESS", "COSIGNED", "KEY"}}
 	for _, w := range s.Witnesses {
 		at := "-"

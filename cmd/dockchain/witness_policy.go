@@ -45,8 +45,8 @@ the reason; it may not have heard of your log yet. If some did not cosign, the e
 	return cmd
 }
 
-// maxPolicy bounds a policy in bytes: it goes to the node in one request.
-const maxPolicy = 512 << 10
+// maxPolicySize bounds a policy in bytes: it goes to the node in one request.
+const maxPolicySize = 512 << 10
 
 func loadPolicy(stdin io.Reader, name string) (string, error) {
 	in, err := openFile(stdin, name)
@@ -54,7 +54,7 @@ func loadPolicy(stdin io.Reader, name string) (string, error) {
 		return "", err
 	}
 	defer in.Close()
-	b, err := typed.Read(in, maxPolicy)
+	b, err := typed.Read(in, maxPolicySize)
 	if err == nil && len(b) == 0 {
 		err = errors.New("the file is empty")
 	}

@@ -18,7 +18,7 @@ func wrapWords(words []string, width int, end string) (lines []string) {
 		switch {
 		case line == "":
 			line = word
-		case columns(line)+1+columns(word) > room:
+		case displayWidth(line)+1+displayWidth(word) > room:
 			lines = append(lines, line+end)
 			line = word
 		default:
@@ -28,14 +28,14 @@ func wrapWords(words []string, width int, end string) (lines []string) {
 	return append(lines, line)
 }
 
-// hanging is a name with its meaning beside it, of which more lines may follow.
-type hanging struct {
+// hangingIndent is a name with its meaning beside it, of which more lines may follow.
+type hangingIndent struct {
 	name, text string
 	column     int // where the meaning begins
 }
 
 // lines puts a name that is too long for its column on a line of its own.
-func (h hanging) lines(width int) (out []string) {
+func (h hangingIndent) lines(width int) (out []string) {
 	column := min(h.column, width*2/5)
 	name := h.name
 	comment := ""
@@ -44,17 +44,17 @@ func (h hanging) lines(width int) (out []string) {
 	}
 	longest := 0
 	for _, word := range strings.Fields(h.text) {
-		longest = max(longest, columns(comment+word))
+		longest = max(longest, displayWidth(comment+word))
 	}
 	if longest > width-column {
 		column = max(width-longest, 4)
 	}
-	if columns(name)+2 > column && h.column > column {
+	if displayWidth(name)+2 > column && h.column > column {
 		out, name = append(out, name), ""
 	}
-	column = max(column, columns(name)+2)
+	column = max(column, displayWidth(name)+2)
 	for _, line := range wrap(strings.TrimPrefix(h.text, comment), width-column-len(comment)) {
-		out = append(out, name+strings.Repeat(" ", column-columns(name))+comment+line)
+		out = append(out, name+strings.Repeat(" ", column-displayWidth(name))+comment+line)
 		name = ""
 	}
 	return out
@@ -65,7 +65,7 @@ func (h hanging) lines(width int) (out []string) {
 // meaning, whose column is kept.
 func reflow(text string, width int) string {
 	var out, prose []string
-	var row *hanging
+	var row *hangingIndent
 	flush := func() {
 		if len(prose) > 0 {
 			out = append(out, wrap(strings.Join(prose, " "), width)...)
@@ -83,7 +83,7 @@ func reflow(text string, width int) string {
 		case isRow && strings.TrimSpace(meaning) != "":
 			flush()
 			meaning = strings.TrimLeft(meaning, " ")
-			row = &hanging{line[:indent] + name, meaning, columns(line) - columns(meaning)}
+			row = &hangingIndent{line[:indent] + name, meaning, displayWidth(line) - displayWidth(meaning)}
 		case row != nil && words != "" && indent+3 >= row.column:
 			row.text += " " + words
 		case words == "":
@@ -91,7 +91,7 @@ func reflow(text string, width int) string {
 			out = append(out, "")
 		case indent > 0:
 			flush()
-			out = append(out, indented(words, indent, width)...)
+			out = append(out, wrapIndented(words, indent, width)...)
 		default:
 			if row != nil {
 				flush()
@@ -103,9 +103,9 @@ func reflow(text string, width int) string {
 	return strings.TrimRight(strings.Join(out, "\n"), "\n")
 }
 
-// indented breaks a line with more room at the beginning of those that follow it.
-func indented(text string, indent, width int) (out []string) {
-	if indent+columns(text) <= width {
+// wrapIndented breaks a line with more room at the beginning of those that follow it.
+func wrapIndented(text string, indent, width int) (out []string) {
+	if indent+displayWidth(text) <= width {
 		return []string{strings.Repeat(" ", indent) + text}
 	}
 	for i, line := range wrap(text, width-indent-2) {

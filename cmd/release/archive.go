@@ -14,7 +14,7 @@ import (
 
 // writeArchive writes a .tar.gz with one folder, which is named like the file: the program,
 // its papers, and what root, the folder of the sources, has for readers.
-func writeArchive(file, root, program string, papers []paper, at time.Time) error {
+func writeArchive(file, root, program string, papers []docFile, at time.Time) error {
 	folder := strings.TrimSuffix(filepath.Base(file), ".tar.gz") + "/"
 	return create(file, func(w io.Writer) error {
 		compressed, err := gzip.NewWriterLevel(w, gzip.BestCompression) // its header has neither name nor time

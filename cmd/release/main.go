@@ -28,8 +28,8 @@ func main() {
 	}
 }
 
-// order is what is to be made.
-type order struct {
+// options is what is to be made.
+type options struct {
 	out     string   // folder for the result
 	kinds   []string // tar, deb, rpm
 	arches  []string // amd64, arm64, arm
@@ -38,7 +38,7 @@ type order struct {
 }
 
 func run(ctx context.Context, args []string) error {
-	var o order
+	var o options
 	flags := flag.NewFlagSet("release", flag.ContinueOnError)
 	flags.StringVar(&o.out, "out", "dist", "`folder` for the result")
 	only := flags.String("only", "tar,deb,rpm", "`kinds` to make")
@@ -52,10 +52,10 @@ func run(ctx context.Context, args []string) error {
 		return fmt.Errorf("%s: only flags are expected; -h lists them", flags.Arg(0))
 	}
 	var err error
-	if o.kinds, err = chosen("-only", *only, "tar", "deb", "rpm"); err != nil {
+	if o.kinds, err = parseChoices("-only", *only, "tar", "deb", "rpm"); err != nil {
 		return err
 	}
-	if o.arches, err = chosen("-arch", *arch, "amd64", "arm64", "arm"); err != nil {
+	if o.arches, err = parseChoices("-arch", *arch, "amd64", "arm64", "arm"); err != nil {
 		return err
 	}
 	if o.program != "" && len(o.arches) != 1 {
@@ -66,14 +66,14 @@ func run(ctx context.Context, args []string) error {
 			return fmt.Errorf("-program: %w", err)
 		}
 	}
-	if err := o.identify(ctx); err != nil {
+	if err := o.fillDefaults(ctx); err != nil {
 		return err
 	}
 	return o.make(ctx)
 }
 
-// chosen reads a list of words out of those there are.
-func chosen(flag, list string, all ...string) ([]string, error) {
+// parseChoices reads a list of words out of those there are.
+func parseChoices(flag, list string, all ...string) ([]string, error) {
 	words := strings.Split(list, ",")
 	for _, word := range words {
 		if !slices.Contains(all, word) {
@@ -84,7 +84,7 @@ func chosen(flag, list string, all ...string) ([]string, error) {
 }
 
 // make makes it, and says on standard output which files there are.
-func (o order) make(ctx context.Context) error {
+func (o options) make(ctx context.Context) error {
 	work, err := os.MkdirTemp("", "dockchain-release-")
 	if err != nil {
 		return err
@@ -93,11 +93,11 @@ func (o order) make(ctx context.Context) error {
 	if err := os.MkdirAll(o.out, 0o755); err != nil {
 		return err
 	}
-	own, err := o.ownProgram(ctx, work)
+	own, err := o.hostProgram(ctx, work)
 	if err != nil {
 		return err
 	}
-	papers, err := writePapers(ctx, own, filepath.Join(work, "papers"))
+	papers, err := writeDocFiles(ctx, own, filepath.Join(work, "papers"))
 	if err != nil && o.program == "" {
 		return err
 	} else if err != nil { // an old one
@@ -141,7 +141,7 @@ func (o order) make(ctx context.Context) error {
 }
 
 // platforms are those that were ordered.
-func (o order) platforms() (all []platform) {
+func (o options) platforms() (all []platform) {
 	for _, p := range platforms {
 		archived := o.program == "" && slices.Contains(o.kinds, "tar") // packages are for Linux alone
 		if slices.Contains(o.arches, p.arch) && (p.os == "linux" || archived) {
@@ -151,8 +151,8 @@ func (o order) platforms() (all []platform) {
 	return all
 }
 
-// ownProgram is one that runs here, to write manual pages and completion.
-func (o order) ownProgram(ctx context.Context, work string) (string, error) {
+// hostProgram is one that runs here, to write manual pages and completion.
+func (o options) hostProgram(ctx context.Context, work string) (string, error) {
 	own := platform{runtime.GOOS, runtime.GOARCH}
 	if o.program != "" && o.arches[0] == own.arch {
 		return filepath.Abs(o.program)
@@ -160,7 +160,7 @@ func (o order) ownProgram(ctx context.Context, work string) (string, error) {
 	return o.build(ctx, own, work)
 }
 
-func (o order) programFor(ctx context.Context, p platform, work string) (string, error) {
+func (o options) programFor(ctx context.Context, p platform, work string) (string, error) {
 	if o.program != "" {
 		return filepath.Abs(o.program)
 	}

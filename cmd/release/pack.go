@@ -29,8 +29,8 @@ func buildPackager(ctx context.Context, root string) (string, error) {
 	return strings.TrimSpace(file), err
 }
 
-// homes are the folders below /usr/share in which shells look for completion.
-var homes = map[string]map[string]string{
+// completionDirs are the folders below /usr/share in which shells look for completion.
+var completionDirs = map[string]map[string]string{
 	"deb": {
 		"completions/dockchain.bash": "bash-completion/completions/dockchain",
 		"completions/_dockchain":     "zsh/vendor-completions/_dockchain",
@@ -51,14 +51,14 @@ type packager struct {
 }
 
 // pack makes a package, whose kind is the end of its name.
-func (k packager) pack(ctx context.Context, file, program string, papers []paper, p platform) error {
+func (k packager) pack(ctx context.Context, file, program string, papers []docFile, p platform) error {
 	kind := strings.TrimPrefix(filepath.Ext(file), ".")
 	share, err := os.MkdirTemp("", "dockchain-share-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(share)
-	if err := layOut(share, papers, homes[kind], k.time); err != nil {
+	if err := stageDocFiles(share, papers, completionDirs[kind], k.time); err != nil {
 		return err
 	}
 	if program, err = filepath.EvalSymlinks(program); err != nil { // nfpm would pack the link
@@ -80,9 +80,9 @@ func (k packager) pack(ctx context.Context, file, program string, papers []paper
 	return err
 }
 
-// layOut puts papers where they will lie below /usr/share, manual pages compressed, as
+// stageDocFiles puts papers where they will lie below /usr/share, manual pages compressed, as
 // distributions want them. Modes and times do not depend on this machine.
-func layOut(share string, papers []paper, homes map[string]string, at time.Time) error {
+func stageDocFiles(share string, papers []docFile, homes map[string]string, at time.Time) error {
 	for _, p := range papers {
 		name, content := homes[p.name], p.content
 		if name == "" {

@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// paper is a file beside the program: its place below an archive's folder, and its content.
-type paper struct {
+// docFile is a file beside the program: its place below an archive's folder, and its content.
+type docFile struct {
 	name    string
 	content []byte
 }
@@ -19,19 +19,19 @@ var completions = []struct{ shell, name string }{
 	{"bash", "completions/dockchain.bash"}, {"zsh", "completions/_dockchain"}, {"fish", "completions/dockchain.fish"},
 }
 
-// writePapers has program write its manual pages and completion into dir, and gives them
+// writeDocFiles has program write its manual pages and completion into dir, and gives them
 // in the order of their names.
-func writePapers(ctx context.Context, program, dir string) ([]paper, error) {
+func writeDocFiles(ctx context.Context, program, dir string) ([]docFile, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
 	}
-	var papers []paper
+	var papers []docFile
 	for _, c := range completions {
 		script, err := output(exec.CommandContext(ctx, program, "completion", c.shell))
 		if err != nil {
 			return nil, err
 		}
-		papers = append(papers, paper{c.name, []byte(script)})
+		papers = append(papers, docFile{c.name, []byte(script)})
 	}
 	if _, err := output(exec.CommandContext(ctx, program, "man", dir)); err != nil {
 		return nil, err
@@ -46,7 +46,7 @@ func writePapers(ctx context.Context, program, dir string) ([]paper, error) {
 		if err != nil {
 			return nil, err
 		}
-		papers = append(papers, paper{"man/" + filepath.Base(filepath.Dir(page)) + "/" + filepath.Base(page), content})
+		papers = append(papers, docFile{"man/" + filepath.Base(filepath.Dir(page)) + "/" + filepath.Base(page), content})
 	}
 	return papers, nil
 }

@@ -40,8 +40,8 @@ type release struct {
 	time    time.Time // that of every file in them
 }
 
-// identify finds out what was not said.
-func (r *release) identify(ctx context.Context) error {
+// fillDefaults finds out what was not said.
+func (r *release) fillDefaults(ctx context.Context) error {
 	if r.version != "" && (!semver.IsValid(r.version) || semver.Canonical(r.version) != strings.TrimSuffix(r.version, semver.Build(r.version))) {
 		return fmt.Errorf("-version %s: want one such as v1.2.3", r.version)
 	}

@@ -13,14 +13,14 @@ import (
 
 // Write puts a file there, or replaces it.
 func Write(path string, content []byte, mode fs.FileMode) error {
-	return WriteBy(path, mode, func(w io.Writer) error {
+	return WriteFunc(path, mode, func(w io.Writer) error {
 		_, err := w.Write(content)
 		return err
 	})
 }
 
-// WriteBy is Write for content that is made meanwhile. If write fails, nothing changes.
-func WriteBy(path string, mode fs.FileMode, write func(io.Writer) error) error {
+// WriteFunc is Write for content that is made meanwhile. If write fails, nothing changes.
+func WriteFunc(path string, mode fs.FileMode, write func(io.Writer) error) error {
 	out, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*.part")
 	if err != nil {
 		return err

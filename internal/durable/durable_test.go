@@ -27,7 +27,7 @@ func TestWrite(t *testing.T) {
 		}
 	}
 	full := errors.New("no room")
-	err := durable.WriteBy(name, 0o600, func(w io.Writer) error { return errors.Join(full, os.ErrClosed) })
+	err := durable.WriteFunc(name, 0o600, func(w io.Writer) error { return errors.Join(full, os.ErrClosed) })
 	if b, _ := os.ReadFile(name); !errors.Is(err, full) || string(b) != "another" {
 		t.Errorf("after %v: %q", err, b)
 	}

@@ -12,8 +12,8 @@ import (
 	"sync"
 )
 
-// Lazy returns a function that compiles expr at its first call, and panics if it does not
+// New returns a function that compiles expr at its first call, and panics if it does not
 // parse. A test compiles every expression that is written in a call of Lazy.
-func Lazy(expr string) func() *regexp.Regexp {
+func New(expr string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })
 }

@@ -9,11 +9,11 @@ import (
 	"testing"
 )
 
-// TestEveryExpressionCompiles finds the calls of Lazy in the module. An expression that does not
+// TestEveryExpressionCompiles finds the calls of New in the module. An expression that does not
 // parse would otherwise wait for the first user who needs it.
 func TestEveryExpressionCompiles(t *testing.T) {
 	t.Parallel()
-	call := regexp.MustCompile("(?:grammar\\.Lazy|lazily)\\(`([^`]*)`")
+	call := regexp.MustCompile("(?:grammar\\.New|lazily)\\(`([^`]*)`")
 	found := 0
 	err := filepath.WalkDir("../..", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") {

@@ -14,14 +14,14 @@ import (
 	"github.com/klauspost/compress/gzip"
 )
 
-// every is the least distance of two places, in unpacked bytes.
-const every = 4 << 20
+// checkpointSpacing is the least distance of two places, in unpacked bytes.
+const checkpointSpacing = 4 << 20
 
-// ErrUnfit says that a file is no gzip file, a damaged one, or several in a row.
-var ErrUnfit = errors.New("not one gzip stream")
+// ErrUnsupported says that a file is no gzip file, a damaged one, or several in a row.
+var ErrUnsupported = errors.New("not one gzip stream")
 
-// Place is where unpacking can resume.
-type Place struct {
+// Checkpoint is where unpacking can resume.
+type Checkpoint struct {
 	Out    int64 `json:"out"` // in the unpacked bytes
 	In     int64 `json:"in"`  // in the file
 	Bit    uint8 `json:"bit"` // of the byte there
@@ -29,26 +29,26 @@ type Place struct {
 	Length int   `json:"length"` // of the bytes before, which begin at Window of the windows
 }
 
-// Is reports whether a file begins as gzip files do.
-func Is(f io.ReaderAt) bool {
+// IsGzip reports whether a file begins as gzip files do.
+func IsGzip(f io.ReaderAt) bool {
 	var head [3]byte
 	_, err := f.ReadAt(head[:], 0)
 	return err == nil && head == [3]byte{0x1f, 0x8b, 8}
 }
 
 // Scan unpacks a file of size bytes into out, and writes the windows of its places. It does not compare checksums.
-func Scan(f io.ReaderAt, size int64, out, windows io.Writer) (places []Place, err error) {
+func Scan(f io.ReaderAt, size int64, out, windows io.Writer) (places []Checkpoint, err error) {
 	at := io.NewSectionReader(f, 0, size)
 	r := bufio.NewReaderSize(at, 64<<10)
 	if _, err := gzip.NewReader(r); err != nil { // it reads the header, and no more
-		return nil, fmt.Errorf("%w: %w", ErrUnfit, err)
+		return nil, fmt.Errorf("%w: %w", ErrUnsupported, err)
 	}
 	consumed := func() int64 {
 		read, _ := at.Seek(0, io.SeekCurrent) // it never fails
 		return read - int64(r.Buffered())
 	}
 	begin, end, drift := consumed(), int64(-1), int64(0)
-	places = []Place{{In: begin}}
+	places = []Checkpoint{{In: begin}}
 	var kept error
 	z := flate.NewReaderOpts(r, flate.WithEobCallback(func(c flate.InflateCheckpoint) {
 		// At a stored block the library counts bytes twice that it had read ahead. At its end it is ahead by none.
@@ -57,15 +57,15 @@ func Scan(f io.ReaderAt, size int64, out, windows io.Writer) (places []Place, er
 		switch last, in := places[len(places)-1], begin+c.CompressedOffset-drift; {
 		case c.Final:
 			end = in + begun
-		case c.UncompressedOffset-last.Out >= every && kept == nil:
-			places = append(places, Place{c.UncompressedOffset, in, c.BitOffset, last.Window + int64(last.Length), len(c.Window)})
+		case c.UncompressedOffset-last.Out >= checkpointSpacing && kept == nil:
+			places = append(places, Checkpoint{c.UncompressedOffset, in, c.BitOffset, last.Window + int64(last.Length), len(c.Window)})
 			_, kept = windows.Write(c.Window)
 		}
 	}))
 	const trailer = 8 // bytes
 	_, err = io.Copy(out, z)
 	if _, damaged := errors.AsType[flate.CorruptInputError](err); damaged || errors.Is(err, io.ErrUnexpectedEOF) || err == nil && end+trailer != size {
-		return nil, ErrUnfit
+		return nil, ErrUnsupported
 	}
 	return places, errors.Join(err, kept)
 }
@@ -73,7 +73,7 @@ func Scan(f io.ReaderAt, size int64, out, windows io.Writer) (places []Place, er
 // Reader reads the unpacked bytes. It goes on from its last read where that is quicker. One goroutine uses it.
 type Reader struct {
 	File, Windows io.ReaderAt
-	Places        []Place
+	Checkpoints   []Checkpoint
 
 	z   io.Reader
 	out int64 // where z is
@@ -81,11 +81,11 @@ type Reader struct {
 
 // ReadAt implements io.ReaderAt.
 func (r *Reader) ReadAt(b []byte, off int64) (n int, err error) {
-	i := sort.Search(len(r.Places), func(i int) bool { return r.Places[i].Out > off })
+	i := sort.Search(len(r.Checkpoints), func(i int) bool { return r.Checkpoints[i].Out > off })
 	if i == 0 {
-		return 0, ErrUnfit
+		return 0, ErrUnsupported
 	}
-	if p := r.Places[i-1]; r.z == nil || r.out > off || r.out < p.Out {
+	if p := r.Checkpoints[i-1]; r.z == nil || r.out > off || r.out < p.Out {
 		err = r.resume(p)
 	}
 	if err == nil {
@@ -100,9 +100,9 @@ func (r *Reader) ReadAt(b []byte, off int64) (n int, err error) {
 	return n, err
 }
 
-func (r *Reader) resume(p Place) error {
+func (r *Reader) resume(p Checkpoint) error {
 	if p.Length < 0 || p.Length > 32<<10 || p.In < 0 || p.Bit > 7 {
-		return ErrUnfit
+		return ErrUnsupported
 	}
 	window := make([]byte, p.Length)
 	if _, err := r.Windows.ReadAt(window, p.Window); err != nil && p.Length > 0 {

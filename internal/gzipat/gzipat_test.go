@@ -24,14 +24,14 @@ func pack(level int, parts ...[]byte) []byte {
 func scan(packed []byte) (*Reader, []byte, error) {
 	var out, windows bytes.Buffer
 	places, err := Scan(bytes.NewReader(packed), int64(len(packed)), &out, &windows)
-	return &Reader{File: bytes.NewReader(packed), Windows: bytes.NewReader(windows.Bytes()), Places: places}, out.Bytes(), err
+	return &Reader{File: bytes.NewReader(packed), Windows: bytes.NewReader(windows.Bytes()), Checkpoints: places}, out.Bytes(), err
 }
 
 // Stretches of random bytes become stored blocks, and the others refer to what came before them.
 func TestAnyPlace(t *testing.T) {
 	t.Parallel()
 	source := rand.NewChaCha8([32]byte{})
-	random, plain := rand.New(source), make([]byte, 5*every)
+	random, plain := rand.New(source), make([]byte, 5*checkpointSpacing)
 	_, _ = source.Read(plain) // it never fails
 	for at := 1 << 15; at < len(plain)-100; at += 100 {
 		if at>>18%3 != 0 {
@@ -39,12 +39,12 @@ func TestAnyPlace(t *testing.T) {
 		}
 	}
 	for _, level := range []int{gzip.NoCompression, gzip.BestSpeed, gzip.DefaultCompression} {
-		r, out, err := scan(pack(level, plain[:every+1], plain[every+1:]))
-		if err != nil || !bytes.Equal(out, plain) || len(r.Places) < 4 {
-			t.Fatalf("level %d: %d bytes with %d places: %v", level, len(out), len(r.Places), err)
+		r, out, err := scan(pack(level, plain[:checkpointSpacing+1], plain[checkpointSpacing+1:]))
+		if err != nil || !bytes.Equal(out, plain) || len(r.Checkpoints) < 4 {
+			t.Fatalf("level %d: %d bytes with %d places: %v", level, len(out), len(r.Checkpoints), err)
 		}
-		for i := range 3 * len(r.Places) {
-			off := max(0, r.Places[len(r.Places)-1-i/3].Out+[]int64{0, 70_000, -10}[i%3])
+		for i := range 3 * len(r.Checkpoints) {
+			off := max(0, r.Checkpoints[len(r.Checkpoints)-1-i/3].Out+[]int64{0, 70_000, -10}[i%3])
 			got := make([]byte, min(50_000, int64(len(plain))-off))
 			if _, err := r.ReadAt(got, off); err != nil || !bytes.HasPrefix(plain[off:], got) {
 				t.Fatalf("level %d: other bytes at %d: %v", level, off, err)
@@ -57,7 +57,7 @@ func TestUnfit(t *testing.T) {
 	t.Parallel()
 	one := pack(gzip.BestSpeed, []byte("text"))
 	for what, b := range map[string][]byte{"two in a row": bytes.Repeat(one, 2), "cut": one[:len(one)-10], "no trailer": one[:len(one)-1], "plain": []byte("text")} {
-		if _, _, err := scan(b); !errors.Is(err, ErrUnfit) {
+		if _, _, err := scan(b); !errors.Is(err, ErrUnsupported) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}

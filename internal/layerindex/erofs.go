@@ -17,7 +17,7 @@ import (
 // WriteEROFS writes the file system into an empty file.
 func (t *Tree) WriteEROFS(out *os.File) error {
 	w := erofs.Create(out)
-	err := w.CopyFrom(source{t}, erofs.MetadataOnly())
+	err := w.CopyFrom(treeFS{t}, erofs.MetadataOnly())
 	if err == nil {
 		err = w.Close()
 	}
@@ -35,13 +35,13 @@ func (t *Tree) WriteEROFS(out *os.File) error {
 	return nil
 }
 
-// source is a tree as the library reads it: an fs.FS whose files say where their bytes are.
-type source struct{ *Tree }
+// treeFS is a tree as the library reads it: an fs.FS whose files say where their bytes are.
+type treeFS struct{ *Tree }
 
-func (source) BlockSize() uint32      { return sector }
-func (s source) DeviceBlocks() uint64 { return uint64(s.size / sector) }
+func (treeFS) BlockSize() uint32      { return blockSize }
+func (s treeFS) DeviceBlocks() uint64 { return uint64(s.size / blockSize) }
 
-func (s source) Open(name string) (fs.File, error) {
+func (s treeFS) Open(name string) (fs.File, error) {
 	f := s.find(name)
 	if f == nil {
 		return nil, fs.ErrNotExist
@@ -49,7 +49,7 @@ func (s source) Open(name string) (fs.File, error) {
 	return f, nil
 }
 
-func (s source) ReadDir(name string) (all []fs.DirEntry, err error) {
+func (s treeFS) ReadDir(name string) (all []fs.DirEntry, err error) {
 	dir := s.find(name)
 	if dir == nil {
 		return nil, fs.ErrNotExist
@@ -60,7 +60,7 @@ func (s source) ReadDir(name string) (all []fs.DirEntry, err error) {
 	return all, nil
 }
 
-func (s source) ReadLink(name string) (string, error) {
+func (s treeFS) ReadLink(name string) (string, error) {
 	f := s.find(name)
 	if f == nil {
 		return "", fs.ErrNotExist

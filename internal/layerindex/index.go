@@ -33,8 +33,8 @@ const magic = "dcix\x01"
 // MaxSize bounds an index, in bytes.
 const MaxSize = 64 << 20
 
-// ErrUnfit says that a tar cannot be mounted as it is, or that an index is wrong. Such a layer has to be unpacked.
-var ErrUnfit = errors.New("the layer cannot be mounted")
+// ErrUnmountable says that a tar cannot be mounted as it is, or that an index is wrong. Such a layer has to be unpacked.
+var ErrUnmountable = errors.New("the layer cannot be mounted")
 
 // entry is one header of a tar.
 type entry struct {
@@ -54,7 +54,7 @@ func (e *entry) numbers() []*uint64 {
 // Build reads the headers of a tar, and none of its files. [Parse] accepts what it gives.
 func Build(ctx context.Context, f io.ReaderAt, size int64) ([]byte, error) {
 	at := io.NewSectionReader(f, 0, size)
-	entries, err := list(ctx, at, func() int64 { n, _ := at.Seek(0, io.SeekCurrent); return n }) // it never fails
+	entries, err := readHeaders(ctx, at, func() int64 { n, _ := at.Seek(0, io.SeekCurrent); return n }) // it never fails
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +65,7 @@ func Build(ctx context.Context, f io.ReaderAt, size int64) ([]byte, error) {
 func BuildFrom(ctx context.Context, r io.Reader) (index []byte, size int64, err error) {
 	counted := &io.LimitedReader{R: r, N: math.MaxInt64}
 	offset := func() int64 { return math.MaxInt64 - counted.N }
-	entries, err := list(ctx, counted, offset)
+	entries, err := readHeaders(ctx, counted, offset)
 	if err == nil {
 		_, err = io.Copy(io.Discard, counted)
 	}
@@ -75,8 +75,8 @@ func BuildFrom(ctx context.Context, r io.Reader) (index []byte, size int64, err 
 	return index, offset(), err
 }
 
-// list reads headers. The reader of tars never reads ahead, so offset tells where the bytes of a file begin.
-func list(ctx context.Context, from io.Reader, offset func() int64) (entries []byte, err error) {
+// readHeaders reads headers. The reader of tars never reads ahead, so offset tells where the bytes of a file begin.
+func readHeaders(ctx context.Context, from io.Reader, offset func() int64) (entries []byte, err error) {
 	for r := tar.NewReader(from); len(entries) <= MaxSize; {
 		h, err := r.Next()
 		switch {
@@ -85,12 +85,12 @@ func list(ctx context.Context, from io.Reader, offset func() int64) (entries []b
 		case errors.Is(err, io.EOF):
 			return entries, nil
 		case err != nil && !errors.Is(err, tar.ErrInsecurePath):
-			return nil, fmt.Errorf("%w: reading its tar: %w", ErrUnfit, err)
+			return nil, fmt.Errorf("%w: reading its tar: %w", ErrUnmountable, err)
 		case h.Typeflag != tar.TypeXGlobalHeader:
 			entries = entryOf(h, offset()).appendTo(entries)
 		}
 	}
-	return nil, fmt.Errorf("%w: it has too many files", ErrUnfit)
+	return nil, fmt.Errorf("%w: it has too many files", ErrUnmountable)
 }
 
 func finish(entries []byte, size int64) ([]byte, error) {
@@ -123,61 +123,61 @@ func entryOf(h *tar.Header, offset int64) *entry {
 }
 
 func (e *entry) appendTo(b []byte) []byte {
-	b = appendText(appendText(append(b, e.kind), e.name), e.link)
+	b = appendString(appendString(append(b, e.kind), e.name), e.link)
 	for _, n := range e.numbers() {
 		b = binary.AppendUvarint(b, *n)
 	}
 	b = binary.AppendUvarint(b, uint64(len(e.xattrs)))
 	for _, key := range slices.Sorted(maps.Keys(e.xattrs)) {
-		b = appendText(appendText(b, key), e.xattrs[key])
+		b = appendString(appendString(b, key), e.xattrs[key])
 	}
 	return b
 }
 
-func appendText(b []byte, s string) []byte {
+func appendString(b []byte, s string) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(s))), s...)
 }
 
-// Parse checks an index against the size of its tar, within bounded memory. Errors are [ErrUnfit].
+// Parse checks an index against the size of its tar, within bounded memory. Errors are [ErrUnmountable].
 func Parse(index []byte, size int64) (*Tree, error) {
 	rest, ok := bytes.CutPrefix(index, []byte(magic))
-	r := &reader{rest: rest}
-	if !ok || len(index) > MaxSize || size < sector || r.number(math.MaxInt64) != uint64(size) || size > maxTar {
-		return nil, fmt.Errorf("%w: this is not the index of a tar of %d bytes", ErrUnfit, size)
+	r := &decoder{rest: rest}
+	if !ok || len(index) > MaxSize || size < blockSize || r.readUint(math.MaxInt64) != uint64(size) || size > maxTarSize {
+		return nil, fmt.Errorf("%w: this is not the index of a tar of %d bytes", ErrUnmountable, size)
 	}
 	t := newTree(size)
 	for len(r.rest) > 0 {
-		e := r.entry()
-		if r.broken {
-			return nil, fmt.Errorf("%w: its index is damaged, or beyond the limits", ErrUnfit)
+		e := r.readEntry()
+		if r.failed {
+			return nil, fmt.Errorf("%w: its index is damaged, or beyond the limits", ErrUnmountable)
 		}
 		if err := t.add(e); err != nil {
-			return nil, fmt.Errorf("%w: %.200q %w", ErrUnfit, e.name, err)
+			return nil, fmt.Errorf("%w: %.200q %w", ErrUnmountable, e.name, err)
 		}
 	}
 	return t, nil
 }
 
-// reader takes an index apart. After the first thing that is wrong, it gives zeros.
-type reader struct {
+// decoder takes an index apart. After the first thing that is wrong, it gives zeros.
+type decoder struct {
 	rest   []byte
-	broken bool
+	failed bool
 }
 
-func (r *reader) number(most uint64) uint64 {
+func (r *decoder) readUint(most uint64) uint64 {
 	n, length := binary.Uvarint(r.rest)
 	if length <= 0 || n > most {
-		r.rest, r.broken = nil, true
+		r.rest, r.failed = nil, true
 		return 0
 	}
 	r.rest = r.rest[length:]
 	return n
 }
 
-func (r *reader) text(most int) string {
-	n := int(r.number(uint64(most)))
+func (r *decoder) readString(most int) string {
+	n := int(r.readUint(uint64(most)))
 	if n > len(r.rest) {
-		r.rest, r.broken = nil, true
+		r.rest, r.failed = nil, true
 		return ""
 	}
 	s := string(r.rest[:n])
@@ -185,21 +185,21 @@ func (r *reader) text(most int) string {
 	return s
 }
 
-func (r *reader) entry() *entry {
+func (r *decoder) readEntry() *entry {
 	e := &entry{kind: r.rest[0]}
 	r.rest = r.rest[1:]
-	e.name, e.link = r.text(maxPath), r.text(maxPath)
-	most := []uint64{0o7777, math.MaxUint32, math.MaxUint32, 1 << 40, 999_999_999, 1<<12 - 1, 1<<20 - 1, maxTar, maxTar}
+	e.name, e.link = r.readString(maxPath), r.readString(maxPath)
+	most := []uint64{0o7777, math.MaxUint32, math.MaxUint32, 1 << 40, 999_999_999, 1<<12 - 1, 1<<20 - 1, maxTarSize, maxTarSize}
 	for i, n := range e.numbers() {
-		*n = r.number(most[i])
+		*n = r.readUint(most[i])
 	}
 	left := maxXattrs
-	for range r.number(maxXattrCount) {
+	for range r.readUint(maxXattrCount) {
 		if e.xattrs == nil {
 			e.xattrs = map[string]string{}
 		}
-		key := r.text(maxName)
-		e.xattrs[key] = r.text(left)
+		key := r.readString(maxName)
+		e.xattrs[key] = r.readString(left)
 		left -= len(e.xattrs[key])
 	}
 	return e

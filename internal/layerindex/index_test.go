@@ -89,7 +89,7 @@ func TestWrongIndexes(t *testing.T) {
 		"cannot be deleted":    indexOf(size, entry{kind: tar.TypeReg, name: ".wh..."}),
 		"too long":             indexOf(size, entry{kind: tar.TypeDir, name: strings.Repeat("a", 256)}),
 	} {
-		if _, err := Parse(index, size); !errors.Is(err, ErrUnfit) || !strings.Contains(err.Error(), why) {
+		if _, err := Parse(index, size); !errors.Is(err, ErrUnmountable) || !strings.Contains(err.Error(), why) {
 			t.Errorf("%s: %v", why, err)
 		}
 	}
@@ -104,7 +104,7 @@ func TestTenMillionNames(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	_, err := Parse(index, 512)
 	runtime.ReadMemStats(&after)
-	if took := after.TotalAlloc - before.TotalAlloc; !errors.Is(err, ErrUnfit) || took > 256<<20 {
+	if took := after.TotalAlloc - before.TotalAlloc; !errors.Is(err, ErrUnmountable) || took > 256<<20 {
 		t.Errorf("after taking %d bytes: %v", took, err)
 	}
 }

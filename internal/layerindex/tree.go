@@ -9,13 +9,13 @@ import (
 )
 
 const (
-	// sector is the block size of the file system, and that of tar.
-	sector = 512
-	// maxTar is where a device with such blocks ends.
-	maxTar = 1<<32*sector - sector
-	// maxFiles bounds the files and directories of a layer, and maxPaths the bytes of all their paths.
-	maxFiles = 500_000
-	maxPaths = 64 << 20
+	// blockSize is the block size of the file system, and that of tar.
+	blockSize = 512
+	// maxTarSize is where a device with such blocks ends.
+	maxTarSize = 1<<32*blockSize - blockSize
+	// maxFiles bounds the files and directories of a layer, and maxTotalPathBytes the bytes of all their paths.
+	maxFiles          = 500_000
+	maxTotalPathBytes = 64 << 20
 	// maxPath and maxName are Linux's bounds.
 	maxPath, maxName = 4095, 255
 	// A file has at most maxXattrCount extended attributes, whose values have maxXattrs bytes together. All files
@@ -45,10 +45,10 @@ type file struct {
 	deleted  bool             // a whiteout
 }
 
-// implied is the header of a directory that has none.
-var implied = &entry{kind: tar.TypeDir, mode: 0o755}
+// implicitDir is the header of a directory that has none.
+var implicitDir = &entry{kind: tar.TypeDir, mode: 0o755}
 
-func newTree(size int64) *Tree { return &Tree{root: &file{entry: implied, base: "."}, size: size} }
+func newTree(size int64) *Tree { return &Tree{root: &file{entry: implicitDir, base: "."}, size: size} }
 
 // add does what unpacking an entry would. It refuses what a mount could show in another way than that.
 func (t *Tree) add(e *entry) error {
@@ -64,7 +64,7 @@ func (t *Tree) add(e *entry) error {
 		return t.check(e)
 	}
 	parent, base := path.Split(name)
-	dir, err := t.directory(parent)
+	dir, err := t.mkdirAll(parent)
 	if err != nil {
 		return err
 	}
@@ -101,8 +101,8 @@ func (t *Tree) add(e *entry) error {
 func (t *Tree) check(e *entry) error {
 	switch e.kind {
 	case tar.TypeReg:
-		end := (e.offset + e.size + sector - 1) / sector * sector
-		if e.offset%sector != 0 || e.size > 0 && end > uint64(t.size) {
+		end := (e.offset + e.size + blockSize - 1) / blockSize * blockSize
+		if e.offset%blockSize != 0 || e.size > 0 && end > uint64(t.size) {
 			return errors.New("lies outside of the tar's blocks")
 		}
 	case tar.TypeSymlink:
@@ -133,7 +133,7 @@ func (t *Tree) check(e *entry) error {
 }
 
 func (t *Tree) put(dir, f *file, pathLength int) error {
-	if t.files, t.paths = t.files+1, t.paths+pathLength; t.files > maxFiles || t.paths > maxPaths {
+	if t.files, t.paths = t.files+1, t.paths+pathLength; t.files > maxFiles || t.paths > maxTotalPathBytes {
 		return errors.New("is one file too many")
 	}
 	if len(f.base) > maxName {
@@ -146,13 +146,13 @@ func (t *Tree) put(dir, f *file, pathLength int) error {
 	return nil
 }
 
-// directory finds a directory by its clean path, and makes what is missing of it.
-func (t *Tree) directory(name string) (*file, error) {
+// mkdirAll finds a directory by its clean path, and makes what is missing of it.
+func (t *Tree) mkdirAll(name string) (*file, error) {
 	dir, length := t.root, 0
 	for base := range strings.FieldsFuncSeq(name, isSlash) {
 		next := dir.children[base]
 		if length += len(base) + 1; next == nil {
-			next = &file{entry: implied, base: base}
+			next = &file{entry: implicitDir, base: base}
 			if err := t.put(dir, next, length); err != nil {
 				return nil, err
 			}

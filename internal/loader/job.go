@@ -18,8 +18,8 @@ import (
 	"github.com/dockchains/dockchain/node/engine"
 )
 
-// openWithin is how long Docker may take to answer at all.
-const openWithin = 5 * time.Second
+// connectTimeout is how long Docker may take to answer at all.
+const connectTimeout = 5 * time.Second
 
 // docker is the Engine, for the time of one job.
 type docker struct {
@@ -29,13 +29,13 @@ type docker struct {
 	log      *slog.Logger
 }
 
-// do does a job. It calls begins before anything that takes long.
-func do(ctx context.Context, cfg Config, job api.LoadJob, begins func(), log *slog.Logger) api.LoadReport {
-	if job.Name != "" && !isUnder(cfg.Registry, job.Name) {
+// runJob does a job. It calls begins before anything that takes long.
+func runJob(ctx context.Context, cfg Config, job api.LoadJob, begins func(), log *slog.Logger) api.LoadReport {
+	if job.Name != "" && !inRegistry(cfg.Registry, job.Name) {
 		log.Warn("the node asks for an image that is not in its registry", "name", job.Name)
 		return api.LoadReport{State: api.LoadFailed, Why: fmt.Sprintf("the loader pulls only from %s, and refuses %.200s", cfg.Registry, job.Name)}
 	}
-	d, err := open(ctx, cfg, log)
+	d, err := openDocker(ctx, cfg, log)
 	if err != nil {
 		return api.LoadReport{State: api.LoadNoEngine, Why: err.Error(), Fix: fixFor(err)}
 	}
@@ -48,23 +48,23 @@ func do(ctx context.Context, cfg Config, job api.LoadJob, begins func(), log *sl
 		}
 	}
 	for _, was := range job.Check {
-		if isUnder(cfg.Registry, was.Name) && d.lacks(ctx, was.Name) {
+		if inRegistry(cfg.Registry, was.Name) && d.lacksImage(ctx, was.Name) {
 			report.Gone = append(report.Gone, was)
 		}
 	}
 	return report
 }
 
-// isUnder reports whether Docker takes a name for one in a registry.
-func isUnder(registry, name string) bool {
+// inRegistry reports whether Docker takes a name for one in a registry.
+func inRegistry(registry, name string) bool {
 	named, err := reference.ParseNormalizedNamed(name)
 	return err == nil && reference.Domain(named) == registry && strings.HasPrefix(name, registry+"/")
 }
 
-var errElsewhere = errors.New("the Docker Engine runs on another machine, and cannot pull from this node")
+var errRemoteEngine = errors.New("the Docker Engine runs on another machine, and cannot pull from this node")
 
-func open(ctx context.Context, cfg Config, log *slog.Logger) (*docker, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, openWithin, fmt.Errorf("%w: it does not answer", engine.ErrNoEngine))
+func openDocker(ctx context.Context, cfg Config, log *slog.Logger) (*docker, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, connectTimeout, fmt.Errorf("%w: it does not answer", engine.ErrNoEngine))
 	defer cancel()
 	place, err := cfg.Find()
 	if err != nil {
@@ -76,7 +76,7 @@ func open(ctx context.Context, cfg Config, log *slog.Logger) (*docker, error) {
 	}
 	machine, err := e.Machine(ctx)
 	if err == nil && !machine.Here && !strings.HasPrefix(place.Host, "unix://") { // by a socket, it may be a container's host
-		err = fmt.Errorf("%w: %s", errElsewhere, place)
+		err = fmt.Errorf("%w: %s", errRemoteEngine, place)
 	}
 	if err != nil {
 		return nil, errors.Join(err, e.Close())
@@ -86,7 +86,7 @@ func open(ctx context.Context, cfg Config, log *slog.Logger) (*docker, error) {
 
 func fixFor(err error) string {
 	switch {
-	case errors.Is(err, errElsewhere):
+	case errors.Is(err, errRemoteEngine):
 		return "start the node without DOCKER_HOST, or run a node on that machine"
 	case errors.Is(err, engine.ErrNotAllowed):
 		return "sudo usermod -aG docker $USER, log in again, and restart the node"
@@ -100,7 +100,7 @@ func (d *docker) load(ctx context.Context, job api.LoadJob) (api.LoadReport, err
 	if err != nil {
 		return api.LoadReport{}, err
 	}
-	if missing := d.missing(ctx, job.Layers, had); missing > 0 {
+	if missing := d.spaceShortfall(ctx, job.Layers, had); missing > 0 {
 		return api.LoadReport{State: api.LoadNoRoom, Missing: missing}, nil
 	}
 	user := ""
@@ -128,9 +128,9 @@ func (d *docker) load(ctx context.Context, job api.LoadJob) (api.LoadReport, err
 	return report, nil
 }
 
-// missing is how many bytes Docker's disk lacks for the layers that none of its images has. Docker keeps what it
+// spaceShortfall is how many bytes Docker's disk lacks for the layers that none of its images has. Docker keeps what it
 // pulled until that is unpacked.
-func (d *docker) missing(ctx context.Context, layers []api.LoadLayer, images []digest.Digest) int64 {
+func (d *docker) spaceShortfall(ctx context.Context, layers []api.LoadLayer, images []digest.Digest) int64 {
 	if !d.machine.Here {
 		return 0
 	}
@@ -160,7 +160,7 @@ func (d *docker) missing(ctx context.Context, layers []api.LoadLayer, images []d
 	return lacking()
 }
 
-func (d *docker) lacks(ctx context.Context, name string) bool {
+func (d *docker) lacksImage(ctx context.Context, name string) bool {
 	has, err := d.Has(ctx, name)
 	return err == nil && !has
 }
@@ -168,7 +168,7 @@ func (d *docker) lacks(ctx context.Context, name string) bool {
 // remove removes an old release without force, and reports whether it is gone. It stays if a container uses it, or
 // if it has any name but the one that it was loaded by.
 func (d *docker) remove(ctx context.Context, old api.Loaded) bool {
-	if digest.Digest(old.ID).Validate() != nil || !isUnder(d.registry, old.Name) {
+	if digest.Digest(old.ID).Validate() != nil || !inRegistry(d.registry, old.Name) {
 		return false
 	}
 	img, err := d.Image(ctx, old.ID)
@@ -176,7 +176,7 @@ func (d *docker) remove(ctx context.Context, old api.Loaded) bool {
 		return errors.Is(err, engine.ErrNoSuchImage)
 	}
 	if slices.ContainsFunc(img.Names, func(name string) bool { return name != old.Name }) ||
-		slices.ContainsFunc(img.Origins, func(origin string) bool { return !isUnder(d.registry, origin) }) {
+		slices.ContainsFunc(img.Origins, func(origin string) bool { return !inRegistry(d.registry, origin) }) {
 		return false
 	}
 	if err := d.Remove(ctx, old.ID); err != nil {

@@ -19,8 +19,8 @@ import (
 	"github.com/dockchains/dockchain/node/engine"
 )
 
-// askAgain is how soon a node that did not answer is asked again.
-const askAgain = time.Second
+// retryInterval is how soon a node that did not answer is asked again.
+const retryInterval = time.Second
 
 // Config says where a loader works.
 type Config struct {
@@ -53,7 +53,7 @@ func Run(ctx context.Context, node api.Loads, cfg Config, log *slog.Logger) {
 	for ctx.Err() == nil {
 		job, err := node.NextLoad(ctx, api.Loader{Registry: cfg.Registry})
 		if err == nil && job.ID != "" {
-			err = work(ctx, node, cfg, job, log)
+			err = runAndReport(ctx, node, cfg, job, log)
 		}
 		if err == nil || ctx.Err() != nil {
 			lastErr = ""
@@ -65,17 +65,17 @@ func Run(ctx context.Context, node api.Loads, cfg Config, log *slog.Logger) {
 		lastErr = err.Error()
 		select {
 		case <-ctx.Done():
-		case <-time.After(askAgain):
+		case <-time.After(retryInterval):
 		}
 	}
 }
 
-// work does a job and reports it. It stops if the node no longer wants it.
-func work(ctx context.Context, node api.Loads, cfg Config, job api.LoadJob, log *slog.Logger) error {
+// runAndReport does a job and reports it. It stops if the node no longer wants it.
+func runAndReport(ctx context.Context, node api.Loads, cfg Config, job api.LoadJob, log *slog.Logger) error {
 	working, stop := context.WithCancel(ctx)
 	defer stop()
 	began, ended := make(chan struct{}), make(chan api.LoadReport, 1)
-	go func() { ended <- do(working, cfg, job, func() { close(began) }, log) }()
+	go func() { ended <- runJob(working, cfg, job, func() { close(began) }, log) }()
 	var again <-chan time.Time
 	for {
 		select {

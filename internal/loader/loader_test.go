@@ -25,7 +25,7 @@ func TestForeignNamesAreRefused(t *testing.T) {
 		"localhost:5000/app:1&fromSrc=http://x/": api.LoadFailed,
 		"localhost:5000":                         api.LoadFailed,
 	} {
-		got := do(t.Context(), cfg, api.LoadJob{ID: "1", Name: name}, func() { t.Errorf("%s is pulled", name) }, slog.New(slog.DiscardHandler))
+		got := runJob(t.Context(), cfg, api.LoadJob{ID: "1", Name: name}, func() { t.Errorf("%s is pulled", name) }, slog.New(slog.DiscardHandler))
 		if got.State != want || want == api.LoadFailed && !strings.Contains(got.Why, "only from localhost:5000") {
 			t.Errorf("%s: %+v, want %s", name, got, want)
 		}

@@ -39,8 +39,8 @@ type Config struct {
 	Socket string
 	// Grace is how long a layer stays after a pull while nothing of podman's uses it. Default a minute.
 	Grace time.Duration
-	// Patience is how long a read waits for a node that does not answer. Default a minute.
-	Patience time.Duration
+	// ReadTimeout is how long a read waits for a node that does not answer. Default a minute.
+	ReadTimeout time.Duration
 	// Ready is called when the layers from before are mounted; it may be nil.
 	Ready func()
 }
@@ -52,5 +52,5 @@ type Node interface {
 	ReadPiece(context.Context, api.PieceRequest) error
 }
 
-// StoreOf is the directory that podman's additionalimagestores names.
-func StoreOf(dir string) string { return filepath.Join(dir, "store") }
+// StoreDir is the directory that podman's additionalimagestores names.
+func StoreDir(dir string) string { return filepath.Join(dir, "store") }

@@ -19,7 +19,7 @@ import (
 // tarFile is the one file of a FUSE mount.
 type tarFile struct {
 	fs.Inode
-	pieces *pieces
+	pieces *pieceReader
 }
 
 func (f *tarFile) Getattr(_ context.Context, _ fs.FileHandle, out *fuse.AttrOut) syscall.Errno {
@@ -42,7 +42,7 @@ func (f *tarFile) Read(_ context.Context, _ fs.FileHandle, into []byte, off int6
 
 // withFUSE calls use with a descriptor of a file that has the pieces of a layer. The file has no name, and is served for
 // as long as a loop device has it.
-func withFUSE(dir string, p *pieces, use func(file int) error) error {
+func withFUSE(dir string, p *pieceReader, use func(file int) error) error {
 	at := filepath.Join(dir, "fuse")
 	_ = unix.Unmount(at, unix.MNT_DETACH) // of a service that was killed in here
 	if err := os.MkdirAll(at, 0o700); err != nil {

@@ -14,17 +14,17 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// sourceWithin is how long the node may take to give the index of a layer.
-const sourceWithin = 30 * time.Second
+// sourceTimeout is how long the node may take to give the index of a layer.
+const sourceTimeout = 30 * time.Second
 
-func imageOf(dir, id string) string { return filepath.Join(dir, "layers", id+".erofs") }
-func infoOf(dir, id string) string  { return filepath.Join(dir, "layers", id+".info") }
+func imagePath(dir, id string) string { return filepath.Join(dir, "layers", id+".erofs") }
+func infoPath(dir, id string) string  { return filepath.Join(dir, "layers", id+".info") }
 
 // update makes one layer what the plan says.
 func (s *service) update(ctx context.Context, l *layer, m api.Mount) error {
 	isNew, isOther := m.Offered != l.Offered, m.Index != l.Index || m.Size != l.Size
 	if isNew {
-		l.wanted, l.hidden = time.Now(), time.Time{}
+		l.lastUsed, l.hiddenAt = time.Now(), time.Time{}
 	}
 	if m.Broken != "" || isOther {
 		s.withdraw(l)
@@ -49,7 +49,7 @@ func (s *service) update(ctx context.Context, l *layer, m api.Mount) error {
 
 // prepare writes the files that a layer is mounted from.
 func (s *service) prepare(ctx context.Context, l *layer) error {
-	ctx, cancel := context.WithTimeout(ctx, sourceWithin)
+	ctx, cancel := context.WithTimeout(ctx, sourceTimeout)
 	defer cancel()
 	src, err := s.reads.node.MountSource(ctx, l.ID)
 	if err != nil {
@@ -63,10 +63,10 @@ func (s *service) prepare(ctx context.Context, l *layer) error {
 		return errors.New("the node gives another index than it named")
 	}
 	l.File, l.Partial, l.Owner, l.Whole = src.File, src.Partial, ownerOf(socket), len(src.Info) == 0
-	if err := writeEROFS(imageOf(s.Dir, l.ID), src.Index, l.Size); err != nil || l.Whole {
+	if err := writeEROFS(imagePath(s.Dir, l.ID), src.Index, l.Size); err != nil || l.Whole {
 		return err
 	}
-	return durable.Write(infoOf(s.Dir, l.ID), src.Info, 0o600)
+	return durable.Write(infoPath(s.Dir, l.ID), src.Info, 0o600)
 }
 
 // mount mounts a layer from its plain file or from FUSE. If it is mounted, by this service or an earlier one, the file
@@ -77,10 +77,10 @@ func (s *service) mount(l *layer) error {
 		return errors.Join(errors.New(l.Broken), unmount(at))
 	}
 	if l.mounted = isMounted(at); l.mounted && l.Plain {
-		s.split(l, 0)
+		s.ensureTarSplit(l, 0)
 		return nil
 	}
-	below, ok := s.below(l)
+	below, ok := s.ancestors(l)
 	if !ok {
 		return errors.New("a layer below it is unknown")
 	}
@@ -91,7 +91,7 @@ func (s *service) mount(l *layer) error {
 		if err := makeLayerDir(s.Dir, l.ID, below); err != nil {
 			return err
 		}
-		l.Loop, err = mountEROFS(imageOf(s.Dir, l.ID), file, at)
+		l.Loop, err = mountEROFS(imagePath(s.Dir, l.ID), file, at)
 		l.mounted = err == nil
 		return err
 	}
@@ -131,20 +131,20 @@ func (s *service) usePlain(l *layer, use func(file int) error) error {
 		return err
 	}
 	if l.pieces != nil {
-		l.pieces.end()
+		l.pieces.release()
 	}
-	s.split(l, splitWithin)
+	s.ensureTarSplit(l, tarSplitTimeout)
 	l.Plain, l.pieces, l.Boot = true, nil, bootID()
-	_ = os.Remove(infoOf(s.Dir, l.ID)) // a layer that came whole has none
+	_ = os.Remove(infoPath(s.Dir, l.ID)) // a layer that came whole has none
 	return nil
 }
 
 func (s *service) useFUSE(l *layer, use func(file int) error) error {
-	info, err := os.ReadFile(infoOf(s.Dir, l.ID))
+	info, err := os.ReadFile(infoPath(s.Dir, l.ID))
 	if err != nil {
 		return err
 	}
-	p, err := s.reads.of(l, info)
+	p, err := s.reads.newReader(l, info)
 	if err != nil {
 		return err
 	}
@@ -157,17 +157,17 @@ func (s *service) useFUSE(l *layer, use func(file int) error) error {
 
 // withdraw unmounts a layer. Unless it was whole, containers that still have it get errors from now on.
 func (s *service) withdraw(l *layer) {
-	if l.unsplit != nil {
-		l.unsplit()
+	if l.cancelTarSplit != nil {
+		l.cancelTarSplit()
 	}
 	if l.pieces != nil {
 		l.pieces.withdrawn.Store(true)
-		l.pieces.end()
+		l.pieces.release()
 	}
 	if err := unmount(mountPoint(s.Dir, l.ID)); err != nil {
 		s.log.Warn("cannot unmount a layer", "digest", l.Digest, "err", err)
 	}
-	l.mounted, l.Plain, l.pieces, l.unsplit = false, false, nil, nil
+	l.mounted, l.Plain, l.pieces, l.cancelTarSplit = false, false, nil, nil
 }
 
 // removeLayer removes the files of a layer that is not mounted.
@@ -176,7 +176,7 @@ func removeLayer(dir, id string) error {
 		return errors.New("it is still mounted")
 	}
 	var errs []error
-	for _, path := range []string{linkPath(dir, id), layerDir(dir, id), imageOf(dir, id), infoOf(dir, id), splitOf(dir, id)} {
+	for _, path := range []string{linkPath(dir, id), layerDir(dir, id), imagePath(dir, id), infoPath(dir, id), tarSplitPath(dir, id)} {
 		errs = append(errs, os.RemoveAll(path))
 	}
 	return errors.Join(errs...)

@@ -19,36 +19,36 @@ import (
 )
 
 const (
-	// keptBytes bounds the verified pieces that stay in memory: a piece is read in many parts.
-	keptBytes = 48 << 20
-	// briefPatience is how long reads wait for a node after one has waited in vain, until it answers again.
-	briefPatience = 2 * time.Second
+	// maxCacheBytes bounds the verified pieces that stay in memory: a piece is read in many parts.
+	maxCacheBytes = 48 << 20
+	// shortReadTimeout is how long reads wait for a node after one has waited in vain, until it answers again.
+	shortReadTimeout = 2 * time.Second
 	// maxFirstReads bounds the pieces that are remembered for the node.
 	maxFirstReads = 4096
 )
 
-// reads is what all layers have in common that FUSE serves.
-type reads struct {
-	ctx      context.Context
-	node     Node
-	patience time.Duration
-	away     atomic.Bool // a read has waited for the node in vain
+// readState is what all layers have in common that FUSE serves.
+type readState struct {
+	ctx         context.Context
+	node        Node
+	timeout     time.Duration
+	unreachable atomic.Bool // a read has waited for the node in vain
 
-	mu    sync.Mutex
-	kept  []keptPiece // the newest last
-	first []api.PieceRequest
+	mu         sync.Mutex
+	cached     []cachedPiece // the newest last
+	firstReads []api.PieceRequest
 }
 
-type keptPiece struct {
-	of    *pieces
+type cachedPiece struct {
+	owner *pieceReader
 	piece int
 	data  []byte
 }
 
-// pieces gives the bytes of a layer that is not whole. Nothing is given that was not verified in memory first, so
+// pieceReader gives the bytes of a layer that is not whole. Nothing is given that was not verified in memory first, so
 // it does not matter who else writes into the node's download.
-type pieces struct {
-	*reads
+type pieceReader struct {
+	*readState
 	layer     layer // a copy
 	layout    *metainfo.Layout
 	withdrawn atomic.Bool
@@ -56,7 +56,7 @@ type pieces struct {
 	touched   []atomic.Bool
 }
 
-func (r *reads) of(l *layer, info []byte) (*pieces, error) {
+func (r *readState) newReader(l *layer, info []byte) (*pieceReader, error) {
 	if err := metainfo.CheckLayerInfo(info, l.Digest[len("sha256:"):], l.Size); err != nil {
 		return nil, err
 	}
@@ -64,11 +64,11 @@ func (r *reads) of(l *layer, info []byte) (*pieces, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &pieces{reads: r, layer: *l, layout: layout, touched: make([]atomic.Bool, layout.NumPieces())}, nil
+	return &pieceReader{readState: r, layer: *l, layout: layout, touched: make([]atomic.Bool, layout.NumPieces())}, nil
 }
 
 // readAt asks for all pieces of a read at once.
-func (p *pieces) readAt(into []byte, off int64) (int, error) {
+func (p *pieceReader) readAt(into []byte, off int64) (int, error) {
 	into = into[:max(0, min(int64(len(into)), p.layout.Size-off))]
 	var g errgroup.Group
 	for rest := into; len(rest) > 0; {
@@ -93,39 +93,39 @@ func (p *pieces) readAt(into []byte, off int64) (int, error) {
 
 var errWithdrawn = errors.New("the layer is withdrawn")
 
-func (p *pieces) get(piece int) ([]byte, error) {
-	if b := p.find(piece); b != nil {
+func (p *pieceReader) get(piece int) ([]byte, error) {
+	if b := p.cacheGet(piece); b != nil {
 		return b, nil
 	}
 	began := time.Now()
 	for asked := 0; ; asked++ {
 		if b := p.load(piece); b != nil {
-			p.keep(piece, b)
+			p.cachePut(piece, b)
 			return b, nil
 		}
 		if p.withdrawn.Load() {
 			return nil, errWithdrawn
 		}
 		if asked > 0 {
-			if patience := p.patience; time.Since(began) > patience || p.away.Load() && time.Since(began) > min(patience, briefPatience) {
-				p.away.Store(true)
+			if patience := p.timeout; time.Since(began) > patience || p.unreachable.Load() && time.Since(began) > min(patience, shortReadTimeout) {
+				p.unreachable.Store(true)
 				return nil, fmt.Errorf("the node does not give piece %d of %s", piece, p.layer.Digest)
 			}
 			time.Sleep(100 * time.Millisecond)
 		}
-		if err := p.ask(piece); err != nil {
+		if err := p.request(piece); err != nil {
 			return nil, err
 		}
 	}
 }
 
-// ask waits until the node has a piece. It is nil also where the node does not answer: it may be starting.
-func (p *pieces) ask(piece int) error {
-	ctx, cancel := context.WithTimeout(p.ctx, 2*p.patience) // it waits as long for its peers, unless it hangs
+// request waits until the node has a piece. It is nil also where the node does not answer: it may be starting.
+func (p *pieceReader) request(piece int) error {
+	ctx, cancel := context.WithTimeout(p.ctx, 2*p.timeout) // it waits as long for its peers, unless it hangs
 	defer cancel()
 	err := p.node.ReadPiece(ctx, api.PieceRequest{Digest: p.layer.Digest, Piece: piece})
 	if err == nil {
-		p.away.Store(false)
+		p.unreachable.Store(false)
 	}
 	if errors.Is(err, api.ErrTimeout) || p.ctx.Err() != nil {
 		return errors.Join(err, p.ctx.Err())
@@ -134,7 +134,7 @@ func (p *pieces) ask(piece int) error {
 }
 
 // load reads a piece from the node's files; nil: it is missing there, or wrong.
-func (p *pieces) load(piece int) []byte {
+func (p *pieceReader) load(piece int) []byte {
 	off, n := p.layout.Extent(piece)
 	b := make([]byte, n)
 	for _, path := range []string{p.layer.Partial, p.layer.File} {
@@ -154,51 +154,51 @@ func (p *pieces) load(piece int) []byte {
 	return nil
 }
 
-func (p *pieces) find(piece int) []byte {
+func (p *pieceReader) cacheGet(piece int) []byte {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if i := slices.IndexFunc(p.kept, func(k keptPiece) bool { return k.of == p && k.piece == piece }); i >= 0 {
-		return p.kept[i].data
+	if i := slices.IndexFunc(p.cached, func(k cachedPiece) bool { return k.owner == p && k.piece == piece }); i >= 0 {
+		return p.cached[i].data
 	}
 	return nil
 }
 
-func (p *pieces) keep(piece int, b []byte) {
+func (p *pieceReader) cachePut(piece int, b []byte) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.kept = append(p.kept, keptPiece{p, piece, b})
-	for size, i := 0, len(p.kept)-1; i >= 0; i-- {
-		if size += len(p.kept[i].data); size > keptBytes {
-			p.kept = slices.Delete(p.kept, 0, i+1)
+	p.cached = append(p.cached, cachedPiece{p, piece, b})
+	for size, i := 0, len(p.cached)-1; i >= 0; i-- {
+		if size += len(p.cached[i].data); size > maxCacheBytes {
+			p.cached = slices.Delete(p.cached, 0, i+1)
 			return
 		}
 	}
 }
 
-// end frees the memory of a layer that is whole or gone.
-func (p *pieces) end() {
+// release frees the memory of a layer that is whole or gone.
+func (p *pieceReader) release() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.kept = slices.DeleteFunc(p.kept, func(k keptPiece) bool { return k.of == p })
+	p.cached = slices.DeleteFunc(p.cached, func(k cachedPiece) bool { return k.owner == p })
 }
 
 // touch notes a piece for the node when it is read for the first time.
-func (p *pieces) touch(piece int) {
+func (p *pieceReader) touch(piece int) {
 	if p.touched[piece].Swap(true) {
 		return
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.first) < maxFirstReads {
-		p.first = append(p.first, api.PieceRequest{Digest: p.layer.Digest, Piece: piece})
+	if len(p.firstReads) < maxFirstReads {
+		p.firstReads = append(p.firstReads, api.PieceRequest{Digest: p.layer.Digest, Piece: piece})
 	}
 }
 
-// takeFirst gives the pieces that were read for the first time since the last call.
-func (r *reads) takeFirst() []api.PieceRequest {
+// drainFirstReads gives the pieces that were read for the first time since the last call.
+func (r *readState) drainFirstReads() []api.PieceRequest {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	first := r.first
-	r.first = nil
+	first := r.firstReads
+	r.firstReads = nil
 	return first
 }

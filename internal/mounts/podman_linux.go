@@ -24,8 +24,8 @@ const (
 	imagesFile = "overlay-images/images.json"
 )
 
-// stored is an entry of layers.json.
-type stored struct {
+// podmanLayer is an entry of layers.json.
+type podmanLayer struct {
 	ID               string    `json:"id"`
 	Parent           string    `json:"parent,omitempty"`
 	Created          time.Time `json:"created"`
@@ -40,7 +40,7 @@ func MakeStore(dir string) error {
 	for name, content := range map[string]string{
 		layersFile: "[]", imagesFile: "[]", "overlay-layers/layers.lock": "", "overlay-images/images.lock": "", "storage.lock": "",
 	} {
-		path := filepath.Join(StoreOf(dir), name)
+		path := filepath.Join(StoreDir(dir), name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			return err
 		}
@@ -50,19 +50,21 @@ func MakeStore(dir string) error {
 			}
 		}
 	}
-	return errors.Join(os.MkdirAll(filepath.Join(StoreOf(dir), "overlay", "l"), 0o700), os.MkdirAll(filepath.Join(dir, "layers"), 0o700))
+	return errors.Join(os.MkdirAll(filepath.Join(StoreDir(dir), "overlay", "l"), 0o700), os.MkdirAll(filepath.Join(dir, "layers"), 0o700))
 }
 
-func layerDir(dir, id string) string   { return filepath.Join(StoreOf(dir), "overlay", id) }
+func layerDir(dir, id string) string   { return filepath.Join(StoreDir(dir), "overlay", id) }
 func mountPoint(dir, id string) string { return filepath.Join(layerDir(dir, id), "diff") }
 
-// linkOf is the short name of a layer in the options of a mount. It stays the same, as layers above it name it.
-func linkOf(id string) string {
+// linkName is the short name of a layer in the options of a mount. It stays the same, as layers above it name it.
+func linkName(id string) string {
 	sum := sha256.Sum256([]byte(id))
 	return base32.StdEncoding.EncodeToString(sum[:])[:26]
 }
 
-func linkPath(dir, id string) string { return filepath.Join(StoreOf(dir), "overlay", "l", linkOf(id)) }
+func linkPath(dir, id string) string {
+	return filepath.Join(StoreDir(dir), "overlay", "l", linkName(id))
+}
 
 // makeLayerDir makes the place of a layer. below are the IDs of those under it, the nearest first.
 func makeLayerDir(dir, id string, below []string) error {
@@ -72,35 +74,35 @@ func makeLayerDir(dir, id string, below []string) error {
 	if err := os.Symlink(filepath.Join("..", id, "diff"), linkPath(dir, id)); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(layerDir(dir, id), "link"), []byte(linkOf(id)), 0o644); err != nil || len(below) == 0 {
+	if err := os.WriteFile(filepath.Join(layerDir(dir, id), "link"), []byte(linkName(id)), 0o644); err != nil || len(below) == 0 {
 		return err
 	}
 	lower := make([]string, len(below))
 	for i, id := range below {
-		lower[i] = "l/" + linkOf(id)
+		lower[i] = "l/" + linkName(id)
 	}
 	return os.WriteFile(filepath.Join(layerDir(dir, id), "lower"), []byte(strings.Join(lower, ":")), 0o644)
 }
 
-// showLayers has podman find these layers, and no others. It reads the file again when that was replaced.
-func showLayers(dir string, all []*layer) error {
-	list := make([]stored, len(all))
+// writeLayersFile has podman find these layers, and no others. It reads the file again when that was replaced.
+func writeLayersFile(dir string, all []*layer) error {
+	list := make([]podmanLayer, len(all))
 	for i, l := range all {
-		list[i] = stored{l.ID, l.Parent, l.Created, cmp.Or(l.Packed, l.Digest), cmp.Or(l.PackedSize, l.Size), l.Digest, l.Size}
+		list[i] = podmanLayer{l.ID, l.Parent, l.Created, cmp.Or(l.Packed, l.Digest), cmp.Or(l.PackedSize, l.Size), l.Digest, l.Size}
 	}
 	b, err := json.Marshal(list)
 	if err != nil {
 		return err
 	}
-	if err := durable.Write(filepath.Join(StoreOf(dir), layersFile), b, 0o600); err != nil {
+	if err := durable.Write(filepath.Join(StoreDir(dir), layersFile), b, 0o600); err != nil {
 		return err
 	}
 	// Newer versions, and CRI-O, read it again when the content of the lock has changed. They never write to it.
-	return os.WriteFile(filepath.Join(StoreOf(dir), "overlay-layers", "layers.lock"), []byte(rand.Text() + rand.Text() + rand.Text())[:64], 0o600)
+	return os.WriteFile(filepath.Join(StoreDir(dir), "overlay-layers", "layers.lock"), []byte(rand.Text() + rand.Text() + rand.Text())[:64], 0o600)
 }
 
-// usersOf finds what podman needs of other stores: for the ID of such a layer, the images or containers on top of it.
-func usersOf(podman string) (map[string][]string, error) {
+// layerUsers finds what podman needs of other stores: for the ID of such a layer, the images or containers on top of it.
+func layerUsers(podman string) (map[string][]string, error) {
 	type entry struct {
 		ID, Parent, Layer string
 		Names             []string

@@ -18,24 +18,24 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// tick is how often the service looks whether it has something to report, and asks a node again that did not answer.
-const tick = 500 * time.Millisecond
+// pollInterval is how often the service looks whether it has something to report, and asks a node again that did not answer.
+const pollInterval = 500 * time.Millisecond
 
 // service is used by one goroutine; reads has its own locks.
 type service struct {
 	Config
-	log      *slog.Logger
-	reads    *reads
-	layers   map[string]*layer // by ID
-	released map[string]uint64 // layers of the plan that are gone, with the offer that they had
-	version  uint64            // of the plan
-	looked   time.Time         // at what podman uses
+	log            *slog.Logger
+	reads          *readState
+	layers         map[string]*layer // by ID
+	released       map[string]uint64 // layers of the plan that are gone, with the offer that they had
+	version        uint64            // of the plan
+	lastUsageCheck time.Time         // at what podman uses
 }
 
 // Run mounts the layers from before, and then follows the node's plan until ctx ends. The mounts stay after that,
 // but reads of a layer that is not whole fail until the next Run.
 func Run(ctx context.Context, node Node, cfg Config, log *slog.Logger) error {
-	cfg.Grace, cfg.Patience = cmp.Or(cfg.Grace, time.Minute), cmp.Or(cfg.Patience, time.Minute)
+	cfg.Grace, cfg.ReadTimeout = cmp.Or(cfg.Grace, time.Minute), cmp.Or(cfg.ReadTimeout, time.Minute)
 	if err := MakeStore(cfg.Dir); err != nil {
 		return fmt.Errorf("making the store for podman: %w", err)
 	}
@@ -44,13 +44,13 @@ func Run(ctx context.Context, node Node, cfg Config, log *slog.Logger) error {
 		return err
 	}
 	defer unlock()
-	s := &service{Config: cfg, log: log, reads: &reads{ctx: ctx, node: node, patience: cfg.Patience}, released: map[string]uint64{}}
+	s := &service{Config: cfg, log: log, reads: &readState{ctx: ctx, node: node, timeout: cfg.ReadTimeout}, released: map[string]uint64{}}
 	if s.layers, err = loadState(cfg.Dir); err != nil {
 		return err
 	}
 	for _, l := range s.sorted() {
-		l.wanted = time.Now()
-		s.note(l, s.mount(l))
+		l.lastUsed = time.Now()
+		s.recordError(l, s.mount(l))
 	}
 	s.publish()
 	if cfg.Ready != nil {
@@ -58,7 +58,7 @@ func Run(ctx context.Context, node Node, cfg Config, log *slog.Logger) error {
 	}
 	for ctx.Err() == nil {
 		if plan, ok := s.sync(ctx); ok {
-			s.follow(ctx, plan)
+			s.reconcile(ctx, plan)
 		}
 	}
 	return nil
@@ -95,32 +95,32 @@ func (s *service) sync(ctx context.Context) (plan api.MountsPlan, ok bool) {
 			return plan, true
 		case <-ctx.Done():
 			return plan, false
-		case <-time.After(tick):
+		case <-time.After(pollInterval):
 		}
 		select {
 		case <-failed:
-			s.tidy()
+			s.prune()
 			return plan, false
 		default:
 		}
 		s.reads.mu.Lock()
-		isRead := len(s.reads.first) > 0
+		isRead := len(s.reads.firstReads) > 0
 		s.reads.mu.Unlock()
-		if s.tidy() || isRead {
+		if s.prune() || isRead {
 			return plan, false
 		}
 	}
 }
 
 func (s *service) report() api.MountsReport {
-	r := api.MountsReport{Dir: s.Dir, Version: s.version, Mounts: []api.MountState{}, Read: s.reads.takeFirst()}
+	r := api.MountsReport{Dir: s.Dir, Version: s.version, Mounts: []api.MountState{}, Read: s.reads.drainFirstReads()}
 	for id, offered := range s.released {
 		r.Mounts = append(r.Mounts, api.MountState{ID: id, Offered: offered, State: api.MountReleased})
 	}
 	for _, l := range s.sorted() {
 		m := api.MountState{ID: l.ID, Offered: l.Offered, State: api.MountEarly}
 		switch {
-		case !l.mounted || !s.isSupported(l):
+		case !l.mounted || !s.ancestorsMounted(l):
 			m.State, m.Why = api.MountFailed, cmp.Or(l.failed, "a layer below it is not mounted")
 		case l.Plain:
 			m.State = api.MountWhole
@@ -130,8 +130,8 @@ func (s *service) report() api.MountsReport {
 	return r
 }
 
-// below are the layers under one, the nearest first; false: one of them is unknown.
-func (s *service) below(l *layer) (ids []string, ok bool) {
+// ancestors are the layers under one, the nearest first; false: one of them is unknown.
+func (s *service) ancestors(l *layer) (ids []string, ok bool) {
 	for id := l.Parent; id != ""; id = s.layers[id].Parent { // an ID is a hash of those below, so there is no circle
 		if s.layers[id] == nil {
 			return ids, false
@@ -141,9 +141,9 @@ func (s *service) below(l *layer) (ids []string, ok bool) {
 	return ids, true
 }
 
-// isSupported reports whether all layers under one are mounted.
-func (s *service) isSupported(l *layer) bool {
-	ids, ok := s.below(l)
+// ancestorsMounted reports whether all layers under one are mounted.
+func (s *service) ancestorsMounted(l *layer) bool {
+	ids, ok := s.ancestors(l)
 	return ok && !slices.ContainsFunc(ids, func(id string) bool { return !s.layers[id].mounted })
 }
 
@@ -151,7 +151,7 @@ func (s *service) isSupported(l *layer) bool {
 func (s *service) sorted() []*layer {
 	depth := map[string]int{}
 	for id, l := range s.layers {
-		ids, _ := s.below(l)
+		ids, _ := s.ancestors(l)
 		depth[id] = len(ids)
 	}
 	return slices.SortedFunc(maps.Values(s.layers), func(a, b *layer) int {
@@ -159,8 +159,8 @@ func (s *service) sorted() []*layer {
 	})
 }
 
-// follow makes the mounts those of a plan. Layers that are not in it stay for as long as podman uses them.
-func (s *service) follow(ctx context.Context, plan api.MountsPlan) {
+// reconcile makes the mounts those of a plan. Layers that are not in it stay for as long as podman uses them.
+func (s *service) reconcile(ctx context.Context, plan api.MountsPlan) {
 	if plan.Version == s.version {
 		return
 	}
@@ -176,15 +176,15 @@ func (s *service) follow(ctx context.Context, plan api.MountsPlan) {
 	}
 	for _, l := range s.sorted() {
 		if m, ok := wanted[l.ID]; ok {
-			s.note(l, s.update(ctx, l, m))
+			s.recordError(l, s.update(ctx, l, m))
 		}
 	}
 	s.version, s.released = plan.Version, released
 	s.publish()
 }
 
-// note keeps why a layer is not mounted, or does not read its plain file.
-func (s *service) note(l *layer, err error) {
+// recordError keeps why a layer is not mounted, or does not read its plain file.
+func (s *service) recordError(l *layer, err error) {
 	if err == nil {
 		l.failed = ""
 	} else if err.Error() != l.failed {
@@ -196,32 +196,32 @@ func (s *service) note(l *layer, err error) {
 // publish saves the layers, and then shows podman those that it can use.
 func (s *service) publish() {
 	all := s.sorted()
-	usable := slices.DeleteFunc(slices.Clone(all), func(l *layer) bool { return !l.mounted || !l.hidden.IsZero() || !s.isSupported(l) })
-	if err := errors.Join(saveState(s.Dir, all), showLayers(s.Dir, usable)); err != nil {
+	usable := slices.DeleteFunc(slices.Clone(all), func(l *layer) bool { return !l.mounted || !l.hiddenAt.IsZero() || !s.ancestorsMounted(l) })
+	if err := errors.Join(saveState(s.Dir, all), writeLayersFile(s.Dir, usable)); err != nil {
 		s.log.Error("cannot write the list of layers", "err", err)
 	}
 }
 
-// tidy removes the layers that nothing of podman's uses, and reports whether there were any. A layer is hidden first:
+// prune removes the layers that nothing of podman's uses, and reports whether there were any. A layer is hidden first:
 // a pull may have found it just before.
-func (s *service) tidy() (removed bool) {
-	if len(s.layers) == 0 || time.Since(s.looked) < min(s.Grace/4, 5*time.Second) {
+func (s *service) prune() (removed bool) {
+	if len(s.layers) == 0 || time.Since(s.lastUsageCheck) < min(s.Grace/4, 5*time.Second) {
 		return false
 	}
-	s.looked = time.Now()
-	users, err := usersOf(s.Podman)
+	s.lastUsageCheck = time.Now()
+	users, err := layerUsers(s.Podman)
 	if err != nil {
 		s.log.Debug("it is not known which layers podman uses", "err", err)
 		return false
 	}
 	needed, changed := map[string]bool{}, false
 	for _, l := range slices.Backward(s.sorted()) {
-		switch isNeeded := needed[l.ID] || users[l.ID] != nil || time.Since(l.wanted) < s.Grace; {
+		switch isNeeded := needed[l.ID] || users[l.ID] != nil || time.Since(l.lastUsed) < s.Grace; {
 		case isNeeded:
-			needed[l.Parent], changed, l.hidden = true, changed || !l.hidden.IsZero(), time.Time{}
-		case l.hidden.IsZero():
-			l.hidden, changed = time.Now(), true
-		case time.Since(l.hidden) > s.Grace/2:
+			needed[l.Parent], changed, l.hiddenAt = true, changed || !l.hiddenAt.IsZero(), time.Time{}
+		case l.hiddenAt.IsZero():
+			l.hiddenAt, changed = time.Now(), true
+		case time.Since(l.hiddenAt) > s.Grace/2:
 			s.withdraw(l)
 			if err := removeLayer(s.Dir, l.ID); err != nil {
 				s.log.Warn("cannot remove a layer", "digest", l.Digest, "err", err)
@@ -242,7 +242,7 @@ func CheckUnused(dir, podman string) error {
 	if err != nil {
 		return err
 	}
-	users, err := usersOf(podman)
+	users, err := layerUsers(podman)
 	var names []string
 	for id := range layers {
 		names = append(names, users[id]...)
@@ -255,7 +255,7 @@ func CheckUnused(dir, podman string) error {
 
 // Remove unmounts all layers in a directory, and removes it. If no service is running there, it calls first before that.
 func Remove(dir string, first func() error) error {
-	if _, err := os.Stat(filepath.Join(StoreOf(dir), layersFile)); err != nil {
+	if _, err := os.Stat(filepath.Join(StoreDir(dir), layersFile)); err != nil {
 		return first() // it is not ours, or not there
 	}
 	unlock, err := lock(dir)

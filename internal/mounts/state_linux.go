@@ -28,12 +28,12 @@ type layer struct {
 	Plain   bool      `json:"plain"`          // that device reads File
 	Created time.Time `json:"created"`
 
-	mounted bool
-	failed  string    // why it is not
-	pieces  *pieces   // nil unless FUSE serves it
-	unsplit func()    // ends the writing of its split; nil: that has not begun
-	wanted  time.Time // when a pull relied on it last, or the service began
-	hidden  time.Time // since when podman cannot find it any more
+	mounted        bool
+	failed         string       // why it is not
+	pieces         *pieceReader // nil unless FUSE serves it
+	cancelTarSplit func()       // ends the writing of its split; nil: that has not begun
+	lastUsed       time.Time    // when a pull relied on it last, or the service began
+	hiddenAt       time.Time    // since when podman cannot find it any more
 }
 
 // checkMount makes sure that a layer's names can become paths, and that podman takes it for what it is.

@@ -9,16 +9,16 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// MaxFile bounds the file in bytes.
-const MaxFile = 16 << 10
+// MaxFileSize bounds the file in bytes.
+const MaxFileSize = 16 << 10
 
 // ErrWebPage is what servers answer that have one page for every address.
 var ErrWebPage = errors.New("it is a web page, not the file; serve the file as it is, without a template")
 
-// AuthorIn reads the file, as any editor saved it. Its errors quote nothing of it: strangers wrote it.
-func AuthorIn(file []byte) (author ledger.AuthorID, err error) {
-	if len(file) > MaxFile {
-		file, err = file[:MaxFile], fmt.Errorf("it is longer than %d KiB; it needs only one line, with the author id", MaxFile>>10)
+// ParseAuthor reads the file, as any editor saved it. Its errors quote nothing of it: strangers wrote it.
+func ParseAuthor(file []byte) (author ledger.AuthorID, err error) {
+	if len(file) > MaxFileSize {
+		file, err = file[:MaxFileSize], fmt.Errorf("it is longer than %d KiB; it needs only one line, with the author id", MaxFileSize>>10)
 	}
 	if strings.HasPrefix(strings.TrimLeft(string(file), "\ufeff \t\r\n"), "<") {
 		return "", ErrWebPage

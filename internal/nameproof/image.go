@@ -15,11 +15,11 @@ const Tag = "author"
 // Image proves a namespace. Its bytes are a format: no library writes them, since a newer one might write others.
 type Image struct{ Manifest, Config, Layer []byte }
 
-// ImageOf is the image that names an author, in its label "dockchain.author". Its layer is empty: some registries
+// NewImage is the image that names an author, in its label "dockchain.author". Its layer is empty: some registries
 // refuse an image without one.
-func ImageOf[ID ~string](author ID) Image {
+func NewImage[ID ~string](author ID) Image {
 	tar := make([]byte, 1024)
-	layer := stored(tar)
+	layer := gzipStored(tar)
 	config := fmt.Appendf(nil, `{"architecture":"amd64","os":"linux","config":{"Labels":{"dockchain.author":"%s"}},"rootfs":{"type":"layers","diff_ids":["%s"]}}`,
 		author, digest.FromBytes(tar))
 	const descriptor = `{"mediaType":"%s","digest":"%s","size":%d}`
@@ -31,9 +31,9 @@ func ImageOf[ID ~string](author ID) Image {
 // Digest is that of its manifest.
 func (i Image) Digest() digest.Digest { return digest.FromBytes(i.Manifest) }
 
-// stored is a gzip file (RFC 1952) of one block that is not compressed. Clients copy such a layer as it is; a plain
+// gzipStored is a gzip file (RFC 1952) of one block that is not compressed. Clients copy such a layer as it is; a plain
 // tar they would compress, which changes the digest.
-func stored(b []byte) []byte {
+func gzipStored(b []byte) []byte {
 	out := []byte{0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff, 1}
 	out = binary.LittleEndian.AppendUint16(out, uint16(len(b)))
 	out = binary.LittleEndian.AppendUint16(out, ^uint16(len(b)))

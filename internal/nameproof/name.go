@@ -34,8 +34,8 @@ const (
 	hub    = "docker.io"
 )
 
-// spellings are other beginnings of names, as browsers and clients show them.
-var spellings = [][2]string{
+// prefixAliases are other beginnings of names, as browsers and clients show them.
+var prefixAliases = [][2]string{
 	{"www.github.com/", gitHub + "/"}, {"github.com/orgs/", gitHub + "/"},
 	{"index.docker.io/", hub + "/"}, {"registry-1.docker.io/", hub + "/"},
 	{"hub.docker.com/u/", hub + "/"}, {"hub.docker.com/orgs/", hub + "/"}, {"hub.docker.com/repositories/", hub + "/"},
@@ -50,7 +50,7 @@ func Parse(text string) (string, error) {
 	name, _, _ = strings.Cut(name, "?")
 	host, path, _ := strings.Cut(strings.TrimSuffix(strings.TrimRight(name, "/*"), wellKnown), "/")
 	name = ASCII(strings.TrimSuffix(strings.TrimSuffix(host, ":443"), ".")) + "/" + path
-	for _, s := range spellings {
+	for _, s := range prefixAliases {
 		if rest, ok := strings.CutPrefix(name, s[0]); ok {
 			name = s[1] + rest
 		}
@@ -82,8 +82,8 @@ func ASCII(domain string) string {
 	return domain
 }
 
-// Is reports whether a name is as Parse gives it.
-func Is(name string) bool {
+// IsCanonical reports whether a name is as Parse gives it.
+func IsCanonical(name string) bool {
 	again, err := Parse(name)
 	return err == nil && again == name
 }
@@ -101,8 +101,8 @@ func KindOf(name string) string {
 
 const wellKnown = "/.well-known/dockchain"
 
-// Files are the addresses at which the file of a name may be, in the order of asking. A namespace has none.
-func Files(name string) []string {
+// FileURLs are the addresses at which the file of a name may be, in the order of asking. A namespace has none.
+func FileURLs(name string) []string {
 	switch KindOf(name) {
 	case Domain:
 		return []string{"https://" + name + wellKnown}
@@ -114,11 +114,11 @@ func Files(name string) []string {
 	return nil
 }
 
-// Place says where the owner of a name puts its proof.
-func Place(name string) string {
+// Location says where the owner of a name puts its proof.
+func Location(name string) string {
 	switch KindOf(name) {
 	case Domain:
-		return Files(name)[0]
+		return FileURLs(name)[0]
 	case GitHub:
 		return fmt.Sprintf("the file dockchain of the public repository %s/%s (for an organisation: %[1]s/.github)", name, strings.TrimPrefix(name, gitHub+"/"))
 	}

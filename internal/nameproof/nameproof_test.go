@@ -39,7 +39,7 @@ func FuzzParse(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		name, err := Parse(text)
-		if err == nil && (!Is(name) || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789._-/:") != "") {
+		if err == nil && (!IsCanonical(name) || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789._-/:") != "") {
 			t.Errorf("%q is %q", text, name)
 		}
 	})
@@ -58,13 +58,13 @@ var files = map[string]string{
 	alice: "", alice + "\n": "", "\ufeff" + alice + "\r\n": "", inUTF16(alice + "\r\n"): "", "\"" + strings.ToUpper(alice) + "\" \r\n": "",
 	"# J\xfcrgen's id\n\n  " + alice + "  # since 2026\n" + alice: "", "# " + bob + "\r" + alice: "",
 	"": "no author id", "# " + alice: "no author id", alice + "\n" + bob: "several", alice[:20] + "…": "line 1", "put this line\n" + alice: "line 1",
-	"\n<!DOCTYPE html>" + strings.Repeat(" ", MaxFile): "web page", alice + strings.Repeat("\n", MaxFile): "16 KiB", `{\rtf1 ` + alice: "plain text",
+	"\n<!DOCTYPE html>" + strings.Repeat(" ", MaxFileSize): "web page", alice + strings.Repeat("\n", MaxFileSize): "16 KiB", `{\rtf1 ` + alice: "plain text",
 }
 
 func TestAuthorIn(t *testing.T) {
 	t.Parallel()
 	for file, want := range files {
-		got, err := AuthorIn([]byte(file))
+		got, err := ParseAuthor([]byte(file))
 		if want == "" && got != alice || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
 			t.Errorf("%.100q names %q, %v; want %q", file, got, err, want)
 		}
@@ -76,8 +76,8 @@ func FuzzAuthorIn(f *testing.F) {
 		f.Add([]byte(file))
 	}
 	f.Fuzz(func(t *testing.T, file []byte) {
-		got, err := AuthorIn(file)
-		if again, _ := AuthorIn([]byte(got)); (err == nil) != (got != "") || again != got {
+		got, err := ParseAuthor(file)
+		if again, _ := ParseAuthor([]byte(got)); (err == nil) != (got != "") || again != got {
 			t.Errorf("%q names %q, %v", file, got, err)
 		}
 	})
@@ -86,8 +86,8 @@ func FuzzAuthorIn(f *testing.F) {
 // Registries have this image, so it must never change.
 func TestImage(t *testing.T) {
 	t.Parallel()
-	img := ImageOf(alice)
-	if got := img.Digest(); got != "sha256:c893f1c35124b31e0ac3fe4dcdc5383b9f77fd2dad4d60e87185db396c57208c" || got == ImageOf(bob).Digest() {
+	img := NewImage(alice)
+	if got := img.Digest(); got != "sha256:c893f1c35124b31e0ac3fe4dcdc5383b9f77fd2dad4d60e87185db396c57208c" || got == NewImage(bob).Digest() {
 		t.Errorf("its digest is %s", got)
 	}
 	z, err := gzip.NewReader(bytes.NewReader(img.Layer))

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// Prepare gives the one spelling.
-func Prepare(s string) string {
+// Normalize gives the one spelling.
+func Normalize(s string) string {
 	s = strings.Map(func(r rune) rune {
 		if unicode.Is(unicode.Zs, r) {
 			return ' '
@@ -25,10 +25,10 @@ func Prepare(s string) string {
 	return strings.TrimSpace(norm.NFC.String(s))
 }
 
-// Spellings are those that may have sealed something, the one of [Prepare] first: earlier
+// Variants are those that may have sealed something, the one of [Prepare] first: earlier
 // releases took the text as it came, from a variable with the end of its line.
-func Spellings(s string) []string {
-	one := Prepare(s)
+func Variants(s string) []string {
+	one := Normalize(s)
 	all := []string{one}
 	for _, other := range []string{s, one + "\n", norm.NFD.String(one), one + "\r\n"} {
 		if other != "" && !slices.Contains(all, other) {

@@ -21,11 +21,11 @@ func Read(text string) (map[string]any, Lines, error) {
 	var given map[string]any
 	err := toml.Unmarshal([]byte(text), &given)
 	if err == nil {
-		return given, linesOf(text), nil
+		return given, indexLines(text), nil
 	}
-	mended := mend(text)
+	mended := fixQuotes(text)
 	if toml.Unmarshal([]byte(mended), &given) == nil {
-		return given, linesOf(mended), nil
+		return given, indexLines(mended), nil
 	}
 	var d *toml.DecodeError
 	if !errors.As(err, &d) {
@@ -36,38 +36,38 @@ func Read(text string) (map[string]any, Lines, error) {
 }
 
 var (
-	headingLine = grammar.Lazy(`^\s*(\[\[?)\s*([^\[\]]+?)\s*\]`)
-	keyLine     = grammar.Lazy(`^(\s*["']?([\w.-]+)["']?\s*)[=:]\s*(.*?)\s*$`)
+	headingRegexp = grammar.New(`^\s*(\[\[?)\s*([^\[\]]+?)\s*\]`)
+	keyRegexp     = grammar.New(`^(\s*["']?([\w.-]+)["']?\s*)[=:]\s*(.*?)\s*$`)
 )
 
 // Lines has the line of each key in a file, by its path: "storage.quota", "rule[0].images".
 type Lines map[string]int
 
-func linesOf(text string) Lines {
+func indexLines(text string) Lines {
 	lines, table, tables := Lines{}, "", map[string]int{}
 	long := ""
 	for i, line := range strings.Split(text, "\n") {
 		inside := long != ""
-		if long = after(long, line); inside {
+		if long = openQuoteAfter(long, line); inside {
 			continue
 		}
-		if m := headingLine().FindStringSubmatch(line); m != nil {
+		if m := headingRegexp().FindStringSubmatch(line); m != nil {
 			table = m[2]
 			if m[1] == "[[" {
 				table = fmt.Sprintf("%s[%d]", m[2], tables[m[2]])
 				tables[m[2]]++
 			}
 			lines[table] = i + 1
-		} else if m := keyLine().FindStringSubmatch(line); m != nil && lines[Joined(table, m[2])] == 0 {
-			lines[Joined(table, m[2])] = i + 1
+		} else if m := keyRegexp().FindStringSubmatch(line); m != nil && lines[JoinKey(table, m[2])] == 0 {
+			lines[JoinKey(table, m[2])] = i + 1
 		}
 	}
 	return lines
 }
 
-// after is the kind of quotes of a text of several lines that is still open after a line; open is
+// openQuoteAfter is the kind of quotes of a text of several lines that is still open after a line; open is
 // that before it, and "" none.
-func after(open, line string) string {
+func openQuoteAfter(open, line string) string {
 	for line != "" {
 		if open != "" {
 			_, rest, closed := strings.Cut(line, open)
@@ -91,16 +91,16 @@ func after(open, line string) string {
 	return open
 }
 
-// Joined is the path of a key in a table; "" is the file itself.
-func Joined(path, key string) string {
+// JoinKey is the path of a key in a table; "" is the file itself.
+func JoinKey(path, key string) string {
 	if path == "" {
 		return key
 	}
 	return path + "." + key
 }
 
-// Before is "line 7: ", of the key or else of the table that has it.
-func (l Lines) Before(path string) string {
+// Prefix is "line 7: ", of the key or else of the table that has it.
+func (l Lines) Prefix(path string) string {
 	for path != "" {
 		if n := l[path]; n > 0 {
 			return fmt.Sprintf("line %d: ", n)
@@ -110,18 +110,18 @@ func (l Lines) Before(path string) string {
 	return ""
 }
 
-// mend puts plain quotes around values that have none, or those of a word processor:
+// fixQuotes puts plain quotes around values that have none, or those of a word processor:
 // upload_limit = “5MB”, registry = 127.0.0.1:5000, home = C:\dockchain. It is for a text that
 // cannot be read otherwise.
-func mend(text string) string {
+func fixQuotes(text string) string {
 	lines := strings.Split(text, "\n")
 	long := ""
 	for i, line := range lines {
 		inside := long != ""
-		if long = after(long, line); inside || long != "" {
+		if long = openQuoteAfter(long, line); inside || long != "" {
 			continue
 		}
-		m := keyLine().FindStringSubmatch(line)
+		m := keyRegexp().FindStringSubmatch(line)
 		if m == nil || isTOML(m[3]) {
 			continue
 		}

@@ -56,7 +56,7 @@ func ReadSimple(payload []byte, annotation string) (Signature, error) {
 	if len(payload) > MaxPayload {
 		return Signature{}, fmt.Errorf("%w: %d bytes", ErrUnreadable, len(payload))
 	}
-	if _, err := readClaim(payload); err != nil {
+	if _, err := parseSimplePayload(payload); err != nil {
 		return Signature{}, err
 	}
 	return Signature{Simple, payload, sig}, nil

@@ -15,17 +15,17 @@ const (
 	signPredicate = "https://sigstore.dev/cosign/sign/v1"
 )
 
-// claim is what a document of the old form says.
-type claim struct {
+// simplePayload is what a document of the old form says.
+type simplePayload struct {
 	repository string
 	digest     digest.Digest
 }
 
-// readClaim reads the document of the old form:
+// parseSimplePayload reads the document of the old form:
 //
 //	{"critical":{"identity":{"docker-reference":"quay.io/org/app"},
 //	 "image":{"docker-manifest-digest":"sha256:…"},"type":"cosign container image signature"},"optional":null}
-func readClaim(b []byte) (claim, error) {
+func parseSimplePayload(b []byte) (simplePayload, error) {
 	var doc struct {
 		Critical struct {
 			Identity struct {
@@ -38,12 +38,12 @@ func readClaim(b []byte) (claim, error) {
 		} `json:"critical"`
 	}
 	if err := unmarshal(b, &doc); err != nil {
-		return claim{}, err
+		return simplePayload{}, err
 	}
 	if doc.Critical.Type != claimType {
-		return claim{}, fmt.Errorf("%w: it is a %.60q", ErrUnreadable, doc.Critical.Type)
+		return simplePayload{}, fmt.Errorf("%w: it is a %.60q", ErrUnreadable, doc.Critical.Type)
 	}
-	return claim{repositoryOf(doc.Critical.Identity.Reference), digest.Digest(doc.Critical.Image.Digest)}, nil
+	return simplePayload{repositoryOf(doc.Critical.Identity.Reference), digest.Digest(doc.Critical.Image.Digest)}, nil
 }
 
 // readStatement tells whether an in-toto statement signs the image with a digest:
@@ -77,9 +77,9 @@ func readStatement(b []byte, d digest.Digest) (bool, error) {
 	return false, nil
 }
 
-// envelope is what is signed of a statement: the pre-authentication encoding of DSSE
+// pae is what is signed of a statement: the pre-authentication encoding of DSSE
 // (https://github.com/secure-systems-lab/dsse/blob/master/protocol.md).
-func envelope(payload []byte) []byte {
+func pae(payload []byte) []byte {
 	b := []byte("DSSEv1 " + strconv.Itoa(len(statementType)) + " " + statementType + " " + strconv.Itoa(len(payload)) + " ")
 	return append(b, payload...)
 }

@@ -10,16 +10,16 @@ import (
 	"github.com/dockchains/dockchain/internal/grammar"
 )
 
-// block is PEM that is not OpenPGP's armor, also where its lines are indented, as in a policy in YAML,
+// pemBlockRegexp is PEM that is not OpenPGP's armor, also where its lines are indented, as in a policy in YAML,
 // or are one, as in JSON and in variables.
-var block = grammar.Lazy(`(?s)-----BEGIN (?:[A-OQ-Z0-9]|P[A-FH-Z])[A-Z0-9 ]*-----.*?(?:-----END [A-Z0-9 ]+-----|\z)`)
+var pemBlockRegexp = grammar.New(`(?s)-----BEGIN (?:[A-OQ-Z0-9]|P[A-FH-Z])[A-Z0-9 ]*-----.*?(?:-----END [A-Z0-9 ]+-----|\z)`)
 
 // ReadKeys reads the keys of a file, the old one and the new one for example, and gives what else is
 // in it.
 func ReadKeys(b []byte) (keys []*Key, rest []byte, err error) {
-	blocks := block().FindAll(b, -1)
+	blocks := pemBlockRegexp().FindAll(b, -1)
 	for i, text := range blocks {
-		k, err := ReadKey(plain(text))
+		k, err := ReadKey(normalizePEM(text))
 		if err != nil {
 			return nil, nil, fmt.Errorf("key %d of %d in the file: %w", i+1, len(blocks), err)
 		}
@@ -27,14 +27,14 @@ func ReadKeys(b []byte) (keys []*Key, rest []byte, err error) {
 			keys = append(keys, k)
 		}
 	}
-	return keys, block().ReplaceAll(b, nil), nil
+	return keys, pemBlockRegexp().ReplaceAll(b, nil), nil
 }
 
-var edge = grammar.Lazy(`-----[A-Z0-9 ]+-----`)
+var pemBoundaryRegexp = grammar.New(`-----[A-Z0-9 ]+-----`)
 
-// plain writes a block as strict readers want it.
-func plain(b []byte) []byte {
-	s := edge().ReplaceAllString(strings.ReplaceAll(string(b), `\n`, "\n"), "\n$0\n")
+// normalizePEM writes a block as strict readers want it.
+func normalizePEM(b []byte) []byte {
+	s := pemBoundaryRegexp().ReplaceAllString(strings.ReplaceAll(string(b), `\n`, "\n"), "\n$0\n")
 	var lines []string
 	for line := range strings.Lines(s) {
 		if line = strings.TrimSpace(line); line != "" {

@@ -50,7 +50,7 @@ func (s Signature) Check(k *Key, repository string, d digest.Digest) error {
 	}
 	message := s.Payload
 	if s.Form == Statement {
-		message = envelope(s.Payload)
+		message = pae(s.Payload)
 	}
 	if !k.Verify(message, s.Signature) {
 		return ErrNotByKey
@@ -88,7 +88,7 @@ const anyRepository = "*"
 func (s Signature) subject(d digest.Digest) (string, error) {
 	switch s.Form {
 	case Simple:
-		c, err := readClaim(s.Payload)
+		c, err := parseSimplePayload(s.Payload)
 		if err != nil || c.digest != d {
 			return "", err
 		}

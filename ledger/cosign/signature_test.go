@@ -85,7 +85,7 @@ func TestSignatureCheck(t *testing.T) {
 			return Signature{Simple, []byte(payload), sign(t, signer, []byte(payload))}
 		}
 		statement := func(payload string) Signature {
-			return Signature{Statement, []byte(payload), sign(t, signer, envelope([]byte(payload)))}
+			return Signature{Statement, []byte(payload), sign(t, signer, pae([]byte(payload)))}
 		}
 		altered := simple(claimOf(repository, other))
 		altered.Payload = []byte(claimOf(repository, anImage))

@@ -25,7 +25,7 @@ type Authorities struct {
 	Roots *x509.CertPool // nil: no more
 }
 
-var mozilla = sync.OnceValue(func() *x509.CertPool {
+var mozillaRoots = sync.OnceValue(func() *x509.CertPool {
 	pool := x509.NewCertPool()
 	for root := range bundle.Roots() {
 		if c, err := x509.ParseCertificate(root.Certificate); err == nil {
@@ -47,7 +47,7 @@ func Request(text string) ([]byte, error) {
 
 // Stamp makes one of an authority's response, if it holds. It has only the certificates that lead to a root.
 func (a Authorities) Stamp(response []byte, text string) (_ Stamp, err error) {
-	defer unlessPanic(&err)
+	defer catchPanic(&err)
 	t, err := timestamp.ParseResponse(response)
 	if err != nil {
 		return Stamp{}, notDated("the answer is no valid token: %.200q", err)
@@ -96,7 +96,7 @@ func withoutCertificates(token []byte) []byte {
 
 // Check implements Checker.
 func (a Authorities) Check(s Stamp, text string) (before time.Time, by string, err error) {
-	defer unlessPanic(&err)
+	defer catchPanic(&err)
 	t, chain, err := a.verify(s, text)
 	if err != nil {
 		return before, "", err
@@ -104,8 +104,8 @@ func (a Authorities) Check(s Stamp, text string) (before time.Time, by string, e
 	return t.Time.Add(max(t.Accuracy, 0) + time.Second - 1).Truncate(time.Second).UTC(), nameOf(chain[0]), nil
 }
 
-// unlessPanic makes an error of what the library does on some broken tokens.
-func unlessPanic(err *error) {
+// catchPanic makes an error of what the library does on some broken tokens.
+func catchPanic(err *error) {
 	if recover() != nil {
 		*err = notDated("the token is broken")
 	}
@@ -147,7 +147,7 @@ func (a Authorities) verify(s Stamp, text string) (*timestamp.Timestamp, []*x509
 		chains, _ = signer.Verify(how) // else Mozilla's may know it
 	}
 	if len(chains) == 0 {
-		how.Roots = mozilla()
+		how.Roots = mozillaRoots()
 		if chains, err = signer.Verify(how); err != nil {
 			return nil, nil, notDated("%s is no authority that this machine trusts for that time; --timestamp-ca FILE adds its root", nameOf(signer))
 		}

@@ -17,8 +17,8 @@ const (
 	// MinDifficulty is a quarter of 120 trillion, which Bitcoin's has been above since 2025. To forge six headers with it
 	// costs as much work as one and a half real blocks.
 	MinDifficulty = 3e13
-	// minersClocks is how far the time in a header may be off.
-	minersClocks = 2 * time.Hour
+	// maxBlockTimeSkew is how far the time in a header may be off.
+	maxBlockTimeSkew = 2 * time.Hour
 )
 
 // Chain checks stamps of Bitcoin.
@@ -56,7 +56,7 @@ func (c Chain) Check(s Stamp, text string) (before time.Time, by string, err err
 		}
 	}
 	mined := time.Unix(int64(binary.LittleEndian.Uint32(header[68:])), 0)
-	return mined.Add(minersClocks + time.Hour - 1).Truncate(time.Hour).UTC(), "Bitcoin's block " + BlockID(header), nil
+	return mined.Add(maxBlockTimeSkew + time.Hour - 1).Truncate(time.Hour).UTC(), "Bitcoin's block " + BlockID(header), nil
 }
 
 func (c Chain) checkWork(headers []byte) error {

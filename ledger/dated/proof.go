@@ -23,7 +23,7 @@ type Proof struct {
 	Stamp      Stamp             // with its certificates
 }
 
-const proofMark = "dated:"
+const proofPrefix = "dated:"
 
 // MaxProofs bounds those in a file.
 const MaxProofs = 1024
@@ -41,13 +41,13 @@ func (p Proof) Line() string {
 	})
 	b.AddBytes(p.Stamp.Encode())
 	encoded, _ := b.Bytes() // an origin that is too long gives a line that does not read
-	return proofMark + " " + base64.StdEncoding.EncodeToString(encoded) + ".\n"
+	return proofPrefix + " " + base64.StdEncoding.EncodeToString(encoded) + ".\n"
 }
 
 // ParseProofs reads up to MaxProofs of the lines in a text, also after a mail program has broken or quoted them. It counts
 // those that do not read.
 func ParseProofs(text string) (all []Proof, broken int) {
-	for _, line := range strings.SplitN(text, proofMark, MaxProofs+1)[1:] {
+	for _, line := range strings.SplitN(text, proofPrefix, MaxProofs+1)[1:] {
 		line, _, _ = strings.Cut(line, ".")
 		b, err := base64.StdEncoding.DecodeString(strings.Map(func(r rune) rune {
 			if unicode.IsSpace(r) || r == '>' {

@@ -101,7 +101,7 @@ func (t Trust) Check(s Stamp, text string) (before time.Time, by string, err err
 func CheckClock(kind Kind, before, now time.Time) error {
 	room := 5 * time.Minute
 	if kind == Bitcoin {
-		room += 2 * minersClocks
+		room += 2 * maxBlockTimeSkew
 	}
 	if before.Sub(now) > room {
 		return notDated("its time, %s, is ahead of this machine's clock", before.UTC().Format(time.DateTime))

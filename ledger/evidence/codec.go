@@ -17,8 +17,8 @@ const (
 	maxGrowth = 64 // hashes; a log of 2^40 entries needs 41
 )
 
-// wire is the order and the names of the members.
-type wire struct {
+// wireProof is the order and the names of the members.
+type wireProof struct {
 	Proved json.RawMessage `json:"proved"`
 	Other  struct {
 		Proved     json.RawMessage `json:"proved,omitempty"`
@@ -42,7 +42,7 @@ func (p *Proof) Encode() ([]byte, error) {
 	if p.Proved == nil || (p.Other == nil) == (len(p.Checkpoint) == 0) {
 		return nil, fmt.Errorf("encoding fork proof: %w: want two sides", ErrMalformed)
 	}
-	w := wire{Proved: p.Proved.Encode()}
+	w := wireProof{Proved: p.Proved.Encode()}
 	w.Other.Checkpoint = string(p.Checkpoint)
 	if p.Other != nil {
 		w.Other.Proved = p.Other.Encode()
@@ -56,7 +56,7 @@ func (p *Proof) Encode() ([]byte, error) {
 	if c := p.Common; c != nil {
 		w.Common = &wireCommon{Size: c.Size, Root: c.Root[:]}
 		for i := range c.Leaves {
-			w.Common.Growth[i], w.Common.Leaves[i], w.Common.Proofs[i] = raw(c.Growth[i]), c.Leaves[i][:], raw(c.Proofs[i])
+			w.Common.Growth[i], w.Common.Leaves[i], w.Common.Proofs[i] = encodeHashes(c.Growth[i]), c.Leaves[i][:], encodeHashes(c.Proofs[i])
 		}
 	}
 	var b bytes.Buffer
@@ -76,7 +76,7 @@ func Decode(b []byte) (*Proof, error) {
 	if len(b) > MaxSize {
 		return nil, fmt.Errorf("%w: %d bytes, the limit is %d", ErrMalformed, len(b), MaxSize)
 	}
-	var w wire
+	var w wireProof
 	if err := json.Unmarshal(b, &w); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
 	}
@@ -92,7 +92,7 @@ func Decode(b []byte) (*Proof, error) {
 	return p, nil
 }
 
-func (w *wire) proof() (*Proof, error) {
+func (w *wireProof) proof() (*Proof, error) {
 	p := &Proof{}
 	var err error
 	if p.Proved, err = ledger.DecodeProved(w.Proved); err != nil {
@@ -110,7 +110,7 @@ func (w *wire) proof() (*Proof, error) {
 		return nil, fmt.Errorf("%d hashes of growth from %d bytes", len(w.Growth), len(w.Prefix))
 	}
 	copy(p.Prefix[:], w.Prefix)
-	if p.Growth, err = hashes(w.Growth); err != nil {
+	if p.Growth, err = decodeHashes(w.Growth); err != nil {
 		return nil, err
 	}
 	if w.Common != nil {
@@ -121,23 +121,23 @@ func (w *wire) proof() (*Proof, error) {
 
 func (w *wireCommon) common() (*Common, error) {
 	c := &Common{Size: w.Size}
-	single, err := hashes([][]byte{w.Root, w.Leaves[0], w.Leaves[1]})
+	single, err := decodeHashes([][]byte{w.Root, w.Leaves[0], w.Leaves[1]})
 	if err != nil {
 		return nil, err
 	}
 	c.Root, c.Leaves = single[0], [2]tlog.Hash{single[1], single[2]}
 	for i := range c.Growth {
-		if c.Growth[i], err = hashes(w.Growth[i]); err != nil {
+		if c.Growth[i], err = decodeHashes(w.Growth[i]); err != nil {
 			return nil, err
 		}
-		if c.Proofs[i], err = hashes(w.Proofs[i]); err != nil {
+		if c.Proofs[i], err = decodeHashes(w.Proofs[i]); err != nil {
 			return nil, err
 		}
 	}
 	return c, nil
 }
 
-func raw(hashes []tlog.Hash) [][]byte {
+func encodeHashes(hashes []tlog.Hash) [][]byte {
 	out := make([][]byte, len(hashes))
 	for i := range hashes {
 		out[i] = hashes[i][:]
@@ -145,7 +145,7 @@ func raw(hashes []tlog.Hash) [][]byte {
 	return out
 }
 
-func hashes(raw [][]byte) ([]tlog.Hash, error) {
+func decodeHashes(raw [][]byte) ([]tlog.Hash, error) {
 	if len(raw) > maxGrowth {
 		return nil, fmt.Errorf("%d hashes", len(raw))
 	}

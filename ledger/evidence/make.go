@@ -65,13 +65,13 @@ func complete(l Log, author ledger.AuthorID, p *Proof) (*Proof, error) {
 	if theirs.Size == 0 || theirs.Size >= ours.Size {
 		return nil, fmt.Errorf("proving fork: %w", ErrNoFork)
 	}
-	return p.grow(theirs.Size, ours.Size, tlog.HashReaderFunc(func(indexes []int64) ([]tlog.Hash, error) {
+	return p.setConsistency(theirs.Size, ours.Size, tlog.HashReaderFunc(func(indexes []int64) ([]tlog.Hash, error) {
 		return l.Hashes(author, indexes)
 	}))
 }
 
-// grow sets growth and prefix out of the hashes of the longer log.
-func (p *Proof) grow(older, newer uint64, hashes tlog.HashReader) (*Proof, error) {
+// setConsistency sets growth and prefix out of the hashes of the longer log.
+func (p *Proof) setConsistency(older, newer uint64, hashes tlog.HashReader) (*Proof, error) {
 	var err error
 	if p.Prefix, err = tlog.TreeHash(int64(older), hashes); err != nil {
 		return nil, fmt.Errorf("proving fork: %w", err)
@@ -101,7 +101,7 @@ func FromRange(ctx context.Context, l Log, author ledger.AuthorID, first uint64,
 	if first > head.Size {
 		return nil, fmt.Errorf("proving fork: %w", ledger.ErrBadRange)
 	}
-	spliced := &splice{log: l, author: author, first: tlog.StoredHashCount(int64(first))}
+	spliced := &splicedHashes{log: l, author: author, first: tlog.StoredHashCount(int64(first))}
 	for i, leaf := range leaves {
 		stored, err := tlog.StoredHashes(int64(first)+int64(i), leaf, spliced)
 		if err != nil {
@@ -113,7 +113,7 @@ func FromRange(ctx context.Context, l Log, author ledger.AuthorID, first uint64,
 	sides := [2]history{{here, head.Size}, {spliced, first + uint64(len(leaves))}}
 	p := &Proof{Proved: ours, Checkpoint: theirs}
 	other, err := p.verifyOther()
-	if err != nil || bringsKeys(author, first, leaves) { // by keys that are not known here
+	if err != nil || hasKeyEvent(author, first, leaves) { // by keys that are not known here
 		if p, err = proveOther(ours, author, first, leaves, theirs, sides[1]); err != nil {
 			return nil, fmt.Errorf("proving fork: %w", err)
 		}
@@ -135,10 +135,10 @@ func FromRange(ctx context.Context, l Log, author ledger.AuthorID, first uint64,
 		_, err = p.Verify()
 		return p, err
 	}
-	return p.grow(older, newer.size, newer)
+	return p.setConsistency(older, newer.size, newer)
 }
 
-func bringsKeys(author ledger.AuthorID, first uint64, leaves [][]byte) bool {
+func hasKeyEvent(author ledger.AuthorID, first uint64, leaves [][]byte) bool {
 	for i, leaf := range leaves {
 		if e, err := ledger.DecodeEntry(author, first+uint64(i), leaf); err == nil && isKeyEvent(e) {
 			return true
@@ -177,8 +177,8 @@ func proveOther(ours *ledger.Proved, author ledger.AuthorID, first uint64, leave
 	return &Proof{Proved: ours, Other: side}, nil
 }
 
-// splice has the hashes of a log that goes on from one that is here.
-type splice struct {
+// splicedHashes has the hashes of a log that goes on from one that is here.
+type splicedHashes struct {
 	log    Log
 	author ledger.AuthorID
 	first  int64 // number of the first of hashes
@@ -186,7 +186,7 @@ type splice struct {
 }
 
 // ReadHashes implements tlog.HashReader.
-func (s *splice) ReadHashes(indexes []int64) ([]tlog.Hash, error) {
+func (s *splicedHashes) ReadHashes(indexes []int64) ([]tlog.Hash, error) {
 	out := make([]tlog.Hash, len(indexes))
 	for i, index := range indexes {
 		if index >= s.first {

@@ -89,7 +89,7 @@ func (p *Proof) Verify() (*Fork, error) {
 	if a.Size > b.Size {
 		a, b = b, a
 	}
-	diverged, err := p.contradict(a.Checkpoint, b.Checkpoint)
+	diverged, err := p.findConflict(a.Checkpoint, b.Checkpoint)
 	if err != nil {
 		return nil, fmt.Errorf("verifying fork proof: %w", err)
 	}
@@ -125,9 +125,9 @@ func (p *Proof) verifyOther() (Side, error) {
 	return Side{c, keys}, err
 }
 
-// contradict returns a size at which two verified checkpoints, the smaller one
+// findConflict returns a size at which two verified checkpoints, the smaller one
 // first, show two histories.
-func (p *Proof) contradict(older, newer ledger.Checkpoint) (uint64, error) {
+func (p *Proof) findConflict(older, newer ledger.Checkpoint) (uint64, error) {
 	switch {
 	case older.Size == newer.Size && older.Root != newer.Root:
 		return older.Size, nil

@@ -7,8 +7,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// gone wants nothing of a log to be there.
-func (h *history) gone(t *testing.T, s ledger.Store) {
+// assertGone wants nothing of a log to be there.
+func (h *history) assertGone(t *testing.T, s ledger.Store) {
 	t.Helper()
 	if head, err := s.Head(h.author); !errors.Is(err, ledger.ErrUnknownAuthor) {
 		t.Errorf("head %+v, %v", head, err)
@@ -50,16 +50,16 @@ func testForgets(t *testing.T, s ledger.Store) {
 		if err := s.Forget(t.Context(), again.author); err != nil {
 			t.Fatal(err)
 		}
-		again.gone(t, s)
+		again.assertGone(t, s)
 	}
 	for _, h := range []*history{all[0], all[2]} {
-		h.holds(t, s, 9)
+		h.assertStored(t, s, 9)
 		if f, err := s.Fault(h.author); err != nil || f.Kind != "bad" {
 			t.Errorf("fault %+v, %v", f, err)
 		}
 	}
 	again.mustCommit(t, s, 0, 1)
-	again.holds(t, s, 1)
+	again.assertStored(t, s, 1)
 	again.mustCommit(t, s, 1, 3)
-	again.holds(t, s, 3)
+	again.assertStored(t, s, 3)
 }

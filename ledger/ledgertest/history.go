@@ -116,8 +116,8 @@ func (h *history) mustCommit(t *testing.T, s ledger.Store, from, to int) {
 	}
 }
 
-// holds wants the store to hold exactly the first size entries.
-func (h *history) holds(t *testing.T, s ledger.Store, size int) {
+// assertStored wants the store to hold exactly the first size entries.
+func (h *history) assertStored(t *testing.T, s ledger.Store, size int) {
 	t.Helper()
 	if err := h.check(s, size); err != nil {
 		t.Fatal(err)

@@ -11,8 +11,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// another is h with other entries from an index on.
-func (h *history) another(t *testing.T, from, size int) *history {
+// forkAt is h with other entries from an index on.
+func (h *history) forkAt(t *testing.T, from, size int) *history {
 	t.Helper()
 	out := &history{
 		author: h.author, leaves: slices.Clone(h.leaves[:from]), states: slices.Clone(h.states[:from]),
@@ -44,20 +44,20 @@ func testReplace(t *testing.T, s ledger.Store) {
 	ours := newHistory(t, "replaced", 20)
 	ours.mustCommit(t, s, 0, 20)
 	ours.mustStage(t, s, 20, 20, "x")
-	if err := replace(t, s, ours.head(19), 5, ours, ours.another(t, 5, 7), 7); !errors.Is(err, ledger.ErrConflict) {
+	if err := replace(t, s, ours.head(19), 5, ours, ours.forkAt(t, 5, 7), 7); !errors.Is(err, ledger.ErrConflict) {
 		t.Errorf("another head: %v, want ErrConflict", err)
 	}
-	ours.holds(t, s, 20)
+	ours.assertStored(t, s, 20)
 	for i, to := range []struct{ from, size int }{{5, 7}, {3, 40}, {0, 1}, {1, 9000}, {8000, 9500}} {
 		was := ours.head(len(ours.leaves))
-		next := ours.another(t, to.from, to.size)
+		next := ours.forkAt(t, to.from, to.size)
 		if err := replace(t, s, was, to.from, ours, next, to.size); err != nil {
 			t.Fatalf("replacing %d: %v", i, err)
 		}
-		next.holds(t, s, to.size)
+		next.assertStored(t, s, to.size)
 		ours = next
 	}
 	more := newHistory(t, "more", 3)
 	more.mustCommit(t, s, 0, 3)
-	ours.holds(t, s, len(ours.leaves))
+	ours.assertStored(t, s, len(ours.leaves))
 }

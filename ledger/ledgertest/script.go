@@ -22,18 +22,18 @@ const scriptNetwork = "test"
 // history, one for a wrong state, and one comes in parts. A step that failed may be done again, as a
 // caller would after a restart.
 type Script struct {
-	t      testing.TB
-	l      *ledger.Ledger
-	author ledger.AuthorID
-	guest  *guest // catches up in two steps, and is accused of a fork
-	liar   *guest // commits to a wrong state in its last entry
-	far    *guest // comes in parts
+	t        testing.TB
+	l        *ledger.Ledger
+	author   ledger.AuthorID
+	remote   *remoteLog // catches up in two steps, and is accused of a fork
+	badState *remoteLog // commits to a wrong state in its last entry
+	staged   *remoteLog // comes in parts
 
-	promised map[ledger.AuthorID]promise
+	expected map[ledger.AuthorID]expectation
 }
 
-// promise is what the script was told of a log.
-type promise struct {
+// expectation is what the script was told of a log.
+type expectation struct {
 	entries   [][]byte            // those acknowledged, by index
 	shown     []ledger.Checkpoint // those that others may have seen
 	cosigned  []byte              // a signature line that was kept
@@ -44,8 +44,8 @@ type promise struct {
 func NewScript(t testing.TB, s ledger.Store) *Script {
 	t.Helper()
 	return &Script{
-		t: t, l: ledger.New(s, scriptNetwork), promised: map[ledger.AuthorID]promise{},
-		guest: newGuest(t, 11, 5), liar: newGuest(t, 12, 2).lie(t), far: newGuest(t, 13, 9),
+		t: t, l: ledger.New(s, scriptNetwork), expected: map[ledger.AuthorID]expectation{},
+		remote: newRemoteLog(t, 11, 5), badState: newRemoteLog(t, 12, 2).appendBadState(t), staged: newRemoteLog(t, 13, 9),
 	}
 }
 
@@ -53,7 +53,7 @@ func NewScript(t testing.TB, s ledger.Store) *Script {
 // has ended and begins again.
 func (s *Script) Over(t testing.TB, store ledger.Store) *Script {
 	again := *s
-	again.t, again.l, again.promised = t, ledger.New(store, scriptNetwork), maps.Clone(s.promised)
+	again.t, again.l, again.expected = t, ledger.New(store, scriptNetwork), maps.Clone(s.expected)
 	return &again
 }
 
@@ -72,11 +72,11 @@ var steps = []func(*Script) error{
 	(*Script).cosign,
 	func(s *Script) error { return s.catchUp(2) },
 	func(s *Script) error {
-		return s.say(&ledger.Revoke{Repo: "app", Tag: "1", LastValid: 1, Reason: "rain"})
+		return s.appendStatement(&ledger.Revoke{Repo: "app", Tag: "1", LastValid: 1, Reason: "rain"})
 	},
 	func(s *Script) error { return s.catchUp(5) },
 	(*Script).freeze,
-	(*Script).approach,
+	(*Script).syncStaged,
 	(*Script).accuse,
 	func(s *Script) error { return s.rotate(2) },
 	(*Script).cosign,
@@ -97,11 +97,11 @@ func (s *Script) incept() error {
 		return err
 	}
 	s.author = author
-	return s.note(author, func(*promise) {})
+	return s.recordLog(author, func(*expectation) {})
 }
 
-// signing is the key that speaks for the author now.
-func (s *Script) signing() (ledger.Key, error) {
+// signingKey is the key that speaks for the author now.
+func (s *Script) signingKey() (ledger.Key, error) {
 	keys, err := s.l.Keys(s.author)
 	for n := range 4 {
 		if err == nil && keys.Has(s.key(n).Public()) {
@@ -113,11 +113,11 @@ func (s *Script) signing() (ledger.Key, error) {
 
 func (s *Script) release(n int) error {
 	r := Release("app", fmt.Sprint(n), n)
-	return s.say(&r)
+	return s.appendStatement(&r)
 }
 
-func (s *Script) say(st ledger.Statement) error {
-	k, err := s.signing()
+func (s *Script) appendStatement(st ledger.Statement) error {
+	k, err := s.signingKey()
 	if err != nil {
 		return err
 	}
@@ -157,15 +157,15 @@ func (s *Script) acknowledged(p *ledger.Proved, err error) error {
 	if _, _, err := p.Verify(); err != nil {
 		s.t.Errorf("an entry that was acknowledged does not verify: %v", err)
 	}
-	return s.note(s.author, func(pr *promise) {
+	return s.recordLog(s.author, func(pr *expectation) {
 		if len(pr.entries) <= int(p.Index) || !bytes.Equal(pr.entries[p.Index], p.Entry) {
 			s.t.Errorf("entry %d was acknowledged, and the log has another one", p.Index)
 		}
 	})
 }
 
-// note takes down what a log is, which is a promise from now on.
-func (s *Script) note(author ledger.AuthorID, also func(*promise)) error {
+// recordLog takes down what a log is, which is a promise from now on.
+func (s *Script) recordLog(author ledger.AuthorID, also func(*expectation)) error {
 	head, err := s.l.Head(author)
 	if err != nil {
 		return err
@@ -174,14 +174,14 @@ func (s *Script) note(author ledger.AuthorID, also func(*promise)) error {
 	if err != nil {
 		return err
 	}
-	p := s.promised[author]
+	p := s.expected[author]
 	p.entries = leaves
 	if n := len(p.shown); n > 0 && p.shown[n-1].Size < head.Size {
 		p.cosigned = nil // it was of the checkpoint before
 	}
 	p.shown = append(slices.Clip(p.shown), ledger.Checkpoint{Origin: ledger.Origin(scriptNetwork, author), Size: head.Size, Root: head.Root})
 	also(&p)
-	s.promised[author] = p
+	s.expected[author] = p
 	return nil
 }
 
@@ -208,43 +208,43 @@ func (s *Script) cosign() error {
 	if _, err := s.l.Cosigned(s.t.Context(), s.author, with.Encode(), witness); err != nil {
 		return err
 	}
-	return s.note(s.author, func(p *promise) { p.cosigned = note.EncodeSigs([]note.Sig{sig}) })
+	return s.recordLog(s.author, func(p *expectation) { p.cosigned = note.EncodeSigs([]note.Sig{sig}) })
 }
 
 // catchUp reads the guest's log up to a size, from where it is.
 func (s *Script) catchUp(size int) error {
-	if err := s.guest.extend(s, size); err != nil {
+	if err := s.remote.extend(s, size); err != nil {
 		return err
 	}
-	return s.note(s.guest.author, func(*promise) {})
+	return s.recordLog(s.remote.author, func(*expectation) {})
 }
 
 func (s *Script) freeze() error {
 	const kind = "two histories"
-	if _, err := s.l.Freeze(s.t.Context(), s.guest.author, ledger.Fault{Kind: kind, Common: 1000, Evidence: []byte("proof")}); err != nil {
+	if _, err := s.l.Freeze(s.t.Context(), s.remote.author, ledger.Fault{Kind: kind, Common: 1000, Evidence: []byte("proof")}); err != nil {
 		return err
 	}
-	return s.note(s.guest.author, func(p *promise) { p.frozenFor = kind })
+	return s.recordLog(s.remote.author, func(p *expectation) { p.frozenFor = kind })
 }
 
 // accuse reads the liar's log, the second time with the lie.
 func (s *Script) accuse() error {
-	if err := s.liar.extend(s, 2); err != nil {
+	if err := s.badState.extend(s, 2); err != nil {
 		return err
 	}
-	err := s.liar.extend(s, 3)
+	err := s.badState.extend(s, 3)
 	if err == nil {
 		s.t.Error("a wrong state was taken")
 	}
 	if !errors.Is(err, ledger.ErrWrongState) && !errors.Is(err, ledger.ErrFrozen) {
 		return err
 	}
-	return s.note(s.liar.author, func(p *promise) { p.frozenFor = ledger.FaultState })
+	return s.recordLog(s.badState.author, func(p *expectation) { p.frozenFor = ledger.FaultState })
 }
 
-// approach reads the log that comes in parts, from where it is.
-func (s *Script) approach() error {
-	g, ctx := s.far, s.t.Context()
+// syncStaged reads the log that comes in parts, from where it is.
+func (s *Script) syncStaged() error {
+	g, ctx := s.staged, s.t.Context()
 	size := uint64(len(g.leaves))
 	a, err := s.l.Approach(ctx, g.last)
 	for err == nil {
@@ -266,24 +266,24 @@ func (s *Script) approach() error {
 	if err != nil && !errors.Is(err, ledger.ErrShrunk) {
 		return err
 	}
-	return s.note(g.author, func(*promise) {})
+	return s.recordLog(g.author, func(*expectation) {})
 }
 
-// guest is another author's log, as peers give it.
-type guest struct {
+// remoteLog is another author's log, as peers give it.
+type remoteLog struct {
 	log         *ledger.Ledger
-	last        *ledger.Proved // as newGuest made it
+	last        *ledger.Proved // as newRemoteLog made it
 	author      ledger.AuthorID
 	leaves      [][]byte
 	checkpoints map[int][]byte // by size
 	key         ledger.Key
 }
 
-// newGuest signs a log of so many entries.
-func newGuest(t testing.TB, key uint64, entries int) *guest {
+// newRemoteLog signs a log of so many entries.
+func newRemoteLog(t testing.TB, key uint64, entries int) *remoteLog {
 	t.Helper()
 	l := ledger.New(ledger.NewMem(), scriptNetwork)
-	g := &guest{log: l, key: Key(key), checkpoints: map[int][]byte{}}
+	g := &remoteLog{log: l, key: Key(key), checkpoints: map[int][]byte{}}
 	g.author = Author(t, l, g.key)
 	for n := 1; n < entries; n++ {
 		p := Append(t, l, g.author, g.key, "guest", fmt.Sprint(n), n)
@@ -296,8 +296,8 @@ func newGuest(t testing.TB, key uint64, entries int) *guest {
 	return g
 }
 
-// lie adds an entry that commits to a state that is not the log's.
-func (g *guest) lie(t testing.TB) *guest {
+// appendBadState adds an entry that commits to a state that is not the log's.
+func (g *remoteLog) appendBadState(t testing.TB) *remoteLog {
 	t.Helper()
 	r := Release("guest", "lie", 0)
 	size := len(g.leaves)
@@ -320,7 +320,7 @@ func (g *guest) lie(t testing.TB) *guest {
 }
 
 // extend gives the log up to a size to the ledger, which may have it already.
-func (g *guest) extend(s *Script, size int) error {
+func (g *remoteLog) extend(s *Script, size int) error {
 	_, err := s.l.Extend(s.t.Context(), g.author, 0, g.leaves[:size], g.checkpoints[size])
 	if errors.Is(err, ledger.ErrShrunk) {
 		return nil

@@ -28,8 +28,8 @@ func (h *history) mustStage(t *testing.T, s ledger.Store, from, to int, target s
 	}
 }
 
-// staged wants the log to be staged up to a size, and readable up to there.
-func (h *history) staged(t *testing.T, s ledger.Store, size int, target string) {
+// assertStaged wants the log to be staged up to a size, and readable up to there.
+func (h *history) assertStaged(t *testing.T, s ledger.Store, size int, target string) {
 	t.Helper()
 	st, err := s.Staged(h.author)
 	if err != nil || st.Size != uint64(size) || st.Bytes != int64(size) || string(st.Target) != target {
@@ -52,7 +52,7 @@ func (h *history) staged(t *testing.T, s ledger.Store, size int, target string) 
 	}
 }
 
-func (h *history) notStaged(t *testing.T, s ledger.Store) {
+func (h *history) assertNotStaged(t *testing.T, s ledger.Store) {
 	t.Helper()
 	if st, err := s.Staged(h.author); !errors.Is(err, ledger.ErrNotFound) {
 		t.Errorf("staged %+v, %v, want ErrNotFound", st, err)
@@ -62,7 +62,7 @@ func (h *history) notStaged(t *testing.T, s ledger.Store) {
 // testStage: what is staged is seen by nobody else until it is taken over.
 func testStage(t *testing.T, s ledger.Store) {
 	h := newHistory(t, "stage", 40)
-	h.notStaged(t, s)
+	h.assertNotStaged(t, s)
 	h.mustStage(t, s, 0, 5, "x")
 	if _, err := s.Head(h.author); !errors.Is(err, ledger.ErrUnknownAuthor) {
 		t.Errorf("head of what is only staged: %v, want ErrUnknownAuthor", err)
@@ -70,19 +70,19 @@ func testStage(t *testing.T, s ledger.Store) {
 	if _, err := s.Leaves(h.author, 0, 1); !errors.Is(err, ledger.ErrNotFound) {
 		t.Errorf("leaves of what is only staged: %v, want ErrNotFound", err)
 	}
-	h.staged(t, s, 5, "x")
+	h.assertStaged(t, s, 5, "x")
 	h.mustStage(t, s, 5, 9, "")
-	h.staged(t, s, 9, "x")
+	h.assertStaged(t, s, 9, "x")
 	for _, from := range []int{1, 5, 8, 10} {
 		if err := h.stage(t, s, from, 12, nil); !errors.Is(err, ledger.ErrConflict) {
 			t.Errorf("staging from %d on: %v, want ErrConflict", from, err)
 		}
 	}
-	h.staged(t, s, 9, "x")
+	h.assertStaged(t, s, 9, "x")
 
 	h.mustCommit(t, s, 9, 12) // takes it over
-	h.holds(t, s, 12)
-	h.notStaged(t, s)
+	h.assertStored(t, s, 12)
+	h.assertNotStaged(t, s)
 
 	for _, from := range []int{0, 5, 13} {
 		if err := h.stage(t, s, from, 14, nil); !errors.Is(err, ledger.ErrConflict) {
@@ -91,23 +91,23 @@ func testStage(t *testing.T, s ledger.Store) {
 	}
 	h.mustStage(t, s, 12, 20, "y")
 	h.mustStage(t, s, 12, 16, "z") // begins again
-	h.staged(t, s, 16, "z")
-	h.holds(t, s, 12)
+	h.assertStaged(t, s, 16, "z")
+	h.assertStored(t, s, 12)
 	h.mustCommit(t, s, 12, 14) // writes over it
-	h.notStaged(t, s)
-	h.holds(t, s, 14)
+	h.assertNotStaged(t, s)
+	h.assertStored(t, s, 14)
 
 	h.mustStage(t, s, 14, 30, "x")
 	if err := s.Commit(t.Context(), h.author, 14, nil, nil, nil, h.head(14)); err != nil {
 		t.Fatal(err)
 	}
-	h.staged(t, s, 30, "x") // a new checkpoint changes nothing about it
+	h.assertStaged(t, s, 30, "x") // a new checkpoint changes nothing about it
 	if err := s.Unstage(t.Context(), h.author); err != nil {
 		t.Fatal(err)
 	}
-	h.notStaged(t, s)
+	h.assertNotStaged(t, s)
 	h.mustCommit(t, s, 14, 40)
-	h.holds(t, s, 40)
+	h.assertStored(t, s, 40)
 }
 
 // testStageLarge: more than a transaction of most stores holds.
@@ -117,11 +117,11 @@ func testStageLarge(t *testing.T, s ledger.Store) {
 		h.add(t, bytes.Repeat([]byte{byte(len(h.leaves))}, ledger.MaxLeaf))
 	}
 	h.mustStage(t, s, 0, 50, "x")
-	h.staged(t, s, 50, "x")
+	h.assertStaged(t, s, 50, "x")
 	h.mustStage(t, s, 0, 20, "y")
-	h.staged(t, s, 20, "y")
+	h.assertStaged(t, s, 20, "y")
 	h.mustStage(t, s, 20, 45, "")
 	h.mustCommit(t, s, 45, 61)
-	h.holds(t, s, 61)
-	h.notStaged(t, s)
+	h.assertStored(t, s, 61)
+	h.assertNotStaged(t, s)
 }

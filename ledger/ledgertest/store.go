@@ -75,7 +75,7 @@ func testGrows(t *testing.T, s ledger.Store) {
 	size := 0
 	for _, to := range []int{1, 2, 3, 7, 8, 9, 64, 65, 70} {
 		h.mustCommit(t, s, size, to)
-		h.holds(t, s, to)
+		h.assertStored(t, s, to)
 		size = to
 	}
 }
@@ -96,9 +96,9 @@ func testConflict(t *testing.T, s ledger.Store) {
 	wantConflict(0, 5)
 	wantConflict(3, 5)
 	wantConflict(5, 6)
-	h.holds(t, s, 4)
+	h.assertStored(t, s, 4)
 	h.mustCommit(t, s, 4, 6)
-	h.holds(t, s, 6)
+	h.assertStored(t, s, 6)
 }
 
 func testRanges(t *testing.T, s ledger.Store) {
@@ -181,12 +181,12 @@ func testNeighbours(t *testing.T, s ledger.Store) {
 	a, b := newHistory(t, "a", 5), newHistory(t, "b", 8)
 	a.mustCommit(t, s, 0, 2)
 	b.mustCommit(t, s, 0, 5)
-	a.holds(t, s, 2)
-	b.holds(t, s, 5)
+	a.assertStored(t, s, 2)
+	b.assertStored(t, s, 5)
 	b.mustCommit(t, s, 5, 8)
 	a.mustCommit(t, s, 2, 5)
-	a.holds(t, s, 5)
-	b.holds(t, s, 8)
+	a.assertStored(t, s, 5)
+	b.assertStored(t, s, 8)
 }
 
 func testLarge(t *testing.T, s ledger.Store) {
@@ -199,7 +199,7 @@ func testLarge(t *testing.T, s ledger.Store) {
 	}
 	h.mustCommit(t, s, 0, 1)
 	h.mustCommit(t, s, 1, len(h.leaves))
-	h.holds(t, s, len(h.leaves))
+	h.assertStored(t, s, len(h.leaves))
 }
 
 func testCancelled(t *testing.T, s ledger.Store) {
@@ -211,7 +211,7 @@ func testCancelled(t *testing.T, s ledger.Store) {
 	if err := h.commit(ctx, s, 2, 4); err == nil {
 		size = 4 // done before it looked, which is allowed
 	}
-	h.holds(t, s, size)
+	h.assertStored(t, s, size)
 }
 
 func testManyAuthors(t *testing.T, s ledger.Store) {
@@ -236,7 +236,7 @@ func testManyAuthors(t *testing.T, s ledger.Store) {
 	}
 	group.Wait()
 	for _, h := range histories {
-		h.holds(t, s, commits*3)
+		h.assertStored(t, s, commits*3)
 	}
 }
 
@@ -266,7 +266,7 @@ func testOneWinner(t *testing.T, s ledger.Store) {
 	if winner.Load() == nil {
 		t.Fatal("no commit won")
 	}
-	winner.Load().holds(t, s, 2)
+	winner.Load().assertStored(t, s, 2)
 }
 
 // testReadsWhileGrowing: what a head says is there can be read.
@@ -304,7 +304,7 @@ func testReadsWhileGrowing(t *testing.T, s ledger.Store) {
 	}
 	close(done)
 	group.Wait()
-	h.holds(t, s, 60)
+	h.assertStored(t, s, 60)
 }
 
 // testLargeState: states far bigger than a transaction, growing and shrinking.
@@ -321,11 +321,11 @@ func testLargeState(t *testing.T, s ledger.Store) {
 	other.mustCommit(t, s, 0, 1)
 	for i := range 5 {
 		h.mustCommit(t, s, i, i+1)
-		h.holds(t, s, i+1)
-		other.holds(t, s, 1)
+		h.assertStored(t, s, i+1)
+		other.assertStored(t, s, 1)
 	}
 	other.mustCommit(t, s, 1, 2)
-	other.holds(t, s, 2)
+	other.assertStored(t, s, 2)
 }
 
 func testFaults(t *testing.T, s ledger.Store) {
@@ -339,7 +339,7 @@ func testFaults(t *testing.T, s ledger.Store) {
 		}
 	}
 	h.mustCommit(t, s, 0, 2)
-	h.holds(t, s, 2)
+	h.assertStored(t, s, 2)
 }
 
 func testReopen(t *testing.T, h Harness[ledger.Store]) {
@@ -352,10 +352,10 @@ func testReopen(t *testing.T, h Harness[ledger.Store]) {
 			b.mustCommit(t, s, 0, 3)
 		}
 		s = h.Reopen(t, s)
-		a.holds(t, s, to)
-		b.holds(t, s, 3)
+		a.assertStored(t, s, to)
+		b.assertStored(t, s, 3)
 		if size > 0 {
-			c.staged(t, s, size, "x")
+			c.assertStaged(t, s, size, "x")
 		}
 		c.mustStage(t, s, size, to, "x")
 		size = to

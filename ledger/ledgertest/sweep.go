@@ -75,14 +75,14 @@ var errStopped = errors.New("the process ended here")
 // whole, and that it continues every checkpoint that others may have seen.
 func (s *Script) Check() {
 	s.t.Helper()
-	for author, p := range s.promised {
+	for author, p := range s.expected {
 		if err := s.check(author, p); err != nil {
 			s.t.Errorf("log of %s: %v", author, err)
 		}
 	}
 }
 
-func (s *Script) check(author ledger.AuthorID, p promise) error {
+func (s *Script) check(author ledger.AuthorID, p expectation) error {
 	head, err := s.l.Head(author)
 	if err != nil {
 		return err

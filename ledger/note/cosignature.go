@@ -12,8 +12,8 @@ import (
 
 const timeSize = 8
 
-// cosigned is the message of a cosignature/v1.
-func cosigned(text string, at int64) []byte {
+// cosignatureMessage is the message of a cosignature/v1.
+func cosignatureMessage(text string, at int64) []byte {
 	b := append([]byte(nil), "cosignature/v1\ntime "...)
 	b = strconv.AppendInt(b, at, 10)
 	b = append(b, '\n')
@@ -31,10 +31,10 @@ func Cosign(k Key, text string, at int64, sign func(msg []byte) []byte) (Sig, er
 	var msg []byte
 	switch k.Alg {
 	case CosignatureV1:
-		msg = cosigned(text, at)
+		msg = cosignatureMessage(text, at)
 	case MLDSA44:
 		var ok bool
-		if msg, ok = subtree(k.Name, text, at); !ok {
+		if msg, ok = subtreeMessage(k.Name, text, at); !ok {
 			return Sig{}, fmt.Errorf("cosigning: %w: the text is not a checkpoint that this key can sign", ErrMalformed)
 		}
 	default:

@@ -122,7 +122,7 @@ func (k Key) Verify(text string, s Sig) bool {
 		return k.verify([]byte(text), s.Raw)
 	case CosignatureV1:
 		at, ok := Time(s)
-		return ok && k.verify(cosigned(text, at), s.Raw[timeSize:])
+		return ok && k.verify(cosignatureMessage(text, at), s.Raw[timeSize:])
 	case MLDSA44:
 		at, ok := Time(s)
 		return ok && k.verifySubtree(text, at, s.Raw[timeSize:])

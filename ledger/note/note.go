@@ -160,7 +160,7 @@ func (n Note) Adopt(sigs []Sig, keys ...Key) (Note, bool, error) {
 		}
 		better := false
 		for _, s := range sigs {
-			if k.Verify(n.Text, s) && (!known || later(s, best)) {
+			if k.Verify(n.Text, s) && (!known || isNewer(s, best)) {
 				best, known, better = s, true, true
 			}
 		}
@@ -188,8 +188,8 @@ func (n Note) known(keys []Key) Note {
 	return out
 }
 
-// later reports whether a cosignature was made after another one.
-func later(a, b Sig) bool {
+// isNewer reports whether a cosignature was made after another one.
+func isNewer(a, b Sig) bool {
 	at, timed := Time(a)
 	bt, _ := Time(b)
 	return timed && at > bt

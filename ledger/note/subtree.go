@@ -13,14 +13,14 @@ import (
 // of one byte.
 const maxSubtreeName = 255
 
-// subtree is the message of a subtree/v1 cosignature of a whole tree:
+// subtreeMessage is the message of a subtree/v1 cosignature of a whole tree:
 //
 //	label "subtree/v1\n\0", cosigner name (length in a byte before it), time
 //	(8 bytes), log origin (length in a byte), start 0 and end (8 bytes each),
 //	root (32 bytes)
 //
 // It is not made of a text that is no checkpoint, or has a longer origin.
-func subtree(cosigner, text string, at int64) ([]byte, bool) {
+func subtreeMessage(cosigner, text string, at int64) ([]byte, bool) {
 	origin, size, root, ok := treeOf(text)
 	if !ok || origin == "" || len(origin) > maxSubtreeName || len(cosigner) > maxSubtreeName {
 		return nil, false
@@ -50,7 +50,7 @@ func treeOf(text string) (origin string, size uint64, root []byte, ok bool) {
 
 // verifySubtree reports whether an ML-DSA-44 key signed the tree in a text.
 func (k Key) verifySubtree(text string, at int64, sig []byte) bool {
-	msg, ok := subtree(k.Name, text, at)
+	msg, ok := subtreeMessage(k.Name, text, at)
 	if !ok || len(sig) != mldsa.MLDSA44SignatureSize {
 		return false
 	}

@@ -16,8 +16,8 @@ const (
 	keyboxHead    = 16
 )
 
-// unboxed gives the packets of all OpenPGP keys of a keybox; ok is false for another file.
-func unboxed(b []byte) (packets []byte, ok bool, err error) {
+// readKeybox gives the packets of all OpenPGP keys of a keybox; ok is false for another file.
+func readKeybox(b []byte) (packets []byte, ok bool, err error) {
 	if len(b) < keyboxHead || string(b[keyboxMagicAt:keyboxMagicAt+len(keyboxMagic)]) != keyboxMagic {
 		return nil, false, nil
 	}

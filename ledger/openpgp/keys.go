@@ -22,9 +22,9 @@ const MaxKeys = 64 << 20
 // Key is what one person publishes: a primary key, its names and its subkeys. It is safe for
 // concurrent use.
 type Key struct {
-	parts   []part // the primary key is the first
-	names   []string
-	packets []byte // without what others certified
+	components []componentKey // the primary key is the first
+	names      []string
+	packets    []byte // without what others certified
 }
 
 // Numbers of packets (RFC 9580, section 5).
@@ -46,9 +46,9 @@ func ReadKeys(b []byte) ([]*Key, error) {
 	if len(b) > MaxKeys {
 		return nil, fmt.Errorf("%w: %d bytes, the limit is %d", ErrNoKey, len(b), MaxKeys)
 	}
-	raw, boxed, err := unboxed(b)
+	raw, boxed, err := readKeybox(b)
 	if err == nil && !boxed {
-		raw, err = unarmored(b, ErrNoKey, pgp.PublicKeyType, pgp.PrivateKeyType)
+		raw, err = dearmor(b, ErrNoKey, pgp.PublicKeyType, pgp.PrivateKeyType)
 	}
 	if err != nil {
 		return nil, err
@@ -72,9 +72,9 @@ func ReadKeys(b []byte) ([]*Key, error) {
 	return keys, nil
 }
 
-// unarmored gives the packets of a file, of all armored blocks in it if it has any.
-func unarmored(b []byte, none error, kinds ...string) ([]byte, error) {
-	b = narrow(b)
+// dearmor gives the packets of a file, of all armored blocks in it if it has any.
+func dearmor(b []byte, none error, kinds ...string) ([]byte, error) {
+	b = decodeUTF16(b)
 	if !bytes.Contains(b, []byte("-----BEGIN PGP ")) {
 		return b, nil
 	}
@@ -109,8 +109,8 @@ func unarmored(b []byte, none error, kinds ...string) ([]byte, error) {
 	}
 }
 
-// narrow reads UTF-16, in which the shell of Windows writes what gpg prints.
-func narrow(b []byte) []byte {
+// decodeUTF16 reads UTF-16, in which the shell of Windows writes what gpg prints.
+func decodeUTF16(b []byte) []byte {
 	var order binary.ByteOrder = binary.LittleEndian
 	switch {
 	case bytes.HasPrefix(b, []byte{0xfe, 0xff}):
@@ -163,7 +163,7 @@ func readKey(group []*packet.OpaquePacket) (*Key, error) {
 		if p.Tag != tagSignature {
 			picture = p.Tag == tagUserAttribute
 		}
-		if picture || p.Tag == tagSignature && !isOwn(p, primary) {
+		if picture || p.Tag == tagSignature && !isSelfSignature(p, primary) {
 			continue
 		}
 		if err := p.Serialize(&own); err != nil {
@@ -173,21 +173,21 @@ func readKey(group []*packet.OpaquePacket) (*Key, error) {
 	k := &Key{packets: own.Bytes()}
 	entity, err := pgp.ReadEntity(packet.NewReader(bytes.NewReader(k.packets)))
 	if err == nil {
-		k.parts = partsOf(entity)
+		k.components = componentsOf(entity)
 		for name := range entity.Identities {
 			k.names = append(k.names, name)
 		}
 		slices.Sort(k.names)
 	}
-	if k.parts == nil {
-		k.parts = unsigned(group)
+	if k.components == nil {
+		k.components = unsignedComponents(group)
 	}
 	return k, nil
 }
 
-// isOwn tells whether a signature in a key was made by that key. What others certify
+// isSelfSignature tells whether a signature in a key was made by that key. What others certify
 // would make thousands of lines of some.
-func isOwn(p *packet.OpaquePacket, primary *packet.PublicKey) bool {
+func isSelfSignature(p *packet.OpaquePacket, primary *packet.PublicKey) bool {
 	parsed, err := p.Parse()
 	if err != nil {
 		return false
@@ -197,14 +197,14 @@ func isOwn(p *packet.OpaquePacket, primary *packet.PublicKey) bool {
 }
 
 // Fingerprint is that of the primary key, in upper-case hexadecimal digits.
-func (k *Key) Fingerprint() string { return k.parts[0].fingerprint() }
+func (k *Key) Fingerprint() string { return k.components[0].fingerprint() }
 
 // Fingerprints are those of the primary key and the subkeys: of any key that may be named
 // by a signature.
 func (k *Key) Fingerprints() []string {
-	all := make([]string, len(k.parts))
-	for i := range k.parts {
-		all[i] = k.parts[i].fingerprint()
+	all := make([]string, len(k.components))
+	for i := range k.components {
+		all[i] = k.components[i].fingerprint()
 	}
 	return all
 }
@@ -229,26 +229,26 @@ func (k *Key) Armor() string {
 // State is why nothing counts that the key signs, or nil. Many sign by a subkey that is renewed each
 // year: without one that is good, an old copy of a key is of no use, though the key itself never ends.
 func (k *Key) State(now time.Time) *Fault {
-	if f := k.parts[0].state(now); f != nil {
+	if f := k.components[0].state(now); f != nil {
 		return f
 	}
 	why := &Fault{Unfit, "it cannot sign files; ask for a key that can"}
 	var last time.Time // that a part ended, which is the one to ask for
-	for i := range k.parts {
-		p := &k.parts[i]
-		if !p.signs {
+	for i := range k.components {
+		p := &k.components[i]
+		if !p.canSign {
 			continue
 		}
 		f := p.state(now)
 		if f == nil {
 			return nil
 		}
-		if why.Word == Unfit || p.ends.After(last) {
-			why, last = f, p.ends
+		if why.Word == Unfit || p.expires.After(last) {
+			why, last = f, p.expires
 		}
 	}
 	return why
 }
 
 // IsRevoked tells whether its owner took the whole key back, and not only a subkey.
-func (k *Key) IsRevoked() bool { return k.parts[0].revoked }
+func (k *Key) IsRevoked() bool { return k.components[0].revoked }

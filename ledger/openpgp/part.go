@@ -8,37 +8,37 @@ import (
 	pgp "github.com/ProtonMail/go-crypto/openpgp/v2"
 )
 
-// part is a primary key or a subkey, with what its owner last said of it.
-type part struct {
+// componentKey is a primary key or a subkey, with what its owner last said of it.
+type componentKey struct {
 	public  *packet.PublicKey
 	revoked bool
-	ends    time.Time // zero: never
+	expires time.Time // zero: never
 	fault   *Fault    // whatever the time is
-	signs   bool      // files, and not only other keys
+	canSign bool      // files, and not only other keys
 }
 
-func (p *part) fingerprint() string { return fmt.Sprintf("%X", p.public.Fingerprint) }
+func (p *componentKey) fingerprint() string { return fmt.Sprintf("%X", p.public.Fingerprint) }
 
 // state is why nothing counts that was made with it, or nil.
-func (p *part) state(now time.Time) *Fault {
+func (p *componentKey) state(now time.Time) *Fault {
 	switch {
 	case p.revoked:
 		return &Fault{Revoked, "its owner revoked the key; ask for another one"}
-	case !p.ends.IsZero() && !now.Before(p.ends):
-		return &Fault{Expired, "since " + p.ends.UTC().Format(time.DateOnly) + "; ask for the renewed key"}
+	case !p.expires.IsZero() && !now.Before(p.expires):
+		return &Fault{Expired, "since " + p.expires.UTC().Format(time.DateOnly) + "; ask for the renewed key"}
 	}
 	return p.fault
 }
 
-// partsOf checks what a key says of itself. Time plays no part in it. A revocation holds
+// componentsOf checks what a key says of itself. Time plays no part in it. A revocation holds
 // for ever, and backwards, whatever reason it gives: GnuPG does so too.
 // Nothing comes of a key that does not speak for itself.
-func partsOf(e *pgp.Entity) []part {
+func componentsOf(e *pgp.Entity) []componentKey {
 	self := selfSignatures(e)
 	if len(self) == 0 {
 		return nil
 	}
-	primary := part{public: e.PrimaryKey, signs: true, fault: weakKey(e.PrimaryKey)}
+	primary := componentKey{public: e.PrimaryKey, canSign: true, fault: weakKey(e.PrimaryKey)}
 	for _, r := range e.Revocations {
 		primary.revoked = primary.revoked || e.PrimaryKey.VerifyRevocationSignature(r.Packet) == nil
 	}
@@ -46,31 +46,31 @@ func partsOf(e *pgp.Entity) []part {
 	for _, s := range self {
 		switch {
 		case latest == nil || s.CreationTime.After(latest.CreationTime):
-			latest, primary.ends = s, ends(e.PrimaryKey, s)
+			latest, primary.expires = s, expiryOf(e.PrimaryKey, s)
 		case s.CreationTime.Equal(latest.CreationTime): // the stricter one
-			if at := ends(e.PrimaryKey, s); primary.ends.IsZero() || !at.IsZero() && at.Before(primary.ends) {
-				primary.ends = at
+			if at := expiryOf(e.PrimaryKey, s); primary.expires.IsZero() || !at.IsZero() && at.Before(primary.expires) {
+				primary.expires = at
 			}
 		}
 	}
-	primary.signs = !latest.FlagsValid || latest.FlagSign
-	parts := []part{primary}
+	primary.canSign = !latest.FlagsValid || latest.FlagSign
+	parts := []componentKey{primary}
 	for i := range e.Subkeys {
 		parts = append(parts, subkey(&e.Subkeys[i]))
 	}
 	return parts
 }
 
-// unsigned are the parts of a key that signs none of its names in a way that can be checked.
+// unsignedComponents are the parts of a key that signs none of its names in a way that can be checked.
 // It is known all the same: a file with it can be read, and what it signs is told as such.
-func unsigned(group []*packet.OpaquePacket) (parts []part) {
+func unsignedComponents(group []*packet.OpaquePacket) (parts []componentKey) {
 	for _, p := range group {
 		if p.Tag != tagPublicKey && p.Tag != tagPublicSubkey {
 			continue
 		}
 		if parsed, err := p.Parse(); err == nil {
 			if public, ok := parsed.(*packet.PublicKey); ok {
-				parts = append(parts, part{public: public, fault: &Fault{Unfit, "the key does not sign its own name, or only with a broken hash; ask its owner for the complete key"}})
+				parts = append(parts, componentKey{public: public, fault: &Fault{Unfit, "the key does not sign its own name, or only with a broken hash; ask its owner for the complete key"}})
 			}
 		}
 	}
@@ -93,8 +93,8 @@ func selfSignatures(e *pgp.Entity) (all []*packet.Signature) {
 	return all
 }
 
-func subkey(sub *pgp.Subkey) part {
-	p := part{public: sub.PublicKey, fault: weakKey(sub.PublicKey)}
+func subkey(sub *pgp.Subkey) componentKey {
+	p := componentKey{public: sub.PublicKey, fault: weakKey(sub.PublicKey)}
 	for _, r := range sub.Revocations {
 		p.revoked = p.revoked || sub.Primary.PrimaryKey.VerifySubkeyRevocationSignature(r.Packet, sub.PublicKey) == nil
 	}
@@ -103,19 +103,19 @@ func subkey(sub *pgp.Subkey) part {
 		p.fault = &Fault{Unfit, "it was made with a subkey that its owner did not sign"}
 		return p
 	}
-	p.ends, p.signs = ends(sub.PublicKey, binding), binding.FlagsValid && binding.FlagSign
+	p.expires, p.canSign = expiryOf(sub.PublicKey, binding), binding.FlagsValid && binding.FlagSign
 	return p
 }
 
-// ends is when a key ends by what its owner says of it; zero: never.
-func ends(k *packet.PublicKey, self *packet.Signature) time.Time {
+// expiryOf is when a key ends by what its owner says of it; zero: never.
+func expiryOf(k *packet.PublicKey, self *packet.Signature) time.Time {
 	if self.KeyLifetimeSecs == nil || *self.KeyLifetimeSecs == 0 {
 		return time.Time{}
 	}
 	return k.CreationTime.Add(time.Duration(*self.KeyLifetimeSecs) * time.Second)
 }
 
-const leastRSA = 2048
+const minRSABits = 2048
 
 func weakKey(k *packet.PublicKey) *Fault {
 	switch k.PubKeyAlgo {
@@ -124,8 +124,8 @@ func weakKey(k *packet.PublicKey) *Fault {
 		if err != nil {
 			return &Fault{Unfit, err.Error()}
 		}
-		if bits < leastRSA {
-			return &Fault{Weak, fmt.Sprintf("the key has %d bits and needs at least %d; ask for a new one", bits, leastRSA)}
+		if bits < minRSABits {
+			return &Fault{Weak, fmt.Sprintf("the key has %d bits and needs at least %d; ask for a new one", bits, minRSABits)}
 		}
 	}
 	return nil

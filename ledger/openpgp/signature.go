@@ -34,7 +34,7 @@ func ReadSignatures(b []byte) ([]*Signature, error) {
 	if len(b) > MaxSignatures {
 		return nil, fmt.Errorf("%w: %d bytes, the limit is %d", ErrNoSignature, len(b), MaxSignatures)
 	}
-	raw, err := unarmored(b, ErrNoSignature, pgp.SignatureType)
+	raw, err := dearmor(b, ErrNoSignature, pgp.SignatureType)
 	if err != nil {
 		return nil, err
 	}
@@ -90,25 +90,27 @@ func (s *Signature) Signer() string {
 }
 
 // By tells whether a signature says that the key, or a subkey of it, made it.
-func (s *Signature) By(k *Key) bool { return k.maker(s) != nil }
+func (s *Signature) By(k *Key) bool { return k.issuer(s) != nil }
 
-// hashing is one way to hash data. Signatures of version 6 have salt, each its own.
-type hashing struct {
+// hashParams is one way to hash data. Signatures of version 6 have salt, each its own.
+type hashParams struct {
 	hash crypto.Hash
 	salt string
 }
 
-func (s *Signature) hashing() hashing { return hashing{s.packet.Hash, string(s.packet.Salt())} }
+func (s *Signature) hashParams() hashParams {
+	return hashParams{s.packet.Hash, string(s.packet.Salt())}
+}
 
 // Data hashes the signed bytes that are written to it, once for all signatures.
-type Data struct{ sums map[hashing]hash.Hash }
+type Data struct{ sums map[hashParams]hash.Hash }
 
 // Over prepares to hash what these signatures are about.
 func Over(signatures ...*Signature) *Data {
-	d := &Data{map[hashing]hash.Hash{}}
+	d := &Data{map[hashParams]hash.Hash{}}
 	salted := 0
 	for _, s := range signatures {
-		how := s.hashing()
+		how := s.hashParams()
 		if _, known := d.sums[how]; known || weakHash(how.hash) || how.salt != "" && salted >= maxSalted {
 			continue
 		}
@@ -133,7 +135,7 @@ func (d *Data) Write(b []byte) (int, error) {
 
 // sum is the hash so far, to go on with.
 func (d *Data) sum(s *Signature) (hash.Hash, error) {
-	h, ok := d.sums[s.hashing()]
+	h, ok := d.sums[s.hashParams()]
 	if !ok {
 		return nil, errors.New("nothing was hashed in the way that it needs")
 	}
@@ -148,11 +150,11 @@ func weakHash(h crypto.Hash) bool {
 	return h == crypto.MD5 || h == crypto.SHA1 || h == crypto.RIPEMD160
 }
 
-// maker finds the key that a signature says to be by: the primary one, or a subkey.
-func (k *Key) maker(s *Signature) *part {
-	for i := range k.parts {
-		if s.packet.CheckKeyIdOrFingerprint(k.parts[i].public) {
-			return &k.parts[i]
+// issuer finds the key that a signature says to be by: the primary one, or a subkey.
+func (k *Key) issuer(s *Signature) *componentKey {
+	for i := range k.components {
+		if s.packet.CheckKeyIdOrFingerprint(k.components[i].public) {
+			return &k.components[i]
 		}
 	}
 	return nil
@@ -176,7 +178,7 @@ func (k *Key) CheckDated(s *Signature, data *Data, now time.Time, made func() ti
 
 // check judges the key as it was at some time.
 func (k *Key) check(s *Signature, data *Data, now, then time.Time) *Fault {
-	made := k.maker(s)
+	made := k.issuer(s)
 	if made == nil {
 		return &Fault{Unfit, "it was made with another key"}
 	}
@@ -193,13 +195,13 @@ func (k *Key) check(s *Signature, data *Data, now, then time.Time) *Fault {
 	if err := made.public.VerifySignature(sum, s.packet); err != nil {
 		return &Fault{Altered, "this is not what was signed"}
 	}
-	if f := k.parts[0].state(then); f != nil {
+	if f := k.components[0].state(then); f != nil {
 		return f
 	}
 	if f := made.state(then); f != nil {
 		return f
 	}
-	if !made.signs {
+	if !made.canSign {
 		return &Fault{Unfit, "the key that made it may not sign"}
 	}
 	if life := s.packet.SigLifetimeSecs; life != nil && *life != 0 {

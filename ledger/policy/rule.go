@@ -44,7 +44,7 @@ type Sighting struct {
 func (r Rule) Judge(checkpoints ...[]byte) Sighting {
 	best := Sighting{Wrong: ErrNoQuorum}
 	for _, n := range r.merge(checkpoints) {
-		if s, err := r.look(n); err == nil && (best.Signed == nil || s.better(best)) {
+		if s, err := r.evaluate(n); err == nil && (best.Signed == nil || s.better(best)) {
 			best = s
 		}
 	}
@@ -94,7 +94,7 @@ func (p *Policy) keys() []note.Key {
 	return out
 }
 
-func (r Rule) look(n note.Note) (Sighting, error) {
+func (r Rule) evaluate(n note.Note) (Sighting, error) {
 	c, err := ledger.ParseCheckpointText(n.Text)
 	if err != nil {
 		return Sighting{}, err
@@ -116,7 +116,7 @@ func (r Rule) look(n note.Note) (Sighting, error) {
 	if err != nil {
 		return Sighting{}, err
 	}
-	asked := r.Policy.asked()
+	asked := r.Policy.quorumNames()
 	for _, w := range r.Policy.Witnesses {
 		if asked[w.Name] {
 			s.Of++
@@ -142,14 +142,14 @@ func (r Rule) now() time.Time {
 // Witnessed implements ledger.WitnessRule.
 func (r Rule) Witnessed(checkpoints ...[]byte) (ok bool, size uint64, text string) {
 	s := r.Judge(checkpoints...)
-	return s.Wrong == nil || !r.Required, s.Checkpoint.Size, s.sentence(r)
+	return s.Wrong == nil || !r.Required, s.Checkpoint.Size, s.describe(r)
 }
 
 // IsRequired implements ledger.WitnessRule.
 func (r Rule) IsRequired() bool { return r.Required }
 
-// sentence tells a person what was seen, and what follows.
-func (s Sighting) sentence(r Rule) string {
+// describe tells a person what was seen, and what follows.
+func (s Sighting) describe(r Rule) string {
 	var b strings.Builder
 	switch {
 	case r.Policy == nil && s.Unknown == 0:
@@ -161,7 +161,7 @@ func (s Sighting) sentence(r Rule) string {
 		if s.Signed != nil {
 			fmt.Fprintf(&b, " at size %d", s.Checkpoint.Size)
 		}
-		b.WriteString(s.because(r))
+		b.WriteString(s.reason(r))
 		if s.Unknown > 0 {
 			fmt.Fprintf(&b, " This node ignores %s by other witnesses.", cosignatures(s.Unknown))
 		}
@@ -172,8 +172,8 @@ func (s Sighting) sentence(r Rule) string {
 	return b.String()
 }
 
-// because is how the sentence about the witnesses ends.
-func (s Sighting) because(r Rule) string {
+// reason is how the sentence about the witnesses ends.
+func (s Sighting) reason(r Rule) string {
 	at := s.Time.Format(time.RFC3339)
 	switch {
 	case s.Wrong == nil && s.Time.IsZero():

@@ -74,7 +74,7 @@ func (p *Policy) Evaluate(signed []byte) (*Result, error) {
 // count fills in what the witnesses say.
 func (r *Result) count(p *Policy, n note.Note) error {
 	seen := map[string]bool{} // witnesses and groups that have seen it
-	asked := p.asked()
+	asked := p.quorumNames()
 	for _, w := range p.Witnesses {
 		sig, ok, err := n.Find(w.Key)
 		if err != nil {
@@ -85,7 +85,7 @@ func (r *Result) count(p *Policy, n note.Note) error {
 		}
 		at, _ := note.Time(sig)
 		seen[w.Name] = true
-		r.Witnesses = append(r.Witnesses, Cosigned{w, clock(at)})
+		r.Witnesses = append(r.Witnesses, Cosigned{w, clampTime(at)})
 		if asked[w.Name] {
 			r.times = append(r.times, at)
 		}
@@ -112,7 +112,7 @@ func (p *Policy) isQuorum(seen map[string]bool) bool {
 // Reached reports whether witnesses, by their names in the policy, are the quorum, and how
 // many of those that it asks for are among them.
 func (p *Policy) Reached(witnesses map[string]bool) (quorum bool, asked, of int) {
-	below := p.asked()
+	below := p.quorumNames()
 	for _, w := range p.Witnesses {
 		if below[w.Name] {
 			of++
@@ -124,8 +124,8 @@ func (p *Policy) Reached(witnesses map[string]bool) (quorum bool, asked, of int)
 	return p.isQuorum(maps.Clone(witnesses)), asked, of
 }
 
-// asked are the names below the quorum, and the quorum itself.
-func (p *Policy) asked() map[string]bool {
+// quorumNames are the names below the quorum, and the quorum itself.
+func (p *Policy) quorumNames() map[string]bool {
 	out := map[string]bool{p.Quorum: true}
 	for _, g := range slices.Backward(p.Groups) {
 		if !out[g.Name] {
@@ -181,11 +181,11 @@ func (r *Result) Time() (time.Time, bool) {
 	if len(r.times) == 0 {
 		return time.Time{}, false
 	}
-	return clock(r.times[(len(r.times)-1)/2]), true
+	return clampTime(r.times[(len(r.times)-1)/2]), true
 }
 
-// clock keeps times that package time cannot hold in the far future.
-func clock(posix int64) time.Time {
+// clampTime keeps times that package time cannot hold in the far future.
+func clampTime(posix int64) time.Time {
 	const endOf9999 = 253402300799
 	return time.Unix(min(posix, endOf9999), 0).UTC()
 }

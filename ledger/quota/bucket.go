@@ -16,8 +16,8 @@ type limit struct {
 
 func (r Rate) limit() limit { return limit{r.Burst, float64(time.Second) / r.PerSecond} }
 
-// last is how long n tokens last, n at most burst.
-func (l limit) last(n int64) int64 { return int64(l.perToken * float64(n)) }
+// duration is how long n tokens last, n at most burst.
+func (l limit) duration(n int64) int64 { return int64(l.perToken * float64(n)) }
 
 // take returns when a bucket that is full at the given time will be full after
 // it gave n tokens, and how long to wait before it can; never: it holds less.
@@ -25,43 +25,43 @@ func (l limit) take(full, now, n int64) (after, wait int64) {
 	if n > l.burst {
 		return full, never
 	}
-	after = max(full, now) + l.last(n)
-	return after, max(after-now-l.last(l.burst), 0)
+	after = max(full, now) + l.duration(n)
+	return after, max(after-now-l.duration(l.burst), 0)
 }
 
 const never = -1
 
 // The buckets of a subject. Authors have the first two.
 const (
-	ofEntries = iota
-	ofBytes
-	ofAuthors
-	ofEvidence
+	bucketEntries = iota
+	bucketBytes
+	bucketAuthors
+	bucketEvidence
 	numBuckets
 )
 
 // subject is a peer or an author with its buckets.
 type subject struct {
-	id    string
-	full  [numBuckets]int64 // when each is full again
-	place int               // in the heap
+	id        string
+	full      [numBuckets]int64 // when each is full again
+	heapIndex int               // in the heap
 }
 
 // fullAt is when all are full.
 func (s *subject) fullAt() int64 { return slices.Max(s.full[:]) }
 
-// crowd remembers some subjects of one kind.
-type crowd struct {
+// bucketTable remembers some subjects of one kind.
+type bucketTable struct {
 	limits   [numBuckets]limit
 	max      int
 	byID     map[string]*subject
-	fullest  fullest
+	fullest  subjectHeap
 	replaced uint64 // subjects that gave up a bucket that was not full
 }
 
-// newCrowd has a rate for each bucket, in their order.
-func newCrowd(max int, rates ...Rate) *crowd {
-	c := &crowd{max: max, byID: map[string]*subject{}}
+// newBucketTable has a rate for each bucket, in their order.
+func newBucketTable(max int, rates ...Rate) *bucketTable {
+	c := &bucketTable{max: max, byID: map[string]*subject{}}
 	for i, r := range rates {
 		c.limits[i] = r.limit()
 	}
@@ -70,7 +70,7 @@ func newCrowd(max int, rates ...Rate) *crowd {
 
 // take charges a subject for all or nothing. It returns how long to wait if it
 // cannot pay now (never: not at once, ever), and which bucket is short.
-func (c *crowd) take(id string, now int64, cost [numBuckets]int64) (wait int64, short int) {
+func (c *bucketTable) take(id string, now int64, cost [numBuckets]int64) (wait int64, short int) {
 	var full, after [numBuckets]int64
 	s := c.byID[id]
 	switch {
@@ -96,20 +96,20 @@ func (c *crowd) take(id string, now int64, cost [numBuckets]int64) (wait int64, 
 		s = c.admit(id, now)
 	}
 	s.full = after
-	heap.Fix(&c.fullest, s.place)
+	heap.Fix(&c.fullest, s.heapIndex)
 	return 0, 0
 }
 
-// giveBack puts a token back into a bucket.
-func (c *crowd) giveBack(id string, bucket int) {
+// refund puts a token back into a bucket.
+func (c *bucketTable) refund(id string, bucket int) {
 	if s := c.byID[id]; s != nil {
-		s.full[bucket] -= c.limits[bucket].last(1)
-		heap.Fix(&c.fullest, s.place)
+		s.full[bucket] -= c.limits[bucket].duration(1)
+		heap.Fix(&c.fullest, s.heapIndex)
 	}
 }
 
 // admit makes a subject known, if need be with the bucket of the fullest.
-func (c *crowd) admit(id string, now int64) *subject {
+func (c *bucketTable) admit(id string, now int64) *subject {
 	if len(c.byID) < c.max {
 		s := &subject{id: id}
 		heap.Push(&c.fullest, s)
@@ -126,23 +126,23 @@ func (c *crowd) admit(id string, now int64) *subject {
 	return s
 }
 
-// fullest is a heap of subjects, first the one that is full first.
-type fullest []*subject
+// subjectHeap is a heap of subjects, first the one that is full first.
+type subjectHeap []*subject
 
-func (f fullest) Len() int           { return len(f) }
-func (f fullest) Less(i, j int) bool { return f[i].fullAt() < f[j].fullAt() }
-func (f fullest) Swap(i, j int) {
+func (f subjectHeap) Len() int           { return len(f) }
+func (f subjectHeap) Less(i, j int) bool { return f[i].fullAt() < f[j].fullAt() }
+func (f subjectHeap) Swap(i, j int) {
 	f[i], f[j] = f[j], f[i]
-	f[i].place, f[j].place = i, j
+	f[i].heapIndex, f[j].heapIndex = i, j
 }
 
-func (f *fullest) Push(x any) {
+func (f *subjectHeap) Push(x any) {
 	s := x.(*subject)
-	s.place = len(*f)
+	s.heapIndex = len(*f)
 	*f = append(*f, s)
 }
 
-func (f *fullest) Pop() any {
+func (f *subjectHeap) Pop() any {
 	last := len(*f) - 1
 	s := (*f)[last]
 	*f = (*f)[:last]

@@ -184,22 +184,22 @@ func (c *Config) allowance(workBits, vouches int) (r Room) {
 	vouches = min(max(vouches, 0), c.MaxVouches)
 	if workBits >= c.work() {
 		factor := int64(1) << min(workBits-c.work(), 30)
-		r = Room{times(c.Base.Entries, factor), times(c.Base.Bytes, factor)}
+		r = Room{saturatingMul(c.Base.Entries, factor), saturatingMul(c.Base.Bytes, factor)}
 	}
-	r.Entries = plus(r.Entries, times(c.PerVouch.Entries, int64(vouches)))
-	r.Bytes = plus(r.Bytes, times(c.PerVouch.Bytes, int64(vouches)))
+	r.Entries = saturatingAdd(r.Entries, saturatingMul(c.PerVouch.Entries, int64(vouches)))
+	r.Bytes = saturatingAdd(r.Bytes, saturatingMul(c.PerVouch.Bytes, int64(vouches)))
 	return Room{min(r.Entries, c.Max.Entries), min(r.Bytes, c.Max.Bytes)}
 }
 
-// times and plus stop at the largest number.
-func times(a, b int64) int64 {
+// saturatingMul and plus stop at the largest number.
+func saturatingMul(a, b int64) int64 {
 	if b > 0 && a > math.MaxInt64/b {
 		return math.MaxInt64
 	}
 	return a * b
 }
 
-func plus(a, b int64) int64 {
+func saturatingAdd(a, b int64) int64 {
 	if a > math.MaxInt64-b {
 		return math.MaxInt64
 	}

@@ -73,14 +73,14 @@ type Stats struct {
 type Quota struct {
 	cfg Config
 
-	mu         sync.Mutex
-	last       time.Time // that cfg.Now gave
-	now        int64     // all steps ahead since New, in nanoseconds
-	peers      *crowd
-	authors    *crowd
-	newcomers  limit
-	newcomerAt int64 // when the bucket of new authors is full
-	stats      Stats
+	mu               sync.Mutex
+	last             time.Time // that cfg.Now gave
+	now              int64     // all steps ahead since New, in nanoseconds
+	peers            *bucketTable
+	authors          *bucketTable
+	newAuthors       limit
+	newAuthorsFullAt int64 // when the bucket of new authors is full
+	stats            Stats
 }
 
 // New returns a quota with all buckets full.
@@ -91,9 +91,9 @@ func New(cfg Config) (*Quota, error) {
 	cfg = cfg.WithDefaults()
 	q := &Quota{
 		cfg: cfg, last: cfg.Now(),
-		peers:     newCrowd(cfg.MaxSubjects, cfg.PeerEntries, cfg.PeerBytes, cfg.PeerAuthors, cfg.PeerEvidence),
-		authors:   newCrowd(cfg.MaxSubjects, cfg.AuthorEntries, cfg.AuthorBytes),
-		newcomers: cfg.NewAuthors.limit(),
+		peers:      newBucketTable(cfg.MaxSubjects, cfg.PeerEntries, cfg.PeerBytes, cfg.PeerAuthors, cfg.PeerEvidence),
+		authors:    newBucketTable(cfg.MaxSubjects, cfg.AuthorEntries, cfg.AuthorBytes),
+		newAuthors: cfg.NewAuthors.limit(),
 	}
 	q.stats.Refused = map[Rule]uint64{}
 	for _, r := range rules() {
@@ -107,7 +107,7 @@ func (q *Quota) Hear(peer string, cost Cost) Decision {
 	cost = cost.positive()
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	d := q.charge(q.peers, peer, [numBuckets]int64{ofEntries: cost.Entries, ofBytes: cost.Bytes}, []hurdle{
+	d := q.charge(q.peers, peer, [numBuckets]int64{bucketEntries: cost.Entries, bucketBytes: cost.Bytes}, []rateRule{
 		{PeerEntries, "this peer sends too many entries (%s)", q.cfg.PeerEntries},
 		{PeerBytes, "this peer sends too many bytes (%s)", q.cfg.PeerBytes},
 	})
@@ -118,8 +118,8 @@ func (q *Quota) Hear(peer string, cost Cost) Decision {
 func (q *Quota) Begin(peer string) Decision {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	d := q.charge(q.peers, peer, [numBuckets]int64{ofAuthors: 1}, []hurdle{
-		ofAuthors: {PeerAuthors, "this peer brings too many new authors (%s)", q.cfg.PeerAuthors},
+	d := q.charge(q.peers, peer, [numBuckets]int64{bucketAuthors: 1}, []rateRule{
+		bucketAuthors: {PeerAuthors, "this peer brings too many new authors (%s)", q.cfg.PeerAuthors},
 	})
 	if d.OK {
 		q.stats.Begun++
@@ -132,8 +132,8 @@ func (q *Quota) Begin(peer string) Decision {
 func (q *Quota) Accuse(peer string) Decision {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	d := q.charge(q.peers, peer, [numBuckets]int64{ofEvidence: 1}, []hurdle{
-		ofEvidence: {PeerEvidence, "this peer sends too much evidence that proves nothing (%s)", q.cfg.PeerEvidence},
+	d := q.charge(q.peers, peer, [numBuckets]int64{bucketEvidence: 1}, []rateRule{
+		bucketEvidence: {PeerEvidence, "this peer sends too much evidence that proves nothing (%s)", q.cfg.PeerEvidence},
 	})
 	return q.count(d, Cost{}, &Cost{})
 }
@@ -142,7 +142,7 @@ func (q *Quota) Accuse(peer string) Decision {
 func (q *Quota) Proven(peer string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.peers.giveBack(peer, ofEvidence)
+	q.peers.refund(peer, bucketEvidence)
 }
 
 // Config is what the quota goes by, with defaults filled in.
@@ -161,23 +161,23 @@ func (q *Quota) publish(a Author, cost Cost) Decision {
 	if a.Exempt {
 		return Decision{OK: true}
 	}
-	if d := q.room(a, cost); !d.OK {
+	if d := q.checkAllowance(a, cost); !d.OK {
 		return d
 	}
-	now, newcomerAt := q.tick(), q.newcomerAt
+	now, newcomerAt := q.tick(), q.newAuthorsFullAt
 	if a.Held == (Room{}) {
-		after, wait := q.newcomers.take(newcomerAt, now, 1)
+		after, wait := q.newAuthors.take(newcomerAt, now, 1)
 		if wait != 0 {
-			return hurdle{NewAuthors, "there are too many new authors (%s)", q.cfg.NewAuthors}.refuse(wait)
+			return rateRule{NewAuthors, "there are too many new authors (%s)", q.cfg.NewAuthors}.refuse(wait)
 		}
 		newcomerAt = after
 	}
-	d := q.charge(q.authors, a.ID, [numBuckets]int64{ofEntries: cost.Entries, ofBytes: cost.Bytes}, []hurdle{
+	d := q.charge(q.authors, a.ID, [numBuckets]int64{bucketEntries: cost.Entries, bucketBytes: cost.Bytes}, []rateRule{
 		{AuthorEntries, "this author publishes too many entries (%s)", q.cfg.AuthorEntries},
 		{AuthorBytes, "this author publishes too many bytes (%s)", q.cfg.AuthorBytes},
 	})
 	if d.OK {
-		q.newcomerAt = newcomerAt
+		q.newAuthorsFullAt = newcomerAt
 	}
 	return d
 }
@@ -188,7 +188,7 @@ func (q *Quota) Keep(a Author, cost Cost) Decision {
 	cost = cost.positive()
 	d := Decision{OK: true}
 	if !a.Exempt {
-		d = q.room(a, cost)
+		d = q.checkAllowance(a, cost)
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -198,7 +198,7 @@ func (q *Quota) Keep(a Author, cost Cost) Decision {
 // Allowance is the room of an author.
 func (q *Quota) Allowance(a Author) Room { return q.cfg.allowance(a.WorkBits, a.Vouches) }
 
-func (q *Quota) room(a Author, cost Cost) Decision {
+func (q *Quota) checkAllowance(a Author, cost Cost) Decision {
 	if a.WorkBits < q.cfg.work() && a.Vouches < 1 {
 		return Decision{Rule: TooLittleWork, Reason: fmt.Sprintf(
 			"this author did %d bits of work, but needs %d, because nobody you trust vouches for it", a.WorkBits, q.cfg.work())}
@@ -212,7 +212,7 @@ func (q *Quota) room(a Author, cost Cost) Decision {
 		{RoomEntries, a.Held.Entries, cost.Entries, may.Entries, "entries"},
 		{RoomBytes, a.Held.Bytes, cost.Bytes, may.Bytes, "bytes"},
 	} {
-		if plus(max(r.held, 0), r.more) > r.allow {
+		if saturatingAdd(max(r.held, 0), r.more) > r.allow {
 			return Decision{Rule: r.rule, Reason: fmt.Sprintf(
 				"this author has %d %s here and wants to add %d; with %d bits of work and %d vouches, the limit is %d",
 				max(r.held, 0), r.what, r.more, a.WorkBits, max(a.Vouches, 0), r.allow)}
@@ -221,14 +221,14 @@ func (q *Quota) room(a Author, cost Cost) Decision {
 	return Decision{OK: true}
 }
 
-// hurdle is a rate with the words for having run into it.
-type hurdle struct {
+// rateRule is a rate with the words for having run into it.
+type rateRule struct {
 	rule Rule
 	text string // with %s for the rate's numbers
 	rate Rate
 }
 
-func (h hurdle) refuse(wait int64) Decision {
+func (h rateRule) refuse(wait int64) Decision {
 	d := Decision{Rule: h.rule, Reason: fmt.Sprintf(h.text, fmt.Sprintf("the limit is %d at once and %g a second", h.rate.Burst, h.rate.PerSecond))}
 	if wait == never {
 		d.Reason = fmt.Sprintf(h.text, fmt.Sprintf("the limit is %d at once", h.rate.Burst))
@@ -240,7 +240,7 @@ func (h hurdle) refuse(wait int64) Decision {
 }
 
 // charge takes from the buckets of a subject, for which there is a hurdle each.
-func (q *Quota) charge(c *crowd, id string, cost [numBuckets]int64, hurdles []hurdle) Decision {
+func (q *Quota) charge(c *bucketTable, id string, cost [numBuckets]int64, hurdles []rateRule) Decision {
 	if wait, short := c.take(id, q.tick(), cost); wait != 0 {
 		return hurdles[short].refuse(wait)
 	}
@@ -252,7 +252,7 @@ func (q *Quota) count(d Decision, cost Cost, passed *Cost) Decision {
 		q.stats.Refused[d.Rule]++
 		return d
 	}
-	passed.Entries, passed.Bytes = plus(passed.Entries, cost.Entries), plus(passed.Bytes, cost.Bytes)
+	passed.Entries, passed.Bytes = saturatingAdd(passed.Entries, cost.Entries), saturatingAdd(passed.Bytes, cost.Bytes)
 	return d
 }
 

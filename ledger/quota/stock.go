@@ -34,18 +34,18 @@ type Stock struct {
 	mu      sync.Mutex
 	logs    map[string]*Log
 	bytes   int64
-	refused refused
+	refused lastRefusal
 }
 
-// refused is who was refused last: until something is given up nobody who is no
+// lastRefusal is who was refused last: until something is given up nobody who is no
 // better needs to be compared with all logs again.
-type refused struct {
+type lastRefusal struct {
 	until time.Time
 	rank  rank
 }
 
-// refusedFor is how long that is believed.
-const refusedFor = time.Second
+// refusalTTL is how long that is believed.
+const refusalTTL = time.Second
 
 // NewStock returns an empty one. The configuration must be valid.
 func NewStock(cfg Config) *Stock {
@@ -91,7 +91,7 @@ func (s *Stock) Remove(author string) {
 		s.bytes -= l.Bytes
 		delete(s.logs, author)
 	}
-	s.refused = refused{}
+	s.refused = lastRefusal{}
 }
 
 // Totals are of all logs.
@@ -123,7 +123,7 @@ func (s *Stock) Admit(a Author, asked bool, cost Cost, regard func(author string
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	cost = cost.positive()
-	authors, bytes := int64(len(s.logs))-s.cfg.Total.Authors, plus(s.bytes, cost.Bytes)-s.cfg.Total.Bytes
+	authors, bytes := int64(len(s.logs))-s.cfg.Total.Authors, saturatingAdd(s.bytes, cost.Bytes)-s.cfg.Total.Bytes
 	if s.logs[a.ID] == nil {
 		authors++
 	} else {
@@ -133,13 +133,13 @@ func (s *Stock) Admit(a Author, asked bool, cost Cost, regard func(author string
 		return nil, Decision{OK: true}
 	}
 	now := s.cfg.Now()
-	mine := rank{asked: asked, vouches: a.Vouches, bits: a.WorkBits}
+	mine := rank{requested: asked, vouches: a.Vouches, bits: a.WorkBits}
 	if now.Before(s.refused.until) && mine.compare(s.refused.rank) <= 0 {
 		return nil, s.refuse(authors)
 	}
-	giveUp, ok := s.choose(a.ID, mine, authors, bytes, regard, frozen, now)
+	giveUp, ok := s.chooseEvictions(a.ID, mine, authors, bytes, regard, frozen, now)
 	if !ok {
-		s.refused = refused{now.Add(refusedFor), mine}
+		s.refused = lastRefusal{now.Add(refusalTTL), mine}
 		return nil, s.refuse(authors)
 	}
 	return giveUp, Decision{OK: true}
@@ -153,19 +153,19 @@ func (s *Stock) refuse(authors int64) Decision {
 	return Decision{Rule: TotalBytes, Reason: fmt.Sprintf("the logs here use %d of the %d bytes allowed, %s", s.bytes, s.cfg.Total.Bytes, none)}
 }
 
-// slack is the part of all room, 1 in so many, that is made at once.
-const slack = 256
+// evictionDivisor is the part of all room, 1 in so many, that is made at once.
+const evictionDivisor = 256
 
-// choose finds logs to give up that together free so many authors and bytes, the
+// chooseEvictions finds logs to give up that together free so many authors and bytes, the
 // least first, and rather more than that, so that it is not done for each one
 // anew.
-func (s *Stock) choose(self string, mine rank, authors, bytes int64, regard func(string) Regard, frozen func(string) bool, now time.Time) ([]string, bool) {
+func (s *Stock) chooseEvictions(self string, mine rank, authors, bytes int64, regard func(string) Regard, frozen func(string) bool, now time.Time) ([]string, bool) {
 	order, guilty := s.candidates(self, mine, regard, now)
 	var out []string
 	var freed, freedBytes int64
 	enough := func(more int64) bool {
-		return (authors <= 0 || freed >= authors+more*(s.cfg.Total.Authors/slack)) &&
-			(bytes <= 0 || freedBytes >= bytes+more*(s.cfg.Total.Bytes/slack))
+		return (authors <= 0 || freed >= authors+more*(s.cfg.Total.Authors/evictionDivisor)) &&
+			(bytes <= 0 || freedBytes >= bytes+more*(s.cfg.Total.Bytes/evictionDivisor))
 	}
 	for _, id := range order {
 		if enough(1) {
@@ -204,7 +204,7 @@ func (s *Stock) candidates(self string, mine rank, regard func(string) Regard, n
 			continue
 		}
 		its := rank{
-			asked: r.Asked || !l.Used.IsZero() && now.Sub(l.Used) < s.cfg.Unused, vouches: r.Vouches, bits: l.WorkBits, last: l.Since,
+			requested: r.Asked || !l.Used.IsZero() && now.Sub(l.Used) < s.cfg.Unused, vouches: r.Vouches, bits: l.WorkBits, last: l.Since,
 		}
 		if l.Used.After(its.last) {
 			its.last = l.Used
@@ -223,16 +223,16 @@ func (s *Stock) candidates(self string, mine rank, regard func(string) Regard, n
 
 // rank orders logs by how much they are worth keeping.
 type rank struct {
-	asked   bool // somebody here asks for it, or did lately
-	vouches int
-	bits    int
-	last    time.Time // when it came or was used
+	requested bool // somebody here asks for it, or did lately
+	vouches   int
+	bits      int
+	last      time.Time // when it came or was used
 }
 
 // compare leaves out the time.
 func (r rank) compare(o rank) int {
-	if r.asked != o.asked {
-		if r.asked {
+	if r.requested != o.requested {
+		if r.requested {
 			return 1
 		}
 		return -1

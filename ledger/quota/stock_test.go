@@ -44,7 +44,7 @@ func TestStockGivesUpTheLeast(t *testing.T) {
 		"this node's own":    {Author{ID: "x", Exempt: true}, false, nil, ""},
 		"one that is stored": {Author{ID: "old", WorkBits: 16}, false, nil, ""},
 	} {
-		s.refused = refused{}
+		s.refused = lastRefusal{}
 		got, d := admit(s, tt.a, tt.asked, 10, regards)
 		if d.Rule != tt.rule || d.OK != (tt.rule == "") || !slices.Equal(got, tt.want) {
 			t.Errorf("%s: %q, %+v", name, got, d)

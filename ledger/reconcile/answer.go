@@ -12,7 +12,7 @@ type outcome uint8
 const (
 	differing   outcome = iota // of one or four prints
 	differing16                // of sixteen
-	told                       // of a list: all heads that are not among its tags; or all there are
+	listed                     // of a list: all heads that are not among its tags; or all there are
 	tooMany                    // of a list: they do not fit
 )
 
@@ -48,7 +48,7 @@ func appendResult(b []byte, r *result) []byte {
 	return b
 }
 
-func encodeAnswer(results []result) []byte {
+func encodeResponse(results []result) []byte {
 	b := []byte{version}
 	for i := range results {
 		b = appendResult(b, &results[i])
@@ -56,9 +56,9 @@ func encodeAnswer(results []result) []byte {
 	return b
 }
 
-// decodeAnswer is strict: what it accepts, encodeAnswer writes again. It takes at
+// decodeResponse is strict: what it accepts, encodeResponse writes again. It takes at
 // most limit results. Whether they fit the groups is for the session to see.
-func decodeAnswer(b []byte, limit int) ([]result, error) {
+func decodeResponse(b []byte, limit int) ([]result, error) {
 	if len(b) > MaxAnswer {
 		return nil, fmt.Errorf("%w: %d bytes", ErrBadAnswer, len(b))
 	}
@@ -75,7 +75,7 @@ func decodeAnswer(b []byte, limit int) ([]result, error) {
 	if d.err == nil && len(results) == 0 {
 		d.fail("no results")
 	}
-	if d.err == nil && !bytes.Equal(encodeAnswer(results), b) {
+	if d.err == nil && !bytes.Equal(encodeResponse(results), b) {
 		d.fail("not the shortest form")
 	}
 	if d.err != nil {
@@ -95,7 +95,7 @@ func (d *decoder) result() result {
 		}
 		return r
 	case header == 0x20:
-		return result{outcome: told, heads: d.heads()}
+		return result{outcome: listed, heads: d.heads()}
 	case header == 0x30:
 		r := result{outcome: tooMany, count: d.uvarint()}
 		if r.count == 0 {

@@ -42,12 +42,12 @@ func (t *total) merge(o *total) {
 // A salt makes the prints and tags of a session unlike those of any other.
 type salt [8]byte
 
-// short is a print or a tag.
-type short [shortLen]byte
+// shortHash is a print or a tag.
+type shortHash [shortHashLen]byte
 
-const shortLen = 5
+const shortHashLen = 5
 
-func (s salt) print(t *total) short {
+func (s salt) fingerprint(t *total) shortHash {
 	var b [80]byte
 	copy(b[:], s[:])
 	binary.BigEndian.PutUint64(b[8:], t.count)
@@ -55,14 +55,14 @@ func (s salt) print(t *total) short {
 		binary.LittleEndian.PutUint64(b[16+8*i:], w)
 	}
 	h := sha256.Sum256(b[:])
-	return short(h[:shortLen])
+	return shortHash(h[:shortHashLen])
 }
 
-func (s salt) tag(it *item) short {
+func (s salt) tag(it *item) shortHash {
 	var b [72]byte
 	copy(b[:], s[:])
 	h := it.hash()
 	copy(b[8:], h[:])
 	sum := sha256.Sum256(b[:])
-	return short(sum[:shortLen])
+	return shortHash(sum[:shortHashLen])
 }

@@ -17,10 +17,10 @@ func TestDocumentedRequests(t *testing.T) {
 	s := salt{0x88, 0x99, 0xaa, 0xbb, 0xcc, 0xdd, 0xee, 0xff}
 	for frame, want := range map[string]request{
 		"01 8899aabbccddeeff  00 1122334455": {s, []group{
-			{span{}, onePrint, []short{{0x11, 0x22, 0x33, 0x44, 0x55}}},
+			{span{}, oneFingerprint, []shortHash{{0x11, 0x22, 0x33, 0x44, 0x55}}},
 		}},
 		"01 8899aabbccddeeff  e7 04 01 a1a2a3a4a5": {s, []group{
-			{span{4, 7}, list, []short{{0xa1, 0xa2, 0xa3, 0xa4, 0xa5}}},
+			{span{4, 7}, tagList, []shortHash{{0xa1, 0xa2, 0xa3, 0xa4, 0xa5}}},
 		}},
 	} {
 		got, err := decodeRequest(unhex(t, frame))
@@ -102,11 +102,11 @@ func TestBadAnswers(t *testing.T) {
 		"a head twice":       "01 20 02 " + id + "01" + id + id + "01" + id,
 		"more than asked":    "01 00 00 00 00",
 	} {
-		if r, err := decodeAnswer(unhex(t, frame), 3); !errors.Is(err, ErrBadAnswer) {
+		if r, err := decodeResponse(unhex(t, frame), 3); !errors.Is(err, ErrBadAnswer) {
 			t.Errorf("%s: %+v, %v", name, r, err)
 		}
 	}
-	if _, err := decodeAnswer(append([]byte{1}, make([]byte, MaxAnswer)...), MaxAnswer); !errors.Is(err, ErrBadAnswer) {
+	if _, err := decodeResponse(append([]byte{1}, make([]byte, MaxAnswer)...), MaxAnswer); !errors.Is(err, ErrBadAnswer) {
 		t.Errorf("too long: %v", err)
 	}
 }
@@ -161,12 +161,12 @@ func FuzzRequest(f *testing.F) {
 				t.Fatalf("group %d: %+v", i, g.span)
 			}
 		}
-		results, err := decodeAnswer(ans, len(r.groups))
+		results, err := decodeResponse(ans, len(r.groups))
 		if err != nil {
 			t.Fatal(err)
 		}
 		for i, res := range results {
-			if g := &r.groups[i]; res.outcome != told && (res.outcome != tooMany || g.kind != list) && !res.fits(g) {
+			if g := &r.groups[i]; res.outcome != listed && (res.outcome != tooMany || g.kind != tagList) && !res.fits(g) {
 				t.Fatalf("result %d: %+v", i, res)
 			}
 		}
@@ -180,15 +180,15 @@ func FuzzAnswer(f *testing.F) {
 	}
 	f.Add(unhex(f, "01 30 05 10 0102 20 00"))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		results, err := decodeAnswer(b, 1000)
+		results, err := decodeResponse(b, 1000)
 		if err != nil {
 			if !errors.Is(err, ErrBadAnswer) {
 				t.Fatal(err)
 			}
 			return
 		}
-		if !bytes.Equal(encodeAnswer(results), b) {
-			t.Fatalf("%x becomes %x", b, encodeAnswer(results))
+		if !bytes.Equal(encodeResponse(results), b) {
+			t.Fatalf("%x becomes %x", b, encodeResponse(results))
 		}
 	})
 }

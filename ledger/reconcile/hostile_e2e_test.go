@@ -22,13 +22,13 @@ func TestLyingResponder(t *testing.T) {
 			return []result{allDiffers(g)}
 		},
 		"more than can be told": func(_ *rand.Rand, _ int, g *group) []result {
-			if g.kind == list {
+			if g.kind == tagList {
 				return []result{{outcome: tooMany, count: 1 << 63}}
 			}
 			return []result{allDiffers(g)}
 		},
 		"a little too much": func(_ *rand.Rand, _ int, g *group) []result {
-			if g.kind == list {
+			if g.kind == tagList {
 				return []result{{outcome: tooMany, count: 1}}
 			}
 			return []result{allDiffers(g)}
@@ -37,16 +37,16 @@ func TestLyingResponder(t *testing.T) {
 			if i > 50 {
 				return nil
 			}
-			return []result{{outcome: told, heads: invented(r, g.span, 100)}}
+			return []result{{outcome: listed, heads: invented(r, g.span, 100)}}
 		},
 		"anything": func(r *rand.Rand, _ int, g *group) []result {
 			switch {
 			case r.IntN(50) == 0:
 				return nil
-			case g.kind == list && r.IntN(2) == 0:
+			case g.kind == tagList && r.IntN(2) == 0:
 				return []result{{outcome: tooMany, count: 1 + r.Uint64N(100_000)}}
-			case g.kind == list:
-				return []result{{outcome: told, heads: invented(r, g.span, r.IntN(3))}}
+			case g.kind == tagList:
+				return []result{{outcome: listed, heads: invented(r, g.span, r.IntN(3))}}
 			}
 			d := allDiffers(g)
 			d.mask &= uint16(r.Uint32())
@@ -89,9 +89,9 @@ func runLie(t *testing.T, x *Index, lie func(i int, g *group) []result) (c cost,
 		}
 		c.rounds++
 		c.asked += len(req)
-		next, _, done, err := s.Next(encodeAnswer(results))
-		if len(s.unsettled) > maxUnsettled || c.rounds > s.MaxRounds || len(req) > MaxRequest {
-			t.Fatalf("beyond all bounds: %+v, %d ranges", c, len(s.unsettled))
+		next, _, done, err := s.Next(encodeResponse(results))
+		if len(s.pending) > maxPendingRanges || c.rounds > s.MaxRounds || len(req) > MaxRequest {
+			t.Fatalf("beyond all bounds: %+v, %d ranges", c, len(s.pending))
 		}
 		if done || err != nil {
 			if _, _, done, again := s.Next([]byte{version, 0}); done || again == nil {
@@ -105,10 +105,10 @@ func runLie(t *testing.T, x *Index, lie func(i int, g *group) []result) (c cost,
 
 func allDiffers(g *group) result {
 	switch g.kind {
-	case list:
-		return result{outcome: told}
-	case sixteenPrints:
+	case tagList:
+		return result{outcome: listed}
+	case sixteenFingerprints:
 		return result{outcome: differing16, mask: 0xffff}
 	}
-	return result{outcome: differing, mask: 1<<len(g.shorts) - 1}
+	return result{outcome: differing, mask: 1<<len(g.hashes) - 1}
 }

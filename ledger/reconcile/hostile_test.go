@@ -50,11 +50,11 @@ func TestAnswersThatDoNotFit(t *testing.T) {
 		"too many for a print":    {many, []result{{outcome: tooMany, count: 1}}},
 		"a print for a list":      {many[:3], []result{{outcome: differing, mask: 1}}},
 		"sixteen for a list":      {many[:3], []result{{outcome: differing16, mask: 1}}},
-		"more than was asked for": {many, []result{{outcome: told, heads: one}, {outcome: told}}},
+		"more than was asked for": {many, []result{{outcome: listed, heads: one}, {outcome: listed}}},
 	} {
 		s := New(indexOf(t, row.mine...))
 		s.First()
-		if req, theirs, done, err := s.Next(encodeAnswer(row.answer)); !errors.Is(err, ErrBadAnswer) || req != nil || theirs != nil || done {
+		if req, theirs, done, err := s.Next(encodeResponse(row.answer)); !errors.Is(err, ErrBadAnswer) || req != nil || theirs != nil || done {
 			t.Errorf("%s: %x, %v, %v, %v", name, req, theirs, done, err)
 		}
 	}
@@ -65,14 +65,14 @@ func TestAnswersThatDoNotFit(t *testing.T) {
 		t.Fatal(err)
 	}
 	r, err := decodeRequest(req)
-	if err != nil || r.groups[0].kind != sixteenPrints {
+	if err != nil || r.groups[0].kind != sixteenFingerprints {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	if req, _, _, err = s.Next([]byte{version, 0x10, 0x80, 0}); err != nil { // only the last part differs
 		t.Fatal(err)
 	}
 	outside := invented(rand.New(rand.NewPCG(1, 1)), span{4, 3}, 1)
-	if _, _, _, err := s.Next(encodeAnswer([]result{{outcome: told, heads: outside}})); !errors.Is(err, ErrBadAnswer) {
+	if _, _, _, err := s.Next(encodeResponse([]result{{outcome: listed, heads: outside}})); !errors.Is(err, ErrBadAnswer) {
 		t.Errorf("a head outside of %x: %v", req, err)
 	}
 }
@@ -154,9 +154,9 @@ func BenchmarkHostileRequest(b *testing.B) {
 	heads, _ := differ(rand.New(rand.NewPCG(5, 5)), 100_000, 0)
 	x := indexOf(b, heads...)
 	for name, fill := range map[string]group{
-		"prints":      {span{depth: 14}, onePrint, make([]short, 1)},
-		"sixteens":    {span{depth: 8}, sixteenPrints, make([]short, 16)},
-		"empty lists": {span{depth: 15}, list, nil},
+		"prints":      {span{depth: 14}, oneFingerprint, make([]shortHash, 1)},
+		"sixteens":    {span{depth: 8}, sixteenFingerprints, make([]shortHash, 16)},
+		"empty lists": {span{depth: 15}, tagList, nil},
 	} {
 		b.Run(name, func(b *testing.B) {
 			e := newEncoder(salt{})
@@ -180,10 +180,10 @@ func TestAnswersAreBounded(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(8, 8))
 	x := NewIndex()
-	for _, it := range invented(r, span{}, 2*answerRoom+1000) {
+	for _, it := range invented(r, span{}, 2*headsPerResponse+1000) {
 		x.root.insert(&it, 0)
 	}
-	strange := make([]short, 1000) // tags that nothing has
+	strange := make([]shortHash, 1000) // tags that nothing has
 	for i := range strange {
 		strange[i][4], strange[i][3] = byte(i), byte(i>>8)
 	}
@@ -191,18 +191,18 @@ func TestAnswersAreBounded(t *testing.T) {
 		groups []group
 		want   []outcome
 	}{
-		"two that never fit":            {[]group{{span{1, 0}, list, nil}, {span{1, 1}, list, nil}}, []outcome{tooMany, tooMany}},
-		"one that would without tags":   {[]group{{span{1, 0}, list, strange}}, []outcome{tooMany}},
-		"one that fits before it":       {[]group{{span{2, 0}, list, nil}, {span{1, 1}, list, strange}}, []outcome{told}},
-		"two that do not fit together":  {[]group{{span{2, 0}, list, nil}, {span{2, 1}, list, nil}}, []outcome{told}},
-		"a print after what is too big": {[]group{{span{1, 0}, list, nil}, {span{1, 1}, onePrint, make([]short, 1)}}, []outcome{tooMany, differing}},
+		"two that never fit":            {[]group{{span{1, 0}, tagList, nil}, {span{1, 1}, tagList, nil}}, []outcome{tooMany, tooMany}},
+		"one that would without tags":   {[]group{{span{1, 0}, tagList, strange}}, []outcome{tooMany}},
+		"one that fits before it":       {[]group{{span{2, 0}, tagList, nil}, {span{1, 1}, tagList, strange}}, []outcome{listed}},
+		"two that do not fit together":  {[]group{{span{2, 0}, tagList, nil}, {span{2, 1}, tagList, nil}}, []outcome{listed}},
+		"a print after what is too big": {[]group{{span{1, 0}, tagList, nil}, {span{1, 1}, oneFingerprint, make([]shortHash, 1)}}, []outcome{tooMany, differing}},
 	} {
 		req := (&request{groups: row.groups}).encode()
 		ans, err := x.Respond(req)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
-		results, err := decodeAnswer(ans, len(row.groups))
+		results, err := decodeResponse(ans, len(row.groups))
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}

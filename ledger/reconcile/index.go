@@ -33,7 +33,7 @@ func (index *Index) Set(h Head) error {
 		if old.size > it.size || *old == it {
 			return nil
 		}
-		index.root.take(old.id, 0)
+		index.root.delete(old.id, 0)
 	}
 	index.root.insert(&it, 0)
 	return nil
@@ -48,7 +48,7 @@ func (index *Index) Remove(author ledger.AuthorID) {
 	index.mu.Lock()
 	defer index.mu.Unlock()
 	if index.root.find(&id, 0) != nil {
-		index.root.take(id, 0)
+		index.root.delete(id, 0)
 	}
 }
 
@@ -176,16 +176,16 @@ func (n *node) child(id *[32]byte, depth uint8) *node {
 	return *c
 }
 
-// take takes out the item with an id that is there. Small branches become
+// delete takes out the item with an id that is there. Small branches become
 // leaves again.
-func (n *node) take(id [32]byte, depth uint8) item {
+func (n *node) delete(id [32]byte, depth uint8) item {
 	var it item
 	if n.children == nil {
 		i, _ := n.search(&id)
 		it = n.bucket[i]
 		n.bucket = slices.Delete(n.bucket, i, i+1)
 	} else {
-		it = n.child(&id, depth).take(id, depth+nibble)
+		it = n.child(&id, depth).delete(id, depth+nibble)
 	}
 	n.total.remove(&it)
 	if n.children != nil && n.count <= maxBucket/2 {

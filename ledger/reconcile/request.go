@@ -19,10 +19,10 @@ const (
 type kind uint8
 
 const (
-	onePrint kind = iota
-	fourPrints
-	sixteenPrints
-	list
+	oneFingerprint kind = iota
+	fourFingerprints
+	sixteenFingerprints
+	tagList
 )
 
 // width is the bits by which a group of prints splits its range.
@@ -32,7 +32,7 @@ func (k kind) width() uint8 { return 2 * uint8(k) }
 type group struct {
 	span
 	kind   kind
-	shorts []short // prints, or the tags of a list in ascending order
+	hashes []shortHash // prints, or the tags of a list in ascending order
 }
 
 // request is what the initiator sends.
@@ -82,10 +82,10 @@ func (e *encoder) add(g *group) bool {
 	if skipped >= manySkipped {
 		b = binary.AppendUvarint(b, skipped-manySkipped)
 	}
-	if g.kind == list {
-		b = binary.AppendUvarint(b, uint64(len(g.shorts)))
+	if g.kind == tagList {
+		b = binary.AppendUvarint(b, uint64(len(g.hashes)))
 	}
-	for _, s := range g.shorts {
+	for _, s := range g.hashes {
 		b = append(b, s[:]...)
 	}
 	if len(b) > MaxRequest {
@@ -130,7 +130,7 @@ func (d *decoder) group(depth uint8, last *span) group {
 	if header&depthFlag != 0 {
 		g.depth = d.byte()
 	}
-	if g.depth > maxDepth || g.kind != list && g.depth+g.kind.width() > maxDepth {
+	if g.depth > maxDepth || g.kind != tagList && g.depth+g.kind.width() > maxDepth {
 		d.fail("too deep")
 		return g
 	}
@@ -148,25 +148,25 @@ func (d *decoder) group(depth uint8, last *span) group {
 		return g
 	}
 	n := uint64(1) << g.kind.width()
-	if g.kind == list {
+	if g.kind == tagList {
 		n = d.uvarint()
 	}
-	g.shorts = d.shorts(n)
-	if g.kind == list && !slices.IsSortedFunc(g.shorts, ascending) {
+	g.hashes = d.shortHashes(n)
+	if g.kind == tagList && !slices.IsSortedFunc(g.hashes, ascending) {
 		d.fail("tags out of order")
 	}
 	return g
 }
 
 // ascending makes slices.IsSortedFunc refuse equal neighbours too.
-func ascending(a, b short) int {
+func ascending(a, b shortHash) int {
 	if c := compare(a, b); c != 0 {
 		return c
 	}
 	return -1
 }
 
-func compare(a, b short) int { return bytes.Compare(a[:], b[:]) }
+func compare(a, b shortHash) int { return bytes.Compare(a[:], b[:]) }
 
 // decoder reads a frame up to the first error, from which on it reads zeros.
 type decoder struct {
@@ -214,14 +214,14 @@ func (d *decoder) uvarint() uint64 {
 	return v
 }
 
-func (d *decoder) shorts(n uint64) []short {
-	if n > uint64(len(d.rest)/shortLen) {
+func (d *decoder) shortHashes(n uint64) []shortHash {
+	if n > uint64(len(d.rest)/shortHashLen) {
 		d.fail("cut off")
 		return nil
 	}
-	out := make([]short, n)
+	out := make([]shortHash, n)
 	for i := range out {
-		copy(out[i][:], d.bytes(shortLen))
+		copy(out[i][:], d.bytes(shortHashLen))
 	}
 	return out
 }

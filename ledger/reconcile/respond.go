@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// heads are those that a request is answered from.
-type heads interface {
+// headSource are those that a request is answered from.
+type headSource interface {
 	totals(s span, width uint8) []total
 	items(s span, limit uint64) ([]item, uint64)
 }
@@ -23,13 +23,13 @@ func (index *Index) RespondWith(req []byte, also ...Head) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	var all heads = index
+	var all headSource = index
 	for _, h := range also {
 		it, err := itemOf(h)
 		if err != nil {
 			return nil, err
 		}
-		all = oneMore{all, it}
+		all = withExtraHead{all, it}
 	}
 	answer := []byte{version}
 	for i := range r.groups {
@@ -44,65 +44,65 @@ func (index *Index) RespondWith(req []byte, also ...Head) ([]byte, error) {
 
 // resultOf returns the result on a group, and false when it needs more than the
 // space that is left, in bytes, but would do with more.
-func resultOf(all heads, s salt, g *group, space int) (result, bool) {
+func resultOf(all headSource, s salt, g *group, space int) (result, bool) {
 	if space < 0 {
 		return result{}, false
 	}
-	if g.kind == list {
+	if g.kind == tagList {
 		return listOf(all, s, g, space/maxHead)
 	}
 	var sum total
 	res := result{outcome: differing}
-	if g.kind == sixteenPrints {
+	if g.kind == sixteenFingerprints {
 		res.outcome = differing16
 	}
 	for i, t := range all.totals(g.span, g.kind.width()) {
 		sum.merge(&t)
-		if s.print(&t) != g.shorts[i] {
+		if s.fingerprint(&t) != g.hashes[i] {
 			res.mask |= 1 << i
 		}
 	}
-	if res.mask != 0 && sum.count <= fewToTell && space >= fewToTell*maxHead {
-		if items, _ := all.items(g.span, fewToTell); items != nil {
-			return result{outcome: told, heads: items}, true
+	if res.mask != 0 && sum.count <= maxInlineHeads && space >= maxInlineHeads*maxHead {
+		if items, _ := all.items(g.span, maxInlineHeads); items != nil {
+			return result{outcome: listed, heads: items}, true
 		}
 	}
 	return res, true
 }
 
-// fewToTell is the number of heads in a range up to which they are told at once
+// maxInlineHeads is the number of heads in a range up to which they are told at once
 // when prints differ: cheaper than to go on splitting what the initiator has.
-const fewToTell = 2
+const maxInlineHeads = 2
 
 // listOf has room for so many heads.
-func listOf(all heads, s salt, g *group, room int) (result, bool) {
-	items, n := all.items(g.span, uint64(room+len(g.shorts)))
+func listOf(all headSource, s salt, g *group, room int) (result, bool) {
+	items, n := all.items(g.span, uint64(room+len(g.hashes)))
 	if items == nil {
-		return result{outcome: tooMany, count: n}, n > uint64(answerRoom+len(g.shorts))
+		return result{outcome: tooMany, count: n}, n > uint64(headsPerResponse+len(g.hashes))
 	}
 	fresh := items[:0]
 	for i := range items {
-		if _, ok := slices.BinarySearchFunc(g.shorts, s.tag(&items[i]), compare); !ok {
+		if _, ok := slices.BinarySearchFunc(g.hashes, s.tag(&items[i]), compare); !ok {
 			fresh = append(fresh, items[i])
 		}
 	}
 	if len(fresh) > room {
 		return result{outcome: tooMany, count: n}, false
 	}
-	return result{outcome: told, heads: fresh}, true
+	return result{outcome: listed, heads: fresh}, true
 }
 
-// answerRoom is how many heads fit at least into an answer of their own.
-const answerRoom = (MaxAnswer - 1 - maxResultHead) / maxHead
+// headsPerResponse is how many heads fit at least into an answer of their own.
+const headsPerResponse = (MaxAnswer - 1 - maxResultHead) / maxHead
 
-// oneMore are heads with one that they lack.
-type oneMore struct {
-	heads
+// withExtraHead are heads with one that they lack.
+type withExtraHead struct {
+	headSource
 	it item
 }
 
-func (m oneMore) totals(s span, width uint8) []total {
-	all := m.heads.totals(s, width)
+func (m withExtraHead) totals(s span, width uint8) []total {
+	all := m.headSource.totals(s, width)
 	for i := range all {
 		if s.child(width, uint8(i)).has(&m.it.id) {
 			all[i].add(&m.it)
@@ -111,8 +111,8 @@ func (m oneMore) totals(s span, width uint8) []total {
 	return all
 }
 
-func (m oneMore) items(s span, limit uint64) ([]item, uint64) {
-	items, n := m.heads.items(s, limit)
+func (m withExtraHead) items(s span, limit uint64) ([]item, uint64) {
+	items, n := m.headSource.items(s, limit)
 	if !s.has(&m.it.id) {
 		return items, n
 	}

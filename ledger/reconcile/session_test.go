@@ -272,12 +272,12 @@ func TestSaltChangesEverything(t *testing.T) {
 		t.Fatal(err)
 	}
 	all := indexOf(t, h).totals(span{}, 0)[0]
-	if a, b := (salt{1}), (salt{2}); a.print(&all) == b.print(&all) || a.tag(&it) == b.tag(&it) {
+	if a, b := (salt{1}), (salt{2}); a.fingerprint(&all) == b.fingerprint(&all) || a.tag(&it) == b.tag(&it) {
 		t.Error("what two sessions compare is the same")
 	}
 	other := all
 	other.count++
-	if (salt{}).print(&all) == (salt{}).print(&other) {
+	if (salt{}).fingerprint(&all) == (salt{}).fingerprint(&other) {
 		t.Error("the count is not in the print")
 	}
 }

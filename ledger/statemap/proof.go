@@ -21,12 +21,12 @@ const (
 // Proof shows the value of a key or that there is none. The zero Proof is that
 // of every key of the empty map.
 type Proof struct {
-	beside []Hash // beside the way, from the root down
-	other  *leaf  // where the way ends, if in another key
+	siblings []Hash // beside the way, from the root down
+	other    *leaf  // where the way ends, if in another key
 }
 
 // IsZero tells the proof of every key of the empty map.
-func (p Proof) IsZero() bool { return len(p.beside) == 0 && p.other == nil }
+func (p Proof) IsZero() bool { return len(p.siblings) == 0 && p.other == nil }
 
 // VerifyMember wants the map with this root to have this value for the key.
 func VerifyMember(root Hash, key, value []byte, p Proof) error {
@@ -46,7 +46,7 @@ func VerifyAbsent(root Hash, key []byte, p Proof) error {
 	if p.other.key == k {
 		return fmt.Errorf("%w: it shows that the key is there", ErrBadProof)
 	}
-	for depth := range p.beside {
+	for depth := range p.siblings {
 		if depth < maxDepth && bit(&k, depth) != bit(&p.other.key, depth) {
 			return fmt.Errorf("%w: the other key stands elsewhere", ErrBadProof)
 		}
@@ -56,18 +56,18 @@ func VerifyAbsent(root Hash, key []byte, p Proof) error {
 
 // verify wants the way of a key to lead from the root to a subtree.
 func (p Proof) verify(root Hash, key *Hash, end Hash) error {
-	if len(p.beside) > maxDepth {
-		return fmt.Errorf("%w: %d hashes, the limit is %d", ErrBadProof, len(p.beside), maxDepth)
+	if len(p.siblings) > maxDepth {
+		return fmt.Errorf("%w: %d hashes, the limit is %d", ErrBadProof, len(p.siblings), maxDepth)
 	}
-	if n := len(p.beside); n > 0 && p.beside[n-1] == (Hash{}) {
+	if n := len(p.siblings); n > 0 && p.siblings[n-1] == (Hash{}) {
 		return fmt.Errorf("%w: it goes further down than the tree", ErrBadProof)
 	}
 	h := end
-	for depth := len(p.beside) - 1; depth >= 0; depth-- {
+	for depth := len(p.siblings) - 1; depth >= 0; depth-- {
 		if bit(key, depth) == 0 {
-			h = hashNode(h, p.beside[depth])
+			h = hashNode(h, p.siblings[depth])
 		} else {
-			h = hashNode(p.beside[depth], h)
+			h = hashNode(p.siblings[depth], h)
 		}
 	}
 	if h != root {
@@ -78,10 +78,10 @@ func (p Proof) verify(root Hash, key *Hash, end Hash) error {
 
 // Encode returns the bytes described in the package comment.
 func (p Proof) Encode() []byte {
-	b := make([]byte, 0, 2+(len(p.beside)+2)*sha256.Size)
-	b = append(b, byte(len(p.beside)), 0)
-	for i := range p.beside {
-		b = append(b, p.beside[i][:]...)
+	b := make([]byte, 0, 2+(len(p.siblings)+2)*sha256.Size)
+	b = append(b, byte(len(p.siblings)), 0)
+	for i := range p.siblings {
+		b = append(b, p.siblings[i][:]...)
 	}
 	if p.other != nil {
 		b[1] = 1
@@ -99,13 +99,13 @@ func DecodeProof(b []byte) (Proof, error) {
 	n, end := int(b[0]), b[1]
 	b = b[2:]
 	for range n {
-		p.beside = append(p.beside, Hash(b[:sha256.Size]))
+		p.siblings = append(p.siblings, Hash(b[:sha256.Size]))
 		b = b[sha256.Size:]
 	}
 	if end == 1 {
 		p.other = &leaf{Hash(b[:sha256.Size]), Hash(b[sha256.Size:])}
 	}
-	if n > 0 && p.beside[n-1] == (Hash{}) {
+	if n > 0 && p.siblings[n-1] == (Hash{}) {
 		return Proof{}, fmt.Errorf("%w: it goes further down than the tree", ErrBadProof)
 	}
 	return p, nil

@@ -75,9 +75,9 @@ type Map struct {
 
 // node is a subtree that is not empty. Nodes never change.
 type node struct {
-	hash Hash
-	half [2]*node // of a node
-	leaf *leaf    // of a subtree with one key; then half is empty
+	hash     Hash
+	children [2]*node // of a node
+	leaf     *leaf    // of a subtree with one key; then half is empty
 }
 
 type leaf struct{ key, value Hash }
@@ -119,7 +119,7 @@ func newLeaf(l *leaf) *node { return &node{hash: hashLeaf(l.key, l.value), leaf:
 
 // newNode is the subtree of two halves that are not both empty.
 func newNode(half [2]*node) *node {
-	return &node{hash: hashNode(half[0].sum(), half[1].sum()), half: half}
+	return &node{hash: hashNode(half[0].sum(), half[1].sum()), children: half}
 }
 
 func (n *node) set(depth int, l *leaf, added *bool) *node {
@@ -133,7 +133,7 @@ func (n *node) set(depth int, l *leaf, added *bool) *node {
 		*added = true
 		return join(depth, n, newLeaf(l))
 	}
-	half := n.half
+	half := n.children
 	b := bit(&l.key, depth)
 	half[b] = half[b].set(depth+1, l, added)
 	return newNode(half)
@@ -161,7 +161,7 @@ func (n *node) without(depth int, key *Hash, deleted *bool) *node {
 	case n.leaf != nil:
 		return n
 	}
-	half := n.half
+	half := n.children
 	b := bit(key, depth)
 	half[b] = half[b].without(depth+1, key, deleted)
 	if !*deleted {
@@ -183,8 +183,8 @@ func (m *Map) Prove(key []byte) Proof {
 	n := m.root
 	for depth := 0; n != nil && n.leaf == nil; depth++ {
 		b := bit(&k, depth)
-		p.beside = append(p.beside, n.half[1-b].sum())
-		n = n.half[b]
+		p.siblings = append(p.siblings, n.children[1-b].sum())
+		n = n.children[b]
 	}
 	if n != nil && n.leaf.key != k {
 		p.other = n.leaf

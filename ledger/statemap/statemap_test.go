@@ -205,8 +205,8 @@ func TestProofTampering(t *testing.T) {
 			}
 		}
 	}
-	deeper := Proof{beside: make([]Hash, maxDepth+1)}
-	deeper.beside[maxDepth][0] = 1
+	deeper := Proof{siblings: make([]Hash, maxDepth+1)}
+	deeper.siblings[maxDepth][0] = 1
 	if VerifyAbsent(root, []byte("x"), deeper) == nil || VerifyMember(root, []byte("x"), nil, deeper) == nil {
 		t.Error("a proof that goes too deep was accepted")
 	}

@@ -13,7 +13,7 @@ import (
 // OpenAuthor opens the log of an author, whose first entry says who may sign.
 // When that is not who did, it reads the whole log for those who came after.
 func OpenAuthor(ctx context.Context, f Fetcher, author ledger.AuthorID) (*Reader, error) {
-	unverified, err := Open(ctx, f, unsigned)
+	unverified, err := Open(ctx, f, skipVerify)
 	if err != nil {
 		return nil, err
 	}
@@ -39,8 +39,8 @@ func OpenAuthor(ctx context.Context, f Fetcher, author ledger.AuthorID) (*Reader
 	return OpenAt(f, unverified.signed, verify)
 }
 
-// unsigned takes any checkpoint, whoever signed it.
-func unsigned(signed []byte) (ledger.Checkpoint, error) {
+// skipVerify takes any checkpoint, whoever signed it.
+func skipVerify(signed []byte) (ledger.Checkpoint, error) {
 	n, err := note.Parse(signed)
 	if err != nil {
 		return ledger.Checkpoint{}, err

@@ -28,15 +28,15 @@ func (p Path) String() string {
 	} else {
 		b.WriteString(strconv.Itoa(p.Level))
 	}
-	b.WriteString(number(p.N))
+	b.WriteString(formatIndex(p.N))
 	if p.Width != fullWidth {
 		fmt.Fprintf(&b, ".p/%d", p.Width)
 	}
 	return b.String()
 }
 
-// number writes 1234067 as /x001/x234/067.
-func number(n uint64) string {
+// formatIndex writes 1234067 as /x001/x234/067.
+func formatIndex(n uint64) string {
 	out := fmt.Sprintf("/%03d", n%1000)
 	for n /= 1000; n > 0; n /= 1000 {
 		out = fmt.Sprintf("/x%03d", n%1000) + out

@@ -33,10 +33,10 @@ func Handlers(s Source, report func(error)) http.Handler {
 	})
 }
 
-// aWhile is how long tiles may be kept without asking again. C2SP has them immutable, as
+// tileCacheControl is how long tiles may be kept without asking again. C2SP has them immutable, as
 // those of a log that only grows are; here an author who recovers from a theft replaces
 // what the thief signed.
-const aWhile = "public, max-age=300"
+const tileCacheControl = "public, max-age=300"
 
 func serve(w http.ResponseWriter, r *http.Request, l Log, path string, report func(error)) {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
@@ -48,7 +48,7 @@ func serve(w http.ResponseWriter, r *http.Request, l Log, path string, report fu
 	if path == "checkpoint" {
 		b, err := l.Checkpoint()
 		if err != nil {
-			refuse(w, err, report)
+			writeError(w, err, report)
 			return
 		}
 		w.Header().Set("Cache-Control", "no-cache")
@@ -57,17 +57,17 @@ func serve(w http.ResponseWriter, r *http.Request, l Log, path string, report fu
 	}
 	p, err := ParsePath(path)
 	if err != nil {
-		refuse(w, err, report)
+		writeError(w, err, report)
 		return
 	}
 	b, err := l.Tile(r.Context(), p)
 	if err != nil {
-		refuse(w, err, report)
+		writeError(w, err, report)
 		return
 	}
 	coded := p.Entries && acceptsGzip(r)
-	tag := tagOf(b, coded)
-	w.Header().Set("Cache-Control", aWhile)
+	tag := etagOf(b, coded)
+	w.Header().Set("Cache-Control", tileCacheControl)
 	w.Header().Set("ETag", tag)
 	if p.Entries {
 		w.Header().Set("Vary", "Accept-Encoding")
@@ -83,8 +83,8 @@ func serve(w http.ResponseWriter, r *http.Request, l Log, path string, report fu
 	send(w, "application/octet-stream", b)
 }
 
-// tagOf names the bytes of an answer, so that who kept them need not get them again.
-func tagOf(b []byte, coded bool) string {
+// etagOf names the bytes of an answer, so that who kept them need not get them again.
+func etagOf(b []byte, coded bool) string {
 	sum := sha256.Sum256(b)
 	if coded {
 		return fmt.Sprintf(`"%x-gzip"`, sum[:16])
@@ -117,7 +117,7 @@ func acceptsGzip(r *http.Request) bool {
 	return false
 }
 
-func refuse(w http.ResponseWriter, err error, report func(error)) {
+func writeError(w http.ResponseWriter, err error, report func(error)) {
 	status := http.StatusInternalServerError
 	if errors.Is(err, ErrBadPath) || errors.Is(err, ledger.ErrNotFound) || errors.Is(err, ledger.ErrUnknownAuthor) {
 		status = http.StatusNotFound

@@ -19,12 +19,12 @@ type Answer struct {
 }
 
 const (
-	textType  = "text/plain; charset=utf-8"
-	maxType   = 100                                      // bytes of a media type
-	maxAnswer = note.MaxSize + len("200 ") + maxType + 1 // bytes of an encoded answer
+	textType    = "text/plain; charset=utf-8"
+	maxType     = 100                                      // bytes of a media type
+	maxResponse = note.MaxSize + len("200 ") + maxType + 1 // bytes of an encoded answer
 )
 
-func answerError(err error) Answer {
+func errorResponse(err error) Answer {
 	var size *SizeError
 	if errors.As(err, &size) && !size.Fork {
 		return Answer{http.StatusConflict, sizeType, encodeSize(size.Size)}
@@ -67,7 +67,7 @@ func (a Answer) Encode() []byte {
 // ParseAnswer reads what Encode wrote.
 func ParseAnswer(b []byte) (Answer, error) {
 	line, body, ok := bytes.Cut(b, []byte("\n"))
-	if !ok || len(b) > maxAnswer {
+	if !ok || len(b) > maxResponse {
 		return Answer{}, fmt.Errorf("%w: %d bytes", ErrBadAnswer, len(b))
 	}
 	digits, mediaType, ok := strings.Cut(string(line), " ")

@@ -32,9 +32,9 @@ import (
 const (
 	journalsPart = "/journals"
 	journalsType = "text/x.dockchain.journals"
-	asksFor      = "asks "
-	// maxAsked is how far the clocks of an author and a witness may be apart.
-	maxAsked = time.Hour
+	queryPrefix  = "asks "
+	// maxClockSkew is how far the clocks of an author and a witness may be apart.
+	maxClockSkew = time.Hour
 )
 
 // KnownJournal is one that a witness has cosigned.
@@ -47,32 +47,32 @@ type KnownJournal struct {
 // AskJournals signs the question to a witness, by the origin of the author's log.
 func AskJournals(log string, to note.Key, at time.Time, key ledger.Key) ([]byte, error) {
 	return ledger.SignCheckpoint(ledger.Checkpoint{
-		Origin: log + journalsPart, Root: emptyRoot(), Extensions: asksFor + to.String() + " " + strconv.FormatInt(at.Unix(), 10) + "\n",
+		Origin: log + journalsPart, Root: emptyRoot(), Extensions: queryPrefix + to.String() + " " + strconv.FormatInt(at.Unix(), 10) + "\n",
 	}, key)
 }
 
-func isJournalsQuestion(origin string) bool {
+func isJournalsQuery(origin string) bool {
 	log, asks := strings.CutSuffix(origin, journalsPart)
 	_, name, _ := strings.Cut(log, "/l/")
 	_, err := ledger.ParseAuthorID(name)
 	return asks && err == nil
 }
 
-// isAskedNow reports whether the extension lines of a question name this witness and this hour.
-func (w *Witness) isAskedNow(lines string) bool {
+// isCurrentQuery reports whether the extension lines of a question name this witness and this hour.
+func (w *Witness) isCurrentQuery(lines string) bool {
 	line, ok := strings.CutSuffix(lines, "\n")
-	to, at, cut := strings.Cut(strings.TrimPrefix(line, asksFor), " ")
+	to, at, cut := strings.Cut(strings.TrimPrefix(line, queryPrefix), " ")
 	seconds, bad := parseSize(at)
-	return ok && cut && bad && strings.HasPrefix(line, asksFor) && to == w.key.String() &&
-		w.cfg.Now().Sub(time.Unix(int64(seconds), 0)).Abs() <= maxAsked
+	return ok && cut && bad && strings.HasPrefix(line, queryPrefix) && to == w.key.String() &&
+		w.cfg.Now().Sub(time.Unix(int64(seconds), 0)).Abs() <= maxClockSkew
 }
 
-// tellJournals answers the question, to nobody but the author.
-func (w *Witness) tellJournals(ctx context.Context, c ledger.Checkpoint, n note.Note) ([]byte, error) {
+// handleJournals answers the question, to nobody but the author.
+func (w *Witness) handleJournals(ctx context.Context, c ledger.Checkpoint, n note.Note) ([]byte, error) {
 	if err := w.cfg.Logs.Verify(ctx, c, n); err != nil {
 		return nil, fmt.Errorf("verifying question: %w", err)
 	}
-	if !w.isAskedNow(c.Extensions) {
+	if !w.isCurrentQuery(c.Extensions) {
 		return nil, fmt.Errorf("%w: the question is for another witness, or another time", ErrUntrusted)
 	}
 	all := strings.TrimSuffix(c.Origin, journalsPart) + journalPart
@@ -128,8 +128,8 @@ func (c *Client) Journals(ctx context.Context, question []byte) ([]KnownJournal,
 	return out, nil
 }
 
-// verifyJournalsQuestion wants a question to be asked by the author that known is about.
-func verifyJournalsQuestion(known *ledger.Proved, signed []byte) error {
+// verifyJournalsQuery wants a question to be asked by the author that known is about.
+func verifyJournalsQuery(known *ledger.Proved, signed []byte) error {
 	log, keys, err := newestKeys(known)
 	if err != nil {
 		return err

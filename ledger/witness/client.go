@@ -133,7 +133,7 @@ func (c *Client) cosign(ctx context.Context, n note.Note, head ledger.Checkpoint
 		case http.StatusOK:
 			sig, err := c.pick(n, a.Body)
 			if err == nil {
-				c.remember(head.Origin, head.Size)
+				c.setSize(head.Origin, head.Size)
 			}
 			return sig, err
 		case http.StatusConflict:
@@ -166,7 +166,7 @@ func (c *Client) conflict(a Answer, sent uint64, head ledger.Checkpoint) (uint64
 	case size == sent:
 		return 0, fmt.Errorf("%w: a conflict with the size that it has", ErrBadAnswer)
 	}
-	c.remember(head.Origin, size)
+	c.setSize(head.Origin, size)
 	return size, nil
 }
 
@@ -190,7 +190,7 @@ func (c *Client) size(origin string) uint64 {
 	return c.sizes[origin]
 }
 
-func (c *Client) remember(origin string, size uint64) {
+func (c *Client) setSize(origin string, size uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if _, known := c.sizes[origin]; !known && len(c.sizes) >= maxSizes {

@@ -62,19 +62,19 @@ import (
 
 // What can be wrong with a request. The answer to each is above.
 var (
-	ErrMalformed     = errors.New("malformed request to a witness")
-	ErrUnknownLog    = errors.New("witness does not know this log")
-	ErrUntrusted     = errors.New("checkpoint is not signed by its log")
-	ErrStale         = errors.New("witness has cosigned another size of this log")
-	ErrInconsistent  = errors.New("log does not continue what the witness cosigned")
-	ErrFork          = errors.New("log signed two roots for one size")
-	ErrConflict      = errors.New("witness record has changed in the meantime")
-	ErrBadAnswer     = errors.New("witness did not answer with a cosignature")
-	ErrAhead         = errors.New("witness has cosigned a longer log than this one")
-	errTooManyRaces  = errors.New("others kept writing the record of this log")
-	errBadRecord     = errors.New("record of a log is not one")
-	errOldTooLarge   = fmt.Errorf("%w: the old size is larger than the checkpoint", ErrMalformed)
-	errProofOfNought = fmt.Errorf("%w: a proof from size 0 has no lines", ErrInconsistent)
+	ErrMalformed      = errors.New("malformed request to a witness")
+	ErrUnknownLog     = errors.New("witness does not know this log")
+	ErrUntrusted      = errors.New("checkpoint is not signed by its log")
+	ErrStale          = errors.New("witness has cosigned another size of this log")
+	ErrInconsistent   = errors.New("log does not continue what the witness cosigned")
+	ErrFork           = errors.New("log signed two roots for one size")
+	ErrConflict       = errors.New("witness record has changed in the meantime")
+	ErrBadAnswer      = errors.New("witness did not answer with a cosignature")
+	ErrAhead          = errors.New("witness has cosigned a longer log than this one")
+	errTooManyRaces   = errors.New("others kept writing the record of this log")
+	errBadRecord      = errors.New("record of a log is not one")
+	errOldTooLarge    = fmt.Errorf("%w: the old size is larger than the checkpoint", ErrMalformed)
+	errProofFromEmpty = fmt.Errorf("%w: a proof from size 0 has no lines", ErrInconsistent)
 )
 
 // A SizeError is ErrStale with the size that the witness has cosigned. When

@@ -16,18 +16,18 @@ import (
 func (w *Witness) Serve(ctx context.Context, body []byte) (Answer, error) {
 	r, err := ParseRequest(body)
 	if err != nil {
-		return answerError(err), err
+		return errorResponse(err), err
 	}
-	if n, c, err := readCheckpoint(r.Checkpoint); err == nil && isJournalsQuestion(c.Origin) {
-		b, err := w.tellJournals(ctx, c, n)
+	if n, c, err := readCheckpoint(r.Checkpoint); err == nil && isJournalsQuery(c.Origin) {
+		b, err := w.handleJournals(ctx, c, n)
 		if err != nil {
-			return answerError(err), err
+			return errorResponse(err), err
 		}
 		return Answer{http.StatusOK, journalsType, b}, nil
 	}
 	sig, err := w.AddCheckpoint(ctx, r)
 	if err != nil {
-		return answerError(err), err
+		return errorResponse(err), err
 	}
 	return Answer{http.StatusOK, textType, note.EncodeSigs([]note.Sig{sig})}, nil
 }

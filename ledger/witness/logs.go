@@ -101,7 +101,7 @@ func Authors(p AuthorProver) Logs {
 			return err
 		}
 		if asks {
-			return verifyJournalsQuestion(known, n.Encode())
+			return verifyJournalsQuery(known, n.Encode())
 		}
 		if journal {
 			_, err := VerifyJournal(known, n.Encode())

@@ -67,7 +67,7 @@ func (w *Witness) AddCheckpoint(ctx context.Context, r Request) (note.Sig, error
 	if err != nil {
 		return note.Sig{}, err
 	}
-	if isJournalsQuestion(c.Origin) {
+	if isJournalsQuery(c.Origin) {
 		return note.Sig{}, ErrUnknownLog // it asks, and nothing of it is to stay
 	}
 	if err := w.cfg.Logs.Verify(ctx, c, n); err != nil {
@@ -129,7 +129,7 @@ func (w *Witness) compare(old Record, r Request, c ledger.Checkpoint) error {
 	}
 	if r.Old == 0 {
 		if len(r.Proof) > 0 {
-			return errProofOfNought
+			return errProofFromEmpty
 		}
 		return nil
 	}

@@ -145,22 +145,22 @@ type Backend interface {
 	Sighting(ctx context.Context, target string) (Sighted, error)
 	ExplainPolicy(context.Context, PolicyRequest) (PolicyStatus, error)
 	Clock(context.Context) (ClockStatus, error)
-	keeper
+	storageBackend
 }
 
 // Bodies that are not types of the exchange.
 type (
-	searchAnswer struct {
+	searchResponse struct {
 		Total   int     `json:"total"`
 		Results []Found `json:"results"`
 	}
-	peersAnswer struct {
+	peersResponse struct {
 		Peers []PeerStatus `json:"peers"`
 	}
-	aliasesAnswer struct {
+	aliasesResponse struct {
 		Aliases []Alias `json:"aliases"`
 	}
-	versionAnswer struct {
+	versionResponse struct {
 		Version string `json:"version"`
 	}
 	aliasRequest struct {
@@ -180,9 +180,9 @@ type (
 	appendRequest struct {
 		Proposal string `json:"proposal"`
 	}
-	emptyRequest   struct{}
-	rebuildRequest struct{}
-	rebuildAnswer  struct {
+	emptyRequest    struct{}
+	rebuildRequest  struct{}
+	rebuildResponse struct {
 		Entries int `json:"entries"`
 	}
 )

@@ -7,17 +7,17 @@ import (
 )
 
 func (s *server) author(w http.ResponseWriter, r *http.Request) {
-	answer(w, r, func(ctx context.Context) (AuthorStatus, error) {
+	respond(w, r, func(ctx context.Context) (AuthorStatus, error) {
 		return s.backend.Author(ctx, r.URL.Query().Get("author"))
 	})
 }
 
 func (s *server) rotate(w http.ResponseWriter, r *http.Request) {
-	change(w, r, func(ctx context.Context, _ emptyRequest) (AuthorStatus, error) { return s.backend.RotateKeys(ctx) })
+	handleJSON(w, r, func(ctx context.Context, _ emptyRequest) (AuthorStatus, error) { return s.backend.RotateKeys(ctx) })
 }
 
 func (s *server) recoverKeys(w http.ResponseWriter, r *http.Request) {
-	change(w, r, func(ctx context.Context, req RecoverRequest) (Recovered, error) {
+	handleJSON(w, r, func(ctx context.Context, req RecoverRequest) (Recovered, error) {
 		return s.backend.RecoverKeys(ctx, req)
 	})
 }
@@ -28,8 +28,8 @@ type Restored interface {
 	NobodyElse(context.Context) (AuthorStatus, error)
 }
 
-func (s *server) nobodyElse(w http.ResponseWriter, r *http.Request) {
-	change(w, r, func(ctx context.Context, _ emptyRequest) (AuthorStatus, error) {
+func (s *server) confirmSoleWriter(w http.ResponseWriter, r *http.Request) {
+	handleJSON(w, r, func(ctx context.Context, _ emptyRequest) (AuthorStatus, error) {
 		if s.Restored == nil {
 			return AuthorStatus{}, ErrNotFound
 		}
@@ -38,10 +38,10 @@ func (s *server) nobodyElse(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *server) retire(w http.ResponseWriter, r *http.Request) {
-	change(w, r, func(ctx context.Context, _ emptyRequest) (AuthorStatus, error) { return s.backend.RetireAuthor(ctx) })
+	handleJSON(w, r, func(ctx context.Context, _ emptyRequest) (AuthorStatus, error) { return s.backend.RetireAuthor(ctx) })
 }
 
-func (s *server) revoke(w http.ResponseWriter, r *http.Request) { change(w, r, s.backend.Revoke) }
+func (s *server) revoke(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.backend.Revoke) }
 
 // Author tells who speaks for an author.
 func (c *Client) Author(ctx context.Context, name string) (AuthorStatus, error) {

@@ -17,14 +17,14 @@ type Backups interface {
 	Backup(ctx context.Context, w io.Writer, images bool) error
 }
 
-func (s *server) backups(mux *router) {
+func (s *server) backupsRoutes(mux *router) {
 	if s.Backups != nil {
 		mux.HandleFunc("GET /api/v1/backup", s.backup)
 	}
 }
 
 func (s *server) backup(w http.ResponseWriter, r *http.Request) {
-	if err := mayHaveKeys(r.Context()); err != nil {
+	if err := authorizeKeyAccess(r.Context()); err != nil {
 		writeError(w, err)
 		return
 	}
@@ -37,7 +37,7 @@ func (s *server) backup(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	w.Header().Set("Content-Type", "application/x-tar")
-	to := &patient{w: w, rc: http.NewResponseController(w)}
+	to := &deadlineWriter{w: w, rc: http.NewResponseController(w)}
 	if err := s.Backups.Backup(r.Context(), to, images); err != nil {
 		if to.begun {
 			s.Log.Warn("a backup was not completed", "err", err)
@@ -47,16 +47,16 @@ func (s *server) backup(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// patient writes for as long as the reader reads.
-type patient struct {
+// deadlineWriter writes for as long as the reader reads.
+type deadlineWriter struct {
 	w     io.Writer
 	rc    *http.ResponseController
 	begun bool
 }
 
-func (p *patient) Write(b []byte) (int, error) {
+func (p *deadlineWriter) Write(b []byte) (int, error) {
 	p.begun = true
-	_ = p.rc.SetWriteDeadline(time.Now().Add(writeWithin)) // in process there is none
+	_ = p.rc.SetWriteDeadline(time.Now().Add(writeTimeout)) // in process there is none
 	return p.w.Write(b)
 }
 
@@ -67,10 +67,10 @@ func withConn(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, connKey{}, c)
 }
 
-// mayHaveKeys lets those have the node's private keys who can read them anyway: this
+// authorizeKeyAccess lets those have the node's private keys who can read them anyway: this
 // process, its user and root. Others may have been given the socket to use the node, and a
 // token is for programs and pages.
-func mayHaveKeys(ctx context.Context) error {
+func authorizeKeyAccess(ctx context.Context) error {
 	switch c := ctx.Value(connKey{}).(type) {
 	case nil:
 		if ctx.Value(http.LocalAddrContextKey) == nil {
@@ -107,7 +107,7 @@ type archiveBody struct {
 func (b *archiveBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	if err != nil && !errors.Is(err, io.EOF) {
-		err = cutShort(b.ctx, err)
+		err = truncatedError(b.ctx, err)
 	}
 	return n, err
 }

@@ -22,23 +22,23 @@ type Blocks interface {
 	Unblock(ctx context.Context, target string) (Block, error)
 }
 
-type blocksAnswer struct {
+type blocksResponse struct {
 	Blocks []Block `json:"blocks"`
 }
 
-func (s *server) blocks(mux *router) {
+func (s *server) blocksRoutes(mux *router) {
 	if s.Blocks == nil {
 		return
 	}
 	mux.HandleFunc("GET /api/v1/blocks", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (blocksAnswer, error) {
+		respond(w, r, func(ctx context.Context) (blocksResponse, error) {
 			all, err := s.Blocks.Blocks(ctx)
-			return blocksAnswer{orEmpty(all)}, err
+			return blocksResponse{orEmpty(all)}, err
 		})
 	})
-	mux.HandleFunc("PUT /api/v1/blocks", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Blocks.Block) })
+	mux.HandleFunc("PUT /api/v1/blocks", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Blocks.Block) })
 	mux.HandleFunc("DELETE /api/v1/blocks", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (Block, error) { return s.Blocks.Unblock(ctx, r.URL.Query().Get("target")) })
+		respond(w, r, func(ctx context.Context) (Block, error) { return s.Blocks.Unblock(ctx, r.URL.Query().Get("target")) })
 	})
 }
 
@@ -46,7 +46,7 @@ var _ Blocks = (*Client)(nil)
 
 // Blocks lists what is blocked, the newest first.
 func (c *Client) Blocks(ctx context.Context) ([]Block, error) {
-	var res blocksAnswer
+	var res blocksResponse
 	err := c.call(ctx, http.MethodGet, "blocks", nil, &res)
 	return res.Blocks, err
 }

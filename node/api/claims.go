@@ -24,23 +24,23 @@ type Claims interface {
 	EndClaim(context.Context, ClaimRequest) (Said, error)
 }
 
-type claimsAnswer struct {
+type claimsResponse struct {
 	Claims []OwnClaim `json:"claims"`
 }
 
-func (s *server) claims(mux *router) {
+func (s *server) claimsRoutes(mux *router) {
 	if s.Claims == nil {
 		return
 	}
 	mux.HandleFunc("GET /api/v1/author/claims", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (claimsAnswer, error) {
+		respond(w, r, func(ctx context.Context) (claimsResponse, error) {
 			all, err := s.Claims.Claims(ctx)
-			return claimsAnswer{orEmpty(all)}, err
+			return claimsResponse{orEmpty(all)}, err
 		})
 	})
-	mux.HandleFunc("POST /api/v1/author/claims", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Claims.Claim) })
+	mux.HandleFunc("POST /api/v1/author/claims", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Claims.Claim) })
 	mux.HandleFunc("DELETE /api/v1/author/claims/{name...}", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (Said, error) {
+		respond(w, r, func(ctx context.Context) (Said, error) {
 			return s.Claims.EndClaim(ctx, ClaimRequest{Name: r.PathValue("name"), Way: Way{Propose: r.URL.Query().Get("propose") == "true"}})
 		})
 	})
@@ -50,7 +50,7 @@ var _ Claims = (*Client)(nil)
 
 // Claims lists the names that the node's author claims.
 func (c *Client) Claims(ctx context.Context) ([]OwnClaim, error) {
-	var res claimsAnswer
+	var res claimsResponse
 	err := c.call(ctx, http.MethodGet, "author/claims", nil, &res)
 	return res.Claims, err
 }

@@ -16,8 +16,8 @@ import (
 	"syscall"
 )
 
-// maxAnswer bounds one document or line of an answer, in bytes.
-const maxAnswer = 64 << 20
+// maxResponseSize bounds one document or line of an answer, in bytes.
+const maxResponseSize = 64 << 20
 
 // Client speaks the API. It is a Backend, so whatever works on an exchange
 // works on a node in another process.
@@ -47,7 +47,7 @@ func NewTCPClient(addr, token string) *Client {
 
 // NewLocalClient speaks to a handler of this process.
 func NewLocalClient(h http.Handler) *Client {
-	return newClient("http://localhost", "", inProcess{h})
+	return newClient("http://localhost", "", inProcessTransport{h})
 }
 
 // newClient follows no redirect: a node has none, and http.Client would take the token
@@ -91,7 +91,7 @@ func (c *Client) Fetch(ctx context.Context, req FetchRequest, progress func(Prog
 
 // RebuildIndex folds the catalogue anew and gives the number of ledger entries read.
 func (c *Client) RebuildIndex(ctx context.Context, progress func(Progress)) (int, error) {
-	var res rebuildAnswer
+	var res rebuildResponse
 	err := c.stream(ctx, "index/rebuild", rebuildRequest{}, progress, &res)
 	return res.Entries, err
 }
@@ -112,7 +112,7 @@ func (c *Client) Search(ctx context.Context, req SearchRequest) ([]Found, int, e
 			q.Set(name, strconv.Itoa(value))
 		}
 	}
-	var res searchAnswer
+	var res searchResponse
 	err := c.call(ctx, http.MethodGet, "search?"+q.Encode(), nil, &res)
 	return res.Results, res.Total, err
 }
@@ -133,7 +133,7 @@ func (c *Client) Show(ctx context.Context, target string) (Shown, error) {
 
 // Aliases lists the petnames.
 func (c *Client) Aliases(ctx context.Context) ([]Alias, error) {
-	var res aliasesAnswer
+	var res aliasesResponse
 	err := c.call(ctx, http.MethodGet, "aliases", nil, &res)
 	return res.Aliases, err
 }
@@ -156,7 +156,7 @@ func (c *Client) RemoveAlias(ctx context.Context, name string) error {
 
 // Peers lists the peers that the node knows.
 func (c *Client) Peers(ctx context.Context) ([]PeerStatus, error) {
-	var res peersAnswer
+	var res peersResponse
 	err := c.call(ctx, http.MethodGet, "peers", nil, &res)
 	return res.Peers, err
 }
@@ -175,7 +175,7 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 
 // Version is that of the node, which may differ from the command's.
 func (c *Client) Version(ctx context.Context) (string, error) {
-	var res versionAnswer
+	var res versionResponse
 	err := c.call(ctx, http.MethodGet, "version", nil, &res)
 	return res.Version, err
 }
@@ -215,7 +215,7 @@ func (c *Client) do(ctx context.Context, method, path string, body any) (*http.R
 	}
 	if res.StatusCode >= 300 {
 		defer res.Body.Close()
-		return nil, answeredError(res)
+		return nil, responseError(res)
 	}
 	return res, nil
 }
@@ -235,9 +235,9 @@ func dialError(err error) error {
 	return fmt.Errorf("asking the node: %w", err)
 }
 
-func answeredError(res *http.Response) error {
-	var l line
-	b, err := io.ReadAll(io.LimitReader(res.Body, maxAnswer))
+func responseError(res *http.Response) error {
+	var l streamLine
+	b, err := io.ReadAll(io.LimitReader(res.Body, maxResponseSize))
 	if err == nil {
 		err = json.Unmarshal(b, &l)
 	}
@@ -256,9 +256,9 @@ func (c *Client) call(ctx context.Context, method, path string, body, into any) 
 	if into == nil {
 		return nil
 	}
-	d := json.NewDecoder(io.LimitReader(res.Body, maxAnswer))
+	d := json.NewDecoder(io.LimitReader(res.Body, maxResponseSize))
 	if err := d.Decode(into); err != nil {
-		return cutShort(ctx, err)
+		return truncatedError(ctx, err)
 	}
 	return nil
 }
@@ -271,12 +271,12 @@ func (c *Client) stream(ctx context.Context, path string, body any, progress fun
 	}
 	defer res.Body.Close()
 	lines := bufio.NewScanner(res.Body)
-	lines.Buffer(make([]byte, 0, 64<<10), maxAnswer)
+	lines.Buffer(make([]byte, 0, 64<<10), maxResponseSize)
 	for lines.Scan() {
-		var l line
+		var l streamLine
 		switch err := json.Unmarshal(lines.Bytes(), &l); {
 		case err != nil:
-			return cutShort(ctx, err)
+			return truncatedError(ctx, err)
 		case l.Error != nil:
 			return l.Error
 		case l.Result != nil:
@@ -288,11 +288,11 @@ func (c *Client) stream(ctx context.Context, path string, body any, progress fun
 			progress(*l.Progress)
 		}
 	}
-	return cutShort(ctx, lines.Err())
+	return truncatedError(ctx, lines.Err())
 }
 
-// cutShort is the error of an answer that ended before its end.
-func cutShort(ctx context.Context, err error) error {
+// truncatedError is the error of an answer that ended before its end.
+func truncatedError(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}

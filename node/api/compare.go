@@ -32,17 +32,17 @@ type Comparer interface {
 	Rebuild(context.Context, RebuildRequest, func(Progress)) (Rebuild, error)
 }
 
-func (s *server) comparing(mux *router) {
+func (s *server) compareRoutes(mux *router) {
 	if s.Comparer == nil {
 		return
 	}
 	mux.HandleFunc("POST /api/v1/diff", func(w http.ResponseWriter, r *http.Request) {
-		r, done := s.withLent(r)
+		r, done := s.withClientResources(r)
 		defer done()
 		stream(s, w, r, s.Comparer.Diff)
 	})
 	mux.HandleFunc("POST /api/v1/rebuild", func(w http.ResponseWriter, r *http.Request) {
-		r, done := s.withLent(r)
+		r, done := s.withClientResources(r)
 		defer done()
 		stream(s, w, r, s.Comparer.Rebuild)
 	})

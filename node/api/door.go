@@ -39,7 +39,7 @@ type Door struct {
 }
 
 // guardClient refuses clients that are not among Only.
-func (d Door) guardClient(next http.Handler, refuse refusal) http.Handler {
+func (d Door) guardClient(next http.Handler, refuse rejectFunc) http.Handler {
 	if d.Only == nil {
 		return next
 	}
@@ -65,9 +65,9 @@ func (d Door) Clients(next http.Handler) http.Handler {
 	cross := http.NewCrossOriginProtection()
 	next = d.guardUsers(next)
 	return d.guardClient(guardHost(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		r = d.behindProxy(r)
+		r = d.applyForwarded(r)
 		err := cross.Check(r)
-		if err == nil && foreign(r) {
+		if err == nil && isCrossOrigin(r) {
 			err = fmt.Errorf("cross-origin request")
 		}
 		if err != nil {
@@ -75,20 +75,20 @@ func (d Door) Clients(next http.Handler) http.Handler {
 			return
 		}
 		next.ServeHTTP(w, r)
-	}), d.knows, refuseClient), refuseClient)
+	}), d.isKnownHost, refuseClient), refuseClient)
 }
 
 // API guards the JSON API, as GuardTCP.
 func (d Door) API(next http.Handler, token string) http.Handler {
-	return d.guardClient(guardHost(guardOrigin(guardToken(limitBody(next), token, d.Private)), d.knows, writeError), writeError)
+	return d.guardClient(guardHost(guardOrigin(guardToken(limitBody(next), token, d.Private)), d.isKnownHost, writeError), writeError)
 }
 
-// knows tells whether a host is one of the names of this listener.
-func (d Door) knows(host string) bool {
+// isKnownHost tells whether a host is one of the names of this listener.
+func (d Door) isKnownHost(host string) bool {
 	if host == "" {
 		return false
 	}
-	return d.hasHost(host) || d.Certificate != nil && d.Certificate.names(host)
+	return d.hasHost(host) || d.Certificate != nil && d.Certificate.coversHost(host)
 }
 
 // Listen makes a listener speak TLS, if there is a certificate.
@@ -112,9 +112,9 @@ var ErrBadCertificate = errors.New("the certificate cannot be used")
 type Certificate struct {
 	certFile, keyFile string
 
-	mu   sync.Mutex
-	cert *tls.Certificate
-	read [2]time.Time // when the files were changed that cert is from
+	mu       sync.Mutex
+	cert     *tls.Certificate
+	modTimes [2]time.Time // when the files were changed that cert is from
 }
 
 // LoadCertificate reads both files.
@@ -129,14 +129,14 @@ func LoadCertificate(certFile, keyFile string) (*Certificate, error) {
 func (c *Certificate) Current() (*tls.Certificate, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	changed, err := modified(c.certFile, c.keyFile)
-	if err == nil && c.cert != nil && changed == c.read {
+	changed, err := modTimes(c.certFile, c.keyFile)
+	if err == nil && c.cert != nil && changed == c.modTimes {
 		return c.cert, nil
 	}
 	if err == nil {
 		var cert tls.Certificate
 		if cert, err = loadPair(c.certFile, c.keyFile); err == nil {
-			c.cert, c.read = &cert, changed
+			c.cert, c.modTimes = &cert, changed
 			return c.cert, nil
 		}
 	}
@@ -155,12 +155,12 @@ func loadPair(certFile, keyFile string) (tls.Certificate, error) {
 	return tls.X509KeyPair(cert, key)
 }
 
-func (c *Certificate) names(host string) bool {
+func (c *Certificate) coversHost(host string) bool {
 	cert, err := c.Current()
 	return err == nil && cert.Leaf != nil && cert.Leaf.VerifyHostname(host) == nil
 }
 
-func modified(files ...string) (out [2]time.Time, err error) {
+func modTimes(files ...string) (out [2]time.Time, err error) {
 	for i, f := range files {
 		info, err := os.Stat(f)
 		if err != nil {

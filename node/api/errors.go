@@ -100,7 +100,7 @@ const codeInternal = "internal"
 // Advice is what a command makes of an error: its exit code, and the next step where
 // there is one to tell. ok: the error is a known one.
 func Advice(err error) (exit int, hint string, ok bool) {
-	p, ok := problem.Of(err)
+	p, ok := problem.Lookup(err)
 	var told *Error
 	if errors.As(err, &told) && told.Hint != "" {
 		p.Hint = told.Hint
@@ -137,9 +137,9 @@ func (e *Error) Unwrap() error {
 func wireError(err error) (*Error, int) {
 	e := &Error{Code: codeInternal, Message: err.Error()}
 	status := http.StatusInternalServerError
-	if p, ok := problem.Of(err); ok && p.Code != "" {
+	if p, ok := problem.Lookup(err); ok && p.Code != "" {
 		e.Code, status = p.Code, p.Status
-		if general, _ := problem.Of(p.Err); p.Hint != general.Hint {
+		if general, _ := problem.Lookup(p.Err); p.Hint != general.Hint {
 			e.Hint = p.Hint
 		}
 	}
@@ -153,8 +153,8 @@ func wireError(err error) (*Error, int) {
 	return e, status
 }
 
-// line is one line of a stream; an error answer is a line with only Error.
-type line struct {
+// streamLine is one line of a stream; an error answer is a line with only Error.
+type streamLine struct {
 	Progress *Progress       `json:"progress,omitempty"`
 	Result   json.RawMessage `json:"result,omitempty"`
 	Error    *Error          `json:"error,omitempty"`
@@ -162,7 +162,7 @@ type line struct {
 
 func writeError(w http.ResponseWriter, err error) {
 	e, status := wireError(err)
-	writeJSON(w, status, line{Error: e})
+	writeJSON(w, status, streamLine{Error: e})
 }
 
 // writeJSON answers one document. A reader that went away is not our error.
@@ -175,7 +175,7 @@ func writeJSON(w http.ResponseWriter, status int, v any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.Header().Set("Cache-Control", "no-store")
-	giveTime(w)
+	resetWriteDeadline(w)
 	w.WriteHeader(status)
 	_, _ = w.Write(append(b, '\n'))
 }

@@ -30,23 +30,23 @@ type Fetches interface {
 	StopFetch(ctx context.Context, which string) error
 }
 
-type fetchesAnswer struct {
+type fetchesResponse struct {
 	Fetches []FetchRecord `json:"fetches"`
 }
 
-func (s *server) fetches(mux *router) {
+func (s *server) fetchesRoutes(mux *router) {
 	if s.Fetches == nil {
 		return
 	}
-	mux.HandleFunc("POST /api/v1/fetches", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Fetches.AskFetch) })
+	mux.HandleFunc("POST /api/v1/fetches", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Fetches.AskFetch) })
 	mux.HandleFunc("GET /api/v1/fetches", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (fetchesAnswer, error) {
+		respond(w, r, func(ctx context.Context) (fetchesResponse, error) {
 			list, err := s.Fetches.Fetches(ctx)
-			return fetchesAnswer{orEmpty(list)}, err
+			return fetchesResponse{orEmpty(list)}, err
 		})
 	})
 	mux.HandleFunc("DELETE /api/v1/fetches/{id}", func(w http.ResponseWriter, r *http.Request) {
-		done(w, s.Fetches.StopFetch(r.Context(), r.PathValue("id")))
+		respondEmpty(w, s.Fetches.StopFetch(r.Context(), r.PathValue("id")))
 	})
 }
 
@@ -61,7 +61,7 @@ func (c *Client) AskFetch(ctx context.Context, req FetchAsked) (FetchRecord, err
 
 // Fetches lists these, the newest first.
 func (c *Client) Fetches(ctx context.Context) ([]FetchRecord, error) {
-	var res fetchesAnswer
+	var res fetchesResponse
 	err := c.call(ctx, http.MethodGet, "fetches", nil, &res)
 	return res.Fetches, err
 }

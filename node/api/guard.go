@@ -34,7 +34,7 @@ func GuardTCP(next http.Handler, token string, hosts ...string) http.Handler {
 // GuardSocket stands before a handler on a unix socket, whose file mode says
 // who may connect.
 func GuardSocket(next http.Handler) http.Handler {
-	return guardHost(guardOrigin(limitBody(next)), Door{}.knows, writeError)
+	return guardHost(guardOrigin(limitBody(next)), Door{}.isKnownHost, writeError)
 }
 
 // eventsPath is where registries post what they tell.
@@ -57,10 +57,10 @@ func limitBody(next http.Handler) http.Handler {
 
 var errNotHost = errors.New("unknown host")
 
-// refusal answers a request that a guard turns away, in the words of what it asked.
-type refusal func(w http.ResponseWriter, err error)
+// rejectFunc answers a request that a guard turns away, in the words of what it asked.
+type rejectFunc func(w http.ResponseWriter, err error)
 
-func guardHost(next http.Handler, knows func(host string) bool, refuse refusal) http.Handler {
+func guardHost(next http.Handler, knows func(host string) bool, refuse rejectFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !hostAllowed(r, knows) {
 			refuse(w, fmt.Errorf("%w: %w %q", ErrRefused, errNotHost, r.Host))
@@ -72,7 +72,7 @@ func guardHost(next http.Handler, knows func(host string) bool, refuse refusal) 
 
 func hostAllowed(r *http.Request, knows func(host string) bool) bool {
 	host := hostOnly(r.Host)
-	if host == "localhost" || knows(host) || fromInside(r, host) {
+	if host == "localhost" || knows(host) || isFromContainer(r, host) {
 		return true
 	}
 	ip, err := netip.ParseAddr(host)
@@ -90,9 +90,9 @@ func hostAllowed(r *http.Request, knows func(host string) bool) bool {
 	return err == nil && own.Addr().Unmap() == ip.Unmap()
 }
 
-// outside are the names and addresses by which containers and virtual machines know the machine
+// hostGatewayNames are the names and addresses by which containers and virtual machines know the machine
 // that they run on. Their networks hand over to its loopback.
-var outside = []string{
+var hostGatewayNames = []string{
 	"host.docker.internal", "gateway.docker.internal", "host.containers.internal", "host.lima.internal",
 	"host.rancher-desktop.internal", "host.orb.internal", "host.minikube.internal", "host.k3d.internal",
 	"10.0.2.2",        // slirp4netns, QEMU
@@ -101,13 +101,13 @@ var outside = []string{
 	"192.168.127.254", // gvisor-tap-vsock
 }
 
-// fromInside tells whether a request is from a container or virtual machine on this machine,
+// isFromContainer tells whether a request is from a container or virtual machine on this machine,
 // by the name that it uses. Nobody on the internet can have such a name, but somebody on a
 // strange network can: so no browser gets in by them. Browsers alone send Accept-Language, and
 // no page can keep them from it.
-func fromInside(r *http.Request, host string) bool {
+func isFromContainer(r *http.Request, host string) bool {
 	_, browser := r.Header["Accept-Language"]
-	return !browser && slices.Contains(outside, host)
+	return !browser && slices.Contains(hostGatewayNames, host)
 }
 
 // hostOnly cuts the port and the brackets of an IPv6 address.
@@ -124,7 +124,7 @@ func guardOrigin(next http.Handler) http.Handler {
 	cross := http.NewCrossOriginProtection()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		err := cross.Check(r)
-		if err == nil && strings.HasPrefix(r.URL.Path, "/api/") && foreign(r) {
+		if err == nil && strings.HasPrefix(r.URL.Path, "/api/") && isCrossOrigin(r) {
 			err = fmt.Errorf("cross-origin request")
 		}
 		if err != nil {
@@ -135,7 +135,7 @@ func guardOrigin(next http.Handler) http.Handler {
 	})
 }
 
-func foreign(r *http.Request) bool {
+func isCrossOrigin(r *http.Request) bool {
 	switch r.Header.Get("Sec-Fetch-Site") {
 	case "", "same-origin", "none":
 	default:

@@ -88,20 +88,22 @@ func Handler(b Backend, o Options) http.Handler {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	s := &server{backend: b, Options: o, flushEvery: 100 * time.Millisecond}
+	s := &server{backend: b, Options: o, flushInterval: 100 * time.Millisecond}
 	return s.routes()
 }
 
 type server struct {
 	Options
-	backend    Backend
-	flushEvery time.Duration
-	engines    lentEngines
-	codes      pageCodes
-	leaving    leaving
+	backend       Backend
+	flushInterval time.Duration
+	engines       clientEngines
+	codes         pageCodes
+	exitWaiters   exitWaiters
 }
 
-func (s *server) routes() http.Handler { return s.toNetwork(s.recovering(unhurried(s.router()))) }
+func (s *server) routes() http.Handler {
+	return s.routeToNetwork(s.recoverPanics(liftReadDeadline(s.router())))
+}
 
 // router has all routes, each told of by Routes.
 func (s *server) router() *router {
@@ -118,8 +120,8 @@ func (s *server) router() *router {
 	mux.HandleFunc("POST /api/v1/connect", s.connect)
 	mux.HandleFunc("POST /api/v1/publish", s.publish)
 	mux.HandleFunc("POST /api/v1/fetch", s.fetch)
-	mux.HandleFunc("POST /api/v1/engine/{id}", s.lend)
-	mux.HandleFunc("POST /api/v1/files/{id}", s.lend)
+	mux.HandleFunc("POST /api/v1/engine/{id}", s.handleConnOffer)
+	mux.HandleFunc("POST /api/v1/files/{id}", s.handleConnOffer)
 	mux.HandleFunc("POST /api/v1/verify", s.verify)
 	mux.HandleFunc("POST /api/v1/verify/all", s.verifyAll)
 	mux.HandleFunc("POST /api/v1/index/rebuild", s.rebuild)
@@ -131,7 +133,7 @@ func (s *server) router() *router {
 	mux.HandleFunc("GET /api/v1/author", s.author)
 	mux.HandleFunc("POST /api/v1/author/rotate", s.rotate)
 	mux.HandleFunc("POST /api/v1/author/recover", s.recoverKeys)
-	mux.HandleFunc("POST /api/v1/author/restored", s.nobodyElse)
+	mux.HandleFunc("POST /api/v1/author/restored", s.confirmSoleWriter)
 	mux.HandleFunc("POST /api/v1/author/retire", s.retire)
 	mux.HandleFunc("POST /api/v1/revoke", s.revoke)
 	mux.HandleFunc("POST /api/v1/author/propose", s.proposeKeys)
@@ -144,35 +146,35 @@ func (s *server) router() *router {
 	mux.HandleFunc("GET /api/v1/witness", s.witness)
 	mux.HandleFunc("GET /api/v1/witness/sighting", s.sighting)
 	mux.HandleFunc("POST /api/v1/witness/policy", s.explainPolicy)
-	s.statistics(mux)
-	s.savings(mux)
-	s.fetches(mux)
-	s.preheating(mux)
-	s.loads(mux)
-	s.mounts(mux)
-	s.stock(mux)
-	s.remover(mux)
-	s.fullNames(mux)
-	s.readmes(mux)
-	s.shares(mux)
-	s.news(mux)
-	s.top(mux)
-	s.journal(mux)
-	s.allJournals(mux)
-	s.repositories(mux)
-	s.storage(mux)
-	s.trust(mux)
-	s.judgements(mux)
-	s.claims(mux)
-	s.blocks(mux)
-	s.sealed(mux)
-	s.talk(mux)
-	s.comparing(mux)
-	s.networks(mux)
-	s.limits(mux)
-	s.backups(mux)
-	s.stops(mux)
-	s.page(mux)
+	s.statsRoutes(mux)
+	s.savingsRoutes(mux)
+	s.fetchesRoutes(mux)
+	s.preheatRoutes(mux)
+	s.loadsRoutes(mux)
+	s.mountsRoutes(mux)
+	s.imageRoutes(mux)
+	s.removeRoutes(mux)
+	s.fullNamesRoutes(mux)
+	s.readmesRoutes(mux)
+	s.sharesRoutes(mux)
+	s.newsRoutes(mux)
+	s.topRoutes(mux)
+	s.journalRoutes(mux)
+	s.allJournalsRoutes(mux)
+	s.repositoriesRoutes(mux)
+	s.storageRoutes(mux)
+	s.trustRoutes(mux)
+	s.standingRoutes(mux)
+	s.claimsRoutes(mux)
+	s.blocksRoutes(mux)
+	s.sealedRoutes(mux)
+	s.talkRoutes(mux)
+	s.compareRoutes(mux)
+	s.networksRoutes(mux)
+	s.limitsRoutes(mux)
+	s.backupsRoutes(mux)
+	s.stopRoutes(mux)
+	s.pageRoutes(mux)
 	mux.HandleFunc("GET /api/v1/clock", s.clock)
 	mux.HandleFunc("/api/", func(w http.ResponseWriter, r *http.Request) {
 		writeError(w, fmt.Errorf("%w: no such route: %s %s", ErrBadRequest, r.Method, r.URL.Path))
@@ -185,13 +187,13 @@ func (s *server) router() *router {
 	if s.Events != nil {
 		mux.Handle(eventsPath, s.Events)
 	}
-	s.public(mux)
+	s.publicRoutes(mux)
 	return mux
 }
 
-// recovering answers a defect of ours with an error instead of a cut
+// recoverPanics answers a defect of ours with an error instead of a cut
 // connection, and logs where it was.
-func (s *server) recovering(next http.Handler) http.Handler {
+func (s *server) recoverPanics(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		defer func() {
 			switch p := recover(); p {
@@ -241,8 +243,8 @@ func (s *server) readyz(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *server) status(w http.ResponseWriter, r *http.Request) {
-	answer(w, r, func(ctx context.Context) (Status, error) {
-		site, err := s.ofSite(r.URL.Query())
+	respond(w, r, func(ctx context.Context) (Status, error) {
+		site, err := s.isSiteRequest(r.URL.Query())
 		if err != nil {
 			return Status{}, err
 		}
@@ -255,28 +257,28 @@ func (s *server) status(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *server) clock(w http.ResponseWriter, r *http.Request) {
-	answer(w, r, s.backend.Clock)
+	respond(w, r, s.backend.Clock)
 }
 
 func (s *server) version(w http.ResponseWriter, _ *http.Request) {
-	writeJSON(w, http.StatusOK, versionAnswer{Version: s.Version})
+	writeJSON(w, http.StatusOK, versionResponse{Version: s.Version})
 }
 
 func (s *server) peers(w http.ResponseWriter, r *http.Request) {
-	answer(w, r, func(ctx context.Context) (peersAnswer, error) {
+	respond(w, r, func(ctx context.Context) (peersResponse, error) {
 		peers, err := s.backend.Peers(ctx)
-		return peersAnswer{Peers: orEmpty(peers)}, err
+		return peersResponse{Peers: orEmpty(peers)}, err
 	})
 }
 
 func (s *server) search(w http.ResponseWriter, r *http.Request) {
-	answer(w, r, func(ctx context.Context) (searchAnswer, error) {
+	respond(w, r, func(ctx context.Context) (searchResponse, error) {
 		req, err := searchRequest(r.URL.Query())
 		if err != nil {
-			return searchAnswer{}, err
+			return searchResponse{}, err
 		}
 		found, total, err := s.backend.Search(ctx, req)
-		return searchAnswer{Total: total, Results: orEmpty(found)}, err
+		return searchResponse{Total: total, Results: orEmpty(found)}, err
 	})
 }
 
@@ -304,7 +306,7 @@ func searchRequest(q url.Values) (SearchRequest, error) {
 }
 
 func (s *server) show(w http.ResponseWriter, r *http.Request) {
-	answer(w, r, func(ctx context.Context) (Shown, error) {
+	respond(w, r, func(ctx context.Context) (Shown, error) {
 		ref := r.URL.Query().Get("ref")
 		shown, err := s.backend.Show(ctx, ref)
 		if !errors.Is(err, ErrNotFound) || s.Looker == nil || r.URL.Query().Get("look") != "true" {
@@ -318,9 +320,9 @@ func (s *server) show(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *server) aliases(w http.ResponseWriter, r *http.Request) {
-	answer(w, r, func(ctx context.Context) (aliasesAnswer, error) {
+	respond(w, r, func(ctx context.Context) (aliasesResponse, error) {
 		aliases, err := s.backend.Aliases(ctx)
-		return aliasesAnswer{Aliases: orEmpty(aliases)}, err
+		return aliasesResponse{Aliases: orEmpty(aliases)}, err
 	})
 }
 
@@ -330,11 +332,11 @@ func (s *server) setAlias(w http.ResponseWriter, r *http.Request) {
 		writeError(w, err)
 		return
 	}
-	done(w, s.backend.SetAlias(r.Context(), Alias{Name: r.PathValue("name"), Author: req.Author, Force: req.Force}))
+	respondEmpty(w, s.backend.SetAlias(r.Context(), Alias{Name: r.PathValue("name"), Author: req.Author, Force: req.Force}))
 }
 
 func (s *server) removeAlias(w http.ResponseWriter, r *http.Request) {
-	done(w, s.backend.RemoveAlias(r.Context(), r.PathValue("name")))
+	respondEmpty(w, s.backend.RemoveAlias(r.Context(), r.PathValue("name")))
 }
 
 func (s *server) connect(w http.ResponseWriter, r *http.Request) {
@@ -350,30 +352,30 @@ func (s *server) connect(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	done(w, s.backend.Connect(r.Context(), addr))
+	respondEmpty(w, s.backend.Connect(r.Context(), addr))
 }
 
 func (s *server) publish(w http.ResponseWriter, r *http.Request) {
-	r, done := s.withLent(r)
+	r, done := s.withClientResources(r)
 	defer done()
 	stream(s, w, r, s.backend.Publish)
 }
 
 func (s *server) fetch(w http.ResponseWriter, r *http.Request) {
-	r, done := s.withLent(r)
+	r, done := s.withClientResources(r)
 	defer done()
 	stream(s, w, r, s.backend.Fetch)
 }
 
 func (s *server) rebuild(w http.ResponseWriter, r *http.Request) {
-	stream(s, w, r, func(ctx context.Context, _ rebuildRequest, progress func(Progress)) (rebuildAnswer, error) {
+	stream(s, w, r, func(ctx context.Context, _ rebuildRequest, progress func(Progress)) (rebuildResponse, error) {
 		n, err := s.backend.RebuildIndex(ctx, progress)
-		return rebuildAnswer{Entries: n}, err
+		return rebuildResponse{Entries: n}, err
 	})
 }
 
-// answer serves one document.
-func answer[T any](w http.ResponseWriter, r *http.Request, get func(context.Context) (T, error)) {
+// respond serves one document.
+func respond[T any](w http.ResponseWriter, r *http.Request, get func(context.Context) (T, error)) {
 	v, err := get(r.Context())
 	if err != nil {
 		writeError(w, err)
@@ -382,9 +384,9 @@ func answer[T any](w http.ResponseWriter, r *http.Request, get func(context.Cont
 	writeJSON(w, http.StatusOK, v)
 }
 
-// change serves the document that a strict body asks for.
-func change[Req, Res any](w http.ResponseWriter, r *http.Request, do func(context.Context, Req) (Res, error)) {
-	answer(w, r, func(ctx context.Context) (res Res, err error) {
+// handleJSON serves the document that a strict body asks for.
+func handleJSON[Req, Res any](w http.ResponseWriter, r *http.Request, do func(context.Context, Req) (Res, error)) {
+	respond(w, r, func(ctx context.Context) (res Res, err error) {
 		var req Req
 		if err := readJSON(r, &req); err != nil {
 			return res, err
@@ -393,13 +395,13 @@ func change[Req, Res any](w http.ResponseWriter, r *http.Request, do func(contex
 	})
 }
 
-// done serves the absence of one.
-func done(w http.ResponseWriter, err error) {
+// respondEmpty serves the absence of one.
+func respondEmpty(w http.ResponseWriter, err error) {
 	if err != nil {
 		writeError(w, err)
 		return
 	}
-	giveTime(w)
+	resetWriteDeadline(w)
 	w.WriteHeader(http.StatusNoContent)
 }
 

@@ -31,24 +31,24 @@ type Remover interface {
 	Remove(context.Context, RemoveRequest) (RemovedImage, error)
 }
 
-func (s *server) remover(mux *router) {
+func (s *server) removeRoutes(mux *router) {
 	if s.Remover == nil {
 		return
 	}
 	mux.HandleFunc("DELETE /api/v1/images", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (RemovedImage, error) {
+		respond(w, r, func(ctx context.Context) (RemovedImage, error) {
 			q := r.URL.Query()
 			return s.Remover.Remove(ctx, RemoveRequest{Image: q.Get("image"), Yes: q.Get("yes") == "true"})
 		})
 	})
 }
 
-func (s *server) stock(mux *router) {
+func (s *server) imageRoutes(mux *router) {
 	if s.Stock == nil {
 		return
 	}
 	mux.HandleFunc("GET /api/v1/images", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (ImagesHere, error) {
+		respond(w, r, func(ctx context.Context) (ImagesHere, error) {
 			q, err := searchRequest(r.URL.Query())
 			if err != nil {
 				return ImagesHere{}, err

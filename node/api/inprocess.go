@@ -7,11 +7,11 @@ import (
 	"sync"
 )
 
-// inProcess is a RoundTripper that calls a handler instead of a network. The
+// inProcessTransport is a RoundTripper that calls a handler instead of a network. The
 // body streams: it can be read while the handler writes.
-type inProcess struct{ handler http.Handler }
+type inProcessTransport struct{ handler http.Handler }
 
-func (t inProcess) RoundTrip(req *http.Request) (*http.Response, error) {
+func (t inProcessTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	in := req.Clone(req.Context())
 	in.RequestURI = req.URL.RequestURI()
 	in.Host = req.URL.Host

@@ -43,9 +43,9 @@ func CheckJournalProof(b []byte) (JournalProved, error) { return journal.CheckPr
 
 // Bounds of a page of the journal.
 const (
-	usualJournalPage = 100
-	maxJournalPage   = 1000
-	maxJournalWait   = time.Minute
+	defaultJournalPage = 100
+	maxJournalPage     = 1000
+	maxJournalWait     = time.Minute
 )
 
 // JournalRequest asks for a page of the journal: the last entries that there are, those before
@@ -101,12 +101,12 @@ type Journal interface {
 	VerifyJournal(context.Context) (JournalCheck, error)
 }
 
-func (s *server) journal(mux *router) {
+func (s *server) journalRoutes(mux *router) {
 	if s.Journal == nil {
 		return
 	}
 	mux.HandleFunc("GET /api/v1/journal", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (JournalPage, error) {
+		respond(w, r, func(ctx context.Context) (JournalPage, error) {
 			req, err := journalRequest(r.URL.Query())
 			if err != nil {
 				return JournalPage{}, err
@@ -117,7 +117,7 @@ func (s *server) journal(mux *router) {
 		})
 	})
 	mux.HandleFunc("GET /api/v1/journal/proof", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (JournalProof, error) {
+		respond(w, r, func(ctx context.Context) (JournalProof, error) {
 			n, err := indexOf(r.URL.Query(), "entry")
 			if err != nil {
 				return JournalProof{}, err
@@ -126,7 +126,7 @@ func (s *server) journal(mux *router) {
 		})
 	})
 	mux.HandleFunc("GET /api/v1/journal/verify", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (JournalCheck, error) {
+		respond(w, r, func(ctx context.Context) (JournalCheck, error) {
 			c, err := s.Journal.VerifyJournal(ctx)
 			c.Faults, c.Witnesses = orEmpty(c.Faults), orEmpty(c.Witnesses)
 			return c, err
@@ -164,7 +164,7 @@ func journalRequest(q url.Values) (req JournalRequest, err error) {
 		return req, err
 	}
 	if req.Limit == 0 {
-		req.Limit = usualJournalPage
+		req.Limit = defaultJournalPage
 	}
 	req.Limit, req.Wait = min(req.Limit, maxJournalPage), min(req.Wait, maxJournalWait)
 	return req, nil

@@ -25,13 +25,13 @@ type AllJournals interface {
 	AllJournals(context.Context, JournalRequest) (HostEntries, error)
 }
 
-func (s *server) allJournals(mux *router) {
+func (s *server) allJournalsRoutes(mux *router) {
 	all, ok := s.Journal.(AllJournals)
 	if !ok {
 		return
 	}
 	mux.HandleFunc("GET /api/v1/journal/all", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (HostEntries, error) {
+		respond(w, r, func(ctx context.Context) (HostEntries, error) {
 			q := r.URL.Query()
 			from := q.Get("from")
 			q.Del("from")

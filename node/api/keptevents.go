@@ -23,9 +23,9 @@ const (
 	DeadEvents = answers.DeadEvents
 )
 
-// keptEvents answers GET /api/v1/events/{odd|dead}?after=ID&n=LIMIT.
-func (s *server) keptEvents(w http.ResponseWriter, r *http.Request) {
-	answer(w, r, func(ctx context.Context) (page KeptEventsPage, err error) {
+// storedEvents answers GET /api/v1/events/{odd|dead}?after=ID&n=LIMIT.
+func (s *server) storedEvents(w http.ResponseWriter, r *http.Request) {
+	respond(w, r, func(ctx context.Context) (page KeptEventsPage, err error) {
 		q := r.URL.Query()
 		req := KeptEventsRequest{Kind: r.PathValue("kind"), After: q.Get("after")}
 		if n := q.Get("n"); n != "" {

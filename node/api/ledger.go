@@ -57,8 +57,8 @@ func isContent(p string) bool {
 	return strings.HasPrefix(p, ledgerPrefix+"/") || strings.HasPrefix(p, webSeedPrefix+"/") || p == witnessPrefix+"/add-checkpoint"
 }
 
-// public adds the routes for other people's programs.
-func (s *server) public(mux *router) {
+// publicRoutes adds the routes for other people's programs.
+func (s *server) publicRoutes(mux *router) {
 	if s.Logs != nil {
 		mux.Handle(ledgerPrefix+"/", http.StripPrefix(ledgerPrefix, tiles.Handlers(s.Logs, func(err error) {
 			s.Log.Warn("cannot serve a log", "err", err)
@@ -68,12 +68,12 @@ func (s *server) public(mux *router) {
 		mux.Handle("POST "+witnessPrefix+"/add-checkpoint", http.StripPrefix(witnessPrefix, s.Witness))
 	}
 	if s.WebSeed != nil {
-		s.webSeed(mux)
+		s.webSeedRoutes(mux)
 	}
 }
 
 func (s *server) log(w http.ResponseWriter, r *http.Request) {
-	answer(w, r, func(ctx context.Context) (Log, error) {
+	respond(w, r, func(ctx context.Context) (Log, error) {
 		req, err := logRequest(r.URL.Query())
 		if err != nil {
 			return Log{}, err
@@ -116,7 +116,7 @@ func indexOf(q url.Values, name string) (uint64, error) {
 }
 
 func (s *server) entry(w http.ResponseWriter, r *http.Request) {
-	answer(w, r, func(ctx context.Context) (LogEntry, error) {
+	respond(w, r, func(ctx context.Context) (LogEntry, error) {
 		index, err := indexOf(r.URL.Query(), "index")
 		if err != nil {
 			return LogEntry{}, err
@@ -126,7 +126,7 @@ func (s *server) entry(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *server) prove(w http.ResponseWriter, r *http.Request) {
-	answer(w, r, func(ctx context.Context) (LedgerProof, error) {
+	respond(w, r, func(ctx context.Context) (LedgerProof, error) {
 		q := r.URL.Query()
 		prove := s.backend.ProveRelease
 		if x, ok := s.backend.(signaturesProver); ok && q.Get("signatures") == "true" {
@@ -141,7 +141,7 @@ func (s *server) prove(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *server) export(w http.ResponseWriter, r *http.Request) {
-	r, done := s.withLent(r)
+	r, done := s.withClientResources(r)
 	defer done()
 	stream(s, w, r, func(ctx context.Context, req exportRequest, _ func(Progress)) (ExportedLog, error) {
 		return s.backend.ExportLog(ctx, req.Author, req.Dir)

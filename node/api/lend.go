@@ -26,60 +26,60 @@ const (
 	engineHeader = "Dockchain-Engine"
 )
 
-// lentWithin is how long the node waits for a connection that a client promised.
-const lentWithin = 30 * time.Second
+// clientConnTimeout is how long the node waits for a connection that a client promised.
+const clientConnTimeout = 30 * time.Second
 
-// errNotLent: the client promised an Engine or files, and brings no connection to them.
-var errNotLent = errors.New("the command does not provide the Docker Engine or files that it promised")
+// errNoClientConn: the client promised an Engine or files, and brings no connection to them.
+var errNoClientConn = errors.New("the command does not provide the Docker Engine or files that it promised")
 
-// lentEngines are the Engines of requests under way, and the files, by the ids that clients
+// clientEngines are the Engines of requests under way, and the files, by the ids that clients
 // chose.
-type lentEngines struct {
-	mu sync.Mutex
-	by map[string]*lentEngine
+type clientEngines struct {
+	mu   sync.Mutex
+	byID map[string]*clientEngine
 }
 
-type lentEngine struct {
-	users  int // guarded by lentEngines.mu
-	wanted chan wantedConn
+type clientEngine struct {
+	refs     int // guarded by clientEngines.mu
+	requests chan connRequest
 }
 
-// wantedConn is where a connection goes, until nobody waits for it any more.
-type wantedConn struct {
+// connRequest is where a connection goes, until nobody waits for it any more.
+type connRequest struct {
 	ctx context.Context
 	to  chan net.Conn
 }
 
-// use finds an Engine, or begins it: the request that names it may come before the client's
+// acquire finds an Engine, or begins it: the request that names it may come before the client's
 // offer.
-func (l *lentEngines) use(id string) (e *lentEngine, done func()) {
+func (l *clientEngines) acquire(id string) (e *clientEngine, done func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	e = l.by[id]
+	e = l.byID[id]
 	if e == nil {
-		if l.by == nil {
-			l.by = map[string]*lentEngine{}
+		if l.byID == nil {
+			l.byID = map[string]*clientEngine{}
 		}
-		e = &lentEngine{wanted: make(chan wantedConn)}
-		l.by[id] = e
+		e = &clientEngine{requests: make(chan connRequest)}
+		l.byID[id] = e
 	}
-	e.users++
+	e.refs++
 	return e, func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		if e.users--; e.users == 0 {
-			delete(l.by, id)
+		if e.refs--; e.refs == 0 {
+			delete(l.byID, id)
 		}
 	}
 }
 
 // dial asks the client for a connection.
-func (e *lentEngine) dial(ctx context.Context) (net.Conn, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, lentWithin, errNotLent)
+func (e *clientEngine) dial(ctx context.Context) (net.Conn, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, clientConnTimeout, errNoClientConn)
 	defer cancel()
-	want := wantedConn{ctx, make(chan net.Conn)}
+	want := connRequest{ctx, make(chan net.Conn)}
 	select {
-	case e.wanted <- want:
+	case e.requests <- want:
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
@@ -91,18 +91,18 @@ func (e *lentEngine) dial(ctx context.Context) (net.Conn, error) {
 	}
 }
 
-// lend is the client's offer of one connection.
-func (s *server) lend(w http.ResponseWriter, r *http.Request) {
-	e, done := s.engines.use(r.PathValue("id"))
+// handleConnOffer is the client's offer of one connection.
+func (s *server) handleConnOffer(w http.ResponseWriter, r *http.Request) {
+	e, done := s.engines.acquire(r.PathValue("id"))
 	defer done()
 	rc := http.NewResponseController(w)
 	if err := rc.SetReadDeadline(time.Time{}); err != nil {
 		writeError(w, fmt.Errorf("%w: a connection cannot be lent this way", ErrBadRequest))
 		return
 	}
-	var want wantedConn
+	var want connRequest
 	select {
-	case want = <-e.wanted:
+	case want = <-e.requests:
 	case <-r.Context().Done():
 		return
 	}
@@ -127,15 +127,15 @@ func (s *server) lend(w http.ResponseWriter, r *http.Request) {
 
 type engineKey struct{}
 
-// withLent gives a request the Engine and the files that it names, until done.
-func (s *server) withLent(r *http.Request) (_ *http.Request, done func()) {
+// withClientResources gives a request the Engine and the files that it names, until done.
+func (s *server) withClientResources(r *http.Request) (_ *http.Request, done func()) {
 	ctx, done := r.Context(), func() {}
 	for header, key := range map[string]any{engineHeader: engineKey{}, filesHeader: filesKey{}} {
 		id := r.Header.Get(header)
 		if id == "" {
 			continue
 		}
-		e, over := s.engines.use(id)
+		e, over := s.engines.acquire(id)
 		before := done
 		ctx, done = context.WithValue(ctx, key, e), func() { over(); before() }
 	}
@@ -145,7 +145,7 @@ func (s *server) withLent(r *http.Request) (_ *http.Request, done func()) {
 // LentEngine dials the Docker Engine that a client lends with the request of this context,
 // if it does.
 func LentEngine(ctx context.Context) (dial func(context.Context) (net.Conn, error), ok bool) {
-	e, ok := ctx.Value(engineKey{}).(*lentEngine)
+	e, ok := ctx.Value(engineKey{}).(*clientEngine)
 	if !ok {
 		return nil, false
 	}
@@ -156,7 +156,7 @@ func LentEngine(ctx context.Context) (dial func(context.Context) (net.Conn, erro
 // of the one that the node would find, until stop. A node of an earlier version takes no
 // notice of it.
 func (c *Client) Lending(ctx context.Context, dial func(context.Context) (net.Conn, error)) (_ *Client, stop func()) {
-	if _, ok := c.http.Transport.(inProcess); ok {
+	if _, ok := c.http.Transport.(inProcessTransport); ok {
 		return c, func() {} // it is the same Engine, and nothing to be carried over
 	}
 	lending := *c
@@ -165,18 +165,18 @@ func (c *Client) Lending(ctx context.Context, dial func(context.Context) (net.Co
 	var all sync.WaitGroup
 	all.Go(func() {
 		for {
-			node, err := lending.offer(ctx)
+			node, err := lending.offerEngine(ctx)
 			if err != nil {
 				return
 			}
-			all.Go(func() { carry(ctx, node, dial) })
+			all.Go(func() { proxyConn(ctx, node, dial) })
 		}
 	})
 	return &lending, func() { cancel(); all.Wait() }
 }
 
-// offer waits until the node needs a connection.
-func (c *Client) offer(ctx context.Context) (io.ReadWriteCloser, error) {
+// offerEngine waits until the node needs a connection.
+func (c *Client) offerEngine(ctx context.Context) (io.ReadWriteCloser, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, c.base+"/api/v1/"+enginePath+c.engine, nil)
 	if err != nil {
 		return nil, err
@@ -193,13 +193,13 @@ func (c *Client) offer(ctx context.Context) (io.ReadWriteCloser, error) {
 	}
 	node, ok := res.Body.(io.ReadWriteCloser)
 	if res.StatusCode != http.StatusSwitchingProtocols || !ok {
-		return nil, errors.Join(errNotLent, res.Body.Close())
+		return nil, errors.Join(errNoClientConn, res.Body.Close())
 	}
 	return node, nil
 }
 
-// carry takes bytes to the Engine and back until one side has ended.
-func carry(ctx context.Context, node io.ReadWriteCloser, dial func(context.Context) (net.Conn, error)) {
+// proxyConn takes bytes to the Engine and back until one side has ended.
+func proxyConn(ctx context.Context, node io.ReadWriteCloser, dial func(context.Context) (net.Conn, error)) {
 	defer node.Close()
 	engine, err := dial(ctx)
 	if err != nil {

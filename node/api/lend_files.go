@@ -25,7 +25,7 @@ type filesKey struct{}
 
 // LentFiles dials whoever lends its files with the request of this context, if it does.
 func LentFiles(ctx context.Context) (dial func(context.Context) (net.Conn, error), ok bool) {
-	e, ok := ctx.Value(filesKey{}).(*lentEngine)
+	e, ok := ctx.Value(filesKey{}).(*clientEngine)
 	if !ok {
 		return nil, false
 	}
@@ -79,7 +79,7 @@ func (c *Client) offerFiles(ctx context.Context, t *http.Transport) (_ *FilesCon
 	}()
 	u, ok := conn.(*net.UnixConn)
 	if !ok {
-		return nil, errNotLent
+		return nil, errNoClientConn
 	}
 	defer context.AfterFunc(ctx, func() { _ = u.Close() })()
 	_, err = io.WriteString(u, "POST /api/v1/"+filesPath+c.files+" HTTP/1.1\r\nHost: localhost\r\n"+NetworkHeader+": "+url.PathEscape(c.network)+"\r\nConnection: Upgrade\r\nUpgrade: files\r\nContent-Length: 0\r\n\r\n")
@@ -92,7 +92,7 @@ func (c *Client) offerFiles(ctx context.Context, t *http.Transport) (_ *FilesCon
 		return nil, err
 	}
 	if res.StatusCode != http.StatusSwitchingProtocols {
-		return nil, errors.Join(errNotLent, res.Body.Close())
+		return nil, errors.Join(errNoClientConn, res.Body.Close())
 	}
 	return &FilesConn{u, r}, nil
 }

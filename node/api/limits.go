@@ -40,8 +40,8 @@ type Limits interface {
 	Activity(context.Context) (Activity, error)
 }
 
-// limits adds the routes of the limits.
-func (s *server) limits(mux *router) {
+// limitsRoutes adds the routes of the limits.
+func (s *server) limitsRoutes(mux *router) {
 	if s.Limits == nil {
 		offline := func(w http.ResponseWriter, _ *http.Request) {
 			writeError(w, fmt.Errorf("%w: it has no traffic with peers", ErrOffline))
@@ -51,10 +51,10 @@ func (s *server) limits(mux *router) {
 		mux.HandleFunc("GET /api/v1/activity", offline)
 		return
 	}
-	mux.HandleFunc("GET /api/v1/limits", func(w http.ResponseWriter, r *http.Request) { answer(w, r, s.Limits.LimitsStatus) })
-	mux.HandleFunc("POST /api/v1/limits", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Limits.SetLimits) })
+	mux.HandleFunc("GET /api/v1/limits", func(w http.ResponseWriter, r *http.Request) { respond(w, r, s.Limits.LimitsStatus) })
+	mux.HandleFunc("POST /api/v1/limits", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Limits.SetLimits) })
 	mux.HandleFunc("GET /api/v1/activity", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (Activity, error) {
+		respond(w, r, func(ctx context.Context) (Activity, error) {
 			a, err := s.Limits.Activity(ctx)
 			a.Transfers = orEmpty(a.Transfers)
 			return a, err

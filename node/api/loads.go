@@ -31,7 +31,7 @@ const (
 )
 
 // LoadReportEvery is how often a loader says that it is still unpacking.
-const LoadReportEvery = keeping.LoadReportEvery
+const LoadReportEvery = keeping.LoadReportInterval
 
 // Loads hands out images to load into Docker. A [Client] does it.
 type Loads interface {
@@ -41,18 +41,18 @@ type Loads interface {
 
 var _ Loads = (*Client)(nil)
 
-func (s *server) loads(mux *router) {
+func (s *server) loadsRoutes(mux *router) {
 	if s.Loads == nil {
 		return
 	}
-	mux.HandleFunc("POST /api/v1/loads/next", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Loads.NextLoad) })
+	mux.HandleFunc("POST /api/v1/loads/next", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Loads.NextLoad) })
 	mux.HandleFunc("POST /api/v1/loads/report", func(w http.ResponseWriter, r *http.Request) {
 		var report LoadReport
 		err := readJSON(r, &report)
 		if err == nil {
 			err = s.Loads.ReportLoad(r.Context(), report)
 		}
-		done(w, err)
+		respondEmpty(w, err)
 	})
 }
 

@@ -43,14 +43,14 @@ type Mounts interface {
 
 var _ Mounts = (*Client)(nil)
 
-func (s *server) mounts(mux *router) {
+func (s *server) mountsRoutes(mux *router) {
 	if s.Mounts == nil {
 		return
 	}
-	mux.HandleFunc("GET /api/v1/mounts", func(w http.ResponseWriter, r *http.Request) { answer(w, r, s.Mounts.Mounts) })
-	mux.HandleFunc("POST /api/v1/mounts/sync", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Mounts.SyncMounts) })
+	mux.HandleFunc("GET /api/v1/mounts", func(w http.ResponseWriter, r *http.Request) { respond(w, r, s.Mounts.Mounts) })
+	mux.HandleFunc("POST /api/v1/mounts/sync", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Mounts.SyncMounts) })
 	mux.HandleFunc("GET /api/v1/mounts/{id}", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (MountSource, error) { return s.Mounts.MountSource(ctx, r.PathValue("id")) })
+		respond(w, r, func(ctx context.Context) (MountSource, error) { return s.Mounts.MountSource(ctx, r.PathValue("id")) })
 	})
 	mux.HandleFunc("POST /api/v1/mounts/read", func(w http.ResponseWriter, r *http.Request) {
 		var req PieceRequest
@@ -58,7 +58,7 @@ func (s *server) mounts(mux *router) {
 		if err == nil {
 			err = s.Mounts.ReadPiece(r.Context(), req)
 		}
-		done(w, err)
+		respondEmpty(w, err)
 	})
 }
 

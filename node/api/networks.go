@@ -83,23 +83,23 @@ type Networks interface {
 	RemoveMember(ctx context.Context, network string, req RemoveMemberRequest) (Said, error)
 }
 
-type networksAnswer struct {
+type networksResponse struct {
 	Networks []Network `json:"networks"`
 }
 
-type networkMembersAnswer struct {
+type networkMembersResponse struct {
 	Members []NetworkMember `json:"members"`
 }
 
 // NetworkHeader names the network that a request is for. Without it that is the node's first.
 const NetworkHeader = "Dockchain-Network"
 
-// toNetwork passes a request on to the further network that it names, unless it is about the whole process.
-func (s *server) toNetwork(first http.Handler) http.Handler {
+// routeToNetwork passes a request on to the further network that it names, unless it is about the whole process.
+func (s *server) routeToNetwork(first http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		route, isAPI := strings.CutPrefix(r.URL.Path, "/api/v1/")
 		route, _, _ = strings.Cut(route, "/")
-		name := members.Meant(r.Header.Get(NetworkHeader))
+		name := members.NormalizeName(r.Header.Get(NetworkHeader))
 		if name == "" || s.Further == nil || !isAPI || route == "networks" || route == "page" || route == "stop" {
 			first.ServeHTTP(w, r)
 			return
@@ -115,36 +115,36 @@ func (s *server) toNetwork(first http.Handler) http.Handler {
 	})
 }
 
-func (s *server) networks(mux *router) {
+func (s *server) networksRoutes(mux *router) {
 	if s.Networks == nil {
 		return
 	}
 	mux.HandleFunc("GET /api/v1/networks", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (networksAnswer, error) {
+		respond(w, r, func(ctx context.Context) (networksResponse, error) {
 			all, err := s.Networks.Networks(ctx)
-			return networksAnswer{all}, err
+			return networksResponse{all}, err
 		})
 	})
-	mux.HandleFunc("POST /api/v1/networks", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Networks.AddNetwork) })
+	mux.HandleFunc("POST /api/v1/networks", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Networks.AddNetwork) })
 	mux.HandleFunc("DELETE /api/v1/networks/{name}", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (Left, error) {
+		respond(w, r, func(ctx context.Context) (Left, error) {
 			q := r.URL.Query()
 			return s.Networks.Leave(ctx, LeaveRequest{Name: r.PathValue("name"), Remove: q.Get("remove") == "true", Force: q.Get("force") == "true"})
 		})
 	})
 	mux.HandleFunc("GET /api/v1/networks/{name}/members", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (networkMembersAnswer, error) {
+		respond(w, r, func(ctx context.Context) (networkMembersResponse, error) {
 			all, err := s.Networks.Members(ctx, r.PathValue("name"))
-			return networkMembersAnswer{orEmpty(all)}, err
+			return networkMembersResponse{orEmpty(all)}, err
 		})
 	})
 	mux.HandleFunc("POST /api/v1/networks/{name}/members", func(w http.ResponseWriter, r *http.Request) {
-		change(w, r, func(ctx context.Context, req InviteRequest) (Invited, error) {
+		handleJSON(w, r, func(ctx context.Context, req InviteRequest) (Invited, error) {
 			return s.Networks.Invite(ctx, r.PathValue("name"), req)
 		})
 	})
 	mux.HandleFunc("DELETE /api/v1/networks/{name}/members/{member}", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (Said, error) {
+		respond(w, r, func(ctx context.Context) (Said, error) {
 			req := RemoveMemberRequest{Name: r.PathValue("member"), Way: Way{Propose: r.URL.Query().Get("propose") == "true"}}
 			return s.Networks.RemoveMember(ctx, r.PathValue("name"), req)
 		})
@@ -162,7 +162,7 @@ func (c *Client) In(network string) *Client {
 
 // Networks lists the node's networks, the first one first.
 func (c *Client) Networks(ctx context.Context) ([]Network, error) {
-	var res networksAnswer
+	var res networksResponse
 	err := c.call(ctx, http.MethodGet, "networks", nil, &res)
 	return res.Networks, err
 }
@@ -176,7 +176,7 @@ func (c *Client) AddNetwork(ctx context.Context, req NetworkRequest) (Joined, er
 
 // callNetwork calls networks/NAME and what follows.
 func (c *Client) callNetwork(ctx context.Context, method, name, rest string, body, res any) error {
-	if name = members.Meant(name); strings.Trim(name, ".") == "" || strings.Contains(name, "/") {
+	if name = members.NormalizeName(name); strings.Trim(name, ".") == "" || strings.Contains(name, "/") {
 		return members.CheckName(name)
 	}
 	return c.call(ctx, method, "networks/"+url.PathEscape(name)+rest, body, res)
@@ -197,7 +197,7 @@ func (c *Client) Leave(ctx context.Context, req LeaveRequest) (Left, error) {
 
 // Members lists all who were invited to a private network.
 func (c *Client) Members(ctx context.Context, network string) ([]NetworkMember, error) {
-	var res networkMembersAnswer
+	var res networkMembersResponse
 	err := c.callNetwork(ctx, http.MethodGet, network, "/members", nil, &res)
 	return res.Members, err
 }

@@ -39,12 +39,12 @@ type News interface {
 	MuteNews(ctx context.Context, name string, on bool) error
 }
 
-func (s *server) news(mux *router) {
+func (s *server) newsRoutes(mux *router) {
 	if s.News == nil {
 		return
 	}
 	mux.HandleFunc("GET /api/v1/news", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (NewsList, error) {
+		respond(w, r, func(ctx context.Context) (NewsList, error) {
 			req, err := newsRequest(r.URL.Query())
 			if err != nil {
 				return NewsList{}, err
@@ -55,13 +55,13 @@ func (s *server) news(mux *router) {
 		})
 	})
 	mux.HandleFunc("DELETE /api/v1/news/{id}", func(w http.ResponseWriter, r *http.Request) {
-		done(w, s.News.ReadNews(r.Context(), r.PathValue("id")))
+		respondEmpty(w, s.News.ReadNews(r.Context(), r.PathValue("id")))
 	})
 	mux.HandleFunc("PUT /api/v1/news/muted/{name...}", func(w http.ResponseWriter, r *http.Request) {
-		done(w, s.News.MuteNews(r.Context(), r.PathValue("name"), true))
+		respondEmpty(w, s.News.MuteNews(r.Context(), r.PathValue("name"), true))
 	})
 	mux.HandleFunc("DELETE /api/v1/news/muted/{name...}", func(w http.ResponseWriter, r *http.Request) {
-		done(w, s.News.MuteNews(r.Context(), r.PathValue("name"), false))
+		respondEmpty(w, s.News.MuteNews(r.Context(), r.PathValue("name"), false))
 	})
 }
 

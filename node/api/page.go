@@ -36,23 +36,23 @@ type Page struct {
 }
 
 const (
-	codeWithin    = time.Minute
-	sessionWithin = 30 * 24 * time.Hour
+	codeTTL       = time.Minute
+	sessionTTL    = 30 * 24 * time.Hour
 	maxCodes      = 100
 	sessionPath   = "/api/v1/page/session"
 	sessionPrefix = "page."
 )
 
 var (
-	errNoPage        = errors.New("this node has no web page, because its API does not listen on any address")
-	errOldCode error = oldCodeError{}
+	errNoPage            = errors.New("this node has no web page, because its API does not listen on any address")
+	errCodeExpired error = expiredCodeError{}
 )
 
-// oldCodeError is ErrUnauthorized in words for people, who know of no token.
-type oldCodeError struct{}
+// expiredCodeError is ErrUnauthorized in words for people, who know of no token.
+type expiredCodeError struct{}
 
-func (oldCodeError) Unwrap() error { return ErrUnauthorized }
-func (oldCodeError) Error() string {
+func (expiredCodeError) Unwrap() error { return ErrUnauthorized }
+func (expiredCodeError) Error() string {
 	return "This link was opened before, or is older than a minute. Get a new one:"
 }
 
@@ -79,8 +79,8 @@ type (
 
 // pageCodes are those that were given out in the last minute.
 type pageCodes struct {
-	mu sync.Mutex
-	by map[string]*pageCodeState
+	mu     sync.Mutex
+	byCode map[string]*pageCodeState
 }
 
 type pageCodeState struct {
@@ -93,29 +93,29 @@ func (c *pageCodes) add(now time.Time) (string, time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	oldest := ""
-	for code, s := range c.by {
+	for code, s := range c.byCode {
 		if now.After(s.until) {
-			delete(c.by, code)
-		} else if oldest == "" || s.until.Before(c.by[oldest].until) {
+			delete(c.byCode, code)
+		} else if oldest == "" || s.until.Before(c.byCode[oldest].until) {
 			oldest = code
 		}
 	}
-	if len(c.by) >= maxCodes {
-		delete(c.by, oldest)
+	if len(c.byCode) >= maxCodes {
+		delete(c.byCode, oldest)
 	}
-	if c.by == nil {
-		c.by = map[string]*pageCodeState{}
+	if c.byCode == nil {
+		c.byCode = map[string]*pageCodeState{}
 	}
 	code := rand.Text()
-	c.by[code] = &pageCodeState{now.Add(codeWithin), make(chan struct{})}
-	return code, c.by[code].until
+	c.byCode[code] = &pageCodeState{now.Add(codeTTL), make(chan struct{})}
+	return code, c.byCode[code].until
 }
 
-// use reports whether a code is good, once.
-func (c *pageCodes) use(code string, now time.Time) bool {
+// redeem reports whether a code is good, once.
+func (c *pageCodes) redeem(code string, now time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s := c.by[code]
+	s := c.byCode[code]
 	if s == nil || now.After(s.until) {
 		return false
 	}
@@ -131,7 +131,7 @@ func (c *pageCodes) use(code string, now time.Time) bool {
 // await waits for a code to be used, as long as it is good.
 func (c *pageCodes) await(ctx context.Context, code string) bool {
 	c.mu.Lock()
-	s := c.by[code]
+	s := c.byCode[code]
 	c.mu.Unlock()
 	if s == nil {
 		return false
@@ -146,8 +146,8 @@ func (c *pageCodes) await(ctx context.Context, code string) bool {
 	}
 }
 
-// page adds the page, its routes, and what it alone asks.
-func (s *server) page(mux *router) {
+// pageRoutes adds the page, its routes, and what it alone asks.
+func (s *server) pageRoutes(mux *router) {
 	if s.Looker != nil {
 		mux.HandleFunc("GET /api/v1/contents", s.contents)
 	}
@@ -173,9 +173,9 @@ func isPageFile(path string) bool {
 	return false
 }
 
-// overSocket wants a caller whom the mode of the socket let in: a token is not enough to get
+// requireSocket wants a caller whom the mode of the socket let in: a token is not enough to get
 // more of them.
-func overSocket(ctx context.Context) error {
+func requireSocket(ctx context.Context) error {
 	switch ctx.Value(connKey{}).(type) {
 	case *net.UnixConn:
 		return nil
@@ -188,8 +188,8 @@ func overSocket(ctx context.Context) error {
 }
 
 func (s *server) pageLink(w http.ResponseWriter, r *http.Request) {
-	answer(w, r, func(ctx context.Context) (PageLink, error) {
-		if err := overSocket(ctx); err != nil {
+	respond(w, r, func(ctx context.Context) (PageLink, error) {
+		if err := requireSocket(ctx); err != nil {
 			return PageLink{}, err
 		}
 		at := s.Page.URL()
@@ -202,23 +202,23 @@ func (s *server) pageLink(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *server) pageOpened(w http.ResponseWriter, r *http.Request) {
-	change(w, r, func(ctx context.Context, c pageCode) (pageOpened, error) {
-		if err := overSocket(ctx); err != nil {
+	handleJSON(w, r, func(ctx context.Context, c pageCode) (pageOpened, error) {
+		if err := requireSocket(ctx); err != nil {
 			return pageOpened{}, err
 		}
-		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(codeWithin + writeWithin)) // in process there is none
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(codeTTL + writeTimeout)) // in process there is none
 		return pageOpened{s.codes.await(ctx, c.Code)}, nil
 	})
 }
 
 func (s *server) pageSession(w http.ResponseWriter, r *http.Request) {
-	change(w, r, func(_ context.Context, c pageCode) (pageSession, error) {
+	handleJSON(w, r, func(_ context.Context, c pageCode) (pageSession, error) {
 		now := time.Now()
 		token := s.Page.Token()
-		if !s.codes.use(strings.TrimSpace(c.Code), now) || token == "" {
-			return pageSession{}, errOldCode
+		if !s.codes.redeem(strings.TrimSpace(c.Code), now) || token == "" {
+			return pageSession{}, errCodeExpired
 		}
-		until := now.Add(sessionWithin).Truncate(time.Second)
+		until := now.Add(sessionTTL).Truncate(time.Second)
 		return pageSession{sessionToken(token, until), until}, nil
 	})
 }
@@ -253,7 +253,7 @@ type Looker interface {
 }
 
 func (s *server) contents(w http.ResponseWriter, r *http.Request) {
-	answer(w, r, func(ctx context.Context) (Contents, error) {
+	respond(w, r, func(ctx context.Context) (Contents, error) {
 		q := r.URL.Query()
 		return s.Looker.Contents(ctx, ContentsRequest{Target: q.Get("ref"), Platform: q.Get("platform")})
 	})

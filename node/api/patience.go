@@ -11,11 +11,11 @@ import (
 // beginning of the request. What lies between may take as long as it needs: to verify a journal of a
 // gigabyte takes minutes on a small machine.
 
-// unhurried lifts the read deadline once a request has come whole. Left there, it would end the request's
+// liftReadDeadline lifts the read deadline once a request has come whole. Left there, it would end the request's
 // context.
-func unhurried(next http.Handler) http.Handler {
+func liftReadDeadline(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		body := &comingBody{r.Body, http.NewResponseController(w)}
+		body := &deadlineBody{r.Body, http.NewResponseController(w)}
 		if r.Body == nil || r.ContentLength == 0 {
 			body.lift()
 		} else {
@@ -25,13 +25,13 @@ func unhurried(next http.Handler) http.Handler {
 	})
 }
 
-// comingBody is the body of a request, until its end.
-type comingBody struct {
+// deadlineBody is the body of a request, until its end.
+type deadlineBody struct {
 	io.ReadCloser
 	rc *http.ResponseController
 }
 
-func (b *comingBody) Read(p []byte) (int, error) {
+func (b *deadlineBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	if errors.Is(err, io.EOF) {
 		b.lift()
@@ -39,9 +39,9 @@ func (b *comingBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func (b *comingBody) lift() { _ = b.rc.SetReadDeadline(time.Time{}) } // in process there is none
+func (b *deadlineBody) lift() { _ = b.rc.SetReadDeadline(time.Time{}) } // in process there is none
 
-// giveTime has the time to take an answer begin now.
-func giveTime(w http.ResponseWriter) {
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeWithin)) // in process there is none
+// resetWriteDeadline has the time to take an answer begin now.
+func resetWriteDeadline(w http.ResponseWriter) {
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout)) // in process there is none
 }

@@ -20,25 +20,25 @@ type Preheating interface {
 
 var _ Preheating = (*Client)(nil)
 
-type preheatAnswer struct {
+type preheatResponse struct {
 	Members []Preheated `json:"members"`
 }
 
-func (s *server) preheating(mux *router) {
+func (s *server) preheatRoutes(mux *router) {
 	if s.Preheating == nil {
 		return
 	}
 	mux.HandleFunc("POST /api/v1/preheat", func(w http.ResponseWriter, r *http.Request) {
-		stream(s, w, r, func(ctx context.Context, req PreheatRequest, progress func(Progress)) (preheatAnswer, error) {
+		stream(s, w, r, func(ctx context.Context, req PreheatRequest, progress func(Progress)) (preheatResponse, error) {
 			all, err := s.Preheating.Preheat(ctx, req, progress)
-			return preheatAnswer{orEmpty(all)}, err
+			return preheatResponse{orEmpty(all)}, err
 		})
 	})
 }
 
 // Preheat has members of the site fetch images, and tells what became of each.
 func (c *Client) Preheat(ctx context.Context, req PreheatRequest, progress func(Progress)) ([]Preheated, error) {
-	var res preheatAnswer
+	var res preheatResponse
 	err := c.stream(ctx, "preheat", req, progress, &res)
 	return res.Members, err
 }

@@ -6,21 +6,21 @@ import (
 	"strings"
 )
 
-// behindProxy gives a request as the client of a proxy in front of this listener sent it:
+// applyForwarded gives a request as the client of a proxy in front of this listener sent it:
 // to the host that X-Forwarded-Host names, with the scheme of X-Forwarded-Proto in its URL.
 // That is believed where clients know the listener by one of Hosts, and nowhere else.
-func (d Door) behindProxy(r *http.Request) *http.Request {
+func (d Door) applyForwarded(r *http.Request) *http.Request {
 	out, u := *r, *r.URL
 	out.URL, u.Scheme = &u, "" // that of a request line is the client's invention
 	host := r.Host
-	if said := firstOf(r.Header, "X-Forwarded-Host"); d.hasHost(said) {
+	if said := firstForwarded(r.Header, "X-Forwarded-Host"); d.hasHost(said) {
 		host = said
 	}
 	if !d.hasHost(host) {
 		return &out
 	}
 	out.Host = host
-	if scheme := strings.ToLower(firstOf(r.Header, "X-Forwarded-Proto")); scheme == "http" || scheme == "https" {
+	if scheme := strings.ToLower(firstForwarded(r.Header, "X-Forwarded-Proto")); scheme == "http" || scheme == "https" {
 		u.Scheme = scheme
 	}
 	return &out
@@ -32,8 +32,8 @@ func (d Door) hasHost(hostport string) bool {
 	return host != "" && slices.ContainsFunc(d.Hosts, func(h string) bool { return strings.EqualFold(hostOnly(h), host) })
 }
 
-// firstOf is what the outermost of several proxies said.
-func firstOf(h http.Header, name string) string {
+// firstForwarded is what the outermost of several proxies said.
+func firstForwarded(h http.Header, name string) string {
 	first, _, _ := strings.Cut(h.Get(name), ",")
 	return strings.TrimSpace(first)
 }

@@ -22,27 +22,27 @@ const (
 	PullFailed  = transfers.PullFailed
 )
 
-type pullsAnswer struct {
+type pullsResponse struct {
 	Pulls  []PullRecord `json:"pulls"`
 	Silent []SiteMember `json:"silent,omitempty"` // members of the site that did not answer within two seconds
 }
 
 func (s *server) pulls(w http.ResponseWriter, r *http.Request) {
-	answer(w, r, func(ctx context.Context) (pullsAnswer, error) {
+	respond(w, r, func(ctx context.Context) (pullsResponse, error) {
 		req, err := pullsRequest(r.URL.Query())
 		if err != nil {
-			return pullsAnswer{}, err
+			return pullsResponse{}, err
 		}
-		site, err := s.ofSite(r.URL.Query())
+		site, err := s.isSiteRequest(r.URL.Query())
 		if err != nil {
-			return pullsAnswer{}, err
+			return pullsResponse{}, err
 		}
 		if site {
 			list, silent, err := s.Site.SitePulls(ctx, req)
-			return pullsAnswer{orEmpty(list), silent}, err
+			return pullsResponse{orEmpty(list), silent}, err
 		}
 		list, err := s.backend.Pulls(ctx, req)
-		return pullsAnswer{Pulls: orEmpty(list)}, err
+		return pullsResponse{Pulls: orEmpty(list)}, err
 	})
 }
 
@@ -56,7 +56,7 @@ func pullsRequest(q url.Values) (req PullsRequest, err error) {
 	return req, err
 }
 
-func queryOfPulls(req PullsRequest) url.Values {
+func pullsQuery(req PullsRequest) url.Values {
 	q := url.Values{}
 	if req.Limit != 0 {
 		q.Set("limit", strconv.Itoa(req.Limit))
@@ -69,7 +69,7 @@ func queryOfPulls(req PullsRequest) url.Values {
 
 // Pulls lists what clients pulled through the node's registry, the newest first.
 func (c *Client) Pulls(ctx context.Context, req PullsRequest) ([]PullRecord, error) {
-	var res pullsAnswer
-	err := c.call(ctx, http.MethodGet, "pulls?"+queryOfPulls(req).Encode(), nil, &res)
+	var res pullsResponse
+	err := c.call(ctx, http.MethodGet, "pulls?"+pullsQuery(req).Encode(), nil, &res)
 	return res.Pulls, err
 }

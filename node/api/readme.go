@@ -17,23 +17,23 @@ type Readmes interface {
 	Readme(ctx context.Context, target string) (Readme, error)
 }
 
-// readmeAnswer has the text as a tree too, for pages.
-type readmeAnswer struct {
+// readmeResponse has the text as a tree too, for pages.
+type readmeResponse struct {
 	Readme
 	Nodes []markdown.Node `json:"nodes"`
 }
 
-func (s *server) readmes(mux *router) {
+func (s *server) readmesRoutes(mux *router) {
 	if s.Readmes == nil {
 		return
 	}
 	mux.HandleFunc("GET /api/v1/readme", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (readmeAnswer, error) {
+		respond(w, r, func(ctx context.Context) (readmeResponse, error) {
 			readme, err := s.Readmes.Readme(ctx, r.URL.Query().Get("ref"))
 			if err != nil {
-				return readmeAnswer{}, err
+				return readmeResponse{}, err
 			}
-			return readmeAnswer{readme, orEmpty(markdown.Parse(readme.Text))}, nil
+			return readmeResponse{readme, orEmpty(markdown.Parse(readme.Text))}, nil
 		})
 	})
 }
@@ -42,7 +42,7 @@ var _ Readmes = (*Client)(nil)
 
 // Readme gives the README of an image, which need not be on the node.
 func (c *Client) Readme(ctx context.Context, target string) (Readme, error) {
-	var res readmeAnswer
+	var res readmeResponse
 	err := c.call(ctx, http.MethodGet, "readme?"+url.Values{"ref": {target}}.Encode(), nil, &res)
 	return res.Readme, err
 }

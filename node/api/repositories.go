@@ -26,35 +26,35 @@ type Shelf interface {
 	RemoveRepo(ctx context.Context, name string) error
 }
 
-type repositoriesAnswer struct {
+type repositoriesResponse struct {
 	Repositories []Repository `json:"repositories"`
 }
 
-func (s *server) repositories(mux *router) {
+func (s *server) repositoriesRoutes(mux *router) {
 	if s.Shelf == nil {
 		return
 	}
 	mux.HandleFunc("GET /api/v1/repositories", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (repositoriesAnswer, error) {
+		respond(w, r, func(ctx context.Context) (repositoriesResponse, error) {
 			all, err := s.Shelf.Repos(ctx)
-			return repositoriesAnswer{orEmpty(all)}, err
+			return repositoriesResponse{orEmpty(all)}, err
 		})
 	})
 	mux.HandleFunc("GET /api/v1/repositories/{name...}", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (Repository, error) { return s.Shelf.Repo(ctx, s.repositoryNamed(r)) })
+		respond(w, r, func(ctx context.Context) (Repository, error) { return s.Shelf.Repo(ctx, s.repositoryName(r)) })
 	})
 	mux.HandleFunc("PUT /api/v1/repositories/{name...}", func(w http.ResponseWriter, r *http.Request) {
-		change(w, r, func(ctx context.Context, set RepositorySettings) (Repository, error) {
-			return s.Shelf.SetRepo(ctx, s.repositoryNamed(r), set)
+		handleJSON(w, r, func(ctx context.Context, set RepositorySettings) (Repository, error) {
+			return s.Shelf.SetRepo(ctx, s.repositoryName(r), set)
 		})
 	})
 	mux.HandleFunc("DELETE /api/v1/repositories/{name...}", func(w http.ResponseWriter, r *http.Request) {
-		done(w, s.Shelf.RemoveRepo(r.Context(), s.repositoryNamed(r)))
+		respondEmpty(w, s.Shelf.RemoveRepo(r.Context(), s.repositoryName(r)))
 	})
 }
 
-// repositoryNamed is the name in the path of a request, as it is meant.
-func (s *server) repositoryNamed(r *http.Request) string {
+// repositoryName is the name in the path of a request, as it is meant.
+func (s *server) repositoryName(r *http.Request) string {
 	name := image.Meant(r.PathValue("name"))
 	if host, rest, ok := strings.Cut(name, "/"); ok && s.IsRegistry != nil && s.IsRegistry(host) {
 		return rest
@@ -64,7 +64,7 @@ func (s *server) repositoryNamed(r *http.Request) string {
 
 // Repos lists the repositories of the local registry.
 func (c *Client) Repos(ctx context.Context) ([]Repository, error) {
-	var res repositoriesAnswer
+	var res repositoriesResponse
 	err := c.call(ctx, http.MethodGet, "repositories", nil, &res)
 	return res.Repositories, err
 }

@@ -22,36 +22,36 @@ type Savings interface {
 	Savings(context.Context, FiguresRequest) ([]RegistryFigures, error)
 }
 
-type savingsAnswer struct {
+type savingsResponse struct {
 	Registries []RegistryFigures `json:"registries"`
 	Silent     []SiteMember      `json:"silent,omitempty"` // members of the site that did not answer within two seconds
 }
 
-func (s *server) savings(mux *router) {
+func (s *server) savingsRoutes(mux *router) {
 	if s.Savings == nil {
 		return
 	}
 	mux.HandleFunc("GET /api/v1/stats/registries", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (savingsAnswer, error) {
-			req, err := figuresRequest(r.URL.Query())
+		respond(w, r, func(ctx context.Context) (savingsResponse, error) {
+			req, err := savingsRequest(r.URL.Query())
 			if err != nil {
-				return savingsAnswer{}, err
+				return savingsResponse{}, err
 			}
-			site, err := s.ofSite(r.URL.Query())
+			site, err := s.isSiteRequest(r.URL.Query())
 			if err != nil {
-				return savingsAnswer{}, err
+				return savingsResponse{}, err
 			}
 			if site {
 				list, silent, err := s.Site.SiteFigures(ctx, req)
-				return savingsAnswer{orEmpty(list), silent}, err
+				return savingsResponse{orEmpty(list), silent}, err
 			}
 			list, err := s.Savings.Savings(ctx, req)
-			return savingsAnswer{Registries: orEmpty(list)}, err
+			return savingsResponse{Registries: orEmpty(list)}, err
 		})
 	})
 }
 
-func figuresRequest(q url.Values) (FiguresRequest, error) {
+func savingsRequest(q url.Values) (FiguresRequest, error) {
 	req := FiguresRequest{From: q.Get("from"), To: q.Get("to")}
 	if daily := q.Get("daily"); daily != "" {
 		var err error
@@ -64,7 +64,7 @@ func figuresRequest(q url.Values) (FiguresRequest, error) {
 
 var _ Savings = (*Client)(nil)
 
-func queryOfFigures(req FiguresRequest) url.Values {
+func savingsQuery(req FiguresRequest) url.Values {
 	q := url.Values{}
 	for name, value := range map[string]string{"from": req.From, "to": req.To} {
 		if value != "" {
@@ -79,7 +79,7 @@ func queryOfFigures(req FiguresRequest) url.Values {
 
 // Savings gives the figures of pulls by registry.
 func (c *Client) Savings(ctx context.Context, req FiguresRequest) ([]RegistryFigures, error) {
-	var res savingsAnswer
-	err := c.call(ctx, http.MethodGet, "stats/registries?"+queryOfFigures(req).Encode(), nil, &res)
+	var res savingsResponse
+	err := c.call(ctx, http.MethodGet, "stats/registries?"+savingsQuery(req).Encode(), nil, &res)
 	return res.Registries, err
 }

@@ -57,10 +57,10 @@ type Stretches interface {
 	ProveStretch(context.Context, StretchRequest) (Stretch, error)
 }
 
-func (s *server) sealed(mux *router) {
+func (s *server) sealedRoutes(mux *router) {
 	if j, ok := s.Journal.(Stretches); ok {
 		mux.HandleFunc("GET /api/v1/journal/stretch", func(w http.ResponseWriter, r *http.Request) {
-			answer(w, r, func(ctx context.Context) (Stretch, error) {
+			respond(w, r, func(ctx context.Context) (Stretch, error) {
 				req, err := journalRequest(r.URL.Query())
 				if err != nil {
 					return Stretch{}, err
@@ -72,10 +72,10 @@ func (s *server) sealed(mux *router) {
 	if s.Sealer == nil {
 		return
 	}
-	mux.HandleFunc("POST /api/v1/author/reader-key", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Sealer.ReaderKey) })
-	mux.HandleFunc("POST /api/v1/seal", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Sealer.Seal) })
-	mux.HandleFunc("POST /api/v1/open", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Sealer.Open) })
-	mux.HandleFunc("POST /api/v1/disclose", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Sealer.Disclose) })
+	mux.HandleFunc("POST /api/v1/author/reader-key", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Sealer.ReaderKey) })
+	mux.HandleFunc("POST /api/v1/seal", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Sealer.Seal) })
+	mux.HandleFunc("POST /api/v1/open", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Sealer.Open) })
+	mux.HandleFunc("POST /api/v1/disclose", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Sealer.Disclose) })
 }
 
 var (

@@ -14,26 +14,26 @@ import (
 	"time"
 )
 
-// Limits of a server. A request's header and body must come within readWithin;
+// Limits of a server. A request's header and body must come within readTimeout;
 // a stream's handler lifts the deadline once it has the body.
 const (
-	headerWithin = 10 * time.Second
-	readWithin   = 30 * time.Second
-	idleWithin   = 2 * time.Minute
-	drainWithin  = 5 * time.Second
-	maxHeader    = 64 << 10
+	headerTimeout = 10 * time.Second
+	readTimeout   = 30 * time.Second
+	idleTimeout   = 2 * time.Minute
+	drainTimeout  = 5 * time.Second
+	maxHeader     = 64 << 10
 )
 
 // Serve serves h on ln until ctx ends, then lets requests under way finish for
 // five seconds and cuts the rest. It closes ln. The end of ctx is no error.
 func Serve(ctx context.Context, ln net.Listener, h http.Handler) error {
-	return serve(ctx, ln, h, limits{header: headerWithin, read: readWithin})
+	return serve(ctx, ln, h, serverTimeouts{header: headerTimeout, read: readTimeout})
 }
 
-// limits are how long a request may take to come.
-type limits struct{ header, read time.Duration }
+// serverTimeouts are how long a request may take to come.
+type serverTimeouts struct{ header, read time.Duration }
 
-func serve(ctx context.Context, ln net.Listener, h http.Handler, l limits) error {
+func serve(ctx context.Context, ln net.Listener, h http.Handler, l serverTimeouts) error {
 	base, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	s := &http.Server{
@@ -41,7 +41,7 @@ func serve(ctx context.Context, ln net.Listener, h http.Handler, l limits) error
 		ReadHeaderTimeout: l.header,
 		ReadTimeout:       l.read,
 		WriteTimeout:      2 * l.read,
-		IdleTimeout:       idleWithin,
+		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    maxHeader,
 		BaseContext:       func(net.Listener) context.Context { return base },
 		ConnContext:       withConn,
@@ -59,9 +59,9 @@ func serve(ctx context.Context, ln net.Listener, h http.Handler, l limits) error
 
 // drain waits for short requests, then ends the long ones by their context.
 func drain(s *http.Server, cancel context.CancelFunc) error {
-	wait, done := context.WithTimeout(context.Background(), drainWithin)
+	wait, done := context.WithTimeout(context.Background(), drainTimeout)
 	defer done()
-	half := time.AfterFunc(drainWithin/5, cancel)
+	half := time.AfterFunc(drainTimeout/5, cancel)
 	defer half.Stop()
 	err := s.Shutdown(wait)
 	if errors.Is(err, context.DeadlineExceeded) {

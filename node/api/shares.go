@@ -22,23 +22,23 @@ type Shares interface {
 	Unshare(ctx context.Context, name string) error
 }
 
-type sharesAnswer struct {
+type sharesResponse struct {
 	Shares []SharedImage `json:"shares"`
 }
 
-func (s *server) shares(mux *router) {
+func (s *server) sharesRoutes(mux *router) {
 	if s.Shares == nil {
 		return
 	}
 	mux.HandleFunc("GET /api/v1/shares", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (sharesAnswer, error) {
+		respond(w, r, func(ctx context.Context) (sharesResponse, error) {
 			list, err := s.Shares.Shares(ctx)
-			return sharesAnswer{orEmpty(list)}, err
+			return sharesResponse{orEmpty(list)}, err
 		})
 	})
 	mux.HandleFunc("POST /api/v1/shares", func(w http.ResponseWriter, r *http.Request) { stream(s, w, r, s.Shares.Share) })
 	mux.HandleFunc("DELETE /api/v1/shares", func(w http.ResponseWriter, r *http.Request) {
-		done(w, s.Shares.Unshare(r.Context(), r.URL.Query().Get("name")))
+		respondEmpty(w, s.Shares.Unshare(r.Context(), r.URL.Query().Get("name")))
 	})
 }
 
@@ -53,7 +53,7 @@ func (c *Client) Share(ctx context.Context, req ShareRequest, progress func(Prog
 
 // Shares lists what the node shares.
 func (c *Client) Shares(ctx context.Context) ([]SharedImage, error) {
-	var res sharesAnswer
+	var res sharesResponse
 	err := c.call(ctx, http.MethodGet, "shares", nil, &res)
 	return res.Shares, err
 }

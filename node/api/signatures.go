@@ -69,7 +69,7 @@ type attacher interface {
 }
 
 func (s *server) attachProof(w http.ResponseWriter, r *http.Request) {
-	change(w, r, func(ctx context.Context, req attachRequest) (out AttachedProof, err error) {
+	handleJSON(w, r, func(ctx context.Context, req attachRequest) (out AttachedProof, err error) {
 		prover, _ := s.backend.(signaturesProver)
 		shelf, ok := s.Shelf.(attacher)
 		if prover == nil || !ok {

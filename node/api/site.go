@@ -27,8 +27,8 @@ type SiteView interface {
 
 var _ SiteView = (*Client)(nil)
 
-// ofSite reports whether a request is about the whole site.
-func (s *server) ofSite(q url.Values) (bool, error) {
+// isSiteRequest reports whether a request is about the whole site.
+func (s *server) isSiteRequest(q url.Values) (bool, error) {
 	if !q.Has("site") {
 		return false, nil
 	}
@@ -44,18 +44,18 @@ func (s *server) ofSite(q url.Values) (bool, error) {
 
 // SitePulls lists what clients pulled through all members of the site, the newest first.
 func (c *Client) SitePulls(ctx context.Context, req PullsRequest) ([]PullRecord, []SiteMember, error) {
-	q := queryOfPulls(req)
+	q := pullsQuery(req)
 	q.Set("site", "true")
-	var res pullsAnswer
+	var res pullsResponse
 	err := c.call(ctx, http.MethodGet, "pulls?"+q.Encode(), nil, &res)
 	return res.Pulls, res.Silent, err
 }
 
 // SiteFigures gives the figures of pulls by registry, of all members of the site together.
 func (c *Client) SiteFigures(ctx context.Context, req FiguresRequest) ([]RegistryFigures, []SiteMember, error) {
-	q := queryOfFigures(req)
+	q := savingsQuery(req)
 	q.Set("site", "true")
-	var res savingsAnswer
+	var res savingsResponse
 	err := c.call(ctx, http.MethodGet, "stats/registries?"+q.Encode(), nil, &res)
 	return res.Registries, res.Silent, err
 }

@@ -30,25 +30,25 @@ type Judgements interface {
 	ShareReports(context.Context, ReportsRequest) (Reports, error)
 }
 
-func (s *server) judgements(mux *router) {
+func (s *server) standingRoutes(mux *router) {
 	if s.Judgements == nil {
 		return
 	}
 	mux.HandleFunc("GET /api/v1/standing", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (Standings, error) {
+		respond(w, r, func(ctx context.Context) (Standings, error) {
 			return s.Judgements.Standings(ctx, r.URL.Query().Get("author"))
 		})
 	})
-	mux.HandleFunc("GET /api/v1/journal/reports", func(w http.ResponseWriter, r *http.Request) { answer(w, r, s.Judgements.Reports) })
-	mux.HandleFunc("POST /api/v1/journal/reports", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Judgements.ShareReports) })
-	mux.HandleFunc("POST /api/v1/judgement", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Judgements.TrustJudgement) })
+	mux.HandleFunc("GET /api/v1/journal/reports", func(w http.ResponseWriter, r *http.Request) { respond(w, r, s.Judgements.Reports) })
+	mux.HandleFunc("POST /api/v1/journal/reports", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Judgements.ShareReports) })
+	mux.HandleFunc("POST /api/v1/judgement", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Judgements.TrustJudgement) })
 }
 
 var _ Judgements = (*Client)(nil)
 
 // TrustJudgement says that another author judges images well.
 func (c *Client) TrustJudgement(ctx context.Context, req JudgementRequest) (Said, error) {
-	return c.say(ctx, "judgement", req)
+	return c.postStatement(ctx, "judgement", req)
 }
 
 // Standings tells whose word on images counts and, with an author's name, how that one's images

@@ -65,24 +65,24 @@ type drecPage struct {
 	Next         string      `json:"next,omitempty"`
 }
 
-// statistics adds the routes of the statistics.
-func (s *server) statistics(mux *router) {
+// statsRoutes adds the routes of the statistics.
+func (s *server) statsRoutes(mux *router) {
 	if s.Statistics == nil {
 		return
 	}
 	mux.HandleFunc("GET /api/v1/stats/repositories", s.statsRepositories)
 	mux.HandleFunc("GET /api/v1/stats/repositories/{name...}", s.statsRepository)
-	mux.HandleFunc("GET /api/v1/events/{kind}", s.keptEvents)
+	mux.HandleFunc("GET /api/v1/events/{kind}", s.storedEvents)
 	mux.HandleFunc("PUT /api/v1/stats/stars/{name...}", func(w http.ResponseWriter, r *http.Request) {
-		done(w, s.Statistics.Star(r.Context(), r.PathValue("name"), true))
+		respondEmpty(w, s.Statistics.Star(r.Context(), r.PathValue("name"), true))
 	})
 	mux.HandleFunc("DELETE /api/v1/stats/stars/{name...}", func(w http.ResponseWriter, r *http.Request) {
-		done(w, s.Statistics.Star(r.Context(), r.PathValue("name"), false))
+		respondEmpty(w, s.Statistics.Star(r.Context(), r.PathValue("name"), false))
 	})
 }
 
 func (s *server) statsRepositories(w http.ResponseWriter, r *http.Request) {
-	answer(w, r, func(ctx context.Context) (any, error) {
+	respond(w, r, func(ctx context.Context) (any, error) {
 		req, drec, err := readStatsRequest(r)
 		if err != nil {
 			return nil, err
@@ -101,7 +101,7 @@ func (s *server) statsRepositories(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *server) statsRepository(w http.ResponseWriter, r *http.Request) {
-	answer(w, r, func(ctx context.Context) (any, error) {
+	respond(w, r, func(ctx context.Context) (any, error) {
 		_, drec, err := readStatsRequest(r)
 		if err != nil {
 			return nil, err

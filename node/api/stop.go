@@ -11,20 +11,20 @@ import (
 	"time"
 )
 
-// leaving are connections of those who wait until this process has ended: the system closes
+// exitWaiters are connections of those who wait until this process has ended: the system closes
 // them then, and nobody before.
-type leaving struct {
+type exitWaiters struct {
 	mu    sync.Mutex
 	conns []net.Conn
 }
 
-func (l *leaving) keep(c net.Conn) {
+func (l *exitWaiters) add(c net.Conn) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.conns = append(l.conns, c)
 }
 
-func (s *server) stops(mux *router) {
+func (s *server) stopRoutes(mux *router) {
 	if s.Stop != nil {
 		mux.HandleFunc("POST /api/v1/stop", s.stop)
 	}
@@ -32,7 +32,7 @@ func (s *server) stops(mux *router) {
 
 // stop ends the node for those who could end its process.
 func (s *server) stop(w http.ResponseWriter, r *http.Request) {
-	if err := mayHaveKeys(r.Context()); err != nil {
+	if err := authorizeKeyAccess(r.Context()); err != nil {
 		writeError(w, ErrNotYourNode)
 		return
 	}
@@ -41,7 +41,7 @@ func (s *server) stop(w http.ResponseWriter, r *http.Request) {
 		writeError(w, fmt.Errorf("%w: this works only over the node's socket", ErrBadRequest))
 		return
 	}
-	s.leaving.keep(c)
+	s.exitWaiters.add(c)
 	if err = c.SetDeadline(time.Time{}); err == nil {
 		_, err = io.WriteString(c, "HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\n")
 	}

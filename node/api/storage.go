@@ -25,19 +25,19 @@ type (
 // ErrStorageQuota: what is kept leaves no room for more.
 var ErrStorageQuota = problem.ErrStorageQuota
 
-// keeper is the part of a Backend that keeps things.
-type keeper interface {
+// storageBackend is the part of a Backend that keeps things.
+type storageBackend interface {
 	Pin(context.Context, PinRequest, func(Progress)) (Pin, error)
 	Unpin(ctx context.Context, target string) error
 	Pins(context.Context) (Pins, error)
 	Collect(context.Context, CollectRequest, func(Progress)) (Collected, error)
 }
 
-func (s *server) storage(mux *router) {
-	mux.HandleFunc("GET /api/v1/pins", func(w http.ResponseWriter, r *http.Request) { answer(w, r, s.backend.Pins) })
+func (s *server) storageRoutes(mux *router) {
+	mux.HandleFunc("GET /api/v1/pins", func(w http.ResponseWriter, r *http.Request) { respond(w, r, s.backend.Pins) })
 	mux.HandleFunc("POST /api/v1/pins", func(w http.ResponseWriter, r *http.Request) { stream(s, w, r, s.backend.Pin) })
 	mux.HandleFunc("DELETE /api/v1/pins", func(w http.ResponseWriter, r *http.Request) {
-		done(w, s.backend.Unpin(r.Context(), r.URL.Query().Get("target")))
+		respondEmpty(w, s.backend.Unpin(r.Context(), r.URL.Query().Get("target")))
 	})
 	mux.HandleFunc("POST /api/v1/gc", func(w http.ResponseWriter, r *http.Request) { stream(s, w, r, s.backend.Collect) })
 }

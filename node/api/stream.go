@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// writeWithin bounds the wait for a reader that does not read.
-const writeWithin = 30 * time.Second
+// writeTimeout bounds the wait for a reader that does not read.
+const writeTimeout = 30 * time.Second
 
 // stream serves a long road: its request's body, progress lines as it goes, and
 // a last line with the result or the error. An error before the first line has
@@ -23,8 +23,8 @@ func stream[Req, Res any](s *server, w http.ResponseWriter, r *http.Request,
 	}
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
-	l := newLines(w)
-	stop := l.flushing(s.flushEvery, cancel)
+	l := newProgressWriter(w)
+	stop := l.startFlusher(s.flushInterval, cancel)
 	res, err := road(ctx, req, l.add)
 	stop()
 	if err != nil && !l.begun {
@@ -34,57 +34,57 @@ func stream[Req, Res any](s *server, w http.ResponseWriter, r *http.Request,
 	l.finish(res, err)
 }
 
-// lines writes a stream. Progress is kept until the next flush, the newest of
+// progressWriter writes a stream. Progress is kept until the next flush, the newest of
 // each step and item only, so that a slow reader never holds the road up. What
 // begins to move is told at once.
-type lines struct {
+type progressWriter struct {
 	w     http.ResponseWriter
 	rc    *http.ResponseController
 	begun bool // by the one goroutine that writes
 
-	mu     sync.Mutex
-	queued []Progress         // guarded by mu
-	at     map[progressOf]int // guarded by mu; places in queued
+	mu        sync.Mutex
+	queued    []Progress          // guarded by mu
+	positions map[progressKey]int // guarded by mu; places in queued
 
-	moving map[progressOf]bool // guarded by mu
-	moved  chan struct{}       // something began to
+	active  map[progressKey]bool // guarded by mu
+	started chan struct{}        // something began to
 }
 
-type progressOf struct{ step, item string }
+type progressKey struct{ step, item string }
 
-func newLines(w http.ResponseWriter) *lines {
+func newProgressWriter(w http.ResponseWriter) *progressWriter {
 	rc := http.NewResponseController(w)
 	// The body has been read; from here a read only notices that the client
 	// left. Writers that cannot set deadlines (in process) need none.
 	_ = rc.SetReadDeadline(time.Time{})
-	return &lines{w: w, rc: rc, at: map[progressOf]int{}, moving: map[progressOf]bool{}, moved: make(chan struct{}, 1)}
+	return &progressWriter{w: w, rc: rc, positions: map[progressKey]int{}, active: map[progressKey]bool{}, started: make(chan struct{}, 1)}
 }
 
-func (l *lines) add(p Progress) {
+func (l *progressWriter) add(p Progress) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	of := progressOf{p.Step, p.Item}
-	if p.Done > 0 && !l.moving[of] {
-		l.moving[of] = true
+	of := progressKey{p.Step, p.Item}
+	if p.Done > 0 && !l.active[of] {
+		l.active[of] = true
 		defer func() {
 			select {
-			case l.moved <- struct{}{}:
+			case l.started <- struct{}{}:
 			default:
 			}
 		}()
 	}
-	if i, ok := l.at[of]; ok {
+	if i, ok := l.positions[of]; ok {
 		l.queued[i] = p
 		return
 	}
-	l.at[of] = len(l.queued)
+	l.positions[of] = len(l.queued)
 	l.queued = append(l.queued, p)
 }
 
-// flushing writes what is queued at every tick, and when something begins to move,
+// startFlusher writes what is queued at every tick, and when something begins to move,
 // until stop, which waits for it and leaves the writer to the caller. A reader that is
 // gone cancels the road.
-func (l *lines) flushing(every time.Duration, gone context.CancelFunc) (stop func()) {
+func (l *progressWriter) startFlusher(every time.Duration, gone context.CancelFunc) (stop func()) {
 	quit, ended := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -95,7 +95,7 @@ func (l *lines) flushing(every time.Duration, gone context.CancelFunc) (stop fun
 			case <-quit:
 				return
 			case <-tick.C:
-			case <-l.moved:
+			case <-l.started:
 			}
 			if err := l.flush(); err != nil {
 				gone()
@@ -106,16 +106,16 @@ func (l *lines) flushing(every time.Duration, gone context.CancelFunc) (stop fun
 	return func() { close(quit); <-ended }
 }
 
-func (l *lines) flush() error {
+func (l *progressWriter) flush() error {
 	l.mu.Lock()
 	queued := l.queued
-	l.queued, l.at = nil, map[progressOf]int{}
+	l.queued, l.positions = nil, map[progressKey]int{}
 	l.mu.Unlock()
 	if len(queued) == 0 {
 		return nil
 	}
 	for i := range queued {
-		if err := l.write(line{Progress: &queued[i]}); err != nil {
+		if err := l.write(streamLine{Progress: &queued[i]}); err != nil {
 			return err
 		}
 	}
@@ -123,11 +123,11 @@ func (l *lines) flush() error {
 }
 
 // finish writes what is queued and the last line.
-func (l *lines) finish(res any, err error) {
+func (l *progressWriter) finish(res any, err error) {
 	if l.flush() != nil {
 		return
 	}
-	var last line
+	var last streamLine
 	if err == nil {
 		last.Result, err = json.Marshal(res)
 	}
@@ -139,7 +139,7 @@ func (l *lines) finish(res any, err error) {
 	}
 }
 
-func (l *lines) write(v line) error {
+func (l *progressWriter) write(v streamLine) error {
 	if !l.begun {
 		l.begun = true
 		l.w.Header().Set("Content-Type", "application/x-ndjson")
@@ -150,7 +150,7 @@ func (l *lines) write(v line) error {
 	if err != nil {
 		return err
 	}
-	_ = l.rc.SetWriteDeadline(time.Now().Add(writeWithin))
+	_ = l.rc.SetWriteDeadline(time.Now().Add(writeTimeout))
 	_, err = l.w.Write(append(b, '\n'))
 	return err
 }

@@ -50,12 +50,12 @@ func TestProgressArrivesWhileTheRoadGoes(t *testing.T) {
 func TestOnlyTheNewestProgressWaits(t *testing.T) {
 	t.Parallel()
 	w := httptest.NewRecorder()
-	l := newLines(w)
+	l := newProgressWriter(w)
 	for done := range int64(1000) {
 		l.add(Progress{Step: "fetch", Item: "a", Done: done})
 		l.add(Progress{Step: "fetch", Item: "b", Done: done})
 	}
-	l.finish(rebuildAnswer{7}, nil)
+	l.finish(rebuildResponse{7}, nil)
 	want := `{"progress":{"step":"fetch","item":"a","done":999,"total":0}}
 {"progress":{"step":"fetch","item":"b","done":999,"total":0}}
 {"result":{"entries":7}}
@@ -121,7 +121,7 @@ func TestStreamOutlivesTimeouts(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
-	go func() { ended <- serve(ctx, ln, Handler(b, Options{}), limits{header: timeout, read: timeout}) }()
+	go func() { ended <- serve(ctx, ln, Handler(b, Options{}), serverTimeouts{header: timeout, read: timeout}) }()
 	res, err := NewTCPClient(ln.Addr().String(), "").Publish(t.Context(), PublishRequest{}, nil)
 	if err != nil || res.Ref != "me/a:1" {
 		t.Errorf("got %+v, %v", res, err)

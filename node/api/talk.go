@@ -27,7 +27,7 @@ type (
 var ErrNoQuestions = problem.ErrNoQuestions
 
 // TidyTalk makes a text fit to be sent, or says why it is not. JSON would hide bytes that are not UTF-8.
-func TidyTalk(text string) (string, error) { return talk.Tidy(text) }
+func TidyTalk(text string) (string, error) { return talk.NormalizeText(text) }
 
 // Talk reads and writes them. A [Client] is one.
 type Talk interface {
@@ -37,33 +37,33 @@ type Talk interface {
 	TakeBack(ctx context.Context, thread string, way Way) (TalkDone, error)
 }
 
-// threadsAnswer has what a page needs too.
-type threadsAnswer struct {
+// threadsResponse has what a page needs too.
+type threadsResponse struct {
 	Threads
 	Nodes map[string][]markdown.Node `json:"nodes,omitempty"` // with nodes=true: each text as a tree, by its id
 }
 
-func (s *server) talk(mux *router) {
+func (s *server) talkRoutes(mux *router) {
 	if s.Talk == nil {
 		return
 	}
 	mux.HandleFunc("GET /api/v1/talk", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (threadsAnswer, error) { return s.threads(ctx, r.URL.Query()) })
+		respond(w, r, func(ctx context.Context) (threadsResponse, error) { return s.threads(ctx, r.URL.Query()) })
 	})
-	mux.HandleFunc("POST /api/v1/talk", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Talk.Say) })
+	mux.HandleFunc("POST /api/v1/talk", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Talk.Say) })
 	mux.HandleFunc("POST /api/v1/talk/{thread}", func(w http.ResponseWriter, r *http.Request) {
-		change(w, r, func(ctx context.Context, req ReplyRequest) (TalkDone, error) {
+		handleJSON(w, r, func(ctx context.Context, req ReplyRequest) (TalkDone, error) {
 			return s.Talk.Reply(ctx, r.PathValue("thread"), req)
 		})
 	})
 	mux.HandleFunc("DELETE /api/v1/talk/{thread}", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (TalkDone, error) {
+		respond(w, r, func(ctx context.Context) (TalkDone, error) {
 			return s.Talk.TakeBack(ctx, r.PathValue("thread"), Way{Propose: r.URL.Query().Get("propose") == "true"})
 		})
 	})
 }
 
-func (s *server) threads(ctx context.Context, q url.Values) (out threadsAnswer, err error) {
+func (s *server) threads(ctx context.Context, q url.Values) (out threadsResponse, err error) {
 	req := TalkRequest{Repo: q.Get("repo"), Thread: q.Get("thread")}
 	waiting, err := journalRequest(url.Values{"wait": {q.Get("wait")}})
 	if req.Wait = waiting.Wait; err == nil && q.Has("after") {

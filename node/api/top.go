@@ -27,12 +27,12 @@ type TopImages struct {
 	Total  int        `json:"total"`
 }
 
-func (s *server) top(mux *router) {
+func (s *server) topRoutes(mux *router) {
 	if s.Top == nil {
 		return
 	}
 	mux.HandleFunc("GET /api/v1/top", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (TopImages, error) {
+		respond(w, r, func(ctx context.Context) (TopImages, error) {
 			q := r.URL.Query()
 			req := TopRequest{Image: typed.Word(q.Get("image"))}
 			switch order := q.Get("order"); order {

@@ -41,11 +41,11 @@ type Trust interface {
 	Unrequire(ctx context.Context, images string) (TrustStatus, error)
 }
 
-func (s *server) trust(mux *router) {
+func (s *server) trustRoutes(mux *router) {
 	if s.Trust == nil {
 		return
 	}
-	mux.HandleFunc("GET /api/v1/trust", func(w http.ResponseWriter, r *http.Request) { answer(w, r, s.Trust.Trusted) })
+	mux.HandleFunc("GET /api/v1/trust", func(w http.ResponseWriter, r *http.Request) { respond(w, r, s.Trust.Trusted) })
 	mux.HandleFunc("GET /api/v1/trust/file", func(w http.ResponseWriter, r *http.Request) {
 		text, err := s.Trust.TrustText(r.Context())
 		if err != nil {
@@ -55,15 +55,15 @@ func (s *server) trust(mux *router) {
 		w.Header().Set("Content-Type", "application/toml")
 		_, _ = w.Write(text) // a client that went away is no error of ours
 	})
-	mux.HandleFunc("POST /api/v1/trust/people", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Trust.Trust) })
+	mux.HandleFunc("POST /api/v1/trust/people", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Trust.Trust) })
 	mux.HandleFunc("DELETE /api/v1/trust/people/{name}", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (TrustStatus, error) {
+		respond(w, r, func(ctx context.Context) (TrustStatus, error) {
 			return s.Trust.Distrust(ctx, r.PathValue("name"), r.URL.Query()["key"]...)
 		})
 	})
-	mux.HandleFunc("POST /api/v1/trust/rules", func(w http.ResponseWriter, r *http.Request) { change(w, r, s.Trust.Require) })
+	mux.HandleFunc("POST /api/v1/trust/rules", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Trust.Require) })
 	mux.HandleFunc("DELETE /api/v1/trust/rules", func(w http.ResponseWriter, r *http.Request) {
-		answer(w, r, func(ctx context.Context) (TrustStatus, error) {
+		respond(w, r, func(ctx context.Context) (TrustStatus, error) {
 			images, role := r.URL.Query().Get("images"), r.URL.Query().Get("as")
 			if role == "" {
 				return s.Trust.Unrequire(ctx, images)

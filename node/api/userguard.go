@@ -38,7 +38,7 @@ func (d Door) guardUsers(next http.Handler) http.Handler {
 		switch {
 		case !isUser && !isLoader && !d.Readers.Has(r.Context(), name, password):
 			w.Header().Set("WWW-Authenticate", `Basic realm="dockchain", charset="UTF-8"`)
-			registryError(w, http.StatusUnauthorized, "UNAUTHORIZED", whyNot(name, password)+": docker login "+strings.Map(printable, r.Host))
+			registryError(w, http.StatusUnauthorized, "UNAUTHORIZED", loginHint(name, password)+": docker login "+strings.Map(printable, r.Host))
 		case !isUser && r.Method != http.MethodGet && r.Method != http.MethodHead:
 			registryError(w, http.StatusForbidden, "DENIED", strings.Map(printable, name)+" may only pull here")
 		default:

@@ -29,11 +29,11 @@ const (
 	maxCost      = 14 // a second or so of computing for each new password
 )
 
-// rememberFor is how long a password that was right is not computed again, and
-// maxRemembered how many are remembered.
+// authCacheTTL is how long a password that was right is not computed again, and
+// maxAuthCache how many are remembered.
 const (
-	rememberFor   = 5 * time.Minute
-	maxRemembered = 1024
+	authCacheTTL = 5 * time.Minute
+	maxAuthCache = 1024
 )
 
 // Users are names and passwords for HTTP Basic, in the format of Apache's htpasswd
@@ -44,19 +44,19 @@ const (
 // The file is read again when it changes.
 type Users struct {
 	file  string
-	turns chan struct{} // bcrypt is slow on purpose: so many at once
+	slots chan struct{} // bcrypt is slow on purpose: so many at once
 	key   []byte        // of remembered
 
-	mu         sync.Mutex
-	hashes     map[string][]byte
-	nobody     []byte // see hashLike
-	read       time.Time
-	remembered map[[sha256.Size]byte]time.Time // HMAC of name, hash and password; until when
+	mu        sync.Mutex
+	hashes    map[string][]byte
+	dummyHash []byte // see dummyHashLike
+	modTime   time.Time
+	authCache map[[sha256.Size]byte]time.Time // HMAC of name, hash and password; until when
 }
 
 // LoadUsers reads a file of users.
 func LoadUsers(file string) (*Users, error) {
-	u := &Users{file: file, turns: make(chan struct{}, 4), key: make([]byte, 32), remembered: map[[sha256.Size]byte]time.Time{}}
+	u := &Users{file: file, slots: make(chan struct{}, 4), key: make([]byte, 32), authCache: map[[sha256.Size]byte]time.Time{}}
 	if _, err := rand.Read(u.key); err != nil {
 		return nil, err
 	}
@@ -68,13 +68,13 @@ func LoadUsers(file string) (*Users, error) {
 
 // refresh reads the file if it has changed. A broken one changes nothing.
 func (u *Users) refresh() error {
-	changed, err := modified(u.file)
+	changed, err := modTimes(u.file)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrBadUsers, err)
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if u.hashes != nil && changed[0].Equal(u.read) {
+	if u.hashes != nil && changed[0].Equal(u.modTime) {
 		return nil
 	}
 	b, err := typed.ReadFile(u.file, maxUsersFile)
@@ -85,11 +85,11 @@ func (u *Users) refresh() error {
 	if err != nil {
 		return fmt.Errorf("%w: %s: %w", ErrBadUsers, u.file, err)
 	}
-	nobody, err := hashLike(hashes)
+	nobody, err := dummyHashLike(hashes)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrBadUsers, err)
 	}
-	u.hashes, u.nobody, u.read = hashes, nobody, changed[0]
+	u.hashes, u.dummyHash, u.modTime = hashes, nobody, changed[0]
 	return nil
 }
 
@@ -125,9 +125,9 @@ func parseUsers(b []byte) (map[string][]byte, error) {
 	return users, nil
 }
 
-// hashLike is what the password of an unknown user is compared with, so that it
+// dummyHashLike is what the password of an unknown user is compared with, so that it
 // takes as long as that of a known one.
-func hashLike(hashes map[string][]byte) ([]byte, error) {
+func dummyHashLike(hashes map[string][]byte) ([]byte, error) {
 	cost := bcrypt.MinCost
 	for _, h := range hashes {
 		c, err := bcrypt.Cost(h)
@@ -145,10 +145,10 @@ func (u *Users) check(ctx context.Context, name, password string) bool {
 	u.mu.Lock()
 	hash, known := u.hashes[name]
 	if !known {
-		hash = u.nobody
+		hash = u.dummyHash
 	}
-	mark := u.mark(name, hash, password)
-	until, ok := u.remembered[mark]
+	mark := u.cacheKey(name, hash, password)
+	until, ok := u.authCache[mark]
 	u.mu.Unlock()
 	if known && ok && time.Now().Before(until) {
 		return true
@@ -157,8 +157,8 @@ func (u *Users) check(ctx context.Context, name, password string) bool {
 		return false
 	}
 	select {
-	case u.turns <- struct{}{}:
-		defer func() { <-u.turns }()
+	case u.slots <- struct{}{}:
+		defer func() { <-u.slots }()
 	case <-ctx.Done():
 		return false
 	}
@@ -167,14 +167,14 @@ func (u *Users) check(ctx context.Context, name, password string) bool {
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if len(u.remembered) >= maxRemembered {
-		clear(u.remembered)
+	if len(u.authCache) >= maxAuthCache {
+		clear(u.authCache)
 	}
-	u.remembered[mark] = time.Now().Add(rememberFor)
+	u.authCache[mark] = time.Now().Add(authCacheTTL)
 	return true
 }
 
-func (u *Users) mark(name string, hash []byte, password string) (out [sha256.Size]byte) {
+func (u *Users) cacheKey(name string, hash []byte, password string) (out [sha256.Size]byte) {
 	m := hmac.New(sha256.New, u.key)
 	fmt.Fprintf(m, "%q %q %q", name, hash, password)
 	copy(out[:], m.Sum(nil))
@@ -202,10 +202,10 @@ func refuseClient(w http.ResponseWriter, err error) {
 	registryError(w, http.StatusForbidden, "DENIED", message)
 }
 
-// whyNot says what is missing of a login. Programs without one send none, or an empty
+// loginHint says what is missing of a login. Programs without one send none, or an empty
 // user (podman, skopeo); a token stands in the place of a password, with no user or with
 // <token>.
-func whyNot(name, password string) string {
+func loginHint(name, password string) string {
 	switch {
 	case name == "" && password == "":
 		return "this registry needs a login"

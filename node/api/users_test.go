@@ -141,7 +141,7 @@ func TestSlowAndLongHeaders(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := limits{header: 2 * time.Second, read: time.Minute}
+	l := serverTimeouts{header: 2 * time.Second, read: time.Minute}
 	ended := make(chan error, 1)
 	go func() { ended <- serve(t.Context(), ln, http.NotFoundHandler(), l) }()
 	t.Cleanup(func() { _ = ln.Close(); <-ended })

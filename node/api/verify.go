@@ -22,7 +22,7 @@ type Images interface {
 }
 
 func (s *server) verify(w http.ResponseWriter, r *http.Request) {
-	r, done := s.withLent(r)
+	r, done := s.withClientResources(r)
 	defer done()
 	stream(s, w, r, func(ctx context.Context, req VerifyRequest, progress func(Progress)) (Verified, error) {
 		if req == (VerifyRequest{Target: req.Target}) {
@@ -40,7 +40,7 @@ func (s *server) verifyAll(w http.ResponseWriter, r *http.Request) {
 		http.NotFound(w, r)
 		return
 	}
-	r, done := s.withLent(r)
+	r, done := s.withClientResources(r)
 	defer done()
 	stream(s, w, r, func(ctx context.Context, _ emptyRequest, progress func(Progress)) (CheckedAll, error) {
 		return s.Images.VerifyAll(ctx, progress)

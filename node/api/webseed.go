@@ -36,18 +36,18 @@ type WebSeed interface {
 type Turn func(ctx context.Context, to netip.Addr, bytes int) error
 
 const (
-	// webSeedTransfers bounds the files sent at once.
-	webSeedTransfers = 64
-	// webSeedStall is how long a client may take for the next piece of a file.
-	webSeedStall = 30 * time.Second
+	// maxWebSeedTransfers bounds the files sent at once.
+	maxWebSeedTransfers = 64
+	// webSeedStallTimeout is how long a client may take for the next piece of a file.
+	webSeedStallTimeout = 30 * time.Second
 )
 
-func (s *server) webSeed(mux *router) {
+func (s *server) webSeedRoutes(mux *router) {
 	turn := s.Turn
 	if turn == nil {
 		turn = func(context.Context, netip.Addr, int) error { return nil }
 	}
-	transfers := make(chan struct{}, webSeedTransfers)
+	transfers := make(chan struct{}, maxWebSeedTransfers)
 	bounded := func(next http.HandlerFunc) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
 			select {
@@ -65,7 +65,7 @@ func (s *server) webSeed(mux *router) {
 				http.Error(w, err.Error(), http.StatusServiceUnavailable)
 				return
 			}
-			next(&steady{w, http.NewResponseController(w), send}, r)
+			next(&throttledWriter{w, http.NewResponseController(w), send}, r)
 		}
 	}
 	mux.HandleFunc("GET "+webSeedPrefix+"/{name}/{path...}", bounded(func(w http.ResponseWriter, r *http.Request) {
@@ -135,21 +135,21 @@ func serveFile(w http.ResponseWriter, r *http.Request, f images.LayoutFile) {
 	http.ServeContent(w, r, "", time.Time{}, f)
 }
 
-// A steady waits for the turn of each step of a long answer, and then gives the client
+// A throttledWriter waits for the turn of each step of a long answer, and then gives the client
 // time for it.
-type steady struct {
+type throttledWriter struct {
 	http.ResponseWriter
 	rc   *http.ResponseController
-	turn func(bytes int) error
+	wait func(bytes int) error
 }
 
 // Unwrap is for http.ResponseController.
-func (s *steady) Unwrap() http.ResponseWriter { return s.ResponseWriter }
+func (s *throttledWriter) Unwrap() http.ResponseWriter { return s.ResponseWriter }
 
-func (s *steady) Write(b []byte) (int, error) {
-	if err := s.turn(len(b)); err != nil {
+func (s *throttledWriter) Write(b []byte) (int, error) {
+	if err := s.wait(len(b)); err != nil {
 		return 0, err
 	}
-	_ = s.rc.SetWriteDeadline(time.Now().Add(webSeedStall)) // not supported by recorders
+	_ = s.rc.SetWriteDeadline(time.Now().Add(webSeedStallTimeout)) // not supported by recorders
 	return s.ResponseWriter.Write(b)
 }

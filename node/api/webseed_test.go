@@ -127,8 +127,8 @@ func TestWebSeedIsBounded(t *testing.T) {
 	block := make(chan struct{})
 	srv := httptest.NewServer(GuardTCP(Handler(nil, Options{WebSeed: oneFile{block}}), "secret"))
 	t.Cleanup(srv.Close)
-	statuses := make(chan int, 2*webSeedTransfers)
-	for range 2 * webSeedTransfers {
+	statuses := make(chan int, 2*maxWebSeedTransfers)
+	for range 2 * maxWebSeedTransfers {
 		go func() {
 			res, err := http.Get(srv.URL + "/webseed/sha256-ab/blobs/sha256/cd")
 			if err != nil {
@@ -140,13 +140,13 @@ func TestWebSeedIsBounded(t *testing.T) {
 			statuses <- res.StatusCode
 		}()
 	}
-	for range webSeedTransfers {
+	for range maxWebSeedTransfers {
 		if got := <-statuses; got != http.StatusServiceUnavailable {
 			t.Errorf("beyond the bound: %d", got)
 		}
 	}
 	close(block)
-	for range webSeedTransfers {
+	for range maxWebSeedTransfers {
 		if got := <-statuses; got != http.StatusOK {
 			t.Errorf("within the bound: %d", got)
 		}

@@ -10,7 +10,7 @@ import (
 )
 
 func (s *server) witness(w http.ResponseWriter, r *http.Request) {
-	answer(w, r, func(ctx context.Context) (WitnessStatus, error) {
+	respond(w, r, func(ctx context.Context) (WitnessStatus, error) {
 		q := r.URL.Query()
 		limit, err := limitOf(q)
 		if err != nil {
@@ -35,13 +35,13 @@ func (c *Client) WitnessStatus(ctx context.Context, req CosignedRequest) (Witnes
 }
 
 func (s *server) sighting(w http.ResponseWriter, r *http.Request) {
-	answer(w, r, func(ctx context.Context) (Sighted, error) {
+	respond(w, r, func(ctx context.Context) (Sighted, error) {
 		return s.backend.Sighting(ctx, r.URL.Query().Get("target"))
 	})
 }
 
 func (s *server) explainPolicy(w http.ResponseWriter, r *http.Request) {
-	change(w, r, s.backend.ExplainPolicy)
+	handleJSON(w, r, s.backend.ExplainPolicy)
 }
 
 // What a witness of a PolicyStatus did.

@@ -13,18 +13,18 @@ import (
 	"github.com/dockchains/dockchain/node/people"
 )
 
-// believed is somebody whose signatures count.
-type believed struct {
-	name string
-	keys []*openpgp.Key
-	once bool // by --keyring
+// trustedSigner is somebody whose signatures count.
+type trustedSigner struct {
+	name        string
+	keys        []*openpgp.Key
+	fromKeyring bool // by --keyring
 }
 
-// believedOf are the people in the file, and those of a keyring. There people are told apart
+// trustedSigners are the people in the file, and those of a keyring. There people are told apart
 // by their mail addresses: one who has two keys counts once.
-func believedOf(t *people.Trust, keyring []*openpgp.Key) (all []believed) {
+func trustedSigners(t *people.Trust, keyring []*openpgp.Key) (all []trustedSigner) {
 	for _, p := range t.People {
-		b := believed{name: p.Name}
+		b := trustedSigner{name: p.Name}
 		for _, k := range p.Keys {
 			if k.OpenPGP != nil {
 				b.keys = append(b.keys, k.OpenPGP)
@@ -35,8 +35,8 @@ func believedOf(t *people.Trust, keyring []*openpgp.Key) (all []believed) {
 	owner := map[string]int{} // by mail address, or name
 	for _, k := range keyring {
 		if name, _, known := t.Owner("openpgp:" + k.Fingerprint()); known {
-			i := slices.IndexFunc(all, func(b believed) bool { return b.name == name })
-			all[i].keys, all[i].once = append(all[i].keys, k), true // it may be renewed
+			i := slices.IndexFunc(all, func(b trustedSigner) bool { return b.name == name })
+			all[i].keys, all[i].fromKeyring = append(all[i].keys, k), true // it may be renewed
 			continue
 		}
 		at := -1
@@ -47,7 +47,7 @@ func believedOf(t *people.Trust, keyring []*openpgp.Key) (all []believed) {
 		}
 		if at < 0 {
 			at = len(all)
-			all = append(all, believed{name: firstName(k), once: true})
+			all = append(all, trustedSigner{name: firstName(k), fromKeyring: true})
 		}
 		all[at].keys = append(all[at].keys, k)
 		for _, name := range k.Names() {
@@ -75,20 +75,20 @@ func firstName(k *openpgp.Key) string {
 // shortID is how people write the id of a key: its last 16 digits.
 func shortID(fingerprint string) string { return fingerprint[max(0, len(fingerprint)-16):] }
 
-// need is what a rule, or whoever loads, asks of an archive.
-type need struct {
+// requirement is what a rule, or whoever loads, asks of an archive.
+type requirement struct {
 	signatures int
-	of         []string // empty: anybody who is believed
+	signers    []string // empty: anybody who is believed
 }
 
-// needs are those of an archive by its names. Where nobody asks for a number, one signature
+// requirements are those of an archive by its names. Where nobody asks for a number, one signature
 // is needed if there are any.
-func (l *Loading) needs(names []string, signatures int) (all []need) {
+func (l *Loading) requirements(names []string, signatures int) (all []requirement) {
 	for _, r := range l.rules(names) {
 		if r.As != "" { // it asks for none: see checkRoles
 			continue
 		}
-		n := need{max(r.Signatures, l.AtLeast), r.Of}
+		n := requirement{max(r.Signatures, l.AtLeast), r.Of}
 		if l.Exactly > 0 {
 			n.signatures = l.Exactly
 		}
@@ -98,11 +98,11 @@ func (l *Loading) needs(names []string, signatures int) (all []need) {
 	case len(all) > 0:
 		return all
 	case l.Exactly > 0:
-		return []need{{signatures: l.Exactly}}
+		return []requirement{{signatures: l.Exactly}}
 	case l.AtLeast > 0:
-		return []need{{signatures: l.AtLeast}}
+		return []requirement{{signatures: l.AtLeast}}
 	case signatures > 0 || len(l.Keyring) > 0:
-		return []need{{signatures: 1}}
+		return []requirement{{signatures: 1}}
 	}
 	return nil
 }

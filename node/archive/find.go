@@ -17,8 +17,8 @@ import (
 	"github.com/dockchains/dockchain/node/transport"
 )
 
-// signed is a signature, and the file that it was in.
-type signed struct {
+// signatureFile is a signature, and the file that it was in.
+type signatureFile struct {
 	*openpgp.Signature
 	file string
 }
@@ -26,25 +26,25 @@ type signed struct {
 // signatures are those that were found, and the files that have none although they are
 // called so.
 type signatures struct {
-	all    []signed
-	unread []string
+	all        []signatureFile
+	unreadable []string
 }
 
 // add reads a file of signatures.
 func (s *signatures) add(name string, b []byte) error {
 	all, err := openpgp.ReadSignatures(b)
 	if err != nil {
-		s.unread = append(s.unread, name)
+		s.unreadable = append(s.unreadable, name)
 		return err
 	}
 	for _, one := range all {
-		s.all = append(s.all, signed{one, name})
+		s.all = append(s.all, signatureFile{one, name})
 	}
 	return nil
 }
 
-// packings are what compressed files are called.
-var packings = []string{".gz", ".zst", ".xz", ".bz2"}
+// compressedSuffixes are what compressed files are called.
+var compressedSuffixes = []string{".gz", ".zst", ".xz", ".bz2"}
 
 // unpackedName is what an archive is called before it is compressed.
 func unpackedName(name string) string {
@@ -53,7 +53,7 @@ func unpackedName(name string) string {
 			return base + ".tar"
 		}
 	}
-	for _, p := range packings {
+	for _, p := range compressedSuffixes {
 		if base, ok := strings.CutSuffix(name, p); ok {
 			return base
 		}
@@ -66,9 +66,9 @@ func isSignature(name string) bool {
 	return slices.Contains([]string{".sig", ".asc"}, strings.ToLower(path.Ext(name)))
 }
 
-// beside finds the signatures that lie beside an archive: FILE.sig and FILE.*.sig, also by
+// findSidecars finds the signatures that lie beside an archive: FILE.sig and FILE.*.sig, also by
 // the name that FILE had before it was compressed.
-func beside(file string) (found signatures, err error) {
+func findSidecars(file string) (found signatures, err error) {
 	dir, base := filepath.Split(file)
 	entries, err := os.ReadDir(filepath.Join(dir, "."))
 	if err != nil {
@@ -81,7 +81,7 @@ func beside(file string) (found signatures, err error) {
 		}
 		b, err := readFile(filepath.Join(dir, name))
 		if err != nil {
-			found.unread = append(found.unread, name)
+			found.unreadable = append(found.unreadable, name)
 			continue
 		}
 		_ = found.add(name, b) // what cannot be read is noted, and in nobody's way
@@ -98,10 +98,10 @@ func readFile(name string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(f, openpgp.MaxSignatures+1))
 }
 
-// given reads the signatures that somebody named.
-func (s *signatures) given(files []string) error {
+// addNamed reads the signatures that somebody named.
+func (s *signatures) addNamed(files []string) error {
 	for _, name := range files {
-		if slices.ContainsFunc(s.all, func(one signed) bool { return one.file == filepath.Base(name) }) {
+		if slices.ContainsFunc(s.all, func(one signatureFile) bool { return one.file == filepath.Base(name) }) {
 			continue // found already
 		}
 		b, err := readFile(name)
@@ -115,24 +115,24 @@ func (s *signatures) given(files []string) error {
 	return nil
 }
 
-// ofImage are names by which files in an archive of images are known, and not one with
+// imageMarkers are names by which files in an archive of images are known, and not one with
 // archives in it. Layers are called layer.tar or by their digests.
-var ofImage = grammar.Lazy(`^(manifest\.json|index\.json|oci-layout|repositories|VERSION|json|layer\.tar|(sha256:)?[0-9a-f]{64}(\.json|\.tar(\.gz)?)?)$`)
+var imageMarkers = grammar.New(`^(manifest\.json|index\.json|oci-layout|repositories|VERSION|json|layer\.tar|(sha256:)?[0-9a-f]{64}(\.json|\.tar(\.gz)?)?)$`)
 
-// maxLooked bounds the files that are looked at to find out what a file is.
-const maxLooked = 1000
+// maxProbedFiles bounds the files that are looked at to find out what a file is.
+const maxProbedFiles = 1000
 
-// isParcel tells whether a tar has archives and signatures in it, and no image itself.
-func isParcel(tr *tar.Reader) bool {
-	for range maxLooked {
+// isBundle tells whether a tar has archives and signatures in it, and no image itself.
+func isBundle(tr *tar.Reader) bool {
+	for range maxProbedFiles {
 		h, err := tr.Next()
 		if err != nil {
 			return false // for the loader to say
 		}
 		base := path.Base(h.Name)
 		switch {
-		case isCompanion(base):
-		case ofImage().MatchString(base):
+		case isAppleDouble(base):
+		case imageMarkers().MatchString(base):
 			return false
 		case h.Typeflag == tar.TypeReg && (isSignature(base) || isArchive(base)):
 			return true
@@ -141,25 +141,25 @@ func isParcel(tr *tar.Reader) bool {
 	return false
 }
 
-// isCompanion knows what macOS writes beside each file, with that file's attributes.
-func isCompanion(base string) bool { return strings.HasPrefix(base, "._") }
+// isAppleDouble knows what macOS writes beside each file, with that file's attributes.
+func isAppleDouble(base string) bool { return strings.HasPrefix(base, "._") }
 
 func isArchive(name string) bool { return strings.HasSuffix(unpackedName(name), ".tar") }
 
-// parcel is a tar with an archive and its signatures in it.
-type parcel struct {
+// bundle is a tar with an archive and its signatures in it.
+type bundle struct {
 	signatures
 	archive string // its name there
 }
 
-// openParcel reads what is in a file besides the archive; ok is false for an archive of
+// openBundle reads what is in a file besides the archive; ok is false for an archive of
 // images.
-func openParcel(ctx context.Context, f *os.File) (p parcel, ok bool, err error) {
+func openBundle(ctx context.Context, f *os.File) (p bundle, ok bool, err error) {
 	tr, end, err := entries(f)
 	if err != nil {
 		return p, false, err
 	}
-	ok = isParcel(tr)
+	ok = isBundle(tr)
 	end()
 	if !ok {
 		return p, false, nil
@@ -180,7 +180,7 @@ func openParcel(ctx context.Context, f *os.File) (p parcel, ok bool, err error) 
 			return p, true, nil
 		case err != nil:
 			return p, true, fmt.Errorf("%w: %w", transport.ErrBadArchive, err)
-		case h.Typeflag != tar.TypeReg, isCompanion(path.Base(h.Name)):
+		case h.Typeflag != tar.TypeReg, isAppleDouble(path.Base(h.Name)):
 			continue
 		}
 		switch name := path.Base(h.Name); {
@@ -199,7 +199,7 @@ func openParcel(ctx context.Context, f *os.File) (p parcel, ok bool, err error) 
 }
 
 // open gives the archive in the parcel.
-func (p parcel) open(f *os.File) (io.Reader, func(), error) {
+func (p bundle) open(f *os.File) (io.Reader, func(), error) {
 	tr, end, err := entries(f)
 	if err != nil {
 		return nil, nil, err

@@ -30,7 +30,7 @@ func tarOf(t testing.TB, names ...string) []byte {
 	return b.Bytes()
 }
 
-func parcelIn(t testing.TB, content []byte) (f *os.File, p parcel, ok bool, err error) {
+func parcelIn(t testing.TB, content []byte) (f *os.File, p bundle, ok bool, err error) {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "file.tar")
 	if err := os.WriteFile(name, content, 0o600); err != nil {
@@ -40,7 +40,7 @@ func parcelIn(t testing.TB, content []byte) (f *os.File, p parcel, ok bool, err 
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { f.Close() })
-	p, ok, err = openParcel(t.Context(), f)
+	p, ok, err = openBundle(t.Context(), f)
 	return f, p, ok, err
 }
 
@@ -49,7 +49,7 @@ func TestParcelsOfMac(t *testing.T) {
 	if _, _, ok, err := parcelIn(t, tarOf(t, "._abc", "0/._layer.tar", "0/layer.tar", "._manifest.json", "manifest.json")); ok || err != nil {
 		t.Errorf("an image is taken for a parcel: %v, %v", ok, err)
 	}
-	if _, p, ok, err := parcelIn(t, tarOf(t, "._a.tar", "a.tar", "._a.tar.sig", "a.tar.sig")); !ok || err != nil || p.archive != "a.tar" || len(p.unread) != 1 {
+	if _, p, ok, err := parcelIn(t, tarOf(t, "._a.tar", "a.tar", "._a.tar.sig", "a.tar.sig")); !ok || err != nil || p.archive != "a.tar" || len(p.unreadable) != 1 {
 		t.Errorf("%+v, %v, %v", p, ok, err)
 	}
 }

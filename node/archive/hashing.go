@@ -12,26 +12,26 @@ const (
 	chunks    = 4
 )
 
-// hashing is a reader whose bytes are hashed meanwhile, by another processor.
-type hashing struct {
-	r     io.Reader
-	free  chan *chunk
-	full  chan *chunk
-	done  chan struct{}
-	now   *chunk // being read
-	at    int
-	err   error
-	ended bool
+// hashingReader is a reader whose bytes are hashed meanwhile, by another processor.
+type hashingReader struct {
+	r       io.Reader
+	free    chan *chunk
+	full    chan *chunk
+	done    chan struct{}
+	current *chunk // being read
+	at      int
+	err     error
+	ended   bool
 }
 
 type chunk struct {
-	b     []byte
-	n     int
-	users atomic.Int32 // who is not done with it yet
+	b    []byte
+	n    int
+	refs atomic.Int32 // who is not done with it yet
 }
 
-func newHashing(r io.Reader, data *openpgp.Data) *hashing {
-	h := &hashing{r: r, free: make(chan *chunk, chunks), full: make(chan *chunk, chunks), done: make(chan struct{})}
+func newHashingReader(r io.Reader, data *openpgp.Data) *hashingReader {
+	h := &hashingReader{r: r, free: make(chan *chunk, chunks), full: make(chan *chunk, chunks), done: make(chan struct{})}
 	for range chunks {
 		h.free <- &chunk{b: make([]byte, chunkSize)}
 	}
@@ -45,40 +45,40 @@ func newHashing(r io.Reader, data *openpgp.Data) *hashing {
 	return h
 }
 
-func (h *hashing) release(c *chunk) {
-	if c.users.Add(-1) == 0 {
+func (h *hashingReader) release(c *chunk) {
+	if c.refs.Add(-1) == 0 {
 		h.free <- c
 	}
 }
 
-func (h *hashing) Read(p []byte) (int, error) {
-	for h.now == nil {
+func (h *hashingReader) Read(p []byte) (int, error) {
+	for h.current == nil {
 		if h.err != nil {
 			return 0, h.err
 		}
 		c := <-h.free
 		c.n, h.err = h.r.Read(c.b)
-		c.users.Store(2)
+		c.refs.Store(2)
 		h.full <- c
-		h.now, h.at = c, 0
+		h.current, h.at = c, 0
 		if c.n == 0 {
-			h.leave()
+			h.releaseCurrent()
 		}
 	}
-	n := copy(p, h.now.b[h.at:h.now.n])
-	if h.at += n; h.at == h.now.n {
-		h.leave()
+	n := copy(p, h.current.b[h.at:h.current.n])
+	if h.at += n; h.at == h.current.n {
+		h.releaseCurrent()
 	}
 	return n, nil
 }
 
-func (h *hashing) leave() {
-	h.release(h.now)
-	h.now = nil
+func (h *hashingReader) releaseCurrent() {
+	h.release(h.current)
+	h.current = nil
 }
 
-// end waits until all that was read is hashed. Nothing is read after it.
-func (h *hashing) end() {
+// finish waits until all that was read is hashed. Nothing is read after it.
+func (h *hashingReader) finish() {
 	if !h.ended {
 		h.ended = true
 		close(h.full)

@@ -60,11 +60,11 @@ func Load(ctx context.Context, e Engine, l Loading) (Loaded, error) {
 		return res, err
 	}
 	defer src.close()
-	said, err := e.LoadArchive(ctx, func(w io.Writer) error { return l.pass(ctx, src, w, &res) })
+	said, err := e.LoadArchive(ctx, func(w io.Writer) error { return l.sendVerified(ctx, src, w, &res) })
 	if err != nil {
 		return res, err
 	}
-	res.Said, res.Images = said, imagesIn(said)
+	res.Said, res.Images = said, parseLoadedImages(said)
 	return res, nil
 }
 
@@ -95,7 +95,7 @@ func (l *Loading) open(ctx context.Context) (_ *source, err error) {
 			return nil, err
 		}
 	}
-	if err = src.given(l.Signatures); err != nil {
+	if err = src.addNamed(l.Signatures); err != nil {
 		return nil, err
 	}
 	return src, nil
@@ -106,11 +106,11 @@ func (src *source) find(ctx context.Context, f *os.File, file string) error {
 	if err != nil {
 		return err
 	}
-	if src.signatures, err = beside(file); err != nil || !st.Mode().IsRegular() {
+	if src.signatures, err = findSidecars(file); err != nil || !st.Mode().IsRegular() {
 		return err
 	}
 	src.size = st.Size()
-	p, ok, err := openParcel(ctx, f)
+	p, ok, err := openBundle(ctx, f)
 	if err != nil {
 		return err
 	}
@@ -127,9 +127,9 @@ func (src *source) find(ctx context.Context, f *os.File, file string) error {
 	return nil
 }
 
-// pass sends the archive, and its end when enough people signed.
-func (l *Loading) pass(ctx context.Context, src *source, w io.Writer, res *Loaded) error {
-	by := believedOf(l.Trust, l.Keyring)
+// sendVerified sends the archive, and its end when enough people signed.
+func (l *Loading) sendVerified(ctx context.Context, src *source, w io.Writer, res *Loaded) error {
+	by := trustedSigners(l.Trust, l.Keyring)
 	var ours []*openpgp.Signature // strangers' are not worth the hashing
 	for _, s := range src.all {
 		for _, b := range by {
@@ -141,8 +141,8 @@ func (l *Loading) pass(ctx context.Context, src *source, w io.Writer, res *Loade
 		}
 	}
 	packed, bare := openpgp.Over(ours...), openpgp.Over(ours...)
-	raw := newHashing(&reporting{Reader: src, what: src.name, total: src.size, tell: l.Progress}, packed)
-	defer raw.end()
+	raw := newHashingReader(&progressReader{Reader: src, what: src.name, total: src.size, report: l.Progress}, packed)
+	defer raw.finish()
 	plain, compressed, err := transport.Unpacked(raw)
 	if err != nil {
 		return err
@@ -151,8 +151,8 @@ func (l *Loading) pass(ctx context.Context, src *source, w io.Writer, res *Loade
 	var in io.Reader = plain
 	data := []*openpgp.Data{packed}
 	if compressed {
-		inner := newHashing(plain, bare)
-		defer inner.end()
+		inner := newHashingReader(plain, bare)
+		defer inner.finish()
 		in, data = inner, append(data, bare)
 	}
 	sent, err := transport.Relay(ctx, in, w)
@@ -162,17 +162,17 @@ func (l *Loading) pass(ctx context.Context, src *source, w io.Writer, res *Loade
 	if _, err := io.Copy(io.Discard, raw); err != nil { // what a decoder does not want is signed, too
 		return fmt.Errorf("reading archive: %w", err)
 	}
-	raw.end()
-	if inner, ok := in.(*hashing); ok {
-		inner.end()
+	raw.finish()
+	if inner, ok := in.(*hashingReader); ok {
+		inner.finish()
 	}
 	if err := l.checkRoles(sent.Names); err != nil {
 		return err
 	}
-	seen := look(src.signatures, by, src.name, time.Now(), data...)
+	seen := verifySignatures(src.signatures, by, src.name, time.Now(), data...)
 	var missing []string
-	res.Required, res.Provided, missing = seen.judge(l.needs(sent.Names, len(src.all)+len(src.unread)))
-	if res.Signers = seen.signers(missing, src.unread); res.Provided < res.Required {
+	res.Required, res.Provided, missing = seen.evaluate(l.requirements(sent.Names, len(src.all)+len(src.unreadable)))
+	if res.Signers = seen.signers(missing, src.unreadable); res.Provided < res.Required {
 		return fmt.Errorf("%w: %d required, %d provided", ErrTooFew, res.Required, res.Provided)
 	}
 	return sent.End()

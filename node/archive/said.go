@@ -7,8 +7,8 @@ import (
 	"github.com/dockchains/dockchain/node/transport"
 )
 
-// imagesIn takes the names and ids out of what an Engine says.
-func imagesIn(said []string) []string {
+// parseLoadedImages takes the names and ids out of what an Engine says.
+func parseLoadedImages(said []string) []string {
 	images := []string{}
 	for _, line := range said {
 		for _, begins := range []string{"Loaded image: ", "Loaded image ID: ", "Loaded image(s): "} {
@@ -20,22 +20,22 @@ func imagesIn(said []string) []string {
 	return images
 }
 
-// long is the size from which it takes time to load a file.
-const long = 64 << 20
+// minProgressSize is the size from which it takes time to load a file.
+const minProgressSize = 64 << 20
 
-// reporting tells how much of a long file was read.
-type reporting struct {
+// progressReader tells how much of a long file was read.
+type progressReader struct {
 	io.Reader
 	what        string
 	done, total int64
-	tell        transport.Progress
+	report      transport.Progress
 }
 
-func (r *reporting) Read(p []byte) (int, error) {
+func (r *progressReader) Read(p []byte) (int, error) {
 	n, err := r.Reader.Read(p)
 	r.done += int64(n)
-	if r.tell != nil && r.total >= long && n > 0 {
-		r.tell(r.what, r.done, r.total)
+	if r.report != nil && r.total >= minProgressSize && n > 0 {
+		r.report(r.what, r.done, r.total)
 	}
 	return n, err
 }

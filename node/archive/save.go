@@ -53,12 +53,12 @@ func Save(ctx context.Context, e Saver, s Saving) (Saved, error) {
 			return res, err
 		}
 	}
-	found, err := beside(s.File)
+	found, err := findSidecars(s.File)
 	if err != nil {
 		return res, err
 	}
 	if len(s.Keys) > 0 || len(found.all) > 0 {
-		if res.Existed, err = holds(ctx, e, s); err != nil {
+		if res.Existed, err = containsImage(ctx, e, s); err != nil {
 			return res, err
 		}
 	}
@@ -66,7 +66,7 @@ func Save(ctx context.Context, e Saver, s Saving) (Saved, error) {
 		if _, err := os.Stat(s.File); err == nil && len(found.all) > 0 {
 			return res, fmt.Errorf("%s: %w: %s", s.File, ErrSigned, found.all[0].file)
 		}
-		if err := writeWhole(s.File, func(w io.Writer) error { return e.SaveArchive(ctx, s.Image, w) }); err != nil {
+		if err := writeAtomic(s.File, func(w io.Writer) error { return e.SaveArchive(ctx, s.Image, w) }); err != nil {
 			return res, err
 		}
 	}
@@ -88,8 +88,8 @@ func Save(ctx context.Context, e Saver, s Saving) (Saved, error) {
 	return res, nil
 }
 
-// typedID is the id of a key as people write it, or a fingerprint.
-var typedID = grammar.Lazy(`^(?:0[xX])?([0-9a-fA-F]{8,40})!?$`)
+// keyIDRegexp is the id of a key as people write it, or a fingerprint.
+var keyIDRegexp = grammar.New(`^(?:0[xX])?([0-9a-fA-F]{8,40})!?$`)
 
 // sign writes the signature beside a file, named by the last 8 digits of the key.
 func sign(ctx context.Context, file, key string) (string, error) {
@@ -107,15 +107,15 @@ func sign(ctx context.Context, file, key string) (string, error) {
 		return "", fmt.Errorf("%w: %w", ErrNotCounted, fault)
 	}
 	id := made.Key.Fingerprint()
-	if m := typedID().FindStringSubmatch(strings.ReplaceAll(key, " ", "")); m != nil {
+	if m := keyIDRegexp().FindStringSubmatch(strings.ReplaceAll(key, " ", "")); m != nil {
 		id = strings.ToUpper(m[1])
 	}
 	name := file + "." + id[len(id)-8:] + ".sig"
 	return name, durable.Write(name, made.Bytes(), 0o644)
 }
 
-// holds tells whether the file is there and has the image.
-func holds(ctx context.Context, e Saver, s Saving) (bool, error) {
+// containsImage tells whether the file is there and has the image.
+func containsImage(ctx context.Context, e Saver, s Saving) (bool, error) {
 	f, err := os.Open(s.File)
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
@@ -140,9 +140,9 @@ func holds(ctx context.Context, e Saver, s Saving) (bool, error) {
 	return err == nil && slices.Contains(ids, id), nil
 }
 
-// writeWhole makes a file that is there when it is whole. What is no file, as a pipe, is
+// writeAtomic makes a file that is there when it is whole. What is no file, as a pipe, is
 // written to.
-func writeWhole(path string, write func(io.Writer) error) error {
+func writeAtomic(path string, write func(io.Writer) error) error {
 	if st, err := os.Stat(path); err == nil && !st.Mode().IsRegular() {
 		f, err := os.OpenFile(path, os.O_WRONLY, 0)
 		if err != nil {
@@ -150,5 +150,5 @@ func writeWhole(path string, write func(io.Writer) error) error {
 		}
 		return errors.Join(write(f), f.Close())
 	}
-	return durable.WriteBy(path, 0o644, write)
+	return durable.WriteFunc(path, 0o644, write)
 }

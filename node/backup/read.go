@@ -63,8 +63,8 @@ func readJSON(r io.Reader, into any) error {
 	return nil
 }
 
-// taker gets what is in a backup, in its order.
-type taker interface {
+// sink gets what is in a backup, in its order.
+type sink interface {
 	file(name string, content io.Reader) error
 	// records reads them until io.EOF.
 	records(format int, next func() (key string, value []byte, err error)) error
@@ -73,14 +73,14 @@ type taker interface {
 
 // reader takes an archive apart.
 type reader struct {
-	tar  *tar.Reader
-	head *tar.Header   // of the file that comes next, where it was looked at
-	part *bufio.Reader // of records; nil: none is open
-	got  Total
+	tar   *tar.Reader
+	head  *tar.Header   // of the file that comes next, where it was looked at
+	part  *bufio.Reader // of records; nil: none is open
+	total Total
 }
 
 // read gives a whole archive to its taker.
-func read(r io.Reader, to taker) (s Summary, err error) {
+func read(r io.Reader, to sink) (s Summary, err error) {
 	a := &reader{tar: tar.NewReader(r)}
 	h, err := a.next()
 	if err != nil || h.Name != aboutName {
@@ -103,15 +103,15 @@ func read(r io.Reader, to taker) (s Summary, err error) {
 		if h.Name == endName {
 			break
 		}
-		if err := a.take(h, s.About, to); err != nil {
+		if err := a.dispatch(h, s.About, to); err != nil {
 			return s, err
 		}
 	}
 	if err := readJSON(a.tar, &s.Total); err != nil {
 		return s, err
 	}
-	if s.Records != a.got.Records || s.Files != a.got.Files || s.Bytes != a.got.Bytes {
-		return s, fmt.Errorf("%w: %d records and %d files are missing", ErrDamaged, s.Records-a.got.Records, s.Files-a.got.Files)
+	if s.Records != a.total.Records || s.Files != a.total.Files || s.Bytes != a.total.Bytes {
+		return s, fmt.Errorf("%w: %d records and %d files are missing", ErrDamaged, s.Records-a.total.Records, s.Files-a.total.Files)
 	}
 	_, err = io.Copy(io.Discard, r) // only its end tells that nothing was changed
 	return s, err
@@ -132,7 +132,7 @@ func (a *reader) next() (*tar.Header, error) {
 	return h, err
 }
 
-func (a *reader) take(h *tar.Header, about About, to taker) error {
+func (a *reader) dispatch(h *tar.Header, about About, to sink) error {
 	switch {
 	case h.Typeflag != tar.TypeReg:
 		return fmt.Errorf("%w: %q is not a file", ErrDamaged, h.Name)
@@ -146,7 +146,7 @@ func (a *reader) take(h *tar.Header, about About, to taker) error {
 		if err := d.Validate(); err != nil {
 			return fmt.Errorf("%w: %q: %w", ErrDamaged, h.Name, err)
 		}
-		a.got.Files, a.got.Bytes = a.got.Files+1, a.got.Bytes+h.Size
+		a.total.Files, a.total.Bytes = a.total.Files+1, a.total.Bytes+h.Size
 		return to.blob(d, h.Size, a.tar)
 	}
 	return fmt.Errorf("%w: it has an unexpected part %q", ErrDamaged, h.Name)
@@ -175,7 +175,7 @@ func (a *reader) record() (string, []byte, error) {
 			a.part = nil
 			continue
 		}
-		a.got.Records++
+		a.total.Records++
 		return key, value, err
 	}
 }

@@ -17,15 +17,15 @@ import (
 // partSize is after how many compressed bytes a new file of records begins.
 const partSize = 4 << 20
 
-// parts puts records into files that are small enough for the memory.
-type parts struct {
+// recordWriter puts records into files that are small enough for the memory.
+type recordWriter struct {
 	emit func(name string, content []byte) error
 	n    int
 	buf  bytes.Buffer
 	gzip *gzip.Writer
 }
 
-func (p *parts) add(key string, value []byte) error {
+func (p *recordWriter) add(key string, value []byte) error {
 	if p.gzip == nil {
 		p.gzip, _ = gzip.NewWriterLevel(&p.buf, gzip.BestSpeed) // the level is a good one
 	}
@@ -35,11 +35,11 @@ func (p *parts) add(key string, value []byte) error {
 	if p.buf.Len() < partSize {
 		return nil
 	}
-	return p.end()
+	return p.flush()
 }
 
-// end writes the file that was begun.
-func (p *parts) end() error {
+// flush writes the file that was begun.
+func (p *recordWriter) flush() error {
 	if p.gzip == nil {
 		return nil
 	}
@@ -108,7 +108,7 @@ func readLength(r *bufio.Reader, end byte, limit int) (int, error) {
 	for text.Len() < digits {
 		c, err := r.ReadByte()
 		if err != nil {
-			return 0, cut(err)
+			return 0, truncatedError(err)
 		}
 		if c != end {
 			text.WriteByte(c)
@@ -128,17 +128,17 @@ func readBytes(r *bufio.Reader, n int) ([]byte, error) {
 	if n <= r.Size() {
 		b := make([]byte, n)
 		_, err := io.ReadFull(r, b)
-		return b, cut(err)
+		return b, truncatedError(err)
 	}
 	b, err := io.ReadAll(io.LimitReader(r, int64(n)))
 	if err == nil && len(b) < n {
 		err = io.ErrUnexpectedEOF
 	}
-	return b, cut(err)
+	return b, truncatedError(err)
 }
 
-// cut is the error of reading something that ends in the middle.
-func cut(err error) error {
+// truncatedError is the error of reading something that ends in the middle.
+func truncatedError(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return fmt.Errorf("%w: it ends in the middle of a record", ErrDamaged)
 	}

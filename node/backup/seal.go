@@ -35,7 +35,7 @@ func Seal(w io.Writer, passphrase string) (io.WriteCloser, error) {
 
 // SealWith is Seal where trying one passphrase takes so much work, as tests want less of it.
 func SealWith(w io.Writer, passphrase string, work int) (io.WriteCloser, error) {
-	to, err := age.NewScryptRecipient(secret.Prepare(passphrase))
+	to, err := age.NewScryptRecipient(secret.Normalize(passphrase))
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +55,7 @@ func Unseal(r io.Reader, passphrase string) (io.Reader, error) {
 		return nil, ErrNoBackup
 	}
 	var by []age.Identity
-	for _, spelling := range secret.Spellings(passphrase) {
+	for _, spelling := range secret.Variants(passphrase) {
 		one, err := age.NewScryptIdentity(spelling)
 		if err != nil {
 			return nil, err
@@ -68,23 +68,23 @@ func Unseal(r io.Reader, passphrase string) (io.Reader, error) {
 	case errors.As(err, &other):
 		return nil, ErrPassphrase
 	case err != nil:
-		return nil, damaged(err)
+		return nil, decryptError(err)
 	}
-	return unsealed{open}, nil
+	return decryptReader{open}, nil
 }
 
-type unsealed struct{ from io.Reader }
+type decryptReader struct{ from io.Reader }
 
-func (u unsealed) Read(p []byte) (int, error) {
+func (u decryptReader) Read(p []byte) (int, error) {
 	n, err := u.from.Read(p)
 	if err != nil && !errors.Is(err, io.EOF) {
-		err = damaged(err)
+		err = decryptError(err)
 	}
 	return n, err
 }
 
-// damaged is what a file is that cannot be decrypted, unless the disk does not give it.
-func damaged(err error) error {
+// decryptError is what a file is that cannot be decrypted, unless the disk does not give it.
+func decryptError(err error) error {
 	var disk *fs.PathError
 	if errors.As(err, &disk) {
 		return err

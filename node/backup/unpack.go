@@ -27,8 +27,8 @@ func Unpack(ctx context.Context, r io.Reader, dir string, log *slog.Logger) (Sum
 	if err := os.Mkdir(filepath.Join(dir, authorDir), 0o700); err != nil {
 		return Summary{}, err
 	}
-	d := &directory{ctx: ctx, dir: dir, log: log}
-	d.small.SetLimit(atOnce)
+	d := &dirSink{ctx: ctx, dir: dir, log: log}
+	d.small.SetLimit(maxParallelWrites)
 	s, err := read(r, d)
 	if err = errors.Join(err, d.small.Wait()); err != nil {
 		return s, err
@@ -36,7 +36,7 @@ func Unpack(ctx context.Context, r io.Reader, dir string, log *slog.Logger) (Sum
 	if !d.filled {
 		return s, fmt.Errorf("%w: it has no records", ErrDamaged)
 	}
-	for _, papers := range paperDirs {
+	for _, papers := range attachmentDirs {
 		if err := durable.SyncDir(filepath.Join(dir, papers)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return s, err
 		}
@@ -44,7 +44,7 @@ func Unpack(ctx context.Context, r io.Reader, dir string, log *slog.Logger) (Sum
 	return s, errors.Join(durable.SyncDir(filepath.Join(dir, authorDir)), durable.SyncDir(dir))
 }
 
-type directory struct {
+type dirSink struct {
 	ctx    context.Context
 	dir    string
 	log    *slog.Logger
@@ -56,12 +56,12 @@ type directory struct {
 // Files of images are written one after the other, but for small ones: each waits for the
 // disk, and so many of them wait together.
 const (
-	atOnce = 16
-	small  = 1 << 20 // bytes, up to which a file is small
+	maxParallelWrites = 16
+	smallBlobSize     = 1 << 20 // bytes, up to which a file is small
 )
 
-func (d *directory) file(name string, content io.Reader) error {
-	if dir, _ := path.Split(name); slices.Contains(paperDirs, dir) {
+func (d *dirSink) file(name string, content io.Reader) error {
+	if dir, _ := path.Split(name); slices.Contains(attachmentDirs, dir) {
 		if err := os.MkdirAll(filepath.Join(d.dir, dir), 0o700); err != nil {
 			return err
 		}
@@ -74,7 +74,7 @@ func (d *directory) file(name string, content io.Reader) error {
 	return errors.Join(err, f.Sync(), f.Close())
 }
 
-func (d *directory) records(format int, next func() (string, []byte, error)) error {
+func (d *dirSink) records(format int, next func() (string, []byte, error)) error {
 	if d.filled {
 		return fmt.Errorf("%w: its records are in two places", ErrDamaged)
 	}
@@ -87,13 +87,13 @@ func (d *directory) records(format int, next func() (string, []byte, error)) err
 	})
 }
 
-func (d *directory) blob(digest digest.Digest, size int64, content io.Reader) (err error) {
+func (d *dirSink) blob(digest digest.Digest, size int64, content io.Reader) (err error) {
 	if d.blobs == nil {
 		if d.blobs, err = blobs.Open(d.dir); err != nil {
 			return err
 		}
 	}
-	if size > small {
+	if size > smallBlobSize {
 		return d.blobs.Put(d.ctx, digest, size, content)
 	}
 	b, err := io.ReadAll(content)

@@ -39,7 +39,7 @@ func Write(ctx context.Context, w io.Writer, s Source) error {
 		return err
 	}
 	s.About.Format, s.About.Data, s.About.Made = format, data, time.Now().UTC().Truncate(time.Second)
-	a := &archive{ctx: ctx, Source: s, tar: tar.NewWriter(w)}
+	a := &archiveWriter{ctx: ctx, Source: s, tar: tar.NewWriter(w)}
 	err = a.write()
 	if err != nil && a.begun {
 		err = errors.Join(err, a.add(failedName, []byte(err.Error())))
@@ -50,7 +50,7 @@ func Write(ctx context.Context, w io.Writer, s Source) error {
 	return errors.Join(err, a.tar.Close())
 }
 
-type archive struct {
+type archiveWriter struct {
 	Source
 	ctx   context.Context
 	tar   *tar.Writer
@@ -58,7 +58,7 @@ type archive struct {
 	total Total
 }
 
-func (a *archive) write() error {
+func (a *archiveWriter) write() error {
 	if err := a.writeRecords(); err != nil {
 		return err
 	}
@@ -70,25 +70,25 @@ func (a *archive) write() error {
 	return a.addJSON(endName, a.total)
 }
 
-// errChanging: the author's files are of another moment than the records.
-var errChanging = errors.New("the keys of the author are changing; try again")
+// errKeysChanged: the author's files are of another moment than the records.
+var errKeysChanged = errors.New("the keys of the author are changing; try again")
 
 // writeRecords writes the records and, before them, the files that belong to the same
 // moment: while keys change, the next one is in a file before the log names it.
-func (a *archive) writeRecords() error {
+func (a *archiveWriter) writeRecords() error {
 	for range 10 {
 		files, err := a.files()
 		if err != nil {
 			return err
 		}
-		p := parts{emit: a.add}
+		p := recordWriter{emit: a.add}
 		a.total.Contents, err = a.Store.Copy(a.About.Images, func() error {
 			now, err := a.files()
 			if err != nil {
 				return err
 			}
 			if !maps.EqualFunc(files, now, bytes.Equal) {
-				return errChanging
+				return errKeysChanged
 			}
 			return a.addFiles(files)
 		}, func(key string, value []byte) error {
@@ -98,23 +98,23 @@ func (a *archive) writeRecords() error {
 			return p.add(key, value)
 		})
 		if err == nil {
-			return p.end()
+			return p.flush()
 		}
-		if !errors.Is(err, errChanging) {
+		if !errors.Is(err, errKeysChanged) {
 			return fmt.Errorf("reading records: %w", err)
 		}
 	}
-	return errChanging
+	return errKeysChanged
 }
 
 // files are those of a data directory that belong into a backup, by their names in it. The
 // keys of the peer and of the witness are of one node alone.
-func (a *archive) files() (map[string][]byte, error) {
+func (a *archiveWriter) files() (map[string][]byte, error) {
 	from := map[string]string{configName: a.Config}
 	for _, name := range plainFiles {
 		from[name] = filepath.Join(a.Home, name)
 	}
-	for _, dir := range append([]string{authorDir}, paperDirs...) {
+	for _, dir := range append([]string{authorDir}, attachmentDirs...) {
 		entries, err := os.ReadDir(filepath.Join(a.Home, dir))
 		if err != nil && (dir == authorDir || !errors.Is(err, fs.ErrNotExist)) {
 			return nil, err
@@ -142,8 +142,8 @@ func (a *archive) files() (map[string][]byte, error) {
 // plainFiles are files of a data directory as they are.
 var plainFiles = []string{"network", "trust.toml", "api.token", "invitation", "called", "left"}
 
-// paperDirs have small documents, by the hex of their digests.
-var paperDirs = []string{"sealed/", "talk/", "talk-private/"}
+// attachmentDirs have small documents, by the hex of their digests.
+var attachmentDirs = []string{"sealed/", "talk/", "talk-private/"}
 
 // restoredFile is made anew with each restoring.
 const restoredFile = "restored"
@@ -153,14 +153,14 @@ func isFile(name string) bool {
 	if name == configName || slices.Contains(plainFiles, name) {
 		return true
 	}
-	if dir, hex := path.Split(name); slices.Contains(paperDirs, dir) {
+	if dir, hex := path.Split(name); slices.Contains(attachmentDirs, dir) {
 		return digest.SHA256.Validate(hex) == nil
 	}
 	base, ok := strings.CutPrefix(name, authorDir)
 	return ok && base != "" && base != restoredFile && base[0] != '.' && !strings.ContainsAny(base, `/\`) && filepath.IsLocal(base)
 }
 
-func (a *archive) addFiles(files map[string][]byte) error {
+func (a *archiveWriter) addFiles(files map[string][]byte) error {
 	if err := a.addJSON(aboutName, a.About); err != nil {
 		return err
 	}
@@ -172,7 +172,7 @@ func (a *archive) addFiles(files map[string][]byte) error {
 	return nil
 }
 
-func (a *archive) addJSON(name string, v any) error {
+func (a *archiveWriter) addJSON(name string, v any) error {
 	b, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
 		return err
@@ -180,21 +180,21 @@ func (a *archive) addJSON(name string, v any) error {
 	return a.add(name, append(b, '\n'))
 }
 
-func (a *archive) add(name string, content []byte) error {
-	if err := a.begin(name, int64(len(content))); err != nil {
+func (a *archiveWriter) add(name string, content []byte) error {
+	if err := a.writeHeader(name, int64(len(content))); err != nil {
 		return err
 	}
 	_, err := a.tar.Write(content)
 	return err
 }
 
-func (a *archive) begin(name string, size int64) error {
+func (a *archiveWriter) writeHeader(name string, size int64) error {
 	a.begun = true
 	return a.tar.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: size, ModTime: a.About.Made})
 }
 
 // addBlob adds a file of an image, unless it was collected meanwhile.
-func (a *archive) addBlob(d digest.Digest, size int64) error {
+func (a *archiveWriter) addBlob(d digest.Digest, size int64) error {
 	if err := a.ctx.Err(); err != nil {
 		return err
 	}
@@ -206,7 +206,7 @@ func (a *archive) addBlob(d digest.Digest, size int64) error {
 		return err
 	}
 	defer f.Close()
-	if err := a.begin(blobsDir+d.Algorithm().String()+"/"+d.Encoded(), size); err != nil {
+	if err := a.writeHeader(blobsDir+d.Algorithm().String()+"/"+d.Encoded(), size); err != nil {
 		return err
 	}
 	a.total.Files, a.total.Bytes = a.total.Files+1, a.total.Bytes+size

@@ -19,17 +19,17 @@ type Swarm interface {
 
 // A Governor keeps a swarm to the limits that hold now.
 type Governor struct {
-	cfg   Config
-	swarm Swarm
-	now   func() time.Time
-	log   *slog.Logger
-	every time.Duration
+	cfg      Config
+	swarm    Swarm
+	now      func() time.Time
+	log      *slog.Logger
+	interval time.Duration
 
-	mu       sync.Mutex
-	override override
-	told     *state // what the swarm knows
-	meters   [swarm.NumClasses]meter
-	at       time.Time // of the last measurement
+	mu         sync.Mutex
+	override   override
+	applied    *state // what the swarm knows
+	meters     [swarm.NumClasses]meter
+	measuredAt time.Time // of the last measurement
 
 	guests     func() (bytes int64, connections int) // nil: they have no door
 	guestMeter meter
@@ -61,27 +61,27 @@ func New(cfg Config, s Swarm, now func() time.Time, log *slog.Logger) (*Governor
 	if now == nil {
 		now = time.Now
 	}
-	g := &Governor{cfg: cfg.clone(), swarm: s, now: now, log: log.With("component", "bandwidth"), every: lookEvery, at: now()}
+	g := &Governor{cfg: cfg.clone(), swarm: s, now: now, log: log.With("component", "bandwidth"), interval: pollInterval, measuredAt: now()}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if err := g.load(); err != nil {
 		return nil, err
 	}
-	if err := g.tell(); err != nil {
+	if err := g.apply(); err != nil {
 		return nil, err
 	}
-	if s := g.told; s.override || s.by == ByCommand {
+	if s := g.applied; s.override || s.by == ByCommand {
 		g.log.Info("earlier limits apply again", "upload", s.limits.Upload, "download", s.limits.Download, "paused", s.paused)
 	}
 	return g, nil
 }
 
-// lookEvery is how often the clock is looked at and traffic is measured.
-const lookEvery = time.Second
+// pollInterval is how often the clock is looked at and traffic is measured.
+const pollInterval = time.Second
 
 // Run follows the schedule until ctx ends.
 func (g *Governor) Run(ctx context.Context) error {
-	tick := time.NewTicker(g.every)
+	tick := time.NewTicker(g.interval)
 	defer tick.Stop()
 	for {
 		select {
@@ -90,7 +90,7 @@ func (g *Governor) Run(ctx context.Context) error {
 		case <-tick.C:
 			g.mu.Lock()
 			g.measure()
-			err := g.tell()
+			err := g.apply()
 			g.mu.Unlock()
 			if err != nil {
 				g.log.Error("cannot set the limits", "err", err)
@@ -114,20 +114,20 @@ func (g *Governor) Set(r Request) error {
 	now := g.now()
 	switch {
 	case r.Pause:
-		g.override.Hold = &hold{Paused: true}
+		g.override.Hold = &pauseOverride{Paused: true}
 		if r.For > 0 {
 			g.override.Hold.Until = now.Add(r.For)
 		}
 	case r.Resume:
 		g.override.Hold = nil
 		if s := g.state(now); s.paused { // by the schedule
-			g.override.Hold = &hold{Until: s.until}
+			g.override.Hold = &pauseOverride{Until: s.until}
 		}
 	}
-	if err := g.tell(); err != nil {
+	if err := g.apply(); err != nil {
 		return err
 	}
-	return g.keep()
+	return g.save()
 }
 
 // state is what holds at a time. The caller holds mu.
@@ -152,14 +152,14 @@ func (g *Governor) state(now time.Time) state {
 	return s
 }
 
-// tell has the swarm do what holds now. The caller holds mu.
-func (g *Governor) tell() error {
+// apply has the swarm do what holds now. The caller holds mu.
+func (g *Governor) apply() error {
 	now := g.now()
 	if h := g.override.Hold; h != nil && !h.Until.IsZero() && !now.Before(h.Until) {
 		g.override.Hold = nil
 	}
 	s := g.state(now)
-	before := g.told
+	before := g.applied
 	if before == nil || before.limits != s.limits {
 		if err := g.swarm.SetLimits(s.limits); err != nil {
 			return err
@@ -171,7 +171,7 @@ func (g *Governor) tell() error {
 	if before != nil && (before.window != s.window || before.paused != s.paused || before.limits != s.limits) {
 		g.log.Info("the limits have changed", "upload", s.limits.Upload, "download", s.limits.Download, "paused", s.paused, "by", s.by)
 	}
-	g.told = &s
+	g.applied = &s
 	return nil
 }
 
@@ -184,12 +184,12 @@ type meter struct {
 // measure looks at what has passed. The caller holds mu.
 func (g *Governor) measure() {
 	now := g.now()
-	elapsed := now.Sub(g.at).Seconds()
+	elapsed := now.Sub(g.measuredAt).Seconds()
 	if elapsed <= 0 {
-		g.at = now // the clock was set back
+		g.measuredAt = now // the clock was set back
 		return
 	}
-	g.at = now
+	g.measuredAt = now
 	for c, t := range g.swarm.Traffic() {
 		g.meters[c].add(t.TorrentUp+t.RequestUp, t.TorrentDown+t.RequestDown, elapsed)
 	}

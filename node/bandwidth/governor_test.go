@@ -77,7 +77,7 @@ func start(t *testing.T, cfg Config) (*Governor, *fake) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g.every = every
+	g.interval = every
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() { done <- g.Run(ctx) }()

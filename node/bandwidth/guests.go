@@ -10,7 +10,7 @@ const Guests = "guests"
 func (g *Governor) OfGuests() (rate int64, paused bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.told.guestRate(), g.told.paused
+	return g.applied.guestRate(), g.applied.paused
 }
 
 func (s state) guestRate() int64 { return cmp.Or(s.guests, s.limits.Upload) }

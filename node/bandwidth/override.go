@@ -16,12 +16,12 @@ var ErrNotKept = errors.New("it applies until the node stops, because it could n
 //
 //	{"change":{"upload":5000000},"hold":{"paused":true,"until":"2026-12-18T12:00:00Z"}}
 type override struct {
-	Change Change `json:"change"`
-	Hold   *hold  `json:"hold,omitempty"`
+	Change Change         `json:"change"`
+	Hold   *pauseOverride `json:"hold,omitempty"`
 }
 
-// A hold is that the user wants a pause, or none.
-type hold struct {
+// A pauseOverride is that the user wants a pause, or none.
+type pauseOverride struct {
 	Paused bool      `json:"paused"`
 	Until  time.Time `json:"until,omitzero"` // zero: until something else is said
 }
@@ -61,7 +61,7 @@ func (g *Governor) load() error {
 	return nil
 }
 
-func (g *Governor) keep() error {
+func (g *Governor) save() error {
 	if g.cfg.Kept == nil {
 		return nil
 	}

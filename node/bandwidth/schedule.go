@@ -98,8 +98,8 @@ func (w Window) Validate() error {
 	return nil
 }
 
-// holds says whether a time is in the window.
-func (w Window) holds(t time.Time) bool {
+// contains says whether a time is in the window.
+func (w Window) contains(t time.Time) bool {
 	now := Clock(t.Hour()*60 + t.Minute())
 	if w.From < w.To {
 		return w.Days.has(t.Weekday()) && w.From <= now && now < w.To
@@ -113,7 +113,7 @@ type Schedule []Window
 
 // at is the index of the window that holds, -1 for none.
 func (s Schedule) at(t time.Time) int {
-	return slices.IndexFunc(s, func(w Window) bool { return w.holds(t) })
+	return slices.IndexFunc(s, func(w Window) bool { return w.contains(t) })
 }
 
 // next is when another window begins to hold, or none any more; the zero time where

@@ -46,13 +46,13 @@ func (s *Store) adopt(d digest.Digest, size int64, sum func(path string) (digest
 	if err := checkDigest(d); err != nil {
 		return err
 	}
-	if s.whole(d, size) {
-		return errors.Join(s.discard(s.Partial(d)), s.settle(d))
+	if s.hasComplete(d, size) {
+		return errors.Join(s.discard(s.Partial(d)), s.syncName(d))
 	}
 	err := s.adoptFile(s.Partial(d), d, size, sum)
 	if errors.Is(err, fs.ErrNotExist) {
-		if s.whole(d, size) { // another caller was faster
-			return s.settle(d)
+		if s.hasComplete(d, size) { // another caller was faster
+			return s.syncName(d)
 		}
 		return fmt.Errorf("download of %s: %w", d, ErrNotFound)
 	}
@@ -109,7 +109,7 @@ func (s *Store) commitFile(path string, d digest.Digest) (err error) {
 	if err := s.commit(path, d); err != nil {
 		return err
 	}
-	if err := f.Chmod(mode); err != nil {
+	if err := f.Chmod(blobMode); err != nil {
 		return fmt.Errorf("making read-only: %w", noSpace(err))
 	}
 	return nil

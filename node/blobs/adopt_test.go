@@ -13,7 +13,7 @@ import (
 
 func TestAdopt(t *testing.T) {
 	t.Parallel()
-	data := content(1, 2*chunk+1)
+	data := content(1, 2*chunkSize+1)
 	size := int64(len(data))
 	tests := []struct {
 		name    string

@@ -11,12 +11,12 @@ import (
 )
 
 const (
-	// aheadStep is how many bytes gather before they are synced.
-	aheadStep = 32 << 20
-	// slowStep is enough where they take longer than slowAfter, so that many downloads that
+	// syncStep is how many bytes gather before they are synced.
+	syncStep = 32 << 20
+	// slowSyncStep is enough where they take longer than slowSyncAfter, so that many downloads that
 	// end at the same time do not wait for the disk then.
-	slowStep  = 4 << 20
-	slowAfter = time.Second
+	slowSyncStep  = 4 << 20
+	slowSyncAfter = time.Second
 )
 
 // A syncer syncs a file while it is written, so that the sync at its end, which alone
@@ -37,8 +37,8 @@ type syncer struct {
 	err     error
 }
 
-// reached says how many bytes are written. It does not wait.
-func (s *syncer) reached(n int64) {
+// advance says how many bytes are written. It does not wait.
+func (s *syncer) advance(n int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.busy || s.err != nil || !s.isDue(n) {
@@ -57,11 +57,11 @@ func (s *syncer) isDue(n int64) bool {
 	if s.since.IsZero() {
 		s.since = time.Now()
 	}
-	return n-s.synced >= aheadStep || n-s.synced >= slowStep && time.Since(s.since) >= slowAfter
+	return n-s.synced >= syncStep || n-s.synced >= slowSyncStep && time.Since(s.since) >= slowSyncAfter
 }
 
-// over waits for a sync under way, and gives the error of any.
-func (s *syncer) over() error {
+// wait waits for a sync under way, and gives the error of any.
+func (s *syncer) wait() error {
 	s.running.Wait()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -86,7 +86,7 @@ func (s *Store) Ahead(d digest.Digest) *Ahead { return &Ahead{s: s, path: s.Part
 
 // Reached says how many bytes of it are written. It does not wait.
 func (a *Ahead) Reached(n int64) {
-	if n < slowStep {
+	if n < slowSyncStep {
 		return
 	}
 	a.mu.Lock()
@@ -101,7 +101,7 @@ func (a *Ahead) Reached(n int64) {
 		}
 		a.file, a.syncer.sync = f, f.Sync
 	}
-	a.syncer.reached(n)
+	a.syncer.advance(n)
 }
 
 // End waits for a sync under way. After an error the download is gone: what the page
@@ -114,7 +114,7 @@ func (a *Ahead) End() error {
 	if f == nil {
 		return nil
 	}
-	err := a.syncer.over()
+	err := a.syncer.wait()
 	if err != nil {
 		err = errors.Join(fmt.Errorf("syncing a download: %w", noSpace(err)), a.s.discard(a.path))
 	}

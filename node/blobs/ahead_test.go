@@ -11,17 +11,17 @@ import (
 )
 
 // lossy is a disk that loses what is synced while it is written.
-type lossy struct{ osFiles }
+type lossy struct{ osFileSystem }
 
-func (l lossy) Create(dir string) (file, error) { return loseOf(l.osFiles.Create(dir)) }
+func (l lossy) Create(dir string) (file, error) { return loseOf(l.osFileSystem.Create(dir)) }
 
 func (l lossy) Extend(path string, size int64) (file, error) {
-	return loseOf(l.osFiles.Extend(path, size))
+	return loseOf(l.osFileSystem.Extend(path, size))
 }
 
 func loseOf(f file, err error) (file, error) {
 	if err == nil {
-		f.(*eagerFile).ahead.sync = func() error { return syscall.EIO }
+		f.(*syncingFile).syncer.sync = func() error { return syscall.EIO }
 	}
 	return f, err
 }
@@ -30,7 +30,7 @@ func loseOf(f file, err error) (file, error) {
 // later syncs are well.
 func TestLostAhead(t *testing.T) {
 	t.Parallel()
-	data := bytes.Repeat(content(1, 1<<20), aheadStep>>20+1)
+	data := bytes.Repeat(content(1, 1<<20), syncStep>>20+1)
 	d := digest.FromBytes(data)
 	check := func(t *testing.T, s *Store, err error) {
 		t.Helper()
@@ -64,10 +64,10 @@ func TestLostAhead(t *testing.T) {
 			t.Fatal(err)
 		}
 		a := s.Ahead(d)
-		a.Reached(aheadStep)
+		a.Reached(syncStep)
 		a.syncer.running.Wait()
 		a.syncer.sync = func() error { return syscall.EIO }
-		a.Reached(2 * aheadStep)
+		a.Reached(2 * syncStep)
 		check(t, s, a.End())
 		if _, err := os.Stat(s.Partial(d)); !errors.Is(err, os.ErrNotExist) {
 			t.Errorf("the download is still there: %v", err)
@@ -79,14 +79,14 @@ func TestLostAhead(t *testing.T) {
 func TestAhead(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
-	data := bytes.Repeat(content(1, 1<<20), aheadStep>>20)
+	data := bytes.Repeat(content(1, 1<<20), syncStep>>20)
 	d := digest.FromBytes(data)
 	a := s.Ahead(d)
-	a.Reached(aheadStep) // nobody made it yet
+	a.Reached(syncStep) // nobody made it yet
 	if err := os.WriteFile(s.Partial(d), data, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	a.Reached(aheadStep)
+	a.Reached(syncStep)
 	if a.file == nil {
 		t.Error("nothing was synced")
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // buffers are for appending, one chunk each.
-var buffers = sync.Pool{New: func() any { return new([chunk]byte) }}
+var buffers = sync.Pool{New: func() any { return new([chunkSize]byte) }}
 
 // Append writes what r yields to the end of an upload, which must be at from
 // ([ErrOffset]), unless that is -1, and returns its size. What came before an
@@ -21,7 +21,7 @@ var buffers = sync.Pool{New: func() any { return new([chunk]byte) }}
 // upload is gone. The wait for an upload that
 // somebody else writes to ends with wait.
 func (u *Uploads) Append(ctx, wait context.Context, scope, id string, from int64, r io.Reader) (int64, error) {
-	up, err := u.take(wait, scope, id)
+	up, err := u.acquire(wait, scope, id)
 	if err != nil {
 		return 0, err
 	}
@@ -56,7 +56,7 @@ func (u *Uploads) append(ctx context.Context, up *upload, r io.Reader) (err erro
 	if up.size.Load() == 0 {
 		up.sum = u.store.hashes.New(up.alg)
 	}
-	buf := buffers.Get().(*[chunk]byte)
+	buf := buffers.Get().(*[chunkSize]byte)
 	defer buffers.Put(buf)
 	for {
 		if err := ctx.Err(); err != nil {
@@ -68,7 +68,7 @@ func (u *Uploads) append(ctx context.Context, up *upload, r io.Reader) (err erro
 		n, rerr := fillBuffer(r, buf[:])
 		err := u.write(up, f, buf[:n])
 		if full := (*fullError)(nil); errors.As(err, &full) {
-			rerr, err = u.squeeze(ctx, up, f, buf[:n], r, rerr)
+			rerr, err = u.appendWhenFull(ctx, up, f, buf[:n], r, rerr)
 		}
 		if err != nil {
 			return err
@@ -95,13 +95,13 @@ func fillBuffer(r io.Reader, buf []byte) (n int, err error) {
 // write adds a piece, and counts and hashes as much of it as was written. Where there is
 // no room the error is a fullError.
 func (u *Uploads) write(up *upload, f file, b []byte) error {
-	if err := u.store.tryTake(int64(len(b))); err != nil {
+	if err := u.store.tryAcquireSpace(int64(len(b))); err != nil {
 		return err
 	}
-	defer u.store.untake(int64(len(b))) // u.bytes has it
+	defer u.store.releaseSpace(int64(len(b))) // u.bytes has it
 	for u.bytes.Add(int64(len(b))) > u.limits.Bytes {
 		u.bytes.Add(-int64(len(b)))
-		if ok, err := u.giveWay(false); err != nil {
+		if ok, err := u.evictIdle(false); err != nil {
 			return err
 		} else if !ok {
 			return fmt.Errorf("%w: the limit for all together is %d bytes", ErrTooManyUploads, u.limits.Bytes)
@@ -111,14 +111,14 @@ func (u *Uploads) write(up *upload, f file, b []byte) error {
 	if up.sum != nil {
 		up.sum.Write(b[:n])
 	}
-	u.count(up, int64(n), int64(len(b)))
-	up.used.Store(u.limits.Now().UnixNano())
+	u.account(up, int64(n), int64(len(b)))
+	up.lastWrite.Store(u.limits.Now().UnixNano())
 	return noSpace(err)
 }
 
-// count settles what was taken for a piece: as much as was written, or nothing if
+// account settles what was taken for a piece: as much as was written, or nothing if
 // the upload has gone meanwhile.
-func (u *Uploads) count(up *upload, written, taken int64) {
+func (u *Uploads) account(up *upload, written, taken int64) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if up.gone.Load() {
@@ -136,7 +136,7 @@ func (u *Uploads) Commit(ctx context.Context, scope, id string, d digest.Digest)
 	if err := checkDigest(d); err != nil {
 		return 0, err
 	}
-	up, err := u.take(ctx, scope, id)
+	up, err := u.acquire(ctx, scope, id)
 	if err != nil {
 		return 0, err
 	}
@@ -156,17 +156,17 @@ func (u *Uploads) commit(ctx context.Context, up *upload, d digest.Digest, size 
 	if err := compare(got, d); err != nil {
 		return errors.Join(err, u.drop(up))
 	}
-	if u.store.whole(d, size) {
-		return errors.Join(u.drop(up), u.store.settle(d))
+	if u.store.hasComplete(d, size) {
+		return errors.Join(u.drop(up), u.store.syncName(d))
 	}
 	// A crash before the rename leaves the upload, after it a whole blob.
 	if err := u.store.commitFile(up.path, d); err != nil {
 		if !exists(up.path) {
-			u.forget(up)
+			u.unregister(up)
 		}
 		return err
 	}
-	u.forget(up)
+	u.unregister(up)
 	if up.sum != nil && up.alg == d.Algorithm() {
 		u.store.hashes.Stored(d, up.sum)
 	}
@@ -195,7 +195,7 @@ func (u *Uploads) Expect(ctx context.Context, scope, id string, alg digest.Algor
 	if err := checkAlgorithm(alg); err != nil {
 		return err
 	}
-	up, err := u.take(ctx, scope, id)
+	up, err := u.acquire(ctx, scope, id)
 	if err != nil {
 		return err
 	}

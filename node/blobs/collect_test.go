@@ -22,7 +22,7 @@ func old(t *testing.T, s *Store, ds ...digest.Digest) {
 			t.Fatal(err)
 		}
 		s.mu.Lock()
-		delete(s.relied, d)
+		delete(s.lastUsed, d)
 		s.mu.Unlock()
 	}
 }

@@ -15,7 +15,7 @@ import (
 func TestConcurrent(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
-	data := [][]byte{content(1, 10), content(2, 100_000), content(3, 2*chunk)}
+	data := [][]byte{content(1, 10), content(2, 100_000), content(3, 2*chunkSize)}
 	var wg sync.WaitGroup
 	for i := range 24 {
 		wg.Go(func() {
@@ -68,7 +68,7 @@ func change(t *testing.T, s *Store, kind int, d digest.Digest, data []byte) erro
 func TestConcurrentPutsOfOne(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
-	data := content(1, chunk+1)
+	data := content(1, chunkSize+1)
 	d := digest.FromBytes(data)
 	start := make(chan struct{})
 	var wg sync.WaitGroup
@@ -95,7 +95,7 @@ func TestConcurrentAdopts(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
 	for seed := range 20 {
-		data := content(seed, chunk)
+		data := content(seed, chunkSize)
 		d := digest.FromBytes(data)
 		if err := os.WriteFile(s.Partial(d), data, 0o600); err != nil {
 			t.Fatal(err)
@@ -103,7 +103,7 @@ func TestConcurrentAdopts(t *testing.T) {
 		var wg sync.WaitGroup
 		for range 4 {
 			wg.Go(func() {
-				if err := s.Adopt(t.Context(), d, chunk); err != nil {
+				if err := s.Adopt(t.Context(), d, chunkSize); err != nil {
 					t.Error(err)
 				}
 			})

@@ -113,7 +113,7 @@ func (op operation) setup(dir string, data []byte) error {
 }
 
 // faultData is long enough for several writes.
-func faultData() []byte { return content(9, 2*chunk+77) }
+func faultData() []byte { return content(9, 2*chunkSize+77) }
 
 // checkOutcome demands that the operation happened or did not, and that it
 // succeeds when it is tried again.

@@ -9,7 +9,7 @@ import (
 // faulty is a disk on which one change goes wrong. Before each, fault says
 // whether it is applied (a write: in half, if not) and what error it returns.
 type faulty struct {
-	disk  osFiles
+	disk  osFileSystem
 	fault func(op string) (apply bool, err error)
 	kill  bool // the process dies in place of an error
 }

@@ -8,9 +8,9 @@ import (
 	"os"
 )
 
-// files is every change the store makes to the disk. Tests put one in its
+// fileSystem is every change the store makes to the disk. Tests put one in its
 // place that fails, fills up, or kills the process at a chosen change.
-type files interface {
+type fileSystem interface {
 	Create(dir string) (file, error)              // a new file with a name of its own
 	Edit(path string) (file, error)               // an existing one
 	Begin(path string) error                      // a new, empty file of that name
@@ -28,45 +28,45 @@ type file interface {
 	Close() error
 }
 
-type osFiles struct{}
+type osFileSystem struct{}
 
-func (osFiles) Create(dir string) (file, error) {
+func (osFileSystem) Create(dir string) (file, error) {
 	f, err := os.CreateTemp(dir, "*")
 	if err != nil {
 		return nil, err
 	}
-	return newEagerFile(f, 0), nil
+	return newSyncingFile(f, 0), nil
 }
 
-// An eagerFile is written from its start to its end, and synced meanwhile.
-type eagerFile struct {
+// An syncingFile is written from its start to its end, and synced meanwhile.
+type syncingFile struct {
 	*os.File
 	written int64
-	ahead   syncer
+	syncer  syncer
 }
 
-func newEagerFile(f *os.File, size int64) *eagerFile {
-	return &eagerFile{File: f, written: size, ahead: syncer{sync: f.Sync, synced: size}}
+func newSyncingFile(f *os.File, size int64) *syncingFile {
+	return &syncingFile{File: f, written: size, syncer: syncer{sync: f.Sync, synced: size}}
 }
 
-func (f *eagerFile) Write(b []byte) (int, error) {
+func (f *syncingFile) Write(b []byte) (int, error) {
 	n, err := f.File.Write(b)
 	f.written += int64(n)
-	f.ahead.reached(f.written)
+	f.syncer.advance(f.written)
 	return n, err
 }
 
-func (f *eagerFile) Sync() error {
-	if err := f.ahead.over(); err != nil {
+func (f *syncingFile) Sync() error {
+	if err := f.syncer.wait(); err != nil {
 		return err
 	}
 	return f.File.Sync()
 }
 
 // Close tells also whether something written may never reach the disk.
-func (f *eagerFile) Close() error { return errors.Join(f.ahead.over(), f.File.Close()) }
+func (f *syncingFile) Close() error { return errors.Join(f.syncer.wait(), f.File.Close()) }
 
-func (osFiles) Edit(path string) (file, error) {
+func (osFileSystem) Edit(path string) (file, error) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return nil, err
@@ -74,7 +74,7 @@ func (osFiles) Edit(path string) (file, error) {
 	return f, nil
 }
 
-func (osFiles) Begin(path string) error {
+func (osFileSystem) Begin(path string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
@@ -82,18 +82,18 @@ func (osFiles) Begin(path string) error {
 	return f.Close()
 }
 
-func (osFiles) Extend(path string, size int64) (file, error) {
+func (osFileSystem) Extend(path string, size int64) (file, error) {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
 		return nil, err
 	}
-	return newEagerFile(f, size), nil
+	return newSyncingFile(f, size), nil
 }
 
-func (osFiles) Rename(from, to string) error { return os.Rename(from, to) }
-func (osFiles) Remove(path string) error     { return os.Remove(path) }
+func (osFileSystem) Rename(from, to string) error { return os.Rename(from, to) }
+func (osFileSystem) Remove(path string) error     { return os.Remove(path) }
 
-func (osFiles) SyncDir(dir string) error {
+func (osFileSystem) SyncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {
 		return err
@@ -102,7 +102,7 @@ func (osFiles) SyncDir(dir string) error {
 }
 
 // makeDir makes a directory that survives a loss of power.
-func makeDir(fsys files, parent, dir string) error {
+func makeDir(fsys fileSystem, parent, dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("making %s: %w", dir, err)
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// chunk is how much is read at once, and how soon a context is obeyed.
-const chunk = 256 << 10
+// chunkSize is how much is read at once, and how soon a context is obeyed.
+const chunkSize = 256 << 10
 
 // Hashes wants more of the hashes of content than its digest; by them content is hashed
 // once for all who need it.
@@ -40,7 +40,7 @@ func hash(ctx context.Context, alg digest.Algorithm, r io.Reader) (digest.Digest
 }
 
 func hashBy(ctx context.Context, alg digest.Algorithm, h stdhash.Hash, r io.Reader) (digest.Digest, int64, error) {
-	n, err := io.CopyBuffer(h, contextReader{ctx, r}, make([]byte, chunk))
+	n, err := io.CopyBuffer(h, contextReader{ctx, r}, make([]byte, chunkSize))
 	if err != nil {
 		return "", n, err
 	}

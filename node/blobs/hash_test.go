@@ -23,7 +23,7 @@ func TestHashBy(t *testing.T) {
 	t.Parallel()
 	s, c := newStore(t), &curious{stored: map[digest.Digest]stdhash.Hash{}}
 	s.HashBy(c)
-	put, uploaded, wrong := content(1, 2*chunk+1), content(2, 2*chunk+1), content(3, 5)
+	put, uploaded, wrong := content(1, 2*chunkSize+1), content(2, 2*chunkSize+1), content(3, 5)
 	if err := s.Put(t.Context(), digest.FromBytes(put), -1, bytes.NewReader(put)); err != nil {
 		t.Fatal(err)
 	}
@@ -32,8 +32,8 @@ func TestHashBy(t *testing.T) {
 	}
 	u := newUploads(t, s, UploadLimits{})
 	id := begin(t, u, digest.SHA256)
-	for from := 0; from < len(uploaded); from += chunk {
-		if _, err := appendTo(t, u, id, int64(from), uploaded[from:min(from+chunk, len(uploaded))]); err != nil {
+	for from := 0; from < len(uploaded); from += chunkSize {
+		if _, err := appendTo(t, u, id, int64(from), uploaded[from:min(from+chunkSize, len(uploaded))]); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// mode of whole blobs: nobody writes to them again.
-const mode = 0o400
+// blobMode of whole blobs: nobody writes to them again.
+const blobMode = 0o400
 
 // Put stores what r yields as the blob d, if that is what it is: otherwise
 // [ErrDigestMismatch], or [ErrSizeMismatch] without reading past size bytes.
@@ -24,8 +24,8 @@ func (s *Store) Put(ctx context.Context, d digest.Digest, size int64, r io.Reade
 	if err := checkDigest(d); err != nil {
 		return err
 	}
-	if s.whole(d, size) {
-		return s.settle(d)
+	if s.hasComplete(d, size) {
+		return s.syncName(d)
 	}
 	if size >= 0 && size < math.MaxInt64 {
 		if err := s.Fits(ctx, size); err != nil { // now, and not after room was made for half of it
@@ -45,10 +45,10 @@ func (s *Store) Put(ctx context.Context, d digest.Digest, size int64, r io.Reade
 	return nil
 }
 
-// whole reports whether the blob is there with the size in bytes that it
+// hasComplete reports whether the blob is there with the size in bytes that it
 // should have, for who relies on it then. One that is not was damaged, and a good
 // one may replace it.
-func (s *Store) whole(d digest.Digest, size int64) bool {
+func (s *Store) hasComplete(d digest.Digest, size int64) bool {
 	have, err := s.Use(d)
 	return err == nil && (size < 0 || size == have)
 }
@@ -74,7 +74,7 @@ func (s *Store) stage(ctx context.Context, alg digest.Algorithm, r io.Reader, ch
 		return "", 0, fmt.Errorf("making staging file: %w", noSpace(err))
 	}
 	w := &putWriter{ctx: ctx, s: s, w: f}
-	defer w.over()
+	defer w.release()
 	h := s.hashes.New(alg)
 	d, n, err := fill(ctx, f, alg, h, io.TeeReader(r, w), check)
 	if err == nil {
@@ -103,7 +103,7 @@ func fill(ctx context.Context, f file, alg digest.Algorithm, h stdhash.Hash, r i
 
 // finish makes a file read-only and its content durable.
 func finish(f file) error {
-	if err := f.Chmod(mode); err != nil {
+	if err := f.Chmod(blobMode); err != nil {
 		return fmt.Errorf("making read-only: %w", noSpace(err))
 	}
 	if err := f.Sync(); err != nil {
@@ -118,12 +118,12 @@ func (s *Store) commit(path string, d digest.Digest) error {
 	if err := s.moveIn(path, d); err != nil {
 		return fmt.Errorf("moving into place: %w", noSpace(err))
 	}
-	return s.settle(d)
+	return s.syncName(d)
 }
 
-// settle makes the name of a blob durable: our own, or that of another caller
+// syncName makes the name of a blob durable: our own, or that of another caller
 // who has renamed but not yet synced.
-func (s *Store) settle(d digest.Digest) error {
+func (s *Store) syncName(d digest.Digest) error {
 	if err := s.files.SyncDir(filepath.Dir(s.Path(d))); err != nil {
 		return fmt.Errorf("syncing directory: %w", noSpace(err))
 	}

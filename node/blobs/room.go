@@ -28,7 +28,7 @@ type MakeRoom func(ctx context.Context, need int64)
 func (s *Store) SetLimits(l Limits, room MakeRoom) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.limits, s.makeRoom = l, room
+	s.limits, s.reclaim = l, room
 }
 
 // QuotaError says that something does not fit into the quota. It is an ErrQuota.
@@ -60,11 +60,11 @@ func (s *Store) Usage() Usage {
 	free, disk, _ := diskRoom(s.dir)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return Usage{Blobs: s.blobs, Bytes: s.bytes, Staged: s.staged(), Limits: s.limits, Free: free, Disk: disk}
+	return Usage{Blobs: s.blobs, Bytes: s.bytes, Staged: s.stagedBytes(), Limits: s.limits, Free: free, Disk: disk}
 }
 
-// staged is what is no blob yet. The caller holds mu.
-func (s *Store) staged() int64 {
+// stagedBytes is what is no blob yet. The caller holds mu.
+func (s *Store) stagedBytes() int64 {
 	n := s.putting
 	for _, size := range s.left {
 		n += size
@@ -87,7 +87,7 @@ type Want struct {
 // reservation is room for a download.
 type reservation struct {
 	size int64 // 0 once it is a blob
-	by   int   // how many
+	refs int   // how many
 }
 
 // Reserve sets room aside for downloads, without which they do not begin: for those
@@ -105,7 +105,7 @@ func (s *Store) Reserve(ctx context.Context, wants []Want) (release func(), err 
 			missing = append(missing, w)
 		}
 	}
-	if err := s.withRoom(ctx, func() error { return s.reserve(missing) }); err != nil {
+	if err := s.withReclaim(ctx, func() error { return s.reserve(missing) }); err != nil {
 		return nil, err
 	}
 	var given bool
@@ -114,24 +114,24 @@ func (s *Store) Reserve(ctx context.Context, wants []Want) (release func(), err 
 		defer s.mu.Unlock()
 		if !given {
 			given = true
-			s.giveBack(missing)
+			s.unreserve(missing)
 		}
 	}, nil
 }
 
-// withRoom tries something for which there may be no room, once more after some was
+// withReclaim tries something for which there may be no room, once more after some was
 // made.
-func (s *Store) withRoom(ctx context.Context, try func() error) error {
+func (s *Store) withReclaim(ctx context.Context, try func() error) error {
 	err := try()
 	var full *fullError
 	if !errors.As(err, &full) {
 		return err
 	}
 	s.mu.Lock()
-	room := s.makeRoom
+	room := s.reclaim
 	s.mu.Unlock()
 	if room != nil {
-		room(ctx, full.short)
+		room(ctx, full.shortfall)
 		err = try()
 	}
 	if errors.As(err, &full) {
@@ -142,8 +142,8 @@ func (s *Store) withRoom(ctx context.Context, try func() error) error {
 
 // fullError says how many bytes too few there are.
 type fullError struct {
-	err   error
-	short int64
+	err       error
+	shortfall int64
 }
 
 func (e *fullError) Error() string { return e.err.Error() }
@@ -167,7 +167,7 @@ func (s *Store) reserve(wants []Want) error {
 			disk += r.size
 		}
 	}
-	if err := s.check(more, disk); err != nil {
+	if err := s.checkSpace(more, disk); err != nil {
 		return err
 	}
 	if s.reserved == nil {
@@ -180,19 +180,19 @@ func (s *Store) reserve(wants []Want) error {
 			s.reserved[w.Digest] = r
 			delete(s.left, w.Digest)
 		}
-		r.by++
+		r.refs++
 	}
 	return nil
 }
 
-// giveBack undoes reserve. The caller holds mu.
-func (s *Store) giveBack(wants []Want) {
+// unreserve undoes reserve. The caller holds mu.
+func (s *Store) unreserve(wants []Want) {
 	for _, w := range wants {
 		r := s.reserved[w.Digest]
 		if r == nil {
 			continue
 		}
-		if r.by--; r.by > 0 {
+		if r.refs--; r.refs > 0 {
 			continue
 		}
 		delete(s.reserved, w.Digest)
@@ -205,11 +205,11 @@ func (s *Store) giveBack(wants []Want) {
 	}
 }
 
-// check tells whether more bytes fit, of which the disk is yet to take some. The
+// checkSpace tells whether more bytes fit, of which the disk is yet to take some. The
 // caller holds mu.
-func (s *Store) check(more, disk int64) error {
+func (s *Store) checkSpace(more, disk int64) error {
 	if s.limits.Quota > 0 {
-		used := s.bytes + s.staged()
+		used := s.bytes + s.stagedBytes()
 		if over := used + more - s.limits.Quota; over > 0 && more > 0 {
 			return &fullError{&QuotaError{Need: more, Used: used, Quota: s.limits.Quota}, over}
 		}
@@ -226,32 +226,32 @@ func (s *Store) check(more, disk int64) error {
 // Fits wants room for so many bytes that are to come, and makes it if need be; the
 // error is ErrQuota or ErrNoSpace. Nothing is set aside.
 func (s *Store) Fits(ctx context.Context, n int64) error {
-	return s.withRoom(ctx, func() error {
+	return s.withReclaim(ctx, func() error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		return s.check(n, n)
+		return s.checkSpace(n, n)
 	})
 }
 
-// take is Fits that sets the room aside, in one step with the look at what there is,
+// acquireSpace is Fits that sets the room aside, in one step with the look at what there is,
 // so that many who write at once do not all have the same last bytes. What was taken
 // is given back by untake: once it is counted otherwise, or is not to be.
-func (s *Store) take(ctx context.Context, n int64) error {
-	return s.withRoom(ctx, func() error { return s.tryTake(n) })
+func (s *Store) acquireSpace(ctx context.Context, n int64) error {
+	return s.withReclaim(ctx, func() error { return s.tryAcquireSpace(n) })
 }
 
-// tryTake is take where no room is made: the error is a fullError.
-func (s *Store) tryTake(n int64) error {
+// tryAcquireSpace is take where no room is made: the error is a fullError.
+func (s *Store) tryAcquireSpace(n int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	err := s.check(n, n)
+	err := s.checkSpace(n, n)
 	if err == nil {
 		s.putting += n
 	}
 	return err
 }
 
-func (s *Store) untake(n int64) {
+func (s *Store) releaseSpace(n int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.putting -= n
@@ -266,12 +266,12 @@ type putWriter struct {
 }
 
 func (w *putWriter) Write(b []byte) (int, error) {
-	if err := w.s.take(w.ctx, int64(len(b))); err != nil {
+	if err := w.s.acquireSpace(w.ctx, int64(len(b))); err != nil {
 		return 0, err
 	}
 	w.n += int64(len(b))
 	return w.w.Write(b)
 }
 
-// over gives back what was taken: it is a blob now, or gone.
-func (w *putWriter) over() { w.s.untake(w.n) }
+// release gives back what was taken: it is a blob now, or gone.
+func (w *putWriter) release() { w.s.releaseSpace(w.n) }

@@ -139,13 +139,13 @@ func TestRoomIsTakenOnce(t *testing.T) {
 		if n, err := second.Write(make([]byte, 1000)); n != 0 || !errors.Is(err, ErrQuota) {
 			t.Errorf("wrote %d bytes beside the last that fit: %v", n, err)
 		}
-		second.over()
+		second.release()
 		return len(b), nil
 	})
 	if n, err := first.Write(make([]byte, 5000)); n != 5000 || err != nil {
 		t.Errorf("wrote %d bytes: %v", n, err)
 	}
-	first.over()
+	first.release()
 	if u := s.Usage(); u.Used() != 0 {
 		t.Errorf("used: %+v", u)
 	}

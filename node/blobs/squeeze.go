@@ -12,17 +12,17 @@ const (
 	// maxTail is how many bytes of an upload are held in memory while it is not known
 	// whether the rest of it fits. One upload at a time may do so.
 	maxTail = 64 << 20
-	// resting is how long nothing must have come for an upload that has some bytes to
+	// minUploadIdle is how long nothing must have come for an upload that has some bytes to
 	// give way to others.
-	resting = time.Second
+	minUploadIdle = time.Second
 )
 
-// squeeze goes on with an upload that has no more room, from a piece that was read
+// appendWhenFull goes on with an upload that has no more room, from a piece that was read
 // already. A client that sends without a length does not say how much is yet to come, and
 // images that make room for an upload which fails in the end go in vain. So what comes is
 // held in memory first: if that is the rest, room is made for it; if it is not, for as
 // much again as came so far, or not at all. Read is the error of the reader, as is rerr.
-func (u *Uploads) squeeze(ctx context.Context, up *upload, f file, piece []byte, r io.Reader, rerr error) (read, err error) {
+func (u *Uploads) appendWhenFull(ctx context.Context, up *upload, f file, piece []byte, r io.Reader, rerr error) (read, err error) {
 	select {
 	case u.tail <- struct{}{}:
 	case <-ctx.Done():
@@ -34,7 +34,7 @@ func (u *Uploads) squeeze(ctx context.Context, up *upload, f file, piece []byte,
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		next, n := make([]byte, chunk), 0
+		next, n := make([]byte, chunkSize), 0
 		n, rerr = fillBuffer(r, next)
 		pieces, held = append(pieces, next[:n]), held+int64(n)
 	}
@@ -59,14 +59,14 @@ func (u *Uploads) squeeze(ctx context.Context, up *upload, f file, piece []byte,
 	return rerr, nil
 }
 
-// giveWay drops the upload that nobody writes to and to which nothing came for the
+// evictIdle drops the upload that nobody writes to and to which nothing came for the
 // longest. Those that are empty go first, or do not count.
-func (u *Uploads) giveWay(empty bool) (ok bool, err error) {
+func (u *Uploads) evictIdle(empty bool) (ok bool, err error) {
 	up := u.oldest(empty)
 	if up == nil {
 		return false, nil
 	}
-	defer func() { <-up.turn }()
+	defer func() { <-up.lock }()
 	return true, u.drop(up)
 }
 
@@ -74,15 +74,15 @@ func (u *Uploads) giveWay(empty bool) (ok bool, err error) {
 func (u *Uploads) oldest(empty bool) (oldest *upload) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	before := u.limits.Now().Add(-resting).UnixNano()
+	before := u.limits.Now().Add(-minUploadIdle).UnixNano()
 	goes := func(up *upload) bool { // before the oldest so far
 		if (up.size.Load() == 0) != (oldest.size.Load() == 0) {
 			return up.size.Load() == 0
 		}
-		return up.used.Load() < oldest.used.Load()
+		return up.lastWrite.Load() < oldest.lastWrite.Load()
 	}
 	for _, up := range u.open {
-		if up.size.Load() == 0 && !empty || up.size.Load() > 0 && up.used.Load() > before || len(up.turn) > 0 {
+		if up.size.Load() == 0 && !empty || up.size.Load() > 0 && up.lastWrite.Load() > before || len(up.lock) > 0 {
 			continue
 		}
 		if oldest == nil || goes(up) {
@@ -91,7 +91,7 @@ func (u *Uploads) oldest(empty bool) (oldest *upload) {
 	}
 	if oldest != nil {
 		select {
-		case oldest.turn <- struct{}{}:
+		case oldest.lock <- struct{}{}:
 		default: // somebody has just begun to write to it
 			return nil
 		}

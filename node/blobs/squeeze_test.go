@@ -87,11 +87,11 @@ func fetched(t *testing.T, quota, size int) (s *Store, d digest.Digest, asked *[
 // say how large it is.
 func TestNothingGoesInVain(t *testing.T) {
 	t.Parallel()
-	const quota, held = 10 * chunk, 4 * chunk
+	const quota, held = 10 * chunkSize, 4 * chunkSize
 	for name, c := range map[string]struct {
 		size int
 		fits bool
-	}{"fits": {5 * chunk, true}, "fits with the other gone": {9*chunk + 1, true}, "all of it": {quota, true}, "too large": {quota + 1, false}} {
+	}{"fits": {5 * chunkSize, true}, "fits with the other gone": {9*chunkSize + 1, true}, "all of it": {quota, true}, "too large": {quota + 1, false}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s, d, asked := fetched(t, quota, held)
@@ -125,7 +125,7 @@ func TestNothingGoesInVain(t *testing.T) {
 // What has no end in sight is refused where there is not as much room again.
 func TestEndlessUpload(t *testing.T) {
 	t.Parallel()
-	s, d, asked := fetched(t, 10*chunk, 4*chunk)
+	s, d, asked := fetched(t, 10*chunkSize, 4*chunkSize)
 	u := newUploads(t, s, UploadLimits{})
 	if _, err := u.Append(t.Context(), t.Context(), "a", begin(t, u, digest.SHA256), 0, zeros{}); !errors.Is(err, ErrQuota) {
 		t.Errorf("%v, want %v", err, ErrQuota)

@@ -16,10 +16,10 @@ var algorithms = []digest.Algorithm{digest.SHA256, digest.SHA512}
 
 // Store is a directory of blobs. Its methods are safe for concurrent use.
 type Store struct {
-	added func(d digest.Digest, size int64) // may be nil
+	onAdded func(d digest.Digest, size int64) // may be nil
 
 	dir    string
-	files  files
+	files  fileSystem
 	hashes Hashes
 	usage
 }
@@ -28,10 +28,10 @@ type Store struct {
 // writes; partial downloads stay. The caller must hold the lock of the data
 // directory: what another process is still writing is torn, too.
 func Open(dir string) (*Store, error) {
-	return open(dir, osFiles{})
+	return open(dir, osFileSystem{})
 }
 
-func open(dir string, fsys files) (*Store, error) {
+func open(dir string, fsys fileSystem) (*Store, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return nil, fmt.Errorf("opening blobs: %w", err)
@@ -46,7 +46,7 @@ func open(dir string, fsys files) (*Store, error) {
 	if err := s.clean(); err != nil {
 		return nil, fmt.Errorf("opening blobs: removing torn writes: %w", err)
 	}
-	if err := s.takeStock(); err != nil {
+	if err := s.scanUsage(); err != nil {
 		return nil, fmt.Errorf("opening blobs: %w", err)
 	}
 	return s, nil

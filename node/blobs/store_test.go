@@ -71,7 +71,7 @@ func checkStore(t *testing.T, s *Store) (blobs int) {
 
 func TestPut(t *testing.T) {
 	t.Parallel()
-	data := content(1, chunk+100)
+	data := content(1, chunkSize+100)
 	sha256, sha512 := digest.SHA256.FromBytes(data), digest.SHA512.FromBytes(data)
 	broken := errors.New("connection reset")
 	tests := []struct {
@@ -118,7 +118,7 @@ func TestPut(t *testing.T) {
 				t.Errorf("Stat: %d, %v", n, err)
 			}
 			info, err := os.Stat(s.Path(tt.digest))
-			if err != nil || info.Mode() != mode {
+			if err != nil || info.Mode() != blobMode {
 				t.Errorf("mode %v, %v", info.Mode(), err)
 			}
 		})
@@ -173,7 +173,7 @@ func (f readFunc) Read(p []byte) (int, error) { return f(p) }
 func TestIngest(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
-	data := content(3, 3*chunk)
+	data := content(3, 3*chunkSize)
 	for _, alg := range []digest.Algorithm{digest.SHA256, digest.SHA512, digest.SHA256} {
 		d, n, err := s.Ingest(t.Context(), alg, bytes.NewReader(data))
 		if err != nil || d != alg.FromBytes(data) || n != int64(len(data)) {

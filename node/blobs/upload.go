@@ -34,7 +34,7 @@ type UploadLimits struct {
 	Now func() time.Time
 }
 
-func (l UploadLimits) filled() UploadLimits {
+func (l UploadLimits) withDefaults() UploadLimits {
 	if l.Sessions <= 0 {
 		l.Sessions = 1024
 	}
@@ -71,11 +71,11 @@ type Uploads struct {
 // upload is one of them.
 type upload struct {
 	path string
-	turn chan struct{} // holds a token while somebody works on it
+	lock chan struct{} // holds a token while somebody works on it
 
-	size atomic.Int64
-	used atomic.Int64 // when something came last, in nanoseconds since 1970
-	gone atomic.Bool  // cancelled or committed
+	size      atomic.Int64
+	lastWrite atomic.Int64 // when something came last, in nanoseconds since 1970
+	gone      atomic.Bool  // cancelled or committed
 
 	// These belong to whoever holds the token.
 	alg digest.Algorithm
@@ -95,7 +95,7 @@ func (e *OffsetError) Is(target error) bool { return target == ErrOffset }
 // Uploads takes over the uploads that are there. There may be one Uploads of a
 // store at a time.
 func (s *Store) Uploads(limits UploadLimits) (*Uploads, error) {
-	u := &Uploads{store: s, limits: limits.filled(), tail: make(chan struct{}, 1), open: map[string]*upload{}}
+	u := &Uploads{store: s, limits: limits.withDefaults(), tail: make(chan struct{}, 1), open: map[string]*upload{}}
 	entries, err := os.ReadDir(s.uploadDir())
 	if err != nil {
 		return nil, fmt.Errorf("listing uploads: %w", err)
@@ -107,7 +107,7 @@ func (s *Store) Uploads(limits UploadLimits) (*Uploads, error) {
 		}
 		up := u.newUpload(entry.Name())
 		up.size.Store(info.Size())
-		up.used.Store(info.ModTime().UnixNano())
+		up.lastWrite.Store(info.ModTime().UnixNano())
 		u.bytes.Add(info.Size())
 		u.open[entry.Name()] = up
 	}
@@ -119,8 +119,8 @@ func (s *Store) Uploads(limits UploadLimits) (*Uploads, error) {
 }
 
 func (u *Uploads) newUpload(name string) *upload {
-	up := &upload{path: filepath.Join(u.store.uploadDir(), name), turn: make(chan struct{}, 1), alg: digest.SHA256}
-	up.used.Store(u.limits.Now().UnixNano())
+	up := &upload{path: filepath.Join(u.store.uploadDir(), name), lock: make(chan struct{}, 1), alg: digest.SHA256}
+	up.lastWrite.Store(u.limits.Now().UnixNano())
 	return up
 }
 
@@ -138,7 +138,7 @@ func (u *Uploads) Begin(scope string, alg digest.Algorithm) (id string, err erro
 		return "", err
 	}
 	if err := u.store.files.Begin(up.path); err != nil {
-		u.forget(up)
+		u.unregister(up)
 		return "", errors.Join(fmt.Errorf("beginning an upload: %w", noSpace(err)), u.store.discard(up.path))
 	}
 	return id, nil
@@ -162,7 +162,7 @@ func (u *Uploads) admit(name string, up *upload) error {
 		return err
 	}
 	for full() {
-		if ok, err := u.giveWay(true); err != nil {
+		if ok, err := u.evictIdle(true); err != nil {
 			return err
 		} else if !ok {
 			return fmt.Errorf("%w: %d", ErrTooManyUploads, u.limits.Sessions)
@@ -181,7 +181,7 @@ func (u *Uploads) Size(scope, id string) (int64, error) {
 }
 
 func (u *Uploads) find(scope, id string) (*upload, error) {
-	if !idGrammar().MatchString(id) {
+	if !idRegexp().MatchString(id) {
 		return nil, fmt.Errorf("%w: not the id of one", ErrNoUpload)
 	}
 	u.mu.Lock()
@@ -193,27 +193,27 @@ func (u *Uploads) find(scope, id string) (*upload, error) {
 	return up, nil
 }
 
-// take finds an upload and waits for its turn until ctx ends.
-func (u *Uploads) take(ctx context.Context, scope, id string) (*upload, error) {
+// acquire finds an upload and waits for its turn until ctx ends.
+func (u *Uploads) acquire(ctx context.Context, scope, id string) (*upload, error) {
 	up, err := u.find(scope, id)
 	if err != nil {
 		return nil, err
 	}
 	select {
-	case up.turn <- struct{}{}:
+	case up.lock <- struct{}{}:
 	case <-ctx.Done():
 		return nil, fmt.Errorf("%w: %s: %w", ErrUploadBusy, id, ctx.Err())
 	}
 	if up.gone.Load() {
-		<-up.turn
+		<-up.lock
 		return nil, fmt.Errorf("%w: %s", ErrNoUpload, id)
 	}
 	return up, nil
 }
 
 func (u *Uploads) release(up *upload) {
-	up.used.Store(u.limits.Now().UnixNano())
-	<-up.turn
+	up.lastWrite.Store(u.limits.Now().UnixNano())
+	<-up.lock
 }
 
 // Cancel drops an upload, even one that is being written to.
@@ -231,12 +231,12 @@ func (u *Uploads) Cancel(scope, id string) error {
 // drop removes an upload. What is still being written goes to a file without a
 // name.
 func (u *Uploads) drop(up *upload) error {
-	u.forget(up)
+	u.unregister(up)
 	return u.store.discard(up.path)
 }
 
-// forget takes an upload off the list, once.
-func (u *Uploads) forget(up *upload) {
+// unregister takes an upload off the list, once.
+func (u *Uploads) unregister(up *upload) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if up.gone.Swap(true) {
@@ -259,7 +259,7 @@ func (u *Uploads) collect(before time.Time, dry bool, gone func(id string, size 
 	var old []*upload
 	u.mu.Lock()
 	for _, up := range u.open {
-		if up.used.Load() < before.UnixNano() && len(up.turn) == 0 {
+		if up.lastWrite.Load() < before.UnixNano() && len(up.lock) == 0 {
 			old = append(old, up)
 		}
 	}
@@ -286,7 +286,7 @@ func (u *Uploads) Usage() (sessions int, bytes int64) {
 	return len(u.open), u.bytes.Load()
 }
 
-var idGrammar = sync.OnceValue(func() *regexp.Regexp {
+var idRegexp = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$`)
 })
 

@@ -61,24 +61,24 @@ func checkUploads(t *testing.T, u *Uploads, sessions int) {
 
 func TestUpload(t *testing.T) {
 	t.Parallel()
-	data := content(1, 3*chunk+5)
+	data := content(1, 3*chunkSize+5)
 	for _, expected := range algorithms {
 		for _, alg := range algorithms {
 			for _, restart := range []bool{false, true} {
 				s := newStore(t)
 				u := newUploads(t, s, UploadLimits{})
 				id := begin(t, u, expected)
-				if n, err := appendTo(t, u, id, 0, data[:chunk+1]); err != nil || n != chunk+1 {
+				if n, err := appendTo(t, u, id, 0, data[:chunkSize+1]); err != nil || n != chunkSize+1 {
 					t.Fatalf("%d, %v", n, err)
 				}
 				if restart {
 					u = newUploads(t, s, UploadLimits{})
 				}
 				var off *OffsetError
-				if _, err := appendTo(t, u, id, chunk, data); !errors.As(err, &off) || off.Size != chunk+1 || !errors.Is(err, ErrOffset) {
+				if _, err := appendTo(t, u, id, chunkSize, data); !errors.As(err, &off) || off.Size != chunkSize+1 || !errors.Is(err, ErrOffset) {
 					t.Errorf("out of order: %v", err)
 				}
-				if n, err := appendTo(t, u, id, -1, data[chunk+1:]); err != nil || n != int64(len(data)) {
+				if n, err := appendTo(t, u, id, -1, data[chunkSize+1:]); err != nil || n != int64(len(data)) {
 					t.Fatalf("%d, %v", n, err)
 				}
 				d := alg.FromBytes(data)
@@ -88,7 +88,7 @@ func TestUpload(t *testing.T) {
 				if !bytes.Equal(mustRead(t, s, d), data) {
 					t.Error("content differs")
 				}
-				if info, err := os.Stat(s.Path(d)); err != nil || info.Mode() != mode {
+				if info, err := os.Stat(s.Path(d)); err != nil || info.Mode() != blobMode {
 					t.Errorf("mode %v, %v", info.Mode(), err)
 				}
 				checkUploads(t, u, 0)
@@ -138,11 +138,11 @@ func TestUploadCut(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
 	u := newUploads(t, s, UploadLimits{})
-	data := content(1, chunk+100)
+	data := content(1, chunkSize+100)
 	id := begin(t, u, digest.SHA256)
 	cut := errors.New("connection reset")
-	n, err := u.Append(t.Context(), t.Context(), "a", id, 0, io.MultiReader(bytes.NewReader(data[:chunk+10]), iotest.ErrReader(cut)))
-	if !errors.Is(err, cut) || n != chunk+10 {
+	n, err := u.Append(t.Context(), t.Context(), "a", id, 0, io.MultiReader(bytes.NewReader(data[:chunkSize+10]), iotest.ErrReader(cut)))
+	if !errors.Is(err, cut) || n != chunkSize+10 {
 		t.Fatalf("%d, %v", n, err)
 	}
 	if _, err := appendTo(t, u, id, n, data[n:]); err != nil {
@@ -198,7 +198,7 @@ func TestUploadConcurrent(t *testing.T) {
 		_, err := u.Append(t.Context(), t.Context(), "a", id, -1, r)
 		done <- err
 	}()
-	if _, err := w.Write(content(1, chunk)); err != nil {
+	if _, err := w.Write(content(1, chunkSize)); err != nil {
 		t.Fatal(err)
 	}
 	wait, cancel := context.WithCancel(t.Context())
@@ -216,7 +216,7 @@ func TestUploadConcurrent(t *testing.T) {
 	checkUploads(t, u, 0)
 
 	var wg sync.WaitGroup
-	data := content(2, 2*chunk)
+	data := content(2, 2*chunkSize)
 	for range 16 { // all upload the same
 		wg.Go(func() {
 			id, err := u.Begin("a", digest.SHA256)
@@ -243,7 +243,7 @@ func TestUploadConcurrent(t *testing.T) {
 func TestUploadOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
-	data := content(3, 2*chunk)
+	data := content(3, 2*chunkSize)
 	u := newUploads(t, s, UploadLimits{})
 	id := begin(t, u, digest.SHA256)
 	full := true

@@ -23,16 +23,16 @@ import (
 //
 // The zero value is ready.
 type usage struct {
-	mu     sync.Mutex // held too while a blob is renamed into place or removed
-	relied map[digest.Digest]time.Time
-	leases map[*time.Time]struct{}
+	mu       sync.Mutex // held too while a blob is renamed into place or removed
+	lastUsed map[digest.Digest]time.Time
+	leases   map[*time.Time]struct{}
 
 	blobs, bytes int64 // that are whole
 	putting      int64 // bytes that Put and Ingest have staged, and an upload is about to
 	left         map[digest.Digest]int64
 	reserved     map[digest.Digest]*reservation
 	limits       Limits
-	makeRoom     MakeRoom
+	reclaim      MakeRoom
 	uploads      *Uploads
 }
 
@@ -86,17 +86,17 @@ func (s *Store) Use(d digest.Digest) (int64, error) {
 	defer s.mu.Unlock()
 	size, err := s.Stat(d)
 	if err == nil {
-		s.rely(d)
+		s.touch(d)
 	}
 	return size, err
 }
 
-// rely notes that somebody relies on a blob. The caller holds mu.
-func (s *Store) rely(d digest.Digest) {
-	if s.relied == nil {
-		s.relied = map[digest.Digest]time.Time{}
+// touch notes that somebody relies on a blob. The caller holds mu.
+func (s *Store) touch(d digest.Digest) {
+	if s.lastUsed == nil {
+		s.lastUsed = map[digest.Digest]time.Time{}
 	}
-	s.relied[d] = time.Now()
+	s.lastUsed[d] = time.Now()
 }
 
 // IsIdle tells whether nobody relied on a blob since a time, or since the oldest
@@ -110,7 +110,7 @@ func (s *Store) IsIdle(d digest.Digest, since time.Time) bool {
 // isIdle goes by the file too, which may be of an earlier process. The caller holds
 // mu.
 func (s *Store) isIdle(d digest.Digest, before time.Time) bool {
-	if at, known := s.relied[d]; known && !at.Before(before) {
+	if at, known := s.lastUsed[d]; known && !at.Before(before) {
 		return false
 	}
 	info, err := os.Lstat(s.Path(d))
@@ -122,18 +122,18 @@ func (s *Store) isIdle(d digest.Digest, before time.Time) bool {
 func (s *Store) moveIn(path string, d digest.Digest) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.rely(d)
-	return s.counting(d, func() error { return s.files.Rename(path, s.Path(d)) })
+	s.touch(d)
+	return s.withAccounting(d, func() error { return s.files.Rename(path, s.Path(d)) })
 }
 
 // moveOut removes a blob. The caller holds mu.
 func (s *Store) moveOut(d digest.Digest) error {
-	return s.counting(d, func() error { return s.files.Remove(s.Path(d)) })
+	return s.withAccounting(d, func() error { return s.files.Remove(s.Path(d)) })
 }
 
-// counting does a change to a blob and counts what has become of it, also where the
+// withAccounting does a change to a blob and counts what has become of it, also where the
 // change failed: it may have been done all the same. The caller holds mu.
-func (s *Store) counting(d digest.Digest, change func() error) error {
+func (s *Store) withAccounting(d digest.Digest, change func() error) error {
 	before, was := sizeOf(s.Path(d))
 	err := change()
 	after, is := sizeOf(s.Path(d))
@@ -148,15 +148,15 @@ func (s *Store) counting(d digest.Digest, change func() error) error {
 		}
 		delete(s.left, d)
 	}
-	if is && !was && s.added != nil {
-		s.added(d, after)
+	if is && !was && s.onAdded != nil {
+		s.onAdded(d, after)
 	}
 	return err
 }
 
 // OnAdded has a function hear of each new blob before anybody can remove it. It is set before the first one comes, and
 // of the store it may call only Path.
-func (s *Store) OnAdded(added func(d digest.Digest, size int64)) { s.added = added }
+func (s *Store) OnAdded(added func(d digest.Digest, size int64)) { s.onAdded = added }
 
 // sizeOf is the size of a file, in bytes.
 func sizeOf(path string) (int64, bool) {
@@ -167,8 +167,8 @@ func sizeOf(path string) (int64, bool) {
 	return info.Size(), true
 }
 
-// takeStock counts what is here.
-func (s *Store) takeStock() error {
+// scanUsage counts what is here.
+func (s *Store) scanUsage() error {
 	s.blobs, s.bytes = 0, 0
 	if err := s.Walk(func(_ digest.Digest, size int64) error {
 		s.blobs++
@@ -218,7 +218,7 @@ func (s *Store) Collect(before time.Time, dry bool, needed func(digest.Digest) b
 		}
 	}
 	if !dry {
-		s.forget(before)
+		s.pruneLastUsed(before)
 	}
 	return errors.Join(errs...)
 }
@@ -241,17 +241,17 @@ func (s *Store) collect(d digest.Digest, before time.Time, dry bool) (bool, erro
 	return !still, noSpace(err)
 }
 
-// memory is how long it is remembered who relied on what, at least.
-const memory = 7 * 24 * time.Hour
+// lastUsedTTL is how long it is remembered who relied on what, at least.
+const lastUsedTTL = 7 * 24 * time.Hour
 
-// forget bounds what is remembered.
-func (s *Store) forget(before time.Time) {
+// pruneLastUsed bounds what is remembered.
+func (s *Store) pruneLastUsed(before time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	before = s.cutoff(before).Add(-memory)
-	for d, at := range s.relied {
+	before = s.cutoff(before).Add(-lastUsedTTL)
+	for d, at := range s.lastUsed {
 		if at.Before(before) {
-			delete(s.relied, d)
+			delete(s.lastUsed, d)
 		}
 	}
 }

@@ -184,7 +184,7 @@ func TestSketch(t *testing.T) {
 	old := mustCut(t, pack(t, files)).Sketch()
 	files[3].data = noise(77, 9000)
 	near, far := mustCut(t, pack(t, files)).Sketch(), mustCut(t, noise(9, 8<<20)).Sketch()
-	if len(old) != likeness || old.Like(old) != likeness || old.Like(near) < 55 || old.Like(far) != 0 {
+	if len(old) != sketchSize || old.Like(old) != sketchSize || old.Like(near) < 55 || old.Like(far) != 0 {
 		t.Errorf("%d hashes: %d shared with itself, %d with one like it, %d with another", len(old), old.Like(old), old.Like(near), old.Like(far))
 	}
 }

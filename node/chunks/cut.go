@@ -18,8 +18,8 @@ const (
 	mask = uint64(1<<15-1) << 49
 	// window is how many bytes the rolling hash depends on.
 	window = 64
-	// buffered is how much of a layer is in memory.
-	buffered = 1 << 20
+	// bufferSize is how much of a layer is in memory.
+	bufferSize = 1 << 20
 )
 
 // gear has a number for each byte: those of SplitMix64, from 0 on.
@@ -41,7 +41,7 @@ func Cut(r io.Reader) (List, error) {
 	var list List
 	encoded := 1
 	var length [binary.MaxVarintLen64]byte
-	err := cut(r, make([]byte, buffered), func(b []byte) error {
+	err := cut(r, make([]byte, bufferSize), func(b []byte) error {
 		encoded += binary.PutUvarint(length[:], uint64(len(b))) + hashSize
 		if encoded > MaxList {
 			return ErrTooMany
@@ -57,7 +57,7 @@ func Sum(b []byte) uint64 { return xxhash.Sum64(b) }
 
 // cut calls each with the bytes of every chunk. buf has room for the longest and a block.
 func cut(r io.Reader, buf []byte, each func([]byte) error) error {
-	var files tarFiles
+	var files tarScanner
 	from, to := 0, 0 // what is in buf
 	at := int64(0)   // where in the layer from is
 	ended := false
@@ -75,7 +75,7 @@ func cut(r io.Reader, buf []byte, each func([]byte) error) error {
 		if from == to {
 			return nil
 		}
-		n := end(buf[from:min(to, from+MaxChunk)], files.border(at, buf[from:to]))
+		n := chunkEnd(buf[from:min(to, from+MaxChunk)], files.nextBoundary(at, buf[from:to]))
 		if err := each(buf[from : from+n]); err != nil {
 			return err
 		}
@@ -84,9 +84,9 @@ func cut(r io.Reader, buf []byte, each func([]byte) error) error {
 	}
 }
 
-// end is how long the chunk is that b begins with, where a file begins or ends after border
+// chunkEnd is how long the chunk is that b begins with, where a file begins or ends after border
 // bytes.
-func end(b []byte, border int64) int {
+func chunkEnd(b []byte, border int64) int {
 	if border < int64(len(b)) {
 		b = b[:border]
 	}
@@ -106,5 +106,5 @@ func end(b []byte, border int64) int {
 	return len(b)
 }
 
-// far is a border that is not near.
-const far = math.MaxInt64
+// noBoundary is a border that is not near.
+const noBoundary = math.MaxInt64

@@ -5,22 +5,22 @@ import (
 	"slices"
 )
 
-// likeness is how many hashes tell how like two layers are.
-const likeness = 64
+// sketchSize is how many hashes tell how like two layers are.
+const sketchSize = 64
 
 // A Sketch has the smallest hashes of a layer in ascending order, at most 64.
 type Sketch []uint64
 
 // Sketch is that of the layer.
 func (l List) Sketch() Sketch {
-	s := make(Sketch, 0, likeness+1)
+	s := make(Sketch, 0, sketchSize+1)
 	for _, c := range l {
-		if len(s) == likeness && c.Hash >= s[likeness-1] {
+		if len(s) == sketchSize && c.Hash >= s[sketchSize-1] {
 			continue
 		}
 		if at, known := slices.BinarySearch(s, c.Hash); !known {
 			s = slices.Insert(s, at, c.Hash)
-			s = s[:min(len(s), likeness)]
+			s = s[:min(len(s), sketchSize)]
 		}
 	}
 	return s

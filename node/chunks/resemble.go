@@ -7,11 +7,11 @@ import (
 )
 
 const (
-	// glances is at how many places an old layer is looked at, glance how much of it there.
-	glances = 32
-	glance  = 256 << 10
-	// worthGlancing is from how many bytes on that takes much less time than cutting the layer.
-	worthGlancing = 4 * glances * glance
+	// sampleCount is at how many places an old layer is looked at, glance how much of it there.
+	sampleCount = 32
+	sampleSize  = 256 << 10
+	// minSampledSize is from how many bytes on that takes much less time than cutting the layer.
+	minSampledSize = 4 * sampleCount * sampleSize
 )
 
 var errSeen = errors.New("there is one")
@@ -20,13 +20,13 @@ var errSeen = errors.New("there is one")
 // in it. It finds what is longer than a thirtieth of the old one, as a rule; of what cannot be
 // read it says yes.
 func (w *Wanted) Resembles(old io.ReaderAt, size int64) bool {
-	if size < worthGlancing {
+	if size < minSampledSize {
 		return true
 	}
-	buf := make([]byte, glance)
-	for i := range int64(glances) {
-		at := size / glances * i / tarBlock * tarBlock // where a header may be
-		err := cut(io.NewSectionReader(old, at, glance), buf, func(b []byte) error {
+	buf := make([]byte, sampleSize)
+	for i := range int64(sampleCount) {
+		at := size / sampleCount * i / tarBlock * tarBlock // where a header may be
+		err := cut(io.NewSectionReader(old, at, sampleSize), buf, func(b []byte) error {
 			if w.has(Chunk{Hash: Sum(b), Len: uint32(len(b))}) {
 				return errSeen
 			}

@@ -14,7 +14,7 @@ func (brokenDisk) ReadAt([]byte, int64) (int, error) { return 0, errors.New("dis
 // does not.
 func TestResembles(t *testing.T) {
 	t.Parallel()
-	const size = worthGlancing + 8<<20
+	const size = minSampledSize + 8<<20
 	files := func(seed uint64) []byte {
 		var all []file
 		for i := range uint64(size / 10 / 20_000) {

@@ -8,16 +8,16 @@ const (
 	largeFile = 4 << 10
 )
 
-// tarFiles follows the headers of a tar, of which one after another comes into view. Where none
+// tarScanner follows the headers of a tar, of which one after another comes into view. Where none
 // is when it should be, the next one is looked for.
-type tarFiles struct {
+type tarScanner struct {
 	header     int64 // where the next one is
 	begin, end int64 // the last large file
 }
 
-// border is how many bytes after at the next large file begins or ends. b is what the layer has
+// nextBoundary is how many bytes after at the next large file begins or ends. b is what the layer has
 // there: MaxChunk and a block, or all the rest.
-func (t *tarFiles) border(at int64, b []byte) int64 {
+func (t *tarScanner) nextBoundary(at int64, b []byte) int64 {
 	for {
 		if t.begin > at {
 			return t.begin - at
@@ -27,7 +27,7 @@ func (t *tarFiles) border(at int64, b []byte) int64 {
 		}
 		off := t.header - at
 		if off < 0 || off >= MaxChunk || off+tarBlock > int64(len(b)) { // < 0: the end cut it short
-			return far
+			return noBoundary
 		}
 		size, ok := fileSize(b[off : off+tarBlock])
 		t.header += tarBlock
@@ -55,18 +55,18 @@ func fileSize(h []byte) (int64, bool) {
 			sum += int64(c)
 		}
 	}
-	if want, ok := number(h[148:156]); !ok || want != sum {
+	if want, ok := parseTarNumber(h[148:156]); !ok || want != sum {
 		return 0, false
 	}
 	if kind := h[156]; kind >= '1' && kind <= '6' {
 		return 0, true // links, devices, directories
 	}
-	size, ok := number(h[124:136])
+	size, ok := parseTarNumber(h[124:136])
 	return size, ok && size < 1<<60
 }
 
-// number reads octal digits, or binary after a byte 0x80 as GNU tar writes what is larger.
-func number(b []byte) (int64, bool) {
+// parseTarNumber reads octal digits, or binary after a byte 0x80 as GNU tar writes what is larger.
+func parseTarNumber(b []byte) (int64, bool) {
 	if b[0] == 0x80 {
 		n := int64(0)
 		for _, c := range b[1:] {

@@ -29,8 +29,8 @@ type Image struct {
 	sizes  []int64         // of layers that are not empty, from the first on
 }
 
-// atOnce is how many questions the Engine is asked at a time.
-const atOnce = 8
+// maxConcurrentRequests is how many questions the Engine is asked at a time.
+const maxConcurrentRequests = 8
 
 // Image describes one image: ref is a name as the docker command takes it, or an id.
 func (e *Engine) Image(ctx context.Context, ref string) (Image, error) {
@@ -38,15 +38,15 @@ func (e *Engine) Image(ctx context.Context, ref string) (Image, error) {
 	if err != nil {
 		return Image{}, fmt.Errorf("asking the Docker Engine for %s: %w", ref, imageError(err))
 	}
-	img := Image{ID: digest.Digest(got.ID), Names: named(got.RepoTags), Origins: named(got.RepoDigests), Size: got.Size}
+	img := Image{ID: digest.Digest(got.ID), Names: realNames(got.RepoTags), Origins: realNames(got.RepoDigests), Size: got.Size}
 	for _, l := range got.RootFS.Layers {
 		img.layers = append(img.layers, digest.Digest(l))
 	}
 	return img, nil
 }
 
-// named leaves out what old Engines say for nothing.
-func named(names []string) []string {
+// realNames leaves out what old Engines say for nothing.
+func realNames(names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(n string) bool { return strings.HasPrefix(n, "<none>") })
 }
 
@@ -59,7 +59,7 @@ func (e *Engine) Images(ctx context.Context) ([]Image, error) {
 	}
 	all := make([]Image, len(list.Items))
 	g, gctx := errgroup.WithContext(ctx)
-	g.SetLimit(atOnce)
+	g.SetLimit(maxConcurrentRequests)
 	for i, item := range list.Items {
 		g.Go(func() error {
 			img, err := e.Image(gctx, item.ID)
@@ -69,7 +69,7 @@ func (e *Engine) Images(ctx context.Context) ([]Image, error) {
 			case gctx.Err() != nil:
 				return context.Cause(gctx)
 			case err != nil: // whoever asks for its bytes learns why
-				img = Image{ID: digest.Digest(item.ID), Names: named(item.RepoTags), Origins: named(item.RepoDigests), Size: item.Size}
+				img = Image{ID: digest.Digest(item.ID), Names: realNames(item.RepoTags), Origins: realNames(item.RepoDigests), Size: item.Size}
 			}
 			history, err := e.api.ImageHistory(gctx, item.ID)
 			if err == nil {
@@ -109,7 +109,7 @@ func (e *Engine) Named(ctx context.Context, known map[digest.Digest]bool) ([]Ima
 	}
 	all := make([]Image, len(list.Items))
 	for i, item := range list.Items {
-		img := Image{ID: digest.Digest(item.ID), Names: named(item.RepoTags), Origins: named(item.RepoDigests), Size: item.Size}
+		img := Image{ID: digest.Digest(item.ID), Names: realNames(item.RepoTags), Origins: realNames(item.RepoDigests), Size: item.Size}
 		if was, ok := known[img.ID]; ok {
 			img.pulled = was
 		} else if len(img.Names) > 0 && len(img.Origins) > 0 && !img.IsPulled() {
@@ -121,8 +121,8 @@ func (e *Engine) Named(ctx context.Context, known map[digest.Digest]bool) ([]Ima
 	return all, nil
 }
 
-// shared is how many bytes two images have in common at least, as far as is known.
-func (img Image) shared(other Image) (n int64) {
+// sharedBytes is how many bytes two images have in common at least, as far as is known.
+func (img Image) sharedBytes(other Image) (n int64) {
 	common := 0
 	for common < min(len(img.layers), len(other.layers)) && img.layers[common] == other.layers[common] {
 		common++
@@ -134,12 +134,12 @@ func (img Image) shared(other Image) (n int64) {
 	return n
 }
 
-// maxBatch bounds the bytes that the Engine is asked for at once: before version 25 it
+// maxBatchBytes bounds the bytes that the Engine is asked for at once: before version 25 it
 // writes all of them to its disk before it gives any.
-const maxBatch = 4 << 30
+const maxBatchBytes = 4 << 30
 
-// maxTogether bounds the images that the Engine is asked for at once.
-const maxTogether = 200
+// maxBatchImages bounds the images that the Engine is asked for at once.
+const maxBatchImages = 200
 
 // batches puts images together that have layers in common: the Engine gives each of these
 // once.
@@ -150,9 +150,9 @@ func batches(all []Image) (out [][]Image) {
 	for i, img := range all {
 		more := img.Size
 		if i > 0 {
-			more -= img.shared(all[i-1])
+			more -= img.sharedBytes(all[i-1])
 		}
-		if i == 0 || size+more > maxBatch || len(out[len(out)-1]) == maxTogether {
+		if i == 0 || size+more > maxBatchBytes || len(out[len(out)-1]) == maxBatchImages {
 			out, size, more = append(out, nil), 0, img.Size
 		}
 		size += more
@@ -167,7 +167,7 @@ func SizeOf(all []Image) (n int64) {
 		for i, img := range batch {
 			n += img.Size
 			if i > 0 {
-				n -= img.shared(batch[i-1])
+				n -= img.sharedBytes(batch[i-1])
 			}
 		}
 	}

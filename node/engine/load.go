@@ -63,14 +63,14 @@ func (e *Engine) load(ctx context.Context, root image.Descriptor, src transport.
 			return "", err
 		}
 	}
-	manifest, config, err := e.choose(ctx, root, l.Platform, src)
+	manifest, config, err := e.selectManifest(ctx, root, l.Platform, src)
 	if err != nil {
 		return "", err
 	}
 	// The id is the config's digest, or the manifest's where the Engine keeps
 	// images in containerd's store.
 	ids := []digest.Digest{config.Digest, manifest.Digest}
-	if err := e.askForName(ctx, l, append(ids, root.Digest)); err != nil {
+	if err := e.checkNameFree(ctx, l, append(ids, root.Digest)); err != nil {
 		return "", err
 	}
 	if err := e.send(ctx, manifest, l.Name, src, l.Progress); err != nil {
@@ -88,8 +88,8 @@ func (e *Engine) load(ctx context.Context, root image.Descriptor, src transport.
 	return "", fmt.Errorf("the Engine does not have the image after loading it: %w", ErrRefused)
 }
 
-// askForName sees that the name is free, or has this image, or one that gives it up.
-func (e *Engine) askForName(ctx context.Context, l Loading, same []digest.Digest) error {
+// checkNameFree sees that the name is free, or has this image, or one that gives it up.
+func (e *Engine) checkNameFree(ctx context.Context, l Loading, same []digest.Digest) error {
 	if l.Name == "" || l.Yields == nil {
 		return nil
 	}
@@ -112,8 +112,8 @@ func (e *Engine) askForName(ctx context.Context, l Loading, same []digest.Digest
 	return fmt.Errorf("%s is %.19s: %w", l.Name, got.ID, ErrNameTaken)
 }
 
-// sureSize is the size from which an image that takes no room unpacked is not unpacked.
-const sureSize = 1 << 20
+// minUnpackCheckSize is the size from which an image that takes no room unpacked is not unpacked.
+const minUnpackCheckSize = 1 << 20
 
 // checkUnpacked asks whether containers can be made of an image for the Engine's own
 // platform; others are not unpacked. Only Engines with containerd's store and API 1.48
@@ -124,15 +124,15 @@ func (e *Engine) checkUnpacked(ctx context.Context, manifest digest.Digest) erro
 		return nil // it does not tell
 	}
 	for _, m := range got.Manifests {
-		if m.ID == manifest.String() && m.ImageData != nil && m.ImageData.Size.Unpacked == 0 && m.Size.Content > sureSize {
+		if m.ID == manifest.String() && m.ImageData != nil && m.ImageData.Size.Unpacked == 0 && m.Size.Content > minUnpackCheckSize {
 			return fmt.Errorf("%w: it has the image, but did not unpack its layers", ErrRefused)
 		}
 	}
 	return nil
 }
 
-// choose finds the manifest to load, and its config.
-func (e *Engine) choose(ctx context.Context, root image.Descriptor, platform *ocispec.Platform, src transport.Source) (manifest, config image.Descriptor, err error) {
+// selectManifest finds the manifest to load, and its config.
+func (e *Engine) selectManifest(ctx context.Context, root image.Descriptor, platform *ocispec.Platform, src transport.Source) (manifest, config image.Descriptor, err error) {
 	if platform == nil {
 		v, err := e.api.ServerVersion(ctx, client.ServerVersionOptions{})
 		if err != nil {
@@ -179,12 +179,12 @@ func (e *Engine) send(ctx context.Context, manifest image.Descriptor, name strin
 var errEngineDone = errors.New("the Docker Engine stopped reading")
 
 func (e *Engine) post(ctx context.Context, tar io.Reader) error {
-	_, err := e.postFor(ctx, tar)
+	_, err := e.postWithOutput(ctx, tar)
 	return err
 }
 
-// postFor gives what the Engine says of the images, as "Loaded image: debian:12".
-func (e *Engine) postFor(ctx context.Context, tar io.Reader) (said []string, err error) {
+// postWithOutput gives what the Engine says of the images, as "Loaded image: debian:12".
+func (e *Engine) postWithOutput(ctx context.Context, tar io.Reader) (said []string, err error) {
 	res, err := e.api.ImageLoad(ctx, tar, client.ImageLoadWithQuiet(true))
 	if err != nil {
 		return nil, err
@@ -204,7 +204,7 @@ func (e *Engine) LoadArchive(ctx context.Context, write func(io.Writer) error) (
 		pw.CloseWithError(err)
 		written <- err
 	}()
-	said, loaded := e.postFor(ctx, pr)
+	said, loaded := e.postWithOutput(ctx, pr)
 	pr.CloseWithError(errEngineDone)
 	if err := <-written; err != nil && !errors.Is(err, errEngineDone) {
 		return nil, err

@@ -45,7 +45,7 @@ func Find() (Place, error) {
 		name = currentContext()
 	}
 	if name != "" && name != "default" {
-		return inContext(name)
+		return contextEndpoint(name)
 	}
 	p, err := At(client.DefaultDockerHost)
 	p.Chosen = false
@@ -67,14 +67,14 @@ func FindAny() (Place, error) {
 	if err != nil || p.Chosen || !local {
 		return p, err
 	}
-	if path := firstThere(socket, podmanSocket, filepath.Join(runtimeDir(), "podman", "podman.sock")); path != "" {
+	if path := firstExisting(socket, podmanSocket, filepath.Join(runtimeDir(), "podman", "podman.sock")); path != "" {
 		p.Host, p.endpoint.Host = "unix://"+path, "unix://"+path
 	}
 	return p, nil
 }
 
-// firstThere is the first of some files that exists, "" where none does.
-func firstThere(paths ...string) string {
+// firstExisting is the first of some files that exists, "" where none does.
+func firstExisting(paths ...string) string {
 	for _, path := range paths {
 		if _, err := os.Stat(path); err == nil {
 			return path
@@ -181,8 +181,8 @@ func completeHost(host string, secure bool) string {
 	return "tcp://" + net.JoinHostPort(strings.Trim(addr, "[]"), port)
 }
 
-// inContext is the place that a docker context names, with its certificates.
-func inContext(name string) (Place, error) {
+// contextEndpoint is the place that a docker context names, with its certificates.
+func contextEndpoint(name string) (Place, error) {
 	p := Place{Context: name, Chosen: true}
 	contexts := store.New(filepath.Join(configDir(), "contexts"), store.NewConfig(
 		func() any { return &map[string]any{} },

@@ -22,8 +22,8 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// pullSilence is how long an Engine may report nothing of a pull. podman is silent while it unpacks a layer.
-const pullSilence = 30 * time.Minute
+// pullIdleTimeout is how long an Engine may report nothing of a pull. podman is silent while it unpacks a layer.
+const pullIdleTimeout = 30 * time.Minute
 
 // Machine is where an Engine runs.
 type Machine struct {
@@ -79,7 +79,7 @@ func (img Image) Layers() []digest.Digest { return slices.Clone(img.layers) }
 func (e *Engine) Pull(ctx context.Context, name, user, password string) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	silent := time.AfterFunc(pullSilence, func() { cancel(errors.New("the Docker Engine makes no progress")) })
+	silent := time.AfterFunc(pullIdleTimeout, func() { cancel(errors.New("the Docker Engine makes no progress")) })
 	defer silent.Stop()
 	auth := ""
 	if user != "" {
@@ -98,7 +98,7 @@ func (e *Engine) Pull(ctx context.Context, name, user, password string) error {
 	}
 	if err == nil {
 		defer said.Close()
-		err = pullResult(said, func() { silent.Reset(pullSilence) })
+		err = pullResult(said, func() { silent.Reset(pullIdleTimeout) })
 	}
 	if err != nil {
 		return fmt.Errorf("pulling %s: %w", name, cmp.Or(context.Cause(ctx), err))

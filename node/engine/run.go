@@ -81,7 +81,7 @@ func (e *Engine) output(ctx context.Context, id string) (string, error) {
 		return "", err
 	}
 	defer logs.Close()
-	out := &capped{left: maxOutput}
+	out := &cappedBuffer{left: maxOutput}
 	if _, err := stdcopy.StdCopy(out, out, logs); err != nil && !errors.Is(err, errFull) {
 		return "", fmt.Errorf("reading the output: %w", err)
 	}
@@ -101,13 +101,13 @@ func (e *Engine) removeContainer(ctx context.Context, id string) error {
 
 var errFull = errors.New("output is full")
 
-// capped keeps the first bytes written to it.
-type capped struct {
+// cappedBuffer keeps the first bytes written to it.
+type cappedBuffer struct {
 	bytes.Buffer
 	left int
 }
 
-func (c *capped) Write(p []byte) (int, error) {
+func (c *cappedBuffer) Write(p []byte) (int, error) {
 	n := min(len(p), c.left)
 	c.left -= n
 	c.Buffer.Write(p[:n])

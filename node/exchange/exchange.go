@@ -190,9 +190,9 @@ func (x *Exchange) join() error {
 		}
 		x.Net, x.Swarm, x.Paused, x.Witness = out.Net, out.Swarm, out.Paused, out.Witness
 		x.rooms.Net, x.rooms.Paused, x.rooms.SameKeys = out.Net, out.Paused, out.Copies
-		x.rooms.Site.Around = out.Around
+		x.rooms.Site.Network = out.Around
 	}
-	x.rooms.Seeding.Swarm = x.Swarm
+	x.rooms.Seeder.Swarm = x.Swarm
 	return x.rooms.Witnesses.Join(x.Witness)
 }
 
@@ -202,26 +202,26 @@ func (x *Exchange) takeStock(ctx context.Context) error {
 		return func(entries []*ledger.Entry) error { hear(entries); return nil }
 	}
 	x.rooms.Catalog.OnEntries(
-		x.rooms.Logsync.NoteHeads, x.rooms.Quotas.NoteStored, x.rooms.Logsync.NoteVouches,
-		quiet(x.rooms.Witnesses.NoteGrowth), quiet(x.rooms.Seeding.NoteStanding), quiet(x.rooms.Pins.NoteFollowed), quiet(x.rooms.Approval.NoteStatements), quiet(x.rooms.Documents.NoteStatements), quiet(x.rooms.Standing.NoteStatements),
+		x.rooms.Syncer.UpdateHeads, x.rooms.Quotas.OnStored, x.rooms.Syncer.RecordVouches,
+		quiet(x.rooms.Witnesses.OnEntries), quiet(x.rooms.Seeder.OnEntries), quiet(x.rooms.Pinner.OnEntries), quiet(x.rooms.Approver.OnEntries), quiet(x.rooms.Documents.OnEntries), quiet(x.rooms.Rater.OnEntries),
 	)
-	if err := x.rooms.Logsync.LearnVouches(ctx, ""); err != nil {
+	if err := x.rooms.Syncer.LoadVouches(ctx, ""); err != nil {
 		return err
 	}
 	if err := x.rooms.Quotas.MeasureAll(ctx); err != nil {
 		return err
 	}
-	if err := x.rooms.Seeding.HoldReleased(ctx); err != nil {
+	if err := x.rooms.Seeder.RestoreOwnReleases(ctx); err != nil {
 		return fmt.Errorf("holding own releases: %w", err)
 	}
-	if err := x.rooms.Sharing.HoldShared(ctx); err != nil {
+	if err := x.rooms.Sharer.HoldShared(ctx); err != nil {
 		return fmt.Errorf("holding what is shared: %w", err)
 	}
-	x.rooms.Catalog.LearnPeople(x.rooms.Approval.People().Authors())
-	if err := x.rooms.Catalog.ForgetRefolded(); err != nil {
+	x.rooms.Catalog.SetTrustedAuthors(x.rooms.Approver.People().Authors())
+	if err := x.rooms.Catalog.ResetRewrittenLogs(); err != nil {
 		return err
 	}
-	lacks, err := x.rooms.Catalog.Compare(ctx)
+	lacks, err := x.rooms.Catalog.ComputeLag(ctx)
 	if err == nil && (x.Net == nil || lacks <= indexedAtStart) {
 		_, err = x.rooms.Catalog.CatchUp(ctx, nil)
 	}
@@ -256,25 +256,25 @@ func (x *Exchange) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
 	if x.Net != nil {
 		for _, run := range []func(context.Context){
-			x.rooms.Seeding.Run, x.rooms.Logsync.Run, x.rooms.Forks.Run, x.rooms.Witnesses.Run, x.rooms.Copies.Run, x.rooms.Signing.Restoration.Run, x.rooms.Pins.Run, x.rooms.Site.Run, x.rooms.Pullthrough.Run, x.rooms.Fetches.Run, x.rooms.Sharing.Run, x.rooms.Spare.Run, x.rooms.Updates.Run,
+			x.rooms.Seeder.Run, x.rooms.Syncer.Run, x.rooms.Forks.Run, x.rooms.Witnesses.Run, x.rooms.CopyFinder.Run, x.rooms.Signer.Restoration.Run, x.rooms.Pinner.Run, x.rooms.Site.Run, x.rooms.Puller.Run, x.rooms.Fetches.Run, x.rooms.Sharer.Run, x.rooms.Donor.Run, x.rooms.Updater.Run,
 		} {
 			wg.Go(func() { run(ctx) })
 		}
 	}
 	wg.Go(func() { x.catchUpIndex(ctx) })
-	wg.Go(func() { x.rooms.Standing.Run(ctx) })
-	wg.Go(func() { x.rooms.Retention.Run(ctx) })
+	wg.Go(func() { x.rooms.Rater.Run(ctx) })
+	wg.Go(func() { x.rooms.Collector.Run(ctx) })
 	wg.Go(func() { x.keepReputation(ctx) })
 	wg.Go(func() { x.rooms.Transfers.Run(ctx) })
 	<-ctx.Done()
-	x.rooms.Fetch.Stop()
+	x.rooms.Fetcher.Stop()
 	x.rooms.Tags.Stop()
-	x.rooms.Pullthrough.Stop()
-	x.rooms.Signatures.Stop()
-	x.rooms.Approval.Stop()
+	x.rooms.Puller.Stop()
+	x.rooms.SignatureFinder.Stop()
+	x.rooms.Approver.Stop()
 	x.rooms.Documents.Stop()
 	wg.Wait()
-	x.rooms.Transfers.StoreAll()
-	x.rooms.Site.StoreShared()
+	x.rooms.Transfers.Flush()
+	x.rooms.Site.SaveShared()
 	return nil
 }

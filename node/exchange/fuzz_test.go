@@ -31,7 +31,7 @@ func newListener(t testing.TB) *Exchange {
 	}
 	x, err := New(t.Context(), Config{
 		Me: *d.Me, Store: d.Store, Blobs: d.Blobs, Index: d.Index, Ledger: d.Ledger, Reputation: d.Reputation, Witness: w,
-	}, roomtest.Quiet)
+	}, roomtest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +43,7 @@ func newListener(t testing.TB) *Exchange {
 func FuzzGossip(f *testing.F) {
 	x := newListener(f)
 	honest := steadyAuthor(f)
-	older, last := honest.Release(f, "1", roomtest.AnInfohash), honest.Release(f, "2", roomtest.AnInfohash)
+	older, last := honest.Release(f, "1", roomtest.FakeInfohash), honest.Release(f, "2", roomtest.FakeInfohash)
 	head, err := honest.Ledger.Head(honest.ID)
 	if err != nil {
 		f.Fatal(err)
@@ -59,7 +59,7 @@ func FuzzGossip(f *testing.F) {
 	f.Add(last.Encode())
 	f.Add([]byte(`{"fork":`))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if x.rooms.Logsync.Judge(t.Context(), "peer", b) == logs.Accept {
+		if x.rooms.Syncer.ValidateGossip(t.Context(), "peer", b) == logs.Accept {
 			p, err := ledger.DecodeProved(b)
 			if err != nil {
 				t.Fatalf("accepted %q: %v", b, err)
@@ -67,9 +67,9 @@ func FuzzGossip(f *testing.F) {
 			if _, _, err := p.Verify(); err != nil {
 				t.Errorf("accepted %q: %v", b, err)
 			}
-			x.rooms.Logsync.Receive(t.Context(), "peer", b)
+			x.rooms.Syncer.Receive(t.Context(), "peer", b)
 		}
-		if x.rooms.Forks.JudgeEvidence(t.Context(), "peer", b) == logs.Accept || x.rooms.Trust.IsFrozen(honest.ID) {
+		if x.rooms.Forks.ValidateEvidence(t.Context(), "peer", b) == logs.Accept || x.rooms.Validator.IsFrozen(honest.ID) {
 			t.Errorf("%q convicts somebody", b)
 		}
 	})
@@ -78,14 +78,14 @@ func FuzzGossip(f *testing.F) {
 // A record of the DHT is taken only under the key that its author may write.
 func FuzzRecord(f *testing.F) {
 	a := steadyAuthor(f)
-	p := a.Release(f, "1", roomtest.AnInfohash)
-	ih, err := metainfo.ParseInfohash(roomtest.AnInfohash)
+	p := a.Release(f, "1", roomtest.FakeInfohash)
+	ih, err := metainfo.ParseInfohash(roomtest.FakeInfohash)
 	if err != nil {
 		f.Fatal(err)
 	}
 	key := peers.RecordKey(ih, a.ID)
 	f.Add(key, p.Encode())
-	f.Add("/release/"+roomtest.AnInfohash+"/", p.Encode())
+	f.Add("/release/"+roomtest.FakeInfohash+"/", p.Encode())
 	f.Add("/release//"+string(a.ID), []byte("{}"))
 	f.Fuzz(func(t *testing.T, k string, value []byte) {
 		if (logs.Records{}).Validate(k, value) != nil {
@@ -100,26 +100,26 @@ func FuzzRecord(f *testing.F) {
 // Nothing is here, so no question is answered, and none harms.
 func FuzzQuestions(f *testing.F) {
 	x := newListener(f)
-	f.Add([]byte(`{"infohash":"` + roomtest.AnInfohash + `"}`))
+	f.Add([]byte(`{"infohash":"` + roomtest.FakeInfohash + `"}`))
 	f.Add([]byte(`{"author":"` + string(x.Me.ID) + `","repo":"app","tag":"1"}`))
 	f.Add([]byte(`{"author":"","repo":"","tag":""}`))
 	f.Add([]byte(`{"id":"1","image":"quay.io/org/app:1","ref":"quay.io/org/app:1","age":1000}`))
 	f.Add([]byte(`{"after":"` + string(x.Me.ID) + `"}`))
 	f.Add([]byte("old 0\n\npublic/l/" + string(x.Me.ID) + "\n1\nCsUYapGGPo4dkMgIAUqom/Xajj7h2fB2MPA3j2jxq2I=\n\n— a AAAAAAEC\n"))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if got, err := x.rooms.Logs.AnswerReleases(t.Context(), "peer", b); err == nil {
+		if got, err := x.rooms.Reader.HandleReleases(t.Context(), "peer", b); err == nil {
 			t.Errorf("releases given: %q", got)
 		}
-		if got, err := x.rooms.Logs.AnswerRelease(t.Context(), "peer", b); err == nil {
+		if got, err := x.rooms.Reader.HandleRelease(t.Context(), "peer", b); err == nil {
 			t.Errorf("release given: %q", got)
 		}
-		if got, err := x.rooms.Holders.AnswerLayer(t.Context(), "peer", b); err == nil {
+		if got, err := x.rooms.HolderFinder.HandleLayer(t.Context(), "peer", b); err == nil {
 			t.Errorf("torrent given: %q", got)
 		}
-		if got, err := x.rooms.Updates.AnswerChunks(t.Context(), "peer", b); err == nil {
+		if got, err := x.rooms.Updater.HandleChunks(t.Context(), "peer", b); err == nil {
 			t.Errorf("chunks given: %q", got)
 		}
-		if got, err := x.rooms.Pins.AnswerKeep(t.Context(), "peer", b); err == nil {
+		if got, err := x.rooms.Pinner.HandleKeep(t.Context(), "peer", b); err == nil {
 			t.Errorf("%q is answered with %q, and nothing is lent", b, got)
 		}
 		for _, op := range x.rooms.Operations() {
@@ -127,10 +127,10 @@ func FuzzQuestions(f *testing.F) {
 				t.Errorf("%s: a stranger gets %q, as if it were a member of the site", op.Name, got)
 			}
 		}
-		if got, err := x.rooms.Forks.AnswerFrozen(t.Context(), "peer", b); err == nil && string(got) != string(peers.Encode(peers.FrozenAnswer{Authors: []string{}})) {
+		if got, err := x.rooms.Forks.HandleFrozen(t.Context(), "peer", b); err == nil && string(got) != string(peers.Encode(peers.FrozenResponse{Authors: []string{}})) {
 			t.Errorf("frozen logs given: %q", got)
 		}
-		got, err := x.rooms.Witnesses.AnswerCosign(t.Context(), "peer", b)
+		got, err := x.rooms.Witnesses.HandleCosign(t.Context(), "peer", b)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -24,7 +24,9 @@ const (
 )
 
 // KeepJournal has the witnesses of this author's log cosign a journal, until ctx ends.
-func (x *Exchange) KeepJournal(ctx context.Context, j Journal) { x.rooms.Witnesses.KeepJournal(ctx, j) }
+func (x *Exchange) KeepJournal(ctx context.Context, j Journal) {
+	x.rooms.Witnesses.RunJournalCosigning(ctx, j)
+}
 
 // CheckJournal asks them what they saw of it.
 func (x *Exchange) CheckJournal(ctx context.Context, j SignedJournal) []JournalSeen {
@@ -32,7 +34,7 @@ func (x *Exchange) CheckJournal(ctx context.Context, j SignedJournal) []JournalS
 }
 
 // KnownJournals asks them which journals of this author they cosigned.
-func (x *Exchange) KnownJournals(ctx context.Context, j logs.JournalsAsker) []witness.KnownJournal {
+func (x *Exchange) KnownJournals(ctx context.Context, j logs.JournalQuerySigner) []witness.KnownJournal {
 	return x.rooms.Witnesses.KnownJournals(ctx, j)
 }
 
@@ -40,4 +42,4 @@ func (x *Exchange) KnownJournals(ctx context.Context, j logs.JournalsAsker) []wi
 func JournalCosignedBy(seen []JournalSeen) (size uint64, by int) { return logs.CosignedBy(seen) }
 
 // HasWitnesses tells whether there are any to ask.
-func (x *Exchange) HasWitnesses() bool { return len(x.rooms.Witnesses.Members.Clients) > 0 }
+func (x *Exchange) HasWitnesses() bool { return len(x.rooms.Witnesses.Set.Clients) > 0 }

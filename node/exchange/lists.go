@@ -11,7 +11,7 @@ import (
 // one ("": from the first), in ascending order of bytes. What its author takes back is
 // not among them. ErrNotFound where the author has no such repository.
 func (x *Exchange) Tags(ctx context.Context, name, after string, limit int) ([]string, error) {
-	return x.rooms.Fetch.Tags(ctx, name, after, limit)
+	return x.rooms.Fetcher.Tags(ctx, name, after, limit)
 }
 
 // TagsOf lists the tags of an author's repository that stand for an image, by the digest
@@ -22,7 +22,7 @@ func (x *Exchange) TagsOf(_ context.Context, name string, d digest.Digest) ([]st
 
 // Repositories lists those that this node's author released likewise, as "me/app".
 func (x *Exchange) Repositories(_ context.Context, after string, limit int) ([]string, error) {
-	return x.rooms.Catalog.Mine(after, limit)
+	return x.rooms.Catalog.OwnRepositories(after, limit)
 }
 
 // UpstreamTags asks another registry for a page of the tags of a repository, HOST/REPO.

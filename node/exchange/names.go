@@ -41,7 +41,7 @@ type (
 
 // From site.
 type (
-	Around     = mirror.Around
+	Around     = mirror.SiteNetwork
 	SiteConfig = mirror.Config
 	SiteStatus = mirror.Status
 )
@@ -54,7 +54,7 @@ var (
 	ErrDiverged        = problem.ErrDiverged
 	ErrElsewhere       = problem.ErrElsewhere
 	ErrEngineDenied    = problem.ErrEngineDenied
-	ErrGarbage         = problem.ErrGarbage
+	ErrGarbage         = problem.ErrMalformed
 	ErrAliasTaken      = problem.ErrAliasTaken
 	ErrNameTaken       = problem.ErrNameTaken
 	ErrNeedsOthers     = problem.ErrNeedsOthers
@@ -218,9 +218,9 @@ var (
 
 // From logsync.
 const (
-	ManyParts = logs.ManyParts
+	ManyParts = logs.MultiPartSize
 	// KeepEvery is how often what changes all the time is written to the store.
-	KeepEvery = peers.KeepEvery
+	KeepEvery = peers.FlushInterval
 )
 
 // From witnesses.
@@ -327,7 +327,7 @@ type (
 
 // Whole gives the file of a content that is here whole, at its present place, so
 // that it can be sent without being copied; nil for one that is on its way.
-func Whole(c Content) *os.File { return transfers.Whole(c) }
+func Whole(c Content) *os.File { return transfers.CompleteFile(c) }
 
 // AddWebSeed puts a URL before the web seeds of a .torrent file that TorrentFile gave.
 func AddWebSeed(torrent []byte, webSeed string) ([]byte, error) {
@@ -339,4 +339,4 @@ func AddWebSeed(torrent []byte, webSeed string) ([]byte, error) {
 func CheckProof(proof []byte) (CheckedProof, error) { return logs.CheckProof(proof) }
 
 // About says in a line what an entry says.
-func About(e *ledger.Entry) string { return logs.About(e) }
+func About(e *ledger.Entry) string { return logs.DescribeEntry(e) }

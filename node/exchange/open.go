@@ -17,11 +17,11 @@ func (x *Exchange) OpenContent(ctx context.Context, name string, d digest.Digest
 	if err := image.CheckDigest(d); err != nil {
 		return nil, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
 	}
-	if err := x.rooms.Approval.MayOpen(ctx, name, d); err != nil {
+	if err := x.rooms.Approver.CheckOpen(ctx, name, d); err != nil {
 		return nil, err
 	}
-	if x.rooms.Pullthrough.IsThirdParty(name) {
-		return x.rooms.Pullthrough.OpenUpstream(ctx, name, d)
+	if x.rooms.Puller.IsThirdParty(name) {
+		return x.rooms.Puller.OpenUpstream(ctx, name, d)
 	}
 	ref, err := image.ParseRef(name)
 	if err != nil {
@@ -31,5 +31,5 @@ func (x *Exchange) OpenContent(ctx context.Context, name string, d digest.Digest
 	if err != nil {
 		return nil, err
 	}
-	return x.rooms.Fetch.OpenReleased(ctx, string(author)+"/"+ref.Repo, d, false)
+	return x.rooms.Fetcher.OpenReleased(ctx, string(author)+"/"+ref.Repo, d, false)
 }

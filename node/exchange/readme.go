@@ -15,5 +15,5 @@ func (x *Exchange) Readme(ctx context.Context, target string) (Readme, error) {
 	if err != nil {
 		return Readme{}, err
 	}
-	return x.rooms.Documents.Read(ctx, rec)
+	return x.rooms.Documents.Readme(ctx, rec)
 }

@@ -9,12 +9,12 @@ import (
 
 // CountRuns has it count for how images stand what became of them on this user's own machines. It
 // is called before Run.
-func (x *Exchange) CountRuns(j rules.Journal) { x.rooms.Standing.Journal = j }
+func (x *Exchange) CountRuns(j rules.Journal) { x.rooms.Rater.Journal = j }
 
 // LoadedAs is the digest of the manifest of an image that was loaded into the Docker Engine from
 // here. "": it was not, or is not known any more.
 func (x *Exchange) LoadedAs(name, config string) string {
-	return images.Manifest(x.rooms.Catalog.Domains, name, config)
+	return images.LoadedManifest(x.rooms.Catalog.Domains, name, config)
 }
 
 // ReleasedAs is the name of an image by its digest, where this user's author or one whom she trusts

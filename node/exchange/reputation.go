@@ -9,7 +9,7 @@ import (
 
 // keepReputation writes what changed to the store, now and then and at the end.
 func (x *Exchange) keepReputation(ctx context.Context) {
-	tick := time.NewTicker(peers.KeepEvery)
+	tick := time.NewTicker(peers.FlushInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -26,7 +26,7 @@ func (x *Exchange) storeReputation() {
 	if err := x.Store.SaveReputation(x.Reputation.Changed()); err != nil {
 		x.log.Warn("cannot save the reputation of peers", "err", err)
 	}
-	x.rooms.Quotas.StoreUsage()
-	x.rooms.Pullthrough.TouchGiven()
-	x.rooms.Seeding.StoreTouched()
+	x.rooms.Quotas.FlushUsage()
+	x.rooms.Puller.TouchServed()
+	x.rooms.Seeder.FlushAccessTimes()
 }

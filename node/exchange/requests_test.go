@@ -11,7 +11,7 @@ import (
 )
 
 func FuzzRequests(f *testing.F) {
-	f.Add([]byte(`{"infohash":"` + roomtest.AnInfohash + `"}`))
+	f.Add([]byte(`{"infohash":"` + roomtest.FakeInfohash + `"}`))
 	f.Add([]byte(`{"author":"x","repo":"app","tag":"1"}`))
 	f.Add(reconcile.New(reconcile.NewIndex()).First())
 	f.Add([]byte(`{"author":"` + string(roomtest.NewAuthor(f).ID) + `","from":1,"to":18446744073709551615}`))
@@ -26,28 +26,28 @@ func FuzzRequests(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
 		// Nothing is held, so nothing may be given but that nothing differs.
-		if got, err := x.rooms.Logs.AnswerLog(t.Context(), "", b); err == nil && len(bytes.Trim(got[1:], "\x00")) > 0 {
+		if got, err := x.rooms.Reader.HandleLog(t.Context(), "", b); err == nil && len(bytes.Trim(got[1:], "\x00")) > 0 {
 			t.Errorf("log given: %q", got)
 		}
-		if got, err := x.rooms.Logs.AnswerHead(t.Context(), "", b); err == nil {
+		if got, err := x.rooms.Reader.HandleHead(t.Context(), "", b); err == nil {
 			t.Errorf("head given: %q", got)
 		}
-		if got, err := x.rooms.Logs.AnswerGrowth(t.Context(), "", b); err == nil {
+		if got, err := x.rooms.Reader.HandleGrowth(t.Context(), "", b); err == nil {
 			t.Errorf("growth given: %q", got)
 		}
-		if got, err := x.rooms.Forks.AnswerEvidence(t.Context(), "", b); err == nil {
+		if got, err := x.rooms.Forks.HandleEvidence(t.Context(), "", b); err == nil {
 			t.Errorf("evidence given: %q", got)
 		}
-		if got, err := x.rooms.Seeding.AnswerInfo(t.Context(), "", b); err == nil {
+		if got, err := x.rooms.Seeder.HandleInfo(t.Context(), "", b); err == nil {
 			t.Errorf("info dictionary given: %q", got)
 		}
-		if got, err := x.rooms.Seeding.AnswerBlob(t.Context(), "", b); err == nil {
+		if got, err := x.rooms.Seeder.HandleBlob(t.Context(), "", b); err == nil {
 			t.Errorf("blob given: %q", got)
 		}
-		if got, err := x.rooms.Copies.AnswerCopy(t.Context(), "", b); err == nil {
+		if got, err := x.rooms.CopyFinder.HandleCopy(t.Context(), "", b); err == nil {
 			t.Errorf("taken for a copy: %q", got)
 		}
-		if got, err := x.rooms.Logsync.AnswerReconcile(t.Context(), "", b); err != nil && !errors.Is(err, problem.ErrGarbage) {
+		if got, err := x.rooms.Syncer.HandleReconcile(t.Context(), "", b); err != nil && !errors.Is(err, problem.ErrMalformed) {
 			t.Errorf("comparing failed: %v", err)
 		} else if err == nil && len(b) == 15 && !bytes.Equal(got, nothing) {
 			t.Errorf("heads given: %q", got)

@@ -19,16 +19,16 @@ func (x *Exchange) Savings(ctx context.Context, req FiguresRequest) ([]RegistryF
 }
 
 // SavingsSince are those since the start by registry, of which there are not many, for metrics.
-func (x *Exchange) SavingsSince() map[string]PullFigures { return x.rooms.Transfers.Savings.Since() }
+func (x *Exchange) SavingsSince() map[string]PullFigures { return x.rooms.Transfers.Savings.Totals() }
 
 // Gives is told by what name a client gets something that was not pushed here, and whether it
 // had not to be waited for. What it gives counts the bytes as they go.
 func (x *Exchange) Gives(name string, here bool) (count func(n int64)) {
-	registry := transfers.Released
-	if x.rooms.Pullthrough.IsThirdParty(name) {
+	registry := transfers.ReleasedLabel
+	if x.rooms.Puller.IsThirdParty(name) {
 		registry = transfers.RegistryOf(name)
 	}
-	return func(n int64) { x.rooms.Transfers.Savings.Gave(registry, n, here) }
+	return func(n int64) { x.rooms.Transfers.Savings.AddServed(registry, n, here) }
 }
 
 // today are the figures of this day, nil where nobody pulled anything.

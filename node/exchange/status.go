@@ -10,7 +10,7 @@ import (
 // to fill in.
 func (x *Exchange) Status(ctx context.Context) (Status, error) {
 	s := Status{
-		Author: string(x.Me.ID), Images: len(x.rooms.Seeding.Holdings.All()),
+		Author: string(x.Me.ID), Images: len(x.rooms.Seeder.Inventory.All()),
 		Transfers: x.rooms.Transfers.Fetches.List(), Started: x.rooms.Peers.Started,
 	}
 	const page = 1024
@@ -38,17 +38,17 @@ func (x *Exchange) Status(ctx context.Context) (Status, error) {
 	}
 	u := x.Blobs.Usage()
 	s.Blobs, s.Bytes = int(u.Blobs), u.Bytes
-	if s.Storage, err = x.rooms.Retention.StorageStatus(ctx); err != nil {
+	if s.Storage, err = x.rooms.Collector.StorageStatus(ctx); err != nil {
 		return s, err
 	}
 	if s.Today, err = x.today(); err != nil {
 		return s, err
 	}
-	if s.Frozen, err = x.rooms.Logs.Frozen(x.Me.ID); err != nil {
+	if s.Frozen, err = x.rooms.Reader.FrozenReason(x.Me.ID); err != nil {
 		return s, err
 	}
 	s.Thaws = s.Frozen != "" && s.Frozen != ledger.FaultKeys
-	s.Copies, s.Restored, s.Replaced = x.rooms.Copies.Copies(), x.Me.Restored.Lacks(), x.rooms.Signing.Restoration.Replaced()
+	s.Copies, s.Restored, s.Replaced = x.rooms.CopyFinder.Copies(), x.Me.Restored.Lacks(), x.rooms.Signer.Restoration.Replaced()
 	if x.Net != nil {
 		s.Peer = x.Net.ID().String()
 		s.Peers = len(x.Net.Connected())
@@ -56,7 +56,7 @@ func (x *Exchange) Status(ctx context.Context) (Status, error) {
 		s.Limits = &l
 		around := x.rooms.Site.Status()
 		s.Site = &around
-		s.RegistriesAway = x.rooms.Tags.Away()
+		s.RegistriesAway = x.rooms.Tags.Unreachable()
 	}
 	return s, err
 }

@@ -103,7 +103,7 @@ func run(ctx context.Context, in io.Reader, args ...string) ([]byte, status, err
 	case ctx.Err() != nil:
 		return nil, said, context.Cause(ctx)
 	case err != nil && !errors.Is(err, exec.ErrWaitDelay):
-		return nil, said, said.explain(lastWords(told.String(), err))
+		return nil, said, said.explain(lastMessage(told.String(), err))
 	}
 	return out.Bytes(), said, nil
 }
@@ -122,8 +122,8 @@ func withTerminal(env []string) []string {
 	return env
 }
 
-// lastWords are the last line that gpg wrote for people.
-func lastWords(told string, err error) string {
+// lastMessage are the last line that gpg wrote for people.
+func lastMessage(told string, err error) string {
 	lines := strings.Split(strings.TrimSpace(told), "\n")
 	last := strings.TrimSpace(strings.TrimPrefix(lines[len(lines)-1], "gpg: "))
 	if last == "" {

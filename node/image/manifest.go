@@ -123,9 +123,9 @@ func identify(o object, declared string) (*Document, error) {
 		doc.Kind = KindIndex
 	}
 	switch {
-	case body != "" && declared != "" && bare(body) != bare(declared):
+	case body != "" && declared != "" && baseMediaType(body) != baseMediaType(declared):
 		return nil, ambiguous("declared as %q, but says it is %q", clip(declared), clip(body))
-	case body == "" && (bare(declared) == MediaTypeDockerManifest || bare(declared) == MediaTypeDockerList):
+	case body == "" && (baseMediaType(declared) == MediaTypeDockerManifest || baseMediaType(declared) == MediaTypeDockerList):
 		return nil, ambiguous("declared as %q, but does not say so", declared)
 	case body == "" && declared != "":
 		doc.MediaType = declared
@@ -135,7 +135,7 @@ func identify(o object, declared string) (*Document, error) {
 		doc.MediaType = ocispec.MediaTypeImageManifest
 	}
 	if isDocument(doc.MediaType) {
-		doc.MediaType = bare(doc.MediaType)
+		doc.MediaType = baseMediaType(doc.MediaType)
 	}
 	switch {
 	case !isDocument(doc.MediaType):

@@ -239,7 +239,7 @@ func FuzzParse(f *testing.F) {
 			}
 			return
 		}
-		if mediaType != "" && doc.MediaType != bare(mediaType) {
+		if mediaType != "" && doc.MediaType != baseMediaType(mediaType) {
 			t.Errorf("declared %q, parsed %q", mediaType, doc.MediaType)
 		}
 		index := IsIndex(doc.MediaType)

@@ -14,32 +14,32 @@ import (
 )
 
 var (
-	// command is what stands before a name that was copied with its command line.
-	command = grammar.Lazy(`^(?:[$#] ?|sudo )*(?:docker|podman|nerdctl|crictl|dockchain) (?:image )?(?:pull|run|fetch|verify|show) `)
-	scheme  = grammar.Lazy(`^(?i:https?|docker|oci)://?`)
-	// digits are those of a digest, as programs print them: with the algorithm or without,
+	// commandRegexp is what stands before a name that was copied with its command line.
+	commandRegexp = grammar.New(`^(?:[$#] ?|sudo )*(?:docker|podman|nerdctl|crictl|dockchain) (?:image )?(?:pull|run|fetch|verify|show) `)
+	schemeRegexp  = grammar.New(`^(?i:https?|docker|oci)://?`)
+	// digestHexRegexp are those of a digest, as programs print them: with the algorithm or without,
 	// in capitals, or the first ones alone.
-	digits = grammar.Lazy(`^(?:(sha256|sha512)[:-])?([0-9a-f]{7,128})$`)
-	// colonDigest is a digest where a tag belongs.
-	colonDigest = grammar.Lazy(`:(?i:(sha256|sha512):)`)
+	digestHexRegexp = grammar.New(`^(?:(sha256|sha512)[:-])?([0-9a-f]{7,128})$`)
+	// colonDigestRegexp is a digest where a tag belongs.
+	colonDigestRegexp = grammar.New(`:(?i:(sha256|sha512):)`)
 )
 
-// pages are those on which registries show an image, and the names of these.
-var pages = []struct {
+// registryPages are those on which registries show an image, and the names of these.
+var registryPages = []struct {
 	address func() *regexp.Regexp
 	name    string
 }{
-	{grammar.Lazy(`^(?i:(?:https?://)?hub\.docker\.com)/_/([^/?#]+).*$`), "docker.io/library/$1"},
-	{grammar.Lazy(`^(?i:(?:https?://)?hub\.docker\.com)/(?:r|layers|repository/docker)/([^/?#]+/[^/?#]+).*$`), "docker.io/$1"},
-	{grammar.Lazy(`^(?i:(?:https?://)?quay\.io)/repository/([^/?#]+/[^/?#]+).*$`), "quay.io/$1"},
-	{grammar.Lazy(`^(?i:(?:https?://)?github\.com)/(?:orgs|users)/([^/?#]+)/packages/container/(?:package/)?([^/?#]+).*$`), "ghcr.io/$1/$2"},
-	{grammar.Lazy(`^(?i:(?:https?://)?github\.com)/([^/?#]+)/[^/?#]+/pkgs/container/([^/?#]+).*$`), "ghcr.io/$1/$2"},
-	{grammar.Lazy(`^(?i:(?:https?://)?gallery\.ecr\.aws)/([^/?#]+/[^?#]+?)/?(?:[?#].*)?$`), "public.ecr.aws/$1"},
+	{grammar.New(`^(?i:(?:https?://)?hub\.docker\.com)/_/([^/?#]+).*$`), "docker.io/library/$1"},
+	{grammar.New(`^(?i:(?:https?://)?hub\.docker\.com)/(?:r|layers|repository/docker)/([^/?#]+/[^/?#]+).*$`), "docker.io/$1"},
+	{grammar.New(`^(?i:(?:https?://)?quay\.io)/repository/([^/?#]+/[^/?#]+).*$`), "quay.io/$1"},
+	{grammar.New(`^(?i:(?:https?://)?github\.com)/(?:orgs|users)/([^/?#]+)/packages/container/(?:package/)?([^/?#]+).*$`), "ghcr.io/$1/$2"},
+	{grammar.New(`^(?i:(?:https?://)?github\.com)/([^/?#]+)/[^/?#]+/pkgs/container/([^/?#]+).*$`), "ghcr.io/$1/$2"},
+	{grammar.New(`^(?i:(?:https?://)?gallery\.ecr\.aws)/([^/?#]+/[^?#]+?)/?(?:[?#].*)?$`), "public.ecr.aws/$1"},
 }
 
-// shown writes the address of such a page as the name of its image.
-func shown(s string) string {
-	for _, page := range pages {
+// nameFromPageURL writes the address of such a page as the name of its image.
+func nameFromPageURL(s string) string {
+	for _, page := range registryPages {
 		if name := page.address().ReplaceAllString(s, page.name); name != s {
 			return strings.NewReplacer("%2F", "/", "%2f", "/").Replace(name)
 		}
@@ -47,8 +47,8 @@ func shown(s string) string {
 	return s
 }
 
-// isShown tells whether a text may be the address of a page.
-func isShown(s string) bool {
+// isPageURL tells whether a text may be the address of a page.
+func isPageURL(s string) bool {
 	host, _, path := strings.Cut(strings.ToLower(s), "/")
 	return path && (strings.HasSuffix(host, ":") || slices.Contains([]string{"hub.docker.com", "quay.io", "github.com", "gallery.ecr.aws"}, host))
 }
@@ -58,13 +58,13 @@ func isShown(s string) bool {
 // there is no other, with whole digests as programs write them. What is wrong stays.
 func Meant(s string) string {
 	s = typed.Word(s)
-	if isShown(s) {
-		s = shown(s)
+	if isPageURL(s) {
+		s = nameFromPageURL(s)
 	}
-	s = scheme().ReplaceAllString(command().ReplaceAllString(s, ""), "")
+	s = schemeRegexp().ReplaceAllString(commandRegexp().ReplaceAllString(s, ""), "")
 	s = strings.ReplaceAll(s, `\`, "/")
 	if !strings.Contains(s, "@") {
-		s = colonDigest().ReplaceAllString(s, "@$1:")
+		s = colonDigestRegexp().ReplaceAllString(s, "@$1:")
 	}
 	name, dig, pinned := strings.Cut(s, "@")
 	tag := ""
@@ -84,7 +84,7 @@ func Meant(s string) string {
 // MeantDigest reads a whole digest as programs print it: in capitals, and without its
 // algorithm.
 func MeantDigest(s string) (digest.Digest, bool) {
-	m := digits().FindStringSubmatch(strings.ToLower(typed.Word(s)))
+	m := digestHexRegexp().FindStringSubmatch(strings.ToLower(typed.Word(s)))
 	if m == nil {
 		return "", false
 	}
@@ -97,7 +97,7 @@ func MeantDigest(s string) (digest.Digest, bool) {
 
 // BareDigest reads the digest of an image that somebody names by that alone, or its first digits.
 func BareDigest(s string) (begins string, ok bool) {
-	m := digits().FindStringSubmatch(strings.ToLower(typed.Word(s)))
+	m := digestHexRegexp().FindStringSubmatch(strings.ToLower(typed.Word(s)))
 	if m == nil || m[1] == "" && len(m[2]) < 64 { // which may be a name
 		return "", false
 	}
@@ -108,16 +108,16 @@ func BareDigest(s string) (begins string, ok bool) {
 // "sha256:9a6baf4a709f". Whoever knows which images there are finds the rest.
 func ShortDigest(s string) (name, begins string, ok bool) {
 	name, dig, pinned := strings.Cut(s, "@")
-	m := digits().FindStringSubmatch(strings.ToLower(dig))
+	m := digestHexRegexp().FindStringSubmatch(strings.ToLower(dig))
 	if !pinned || m == nil || len(m[2]) >= 64 || m[1] == "sha512" {
 		return s, "", false
 	}
 	return name, "sha256:" + m[2], true
 }
 
-// wrongly says what is wrong with a name whose grammar is broken, where it is one of the
+// syntaxHint says what is wrong with a name whose grammar is broken, where it is one of the
 // usual things; "" where it is not.
-func wrongly(s string) string {
+func syntaxHint(s string) string {
 	name, _, _ := strings.Cut(s, "@")
 	switch {
 	case strings.Contains(s, " "):

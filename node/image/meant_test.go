@@ -61,7 +61,7 @@ func FuzzMeant(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
-		if _, err := ParseRef(s); err == nil && !isShown(s) && Meant(s) != s {
+		if _, err := ParseRef(s); err == nil && !isPageURL(s) && Meant(s) != s {
 			t.Errorf("%q is taken, and read as %q", s, Meant(s))
 		}
 		_, _, _ = ShortDigest(Meant(s))

@@ -22,20 +22,20 @@ const maxMediaType = 512
 
 // RFC 6838, section 4.2: type "/" subtype of at most 127 characters each; then
 // parameters as RFC 9110 writes them, such as ";version=0.2" in attestations.
-var mediaTypeGrammar = grammar.Lazy(`^[A-Za-z0-9][A-Za-z0-9!#$&^_.+-]{0,126}/[A-Za-z0-9][A-Za-z0-9!#$&^_.+-]{0,126}` +
+var mediaTypeRegexp = grammar.New(`^[A-Za-z0-9][A-Za-z0-9!#$&^_.+-]{0,126}/[A-Za-z0-9][A-Za-z0-9!#$&^_.+-]{0,126}` +
 	"( ?; ?([A-Za-z0-9!#$%&'*+.^_`|~-]+=([A-Za-z0-9!#$%&'*+.^_`|~:/-]+|\"[ !#-\\[\\]-~]*\"))?)*$")
 
-func isMediaType(s string) bool { return len(s) <= maxMediaType && mediaTypeGrammar().MatchString(s) }
+func isMediaType(s string) bool { return len(s) <= maxMediaType && mediaTypeRegexp().MatchString(s) }
 
-// bare is what media types are compared by: without parameters, in lower case.
-func bare(mediaType string) string {
+// baseMediaType is what media types are compared by: without parameters, in lower case.
+func baseMediaType(mediaType string) string {
 	s, _, _ := strings.Cut(mediaType, ";")
 	return strings.ToLower(strings.TrimSpace(s))
 }
 
 // IsManifest reports whether a media type is that of an image manifest.
 func IsManifest(mediaType string) bool {
-	switch bare(mediaType) {
+	switch baseMediaType(mediaType) {
 	case ocispec.MediaTypeImageManifest, MediaTypeDockerManifest:
 		return true
 	}
@@ -44,7 +44,7 @@ func IsManifest(mediaType string) bool {
 
 // IsIndex reports whether a media type is that of an index or manifest list.
 func IsIndex(mediaType string) bool {
-	switch bare(mediaType) {
+	switch baseMediaType(mediaType) {
 	case ocispec.MediaTypeImageIndex, MediaTypeDockerList:
 		return true
 	}
@@ -54,14 +54,14 @@ func IsIndex(mediaType string) bool {
 // IsLayer reports whether a media type is that of a part of a file system, as runtimes
 // unpack it.
 func IsLayer(mediaType string) bool {
-	m := bare(mediaType)
+	m := baseMediaType(mediaType)
 	return strings.HasPrefix(m, "application/vnd.oci.image.layer.") || strings.HasPrefix(m, "application/vnd.docker.image.rootfs.")
 }
 
 // IsForeign reports whether a media type is that of a non-distributable
 // layer: never fetched, never served, its urls never followed.
 func IsForeign(mediaType string) bool {
-	switch bare(mediaType) {
+	switch baseMediaType(mediaType) {
 	case "application/vnd.oci.image.layer.nondistributable.v1.tar",
 		"application/vnd.oci.image.layer.nondistributable.v1.tar+gzip",
 		"application/vnd.oci.image.layer.nondistributable.v1.tar+zstd",
@@ -76,7 +76,7 @@ func IsForeign(mediaType string) bool {
 // isConfig reports whether a media type is that of an image's config, which
 // has a platform and labels; the config of an artifact may be anything.
 func isConfig(mediaType string) bool {
-	switch bare(mediaType) {
+	switch baseMediaType(mediaType) {
 	case ocispec.MediaTypeImageConfig, MediaTypeDockerConfig:
 		return true
 	}
@@ -85,14 +85,14 @@ func isConfig(mediaType string) bool {
 
 // isSchema1 knows the manifests of Docker before 1.10.
 func isSchema1(mediaType string) bool {
-	return strings.HasPrefix(bare(mediaType), "application/vnd.docker.distribution.manifest.v1+")
+	return strings.HasPrefix(baseMediaType(mediaType), "application/vnd.docker.distribution.manifest.v1+")
 }
 
 // IsBuildCache reports whether a document is a cache that BuildKit keeps in a registry: all stages of a
 // build, with its sources and whatever was in them.
 func IsBuildCache(doc *Document) bool {
 	isCache := func(d Descriptor) bool {
-		return strings.HasPrefix(bare(d.MediaType), "application/vnd.buildkit.cacheconfig.")
+		return strings.HasPrefix(baseMediaType(d.MediaType), "application/vnd.buildkit.cacheconfig.")
 	}
 	return doc.Config != nil && isCache(*doc.Config) || slices.ContainsFunc(doc.Layers, isCache) || slices.ContainsFunc(doc.Manifests, isCache)
 }

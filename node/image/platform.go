@@ -12,10 +12,10 @@ import (
 
 const maxPlatform = 3*32 + 2
 
-var platformGrammar = grammar.Lazy(`^[a-z0-9][a-z0-9_.-]{0,31}$`)
+var platformRegexp = grammar.New(`^[a-z0-9][a-z0-9_.-]{0,31}$`)
 
-// machines are the architectures that are known without a system before them, which is Linux then.
-var machines = []string{"386", "amd64", "arm", "arm64", "loong64", "mips64le", "ppc64le", "riscv64", "s390x"}
+// knownArchitectures are the architectures that are known without a system before them, which is Linux then.
+var knownArchitectures = []string{"386", "amd64", "arm", "arm64", "loong64", "mips64le", "ppc64le", "riscv64", "s390x"}
 
 // ParsePlatform parses os/arch[/variant], taking the usual other names of
 // architectures (x86_64, aarch64, armhf…) for what they mean. As with docker, arm64 is linux/arm64.
@@ -27,14 +27,14 @@ func ParsePlatform(s string) (ocispec.Platform, error) {
 		return bad()
 	}
 	parts := strings.Split(strings.ToLower(s), "/")
-	if len(parts) == 1 && slices.Contains(machines, normalize(ocispec.Platform{Architecture: parts[0]}).Architecture) {
+	if len(parts) == 1 && slices.Contains(knownArchitectures, normalize(ocispec.Platform{Architecture: parts[0]}).Architecture) {
 		parts = []string{"linux", parts[0]}
 	}
 	if len(parts) != 2 && len(parts) != 3 {
 		return bad()
 	}
 	for _, part := range parts {
-		if !platformGrammar().MatchString(part) {
+		if !platformRegexp().MatchString(part) {
 			return bad()
 		}
 	}
@@ -87,16 +87,16 @@ func normalize(p ocispec.Platform) ocispec.Platform {
 // isPlatform reports whether a stranger's platform is one to show and to keep.
 func isPlatform(p ocispec.Platform) bool {
 	p = normalize(p)
-	return platformGrammar().MatchString(p.OS) && platformGrammar().MatchString(p.Architecture) &&
-		(p.Variant == "" || platformGrammar().MatchString(p.Variant))
+	return platformRegexp().MatchString(p.OS) && platformRegexp().MatchString(p.Architecture) &&
+		(p.Variant == "" || platformRegexp().MatchString(p.Variant))
 }
 
-// exact is the score of a platform that is just the one wanted.
-const exact = 100
+// exactScore is the score of a platform that is just the one wanted.
+const exactScore = 100
 
-// suits tells how well an image for one platform serves who wants another: 0
+// matchScore tells how well an image for one platform serves who wants another: 0
 // not at all, more is better. A machine runs the lower variants of its own.
-func suits(have, want ocispec.Platform) int {
+func matchScore(have, want ocispec.Platform) int {
 	have, want = normalize(have), normalize(want)
 	if have.OS != want.OS || have.Architecture != want.Architecture {
 		return 0
@@ -105,17 +105,17 @@ func suits(have, want ocispec.Platform) int {
 		return 0
 	}
 	if have.Variant == want.Variant {
-		return exact
+		return exactScore
 	}
-	h, w := level(have), level(want)
+	h, w := variantLevel(have), variantLevel(want)
 	if h == 0 || w == 0 || h > w {
 		return 0
 	}
 	return h
 }
 
-// level orders the variants of an architecture; 0 is a variant unknown to it.
-func level(p ocispec.Platform) int {
+// variantLevel orders the variants of an architecture; 0 is a variant unknown to it.
+func variantLevel(p ocispec.Platform) int {
 	v := p.Variant
 	if v == "" {
 		v = map[string]string{"arm64": "v8", "amd64": "v1"}[p.Architecture]

@@ -52,7 +52,7 @@ func FuzzParsePlatform(f *testing.F) {
 		if diff := cmp.Diff(p, again); err != nil || diff != "" {
 			t.Errorf("%q parses as %+v, again %v\n%s", s, p, err, diff)
 		}
-		if !isPlatform(p) || suits(p, p) != exact {
+		if !isPlatform(p) || matchScore(p, p) != exactScore {
 			t.Errorf("%q parses as %+v, which does not suit itself", s, p)
 		}
 	})

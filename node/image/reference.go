@@ -19,9 +19,9 @@ const (
 
 // One grammar each, anchored; RE2 runs in linear time whatever comes.
 var (
-	authorGrammar = grammar.Lazy(`^[a-z0-9][a-z0-9._-]{0,63}$`)
-	repoGrammar   = grammar.Lazy(`^[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*(/[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*)*$`)
-	tagGrammar    = grammar.Lazy(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
+	authorRegexp = grammar.New(`^[a-z0-9][a-z0-9._-]{0,63}$`)
+	repoRegexp   = grammar.New(`^[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*(/[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*)*$`)
+	tagRegexp    = grammar.New(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
 )
 
 // Ref is a parsed reference. Tag is empty only when Digest is set.
@@ -39,7 +39,7 @@ func ParseRef(s string) (Ref, error) {
 		return Ref{}, fmt.Errorf("%w: longer than %d bytes", ErrBadReference, maxReference)
 	}
 	bad := func(why string) (Ref, error) {
-		if usual := wrongly(s); usual != "" {
+		if usual := syntaxHint(s); usual != "" {
 			why = usual
 		}
 		return Ref{}, fmt.Errorf("%w %q: %s", ErrBadReference, s, why)
@@ -58,13 +58,13 @@ func ParseRef(s string) (Ref, error) {
 	}
 	repo, tag, tagged := strings.Cut(rest, ":")
 	switch {
-	case !authorGrammar().MatchString(author):
+	case !authorRegexp().MatchString(author):
 		return bad("an author is lower-case letters, digits and ._- (at most 64)")
-	case !repoGrammar().MatchString(repo):
+	case !repoRegexp().MatchString(repo):
 		return bad("a name is lower-case words joined by . _ - or /")
 	case len(author)+1+len(repo) > maxName:
 		return bad(fmt.Sprintf("author and name are longer than %d bytes", maxName))
-	case tagged && !tagGrammar().MatchString(tag):
+	case tagged && !tagRegexp().MatchString(tag):
 		return bad("a tag is letters, digits and ._- (at most 128)")
 	case !tagged && !pinned:
 		tag = DefaultTag

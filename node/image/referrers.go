@@ -16,8 +16,8 @@ func ReferrersTag(d digest.Digest) string {
 	return alg + "-" + hex[:min(len(hex), 64)]
 }
 
-var besideTag = grammar.Lazy(`^sha(256|512)-[0-9a-f]{64}(\.(sig|att|sbom))?$`)
+var attachmentTagRegexp = grammar.New(`^sha(256|512)-[0-9a-f]{64}(\.(sig|att|sbom))?$`)
 
 // IsBesideTag tells the tags of what refers to an image from those of images: an index of
 // it, and what cosign tags.
-func IsBesideTag(tag string) bool { return besideTag().MatchString(tag) }
+func IsBesideTag(tag string) bool { return attachmentTagRegexp().MatchString(tag) }

@@ -95,7 +95,7 @@ func compareLayers(layers []Descriptor, diffIDs []digest.Digest) error {
 		if slices.Contains(diffIDs, l.Digest) {
 			return fmt.Errorf("%w: its layers are in another order than in its configuration, a bug of Docker 25.0.0", ErrLayers)
 		}
-		if strings.HasPrefix(bare(l.MediaType), "application/vnd.docker.") {
+		if strings.HasPrefix(baseMediaType(l.MediaType), "application/vnd.docker.") {
 			continue // Docker unpacks it compressed as well, and containerd looks what it is
 		}
 		return fmt.Errorf("%w: layer %d is %s, but %s in its configuration", ErrLayers, i+1, l.Digest, clip(string(diffIDs[i])))
@@ -105,12 +105,12 @@ func compareLayers(layers []Descriptor, diffIDs []digest.Digest) error {
 
 // isFilesystem reports whether a layer is a part of a root file system.
 func isFilesystem(d Descriptor) bool {
-	t := bare(d.MediaType)
+	t := baseMediaType(d.MediaType)
 	return strings.HasPrefix(t, "application/vnd.oci.image.layer.") || strings.HasPrefix(t, "application/vnd.docker.image.rootfs.")
 }
 
 func isPlainLayer(mediaType string) bool {
-	switch bare(mediaType) {
+	switch baseMediaType(mediaType) {
 	case ocispec.MediaTypeImageLayer, "application/vnd.oci.image.layer.nondistributable.v1.tar",
 		"application/vnd.docker.image.rootfs.diff.tar", "application/vnd.docker.image.rootfs.foreign.diff.tar":
 		return true

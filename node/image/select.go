@@ -8,8 +8,8 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 )
 
-// maxNamed bounds how many platforms the error of Select names.
-const maxNamed = 16
+// maxPlatformsShown bounds how many platforms the error of Select names.
+const maxPlatformsShown = 16
 
 // Select finds the manifest for a platform from a root that is a manifest or
 // a (nested) index. Of several the closest variant is taken, then the first.
@@ -27,19 +27,19 @@ func Select(ctx context.Context, root Descriptor, p ocispec.Platform, get Getter
 		return Descriptor{}, fmt.Errorf("selecting %s of %s: %w", s.wanted(), root.Digest, err)
 	}
 	if s.score == 0 {
-		return Descriptor{}, fmt.Errorf("%w: %s has no %s, only %q", ErrNoPlatform, root.Digest, s.wanted(), s.have)
+		return Descriptor{}, fmt.Errorf("%w: %s has no %s, only %q", ErrNoPlatform, root.Digest, s.wanted(), s.available)
 	}
 	return s.best, nil
 }
 
 type selection struct {
 	reader
-	want  ocispec.Platform
-	any   bool
-	best  Descriptor
-	score int
-	have  []string
-	seen  map[candidate]bool
+	want      ocispec.Platform
+	any       bool
+	best      Descriptor
+	score     int
+	available []string
+	seen      map[candidate]bool
 }
 
 // candidate is a document as an index offers it; one that is offered again
@@ -66,7 +66,7 @@ func (s *selection) consider(ctx context.Context, d Descriptor, depth int) error
 	}
 	s.seen[c] = true
 	if IsManifest(d.MediaType) {
-		return s.judge(ctx, d)
+		return s.rank(ctx, d)
 	}
 	if depth > MaxDepth {
 		return fmt.Errorf("%w: indexes nested deeper than %d", ErrTooLarge, MaxDepth)
@@ -76,7 +76,7 @@ func (s *selection) consider(ctx context.Context, d Descriptor, depth int) error
 		return err
 	}
 	for _, child := range doc.Manifests {
-		if s.score == exact {
+		if s.score == exactScore {
 			return nil
 		}
 		if !isDocument(child.MediaType) || isAttestation(child) {
@@ -89,20 +89,20 @@ func (s *selection) consider(ctx context.Context, d Descriptor, depth int) error
 	return nil
 }
 
-func (s *selection) judge(ctx context.Context, d Descriptor) error {
+func (s *selection) rank(ctx context.Context, d Descriptor) error {
 	if s.any {
-		s.best, s.score = d, exact
+		s.best, s.score = d, exactScore
 		return nil
 	}
 	is, err := s.platform(ctx, d)
 	if err != nil {
 		return err
 	}
-	if score := suits(is, s.want); score > s.score {
+	if score := matchScore(is, s.want); score > s.score {
 		s.best, s.score = d, score
 	}
-	if name := FormatPlatform(is); isPlatform(is) && len(s.have) < maxNamed && !slices.Contains(s.have, name) {
-		s.have = append(s.have, name)
+	if name := FormatPlatform(is); isPlatform(is) && len(s.available) < maxPlatformsShown && !slices.Contains(s.available, name) {
+		s.available = append(s.available, name)
 	}
 	return nil
 }

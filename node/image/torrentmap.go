@@ -97,7 +97,7 @@ func (m TorrentMap) check() error {
 	switch {
 	case m.MediaType != MediaTypeTorrents:
 		return badManifest("media type %q is not that of a torrent map", clip(m.MediaType))
-	case !isDocument(root.MediaType) || root.MediaType != bare(root.MediaType):
+	case !isDocument(root.MediaType) || root.MediaType != baseMediaType(root.MediaType):
 		return badManifest("image of media type %q", clip(root.MediaType))
 	case !isInfohash(m.Infohash):
 		return badManifest("infohash %q", clip(m.Infohash))

@@ -64,7 +64,7 @@ func (img *Image) Layers() int {
 // whose labels count is the first in walk order that is no attestation, so
 // that the result is a function of the image alone, not of the machine.
 func Walk(ctx context.Context, root Descriptor, get Getter) (*Image, error) {
-	root = Descriptor{MediaType: bare(root.MediaType), Digest: root.Digest, Size: root.Size}
+	root = Descriptor{MediaType: baseMediaType(root.MediaType), Digest: root.Digest, Size: root.Size}
 	w := &walker{
 		reader:    reader{get: get},
 		img:       Image{Root: root},

@@ -30,16 +30,16 @@ func (j *Journal) Append(ctx context.Context, events []runs.Event) error {
 		return fmt.Errorf("writing to the journal: %w", err)
 	}
 	b := &batch{records: records, done: make(chan struct{})}
-	j.queued.Lock()
+	j.queueMu.Lock()
 	j.queue = append(j.queue, b)
-	j.queued.Unlock()
+	j.queueMu.Unlock()
 	select {
 	case <-b.done:
 	case j.writer <- struct{}{}:
 		j.writeQueue()
 		<-j.writer
 	case <-ctx.Done():
-		if j.withdraw(b) {
+		if j.dequeue(b) {
 			return ctx.Err()
 		}
 	}
@@ -50,10 +50,10 @@ func (j *Journal) Append(ctx context.Context, events []runs.Event) error {
 	return nil
 }
 
-// withdraw takes a batch back that nobody has begun to write.
-func (j *Journal) withdraw(b *batch) bool {
-	j.queued.Lock()
-	defer j.queued.Unlock()
+// dequeue takes a batch back that nobody has begun to write.
+func (j *Journal) dequeue(b *batch) bool {
+	j.queueMu.Lock()
+	defer j.queueMu.Unlock()
 	i := slices.Index(j.queue, b)
 	if i < 0 {
 		return false
@@ -64,10 +64,10 @@ func (j *Journal) withdraw(b *batch) bool {
 
 // writeQueue writes what is waiting, by whoever holds the writer.
 func (j *Journal) writeQueue() {
-	j.queued.Lock()
+	j.queueMu.Lock()
 	queue := j.queue
 	j.queue = nil
-	j.queued.Unlock()
+	j.queueMu.Unlock()
 	if len(queue) == 0 {
 		return
 	}
@@ -81,7 +81,7 @@ func (j *Journal) writeQueue() {
 		close(b.done)
 	}
 	if err == nil {
-		if err := j.tidy(); err != nil {
+		if err := j.prune(); err != nil {
 			j.cfg.Log.Warn("cannot remove old entries of the journal", "err", err)
 		}
 	}
@@ -96,14 +96,14 @@ func (j *Journal) write(records []record) error {
 		return err
 	}
 	if j.number == 0 {
-		first, err := j.begin()
+		first, err := j.create()
 		if err != nil {
 			return fmt.Errorf("beginning it: %w", err)
 		}
 		records = append(first, records...)
 	}
 	for len(records) > 0 {
-		last, err := j.ready()
+		last, err := j.activeSegment()
 		if err != nil {
 			return err
 		}
@@ -111,7 +111,7 @@ func (j *Journal) write(records []record) error {
 		if j.isFull(last) { // the next one begins at a multiple of 256
 			n = min(n, blockSize-len(last.tail))
 		}
-		if err := j.writeSome(last, records[:min(n, maxWrite)]); err != nil {
+		if err := j.writeRecords(last, records[:min(n, maxWrite)]); err != nil {
 			return err
 		}
 		records = records[min(n, maxWrite):]
@@ -122,15 +122,15 @@ func (j *Journal) write(records []record) error {
 // maxWrite is how many records go to the disk in one piece.
 const maxWrite = 1 << 15
 
-// writeSome writes and syncs records at the end of the last segment.
-func (j *Journal) writeSome(last *segment, records []record) error {
+// writeRecords writes and syncs records at the end of the last segment.
+func (j *Journal) writeRecords(last *segment, records []record) error {
 	size := 0
 	for _, r := range records {
 		size += r.size()
 	}
 	b := make([]byte, 0, size)
 	for i, r := range records {
-		r.begins = i == 0
+		r.startsBatch = i == 0
 		b = r.appendTo(b)
 	}
 	if j.dirty {
@@ -174,8 +174,8 @@ func (j *Journal) isFull(s *segment) bool {
 	return s.end >= min(maxSegment, j.cfg.Size/8) || to-from > min(segmentAge, j.cfg.Keep/8).Milliseconds()
 }
 
-// ready gives the segment to write to, with its file open.
-func (j *Journal) ready() (*segment, error) {
+// activeSegment gives the segment to write to, with its file open.
+func (j *Journal) activeSegment() (*segment, error) {
 	if len(j.segments) > 0 {
 		last := &j.segments[len(j.segments)-1]
 		if len(last.tail) > 0 || !j.isFull(last) {

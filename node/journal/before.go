@@ -21,26 +21,26 @@ type Predecessor struct {
 	Time     time.Time `json:"time"` // when this was noticed
 }
 
-// before is that one, which witnesses were asked about it, by key, and all that are known to have
+// predecessorState is that one, which witnesses were asked about it, by key, and all that are known to have
 // gone before.
-type before struct {
+type predecessorState struct {
 	Predecessor
-	former []Predecessor
-	asked  map[string]bool
+	former  []Predecessor
+	queried map[string]bool
 }
 
 const (
-	whyRestored = "this node was restored from a backup"
-	whyMissing  = "the journal before this one is missing"
+	reasonRestored = "this node was restored from a backup"
+	reasonMissing  = "the journal before this one is missing"
 )
 
-// follows is the entry that names the journal before.
-func (j *Journal) follows(p Predecessor) runs.Event {
-	why := whyMissing
+// predecessorEvent is the entry that names the journal before.
+func (j *Journal) predecessorEvent(p Predecessor) runs.Event {
+	why := reasonMissing
 	if p.Restored {
-		why = whyRestored
+		why = reasonRestored
 	}
-	e := j.own(Follows, p.Journal, fmt.Sprintf("%s: journal %d, of which witnesses had cosigned %d entries", why, p.Journal, p.Cosigned))
+	e := j.selfEvent(Follows, p.Journal, fmt.Sprintf("%s: journal %d, of which witnesses had cosigned %d entries", why, p.Journal, p.Cosigned))
 	e.Name = strconv.FormatUint(p.Cosigned, 10)
 	return e
 }
@@ -49,23 +49,23 @@ func (j *Journal) follows(p Predecessor) runs.Event {
 func (j *Journal) Predecessor() *Predecessor {
 	j.mu.RLock()
 	defer j.mu.RUnlock()
-	if j.before.Journal == 0 {
+	if j.predecessors.Journal == 0 {
 		return nil
 	}
-	p := j.before.Predecessor
+	p := j.predecessors.Predecessor
 	return &p
 }
 
-// setBefore takes it from what the database remembers.
-func (j *Journal) setBefore(m mark) {
+// setPredecessor takes it from what the database remembers.
+func (j *Journal) setPredecessor(m marker) {
 	if m.Number != 0 {
-		j.before.Predecessor = Predecessor{Journal: m.Number, Cosigned: m.Cosigned, Restored: !j.cfg.Restored.IsZero(), Time: j.cfg.Now().UTC()}
+		j.predecessors.Predecessor = Predecessor{Journal: m.Number, Cosigned: m.Cosigned, Restored: !j.cfg.Restored.IsZero(), Time: j.cfg.Now().UTC()}
 	}
 }
 
-// findBefore reads which one it was out of the first block of entries. What was said of it later
+// findPredecessor reads which one it was out of the first block of entries. What was said of it later
 // is said again, once, if a witness is asked again.
-func (j *Journal) findBefore() error {
+func (j *Journal) findPredecessor() error {
 	v := j.view()
 	if v.removed > 0 || len(v.segments) == 0 || v.segments[0].count() == 0 {
 		return nil // witnesses were asked long ago
@@ -78,11 +78,11 @@ func (j *Journal) findBefore() error {
 		}
 		cosigned, err := strconv.ParseUint(e.Name, 10, 63)
 		if err == nil {
-			if j.before.Time.IsZero() {
-				j.before.Time = e.At
+			if j.predecessors.Time.IsZero() {
+				j.predecessors.Time = e.At
 			}
-			j.before.Journal, j.before.Cosigned = number, max(j.before.Cosigned, cosigned)
-			j.before.Restored = strings.HasPrefix(e.Why, whyRestored)
+			j.predecessors.Journal, j.predecessors.Cosigned = number, max(j.predecessors.Cosigned, cosigned)
+			j.predecessors.Restored = strings.HasPrefix(e.Why, reasonRestored)
 		}
 		return nil
 	})
@@ -97,25 +97,25 @@ func (j *Journal) findBefore() error {
 func (j *Journal) Before(key note.Key) (number, cosigned uint64) {
 	j.mu.RLock()
 	defer j.mu.RUnlock()
-	if j.before.asked[key.String()] {
+	if j.predecessors.queried[key.String()] {
 		return 0, 0
 	}
-	return j.before.Journal, j.before.Cosigned
+	return j.predecessors.Journal, j.predecessors.Cosigned
 }
 
 // NoteBefore keeps what a witness said of it, in an entry if it has seen more than was known.
 func (j *Journal) NoteBefore(ctx context.Context, key note.Key, cosigned uint64) error {
 	j.mu.Lock()
-	more := cosigned > j.before.Cosigned
-	j.before.Cosigned = max(j.before.Cosigned, cosigned)
-	now := j.before.Predecessor
-	if j.before.asked == nil {
-		j.before.asked = map[string]bool{}
+	more := cosigned > j.predecessors.Cosigned
+	j.predecessors.Cosigned = max(j.predecessors.Cosigned, cosigned)
+	now := j.predecessors.Predecessor
+	if j.predecessors.queried == nil {
+		j.predecessors.queried = map[string]bool{}
 	}
-	j.before.asked[key.String()] = true
+	j.predecessors.queried[key.String()] = true
 	j.mu.Unlock()
 	if !more {
 		return nil
 	}
-	return j.Append(ctx, []runs.Event{j.follows(now)})
+	return j.Append(ctx, []runs.Event{j.predecessorEvent(now)})
 }

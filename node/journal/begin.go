@@ -11,12 +11,12 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// markKey is where the database has which journal is this node's. Backups have the database,
+// markerKey is where the database has which journal is this node's. Backups have the database,
 // and not the journal.
-const markKey = "journal"
+const markerKey = "journal"
 
-// mark is what the database has of it.
-type mark struct {
+// marker is what the database has of it.
+type marker struct {
 	Number   uint64 `json:"number"`
 	Cosigned uint64 `json:"cosigned"` // entries that witnesses had seen, some minutes ago
 	// Restored is that of the configuration when the journal began.
@@ -25,9 +25,9 @@ type mark struct {
 	Former []Predecessor `json:"former,omitempty"`
 }
 
-func readMark(b kv.Bucket) (n mark, err error) {
+func readMarker(b kv.Bucket) (n marker, err error) {
 	err = b.View(func(tx kv.Txn) error {
-		raw, err := tx.Get(markKey)
+		raw, err := tx.Get(markerKey)
 		if errors.Is(err, kv.ErrNotFound) {
 			return nil
 		}
@@ -39,17 +39,17 @@ func readMark(b kv.Bucket) (n mark, err error) {
 	return n, err
 }
 
-func (n mark) write(b kv.Bucket) error {
+func (n marker) write(b kv.Bucket) error {
 	raw, err := json.Marshal(n)
 	if err != nil {
 		return err
 	}
-	return b.Update(func(tx kv.Txn) error { return tx.Set(markKey, raw) })
+	return b.Update(func(tx kv.Txn) error { return tx.Set(markerKey, raw) })
 }
 
-// begin makes a new journal, and gives its first entries: which one went before.
-func (j *Journal) begin() ([]record, error) {
-	before, err := readMark(j.cfg.Notes)
+// create makes a new journal, and gives its first entries: which one went before.
+func (j *Journal) create() ([]record, error) {
+	before, err := readMarker(j.cfg.Notes)
 	if err != nil {
 		return nil, err
 	}
@@ -67,20 +67,20 @@ func (j *Journal) begin() ([]record, error) {
 		err = errors.Join(syncDir(j.cfg.Dir), syncDir(filepath.Dir(j.cfg.Dir)))
 	}
 	if err == nil {
-		err = mark{Number: number, Restored: j.cfg.Restored, Former: former}.write(j.cfg.Notes)
+		err = marker{Number: number, Restored: j.cfg.Restored, Former: former}.write(j.cfg.Notes)
 	}
 	if err != nil {
 		j.mu.Lock()
 		j.number = 0
 		j.mu.Unlock()
-		return nil, errors.Join(err, removeIfThere(dir))
+		return nil, errors.Join(err, removeIfExists(dir))
 	}
 	j.mu.Lock()
-	j.setBefore(before)
-	j.before.former = former
+	j.setPredecessor(before)
+	j.predecessors.former = former
 	j.mu.Unlock()
 	if before.Number == 0 {
 		return nil, nil
 	}
-	return encodeRecords([]runs.Event{j.follows(j.before.Predecessor)})
+	return encodeRecords([]runs.Event{j.predecessorEvent(j.predecessors.Predecessor)})
 }

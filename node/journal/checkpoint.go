@@ -19,14 +19,14 @@ import (
 )
 
 const (
-	// gather is how long a signed checkpoint is the newest one, so that witnesses who are
+	// checkpointTTL is how long a signed checkpoint is the newest one, so that witnesses who are
 	// asked at about the same time cosign the same.
-	gather = 200 * time.Millisecond
-	// signAgain is when it is signed anew though nothing grew: keys change.
-	signAgain = time.Minute
-	// noteEvery is how often it is written down what witnesses cosigned. To have forgotten
+	checkpointTTL = 200 * time.Millisecond
+	// resignInterval is when it is signed anew though nothing grew: keys change.
+	resignInterval = time.Minute
+	// saveInterval is how often it is written down what witnesses cosigned. To have forgotten
 	// the last of it costs a question.
-	noteEvery = 10 * time.Second
+	saveInterval = 10 * time.Second
 
 	cosignedFile = "cosigned"
 	maxCosigned  = 4 << 20 // bytes
@@ -42,11 +42,11 @@ type Cosigned struct {
 	Note string    `json:"note"` // the signed checkpoint, with this cosignature and maybe others
 }
 
-// seen is what witnesses cosigned, in memory and now and then on the disk.
-type seen struct {
+// cosignState is what witnesses cosigned, in memory and now and then on the disk.
+type cosignState struct {
 	mu      sync.Mutex
-	by      map[string]Cosigned // by key
-	noted   time.Time
+	byKey   map[string]Cosigned // by key
+	savedAt time.Time
 	changed bool
 
 	head     []byte // the newest checkpoint that was signed, and of how many entries
@@ -72,14 +72,14 @@ func decodeCosigned(b []byte) (map[string]Cosigned, error) {
 	return out, nil
 }
 
-// loadSeen reads what witnesses cosigned. They say it again if it is lost.
-func (j *Journal) loadSeen() {
-	j.seen.by = map[string]Cosigned{}
+// loadCosigned reads what witnesses cosigned. They say it again if it is lost.
+func (j *Journal) loadCosigned() {
+	j.cosigned.byKey = map[string]Cosigned{}
 	b, err := typed.ReadFile(filepath.Join(j.dir(), cosignedFile), maxCosigned)
 	if err == nil {
 		var by map[string]Cosigned
 		if by, err = decodeCosigned(b); err == nil {
-			j.seen.by = by
+			j.cosigned.byKey = by
 		}
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -133,11 +133,11 @@ func (j *Journal) Question(number uint64) ([]byte, error) {
 // Head signs the newest checkpoint, and says how many entries it is of: for 200 ms it is the
 // same one, whatever grows.
 func (j *Journal) Head() (signed []byte, size uint64, err error) {
-	s := &j.seen
+	s := &j.cosigned
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	age := time.Since(s.headAt)
-	if size = j.Size(); s.head != nil && (age < gather || size == s.headSize && age < signAgain) {
+	if size = j.Size(); s.head != nil && (age < checkpointTTL || size == s.headSize && age < resignInterval) {
 		return s.head, s.headSize, nil
 	}
 	signed, err = j.Checkpoint(size)
@@ -164,32 +164,32 @@ func (j *Journal) Note(key note.Key, checkpoint []byte, sig note.Sig) error {
 		return err
 	}
 	at, _ := note.Time(sig)
-	s := &j.seen
+	s := &j.cosigned
 	s.mu.Lock()
-	for _, other := range s.by { // what others said of the same
+	for _, other := range s.byKey { // what others said of the same
 		if o, err := note.Parse([]byte(other.Note)); err == nil && o.Text == n.Text {
 			n = o
 			break
 		}
 	}
-	if n, err = n.With(sig); err == nil && (len(s.by) < maxWitnesses || s.by[key.String()].Key != "") {
-		s.by[key.String()] = Cosigned{Key: key.String(), Size: c.Size, Time: time.Unix(at, 0).UTC(), Note: string(n.Encode())}
+	if n, err = n.With(sig); err == nil && (len(s.byKey) < maxWitnesses || s.byKey[key.String()].Key != "") {
+		s.byKey[key.String()] = Cosigned{Key: key.String(), Size: c.Size, Time: time.Unix(at, 0).UTC(), Note: string(n.Encode())}
 		s.changed = true
 	}
-	due := time.Since(s.noted) >= noteEvery
+	due := time.Since(s.savedAt) >= saveInterval
 	s.mu.Unlock()
 	if err != nil || !due {
 		return err
 	}
-	return j.writeSeen()
+	return j.saveCosigned()
 }
 
 // Cosigned is what each witness cosigned last, by key.
 func (j *Journal) Cosigned() map[string]Cosigned {
-	j.seen.mu.Lock()
-	defer j.seen.mu.Unlock()
-	out := make(map[string]Cosigned, len(j.seen.by))
-	for key, c := range j.seen.by {
+	j.cosigned.mu.Lock()
+	defer j.cosigned.mu.Unlock()
+	out := make(map[string]Cosigned, len(j.cosigned.byKey))
+	for key, c := range j.cosigned.byKey {
 		out[key] = c
 	}
 	return out
@@ -197,28 +197,28 @@ func (j *Journal) Cosigned() map[string]Cosigned {
 
 // CosignedSize is how many entries some witness has cosigned.
 func (j *Journal) CosignedSize() uint64 {
-	j.seen.mu.Lock()
-	defer j.seen.mu.Unlock()
-	return j.seen.size()
+	j.cosigned.mu.Lock()
+	defer j.cosigned.mu.Unlock()
+	return j.cosigned.size()
 }
 
-func (s *seen) size() (most uint64) {
-	for _, c := range s.by {
+func (s *cosignState) size() (most uint64) {
+	for _, c := range s.byKey {
 		most = max(most, c.Size)
 	}
 	return most
 }
 
-// writeSeen writes down what witnesses cosigned, here and where backups have it.
-func (j *Journal) writeSeen() error {
-	s := &j.seen
+// saveCosigned writes down what witnesses cosigned, here and where backups have it.
+func (j *Journal) saveCosigned() error {
+	s := &j.cosigned
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.changed {
 		return nil
 	}
-	list := make([]Cosigned, 0, len(s.by))
-	for _, c := range s.by {
+	list := make([]Cosigned, 0, len(s.byKey))
+	for _, c := range s.byKey {
 		list = append(list, c)
 	}
 	b, err := json.Marshal(list)
@@ -226,11 +226,11 @@ func (j *Journal) writeSeen() error {
 		err = writeSynced(filepath.Join(j.dir(), cosignedFile), b)
 	}
 	if err == nil {
-		err = j.writeMark()
+		err = j.writeMarker()
 	}
 	if err != nil {
 		return fmt.Errorf("saving what witnesses cosigned: %w", err)
 	}
-	s.changed, s.noted = false, time.Now()
+	s.changed, s.savedAt = false, time.Now()
 	return nil
 }

@@ -37,7 +37,7 @@ func (j *Journal) Part(ctx context.Context, from uint64, bytes int) (Part, error
 	v := j.view()
 	p := Part{First: max(from, v.removed)}
 	if p.First > from {
-		for _, at := range parts(0, p.First) {
+		for _, at := range coveringSubtrees(0, p.First) {
 			h, err := v.hash(at)
 			if err != nil {
 				return Part{}, err
@@ -51,13 +51,13 @@ func (j *Journal) Part(ctx context.Context, from uint64, bytes int) (Part, error
 			return fmt.Errorf("%w: number %d", ErrGone, next)
 		}
 		if bytes -= len(r.leaf); bytes < 0 && len(p.Entries) > 0 {
-			return errEnough
+			return errStopIteration
 		}
 		p.Entries = append(p.Entries, slices.Clone(r.leaf))
 		next++
 		return nil
 	})
-	if errors.Is(err, errEnough) || err == nil && next == v.size {
+	if errors.Is(err, errStopIteration) || err == nil && next == v.size {
 		return p, nil
 	}
 	if err == nil {
@@ -92,7 +92,7 @@ func OpenCopy(dir string, number uint64, limits Limits, certain func() time.Time
 
 func (l Limits) withDefaults() Limits {
 	if l.Keep <= 0 {
-		l.Keep = defaultKeep
+		l.Keep = defaultRetention
 	}
 	if l.Size <= 0 {
 		l.Size = defaultSize
@@ -151,7 +151,7 @@ func (c *Copy) Add(p Part, root tlog.Hash) (err error) {
 	case p.First > v.size:
 		return fmt.Errorf("%w: numbers %d to %d", ErrGone, v.size, p.First-1)
 	case end <= v.size:
-		return c.same(v, end, root)
+		return c.checkRoot(v, end, root)
 	}
 	records := make([]record, 0, end-v.size)
 	for _, leaf := range p.Entries[v.size-p.First:] {
@@ -161,7 +161,7 @@ func (c *Copy) Add(p Part, root tlog.Hash) (err error) {
 		}
 		records = append(records, r)
 	}
-	if err := c.same(longer{v, records}, end, root); err != nil {
+	if err := c.checkRoot(extendedView{v, records}, end, root); err != nil {
 		return err
 	}
 	if err := os.MkdirAll(j.dir(), 0o700); err != nil {
@@ -173,14 +173,14 @@ func (c *Copy) Add(p Part, root tlog.Hash) (err error) {
 		}
 	}
 	if p.Sealed != nil {
-		if err := c.keepLock(*p.Sealed); err != nil {
+		if err := c.saveLock(*p.Sealed); err != nil {
 			return err
 		}
 	}
 	if err := j.write(records); err != nil {
 		return err
 	}
-	return c.shed()
+	return c.prune()
 }
 
 func (p Part) recordOf(entry []byte) (record, error) {
@@ -191,7 +191,7 @@ func (p Part) recordOf(entry []byte) (record, error) {
 	return record{leaf: entry, hash: tlog.RecordHash(entry), at: e.At.UnixMilli()}, err
 }
 
-func (c *Copy) same(tree tlog.HashReader, size uint64, want tlog.Hash) error {
+func (c *Copy) checkRoot(tree tlog.HashReader, size uint64, want tlog.Hash) error {
 	got, err := tlog.TreeHash(int64(size), tree)
 	if err == nil && got != want {
 		err = fmt.Errorf("%w: with %d entries", ErrOther, size)
@@ -201,13 +201,13 @@ func (c *Copy) same(tree tlog.HashReader, size uint64, want tlog.Hash) error {
 
 // beginAt has an empty copy begin with a later entry than the first.
 func (j *Journal) beginAt(p Part) error {
-	places := parts(0, p.First)
+	places := coveringSubtrees(0, p.First)
 	if p.First%blockSize != 0 || len(places) != len(p.Gone) {
 		return fmt.Errorf("%w: it cannot begin with entry %d", ErrOther, p.First)
 	}
 	r := removal{Before: p.First}
 	for i, at := range places {
-		r.Pieces = append(r.Pieces, piece{at, p.Gone[i]})
+		r.Pieces = append(r.Pieces, prunedHash{at, p.Gone[i]})
 	}
 	j.setRemoved(r)
 	return nil
@@ -217,61 +217,61 @@ func (j *Journal) setRemoved(r removal) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.removed = r
-	j.setPieces()
+	j.setPrunedHashes()
 }
 
-// longer is a journal with entries that are not written yet.
-type longer struct {
+// extendedView is a journal with entries that are not written yet.
+type extendedView struct {
 	*view
-	more []record
+	pending []record
 }
 
 // ReadHashes implements tlog.HashReader.
-func (l longer) ReadHashes(indexes []int64) ([]tlog.Hash, error) {
+func (l extendedView) ReadHashes(indexes []int64) ([]tlog.Hash, error) {
 	out := make([]tlog.Hash, len(indexes))
 	for i, index := range indexes {
 		level, n := tlog.SplitStoredHashIndex(index)
 		var err error
-		if out[i], err = l.hash(place{level, uint64(n)}); err != nil {
+		if out[i], err = l.hash(treePos{level, uint64(n)}); err != nil {
 			return nil, err
 		}
 	}
 	return out, nil
 }
 
-func (l longer) hash(p place) (tlog.Hash, error) {
+func (l extendedView) hash(p treePos) (tlog.Hash, error) {
 	switch {
 	case (p.N+1)<<p.Level <= l.size:
 		return l.view.hash(p)
 	case p.Level == 0:
-		return l.more[p.N-l.size].hash, nil
+		return l.pending[p.N-l.size].hash, nil
 	}
-	left, err := l.hash(place{p.Level - 1, 2 * p.N})
+	left, err := l.hash(treePos{p.Level - 1, 2 * p.N})
 	if err != nil {
 		return left, err
 	}
-	right, err := l.hash(place{p.Level - 1, 2*p.N + 1})
+	right, err := l.hash(treePos{p.Level - 1, 2*p.N + 1})
 	return tlog.NodeHash(left, right), err
 }
 
-// shed removes the oldest files over the limits. Nothing is written about it: the entries are the
+// prune removes the oldest files over the limits. Nothing is written about it: the entries are the
 // author's alone.
-func (c *Copy) shed() error {
+func (c *Copy) prune() error {
 	j := c.j
-	n, _ := j.spare()
+	n, _ := j.prunable()
 	if n == 0 {
 		return nil
 	}
 	r, v := removal{Before: j.segments[n].first}, j.view()
-	for _, p := range parts(0, r.Before) {
+	for _, p := range coveringSubtrees(0, r.Before) {
 		h, err := v.hash(p)
 		if err != nil {
 			return err
 		}
-		r.Pieces = append(r.Pieces, piece{p, h})
+		r.Pieces = append(r.Pieces, prunedHash{p, h})
 	}
 	defer c.dropLocks()
-	return j.drop(n, r)
+	return j.dropSegments(n, r)
 }
 
 // ListCopies gives the numbers of the journals that a directory has copies of.

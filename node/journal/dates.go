@@ -18,8 +18,8 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// datedFile has a line for each stamp, as in a proof (package dated). A stamp leaves out certificates that an earlier line has.
-const datedFile = "dated"
+// timestampsFile has a line for each stamp, as in a proof (package dated). A stamp leaves out certificates that an earlier line has.
+const timestampsFile = "dated"
 
 // Unsigned is the checkpoint of some size, as stamps are about it.
 func (j *Journal) Unsigned(size uint64) (ledger.Checkpoint, error) {
@@ -32,7 +32,7 @@ func (j *Journal) Unsigned(size uint64) (ledger.Checkpoint, error) {
 
 // stamps reads the file.
 func (j *Journal) stamps() (all []dated.Proof, err error) {
-	b, err := os.ReadFile(filepath.Join(j.dir(), datedFile))
+	b, err := os.ReadFile(filepath.Join(j.dir(), timestampsFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -45,8 +45,8 @@ func (j *Journal) stamps() (all []dated.Proof, err error) {
 
 // AddDate keeps a stamp for good.
 func (j *Journal) AddDate(of ledger.Checkpoint, s dated.Stamp) error {
-	j.dating.Lock()
-	defer j.dating.Unlock()
+	j.stampMu.Lock()
+	defer j.stampMu.Unlock()
 	all, err := j.stamps()
 	if err != nil {
 		return fmt.Errorf("reading the dates of the journal: %w", err)
@@ -54,7 +54,7 @@ func (j *Journal) AddDate(of ledger.Checkpoint, s dated.Stamp) error {
 	if slices.ContainsFunc(all, func(p dated.Proof) bool { return slices.EqualFunc(p.Stamp.Certificates, s.Certificates, bytes.Equal) }) {
 		s.Certificates = nil
 	}
-	f, err := os.OpenFile(filepath.Join(j.dir(), datedFile), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	f, err := os.OpenFile(filepath.Join(j.dir(), timestampsFile), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
 	if err != nil {
 		return fmt.Errorf("saving a date of the journal: %w", err)
 	}
@@ -128,7 +128,7 @@ func (j *Journal) Dates(ctx context.Context, c dated.Checker, now time.Time) (d 
 		}
 		d.Days = append(d.Days, one)
 	}
-	d.Late, err = j.late(ctx, first)
+	d.Late, err = j.lateRanges(ctx, first)
 	return d, err
 }
 
@@ -144,7 +144,7 @@ func firstDates(all []Dated, from uint64) (first []Dated) {
 	return first
 }
 
-func (j *Journal) late(ctx context.Context, first []Dated) (late []Dated, err error) {
+func (j *Journal) lateRanges(ctx context.Context, first []Dated) (late []Dated, err error) {
 	if len(first) == 0 {
 		return nil, ctx.Err()
 	}
@@ -154,7 +154,7 @@ func (j *Journal) late(ctx context.Context, first []Dated) (late []Dated, err er
 		}
 		switch last := len(late) - 1; {
 		case len(first) == 0:
-			return errEnough
+			return errStopIteration
 		case first[0].Before.Sub(e.At) <= lateAfter:
 		case last >= 0 && late[last].To == n-1 && late[last].Before.Equal(first[0].Before):
 			late[last].To = n
@@ -163,7 +163,7 @@ func (j *Journal) late(ctx context.Context, first []Dated) (late []Dated, err er
 		}
 		return nil
 	})
-	if errors.Is(err, errEnough) {
+	if errors.Is(err, errStopIteration) {
 		err = nil
 	}
 	return late, err

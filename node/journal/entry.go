@@ -38,7 +38,7 @@ func encodeRecords(events []runs.Event) ([]record, error) {
 			return nil, fmt.Errorf("encoding an event: %w", err)
 		}
 		if buf.Len() > maxEntry {
-			cut(&e)
+			truncateEvent(&e)
 			buf.Truncate(saltSize)
 			if err := enc.Encode(e); err != nil {
 				return nil, fmt.Errorf("encoding an event: %w", err)
@@ -50,8 +50,8 @@ func encodeRecords(events []runs.Event) ([]record, error) {
 	return out, nil
 }
 
-// cut bounds the strings of an event whose maker did not.
-func cut(e *runs.Event) {
+// truncateEvent bounds the strings of an event whose maker did not.
+func truncateEvent(e *runs.Event) {
 	for _, s := range []*string{
 		(*string)(&e.Kind), &e.Action, &e.ID, &e.Name, &e.Image, &e.Config, &e.Digest, (*string)(&e.Class), &e.Program, &e.Health, &e.Why,
 	} {
@@ -75,17 +75,17 @@ func DecodeEntry(leaf []byte) (runs.Event, error) {
 
 // record is an entry as it lies in a file.
 type record struct {
-	leaf   []byte
-	hash   tlog.Hash
-	at     int64 // milliseconds since 1970, cut; not there when it was read
-	begins bool  // a batch
-	gap    bool  // it says that something was not seen; not there when it was read
+	leaf        []byte
+	hash        tlog.Hash
+	at          int64 // milliseconds since 1970, cut; not there when it was read
+	startsBatch bool  // a batch
+	gap         bool  // it says that something was not seen; not there when it was read
 }
 
 func (r record) size() int { return headSize + len(r.leaf) + tlog.HashSize }
 
-// isWhole reports whether the entry is the one that was written.
-func (r record) isWhole() bool {
+// isIntact reports whether the entry is the one that was written.
+func (r record) isIntact() bool {
 	if r.isSealed() {
 		return binary.BigEndian.Uint32(r.leaf[12:]) == r.checksum()
 	}
@@ -94,7 +94,7 @@ func (r record) isWhole() bool {
 
 func (r record) appendTo(b []byte) []byte {
 	head := uint32(len(r.leaf))
-	if r.begins {
+	if r.startsBatch {
 		head |= batchBegins
 	}
 	b = binary.BigEndian.AppendUint32(b, head)
@@ -114,5 +114,5 @@ func nextRecord(b []byte) (record, bool) {
 		return record{}, false
 	}
 	b = b[headSize:]
-	return record{leaf: b[:n:n], hash: tlog.Hash(b[n : n+tlog.HashSize]), begins: head&batchBegins != 0}, true
+	return record{leaf: b[:n:n], hash: tlog.Hash(b[n : n+tlog.HashSize]), startsBatch: head&batchBegins != 0}, true
 }

@@ -16,7 +16,7 @@ func FuzzFiles(f *testing.F) {
 	}
 	var file []byte
 	for i, r := range records {
-		r.begins = i%100 == 0
+		r.startsBatch = i%100 == 0
 		file = r.appendTo(file)
 	}
 	f.Add(file[:1000])

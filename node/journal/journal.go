@@ -54,9 +54,9 @@ type Limits struct {
 }
 
 const (
-	defaultKeep = 400 * 24 * time.Hour
-	defaultSize = 1_000_000_000
-	minSize     = 1 << 20
+	defaultRetention = 400 * 24 * time.Hour
+	defaultSize      = 1_000_000_000
+	minSize          = 1 << 20
 	// maxSegment is after how many bytes a new file begins, and segmentAge after how long.
 	maxSegment = 16 << 20
 	segmentAge = 30 * 24 * time.Hour
@@ -65,7 +65,7 @@ const (
 // Journal is open from Open to Close. Its methods may be called concurrently. Until there is
 // something to write it has no files.
 type Journal struct {
-	dating sync.Mutex // held while a stamp is added
+	stampMu sync.Mutex // held while a stamp is added
 
 	cfg Config
 
@@ -73,30 +73,30 @@ type Journal struct {
 	file   *os.File      // under writer: of the last segment; nil: none is open
 	dirty  bool          // under writer: after the last record something may lie that failed
 
-	queued sync.Mutex
-	queue  []*batch
+	queueMu sync.Mutex
+	queue   []*batch
 
-	mu       sync.RWMutex
-	number   uint64 // 0: it has not begun
-	segments []segment
-	removed  removal
-	pieces   map[place]tlog.Hash
-	grown    chan struct{}
-	ciphers  ciphers        // of a copy: the days that are open
-	locks    map[Day][]byte // of a copy; only the writer changes them
-	gaps     int64          // since it was opened
-	closed   bool           // under writer
+	mu           sync.RWMutex
+	number       uint64 // 0: it has not begun
+	segments     []segment
+	removed      removal
+	prunedHashes map[treePos]tlog.Hash
+	grown        chan struct{}
+	ciphers      ciphers        // of a copy: the days that are open
+	locks        map[Day][]byte // of a copy; only the writer changes them
+	gaps         int64          // since it was opened
+	closed       bool           // under writer
 
-	known  subtrees
-	names  names
-	before before // under mu
-	seen   seen   // by witnesses
+	subtrees     subtreeCache
+	names        renameIndex
+	predecessors predecessorState // under mu
+	cosigned     cosignState      // by witnesses
 }
 
 // Open opens the journal of a node.
 func Open(cfg Config) (*Journal, error) {
 	if cfg.Keep <= 0 {
-		cfg.Keep = defaultKeep
+		cfg.Keep = defaultRetention
 	}
 	if cfg.Size <= 0 {
 		cfg.Size = defaultSize
@@ -109,20 +109,20 @@ func Open(cfg Config) (*Journal, error) {
 		cfg.Certain = cfg.Now
 	}
 	j := &Journal{cfg: cfg, writer: make(chan struct{}, 1), grown: make(chan struct{})}
-	note, err := readMark(cfg.Notes)
+	note, err := readMarker(cfg.Notes)
 	if err != nil {
 		return nil, fmt.Errorf("opening the journal: %w", err)
 	}
 	if cfg.Restored.IsZero() || note.Restored.Equal(cfg.Restored) {
-		if j.number, err = choose(cfg.Dir, note.Number); err != nil {
+		if j.number, err = selectJournal(cfg.Dir, note.Number); err != nil {
 			return nil, fmt.Errorf("opening the journal: %w", err)
 		}
 	}
-	j.seen.by, j.before.former = map[string]Cosigned{}, note.Former
+	j.cosigned.byKey, j.predecessors.former = map[string]Cosigned{}, note.Former
 	if j.number == 0 {
-		j.setBefore(note)
+		j.setPredecessor(note)
 	} else {
-		j.loadSeen()
+		j.loadCosigned()
 		if err := j.load(); err != nil {
 			return nil, fmt.Errorf("opening the journal: %w", err)
 		}
@@ -130,9 +130,9 @@ func Open(cfg Config) (*Journal, error) {
 	return j, nil
 }
 
-// choose gives the number of the journal in a directory: the one that was noted or, where none
+// selectJournal gives the number of the journal in a directory: the one that was noted or, where none
 // was, the last that was written to. 0: a new one is to begin.
-func choose(dir string, noted uint64) (uint64, error) {
+func selectJournal(dir string, noted uint64) (uint64, error) {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
@@ -180,7 +180,7 @@ func (j *Journal) load() (err error) {
 	if j.removed, err = readRemoval(dir); err != nil {
 		return err
 	}
-	j.setPieces()
+	j.setPrunedHashes()
 	firsts, err := listSegments(dir)
 	if err != nil {
 		return err
@@ -203,7 +203,7 @@ func (j *Journal) load() (err error) {
 		}
 		j.segments = append(j.segments, *s)
 	}
-	return j.findBefore()
+	return j.findPredecessor()
 }
 
 func (j *Journal) loadLast(dir string, first uint64) (*segment, error) {
@@ -212,7 +212,7 @@ func (j *Journal) loadLast(dir string, first uint64) (*segment, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := scan(first, b, j.seen.size()) // what witnesses saw was synced
+	s := scan(first, b, j.cosigned.size()) // what witnesses saw was synced
 	if s.end == int64(len(b)) {
 		return s, nil
 	}
@@ -223,10 +223,10 @@ func (j *Journal) loadLast(dir string, first uint64) (*segment, error) {
 	return s, os.Truncate(name, s.end)
 }
 
-func (j *Journal) setPieces() {
-	j.pieces = make(map[place]tlog.Hash, len(j.removed.Pieces))
+func (j *Journal) setPrunedHashes() {
+	j.prunedHashes = make(map[treePos]tlog.Hash, len(j.removed.Pieces))
 	for _, p := range j.removed.Pieces {
-		j.pieces[p.place] = p.Hash
+		j.prunedHashes[p.treePos] = p.Hash
 	}
 }
 
@@ -234,7 +234,7 @@ func (j *Journal) setPieces() {
 func (j *Journal) view() *view {
 	j.mu.RLock()
 	defer j.mu.RUnlock()
-	return &view{dir: j.dir(), segments: slices.Clone(j.segments), removed: j.removed.Before, pieces: j.pieces, size: j.size(), known: &j.known, ciphers: j.ciphers}
+	return &view{dir: j.dir(), segments: slices.Clone(j.segments), removed: j.removed.Before, prunedHashes: j.prunedHashes, size: j.size(), subtrees: &j.subtrees, ciphers: j.ciphers}
 }
 
 func (j *Journal) size() uint64 {
@@ -278,7 +278,7 @@ func (j *Journal) Close() error {
 	j.writer <- struct{}{}
 	defer func() { <-j.writer }()
 	j.closed = true
-	err := j.writeSeen()
+	err := j.saveCosigned()
 	if j.file != nil {
 		err = errors.Join(err, j.file.Close())
 		j.file = nil
@@ -286,7 +286,7 @@ func (j *Journal) Close() error {
 	return err
 }
 
-// own is an event of the journal about itself.
-func (j *Journal) own(action string, id uint64, why string) runs.Event {
+// selfEvent is an event of the journal about itself.
+func (j *Journal) selfEvent(action string, id uint64, why string) runs.Event {
 	return runs.Event{At: j.cfg.Now().UTC(), Kind: runs.Watch, Action: action, ID: strconv.FormatUint(id, 10), Why: why}
 }

@@ -43,15 +43,15 @@ func (j *Journal) Lost(known []witness.KnownJournal) (out []LostJournal) {
 	j.mu.RLock()
 	defer j.mu.RUnlock()
 	for _, k := range known {
-		if k.Size == 0 || k.Number == j.number || k.Number == j.before.Journal || j.cfg.Now().Sub(k.Time) > j.cfg.Keep {
+		if k.Size == 0 || k.Number == j.number || k.Number == j.predecessors.Journal || j.cfg.Now().Sub(k.Time) > j.cfg.Keep {
 			continue
 		}
 		l := LostJournal{Journal: k.Number, Cosigned: k.Size, Last: k.Time}
-		if i := j.before.find(k.Number); i >= 0 {
-			if j.before.former[i].Restored {
+		if i := j.predecessors.find(k.Number); i >= 0 {
+			if j.predecessors.former[i].Restored {
 				continue
 			}
-			l.Noticed = j.before.former[i].Time
+			l.Noticed = j.predecessors.former[i].Time
 		}
 		if _, err := os.Stat(filepath.Join(j.cfg.Dir, strconv.FormatUint(k.Number, 10))); errors.Is(err, fs.ErrNotExist) {
 			out = append(out, l)
@@ -60,7 +60,7 @@ func (j *Journal) Lost(known []witness.KnownJournal) (out []LostJournal) {
 	return out
 }
 
-func (b *before) find(number uint64) int {
+func (b *predecessorState) find(number uint64) int {
 	return slices.IndexFunc(b.former, func(p Predecessor) bool { return p.Journal == number })
 }
 
@@ -69,8 +69,8 @@ func (b *before) find(number uint64) int {
 func (j *Journal) NoteKnown(ctx context.Context, known []witness.KnownJournal) (int, error) {
 	var events []runs.Event
 	for _, l := range j.Lost(known) {
-		if p := (Predecessor{Journal: l.Journal, Cosigned: l.Cosigned, Time: j.cfg.Now().UTC()}); j.remember(p) {
-			e := j.own(Lost, l.Journal, fmt.Sprintf("a journal is missing: number %d, of which witnesses had cosigned %d entries, the last on %s", l.Journal, l.Cosigned, l.Last.Format(time.RFC3339)))
+		if p := (Predecessor{Journal: l.Journal, Cosigned: l.Cosigned, Time: j.cfg.Now().UTC()}); j.addFormer(p) {
+			e := j.selfEvent(Lost, l.Journal, fmt.Sprintf("a journal is missing: number %d, of which witnesses had cosigned %d entries, the last on %s", l.Journal, l.Cosigned, l.Last.Format(time.RFC3339)))
 			e.Name = strconv.FormatUint(l.Cosigned, 10)
 			events = append(events, e)
 		}
@@ -79,40 +79,40 @@ func (j *Journal) NoteKnown(ctx context.Context, known []witness.KnownJournal) (
 		return 0, nil
 	}
 	if err := j.Append(ctx, events); err != nil {
-		j.forgetFormer(events)
+		j.removeFormer(events)
 		return 0, err
 	}
-	j.seen.mu.Lock()
-	defer j.seen.mu.Unlock()
-	return len(events), j.writeMark()
+	j.cosigned.mu.Lock()
+	defer j.cosigned.mu.Unlock()
+	return len(events), j.writeMarker()
 }
 
-// remember reports whether it was not known.
-func (j *Journal) remember(p Predecessor) bool {
+// addFormer reports whether it was not known.
+func (j *Journal) addFormer(p Predecessor) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	if j.before.find(p.Journal) >= 0 {
+	if j.predecessors.find(p.Journal) >= 0 {
 		return false
 	}
-	j.before.former = lastFormer(append(slices.Clone(j.before.former), p))
+	j.predecessors.former = lastFormer(append(slices.Clone(j.predecessors.former), p))
 	return true
 }
 
 func lastFormer(all []Predecessor) []Predecessor { return all[max(0, len(all)-maxFormer):] }
 
-// forgetFormer takes back what could not be written.
-func (j *Journal) forgetFormer(events []runs.Event) {
+// removeFormer takes back what could not be written.
+func (j *Journal) removeFormer(events []runs.Event) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.before.former = slices.DeleteFunc(slices.Clone(j.before.former), func(p Predecessor) bool {
+	j.predecessors.former = slices.DeleteFunc(slices.Clone(j.predecessors.former), func(p Predecessor) bool {
 		return slices.ContainsFunc(events, func(e runs.Event) bool { return e.ID == strconv.FormatUint(p.Journal, 10) })
 	})
 }
 
-// writeMark keeps what backups are to know of this journal. Under seen.mu.
-func (j *Journal) writeMark() error {
+// writeMarker keeps what backups are to know of this journal. Under seen.mu.
+func (j *Journal) writeMarker() error {
 	j.mu.RLock()
-	m := mark{Number: j.number, Cosigned: j.seen.size(), Restored: j.cfg.Restored, Former: j.before.former}
+	m := marker{Number: j.number, Cosigned: j.cosigned.size(), Restored: j.cfg.Restored, Former: j.predecessors.former}
 	j.mu.RUnlock()
 	return m.write(j.cfg.Notes)
 }

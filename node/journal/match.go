@@ -34,8 +34,8 @@ func (f Filter) span() (since, until int64) {
 	return since, until
 }
 
-// wanted is a filter made ready.
-type wanted struct {
+// matcher is a filter made ready.
+type matcher struct {
 	Filter
 	image imageName
 	hex   string   // of the image, if it may be a digest
@@ -47,13 +47,13 @@ type wanted struct {
 // maxNeedles is up to how many of them it costs less to look for them than to read all entries.
 const maxNeedles = 16
 
-// ready prepares a search in a journal.
-func (f Filter) ready(ctx context.Context, j *Journal) (wanted, error) {
-	w := f.plain()
+// compile prepares a search in a journal.
+func (f Filter) compile(ctx context.Context, j *Journal) (matcher, error) {
+	w := f.compileSimple()
 	if f.Container == "" {
 		return w, nil
 	}
-	others, err := j.called(ctx, strings.TrimPrefix(f.Container, "/"))
+	others, err := j.renamedContainers(ctx, strings.TrimPrefix(f.Container, "/"))
 	for _, c := range others {
 		if w.ids = append(w.ids, c.id); w.needles != nil && !strings.Contains(c.other, f.Container) {
 			w.needles = append(w.needles, []byte(c.id))
@@ -65,12 +65,12 @@ func (f Filter) ready(ctx context.Context, j *Journal) (wanted, error) {
 	return w, err
 }
 
-// plain is a filter made ready, where no container was renamed.
-func (f Filter) plain() wanted {
-	w := wanted{Filter: f}
+// compileSimple is a filter made ready, where no container was renamed.
+func (f Filter) compileSimple() matcher {
+	w := matcher{Filter: f}
 	var needle []byte
 	if f.Image != "" {
-		w.image = nameOf(f.Image)
+		w.image = parseImageName(f.Image)
 		if hex := strings.TrimPrefix(f.Image, "sha256:"); len(hex) >= 12 && isHex(hex) {
 			w.hex = hex
 		}
@@ -87,13 +87,13 @@ func (f Filter) plain() wanted {
 	return w
 }
 
-// maybe reports whether there may be something in bytes of the journal.
-func (w wanted) maybe(b []byte) bool {
+// mayMatch reports whether there may be something in bytes of the journal.
+func (w matcher) mayMatch(b []byte) bool {
 	return w.needles == nil || slices.ContainsFunc(w.needles, func(needle []byte) bool { return bytes.Contains(b, needle) })
 }
 
-// has reports whether an event is wanted.
-func (w wanted) has(e runs.Event) bool {
+// matches reports whether an event is wanted.
+func (w matcher) matches(e runs.Event) bool {
 	switch {
 	case !w.Since.IsZero() && e.At.Before(w.Since), !w.Until.IsZero() && e.At.After(w.Until):
 		return false
@@ -103,14 +103,14 @@ func (w wanted) has(e runs.Event) bool {
 	return w.Filter.Image == "" || w.isImage(e)
 }
 
-func (w wanted) isContainer(e runs.Event) bool {
+func (w matcher) isContainer(e runs.Event) bool {
 	if e.Kind != runs.Container && (e.Kind != runs.Watch || e.Action != runs.Found) {
 		return false
 	}
 	return e.Name == strings.TrimPrefix(w.Container, "/") || slices.Contains(w.ids, e.ID) || isHex(w.Container) && strings.HasPrefix(e.ID, w.Container)
 }
 
-func (w wanted) isImage(e runs.Event) bool {
+func (w matcher) isImage(e runs.Event) bool {
 	ref, id := e.Image, e.Config
 	if e.Kind == runs.Image {
 		ref = e.Name
@@ -119,13 +119,13 @@ func (w wanted) isImage(e runs.Event) bool {
 		}
 	}
 	if w.hex != "" {
-		for _, d := range []string{id, e.Digest, nameOf(ref).digest, ref} {
+		for _, d := range []string{id, e.Digest, parseImageName(ref).digest, ref} {
 			if strings.HasPrefix(strings.TrimPrefix(d, "sha256:"), w.hex) {
 				return true
 			}
 		}
 	}
-	name := nameOf(ref)
+	name := parseImageName(ref)
 	switch {
 	case ref == "" || name.repo != w.image.repo:
 		return false
@@ -140,9 +140,9 @@ func (w wanted) isImage(e runs.Event) bool {
 // imageName is a reference to an image taken apart.
 type imageName struct{ repo, tag, digest string }
 
-// nameOf reads one as Docker does: nginx, library/nginx and docker.io/library/nginx are the
+// parseImageName reads one as Docker does: nginx, library/nginx and docker.io/library/nginx are the
 // same, and so is what was pulled through a registry on this machine.
-func nameOf(ref string) (n imageName) {
+func parseImageName(ref string) (n imageName) {
 	ref, n.digest, _ = strings.Cut(strings.TrimSpace(ref), "@")
 	if host, rest, ok := strings.Cut(ref, "/"); ok {
 		if name, _, _ := strings.Cut(host, ":"); name == "localhost" || name == "127.0.0.1" {

@@ -11,45 +11,45 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// names are those of containers that were renamed, as entries say. They are read when somebody asks
+// renameIndex are those of containers that were renamed, as entries say. They are read when somebody asks
 // for a container by its name, which has one history under all its names.
-type names struct {
-	mu   sync.Mutex
-	next uint64 // entry to read
-	of   map[string][]renamed
+type renameIndex struct {
+	mu     sync.Mutex
+	next   uint64 // entry to read
+	byName map[string][]renamed
 }
 
 // renamed is a container that had a name, or has it, and what else it was called. "": nobody knows.
 type renamed struct{ id, other string }
 
-// isRename is in the JSON of every such entry.
-var isRename = []byte(`"action":"` + runs.Rename + `"`)
+// renameNeedle is in the JSON of every such entry.
+var renameNeedle = []byte(`"action":"` + runs.Rename + `"`)
 
-// called gives the containers that got a name, or lost it, by being renamed.
-func (j *Journal) called(ctx context.Context, name string) ([]renamed, error) {
+// renamedContainers gives the containers that got a name, or lost it, by being renamed.
+func (j *Journal) renamedContainers(ctx context.Context, name string) ([]renamed, error) {
 	n := &j.names
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.of == nil {
-		n.of = map[string][]renamed{}
+	if n.byName == nil {
+		n.byName = map[string][]renamed{}
 	}
 	err := j.view().walk(ctx, n.next, math.MinInt64, math.MaxInt64, func(at uint64, r record) error {
 		n.next = at + 1
-		if bytes.Contains(r.leaf, isRename) && r.isWhole() {
-			n.learn(r.leaf)
+		if bytes.Contains(r.leaf, renameNeedle) && r.isIntact() {
+			n.add(r.leaf)
 		}
 		return nil
 	})
-	return slices.Clone(n.of[name]), err
+	return slices.Clone(n.byName[name]), err
 }
 
-func (n *names) learn(leaf []byte) {
+func (n *renameIndex) add(leaf []byte) {
 	e, err := DecodeEntry(leaf)
 	if err != nil || e.Kind != runs.Container || e.Action != runs.Rename {
 		return
 	}
 	was, known := strings.CutPrefix(e.Why, runs.WasCalled)
-	if n.of[e.Name] = append(n.of[e.Name], renamed{e.ID, was}); known {
-		n.of[was] = append(n.of[was], renamed{e.ID, e.Name})
+	if n.byName[e.Name] = append(n.byName[e.Name], renamed{e.ID, was}); known {
+		n.byName[was] = append(n.byName[was], renamed{e.ID, e.Name})
 	}
 }

@@ -20,8 +20,8 @@ var ErrBadProof = errors.New("not a proof of a journal entry")
 // MaxProof bounds a proof in bytes.
 const MaxProof = tiles.MaxProof
 
-// extra is what a proof has beside the C2SP one: all that checking it needs.
-type extra struct {
+// proofExtra is what a proof has beside the C2SP one: all that checking it needs.
+type proofExtra struct {
 	Entry     []byte   `json:"entry"`     // the leaf
 	Author    []byte   `json:"author"`    // ledger.Proved: who speaks for the author
 	Witnesses []string `json:"witnesses"` // C2SP vkeys of those that cosigned
@@ -51,7 +51,7 @@ func (j *Journal) Prove(number uint64, author *ledger.Proved) ([]byte, error) {
 	if number >= v.size {
 		return nil, fmt.Errorf("%w: it has %d", ErrNoEntry, v.size)
 	}
-	x := extra{Author: author.Encode()}
+	x := proofExtra{Author: author.Encode()}
 	s := v.segmentOf(number)
 	if s == nil {
 		return nil, fmt.Errorf("%w: number %d", ErrGone, number)
@@ -65,7 +65,7 @@ func (j *Journal) Prove(number uint64, author *ledger.Proved) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	signed, size, err := j.signedWith(v, number, &x)
+	signed, size, err := j.bestCheckpoint(v, number, &x)
 	if err != nil {
 		return nil, err
 	}
@@ -83,9 +83,9 @@ func (j *Journal) Prove(number uint64, author *ledger.Proved) ([]byte, error) {
 	return b, nil
 }
 
-// signedWith gives the checkpoint with an entry that most witnesses cosigned, signed by the key
+// bestCheckpoint gives the checkpoint with an entry that most witnesses cosigned, signed by the key
 // of now, or a new one.
-func (j *Journal) signedWith(v *view, number uint64, x *extra) ([]byte, uint64, error) {
+func (j *Journal) bestCheckpoint(v *view, number uint64, x *proofExtra) ([]byte, uint64, error) {
 	var best Cosigned
 	all := j.Cosigned()
 	sigs := 0
@@ -139,7 +139,7 @@ func checkProof(b []byte) (out Proved, err error) {
 	if err != nil {
 		return out, err
 	}
-	var x extra
+	var x proofExtra
 	if err := json.Unmarshal(p.Extra, &x); err != nil {
 		return out, fmt.Errorf("reading what came with it: %w", err)
 	}
@@ -157,12 +157,12 @@ func checkProof(b []byte) (out Proved, err error) {
 	}
 	_, number, _ := witness.ParseJournal(c.Origin)
 	out = Proved{Entry: Entry{p.Index, event}, Author: author.Author(), Journal: number, Size: c.Size}
-	out.Witnesses, err = witnessesIn(p.Checkpoint, x.Witnesses)
+	out.Witnesses, err = verifyWitnesses(p.Checkpoint, x.Witnesses)
 	return out, err
 }
 
-// witnessesIn checks that some keys cosigned a checkpoint.
-func witnessesIn(signed []byte, keys []string) ([]ProvedWitness, error) {
+// verifyWitnesses checks that some keys cosigned a checkpoint.
+func verifyWitnesses(signed []byte, keys []string) ([]ProvedWitness, error) {
 	n, err := note.Parse(signed)
 	if err != nil {
 		return nil, err

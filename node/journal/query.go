@@ -20,11 +20,11 @@ type Entry struct {
 // Last gives the last entries that a filter lets through, of those before a number (0: of all),
 // in their order. It reads from the end, and no more than it must.
 func (j *Journal) Last(ctx context.Context, f Filter, before uint64, limit int) ([]Entry, error) {
-	w, err := f.ready(ctx, j)
+	w, err := f.compile(ctx, j)
 	if err != nil {
 		return nil, err
 	}
-	v, q := j.view(), query{wanted: w, before: before, limit: limit}
+	v, q := j.view(), query{matcher: w, before: before, limit: limit}
 	q.ciphers = v.ciphers
 	if before == 0 {
 		q.before = math.MaxUint64
@@ -40,7 +40,7 @@ func (j *Journal) Last(ctx context.Context, f Filter, before uint64, limit int) 
 
 // query is one under way. It finds the last entry first.
 type query struct {
-	wanted
+	matcher
 	before uint64
 	limit  int
 	found  []Entry
@@ -74,15 +74,15 @@ func (q *query) segment(ctx context.Context, v *view, s *segment) error {
 }
 
 func (q *query) block(file *os.File, s *segment, k int, first uint64) (err error) {
-	if q.buf, err = s.read(file, k, q.buf); err != nil || len(q.ciphers) == 0 && !q.maybe(q.buf) {
+	if q.buf, err = s.read(file, k, q.buf); err != nil || len(q.ciphers) == 0 && !q.mayMatch(q.buf) {
 		return err
 	}
 	var here []Entry
 	err = eachRecord(q.buf, first, func(n uint64, r record) error {
-		if r = q.opened(r); n >= q.before || r.isSealed() || !q.maybe(r.leaf) {
+		if r = q.decrypt(r); n >= q.before || r.isSealed() || !q.mayMatch(r.leaf) {
 			return nil
 		}
-		if e, err := DecodeEntry(r.leaf); err == nil && r.isWhole() && q.has(e) {
+		if e, err := DecodeEntry(r.leaf); err == nil && r.isIntact() && q.matches(e) {
 			here = append(here, Entry{n, e})
 		}
 		return nil
@@ -92,13 +92,13 @@ func (q *query) block(file *os.File, s *segment, k int, first uint64) (err error
 	return err
 }
 
-// errEnough ends a reading.
-var errEnough = errors.New("enough")
+// errStopIteration ends a reading.
+var errStopIteration = errors.New("enough")
 
 // After gives the first entries from a number on that a filter lets through, and the number to
 // go on from. Where there is none yet it waits for one, as long as wait.
 func (j *Journal) After(ctx context.Context, f Filter, from uint64, limit int, wait time.Duration) (found []Entry, next uint64, err error) {
-	w, err := f.ready(ctx, j)
+	w, err := f.compile(ctx, j)
 	if err != nil {
 		return nil, from, err
 	}
@@ -108,16 +108,16 @@ func (j *Journal) After(ctx context.Context, f Filter, from uint64, limit int, w
 		grown := j.Grown()
 		err := j.Read(ctx, from, func(n uint64, e runs.Event) error {
 			from = n + 1
-			if w.has(e) {
+			if w.matches(e) {
 				found = append(found, Entry{n, e})
 			}
 			if len(found) == limit {
-				return errEnough
+				return errStopIteration
 			}
 			return nil
 		})
 		if len(found) > 0 || err != nil {
-			if errors.Is(err, errEnough) {
+			if errors.Is(err, errStopIteration) {
 				err = nil
 			}
 			return found, from, err

@@ -36,9 +36,9 @@ func TestMatch(t *testing.T) {
 		{Filter{Container: "web", Image: "apache"}, [3]bool{}},
 		{Filter{Image: "ngi\"nx"}, [3]bool{}},
 	} {
-		w := c.f.plain()
+		w := c.f.compileSimple()
 		for i, e := range []runs.Event{nginx, pulled, latest} {
-			if got := w.has(e); got != c.want[i] {
+			if got := w.matches(e); got != c.want[i] {
 				t.Errorf("%+v, event %d: %v", c.f, i, got)
 			}
 		}

@@ -120,7 +120,7 @@ func (v *view) walk(ctx context.Context, from uint64, since, until int64, f func
 					if n < from {
 						return nil
 					}
-					return f(n, v.ciphers.opened(r))
+					return f(n, v.ciphers.decrypt(r))
 				})
 			}
 			if err != nil {
@@ -139,7 +139,7 @@ func (v *view) walk(ctx context.Context, from uint64, since, until int64, f func
 func (j *Journal) Read(ctx context.Context, from uint64, f func(n uint64, e runs.Event) error) error {
 	return j.view().walk(ctx, from, math.MinInt64, math.MaxInt64, func(n uint64, r record) error {
 		e, err := DecodeEntry(r.leaf)
-		if err != nil || !r.isWhole() {
+		if err != nil || !r.isIntact() {
 			return nil //nolint:nilerr // Verify tells
 		}
 		return f(n, e)
@@ -152,7 +152,7 @@ func (j *Journal) Since(t time.Time) ([]runs.Event, error) {
 	var out []runs.Event
 	err := j.view().walk(context.Background(), 0, t.UnixMilli(), math.MaxInt64, func(_ uint64, r record) error {
 		e, err := DecodeEntry(r.leaf)
-		if err != nil || e.At.Before(t) || !r.isWhole() {
+		if err != nil || e.At.Before(t) || !r.isIntact() {
 			return nil //nolint:nilerr // Verify tells
 		}
 		if out = append(out, e); len(out) == 2*maxSince {

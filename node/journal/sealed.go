@@ -50,7 +50,7 @@ func DayOf(t time.Time) uint32 { return uint32(min(max(t.Unix(), 0)/86400, 1<<24
 // Begins is the day's first moment.
 func (d Day) Begins() time.Time { return time.Unix(int64(d.Day)*86400, 0).UTC() }
 
-func (d Day) touches(since, until int64) bool {
+func (d Day) overlaps(since, until int64) bool {
 	return d.Begins().Add(dayLength).UnixMilli() > since && d.Begins().UnixMilli() < until
 }
 
@@ -132,8 +132,8 @@ func (k Keys) ciphers() ciphers {
 	return all
 }
 
-// opened is the plain record, or the same one if its day is shut, or it is not what its author signed.
-func (c ciphers) opened(r record) record {
+// decrypt is the plain record, or the same one if its day is shut, or it is not what its author signed.
+func (c ciphers) decrypt(r record) record {
 	if len(c) == 0 || !r.isSealed() || c[r.day()] == nil {
 		return r
 	}
@@ -155,7 +155,7 @@ func (c *Copy) Unlock(keys Keys) {
 	if isOther {
 		j.names.mu.Lock()
 		defer j.names.mu.Unlock()
-		j.names.next, j.names.of = 0, nil
+		j.names.next, j.names.byName = 0, nil
 	}
 }
 
@@ -187,8 +187,8 @@ func (c *Copy) loadLocks() error {
 	return err
 }
 
-// keepLock comes before the entries of its day. The caller is the writer.
-func (c *Copy) keepLock(d LockedDay) error {
+// saveLock comes before the entries of its day. The caller is the writer.
+func (c *Copy) saveLock(d LockedDay) error {
 	if c.j.locks[d.Day] != nil {
 		return nil
 	}
@@ -215,7 +215,7 @@ func (c *Copy) dropLocks() {
 	c.j.mu.Lock()
 	defer c.j.mu.Unlock()
 	maps.DeleteFunc(c.j.locks, func(d Day, _ []byte) bool {
-		return !d.touches(oldest, math.MaxInt64) && removeIfThere(c.lockPath(d)) == nil
+		return !d.overlaps(oldest, math.MaxInt64) && removeIfExists(c.lockPath(d)) == nil
 	})
 }
 
@@ -227,7 +227,7 @@ func (c *Copy) Shut(ctx context.Context, f Filter) (map[Day]uint64, error) {
 	}
 	since, until := f.span()
 	err := c.j.view().walk(ctx, 0, since, until, func(_ uint64, r record) error {
-		if r.isSealed() && r.day().touches(since, until) {
+		if r.isSealed() && r.day().overlaps(since, until) {
 			counts[r.day()]++
 		}
 		return nil

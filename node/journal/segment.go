@@ -42,7 +42,7 @@ func (b block) covers(since, until int64) bool {
 	return b.unreadable || b.newest >= since && b.oldest <= until
 }
 
-func (b *block) note(at int64, first bool) {
+func (b *block) addTime(at int64, first bool) {
 	if first || at < b.oldest {
 		b.oldest = at
 	}
@@ -84,25 +84,25 @@ func (s *segment) add(r record) {
 	}
 	if r.isSealed() { // it is of any time of its day
 		r.at = r.day().Begins().UnixMilli()
-		s.open.note(r.at+dayLength.Milliseconds()-1, len(s.tail) == 0)
+		s.open.addTime(r.at+dayLength.Milliseconds()-1, len(s.tail) == 0)
 	}
-	s.open.note(r.at, len(s.tail) == 0 && !r.isSealed())
+	s.open.addTime(r.at, len(s.tail) == 0 && !r.isSealed())
 	s.tail = append(s.tail, r.hash)
 	s.end += int64(r.size())
 	if len(s.tail) == blockSize {
-		s.open.hash = fold(s.tail)
+		s.open.hash = foldHashes(s.tail)
 		s.blocks = append(s.blocks, s.open)
 		s.tail = nil
 	}
 }
 
-// fold is the tree hash of a power of two of hashes.
-func fold(hashes []tlog.Hash) tlog.Hash {
+// foldHashes is the tree hash of a power of two of hashes.
+func foldHashes(hashes []tlog.Hash) tlog.Hash {
 	if len(hashes) == 1 {
 		return hashes[0]
 	}
 	half := len(hashes) / 2
-	return tlog.NodeHash(fold(hashes[:half]), fold(hashes[half:]))
+	return tlog.NodeHash(foldHashes(hashes[:half]), foldHashes(hashes[half:]))
 }
 
 func segmentName(first uint64) string { return fmt.Sprintf("%016d", first) }
@@ -149,7 +149,7 @@ func scan(first uint64, b []byte, sure uint64) *segment {
 	s, last := &segment{first: first}, lastBatch(b)
 	for {
 		r, ok := nextRecord(b[s.end:])
-		if !ok || s.end >= last && s.next() >= sure && !r.isWhole() {
+		if !ok || s.end >= last && s.next() >= sure && !r.isIntact() {
 			return s
 		}
 		e, err := DecodeEntry(r.leaf)
@@ -178,7 +178,7 @@ func lastBatch(b []byte) int64 {
 		if !ok {
 			return int64(last)
 		}
-		if r.begins {
+		if r.startsBatch {
 			last = at
 		}
 		at += r.size()
@@ -248,12 +248,12 @@ func writeSynced(path string, b []byte) error {
 		err = os.Rename(f.Name(), path)
 	}
 	if err != nil {
-		return errors.Join(err, removeIfThere(f.Name()))
+		return errors.Join(err, removeIfExists(f.Name()))
 	}
 	return syncDir(filepath.Dir(path))
 }
 
-func removeIfThere(path string) error {
+func removeIfExists(path string) error {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

@@ -22,9 +22,9 @@ const MaxStretch = 60 << 20
 // ErrLongStretch says that its proof would be over the limit.
 var ErrLongStretch = fmt.Errorf("the proof would have more than %d MiB: prove several shorter stretches", MaxStretch>>20)
 
-// stretch proves entries that follow each other without a gap, as one line of JSON. A file has a line for each journal that
+// rangeProof proves entries that follow each other without a gap, as one line of JSON. A file has a line for each journal that
 // has some of the time.
-type stretch struct {
+type rangeProof struct {
 	Version    int      `json:"journal_stretch"`
 	Checkpoint string   `json:"checkpoint"`
 	Author     []byte   `json:"author"` // ledger.Proved: who speaks for the author
@@ -44,20 +44,20 @@ func IsStretch(b []byte) bool {
 	return bytes.Contains(b[:min(len(b), 64)], []byte(`"journal_stretch"`))
 }
 
-// stretchOf collects the entries of a time, of those below a size.
-func (v *view) stretchOf(ctx context.Context, f Filter, size uint64) (s stretch, days []Day, err error) {
+// rangeProofOf collects the entries of a time, of those below a size.
+func (v *view) rangeProofOf(ctx context.Context, f Filter, size uint64) (s rangeProof, days []Day, err error) {
 	since, until := f.span()
-	w := f.plain()
+	w := f.compileSimple()
 	shown, last, total := map[uint64][]byte{}, uint64(0), 0
 	err = v.walk(ctx, 0, since, until, func(n uint64, r record) error {
 		if n >= size {
 			return nil
 		}
-		if r.isSealed() && r.day().touches(since, until) {
+		if r.isSealed() && r.day().overlaps(since, until) {
 			if shown[n] = slices.Concat([]byte{sealedEntry}, r.hash[:], r.leaf); !slices.Contains(days, r.day()) {
 				days = append(days, r.day())
 			}
-		} else if e, err := DecodeEntry(r.leaf); err == nil && w.has(e) {
+		} else if e, err := DecodeEntry(r.leaf); err == nil && w.matches(e) {
 			shown[n] = append([]byte{plainEntry}, r.leaf...)
 		} else {
 			return nil
@@ -94,12 +94,12 @@ func (v *view) stretchOf(ctx context.Context, f Filter, size uint64) (s stretch,
 	return s, days, nil
 }
 
-func (s *stretch) end() uint64 { return s.First + uint64(len(s.Entries)) }
+func (s *rangeProof) end() uint64 { return s.First + uint64(len(s.Entries)) }
 
 // finish ties a stretch to a checkpoint of some size, and gives its line.
-func (s *stretch) finish(v *view, size uint64, signed []byte, author *ledger.Proved) ([]byte, error) {
+func (s *rangeProof) finish(v *view, size uint64, signed []byte, author *ledger.Proved) ([]byte, error) {
 	s.Version, s.Checkpoint, s.Author = 1, string(signed), author.Encode()
-	for _, at := range append(parts(0, s.First), parts(s.end(), size)...) {
+	for _, at := range append(coveringSubtrees(0, s.First), coveringSubtrees(s.end(), size)...) {
 		h, err := v.hash(at)
 		if err != nil {
 			return nil, err
@@ -117,12 +117,12 @@ func (s *stretch) finish(v *view, size uint64, signed []byte, author *ledger.Pro
 // as for Prove.
 func (j *Journal) ProveStretch(ctx context.Context, since, until time.Time, author *ledger.Proved) ([]byte, error) {
 	v := j.view()
-	s, _, err := v.stretchOf(ctx, Filter{Since: since, Until: until}, v.size)
+	s, _, err := v.rangeProofOf(ctx, Filter{Since: since, Until: until}, v.size)
 	if err != nil || s.Entries == nil {
 		return nil, err
 	}
-	var x extra
-	signed, size, err := j.signedWith(v, s.end()-1, &x)
+	var x proofExtra
+	signed, size, err := j.bestCheckpoint(v, s.end()-1, &x)
 	if err != nil {
 		return nil, err
 	}
@@ -137,7 +137,7 @@ func (c *Copy) ProveStretch(ctx context.Context, since, until time.Time, author 
 		return nil, fmt.Errorf("its last checkpoint is not signed by the keys that the author has now: %w", err)
 	}
 	v := c.j.view()
-	s, days, err := v.stretchOf(ctx, Filter{Since: since, Until: until}, at.Size)
+	s, days, err := v.rangeProofOf(ctx, Filter{Since: since, Until: until}, at.Size)
 	if err != nil || s.Entries == nil {
 		return nil, err
 	}
@@ -157,7 +157,7 @@ func (j *Journal) Begins() time.Time {
 func (c *Copy) Begins() time.Time { return c.j.Begins() }
 
 // verify checks that the author signed these entries at these places.
-func (s *stretch) verify() (author *ledger.Proved, c ledger.Checkpoint, err error) {
+func (s *rangeProof) verify() (author *ledger.Proved, c ledger.Checkpoint, err error) {
 	if author, err = ledger.DecodeProved(s.Author); err != nil {
 		return nil, c, err
 	}
@@ -167,7 +167,7 @@ func (s *stretch) verify() (author *ledger.Proved, c ledger.Checkpoint, err erro
 	if s.Version != 1 || len(s.Entries) == 0 || c.Size > 1<<maxLevel || s.First >= c.Size || s.end() > c.Size {
 		return nil, c, errors.New("its entries are not in that journal")
 	}
-	others := append(parts(0, s.First), parts(s.end(), c.Size)...)
+	others := append(coveringSubtrees(0, s.First), coveringSubtrees(s.end(), c.Size)...)
 	if len(others) != len(s.Others) {
 		return nil, c, fmt.Errorf("it has %d hashes, and needs %d", len(s.Others), len(others))
 	}
@@ -176,22 +176,22 @@ func (s *stretch) verify() (author *ledger.Proved, c ledger.Checkpoint, err erro
 			return nil, c, errBadEntry
 		}
 	}
-	var hash func(place) tlog.Hash
-	hash = func(p place) tlog.Hash {
+	var hash func(treePos) tlog.Hash
+	hash = func(p treePos) tlog.Hash {
 		if first := p.N << p.Level; first < s.First || first >= s.end() {
 			if i := slices.Index(others, p); i >= 0 {
 				return s.Others[i]
 			}
 		}
 		if p.Level > 0 {
-			return tlog.NodeHash(hash(place{p.Level - 1, 2 * p.N}), hash(place{p.Level - 1, 2*p.N + 1}))
+			return tlog.NodeHash(hash(treePos{p.Level - 1, 2 * p.N}), hash(treePos{p.Level - 1, 2*p.N + 1}))
 		}
 		if b := s.Entries[p.N-s.First]; b[0] != plainEntry {
 			return tlog.Hash(b[1:])
 		}
 		return tlog.RecordHash(s.Entries[p.N-s.First][1:])
 	}
-	tops := parts(0, c.Size)
+	tops := coveringSubtrees(0, c.Size)
 	root := hash(tops[len(tops)-1])
 	for _, p := range slices.Backward(tops[:len(tops)-1]) {
 		root = tlog.NodeHash(hash(p), root)
@@ -218,7 +218,7 @@ type ProvedStretch struct {
 // CheckStretch reads the proof of a stretch, and needs nothing else for it. With keys, it opens sealed entries.
 func CheckStretch(b []byte, keys Keys) (all []ProvedStretch, err error) {
 	for d := json.NewDecoder(bytes.NewReader(b)); len(all) == 0 || d.More(); {
-		var s stretch
+		var s rangeProof
 		var one ProvedStretch
 		if err = d.Decode(&s); err == nil {
 			one, err = s.check(keys.ciphers())
@@ -234,7 +234,7 @@ func CheckStretch(b []byte, keys Keys) (all []ProvedStretch, err error) {
 	return all, nil
 }
 
-func (s *stretch) check(with ciphers) (out ProvedStretch, err error) {
+func (s *rangeProof) check(with ciphers) (out ProvedStretch, err error) {
 	author, c, err := s.verify()
 	if err != nil {
 		return out, err
@@ -249,7 +249,7 @@ func (s *stretch) check(with ciphers) (out ProvedStretch, err error) {
 		}
 		if b[0] == sealedEntry {
 			r = record{hash: tlog.Hash(b[1:]), leaf: b[1+tlog.HashSize:]}
-			if r = with.opened(r); tlog.RecordHash(r.leaf) != r.hash {
+			if r = with.decrypt(r); tlog.RecordHash(r.leaf) != r.hash {
 				out.Sealed++
 				continue
 			}
@@ -260,6 +260,6 @@ func (s *stretch) check(with ciphers) (out ProvedStretch, err error) {
 		}
 		out.Entries = append(out.Entries, Entry{s.First + uint64(i), e})
 	}
-	out.Witnesses, err = witnessesIn([]byte(s.Checkpoint), s.Witnesses)
+	out.Witnesses, err = verifyWitnesses([]byte(s.Checkpoint), s.Witnesses)
 	return out, err
 }

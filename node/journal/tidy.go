@@ -20,11 +20,11 @@ func (j *Journal) Tidy() error {
 	if j.closed {
 		return ErrClosed
 	}
-	return errors.Join(j.tidy(), j.forget())
+	return errors.Join(j.prune(), j.pruneFormer())
 }
 
-// forget removes journals before this one that are older than is kept.
-func (j *Journal) forget() error {
+// pruneFormer removes journals before this one that are older than is kept.
+func (j *Journal) pruneFormer() error {
 	dirs, err := os.ReadDir(j.cfg.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -40,16 +40,16 @@ func (j *Journal) forget() error {
 	return err
 }
 
-// tidy removes whole files, and leaves an entry that says what went.
-func (j *Journal) tidy() error {
-	n, why := j.spare()
+// prune removes whole files, and leaves an entry that says what went.
+func (j *Journal) prune() error {
+	n, why := j.prunable()
 	if n == 0 {
 		return nil
 	}
 	before := j.segments[n].first
 	first, _ := j.segments[0].times()
 	_, last := j.segments[n-1].times()
-	e := j.own(Removed, before, fmt.Sprintf("entries before number %d, until %s, %s", before, time.UnixMilli(last).UTC().Format(time.RFC3339), why))
+	e := j.selfEvent(Removed, before, fmt.Sprintf("entries before number %d, until %s, %s", before, time.UnixMilli(last).UTC().Format(time.RFC3339), why))
 	since := time.UnixMilli(first).UTC()
 	e.Since = &since
 	records, err := encodeRecords([]runs.Event{e})
@@ -61,23 +61,23 @@ func (j *Journal) tidy() error {
 	}
 	r := removal{Before: before}
 	v := j.view()
-	for _, p := range j.needed(before) {
+	for _, p := range j.neededHashes(before) {
 		if h, err := v.hash(p); err == nil { // else somebody else removed entries, and nothing can be proved
-			r.Pieces = append(r.Pieces, piece{p, h})
+			r.Pieces = append(r.Pieces, prunedHash{p, h})
 		}
 	}
-	return j.drop(n, r)
+	return j.dropSegments(n, r)
 }
 
-// drop removes the first files, once it is on the disk what the tree needs of them.
-func (j *Journal) drop(n int, r removal) error {
+// dropSegments removes the first files, once it is on the disk what the tree needs of them.
+func (j *Journal) dropSegments(n int, r removal) error {
 	if err := r.write(j.dir()); err != nil {
 		return err
 	}
 	gone := j.segments[:n]
 	j.mu.Lock()
 	j.removed = r
-	j.setPieces()
+	j.setPrunedHashes()
 	j.segments = slices.Clone(j.segments[n:])
 	j.mu.Unlock()
 	for _, s := range gone {
@@ -88,20 +88,20 @@ func (j *Journal) drop(n int, r removal) error {
 	return nil
 }
 
-// needed are the hashes of entries before a number that the tree goes on with, from now and
+// neededHashes are the hashes of entries before a number that the tree goes on with, from now and
 // from where witnesses saw it last.
-func (j *Journal) needed(before uint64) []place {
-	out := parts(0, before)
+func (j *Journal) neededHashes(before uint64) []treePos {
+	out := coveringSubtrees(0, before)
 	for _, c := range j.Cosigned() {
 		if c.Size < before {
-			out = append(append(out, parts(0, c.Size)...), parts(c.Size, before)...)
+			out = append(append(out, coveringSubtrees(0, c.Size)...), coveringSubtrees(c.Size, before)...)
 		}
 	}
 	return out
 }
 
-// spare is how many files may go, and why.
-func (j *Journal) spare() (n int, why string) {
+// prunable is how many files may go, and why.
+func (j *Journal) prunable() (n int, why string) {
 	total := int64(0)
 	for _, s := range j.segments {
 		total += s.end
@@ -146,10 +146,10 @@ func (s *segment) writtenUntil(now int64) int64 {
 
 func removeSegment(dir string, first uint64) error {
 	name := filepath.Join(dir, segmentName(first))
-	if err := removeIfThere(name + entriesExt); err != nil {
+	if err := removeIfExists(name + entriesExt); err != nil {
 		return err
 	}
-	return removeIfThere(name + blocksExt)
+	return removeIfExists(name + blocksExt)
 }
 
 // bytes is what the entries take.

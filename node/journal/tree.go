@@ -15,22 +15,22 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// place is that of a hash in the tree: of the 2^Level entries from N·2^Level on.
-type place struct {
+// treePos is that of a hash in the tree: of the 2^Level entries from N·2^Level on.
+type treePos struct {
 	Level int    `json:"level"`
 	N     uint64 `json:"n"`
 }
 
-// piece is a hash that stays of entries that are gone.
-type piece struct {
-	place
+// prunedHash is a hash that stays of entries that are gone.
+type prunedHash struct {
+	treePos
 	Hash tlog.Hash `json:"hash"`
 }
 
 // removal is the file "removed".
 type removal struct {
-	Before uint64  `json:"before"` // number of the first entry that is kept
-	Pieces []piece `json:"pieces"`
+	Before uint64       `json:"before"` // number of the first entry that is kept
+	Pieces []prunedHash `json:"pieces"`
 }
 
 const (
@@ -74,13 +74,13 @@ func (r removal) write(dir string) error {
 	return writeSynced(filepath.Join(dir, removedFile), b)
 }
 
-// parts are the largest whole subtrees that entries from one number to before another are
+// coveringSubtrees are the largest whole subtrees that entries from one number to before another are
 // made of.
-func parts(from, to uint64) []place {
-	var out []place
+func coveringSubtrees(from, to uint64) []treePos {
+	var out []treePos
 	for from < to {
 		level := min(bits.TrailingZeros64(from), bits.Len64(to-from)-1)
-		out = append(out, place{level, from >> level})
+		out = append(out, treePos{level, from >> level})
 		from += 1 << level
 	}
 	return out
@@ -88,37 +88,37 @@ func parts(from, to uint64) []place {
 
 // view is the journal at one moment. It is read without a lock.
 type view struct {
-	dir      string
-	segments []segment
-	removed  uint64 // entries before this one made room
-	pieces   map[place]tlog.Hash
-	size     uint64
-	known    *subtrees
-	ciphers  ciphers
+	dir          string
+	segments     []segment
+	removed      uint64 // entries before this one made room
+	prunedHashes map[treePos]tlog.Hash
+	size         uint64
+	subtrees     *subtreeCache
+	ciphers      ciphers
 }
 
-// subtrees remembers hashes of many blocks, which never change.
-type subtrees struct {
+// subtreeCache remembers hashes of many blocks, which never change.
+type subtreeCache struct {
 	mu     sync.Mutex
-	hashes map[place]tlog.Hash
+	hashes map[treePos]tlog.Hash
 }
 
 // maxSubtrees is more than a journal of the usual size has. To have forgotten them costs
 // milliseconds.
 const maxSubtrees = 1 << 16
 
-func (s *subtrees) get(p place) (tlog.Hash, bool) {
+func (s *subtreeCache) get(p treePos) (tlog.Hash, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	h, ok := s.hashes[p]
 	return h, ok
 }
 
-func (s *subtrees) put(p place, h tlog.Hash) {
+func (s *subtreeCache) put(p treePos, h tlog.Hash) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.hashes == nil || len(s.hashes) >= maxSubtrees {
-		s.hashes = map[place]tlog.Hash{}
+		s.hashes = map[treePos]tlog.Hash{}
 	}
 	s.hashes[p] = h
 }
@@ -141,8 +141,8 @@ func (v *view) segmentOf(n uint64) *segment {
 }
 
 // hash is that of a whole subtree.
-func (v *view) hash(p place) (tlog.Hash, error) {
-	if h, ok := v.pieces[p]; ok {
+func (v *view) hash(p treePos) (tlog.Hash, error) {
+	if h, ok := v.prunedHashes[p]; ok {
 		return h, nil
 	}
 	first := p.N << p.Level
@@ -163,24 +163,24 @@ func (v *view) hash(p place) (tlog.Hash, error) {
 	if err != nil {
 		return tlog.Hash{}, err
 	}
-	return fold(leaves[at : at+1<<p.Level]), nil
+	return foldHashes(leaves[at : at+1<<p.Level]), nil
 }
 
 // subtree is the hash of several blocks.
-func (v *view) subtree(p place) (tlog.Hash, error) {
-	if h, ok := v.known.get(p); ok {
+func (v *view) subtree(p treePos) (tlog.Hash, error) {
+	if h, ok := v.subtrees.get(p); ok {
 		return h, nil
 	}
-	left, err := v.hash(place{p.Level - 1, 2 * p.N})
+	left, err := v.hash(treePos{p.Level - 1, 2 * p.N})
 	if err != nil {
 		return left, err
 	}
-	right, err := v.hash(place{p.Level - 1, 2*p.N + 1})
+	right, err := v.hash(treePos{p.Level - 1, 2*p.N + 1})
 	if err != nil {
 		return right, err
 	}
 	h := tlog.NodeHash(left, right)
-	v.known.put(p, h)
+	v.subtrees.put(p, h)
 	return h, nil
 }
 
@@ -207,7 +207,7 @@ func (v *view) ReadHashes(indexes []int64) ([]tlog.Hash, error) {
 	for i, index := range indexes {
 		level, n := tlog.SplitStoredHashIndex(index)
 		var err error
-		if out[i], err = v.hash(place{level, uint64(n)}); err != nil {
+		if out[i], err = v.hash(treePos{level, uint64(n)}); err != nil {
 			return nil, err
 		}
 	}

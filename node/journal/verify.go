@@ -34,8 +34,8 @@ func (f Fault) String() string {
 // maxFaults bounds those that are told.
 const maxFaults = 100
 
-// checking goes through a journal.
-type checking struct {
+// verifier goes through a journal.
+type verifier struct {
 	v       *view
 	faults  []Fault
 	removed uint64 // entries before this one made room, as entries say
@@ -45,7 +45,7 @@ type checking struct {
 // without the means to make another tree is found so. Whether it is the tree that witnesses saw,
 // they must say.
 func (j *Journal) Verify(ctx context.Context) (size uint64, faults []Fault, err error) {
-	c := &checking{v: j.view()}
+	c := &verifier{v: j.view()}
 	next := c.v.removed
 	for i := range c.v.segments {
 		s := &c.v.segments[i]
@@ -66,7 +66,7 @@ func (j *Journal) Verify(ctx context.Context) (size uint64, faults []Fault, err 
 	return c.v.size, c.faults[:min(len(c.faults), maxFaults)], nil
 }
 
-func (c *checking) add(from, to uint64, what string) {
+func (c *verifier) add(from, to uint64, what string) {
 	if from >= to {
 		return
 	}
@@ -80,7 +80,7 @@ func (c *checking) add(from, to uint64, what string) {
 }
 
 // block compares the entries of one block with what the tree has of them.
-func (c *checking) block(s *segment, k int) error {
+func (c *verifier) block(s *segment, k int) error {
 	first := s.first + uint64(k)*blockSize
 	want := s.tail
 	if k < len(s.blocks) {
@@ -108,7 +108,7 @@ func (c *checking) block(s *segment, k int) error {
 	}
 	to := min(first+blockSize, s.next())
 	c.add(next, to, Missing)
-	if want == nil && faults == len(c.faults) && len(leaves) == blockSize && fold(leaves) != s.blocks[k].hash {
+	if want == nil && faults == len(c.faults) && len(leaves) == blockSize && foldHashes(leaves) != s.blocks[k].hash {
 		c.add(first, to, Changed)
 	}
 	return nil

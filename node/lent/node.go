@@ -28,15 +28,15 @@ type Disk struct {
 
 var _ transport.Disk = Disk{}
 
-// asking is a connection, for one question at a time.
-type asking struct {
-	mu   sync.Mutex
-	conn *net.UnixConn
-	stop func() bool
-	over func() error // why the node itself ended it; nil: it did not
+// clientConn is a connection, for one question at a time.
+type clientConn struct {
+	mu    sync.Mutex
+	conn  *net.UnixConn
+	stop  func() bool
+	cause func() error // why the node itself ended it; nil: it did not
 }
 
-func (d Disk) open(ctx context.Context) (*asking, error) {
+func (d Disk) open(ctx context.Context) (*clientConn, error) {
 	c, err := d.Dial(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("asking the command for its files: %w", err)
@@ -45,30 +45,30 @@ func (d Disk) open(ctx context.Context) (*asking, error) {
 	if !ok {
 		return nil, errors.Join(errors.New("files can be lent only over a unix socket"), c.Close())
 	}
-	return &asking{
-		conn: u, stop: context.AfterFunc(ctx, func() { _ = u.Close() }), over: func() error { return context.Cause(ctx) },
+	return &clientConn{
+		conn: u, stop: context.AfterFunc(ctx, func() { _ = u.Close() }), cause: func() error { return context.Cause(ctx) },
 	}, nil
 }
 
-func (a *asking) Close() error {
+func (a *clientConn) Close() error {
 	a.stop()
 	_ = a.conn.Close() // the command sees it, and nothing of it is kept here
 	return nil
 }
 
-// ask gives the answer, and the file that came with it, if one did.
-func (a *asking) ask(q question) (answer, *os.File, error) {
+// roundTrip gives the answer, and the file that came with it, if one did.
+func (a *clientConn) roundTrip(q request) (response, *os.File, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	b, err := json.Marshal(q)
 	if err != nil {
-		return answer{}, nil, err
+		return response{}, nil, err
 	}
 	if _, err := a.conn.Write(append(b, '\n')); err != nil {
-		return answer{}, nil, a.ended(err)
+		return response{}, nil, a.connError(err)
 	}
 	line, f, err := a.read(q.Path)
-	var got answer
+	var got response
 	if err == nil {
 		err = json.Unmarshal(line, &got)
 	}
@@ -82,15 +82,15 @@ func (a *asking) ask(q question) (answer, *os.File, error) {
 	return got, f, err
 }
 
-// ended is the error of a connection that is of no more use.
-func (a *asking) ended(err error) error {
-	if over := a.over(); over != nil {
+// connError is the error of a connection that is of no more use.
+func (a *clientConn) connError(err error) error {
+	if over := a.cause(); over != nil {
 		return over
 	}
 	return fmt.Errorf("%w: %w", errGone, err)
 }
 
-func (a *asking) read(name string) (line []byte, f *os.File, err error) {
+func (a *clientConn) read(name string) (line []byte, f *os.File, err error) {
 	part, beside := make([]byte, 4096), make([]byte, 64)
 	for !bytes.HasSuffix(line, []byte("\n")) {
 		n, m, _, _, err := a.conn.ReadMsgUnix(part, beside)
@@ -104,7 +104,7 @@ func (a *asking) read(name string) (line []byte, f *os.File, err error) {
 			err = errors.New("its answer has no end")
 		}
 		if err != nil {
-			return nil, f, a.ended(err)
+			return nil, f, a.connError(err)
 		}
 		line = append(line, part[:n]...)
 	}
@@ -112,26 +112,26 @@ func (a *asking) read(name string) (line []byte, f *os.File, err error) {
 }
 
 // file is ask where a file must come.
-func (a *asking) file(q question) (*os.File, error) {
-	_, f, err := a.ask(q)
+func (a *clientConn) file(q request) (*os.File, error) {
+	_, f, err := a.roundTrip(q)
 	if err == nil && f == nil {
 		err = fmt.Errorf("opening %s: the command sent no file", q.Path)
 	}
 	return f, err
 }
 
-func (a *asking) stat(name string) (fs.FileInfo, error) {
-	got, _, err := a.ask(question{Do: "stat", Path: name})
-	return info{path.Base(name), got}, err
+func (a *clientConn) stat(name string) (fs.FileInfo, error) {
+	got, _, err := a.roundTrip(request{Do: "stat", Path: name})
+	return fileInfo{path.Base(name), got}, err
 }
 
-func (a *asking) write(name string, write func(io.Writer) error) error {
-	f, err := a.file(question{Do: "write", Path: name})
+func (a *clientConn) write(name string, write func(io.Writer) error) error {
+	f, err := a.file(request{Do: "write", Path: name})
 	if err != nil {
 		return err
 	}
 	failed := errors.Join(write(f), f.Close())
-	_, _, err = a.ask(question{Do: "end", Failed: failed != nil})
+	_, _, err = a.roundTrip(request{Do: "end", Failed: failed != nil})
 	if failed != nil {
 		return failed
 	}
@@ -145,7 +145,7 @@ func (d Disk) Split(ctx context.Context, s string) (path, name string) {
 		return transport.SplitPath(s)
 	}
 	defer a.Close()
-	got, _, err := a.ask(question{Do: "split", Path: s})
+	got, _, err := a.roundTrip(request{Do: "split", Path: s})
 	if err != nil {
 		return transport.SplitPath(s)
 	}
@@ -169,7 +169,7 @@ func (d Disk) Open(ctx context.Context, path string) (*os.File, error) {
 		return nil, err
 	}
 	defer a.Close()
-	return a.file(question{Do: "open", Path: path})
+	return a.file(request{Do: "open", Path: path})
 }
 
 // Write makes it a transport.Disk.
@@ -188,30 +188,30 @@ func (d Disk) OpenDir(ctx context.Context, path string, write bool) (transport.D
 	if err != nil {
 		return nil, err
 	}
-	if _, _, err := a.ask(question{Do: "dir", Path: path, Write: write}); err != nil {
+	if _, _, err := a.roundTrip(request{Do: "dir", Path: path, Write: write}); err != nil {
 		return nil, errors.Join(err, a.Close())
 	}
 	return dir{a}, nil
 }
 
 // dir is a transport.Dir.
-type dir struct{ *asking }
+type dir struct{ *clientConn }
 
 func (d dir) Stat(name string) (fs.FileInfo, error) { return d.stat(name) }
 
-func (d dir) Open(name string) (*os.File, error) { return d.file(question{Do: "open", Path: name}) }
+func (d dir) Open(name string) (*os.File, error) { return d.file(request{Do: "open", Path: name}) }
 
 func (d dir) Names() ([]string, error) {
-	got, _, err := d.ask(question{Do: "names"})
+	got, _, err := d.roundTrip(request{Do: "names"})
 	return got.Names, err
 }
 
 // Lock waits as long as the connection is open, which is as long as its context goes on.
 func (d dir) Lock(context.Context) error {
-	_, _, err := d.ask(question{Do: "lock"})
+	_, _, err := d.roundTrip(request{Do: "lock"})
 	return err
 }
 
 func (d dir) Write(name string, write func(io.Writer) error) error {
-	return d.asking.write(name, write)
+	return d.clientConn.write(name, write)
 }

@@ -40,7 +40,7 @@ type Places []Place
 func (all Places) Serve(ctx context.Context, c Conn) {
 	defer c.Close()
 	defer context.AfterFunc(ctx, func() { _ = c.Close() })()
-	s := &serving{Place: all[0], conn: c, lines: bufio.NewScanner(c)}
+	s := &serverConn{Place: all[0], conn: c, lines: bufio.NewScanner(c)}
 	s.lines.Buffer(nil, maxLine)
 	defer func() {
 		if s.dir != nil {
@@ -49,11 +49,11 @@ func (all Places) Serve(ctx context.Context, c Conn) {
 	}()
 	for {
 		q, err := s.next()
-		if i := slices.IndexFunc(all, q.isAbout); i >= 0 && s.dir == nil {
+		if i := slices.IndexFunc(all, q.targets); i >= 0 && s.dir == nil {
 			s.Place = all[i]
 		}
 		if err == nil {
-			err = s.answer(ctx, q)
+			err = s.handle(ctx, q)
 		}
 		if err != nil {
 			return
@@ -61,26 +61,26 @@ func (all Places) Serve(ctx context.Context, c Conn) {
 	}
 }
 
-func (q question) isAbout(p Place) bool {
-	return (&serving{Place: p}).has(q) || q.Do == "split" && q.Path == p.Path+":"+p.Name
+func (q request) targets(p Place) bool {
+	return (&serverConn{Place: p}).allows(q) || q.Do == "split" && q.Path == p.Path+":"+p.Name
 }
 
-type serving struct {
+type serverConn struct {
 	Place
 	conn  Conn
 	lines *bufio.Scanner
 	dir   transport.Dir // that names are below; nil: there is none yet
 }
 
-func (s *serving) next() (q question, err error) {
+func (s *serverConn) next() (q request, err error) {
 	if !s.lines.Scan() {
 		return q, errors.Join(io.EOF, s.lines.Err())
 	}
 	return q, json.Unmarshal(s.lines.Bytes(), &q)
 }
 
-// say sends an answer, and a file beside it unless that is nil.
-func (s *serving) say(a answer, f *os.File) error {
+// send sends an answer, and a file beside it unless that is nil.
+func (s *serverConn) send(a response, f *os.File) error {
 	b, err := json.Marshal(a)
 	if err != nil {
 		return err
@@ -97,29 +97,29 @@ func (s *serving) say(a answer, f *os.File) error {
 	return err
 }
 
-// answer gives an error where the connection is of no more use.
-func (s *serving) answer(ctx context.Context, q question) error {
+// handle gives an error where the connection is of no more use.
+func (s *serverConn) handle(ctx context.Context, q request) error {
 	switch {
 	case q.Do == "split":
 		path, name := s.split(q.Path)
-		return s.say(answer{Path: path, Name: name}, nil)
-	case s.dir == nil && !s.has(q), (q.Write || q.Do == "write") && !s.Write:
-		return s.say(answer{Error: &failure{Op: q.Do, Path: q.Path, Errno: syscall.EACCES}}, nil)
+		return s.send(response{Path: path, Name: name}, nil)
+	case s.dir == nil && !s.allows(q), (q.Write || q.Do == "write") && !s.Write:
+		return s.send(response{Error: &wireError{Op: q.Do, Path: q.Path, Errno: syscall.EACCES}}, nil)
 	}
 	switch q.Do {
 	case "stat":
 		a, err := s.stat(ctx, q.Path)
-		a.Error = failureOf(err)
-		return s.say(a, nil)
+		a.Error = toWireError(err)
+		return s.send(a, nil)
 	case "open":
 		f, err := s.open(ctx, q.Path)
 		if err != nil {
-			return s.say(answer{Error: failureOf(err)}, nil)
+			return s.send(response{Error: toWireError(err)}, nil)
 		}
-		return errors.Join(s.say(answer{}, f), f.Close())
+		return errors.Join(s.send(response{}, f), f.Close())
 	case "write":
 		err := s.write(ctx, q.Path)
-		return s.say(answer{Error: failureOf(err)}, nil)
+		return s.send(response{Error: toWireError(err)}, nil)
 	case "dir":
 		if s.dir != nil {
 			return errors.New("a connection is about one directory")
@@ -129,7 +129,7 @@ func (s *serving) answer(ctx context.Context, q question) error {
 		if err != nil {
 			s.dir = nil
 		}
-		return s.say(answer{Error: failureOf(err)}, nil)
+		return s.send(response{Error: toWireError(err)}, nil)
 	}
 	if s.dir == nil {
 		return errors.New("no question that is known")
@@ -137,28 +137,28 @@ func (s *serving) answer(ctx context.Context, q question) error {
 	switch q.Do {
 	case "names":
 		names, err := s.dir.Names()
-		return s.say(answer{Names: names, Error: failureOf(err)}, nil)
+		return s.send(response{Names: names, Error: toWireError(err)}, nil)
 	case "lock":
-		return s.say(answer{Error: failureOf(s.dir.Lock(ctx))}, nil)
+		return s.send(response{Error: toWireError(s.dir.Lock(ctx))}, nil)
 	}
 	return errors.New("no question that is known")
 }
 
 // split takes the path apart from the name behind it, as this side did before.
-func (s *serving) split(text string) (path, name string) {
+func (s *serverConn) split(text string) (path, name string) {
 	if rest, ok := strings.CutPrefix(text, s.Path); ok && strings.TrimPrefix(rest, ":") == s.Name {
 		return s.Path, s.Name
 	}
 	return transport.SplitPath(text)
 }
 
-// has tells whether a question is about the place, or about the layout that it is a file of.
-func (s *serving) has(q question) bool {
+// allows tells whether a question is about the place, or about the layout that it is a file of.
+func (s *serverConn) allows(q request) bool {
 	dir, ok := transport.LayoutOf(s.Path)
 	return q.Path == s.Path || ok && q.Do == "dir" && !s.Write && q.Path == dir
 }
 
-func (s *serving) stat(ctx context.Context, path string) (answer, error) {
+func (s *serverConn) stat(ctx context.Context, path string) (response, error) {
 	var st fs.FileInfo
 	var err error
 	if s.dir != nil {
@@ -167,18 +167,18 @@ func (s *serving) stat(ctx context.Context, path string) (answer, error) {
 		st, err = transport.OwnDisk{}.Stat(ctx, path)
 	}
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	return answer{Mode: st.Mode(), Size: st.Size()}, nil
+	return response{Mode: st.Mode(), Size: st.Size()}, nil
 }
 
-func (s *serving) open(ctx context.Context, path string) (f *os.File, err error) {
+func (s *serverConn) open(ctx context.Context, path string) (f *os.File, err error) {
 	if s.dir != nil {
 		f, err = s.dir.Open(path)
 	} else if fd, ok := IsStream(path); ok {
 		return readable(fd, path)
 	} else {
-		f, err = awaited(ctx, func() (*os.File, error) { return os.Open(path) })
+		f, err = openBlocking(ctx, func() (*os.File, error) { return os.Open(path) })
 	}
 	if err != nil {
 		return nil, err
@@ -189,8 +189,8 @@ func (s *serving) open(ctx context.Context, path string) (f *os.File, err error)
 	return f, nil
 }
 
-// awaited opens what may wait for its other end, as a pipe does.
-func awaited(ctx context.Context, open func() (*os.File, error)) (*os.File, error) {
+// openBlocking opens what may wait for its other end, as a pipe does.
+func openBlocking(ctx context.Context, open func() (*os.File, error)) (*os.File, error) {
 	type opened struct {
 		*os.File
 		err error
@@ -208,11 +208,11 @@ func awaited(ctx context.Context, open func() (*os.File, error)) (*os.File, erro
 	}
 }
 
-// errGivenUp: the node could not write a file whole.
-var errGivenUp = errors.New("the node gave it up")
+// errWriteAborted: the node could not write a file whole.
+var errWriteAborted = errors.New("the node gave it up")
 
-func (s *serving) write(ctx context.Context, path string) error {
-	hand := func(w io.Writer) error { return s.hand(w.(*os.File)) }
+func (s *serverConn) write(ctx context.Context, path string) error {
+	hand := func(w io.Writer) error { return s.passWritable(w.(*os.File)) }
 	if s.dir != nil {
 		return s.dir.Write(path, hand)
 	}
@@ -221,26 +221,26 @@ func (s *serving) write(ctx context.Context, path string) error {
 		if err != nil {
 			return err
 		}
-		return errors.Join(s.hand(f), f.Close(), ended())
+		return errors.Join(s.passWritable(f), f.Close(), ended())
 	}
 	if st, err := os.Stat(path); err == nil && !st.Mode().IsRegular() {
-		f, err := awaited(ctx, func() (*os.File, error) { return os.OpenFile(path, os.O_WRONLY, 0) })
+		f, err := openBlocking(ctx, func() (*os.File, error) { return os.OpenFile(path, os.O_WRONLY, 0) })
 		if err != nil {
 			return err
 		}
-		return errors.Join(s.hand(f), f.Close())
+		return errors.Join(s.passWritable(f), f.Close())
 	}
 	return transport.OwnDisk{}.Write(ctx, path, hand)
 }
 
-// hand lets the node write a file, until it says that it did.
-func (s *serving) hand(f *os.File) error {
-	if err := s.say(answer{}, f); err != nil {
+// passWritable lets the node write a file, until it says that it did.
+func (s *serverConn) passWritable(f *os.File) error {
+	if err := s.send(response{}, f); err != nil {
 		return err
 	}
 	q, err := s.next()
 	if err == nil && (q.Do != "end" || q.Failed) {
-		err = errGivenUp
+		err = errWriteAborted
 	}
 	return err
 }

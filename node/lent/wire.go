@@ -8,40 +8,40 @@ import (
 	"time"
 )
 
-// question is what the node asks.
-type question struct {
+// request is what the node asks.
+type request struct {
 	Do     string `json:"do"`
 	Path   string `json:"path,omitempty"`
 	Write  bool   `json:"write,omitempty"`
 	Failed bool   `json:"failed,omitempty"` // of "end": the file is to go
 }
 
-// answer is what the command answers.
-type answer struct {
+// response is what the command answers.
+type response struct {
 	Path  string      `json:"path,omitempty"`
 	Name  string      `json:"name,omitempty"`
 	Names []string    `json:"names,omitempty"`
 	Mode  fs.FileMode `json:"mode,omitempty"`
 	Size  int64       `json:"size,omitempty"`
-	Error *failure    `json:"error,omitempty"`
+	Error *wireError  `json:"error,omitempty"`
 }
 
 // maxLine bounds both, in bytes.
 const maxLine = 1 << 20
 
-// failure is an error, with the number that both sides know it by: they are on one machine.
-type failure struct {
+// wireError is an error, with the number that both sides know it by: they are on one machine.
+type wireError struct {
 	Op    string        `json:"op,omitempty"`
 	Path  string        `json:"path,omitempty"`
 	Errno syscall.Errno `json:"errno,omitempty"`
 	Text  string        `json:"text,omitempty"`
 }
 
-func failureOf(err error) *failure {
+func toWireError(err error) *wireError {
 	if err == nil {
 		return nil
 	}
-	f := &failure{Text: err.Error()}
+	f := &wireError{Text: err.Error()}
 	errors.As(err, &f.Errno)
 	var p *fs.PathError
 	if errors.As(err, &p) {
@@ -54,7 +54,7 @@ func failureOf(err error) *failure {
 	return f
 }
 
-func (f *failure) err() error {
+func (f *wireError) err() error {
 	if f == nil {
 		return nil
 	}
@@ -68,15 +68,15 @@ func (f *failure) err() error {
 	return err
 }
 
-// info is what stat tells.
-type info struct {
+// fileInfo is what stat tells.
+type fileInfo struct {
 	name string
-	answer
+	response
 }
 
-func (i info) Name() string       { return i.name }
-func (i info) Size() int64        { return i.answer.Size }
-func (i info) Mode() fs.FileMode  { return i.answer.Mode }
-func (i info) ModTime() time.Time { return time.Time{} }
-func (i info) IsDir() bool        { return i.answer.Mode.IsDir() }
-func (i info) Sys() any           { return nil }
+func (i fileInfo) Name() string       { return i.name }
+func (i fileInfo) Size() int64        { return i.response.Size }
+func (i fileInfo) Mode() fs.FileMode  { return i.response.Mode }
+func (i fileInfo) ModTime() time.Time { return time.Time{} }
+func (i fileInfo) IsDir() bool        { return i.response.Mode.IsDir() }
+func (i fileInfo) Sys() any           { return nil }

@@ -20,8 +20,8 @@ const (
 	maxBlocks = 10 // quotes and lists in each other
 	maxCells  = MaxNodes / 2
 	maxMarks  = 6000 // that may begin or end something within a paragraph
-	// maxLooked bounds the bytes that lie before those who look for an end or an address.
-	maxLooked = 64 << 20
+	// maxScanned bounds the bytes that lie before those who look for an end or an address.
+	maxScanned = 64 << 20
 )
 
 // sourceOf is the text that is read: no more than MaxSource, in UTF-8 and without zeros.
@@ -35,7 +35,7 @@ func parse(source []byte) ast.Node {
 		parser.WithBlockParsers(blockParsers()...),
 		parser.WithInlineParsers(inlineParsers()...),
 		parser.WithParagraphTransformers(append(parser.DefaultParagraphTransformers(),
-			util.Prioritized(tables{extension.NewTableParagraphTransformer()}, 200))...),
+			util.Prioritized(tableTransformer{extension.NewTableParagraphTransformer()}, 200))...),
 		parser.WithASTTransformers(util.Prioritized(extension.NewTableASTTransformer(), 0)),
 	)
 	return p.Parse(text.NewReader(source))
@@ -46,16 +46,16 @@ func blockParsers() []util.PrioritizedValue {
 	for i, p := range all {
 		switch b := p.Value.(parser.BlockParser); b {
 		case parser.NewListParser(), parser.NewBlockquoteParser():
-			all[i].Value = shallow{b}
+			all[i].Value = depthLimitedParser{b}
 		}
 	}
 	return all
 }
 
-// shallow opens no block too deep in others.
-type shallow struct{ parser.BlockParser }
+// depthLimitedParser opens no block too deep in others.
+type depthLimitedParser struct{ parser.BlockParser }
 
-func (s shallow) Open(parent ast.Node, r text.Reader, pc parser.Context) (ast.Node, parser.State) {
+func (s depthLimitedParser) Open(parent ast.Node, r text.Reader, pc parser.Context) (ast.Node, parser.State) {
 	depth := 0
 	for n := parent; n != nil; n = n.Parent() {
 		if n.Kind() != ast.KindListItem {
@@ -68,36 +68,36 @@ func (s shallow) Open(parent ast.Node, r text.Reader, pc parser.Context) (ast.No
 	return s.BlockParser.Open(parent, r, pc)
 }
 
-// spent counts in one document what a bound is for.
-func spent(pc parser.Context, on parser.ContextKey, more int) int {
+// addUsage counts in one document what a bound is for.
+func addUsage(pc parser.Context, on parser.ContextKey, more int) int {
 	n, _ := pc.Get(on).(int)
 	n += more
 	pc.Set(on, n)
 	return n
 }
 
-var cellsKey, marksKey, lookedKey = parser.NewContextKey(), parser.NewContextKey(), parser.NewContextKey()
+var cellsKey, marksKey, scannedKey = parser.NewContextKey(), parser.NewContextKey(), parser.NewContextKey()
 
-// tables makes tables of at most maxCells. Each row is filled up to the columns of the head.
-type tables struct{ parser.ParagraphTransformer }
+// tableTransformer makes tables of at most maxCells. Each row is filled up to the columns of the head.
+type tableTransformer struct{ parser.ParagraphTransformer }
 
-func (t tables) Transform(p *ast.Paragraph, r text.Reader, pc parser.Context) {
+func (t tableTransformer) Transform(p *ast.Paragraph, r text.Reader, pc parser.Context) {
 	columns := 0
 	for i := range p.Lines().Len() {
 		line := p.Lines().At(i)
 		columns = max(columns, bytes.Count(line.Value(r.Source()), []byte("|"))+1)
 	}
-	if columns > 1 && spent(pc, cellsKey, columns*p.Lines().Len()) <= maxCells {
+	if columns > 1 && addUsage(pc, cellsKey, columns*p.Lines().Len()) <= maxCells {
 		t.ParagraphTransformer.Transform(p, r, pc)
 	}
 }
 
-const bareLinks = 999 // the priority of those who look for them, after each space
+const linkifyPriority = 999 // the priority of those who look for them, after each space
 
 func inlineParsers() []util.PrioritizedValue {
-	all := append(parser.DefaultInlineParsers(), util.Prioritized(extension.NewLinkifyParser(), bareLinks))
+	all := append(parser.DefaultInlineParsers(), util.Prioritized(extension.NewLinkifyParser(), linkifyPriority))
 	for i, p := range all {
-		in := bounded{p.Value.(parser.InlineParser), p.Priority != bareLinks}
+		in := boundedParser{p.Value.(parser.InlineParser), p.Priority != linkifyPriority}
 		if closing, ok := p.Value.(parser.CloseBlocker); ok {
 			all[i].Value = boundedClosing{in, closing}
 		} else {
@@ -107,21 +107,21 @@ func inlineParsers() []util.PrioritizedValue {
 	return all
 }
 
-// bounded sees a mark as text when there were too many, or too much text was after them.
-type bounded struct {
+// boundedParser sees a mark as text when there were too many, or too much text was after them.
+type boundedParser struct {
 	parser.InlineParser
 	counts bool // its marks are counted
 }
 
-func (b bounded) Parse(parent ast.Node, block text.Reader, pc parser.Context) ast.Node {
+func (b boundedParser) Parse(parent ast.Node, block text.Reader, pc parser.Context) ast.Node {
 	line, _ := block.PeekLine()
-	if spent(pc, lookedKey, len(line)) > maxLooked || b.counts && spent(pc, marksKey, 1) > maxMarks {
+	if addUsage(pc, scannedKey, len(line)) > maxScanned || b.counts && addUsage(pc, marksKey, 1) > maxMarks {
 		return nil
 	}
 	return b.InlineParser.Parse(parent, block, pc)
 }
 
 type boundedClosing struct {
-	bounded
+	boundedParser
 	parser.CloseBlocker
 }

@@ -63,6 +63,6 @@ const (
 // Parse gives the blocks of a document.
 func Parse(document string) []Node {
 	source := sourceOf(document)
-	t := tree{source: source, nodes: MaxNodes, text: MaxText}
+	t := treeBuilder{source: source, nodes: MaxNodes, text: MaxText}
 	return t.blocks(parse(source), 0)
 }

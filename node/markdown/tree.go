@@ -17,14 +17,14 @@ import (
 // another scheme, is its text.
 var Schemes = []string{"http", "https", "mailto", "magnet"}
 
-// tree is made until its bounds are reached.
-type tree struct {
+// treeBuilder is made until its bounds are reached.
+type treeBuilder struct {
 	source      []byte
 	nodes, text int // left
 }
 
-// room takes a node with its text and link, if there is room for it.
-func (t *tree) room(n Node) bool {
+// reserve takes a node with its text and link, if there is room for it.
+func (t *treeBuilder) reserve(n Node) bool {
 	if t.nodes < 1 || t.text < len(n.Text)+len(n.Link) {
 		return false
 	}
@@ -34,7 +34,7 @@ func (t *tree) room(n Node) bool {
 }
 
 // blocks are the children of a document, quote or item.
-func (t *tree) blocks(of ast.Node, depth int) (all []Node) {
+func (t *treeBuilder) blocks(of ast.Node, depth int) (all []Node) {
 	for c := of.FirstChild(); c != nil && t.nodes > 0; c = c.NextSibling() {
 		n, ok := t.block(c, depth)
 		if ok {
@@ -44,7 +44,7 @@ func (t *tree) blocks(of ast.Node, depth int) (all []Node) {
 	return all
 }
 
-func (t *tree) block(b ast.Node, depth int) (n Node, ok bool) {
+func (t *treeBuilder) block(b ast.Node, depth int) (n Node, ok bool) {
 	within := t.inline
 	switch b := b.(type) {
 	case *ast.Heading:
@@ -65,14 +65,14 @@ func (t *tree) block(b ast.Node, depth int) (n Node, ok bool) {
 		n = Node{Kind: Cell}
 	case *ast.ThematicBreak:
 		n = Node{Kind: Rule}
-		return n, t.room(n)
+		return n, t.reserve(n)
 	case *ast.CodeBlock, *ast.FencedCodeBlock:
 		n = Node{Kind: Code, Text: strings.TrimSuffix(string(b.Lines().Value(t.source)), "\n")}
-		return n, t.room(n)
+		return n, t.reserve(n)
 	default: // HTML, and definitions of links
 		return n, false
 	}
-	if !t.room(n) {
+	if !t.reserve(n) {
 		return n, false
 	}
 	n.Children = within(b, depth+1)
@@ -80,53 +80,53 @@ func (t *tree) block(b ast.Node, depth int) (n Node, ok bool) {
 }
 
 // inline are the children of a paragraph, or of a node in one.
-func (t *tree) inline(of ast.Node, depth int) []Node {
-	var l line
-	t.into(&l, of, depth)
+func (t *treeBuilder) inline(of ast.Node, depth int) []Node {
+	var l inlineBuffer
+	t.addChildren(&l, of, depth)
 	l.end()
 	return l.nodes
 }
 
-// line is the inside of a block or of a part of it. Texts beside each other are one.
-type line struct {
+// inlineBuffer is the inside of a block or of a part of it. Texts beside each other are one.
+type inlineBuffer struct {
 	nodes []Node
 	text  strings.Builder // of the last node
 }
 
-func (l *line) end() {
+func (l *inlineBuffer) end() {
 	if l.text.Len() > 0 {
 		l.nodes = append(l.nodes, Node{Kind: Text, Text: l.text.String()})
 		l.text.Reset()
 	}
 }
 
-func (t *tree) add(l *line, n Node) {
-	if t.room(n) {
+func (t *treeBuilder) add(l *inlineBuffer, n Node) {
+	if t.reserve(n) {
 		l.end()
 		l.nodes = append(l.nodes, n)
 	}
 }
 
-func (t *tree) write(l *line, s string) {
-	if s == "" || l.text.Len() == 0 && !t.room(Node{Kind: Text}) || t.text < len(s) {
+func (t *treeBuilder) write(l *inlineBuffer, s string) {
+	if s == "" || l.text.Len() == 0 && !t.reserve(Node{Kind: Text}) || t.text < len(s) {
 		return
 	}
 	t.text -= len(s)
 	l.text.WriteString(s)
 }
 
-func (t *tree) into(l *line, of ast.Node, depth int) {
+func (t *treeBuilder) addChildren(l *inlineBuffer, of ast.Node, depth int) {
 	for c := of.FirstChild(); c != nil && t.nodes > 0; c = c.NextSibling() {
-		t.part(l, c, depth)
+		t.addInline(l, c, depth)
 	}
 }
 
-// part adds what a node is in the tree: itself, what is in it, or nothing.
-func (t *tree) part(l *line, in ast.Node, depth int) {
+// addInline adds what a node is in the tree: itself, what is in it, or nothing.
+func (t *treeBuilder) addInline(l *inlineBuffer, in ast.Node, depth int) {
 	n := Node{}
 	switch in := in.(type) {
 	case *ast.Text:
-		t.words(l, in)
+		t.addText(l, in)
 		return
 	case *ast.CodeSpan:
 		t.add(l, Node{Kind: Span, Text: t.code(in)})
@@ -137,18 +137,18 @@ func (t *tree) part(l *line, in ast.Node, depth int) {
 		}
 		return
 	case *ast.AutoLink:
-		t.bare(l, in, depth)
+		t.addAutoLink(l, in, depth)
 		return
 	case *ast.Link:
-		n = Node{Kind: Link, Link: allowed(string(in.Destination))}
+		n = Node{Kind: Link, Link: safeLink(string(in.Destination))}
 	case *ast.Emphasis:
 		n = Node{Kind: Emphasis}
 		if in.Level > 1 {
 			n.Kind = Strong
 		}
 	}
-	if n.Kind == "" || n.Kind == Link && n.Link == "" || depth >= MaxDepth || !t.room(n) {
-		t.into(l, in, depth) // of a picture the text in its place
+	if n.Kind == "" || n.Kind == Link && n.Link == "" || depth >= MaxDepth || !t.reserve(n) {
+		t.addChildren(l, in, depth) // of a picture the text in its place
 		return
 	}
 	if n.Children = t.inline(in, depth+1); len(n.Children) > 0 {
@@ -157,23 +157,23 @@ func (t *tree) part(l *line, in ast.Node, depth int) {
 	}
 }
 
-// bare adds a link that stands for itself.
-func (t *tree) bare(l *line, in *ast.AutoLink, depth int) {
+// addAutoLink adds a link that stands for itself.
+func (t *treeBuilder) addAutoLink(l *inlineBuffer, in *ast.AutoLink, depth int) {
 	label, to := string(in.Label(t.source)), string(in.URL(t.source))
 	if in.AutoLinkType == ast.AutoLinkEmail && !strings.HasPrefix(strings.ToLower(to), "mailto:") {
 		to = "mailto:" + to
 	}
-	n := Node{Kind: Link, Link: allowed(to), Children: []Node{{Kind: Text, Text: label}}}
+	n := Node{Kind: Link, Link: safeLink(to), Children: []Node{{Kind: Text, Text: label}}}
 	if n.Link == "" || depth >= MaxDepth || t.nodes < 2 || t.text < len(n.Link)+len(label) {
 		t.write(l, label)
 		return
 	}
 	t.add(l, n)
-	t.room(n.Children[0])
+	t.reserve(n.Children[0])
 }
 
-// words adds a text up to a line's end.
-func (t *tree) words(l *line, in *ast.Text) {
+// addText adds a text up to a line's end.
+func (t *treeBuilder) addText(l *inlineBuffer, in *ast.Text) {
 	s := string(in.Value(t.source))
 	if !in.IsRaw() {
 		s = unescaped(s)
@@ -201,7 +201,7 @@ func unescaped(s string) string {
 }
 
 // code is that of a span, where line ends are spaces.
-func (t *tree) code(in *ast.CodeSpan) string {
+func (t *treeBuilder) code(in *ast.CodeSpan) string {
 	var b strings.Builder
 	for c := in.FirstChild(); c != nil; c = c.NextSibling() {
 		if s, ok := c.(*ast.Text); ok {
@@ -217,8 +217,8 @@ func isBreak(tag []byte) bool {
 	return name == "br"
 }
 
-// allowed is a link as it may be followed, or "".
-func allowed(link string) string {
+// safeLink is a link as it may be followed, or "".
+func safeLink(link string) string {
 	u, err := url.Parse(strings.TrimSpace(link))
 	if err != nil || !slices.Contains(Schemes, u.Scheme) || strings.HasPrefix(u.Scheme, "http") && u.Hostname() == "" {
 		return ""

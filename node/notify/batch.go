@@ -14,15 +14,15 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// roomBytes is what a batch writes at most, about, before it is given to the
+// flushBytes is what a batch writes at most, about, before it is given to the
 // database, and maxBytes with what it forgets: a transaction holds 2 MB.
 const (
-	roomBytes = 768 << 10
-	maxBytes  = 1 << 20
+	flushBytes = 768 << 10
+	maxBytes   = 1 << 20
 )
 
-// maxForget bounds the records that a transaction forgets at once.
-const maxForget = 400
+// maxEvict bounds the records that a transaction forgets at once.
+const maxEvict = 400
 
 // item is an event on its way into the records.
 type item struct {
@@ -37,27 +37,27 @@ type item struct {
 // batch is one transaction: that an event was seen, what it counts for, and that
 // it is to be sent, are written together or not at all.
 type batch struct {
-	s       *Service
-	tx      kv.Txn
-	meta    meta
-	repos   changedRecords[repoRecord]
-	days    changedRecords[dayRecord]
-	tags    changedRecords[tagRecord]
-	actors  changedRecords[actorRecord]
-	windows changedRecords[window]
-	queued  map[string]time.Time // of these windows, where they are in the queue; zero: nowhere yet
-	boxes   changedRecords[box]
-	full    map[string]bool // repositories with more of something than they may have
-	size    int             // bytes, about
+	s        *Service
+	tx       kv.Txn
+	meta     meta
+	repos    changedRecords[repoRecord]
+	days     changedRecords[dayRecord]
+	tags     changedRecords[tagRecord]
+	actors   changedRecords[actorRecord]
+	windows  changedRecords[pullWindow]
+	queued   map[string]time.Time // of these windows, where they are in the queue; zero: nowhere yet
+	outboxes changedRecords[outbox]
+	full     map[string]bool // repositories with more of something than they may have
+	size     int             // bytes, about
 
-	seen, known, odds int // events that are new, that were seen before, odd ones
+	fresh, duplicates, odds int // events that are new, that were seen before, odd ones
 }
 
 func (s *Service) newBatch(tx kv.Txn) (*batch, error) {
 	b := &batch{
 		s: s, tx: tx, full: map[string]bool{}, queued: map[string]time.Time{},
 		repos: newChangedRecords[repoRecord](repoPrefix), days: newChangedRecords[dayRecord](dayPrefix), tags: newChangedRecords[tagRecord](tagPrefix),
-		actors: newChangedRecords[actorRecord](actorPrefix), windows: newChangedRecords[window](windowPrefix), boxes: newChangedRecords[box](boxPrefix),
+		actors: newChangedRecords[actorRecord](actorPrefix), windows: newChangedRecords[pullWindow](windowPrefix), outboxes: newChangedRecords[outbox](outboxPrefix),
 	}
 	_, err := load(tx, metaKey, &b.meta)
 	return b, err
@@ -66,19 +66,19 @@ func (s *Service) newBatch(tx kv.Txn) (*batch, error) {
 // add takes an event in, unless it is known.
 func (b *batch) add(it item) error {
 	key := idKey(it.event)
-	known, err := b.isKnown(it, key)
+	known, err := b.isDuplicate(it, key)
 	if err != nil {
 		return err
 	}
 	if known {
-		b.known++
+		b.duplicates++
 		return nil
 	}
 	if t := it.event.Timestamp; t.IsZero() || t.After(it.received.Add(24*time.Hour)) {
 		it.event.Timestamp = it.received // nobody's clock is that wrong
 	}
 	it.event.Timestamp = it.event.Timestamp.UTC()
-	switch err := b.fold(it, key); {
+	switch err := b.count(it, key); {
 	case errors.Is(err, errFull):
 		raw, _ := json.Marshal(it.event) // cannot fail: it was checked
 		if err := b.addOdd(odd(raw, err), it.received); err != nil {
@@ -88,19 +88,19 @@ func (b *batch) add(it item) error {
 		return err
 	}
 	if it.own {
-		return b.post(it.event)
+		return b.addToOutboxes(it.event)
 	}
 	return nil
 }
 
-// isKnown tells whether an event was counted before, and notes that it is now.
-func (b *batch) isKnown(it item, key string) (bool, error) {
+// isDuplicate tells whether an event was counted before, and notes that it is now.
+func (b *batch) isDuplicate(it item, key string) (bool, error) {
 	if it.number > 0 {
 		if b.meta.Instance == b.s.instance && it.number <= b.meta.Pulls {
 			return true, nil
 		}
 		b.meta.Instance, b.meta.Pulls = b.s.instance, it.number
-		b.seen++
+		b.fresh++
 		return false, nil
 	}
 	switch _, err := b.tx.Get(idPrefix + key); {
@@ -109,7 +109,7 @@ func (b *batch) isKnown(it item, key string) (bool, error) {
 	case !errors.Is(err, kv.ErrNotFound):
 		return false, fmt.Errorf("reading the id of an event: %w", err)
 	}
-	return false, b.remember(key, it.received)
+	return false, b.markSeen(key, it.received)
 }
 
 func (b *batch) next() uint64 {
@@ -117,32 +117,32 @@ func (b *batch) next() uint64 {
 	return b.meta.Seq
 }
 
-// remember notes that an event was seen, and forgets the oldest that were.
-func (b *batch) remember(key string, now time.Time) error {
+// markSeen notes that an event was seen, and forgets the oldest that were.
+func (b *batch) markSeen(key string, now time.Time) error {
 	seq := b.next()
 	b.size += 256
 	err := errors.Join(
 		b.tx.Set(idPrefix+key, []byte(strconv.FormatUint(seq, 10))),
-		b.tx.Set(idQueuePrefix+number(seq), []byte(strconv.FormatInt(now.Unix(), 10)+" "+key)),
+		b.tx.Set(idQueuePrefix+seqKey(seq), []byte(strconv.FormatInt(now.Unix(), 10)+" "+key)),
 	)
 	if err != nil {
 		return fmt.Errorf("noting the id of an event: %w", err)
 	}
 	b.meta.IDs++
-	b.seen++
+	b.fresh++
 	return nil
 }
 
-// forgetIDs forgets ids that are too many or too old, if any were added.
-func (b *batch) forgetIDs() error {
-	if b.seen == 0 {
+// evictIDs forgets ids that are too many or too old, if any were added.
+func (b *batch) evictIDs() error {
+	if b.fresh == 0 {
 		return nil
 	}
-	most := 2*b.seen + 16
+	most := 2*b.fresh + 16
 	oldest := b.s.cfg.Now().Add(-b.s.cfg.IDAge).Unix()
 	type entry struct{ queued, key string }
 	var gone []entry
-	for queued, value := range b.tx.Each(idQueuePrefix, number(b.meta.IDLow)) {
+	for queued, value := range b.tx.Each(idQueuePrefix, seqKey(b.meta.IDLow)) {
 		at, key, _ := strings.Cut(string(value), " ")
 		seen, _ := strconv.ParseInt(at, 10, 64)
 		if len(gone) == most || b.meta.IDs-len(gone) <= b.s.cfg.IDs && seen >= oldest {
@@ -169,20 +169,20 @@ func (b *batch) addOdd(o Odd, now time.Time) error {
 	}
 	b.meta.Odd++
 	b.odds++
-	if err := save(b.tx, quarantinePrefix+number(seq), oddRecord{now, o.Reason, o.Raw}); err != nil {
+	if err := save(b.tx, quarantinePrefix+seqKey(seq), oddRecord{now, o.Reason, o.Raw}); err != nil {
 		return err
 	}
 	return nil
 }
 
-// forgetOdd forgets the oldest odd events.
-func (b *batch) forgetOdd() error {
+// evictOdd forgets the oldest odd events.
+func (b *batch) evictOdd() error {
 	if b.odds == 0 || b.meta.Odd <= b.s.cfg.Quarantine {
 		return nil
 	}
 	var gone []string
-	for key := range b.tx.Each(quarantinePrefix, number(b.meta.OddLow)) {
-		if len(gone) == min(b.meta.Odd-b.s.cfg.Quarantine, b.odds+maxForget) {
+	for key := range b.tx.Each(quarantinePrefix, seqKey(b.meta.OddLow)) {
+		if len(gone) == min(b.meta.Odd-b.s.cfg.Quarantine, b.odds+maxEvict) {
 			break
 		}
 		gone = append(gone, key)
@@ -210,7 +210,7 @@ var errFull = errors.New("there is no room for the statistics of another reposit
 func (b *batch) finish() error {
 	err := errors.Join(
 		b.queueWindows(),
-		b.days.flush(b.tx), b.tags.flush(b.tx), b.actors.flush(b.tx), b.windows.flush(b.tx), b.boxes.flush(b.tx),
+		b.days.flush(b.tx), b.tags.flush(b.tx), b.actors.flush(b.tx), b.windows.flush(b.tx), b.outboxes.flush(b.tx),
 	)
 	if err != nil {
 		return err
@@ -223,15 +223,15 @@ func (b *batch) finish() error {
 			return err
 		}
 	}
-	if err := errors.Join(b.forgetIDs(), b.forgetOdd(), b.forgetWindows()); err != nil {
+	if err := errors.Join(b.evictIDs(), b.evictOdd(), b.evictWindows()); err != nil {
 		return err
 	}
 	return errors.Join(b.repos.flush(b.tx), save(b.tx, metaKey, b.meta), b.tx.Err())
 }
 
-// over tells that a number is so far above its limit that it is worth to bring it
+// needsTrim tells that a number is so far above its limit that it is worth to bring it
 // down.
-func over(n, limit int) bool { return n > limit+min(max(limit/10, 8), 100) }
+func needsTrim(n, limit int) bool { return n > limit+min(max(limit/10, 8), 100) }
 
 // prune forgets the oldest days, tags and actors of a repository.
 func (b *batch) prune(name string) error {
@@ -239,17 +239,17 @@ func (b *batch) prune(name string) error {
 	if err != nil {
 		return err
 	}
-	if r.Tags, err = trim(b, tagPrefix+of(name, ""), r.Tags, b.s.cfg.Tags, func(t tagRecord) time.Time {
+	if r.Tags, err = trim(b, tagPrefix+repoSubkey(name, ""), r.Tags, b.s.cfg.Tags, func(t tagRecord) time.Time {
 		latest := t.LastPush
-		later(&latest, t.LastPull)
+		setIfLater(&latest, t.LastPull)
 		return latest
 	}); err != nil {
 		return err
 	}
-	if r.Actors, err = trim(b, actorPrefix+of(name, ""), r.Actors, b.s.cfg.Actors, func(a actorRecord) time.Time { return a.Last }); err != nil {
+	if r.Actors, err = trim(b, actorPrefix+repoSubkey(name, ""), r.Actors, b.s.cfg.Actors, func(a actorRecord) time.Time { return a.Last }); err != nil {
 		return err
 	}
-	_, err = trim(b, dayPrefix+of(name, ""), b.s.cfg.Days*2, b.s.cfg.Days, func(d dayRecord) time.Time {
+	_, err = trim(b, dayPrefix+repoSubkey(name, ""), b.s.cfg.Days*2, b.s.cfg.Days, func(d dayRecord) time.Time {
 		t, _ := time.Parse(time.DateOnly, d.Day)
 		return t
 	})
@@ -259,7 +259,7 @@ func (b *batch) prune(name string) error {
 // trim leaves the newest records below a prefix, if there are too many, and tells
 // how many there are.
 func trim[T any](b *batch, prefix string, have, limit int, when func(T) time.Time) (int, error) {
-	if !over(have, limit) {
+	if !needsTrim(have, limit) {
 		return have, nil
 	}
 	type entry struct {
@@ -276,7 +276,7 @@ func trim[T any](b *batch, prefix string, have, limit int, when func(T) time.Tim
 		return 0, err
 	}
 	slices.SortFunc(all, func(x, y entry) int { return cmp.Or(x.when.Compare(y.when), cmp.Compare(x.key, y.key)) })
-	gone := min(max(len(all)-limit, 0), maxForget)
+	gone := min(max(len(all)-limit, 0), maxEvict)
 	for _, e := range all[:gone] {
 		b.size += len(prefix) + len(e.key) + 64
 		if err := b.tx.Delete(prefix + e.key); err != nil {
@@ -286,14 +286,14 @@ func trim[T any](b *batch, prefix string, have, limit int, when func(T) time.Tim
 	return len(all) - gone, nil
 }
 
-// forgetWindows forgets the clients that were not heard of for longest.
-func (b *batch) forgetWindows() error {
-	if !over(b.meta.Windows, b.s.cfg.Windows) {
+// evictWindows forgets the clients that were not heard of for longest.
+func (b *batch) evictWindows() error {
+	if !needsTrim(b.meta.Windows, b.s.cfg.Windows) {
 		return nil
 	}
 	var gone []string
 	for key := range b.tx.Each(windowQueue, "") {
-		if len(gone) == min(b.meta.Windows-b.s.cfg.Windows, maxForget) {
+		if len(gone) == min(b.meta.Windows-b.s.cfg.Windows, maxEvict) {
 			break
 		}
 		gone = append(gone, key)

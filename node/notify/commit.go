@@ -12,7 +12,7 @@ type job struct {
 	items []item
 	odds  []Odd
 	err   error
-	turn  chan bool // true: it is written, or failed with err; false: you write the next group
+	wake  chan bool // true: it is written, or failed with err; false: you write the next group
 }
 
 // maxGroup bounds the jobs that are written together.
@@ -23,13 +23,13 @@ const maxGroup = 1024
 // and those who come while it writes form the next group, which one of them
 // writes. Pulls of our registry that wait are written with every group, before it.
 func (s *Service) commit(j *job) error {
-	j.turn = make(chan bool, 1)
+	j.wake = make(chan bool, 1)
 	s.mu.Lock()
 	s.waiting = append(s.waiting, j)
 	lead := !s.busy
 	s.busy = true
 	s.mu.Unlock()
-	if lead || !<-j.turn {
+	if lead || !<-j.wake {
 		s.lead(j)
 	}
 	return j.err
@@ -42,20 +42,20 @@ func (s *Service) lead(j *job) {
 	n := min(len(s.waiting), maxGroup)
 	group := append([]*job(nil), s.waiting[:n]...)
 	s.waiting = append([]*job(nil), s.waiting[n:]...)
-	pulls := s.pulls.take()
+	pulls := s.pulls.drain()
 	s.mu.Unlock()
 
 	s.write(group, pulls)
 	for _, other := range group {
 		if other != j {
-			other.turn <- true
+			other.wake <- true
 		}
 	}
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.waiting) > 0 {
-		s.waiting[0].turn <- false
+		s.waiting[0].wake <- false
 		return
 	}
 	s.busy = false
@@ -76,7 +76,7 @@ func (s *Service) write(group []*job, pulls []item) {
 		return
 	}
 	if w.job == 0 {
-		s.putBack(pulls[w.item:])
+		s.requeuePulls(pulls[w.item:])
 	}
 	for _, j := range queue[w.job:] {
 		j.err = fmt.Errorf("counting events: %w", failed)
@@ -108,7 +108,7 @@ func (w *writer) transaction() error {
 		if b, err = w.s.newBatch(tx); err != nil {
 			return err
 		}
-		for !next.done() && b.size < roomBytes {
+		for !next.done() && b.size < flushBytes {
 			j := next.jobs[next.job]
 			if i := next.item; i < len(j.items) {
 				err = b.add(j.items[i])
@@ -126,7 +126,7 @@ func (w *writer) transaction() error {
 		return err
 	}
 	w.job, w.item = next.job, next.item
-	w.s.counts.duplicates.Add(int64(b.known))
+	w.s.counts.duplicates.Add(int64(b.duplicates))
 	w.s.counts.odd.Add(int64(b.odds))
 	return nil
 }

@@ -79,11 +79,11 @@ type Endpoint struct {
 // Limits.
 const (
 	maxEndpoints = 16
-	maxPause     = 5 * time.Minute
+	maxBackoff   = 5 * time.Minute
 	maxNamed     = 1500 // days, tags and actors of a repository: one transaction may change all of them
 )
 
-func or[T comparable](v *T, byDefault T) {
+func setDefault[T comparable](v *T, byDefault T) {
 	var zero T
 	if *v == zero {
 		*v = byDefault
@@ -91,17 +91,17 @@ func or[T comparable](v *T, byDefault T) {
 }
 
 func (c Config) withDefaults() Config {
-	or(&c.IDs, 1_000_000)
-	or(&c.IDAge, 30*24*time.Hour)
-	or(&c.Repositories, 100_000)
-	or(&c.Days, 730)
-	or(&c.Tags, 1000)
-	or(&c.Actors, 1000)
-	or(&c.Windows, 10_000)
-	or(&c.Quarantine, 1000)
-	or(&c.Outbox, 100_000)
-	or(&c.DeadLetters, 1000)
-	or(&c.Pulls, 10_000)
+	setDefault(&c.IDs, 1_000_000)
+	setDefault(&c.IDAge, 30*24*time.Hour)
+	setDefault(&c.Repositories, 100_000)
+	setDefault(&c.Days, 730)
+	setDefault(&c.Tags, 1000)
+	setDefault(&c.Actors, 1000)
+	setDefault(&c.Windows, 10_000)
+	setDefault(&c.Quarantine, 1000)
+	setDefault(&c.Outbox, 100_000)
+	setDefault(&c.DeadLetters, 1000)
+	setDefault(&c.Pulls, 10_000)
 	if c.Now == nil {
 		c.Now = time.Now
 	}
@@ -109,12 +109,12 @@ func (c Config) withDefaults() Config {
 }
 
 func (e Endpoint) withDefaults() Endpoint {
-	or(&e.Version, "v2")
-	or(&e.Timeout, 5*time.Second)
-	or(&e.Backoff, time.Second)
-	or(&e.Threshold, 10)
-	or(&e.Attempts, 100)
-	or(&e.MaxAge, 7*24*time.Hour)
+	setDefault(&e.Version, "v2")
+	setDefault(&e.Timeout, 5*time.Second)
+	setDefault(&e.Backoff, time.Second)
+	setDefault(&e.Threshold, 10)
+	setDefault(&e.Attempts, 100)
+	setDefault(&e.MaxAge, 7*24*time.Hour)
 	return e
 }
 
@@ -153,11 +153,11 @@ func (c Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-var endpointNames = grammar.Lazy(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
+var endpointNameRegexp = grammar.New(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
 func (e Endpoint) validate() error {
 	var errs []error
-	if !endpointNames().MatchString(e.Name) {
+	if !endpointNameRegexp().MatchString(e.Name) {
 		errs = append(errs, errors.New("name: use letters, digits, dots and dashes, at most 64"))
 	}
 	u, err := url.Parse(e.URL)

@@ -68,20 +68,20 @@ func (s *Service) wakeEndpoints() {
 	}
 }
 
-// page is how many events are sent before they are taken out of the outbox: after
+// deliveryPageSize is how many events are sent before they are taken out of the outbox: after
 // a crash so many may be sent again.
-const page = 32
+const deliveryPageSize = 32
 
 // deliver sends what is in the outbox of an endpoint, in order, each event until
 // it is delivered or given up, until ctx ends.
 func (s *Service) deliver(ctx context.Context, ep *endpoint) {
 	defer ep.client.CloseIdleConnections()
-	var fails run
+	var fails failureStreak
 	for ctx.Err() == nil {
-		list, err := s.first(ep.Name, page)
+		list, err := s.peekOutbox(ep.Name, deliveryPageSize)
 		if err != nil {
 			s.log.Warn("cannot read an outbox", "endpoint", ep.Name, "err", err)
-			sleep(ctx, maxPause/60)
+			sleep(ctx, maxBackoff/60)
 			continue
 		}
 		if len(list) == 0 {
@@ -96,22 +96,22 @@ func (s *Service) deliver(ctx context.Context, ep *endpoint) {
 	}
 }
 
-// run is failures in a row.
-type run struct {
+// failureStreak is failures in a row.
+type failureStreak struct {
 	all     int
 	refused int // answers, to the same event
 }
 
 // send sends a page up to its first failure, and tells how long to wait.
-func (s *Service) send(ctx context.Context, ep *endpoint, list []waits, fails *run) time.Duration {
+func (s *Service) send(ctx context.Context, ep *endpoint, list []pendingEvent, fails *failureStreak) time.Duration {
 	var delivered []string
-	var dead []waits
+	var dead []pendingEvent
 	var pause time.Duration
 	why := ""
 	for _, w := range list {
 		err := s.attempt(ctx, ep, w)
 		if err == nil {
-			*fails = run{}
+			*fails = failureStreak{}
 			delivered = append(delivered, w.key)
 			ep.delivered.Add(1)
 			continue
@@ -120,7 +120,7 @@ func (s *Service) send(ctx context.Context, ep *endpoint, list []waits, fails *r
 			break
 		}
 		ep.failures.Add(1)
-		if fails.all++; errors.Is(err, errUnwanted) {
+		if fails.all++; errors.Is(err, errRejected) {
 			fails.refused++
 		}
 		if fails.all == 1 || fails.all == ep.Threshold {
@@ -131,23 +131,23 @@ func (s *Service) send(ctx context.Context, ep *endpoint, list []waits, fails *r
 		if old || fails.refused >= ep.Attempts {
 			dead, why, fails.refused = append(dead, w), err.Error(), 0
 		}
-		pause = ep.pause(fails.all)
+		pause = ep.backoff(fails.all)
 		break
 	}
-	if err := s.settle(ep.Name, delivered, dead, why); err != nil {
+	if err := s.ack(ep.Name, delivered, dead, why); err != nil {
 		s.log.Warn("cannot empty an outbox; some notifications will be sent again", "endpoint", ep.Name, "err", err)
 		return max(pause, time.Second)
 	}
 	return pause
 }
 
-// pause is the one after so many failures in a row.
-func (e Endpoint) pause(failures int) time.Duration {
+// backoff is the one after so many failures in a row.
+func (e Endpoint) backoff(failures int) time.Duration {
 	d := e.Backoff
-	for n := e.Threshold; n < failures && d < maxPause; n++ {
+	for n := e.Threshold; n < failures && d < maxBackoff; n++ {
 		d *= 2
 	}
-	d = min(d, max(maxPause, e.Backoff))
+	d = min(d, max(maxBackoff, e.Backoff))
 	return d/2 + rand.N(d+1)
 }
 
@@ -158,11 +158,11 @@ func (e Endpoint) contentType() string {
 	return ContentTypeV2
 }
 
-// errUnwanted says that the endpoint is there and does not take the event.
-var errUnwanted = errors.New("the endpoint does not accept it")
+// errRejected says that the endpoint is there and does not take the event.
+var errRejected = errors.New("the endpoint does not accept it")
 
 // attempt sends one event.
-func (s *Service) attempt(ctx context.Context, ep *endpoint, w waits) error {
+func (s *Service) attempt(ctx context.Context, ep *endpoint, w pendingEvent) error {
 	body := append(append([]byte(`{"events":[`), w.raw...), "]}"...)
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, ep.URL, bytes.NewReader(body))
 	if err != nil {
@@ -194,12 +194,12 @@ func (s *Service) attempt(ctx context.Context, ep *endpoint, w waits) error {
 	case code == http.StatusTooManyRequests, code == http.StatusRequestTimeout, code >= 500:
 		return ep.failed(fmt.Errorf("it answered %s", res.Status))
 	default:
-		return ep.failed(fmt.Errorf("%w: it answered %s", errUnwanted, res.Status))
+		return ep.failed(fmt.Errorf("%w: it answered %s", errRejected, res.Status))
 	}
 }
 
 func (ep *endpoint) failed(err error) error {
-	message := text(err.Error(), maxText)
+	message := sanitizeLine(err.Error(), maxText)
 	ep.problem.Store(&message)
 	return err
 }
@@ -209,9 +209,9 @@ func (s *Service) endpointStats(ep *endpoint) EndpointStats {
 	if p := ep.problem.Load(); p != nil {
 		st.LastError = *p
 	}
-	var o box
+	var o outbox
 	err := s.bucket.View(func(tx kv.Txn) error {
-		_, err := load(tx, boxPrefix+ep.Name, &o)
+		_, err := load(tx, outboxPrefix+ep.Name, &o)
 		return err
 	})
 	if err != nil {

@@ -240,7 +240,7 @@ func TestOutboxIsBounded(t *testing.T) {
 		t.Fatal(err)
 	}
 	for key := range dump(t, b) {
-		if strings.HasPrefix(key, outPrefix) || strings.HasPrefix(key, boxPrefix) {
+		if strings.HasPrefix(key, outPrefix) || strings.HasPrefix(key, outboxPrefix) {
 			t.Errorf("%s is left", key)
 		}
 	}
@@ -249,10 +249,10 @@ func TestOutboxIsBounded(t *testing.T) {
 func TestPauses(t *testing.T) {
 	t.Parallel()
 	e := Endpoint{Backoff: time.Second, Threshold: 3}.withDefaults()
-	for failures, want := range map[int]time.Duration{1: time.Second, 3: time.Second, 4: 2 * time.Second, 6: 8 * time.Second, 1000: maxPause} {
+	for failures, want := range map[int]time.Duration{1: time.Second, 3: time.Second, 4: 2 * time.Second, 6: 8 * time.Second, 1000: maxBackoff} {
 		seen := map[time.Duration]bool{}
 		for range 50 {
-			got := e.pause(failures)
+			got := e.backoff(failures)
 			if got < want/2 || got > want*3/2 {
 				t.Errorf("after %d failures %v, want about %v", failures, got, want)
 			}

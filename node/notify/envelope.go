@@ -31,18 +31,18 @@ type Odd struct {
 }
 
 func odd(raw []byte, err error) Odd {
-	return Odd{Raw: bytes.Clone(raw[:min(len(raw), maxRaw)]), Reason: text(err.Error(), maxText)}
+	return Odd{Raw: bytes.Clone(raw[:min(len(raw), maxRaw)]), Reason: sanitizeLine(err.Error(), maxText)}
 }
 
 // DecodeEnvelope reads an envelope, or what another service posts. Whatever is odd in it,
 // an event or the whole, is given as that and hides nothing of the rest.
 func DecodeEnvelope(body []byte) ([]Event, []Odd) {
-	p := readPosted(body)
+	p := parsePayload(body)
 	return p.events, p.odds
 }
 
-// posted is what a request brought.
-type posted struct {
+// payload is what a request brought.
+type payload struct {
 	events []Event
 	odds   []Odd
 	// single: it is no envelope. refused says why nothing came of it.
@@ -50,7 +50,7 @@ type posted struct {
 	refused error
 }
 
-func readPosted(body []byte) (p posted) {
+func parsePayload(body []byte) (p payload) {
 	var raws []json.RawMessage
 	found, cut, err := eachEvent(body, func(raw json.RawMessage) { raws = append(raws, raw) })
 	if !found {
@@ -58,8 +58,8 @@ func readPosted(body []byte) (p posted) {
 		switch events, hookErr := readHook(body); {
 		case hookErr == nil:
 			p.events = events
-		case errors.Is(hookErr, errNothing):
-		case errors.Is(hookErr, errUnknownForm):
+		case errors.Is(hookErr, errPing):
+		case errors.Is(hookErr, errUnknownFormat):
 			p.refused = fmt.Errorf("%w: %w", err, hookErr)
 		default:
 			p.refused = hookErr

@@ -82,14 +82,14 @@ const (
 // The grammars of the distribution specification; the first component of a
 // repository may be a host with a port, as our own registry names others.
 var (
-	repositories = grammar.Lazy(`^(?:[a-z0-9.-]+:[0-9]{1,5}/)?[a-z0-9]+(?:(?:\.|_|__|-+)[a-z0-9]+)*(?:/[a-z0-9]+(?:(?:\.|_|__|-+)[a-z0-9]+)*)*$`)
-	tags         = grammar.Lazy(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
-	digests      = grammar.Lazy(`^[a-z0-9]+(?:[+._-][a-z0-9]+)*:[a-zA-Z0-9=_-]+$`)
+	repositoryRegexp = grammar.New(`^(?:[a-z0-9.-]+:[0-9]{1,5}/)?[a-z0-9]+(?:(?:\.|_|__|-+)[a-z0-9]+)*(?:/[a-z0-9]+(?:(?:\.|_|__|-+)[a-z0-9]+)*)*$`)
+	tagRegexp        = grammar.New(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
+	digestRegexp     = grammar.New(`^[a-z0-9]+(?:[+._-][a-z0-9]+)*:[a-zA-Z0-9=_-]+$`)
 )
 
 func checkRepository(name string) error {
-	if len(name) > maxRepository || !repositories().MatchString(name) {
-		return fmt.Errorf("%q is not the name of a repository", brief(name))
+	if len(name) > maxRepository || !repositoryRegexp().MatchString(name) {
+		return fmt.Errorf("%q is not the name of a repository", excerpt(name))
 	}
 	return nil
 }
@@ -109,7 +109,7 @@ func (e *Event) check() error {
 	switch e.Action {
 	case answers.ActionPush, answers.ActionPull, answers.ActionMount, answers.ActionDelete:
 	default:
-		return fmt.Errorf("action %q is unknown", brief(e.Action))
+		return fmt.Errorf("action %q is unknown", excerpt(e.Action))
 	}
 	if len(e.ID) > maxID {
 		return errors.New("the id is too long")
@@ -122,8 +122,8 @@ func (e *Event) check() error {
 			return err
 		}
 	}
-	if t.Tag != "" && !tags().MatchString(t.Tag) {
-		return fmt.Errorf("%q is not a tag", brief(t.Tag))
+	if t.Tag != "" && !tagRegexp().MatchString(t.Tag) {
+		return fmt.Errorf("%q is not a tag", excerpt(t.Tag))
 	}
 	if err := checkContent(t.MediaType, t.Digest, t.Size); err != nil {
 		return err
@@ -139,38 +139,38 @@ func (e *Event) check() error {
 			return fmt.Errorf("reference %d: %w", i, err)
 		}
 	}
-	e.tidy()
+	e.sanitize()
 	return nil
 }
 
 func checkContent(mediaType, digest string, size int64) error {
 	switch {
 	case len(mediaType) > maxMediaType || !printable(mediaType):
-		return fmt.Errorf("%q is not a media type", brief(mediaType))
-	case digest != "" && (len(digest) > maxDigest || !digests().MatchString(digest)):
-		return fmt.Errorf("%q is not a digest", brief(digest))
+		return fmt.Errorf("%q is not a media type", excerpt(mediaType))
+	case digest != "" && (len(digest) > maxDigest || !digestRegexp().MatchString(digest)):
+		return fmt.Errorf("%q is not a digest", excerpt(digest))
 	case size < 0:
 		return fmt.Errorf("size %d", size)
 	}
 	return nil
 }
 
-func (e *Event) tidy() {
-	e.ID = text(e.ID, maxID)
+func (e *Event) sanitize() {
+	e.ID = sanitizeLine(e.ID, maxID)
 	if e.Timestamp = e.Timestamp.UTC(); e.Timestamp.Year() < 2000 || e.Timestamp.Year() > 9998 {
 		e.Timestamp = time.Time{} // whoever receives it sets it
 	}
-	e.Target.URL = text(e.Target.URL, maxURL)
+	e.Target.URL = sanitizeLine(e.Target.URL, maxURL)
 	for _, s := range []*string{
 		&e.Request.ID, &e.Request.Addr, &e.Request.Host, &e.Request.Method, &e.Request.UserAgent,
 		&e.Actor.Name, &e.Source.Addr, &e.Source.InstanceID,
 	} {
-		*s = text(*s, maxText)
+		*s = sanitizeLine(*s, maxText)
 	}
 }
 
-// text makes one line of a text that somebody chose, of at most max bytes.
-func text(s string, max int) string {
+// sanitizeLine makes one line of a text that somebody chose, of at most max bytes.
+func sanitizeLine(s string, max int) string {
 	s = strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {
 			return r
@@ -190,8 +190,8 @@ func printable(s string) bool {
 	return !strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r > '~' })
 }
 
-// brief is what of a text goes into a reason.
-func brief(s string) string { return text(s, 64) }
+// excerpt is what of a text goes into a reason.
+func excerpt(s string) string { return sanitizeLine(s, 64) }
 
 // size is that of the content.
 func (t Target) size() int64 {
@@ -208,7 +208,7 @@ func (t Target) tag() string {
 		return t.Tag
 	}
 	ref := manifestIn(t.URL)
-	if strings.Contains(ref, ":") || !tags().MatchString(ref) {
+	if strings.Contains(ref, ":") || !tagRegexp().MatchString(ref) {
 		return ""
 	}
 	return ref
@@ -231,23 +231,23 @@ func manifestIn(link string) string {
 type kind int
 
 const (
-	aBlob kind = iota
-	aManifest
-	anIndex
+	kindBlob kind = iota
+	kindManifest
+	kindIndex
 )
 
 func (t Target) kind() kind {
 	switch mediaType, _, _ := strings.Cut(t.MediaType, ";"); strings.TrimSpace(mediaType) {
 	case "application/vnd.oci.image.index.v1+json", "application/vnd.docker.distribution.manifest.list.v2+json":
-		return anIndex
+		return kindIndex
 	case "application/vnd.oci.image.manifest.v1+json", "application/vnd.oci.artifact.manifest.v1+json",
 		"application/vnd.docker.distribution.manifest.v2+json",
 		"application/vnd.docker.distribution.manifest.v1+json", "application/vnd.docker.distribution.manifest.v1+prettyjws":
-		return aManifest
+		return kindManifest
 	case "", "application/json":
 		if t.Tag != "" || manifestIn(t.URL) != "" {
-			return aManifest
+			return kindManifest
 		}
 	}
-	return aBlob
+	return kindBlob
 }

@@ -235,7 +235,7 @@ func TestCrashWhileSending(t *testing.T) {
 			if !slices.Equal(got, want) {
 				t.Fatalf("transaction %d, applied %v: %q came, want %q", n, applied, got, want)
 			}
-			if again := len(k.got) - len(got); again > 2*page { // for the failure, and for being stopped
+			if again := len(k.got) - len(got); again > 2*deliveryPageSize { // for the failure, and for being stopped
 				t.Errorf("transaction %d, applied %v: %d came twice", n, applied, again)
 			}
 			k.Close()

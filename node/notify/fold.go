@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/answers"
 )
 
-// fold counts an event.
-func (b *batch) fold(it item, key string) error {
+// count counts an event.
+func (b *batch) count(it item, key string) error {
 	e := it.event
 	r, err := b.repository(e.Target.Repository)
 	if err != nil {
@@ -17,14 +17,14 @@ func (b *batch) fold(it item, key string) error {
 	}
 	switch e.Action {
 	case answers.ActionDelete:
-		return b.foldDelete(r, e)
+		return b.countDelete(r, e)
 	case answers.ActionMount:
 		r.Mounts++
 		return nil
 	case answers.ActionPush:
-		return b.foldPush(r, e)
+		return b.countPush(r, e)
 	}
-	return b.foldPull(r, it, key)
+	return b.countPull(r, it, key)
 }
 
 // repository gives the record of a repository, a new one if there is room.
@@ -44,7 +44,7 @@ func (b *batch) repository(name string) (*repoRecord, error) {
 }
 
 func (b *batch) day(r *repoRecord, t time.Time) (*dayRecord, error) {
-	d, found, err := b.days.get(b.tx, of(r.Name, day(t)))
+	d, found, err := b.days.get(b.tx, repoSubkey(r.Name, day(t)))
 	if err == nil && !found {
 		b.size += 512
 		d.Day = day(t)
@@ -54,12 +54,12 @@ func (b *batch) day(r *repoRecord, t time.Time) (*dayRecord, error) {
 }
 
 func (b *batch) tag(r *repoRecord, name string) (*tagRecord, error) {
-	t, found, err := b.tags.get(b.tx, of(r.Name, name))
+	t, found, err := b.tags.get(b.tx, repoSubkey(r.Name, name))
 	if err == nil && !found {
 		b.size += 768
 		t.Tag = name
 		r.Tags++
-		b.full[r.Name] = b.full[r.Name] || over(r.Tags, b.s.cfg.Tags)
+		b.full[r.Name] = b.full[r.Name] || needsTrim(r.Tags, b.s.cfg.Tags)
 	}
 	return t, err
 }
@@ -69,7 +69,7 @@ func (b *batch) actor(r *repoRecord, name string, t time.Time, pushes, pulls int
 	if name == "" {
 		return nil
 	}
-	a, found, err := b.actors.get(b.tx, of(r.Name, name))
+	a, found, err := b.actors.get(b.tx, repoSubkey(r.Name, name))
 	if err != nil {
 		return err
 	}
@@ -77,20 +77,20 @@ func (b *batch) actor(r *repoRecord, name string, t time.Time, pushes, pulls int
 		b.size += 1024
 		a.Name = name
 		r.Actors++
-		b.full[r.Name] = b.full[r.Name] || over(r.Actors, b.s.cfg.Actors)
+		b.full[r.Name] = b.full[r.Name] || needsTrim(r.Actors, b.s.cfg.Actors)
 	}
 	a.Pushes, a.Pulls = a.Pushes+pushes, max(a.Pulls+pulls, 0)
-	earlier(&a.First, t)
-	later(&a.Last, t)
+	setIfEarlier(&a.First, t)
+	setIfLater(&a.Last, t)
 	return nil
 }
 
-func (b *batch) foldPush(r *repoRecord, e Event) error {
+func (b *batch) countPush(r *repoRecord, e Event) error {
 	d, err := b.day(r, e.Timestamp)
 	if err != nil {
 		return err
 	}
-	if e.Target.kind() == aBlob {
+	if e.Target.kind() == kindBlob {
 		r.BytesPushed += e.Target.size()
 		d.BytesPushed += e.Target.size()
 		return nil
@@ -102,8 +102,8 @@ func (b *batch) foldPush(r *repoRecord, e Event) error {
 	}
 	r.Pushes++
 	d.Pushes++
-	earlier(&r.FirstPush, e.Timestamp)
-	later(&r.LastPush, e.Timestamp)
+	setIfEarlier(&r.FirstPush, e.Timestamp)
+	setIfLater(&r.LastPush, e.Timestamp)
 	t, err := b.tag(r, name)
 	if err != nil {
 		return err
@@ -115,10 +115,10 @@ func (b *batch) foldPush(r *repoRecord, e Event) error {
 	return b.actor(r, e.Actor.Name, e.Timestamp, 1, 0)
 }
 
-func (b *batch) foldPull(r *repoRecord, it item, key string) error {
+func (b *batch) countPull(r *repoRecord, it item, key string) error {
 	e := it.event
 	head := isHead(e)
-	if e.Target.kind() == aBlob {
+	if e.Target.kind() == kindBlob {
 		if head {
 			return nil
 		}
@@ -130,45 +130,45 @@ func (b *batch) foldPull(r *repoRecord, it item, key string) error {
 		d.BytesPulled += e.Target.size()
 		return nil
 	}
-	a := ask{
+	a := manifestRequest{
 		Time: e.Timestamp, ID: key[:12], Kind: e.Target.kind(), Head: head,
 		Digest: e.Target.Digest, Tag: e.Target.tag(), Actor: e.Actor.Name,
 	}
-	if a.Kind == anIndex {
-		a.Kids = kids(e.Target.References)
+	if a.Kind == kindIndex {
+		a.Kids = childKeys(e.Target.References)
 	}
-	changes, err := b.ask(of(r.Name, client(e)), a, it.own)
+	changes, err := b.addRequest(repoSubkey(r.Name, clientKey(e)), a, it.own)
 	if err != nil {
 		return err
 	}
 	if !head {
-		earlier(&r.FirstPull, e.Timestamp)
-		later(&r.LastPull, e.Timestamp)
+		setIfEarlier(&r.FirstPull, e.Timestamp)
+		setIfLater(&r.LastPull, e.Timestamp)
 	}
 	for _, c := range changes {
-		if err := b.pulled(r, c); err != nil {
+		if err := b.adjustPulls(r, c); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// ask puts a request for a manifest into the window of its client. Those of our own
+// addRequest puts a request for a manifest into the window of its client. Those of our own
 // registry come in order.
-func (b *batch) ask(key string, a ask, inOrder bool) ([]change, error) {
+func (b *batch) addRequest(key string, a manifestRequest, inOrder bool) ([]pullDelta, error) {
 	_, seen := b.windows.vals[key]
 	w, found, err := b.windows.get(b.tx, key)
 	if err != nil {
 		return nil, err
 	}
 	if !seen {
-		b.queued[key] = w.place()
+		b.queued[key] = w.queueTime()
 		b.size += 512 + 384*len(w.Asks)
 	}
 	had := len(w.Asks)
 	changes := w.add(a)
 	if inOrder {
-		w.settle()
+		w.compact()
 	}
 	b.size += 384 * max(len(w.Asks)-had, 0)
 	if !found {
@@ -182,17 +182,17 @@ func (b *batch) ask(key string, a ask, inOrder bool) ([]change, error) {
 func (b *batch) queueWindows() error {
 	for key, was := range b.queued {
 		w := b.windows.vals[key]
-		if now := w.newest(); !was.IsZero() && now.Sub(was).Abs() < requeue {
+		if now := w.newest(); !was.IsZero() && now.Sub(was).Abs() < requeueAfter {
 			w.Queued = was
 		} else {
 			w.Queued = now
-			if err := b.tx.Set(windowQueue+queued(now, key), nil); err != nil {
+			if err := b.tx.Set(windowQueue+windowQueueKey(now, key), nil); err != nil {
 				return fmt.Errorf("writing a client: %w", err)
 			}
 			if was.IsZero() {
 				continue
 			}
-			if err := b.tx.Delete(windowQueue + queued(was, key)); err != nil {
+			if err := b.tx.Delete(windowQueue + windowQueueKey(was, key)); err != nil {
 				return fmt.Errorf("writing a client: %w", err)
 			}
 		}
@@ -201,30 +201,32 @@ func (b *batch) queueWindows() error {
 	return nil
 }
 
-func queued(t time.Time, key string) string { return number(uint64(max(t.UnixNano(), 0))) + " " + key }
+func windowQueueKey(t time.Time, key string) string {
+	return seqKey(uint64(max(t.UnixNano(), 0))) + " " + key
+}
 
-// pulled counts a request that is a pull, or no longer one.
-func (b *batch) pulled(r *repoRecord, c change) error {
-	d, err := b.day(r, c.ask.Time)
+// adjustPulls counts a request that is a pull, or no longer one.
+func (b *batch) adjustPulls(r *repoRecord, c pullDelta) error {
+	d, err := b.day(r, c.request.Time)
 	if err != nil {
 		return err
 	}
-	r.Pulls = max(r.Pulls+c.by, 0)
-	d.Pulls = max(d.Pulls+c.by, 0)
-	if c.ask.As != "" {
-		t, err := b.tag(r, c.ask.As)
+	r.Pulls = max(r.Pulls+c.delta, 0)
+	d.Pulls = max(d.Pulls+c.delta, 0)
+	if c.request.As != "" {
+		t, err := b.tag(r, c.request.As)
 		if err != nil {
 			return err
 		}
-		t.Pulls = max(t.Pulls+c.by, 0)
-		later(&t.LastPull, c.ask.Time)
+		t.Pulls = max(t.Pulls+c.delta, 0)
+		setIfLater(&t.LastPull, c.request.Time)
 	}
-	return b.actor(r, c.ask.Actor, c.ask.Time, 0, c.by)
+	return b.actor(r, c.request.Actor, c.request.Time, 0, c.delta)
 }
 
-// foldDelete notes what is gone. What was counted stays: that a blob or a tag was
+// countDelete notes what is gone. What was counted stays: that a blob or a tag was
 // deleted does not undo that it was pulled.
-func (b *batch) foldDelete(r *repoRecord, e Event) error {
+func (b *batch) countDelete(r *repoRecord, e Event) error {
 	d, err := b.day(r, e.Timestamp)
 	if err != nil {
 		return err
@@ -236,17 +238,17 @@ func (b *batch) foldDelete(r *repoRecord, e Event) error {
 		if err != nil {
 			return err
 		}
-		later(&t.Deleted, e.Timestamp)
+		setIfLater(&t.Deleted, e.Timestamp)
 		return nil
 	}
 	if e.Target.Digest == "" {
-		later(&r.Deleted, e.Timestamp)
+		setIfLater(&r.Deleted, e.Timestamp)
 	}
 	if err := b.tags.flush(b.tx); err != nil { // for Each to see them
 		return err
 	}
 	var gone []string
-	for name, value := range b.tx.Each(tagPrefix+of(r.Name, ""), "") {
+	for name, value := range b.tx.Each(tagPrefix+repoSubkey(r.Name, ""), "") {
 		if e.Target.Digest == "" || strings.Contains(string(value), e.Target.Digest) {
 			gone = append(gone, name)
 		}
@@ -261,7 +263,7 @@ func (b *batch) foldDelete(r *repoRecord, e Event) error {
 		}
 		b.size += 512
 		if (e.Target.Digest == "" || t.Digest == e.Target.Digest) && !t.LastPush.After(e.Timestamp) {
-			later(&t.Deleted, e.Timestamp)
+			setIfLater(&t.Deleted, e.Timestamp)
 		}
 	}
 	return nil

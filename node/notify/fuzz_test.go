@@ -34,7 +34,7 @@ func FuzzEnvelope(f *testing.F) {
 				t.Errorf("odd: %q", o)
 			}
 		}
-		single := readPosted(body).single
+		single := parsePayload(body).single
 		if len(events) == 0 && len(odds) == 0 && !single {
 			var v struct {
 				Events []json.RawMessage `json:"events"`

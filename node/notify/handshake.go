@@ -34,14 +34,14 @@ func validationCode(body []byte) string {
 	return events[0].Data.ValidationCode
 }
 
-func answerValidation(w http.ResponseWriter, code string) {
+func writeValidation(w http.ResponseWriter, code string) {
 	w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(w).Encode(map[string]string{"validationResponse": code}) // a sender that went away asks again
 }
 
-// shakeHands answers OPTIONS. It needs no token, which the events need all the same: the handshake
+// handleHandshake answers OPTIONS. It needs no token, which the events need all the same: the handshake
 // protects others from events that they did not ask for.
-func shakeHands(w http.ResponseWriter, r *http.Request) {
+func handleHandshake(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Allow", http.MethodPost)
 	if origin := strings.TrimSpace(r.Header.Get("WebHook-Request-Origin")); origin != "" && len(origin) <= maxCode {
 		w.Header().Set("WebHook-Allowed-Origin", origin)

@@ -25,8 +25,8 @@ import (
 //   - https://docs.github.com/en/webhooks/webhook-events-and-payloads#registry_package
 //   - https://learn.microsoft.com/en-us/azure/container-registry/container-registry-webhook-reference
 //   - https://docs.aws.amazon.com/AmazonECR/latest/userguide/ecr-eventbridge.html
-func services() []service {
-	return []service{
+func webhookFormats() []webhookFormat {
+	return []webhookFormat{
 		{"event_data", "Harbor", readHarbor},
 		{"push_data", "Docker Hub", readDockerHub},
 		{"docker_url", "Quay", readQuay},
@@ -38,15 +38,15 @@ func services() []service {
 	}
 }
 
-type service struct {
+type webhookFormat struct {
 	field, name string
 	read        func(body []byte) ([]Event, error)
 }
 
 var (
-	errUnknownForm = errors.New("its format is unknown: use the notifications of distribution, GitLab, Harbor, Quay, Docker Hub, GitHub, Gitea, Azure Container Registry or Amazon ECR")
-	// errNothing: a service tries whether anybody is there.
-	errNothing = errors.New("there is nothing to count in it")
+	errUnknownFormat = errors.New("its format is unknown: use the notifications of distribution, GitLab, Harbor, Quay, Docker Hub, GitHub, Gitea, Azure Container Registry or Amazon ECR")
+	// errPing: a service tries whether anybody is there.
+	errPing = errors.New("there is nothing to count in it")
 )
 
 // readHook reads what one of the services posts. What tells of no push, pull or deletion
@@ -62,7 +62,7 @@ func readHook(body []byte) ([]Event, error) {
 		several = []json.RawMessage{body}
 	}
 	if len(several) == 0 || len(several) > maxEvents {
-		return nil, errUnknownForm
+		return nil, errUnknownFormat
 	}
 	var events []Event
 	for _, one := range several {
@@ -78,12 +78,12 @@ func readHook(body []byte) ([]Event, error) {
 func readNotice(body []byte) ([]Event, error) {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(body, &fields); err != nil {
-		return nil, errUnknownForm
+		return nil, errUnknownFormat
 	}
 	if fields["zen"] != nil || string(fields["action"]) == `"ping"` {
-		return nil, errNothing
+		return nil, errPing
 	}
-	for _, s := range services() {
+	for _, s := range webhookFormats() {
 		if fields[s.field] == nil {
 			continue
 		}
@@ -98,16 +98,16 @@ func readNotice(body []byte) ([]Event, error) {
 		}
 		return events, nil
 	}
-	return nil, errUnknownForm
+	return nil, errUnknownFormat
 }
 
 // notCounted tells what a notification is about, where that is no image that came or went.
 func notCounted(what string) error {
-	return fmt.Errorf("%q is not counted: only pushes, pulls and deletions of images are", brief(what))
+	return fmt.Errorf("%q is not counted: only pushes, pulls and deletions of images are", excerpt(what))
 }
 
-// told makes an event of what a service told. A tag may be a digest in its place.
-func told(action, repository, tag, digest string) Event {
+// webhookEvent makes an event of what a service told. A tag may be a digest in its place.
+func webhookEvent(action, repository, tag, digest string) Event {
 	if strings.Contains(tag, ":") {
 		tag, digest = "", tag
 	}
@@ -160,7 +160,7 @@ func (d harborData) events(kind, operator string, at time.Time) ([]Event, error)
 	}
 	var events []Event
 	for _, r := range d.Resources {
-		e := told(action, name, r.Tag, r.Digest)
+		e := webhookEvent(action, name, r.Tag, r.Digest)
 		e.Actor.Name, e.Timestamp = operator, at
 		events = append(events, e)
 	}
@@ -240,7 +240,7 @@ func readDockerHub(body []byte) ([]Event, error) {
 	if err := json.Unmarshal(body, &n); err != nil {
 		return nil, err
 	}
-	e := told(answers.ActionPush, n.Repository.Name, n.Push.Tag, "")
+	e := webhookEvent(answers.ActionPush, n.Repository.Name, n.Push.Tag, "")
 	e.Actor.Name, e.Timestamp = n.Push.Pusher, unixTime(n.Push.Time)
 	return []Event{e}, nil
 }
@@ -266,7 +266,7 @@ func readQuay(body []byte) ([]Event, error) {
 	}
 	var events []Event
 	for _, tag := range names {
-		events = append(events, told(answers.ActionPush, n.Repository, tag, ""))
+		events = append(events, webhookEvent(answers.ActionPush, n.Repository, tag, ""))
 	}
 	return events, nil
 }
@@ -294,7 +294,7 @@ func readECR(body []byte) ([]Event, error) {
 	case n.Detail.Result != "" && n.Detail.Result != "SUCCESS":
 		return nil, notCounted("an action that ended in " + n.Detail.Result)
 	}
-	e := told(action, n.Detail.Repository, n.Detail.Tag, n.Detail.Digest)
+	e := webhookEvent(action, n.Detail.Repository, n.Detail.Tag, n.Detail.Digest)
 	e.ID, e.Timestamp = n.ID, n.Time
 	return []Event{e}, nil
 }

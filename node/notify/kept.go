@@ -11,8 +11,8 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// maxKeptPage bounds a page of events; each of them has up to 32 KiB.
-const maxKeptPage = 100
+// maxEventsPage bounds a page of events; each of them has up to 32 KiB.
+const maxEventsPage = 100
 
 // KeptEvents gives a page of the events that were put aside or given up, the oldest
 // first; those given up by endpoint.
@@ -24,11 +24,11 @@ func (s *Service) KeptEvents(_ context.Context, req answers.KeptEventsRequest) (
 	case answers.DeadEvents:
 		prefix, read = deadPrefix, readDead
 	default:
-		return page, fmt.Errorf("%w: events are %s or %s, not %q", problem.ErrBadRequest, answers.OddEvents, answers.DeadEvents, text(req.Kind, 64))
+		return page, fmt.Errorf("%w: events are %s or %s, not %q", problem.ErrBadRequest, answers.OddEvents, answers.DeadEvents, sanitizeLine(req.Kind, 64))
 	}
 	limit := req.Limit
-	if limit <= 0 || limit > maxKeptPage {
-		limit = maxKeptPage
+	if limit <= 0 || limit > maxEventsPage {
+		limit = maxEventsPage
 	}
 	err := s.bucket.View(func(tx kv.Txn) error {
 		for key, value := range tx.Each(prefix, req.After) {
@@ -56,7 +56,7 @@ func (s *Service) KeptEvents(_ context.Context, req answers.KeptEventsRequest) (
 func readOdd(_ string, value []byte) answers.KeptEvent {
 	var r oddRecord
 	if err := json.Unmarshal(value, &r); err != nil {
-		return damaged
+		return damagedEvent
 	}
 	raw := json.RawMessage(r.Raw)
 	if !json.Valid(raw) { // or cut off
@@ -66,12 +66,12 @@ func readOdd(_ string, value []byte) answers.KeptEvent {
 }
 
 func readDead(key string, value []byte) answers.KeptEvent {
-	var l letter
+	var l deadLetter
 	if err := json.Unmarshal(value, &l); err != nil {
-		return damaged
+		return damagedEvent
 	}
 	endpoint, _, _ := strings.Cut(key, " ")
 	return answers.KeptEvent{At: l.Given, Endpoint: endpoint, Reason: l.Reason, Event: l.Event}
 }
 
-var damaged = answers.KeptEvent{Reason: "its record is damaged", Event: json.RawMessage("null")}
+var damagedEvent = answers.KeptEvent{Reason: "its record is damaged", Event: json.RawMessage("null")}

@@ -34,17 +34,17 @@ func TestKeptEvents(t *testing.T) {
 	s := open(t, &kv.Mem{}, Config{})
 	err := s.bucket.Update(func(tx kv.Txn) error {
 		return errors.Join(
-			save(tx, deadPrefix+of("a", number(9)), letter{noon, "it answers 400", []byte(`{"id":"1"}`)}),
-			save(tx, deadPrefix+of("b", number(3)), letter{noon, "too old", []byte(`"cut off"`)}),
-			tx.Set(deadPrefix+of("b", number(4)), []byte("<damaged>")),
-			save(tx, quarantinePrefix+number(1), oddRecord{noon, "no JSON", []byte("<xml>")}),
+			save(tx, deadPrefix+repoSubkey("a", seqKey(9)), deadLetter{noon, "it answers 400", []byte(`{"id":"1"}`)}),
+			save(tx, deadPrefix+repoSubkey("b", seqKey(3)), deadLetter{noon, "too old", []byte(`"cut off"`)}),
+			tx.Set(deadPrefix+repoSubkey("b", seqKey(4)), []byte("<damaged>")),
+			save(tx, quarantinePrefix+seqKey(1), oddRecord{noon, "no JSON", []byte("<xml>")}),
 		)
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	dead := keptEvents(t, s, answers.DeadEvents)
-	if len(dead) != 3 || dead[0].Endpoint != "a" || string(dead[0].Event) != `{"id":"1"}` || dead[0].ID != of("a", number(9)) ||
+	if len(dead) != 3 || dead[0].Endpoint != "a" || string(dead[0].Event) != `{"id":"1"}` || dead[0].ID != repoSubkey("a", seqKey(9)) ||
 		dead[1].Reason != "too old" || dead[2].Reason != "its record is damaged" || string(dead[2].Event) != "null" {
 		t.Errorf("dead letters: %+v", dead)
 	}

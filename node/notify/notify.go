@@ -28,7 +28,7 @@ type Service struct {
 	mu      sync.Mutex
 	waiting []*job // for the next group
 	busy    bool   // somebody writes
-	pulls   gathered
+	pulls   pullBuffer
 
 	counts counts
 }
@@ -47,7 +47,7 @@ func New(cfg Config, bucket kv.Bucket, log *slog.Logger) (*Service, error) {
 		cfg: cfg.withDefaults(), log: log.With("component", "notify"), bucket: bucket, instance: rand.Text(),
 		bodies: semaphore.NewWeighted(8 * MaxBody),
 	}
-	s.pulls = newGathered(s.cfg)
+	s.pulls = newPullBuffer(s.cfg)
 	for _, e := range cfg.Endpoints {
 		ep, err := newEndpoint(e.withDefaults())
 		if err != nil {
@@ -65,7 +65,7 @@ func (s *Service) Run(ctx context.Context) error {
 	}
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
-		s.writePulls(ctx)
+		s.runPullWriter(ctx)
 		return nil
 	})
 	for _, ep := range s.endpoints {
@@ -80,7 +80,7 @@ func (s *Service) Run(ctx context.Context) error {
 }
 
 // Close writes the pulls that were observed after Run ended.
-func (s *Service) Close() error { return s.countPulls() }
+func (s *Service) Close() error { return s.flushPulls() }
 
 // sleep waits, and tells whether ctx has not ended meanwhile.
 func sleep(ctx context.Context, d time.Duration) bool {

@@ -60,7 +60,7 @@ func (s *Service) event(r answers.RegistryEvent) Event {
 	}
 	if t.URL = r.URL; t.URL == "" && r.Host != "" && t.Digest != "" {
 		what := "manifests"
-		if t.kind() == aBlob {
+		if t.kind() == kindBlob {
 			what = "blobs"
 		}
 		t.URL = strings.Join([]string{"http:/", r.Host, "v2", r.Repository, what, t.Digest}, "/")

@@ -12,8 +12,8 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// box counts what is in an outbox.
-type box struct {
+// outbox counts what is in an outbox.
+type outbox struct {
 	Pending int64  `json:"pending"`
 	Low     uint64 `json:"low"` // no event before this one waits
 	Dropped int64  `json:"dropped"`
@@ -25,8 +25,8 @@ type box struct {
 // it is always less.
 const maxSent = 32 << 10
 
-// post puts an event of our registry into the outboxes.
-func (b *batch) post(e Event) error {
+// addToOutboxes puts an event of our registry into the outboxes.
+func (b *batch) addToOutboxes(e Event) error {
 	refs := e.Target.References
 	e.Target.References = nil
 	plain, err := json.Marshal(e)
@@ -58,7 +58,7 @@ func (b *batch) post(e Event) error {
 }
 
 func (b *batch) enqueue(name string, body []byte) error {
-	o, _, err := b.boxes.get(b.tx, name)
+	o, _, err := b.outboxes.get(b.tx, name)
 	if err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func (b *batch) enqueue(name string, body []byte) error {
 	}
 	o.Pending++
 	b.size += len(body) + 256
-	if err := b.tx.Set(outPrefix+of(name, number(seq)), body); err != nil {
+	if err := b.tx.Set(outPrefix+repoSubkey(name, seqKey(seq)), body); err != nil {
 		return fmt.Errorf("writing an event: %w", err)
 	}
 	for n := 0; o.Pending > int64(b.s.cfg.Outbox) && n < 2; n++ {
@@ -80,8 +80,8 @@ func (b *batch) enqueue(name string, body []byte) error {
 }
 
 // dropOldest makes room in an outbox.
-func dropOldest(tx kv.Txn, name string, o *box) error {
-	for key := range tx.Each(outPrefix+of(name, ""), number(o.Low)) {
+func dropOldest(tx kv.Txn, name string, o *outbox) error {
+	for key := range tx.Each(outPrefix+repoSubkey(name, ""), seqKey(o.Low)) {
 		o.Dropped++
 		return o.remove(tx, name, key)
 	}
@@ -89,8 +89,8 @@ func dropOldest(tx kv.Txn, name string, o *box) error {
 }
 
 // remove takes an event out of an outbox, if it is there.
-func (o *box) remove(tx kv.Txn, name, key string) error {
-	full := outPrefix + of(name, key)
+func (o *outbox) remove(tx kv.Txn, name, key string) error {
+	full := outPrefix + repoSubkey(name, key)
 	if _, err := tx.Get(full); errors.Is(err, kv.ErrNotFound) {
 		return nil // it gave way meanwhile
 	} else if err != nil {
@@ -104,23 +104,23 @@ func (o *box) remove(tx kv.Txn, name, key string) error {
 	return nil
 }
 
-// waits is an event in an outbox.
-type waits struct {
+// pendingEvent is an event in an outbox.
+type pendingEvent struct {
 	key   string
 	event Event
 	raw   []byte
 }
 
-// first gives the first events of an outbox.
-func (s *Service) first(name string, most int) ([]waits, error) {
-	var list []waits
+// peekOutbox gives the first events of an outbox.
+func (s *Service) peekOutbox(name string, most int) ([]pendingEvent, error) {
+	var list []pendingEvent
 	err := s.bucket.View(func(tx kv.Txn) error {
-		var o box
-		if _, err := load(tx, boxPrefix+name, &o); err != nil {
+		var o outbox
+		if _, err := load(tx, outboxPrefix+name, &o); err != nil {
 			return err
 		}
-		for key, raw := range tx.Each(outPrefix+of(name, ""), number(o.Low)) {
-			w := waits{key: key, raw: raw}
+		for key, raw := range tx.Each(outPrefix+repoSubkey(name, ""), seqKey(o.Low)) {
+			w := pendingEvent{key: key, raw: raw}
 			_ = json.Unmarshal(raw, &w.event) // a damaged one is refused by the endpoint, or too old
 			list = append(list, w)
 			if len(list) == most {
@@ -135,21 +135,21 @@ func (s *Service) first(name string, most int) ([]waits, error) {
 	return list, nil
 }
 
-// letter is an event that could not be delivered.
-type letter struct {
+// deadLetter is an event that could not be delivered.
+type deadLetter struct {
 	Given  time.Time       `json:"given_up"`
 	Reason string          `json:"reason"`
 	Event  json.RawMessage `json:"event"`
 }
 
-// settle takes out of an outbox what was delivered, and what was given up.
-func (s *Service) settle(name string, delivered []string, dead []waits, why string) error {
+// ack takes out of an outbox what was delivered, and what was given up.
+func (s *Service) ack(name string, delivered []string, dead []pendingEvent, why string) error {
 	if len(delivered)+len(dead) == 0 {
 		return nil
 	}
 	err := s.bucket.Update(func(tx kv.Txn) error {
-		var o box
-		if _, err := load(tx, boxPrefix+name, &o); err != nil {
+		var o outbox
+		if _, err := load(tx, outboxPrefix+name, &o); err != nil {
 			return err
 		}
 		for _, key := range delivered {
@@ -158,11 +158,11 @@ func (s *Service) settle(name string, delivered []string, dead []waits, why stri
 			}
 		}
 		for _, w := range dead {
-			if err := o.bury(tx, name, w, letter{s.cfg.Now(), why, w.raw}, s.cfg.DeadLetters); err != nil {
+			if err := o.addDeadLetter(tx, name, w, deadLetter{s.cfg.Now(), why, w.raw}, s.cfg.DeadLetters); err != nil {
 				return err
 			}
 		}
-		return save(tx, boxPrefix+name, o)
+		return save(tx, outboxPrefix+name, o)
 	})
 	if err != nil {
 		return fmt.Errorf("emptying an outbox: %w", err)
@@ -170,15 +170,15 @@ func (s *Service) settle(name string, delivered []string, dead []waits, why stri
 	return nil
 }
 
-// bury puts an event among the dead letters.
-func (o *box) bury(tx kv.Txn, name string, w waits, l letter, most int) error {
+// addDeadLetter puts an event among the dead letters.
+func (o *outbox) addDeadLetter(tx kv.Txn, name string, w pendingEvent, l deadLetter, most int) error {
 	if !json.Valid(l.Event) {
 		l.Event, _ = json.Marshal(string(l.Event))
 	}
 	if err := o.remove(tx, name, w.key); err != nil {
 		return err
 	}
-	prefix := deadPrefix + of(name, "")
+	prefix := deadPrefix + repoSubkey(name, "")
 	if err := save(tx, prefix+w.key, l); err != nil {
 		return err
 	}
@@ -206,7 +206,7 @@ func (s *Service) dropOutboxes() error {
 	for _, ep := range s.endpoints {
 		configured[ep.Name] = true
 	}
-	for _, prefix := range []string{outPrefix, deadPrefix, boxPrefix} {
+	for _, prefix := range []string{outPrefix, deadPrefix, outboxPrefix} {
 		for more := true; more; {
 			more = false
 			err := s.bucket.Update(func(tx kv.Txn) error {

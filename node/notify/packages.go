@@ -9,9 +9,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/answers"
 )
 
-// packaged is an image among the packages of GitHub, which tells of its version, or of
+// packagePayload is an image among the packages of GitHub, which tells of its version, or of
 // Gitea and Forgejo, which are a version each.
-type packaged struct {
+type packagePayload struct {
 	ID        json.Number `json:"id"`
 	Name      string      `json:"name"`
 	Namespace string      `json:"namespace"`
@@ -40,9 +40,9 @@ type packaged struct {
 
 func readPackage(body []byte) ([]Event, error) {
 	var n struct {
-		Action   string    `json:"action"`
-		Registry *packaged `json:"registry_package"`
-		Package  *packaged `json:"package"`
+		Action   string          `json:"action"`
+		Registry *packagePayload `json:"registry_package"`
+		Package  *packagePayload `json:"package"`
 		Sender   struct {
 			Login string `json:"login"`
 		} `json:"sender"`
@@ -74,14 +74,14 @@ func readPackage(body []byte) ([]Event, error) {
 	return []Event{e}, nil
 }
 
-func (p *packaged) event(action string) Event {
+func (p *packagePayload) event(action string) Event {
 	owner := p.Owner.Login
 	if p.Namespace != "" {
 		owner = p.Namespace
 	}
 	name := owner + "/" + p.Name
 	if p.Type != "" {
-		e := told(action, name, p.Version, "")
+		e := webhookEvent(action, name, p.Version, "")
 		e.ID, e.Timestamp = idOf(p.ID.String(), "gitea", action, p.Created.Format(time.RFC3339)), p.Created
 		return e
 	}
@@ -91,7 +91,7 @@ func (p *packaged) event(action string) Event {
 		path, _, _ = strings.Cut(path, "@")
 		name, _, _ = strings.Cut(path, ":")
 	}
-	e := told(action, name, v.Metadata.Tag.Name, v.Metadata.Tag.Digest)
+	e := webhookEvent(action, name, v.Metadata.Tag.Name, v.Metadata.Tag.Digest)
 	switch byDigest := strings.Contains(v.Version, ":"); {
 	case byDigest && e.Target.Digest == "":
 		e.Target.Digest = v.Version

@@ -14,37 +14,37 @@ import (
 // statistics finds all of them.
 
 const (
-	// gatherFor is how long pulls wait to be written with others, and tellAfter the
+	// flushDelay is how long pulls wait to be written with others, and notifyDelay the
 	// same where an endpoint is told of them.
-	gatherFor = time.Minute
-	tellAfter = time.Second
-	// manyPulls are written at once.
-	manyPulls = 2000
+	flushDelay  = time.Minute
+	notifyDelay = time.Second
+	// flushThreshold are written at once.
+	flushThreshold = 2000
 )
 
-// gathered are events of our registry that are not written yet.
-type gathered struct {
-	items  []item
-	count  uint64 // of all that ever were in it
-	wait   time.Duration
-	many   int
-	first  chan struct{} // has an element once there is an event
-	hurry  chan struct{} // has one when they are to be written now
-	noRefs bool          // nobody is told what a manifest refers to
+// pullBuffer are events of our registry that are not written yet.
+type pullBuffer struct {
+	items     []item
+	count     uint64 // of all that ever were in it
+	wait      time.Duration
+	threshold int
+	nonEmpty  chan struct{} // has an element once there is an event
+	flushNow  chan struct{} // has one when they are to be written now
+	noRefs    bool          // nobody is told what a manifest refers to
 }
 
-func newGathered(cfg Config) gathered {
-	g := gathered{wait: gatherFor, many: max(min(manyPulls, cfg.Pulls/2), 1), first: make(chan struct{}, 1), hurry: make(chan struct{}, 1), noRefs: true}
+func newPullBuffer(cfg Config) pullBuffer {
+	g := pullBuffer{wait: flushDelay, threshold: max(min(flushThreshold, cfg.Pulls/2), 1), nonEmpty: make(chan struct{}, 1), flushNow: make(chan struct{}, 1), noRefs: true}
 	for _, ep := range cfg.Endpoints {
 		if !ep.Disabled && !slices.Contains(ep.IgnoredActions, answers.ActionPull) {
-			g.wait = tellAfter
+			g.wait = notifyDelay
 		}
 		g.noRefs = g.noRefs && !ep.References
 	}
 	return g
 }
 
-func (g *gathered) take() []item {
+func (g *pullBuffer) drain() []item {
 	items := g.items
 	g.items = nil
 	return items
@@ -54,7 +54,7 @@ func (g *gathered) take() []item {
 // time.
 func (s *Service) queue(it item) {
 	g := &s.pulls
-	if g.noRefs && it.event.Target.kind() != anIndex {
+	if g.noRefs && it.event.Target.kind() != kindIndex {
 		it.event.Target.References = nil
 	}
 	s.mu.Lock()
@@ -68,15 +68,15 @@ func (s *Service) queue(it item) {
 		it.number = g.count
 	}
 	g.items = append(g.items, it)
-	wake(g.first)
-	if it.tried || len(g.items) >= g.many {
-		wake(g.hurry)
+	wake(g.nonEmpty)
+	if it.tried || len(g.items) >= g.threshold {
+		wake(g.flushNow)
 	}
 }
 
-// putBack queues pulls again that were not written, before those that came
+// requeuePulls queues pulls again that were not written, before those that came
 // meanwhile.
-func (s *Service) putBack(pulls []item) {
+func (s *Service) requeuePulls(pulls []item) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	all := slices.Concat(pulls, s.pulls.items)
@@ -87,8 +87,8 @@ func (s *Service) putBack(pulls []item) {
 	s.pulls.items = all
 }
 
-// countPulls writes those that wait, if there are any.
-func (s *Service) countPulls() error {
+// flushPulls writes those that wait, if there are any.
+func (s *Service) flushPulls() error {
 	s.mu.Lock()
 	n := len(s.pulls.items)
 	s.mu.Unlock()
@@ -98,36 +98,36 @@ func (s *Service) countPulls() error {
 	return s.commit(&job{})
 }
 
-// writePulls writes the pulls that wait, and at the end of ctx the last ones.
-func (s *Service) writePulls(ctx context.Context) {
+// runPullWriter writes the pulls that wait, and at the end of ctx the last ones.
+func (s *Service) runPullWriter(ctx context.Context) {
 	for ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
 			continue
-		case <-s.pulls.first:
+		case <-s.pulls.nonEmpty:
 		}
 		select {
 		case <-ctx.Done():
 			continue
-		case <-s.pulls.hurry:
+		case <-s.pulls.flushNow:
 		case <-time.After(s.pulls.wait):
 		}
-		if err := s.countPulls(); err != nil {
+		if err := s.flushPulls(); err != nil {
 			s.log.Warn("cannot count pulls yet", "err", err)
 			sleep(ctx, time.Second)
-			wake(s.pulls.first)
-			wake(s.pulls.hurry)
+			wake(s.pulls.nonEmpty)
+			wake(s.pulls.flushNow)
 		}
 	}
-	if err := s.countPulls(); err != nil {
+	if err := s.flushPulls(); err != nil {
 		s.log.Warn("cannot count the last pulls", "err", err)
 	}
 }
 
-// lookAt has the statistics complete for whoever reads them. Where nothing can be
+// flushForRead has the statistics complete for whoever reads them. Where nothing can be
 // written they are as they were.
-func (s *Service) lookAt() {
-	if err := s.countPulls(); err != nil {
+func (s *Service) flushForRead() {
+	if err := s.flushPulls(); err != nil {
 		s.log.Warn("cannot count pulls yet", "err", err)
 	}
 }

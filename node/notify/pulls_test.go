@@ -68,7 +68,7 @@ func TestPullsAreWrittenTogether(t *testing.T) {
 				if each := b.bytes / pulls; each > 300 {
 					t.Errorf("%d bytes each", each)
 				}
-				if b.transactions > 2*pulls/manyPulls+10 {
+				if b.transactions > 2*pulls/flushThreshold+10 {
 					t.Errorf("%d transactions", b.transactions)
 				}
 				d := detail(t, open(t, b, Config{Now: time.Now}), "me/app")
@@ -99,16 +99,16 @@ func TestPullsThatWait(t *testing.T) {
 			t.Errorf("%d pulls, want 1", d.Pulls)
 		}
 		pullOf(s, 1, time.Now())
-		time.Sleep(gatherFor + time.Second)
+		time.Sleep(flushDelay + time.Second)
 		if page, err := s.Repositories(t.Context(), answers.StatsRequest{}); err != nil || b.transactions != before+2 || page.Repositories[0].Pulls != 2 {
 			t.Errorf("after a minute: %d transactions, %+v, %v", b.transactions-before, page, err)
 		}
 	})
 	told := []Endpoint{{Name: "x", URL: "http://x"}, {Name: "y", URL: "http://y", IgnoredActions: []string{answers.ActionPull}}}
-	if g := newGathered(Config{Endpoints: told, Pulls: 10}); g.wait != tellAfter {
+	if g := newPullBuffer(Config{Endpoints: told, Pulls: 10}); g.wait != notifyDelay {
 		t.Errorf("an endpoint waits for %v", g.wait)
 	}
-	if g := newGathered(Config{Endpoints: told[1:], Pulls: 10}); g.wait != gatherFor {
+	if g := newPullBuffer(Config{Endpoints: told[1:], Pulls: 10}); g.wait != flushDelay {
 		t.Errorf("with one that does not want pulls they wait for %v", g.wait)
 	}
 }
@@ -126,7 +126,7 @@ func TestPullsAfterAFailure(t *testing.T) {
 			return true, nil
 		})
 		pullOf(s, 1, noon)
-		if err := s.countPulls(); !errors.Is(err, errPower) {
+		if err := s.flushPulls(); !errors.Is(err, errPower) {
 			t.Fatalf("the failure is not told: %v", err)
 		}
 		pullOf(s, 2, noon)

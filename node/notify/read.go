@@ -31,7 +31,7 @@ func (s *Service) Repositories(_ context.Context, req answers.StatsRequest) (ans
 		req.Limit = defaultLimit
 	}
 	req.Limit = min(req.Limit, maxLimit)
-	s.lookAt()
+	s.flushForRead()
 	page := answers.StatsPage{Repositories: []answers.RepositoryStats{}}
 	err = s.bucket.View(func(tx kv.Txn) error {
 		list, err := repositoriesIn(tx, strings.ToLower(req.Query))
@@ -59,7 +59,7 @@ func (s *Service) Repositories(_ context.Context, req answers.StatsRequest) (ans
 		}
 		for i := range page.Repositories {
 			r := &page.Repositories[i]
-			for name := range tx.Each(actorPrefix+of(r.Name, ""), "") {
+			for name := range tx.Each(actorPrefix+repoSubkey(r.Name, ""), "") {
 				r.ActorNames = append(r.ActorNames, name)
 			}
 		}
@@ -76,7 +76,7 @@ func repositoriesIn(tx kv.Txn, query string) ([]repoRecord, error) {
 		}
 		var r repoRecord
 		if err := json.Unmarshal(value, &r); err == nil {
-			list = append(list, shown(r))
+			list = append(list, publicStats(r))
 		}
 	}
 	return list, tx.Err()
@@ -92,11 +92,11 @@ func repositoryIn(tx kv.Txn, name string) (repoRecord, error) {
 	if err == nil && !found {
 		err = fmt.Errorf("%w: there are no statistics for %s", problem.ErrNotFound, name)
 	}
-	return shown(r), err
+	return publicStats(r), err
 }
 
-// shown is a record as others see it: what was pushed again is not deleted.
-func shown(r repoRecord) repoRecord {
+// publicStats is a record as others see it: what was pushed again is not deleted.
+func publicStats(r repoRecord) repoRecord {
 	if r.LastPush.After(r.Deleted) {
 		r.Deleted = time.Time{}
 	}
@@ -116,7 +116,7 @@ func order(req answers.StatsRequest) (func(x, y repoRecord) int, error) {
 	sort := cmp.Or(req.Sort, answers.SortPulls)
 	compare, ok := by[sort]
 	if !ok {
-		return nil, fmt.Errorf("%w: sort: %q is not one of pulls, pushes, stars, name, last_pull, last_push", problem.ErrBadRequest, text(sort, 64))
+		return nil, fmt.Errorf("%w: sort: %q is not one of pulls, pushes, stars, name, last_pull, last_push", problem.ErrBadRequest, sanitizeLine(sort, 64))
 	}
 	sign := -1
 	switch req.Order {
@@ -137,15 +137,15 @@ func order(req answers.StatsRequest) (func(x, y repoRecord) int, error) {
 
 // Repository gives all that is known of one.
 func (s *Service) Repository(_ context.Context, name string) (answers.RepositoryDetail, error) {
-	s.lookAt()
+	s.flushForRead()
 	d := answers.RepositoryDetail{History: []answers.StatsDay{}, ByTag: []answers.StatsTag{}, ByActor: []answers.StatsActor{}}
 	err := s.bucket.View(func(tx kv.Txn) (err error) {
 		if d.RepositoryStats, err = repositoryIn(tx, name); err != nil {
 			return err
 		}
-		d.History = below[answers.StatsDay](tx, dayPrefix+of(name, ""), d.History)
-		d.ByTag = below[answers.StatsTag](tx, tagPrefix+of(name, ""), d.ByTag)
-		d.ByActor = below[answers.StatsActor](tx, actorPrefix+of(name, ""), d.ByActor)
+		d.History = loadPrefix[answers.StatsDay](tx, dayPrefix+repoSubkey(name, ""), d.History)
+		d.ByTag = loadPrefix[answers.StatsTag](tx, tagPrefix+repoSubkey(name, ""), d.ByTag)
+		d.ByActor = loadPrefix[answers.StatsActor](tx, actorPrefix+repoSubkey(name, ""), d.ByActor)
 		return tx.Err()
 	})
 	slices.SortFunc(d.History, func(x, y answers.StatsDay) int { return cmp.Compare(y.Day, x.Day) })
@@ -167,8 +167,8 @@ func (s *Service) Repository(_ context.Context, name string) (answers.Repository
 	return d, err
 }
 
-// below gives the records below a prefix that can be read.
-func below[T any](tx kv.Txn, prefix string, list []T) []T {
+// loadPrefix gives the records below a prefix that can be read.
+func loadPrefix[T any](tx kv.Txn, prefix string, list []T) []T {
 	for _, value := range tx.Each(prefix, "") {
 		var v T
 		if err := json.Unmarshal(value, &v); err == nil {
@@ -178,8 +178,8 @@ func below[T any](tx kv.Txn, prefix string, list []T) []T {
 	return list
 }
 
-// me is who sets stars here.
-const me = "me"
+// localUser is who sets stars here.
+const localUser = "me"
 
 // Star gives a repository the star of this node's user, or takes it back.
 func (s *Service) Star(_ context.Context, name string, on bool) error {
@@ -187,7 +187,7 @@ func (s *Service) Star(_ context.Context, name string, on bool) error {
 		return fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
 	}
 	return s.bucket.Update(func(tx kv.Txn) error {
-		key := starPrefix + of(name, me)
+		key := starPrefix + repoSubkey(name, localUser)
 		_, err := tx.Get(key)
 		has := err == nil
 		if err != nil && !errors.Is(err, kv.ErrNotFound) {

@@ -22,7 +22,7 @@ func (s *Service) Handler(token string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
 		if r.Method == http.MethodOptions {
-			shakeHands(w, r)
+			handleHandshake(w, r)
 			return
 		}
 		scheme, given, _ := strings.Cut(r.Header.Get("Authorization"), " ")
@@ -70,10 +70,10 @@ func (s *Service) receive(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if code := validationCode(body); code != "" {
-		answerValidation(w, code)
+		writeValidation(w, code)
 		return
 	}
-	refused, err := s.take(body)
+	refused, err := s.ingest(body)
 	if err != nil {
 		s.log.Warn("cannot save an envelope", "err", err)
 		w.Header().Set("Retry-After", "5")
@@ -81,7 +81,7 @@ func (s *Service) receive(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if mediaType, _, _ := strings.Cut(r.Header.Get("Content-Type"), ";"); refused != nil && mediaType != ContentTypeV1 && mediaType != ContentTypeV2 {
-		http.Error(w, "this notification is not counted: "+text(refused.Error(), maxText), http.StatusUnprocessableEntity)
+		http.Error(w, "this notification is not counted: "+sanitizeLine(refused.Error(), maxText), http.StatusUnprocessableEntity)
 		return
 	}
 	w.WriteHeader(http.StatusOK)
@@ -90,13 +90,13 @@ func (s *Service) receive(w http.ResponseWriter, r *http.Request) {
 // Receive takes an envelope in, and returns when it is durable. It fails only when
 // nothing can be written.
 func (s *Service) Receive(body []byte) error {
-	_, err := s.take(body)
+	_, err := s.ingest(body)
 	return err
 }
 
-// take is Receive, and tells why nothing is counted of what is no envelope.
-func (s *Service) take(body []byte) (refused, err error) {
-	p := readPosted(body)
+// ingest is Receive, and tells why nothing is counted of what is no envelope.
+func (s *Service) ingest(body []byte) (refused, err error) {
+	p := parsePayload(body)
 	j := &job{odds: p.odds}
 	now := s.cfg.Now()
 	for _, e := range p.events {

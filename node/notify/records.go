@@ -26,7 +26,7 @@ const (
 	windowQueue      = "winq/"
 	quarantinePrefix = "odd/"
 	outPrefix        = "out/"
-	boxPrefix        = "outbox/"
+	outboxPrefix     = "outbox/"
 	deadPrefix       = "dead/"
 )
 
@@ -45,10 +45,10 @@ type meta struct {
 	Pulls    uint64 `json:"pulls,omitempty"`    // the number of the last one, which it gave
 }
 
-func number(n uint64) string { return fmt.Sprintf("%020d", n) }
+func seqKey(n uint64) string { return fmt.Sprintf("%020d", n) }
 
-// of joins the name of a repository and what is of it. Names have no spaces.
-func of(repo, what string) string { return repo + " " + what }
+// repoSubkey joins the name of a repository and what is of it. Names have no spaces.
+func repoSubkey(repo, what string) string { return repo + " " + what }
 
 // idKey is under which an event is known: its id, or where it has none, all of it.
 func idKey(e Event) string {
@@ -132,13 +132,13 @@ type (
 	actorRecord = answers.StatsActor
 )
 
-func earlier(t *time.Time, other time.Time) {
+func setIfEarlier(t *time.Time, other time.Time) {
 	if t.IsZero() || other.Before(*t) {
 		*t = other
 	}
 }
 
-func later(t *time.Time, other time.Time) {
+func setIfLater(t *time.Time, other time.Time) {
 	if other.After(*t) {
 		*t = other
 	}

@@ -16,22 +16,22 @@ import (
 // order they come.
 
 const (
-	// together is how long after an index the manifests in it are part of the same
+	// samePullWindow is how long after an index the manifests in it are part of the same
 	// pull, and after a HEAD the GET of what it told.
-	together = 60 * time.Second
+	samePullWindow = 60 * time.Second
 	// maxWindow bounds the requests of one window.
 	maxWindow = 64
-	// maxKids bounds what is remembered of an index' references.
-	maxKids = 32
-	// apart is how far requests that come in order may be out of it: two answers at
+	// maxChildren bounds what is remembered of an index' references.
+	maxChildren = 32
+	// reorderTolerance is how far requests that come in order may be out of it: two answers at
 	// one time.
-	apart = 2 * time.Second
-	// requeue is how much older than its client a window may look.
-	requeue = time.Hour
+	reorderTolerance = 2 * time.Second
+	// requeueAfter is how much older than its client a window may look.
+	requeueAfter = time.Hour
 )
 
-// ask is one request for a manifest.
-type ask struct {
+// manifestRequest is one request for a manifest.
+type manifestRequest struct {
 	Time   time.Time `json:"t"`
 	ID     string    `json:"id"` // breaks ties
 	Kind   kind      `json:"k"`
@@ -46,14 +46,14 @@ type ask struct {
 	Fixed   bool   `json:"f,omitempty"` // what explains it may be forgotten: it stays as it was judged
 }
 
-// window is the requests of a client, in the order of their times.
-type window struct {
-	Asks   []ask     `json:"asks"`
-	Queued time.Time `json:"q,omitzero"` // its time in the queue; zero: that of its newest request
+// pullWindow is the requests of a client, in the order of their times.
+type pullWindow struct {
+	Asks   []manifestRequest `json:"asks"`
+	Queued time.Time         `json:"q,omitzero"` // its time in the queue; zero: that of its newest request
 }
 
-// place is its time in the queue; zero: it is not there.
-func (w *window) place() time.Time {
+// queueTime is its time in the queue; zero: it is not there.
+func (w *pullWindow) queueTime() time.Time {
 	if w.Queued.IsZero() {
 		return w.newest()
 	}
@@ -61,47 +61,47 @@ func (w *window) place() time.Time {
 }
 
 // newest is the time of the last of them.
-func (w *window) newest() time.Time {
+func (w *pullWindow) newest() time.Time {
 	if len(w.Asks) == 0 {
 		return time.Time{}
 	}
 	return w.Asks[len(w.Asks)-1].Time
 }
 
-// change is what becomes of a request in the eyes of later, or earlier, ones.
-type change struct {
-	ask ask
-	by  int64 // +1 or -1 pulls
+// pullDelta is what becomes of a request in the eyes of later, or earlier, ones.
+type pullDelta struct {
+	request manifestRequest
+	delta   int64 // +1 or -1 pulls
 }
 
 // add takes a request in and tells what counts now, and what no longer does.
-func (w *window) add(a ask) []change {
-	i, _ := slices.BinarySearchFunc(w.Asks, a, func(x, y ask) int {
+func (w *pullWindow) add(a manifestRequest) []pullDelta {
+	i, _ := slices.BinarySearchFunc(w.Asks, a, func(x, y manifestRequest) int {
 		return cmp.Or(x.Time.Compare(y.Time), cmp.Compare(x.ID, y.ID))
 	})
 	w.Asks = slices.Insert(w.Asks, i, a)
-	changes := w.judge()
+	changes := w.classify()
 	for len(w.Asks) > maxWindow {
-		w.forget()
+		w.evictOldest()
 	}
 	return changes
 }
 
-// forget drops the oldest request that explains no other, or else the oldest.
-func (w *window) forget() {
-	i := slices.IndexFunc(w.Asks, func(a ask) bool { return !a.Head && a.Kind == aManifest && !a.Counted })
+// evictOldest drops the oldest request that explains no other, or else the oldest.
+func (w *pullWindow) evictOldest() {
+	i := slices.IndexFunc(w.Asks, func(a manifestRequest) bool { return !a.Head && a.Kind == kindManifest && !a.Counted })
 	if i < 0 {
 		i = 0
 		for j := range w.Asks {
-			w.Asks[j].Fixed = w.Asks[j].Fixed || w.Asks[j].Time.Sub(w.Asks[0].Time) <= together
+			w.Asks[j].Fixed = w.Asks[j].Fixed || w.Asks[j].Time.Sub(w.Asks[0].Time) <= samePullWindow
 		}
 	}
 	w.Asks = slices.Delete(w.Asks, i, i+1)
 }
 
-// settle forgets what explains no later request, where these come in order: all but
+// compact forgets what explains no later request, where these come in order: all but
 // the last index and the HEADs that no GET followed yet. What stays is judged for good.
-func (w *window) settle() {
+func (w *pullWindow) compact() {
 	newest, index := w.newest(), -1
 	heads := map[string]int{} // the last one of a digest that no GET followed
 	for i, a := range w.Asks {
@@ -109,7 +109,7 @@ func (w *window) settle() {
 		case a.Head:
 			heads[a.Digest] = i
 			continue
-		case a.Kind == anIndex:
+		case a.Kind == kindIndex:
 			index = i
 		}
 		delete(heads, a.Digest)
@@ -119,8 +119,8 @@ func (w *window) settle() {
 	for i, a := range w.Asks {
 		last, waits := heads[a.Digest]
 		explains := i == index || a.Head && waits && last == i
-		if age := newest.Sub(a.Time); age <= apart || explains && age <= together {
-			a.Fixed = a.Fixed || !gone.IsZero() && a.Time.Sub(gone) <= together
+		if age := newest.Sub(a.Time); age <= reorderTolerance || explains && age <= samePullWindow {
+			a.Fixed = a.Fixed || !gone.IsZero() && a.Time.Sub(gone) <= samePullWindow
 			kept = append(kept, a)
 			continue
 		}
@@ -130,11 +130,11 @@ func (w *window) settle() {
 	w.Asks = kept
 }
 
-// judge decides which requests are pulls.
-func (w *window) judge() []change {
-	var changes []change
-	heads := map[string]*ask{} // by digest, those that no GET followed yet
-	var index *ask             // the last one
+// classify decides which requests are pulls.
+func (w *pullWindow) classify() []pullDelta {
+	var changes []pullDelta
+	heads := map[string]*manifestRequest{} // by digest, those that no GET followed yet
+	var index *manifestRequest             // the last one
 	for i := range w.Asks {
 		a := &w.Asks[i]
 		if a.Head {
@@ -145,63 +145,63 @@ func (w *window) judge() []change {
 		}
 		counted, as := a.Counted, a.As
 		if !a.Fixed {
-			counted, as = w.counts(a, heads[a.Digest], index)
+			counted, as = w.isPull(a, heads[a.Digest], index)
 		}
 		delete(heads, a.Digest)
-		if a.Kind == anIndex {
+		if a.Kind == kindIndex {
 			index = a
 		}
 		if counted == a.Counted && as == a.As {
 			continue
 		}
 		if a.Counted {
-			changes = append(changes, change{*a, -1})
+			changes = append(changes, pullDelta{*a, -1})
 		}
 		if a.Counted, a.As = counted, as; counted {
-			changes = append(changes, change{*a, +1})
+			changes = append(changes, pullDelta{*a, +1})
 		}
 	}
 	return changes
 }
 
-// counts tells whether a GET is a pull of its own, and by which tag.
-func (w *window) counts(a, head, index *ask) (bool, string) {
+// isPull tells whether a GET is a pull of its own, and by which tag.
+func (w *pullWindow) isPull(a, head, index *manifestRequest) (bool, string) {
 	switch {
 	case a.Tag != "":
 		return true, a.Tag
-	case head != nil && a.Time.Sub(head.Time) <= together:
+	case head != nil && a.Time.Sub(head.Time) <= samePullWindow:
 		return true, head.Tag
-	case index == nil || a.Time.Sub(index.Time) > together || index.Digest == a.Digest:
+	case index == nil || a.Time.Sub(index.Time) > samePullWindow || index.Digest == a.Digest:
 		return true, ""
 	case len(index.Kids) > 0:
-		return !slices.Contains(index.Kids, kid(a.Digest)), ""
+		return !slices.Contains(index.Kids, childKey(a.Digest)), ""
 	}
-	return a.Kind == anIndex, ""
+	return a.Kind == kindIndex, ""
 }
 
-// kid is what is remembered of a digest in an index.
-func kid(digest string) string {
+// childKey is what is remembered of a digest in an index.
+func childKey(digest string) string {
 	sum := sha256.Sum256([]byte(digest))
 	return hex.EncodeToString(sum[:6])
 }
 
-// kids are those of an index, unless there are too many.
-func kids(refs []Reference) []string {
-	if len(refs) > maxKids {
+// childKeys are those of an index, unless there are too many.
+func childKeys(refs []Reference) []string {
+	if len(refs) > maxChildren {
 		return nil
 	}
 	var all []string
 	for _, r := range refs {
 		if r.Digest != "" {
-			all = append(all, kid(r.Digest))
+			all = append(all, childKey(r.Digest))
 		}
 	}
 	return all
 }
 
-// client tells clients apart: by host, program and name. The port is another one
+// clientKey tells clients apart: by host, program and name. The port is another one
 // for each connection.
-func client(e Event) string {
+func clientKey(e Event) string {
 	host, _, err := net.SplitHostPort(e.Request.Addr)
 	if err != nil {
 		host = e.Request.Addr

@@ -86,8 +86,8 @@ func (t *Trust) Answer(r Rule, said []Said, now time.Time) Answer {
 	return a
 }
 
-// shown bounds the people that are named in a sentence.
-const shown = 8
+// maxNamesShown bounds the people that are named in a sentence.
+const maxNamesShown = 8
 
 // Text tells it in a sentence.
 func (a Answer) Text() string {
@@ -114,7 +114,7 @@ func (a Answer) Text() string {
 	}
 	text := "It has no signature" + as + " that counts"
 	if len(good) > 0 {
-		text = "Signed" + as + " by " + inWords(good, "and")
+		text = "Signed" + as + " by " + joinNames(good, "and")
 	}
 	if a.Need == 0 {
 		return text + "; no rule requires more."
@@ -123,8 +123,8 @@ func (a Answer) Text() string {
 	if a.Enough() || len(others) == 0 {
 		return text + "."
 	}
-	if len(others) > shown {
-		others = append(others[:shown:shown], fmt.Sprintf("%d more did not", len(others)-shown))
+	if len(others) > maxNamesShown {
+		others = append(others[:maxNamesShown:maxNamesShown], fmt.Sprintf("%d more did not", len(others)-maxNamesShown))
 	}
 	text += ": " + strings.Join(others, ", ")
 	if a.Unsure != "" {
@@ -133,10 +133,10 @@ func (a Answer) Text() string {
 	return text + "."
 }
 
-// inWords joins names as people do.
-func inWords(names []string, last string) string {
-	if len(names) > shown {
-		names = append(names[:shown:shown], fmt.Sprintf("%d more", len(names)-shown))
+// joinNames joins names as people do.
+func joinNames(names []string, last string) string {
+	if len(names) > maxNamesShown {
+		names = append(names[:maxNamesShown:maxNamesShown], fmt.Sprintf("%d more", len(names)-maxNamesShown))
 	}
 	if n := len(names); n > 1 {
 		return strings.Join(names[:n-1], ", ") + " " + last + " " + names[n-1]

@@ -16,7 +16,7 @@ func (t *Trust) Change(change func(*Trust) error) (*Trust, error) {
 	if err := change(next); err != nil {
 		return nil, err
 	}
-	if _, err := next.settle(); err != nil {
+	if _, err := next.validate(); err != nil {
 		return nil, err
 	}
 	return next, nil
@@ -50,7 +50,7 @@ func (t *Trust) Remove(name string, ids ...string) error {
 		return fmt.Errorf("%w: %s", ErrUnknown, name)
 	}
 	for _, id := range ids {
-		left := slices.DeleteFunc(slices.Clone(p.Keys), func(k Key) bool { return k.isCalled(id) })
+		left := slices.DeleteFunc(slices.Clone(p.Keys), func(k Key) bool { return k.matchesID(id) })
 		if len(left) == len(p.Keys) {
 			return fmt.Errorf("%w: %s has no key %.100s", ErrUnknown, name, id)
 		}
@@ -62,9 +62,9 @@ func (t *Trust) Remove(name string, ids ...string) error {
 	return nil
 }
 
-// isCalled tells whether an id means a key, as people write it: whole, or the last digits
+// matchesID tells whether an id means a key, as people write it: whole, or the last digits
 // of an OpenPGP fingerprint.
-func (k Key) isCalled(id string) bool {
+func (k Key) matchesID(id string) bool {
 	id = strings.ReplaceAll(id, " ", "")
 	_, bare, _ := strings.Cut(k.ID(), ":")
 	short := strings.TrimPrefix(strings.ToUpper(id), "0X")
@@ -74,11 +74,11 @@ func (k Key) isCalled(id string) bool {
 // Require adds a rule, or changes the one for the same images. Its people must have keys
 // that count now.
 func (t *Trust) Require(r Rule, now time.Time) (err error) {
-	r.Images = plainly(r.Images)
-	if r.fits, err = t.names().pattern(r.Images); err != nil {
+	r.Images = normalizePattern(r.Images)
+	if r.pattern, err = t.names().pattern(r.Images); err != nil {
 		return err
 	}
-	if r.As, err = roleMeant(r.As); err != nil {
+	if r.As, err = normalizeRole(r.As); err != nil {
 		return err
 	}
 	can := 0
@@ -90,7 +90,7 @@ func (t *Trust) Require(r Rule, now time.Time) (err error) {
 	if r.Signatures < 0 || can < r.Signatures {
 		return fmt.Errorf("%w: %d signatures are required for %s, but only %d of its people have keys that count now", ErrUnfulfillable, r.Signatures, r.Images, can)
 	}
-	if i := slices.IndexFunc(t.Rules, func(old Rule) bool { return old.fits == r.fits && old.As == r.As }); i >= 0 {
+	if i := slices.IndexFunc(t.Rules, func(old Rule) bool { return old.pattern == r.pattern && old.As == r.As }); i >= 0 {
 		t.Rules[i] = r
 		return nil
 	}
@@ -103,15 +103,15 @@ func (t *Trust) Forget(images string) error { return t.ForgetAs(images, "") }
 
 // ForgetAs does so for the rule that asks for a role.
 func (t *Trust) ForgetAs(images, role string) error {
-	fits, err := t.names().pattern(plainly(images))
+	fits, err := t.names().pattern(normalizePattern(images))
 	if err == nil {
-		role, err = roleMeant(role)
+		role, err = normalizeRole(role)
 	}
 	if err != nil {
 		return err
 	}
-	i := slices.IndexFunc(t.Rules, func(r Rule) bool { return r.fits == fits && r.As == role })
-	if other := slices.IndexFunc(t.Rules, func(r Rule) bool { return r.fits == fits && r.As != "" }); i < 0 && other >= 0 {
+	i := slices.IndexFunc(t.Rules, func(r Rule) bool { return r.pattern == fits && r.As == role })
+	if other := slices.IndexFunc(t.Rules, func(r Rule) bool { return r.pattern == fits && r.As != "" }); i < 0 && other >= 0 {
 		return fmt.Errorf("%w: the rule for %s has a role; name it with --as %s", ErrUnknown, images, t.Rules[other].As)
 	}
 	if i < 0 {

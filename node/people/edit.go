@@ -11,7 +11,7 @@ import (
 // section is a [[person]] or a [[rule]] with what stands above it.
 type section struct{ above, body string }
 
-var heading = grammar.Lazy(`^\s*\[\[\s*(person|rule)\s*\]\]`)
+var headingRegexp = grammar.New(`^\s*\[\[\s*(person|rule)\s*\]\]`)
 
 // edit changes in a text what t has otherwise, and leaves the rest. ok is false where the
 // text is written in another way than this program does.
@@ -24,7 +24,7 @@ func (t *Trust) edit(text []byte) (edited []byte, ok bool) {
 	if err != nil {
 		return nil, false
 	}
-	people, rules, ok := sections(unframed(plain))
+	people, rules, ok := sections(stripFrame(plain))
 	if !ok || len(people) != len(old.People) || len(rules) != len(old.Rules) {
 		return nil, false
 	}
@@ -37,9 +37,9 @@ func (t *Trust) edit(text []byte) (edited []byte, ok bool) {
 		}
 		b.WriteString(s.above + s.body)
 	}
-	edited = []byte(framed(b.String()))
+	edited = []byte(addFrame(b.String()))
 	again, err := Read(edited)
-	return edited, err == nil && again.same(t)
+	return edited, err == nil && again.equal(t)
 }
 
 // sections takes a file apart. ok is false where rules stand before people.
@@ -52,7 +52,7 @@ func sections(text string) (people, rules []section, ok bool) {
 		}
 		trimmed := strings.TrimSpace(line)
 		switch {
-		case heading().MatchString(line):
+		case headingRegexp().MatchString(line):
 			all = append(all, section{above, line})
 			above = ""
 		case trimmed == "" || strings.HasPrefix(trimmed, "#"):
@@ -68,7 +68,7 @@ func sections(text string) (people, rules []section, ok bool) {
 		all[len(all)-1].body += above
 	}
 	for _, s := range all {
-		if strings.Contains(heading().FindString(s.body), "person") {
+		if strings.Contains(headingRegexp().FindString(s.body), "person") {
 			if len(rules) > 0 {
 				return nil, nil, false
 			}

@@ -26,7 +26,7 @@ type Rule struct {
 	Of         []string // empty: of anybody in the file
 	As         string   // the role that they must have; "": any, or none
 
-	fits pattern
+	pattern pattern
 }
 
 // Trust is a file that was read. Its zero value trusts nobody, and asks for nothing.
@@ -43,13 +43,13 @@ type owner struct {
 	key    Key
 }
 
-var nameGrammar = grammar.Lazy(`^[a-z0-9][a-z0-9._-]{0,63}$`)
+var nameRegexp = grammar.New(`^[a-z0-9][a-z0-9._-]{0,63}$`)
 
 // CheckName says whether somebody can be called so: as authors are called with dockchain
 // alias, for a name means one author in both.
 func CheckName(name string) error {
 	switch _, err := ledger.ParseAuthorID(name); {
-	case !nameGrammar().MatchString(name):
+	case !nameRegexp().MatchString(name):
 		return fmt.Errorf("%w: %.100q: use 1 to 64 of a-z 0-9 . _ - and begin with a letter or digit", ErrBadName, name)
 	case name == "me" || err == nil:
 		return fmt.Errorf("%w: %q has another meaning; choose another name", ErrBadName, name)
@@ -57,30 +57,30 @@ func CheckName(name string) error {
 	return nil
 }
 
-// settle checks what was read or changed, and makes ready to be asked. where is the place of what
+// validate checks what was read or changed, and makes ready to be asked. where is the place of what
 // cannot be.
-func (t *Trust) settle() (where string, err error) {
+func (t *Trust) validate() (where string, err error) {
 	t.owners = map[string]owner{}
 	known := map[string]bool{}
 	for i := range t.People {
 		p := &t.People[i]
-		if err := t.settlePerson(p, known[p.Name]); err != nil {
-			return personPlace(i), err
+		if err := t.validatePerson(p, known[p.Name]); err != nil {
+			return personPath(i), err
 		}
 		known[p.Name] = true
 	}
 	for i := range t.Rules {
-		if err := t.settleRule(i); err != nil {
-			return rulePlace(i), err
+		if err := t.validateRule(i); err != nil {
+			return rulePath(i), err
 		}
 	}
 	return "", nil
 }
 
-func personPlace(i int) string { return fmt.Sprint("person ", i) }
-func rulePlace(i int) string   { return fmt.Sprint("rule ", i) }
+func personPath(i int) string { return fmt.Sprint("person ", i) }
+func rulePath(i int) string   { return fmt.Sprint("rule ", i) }
 
-func (t *Trust) settlePerson(p *Person, twice bool) error {
+func (t *Trust) validatePerson(p *Person, twice bool) error {
 	switch err := CheckName(p.Name); {
 	case err != nil:
 		return err
@@ -89,11 +89,11 @@ func (t *Trust) settlePerson(p *Person, twice bool) error {
 	case len(p.Keys) == 0:
 		return fmt.Errorf("%w: %s has no key", ErrBadKey, p.Name)
 	}
-	return t.own(p)
+	return t.indexKeys(p)
 }
 
-// own notes whose the keys of a person are.
-func (t *Trust) own(p *Person) error {
+// indexKeys notes whose the keys of a person are.
+func (t *Trust) indexKeys(p *Person) error {
 	var keys []Key
 	for _, k := range p.Keys {
 		twice := false
@@ -114,16 +114,16 @@ func (t *Trust) own(p *Person) error {
 	return nil
 }
 
-func (t *Trust) settleRule(i int) (err error) {
+func (t *Trust) validateRule(i int) (err error) {
 	r := &t.Rules[i]
-	if r.fits, err = t.names().pattern(r.Images); err != nil {
+	if r.pattern, err = t.names().pattern(r.Images); err != nil {
 		return err
 	}
-	if r.As, err = roleMeant(r.As); err != nil {
+	if r.As, err = normalizeRole(r.As); err != nil {
 		return err
 	}
 	for _, other := range t.Rules[:i] {
-		if other.fits == r.fits && other.As == r.As {
+		if other.pattern == r.pattern && other.As == r.As {
 			return fmt.Errorf("%w: there are two rules for %s", ErrBadName, r.Images)
 		}
 	}
@@ -205,7 +205,7 @@ func (t *Trust) RuleFor(repository string) (r Rule, ok bool) { return t.ruleAs(r
 
 func (t *Trust) ruleAs(repository, role string) (r Rule, ok bool) {
 	for _, other := range t.Rules {
-		if other.As == role && other.fits.fits(repository) && (!ok || other.fits.before(r.fits)) {
+		if other.As == role && other.pattern.matches(repository) && (!ok || other.pattern.outranks(r.pattern)) {
 			r, ok = other, true
 		}
 	}
@@ -224,15 +224,15 @@ func (t *Trust) Write(text []byte) ([]byte, error) {
 	if edited, ok := t.edit(text); ok {
 		return edited, nil
 	}
-	whole := framed(strings.Join(append(t.personTexts(), t.ruleTexts()...), "\n"))
-	if again, err := Read([]byte(whole)); err != nil || !again.same(t) {
+	whole := addFrame(strings.Join(append(t.personTexts(), t.ruleTexts()...), "\n"))
+	if again, err := Read([]byte(whole)); err != nil || !again.equal(t) {
 		return nil, errors.Join(fmt.Errorf("%w: writing and reading it again changes it", ErrBadFile), err)
 	}
 	return []byte(whole), nil
 }
 
-// same tells whether two files say the same.
-func (t *Trust) same(u *Trust) bool {
+// equal tells whether two files say the same.
+func (t *Trust) equal(u *Trust) bool {
 	return slices.Equal(t.personTexts(), u.personTexts()) && slices.Equal(t.ruleTexts(), u.ruleTexts())
 }
 

@@ -35,7 +35,7 @@ func ReadKeys(text []byte) ([]Key, error) {
 	}
 	cosigned, rest, err := cosign.ReadKeys(text)
 	if errors.Is(err, cosign.ErrPrivate) {
-		return nil, private(err)
+		return nil, privateKeyError(err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBadKey, err)
@@ -48,11 +48,11 @@ func ReadKeys(text []byte) ([]Key, error) {
 		return keys, nil
 	}
 	if bytes.Contains(rest, []byte("-----BEGIN PGP PRIVATE")) {
-		return nil, private(openpgp.ErrPrivate)
+		return nil, privateKeyError(openpgp.ErrPrivate)
 	}
 	found, err := openpgp.ReadKeys(rest)
 	if errors.Is(err, openpgp.ErrPrivate) {
-		return nil, private(err)
+		return nil, privateKeyError(err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: it is neither an author id nor a public key of OpenPGP or cosign: %w", ErrBadKey, err)
@@ -66,7 +66,7 @@ func ReadKeys(text []byte) ([]Key, error) {
 // clipped is as much of a text as an author id may have with what surrounds it.
 func clipped(text []byte) []byte { return text[:min(len(text), 200)] }
 
-func private(err error) error {
+func privateKeyError(err error) error {
 	return fmt.Errorf("%w: it is %w, which only its owner should have; use the public key", ErrBadKey, err)
 }
 

@@ -35,14 +35,14 @@ func (n Names) Repository(name string) (string, error) {
 	case path == "":
 		return "", fmt.Errorf("%w: %.200q is not an image; %s/* covers all images there", ErrBadName, name, root)
 	}
-	return joined(root, path), nil
+	return joinName(root, path), nil
 }
 
-const hub = "docker.io"
+const dockerHub = "docker.io"
 
-// joined names a repository below a root.
-func joined(root, path string) string {
-	if root == hub && !strings.Contains(path, "/") {
+// joinName names a repository below a root.
+func joinName(root, path string) string {
+	if root == dockerHub && !strings.Contains(path, "/") {
 		path = "library/" + path
 	}
 	return root + "/" + path
@@ -65,9 +65,9 @@ func (n Names) split(name string) (root, path string, err error) {
 	case more && n.Here != nil && upstream.IsHost(host) && n.Here(host):
 		return n.split(rest)
 	case !more && !upstream.IsHost(host):
-		first, rest = hub, first
+		first, rest = dockerHub, first
 	case !upstream.IsHost(host):
-		return bad(nobody(first))
+		return bad(unknownAuthorHint(first))
 	}
 	if rest == "" {
 		rest = "all"
@@ -77,16 +77,16 @@ func (n Names) split(name string) (root, path string, err error) {
 	if err != nil || ref.Tag != "" {
 		return bad("it is not the name of images")
 	}
-	if why := noRegistry[ref.Host]; why != "" {
+	if why := webOnlyHosts[ref.Host]; why != "" {
 		return bad(why)
 	}
 	root, _, _ = strings.Cut(ref.Repository(), "/")
 	return root, rest, nil
 }
 
-// nobody tells what a first component could mean that nobody has.
-func nobody(first string) string {
-	return fmt.Sprintf("this node knows no author %s; Docker Hub's images are %s/%s/…, and dockchain trust add or dockchain alias add gives an author a name", first, hub, first)
+// unknownAuthorHint tells what a first component could mean that nobody has.
+func unknownAuthorHint(first string) string {
+	return fmt.Sprintf("this node knows no author %s; Docker Hub's images are %s/%s/…, and dockchain trust add or dockchain alias add gives an author a name", first, dockerHub, first)
 }
 
 func (n Names) author(first string) (ledger.AuthorID, bool) {
@@ -101,35 +101,35 @@ func (n Names) author(first string) (ledger.AuthorID, bool) {
 
 // pattern is what a rule is for.
 type pattern struct {
-	name  string // of a repository, or what names begin with
-	below bool
+	name     string // of a repository, or what names begin with
+	wildcard bool
 }
 
-// groups are the pages on which registries show the images of somebody, and how these begin.
-var groups = []struct {
+// namespacePages are the pages on which registries show the images of somebody, and how these begin.
+var namespacePages = []struct {
 	address func() *regexp.Regexp
 	name    string
 }{
-	{grammar.Lazy(`^hub\.docker\.com/(?:u|orgs)/([^/?#]+).*$`), "docker.io/$1/*"},
-	{grammar.Lazy(`^hub\.docker\.com/([a-z0-9]+/)?\*?$`), "docker.io/$1*"},
-	{grammar.Lazy(`^quay\.io/(?:organization|user|repository)/([^/?#]+)(?:[/?#].*)?$`), "quay.io/$1/*"},
-	{grammar.Lazy(`^github\.com/(?:orgs|users)/([^/?#]+)/packages.*$`), "ghcr.io/$1/*"},
-	{grammar.Lazy(`^github\.com/([^/?#]+)/?\?(?:.*&)?tab=packages.*$`), "ghcr.io/$1/*"},
+	{grammar.New(`^hub\.docker\.com/(?:u|orgs)/([^/?#]+).*$`), "docker.io/$1/*"},
+	{grammar.New(`^hub\.docker\.com/([a-z0-9]+/)?\*?$`), "docker.io/$1*"},
+	{grammar.New(`^quay\.io/(?:organization|user|repository)/([^/?#]+)(?:[/?#].*)?$`), "quay.io/$1/*"},
+	{grammar.New(`^github\.com/(?:orgs|users)/([^/?#]+)/packages.*$`), "ghcr.io/$1/*"},
+	{grammar.New(`^github\.com/([^/?#]+)/?\?(?:.*&)?tab=packages.*$`), "ghcr.io/$1/*"},
 }
 
-// noRegistry has hosts that show images, and from which none can be pulled.
-var noRegistry = map[string]string{
+// webOnlyHosts has hosts that show images, and from which none can be pulled.
+var webOnlyHosts = map[string]string{
 	"hub.docker.com":         "it shows Docker Hub's images, whose names begin with docker.io/",
 	"github.com":             "GitHub's images have names that begin with ghcr.io/",
 	"gallery.ecr.aws":        "it shows images whose names begin with public.ecr.aws/",
 	"console.aws.amazon.com": "use the name that you give to docker pull",
 }
 
-// plainly writes what a rule is for as NAME or BEGINNING/*: also where it was copied from a page of
+// normalizePattern writes what a rule is for as NAME or BEGINNING/*: also where it was copied from a page of
 // the registry, and where it ends in a slash, as folders do.
-func plainly(text string) string {
+func normalizePattern(text string) string {
 	text = image.Meant(text)
-	for _, g := range groups {
+	for _, g := range namespacePages {
 		if name := g.address().ReplaceAllString(text, g.name); name != text {
 			return name
 		}
@@ -142,7 +142,7 @@ func plainly(text string) string {
 
 // Covers tells which images a rule is for, as the end of a sentence.
 func Covers(images string) string {
-	images = plainly(images)
+	images = normalizePattern(images)
 	base, below := strings.CutSuffix(images, "/*")
 	switch name, err := (Names{}).Repository(images); {
 	case images == "*":
@@ -160,7 +160,7 @@ func (n Names) pattern(text string) (pattern, error) {
 	base, below := strings.CutSuffix(text, "/*")
 	switch {
 	case text == "*":
-		return pattern{below: true}, nil
+		return pattern{wildcard: true}, nil
 	case base == "":
 		return pattern{}, fmt.Errorf("%w: %q: use the name of an image, such as debian, or * for all", ErrBadName, text)
 	}
@@ -177,19 +177,19 @@ func (n Names) pattern(text string) (pattern, error) {
 	switch {
 	case below && path == "":
 		return pattern{root + "/", true}, nil
-	case below && root == hub && !strings.ContainsAny(base, "./"):
-		return pattern{}, fmt.Errorf("%w: %.200q: %s", ErrBadName, text, nobody(base))
+	case below && root == dockerHub && !strings.ContainsAny(base, "./"):
+		return pattern{}, fmt.Errorf("%w: %.200q: %s", ErrBadName, text, unknownAuthorHint(base))
 	case below:
 		return pattern{root + "/" + path + "/", true}, nil
 	case path == "":
 		return pattern{}, fmt.Errorf("%w: %.200q is not an image; %s/* covers all images there", ErrBadName, text, base)
 	}
-	return pattern{joined(root, path), false}, nil
+	return pattern{joinName(root, path), false}, nil
 }
 
-// fits tells whether a rule covers a repository. An author's id behind an address of this machine is
+// matches tells whether a rule covers a repository. An author's id behind an address of this machine is
 // what docker pull says of a node's own registry, which may have another port where the file is read.
-func (p pattern) fits(repository string) bool {
+func (p pattern) matches(repository string) bool {
 	if p.covers(p.name, repository) {
 		return true
 	}
@@ -203,7 +203,7 @@ func (p pattern) fits(repository string) bool {
 }
 
 func (p pattern) covers(name, repository string) bool {
-	return repository == name || p.below && strings.HasPrefix(repository, name)
+	return repository == name || p.wildcard && strings.HasPrefix(repository, name)
 }
 
 func isLoopback(host string) bool {
@@ -212,7 +212,7 @@ func isLoopback(host string) bool {
 	return host == "localhost" || err == nil && ip.IsLoopback()
 }
 
-// before tells which of two that fit decides: the longer one, and a name before all below it.
-func (p pattern) before(q pattern) bool {
-	return len(p.name) > len(q.name) || len(p.name) == len(q.name) && !p.below
+// outranks tells which of two that fit decides: the longer one, and a name before all below it.
+func (p pattern) outranks(q pattern) bool {
+	return len(p.name) > len(q.name) || len(p.name) == len(q.name) && !p.wildcard
 }

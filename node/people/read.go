@@ -33,38 +33,38 @@ func read(text []byte) (*Trust, error) {
 	if strings.TrimSpace(plain) == "" {
 		return nil, errors.New("it is empty, so it may have been cut short; delete it if you trust nobody")
 	}
-	if isCut(plain) {
+	if isTruncated(plain) {
 		return nil, fmt.Errorf("it was cut short: its last line, %q, is missing", lastLine)
 	}
 	given, lines, err := tomlfile.Read(plain)
 	if err != nil {
 		return nil, err
 	}
-	r := reading{lines: lines, at: map[string]string{}}
+	r := parser{lines: lines, at: map[string]string{}}
 	if err := r.file(given); err != nil {
 		return nil, err
 	}
-	if where, err := r.settle(); err != nil {
-		return nil, fmt.Errorf("%s%w", lines.Before(r.at[where]), err)
+	if where, err := r.validate(); err != nil {
+		return nil, fmt.Errorf("%s%w", lines.Prefix(r.at[where]), err)
 	}
 	return &r.Trust, nil
 }
 
-// reading is a file of which a part was read.
-type reading struct {
+// parser is a file of which a part was read.
+type parser struct {
 	Trust
 	lines tomlfile.Lines
 	at    map[string]string // by the places that settle names, the keys in the file
 }
 
-// misfit names the line of what cannot be.
-func (r *reading) misfit(path string, err error) error {
-	return fmt.Errorf("%s%w", r.lines.Before(path), err)
+// errorAt names the line of what cannot be.
+func (r *parser) errorAt(path string, err error) error {
+	return fmt.Errorf("%s%w", r.lines.Prefix(path), err)
 }
 
 // file reads the tables, which people also call by the plural, and write as one where there is no
 // other.
-func (r *reading) file(given map[string]any) error {
+func (r *parser) file(given map[string]any) error {
 	for _, key := range slices.Sorted(maps.Keys(given)) {
 		one, isWhat := r.person, strings.ToLower(key)
 		switch isWhat {
@@ -72,7 +72,7 @@ func (r *reading) file(given map[string]any) error {
 		case "rule", "rules":
 			one = r.rule
 		default:
-			return r.misfit(key, fmt.Errorf("%s is unknown; use [[person]] or [[rule]]", key))
+			return r.errorAt(key, fmt.Errorf("%s is unknown; use [[person]] or [[rule]]", key))
 		}
 		list, ok := given[key].([]any)
 		if !ok {
@@ -85,7 +85,7 @@ func (r *reading) file(given map[string]any) error {
 			}
 			table, ok := v.(map[string]any)
 			if !ok {
-				return r.misfit(path, fmt.Errorf("%s is not a table; write [[%s]] in a line of its own, and its settings below", key, key))
+				return r.errorAt(path, fmt.Errorf("%s is not a table; write [[%s]] in a line of its own, and its settings below", key, key))
 			}
 			if err := one(path, table); err != nil {
 				return err
@@ -95,7 +95,7 @@ func (r *reading) file(given map[string]any) error {
 	return nil
 }
 
-func (r *reading) person(path string, table map[string]any) error {
+func (r *parser) person(path string, table map[string]any) error {
 	p := Person{}
 	err := r.table(path, table, func(key string, v any) (err error) {
 		switch key {
@@ -103,7 +103,7 @@ func (r *reading) person(path string, table map[string]any) error {
 			p.Name, err = tomlfile.Text(v)
 			p.Name = strings.ToLower(typed.Word(p.Name))
 		case "key", "keys":
-			err = each(v, func(text string) error {
+			err = eachString(v, func(text string) error {
 				keys, err := ReadKeys([]byte(text))
 				p.Keys = append(p.Keys, keys...)
 				return err
@@ -113,18 +113,18 @@ func (r *reading) person(path string, table map[string]any) error {
 		}
 		return err
 	}, "name and keys")
-	r.at[personPlace(len(r.People))] = path
+	r.at[personPath(len(r.People))] = path
 	r.People = append(r.People, p)
 	return err
 }
 
-func (r *reading) rule(path string, table map[string]any) error {
+func (r *parser) rule(path string, table map[string]any) error {
 	rule := Rule{Signatures: -1}
 	err := r.table(path, table, func(key string, v any) (err error) {
 		switch key {
 		case "image", "images":
 			rule.Images, err = tomlfile.Text(v)
-			rule.Images = plainly(rule.Images)
+			rule.Images = normalizePattern(rule.Images)
 		case "signature", "signatures":
 			var text string
 			if text, err = tomlfile.Text(v); err == nil {
@@ -136,7 +136,7 @@ func (r *reading) rule(path string, table map[string]any) error {
 		case "as":
 			rule.As, err = tomlfile.Text(v)
 		case "of":
-			err = each(v, func(text string) error {
+			err = eachString(v, func(text string) error {
 				rule.Of = append(rule.Of, typed.List(strings.ToLower(text))...)
 				return nil
 			})
@@ -146,9 +146,9 @@ func (r *reading) rule(path string, table map[string]any) error {
 		return err
 	}, "images, signatures, of and as")
 	if err == nil && rule.Signatures < 0 {
-		err = r.misfit(path, fmt.Errorf("the rule for %.100q does not say how many signatures it requires", rule.Images))
+		err = r.errorAt(path, fmt.Errorf("the rule for %.100q does not say how many signatures it requires", rule.Images))
 	}
-	r.at[rulePlace(len(r.Rules))] = path
+	r.at[rulePath(len(r.Rules))] = path
 	r.Rules = append(r.Rules, rule)
 	return err
 }
@@ -156,21 +156,21 @@ func (r *reading) rule(path string, table map[string]any) error {
 var errUnknownKey = errors.New("not known")
 
 // table reads the keys of one, each by its name in lower case.
-func (r *reading) table(path string, table map[string]any, one func(key string, v any) error, known string) error {
+func (r *parser) table(path string, table map[string]any, one func(key string, v any) error, known string) error {
 	for _, key := range slices.Sorted(maps.Keys(table)) {
-		at := tomlfile.Joined(path, key)
+		at := tomlfile.JoinKey(path, key)
 		switch err := one(strings.ToLower(key), table[key]); {
 		case errors.Is(err, errUnknownKey):
-			return r.misfit(at, fmt.Errorf("%s is unknown; use %s", key, known))
+			return r.errorAt(at, fmt.Errorf("%s is unknown; use %s", key, known))
 		case err != nil:
-			return r.misfit(at, fmt.Errorf("%s: %w", key, err))
+			return r.errorAt(at, fmt.Errorf("%s: %w", key, err))
 		}
 	}
 	return nil
 }
 
-// each gives the texts of a list, or one that stands alone.
-func each(v any, do func(string) error) error {
+// eachString gives the texts of a list, or one that stands alone.
+func eachString(v any, do func(string) error) error {
 	list, ok := v.([]any)
 	if !ok {
 		list = []any{v}

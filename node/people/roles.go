@@ -10,11 +10,11 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-var roleGrammar = grammar.Lazy(`^([a-z0-9]+([._-]+[a-z0-9]+)*)?$`)
+var roleRegexp = grammar.New(`^([a-z0-9]+([._-]+[a-z0-9]+)*)?$`)
 
-func roleMeant(text string) (string, error) {
+func normalizeRole(text string) (string, error) {
 	role := strings.ToLower(typed.Word(text))
-	if len(role) > ledger.MaxRole || !roleGrammar().MatchString(role) {
+	if len(role) > ledger.MaxRole || !roleRegexp().MatchString(role) {
 		return "", fmt.Errorf("%w: %.100q: a role is one word, such as rebuilt or security-review", ErrBadName, text)
 	}
 	return role, nil

@@ -61,7 +61,7 @@ func (r *Registry) Attach(ctx context.Context, name string, subject image.Descri
 	if _, err := r.repositories.put(p); err != nil {
 		return "", err
 	}
-	if err := r.replace(repo.name, subject.Digest, artifactType, manifest.Digest); err != nil {
+	if err := r.replaceAttachments(repo.name, subject.Digest, artifactType, manifest.Digest); err != nil {
 		return "", err
 	}
 	if r.Referrers == nil {
@@ -70,8 +70,8 @@ func (r *Registry) Attach(ctx context.Context, name string, subject image.Descri
 	return manifest.Digest, r.Referrers.PublishReferrers(ctx, repo.name, subject.Digest)
 }
 
-// replace deletes all documents of a type beside an image but one.
-func (r *Registry) replace(name string, subject digest.Digest, artifactType string, by digest.Digest) error {
+// replaceAttachments deletes all documents of a type beside an image but one.
+func (r *Registry) replaceAttachments(name string, subject digest.Digest, artifactType string, by digest.Digest) error {
 	old, _, err := r.repositories.referrers(name, subject, "", maxReplaced, artifactType)
 	for _, m := range old {
 		if err == nil && m.digest != by {

@@ -24,14 +24,14 @@ const maxAttached = 1000
 // Attached gives what was pushed to a repository and refers to a digest, for the image to
 // be published with it.
 func (k *Keeper) Attached(name string, subject digest.Digest) (a images.Attached, err error) {
-	var referrers []found
+	var referrers []manifestInfo
 	err = k.repositories.bucket.View(func(tx kv.Txn) error {
-		for range tx.Each(goneKey(name, goneManifest, ""), "") {
+		for range tx.Each(tombstoneKey(name, tombstoneManifest, ""), "") {
 			a.Deleted = true
 			break
 		}
 		for key := range tx.Each(referrersOf(name, subject), "") {
-			m := found{digest: digest.Digest(key)}
+			m := manifestInfo{digest: digest.Digest(key)}
 			if ok, err := load(tx, manifestKey(name, m.digest), &m.manifestRecord); err != nil {
 				return err
 			} else if ok {
@@ -52,7 +52,7 @@ func (k *Keeper) Attached(name string, subject digest.Digest) (a images.Attached
 	if err != nil {
 		return a, err
 	}
-	slices.SortFunc(referrers, func(a, b found) int {
+	slices.SortFunc(referrers, func(a, b manifestInfo) int {
 		return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.digest, b.digest))
 	})
 	for _, m := range referrers[max(0, len(referrers)-maxAttached):] {
@@ -84,13 +84,13 @@ func tagged(tx kv.Txn, name, tag string) (t images.Tagged, err error) {
 
 // Left are those of a list whose manifests were not deleted from a repository.
 func (k *Keeper) Left(name string, list []image.Descriptor) ([]image.Descriptor, error) {
-	return k.repositories.left(name, list)
+	return k.repositories.remaining(name, list)
 }
 
-func (s *repositories) left(name string, list []image.Descriptor) (left []image.Descriptor, err error) {
+func (s *repoStore) remaining(name string, list []image.Descriptor) (left []image.Descriptor, err error) {
 	err = s.bucket.View(func(tx kv.Txn) error {
 		for _, d := range list {
-			gone, err := has(tx, goneKey(name, goneManifest, d.Digest.String()))
+			gone, err := has(tx, tombstoneKey(name, tombstoneManifest, d.Digest.String()))
 			if err != nil {
 				return err
 			}
@@ -104,7 +104,7 @@ func (s *repositories) left(name string, list []image.Descriptor) (left []image.
 }
 
 // describeManifest is how an index of referrers lists a manifest: with its annotations.
-func describeManifest(b *blobs.Store, m found) (image.Descriptor, error) {
+func describeManifest(b *blobs.Store, m manifestInfo) (image.Descriptor, error) {
 	d := image.Descriptor{MediaType: m.MediaType, Digest: m.digest, Size: m.Size, ArtifactType: m.ArtifactType}
 	text, err := readDocument(m, func() (io.ReadCloser, error) { return b.Open(m.digest) })
 	if err != nil {

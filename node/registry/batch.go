@@ -27,7 +27,7 @@ type change struct {
 	do    func(kv.Txn) error
 	frees bool // it makes room, and works on a full disk
 	err   error
-	turn  chan bool // true: it is written, or failed with err; false: you write the next batch
+	wake  chan bool // true: it is written, or failed with err; false: you write the next batch
 }
 
 // update returns when what do wrote is durable. A do that returns an error must
@@ -39,13 +39,13 @@ func (b *batcher) update(do func(kv.Txn) error) error { return b.run(&change{do:
 func (b *batcher) free(do func(kv.Txn) error) error { return b.run(&change{do: do, frees: true}) }
 
 func (b *batcher) run(c *change) error {
-	c.turn = make(chan bool, 1)
+	c.wake = make(chan bool, 1)
 	b.mu.Lock()
 	b.waiting = append(b.waiting, c)
 	lead := !b.busy
 	b.busy = true
 	b.mu.Unlock()
-	if lead || !<-c.turn {
+	if lead || !<-c.wake {
 		b.lead(c)
 	}
 	return c.err
@@ -63,14 +63,14 @@ func (b *batcher) lead(c *change) {
 	b.write(batch)
 	for _, other := range batch {
 		if other != c {
-			other.turn <- true
+			other.wake <- true
 		}
 	}
 
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if len(b.waiting) > 0 {
-		b.waiting[0].turn <- false
+		b.waiting[0].wake <- false
 		return
 	}
 	b.busy = false

@@ -14,14 +14,14 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// begin waits for the first byte that is asked for: until it is here, the answer can
+// awaitFirstByte waits for the first byte that is asked for: until it is here, the answer can
 // still be a refusal, and the client can go on to another host. After that it only can be
 // cut.
-func begin(ctx context.Context, c io.ReadSeeker, from int64) error {
+func awaitFirstByte(ctx context.Context, c io.ReadSeeker, from int64) error {
 	if _, err := c.Seek(from, io.SeekStart); err != nil {
 		return err
 	}
-	if comesUnseen(ctx, c) {
+	if isArrivingUnverified(ctx, c) {
 		_, err := c.Seek(0, io.SeekStart)
 		return err
 	}
@@ -33,17 +33,17 @@ func begin(ctx context.Context, c io.ReadSeeker, from int64) error {
 	return err
 }
 
-// headWithin is how long a client waits for the head of an answer while something comes that it
+// headerTimeout is how long a client waits for the head of an answer while something comes that it
 // may not see yet: containerd gives up after 30 seconds.
-const headWithin = 20 * time.Second
+const headerTimeout = 20 * time.Second
 
-// comesUnseen waits for the first byte, and tells whether it is better to begin without one.
-func comesUnseen(ctx context.Context, c io.ReadSeeker) bool {
-	u, ok := c.(unseen)
+// isArrivingUnverified waits for the first byte, and tells whether it is better to begin without one.
+func isArrivingUnverified(ctx context.Context, c io.ReadSeeker) bool {
+	u, ok := c.(unverifiedBlob)
 	if !ok {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, headWithin)
+	ctx, cancel := context.WithTimeout(ctx, headerTimeout)
 	defer cancel()
 	return errors.Is(u.Await(ctx), context.DeadlineExceeded) && u.Unseen() > 0
 }
@@ -67,97 +67,97 @@ func rangeStart(header string, size int64) int64 {
 	return n
 }
 
-// parts are the clients that read a blob in several parts. containerd 2 asks for many at
+// rangeReaders are the clients that read a blob in several parts. containerd 2 asks for many at
 // once, from one host: where the first answer was good, an error in place of a later one
 // ends the pull, and a cut makes it begin at that byte with any host, if no part after it
 // was cut before (core/remotes/docker/fetcher.go, httpreadseeker.go).
-type parts struct {
+type rangeReaders struct {
 	mu      sync.Mutex
-	last    map[reader]time.Time // when a good answer began, if none was cut since
-	broken  map[reader]time.Time // when one was cut
-	waiting map[reader][]int64   // the first bytes of those that did not begin yet
+	last    map[readerKey]time.Time // when a good answer began, if none was cut since
+	aborted map[readerKey]time.Time // when one was cut
+	waiting map[readerKey][]int64   // the first bytes of those that did not begin yet
 }
 
-// reader is a client of a blob.
-type reader struct {
+// readerKey is a client of a blob.
+type readerKey struct {
 	host string
 	blob digest.Digest
 }
 
 const (
-	// partsWithin is how long after a good answer another belongs to it.
-	partsWithin = time.Minute
-	maxReaders  = 4096
+	// rangeReaderTTL is how long after a good answer another belongs to it.
+	rangeReaderTTL = time.Minute
+	maxReaders     = 4096
 )
 
-func whoReads(remote string, d digest.Digest) reader {
+func readerKeyOf(remote string, d digest.Digest) readerKey {
 	host, _, err := net.SplitHostPort(remote)
 	if err != nil {
 		host = remote
 	}
-	return reader{host, d}
+	return readerKey{host, d}
 }
 
-// reads tells whether a client is at a blob, and was not cut.
-func (p *parts) reads(who reader, now time.Time) bool {
+// isReading tells whether a client is at a blob, and was not cut.
+func (p *rangeReaders) isReading(who readerKey, now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	at, ok := p.last[who]
-	return ok && now.Sub(at) < partsWithin
+	return ok && now.Sub(at) < rangeReaderTTL
 }
 
 // begin waits for the first byte that a client asks for. Nil with nothing there: it is to
 // be cut.
-func (p *parts) begin(ctx context.Context, who reader, c io.ReadSeeker, from int64, now time.Time, pat *patience) error {
-	if pat != nil && p.wasCut(who, now) {
+func (p *rangeReaders) begin(ctx context.Context, who readerKey, c io.ReadSeeker, from int64, now time.Time, pat *idleTimer) error {
+	if pat != nil && p.wasAborted(who, now) {
 		return errBroken // what is here of it would lead docker to the same byte, again and again
 	}
-	reading := from > 0 && p.reads(who, now)
+	reading := from > 0 && p.isReading(who, now)
 	leave := func(context.Context, error) {}
 	if reading {
-		pat.waits(2) // the part before it is to be cut first
+		pat.restart(2) // the part before it is to be cut first
 		leave = p.wait(who, from)
 	}
-	err := begin(ctx, c, from)
+	err := awaitFirstByte(ctx, c, from)
 	leave(ctx, err)
 	switch {
 	case err == nil:
-		pat.came()
-		p.began(who, now)
+		pat.onData()
+		p.recordStart(who, now)
 	case reading:
 		return nil
 	}
 	return err
 }
 
-func (p *parts) began(who reader, now time.Time) {
+func (p *rangeReaders) recordStart(who readerKey, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.last) >= maxReaders {
 		clear(p.last)
 	}
 	if p.last == nil {
-		p.last = map[reader]time.Time{}
+		p.last = map[readerKey]time.Time{}
 	}
 	p.last[who] = now
 }
 
-// cutApart is how long after a part the next one is cut.
-const cutApart = 200 * time.Millisecond
+// abortSpacing is how long after a part the next one is cut.
+const abortSpacing = 200 * time.Millisecond
 
 // wait notes a part that is waited for. Leave is called with what came of that, and after
 // an error returns when it is this part's turn to be cut, or the client went away.
-func (p *parts) wait(who reader, from int64) (leave func(ctx context.Context, err error)) {
+func (p *rangeReaders) wait(who readerKey, from int64) (leave func(ctx context.Context, err error)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.waiting == nil {
-		p.waiting = map[reader][]int64{}
+		p.waiting = map[readerKey][]int64{}
 	}
 	p.waiting[who] = append(p.waiting[who], from)
 	return func(ctx context.Context, err error) {
 		if err != nil {
 			select {
-			case <-time.After(time.Duration(p.before(who, from)) * cutApart):
+			case <-time.After(time.Duration(p.countUpTo(who, from)) * abortSpacing):
 			case <-ctx.Done():
 			}
 		}
@@ -170,8 +170,8 @@ func (p *parts) wait(who reader, from int64) (leave func(ctx context.Context, er
 	}
 }
 
-// before counts the parts up to one, itself among them.
-func (p *parts) before(who reader, from int64) (n int) {
+// countUpTo counts the parts up to one, itself among them.
+func (p *rangeReaders) countUpTo(who readerKey, from int64) (n int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, other := range p.waiting[who] {
@@ -182,19 +182,19 @@ func (p *parts) before(who reader, from int64) (n int) {
 	return n
 }
 
-func (p *parts) cut(who reader, now time.Time) {
+func (p *rangeReaders) recordAbort(who readerKey, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.last, who)
-	if p.broken == nil || len(p.broken) >= maxReaders {
-		p.broken = map[reader]time.Time{}
+	if p.aborted == nil || len(p.aborted) >= maxReaders {
+		p.aborted = map[readerKey]time.Time{}
 	}
-	p.broken[who] = now
+	p.aborted[who] = now
 }
 
-func (p *parts) wasCut(who reader, now time.Time) bool {
+func (p *rangeReaders) wasAborted(who readerKey, now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	at, ok := p.broken[who]
-	return ok && now.Sub(at) < partsWithin
+	at, ok := p.aborted[who]
+	return ok && now.Sub(at) < rangeReaderTTL
 }

@@ -16,31 +16,31 @@ import (
 )
 
 // getBlob answers the bytes of a blob, or ranges of them.
-func (r *Registry) getBlob(x *exchanged) (err error) {
+func (r *Registry) getBlob(x *requestState) (err error) {
 	d, err := parseDigest(x.last)
 	if err != nil {
 		return err
 	}
 	client := x.req.Context()
-	patience := r.patience(x)
-	defer patience.end()
+	patience := r.newIdleTimer(x)
+	defer patience.stop()
 	x.client.Reads = x.req.Method == http.MethodGet
-	defer func() { x.ended(err) }()
+	defer func() { x.finishRead(err) }()
 	c, close, err := r.findBlob(x, d)
 	if err != nil {
 		return err
 	}
 	defer close() // it was only read
-	patience.follows(c)
+	patience.watch(c)
 	size, err := c.Seek(0, io.SeekEnd)
 	if err != nil {
 		return err
 	}
-	x.reads(size)
-	x.w.long()
-	who := whoReads(x.req.RemoteAddr, d)
-	if _, whole := c.(*os.File); !whole && !onlyAsked(x.req, c) {
-		if err := r.parts.begin(client, who, c, rangeStart(x.req.Header.Get("Range"), size), r.Now(), patience); err != nil {
+	x.trackRead(size)
+	x.w.clearDeadlines()
+	who := readerKeyOf(x.req.RemoteAddr, d)
+	if _, whole := c.(*os.File); !whole && !isSizeProbe(x.req, c) {
+		if err := r.rangeReaders.begin(client, who, c, rangeStart(x.req.Header.Get("Range"), size), r.Now(), patience); err != nil {
 			return err
 		}
 	}
@@ -49,7 +49,7 @@ func (r *Registry) getBlob(x *exchanged) (err error) {
 	h.Set("Vary", "Accept-Encoding")
 	setDigest(h, d)
 	if err := r.sendBlob(x, c, size, patience); err != nil {
-		r.parts.cut(who, r.Now())
+		r.rangeReaders.recordAbort(who, r.Now())
 		if x.req.Context().Err() == nil {
 			r.log.Warn("sending a blob was cut off", "digest", d, "name", x.repo.name, "err", err)
 		}
@@ -63,40 +63,40 @@ func (r *Registry) getBlob(x *exchanged) (err error) {
 	return nil
 }
 
-// onlyAsked tells of who asks for the size of something that nobody need bring for that.
-func onlyAsked(req *http.Request, c io.ReadSeeker) bool {
+// isSizeProbe tells of who asks for the size of something that nobody need bring for that.
+func isSizeProbe(req *http.Request, c io.ReadSeeker) bool {
 	rests, ok := c.(interface{ Rests() bool })
 	return ok && rests.Rests() && req.Method == http.MethodHead
 }
 
 // sendBlob answers with what the client wants of a blob. The error is that of reading.
-func (r *Registry) sendBlob(x *exchanged, c io.ReadSeeker, size int64, p *patience) error {
+func (r *Registry) sendBlob(x *requestState, c io.ReadSeeker, size int64, p *idleTimer) error {
 	f, ok := c.(*os.File)
 	if ok {
-		if how := r.encoder.encodes(x.req, f, size, r.Now()); how != nil {
+		if how := r.encoder.selectCoding(x.req, f, size, r.Now()); how != nil {
 			return r.sendEncoded(x, f, size, how)
 		}
 		// The system sends it.
 		http.ServeContent(x.w, x.req, "", time.Time{}, f)
 		return nil
 	}
-	w := &watched{ReadSeeker: c, patience: p}
+	w := &watchedReader{ReadSeeker: c, idle: p}
 	http.ServeContent(x.w, x.req, "", time.Time{}, w)
 	return w.err
 }
 
-// watched remembers why reading ended, and waits for each byte with patience.
-type watched struct {
+// watchedReader remembers why reading ended, and waits for each byte with patience.
+type watchedReader struct {
 	io.ReadSeeker
-	patience *patience
-	err      error
+	idle *idleTimer
+	err  error
 }
 
-func (w *watched) Read(b []byte) (int, error) {
-	w.patience.waits(1)
+func (w *watchedReader) Read(b []byte) (int, error) {
+	w.idle.restart(1)
 	n, err := w.ReadSeeker.Read(b)
-	if w.patience.end(); n > 0 {
-		w.patience.came()
+	if w.idle.stop(); n > 0 {
+		w.idle.onData()
 	}
 	if err != nil && !errors.Is(err, io.EOF) {
 		w.err = err
@@ -104,8 +104,8 @@ func (w *watched) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// counts has it counted what the client gets from now on of what was not pushed here.
-func (r *Registry) counts(x *exchanged, here bool) {
+// countServed has it counted what the client gets from now on of what was not pushed here.
+func (r *Registry) countServed(x *requestState, here bool) {
 	if r.counter != nil {
 		x.w.count = r.counter.Gives(x.repo.name, here)
 	}
@@ -113,7 +113,7 @@ func (r *Registry) counts(x *exchanged, here bool) {
 
 // findBlob opens what is linked to the repository, and where that is not all there
 // is, what lies beyond.
-func (r *Registry) findBlob(x *exchanged, d digest.Digest) (io.ReadSeeker, func() error, error) {
+func (r *Registry) findBlob(x *requestState, d digest.Digest) (io.ReadSeeker, func() error, error) {
 	repo := x.repo
 	if repo.writable() {
 		_, ok, gone, err := r.repositories.linked(repo.name, d)
@@ -146,8 +146,8 @@ func (r *Registry) findBlob(x *exchanged, d digest.Digest) (io.ReadSeeker, func(
 	case err != nil:
 		return nil, nil, err
 	}
-	f := transfers.Whole(c)
-	r.counts(x, f != nil)
+	f := transfers.CompleteFile(c)
+	r.countServed(x, f != nil)
 	if f != nil {
 		return f, c.Close, nil
 	}

@@ -11,9 +11,9 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// blocking is an Exchange that knows what the user has blocked. It refuses what it gives itself; the registry asks it
+// blockChecker is an Exchange that knows what the user has blocked. It refuses what it gives itself; the registry asks it
 // about what was pushed.
-type blocking interface {
+type blockChecker interface {
 	// BlockOf finds the block of an author's repository, or of an image, or nil.
 	BlockOf(name string, d digest.Digest) *logs.Block
 	// BlockOfPart finds that of an image that has a file, or nil.
@@ -23,22 +23,22 @@ type blocking interface {
 // refuseBlocked is the refusal of a pushed manifest or blob, or nil. A part of a blocked image is given if another
 // image in the repository has it too.
 func (r *Registry) refuseBlocked(repo repository, d digest.Digest) error {
-	blocks, ok := r.Exchange.(blocking)
+	blocks, ok := r.Exchange.(blockChecker)
 	if !ok {
 		return nil
 	}
 	b := blocks.BlockOf(repo.name, d)
-	if part := blocks.BlockOfPart(d); b == nil && part != nil && !r.isInOther(blocks, repo.name, d, 0) {
+	if part := blocks.BlockOfPart(d); b == nil && part != nil && !r.inUnblockedImage(blocks, repo.name, d, 0) {
 		b = part
 	}
 	if b == nil {
 		return nil
 	}
-	return b.Refusal(repo.asked)
+	return b.Refusal(repo.requested)
 }
 
-// isInOther reports whether a pushed image has a file, and is not blocked.
-func (r *Registry) isInOther(blocks blocking, name string, d digest.Digest, depth int) bool {
+// inUnblockedImage reports whether a pushed image has a file, and is not blocked.
+func (r *Registry) inUnblockedImage(blocks blockChecker, name string, d digest.Digest, depth int) bool {
 	var all []digest.Digest
 	err := r.Bucket.View(func(tx kv.Txn) error {
 		for key := range kv.Keys(tx, manifestKey(name, ""), "") {
@@ -50,20 +50,20 @@ func (r *Registry) isInOther(blocks blocking, name string, d digest.Digest, dept
 		return false
 	}
 	for _, in := range all {
-		if blocks.BlockOf(name, in) == nil && r.names(in, d) && (blocks.BlockOfPart(in) == nil || r.isInOther(blocks, name, in, depth+1)) {
+		if blocks.BlockOf(name, in) == nil && r.referencesBlob(in, d) && (blocks.BlockOfPart(in) == nil || r.inUnblockedImage(blocks, name, in, depth+1)) {
 			return true
 		}
 	}
 	return false
 }
 
-// names reports whether a document that is here lists a file.
-func (r *Registry) names(document, d digest.Digest) bool {
+// referencesBlob reports whether a document that is here lists a file.
+func (r *Registry) referencesBlob(document, d digest.Digest) bool {
 	size, err := r.Blobs.Stat(document)
 	if err != nil || size > image.MaxManifest {
 		return false
 	}
-	b, err := readDocument(found{manifestRecord{Size: size}, document}, r.opener(document))
+	b, err := readDocument(manifestInfo{manifestRecord{Size: size}, document}, r.opener(document))
 	if err != nil {
 		return false
 	}

@@ -14,7 +14,7 @@ import (
 
 // deleteManifest deletes a tag, or a manifest with all its tags. A release of this
 // node's author stays in the ledger, but is not seen here any more.
-func (r *Registry) deleteManifest(x *exchanged) error {
+func (r *Registry) deleteManifest(x *requestState) error {
 	ref, err := parseReference(x.last)
 	if err != nil {
 		return err
@@ -38,13 +38,13 @@ func (r *Registry) deleteManifest(x *exchanged) error {
 		return noManifest(ref.String())
 	}
 	r.observe(x, e)
-	accepted(x)
+	writeAccepted(x)
 	return nil
 }
 
 // untagReleases deletes the tags under which this node's author released an image: who
 // deletes an image by its digest, as skopeo does, means its tags too.
-func (r *Registry) untagReleases(x *exchanged, d digest.Digest) error {
+func (r *Registry) untagReleases(x *requestState, d digest.Digest) error {
 	if r.lists == nil || x.repo.owner != ownMine {
 		return nil
 	}
@@ -75,12 +75,12 @@ func (r *Registry) Released(name string, d digest.Digest) error {
 	}
 	name = logs.SelfAuthor + "/" + name
 	return r.repositories.writes.update(func(tx kv.Txn) error {
-		return errors.Join(tx.Delete(goneKey(name, goneTag, tag)), tx.Delete(goneKey(name, goneManifest, d.String())))
+		return errors.Join(tx.Delete(tombstoneKey(name, tombstoneTag, tag)), tx.Delete(tombstoneKey(name, tombstoneManifest, d.String())))
 	})
 }
 
 // deleteBlob takes a blob out of a repository. Others keep it.
-func (r *Registry) deleteBlob(x *exchanged) error {
+func (r *Registry) deleteBlob(x *requestState) error {
 	d, err := parseDigest(x.last)
 	if err != nil {
 		return err
@@ -100,11 +100,11 @@ func (r *Registry) deleteBlob(x *exchanged) error {
 	}
 	setDigest(x.w.Header(), d)
 	r.observe(x, event{action: answers.ActionDelete, digest: d})
-	accepted(x)
+	writeAccepted(x)
 	return nil
 }
 
-func accepted(x *exchanged) {
+func writeAccepted(x *requestState) {
 	x.w.Header().Set("Content-Length", "0")
 	x.w.WriteHeader(http.StatusAccepted)
 }

@@ -16,8 +16,8 @@ type Starter interface {
 	Prepare(ctx context.Context, name string, manifest image.Descriptor) error
 }
 
-// prepare asks the Starter if the client is podman, buildah or CRI-O on this machine.
-func (r *Registry) prepare(x *exchanged, manifest image.Descriptor) error {
+// prepareLazyPull asks the Starter if the client is podman, buildah or CRI-O on this machine.
+func (r *Registry) prepareLazyPull(x *requestState, manifest image.Descriptor) error {
 	from, err := netip.ParseAddrPort(x.req.RemoteAddr)
 	isHere := err == nil && from.Addr().Unmap().IsLoopback()
 	agent := x.req.UserAgent()

@@ -27,26 +27,26 @@ import (
 // that are not compressed, where the link is quicker than that.
 
 const (
-	// leastEncoded is how long a blob is that is worth it.
-	leastEncoded = 64 << 10
+	// minEncodedSize is how long a blob is that is worth it.
+	minEncodedSize = 64 << 10
 	// encodedBlock is how much is compressed at one time, plainBlock how much goes as it is: few
 	// of these tell how quick a link is.
 	encodedBlock = 256 << 10
 	plainBlock   = 64 << 10
-	// pressedAtOnce bounds the answers that have memory for compressing. That takes one core in all, so more
+	// maxConcurrentEncodes bounds the answers that have memory for compressing. That takes one core in all, so more
 	// would only wait.
-	pressedAtOnce = 32
-	// gunzip is how many bytes a second clients unpack of gzip, about: over a quicker link they
+	maxConcurrentEncodes = 32
+	// gunzipRate is how many bytes a second clients unpack of gzip, about: over a quicker link they
 	// are better off without.
-	gunzip = 100 << 20
+	gunzipRate = 100 << 20
 )
 
 // A coding is a way to send a blob. All answers in one take one core for compressing.
 type coding struct {
-	name  string
-	press *press.Press
-	pace  float64 // no link that is quicker is worth it, in bytes a second; 0: the press tells
-	head  []byte  // begins an answer
+	name        string
+	compressor  *press.Press
+	maxLinkRate float64 // no link that is quicker is worth it, in bytes a second; 0: the press tells
+	head        []byte  // begins an answer
 	// plain appends a block as it is.
 	plain func(b, block []byte) []byte
 	// tail ends an answer, whose content has that CRC-32 and length.
@@ -64,10 +64,10 @@ func newCodings() ([]*coding, error) {
 		return nil, err
 	}
 	return []*coding{
-		{name: "zstd", press: press.New(z), plain: plainFrame,
+		{name: "zstd", compressor: press.New(z), plain: plainFrame,
 			tail: func(b []byte, _ uint32, _ int64) []byte { return b }},
-		{name: "gzip", press: press.New(func(b, block []byte, _ bool) []byte { return deflated(g, b, block) }), pace: gunzip,
-			head: []byte{0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 4, 255}, plain: stored, tail: endGzip},
+		{name: "gzip", compressor: press.New(func(b, block []byte, _ bool) []byte { return appendDeflated(g, b, block) }), maxLinkRate: gunzipRate,
+			head: []byte{0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 4, 255}, plain: appendStored, tail: endGzip},
 	}, nil
 }
 
@@ -87,8 +87,8 @@ func plainFrame(b, block []byte) []byte {
 	return b
 }
 
-// deflated appends a block that refers to nothing before it, and ends where a byte does.
-func deflated(w *flate.Writer, b, block []byte) []byte {
+// appendDeflated appends a block that refers to nothing before it, and ends where a byte does.
+func appendDeflated(w *flate.Writer, b, block []byte) []byte {
 	to := appender(b)
 	w.Reset(&to)
 	_, _ = w.Write(block) // an appender takes all
@@ -103,8 +103,8 @@ func (a *appender) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// stored appends a block in the parts that deflate has for what is not compressed (RFC 1951).
-func stored(b, block []byte) []byte {
+// appendStored appends a block in the parts that deflate has for what is not compressed (RFC 1951).
+func appendStored(b, block []byte) []byte {
 	for part := range slices.Chunk(block, 1<<16-1) {
 		n := uint16(len(part))
 		b = binary.LittleEndian.AppendUint16(append(b, 0), n)
@@ -123,27 +123,27 @@ func endGzip(b []byte, sum uint32, n int64) []byte {
 type encoder struct {
 	codings []*coding
 	saved   atomic.Int64 // bytes that blobs were shorter by
-	pressed atomic.Int32 // answers that may be compressed
+	active  atomic.Int32 // answers that may be compressed
 
 	mu    sync.Mutex
-	links map[netip.Addr]seen
+	links map[netip.Addr]linkSpeed
 }
 
-// seen is how quick the link to a client was at the end of the last answer.
-type seen struct {
-	quick bool
-	at    time.Time
+// linkSpeed is how quick the link to a client was at the end of the last answer.
+type linkSpeed struct {
+	fast bool
+	at   time.Time
 }
 
-// quickFor is for how long a client whose link was quick gets blobs as they are.
-const quickFor = 10 * time.Minute
+// fastLinkTTL is for how long a client whose link was quick gets blobs as they are.
+const fastLinkTTL = 10 * time.Minute
 
 // Saved is how many bytes blobs were shorter by on their way to clients.
 func (r *Registry) Saved() int64 { return r.encoder.saved.Load() }
 
-// encodes tells how the client gets a blob of a file; nil: as it is. What is asked for in part
+// selectCoding tells how the client gets a blob of a file; nil: as it is. What is asked for in part
 // is never encoded, nor is what comes compressed. Who sends HEAD wants to know the length.
-func (e *encoder) encodes(req *http.Request, f *os.File, size int64, now time.Time) *coding {
+func (e *encoder) selectCoding(req *http.Request, f *os.File, size int64, now time.Time) *coding {
 	if req.Method == http.MethodHead {
 		return nil
 	}
@@ -153,10 +153,10 @@ func (e *encoder) encodes(req *http.Request, f *os.File, size int64, now time.Ti
 		}
 	}
 	c := codingOf(e.codings, req.Header.Values("Accept-Encoding"))
-	if c == nil || size < leastEncoded || isOfHere(clientOf(req)) {
+	if c == nil || size < minEncodedSize || isLocalAddr(clientOf(req)) {
 		return nil
 	}
-	if link, known := e.linkTo(clientOf(req), now); known && link.quick {
+	if link, known := e.linkTo(clientOf(req), now); known && link.fast {
 		return nil
 	}
 	var head [press.HeadSize]byte
@@ -194,8 +194,8 @@ func clientOf(req *http.Request) netip.Addr {
 	return at.Addr().Unmap().WithZone("")
 }
 
-// isOfHere tells whether an address is one of this machine.
-func isOfHere(a netip.Addr) bool {
+// isLocalAddr tells whether an address is one of this machine.
+func isLocalAddr(a netip.Addr) bool {
 	if !a.IsValid() || a.IsLoopback() {
 		return true
 	}
@@ -206,18 +206,18 @@ func isOfHere(a netip.Addr) bool {
 	})
 }
 
-func (e *encoder) linkTo(a netip.Addr, now time.Time) (link seen, known bool) {
+func (e *encoder) linkTo(a netip.Addr, now time.Time) (link linkSpeed, known bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	link, known = e.links[a]
-	return link, known && now.Sub(link.at).Abs() < quickFor
+	return link, known && now.Sub(link.at).Abs() < fastLinkTTL
 }
 
-func (e *encoder) note(a netip.Addr, link seen) {
+func (e *encoder) recordLink(a netip.Addr, link linkSpeed) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.links == nil || len(e.links) >= maxHosts {
-		e.links = map[netip.Addr]seen{}
+		e.links = map[netip.Addr]linkSpeed{}
 	}
 	e.links[a] = link
 }
@@ -239,14 +239,14 @@ var encodedBuffers, plainBuffers = buffersFor(encodedBlock), buffersFor(plainBlo
 
 // sendEncoded answers with a blob. The error is that of reading: the client is to see that
 // something lacks then.
-func (r *Registry) sendEncoded(x *exchanged, f *os.File, size int64, c *coding) error {
+func (r *Registry) sendEncoded(x *requestState, f *os.File, size int64, c *coding) error {
 	h := x.w.Header()
 	h.Set("Content-Encoding", c.name)
 	h.Set("ETag", "W/"+h.Get("ETag")) // these are not the bytes that ranges are of
 	x.w.WriteHeader(http.StatusOK)
 	client := clientOf(x.req)
 	last, known := r.encoder.linkTo(client, r.Now())
-	a := encodedAnswer{coding: c, link: press.Link{Quick: !known && c.pace > 0 || last.quick}}
+	a := encodedResponse{coding: c, link: press.Link{Quick: !known && c.maxLinkRate > 0 || last.fast}}
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
@@ -256,13 +256,13 @@ func (r *Registry) sendEncoded(x *exchanged, f *os.File, size int64, c *coding) 
 	sum := uint32(0)
 	for left := size; left > 0; {
 		if !a.link.Quick && !a.isPlain && buf.of == plainBuffers {
-			if a.isPlain = r.encoder.pressed.Add(1) > pressedAtOnce; !a.isPlain {
+			if a.isPlain = r.encoder.active.Add(1) > maxConcurrentEncodes; !a.isPlain {
 				more := encodedBuffers.Get().(*buffers)
 				out = append(more.out[:0], out...)
 				buf.of.Put(buf)
 				buf = more
 			}
-			defer r.encoder.pressed.Add(-1) // this is once: it keeps the memory
+			defer r.encoder.active.Add(-1) // this is once: it keeps the memory
 		}
 		block := buf.in[:min(left, a.step())]
 		if _, err := io.ReadFull(f, block); err != nil {
@@ -276,7 +276,7 @@ func (r *Registry) sendEncoded(x *exchanged, f *os.File, size int64, c *coding) 
 		if left == 0 {
 			out = c.tail(out, sum, size)
 		}
-		if err := x.w.give(out, int64(len(block))); err != nil {
+		if err := x.w.send(out, int64(len(block))); err != nil {
 			return nil // the client is gone
 		}
 		a.wrote(len(out), pressed)
@@ -284,13 +284,13 @@ func (r *Registry) sendEncoded(x *exchanged, f *os.File, size int64, c *coding) 
 		out = out[:0]
 	}
 	if a.link.Known {
-		r.encoder.note(client, seen{a.link.Quick, r.Now()})
+		r.encoder.recordLink(client, linkSpeed{a.link.Quick, r.Now()})
 	}
 	return nil
 }
 
-// encodedAnswer is a blob on its way.
-type encodedAnswer struct {
+// encodedResponse is a blob on its way.
+type encodedResponse struct {
 	*coding
 	link    press.Link
 	density press.Density
@@ -298,7 +298,7 @@ type encodedAnswer struct {
 }
 
 // step is how much is sent next.
-func (a *encodedAnswer) step() int64 {
+func (a *encodedResponse) step() int64 {
 	if a.link.Quick || a.isPlain {
 		return plainBlock
 	}
@@ -306,23 +306,23 @@ func (a *encodedAnswer) step() int64 {
 }
 
 // encode appends a block, compressed where that pays.
-func (a *encodedAnswer) encode(b, block []byte) []byte {
+func (a *encodedResponse) encode(b, block []byte) []byte {
 	if a.link.Quick || a.isPlain {
-		a.press.Rests()
+		a.compressor.Rests()
 		return a.plain(b, block)
 	}
 	if a.density.MayShrink() {
-		if small, ok := a.press.Pack(b, block, &a.link); ok && a.density.Tried(len(small)-len(b), len(block)) {
+		if small, ok := a.compressor.Pack(b, block, &a.link); ok && a.density.Tried(len(small)-len(b), len(block)) {
 			return small
 		}
 	}
 	return a.plain(b, block)
 }
 
-func (a *encodedAnswer) wrote(n int, pressed time.Duration) {
-	pace := a.press.Pace()
-	if a.pace > 0 {
-		pace = min(pace, a.coding.pace)
+func (a *encodedResponse) wrote(n int, pressed time.Duration) {
+	pace := a.compressor.Pace()
+	if a.maxLinkRate > 0 {
+		pace = min(pace, a.coding.maxLinkRate)
 	}
 	a.link.Wrote(n, pressed, time.Now(), pace)
 }

@@ -87,7 +87,7 @@ func decoded(t testing.TB, encoding string, b []byte) []byte {
 func TestEncoded(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	text, dense, short := lines(3<<20), noise(300_000), lines(leastEncoded-1)
+	text, dense, short := lines(3<<20), noise(300_000), lines(minEncodedSize-1)
 	zipped := gzipped(t, text)
 	for _, b := range [][]byte{text, dense, short, zipped} {
 		f.pushBlob("team/app", b)
@@ -114,7 +114,7 @@ func TestEncoded(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			d := digest.FromBytes(test.b)
-			f.registry.encoder.note(clientOf(&http.Request{RemoteAddr: far}), seen{}) // loopback is quick
+			f.registry.encoder.recordLink(clientOf(&http.Request{RemoteAddr: far}), linkSpeed{}) // loopback is quick
 			saved := f.registry.Saved()
 			head := f.do("HEAD", "/v2/team/app/blobs/"+d.String(), nil, test.header...)
 			got := f.do("GET", "/v2/team/app/blobs/"+d.String(), nil, test.header...)
@@ -171,11 +171,11 @@ func TestEncodedLink(t *testing.T) {
 		return f.do("GET", "/v2/team/app/blobs/"+d.String(), nil, "Accept-Encoding", "gzip").header.Get("Content-Encoding")
 	}
 	client := clientOf(&http.Request{RemoteAddr: far})
-	f.registry.encoder.note(client, seen{true, time.Now()})
+	f.registry.encoder.recordLink(client, linkSpeed{true, time.Now()})
 	if got := encoding(); got != "" {
 		t.Errorf("over a quick link it comes as %q", got)
 	}
-	f.registry.encoder.note(client, seen{true, time.Now().Add(-quickFor)})
+	f.registry.encoder.recordLink(client, linkSpeed{true, time.Now().Add(-fastLinkTTL)})
 	if got := encoding(); got != "gzip" {
 		t.Errorf("later it comes as %q", got)
 	}
@@ -192,7 +192,7 @@ func TestEncodedCutShort(t *testing.T) {
 	}
 	defer file.Close()
 	for _, c := range f.registry.encoder.codings {
-		x := &exchanged{w: newWriter(httptest.NewRecorder(), time.Minute), req: httptest.NewRequest(http.MethodGet, "/", nil)}
+		x := &requestState{w: newStallWriter(httptest.NewRecorder(), time.Minute), req: httptest.NewRequest(http.MethodGet, "/", nil)}
 		if err := f.registry.sendEncoded(x, file, int64(len(b))+1, c); !errors.Is(err, io.ErrUnexpectedEOF) {
 			t.Errorf("%s: %v", c.name, err)
 		}
@@ -213,7 +213,7 @@ func FuzzEncoded(f *testing.F) {
 			t.Errorf("%q accepts %s", header, c.name)
 		}
 		for _, c := range codings {
-			a := encodedAnswer{coding: c}
+			a := encodedResponse{coding: c}
 			out := append([]byte{}, c.head...)
 			rest := b
 			for i := 0; len(rest) > 0; i++ {

@@ -11,7 +11,7 @@ import (
 )
 
 // refuseEncrypted tells Docker what it would find out late and say badly: it cannot decrypt layers. Other clients can.
-func refuseEncrypted(x *exchanged, mediaType string, manifest []byte) error {
+func refuseEncrypted(x *requestState, mediaType string, manifest []byte) error {
 	const suffix = "+encrypted"
 	if !strings.HasPrefix(x.req.UserAgent(), "docker/") || !bytes.Contains(manifest, []byte("encrypted")) {
 		return nil
@@ -21,5 +21,5 @@ func refuseEncrypted(x *exchanged, mediaType string, manifest []byte) error {
 		return nil //nolint:nilerr // that is for the client to find
 	}
 	return fmt.Errorf("%w: this image is encrypted, and Docker cannot decrypt it. With its private key, run: skopeo copy --decryption-key KEY docker://%s/%s:TAG docker-daemon:NAME:TAG",
-		problem.ErrSealed, x.req.Host, x.repo.asked)
+		problem.ErrSealed, x.req.Host, x.repo.requested)
 }

@@ -26,30 +26,30 @@ type Error struct {
 
 func (e *Error) Error() string { return e.Message }
 
-func refusal(status int, code, message string) *Error {
+func newError(status int, code, message string) *Error {
 	return &Error{Status: status, Code: code, Message: message}
 }
 
-func badName(why string) *Error   { return refusal(http.StatusBadRequest, "NAME_INVALID", why) }
-func badDigest(why string) *Error { return refusal(http.StatusBadRequest, "DIGEST_INVALID", why) }
+func badName(why string) *Error   { return newError(http.StatusBadRequest, "NAME_INVALID", why) }
+func badDigest(why string) *Error { return newError(http.StatusBadRequest, "DIGEST_INVALID", why) }
 func badManifest(why string) *Error {
-	return refusal(http.StatusBadRequest, "MANIFEST_INVALID", why)
+	return newError(http.StatusBadRequest, "MANIFEST_INVALID", why)
 }
 func badUpload(why string) *Error {
-	return refusal(http.StatusBadRequest, "BLOB_UPLOAD_INVALID", why)
+	return newError(http.StatusBadRequest, "BLOB_UPLOAD_INVALID", why)
 }
 func noManifest(what string) *Error {
-	return refusal(http.StatusNotFound, "MANIFEST_UNKNOWN", "no manifest here: "+what)
+	return newError(http.StatusNotFound, "MANIFEST_UNKNOWN", "no manifest here: "+what)
 }
 func noBlob(what string) *Error {
-	return refusal(http.StatusNotFound, "BLOB_UNKNOWN", "no blob here: "+what)
+	return newError(http.StatusNotFound, "BLOB_UNKNOWN", "no blob here: "+what)
 }
 func noRepo(name string) *Error {
-	return refusal(http.StatusNotFound, "NAME_UNKNOWN", "no repository here: "+name)
+	return newError(http.StatusNotFound, "NAME_UNKNOWN", "no repository here: "+name)
 }
 
-// mappings are of errors from below, in the order of asking.
-var mappings = []struct {
+// errorMappings are of errors from below, in the order of asking.
+var errorMappings = []struct {
 	err    error
 	status int
 	code   string
@@ -84,14 +84,14 @@ var mappings = []struct {
 	{problem.ErrBadRequest, http.StatusBadRequest, "NAME_INVALID"},
 }
 
-// asRefusal puts an error into the specification's words, in this one place; nil
+// toRegistryError puts an error into the specification's words, in this one place; nil
 // is a fault of ours.
-func asRefusal(err error) *Error {
+func toRegistryError(err error) *Error {
 	var e *Error
 	if errors.As(err, &e) {
 		return e
 	}
-	for _, m := range mappings {
+	for _, m := range errorMappings {
 		if errors.Is(err, m.err) {
 			return &Error{Status: m.status, Code: m.code, Message: err.Error(), verdict: m.err == problem.ErrRejected}
 		}
@@ -99,14 +99,14 @@ func asRefusal(err error) *Error {
 	return nil
 }
 
-// refuse answers with an error. A client that went away is none of ours.
-func (r *Registry) refuse(x *exchanged, err error) {
-	e := asRefusal(err)
+// writeError answers with an error. A client that went away is none of ours.
+func (r *Registry) writeError(x *requestState, err error) {
+	e := toRegistryError(err)
 	if e == nil {
-		e = asRefusal(context.Cause(x.req.Context())) // why it was given up
+		e = toRegistryError(context.Cause(x.req.Context())) // why it was given up
 	}
 	if e == nil {
-		e = refusal(http.StatusInternalServerError, "UNKNOWN", "the node could not answer; its log says why")
+		e = newError(http.StatusInternalServerError, "UNKNOWN", "the node could not answer; its log says why")
 		if errors.Is(err, errClient) || errors.Is(err, context.Canceled) {
 			e = badUpload("the request ended early")
 		} else {
@@ -116,7 +116,7 @@ func (r *Registry) refuse(x *exchanged, err error) {
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, blobs.ErrNoSpace) || errors.Is(err, blobs.ErrQuota) {
 		e.Message += "; to make room, run dockchain gc on the node (dockchain gc --dry-run shows what it removes)"
 	}
-	e = x.elsewhere(e)
+	e = x.fallbackError(e)
 	if e.Status == http.StatusTooManyRequests {
 		x.w.Header().Set("Retry-After", x.retryAfter())
 	}
@@ -127,7 +127,7 @@ func (r *Registry) refuse(x *exchanged, err error) {
 	x.w.Header().Set("Content-Length", strconv.Itoa(len(body)))
 	if (e.Status == http.StatusForbidden || e.Status == http.StatusBadGateway) &&
 		statusline.Send(x.w.ResponseWriter, x.req, e.Status, e.Message, x.w.stall) {
-		x.w.began, x.w.status = true, e.Status
+		x.w.wroteHeader, x.w.status = true, e.Status
 		return
 	}
 	x.w.WriteHeader(e.Status)

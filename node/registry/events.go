@@ -23,7 +23,7 @@ type event struct {
 
 // observe tells the observer: one event for each manifest or blob, as the
 // distribution project does.
-func (r *Registry) observe(x *exchanged, e event) {
+func (r *Registry) observe(x *requestState, e event) {
 	if r.Observer == nil {
 		return
 	}
@@ -43,7 +43,7 @@ func (r *Registry) observe(x *exchanged, e event) {
 // contentURL is where a client finds a manifest or a blob again: at the host that it used,
 // with the scheme that the guard of the door found out or the connection has. Where the
 // client's names are those of another registry, they stay so.
-func contentURL(x *exchanged, e event) string {
+func contentURL(x *requestState, e event) string {
 	if e.digest == "" || e.action == answers.ActionDelete || x.req.Host == "" {
 		return ""
 	}

@@ -92,7 +92,7 @@ func FuzzParse(f *testing.F) {
 		if a, err := parseAlgorithm(s); err == nil && a != digest.SHA256 && a != digest.SHA512 {
 			t.Errorf("algorithm %q", s)
 		}
-		if repo, err := r.parseRepository(s); err == nil && (strings.Contains(repo.name, "..") && strings.Contains(repo.name, "/../") || len(repo.asked) > maxName || repo.name == "") {
+		if repo, err := r.parseRepository(s); err == nil && (strings.Contains(repo.name, "..") && strings.Contains(repo.name, "/../") || len(repo.requested) > maxName || repo.name == "") {
 			t.Errorf("name %q: %v", s, repo)
 		}
 		q, err := url.ParseQuery(s)

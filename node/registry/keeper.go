@@ -20,13 +20,13 @@ import (
 // Keeper tells the collector of files (package exchange) what the repositories need. It
 // has records and files alone, so that it can be there before a Registry is.
 type Keeper struct {
-	repositories *repositories
+	repositories *repoStore
 	blobs        *blobs.Store
 }
 
 // NewKeeper reads the repositories in a bucket.
 func NewKeeper(bucket kv.Bucket, b *blobs.Store) *Keeper {
-	return &Keeper{repositories: newRepositories(bucket, time.Now), blobs: b}
+	return &Keeper{repositories: newRepoStore(bucket, time.Now), blobs: b}
 }
 
 // maxUnlink is how many links go in one transaction.
@@ -77,7 +77,7 @@ func (k *Keeper) needsOf(name string, s keeping.Sweep, need func(digest.Digest),
 	var left map[digest.Digest]bool
 	if s.Untagged {
 		var err error
-		left, err = k.untagged(name, s)
+		left, err = k.collectUntagged(name, s)
 		for d := range left {
 			gone(keeping.CollectedItem{Kind: "manifest", Name: name, Digest: d.String(), Why: "no tag leads to it"})
 		}
@@ -94,7 +94,7 @@ func (k *Keeper) needsOf(name string, s keeping.Sweep, need func(digest.Digest),
 				continue
 			}
 			need(d)
-			if err := k.refer(d, referred); err != nil {
+			if err := k.addReferences(d, referred); err != nil {
 				whole = false // what it refers to is not known: no link goes
 			}
 		}
@@ -161,8 +161,8 @@ func (k *Keeper) unlink(name string, ds []digest.Digest, s keeping.Sweep, need f
 	return nil
 }
 
-// refer adds what a manifest refers to.
-func (k *Keeper) refer(d digest.Digest, referred map[digest.Digest]bool) error {
+// addReferences adds what a manifest refers to.
+func (k *Keeper) addReferences(d digest.Digest, referred map[digest.Digest]bool) error {
 	size, err := k.blobs.Stat(d)
 	if err == nil && size > image.MaxManifest {
 		err = image.ErrTooLarge
@@ -170,7 +170,7 @@ func (k *Keeper) refer(d digest.Digest, referred map[digest.Digest]bool) error {
 	if err != nil {
 		return err
 	}
-	b, err := readDocument(found{manifestRecord{Size: size}, d}, func() (io.ReadCloser, error) { return k.blobs.Open(d) })
+	b, err := readDocument(manifestInfo{manifestRecord{Size: size}, d}, func() (io.ReadCloser, error) { return k.blobs.Open(d) })
 	if err != nil {
 		return err
 	}

@@ -168,7 +168,7 @@ func (f *fixture) publishOnce() {
 }
 
 // waiting is what waits to be published.
-func (f *fixture) waiting() []waiting {
+func (f *fixture) waiting() []pendingPublish {
 	f.t.Helper()
 	all, err := f.registry.repositories.pending("")
 	if err != nil {

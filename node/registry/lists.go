@@ -27,7 +27,7 @@ type page struct {
 func parsePage(q url.Values, most int) (page, error) {
 	p := page{n: most, last: q.Get("last")}
 	if len(p.last) > maxName {
-		return p, refusal(http.StatusBadRequest, "PAGINATION_NUMBER_INVALID", "last is not a name of the list")
+		return p, newError(http.StatusBadRequest, "PAGINATION_NUMBER_INVALID", "last is not a name of the list")
 	}
 	text := q.Get("n")
 	if text == "" {
@@ -35,7 +35,7 @@ func parsePage(q url.Values, most int) (page, error) {
 	}
 	for _, c := range text {
 		if c < '0' || c > '9' {
-			return p, refusal(http.StatusBadRequest, "PAGINATION_NUMBER_INVALID", "n is not a number")
+			return p, newError(http.StatusBadRequest, "PAGINATION_NUMBER_INVALID", "n is not a number")
 		}
 	}
 	if n, err := strconv.Atoi(text); err == nil && n < most { // more digits than fit are more than most
@@ -69,7 +69,7 @@ type tagList struct {
 
 // listTags answers the tags of a repository in ascending order of bytes, those of another
 // registry as it gives them.
-func (r *Registry) listTags(x *exchanged) error {
+func (r *Registry) listTags(x *requestState) error {
 	if x.repo.owner == ownUpstream && r.lists != nil {
 		return r.listUpstream(x)
 	}
@@ -79,14 +79,14 @@ func (r *Registry) listTags(x *exchanged) error {
 	}
 	tags, err := r.tagsOf(x, p)
 	if errors.Is(err, problem.ErrNotFound) {
-		return refusal(http.StatusNotFound, "NAME_UNKNOWN", err.Error())
+		return newError(http.StatusNotFound, "NAME_UNKNOWN", err.Error())
 	}
 	if err != nil {
 		return err
 	}
 	tags, more := p.cut(tags)
 	link(x, p, tags, more)
-	return answerJSON(x, "application/json", tagList{x.repo.asked, tags})
+	return writeJSON(x, "application/json", tagList{x.repo.requested, tags})
 }
 
 // cut makes a page of a list that has one entry more if there is another page.
@@ -98,18 +98,18 @@ func (p page) cut(list []string) (entries []string, more bool) {
 }
 
 // tagsOf are the tags of a page and the one after.
-func (r *Registry) tagsOf(x *exchanged, p page) ([]string, error) {
+func (r *Registry) tagsOf(x *requestState, p page) ([]string, error) {
 	if !x.repo.writable() {
 		if r.lists == nil {
-			return nil, noRepo(x.repo.asked)
+			return nil, noRepo(x.repo.requested)
 		}
 		return r.lists.Tags(x.req.Context(), x.repo.name, p.last, p.n+1)
 	}
-	known, err := r.repositories.known(x.repo.name)
+	known, err := r.repositories.exists(x.repo.name)
 	if err != nil {
 		return nil, err
 	}
-	released := none
+	released := emptyLister
 	if r.lists != nil && x.repo.owner == ownMine {
 		released = func(after string, limit int) ([]string, error) {
 			tags, err := r.lists.Tags(x.req.Context(), x.repo.name, after, limit)
@@ -119,19 +119,19 @@ func (r *Registry) tagsOf(x *exchanged, p page) ([]string, error) {
 			return tags, err
 		}
 	} else if !known {
-		return nil, noRepo(x.repo.asked)
+		return nil, noRepo(x.repo.requested)
 	}
-	return union(p.last, p.n+1, r.repositories.after(tagKey(x.repo.name, "")), released, r.repositories.after(goneKey(x.repo.name, goneTag, "")))
+	return union(p.last, p.n+1, r.repositories.listAfter(tagKey(x.repo.name, "")), released, r.repositories.listAfter(tombstoneKey(x.repo.name, tombstoneTag, "")))
 }
 
 // listUpstream answers what another registry does.
-func (r *Registry) listUpstream(x *exchanged) error {
+func (r *Registry) listUpstream(x *requestState) error {
 	query := x.req.URL.Query()
 	ns := query.Get("ns")
 	query.Del("ns")
 	tags, next, err := r.lists.UpstreamTags(x.req.Context(), x.repo.name, query)
 	if errors.Is(err, problem.ErrNotFound) {
-		return refusal(http.StatusNotFound, "NAME_UNKNOWN", err.Error())
+		return newError(http.StatusNotFound, "NAME_UNKNOWN", err.Error())
 	}
 	if err != nil {
 		return err
@@ -142,23 +142,23 @@ func (r *Registry) listUpstream(x *exchanged) error {
 		}
 		linkTo(x, next)
 	}
-	return answerJSON(x, "application/json", tagList{x.repo.asked, append([]string{}, tags...)})
+	return writeJSON(x, "application/json", tagList{x.repo.requested, append([]string{}, tags...)})
 }
 
 // listRepositories answers the repositories of this node that can be pulled: what was
 // pushed here, and what its author released.
-func (r *Registry) listRepositories(x *exchanged) error {
+func (r *Registry) listRepositories(x *requestState) error {
 	p, err := parsePage(x.req.URL.Query(), r.Page)
 	if err != nil {
 		return err
 	}
-	released := none
+	released := emptyLister
 	if r.lists != nil {
 		released = func(after string, limit int) ([]string, error) {
 			return r.lists.Repositories(x.req.Context(), after, limit)
 		}
 	}
-	names, err := union(p.last, p.n+1, r.repositories.after(repoKey("")), released, none)
+	names, err := union(p.last, p.n+1, r.repositories.listAfter(repoKey("")), released, emptyLister)
 	if err != nil {
 		return err
 	}
@@ -167,11 +167,11 @@ func (r *Registry) listRepositories(x *exchanged) error {
 	if names, err = r.withoutHidden(x, names); err != nil {
 		return err
 	}
-	return answerJSON(x, "application/json", map[string][]string{"repositories": names})
+	return writeJSON(x, "application/json", map[string][]string{"repositories": names})
 }
 
 // withoutHidden leaves out what was pushed under a word that means an author now.
-func (r *Registry) withoutHidden(x *exchanged, names []string) ([]string, error) {
+func (r *Registry) withoutHidden(x *requestState, names []string) ([]string, error) {
 	if r.lists == nil {
 		return names, nil
 	}
@@ -189,14 +189,14 @@ func (r *Registry) withoutHidden(x *exchanged, names []string) ([]string, error)
 	}), nil
 }
 
-// sorted gives up to limit entries of a list after the given one, in ascending order of
+// sortedLister gives up to limit entries of a list after the given one, in ascending order of
 // bytes; fewer are the last ones.
-type sorted func(after string, limit int) ([]string, error)
+type sortedLister func(after string, limit int) ([]string, error)
 
-func none(string, int) ([]string, error) { return nil, nil }
+func emptyLister(string, int) ([]string, error) { return nil, nil }
 
 // union is what one list has, or another one that lacks what is gone.
-func union(after string, limit int, pushed, released, gone sorted) ([]string, error) {
+func union(after string, limit int, pushed, released, gone sortedLister) ([]string, error) {
 	var out []string
 	for len(out) < limit {
 		want := limit - len(out)
@@ -237,7 +237,7 @@ func union(after string, limit int, pushed, released, gone sorted) ([]string, er
 }
 
 // link names the next page, if there is one (RFC 8288).
-func link(x *exchanged, p page, list []string, more bool) {
+func link(x *requestState, p page, list []string, more bool) {
 	if !more || len(list) == 0 {
 		return
 	}
@@ -247,11 +247,11 @@ func link(x *exchanged, p page, list []string, more bool) {
 	linkTo(x, q)
 }
 
-func linkTo(x *exchanged, next url.Values) {
+func linkTo(x *requestState, next url.Values) {
 	x.w.Header().Set("Link", "<"+x.req.URL.EscapedPath()+"?"+next.Encode()+`>; rel="next"`)
 }
 
-func answerJSON(x *exchanged, mediaType string, v any) error {
+func writeJSON(x *requestState, mediaType string, v any) error {
 	b, err := json.Marshal(v)
 	if err != nil {
 		return err

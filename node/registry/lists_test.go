@@ -63,7 +63,7 @@ func (l *listing) UpstreamTags(_ context.Context, name string, query url.Values)
 
 func (l *listing) Aliases(context.Context) ([]logs.Alias, error) { return l.aliases, nil }
 
-func listOf(all []string) sorted {
+func listOf(all []string) sortedLister {
 	return func(after string, limit int) ([]string, error) {
 		i, found := slices.BinarySearch(all, after)
 		if found {

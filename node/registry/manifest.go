@@ -17,12 +17,12 @@ import (
 )
 
 // getManifest answers a document by tag or digest.
-func (r *Registry) getManifest(x *exchanged) error {
+func (r *Registry) getManifest(x *requestState) error {
 	ref, err := parseReference(x.last)
 	if err != nil {
 		return err
 	}
-	defer r.patience(x).end()
+	defer r.newIdleTimer(x).stop()
 	m, open, err := r.findManifest(x, ref)
 	if err != nil {
 		return err
@@ -30,7 +30,7 @@ func (r *Registry) getManifest(x *exchanged) error {
 	h := x.w.Header()
 	h.Set("Content-Type", m.MediaType)
 	setDigest(h, m.digest)
-	if matches(x.req, m.digest) {
+	if etagMatches(x.req, m.digest) {
 		x.w.WriteHeader(http.StatusNotModified)
 		return nil
 	}
@@ -54,8 +54,8 @@ func setDigest(h http.Header, d digest.Digest) {
 	h.Set("ETag", strconv.Quote(d.String()))
 }
 
-// matches tells whether a client has this content already.
-func matches(req *http.Request, d digest.Digest) bool {
+// etagMatches tells whether a client has this content already.
+func etagMatches(req *http.Request, d digest.Digest) bool {
 	for _, tag := range strings.Split(req.Header.Get("If-None-Match"), ",") {
 		if strings.Trim(strings.TrimPrefix(strings.TrimSpace(tag), "W/"), `"`) == d.String() {
 			return true
@@ -72,74 +72,74 @@ func (r *Registry) opener(d digest.Digest) opener {
 }
 
 // findManifest looks in the repositories, and where that is not all there is, beyond it.
-func (r *Registry) findManifest(x *exchanged, ref reference) (found, opener, error) {
+func (r *Registry) findManifest(x *requestState, ref reference) (manifestInfo, opener, error) {
 	repo := x.repo
 	if repo.writable() {
 		m, ok, gone, err := r.repositories.manifest(repo.name, ref)
 		if err != nil {
-			return found{}, nil, err
+			return manifestInfo{}, nil, err
 		}
 		if ok {
 			return m, r.opener(m.digest), r.refuseBlocked(repo, m.digest)
 		}
 		if gone || repo.owner == ownLocal {
-			return found{}, nil, r.unknownManifest(repo, ref)
+			return manifestInfo{}, nil, r.unknownManifest(repo, ref)
 		}
 	}
 	m, err := r.pull(x, ref)
 	if err != nil {
-		return found{}, nil, err
+		return manifestInfo{}, nil, err
 	}
-	r.counts(x, true)
+	r.countServed(x, true)
 	return m, func() (io.ReadCloser, error) { return r.Exchange.OpenContent(x.req.Context(), repo.name, m.digest) }, nil
 }
 
 func (r *Registry) unknownManifest(repo repository, ref reference) error {
-	known, err := r.repositories.known(repo.name)
+	known, err := r.repositories.exists(repo.name)
 	if err != nil {
 		return err
 	}
 	if !known {
-		return noRepo(repo.asked)
+		return noRepo(repo.requested)
 	}
 	return noManifest(ref.String())
 }
 
 // pull resolves a reference that was not pushed here.
-func (r *Registry) pull(x *exchanged, ref reference) (found, error) {
+func (r *Registry) pull(x *requestState, ref reference) (manifestInfo, error) {
 	target := x.repo.name + ":" + ref.tag
 	if ref.tag == "" {
 		target = x.repo.name + "@" + ref.digest.String()
 	}
 	if x.repo.owner == ownMine {
-		if here, err := r.releasedHere(x, target, ref); err != nil || !here {
-			return found{}, errors.Join(err, noManifest(ref.String()))
+		if here, err := r.releasedLocally(x, target, ref); err != nil || !here {
+			return manifestInfo{}, errors.Join(err, noManifest(ref.String()))
 		}
 	}
-	if err := r.vain.before(x.req, r.Now()); err != nil {
-		return found{}, err
+	if err := r.failedHeads.lookup(x.req, r.Now()); err != nil {
+		return manifestInfo{}, err
 	}
-	x.w.long()
+	x.w.clearDeadlines()
 	got, err := r.Exchange.Pull(x.req.Context(), transfers.PullRequest{
-		Target: target, Client: x.req.UserAgent(), From: x.req.RemoteAddr, Peek: x.req.Method != http.MethodGet, Wholly: !x.mirrors(),
+		Target: target, Client: x.req.UserAgent(), From: x.req.RemoteAddr, Peek: x.req.Method != http.MethodGet, Wholly: !x.isMirrorClient(),
 	})
 	if err != nil {
 		err = fmt.Errorf("pulling %s: %w", target, err)
-		r.vain.note(x.req, err, r.Now())
-		return found{}, err
+		r.failedHeads.record(x.req, err, r.Now())
+		return manifestInfo{}, err
 	}
-	if err := r.prepare(x, got.Root); err != nil {
-		return found{}, err
+	if err := r.prepareLazyPull(x, got.Root); err != nil {
+		return manifestInfo{}, err
 	}
 	if old := got.Old(); old != "" {
 		x.w.Header().Set("Warning", fmt.Sprintf("299 - %q", old))
 	}
-	return found{manifestRecord{MediaType: got.Root.MediaType, Size: got.Root.Size}, got.Root.Digest}, nil
+	return manifestInfo{manifestRecord{MediaType: got.Root.MediaType, Size: got.Root.Size}, got.Root.Digest}, nil
 }
 
-// releasedHere tells whether this node's own ledger knows a reference: nobody else
+// releasedLocally tells whether this node's own ledger knows a reference: nobody else
 // needs to be asked about that.
-func (r *Registry) releasedHere(x *exchanged, target string, ref reference) (bool, error) {
+func (r *Registry) releasedLocally(x *requestState, target string, ref reference) (bool, error) {
 	here, err := r.Exchange.Released(x.req.Context(), target)
 	if here || err != nil || ref.tag != "" {
 		return here, err
@@ -153,7 +153,7 @@ func (r *Registry) releasedHere(x *exchanged, target string, ref reference) (boo
 
 // sendDocument reads a document whole and verifies it before it is sent: clients
 // do not all check what they get by a tag.
-func (r *Registry) sendDocument(x *exchanged, m found, open opener) error {
+func (r *Registry) sendDocument(x *requestState, m manifestInfo, open opener) error {
 	if m.Size > image.MaxManifest {
 		return fmt.Errorf("document %s: %w", m.digest, image.ErrTooLarge)
 	}
@@ -173,7 +173,7 @@ func (r *Registry) sendDocument(x *exchanged, m found, open opener) error {
 	return nil
 }
 
-func readDocument(m found, open opener) (_ []byte, err error) {
+func readDocument(m manifestInfo, open opener) (_ []byte, err error) {
 	f, err := open()
 	if err != nil {
 		return nil, err

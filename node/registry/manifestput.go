@@ -21,7 +21,7 @@ const maxTags = 100
 
 // putManifest takes a document, under a tag, or under its digest and any tags that
 // the query names.
-func (r *Registry) putManifest(x *exchanged) error {
+func (r *Registry) putManifest(x *requestState) error {
 	ref, err := parseReference(x.last)
 	if err != nil {
 		return err
@@ -49,7 +49,7 @@ func (r *Registry) putManifest(x *exchanged) error {
 		return err
 	}
 	defer r.Blobs.Lease()() // until the repositories say what needs them
-	if err := r.rely(doc); err != nil {
+	if err := r.touchReferences(doc); err != nil {
 		return err
 	}
 	if err := r.Blobs.Put(ctx, d, p.size, bytes.NewReader(b)); err != nil {
@@ -63,20 +63,20 @@ func (r *Registry) putManifest(x *exchanged) error {
 		r.wake()
 	}
 	r.observePush(x, p)
-	r.answerPush(x, ref, p)
+	r.writePushResponse(x, ref, p)
 	return nil
 }
 
-// rely has what a manifest refers to stay where it is, which is told before the repositories
+// touchReferences has what a manifest refers to stay where it is, which is told before the repositories
 // is asked whether it is there.
-func (r *Registry) rely(doc *image.Document) error {
+func (r *Registry) touchReferences(doc *image.Document) error {
 	for _, d := range references(doc) {
 		if image.IsForeign(d.MediaType) {
 			continue
 		}
 		_, err := r.Blobs.Use(d.Digest)
 		if errors.Is(err, blobs.ErrNotFound) {
-			return refusal(http.StatusNotFound, "MANIFEST_BLOB_UNKNOWN", "the manifest refers to content that was not pushed here: "+d.Digest.String())
+			return newError(http.StatusNotFound, "MANIFEST_BLOB_UNKNOWN", "the manifest refers to content that was not pushed here: "+d.Digest.String())
 		}
 		if err != nil {
 			return err
@@ -86,7 +86,7 @@ func (r *Registry) rely(doc *image.Document) error {
 }
 
 // adopt finds what a manifest refers to in this node's releases.
-func (r *Registry) adopt(x *exchanged, doc *image.Document) (map[digest.Digest]int64, error) {
+func (r *Registry) adopt(x *requestState, doc *image.Document) (map[digest.Digest]int64, error) {
 	if x.repo.owner != ownMine {
 		return nil, nil
 	}
@@ -103,7 +103,7 @@ func (r *Registry) adopt(x *exchanged, doc *image.Document) (map[digest.Digest]i
 		if err != nil {
 			continue // then it is not one of them
 		}
-		if transfers.Whole(c) != nil {
+		if transfers.CompleteFile(c) != nil {
 			found[d.Digest] = c.Size()
 		}
 		if err := c.Close(); err != nil {
@@ -113,10 +113,10 @@ func (r *Registry) adopt(x *exchanged, doc *image.Document) (map[digest.Digest]i
 	return found, nil
 }
 
-// answerPush says what has become of a document.
-func (r *Registry) answerPush(x *exchanged, ref reference, p push) {
+// writePushResponse says what has become of a document.
+func (r *Registry) writePushResponse(x *requestState, ref reference, p push) {
 	h := x.w.Header()
-	h.Set("Location", "/v2/"+x.repo.asked+"/manifests/"+p.digest.String())
+	h.Set("Location", "/v2/"+x.repo.requested+"/manifests/"+p.digest.String())
 	setDigest(h, p.digest)
 	if p.document.Subject != nil {
 		h.Set("OCI-Subject", p.document.Subject.Digest.String())
@@ -126,11 +126,11 @@ func (r *Registry) answerPush(x *exchanged, ref reference, p push) {
 			h.Add("OCI-Tag", tag)
 		}
 	}
-	created(x)
+	writeCreated(x)
 }
 
 // observePush tells of one event for every name that the document got.
-func (r *Registry) observePush(x *exchanged, p push) {
+func (r *Registry) observePush(x *requestState, p push) {
 	e := event{action: answers.ActionPush, mediaType: p.document.MediaType, digest: p.digest, size: p.size, references: references(p.document)}
 	if len(p.tags) == 0 {
 		r.observe(x, e)
@@ -141,20 +141,20 @@ func (r *Registry) observePush(x *exchanged, p push) {
 	}
 }
 
-// created is an answer without a body.
-func created(x *exchanged) {
+// writeCreated is an answer without a body.
+func writeCreated(x *requestState) {
 	x.w.Header().Set("Content-Length", "0")
 	x.w.WriteHeader(http.StatusCreated)
 }
 
 // tagsToPut are the tags that a push sets.
-func tagsToPut(x *exchanged, ref reference) ([]string, error) {
+func tagsToPut(x *requestState, ref reference) ([]string, error) {
 	if ref.tag != "" {
 		return []string{ref.tag}, nil
 	}
 	tags := x.req.URL.Query()["tag"]
 	if len(tags) > maxTags {
-		return nil, refusal(http.StatusRequestURITooLong, "TAG_INVALID", fmt.Sprintf("more than %d tags at once", maxTags))
+		return nil, newError(http.StatusRequestURITooLong, "TAG_INVALID", fmt.Sprintf("more than %d tags at once", maxTags))
 	}
 	for _, tag := range tags {
 		if err := checkTag(tag); err != nil {
@@ -165,7 +165,7 @@ func tagsToPut(x *exchanged, ref reference) ([]string, error) {
 }
 
 // readManifest reads the body when there is memory for it.
-func (r *Registry) readManifest(x *exchanged) (b []byte, release func(), err error) {
+func (r *Registry) readManifest(x *requestState) (b []byte, release func(), err error) {
 	size := x.req.ContentLength
 	if size > image.MaxManifest {
 		return nil, nil, tooLarge()
@@ -188,7 +188,7 @@ func (r *Registry) readManifest(x *exchanged) (b []byte, release func(), err err
 }
 
 func tooLarge() *Error {
-	return refusal(http.StatusRequestEntityTooLarge, "SIZE_INVALID", fmt.Sprintf("a manifest has at most %d bytes", image.MaxManifest))
+	return newError(http.StatusRequestEntityTooLarge, "SIZE_INVALID", fmt.Sprintf("a manifest has at most %d bytes", image.MaxManifest))
 }
 
 // digestOf is that of a body, which must be the one it was sent under.

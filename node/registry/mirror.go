@@ -9,18 +9,18 @@ import (
 	"time"
 )
 
-// mirrors tells whether a client has this node as a mirror, and goes on to the registry
+// isMirrorClient tells whether a client has this node as a mirror, and goes on to the registry
 // itself where it is refused: with ?ns=, or by a listener of its own. Podman's names,
 // HOST/REPO, are also those of people who ask this node for itself. Where setup --strict
 // wrote the configuration, containerd says that it asks nobody else.
-func (ex *exchanged) mirrors() bool {
+func (ex *requestState) isMirrorClient() bool {
 	return (ex.ns != "" || ex.host != "") && ex.req.Header.Get("Dockchain-Only") == ""
 }
 
-// unknown are the codes for what is not here.
-var unknown = map[string]string{"manifests": "MANIFEST_UNKNOWN", "blobs": "BLOB_UNKNOWN"}
+// notFoundCodes are the codes for what is not here.
+var notFoundCodes = map[string]string{"manifests": "MANIFEST_UNKNOWN", "blobs": "BLOB_UNKNOWN"}
 
-// elsewhere makes a refusal one with which clients go on to the registry at once, and
+// fallbackError makes a refusal one with which clients go on to the registry at once, and
 // tell what that one says. That is 404:
 //
 //   - containerd asks the next host after any error, but tries 408 and 429 six times, and
@@ -30,21 +30,21 @@ var unknown = map[string]string{"manifests": "MANIFEST_UNKNOWN", "blobs": "BLOB_
 //
 // That a registry cannot be reached stays 502 for manifests: it is not to read as if there
 // was no such image. What the user's own rules refuse stays refused, with the reason.
-func (ex *exchanged) elsewhere(e *Error) *Error {
+func (ex *requestState) fallbackError(e *Error) *Error {
 	verb, _, _, _ := parsePath(ex.req.URL.Path)
-	code := unknown[verb]
+	code := notFoundCodes[verb]
 	switch {
-	case !ex.mirrors() || code == "" || e.Status == http.StatusBadRequest || e.verdict:
+	case !ex.isMirrorClient() || code == "" || e.Status == http.StatusBadRequest || e.verdict:
 		return e
 	case e.Status == http.StatusBadGateway && verb == "manifests":
 		return e
 	}
-	return refusal(http.StatusNotFound, code, "not from this node: "+e.Message)
+	return newError(http.StatusNotFound, code, "not from this node: "+e.Message)
 }
 
 // retryAfter is how many seconds a client waits that was told 429. Podman waits as long
 // five times, and only then goes on from a manifest to the registry itself.
-func (ex *exchanged) retryAfter() string {
+func (ex *requestState) retryAfter() string {
 	if verb, _, _, _ := parsePath(ex.req.URL.Path); verb == "manifests" && ex.repo.owner == ownUpstream {
 		return "0"
 	}
@@ -52,107 +52,107 @@ func (ex *exchanged) retryAfter() string {
 }
 
 // errSlow sends a client on to the registry itself.
-var errSlow = refusal(http.StatusGatewayTimeout, "UNKNOWN", "the registry did not answer this node in time")
+var errSlow = newError(http.StatusGatewayTimeout, "UNKNOWN", "the registry did not answer this node in time")
 
 // errBroken sends a client on that got a part of a blob and was cut.
-var errBroken = refusal(http.StatusBadGateway, "UNKNOWN", "the registry broke off the transfer a moment ago")
+var errBroken = newError(http.StatusBadGateway, "UNKNOWN", "the registry broke off the transfer a moment ago")
 
-// slow are the registries that gave this node nothing in time of late.
-type slow struct {
-	mu   sync.Mutex
-	hang map[string]time.Time // since when
-	gave map[string]time.Time // the last byte
+// slowHosts are the registries that gave this node nothing in time of late.
+type slowHosts struct {
+	mu           sync.Mutex
+	stalledSince map[string]time.Time // since when
+	lastByte     map[string]time.Time // the last byte
 }
 
 const (
-	// slowFor is how long clients wait less for such a registry: a pull has many requests.
-	slowFor  = time.Minute
-	maxHosts = 1000
+	// slowHostTTL is how long clients wait less for such a registry: a pull has many requests.
+	slowHostTTL = time.Minute
+	maxHosts    = 1000
 )
 
-func (s *slow) is(host string, now time.Time) bool {
+func (s *slowHosts) isSlow(host string, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	at, ok := s.hang[host]
-	return ok && now.Sub(at) < slowFor
+	at, ok := s.stalledSince[host]
+	return ok && now.Sub(at) < slowHostTTL
 }
 
-// hangs notes that a request waited in vain, unless others got something meanwhile.
-func (s *slow) hangs(host string, now time.Time, waited time.Duration) {
+// recordTimeout notes that a request waited in vain, unless others got something meanwhile.
+func (s *slowHosts) recordTimeout(host string, now time.Time, waited time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if at, ok := s.gave[host]; !ok || now.Sub(at) > waited {
-		note(&s.hang, host, now)
+	if at, ok := s.lastByte[host]; !ok || now.Sub(at) > waited {
+		recordHostTime(&s.stalledSince, host, now)
 	}
 }
 
-func (s *slow) gives(host string, now time.Time) {
+func (s *slowHosts) recordProgress(host string, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.hang, host)
-	note(&s.gave, host, now)
+	delete(s.stalledSince, host)
+	recordHostTime(&s.lastByte, host, now)
 }
 
-func note(m *map[string]time.Time, host string, now time.Time) {
+func recordHostTime(m *map[string]time.Time, host string, now time.Time) {
 	if *m == nil || len(*m) >= maxHosts {
 		*m = map[string]time.Time{}
 	}
 	(*m)[host] = now
 }
 
-// patience is how long the client of a mirror waits for the next byte, before it is sent
+// idleTimer is how long the client of a mirror waits for the next byte, before it is sent
 // on or cut, for it can ask elsewhere. Nil: it has nobody else.
-type patience struct {
+type idleTimer struct {
 	r     *Registry
 	host  string
 	first time.Duration
 	timer *time.Timer
 
-	mu      sync.Mutex
-	content unseen // nil: nothing is known of what is on its way
-	here    int64  // of it, when it was looked at last
+	mu       sync.Mutex
+	content  unverifiedBlob // nil: nothing is known of what is on its way
+	received int64          // of it, when it was looked at last
 }
 
-// unseen is a blob of which something comes that clients may not see yet, as nobody vouches
+// unverifiedBlob is a blob of which something comes that clients may not see yet, as nobody vouches
 // for it.
-type unseen interface {
+type unverifiedBlob interface {
 	Unseen() int64
 	// Await waits until something can be read.
 	Await(ctx context.Context) error
 }
 
-// follows has the patience last as long as something comes.
-func (p *patience) follows(c io.ReadSeeker) {
+// watch has the patience last as long as something comes.
+func (p *idleTimer) watch(c io.ReadSeeker) {
 	if p != nil {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.content, _ = c.(unseen)
+		p.content, _ = c.(unverifiedBlob)
 	}
 }
 
 // grew reports whether something came since it was looked at last.
-func (p *patience) grew() bool {
+func (p *idleTimer) grew() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.content == nil {
 		return false
 	}
-	before := p.here
-	p.here = p.content.Unseen()
-	return p.here > before
+	before := p.received
+	p.received = p.content.Unseen()
+	return p.received > before
 }
 
-// patience begins to wait for what a request asks for.
-func (r *Registry) patience(x *exchanged) *patience {
-	if !x.mirrors() {
+// newIdleTimer begins to wait for what a request asks for.
+func (r *Registry) newIdleTimer(x *requestState) *idleTimer {
+	if !x.isMirrorClient() {
 		return nil
 	}
 	ctx, cancel := context.WithCancelCause(x.req.Context())
 	x.req = x.req.WithContext(ctx)
-	p := &patience{r: r, first: r.First}
+	p := &idleTimer{r: r, first: r.First}
 	p.host, _, _ = strings.Cut(x.repo.name, "/")
 	first := r.First
-	if r.slow.is(p.host, r.Now()) {
+	if r.slowHosts.isSlow(p.host, r.Now()) {
 		first /= 5
 	}
 	set := make(chan struct{})
@@ -163,29 +163,29 @@ func (r *Registry) patience(x *exchanged) *patience {
 			p.timer.Reset(first)
 			return
 		}
-		r.slow.hangs(p.host, r.Now(), first)
+		r.slowHosts.recordTimeout(p.host, r.Now(), first)
 		cancel(errSlow)
 	})
 	return p
 }
 
-// waits begins anew to wait, several times as long as usual.
-func (p *patience) waits(times time.Duration) {
+// restart begins anew to wait, several times as long as usual.
+func (p *idleTimer) restart(times time.Duration) {
 	if p != nil {
 		p.timer.Reset(times * p.first)
 	}
 }
 
-// came says that something is here.
-func (p *patience) came() {
+// onData says that something is here.
+func (p *idleTimer) onData() {
 	if p != nil {
 		p.timer.Stop()
-		p.r.slow.gives(p.host, p.r.Now())
+		p.r.slowHosts.recordProgress(p.host, p.r.Now())
 	}
 }
 
-// end ends all waiting. The request's context goes on.
-func (p *patience) end() {
+// stop ends all waiting. The request's context goes on.
+func (p *idleTimer) stop() {
 	if p != nil {
 		p.timer.Stop()
 	}

@@ -13,10 +13,10 @@ import (
 
 // One grammar each, anchored; RE2 runs in linear time whatever comes.
 var (
-	nameGrammar   = grammar.Lazy(`^[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*(/[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*)*$`)
-	authorGrammar = grammar.Lazy(`^[a-z0-9][a-z0-9._-]{0,63}$`)
-	hostGrammar   = grammar.Lazy(`^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?|\[[0-9a-f:.]{2,45}\])(:[0-9]{1,5})?$`)
-	tagGrammar    = grammar.Lazy(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
+	nameRegexp   = grammar.New(`^[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*(/[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*)*$`)
+	authorRegexp = grammar.New(`^[a-z0-9][a-z0-9._-]{0,63}$`)
+	hostRegexp   = grammar.New(`^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?|\[[0-9a-f:.]{2,45}\])(:[0-9]{1,5})?$`)
+	tagRegexp    = grammar.New(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
 )
 
 const maxName = 255 // as clients limit it
@@ -33,9 +33,9 @@ const (
 
 // repository is what a request is about.
 type repository struct {
-	name  string // as it is kept: "me/app", whatever the client called me
-	asked string // as the client called it
-	owner owner
+	name      string // as it is kept: "me/app", whatever the client called me
+	requested string // as the client called it
+	owner     owner
 	// released hides what was pushed here and not published.
 	released bool
 }
@@ -47,18 +47,18 @@ func (r repository) writable() bool {
 
 // parseRepository finds out what a name means.
 func (r *Registry) parseRepository(name string) (repository, error) {
-	repo := repository{name: r.withoutPrefix(name), asked: name}
-	if name = repo.name; len(repo.asked) > maxName {
+	repo := repository{name: r.withoutPrefix(name), requested: name}
+	if name = repo.name; len(repo.requested) > maxName {
 		return repo, badName("a name has at most 255 bytes")
 	}
 	first, rest, several := strings.Cut(name, "/")
 	if !several {
-		if !nameGrammar().MatchString(name) {
+		if !nameRegexp().MatchString(name) {
 			return repo, badName("a name is lower-case words joined by . _ - or /")
 		}
 		return repo, nil
 	}
-	if authorGrammar().MatchString(first) {
+	if authorRegexp().MatchString(first) {
 		o, err := r.Exchange.OwnerOf(first)
 		if err != nil {
 			return repo, err
@@ -73,12 +73,12 @@ func (r *Registry) parseRepository(name string) (repository, error) {
 	if repo.owner == ownLocal && isHost(first) {
 		repo.owner = ownUpstream
 	}
-	grammatical := nameGrammar().MatchString(rest)
+	grammatical := nameRegexp().MatchString(rest)
 	switch repo.owner {
 	case ownUpstream:
-		grammatical = grammatical && hostGrammar().MatchString(first)
+		grammatical = grammatical && hostRegexp().MatchString(first)
 	case ownLocal:
-		grammatical = nameGrammar().MatchString(name)
+		grammatical = nameRegexp().MatchString(name)
 	}
 	if !grammatical {
 		return repo, badName("a name is lower-case words joined by . _ - or /")
@@ -112,8 +112,8 @@ func parseReference(s string) (reference, error) {
 }
 
 func checkTag(s string) error {
-	if !tagGrammar().MatchString(s) {
-		return refusal(http.StatusBadRequest, "TAG_INVALID", "a tag is letters, digits and ._- (at most 128)")
+	if !tagRegexp().MatchString(s) {
+		return newError(http.StatusBadRequest, "TAG_INVALID", "a tag is letters, digits and ._- (at most 128)")
 	}
 	return nil
 }

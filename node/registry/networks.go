@@ -10,8 +10,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// passOn hands a request to the further network whose name its repository begins with, and reports whether it did.
-func (r *Registry) passOn(x *exchanged, w http.ResponseWriter) bool {
+// routeToNetwork hands a request to the further network whose name its repository begins with, and reports whether it did.
+func (r *Registry) routeToNetwork(x *requestState, w http.ResponseWriter) bool {
 	_, name, _, ok := parsePath(x.req.URL.Path)
 	if !ok || r.Further == nil || x.host != "" || x.ns != "" {
 		return false
@@ -20,15 +20,15 @@ func (r *Registry) passOn(x *exchanged, w http.ResponseWriter) bool {
 	h, err := r.Further(network)
 	switch {
 	case err != nil:
-		r.refuse(x, refusal(http.StatusServiceUnavailable, "UNAVAILABLE", err.Error()))
+		r.writeError(x, newError(http.StatusServiceUnavailable, "UNAVAILABLE", err.Error()))
 	case h != nil:
 		h.ServeHTTP(w, x.req)
 	}
 	return h != nil || err != nil
 }
 
-// sayPrivate keeps other nodes that read from this registry from giving their neighbours anything of it.
-func (r *Registry) sayPrivate(w http.ResponseWriter) {
+// setPrivateHeader keeps other nodes that read from this registry from giving their neighbours anything of it.
+func (r *Registry) setPrivateHeader(w http.ResponseWriter) {
 	if r.Prefix != "" {
 		w.Header().Set(upstream.PrivateHeader, "true")
 	}
@@ -45,7 +45,7 @@ func (r *Registry) withoutPrefix(name string) string {
 // MayNameNetwork says why a further network cannot have a name: repositories that were pushed here could not be pulled
 // any more.
 func (r *Registry) MayNameNetwork(_ context.Context, name string) error {
-	pushed, err := r.repositories.after(repoKey(name))("", r.Page)
+	pushed, err := r.repositories.listAfter(repoKey(name))("", r.Page)
 	for _, rest := range pushed {
 		if rest == "" || rest[0] == '/' {
 			return fmt.Errorf("%w: you pushed %s%s here, which could no longer be pulled", problem.ErrNetworkTaken, name, rest)

@@ -13,7 +13,7 @@ import (
 // that were pushed here, or images of another registry, could not be pulled any more. A
 // name that an author has already hides nothing more.
 func (r *Registry) MayName(_ context.Context, a logs.Alias) error {
-	if a.Force || !authorGrammar().MatchString(a.Name) {
+	if a.Force || !authorRegexp().MatchString(a.Name) {
 		return nil
 	}
 	if o, err := r.Exchange.OwnerOf(a.Name); err != nil || o != logs.OwnerNone {
@@ -22,7 +22,7 @@ func (r *Registry) MayName(_ context.Context, a logs.Alias) error {
 	if isHost(a.Name) {
 		return fmt.Errorf("%w: %s/… are images of the registry %s", problem.ErrAliasTaken, a.Name, a.Name)
 	}
-	pushed, err := r.repositories.after(repoKey(a.Name+"/"))("", maxNamed+1)
+	pushed, err := r.repositories.listAfter(repoKey(a.Name+"/"))("", maxNamesShown+1)
 	if err != nil || len(pushed) == 0 {
 		return err
 	}
@@ -30,17 +30,17 @@ func (r *Registry) MayName(_ context.Context, a logs.Alias) error {
 		pushed[i] = a.Name + "/" + pushed[i]
 	}
 	more := ""
-	if len(pushed) > maxNamed {
-		pushed, more = pushed[:maxNamed], " and others"
+	if len(pushed) > maxNamesShown {
+		pushed, more = pushed[:maxNamesShown], " and others"
 	}
 	return fmt.Errorf("%w: you pushed %s%s here, which could no longer be pulled", problem.ErrAliasTaken, strings.Join(pushed, ", "), more)
 }
 
-// maxNamed is how many repositories a message names.
-const maxNamed = 3
+// maxNamesShown is how many repositories a message names.
+const maxNamesShown = 3
 
-// whose says which author a petname means.
-func (r *Registry) whose(ctx context.Context, name string) string {
+// describeAlias says which author a petname means.
+func (r *Registry) describeAlias(ctx context.Context, name string) string {
 	if r.lists != nil {
 		aliases, err := r.lists.Aliases(ctx)
 		for _, a := range aliases {

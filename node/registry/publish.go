@@ -24,8 +24,8 @@ type pendingRecord struct {
 
 // Pauses between attempts to publish double from the first to the longest.
 const (
-	firstPause   = 2 * time.Second
-	longestPause = time.Hour
+	minBackoff = 2 * time.Second
+	maxBackoff = time.Hour
 )
 
 // wake has the queue looked at.
@@ -42,7 +42,7 @@ func (r *Registry) publishQueued(ctx context.Context) {
 		pause, err := r.publishDue(ctx)
 		if err != nil {
 			r.log.Warn("cannot read the queue of images to publish", "err", err)
-			pause = firstPause
+			pause = minBackoff
 		}
 		timer := time.NewTimer(pause)
 		select {
@@ -61,12 +61,12 @@ func (r *Registry) publishDue(ctx context.Context) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	pause := longestPause
+	pause := maxBackoff
 	for _, p := range waiting {
 		if ctx.Err() != nil {
 			return pause, nil
 		}
-		if wait := p.Next.Sub(r.Now()); wait > 0 && wait <= longestPause {
+		if wait := p.Next.Sub(r.Now()); wait > 0 && wait <= maxBackoff {
 			pause = min(pause, wait)
 			continue
 		}
@@ -77,11 +77,11 @@ func (r *Registry) publishDue(ctx context.Context) (time.Duration, error) {
 		if err != nil {
 			r.log.Warn("cannot publish a push yet", "ref", p.ref, "tries", p.Tries+1, "err", err)
 			p.Tries++
-			wait := pauseAfter(p.Tries)
+			wait := backoff(p.Tries)
 			p.Next, p.Error = r.Now().Add(wait).UTC(), clip(err.Error())
 			pause = min(pause, wait)
 		}
-		if err := r.repositories.settle(p, err == nil); err != nil {
+		if err := r.repositories.finishPublish(p, err == nil); err != nil {
 			return 0, err
 		}
 	}
@@ -89,7 +89,7 @@ func (r *Registry) publishDue(ctx context.Context) (time.Duration, error) {
 }
 
 // publish publishes a tag, or what refers to a subject that is published.
-func (r *Registry) publish(ctx context.Context, p waiting) error {
+func (r *Registry) publish(ctx context.Context, p pendingPublish) error {
 	name, subject, isReferrer := strings.Cut(p.ref, ":@")
 	if !isReferrer {
 		_, err := r.Exchange.Publish(ctx, images.PublishRequest{Source: "blobs:" + p.Digest.String(), As: p.ref}, nil)
@@ -101,11 +101,11 @@ func (r *Registry) publish(ctx context.Context, p waiting) error {
 	return r.Referrers.PublishReferrers(ctx, name, digest.Digest(subject))
 }
 
-// pauseAfter is exponential, with a quarter of jitter.
-func pauseAfter(tries int) time.Duration {
-	pause := longestPause
+// backoff is exponential, with a quarter of jitter.
+func backoff(tries int) time.Duration {
+	pause := maxBackoff
 	if tries < 20 {
-		pause = min(firstPause<<(tries-1), longestPause)
+		pause = min(minBackoff<<(tries-1), maxBackoff)
 	}
 	return pause - rand.N(pause/4+1)
 }
@@ -118,22 +118,22 @@ func clip(s string) string {
 	return s
 }
 
-// waiting is a pending record with its place.
-type waiting struct {
+// pendingPublish is a pending record with its place.
+type pendingPublish struct {
 	pendingRecord
 	key string
 	ref string // name:tag, or name:@digest of a subject
 }
 
 // pending lists what waits to be published, of one repository if it is named.
-func (s *repositories) pending(name string) (all []waiting, err error) {
+func (s *repoStore) pending(name string) (all []pendingPublish, err error) {
 	prefix := "pending/"
 	if name != "" {
 		prefix = pendingKey(name, "")
 	}
 	err = s.bucket.View(func(tx kv.Txn) error {
 		for key := range tx.Each(prefix, "") {
-			w := waiting{key: prefix + key, ref: strings.TrimPrefix(prefix+key, "pending/")}
+			w := pendingPublish{key: prefix + key, ref: strings.TrimPrefix(prefix+key, "pending/")}
 			if _, err := load(tx, w.key, &w.pendingRecord); err != nil {
 				return err
 			}
@@ -147,9 +147,9 @@ func (s *repositories) pending(name string) (all []waiting, err error) {
 	return all, nil
 }
 
-// settle takes what was published off the queue, or notes the attempt, unless
+// finishPublish takes what was published off the queue, or notes the attempt, unless
 // something else was pushed there meanwhile.
-func (s *repositories) settle(w waiting, done bool) error {
+func (s *repoStore) finishPublish(w pendingPublish, done bool) error {
 	return s.writes.update(func(tx kv.Txn) error {
 		var now pendingRecord
 		ok, err := load(tx, w.key, &now)

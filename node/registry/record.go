@@ -26,7 +26,7 @@ type push struct {
 
 // put checks that what a manifest refers to is in its repository, and makes its
 // records. Queued says that it is to be published.
-func (s *repositories) put(p push) (queued bool, err error) {
+func (s *repoStore) put(p push) (queued bool, err error) {
 	err = s.writes.update(func(tx kv.Txn) error {
 		queued = false
 		if err := s.checkReferences(tx, p); err != nil {
@@ -39,7 +39,7 @@ func (s *repositories) put(p push) (queued bool, err error) {
 		}
 		publish := p.mine && repo.PublishOnPush && !image.IsBuildCache(p.document)
 		queued = publish && (len(p.tags) > 0 || p.document.Subject != nil)
-		errs := []error{s.greet(tx, p.name, known), s.write(tx, p), s.writeTags(tx, p, publish)}
+		errs := []error{s.ensureRepo(tx, p.name, known), s.write(tx, p), s.writeTags(tx, p, publish)}
 		if publish && p.document.Subject != nil {
 			errs = append(errs, save(tx, pendingKey(p.name, "@"+p.document.Subject.Digest.String()), pendingRecord{Digest: p.digest, Since: s.now().UTC()}))
 		}
@@ -51,11 +51,11 @@ func (s *repositories) put(p push) (queued bool, err error) {
 	return queued, err
 }
 
-func (s *repositories) write(tx kv.Txn, p push) error {
+func (s *repoStore) write(tx kv.Txn, p push) error {
 	m := manifestRecord{
 		MediaType: p.document.MediaType, Size: p.size, ArtifactType: artifactType(p.document), Time: s.now().UTC(),
 	}
-	errs := []error{tx.Delete(goneKey(p.name, goneManifest, p.digest.String()))}
+	errs := []error{tx.Delete(tombstoneKey(p.name, tombstoneManifest, p.digest.String()))}
 	if p.document.Subject != nil {
 		m.Subject = p.document.Subject.Digest
 		errs = append(errs, tx.Set(referrerKey(p.name, m.Subject, p.digest), nil))
@@ -63,11 +63,11 @@ func (s *repositories) write(tx kv.Txn, p push) error {
 	return errors.Join(append(errs, save(tx, manifestKey(p.name, p.digest), m))...)
 }
 
-func (s *repositories) writeTags(tx kv.Txn, p push, queued bool) error {
+func (s *repoStore) writeTags(tx kv.Txn, p push, queued bool) error {
 	var errs []error
 	for _, tag := range p.tags {
 		errs = append(errs,
-			tx.Delete(goneKey(p.name, goneTag, tag)),
+			tx.Delete(tombstoneKey(p.name, tombstoneTag, tag)),
 			save(tx, tagKey(p.name, tag), tagRecord{Digest: p.digest, Time: s.now().UTC()}),
 		)
 		if queued {
@@ -91,7 +91,7 @@ func artifactType(doc *image.Document) string {
 // checkReferences wants everything in the repository that a manifest refers to,
 // but for its subject and for layers that may not be distributed. Their urls are
 // nothing to us (CVE-2020-15157).
-func (s *repositories) checkReferences(tx kv.Txn, p push) error {
+func (s *repoStore) checkReferences(tx kv.Txn, p push) error {
 	for _, d := range references(p.document) {
 		if image.IsForeign(d.MediaType) {
 			continue
@@ -111,7 +111,7 @@ func (s *repositories) checkReferences(tx kv.Txn, p push) error {
 			size = m.Size
 		}
 		if !ok {
-			return refusal(http.StatusNotFound, "MANIFEST_BLOB_UNKNOWN", "the manifest refers to content that was not pushed here: "+d.Digest.String())
+			return newError(http.StatusNotFound, "MANIFEST_BLOB_UNKNOWN", "the manifest refers to content that was not pushed here: "+d.Digest.String())
 		}
 		if size != d.Size {
 			return badManifest(fmt.Sprintf("%s has %d bytes, not %d", d.Digest, size, d.Size))
@@ -130,14 +130,14 @@ func references(doc *image.Document) []image.Descriptor {
 }
 
 // untag deletes a tag. With a tombstone it stays away.
-func (s *repositories) untag(name, tag string, tombstone bool) (ok bool, err error) {
+func (s *repoStore) untag(name, tag string, tombstone bool) (ok bool, err error) {
 	err = s.writes.free(func(tx kv.Txn) error {
 		if ok, err = has(tx, tagKey(name, tag)); err != nil || !ok && !tombstone {
 			return err
 		}
 		errs := []error{tx.Delete(tagKey(name, tag)), tx.Delete(pendingKey(name, tag))}
 		if tombstone {
-			errs = append(errs, s.bury(tx, name, goneTag, tag))
+			errs = append(errs, s.addTombstone(tx, name, tombstoneTag, tag))
 		}
 		return errors.Join(errs...)
 	})
@@ -149,7 +149,7 @@ const maxUntag = 500
 
 // remove deletes a manifest with the tags that mean it. Tags go first, should they
 // be too many for one transaction: the manifest goes with the last of them.
-func (s *repositories) remove(name string, d digest.Digest, tombstone bool) (ok bool, err error) {
+func (s *repoStore) remove(name string, d digest.Digest, tombstone bool) (ok bool, err error) {
 	for more := true; more; {
 		err = s.writes.free(func(tx kv.Txn) error {
 			var m manifestRecord
@@ -165,7 +165,7 @@ func (s *repositories) remove(name string, d digest.Digest, tombstone bool) (ok 
 			for _, tag := range tags {
 				errs = append(errs, tx.Delete(tagKey(name, tag)), tx.Delete(pendingKey(name, tag)))
 				if tombstone {
-					errs = append(errs, s.bury(tx, name, goneTag, tag))
+					errs = append(errs, s.addTombstone(tx, name, tombstoneTag, tag))
 				}
 			}
 			if !more {
@@ -180,13 +180,13 @@ func (s *repositories) remove(name string, d digest.Digest, tombstone bool) (ok 
 	return ok, err
 }
 
-func (s *repositories) removeRecord(tx kv.Txn, name string, d digest.Digest, m manifestRecord, tombstone bool) error {
+func (s *repoStore) removeRecord(tx kv.Txn, name string, d digest.Digest, m manifestRecord, tombstone bool) error {
 	errs := []error{tx.Delete(manifestKey(name, d))}
 	if m.Subject != "" {
 		errs = append(errs, tx.Delete(referrerKey(name, m.Subject, d)))
 	}
 	if tombstone {
-		errs = append(errs, s.bury(tx, name, goneManifest, d.String()))
+		errs = append(errs, s.addTombstone(tx, name, tombstoneManifest, d.String()))
 	}
 	return errors.Join(errs...)
 }

@@ -45,7 +45,7 @@ type referrersIndex struct {
 // need not be here: what was pushed, and what its author published or another registry
 // tells. What nobody refers to has an empty list; where nobody can tell it is 404, on
 // which clients look for the tag image.ReferrersTag.
-func (r *Registry) listReferrers(x *exchanged) error {
+func (r *Registry) listReferrers(x *requestState) error {
 	subject, err := parseDigest(x.last)
 	if err != nil {
 		return err
@@ -75,11 +75,11 @@ func (r *Registry) listReferrers(x *exchanged) error {
 	if len(list) > 0 {
 		link(x, p, []string{list[len(list)-1].Digest.String()}, more)
 	}
-	return answerJSON(x, ocispec.MediaTypeImageIndex, referrersIndex{SchemaVersion: 2, MediaType: ocispec.MediaTypeImageIndex, Manifests: list})
+	return writeJSON(x, ocispec.MediaTypeImageIndex, referrersIndex{SchemaVersion: 2, MediaType: ocispec.MediaTypeImageIndex, Manifests: list})
 }
 
 // pushedReferrers are a page of those that were pushed here, by digest.
-func (r *Registry) pushedReferrers(x *exchanged, subject digest.Digest, p page, filter string) ([]image.Descriptor, bool, error) {
+func (r *Registry) pushedReferrers(x *requestState, subject digest.Digest, p page, filter string) ([]image.Descriptor, bool, error) {
 	all, more, err := r.repositories.referrers(x.repo.name, subject, p.last, p.n, filter)
 	if err != nil {
 		return nil, false, err
@@ -92,7 +92,7 @@ func (r *Registry) pushedReferrers(x *exchanged, subject digest.Digest, p page, 
 }
 
 // otherReferrers are those that were not pushed here, or whose push is gone.
-func (r *Registry) otherReferrers(x *exchanged, subject digest.Digest, filter string) ([]image.Descriptor, error) {
+func (r *Registry) otherReferrers(x *requestState, subject digest.Digest, filter string) ([]image.Descriptor, error) {
 	mine := x.repo.owner == ownMine
 	if r.Referrers == nil {
 		if mine {
@@ -100,7 +100,7 @@ func (r *Registry) otherReferrers(x *exchanged, subject digest.Digest, filter st
 		}
 		return nil, noManifest("the referrers of " + subject.String())
 	}
-	x.w.long()
+	x.w.clearDeadlines()
 	list, err := r.Referrers.Referrers(x.req.Context(), mirror.ReferrersRequest{
 		Name: x.repo.name, Subject: subject, ArtifactType: filter, Client: x.req.UserAgent(), Peek: x.req.Method != http.MethodGet,
 	})
@@ -110,7 +110,7 @@ func (r *Registry) otherReferrers(x *exchanged, subject digest.Digest, filter st
 	case err != nil:
 		return nil, fmt.Errorf("asking for the referrers of %s: %w", subject, err)
 	case mine:
-		return r.repositories.left(x.repo.name, list)
+		return r.repositories.remaining(x.repo.name, list)
 	}
 	return list, nil
 }
@@ -146,7 +146,7 @@ func mergePage(p page, pushed []image.Descriptor, more bool, others []image.Desc
 
 // describe gives the descriptors of manifests, with their annotations, until the answer is
 // full, and says which was the last.
-func (r *Registry) describe(x *exchanged, all []found) (list []image.Descriptor, last digest.Digest, err error) {
+func (r *Registry) describe(x *requestState, all []manifestInfo) (list []image.Descriptor, last digest.Digest, err error) {
 	list = []image.Descriptor{}
 	room := int64(maxReferrersBytes)
 	for _, m := range all {
@@ -166,7 +166,7 @@ func (r *Registry) describe(x *exchanged, all []found) (list []image.Descriptor,
 	return list, last, nil
 }
 
-func (r *Registry) describeOne(x *exchanged, m found) (image.Descriptor, error) {
+func (r *Registry) describeOne(x *requestState, m manifestInfo) (image.Descriptor, error) {
 	if err := r.documents.Acquire(x.req.Context(), m.Size); err != nil {
 		return image.Descriptor{}, errors.Join(errClient, err)
 	}

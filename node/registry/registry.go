@@ -95,7 +95,7 @@ type Config struct {
 	Now func() time.Time
 }
 
-func (c Config) filled() Config {
+func (c Config) withDefaults() Config {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
@@ -128,22 +128,22 @@ func (c Config) filled() Config {
 type Registry struct {
 	Config
 	log          *slog.Logger
-	repositories *repositories
+	repositories *repoStore
 	lists        Lists // nil: only what was pushed is listed
 	counter      Counter
 	uploads      *blobs.Uploads
 	requests     chan struct{}       // a token each while it is served
 	documents    *semaphore.Weighted // bytes of manifests in memory
 	queued       chan struct{}       // something is to be published
-	parts        parts               // who reads blobs in parts
-	slow         slow                // registries
-	vain         vain                // HEADs for what nobody has
+	rangeReaders rangeReaders        // who reads blobs in parts
+	slowHosts    slowHosts           // registries
+	failedHeads  failedHeads         // HEADs for what nobody has
 	encoder      encoder
 }
 
 // New takes over the repositories and the uploads under way.
 func New(cfg Config) (*Registry, error) {
-	cfg = cfg.filled()
+	cfg = cfg.withDefaults()
 	uploads, err := cfg.Blobs.Uploads(cfg.Uploads)
 	if err != nil {
 		return nil, err
@@ -155,19 +155,19 @@ func New(cfg Config) (*Registry, error) {
 	lists, _ := cfg.Exchange.(Lists)
 	counter, _ := cfg.Exchange.(Counter)
 	return &Registry{
-		Config: cfg, lists: lists, counter: counter, log: cfg.Log.With("component", "registry"), repositories: newRepositories(cfg.Bucket, cfg.Now), uploads: uploads,
+		Config: cfg, lists: lists, counter: counter, log: cfg.Log.With("component", "registry"), repositories: newRepoStore(cfg.Bucket, cfg.Now), uploads: uploads,
 		requests: make(chan struct{}, cfg.Requests), documents: semaphore.NewWeighted(cfg.Manifests),
 		queued: make(chan struct{}, 1), encoder: encoder{codings: codings},
 	}, nil
 }
 
-// expireEvery is how often uploads are looked through that nobody goes on with.
-const expireEvery = 10 * time.Minute
+// expireInterval is how often uploads are looked through that nobody goes on with.
+const expireInterval = 10 * time.Minute
 
 // Run publishes what was pushed where that is wanted, and gives up old uploads,
 // until ctx ends.
 func (r *Registry) Run(ctx context.Context) error {
-	tick := time.NewTicker(expireEvery)
+	tick := time.NewTicker(expireInterval)
 	defer tick.Stop()
 	done := make(chan struct{})
 	go func() {

@@ -11,15 +11,15 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// repositories are what was pushed here; the package comment has its keys.
-type repositories struct {
+// repoStore are what was pushed here; the package comment has its keys.
+type repoStore struct {
 	bucket kv.Bucket
 	writes *batcher
 	now    func() time.Time
 }
 
-func newRepositories(bucket kv.Bucket, now func() time.Time) *repositories {
-	return &repositories{bucket: bucket, writes: &batcher{bucket: bucket}, now: now}
+func newRepoStore(bucket kv.Bucket, now func() time.Time) *repoStore {
+	return &repoStore{bucket: bucket, writes: &batcher{bucket: bucket}, now: now}
 }
 
 // Records of it.
@@ -43,9 +43,9 @@ type (
 
 // Kinds of tombstones.
 const (
-	goneTag      = ":tag:"
-	goneManifest = ":manifest:"
-	goneBlob     = ":blob:"
+	tombstoneTag      = ":tag:"
+	tombstoneManifest = ":manifest:"
+	tombstoneBlob     = ":blob:"
 )
 
 func repoKey(name string) string                         { return "repo/" + name }
@@ -57,8 +57,8 @@ func referrerKey(name string, s, d digest.Digest) string { return referrersOf(na
 func referrersOf(name string, s digest.Digest) string {
 	return "referrer/" + name + ":" + s.String() + ":"
 }
-func goneKey(name, kind, what string) string { return "gone/" + name + kind + what }
-func pendingKey(name, tag string) string     { return "pending/" + name + ":" + tag }
+func tombstoneKey(name, kind, what string) string { return "gone/" + name + kind + what }
+func pendingKey(name, tag string) string          { return "pending/" + name + ":" + tag }
 
 // load reads a record; ok says whether there is one.
 func load(tx kv.Txn, key string, into any) (ok bool, err error) {
@@ -91,14 +91,14 @@ func has(tx kv.Txn, key string) (bool, error) {
 	return err == nil, err
 }
 
-// found is a manifest under a name.
-type found struct {
+// manifestInfo is a manifest under a name.
+type manifestInfo struct {
 	manifestRecord
 	digest digest.Digest
 }
 
 // manifest looks a reference up. Gone says that it was deleted here.
-func (s *repositories) manifest(name string, ref reference) (m found, ok, gone bool, err error) {
+func (s *repoStore) manifest(name string, ref reference) (m manifestInfo, ok, gone bool, err error) {
 	err = s.bucket.View(func(tx kv.Txn) error {
 		m.digest = ref.digest
 		if ref.tag != "" {
@@ -107,7 +107,7 @@ func (s *repositories) manifest(name string, ref reference) (m found, ok, gone b
 				return err
 			}
 			if !ok {
-				gone, err = has(tx, goneKey(name, goneTag, ref.tag))
+				gone, err = has(tx, tombstoneKey(name, tombstoneTag, ref.tag))
 				return err
 			}
 			m.digest = t.Digest
@@ -115,19 +115,19 @@ func (s *repositories) manifest(name string, ref reference) (m found, ok, gone b
 		if ok, err = load(tx, manifestKey(name, m.digest), &m.manifestRecord); ok || err != nil {
 			return err
 		}
-		gone, err = has(tx, goneKey(name, goneManifest, m.digest.String()))
+		gone, err = has(tx, tombstoneKey(name, tombstoneManifest, m.digest.String()))
 		return err
 	})
 	return m, ok, gone, err
 }
 
 // linked tells whether a blob may be read under a name, and its size in bytes.
-func (s *repositories) linked(name string, d digest.Digest) (size int64, ok, gone bool, err error) {
+func (s *repoStore) linked(name string, d digest.Digest) (size int64, ok, gone bool, err error) {
 	err = s.bucket.View(func(tx kv.Txn) error {
 		if size, ok, err = linkOf(tx, name, d); ok || err != nil {
 			return err
 		}
-		gone, err = has(tx, goneKey(name, goneBlob, d.String()))
+		gone, err = has(tx, tombstoneKey(name, tombstoneBlob, d.String()))
 		return err
 	})
 	return size, ok, gone, err
@@ -146,27 +146,27 @@ func linkOf(tx kv.Txn, name string, d digest.Digest) (int64, bool, error) {
 }
 
 // link lets a blob be read under a name.
-func (s *repositories) link(name string, d digest.Digest, size int64) error {
+func (s *repoStore) link(name string, d digest.Digest, size int64) error {
 	return s.writes.update(func(tx kv.Txn) error { return s.addLink(tx, name, d, size) })
 }
 
-func (s *repositories) addLink(tx kv.Txn, name string, d digest.Digest, size int64) error {
-	known, err := s.knows(tx, name)
+func (s *repoStore) addLink(tx kv.Txn, name string, d digest.Digest, size int64) error {
+	known, err := s.existsTx(tx, name)
 	if err != nil {
 		return err
 	}
 	return errors.Join(
-		s.greet(tx, name, known),
+		s.ensureRepo(tx, name, known),
 		tx.Set(linkKey(name, d), encodeLink(size, s.now())),
 		tx.Set(usedKey(d, name), nil),
-		tx.Delete(goneKey(name, goneBlob, d.String())),
+		tx.Delete(tombstoneKey(name, tombstoneBlob, d.String())),
 	)
 }
 
-func (s *repositories) knows(tx kv.Txn, name string) (bool, error) { return has(tx, repoKey(name)) }
+func (s *repoStore) existsTx(tx kv.Txn, name string) (bool, error) { return has(tx, repoKey(name)) }
 
-// greet makes a repository that is not known yet.
-func (s *repositories) greet(tx kv.Txn, name string, known bool) error {
+// ensureRepo makes a repository that is not known yet.
+func (s *repoStore) ensureRepo(tx kv.Txn, name string, known bool) error {
 	if known {
 		return nil
 	}
@@ -175,11 +175,11 @@ func (s *repositories) greet(tx kv.Txn, name string, known bool) error {
 
 // mount links a blob that another repository has, or any if from is empty. The
 // answer says which.
-func (s *repositories) mount(name, from string, d digest.Digest) (source string, size int64, err error) {
+func (s *repoStore) mount(name, from string, d digest.Digest) (source string, size int64, err error) {
 	err = s.writes.update(func(tx kv.Txn) error {
 		source, size = "", 0
 		var ok bool
-		for _, candidate := range s.holders(tx, from, d) {
+		for _, candidate := range s.mountSources(tx, from, d) {
 			if size, ok, err = linkOf(tx, candidate, d); err != nil {
 				return err
 			}
@@ -193,8 +193,8 @@ func (s *repositories) mount(name, from string, d digest.Digest) (source string,
 	return source, size, err
 }
 
-// holders are the repositories that a blob may be mounted from.
-func (s *repositories) holders(tx kv.Txn, from string, d digest.Digest) []string {
+// mountSources are the repositories that a blob may be mounted from.
+func (s *repoStore) mountSources(tx kv.Txn, from string, d digest.Digest) []string {
 	if from != "" {
 		return []string{from}
 	}
@@ -205,35 +205,35 @@ func (s *repositories) holders(tx kv.Txn, from string, d digest.Digest) []string
 }
 
 // unlink takes a blob out of a repository. With a tombstone it stays away.
-func (s *repositories) unlink(name string, d digest.Digest, tombstone bool) (ok bool, err error) {
+func (s *repoStore) unlink(name string, d digest.Digest, tombstone bool) (ok bool, err error) {
 	err = s.writes.free(func(tx kv.Txn) error {
 		if ok, err = has(tx, linkKey(name, d)); err != nil || !ok && !tombstone {
 			return err
 		}
 		errs := []error{tx.Delete(linkKey(name, d)), tx.Delete(usedKey(d, name))}
 		if tombstone {
-			errs = append(errs, s.bury(tx, name, goneBlob, d.String()))
+			errs = append(errs, s.addTombstone(tx, name, tombstoneBlob, d.String()))
 		}
 		return errors.Join(errs...)
 	})
 	return ok, err
 }
 
-func (s *repositories) bury(tx kv.Txn, name, kind, what string) error {
-	return tx.Set(goneKey(name, kind, what), s.now().UTC().AppendFormat(nil, time.RFC3339))
+func (s *repoStore) addTombstone(tx kv.Txn, name, kind, what string) error {
+	return tx.Set(tombstoneKey(name, kind, what), s.now().UTC().AppendFormat(nil, time.RFC3339))
 }
 
-// known tells whether there is a repository.
-func (s *repositories) known(name string) (ok bool, err error) {
+// exists tells whether there is a repository.
+func (s *repoStore) exists(name string) (ok bool, err error) {
 	err = s.bucket.View(func(tx kv.Txn) error {
-		ok, err = s.knows(tx, name)
+		ok, err = s.existsTx(tx, name)
 		return err
 	})
 	return ok, err
 }
 
-// after lists the names below a prefix.
-func (s *repositories) after(prefix string) sorted {
+// listAfter lists the names below a prefix.
+func (s *repoStore) listAfter(prefix string) sortedLister {
 	return func(last string, limit int) (names []string, err error) {
 		from := ""
 		if last != "" {
@@ -254,14 +254,14 @@ func (s *repositories) after(prefix string) sorted {
 
 // referrers are a page of the manifests that refer to a subject, of one artifact
 // type if that is given.
-func (s *repositories) referrers(name string, subject digest.Digest, last string, n int, artifactType string) (all []found, more bool, err error) {
+func (s *repoStore) referrers(name string, subject digest.Digest, last string, n int, artifactType string) (all []manifestInfo, more bool, err error) {
 	from := ""
 	if last != "" {
 		from = last + "\x00"
 	}
 	err = s.bucket.View(func(tx kv.Txn) error {
 		for key := range tx.Each(referrersOf(name, subject), from) {
-			m := found{digest: digest.Digest(key)}
+			m := manifestInfo{digest: digest.Digest(key)}
 			ok, err := load(tx, manifestKey(name, m.digest), &m.manifestRecord)
 			if err != nil {
 				return err

@@ -74,7 +74,7 @@ func (r *Registry) RemoveRepo(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	known, err := r.repositories.known(parsed.name)
+	known, err := r.repositories.exists(parsed.name)
 	if err != nil {
 		return err
 	}
@@ -87,7 +87,7 @@ func (r *Registry) RemoveRepo(ctx context.Context, name string) error {
 // localName is that of a repository that can be pushed to.
 func (r *Registry) localName(name string) (repository, error) {
 	parsed, err := r.parseRepository(name)
-	if refused := asRefusal(err); refused != nil {
+	if refused := toRegistryError(err); refused != nil {
 		return parsed, fmt.Errorf("%w: %s", problem.ErrBadRequest, refused.Message)
 	}
 	if err == nil && !parsed.writable() {
@@ -96,7 +96,7 @@ func (r *Registry) localName(name string) (repository, error) {
 	return parsed, err
 }
 
-func (s *repositories) describe(tx kv.Txn, name string, whole bool) (answers.Repository, error) {
+func (s *repoStore) describe(tx kv.Txn, name string, whole bool) (answers.Repository, error) {
 	var rec repoRecord
 	ok, err := load(tx, repoKey(name), &rec)
 	if err == nil && !ok {
@@ -123,7 +123,7 @@ func (s *repositories) describe(tx kv.Txn, name string, whole bool) (answers.Rep
 	return repo, tx.Err()
 }
 
-func (s *repositories) describeTag(tx kv.Txn, name, tag string) (answers.RepositoryTag, error) {
+func (s *repoStore) describeTag(tx kv.Txn, name, tag string) (answers.RepositoryTag, error) {
 	var rec tagRecord
 	var m manifestRecord
 	var p pendingRecord
@@ -139,12 +139,12 @@ func (s *repositories) describeTag(tx kv.Txn, name, tag string) (answers.Reposit
 	return t, err
 }
 
-// clearStep is how many records go in one transaction.
-const clearStep = 500
+// clearBatchSize is how many records go in one transaction.
+const clearBatchSize = 500
 
 // clear forgets a repository. Its record goes last, so that what a crash leaves
 // can be cleared again.
-func (s *repositories) clear(ctx context.Context, name string) error {
+func (s *repoStore) clear(ctx context.Context, name string) error {
 	for _, prefix := range []string{"tag/", "pending/", "referrer/", "manifest/", "link/", "gone/"} {
 		for more := true; more; {
 			if err := ctx.Err(); err != nil {
@@ -165,7 +165,7 @@ func (s *repositories) clear(ctx context.Context, name string) error {
 func clearSome(tx kv.Txn, prefix string, links bool, name string) (more bool, err error) {
 	var keys []string
 	for key := range tx.Each(prefix, "") {
-		if more = len(keys) == clearStep; more {
+		if more = len(keys) == clearBatchSize; more {
 			break
 		}
 		keys = append(keys, key)

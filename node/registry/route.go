@@ -10,9 +10,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// exchanged is a request with what is known about it.
-type exchanged struct {
-	w    *writer
+// requestState is a request with what is known about it.
+type requestState struct {
+	w    *stallWriter
 	req  *http.Request
 	repo repository
 	last string // the last part of the path: a reference, digest or upload id
@@ -21,44 +21,44 @@ type exchanged struct {
 
 	client *transfers.Client
 	size   int64 // of the blob that the client reads
-	got    int64 // of it
+	sent   int64 // of it
 }
 
 // endpoint is what a path names.
 type endpoint struct {
-	methods map[string]func(*Registry, *exchanged) error
+	methods map[string]func(*Registry, *requestState) error
 }
 
 var endpoints = map[string]endpoint{
-	"manifests": {map[string]func(*Registry, *exchanged) error{
+	"manifests": {map[string]func(*Registry, *requestState) error{
 		http.MethodGet: (*Registry).getManifest, http.MethodHead: (*Registry).getManifest,
 		http.MethodPut: (*Registry).putManifest, http.MethodDelete: (*Registry).deleteManifest,
 	}},
-	"blobs": {map[string]func(*Registry, *exchanged) error{
+	"blobs": {map[string]func(*Registry, *requestState) error{
 		http.MethodGet: (*Registry).getBlob, http.MethodHead: (*Registry).getBlob,
 		http.MethodDelete: (*Registry).deleteBlob,
 	}},
-	"uploads": {map[string]func(*Registry, *exchanged) error{
+	"uploads": {map[string]func(*Registry, *requestState) error{
 		http.MethodPost: (*Registry).beginUpload,
 	}},
-	"upload": {map[string]func(*Registry, *exchanged) error{
+	"upload": {map[string]func(*Registry, *requestState) error{
 		http.MethodGet: (*Registry).uploadStatus, http.MethodHead: (*Registry).uploadStatus,
 		http.MethodPatch: (*Registry).patchUpload, http.MethodPut: (*Registry).putUpload,
 		http.MethodDelete: (*Registry).cancelUpload,
 	}},
-	"tags": {map[string]func(*Registry, *exchanged) error{
+	"tags": {map[string]func(*Registry, *requestState) error{
 		http.MethodGet: (*Registry).listTags, http.MethodHead: (*Registry).listTags,
 	}},
-	"referrers": {map[string]func(*Registry, *exchanged) error{
+	"referrers": {map[string]func(*Registry, *requestState) error{
 		http.MethodGet: (*Registry).listReferrers, http.MethodHead: (*Registry).listReferrers,
 	}},
-	"catalog": {map[string]func(*Registry, *exchanged) error{
+	"catalog": {map[string]func(*Registry, *requestState) error{
 		http.MethodGet: (*Registry).listRepositories, http.MethodHead: (*Registry).listRepositories,
 	}},
 }
 
-// reads are the endpoints that ?ns= makes those of another registry.
-var reads = []string{"manifests", "blobs", "tags", "referrers"}
+// readEndpoints are the endpoints that ?ns= makes those of another registry.
+var readEndpoints = []string{"manifests", "blobs", "tags", "referrers"}
 
 // parsePath takes a path apart: names may contain slashes, so the verb is sought
 // from the right.
@@ -94,32 +94,32 @@ func (r *Registry) serve(w http.ResponseWriter, req *http.Request, host string) 
 	if own {
 		host = ""
 	}
-	x := r.exchanged(w, req, host, ns)
-	r.sayPrivate(w)
+	x := r.newRequestState(w, req, host, ns)
+	r.setPrivateHeader(w)
 	if req.URL.Path == "/v2/" {
 		r.ping(x)
 		return
 	}
-	if r.passOn(x, w) {
+	if r.routeToNetwork(x, w) {
 		return
 	}
 	select {
 	case r.requests <- struct{}{}:
 		defer func() { <-r.requests }()
 	default:
-		r.refuse(x, refusal(http.StatusTooManyRequests, "TOOMANYREQUESTS", "too many requests at once"))
+		r.writeError(x, newError(http.StatusTooManyRequests, "TOOMANYREQUESTS", "too many requests at once"))
 		return
 	}
-	if err := r.route(x); err != nil && !x.w.began {
-		r.refuse(x, err)
+	if err := r.route(x); err != nil && !x.w.wroteHeader {
+		r.writeError(x, err)
 	}
 }
 
 // ping says that this is a registry, whatever the network does, and whose: dockchain doctor
 // tells a node by it from another registry in its place.
-func (r *Registry) ping(x *exchanged) {
+func (r *Registry) ping(x *requestState) {
 	if x.req.Method != http.MethodGet && x.req.Method != http.MethodHead {
-		r.refuse(x, notAllowed(x.w, endpoints["catalog"]))
+		r.writeError(x, notAllowed(x.w, endpoints["catalog"]))
 		return
 	}
 	x.w.Header().Set("Server", "dockchain")
@@ -130,10 +130,10 @@ func (r *Registry) ping(x *exchanged) {
 	}
 }
 
-func (r *Registry) route(x *exchanged) (err error) {
+func (r *Registry) route(x *requestState) (err error) {
 	verb, name, last, ok := parsePath(x.req.URL.Path)
 	if !ok {
-		return refusal(http.StatusNotFound, "UNSUPPORTED", "this registry has no such endpoint")
+		return newError(http.StatusNotFound, "UNSUPPORTED", "this registry has no such endpoint")
 	}
 	x.last = last
 	e := endpoints[verb]
@@ -157,14 +157,14 @@ func (r *Registry) route(x *exchanged) (err error) {
 }
 
 // admit lets guests have of other registries what these give to anybody.
-func (r *Registry) admit(x *exchanged, verb string) error {
+func (r *Registry) admit(x *requestState, verb string) error {
 	if x.repo.owner != ownUpstream || r.Guests == nil || !r.Guests.IsGuest(x.req) {
 		return nil
 	}
 	return admit(x, verb, r.Guests)
 }
 
-func admit(x *exchanged, verb string, guests Guests) error {
+func admit(x *requestState, verb string, guests Guests) error {
 	reference := x.last
 	if verb != "manifests" && verb != "blobs" {
 		reference = ""
@@ -181,32 +181,32 @@ func notAllowed(w http.ResponseWriter, e endpoint) *Error {
 	}
 	slices.Sort(methods)
 	w.Header().Set("Allow", strings.Join(methods, ", "))
-	return refusal(http.StatusMethodNotAllowed, "UNSUPPORTED", "this method is not for this path")
+	return newError(http.StatusMethodNotAllowed, "UNSUPPORTED", "this method is not for this path")
 }
 
 // denied says why nobody can push here.
-func (r *Registry) denied(x *exchanged) *Error {
-	first, _, _ := strings.Cut(r.withoutPrefix(x.repo.asked), "/")
-	why := r.whose(x.req.Context(), first) + ": push to me/NAME, and publish it with dockchain publish me/NAME"
+func (r *Registry) denied(x *requestState) *Error {
+	first, _, _ := strings.Cut(r.withoutPrefix(x.repo.requested), "/")
+	why := r.describeAlias(x.req.Context(), first) + ": push to me/NAME, and publish it with dockchain publish me/NAME"
 	if x.repo.owner == ownUpstream {
 		why = first + " is another registry: push there; this one only reads from it"
 	}
-	return refusal(http.StatusForbidden, "DENIED", why)
+	return newError(http.StatusForbidden, "DENIED", why)
 }
 
 // namespaceOf is the registry that a client names with ?ns=, as containerd does: "" where it names none,
 // and own where it means this one, by whichever of its names.
 func (r *Registry) namespaceOf(req *http.Request) (ns string, own bool) {
 	ns = req.URL.Query().Get("ns")
-	if ns != "" && (ns == req.Host || isSameDoor(ns, req.Host) || r.IsOwn != nil && r.IsOwn(ns)) {
+	if ns != "" && (ns == req.Host || isSameListener(ns, req.Host) || r.IsOwn != nil && r.IsOwn(ns)) {
 		return "", true
 	}
 	return ns, false
 }
 
-// isSameDoor tells whether two hosts are names of this machine with the same port: a container's may be
+// isSameListener tells whether two hosts are names of this machine with the same port: a container's may be
 // published by another one than the node listens on.
-func isSameDoor(a, b string) bool {
+func isSameListener(a, b string) bool {
 	port := func(hostport string) string {
 		host, port, err := net.SplitHostPort(strings.ToLower(hostport))
 		if ip := net.ParseIP(host); err != nil || host != "localhost" && (ip == nil || !ip.IsLoopback()) {
@@ -219,10 +219,10 @@ func isSameDoor(a, b string) bool {
 
 // repositoryOf is what the name means to this client: of the registry that it
 // names with ?ns=, or that this listener stands for.
-func (r *Registry) repositoryOf(x *exchanged, verb, name string) (repository, error) {
+func (r *Registry) repositoryOf(x *requestState, verb, name string) (repository, error) {
 	host := x.host
-	if ns := x.ns; ns != "" && slices.Contains(reads, verb) {
-		if !hostGrammar().MatchString(ns) || !isHost(ns) {
+	if ns := x.ns; ns != "" && slices.Contains(readEndpoints, verb) {
+		if !hostRegexp().MatchString(ns) || !isHost(ns) {
 			return repository{}, badName("ns is not the name of a registry")
 		}
 		x.w.Header().Set("OCI-Namespace", ns)
@@ -232,11 +232,11 @@ func (r *Registry) repositoryOf(x *exchanged, verb, name string) (repository, er
 		return r.parseRepository(name)
 	}
 	name = strings.TrimPrefix(name, host+"/") // with override_path a client says it twice
-	if !nameGrammar().MatchString(name) || len(host)+1+len(name) > maxName {
+	if !nameRegexp().MatchString(name) || len(host)+1+len(name) > maxName {
 		return repository{}, badName("a name is lower-case words joined by . _ - or /")
 	}
 	name = host + "/" + name
-	return repository{name: name, asked: name, owner: ownUpstream}, nil
+	return repository{name: name, requested: name, owner: ownUpstream}, nil
 }
 
 // errClient marks what the client did not send or did not take.

@@ -24,8 +24,8 @@ type Searcher interface {
 const (
 	maxTerm        = 256 // bytes
 	maxDescription = 160 // characters
-	defaultFound   = 25
-	maxFound       = 100
+	defaultResults = 25
+	maxResults     = 100
 )
 
 // SearchHandler serves the part of Docker's first registry API that docker search
@@ -60,10 +60,10 @@ type search struct {
 
 func (s *search) ping(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("X-Docker-Registry-Standalone", "true")
-	answerSearch(w, http.StatusOK, map[string]bool{"standalone": true})
+	writeSearchResponse(w, http.StatusOK, map[string]bool{"standalone": true})
 }
 
-type foundRepository struct {
+type searchResult struct {
 	Name        string `json:"name"`
 	Description string `json:"description"`
 	Stars       int    `json:"star_count"`
@@ -73,38 +73,38 @@ type foundRepository struct {
 
 func (s *search) search(w http.ResponseWriter, req *http.Request) {
 	q := req.URL.Query()
-	term, n := q.Get("q"), defaultFound
+	term, n := q.Get("q"), defaultResults
 	if text := q.Get("n"); text != "" {
 		var err error
-		if n, err = strconv.Atoi(text); err != nil || n < 1 || n > maxFound {
-			answerSearch(w, http.StatusBadRequest, map[string]string{"error": "n must be a number from 1 to 100"})
+		if n, err = strconv.Atoi(text); err != nil || n < 1 || n > maxResults {
+			writeSearchResponse(w, http.StatusBadRequest, map[string]string{"error": "n must be a number from 1 to 100"})
 			return
 		}
 	}
 	if len(term) > maxTerm {
-		answerSearch(w, http.StatusBadRequest, map[string]string{"error": "the term is too long"})
+		writeSearchResponse(w, http.StatusBadRequest, map[string]string{"error": "the term is too long"})
 		return
 	}
 	// Several tags are one repository.
-	found, _, err := s.x.Search(req.Context(), logs.SearchRequest{Query: term, Limit: maxFound})
+	found, _, err := s.x.Search(req.Context(), logs.SearchRequest{Query: term, Limit: maxResults})
 	switch {
 	case errors.Is(err, problem.ErrNoAlias), errors.Is(err, problem.ErrNotFound):
 		found = nil
 	case errors.Is(err, problem.ErrBadRequest):
-		answerSearch(w, http.StatusBadRequest, map[string]string{"error": harmless(err.Error())})
+		writeSearchResponse(w, http.StatusBadRequest, map[string]string{"error": sanitizeLine(err.Error())})
 		return
 	case err != nil:
 		s.log.Error("search failed", "err", err)
-		answerSearch(w, http.StatusInternalServerError, map[string]string{"error": "the node could not answer; its log says why"})
+		writeSearchResponse(w, http.StatusInternalServerError, map[string]string{"error": "the node could not answer; its log says why"})
 		return
 	}
 	results := s.repositories(req.Context(), found, n)
-	answerSearch(w, http.StatusOK, map[string]any{"query": harmless(term), "num_results": len(results), "results": results})
+	writeSearchResponse(w, http.StatusOK, map[string]any{"query": sanitizeLine(term), "num_results": len(results), "results": results})
 }
 
 // repositories are those of the images found, each once, the best first.
-func (s *search) repositories(ctx context.Context, found []logs.Found, n int) []foundRepository {
-	results := []foundRepository{}
+func (s *search) repositories(ctx context.Context, found []logs.Found, n int) []searchResult {
+	results := []searchResult{}
 	seen := map[string]bool{}
 	for _, f := range found {
 		name := repositoryIn(f.Ref)
@@ -119,7 +119,7 @@ func (s *search) repositories(ctx context.Context, found []logs.Found, n int) []
 		if f.Shared != nil {
 			about = f.Shared.Summary(time.Now())
 		}
-		results = append(results, foundRepository{Name: harmless(name), Description: harmless(about), Stars: s.stars(ctx, name)})
+		results = append(results, searchResult{Name: sanitizeLine(name), Description: sanitizeLine(about), Stars: s.stars(ctx, name)})
 	}
 	return results
 }
@@ -133,9 +133,9 @@ func repositoryIn(ref string) string {
 	return ref
 }
 
-// harmless makes a line of a text: without control characters, marks that turn the
+// sanitizeLine makes a line of a text: without control characters, marks that turn the
 // direction of writing, and broken UTF-8.
-func harmless(s string) string {
+func sanitizeLine(s string) string {
 	var b strings.Builder
 	n, space := 0, false
 	for _, r := range s {
@@ -157,7 +157,7 @@ func harmless(s string) string {
 	return b.String()
 }
 
-func answerSearch(w http.ResponseWriter, status int, v any) {
+func writeSearchResponse(w http.ResponseWriter, status int, v any) {
 	body, _ := json.Marshal(v) // texts and numbers always encode
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Content-Length", strconv.Itoa(len(body)))

@@ -32,9 +32,9 @@ func (f *fakeCatalogue) Search(_ context.Context, req logs.SearchRequest) ([]log
 }
 
 type searchAnswer struct {
-	Query   string            `json:"query"`
-	Num     int               `json:"num_results"`
-	Results []foundRepository `json:"results"`
+	Query   string         `json:"query"`
+	Num     int            `json:"num_results"`
+	Results []searchResult `json:"results"`
 }
 
 func TestSearch(t *testing.T) {
@@ -49,14 +49,14 @@ func TestSearch(t *testing.T) {
 		name, query string
 		err         error
 		status      int
-		want        []foundRepository
+		want        []searchResult
 	}{
-		{"docker's", "q=debian&n=25", nil, 200, []foundRepository{
+		{"docker's", "q=debian&n=25", nil, 200, []searchResult{
 			{Name: "alice/debian", Description: "bookworm", Stars: 12}, {Name: "bafkreix/org/app", Description: "An app", Stars: 16}, {Name: "me/x", Stars: 4},
 			{Name: "docker.io/library/debian", Description: "shared by 3 people; same digest since 3 December 2020", Stars: 24},
 		}},
-		{"bounded", "q=debian&n=1", nil, 200, []foundRepository{{Name: "alice/debian", Description: "bookworm", Stars: 12}}},
-		{"an author that nobody knows", "q=nobody/x", problem.ErrNoAlias, 200, []foundRepository{}},
+		{"bounded", "q=debian&n=1", nil, 200, []searchResult{{Name: "alice/debian", Description: "bookworm", Stars: 12}}},
+		{"an author that nobody knows", "q=nobody/x", problem.ErrNoAlias, 200, []searchResult{}},
 		{"CVE-2023-2253 an endless page", "q=x&n=1000000000", nil, 400, nil},
 		{"no number", "q=x&n=x", nil, 400, nil},
 		{"too long", "q=" + strings.Repeat("x", maxTerm+1), nil, 400, nil},

@@ -5,21 +5,21 @@ import (
 	"slices"
 )
 
-// given is all that machines without a node may ask, by what a path names and the method. Beside it there
+// remoteEndpoints is all that machines without a node may ask, by what a path names and the method. Beside it there
 // is GET /v2/, by which clients recognise a registry.
-var given = map[string]map[string]func(*Registry, *exchanged) error{
-	"manifests": reading((*Registry).getManifest),
-	"blobs":     reading((*Registry).getBlob),
-	"tags":      reading((*Registry).listTags),
-	"referrers": reading((*Registry).listReferrers),
+var remoteEndpoints = map[string]map[string]func(*Registry, *requestState) error{
+	"manifests": readMethods((*Registry).getManifest),
+	"blobs":     readMethods((*Registry).getBlob),
+	"tags":      readMethods((*Registry).listTags),
+	"referrers": readMethods((*Registry).listReferrers),
 }
 
-func reading(do func(*Registry, *exchanged) error) map[string]func(*Registry, *exchanged) error {
-	return map[string]func(*Registry, *exchanged) error{http.MethodGet: do, http.MethodHead: do}
+func readMethods(do func(*Registry, *requestState) error) map[string]func(*Registry, *requestState) error {
+	return map[string]func(*Registry, *requestState) error{http.MethodGet: do, http.MethodHead: do}
 }
 
-// served answers machines without a node.
-type served struct {
+// remoteHandler answers machines without a node.
+type remoteHandler struct {
 	*Registry
 	host     string // of whose names clients mean all; "": none
 	guests   Guests
@@ -29,14 +29,14 @@ type served struct {
 // Served serves /v2/ to clients that log in nowhere, on other machines: they read what authors published and
 // what guests admits of other registries. What was only pushed here, they do not see. host is as for Mirror.
 func (r *Registry) Served(host string, guests Guests) http.Handler {
-	return &served{r, host, guests, make(chan struct{}, r.Requests)}
+	return &remoteHandler{r, host, guests, make(chan struct{}, r.Requests)}
 }
 
 // ServeHTTP implements http.Handler.
-func (s *served) ServeHTTP(w http.ResponseWriter, req *http.Request) {
+func (s *remoteHandler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	w.Header().Set("Docker-Distribution-Api-Version", "registry/2.0")
 	ns, own := s.namespaceOf(req)
-	x := s.exchanged(w, req, s.host, ns)
+	x := s.newRequestState(w, req, s.host, ns)
 	if own {
 		x.host = ""
 	}
@@ -44,36 +44,36 @@ func (s *served) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	case s.requests <- struct{}{}:
 		defer func() { <-s.requests }()
 	default:
-		s.refuse(x, refusal(http.StatusTooManyRequests, "TOOMANYREQUESTS", "too many requests at once"))
+		s.writeError(x, newError(http.StatusTooManyRequests, "TOOMANYREQUESTS", "too many requests at once"))
 		return
 	}
-	if err := s.answer(x); err != nil && !x.w.began {
-		s.refuse(x, err)
+	if err := s.handle(x); err != nil && !x.w.wroteHeader {
+		s.writeError(x, err)
 	}
 }
 
-func (s *served) answer(x *exchanged) (err error) {
+func (s *remoteHandler) handle(x *requestState) (err error) {
 	isRead := slices.Contains([]string{http.MethodGet, http.MethodHead}, x.req.Method)
 	if x.req.URL.Path == "/v2/" && isRead {
 		s.ping(x)
 		return nil
 	}
 	verb, name, last, ok := parsePath(x.req.URL.Path)
-	do, isGiven := given[verb][x.req.Method]
+	do, isGiven := remoteEndpoints[verb][x.req.Method]
 	if !ok || !isGiven {
 		x.ns, x.host = "", "" // nobody is to try the same elsewhere
-		return refusal(http.StatusForbidden, "DENIED", "other machines can only pull from this node")
+		return newError(http.StatusForbidden, "DENIED", "other machines can only pull from this node")
 	}
 	x.last = last
 	if x.repo, err = s.repositoryOf(x, verb, name); err != nil {
 		return err
 	}
 	if s.Prefix != "" && x.repo.owner != ownUpstream { // they are no members
-		return noRepo(x.repo.asked)
+		return noRepo(x.repo.requested)
 	}
 	switch x.repo.owner {
 	case ownLocal:
-		return noRepo(x.repo.asked)
+		return noRepo(x.repo.requested)
 	case ownMine:
 		x.repo.released = true
 	case ownUpstream:

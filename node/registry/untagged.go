@@ -13,16 +13,16 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// untagged takes those manifests of a repository away that no tag leads to, as when it
+// collectUntagged takes those manifests of a repository away that no tag leads to, as when it
 // moved on: neither by itself nor by an index, nor as what refers to a manifest that
 // stays (a signature, an SBOM). What came or was used lately stays, and what is pinned or
 // released, with all it leads to. It gives what goes.
-func (k *Keeper) untagged(name string, s keeping.Sweep) (map[digest.Digest]bool, error) {
+func (k *Keeper) collectUntagged(name string, s keeping.Sweep) (map[digest.Digest]bool, error) {
 	gone := map[digest.Digest]bool{}
-	l := leads{k: k, name: name, sweep: s, below: map[digest.Digest][]digest.Digest{}}
-	var going []found
+	l := manifestGraph{k: k, name: name, sweep: s, children: map[digest.Digest][]digest.Digest{}}
+	var going []manifestInfo
 	err := k.repositories.bucket.View(func(tx kv.Txn) (err error) {
-		going, err = l.nowhere(tx)
+		going, err = l.unreachable(tx)
 		return err
 	})
 	for _, m := range going {
@@ -34,7 +34,7 @@ func (k *Keeper) untagged(name string, s keeping.Sweep) (map[digest.Digest]bool,
 	clear(gone)
 	for more := len(going) > 0; more; {
 		err := k.repositories.writes.free(func(tx kv.Txn) (err error) {
-			if going, err = l.nowhere(tx); err != nil { // somebody may have pushed meanwhile
+			if going, err = l.unreachable(tx); err != nil { // somebody may have pushed meanwhile
 				return err
 			}
 			more = len(going) > maxUnlink
@@ -55,17 +55,17 @@ func (k *Keeper) untagged(name string, s keeping.Sweep) (map[digest.Digest]bool,
 	return gone, nil
 }
 
-// leads is what leads to what in a repository.
-type leads struct {
-	k     *Keeper
-	name  string
-	sweep keeping.Sweep
-	below map[digest.Digest][]digest.Digest // manifests in indexes, which never change
+// manifestGraph is what leads to what in a repository.
+type manifestGraph struct {
+	k        *Keeper
+	name     string
+	sweep    keeping.Sweep
+	children map[digest.Digest][]digest.Digest // manifests in indexes, which never change
 }
 
-// nowhere are the manifests that nothing leads to: none where one that stays cannot be
+// unreachable are the manifests that nothing leads to: none where one that stays cannot be
 // read, for it may lead to any.
-func (l *leads) nowhere(tx kv.Txn) (out []found, err error) {
+func (l *manifestGraph) unreachable(tx kv.Txn) (out []manifestInfo, err error) {
 	all := map[digest.Digest]manifestRecord{}
 	referrers := map[digest.Digest][]digest.Digest{}
 	var next []digest.Digest
@@ -100,21 +100,21 @@ func (l *leads) nowhere(tx kv.Txn) (out []found, err error) {
 			continue // or it was here, and stays
 		}
 		delete(all, d)
-		in, err := l.in(found{m, d})
+		in, err := l.childrenOf(manifestInfo{m, d})
 		if err != nil {
 			return nil, nil //nolint:nilerr // the collection goes on elsewhere
 		}
 		next = append(append(next, in...), referrers[d]...)
 	}
 	for d, m := range all {
-		out = append(out, found{m, d})
+		out = append(out, manifestInfo{m, d})
 	}
 	return out, nil
 }
 
-// in are the manifests in an index.
-func (l *leads) in(m found) ([]digest.Digest, error) {
-	if in, known := l.below[m.digest]; known {
+// childrenOf are the manifests in an index.
+func (l *manifestGraph) childrenOf(m manifestInfo) ([]digest.Digest, error) {
+	if in, known := l.children[m.digest]; known {
 		return in, nil
 	}
 	b, err := readDocument(m, func() (io.ReadCloser, error) { return l.k.blobs.Open(m.digest) })
@@ -129,6 +129,6 @@ func (l *leads) in(m found) ([]digest.Digest, error) {
 	for _, r := range doc.Manifests {
 		in = append(in, r.Digest)
 	}
-	l.below[m.digest] = in
+	l.children[m.digest] = in
 	return in, nil
 }

@@ -22,7 +22,7 @@ const uploadWait = 10 * time.Second
 
 // beginUpload begins an upload, unless the blob comes along or is to be mounted
 // from another repository.
-func (r *Registry) beginUpload(x *exchanged) error {
+func (r *Registry) beginUpload(x *requestState) error {
 	q := x.req.URL.Query()
 	if text := q.Get("mount"); text != "" {
 		if ok, err := r.mount(x, text, q.Get("from")); ok || err != nil {
@@ -34,20 +34,20 @@ func (r *Registry) beginUpload(x *exchanged) error {
 		return err
 	}
 	if text := q.Get("digest"); text != "" && q.Get("mount") == "" {
-		return r.takeWhole(x, text)
+		return r.monolithicUpload(x, text)
 	}
 	id, err := r.uploads.Begin(x.repo.name, alg)
 	if err != nil {
 		return err
 	}
-	answerUpload(x, id, 0)
+	writeUploadStatus(x, id, 0)
 	x.w.WriteHeader(http.StatusAccepted)
 	return nil
 }
 
 // mount answers whether another repository here has the blob, which then may be
 // read in this one too.
-func (r *Registry) mount(x *exchanged, text, from string) (bool, error) {
+func (r *Registry) mount(x *requestState, text, from string) (bool, error) {
 	d, err := parseDigest(text)
 	if err != nil {
 		return false, err
@@ -74,12 +74,12 @@ func (r *Registry) mount(x *exchanged, text, from string) (bool, error) {
 		return false, err
 	}
 	r.observe(x, event{action: answers.ActionMount, from: source, mediaType: "application/octet-stream", digest: d, size: size})
-	answerBlob(x, d)
+	writeBlobCreated(x, d)
 	return true, nil
 }
 
-// takeWhole takes a blob in one request.
-func (r *Registry) takeWhole(x *exchanged, text string) error {
+// monolithicUpload takes a blob in one request.
+func (r *Registry) monolithicUpload(x *requestState, text string) error {
 	d, err := parseDigest(text)
 	if err != nil {
 		return err
@@ -88,7 +88,7 @@ func (r *Registry) takeWhole(x *exchanged, text string) error {
 	if err != nil {
 		return err
 	}
-	err = r.finish(x, id, -1, d)
+	err = r.finishUpload(x, id, -1, d)
 	if err != nil {
 		if gone := r.uploads.Cancel(x.repo.name, id); gone != nil && !errors.Is(gone, blobs.ErrNoUpload) {
 			err = errors.Join(err, gone)
@@ -98,19 +98,19 @@ func (r *Registry) takeWhole(x *exchanged, text string) error {
 }
 
 // uploadStatus tells how far an upload has come.
-func (r *Registry) uploadStatus(x *exchanged) error {
+func (r *Registry) uploadStatus(x *requestState) error {
 	size, err := r.uploads.Size(x.repo.name, x.last)
 	if err != nil {
 		return err
 	}
-	answerUpload(x, x.last, size)
+	writeUploadStatus(x, x.last, size)
 	x.w.WriteHeader(http.StatusNoContent)
 	return nil
 }
 
 // patchUpload takes the next piece of a blob.
-func (r *Registry) patchUpload(x *exchanged) error {
-	from, err := r.pieceAt(x)
+func (r *Registry) patchUpload(x *requestState) error {
+	from, err := r.chunkOffset(x)
 	if err != nil {
 		return err
 	}
@@ -118,26 +118,26 @@ func (r *Registry) patchUpload(x *exchanged) error {
 	if err != nil {
 		return r.offset(x, err)
 	}
-	answerUpload(x, x.last, size)
+	writeUploadStatus(x, x.last, size)
 	x.w.WriteHeader(http.StatusAccepted)
 	return nil
 }
 
 // putUpload takes the last piece, if there is one, and ends the upload.
-func (r *Registry) putUpload(x *exchanged) error {
+func (r *Registry) putUpload(x *requestState) error {
 	d, err := parseDigest(x.req.URL.Query().Get("digest"))
 	if err != nil {
 		return err
 	}
-	from, err := r.pieceAt(x)
+	from, err := r.chunkOffset(x)
 	if err != nil {
 		return err
 	}
-	return r.offset(x, r.finish(x, x.last, from, d))
+	return r.offset(x, r.finishUpload(x, x.last, from, d))
 }
 
 // cancelUpload drops an upload.
-func (r *Registry) cancelUpload(x *exchanged) error {
+func (r *Registry) cancelUpload(x *requestState) error {
 	if err := r.uploads.Cancel(x.repo.name, x.last); err != nil {
 		return err
 	}
@@ -145,8 +145,8 @@ func (r *Registry) cancelUpload(x *exchanged) error {
 	return nil
 }
 
-// finish writes what is left of a blob, and links it to the repository.
-func (r *Registry) finish(x *exchanged, id string, from int64, d digest.Digest) error {
+// finishUpload writes what is left of a blob, and links it to the repository.
+func (r *Registry) finishUpload(x *requestState, id string, from int64, d digest.Digest) error {
 	ctx, cancel := context.WithTimeout(x.req.Context(), uploadWait)
 	defer cancel()
 	if err := r.uploads.Expect(ctx, x.repo.name, id, d.Algorithm()); err != nil {
@@ -164,15 +164,15 @@ func (r *Registry) finish(x *exchanged, id string, from int64, d digest.Digest) 
 		return err
 	}
 	r.observe(x, event{action: answers.ActionPush, mediaType: "application/octet-stream", digest: d, size: size})
-	answerBlob(x, d)
+	writeBlobCreated(x, d)
 	return nil
 }
 
 // append writes the body to an upload. The client may go on where it was cut.
-func (r *Registry) append(x *exchanged, id string, from int64) (int64, error) {
+func (r *Registry) append(x *requestState, id string, from int64) (int64, error) {
 	if n := x.req.ContentLength; n > 0 { // who asks before sending is told in time
 		if err := r.Blobs.Fits(x.req.Context(), n); err != nil {
-			r.hearOut(x)
+			r.drainBody(x)
 			if gone := r.uploads.Cancel(x.repo.name, id); !errors.Is(gone, blobs.ErrNoUpload) {
 				err = errors.Join(err, gone)
 			}
@@ -183,36 +183,36 @@ func (r *Registry) append(x *exchanged, id string, from int64) (int64, error) {
 	defer cancel()
 	size, err := r.uploads.Append(x.req.Context(), wait, x.repo.name, id, from, r.body(x))
 	if errors.Is(err, blobs.ErrNoSpace) || errors.Is(err, blobs.ErrQuota) {
-		r.hearOut(x)
+		r.drainBody(x)
 	}
 	return size, err
 }
 
-// maxHeard is how many bytes are read of a body that is refused.
-const maxHeard = 64 << 20
+// maxDrain is how many bytes are read of a body that is refused.
+const maxDrain = 64 << 20
 
-// hearOut reads what a client is sending of a blob that there is no room for: many see the
+// drainBody reads what a client is sending of a blob that there is no room for: many see the
 // answer only when they have sent all, and a broken connection before.
-func (r *Registry) hearOut(x *exchanged) {
-	if x.req.ContentLength > maxHeard || x.req.Header.Get("Expect") != "" {
+func (r *Registry) drainBody(x *requestState) {
+	if x.req.ContentLength > maxDrain || x.req.Header.Get("Expect") != "" {
 		return
 	}
-	_, _ = io.CopyN(io.Discard, r.body(x), maxHeard) // it is refused whatever comes
+	_, _ = io.CopyN(io.Discard, r.body(x), maxDrain) // it is refused whatever comes
 }
 
 // offset says, after a piece that does not belong where the upload is, where it
 // goes on.
-func (r *Registry) offset(x *exchanged, err error) error {
+func (r *Registry) offset(x *requestState, err error) error {
 	var e *blobs.OffsetError
 	if !errors.As(err, &e) {
 		return err
 	}
-	answerUpload(x, x.last, e.Size)
-	return refusal(http.StatusRequestedRangeNotSatisfiable, "BLOB_UPLOAD_INVALID", fmt.Sprintf("the upload continues at byte %d", e.Size))
+	writeUploadStatus(x, x.last, e.Size)
+	return newError(http.StatusRequestedRangeNotSatisfiable, "BLOB_UPLOAD_INVALID", fmt.Sprintf("the upload continues at byte %d", e.Size))
 }
 
-// pieceAt is where the body belongs by its Content-Range, or -1.
-func (r *Registry) pieceAt(x *exchanged) (int64, error) {
+// chunkOffset is where the body belongs by its Content-Range, or -1.
+func (r *Registry) chunkOffset(x *requestState) (int64, error) {
 	text := x.req.Header.Get("Content-Range")
 	if text == "" {
 		return -1, nil
@@ -222,17 +222,17 @@ func (r *Registry) pieceAt(x *exchanged) (int64, error) {
 		return 0, err
 	}
 	if n := x.req.ContentLength; n >= 0 && n != last-first+1 {
-		return 0, refusal(http.StatusBadRequest, "SIZE_INVALID", "Content-Range and Content-Length differ")
+		return 0, newError(http.StatusBadRequest, "SIZE_INVALID", "Content-Range and Content-Length differ")
 	}
 	return first, nil
 }
 
-var contentRangeGrammar = grammar.Lazy(`^(?:bytes )?([0-9]{1,18})-([0-9]{1,18})(?:/(?:[0-9]{1,18}|\*))?$`)
+var contentRangeRegexp = grammar.New(`^(?:bytes )?([0-9]{1,18})-([0-9]{1,18})(?:/(?:[0-9]{1,18}|\*))?$`)
 
 // parseContentRange reads "0-1023" as the specification has it, and "bytes
 // 0-1023/2048" as HTTP does.
 func parseContentRange(s string) (first, last int64, err error) {
-	m := contentRangeGrammar().FindStringSubmatch(s)
+	m := contentRangeRegexp().FindStringSubmatch(s)
 	if m == nil {
 		return 0, 0, badUpload("Content-Range is not FIRST-LAST")
 	}
@@ -255,19 +255,19 @@ func parseAlgorithm(s string) (digest.Algorithm, error) {
 	return "", badDigest("digest-algorithm must be sha256 or sha512")
 }
 
-// answerUpload says where an upload goes on. Of an empty one that is 0-0, as
+// writeUploadStatus says where an upload goes on. Of an empty one that is 0-0, as
 // clients are used to.
-func answerUpload(x *exchanged, id string, size int64) {
+func writeUploadStatus(x *requestState, id string, size int64) {
 	h := x.w.Header()
-	h.Set("Location", "/v2/"+x.repo.asked+"/blobs/uploads/"+id)
+	h.Set("Location", "/v2/"+x.repo.requested+"/blobs/uploads/"+id)
 	h.Set("Range", "0-"+strconv.FormatInt(max(size-1, 0), 10))
 	h.Set("Docker-Upload-UUID", id)
 	h.Set("Content-Length", "0")
 }
 
-// answerBlob says where a blob is now.
-func answerBlob(x *exchanged, d digest.Digest) {
-	x.w.Header().Set("Location", "/v2/"+x.repo.asked+"/blobs/"+d.String())
+// writeBlobCreated says where a blob is now.
+func writeBlobCreated(x *requestState, d digest.Digest) {
+	x.w.Header().Set("Location", "/v2/"+x.repo.requested+"/blobs/"+d.String())
 	setDigest(x.w.Header(), d)
-	created(x)
+	writeCreated(x)
 }

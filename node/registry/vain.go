@@ -9,42 +9,42 @@ import (
 	"github.com/dockchains/dockchain/node/internal/problem"
 )
 
-// soon is how long after a HEAD its GET comes.
-const soon = 5 * time.Second
+// failedHeadTTL is how long after a HEAD its GET comes.
+const failedHeadTTL = 5 * time.Second
 
-// vain are HEADs that waited as long as they may, and nobody had the image. Docker sends a
+// failedHeads are HEADs that waited as long as they may, and nobody had the image. Docker sends a
 // GET after each, which need not wait as long again. A person who tries again is a new HEAD.
-type vain struct {
+type failedHeads struct {
 	mu   sync.Mutex
-	last map[string]waited // by what was asked for, and by whom
+	last map[string]failedHead // by what was asked for, and by whom
 }
 
-type waited struct {
+type failedHead struct {
 	at  time.Time
 	err error
 }
 
-// before gives the error of the HEAD that a request comes after, or nil.
-func (v *vain) before(req *http.Request, now time.Time) error {
+// lookup gives the error of the HEAD that a request comes after, or nil.
+func (v *failedHeads) lookup(req *http.Request, now time.Time) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	key := req.UserAgent() + " " + req.URL.RequestURI()
 	was, ok := v.last[key]
 	delete(v.last, key)
-	if !ok || req.Method != http.MethodGet || now.Sub(was.at).Abs() > soon {
+	if !ok || req.Method != http.MethodGet || now.Sub(was.at).Abs() > failedHeadTTL {
 		return nil
 	}
 	return was.err
 }
 
-func (v *vain) note(req *http.Request, err error, now time.Time) {
+func (v *failedHeads) record(req *http.Request, err error, now time.Time) {
 	if req.Method != http.MethodHead || !errors.Is(err, problem.ErrTimeout) {
 		return
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.last == nil || len(v.last) >= maxHosts {
-		v.last = map[string]waited{}
+		v.last = map[string]failedHead{}
 	}
-	v.last[req.UserAgent()+" "+req.URL.RequestURI()] = waited{now, err}
+	v.last[req.UserAgent()+" "+req.URL.RequestURI()] = failedHead{now, err}
 }

@@ -12,12 +12,12 @@ import (
 	"github.com/dockchains/dockchain/ledger/openpgp"
 )
 
-// aboutPrefix + digest, author, [SignedBy] or [Judged] + "/" + author + "/" + index in 16 hex digits;
+// subjectPrefix + digest, author, [SignedBy] or [Judged] + "/" + author + "/" + index in 16 hex digits;
 // no value: who endorsed or attested content, and who vouched for an author.
-const aboutPrefix = "about/"
+const subjectPrefix = "about/"
 
-// maxAbout bounds the answers of About.
-const maxAbout = 1000
+// maxSubjectEntries bounds the answers of About.
+const maxSubjectEntries = 1000
 
 // Judged is the subject under which [Store.EachAbout] finds what an author says that images or
 // people are worth: endorsements, signatures on images, reports and judgements.
@@ -35,8 +35,8 @@ func SignedBy(fingerprint string, d digest.Digest) string {
 	return "openpgp:" + fingerprint + "@" + string(d)
 }
 
-// aboutOf is what a statement by somebody else than its subject is about.
-func aboutOf(e *ledger.Entry) (subjects []string) {
+// subjectOf is what a statement by somebody else than its subject is about.
+func subjectOf(e *ledger.Entry) (subjects []string) {
 	switch s := e.Statement.(type) {
 	case *ledger.Endorse:
 		return []string{string(s.Digest), Judged}
@@ -70,20 +70,20 @@ func aboutOf(e *ledger.Entry) (subjects []string) {
 func (s *Store) NoteAbout(entries ...*ledger.Entry) error {
 	var keys [][]byte
 	for _, e := range entries {
-		for _, subject := range aboutOf(e) {
-			keys = append(keys, fmt.Appendf(nil, "%s%s/%s/%016x", aboutPrefix, subject, e.Author, e.Index))
+		for _, subject := range subjectOf(e) {
+			keys = append(keys, fmt.Appendf(nil, "%s%s/%s/%016x", subjectPrefix, subject, e.Author, e.Index))
 		}
 	}
 	if len(keys) == 0 {
 		return nil
 	}
-	if s.disk.room() != nil {
-		if err := s.noteMissing(keys); err != nil {
+	if s.disk.checkSpace() != nil {
+		if err := s.putMissing(keys); err != nil {
 			return fmt.Errorf("noting statements: %w", err)
 		}
 		return nil
 	}
-	defer s.hold()()
+	defer s.acquire()()
 	if s.closed {
 		return ErrClosed
 	}
@@ -97,10 +97,10 @@ func (s *Store) NoteAbout(entries ...*ledger.Entry) error {
 	return batch.Flush()
 }
 
-// noteMissing writes those of these keys that are not there yet, on a full disk too: they
+// putMissing writes those of these keys that are not there yet, on a full disk too: they
 // are of entries that are in the ledger, and a node that starts is told all of them again.
-func (s *Store) noteMissing(keys [][]byte) error {
-	return s.makeRoom(func(txn *badger.Txn) (records, _ int64, err error) {
+func (s *Store) putMissing(keys [][]byte) error {
+	return s.updateWithReserve(func(txn *badger.Txn) (records, _ int64, err error) {
 		for _, key := range keys {
 			there, err := exists(txn, string(key))
 			if err != nil {
@@ -124,7 +124,7 @@ func (s *Store) noteMissing(keys [][]byte) error {
 // is no error.
 func (s *Store) About(subject string, by ledger.AuthorID) ([]EntryAt, error) {
 	const ofEach = 16
-	prefix := aboutPrefix + subject + "/"
+	prefix := subjectPrefix + subject + "/"
 	if by != "" {
 		prefix += string(by) + "/"
 	}
@@ -132,7 +132,7 @@ func (s *Store) About(subject string, by ledger.AuthorID) ([]EntryAt, error) {
 	err := s.view(func(txn *badger.Txn) error {
 		start := 0 // of the present author's
 		for rest := range each(txn, prefix, "", false) {
-			key := strings.TrimPrefix(prefix+rest, aboutPrefix+subject+"/")
+			key := strings.TrimPrefix(prefix+rest, subjectPrefix+subject+"/")
 			author, hex, _ := strings.Cut(key, "/")
 			n, err := strconv.ParseUint(hex, 16, 64)
 			if err != nil {
@@ -145,7 +145,7 @@ func (s *Store) About(subject string, by ledger.AuthorID) ([]EntryAt, error) {
 			case len(all)-start == ofEach:
 				all = append(all[:start], all[start+1:]...)
 			}
-			if len(all) >= maxAbout {
+			if len(all) >= maxSubjectEntries {
 				return nil
 			}
 			all = append(all, at)
@@ -158,7 +158,7 @@ func (s *Store) About(subject string, by ledger.AuthorID) ([]EntryAt, error) {
 // EachAbout gives all of them on a subject, by one author or, with "", by all, however many
 // there are, until yield returns false.
 func (s *Store) EachAbout(subject string, by ledger.AuthorID, yield func(EntryAt) bool) error {
-	prefix, from := aboutPrefix+subject+"/", ""
+	prefix, from := subjectPrefix+subject+"/", ""
 	if by != "" {
 		from = string(by) + "/"
 	}

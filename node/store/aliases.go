@@ -33,7 +33,7 @@ type aliasRecord struct {
 	Added  time.Time       `json:"added"`
 }
 
-var aliasGrammar = sync.OnceValue(func() *regexp.Regexp {
+var aliasRegexp = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,63}$`)
 })
 
@@ -42,7 +42,7 @@ var aliasGrammar = sync.OnceValue(func() *regexp.Regexp {
 // node's own author, nor an author id.
 func CheckAlias(name string) error {
 	switch _, err := ledger.ParseAuthorID(name); {
-	case !aliasGrammar().MatchString(name):
+	case !aliasRegexp().MatchString(name):
 		return fmt.Errorf("%w: %q: use 1 to 64 of a-z 0-9 . _ - and begin with a letter or digit", ErrBadAlias, name)
 	case name == "me":
 		return fmt.Errorf("%w: %q is this node's own author", ErrBadAlias, name)
@@ -61,8 +61,8 @@ func (s *Store) SetAlias(name string, author ledger.AuthorID) error {
 	if _, err := ledger.ParseAuthorID(string(author)); err != nil {
 		return fmt.Errorf("naming %s: %w", name, err)
 	}
-	s.writing.Lock()
-	defer s.writing.Unlock()
+	s.writeMu.Lock()
+	defer s.writeMu.Unlock()
 	return s.update(func(txn *badger.Txn) error {
 		if known, err := exists(txn, aliasPrefix+name); err != nil {
 			return err
@@ -115,8 +115,8 @@ func (s *Store) NamesOf(author ledger.AuthorID) ([]string, error) {
 
 // DeleteAlias forgets a petname, or gives ErrNotFound.
 func (s *Store) DeleteAlias(name string) error {
-	s.writing.Lock()
-	defer s.writing.Unlock()
+	s.writeMu.Lock()
+	defer s.writeMu.Unlock()
 	return s.update(func(txn *badger.Txn) error {
 		if known, err := exists(txn, aliasPrefix+name); err != nil {
 			return err

@@ -77,7 +77,7 @@ func (b bucket) Update(fn func(kv.Txn) error) error {
 func (b bucket) MakeRoom(fn func(kv.Txn) error) error {
 	b.writing.Lock()
 	defer b.writing.Unlock()
-	return b.s.makeRoom(func(txn *badger.Txn) (int64, int64, error) {
+	return b.s.updateWithReserve(func(txn *badger.Txn) (int64, int64, error) {
 		t := &bucketTxn{txn: txn, prefix: b.prefix}
 		err := errors.Join(fn(t), t.err)
 		return t.records, t.values, err

@@ -22,8 +22,8 @@ const maxGroup = 512
 // There is no goroutine of its own: the first to come writes, and those who
 // come while it writes form the next group, which one of them writes.
 type committer struct {
-	store   *Store
-	settled settled // as the last commits left their logs
+	store *Store
+	sizes sizeCache // as the last commits left their logs
 
 	mu      sync.Mutex
 	idle    sync.Cond // on mu: signalled when busy falls
@@ -44,7 +44,7 @@ type commit struct {
 	head    ledger.Head
 
 	err  error
-	turn chan bool // true: it is written, or failed with err; false: you write the next group
+	wake chan bool // true: it is written, or failed with err; false: you write the next group
 }
 
 func newCommitter(s *Store) *committer {
@@ -56,7 +56,7 @@ func newCommitter(s *Store) *committer {
 // commit returns when r is durable. Once its group is being written, the end
 // of ctx does not shorten the wait: the answer must be true.
 func (c *committer) commit(ctx context.Context, r *commit) error {
-	r.ctx, r.turn = ctx, make(chan bool, 1)
+	r.ctx, r.wake = ctx, make(chan bool, 1)
 	c.mu.Lock()
 	if c.closed {
 		c.mu.Unlock()
@@ -66,7 +66,7 @@ func (c *committer) commit(ctx context.Context, r *commit) error {
 	lead := !c.busy
 	c.busy = true
 	c.mu.Unlock()
-	if !lead && <-r.turn {
+	if !lead && <-r.wake {
 		return r.err
 	}
 	c.lead(r)
@@ -89,14 +89,14 @@ func (c *committer) lead(r *commit) {
 	c.write(group)
 	for _, other := range group {
 		if other != r {
-			other.turn <- true
+			other.wake <- true
 		}
 	}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.waiting) > 0 {
-		c.waiting[0].turn <- false
+		c.waiting[0].wake <- false
 		return
 	}
 	c.busy = false
@@ -119,24 +119,24 @@ func (c *committer) close() {
 // what changes in states are in the last one, so what an earlier one left behind
 // after a crash counts for nothing.
 func (c *committer) write(group []*commit) {
-	defer c.store.hold()()
+	defer c.store.acquire()()
 	g := newGroupWrite(c.store.db)
-	g.settled = &c.settled
+	g.sizes = &c.sizes
 	defer func() { g.txn.Discard() }()
-	failed := c.store.disk.room()
+	failed := c.store.disk.checkSpace()
 	if failed == nil {
 		failed = g.write(group)
 	}
 	if failed == nil {
 		for author, h := range g.heads {
 			if !g.spilled[author] {
-				c.settled.set(author, h.Size)
+				c.sizes.set(author, h.Size)
 			}
 		}
 		return
 	}
 	for _, r := range group {
-		c.settled.forget(r.author)
+		c.sizes.invalidate(r.author)
 		if r.err == nil {
 			r.err = failed
 		}
@@ -145,22 +145,22 @@ func (c *committer) write(group []*commit) {
 
 // groupWrite is a group being written.
 type groupWrite struct {
-	db      *badger.DB
-	txn     *badger.Txn
-	used    int // bytes and records of txn, about
-	count   int
-	heads   map[ledger.AuthorID]ledger.Head // what this group commits to
-	changes map[ledger.AuthorID]map[string][]byte
-	taken   map[ledger.AuthorID]bool // of whom this group takes over what is staged
-	spilled map[ledger.AuthorID]bool // of whom changes are to be moved by the next commit
-	settled *settled                 // nil: nothing is known
+	db           *badger.DB
+	txn          *badger.Txn
+	used         int // bytes and records of txn, about
+	count        int
+	heads        map[ledger.AuthorID]ledger.Head // what this group commits to
+	changes      map[ledger.AuthorID]map[string][]byte
+	adoptsStaged map[ledger.AuthorID]bool // of whom this group takes over what is staged
+	spilled      map[ledger.AuthorID]bool // of whom changes are to be moved by the next commit
+	sizes        *sizeCache               // nil: nothing is known
 }
 
 func newGroupWrite(db *badger.DB) *groupWrite {
 	return &groupWrite{
 		db: db, txn: db.NewTransaction(true),
 		heads: map[ledger.AuthorID]ledger.Head{}, changes: map[ledger.AuthorID]map[string][]byte{},
-		taken: map[ledger.AuthorID]bool{}, spilled: map[ledger.AuthorID]bool{},
+		adoptsStaged: map[ledger.AuthorID]bool{}, spilled: map[ledger.AuthorID]bool{},
 	}
 }
 
@@ -169,7 +169,7 @@ func (g *groupWrite) write(group []*commit) error {
 		if r.err = g.admit(r); r.err != nil {
 			continue
 		}
-		if !g.isSettled(r) {
+		if !g.matchesCachedSize(r) {
 			if err := g.redo(r.author); err != nil {
 				return err
 			}
@@ -196,7 +196,7 @@ func (g *groupWrite) admit(r *commit) error {
 	if r.head.Size != r.first+uint64(len(r.leaves)) || len(r.head.Checkpoint) == 0 {
 		return fmt.Errorf("%w: head does not fit the entries", ErrInvalid)
 	}
-	if g.isSettled(r) {
+	if g.matchesCachedSize(r) {
 		return nil
 	}
 	have := g.heads[r.author].Size
@@ -221,10 +221,10 @@ func (g *groupWrite) admit(r *commit) error {
 	return g.admitStaged(r, have)
 }
 
-// isSettled tells whether r continues its log as it is known to be, before
+// matchesCachedSize tells whether r continues its log as it is known to be, before
 // anything of this group is added to it.
-func (g *groupWrite) isSettled(r *commit) bool {
-	return g.heads[r.author].Size == 0 && g.settled != nil && g.settled.is(r.author, r.first)
+func (g *groupWrite) matchesCachedSize(r *commit) bool {
+	return g.heads[r.author].Size == 0 && g.sizes != nil && g.sizes.matches(r.author, r.first)
 }
 
 // admitStaged is admit as far as it is about what is staged beyond the entries
@@ -244,7 +244,7 @@ func (g *groupWrite) admitStaged(r *commit, have uint64) error {
 		return conflict(have, r.first)
 	}
 	if have != r.first {
-		g.taken[r.author] = true
+		g.adoptsStaged[r.author] = true
 		return nil
 	}
 	if staged.Size == 0 || len(r.leaves) == 0 {
@@ -266,13 +266,13 @@ func (g *groupWrite) records(r *commit) error {
 
 func (g *groupWrite) recordsUnder(r *commit, leaves, hashes string) error {
 	for i, leaf := range r.leaves {
-		if err := g.set(leaves+number(r.first+uint64(i)), leaf); err != nil {
+		if err := g.set(leaves+indexKey(r.first+uint64(i)), leaf); err != nil {
 			return err
 		}
 	}
 	from := tlog.StoredHashCount(int64(r.first))
 	for i := range r.hashes {
-		if err := g.set(hashes+number(uint64(from)+uint64(i)), r.hashes[i][:]); err != nil {
+		if err := g.set(hashes+indexKey(uint64(from)+uint64(i)), r.hashes[i][:]); err != nil {
 			return err
 		}
 	}
@@ -283,8 +283,8 @@ func (g *groupWrite) recordsUnder(r *commit, leaves, hashes string) error {
 // they need up to maxDirectBytes more and their keys, and Badger takes 2.5 MB (15 %
 // of a memtable) and 25,000 records.
 const (
-	roomBytes   = 5 << 18
-	roomRecords = 8192
+	txnFlushBytes   = 5 << 18
+	txnFlushRecords = 8192
 )
 
 func (g *groupWrite) finish() error {
@@ -300,14 +300,14 @@ func (g *groupWrite) finish() error {
 // transaction.
 func (g *groupWrite) finishAuthor(author ledger.AuthorID) error {
 	changes := g.changes[author]
-	spill := len(changes) > maxDirect || weight(changes) > maxDirectBytes
+	spill := len(changes) > maxDirect || changesSize(changes) > maxDirectBytes
 	if spill {
 		g.spilled[author] = true
 		if err := g.spill(author, changes); err != nil {
 			return err
 		}
 	}
-	if g.used > roomBytes || g.count > roomRecords {
+	if g.used > txnFlushBytes || g.count > txnFlushRecords {
 		if err := g.flush(); err != nil {
 			return err
 		}
@@ -315,7 +315,7 @@ func (g *groupWrite) finishAuthor(author ledger.AuthorID) error {
 	if err := g.set(headPrefix+string(author), encodeHead(g.heads[author])); err != nil {
 		return err
 	}
-	if g.taken[author] {
+	if g.adoptsStaged[author] {
 		if err := g.unstage(author); err != nil {
 			return err
 		}

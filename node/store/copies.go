@@ -17,16 +17,16 @@ const (
 	MaxValue = valueLogSize
 )
 
-// stays tells which records a backup leaves out. What this node cosigned as a witness is
+// excludedFromBackup tells which records a backup leaves out. What this node cosigned as a witness is
 // of one node alone: set back, it would cosign a second history. What others cosigned may
 // be old then, and is asked for anew. The format has a place of its own.
-func stays(key string) bool {
+func excludedFromBackup(key string) bool {
 	return hasAnyPrefix(key, "meta/", witnessPrefix, cosignedPrefix)
 }
 
-// ofImages tells records that are for nothing without the files of images.
-func ofImages(key string) bool {
-	return hasAnyPrefix(key, heldPrefix, torrentPrefix, infoPrefix, torrentOfPrefix)
+// isImageRecord tells records that are for nothing without the files of images.
+func isImageRecord(key string) bool {
+	return hasAnyPrefix(key, localImagePrefix, torrentPrefix, infoPrefix, torrentOfPrefix)
 }
 
 func hasAnyPrefix(key string, prefixes ...string) bool {
@@ -70,7 +70,7 @@ func (s *Store) Copy(images bool, begin func() error, yield func(key string, val
 			return err
 		}
 		for key, item := range each(txn, "", "", true) {
-			if stays(key) || !images && ofImages(key) {
+			if excludedFromBackup(key) || !images && isImageRecord(key) {
 				continue
 			}
 			value, err := item.ValueCopy(nil)
@@ -88,7 +88,7 @@ func (s *Store) Copy(images bool, begin func() error, yield func(key string, val
 }
 
 // Format is the newest format of the data which this program writes.
-func Format() int { return today().newest() }
+func Format() int { return currentSchema().newest() }
 
 // Fill makes the database of a data directory out of the records that Copy gave, which
 // next gives until io.EOF, and which are of a format that may be older than Format. There
@@ -96,27 +96,27 @@ func Format() int { return today().newest() }
 func Fill(dir string, format int, log *slog.Logger, next func() (key string, value []byte, err error)) (err error) {
 	switch {
 	case format > Format():
-		return newer(dir, format, Format())
+		return newerFormatError(dir, format, Format())
 	case format < 1:
 		return fmt.Errorf("%w: format %d", ErrInvalid, format)
 	}
-	s, err := openAs(dir, log, layout{format: format})
+	s, err := openAs(dir, log, schema{format: format})
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
 	for more := true; more; {
-		if more, err = s.fillSome(next); err != nil {
+		if more, err = s.fillBatch(next); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// fillSome writes a few MiB of records, after a look whether there is room.
-func (s *Store) fillSome(next func() (string, []byte, error)) (more bool, err error) {
+// fillBatch writes a few MiB of records, after a look whether there is room.
+func (s *Store) fillBatch(next func() (string, []byte, error)) (more bool, err error) {
 	const some = 4 << 20
-	if err := s.disk.roomFor(some); err != nil {
+	if err := s.disk.checkSpaceFor(some); err != nil {
 		return false, err
 	}
 	batch := s.db.NewWriteBatch()
@@ -129,7 +129,7 @@ func (s *Store) fillSome(next func() (string, []byte, error)) (more bool, err er
 		if err != nil {
 			return false, err
 		}
-		if key == "" || stays(key) {
+		if key == "" || excludedFromBackup(key) {
 			return false, fmt.Errorf("%w: a backup cannot have a record %q", ErrInvalid, key)
 		}
 		if err := batch.Set([]byte(key), value); err != nil {

@@ -12,39 +12,39 @@ import (
 // nothing is lost by leaving it there for the next start.
 
 const (
-	// lookEvery is how often it is looked whether the disk takes files while the database is closed.
-	lookEvery = 500 * time.Millisecond
-	// vainLooks is how often it must have taken none before nobody waits any more.
-	vainLooks = 4
+	// diskCheckInterval is how often it is looked whether the disk takes files while the database is closed.
+	diskCheckInterval = 500 * time.Millisecond
+	// maxFailedDiskChecks is how often it must have taken none before nobody waits any more.
+	maxFailedDiskChecks = 4
 )
 
-// shut closes the database. An error that is the disk's leaves it closing, and the next call goes on
+// closeDB closes the database. An error that is the disk's leaves it closing, and the next call goes on
 // waiting. Under use.
-func (s *Store) shut() error {
-	if s.ending == nil {
+func (s *Store) closeDB() error {
+	if s.closing == nil {
 		ending, db := make(chan error, 1), s.db
-		s.ending = ending
+		s.closing = ending
 		go func() { ending <- db.Close() }()
 	}
-	look := time.NewTicker(lookEvery)
+	look := time.NewTicker(diskCheckInterval)
 	defer look.Stop()
 	for vain := 0; ; {
 		select {
-		case err := <-s.ending:
-			s.ending = nil
+		case err := <-s.closing:
+			s.closing = nil
 			return err
 		case <-look.C:
 		}
-		if err := s.disk.takesFiles(); err != nil {
-			if vain++; vain >= vainLooks {
+		if err := s.disk.checkWritable(); err != nil {
+			if vain++; vain >= maxFailedDiskChecks {
 				return fmt.Errorf("closing the database: %w", err)
 			}
 		}
 	}
 }
 
-// takesFiles is an error where no file can be made and written to.
-func (d *disk) takesFiles() error {
+// checkWritable is an error where no file can be made and written to.
+func (d *diskReserve) checkWritable() error {
 	f, err := os.CreateTemp(d.dir, ".room-*")
 	if err != nil {
 		return err

@@ -76,7 +76,7 @@ func TestClosesLater(t *testing.T) {
 		t.Fatal(err)
 	}
 	release := useUpInodes(t, dir)
-	if err := s.shut(); !errors.Is(err, syscall.ENOSPC) || s.ending == nil {
+	if err := s.closeDB(); !errors.Is(err, syscall.ENOSPC) || s.closing == nil {
 		t.Errorf("closing the database: %v", err)
 	}
 	if err := s.PutTorrent(someTorrent(2)); err == nil {

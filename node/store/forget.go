@@ -13,8 +13,8 @@ import (
 // still to go. Nothing of the author is added before that is done.
 const forgetPrefix = "ledger/forget/"
 
-// remnants are the prefixes of what is left of a log without its head.
-func remnants(author ledger.AuthorID) []string {
+// logPrefixes are the prefixes of what is left of a log without its head.
+func logPrefixes(author ledger.AuthorID) []string {
 	var out []string
 	for _, p := range []string{leafPrefix, hashPrefix, itemPrefix, redoPrefix, swapPrefix} {
 		out = append(out, p+string(author)+"/")
@@ -28,7 +28,7 @@ func (l Ledgers) Forget(ctx context.Context, author ledger.AuthorID) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	l.s.commits.settled.forget(author)
+	l.s.commits.sizes.invalidate(author)
 	err := l.s.forgetHead(author)
 	if err == nil {
 		err = l.s.finishForgetting(author)
@@ -66,15 +66,15 @@ func (s *Store) forgetHead(author ledger.AuthorID) error {
 // makes some.
 func (s *Store) delete(fn func(*badger.Txn) error) error {
 	const atMost = 256 << 10
-	s.writing.Lock()
-	defer s.writing.Unlock()
-	return s.makeRoom(func(txn *badger.Txn) (int64, int64, error) { return atMost, 0, fn(txn) })
+	s.writeMu.Lock()
+	defer s.writeMu.Unlock()
+	return s.updateWithReserve(func(txn *badger.Txn) (int64, int64, error) { return atMost, 0, fn(txn) })
 }
 
-// makeRoom writes one transaction with what is kept for that on a full disk. Its function
+// updateWithReserve writes one transaction with what is kept for that on a full disk. Its function
 // tells how many bytes of records and of values that Badger keeps apart it writes.
-func (s *Store) makeRoom(fn func(*badger.Txn) (records, values int64, err error)) error {
-	defer s.hold()()
+func (s *Store) updateWithReserve(fn func(*badger.Txn) (records, values int64, err error)) error {
+	defer s.acquire()()
 	if s.closed {
 		return ErrClosed
 	}
@@ -84,7 +84,7 @@ func (s *Store) makeRoom(fn func(*badger.Txn) (records, values int64, err error)
 	if err != nil || records+values == 0 {
 		return err
 	}
-	end, err := s.disk.lend(records, values)
+	end, err := s.disk.ensureSpace(records, values)
 	if err != nil {
 		return err
 	}
@@ -94,14 +94,14 @@ func (s *Store) makeRoom(fn func(*badger.Txn) (records, values int64, err error)
 
 // finishForgetting deletes what is left of a log, and then the note of that.
 func (s *Store) finishForgetting(author ledger.AuthorID) error {
-	defer s.hold()()
+	defer s.acquire()()
 	if s.closed {
 		return ErrClosed
 	}
 	batch := s.db.NewWriteBatch()
 	defer batch.Cancel()
 	err := s.db.View(func(txn *badger.Txn) error {
-		for _, prefix := range remnants(author) {
+		for _, prefix := range logPrefixes(author) {
 			for rest := range each(txn, prefix, "", false) {
 				if err := batch.Delete([]byte(prefix + rest)); err != nil {
 					return err
@@ -141,7 +141,7 @@ func (s *Store) finishForgetAll() error {
 
 // ForgetReleases undoes NoteReleases.
 func (s *Store) ForgetReleases(entries ...*ledger.Entry) error {
-	defer s.hold()()
+	defer s.acquire()()
 	if s.closed {
 		return ErrClosed
 	}

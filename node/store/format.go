@@ -50,12 +50,12 @@ func (e *VersionError) Error() string {
 // Is makes errors.Is(err, ErrVersion) true.
 func (e *VersionError) Is(target error) bool { return target == ErrVersion }
 
-// newer says that the data is not for this program, and where older data is.
-func newer(dir string, found, known int) error {
+// newerFormatError says that the data is not for this program, and where older data is.
+func newerFormatError(dir string, found, known int) error {
 	e := &VersionError{Dir: dir, Found: found, Known: known}
 	for format := known; format > 0 && e.Copy == ""; format-- {
-		if _, err := os.Stat(copyOf(dir, format)); err == nil {
-			e.Copy = copyOf(dir, format)
+		if _, err := os.Stat(backupPath(dir, format)); err == nil {
+			e.Copy = backupPath(dir, format)
 		}
 	}
 	return e
@@ -75,7 +75,7 @@ func checkFiles(dir string, known int) error {
 			return fmt.Errorf("%w: format of %s: %w", ErrCorrupt, dir, err)
 		}
 		if found > known {
-			return newer(dir, found, known)
+			return newerFormatError(dir, found, known)
 		}
 	}
 	found, err := versionOfRecords(filepath.Join(dir, "records"))
@@ -115,13 +115,13 @@ func checkRecords(dir string, known int) error {
 	if err != nil {
 		return nil //nolint:nilerr // Open opens them for writing next, and says why it cannot
 	}
-	s := &Store{disk: disk{dir: dir}, db: db}
+	s := &Store{disk: diskReserve{dir: dir}, db: db}
 	found, err := s.format()
 	if err = errors.Join(err, db.Close()); err != nil {
 		return err
 	}
 	if found > known {
-		return newer(dir, found, known)
+		return newerFormatError(dir, found, known)
 	}
 	return nil
 }
@@ -140,7 +140,7 @@ type versionRecord struct {
 }
 
 // MarkPrivate gives the data the format of a private network, which programs without private networks refuse.
-func (s *Store) MarkPrivate() error { return s.claim(privateFormat) }
+func (s *Store) MarkPrivate() error { return s.setFormat(privateFormat) }
 
 // DataFormat is the format of this data.
 func (s *Store) DataFormat() (int, error) { return s.format() }
@@ -151,14 +151,14 @@ func (s *Store) IsPrivate() (bool, error) {
 	return found == privateFormat, err
 }
 
-// claim makes the data directory one of this format, unless it is already.
-func (s *Store) claim(format int) error {
+// setFormat makes the data directory one of this format, unless it is already.
+func (s *Store) setFormat(format int) error {
 	found, err := s.format()
 	switch {
 	case err != nil:
 		return err
 	case found > format:
-		return newer(s.disk.dir, found, format)
+		return newerFormatError(s.disk.dir, found, format)
 	case found == format:
 		return nil
 	}

@@ -17,7 +17,7 @@ func TestNewerFormatIsLeftAlone(t *testing.T) {
 	for name, raise := range map[string]func(t *testing.T, dir string){
 		"the next format": func(t *testing.T, dir string) {
 			s := openAt(t, dir)
-			if err := s.claim(Format() + 1); err != nil {
+			if err := s.setFormat(Format() + 1); err != nil {
 				t.Fatal(err)
 			}
 			s.Close()

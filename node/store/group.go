@@ -5,11 +5,11 @@ import (
 	"sync"
 )
 
-// grouped lets calls that come at the same time share one write, for it is the
+// groupCommitter lets calls that come at the same time share one write, for it is the
 // sync that takes the time. As in committer, there is no goroutine of its own:
 // the first to come writes, and those who come while it writes form the next
 // group, which one of them writes.
-type grouped[T any] struct {
+type groupCommitter[T any] struct {
 	write func(group []*T) // sets what became of each
 
 	mu      sync.Mutex
@@ -22,18 +22,18 @@ type grouped[T any] struct {
 // call is one of a group on its way.
 type call[T any] struct {
 	value *T
-	turn  chan bool // true: it is written; false: you write the next group
+	wake  chan bool // true: it is written; false: you write the next group
 }
 
-func newGrouped[T any](write func(group []*T)) *grouped[T] {
-	g := &grouped[T]{write: write}
+func newGroupCommitter[T any](write func(group []*T)) *groupCommitter[T] {
+	g := &groupCommitter[T]{write: write}
 	g.idle.L = &g.mu
 	return g
 }
 
 // do returns when v is written, or with ErrClosed.
-func (g *grouped[T]) do(v *T) error {
-	c := &call[T]{value: v, turn: make(chan bool, 1)}
+func (g *groupCommitter[T]) do(v *T) error {
+	c := &call[T]{value: v, wake: make(chan bool, 1)}
 	g.mu.Lock()
 	if g.closed {
 		g.mu.Unlock()
@@ -43,14 +43,14 @@ func (g *grouped[T]) do(v *T) error {
 	lead := !g.busy
 	g.busy = true
 	g.mu.Unlock()
-	if lead || !<-c.turn {
+	if lead || !<-c.wake {
 		g.lead(c)
 	}
 	return nil
 }
 
 // lead writes one group, which c is the first of, and hands over.
-func (g *grouped[T]) lead(c *call[T]) {
+func (g *groupCommitter[T]) lead(c *call[T]) {
 	runtime.Gosched() // those the last group woke come along, instead of waiting for a group of one
 	g.mu.Lock()
 	n := min(len(g.waiting), maxGroup)
@@ -65,14 +65,14 @@ func (g *grouped[T]) lead(c *call[T]) {
 	g.write(values)
 	for _, other := range group {
 		if other != c {
-			other.turn <- true
+			other.wake <- true
 		}
 	}
 
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if len(g.waiting) > 0 {
-		g.waiting[0].turn <- false
+		g.waiting[0].wake <- false
 		return
 	}
 	g.busy = false
@@ -80,7 +80,7 @@ func (g *grouped[T]) lead(c *call[T]) {
 }
 
 // close refuses further calls and waits for those under way.
-func (g *grouped[T]) close() {
+func (g *groupCommitter[T]) close() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.closed = true

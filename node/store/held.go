@@ -9,7 +9,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 )
 
-const heldPrefix = "held/" // + infohash -> Held
+const localImagePrefix = "held/" // + infohash -> Held
 
 // Held is an image that is here whole and that some accepted release covers:
 // the stock of what this node seeds. Names are the ledger's business.
@@ -38,21 +38,21 @@ func (s *Store) PutHeld(h Held) error {
 	if err := h.validate(); err != nil {
 		return fmt.Errorf("storing image %s: %w", h.Infohash, err)
 	}
-	return s.update(func(txn *badger.Txn) error { return putJSON(txn, heldPrefix+h.Infohash, h) })
+	return s.update(func(txn *badger.Txn) error { return putJSON(txn, localImagePrefix+h.Infohash, h) })
 }
 
 // DeleteHeld removes an image from the stock. One that is not there is no error.
 func (s *Store) DeleteHeld(infohash string) error {
-	return s.delete(func(txn *badger.Txn) error { return txn.Delete([]byte(heldPrefix + infohash)) })
+	return s.delete(func(txn *badger.Txn) error { return txn.Delete([]byte(localImagePrefix + infohash)) })
 }
 
 // AllHeld lists the stock by infohash.
 func (s *Store) AllHeld() ([]Held, error) {
 	var all []Held
 	err := s.view(func(txn *badger.Txn) error {
-		for ih, item := range each(txn, heldPrefix, "", true) {
+		for ih, item := range each(txn, localImagePrefix, "", true) {
 			var h Held
-			if err := item.Value(func(b []byte) error { return decode(heldPrefix+ih, b, &h) }); err != nil {
+			if err := item.Value(func(b []byte) error { return decode(localImagePrefix+ih, b, &h) }); err != nil {
 				return err
 			}
 			all = append(all, h)

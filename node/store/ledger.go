@@ -113,11 +113,11 @@ func (l Ledgers) leaves(author ledger.AuthorID, from, to uint64, extent extent) 
 			return fmt.Errorf("%w: entries %d to %d of %s", ledger.ErrNotFound, from, to, author)
 		}
 		next := from
-		for key, item := range each(txn, leafPrefix+string(author)+"/", number(from), true) {
+		for key, item := range each(txn, leafPrefix+string(author)+"/", indexKey(from), true) {
 			if next == to {
 				break
 			}
-			if key != number(next) {
+			if key != indexKey(next) {
 				break
 			}
 			leaf, err := item.ValueCopy(nil)
@@ -151,7 +151,7 @@ func (l Ledgers) hashes(author ledger.AuthorID, indexes []int64, extent extent) 
 			if index < 0 || index >= tlog.StoredHashCount(int64(n)) {
 				return fmt.Errorf("%w: hash %d of %s", ledger.ErrNotFound, index, author)
 			}
-			b, err := getBytes(txn, hashPrefix+string(author)+"/"+number(uint64(index)))
+			b, err := getBytes(txn, hashPrefix+string(author)+"/"+indexKey(uint64(index)))
 			if err != nil || len(b) != tlog.HashSize {
 				return fmt.Errorf("reading hash %d of %s: %w", index, author, errors.Join(ErrCorrupt, err))
 			}
@@ -202,5 +202,5 @@ func (l Ledgers) Commit(ctx context.Context, author ledger.AuthorID, first uint6
 	return nil
 }
 
-// number is the last part of a key, ordered like n.
-func number(n uint64) string { return string(binary.BigEndian.AppendUint64(nil, n)) }
+// indexKey is the last part of a key, ordered like n.
+func indexKey(n uint64) string { return string(binary.BigEndian.AppendUint64(nil, n)) }

@@ -132,8 +132,8 @@ func TestRemainsOfACrash(t *testing.T) {
 	l := s.Ledgers()
 	a := author("a")
 	for n := range 5 {
-		put(t, s, leafPrefix+string(a)+"/"+number(uint64(n)), "remains")
-		put(t, s, hashPrefix+string(a)+"/"+number(uint64(n)), "remains")
+		put(t, s, leafPrefix+string(a)+"/"+indexKey(uint64(n)), "remains")
+		put(t, s, hashPrefix+string(a)+"/"+indexKey(uint64(n)), "remains")
 	}
 	if _, err := l.Head(a); !errors.Is(err, ledger.ErrUnknownAuthor) {
 		t.Errorf("head: %v", err)

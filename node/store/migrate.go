@@ -11,18 +11,18 @@ import (
 	"github.com/dgraph-io/badger/v4"
 )
 
-// layout is the format that a program writes, and how data gets there from older ones.
-type layout struct {
+// schema is the format that a program writes, and how data gets there from older ones.
+type schema struct {
 	format     int
-	also       int         // a format that is opened as it is
+	compatible int         // a format that is opened as it is
 	migrations []migration // in the order of their formats
 }
 
-// today is the layout of this program. No data has had to be converted so far.
-func today() layout { return layout{format: currentFormat, also: privateFormat} }
+// currentSchema is the layout of this program. No data has had to be converted so far.
+func currentSchema() schema { return schema{format: currentFormat, compatible: privateFormat} }
 
 // newest is the highest format that is opened.
-func (l layout) newest() int { return max(l.format, l.also) }
+func (l schema) newest() int { return max(l.format, l.compatible) }
 
 // migration takes the records of one format to another.
 //
@@ -43,7 +43,7 @@ type migratingRecord struct {
 }
 
 // migrate brings the records to the format of a program.
-func (s *Store) migrate(l layout) error {
+func (s *Store) migrate(l schema) error {
 	found, err := s.format()
 	if err != nil {
 		return err
@@ -54,23 +54,23 @@ func (s *Store) migrate(l layout) error {
 	if err != nil && !errors.Is(err, ErrNotFound) {
 		return fmt.Errorf("reading what was begun: %w", err)
 	}
-	if found != 0 && found == l.also && !underway {
+	if found != 0 && found == l.compatible && !underway {
 		return nil
 	}
 	if found == 0 || found >= l.format && !underway {
-		return s.claim(l.format)
+		return s.setFormat(l.format)
 	}
 	if underway {
 		found = cut.From
-	} else if err := s.keepCopy(found); err != nil {
+	} else if err := s.backupDB(found); err != nil {
 		return fmt.Errorf("copying %s before it is converted to a newer format: %w", s.disk.dir, err)
 	}
 	for _, m := range l.migrations {
 		if m.from != found {
 			continue
 		}
-		s.log.Info("converting data to a newer format", "from", m.from, "to", m.to, "copy", copyOf(s.disk.dir, m.from))
-		if err := s.take(m); err != nil {
+		s.log.Info("converting data to a newer format", "from", m.from, "to", m.to, "copy", backupPath(s.disk.dir, m.from))
+		if err := s.applyMigration(m); err != nil {
 			return fmt.Errorf("converting data from format %d to %d, which the next start continues: %w", m.from, m.to, err)
 		}
 		found = m.to
@@ -81,8 +81,8 @@ func (s *Store) migrate(l layout) error {
 	return nil
 }
 
-// take does one migration.
-func (s *Store) take(m migration) error {
+// applyMigration does one migration.
+func (s *Store) applyMigration(m migration) error {
 	if err := writeFormat(s.disk.dir, m.to); err != nil {
 		return err
 	}
@@ -98,29 +98,29 @@ func (s *Store) take(m migration) error {
 	return s.update(func(txn *badger.Txn) error { return txn.Delete([]byte(migratingKey)) })
 }
 
-// copyOf is where the copy of a database is from before it left a format.
-func copyOf(dir string, format int) string {
+// backupPath is where the copy of a database is from before it left a format.
+func backupPath(dir string, format int) string {
 	return filepath.Join(filepath.Dir(dir), fmt.Sprintf("backup-format-%d", format))
 }
 
-// putBackFile is in each copy: who finds it in a database in use knows that somebody
+// rollbackMarkerFile is in each copy: who finds it in a database in use knows that somebody
 // went back to it.
-const putBackFile = "put-back"
+const rollbackMarkerFile = "put-back"
 
-// keepCopy copies the database as it is, which nobody else has open. It takes copies of
+// backupDB copies the database as it is, which nobody else has open. It takes copies of
 // the files and no links: Badger empties a table before it removes it.
-func (s *Store) keepCopy(format int) error {
-	size, err := occupied(s.disk.records())
+func (s *Store) backupDB(format int) error {
+	size, err := dirUsage(s.disk.records())
 	if err != nil {
 		return err
 	}
-	if err := s.disk.roomFor(2 * size); err != nil { // the copy, and everything written anew
+	if err := s.disk.checkSpaceFor(2 * size); err != nil { // the copy, and everything written anew
 		return err
 	}
 	if err := s.db.Close(); err != nil { // what lies there now is whole
 		return err
 	}
-	to := copyOf(s.disk.dir, format)
+	to := backupPath(s.disk.dir, format)
 	part := to + ".part"
 	err = errors.Join(os.RemoveAll(part), copyDatabase(s.disk.dir, part)) // of an earlier try
 	if err == nil {
@@ -159,7 +159,7 @@ func copyDatabase(from, to string) error {
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(to, putBackFile), nil, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(to, rollbackMarkerFile), nil, 0o600); err != nil {
 		return err
 	}
 	return errors.Join(syncDir(filepath.Join(to, "records")), syncDir(to))
@@ -182,7 +182,7 @@ func copyFile(from, to string) error {
 // PutBack tells once whether the database is the copy from before an update, which
 // somebody went back to: by calling heard, until that gives no error.
 func (s *Store) PutBack(heard func() error) error {
-	file := filepath.Join(s.disk.dir, putBackFile)
+	file := filepath.Join(s.disk.dir, rollbackMarkerFile)
 	if _, err := os.Lstat(file); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

@@ -11,8 +11,8 @@ import (
 )
 
 // renamed is a program with another format, in which petnames are under another prefix.
-func renamed(do func(*Store) error) layout {
-	return layout{format: 2, migrations: []migration{{from: 1, to: 2, do: do}}}
+func renamed(do func(*Store) error) schema {
+	return schema{format: 2, migrations: []migration{{from: 1, to: 2, do: do}}}
 }
 
 // rename moves one record a transaction, and fails before the last where it is told to.
@@ -55,7 +55,7 @@ func TestMigration(t *testing.T) {
 		t.Fatalf("a migration that is cut short: error %v", err)
 	}
 	var newer *VersionError
-	if _, err := openAs(dir, testLog(t), layout{format: 1}); !errors.As(err, &newer) || newer.Copy != kept || newer.Found != 2 {
+	if _, err := openAs(dir, testLog(t), schema{format: 1}); !errors.As(err, &newer) || newer.Copy != kept || newer.Found != 2 {
 		t.Fatalf("the older program says %v, want ErrVersion with %s", err, kept)
 	}
 	for range 2 {
@@ -100,7 +100,7 @@ func TestCopyOutlivesTables(t *testing.T) {
 	put(t, s, "alias/alice", `{"author":"a"}`)
 	s.Close()
 	s, err := openAs(dir, testLog(t), renamed(func(s *Store) error {
-		return errors.Join(s.db.DropAll(), s.claim(2))
+		return errors.Join(s.db.DropAll(), s.setFormat(2))
 	}))
 	if err != nil {
 		t.Fatal(err)

@@ -18,9 +18,9 @@ const (
 	maxPeerAddrs = 16
 	maxAddr      = 256 // bytes
 
-	// seenWithin is how old the time may be when a peer was last seen: some come and
+	// lastSeenGranularity is how old the time may be when a peer was last seen: some come and
 	// go all day.
-	seenWithin = time.Hour
+	lastSeenGranularity = time.Hour
 )
 
 // Peer is a peer this node was connected to, and where.
@@ -39,8 +39,8 @@ type peerRecord struct {
 // forgets the ones not seen for longest beyond 1,000; atomic. Ids and
 // addresses out of bounds are left out: they are what others told.
 func (s *Store) SavePeers(peers ...Peer) error {
-	s.writing.Lock()
-	defer s.writing.Unlock()
+	s.writeMu.Lock()
+	defer s.writeMu.Unlock()
 	return s.update(func(txn *badger.Txn) error {
 		known, err := allPeers(txn)
 		if err != nil {
@@ -55,10 +55,10 @@ func (s *Store) SavePeers(peers ...Peer) error {
 			p, ok := p.bounded()
 			old := merged[p.ID]
 			later := p.Seen.Sub(old.Seen)
-			if later < -seenWithin { // it was seen while the clock was ahead
+			if later < -lastSeenGranularity { // it was seen while the clock was ahead
 				later = 0
 			}
-			if ok && later >= 0 && (later > seenWithin || p.Seen.Before(old.Seen) || !slices.Equal(p.Addrs, old.Addrs)) {
+			if ok && later >= 0 && (later > lastSeenGranularity || p.Seen.Before(old.Seen) || !slices.Equal(p.Addrs, old.Addrs)) {
 				merged[p.ID], fresh[p.ID] = p, true
 			}
 		}
@@ -84,12 +84,12 @@ func writePeers(txn *badger.Txn, peers []Peer, fresh map[string]bool) error {
 func (p Peer) bounded() (Peer, bool) {
 	var addrs []string
 	for _, a := range p.Addrs {
-		if a != "" && plain(a, maxAddr) && !slices.Contains(addrs, a) && len(addrs) < maxPeerAddrs {
+		if a != "" && isPlainText(a, maxAddr) && !slices.Contains(addrs, a) && len(addrs) < maxPeerAddrs {
 			addrs = append(addrs, a)
 		}
 	}
 	p.Addrs, p.Seen = addrs, p.Seen.UTC().Truncate(time.Second)
-	return p, p.ID != "" && plain(p.ID, 128) && len(addrs) > 0
+	return p, p.ID != "" && isPlainText(p.ID, 128) && len(addrs) > 0
 }
 
 // Peers lists the peers seen before, the latest first.

@@ -19,17 +19,17 @@ import (
 // gigabytes, and months. So the database is put in order here whenever it has grown.
 
 const (
-	// worthIt is the growth in bytes from which on the database is put in order, and
-	// worthPart the same as a part of what it has.
-	worthIt   = 4 << 20
-	worthPart = 4
-	// staleEnough is the part of a value log that must be stale for the rest to be
+	// compactMinGrowth is the growth in bytes from which on the database is put in order, and
+	// compactGrowthDivisor the same as a part of what it has.
+	compactMinGrowth     = 4 << 20
+	compactGrowthDivisor = 4
+	// gcDiscardRatio is the part of a value log that must be stale for the rest to be
 	// written anew.
-	staleEnough = 0.3
-	// putInOrderEvery is how often the size is looked at.
-	putInOrderEvery = 10 * time.Minute
-	// quietFor is how long a moment is waited for when nobody reads or writes.
-	quietFor = 10 * time.Second
+	gcDiscardRatio = 0.3
+	// compactInterval is how often the size is looked at.
+	compactInterval = 10 * time.Minute
+	// idleWaitTimeout is how long a moment is waited for when nobody reads or writes.
+	idleWaitTimeout = 10 * time.Second
 )
 
 // Run gives back the room of what was replaced and deleted, and keeps some for a full
@@ -45,11 +45,11 @@ func (s *Store) Run(ctx context.Context) error {
 			return nil
 		case <-look.C:
 			look.Reset(time.Minute)
-			s.keepRoom()
+			s.refillReserve()
 			continue
 		case <-next.C:
 		}
-		next.Reset(putInOrderEvery)
+		next.Reset(compactInterval)
 		if err := s.reclaim(ctx); err != nil {
 			s.log.Warn("cannot compact the database", "err", err)
 			if s.db.IsClosed() {
@@ -59,8 +59,8 @@ func (s *Store) Run(ctx context.Context) error {
 	}
 }
 
-// keepRoom has the room grow again that is kept for a full disk.
-func (s *Store) keepRoom() {
+// refillReserve has the room grow again that is kept for a full disk.
+func (s *Store) refillReserve() {
 	if err := s.disk.refill(); err != nil {
 		s.log.Warn("cannot reserve room for a full disk", "err", err)
 	}
@@ -80,15 +80,15 @@ func (s *Store) reclaim(ctx context.Context) error {
 		}
 	}
 	records := s.disk.records()
-	size, err := occupied(records)
-	if err != nil || size-s.ordered < max(worthIt, s.ordered/worthPart) {
+	size, err := dirUsage(records)
+	if err != nil || size-s.compactedSize < max(compactMinGrowth, s.compactedSize/compactGrowthDivisor) {
 		return err
 	}
 	// Tables are there twice while they are merged, and then a part of one value log.
-	if err := s.disk.roomFor(min(size, s.disk.tables()+valueLogSize)); err != nil {
+	if err := s.disk.checkSpaceFor(min(size, s.disk.tableBytes()+valueLogSize)); err != nil {
 		return err
 	}
-	if s.ordered > 0 || slices.ContainsFunc(s.db.Tables(), func(t badger.TableInfo) bool { return t.Level == 0 }) {
+	if s.compactedSize > 0 || slices.ContainsFunc(s.db.Tables(), func(t badger.TableInfo) bool { return t.Level == 0 }) {
 		if err := s.reopen(ctx); err != nil { // else it was opened just now, and closed in order before
 			return err
 		}
@@ -97,7 +97,7 @@ func (s *Store) reclaim(ctx context.Context) error {
 		return fmt.Errorf("merging tables: %w", err)
 	}
 	for ctx.Err() == nil {
-		err := s.db.RunValueLogGC(staleEnough)
+		err := s.db.RunValueLogGC(gcDiscardRatio)
 		if errors.Is(err, badger.ErrNoRewrite) || errors.Is(err, badger.ErrRejected) {
 			break
 		}
@@ -106,8 +106,8 @@ func (s *Store) reclaim(ctx context.Context) error {
 		}
 	}
 	debug.FreeOSMemory() // of the tables that were in memory; the runtime would keep it for long
-	s.ordered, err = occupied(records)
-	s.log.Debug("database is put in order", "size", s.ordered, "was", size)
+	s.compactedSize, err = dirUsage(records)
+	s.log.Debug("database is put in order", "size", s.compactedSize, "was", size)
 	return err
 }
 
@@ -115,21 +115,21 @@ func (s *Store) reclaim(ctx context.Context) error {
 // newest tables, that in memory too, and ends the value log that it writes to: it does not
 // look for what is stale in those. Who calls meanwhile waits for some tenths of a second.
 func (s *Store) reopen(ctx context.Context) error {
-	for until := time.Now().Add(quietFor); !s.use.TryLock(); { // Lock would hold up whoever comes after a long reader
+	for until := time.Now().Add(idleWaitTimeout); !s.useMu.TryLock(); { // Lock would hold up whoever comes after a long reader
 		if time.Now().After(until) || ctx.Err() != nil {
 			return nil // another time
 		}
 		time.Sleep(time.Millisecond)
 	}
-	defer s.use.Unlock()
+	defer s.useMu.Unlock()
 	if s.closed {
 		return ErrClosed
 	}
-	if !s.db.IsClosed() || s.ending != nil {
-		if err := s.disk.takesFiles(); err != nil { // it would neither close nor open
+	if !s.db.IsClosed() || s.closing != nil {
+		if err := s.disk.checkWritable(); err != nil { // it would neither close nor open
 			return err
 		}
-		if err := s.shut(); s.ending != nil {
+		if err := s.closeDB(); s.closing != nil {
 			return err
 		} else if err != nil {
 			s.log.Warn("cannot close the database properly", "err", err)
@@ -147,7 +147,7 @@ func (s *Store) reopen(ctx context.Context) error {
 // openRecords opens the database. Where there is little room no tables are merged until
 // it is put in order.
 func (s *Store) openRecords() (*badger.DB, error) {
-	if err := dropUnmade(s.disk.records()); err != nil {
+	if err := removeEmptyFiles(s.disk.records()); err != nil {
 		return nil, fmt.Errorf("opening records: %w", err)
 	}
 	options := badgerOptions(s.disk.records(), s.log)
@@ -161,8 +161,8 @@ func (s *Store) openRecords() (*badger.DB, error) {
 	return db, nil
 }
 
-// occupied is how much of the disk the files in a directory take up.
-func occupied(dir string) (int64, error) {
+// dirUsage is how much of the disk the files in a directory take up.
+func dirUsage(dir string) (int64, error) {
 	files, err := os.ReadDir(dir)
 	if err != nil {
 		return 0, fmt.Errorf("measuring the database: %w", err)

@@ -30,7 +30,7 @@ func rewrite(t testing.TB, s *Store, size int) (last []byte) {
 
 func sizeOf(t testing.TB, s *Store) int64 {
 	t.Helper()
-	n, err := occupied(filepath.Join(s.disk.dir, "records"))
+	n, err := dirUsage(filepath.Join(s.disk.dir, "records"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,7 +76,7 @@ func TestStaleRecordsTakeNoRoom(t *testing.T) {
 				}
 				most = max(most, sizeOf(t, s))
 			}
-			if most > 2*held+3*worthIt {
+			if most > 2*held+3*compactMinGrowth {
 				t.Errorf("%d bytes on the disk for %d", most, held)
 			}
 			if got := readLast(t, s); !bytes.Equal(got, last) {

@@ -89,9 +89,9 @@ func exists(txn *badger.Txn, key string) (bool, error) {
 	return err == nil, err
 }
 
-// plain says that s is valid text without spaces and control characters, at
+// isPlainText says that s is valid text without spaces and control characters, at
 // most n bytes long.
-func plain(s string, n int) bool {
+func isPlainText(s string, n int) bool {
 	if len(s) > n || !utf8.ValidString(s) {
 		return false
 	}

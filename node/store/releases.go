@@ -28,17 +28,17 @@ type ReleaseAt struct {
 // NoteReleases remembers under which infohash and digest the releases among
 // these entries stand, and the shares apart from them. It may be told the same again.
 func (s *Store) NoteReleases(entries ...*ledger.Entry) error {
-	if s.disk.room() != nil {
+	if s.disk.checkSpace() != nil {
 		var keys [][]byte
 		for _, e := range entries {
 			keys = append(keys, releaseKeys(e)...)
 		}
-		if err := s.noteMissing(keys); err != nil {
+		if err := s.putMissing(keys); err != nil {
 			return fmt.Errorf("recording releases: %w", err)
 		}
 		return nil
 	}
-	defer s.hold()()
+	defer s.acquire()()
 	if s.closed {
 		return ErrClosed
 	}

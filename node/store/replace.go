@@ -17,7 +17,7 @@ import (
 // and the last one names the new head. A crash before the first leaves the log as it
 // was, one after it is made up for by the next Open.
 func (l Ledgers) Replace(ctx context.Context, author ledger.AuthorID, was ledger.Head, first uint64, leaves [][]byte, hashes []tlog.Hash, changes []ledger.Item, head ledger.Head) error {
-	g, end, err := l.alone(ctx, author)
+	g, end, err := l.beginExclusive(ctx, author)
 	if err != nil {
 		return err
 	}
@@ -65,13 +65,13 @@ func (g *groupWrite) replace(r *commit, was ledger.Head) error {
 
 // isLarge tells whether a replacement is too much for one transaction.
 func (g *groupWrite) isLarge(r *commit, changed map[string][]byte) bool {
-	bytes := weight(changed)
+	bytes := changesSize(changed)
 	for _, leaf := range r.leaves {
 		bytes += len(leaf) + len(leafPrefix) + 80
 	}
 	bytes += len(r.hashes) * (tlog.HashSize + len(hashPrefix) + 80)
 	count := len(r.leaves) + len(r.hashes) + len(changed)
-	return bytes > roomBytes || count > roomRecords || len(changed) > maxDirect || weight(changed) > maxDirectBytes
+	return bytes > txnFlushBytes || count > txnFlushRecords || len(changed) > maxDirect || changesSize(changed) > maxDirectBytes
 }
 
 // swap is replace for what is too much for one transaction.

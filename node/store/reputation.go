@@ -14,10 +14,10 @@ const reputationPrefix = "reputation/" // + kind + "/" + id -> the subject's rec
 // SaveReputation stores changes and deletes what was forgotten. Not atomic: a
 // crash in between loses some of the changes, each of which stands alone.
 func (s *Store) SaveReputation(changes []reputation.Change) error {
-	if err := s.disk.room(); err != nil {
+	if err := s.disk.checkSpace(); err != nil {
 		return fmt.Errorf("storing reputation: %w", err)
 	}
-	defer s.hold()()
+	defer s.acquire()()
 	if s.closed {
 		return ErrClosed
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/dgraph-io/badger/v4"
 )
 
-// A disk keeps room for what makes room. On a full one nothing can be deleted without
+// A diskReserve keeps room for what makes room. On a full one nothing can be deleted without
 // it: that takes records too, and so does opening the database. A file named "reserve"
 // in the data directory holds it, of a sixteenth of a small disk and of 32 MiB at most:
 // blocks are set aside for it, and nothing is written. It becomes smaller when room is
@@ -20,7 +20,7 @@ import (
 //
 // Badger writes through mapped files, where a block that cannot be had is no error but a
 // signal that ends the process. So blocks are there before it writes.
-type disk struct {
+type diskReserve struct {
 	dir   string
 	tight bool       // when it was opened
 	mu    sync.Mutex // held while some of the reserve is given up for a write
@@ -28,31 +28,31 @@ type disk struct {
 
 const (
 	maxReserve = 32 << 20
-	// scarce is how many bytes must be free for a write that does not make room.
-	scarce = 4 << 20
-	// plenty is how many bytes are free where nobody looks how full the logs are.
-	plenty = 2*memTableSize + maxReserve
-	// opening is what it takes to open a node, beside what Badger is yet to move.
-	opening = 512 << 10
-	// slack is for records of others that were on their way when a small write began.
-	slack = 64 << 10
+	// minFreeBytes is how many bytes must be free for a write that does not make room.
+	minFreeBytes = 4 << 20
+	// ampleFreeBytes is how many bytes are free where nobody looks how full the logs are.
+	ampleFreeBytes = 2*memTableSize + maxReserve
+	// openBytes is what it takes to open a node, beside what Badger is yet to move.
+	openBytes = 512 << 10
+	// slackBytes is for records of others that were on their way when a small write began.
+	slackBytes = 64 << 10
 )
 
-func (d *disk) path() string    { return filepath.Join(d.dir, "reserve") }
-func (d *disk) records() string { return filepath.Join(d.dir, "records") }
+func (d *diskReserve) path() string    { return filepath.Join(d.dir, "reserve") }
+func (d *diskReserve) records() string { return filepath.Join(d.dir, "records") }
 
-// room is an ENOSPC when the disk is as good as full, for all but what makes room.
-func (d *disk) room() error { return d.roomFor(0) }
+// checkSpace is an ENOSPC when the disk is as good as full, for all but what makes room.
+func (d *diskReserve) checkSpace() error { return d.checkSpaceFor(0) }
 
-// roomFor is room for a write of many bytes.
-func (d *disk) roomFor(size int64) error {
+// checkSpaceFor is room for a write of many bytes.
+func (d *diskReserve) checkSpaceFor(size int64) error {
 	free, _, known := diskRoom(d.dir)
-	if !known || free >= plenty+size {
+	if !known || free >= ampleFreeBytes+size {
 		return nil // where it is not known the write will tell
 	}
-	need := scarce + size
-	if unmoved, _ := d.unmoved(); unmoved > d.kept() { // what Badger moves needs as much once more
-		need += unmoved - d.kept()
+	need := minFreeBytes + size
+	if unmoved, _ := d.unflushed(); unmoved > d.size() { // what Badger moves needs as much once more
+		need += unmoved - d.size()
 	}
 	if free < need {
 		return fmt.Errorf("%d bytes are free, but records need %d: %w", free, need, syscall.ENOSPC)
@@ -60,8 +60,8 @@ func (d *disk) roomFor(size int64) error {
 	return nil
 }
 
-// kept is the size of the reserve now, in bytes.
-func (d *disk) kept() int64 {
+// size is the size of the reserve now, in bytes.
+func (d *diskReserve) size() int64 {
 	info, err := os.Lstat(d.path())
 	if err != nil {
 		return 0
@@ -69,9 +69,9 @@ func (d *disk) kept() int64 {
 	return info.Size()
 }
 
-// unmoved is how many bytes are in the logs that Badger is yet to make tables of, and how
+// unflushed is how many bytes are in the logs that Badger is yet to make tables of, and how
 // many of these logs there are.
-func (d *disk) unmoved() (bytes int64, logs int) {
+func (d *diskReserve) unflushed() (bytes int64, logs int) {
 	files, _ := filepath.Glob(filepath.Join(d.records(), "*.mem")) // the pattern is well-formed
 	for _, file := range files {
 		f, err := os.Open(file)
@@ -86,8 +86,8 @@ func (d *disk) unmoved() (bytes int64, logs int) {
 	return bytes, len(files)
 }
 
-// tables is how many bytes they have.
-func (d *disk) tables() (bytes int64) {
+// tableBytes is how many bytes they have.
+func (d *diskReserve) tableBytes() (bytes int64) {
 	files, _ := filepath.Glob(filepath.Join(d.records(), "*.sst"))
 	for _, file := range files {
 		if info, err := os.Lstat(file); err == nil {
@@ -97,11 +97,11 @@ func (d *disk) tables() (bytes int64) {
 	return bytes
 }
 
-// give makes the reserve smaller until so many bytes are free, if that will do, and an
+// release makes the reserve smaller until so many bytes are free, if that will do, and an
 // ENOSPC if it will not.
-func (d *disk) give(need int64) error {
+func (d *diskReserve) release(need int64) error {
 	free, _, known := diskRoom(d.dir)
-	if kept := d.kept(); known && free < need && kept > 0 {
+	if kept := d.size(); known && free < need && kept > 0 {
 		const block = 64 << 10 // nothing less is given back
 		if err := os.Truncate(d.path(), max(kept-(need-free)-block, 0)); err != nil {
 			return fmt.Errorf("giving up reserved room: %w", err)
@@ -114,49 +114,49 @@ func (d *disk) give(need int64) error {
 	return nil
 }
 
-// open gives up what opening takes.
-func (d *disk) open() error {
+// releaseForOpen gives up what opening takes.
+func (d *diskReserve) releaseForOpen() error {
 	if d.tight = d.isTight(); !d.tight {
 		return nil
 	}
-	unmoved, _ := d.unmoved()
-	return d.give(opening + unmoved)
+	unmoved, _ := d.unflushed()
+	return d.release(openBytes + unmoved)
 }
 
 // isTight tells whether there may be no room for making tables out of others, which takes
 // as much as they have.
-func (d *disk) isTight() bool {
+func (d *diskReserve) isTight() bool {
 	free, _, known := diskRoom(d.dir)
-	unmoved, _ := d.unmoved()
-	return known && free < scarce+2*unmoved+d.tables()
+	unmoved, _ := d.unflushed()
+	return known && free < minFreeBytes+2*unmoved+d.tableBytes()
 }
 
-// close gives up what closing takes: what is in the logs is moved to tables, and these are
+// releaseForClose gives up what closing takes: what is in the logs is moved to tables, and these are
 // merged with others.
-func (d *disk) close() error {
+func (d *diskReserve) releaseForClose() error {
 	free, _, known := diskRoom(d.dir)
-	if !known || free >= plenty {
+	if !known || free >= ampleFreeBytes {
 		return nil
 	}
-	unmoved, _ := d.unmoved()
-	return d.give(2*unmoved + d.tables() + slack)
+	unmoved, _ := d.unflushed()
+	return d.release(2*unmoved + d.tableBytes() + slackBytes)
 }
 
 // refill has the reserve grow to its size, or to what can be had, unless Badger is about
 // to need the room.
-func (d *disk) refill() error {
+func (d *diskReserve) refill() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.keepList()
-	if _, logs := d.unmoved(); logs > 1 && d.isTight() {
+	d.preallocManifest()
+	if _, logs := d.unflushed(); logs > 1 && d.isTight() {
 		return nil
 	}
 	return d.grow()
 }
 
-// keepList has Badger's list of its tables keep blocks for what is appended to it. A line
+// preallocManifest has Badger's list of its tables keep blocks for what is appended to it. A line
 // that is written in part, and then followed by others, would make all of it unreadable.
-func (d *disk) keepList() {
+func (d *diskReserve) preallocManifest() {
 	const enough = 64 << 10
 	f, err := os.OpenFile(filepath.Join(d.records(), badger.ManifestFilename), os.O_RDWR, 0)
 	if err != nil {
@@ -169,9 +169,9 @@ func (d *disk) keepList() {
 }
 
 // grow is refill for who holds mu.
-func (d *disk) grow() error {
+func (d *diskReserve) grow() error {
 	_, all, known := diskRoom(d.dir)
-	kept, want := d.kept(), min(all/16, maxReserve)
+	kept, want := d.size(), min(all/16, maxReserve)
 	if !known || kept >= want {
 		return nil
 	}
@@ -195,12 +195,12 @@ func (d *disk) grow() error {
 	return nil
 }
 
-// lend sees to it that a write of so many bytes of records, and of values that are kept
+// ensureSpace sees to it that a write of so many bytes of records, and of values that are kept
 // apart, has room, if need be that of the reserve, until end is called. In between no
 // other write is lent any.
-func (d *disk) lend(records, values int64) (end func(), err error) {
+func (d *diskReserve) ensureSpace(records, values int64) (end func(), err error) {
 	free, _, known := diskRoom(d.dir)
-	if !known || free >= plenty {
+	if !known || free >= ampleFreeBytes {
 		return func() {}, nil
 	}
 	d.mu.Lock()
@@ -208,10 +208,10 @@ func (d *disk) lend(records, values int64) (end func(), err error) {
 		_ = d.grow() // the next minute does it otherwise
 		d.mu.Unlock()
 	}
-	if unmoved, _ := d.unmoved(); unmoved+records+slack > memTableSize { // this write may begin a new log
-		err = d.give(unmoved + records + values + scarce)
+	if unmoved, _ := d.unflushed(); unmoved+records+slackBytes > memTableSize { // this write may begin a new log
+		err = d.release(unmoved + records + values + minFreeBytes)
 	} else {
-		err = errors.Join(d.ahead("*.mem", records+slack), d.ahead("*.vlog", values))
+		err = errors.Join(d.preallocLog("*.mem", records+slackBytes), d.preallocLog("*.vlog", values))
 	}
 	if err != nil {
 		end()
@@ -220,8 +220,8 @@ func (d *disk) lend(records, values int64) (end func(), err error) {
 	return end, nil
 }
 
-// ahead has the newest log of a kind take the blocks for what is written to it next.
-func (d *disk) ahead(kind string, n int64) error {
+// preallocLog has the newest log of a kind take the blocks for what is written to it next.
+func (d *diskReserve) preallocLog(kind string, n int64) error {
 	files, _ := filepath.Glob(filepath.Join(d.records(), kind))
 	if n == 0 || len(files) == 0 {
 		return nil
@@ -232,13 +232,13 @@ func (d *disk) ahead(kind string, n int64) error {
 	}
 	defer f.Close()
 	err = extend(f, n)
-	for ; errors.Is(err, syscall.ENOSPC) && d.kept() > 0; err = extend(f, n) {
-		if err := os.Truncate(d.path(), max(d.kept()-n, 0)); err != nil {
+	for ; errors.Is(err, syscall.ENOSPC) && d.size() > 0; err = extend(f, n) {
+		if err := os.Truncate(d.path(), max(d.size()-n, 0)); err != nil {
 			return err
 		}
 	}
 	if err != nil && !errors.Is(err, syscall.ENOSPC) { // this file system takes blocks when they are written, and no sooner
-		return d.give(n)
+		return d.release(n)
 	}
 	return err
 }

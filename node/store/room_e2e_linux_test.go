@@ -104,7 +104,7 @@ func TestFullDisk(t *testing.T) {
 		if s, err = Open(dir, testLog(t)); err != nil {
 			t.Fatalf("opening on a full disk, the %d. time: %v", n+1, err)
 		}
-		s.keepRoom()
+		s.refillReserve()
 	}
 	if err := s.Storage().View(func(tx kv.Txn) error { _, err := tx.Get("large"); return err }); err != nil {
 		t.Error(err)
@@ -121,7 +121,7 @@ func TestFullDisk(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
-	if kept := s.disk.kept(); kept != 2<<20 {
+	if kept := s.disk.size(); kept != 2<<20 {
 		t.Errorf("%d bytes are kept for the next time", kept)
 	}
 }

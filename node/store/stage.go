@@ -41,27 +41,27 @@ func stagedSize(txn *badger.Txn, author ledger.AuthorID) (uint64, error) {
 	return st.Size, err
 }
 
-// alone begins a write to an author's log beside which there is no other; end ends it.
-func (l Ledgers) alone(ctx context.Context, author ledger.AuthorID) (g *groupWrite, end func(), err error) {
+// beginExclusive begins a write to an author's log beside which there is no other; end ends it.
+func (l Ledgers) beginExclusive(ctx context.Context, author ledger.AuthorID) (g *groupWrite, end func(), err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, nil, err
 	}
-	if err := l.s.disk.room(); err != nil {
+	if err := l.s.disk.checkSpace(); err != nil {
 		return nil, nil, err
 	}
-	release := l.s.hold()
+	release := l.s.acquire()
 	if l.s.closed {
 		release()
 		return nil, nil, ErrClosed
 	}
-	l.s.commits.settled.forget(author)
+	l.s.commits.sizes.invalidate(author)
 	g = newGroupWrite(l.s.db)
 	return g, func() { g.txn.Discard(); release() }, nil
 }
 
 // Stage implements ledger.Stager. A crash in it leaves what was staged before.
 func (l Ledgers) Stage(ctx context.Context, author ledger.AuthorID, first uint64, leaves [][]byte, hashes []tlog.Hash, st ledger.Stage) error {
-	g, end, err := l.alone(ctx, author)
+	g, end, err := l.beginExclusive(ctx, author)
 	if err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func (g *groupWrite) stage(author ledger.AuthorID, first uint64, leaves [][]byte
 	if err := g.records(&commit{author: author, first: first, leaves: leaves, hashes: hashes}); err != nil {
 		return err
 	}
-	if g.used+len(st.Target) > roomBytes {
+	if g.used+len(st.Target) > txnFlushBytes {
 		if err := g.flush(); err != nil {
 			return err
 		}

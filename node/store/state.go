@@ -144,7 +144,7 @@ const (
 	maxDirectBytes = 512 << 10
 )
 
-func weight(changes map[string][]byte) int {
+func changesSize(changes map[string][]byte) int {
 	n := 0
 	for key, value := range changes {
 		n += len(key) + len(value)
@@ -243,8 +243,8 @@ func (l Ledgers) SetFault(ctx context.Context, author ledger.AuthorID, f ledger.
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	l.s.writing.Lock()
-	defer l.s.writing.Unlock()
+	l.s.writeMu.Lock()
+	defer l.s.writeMu.Unlock()
 	key := faultPrefix + string(author)
 	err := l.s.update(func(txn *badger.Txn) error {
 		return txn.Set([]byte(key), append(fmt.Appendf(nil, "%s\n%d\n", f.Kind, f.Common), f.Evidence...))

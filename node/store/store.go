@@ -68,38 +68,38 @@ func (e *LockedError) Is(target error) bool { return target == ErrLocked }
 
 // Store is an open database. Its methods may be called concurrently.
 type Store struct {
-	disk disk
+	disk diskReserve
 	log  *slog.Logger
 	lock *dirLock
 	db   *badger.DB // reopen makes another one of it, while nobody holds it
 
-	commits   *committer     // of ledgers
-	witnessed *grouped[swap] // what this node cosigns
+	commits   *committer            // of ledgers
+	witnessed *groupCommitter[swap] // what this node cosigns
 
-	use    sync.RWMutex // read-locked by hold, so that Close takes nothing from under a reader
-	closed bool         // under use
-	ending chan error   // under use; nil unless the database is being closed, see shut
+	useMu   sync.RWMutex // read-locked by hold, so that Close takes nothing from under a reader
+	closed  bool         // under use
+	closing chan error   // under use; nil unless the database is being closed, see shut
 
-	ordered int64 // bytes of the database when it was last put in order; of Run alone
+	compactedSize int64 // bytes of the database when it was last put in order; of Run alone
 
 	buckets buckets
-	writing sync.Mutex // held by calls that read before they write, so that two of them do not cross
+	writeMu sync.Mutex // held by calls that read before they write, so that two of them do not cross
 }
 
 // Open opens the database of a data directory, making it where there is none.
 // Where the data is of a newer format it gives a [*VersionError] and changes nothing;
 // data of an older one is brought to that of this program, see migration.
-func Open(dir string, log *slog.Logger) (*Store, error) { return openAs(dir, log, today()) }
+func Open(dir string, log *slog.Logger) (*Store, error) { return openAs(dir, log, currentSchema()) }
 
 // openAs is Open for a program with these formats.
-func openAs(dir string, log *slog.Logger, l layout) (_ *Store, err error) {
+func openAs(dir string, log *slog.Logger, l schema) (_ *Store, err error) {
 	if err := checkFiles(dir, l.newest()); err != nil {
 		return nil, err
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("making data directory: %w", err)
 	}
-	s := &Store{disk: disk{dir: dir}, log: log}
+	s := &Store{disk: diskReserve{dir: dir}, log: log}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, s.Close())
@@ -108,7 +108,7 @@ func openAs(dir string, log *slog.Logger, l layout) (_ *Store, err error) {
 	if s.lock, err = lockDir(dir); err != nil {
 		return nil, err
 	}
-	if err := s.disk.open(); err != nil { // reading takes room too, in some file systems
+	if err := s.disk.releaseForOpen(); err != nil { // reading takes room too, in some file systems
 		return nil, fmt.Errorf("opening records: %w", err)
 	}
 	if err := checkRecords(dir, l.newest()); err != nil {
@@ -135,16 +135,16 @@ func openAs(dir string, log *slog.Logger, l layout) (_ *Store, err error) {
 		}
 	}
 	s.commits = newCommitter(s)
-	s.witnessed = newGrouped(func(group []*swap) { writeSwaps(s.update, group) })
+	s.witnessed = newGroupCommitter(func(group []*swap) { writeSwaps(s.update, group) })
 	return s, nil
 }
 
 // update writes one transaction, if there is room for it.
 func (s *Store) update(fn func(*badger.Txn) error) error {
-	if err := s.disk.room(); err != nil {
+	if err := s.disk.checkSpace(); err != nil {
 		return err
 	}
-	defer s.hold()()
+	defer s.acquire()()
 	if s.closed {
 		return ErrClosed
 	}
@@ -153,18 +153,18 @@ func (s *Store) update(fn func(*badger.Txn) error) error {
 
 // view reads in one transaction.
 func (s *Store) view(fn func(*badger.Txn) error) error {
-	defer s.hold()()
+	defer s.acquire()()
 	if s.closed {
 		return ErrClosed
 	}
 	return s.db.View(fn)
 }
 
-// hold keeps the database open until the function it returns is called. It must
+// acquire keeps the database open until the function it returns is called. It must
 // not be called again meanwhile: Close waits.
-func (s *Store) hold() (release func()) {
-	s.use.RLock()
-	return s.use.RUnlock
+func (s *Store) acquire() (release func()) {
+	s.useMu.RLock()
+	return s.useMu.RUnlock
 }
 
 const (
@@ -203,13 +203,13 @@ func (s *Store) Close() error {
 	if s.witnessed != nil {
 		s.witnessed.close()
 	}
-	s.use.Lock() // waits for those who read
-	defer s.use.Unlock()
+	s.useMu.Lock() // waits for those who read
+	defer s.useMu.Unlock()
 	if s.db != nil && !s.closed {
 		errs = append(errs, s.closeRecords())
 	}
 	s.closed = true
-	if s.lock != nil && s.ending == nil { // else the end of the process releases it
+	if s.lock != nil && s.closing == nil { // else the end of the process releases it
 		errs = append(errs, s.lock.release())
 		s.lock = nil
 	}
@@ -218,15 +218,15 @@ func (s *Store) Close() error {
 
 // closeRecords leaves the logs to the next Open where there is no room for moving them.
 func (s *Store) closeRecords() error {
-	err := s.disk.close()
+	err := s.disk.releaseForClose()
 	if err == nil {
-		err = s.disk.takesFiles()
+		err = s.disk.checkWritable()
 	}
 	if err != nil {
 		s.log.Warn("cannot finish writing records; the next start does it", "err", err)
 		return nil
 	}
-	if err = s.shut(); s.ending != nil {
+	if err = s.closeDB(); s.closing != nil {
 		s.log.Warn("cannot finish writing records; the next start does it", "err", err)
 		return nil
 	}

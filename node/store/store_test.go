@@ -92,7 +92,7 @@ func put(t *testing.T, s *Store, key, value string) {
 func TestPrefixesDoNotOverlap(t *testing.T) {
 	t.Parallel()
 	prefixes := []string{versionKey, headPrefix, leafPrefix, hashPrefix, stagePrefix, targetPrefix, torrentPrefix, infoPrefix,
-		torrentOfPrefix, heldPrefix, releasePrefix, aliasPrefix, peerPrefix, reputationPrefix, witnessPrefix}
+		torrentOfPrefix, localImagePrefix, releasePrefix, aliasPrefix, peerPrefix, reputationPrefix, witnessPrefix}
 	for i, p := range prefixes {
 		for j, q := range prefixes {
 			if i != j && strings.HasPrefix(p, q) {

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 )
 
-// dropUnmade removes the files of the database that have no byte. Badger makes a log or a
+// removeEmptyFiles removes the files of the database that have no byte. Badger makes a log or a
 // table in memory in two steps, and does not open where a kill came between them.
-func dropUnmade(records string) error {
+func removeEmptyFiles(records string) error {
 	var errs []error
 	for _, kind := range []string{"*.mem", "*.vlog"} {
 		files, err := filepath.Glob(filepath.Join(records, kind))

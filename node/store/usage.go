@@ -32,10 +32,10 @@ func (u Usage) validate() error {
 
 // SaveUsage replaces these records. Not atomic: each stands alone.
 func (s *Store) SaveUsage(all map[ledger.AuthorID]Usage) error {
-	if err := s.disk.room(); err != nil {
+	if err := s.disk.checkSpace(); err != nil {
 		return fmt.Errorf("storing usage: %w", err)
 	}
-	defer s.hold()()
+	defer s.acquire()()
 	if s.closed {
 		return ErrClosed
 	}

@@ -45,16 +45,16 @@ const (
 	attachJobs = 6
 )
 
-// besides is a source that is asked what it has beside manifests.
-type besides interface {
-	beside(ctx context.Context, subject digest.Digest) (Attached, error)
+// attachmentSource is a source that is asked what it has beside manifests.
+type attachmentSource interface {
+	attachments(ctx context.Context, subject digest.Digest) (Attached, error)
 	// walk lists the blobs of what it has, and open reads them.
 	walk(ctx context.Context, d image.Descriptor) (*image.Image, error)
 	open(ctx context.Context, d image.Descriptor) (io.ReadCloser, error)
 }
 
 // attachAll copies what refers to an image, to what refers to it, and so on.
-func attachAll(ctx context.Context, src besides, img *image.Image, dst Blobs, m *meter, attach Attach) error {
+func attachAll(ctx context.Context, src attachmentSource, img *image.Image, dst Blobs, m *meter, attach Attach) error {
 	seen, n := map[digest.Digest]bool{}, 0
 	for next := documentsOf(img); len(next) > 0; {
 		next = slices.DeleteFunc(next, func(d digest.Digest) bool {
@@ -63,8 +63,8 @@ func attachAll(ctx context.Context, src besides, img *image.Image, dst Blobs, m 
 			return known
 		})
 		found := make([]Attached, len(next))
-		err := each(ctx, next, func(ctx context.Context, i int) (err error) {
-			found[i], err = src.beside(ctx, next[i])
+		err := forEachParallel(ctx, next, func(ctx context.Context, i int) (err error) {
+			found[i], err = src.attachments(ctx, next[i])
 			return err
 		})
 		if err != nil {
@@ -93,9 +93,9 @@ func attachAll(ctx context.Context, src besides, img *image.Image, dst Blobs, m 
 
 // copyEach stores manifests with all that is in them, and gives their documents. What a source
 // lists and does not have whole is left out.
-func copyEach(ctx context.Context, src besides, all []image.Descriptor, dst Blobs, m *meter) (documents []digest.Digest, err error) {
+func copyEach(ctx context.Context, src attachmentSource, all []image.Descriptor, dst Blobs, m *meter) (documents []digest.Digest, err error) {
 	var mu sync.Mutex
-	err = each(ctx, all, func(ctx context.Context, i int) error {
+	err = forEachParallel(ctx, all, func(ctx context.Context, i int) error {
 		img, err := src.walk(ctx, all[i])
 		if err == nil {
 			err = putAll(ctx, img, m, dst, src.open)
@@ -115,7 +115,7 @@ func copyEach(ctx context.Context, src besides, all []image.Descriptor, dst Blob
 	return documents, err
 }
 
-func each[T any](ctx context.Context, all []T, do func(ctx context.Context, i int) error) error {
+func forEachParallel[T any](ctx context.Context, all []T, do func(ctx context.Context, i int) error) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(attachJobs)
 	for i := range all {
@@ -143,12 +143,12 @@ func documentsOf(img *image.Image) (all []digest.Digest) {
 	return all
 }
 
-// beside asks the registry for its list, looks for the one that clients keep where it has
+// attachments asks the registry for its list, looks for the one that clients keep where it has
 // none, and for the tags of cosign.
-func (r *remoteRepo) beside(ctx context.Context, subject digest.Digest) (Attached, error) {
+func (r *remoteRepo) attachments(ctx context.Context, subject digest.Digest) (Attached, error) {
 	b := Attached{Tagged: map[string]image.Descriptor{}}
 	tag := image.ReferrersTag(subject)
-	err := r.patiently(ctx, func() (err error) {
+	err := r.retryRateLimited(ctx, func() (err error) {
 		b.Referrers, err = r.c.Referrers(ctx, upstream.Ref{Host: r.ref.Host, Repo: r.ref.Repo, Digest: subject}, "")
 		return err
 	})
@@ -174,7 +174,7 @@ func (r *remoteRepo) tagged(ctx context.Context, tag string) (image.Descriptor, 
 		return image.Descriptor{}, nil
 	}
 	if err == nil {
-		r.keep(d.Digest, b)
+		r.cacheDocument(d.Digest, b)
 	}
 	return d, err
 }
@@ -184,7 +184,7 @@ func (r *remoteRepo) listed(ctx context.Context, tag string) ([]image.Descriptor
 	if err != nil || !image.IsIndex(d.MediaType) {
 		return nil, err
 	}
-	doc, err := image.Parse(d.MediaType, r.recall(d.Digest))
+	doc, err := image.Parse(d.MediaType, r.cachedDocument(d.Digest))
 	if err != nil {
 		return nil, nil //nolint:nilerr // it lists nothing
 	}

@@ -11,13 +11,13 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// layoutBesides finds what a layout has beside its images: manifests with a subject, as oras
+// layoutAttachments finds what a layout has beside its images: manifests with a subject, as oras
 // writes them, and what cosign save or a tag of cosign names.
-type layoutBesides struct {
+type layoutAttachments struct {
 	tree
-	root    digest.Digest // of the image
-	entries []image.Descriptor
-	of      map[digest.Digest][]image.Descriptor // by subject
+	root      digest.Digest // of the image
+	entries   []image.Descriptor
+	bySubject map[digest.Digest][]image.Descriptor // by subject
 }
 
 // cosignKinds are the ends of tags by the kinds that cosign save notes.
@@ -26,9 +26,9 @@ var cosignKinds = map[string]string{
 	"dev.cosignproject.cosign/atts": ".att",
 }
 
-// isBeside knows entries of a layout that belong to an image in it: oras lists them by their
+// isAttachment knows entries of a layout that belong to an image in it: oras lists them by their
 // type and without a name.
-func isBeside(d image.Descriptor) bool {
+func isAttachment(d image.Descriptor) bool {
 	switch name := d.Annotations[ocispec.AnnotationRefName]; {
 	case cosignKinds[d.Annotations["kind"]] != "", image.IsBesideTag(name):
 		return true
@@ -38,12 +38,12 @@ func isBeside(d image.Descriptor) bool {
 	return true
 }
 
-// withoutParts leaves out what an index in the layout has as its parts, and nobody gave a name:
+// withoutChildren leaves out what an index in the layout has as its parts, and nobody gave a name:
 // oras lists those too. Where one is, another takes its place, so that places still count.
-func withoutParts(ctx context.Context, t tree, all []image.Descriptor) []image.Descriptor {
+func withoutChildren(ctx context.Context, t tree, all []image.Descriptor) []image.Descriptor {
 	part := map[digest.Digest]image.Descriptor{}
 	for _, d := range all {
-		if !image.IsIndex(d.MediaType) || isBeside(d) {
+		if !image.IsIndex(d.MediaType) || isAttachment(d) {
 			continue
 		}
 		b, err := treeGetter(t)(ctx, d)
@@ -65,12 +65,12 @@ func withoutParts(ctx context.Context, t tree, all []image.Descriptor) []image.D
 	return all
 }
 
-func newLayoutBesides(ctx context.Context, t tree, root digest.Digest) (*layoutBesides, error) {
+func newLayoutAttachments(ctx context.Context, t tree, root digest.Digest) (*layoutAttachments, error) {
 	entries, err := readIndex(t)
 	if err != nil {
 		return nil, err
 	}
-	l := &layoutBesides{tree: t, root: root, entries: entries, of: map[digest.Digest][]image.Descriptor{}}
+	l := &layoutAttachments{tree: t, root: root, entries: entries, bySubject: map[digest.Digest][]image.Descriptor{}}
 	for _, d := range entries {
 		if !image.IsManifest(d.MediaType) && !image.IsIndex(d.MediaType) {
 			continue
@@ -90,13 +90,13 @@ func newLayoutBesides(ctx context.Context, t tree, root digest.Digest) (*layoutB
 		if d.ArtifactType == "" && doc.Config != nil {
 			d.ArtifactType = doc.Config.MediaType
 		}
-		l.of[doc.Subject.Digest] = append(l.of[doc.Subject.Digest], d)
+		l.bySubject[doc.Subject.Digest] = append(l.bySubject[doc.Subject.Digest], d)
 	}
 	return l, nil
 }
 
-func (l *layoutBesides) beside(_ context.Context, subject digest.Digest) (Attached, error) {
-	b := Attached{Referrers: l.of[subject], Tagged: map[string]image.Descriptor{}}
+func (l *layoutAttachments) attachments(_ context.Context, subject digest.Digest) (Attached, error) {
+	b := Attached{Referrers: l.bySubject[subject], Tagged: map[string]image.Descriptor{}}
 	tag := image.ReferrersTag(subject)
 	for _, d := range l.entries {
 		plain := image.Descriptor{MediaType: d.MediaType, Digest: d.Digest, Size: d.Size}
@@ -112,11 +112,11 @@ func (l *layoutBesides) beside(_ context.Context, subject digest.Digest) (Attach
 	return b, nil
 }
 
-func (l *layoutBesides) walk(ctx context.Context, d image.Descriptor) (*image.Image, error) {
+func (l *layoutAttachments) walk(ctx context.Context, d image.Descriptor) (*image.Image, error) {
 	return walkPresent(ctx, l.tree, d)
 }
 
-func (l *layoutBesides) open(_ context.Context, d image.Descriptor) (io.ReadCloser, error) {
+func (l *layoutAttachments) open(_ context.Context, d image.Descriptor) (io.ReadCloser, error) {
 	return l.tree.open(blobPath(d.Digest))
 }
 
@@ -142,7 +142,7 @@ func AttachLayout(ctx context.Context, path string, root image.Descriptor, dst B
 	if err != nil {
 		return err
 	}
-	l, err := newLayoutBesides(ctx, t, root.Digest)
+	l, err := newLayoutAttachments(ctx, t, root.Digest)
 	if err != nil {
 		return err
 	}

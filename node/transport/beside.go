@@ -19,10 +19,10 @@ type Beside struct {
 }
 
 const (
-	// maxBeside bounds the documents that are looked through for what refers to images.
-	maxBeside = 4096
-	// besideDepth is how deep in indexes they are: clients keep lists of them under a tag.
-	besideDepth = 3
+	// maxReferrerDocs bounds the documents that are looked through for what refers to images.
+	maxReferrerDocs = 4096
+	// maxReferrerDepth is how deep in indexes they are: clients keep lists of them under a tag.
+	maxReferrerDepth = 3
 )
 
 // ReadBeside reads what is of an artifact type and refers to images, of at most max bytes
@@ -41,8 +41,8 @@ func ReadBeside(ctx context.Context, path, artifactType string, max int64, dst B
 	if err != nil {
 		return nil, fmt.Errorf("reading %s: %w", path, err)
 	}
-	s := besideSearch{tree: t, artifactType: artifactType, max: max, seen: map[digest.Digest]bool{}}
-	if err := s.look(ctx, all, besideDepth); err != nil {
+	s := referrerSearch{tree: t, artifactType: artifactType, max: max, seen: map[digest.Digest]bool{}}
+	if err := s.scan(ctx, all, maxReferrerDepth); err != nil {
 		return nil, fmt.Errorf("reading %s: %w", path, err)
 	}
 	return s.found, nil
@@ -72,7 +72,7 @@ func openTree(ctx context.Context, path string, dst Blobs) (_ tree, done func(),
 			done()
 		}
 	}()
-	head := make([]byte, sniffed)
+	head := make([]byte, sniffLen)
 	if fi.Mode().IsRegular() {
 		n, err := f.ReadAt(head, 0)
 		if err != nil && !errors.Is(err, io.EOF) {
@@ -89,7 +89,7 @@ func openTree(ctx context.Context, path string, dst Blobs) (_ tree, done func(),
 	return t.top(), done, err
 }
 
-type besideSearch struct {
+type referrerSearch struct {
 	tree
 	artifactType string
 	max          int64
@@ -97,13 +97,13 @@ type besideSearch struct {
 	found        []Beside
 }
 
-func (s *besideSearch) look(ctx context.Context, all []image.Descriptor, depth int) error {
+func (s *referrerSearch) scan(ctx context.Context, all []image.Descriptor, depth int) error {
 	for _, d := range all {
 		if s.seen[d.Digest] || !image.IsIndex(d.MediaType) && !image.IsManifest(d.MediaType) {
 			continue
 		}
-		if s.seen[d.Digest] = true; len(s.seen) > maxBeside {
-			return fmt.Errorf("more than %d manifests: %w", maxBeside, image.ErrTooLarge)
+		if s.seen[d.Digest] = true; len(s.seen) > maxReferrerDocs {
+			return fmt.Errorf("more than %d manifests: %w", maxReferrerDocs, image.ErrTooLarge)
 		}
 		if err := ctx.Err(); err != nil {
 			return err
@@ -120,7 +120,7 @@ func (s *besideSearch) look(ctx context.Context, all []image.Descriptor, depth i
 			continue // what is no image is none of this
 		}
 		if doc.Kind == image.KindIndex && depth > 0 {
-			if err := s.look(ctx, doc.Manifests, depth-1); err != nil {
+			if err := s.scan(ctx, doc.Manifests, depth-1); err != nil {
 				return err
 			}
 		}
@@ -137,7 +137,7 @@ func (s *besideSearch) look(ctx context.Context, all []image.Descriptor, depth i
 }
 
 // blob reads a blob whole, and verifies it.
-func (s *besideSearch) blob(d image.Descriptor, max int64) ([]byte, error) {
+func (s *referrerSearch) blob(d image.Descriptor, max int64) ([]byte, error) {
 	f, err := s.open(blobPath(d.Digest))
 	if err != nil {
 		return nil, err

@@ -87,7 +87,7 @@ func TestScratch(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	large := strings.Repeat("0123456789abcdef", kept/16+10)
+	large := strings.Repeat("0123456789abcdef", scratchPrefixSize/16+10)
 	d := digest.FromString(large)
 	if err := scratch.Put(t.Context(), d, int64(len(large)), strings.NewReader(large)); err != nil {
 		t.Fatal(err)

@@ -41,8 +41,8 @@ func (c compression) String() string {
 	return [...]string{"none", "gzip", "zstd", "xz", "bzip2"}[c]
 }
 
-// sniffed is how many bytes sniff wants to see.
-const sniffed = 10
+// sniffLen is how many bytes sniff wants to see.
+const sniffLen = 10
 
 // sniff tells the compression from the first bytes.
 func sniff(head []byte) compression {
@@ -54,7 +54,7 @@ func sniff(head []byte) compression {
 		return zstandard
 	case bytes.HasPrefix(head, []byte("\xfd7zXZ\x00")):
 		return xzipped
-	case bytes.HasPrefix(head, []byte("BZh")) && len(head) >= sniffed &&
+	case bytes.HasPrefix(head, []byte("BZh")) && len(head) >= sniffLen &&
 		(string(head[4:10]) == "1AY&SY" || string(head[4:10]) == "\x17rE8P\x90"):
 		return bzipped
 	}
@@ -68,9 +68,9 @@ func decompress(r io.Reader, c compression, floor, ratio int64) (io.ReadCloser, 
 	in := &countingReader{r: r}
 	out, err := newDecoder(in, c)
 	if err != nil {
-		return nil, in.blame(c, err)
+		return nil, in.classifyError(c, err)
 	}
-	return &expanding{ReadCloser: out, in: in, c: c, floor: floor, ratio: ratio}, nil
+	return &expansionLimiter{ReadCloser: out, in: in, c: c, floor: floor, ratio: ratio}, nil
 }
 
 func newDecoder(in io.Reader, c compression) (io.ReadCloser, error) {
@@ -107,8 +107,8 @@ func (c *countingReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// blame tells content that does not decompress from a reader that failed.
-func (c *countingReader) blame(how compression, err error) error {
+// classifyError tells content that does not decompress from a reader that failed.
+func (c *countingReader) classifyError(how compression, err error) error {
 	if c.failed || how == uncompressed {
 		return err
 	}
@@ -118,7 +118,7 @@ func (c *countingReader) blame(how compression, err error) error {
 	return fmt.Errorf("decompressing %s: %w: %w", how, ErrBadArchive, err)
 }
 
-type expanding struct {
+type expansionLimiter struct {
 	io.ReadCloser
 	in           *countingReader
 	c            compression
@@ -126,32 +126,32 @@ type expanding struct {
 	floor, ratio int64
 }
 
-func (e *expanding) Read(p []byte) (int, error) {
+func (e *expansionLimiter) Read(p []byte) (int, error) {
 	n, err := e.ReadCloser.Read(p)
 	e.n += int64(n)
 	if e.n > e.floor && e.n/e.ratio > e.in.n {
 		return n, fmt.Errorf("expands more than %d times: %w", e.ratio, image.ErrTooLarge)
 	}
 	if err != nil && !errors.Is(err, io.EOF) {
-		err = e.in.blame(e.c, err)
+		err = e.in.classifyError(e.c, err)
 	}
 	return n, err
 }
 
 // putUnpacked stores a layer without its compression, which docker load undoes
 // and no image may have.
-func putUnpacked(ctx context.Context, r io.Reader, c compression, diffID digest.Digest, dst Blobs) (madePart, error) {
+func putUnpacked(ctx context.Context, r io.Reader, c compression, diffID digest.Digest, dst Blobs) (generatedDescriptor, error) {
 	plain, err := decompress(r, c, freeLayerExpansion, maxLayerExpansion)
 	if err != nil {
-		return madePart{}, err
+		return generatedDescriptor{}, err
 	}
 	defer plain.Close()
 	d, n, err := dst.Ingest(ctx, digest.SHA256, (&meter{}).reader(ctx, "", -1, plain))
 	if err != nil {
-		return madePart{}, fmt.Errorf("storing: %w", err)
+		return generatedDescriptor{}, fmt.Errorf("storing: %w", err)
 	}
 	if diffID.Algorithm() == digest.SHA256 && d != diffID {
-		return madePart{}, fmt.Errorf("is %s without %s, the config says %s: %w", d, c, diffID, ErrCorrupt)
+		return generatedDescriptor{}, fmt.Errorf("is %s without %s, the config says %s: %w", d, c, diffID, ErrCorrupt)
 	}
-	return madePart{MediaType: layerType(uncompressed), Digest: d, Size: n}, nil
+	return generatedDescriptor{MediaType: layerType(uncompressed), Digest: d, Size: n}, nil
 }

@@ -77,7 +77,7 @@ func (OwnDisk) OpenDir(_ context.Context, path string, write bool) (Dir, error) 
 	if err != nil {
 		return nil, err
 	}
-	return &ownDir{Root: r}, nil
+	return &localDir{Root: r}, nil
 }
 
 // Write makes it a Disk.
@@ -103,8 +103,8 @@ func (OwnDisk) Write(_ context.Context, path string, write func(io.Writer) error
 	return durable.SyncDir(filepath.Dir(path))
 }
 
-// ownDir is a Dir by os.Root, which follows no link that leads out.
-type ownDir struct {
+// localDir is a Dir by os.Root, which follows no link that leads out.
+type localDir struct {
 	*os.Root
 	unlock func() error // nil: it is not locked
 }
@@ -112,7 +112,7 @@ type ownDir struct {
 // maxNames are enough to see what a directory is.
 const maxNames = 1000
 
-func (d *ownDir) Names() ([]string, error) {
+func (d *localDir) Names() ([]string, error) {
 	f, err := d.Root.Open(".")
 	if err != nil {
 		return nil, err
@@ -125,7 +125,7 @@ func (d *ownDir) Names() ([]string, error) {
 	return names, err
 }
 
-func (d *ownDir) Lock(ctx context.Context) (err error) {
+func (d *localDir) Lock(ctx context.Context) (err error) {
 	d.unlock, err = lockLayout(ctx, d.Root)
 	return err
 }
@@ -133,7 +133,7 @@ func (d *ownDir) Lock(ctx context.Context) (err error) {
 // partSuffix marks a file that is still being written.
 const partSuffix = ".part"
 
-func (d *ownDir) Write(name string, write func(io.Writer) error) error {
+func (d *localDir) Write(name string, write func(io.Writer) error) error {
 	if err := d.MkdirAll(path.Dir(name), 0o755); err != nil {
 		return err
 	}
@@ -151,7 +151,7 @@ func (d *ownDir) Write(name string, write func(io.Writer) error) error {
 	return durable.SyncDir(filepath.Join(d.Root.Name(), filepath.FromSlash(path.Dir(name))))
 }
 
-func (d *ownDir) Close() error {
+func (d *localDir) Close() error {
 	var err error
 	if d.unlock != nil {
 		err = d.unlock()

@@ -16,16 +16,16 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// madeManifest is the manifest made for an archive that has none. Its fields
+// generatedManifest is the manifest made for an archive that has none. Its fields
 // are all there is and in this order, or the digest of published images moves.
-type madeManifest struct {
-	SchemaVersion int        `json:"schemaVersion"`
-	MediaType     string     `json:"mediaType"`
-	Config        madePart   `json:"config"`
-	Layers        []madePart `json:"layers"`
+type generatedManifest struct {
+	SchemaVersion int                   `json:"schemaVersion"`
+	MediaType     string                `json:"mediaType"`
+	Config        generatedDescriptor   `json:"config"`
+	Layers        []generatedDescriptor `json:"layers"`
 }
 
-type madePart struct {
+type generatedDescriptor struct {
 	MediaType string        `json:"mediaType"`
 	Digest    digest.Digest `json:"digest"`
 	Size      int64         `json:"size"`
@@ -49,10 +49,10 @@ func readDockerTree(ctx context.Context, t tree, items []archiveItem, refName st
 	if len(diffIDs) != len(it.Layers) {
 		return image.Descriptor{}, fmt.Errorf("%d layers, but the config names %d: %w", len(it.Layers), len(diffIDs), ErrBadArchive)
 	}
-	made := madeManifest{
+	made := generatedManifest{
 		SchemaVersion: 2,
 		MediaType:     ocispec.MediaTypeImageManifest,
-		Config:        madePart{ocispec.MediaTypeImageConfig, digest.FromBytes(config), int64(len(config))},
+		Config:        generatedDescriptor{ocispec.MediaTypeImageConfig, digest.FromBytes(config), int64(len(config))},
 	}
 	if made.Layers, err = putLayers(ctx, t, it.Layers, diffIDs, dst, m); err != nil {
 		return image.Descriptor{}, err
@@ -68,8 +68,8 @@ func readDockerTree(ctx context.Context, t tree, items []archiveItem, refName st
 }
 
 // putLayers stores the layers, several at a time, and each of them once.
-func putLayers(ctx context.Context, t tree, names []string, diffIDs []digest.Digest, dst Blobs, m *meter) ([]madePart, error) {
-	layers := make([]madePart, len(names))
+func putLayers(ctx context.Context, t tree, names []string, diffIDs []digest.Digest, dst Blobs, m *meter) ([]generatedDescriptor, error) {
+	layers := make([]generatedDescriptor, len(names))
 	first := make(map[digest.Digest]int)
 	g, gctx := errgroup.WithContext(ctx)
 	g.SetLimit(copyJobs)
@@ -110,42 +110,42 @@ func readConfig(t tree, it archiveItem) ([]byte, error) {
 
 // putLayer stores a layer with the bytes it has in the archive. An uncompressed
 // one is its own diff id, which saves reading what dst has already.
-func putLayer(ctx context.Context, t tree, name string, diffID digest.Digest, dst Blobs, m *meter) (madePart, error) {
+func putLayer(ctx context.Context, t tree, name string, diffID digest.Digest, dst Blobs, m *meter) (generatedDescriptor, error) {
 	f, err := t.open(name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return madePart{}, fmt.Errorf("%w: %w", ErrIncomplete, err)
+		return generatedDescriptor{}, fmt.Errorf("%w: %w", ErrIncomplete, err)
 	}
 	if err != nil {
-		return madePart{}, err
+		return generatedDescriptor{}, err
 	}
 	defer f.Close()
 	br := bufio.NewReaderSize(f, copyBuffer)
-	head, err := br.Peek(sniffed)
+	head, err := br.Peek(sniffLen)
 	if err != nil && !errors.Is(err, io.EOF) {
-		return madePart{}, err
+		return generatedDescriptor{}, err
 	}
 	if c := sniff(head); c == xzipped || c == bzipped {
 		return putUnpacked(ctx, br, c, diffID, dst)
 	}
-	layer := madePart{MediaType: layerType(sniff(head)), Digest: f.stored, Size: f.size}
+	layer := generatedDescriptor{MediaType: layerType(sniff(head)), Digest: f.stored, Size: f.size}
 	known := sniff(head) == uncompressed && diffID.Algorithm() == digest.SHA256
 	switch {
 	case f.stored != "" && known && f.stored != diffID:
-		return madePart{}, fmt.Errorf("has digest %s, the config says %s: %w", f.stored, diffID, ErrCorrupt)
+		return generatedDescriptor{}, fmt.Errorf("has digest %s, the config says %s: %w", f.stored, diffID, ErrCorrupt)
 	case f.stored != "":
 		return layer, nil
 	case known:
 		layer.Digest = diffID
 		r := m.reader(ctx, diffID.String(), f.size, br)
 		if err := dst.Put(ctx, diffID, f.size, r); err != nil {
-			return madePart{}, fmt.Errorf("storing %s: %w", diffID, err)
+			return generatedDescriptor{}, fmt.Errorf("storing %s: %w", diffID, err)
 		}
 		r.finish()
 		return layer, nil
 	}
 	r := m.reader(ctx, name, f.size, br)
 	if layer.Digest, layer.Size, err = dst.Ingest(ctx, digest.SHA256, r); err != nil {
-		return madePart{}, fmt.Errorf("storing: %w", err)
+		return generatedDescriptor{}, fmt.Errorf("storing: %w", err)
 	}
 	r.finish()
 	return layer, nil

@@ -16,8 +16,8 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// maxKept bounds the documents that a Hasher keeps.
-const maxKept = 256 << 20
+// maxStored bounds the documents that a Hasher keeps.
+const maxStored = 256 << 20
 
 // Hasher is a Blobs that hashes what passes and keeps nothing of it but the documents of
 // images, in a directory of its own until Close, and the first bytes of layers. Of a
@@ -25,15 +25,15 @@ const maxKept = 256 << 20
 type Hasher struct {
 	dir string
 
-	mu    sync.Mutex
-	blobs map[digest.Digest]hashed
-	kept  int64
+	mu     sync.Mutex
+	blobs  map[digest.Digest]hashedBlob
+	stored int64
 }
 
-type hashed struct {
-	size  int64
-	plain digest.Digest // without its compression
-	bad   error         // why that is not known
+type hashedBlob struct {
+	size      int64
+	diffID    digest.Digest // without its compression
+	diffIDErr error         // why that is not known
 }
 
 // NewHasher makes one that knows nothing yet.
@@ -42,13 +42,13 @@ func NewHasher() (*Hasher, error) {
 	if err != nil {
 		return nil, fmt.Errorf("making room for the documents of images: %w", err)
 	}
-	return &Hasher{dir: dir, blobs: map[digest.Digest]hashed{}}, nil
+	return &Hasher{dir: dir, blobs: map[digest.Digest]hashedBlob{}}, nil
 }
 
 // Close removes what was kept.
 func (h *Hasher) Close() error { return os.RemoveAll(h.dir) }
 
-func (h *Hasher) get(d digest.Digest) (hashed, bool) {
+func (h *Hasher) get(d digest.Digest) (hashedBlob, bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	b, ok := h.blobs[d]
@@ -110,32 +110,32 @@ func (h *Hasher) Ingest(ctx context.Context, alg digest.Algorithm, r io.Reader) 
 		n = int64(len(keep))
 		_, _ = hash.Hash().Write(keep) // hashes take all
 	}
-	out := hashed{}
+	out := hashedBlob{}
 	rest, err := int64(0), error(nil)
 	if c := sniff(head); c == uncompressed {
 		rest, err = copyAll(hash.Hash(), br)
 	} else {
-		rest, out.plain, out.bad, err = hashBoth(ctx, hash.Hash(), br, c)
+		rest, out.diffID, out.diffIDErr, err = hashBoth(ctx, hash.Hash(), br, c)
 	}
 	if err != nil {
 		return "", 0, err
 	}
 	d := hash.Digest()
 	out.size = n + rest
-	if out.plain == "" && out.bad == nil {
-		out.plain = d
+	if out.diffID == "" && out.diffIDErr == nil {
+		out.diffID = d
 	}
-	return d, out.size, h.keep(d, out, keep)
+	return d, out.size, h.save(d, out, keep)
 }
 
-func (h *Hasher) keep(d digest.Digest, b hashed, content []byte) error {
+func (h *Hasher) save(d digest.Digest, b hashedBlob, content []byte) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if _, known := h.blobs[d]; known {
 		return nil
 	}
-	if h.kept += int64(len(content)); h.kept > maxKept {
-		return fmt.Errorf("documents of more than %d bytes: %w", int64(maxKept), image.ErrTooLarge)
+	if h.stored += int64(len(content)); h.stored > maxStored {
+		return fmt.Errorf("documents of more than %d bytes: %w", int64(maxStored), image.ErrTooLarge)
 	}
 	if err := os.WriteFile(h.path(d), content, 0o600); err != nil {
 		return err
@@ -151,7 +151,7 @@ func hashBoth(ctx context.Context, w io.Writer, r io.Reader, c compression) (n i
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		plain, bad = hashPlain(ctx, pr, c)
+		plain, bad = hashUncompressed(ctx, pr, c)
 		_, _ = copyAll(io.Discard, pr) // the other hash goes on
 	}()
 	n, err = copyAll(io.MultiWriter(w, pw), r)
@@ -160,7 +160,7 @@ func hashBoth(ctx context.Context, w io.Writer, r io.Reader, c compression) (n i
 	return n, plain, bad, err
 }
 
-func hashPlain(ctx context.Context, r io.Reader, c compression) (digest.Digest, error) {
+func hashUncompressed(ctx context.Context, r io.Reader, c compression) (digest.Digest, error) {
 	plain, err := decompress(r, c, freeLayerExpansion, maxLayerExpansion)
 	if err != nil {
 		return "", err

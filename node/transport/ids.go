@@ -13,11 +13,11 @@ import (
 // compressed: of their configs and, where it keeps images in containerd's store, of what the
 // layout names.
 func ImageIDs(ctx context.Context, r io.Reader) (all []string, err error) {
-	l := &relay{tar: tar.NewWriter(io.Discard), buffer: make([]byte, copyBuffer), said: map[string][]byte{}}
+	l := &relay{tar: tar.NewWriter(io.Discard), buffer: make([]byte, copyBuffer), documents: map[string][]byte{}}
 	if err := l.copy(ctx, r); err != nil {
 		return nil, fmt.Errorf("reading archive: %w", err)
 	}
-	if b, ok := l.said[archiveFile]; ok {
+	if b, ok := l.documents[archiveFile]; ok {
 		items, err := parseArchive(b)
 		if err != nil {
 			return nil, fmt.Errorf("reading %s: %w", archiveFile, err)
@@ -28,7 +28,7 @@ func ImageIDs(ctx context.Context, r io.Reader) (all []string, err error) {
 			}
 		}
 	}
-	if b, ok := l.said[indexFile]; ok {
+	if b, ok := l.documents[indexFile]; ok {
 		var index ocispec.Index
 		if err := decodeJSON(b, &index); err != nil {
 			return nil, fmt.Errorf("reading %s: %w: %w", indexFile, ErrBadArchive, err)

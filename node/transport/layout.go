@@ -47,7 +47,7 @@ func readHybrid(ctx context.Context, t tree, items []archiveItem, refName string
 		return image.Descriptor{}, err
 	}
 	if ok, err := it.describes(img, t); err != nil || !ok {
-		return image.Descriptor{}, cmp.Or(err, errTwoMinds)
+		return image.Descriptor{}, cmp.Or(err, errManifestConflict)
 	}
 	return img.Root, copyImage(ctx, img, t, dst, m)
 }
@@ -56,7 +56,7 @@ func tagged(items []archiveItem) bool {
 	return slices.ContainsFunc(items, func(it archiveItem) bool { return len(it.RepoTags) > 0 })
 }
 
-var errTwoMinds = fmt.Errorf("%s and %s mean different images: %w", indexFile, archiveFile, ErrAmbiguous)
+var errManifestConflict = fmt.Errorf("%s and %s mean different images: %w", indexFile, archiveFile, ErrAmbiguous)
 
 // readNamedHybrid copies the image that the layout alone has under a name.
 // manifest.json has it too, if under another.
@@ -72,7 +72,7 @@ func readNamedHybrid(ctx context.Context, t tree, items []archiveItem, refName s
 			return img.Root, copyImage(ctx, img, t, dst, m)
 		}
 	}
-	return image.Descriptor{}, errTwoMinds
+	return image.Descriptor{}, errManifestConflict
 }
 
 // readHybridItem copies the image that manifest.json has under a name or at a
@@ -84,7 +84,7 @@ func readHybridItem(ctx context.Context, t tree, it archiveItem, refName string,
 		return image.Descriptor{}, err
 	}
 	root, err := selectRoot(all, refName)
-	named := err == nil && !isPlace(refName) // then the layout says which it is
+	named := err == nil && !isPosition(refName) // then the layout says which it is
 	if named {
 		all = []image.Descriptor{root}
 	}
@@ -103,7 +103,7 @@ func readHybridItem(ctx context.Context, t tree, it archiveItem, refName string,
 		}
 	}
 	if named {
-		return image.Descriptor{}, errTwoMinds
+		return image.Descriptor{}, errManifestConflict
 	}
 	return readDockerTree(ctx, t, []archiveItem{it}, "", dst, m)
 }
@@ -115,7 +115,7 @@ func walkLayout(ctx context.Context, t tree, refName string) (*image.Image, erro
 		return nil, err
 	}
 	if refName == "" && len(all) > 1 {
-		all = withoutParts(ctx, t, all)
+		all = withoutChildren(ctx, t, all)
 	}
 	root, err := selectRoot(all, refName)
 	if err != nil {
@@ -231,9 +231,9 @@ func copyImage(ctx context.Context, img *image.Image, t tree, dst Blobs, m *mete
 	})
 }
 
-// fits asks a store that knows its room for that of a whole image, before a part of it
+// checkSpace asks a store that knows its room for that of a whole image, before a part of it
 // comes for which others would have to go.
-func fits(ctx context.Context, img *image.Image, dst Blobs) error {
+func checkSpace(ctx context.Context, img *image.Image, dst Blobs) error {
 	room, ok := dst.(interface {
 		Fits(ctx context.Context, n int64) error
 	})
@@ -251,7 +251,7 @@ func fits(ctx context.Context, img *image.Image, dst Blobs) error {
 
 // putAll stores the blobs of an image, several at a time, and last its root.
 func putAll(ctx context.Context, img *image.Image, m *meter, dst Blobs, open func(context.Context, image.Descriptor) (io.ReadCloser, error)) error {
-	if err := fits(ctx, img, dst); err != nil {
+	if err := checkSpace(ctx, img, dst); err != nil {
 		return err
 	}
 	put := func(ctx context.Context, d image.Descriptor) error {

@@ -23,7 +23,7 @@ type layoutIndex struct {
 type layoutEntry struct {
 	raw    json.RawMessage
 	digest digest.Digest
-	naming
+	imageName
 }
 
 // openIndex reads what a layout lists so far; nil where there is no layout yet. A
@@ -31,7 +31,7 @@ type layoutEntry struct {
 func openIndex(r Dir) (*layoutIndex, error) {
 	b, err := readFile(dirTree{r}, indexFile)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, onlyTorn(r)
+		return nil, checkOnlyPartials(r)
 	}
 	if err != nil {
 		return nil, err
@@ -57,7 +57,7 @@ func parseLayoutIndex(b []byte) (*layoutIndex, error) {
 		if err == nil {
 			err = json.Unmarshal(raw, &d)
 		}
-		x.entries = append(x.entries, layoutEntry{raw: raw, digest: d.Digest, naming: nameFound(d.Annotations)})
+		x.entries = append(x.entries, layoutEntry{raw: raw, digest: d.Digest, imageName: nameInLayout(d.Annotations)})
 	}
 	if err == nil && x.fields == nil {
 		err = errors.New("no object")
@@ -68,9 +68,9 @@ func parseLayoutIndex(b []byte) (*layoutIndex, error) {
 	return x, nil
 }
 
-// onlyTorn refuses a directory in which there is more than a write that was cut short
+// checkOnlyPartials refuses a directory in which there is more than a write that was cut short
 // leaves behind.
-func onlyTorn(r Dir) error {
+func checkOnlyPartials(r Dir) error {
 	names, err := r.Names()
 	if err != nil {
 		return err
@@ -89,11 +89,11 @@ func onlyTorn(r Dir) error {
 // Alone it gives the bytes of the image torrent, but for the name. No two images have one
 // ref: a tag that two repositories have stays with the first, and with who chose it, and
 // the other has its whole name there.
-func (l *layoutIndex) with(root image.Descriptor, n naming, chosen bool) ([]byte, error) {
+func (l *layoutIndex) with(root image.Descriptor, n imageName, chosen bool) ([]byte, error) {
 	if l == nil {
 		return image.IndexJSON(root, n.annotations()), nil
 	}
-	if n != (naming{}) {
+	if n != (imageName{}) {
 		l.entries = slices.DeleteFunc(l.entries, func(e layoutEntry) bool { return e.same(n) })
 	}
 	for i := range l.entries {
@@ -115,7 +115,7 @@ func (l *layoutIndex) with(root image.Descriptor, n naming, chosen bool) ([]byte
 	for _, e := range l.entries {
 		all, known = append(all, e.raw), known || e.digest == root.Digest
 	}
-	if !known || n != (naming{}) {
+	if !known || n != (imageName{}) {
 		root.Annotations = n.annotations()
 		added, err := json.Marshal(root)
 		if err != nil {
@@ -130,8 +130,8 @@ func (l *layoutIndex) with(root image.Descriptor, n naming, chosen bool) ([]byte
 	return json.Marshal(l.fields)
 }
 
-// leaveOut takes an image out of the list, under whatever names.
-func (l *layoutIndex) leaveOut(d digest.Digest) {
+// remove takes an image out of the list, under whatever names.
+func (l *layoutIndex) remove(d digest.Digest) {
 	if l != nil {
 		l.entries = slices.DeleteFunc(l.entries, func(e layoutEntry) bool { return e.digest == d })
 	}

@@ -73,7 +73,7 @@ func readLegacyTree(ctx context.Context, t tree, refName string, dst Blobs, m *m
 		return image.Descriptor{}, err
 	}
 	it := archiveItem{Config: digest.FromBytes(config).Encoded() + ".json", Layers: layers}
-	return readDockerTree(ctx, withFile{t, it.Config, config}, []archiveItem{it}, "", dst, m)
+	return readDockerTree(ctx, overlayTree{t, it.Config, config}, []archiveItem{it}, "", dst, m)
 }
 
 func readLegacyLayer(t tree, dir string) (b []byte, l legacyLayer, err error) {
@@ -102,7 +102,7 @@ func selectLegacy(t tree, ref string) (string, error) {
 	var entries []entry
 	for _, repo := range slices.Sorted(maps.Keys(repos)) {
 		for _, tag := range slices.Sorted(maps.Keys(repos[repo])) {
-			entries = append(entries, entry{place: len(entries), id: repos[repo][tag], names: []string{repo + ":" + tag}})
+			entries = append(entries, entry{position: len(entries), id: repos[repo][tag], names: []string{repo + ":" + tag}})
 		}
 	}
 	if len(entries) == 0 {
@@ -159,14 +159,14 @@ func diffIDOf(ctx context.Context, t tree, name string) (digest.Digest, error) {
 	return digest.SHA256.FromReader((&meter{}).reader(ctx, "", f.size, f))
 }
 
-// withFile is a tree with one file more.
-type withFile struct {
+// overlayTree is a tree with one file more.
+type overlayTree struct {
 	tree
 	name    string
 	content []byte
 }
 
-func (t withFile) open(name string) (file, error) {
+func (t overlayTree) open(name string) (file, error) {
 	if name != t.name {
 		return t.tree.open(name)
 	}

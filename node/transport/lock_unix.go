@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// lockAgain is the pause between two tries.
-const lockAgain = 25 * time.Millisecond
+// lockRetryInterval is the pause between two tries.
+const lockRetryInterval = 25 * time.Millisecond
 
 // lockLayout waits until nobody else writes into the directory. It is an flock on the
 // directory itself: no file is left behind, and the kernel lets go of it when the process
@@ -34,7 +34,7 @@ func lockLayout(ctx context.Context, r *os.Root) (unlock func() error, err error
 		select {
 		case <-ctx.Done():
 			return nil, errors.Join(context.Cause(ctx), dir.Close())
-		case <-time.After(lockAgain):
+		case <-time.After(lockRetryInterval):
 		}
 	}
 }

@@ -12,13 +12,13 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// refNameGrammar is that of org.opencontainers.image.ref.name
+// refNameRegexp is that of org.opencontainers.image.ref.name
 // (https://github.com/opencontainers/image-spec/blob/v1.1.1/annotations.md).
-var refNameGrammar = grammar.Lazy(`^[A-Za-z0-9]+(([-._:@+]|--)[A-Za-z0-9]+)*(/[A-Za-z0-9]+(([-._:@+]|--)[A-Za-z0-9]+)*)*$`)
+var refNameRegexp = grammar.New(`^[A-Za-z0-9]+(([-._:@+]|--)[A-Za-z0-9]+)*(/[A-Za-z0-9]+(([-._:@+]|--)[A-Za-z0-9]+)*)*$`)
 
 // CheckRefName refuses what skopeo could not name: oci:DIR:NAME.
 func CheckRefName(name string) error {
-	if len(name) > 512 || !refNameGrammar().MatchString(name) {
+	if len(name) > 512 || !refNameRegexp().MatchString(name) {
 		return fmt.Errorf("%w %.100q: a name in a layout is letters and digits, joined by one of -._:@+/", image.ErrBadReference, name)
 	}
 	return nil
@@ -46,39 +46,39 @@ func IsTagOf(name, chosen string) bool {
 	return n.full != "" && n.ref == chosen
 }
 
-// naming is what an image is called in an index.json, by the two annotations that
+// imageName is what an image is called in an index.json, by the two annotations that
 // there are for it. skopeo, podman and buildah look at ref alone, Docker and
 // containerd at full where it is there. For app:1.0 docker save writes
 //
 //	org.opencontainers.image.ref.name  1.0
 //	io.containerd.image.name           docker.io/library/app:1.0
-type naming struct{ ref, full string }
+type imageName struct{ ref, full string }
 
 // nameAsSaved names an image as docker save does.
-func nameAsSaved(name string) naming {
+func nameAsSaved(name string) imageName {
 	n, err := reference.ParseDockerRef(name)
 	if err != nil {
-		return naming{ref: name}
+		return imageName{ref: name}
 	}
 	if t, ok := n.(reference.Tagged); ok {
-		return naming{ref: t.Tag(), full: n.String()}
+		return imageName{ref: t.Tag(), full: n.String()}
 	}
-	return naming{ref: name}
+	return imageName{ref: name}
 }
 
 // nameAsChosen has the name as somebody chose it, which skopeo finds by just that. It is
 // one for Docker, too, if it has a tag: "1.0" alone is no repository.
-func nameAsChosen(name string) naming {
-	n := naming{ref: name}
+func nameAsChosen(name string) imageName {
+	n := imageName{ref: name}
 	if i := strings.LastIndexByte(name, ':'); i > 0 {
 		n.full = fullName(name)
 	}
 	return n
 }
 
-// nameFound is how an image of a layout is called.
-func nameFound(annotations map[string]string) naming {
-	n := naming{ref: annotations[ocispec.AnnotationRefName], full: annotations[annotationName]}
+// nameInLayout is how an image of a layout is called.
+func nameInLayout(annotations map[string]string) imageName {
+	n := imageName{ref: annotations[ocispec.AnnotationRefName], full: annotations[annotationName]}
 	if n.full == "" {
 		n.full = nameAsChosen(n.ref).full
 	}
@@ -86,7 +86,7 @@ func nameFound(annotations map[string]string) naming {
 }
 
 // same tells whether both are the name of one image, so that one replaces the other.
-func (n naming) same(o naming) bool {
+func (n imageName) same(o imageName) bool {
 	if n.full != "" || o.full != "" {
 		return n.full == o.full
 	}
@@ -94,7 +94,7 @@ func (n naming) same(o naming) bool {
 }
 
 // short is the name with its repository, as people write it.
-func (n naming) short() string {
+func (n imageName) short() string {
 	r, err := reference.ParseDockerRef(n.full)
 	if err != nil {
 		return n.ref
@@ -103,14 +103,14 @@ func (n naming) short() string {
 }
 
 // repoTags are the names that docker load goes by; none where it is no name for Docker.
-func (n naming) repoTags() []string {
+func (n imageName) repoTags() []string {
 	if n.full == "" {
 		return nil
 	}
 	return []string{n.short()}
 }
 
-func (n naming) annotations() map[string]string {
+func (n imageName) annotations() map[string]string {
 	a := map[string]string{}
 	if n.ref != "" {
 		a[ocispec.AnnotationRefName] = n.ref

@@ -9,7 +9,7 @@ func TestIsNear(t *testing.T) {
 		"10.0.0.5:5000": true, "192.168.1.2": true,
 		"registry.example:5000": false, "93.184.216.34": false, "index.docker.io": false, "[fd00::1]:5000": false,
 	} {
-		if got := isNear(host); got != want {
+		if got := isPrivateRegistry(host); got != want {
 			t.Errorf("%s: %t", host, got)
 		}
 	}

@@ -296,7 +296,7 @@ func TestChoicesCanBeGivenBack(t *testing.T) {
 
 func TestUnreadableSource(t *testing.T) {
 	t.Parallel()
-	err := named(&fs.PathError{Op: "open", Path: "x", Err: syscall.EACCES}, "oci:x")
+	err := withSourceName(&fs.PathError{Op: "open", Path: "x", Err: syscall.EACCES}, "oci:x")
 	if !errors.Is(err, ErrUnreadable) {
 		t.Errorf("got %v", err)
 	}

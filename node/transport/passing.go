@@ -79,10 +79,10 @@ func (h *Hasher) checkLayers(layers []image.Descriptor, diffIDs []digest.Digest)
 		b, ok := h.get(l.Digest)
 		switch {
 		case !ok || diffIDs[i].Algorithm() != digest.SHA256:
-		case b.bad != nil:
-			return fmt.Errorf("layer %d: %w: %w", i+1, ErrCorrupt, b.bad)
-		case b.plain != diffIDs[i]:
-			return fmt.Errorf("layer %d is %s, the config says %s: %w", i+1, b.plain, diffIDs[i], ErrCorrupt)
+		case b.diffIDErr != nil:
+			return fmt.Errorf("layer %d: %w: %w", i+1, ErrCorrupt, b.diffIDErr)
+		case b.diffID != diffIDs[i]:
+			return fmt.Errorf("layer %d is %s, the config says %s: %w", i+1, b.diffID, diffIDs[i], ErrCorrupt)
 		}
 	}
 	return nil
@@ -109,7 +109,7 @@ func (h *Hasher) HashPath(ctx context.Context, path, refName string, p Progress)
 	}
 	got, err := o.Image(ctx, refName)
 	if err != nil {
-		err = fmt.Errorf("reading %s: %w", path, named(err, path))
+		err = fmt.Errorf("reading %s: %w", path, withSourceName(err, path))
 	}
 	return got, errors.Join(err, o.close())
 }
@@ -151,7 +151,7 @@ func (h *Hasher) openTar(ctx context.Context, f *os.File, p Progress) (*Opened, 
 	if err != nil {
 		return nil, err
 	}
-	head := make([]byte, sniffed)
+	head := make([]byte, sniffLen)
 	if n, err := f.ReadAt(head, 0); info.Mode().IsRegular() && (err == nil || errors.Is(err, io.EOF)) {
 		if err := checkKind(head[:n]); err != nil {
 			return nil, err
@@ -232,7 +232,7 @@ func (o *Opened) names(p Passed) (all []string) {
 	}
 	if roots, err := readIndex(o); err == nil {
 		for _, d := range roots {
-			if n := nameFound(d.Annotations); d.Digest == p.Root.Digest && n.full != "" {
+			if n := nameInLayout(d.Annotations); d.Digest == p.Root.Digest && n.full != "" {
 				add(n.full)
 			}
 		}

@@ -23,7 +23,7 @@ type meter struct {
 	mu     sync.Mutex
 }
 
-func (m *meter) tell(item string, done, total int64) {
+func (m *meter) emit(item string, done, total int64) {
 	if m.report == nil {
 		return
 	}
@@ -38,13 +38,13 @@ func (m *meter) reader(ctx context.Context, item string, total int64, r io.Reade
 }
 
 type meterReader struct {
-	ctx         context.Context
-	m           *meter
-	r           io.Reader
-	item        string
-	total       int64
-	done, told  int64
-	wasFinished bool
+	ctx            context.Context
+	m              *meter
+	r              io.Reader
+	item           string
+	total          int64
+	done, reported int64
+	wasFinished    bool
 }
 
 func (r *meterReader) Read(p []byte) (int, error) {
@@ -53,9 +53,9 @@ func (r *meterReader) Read(p []byte) (int, error) {
 	}
 	n, err := r.r.Read(p)
 	r.done += int64(n)
-	if r.done-r.told >= progressStep && (r.total < 0 || r.done < r.total) {
-		r.told = r.done
-		r.m.tell(r.item, r.done, r.total)
+	if r.done-r.reported >= progressStep && (r.total < 0 || r.done < r.total) {
+		r.reported = r.done
+		r.m.emit(r.item, r.done, r.total)
 	}
 	return n, err
 }
@@ -67,6 +67,6 @@ func (r *meterReader) finish() {
 	}
 	if !r.wasFinished {
 		r.wasFinished = true
-		r.m.tell(r.item, r.total, r.total)
+		r.m.emit(r.item, r.total, r.total)
 	}
 }

@@ -24,7 +24,7 @@ const (
 func ReadLayout(ctx context.Context, dir, refName string, dst Blobs, p Progress) (image.Descriptor, error) {
 	d, err := read(ctx, dir, refName, dst, p)
 	if err != nil {
-		return image.Descriptor{}, fmt.Errorf("reading layout %s: %w", dir, named(err, "oci:"+dir))
+		return image.Descriptor{}, fmt.Errorf("reading layout %s: %w", dir, withSourceName(err, "oci:"+dir))
 	}
 	return d, nil
 }
@@ -52,8 +52,8 @@ func unreadable(err error) error {
 	return err
 }
 
-// named puts the source before the names that an error lists.
-func named(err error, source string) error {
+// withSourceName puts the source before the names that an error lists.
+func withSourceName(err error, source string) error {
 	err = unreadable(err)
 	var s *selectionError
 	if errors.As(err, &s) {
@@ -91,7 +91,7 @@ func readDir(ctx context.Context, dir, refName string, dst Blobs, p Progress) (i
 func ReadArchive(ctx context.Context, path, refName string, dst Blobs, p Progress) (image.Descriptor, error) {
 	d, err := read(ctx, path, refName, dst, p)
 	if err != nil {
-		return image.Descriptor{}, fmt.Errorf("reading archive %s: %w", path, named(err, "docker-archive:"+path))
+		return image.Descriptor{}, fmt.Errorf("reading archive %s: %w", path, withSourceName(err, "docker-archive:"+path))
 	}
 	return d, nil
 }
@@ -106,7 +106,7 @@ func readArchive(ctx context.Context, path, refName string, dst Blobs, p Progres
 	if err != nil {
 		return image.Descriptor{}, err
 	}
-	head := make([]byte, headed)
+	head := make([]byte, magicLen)
 	if fi.Mode().IsRegular() {
 		n, err := f.ReadAt(head, 0)
 		if err != nil && !errors.Is(err, io.EOF) {

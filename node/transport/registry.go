@@ -81,10 +81,10 @@ func readRegistry(ctx context.Context, ref string, o RegistryOptions, dst Blobs,
 	}
 	c, done := o.client(of.Host)
 	defer func() { err = errors.Join(err, done()) }()
-	r := &remoteRepo{c: c, ref: of, known: map[digest.Digest][]byte{}}
+	r := &remoteRepo{c: c, ref: of, documents: map[digest.Digest][]byte{}}
 	root, err := r.root(ctx)
 	var clear tls.RecordHeaderError
-	if errors.As(err, &clear) && isNear(of.Host) {
+	if errors.As(err, &clear) && isPrivateRegistry(of.Host) {
 		r.c = c.Insecurely(of.Host, true) // no password is told in the clear unasked
 		defer func() { err = errors.Join(err, r.c.Close()) }()
 		root, err = r.root(ctx)
@@ -108,8 +108,8 @@ func readRegistry(ctx context.Context, ref string, o RegistryOptions, dst Blobs,
 	return img.Root, attachAll(ctx, r, img, dst, m, *o.Attach)
 }
 
-// isNear tells whether a registry is one of a private network, which may lack TLS.
-func isNear(host string) bool {
+// isPrivateRegistry tells whether a registry is one of a private network, which may lack TLS.
+func isPrivateRegistry(host string) bool {
 	r, err := name.NewRegistry(host)
 	return err == nil && r.Scheme() == "http"
 }
@@ -132,9 +132,9 @@ type remoteRepo struct {
 	c   *upstream.Client
 	ref upstream.Ref
 	mu  sync.Mutex
-	// known holds what document read, as the walk and the copy both ask and
+	// documents holds what document read, as the walk and the copy both ask and
 	// some registries count. The walk bounds it to image.MaxDocuments.
-	known map[digest.Digest][]byte
+	documents map[digest.Digest][]byte
 }
 
 // root asks for the document that a tag or digest means. What comes under a
@@ -142,26 +142,26 @@ type remoteRepo struct {
 func (r *remoteRepo) root(ctx context.Context) (image.Descriptor, error) {
 	d, b, err := r.manifest(ctx, r.ref)
 	if err == nil {
-		r.keep(d.Digest, b)
+		r.cacheDocument(d.Digest, b)
 	}
 	return d, err
 }
 
-// maxLimited is how long a limit of the registry is waited for: a minute is usual, and
+// maxRateLimitWait is how long a limit of the registry is waited for: a minute is usual, and
 // nobody wants to begin a large image again.
-const maxLimited = 90 * time.Second
+const maxRateLimitWait = 90 * time.Second
 
 func (r *remoteRepo) manifest(ctx context.Context, ref upstream.Ref) (d image.Descriptor, b []byte, err error) {
-	err = r.patiently(ctx, func() error {
+	err = r.retryRateLimited(ctx, func() error {
 		d, b, err = r.c.Manifest(ctx, ref)
 		return err
 	})
 	return d, b, err
 }
 
-// patiently asks again when the registry wants to be asked later, if that is soon.
-func (r *remoteRepo) patiently(ctx context.Context, ask func() error) error {
-	for deadline := time.Now().Add(maxLimited); ; {
+// retryRateLimited asks again when the registry wants to be asked later, if that is soon.
+func (r *remoteRepo) retryRateLimited(ctx context.Context, ask func() error) error {
+	for deadline := time.Now().Add(maxRateLimitWait); ; {
 		err := ask()
 		var later *upstream.RateError
 		if !errors.As(err, &later) || later.Until.After(deadline) {
@@ -177,27 +177,27 @@ func (r *remoteRepo) patiently(ctx context.Context, ask func() error) error {
 
 // document reads an index, a manifest or a config.
 func (r *remoteRepo) document(ctx context.Context, d image.Descriptor) ([]byte, error) {
-	if b := r.recall(d.Digest); b != nil {
+	if b := r.cachedDocument(d.Digest); b != nil {
 		return b, nil
 	}
 	b, err := r.request(ctx, d)
 	if err != nil {
 		return nil, err
 	}
-	r.keep(d.Digest, b)
+	r.cacheDocument(d.Digest, b)
 	return b, nil
 }
 
-func (r *remoteRepo) keep(d digest.Digest, b []byte) {
+func (r *remoteRepo) cacheDocument(d digest.Digest, b []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.known[d] = b
+	r.documents[d] = b
 }
 
-func (r *remoteRepo) recall(d digest.Digest) []byte {
+func (r *remoteRepo) cachedDocument(d digest.Digest) []byte {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.known[d]
+	return r.documents[d]
 }
 
 func (r *remoteRepo) request(ctx context.Context, d image.Descriptor) ([]byte, error) {
@@ -213,7 +213,7 @@ func (r *remoteRepo) request(ctx context.Context, d image.Descriptor) ([]byte, e
 // open gives a blob of the image. Its request is made at the first read, so
 // that what the store has already costs none.
 func (r *remoteRepo) open(ctx context.Context, d image.Descriptor) (io.ReadCloser, error) {
-	if b := r.recall(d.Digest); b != nil {
+	if b := r.cachedDocument(d.Digest); b != nil {
 		return io.NopCloser(bytes.NewReader(b)), nil
 	}
 	return r.blob(ctx, d), nil
@@ -225,21 +225,21 @@ func (r *remoteRepo) blob(ctx context.Context, d image.Descriptor) io.ReadCloser
 
 // blobReader reads a blob, and goes on where the registry broke off.
 type blobReader struct {
-	ctx   context.Context
-	r     *remoteRepo
-	d     image.Descriptor
-	at    int64
-	tries int
-	part  io.ReadCloser // from at on; nil: to be asked for
+	ctx    context.Context
+	r      *remoteRepo
+	d      image.Descriptor
+	offset int64
+	tries  int
+	body   io.ReadCloser // from at on; nil: to be asked for
 }
 
-// maxBreaks is how often in a row a registry may break off without a byte.
-const maxBreaks = 4
+// maxResumeAttempts is how often in a row a registry may break off without a byte.
+const maxResumeAttempts = 4
 
 func (b *blobReader) Read(p []byte) (int, error) {
-	for b.at < b.d.Size {
+	for b.offset < b.d.Size {
 		n, err := b.read(p)
-		if b.at += int64(n); n > 0 {
+		if b.offset += int64(n); n > 0 {
 			b.tries = 0
 			return n, nil
 		}
@@ -248,7 +248,7 @@ func (b *blobReader) Read(p []byte) (int, error) {
 		}
 		b.tries++
 		final := errors.Is(err, upstream.ErrNotFound) || errors.Is(err, upstream.ErrDenied) || errors.Is(err, upstream.ErrRateLimited)
-		if final || b.tries >= maxBreaks || b.ctx.Err() != nil {
+		if final || b.tries >= maxResumeAttempts || b.ctx.Err() != nil {
 			return 0, err
 		}
 		if err := b.Close(); err != nil {
@@ -260,25 +260,25 @@ func (b *blobReader) Read(p []byte) (int, error) {
 }
 
 func (b *blobReader) read(p []byte) (n int, err error) {
-	if b.part == nil {
-		err = b.r.patiently(b.ctx, func() error {
-			b.part, err = b.r.c.Blob(b.ctx, b.r.ref, b.d.Digest, b.at, b.d.Size)
+	if b.body == nil {
+		err = b.r.retryRateLimited(b.ctx, func() error {
+			b.body, err = b.r.c.Blob(b.ctx, b.r.ref, b.d.Digest, b.offset, b.d.Size)
 			return err
 		})
 		if err != nil {
-			b.part = nil
+			b.body = nil
 			return 0, err
 		}
 	}
-	return b.part.Read(p)
+	return b.body.Read(p)
 }
 
 func (b *blobReader) Close() error {
-	if b.part == nil {
+	if b.body == nil {
 		return nil
 	}
-	part := b.part
-	b.part = nil
+	part := b.body
+	b.body = nil
 	return part.Close()
 }
 

@@ -31,7 +31,7 @@ func (a *Relayed) End() error { return a.tar.Close() }
 // looked at here; what follows the end is read and not passed on. Whether the images are
 // whole is for the Engine to say.
 func Relay(ctx context.Context, r io.Reader, w io.Writer) (*Relayed, error) {
-	l := &relay{tar: tar.NewWriter(w), buffer: make([]byte, copyBuffer), said: map[string][]byte{}}
+	l := &relay{tar: tar.NewWriter(w), buffer: make([]byte, copyBuffer), documents: map[string][]byte{}}
 	if err := l.copy(ctx, r); err != nil {
 		return nil, fmt.Errorf("reading archive: %w", err)
 	}
@@ -43,10 +43,10 @@ func Relay(ctx context.Context, r io.Reader, w io.Writer) (*Relayed, error) {
 }
 
 type relay struct {
-	tar    *tar.Writer
-	buffer []byte
-	said   map[string][]byte // the documents that name images
-	holes  int64
+	tar       *tar.Writer
+	buffer    []byte
+	documents map[string][]byte // the documents that name images
+	holes     int64
 }
 
 // namesImages tells whether a file says what images are called.
@@ -70,13 +70,13 @@ func (l *relay) copy(ctx context.Context, r io.Reader) error {
 		if n >= maxTarEntries {
 			return fmt.Errorf("more than %d files: %w", maxTarEntries, image.ErrTooLarge)
 		}
-		if h.Typeflag == tar.TypeXGlobalHeader || isCompanion(h.Name) {
+		if h.Typeflag == tar.TypeXGlobalHeader || isAppleDouble(h.Name) {
 			continue
 		}
 		if err := l.header(h); err != nil {
 			return err
 		}
-		if err := t.add(h, tr, l.keep); err != nil {
+		if err := t.add(h, tr, l.copyFile); err != nil {
 			return badTar(ctx, err)
 		}
 	}
@@ -113,8 +113,8 @@ func (l *relay) header(h *tar.Header) error {
 	return l.tar.WriteHeader(plain)
 }
 
-// keep copies a file, and remembers it where it names images.
-func (l *relay) keep(name string, h *tar.Header, tr io.Reader) (tarEntry, error) {
+// copyFile copies a file, and remembers it where it names images.
+func (l *relay) copyFile(name string, h *tar.Header, tr io.Reader) (tarEntry, error) {
 	if !namesImages(name) {
 		_, err := io.CopyBuffer(struct{ io.Writer }{l.tar}, struct{ io.Reader }{tr}, l.buffer)
 		return tarEntry{size: h.Size}, err
@@ -123,14 +123,14 @@ func (l *relay) keep(name string, h *tar.Header, tr io.Reader) (tarEntry, error)
 	if err != nil {
 		return tarEntry{}, fmt.Errorf("reading %s: %w", name, err)
 	}
-	l.said[name] = b
+	l.documents[name] = b
 	_, err = l.tar.Write(b)
 	return tarEntry{size: h.Size, content: func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(b)), nil }}, err
 }
 
 // names collects what the documents call the images.
 func (l *relay) names() (all []string, err error) {
-	if b, ok := l.said[archiveFile]; ok {
+	if b, ok := l.documents[archiveFile]; ok {
 		items, err := parseArchive(b)
 		if err != nil {
 			return nil, fmt.Errorf("reading %s: %w", archiveFile, err)
@@ -139,18 +139,18 @@ func (l *relay) names() (all []string, err error) {
 			all = append(all, it.RepoTags...)
 		}
 	}
-	if b, ok := l.said[indexFile]; ok {
+	if b, ok := l.documents[indexFile]; ok {
 		var index ocispec.Index
 		if err := decodeJSON(b, &index); err != nil {
 			return nil, fmt.Errorf("reading %s: %w: %w", indexFile, ErrBadArchive, err)
 		}
 		for _, d := range index.Manifests {
-			if n := nameFound(d.Annotations); n != (naming{}) {
+			if n := nameInLayout(d.Annotations); n != (imageName{}) {
 				all = append(all, n.short())
 			}
 		}
 	}
-	if b, ok := l.said[legacyFile]; ok {
+	if b, ok := l.documents[legacyFile]; ok {
 		var repositories map[string]map[string]string
 		if err := decodeJSON(b, &repositories); err != nil {
 			return nil, fmt.Errorf("reading %s: %w: %w", legacyFile, ErrBadArchive, err)

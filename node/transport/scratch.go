@@ -17,8 +17,8 @@ import (
 // its size without content.
 type Scratch struct{ dir string }
 
-// kept is how many bytes of each blob a Scratch keeps.
-const kept = image.MaxManifest * 2
+// scratchPrefixSize is how many bytes of each blob a Scratch keeps.
+const scratchPrefixSize = image.MaxManifest * 2
 
 // NewScratch makes one. Close removes it.
 func NewScratch() (*Scratch, error) {
@@ -74,8 +74,8 @@ func (s *Scratch) Ingest(ctx context.Context, alg digest.Algorithm, r io.Reader)
 	defer os.Remove(f.Name()) // where it did not get its name
 	defer f.Close()
 	sum := alg.Digester()
-	n, err = copyAll(io.MultiWriter(sum.Hash(), f), io.LimitReader(r, kept))
-	if err == nil && n == kept {
+	n, err = copyAll(io.MultiWriter(sum.Hash(), f), io.LimitReader(r, scratchPrefixSize))
+	if err == nil && n == scratchPrefixSize {
 		var more int64
 		more, err = copyAll(sum.Hash(), r)
 		n += more

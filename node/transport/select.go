@@ -39,16 +39,16 @@ func fullName(s string) string {
 	return n.String()
 }
 
-// placeName is how skopeo names the image at a place, the first being @0.
-func placeName(i int) string { return "@" + strconv.Itoa(i) }
+// positionName is how skopeo names the image at a place, the first being @0.
+func positionName(i int) string { return "@" + strconv.Itoa(i) }
 
-func isPlace(ref string) bool { return strings.HasPrefix(ref, "@") }
+func isPosition(ref string) bool { return strings.HasPrefix(ref, "@") }
 
 // entry is an image of a source, as it can be chosen.
 type entry struct {
-	place int      // in the source, where others may not count
-	id    string   // equal where two names mean one image
-	names []string // the first is shown; the place, where it has none
+	position int      // in the source, where others may not count
+	id       string   // equal where two names mean one image
+	names    []string // the first is shown; the place, where it has none
 }
 
 // choose gives the index of the one image that ref means: by name, by place, or
@@ -57,7 +57,7 @@ func choose(all []entry, ref string) (int, error) {
 	for _, same := range []func(a, b string) bool{sameName, localName} {
 		var found []int
 		for i, e := range all {
-			means := ref == "" || ref == placeName(e.place) || slices.ContainsFunc(e.names, func(n string) bool { return same(n, ref) })
+			means := ref == "" || ref == positionName(e.position) || slices.ContainsFunc(e.names, func(n string) bool { return same(n, ref) })
 			if means && !slices.ContainsFunc(found, func(j int) bool { return all[j].id == e.id }) {
 				found = append(found, i)
 			}
@@ -85,12 +85,12 @@ func choose(all []entry, ref string) (int, error) {
 func choices(all []entry, found []int) []string {
 	var names []string
 	for _, i := range found {
-		name := placeName(all[i].place)
+		name := positionName(all[i].position)
 		if len(all[i].names) > 0 {
 			name = all[i].names[0]
 		}
 		if j := slices.Index(names, name); j >= 0 && all[found[j]].id != all[i].id {
-			names[j], name = placeName(all[found[j]].place), placeName(all[i].place)
+			names[j], name = positionName(all[found[j]].position), positionName(all[i].position)
 		}
 		names = append(names, name)
 	}
@@ -114,7 +114,7 @@ func (e *selectionError) Error() string {
 			has = append(has, fmt.Sprintf("and %d more", len(e.names)-i))
 			break
 		}
-		has = append(has, plainly(e.from+name))
+		has = append(has, quoteIfNeeded(e.from+name))
 	}
 	text := "choose one of "
 	if e.ref != "" {
@@ -126,8 +126,8 @@ func (e *selectionError) Error() string {
 	return e.err.Error() + ": " + text + strings.Join(has, ", ")
 }
 
-// plainly gives text that a person can paste, in quotes only where it must be.
-func plainly(s string) string {
+// quoteIfNeeded gives text that a person can paste, in quotes only where it must be.
+func quoteIfNeeded(s string) string {
 	odd := func(r rune) bool { return !unicode.IsPrint(r) || strings.ContainsRune(" \"'`\\$&;<>|*?()", r) }
 	if len(s) < 1000 && !strings.ContainsFunc(s, odd) {
 		return s
@@ -139,7 +139,7 @@ func plainly(s string) string {
 // tag, a digest, a place, or nothing when there is only one image. What
 // BuildKit says of an image is none, and neither is what refers to one.
 func selectRoot(all []image.Descriptor, ref string) (image.Descriptor, error) {
-	isImage := func(d image.Descriptor) bool { return !isAttestation(d) && !isBeside(d) }
+	isImage := func(d image.Descriptor) bool { return !isAttestation(d) && !isAttachment(d) }
 	onlyImages := ref == "" && slices.ContainsFunc(all, isImage)
 	var entries []entry
 	for i, d := range all {
@@ -149,7 +149,7 @@ func selectRoot(all []image.Descriptor, ref string) (image.Descriptor, error) {
 		if onlyImages && !isImage(d) {
 			continue
 		}
-		e := entry{place: i, id: d.Digest.String()}
+		e := entry{position: i, id: d.Digest.String()}
 		for _, key := range []string{annotationName, ocispec.AnnotationRefName} {
 			if s := d.Annotations[key]; s != "" {
 				e.names = append(e.names, s)
@@ -161,7 +161,7 @@ func selectRoot(all []image.Descriptor, ref string) (image.Descriptor, error) {
 	if err != nil {
 		return image.Descriptor{}, err
 	}
-	return all[entries[i].place], nil
+	return all[entries[i].position], nil
 }
 
 // selectItem picks the image of a manifest.json that ref means, or the only one.
@@ -171,7 +171,7 @@ func selectItem(items []archiveItem, ref string) (archiveItem, error) {
 		if ref != "" && it.configDigest() == digest.Digest(ref) {
 			return it, nil
 		}
-		entries = append(entries, entry{place: i, id: it.Config, names: it.RepoTags})
+		entries = append(entries, entry{position: i, id: it.Config, names: it.RepoTags})
 	}
 	i, err := choose(entries, ref)
 	if err != nil {

@@ -15,9 +15,9 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// maxLoose bounds the bytes of the small files that a stream keeps in memory:
+// maxBuffered bounds the bytes of the small files that a stream keeps in memory:
 // configs, and legacy metadata before manifest.json tells which of them matter.
-const maxLoose = 64 << 20
+const maxBuffered = 64 << 20
 
 // storeStream reads a tar, compressed or not, that passes by once. Blobs and
 // layers go straight into dst; small files stay in memory. What the tar holds
@@ -28,7 +28,7 @@ func storeStream(ctx context.Context, r io.Reader, dst Blobs, m *meter) (tarTree
 		return nil, err
 	}
 	defer plain.Close()
-	s := &streamKeeper{dst: dst, m: m}
+	s := &streamSink{dst: dst, m: m}
 	return scanTar(ctx, plain, func(name string, h *tar.Header, tr io.Reader) (tarEntry, error) {
 		if isSparse(h) {
 			// Holes have no bytes in the archive, which bound nothing then.
@@ -36,14 +36,14 @@ func storeStream(ctx context.Context, r io.Reader, dst Blobs, m *meter) (tarTree
 				return tarEntry{}, fmt.Errorf("sparse files of more than %d bytes: %w", freeExpansion, image.ErrTooLarge)
 			}
 		}
-		return s.keep(ctx, name, tr, h.Size)
+		return s.add(ctx, name, tr, h.Size)
 	})
 }
 
 // Unpacked undoes the compression of an archive, and tells whether it had any.
 func Unpacked(r io.Reader) (plain io.ReadCloser, compressed bool, err error) {
 	br := bufio.NewReaderSize(r, copyBuffer)
-	head, err := br.Peek(headed)
+	head, err := br.Peek(magicLen)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, false, err
 	}
@@ -55,14 +55,14 @@ func Unpacked(r io.Reader) (plain io.ReadCloser, compressed bool, err error) {
 	return plain, how != uncompressed, err
 }
 
-type streamKeeper struct {
-	dst   Blobs
-	m     *meter
-	loose int64
-	holes int64 // bytes of sparse files
+type streamSink struct {
+	dst      Blobs
+	m        *meter
+	buffered int64
+	holes    int64 // bytes of sparse files
 }
 
-func (s *streamKeeper) keep(ctx context.Context, name string, tr io.Reader, size int64) (tarEntry, error) {
+func (s *streamSink) add(ctx context.Context, name string, tr io.Reader, size int64) (tarEntry, error) {
 	if d, ok := blobName(name); ok {
 		r := s.m.reader(ctx, d.String(), size, tr)
 		if err := s.dst.Put(ctx, d, size, r); err != nil {
@@ -80,8 +80,8 @@ func (s *streamKeeper) keep(ctx context.Context, name string, tr io.Reader, size
 		r.finish()
 		return s.stored(d, n), nil
 	}
-	if s.loose += size; s.loose > maxLoose {
-		return tarEntry{}, fmt.Errorf("small files of more than %d bytes%s: %w", maxLoose, notSaved, image.ErrTooLarge)
+	if s.buffered += size; s.buffered > maxBuffered {
+		return tarEntry{}, fmt.Errorf("small files of more than %d bytes%s: %w", maxBuffered, notSaved, image.ErrTooLarge)
 	}
 	b, err := readDocument(tr, size)
 	if err != nil {
@@ -92,7 +92,7 @@ func (s *streamKeeper) keep(ctx context.Context, name string, tr io.Reader, size
 	}}, nil
 }
 
-func (s *streamKeeper) stored(d digest.Digest, size int64) tarEntry {
+func (s *streamSink) stored(d digest.Digest, size int64) tarEntry {
 	return tarEntry{size: size, stored: d, content: func() (io.ReadCloser, error) { return s.dst.Open(d) }}
 }
 

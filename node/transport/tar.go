@@ -72,14 +72,14 @@ func (t tarTree) top() tree {
 	if len(dirs) != 1 {
 		return t
 	}
-	return below{t, dirs[0]}
+	return subTree{t, dirs[0]}
 }
 
-// keeper is called for every regular file, while tr stands at its content.
-type keeper func(name string, h *tar.Header, tr io.Reader) (tarEntry, error)
+// tarFileFunc is called for every regular file, while tr stands at its content.
+type tarFileFunc func(name string, h *tar.Header, tr io.Reader) (tarEntry, error)
 
 // scanTar reads r to its end and lists its files.
-func scanTar(ctx context.Context, r io.Reader, keep keeper) (tarTree, error) {
+func scanTar(ctx context.Context, r io.Reader, keep tarFileFunc) (tarTree, error) {
 	t := make(tarTree)
 	tr := tar.NewReader(r)
 	for n := 0; ; n++ {
@@ -102,8 +102,8 @@ func scanTar(ctx context.Context, r io.Reader, keep keeper) (tarTree, error) {
 	}
 }
 
-func (t tarTree) add(h *tar.Header, tr io.Reader, keep keeper) error {
-	if h.Typeflag == tar.TypeXGlobalHeader || isCompanion(h.Name) {
+func (t tarTree) add(h *tar.Header, tr io.Reader, keep tarFileFunc) error {
+	if h.Typeflag == tar.TypeXGlobalHeader || isAppleDouble(h.Name) {
 		return nil
 	}
 	name, err := cleanName(h.Name)
@@ -266,14 +266,14 @@ func indexTar(ctx context.Context, ra io.ReaderAt, size int64) (tarTree, error) 
 	})
 }
 
-// isCompanion knows what macOS writes beside each file, with that file's attributes.
-func isCompanion(name string) bool { return strings.HasPrefix(path.Base(name), "._") }
+// isAppleDouble knows what macOS writes beside each file, with that file's attributes.
+func isAppleDouble(name string) bool { return strings.HasPrefix(path.Base(name), "._") }
 
-// headed is how many bytes checkKind wants to see.
-const headed = 64
+// magicLen is how many bytes checkKind wants to see.
+const magicLen = 64
 
-// others are files that are often taken for an archive, by how they begin, and what helps.
-var others = []struct{ begins, is string }{
+// otherFileTypes are files that are often taken for an archive, by how they begin, and what helps.
+var otherFileTypes = []struct{ begins, is string }{
 	{"PK\x03\x04", "it is a zip file: unzip it first, and use its content"},
 	{"<!doctype html", "it is a web page instead of the file: download it again from the address of the file itself"},
 	{"<html", "it is a web page instead of the file: download it again from the address of the file itself"},
@@ -288,7 +288,7 @@ func checkKind(head []byte) error {
 		return fmt.Errorf("it is empty, so the program that wrote it probably failed: %w", ErrBadArchive)
 	}
 	text := strings.ToLower(strings.TrimLeft(strings.TrimPrefix(string(head), "\ufeff"), " \t\r\n"))
-	for _, o := range others {
+	for _, o := range otherFileTypes {
 		if strings.HasPrefix(text, strings.ToLower(o.begins)) {
 			return fmt.Errorf("%s: %w", o.is, ErrBadArchive)
 		}

@@ -53,13 +53,13 @@ func (t dirTree) open(name string) (file, error) {
 	return file{ReadCloser: f, size: fi.Size()}, nil
 }
 
-// below is a part of a tree: what is in a directory.
-type below struct {
+// subTree is a part of a tree: what is in a directory.
+type subTree struct {
 	tree
 	dir string
 }
 
-func (t below) open(name string) (file, error) { return t.tree.open(t.dir + "/" + name) }
+func (t subTree) open(name string) (file, error) { return t.tree.open(t.dir + "/" + name) }
 
 // readFile reads a small file whole.
 func readFile(t tree, name string) ([]byte, error) {

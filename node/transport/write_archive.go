@@ -46,21 +46,21 @@ func WriteNamedArchive(ctx context.Context, w io.Writer, root image.Descriptor, 
 	return archiveAs(ctx, w, root, nameAsChosen(refName), platform, src, p, nil)
 }
 
-// instead describes to Docker an image of which layers are elsewhere; nil: it is not told.
-type instead func(c *container, n naming) *dockerPart
+// foreignLayersFunc describes to Docker an image of which layers are elsewhere; nil: it is not told.
+type foreignLayersFunc func(c *runnableImage, n imageName) *dockerEntry
 
-func withoutLayers(c *container, n naming) *dockerPart {
-	return &dockerPart{dockerItem: dockerItem{Config: blobPath(c.Config.Digest), RepoTags: n.repoTags(), Layers: []string{}}}
+func withoutLayers(c *runnableImage, n imageName) *dockerEntry {
+	return &dockerEntry{dockerItem: dockerItem{Config: blobPath(c.Config.Digest), RepoTags: n.repoTags(), Layers: []string{}}}
 }
 
-func archiveAs(ctx context.Context, w io.Writer, root image.Descriptor, n naming, platform *ocispec.Platform, src Source, p Progress, elsewhere instead) error {
+func archiveAs(ctx context.Context, w io.Writer, root image.Descriptor, n imageName, platform *ocispec.Platform, src Source, p Progress, elsewhere foreignLayersFunc) error {
 	if err := writeArchive(ctx, w, root, n, platform, src, &meter{report: p}, elsewhere); err != nil {
 		return fmt.Errorf("writing archive of %s: %w", root.Digest, err)
 	}
 	return nil
 }
 
-func writeArchive(ctx context.Context, w io.Writer, root image.Descriptor, n naming, platform *ocispec.Platform, src Source, m *meter, elsewhere instead) error {
+func writeArchive(ctx context.Context, w io.Writer, root image.Descriptor, n imageName, platform *ocispec.Platform, src Source, m *meter, elsewhere foreignLayersFunc) error {
 	img, err := image.Walk(ctx, root, Documents(src))
 	if err != nil {
 		return err
@@ -90,7 +90,7 @@ func writeArchive(ctx context.Context, w io.Writer, root image.Descriptor, n nam
 			return err
 		}
 	}
-	if err := docker.rest(ctx, a, src, m); err != nil {
+	if err := docker.writeExtraLayers(ctx, a, src, m); err != nil {
 		return err
 	}
 	if p, ok := src.(Arriving); ok {
@@ -108,17 +108,17 @@ type dockerItem struct {
 	Layers   []string
 }
 
-// dockerPart is what manifest.json says, and the layers that it needs besides the blobs
+// dockerEntry is what manifest.json says, and the layers that it needs besides the blobs
 // of the image.
-type dockerPart struct {
+type dockerEntry struct {
 	dockerItem
-	twins   []zstdTwin
-	foreign []image.Descriptor
+	zstdLayers []zstdLayer
+	foreign    []image.Descriptor
 }
 
 // describeForDocker makes the entry of manifest.json. It is nil for what is not an image
 // of a container; where the archive is for Docker alone, and so elsewhere is given, that is ErrArtifact.
-func describeForDocker(ctx context.Context, img *image.Image, n naming, platform *ocispec.Platform, src Source, elsewhere instead) (*dockerPart, error) {
+func describeForDocker(ctx context.Context, img *image.Image, n imageName, platform *ocispec.Platform, src Source, elsewhere foreignLayersFunc) (*dockerEntry, error) {
 	m, err := selectPlatform(ctx, img.Root, platform, Documents(src))
 	if err != nil {
 		switch {
@@ -130,7 +130,7 @@ func describeForDocker(ctx context.Context, img *image.Image, n naming, platform
 		}
 		return nil, err
 	}
-	c, err := readContainer(ctx, m, src)
+	c, err := readRunnableImage(ctx, m, src)
 	switch {
 	case errors.Is(err, ErrElsewhere) && elsewhere != nil:
 		return elsewhere(c, n), nil
@@ -142,12 +142,12 @@ func describeForDocker(ctx context.Context, img *image.Image, n naming, platform
 	if err != nil {
 		return nil, err
 	}
-	p := &dockerPart{dockerItem: dockerItem{Config: blobPath(c.Config.Digest), RepoTags: n.repoTags(), Layers: make([]string, 0, len(c.Layers))}}
+	p := &dockerEntry{dockerItem: dockerItem{Config: blobPath(c.Config.Digest), RepoTags: n.repoTags(), Layers: make([]string, 0, len(c.Layers))}}
 	for i, layer := range c.Layers {
 		name := blobPath(layer.Digest)
 		switch {
 		case isZstd(layer.MediaType):
-			p.twins = append(p.twins, zstdTwin{layer: layer, diffID: c.diffIDs[i]})
+			p.zstdLayers = append(p.zstdLayers, zstdLayer{layer: layer, diffID: c.diffIDs[i]})
 			name = blobPath(c.diffIDs[i])
 		case image.IsForeign(layer.MediaType):
 			p.foreign = append(p.foreign, layer)
@@ -157,8 +157,8 @@ func describeForDocker(ctx context.Context, img *image.Image, n naming, platform
 	return p, nil
 }
 
-// rest writes those layers.
-func (p *dockerPart) rest(ctx context.Context, a *archiveWriter, src Source, m *meter) error {
+// writeExtraLayers writes those layers.
+func (p *dockerEntry) writeExtraLayers(ctx context.Context, a *archiveWriter, src Source, m *meter) error {
 	if p == nil {
 		return nil
 	}
@@ -170,16 +170,16 @@ func (p *dockerPart) rest(ctx context.Context, a *archiveWriter, src Source, m *
 			return err
 		}
 	}
-	for _, t := range p.twins {
-		if err := a.twin(ctx, src, t); err != nil {
+	for _, t := range p.zstdLayers {
+		if err := a.decompressedLayer(ctx, src, t); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// container is the manifest of an image that can be run.
-type container struct {
+// runnableImage is the manifest of an image that can be run.
+type runnableImage struct {
 	*image.Document
 	diffIDs []digest.Digest // of the layers, in their order
 }
@@ -192,16 +192,16 @@ func Loadable(ctx context.Context, root image.Descriptor, platform *ocispec.Plat
 	if err != nil {
 		return manifest, config, err
 	}
-	c, err := readContainer(ctx, manifest, src)
+	c, err := readRunnableImage(ctx, manifest, src)
 	if err != nil {
 		return manifest, config, err
 	}
 	return manifest, *c.Config, nil
 }
 
-// readContainer reads the manifest and config of an image that can be run. It gives them
+// readRunnableImage reads the manifest and config of an image that can be run. It gives them
 // also beside ErrElsewhere.
-func readContainer(ctx context.Context, m image.Descriptor, src Source) (*container, error) {
+func readRunnableImage(ctx context.Context, m image.Descriptor, src Source) (*runnableImage, error) {
 	doc, err := readManifest(ctx, m, Documents(src))
 	if err != nil {
 		return nil, err
@@ -225,10 +225,10 @@ func readContainer(ctx context.Context, m image.Descriptor, src Source) (*contai
 			continue
 		}
 		if _, err := src.Stat(l.Digest); err != nil {
-			return &container{doc, diffIDs}, fmt.Errorf("layer %s: %w", l.Digest, ErrElsewhere)
+			return &runnableImage{doc, diffIDs}, fmt.Errorf("layer %s: %w", l.Digest, ErrElsewhere)
 		}
 	}
-	return &container{doc, diffIDs}, nil
+	return &runnableImage{doc, diffIDs}, nil
 }
 
 // selectPlatform finds the manifest for a platform: exactly the one given or,
@@ -298,9 +298,9 @@ func (a *archiveWriter) blob(ctx context.Context, src Source, d image.Descriptor
 	return copyVerified(ctx, a.tar, src, d, m)
 }
 
-// twin writes a zstd layer decompressed. It is decompressed twice, since the
+// decompressedLayer writes a zstd layer decompressed. It is decompressed twice, since the
 // size stands before the content in a tar.
-func (a *archiveWriter) twin(ctx context.Context, src Source, t zstdTwin) error {
+func (a *archiveWriter) decompressedLayer(ctx context.Context, src Source, t zstdLayer) error {
 	name := blobPath(t.diffID)
 	if a.written[name] {
 		return nil

@@ -40,14 +40,14 @@ func isTorrentDir(dir string, root image.Descriptor) bool {
 	return filepath.Base(dir) == image.LayoutName(root.Digest)
 }
 
-func addToLayout(ctx context.Context, dir string, root image.Descriptor, n naming, chosen bool, src Source, p Progress) error {
+func addToLayout(ctx context.Context, dir string, root image.Descriptor, n imageName, chosen bool, src Source, p Progress) error {
 	if err := writeLayout(ctx, dir, root, n, chosen, src, &meter{report: p}); err != nil {
 		return fmt.Errorf("writing layout %s: %w", dir, err)
 	}
 	return nil
 }
 
-func writeLayout(ctx context.Context, dir string, root image.Descriptor, n naming, chosen bool, src Source, m *meter) (err error) {
+func writeLayout(ctx context.Context, dir string, root image.Descriptor, n imageName, chosen bool, src Source, m *meter) (err error) {
 	img, err := image.Walk(ctx, root, Documents(src))
 	if err != nil {
 		return err
@@ -64,8 +64,8 @@ func writeLayout(ctx context.Context, dir string, root image.Descriptor, n namin
 	if err != nil {
 		return err
 	}
-	if isTorrentDir(dir, root) && n == (naming{}) {
-		old.leaveOut(root.Digest) // as an earlier export named it
+	if isTorrentDir(dir, root) && n == (imageName{}) {
+		old.remove(root.Digest) // as an earlier export named it
 	}
 	for _, b := range img.Blobs {
 		if err := exportBlob(ctx, r, src, b.Descriptor, m); err != nil {
@@ -86,19 +86,19 @@ func writeLayout(ctx context.Context, dir string, root image.Descriptor, n namin
 // the name is hashed, as nobody else vouches for it.
 func exportBlob(ctx context.Context, r Dir, src Source, d image.Descriptor, m *meter) error {
 	name := blobPath(d.Digest)
-	same, err := holds(ctx, r, name, d)
+	same, err := hasBlob(ctx, r, name, d)
 	if err != nil {
 		return err
 	}
 	if same {
-		m.tell(d.Digest.String(), d.Size, d.Size)
+		m.emit(d.Digest.String(), d.Size, d.Size)
 		return nil
 	}
 	return r.Write(name, func(w io.Writer) error { return copyVerified(ctx, w, src, d, m) })
 }
 
-// holds tells whether the directory has blob d already.
-func holds(ctx context.Context, r Dir, name string, d image.Descriptor) (bool, error) {
+// hasBlob tells whether the directory has blob d already.
+func hasBlob(ctx context.Context, r Dir, name string, d image.Descriptor) (bool, error) {
 	f, err := dirTree{r}.open(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil

@@ -22,15 +22,15 @@ const (
 // isZstd tells by its media type whether a layer is compressed with zstd.
 func isZstd(mediaType string) bool { return strings.HasSuffix(mediaType, "zstd") }
 
-// zstdTwin is a zstd layer that is also needed decompressed.
-type zstdTwin struct {
+// zstdLayer is a zstd layer that is also needed decompressed.
+type zstdLayer struct {
 	layer  image.Descriptor
 	diffID digest.Digest
 }
 
 // copy writes the decompressed layer, tells its size, and fails if it is not
 // the one that the config names.
-func (t zstdTwin) copy(ctx context.Context, w io.Writer, src Source) (int64, error) {
+func (t zstdLayer) copy(ctx context.Context, w io.Writer, src Source) (int64, error) {
 	n, err := t.decompress(ctx, w, src)
 	if err != nil {
 		return 0, fmt.Errorf("decompressing %s: %w", t.layer.Digest, err)
@@ -38,7 +38,7 @@ func (t zstdTwin) copy(ctx context.Context, w io.Writer, src Source) (int64, err
 	return n, nil
 }
 
-func (t zstdTwin) decompress(ctx context.Context, w io.Writer, src Source) (int64, error) {
+func (t zstdLayer) decompress(ctx context.Context, w io.Writer, src Source) (int64, error) {
 	f, _, err := openBlob(src, t.layer)
 	if err != nil {
 		return 0, err

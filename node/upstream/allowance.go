@@ -26,45 +26,45 @@ type Allowance struct {
 
 // allowances are those of registries, with this node's logins and without.
 type allowances struct {
-	mu sync.Mutex
-	of map[allowed]Allowance
+	mu    sync.Mutex
+	byKey map[allowanceKey]Allowance
 }
 
-type allowed struct {
-	registry string
-	stranger bool
+type allowanceKey struct {
+	registry  string
+	anonymous bool
 }
 
 // maxAllowances bounds the registries remembered.
 const maxAllowances = 64
 
-// note reads what an answer says. A refusal says that there is nothing left.
-func (a *allowances) note(by allowed, res *http.Response, err error, now time.Time) {
+// record reads what an answer says. A refusal says that there is nothing left.
+func (a *allowances) record(by allowanceKey, res *http.Response, err error, now time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if errors.Is(err, ErrRateLimited) {
-		if was, ok := a.of[by]; ok {
+		if was, ok := a.byKey[by]; ok {
 			was.Remaining, was.Checked = 0, now
-			a.of[by] = was
+			a.byKey[by] = was
 		}
 		return
 	}
 	if res == nil {
 		return
 	}
-	left, window, ok := quantity(res.Header.Get("RateLimit-Remaining"))
-	limit, _, known := quantity(res.Header.Get("RateLimit-Limit"))
+	left, window, ok := parseRateHeader(res.Header.Get("RateLimit-Remaining"))
+	limit, _, known := parseRateHeader(res.Header.Get("RateLimit-Limit"))
 	if !ok || !known {
 		return
 	}
-	if a.of == nil || len(a.of) >= maxAllowances {
-		a.of = map[allowed]Allowance{}
+	if a.byKey == nil || len(a.byKey) >= maxAllowances {
+		a.byKey = map[allowanceKey]Allowance{}
 	}
-	a.of[by] = Allowance{by.registry, limit, left, window, now}
+	a.byKey[by] = Allowance{by.registry, limit, left, window, now}
 }
 
-// quantity reads "76;w=21600".
-func quantity(s string) (n int, window time.Duration, ok bool) {
+// parseRateHeader reads "76;w=21600".
+func parseRateHeader(s string) (n int, window time.Duration, ok bool) {
 	const most = 1 << 30
 	count, rest, _ := strings.Cut(s, ";")
 	n, err := strconv.Atoi(strings.TrimSpace(count))
@@ -86,7 +86,7 @@ func (c *Client) Allowances() []Allowance {
 	c.allowances.mu.Lock()
 	defer c.allowances.mu.Unlock()
 	least := map[string]Allowance{}
-	for by, a := range c.allowances.of {
+	for by, a := range c.allowances.byKey {
 		if age := now.Sub(a.Checked); a.Window > 0 && age > a.Window || age > 24*time.Hour {
 			continue
 		}

@@ -9,7 +9,7 @@ import (
 
 // Logins gives what docker login, podman login and their like left for a repository of
 // a registry, host[:port].
-func Logins() func(host, repo string) ([]login.Secret, error) { return new(login.Reader).Left }
+func Logins() func(host, repo string) ([]login.Secret, error) { return new(login.Reader).Lookup }
 
 // DockerCredentials gives the user and password that docker login left for a
 // registry, in its config.json or a credential helper. The user of an identity token
@@ -28,15 +28,15 @@ func DockerCredentials(host string) (user, password string) {
 	return left[0].User, left[0].Password
 }
 
-// explain tells what a token server says as if the registry said it. Only one that refuses a
+// tokenError tells what a token server says as if the registry said it. Only one that refuses a
 // login denies anything: others are out of order.
-func (s *site) explain(err error) error {
+func (s *hostClient) tokenError(err error) error {
 	var te *login.TokenError
 	if !errors.As(err, &te) {
 		return err
 	}
-	if r := refusal(te.Response); r != nil && !errors.Is(r, ErrNotFound) {
+	if r := errorFromResponse(te.Response); r != nil && !errors.Is(r, ErrNotFound) {
 		return fmt.Errorf("asking its token server: %w", r)
 	}
-	return &answerError{te.Response.StatusCode, fmt.Errorf("%w: %w", ErrUnreachable, err)}
+	return &statusError{te.Response.StatusCode, fmt.Errorf("%w: %w", ErrUnreachable, err)}
 }

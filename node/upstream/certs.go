@@ -70,8 +70,8 @@ func addCert(c *tls.Config, path string) error {
 	return nil
 }
 
-// advise tells what to do about a certificate that does not hold, or none at all.
-func (s *site) advise(err error) error {
+// withCertHint tells what to do about a certificate that does not hold, or none at all.
+func (s *hostClient) withCertHint(err error) error {
 	var ce *tls.CertificateVerificationError
 	var clear tls.RecordHeaderError
 	switch {
@@ -81,5 +81,5 @@ func (s *site) advise(err error) error {
 	case errors.As(err, &clear):
 		err = fmt.Errorf("%w: it does not use TLS; to allow that, add insecure = [%q] to [upstream], or publish with --insecure", err, s.host)
 	}
-	return errors.Join(err, s.badCerts)
+	return errors.Join(err, s.certErr)
 }

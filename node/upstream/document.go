@@ -25,7 +25,7 @@ func (c *Client) Document(ctx context.Context, ref Ref, d digest.Digest, max int
 }
 
 func (c *Client) document(ctx context.Context, ref Ref, d digest.Digest, max int64) ([]byte, error) {
-	res, err := c.ask(ctx, http.MethodGet, ref, "blobs", d.String(), http.Header{})
+	res, err := c.do(ctx, http.MethodGet, ref, "blobs", d.String(), http.Header{})
 	if err != nil {
 		return nil, err
 	}

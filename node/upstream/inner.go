@@ -12,46 +12,46 @@ import (
 )
 
 const (
-	// resolveWithin bounds the question where a registry is.
-	resolveWithin = 3 * time.Second
-	// innerFor is how long the answer counts.
-	innerFor = 10 * time.Minute
+	// resolveTimeout bounds the question where a registry is.
+	resolveTimeout = 3 * time.Second
+	// privateAddrTTL is how long the answer counts.
+	privateAddrTTL = 10 * time.Minute
 )
 
-type innerAnswer struct {
-	inner bool
-	until time.Time
+type privateAddrResult struct {
+	private bool
+	until   time.Time
 }
 
 // IsInner reports whether a registry stands where only some can ask it: on this machine, in a private
 // network, or behind a VPN. What it gives without a login is not for everybody who is near.
 func (c *Client) IsInner(ctx context.Context, ref Ref) bool {
-	p, _, err := c.placeOf(ref)
+	p, _, err := c.endpointOf(ref)
 	if err != nil {
 		return true
 	}
 	host, now := bareHost(p.host), c.cfg.Now()
 	c.mu.Lock()
-	known, ok := c.inner[host]
+	known, ok := c.privateAddrs[host]
 	c.mu.Unlock()
 	if ok && now.Before(known.until) {
-		return known.inner
+		return known.private
 	}
-	a := innerAnswer{isInner(ctx, host), now.Add(innerFor)}
+	a := privateAddrResult{isPrivateHost(ctx, host), now.Add(privateAddrTTL)}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.inner == nil || len(c.inner) >= maxSites {
-		c.inner = map[string]innerAnswer{}
+	if c.privateAddrs == nil || len(c.privateAddrs) >= maxHosts {
+		c.privateAddrs = map[string]privateAddrResult{}
 	}
-	c.inner[host] = a
-	return a.inner
+	c.privateAddrs[host] = a
+	return a.private
 }
 
 // IsFor reports whether clients on other machines can be expected to reach a registry without this one: it
 // is on the internet, or in a private network of which near has the addresses. A mirror that this user has
 // in place of a registry is for everybody.
 func (c *Client) IsFor(ctx context.Context, ref Ref, near func(netip.Addr) bool) bool {
-	p, mirrored, err := c.placeOf(ref)
+	p, mirrored, err := c.endpointOf(ref)
 	if err != nil || mirrored || !c.IsInner(ctx, ref) {
 		return err == nil
 	}
@@ -60,7 +60,7 @@ func (c *Client) IsFor(ctx context.Context, ref Ref, near func(netip.Addr) bool)
 	if a, parseErr := netip.ParseAddr(host); parseErr == nil {
 		all = append(all, a)
 	} else {
-		ctx, cancel := context.WithTimeout(ctx, resolveWithin)
+		ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
 		defer cancel()
 		all, err = net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 	}
@@ -79,25 +79,25 @@ func HasInnerName(name string) bool {
 	if a, err := netip.ParseAddr(host); err == nil {
 		return reach.Of(a) != reach.Public
 	}
-	return hasInnerName(host)
+	return hasPrivateName(host)
 }
 
-func isInner(ctx context.Context, host string) bool {
+func isPrivateHost(ctx context.Context, host string) bool {
 	if a, err := netip.ParseAddr(host); err == nil {
 		return reach.Of(a) != reach.Public
 	}
-	ctx, cancel := context.WithTimeout(ctx, resolveWithin)
+	ctx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
 	all, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 	if err != nil {
-		return hasInnerName(host) // a proxy finds it
+		return hasPrivateName(host) // a proxy finds it
 	}
 	return slices.ContainsFunc(all, func(a netip.Addr) bool { return reach.Of(a) != reach.Public })
 }
 
-// hasInnerName knows names that mean nothing on the internet (RFC 6761, RFC 6762, RFC 8375), and those
+// hasPrivateName knows names that mean nothing on the internet (RFC 6761, RFC 6762, RFC 8375), and those
 // that companies use for such.
-func hasInnerName(host string) bool {
+func hasPrivateName(host string) bool {
 	host = strings.ToLower(strings.TrimSuffix(host, "."))
 	last := host[strings.LastIndexByte(host, '.')+1:]
 	return !strings.Contains(host, ".") || strings.HasSuffix(host, ".home.arpa") ||

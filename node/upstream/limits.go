@@ -15,8 +15,8 @@ import (
 const (
 	// maxWait bounds how long a registry may forbid to be asked.
 	maxWait = 6 * time.Hour
-	// patience is how long a limit is waited out, as clients wait for an answer.
-	patience = 10 * time.Second
+	// maxInlineWait is how long a limit is waited out, as clients wait for an answer.
+	maxInlineWait = 10 * time.Second
 )
 
 // RateError is an ErrRateLimited, or, where the registry is Busy, an ErrUnreachable.
@@ -36,17 +36,17 @@ func (e *RateError) Unwrap() error {
 	return ErrRateLimited
 }
 
-// subject is what registries limit by itself. Docker Hub counts GETs of manifests, and
+// limitKey is what registries limit by itself. Docker Hub counts GETs of manifests, and
 // neither HEAD nor layers; others limit a repository.
-type subject struct{ what, repo string }
+type limitKey struct{ kind, repo string }
 
-// limits are what a registry does not want to be asked.
-type limits struct {
-	mu sync.Mutex
-	of map[subject]limit
+// rateLimits are what a registry does not want to be asked.
+type rateLimits struct {
+	mu    sync.Mutex
+	byKey map[limitKey]rateLimit
 }
 
-type limit struct {
+type rateLimit struct {
 	RateError
 	logins []login.Secret // that there were; new ones may be let ask more
 }
@@ -54,29 +54,29 @@ type limit struct {
 // maxLimits bounds what is remembered.
 const maxLimits = 1000
 
-func (l *limits) note(about subject, x limit) {
+func (l *rateLimits) record(about limitKey, x rateLimit) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.of == nil || len(l.of) >= maxLimits {
-		l.of = map[subject]limit{}
+	if l.byKey == nil || len(l.byKey) >= maxLimits {
+		l.byKey = map[limitKey]rateLimit{}
 	}
-	l.of[about] = x
+	l.byKey[about] = x
 }
 
 // find gives the limit that holds for a subject. Where two repositories are limited,
 // all are.
-func (l *limits) find(about subject, now time.Time) (limit, bool) {
+func (l *rateLimits) find(about limitKey, now time.Time) (rateLimit, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	var first limit
+	var first rateLimit
 	n := 0
-	for s, x := range l.of {
+	for s, x := range l.byKey {
 		switch {
 		case !now.Before(x.Until):
-			delete(l.of, s)
+			delete(l.byKey, s)
 		case s == about:
 			return x, true
-		case s.what == about.what:
+		case s.kind == about.kind:
 			if n++; n == 1 || x.Until.Before(first.Until) {
 				first = x
 			}
@@ -85,19 +85,19 @@ func (l *limits) find(about subject, now time.Time) (limit, bool) {
 	return first, n > 1
 }
 
-// forget lets a subject be asked again, and all others of its kind.
-func (l *limits) forget(about subject) {
+// clear lets a subject be asked again, and all others of its kind.
+func (l *rateLimits) clear(about limitKey) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for s := range l.of {
-		if s.what == about.what {
-			delete(l.of, s)
+	for s := range l.byKey {
+		if s.kind == about.kind {
+			delete(l.byKey, s)
 		}
 	}
 }
 
-// limited reads an answer that says to come again later.
-func limited(res *http.Response, now time.Time) (RateError, bool) {
+// parseRateLimit reads an answer that says to come again later.
+func parseRateLimit(res *http.Response, now time.Time) (RateError, bool) {
 	busy := res.StatusCode == http.StatusServiceUnavailable && res.Header.Get("Retry-After") != ""
 	if res.StatusCode != http.StatusTooManyRequests && !busy {
 		return RateError{}, false
@@ -134,23 +134,23 @@ func retryAfter(s string, now time.Time) time.Duration {
 	return min(max(wait, time.Second), maxWait)
 }
 
-// turn waits until a subject may be asked, if that is soon.
-func (v *visit) turn(deadline time.Time) error {
-	s := v.site
+// awaitRateLimit waits until a subject may be asked, if that is soon.
+func (v *request) awaitRateLimit(deadline time.Time) error {
+	s := v.hostClient
 	for {
 		now := s.c.cfg.Now()
-		x, ok := s.limits.find(v.about, now)
+		x, ok := s.limits.find(v.limitKey, now)
 		if !ok {
 			return nil
 		}
 		if logins, _ := s.keys.Logins(v.url(v.schemes()[0])); !slices.Equal(logins, x.logins) {
-			s.limits.forget(v.about)
+			s.limits.clear(v.limitKey)
 			return nil
 		}
 		if x.Until.After(deadline) {
 			return &x.RateError
 		}
-		done := queues(v.ctx)
+		done := markQueued(v.ctx)
 		err := s.c.pause(v.ctx, x.Until.Sub(now))
 		if done(); err != nil {
 			return err

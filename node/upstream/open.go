@@ -13,14 +13,14 @@ import (
 )
 
 const (
-	// openFor is how long it counts what a registry gives to anybody.
-	openFor = time.Hour
-	// unsureFor is how long it is not asked again that could not tell.
-	unsureFor = 15 * time.Second
-	// openWithin bounds the question.
-	openWithin = 15 * time.Second
-	// maxOpen bounds the answers remembered.
-	maxOpen = 4000
+	// visibilityTTL is how long it counts what a registry gives to anybody.
+	visibilityTTL = time.Hour
+	// unknownVisibilityTTL is how long it is not asked again that could not tell.
+	unknownVisibilityTTL = 15 * time.Second
+	// visibilityTimeout bounds the question.
+	visibilityTimeout = 15 * time.Second
+	// maxVisibilityEntries bounds the answers remembered.
+	maxVisibilityEntries = 4000
 )
 
 type anonymousKey struct{}
@@ -30,18 +30,18 @@ func Anonymously(ctx context.Context) context.Context {
 	return context.WithValue(ctx, anonymousKey{}, true)
 }
 
-// openness is what registries give to anybody, as far as they were asked. Passwords are shown
+// visibilityCache is what registries give to anybody, as far as they were asked. Passwords are shown
 // for public images too, so that only who asks without one can tell.
-type openness struct {
-	mu       sync.Mutex
-	stranger *Client // has no logins; nil: nobody was asked yet
-	answers  map[string]openAnswer
+type visibilityCache struct {
+	mu        sync.Mutex
+	anonymous *Client // has no logins; nil: nobody was asked yet
+	entries   map[string]visibilityEntry
 }
 
-type openAnswer struct {
-	open  bool
-	err   error // nil: it is known
-	until time.Time
+type visibilityEntry struct {
+	public bool
+	err    error // nil: it is known
+	until  time.Time
 }
 
 // IsOpen reports whether a registry gives a manifest to anybody, and with it the repository. It
@@ -50,45 +50,45 @@ type openAnswer struct {
 func (c *Client) IsOpen(ctx context.Context, ref Ref) (bool, error) {
 	now := c.cfg.Now()
 	for _, about := range []string{ref.Repository(), ref.String()} {
-		if a, ok := c.open.find(about, now); ok {
-			return a.open, a.err
+		if a, ok := c.visibility.find(about, now); ok {
+			return a.public, a.err
 		}
 	}
-	asking, cancel := context.WithTimeout(ctx, openWithin)
+	asking, cancel := context.WithTimeout(ctx, visibilityTimeout)
 	defer cancel()
-	err := c.asStranger().canRead(asking, ref)
+	err := c.anonymousClient().canRead(asking, ref)
 	if ctx.Err() != nil {
 		return false, context.Cause(ctx)
 	}
-	about, a := ref.Repository(), openAnswer{open: err == nil, until: now.Add(openFor)}
+	about, a := ref.Repository(), visibilityEntry{public: err == nil, until: now.Add(visibilityTTL)}
 	switch {
 	case errors.Is(err, ErrNotFound): // it says nothing of other images there
 		about, a.err = ref.String(), err
 	case err != nil && !errors.Is(err, ErrDenied):
-		a.err, a.until = fmt.Errorf("asking without a login: %w", err), now.Add(unsureFor)
+		a.err, a.until = fmt.Errorf("asking without a login: %w", err), now.Add(unknownVisibilityTTL)
 	}
-	c.open.note(about, a)
-	return a.open, a.err
+	c.visibility.record(about, a)
+	return a.public, a.err
 }
 
 // HasLogin reports whether a registry may be shown who asks for a repository. What it gives
 // without that it gives to anybody.
 func (c *Client) HasLogin(ref Ref) bool {
-	p, _, err := c.placeOf(ref)
+	p, _, err := c.endpointOf(ref)
 	if err != nil || c.IsPrivate(ref) {
 		return true
 	}
-	s := c.site(p)
+	s := c.hostClient(p)
 	logins, err := s.keys.Logins(&url.URL{Scheme: "https", Host: p.host, Path: p.base + "/v2/" + p.prefix + ref.path() + "/manifests/"})
-	return len(logins) > 0 || err != nil || len(s.own.TLSClientConfig.Certificates) > 0
+	return len(logins) > 0 || err != nil || len(s.direct.TLSClientConfig.Certificates) > 0
 }
 
 // canRead asks for a manifest. Docker Hub counts what is asked by GET, and some registries
 // know nothing else.
 func (c *Client) canRead(ctx context.Context, ref Ref) error {
-	res, err := c.ask(ctx, http.MethodHead, ref, "manifests", ref.reference(), acceptAll)
+	res, err := c.do(ctx, http.MethodHead, ref, "manifests", ref.reference(), acceptAll)
 	if refusesHead(err) {
-		res, err = c.ask(ctx, http.MethodGet, ref, "manifests", ref.reference(), acceptAll)
+		res, err = c.do(ctx, http.MethodGet, ref, "manifests", ref.reference(), acceptAll)
 	}
 	if err != nil {
 		return err
@@ -98,7 +98,7 @@ func (c *Client) canRead(ctx context.Context, ref Ref) error {
 }
 
 func refusesHead(err error) bool {
-	var said *answerError
+	var said *statusError
 	var token *login.TokenError
 	if !errors.As(err, &said) || errors.As(err, &token) || errors.Is(err, ErrDenied) || errors.Is(err, ErrNotFound) {
 		return false
@@ -106,38 +106,38 @@ func refusesHead(err error) bool {
 	return said.code < http.StatusInternalServerError || said.code == http.StatusNotImplemented
 }
 
-// asStranger is a client without logins and certificates of its own.
-func (c *Client) asStranger() *Client {
-	c.open.mu.Lock()
-	defer c.open.mu.Unlock()
-	if c.open.stranger == nil {
+// anonymousClient is a client without logins and certificates of its own.
+func (c *Client) anonymousClient() *Client {
+	c.visibility.mu.Lock()
+	defer c.visibility.mu.Unlock()
+	if c.visibility.anonymous == nil {
 		cfg := c.cfg
 		cfg.Logins, cfg.Credentials = nil, nil
-		c.open.stranger = &Client{cfg: cfg, common: c.common, stranger: true, sites: map[place]*site{}, distance: c.distance, pause: c.pause}
+		c.visibility.anonymous = &Client{cfg: cfg, sharedState: c.sharedState, anonymous: true, hosts: map[endpoint]*hostClient{}, distance: c.distance, pause: c.pause}
 	}
-	return c.open.stranger
+	return c.visibility.anonymous
 }
 
-func (o *openness) close() {
+func (o *visibilityCache) close() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.stranger != nil {
-		_ = o.stranger.Close() // it has idle connections only
+	if o.anonymous != nil {
+		_ = o.anonymous.Close() // it has idle connections only
 	}
 }
 
-func (o *openness) find(about string, now time.Time) (openAnswer, bool) {
+func (o *visibilityCache) find(about string, now time.Time) (visibilityEntry, bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	a, ok := o.answers[about]
+	a, ok := o.entries[about]
 	return a, ok && now.Before(a.until)
 }
 
-func (o *openness) note(about string, a openAnswer) {
+func (o *visibilityCache) record(about string, a visibilityEntry) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.answers == nil || len(o.answers) >= maxOpen {
-		o.answers = map[string]openAnswer{}
+	if o.entries == nil || len(o.entries) >= maxVisibilityEntries {
+		o.entries = map[string]visibilityEntry{}
 	}
-	o.answers[about] = a
+	o.entries[about] = a
 }

@@ -12,10 +12,10 @@ import (
 	"github.com/dockchains/dockchain/node/internal/login"
 )
 
-// place is where the images of a name are asked for:
+// endpoint is where the images of a name are asked for:
 //
 //	SCHEME://HOST/BASE/v2/PREFIX/REPO/manifests/TAG
-type place struct {
+type endpoint struct {
 	scheme string // "": as the host has it
 	host   string // host[:port]
 	base   string // with a slash before it, or ""
@@ -23,21 +23,21 @@ type place struct {
 }
 
 var (
-	baseGrammar = grammar.Lazy(`^[A-Za-z0-9_~-][A-Za-z0-9._~-]*(/[A-Za-z0-9_~-][A-Za-z0-9._~-]*)*$`)
+	baseRegexp = grammar.New(`^[A-Za-z0-9_~-][A-Za-z0-9._~-]*(/[A-Za-z0-9_~-][A-Za-z0-9._~-]*)*$`)
 	// artifactory is its repository path method
 	// (https://jfrog.com/help/r/jfrog-artifactory-documentation/get-started-with-docker).
-	artifactory = grammar.Lazy(`^((?:[^/]+/)*api/docker/[^/]+)(?:/(.*))?$`)
+	artifactory = grammar.New(`^((?:[^/]+/)*api/docker/[^/]+)(?:/(.*))?$`)
 )
 
-// parsePlace reads what is asked in place of a registry: [SCHEME://]HOST[:PORT][/PATH].
+// parseEndpoint reads what is asked in place of a registry: [SCHEME://]HOST[:PORT][/PATH].
 // The path stands before the repository, as mirrors for several registries have it:
 //
 //	harbor.example/hub                              Harbor, a proxy cache project
 //	ID.dkr.ecr.eu-west-1.amazonaws.com/docker-hub   Amazon ECR, a pull through cache rule
 //	company.jfrog.io/docker-remote                  Artifactory, a remote repository
 //	https://harbor.example/v2/hub                   the same, as hosts.toml of containerd has it
-func parsePlace(s string) (place, error) {
-	bad := func(why string) (place, error) { return place{}, fmt.Errorf("%.300q: %s", s, why) }
+func parseEndpoint(s string) (endpoint, error) {
+	bad := func(why string) (endpoint, error) { return endpoint{}, fmt.Errorf("%.300q: %s", s, why) }
 	scheme, rest, ok := strings.Cut(strings.TrimSpace(s), "://")
 	if !ok {
 		scheme, rest = "", scheme
@@ -50,19 +50,19 @@ func parsePlace(s string) (place, error) {
 		return bad("the address of a registry begins with https:// or http://")
 	case strings.Contains(host, "@"):
 		return bad("do not write a password here: save it with docker login")
-	case !hostGrammar().MatchString(host):
+	case !hostRegexp().MatchString(host):
 		return bad("use HOST[:PORT][/PATH]")
 	}
-	p := place{scheme: scheme, host: Ref{Host: host}.api(), prefix: path}
+	p := endpoint{scheme: scheme, host: Ref{Host: host}.apiHost(), prefix: path}
 	if before, after, ok := strings.Cut("/"+path+"/", "/v2/"); ok {
 		p.base, p.prefix = strings.Trim(before, "/"), strings.Trim(after, "/")
 	} else if m := artifactory().FindStringSubmatch(path); m != nil {
 		p.base, p.prefix = m[1], m[2]
 	}
 	switch {
-	case p.base != "" && !baseGrammar().MatchString(p.base):
+	case p.base != "" && !baseRegexp().MatchString(p.base):
 		return bad("its path has characters that are not allowed")
-	case p.prefix != "" && !repoGrammar().MatchString(p.prefix):
+	case p.prefix != "" && !repoRegexp().MatchString(p.prefix):
 		return bad("its path must be lower-case words joined by . _ - or /, as in the names of repositories")
 	}
 	if p.base != "" {
@@ -83,7 +83,7 @@ func registryName(s string) (string, error) {
 	}
 	host, path, _ := strings.Cut(name, "/")
 	switch path = strings.Trim(path, "/"); {
-	case !hostGrammar().MatchString(host) || !IsHost(host):
+	case !hostRegexp().MatchString(host) || !IsHost(host):
 		return "", fmt.Errorf("%.300q is not a registry: use HOST[:PORT]", s)
 	case path != "" && path != "v1" && path != "v2":
 		return "", fmt.Errorf("%.300q is a repository: use only the registry, %s", s, host)
@@ -102,7 +102,7 @@ func (c Config) Validate(node ...string) error {
 		if _, err := registryName(name); err != nil {
 			errs = append(errs, fmt.Errorf("instead: %w", err))
 		}
-		p, err := parsePlace(value)
+		p, err := parseEndpoint(value)
 		if err == nil && slices.ContainsFunc(node, p.isAt) {
 			err = fmt.Errorf("%q is this node itself, which would then ask itself forever", value)
 		}
@@ -123,7 +123,7 @@ func (c Config) Validate(node ...string) error {
 
 // isAt tells whether a place is a registry of other registries' names that listens at
 // host:port. Other names of it are its own.
-func (p place) isAt(listener string) bool {
+func (p endpoint) isAt(listener string) bool {
 	first, _, _ := strings.Cut(p.prefix, "/")
 	_, port, err := net.SplitHostPort(listener)
 	_, asked, askedErr := net.SplitHostPort(p.host)
@@ -133,24 +133,24 @@ func (p place) isAt(listener string) bool {
 // parseNet reads a network, as Docker's insecure-registries has it: 10.0.0.0/8.
 func parseNet(s string) (netip.Prefix, error) { return netip.ParsePrefix(strings.TrimSpace(s)) }
 
-// placeOf is where a name is asked for, and whether that is in place of its registry.
-func (c *Client) placeOf(ref Ref) (p place, mirrored bool, err error) {
+// endpointOf is where a name is asked for, and whether that is in place of its registry.
+func (c *Client) endpointOf(ref Ref) (p endpoint, mirrored bool, err error) {
 	host := ref.Host
 	if ref.isHub() {
 		host = "docker.io"
 	}
 	for name, value := range c.cfg.Instead {
 		if n, err := registryName(name); err == nil && n == host {
-			p, err = parsePlace(value)
+			p, err = parseEndpoint(value)
 			return p, true, err
 		}
 	}
-	return place{host: ref.api()}, false, nil
+	return endpoint{host: ref.apiHost()}, false, nil
 }
 
-// isPlain tells whether a registry may be asked over plain HTTP, and whatever
+// isInsecure tells whether a registry may be asked over plain HTTP, and whatever
 // certificate it has.
-func (c *Client) isPlain(host string) bool {
+func (c *Client) isInsecure(host string) bool {
 	if isLoopback(host) {
 		return true
 	}
@@ -164,9 +164,9 @@ func (c *Client) isPlain(host string) bool {
 	})
 }
 
-// keys are what a registry, and others that it leads to, want to be shown.
-func (c *Client) keys(host string, plain bool) *login.Keys {
-	cfg := login.Config{Registry: host, Plain: func(h string) bool { return plain && h == host || c.isPlain(h) }, Now: c.cfg.Now, Secrets: c.cfg.Logins}
+// credentials are what a registry, and others that it leads to, want to be shown.
+func (c *Client) credentials(host string, plain bool) *login.Authorizer {
+	cfg := login.Config{Registry: host, AllowHTTP: func(h string) bool { return plain && h == host || c.isInsecure(h) }, Now: c.cfg.Now, Secrets: c.cfg.Logins}
 	if c.cfg.Credentials != nil {
 		cfg.Secrets = func(host, _ string) ([]login.Secret, error) {
 			if user, password := c.cfg.Credentials(host); user+password != "" {
@@ -181,6 +181,6 @@ func (c *Client) keys(host string, plain bool) *login.Keys {
 // IsNamed reports whether a host is a registry without asking it: Docker Hub, or one that the settings name.
 func (c *Client) IsNamed(host string) bool {
 	ref := Ref{Host: host}
-	_, mirrored, _ := c.placeOf(ref)
-	return mirrored || ref.isHub() || c.isPlain(host)
+	_, mirrored, _ := c.endpointOf(ref)
+	return mirrored || ref.isHub() || c.isInsecure(host)
 }

@@ -17,13 +17,13 @@ func privateKey(ref Ref) string {
 	return host + "/" + first
 }
 
-// heedPrivate remembers that an answer is from a private network, and keeps it from those who ask without a login.
-func (c *Client) heedPrivate(ref Ref, res *http.Response, err error) (*http.Response, error) {
+// checkPrivateHeader remembers that an answer is from a private network, and keeps it from those who ask without a login.
+func (c *Client) checkPrivateHeader(ref Ref, res *http.Response, err error) (*http.Response, error) {
 	if err != nil || res.Header.Get(PrivateHeader) == "" {
 		return res, err
 	}
 	c.private.Store(privateKey(ref), true)
-	if !c.stranger {
+	if !c.anonymous {
 		return res, nil
 	}
 	discard(res)

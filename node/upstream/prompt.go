@@ -6,15 +6,15 @@ import (
 	"net"
 )
 
-type promptKey struct{}
+type failFastKey struct{}
 
 // Promptly has the first word of a registry count: no limit is waited out, and one who
 // stumbles is not asked again. It is for who has another answer, if an old one.
 func Promptly(ctx context.Context) context.Context {
-	return context.WithValue(ctx, promptKey{}, true)
+	return context.WithValue(ctx, failFastKey{}, true)
 }
 
-func isPrompt(ctx context.Context) bool { return ctx.Value(promptKey{}) != nil }
+func isFailFast(ctx context.Context) bool { return ctx.Value(failFastKey{}) != nil }
 
 // IsAway reports whether nobody answered: the connection was refused, or led nowhere, or
 // nothing came of it. Who answers with an error is there.

@@ -10,8 +10,8 @@ func WithQueue(ctx context.Context, begins func() (ends func())) context.Context
 	return context.WithValue(ctx, queueKey{}, begins)
 }
 
-// queues notes that a request waits from now on.
-func queues(ctx context.Context) (ends func()) {
+// markQueued notes that a request waits from now on.
+func markQueued(ctx context.Context) (ends func()) {
 	if begins, ok := ctx.Value(queueKey{}).(func() func()); ok {
 		return begins()
 	}

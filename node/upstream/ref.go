@@ -26,9 +26,9 @@ type Ref struct {
 }
 
 var (
-	hostGrammar = grammar.Lazy(`^(([a-z0-9]([a-z0-9-]*[a-z0-9])?)(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*|\[[0-9a-f:.]+\])(:[0-9]{1,5})?$`)
-	repoGrammar = grammar.Lazy(`^[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*(/[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*)*$`)
-	tagGrammar  = grammar.Lazy(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
+	hostRegexp = grammar.New(`^(([a-z0-9]([a-z0-9-]*[a-z0-9])?)(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*|\[[0-9a-f:.]+\])(:[0-9]{1,5})?$`)
+	repoRegexp = grammar.New(`^[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*(/[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*)*$`)
+	tagRegexp  = grammar.New(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
 )
 
 // IsHost tells whether the first component of a name is a registry: it has a dot or
@@ -46,17 +46,17 @@ func ParseRef(s string) (Ref, error) {
 	rest, dig, pinned := strings.Cut(s, "@")
 	host, path, ok := strings.Cut(rest, "/")
 	host = strings.ToLower(host)
-	if !ok || !IsHost(host) || !hostGrammar().MatchString(host) {
+	if !ok || !IsHost(host) || !hostRegexp().MatchString(host) {
 		return bad("use HOST/REPO[:TAG]")
 	}
 	repo, tag, tagged := strings.Cut(path, ":")
 	r := Ref{Host: host, Repo: repo, Tag: tag}
 	switch {
-	case len(repo) > 255 || !repoGrammar().MatchString(repo):
+	case len(repo) > 255 || !repoRegexp().MatchString(repo):
 		return bad("a repository is lower-case words joined by . _ - or /")
-	case tagged && tagGrammar().MatchString(strings.ReplaceAll(tag, "+", "_")) && strings.Contains(tag, "+"):
+	case tagged && tagRegexp().MatchString(strings.ReplaceAll(tag, "+", "_")) && strings.Contains(tag, "+"):
 		return bad("a tag cannot contain +; use _ instead: " + strings.ReplaceAll(tag, "+", "_"))
-	case tagged && !tagGrammar().MatchString(tag):
+	case tagged && !tagRegexp().MatchString(tag):
 		return bad("a tag is up to 128 letters, digits and ._-")
 	}
 	if pinned {
@@ -101,8 +101,8 @@ func (r Ref) reference() string {
 	return r.Tag
 }
 
-// api is the host that answers for a registry: Docker Hub's is not the one in names.
-func (r Ref) api() string {
+// apiHost is the host that answers for a registry: Docker Hub's is not the one in names.
+func (r Ref) apiHost() string {
 	if r.isHub() {
 		return "registry-1.docker.io"
 	}

@@ -22,8 +22,8 @@ const (
 	maxReferrers     = image.MaxChildren
 )
 
-// withoutReferrers are the answers of registries that have no such list.
-var withoutReferrers = []int{http.StatusBadRequest, http.StatusMethodNotAllowed, http.StatusNotAcceptable, http.StatusNotImplemented}
+// noReferrersStatuses are the answers of registries that have no such list.
+var noReferrersStatuses = []int{http.StatusBadRequest, http.StatusMethodNotAllowed, http.StatusNotAcceptable, http.StatusNotImplemented}
 
 // Referrers lists the manifests that refer to ref's digest, in the registry's order; with
 // an artifactType, those of that type alone. ErrNotFound is also the answer of a registry
@@ -70,9 +70,9 @@ func (c *Client) referrersPage(ctx context.Context, ref Ref, query url.Values, a
 	if len(query) > 0 {
 		what += "?" + query.Encode()
 	}
-	res, err := c.ask(ctx, http.MethodGet, ref, "referrers", what, http.Header{"Accept": {ocispec.MediaTypeImageIndex}})
-	var said *answerError
-	if errors.As(err, &said) && slices.Contains(withoutReferrers, said.code) {
+	res, err := c.do(ctx, http.MethodGet, ref, "referrers", what, http.Header{"Accept": {ocispec.MediaTypeImageIndex}})
+	var said *statusError
+	if errors.As(err, &said) && slices.Contains(noReferrersStatuses, said.code) {
 		return nil, nil, fmt.Errorf("%w, or no list of referrers: %w", ErrNotFound, err)
 	}
 	if err != nil {

@@ -18,49 +18,49 @@ import (
 
 const dialTimeout = 10 * time.Second
 
-// site is one registry, as far as it is known.
-type site struct {
+// hostClient is one registry, as far as it is known.
+type hostClient struct {
 	c      *Client
 	scheme string // the only one, or ""
 	host   string // host[:port] that is asked
-	// own goes to the registry, foreign to where it leads, and lax to those of them that
+	// direct goes to the registry, foreign to where it leads, and lax to those of them that
 	// may have any certificate.
-	own, foreign, lax *http.Transport
-	badCerts          error // what of its certificates does not read
-	transfers         chan struct{}
-	keys              *login.Keys
-	origin            reach.Origin
-	limits            limits
+	direct, redirected, insecure *http.Transport
+	certErr                      error // what of its certificates does not read
+	transfers                    chan struct{}
+	keys                         *login.Authorizer
+	origin                       reach.Origin
+	limits                       rateLimits
 
-	mu     sync.Mutex
-	spoken string // the scheme that it answered last
+	mu         sync.Mutex
+	lastScheme string // the scheme that it answered last
 }
 
-func newSite(c *Client, scheme, host string) *site {
-	s := &site{c: c, scheme: scheme, host: host, transfers: make(chan struct{}, c.cfg.PerHost)}
-	s.keys = c.keys(host, scheme == "http")
+func newHostClient(c *Client, scheme, host string) *hostClient {
+	s := &hostClient{c: c, scheme: scheme, host: host, transfers: make(chan struct{}, c.cfg.PerHost)}
+	s.keys = c.credentials(host, scheme == "http")
 	own, others, err := tlsConfigs(c.cfg.CertDirs, host)
-	s.badCerts = err
-	if c.stranger {
+	s.certErr = err
+	if c.anonymous {
 		own = others.Clone()
 	}
-	own.InsecureSkipVerify = c.isPlain(host)
-	s.own, s.foreign, s.lax = s.transport(s.learn, own), s.transport(s.check, others), s.transport(s.check, &tls.Config{InsecureSkipVerify: true})
-	if c.isPlain(host) {
-		s.own.TLSHandshakeTimeout = 3 * time.Second // it may be waiting for plain HTTP
+	own.InsecureSkipVerify = c.isInsecure(host)
+	s.direct, s.redirected, s.insecure = s.transport(s.recordOrigin, own), s.transport(s.checkDial, others), s.transport(s.checkDial, &tls.Config{InsecureSkipVerify: true})
+	if c.isInsecure(host) {
+		s.direct.TLSHandshakeTimeout = 3 * time.Second // it may be waiting for plain HTTP
 	}
 	return s
 }
 
-func (s *site) close() {
-	for _, t := range []*http.Transport{s.own, s.foreign, s.lax} {
+func (s *hostClient) close() {
+	for _, t := range []*http.Transport{s.direct, s.redirected, s.insecure} {
 		t.CloseIdleConnections()
 	}
 }
 
-type control func(ctx context.Context, network, address string, c syscall.RawConn) error
+type dialControl func(ctx context.Context, network, address string, c syscall.RawConn) error
 
-func (s *site) transport(check control, certs *tls.Config) *http.Transport {
+func (s *hostClient) transport(check dialControl, certs *tls.Config) *http.Transport {
 	d := &net.Dialer{Timeout: dialTimeout, ControlContext: check}
 	return &http.Transport{
 		Proxy:                  http.ProxyFromEnvironment,
@@ -77,27 +77,27 @@ func (s *site) transport(check control, certs *tls.Config) *http.Transport {
 			if err != nil {
 				return nil, err
 			}
-			return &impatientConn{Conn: conn, stall: s.c.cfg.Stall}, nil
+			return &idleTimeoutConn{Conn: conn, stall: s.c.cfg.Stall}, nil
 		},
 	}
 }
 
-// impatientConn fails when the other side falls silent.
-type impatientConn struct {
+// idleTimeoutConn fails when the other side falls silent.
+type idleTimeoutConn struct {
 	net.Conn
 	stall time.Duration
 }
 
-func (c *impatientConn) Read(p []byte) (int, error) {
+func (c *idleTimeoutConn) Read(p []byte) (int, error) {
 	if err := c.SetReadDeadline(time.Now().Add(c.stall)); err != nil {
 		return 0, err
 	}
 	return c.Conn.Read(p)
 }
 
-// learn notes where the registry is. Its name may not come to mean something nearer
+// recordOrigin notes where the registry is. Its name may not come to mean something nearer
 // (DNS rebinding), and nothing is ever asked of link-local addresses.
-func (s *site) learn(_ context.Context, _, address string, _ syscall.RawConn) error {
+func (s *hostClient) recordOrigin(_ context.Context, _, address string, _ syscall.RawConn) error {
 	ap, err := netip.ParseAddrPort(address)
 	if err != nil {
 		return err
@@ -106,11 +106,11 @@ func (s *site) learn(_ context.Context, _, address string, _ syscall.RawConn) er
 	if d == reach.Link {
 		return fmt.Errorf("%w: %s is link-local", ErrDenied, ap.Addr())
 	}
-	return s.judge(ap, s.origin.Found(d))
+	return s.denyUnless(ap, s.origin.Found(d))
 }
 
-// check refuses to connect nearer than the registry is.
-func (s *site) check(_ context.Context, _, address string, _ syscall.RawConn) error {
+// checkDial refuses to connect nearer than the registry is.
+func (s *hostClient) checkDial(_ context.Context, _, address string, _ syscall.RawConn) error {
 	ap, err := netip.ParseAddrPort(address)
 	if err != nil {
 		return err
@@ -118,11 +118,11 @@ func (s *site) check(_ context.Context, _, address string, _ syscall.RawConn) er
 	return s.allow(ap)
 }
 
-func (s *site) allow(ap netip.AddrPort) error {
-	return s.judge(ap, s.origin.Allows(s.c.distance(ap)))
+func (s *hostClient) allow(ap netip.AddrPort) error {
+	return s.denyUnless(ap, s.origin.Allows(s.c.distance(ap)))
 }
 
-func (s *site) judge(ap netip.AddrPort, allowed bool) error {
+func (s *hostClient) denyUnless(ap netip.AddrPort, allowed bool) error {
 	if allowed {
 		return nil
 	}

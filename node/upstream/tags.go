@@ -21,7 +21,7 @@ func (c *Client) Tags(ctx context.Context, ref Ref, query url.Values) (tags []st
 	if len(query) > 0 {
 		what += "?" + query.Encode()
 	}
-	res, err := c.ask(ctx, http.MethodGet, ref, "tags", what, http.Header{"Accept": {"application/json"}})
+	res, err := c.do(ctx, http.MethodGet, ref, "tags", what, http.Header{"Accept": {"application/json"}})
 	if err != nil {
 		return nil, nil, err
 	}

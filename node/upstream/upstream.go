@@ -98,22 +98,22 @@ type Stats struct {
 // Client asks registries. It is safe for concurrent use.
 type Client struct {
 	cfg Config
-	*common
+	*sharedState
 
-	mu    sync.Mutex
-	sites map[place]*site
-	open  openness
-	inner map[string]innerAnswer // by host
-	// stranger shows no certificates of this node's.
-	stranger bool
+	mu           sync.Mutex
+	hosts        map[endpoint]*hostClient
+	visibility   visibilityCache
+	privateAddrs map[string]privateAddrResult // by host
+	// anonymous shows no certificates of this node's.
+	anonymous bool
 	// distance is that of addresses, and pause waits; tests have others.
 	distance func(netip.AddrPort) reach.Distance
 	pause    func(context.Context, time.Duration) error
 }
 
-// common is what clients share that ask for one node.
-type common struct {
-	all   chan struct{}
+// sharedState is what clients share that ask for one node.
+type sharedState struct {
+	slots chan struct{}
 	limit *rate.Limiter // nil: none
 
 	allowances allowances
@@ -122,8 +122,8 @@ type common struct {
 	requests, transfers, bytes, rateLimited atomic.Uint64
 }
 
-// maxSites bounds the registries remembered.
-const maxSites = 256
+// maxHosts bounds the registries remembered.
+const maxHosts = 256
 
 // New makes a client.
 func New(cfg Config) *Client {
@@ -142,7 +142,7 @@ func New(cfg Config) *Client {
 	if cfg.CertDirs == nil {
 		cfg.CertDirs = certDirs()
 	}
-	c := &Client{cfg: cfg, common: &common{all: make(chan struct{}, cfg.InAll)}, sites: map[place]*site{}, distance: distanceOf, pause: pause}
+	c := &Client{cfg: cfg, sharedState: &sharedState{slots: make(chan struct{}, cfg.InAll)}, hosts: map[endpoint]*hostClient{}, distance: distanceOf, pause: pause}
 	if cfg.BytesPerSecond > 0 {
 		c.limit = rate.NewLimiter(rate.Limit(cfg.BytesPerSecond), int(max(cfg.BytesPerSecond/4, 64<<10)))
 	}
@@ -171,7 +171,7 @@ func (c *Client) Insecurely(host string, anonymously bool) *Client {
 		cfg.Logins, cfg.Credentials = nil, nil
 	}
 	cfg.Insecure = append(slices.Clip(cfg.Insecure), host)
-	return &Client{cfg: cfg, common: c.common, sites: map[place]*site{}, distance: c.distance, pause: c.pause}
+	return &Client{cfg: cfg, sharedState: c.sharedState, hosts: map[endpoint]*hostClient{}, distance: c.distance, pause: c.pause}
 }
 
 // Stats gives the counters.
@@ -181,53 +181,53 @@ func (c *Client) Stats() Stats {
 
 // Close drops idle connections.
 func (c *Client) Close() error {
-	c.open.close()
+	c.visibility.close()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, s := range c.sites {
+	for _, s := range c.hosts {
 		s.close()
 	}
 	return nil
 }
 
-// site is one registry.
-func (c *Client) site(p place) *site {
+// hostClient is one registry.
+func (c *Client) hostClient(p endpoint) *hostClient {
 	p.base, p.prefix = "", ""
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s := c.sites[p]
+	s := c.hosts[p]
 	if s == nil {
-		if len(c.sites) >= maxSites {
-			for other := range c.sites {
-				delete(c.sites, other) // any: it is only made anew
+		if len(c.hosts) >= maxHosts {
+			for other := range c.hosts {
+				delete(c.hosts, other) // any: it is only made anew
 				break
 			}
 		}
-		s = newSite(c, p.scheme, p.host)
-		c.sites[p] = s
+		s = newHostClient(c, p.scheme, p.host)
+		c.hosts[p] = s
 	}
 	return s
 }
 
 // drop has a registry looked at anew.
-func (c *Client) drop(s *site) {
+func (c *Client) drop(s *hostClient) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	maps.DeleteFunc(c.sites, func(_ place, other *site) bool { return other == s })
+	maps.DeleteFunc(c.hosts, func(_ endpoint, other *hostClient) bool { return other == s })
 }
 
-var accepted = []string{
+var acceptedTypes = []string{
 	"application/vnd.oci.image.index.v1+json", "application/vnd.oci.image.manifest.v1+json",
 	image.MediaTypeDockerList, image.MediaTypeDockerManifest,
 }
 
-var acceptAll = http.Header{"Accept": {strings.Join(accepted, ", ") + ", */*"}}
+var acceptAll = http.Header{"Accept": {strings.Join(acceptedTypes, ", ") + ", */*"}}
 
 // Head asks what a tag or digest means. The digest is what the registry says; some do
 // not say it, and some refuse the question: then it is "", and Manifest tells.
 func (c *Client) Head(ctx context.Context, ref Ref) (digest.Digest, error) {
-	res, err := c.ask(ctx, http.MethodHead, ref, "manifests", ref.reference(), acceptAll)
-	var said *answerError
+	res, err := c.do(ctx, http.MethodHead, ref, "manifests", ref.reference(), acceptAll)
+	var said *statusError
 	if errors.As(err, &said) {
 		return "", nil
 	}
@@ -245,7 +245,7 @@ func (c *Client) Head(ctx context.Context, ref Ref) (digest.Digest, error) {
 // Manifest gets the document that a tag or digest means. Its digest is that of the
 // bytes; where one was asked for, it is that one.
 func (c *Client) Manifest(ctx context.Context, ref Ref) (image.Descriptor, []byte, error) {
-	res, err := c.ask(ctx, http.MethodGet, ref, "manifests", ref.reference(), acceptAll)
+	res, err := c.do(ctx, http.MethodGet, ref, "manifests", ref.reference(), acceptAll)
 	if err != nil {
 		return image.Descriptor{}, nil, err
 	}
@@ -273,7 +273,7 @@ func (c *Client) Manifest(ctx context.Context, ref Ref) (image.Descriptor, []byt
 		return image.Descriptor{}, nil, fmt.Errorf("%w: it sent %s instead of %s", ErrUnreachable, d.Digest, want)
 	}
 	mediaType := typeOf(res)
-	if !slices.Contains(accepted, mediaType) {
+	if !slices.Contains(acceptedTypes, mediaType) {
 		mediaType = "" // some say octet-stream; then the bytes decide
 	}
 	doc, err := image.Parse(mediaType, b)
@@ -301,53 +301,53 @@ func webPage(res *http.Response) error {
 // Blob opens the bytes [from, to) of a blob. Reading may end early, with any error;
 // then the rest can be asked for. It counts as a transfer until it is closed.
 func (c *Client) Blob(ctx context.Context, ref Ref, d digest.Digest, from, to int64) (io.ReadCloser, error) {
-	p, _, err := c.placeOf(ref)
+	p, _, err := c.endpointOf(ref)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
-	s := c.site(p)
-	if err := enter(ctx, s.transfers); err != nil {
+	s := c.hostClient(p)
+	if err := acquireSlot(ctx, s.transfers); err != nil {
 		return nil, err
 	}
-	if err := enter(ctx, c.all); err != nil {
+	if err := acquireSlot(ctx, c.slots); err != nil {
 		<-s.transfers
 		return nil, err
 	}
-	leave := func() { <-c.all; <-s.transfers }
-	res, err := c.askBlob(ctx, ref, d, from, to)
+	leave := func() { <-c.slots; <-s.transfers }
+	res, err := c.requestBlob(ctx, ref, d, from, to)
 	if err != nil {
 		leave()
 		return nil, err
 	}
 	c.transfers.Add(1)
-	b := &body{ctx: ctx, c: c, ReadCloser: res.Body, left: to - from, leave: sync.OnceFunc(leave)}
-	if err := b.begin(res, from); err != nil {
+	b := &blobBody{ctx: ctx, c: c, ReadCloser: res.Body, left: to - from, release: sync.OnceFunc(leave)}
+	if err := b.seekTo(res, from); err != nil {
 		return nil, errors.Join(err, b.Close())
 	}
 	return b, nil
 }
 
-// askBlob asks for a part, and for the whole where a registry has no parts.
-func (c *Client) askBlob(ctx context.Context, ref Ref, d digest.Digest, from, to int64) (*http.Response, error) {
+// requestBlob asks for a part, and for the whole where a registry has no parts.
+func (c *Client) requestBlob(ctx context.Context, ref Ref, d digest.Digest, from, to int64) (*http.Response, error) {
 	part := http.Header{"Range": {fmt.Sprintf("bytes=%d-%d", from, to-1)}}
-	res, err := c.ask(ctx, http.MethodGet, ref, "blobs", d.String(), part)
-	var said *answerError
+	res, err := c.do(ctx, http.MethodGet, ref, "blobs", d.String(), part)
+	var said *statusError
 	if errors.As(err, &said) {
 		switch said.code {
 		case http.StatusBadRequest, http.StatusRequestedRangeNotSatisfiable, http.StatusNotImplemented:
-			return c.ask(ctx, http.MethodGet, ref, "blobs", d.String(), http.Header{})
+			return c.do(ctx, http.MethodGet, ref, "blobs", d.String(), http.Header{})
 		}
 	}
 	return res, err
 }
 
-func enter(ctx context.Context, slots chan struct{}) error {
+func acquireSlot(ctx context.Context, slots chan struct{}) error {
 	select {
 	case slots <- struct{}{}:
 		return nil
 	default:
 	}
-	defer queues(ctx)()
+	defer markQueued(ctx)()
 	select {
 	case slots <- struct{}{}:
 		return nil
@@ -356,17 +356,17 @@ func enter(ctx context.Context, slots chan struct{}) error {
 	}
 }
 
-// body is a part of a blob on its way.
-type body struct {
+// blobBody is a part of a blob on its way.
+type blobBody struct {
 	io.ReadCloser
-	ctx   context.Context
-	c     *Client
-	left  int64
-	leave func()
+	ctx     context.Context
+	c       *Client
+	left    int64
+	release func()
 }
 
-// begin checks that what comes begins at a byte, or skips to it.
-func (b *body) begin(res *http.Response, from int64) error {
+// seekTo checks that what comes begins at a byte, or skips to it.
+func (b *blobBody) seekTo(res *http.Response, from int64) error {
 	if err := webPage(res); err != nil {
 		return err
 	}
@@ -391,7 +391,7 @@ func rangeStart(s string) (int64, bool) {
 	return n, ok && dash && err == nil && n >= 0
 }
 
-func (b *body) Read(p []byte) (int, error) {
+func (b *blobBody) Read(p []byte) (int, error) {
 	if b.left <= 0 {
 		return 0, io.EOF
 	}
@@ -411,7 +411,7 @@ func (b *body) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func (b *body) Close() error {
-	defer b.leave()
+func (b *blobBody) Close() error {
+	defer b.release()
 	return b.ReadCloser.Close()
 }

@@ -105,8 +105,8 @@ func TestCVE202015157RedirectToLoopback(t *testing.T) {
 // connection is made.
 func TestCVE202015157Distances(t *testing.T) {
 	t.Parallel()
-	s := newSite(newClient(t, Config{}), "", "registry.example")
-	if err := s.learn(t.Context(), "tcp", "93.184.216.34:443", nil); err != nil {
+	s := newHostClient(newClient(t, Config{}), "", "registry.example")
+	if err := s.recordOrigin(t.Context(), "tcp", "93.184.216.34:443", nil); err != nil {
 		t.Fatal(err)
 	}
 	for to, allowed := range map[string]bool{
@@ -116,7 +116,7 @@ func TestCVE202015157Distances(t *testing.T) {
 		"169.254.169.254": false, "fe80::1": false,
 	} {
 		at := netip.AddrPortFrom(netip.MustParseAddr(to), 443).String()
-		for name, judge := range map[string]control{"led there": s.check, "its name means that now": s.learn} {
+		for name, judge := range map[string]dialControl{"led there": s.checkDial, "its name means that now": s.recordOrigin} {
 			if err := judge(t.Context(), "tcp", at, nil); (err == nil) != allowed || err != nil && !errors.Is(err, ErrDenied) {
 				t.Errorf("%s: %s: %v", to, name, err)
 			}
@@ -328,7 +328,7 @@ func TestPlainHTTP(t *testing.T) {
 		"quay.io": false, "127.0.0.1.nip.io": false, "10.0.0.1:5000": false, "registry.lan:5000": true, "registry.lan": false,
 		"other.lan": true, "10.1.2.3:5000": true, "10.2.0.1": false,
 	} {
-		if got := c.isPlain(host); got != want {
+		if got := c.isInsecure(host); got != want {
 			t.Errorf("%s may be asked in the clear: %t", host, got)
 		}
 	}
@@ -351,7 +351,7 @@ func TestParseRef(t *testing.T) {
 		r, err := ParseRef(in)
 		got := ""
 		if err == nil {
-			got = fmt.Sprintf("%s /v2/%s %s", r.api(), r.path(), r.reference())
+			got = fmt.Sprintf("%s /v2/%s %s", r.apiHost(), r.path(), r.reference())
 		}
 		if got != want {
 			t.Errorf("%s: %q, want %q (%v)", in, got, want, err)
@@ -375,7 +375,7 @@ func FuzzParse(f *testing.F) {
 		if n, ok := rangeStart(s); ok && n < 0 {
 			t.Errorf("%q begins at %d", s, n)
 		}
-		if p, err := parsePlace(s); err == nil && strings.ContainsAny(p.host+p.base+p.prefix, " \n\"%?#\\@") {
+		if p, err := parseEndpoint(s); err == nil && strings.ContainsAny(p.host+p.base+p.prefix, " \n\"%?#\\@") {
 			t.Errorf("%q is asked at %+v", s, p)
 		}
 		_, _ = parseNet(s)

@@ -24,57 +24,57 @@ const (
 	maxTries = 3
 )
 
-// visit is one question to a registry.
-type visit struct {
-	*site
-	ctx    context.Context
-	method string
-	path   string // of the URL, with its query
-	header http.Header
-	scope  string // of tokens
-	about  subject
-	// pinned says that a digest is asked for: then it does not matter who answers.
-	pinned bool
+// request is one question to a registry.
+type request struct {
+	*hostClient
+	ctx      context.Context
+	method   string
+	path     string // of the URL, with its query
+	header   http.Header
+	scope    string // of tokens
+	limitKey limitKey
+	// byDigest says that a digest is asked for: then it does not matter who answers.
+	byDigest bool
 }
 
-// ask makes a request of the registry that answers for a name. Mirrors may have Docker
+// do makes a request of the registry that answers for a name. Mirrors may have Docker
 // Hub's own images without its library/.
-func (c *Client) ask(ctx context.Context, method string, ref Ref, kind, what string, header http.Header) (*http.Response, error) {
-	if ctx.Value(anonymousKey{}) != nil && !c.stranger {
-		c = c.asStranger()
+func (c *Client) do(ctx context.Context, method string, ref Ref, kind, what string, header http.Header) (*http.Response, error) {
+	if ctx.Value(anonymousKey{}) != nil && !c.anonymous {
+		c = c.anonymousClient()
 	}
-	p, mirrored, err := c.placeOf(ref)
+	p, mirrored, err := c.endpointOf(ref)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
-	res, err := c.askAt(ctx, p, ref.path(), method, kind, what, header)
+	res, err := c.doAt(ctx, p, ref.path(), method, kind, what, header)
 	if !mirrored {
 		registry, _, _ := strings.Cut(ref.Repository(), "/")
-		c.allowances.note(allowed{registry, c.stranger}, res, err, c.cfg.Now())
+		c.allowances.record(allowanceKey{registry, c.anonymous}, res, err, c.cfg.Now())
 	}
 	if bare, is := strings.CutPrefix(ref.path(), hubLibrary); is && mirrored && ref.isHub() && errors.Is(err, ErrNotFound) {
-		if other, otherErr := c.askAt(ctx, p, bare, method, kind, what, header); otherErr == nil {
-			return c.heedPrivate(ref, other, nil)
+		if other, otherErr := c.doAt(ctx, p, bare, method, kind, what, header); otherErr == nil {
+			return c.checkPrivateHeader(ref, other, nil)
 		}
 	}
-	return c.heedPrivate(ref, res, err)
+	return c.checkPrivateHeader(ref, res, err)
 }
 
-// askAt makes a request at a place, with whatever it wants to be shown, and goes where it
+// doAt makes a request at a place, with whatever it wants to be shown, and goes where it
 // leads.
-func (c *Client) askAt(ctx context.Context, p place, repo, method, kind, what string, header http.Header) (*http.Response, error) {
+func (c *Client) doAt(ctx context.Context, p endpoint, repo, method, kind, what string, header http.Header) (*http.Response, error) {
 	repo = p.prefix + repo
-	v := &visit{
-		site: c.site(p), ctx: ctx, method: method, path: p.base + "/v2/" + repo + "/" + kind + "/" + what, header: header,
-		scope: "repository:" + repo + ":pull", about: subject{method + " " + kind, repo}, pinned: kind != "referrers" && strings.Contains(what, ":"),
+	v := &request{
+		hostClient: c.hostClient(p), ctx: ctx, method: method, path: p.base + "/v2/" + repo + "/" + kind + "/" + what, header: header,
+		scope: "repository:" + repo + ":pull", limitKey: limitKey{method + " " + kind, repo}, byDigest: kind != "referrers" && strings.Contains(what, ":"),
 	}
-	res, err := v.answer()
+	res, err := v.doWithRetry()
 	if err == nil {
-		err = refusal(res)
+		err = errorFromResponse(res)
 	}
 	if err != nil {
 		discard(res)
-		return nil, unreachable(ctx, fmt.Errorf("asking %s: %w", v.host, v.advise(v.explain(err))))
+		return nil, unreachable(ctx, fmt.Errorf("asking %s: %w", v.host, v.withCertHint(v.tokenError(err))))
 	}
 	return res, nil
 }
@@ -91,35 +91,35 @@ func unreachable(ctx context.Context, err error) error {
 	return fmt.Errorf("%w: %w", ErrUnreachable, err)
 }
 
-// answer asks until the registry says something that counts: a short limit is waited
+// doWithRetry asks until the registry says something that counts: a short limit is waited
 // out, and one who stumbles is asked again, unless that is to be had Promptly.
-func (v *visit) answer() (*http.Response, error) {
-	deadline := v.c.cfg.Now().Add(patience)
-	if isPrompt(v.ctx) {
+func (v *request) doWithRetry() (*http.Response, error) {
+	deadline := v.c.cfg.Now().Add(maxInlineWait)
+	if isFailFast(v.ctx) {
 		deadline = v.c.cfg.Now()
 	}
 	for tries := 1; ; tries++ {
-		if err := v.turn(deadline); err != nil {
+		if err := v.awaitRateLimit(deadline); err != nil {
 			return nil, err
 		}
-		res, err := v.knock()
+		res, err := v.trySchemes()
 		said := res
 		var te *login.TokenError
 		if errors.As(err, &te) {
 			said = te.Response
 		}
 		if said != nil {
-			if x, is := limited(said, v.c.cfg.Now()); is {
+			if x, is := parseRateLimit(said, v.c.cfg.Now()); is {
 				if !x.Busy {
 					v.c.rateLimited.Add(1)
 				}
 				logins, _ := v.keys.Logins(v.url(v.schemes()[0]))
-				v.limits.note(v.about, limit{x, logins})
+				v.limits.record(v.limitKey, rateLimit{x, logins})
 				discard(res)
 				continue
 			}
 		}
-		if tries >= maxTries || isPrompt(v.ctx) || !v.stumbles(said, err) {
+		if tries >= maxTries || isFailFast(v.ctx) || !v.isRetryable(said, err) {
 			return res, err
 		}
 		discard(res)
@@ -129,10 +129,10 @@ func (v *visit) answer() (*http.Response, error) {
 	}
 }
 
-// stumbles tells whether the same question may have an answer the next time. Layers are
+// isRetryable tells whether the same question may have an answer the next time. Layers are
 // asked for again by who reads them, from where they broke off.
-func (v *visit) stumbles(res *http.Response, err error) bool {
-	if v.method != http.MethodGet || !strings.HasSuffix(v.about.what, "manifests") || v.ctx.Err() != nil {
+func (v *request) isRetryable(res *http.Response, err error) bool {
+	if v.method != http.MethodGet || !strings.HasSuffix(v.limitKey.kind, "manifests") || v.ctx.Err() != nil {
 		return false
 	}
 	if res == nil {
@@ -146,58 +146,58 @@ func isDial(err error) bool {
 	return errors.As(err, &oe) && oe.Op == "dial"
 }
 
-func (v *visit) url(scheme string) *url.URL {
+func (v *request) url(scheme string) *url.URL {
 	path, query, _ := strings.Cut(v.path, "?")
 	return &url.URL{Scheme: scheme, Host: v.host, Path: path, RawQuery: query}
 }
 
 // schemes are what the registry may be asked over, the likeliest first. As docker,
 // podman and containerd do, TLS comes first on this machine too.
-func (s *site) schemes() []string {
+func (s *hostClient) schemes() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
 	case s.scheme != "":
 		return []string{s.scheme}
-	case !s.c.isPlain(s.host):
+	case !s.c.isInsecure(s.host):
 		return []string{"https"}
-	case s.spoken == "http":
+	case s.lastScheme == "http":
 		return []string{"http", "https"}
 	}
 	return []string{"https", "http"}
 }
 
-func (s *site) speaks(scheme string) {
+func (s *hostClient) setScheme(scheme string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.spoken = scheme
+	s.lastScheme = scheme
 }
 
-// knock asks over one scheme, and over another where the first is not understood.
-func (v *visit) knock() (*http.Response, error) {
+// trySchemes asks over one scheme, and over another where the first is not understood.
+func (v *request) trySchemes() (*http.Response, error) {
 	schemes := v.schemes()
 	res, err := v.send(schemes[0])
-	if len(schemes) == 1 || !v.isOther(schemes[0], res, err) {
+	if len(schemes) == 1 || !v.isWrongScheme(schemes[0], res, err) {
 		if err == nil {
-			v.speaks(schemes[0])
+			v.setScheme(schemes[0])
 		}
 		return res, err
 	}
 	other, otherErr := v.send(schemes[1])
 	var spoken tls.RecordHeaderError // somebody is there, who has no TLS
-	if !errors.As(err, &spoken) && v.isOther(schemes[1], other, otherErr) {
+	if !errors.As(err, &spoken) && v.isWrongScheme(schemes[1], other, otherErr) {
 		discard(other)
 		return res, err
 	}
 	discard(res)
 	if otherErr == nil {
-		v.speaks(schemes[1])
+		v.setScheme(schemes[1])
 	}
 	return other, otherErr
 }
 
-// isOther tells whether an answer may come from a server that speaks the other scheme.
-func (v *visit) isOther(scheme string, res *http.Response, err error) bool {
+// isWrongScheme tells whether an answer may come from a server that speaks the other scheme.
+func (v *request) isWrongScheme(scheme string, res *http.Response, err error) bool {
 	switch {
 	case v.ctx.Err() != nil, errors.Is(err, ErrDenied):
 		return false
@@ -211,7 +211,7 @@ func (v *visit) isOther(scheme string, res *http.Response, err error) bool {
 
 // send makes a request and follows redirects. Each host on the way is shown what
 // belongs to it, and nothing else.
-func (v *visit) send(scheme string) (*http.Response, error) {
+func (v *request) send(scheme string) (*http.Response, error) {
 	u := v.url(scheme)
 	for range maxRedirects {
 		req, err := http.NewRequestWithContext(v.ctx, v.method, u.String(), nil)
@@ -244,16 +244,16 @@ func (v *visit) send(scheme string) (*http.Response, error) {
 	return nil, fmt.Errorf("more than %d redirects", maxRedirects)
 }
 
-func (v *visit) roundTrip(scheme string, req *http.Request) (*http.Response, error) {
+func (v *request) roundTrip(scheme string, req *http.Request) (*http.Response, error) {
 	v.c.requests.Add(1)
 	u := req.URL
 	// What has a digest may come from anybody, so also from storage without TLS.
-	clear := u.Scheme == "http" && (scheme == "http" || v.pinned && req.Header.Get("Authorization") == "")
+	clear := u.Scheme == "http" && (scheme == "http" || v.byDigest && req.Header.Get("Authorization") == "")
 	switch {
 	case v.c.cfg.Transport != nil:
 		return v.c.cfg.Transport.RoundTrip(req)
-	case login.Same(u, v.url(scheme)):
-		return v.own.RoundTrip(req)
+	case login.SameOrigin(u, v.url(scheme)):
+		return v.direct.RoundTrip(req)
 	case u.User != nil:
 		return nil, fmt.Errorf("%w: it leads to a URL with credentials", ErrDenied)
 	case u.Scheme != "https" && !clear:
@@ -265,37 +265,37 @@ func (v *visit) roundTrip(scheme string, req *http.Request) (*http.Response, err
 			return nil, err
 		}
 	}
-	if via, err := v.own.Proxy(req); err != nil || via != nil {
-		return v.own.RoundTrip(req) // the proxy dials, and has its own rules
+	if via, err := v.direct.Proxy(req); err != nil || via != nil {
+		return v.direct.RoundTrip(req) // the proxy dials, and has its own rules
 	}
-	if v.c.isPlain(u.Host) {
-		return v.lax.RoundTrip(req)
+	if v.c.isInsecure(u.Host) {
+		return v.insecure.RoundTrip(req)
 	}
-	return v.foreign.RoundTrip(req)
+	return v.redirected.RoundTrip(req)
 }
 
-// refusal is what an answer says that is none.
-func refusal(res *http.Response) error {
+// errorFromResponse is what an answer says that is none.
+func errorFromResponse(res *http.Response) error {
 	switch code := res.StatusCode; {
 	case code < http.StatusMultipleChoices:
 		return nil
 	case code == http.StatusNotFound:
-		return &answerError{code, ErrNotFound}
+		return &statusError{code, ErrNotFound}
 	case code == http.StatusUnauthorized:
-		return &answerError{code, fmt.Errorf("%w: it requires other credentials than those that docker login saved", ErrDenied)}
+		return &statusError{code, fmt.Errorf("%w: it requires other credentials than those that docker login saved", ErrDenied)}
 	case code == http.StatusForbidden:
-		return &answerError{code, ErrDenied}
+		return &statusError{code, ErrDenied}
 	case code == http.StatusTooManyRequests:
 		return ErrRateLimited
 	}
-	return &answerError{res.StatusCode, fmt.Errorf("%w: it answers %s", ErrUnreachable, res.Status)}
+	return &statusError{res.StatusCode, fmt.Errorf("%w: it answers %s", ErrUnreachable, res.Status)}
 }
 
-// answerError is what a registry itself said.
-type answerError struct {
+// statusError is what a registry itself said.
+type statusError struct {
 	code int
 	err  error
 }
 
-func (e *answerError) Error() string { return e.err.Error() }
-func (e *answerError) Unwrap() error { return e.err }
+func (e *statusError) Error() string { return e.err.Error() }
+func (e *statusError) Unwrap() error { return e.err }

@@ -18,13 +18,13 @@ var sources embed.FS
 //
 //	import {make, sheet} from "./elements.js";
 var (
-	imported = regexp.MustCompile(`(?m)^import \{[^}]*\} from "\./([a-z]+\.js)";\n`)
-	exported = regexp.MustCompile(`(?m)^export `)
+	importRegexp = regexp.MustCompile(`(?m)^import \{[^}]*\} from "\./([a-z]+\.js)";\n`)
+	exportRegexp = regexp.MustCompile(`(?m)^export `)
 )
 
-// script joins a module with all that it imports, which comes first. Modules share one scope, so no
+// bundleScript joins a module with all that it imports, which comes first. Modules share one scope, so no
 // two of them may have a name in common at their top level.
-func script(files fs.FS, module string) ([]byte, error) {
+func bundleScript(files fs.FS, module string) ([]byte, error) {
 	var out bytes.Buffer
 	out.WriteString("(() => {\n\"use strict\";\n") // in a function, names can be shortened
 	seen := map[string]bool{}
@@ -38,12 +38,12 @@ func script(files fs.FS, module string) ([]byte, error) {
 		if err != nil {
 			return fmt.Errorf("reading a module of the page: %w", err)
 		}
-		for _, m := range imported.FindAllSubmatch(text, -1) {
+		for _, m := range importRegexp.FindAllSubmatch(text, -1) {
 			if err := add(path.Join(path.Dir(name), string(m[1]))); err != nil {
 				return err
 			}
 		}
-		out.Write(exported.ReplaceAll(imported.ReplaceAll(text, nil), nil))
+		out.Write(exportRegexp.ReplaceAll(importRegexp.ReplaceAll(text, nil), nil))
 		return nil
 	}
 	if err := add(module); err != nil {
@@ -53,8 +53,8 @@ func script(files fs.FS, module string) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// styles joins the style sheets in the order of their names.
-func styles(files fs.FS, dir string) ([]byte, error) {
+// bundleStyles joins the style sheets in the order of their names.
+func bundleStyles(files fs.FS, dir string) ([]byte, error) {
 	names, err := fs.Glob(files, path.Join(dir, "*.css"))
 	if err != nil {
 		return nil, fmt.Errorf("listing style sheets: %w", err)

@@ -22,27 +22,27 @@ import (
 	"github.com/tdewolff/minify/v2/js"
 )
 
-const policy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
+const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 
-// file is one of the three, ready to send.
-type file struct {
-	kind    string // media type
-	plain   []byte
-	shorter []byte // compressed by gzip
-	tag     string // ETag
+// asset is one of the three, ready to send.
+type asset struct {
+	mediaType string // media type
+	plain     []byte
+	gzipped   []byte // compressed by gzip
+	etag      string // ETag
 }
 
-// files makes them once, when a browser first asks: shortening takes some milliseconds.
-var files = sync.OnceValues(func() (map[string]file, error) {
+// assets makes them once, when a browser first asks: shortening takes some milliseconds.
+var assets = sync.OnceValues(func() (map[string]asset, error) {
 	m := minify.New()
 	m.AddFunc("text/html", (&html.Minifier{KeepDocumentTags: true, KeepEndTags: true, KeepQuotes: true}).Minify)
 	m.AddFunc("text/css", css.Minify)
 	m.AddFunc("text/javascript", js.Minify)
-	all := map[string]file{}
+	all := map[string]asset{}
 	for name, read := range map[string]func() ([]byte, error){
 		"page.html": func() ([]byte, error) { return sources.ReadFile("page.html") },
-		"page.css":  func() ([]byte, error) { return styles(sources, "page") },
-		"page.js":   func() ([]byte, error) { return script(sources, "page/main.js") },
+		"page.css":  func() ([]byte, error) { return bundleStyles(sources, "page") },
+		"page.js":   func() ([]byte, error) { return bundleScript(sources, "page/main.js") },
 	} {
 		kind := map[string]string{".html": "text/html", ".css": "text/css", ".js": "text/javascript"}[path.Ext(name)]
 		text, err := read()
@@ -54,7 +54,7 @@ var files = sync.OnceValues(func() (map[string]file, error) {
 			return nil, fmt.Errorf("shortening %s: %w", name, err)
 		}
 		sum := sha256.Sum256(text)
-		all[name] = file{kind + "; charset=utf-8", text, compressed(text), `"` + hex.EncodeToString(sum[:16]) + `"`}
+		all[name] = asset{kind + "; charset=utf-8", text, compressed(text), `"` + hex.EncodeToString(sum[:16]) + `"`}
 	}
 	return all, nil
 })
@@ -75,13 +75,13 @@ func Handler() http.Handler {
 			name = "page.html"
 		}
 		h := w.Header()
-		h.Set("Content-Security-Policy", policy)
+		h.Set("Content-Security-Policy", contentSecurityPolicy)
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("X-Frame-Options", "DENY")
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("Cross-Origin-Resource-Policy", "same-origin")
 		h.Set("Cross-Origin-Opener-Policy", "same-origin")
-		all, err := files()
+		all, err := assets()
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 			return
@@ -93,24 +93,24 @@ func Handler() http.Handler {
 			return
 		}
 		h.Set("Cache-Control", "no-cache") // browsers ask each time, and get it only after a change
-		h.Set("ETag", f.tag)
+		h.Set("ETag", f.etag)
 		h.Set("Vary", "Accept-Encoding")
-		if r.Header.Get("If-None-Match") == f.tag {
+		if r.Header.Get("If-None-Match") == f.etag {
 			w.WriteHeader(http.StatusNotModified)
 			return
 		}
-		h.Set("Content-Type", f.kind)
-		if takesGzip(r) {
+		h.Set("Content-Type", f.mediaType)
+		if acceptsGzip(r) {
 			h.Set("Content-Encoding", "gzip")
-			_, _ = w.Write(f.shorter)
+			_, _ = w.Write(f.gzipped)
 			return
 		}
 		_, _ = w.Write(f.plain)
 	})
 }
 
-// takesGzip reports whether the client asks for gzip, as all browsers do.
-func takesGzip(r *http.Request) bool {
+// acceptsGzip reports whether the client asks for gzip, as all browsers do.
+func acceptsGzip(r *http.Request) bool {
 	for _, one := range strings.Split(r.Header.Get("Accept-Encoding"), ",") {
 		coding, quality, _ := strings.Cut(strings.TrimSpace(one), ";")
 		if strings.EqualFold(strings.TrimSpace(coding), "gzip") {

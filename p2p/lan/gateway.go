@@ -18,7 +18,7 @@ type route struct {
 // defaultRoutes reads those of /proc/net/route and /proc/net/ipv6_route, in the order of the
 // tables. The kernel writes IPv4 addresses in the byte order of the machine.
 func defaultRoutes(v4, v6 io.Reader) (out []route) {
-	lines(v4, func(f []string) { // device, destination, gateway, flags, …, mask
+	scanFields(v4, func(f []string) { // device, destination, gateway, flags, …, mask
 		if len(f) < 8 || f[1] != "00000000" || f[7] != "00000000" {
 			return
 		}
@@ -28,7 +28,7 @@ func defaultRoutes(v4, v6 io.Reader) (out []route) {
 			out = append(out, route{f[0], netip.AddrFrom4(ip)})
 		}
 	})
-	lines(v6, func(f []string) { // destination, its length, source, its length, next hop, …, device
+	scanFields(v6, func(f []string) { // destination, its length, source, its length, next hop, …, device
 		if len(f) < 10 || strings.Trim(f[0], "0") != "" || f[1] != "00" {
 			return
 		}
@@ -45,7 +45,7 @@ func defaultRoutes(v4, v6 io.Reader) (out []route) {
 	return kept
 }
 
-func lines(r io.Reader, each func(fields []string)) {
+func scanFields(r io.Reader, each func(fields []string)) {
 	for s := bufio.NewScanner(r); s.Scan(); {
 		each(strings.Fields(s.Text()))
 	}

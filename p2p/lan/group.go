@@ -14,12 +14,12 @@ import (
 type Group struct {
 	V6 bool
 
-	to          *net.UDPAddr
-	conn        *net.UDPConn
-	join, leave func(*net.Interface, net.Addr) error
-	through     func(*net.Interface) error
-	write       func(b []byte, from net.IP) error
-	read        func(b []byte) (int, Arrival, error)
+	to           *net.UDPAddr
+	conn         *net.UDPConn
+	join, leave  func(*net.Interface, net.Addr) error
+	setInterface func(*net.Interface) error
+	write        func(b []byte, from net.IP) error
+	read         func(b []byte) (int, Arrival, error)
 }
 
 // An Arrival is how a packet came.
@@ -55,7 +55,7 @@ func OpenGroup(group netip.AddrPort, hops int) (*Group, error) {
 
 func (g *Group) use4(c *ipv4.PacketConn, hops int) error {
 	_ = c.SetControlMessage(ipv4.FlagInterface|ipv4.FlagDst, true) // not everywhere
-	g.join, g.leave, g.through = c.JoinGroup, c.LeaveGroup, c.SetMulticastInterface
+	g.join, g.leave, g.setInterface = c.JoinGroup, c.LeaveGroup, c.SetMulticastInterface
 	g.read = func(b []byte) (int, Arrival, error) {
 		n, cm, from, err := c.ReadFrom(b)
 		a := Arrival{From: addrOf(from)}
@@ -77,7 +77,7 @@ func (g *Group) use4(c *ipv4.PacketConn, hops int) error {
 
 func (g *Group) use6(c *ipv6.PacketConn, hops int) error {
 	_ = c.SetControlMessage(ipv6.FlagInterface|ipv6.FlagDst, true)
-	g.join, g.leave, g.through = c.JoinGroup, c.LeaveGroup, c.SetMulticastInterface
+	g.join, g.leave, g.setInterface = c.JoinGroup, c.LeaveGroup, c.SetMulticastInterface
 	g.read = func(b []byte) (int, Arrival, error) {
 		n, cm, from, err := c.ReadFrom(b)
 		a := Arrival{From: addrOf(from)}
@@ -118,7 +118,7 @@ func (g *Group) Read(b []byte) (int, Arrival, error) { return g.read(b) }
 // Send gives a packet to the group on one interface, from an address of it or, where that is
 // the zero Addr, from the one that the system takes. One goroutine may do so at a time.
 func (g *Group) Send(i Interface, from netip.Addr, b []byte) error {
-	if err := g.through(&i.Interface); err != nil {
+	if err := g.setInterface(&i.Interface); err != nil {
 		return err
 	}
 	if !from.IsValid() {

@@ -9,11 +9,11 @@ import (
 )
 
 const (
-	// settle is how long after a change the interfaces are looked at: changes come in rows.
-	settle = 200 * time.Millisecond
-	// lookEach is how often they are looked at where the system does not tell of changes, and
-	// lookAnyway where it does.
-	lookEach, lookAnyway = 3 * time.Second, time.Minute
+	// debounceDelay is how long after a change the interfaces are looked at: changes come in rows.
+	debounceDelay = 200 * time.Millisecond
+	// pollInterval is how often they are looked at where the system does not tell of changes, and
+	// fallbackPollInterval where it does.
+	pollInterval, fallbackPollInterval = 3 * time.Second, time.Minute
 )
 
 // An Interface is one on which others may hear multicast. Its addresses are those that they can
@@ -100,9 +100,9 @@ func prefixOf(a net.Addr) (p netip.Prefix, ok bool) {
 // Watch calls a function with the interfaces now, and again whenever they or their addresses
 // changed, until the context ends.
 func Watch(ctx context.Context, changed func([]Interface)) {
-	events, each := changes(ctx), lookAnyway
+	events, each := changes(ctx), fallbackPollInterval
 	if events == nil {
-		each = lookEach
+		each = pollInterval
 	}
 	tick := time.NewTicker(each)
 	defer tick.Stop()
@@ -123,7 +123,7 @@ func Watch(ctx context.Context, changed func([]Interface)) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(settle):
+		case <-time.After(debounceDelay):
 		}
 	}
 }

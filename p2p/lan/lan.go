@@ -20,14 +20,14 @@ type Neighbours struct {
 	// Hosts gives the addresses of what a container runs on, HostOfContainer by default.
 	Hosts func() []netip.Addr
 
-	mu    sync.Mutex
-	nets  []netip.Prefix
-	hosts []netip.Addr // and this container
-	asked time.Time
+	mu        sync.Mutex
+	nets      []netip.Prefix
+	hosts     []netip.Addr // and this container
+	refreshed time.Time
 }
 
-// interfacesFresh is how long the list of interfaces is believed: a laptop moves.
-const interfacesFresh = 5 * time.Second
+// interfacesTTL is how long the list of interfaces is believed: a laptop moves.
+const interfacesTTL = 5 * time.Second
 
 // Has says whether an address is on the local network. This machine's loopback is not.
 func (n *Neighbours) Has(addr netip.Addr) bool {
@@ -37,26 +37,26 @@ func (n *Neighbours) Has(addr netip.Addr) bool {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if now := time.Now(); n.asked.IsZero() || now.Sub(n.asked) > interfacesFresh {
-		n.asked = now
+	if now := time.Now(); n.refreshed.IsZero() || now.Sub(n.refreshed) > interfacesTTL {
+		n.refreshed = now
 		var own []netip.Addr
-		n.nets, own = n.attached()
-		if n.hosts = n.outside(); len(n.hosts) > 0 {
+		n.nets, own = n.localNets()
+		if n.hosts = n.containerHosts(); len(n.hosts) > 0 {
 			n.hosts = append(n.hosts, own...)
 		}
 	}
 	return !slices.Contains(n.hosts, addr) && slices.ContainsFunc(n.nets, func(p netip.Prefix) bool { return p.Contains(addr) })
 }
 
-func (n *Neighbours) outside() []netip.Addr {
+func (n *Neighbours) containerHosts() []netip.Addr {
 	if n.Hosts != nil {
 		return n.Hosts()
 	}
 	return HostOfContainer()
 }
 
-// attached gives the networks of this machine, and its addresses there.
-func (n *Neighbours) attached() (out []netip.Prefix, own []netip.Addr) {
+// localNets gives the networks of this machine, and its addresses there.
+func (n *Neighbours) localNets() (out []netip.Prefix, own []netip.Addr) {
 	list := n.Interfaces
 	if list == nil {
 		list = net.InterfaceAddrs

@@ -20,9 +20,9 @@ const Width = 16
 
 const (
 	blockSize = 64
-	// stretch is how many bytes of each message are hashed without a pause, in which the
+	// chunkSize is how many bytes of each message are hashed without a pause, in which the
 	// garbage collector may want something.
-	stretch = 32 << 10
+	chunkSize = 32 << 10
 )
 
 // A Lane is a message, or a part of one.
@@ -49,13 +49,13 @@ func (w ways) sha256(lanes []Lane) {
 		n := min(len(lanes), Width)
 		switch {
 		case w.sixteen && n >= least:
-			together(lanes[:n], sha256.Size/4)
+			hashSixteen(lanes[:n], sha256.Size/4)
 		case w.pairs && n >= 2:
 			n = 2
-			inPair(&lanes[0], &lanes[1])
+			hashPair(&lanes[0], &lanes[1])
 		default:
 			n = 1
-			alone(sha256.New(), lanes[0])
+			hashOne(sha256.New(), lanes[0])
 		}
 		lanes = lanes[n:]
 	}
@@ -65,18 +65,18 @@ func (w ways) sha1(lanes []Lane) {
 	for len(lanes) > 0 {
 		n := min(len(lanes), Width)
 		if w.sixteen && n >= 4 {
-			together(lanes[:n], sha1.Size/4)
+			hashSixteen(lanes[:n], sha1.Size/4)
 		} else {
 			n = 1
-			alone(sha1.New(), lanes[0])
+			hashOne(sha1.New(), lanes[0])
 		}
 		lanes = lanes[n:]
 	}
 }
 
-// together hashes up to sixteen messages as far as the shortest goes, and the rest of the
+// hashSixteen hashes up to sixteen messages as far as the shortest goes, and the rest of the
 // others one by one. words is how long a state is.
-func together(lanes []Lane, words int) {
+func hashSixteen(lanes []Lane, words int) {
 	common := shortest(lanes)
 	var states [8][Width]uint32
 	for i, l := range lanes {
@@ -85,11 +85,11 @@ func together(lanes []Lane, words int) {
 		}
 	}
 	var messages [Width]*byte
-	for at := 0; at < common; at += stretch {
+	for at := 0; at < common; at += chunkSize {
 		for i := range messages {
 			messages[i] = &lanes[min(i, len(lanes)-1)].Data[at] // a lane that is free does as the last
 		}
-		blocks := min(stretch, common-at) / blockSize
+		blocks := min(chunkSize, common-at) / blockSize
 		if words == sha1.Size/4 {
 			sixteen1(&states, &messages, blocks)
 		} else {
@@ -101,25 +101,25 @@ func together(lanes []Lane, words int) {
 			binary.BigEndian.PutUint32(l.State[4*j:], states[j][i])
 		}
 	}
-	rest(lanes, common, words)
+	hashTails(lanes, common, words)
 }
 
-// inPair does so for two messages and SHA-256.
-func inPair(a, b *Lane) {
+// hashPair does so for two messages and SHA-256.
+func hashPair(a, b *Lane) {
 	var s, t [8]uint32
 	for j := range s {
 		s[j], t[j] = binary.BigEndian.Uint32(a.State[4*j:]), binary.BigEndian.Uint32(b.State[4*j:])
 	}
 	both := []Lane{*a, *b}
 	common := shortest(both)
-	for at := 0; at < common; at += stretch {
-		pair256(&s, &t, &a.Data[at], &b.Data[at], min(stretch, common-at)/blockSize)
+	for at := 0; at < common; at += chunkSize {
+		pair256(&s, &t, &a.Data[at], &b.Data[at], min(chunkSize, common-at)/blockSize)
 	}
 	for j := range s {
 		binary.BigEndian.PutUint32(a.State[4*j:], s[j])
 		binary.BigEndian.PutUint32(b.State[4*j:], t[j])
 	}
-	rest(both, common, len(s))
+	hashTails(both, common, len(s))
 }
 
 // shortest is how many bytes all messages have.
@@ -131,7 +131,7 @@ func shortest(lanes []Lane) int {
 	return n / blockSize * blockSize
 }
 
-func rest(lanes []Lane, from, words int) {
+func hashTails(lanes []Lane, from, words int) {
 	for _, l := range lanes {
 		if from == len(l.Data) {
 			continue
@@ -140,11 +140,11 @@ func rest(lanes []Lane, from, words int) {
 		if words == sha1.Size/4 {
 			h = sha1.New()
 		}
-		alone(h, Lane{l.State, l.Data[from:]})
+		hashOne(h, Lane{l.State, l.Data[from:]})
 	}
 }
 
-func alone(h hash.Hash, l Lane) {
+func hashOne(h hash.Hash, l Lane) {
 	Resume(h, l.State, 0)
 	h.Write(l.Data)
 	copy(l.State, StateOf(h))

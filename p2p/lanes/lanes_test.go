@@ -52,9 +52,9 @@ func checkLanes(t *testing.T, random *rand.Rand, n int, many func([]Lane), one f
 	t.Helper()
 	messages, cuts, lanes := make([][]byte, n), make([]int, n), make([]Lane, n)
 	for i := range messages {
-		length := 2 * stretch // most are equally long
+		length := 2 * chunkSize // most are equally long
 		if random.IntN(4) == 0 {
-			length = random.IntN(3*stretch/blockSize) * blockSize
+			length = random.IntN(3*chunkSize/blockSize) * blockSize
 		}
 		messages[i] = make([]byte, length)
 		for j := range messages[i] {

@@ -10,50 +10,50 @@ import (
 
 const (
 	// Those who are to say something wait for a random while, so that not all speak at once.
-	leastDelay, mostDelay = 20 * time.Millisecond, 120 * time.Millisecond
-	// pause lies between two answers on one link, and comes before the first question.
-	pause = time.Second
-	// tellings is how often who comes tells so, and maxTellings how often it tries: addresses
+	minDelay, maxDelay = 20 * time.Millisecond, 120 * time.Millisecond
+	// responseInterval lies between two answers on one link, and comes before the first question.
+	responseInterval = time.Second
+	// announceCount is how often who comes tells so, and maxAnnounceAttempts how often it tries: addresses
 	// of IPv6 cannot be used at once.
-	tellings, maxTellings = 2, 6
-	// slower is how much longer each time between questions is than the one before, at most
-	// askMost; askCrowded where there are more neighbours than a question can name.
-	slower, askMost, askCrowded = 3, 5 * time.Minute, time.Hour
+	announceCount, maxAnnounceAttempts = 2, 6
+	// queryBackoffFactor is how much longer each time between questions is than the one before, at most
+	// maxQueryInterval; crowdedQueryInterval where there are more neighbours than a question can name.
+	queryBackoffFactor, maxQueryInterval, crowdedQueryInterval = 3, 5 * time.Minute, time.Hour
 	// maxAddrs bounds the addresses of one interface that are told.
 	maxAddrs = 8
 )
 
 // A link is an interface on which this node takes part, and what it is to say there, when.
 type link struct {
-	at lan.Interface
-	by []*lan.Group
+	iface   lan.Interface
+	sockets []*lan.Group
 
-	wanted map[string]bool // services to be told of, by name
-	tell   time.Time       // when; zero: not
-	only   *lan.Group      // who asked hears this one; nil: all are told
-	left   int             // times to tell all unasked
-	tried  int
-	last   time.Time // told
+	wanted        map[string]bool // services to be told of, by name
+	nextAnnounce  time.Time       // when; zero: not
+	replyTo       *lan.Group      // who asked hears this one; nil: all are told
+	announcesLeft int             // times to tell all unasked
+	tried         int
+	lastAnnounce  time.Time // told
 
-	ask   time.Time
-	every time.Duration // until the next question
+	nextQuery     time.Time
+	queryInterval time.Duration // until the next question
 }
 
 func (l *link) addrs() (out []netip.Addr) {
-	for _, p := range l.at.Addrs[:min(len(l.at.Addrs), maxAddrs)] {
+	for _, p := range l.iface.Addrs[:min(len(l.iface.Addrs), maxAddrs)] {
 		out = append(out, p.Addr())
 	}
 	return out
 }
 
-func soon() time.Duration { return leastDelay + rand.N(mostDelay-leastDelay) }
+func jitter() time.Duration { return minDelay + rand.N(maxDelay-minDelay) }
 
-// begin has all told and asked anew.
-func (l *link) begin(services []Service, now time.Time) {
+// restart has all told and asked anew.
+func (l *link) restart(services []Service, now time.Time) {
 	l.wanted = map[string]bool{}
 	l.want(services)
-	l.left, l.tell = tellings, now.Add(soon())
-	l.every, l.ask = pause, l.tell.Add(pause+soon())
+	l.announcesLeft, l.nextAnnounce = announceCount, now.Add(jitter())
+	l.queryInterval, l.nextQuery = responseInterval, l.nextAnnounce.Add(responseInterval+jitter())
 }
 
 func (l *link) want(services []Service) {
@@ -62,60 +62,60 @@ func (l *link) want(services []Service) {
 	}
 }
 
-// asked has a service told soon to who asked for it, by IPv6 or IPv4. Who asks by both hears
+// onQuery has a service told soon to who asked for it, by IPv6 or IPv4. Who asks by both hears
 // one answer.
-func (l *link) asked(service string, v6 bool, now time.Time) {
-	if l.left > 0 {
+func (l *link) onQuery(service string, v6 bool, now time.Time) {
+	if l.announcesLeft > 0 {
 		return // all are about to be told
 	}
 	l.wanted[service] = true
-	for _, s := range l.by {
-		if s.V6 == v6 && (l.tell.IsZero() || !v6) {
-			l.only = s
+	for _, s := range l.sockets {
+		if s.V6 == v6 && (l.nextAnnounce.IsZero() || !v6) {
+			l.replyTo = s
 		}
 	}
-	if l.tell.IsZero() {
-		l.tell = now.Add(soon())
-		if next := l.last.Add(pause); l.tell.Before(next) {
-			l.tell = next
+	if l.nextAnnounce.IsZero() {
+		l.nextAnnounce = now.Add(jitter())
+		if next := l.lastAnnounce.Add(responseInterval); l.nextAnnounce.Before(next) {
+			l.nextAnnounce = next
 		}
 	}
 }
 
-// told notes what came of telling.
-func (l *link) told(services []Service, err error, now time.Time) {
-	l.last, l.tell, l.only = now, time.Time{}, nil
+// recordAnnounce notes what came of telling.
+func (l *link) recordAnnounce(services []Service, err error, now time.Time) {
+	l.lastAnnounce, l.nextAnnounce, l.replyTo = now, time.Time{}, nil
 	clear(l.wanted)
-	if l.left == 0 {
+	if l.announcesLeft == 0 {
 		return
 	}
 	if l.tried++; err == nil {
-		l.left--
+		l.announcesLeft--
 	}
-	if l.tried == maxTellings {
-		l.left = 0
+	if l.tried == maxAnnounceAttempts {
+		l.announcesLeft = 0
 	}
-	if l.left > 0 {
+	if l.announcesLeft > 0 {
 		l.want(services)
-		l.tell = now.Add(pause)
+		l.nextAnnounce = now.Add(responseInterval)
 	}
 }
 
-// askedOthers sets the time of the next question.
-func (l *link) askedOthers(crowded bool, now time.Time) {
-	most := askMost
+// scheduleQuery sets the time of the next question.
+func (l *link) scheduleQuery(crowded bool, now time.Time) {
+	most := maxQueryInterval
 	if crowded {
-		most = askCrowded
+		most = crowdedQueryInterval
 	}
-	l.every = min(slower*l.every, most)
-	l.ask = now.Add(l.every + rand.N(l.every/4))
+	l.queryInterval = min(queryBackoffFactor*l.queryInterval, most)
+	l.nextQuery = now.Add(l.queryInterval + rand.N(l.queryInterval/4))
 }
 
 // wait is how long nothing is to be said.
 func (l *link) wait(now time.Time) time.Duration {
-	next := l.ask
-	if !l.tell.IsZero() && l.tell.Before(next) {
-		next = l.tell
+	next := l.nextQuery
+	if !l.nextAnnounce.IsZero() && l.nextAnnounce.Before(next) {
+		next = l.nextAnnounce
 	}
 	return max(0, next.Sub(now))
 }

@@ -41,24 +41,24 @@ type Service struct {
 	Known func() []string
 }
 
-func (s Service) full() string { return s.Name + domain }
+func (s Service) fqdn() string { return s.Name + domain }
 
 var groups = []netip.AddrPort{netip.MustParseAddrPort("224.0.0.251:5353"), netip.MustParseAddrPort("[ff02::fb]:5353")}
 
-// maxWaiting bounds the packets that were read and not looked at. More are lost, as they are
+// maxQueuedPackets bounds the packets that were read and not looked at. More are lost, as they are
 // in networks.
-const maxWaiting = 64
+const maxQueuedPackets = 64
 
-// A speaker is this node in multicast DNS. One goroutine has it.
-type speaker struct {
+// A responder is this node in multicast DNS. One goroutine has it.
+type responder struct {
 	services []Service
 	log      *slog.Logger
 	sockets  []*lan.Group
 	links    []*link
-	heard    chan heard
+	incoming chan receivedPacket
 }
 
-type heard struct {
+type receivedPacket struct {
 	packet
 	lan.Arrival
 	v6 bool
@@ -67,7 +67,7 @@ type heard struct {
 // Run tells and finds until the context ends. Any other end says that this machine has no
 // multicast DNS to give.
 func Run(ctx context.Context, log *slog.Logger, services ...Service) error {
-	s := &speaker{services: services, log: log, heard: make(chan heard, maxWaiting)}
+	s := &responder{services: services, log: log, incoming: make(chan receivedPacket, maxQueuedPackets)}
 	var errs []error
 	for _, group := range groups {
 		socket, err := lan.OpenGroup(group, 255)
@@ -94,15 +94,15 @@ func Run(ctx context.Context, log *slog.Logger, services ...Service) error {
 		}
 	})
 	for {
-		timer := time.NewTimer(s.speak(time.Now()))
+		timer := time.NewTimer(s.sendDue(time.Now()))
 		select {
 		case <-ctx.Done():
 			timer.Stop()
 			return ctx.Err()
 		case now := <-interfaces:
-			s.follow(now, time.Now())
-		case h := <-s.heard:
-			s.hear(h, time.Now())
+			s.syncInterfaces(now, time.Now())
+		case h := <-s.incoming:
+			s.handlePacket(h, time.Now())
 		case <-timer.C:
 		}
 		timer.Stop()
@@ -110,7 +110,7 @@ func Run(ctx context.Context, log *slog.Logger, services ...Service) error {
 }
 
 // listen reads packets until the socket is closed.
-func (s *speaker) listen(ctx context.Context, from *lan.Group) {
+func (s *responder) listen(ctx context.Context, from *lan.Group) {
 	buf := make([]byte, 9000) // as long as they may be (RFC 6762, 17)
 	for {
 		n, via, err := from.Read(buf)
@@ -130,30 +130,30 @@ func (s *speaker) listen(ctx context.Context, from *lan.Group) {
 			continue
 		}
 		p := readPacket(buf[:n], s.services)
-		if len(p.asked)+len(p.told) == 0 {
+		if len(p.queried)+len(p.texts) == 0 {
 			continue
 		}
 		select {
-		case s.heard <- heard{p, via, from.V6}:
+		case s.incoming <- receivedPacket{p, via, from.V6}:
 		default:
 		}
 	}
 }
 
-// hear takes in what concerns this node.
-func (s *speaker) hear(h heard, now time.Time) {
+// handlePacket takes in what concerns this node.
+func (s *responder) handlePacket(h receivedPacket, now time.Time) {
 	for _, l := range s.links {
-		if l.at.Index != h.Index && (h.Index != 0 || !l.at.Has(h.From.Addr())) {
+		if l.iface.Index != h.Index && (h.Index != 0 || !l.iface.Has(h.From.Addr())) {
 			continue
 		}
 		for _, service := range s.services {
-			for _, asked := range h.asked {
-				if asked == service.full() && !h.known[service.Instance+"."+asked] {
-					l.asked(service.Name, h.v6, now)
+			for _, asked := range h.queried {
+				if asked == service.fqdn() && !h.known[service.Instance+"."+asked] {
+					l.onQuery(service.Name, h.v6, now)
 				}
 			}
-			for name, text := range h.told {
-				if strings.HasSuffix(name, "."+service.full()) {
+			for name, text := range h.texts {
+				if strings.HasSuffix(name, "."+service.fqdn()) {
 					service.Found(text)
 				}
 			}
@@ -162,18 +162,18 @@ func (s *speaker) hear(h heard, now time.Time) {
 	}
 }
 
-// follow joins, leaves and begins anew as the interfaces are now.
-func (s *speaker) follow(now []lan.Interface, at time.Time) {
+// syncInterfaces joins, leaves and begins anew as the interfaces are now.
+func (s *responder) syncInterfaces(now []lan.Interface, at time.Time) {
 	var links []*link
 	for _, l := range s.links {
-		if i := find(now, l.at); i >= 0 {
+		if i := indexOfInterface(now, l.iface); i >= 0 {
 			links = append(links, l)
 			now = append(now[:i:i], now[i+1:]...)
 			continue
 		}
 		for _, socket := range s.sockets {
-			if err := socket.Leave(l.at); err != nil {
-				s.log.Debug("multicast dns: not left", "interface", l.at.Name, "err", err) // it is gone
+			if err := socket.Leave(l.iface); err != nil {
+				s.log.Debug("multicast dns: not left", "interface", l.iface.Name, "err", err) // it is gone
 			}
 		}
 	}
@@ -185,7 +185,7 @@ func (s *speaker) follow(now []lan.Interface, at time.Time) {
 	s.links = links
 }
 
-func find(all []lan.Interface, one lan.Interface) int {
+func indexOfInterface(all []lan.Interface, one lan.Interface) int {
 	for i, other := range all {
 		if other.Same(one) {
 			return i
@@ -196,8 +196,8 @@ func find(all []lan.Interface, one lan.Interface) int {
 
 // join takes part on an interface, if there is something to say there. It speaks by IPv4 and
 // IPv6 as far as it can be reached by them, and hears both.
-func (s *speaker) join(i lan.Interface, now time.Time) *link {
-	l := &link{at: i}
+func (s *responder) join(i lan.Interface, now time.Time) *link {
+	l := &link{iface: i}
 	if !s.hasText(l.addrs()) {
 		return nil
 	}
@@ -210,84 +210,84 @@ func (s *speaker) join(i lan.Interface, now time.Time) *link {
 			continue
 		}
 		if s.hasText(slices.DeleteFunc(l.addrs(), func(a netip.Addr) bool { return a.Is6() != socket.V6 })) {
-			l.by = append(l.by, socket)
+			l.sockets = append(l.sockets, socket)
 		}
 	}
-	if len(l.by) == 0 {
+	if len(l.sockets) == 0 {
 		return nil
 	}
 	s.log.Debug("multicast dns", "interface", i.Name, "addrs", i.Addrs)
-	l.begin(s.services, now)
+	l.restart(s.services, now)
 	return l
 }
 
-func (s *speaker) hasText(at []netip.Addr) bool {
+func (s *responder) hasText(at []netip.Addr) bool {
 	return len(at) > 0 && slices.ContainsFunc(s.services, func(s Service) bool { return len(s.Text(at)) > 0 })
 }
 
-// speak says what is due, and how long until something will be.
-func (s *speaker) speak(now time.Time) time.Duration {
+// sendDue says what is due, and how long until something will be.
+func (s *responder) sendDue(now time.Time) time.Duration {
 	wait := time.Hour
 	for _, l := range s.links {
-		if !l.tell.IsZero() && !l.tell.After(now) {
-			err := s.tell(l)
+		if !l.nextAnnounce.IsZero() && !l.nextAnnounce.After(now) {
+			err := s.announce(l)
 			if err != nil {
-				s.log.Debug("multicast dns: not told", "interface", l.at.Name, "err", err)
+				s.log.Debug("multicast dns: not told", "interface", l.iface.Name, "err", err)
 			}
-			l.told(s.services, err, now)
+			l.recordAnnounce(s.services, err, now)
 		}
-		if !l.ask.After(now) {
-			if err := s.ask(l); err != nil {
-				s.log.Debug("multicast dns: not asked", "interface", l.at.Name, "err", err)
+		if !l.nextQuery.After(now) {
+			if err := s.query(l); err != nil {
+				s.log.Debug("multicast dns: not asked", "interface", l.iface.Name, "err", err)
 			}
-			l.askedOthers(s.isCrowded(), now)
+			l.scheduleQuery(s.isCrowded(), now)
 		}
 		wait = min(wait, l.wait(now))
 	}
 	return wait
 }
 
-// tell says all that is wanted, in as few packets as it fits in.
-func (s *speaker) tell(l *link) error {
+// announce says all that is wanted, in as few packets as it fits in.
+func (s *responder) announce(l *link) error {
 	var services []Service
 	for _, service := range s.services {
 		if l.wanted[service.Name] {
 			services = append(services, service)
 		}
 	}
-	b, err := answer(services, l.addrs())
+	b, err := buildResponse(services, l.addrs())
 	if err == nil && len(b) <= maxPacket {
-		return s.send(l, b, l.only)
+		return s.send(l, b, l.replyTo)
 	}
 	var errs []error
 	for _, service := range services {
-		b, err := answer([]Service{service}, l.addrs())
-		errs = append(errs, err, s.send(l, b, l.only))
+		b, err := buildResponse([]Service{service}, l.addrs())
+		errs = append(errs, err, s.send(l, b, l.replyTo))
 	}
 	return errors.Join(errs...)
 }
 
-func (s *speaker) ask(l *link) error {
-	b, err := question(s.services)
+func (s *responder) query(l *link) error {
+	b, err := buildQuery(s.services)
 	if err != nil {
 		return err
 	}
 	return s.send(l, b, nil)
 }
 
-func (s *speaker) isCrowded() bool {
+func (s *responder) isCrowded() bool {
 	return slices.ContainsFunc(s.services, func(s Service) bool { return s.Known != nil && len(s.Known()) > maxKnown })
 }
 
 // send gives a packet to those on a link who hear a socket, or to all.
-func (s *speaker) send(l *link, b []byte, only *lan.Group) error {
+func (s *responder) send(l *link, b []byte, only *lan.Group) error {
 	if len(b) == 0 {
 		return nil
 	}
 	var errs []error
-	for _, socket := range l.by {
+	for _, socket := range l.sockets {
 		if only == nil || only == socket {
-			errs = append(errs, socket.Send(l.at, netip.Addr{}, b))
+			errs = append(errs, socket.Send(l.iface, netip.Addr{}, b))
 		}
 	}
 	return errors.Join(errs...)

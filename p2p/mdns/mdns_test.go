@@ -34,13 +34,13 @@ func written(t testing.TB) func([]byte, error) []byte {
 func TestPackets(t *testing.T) {
 	t.Parallel()
 	both := []Service{one, two}
-	b := written(t)(answer(both, home))
+	b := written(t)(buildResponse(both, home))
 	got := readPacket(b, both)
-	if len(got.told) != 2 || !slices.Equal(got.told["alice._dc-0123456789._udp.local."], []string{"at=192.168.1.7"}) {
-		t.Errorf("told %v", got.told)
+	if len(got.texts) != 2 || !slices.Equal(got.texts["alice._dc-0123456789._udp.local."], []string{"at=192.168.1.7"}) {
+		t.Errorf("told %v", got.texts)
 	}
-	if other := readPacket(b, []Service{{Name: "_dc-9999999999._udp"}}); len(other.told) > 0 {
-		t.Errorf("another service is told %v", other.told)
+	if other := readPacket(b, []Service{{Name: "_dc-9999999999._udp"}}); len(other.texts) > 0 {
+		t.Errorf("another service is told %v", other.texts)
 	}
 	var msg dnsmessage.Message
 	if err := msg.Unpack(b); err != nil {
@@ -68,14 +68,14 @@ func TestPackets(t *testing.T) {
 		}
 		return out
 	}
-	b = written(t)(question([]Service{crowd, two}))
+	b = written(t)(buildQuery([]Service{crowd, two}))
 	got = readPacket(b, both)
-	if len(b) > maxPacket || len(got.asked) != 2 || len(got.known) != maxKnown || !got.known["alice._dc-0123456789._udp.local."] {
-		t.Errorf("%d bytes ask for %v and name %d", len(b), got.asked, len(got.known))
+	if len(b) > maxPacket || len(got.queried) != 2 || len(got.known) != maxKnown || !got.known["alice._dc-0123456789._udp.local."] {
+		t.Errorf("%d bytes ask for %v and name %d", len(b), got.queried, len(got.known))
 	}
 	long := one
 	long.Text = func([]netip.Addr) []string { return slices.Repeat([]string{strings.Repeat("x", 100)}, 100) }
-	if b := written(t)(answer([]Service{long}, home)); len(b) > maxPacket {
+	if b := written(t)(buildResponse([]Service{long}, home)); len(b) > maxPacket {
 		t.Errorf("a packet of %d bytes", len(b))
 	}
 }
@@ -85,10 +85,10 @@ func TestPackets(t *testing.T) {
 func TestLink(t *testing.T) {
 	t.Parallel()
 	v4, v6 := &lan.Group{}, &lan.Group{V6: true}
-	l := &link{at: lan.Interface{}, by: []*lan.Group{v4, v6}}
+	l := &link{iface: lan.Interface{}, sockets: []*lan.Group{v4, v6}}
 	start := time.Now()
 	now := start
-	l.begin([]Service{one, two}, now)
+	l.restart([]Service{one, two}, now)
 	var tells, asks int
 	run := func(until time.Duration) {
 		for {
@@ -98,12 +98,12 @@ func TestLink(t *testing.T) {
 				return
 			}
 			now = next
-			if !l.tell.IsZero() && !l.tell.After(now) {
-				l.told([]Service{one, two}, nil, now)
+			if !l.nextAnnounce.IsZero() && !l.nextAnnounce.After(now) {
+				l.recordAnnounce([]Service{one, two}, nil, now)
 				tells++
 			}
-			if !l.ask.After(now) {
-				l.askedOthers(false, now)
+			if !l.nextQuery.After(now) {
+				l.scheduleQuery(false, now)
 				asks++
 			}
 		}
@@ -111,20 +111,20 @@ func TestLink(t *testing.T) {
 	if run(2 * time.Second); tells != 2 || asks != 1 {
 		t.Errorf("told %d times and asked %d at first", tells, asks)
 	}
-	l.asked(one.Name, true, now)
-	if l.only != v6 || len(l.wanted) != 1 {
-		t.Errorf("an answer to %v of %v", l.only, l.wanted)
+	l.onQuery(one.Name, true, now)
+	if l.replyTo != v6 || len(l.wanted) != 1 {
+		t.Errorf("an answer to %v of %v", l.replyTo, l.wanted)
 	}
-	l.asked(one.Name, false, now)
-	if l.only != v4 {
+	l.onQuery(one.Name, false, now)
+	if l.replyTo != v4 {
 		t.Error("who asks by both does not hear one answer")
 	}
-	l.asked(one.Name, true, now)
-	if run(3 * time.Second); tells != 3 || l.only != nil {
+	l.onQuery(one.Name, true, now)
+	if run(3 * time.Second); tells != 3 || l.replyTo != nil {
 		t.Errorf("told %d times", tells)
 	}
-	l.asked(one.Name, false, now)
-	if wait := l.tell.Sub(l.last); wait < pause {
+	l.onQuery(one.Name, false, now)
+	if wait := l.nextAnnounce.Sub(l.lastAnnounce); wait < responseInterval {
 		t.Errorf("told again after %s", wait)
 	}
 	if run(time.Hour); tells != 4 || asks > 20 {
@@ -135,18 +135,18 @@ func TestLink(t *testing.T) {
 // Whatever comes is taken in within bounds, or not at all.
 func FuzzPacket(f *testing.F) {
 	both := []Service{one, two}
-	f.Add(written(f)(answer(both, home)))
-	f.Add(written(f)(question(both)))
+	f.Add(written(f)(buildResponse(both, home)))
+	f.Add(written(f)(buildQuery(both)))
 	f.Add([]byte("_dc-0123456789"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		p := readPacket(b, both)
-		for name := range p.told {
-			if !isIn(name, both) {
+		for name := range p.texts {
+			if !isInstanceOf(name, both) {
 				t.Errorf("told of %q", name)
 			}
 		}
-		for _, name := range p.asked {
-			if name != one.full() && name != two.full() {
+		for _, name := range p.queried {
+			if name != one.fqdn() && name != two.fqdn() {
 				t.Errorf("asked for %q", name)
 			}
 		}

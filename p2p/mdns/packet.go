@@ -14,9 +14,9 @@ const (
 	// maxPacket is how long a packet may be to pass whole wherever packets pass, maxText how
 	// much of it a service may say, and maxKnown how many names fit that need not answer.
 	maxPacket, maxText, maxKnown = 1400, 1000, 24
-	// lifetime is how long what is told may be remembered, in seconds: addresses come and go
+	// recordTTL is how long what is told may be remembered, in seconds: addresses come and go
 	// (RFC 6762, 10).
-	lifetime = 120
+	recordTTL = 120
 	// anyPort stands in SRV records; whom it is for reads the text.
 	anyPort = 4001
 	// topBit in a class says in answers that no other records of this name are true any more,
@@ -26,15 +26,15 @@ const (
 
 // A packet is what one says of the services that it is read for.
 type packet struct {
-	asked []string            // services
-	known map[string]bool     // names in them, "instance.service", which the asker has
-	told  map[string][]string // text by name
+	queried []string            // services
+	known   map[string]bool     // names in them, "instance.service", which the asker has
+	texts   map[string][]string // text by name
 }
 
 // readPacket takes in what a packet says of services; of anything else, and where it is no
 // DNS, that is nothing.
 func readPacket(b []byte, services []Service) (p packet) {
-	if !about(b, services) {
+	if !mentionsService(b, services) {
 		return p
 	}
 	var dns dnsmessage.Parser
@@ -48,13 +48,13 @@ func readPacket(b []byte, services []Service) (p packet) {
 			break
 		}
 		if name := strings.ToLower(q.Name.String()); !head.Response && (q.Type == dnsmessage.TypePTR || q.Type == dnsmessage.TypeALL) && isService(name, services) {
-			p.asked = append(p.asked, name)
+			p.queried = append(p.queried, name)
 		}
 	}
 	if err := dns.SkipAllQuestions(); err != nil {
 		return packet{}
 	}
-	p.known, p.told = map[string]bool{}, map[string][]string{}
+	p.known, p.texts = map[string]bool{}, map[string][]string{}
 	p.records(dns.AnswerHeader, dns.SkipAnswer, &dns, head.Response, services)
 	if !head.Response || dns.SkipAllAnswers() != nil || dns.SkipAllAuthorities() != nil {
 		return p
@@ -72,12 +72,12 @@ func (p *packet) records(next func() (dnsmessage.ResourceHeader, error), skip fu
 		}
 		name := strings.ToLower(h.Name.String())
 		switch {
-		case told && h.Type == dnsmessage.TypeTXT && h.TTL > 0 && isIn(name, services):
+		case told && h.Type == dnsmessage.TypeTXT && h.TTL > 0 && isInstanceOf(name, services):
 			r, err := dns.TXTResource()
 			if err != nil {
 				return
 			}
-			p.told[name] = r.TXT
+			p.texts[name] = r.TXT
 		case !told && h.Type == dnsmessage.TypePTR && isService(name, services):
 			r, err := dns.PTRResource()
 			if err != nil {
@@ -92,9 +92,9 @@ func (p *packet) records(next func() (dnsmessage.ResourceHeader, error), skip fu
 	}
 }
 
-// about looks for the names of services, which stand in full where they are used first. Most
+// mentionsService looks for the names of services, which stand in full where they are used first. Most
 // packets of a network are about something else.
-func about(b []byte, services []Service) bool {
+func mentionsService(b []byte, services []Service) bool {
 	for _, s := range services {
 		first, _, _ := strings.Cut(s.Name, ".")
 		if bytes.Contains(b, []byte(first)) {
@@ -105,23 +105,23 @@ func about(b []byte, services []Service) bool {
 }
 
 func isService(name string, services []Service) bool {
-	return slices.ContainsFunc(services, func(s Service) bool { return s.full() == name })
+	return slices.ContainsFunc(services, func(s Service) bool { return s.fqdn() == name })
 }
 
-// isIn says whether a name is one in a service.
-func isIn(name string, services []Service) bool {
-	return slices.ContainsFunc(services, func(s Service) bool { return strings.HasSuffix(name, "."+s.full()) })
+// isInstanceOf says whether a name is one in a service.
+func isInstanceOf(name string, services []Service) bool {
+	return slices.ContainsFunc(services, func(s Service) bool { return strings.HasSuffix(name, "."+s.fqdn()) })
 }
 
-// question asks for services, and names who need not answer.
-func question(services []Service) ([]byte, error) {
+// buildQuery asks for services, and names who need not answer.
+func buildQuery(services []Service) ([]byte, error) {
 	b := dnsmessage.NewBuilder(make([]byte, 0, 512), dnsmessage.Header{})
 	b.EnableCompression()
 	if err := b.StartQuestions(); err != nil {
 		return nil, err
 	}
 	for _, s := range services {
-		name, err := dnsmessage.NewName(s.full())
+		name, err := dnsmessage.NewName(s.fqdn())
 		if err != nil {
 			return nil, err
 		}
@@ -141,7 +141,7 @@ func question(services []Service) ([]byte, error) {
 		known = known[:min(len(known), room)]
 		room -= len(known)
 		for _, instance := range known {
-			if err := pointer(&b, s, instance); err != nil {
+			if err := writePTR(&b, s, instance); err != nil {
 				return nil, err
 			}
 		}
@@ -149,21 +149,21 @@ func question(services []Service) ([]byte, error) {
 	return b.Finish()
 }
 
-func pointer(b *dnsmessage.Builder, s Service, instance string) error {
-	name, err := dnsmessage.NewName(s.full())
+func writePTR(b *dnsmessage.Builder, s Service, instance string) error {
+	name, err := dnsmessage.NewName(s.fqdn())
 	if err != nil {
 		return err
 	}
-	to, err := dnsmessage.NewName(instance + "." + s.full())
+	to, err := dnsmessage.NewName(instance + "." + s.fqdn())
 	if err != nil {
 		return err
 	}
-	return b.PTRResource(dnsmessage.ResourceHeader{Name: name, Class: dnsmessage.ClassINET, TTL: lifetime}, dnsmessage.PTRResource{PTR: to})
+	return b.PTRResource(dnsmessage.ResourceHeader{Name: name, Class: dnsmessage.ClassINET, TTL: recordTTL}, dnsmessage.PTRResource{PTR: to})
 }
 
-// answer tells all of services to who is on a network where this node has these addresses. It
+// buildResponse tells all of services to who is on a network where this node has these addresses. It
 // is nil where there is nothing to tell.
-func answer(services []Service, addrs []netip.Addr) ([]byte, error) {
+func buildResponse(services []Service, addrs []netip.Addr) ([]byte, error) {
 	b := dnsmessage.NewBuilder(make([]byte, 0, maxPacket), dnsmessage.Header{Response: true, Authoritative: true})
 	b.EnableCompression()
 	if err := b.StartAnswers(); err != nil {
@@ -171,12 +171,12 @@ func answer(services []Service, addrs []netip.Addr) ([]byte, error) {
 	}
 	some := false
 	for _, s := range services {
-		text := fitting(s.Text(addrs))
+		text := fitTexts(s.Text(addrs))
 		if len(text) == 0 {
 			continue
 		}
 		some = true
-		if err := record(&b, s, text, addrs); err != nil {
+		if err := writeRecords(&b, s, text, addrs); err != nil {
 			return nil, err
 		}
 	}
@@ -186,8 +186,8 @@ func answer(services []Service, addrs []netip.Addr) ([]byte, error) {
 	return b.Finish()
 }
 
-// fitting are the first of some texts that fit into a packet.
-func fitting(text []string) (out []string) {
+// fitTexts are the first of some texts that fit into a packet.
+func fitTexts(text []string) (out []string) {
 	room := maxText
 	for _, t := range text {
 		if room -= len(t) + 1; room < 0 || len(t) > 255 {
@@ -198,12 +198,12 @@ func fitting(text []string) (out []string) {
 	return out
 }
 
-// record writes the records of a service. libp2p's library takes in only who has an address.
-func record(b *dnsmessage.Builder, s Service, text []string, addrs []netip.Addr) error {
-	if err := pointer(b, s, s.Instance); err != nil {
+// writeRecords writes the records of a service. libp2p's library takes in only who has an address.
+func writeRecords(b *dnsmessage.Builder, s Service, text []string, addrs []netip.Addr) error {
+	if err := writePTR(b, s, s.Instance); err != nil {
 		return err
 	}
-	name, err := dnsmessage.NewName(s.Instance + "." + s.full())
+	name, err := dnsmessage.NewName(s.Instance + "." + s.fqdn())
 	if err != nil {
 		return err
 	}
@@ -212,7 +212,7 @@ func record(b *dnsmessage.Builder, s Service, text []string, addrs []netip.Addr)
 		return err
 	}
 	of := func(name dnsmessage.Name) dnsmessage.ResourceHeader {
-		return dnsmessage.ResourceHeader{Name: name, Class: dnsmessage.ClassINET | topBit, TTL: lifetime}
+		return dnsmessage.ResourceHeader{Name: name, Class: dnsmessage.ClassINET | topBit, TTL: recordTTL}
 	}
 	if err := b.SRVResource(of(name), dnsmessage.SRVResource{Port: anyPort, Target: host}); err != nil {
 		return err

@@ -6,26 +6,26 @@ import (
 )
 
 const (
-	// mostPause is how many blocks go as they are, at most, before another one is tried.
-	mostPause = 63
-	// mostInVain is how many are tried one after another before any goes as it is.
-	mostInVain = 3
+	// maxSkip is how many blocks go as they are, at most, before another one is tried.
+	maxSkip = 63
+	// maxFailures is how many are tried one after another before any goes as it is.
+	maxFailures = 3
 )
 
 // A Density is what is known of whether the blocks of some content shrink.
 type Density struct {
-	mu     sync.Mutex
-	inVain int // so many did not shrink, one after another
-	pause  int // so many blocks went as they are after the last one of these
-	rest   int // of these, still to come
+	mu       sync.Mutex
+	failures int // so many did not shrink, one after another
+	skip     int // so many blocks went as they are after the last one of these
+	skipLeft int // of these, still to come
 }
 
 // MayShrink says whether the next block is to be tried.
 func (d *Density) MayShrink() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.rest > 0 {
-		d.rest--
+	if d.skipLeft > 0 {
+		d.skipLeft--
 		return false
 	}
 	return true
@@ -36,24 +36,24 @@ func (d *Density) Tried(small, block int) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	shrank := small <= block-block/8
-	if d.inVain++; shrank {
-		d.inVain, d.pause = 0, 0
-	} else if d.inVain > mostInVain {
-		d.pause = min(2*d.pause+1, mostPause)
+	if d.failures++; shrank {
+		d.failures, d.skip = 0, 0
+	} else if d.failures > maxFailures {
+		d.skip = min(2*d.skip+1, maxSkip)
 	}
-	d.rest = d.pause
+	d.skipLeft = d.skip
 	return shrank
 }
 
 // HeadSize is how many bytes tell whether a file is compressed.
 const HeadSize = 4
 
-// compressed is how files begin that gzip, zstd, xz and bzip2 write.
-var compressed = [][]byte{{0x1f, 0x8b}, {0x28, 0xb5, 0x2f, 0xfd}, {0xfd, '7', 'z', 'X'}, []byte("BZh")}
+// compressedMagics is how files begin that gzip, zstd, xz and bzip2 write.
+var compressedMagics = [][]byte{{0x1f, 0x8b}, {0x28, 0xb5, 0x2f, 0xfd}, {0xfd, '7', 'z', 'X'}, []byte("BZh")}
 
 // IsCompressed tells whether a file is compressed that begins so.
 func IsCompressed(head []byte) bool {
-	for _, magic := range compressed {
+	for _, magic := range compressedMagics {
 		if bytes.HasPrefix(head, magic) {
 			return true
 		}

@@ -3,12 +3,12 @@ package press
 import "time"
 
 const (
-	// lookAfter is after how many blocks the rate of a link is looked at.
-	lookAfter = 16
-	// mostPressed is how many go compressed, at most, before others are tried again, and
-	// longPressed how many where those were found to be much slower.
-	mostPressed = 256
-	longPressed = 1024
+	// sampleBlocks is after how many blocks the rate of a link is looked at.
+	sampleBlocks = 16
+	// maxCompressedRun is how many go compressed, at most, before others are tried again, and
+	// longCompressedRun how many where those were found to be much slower.
+	maxCompressedRun  = 256
+	longCompressedRun = 1024
 	// slowLink is how many times as long as compressing a block a link is waited for where there is
 	// time to do it well, slowRate the part of the pace of compressing that such a link takes of
 	// blocks that go as they are.
@@ -25,12 +25,12 @@ type Link struct {
 	Quick bool // blocks go as they are
 	Known bool // that was found out, and not begun with
 
-	hurry   bool      // there is no time to compress well
-	since   time.Time // the last look
-	blocks  int       // since then
-	sent    int64     // bytes on the wire
-	pressed time.Duration
-	held    int // how many blocks go compressed because that was found to be better
+	fast          bool      // there is no time to compress well
+	since         time.Time // the last look
+	blocks        int       // since then
+	sent          int64     // bytes on the wire
+	compressTime  time.Duration
+	compressedRun int // how many blocks go compressed because that was found to be better
 }
 
 // Wrote notes that a block was sent in n bytes, and how long it took to compress it. pace is
@@ -42,32 +42,32 @@ func (l *Link) Wrote(n int, pressed time.Duration, now time.Time, pace float64) 
 	}
 	l.blocks++
 	l.sent += int64(n)
-	l.pressed += pressed
-	if l.blocks < lookAfter || !l.Quick && l.blocks < l.held {
+	l.compressTime += pressed
+	if l.blocks < sampleBlocks || !l.Quick && l.blocks < l.compressedRun {
 		return
 	}
-	waited := now.Sub(l.since) - l.pressed
-	quick := 4*waited < l.pressed
+	waited := now.Sub(l.since) - l.compressTime
+	quick := 4*waited < l.compressTime
 	switch {
 	case l.Quick:
-	case quick && !l.hurry:
-		quick, l.hurry = false, true // to be less thorough may do
-	case waited > slowLink*l.pressed:
-		l.hurry = false
+	case quick && !l.fast:
+		quick, l.fast = false, true // to be less thorough may do
+	case waited > slowLink*l.compressTime:
+		l.fast = false
 	}
 	if l.Quick {
 		rate := float64(l.sent) / max(waited, time.Microsecond).Seconds()
-		l.hurry = rate > pace/slowRate
+		l.fast = rate > pace/slowRate
 		if quick = rate > pace; rate < pace*2/3 {
-			l.held = longPressed
+			l.compressedRun = longCompressedRun
 		}
 	}
 	switch {
 	case quick && !l.Quick:
-		l.held = min(max(2*l.held, lookAfter), mostPressed) // if it turns out not to be
+		l.compressedRun = min(max(2*l.compressedRun, sampleBlocks), maxCompressedRun) // if it turns out not to be
 	case quick == l.Quick:
-		l.held = 0
+		l.compressedRun = 0
 	}
 	l.Quick, l.Known = quick, true
-	l.since, l.blocks, l.sent, l.pressed = now, 0, 0, 0
+	l.since, l.blocks, l.sent, l.compressTime = now, 0, 0, 0
 }

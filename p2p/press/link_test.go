@@ -22,14 +22,14 @@ func TestLink(t *testing.T) {
 		mostWell    int
 	}{{1e6, 0, 0, 1000, 1000}, {12.5e6, 0, 0, 1000, 1000}, {40e6, 0, 20, 0, 20}, {80e6, 1, 200, 0, 20}, {1e9, 700, 1000, 0, 20}, {12.5e6, 0, 20, 900, 1000}} {
 		now, free := time.Now(), time.Now() // free: when the link has taken all that was written
-		l = Link{Quick: l.Quick, hurry: l.hurry, held: l.held}
+		l = Link{Quick: l.Quick, fast: l.fast, compressedRun: l.compressedRun}
 		raw, well := 0, 0
 		for range 4000 {
 			n, pressed := 104_000, 2*time.Millisecond
 			if l.Quick {
 				raw++
 				n, pressed = block, 0
-			} else if !l.hurry {
+			} else if !l.fast {
 				well++
 				n, pressed = 97_000, 3*time.Millisecond
 			}

@@ -27,26 +27,26 @@ const (
 )
 
 var (
-	carriers  = netip.MustParsePrefix("100.64.0.0/10") // RFC 6598
-	broadcast = netip.AddrFrom4([4]byte{255, 255, 255, 255})
+	cgnatPrefix = netip.MustParsePrefix("100.64.0.0/10") // RFC 6598
+	broadcast   = netip.AddrFrom4([4]byte{255, 255, 255, 255})
 )
 
 // Of gives the distance of an address.
 func Of(a netip.Addr) Distance {
-	a = bare(a)
+	a = unwrapAddr(a)
 	switch {
 	case !a.IsValid(), a.IsMulticast(), a.IsLinkLocalUnicast(), a == broadcast:
 		return Link
 	case a.IsLoopback(), a.IsUnspecified():
 		return Host
-	case a.IsPrivate(), carriers.Contains(a):
+	case a.IsPrivate(), cgnatPrefix.Contains(a):
 		return Site
 	}
 	return Public
 }
 
-// holders are the IPv6 networks whose addresses hold one of IPv4, and at which byte.
-var holders = []struct {
+// ipv4Embeddings are the IPv6 networks whose addresses hold one of IPv4, and at which byte.
+var ipv4Embeddings = []struct {
 	netip.Prefix
 	at int
 }{
@@ -56,13 +56,13 @@ var holders = []struct {
 	{netip.MustParsePrefix("2002::/16"), 2},
 }
 
-// bare takes an address out of another, and its zone away.
-func bare(a netip.Addr) netip.Addr {
+// unwrapAddr takes an address out of another, and its zone away.
+func unwrapAddr(a netip.Addr) netip.Addr {
 	a = a.Unmap().WithZone("")
 	if a.Is4() || a.IsUnspecified() || a.IsLoopback() {
 		return a
 	}
-	for _, h := range holders {
+	for _, h := range ipv4Embeddings {
 		if h.Contains(a) {
 			b := a.As16()
 			return netip.AddrFrom4([4]byte(b[h.at : h.at+4]))

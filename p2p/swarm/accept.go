@@ -16,61 +16,61 @@ import (
 // may have, half of all connections may come.
 const maxPerPeer = 64
 
-// A gate counts who is connected.
-type gate struct {
-	most     int // accepted connections, all together
-	mu       sync.Mutex
-	visitors map[string]int
-	total    int
-	greeting int
+// A connGate counts who is connected.
+type connGate struct {
+	limit       int // accepted connections, all together
+	mu          sync.Mutex
+	byPeer      map[string]int
+	total       int
+	handshaking int
 }
 
-func newGate(most int) *gate { return &gate{most: most, visitors: map[string]int{}} }
+func newConnGate(most int) *connGate { return &connGate{limit: most, byPeer: map[string]int{}} }
 
-// enter admits a visitor who has not said yet what it wants, and has fewer than so many
+// acquire admits a visitor who has not said yet what it wants, and has fewer than so many
 // connections.
-func (g *gate) enter(who string, most int) bool {
+func (g *connGate) acquire(who string, most int) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.greeting >= maxGreeting || g.total >= g.most || g.visitors[who] >= most {
+	if g.handshaking >= maxHandshakes || g.total >= g.limit || g.byPeer[who] >= most {
 		return false
 	}
-	g.greeting++
+	g.handshaking++
 	g.total++
-	g.visitors[who]++
+	g.byPeer[who]++
 	return true
 }
 
-// greeted says that a visitor has said what it wants, or not.
-func (g *gate) greeted() {
+// handshakeDone says that a visitor has said what it wants, or not.
+func (g *connGate) handshakeDone() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.greeting--
+	g.handshaking--
 }
 
-func (g *gate) leave(who string) {
+func (g *connGate) release(who string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.total--
-	if g.visitors[who]--; g.visitors[who] <= 0 {
-		delete(g.visitors, who)
+	if g.byPeer[who]--; g.byPeer[who] <= 0 {
+		delete(g.byPeer, who)
 	}
 }
 
-// A visit leaves the gate when it is closed.
-type visit struct {
+// A inboundConn leaves the gate when it is closed.
+type inboundConn struct {
 	net.Conn
-	leave func()
-	once  sync.Once
+	release func()
+	once    sync.Once
 }
 
-func (v *visit) Close() error {
-	v.once.Do(v.leave)
+func (v *inboundConn) Close() error {
+	v.once.Do(v.release)
 	return v.Conn.Close()
 }
 
 // SendFile implements fileSender.
-func (v *visit) SendFile(head []byte, f *os.File, off, n int64) error {
+func (v *inboundConn) SendFile(head []byte, f *os.File, off, n int64) error {
 	if next, ok := v.Conn.(fileSender); ok {
 		return next.SendFile(head, f, off, n)
 	}
@@ -86,43 +86,43 @@ func (s *Swarm) Accept(from string, c net.Conn) {
 		return
 	}
 	c = s.meter(c, true)
-	v := &visit{Conn: c, leave: func() { s.gate.leave(from) }}
-	magic, err := s.hear(v)
-	if err == nil && string(magic[:]) == besideMagic && s.cfg.Beside != nil {
-		s.gate.greeted()
+	v := &inboundConn{Conn: c, release: func() { s.gate.release(from) }}
+	magic, err := s.readStreamStart(v)
+	if err == nil && string(magic[:]) == sideStreamMagic && s.cfg.Beside != nil {
+		s.gate.handshakeDone()
 		_ = v.SetDeadline(time.Time{})
 		s.cfg.Beside(from, v)
 		return
 	}
-	greeted, err := s.greet(from, v, magic[:], err)
-	s.gate.greeted()
+	greeted, err := s.handlePreamble(from, v, magic[:], err)
+	s.gate.handshakeDone()
 	if err != nil {
 		_ = v.Close()
 		s.log.Debug("refused stream", "peer", from, "err", err)
 		return
 	}
-	s.inbox.put(greeted)
+	s.listener.put(greeted)
 }
 
-// siteShare is how many connections may come from one IP address.
-func (s *Swarm) siteShare() int { return max(s.gate.most/2, maxPerPeer) }
+// maxConnsPerIP is how many connections may come from one IP address.
+func (s *Swarm) maxConnsPerIP() int { return max(s.gate.limit/2, maxPerPeer) }
 
 // admit lets a visitor in, unless the swarm is paused or full.
 func (s *Swarm) admit(who string, most int) bool {
 	if s.paused.Load() {
 		return false
 	}
-	if !s.gate.enter(who, most) {
+	if !s.gate.acquire(who, most) {
 		s.refused.Add(1)
 		return false
 	}
 	return true
 }
 
-var errNotHere = errors.New("torrent is not here")
+var errUnknownTorrent = errors.New("torrent is not here")
 
-// greet hears what torrent a stream is about, whose first bytes were read, or could not be.
-func (s *Swarm) greet(from string, v *visit, magic []byte, err error) (net.Conn, error) {
+// handlePreamble hears what torrent a stream is about, whose first bytes were read, or could not be.
+func (s *Swarm) handlePreamble(from string, v *inboundConn, magic []byte, err error) (net.Conn, error) {
 	var ih Infohash
 	var reader bool
 	if err != nil {
@@ -131,24 +131,24 @@ func (s *Swarm) greet(from string, v *visit, magic []byte, err error) (net.Conn,
 		ih, reader, err = readPreamble(io.MultiReader(bytes.NewReader(magic), v))
 	}
 	if err != nil {
-		s.complain(v, from, Event{Kind: complaint(err)})
+		s.reportPeer(v, from, Event{Kind: failureKind(err)})
 		return nil, err
 	}
 	if s.banned(ih, from) {
 		return nil, errors.New("peer sent bad data")
 	}
 	if !s.load(ih) {
-		return nil, fmt.Errorf("%s: %w", ih, errNotHere)
+		return nil, fmt.Errorf("%s: %w", ih, errUnknownTorrent)
 	}
-	w := s.newWire(v, peerAddr{ih, from})
+	w := s.newWireConn(v, peerAddr{ih, from})
 	if reader {
-		w.reader = 0
+		w.peerReadPos = 0
 	}
 	return w, nil
 }
 
-// complaint tells a peer that said nothing from one that said nonsense.
-func complaint(err error) Kind {
+// failureKind tells a peer that said nothing from one that said nonsense.
+func failureKind(err error) Kind {
 	if e, ok := errors.AsType[net.Error](err); ok && e.Timeout() {
 		return Timeout
 	}
@@ -158,10 +158,10 @@ func complaint(err error) Kind {
 // guard watches what a peer of ours sends.
 func (s *Swarm) guard(r io.Reader, c net.Conn, addr peerAddr) *frameGuard {
 	return newFrameGuard(r, addr.ih,
-		func(k Kind) { s.complain(c, addr.peer, Event{Kind: k, Infohash: addr.ih}) },
+		func(k Kind) { s.reportPeer(c, addr.peer, Event{Kind: k, Infohash: addr.ih}) },
 		func() {
 			if f := s.fetchOf(addr.ih); f != nil {
-				f.crowd.heard(addr.peer)
+				f.peers.markActive(addr.peer)
 			}
 		})
 }
@@ -184,36 +184,36 @@ func (s *Swarm) acceptTCP(ctx context.Context) error {
 			}
 			continue
 		}
-		go s.welcome(c)
+		go s.handleTCP(c)
 	}
 }
 
-func (s *Swarm) welcome(c net.Conn) {
+func (s *Swarm) handleTCP(c net.Conn) {
 	who, _, err := net.SplitHostPort(c.RemoteAddr().String())
-	if err != nil || !s.admit(who, s.siteShare()) {
+	if err != nil || !s.admit(who, s.maxConnsPerIP()) {
 		_ = c.Close()
 		return
 	}
 	c = s.meter(c, false)
-	v := &visit{Conn: c, leave: func() { s.gate.leave(who) }}
-	_ = v.SetDeadline(time.Now().Add(greetTimeout))
+	v := &inboundConn{Conn: c, release: func() { s.gate.release(who) }}
+	_ = v.SetDeadline(time.Now().Add(handshakeTimeout))
 	var plain net.Conn = v
 	ih, named, r, err := peekHandshake(v)
 	if err == nil && !named {
 		var asks bool
 		if asks, r, _ = isAnnounce(r); asks { // what it cannot read, unveil cannot either
-			s.gate.greeted()
-			s.track(v, r)
+			s.gate.handshakeDone()
+			s.handleAnnounce(v, r)
 			return
 		}
-		if plain, err = s.unveil(v, r); err == nil {
+		if plain, err = s.acceptObfuscated(v, r); err == nil {
 			ih, named, r, err = peekHandshake(plain)
 		}
 	}
-	s.gate.greeted()
+	s.gate.handshakeDone()
 	if err != nil || !named || !s.load(ih) {
 		_ = v.Close()
 		return
 	}
-	s.inbox.put(s.newClientConn(plain, r, c.RemoteAddr(), c.RemoteAddr().String()))
+	s.listener.put(s.newClientConn(plain, r, c.RemoteAddr(), c.RemoteAddr().String()))
 }

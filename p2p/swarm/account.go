@@ -15,45 +15,45 @@ import (
 // trip, and the share is larger: what may be under way grows as fast there.
 
 const (
-	// leastShare is that of a peer that answers at once,
-	leastShare = 1. / 32
-	// wholeShare is how long one takes to answer that is asked ahead for as much as it sent.
-	wholeShare = 64 * time.Millisecond
+	// minCreditRatio is that of a peer that answers at once,
+	minCreditRatio = 1. / 32
+	// fullCreditDelay is how long one takes to answer that is asked ahead for as much as it sent.
+	fullCreditDelay = 64 * time.Millisecond
 )
 
-// shareOf is what part of its right bytes a peer is asked ahead for.
-func shareOf(delay time.Duration) float64 {
-	return min(max(float64(delay)/float64(wholeShare), leastShare), 1)
+// creditRatio is what part of its right bytes a peer is asked ahead for.
+func creditRatio(delay time.Duration) float64 {
+	return min(max(float64(delay)/float64(fullCreditDelay), minCreditRatio), 1)
 }
 
-// An account is what a peer has earned, and what it may still turn out to have sent wrong.
-type account struct {
-	hashing *hashing // which brings the verdicts; nil: nobody hurries it
+// An peerAccount is what a peer has earned, and what it may still turn out to have sent wrong.
+type peerAccount struct {
+	hasher *batchHasher // which brings the verdicts; nil: nobody hurries it
 
-	mu      sync.Mutex
-	right   int64   // bytes that verified
-	open    int64   // bytes that are asked for, or here in whole pieces, and have no verdict
-	waiting []asker // have requests that may not be sent yet
-	flows   []*flow // that have not ended
+	mu         sync.Mutex
+	verified   int64       // bytes that verified
+	unverified int64       // bytes that are asked for, or here in whole pieces, and have no verdict
+	waiting    []requester // have requests that may not be sent yet
+	flows      []*flow     // that have not ended
 }
 
-// room is how many more bytes the peer may be asked for, where pieces are so long.
-func (a *account) room(piece int64, share float64) int64 {
+// available is how many more bytes the peer may be asked for, where pieces are so long.
+func (a *peerAccount) available(piece int64, share float64) int64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.free(piece, share)
 }
 
-func (a *account) free(piece int64, share float64) int64 {
-	return piece + int64(share*float64(a.right)) - a.open
+func (a *peerAccount) free(piece int64, share float64) int64 {
+	return piece + int64(share*float64(a.verified)) - a.unverified
 }
 
-// admits says whether the peer may be asked for n bytes now, beside others that it is about to
+// allow says whether the peer may be asked for n bytes now, beside others that it is about to
 // be asked for. If not, the asker is resumed when that may have changed.
-func (a *account) admits(on asker, n, others, piece int64, share float64) bool {
+func (a *peerAccount) allow(on requester, n, others, piece int64, share float64) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.open+others == 0 || others+n <= a.free(piece, share) {
+	if a.unverified+others == 0 || others+n <= a.free(piece, share) {
 		return true
 	}
 	if !slices.Contains(a.waiting, on) {
@@ -62,11 +62,11 @@ func (a *account) admits(on asker, n, others, piece int64, share float64) bool {
 	return false
 }
 
-// opens notes that n bytes more, or less, have no verdict.
-func (a *account) opens(n int64) {
+// addUnverified notes that n bytes more, or less, have no verdict.
+func (a *peerAccount) addUnverified(n int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.open += n
+	a.unverified += n
 	if n >= 0 {
 		return
 	}
@@ -76,21 +76,21 @@ func (a *account) opens(n int64) {
 	a.waiting = nil
 }
 
-// joins notes a connection of the peer, leaves its end.
-func (a *account) joins(f *flow) {
+// addFlow notes a connection of the peer, leaves its end.
+func (a *peerAccount) addFlow(f *flow) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.flows = append(a.flows, f)
 }
 
-func (a *account) leaves(f *flow) {
+func (a *peerAccount) removeFlow(f *flow) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.flows = slices.DeleteFunc(a.flows, func(other *flow) bool { return other == f })
 }
 
 // sweep settles what the library had no use for, on all connections of the peer.
-func (a *account) sweep(now time.Time) {
+func (a *peerAccount) sweep(now time.Time) {
 	a.mu.Lock()
 	flows := slices.Clone(a.flows)
 	a.mu.Unlock()
@@ -100,7 +100,7 @@ func (a *account) sweep(now time.Time) {
 }
 
 // sweep settles it for all peers that are connected.
-func (c *crowd) sweep(now time.Time) {
+func (c *peerSet) sweep(now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, ct := range c.byName {
@@ -110,23 +110,23 @@ func (c *crowd) sweep(now time.Time) {
 	}
 }
 
-// forfeits takes back what the peer has earned.
-func (a *account) forfeits() {
+// resetCredit takes back what the peer has earned.
+func (a *peerAccount) resetCredit() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.right = 0
+	a.verified = 0
 }
 
 // isSettled says whether nothing is open.
-func (a *account) isSettled() bool {
+func (a *peerAccount) isSettled() bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.open == 0
+	return a.unverified == 0
 }
 
-// earns notes n bytes that were right.
-func (a *account) earns(n int64) {
+// addVerified notes n bytes that were right.
+func (a *peerAccount) addVerified(n int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.right += n
+	a.verified += n
 }

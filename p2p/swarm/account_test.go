@@ -23,18 +23,18 @@ func TestWhatAPeerMayOwe(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			a, now := &account{}, time.Now()
-			a.earns(test.right * piece)
+			a, now := &peerAccount{}, time.Now()
+			a.addVerified(test.right * piece)
 			f := newFlow(a)
 			if test.delay > 0 {
-				f.asked(request{}, piece, now)
-				f.begins(request{}, now.Add(test.delay))
-				f.taken(0, piece)
+				f.onRequest(requestKey{}, piece, now)
+				f.onResponseStart(requestKey{}, now.Add(test.delay))
+				f.onAccepted(0, piece)
 			}
 			var owed int64
-			for f.admits(nil, piece, 0, piece) {
+			for f.allow(nil, piece, 0, piece) {
 				owed++
-				f.asked(request{piece: uint32(owed)}, piece, now)
+				f.onRequest(requestKey{piece: uint32(owed)}, piece, now)
 			}
 			if owed != test.want {
 				t.Errorf("it may owe %d pieces, want %d", owed, test.want)
@@ -47,28 +47,28 @@ func TestWhatAPeerMayOwe(t *testing.T) {
 func TestWhatCountsAsOwed(t *testing.T) {
 	t.Parallel()
 	const piece, half = 1 << 10, 1 << 9
-	first, second := request{5, 0}, request{5, half}
+	first, second := requestKey{5, 0}, requestKey{5, half}
 	now := time.Now()
-	a := &account{}
+	a := &peerAccount{}
 	f := newFlow(a)
 	owes := func(when string, want int64) {
 		t.Helper()
-		if a.open != want {
-			t.Errorf("%s it owes %d bytes, want %d", when, a.open, want)
+		if a.unverified != want {
+			t.Errorf("%s it owes %d bytes, want %d", when, a.unverified, want)
 		}
 	}
-	f.asked(first, half, now)
-	f.asked(second, half, now)
+	f.onRequest(first, half, now)
+	f.onRequest(second, half, now)
 	owes("asked for a piece,", piece)
-	f.begins(first, now)
-	f.taken(5, half)
+	f.onResponseStart(first, now)
+	f.onAccepted(5, half)
 	owes("with half of it here,", piece)
-	f.ended(second)
+	f.drop(second)
 	owes("when it refused the rest,", 0)
-	f.asked(second, half, now)
-	f.begins(second, now)
+	f.onRequest(second, half, now)
+	f.onResponseStart(second, now)
 	owes("while the rest comes in after all,", half)
-	f.end()
-	f.asked(first, half, now)
+	f.close()
+	f.onRequest(first, half, now)
 	owes("after its end", 0)
 }

@@ -12,35 +12,35 @@ const (
 	// have given back to its host: getting those again measured up to ten times as long as
 	// the copying.
 	writeSize = 64 << 10
-	// waitingWrites is how many blocks wait to be written; who has another one waits too.
-	waitingWrites = 4
+	// maxQueuedWrites is how many blocks wait to be written; who has another one waits too.
+	maxQueuedWrites = 4
 )
 
 // A writeBehind writes blocks to a file while the next ones are read from the network.
 type writeBehind struct {
-	f      *os.File
-	failed func(error)    // hears of the first block that cannot be written
-	whole  func(*arrival) // takes pieces that are written
-	blocks chan block
-	ending chan struct{}
-	ended  chan struct{}
-	once   sync.Once
+	f       *os.File
+	onError func(error)    // hears of the first block that cannot be written
+	onPiece func(*hashJob) // takes pieces that are written
+	blocks  chan writeOp
+	ending  chan struct{}
+	ended   chan struct{}
+	once    sync.Once
 
 	mu  sync.Mutex
 	err error // the first
 }
 
-// A block is to be written, or, with no bytes, the question whether all before it are.
-type block struct {
+// A writeOp is to be written, or, with no bytes, the question whether all before it are.
+type writeOp struct {
 	buf     *[]byte // of blockBuffers, or of pieceBuffers where it is a piece
 	n       int
 	off     int64
-	piece   *arrival // that the block is; nil: a part of one
+	piece   *hashJob // that the block is; nil: a part of one
 	written chan struct{}
 }
 
 func newWriteBehind(f *os.File, failed func(error)) *writeBehind {
-	w := &writeBehind{f: f, failed: failed, blocks: make(chan block, waitingWrites), ending: make(chan struct{}), ended: make(chan struct{})}
+	w := &writeBehind{f: f, onError: failed, blocks: make(chan writeOp, maxQueuedWrites), ending: make(chan struct{}), ended: make(chan struct{})}
 	go w.run()
 	return w
 }
@@ -52,7 +52,7 @@ func (w *writeBehind) WriteAt(b []byte, off int64) (int, error) {
 	for done < len(b) {
 		buf := blockBuffers.Get().(*[]byte)
 		n := copy(*buf, b[done:])
-		if err := w.put(block{buf: buf, n: n, off: off + int64(done)}); err != nil {
+		if err := w.put(writeOp{buf: buf, n: n, off: off + int64(done)}); err != nil {
 			blockBuffers.Put(buf)
 			return done, err
 		}
@@ -62,8 +62,8 @@ func (w *writeBehind) WriteAt(b []byte, off int64) (int, error) {
 }
 
 // writePiece writes a piece that came whole, which goes on to be hashed.
-func (w *writeBehind) writePiece(a *arrival, off int64) error {
-	err := w.put(block{buf: a.buf, n: len(a.Data), off: off, piece: a})
+func (w *writeBehind) writePiece(a *hashJob, off int64) error {
+	err := w.put(writeOp{buf: a.buf, n: len(a.Data), off: off, piece: a})
 	if err != nil {
 		pieceBuffers.Put(a.buf)
 	}
@@ -73,7 +73,7 @@ func (w *writeBehind) writePiece(a *arrival, off int64) error {
 // sync waits until all is in the file that was written before, and says what went wrong.
 func (w *writeBehind) sync() error {
 	written := make(chan struct{})
-	if err := w.put(block{written: written}); err != nil {
+	if err := w.put(writeOp{written: written}); err != nil {
 		return err
 	}
 	select {
@@ -84,7 +84,7 @@ func (w *writeBehind) sync() error {
 	}
 }
 
-func (w *writeBehind) put(b block) error {
+func (w *writeBehind) put(b writeOp) error {
 	if err := w.failure(); err != nil {
 		return err
 	}
@@ -126,7 +126,7 @@ func (w *writeBehind) run() {
 	}
 }
 
-func (w *writeBehind) do(b block) {
+func (w *writeBehind) do(b writeOp) {
 	if b.written != nil {
 		close(b.written)
 		return
@@ -137,7 +137,7 @@ func (w *writeBehind) do(b block) {
 			w.mu.Lock()
 			w.err = err
 			w.mu.Unlock()
-			w.failed(err)
+			w.onError(err)
 		}
 	}
 	switch {
@@ -147,7 +147,7 @@ func (w *writeBehind) do(b block) {
 		b.piece.Err = err
 		b.piece.end()
 	default:
-		w.whole(b.piece)
+		w.onPiece(b.piece)
 	}
 }
 

@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// Streams between nodes of ours that are about no torrent begin with besideMagic in place of
+// Streams between nodes of ours that are about no torrent begin with sideStreamMagic in place of
 // a preamble. What follows is the business of who opened the stream and of Config.Beside; the
 // limits hold for them as for torrents.
-const besideMagic = "dcnb"
+const sideStreamMagic = "dcnb"
 
 // OpenBeside opens such a stream to a peer of ours.
 func (s *Swarm) OpenBeside(ctx context.Context, peer string) (net.Conn, error) {
@@ -27,9 +27,9 @@ func (s *Swarm) OpenBeside(ctx context.Context, peer string) (net.Conn, error) {
 		return nil, fmt.Errorf("opening stream: %w", err)
 	}
 	c = s.meter(c, true)
-	err = c.SetDeadline(time.Now().Add(greetTimeout))
+	err = c.SetDeadline(time.Now().Add(handshakeTimeout))
 	if err == nil {
-		_, err = c.Write([]byte(besideMagic))
+		_, err = c.Write([]byte(sideStreamMagic))
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("writing preamble: %w", err), c.Close())
@@ -40,9 +40,9 @@ func (s *Swarm) OpenBeside(ctx context.Context, peer string) (net.Conn, error) {
 // Ban has nothing more taken from a peer of ours that sent wrong bytes over such a stream.
 func (s *Swarm) Ban(peer string) { s.ban(peer) }
 
-// hear reads how a stream begins.
-func (s *Swarm) hear(v *visit) (magic [len(preambleMagic)]byte, err error) {
-	if err := v.SetDeadline(time.Now().Add(greetTimeout)); err != nil {
+// readStreamStart reads how a stream begins.
+func (s *Swarm) readStreamStart(v *inboundConn) (magic [len(preambleMagic)]byte, err error) {
+	if err := v.SetDeadline(time.Now().Add(handshakeTimeout)); err != nil {
 		return magic, fmt.Errorf("setting deadline: %w", err)
 	}
 	_, err = io.ReadFull(v, magic[:])

@@ -17,69 +17,69 @@ import (
 // before, and may have been wrong. Of what came on a road where others could
 // have changed it nobody is guilty: the peer is asked again on another one.
 type blame struct {
-	verified func(peer string, n int64)   // right bytes
-	guilty   func(peer string)            // wrong bytes; once a peer
-	unclear  func(peer string, piece int) // it sent a part of a piece that is wrong
-	helped   func(peer string, n int64)   // so many bytes of a right piece were here before, which it completed
-	waits    func(peer string, n int64)   // so many bytes of it more, or less, are to be hashed
-	examine  func(on bool)                // one peer at a time, until further notice
+	onVerified func(peer string, n int64)   // right bytes
+	onGuilty   func(peer string)            // wrong bytes; once a peer
+	onSuspect  func(peer string, piece int) // it sent a part of a piece that is wrong
+	onReused   func(peer string, n int64)   // so many bytes of a right piece were here before, which it completed
+	onPending  func(peer string, n int64)   // so many bytes of it more, or less, are to be hashed
+	isolate    func(on bool)                // one peer at a time, until further notice
 
-	mu        sync.Mutex
-	shares    map[int][]share   // by piece: chunks of the attempt under way
-	here      map[int]int64     // by piece: bytes of it that were here before
-	evidence  map[int][]exhibit // by piece: chunks of failed attempts
-	banned    map[string]bool   // by banKey
-	credit    map[string]int64
-	pieceLen  int64
-	size      int64        // of all pieces
-	whole     map[int]bool // pieces that are all here, and to be hashed
-	suspicion bool         // evidence is not empty
+	mu            sync.Mutex
+	contributions map[int][]contribution // by piece: chunks of the attempt under way
+	reused        map[int]int64          // by piece: bytes of it that were here before
+	evidence      map[int][]suspectChunk // by piece: chunks of failed attempts
+	banned        map[string]bool        // by banKey
+	credit        map[string]int64
+	pieceLen      int64
+	size          int64        // of all pieces
+	complete      map[int]bool // pieces that are all here, and to be hashed
+	hasEvidence   bool         // evidence is not empty
 }
 
-// A share is a part of a piece that somebody sent.
-type share struct {
+// A contribution is a part of a piece that somebody sent.
+type contribution struct {
 	peer   string
-	road   doubtful // may be nil
-	off, n int64    // in the piece
+	conn   tamperable // may be nil
+	off, n int64      // in the piece
 }
 
-type exhibit struct {
-	share
+type suspectChunk struct {
+	contribution
 	sum [sha256.Size]byte
 }
 
-// maxExhibits bounds what is remembered of one piece.
-const maxExhibits = 4096
+// maxSuspectChunks bounds what is remembered of one piece.
+const maxSuspectChunks = 4096
 
 func newBlame() *blame {
 	return &blame{
-		shares:   map[int][]share{},
-		here:     map[int]int64{},
-		whole:    map[int]bool{},
-		evidence: map[int][]exhibit{},
-		banned:   map[string]bool{},
-		credit:   map[string]int64{},
+		contributions: map[int][]contribution{},
+		reused:        map[int]int64{},
+		complete:      map[int]bool{},
+		evidence:      map[int][]suspectChunk{},
+		banned:        map[string]bool{},
+		credit:        map[string]int64{},
 	}
 }
 
 // received notes who sent a chunk of a piece that was accepted.
-func (b *blame) received(s share, piece int) {
+func (b *blame) received(s contribution, piece int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.shares[piece] = append(b.shares[piece], s)
+	b.contributions[piece] = append(b.contributions[piece], s)
 	switch {
-	case b.whole[piece]:
-		b.waits(s.peer, s.n)
-	case b.isWhole(piece):
-		b.whole[piece] = true
+	case b.complete[piece]:
+		b.onPending(s.peer, s.n)
+	case b.isComplete(piece):
+		b.complete[piece] = true
 		b.count(piece, 1)
 	}
 }
 
-// isWhole says whether all of a piece is here. The caller holds mu.
-func (b *blame) isWhole(piece int) bool {
-	n := min(b.pieceLen, b.size-int64(piece)*b.pieceLen) - b.here[piece]
-	for _, s := range b.shares[piece] {
+// isComplete says whether all of a piece is here. The caller holds mu.
+func (b *blame) isComplete(piece int) bool {
+	n := min(b.pieceLen, b.size-int64(piece)*b.pieceLen) - b.reused[piece]
+	for _, s := range b.contributions[piece] {
 		n -= s.n
 	}
 	return n <= 0
@@ -87,34 +87,34 @@ func (b *blame) isWhole(piece int) bool {
 
 // count tells of what each peer sent of a piece, so many times. The caller holds mu.
 func (b *blame) count(piece int, times int64) {
-	for _, s := range b.shares[piece] {
-		b.waits(s.peer, times*s.n)
+	for _, s := range b.contributions[piece] {
+		b.onPending(s.peer, times*s.n)
 	}
 }
 
-// settle forgets who sent a piece. The caller holds mu.
-func (b *blame) settle(piece int) {
-	if b.whole[piece] {
+// clearSenders forgets who sent a piece. The caller holds mu.
+func (b *blame) clearSenders(piece int) {
+	if b.complete[piece] {
 		b.count(piece, -1)
 	}
-	delete(b.whole, piece)
-	delete(b.shares, piece)
-	delete(b.here, piece)
+	delete(b.complete, piece)
+	delete(b.contributions, piece)
+	delete(b.reused, piece)
 }
 
-// wasHere notes that n bytes of a block were here before. It is told before who sent the rest.
-func (b *blame) wasHere(piece int, n int64) {
+// recordReused notes that n bytes of a block were here before. It is told before who sent the rest.
+func (b *blame) recordReused(piece int, n int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.here[piece] += n
+	b.reused[piece] += n
 }
 
-// settleAll forgets who sent what has no verdict.
-func (b *blame) settleAll() {
+// clearAllSenders forgets who sent what has no verdict.
+func (b *blame) clearAllSenders() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for piece := range b.shares {
-		b.settle(piece)
+	for piece := range b.contributions {
+		b.clearSenders(piece)
 	}
 }
 
@@ -122,11 +122,11 @@ func (b *blame) settleAll() {
 func (b *blame) sendersOf(piece int) []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if !b.whole[piece] {
+	if !b.complete[piece] {
 		return nil
 	}
 	var senders []string
-	for _, s := range b.shares[piece] {
+	for _, s := range b.contributions[piece] {
 		if !slices.Contains(senders, s.peer) {
 			senders = append(senders, s.peer)
 		}
@@ -137,11 +137,11 @@ func (b *blame) sendersOf(piece int) []string {
 // readAt reads from the flat bytes of the torrent.
 type readAt func(off int64, b []byte) error
 
-// good closes the case of a piece that is right now. It tells how much of it came from peers.
-func (b *blame) good(piece int, read readAt) (received int64) {
+// piecePassed closes the case of a piece that is right now. It tells how much of it came from peers.
+func (b *blame) piecePassed(piece int, read readAt) (received int64) {
 	b.mu.Lock()
-	shares, evidence, here := b.shares[piece], b.evidence[piece], b.here[piece]
-	b.settle(piece)
+	shares, evidence, here := b.contributions[piece], b.evidence[piece], b.reused[piece]
+	b.clearSenders(piece)
 	delete(b.evidence, piece)
 	sent := map[string]int64{}
 	for _, s := range shares {
@@ -149,25 +149,25 @@ func (b *blame) good(piece int, read readAt) (received int64) {
 		received += s.n
 		b.credit[s.peer] += s.n
 	}
-	cleared := b.suspicion && len(b.evidence) == 0
+	cleared := b.hasEvidence && len(b.evidence) == 0
 	if cleared {
-		b.suspicion = false
+		b.hasEvidence = false
 	}
 	b.mu.Unlock()
 
 	for peer, n := range sent {
-		b.verified(peer, n)
+		b.onVerified(peer, n)
 		if here > 0 {
-			b.helped(peer, here/int64(len(sent)))
+			b.onReused(peer, here/int64(len(sent)))
 		}
 	}
 	for _, e := range evidence {
-		if sum, err := b.sum(piece, e.share, read); err == nil && sum != e.sum {
+		if sum, err := b.sum(piece, e.contribution, read); err == nil && sum != e.sum {
 			b.ban(e.peer)
 		}
 	}
 	if cleared {
-		b.examine(false)
+		b.isolate(false)
 	}
 	return received
 }
@@ -176,18 +176,18 @@ func (b *blame) good(piece int, read readAt) (received int64) {
 func (b *blame) forget(piece int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.settle(piece)
+	b.clearSenders(piece)
 }
 
-// bad opens the case of a piece that is wrong. The bytes are still on disk: no
+// pieceFailed opens the case of a piece that is wrong. The bytes are still on disk: no
 // chunk of it is asked for again before this returns.
-func (b *blame) bad(piece int, read readAt) {
+func (b *blame) pieceFailed(piece int, read readAt) {
 	b.mu.Lock()
-	shares, here := b.shares[piece], b.here[piece]
+	shares, here := b.contributions[piece], b.reused[piece]
 	b.mu.Unlock()
 	defer b.forget(piece) // not before the guilty are banned: see sendersOf
 
-	certain := withoutDoubt(shares)
+	certain := attributable(shares)
 	senders := map[string]string{}
 	for _, s := range certain {
 		senders[banKey(s.peer)] = s.peer
@@ -199,32 +199,32 @@ func (b *blame) bad(piece int, read readAt) {
 		b.ban(shares[0].peer)
 		return
 	}
-	var exhibits []exhibit
+	var exhibits []suspectChunk
 	for _, s := range certain {
 		if sum, err := b.sum(piece, s, read); err == nil {
-			exhibits = append(exhibits, exhibit{s, sum})
+			exhibits = append(exhibits, suspectChunk{s, sum})
 		}
 	}
 	b.mu.Lock()
 	all := append(b.evidence[piece], exhibits...)
-	b.evidence[piece] = all[max(0, len(all)-maxExhibits):]
-	b.suspicion = true
+	b.evidence[piece] = all[max(0, len(all)-maxSuspectChunks):]
+	b.hasEvidence = true
 	b.mu.Unlock()
 	for _, peer := range senders {
-		b.unclear(peer, piece)
+		b.onSuspect(peer, piece)
 	}
-	b.examine(true)
+	b.isolate(true)
 }
 
-// withoutDoubt are the shares that only their peers can have made wrong.
-func withoutDoubt(shares []share) []share {
-	doubts := map[doubtful]bool{}
-	var certain []share
+// attributable are the shares that only their peers can have made wrong.
+func attributable(shares []contribution) []contribution {
+	doubts := map[tamperable]bool{}
+	var certain []contribution
 	for _, s := range shares {
-		doubted, known := doubts[s.road]
+		doubted, known := doubts[s.conn]
 		if !known {
-			doubted = s.road != nil && s.road.Doubt()
-			doubts[s.road] = doubted
+			doubted = s.conn != nil && s.conn.Doubt()
+			doubts[s.conn] = doubted
 		}
 		if !doubted {
 			certain = append(certain, s)
@@ -233,7 +233,7 @@ func withoutDoubt(shares []share) []share {
 	return certain
 }
 
-func (b *blame) sum(piece int, s share, read readAt) ([sha256.Size]byte, error) {
+func (b *blame) sum(piece int, s contribution, read readAt) ([sha256.Size]byte, error) {
 	buf := make([]byte, s.n)
 	if err := read(int64(piece)*b.pieceLen+s.off, buf); err != nil {
 		return [sha256.Size]byte{}, err
@@ -248,7 +248,7 @@ func (b *blame) ban(peer string) {
 	b.banned[key] = true
 	b.mu.Unlock()
 	if !again {
-		b.guilty(peer)
+		b.onGuilty(peer)
 	}
 }
 

@@ -13,7 +13,7 @@ type trial struct {
 	guilty   []string
 	verified map[string]int64
 	alone    []bool
-	roads    map[string]doubtful
+	roads    map[string]tamperable
 }
 
 // A road is one where others could have changed what came, or not.
@@ -23,19 +23,19 @@ func (r road) Doubt() bool { return bool(r) }
 func (r road) Trust()      {}
 
 func newTrial() *trial {
-	tr := &trial{blame: newBlame(), disk: make([]byte, 16), verified: map[string]int64{}, roads: map[string]doubtful{"a": road(false), "plain": road(true)}}
+	tr := &trial{blame: newBlame(), disk: make([]byte, 16), verified: map[string]int64{}, roads: map[string]tamperable{"a": road(false), "plain": road(true)}}
 	tr.setPieces(8, 16)
-	tr.blame.guilty = func(p string) { tr.guilty = append(tr.guilty, p) }
-	tr.blame.verified = func(p string, n int64) { tr.verified[p] += n }
-	tr.blame.waits = func(string, int64) {}
-	tr.blame.unclear = func(string, int) {}
-	tr.blame.examine = func(on bool) { tr.alone = append(tr.alone, on) }
+	tr.blame.onGuilty = func(p string) { tr.guilty = append(tr.guilty, p) }
+	tr.blame.onVerified = func(p string, n int64) { tr.verified[p] += n }
+	tr.blame.onPending = func(string, int64) {}
+	tr.blame.onSuspect = func(string, int) {}
+	tr.blame.isolate = func(on bool) { tr.alone = append(tr.alone, on) }
 	return tr
 }
 
 func (tr *trial) send(peer string, piece, off int, bytes string) {
 	copy(tr.disk[piece*8+off:], bytes)
-	tr.received(share{peer: peer, road: tr.roads[peer], off: int64(off), n: int64(len(bytes))}, piece)
+	tr.received(contribution{peer: peer, conn: tr.roads[peer], off: int64(off), n: int64(len(bytes))}, piece)
 }
 
 func (tr *trial) read(off int64, b []byte) error {
@@ -54,73 +54,73 @@ func TestBlame(t *testing.T) {
 		"right": {run: func(tr *trial) {
 			tr.send("a", 0, 0, "good")
 			tr.send("b", 0, 4, "good")
-			tr.good(0, tr.read)
+			tr.piecePassed(0, tr.read)
 		}, credit: map[string]int64{"a": 4, "b": 4}},
 		"wrong, one sender": {run: func(tr *trial) {
 			tr.send("a", 0, 0, "evil")
 			tr.send("a", 0, 4, "evil")
-			tr.bad(0, tr.read)
-			tr.bad(0, tr.read)
+			tr.pieceFailed(0, tr.read)
+			tr.pieceFailed(0, tr.read)
 		}, guilty: []string{"a"}},
 		"wrong, two senders, then right": {run: func(tr *trial) {
 			tr.send("a", 1, 0, "good")
 			tr.send("b", 1, 4, "evil")
-			tr.bad(1, tr.read)
+			tr.pieceFailed(1, tr.read)
 			tr.send("a", 1, 0, "good")
 			tr.send("a", 1, 4, "good")
-			tr.good(1, tr.read)
+			tr.piecePassed(1, tr.read)
 		}, guilty: []string{"b"}, credit: map[string]int64{"a": 8}, alone: []bool{true, false}},
 		"wrong twice, then right": {run: func(tr *trial) {
 			tr.send("a", 1, 0, "good")
 			tr.send("b", 1, 4, "evil")
-			tr.bad(1, tr.read)
+			tr.pieceFailed(1, tr.read)
 			tr.send("c", 1, 0, "evil")
 			tr.send("a", 1, 4, "good")
-			tr.bad(1, tr.read)
+			tr.pieceFailed(1, tr.read)
 			tr.send("a", 1, 0, "good")
 			tr.send("a", 1, 4, "good")
-			tr.good(1, tr.read)
+			tr.piecePassed(1, tr.read)
 		}, guilty: []string{"b", "c"}, credit: map[string]int64{"a": 8}, alone: []bool{true, true, false}},
 		"wrong with two senders, then wrong with one": {run: func(tr *trial) {
 			tr.send("a", 1, 0, "good")
 			tr.send("b", 1, 4, "evil")
-			tr.bad(1, tr.read)
+			tr.pieceFailed(1, tr.read)
 			tr.send("b", 1, 0, "evil")
 			tr.send("b", 1, 4, "evil")
-			tr.bad(1, tr.read)
+			tr.pieceFailed(1, tr.read)
 			tr.send("a", 1, 0, "good")
 			tr.send("a", 1, 4, "good")
-			tr.good(1, tr.read)
+			tr.piecePassed(1, tr.read)
 		}, guilty: []string{"b"}, credit: map[string]int64{"a": 8}, alone: []bool{true, false}},
-		"found wrong on disk": {run: func(tr *trial) { tr.bad(0, tr.read) }},
+		"found wrong on disk": {run: func(tr *trial) { tr.pieceFailed(0, tr.read) }},
 		"could not be read": {run: func(tr *trial) {
 			tr.send("a", 0, 0, "good")
 			tr.forget(0)
-			tr.bad(0, tr.read)
+			tr.pieceFailed(0, tr.read)
 		}},
 		"changed on the way": {run: func(tr *trial) {
 			tr.send("plain", 0, 0, "evil")
-			tr.bad(0, tr.read)
+			tr.pieceFailed(0, tr.read)
 		}},
 		"changed on the way, or by one of two others": {run: func(tr *trial) {
 			tr.send("plain", 1, 0, "ev")
 			tr.send("a", 1, 2, "go")
 			tr.send("b", 1, 4, "evil")
-			tr.bad(1, tr.read)
+			tr.pieceFailed(1, tr.read)
 			tr.send("a", 1, 0, "gogogood")
-			tr.good(1, tr.read)
+			tr.piecePassed(1, tr.read)
 		}, guilty: []string{"b"}, credit: map[string]int64{"a": 8}, alone: []bool{true, false}},
 		"changed on the way, or by another": {run: func(tr *trial) {
 			tr.send("plain", 1, 0, "evil")
 			tr.send("a", 1, 4, "good")
-			tr.bad(1, tr.read)
+			tr.pieceFailed(1, tr.read)
 			tr.send("plain", 1, 0, "goodgood")
-			tr.good(1, tr.read)
+			tr.piecePassed(1, tr.read)
 		}, credit: map[string]int64{"plain": 8}, alone: []bool{true, false}},
 		"one address of two ports": {run: func(tr *trial) {
 			tr.send("192.0.2.1:1", 0, 0, "evil")
 			tr.send("192.0.2.1:2", 0, 4, "evil")
-			tr.bad(0, tr.read)
+			tr.pieceFailed(0, tr.read)
 		}, guilty: []string{"192.0.2.1:1"}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -10,14 +10,14 @@ import (
 
 // drain has so many takers pass portions for a while of the test's clock, and
 // gives what each got.
-func drain(b *bucket, takers int, d time.Duration) []int64 {
+func drain(b *tokenBucket, takers int, d time.Duration) []int64 {
 	stop := make(chan struct{})
 	got := make([]atomic.Int64, takers)
 	var wg sync.WaitGroup
 	for i := range takers {
 		wg.Go(func() {
 			for {
-				n := b.portion()
+				n := b.quantum()
 				if !b.take(n, false, stop) {
 					return
 				}
@@ -48,12 +48,12 @@ func TestBucketHoldsItsRateAndIsFair(t *testing.T) {
 	t.Parallel()
 	for _, rate := range []int64{MinRate, 100_000, 1 << 20, 50_000_000} {
 		synctest.Test(t, func(t *testing.T) {
-			var b bucket
+			var b tokenBucket
 			b.setRate(rate)
 			time.Sleep(time.Minute) // unused time is not saved up
 			for second := range 5 {
 				got := drain(&b, 7, time.Second)
-				portion := int64(b.portion())
+				portion := int64(b.quantum())
 				if all := sum(got); all > rate*104/100+portion || all < rate*96/100-7*portion {
 					t.Errorf("rate %d: %d bytes in second %d", rate, all, second)
 				}
@@ -70,10 +70,10 @@ func TestBucketHoldsItsRateAndIsFair(t *testing.T) {
 func TestBucketWithoutRateLetsAllPass(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		var b bucket
+		var b tokenBucket
 		began := time.Now()
 		for range 1000 {
-			if !b.take(1<<20, false, nil) || b.portion() != 0 {
+			if !b.take(1<<20, false, nil) || b.quantum() != 0 {
 				t.Fatal("it has a limit")
 			}
 		}
@@ -88,7 +88,7 @@ func TestBucketWithoutRateLetsAllPass(t *testing.T) {
 func TestBucketChangesWhileOthersWait(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		var b bucket
+		var b tokenBucket
 		b.setRate(MinRate)
 		b.take(MinRate*100, false, nil) // the next one waits for 100 seconds
 		began := time.Now()
@@ -128,7 +128,7 @@ func TestBucketChangesWhileOthersWait(t *testing.T) {
 func TestBucketSlowsDown(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		var b bucket
+		var b tokenBucket
 		b.setRate(10_000_000)
 		fast := sum(drain(&b, 3, time.Second))
 		b.setRate(1_000_000)
@@ -142,7 +142,7 @@ func TestBucketSlowsDown(t *testing.T) {
 func TestBucketForgetsWhoLeft(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		var b bucket
+		var b tokenBucket
 		b.setRate(1 << 20)
 		b.take(1<<20, false, nil)
 		stop := make(chan struct{})
@@ -170,15 +170,15 @@ func TestSmallMessagesGoFirst(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const rate = 1 << 20
-		var b bucket
+		var b tokenBucket
 		b.setRate(rate)
 		stop := make(chan struct{})
 		var blocks, small atomic.Int64
 		var wg sync.WaitGroup
 		for range 4 {
 			wg.Go(func() {
-				for b.take(b.portion(), false, stop) {
-					blocks.Add(int64(b.portion()))
+				for b.take(b.quantum(), false, stop) {
+					blocks.Add(int64(b.quantum()))
 				}
 			})
 		}
@@ -212,13 +212,13 @@ func TestSmallMessagesGoFirst(t *testing.T) {
 func TestCharge(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		var b bucket
+		var b tokenBucket
 		b.setRate(1 << 20)
-		for charge, want := range map[int64]time.Duration{1 << 20: time.Second, 1 << 40: debtOf} {
+		for charge, want := range map[int64]time.Duration{1 << 20: time.Second, 1 << 40: maxDebt} {
 			began := time.Now()
 			b.charge(charge)
 			b.take(1, false, nil)
-			if d := time.Since(began); d < want-burstOf || d > want+burstOf {
+			if d := time.Since(began); d < want-burstWindow || d > want+burstWindow {
 				t.Errorf("%d bytes cost %v, want %v", charge, d, want)
 			}
 		}

@@ -43,26 +43,26 @@ func ClassNamed(name string) (Class, bool) {
 	return Class(max(i, 0)), i >= 0
 }
 
-// via is what a stream of Config.Dial and Swarm.Accept may tell of the way it
+// routedConn is what a stream of Config.Dial and Swarm.Accept may tell of the way it
 // takes: the address at the other end of its connection, if that is known, and
 // whether that is a relay's.
-type via interface {
+type routedConn interface {
 	Via() (addr netip.Addr, relayed bool)
 }
 
 // classOf finds the class of a connection, of a peer of ours or of an ordinary
 // client.
 func (s *Swarm) classOf(c net.Conn, ours bool) Class {
-	addr, relayed := otherEnd(c)
-	if _, stream := c.(via); stream || ours {
+	addr, relayed := remoteIP(c)
+	if _, stream := c.(routedConn); stream || ours {
 		return s.ClassOf(addr, relayed)
 	}
 	return s.ClientAt(addr)
 }
 
-// otherEnd is where a connection leads, as far as it tells.
-func otherEnd(c net.Conn) (addr netip.Addr, relayed bool) {
-	if v, ok := c.(via); ok {
+// remoteIP is where a connection leads, as far as it tells.
+func remoteIP(c net.Conn) (addr netip.Addr, relayed bool) {
+	if v, ok := c.(routedConn); ok {
 		return v.Via()
 	}
 	if a, ok := c.RemoteAddr().(*net.TCPAddr); ok {
@@ -71,16 +71,16 @@ func otherEnd(c net.Conn) (addr netip.Addr, relayed bool) {
 	return addr, false
 }
 
-// isFar says whether a connection that has a limiter leaves this machine and its networks.
-func isFar(c net.Conn) bool {
-	if v, ok := c.(*visit); ok {
+// isWAN says whether a connection that has a limiter leaves this machine and its networks.
+func isWAN(c net.Conn) bool {
+	if v, ok := c.(*inboundConn); ok {
 		c = v.Conn
 	}
-	m, ok := c.(*metered)
+	m, ok := c.(*meteredConn)
 	if !ok || m.class == LAN {
 		return false
 	}
-	addr, relayed := otherEnd(m.Conn)
+	addr, relayed := remoteIP(m.Conn)
 	return relayed || !addr.IsLoopback()
 }
 

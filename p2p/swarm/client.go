@@ -37,8 +37,8 @@ func (s *Swarm) newClient() (*torrent.Client, error) {
 
 	cfg.Seed = true
 	cfg.AlwaysWantConns = true
-	cfg.HandshakesTimeout = greetTimeout
-	cfg.NominalDialTimeout, cfg.MinDialTimeout = greetTimeout, greetTimeout/2
+	cfg.HandshakesTimeout = handshakeTimeout
+	cfg.NominalDialTimeout, cfg.MinDialTimeout = handshakeTimeout, handshakeTimeout/2
 	cfg.DialRateLimiter = rate.NewLimiter(rate.Inf, 0)
 	cfg.StealRequestGrace = stealGrace
 	cfg.MaxUnverifiedBytes = 0 // or pieces that nobody is known to have use it up
@@ -55,7 +55,7 @@ func (s *Swarm) newClient() (*torrent.Client, error) {
 	}
 	cl.AddDialer(streamDialer{s})
 	cl.AddDialer(&tcpDialer{s: s})
-	cl.AddListener(s.inbox)
+	cl.AddListener(s.listener)
 	return cl, nil
 }
 
@@ -80,7 +80,7 @@ func (s *Swarm) callbacks() torrent.Callbacks {
 	return torrent.Callbacks{
 		PeerConnAdded: []func(*torrent.PeerConn){func(pc *torrent.PeerConn) {
 			f := find(pc)
-			pc.LocalLtepProtocolMap = s.extensions(pc, f != nil && f.shares())
+			pc.LocalLtepProtocolMap = s.extensions(pc, f != nil && f.uploads())
 			if f != nil {
 				f.connected(pc)
 			}
@@ -98,12 +98,12 @@ func (s *Swarm) callbacks() torrent.Callbacks {
 			case m.Keepalive:
 				return
 			case m.Type == pp.Bitfield, m.Type == pp.HaveAll:
-				in = s.clientConns.to(pc.RemoteAddr.String())
+				in = s.clientConns.newest(pc.RemoteAddr.String())
 			case m.Type != pp.Have:
 				return
 			}
 			if f := find(pc); f != nil {
-				f.coDownloaders.heard(pc, m, in)
+				f.coDownloaders.onMessage(pc, m, in)
 			}
 		},
 		ReadExtendedHandshake: func(pc *torrent.PeerConn, d *pp.ExtendedHandshakeMessage) {
@@ -115,8 +115,8 @@ func (s *Swarm) callbacks() torrent.Callbacks {
 			if f := find(pc); f != nil {
 				f.extendedHandshake(pc, d)
 			}
-			if d.M[introductions] != 0 {
-				s.newcomer(pc)
+			if d.M[extPEX] != 0 {
+				s.queuePEX(pc)
 			}
 		},
 		PeerConnReadExtensionMessage: []func(torrent.PeerConnReadExtensionMessageEvent){
@@ -136,8 +136,8 @@ func (s *Swarm) callbacks() torrent.Callbacks {
 	}
 }
 
-// knock finds the torrent an obfuscated handshake is for, and loads it.
-func (s *Swarm) knock(matches func(skey []byte) (more bool)) {
+// loadObfuscated finds the torrent an obfuscated handshake is for, and loads it.
+func (s *Swarm) loadObfuscated(matches func(skey []byte) (more bool)) {
 	for _, ih := range s.known() {
 		if !matches(ih[:]) {
 			s.load(ih)
@@ -151,10 +151,10 @@ func (s *Swarm) extensions(pc *torrent.PeerConn, share bool) *torrent.LocalLtepP
 	m := *pc.LocalLtepProtocolMap
 	m.Index = slices.Clone(m.Index)
 	if _, ours := parsePeerAddr(pc.RemoteAddr.String()); ours {
-		m = torrent.LocalLtepProtocolMap{Index: []pp.ExtensionName{pp.ExtensionNameMetadata, introductions, packed}, NumBuiltin: 1}
+		m = torrent.LocalLtepProtocolMap{Index: []pp.ExtensionName{pp.ExtensionNameMetadata, extPEX, extCompressed}, NumBuiltin: 1}
 	}
 	if share {
-		m.Index = append(m.Index, shares)
+		m.Index = append(m.Index, extShares)
 	}
 	return &m
 }

@@ -24,9 +24,9 @@ type clientConn struct {
 	flow *flow
 
 	// wmu is held while something is written. It guards what follows.
-	wmu  sync.Mutex
-	out  frameScanner
-	back restraint
+	wmu      sync.Mutex
+	out      frameScanner
+	throttle requestThrottle
 
 	ih atomic.Pointer[Infohash] // nil before the handshake
 
@@ -41,17 +41,17 @@ type clientConn struct {
 // newInlet wraps a connection whose handshake comes next.
 func (s *Swarm) newClientConn(c net.Conn, r io.Reader, remote net.Addr, key string) *clientConn {
 	in := &clientConn{conn: conn{Conn: c, r: r, remote: remote}, s: s, key: key, flow: newFlow(s.trusted.account(key))}
-	in.scan.shake = plainHello(func(Infohash) {})
-	in.out.shake = plainHello(func(ih Infohash) { in.ih.Store(&ih) })
-	in.back = restraint{trusted: s.trusted, on: in, flow: in.flow}
-	in.scan.message, in.scan.data, in.out.message = in.heard, in.received, in.said
+	in.scan.onHandshake = scanPlainHandshake(func(Infohash) {})
+	in.out.onHandshake = scanPlainHandshake(func(ih Infohash) { in.ih.Store(&ih) })
+	in.throttle = requestThrottle{trusted: s.trusted, conn: in, flow: in.flow}
+	in.scan.onMessage, in.scan.onData, in.out.onMessage = in.onMessage, in.received, in.onSent
 	s.clientConns.add(key, in)
 	return in
 }
 
-// plainHello reads a handshake as its bytes pass, and tells the torrent that it names.
+// scanPlainHandshake reads a handshake as its bytes pass, and tells the torrent that it names.
 // False: it is none.
-func plainHello(names func(Infohash)) func(b []byte) bool {
+func scanPlainHandshake(names func(Infohash)) func(b []byte) bool {
 	var hello []byte
 	return func(b []byte) bool {
 		hello = append(hello, b...)
@@ -66,7 +66,7 @@ func plainHello(names func(Infohash)) func(b []byte) bool {
 	}
 }
 
-func (in *clientConn) whom() string { return in.key }
+func (in *clientConn) peerKey() string { return in.key }
 
 // pieceLength implements asker.
 func (in *clientConn) pieceLength() int64 { return in.s.pieceLength(in.infohash()) }
@@ -90,8 +90,8 @@ func (in *clientConn) Write(b []byte) (int, error) {
 	in.wmu.Lock()
 	defer in.wmu.Unlock()
 	n := len(b)
-	if in.out.between() {
-		b = in.back.pass(b)
+	if in.out.atBoundary() {
+		b = in.throttle.filter(b)
 	}
 	in.out.scan(b)
 	if _, err := in.conn.Write(b); err != nil {
@@ -107,32 +107,32 @@ func (in *clientConn) resume() {
 	}
 }
 
-// inVain implements asker.
-func (in *clientConn) inVain(piece uint32, since time.Time) bool {
-	return in.s.inVain(in.flow, in.infohash(), piece, since)
+// isStalled implements asker.
+func (in *clientConn) isStalled(piece uint32, since time.Time) bool {
+	return in.s.isStalled(in.flow, in.infohash(), piece, since)
 }
 
-// said sees what is asked of the client.
-func (in *clientConn) said(kind int, body []byte) {
+// onSent sees what is asked of the client.
+func (in *clientConn) onSent(kind int, body []byte) {
 	switch {
 	case kind == frameRequest && len(body) == 12:
-		in.flow.asked(requestOf(body), int64(binary.BigEndian.Uint32(body[8:])), time.Now())
+		in.flow.onRequest(parseRequestKey(body), int64(binary.BigEndian.Uint32(body[8:])), time.Now())
 	case kind == frameCancel:
-		in.flow.ended(requestOf(body))
+		in.flow.drop(parseRequestKey(body))
 	}
 }
 
-// heard sees what the client answers.
-func (in *clientConn) heard(kind int, body []byte) {
+// onMessage sees what the client answers.
+func (in *clientConn) onMessage(kind int, body []byte) {
 	switch kind {
 	case framePiece:
-		in.s.trusted.sends(in, requestOf(body).piece)
-		in.flow.begins(requestOf(body), time.Now())
+		in.s.trusted.onData(in, parseRequestKey(body).piece)
+		in.flow.onResponseStart(parseRequestKey(body), time.Now())
 	case frameReject:
-		in.flow.ended(requestOf(body))
-		in.s.refuses(in, in.infohash(), requestOf(body).piece)
+		in.flow.drop(parseRequestKey(body))
+		in.s.refuses(in, in.infohash(), parseRequestKey(body).piece)
 	case frameChoke: // it may forget what it was asked for
-		in.flow.endedAll()
+		in.flow.dropAll()
 	}
 }
 
@@ -142,7 +142,7 @@ func (in *clientConn) Read(b []byte) (int, error) {
 		part := b
 		in.mu.Lock()
 		if len(in.haves) > 0 {
-			if in.scan.between() {
+			if in.scan.atBoundary() {
 				n := copy(b, in.haves)
 				in.haves = in.haves[n:]
 				in.mu.Unlock()
@@ -158,15 +158,15 @@ func (in *clientConn) Read(b []byte) (int, error) {
 			in.opaque = true
 			in.mu.Unlock()
 		}
-		if n == 0 && errors.Is(err, os.ErrDeadlineExceeded) && in.goOn() {
+		if n == 0 && errors.Is(err, os.ErrDeadlineExceeded) && in.resumeRead() {
 			continue
 		}
 		return n, err
 	}
 }
 
-// goOn says whether it was queue that woke the reader, and lets it wait again.
-func (in *clientConn) goOn() bool {
+// resumeRead says whether it was queue that woke the reader, and lets it wait again.
+func (in *clientConn) resumeRead() bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if !in.deadline.IsZero() && !time.Now().Before(in.deadline) {
@@ -190,9 +190,9 @@ func (in *clientConn) SetDeadline(t time.Time) error {
 	return in.SetWriteDeadline(t)
 }
 
-// queue has the library read that the client has a piece, at once, also when nothing
+// injectHave has the library read that the client has a piece, at once, also when nothing
 // comes from it.
-func (in *clientConn) queue(piece int) {
+func (in *clientConn) injectHave(piece int) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.haves = append(in.haves, 0, 0, 0, 5, frameHave)
@@ -213,7 +213,7 @@ func (in *clientConn) hide(c *coDownloaders) bool {
 }
 
 func (in *clientConn) received(piece, n int) {
-	in.flow.came(int64(n), time.Now())
+	in.flow.onData(int64(n), time.Now())
 	in.mu.Lock()
 	c := in.coDownloaders
 	in.mu.Unlock()
@@ -230,8 +230,8 @@ func (in *clientConn) Close() error {
 	in.mu.Unlock()
 	if !again {
 		in.s.clientConns.remove(in.key, in)
-		in.s.trusted.leaves(in)
-		in.flow.end()
+		in.s.trusted.removeConn(in)
+		in.flow.close()
 		if c != nil {
 			c.closed(in)
 		}

@@ -15,14 +15,14 @@ func forgetPieces(p *torrent.Peer) {
 	if !ok || p.Torrent() == nil || p.Torrent().Info() != nil {
 		return
 	}
-	if all, some := claimsOf(pc); all != nil && some != nil {
+	if all, some := peerPieceFields(pc); all != nil && some != nil {
 		*all = false
 		some.Clear()
 	}
 }
 
-// claimsOf finds what a peer says it has, which the library does not export. They are nil if it has other fields now.
-func claimsOf(pc *torrent.PeerConn) (all *bool, some *typedRoaring.Bitmap[int]) {
+// peerPieceFields finds what a peer says it has, which the library does not export. They are nil if it has other fields now.
+func peerPieceFields(pc *torrent.PeerConn) (all *bool, some *typedRoaring.Bitmap[int]) {
 	field := func(name string) any {
 		f := reflect.ValueOf(pc).Elem().FieldByName(name)
 		if !f.IsValid() {

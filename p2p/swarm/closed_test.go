@@ -7,7 +7,7 @@ import (
 )
 
 func TestLibraryHasTheClaimsOfPeers(t *testing.T) {
-	if all, some := claimsOf(&torrent.PeerConn{}); all == nil || some == nil {
+	if all, some := peerPieceFields(&torrent.PeerConn{}); all == nil || some == nil {
 		t.Error("the library has changed: see whether it still counts the pieces of closed connections")
 	}
 }

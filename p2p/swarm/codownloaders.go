@@ -11,10 +11,10 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/superseed"
 )
 
-// shares is the extension (BEP 10) by which a node that downloads, and gives what it
+// extShares is the extension (BEP 10) by which a node that downloads, and gives what it
 // has, says that it asks ordinary clients that have everything for its share of the
 // pieces first. No message belongs to it.
-const shares pp.ExtensionName = "dc_share"
+const extShares pp.ExtensionName = "dc_share"
 
 // coDownloaders are the other nodes of a fetch, who say so too, and the ordinary clients that
 // they share.
@@ -24,7 +24,7 @@ type coDownloaders struct {
 	ended   bool
 	others  map[*torrent.PeerConn]*coDownloader
 	byID    map[string]*coDownloader // by peer id of the handshake
-	sources map[*clientConn]hidden
+	sources map[*clientConn]hiddenSeed
 }
 
 // A coDownloader may have several connections for a moment.
@@ -34,14 +34,14 @@ type coDownloader struct {
 	*superseed.Fellow // nil before there is a share
 }
 
-// hidden is what an ordinary client said that it has.
-type hidden struct {
+// hiddenSeed is what an ordinary client said that it has.
+type hiddenSeed struct {
 	pieces int // so many from the first; 0 is all
 	source *superseed.Source
 }
 
 func newCoDownloaders() *coDownloaders {
-	return &coDownloaders{others: map[*torrent.PeerConn]*coDownloader{}, byID: map[string]*coDownloader{}, sources: map[*clientConn]hidden{}}
+	return &coDownloaders{others: map[*torrent.PeerConn]*coDownloader{}, byID: map[string]*coDownloader{}, sources: map[*clientConn]hiddenSeed{}}
 }
 
 // begin shares out the pieces of a torrent. The client's lock is not held.
@@ -84,19 +84,19 @@ func (c *coDownloaders) end() {
 }
 
 // open has the library told of what a client has. The caller holds mu.
-func (c *coDownloaders) open(in *clientConn, h hidden, now time.Time) {
+func (c *coDownloaders) open(in *clientConn, h hiddenSeed, now time.Time) {
 	if h.pieces > 0 && h.pieces < c.share.Pieces() {
 		for p := range h.pieces {
-			in.queue(p)
+			in.injectHave(p)
 		}
 		return
 	}
-	h.source = c.share.Open(now, in.queue)
+	h.source = c.share.Open(now, in.injectHave)
 	c.sources[in] = h
 }
 
-// joins takes one more in.
-func (c *coDownloaders) joins(pc *torrent.PeerConn) {
+// add takes one more in.
+func (c *coDownloaders) add(pc *torrent.PeerConn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if _, met := c.others[pc]; met || c.ended {
@@ -115,7 +115,7 @@ func (c *coDownloaders) joins(pc *torrent.PeerConn) {
 	c.others[pc] = f
 }
 
-func (c *coDownloaders) leaves(pc *torrent.PeerConn) {
+func (c *coDownloaders) remove(pc *torrent.PeerConn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	f := c.others[pc]
@@ -132,25 +132,25 @@ func (c *coDownloaders) leaves(pc *torrent.PeerConn) {
 	}
 }
 
-// heard sees what peers say that they have. Of an ordinary client that has everything
+// onMessage sees what peers say that they have. Of an ordinary client that has everything
 // the library learns that it has nothing.
-func (c *coDownloaders) heard(pc *torrent.PeerConn, m *pp.Message, in *clientConn) {
+func (c *coDownloaders) onMessage(pc *torrent.PeerConn, m *pp.Message, in *clientConn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if f := c.others[pc]; f != nil {
 		if f.Fellow != nil {
-			hears(f.Fellow, m)
+			applyHaves(f.Fellow, m)
 		}
 		return
 	}
 	if c.ended || in == nil {
 		return
 	}
-	h := hidden{}
+	h := hiddenSeed{}
 	switch m.Type {
 	case pp.HaveAll:
 	case pp.Bitfield:
-		if h.pieces = allOf(m.Bitfield); h.pieces == 0 || c.share != nil && h.pieces < c.share.Pieces() {
+		if h.pieces = fullBitfieldLen(m.Bitfield); h.pieces == 0 || c.share != nil && h.pieces < c.share.Pieces() {
 			return
 		}
 	default:
@@ -169,7 +169,7 @@ func (c *coDownloaders) heard(pc *torrent.PeerConn, m *pp.Message, in *clientCon
 	}
 }
 
-func hears(f *superseed.Fellow, m *pp.Message) {
+func applyHaves(f *superseed.Fellow, m *pp.Message) {
 	switch m.Type {
 	case pp.Have:
 		f.Has(int(m.Index))
@@ -184,9 +184,9 @@ func hears(f *superseed.Fellow, m *pp.Message) {
 	}
 }
 
-// allOf is how many pieces a bitfield has that may be whole: one without gaps, but for
+// fullBitfieldLen is how many pieces a bitfield has that may be whole: one without gaps, but for
 // the spare bits at its end. Else 0.
-func allOf(bits []bool) int {
+func fullBitfieldLen(bits []bool) int {
 	n := len(bits)
 	for n > 0 && !bits[n-1] {
 		n--
@@ -219,8 +219,8 @@ func (c *coDownloaders) closed(in *clientConn) {
 	delete(c.sources, in)
 }
 
-// tell lets the share know something, if there is one.
-func (c *coDownloaders) tell(f func(s *superseed.Share, now time.Time)) {
+// withShare lets the share know something, if there is one.
+func (c *coDownloaders) withShare(f func(s *superseed.Share, now time.Time)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.share != nil {
@@ -228,8 +228,8 @@ func (c *coDownloaders) tell(f func(s *superseed.Share, now time.Time)) {
 	}
 }
 
-// shares says whether this node gives of what it fetches.
-func (f *fetch) shares() bool {
+// uploads says whether this node gives of what it fetches.
+func (f *fetch) uploads() bool {
 	f.coDownloaders.mu.Lock()
 	defer f.coDownloaders.mu.Unlock()
 	return !f.job.TakeOnly && !f.coDownloaders.ended

@@ -15,17 +15,17 @@ import (
 )
 
 const (
-	// announceEvery is within the half hour after which mainline DHT nodes forget, the
+	// announceInterval is within the half hour after which mainline DHT nodes forget, the
 	// strictest of them (BEP 5 names no time).
-	announceEvery = 24 * time.Minute
-	// announceFor bounds one announcement, lookup included.
-	announceFor = time.Minute
-	// mainlineAtOnce bounds the announcements under way, and mainlinePackets what all of
-	// them send a second: what 10,000 torrents need within announceEvery.
-	mainlineAtOnce  = 64
-	mainlinePackets = 400
-	// maxAnswered bounds the addresses taken from one answer: honest ones have no more.
-	maxAnswered = 200
+	announceInterval = 24 * time.Minute
+	// announceTimeout bounds one announcement, lookup included.
+	announceTimeout = time.Minute
+	// mainlineConcurrency bounds the announcements under way, and mainlinePacketRate what all of
+	// them send a second: what 10,000 torrents need within announceInterval.
+	mainlineConcurrency = 64
+	mainlinePacketRate  = 400
+	// maxResponsePeers bounds the addresses taken from one answer: honest ones have no more.
+	maxResponsePeers = 200
 	// dhtRetry is when the DHT is asked again the first time; twice as long each
 	// time after.
 	dhtRetry = time.Second
@@ -35,10 +35,10 @@ const (
 // its own: the client's would be shared with uTP, which is not built in. Where images are not
 // announced it only asks, and answers nobody (BEP 43).
 type mainline struct {
-	s      *Swarm
-	server *dht.Server
-	start  *mainlineStart
-	*turns
+	s         *Swarm
+	server    *dht.Server
+	bootstrap *mainlineBootstrap
+	*announceQueue
 }
 
 func newMainline(s *Swarm) (*mainline, error) {
@@ -47,12 +47,12 @@ func newMainline(s *Swarm) (*mainline, error) {
 		return nil, err
 	}
 	cfg := dht.NewDefaultServerConfig()
-	cfg.Conn = cautious{pc}
-	cfg.PeerStore = &announcements{}
+	cfg.Conn = dhtFilterConn{pc}
+	cfg.PeerStore = &dhtPeerStore{}
 	cfg.Logger = libraryLog(s.log)
-	cfg.SendLimiter = rate.NewLimiter(mainlinePackets, mainlinePackets/10)
+	cfg.SendLimiter = rate.NewLimiter(mainlinePacketRate, mainlinePacketRate/10)
 	cfg.Passive = !s.cfg.DHT
-	start := newMainlineStart(s.cfg.DHTNodes, s.cfg.DHTBootstrap)
+	start := newMainlineBootstrap(s.cfg.DHTNodes, s.cfg.DHTBootstrap)
 	cfg.StartingNodes = start.addrs
 	server, err := dht.NewServer(cfg)
 	if err != nil {
@@ -61,7 +61,7 @@ func newMainline(s *Swarm) (*mainline, error) {
 	if s.cfg.DHT {
 		s.cl.AddDhtServer(torrent.AnacrolixDhtServerWrapper{Server: server})
 	}
-	return &mainline{s, server, start, newTurns()}, nil
+	return &mainline{s, server, start, newAnnounceQueue()}, nil
 }
 
 func (m *mainline) close() error {
@@ -69,10 +69,10 @@ func (m *mainline) close() error {
 	return nil
 }
 
-// keep keeps the routing table, and remembers who is in it.
-func (m *mainline) keep(ctx context.Context) error {
+// maintain keeps the routing table, and remembers who is in it.
+func (m *mainline) maintain(ctx context.Context) error {
 	go func() { // ends when the server is closed
-		m.start.greet(m.server)
+		m.bootstrap.pingSaved(m.server)
 		m.server.TableMaintainer()
 	}()
 	wait := time.Minute
@@ -80,9 +80,9 @@ func (m *mainline) keep(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 		case <-time.After(wait):
-			wait = rememberEvery
+			wait = saveNodesInterval
 		}
-		if err := m.start.remember(m.server); err != nil {
+		if err := m.bootstrap.save(m.server); err != nil {
 			m.s.log.Warn("cannot save nodes of mainline DHT; the next start asks the public routers again", "err", err)
 		}
 	}
@@ -91,23 +91,23 @@ func (m *mainline) keep(ctx context.Context) error {
 
 // run tells the DHT, again and again, of everything Seed was told, loaded or not.
 func (m *mainline) run(ctx context.Context) error {
-	return m.turns.run(ctx, mainlineAtOnce, func(ctx context.Context, ih Infohash, gone bool) (answer, error) {
+	return m.announceQueue.run(ctx, mainlineConcurrency, func(ctx context.Context, ih Infohash, gone bool) (announceResult, error) {
 		if gone || m.port() == 0 { // nobody could come
-			return answer{every: announceEvery}, nil
+			return announceResult{interval: announceInterval}, nil
 		}
 		peers := 0
 		if err := m.lookup(ctx, ih, m.port(), func(netip.AddrPort) { peers++ }); err != nil {
 			m.s.log.Debug("announcing to mainline DHT", "infohash", ih, "err", err)
-			return answer{}, fmt.Errorf("%w: %w", errSilent, err)
+			return announceResult{}, fmt.Errorf("%w: %w", errNoResponse, err)
 		}
-		return answer{every: announceEvery, peers: peers}, nil
+		return announceResult{interval: announceInterval, peers: peers}, nil
 	})
 }
 
 // port is where ordinary clients reach this node, 0 when they cannot.
 func (m *mainline) port() int {
-	if tcp, ok := m.s.inbox.addr.(*net.TCPAddr); ok {
-		return m.s.outsidePort(tcp.Port)
+	if tcp, ok := m.s.listener.addr.(*net.TCPAddr); ok {
+		return m.s.externalPort(tcp.Port)
 	}
 	return 0
 }
@@ -128,7 +128,7 @@ func (s *Swarm) AskMainline(ctx context.Context, key [20]byte, port uint16, hear
 // lookup asks the DHT who has a torrent, and tells it that this node does at a port, where
 // it can be reached.
 func (m *mainline) lookup(ctx context.Context, ih Infohash, port int, heard func(netip.AddrPort)) error {
-	ctx, cancel := context.WithTimeout(ctx, announceFor)
+	ctx, cancel := context.WithTimeout(ctx, announceTimeout)
 	defer cancel()
 	var opts []dht.AnnounceOpt
 	if port != 0 {
@@ -149,7 +149,7 @@ func (m *mainline) lookup(ctx context.Context, ih Infohash, port int, heard func
 				return nil
 			}
 			rand.Shuffle(len(found.Peers), func(i, j int) { found.Peers[i], found.Peers[j] = found.Peers[j], found.Peers[i] })
-			for _, p := range found.Peers[:min(len(found.Peers), maxAnswered)] {
+			for _, p := range found.Peers[:min(len(found.Peers), maxResponsePeers)] {
 				if ip, ok := netip.AddrFromSlice(p.IP); ok && p.Port > 0 && p.Port < 1<<16 {
 					heard(netip.AddrPortFrom(ip.Unmap(), uint16(p.Port)))
 				}
@@ -190,13 +190,13 @@ func (m *mainline) begin(ctx context.Context, ih Infohash, opts []dht.AnnounceOp
 func (m *mainline) search(ctx context.Context, f *fetch) {
 	again := dhtRetry // nobody answers at first, on a node just started
 	for ctx.Err() == nil {
-		if err := m.lookup(ctx, f.job.Infohash, m.port(), f.crowd.heardOf); err != nil {
+		if err := m.lookup(ctx, f.job.Infohash, m.port(), f.peers.addDiscovered); err != nil {
 			m.s.log.Debug("asking mainline DHT", "err", err)
 		}
-		f.poke()
+		f.wakeWatchdog()
 		select {
 		case <-time.After(again):
-			again = min(2*again, announceFor)
+			again = min(2*again, announceTimeout)
 		case <-ctx.Done():
 		}
 	}

@@ -10,23 +10,23 @@ import (
 	"github.com/anacrolix/torrent/metainfo"
 )
 
-// A cautious reads the packets of mainline DHT and passes on those that the
+// A dhtFilterConn reads the packets of mainline DHT and passes on those that the
 // library can digest: it dereferences the arguments of a query whether there are
 // any or not, and allocates addresses of negative length.
-type cautious struct{ net.PacketConn }
+type dhtFilterConn struct{ net.PacketConn }
 
-func (c cautious) ReadFrom(b []byte) (int, net.Addr, error) {
+func (c dhtFilterConn) ReadFrom(b []byte) (int, net.Addr, error) {
 	for {
 		n, from, err := c.PacketConn.ReadFrom(b)
-		if err != nil || digestible(b[:n]) {
+		if err != nil || isSafeDHTPacket(b[:n]) {
 			return n, from, err
 		}
 	}
 }
 
-// digestible parses a packet as the library will. Items (BEP 44) are not stored
+// isSafeDHTPacket parses a packet as the library will. Items (BEP 44) are not stored
 // here, and so not looked at.
-func digestible(b []byte) (ok bool) {
+func isSafeDHTPacket(b []byte) (ok bool) {
 	defer func() {
 		if recover() != nil {
 			ok = false
@@ -49,17 +49,17 @@ func digestible(b []byte) (ok bool) {
 
 // Bounds of what this node remembers for mainline DHT.
 const (
-	maxAnnounced        = 2000 // torrents
-	maxAnnouncedPeers   = 50   // of each
-	announcementsExpire = 30 * time.Minute
+	maxAnnounced      = 2000 // torrents
+	maxAnnouncedPeers = 50   // of each
+	announcementTTL   = 30 * time.Minute
 )
 
-// An announcements is who told this node to have which torrent, as its part of
+// An dhtPeerStore is who told this node to have which torrent, as its part of
 // the DHT. The library's own store has no bounds.
-type announcements struct {
-	mu   sync.Mutex
-	by   map[metainfo.Hash]map[string]announcement
-	tidy time.Time // when expired ones were last thrown out
+type dhtPeerStore struct {
+	mu        sync.Mutex
+	byHash    map[metainfo.Hash]map[string]announcement
+	lastPrune time.Time // when expired ones were last thrown out
 }
 
 type announcement struct {
@@ -68,26 +68,26 @@ type announcement struct {
 }
 
 // AddPeer implements peer_store.Interface.
-func (a *announcements) AddPeer(ih metainfo.Hash, addr krpc.NodeAddr) {
+func (a *dhtPeerStore) AddPeer(ih metainfo.Hash, addr krpc.NodeAddr) {
 	if addr.Port <= 0 || addr.Port > 65535 {
 		return
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	now := time.Now()
-	if a.by == nil {
-		a.by = map[metainfo.Hash]map[string]announcement{}
+	if a.byHash == nil {
+		a.byHash = map[metainfo.Hash]map[string]announcement{}
 	}
-	if now.Sub(a.tidy) > time.Minute {
+	if now.Sub(a.lastPrune) > time.Minute {
 		a.expire(now)
 	}
-	peers := a.by[ih]
+	peers := a.byHash[ih]
 	if peers == nil {
-		if len(a.by) >= maxAnnounced {
+		if len(a.byHash) >= maxAnnounced {
 			return
 		}
 		peers = map[string]announcement{}
-		a.by[ih] = peers
+		a.byHash[ih] = peers
 	}
 	key := addr.String()
 	if _, known := peers[key]; known || len(peers) < maxAnnouncedPeers {
@@ -96,27 +96,27 @@ func (a *announcements) AddPeer(ih metainfo.Hash, addr krpc.NodeAddr) {
 }
 
 // expire throws out what is too old. The caller holds mu.
-func (a *announcements) expire(now time.Time) {
-	a.tidy = now
-	for ih, peers := range a.by {
+func (a *dhtPeerStore) expire(now time.Time) {
+	a.lastPrune = now
+	for ih, peers := range a.byHash {
 		for key, p := range peers {
-			if now.Sub(p.at) > announcementsExpire {
+			if now.Sub(p.at) > announcementTTL {
 				delete(peers, key)
 			}
 		}
 		if len(peers) == 0 {
-			delete(a.by, ih)
+			delete(a.byHash, ih)
 		}
 	}
 }
 
 // GetPeers implements peer_store.Interface.
-func (a *announcements) GetPeers(ih metainfo.Hash) []krpc.NodeAddr {
+func (a *dhtPeerStore) GetPeers(ih metainfo.Hash) []krpc.NodeAddr {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	var out []krpc.NodeAddr
-	for _, p := range a.by[ih] {
-		if time.Since(p.at) <= announcementsExpire {
+	for _, p := range a.byHash[ih] {
+		if time.Since(p.at) <= announcementTTL {
 			out = append(out, p.addr)
 		}
 	}

@@ -51,7 +51,7 @@ func TestMainlineTalker(t *testing.T) {
 			}
 		}) == nil
 	})
-	if heard == 0 || heard > maxAnswered {
+	if heard == 0 || heard > maxResponsePeers {
 		t.Errorf("heard of %d addresses", heard)
 	}
 }

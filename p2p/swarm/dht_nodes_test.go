@@ -28,7 +28,7 @@ func TestMainlineIsRemembered(t *testing.T) {
 	first := tn.node("first", asking(addr))
 	key := [20]byte{1}
 	await(t, "an answer", func() bool { return first.AskMainline(t.Context(), key, 4747, func(netip.AddrPort) {}) == nil })
-	if err := first.mainline.start.remember(first.mainline.server); err != nil {
+	if err := first.mainline.bootstrap.save(first.mainline.server); err != nil {
 		t.Fatal(err)
 	}
 	b, err := os.ReadFile(file)
@@ -38,7 +38,7 @@ func TestMainlineIsRemembered(t *testing.T) {
 	if err := os.WriteFile(file, []byte("by 127.0.0.1:9\n"+addr+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if other := newMainlineStart(file, []string{"127.0.0.1:10"}); len(other.nodes) != 0 {
+	if other := newMainlineBootstrap(file, []string{"127.0.0.1:10"}); len(other.nodes) != 0 {
 		t.Errorf("%v are of another DHT", other.nodes)
 	}
 	second := tn.node("second", asking("127.0.0.1:9"))
@@ -49,7 +49,7 @@ func TestMainlineIsRemembered(t *testing.T) {
 	if !slices.Contains(heard, netip.MustParseAddrPort("127.0.0.1:4747")) {
 		t.Errorf("heard of %v", heard)
 	}
-	if second.dht != nil || len(second.places()) != 0 {
+	if second.dht != nil || len(second.announceQueues()) != 0 {
 		t.Error("images are announced where nobody asked for it")
 	}
 }
@@ -60,7 +60,7 @@ func FuzzParseNodes(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, s string) {
 		nodes := parseNodes([]byte(s), "by")
-		if len(nodes) > maxRemembered || len(nodes) > 0 && !strings.HasPrefix(s, "by\n") {
+		if len(nodes) > maxSavedNodes || len(nodes) > 0 && !strings.HasPrefix(s, "by\n") {
 			t.Errorf("%d nodes of %q", len(nodes), s)
 		}
 		for _, n := range nodes {

@@ -50,7 +50,7 @@ var poison = []string{
 func TestPoisonedPackets(t *testing.T) {
 	t.Parallel()
 	for _, p := range poison {
-		if digestible([]byte(p)) {
+		if isSafeDHTPacket([]byte(p)) {
 			t.Errorf("swallowed %.80q", p)
 		}
 	}
@@ -82,7 +82,7 @@ func FuzzDigestible(f *testing.F) {
 	}
 	f.Add([]byte("d1:ad2:id20:aaaaaaaaaaaaaaaaaaaae1:q4:ping1:t2:zz1:y1:qe"))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if digestible(b) && len(b) < len("d1:y1:ee") {
+		if isSafeDHTPacket(b) && len(b) < len("d1:y1:ee") {
 			t.Fatalf("swallowed %q", b)
 		}
 	})
@@ -90,7 +90,7 @@ func FuzzDigestible(f *testing.F) {
 
 func TestAnnouncementsAreBounded(t *testing.T) {
 	t.Parallel()
-	var a announcements
+	var a dhtPeerStore
 	for i := range maxAnnounced + 100 {
 		ih := [20]byte{byte(i), byte(i >> 8)}
 		a.AddPeer(ih, krpc.NodeAddr{IP: net.IPv4(192, 0, 2, 1), Port: 1})
@@ -98,16 +98,16 @@ func TestAnnouncementsAreBounded(t *testing.T) {
 	for i := range maxAnnouncedPeers + 100 {
 		a.AddPeer([20]byte{}, krpc.NodeAddr{IP: net.IPv4(192, 0, 2, byte(i)), Port: 1 + i})
 	}
-	if len(a.by) != maxAnnounced || len(a.GetPeers([20]byte{})) != maxAnnouncedPeers {
-		t.Errorf("%d torrents, %d peers", len(a.by), len(a.GetPeers([20]byte{})))
+	if len(a.byHash) != maxAnnounced || len(a.GetPeers([20]byte{})) != maxAnnouncedPeers {
+		t.Errorf("%d torrents, %d peers", len(a.byHash), len(a.GetPeers([20]byte{})))
 	}
 	a.AddPeer([20]byte{1}, krpc.NodeAddr{IP: net.IPv4(192, 0, 2, 9), Port: -5})
 	if n := len(a.GetPeers([20]byte{1})); n != 1 {
 		t.Errorf("%d peers, one of them without a port", n)
 	}
-	a.expire(time.Now().Add(2 * announcementsExpire))
-	if len(a.by) != 0 {
-		t.Errorf("%d torrents after all expired", len(a.by))
+	a.expire(time.Now().Add(2 * announcementTTL))
+	if len(a.byHash) != 0 {
+		t.Errorf("%d torrents after all expired", len(a.byHash))
 	}
 }
 

@@ -2,9 +2,9 @@ package swarm
 
 import "net"
 
-// A doubtful connection is one whose bytes somebody on the way can change, once the peer is
+// A tamperable connection is one whose bytes somebody on the way can change, once the peer is
 // trusted.
-type doubtful interface {
+type tamperable interface {
 	// Trust says that the peer sent something right. What it sends from now on may come by a
 	// cheaper road, on which that is possible.
 	Trust()
@@ -14,55 +14,55 @@ type doubtful interface {
 	Doubt() bool
 }
 
-func doubt(c net.Conn) bool {
-	d, ok := c.(doubtful)
+func suspectTampering(c net.Conn) bool {
+	d, ok := c.(tamperable)
 	return ok && d.Doubt()
 }
 
-func trust(c net.Conn) {
-	if d, ok := c.(doubtful); ok {
+func trustConn(c net.Conn) {
+	if d, ok := c.(tamperable); ok {
 		d.Trust()
 	}
 }
 
-// complain tells of what a peer did on a connection, unless it is nonsense that may come
+// reportPeer tells of what a peer did on a connection, unless it is nonsense that may come
 // from somebody else.
-func (s *Swarm) complain(c net.Conn, peer string, e Event) {
-	if e.Kind != Garbage || !doubt(c) {
+func (s *Swarm) reportPeer(c net.Conn, peer string, e Event) {
+	if e.Kind != Garbage || !suspectTampering(c) {
 		s.cfg.Observe(peer, e)
 	}
 }
 
 // Trust implements doubtful.
-func (v *visit) Trust() { trust(v.Conn) }
+func (v *inboundConn) Trust() { trustConn(v.Conn) }
 
 // Doubt implements doubtful.
-func (v *visit) Doubt() bool { return doubt(v.Conn) }
+func (v *inboundConn) Doubt() bool { return suspectTampering(v.Conn) }
 
 // Trust implements doubtful.
-func (m *metered) Trust() { trust(m.Conn) }
+func (m *meteredConn) Trust() { trustConn(m.Conn) }
 
 // Doubt implements doubtful.
-func (m *metered) Doubt() bool { return doubt(m.Conn) }
+func (m *meteredConn) Doubt() bool { return suspectTampering(m.Conn) }
 
 // Trust implements doubtful.
-func (w *wire) Trust() { trust(w.Conn) }
+func (w *wireConn) Trust() { trustConn(w.Conn) }
 
 // Doubt implements doubtful; the peer is dialled anew.
-func (w *wire) Doubt() bool {
-	if !doubt(w.Conn) {
+func (w *wireConn) Doubt() bool {
+	if !suspectTampering(w.Conn) {
 		return false
 	}
 	w.s.log.Debug("wrong bytes may have been changed on the way", "peer", w.addr.peer, "infohash", w.addr.ih)
-	w.flow.end()
-	w.s.trusted.doubt(w.addr.peer)
+	w.flow.close()
+	w.s.trusted.resetProven(w.addr.peer)
 	go func() { _ = w.Close() }() // locks may be held
 	return true
 }
 
-// road is the connection on which a peer of ours sends, nil if there is none.
-func (f *fetch) road(peer string) doubtful {
-	if w := f.s.wires.to(peerAddr{f.job.Infohash, peer}); w != nil {
+// connOf is the connection on which a peer of ours sends, nil if there is none.
+func (f *fetch) connOf(peer string) tamperable {
+	if w := f.s.wires.newest(peerAddr{f.job.Infohash, peer}); w != nil {
 		return w
 	}
 	return nil

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// tick paces progress, redialling and the search for silent peers.
-	tick = 200 * time.Millisecond
+	// watchdogInterval paces progress, redialling and the search for silent peers.
+	watchdogInterval = 200 * time.Millisecond
 )
 
 // A fetch is one Job under way.
@@ -27,28 +27,28 @@ type fetch struct {
 	job   Job
 	t     *torrent.Torrent
 	blame *blame
-	crowd *crowd
+	peers *peerSet
 	// coDownloaders are those with whom ordinary clients that have everything are shared.
 	coDownloaders *coDownloaders
-	wants         wants
+	available     availability
 	chunk         int64 // length of requests
 	began         time.Time
 
-	webs    atomic.Int32 // web seeds that are asked
-	fromWeb atomic.Int64 // bytes of theirs that the patrol has not counted
-	saved   atomic.Int64 // bytes that compressed blocks were shorter by
-	refused atomic.Bool  // a peer refused something, which nobody may be asked for now
-	failed  chan error   // the first thing that ends the fetch
-	wake    chan struct{}
+	activeWebSeeds atomic.Int32 // web seeds that are asked
+	fromWeb        atomic.Int64 // bytes of theirs that the patrol has not counted
+	saved          atomic.Int64 // bytes that compressed blocks were shorter by
+	refused        atomic.Bool  // a peer refused something, which nobody may be asked for now
+	failed         chan error   // the first thing that ends the fetch
+	wake           chan struct{}
 
-	mu      sync.Mutex
-	meta    *metadata // nil once the info dict is here
-	partial *partial  // nil until then
-	arrived int64     // bytes received
-	advance time.Time // when something last verified; at first when it began
-	moved   time.Time // when as much arrived as Job.LeastRate wants; zero before
-	gained  int64     // bytes that arrived since either
-	begun   bool      // something has
+	mu            sync.Mutex
+	meta          *metadata       // nil once the info dict is here
+	partial       *partialStorage // nil until then
+	arrived       int64           // bytes received
+	lastVerified  time.Time       // when something last verified; at first when it began
+	lastProgress  time.Time       // when as much arrived as Job.LeastRate wants; zero before
+	progressBytes int64           // bytes that arrived since either
+	begun         bool            // something has
 }
 
 // Fetch downloads one torrent into the file Job.Partial and returns when every
@@ -64,14 +64,14 @@ func (s *Swarm) Fetch(ctx context.Context, job Job) (Result, error) {
 	if err := job.validate(); err != nil {
 		return Result{}, err
 	}
-	f, err := s.begin(job)
+	f, err := s.beginFetch(job)
 	if err != nil {
 		return Result{}, fmt.Errorf("fetching %s: %w", job.Infohash, err)
 	}
 	res, err := f.run(ctx)
-	f.crowd.judge(time.Now())
-	s.end(f, err == nil)
-	f.blame.settleAll()
+	f.peers.reportUnresponsive(time.Now())
+	s.endFetch(f, err == nil)
+	f.blame.clearAllSenders()
 	if err != nil {
 		return res, fmt.Errorf("fetching %s: %w", job.Infohash, err)
 	}
@@ -79,9 +79,9 @@ func (s *Swarm) Fetch(ctx context.Context, job Job) (Result, error) {
 	return res, nil
 }
 
-// begin loads the torrent without storage: nothing is requested before its info
+// beginFetch loads the torrent without storage: nothing is requested before its info
 // dict was looked at.
-func (s *Swarm) begin(job Job) (*fetch, error) {
+func (s *Swarm) beginFetch(job Job) (*fetch, error) {
 	if job.Info != nil {
 		if InfohashOf(job.Info) != job.Infohash {
 			return nil, fmt.Errorf("%w: it has infohash %s", ErrBadInfo, InfohashOf(job.Info))
@@ -115,12 +115,12 @@ func (s *Swarm) begin(job Job) (*fetch, error) {
 		f.t.DisallowDataUpload()
 	}
 	f.t.SetOnWriteChunkError(f.cannotWrite)
-	s.open[job.Infohash] = &entry{t: f.t, touched: time.Now(), fetching: true}
+	s.open[job.Infohash] = &loadedTorrent{t: f.t, lastUsed: time.Now(), fetching: true}
 	return f, nil
 }
 
-// end keeps a layer that arrived loaded, and unloads everything else.
-func (s *Swarm) end(f *fetch, ok bool) {
+// endFetch keeps a layer that arrived loaded, and unloads everything else.
+func (s *Swarm) endFetch(f *fetch, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	ih := f.job.Infohash
@@ -133,7 +133,7 @@ func (s *Swarm) end(f *fetch, ok bool) {
 		return
 	}
 	e.fetching = false
-	e.touched = time.Now()
+	e.lastUsed = time.Now()
 }
 
 func newFetch(s *Swarm, job Job) *fetch {
@@ -147,32 +147,32 @@ func newFetch(s *Swarm, job Job) *fetch {
 		wake:          make(chan struct{}, 1),
 		meta:          newMetadata(job, time.Now()),
 	}
-	f.advance = f.began
+	f.lastVerified = f.began
 	f.chunk = nodeChunk
-	if job.ordinary() {
-		f.chunk = ordinaryChunk
+	if job.allowsClients() {
+		f.chunk = standardChunk
 	}
-	f.webs.Store(int32(len(f.webSeeds())))
-	f.crowd = newCrowd(f)
-	f.blame.verified = func(peer string, n int64) {
+	f.activeWebSeeds.Store(int32(len(f.webSeeds())))
+	f.peers = newPeerSet(f)
+	f.blame.onVerified = func(peer string, n int64) {
 		s.cfg.Observe(peer, Event{Kind: Verified, Infohash: job.Infohash, Bytes: n})
-		f.crowd.useful(peer)
-		s.trusted.account(peer).earns(n)
+		f.peers.markUseful(peer)
+		s.trusted.account(peer).addVerified(n)
 		s.trust(peer)
 	}
-	f.blame.helped = func(peer string, n int64) { s.trusted.account(peer).earns(n) } // who is asked for parts is asked ahead for as many pieces
-	f.blame.guilty = func(peer string) {
+	f.blame.onReused = func(peer string, n int64) { s.trusted.account(peer).addVerified(n) } // who is asked for parts is asked ahead for as many pieces
+	f.blame.onGuilty = func(peer string) {
 		s.log.Info("peer sent wrong bytes", "peer", peer, "infohash", job.Infohash)
 		for _, came := range f.flows(peer) {
-			came.end()
+			came.close()
 		}
 		s.ban(peer)
 		s.cfg.Observe(peer, Event{Kind: BadPiece, Infohash: job.Infohash})
-		f.crowd.expel(peer)
+		f.peers.expel(peer)
 	}
-	f.blame.waits = func(peer string, n int64) { s.trusted.account(peer).opens(n) }
-	f.blame.unclear = s.trusted.unclear
-	f.blame.examine = f.crowd.examine
+	f.blame.onPending = func(peer string, n int64) { s.trusted.account(peer).addUnverified(n) }
+	f.blame.onSuspect = s.trusted.onSuspect
+	f.blame.isolate = f.peers.isolate
 	return f
 }
 
@@ -217,11 +217,11 @@ func (f *fetch) run(ctx context.Context) (Result, error) {
 	var background sync.WaitGroup
 	defer background.Wait()
 	defer cancel()
-	background.Go(func() { f.patrol(ctx) })
+	background.Go(func() { f.watchdog(ctx) })
 	background.Go(func() { f.announce(ctx) })
 	if f.job.Info == nil {
 		for _, base := range f.webSeeds() {
-			background.Go(func() { f.learnInfo(ctx, base) })
+			background.Go(func() { f.fetchWebInfo(ctx, base) })
 		}
 	}
 
@@ -233,13 +233,13 @@ func (f *fetch) run(ctx context.Context) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	f.askWebSeeds(ctx, p, background.Go)
+	f.runWebSeeds(ctx, p, background.Go)
 	alg, layer := metainfo.AlgorithmOf(f.job.Name)
 	passed := make(chan error, 1)
 	if !layer || f.job.Content == nil {
 		passed <- nil
 	} else {
-		background.Go(func() { passed <- passOn(ctx, p, f.job.Content) })
+		background.Go(func() { passed <- streamVerified(ctx, p, f.job.Content) })
 	}
 	if err := f.await(ctx, p.complete); err != nil {
 		return f.result(info, p), err
@@ -270,29 +270,29 @@ func (f *fetch) awaitInfo(ctx context.Context) ([]byte, *metainfo.Layout, error)
 }
 
 // start opens the partial file and asks for everything that is not in it.
-func (f *fetch) start(ctx context.Context, l *metainfo.Layout) (*partial, error) {
+func (f *fetch) start(ctx context.Context, l *metainfo.Layout) (*partialStorage, error) {
 	p, err := openPartial(f.job.Partial, l, f.cannotWrite)
 	if err != nil {
 		return nil, err
 	}
-	p.behind.whole = f.s.hashing.add
-	p.believe(f.job.Verified)
+	p.writer.onPiece = f.s.hasher.add
+	p.assumeVerified(f.job.Verified)
 	p.setMissing(f.job.Missing)
 	p.blame = f.blame
-	p.verified = f.progressed
-	p.written = f.judgeNewcomers
+	p.onVerified = f.progressed
+	p.onWritten = f.verifyProbationPiece
 	f.blame.setPieces(l.PieceLength, l.Size)
 	f.mu.Lock()
 	f.meta, f.partial = nil, p
 	f.mu.Unlock()
-	f.crowd.examine(false)
+	f.peers.isolate(false)
 	me := f.s.cl.PeerID()
 	f.coDownloaders.begin(l, string(me[:]))
 	if err := f.t.OpenStorage(ctx, p); err != nil {
-		_ = p.behind.Close()
+		_ = p.writer.Close()
 		return nil, f.cause(ctx, err)
 	}
-	f.askNear()
+	f.prioritizeReadAhead()
 	f.want()
 	return p, nil
 }
@@ -301,15 +301,15 @@ func (f *fetch) progressed(piece int, done int64) {
 	if f.job.Reached != nil {
 		f.job.Reached(done)
 	}
-	f.coDownloaders.tell(func(s *superseed.Share, now time.Time) { s.Got(piece, now) })
+	f.coDownloaders.withShare(func(s *superseed.Share, now time.Time) { s.Got(piece, now) })
 	f.mu.Lock()
-	f.advance = time.Now()
-	f.gained = 0
+	f.lastVerified = time.Now()
+	f.progressBytes = 0
 	first := !f.begun
 	f.begun = true
 	f.mu.Unlock()
 	if first || f.job.Near != nil {
-		f.poke()
+		f.wakeWatchdog()
 	}
 }
 
@@ -342,21 +342,21 @@ func (f *fetch) cause(ctx context.Context, err error) error {
 		err = cerr
 	}
 	if errors.Is(err, context.DeadlineExceeded) {
-		if reason := f.absence(); reason != nil {
+		if reason := f.stallError(); reason != nil {
 			return fmt.Errorf("%w: %w", reason, err)
 		}
 	}
 	return err
 }
 
-// absence explains why a fetch came to nothing: nil while peers send.
-func (f *fetch) absence() error {
+// stallError explains why a fetch came to nothing: nil while peers send.
+func (f *fetch) stallError() error {
 	f.mu.Lock()
 	nothing := f.arrived == 0 && f.partial == nil
-	quiet := time.Since(f.advance) > tick
+	quiet := time.Since(f.lastVerified) > watchdogInterval
 	f.mu.Unlock()
 	switch {
-	case f.crowd.size() == 0 || nothing:
+	case f.peers.size() == 0 || nothing:
 		return ErrNoPeers
 	case quiet:
 		return ErrStalled
@@ -372,7 +372,7 @@ func (f *fetch) wrongContent(want digest.Digest, res Result) error {
 	return err
 }
 
-func (f *fetch) result(info []byte, p *partial) Result {
+func (f *fetch) result(info []byte, p *partialStorage) Result {
 	_, resumed := p.progress()
 	return Result{
 		Info:      info,

@@ -7,11 +7,11 @@ import (
 )
 
 const (
-	// firstWindow is how many bytes are asked for at one time of a peer at first,
-	// leastWindow and mostWindow bound what becomes of that.
-	firstWindow = 2 * nodeChunk
-	leastWindow = nodeChunk
-	mostWindow  = 64 << 20
+	// initialWindow is how many bytes are asked for at one time of a peer at first,
+	// minWindow and maxWindow bound what becomes of that.
+	initialWindow = 2 * nodeChunk
+	minWindow     = nodeChunk
+	maxWindow     = 64 << 20
 	// An answer that came after shortQueue longer than twice the quickest lets the
 	// window grow by its length, one after longQueue longer than three times that lets
 	// it shrink: so what is asked of a peer waits there long enough to keep it busy,
@@ -19,273 +19,273 @@ const (
 	// holds what follows it up for about as long as the quickest answer takes.
 	shortQueue = 75 * time.Millisecond
 	longQueue  = 150 * time.Millisecond
-	// hurryAt is how little all peers owe when verdicts are wanted soon, for which requests wait.
-	hurryAt = 1 << 20
-	// delayOfLate is how long the quickest answer is remembered.
-	delayOfLate = time.Minute
-	// maxAsked bounds the requests that are remembered.
-	maxAsked = 4096
+	// hashFlushThreshold is how little all peers owe when verdicts are wanted soon, for which requests wait.
+	hashFlushThreshold = 1 << 20
+	// minDelayTTL is how long the quickest answer is remembered.
+	minDelayTTL = time.Minute
+	// maxTrackedRequests bounds the requests that are remembered.
+	maxTrackedRequests = 4096
 )
 
-// A request is one that the library made: a piece and an offset in it.
-type request struct{ piece, begin uint32 }
+// A requestKey is one that the library made: a piece and an offset in it.
+type requestKey struct{ piece, begin uint32 }
 
-func requestOf(body []byte) request {
+func parseRequestKey(body []byte) requestKey {
 	if len(body) < 8 {
-		return request{}
+		return requestKey{}
 	}
-	return request{binary.BigEndian.Uint32(body), binary.BigEndian.Uint32(body[4:])}
+	return requestKey{binary.BigEndian.Uint32(body), binary.BigEndian.Uint32(body[4:])}
 }
 
 // A flow is what was asked of a peer and how fast it comes.
 type flow struct {
-	account *account
+	account *peerAccount
 
-	mu    sync.Mutex
-	open  map[request]asking
-	begun map[uint32]*beginning // pieces of which something was asked for
-	over  bool                  // nothing is to come any more
-	owed  int64                 // bytes asked for, of which none came
-	held  int64                 // bytes that the library asks for, and the peer has not heard of
-	most  int64                 // the most of both since more was asked for the last time
-	moved time.Time             // when something came, or was asked for while nothing was owed
-	fails bool                  // the peer refused something, or left it to others to send
-	told  bool                  // that it was all in vain
+	mu          sync.Mutex
+	pending     map[requestKey]pendingRequest
+	pieces      map[uint32]*pieceProgress // pieces of which something was asked for
+	closed      bool                      // nothing is to come any more
+	outstanding int64                     // bytes asked for, of which none came
+	throttled   int64                     // bytes that the library asks for, and the peer has not heard of
+	peak        int64                     // the most of both since more was asked for the last time
+	lastActive  time.Time                 // when something came, or was asked for while nothing was owed
+	failed      bool                      // the peer refused something, or left it to others to send
+	reported    bool                      // that it was all in vain
 
-	delay   time.Duration // from asking to the first byte, the least of late
-	delayed time.Time     // when that was
-	wanted  int64         // the window
-	meter   meter         // what comes
-	bytes   int64
-	counted int64 // those of bytes that fresh told
+	minDelay   time.Duration // from asking to the first byte, the least of late
+	minDelayAt time.Time     // when that was
+	windowSize int64         // the window
+	meter      rateMeter     // what comes
+	bytes      int64
+	counted    int64 // those of bytes that fresh told
 }
 
-// An asking is when so many bytes were asked for, and whether that was taken back.
-type asking struct {
-	at   time.Time
-	n    int64
-	back bool
+// An pendingRequest is when so many bytes were asked for, and whether that was taken back.
+type pendingRequest struct {
+	at        time.Time
+	n         int64
+	cancelled bool
 }
 
-// A beginning is how many requests for a piece are open, how many bytes of it came, and how
+// A pieceProgress is how many requests for a piece are open, how many bytes of it came, and how
 // many of these the library took.
-type beginning struct {
-	open        int
-	came, taken int64
+type pieceProgress struct {
+	open               int
+	received, accepted int64
 }
 
-func newFlow(a *account) *flow {
+func newFlow(a *peerAccount) *flow {
 	now := time.Now()
-	f := &flow{account: a, open: map[request]asking{}, begun: map[uint32]*beginning{}, moved: now, wanted: firstWindow, meter: meter{at: now}}
-	a.joins(f)
+	f := &flow{account: a, pending: map[requestKey]pendingRequest{}, pieces: map[uint32]*pieceProgress{}, lastActive: now, windowSize: initialWindow, meter: rateMeter{at: now}}
+	a.addFlow(f)
 	return f
 }
 
-// asked notes a request for n bytes.
-func (f *flow) asked(r request, n int64, now time.Time) {
+// onRequest notes a request for n bytes.
+func (f *flow) onRequest(r requestKey, n int64, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.over || len(f.open) >= maxAsked {
+	if f.closed || len(f.pending) >= maxTrackedRequests {
 		return
 	}
-	if len(f.open) == 0 {
-		f.moved = now
+	if len(f.pending) == 0 {
+		f.lastActive = now
 	}
 	f.withdraw(r)
-	f.open[r] = asking{at: now, n: n}
-	f.owes(n)
-	f.account.opens(n)
-	if f.begun[r.piece] == nil {
-		f.begun[r.piece] = &beginning{}
+	f.pending[r] = pendingRequest{at: now, n: n}
+	f.addOutstanding(n)
+	f.account.addUnverified(n)
+	if f.pieces[r.piece] == nil {
+		f.pieces[r.piece] = &pieceProgress{}
 	}
-	f.begun[r.piece].open++
-	f.most = max(f.most, f.owed+f.held)
+	f.pieces[r.piece].open++
+	f.peak = max(f.peak, f.outstanding+f.throttled)
 }
 
-// awaits is how many bytes a request is for that the peer has not answered, 0 if there is none.
-func (f *flow) awaits(r request) int64 {
+// expectedLen is how many bytes a request is for that the peer has not answered, 0 if there is none.
+func (f *flow) expectedLen(r requestKey) int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.open[r].n
+	return f.pending[r].n
 }
 
-// holds notes how many bytes the library asks for that the peer is not asked for yet.
-func (f *flow) holds(n int64) {
+// setThrottled notes how many bytes the library asks for that the peer is not asked for yet.
+func (f *flow) setThrottled(n int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.held = n
-	f.most = max(f.most, f.owed+f.held)
-	f.hurry()
+	f.throttled = n
+	f.peak = max(f.peak, f.outstanding+f.throttled)
+	f.flushHashes()
 }
 
-func (f *flow) owes(n int64) {
-	f.owed += n
-	if f.account.hashing != nil {
-		f.account.hashing.owed.Add(n)
+func (f *flow) addOutstanding(n int64) {
+	f.outstanding += n
+	if f.account.hasher != nil {
+		f.account.hasher.outstanding.Add(n)
 	}
 }
 
-// hurry has the verdicts brought that requests wait for, when peers have little else to send.
+// flushHashes has the verdicts brought that requests wait for, when peers have little else to send.
 // The caller holds mu.
-func (f *flow) hurry() {
-	if f.held > 0 && f.account.hashing != nil && f.account.hashing.owed.Load() <= hurryAt {
-		f.account.hashing.flush()
+func (f *flow) flushHashes() {
+	if f.throttled > 0 && f.account.hasher != nil && f.account.hasher.outstanding.Load() <= hashFlushThreshold {
+		f.account.hasher.flush()
 	}
 }
 
-// begins notes that the answer to a request comes in, and says whether it is time
+// onResponseStart notes that the answer to a request comes in, and says whether it is time
 // to ask for more: when half of what was asked for is left. It costs the library
 // some time to find out what to ask for.
-func (f *flow) begins(r request, now time.Time) (askMore bool) {
+func (f *flow) onResponseStart(r requestKey, now time.Time) (askMore bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	a, ok := f.open[r]
+	a, ok := f.pending[r]
 	if !ok {
 		return false
 	}
 	f.adjust(now.Sub(a.at), a.n, now)
-	before := f.owed + f.held
-	delete(f.open, r)
-	f.owes(-a.n)
-	f.begun[r.piece].open--
-	f.begun[r.piece].came += a.n
-	f.hurry()
-	if left := f.owed + f.held; before > f.most/2 && left <= f.most/2 {
-		f.most = left
+	before := f.outstanding + f.throttled
+	delete(f.pending, r)
+	f.addOutstanding(-a.n)
+	f.pieces[r.piece].open--
+	f.pieces[r.piece].received += a.n
+	f.flushHashes()
+	if left := f.outstanding + f.throttled; before > f.peak/2 && left <= f.peak/2 {
+		f.peak = left
 		return true
 	}
 	return false
 }
 
-// taken notes that the library took n bytes of a piece. When the peer owes no more of it, it
+// onAccepted notes that the library took n bytes of a piece. When the peer owes no more of it, it
 // is others that do, or the piece waits for its verdict.
-func (f *flow) taken(piece uint32, n int64) {
+func (f *flow) onAccepted(piece uint32, n int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if b := f.begun[piece]; b != nil {
-		b.taken += n
-		if b.taken >= b.came {
-			f.leave(piece)
+	if b := f.pieces[piece]; b != nil {
+		b.accepted += n
+		if b.accepted >= b.received {
+			f.releasePiece(piece)
 		}
 	}
 }
 
-// leave ends the beginning of a piece of which nothing is asked for any more.
-func (f *flow) leave(piece uint32) {
-	if b := f.begun[piece]; b != nil && b.open == 0 {
-		delete(f.begun, piece)
-		f.account.opens(-b.came)
+// releasePiece ends the beginning of a piece of which nothing is asked for any more.
+func (f *flow) releasePiece(piece uint32) {
+	if b := f.pieces[piece]; b != nil && b.open == 0 {
+		delete(f.pieces, piece)
+		f.account.addUnverified(-b.received)
 	}
 }
 
-// takenBack notes that a request is not wanted any more, which the peer answers or not.
-func (f *flow) takenBack(r request, now time.Time) {
+// onCancel notes that a request is not wanted any more, which the peer answers or not.
+func (f *flow) onCancel(r requestKey, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if a, ok := f.open[r]; ok {
-		f.fails = f.fails || now.Sub(a.at) >= stealGrace
-		a.back = true
-		f.open[r] = a
+	if a, ok := f.pending[r]; ok {
+		f.failed = f.failed || now.Sub(a.at) >= stealGrace
+		a.cancelled = true
+		f.pending[r] = a
 	}
 }
 
-// refused notes that the peer will not answer a request.
-func (f *flow) refused(r request) {
+// onReject notes that the peer will not answer a request.
+func (f *flow) onReject(r requestKey) {
 	f.mu.Lock()
-	if a, ok := f.open[r]; ok && !a.back {
-		f.fails = true
+	if a, ok := f.pending[r]; ok && !a.cancelled {
+		f.failed = true
 	}
 	f.mu.Unlock()
-	f.ended(r)
+	f.drop(r)
 }
 
-// wasInVain says, once, that the peer was asked, did not answer in time, and never sent a byte.
-func (f *flow) wasInVain(now time.Time) bool {
+// takeUnresponsive says, once, that the peer was asked, did not answer in time, and never sent a byte.
+func (f *flow) takeUnresponsive(now time.Time) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	late := f.fails
-	for _, a := range f.open {
+	late := f.failed
+	for _, a := range f.pending {
 		late = late || now.Sub(a.at) >= stealGrace
 	}
-	if !late || f.bytes > 0 || f.told {
+	if !late || f.bytes > 0 || f.reported {
 		return false
 	}
-	f.told = true
+	f.reported = true
 	return true
 }
 
-// ended notes that a request will not be answered.
-func (f *flow) ended(r request) {
+// drop notes that a request will not be answered.
+func (f *flow) drop(r requestKey) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.withdraw(r)
-	f.leave(r.piece)
+	f.releasePiece(r.piece)
 }
 
-func (f *flow) withdraw(r request) {
-	a, ok := f.open[r]
+func (f *flow) withdraw(r requestKey) {
+	a, ok := f.pending[r]
 	if !ok {
 		return
 	}
-	delete(f.open, r)
-	f.owes(-a.n)
-	f.begun[r.piece].open--
-	f.account.opens(-a.n)
+	delete(f.pending, r)
+	f.addOutstanding(-a.n)
+	f.pieces[r.piece].open--
+	f.account.addUnverified(-a.n)
 }
 
-// endedAll notes that no request will be answered.
-func (f *flow) endedAll() {
+// dropAll notes that no request will be answered.
+func (f *flow) dropAll() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for r := range f.open {
+	for r := range f.pending {
 		f.withdraw(r)
 	}
-	for piece := range f.begun {
-		f.leave(piece)
+	for piece := range f.pieces {
+		f.releasePiece(piece)
 	}
 }
 
-// end notes that nothing is to come any more.
-func (f *flow) end() {
+// close notes that nothing is to come any more.
+func (f *flow) close() {
 	f.mu.Lock()
-	f.over = true
+	f.closed = true
 	f.mu.Unlock()
-	f.endedAll()
-	f.account.leaves(f)
+	f.dropAll()
+	f.account.removeFlow(f)
 }
 
-// hasEnded says that nothing is to be asked for any more.
-func (f *flow) hasEnded() bool {
+// isClosed says that nothing is to be asked for any more.
+func (f *flow) isClosed() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.over
+	return f.closed
 }
 
 // sweep settles answers of which the library takes nothing, for it has them from others.
 func (f *flow) sweep(now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if now.Sub(f.moved) < tick {
+	if now.Sub(f.lastActive) < watchdogInterval {
 		return
 	}
-	for piece := range f.begun {
-		f.leave(piece)
+	for piece := range f.pieces {
+		f.releasePiece(piece)
 	}
 }
 
-// came notes n bytes of an answer.
-func (f *flow) came(n int64, now time.Time) {
+// onData notes n bytes of an answer.
+func (f *flow) onData(n int64, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.moved = now
+	f.lastActive = now
 	f.bytes += n
-	if now.Sub(f.meter.at) > tick {
+	if now.Sub(f.meter.at) > watchdogInterval {
 		f.meter.update(now, f.bytes)
 	}
 }
 
-// fresh is how many bytes came since it was asked last.
-func (f *flow) fresh() int64 {
+// takeNewBytes is how many bytes came since it was asked last.
+func (f *flow) takeNewBytes() int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	n := f.bytes - f.counted
@@ -293,51 +293,51 @@ func (f *flow) fresh() int64 {
 	return n
 }
 
-// quiet is how long the peer has left requests unanswered, 0 if there are none.
-func (f *flow) quiet(now time.Time) time.Duration {
+// stalledFor is how long the peer has left requests unanswered, 0 if there are none.
+func (f *flow) stalledFor(now time.Time) time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if len(f.open) == 0 {
+	if len(f.pending) == 0 {
 		return 0
 	}
-	return max(now.Sub(f.moved), 0)
+	return max(now.Sub(f.lastActive), 0)
 }
 
 // idle says whether nothing is asked of the peer.
 func (f *flow) idle() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return len(f.open) == 0
+	return len(f.pending) == 0
 }
 
-// restsSince says that nothing is asked of the peer, and that nothing came from it since then.
-func (f *flow) restsSince(since time.Time) bool {
+// idleSince says that nothing is asked of the peer, and that nothing came from it since then.
+func (f *flow) idleSince(since time.Time) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return len(f.open) == 0 && f.moved.Before(since)
+	return len(f.pending) == 0 && f.lastActive.Before(since)
 }
 
 // adjust fits the window to how long an answer of n bytes was waited for.
 func (f *flow) adjust(waited time.Duration, n int64, now time.Time) {
-	if f.delay == 0 || waited < f.delay || now.Sub(f.delayed) > delayOfLate {
-		f.delay, f.delayed = waited, now
+	if f.minDelay == 0 || waited < f.minDelay || now.Sub(f.minDelayAt) > minDelayTTL {
+		f.minDelay, f.minDelayAt = waited, now
 	}
-	switch queue := waited - f.delay; {
-	case queue < shortQueue+f.delay:
-		if 3*f.most < f.wanted {
+	switch queue := waited - f.minDelay; {
+	case queue < shortQueue+f.minDelay:
+		if 3*f.peak < f.windowSize {
 			break // a third of it is enough
 		}
-		f.wanted = min(f.wanted+n, mostWindow)
-	case queue > longQueue+2*f.delay:
-		f.wanted = max(f.wanted-n, leastWindow, f.under())
+		f.windowSize = min(f.windowSize+n, maxWindow)
+	case queue > longQueue+2*f.minDelay:
+		f.windowSize = max(f.windowSize-n, minWindow, f.windowFloor())
 	}
 }
 
-// under is what the window does not fall below: what comes in the time of two quick
+// windowFloor is what the window does not fall below: what comes in the time of two quick
 // answers and a short queue. Answers are late on a far link that loses packets, too,
 // where asking for less would leave it empty.
-func (f *flow) under() int64 {
-	return min(int64(f.meter.rate*(2*f.delay+shortQueue).Seconds()*5/4), mostWindow)
+func (f *flow) windowFloor() int64 {
+	return min(int64(f.meter.rate*(2*f.minDelay+shortQueue).Seconds()*5/4), maxWindow)
 }
 
 // window is how many bytes the library may ask for at one time: see restraint for when the peer
@@ -345,29 +345,29 @@ func (f *flow) under() int64 {
 func (f *flow) window() int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.wanted
+	return f.windowSize
 }
 
-// ahead is how many bytes the library may ask for at one time, where pieces are so long: what
+// requestLimit is how many bytes the library may ask for at one time, where pieces are so long: what
 // may be owed, and a piece that waits: see restraint. It is two at least: when the peer refuses
 // one there is another to ask for, and the library asks for none then.
-func (f *flow) ahead(piece int64) int64 {
+func (f *flow) requestLimit(piece int64) int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if piece == 0 {
-		return firstWindow // nothing is asked for before it is known
+		return initialWindow // nothing is asked for before it is known
 	}
 	var mine int64
-	for _, b := range f.begun {
-		mine += b.came
+	for _, b := range f.pieces {
+		mine += b.received
 	}
-	return max((f.owed+mine+f.account.room(piece, shareOf(f.delay)))/piece, 1)*piece + piece
+	return max((f.outstanding+mine+f.account.available(piece, creditRatio(f.minDelay)))/piece, 1)*piece + piece
 }
 
-// admits says whether n more bytes may be asked for now, beside others: see account.
-func (f *flow) admits(on asker, n, others, piece int64) bool {
+// allow says whether n more bytes may be asked for now, beside others: see account.
+func (f *flow) allow(on requester, n, others, piece int64) bool {
 	f.mu.Lock()
-	share := shareOf(f.delay)
+	share := creditRatio(f.minDelay)
 	f.mu.Unlock()
-	return f.account.admits(on, n, others, piece, share)
+	return f.account.allow(on, n, others, piece, share)
 }

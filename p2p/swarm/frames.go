@@ -38,37 +38,37 @@ var frameBody = [...]int{
 // A frameScanner finds the messages in one direction of a connection, while their
 // bytes pass in whatever portions. Bytes are only looked at, not held back.
 type frameScanner struct {
-	// shake sees the bytes of the handshake; false ends the scan. Nil: any will do.
-	shake func(b []byte) bool
+	// onHandshake sees the bytes of the handshake; false ends the scan. Nil: any will do.
+	onHandshake func(b []byte) bool
 	// allow says whether a message may be so long; kind is -1 while only the length
 	// is known. Nil: it may.
 	allow func(kind int, length uint32) bool
-	// begun hears of a message's type, at[0] being the byte that says it.
-	begun func(at []byte)
-	// message sees what frameBody keeps of each message, until it returns.
-	message func(kind int, body []byte)
-	// data hears of the bytes of pieces that pass.
-	data func(piece int, n int)
+	// onType hears of a message's type, at[0] being the byte that says it.
+	onType func(at []byte)
+	// onMessage sees what frameBody keeps of each message, until it returns.
+	onMessage func(kind int, body []byte)
+	// onData hears of the bytes of pieces that pass.
+	onData func(piece int, n int)
 
-	hello int    // bytes of the handshake that passed
-	head  []byte // length and type of the message that begins
-	kind  int    // type of the message under way
-	skip  uint32 // bytes of it still to come
-	want  int    // bytes of its body to keep
-	body  []byte
-	piece int // of a piece message, its index
+	handshakeLen int    // bytes of the handshake that passed
+	head         []byte // length and type of the message that begins
+	kind         int    // type of the message under way
+	skip         uint32 // bytes of it still to come
+	want         int    // bytes of its body to keep
+	body         []byte
+	piece        int // of a piece message, its index
 }
 
-// between says that no message has begun that is not over.
-func (s *frameScanner) between() bool {
-	return s.hello == handshakeSize && len(s.head) == 0 && s.skip == 0
+// atBoundary says that no message has begun that is not over.
+func (s *frameScanner) atBoundary() bool {
+	return s.handshakeLen == handshakeSize && len(s.head) == 0 && s.skip == 0
 }
 
 // left is how many bytes surely belong to what is under way.
 func (s *frameScanner) left() int {
 	switch {
-	case s.hello < handshakeSize:
-		return handshakeSize - s.hello
+	case s.handshakeLen < handshakeSize:
+		return handshakeSize - s.handshakeLen
 	case s.skip > 0:
 		return int(s.skip)
 	}
@@ -77,12 +77,12 @@ func (s *frameScanner) left() int {
 
 // scan looks at the next bytes. False: they break the rules.
 func (s *frameScanner) scan(b []byte) bool {
-	if missing := handshakeSize - s.hello; missing > 0 && len(b) > 0 {
+	if missing := handshakeSize - s.handshakeLen; missing > 0 && len(b) > 0 {
 		m := min(missing, len(b))
-		if s.shake != nil && !s.shake(b[:m]) {
+		if s.onHandshake != nil && !s.onHandshake(b[:m]) {
 			return false
 		}
-		s.hello += m
+		s.handshakeLen += m
 		b = b[m:]
 	}
 	for len(b) > 0 {
@@ -92,13 +92,13 @@ func (s *frameScanner) scan(b []byte) bool {
 			s.body = append(s.body, b[:m]...)
 			s.skip -= uint32(m)
 			b = b[m:]
-			s.seen()
+			s.emit()
 		case s.skip > 0:
 			m := int(min(uint64(s.skip), uint64(len(b))))
 			s.skip -= uint32(m)
 			b = b[m:]
-			if s.kind == framePiece && s.data != nil {
-				s.data(s.piece, m)
+			if s.kind == framePiece && s.onData != nil {
+				s.onData(s.piece, m)
 			}
 		default:
 			m := min(4-len(s.head), len(b))
@@ -135,26 +135,26 @@ func (s *frameScanner) checkHead(at []byte) bool {
 		return false
 	}
 	s.kind, s.skip, s.want, s.body = kind, length-1, 0, s.body[:0]
-	if s.begun != nil {
-		s.begun(at)
+	if s.onType != nil {
+		s.onType(at)
 	}
 	if kind < len(frameBody) {
 		s.want = int(min(uint32(frameBody[kind]), s.skip))
 	}
-	s.seen()
+	s.emit()
 	return true
 }
 
-// seen shows a message whose body is in.
-func (s *frameScanner) seen() {
+// emit shows a message whose body is in.
+func (s *frameScanner) emit() {
 	if len(s.body) < s.want {
 		return
 	}
 	if s.kind == framePiece && len(s.body) == 8 {
 		s.piece = int(binary.BigEndian.Uint32(s.body))
 	}
-	if s.message != nil {
-		s.message(s.kind, s.body)
+	if s.onMessage != nil {
+		s.onMessage(s.kind, s.body)
 	}
 	s.want = 0
 }

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// errGarbage ends a connection whose peer breaks the wire protocol.
-var errGarbage = errors.New("peer broke the BitTorrent wire protocol")
+// errProtocol ends a connection whose peer breaks the wire protocol.
+var errProtocol = errors.New("peer broke the BitTorrent wire protocol")
 
 // maxExtended bounds the payload of an extension's message.
 const maxExtended = 32 << 10
@@ -37,19 +37,19 @@ var frameLimits = [...]struct {
 // looked at, not held back.
 type frameGuard struct {
 	frameScanner
-	r        io.Reader
-	ih       Infohash
-	complain func(Kind)
-	heard    func() // now and then, while a piece comes in
+	r          io.Reader
+	ih         Infohash
+	report     func(Kind)
+	onActivity func() // now and then, while a piece comes in
 
-	greeting []byte // handshake so far
-	last     time.Time
-	err      error
+	handshake []byte // handshake so far
+	last      time.Time
+	err       error
 }
 
 func newFrameGuard(r io.Reader, ih Infohash, complain func(Kind), heard func()) *frameGuard {
-	g := &frameGuard{r: r, ih: ih, complain: complain, heard: heard}
-	g.shake, g.allow = g.checkHello, allowedFrame
+	g := &frameGuard{r: r, ih: ih, report: complain, onActivity: heard}
+	g.onHandshake, g.allow = g.checkHandshake, allowedFrame
 	return g
 }
 
@@ -59,34 +59,34 @@ func (g *frameGuard) Read(b []byte) (int, error) {
 	}
 	n, err := g.r.Read(b)
 	if !g.scan(b[:n]) {
-		g.err = errGarbage
-		g.complain(Garbage)
+		g.err = errProtocol
+		g.report(Garbage)
 		return 0, g.err
 	}
 	if g.skip > 0 && g.kind == framePiece {
-		if now := time.Now(); now.Sub(g.last) > tick {
+		if now := time.Now(); now.Sub(g.last) > watchdogInterval {
 			g.last = now
-			g.heard()
+			g.onActivity()
 		}
 	}
-	if e, ok := errors.AsType[net.Error](err); ok && e.Timeout() && g.hello < handshakeSize {
+	if e, ok := errors.AsType[net.Error](err); ok && e.Timeout() && g.handshakeLen < handshakeSize {
 		g.err = err
-		g.complain(Timeout)
+		g.report(Timeout)
 	}
 	return n, err
 }
 
-func (g *frameGuard) checkHello(b []byte) bool {
-	g.greeting = append(g.greeting, b...)
-	n := min(len(g.greeting), len(protocolHeader))
-	if string(g.greeting[:n]) != protocolHeader[:n] {
+func (g *frameGuard) checkHandshake(b []byte) bool {
+	g.handshake = append(g.handshake, b...)
+	n := min(len(g.handshake), len(protocolHeader))
+	if string(g.handshake[:n]) != protocolHeader[:n] {
 		return false
 	}
 	from := len(protocolHeader) + 8
-	if len(g.greeting) <= from {
+	if len(g.handshake) <= from {
 		return true
 	}
-	sent := g.greeting[from:min(len(g.greeting), from+len(g.ih))]
+	sent := g.handshake[from:min(len(g.handshake), from+len(g.ih))]
 	return bytes.HasPrefix(g.ih[:], sent)
 }
 

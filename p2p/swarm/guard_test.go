@@ -60,7 +60,7 @@ func TestFrameGuard(t *testing.T) {
 			switch {
 			case test.ok && (err != nil || !bytes.Equal(got, test.stream) || len(complaints) != 0):
 				t.Errorf("%s, %s: %d of %d bytes, %v, %v", name, how, len(got), len(test.stream), err, complaints)
-			case !test.ok && (!errors.Is(err, errGarbage) || !slices.Equal(complaints, []Kind{Garbage})):
+			case !test.ok && (!errors.Is(err, errProtocol) || !slices.Equal(complaints, []Kind{Garbage})):
 				t.Errorf("%s, %s: %v, %v", name, how, err, complaints)
 			}
 		}

@@ -18,38 +18,38 @@ func TestHashingWaits(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		h, next, urgent := newHashing(), 0, false
-		arrive := func() *arrival {
-			a := &arrival{Whole: metainfo.Whole{Layout: l, Piece: next}, judged: make(chan struct{}), urgent: func() bool { return urgent }}
+		h, next, urgent := newBatchHasher(), 0, false
+		arrive := func() *hashJob {
+			a := &hashJob{Whole: metainfo.Whole{Layout: l, Piece: next}, hashed: make(chan struct{}), urgent: func() bool { return urgent }}
 			a.buf = pieceBuffers.Get().(*[]byte)
 			a.Data = (*a.buf)[:copy(*a.buf, bl.data[next*maxChunk:(next+1)*maxChunk])]
 			next++
 			h.add(a)
 			return a
 		}
-		within := func(what string, a *arrival, least, most time.Duration) {
+		within := func(what string, a *hashJob, least, most time.Duration) {
 			t.Helper()
 			began := time.Now()
-			if _, err := a.verdict(nil); err != nil {
+			if _, err := a.wait(nil); err != nil {
 				t.Errorf("%s: %v", what, err)
 			}
 			if d := time.Since(began); d < least || d > most {
 				t.Errorf("%s: the verdict came after %s, want %s to %s", what, d, least, most)
 			}
 		}
-		within("after a pause", arrive(), leastPatience, leastPatience)
+		within("after a pause", arrive(), minBatchWait, minBatchWait)
 		for range lanes.Width - 1 {
 			arrive()
 		}
 		within("the last of many", arrive(), 0, 0)
 		arrive()
 		h.flush()
-		within("somebody waits", arrive(), leastPatience, leastPatience)
+		within("somebody waits", arrive(), minBatchWait, minBatchWait)
 		urgent = true
 		within("urgent", arrive(), 0, 0)
 		urgent = false
 		for range 12 {
-			time.Sleep(pauseBetween / 2)
+			time.Sleep(idleGap / 2)
 			arrive()
 		}
 		within("among slow ones", arrive(), 0, 0)

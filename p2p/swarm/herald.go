@@ -18,75 +18,75 @@ import (
 )
 
 const (
-	// heraldAtOnce bounds the announcements under way at one tracker.
-	heraldAtOnce = 8
-	// farewell is how long trackers are told at the end that this node leaves, with
-	// farewellAtOnce announcements under way at each.
-	farewell       = 3 * time.Second
-	farewellAtOnce = 64
+	// announceConcurrency bounds the announcements under way at one tracker.
+	announceConcurrency = 8
+	// stopAnnounceTimeout is how long trackers are told at the end that this node leaves, with
+	// stopAnnounceConcurrency announcements under way at each.
+	stopAnnounceTimeout     = 3 * time.Second
+	stopAnnounceConcurrency = 64
 )
 
-// A herald tells one tracker what is seeded here, however much it is, and again as often
+// A announcer tells one tracker what is seeded here, however much it is, and again as often
 // as the tracker asks for. Nothing is loaded for it: visitors load what they ask for.
-type herald struct {
+type announcer struct {
 	s   *Swarm
 	url string
-	*turns
+	*announceQueue
 }
 
-func newHeralds(s *Swarm) []*herald {
-	var all []*herald
+func newAnnouncers(s *Swarm) []*announcer {
+	var all []*announcer
 	for _, u := range s.cfg.Trackers {
-		all = append(all, &herald{s, u, newTurns()})
+		all = append(all, &announcer{s, u, newAnnounceQueue()})
 	}
 	return all
 }
 
-func (h *herald) run(ctx context.Context) error {
-	return h.turns.run(ctx, heraldAtOnce, func(ctx context.Context, ih Infohash, gone bool) (answer, error) {
+func (h *announcer) run(ctx context.Context) error {
+	return h.announceQueue.run(ctx, announceConcurrency, func(ctx context.Context, ih Infohash, gone bool) (announceResult, error) {
 		event := tracker.None
 		if gone {
 			event = tracker.Stopped
-		} else if !h.knows(ih) {
+		} else if !h.isAnnounced(ih) {
 			event = tracker.Started
 		}
-		res, err := h.tell(ctx, ih, event)
+		res, err := h.announce(ctx, ih, event)
 		if err != nil {
 			h.s.log.Debug("telling a tracker of a torrent", "tracker", trackerHost(h.url), "infohash", ih, "err", withoutURL(err))
-			return answer{}, err
+			return announceResult{}, err
 		}
 		if !gone && (res.Leechers > 0 || res.Seeders == 0) { // some trackers count nobody
-			h.s.callOn(ih, addrsOf(res.Peers))
+			h.s.dialLeechers(ih, addrsOf(res.Peers))
 		}
-		return answer{
-			every: max(time.Duration(res.Interval)*time.Second, trackerPause),
-			peers: max(int(res.Leechers)+int(res.Seeders), len(res.Peers)) - 1,
+		return announceResult{
+			interval: max(time.Duration(res.Interval)*time.Second, trackerInterval),
+			peers:    max(int(res.Leechers)+int(res.Seeders), len(res.Peers)) - 1,
 		}, nil
 	})
 }
 
-// tell announces a torrent that is here whole.
-func (h *herald) tell(ctx context.Context, ih Infohash, event tracker.AnnounceEvent) (tracker.AnnounceResponse, error) {
-	res, err := h.s.askTracker(ctx, h.url, false, tracker.AnnounceRequest{Event: event, InfoHash: [20]byte(ih), NumWant: trackerPeers})
-	if err != nil && isSilence(err) {
-		err = fmt.Errorf("%w: %w", errSilent, err)
+// announce announces a torrent that is here whole.
+func (h *announcer) announce(ctx context.Context, ih Infohash, event tracker.AnnounceEvent) (tracker.AnnounceResponse, error) {
+	res, err := h.s.announceToTracker(ctx, h.url, false, tracker.AnnounceRequest{Event: event, InfoHash: [20]byte(ih), NumWant: trackerPeers})
+	if err != nil && isUnreachable(err) {
+		err = fmt.Errorf("%w: %w", errNoResponse, err)
 	}
 	return res, err
 }
 
-// isSilence tells a tracker that cannot be reached from one that refuses a torrent.
-func isSilence(err error) bool {
+// isUnreachable tells a tracker that cannot be reached from one that refuses a torrent.
+func isUnreachable(err error) bool {
 	_, unreachable := errors.AsType[*url.Error](err)
 	_, network := errors.AsType[net.Error](err)
 	return unreachable || network || errors.Is(err, context.DeadlineExceeded)
 }
 
-// leave tells the tracker that this node goes, as far as the time suffices.
-func (h *herald) leave(ctx context.Context) {
-	slots := make(chan struct{}, farewellAtOnce)
+// announceStopped tells the tracker that this node goes, as far as the time suffices.
+func (h *announcer) announceStopped(ctx context.Context) {
+	slots := make(chan struct{}, stopAnnounceConcurrency)
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	for _, ih := range h.toldOf() {
+	for _, ih := range h.announced() {
 		select {
 		case slots <- struct{}{}:
 		case <-ctx.Done():
@@ -94,27 +94,27 @@ func (h *herald) leave(ctx context.Context) {
 		}
 		wg.Go(func() {
 			defer func() { <-slots }()
-			if _, err := h.tell(ctx, ih, tracker.Stopped); errors.Is(err, errSilent) && ctx.Err() == nil {
+			if _, err := h.announce(ctx, ih, tracker.Stopped); errors.Is(err, errNoResponse) && ctx.Err() == nil {
 				h.s.log.Debug("tracker does not hear that this node leaves", "tracker", trackerHost(h.url), "err", withoutURL(err))
 			}
 		})
 	}
 }
 
-// takeLeave has all trackers told that this node goes.
-func (s *Swarm) takeLeave() {
-	ctx, cancel := context.WithTimeout(context.Background(), farewell)
+// announceStopped has all trackers told that this node goes.
+func (s *Swarm) announceStopped() {
+	ctx, cancel := context.WithTimeout(context.Background(), stopAnnounceTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
-	for _, h := range s.heralds {
-		wg.Go(func() { h.leave(ctx) })
+	for _, h := range s.announcers {
+		wg.Go(func() { h.announceStopped(ctx) })
 	}
 	wg.Wait()
 }
 
-// callOn dials those who may want a torrent that is seeded here: nobody can dial a node
+// dialLeechers dials those who may want a torrent that is seeded here: nobody can dial a node
 // behind a router.
-func (s *Swarm) callOn(ih Infohash, who []netip.AddrPort) {
+func (s *Swarm) dialLeechers(ih Infohash, who []netip.AddrPort) {
 	if len(who) == 0 || !s.load(ih) {
 		return
 	}
@@ -129,8 +129,8 @@ func (s *Swarm) callOn(ih Infohash, who []netip.AddrPort) {
 	}
 }
 
-// askTracker makes one announcement. A tracker that a link named may not be everywhere.
-func (s *Swarm) askTracker(ctx context.Context, announceURL string, linked bool, req tracker.AnnounceRequest) (tracker.AnnounceResponse, error) {
+// pollTracker makes one announcement. A tracker that a link named may not be everywhere.
+func (s *Swarm) announceToTracker(ctx context.Context, announceURL string, linked bool, req tracker.AnnounceRequest) (tracker.AnnounceResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, tracker.DefaultTrackerAnnounceTimeout)
 	defer cancel()
 	opts := tracker.NewClientOpts{
@@ -148,7 +148,7 @@ func (s *Swarm) askTracker(ctx context.Context, announceURL string, linked bool,
 		return tracker.AnnounceResponse{}, err
 	}
 	defer c.Close()
-	req.PeerId, req.Port = s.cl.PeerID(), uint16(s.outsidePort(s.cl.LocalPort()))
+	req.PeerId, req.Port = s.cl.PeerID(), uint16(s.externalPort(s.cl.LocalPort()))
 	req.Key = int32(binary.BigEndian.Uint32(req.PeerId[16:]))
 	return c.Announce(ctx, req, tracker.AnnounceOpt{})
 }

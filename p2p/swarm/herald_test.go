@@ -65,13 +65,13 @@ func TestGateTakesASite(t *testing.T) {
 	t.Parallel()
 	alice := newTown(t).node("alice", ordinary)
 	taken := 0
-	for range alice.gate.most {
-		if alice.admit("192.0.2.1", alice.siteShare()) {
-			alice.gate.greeted()
+	for range alice.gate.limit {
+		if alice.admit("192.0.2.1", alice.maxConnsPerIP()) {
+			alice.gate.handshakeDone()
 			taken++
 		}
 	}
-	if taken != alice.gate.most/2 || !alice.admit("192.0.2.2", alice.siteShare()) {
-		t.Errorf("%d of %d connections are of one address", taken, alice.gate.most)
+	if taken != alice.gate.limit/2 || !alice.admit("192.0.2.2", alice.maxConnsPerIP()) {
+		t.Errorf("%d of %d connections are of one address", taken, alice.gate.limit)
 	}
 }

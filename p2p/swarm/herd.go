@@ -8,9 +8,9 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/superseed"
 )
 
-// A herd is the visitors of a torrent that is whole here, and what each of them is
+// A superseedGroup is the visitors of a torrent that is whole here, and what each of them is
 // let know of it.
-type herd struct {
+type superseedGroup struct {
 	ih     Infohash
 	mu     sync.Mutex // guards seeder, and the visitors it knows
 	seeder *superseed.Seeder
@@ -18,22 +18,22 @@ type herd struct {
 	count  int           // guarded by herds.mu
 }
 
-// herds are those of a swarm, by torrent.
-type herds struct {
-	mu sync.Mutex
-	of map[Infohash]*herd
+// superseedGroups are those of a swarm, by torrent.
+type superseedGroups struct {
+	mu     sync.Mutex
+	byHash map[Infohash]*superseedGroup
 }
 
 // join takes a visitor into a torrent's herd, which it may be the first of.
-func (hs *herds) join(ih Infohash, shape superseed.Shape, tell func(piece int)) (*herd, *superseed.Visitor) {
+func (hs *superseedGroups) join(ih Infohash, shape superseed.Shape, tell func(piece int)) (*superseedGroup, *superseed.Visitor) {
 	hs.mu.Lock()
-	h := hs.of[ih]
+	h := hs.byHash[ih]
 	if h == nil {
-		if hs.of == nil {
-			hs.of = map[Infohash]*herd{}
+		if hs.byHash == nil {
+			hs.byHash = map[Infohash]*superseedGroup{}
 		}
-		h = &herd{ih: ih, seeder: superseed.New(shape, rand.IntN(max(shape.Pieces, 1))), done: make(chan struct{})}
-		hs.of[ih] = h
+		h = &superseedGroup{ih: ih, seeder: superseed.New(shape, rand.IntN(max(shape.Pieces, 1))), done: make(chan struct{})}
+		hs.byHash[ih] = h
 		go h.tick()
 	}
 	h.count++
@@ -43,19 +43,19 @@ func (hs *herds) join(ih Infohash, shape superseed.Shape, tell func(piece int)) 
 	return h, h.seeder.Join(time.Now(), tell)
 }
 
-func (hs *herds) leave(h *herd, v *superseed.Visitor) {
+func (hs *superseedGroups) leave(h *superseedGroup, v *superseed.Visitor) {
 	h.mu.Lock()
 	v.Leave(time.Now())
 	h.mu.Unlock()
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
 	if h.count--; h.count == 0 {
-		delete(hs.of, h.ih)
+		delete(hs.byHash, h.ih)
 		close(h.done)
 	}
 }
 
-func (h *herd) tick() {
+func (h *superseedGroup) tick() {
 	t := time.NewTicker(superseed.TickEvery)
 	defer t.Stop()
 	for {

@@ -314,21 +314,21 @@ func TestIntroductions(t *testing.T) {
 
 func TestBadIntroductions(t *testing.T) {
 	t.Parallel()
-	many := strings.Repeat("d4:card0:2:id1:ae", maxIntroduced+1)
+	many := strings.Repeat("d4:card0:2:id1:ae", maxPEXPeers+1)
 	for name, payload := range map[string]string{
 		"nothing":    "",
 		"no list":    "d5:peersi1ee",
 		"too many":   "d5:peersl" + many + "ee",
 		"an address": "d5:peersld4:card0:2:id11:127.0.0.1:1eee",
 		"no id":      "d5:peersld4:card0:2:id0:eee",
-		"long card":  fmt.Sprintf("d5:peersld4:card%d:%s2:id1:aeee", maxCardSize+1, strings.Repeat("x", maxCardSize+1)),
+		"long card":  fmt.Sprintf("d5:peersld4:card%d:%s2:id1:aeee", maxPeerRecordSize+1, strings.Repeat("x", maxPeerRecordSize+1)),
 		"cut":        "d5:peersld4:card0:2:id1:ae",
 	} {
-		if got, err := parseIntroduction([]byte(payload)); err == nil {
+		if got, err := parsePEX([]byte(payload)); err == nil {
 			t.Errorf("%s: taken for %v", name, got)
 		}
 	}
-	if got, err := parseIntroduction([]byte("d5:peersld4:card1:x2:id1:aeee")); err != nil || len(got) != 1 || got[0] != (introduced{"x", "a"}) {
+	if got, err := parsePEX([]byte("d5:peersld4:card1:x2:id1:aeee")); err != nil || len(got) != 1 || got[0] != (pexPeer{"x", "a"}) {
 		t.Errorf("a good one is %v, %v", got, err)
 	}
 }
@@ -337,15 +337,15 @@ func FuzzIntroduction(f *testing.F) {
 	f.Add([]byte("d5:peersld4:card1:x2:id1:aeee"))
 	f.Add([]byte("d5:peersle e"))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		peers, err := parseIntroduction(b)
+		peers, err := parsePEX(b)
 		if err != nil {
 			return
 		}
-		if len(peers) > maxIntroduced {
+		if len(peers) > maxPEXPeers {
 			t.Errorf("%d peers", len(peers))
 		}
 		for _, p := range peers {
-			if !validPeer(p.ID) || len(p.Card) > maxCardSize {
+			if !validPeer(p.ID) || len(p.Card) > maxPeerRecordSize {
 				t.Errorf("took %q with a card of %d bytes", p.ID, len(p.Card))
 			}
 		}

@@ -100,7 +100,7 @@ func TestWrongBytesAmongHonestPeers(t *testing.T) {
 				// Of a piece to which others add the rest she sends a part, and then one more.
 				chunk := int64(nodeChunk)
 				if small {
-					chunk = ordinaryChunk
+					chunk = standardChunk
 				}
 				if lies := mallory.lies.Load(); !strings.HasSuffix(name, "the rest right") && lies*chunk > 2*PieceLength(0) {
 					t.Errorf("mallory told %d lies of %d bytes", lies, chunk)
@@ -140,12 +140,12 @@ func believed(bob *resident, ih Infohash) bool {
 	if f.blame.banned["mallory"] {
 		return true
 	}
-	for _, shares := range f.blame.shares {
-		if slices.ContainsFunc(shares, func(s share) bool { return s.peer == "mallory" }) {
+	for _, shares := range f.blame.contributions {
+		if slices.ContainsFunc(shares, func(s contribution) bool { return s.peer == "mallory" }) {
 			return true
 		}
 	}
-	return f.blame.suspicion
+	return f.blame.hasEvidence
 }
 
 // A peer that connected to us, and so has no address anacrolix could ban, must
@@ -428,7 +428,7 @@ func TestGateKeepsOneVisitorFromTakingAllRoom(t *testing.T) {
 	await(t, "eve to fill her share", func() bool {
 		alice.gate.mu.Lock()
 		defer alice.gate.mu.Unlock()
-		return alice.gate.visitors["eve"] == maxPerPeer
+		return alice.gate.byPeer["eve"] == maxPerPeer
 	})
 	job := bl.job(t, "alice")
 	if _, err := bob.Fetch(within(t, patience), job); err != nil {

@@ -77,7 +77,7 @@ func (im *impostor) serve(c net.Conn) {
 	}
 	extensions := map[pp.ExtensionName]pp.ExtensionNumber{pp.ExtensionNameMetadata: 1}
 	if im.coDownloader {
-		extensions[shares] = 2
+		extensions[extShares] = 2
 	}
 	send(pp.Message{Type: pp.Extended, ExtendedID: pp.HandshakeExtendedID, ExtendedPayload: bencode.MustMarshal(pp.ExtendedHandshakeMessage{
 		M: extensions, MetadataSize: size, Reqq: 250,
@@ -124,7 +124,7 @@ func (im *impostor) answer(m pp.Message) pp.Message {
 	index, begin, length := int(m.Index), int(m.Begin), int(m.Length)
 	if im.packs != nil {
 		if b := im.packs(index, begin, length); b != nil {
-			return pp.Message{Type: pp.Extended, ExtendedID: packedID, ExtendedPayload: b}
+			return pp.Message{Type: pp.Extended, ExtendedID: extCompressedID, ExtendedPayload: b}
 		}
 	}
 	b := im.truth(index, begin, length)

@@ -20,98 +20,98 @@ import (
 //
 // Without that, nodes that begin at the same time would know the source alone, and
 // could not give to each other.
-const introductions pp.ExtensionName = "dc_peers"
+const extPEX pp.ExtensionName = "dc_peers"
 
 const (
-	// maxIntroduced bounds the peers of one message, maxCardSize what is said of each.
-	maxIntroduced = 30
-	maxCardSize   = 2 << 10
-	// maxIntroductions bounds the messages heeded of one connection.
-	maxIntroductions = 60
-	// introduceSoon is how long a newcomer waits to hear of others who come with it.
-	introduceSoon = 20 * time.Millisecond
-	// introduceAgain is how often visitors hear of those who came since.
-	introduceAgain = 15 * time.Second
+	// maxPEXPeers bounds the peers of one message, maxPeerRecordSize what is said of each.
+	maxPEXPeers       = 30
+	maxPeerRecordSize = 2 << 10
+	// maxPEXMessages bounds the messages heeded of one connection.
+	maxPEXMessages = 60
+	// pexDelay is how long a newcomer waits to hear of others who come with it.
+	pexDelay = 20 * time.Millisecond
+	// pexInterval is how often visitors hear of those who came since.
+	pexInterval = 15 * time.Second
 )
 
-type introduction struct {
-	Peers []introduced `bencode:"peers"`
+type pexMessage struct {
+	Peers []pexPeer `bencode:"peers"`
 }
 
-type introduced struct {
+type pexPeer struct {
 	Card string `bencode:"card"`
 	ID   string `bencode:"id"`
 }
 
-var errBadIntroduction = errors.New("malformed introduction of peers")
+var errBadPEX = errors.New("malformed introduction of peers")
 
-func parseIntroduction(payload []byte) ([]introduced, error) {
-	if len(payload) > maxIntroduced*(maxCardSize+200) {
-		return nil, errBadIntroduction
+func parsePEX(payload []byte) ([]pexPeer, error) {
+	if len(payload) > maxPEXPeers*(maxPeerRecordSize+200) {
+		return nil, errBadPEX
 	}
-	var m introduction
+	var m pexMessage
 	if err := bencode.Unmarshal(payload, &m); err != nil {
-		return nil, fmt.Errorf("%w: %w", errBadIntroduction, err)
+		return nil, fmt.Errorf("%w: %w", errBadPEX, err)
 	}
-	if len(m.Peers) > maxIntroduced {
-		return nil, errBadIntroduction
+	if len(m.Peers) > maxPEXPeers {
+		return nil, errBadPEX
 	}
 	for _, p := range m.Peers {
-		if !validPeer(p.ID) || len(p.Card) > maxCardSize {
-			return nil, errBadIntroduction
+		if !validPeer(p.ID) || len(p.Card) > maxPeerRecordSize {
+			return nil, errBadPEX
 		}
 	}
 	return m.Peers, nil
 }
 
-// newcomer has a visitor that understands it hear of others. The client's lock is
+// queuePEX has a visitor that understands it hear of others. The client's lock is
 // held.
-func (s *Swarm) newcomer(pc *torrent.PeerConn) {
+func (s *Swarm) queuePEX(pc *torrent.PeerConn) {
 	select {
-	case s.newcomers <- pc:
+	case s.pexQueue <- pc:
 	default: // there will be another round
 	}
 }
 
-// introduceAll tells visitors of each other until the context ends.
-func (s *Swarm) introduceAll(ctx context.Context) error {
-	again := time.NewTicker(introduceAgain)
+// runPEX tells visitors of each other until the context ends.
+func (s *Swarm) runPEX(ctx context.Context) error {
+	again := time.NewTicker(pexInterval)
 	defer again.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case pc := <-s.newcomers:
+		case pc := <-s.pexQueue:
 			fresh := []*torrent.PeerConn{pc}
-			for soon := time.After(introduceSoon); soon != nil; {
+			for soon := time.After(pexDelay); soon != nil; {
 				select {
-				case pc := <-s.newcomers:
+				case pc := <-s.pexQueue:
 					fresh = append(fresh, pc)
 				case <-soon:
 					soon = nil
 				}
 			}
 			for _, pc := range fresh {
-				s.introduce(pc, pc.Torrent().PeerConns())
+				s.sendPEX(pc, pc.Torrent().PeerConns())
 			}
 		case <-again.C:
 			for _, t := range s.cl.Torrents() {
 				conns := t.PeerConns()
 				for _, pc := range conns {
-					s.introduce(pc, conns)
+					s.sendPEX(pc, conns)
 				}
 			}
 		}
 	}
 }
 
-// introduce tells one visitor of some of the others.
-func (s *Swarm) introduce(to *torrent.PeerConn, others []*torrent.PeerConn) {
+// sendPEX tells one visitor of some of the others.
+func (s *Swarm) sendPEX(to *torrent.PeerConn, others []*torrent.PeerConn) {
 	host, ours := parsePeerAddr(to.RemoteAddr.String())
 	if !ours || len(others) < 2 {
 		return
 	}
-	var m introduction
+	var m pexMessage
 	seen := map[string]bool{host.peer: true}
 	for _, i := range rand.Perm(len(others)) {
 		a, ours := parsePeerAddr(others[i].RemoteAddr.String())
@@ -119,10 +119,10 @@ func (s *Swarm) introduce(to *torrent.PeerConn, others []*torrent.PeerConn) {
 			continue
 		}
 		seen[a.peer] = true
-		if card := s.cfg.Card(a.peer); len(card) <= maxCardSize {
-			m.Peers = append(m.Peers, introduced{ID: a.peer, Card: string(card)})
+		if card := s.cfg.Card(a.peer); len(card) <= maxPeerRecordSize {
+			m.Peers = append(m.Peers, pexPeer{ID: a.peer, Card: string(card)})
 		}
-		if len(m.Peers) == maxIntroduced {
+		if len(m.Peers) == maxPEXPeers {
 			break
 		}
 	}
@@ -131,13 +131,13 @@ func (s *Swarm) introduce(to *torrent.PeerConn, others []*torrent.PeerConn) {
 	}
 	b, err := bencode.Marshal(m)
 	if err == nil && len(b) <= maxExtended {
-		_ = to.WriteExtendedMessage(introductions, b) // it may not understand it
+		_ = to.WriteExtendedMessage(extPEX, b) // it may not understand it
 	}
 }
 
-// meet takes in the peers that one introduced.
-func (f *fetch) meet(from string, payload []byte) {
-	peers, err := parseIntroduction(payload)
+// handlePEX takes in the peers that one introduced.
+func (f *fetch) handlePEX(from string, payload []byte) {
+	peers, err := parsePEX(payload)
 	if err != nil {
 		f.s.cfg.Observe(from, Event{Kind: Garbage, Infohash: f.job.Infohash})
 		return
@@ -147,7 +147,7 @@ func (f *fetch) meet(from string, payload []byte) {
 			f.s.log.Debug("introduced peer is not taken", "peer", p.ID, "from", from, "err", err)
 			continue
 		}
-		f.crowd.introduced(p.ID)
+		f.peers.addFromPEX(p.ID)
 	}
-	f.poke()
+	f.wakeWatchdog()
 }

@@ -145,8 +145,8 @@ type Result struct {
 // An Extent is the bytes from From on, before To.
 type Extent struct{ From, To int64 }
 
-// ordinary says that ordinary clients may be among the peers.
-func (j Job) ordinary() bool {
+// allowsClients says that ordinary clients may be among the peers.
+func (j Job) allowsClients() bool {
 	return len(j.Addrs) > 0 || len(j.Trackers) > 0 || len(j.WebSeeds) > 0 || j.Public
 }
 

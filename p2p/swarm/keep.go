@@ -9,9 +9,9 @@ import (
 // pieceBuffers are buffers for whole pieces, as long as those that the library reads them into.
 var pieceBuffers = sync.Pool{New: func() any { b := make([]byte, nodeChunk); return &b }}
 
-// keep takes the buffer of a piece that came whole, before the library has it written, and
+// swapBuffer takes the buffer of a piece that came whole, before the library has it written, and
 // leaves another in its place: so nobody copies what is hashed later.
-func (p *partial) keep(m *pp.Message) {
+func (p *partialStorage) swapBuffer(m *pp.Message) {
 	if m.PiecePtr == nil || cap(*m.PiecePtr) != nodeChunk {
 		return
 	}
@@ -21,16 +21,16 @@ func (p *partial) keep(m *pp.Message) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.kept[piece] = m.PiecePtr
+	p.buffers[piece] = m.PiecePtr
 	m.PiecePtr = pieceBuffers.Get().(*[]byte)
 }
 
-// own gives a buffer of pieceBuffers that has a piece which the library writes, and what of it:
+// takeBuffer gives a buffer of pieceBuffers that has a piece which the library writes, and what of it:
 // the same that was kept, or a copy.
-func (p *partial) own(piece int, b []byte) (*[]byte, []byte) {
+func (p *partialStorage) takeBuffer(piece int, b []byte) (*[]byte, []byte) {
 	p.mu.Lock()
-	kept := p.kept[piece]
-	delete(p.kept, piece)
+	kept := p.buffers[piece]
+	delete(p.buffers, piece)
 	p.mu.Unlock()
 	if kept != nil && &(*kept)[:1][0] == &b[0] {
 		return kept, b

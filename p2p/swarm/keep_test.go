@@ -34,23 +34,23 @@ func TestKeepsWholePieces(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			p := &partial{layout: l, kept: map[int]*[]byte{}}
+			p := &partialStorage{layout: l, buffers: map[int]*[]byte{}}
 			was := test.m.PiecePtr
-			p.keep(test.m)
+			p.swapBuffer(test.m)
 			if taken := was != test.m.PiecePtr; taken != test.taken {
 				t.Fatalf("taken: %t, want %t", taken, test.taken)
 			}
 			if test.taken && cap(*test.m.PiecePtr) != cap(*was) {
 				t.Errorf("the library got a buffer of %d bytes for one of %d", cap(*test.m.PiecePtr), cap(*was))
 			}
-			buf, data := p.own(int(test.m.Index), test.m.Piece)
+			buf, data := p.takeBuffer(int(test.m.Index), test.m.Piece)
 			if !bytes.Equal(data, test.m.Piece) || cap(*buf) != nodeChunk {
 				t.Errorf("%d other bytes, in a buffer of %d", len(data), cap(*buf))
 			}
 			if same := &data[0] == &test.m.Piece[0]; same != test.taken {
 				t.Errorf("not copied: %t, want %t", same, test.taken)
 			}
-			if len(p.kept) > 0 {
+			if len(p.buffers) > 0 {
 				t.Error("it is kept for ever")
 			}
 		})

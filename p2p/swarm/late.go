@@ -8,40 +8,40 @@ import (
 )
 
 // silent are the peers of ours that hold what is missing and send none of it.
-func (c *crowd) silent(now time.Time) []*contact {
+func (c *peerSet) silent(now time.Time) []*peerState {
 	stall := c.f.s.cfg.Stall
 	c.mu.Lock()
-	var quiet []*contact
+	var quiet []*peerState
 	for _, ct := range c.byName {
-		if len(ct.conns) > 0 && ct.ours && now.Sub(ct.since) > stall && now.Sub(ct.last) > stall {
+		if len(ct.conns) > 0 && ct.isNode && now.Sub(ct.since) > stall && now.Sub(ct.lastUseful) > stall {
 			quiet = append(quiet, ct)
 		}
 	}
 	c.mu.Unlock()
-	return slices.DeleteFunc(quiet, func(ct *contact) bool {
-		return c.f.hasInfo() && !c.owes(ct, now) || !slices.ContainsFunc(ct.open(c), c.f.promised)
+	return slices.DeleteFunc(quiet, func(ct *peerState) bool {
+		return c.f.hasInfo() && !c.isOverdue(ct, now) || !slices.ContainsFunc(ct.open(c), c.f.peerHasMissing)
 	})
 }
 
 // slow are the connections of peers of ours that leave requests unanswered while
 // others send, so that no piece waits for one of them. Who is cut off is dialled
 // again later and has twice the time then: it may have a slow link.
-func (c *crowd) slow(now time.Time) []*torrent.PeerConn {
+func (c *peerSet) slow(now time.Time) []*torrent.PeerConn {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.alone {
+	if c.isolating {
 		return nil
 	}
-	var late []*contact
+	var late []*peerState
 	others := false
 	for _, ct := range c.byName {
 		if len(ct.conns) == 0 {
 			continue
 		}
-		quiet := c.quiet(ct, now)
-		if quiet > 0 && quiet >= max(ct.slow, slowAfter) {
+		quiet := c.stalledFor(ct, now)
+		if quiet > 0 && quiet >= max(ct.slowTimeout, slowPeerTimeout) {
 			late = append(late, ct)
-		} else if now.Sub(ct.last) < slowAfter {
+		} else if now.Sub(ct.lastUseful) < slowPeerTimeout {
 			others = true
 		}
 	}
@@ -50,8 +50,8 @@ func (c *crowd) slow(now time.Time) []*torrent.PeerConn {
 	}
 	var conns []*torrent.PeerConn
 	for _, ct := range late {
-		ct.slow = 2 * max(ct.slow, slowAfter)
-		ct.next = now.Add(ct.slow)
+		ct.slowTimeout = 2 * max(ct.slowTimeout, slowPeerTimeout)
+		ct.nextDial = now.Add(ct.slowTimeout)
 		for pc := range ct.conns {
 			conns = append(conns, pc)
 		}
@@ -59,66 +59,66 @@ func (c *crowd) slow(now time.Time) []*torrent.PeerConn {
 	return conns
 }
 
-// judge tells of a peer that claims to have pieces, was asked for some, and sent nothing at all.
-func (w *wire) judge(now time.Time) {
-	if w.flow.wasInVain(now) {
+// reportUnresponsive tells of a peer that claims to have pieces, was asked for some, and sent nothing at all.
+func (w *wireConn) reportUnresponsive(now time.Time) {
+	if w.flow.takeUnresponsive(now) {
 		w.s.cfg.Observe(w.addr.peer, Event{Kind: Timeout, Infohash: w.addr.ih})
 	}
 }
 
-// judge does so for all that are connected.
-func (c *crowd) judge(now time.Time) {
+// reportUnresponsive does so for all that are connected.
+func (c *peerSet) reportUnresponsive(now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, ct := range c.byName {
 		for _, w := range c.f.s.wires.all(peerAddr{c.f.job.Infohash, ct.name}) {
-			w.judge(now)
+			w.reportUnresponsive(now)
 		}
 	}
 }
 
-// quiet is how long a peer has left requests unanswered.
-func (c *crowd) quiet(ct *contact, now time.Time) time.Duration {
-	if w := c.f.s.wires.to(peerAddr{c.f.job.Infohash, ct.name}); w != nil && ct.ours {
-		return w.flow.quiet(now)
+// stalledFor is how long a peer has left requests unanswered.
+func (c *peerSet) stalledFor(ct *peerState, now time.Time) time.Duration {
+	if w := c.f.s.wires.newest(peerAddr{c.f.job.Infohash, ct.name}); w != nil && ct.isNode {
+		return w.flow.stalledFor(now)
 	}
 	return 0
 }
 
-// owes says whether it is a peer's fault that nothing comes from it: it was asked
+// isOverdue says whether it is a peer's fault that nothing comes from it: it was asked
 // for something a while ago, or never lets itself be asked.
-func (c *crowd) owes(ct *contact, now time.Time) bool {
-	w := c.f.s.wires.to(peerAddr{c.f.job.Infohash, ct.name})
-	return w == nil || w.choked.Load() || w.flow.quiet(now) > c.f.s.cfg.Stall
+func (c *peerSet) isOverdue(ct *peerState, now time.Time) bool {
+	w := c.f.s.wires.newest(peerAddr{c.f.job.Infohash, ct.name})
+	return w == nil || w.choked.Load() || w.flow.stalledFor(now) > c.f.s.cfg.Stall
 }
 
-// reads tells peers of ours which piece is waited for.
-func (c *crowd) reads(piece int) {
+// sendReadPosition tells peers of ours which piece is waited for.
+func (c *peerSet) sendReadPosition(piece int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, ct := range c.byName {
-		if len(ct.conns) == 0 || !ct.ours {
+		if len(ct.conns) == 0 || !ct.isNode {
 			continue
 		}
-		if w := c.f.s.wires.to(peerAddr{c.f.job.Infohash, ct.name}); w != nil {
-			w.reads(piece)
+		if w := c.f.s.wires.newest(peerAddr{c.f.job.Infohash, ct.name}); w != nil {
+			w.sendReadPosition(piece)
 		}
 	}
 }
 
-// waits says that some peer has nothing to do while another leaves requests
+// hasIdlePeer says that some peer has nothing to do while another leaves requests
 // unanswered.
-func (c *crowd) waits(now time.Time) bool {
+func (c *peerSet) hasIdlePeer(now time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	idle, late := false, false
 	for _, ct := range c.byName {
-		if len(ct.conns) == 0 || !ct.ours {
+		if len(ct.conns) == 0 || !ct.isNode {
 			continue
 		}
-		if w := c.f.s.wires.to(peerAddr{c.f.job.Infohash, ct.name}); w != nil {
+		if w := c.f.s.wires.newest(peerAddr{c.f.job.Infohash, ct.name}); w != nil {
 			idle = idle || w.flow.idle()
-			late = late || w.flow.quiet(now) > stealGrace
+			late = late || w.flow.stalledFor(now) > stealGrace
 		}
 	}
 	return idle && late
@@ -126,11 +126,11 @@ func (c *crowd) waits(now time.Time) bool {
 
 // retry has new peers asked for another piece if the first says nothing of them: who is asked
 // alone soon, for nobody else sends the rest.
-func (c *crowd) retry(now time.Time) {
+func (c *peerSet) retry(now time.Time) {
 	c.mu.Lock()
-	since := now.Add(-probationPatience)
-	if c.alone {
-		since = now.Add(-tick)
+	since := now.Add(-probationTimeout)
+	if c.isolating {
+		since = now.Add(-watchdogInterval)
 	}
 	var peers []string
 	for _, ct := range c.byName {
@@ -146,31 +146,31 @@ func (c *crowd) retry(now time.Time) {
 
 // rotate ends the examination of a peer that brings nothing and lets the next
 // one have its turn.
-func (c *crowd) rotate(now time.Time) {
+func (c *peerSet) rotate(now time.Time) {
 	c.mu.Lock()
-	patience := min(examineFor, c.f.s.cfg.Stall)
-	if !c.alone || now.Sub(c.switched) < patience {
+	patience := min(isolationTimeout, c.f.s.cfg.Stall)
+	if !c.isolating || now.Sub(c.switched) < patience {
 		c.mu.Unlock()
 		return
 	}
 	var conns []*torrent.PeerConn
 	for _, ct := range c.byName {
 		// Twice as long each turn: it may be slow, not silent.
-		turn := min(patience<<min(ct.turns, 8), examineMost)
-		if !ct.ours {
-			turn = max(turn, min(slowClient, c.f.s.cfg.Stall))
+		turn := min(patience<<min(ct.failedIsolations, 8), maxIsolationTimeout)
+		if !ct.isNode {
+			turn = max(turn, min(clientInfoIdleTimeout, c.f.s.cfg.Stall))
 		}
-		quiet := now.Sub(ct.last) > turn && now.Sub(ct.since) > turn
-		if len(ct.conns) == 0 || !quiet && now.Sub(ct.since) < examineMost {
+		quiet := now.Sub(ct.lastUseful) > turn && now.Sub(ct.since) > turn
+		if len(ct.conns) == 0 || !quiet && now.Sub(ct.since) < maxIsolationTimeout {
 			continue
 		}
-		ct.turns++
+		ct.failedIsolations++
 		c.switched = now
-		ct.next = now.Add(patience)
+		ct.nextDial = now.Add(patience)
 		for pc := range ct.conns {
 			conns = append(conns, pc)
 		}
 	}
 	c.mu.Unlock()
-	c.f.s.hangUp(conns)
+	c.f.s.closeConns(conns)
 }

@@ -40,7 +40,7 @@ func (a *askedFor) lies() float64 {
 	for _, of := range a.blocks {
 		blocks += len(of)
 	}
-	return float64(blocks) * ordinaryChunk / float64(PieceLength(0))
+	return float64(blocks) * standardChunk / float64(PieceLength(0))
 }
 
 // lateLiar has a node fetch from an honest peer and one that begins to lie.

@@ -48,39 +48,39 @@ func (l Limits) Validate() error {
 	return errors.Join(errs...)
 }
 
-// A way is one direction.
-type way struct {
-	all       bucket
-	class     [NumClasses]bucket
+// A directionLimiter is one direction.
+type directionLimiter struct {
+	all       tokenBucket
+	class     [NumClasses]tokenBucket
 	exemptLAN atomic.Bool
 }
 
-// counts says whether a class is held to the rate of all.
-func (w *way) counts(c Class) bool { return c != LAN || !w.exemptLAN.Load() }
+// countsTowardTotal says whether a class is held to the rate of all.
+func (w *directionLimiter) countsTowardTotal(c Class) bool { return c != LAN || !w.exemptLAN.Load() }
 
-// portion is how much of a class may pass at a turn, 0 for any amount.
-func (w *way) portion(c Class) int {
-	n := w.class[c].portion()
-	if w.counts(c) {
-		if all := w.all.portion(); n == 0 || all != 0 && all < n {
+// quantum is how much of a class may pass at a turn, 0 for any amount.
+func (w *directionLimiter) quantum(c Class) int {
+	n := w.class[c].quantum()
+	if w.countsTowardTotal(c) {
+		if all := w.all.quantum(); n == 0 || all != 0 && all < n {
 			n = all
 		}
 	}
 	return n
 }
 
-func (w *way) take(c Class, n int, urgent bool, stop <-chan struct{}) bool {
-	return w.class[c].take(n, urgent, stop) && (!w.counts(c) || w.all.take(n, urgent, stop))
+func (w *directionLimiter) take(c Class, n int, urgent bool, stop <-chan struct{}) bool {
+	return w.class[c].take(n, urgent, stop) && (!w.countsTowardTotal(c) || w.all.take(n, urgent, stop))
 }
 
-func (w *way) charge(c Class, n int64) {
+func (w *directionLimiter) charge(c Class, n int64) {
 	w.class[c].charge(n)
-	if w.counts(c) {
+	if w.countsTowardTotal(c) {
 		w.all.charge(n)
 	}
 }
 
-func (w *way) set(l Limits, rate func(Rates) int64) {
+func (w *directionLimiter) set(l Limits, rate func(Rates) int64) {
 	w.exemptLAN.Store(!l.LimitLAN)
 	w.all.setRate(rate(l.Rates))
 	for c := range w.class {
@@ -97,7 +97,7 @@ const (
 
 // A limiter holds all connections to the limits, and counts what passes.
 type limiter struct {
-	up, down way
+	up, down directionLimiter
 	counts   [NumClasses]struct {
 		up, down [numKinds]atomic.Int64
 		conns    atomic.Int64
@@ -105,11 +105,11 @@ type limiter struct {
 
 	mu     sync.Mutex
 	limits Limits
-	open   map[*metered]struct{}
+	open   map[*meteredConn]struct{}
 }
 
 func newLimiter(l Limits) *limiter {
-	lim := &limiter{open: map[*metered]struct{}{}}
+	lim := &limiter{open: map[*meteredConn]struct{}{}}
 	lim.set(l)
 	return lim
 }
@@ -138,20 +138,20 @@ func (s *Swarm) Limits() Limits {
 	return s.limiter.limits
 }
 
-// A metered conn counts what passes, and holds it to the limits of its class. It
+// A meteredConn conn counts what passes, and holds it to the limits of its class. It
 // must be closed.
-type metered struct {
+type meteredConn struct {
 	net.Conn
-	l     *limiter
-	class Class
-	gone  chan struct{} // closed by Close
-	once  sync.Once
+	l      *limiter
+	class  Class
+	closed chan struct{} // closed by Close
+	once   sync.Once
 }
 
 // meter puts a connection under the limits.
 func (s *Swarm) meter(c net.Conn, ours bool) net.Conn {
 	l := s.limiter
-	m := &metered{Conn: c, l: l, class: s.classOf(c, ours), gone: make(chan struct{})}
+	m := &meteredConn{Conn: c, l: l, class: s.classOf(c, ours), closed: make(chan struct{})}
 	l.counts[m.class].conns.Add(1)
 	l.mu.Lock()
 	l.open[m] = struct{}{}
@@ -164,15 +164,15 @@ func (s *Swarm) meter(c net.Conn, ours bool) net.Conn {
 
 // Read reads, and waits for its turn afterwards: what has not been read fills the
 // windows of the connection, and its sender waits too.
-func (m *metered) Read(b []byte) (int, error) {
-	portion := m.l.down.portion(m.class)
+func (m *meteredConn) Read(b []byte) (int, error) {
+	portion := m.l.down.quantum(m.class)
 	if portion > 0 && len(b) > portion {
 		b = b[:portion]
 	}
 	n, err := m.Conn.Read(b)
 	m.l.counts[m.class].down[kindTorrent].Add(int64(n))
 	if portion > 0 && n > 0 {
-		m.l.down.take(m.class, n, n <= smallWrite, m.gone)
+		m.l.down.take(m.class, n, n <= smallWrite, m.closed)
 	}
 	return n, err
 }
@@ -180,16 +180,16 @@ func (m *metered) Read(b []byte) (int, error) {
 // Write waits for its turn, portion by portion. The library puts its short
 // messages before a block, so the first bytes of each write that does not begin
 // with a block go out of turn, as far as there is room for that.
-func (m *metered) Write(b []byte) (n int, err error) {
+func (m *meteredConn) Write(b []byte) (n int, err error) {
 	sent := &m.l.counts[m.class].up[kindTorrent]
 	for first := !beginsWithBlock(b); ; first = false {
 		part := b[n:]
-		if portion := m.l.up.portion(m.class); portion > 0 {
+		if portion := m.l.up.quantum(m.class); portion > 0 {
 			if first {
 				portion = smallWrite
 			}
 			part = part[:min(len(part), portion)]
-			if !m.l.up.take(m.class, len(part), first, m.gone) {
+			if !m.l.up.take(m.class, len(part), first, m.closed) {
 				return n, net.ErrClosed
 			}
 		}
@@ -202,7 +202,7 @@ func (m *metered) Write(b []byte) (n int, err error) {
 }
 
 // SendFile implements fileSender; it waits for its turn like Write.
-func (m *metered) SendFile(head []byte, f *os.File, off, n int64) error {
+func (m *meteredConn) SendFile(head []byte, f *os.File, off, n int64) error {
 	next, ok := m.Conn.(fileSender)
 	if !ok {
 		return errors.ErrUnsupported
@@ -212,9 +212,9 @@ func (m *metered) SendFile(head []byte, f *os.File, off, n int64) error {
 	}
 	for n > 0 {
 		part := n
-		if portion := m.l.up.portion(m.class); portion > 0 {
+		if portion := m.l.up.quantum(m.class); portion > 0 {
 			part = min(n, int64(portion))
-			if !m.l.up.take(m.class, len(head)+int(part), false, m.gone) {
+			if !m.l.up.take(m.class, len(head)+int(part), false, m.closed) {
 				return net.ErrClosed
 			}
 		}
@@ -233,9 +233,9 @@ func beginsWithBlock(b []byte) bool {
 	return len(b) > smallWrite && (b[4] == framePiece || b[4] == frameExtended) && binary.BigEndian.Uint32(b) > smallWrite && binary.BigEndian.Uint32(b) <= 9+maxChunk
 }
 
-func (m *metered) Close() error {
+func (m *meteredConn) Close() error {
 	m.once.Do(func() {
-		close(m.gone)
+		close(m.closed)
 		m.l.counts[m.class].conns.Add(-1)
 		m.l.mu.Lock()
 		delete(m.l.open, m)
@@ -247,7 +247,7 @@ func (m *metered) Close() error {
 // closeAll ends every connection.
 func (l *limiter) closeAll() {
 	l.mu.Lock()
-	conns := make([]*metered, 0, len(l.open))
+	conns := make([]*meteredConn, 0, len(l.open))
 	for m := range l.open {
 		conns = append(conns, m)
 	}
@@ -264,9 +264,9 @@ func (l *limiter) conns() int {
 	return len(l.open)
 }
 
-// requestPatience bounds how long an answer waits for its turn: the peer waits for
+// uploadWaitTimeout bounds how long an answer waits for its turn: the peer waits for
 // it with a deadline.
-const requestPatience = 5 * time.Second
+const uploadWaitTimeout = 5 * time.Second
 
 // AwaitUpload waits until n bytes may be sent to a peer outside of BitTorrent, as
 // in the answer to a direct request, and counts them. It waits for some seconds at
@@ -274,11 +274,11 @@ const requestPatience = 5 * time.Second
 func (s *Swarm) AwaitUpload(ctx context.Context, class Class, n int) {
 	l := s.limiter
 	l.counts[class].up[kindRequest].Add(int64(n))
-	portion := l.up.portion(class)
+	portion := l.up.quantum(class)
 	if portion == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, requestPatience)
+	ctx, cancel := context.WithTimeout(ctx, uploadWaitTimeout)
 	defer cancel()
 	for left := n; left > 0; {
 		part := min(left, portion)
@@ -296,7 +296,7 @@ func (s *Swarm) AwaitTurn(ctx context.Context, class Class, n int) error {
 	l := s.limiter
 	for left := n; left > 0; {
 		part := left
-		if portion := l.up.portion(class); portion > 0 {
+		if portion := l.up.quantum(class); portion > 0 {
 			part = min(left, portion)
 			if !l.up.take(class, part, false, ctx.Done()) {
 				return context.Cause(ctx)

@@ -134,7 +134,7 @@ func traffic(t *testing.T, l Limits, perClass int) (up, down [NumClasses]int64) 
 		var over atomic.Bool
 		for _, c := range Classes() {
 			for range perClass {
-				m := s.meter(endless{}, true).(*metered)
+				m := s.meter(endless{}, true).(*meteredConn)
 				m.class = c
 				s.limiter.counts[Node].conns.Add(-1)
 				s.limiter.counts[c].conns.Add(1)
@@ -144,7 +144,7 @@ func traffic(t *testing.T, l Limits, perClass int) (up, down [NumClasses]int64) 
 							if _, err := f(b); err != nil {
 								return
 							}
-							if m.l.up.portion(c) == 0 || m.l.down.portion(c) == 0 {
+							if m.l.up.quantum(c) == 0 || m.l.down.quantum(c) == 0 {
 								time.Sleep(10 * time.Millisecond) // as a wire would
 							}
 						}
@@ -220,12 +220,12 @@ func TestRequestsCount(t *testing.T) {
 		}
 		began = time.Now()
 		s.AwaitUpload(t.Context(), Node, 100<<20)
-		if d := time.Since(began); d != requestPatience {
+		if d := time.Since(began); d != uploadWaitTimeout {
 			t.Errorf("an answer waited for %v", d)
 		}
 		began = time.Now()
 		s.limiter.up.take(Node, 1, false, nil)
-		if d := time.Since(began); d < debtOf-burstOf {
+		if d := time.Since(began); d < maxDebt-burstWindow {
 			t.Errorf("what it did not wait for cost the others %v", d)
 		}
 		s.AwaitUpload(t.Context(), LAN, 1<<30)
@@ -277,7 +277,7 @@ func (deafToFiles) SendFile([]byte, *os.File, int64, int64) error { return error
 func TestUnsupportedFilesCostNothing(t *testing.T) {
 	t.Parallel()
 	l := newLimiter(Limits{Rates: Rates{Upload: MinRate}})
-	m := &metered{Conn: deafToFiles{}, l: l, class: Node, gone: make(chan struct{})}
+	m := &meteredConn{Conn: deafToFiles{}, l: l, class: Node, closed: make(chan struct{})}
 	for range 3 { // the second would wait for its turn
 		if err := m.SendFile(make([]byte, 13), nil, 0, 1<<20); !errors.Is(err, errors.ErrUnsupported) {
 			t.Fatal(err)

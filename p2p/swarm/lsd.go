@@ -19,19 +19,19 @@ import (
 )
 
 const (
-	// lsdEvery is how often each torrent is told, and lsdPause the least between two
+	// lsdInterval is how often each torrent is told, and lsdPacketGap the least between two
 	// packets, with as many torrents in each as fit (BEP 14).
-	lsdEvery = 5 * time.Minute
-	lsdPause = time.Minute
+	lsdInterval  = 5 * time.Minute
+	lsdPacketGap = time.Minute
 	// lsdSpare packets more may go out at once for fetches, here or elsewhere, another one
-	// every lsdEvery.
+	// every lsdInterval.
 	lsdSpare = 4
-	// lsdMost bounds the packets read a second, and the peers called on; lsdBurst those
+	// lsdMaxRate bounds the packets read a second, and the peers called on; lsdBurst those
 	// at once.
-	lsdMost, lsdBurst = 20, 100
-	// lsdPacket bounds a packet, lsdHashes the torrents in one that is read, and lsdFit
+	lsdMaxRate, lsdBurst = 20, 100
+	// lsdMaxPacket bounds a packet, lsdMaxHashesIn the torrents in one that is read, and lsdMaxHashesOut
 	// those in one of ours.
-	lsdPacket, lsdHashes, lsdFit = 1400, 32, 24
+	lsdMaxPacket, lsdMaxHashesIn, lsdMaxHashesOut = 1400, 32, 24
 )
 
 var lsdGroups = []netip.AddrPort{netip.MustParseAddrPort("239.192.152.143:6771"), netip.MustParseAddrPort("[ff15::efc0:988f]:6771")}
@@ -56,28 +56,28 @@ type lsd struct {
 	s      *Swarm
 	cookie string
 	in     *rate.Limiter
-	calls  *rate.Limiter
+	dials  *rate.Limiter
 	spare  *rate.Limiter
-	asked  chan struct{} // a fetch began, here or elsewhere
-	*turns
+	wake   chan struct{} // a fetch began, here or elsewhere
+	*announceQueue
 
 	mu       sync.Mutex
 	groups   []*lan.Group    // open
-	at       []lan.Interface // joined
-	searches map[Infohash]searched
+	ifaces   []lan.Interface // joined
+	searches map[Infohash]lsdSearch
 }
 
-// searched is a fetch, and one that ended as long as it may not be told again.
-type searched struct {
-	told, next time.Time
-	over       bool
+// lsdSearch is a fetch, and one that ended as long as it may not be told again.
+type lsdSearch struct {
+	announced, next time.Time
+	done            bool
 }
 
 func newLSD(s *Swarm) *lsd {
 	return &lsd{
-		s: s, cookie: rand.Text(), asked: make(chan struct{}, 1), turns: newTurns(), searches: map[Infohash]searched{},
-		in: rate.NewLimiter(lsdMost, lsdBurst), calls: rate.NewLimiter(lsdMost, lsdBurst),
-		spare: rate.NewLimiter(rate.Every(lsdEvery), lsdSpare),
+		s: s, cookie: rand.Text(), wake: make(chan struct{}, 1), announceQueue: newAnnounceQueue(), searches: map[Infohash]lsdSearch{},
+		in: rate.NewLimiter(lsdMaxRate, lsdBurst), dials: rate.NewLimiter(lsdMaxRate, lsdBurst),
+		spare: rate.NewLimiter(rate.Every(lsdInterval), lsdSpare),
 	}
 }
 
@@ -121,36 +121,36 @@ func (l *lsd) run(ctx context.Context) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	case now := <-interfaces:
-		l.follow(now)
+		l.syncInterfaces(now)
 	}
 	var last time.Time // when a packet went out
 	for {
-		pause := lsdPause - time.Since(last)
+		pause := lsdPacketGap - time.Since(last)
 		if pause <= 0 {
-			if hashes, whole := l.due(time.Now(), lsdFit); len(hashes) > 0 {
+			if hashes, whole := l.due(time.Now(), lsdMaxHashesOut); len(hashes) > 0 {
 				l.send(l.joined(), hashes, whole)
 				last = time.Now()
 				continue
 			}
-			pause = lsdPause
+			pause = lsdPacketGap
 		}
-		again := l.turns.soon
-		if time.Since(last) < lsdPause {
+		again := l.announceQueue.wake
+		if time.Since(last) < lsdPacketGap {
 			again = nil // what is new waits for the next packet
 		}
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case now := <-interfaces:
-			if fresh := l.follow(now); len(fresh) > 0 && l.spare.Allow() {
-				hashes, whole := l.current(lsdFit)
+			if fresh := l.syncInterfaces(now); len(fresh) > 0 && l.spare.Allow() {
+				hashes, whole := l.current(lsdMaxHashesOut)
 				l.send(fresh, hashes, whole)
-				l.renew() // the others follow, from the next minute on
+				l.reannounceAll() // the others follow, from the next minute on
 				last = time.Now()
 			}
-		case <-l.asked:
+		case <-l.wake:
 			if l.spare.Allow() {
-				hashes, whole := l.due(time.Now(), lsdFit)
+				hashes, whole := l.due(time.Now(), lsdMaxHashesOut)
 				l.send(l.joined(), hashes, whole)
 			}
 		case <-again:
@@ -162,7 +162,7 @@ func (l *lsd) run(ctx context.Context) error {
 func (l *lsd) joined() []lan.Interface {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.at
+	return l.ifaces
 }
 
 // current are up to n torrents that others should know of, for those who hear this node for
@@ -170,7 +170,7 @@ func (l *lsd) joined() []lan.Interface {
 func (l *lsd) current(n int) (hashes []Infohash, whole bool) {
 	l.mu.Lock()
 	for ih, one := range l.searches {
-		if !one.over && len(hashes) < n {
+		if !one.done && len(hashes) < n {
 			hashes = append(hashes, ih)
 		}
 	}
@@ -178,7 +178,7 @@ func (l *lsd) current(n int) (hashes []Infohash, whole bool) {
 	if len(hashes) > 0 {
 		return hashes, false
 	}
-	all := l.toldOf()
+	all := l.announced()
 	return all[:min(len(all), n)], true
 }
 
@@ -189,11 +189,11 @@ func (l *lsd) due(now time.Time, n int) (hashes []Infohash, whole bool) {
 		return hashes, false
 	}
 	for len(hashes) < n {
-		ih, gone, wait := l.take(now)
+		ih, gone, wait := l.next(now)
 		if wait > 0 {
 			break
 		}
-		l.done(ih, gone, answer{every: lsdEvery}, nil, now)
+		l.done(ih, gone, announceResult{interval: lsdInterval}, nil, now)
 		if !gone {
 			hashes = append(hashes, ih)
 		}
@@ -207,22 +207,22 @@ func (l *lsd) dueSearches(now time.Time, n int) []Infohash {
 	var hashes []Infohash
 	for ih, one := range l.searches {
 		switch {
-		case one.over && now.Sub(one.told) >= lsdPause:
+		case one.done && now.Sub(one.announced) >= lsdPacketGap:
 			delete(l.searches, ih)
-		case !one.over && !now.Before(one.next) && len(hashes) < n:
-			l.searches[ih] = searched{told: now, next: now.Add(lsdEvery)}
+		case !one.done && !now.Before(one.next) && len(hashes) < n:
+			l.searches[ih] = lsdSearch{announced: now, next: now.Add(lsdInterval)}
 			hashes = append(hashes, ih)
 		}
 	}
 	return hashes
 }
 
-// follow joins the groups on interfaces that are new or have other addresses, leaves those
+// syncInterfaces joins the groups on interfaces that are new or have other addresses, leaves those
 // that are gone, and gives the new ones.
-func (l *lsd) follow(now []lan.Interface) (fresh []lan.Interface) {
+func (l *lsd) syncInterfaces(now []lan.Interface) (fresh []lan.Interface) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, i := range l.at {
+	for _, i := range l.ifaces {
 		if slices.ContainsFunc(now, i.Same) {
 			continue
 		}
@@ -231,7 +231,7 @@ func (l *lsd) follow(now []lan.Interface) (fresh []lan.Interface) {
 		}
 	}
 	for _, i := range now {
-		if slices.ContainsFunc(l.at, i.Same) {
+		if slices.ContainsFunc(l.ifaces, i.Same) {
 			continue
 		}
 		fresh = append(fresh, i)
@@ -244,13 +244,13 @@ func (l *lsd) follow(now []lan.Interface) (fresh []lan.Interface) {
 			}
 		}
 	}
-	l.at = now
+	l.ifaces = now
 	return fresh
 }
 
 // listen hears what others tell, until the socket is closed.
 func (l *lsd) listen(g *lan.Group) {
-	buf := make([]byte, lsdPacket+1)
+	buf := make([]byte, lsdMaxPacket+1)
 	for {
 		n, via, err := g.Read(buf)
 		if errors.Is(err, net.ErrClosed) {
@@ -266,46 +266,46 @@ func (l *lsd) listen(g *lan.Group) {
 		if via.Alone || !l.in.Allow() {
 			continue
 		}
-		if msg, ok := parseSearch(buf[:n]); ok && msg.cookie != l.cookie {
-			l.heard(netip.AddrPortFrom(via.From.Addr(), msg.port), msg)
+		if msg, ok := parseLSDMessage(buf[:n]); ok && msg.cookie != l.cookie {
+			l.handleMessage(netip.AddrPortFrom(via.From.Addr(), msg.port), msg)
 		}
 	}
 }
 
-func (l *lsd) heard(from netip.AddrPort, m search) {
+func (l *lsd) handleMessage(from netip.AddrPort, m lsdMessage) {
 	for _, ih := range m.hashes {
 		if f := l.s.fetchOf(ih); f != nil && f.job.Public {
-			f.crowd.heardOf(from)
-			f.poke()
-		} else if !m.whole && l.s.isSeeded(ih) && l.calls.Allow() {
-			l.s.callOn(ih, []netip.AddrPort{from})
-			if l.again(ih, time.Now()) {
-				l.tellSoon()
+			f.peers.addDiscovered(from)
+			f.wakeWatchdog()
+		} else if !m.complete && l.s.isSeeded(ih) && l.dials.Allow() {
+			l.s.dialLeechers(ih, []netip.AddrPort{from})
+			if l.reannounce(ih, time.Now()) {
+				l.announceSoon()
 			}
 		}
 	}
 }
 
-// again has a torrent told anew as somebody wants it: now, or a minute after it was told last.
-func (l *lsd) again(ih Infohash, now time.Time) bool {
-	l.turns.mu.Lock()
-	if one := l.of[ih]; one != nil && one.told {
-		earliest := one.next.Add(lsdPause - lsdEvery)
+// reannounce has a torrent told anew as somebody wants it: now, or a minute after it was told last.
+func (l *lsd) reannounce(ih Infohash, now time.Time) bool {
+	l.announceQueue.mu.Lock()
+	if one := l.tasks[ih]; one != nil && one.announced {
+		earliest := one.next.Add(lsdPacketGap - lsdInterval)
 		if now.Before(earliest) {
 			one.next = earliest
 		}
-		if now.Before(one.next) && one.next.Sub(now) <= lsdPause {
-			l.turns.mu.Unlock()
+		if now.Before(one.next) && one.next.Sub(now) <= lsdPacketGap {
+			l.announceQueue.mu.Unlock()
 			return false
 		}
 	}
-	l.turns.mu.Unlock()
-	return l.ask(ih)
+	l.announceQueue.mu.Unlock()
+	return l.expedite(ih)
 }
 
-func (l *lsd) tellSoon() {
+func (l *lsd) announceSoon() {
 	select {
-	case l.asked <- struct{}{}:
+	case l.wake <- struct{}{}:
 	default:
 	}
 }
@@ -313,29 +313,29 @@ func (l *lsd) tellSoon() {
 // search tells of a fetch until it ends, so that those who have it come.
 func (l *lsd) search(ctx context.Context, ih Infohash) {
 	l.mu.Lock()
-	told := l.searches[ih].told // it may have been fetched a moment ago
-	l.searches[ih] = searched{told: told, next: told.Add(lsdPause)}
+	told := l.searches[ih].announced // it may have been fetched a moment ago
+	l.searches[ih] = lsdSearch{announced: told, next: told.Add(lsdPacketGap)}
 	l.mu.Unlock()
-	l.tellSoon()
+	l.announceSoon()
 	<-ctx.Done()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.searches[ih] = searched{told: l.searches[ih].told, over: true}
+	l.searches[ih] = lsdSearch{announced: l.searches[ih].announced, done: true}
 }
 
 func (l *lsd) send(at []lan.Interface, hashes []Infohash, whole bool) {
-	addr, ok := l.s.inbox.addr.(*net.TCPAddr)
+	addr, ok := l.s.listener.addr.(*net.TCPAddr)
 	if !ok || len(hashes) == 0 {
 		return // nobody could come, or nothing is to be told
 	}
-	msg := search{port: uint16(addr.Port), hashes: hashes, cookie: l.cookie, whole: whole}
+	msg := lsdMessage{port: uint16(addr.Port), hashes: hashes, cookie: l.cookie, complete: whole}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, g := range l.groups {
 		msg.v6 = g.V6
 		b := msg.encode()
 		for _, i := range at {
-			from, ok := senderOn(i, addr.AddrPort().Addr().Unmap(), g.V6)
+			from, ok := sourceAddr(i, addr.AddrPort().Addr().Unmap(), g.V6)
 			if !ok {
 				continue
 			}
@@ -346,9 +346,9 @@ func (l *lsd) send(at []lan.Interface, hashes []Infohash, whole bool) {
 	}
 }
 
-// senderOn has packets on an interface come from where clients can reach this node: others
+// sourceAddr has packets on an interface come from where clients can reach this node: others
 // dial the address they come from. False: there it cannot be reached.
-func senderOn(i lan.Interface, listener netip.Addr, v6 bool) (from netip.Addr, ok bool) {
+func sourceAddr(i lan.Interface, listener netip.Addr, v6 bool) (from netip.Addr, ok bool) {
 	switch {
 	case !i.Speaks(v6) || v6 && listener.Is4():
 		return from, false
@@ -358,18 +358,18 @@ func senderOn(i lan.Interface, listener netip.Addr, v6 bool) (from netip.Addr, o
 	return listener, listener.Is6() == v6 && slices.ContainsFunc(i.Addrs, func(p netip.Prefix) bool { return p.Addr() == listener })
 }
 
-// A search is one packet.
-type search struct {
-	port   uint16
-	hashes []Infohash
-	cookie string
-	whole  bool // the sender has all of what it names
-	v6     bool // to the group of IPv6
+// A lsdMessage is one packet.
+type lsdMessage struct {
+	port     uint16
+	hashes   []Infohash
+	cookie   string
+	complete bool // the sender has all of what it names
+	v6       bool // to the group of IPv6
 }
 
 const searchLine = "BT-SEARCH * HTTP/1.1"
 
-func (m search) encode() []byte {
+func (m lsdMessage) encode() []byte {
 	var b strings.Builder
 	host := lsdGroups[0]
 	if m.v6 {
@@ -380,16 +380,16 @@ func (m search) encode() []byte {
 		fmt.Fprintf(&b, "Infohash: %s\r\n", ih)
 	}
 	fmt.Fprintf(&b, "cookie: %s\r\n", m.cookie)
-	if m.whole {
+	if m.complete {
 		b.WriteString("Complete: yes\r\n")
 	}
 	b.WriteString("\r\n\r\n")
 	return []byte(b.String())
 }
 
-// parseSearch reads a packet; one with anything amiss is none.
-func parseSearch(b []byte) (m search, ok bool) {
-	if len(b) > lsdPacket {
+// parseLSDMessage reads a packet; one with anything amiss is none.
+func parseLSDMessage(b []byte) (m lsdMessage, ok bool) {
+	if len(b) > lsdMaxPacket {
 		return m, false
 	}
 	head, _, ok := strings.Cut(string(b), "\r\n\r\n")
@@ -412,14 +412,14 @@ func parseSearch(b []byte) (m search, ok bool) {
 			m.port = uint16(port)
 		case "infohash":
 			ih, err := ParseInfohash(strings.ToLower(value))
-			if err != nil || len(m.hashes) == lsdHashes {
+			if err != nil || len(m.hashes) == lsdMaxHashesIn {
 				return m, false
 			}
 			m.hashes = append(m.hashes, ih)
 		case "cookie":
 			m.cookie = value
 		case "complete":
-			m.whole = value == "yes"
+			m.complete = value == "yes"
 		}
 	}
 	return m, m.port != 0 && len(m.hashes) > 0

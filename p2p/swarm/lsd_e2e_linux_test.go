@@ -47,7 +47,7 @@ func TestLocalDiscovery(t *testing.T) {
 		t.Fatal(err)
 	}
 	await(t, "alice to have told of it, which bob does not heed", func() bool {
-		return alice.lsd.knows(al.ih)
+		return alice.lsd.isAnnounced(al.ih)
 	})
 	job := Job{Infohash: al.ih, Name: al.name, Public: true, Partial: filepath.Join(t.TempDir(), "partial")}
 	if _, err := bob.Fetch(within(t, patience), job); err != nil {

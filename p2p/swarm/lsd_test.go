@@ -11,17 +11,17 @@ import (
 func TestLocalDiscoveryTellsManyAtOnce(t *testing.T) {
 	t.Parallel()
 	l := newLSD(&Swarm{})
-	for i := range 2*lsdFit + 5 {
+	for i := range 2*lsdMaxHashesOut + 5 {
 		l.add(Infohash{byte(i)})
 	}
-	l.searches[Infohash{0xff}] = searched{}
+	l.searches[Infohash{0xff}] = lsdSearch{}
 	now, told := time.Now(), map[Infohash]bool{}
-	for _, want := range []int{1, lsdFit, lsdFit, 5, 0} {
-		hashes, whole := l.due(now, lsdFit)
+	for _, want := range []int{1, lsdMaxHashesOut, lsdMaxHashesOut, 5, 0} {
+		hashes, whole := l.due(now, lsdMaxHashesOut)
 		if len(hashes) != want {
 			t.Fatalf("%d in a packet, want %d", len(hashes), want)
 		}
-		if b := (search{port: 65535, hashes: hashes, cookie: l.cookie, whole: whole, v6: true}).encode(); len(b) > lsdPacket {
+		if b := (lsdMessage{port: 65535, hashes: hashes, cookie: l.cookie, complete: whole, v6: true}).encode(); len(b) > lsdMaxPacket {
 			t.Errorf("a packet of %d bytes", len(b))
 		}
 		if len(told) == 0 && (whole || hashes[0] != (Infohash{0xff})) {
@@ -35,19 +35,19 @@ func TestLocalDiscoveryTellsManyAtOnce(t *testing.T) {
 		}
 	}
 	delete(l.searches, Infohash{0xff})
-	if !l.ask(Infohash{3}) || l.ask(Infohash{3}) || l.ask(Infohash{0xfe}) {
+	if !l.expedite(Infohash{3}) || l.expedite(Infohash{3}) || l.expedite(Infohash{0xfe}) {
 		t.Error("what somebody wants is not told anew, or twice, or is not here")
 	}
-	if asked, whole := l.due(now, lsdFit); !whole || !slices.Equal(asked, []Infohash{{3}}) {
+	if asked, whole := l.due(now, lsdMaxHashesOut); !whole || !slices.Equal(asked, []Infohash{{3}}) {
 		t.Errorf("where one is wanted %v are told", asked)
 	}
-	if l.again(Infohash{3}, now.Add(time.Second)) || l.again(Infohash{3}, now.Add(2*time.Second)) {
+	if l.reannounce(Infohash{3}, now.Add(time.Second)) || l.reannounce(Infohash{3}, now.Add(2*time.Second)) {
 		t.Error("a torrent is told twice in a minute")
 	}
-	if asked, _ := l.due(now.Add(lsdPause), lsdFit); !slices.Equal(asked, []Infohash{{3}}) {
+	if asked, _ := l.due(now.Add(lsdPacketGap), lsdMaxHashesOut); !slices.Equal(asked, []Infohash{{3}}) {
 		t.Errorf("a minute later %v are told", asked)
 	}
-	if again, _ := l.due(now.Add(lsdEvery), lsdFit); len(again) != lsdFit {
+	if again, _ := l.due(now.Add(lsdInterval), lsdMaxHashesOut); len(again) != lsdMaxHashesOut {
 		t.Errorf("%d are told again", len(again))
 	}
 }
@@ -60,25 +60,25 @@ func TestSearchPackets(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := search{port: 4748, hashes: []Infohash{ih, {1}}, cookie: "abc"}
+	m := lsdMessage{port: 4748, hashes: []Infohash{ih, {1}}, cookie: "abc"}
 	want := "BT-SEARCH * HTTP/1.1\r\nHost: 239.192.152.143:6771\r\nPort: 4748\r\nInfohash: " + someHash +
 		"\r\nInfohash: 01" + strings.Repeat("0", 38) + "\r\ncookie: abc\r\n\r\n\r\n"
 	if got := string(m.encode()); got != want {
 		t.Errorf("got %q", got)
 	}
-	if got, ok := parseSearch([]byte(want)); !ok || got.port != m.port || !slices.Equal(got.hashes, m.hashes) || got.cookie != m.cookie {
+	if got, ok := parseLSDMessage([]byte(want)); !ok || got.port != m.port || !slices.Equal(got.hashes, m.hashes) || got.cookie != m.cookie {
 		t.Errorf("read back as %+v", got)
 	}
 	m.v6 = true
 	if got := string(m.encode()); !strings.Contains(got, "\r\nHost: [ff15::efc0:988f]:6771\r\n") {
 		t.Errorf("to the group of IPv6: %q", got)
 	}
-	m.whole = true
-	if got, ok := parseSearch(m.encode()); !ok || !got.whole || len(got.hashes) != 2 {
+	m.complete = true
+	if got, ok := parseLSDMessage(m.encode()); !ok || !got.complete || len(got.hashes) != 2 {
 		t.Errorf("of what is here whole: %+v", got)
 	}
 	// As others write it.
-	if got, ok := parseSearch([]byte("BT-SEARCH * HTTP/1.1\r\nHost: 239.192.152.143:6771\r\nPort: 1\r\nInfohash: " + strings.ToUpper(someHash) + "\r\n\r\n\r\n")); !ok || got.hashes[0] != ih {
+	if got, ok := parseLSDMessage([]byte("BT-SEARCH * HTTP/1.1\r\nHost: 239.192.152.143:6771\r\nPort: 1\r\nInfohash: " + strings.ToUpper(someHash) + "\r\n\r\n\r\n")); !ok || got.hashes[0] != ih {
 		t.Errorf("got %+v", got)
 	}
 	for _, bad := range []string{
@@ -88,24 +88,24 @@ func TestSearchPackets(t *testing.T) {
 		"BT-SEARCH * HTTP/1.1\r\nPort: 1\r\nInfohash: 12\r\n\r\n",
 		"BT-SEARCH * HTTP/1.1\r\nPort: 1\r\nInfohash: " + someHash,
 		"BT-SEARCH * HTTP/1.1\r\nPort: 1\r\n" + strings.Repeat("Infohash: "+someHash+"\r\n", 33) + "\r\n",
-		"BT-SEARCH * HTTP/1.1\r\nPort: 1\r\nInfohash: " + someHash + "\r\nx: " + strings.Repeat("y", lsdPacket) + "\r\n\r\n",
+		"BT-SEARCH * HTTP/1.1\r\nPort: 1\r\nInfohash: " + someHash + "\r\nx: " + strings.Repeat("y", lsdMaxPacket) + "\r\n\r\n",
 	} {
-		if m, ok := parseSearch([]byte(bad)); ok {
+		if m, ok := parseLSDMessage([]byte(bad)); ok {
 			t.Errorf("%.80q is read as %+v", bad, m)
 		}
 	}
 }
 
 func FuzzSearch(f *testing.F) {
-	f.Add(search{port: 1, hashes: []Infohash{{1}}, cookie: "x"}.encode())
+	f.Add(lsdMessage{port: 1, hashes: []Infohash{{1}}, cookie: "x"}.encode())
 	f.Add([]byte("BT-SEARCH * HTTP/1.1\r\nPort: 1\r\nInfohash: " + someHash + "\r\n\r\n"))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		m, ok := parseSearch(b)
+		m, ok := parseLSDMessage(b)
 		if !ok {
 			return
 		}
-		again, ok := parseSearch(m.encode())
-		if len(m.encode()) <= lsdPacket && (!ok || again.port != m.port || !slices.Equal(again.hashes, m.hashes)) {
+		again, ok := parseLSDMessage(m.encode())
+		if len(m.encode()) <= lsdMaxPacket && (!ok || again.port != m.port || !slices.Equal(again.hashes, m.hashes)) {
 			t.Fatalf("%+v is read again as %+v", m, again)
 		}
 	})

@@ -9,58 +9,60 @@ import (
 	"time"
 )
 
-// A mender stands between a wire and its stream where only parts of blocks are missing: see
+// A deltaReader stands between a wire and its stream where only parts of blocks are missing: see
 // gaps. What the library asks for it cuts down, and of the answers it makes what the library
 // expects. Until the first such request bytes pass as they are.
-type mender struct {
+type deltaReader struct {
 	r io.Reader
-	w *wire
+	w *wireConn
 
 	active atomic.Bool
 	mu     sync.Mutex
-	blocks []*mending
+	blocks []*deltaBlock
 	open   int // parts that were asked for
 
 	// Of the reading side.
-	skip   int64  // bytes of the message under way, or of the handshake, that pass as they are
-	head   []byte // of the message that begins
-	passed int    // how many of them the wire has already
-	part   *mending
-	fill   []byte // where the rest of the part belongs that comes now
-	out    []byte // for the wire
-	buf    []byte // has out
-	err    error
-	told   time.Time
+	skip         int64  // bytes of the message under way, or of the handshake, that pass as they are
+	head         []byte // of the message that begins
+	passed       int    // how many of them the wire has already
+	part         *deltaBlock
+	fill         []byte // where the rest of the part belongs that comes now
+	out          []byte // for the wire
+	buf          []byte // has out
+	err          error
+	lastNotified time.Time
 }
 
-// A mending is a block that is put together.
-type mending struct {
-	ask
-	parts    []ask  // as they were asked for
-	left     []ask  // have no answer yet
-	came     []byte // of the parts, one after another
+// A deltaBlock is a block that is put together.
+type deltaBlock struct {
+	blockRequest
+	ranges   []blockRequest // as they were asked for
+	pending  []blockRequest // have no answer yet
+	data     []byte         // of the parts, one after another
 	rejected bool
 }
 
-// place is where the bytes of a part belong that comes.
-func (o *mending) place(part ask) []byte {
+// bufferFor is where the bytes of a part belong that comes.
+func (o *deltaBlock) bufferFor(part blockRequest) []byte {
 	from, all := 0, 0
-	for _, other := range o.parts {
+	for _, other := range o.ranges {
 		if other.begin < part.begin {
 			from += int(other.n)
 		}
 		all += int(other.n)
 	}
-	if o.came == nil {
-		o.came = make([]byte, all)
+	if o.data == nil {
+		o.data = make([]byte, all)
 	}
-	return o.came[from:][:part.n]
+	return o.data[from:][:part.n]
 }
 
-func (w *wire) newMender(r io.Reader) *mender { return &mender{r: r, w: w, skip: int64(handshakeSize)} }
+func (w *wireConn) newDeltaReader(r io.Reader) *deltaReader {
+	return &deltaReader{r: r, w: w, skip: int64(handshakeSize)}
+}
 
-// asks gives what the peer is to hear of whole messages of the library.
-func (m *mender) asks(b []byte) []byte {
+// rewriteRequests gives what the peer is to hear of whole messages of the library.
+func (m *deltaReader) rewriteRequests(b []byte) []byte {
 	g, p := m.w.s.gapsOf(m.w.addr.ih)
 	if g == nil {
 		return b
@@ -73,7 +75,7 @@ func (m *mender) asks(b []byte) []byte {
 			break // the handshake
 		}
 		if end == at+4+13 {
-			if instead, ok := m.instead(g, p, b[at+4], askOf(b[at+5:end])); ok {
+			if instead, ok := m.rewriteRequest(g, p, b[at+4], parseBlockRequest(b[at+5:end])); ok {
 				out = append(append(out, b[from:at]...), instead...)
 				from = end
 			}
@@ -86,48 +88,48 @@ func (m *mender) asks(b []byte) []byte {
 	return append(out, b[from:]...)
 }
 
-// instead are the messages in the place of a request, or of what takes it back.
-func (m *mender) instead(g *gaps, p *partial, kind byte, a ask) (b []byte, ok bool) {
+// rewriteRequest are the messages in the place of a request, or of what takes it back.
+func (m *deltaReader) rewriteRequest(g *gaps, p *partialStorage, kind byte, a blockRequest) (b []byte, ok bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	i := slices.IndexFunc(m.blocks, func(o *mending) bool { return o.ask == a })
-	var parts []ask
+	i := slices.IndexFunc(m.blocks, func(o *deltaBlock) bool { return o.blockRequest == a })
+	var parts []blockRequest
 	switch {
 	case kind == frameCancel && i >= 0:
-		parts = m.blocks[i].left
-	case kind == frameRequest && i < 0 && m.open < maxParts:
+		parts = m.blocks[i].pending
+	case kind == frameRequest && i < 0 && m.open < maxOpenRanges:
 		off, inside := inPiece(p.layout, int64(a.piece), int64(a.begin), int64(a.n))
 		if !inside {
 			return nil, false
 		}
-		if parts = g.parts(a, off+int64(a.begin)); len(parts) == 0 {
+		if parts = g.missingRanges(a, off+int64(a.begin)); len(parts) == 0 {
 			return nil, false
 		}
-		m.blocks = append(m.blocks, &mending{ask: a, parts: parts, left: slices.Clone(parts)})
+		m.blocks = append(m.blocks, &deltaBlock{blockRequest: a, ranges: parts, pending: slices.Clone(parts)})
 		m.open += len(parts)
 		m.active.Store(true)
 	default:
 		return nil, false
 	}
 	for _, part := range parts {
-		b = append(b, message(kind, part)...)
+		b = append(b, encodeRequest(kind, part)...)
 	}
 	return b, true
 }
 
-// message is a request, or what takes one back or rejects it.
-func message(kind byte, a ask) []byte {
+// encodeRequest is a request, or what takes one back or rejects it.
+func encodeRequest(kind byte, a blockRequest) []byte {
 	b := binary.BigEndian.AppendUint32([]byte{0, 0, 0, 13, kind}, a.piece)
 	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(b, a.begin), a.n)
 }
 
-// awaits is how long the part is that was asked for there, 0 if none was.
-func (m *mender) awaits(r request) int64 {
+// expectedLen is how long the part is that was asked for there, 0 if none was.
+func (m *deltaReader) expectedLen(r requestKey) int64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, o := range m.blocks {
-		for _, part := range o.left {
-			if part.request == r {
+		for _, part := range o.pending {
+			if part.requestKey == r {
 				return int64(part.n)
 			}
 		}
@@ -135,17 +137,17 @@ func (m *mender) awaits(r request) int64 {
 	return 0
 }
 
-// awaits is how long the answer to a request is to be, 0 if none was made. The flow knows those
+// expectedLen is how long the answer to a request is to be, 0 if none was made. The flow knows those
 // of the library alone.
-func (w *wire) awaits(r request) int64 {
-	if n := w.mended.awaits(r); n > 0 {
+func (w *wireConn) expectedLen(r requestKey) int64 {
+	if n := w.delta.expectedLen(r); n > 0 {
 		return n
 	}
-	return w.flow.awaits(r)
+	return w.flow.expectedLen(r)
 }
 
 // Read implements io.Reader.
-func (m *mender) Read(b []byte) (int, error) {
+func (m *deltaReader) Read(b []byte) (int, error) {
 	for {
 		if len(m.out) > 0 {
 			n := copy(b, m.out)
@@ -163,7 +165,7 @@ func (m *mender) Read(b []byte) (int, error) {
 		}
 		m.err = err
 		m.out = m.buf[:0]
-		m.take(b[:n])
+		m.consume(b[:n])
 		m.buf = m.out
 		if n == 0 && err == nil {
 			return 0, nil
@@ -172,7 +174,7 @@ func (m *mender) Read(b []byte) (int, error) {
 }
 
 // follow keeps track of messages that pass as they are.
-func (m *mender) follow(b []byte) {
+func (m *deltaReader) follow(b []byte) {
 	for len(b) > 0 {
 		if m.skip > 0 {
 			n := min(m.skip, int64(len(b)))
@@ -189,8 +191,8 @@ func (m *mender) follow(b []byte) {
 	}
 }
 
-// take looks at what came, and adds to out what the wire is to read.
-func (m *mender) take(b []byte) {
+// consume looks at what came, and adds to out what the wire is to read.
+func (m *deltaReader) consume(b []byte) {
 	for len(b) > 0 {
 		switch {
 		case m.skip > 0:
@@ -202,9 +204,9 @@ func (m *mender) take(b []byte) {
 			n := copy(m.fill, b)
 			m.fill = m.fill[n:]
 			b = b[n:]
-			m.stir()
+			m.notifyActive()
 			if len(m.fill) == 0 {
-				m.settle()
+				m.finishBlock()
 			}
 		default:
 			m.head = append(m.head, b[0])
@@ -215,7 +217,7 @@ func (m *mender) take(b []byte) {
 }
 
 // begin looks at a message as soon as enough of it is in to tell what it is.
-func (m *mender) begin() {
+func (m *deltaReader) begin() {
 	if len(m.head) < 4 {
 		return
 	}
@@ -228,9 +230,9 @@ func (m *mender) begin() {
 		isPart := kind == framePiece && length > 9 && length <= 9+maxChunk
 		isReject := kind == frameReject && length == 13
 		switch {
-		case isPart && len(m.head) < pieceHeader, isReject && len(m.head) < 4+13:
+		case isPart && len(m.head) < pieceHeaderSize, isReject && len(m.head) < 4+13:
 			return
-		case isPart && m.comes(ask{requestOf(m.head[5:]), uint32(length - 9)}), isReject && m.rejects(askOf(m.head[5:])):
+		case isPart && m.onRange(blockRequest{parseRequestKey(m.head[5:]), uint32(length - 9)}), isReject && m.onReject(parseBlockRequest(m.head[5:])):
 			m.head = m.head[:0]
 			return
 		}
@@ -240,13 +242,13 @@ func (m *mender) begin() {
 	m.head, m.passed = m.head[:0], 0
 }
 
-// answered finds the block of which a part was asked for, which has its answer now.
-func (m *mender) answered(part ask) *mending {
+// matchResponse finds the block of which a part was asked for, which has its answer now.
+func (m *deltaReader) matchResponse(part blockRequest) *deltaBlock {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, o := range m.blocks {
-		if i := slices.Index(o.left, part); i >= 0 {
-			o.left = slices.Delete(o.left, i, i+1)
+		if i := slices.Index(o.pending, part); i >= 0 {
+			o.pending = slices.Delete(o.pending, i, i+1)
 			m.open--
 			return o
 		}
@@ -254,60 +256,60 @@ func (m *mender) answered(part ask) *mending {
 	return nil
 }
 
-// comes says whether an answer is that to a request for a part, which then goes where it belongs.
-func (m *mender) comes(part ask) bool {
-	if m.part = m.answered(part); m.part == nil {
+// onRange says whether an answer is that to a request for a part, which then goes where it belongs.
+func (m *deltaReader) onRange(part blockRequest) bool {
+	if m.part = m.matchResponse(part); m.part == nil {
 		if g, _ := m.w.s.gapsOf(m.w.addr.ih); g != nil {
-			g.came(sender{m.w.addr.peer, part.request}, nil)
+			g.recordSent(blockSender{m.w.addr.peer, part.requestKey}, nil)
 		}
 		return false
 	}
-	m.fill = m.part.place(part)
+	m.fill = m.part.bufferFor(part)
 	return true
 }
 
-func (m *mender) rejects(part ask) bool {
-	if m.part = m.answered(part); m.part == nil {
+func (m *deltaReader) onReject(part blockRequest) bool {
+	if m.part = m.matchResponse(part); m.part == nil {
 		return false
 	}
 	m.part.rejected = true
-	m.settle()
+	m.finishBlock()
 	return true
 }
 
-// stir says now and then that the peer sends.
-func (m *mender) stir() {
-	if now := time.Now(); now.Sub(m.told) > tick {
-		m.told = now
-		m.w.flow.came(0, now)
-		m.w.in.heard()
+// notifyActive says now and then that the peer sends.
+func (m *deltaReader) notifyActive() {
+	if now := time.Now(); now.Sub(m.lastNotified) > watchdogInterval {
+		m.lastNotified = now
+		m.w.flow.onData(0, now)
+		m.w.in.onActivity()
 	}
 }
 
-// settle gives the wire a block whose parts have all been answered, or that it was rejected.
-func (m *mender) settle() {
+// finishBlock gives the wire a block whose parts have all been answered, or that it was rejected.
+func (m *deltaReader) finishBlock() {
 	o := m.part
 	m.part = nil
-	if len(o.left) > 0 {
+	if len(o.pending) > 0 {
 		return
 	}
 	m.mu.Lock()
-	m.blocks = slices.DeleteFunc(m.blocks, func(other *mending) bool { return other == o })
+	m.blocks = slices.DeleteFunc(m.blocks, func(other *deltaBlock) bool { return other == o })
 	m.mu.Unlock()
-	if o.rejected || !m.complete(o) {
-		m.out = append(m.out, message(frameReject, o.ask)...)
+	if o.rejected || !m.assemble(o) {
+		m.out = append(m.out, encodeRequest(frameReject, o.blockRequest)...)
 	}
 }
 
-// complete gives the wire a block of what came and of what is here.
-func (m *mender) complete(o *mending) bool {
+// assemble gives the wire a block of what came and of what is here.
+func (m *deltaReader) assemble(o *deltaBlock) bool {
 	g, p := m.w.s.gapsOf(m.w.addr.ih)
 	if g == nil {
 		return false // the fetch is over
 	}
 	off, _ := p.layout.Extent(int(o.piece))
 	off += int64(o.begin)
-	head := binary.BigEndian.AppendUint32(nil, pieceHeader-4+o.n)
+	head := binary.BigEndian.AppendUint32(nil, pieceHeaderSize-4+o.n)
 	head = binary.BigEndian.AppendUint32(append(head, framePiece), o.piece)
 	head = binary.BigEndian.AppendUint32(head, o.begin)
 	before := len(m.out)
@@ -315,14 +317,14 @@ func (m *mender) complete(o *mending) bool {
 	b := m.out[len(m.out):][:o.n]
 	if _, err := p.f.ReadAt(b, off); err != nil {
 		m.out = m.out[:before]
-		g.isWrong(int(o.piece))
+		g.markCorrupt(int(o.piece))
 		return false
 	}
-	for _, part := range o.parts {
-		copy(b[part.begin-o.begin:], o.place(part))
+	for _, part := range o.ranges {
+		copy(b[part.begin-o.begin:], o.bufferFor(part))
 	}
 	m.out = m.out[:len(m.out)+int(o.n)]
-	m.w.s.wasHere.Add(int64(o.n) - int64(len(o.came)))
-	g.came(sender{m.w.addr.peer, o.request}, o.parts)
+	m.w.s.reusedBytes.Add(int64(o.n) - int64(len(o.data)))
+	g.recordSent(blockSender{m.w.addr.peer, o.requestKey}, o.ranges)
 	return true
 }

@@ -12,13 +12,13 @@ import (
 
 const metadataPiece = 16 << 10 // BEP 9
 
-// infoPatience is how long nothing new may come of an info dict, with peers
+// infoIdleTimeout is how long nothing new may come of an info dict, with peers
 // there, before they are asked one at a time; Config.Stall if that is less.
-const infoPatience = 3 * time.Second
+const infoIdleTimeout = 3 * time.Second
 
-// slowClient is that patience with ordinary clients: transmission gathers its
+// clientInfoIdleTimeout is that patience with ordinary clients: transmission gathers its
 // answers for up to ten seconds before it sends them.
-const slowClient = 12 * time.Second
+const clientInfoIdleTimeout = 12 * time.Second
 
 // A metadata collects the info dict as peers send it, beside the library, which
 // does the asking, to know who sent what: the library blames whoever came last,
@@ -30,13 +30,13 @@ const slowClient = 12 * time.Second
 // or the dict turns out wrong, peers are asked one at a time and any length is
 // good; then it is certain whether the peer lied or the job is wrong.
 type metadata struct {
-	ih    Infohash
-	want  int64           // the length it should have, 0 = not known
-	size  int64           // the length it is taken to have, 0 = nobody spoke yet
-	alone bool            // one peer is asked
-	heard map[string]bool // peers that claimed this length
-	parts map[int]metadataPart
-	moved time.Time // when something was new
+	ih           Infohash
+	want         int64           // the length it should have, 0 = not known
+	size         int64           // the length it is taken to have, 0 = nobody spoke yet
+	isolating    bool            // one peer is asked
+	claimants    map[string]bool // peers that claimed this length
+	parts        map[int]metadataPart
+	lastProgress time.Time // when something was new
 }
 
 type metadataPart struct {
@@ -55,12 +55,12 @@ func newMetadata(job Job, now time.Time) *metadata {
 
 // restart forgets everything, also what length the last peer claimed.
 func (m *metadata) restart(alone bool, now time.Time) {
-	m.alone, m.moved = alone, now
+	m.isolating, m.lastProgress = alone, now
 	m.size = m.want
 	if alone {
 		m.size = 0
 	}
-	m.heard, m.parts = map[string]bool{}, map[int]metadataPart{}
+	m.claimants, m.parts = map[string]bool{}, map[int]metadataPart{}
 }
 
 // claimed says whether the library may ask a peer that claims this length, and
@@ -72,7 +72,7 @@ func (m *metadata) claimed(peer string, size int64) (ok, lie bool) {
 	if m.size == 0 {
 		m.size = size
 	}
-	m.heard[peer] = size == m.size
+	m.claimants[peer] = size == m.size
 	return size == m.size, false
 }
 
@@ -90,13 +90,13 @@ func (m *metadata) add(peer string, payload []byte) (suspects []string) {
 	}
 	length := min(metadataPiece, m.size-int64(msg.Piece)*metadataPiece)
 	if int64(len(payload)) < length || int64(msg.PieceSize()) != length {
-		if m.heard[peer] {
+		if m.claimants[peer] {
 			return []string{peer} // it does not keep to its word
 		}
 		return nil
 	}
 	if _, there := m.parts[msg.Piece]; !there {
-		m.moved = time.Now()
+		m.lastProgress = time.Now()
 		data := append([]byte(nil), payload[int64(len(payload))-length:]...)
 		m.parts[msg.Piece] = metadataPart{peer, data}
 	}

@@ -182,11 +182,11 @@ func TestHangingUpBeforeTheInfoDict(t *testing.T) {
 	var f *fetch
 	await(t, "mallory to say what it has", func() bool {
 		f = bob.fetchOf(bl.ih)
-		return f != nil && f.crowd.takes("mallory") == 123
+		return f != nil && f.peers.maxRequests("mallory") == 123
 	})
-	w := bob.wires.to(peerAddr{bl.ih, "mallory"})
+	w := bob.wires.newest(peerAddr{bl.ih, "mallory"})
 	w.mu.Lock() // the connection takes its time to close
-	f.crowd.expel("mallory")
+	f.peers.expel("mallory")
 	more <- "alice"
 	err := <-done
 	w.mu.Unlock()

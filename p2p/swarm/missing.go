@@ -21,35 +21,35 @@ import (
 // blame.
 
 const (
-	// maxCuts is for how many parts of one block a peer is asked, maxParts how many requests
+	// maxRangesPerBlock is for how many parts of one block a peer is asked, maxOpenRanges how many requests
 	// for parts are open on a connection: nodes let a thousand wait.
-	maxCuts  = 16
-	maxParts = 768
-	// leastGap is how many bytes that are here are worth another request, at least.
-	leastGap = 512
+	maxRangesPerBlock = 16
+	maxOpenRanges     = 768
+	// minGap is how many bytes that are here are worth another request, at least.
+	minGap = 512
 )
 
 // gaps are what a partial download lacks.
 type gaps struct {
 	mu      sync.Mutex
 	missing []Extent
-	whole   map[int]bool     // pieces of which nothing that is here is used any more
-	sent    map[sender][]ask // what peers sent of blocks that were put together
+	refetch map[int]bool                   // pieces of which nothing that is here is used any more
+	sent    map[blockSender][]blockRequest // what peers sent of blocks that were put together
 }
 
-// A sender is who sent a part of a block.
-type sender struct {
+// A blockSender is who sent a part of a block.
+type blockSender struct {
 	peer string
-	request
+	requestKey
 }
 
 // setMissing notes what is not there of a download whose other bytes were copied into it. What
 // lacks something is not hashed before it has all.
-func (p *partial) setMissing(missing []Extent) {
+func (p *partialStorage) setMissing(missing []Extent) {
 	if len(missing) == 0 {
 		return
 	}
-	p.gaps = &gaps{missing: missing, whole: map[int]bool{}, sent: map[sender][]ask{}}
+	p.gaps = &gaps{missing: missing, refetch: map[int]bool{}, sent: map[blockSender][]blockRequest{}}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i := range p.states {
@@ -73,11 +73,11 @@ func (g *gaps) within(off, n int64) (all []Extent) {
 	return all
 }
 
-// parts cuts a request for a block at off down to what is missing of it. None: it is to be asked
+// missingRanges cuts a request for a block at off down to what is missing of it. None: it is to be asked
 // for as it is. Of a block that is here whole one byte is asked for, whose answer has it read.
-func (g *gaps) parts(a ask, off int64) (parts []ask) {
+func (g *gaps) missingRanges(a blockRequest, off int64) (parts []blockRequest) {
 	g.mu.Lock()
-	whole := g.whole[int(a.piece)]
+	whole := g.refetch[int(a.piece)]
 	g.mu.Unlock()
 	if whole {
 		return nil
@@ -86,7 +86,7 @@ func (g *gaps) parts(a ask, off int64) (parts []ask) {
 	if len(all) == 0 {
 		all = []Extent{{off, off + 1}}
 	}
-	for gap := int64(leastGap); ; gap *= 2 {
+	for gap := int64(minGap); ; gap *= 2 {
 		joined := all[:1:1]
 		for _, e := range all[1:] {
 			if last := &joined[len(joined)-1]; e.From-last.To < gap {
@@ -95,7 +95,7 @@ func (g *gaps) parts(a ask, off int64) (parts []ask) {
 				joined = append(joined, e)
 			}
 		}
-		if all = joined; len(all) <= maxCuts {
+		if all = joined; len(all) <= maxRangesPerBlock {
 			break
 		}
 	}
@@ -103,23 +103,23 @@ func (g *gaps) parts(a ask, off int64) (parts []ask) {
 		return nil
 	}
 	for _, e := range all {
-		parts = append(parts, ask{request{a.piece, a.begin + uint32(e.From-off)}, uint32(e.To - e.From)})
+		parts = append(parts, blockRequest{requestKey{a.piece, a.begin + uint32(e.From-off)}, uint32(e.To - e.From)})
 	}
 	return parts
 }
 
-// isWrong notes that a piece was wrong: all of it is to come from peers now.
-func (g *gaps) isWrong(piece int) {
+// markCorrupt notes that a piece was wrong: all of it is to come from peers now.
+func (g *gaps) markCorrupt(piece int) {
 	if g == nil {
 		return
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.whole[piece] = true
+	g.refetch[piece] = true
 }
 
-// came notes which parts of a block a peer sent; none: all of it.
-func (g *gaps) came(from sender, parts []ask) {
+// recordSent notes which parts of a block a peer sent; none: all of it.
+func (g *gaps) recordSent(from blockSender, parts []blockRequest) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if delete(g.sent, from); len(parts) > 0 {
@@ -127,8 +127,8 @@ func (g *gaps) came(from sender, parts []ask) {
 	}
 }
 
-// take tells once which parts of a block a peer sent; none: all of it.
-func (g *gaps) take(from sender) []ask {
+// takeSent tells once which parts of a block a peer sent; none: all of it.
+func (g *gaps) takeSent(from blockSender) []blockRequest {
 	if g == nil {
 		return nil
 	}
@@ -140,7 +140,7 @@ func (g *gaps) take(from sender) []ask {
 }
 
 // gaps are those of a torrent that is fetched; nil where it has none.
-func (s *Swarm) gapsOf(ih Infohash) (*gaps, *partial) {
+func (s *Swarm) gapsOf(ih Infohash) (*gaps, *partialStorage) {
 	f := s.fetchOf(ih)
 	if f == nil {
 		return nil, nil
@@ -153,10 +153,10 @@ func (s *Swarm) gapsOf(ih Infohash) (*gaps, *partial) {
 	return f.partial.gaps, f.partial
 }
 
-// asked lets the herd know what a visitor asks for.
-func asked(v *superseed.Visitor, a ask, now time.Time) {
+// recordVisitorRequest lets the herd know what a visitor asks for.
+func recordVisitorRequest(v *superseed.Visitor, a blockRequest, now time.Time) {
 	v.Asked(int(a.piece), now)
-	if a.n%ordinaryChunk != 0 {
+	if a.n%standardChunk != 0 {
 		v.AskedPart(int(a.piece), int64(a.begin)+int64(a.n), now)
 	}
 }
@@ -166,10 +166,10 @@ func (f *fetch) credit(name string, m *pp.Message) (sent int64) {
 	f.mu.Lock()
 	p := f.partial
 	f.mu.Unlock()
-	all := ask{request{uint32(m.Index), uint32(m.Begin)}, uint32(len(m.Piece))}
-	parts := []ask{all}
+	all := blockRequest{requestKey{uint32(m.Index), uint32(m.Begin)}, uint32(len(m.Piece))}
+	parts := []blockRequest{all}
 	if p != nil {
-		if some := p.gaps.take(sender{name, all.request}); len(some) > 0 {
+		if some := p.gaps.takeSent(blockSender{name, all.requestKey}); len(some) > 0 {
 			parts = some
 		}
 	}
@@ -177,11 +177,11 @@ func (f *fetch) credit(name string, m *pp.Message) (sent int64) {
 		sent += int64(part.n)
 	}
 	if here := int64(all.n) - sent; here > 0 {
-		f.blame.wasHere(int(m.Index), here)
+		f.blame.recordReused(int(m.Index), here)
 	}
-	road := f.road(name)
+	road := f.connOf(name)
 	for _, part := range parts {
-		f.blame.received(share{peer: name, road: road, off: int64(part.begin), n: int64(part.n)}, int(m.Index))
+		f.blame.received(contribution{peer: name, conn: road, off: int64(part.begin), n: int64(part.n)}, int(m.Index))
 	}
 	return sent
 }

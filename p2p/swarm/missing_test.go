@@ -149,14 +149,14 @@ func TestMissingFromLiar(t *testing.T) {
 // What is no answer to a request for a part passes as it came, in whatever portions that was.
 func FuzzMender(f *testing.F) {
 	hello := make([]byte, handshakeSize)
-	part := ask{request{0, 100}, 5}
+	part := blockRequest{requestKey{0, 100}, 5}
 	answer := append([]byte{0, 0, 0, 14, framePiece, 0, 0, 0, 0, 0, 0, 0, 100}, "hello"...)
 	f.Add(append(hello, append([]byte{0, 0, 0, 0, 0, 0, 0, 1, frameUnchoke}, answer...)...), uint8(70), uint8(3))
-	f.Add(append(hello, message(frameReject, part)...), uint8(3), uint8(200))
+	f.Add(append(hello, encodeRequest(frameReject, part)...), uint8(3), uint8(200))
 	f.Add(append(hello, 0xff, 0xff, 0xff, 0xff, framePiece), uint8(71), uint8(1))
 	f.Fuzz(func(t *testing.T, b []byte, from, portion uint8) {
-		read := func(blocks ...*mending) []byte {
-			m := &mender{r: iotest.OneByteReader(bytes.NewReader(b)), w: &wire{s: &Swarm{}, flow: newFlow(&account{}), in: &frameGuard{heard: func() {}}}, skip: int64(handshakeSize)}
+		read := func(blocks ...*deltaBlock) []byte {
+			m := &deltaReader{r: iotest.OneByteReader(bytes.NewReader(b)), w: &wireConn{s: &Swarm{}, flow: newFlow(&peerAccount{}), in: &frameGuard{onActivity: func() {}}}, skip: int64(handshakeSize)}
 			var out []byte
 			for buf := make([]byte, int(portion)+1); ; {
 				n, err := m.Read(buf)
@@ -172,6 +172,6 @@ func FuzzMender(f *testing.F) {
 		if got := read(); !bytes.HasPrefix(b, got) || len(b)-len(got) > 4+13 {
 			t.Errorf("%x is read as %x", b, got)
 		}
-		read(&mending{ask: ask{n: nodeChunk}, parts: []ask{part}, left: []ask{part}})
+		read(&deltaBlock{blockRequest: blockRequest{n: nodeChunk}, ranges: []blockRequest{part}, pending: []blockRequest{part}})
 	})
 }

@@ -8,13 +8,13 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/superseed"
 )
 
-// nearFirst is how many pieces from where a reader is are asked for before others.
+// readAheadPieces is how many pieces from where a reader is are asked for before others.
 // The rest is asked for in an order of each node's own, which is what lets a herd
 // give to one another; a few pieces more or less in the same order cost it little.
-const nearFirst = 4
+const readAheadPieces = 4
 
-// askNear asks first for the pieces that somebody reads next.
-func (f *fetch) askNear() {
+// prioritizeReadAhead asks first for the pieces that somebody reads next.
+func (f *fetch) prioritizeReadAhead() {
 	if f.job.Near == nil {
 		return
 	}
@@ -26,9 +26,9 @@ func (f *fetch) askNear() {
 		return
 	}
 	from := p.missingFrom(int(off / p.layout.PieceLength))
-	f.crowd.reads(from)
-	near := p.nextMissing(from, nearFirst)
-	f.coDownloaders.tell(func(s *superseed.Share, now time.Time) { s.Reads(from, near, now) })
+	f.peers.sendReadPosition(from)
+	near := p.nextMissing(from, readAheadPieces)
+	f.coDownloaders.withShare(func(s *superseed.Share, now time.Time) { s.Reads(from, near, now) })
 	for _, i := range near {
 		f.t.Piece(i).SetPriority(torrent.PiecePriorityHigh)
 	}
@@ -45,7 +45,7 @@ func (s *Swarm) readsInOrder(ih Infohash) bool {
 }
 
 // missingFrom is the first piece from one on that is missing, or that one.
-func (p *partial) missingFrom(from int) int {
+func (p *partialStorage) missingFrom(from int) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i := from; i < len(p.states); i++ {
@@ -58,28 +58,28 @@ func (p *partial) missingFrom(from int) int {
 
 // nextMissing are the first n pieces from one on that are missing, but for those
 // that it gave before.
-func (p *partial) nextMissing(from, n int) []int {
+func (p *partialStorage) nextMissing(from, n int) []int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.near == nil {
-		p.near = make([]bool, len(p.states))
+	if p.readAhead == nil {
+		p.readAhead = make([]bool, len(p.states))
 	}
 	var out []int
 	for i := max(from, 0); i < len(p.states) && n > 0; i++ {
-		if p.states[i] == pieceVerified || p.taken[i] {
+		if p.states[i] == pieceVerified || p.webClaimed[i] {
 			continue
 		}
-		if n--; !p.near[i] {
-			p.near[i] = true
+		if n--; !p.readAhead[i] {
+			p.readAhead[i] = true
 			out = append(out, i)
 		}
 	}
 	return out
 }
 
-// isNear says whether nextMissing gave a piece.
-func (p *partial) isNear(i int) bool {
+// isReadAhead says whether nextMissing gave a piece.
+func (p *partialStorage) isReadAhead(i int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.near != nil && p.near[i]
+	return p.readAhead != nil && p.readAhead[i]
 }

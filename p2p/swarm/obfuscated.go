@@ -15,72 +15,72 @@ import (
 // from providers that somebody speaks BitTorrent, and authenticates nobody). That is dealt with
 // here, below everything else: what a clientConn and the library see is plain.
 
-// A veiled connection is obfuscated on its way.
-type veiled struct {
+// A obfuscatedConn connection is obfuscated on its way.
+type obfuscatedConn struct {
 	net.Conn
 	rw io.ReadWriter
 }
 
-func (v *veiled) Read(b []byte) (int, error)  { return v.rw.Read(b) }
-func (v *veiled) Write(b []byte) (int, error) { return v.rw.Write(b) }
+func (v *obfuscatedConn) Read(b []byte) (int, error)  { return v.rw.Read(b) }
+func (v *obfuscatedConn) Write(b []byte) (int, error) { return v.rw.Write(b) }
 
-// unveil takes an obfuscated handshake, of which r has the beginning, for any of the torrents
+// acceptObfuscated takes an obfuscated handshake, of which r has the beginning, for any of the torrents
 // that are known here.
-func (s *Swarm) unveil(c net.Conn, r io.Reader) (*veiled, error) {
-	ctx, cancel := context.WithTimeout(s.ctx, greetTimeout)
+func (s *Swarm) acceptObfuscated(c net.Conn, r io.Reader) (*obfuscatedConn, error) {
+	ctx, cancel := context.WithTimeout(s.ctx, handshakeTimeout)
 	defer cancel()
 	rw, _, err := mse.ReceiveHandshake(ctx, struct {
 		io.Reader
 		io.Writer
-	}{r, c}, s.knock, mse.DefaultCryptoSelector)
-	return &veiled{c, rw}, err
+	}{r, c}, s.loadObfuscated, mse.DefaultCryptoSelector)
+	return &obfuscatedConn{c, rw}, err
 }
 
-// A door is a connection to an ordinary client that was dialled. If the client hangs up on a
+// A fallbackConn is a connection to an ordinary client that was dialled. If the client hangs up on a
 // plain handshake, or answers something else, it is dialled once more and hears an obfuscated one.
-type door struct {
+type fallbackConn struct {
 	dial func() (net.Conn, error)
 
-	mu      sync.Mutex
-	written *sync.Cond // hello is longer, or closed
-	c       net.Conn
-	hello   []byte // the handshake, nil when something was answered
-	closed  bool
-	readBy  time.Time
-	sentBy  time.Time
+	mu            sync.Mutex
+	written       *sync.Cond // hello is longer, or closed
+	c             net.Conn
+	handshake     []byte // the handshake, nil when something was answered
+	closed        bool
+	readDeadline  time.Time
+	writeDeadline time.Time
 }
 
-func newDoor(c net.Conn, dial func() (net.Conn, error)) *door {
-	d := &door{dial: dial, c: c, hello: make([]byte, 0, handshakeSize)}
+func newFallbackConn(c net.Conn, dial func() (net.Conn, error)) *fallbackConn {
+	d := &fallbackConn{dial: dial, c: c, handshake: make([]byte, 0, handshakeSize)}
 	d.written = sync.NewCond(&d.mu)
 	return d
 }
 
-func (d *door) conn() net.Conn {
+func (d *fallbackConn) conn() net.Conn {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.c
 }
 
 // Write implements net.Conn.
-func (d *door) Write(b []byte) (int, error) {
+func (d *fallbackConn) Write(b []byte) (int, error) {
 	d.mu.Lock()
-	if d.hello == nil || d.closed || len(d.hello) == handshakeSize {
+	if d.handshake == nil || d.closed || len(d.handshake) == handshakeSize {
 		c := d.c
 		d.mu.Unlock()
 		return c.Write(b)
 	}
 	defer d.mu.Unlock()
-	d.hello = append(d.hello, b[:min(len(b), handshakeSize-len(d.hello))]...)
+	d.handshake = append(d.handshake, b[:min(len(b), handshakeSize-len(d.handshake))]...)
 	d.written.Broadcast()
 	_, _ = d.c.Write(b) // who reads finds out that nobody listens
 	return len(b), nil
 }
 
 // Read implements net.Conn.
-func (d *door) Read(b []byte) (int, error) {
+func (d *fallbackConn) Read(b []byte) (int, error) {
 	d.mu.Lock()
-	c, knocks := d.c, d.hello != nil
+	c, knocks := d.c, d.handshake != nil
 	d.mu.Unlock()
 	n, err := c.Read(b)
 	if !knocks || n == 0 && isTimeout(err) {
@@ -89,11 +89,11 @@ func (d *door) Read(b []byte) (int, error) {
 	like := min(n, len(protocolHeader))
 	if n > 0 && string(b[:like]) == protocolHeader[:like] {
 		d.mu.Lock()
-		d.hello = nil
+		d.handshake = nil
 		d.mu.Unlock()
 		return n, err
 	}
-	if d.knockAgain() != nil {
+	if d.redialObfuscated() != nil {
 		return n, err
 	}
 	return d.conn().Read(b)
@@ -104,51 +104,51 @@ func isTimeout(err error) bool {
 	return errors.As(err, &e) && e.Timeout()
 }
 
-// knockAgain makes the connection an obfuscated one.
-func (d *door) knockAgain() error {
+// redialObfuscated makes the connection an obfuscated one.
+func (d *fallbackConn) redialObfuscated() error {
 	d.mu.Lock()
-	for len(d.hello) < handshakeSize && !d.closed {
+	for len(d.handshake) < handshakeSize && !d.closed {
 		d.written.Wait()
 	}
-	hello := d.hello
-	d.hello = nil
+	hello := d.handshake
+	d.handshake = nil
 	d.mu.Unlock()
 	if len(hello) < handshakeSize || string(hello[:len(protocolHeader)]) != protocolHeader {
 		return net.ErrClosed
 	}
 	c, err := d.dial()
 	if err == nil {
-		err = d.exchange(c)
+		err = d.swapConn(c)
 	}
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), greetTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), handshakeTimeout)
 	defer cancel()
 	ih := hello[len(protocolHeader)+8:][:len(Infohash{})]
 	rw, _, err := mse.InitiateHandshakeContext(ctx, c, ih, hello, mse.AllSupportedCrypto)
 	if err != nil {
 		return err
 	}
-	return d.exchange(&veiled{c, rw})
+	return d.swapConn(&obfuscatedConn{c, rw})
 }
 
-// exchange puts another connection in the place of the one that there is.
-func (d *door) exchange(c net.Conn) error {
+// swapConn puts another connection in the place of the one that there is.
+func (d *fallbackConn) swapConn(c net.Conn) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.closed {
 		return errors.Join(net.ErrClosed, c.Close())
 	}
-	if _, same := c.(*veiled); !same {
+	if _, same := c.(*obfuscatedConn); !same {
 		_ = d.c.Close()
 	}
 	d.c = c
-	return errors.Join(c.SetReadDeadline(d.readBy), c.SetWriteDeadline(d.sentBy))
+	return errors.Join(c.SetReadDeadline(d.readDeadline), c.SetWriteDeadline(d.writeDeadline))
 }
 
 // Close implements net.Conn.
-func (d *door) Close() error {
+func (d *fallbackConn) Close() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.closed = true
@@ -157,28 +157,28 @@ func (d *door) Close() error {
 }
 
 // LocalAddr implements net.Conn.
-func (d *door) LocalAddr() net.Addr { return d.conn().LocalAddr() }
+func (d *fallbackConn) LocalAddr() net.Addr { return d.conn().LocalAddr() }
 
 // RemoteAddr implements net.Conn.
-func (d *door) RemoteAddr() net.Addr { return d.conn().RemoteAddr() }
+func (d *fallbackConn) RemoteAddr() net.Addr { return d.conn().RemoteAddr() }
 
 // SetDeadline implements net.Conn.
-func (d *door) SetDeadline(t time.Time) error {
+func (d *fallbackConn) SetDeadline(t time.Time) error {
 	return errors.Join(d.SetReadDeadline(t), d.SetWriteDeadline(t))
 }
 
 // SetReadDeadline implements net.Conn.
-func (d *door) SetReadDeadline(t time.Time) error {
+func (d *fallbackConn) SetReadDeadline(t time.Time) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.readBy = t
+	d.readDeadline = t
 	return d.c.SetReadDeadline(t)
 }
 
 // SetWriteDeadline implements net.Conn.
-func (d *door) SetWriteDeadline(t time.Time) error {
+func (d *fallbackConn) SetWriteDeadline(t time.Time) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.sentBy = t
+	d.writeDeadline = t
 	return d.c.SetWriteDeadline(t)
 }

@@ -16,9 +16,9 @@ import (
 //
 // What it believes is a field of its own that it lets nobody set.
 
-// mostHeld is how many bytes more than a peer may owe the library asks it for: it finds out
+// maxThrottledBytes is how many bytes more than a peer may owe the library asks it for: it finds out
 // less often what to ask for then, but each time that one may go, all that wait are looked at.
-const mostHeld = 4 << 20
+const maxThrottledBytes = 4 << 20
 
 // peakRequests is where in a connection that field is.
 type peakRequests struct {
@@ -59,16 +59,16 @@ func (s *Swarm) pace(pc *torrent.PeerConn) {
 			return
 		}
 	}
-	w := s.wires.to(addr)
+	w := s.wires.newest(addr)
 	f := s.fetchOf(addr.ih)
 	if w == nil || f == nil {
 		return
 	}
 	piece := f.blame.pieceLength()
-	s.letAsk(pc, int(min(max(w.flow.window(), 2*piece), w.flow.ahead(piece)+mostHeld)/f.chunk))
+	s.setMaxRequests(pc, int(min(max(w.flow.window(), 2*piece), w.flow.requestLimit(piece)+maxThrottledBytes)/f.chunk))
 }
 
-func (s *Swarm) letAsk(pc *torrent.PeerConn, requests int) {
+func (s *Swarm) setMaxRequests(pc *torrent.PeerConn, requests int) {
 	pc.PeerMaxRequests = requests
 	if s.peak.known {
 		*s.peak.of(pc) = requests
@@ -84,13 +84,13 @@ func (s *Swarm) paceClient(pc *torrent.PeerConn) {
 	}
 	f := s.fetchOf(Infohash(t.InfoHash()))
 	name := peerName(pc.RemoteAddr)
-	in := s.clientConns.to(name)
+	in := s.clientConns.newest(name)
 	if f == nil || in == nil {
 		return
 	}
-	takes := f.crowd.takes(name)
-	if allowed := int(in.flow.ahead(f.blame.pieceLength()) / f.chunk); allowed < takes {
-		s.letAsk(pc, allowed)
+	takes := f.peers.maxRequests(name)
+	if allowed := int(in.flow.requestLimit(f.blame.pieceLength()) / f.chunk); allowed < takes {
+		s.setMaxRequests(pc, allowed)
 		return
 	}
 	pc.PeerMaxRequests = takes

@@ -250,9 +250,9 @@ func TestWrongPackedBlocks(t *testing.T) {
 
 // unpacked reads a stream that may have packed messages, of which every one was asked for
 // but those of piece 9.
-func unpacked(p *packer, r io.Reader) (got []byte, wrong int, err error) {
-	u := &unpacker{r: r, packer: p, skip: uint64(handshakeSize), came: func() {}, saved: func(int64) {}, wrong: func() { wrong++ }}
-	u.awaits = func(r request) int64 {
+func unpacked(p *compressor, r io.Reader) (got []byte, wrong int, err error) {
+	u := &decompressor{r: r, codec: p, skip: uint64(handshakeSize), onData: func() {}, onSaved: func(int64) {}, onCorrupt: func() { wrong++ }}
+	u.expectedLen = func(r requestKey) int64 {
 		if r.piece == 9 {
 			return 0
 		}
@@ -264,22 +264,22 @@ func unpacked(p *packer, r io.Reader) (got []byte, wrong int, err error) {
 
 func TestUnpacker(t *testing.T) {
 	t.Parallel()
-	p, err := newPacker()
+	p, err := newCompressor()
 	if err != nil {
 		t.Fatal(err)
 	}
 	ih := InfohashOf([]byte("x"))
 	text := textBytes(35, maxChunk)
 	pack := func(piece, n uint32) []byte {
-		a := ask{request{piece, n}, n}
-		b, ok := p.Pack(packedHead(nil, packedID, a), text[:n], &press.Link{})
+		a := blockRequest{requestKey{piece, n}, n}
+		b, ok := p.Pack(compressedHead(nil, extCompressedID, a), text[:n], &press.Link{})
 		if !ok {
 			t.Error("too many wait")
 		}
 		binary.BigEndian.PutUint32(b, uint32(len(b)-4))
 		return b
 	}
-	plain := func(n uint32) []byte { return append(pieceHead(ask{request{1, n}, n}), text[:n]...) }
+	plain := func(n uint32) []byte { return append(pieceHead(blockRequest{requestKey{1, n}, n}), text[:n]...) }
 	others := slices.Concat(frame(1), make([]byte, 8), frame(4, 0, 0, 0, 1), frame(frameExtended, 0, 'd', 'e'), frame(frameExtended), plain(20_000))
 	stream := slices.Concat(hello(ih), others, pack(1, maxChunk), pack(1, 17_000), others, pack(9, 30_000), frame(2), pack(1, 100_000), others)
 	want := slices.Concat(hello(ih), others, plain(maxChunk), plain(17_000), others, frame(2), plain(100_000), others)
@@ -294,21 +294,21 @@ func TestUnpacker(t *testing.T) {
 			t.Errorf("%s: %d bytes instead of %d, %d wrong, %v", how, len(got), len(want), wrong, err)
 		}
 	}
-	if _, wrong, err := unpacked(p, bytes.NewReader(append(hello(ih), frame(frameExtended, append([]byte{packedID}, packedPayload(1, 20_000, 20_000, endlessFrame())...)...)...))); wrong != 1 || !errors.Is(err, errGarbage) {
+	if _, wrong, err := unpacked(p, bytes.NewReader(append(hello(ih), frame(frameExtended, append([]byte{extCompressedID}, packedPayload(1, 20_000, 20_000, endlessFrame())...)...)...))); wrong != 1 || !errors.Is(err, errProtocol) {
 		t.Errorf("an endless frame: %d wrong, %v", wrong, err)
 	}
 }
 
 // However a stream is cut up, it unpacks to the same.
 func FuzzUnpack(f *testing.F) {
-	p, err := newPacker()
+	p, err := newCompressor()
 	if err != nil {
 		f.Fatal(err)
 	}
 	ih := InfohashOf([]byte("x"))
-	f.Add(slices.Concat(hello(ih), frame(1), frame(frameExtended, append([]byte{packedID}, packedPayload(1, 500, 500, zipped(textBytes(1, 500)))...)...), frame(2)), uint16(3))
-	f.Add(slices.Concat(hello(ih), frame(frameExtended, append([]byte{packedID}, packedPayload(9, 5, 5, []byte("hello"))...)...), frame(2)), uint16(100))
-	f.Add(slices.Concat(hello(ih), []byte{255, 255, 255, 255, frameExtended, packedID}), uint16(1))
+	f.Add(slices.Concat(hello(ih), frame(1), frame(frameExtended, append([]byte{extCompressedID}, packedPayload(1, 500, 500, zipped(textBytes(1, 500)))...)...), frame(2)), uint16(3))
+	f.Add(slices.Concat(hello(ih), frame(frameExtended, append([]byte{extCompressedID}, packedPayload(9, 5, 5, []byte("hello"))...)...), frame(2)), uint16(100))
+	f.Add(slices.Concat(hello(ih), []byte{255, 255, 255, 255, frameExtended, extCompressedID}), uint16(1))
 	f.Fuzz(func(t *testing.T, stream []byte, cut uint16) {
 		got, wrong, err := unpacked(p, bytes.NewReader(stream))
 		at := min(int(cut), len(stream))
@@ -328,7 +328,7 @@ func TestDensity(t *testing.T) {
 	if !lib.load(noise.ih) {
 		t.Fatal("not loaded")
 	}
-	d, from := lib.densityOf(noise.ih), lib.lenderOf(noise.ih)
+	d, from := lib.compressibilityOf(noise.ih), lib.blockSourceOf(noise.ih)
 	tries := 0
 	for range 1000 {
 		if d.mayShrink(from) {
@@ -351,11 +351,11 @@ func TestDensity(t *testing.T) {
 
 // BenchmarkPack is what compressing a block costs who sends it, BenchmarkUnpack who gets it.
 func BenchmarkPack(b *testing.B) {
-	p, err := newPacker()
+	p, err := newCompressor()
 	if err != nil {
 		b.Fatal(err)
 	}
-	block, buf := textBytes(37, maxChunk), make([]byte, packBuffer)
+	block, buf := textBytes(37, maxChunk), make([]byte, compressBufferSize)
 	b.SetBytes(maxChunk)
 	for b.Loop() {
 		p.Pack(buf[:0], block, &press.Link{})
@@ -363,14 +363,14 @@ func BenchmarkPack(b *testing.B) {
 }
 
 func BenchmarkUnpack(b *testing.B) {
-	p, err := newPacker()
+	p, err := newCompressor()
 	if err != nil {
 		b.Fatal(err)
 	}
-	frame, buf := zipped(textBytes(37, maxChunk)), make([]byte, packBuffer)
+	frame, buf := zipped(textBytes(37, maxChunk)), make([]byte, compressBufferSize)
 	b.SetBytes(maxChunk)
 	for b.Loop() {
-		if _, ok := p.unpack(buf, maxChunk, frame); !ok {
+		if _, ok := p.decompress(buf, maxChunk, frame); !ok {
 			b.Fatal("wrong")
 		}
 	}
@@ -378,9 +378,9 @@ func BenchmarkUnpack(b *testing.B) {
 
 // BenchmarkPass is what looking for packed messages costs a block that is none.
 func BenchmarkPass(b *testing.B) {
-	block := make([]byte, pieceHeader+maxChunk)
-	copy(block, pieceHead(ask{request{}, maxChunk}))
-	u := &unpacker{r: &again{b: block}}
+	block := make([]byte, pieceHeaderSize+maxChunk)
+	copy(block, pieceHead(blockRequest{requestKey{}, maxChunk}))
+	u := &decompressor{r: &again{b: block}}
 	buf := make([]byte, 128<<10)
 	b.SetBytes(int64(len(block)))
 	for b.Loop() {

@@ -6,13 +6,13 @@ import (
 	"github.com/dockchains/dockchain/p2p/press"
 )
 
-// A packer compresses blocks, and gives them back.
-type packer struct {
+// A compressor compresses blocks, and gives them back.
+type compressor struct {
 	*press.Press
 	dec *zstd.Decoder
 }
 
-func newPacker() (*packer, error) {
+func newCompressor() (*compressor, error) {
 	encode, err := press.Zstd(maxChunk)
 	if err != nil {
 		return nil, err
@@ -21,12 +21,12 @@ func newPacker() (*packer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &packer{press.New(encode), dec}, nil
+	return &compressor{press.New(encode), dec}, nil
 }
 
-// unpack gives the block that a frame has, in b. False: it has more or less than n bytes, or
+// decompress gives the block that a frame has, in b. False: it has more or less than n bytes, or
 // is no frame.
-func (p *packer) unpack(b []byte, n int, frame []byte) ([]byte, bool) {
+func (p *compressor) decompress(b []byte, n int, frame []byte) ([]byte, bool) {
 	b, err := p.dec.DecodeAll(frame, b[:0:n])
 	return b, err == nil && len(b) == n
 }

@@ -24,39 +24,39 @@ const (
 	pieceVerified                   // hashed right, in this run
 )
 
-// A partial is the storage of a torrent being fetched: one flat file that holds
+// A partialStorage is the storage of a torrent being fetched: one flat file that holds
 // its pieces in order. It is the only one that decides which pieces are right,
 // knows who sent them, and how far the file is right from the start.
-type partial struct {
+type partialStorage struct {
 	f      *os.File
-	behind *writeBehind // of f
+	writer *writeBehind // of f
 	layout *metainfo.Layout
 	blame  *blame
 	gaps   *gaps // nil: every piece is here, or to be asked for whole
-	// verified hears of each piece that turned out right, and how many bytes are.
-	verified func(piece int, done int64)
-	// written hears of each piece of which something arrived.
-	written func(piece int)
+	// onVerified hears of each piece that turned out right, and how many bytes are.
+	onVerified func(piece int, done int64)
+	// onWritten hears of each piece of which something arrived.
+	onWritten func(piece int)
 
-	mu       sync.Mutex
-	states   []pieceState
-	left     int                   // pieces not verified
-	bytes    int64                 // verified
-	resumed  int64                 // of these, found on disk
-	prefix   int                   // pieces verified from the start without a gap
-	near     []bool                // pieces asked for before others; nil until there are some
-	taken    map[int]bool          // pieces that a web seed is asked for
-	arrived  map[int]*arrival      // pieces that came whole, until the library has their verdict
-	kept     map[int]*[]byte       // of pieceBuffers, have pieces that came whole and are to be written
-	settling map[int]chan struct{} // pieces whose hash somebody waits for, closed when it is known
-	advanced chan struct{}         // closed when prefix grows, then replaced
-	complete chan struct{}         // closed when left is 0
-	digest   digest.Digest         // of a layer, once its last piece was hashed
+	mu          sync.Mutex
+	states      []pieceState
+	left        int                   // pieces not verified
+	bytes       int64                 // verified
+	resumed     int64                 // of these, found on disk
+	prefix      int                   // pieces verified from the start without a gap
+	readAhead   []bool                // pieces asked for before others; nil until there are some
+	webClaimed  map[int]bool          // pieces that a web seed is asked for
+	hashJobs    map[int]*hashJob      // pieces that came whole, until the library has their verdict
+	buffers     map[int]*[]byte       // of pieceBuffers, have pieces that came whole and are to be written
+	hashWaiters map[int]chan struct{} // pieces whose hash somebody waits for, closed when it is known
+	advanced    chan struct{}         // closed when prefix grows, then replaced
+	complete    chan struct{}         // closed when left is 0
+	digest      digest.Digest         // of a layer, once its last piece was hashed
 }
 
 // openPartial opens or creates the file, makes it as long as the torrent, and
 // notes which pieces have bytes in it. failed hears when it cannot be written.
-func openPartial(path string, l *metainfo.Layout, failed func(error)) (_ *partial, err error) {
+func openPartial(path string, l *metainfo.Layout, failed func(error)) (_ *partialStorage, err error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("opening partial download: %w", err)
@@ -78,12 +78,12 @@ func openPartial(path string, l *metainfo.Layout, failed func(error)) (_ *partia
 			return nil, fmt.Errorf("sizing partial download: %w", err)
 		}
 	}
-	p := &partial{
+	p := &partialStorage{
 		f: f, layout: l,
 		states:   make([]pieceState, l.NumPieces()),
 		left:     l.NumPieces(),
-		arrived:  map[int]*arrival{},
-		kept:     map[int]*[]byte{},
+		hashJobs: map[int]*hashJob{},
+		buffers:  map[int]*[]byte{},
 		advanced: make(chan struct{}),
 		complete: make(chan struct{}),
 	}
@@ -95,12 +95,12 @@ func openPartial(path string, l *metainfo.Layout, failed func(error)) (_ *partia
 	if err != nil {
 		return nil, fmt.Errorf("looking for data in partial download: %w", err)
 	}
-	p.behind = newWriteBehind(f, failed)
+	p.writer = newWriteBehind(f, failed)
 	return p, nil
 }
 
-// believe takes pieces for verified that are in the file. The last one is hashed all the same: that gives the digest.
-func (p *partial) believe(verified []Extent) {
+// assumeVerified takes pieces for verified that are in the file. The last one is hashed all the same: that gives the digest.
+func (p *partialStorage) assumeVerified(verified []Extent) {
 	length := p.layout.PieceLength
 	for _, e := range verified {
 		for i := (max(e.From, 0) + length - 1) / length; (i+1)*length <= e.To && i < int64(len(p.states)-1); i++ {
@@ -115,26 +115,26 @@ func (p *partial) believe(verified []Extent) {
 }
 
 // OpenTorrent implements storage.ClientImpl for the one torrent it is given to.
-func (p *partial) OpenTorrent(context.Context, *anacrolix.Info, anacrolix.Hash) (storage.TorrentImpl, error) {
+func (p *partialStorage) OpenTorrent(context.Context, *anacrolix.Info, anacrolix.Hash) (storage.TorrentImpl, error) {
 	pieces := make([]partialPiece, p.layout.NumPieces())
 	for i := range pieces {
 		pieces[i] = partialPiece{p, i}
 	}
 	return storage.TorrentImpl{
 		Piece: func(mp anacrolix.Piece) storage.PieceImpl { return &pieces[mp.Index()] },
-		Close: p.behind.Close,
+		Close: p.writer.Close,
 	}, nil
 }
 
 // progress gives the bytes verified, and how many of them were found on disk.
-func (p *partial) progress() (done, resumed int64) {
+func (p *partialStorage) progress() (done, resumed int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.bytes, p.resumed
 }
 
 // missing are the pieces that did not verify yet.
-func (p *partial) missing() []int {
+func (p *partialStorage) missing() []int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var out []int
@@ -147,7 +147,7 @@ func (p *partial) missing() []int {
 }
 
 // verifiedExtents are the runs of pieces that verified.
-func (p *partial) verifiedExtents() (out []Extent) {
+func (p *partialStorage) verifiedExtents() (out []Extent) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i, s := range p.states {
@@ -166,11 +166,11 @@ func (p *partial) verifiedExtents() (out []Extent) {
 
 // firstMissing is the first piece that is neither right nor about to be hashed nor
 // taken.
-func (p *partial) firstMissing() (int, bool) {
+func (p *partialStorage) firstMissing() (int, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i, s := range p.states {
-		if s == pieceMissing && !p.taken[i] {
+		if s == pieceMissing && !p.webClaimed[i] {
 			return i, true
 		}
 	}
@@ -179,7 +179,7 @@ func (p *partial) firstMissing() (int, bool) {
 
 // waitPrefix blocks until more than off bytes are verified from the start of the
 // file, and says how many are.
-func (p *partial) waitPrefix(ctx context.Context, off int64) (int64, error) {
+func (p *partialStorage) waitPrefix(ctx context.Context, off int64) (int64, error) {
 	for {
 		p.mu.Lock()
 		have := min(int64(p.prefix)*p.layout.PieceLength, p.layout.Size)
@@ -196,15 +196,15 @@ func (p *partial) waitPrefix(ctx context.Context, off int64) (int64, error) {
 	}
 }
 
-func (p *partial) markVerified(piece int) {
+func (p *partialStorage) markVerified(piece int) {
 	_, n := p.layout.Extent(piece)
-	received := p.blame.good(piece, func(off int64, b []byte) error {
+	received := p.blame.piecePassed(piece, func(off int64, b []byte) error {
 		_, err := p.f.ReadAt(b, off)
 		return err
 	})
 
 	p.mu.Lock()
-	p.settled(piece)
+	p.notifyHashed(piece)
 	if p.states[piece] == pieceVerified {
 		p.mu.Unlock()
 		return
@@ -226,16 +226,16 @@ func (p *partial) markVerified(piece int) {
 	}
 	done := p.bytes
 	p.mu.Unlock()
-	if p.verified != nil {
-		p.verified(piece, done)
+	if p.onVerified != nil {
+		p.onVerified(piece, done)
 	}
 }
 
 // markWrong takes a piece back that did not hash right. A verified one stays:
 // what reached the disk was right, and if the disk fails the whole digest tells.
-func (p *partial) markWrong(piece int) {
+func (p *partialStorage) markWrong(piece int) {
 	p.mu.Lock()
-	p.settled(piece)
+	p.notifyHashed(piece)
 	was := p.states[piece]
 	if was != pieceVerified {
 		p.states[piece] = pieceMissing
@@ -245,72 +245,72 @@ func (p *partial) markWrong(piece int) {
 		p.blame.forget(piece) // it could not be read: nobody's fault
 		return
 	}
-	p.gaps.isWrong(piece)
-	p.blame.bad(piece, func(off int64, b []byte) error {
+	p.gaps.markCorrupt(piece)
+	p.blame.pieceFailed(piece, func(off int64, b []byte) error {
 		_, err := p.f.ReadAt(b, off)
 		return err
 	})
 }
 
-// settle says when the hash of a piece is known next.
-func (p *partial) settle(piece int) <-chan struct{} {
+// hashDone says when the hash of a piece is known next.
+func (p *partialStorage) hashDone(piece int) <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.settling == nil {
-		p.settling = map[int]chan struct{}{}
+	if p.hashWaiters == nil {
+		p.hashWaiters = map[int]chan struct{}{}
 	}
-	if p.settling[piece] == nil {
-		p.settling[piece] = make(chan struct{})
+	if p.hashWaiters[piece] == nil {
+		p.hashWaiters[piece] = make(chan struct{})
 	}
-	return p.settling[piece]
+	return p.hashWaiters[piece]
 }
 
-// settled tells those who wait. The caller holds mu.
-func (p *partial) settled(piece int) {
-	if c := p.settling[piece]; c != nil {
-		delete(p.settling, piece)
+// notifyHashed tells those who wait. The caller holds mu.
+func (p *partialStorage) notifyHashed(piece int) {
+	if c := p.hashWaiters[piece]; c != nil {
+		delete(p.hashWaiters, piece)
 		close(c)
 	}
 }
 
-// arrival is a piece that came whole, and whose verdict nobody was told yet; else nil.
-func (p *partial) arrival(piece int) *arrival {
+// hashJob is a piece that came whole, and whose verdict nobody was told yet; else nil.
+func (p *partialStorage) hashJob(piece int) *hashJob {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.arrived[piece]
+	return p.hashJobs[piece]
 }
 
-func (p *partial) forget(a *arrival) {
+func (p *partialStorage) forget(a *hashJob) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.arrived[a.Piece] == a {
-		delete(p.arrived, a.Piece)
+	if p.hashJobs[a.Piece] == a {
+		delete(p.hashJobs, a.Piece)
 	}
 }
 
 // isUrgent says whether nothing verified yet, or nothing else is to come.
-func (p *partial) isUrgent() bool {
+func (p *partialStorage) isUrgent() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.bytes == 0 || p.left == len(p.arrived)
+	return p.bytes == 0 || p.left == len(p.hashJobs)
 }
 
 // setDigest notes what the whole is, if all other pieces are right.
-func (p *partial) setDigest(d digest.Digest) {
+func (p *partialStorage) setDigest(d digest.Digest) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.digest = d
 }
 
 // wholeDigest is what setDigest noted.
-func (p *partial) wholeDigest() digest.Digest {
+func (p *partialStorage) wholeDigest() digest.Digest {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.digest
 }
 
 // setWrong notes that a piece was read back whole and hashed wrong.
-func (p *partial) setWrong(piece int) {
+func (p *partialStorage) setWrong(piece int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.states[piece] != pieceVerified {
@@ -318,8 +318,8 @@ func (p *partial) setWrong(piece int) {
 	}
 }
 
-// lend implements lender.
-func (p *partial) lend(piece, begin, n int64) (io.ReaderAt, int64, error) {
+// blockReader implements lender.
+func (p *partialStorage) blockReader(piece, begin, n int64) (io.ReaderAt, int64, error) {
 	off, ok := inPiece(p.layout, piece, begin, n)
 	if !ok || !p.isVerified(int(piece)) {
 		return nil, 0, errNotServed
@@ -327,11 +327,11 @@ func (p *partial) lend(piece, begin, n int64) (io.ReaderAt, int64, error) {
 	return p.f, off + begin, nil
 }
 
-// lose implements lender. What verified stays: if the disk fails the whole digest tells.
-func (p *partial) lose(int) {}
+// markLost implements lender. What verified stays: if the disk fails the whole digest tells.
+func (p *partialStorage) markLost(int) {}
 
 type partialPiece struct {
-	p *partial
+	p *partialStorage
 	i int
 }
 
@@ -349,22 +349,22 @@ func (p *partialPiece) WriteAt(b []byte, off int64) (n int, err error) {
 	if _, all := p.p.layout.Extent(p.i); off == 0 && int64(len(b)) == all && all <= maxChunk {
 		n, err = p.writeWhole(b)
 	} else {
-		n, err = p.p.behind.WriteAt(b, p.offset()+off)
+		n, err = p.p.writer.WriteAt(b, p.offset()+off)
 	}
-	if p.p.written != nil && err == nil {
-		p.p.written(p.i)
+	if p.p.onWritten != nil && err == nil {
+		p.p.onWritten(p.i)
 	}
 	return n, err
 }
 
 // writeWhole has a piece hashed without reading it again.
 func (p *partialPiece) writeWhole(b []byte) (int, error) {
-	a := &arrival{Whole: metainfo.Whole{Layout: p.p.layout, Piece: p.i}, urgent: p.p.isUrgent, judged: make(chan struct{})}
-	a.buf, a.Data = p.p.own(p.i, b)
+	a := &hashJob{Whole: metainfo.Whole{Layout: p.p.layout, Piece: p.i}, urgent: p.p.isUrgent, hashed: make(chan struct{})}
+	a.buf, a.Data = p.p.takeBuffer(p.i, b)
 	p.p.mu.Lock()
-	p.p.arrived[p.i] = a
+	p.p.hashJobs[p.i] = a
 	p.p.mu.Unlock()
-	if err := p.p.behind.writePiece(a, p.offset()); err != nil {
+	if err := p.p.writer.writePiece(a, p.offset()); err != nil {
 		p.p.forget(a)
 		return 0, err
 	}
@@ -388,11 +388,11 @@ func (p *partialPiece) SelfHash() (anacrolix.Hash, error) {
 }
 
 func (p *partialPiece) verify() (digest.Digest, error) {
-	if a := p.p.arrival(p.i); a != nil {
+	if a := p.p.hashJob(p.i); a != nil {
 		defer p.p.forget(a)
-		return a.verdict(p.p.behind.ended)
+		return a.wait(p.p.writer.ended)
 	}
-	if err := p.p.behind.sync(); err != nil {
+	if err := p.p.writer.sync(); err != nil {
 		return "", err
 	}
 	off, n := p.p.layout.Extent(p.i)

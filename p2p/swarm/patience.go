@@ -2,43 +2,43 @@ package swarm
 
 import "time"
 
-// gains notes n bytes that arrived, of pieces that may take long: a slow link gets on, and
+// recordProgress notes n bytes that arrived, of pieces that may take long: a slow link gets on, and
 // who sends next to nothing does not.
-func (f *fetch) gains(n int64, now time.Time) {
+func (f *fetch) recordProgress(n int64, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.gained += n
-	least := float64(f.job.LeastRate) * now.Sub(f.movedOn()).Seconds()
-	if f.job.LeastRate > 0 && f.gained > 0 && float64(f.gained) >= least {
-		f.moved, f.gained = now, 0
+	f.progressBytes += n
+	least := float64(f.job.LeastRate) * now.Sub(f.progressTime()).Seconds()
+	if f.job.LeastRate > 0 && f.progressBytes > 0 && float64(f.progressBytes) >= least {
+		f.lastProgress, f.progressBytes = now, 0
 	}
 }
 
-// movedOn is when the fetch got on last, or began. The caller holds mu.
-func (f *fetch) movedOn() time.Time {
-	if f.moved.After(f.advance) {
-		return f.moved
+// progressTime is when the fetch got on last, or began. The caller holds mu.
+func (f *fetch) progressTime() time.Time {
+	if f.lastProgress.After(f.lastVerified) {
+		return f.lastProgress
 	}
-	return f.advance
+	return f.lastVerified
 }
 
-func (f *fetch) checkPatience() {
+func (f *fetch) checkIdleTimeout() {
 	f.mu.Lock()
-	quiet := time.Since(f.movedOn())
+	quiet := time.Since(f.progressTime())
 	f.mu.Unlock()
 	if f.job.Patience <= 0 || quiet < f.job.Patience {
 		return
 	}
-	if f.crowd.size() == 0 {
+	if f.peers.size() == 0 {
 		f.fail(ErrNoPeers)
 		return
 	}
 	f.fail(ErrStalled)
 }
 
-// fresh is how many bytes came from peers since it was asked last, also of messages that
+// takeNewBytes is how many bytes came from peers since it was asked last, also of messages that
 // have not ended.
-func (c *crowd) fresh() (n int64) {
+func (c *peerSet) takeNewBytes() (n int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, ct := range c.byName {
@@ -46,7 +46,7 @@ func (c *crowd) fresh() (n int64) {
 			continue
 		}
 		for _, came := range c.f.flows(ct.name) {
-			n += came.fresh()
+			n += came.takeNewBytes()
 		}
 	}
 	return n

@@ -13,27 +13,27 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/superseed"
 )
 
-// poke has the patrol make its round now.
-func (f *fetch) poke() {
+// wakeWatchdog has the patrol make its round now.
+func (f *fetch) wakeWatchdog() {
 	select {
 	case f.wake <- struct{}{}:
 	default:
 	}
 }
 
-// patrol keeps a fetch going: it dials, redials, takes in further peers, cuts
+// watchdog keeps a fetch going: it dials, redials, takes in further peers, cuts
 // off silent ones, reports progress, and gives up when patience ends.
-func (f *fetch) patrol(ctx context.Context) {
-	ticker := time.NewTicker(tick)
+func (f *fetch) watchdog(ctx context.Context) {
+	ticker := time.NewTicker(watchdogInterval)
 	defer ticker.Stop()
 	more := f.job.MorePeers
-	meter := newMeter(f.began)
+	meter := newRateMeter(f.began)
 	moved := f.began // when something arrived last, by the tick
 	told := false    // that the first piece is here
 	for {
-		paused := f.standStill()
+		paused := f.resetTimeouts()
 		if !paused {
-			f.crowd.round(time.Now())
+			f.peers.tick(time.Now())
 		}
 		select {
 		case <-ctx.Done():
@@ -43,14 +43,14 @@ func (f *fetch) patrol(ctx context.Context) {
 				more = nil
 				continue
 			}
-			f.crowd.addPeer(id)
+			f.peers.addPeer(id)
 			continue
 		case <-f.wake:
 			if !told && f.hasBegun() {
 				told = true
 				f.reportRate(meter.rate)
 			}
-			f.askNear()
+			f.prioritizeReadAhead()
 			continue
 		case now := <-ticker.C:
 			f.mu.Lock()
@@ -59,31 +59,31 @@ func (f *fetch) patrol(ctx context.Context) {
 			}
 			meter.update(now, f.arrived)
 			f.mu.Unlock()
-			f.gains(f.crowd.fresh()+f.fromWeb.Swap(0), now)
-			f.coDownloaders.tell((*superseed.Share).Tick)
-			f.crowd.sweep(now)
+			f.recordProgress(f.peers.takeNewBytes()+f.fromWeb.Swap(0), now)
+			f.coDownloaders.withShare((*superseed.Share).Tick)
+			f.peers.sweep(now)
 			f.wantOne()
 			// What new peers were asked for is left to them for a while: else who sends a wrong
 			// piece would have sent a part of several.
-			f.nudge(now, moved != now && (f.refused.Swap(false) || now.Sub(moved) > stealGrace || !f.s.trusted.hasNew()))
+			f.reassignRequests(now, moved != now && (f.refused.Swap(false) || now.Sub(moved) > stealGrace || !f.s.trusted.hasProbation()))
 			f.checkInfo(now)
-			f.askNear()
+			f.prioritizeReadAhead()
 		}
 		f.reportRate(meter.rate)
-		f.checkPatience()
-		f.checkHope(more == nil && !paused)
+		f.checkIdleTimeout()
+		f.failIfAllBanned(more == nil && !paused)
 	}
 }
 
-// nudge has peers that have nothing to do take over what others were asked for
+// reassignRequests has peers that have nothing to do take over what others were asked for
 // and do not send. The library looks for such work only when something happens,
 // and not before stealGrace; so that something happens, one piece is called off and
 // asked for again.
-func (f *fetch) nudge(now time.Time, nothing bool) {
+func (f *fetch) reassignRequests(now time.Time, nothing bool) {
 	f.mu.Lock()
 	p := f.partial
 	f.mu.Unlock()
-	if p == nil || f.crowd.size() < 2 || !nothing && !f.crowd.waits(now) {
+	if p == nil || f.peers.size() < 2 || !nothing && !f.peers.hasIdlePeer(now) {
 		return
 	}
 	i, ok := p.firstMissing()
@@ -91,7 +91,7 @@ func (f *fetch) nudge(now time.Time, nothing bool) {
 		return
 	}
 	again := torrent.PiecePriorityNormal
-	if p.isNear(i) {
+	if p.isReadAhead(i) {
 		again = torrent.PiecePriorityHigh
 	}
 	f.t.Piece(i).SetPriority(torrent.PiecePriorityNone)
@@ -112,14 +112,14 @@ func (f *fetch) announce(ctx context.Context) {
 	defer g.Wait()
 	for _, u := range f.job.Trackers {
 		if !slices.Contains(f.s.cfg.Trackers, u) || !f.job.Public {
-			g.Go(func() { f.askTracker(ctx, u, true) })
+			g.Go(func() { f.pollTracker(ctx, u, true) })
 		}
 	}
 	if !f.job.Public {
 		return
 	}
 	for _, u := range f.s.cfg.Trackers {
-		g.Go(func() { f.askTracker(ctx, u, false) })
+		g.Go(func() { f.pollTracker(ctx, u, false) })
 	}
 	if f.s.dht != nil {
 		g.Go(func() { f.s.dht.search(ctx, f) })
@@ -129,10 +129,10 @@ func (f *fetch) announce(ctx context.Context) {
 	}
 }
 
-// checkHope ends a fetch that has only banned peers left and no way to hear of
+// failIfAllBanned ends a fetch that has only banned peers left and no way to hear of
 // others.
-func (f *fetch) checkHope(noMore bool) {
-	if noMore && !f.job.Public && len(f.job.Trackers) == 0 && f.webs.Load() == 0 && f.crowd.hopeless() {
+func (f *fetch) failIfAllBanned(noMore bool) {
+	if noMore && !f.job.Public && len(f.job.Trackers) == 0 && f.activeWebSeeds.Load() == 0 && f.peers.allBanned() {
 		f.fail(ErrNoPeers)
 	}
 }
@@ -143,9 +143,9 @@ func (f *fetch) reportRate(rate float64) {
 	}
 	f.mu.Lock()
 	p := f.partial
-	pr := Progress{Total: f.job.Size, Rate: rate, Moved: f.moved}
+	pr := Progress{Total: f.job.Size, Rate: rate, Moved: f.lastProgress}
 	f.mu.Unlock()
-	pr.Peers = f.crowd.size()
+	pr.Peers = f.peers.size()
 	if p != nil {
 		pr.Done, _ = p.progress()
 		pr.Total = p.layout.Size
@@ -164,27 +164,27 @@ func (f *fetch) report() {
 // connected, disconnected, received, extendedHandshake and extensionMessage are
 // called by the client under its lock.
 func (f *fetch) connected(pc *torrent.PeerConn) {
-	if f.bans(peerName(pc.RemoteAddr)) {
-		f.s.hangUp([]*torrent.PeerConn{pc})
+	if f.isBanned(peerName(pc.RemoteAddr)) {
+		f.s.closeConns([]*torrent.PeerConn{pc})
 		return
 	}
 	f.mu.Lock()
-	if f.meta != nil && f.meta.alone {
+	if f.meta != nil && f.meta.isolating {
 		f.meta.restart(true, time.Now()) // the next one's turn
 	}
 	f.mu.Unlock()
-	f.crowd.joined(pc)
+	f.peers.onConnect(pc)
 	if _, ours := parsePeerAddr(pc.RemoteAddr.String()); !ours {
-		go f.offeredAll()
+		go f.onHaveAll()
 	}
 }
 
-func (f *fetch) bans(peer string) bool { return f.s.banned(f.job.Infohash, peer) }
+func (f *fetch) isBanned(peer string) bool { return f.s.banned(f.job.Infohash, peer) }
 
 func (f *fetch) disconnected(pc *torrent.PeerConn) {
-	f.coDownloaders.leaves(pc)
-	f.crowd.left(pc)
-	f.poke()
+	f.coDownloaders.remove(pc)
+	f.peers.onDisconnect(pc)
+	f.wakeWatchdog()
 }
 
 func (f *fetch) received(p *torrent.Peer, m *pp.Message) {
@@ -192,23 +192,23 @@ func (f *fetch) received(p *torrent.Peer, m *pp.Message) {
 	n := int64(len(m.Piece))
 	sent := f.credit(name, m)
 	for _, came := range f.flows(name) {
-		came.taken(uint32(m.Index), n)
+		came.onAccepted(uint32(m.Index), n)
 	}
-	f.crowd.useful(name)
+	f.peers.markUseful(name)
 	f.mu.Lock()
 	f.arrived += sent
 	into := f.partial
 	f.mu.Unlock()
 	if into != nil {
-		into.keep(m)
+		into.swapBuffer(m)
 	}
 }
 
 func (f *fetch) extendedHandshake(pc *torrent.PeerConn, d *pp.ExtendedHandshakeMessage) {
 	name := peerName(pc.RemoteAddr)
-	f.crowd.spoke(name, d.MetadataSize != 0, d.Reqq)
-	if d.M[shares] != 0 {
-		f.coDownloaders.joins(pc)
+	f.peers.onExtHandshake(name, d.MetadataSize != 0, d.Reqq)
+	if d.M[extShares] != 0 {
+		f.coDownloaders.add(pc)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -230,8 +230,8 @@ func (f *fetch) extensionMessage(pc *torrent.PeerConn, id pp.ExtensionNumber, pa
 		return
 	}
 	name, _, err := pc.LocalLtepProtocolMap.LookupId(id)
-	if err == nil && name == introductions && f.crowd.mayIntroduce(peerName(pc.RemoteAddr)) {
-		go f.meet(peerName(pc.RemoteAddr), bytes.Clone(payload))
+	if err == nil && name == extPEX && f.peers.allowPEX(peerName(pc.RemoteAddr)) {
+		go f.handlePEX(peerName(pc.RemoteAddr), bytes.Clone(payload))
 	}
 	if err != nil || name != pp.ExtensionNameMetadata {
 		return
@@ -241,51 +241,51 @@ func (f *fetch) extensionMessage(pc *torrent.PeerConn, id pp.ExtensionNumber, pa
 	if f.meta == nil {
 		return
 	}
-	peer, before := peerName(pc.RemoteAddr), f.meta.moved
+	peer, before := peerName(pc.RemoteAddr), f.meta.lastProgress
 	suspects := f.meta.add(peer, payload)
-	if f.meta.moved != before {
-		f.crowd.heard(peer)
+	if f.meta.lastProgress != before {
+		f.peers.markActive(peer)
 	}
 	switch len(suspects) {
 	case 0:
 	case 1:
 		f.badInfo(suspects[0])
-		f.askAgain(f.meta.alone)
+		f.retryInfo(f.meta.isolating)
 	default:
-		f.askAgain(true)
+		f.retryInfo(true)
 	}
 }
 
 // badInfo bans a peer that served a wrong info dict. The client's lock is held.
 func (f *fetch) badInfo(peer string) {
-	if road := f.road(peer); road != nil && road.Doubt() {
+	if road := f.connOf(peer); road != nil && road.Doubt() {
 		return
 	}
 	f.s.log.Info("peer sent a wrong info dict", "peer", peer, "infohash", f.job.Infohash)
 	f.blame.banQuietly(peer)
 	go f.s.cfg.Observe(peer, Event{Kind: BadInfo, Infohash: f.job.Infohash})
-	f.crowd.expel(peer)
+	f.peers.expel(peer)
 }
 
-// askAgain has peers asked for the info dict anew, which the library does only
+// retryInfo has peers asked for the info dict anew, which the library does only
 // on a new connection. The caller holds mu.
-func (f *fetch) askAgain(alone bool) {
+func (f *fetch) retryInfo(alone bool) {
 	f.meta.restart(alone, time.Now())
-	f.crowd.examine(alone)
-	f.crowd.hangUpAll()
+	f.peers.isolate(alone)
+	f.peers.disconnectAll()
 }
 
 // checkInfo has peers asked one at a time when nothing comes of the info dict.
 func (f *fetch) checkInfo(now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	patience := infoPatience
-	if f.job.ordinary() {
-		patience = slowClient
+	patience := infoIdleTimeout
+	if f.job.allowsClients() {
+		patience = clientInfoIdleTimeout
 	}
 	patience = min(patience, f.s.cfg.Stall)
-	if f.meta != nil && !f.meta.alone && now.Sub(f.meta.moved) > patience && f.crowd.size() > 0 {
-		f.askAgain(true)
+	if f.meta != nil && !f.meta.isolating && now.Sub(f.meta.lastProgress) > patience && f.peers.size() > 0 {
+		f.retryInfo(true)
 	}
 }
 
@@ -296,27 +296,27 @@ func (f *fetch) hasInfo() bool {
 	return f.partial != nil
 }
 
-// promised says whether a peer claims to have what is missing.
-func (f *fetch) promised(pc *torrent.PeerConn) bool {
+// peerHasMissing says whether a peer claims to have what is missing.
+func (f *fetch) peerHasMissing(pc *torrent.PeerConn) bool {
 	f.mu.Lock()
 	p := f.partial
 	f.mu.Unlock()
 	if p == nil {
-		return f.crowd.owesInfo(peerName(pc.RemoteAddr))
+		return f.peers.owesInfo(peerName(pc.RemoteAddr))
 	}
 	return slices.ContainsFunc(p.missing(), pc.PeerPieces().ContainsInt)
 }
 
-// A meter measures how fast bytes arrive of late.
-type meter struct {
+// A rateMeter measures how fast bytes arrive of late.
+type rateMeter struct {
 	rate  float64 // bytes a second
 	at    time.Time
 	bytes int64
 }
 
-func newMeter(at time.Time) *meter { return &meter{at: at} }
+func newRateMeter(at time.Time) *rateMeter { return &rateMeter{at: at} }
 
-func (m *meter) update(now time.Time, bytes int64) {
+func (m *rateMeter) update(now time.Time, bytes int64) {
 	elapsed := now.Sub(m.at).Seconds()
 	if elapsed <= 0 {
 		return

@@ -8,8 +8,8 @@ import (
 // ErrPaused: the swarm is paused, and connects to nobody.
 var ErrPaused = errors.New("the swarm is paused")
 
-// errFull: as many connections as the budget has are open.
-var errFull = errors.New("all connections of the budget are in use")
+// errTooManyConns: as many connections as the budget has are open.
+var errTooManyConns = errors.New("all connections of the budget are in use")
 
 // SetPaused stops all traffic, or lets it go on: connections are closed, nobody is
 // let in or dialled, and fetches stand still until it ends; they do not fail for
@@ -25,9 +25,9 @@ func (s *Swarm) SetPaused(paused bool) {
 	defer s.fetchMu.RUnlock()
 	for _, f := range s.fetches {
 		if !paused {
-			f.crowd.forgive()
+			f.peers.resetBackoff()
 		}
-		f.poke()
+		f.wakeWatchdog()
 	}
 }
 
@@ -40,30 +40,30 @@ func (s *Swarm) mayConnect() error {
 	case s.paused.Load():
 		return ErrPaused
 	case s.limiter.conns() >= s.cfg.Conns:
-		return errFull
+		return errTooManyConns
 	}
 	return nil
 }
 
-// forgive lets everybody be dialled again at once.
-func (c *crowd) forgive() {
+// resetBackoff lets everybody be dialled again at once.
+func (c *peerSet) resetBackoff() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, ct := range c.contacts {
-		ct.next, ct.wait = time.Time{}, redialFirst
+	for _, ct := range c.peers {
+		ct.nextDial, ct.backoff = time.Time{}, minRedialDelay
 	}
 }
 
-// standStill keeps a fetch from losing patience while the swarm is paused.
-func (f *fetch) standStill() bool {
+// resetTimeouts keeps a fetch from losing patience while the swarm is paused.
+func (f *fetch) resetTimeouts() bool {
 	if !f.s.paused.Load() {
 		return false
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.advance = time.Now()
+	f.lastVerified = time.Now()
 	if f.meta != nil {
-		f.meta.moved = f.advance
+		f.meta.lastProgress = f.lastVerified
 	}
 	return true
 }

@@ -238,7 +238,7 @@ func TestBudgetOfConnections(t *testing.T) {
 		}
 		alice.meter(endless{}, true)
 	}
-	if err := alice.mayConnect(); !errors.Is(err, errFull) {
+	if err := alice.mayConnect(); !errors.Is(err, errTooManyConns) {
 		t.Errorf("a seventh: %v", err)
 	}
 }

@@ -11,27 +11,27 @@ import (
 // torrents. So who sends garbage gets rid of one piece of it.
 
 const (
-	// bannedFor is how long a peer of ours that sent wrong bytes has no streams.
-	bannedFor = time.Hour
-	// probationPatience is how long a new peer that owes nothing waits for others to send the
+	// banTTL is how long a peer of ours that sent wrong bytes has no streams.
+	banTTL = time.Hour
+	// probationTimeout is how long a new peer that owes nothing waits for others to send the
 	// rest of a piece before it is asked for another one.
-	probationPatience = time.Second
+	probationTimeout = time.Second
 	// maxStandings bounds the peers that are remembered, of each kind.
 	maxTrusted = 10_000
 )
 
-// An asker is a connection on which a peer is asked for pieces.
-type asker interface {
-	whom() string
+// An requester is a connection on which a peer is asked for pieces.
+type requester interface {
+	peerKey() string
 	// pieceLength is that of the torrent, 0 if it is not fetched.
 	pieceLength() int64
 	// isClosed says that leaves is or will be called.
 	isClosed() bool
 	// resume asks for what waits.
 	resume()
-	// inVain says that the peer has owed nothing since then, and that others have to send the
+	// isStalled says that the peer has owed nothing since then, and that others have to send the
 	// rest of a piece.
-	inVain(piece uint32, since time.Time) bool
+	isStalled(piece uint32, since time.Time) bool
 }
 
 // banned says whether a peer has no connections for a torrent.
@@ -42,7 +42,7 @@ func (s *Swarm) banned(ih Infohash, peer string) bool {
 
 // trust notes that a peer sent something right.
 func (s *Swarm) trust(peer string) {
-	if s.trusted.proves(peer) {
+	if s.trusted.markProven(peer) {
 		for _, w := range s.wiresTo(peer) {
 			w.Trust()
 		}
@@ -50,8 +50,8 @@ func (s *Swarm) trust(peer string) {
 }
 
 // wiresTo are the streams to a peer of ours.
-func (s *Swarm) wiresTo(peer string) []*wire {
-	return s.wires.where(func(a peerAddr) bool { return a.peer == peer })
+func (s *Swarm) wiresTo(peer string) []*wireConn {
+	return s.wires.filter(func(a peerAddr) bool { return a.peer == peer })
 }
 
 // ban cuts a peer of ours off for all torrents.
@@ -64,29 +64,29 @@ func (s *Swarm) ban(peer string) {
 
 // peerTrust is what came of asking peers.
 type peerTrust struct {
-	hashing *hashing
+	hasher *batchHasher
 
 	mu         sync.Mutex
-	proven     map[string]bool      // sent something right
-	accounts   map[string]*account  // of each peer
-	banned     map[string]time.Time // until then
+	proven     map[string]bool         // sent something right
+	accounts   map[string]*peerAccount // of each peer
+	banned     map[string]time.Time    // until then
 	probations map[string]*probation
 }
 
 // A probation is the one piece that a new peer is asked for.
 type probation struct {
-	on      asker // where it was asked, nil while it is to be asked
+	conn    requester // where it was asked, nil while it is to be asked
 	piece   uint32
-	begun   bool    // it sent some of it
-	waiting []asker // have requests for other pieces
+	begun   bool        // it sent some of it
+	waiting []requester // have requests for other pieces
 }
 
-func newPeerTrust(h *hashing) *peerTrust {
-	return &peerTrust{hashing: h, proven: map[string]bool{}, accounts: map[string]*account{}, banned: map[string]time.Time{}, probations: map[string]*probation{}}
+func newPeerTrust(h *batchHasher) *peerTrust {
+	return &peerTrust{hasher: h, proven: map[string]bool{}, accounts: map[string]*peerAccount{}, banned: map[string]time.Time{}, probations: map[string]*probation{}}
 }
 
-// makeRoom forgets some entry of a map that is full.
-func makeRoom[V any](m map[string]V) {
+// evictOldest forgets some entry of a map that is full.
+func evictOne[V any](m map[string]V) {
 	if len(m) < maxTrusted {
 		return
 	}
@@ -96,12 +96,12 @@ func makeRoom[V any](m map[string]V) {
 	}
 }
 
-// admits says whether a peer may be asked for a piece now. If not, the asker is resumed
+// allow says whether a peer may be asked for a piece now. If not, the asker is resumed
 // when that may have changed.
-func (s *peerTrust) admits(a asker, piece uint32) bool {
+func (s *peerTrust) allow(a requester, piece uint32) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	peer := a.whom()
+	peer := a.peerKey()
 	if s.proven[peer] {
 		return true
 	}
@@ -113,10 +113,10 @@ func (s *peerTrust) admits(a asker, piece uint32) bool {
 		t = &probation{}
 		s.probations[peer] = t
 	}
-	if t.on == nil {
-		t.on, t.piece, t.begun = a, piece, false
+	if t.conn == nil {
+		t.conn, t.piece, t.begun = a, piece, false
 	}
-	if t.on == a && t.piece == piece {
+	if t.conn == a && t.piece == piece {
 		return true
 	}
 	if !slices.Contains(t.waiting, a) {
@@ -125,9 +125,9 @@ func (s *peerTrust) admits(a asker, piece uint32) bool {
 	return false
 }
 
-// again has the peer asked for another piece.
-func (t *probation) again() {
-	t.on = nil
+// restart has the peer asked for another piece.
+func (t *probation) restart() {
+	t.conn = nil
 	t.resume()
 }
 
@@ -139,14 +139,14 @@ func (t *probation) resume() {
 	t.waiting = nil
 }
 
-// proves notes that a peer sent something right, and says whether that is new.
-func (s *peerTrust) proves(peer string) bool {
+// markProven notes that a peer sent something right, and says whether that is new.
+func (s *peerTrust) markProven(peer string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.proven[peer] {
 		return false
 	}
-	makeRoom(s.proven)
+	evictOne(s.proven)
 	s.proven[peer] = true
 	if t := s.probations[peer]; t != nil {
 		delete(s.probations, peer)
@@ -161,13 +161,13 @@ func (s *peerTrust) isProven(peer string) bool {
 	return s.proven[peer]
 }
 
-// doubt has a peer prove itself once more.
-func (s *peerTrust) doubt(peer string) {
+// resetProven has a peer prove itself once more.
+func (s *peerTrust) resetProven(peer string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.proven, peer)
 	if a := s.accounts[peer]; a != nil {
-		a.forfeits()
+		a.resetCredit()
 	}
 }
 
@@ -179,8 +179,8 @@ func (s *peerTrust) ban(peer string, now time.Time) {
 		return // an address, which others may have next
 	}
 	delete(s.proven, peer)
-	makeRoom(s.banned)
-	s.banned[peer] = now.Add(bannedFor)
+	evictOne(s.banned)
+	s.banned[peer] = now.Add(banTTL)
 }
 
 func (s *peerTrust) isBanned(peer string, now time.Time) bool {
@@ -194,48 +194,48 @@ func (s *peerTrust) isBanned(peer string, now time.Time) bool {
 	return banned
 }
 
-// hasNew says whether some peer is asked for its first piece.
-func (s *peerTrust) hasNew() bool {
+// hasProbation says whether some peer is asked for its first piece.
+func (s *peerTrust) hasProbation() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.probations) > 0
 }
 
-// sends notes that a peer begins to send some of a piece.
-func (s *peerTrust) sends(a asker, piece uint32) {
+// onData notes that a peer begins to send some of a piece.
+func (s *peerTrust) onData(a requester, piece uint32) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if t := s.probations[a.whom()]; t != nil && t.on == a && t.piece == piece {
+	if t := s.probations[a.peerKey()]; t != nil && t.conn == a && t.piece == piece {
 		t.begun = true
 	}
 }
 
 // refuses notes that a peer does not send some of a piece.
-func (s *Swarm) refuses(a asker, ih Infohash, piece uint32) {
+func (s *Swarm) refuses(a requester, ih Infohash, piece uint32) {
 	if f := s.fetchOf(ih); f != nil {
 		f.refused.Store(true)
 	}
-	s.trusted.refuses(a, piece)
+	s.trusted.onReject(a, piece)
 }
 
-// refuses notes that a peer does not send some of a piece. If it sent none of it, it is asked
+// onReject notes that a peer does not send some of a piece. If it sent none of it, it is asked
 // for another one; else others send the rest first, which tells what it is worth.
-func (s *peerTrust) refuses(a asker, piece uint32) {
+func (s *peerTrust) onReject(a requester, piece uint32) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if t := s.probations[a.whom()]; t != nil && t.on == a && t.piece == piece && !t.begun {
-		t.again()
+	if t := s.probations[a.peerKey()]; t != nil && t.conn == a && t.piece == piece && !t.begun {
+		t.restart()
 	}
 }
 
-// unclear notes that the piece a peer was asked for is wrong, and that others sent some of it.
+// onSuspect notes that the piece a peer was asked for is wrong, and that others sent some of it.
 // Who has sent something right sends it again, which tells who lied. If nobody has, the peer is
 // asked for another piece now: what waits may be all that the library asks it for until then.
-func (s *peerTrust) unclear(peer string, piece int) {
+func (s *peerTrust) onSuspect(peer string, piece int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if t := s.probations[peer]; t != nil && t.on != nil && int(t.piece) == piece && len(s.proven) == 0 {
-		t.again()
+	if t := s.probations[peer]; t != nil && t.conn != nil && int(t.piece) == piece && len(s.proven) == 0 {
+		t.restart()
 	}
 }
 
@@ -244,41 +244,41 @@ func (s *peerTrust) unclear(peer string, piece int) {
 func (s *peerTrust) retry(peer string, since time.Time) {
 	s.mu.Lock()
 	t := s.probations[peer]
-	if t == nil || t.on == nil {
+	if t == nil || t.conn == nil {
 		s.mu.Unlock()
 		return
 	}
-	on, piece := t.on, t.piece
+	on, piece := t.conn, t.piece
 	s.mu.Unlock()
-	if !on.inVain(piece, since) {
+	if !on.isStalled(piece, since) {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if t.on == on && t.piece == piece {
-		t.again()
+	if t.conn == on && t.piece == piece {
+		t.restart()
 	}
 }
 
-// leaves forgets a connection that is closed.
-func (s *peerTrust) leaves(a asker) {
+// removeConn forgets a connection that is closed.
+func (s *peerTrust) removeConn(a requester) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	t := s.probations[a.whom()]
+	t := s.probations[a.peerKey()]
 	if t == nil {
 		return
 	}
-	t.waiting = slices.DeleteFunc(t.waiting, func(other asker) bool { return other == a })
-	if t.on == a {
-		t.again()
+	t.waiting = slices.DeleteFunc(t.waiting, func(other requester) bool { return other == a })
+	if t.conn == a {
+		t.restart()
 	}
-	if t.on == nil && len(t.waiting) == 0 {
-		delete(s.probations, a.whom())
+	if t.conn == nil && len(t.waiting) == 0 {
+		delete(s.probations, a.peerKey())
 	}
 }
 
 // account is that of a peer.
-func (s *peerTrust) account(peer string) *account {
+func (s *peerTrust) account(peer string) *peerAccount {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	a := s.accounts[peer]
@@ -293,7 +293,7 @@ func (s *peerTrust) account(peer string) *account {
 			}
 		}
 	}
-	a = &account{hashing: s.hashing}
+	a = &peerAccount{hasher: s.hasher}
 	s.accounts[peer] = a
 	return a
 }

@@ -163,15 +163,15 @@ func TestRequestsWaitForProof(t *testing.T) {
 	copy(hello, protocolHeader)
 	interested := message(2)
 
-	for name, then := range map[string]func(s *Swarm, w *wire){
-		"it sent something right": func(s *Swarm, w *wire) {
-			w.heard(framePiece, request(5, 0)[5:])
-			w.heard(framePiece, request(5, 16<<10)[5:])
-			w.flow.taken(5, 32<<10)
+	for name, then := range map[string]func(s *Swarm, w *wireConn){
+		"it sent something right": func(s *Swarm, w *wireConn) {
+			w.onMessage(framePiece, request(5, 0)[5:])
+			w.onMessage(framePiece, request(5, 16<<10)[5:])
+			w.flow.onAccepted(5, 32<<10)
 			s.trust("bob")
 		},
-		"its piece is wrong, which may be the fault of others": func(s *Swarm, _ *wire) { s.trusted.unclear("bob", 5) },
-		"it refuses": func(_ *Swarm, w *wire) { w.heard(frameReject, request(5, 0)[5:]) },
+		"its piece is wrong, which may be the fault of others": func(s *Swarm, _ *wireConn) { s.trusted.onSuspect("bob", 5) },
+		"it refuses": func(_ *Swarm, w *wireConn) { w.onMessage(frameReject, request(5, 0)[5:]) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -181,7 +181,7 @@ func TestRequestsWaitForProof(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer far.Close()
-			w := alice.newWire(near, peerAddr{newBlob(t, 1, 100).ih, "bob"})
+			w := alice.newWireConn(near, peerAddr{newBlob(t, 1, 100).ih, "bob"})
 			defer w.Close()
 			hears := func(want []byte) {
 				t.Helper()
@@ -199,7 +199,7 @@ func TestRequestsWaitForProof(t *testing.T) {
 			hears(slices.Concat(hello, request(5, 0), request(5, 16<<10), interested))
 			then(alice.Swarm, w)
 			hears(slices.Concat(request(6, 0), cancel))
-			w.heard(frameReject, request(6, 0)[5:])
+			w.onMessage(frameReject, request(6, 0)[5:])
 			hears(request(7, 0))
 		})
 	}
@@ -209,22 +209,22 @@ func TestRequestsWaitForProof(t *testing.T) {
 func TestClosedConnectionsAskForNothing(t *testing.T) {
 	t.Parallel()
 	alice := newTown(t).node("alice")
-	connect := func(seed uint64) *wire {
+	connect := func(seed uint64) *wireConn {
 		near, far, err := tcpPair(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { far.Close() })
-		w := alice.newWire(near, peerAddr{newBlob(t, seed, 100).ih, "bob"})
+		w := alice.newWireConn(near, peerAddr{newBlob(t, seed, 100).ih, "bob"})
 		t.Cleanup(func() { w.Close() })
 		return w
 	}
 	late, next := connect(1), connect(2)
 	late.Close()
-	if alice.trusted.admits(late, 5) {
+	if alice.trusted.allow(late, 5) {
 		t.Error("a closed connection may ask")
 	}
-	if !alice.trusted.admits(next, 6) {
+	if !alice.trusted.allow(next, 6) {
 		t.Error("the peer is not asked on its other connection")
 	}
 }
@@ -269,7 +269,7 @@ func (a *askedFor) add(blob string, off int64, n int) bool {
 	if a.blocks[piece] == nil {
 		a.blocks[piece] = map[int64]bool{}
 	}
-	for end := off + int64(n); off < end; off += ordinaryChunk {
+	for end := off + int64(n); off < end; off += standardChunk {
 		a.blocks[piece][off] = true
 	}
 	return true
@@ -280,7 +280,7 @@ func (a *askedFor) pieces() (whole, parts int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, blocks := range a.blocks {
-		if len(blocks) == int(PieceLength(0)/ordinaryChunk) {
+		if len(blocks) == int(PieceLength(0)/standardChunk) {
 			whole++
 		} else {
 			parts++

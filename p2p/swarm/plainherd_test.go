@@ -150,7 +150,7 @@ func TestAllOf(t *testing.T) {
 		"": 0, "00000000": 0, "11111111": 8, "11110000": 4, "1111111110000000": 9,
 		"1111111100000000": 0, "01111111": 0, "11101111": 0,
 	} {
-		if got := allOf(bits(s)); got != want {
+		if got := fullBitfieldLen(bits(s)); got != want {
 			t.Errorf("%q: %d, want %d", s, got, want)
 		}
 	}

@@ -10,12 +10,12 @@ import (
 // over n bytes; false: they are wanted.
 type Passer interface{ Pass(n int64) bool }
 
-// readBack is how much of a download is read at once to be passed on, in bytes.
-const readBack = 256 << 10
+// streamBufferSize is how much of a download is read at once to be passed on, in bytes.
+const streamBufferSize = 256 << 10
 
-// passOn follows the verified start of a download and writes it to w as it grows.
-func passOn(ctx context.Context, p *partial, w io.Writer) error {
-	buf := make([]byte, readBack)
+// streamVerified follows the verified start of a download and writes it to w as it grows.
+func streamVerified(ctx context.Context, p *partialStorage, w io.Writer) error {
+	buf := make([]byte, streamBufferSize)
 	for off := int64(0); off < p.layout.Size; {
 		have, err := p.waitPrefix(ctx, off)
 		if err != nil {
@@ -31,7 +31,7 @@ func passOn(ctx context.Context, p *partial, w io.Writer) error {
 	return nil
 }
 
-func copyRange(ctx context.Context, w io.Writer, p *partial, buf []byte, from, to int64) error {
+func copyRange(ctx context.Context, w io.Writer, p *partialStorage, buf []byte, from, to int64) error {
 	for from < to {
 		if err := ctx.Err(); err != nil {
 			return context.Cause(ctx)

@@ -21,8 +21,8 @@ import (
 // addresses, where clouds keep their secrets. Addresses of BitTorrent clients
 // (x.pe) are dialled wherever they are: what is said there is a handshake.
 
-// errNear says that a link leads where links may not.
-var errNear = errors.New("links must not lead to addresses of this machine or of a private network")
+// errAddrNotAllowed says that a link leads where links may not.
+var errAddrNotAllowed = errors.New("links must not lead to addresses of this machine or of a private network")
 
 // mayReach says whether what a link names may be at an address.
 func (c Config) mayReach(a netip.Addr) error {
@@ -32,7 +32,7 @@ func (c Config) mayReach(a netip.Addr) error {
 	case c.LocalLinks && d > reach.Link && !a.Unmap().IsUnspecified():
 		return nil
 	}
-	return fmt.Errorf("%w: %s", errNear, a.Unmap())
+	return fmt.Errorf("%w: %s", errAddrNotAllowed, a.Unmap())
 }
 
 func (c Config) mayReachText(addr string) error {
@@ -45,7 +45,7 @@ func (c Config) mayReachText(addr string) error {
 
 // linkDial dials for links: the address is looked at after the name was resolved.
 func (c Config) linkDial(ctx context.Context, network, addr string) (net.Conn, error) {
-	d := net.Dialer{Timeout: greetTimeout, ControlContext: func(_ context.Context, _, address string, _ syscall.RawConn) error {
+	d := net.Dialer{Timeout: handshakeTimeout, ControlContext: func(_ context.Context, _, address string, _ syscall.RawConn) error {
 		return c.mayReachText(address)
 	}}
 	return d.DialContext(ctx, network, addr)
@@ -57,15 +57,15 @@ func (c Config) linkPacket(network, addr string) (net.PacketConn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return fencedPacket{pc, c}, nil
+	return restrictedPacketConn{pc, c}, nil
 }
 
-type fencedPacket struct {
+type restrictedPacketConn struct {
 	net.PacketConn
 	c Config
 }
 
-func (f fencedPacket) WriteTo(b []byte, to net.Addr) (int, error) {
+func (f restrictedPacketConn) WriteTo(b []byte, to net.Addr) (int, error) {
 	if err := f.c.mayReachText(to.String()); err != nil {
 		return 0, err
 	}
@@ -91,13 +91,13 @@ func newLinkTransport(c Config, meter func(net.Conn) net.Conn) *linkTransport {
 	}
 	transport := func() *http.Transport {
 		return &http.Transport{
-			MaxIdleConnsPerHost: 2, IdleConnTimeout: 30 * time.Second, TLSHandshakeTimeout: greetTimeout,
+			MaxIdleConnsPerHost: 2, IdleConnTimeout: 30 * time.Second, TLSHandshakeTimeout: handshakeTimeout,
 			ResponseHeaderTimeout: c.Stall, MaxResponseHeaderBytes: 64 << 10, DisableCompression: true,
 		}
 	}
 	t := &linkTransport{c: c, direct: transport(), proxied: transport()}
 	t.direct.DialContext = metered(c.linkDial)
-	t.proxied.Proxy, t.proxied.DialContext = http.ProxyFromEnvironment, metered((&net.Dialer{Timeout: greetTimeout}).DialContext)
+	t.proxied.Proxy, t.proxied.DialContext = http.ProxyFromEnvironment, metered((&net.Dialer{Timeout: handshakeTimeout}).DialContext)
 	return t
 }
 

@@ -7,8 +7,8 @@ import "time"
 // copied once less.
 
 // Read gives the library what came, and between two messages what is put in.
-func (w *wire) Read(b []byte) (int, error) {
-	switch between := w.in.between(); {
+func (w *wireConn) Read(b []byte) (int, error) {
+	switch between := w.in.atBoundary(); {
 	case w.in.kind == framePiece && w.in.skip > 0 && int(w.in.skip) <= len(b):
 		return w.readPiece(b[:w.in.skip])
 	case len(w.inject) > 0 && between:
@@ -18,15 +18,15 @@ func (w *wire) Read(b []byte) (int, error) {
 	case len(w.inject) > 0:
 		b = b[:min(len(b), w.in.left())] // so that the end of the message is the end of the portion
 	case between && w.pieces:
-		b = b[:min(len(b), pieceHeader)]
+		b = b[:min(len(b), pieceHeaderSize)]
 	}
 	return w.in.Read(b)
 }
 
 // readPiece reads the rest of a piece, or what comes of it soon: the library sets a deadline for
 // each read.
-func (w *wire) readPiece(b []byte) (n int, err error) {
-	for began := time.Now(); n < len(b) && err == nil && (n == 0 || time.Since(began) < tick); {
+func (w *wireConn) readPiece(b []byte) (n int, err error) {
+	for began := time.Now(); n < len(b) && err == nil && (n == 0 || time.Since(began) < watchdogInterval); {
 		var more int
 		more, err = w.in.Read(b[n:])
 		n += more

@@ -17,7 +17,7 @@ func TestPiecesAreReadWhereTheyBelong(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer far.Close()
-	w := newTown(t).node("alice").newWire(near, peerAddr{bl.ih, "bob"})
+	w := newTown(t).node("alice").newWireConn(near, peerAddr{bl.ih, "bob"})
 	defer w.Close()
 	hello := append([]byte(protocolHeader), make([]byte, 8)...)
 	hello = append(append(hello, bl.ih[:]...), make([]byte, len(bl.ih))...)
@@ -27,7 +27,7 @@ func TestPiecesAreReadWhereTheyBelong(t *testing.T) {
 		if i == 3 {
 			sent = append(sent, have...)
 		}
-		sent = append(append(sent, pieceHead(ask{request{uint32(i), 0}, nodeChunk})...), bl.data[i*nodeChunk:(i+1)*nodeChunk]...)
+		sent = append(append(sent, pieceHead(blockRequest{requestKey{uint32(i), 0}, nodeChunk})...), bl.data[i*nodeChunk:(i+1)*nodeChunk]...)
 	}
 	go func() { _, _ = far.Write(append(hello, sent...)) }()
 
@@ -46,7 +46,7 @@ func TestPiecesAreReadWhereTheyBelong(t *testing.T) {
 		if i == 3 {
 			got = append(got, read(len(have))...)
 		}
-		got = append(got, read(pieceHeader)...)
+		got = append(got, read(pieceHeaderSize)...)
 		if n := library.Buffered(); n > 0 && i > 0 && i < 3 {
 			t.Errorf("%d bytes of piece %d are in the buffer", n, i)
 		}

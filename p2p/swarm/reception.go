@@ -30,21 +30,21 @@ func isAnnounce(r io.Reader) (bool, io.Reader, error) {
 	return string(head) == get, io.MultiReader(bytes.NewReader(head), r), err
 }
 
-// track answers a question to the tracker, and hangs up.
-func (s *Swarm) track(c net.Conn, r io.Reader) {
+// handleAnnounce answers a question to the tracker, and hangs up.
+func (s *Swarm) handleAnnounce(c net.Conn, r io.Reader) {
 	defer c.Close()
 	local, err := netip.ParseAddrPort(c.LocalAddr().String())
 	if err == nil {
-		_, err = c.Write(answerAnnounce(r, local, s.load))
+		_, err = c.Write(announceResponse(r, local, s.load))
 	}
 	if err != nil {
 		s.log.Debug("client that takes this node for a tracker gets no answer", "err", err)
 	}
 }
 
-// answerAnnounce is the answer of the tracker that was asked on an address of this node. Who
+// announceResponse is the answer of the tracker that was asked on an address of this node. Who
 // came through a router knows another one, and is told that.
-func answerAnnounce(r io.Reader, at netip.AddrPort, has func(Infohash) bool) []byte {
+func announceResponse(r io.Reader, at netip.AddrPort, has func(Infohash) bool) []byte {
 	req, err := http.ReadRequest(bufio.NewReader(io.LimitReader(r, maxAnnounce)))
 	if err != nil || req.URL.Path != AnnouncePath {
 		return []byte("HTTP/1.0 404 Not Found\r\nContent-Length: 0\r\n\r\n")

@@ -23,7 +23,7 @@ func TestAnswersAnnouncements(t *testing.T) {
 		"GET / HTTP/1.1\r\nHost: x\r\n\r\n":                               "404",
 		"GET " + strings.Repeat("x", 2*maxAnnounce) + " HTTP/1.1\r\n\r\n": "404",
 	} {
-		got := string(answerAnnounce(strings.NewReader(asked), at, func(ih Infohash) bool { return ih == here }))
+		got := string(announceResponse(strings.NewReader(asked), at, func(ih Infohash) bool { return ih == here }))
 		if !strings.Contains(got, want) {
 			t.Errorf("%.200q: %q, want %q", asked, got, want)
 		}
@@ -35,7 +35,7 @@ func FuzzAnnounce(f *testing.F) {
 	f.Add("GET /announce?info_hash=%ff;& HTTP/1.1\r\nHost: 1.2.3.4:0\r\n\r\n")
 	f.Fuzz(func(t *testing.T, asked string) {
 		_, r, _ := isAnnounce(strings.NewReader(asked))
-		got := answerAnnounce(r, netip.MustParseAddrPort("[::1]:4748"), func(Infohash) bool { return true })
+		got := announceResponse(r, netip.MustParseAddrPort("[::1]:4748"), func(Infohash) bool { return true })
 		_, body, ok := bytes.Cut(got, []byte("\r\n\r\n"))
 		var answer map[string]any
 		if !ok || len(body) > 0 && bencode.Unmarshal(body, &answer) != nil {

@@ -5,56 +5,56 @@ import (
 	"sync"
 )
 
-// A roster is the open connections by who is at the other end.
-type roster[K comparable, C any] struct {
-	mu sync.Mutex
-	of map[K][]*C // oldest first
+// A connTable is the open connections by who is at the other end.
+type connTable[K comparable, C any] struct {
+	mu    sync.Mutex
+	byKey map[K][]*C // oldest first
 }
 
-func (r *roster[K, C]) add(end K, c *C) {
+func (r *connTable[K, C]) add(end K, c *C) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.of == nil {
-		r.of = map[K][]*C{}
+	if r.byKey == nil {
+		r.byKey = map[K][]*C{}
 	}
-	r.of[end] = append(r.of[end], c)
+	r.byKey[end] = append(r.byKey[end], c)
 }
 
-func (r *roster[K, C]) remove(end K, c *C) {
+func (r *connTable[K, C]) remove(end K, c *C) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	left := slices.DeleteFunc(r.of[end], func(other *C) bool { return other == c })
+	left := slices.DeleteFunc(r.byKey[end], func(other *C) bool { return other == c })
 	if len(left) == 0 {
-		delete(r.of, end)
+		delete(r.byKey, end)
 		return
 	}
-	r.of[end] = left
+	r.byKey[end] = left
 }
 
 // all are the connections to an end.
-func (r *roster[K, C]) all(end K) []*C {
+func (r *connTable[K, C]) all(end K) []*C {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.Clone(r.of[end])
+	return slices.Clone(r.byKey[end])
 }
 
-// to is the newest connection to an end, nil if there is none.
-func (r *roster[K, C]) to(end K) *C {
+// newest is the newest connection to an end, nil if there is none.
+func (r *connTable[K, C]) newest(end K) *C {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	all := r.of[end]
+	all := r.byKey[end]
 	if len(all) == 0 {
 		return nil
 	}
 	return all[len(all)-1]
 }
 
-// where are the connections to some ends.
-func (r *roster[K, C]) where(which func(K) bool) []*C {
+// filter are the connections to some ends.
+func (r *connTable[K, C]) filter(which func(K) bool) []*C {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var out []*C
-	for end, all := range r.of {
+	for end, all := range r.byKey {
 		if which(end) {
 			out = append(out, all...)
 		}

@@ -5,11 +5,11 @@ import "testing"
 // The newest connection to an end counts, and when it is closed the one before it.
 func TestRoster(t *testing.T) {
 	t.Parallel()
-	var r roster[string, int]
+	var r connTable[string, int]
 	a, b, c := new(int), new(int), new(int)
 	want := func(what string, want *int) {
 		t.Helper()
-		if got := r.to("x"); got != want {
+		if got := r.newest("x"); got != want {
 			t.Errorf("%s: %p, want %p", what, got, want)
 		}
 	}
@@ -26,7 +26,7 @@ func TestRoster(t *testing.T) {
 	want("it is closed again", a)
 	r.remove("x", a)
 	want("all are closed", nil)
-	if len(r.of) != 0 {
-		t.Errorf("it keeps %v", r.of)
+	if len(r.byKey) != 0 {
+		t.Errorf("it keeps %v", r.byKey)
 	}
 }

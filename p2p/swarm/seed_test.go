@@ -334,7 +334,7 @@ func TestMaxOpen(t *testing.T) {
 	}
 	alice.mu.Lock()
 	for _, e := range alice.open {
-		e.touched = e.touched.Add(-time.Hour)
+		e.lastUsed = e.lastUsed.Add(-time.Hour)
 	}
 	alice.mu.Unlock()
 	bl := newBlob(t, 60, 1000)

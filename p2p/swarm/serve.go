@@ -20,48 +20,50 @@ import (
 // road can do that (sendfile(2)).
 
 const (
-	// maxWaiting is how many requests of one peer wait; more are rejected.
-	maxWaiting = 1024
-	// maxUnheard bounds, in bytes, what waits to be said to a peer when another request is
+	// maxQueuedRequests is how many requests of one peer wait; more are rejected.
+	maxQueuedRequests = 1024
+	// maxUnsentBytes bounds, in bytes, what waits to be said to a peer when another request is
 	// rejected: who asks on and hears nothing is hung up on. It has room for an announcement
 	// of every piece there can be.
-	maxUnheard = 2 * haveSize * maxPieces
-	// pieceHeader is what stands before a block: length, type, piece and offset.
-	pieceHeader = 13
+	maxUnsentBytes = 2 * haveSize * maxPieces
+	// pieceHeaderSize is what stands before a block: length, type, piece and offset.
+	pieceHeaderSize = 13
 )
 
-// A served is the requests of a peer that wait for their answers.
-type served struct {
+// A requestQueue is the requests of a peer that wait for their answers.
+type requestQueue struct {
 	mu      sync.Mutex
-	waiting []ask
-	hungry  chan struct{} // there are some
+	waiting []blockRequest
+	ready   chan struct{} // there are some
 }
 
-// An ask is a request by a peer for n bytes.
-type ask struct {
-	request
+// An blockRequest is a request by a peer for n bytes.
+type blockRequest struct {
+	requestKey
 	n uint32
 }
 
-func askOf(body []byte) ask { return ask{requestOf(body), binary.BigEndian.Uint32(body[8:])} }
+func parseBlockRequest(body []byte) blockRequest {
+	return blockRequest{parseRequestKey(body), binary.BigEndian.Uint32(body[8:])}
+}
 
 // add has a request answered. False: there are too many.
-func (s *served) add(a ask) bool {
+func (s *requestQueue) add(a blockRequest) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.waiting) >= maxWaiting {
+	if len(s.waiting) >= maxQueuedRequests {
 		return false
 	}
 	s.waiting = append(s.waiting, a)
 	select {
-	case s.hungry <- struct{}{}:
+	case s.ready <- struct{}{}:
 	default:
 	}
 	return true
 }
 
-// withdraw forgets a request. False: it is answered already, or was never made.
-func (s *served) withdraw(a ask) bool {
+// cancel forgets a request. False: it is answered already, or was never made.
+func (s *requestQueue) cancel(a blockRequest) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	i := slices.Index(s.waiting, a)
@@ -71,7 +73,7 @@ func (s *served) withdraw(a ask) bool {
 	return i >= 0
 }
 
-func (s *served) next() (a ask, ok bool) {
+func (s *requestQueue) next() (a blockRequest, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.waiting) == 0 {
@@ -83,18 +85,18 @@ func (s *served) next() (a ask, ok bool) {
 }
 
 // serve answers the peer's requests, in their order, until the connection ends.
-func (w *wire) serve() {
+func (w *wireConn) serve() {
 	for {
-		a, ok := w.served.next()
+		a, ok := w.requests.next()
 		if !ok {
 			select {
 			case <-w.done:
 				return
-			case <-w.served.hungry:
+			case <-w.requests.ready:
 			}
 			continue
 		}
-		if err := w.answer(a); err != nil {
+		if err := w.handleRequest(a); err != nil {
 			w.s.log.Debug("peer was not sent what it asked for", "peer", w.addr.peer, "infohash", w.addr.ih, "piece", a.piece, "err", err)
 			_ = w.Close()
 			return
@@ -103,14 +105,14 @@ func (w *wire) serve() {
 }
 
 // reject tells the peer that a request will not be answered (BEP 6).
-func (w *wire) reject(a ask) {
+func (w *wireConn) reject(a blockRequest) {
 	b := binary.BigEndian.AppendUint32([]byte{0, 0, 0, 13, frameReject}, a.piece)
 	b = binary.BigEndian.AppendUint32(b, a.begin)
 	w.queue(binary.BigEndian.AppendUint32(b, a.n))
 	w.mu.Lock()
 	unheard := len(w.haves)
 	w.mu.Unlock()
-	if unheard > maxUnheard {
+	if unheard > maxUnsentBytes {
 		_ = w.conn.Close() // the library closes the rest when it reads on
 	}
 }
@@ -118,16 +120,16 @@ func (w *wire) reject(a ask) {
 // errNotServed: the piece is not here, or not for others.
 var errNotServed = errors.New("piece is not served")
 
-// A lender has the bytes of a torrent.
-type lender interface {
-	// lend gives what n bytes of a piece that is right can be read from, and where there.
-	lend(piece, begin, n int64) (r io.ReaderAt, off int64, err error)
-	// lose takes note that a piece cannot be read.
-	lose(piece int)
+// A blockSource has the bytes of a torrent.
+type blockSource interface {
+	// blockReader gives what n bytes of a piece that is right can be read from, and where there.
+	blockReader(piece, begin, n int64) (r io.ReaderAt, off int64, err error)
+	// markLost takes note that a piece cannot be read.
+	markLost(piece int)
 }
 
-// lenderOf is who has the bytes of a torrent that is loaded; nil for nobody.
-func (s *Swarm) lenderOf(ih Infohash) lender {
+// blockSourceOf is who has the bytes of a torrent that is loaded; nil for nobody.
+func (s *Swarm) blockSourceOf(ih Infohash) blockSource {
 	if f := s.fetchOf(ih); f != nil {
 		f.mu.Lock()
 		defer f.mu.Unlock()
@@ -138,8 +140,8 @@ func (s *Swarm) lenderOf(ih Infohash) lender {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if e := s.open[ih]; e != nil && e.library != nil {
-		return e.library
+	if e := s.open[ih]; e != nil && e.storage != nil {
+		return e.storage
 	}
 	return nil
 }
@@ -160,41 +162,41 @@ type fileSender interface {
 }
 
 // blockBuffers are buffers for messages with blocks, packed or not.
-var blockBuffers = sync.Pool{New: func() any { b := make([]byte, packBuffer); return &b }}
+var blockBuffers = sync.Pool{New: func() any { b := make([]byte, compressBufferSize); return &b }}
 
-// answer sends the peer what it asked for, or that it will not.
-func (w *wire) answer(a ask) error {
-	from := w.s.lenderOf(w.addr.ih)
+// handleRequest sends the peer what it asked for, or that it will not.
+func (w *wireConn) handleRequest(a blockRequest) error {
+	from := w.s.blockSourceOf(w.addr.ih)
 	if from == nil {
 		w.reject(a)
 		return nil
 	}
-	r, off, err := from.lend(int64(a.piece), int64(a.begin), int64(a.n))
+	r, off, err := from.blockReader(int64(a.piece), int64(a.begin), int64(a.n))
 	if errors.Is(err, errNotServed) {
 		w.reject(a)
 		return nil
 	}
 	if err != nil {
-		w.lost(from, a, err)
+		w.rejectLost(from, a, err)
 		return nil
 	}
 	head := pieceHead(a)
 	err = errors.ErrUnsupported
 	if f, ok := r.(*os.File); ok {
-		err = w.answerFrom(f, off, a, head)
+		err = w.sendFromFile(f, off, a, head)
 	}
 	if errors.Is(err, errors.ErrUnsupported) {
 		buf := blockBuffers.Get().(*[]byte)
-		b := append((*buf)[:0], head...)[:pieceHeader+a.n]
-		if _, err := io.ReadFull(io.NewSectionReader(r, off, int64(a.n)), b[pieceHeader:]); err != nil {
-			w.lost(from, a, eofIsUnexpected(err))
+		b := append((*buf)[:0], head...)[:pieceHeaderSize+a.n]
+		if _, err := io.ReadFull(io.NewSectionReader(r, off, int64(a.n)), b[pieceHeaderSize:]); err != nil {
+			w.rejectLost(from, a, eofIsUnexpected(err))
 			blockBuffers.Put(buf)
 			return nil
 		}
-		err = w.deliver(from, a, buf)
+		err = w.sendBlock(from, a, buf)
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {
-		w.lost(from, a, err) // the file is shorter than it was
+		w.rejectLost(from, a, err) // the file is shorter than it was
 	}
 	if err != nil {
 		return err
@@ -204,25 +206,25 @@ func (w *wire) answer(a ask) error {
 }
 
 // pieceHead is what stands before a block.
-func pieceHead(a ask) []byte {
-	head := binary.BigEndian.AppendUint32(make([]byte, 0, pieceHeader), pieceHeader-4+a.n)
+func pieceHead(a blockRequest) []byte {
+	head := binary.BigEndian.AppendUint32(make([]byte, 0, pieceHeaderSize), pieceHeaderSize-4+a.n)
 	head = append(head, framePiece)
 	head = binary.BigEndian.AppendUint32(head, a.piece)
 	return binary.BigEndian.AppendUint32(head, a.begin)
 }
 
-// sending has the herd take a block for sent right before it is: the visitor may have
+// recordSent has the herd take a block for sent right before it is: the visitor may have
 // announced the piece before the write returns. What the herd tells the visitor of in
 // turn goes out with the block.
-func (w *wire) sending(a ask) {
-	w.tellHerd(func(v *superseed.Visitor) { v.Sent(int(a.piece), int64(a.n), time.Now()) })
+func (w *wireConn) recordSent(a blockRequest) {
+	w.withVisitor(func(v *superseed.Visitor) { v.Sent(int(a.piece), int64(a.n), time.Now()) })
 }
 
-// lost rejects a request for what is not there any more, or never was right, and sees that
+// rejectLost rejects a request for what is not there any more, or never was right, and sees that
 // nobody is told of that piece again.
-func (w *wire) lost(from lender, a ask, err error) {
+func (w *wireConn) rejectLost(from blockSource, a blockRequest, err error) {
 	w.s.log.Warn("cannot serve a piece", "infohash", w.addr.ih, "piece", a.piece, "err", err)
-	from.lose(int(a.piece))
+	from.markLost(int(a.piece))
 	w.s.mu.Lock()
 	e := w.s.open[w.addr.ih]
 	w.s.mu.Unlock()
@@ -232,8 +234,8 @@ func (w *wire) lost(from lender, a ask, err error) {
 	w.reject(a)
 }
 
-// answerFrom sends a block as it lies in a file, and what else is to be said before it.
-func (w *wire) answerFrom(f *os.File, off int64, a ask, head []byte) error {
+// sendFromFile sends a block as it lies in a file, and what else is to be said before it.
+func (w *wireConn) sendFromFile(f *os.File, off int64, a blockRequest, head []byte) error {
 	out, ok := w.Conn.(fileSender)
 	if !ok {
 		return errors.ErrUnsupported
@@ -243,12 +245,12 @@ func (w *wire) answerFrom(f *os.File, off int64, a ask, head []byte) error {
 	if err := out.SendFile(nil, f, off, 0); err != nil {
 		return err
 	}
-	w.sending(a)
+	w.recordSent(a)
 	return out.SendFile(append(w.takeHaves(), head...), f, off, int64(a.n))
 }
 
-// say writes a block, and what else is to be said before it.
-func (w *wire) say(b []byte) error {
+// writeBlock writes a block, and what else is to be said before it.
+func (w *wireConn) writeBlock(b []byte) error {
 	w.wmu.Lock()
 	defer w.wmu.Unlock()
 	if haves := w.takeHaves(); len(haves) > 0 {

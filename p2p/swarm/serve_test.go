@@ -53,16 +53,16 @@ func TestRequestsAreAnswered(t *testing.T) {
 
 func TestWaitingRequestsAreBounded(t *testing.T) {
 	t.Parallel()
-	s := served{hungry: make(chan struct{}, 1)}
-	for i := range maxWaiting {
-		if !s.add(ask{n: uint32(i)}) {
+	s := requestQueue{ready: make(chan struct{}, 1)}
+	for i := range maxQueuedRequests {
+		if !s.add(blockRequest{n: uint32(i)}) {
 			t.Fatalf("request %d is too many", i)
 		}
 	}
-	if s.add(ask{}) {
+	if s.add(blockRequest{}) {
 		t.Error("there is no end")
 	}
-	if !s.withdraw(ask{n: 1}) || s.withdraw(ask{n: 1}) {
+	if !s.cancel(blockRequest{n: 1}) || s.cancel(blockRequest{n: 1}) {
 		t.Error("a request can be taken back once")
 	}
 	for _, want := range []uint32{0, 2, 3} {
@@ -100,7 +100,7 @@ func TestWhoAsksAndDoesNotListenIsHungUpOn(t *testing.T) {
 	}
 	many := bytes.Repeat(request, 4096)
 	c.SetWriteDeadline(time.Now().Add(patience))
-	for sent := 0; sent < 32*maxUnheard; sent += len(many) {
+	for sent := 0; sent < 32*maxUnsentBytes; sent += len(many) {
 		if _, err := c.Write(many); err != nil {
 			if errors.Is(err, os.ErrDeadlineExceeded) {
 				t.Fatal("it is neither heard nor hung up on")

@@ -42,7 +42,7 @@ func (s Stats) Saved() int64 { return s.SavedUp + s.SavedDown }
 // Stats are the current numbers.
 func (s *Swarm) Stats() Stats {
 	lib := s.cl.ConnStats()
-	here := s.wasHere.Load()
+	here := s.reusedBytes.Load()
 	received, useful := lib.BytesReadData.Int64()-here, lib.BytesReadUsefulData.Int64()-here
 	out := Stats{
 		Sent: s.sent.Load() + lib.BytesWrittenData.Int64(), Received: received, Wasted: max(received-useful, 0),
@@ -81,8 +81,8 @@ func (l *limiter) traffic() (out [NumClasses]Traffic) {
 // Traffic is what Stats tell of it, at less cost.
 func (s *Swarm) Traffic() [NumClasses]Traffic { return s.limiter.traffic() }
 
-// counting counts what Observe hears on its way to the caller.
-func (s *Swarm) counting(observe func(string, Event)) func(string, Event) {
+// countEvents counts what Observe hears on its way to the caller.
+func (s *Swarm) countEvents(observe func(string, Event)) func(string, Event) {
 	return func(peer string, e Event) {
 		switch e.Kind {
 		case Unreachable:

@@ -25,7 +25,7 @@ const (
 	// clients refuse more than the usual.
 	nodeChunk     = 256 << 10
 	maxChunk      = 256 << 10
-	ordinaryChunk = 16 << 10
+	standardChunk = 16 << 10
 )
 
 // A Swarm is this node's end of all the torrents it shares. Make it with New.
@@ -33,32 +33,32 @@ type Swarm struct {
 	cfg         Config
 	log         *slog.Logger
 	cl          *torrent.Client
-	inbox       *inbox
+	listener    *chanListener
 	tcp         net.Listener // nil when off
 	mainline    *mainline    // nil when off
 	dht         *mainline    // the same where images are announced there, else nil
 	lsd         *lsd         // nil when off
-	heralds     []*herald    // of the trackers
-	gate        *gate
+	announcers  []*announcer // of the trackers
+	gate        *connGate
 	lan         lan.Neighbours
 	limiter     *limiter
-	packer      *packer
-	herds       herds
-	wires       roster[peerAddr, wire] // streams to peers of ours, by torrent and peer
+	compressor  *compressor
+	superseeds  superseedGroups
+	wires       connTable[peerAddr, wireConn] // streams to peers of ours, by torrent and peer
 	trusted     *peerTrust
-	hashing     *hashing
-	clientConns roster[string, clientConn] // connections to ordinary clients, by address
+	hasher      *batchHasher
+	clientConns connTable[string, clientConn] // connections to ordinary clients, by address
 	peak        peakRequests
-	// newcomers are visitors that nobody was introduced to yet.
-	newcomers chan *torrent.PeerConn
-	paused    atomic.Bool
-	web       *http.Client // for what links name
-	links     *linkTransport
+	// pexQueue are visitors that nobody was introduced to yet.
+	pexQueue chan *torrent.PeerConn
+	paused   atomic.Bool
+	web      *http.Client // for what links name
+	links    *linkTransport
 
 	unreachable, bans, refused atomic.Int64
 	sent                       atomic.Int64 // bytes of pieces, to peers of ours
 	savedUp, savedDown         atomic.Int64 // bytes that compressed blocks were shorter by
-	wasHere                    atomic.Int64 // bytes of blocks that the library read and that did not come from peers
+	reusedBytes                atomic.Int64 // bytes of blocks that the library read and that did not come from peers
 
 	ctx  context.Context // ends with Close
 	stop context.CancelFunc
@@ -66,7 +66,7 @@ type Swarm struct {
 	// mu guards what is open. The client's lock may be taken while it is held,
 	// never the other way round: callbacks keep their hands off it.
 	mu     sync.Mutex
-	open   map[Infohash]*entry
+	open   map[Infohash]*loadedTorrent
 	seeds  map[Infohash]seed
 	closed bool
 
@@ -82,14 +82,14 @@ type seed struct {
 	files []Source
 }
 
-// An entry is a torrent loaded in the client.
-type entry struct {
-	t        *torrent.Torrent
-	library  *library  // nil while it is fetched, and afterwards
-	touched  time.Time // when somebody last asked for it
-	fetching bool
-	unseeded bool // while it was being fetched: not kept afterwards
-	density  density
+// An loadedTorrent is a torrent loaded in the client.
+type loadedTorrent struct {
+	t               *torrent.Torrent
+	storage         *seedStorage // nil while it is fetched, and afterwards
+	lastUsed        time.Time    // when somebody last asked for it
+	fetching        bool
+	unseeded        bool // while it was being fetched: not kept afterwards
+	compressibility compressibility
 }
 
 // New opens the listeners. Run serves them; streams may be accepted and torrents
@@ -99,19 +99,19 @@ func New(cfg Config, log *slog.Logger) (_ *Swarm, err error) {
 		return nil, fmt.Errorf("configuring swarm: %w", err)
 	}
 	s := &Swarm{
-		cfg:       cfg.withDefaults(),
-		log:       log.With("component", "swarm"),
-		open:      map[Infohash]*entry{},
-		seeds:     map[Infohash]seed{},
-		fetches:   map[Infohash]*fetch{},
-		newcomers: make(chan *torrent.PeerConn, 256),
-		hashing:   newHashing(),
+		cfg:      cfg.withDefaults(),
+		log:      log.With("component", "swarm"),
+		open:     map[Infohash]*loadedTorrent{},
+		seeds:    map[Infohash]seed{},
+		fetches:  map[Infohash]*fetch{},
+		pexQueue: make(chan *torrent.PeerConn, 256),
+		hasher:   newBatchHasher(),
 	}
-	s.trusted = newPeerTrust(s.hashing)
-	s.gate = newGate(s.cfg.Conns * 2 / 3) // the rest is to dial with
+	s.trusted = newPeerTrust(s.hasher)
+	s.gate = newConnGate(s.cfg.Conns * 2 / 3) // the rest is to dial with
 	s.limiter, s.peak = newLimiter(s.cfg.Limits), findPeakRequests()
-	s.cfg.Observe = s.counting(s.cfg.Observe)
-	if s.packer, err = newPacker(); err != nil {
+	s.cfg.Observe = s.countEvents(s.cfg.Observe)
+	if s.compressor, err = newCompressor(); err != nil {
 		return nil, fmt.Errorf("preparing to compress: %w", err)
 	}
 	s.links = newLinkTransport(s.cfg, func(c net.Conn) net.Conn { return s.meter(c, false) })
@@ -129,7 +129,7 @@ func New(cfg Config, log *slog.Logger) (_ *Swarm, err error) {
 		}
 		addr = s.tcp.Addr()
 	}
-	s.inbox = newInbox(addr)
+	s.listener = newChanListener(addr)
 	if s.cl, err = s.newClient(); err != nil {
 		return nil, fmt.Errorf("starting BitTorrent client: %w", err)
 	}
@@ -144,7 +144,7 @@ func New(cfg Config, log *slog.Logger) (_ *Swarm, err error) {
 	if cfg.LSD {
 		s.lsd = newLSD(s)
 	}
-	s.heralds = newHeralds(s)
+	s.announcers = newAnnouncers(s)
 	return s, nil
 }
 
@@ -153,12 +153,12 @@ func New(cfg Config, log *slog.Logger) (_ *Swarm, err error) {
 func (s *Swarm) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return s.janitor(ctx) })
-	g.Go(func() error { return s.introduceAll(ctx) })
+	g.Go(func() error { return s.runPEX(ctx) })
 	if s.tcp != nil {
 		g.Go(func() error { return s.acceptTCP(ctx) })
 	}
 	if s.mainline != nil {
-		g.Go(func() error { return s.mainline.keep(ctx) })
+		g.Go(func() error { return s.mainline.maintain(ctx) })
 	}
 	if s.dht != nil {
 		g.Go(func() error { return s.dht.run(ctx) })
@@ -166,7 +166,7 @@ func (s *Swarm) Run(ctx context.Context) error {
 	if s.lsd != nil {
 		g.Go(func() error { return s.lsd.run(ctx) })
 	}
-	for _, h := range s.heralds {
+	for _, h := range s.announcers {
 		g.Go(func() error { return h.run(ctx) })
 	}
 	return g.Wait()
@@ -181,14 +181,14 @@ func (s *Swarm) Close() error {
 	if closed {
 		return nil
 	}
-	s.takeLeave()
+	s.announceStopped()
 	s.stop()
 	var errs []error
 	if s.cl != nil {
 		errs = append(errs, s.cl.Close()...)
 	}
-	if s.inbox != nil {
-		errs = append(errs, s.inbox.Close())
+	if s.listener != nil {
+		errs = append(errs, s.listener.Close())
 	}
 	if s.tcp != nil {
 		if err := s.tcp.Close(); !errors.Is(err, net.ErrClosed) { // Run closes it too
@@ -213,8 +213,8 @@ func (s *Swarm) Addr() string {
 	return s.tcp.Addr().String()
 }
 
-// outsidePort is the port by which others reach the one that this node listens on, 0 for 0.
-func (s *Swarm) outsidePort(listen int) int {
+// externalPort is the port by which others reach the one that this node listens on, 0 for 0.
+func (s *Swarm) externalPort(listen int) int {
 	if port := s.cfg.OutsidePort(); port != 0 && listen != 0 {
 		return int(port)
 	}
@@ -244,7 +244,7 @@ func (s *Swarm) Seed(_ context.Context, info []byte, files []Source) error {
 	}
 	s.seeds[ih] = told
 	s.mu.Unlock()
-	for _, t := range s.places() {
+	for _, t := range s.announceQueues() {
 		t.add(ih)
 	}
 	return nil
@@ -253,7 +253,7 @@ func (s *Swarm) Seed(_ context.Context, info []byte, files []Source) error {
 // Unseed takes a torrent back: its connections are closed, its files too. A fetch of
 // it goes on, for whoever asked for it had a reason, and is not served afterwards.
 func (s *Swarm) Unseed(ih Infohash) {
-	for _, t := range s.places() {
+	for _, t := range s.announceQueues() {
 		t.remove(ih)
 	}
 	s.mu.Lock()
@@ -272,7 +272,7 @@ func (s *Swarm) Unseed(ih Infohash) {
 // Keep has a torrent that was told to Seed announced before others, as too few have it;
 // or in its turn again.
 func (s *Swarm) Keep(ih Infohash, keep bool) {
-	for _, t := range s.places() {
+	for _, t := range s.announceQueues() {
 		t.prefer(ih, keep)
 	}
 }
@@ -327,18 +327,18 @@ func (s *Swarm) load(ih Infohash) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if e := s.open[ih]; e != nil {
-		e.touched = time.Now()
+		e.lastUsed = time.Now()
 		return true
 	}
 	if s.closed {
 		return false
 	}
-	s.makeRoom()
+	s.evictOldest()
 	chunk := nodeChunk
 	if len(sd.files[0].Path) > 0 {
-		chunk = ordinaryChunk
+		chunk = standardChunk
 	}
-	lib := newLibrary(l, sd.files, s.log)
+	lib := newSeedStorage(l, sd.files, s.log)
 	t, _ := s.cl.AddTorrentOpt(torrent.AddTorrentOpts{
 		InfoHash:                 [20]byte(ih),
 		InfoBytes:                sd.info,
@@ -351,7 +351,7 @@ func (s *Swarm) load(ih Infohash) bool {
 		s.log.Error("cannot load a torrent", "infohash", ih)
 		return false
 	}
-	s.open[ih] = &entry{t: t, library: lib, touched: time.Now()}
+	s.open[ih] = &loadedTorrent{t: t, storage: lib, lastUsed: time.Now()}
 	return true
 }
 
@@ -360,23 +360,23 @@ func (s *Swarm) touch(ih Infohash) bool {
 	defer s.mu.Unlock()
 	e := s.open[ih]
 	if e != nil {
-		e.touched = time.Now()
+		e.lastUsed = time.Now()
 	}
 	return e != nil
 }
 
-// makeRoom drops the torrent that was asked for least recently, when too many are loaded:
+// evictOldest drops the torrent that was asked for least recently, when too many are loaded:
 // the longer ago, the less likely is it that somebody is just connecting to it. None goes
 // that has somebody connected. Where all have, one more is loaded than should be, for connections are
 // bounded. The caller holds mu.
-func (s *Swarm) makeRoom() {
+func (s *Swarm) evictOldest() {
 	if len(s.open) < s.cfg.MaxOpen {
 		return
 	}
 	var oldest Infohash
-	var victim *entry
+	var victim *loadedTorrent
 	for ih, e := range s.open {
-		if (victim == nil || e.touched.Before(victim.touched)) && !e.fetching && e.t.Stats().ActivePeers == 0 {
+		if (victim == nil || e.lastUsed.Before(victim.lastUsed)) && !e.fetching && e.t.Stats().ActivePeers == 0 {
 			oldest, victim = ih, e
 		}
 	}
@@ -386,7 +386,7 @@ func (s *Swarm) makeRoom() {
 }
 
 // drop unloads a torrent. The caller holds mu.
-func (s *Swarm) drop(ih Infohash, e *entry) {
+func (s *Swarm) drop(ih Infohash, e *loadedTorrent) {
 	delete(s.open, ih)
 	s.fetchMu.Lock()
 	delete(s.fetches, ih)
@@ -415,8 +415,8 @@ func (s *Swarm) dropIdle() {
 		switch {
 		case e.fetching:
 		case e.t.Stats().ActivePeers > 0:
-			e.touched = time.Now()
-		case time.Since(e.touched) >= s.cfg.Idle:
+			e.lastUsed = time.Now()
+		case time.Since(e.lastUsed) >= s.cfg.Idle:
 			s.drop(ih, e)
 			s.log.Debug("closed idle torrent", "infohash", ih)
 		}

@@ -11,13 +11,13 @@ import (
 )
 
 const (
-	// trackerPause is how long a tracker is left alone after it answered, when it
+	// trackerInterval is how long a tracker is left alone after it answered, when it
 	// does not ask for longer.
-	trackerPause = time.Minute
+	trackerInterval = time.Minute
 	// trackerRetry is how long one that failed is left alone, twice as long each
-	// time until trackerRetryMost.
-	trackerRetry     = 2 * time.Second
-	trackerRetryMost = 5 * time.Minute
+	// time until maxTrackerRetry.
+	trackerRetry    = 2 * time.Second
+	maxTrackerRetry = 5 * time.Minute
 	// trackerPeers is how many addresses are asked for, and taken of an answer.
 	trackerPeers = 200
 )
@@ -28,16 +28,16 @@ type trackerPacer struct{ retry time.Duration }
 func (p *trackerPacer) next(interval time.Duration, err error) time.Duration {
 	if err == nil {
 		p.retry = 0
-		return max(interval, trackerPause)
+		return max(interval, trackerInterval)
 	}
-	p.retry = min(max(2*p.retry, trackerRetry), trackerRetryMost)
+	p.retry = min(max(2*p.retry, trackerRetry), maxTrackerRetry)
 	return p.retry
 }
 
-// askTracker tells a tracker of the fetch until the context ends, and the crowd
+// pollTracker tells a tracker of the fetch until the context ends, and the crowd
 // of the addresses it names. The library would dial each of them once and wait
 // for the tracker to name it again. One that a link named may not be everywhere.
-func (f *fetch) askTracker(ctx context.Context, announceURL string, linked bool) {
+func (f *fetch) pollTracker(ctx context.Context, announceURL string, linked bool) {
 	log := f.s.log.With("tracker", trackerHost(announceURL), "infohash", f.job.Infohash)
 	event := tracker.Started
 	var pacer trackerPacer
@@ -51,7 +51,7 @@ func (f *fetch) askTracker(ctx context.Context, announceURL string, linked bool)
 		} else {
 			event = tracker.None
 			log.Debug("asked a tracker", "peers", len(res.Peers))
-			f.takePeers(res.Peers)
+			f.addTrackerPeers(res.Peers)
 		}
 		select {
 		case <-ctx.Done():
@@ -70,17 +70,17 @@ func (f *fetch) announceTo(ctx context.Context, announceURL string, event tracke
 		done, _ := p.progress()
 		left = p.layout.Size - done
 	}
-	return f.s.askTracker(ctx, announceURL, linked, tracker.AnnounceRequest{
+	return f.s.announceToTracker(ctx, announceURL, linked, tracker.AnnounceRequest{
 		Event: event, InfoHash: [20]byte(f.job.Infohash), NumWant: trackerPeers, Downloaded: got, Left: left,
 	})
 }
 
-// takePeers makes addresses known that a tracker named.
-func (f *fetch) takePeers(peers []tracker.Peer) {
+// addTrackerPeers makes addresses known that a tracker named.
+func (f *fetch) addTrackerPeers(peers []tracker.Peer) {
 	for _, at := range addrsOf(peers) {
-		f.crowd.heardOf(at)
+		f.peers.addDiscovered(at)
 	}
-	f.poke()
+	f.wakeWatchdog()
 }
 
 // addrsOf are the addresses that a tracker named, as many as are taken of an answer.

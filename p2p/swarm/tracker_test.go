@@ -121,7 +121,7 @@ func TestTrackerPace(t *testing.T) {
 		{0, failed, trackerRetry},
 		{time.Hour, failed, 2 * trackerRetry},
 		{0, failed, 4 * trackerRetry},
-		{-time.Second, nil, trackerPause},
+		{-time.Second, nil, trackerInterval},
 		{time.Hour, nil, time.Hour},
 		{0, failed, trackerRetry},
 	} {
@@ -132,7 +132,7 @@ func TestTrackerPace(t *testing.T) {
 	for range 20 {
 		p.next(0, failed)
 	}
-	if got := p.next(0, failed); got != trackerRetryMost {
+	if got := p.next(0, failed); got != maxTrackerRetry {
 		t.Errorf("after many failures: %s", got)
 	}
 }
@@ -155,22 +155,22 @@ func TestTrackerURLs(t *testing.T) {
 // What many strangers name is bounded, and what never answered makes room.
 func TestHeardOfIsBounded(t *testing.T) {
 	t.Parallel()
-	c := newCrowd(&fetch{job: Job{Peers: []string{"alice"}}, blame: newBlame()})
+	c := newPeerSet(&fetch{job: Job{Peers: []string{"alice"}}, blame: newBlame()})
 	addr := func(i int) netip.AddrPort {
 		return netip.AddrPortFrom(netip.AddrFrom4([4]byte{192, 0, byte(i >> 8), byte(i)}), 1)
 	}
-	for i := range maxContacts + 10 {
-		c.heardOf(addr(i))
+	for i := range maxKnownPeers + 10 {
+		c.addDiscovered(addr(i))
 	}
-	c.heardOf(netip.MustParseAddrPort("0.0.0.0:1"))
-	c.heardOf(netip.MustParseAddrPort("224.0.0.1:1"))
-	if len(c.contacts) != maxContacts || c.byName[addr(maxContacts).String()] != nil {
-		t.Fatalf("%d contacts", len(c.contacts))
+	c.addDiscovered(netip.MustParseAddrPort("0.0.0.0:1"))
+	c.addDiscovered(netip.MustParseAddrPort("224.0.0.1:1"))
+	if len(c.peers) != maxKnownPeers || c.byName[addr(maxKnownPeers).String()] != nil {
+		t.Fatalf("%d contacts", len(c.peers))
 	}
-	c.byName[addr(7).String()].wait = redialHeard
-	c.heardOf(addr(maxContacts))
-	if len(c.contacts) != maxContacts || len(c.byName) != maxContacts || c.byName[addr(7).String()] != nil ||
-		c.byName[addr(maxContacts).String()] == nil || c.byName["alice"] == nil {
-		t.Errorf("%d contacts, and the useless one did not make room", len(c.contacts))
+	c.byName[addr(7).String()].backoff = maxDiscoveredRedialDelay
+	c.addDiscovered(addr(maxKnownPeers))
+	if len(c.peers) != maxKnownPeers || len(c.byName) != maxKnownPeers || c.byName[addr(7).String()] != nil ||
+		c.byName[addr(maxKnownPeers).String()] == nil || c.byName["alice"] == nil {
+		t.Errorf("%d contacts, and the useless one did not make room", len(c.peers))
 	}
 }

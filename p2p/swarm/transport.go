@@ -21,10 +21,10 @@ const (
 	preambleReader  = 2 // the same, from who reads in order: see wire
 	preambleSize    = len(preambleMagic) + 1 + len(Infohash{})
 
-	// greetTimeout bounds the preamble and the handshake, both ways.
-	greetTimeout = 10 * time.Second
-	// maxGreeting bounds connections that have not said yet what they want.
-	maxGreeting = 128
+	// handshakeTimeout bounds the preamble and the handshake, both ways.
+	handshakeTimeout = 10 * time.Second
+	// maxHandshakes bounds connections that have not said yet what they want.
+	maxHandshakes = 128
 
 	protocolHeader = "\x13BitTorrent protocol"
 )
@@ -150,7 +150,7 @@ func (d streamDialer) Dial(ctx context.Context, addr string) (net.Conn, error) {
 		return nil, fmt.Errorf("opening stream: %w", err)
 	}
 	c = d.s.meter(c, true)
-	if err := c.SetDeadline(time.Now().Add(greetTimeout)); err != nil {
+	if err := c.SetDeadline(time.Now().Add(handshakeTimeout)); err != nil {
 		_ = c.Close()
 		return nil, fmt.Errorf("setting deadline: %w", err)
 	}
@@ -158,7 +158,7 @@ func (d streamDialer) Dial(ctx context.Context, addr string) (net.Conn, error) {
 		_ = c.Close()
 		return nil, fmt.Errorf("writing preamble: %w", err)
 	}
-	return d.s.newWire(c, a), nil
+	return d.s.newWireConn(c, a), nil
 }
 
 // A tcpDialer reaches ordinary clients.
@@ -177,22 +177,22 @@ func (d *tcpDialer) Dial(ctx context.Context, addr string) (net.Conn, error) {
 		return nil, err
 	}
 	dialer := d.d
-	dialer.LocalAddr = d.s.from(addr)
+	dialer.LocalAddr = d.s.dialSource(addr)
 	c, err := dialer.DialContext(ctx, "tcp", addr)
 	if err != nil {
 		d.s.unreachable.Add(1)
 		return nil, err
 	}
-	dialer.Timeout = greetTimeout
-	m := d.s.meter(newDoor(c, func() (net.Conn, error) { return dialer.Dial("tcp", addr) }), false)
+	dialer.Timeout = handshakeTimeout
+	m := d.s.meter(newFallbackConn(c, func() (net.Conn, error) { return dialer.Dial("tcp", addr) }), false)
 	return d.s.newClientConn(m, m, c.RemoteAddr(), addr), nil
 }
 
-// from is where a client is dialled from: a node that listens at one address of
+// dialSource is where a client is dialled from: a node that listens at one address of
 // its machine is known to others by that one. Nil: wherever the system likes.
-func (s *Swarm) from(addr string) net.Addr {
+func (s *Swarm) dialSource(addr string) net.Addr {
 	to, err := netip.ParseAddrPort(addr)
-	own, ok := s.inbox.addr.(*net.TCPAddr)
+	own, ok := s.listener.addr.(*net.TCPAddr)
 	if err != nil || !ok {
 		return nil
 	}
@@ -203,22 +203,22 @@ func (s *Swarm) from(addr string) net.Addr {
 	return &net.TCPAddr{IP: own.IP, Zone: own.Zone}
 }
 
-// An inbox is the one listener anacrolix knows: streams and TCP connections
+// An chanListener is the one listener anacrolix knows: streams and TCP connections
 // whose torrent is loaded are put into it.
-type inbox struct {
+type chanListener struct {
 	addr   net.Addr
 	conns  chan net.Conn
 	closed chan struct{}
 	once   sync.Once
 }
 
-func newInbox(addr net.Addr) *inbox {
-	return &inbox{addr: addr, conns: make(chan net.Conn), closed: make(chan struct{})}
+func newChanListener(addr net.Addr) *chanListener {
+	return &chanListener{addr: addr, conns: make(chan net.Conn), closed: make(chan struct{})}
 }
 
-func (b *inbox) Addr() net.Addr { return b.addr }
+func (b *chanListener) Addr() net.Addr { return b.addr }
 
-func (b *inbox) Accept() (net.Conn, error) {
+func (b *chanListener) Accept() (net.Conn, error) {
 	select {
 	case c := <-b.conns:
 		return c, nil
@@ -227,7 +227,7 @@ func (b *inbox) Accept() (net.Conn, error) {
 	}
 }
 
-func (b *inbox) put(c net.Conn) {
+func (b *chanListener) put(c net.Conn) {
 	select {
 	case b.conns <- c:
 	case <-b.closed:
@@ -235,7 +235,7 @@ func (b *inbox) put(c net.Conn) {
 	}
 }
 
-func (b *inbox) Close() error {
+func (b *chanListener) Close() error {
 	b.once.Do(func() { close(b.closed) })
 	return nil
 }

@@ -8,141 +8,141 @@ import (
 	"time"
 )
 
-// errSilent is that nobody answers there, whichever torrent it is about.
-var errSilent = errors.New("nobody answers")
+// errNoResponse is that nobody answers there, whichever torrent it is about.
+var errNoResponse = errors.New("nobody answers")
 
 const (
-	// firstRest is how long a place is left alone where nobody answers, and a torrent
-	// that was refused; twice as long each time after, until lastRest and lastRetry.
-	firstRest = time.Second
-	lastRest  = time.Minute
-	lastRetry = 30 * time.Minute
-	// lively is how long a place that answered is not taken for silent.
-	lively = 15 * time.Second
-	// lookLeast is how often turns are looked through when none is near.
-	lookLeast = time.Minute
+	// minAnnounceBackoff is how long a place is left alone where nobody answers, and a torrent
+	// that was refused; twice as long each time after, until maxAnnounceBackoff and maxAnnounceRetry.
+	minAnnounceBackoff = time.Second
+	maxAnnounceBackoff = time.Minute
+	maxAnnounceRetry   = 30 * time.Minute
+	// reachableTTL is how long a place that answered is not taken for silent.
+	reachableTTL = 15 * time.Second
+	// queueScanInterval is how often turns are looked through when none is near.
+	queueScanInterval = time.Minute
 )
 
-// turns say which of many torrents is announced next at one place, a tracker or a DHT:
+// announceQueue say which of many torrents is announced next at one place, a tracker or a DHT:
 // those that were never told go before others, then those that too few have, and of the
 // rest the one that waited longest. So what does not fit into the time there is, is what
 // others have too.
-type turns struct {
-	soon chan struct{}
+type announceQueue struct {
+	wake chan struct{}
 
-	mu    sync.Mutex
-	of    map[Infohash]*errand
-	heard time.Time     // when somebody answered last
-	rest  time.Duration // after nobody did, 0 when somebody does
-	until time.Time
+	mu           sync.Mutex
+	tasks        map[Infohash]*announceTask
+	lastResponse time.Time     // when somebody answered last
+	backoff      time.Duration // after nobody did, 0 when somebody does
+	until        time.Time
 }
 
-// An errand is a torrent to be announced.
-type errand struct {
-	next   time.Time
-	retry  time.Duration // after it was refused last
-	told   bool
-	busy   bool
-	gone   bool // to be taken back
-	scarce bool // too few nodes have it
-	peers  int  // others of its swarm, as was heard last
+// An announceTask is a torrent to be announced.
+type announceTask struct {
+	next      time.Time
+	retry     time.Duration // after it was refused last
+	announced bool
+	busy      bool
+	removed   bool // to be taken back
+	scarce    bool // too few nodes have it
+	peers     int  // others of its swarm, as was heard last
 }
 
-func newTurns() *turns {
-	return &turns{soon: make(chan struct{}, 1), of: map[Infohash]*errand{}}
+func newAnnounceQueue() *announceQueue {
+	return &announceQueue{wake: make(chan struct{}, 1), tasks: map[Infohash]*announceTask{}}
 }
 
 // add gives a torrent a turn, at once if it had none.
-func (t *turns) add(ih Infohash) {
+func (t *announceQueue) add(ih Infohash) {
 	t.mu.Lock()
-	if one := t.of[ih]; one == nil {
-		t.of[ih] = &errand{}
-	} else if one.gone {
-		one.gone, one.told, one.next = false, false, time.Time{}
+	if one := t.tasks[ih]; one == nil {
+		t.tasks[ih] = &announceTask{}
+	} else if one.removed {
+		one.removed, one.announced, one.next = false, false, time.Time{}
 	}
 	t.mu.Unlock()
-	t.hurry()
+	t.notify()
 }
 
-func (t *turns) hurry() {
+func (t *announceQueue) notify() {
 	select {
-	case t.soon <- struct{}{}:
+	case t.wake <- struct{}{}:
 	default:
 	}
 }
 
 // remove takes a torrent back; where others were told of it, they are told of that too.
-func (t *turns) remove(ih Infohash) {
+func (t *announceQueue) remove(ih Infohash) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	one := t.of[ih]
+	one := t.tasks[ih]
 	if one == nil {
 		return
 	}
-	if !one.told && !one.busy {
-		delete(t.of, ih)
+	if !one.announced && !one.busy {
+		delete(t.tasks, ih)
 		return
 	}
-	one.gone, one.next = true, time.Time{}
-	t.hurry()
+	one.removed, one.next = true, time.Time{}
+	t.notify()
 }
 
 // prefer has a torrent go before others, or no more.
-func (t *turns) prefer(ih Infohash, scarce bool) {
+func (t *announceQueue) prefer(ih Infohash, scarce bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if one := t.of[ih]; one != nil {
+	if one := t.tasks[ih]; one != nil {
 		one.scarce = scarce
 	}
 }
 
-// ask has a torrent told anew, before others, as somebody wants it. It says whether there
+// expedite has a torrent told anew, before others, as somebody wants it. It says whether there
 // is such a torrent, and it was told already.
-func (t *turns) ask(ih Infohash) bool {
+func (t *announceQueue) expedite(ih Infohash) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	one := t.of[ih]
-	if one == nil || !one.told {
+	one := t.tasks[ih]
+	if one == nil || !one.announced {
 		return false
 	}
-	one.told, one.next = false, time.Time{}
+	one.announced, one.next = false, time.Time{}
 	return true
 }
 
-// renew gives all a turn now.
-func (t *turns) renew() {
+// reannounceAll gives all a turn now.
+func (t *announceQueue) reannounceAll() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, one := range t.of {
+	for _, one := range t.tasks {
 		one.next = time.Time{}
 	}
 }
 
-func (e *errand) before(o *errand) bool {
+func (e *announceTask) before(o *announceTask) bool {
 	switch {
-	case e.told != o.told:
-		return !e.told
+	case e.announced != o.announced:
+		return !e.announced
 	case e.scarce != o.scarce:
 		return e.scarce
-	case few(e.peers) != few(o.peers):
-		return few(e.peers)
+	case isRare(e.peers) != isRare(o.peers):
+		return isRare(e.peers)
 	}
 	return e.next.Before(o.next)
 }
 
-// few says whether a torrent is hard to find without this node.
-func few(peers int) bool { return peers < 3 }
+// isRare says whether a torrent is hard to find without this node.
+func isRare(peers int) bool { return peers < 3 }
 
-// take gives the next torrent whose time has come, or how long until one's may have.
-func (t *turns) take(now time.Time) (ih Infohash, gone bool, wait time.Duration) {
+// next gives the next torrent whose time has come, or how long until one's may have.
+func (t *announceQueue) next(now time.Time) (ih Infohash, gone bool, wait time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if pause := t.until.Sub(now); pause > 0 {
 		return ih, false, pause
 	}
-	var best *errand
-	wait = lookLeast
-	for at, one := range t.of {
+	var best *announceTask
+	wait = queueScanInterval
+	for at, one := range t.tasks {
 		switch {
 		case one.busy:
 		case one.next.After(now):
@@ -155,49 +155,49 @@ func (t *turns) take(now time.Time) (ih Infohash, gone bool, wait time.Duration)
 		return ih, false, wait
 	}
 	best.busy = true
-	return ih, best.gone, 0
+	return ih, best.removed, 0
 }
 
-// An answer is what came of an announcement.
-type answer struct {
-	every time.Duration // until the next one
-	peers int           // others of the torrent's swarm
+// An announceResult is what came of an announcement.
+type announceResult struct {
+	interval time.Duration // until the next one
+	peers    int           // others of the torrent's swarm
 }
 
 // done notes what came of an announcement, or of taking one back.
-func (t *turns) done(ih Infohash, gone bool, a answer, err error, now time.Time) {
+func (t *announceQueue) done(ih Infohash, gone bool, a announceResult, err error, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	one := t.of[ih]
+	one := t.tasks[ih]
 	one.busy = false
-	silent := errors.Is(err, errSilent)
+	silent := errors.Is(err, errNoResponse)
 	if !silent {
-		t.heard, t.rest = now, 0
+		t.lastResponse, t.backoff = now, 0
 	}
 	switch {
 	case gone: // told or not: it is forgotten there by itself
 	case err == nil:
-		one.told, one.retry, one.peers, one.next = true, 0, a.peers, now.Add(a.every)
-	case silent && now.Sub(t.heard) > lively:
+		one.announced, one.retry, one.peers, one.next = true, 0, a.peers, now.Add(a.interval)
+	case silent && now.Sub(t.lastResponse) > reachableTTL:
 		one.next = now
 		if !t.until.After(now) { // else others that were under way said so
-			t.rest = min(max(2*t.rest, firstRest), lastRest)
-			t.until = now.Add(t.rest)
+			t.backoff = min(max(2*t.backoff, minAnnounceBackoff), maxAnnounceBackoff)
+			t.until = now.Add(t.backoff)
 		}
 	default:
-		one.retry = min(max(2*one.retry, firstRest), lastRetry)
+		one.retry = min(max(2*one.retry, minAnnounceBackoff), maxAnnounceRetry)
 		one.next = now.Add(one.retry)
 	}
-	if !one.gone {
+	if !one.removed {
 		return
 	}
-	if one.next = (time.Time{}); gone || !one.told {
-		delete(t.of, ih)
+	if one.next = (time.Time{}); gone || !one.announced {
+		delete(t.tasks, ih)
 	}
 }
 
 // run announces what there is, so many at once, until the context ends.
-func (t *turns) run(ctx context.Context, atOnce int, announce func(ctx context.Context, ih Infohash, gone bool) (answer, error)) error {
+func (t *announceQueue) run(ctx context.Context, atOnce int, announce func(ctx context.Context, ih Infohash, gone bool) (announceResult, error)) error {
 	slots := make(chan struct{}, atOnce)
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -207,7 +207,7 @@ func (t *turns) run(ctx context.Context, atOnce int, announce func(ctx context.C
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		ih, gone, wait := t.take(time.Now())
+		ih, gone, wait := t.next(time.Now())
 		if wait == 0 {
 			wg.Go(func() {
 				defer func() { <-slots }()
@@ -221,44 +221,44 @@ func (t *turns) run(ctx context.Context, atOnce int, announce func(ctx context.C
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-time.After(wait):
-		case <-t.soon:
+		case <-t.wake:
 		}
 	}
 }
 
-// knows says whether others were told of a torrent.
-func (t *turns) knows(ih Infohash) bool {
+// isAnnounced says whether others were told of a torrent.
+func (t *announceQueue) isAnnounced(ih Infohash) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	one := t.of[ih]
-	return one != nil && one.told
+	one := t.tasks[ih]
+	return one != nil && one.announced
 }
 
-// toldOf are the torrents that others were told of, those with most peers first.
-func (t *turns) toldOf() []Infohash {
+// announced are the torrents that others were told of, those with most peers first.
+func (t *announceQueue) announced() []Infohash {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	var out []Infohash
-	for ih, one := range t.of {
-		if one.told {
+	for ih, one := range t.tasks {
+		if one.announced {
 			out = append(out, ih)
 		}
 	}
-	slices.SortFunc(out, func(a, b Infohash) int { return t.of[b].peers - t.of[a].peers })
+	slices.SortFunc(out, func(a, b Infohash) int { return t.tasks[b].peers - t.tasks[a].peers })
 	return out
 }
 
-// places are where this node tells what it seeds.
-func (s *Swarm) places() []*turns {
-	var all []*turns
+// announceQueues are where this node tells what it seeds.
+func (s *Swarm) announceQueues() []*announceQueue {
+	var all []*announceQueue
 	if s.dht != nil {
-		all = append(all, s.dht.turns)
+		all = append(all, s.dht.announceQueue)
 	}
 	if s.lsd != nil {
-		all = append(all, s.lsd.turns)
+		all = append(all, s.lsd.announceQueue)
 	}
-	for _, h := range s.heralds {
-		all = append(all, h.turns)
+	for _, h := range s.announcers {
+		all = append(all, h.announceQueue)
 	}
 	return all
 }

@@ -11,9 +11,9 @@ import (
 
 func TestTurns(t *testing.T) {
 	t.Parallel()
-	turns, now := newTurns(), time.Now()
+	turns, now := newAnnounceQueue(), time.Now()
 	next := func() byte {
-		ih, _, wait := turns.take(now)
+		ih, _, wait := turns.next(now)
 		if wait > 0 {
 			return 0
 		}
@@ -26,9 +26,9 @@ func TestTurns(t *testing.T) {
 	if got := next(); got != 3 {
 		t.Errorf("%d is told before what too few have", got)
 	}
-	turns.done(Infohash{3}, false, answer{every: time.Hour}, nil, now)
+	turns.done(Infohash{3}, false, announceResult{interval: time.Hour}, nil, now)
 	for _, peers := range []int{9, 0, 7} {
-		turns.done(Infohash{next()}, false, answer{every: time.Hour, peers: peers}, nil, now)
+		turns.done(Infohash{next()}, false, announceResult{interval: time.Hour, peers: peers}, nil, now)
 	}
 	if got := next(); got != 0 {
 		t.Errorf("%d is told again at once", got)
@@ -37,8 +37,8 @@ func TestTurns(t *testing.T) {
 	turns.add(Infohash{5})
 	var order []int
 	for range 5 {
-		ih, _, _ := turns.take(now)
-		if one := turns.of[ih]; one.told {
+		ih, _, _ := turns.next(now)
+		if one := turns.tasks[ih]; one.announced {
 			order = append(order, one.peers)
 		} else {
 			order = append(order, -1)
@@ -53,23 +53,23 @@ func TestTurns(t *testing.T) {
 func TestTurnsRest(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		turns := newTurns()
+		turns := newAnnounceQueue()
 		for i := range 1000 {
 			turns.add(Infohash{byte(i), byte(i >> 8)})
 		}
 		ctx, stop := context.WithCancel(t.Context())
 		began, tries, told := time.Now(), 0, 0
-		err := turns.run(ctx, 1, func(context.Context, Infohash, bool) (answer, error) {
+		err := turns.run(ctx, 1, func(context.Context, Infohash, bool) (announceResult, error) {
 			if time.Since(began) < time.Hour {
 				tries++
-				return answer{}, errSilent
+				return announceResult{}, errNoResponse
 			}
 			if told++; told == 1000 {
 				stop()
 			}
-			return answer{every: time.Hour}, nil
+			return announceResult{interval: time.Hour}, nil
 		})
-		if !errors.Is(err, context.Canceled) || tries > 70 || time.Since(began) > time.Hour+lastRest {
+		if !errors.Is(err, context.Canceled) || tries > 70 || time.Since(began) > time.Hour+maxAnnounceBackoff {
 			t.Errorf("%v: asked %d times in an hour, and then it took until %v", err, tries, time.Since(began))
 		}
 	})
@@ -78,23 +78,23 @@ func TestTurnsRest(t *testing.T) {
 // What others were told of is taken back, and told again where it comes again.
 func TestTurnsTakeBack(t *testing.T) {
 	t.Parallel()
-	turns, now := newTurns(), time.Now()
+	turns, now := newAnnounceQueue(), time.Now()
 	ih := Infohash{1}
 	turns.add(ih)
 	turns.remove(ih)
-	if len(turns.of) != 0 {
+	if len(turns.tasks) != 0 {
 		t.Error("what nobody was told of is to be taken back")
 	}
 	turns.add(ih)
-	turns.take(now)
+	turns.next(now)
 	turns.remove(ih) // while it is being told
-	turns.done(ih, false, answer{every: time.Hour}, nil, now)
-	if _, gone, wait := turns.take(now); !gone || wait > 0 {
+	turns.done(ih, false, announceResult{interval: time.Hour}, nil, now)
+	if _, gone, wait := turns.next(now); !gone || wait > 0 {
 		t.Fatal("it is not taken back")
 	}
 	turns.add(ih) // while it is being taken back
-	turns.done(ih, true, answer{}, nil, now)
-	if _, gone, wait := turns.take(now); gone || wait > 0 || turns.knows(ih) {
+	turns.done(ih, true, announceResult{}, nil, now)
+	if _, gone, wait := turns.next(now); gone || wait > 0 || turns.isAnnounced(ih) {
 		t.Error("it is not told again")
 	}
 }

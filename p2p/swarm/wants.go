@@ -15,8 +15,8 @@ import (
 // maxPieces is how many an info dict has room for.
 const maxPieces = MaxInfo / 20
 
-// wants are the pieces that some peer has.
-type wants struct {
+// availability are the pieces that some peer has.
+type availability struct {
 	mu    sync.Mutex
 	had   []bool // by piece, as far as any was heard of
 	all   bool   // somebody may have pieces of whom this is not followed
@@ -24,7 +24,7 @@ type wants struct {
 }
 
 // add notes a piece and says whether it is to be wanted now.
-func (w *wants) add(piece int) bool {
+func (w *availability) add(piece int) bool {
 	if piece < 0 || piece >= maxPieces {
 		return false
 	}
@@ -42,7 +42,7 @@ func (w *wants) add(piece int) bool {
 
 // addAll notes that somebody may have any piece, and says whether all are to be wanted
 // now.
-func (w *wants) addAll() bool {
+func (w *availability) addAll() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.all {
@@ -53,7 +53,7 @@ func (w *wants) addAll() bool {
 }
 
 // begin gives the pieces that were heard of so far.
-func (w *wants) begin() (had []bool, all bool) {
+func (w *availability) begin() (had []bool, all bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.begun = true
@@ -62,7 +62,7 @@ func (w *wants) begin() (had []bool, all bool) {
 
 // want has pieces asked for from now on that some peer has.
 func (f *fetch) want() {
-	had, all := f.wants.begin()
+	had, all := f.available.begin()
 	if all {
 		f.t.DownloadAll()
 		return
@@ -88,16 +88,16 @@ func (f *fetch) wantOne() {
 	}
 }
 
-// offered is told of a piece that a peer of ours has, before the library is.
-func (f *fetch) offered(piece int) {
-	if f.wants.add(piece) {
+// onHave is told of a piece that a peer of ours has, before the library is.
+func (f *fetch) onHave(piece int) {
+	if f.available.add(piece) {
 		f.wantPiece(piece)
 	}
 }
 
-// offeredAll is told of a peer that may have any piece.
-func (f *fetch) offeredAll() {
-	if f.wants.addAll() {
+// onHaveAll is told of a peer that may have any piece.
+func (f *fetch) onHaveAll() {
+	if f.available.addAll() {
 		f.t.DownloadAll()
 	}
 }
@@ -106,19 +106,19 @@ func (f *fetch) wantPiece(i int) {
 	f.mu.Lock()
 	p := f.partial
 	f.mu.Unlock()
-	if !p.isOpen(i) {
+	if !p.isNeeded(i) {
 		return
 	}
 	priority := torrent.PiecePriorityNormal
-	if p.isNear(i) {
+	if p.isReadAhead(i) {
 		priority = torrent.PiecePriorityHigh
 	}
 	f.t.Piece(i).SetPriority(priority)
 }
 
-// isOpen says whether a piece, if there is such a one, is to be had from peers.
-func (p *partial) isOpen(i int) bool {
+// isNeeded says whether a piece, if there is such a one, is to be had from peers.
+func (p *partialStorage) isNeeded(i int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return i < len(p.states) && p.states[i] != pieceVerified && !p.taken[i]
+	return i < len(p.states) && p.states[i] != pieceVerified && !p.webClaimed[i]
 }

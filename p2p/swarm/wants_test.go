@@ -53,7 +53,7 @@ func TestPiecesAreWantedWhenSomebodyHasThem(t *testing.T) {
 // What was heard before it was known what there is counts too, and what cannot be does not.
 func TestWantsRemember(t *testing.T) {
 	t.Parallel()
-	var w wants
+	var w availability
 	for _, piece := range []int{3, 3, -1, maxPieces} {
 		if w.add(piece) {
 			t.Errorf("piece %d is wanted before there are any", piece)

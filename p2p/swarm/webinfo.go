@@ -12,13 +12,13 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// learnInfo asks a web seed for the info dict: the file <name>.torrent beside the
+// fetchWebInfo asks a web seed for the info dict: the file <name>.torrent beside the
 // content, which a node that serves as a web seed has. The infohash vouches for it.
-func (f *fetch) learnInfo(ctx context.Context, base string) {
+func (f *fetch) fetchWebInfo(ctx context.Context, base string) {
 	if !strings.HasSuffix(base, "/") { // what has no info dict yet is an image: a directory
 		base += "/"
 	}
-	for pause := webRetry; ; pause = min(2*pause, trackerRetryMost) {
+	for pause := webRetry; ; pause = min(2*pause, maxTrackerRetry) {
 		info, err := f.s.webInfo(ctx, webURL(base, f.job.Name+".torrent", nil))
 		if err == nil && InfohashOf(info) != f.job.Infohash {
 			err = fmt.Errorf("%w: it has infohash %s", ErrBadInfo, InfohashOf(info))
@@ -30,7 +30,7 @@ func (f *fetch) learnInfo(ctx context.Context, base string) {
 			return
 		}
 		f.s.log.Debug("web seed does not tell the info dict", "seed", webSeedName(base), "err", withoutURL(err))
-		if errors.Is(err, errWebGone) || errors.Is(err, errNear) || errors.Is(err, ErrBadInfo) {
+		if errors.Is(err, errWebGone) || errors.Is(err, errAddrNotAllowed) || errors.Is(err, ErrBadInfo) {
 			return
 		}
 		select {

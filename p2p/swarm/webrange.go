@@ -18,7 +18,7 @@ type webReader struct {
 
 	body  io.ReadCloser
 	left  int64 // bytes that body must still give
-	alarm *time.Timer
+	timer *time.Timer
 	stop  context.CancelFunc
 }
 
@@ -33,7 +33,7 @@ func (r *webReader) Read(b []byte) (int, error) {
 		}
 	}
 	n, err := r.body.Read(b[:min(int64(len(b)), r.left)])
-	r.alarm.Reset(r.w.f.s.cfg.Stall)
+	r.timer.Reset(r.w.f.s.cfg.Stall)
 	r.off, r.left = r.off+int64(n), r.left-int64(n)
 	r.w.f.fromWeb.Add(int64(n))
 	if err == io.EOF {
@@ -47,7 +47,7 @@ func (r *webReader) Read(b []byte) (int, error) {
 
 func (r *webReader) close() {
 	if r.body != nil {
-		r.alarm.Stop()
+		r.timer.Stop()
 		_ = r.body.Close()
 		r.stop()
 	}
@@ -72,7 +72,7 @@ func (r *webReader) open() error {
 		stop()
 		return err
 	}
-	r.body, r.left, r.alarm, r.stop = body, to-from, alarm, stop
+	r.body, r.left, r.timer, r.stop = body, to-from, alarm, stop
 	return nil
 }
 

@@ -20,10 +20,10 @@ const (
 	// maxWebSeeds bounds the web seeds that one fetch asks; each is asked for one
 	// stretch at a time.
 	maxWebSeeds = 8
-	// webStretch is how much is asked for at once, in bytes; a piece if that is more.
-	webStretch = 4 << 20
-	// webTries is how often in a row a web seed may fail without giving a piece.
-	webTries = 5
+	// webRangeSize is how much is asked for at once, in bytes; a piece if that is more.
+	webRangeSize = 4 << 20
+	// maxWebFailures is how often in a row a web seed may fail without giving a piece.
+	maxWebFailures = 5
 	// webRetry is the pause after the first failure, twice as long after each more.
 	webRetry = time.Second
 	// webStale is how long nothing may have verified before web seeds take up
@@ -43,7 +43,7 @@ type webSeed struct {
 	base string
 	name string // as a peer: scheme and host
 	l    *metainfo.Layout
-	p    *partial
+	p    *partialStorage
 }
 
 func webSeedName(base string) string {
@@ -74,12 +74,12 @@ func (f *fetch) webSeeds() []string {
 	return f.job.WebSeeds[:min(len(f.job.WebSeeds), maxWebSeeds)]
 }
 
-// askWebSeeds fetches from the job's web seeds until ctx ends or none is left.
-func (f *fetch) askWebSeeds(ctx context.Context, p *partial, background func(func())) {
+// runWebSeeds fetches from the job's web seeds until ctx ends or none is left.
+func (f *fetch) runWebSeeds(ctx context.Context, p *partialStorage, background func(func())) {
 	for _, base := range f.webSeeds() {
 		w := &webSeed{f: f, base: base, name: webSeedName(base), l: p.layout, p: p}
 		background(func() {
-			defer f.webs.Add(-1)
+			defer f.activeWebSeeds.Add(-1)
 			if err := w.run(ctx); err != nil && ctx.Err() == nil {
 				f.s.log.Info("a web seed is no longer used", "seed", w.name, "infohash", f.job.Infohash, "err", withoutURL(err))
 			}
@@ -94,12 +94,12 @@ func (w *webSeed) run(ctx context.Context) error {
 			first, n = w.claim()
 		}
 		if n == 0 {
-			if !sleep(ctx, tick) {
+			if !sleep(ctx, watchdogInterval) {
 				return nil
 			}
 			continue
 		}
-		done, err := w.bring(ctx, first, n)
+		done, err := w.download(ctx, first, n)
 		w.release(first, n)
 		if done > 0 {
 			failures = 0
@@ -112,7 +112,7 @@ func (w *webSeed) run(ctx context.Context) error {
 		case errors.Is(err, metainfo.ErrWrongPiece):
 			w.f.blame.ban(w.name)
 			return err
-		case errors.Is(err, errWebGone), errors.Is(err, errNear), failures >= webTries:
+		case errors.Is(err, errWebGone), errors.Is(err, errAddrNotAllowed), failures >= maxWebFailures:
 			return err
 		case !sleep(ctx, webRetry<<(failures-1)):
 			return nil
@@ -133,7 +133,7 @@ func sleep(ctx context.Context, d time.Duration) bool {
 // for a while, also such that somebody has. Peers are not asked for them.
 func (w *webSeed) claim() (first, n int) {
 	w.f.mu.Lock()
-	stale := time.Since(w.f.advance) > webStale
+	stale := time.Since(w.f.lastVerified) > webStale
 	w.f.mu.Unlock()
 	begun := make([]bool, 0, w.l.NumPieces())
 	for _, run := range w.f.t.PieceStateRuns() {
@@ -141,12 +141,12 @@ func (w *webSeed) claim() (first, n int) {
 			begun = append(begun, run.Partial && !stale)
 		}
 	}
-	want := int(max(webStretch/w.l.PieceLength, 1))
-	w.f.coDownloaders.tell(func(s *superseed.Share, _ time.Time) {
+	want := int(max(webRangeSize/w.l.PieceLength, 1))
+	w.f.coDownloaders.withShare(func(s *superseed.Share, _ time.Time) {
 		first, n = s.Next(want, func(i int) bool { return i < len(begun) && !begun[i] && w.p.isFree(i) })
 	})
 	for i := range n {
-		if !w.p.take(first + i) { // another web seed was quicker
+		if !w.p.claim(first + i) { // another web seed was quicker
 			n = i
 			break
 		}
@@ -159,14 +159,14 @@ func (w *webSeed) claim() (first, n int) {
 
 func (w *webSeed) release(first, n int) {
 	for i := first; i < first+n; i++ {
-		if !w.p.letGo(i) {
+		if !w.p.release(i) {
 			w.f.t.Piece(i).SetPriority(torrent.PiecePriorityNormal)
 		}
 	}
 }
 
-// bring fetches a run of pieces and says how many of them it got.
-func (w *webSeed) bring(ctx context.Context, first, n int) (done int, err error) {
+// download fetches a run of pieces and says how many of them it got.
+func (w *webSeed) download(ctx context.Context, first, n int) (done int, err error) {
 	off, _ := w.l.Extent(first)
 	last, size := w.l.Extent(first + n - 1)
 	r := &webReader{ctx: ctx, w: w, off: off, end: last + size}
@@ -200,11 +200,11 @@ func (w *webSeed) put(ctx context.Context, piece int, off int64, b []byte) error
 		return err
 	}
 	w.f.blame.forget(piece)
-	w.f.blame.received(share{peer: w.name, n: int64(len(b))}, piece)
+	w.f.blame.received(contribution{peer: w.name, n: int64(len(b))}, piece)
 	w.f.mu.Lock()
 	w.f.arrived += int64(len(b))
 	w.f.mu.Unlock()
-	known := w.p.settle(piece)
+	known := w.p.hashDone(piece)
 	if err := w.f.t.Piece(piece).VerifyDataContext(ctx); err != nil {
 		return err
 	}
@@ -216,35 +216,35 @@ func (w *webSeed) put(ctx context.Context, piece int, off int64, b []byte) error
 }
 
 // isFree says whether a piece can be taken.
-func (p *partial) isFree(i int) bool {
+func (p *partialStorage) isFree(i int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.states[i] == pieceMissing && !p.taken[i]
+	return p.states[i] == pieceMissing && !p.webClaimed[i]
 }
 
-// take claims a missing piece.
-func (p *partial) take(i int) bool {
+// claim claims a missing piece.
+func (p *partialStorage) claim(i int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.states[i] != pieceMissing || p.taken[i] {
+	if p.states[i] != pieceMissing || p.webClaimed[i] {
 		return false
 	}
-	if p.taken == nil {
-		p.taken = map[int]bool{}
+	if p.webClaimed == nil {
+		p.webClaimed = map[int]bool{}
 	}
-	p.taken[i] = true
+	p.webClaimed[i] = true
 	return true
 }
 
-// letGo ends a claim, and says whether the piece is here.
-func (p *partial) letGo(i int) bool {
+// release ends a claim, and says whether the piece is here.
+func (p *partialStorage) release(i int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	delete(p.taken, i)
+	delete(p.webClaimed, i)
 	return p.states[i] == pieceVerified
 }
 
-func (p *partial) isVerified(i int) bool {
+func (p *partialStorage) isVerified(i int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.states[i] == pieceVerified

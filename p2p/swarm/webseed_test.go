@@ -140,7 +140,7 @@ func TestWebSeedsThatFail(t *testing.T) {
 			go func() { _, err := bob.Fetch(within(t, patience), job); done <- err }()
 			await(t, "the web seed to be left or to have failed", func() bool {
 				f := bob.fetchOf(al.ih) // whoever serves whole files only is of use where they are asked for whole
-				return len(done) > 0 || f != nil && (f.webs.Load() == 0 || name == "cuts off" || name == "endless redirects")
+				return len(done) > 0 || f != nil && (f.activeWebSeeds.Load() == 0 || name == "cuts off" || name == "endless redirects")
 			})
 			select {
 			case more <- "alice":
@@ -216,14 +216,14 @@ func TestLinksLeadToPublicAddressesOnly(t *testing.T) {
 	go func() { _, err := bob.Fetch(ctx, job); ended <- err }()
 	await(t, "all web seeds to be left", func() bool {
 		f := bob.fetchOf(al.ih)
-		return f != nil && f.webs.Load() == 0
+		return f != nil && f.activeWebSeeds.Load() == 0
 	})
 	if n := asked.Load(); n > 0 {
 		t.Errorf("%d requests came", n)
 	}
 	for _, u := range job.Trackers {
 		f := bob.fetchOf(al.ih)
-		if _, err := f.announceTo(t.Context(), u, 0, true); !errors.Is(err, errNear) && !strings.Contains(fmt.Sprint(err), errNear.Error()) {
+		if _, err := f.announceTo(t.Context(), u, 0, true); !errors.Is(err, errAddrNotAllowed) && !strings.Contains(fmt.Sprint(err), errAddrNotAllowed.Error()) {
 			t.Errorf("%s: got %v", u, err)
 		}
 	}

@@ -18,11 +18,11 @@ const (
 	// haveDelay is the least time between messages that tell of pieces: what is to be told
 	// meanwhile goes out together.
 	haveDelay = 10 * time.Millisecond
-	// oneWrite bounds what is copied to go out together with such messages, in bytes.
-	oneWrite = 16 << 10
+	// maxCoalescedWrite bounds what is copied to go out together with such messages, in bytes.
+	maxCoalescedWrite = 16 << 10
 )
 
-// A wire is a stream to a peer of ours as the library sees it. It follows what
+// A wireConn is a stream to a peer of ours as the library sees it. It follows what
 // passes in both directions, and puts in a few words of its own between two
 // messages, which no other program could tell from the library's:
 //
@@ -38,7 +38,7 @@ const (
 //   - Of a peer that is new only one piece is asked: see peerTrust.
 //   - Messages that announce pieces right after others wait a few milliseconds for one
 //     another: in a large herd they would be most of all packets.
-type wire struct {
+type wireConn struct {
 	conn
 	s    *Swarm
 	addr peerAddr
@@ -47,74 +47,74 @@ type wire struct {
 	// choked says that the peer does not let itself be asked, as at first.
 	choked atomic.Bool
 
-	reading atomic.Int64 // 1 more than the piece that the peer was told is read next here
+	sentReadPos atomic.Int64 // 1 more than the piece that the peer was told is read next here
 	// Of the reading side, which is one goroutine.
 	inject []byte // for the library to read, between two messages
 	pieces bool   // the last message was a piece
 
-	served  served
-	far     bool          // the connection leaves this machine and its networks
-	unpacks atomic.Uint32 // what the peer calls packed, 0 if it does not know that
-	link    press.Link    // of the goroutine that serves
-	mended  *mender
+	requests     requestQueue
+	wan          bool          // the connection leaves this machine and its networks
+	compressedID atomic.Uint32 // what the peer calls packed, 0 if it does not know that
+	link         press.Link    // of the goroutine that serves
+	delta        *deltaReader
 	// wmu is held while something is written. It guards out, decided
 	// and back, and may be held when herd.mu is taken, not the other way round.
-	wmu     sync.Mutex
-	out     frameScanner
-	whole   []byte // the byte that announces the whole torrent, in that portion
-	decided bool   // what the peer is told of has been settled
-	back    restraint
+	wmu      sync.Mutex
+	out      frameScanner
+	haveAll  []byte // the byte that announces the whole torrent, in that portion
+	decided  bool   // what the peer is told of has been settled
+	throttle requestThrottle
 
 	// mu guards what follows.
-	mu      sync.Mutex
-	herd    *herd // nil unless the peer is told of pieces one after another
-	visitor *superseed.Visitor
-	reader  int    // the piece that somebody waits for there, -1 for none
-	haves   []byte // messages that tell of pieces, not written yet
-	closed  bool
+	mu          sync.Mutex
+	group       *superseedGroup // nil unless the peer is told of pieces one after another
+	visitor     *superseed.Visitor
+	peerReadPos int    // the piece that somebody waits for there, -1 for none
+	haves       []byte // messages that tell of pieces, not written yet
+	closed      bool
 
 	wake chan struct{} // there are haves
 	done chan struct{} // closed by Close
 }
 
-// newWire wraps a stream whose preamble has passed.
-func (s *Swarm) newWire(c net.Conn, addr peerAddr) *wire {
-	w := &wire{s: s, addr: addr, flow: newFlow(s.trusted.account(addr.peer)), reader: -1, wake: make(chan struct{}, 1), done: make(chan struct{})}
-	w.back = restraint{trusted: s.trusted, on: w, flow: w.flow}
-	w.in, w.far = s.guard(w.unpacker(c), c, addr), isFar(c)
-	w.mended = w.newMender(w.in.r)
-	w.in.r = w.mended
-	w.in.message, w.in.data, w.in.begun = w.heard, w.arrived, w.hearing
-	w.out.message = w.said
-	w.served.hungry = make(chan struct{}, 1)
-	w.out.begun = w.saying
+// newWireConn wraps a stream whose preamble has passed.
+func (s *Swarm) newWireConn(c net.Conn, addr peerAddr) *wireConn {
+	w := &wireConn{s: s, addr: addr, flow: newFlow(s.trusted.account(addr.peer)), peerReadPos: -1, wake: make(chan struct{}, 1), done: make(chan struct{})}
+	w.throttle = requestThrottle{trusted: s.trusted, conn: w, flow: w.flow}
+	w.in, w.wan = s.guard(w.newDecompressor(c), c, addr), isWAN(c)
+	w.delta = w.newDeltaReader(w.in.r)
+	w.in.r = w.delta
+	w.in.onMessage, w.in.onData, w.in.onType = w.onMessage, w.onData, w.onReadType
+	w.out.onMessage = w.onSent
+	w.requests.ready = make(chan struct{}, 1)
+	w.out.onType = w.onWriteType
 	w.conn = conn{Conn: c, r: w.in, remote: addr}
 	w.choked.Store(true)
 	s.wires.add(addr, w)
 	if s.trusted.isProven(addr.peer) {
 		w.Trust()
 	}
-	go w.announce()
+	go w.writeHaves()
 	go w.serve()
 	return w
 }
 
-// hearing sees the type of each message, before the library does. Of a request that
+// onReadType sees the type of each message, before the library does. Of a request that
 // learns nothing: see serve. It reads that one is taken back, which it never heard of.
-func (w *wire) hearing(at []byte) {
+func (w *wireConn) onReadType(at []byte) {
 	if at[0] == frameRequest {
 		at[0] = frameCancel
 	}
 }
 
-// heard is told of the peer's messages.
-func (w *wire) heard(kind int, body []byte) {
+// onMessage is told of the peer's messages.
+func (w *wireConn) onMessage(kind int, body []byte) {
 	now := time.Now()
 	w.pieces = kind == framePiece
 	switch kind {
 	case framePiece:
-		w.s.trusted.sends(w, requestOf(body).piece)
-		if w.flow.begins(requestOf(body), now) {
+		w.s.trusted.onData(w, parseRequestKey(body).piece)
+		if w.flow.onResponseStart(parseRequestKey(body), now) {
 			w.inject = append(w.inject[:0], 0, 0, 0, 5, frameSuggest, body[0], body[1], body[2], body[3])
 		}
 	case frameChoke:
@@ -122,36 +122,36 @@ func (w *wire) heard(kind int, body []byte) {
 	case frameUnchoke:
 		w.choked.Store(false)
 	case frameExtended:
-		w.heardExtended(body)
+		w.onExtHandshake(body)
 	case frameSuggest:
 		if len(body) == 4 {
 			piece := int(binary.BigEndian.Uint32(body))
 			w.mu.Lock()
-			w.reader = piece
+			w.peerReadPos = piece
 			w.mu.Unlock()
-			w.tellHerd(func(v *superseed.Visitor) { v.Reads(piece, now) })
+			w.withVisitor(func(v *superseed.Visitor) { v.Reads(piece, now) })
 		}
 	case frameCancel:
-		if a := askOf(body); w.served.withdraw(a) {
+		if a := parseBlockRequest(body); w.requests.cancel(a) {
 			w.reject(a)
 		}
 	case frameReject:
-		w.flow.refused(requestOf(body))
-		w.s.refuses(w, w.addr.ih, requestOf(body).piece)
+		w.flow.onReject(parseRequestKey(body))
+		w.s.refuses(w, w.addr.ih, parseRequestKey(body).piece)
 	case frameRequest:
-		if a := askOf(body); !w.served.add(a) {
+		if a := parseBlockRequest(body); !w.requests.add(a) {
 			w.reject(a)
 		}
-		w.tellHerd(func(v *superseed.Visitor) { asked(v, askOf(body), now) })
+		w.withVisitor(func(v *superseed.Visitor) { recordVisitorRequest(v, parseBlockRequest(body), now) })
 	case frameHave, frameBitfield, frameHaveAll:
 		if f := w.s.fetchOf(w.addr.ih); f != nil {
-			offers(f, kind, body)
+			recordAvailability(f, kind, body)
 		}
-		w.tellHerd(func(v *superseed.Visitor) { listen(v, kind, body, now) })
+		w.withVisitor(func(v *superseed.Visitor) { updateVisitor(v, kind, body, now) })
 	}
 }
 
-func listen(v *superseed.Visitor, kind int, body []byte, now time.Time) {
+func updateVisitor(v *superseed.Visitor, kind int, body []byte, now time.Time) {
 	switch kind {
 	case frameHave:
 		v.Has(int(binary.BigEndian.Uint32(body)), now)
@@ -164,16 +164,16 @@ func listen(v *superseed.Visitor, kind int, body []byte, now time.Time) {
 	}
 }
 
-// offers lets a fetch know what the peer has.
-func offers(f *fetch, kind int, body []byte) {
+// recordAvailability lets a fetch know what the peer has.
+func recordAvailability(f *fetch, kind int, body []byte) {
 	switch kind {
 	case frameHave:
-		f.offered(int(binary.BigEndian.Uint32(body)))
+		f.onHave(int(binary.BigEndian.Uint32(body)))
 	case frameHaveAll:
-		f.offeredAll()
+		f.onHaveAll()
 	case frameBitfield:
 		for piece := range piecesOf(body) {
-			f.offered(piece)
+			f.onHave(piece)
 		}
 	}
 }
@@ -191,12 +191,12 @@ func piecesOf(bitfield []byte) iter.Seq[int] {
 	}
 }
 
-func (w *wire) arrived(_ int, n int) { w.flow.came(int64(n), time.Now()) }
+func (w *wireConn) onData(_ int, n int) { w.flow.onData(int64(n), time.Now()) }
 
-// tellHerd lets the visitor know, if the peer is one.
-func (w *wire) tellHerd(f func(v *superseed.Visitor)) {
+// withVisitor lets the visitor know, if the peer is one.
+func (w *wireConn) withVisitor(f func(v *superseed.Visitor)) {
 	w.mu.Lock()
-	h, v := w.herd, w.visitor
+	h, v := w.group, w.visitor
 	w.mu.Unlock()
 	if h == nil {
 		return
@@ -206,38 +206,38 @@ func (w *wire) tellHerd(f func(v *superseed.Visitor)) {
 	f(v)
 }
 
-// saying sees the type of each message that is written.
-func (w *wire) saying(at []byte) {
+// onWriteType sees the type of each message that is written.
+func (w *wireConn) onWriteType(at []byte) {
 	if !w.decided && (at[0] == frameHaveAll || at[0] == frameHaveNone || at[0] == frameBitfield) {
 		w.decided = true
 		if at[0] == frameHaveAll {
-			w.whole = at[:1]
+			w.haveAll = at[:1]
 		}
 	}
 }
 
-// said sees the messages that are written.
-func (w *wire) said(kind int, body []byte) {
+// onSent sees the messages that are written.
+func (w *wireConn) onSent(kind int, body []byte) {
 	switch {
 	case kind == frameRequest && len(body) == 12:
-		w.flow.asked(requestOf(body), int64(binary.BigEndian.Uint32(body[8:])), time.Now())
+		w.flow.onRequest(parseRequestKey(body), int64(binary.BigEndian.Uint32(body[8:])), time.Now())
 	case kind == frameCancel:
-		w.flow.takenBack(requestOf(body), time.Now())
+		w.flow.onCancel(parseRequestKey(body), time.Now())
 	}
 }
 
 // Write sends what the library says.
-func (w *wire) Write(b []byte) (int, error) {
+func (w *wireConn) Write(b []byte) (int, error) {
 	w.wmu.Lock()
 	defer w.wmu.Unlock()
-	if w.out.between() && onlyHaves(b) && w.decided {
+	if w.out.atBoundary() && onlyHaves(b) && w.decided {
 		w.out.scan(b)
 		w.queue(b)
 		return len(b), nil
 	}
 	n := len(b)
-	if w.out.between() { // after the handshake
-		b = w.back.pass(b)
+	if w.out.atBoundary() { // after the handshake
+		b = w.throttle.filter(b)
 	}
 	if len(b) == 0 {
 		return n, nil
@@ -248,42 +248,42 @@ func (w *wire) Write(b []byte) (int, error) {
 	return n, nil
 }
 
-func (w *wire) whom() string { return w.addr.peer }
+func (w *wireConn) peerKey() string { return w.addr.peer }
 
 // pieceLength implements asker.
-func (w *wire) pieceLength() int64 { return w.s.pieceLength(w.addr.ih) }
+func (w *wireConn) pieceLength() int64 { return w.s.pieceLength(w.addr.ih) }
 
-func (w *wire) isClosed() bool {
+func (w *wireConn) isClosed() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.closed
 }
 
 // resume implements asker.
-func (w *wire) resume() {
+func (w *wireConn) resume() {
 	w.wmu.Lock()
 	defer w.wmu.Unlock()
-	if b := w.back.pass(nil); len(b) > 0 {
+	if b := w.throttle.filter(nil); len(b) > 0 {
 		if err := w.send(b); err != nil {
 			go func() { _ = w.Close() }() // it takes the lock again
 		}
 	}
 }
 
-// inVain implements asker.
-func (w *wire) inVain(piece uint32, since time.Time) bool {
-	return w.s.inVain(w.flow, w.addr.ih, piece, since)
+// isStalled implements asker.
+func (w *wireConn) isStalled(piece uint32, since time.Time) bool {
+	return w.s.isStalled(w.flow, w.addr.ih, piece, since)
 }
 
 // send writes messages, and what else is to be said before them. The caller holds wmu.
-func (w *wire) send(b []byte) error {
+func (w *wireConn) send(b []byte) error {
 	n := len(b)
 	if !w.decided {
 		b = bytes.Clone(b) // what it says may be changed
 	}
 	switch haves := w.takeHaves(); {
 	case len(haves) == 0:
-	case n <= oneWrite:
+	case n <= maxCoalescedWrite:
 		b = append(haves, b...)
 	default:
 		if _, err := w.Conn.Write(haves); err != nil {
@@ -293,55 +293,55 @@ func (w *wire) send(b []byte) error {
 	w.out.scan(b[len(b)-n:])
 	var shape superseed.Shape
 	hide := false
-	if w.whole != nil {
+	if w.haveAll != nil {
 		if shape, hide = w.s.shapeOf(w.addr.ih); hide {
-			w.whole[0] = frameHaveNone
+			w.haveAll[0] = frameHaveNone
 		}
-		w.whole = nil
+		w.haveAll = nil
 	}
-	if _, err := w.Conn.Write(w.mended.asks(b)); err != nil {
+	if _, err := w.Conn.Write(w.delta.rewriteRequests(b)); err != nil {
 		return err
 	}
 	if hide {
-		w.enrol(shape)
+		w.joinSuperseed(shape)
 	}
 	return nil
 }
 
-// enrol makes the peer a visitor of the torrent's herd.
-func (w *wire) enrol(shape superseed.Shape) {
-	h, v := w.s.herds.join(w.addr.ih, shape, w.tell)
+// joinSuperseed makes the peer a visitor of the torrent's herd.
+func (w *wireConn) joinSuperseed(shape superseed.Shape) {
+	h, v := w.s.superseeds.join(w.addr.ih, shape, w.queueHave)
 	w.mu.Lock()
-	closed, reader := w.closed, w.reader
+	closed, reader := w.closed, w.peerReadPos
 	if !closed {
-		w.herd, w.visitor = h, v
+		w.group, w.visitor = h, v
 	}
 	w.mu.Unlock()
 	if reader >= 0 {
-		w.tellHerd(func(v *superseed.Visitor) { v.Reads(reader, time.Now()) })
+		w.withVisitor(func(v *superseed.Visitor) { v.Reads(reader, time.Now()) })
 	}
 	if closed {
-		w.s.herds.leave(h, v)
+		w.s.superseeds.leave(h, v)
 		return
 	}
 }
 
-// tell has the peer hear of a piece. The herd's lock is held.
-func (w *wire) tell(piece int) {
+// queueHave has the peer hear of a piece. The herd's lock is held.
+func (w *wireConn) queueHave(piece int) {
 	w.queue(binary.BigEndian.AppendUint32([]byte{0, 0, 0, 5, frameHave}, uint32(piece)))
 }
 
-// reads tells the peer which piece is waited for here. A node that super-seeds
+// sendReadPosition tells the peer which piece is waited for here. A node that super-seeds
 // understands a suggestion from its visitor so.
-func (w *wire) reads(piece int) {
-	if w.reading.Swap(int64(piece)+1) != int64(piece)+1 {
+func (w *wireConn) sendReadPosition(piece int) {
+	if w.sentReadPos.Swap(int64(piece)+1) != int64(piece)+1 {
 		w.queue(binary.BigEndian.AppendUint32([]byte{0, 0, 0, 5, frameSuggest}, uint32(piece)))
 	}
 }
 
 // queue has messages that tell of pieces written. They are many and short: those that
 // follow others wait a moment for more, or for the next piece.
-func (w *wire) queue(b []byte) {
+func (w *wireConn) queue(b []byte) {
 	w.mu.Lock()
 	w.haves = append(w.haves, b...)
 	w.mu.Unlock()
@@ -364,8 +364,8 @@ func onlyHaves(b []byte) bool {
 	return true
 }
 
-// announce writes what the peer is to hear while the library writes nothing.
-func (w *wire) announce() {
+// writeHaves writes what the peer is to hear while the library writes nothing.
+func (w *wireConn) writeHaves() {
 	var last time.Time
 	pause := time.NewTimer(haveDelay)
 	defer pause.Stop()
@@ -398,8 +398,8 @@ func (w *wire) announce() {
 
 // takeHaves are the messages that the peer is to hear now: none while one is half
 // written. The caller holds wmu.
-func (w *wire) takeHaves() []byte {
-	if !w.out.between() {
+func (w *wireConn) takeHaves() []byte {
+	if !w.out.atBoundary() {
 		return nil // the library's next write comes soon
 	}
 	w.mu.Lock()
@@ -410,21 +410,21 @@ func (w *wire) takeHaves() []byte {
 }
 
 // Close ends the connection.
-func (w *wire) Close() error {
+func (w *wireConn) Close() error {
 	w.mu.Lock()
 	again := w.closed
 	w.closed = true
-	h, v := w.herd, w.visitor
+	h, v := w.group, w.visitor
 	w.mu.Unlock()
 	if !again {
 		close(w.done)
 		if h != nil {
-			w.s.herds.leave(h, v)
+			w.s.superseeds.leave(h, v)
 		}
 		w.s.wires.remove(w.addr, w)
-		w.s.trusted.leaves(w)
-		w.judge(time.Now())
-		w.flow.end()
+		w.s.trusted.removeConn(w)
+		w.reportUnresponsive(time.Now())
+		w.flow.close()
 	}
 	return w.conn.Close()
 }

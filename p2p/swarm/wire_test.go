@@ -20,7 +20,7 @@ func TestWritesAreLeftAlone(t *testing.T) {
 	if !alice.load(bl.ih) {
 		t.Fatal("the torrent is not loaded")
 	}
-	for _, size := range []int{100, oneWrite, 2 * oneWrite} {
+	for _, size := range []int{100, maxCoalescedWrite, 2 * maxCoalescedWrite} {
 		for _, news := range [][]byte{nil, {0, 0, 0, 5, frameSuggest, 0, 0, 0, 1}} {
 			t.Run(fmt.Sprintf("%d bytes after %d", size, len(news)), func(t *testing.T) {
 				near, far, err := tcpPair(t.Context())
@@ -28,7 +28,7 @@ func TestWritesAreLeftAlone(t *testing.T) {
 					t.Fatal(err)
 				}
 				defer far.Close()
-				w := alice.newWire(near, peerAddr{bl.ih, "bob"})
+				w := alice.newWireConn(near, peerAddr{bl.ih, "bob"})
 				defer w.Close()
 				said := append([]byte(protocolHeader), make([]byte, 48)...)
 				said = append(said, 0, 0, 0, 1, frameHaveAll)

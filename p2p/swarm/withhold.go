@@ -6,17 +6,17 @@ import (
 	"slices"
 )
 
-// A restraint keeps requests back that a peer may not be sent yet: see peerTrust and account.
+// A requestThrottle keeps requests back that a peer may not be sent yet: see peerTrust and account.
 // The lock under which its connection is written guards it.
-type restraint struct {
+type requestThrottle struct {
 	trusted  *peerTrust
-	on       asker
+	conn     requester
 	flow     *flow
 	requests []byte // and what takes them back
 }
 
-// pass gives what the peer is to hear now of messages of the library, whole ones.
-func (r *restraint) pass(b []byte) []byte {
+// filter gives what the peer is to hear now of messages of the library, whole ones.
+func (r *requestThrottle) filter(b []byte) []byte {
 	if len(r.requests) > 0 {
 		b = slices.Concat(r.requests, b)
 		r.requests = nil
@@ -29,14 +29,14 @@ func (r *restraint) pass(b []byte) []byte {
 		if end > len(b) {
 			break // no message of the library
 		}
-		if end > at+4 && r.keeps(b[at+4], b[at+5:end], &passed) {
+		if end > at+4 && r.shouldHold(b[at+4], b[at+5:end], &passed) {
 			r.requests = append(r.requests, b[at:end]...)
 			now = append(now, b[from:at]...)
 			from = end
 		}
 		at = end
 	}
-	r.flow.holds(r.bytes())
+	r.flow.setThrottled(r.bytes())
 	if from == 0 {
 		return b
 	}
@@ -44,28 +44,28 @@ func (r *restraint) pass(b []byte) []byte {
 }
 
 // bytes is how many the requests that wait are for.
-func (r *restraint) bytes() (n int64) {
+func (r *requestThrottle) bytes() (n int64) {
 	for m := range slices.Chunk(r.requests, 5+12) {
 		if m[4] == frameRequest {
-			n += int64(askOf(m[5:]).n)
+			n += int64(parseBlockRequest(m[5:]).n)
 		}
 	}
 	return n
 }
 
-// keeps says whether a message waits. passed is how many bytes those before it ask for that do
+// shouldHold says whether a message waits. passed is how many bytes those before it ask for that do
 // not.
-func (r *restraint) keeps(kind byte, body []byte, passed *int64) bool {
+func (r *requestThrottle) shouldHold(kind byte, body []byte, passed *int64) bool {
 	switch kind {
 	case frameRequest:
-		if r.flow.hasEnded() {
+		if r.flow.isClosed() {
 			return true
 		}
-		if !r.trusted.isProven(r.on.whom()) {
-			return !r.trusted.admits(r.on, requestOf(body).piece)
+		if !r.trusted.isProven(r.conn.peerKey()) {
+			return !r.trusted.allow(r.conn, parseRequestKey(body).piece)
 		}
-		n := int64(askOf(body).n)
-		if !r.flow.admits(r.on, n, *passed, r.on.pieceLength()) {
+		n := int64(parseBlockRequest(body).n)
+		if !r.flow.allow(r.conn, n, *passed, r.conn.pieceLength()) {
 			return true
 		}
 		*passed += n

@@ -17,7 +17,7 @@ type Voice struct {
 const (
 	fullMonth     = 30 // days from which on a voice counts whole
 	endorsedDays  = 15 // clean days that an endorsement is worth
-	badCounts     = 3  // times as much as clean
+	badDayWeight  = 3  // times as much as clean
 	sharedWeight  = 0.5
 	largestWeight = 0.25
 )
@@ -43,7 +43,7 @@ func Score(voices ...Voice) int {
 		g, b := v.parts()
 		good, bad = good+g, bad+b
 	}
-	return int(math.Round(100 * good / (1 + good + badCounts*bad)))
+	return int(math.Round(100 * good / (1 + good + badDayWeight*bad)))
 }
 
 // Weights says how much people count for a viewer: whom she trusts 1, and those for whose
@@ -56,25 +56,25 @@ func Weights[P cmp.Ordered](trusted []P, vouches map[P][]P) map[P]float64 {
 		all[p] = 1
 	}
 	for _, by := range slices.Sorted(maps.Keys(all)) { // in order, for sums of fractions differ by it
-		for _, p := range others(vouches[by], trusted) {
+		for _, p := range vouchedFor(vouches[by], trusted) {
 			all[p.who] = min(all[p.who]+p.weight, sharedWeight)
 		}
 	}
 	return all
 }
 
-type weighed[P any] struct {
+type weightedVoter[P any] struct {
 	who    P
 	weight float64
 }
 
-// others are those for whom somebody vouches who are not trusted anyway, each once.
-func others[P cmp.Ordered](vouched, trusted []P) []weighed[P] {
+// vouchedFor are those for whom somebody vouches who are not trusted anyway, each once.
+func vouchedFor[P cmp.Ordered](vouched, trusted []P) []weightedVoter[P] {
 	vouched = slices.Compact(slices.Sorted(slices.Values(vouched)))
 	vouched = slices.DeleteFunc(vouched, func(p P) bool { return slices.Contains(trusted, p) })
-	out := make([]weighed[P], len(vouched))
+	out := make([]weightedVoter[P], len(vouched))
 	for i, p := range vouched {
-		out[i] = weighed[P]{p, min(sharedWeight/float64(len(vouched)), largestWeight)}
+		out[i] = weightedVoter[P]{p, min(sharedWeight/float64(len(vouched)), largestWeight)}
 	}
 	return out
 }

@@ -19,13 +19,13 @@ import (
 const (
 	// appendWriters append at the same time, each one entry after the other.
 	appendWriters = 1024
-	// appendWarm passes before entries are counted, for appendFor.
-	appendWarm = time.Second
-	appendFor  = 4 * time.Second
+	// appendWarm passes before entries are counted, for appendDuration.
+	appendWarm     = time.Second
+	appendDuration = 4 * time.Second
 	// benchNetwork is the one that logs made here belong to.
 	benchNetwork = "public"
-	// atOnce bounds the calls under way where logs are made.
-	atOnce = 256
+	// maxConcurrency bounds the calls under way where logs are made.
+	maxConcurrency = 256
 )
 
 // appendTo measures durable appends of signed releases, whose payload has about
@@ -45,7 +45,7 @@ func appendTo(ctx context.Context, dir string, logs int) (_ series, err error) {
 	for i := range releases {
 		releases[i] = ledgertest.Release("app", "1.0", i)
 	}
-	perSecond, err := throughput(ctx, appendWriters, appendWarm, appendFor, func(ctx context.Context, n int64) error {
+	perSecond, err := throughput(ctx, appendWriters, appendWarm, appendDuration, func(ctx context.Context, n int64) error {
 		a := authors[n%int64(len(authors))]
 		_, err := l.AppendRelease(ctx, a.id, a.key, releases[n%appendWriters])
 		return err
@@ -63,7 +63,7 @@ type signer struct {
 func incept(ctx context.Context, l *ledger.Ledger, n int) ([]signer, error) {
 	authors := make([]signer, n)
 	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(atOnce)
+	g.SetLimit(maxConcurrency)
 	for i := range authors {
 		g.Go(func() error {
 			key := ledgertest.Key(uint64(i) + 1)

@@ -83,7 +83,7 @@ func (r *rig) archives(ctx context.Context, s series) (err error) {
 			}
 		}
 		slices.Reverse(ways)
-		r.tell("loading an archive, round %d of %d", round, r.rounds)
+		r.logf("loading an archive, round %d of %d", round, r.rounds)
 	}
 	return nil
 }

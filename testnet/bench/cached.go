@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// cachedFor is how long each is pulled from.
-const cachedFor = 3 * time.Second
+// cachedDuration is how long each is pulled from.
+const cachedDuration = 3 * time.Second
 
 // cachedPulls measures how many pulls by tag a second one client gets of an image that is here, from
 // another registry by whose tags it is to go: ours, and docker-registry as a pull-through cache.
@@ -43,13 +43,13 @@ func (r *rig) cachedPulls(ctx context.Context, s series) error {
 
 func (r *rig) cachedPullsOf(ctx context.Context, who, hub, layer string, s series) error {
 	base := "org/app/"
-	var d *frontDoor
+	var d *registryServer
 	if who == ours {
 		n, err := r.startNode(ctx, "registry-node")
 		if err != nil {
 			return err
 		}
-		d, base = &frontDoor{n.process, n.addresses.Registry, n.remove}, hub+"/org/app/"
+		d, base = &registryServer{n.process, n.addresses.Registry, n.remove}, hub+"/org/app/"
 	} else {
 		var err error
 		if d, err = r.startDebianRegistry(ctx, "http://"+hub); err != nil {
@@ -62,12 +62,12 @@ func (r *rig) cachedPullsOf(ctx context.Context, who, hub, layer string, s serie
 	if err := pull(ctx, 0); err != nil { // now it is here
 		return d.failure(err)
 	}
-	perSecond, err := throughput(ctx, 1, loadWarm, cachedFor, pull)
+	perSecond, err := throughput(ctx, 1, loadWarm, cachedDuration, pull)
 	if err != nil {
 		return d.failure(err)
 	}
 	s.add("registry/"+who+"/cached", perSecond)
-	r.tell("%s: %.0f pulls/s of an image that is here", who, perSecond)
+	r.logf("%s: %.0f pulls/s of an image that is here", who, perSecond)
 	return nil
 }
 

@@ -38,7 +38,7 @@ func catchUp(ctx context.Context, dir string, entries int) (series, error) {
 	s := series{}
 	for name, have := range map[string]int{"tails": perAuthor - 1, "whole": 0} {
 		logs := entries / missingShare / (perAuthor - have)
-		c, err := newCatcher(ctx, chains, logs, have)
+		c, err := newLaggingNode(ctx, chains, logs, have)
 		if err != nil {
 			return nil, err
 		}
@@ -53,9 +53,9 @@ func catchUp(ctx context.Context, dir string, entries int) (series, error) {
 	return s, nil
 }
 
-// A catcher is a node that lacks entries of the first logs, with the peer that
+// A laggingNode is a node that lacks entries of the first logs, with the peer that
 // has all.
-type catcher struct {
+type laggingNode struct {
 	ledger       *ledger.Ledger // only of the logs that lack something
 	mine, theirs *reconcile.Index
 	chains       map[ledger.AuthorID]chain
@@ -63,8 +63,8 @@ type catcher struct {
 	lacking      int // logs
 }
 
-func newCatcher(ctx context.Context, chains []chain, lacking, have int) (*catcher, error) {
-	c := &catcher{
+func newLaggingNode(ctx context.Context, chains []chain, lacking, have int) (*laggingNode, error) {
+	c := &laggingNode{
 		ledger: ledger.New(ledger.NewMem(), benchNetwork),
 		mine:   reconcile.NewIndex(), theirs: reconcile.NewIndex(), chains: map[ledger.AuthorID]chain{}, lacking: lacking,
 	}
@@ -113,7 +113,7 @@ func headOf(author ledger.AuthorID, checkpoint []byte) (reconcile.Head, error) {
 }
 
 // run connects the two and gives the bytes between them.
-func (c *catcher) run(ctx context.Context, dir string) (_ int64, err error) {
+func (c *laggingNode) run(ctx context.Context, dir string) (_ int64, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	answerer, err := newHost(ctx, dir+"-answerer.key")
@@ -131,7 +131,7 @@ func (c *catcher) run(ctx context.Context, dir string) (_ int64, err error) {
 	}
 	defer func() { err = errors.Join(err, asker.Close()) }()
 
-	wire, err := newCounter(answerer.Addrs()[0])
+	wire, err := newCountingProxy(answerer.Addrs()[0])
 	if err != nil {
 		return 0, err
 	}
@@ -160,7 +160,7 @@ func newHost(ctx context.Context, keyFile string) (*p2p.Host, error) {
 }
 
 // answerLog answers as package exchange does.
-func (c *catcher) answerLog(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
+func (c *laggingNode) answerLog(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	q, err := reconcile.DecodePull(req)
 	if err != nil {
 		return nil, err
@@ -185,7 +185,7 @@ func (c *catcher) answerLog(_ context.Context, _ peer.ID, req []byte) ([]byte, e
 
 // catchUp asks as package exchange does, and gives the number of logs that
 // entries were added to.
-func (c *catcher) catchUp(ctx context.Context, asker *p2p.Host, from peer.ID) (int, error) {
+func (c *laggingNode) catchUp(ctx context.Context, asker *p2p.Host, from peer.ID) (int, error) {
 	s := reconcile.New(c.mine)
 	caught := 0
 	for req, done := s.First(), false; !done; {
@@ -209,7 +209,7 @@ func (c *catcher) catchUp(ctx context.Context, asker *p2p.Host, from peer.ID) (i
 }
 
 // pull takes as many logs as one answer has.
-func (c *catcher) pull(ctx context.Context, asker *p2p.Host, from peer.ID, heads []reconcile.Head) (int, error) {
+func (c *laggingNode) pull(ctx context.Context, asker *p2p.Host, from peer.ID, heads []reconcile.Head) (int, error) {
 	q := reconcile.Pull{MaxBytes: exchange.ManyParts}
 	for _, h := range heads {
 		known, _ := c.mine.Get(h.Author)

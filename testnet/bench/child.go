@@ -36,7 +36,7 @@ const parallelDownloads = 3
 //	shares NETWORK DIR ENTRIES    see runShares
 //	load NAME FILE DIR ENTRIES  a workload of the ledger
 //	site, images                see runSite and runImages
-//	meeting IP                  see runMeeting
+//	meeting IP                  see runDHT
 func runChild(role string, args []string) error {
 	switch {
 	case role == "serve" && len(args) == 2:
@@ -53,7 +53,7 @@ func runChild(role string, args []string) error {
 			if res.StatusCode != nethttp.StatusOK {
 				return errors.New(res.Status)
 			}
-			return keep(filepath.Join(args[2], name), res.Body, args[0] == "true")
+			return writeVerified(filepath.Join(args[2], name), res.Body, args[0] == "true")
 		})
 	case role == "copy" && len(args) > 2:
 		return each(args[2:], func(name string) error {
@@ -62,7 +62,7 @@ func runChild(role string, args []string) error {
 				return err
 			}
 			defer f.Close()
-			return keep(filepath.Join(args[1], name), f, true)
+			return writeVerified(filepath.Join(args[1], name), f, true)
 		})
 	case role == stock && len(args) == 5:
 		return runStock(args[0], args[1], args[2], args[3], args[4])
@@ -81,7 +81,7 @@ func runChild(role string, args []string) error {
 	case role == "shares" && len(args) == 3:
 		return runShares(args[0], args[1], args[2])
 	case role == "meeting" && len(args) == 1:
-		return runMeeting(args[0])
+		return runDHT(args[0])
 	case role == "load" && len(args) == 4:
 		return runLoad(args[0], args[1], args[2], args[3])
 	}
@@ -99,20 +99,20 @@ func each(names []string, do func(string) error) error {
 
 // serve tells its address in a file once it listens.
 func serve(addrFile, dir, ip string) error {
-	l, err := spot{ip: ip}.listen()
+	l, err := endpoint{ip: ip}.listen()
 	if err != nil {
 		return err
 	}
-	if err := writeWhole(addrFile, []byte(l.Addr().String())); err != nil {
+	if err := writeAtomic(addrFile, []byte(l.Addr().String())); err != nil {
 		return err
 	}
 	s := &nethttp.Server{Handler: nethttp.FileServer(nethttp.Dir(dir)), ReadHeaderTimeout: time.Minute}
 	return s.Serve(l)
 }
 
-// keep writes what r yields to a file while it hashes it; the last part of the
+// writeVerified writes what r yields to a file while it hashes it; the last part of the
 // path is what the hash has to be.
-func keep(path string, r io.Reader, sync bool) (err error) {
+func writeVerified(path string, r io.Reader, sync bool) (err error) {
 	f, err := os.Create(path)
 	if err != nil {
 		return err

@@ -7,9 +7,9 @@ import (
 	"sync/atomic"
 )
 
-// A counter stands between two hosts and counts the bytes of their TCP
+// A countingProxy stands between two hosts and counts the bytes of their TCP
 // connections, in both directions.
-type counter struct {
+type countingProxy struct {
 	listener net.Listener
 	target   string // host:port
 	multi    string // multiaddr of the target
@@ -17,8 +17,8 @@ type counter struct {
 	bytes    atomic.Int64
 }
 
-// newCounter listens for connections to a host on loopback.
-func newCounter(addr string) (*counter, error) {
+// newCountingProxy listens for connections to a host on loopback.
+func newCountingProxy(addr string) (*countingProxy, error) {
 	port, err := tcpPort(addr)
 	if err != nil {
 		return nil, err
@@ -27,20 +27,20 @@ func newCounter(addr string) (*counter, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &counter{listener: l, target: net.JoinHostPort("127.0.0.1", port), multi: addr, port: port}
+	c := &countingProxy{listener: l, target: net.JoinHostPort("127.0.0.1", port), multi: addr, port: port}
 	go c.accept()
 	return c, nil
 }
 
 // addr is the multiaddr of the host by way of the counter.
-func (c *counter) addr() string {
+func (c *countingProxy) addr() string {
 	_, mine, _ := net.SplitHostPort(c.listener.Addr().String())
 	return strings.Replace(c.multi, "/tcp/"+c.port, "/tcp/"+mine, 1)
 }
 
-func (c *counter) close() { _ = c.listener.Close() }
+func (c *countingProxy) close() { _ = c.listener.Close() }
 
-func (c *counter) accept() {
+func (c *countingProxy) accept() {
 	for {
 		from, err := c.listener.Accept()
 		if err != nil {
@@ -57,14 +57,14 @@ func (c *counter) accept() {
 }
 
 // pass copies until one side ends, and then ends the other.
-func (c *counter) pass(to, from net.Conn) {
+func (c *countingProxy) pass(to, from net.Conn) {
 	_, _ = io.Copy(to, io.TeeReader(from, c))
 	_ = to.Close()
 	_ = from.Close()
 }
 
 // Write counts.
-func (c *counter) Write(b []byte) (int, error) {
+func (c *countingProxy) Write(b []byte) (int, error) {
 	c.bytes.Add(int64(len(b)))
 	return len(b), nil
 }

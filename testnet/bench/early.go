@@ -57,8 +57,8 @@ func earlyRows() []plannedRow {
 	}
 }
 
-// A launch is a source behind a slow link, and machines with podman.
-type launch struct {
+// A lazyPullLab is a source behind a slow link, and machines with podman.
+type lazyPullLab struct {
 	r      *rig
 	lab    *netns.Lab
 	place  *netns.Place // of the source
@@ -71,7 +71,7 @@ type launch struct {
 // A podmanHost is a machine with podman, a node, and perhaps the service that mounts layers.
 type podmanHost struct {
 	*nodeProcess
-	at      spot
+	at      endpoint
 	service *process
 }
 
@@ -79,7 +79,7 @@ func (r *rig) early(ctx context.Context, plan []plannedRow, s series) (err error
 	if err := errors.Join(netns.Supported(), mounts.Check()); err != nil {
 		return fmt.Errorf("%w; choose rows with -run", err)
 	}
-	l := &launch{r: r}
+	l := &lazyPullLab{r: r}
 	if l.lab, err = netns.New(); err != nil {
 		return err
 	}
@@ -104,7 +104,7 @@ func (r *rig) early(ctx context.Context, plan []plannedRow, s series) (err error
 }
 
 // with publishes an image, has a machine start it which then is its only source, and measures so often each.
-func (l *launch) with(ctx context.Context, size int64, plan []plannedRow, s series, runs map[string]int) error {
+func (l *lazyPullLab) with(ctx context.Context, size int64, plan []plannedRow, s series, runs map[string]int) error {
 	if err := l.publish(ctx, l.r.scaled(size), runs["gzip"] > 0); err != nil {
 		return err
 	}
@@ -135,7 +135,7 @@ func (l *launch) with(ctx context.Context, size int64, plan []plannedRow, s seri
 	return nil
 }
 
-func (l *launch) measure(ctx context.Context, name string, s series) error {
+func (l *lazyPullLab) measure(ctx context.Context, name string, s series) error {
 	hosts, err := l.hosts(ctx, name)
 	defer func() {
 		for _, h := range hosts {
@@ -145,7 +145,7 @@ func (l *launch) measure(ctx context.Context, name string, s series) error {
 	if err := errors.Join(err, l.r.warm.settle()); err != nil {
 		return err
 	}
-	note := func(name string, v float64) { s.add("early/"+name, v); l.r.tell("early/%s: %.2f", name, v) }
+	note := func(name string, v float64) { s.add("early/"+name, v); l.r.logf("early/%s: %.2f", name, v) }
 	var g errgroup.Group
 	sent, began := l.place.Sent(), time.Now()
 	for _, h := range hosts {
@@ -158,7 +158,7 @@ func (l *launch) measure(ctx context.Context, name string, s series) error {
 	if note(name, time.Since(began).Seconds()); name == "far" {
 		note("bytes", 100*float64(l.place.Sent()-sent)/float64(l.size))
 	}
-	l.r.tell("the source sent %d MB", (l.place.Sent()-sent)/oneMB)
+	l.r.logf("the source sent %d MB", (l.place.Sent()-sent)/oneMB)
 	if err == nil && name == "near" {
 		err, began = hosts[0].awaitWhole(ctx), time.Now()
 		err = errors.Join(err, hosts[0].run(ctx))
@@ -168,7 +168,7 @@ func (l *launch) measure(ctx context.Context, name string, s series) error {
 }
 
 // hosts are the new machines of one measurement.
-func (l *launch) hosts(ctx context.Context, name string) (all []*podmanHost, err error) {
+func (l *lazyPullLab) hosts(ctx context.Context, name string) (all []*podmanHost, err error) {
 	for len(all) == 0 || name == "eight" && len(all) < earlyNodes {
 		place := l.place
 		if name != "near" {
@@ -226,18 +226,18 @@ func (r *rig) layEarly(ctx context.Context, size int64, packed bool) (img imageD
 	return img, img.describe(ids, layers)
 }
 
-func (l *launch) publish(ctx context.Context, size int64, packed bool) error {
+func (l *lazyPullLab) publish(ctx context.Context, size int64, packed bool) error {
 	img, err := l.r.layEarly(ctx, size, packed)
 	defer os.RemoveAll(img.path)
 	if l.size = img.size; err != nil {
 		return err
 	}
-	if l.source, err = l.r.startNodeAt(ctx, spot{l.place.WithinNet(), l.place.Addr.String()}, "publisher"); err != nil {
+	if l.source, err = l.r.startNodeAt(ctx, endpoint{l.place.WithinNet(), l.place.Addr.String()}, "publisher"); err != nil {
 		return err
 	}
 	began := time.Now()
 	published, err := l.source.Publish(ctx, api.PublishRequest{Source: "oci:" + img.path, As: "me/app:1"}, nil)
-	l.r.tell("published %d MB in %.1f s", l.size/oneMB, time.Since(began).Seconds())
+	l.r.logf("published %d MB in %.1f s", l.size/oneMB, time.Since(began).Seconds())
 	if l.author = published.Author; err != nil {
 		l.source.kill()
 	}
@@ -245,14 +245,14 @@ func (l *launch) publish(ctx context.Context, size int64, packed bool) error {
 }
 
 // host starts a machine that knows the source.
-func (l *launch) host(ctx context.Context, place *netns.Place, startsEarly bool) (h *podmanHost, err error) {
+func (l *lazyPullLab) host(ctx context.Context, place *netns.Place, startsEarly bool) (h *podmanHost, err error) {
 	l.count++
-	h = &podmanHost{at: spot{place.WithinNet(), place.Addr.String()}}
+	h = &podmanHost{at: endpoint{place.WithinNet(), place.Addr.String()}}
 	if h.nodeProcess, err = l.r.startNodeAt(ctx, h.at, fmt.Sprint("p", l.count), "--early-holders", "1"); err != nil {
 		return nil, err
 	}
 	storage := fmt.Sprintf("[storage]\ndriver = \"overlay\"\ngraphroot = \"%s/root\"\nrunroot = \"%[1]s/run\"\n[storage.options]\nadditionalimagestores = [%q]\n"+
-		"[storage.options.overlay]\nskip_mount_home = \"true\"\n", h.home, mounts.StoreOf(h.home+"/mounts"))
+		"[storage.options.overlay]\nskip_mount_home = \"true\"\n", h.home, mounts.StoreDir(h.home+"/mounts"))
 	err = errors.Join(os.WriteFile(h.home+"/storage.conf", []byte(storage), 0o600), mounts.MakeStore(h.home+"/mounts"),
 		h.Connect(ctx, l.source.addresses.Peer[0]), h.SetAlias(ctx, api.Alias{Name: "alice", Author: l.author}))
 	if err == nil && startsEarly {

@@ -9,20 +9,20 @@ import (
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
-// A spot is a place in a network: of the source, or of a node.
-type spot struct {
+// A endpoint is a place in a network: of the source, or of a node.
+type endpoint struct {
 	exec []string // before a command, to have it run there
 	ip   string
 }
 
-var loopback = spot{ip: "127.0.0.1"}
+var loopback = endpoint{ip: "127.0.0.1"}
 
-// A field is where the processes of a herd run: on loopback, or, where there is
+// A topology is where the processes of a herd run: on loopback, or, where there is
 // distance between them, each at a place of its own.
-type field struct {
-	herd
+type topology struct {
+	swarmScenario
 	lab   *netns.Lab
-	spots []spot // of the source and of the nodes; empty is loopback
+	spots []endpoint // of the source and of the nodes; empty is loopback
 }
 
 // jumbo is the length of packets between distant places, as long as on loopback: with
@@ -30,8 +30,8 @@ type field struct {
 // need.
 const jumbo = 65000
 
-func openField(h herd) (_ *field, err error) {
-	f := &field{herd: h}
+func openTopology(h swarmScenario) (_ *topology, err error) {
+	f := &topology{swarmScenario: h}
 	if h.roundTrip == 0 {
 		return f, nil
 	}
@@ -49,14 +49,14 @@ func openField(h herd) (_ *field, err error) {
 		if err != nil {
 			return nil, err
 		}
-		f.spots = append(f.spots, spot{exec: p.Within(), ip: p.Addr.String()})
+		f.spots = append(f.spots, endpoint{exec: p.Within(), ip: p.Addr.String()})
 	}
 	return f, nil
 }
 
 // at is the spot of the source, 0, or of a node, from 1 on. Nodes that come
 // later share the spots.
-func (f *field) at(i int) spot {
+func (f *topology) at(i int) endpoint {
 	if len(f.spots) == 0 {
 		return loopback
 	}
@@ -64,7 +64,7 @@ func (f *field) at(i int) spot {
 }
 
 // close takes the network away. Its processes have ended.
-func (f *field) close() {
+func (f *topology) close() {
 	if f.lab == nil {
 		return
 	}
@@ -73,4 +73,4 @@ func (f *field) close() {
 	}
 }
 
-func (at spot) listen() (net.Listener, error) { return net.Listen("tcp", at.ip+":0") }
+func (at endpoint) listen() (net.Listener, error) { return net.Listen("tcp", at.ip+":0") }

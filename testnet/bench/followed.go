@@ -79,15 +79,15 @@ func (r *rig) followed(ctx context.Context, s series) error {
 
 // startEngine starts the follower's Docker Engine in a sandbox, with its images in dir on the real disk. It returns the
 // sandbox's network, in which the Engine can reach a node on loopback.
-func (f *follower) startEngine(ctx context.Context, dir string) (machine spot, stop func(), err error) {
+func (f *follower) startEngine(ctx context.Context, dir string) (machine endpoint, stop func(), err error) {
 	config := sandbox.Config{Release: sandbox.Bookworm, Bind: []string{dir}}
 	cmd, err := config.Command(ctx, "dockerd", "--host", f.host, "--data-root", filepath.Join(dir, "docker"))
 	if err != nil {
-		return spot{}, nil, err
+		return endpoint{}, nil, err
 	}
 	dockerd, err := startCommand(cmd, filepath.Join(dir, "dockerd.log"))
 	if err != nil {
-		return spot{}, nil, err
+		return endpoint{}, nil, err
 	}
 	var namespace string
 	err = await(ctx, dockerd, func() (bool, error) { return f.docker(ctx, "version") == nil, nil })
@@ -96,9 +96,9 @@ func (f *follower) startEngine(ctx context.Context, dir string) (machine spot, s
 	}
 	if err != nil {
 		dockerd.stop()
-		return spot{}, nil, err
+		return endpoint{}, nil, err
 	}
-	return spot{exec: []string{"nsenter", "--net=" + namespace}, ip: loopback.ip}, dockerd.stop, nil
+	return endpoint{exec: []string{"nsenter", "--net=" + namespace}, ip: loopback.ip}, dockerd.stop, nil
 }
 
 func (f *follower) round(ctx context.Context, r *rig, releases [2]string, s series) error {
@@ -114,7 +114,7 @@ func (f *follower) round(ctx context.Context, r *rig, releases [2]string, s seri
 			after, cpuErr := machineCPU()
 			s.add("followed/"+wall, took)
 			s.add("followed/"+cpu, after-before)
-			r.tell("%s: %.2f s, %.2f s of CPU", wall, took, after-before)
+			r.logf("%s: %.2f s, %.2f s of CPU", wall, took, after-before)
 			return errors.Join(err, cpuErr)
 		}
 	}

@@ -30,7 +30,7 @@ func forks(ctx context.Context, dir string) (series, error) {
 		return nil, err
 	}
 	s := series{}
-	err := onStage(ctx, func(t testing.TB) {
+	err := withFakeTB(ctx, func(t testing.TB) {
 		net := testnet.New(t, forkNodes).Start().Connect().AwaitPeers(testnet.Neighbours)
 		for round := range forkRounds {
 			s.add("known", fork(t, net, fmt.Sprintf("app%d", round)).Seconds())

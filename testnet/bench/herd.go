@@ -9,13 +9,13 @@ import (
 	"time"
 )
 
-// herdRounds are ours in each herd; the others, who are slower and vary less
+// swarmRounds are ours in each herd; the others, who are slower and vary less
 // than the distance to ours, have one.
-const herdRounds = 3
+const swarmRounds = 3
 
-// A herd is a number of nodes that want the same image at the same moment from
+// A swarmScenario is a number of nodes that want the same image at the same moment from
 // one source, each in a process of its own.
-type herd struct {
+type swarmScenario struct {
 	name    string
 	nodes   int
 	size    int64   // bytes
@@ -39,13 +39,13 @@ const (
 	fullMiB = 256 << 20
 )
 
-// herds are all of them, the smallest first. Those of sixteen, and behind
+// swarmScenarios are all of them, the smallest first. Those of sixteen, and behind
 // an ordinary client, have less of size and rate, because two cores must carry them.
-func herds() []herd {
+func swarmScenarios() []swarmScenario {
 	all := []string{stock, aria, debianRegistry}
 	even := func(mb int64) []int64 { return []int64{mb * oneMB} }
 	mixed := []int64{10 * oneMB, 50 * oneMB, 100 * oneMB}
-	return []herd{
+	return []swarmScenario{
 		{name: "herd/4", nodes: 4, size: fullMiB, source: 50 * oneMB, uplinks: even(50), against: all},
 		{name: "herd/8", nodes: 8, size: fullMiB, source: 50 * oneMB, uplinks: even(50), against: all},
 		{name: "herd/plain-8", nodes: 8, size: fullMiB / 2, source: 12.5 * oneMB, uplinks: []int64{12.5 * oneMB}, plain: true, against: []string{stock}},
@@ -61,7 +61,7 @@ func herds() []herd {
 	}
 }
 
-func (h herd) uplink(node int) int64 {
+func (h swarmScenario) uplink(node int) int64 {
 	if len(h.uplinks) == 0 {
 		return 0
 	}
@@ -71,7 +71,7 @@ func (h herd) uplink(node int) int64 {
 // ideal is the least time in seconds in which all could have all of it: the
 // source sends everything once, and every byte that arrives was sent by somebody.
 // Without limits there is none, and it is 0.
-func (h herd) ideal() float64 {
+func (h swarmScenario) ideal() float64 {
 	if h.source == 0 {
 		return 0
 	}
@@ -84,7 +84,7 @@ func (h herd) ideal() float64 {
 
 // killed are the nodes that a herd with churn loses: a tenth of them, and at
 // least one. The one after them is stopped.
-func (h herd) killed() int {
+func (h swarmScenario) killed() int {
 	if !h.churn {
 		return 0
 	}
@@ -92,28 +92,28 @@ func (h herd) killed() int {
 }
 
 // written is how many bytes all of them write.
-func (h herd) written() int64 { return h.size * int64(h.nodes) }
+func (h swarmScenario) written() int64 { return h.size * int64(h.nodes) }
 
 // steady is how many nodes are there from beginning to end.
-func (h herd) steady() int {
+func (h swarmScenario) steady() int {
 	if !h.churn {
 		return h.nodes
 	}
 	return h.nodes - h.killed() - 1
 }
 
-// A passage is how a herd fared once.
-type passage struct {
-	seconds float64 // until the last of those who stayed had all of it
-	first   float64 // until the first had
-	sent    int64   // bytes of pieces by the source
-	wasted  int64   // bytes received and thrown away, by all
-	cpu     float64 // seconds of all processes
-	clean   float64 // seconds of the same without liars, where that was measured
-	vain    int64   // bytes that liars were asked for
+// A swarmResult is how a herd fared once.
+type swarmResult struct {
+	seconds   float64 // until the last of those who stayed had all of it
+	first     float64 // until the first had
+	sent      int64   // bytes of pieces by the source
+	wasted    int64   // bytes received and thrown away, by all
+	cpu       float64 // seconds of all processes
+	clean     float64 // seconds of the same without liars, where that was measured
+	liarBytes int64   // bytes that liars were asked for
 }
 
-func (h herd) record(s series, contender string, p passage) {
+func (h swarmScenario) record(s series, contender string, p swarmResult) {
 	add := func(of string, v float64) { s.add(h.name+"/"+contender+"/"+of, v) }
 	add("rate", float64(h.size)*float64(h.nodes)/1e6/p.seconds)
 	add("seconds", p.seconds)
@@ -130,41 +130,41 @@ func (h herd) record(s series, contender string, p passage) {
 	}
 }
 
-// herds measures what the planned rows need of all of them.
-func (r *rig) herds(ctx context.Context, plan []plannedRow, s series) error {
-	for _, h := range herds() {
+// swarms measures what the planned rows need of all of them.
+func (r *rig) swarms(ctx context.Context, plan []plannedRow, s series) error {
+	for _, h := range swarmScenarios() {
 		if !needs(plan, h.name) {
 			continue
 		}
-		if err := r.herd(ctx, h, plan, s); err != nil {
+		if err := r.swarm(ctx, h, plan, s); err != nil {
 			return fmt.Errorf("%s: %w", h.name, err)
 		}
 	}
 	return nil
 }
 
-func (r *rig) herd(ctx context.Context, h herd, plan []plannedRow, s series) error {
-	f, err := openField(h)
+func (r *rig) swarm(ctx context.Context, h swarmScenario, plan []plannedRow, s series) error {
+	f, err := openTopology(h)
 	if err != nil {
 		return err
 	}
 	defer f.close()
 	if needs(plan, h.name+"/"+ours) {
-		if err := r.ourHerd(ctx, f, s); err != nil {
+		if err := r.ourSwarm(ctx, f, s); err != nil {
 			return err
 		}
 	}
 	contenders := []struct {
 		name string
-		run  func(context.Context, *field, imageDir) (passage, error)
-	}{{stock, r.stockHerd}, {aria, r.ariaHerd}, {debianRegistry, r.httpHerd}}
+		run  func(context.Context, *topology, imageDir) (swarmResult, error)
+	}{{stock, r.stockSwarm}, {aria, r.ariaSwarm}, {debianRegistry, r.httpSwarm}}
 	for _, c := range contenders {
 		if !slices.Contains(h.against, c.name) || !needs(plan, h.name+"/"+c.name) {
 			continue
 		}
 		f := f
 		if c.name == debianRegistry && h.source > 0 {
-			f = &field{herd: h, spots: f.spots}
+			f = &topology{swarmScenario: h, spots: f.spots}
 			f.size /= lonePart
 		}
 		img, err := makeImage(filepath.Join(r.dir, "herd-"+c.name), oneLayer, f.size)
@@ -179,7 +179,7 @@ func (r *rig) herd(ctx context.Context, h herd, plan []plannedRow, s series) err
 			return fmt.Errorf("%s: %w", c.name, err)
 		}
 		f.record(s, c.name, p)
-		r.tellHerd(f.herd, c.name, p)
+		r.logSwarm(f.swarmScenario, c.name, p)
 	}
 	return nil
 }
@@ -188,15 +188,15 @@ func (r *rig) herd(ctx context.Context, h herd, plan []plannedRow, s series) err
 // each node, is measured with: its ratio to the ideal is the same.
 const lonePart = 8
 
-func (r *rig) tellHerd(h herd, who string, p passage) {
+func (r *rig) logSwarm(h swarmScenario, who string, p swarmResult) {
 	ratio := ""
 	if ideal := h.ideal(); ideal > 0 {
 		ratio = fmt.Sprintf(" (%.2f of ideal %.2f s)", p.seconds/ideal, ideal)
 	}
-	if p.vain > 0 {
-		ratio += fmt.Sprintf(" (%.2f s without the liars, who were asked for %.1f MB)", p.clean, float64(p.vain)/1e6)
+	if p.liarBytes > 0 {
+		ratio += fmt.Sprintf(" (%.2f s without the liars, who were asked for %.1f MB)", p.clean, float64(p.liarBytes)/1e6)
 	}
-	r.tell("%s, %s: last %.2f s%s, first %.2f s, source sent %.2f copies, wasted %.3f %%, CPU %.1f s", h.name, who,
+	r.logf("%s, %s: last %.2f s%s, first %.2f s, source sent %.2f copies, wasted %.3f %%, CPU %.1f s", h.name, who,
 		p.seconds, ratio, p.first, float64(p.sent)/float64(h.size), 100*float64(p.wasted)/float64(h.size)/float64(h.nodes), p.cpu)
 }
 

@@ -20,16 +20,16 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// A pack is the processes of a herd of ours.
-type pack struct {
+// A nodeGroup is the processes of a herd of ours.
+type nodeGroup struct {
 	r      *rig
-	f      *field
+	f      *topology
 	source *nodeProcess
 	nodes  []*nodeProcess
 	made   int
 }
 
-func (p *pack) processes() []*process {
+func (p *nodeGroup) processes() []*process {
 	all := []*process{p.source.process}
 	for _, n := range p.nodes {
 		all = append(all, n.process)
@@ -38,7 +38,7 @@ func (p *pack) processes() []*process {
 }
 
 // remove kills them, also those that are stopped, and takes their data away.
-func (p *pack) remove() {
+func (p *nodeGroup) remove() {
 	for _, n := range p.nodes {
 		n.kill()
 	}
@@ -48,7 +48,7 @@ func (p *pack) remove() {
 }
 
 // start starts a node that may send so much, at the site of that number.
-func (p *pack) start(ctx context.Context, at int, limit int64, args ...string) (*nodeProcess, error) {
+func (p *nodeGroup) start(ctx context.Context, at int, limit int64, args ...string) (*nodeProcess, error) {
 	if limit > 0 {
 		args = append(args, "--lan-limited", "--upload-limit", strconv.FormatInt(limit, 10)) // sites may be neighbours
 	}
@@ -59,9 +59,9 @@ func (p *pack) start(ctx context.Context, at int, limit int64, args ...string) (
 	return p.r.startNodeAt(ctx, p.f.at(at), fmt.Sprintf("herd%d", p.made), args...)
 }
 
-// openPack starts the source and the nodes, and waits until all have met it.
-func (r *rig) openPack(ctx context.Context, f *field) (_ *pack, err error) {
-	p := &pack{r: r, f: f}
+// openNodeGroup starts the source and the nodes, and waits until all have met it.
+func (r *rig) openNodeGroup(ctx context.Context, f *topology) (_ *nodeGroup, err error) {
+	p := &nodeGroup{r: r, f: f}
 	defer func() {
 		if err != nil {
 			p.remove()
@@ -92,23 +92,23 @@ func awaitPeer(ctx context.Context, n *nodeProcess) error {
 	})
 }
 
-// ourHerd measures ours, each round with an image that nobody has seen before.
+// ourSwarm measures ours, each round with an image that nobody has seen before.
 // Without churn the nodes are the same in all rounds.
-func (r *rig) ourHerd(ctx context.Context, f *field, s series) error {
-	var p *pack
+func (r *rig) ourSwarm(ctx context.Context, f *topology, s series) error {
+	var p *nodeGroup
 	defer func() {
 		if p != nil {
 			p.remove()
 		}
 	}()
-	for round := range min(herdRounds, r.rounds) {
+	for round := range min(swarmRounds, r.rounds) {
 		if p != nil && f.churn {
 			p.remove()
 			p = nil
 		}
 		if p == nil {
 			var err error
-			if p, err = r.openPack(ctx, f); err != nil {
+			if p, err = r.openNodeGroup(ctx, f); err != nil {
 				return err
 			}
 		}
@@ -121,20 +121,20 @@ func (r *rig) ourHerd(ctx context.Context, f *field, s series) error {
 			return err
 		}
 		if f.liars > 0 {
-			clean, err := p.pass(ctx, round+herdRounds, 0)
+			clean, err := p.pass(ctx, round+swarmRounds, 0)
 			if err != nil {
 				return err
 			}
 			res.clean = clean.seconds
 		}
 		f.record(s, ours, res)
-		r.tellHerd(f.herd, ours, res)
+		r.logSwarm(f.swarmScenario, ours, res)
 	}
 	return nil
 }
 
 // pass has the nodes fetch a new image of the source at the same moment.
-func (p *pack) pass(ctx context.Context, round, count int) (res passage, err error) {
+func (p *nodeGroup) pass(ctx context.Context, round, count int) (res swarmResult, err error) {
 	img, err := makeImage(filepath.Join(p.r.dir, "herd-ours"), oneLayer, p.f.size)
 	if err != nil {
 		return res, err
@@ -144,7 +144,7 @@ func (p *pack) pass(ctx context.Context, round, count int) (res passage, err err
 	if err != nil {
 		return res, p.source.failure(err)
 	}
-	var liars *gang
+	var liars *liarProcess
 	if count > 0 {
 		if liars, err = p.r.startLiars(ctx, count, p.f.lie, img, p.source); err != nil {
 			return res, err
@@ -168,7 +168,7 @@ func (p *pack) pass(ctx context.Context, round, count int) (res passage, err err
 	if liars == nil || err != nil {
 		return res, err
 	}
-	if res.vain, err = liars.end(ctx); err == nil && res.vain == 0 {
+	if res.liarBytes, err = liars.end(ctx); err == nil && res.liarBytes == 0 {
 		err = errors.New("nobody asked the liars for anything")
 	}
 	return res, err
@@ -176,7 +176,7 @@ func (p *pack) pass(ctx context.Context, round, count int) (res passage, err err
 
 // fetchAll gives the seconds until the last of the nodes that stay had the image,
 // and the first.
-func (p *pack) fetchAll(ctx context.Context, magnet string, size int64) (last, first float64, err error) {
+func (p *nodeGroup) fetchAll(ctx context.Context, magnet string, size int64) (last, first float64, err error) {
 	steady, killed := p.f.steady(), p.f.killed()
 	times := make([]float64, steady)
 	var g errgroup.Group
@@ -201,7 +201,7 @@ func (p *pack) fetchAll(ctx context.Context, magnet string, size int64) (last, f
 		})
 	}
 	if p.f.churn {
-		if err := p.shake(ctx, doomed, magnet, steady, killed); err != nil {
+		if err := p.injectChurn(ctx, doomed, magnet, steady, killed); err != nil {
 			return 0, 0, errors.Join(err, g.Wait())
 		}
 	}
@@ -217,9 +217,9 @@ func (p *pack) fetchAll(ctx context.Context, magnet string, size int64) (last, f
 	return last, first, nil
 }
 
-// shake waits for a third of the ideal time, kills nodes and starts others in
+// injectChurn waits for a third of the ideal time, kills nodes and starts others in
 // their place, and stops one more for good.
-func (p *pack) shake(ctx, doomed context.Context, magnet string, steady, killed int) error {
+func (p *nodeGroup) injectChurn(ctx, doomed context.Context, magnet string, steady, killed int) error {
 	select {
 	case <-time.After(time.Duration(p.f.ideal() / 3 * float64(time.Second))):
 	case <-ctx.Done():
@@ -242,7 +242,7 @@ func (p *pack) shake(ctx, doomed context.Context, magnet string, steady, killed 
 
 // counters are the bytes of pieces that the source sent, and those that all
 // threw away. Nodes that are gone or stopped are not asked.
-func (p *pack) counters(ctx context.Context) (sent, wasted int64, err error) {
+func (p *nodeGroup) counters(ctx context.Context) (sent, wasted int64, err error) {
 	m, err := p.source.metrics(ctx)
 	if err != nil {
 		return 0, 0, err

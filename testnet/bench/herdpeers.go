@@ -15,8 +15,8 @@ import (
 	pacing "golang.org/x/time/rate"
 )
 
-// ariaHerd has as many aria2c fetch, which know one another from a tracker.
-func (r *rig) ariaHerd(ctx context.Context, f *field, img imageDir) (res passage, err error) {
+// ariaSwarm has as many aria2c fetch, which know one another from a tracker.
+func (r *rig) ariaSwarm(ctx context.Context, f *topology, img imageDir) (res swarmResult, err error) {
 	dir := filepath.Join(r.dir, "aria2c")
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return res, err
@@ -91,9 +91,9 @@ func (r *rig) ariaHerd(ctx context.Context, f *field, img imageDir) (res passage
 	return res, nil
 }
 
-// httpHerd has as many plain HTTP clients, which check the sha256, fetch from
+// httpSwarm has as many plain HTTP clients, which check the sha256, fetch from
 // Debian's docker-registry, that sends no faster than the source may.
-func (r *rig) httpHerd(ctx context.Context, f *field, img imageDir) (res passage, err error) {
+func (r *rig) httpSwarm(ctx context.Context, f *topology, img imageDir) (res swarmResult, err error) {
 	d, err := r.startDebianRegistry(ctx, "")
 	if err != nil {
 		return res, err
@@ -104,7 +104,7 @@ func (r *rig) httpHerd(ctx context.Context, f *field, img imageDir) (res passage
 	}
 	addr := d.host
 	if f.source > 0 {
-		door, err := newNarrows(d.host, f.source)
+		door, err := newThrottlingProxy(d.host, f.source)
 		if err != nil {
 			return res, err
 		}
@@ -155,28 +155,28 @@ func (r *rig) httpHerd(ctx context.Context, f *field, img imageDir) (res passage
 	return res, nil
 }
 
-// A narrows lets through, to all who connect, so many bytes a second of what a
+// A throttlingProxy lets through, to all who connect, so many bytes a second of what a
 // server answers.
-type narrows struct {
+type throttlingProxy struct {
 	listener net.Listener
 	server   string
 	limit    *pacing.Limiter
 }
 
-func newNarrows(server string, perSecond int64) (*narrows, error) {
+func newThrottlingProxy(server string, perSecond int64) (*throttlingProxy, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
-	n := &narrows{listener: l, server: server, limit: pacing.NewLimiter(pacing.Limit(perSecond), stockBurst)}
+	n := &throttlingProxy{listener: l, server: server, limit: pacing.NewLimiter(pacing.Limit(perSecond), stockBurst)}
 	go n.accept()
 	return n, nil
 }
 
-func (n *narrows) addr() string { return n.listener.Addr().String() }
-func (n *narrows) close()       { _ = n.listener.Close() }
+func (n *throttlingProxy) addr() string { return n.listener.Addr().String() }
+func (n *throttlingProxy) close()       { _ = n.listener.Close() }
 
-func (n *narrows) accept() {
+func (n *throttlingProxy) accept() {
 	for {
 		client, err := n.listener.Accept()
 		if err != nil {

@@ -20,7 +20,7 @@ import (
 // plain has what a node published be seeded by a stock client of anacrolix's library
 // instead, which is the only one who has it afterwards: the node is ended once the
 // others know of the release.
-func (p *pack) plain(ctx context.Context, img imageDir, name string) (_ *stockClient, target string, err error) {
+func (p *nodeGroup) plain(ctx context.Context, img imageDir, name string) (_ *stockClient, target string, err error) {
 	publisher, err := p.start(ctx, 0, 0, "--web-seed", "http://127.0.0.1:1/webseed/")
 	if err != nil {
 		return nil, "", err
@@ -109,7 +109,7 @@ func bodyOf(ctx context.Context, url string) ([]byte, error) {
 }
 
 // plainPass has the nodes fetch a new image of an ordinary client at the same moment.
-func (p *pack) plainPass(ctx context.Context, round, _ int) (res passage, err error) {
+func (p *nodeGroup) plainPass(ctx context.Context, round, _ int) (res swarmResult, err error) {
 	img, err := makeImage(filepath.Join(p.r.dir, "herd-ours"), oneLayer, p.f.size)
 	if err != nil {
 		return res, err

@@ -9,25 +9,25 @@ const (
 	percent    = "%"
 )
 
-// herdRows are those of many nodes that want the same at once.
-func herdRows() []plannedRow {
+// swarmRows are those of many nodes that want the same at once.
+func swarmRows() []plannedRow {
 	var rows []plannedRow
-	for _, h := range herds() {
+	for _, h := range swarmScenarios() {
 		rows = append(rows, h.rows()...)
 	}
 	return rows
 }
 
 // bounds of the ratio to the ideal time.
-var herdAims = map[string]float64{
+var swarmAims = map[string]float64{
 	"herd/4": 1.08, "herd/8": 1.12, "herd/16": 1.25, "herd/mixed": 1.3, "herd/rtt-20": 1.3, "herd/rtt-50": 1.3, "herd/churn": 1.2,
 }
 
-func (h herd) rows() []plannedRow {
+func (h swarmScenario) rows() []plannedRow {
 	row := func(name, what, unit, of, who string, a *aim, digits int) plannedRow {
 		r := plannedRow{name: h.name + "/" + name, what: what, unit: unit, ours: h.name + "/" + ours + "/" + of, aim: a, digits: digits}
 		if who != "" {
-			r.who, r.peer = herdNames[who], h.name+"/"+who+"/"+of
+			r.who, r.peer = swarmNames[who], h.name+"/"+who+"/"+of
 		}
 		return r
 	}
@@ -38,7 +38,7 @@ func (h herd) rows() []plannedRow {
 		case h.source > 0:
 			r := row("ratio/"+who, words+", until the last has it", ofIdeal, "ratio", who, nil, 2)
 			if i == 0 && !h.plain { // nodes are waited for before ordinary clients are asked
-				r.aim = &aim{bound: herdAims[h.name]}
+				r.aim = &aim{bound: swarmAims[h.name]}
 			}
 			rows = append(rows, r)
 		case who == stock:
@@ -71,12 +71,12 @@ func (h herd) rows() []plannedRow {
 	)
 }
 
-var herdNames = map[string]string{
+var swarmNames = map[string]string{
 	stock: "anacrolix/torrent as it comes", aria: "aria2c", debianRegistry: "docker-registry, HTTP + sha256",
 }
 
 // words describe a herd in a table.
-func (h herd) words() string {
+func (h swarmScenario) words() string {
 	s := fmt.Sprintf("%d cold nodes, %d MiB", h.nodes, h.size>>20)
 	mb := func(n int64) string { return fmt.Sprintf("%g", float64(n)/oneMB) }
 	if h.source > 0 {

@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	// meetings are the nodes of BitTorrent's DHT in the lab, members those of the network that
+	// dhtNodes are the nodes of BitTorrent's DHT in the lab, members those of the network that
 	// are there when a new node comes, and enough how many of them it is to find.
-	meetings = 12
+	dhtNodes = 12
 	members  = 6
 	enough   = 4
-	// aloneFor is how long it is counted what a node sends that finds nobody.
-	aloneFor = 2 * time.Minute
+	// noPeersDuration is how long it is counted what a node sends that finds nobody.
+	noPeersDuration = 2 * time.Minute
 )
 
 // joinRows are of a machine that has just been installed. They need root.
@@ -38,8 +38,8 @@ func joinRows() []plannedRow {
 	}
 }
 
-// A harbour is an internet with a DHT and members that know each other by it alone.
-type harbour struct {
+// A joinLab is an internet with a DHT and members that know each other by it alone.
+type joinLab struct {
 	r       *rig
 	lab     *netns.Lab
 	meeting *process // all nodes of the DHT
@@ -49,12 +49,12 @@ type harbour struct {
 }
 
 func (r *rig) joins(ctx context.Context, plan []plannedRow, s series) (err error) {
-	h := &harbour{r: r}
+	h := &joinLab{r: r}
 	defer func() { err = errors.Join(err, h.close()) }()
 	if h.lab, err = netns.New(); err != nil {
 		return fmt.Errorf("%w; choose rows with -run", err)
 	}
-	if err := h.meet(ctx); err != nil {
+	if err := h.startDHT(ctx); err != nil {
 		return err
 	}
 	if needs(plan, "join/alone") {
@@ -74,7 +74,7 @@ func (r *rig) joins(ctx context.Context, plan []plannedRow, s series) (err error
 			return err
 		}
 	}
-	r.tell("%d members know each other", members)
+	r.logf("%d members know each other", members)
 	for i := range r.rounds {
 		if err := h.newcomer(ctx, i, s); err != nil {
 			return err
@@ -86,21 +86,21 @@ func (r *rig) joins(ctx context.Context, plan []plannedRow, s series) (err error
 	return nil
 }
 
-// meet starts the DHT.
-func (h *harbour) meet(ctx context.Context) error {
+// startDHT starts the DHT.
+func (h *joinLab) startDHT(ctx context.Context) error {
 	place, err := h.lab.Public(netns.Link{})
 	if err != nil {
 		return err
 	}
 	h.address = place.Addr.String() + ":6881"
-	h.meeting, err = startProcessAt(ctx, spot{exec: place.Within()}, filepath.Join(h.r.dir, "meeting.log"), os.Environ(), h.r.self, childRole, "meeting", place.Addr.String())
+	h.meeting, err = startProcessAt(ctx, endpoint{exec: place.Within()}, filepath.Join(h.r.dir, "meeting.log"), os.Environ(), h.r.self, childRole, "meeting", place.Addr.String())
 	return err
 }
 
-// runMeeting is nodes of BitTorrent's DHT at an address, from port 6881 on, until it is killed.
-func runMeeting(ip string) error {
-	at := func(i int) string { return fmt.Sprintf("%s:%d", ip, 6881+i%meetings) }
-	for i := range meetings {
+// runDHT is nodes of BitTorrent's DHT at an address, from port 6881 on, until it is killed.
+func runDHT(ip string) error {
+	at := func(i int) string { return fmt.Sprintf("%s:%d", ip, 6881+i%dhtNodes) }
+	for i := range dhtNodes {
 		s, err := swarm.New(swarm.Config{DHT: true, DHTListen: at(i), DHTBootstrap: []string{at(i + 1), at(i + 5)}}, slog.New(slog.DiscardHandler))
 		if err != nil {
 			return err
@@ -111,7 +111,7 @@ func runMeeting(ip string) error {
 }
 
 // enter starts a node with the flags that nodes have by themselves, at a place of its own.
-func (h *harbour) enter(ctx context.Context, args ...string) (*nodeProcess, *netns.Place, error) {
+func (h *joinLab) enter(ctx context.Context, args ...string) (*nodeProcess, *netns.Place, error) {
 	place, err := h.lab.Public(netns.Link{})
 	if err != nil {
 		return nil, nil, err
@@ -121,12 +121,12 @@ func (h *harbour) enter(ctx context.Context, args ...string) (*nodeProcess, *net
 	if err := os.Mkdir(home, 0o700); err != nil {
 		return nil, nil, err
 	}
-	n, err := h.r.runNode(ctx, spot{exec: place.Within()}, home, append([]string{"--log-level", "warn", "--mainline-bootstrap", h.address}, args...)...)
+	n, err := h.r.runNode(ctx, endpoint{exec: place.Within()}, home, append([]string{"--log-level", "warn", "--mainline-bootstrap", h.address}, args...)...)
 	return n, place, err
 }
 
 // newcomer measures one that knows nobody, and one that has a link.
-func (h *harbour) newcomer(ctx context.Context, i int, s series) error {
+func (h *joinLab) newcomer(ctx context.Context, i int, s series) error {
 	began := time.Now()
 	n, _, err := h.enter(ctx)
 	if err != nil {
@@ -151,12 +151,12 @@ func (h *harbour) newcomer(ctx context.Context, i int, s series) error {
 		return told.failure(err)
 	}
 	s.add("join/link", first)
-	h.r.tell("a new node found %d members within %.1f s; by a link the first piece came after %.0f ms", enough, s["join/members"][i], first)
+	h.r.logf("a new node found %d members within %.1f s; by a link the first piece came after %.0f ms", enough, s["join/members"][i], first)
 	return nil
 }
 
 // alone counts what a node sends that looks for others, in a network of its own.
-func (h *harbour) alone(ctx context.Context, s series) error {
+func (h *joinLab) alone(ctx context.Context, s series) error {
 	n, place, err := h.enter(ctx)
 	if err != nil {
 		return err
@@ -165,14 +165,14 @@ func (h *harbour) alone(ctx context.Context, s series) error {
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-time.After(aloneFor):
+	case <-time.After(noPeersDuration):
 	}
-	s.add("join/alone", float64(place.Sent())/aloneFor.Seconds())
-	h.r.tell("alone, a node sent %.0f bytes a second", s["join/alone"][0])
+	s.add("join/alone", float64(place.Sent())/noPeersDuration.Seconds())
+	h.r.logf("alone, a node sent %.0f bytes a second", s["join/alone"][0])
 	return nil
 }
 
-func (h *harbour) close() error {
+func (h *joinLab) close() error {
 	for _, n := range h.members {
 		n.remove()
 	}

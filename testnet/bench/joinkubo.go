@@ -32,7 +32,7 @@ type kuboNode struct {
 
 // kubo measures the same with the node of IPFS, in a network that it has for itself: one address
 // is known, as its own are built in.
-func (h *harbour) kubo(ctx context.Context, s series) error {
+func (h *joinLab) kubo(ctx context.Context, s series) error {
 	binary, err := h.r.build(ctx, kubo, "github.com/ipfs/kubo/cmd/ipfs", "ipfs")
 	if err != nil {
 		return err
@@ -77,12 +77,12 @@ func (h *harbour) kubo(ctx context.Context, s series) error {
 			return err
 		}
 	}
-	h.r.tell("%s found %d members within %.1f s; the first piece came after %.0f ms", kubo, enough, s["join/"+kubo+"/members"][0], s["join/"+kubo+"/link"][0])
+	h.r.logf("%s found %d members within %.1f s; the first piece came after %.0f ms", kubo, enough, s["join/"+kubo+"/members"][0], s["join/"+kubo+"/link"][0])
 	return nil
 }
 
 // kuboLink has a daemon that knows nobody read a file from the first one.
-func (h *harbour) kuboLink(ctx context.Context, from *kuboNode, start func(routing, join string) (*kuboNode, error), s series) error {
+func (h *joinLab) kuboLink(ctx context.Context, from *kuboNode, start func(routing, join string) (*kuboNode, error), s series) error {
 	img, err := makeImage(filepath.Join(h.r.dir, "kubo-small"), oneLayer, smallImage)
 	if err != nil {
 		return err
@@ -114,7 +114,7 @@ func (h *harbour) kuboLink(ctx context.Context, from *kuboNode, start func(routi
 	return nil
 }
 
-func (h *harbour) newKubo(ctx context.Context, binary string, i int, routing, join string) (_ *kuboNode, err error) {
+func (h *joinLab) newKubo(ctx context.Context, binary string, i int, routing, join string) (_ *kuboNode, err error) {
 	k := &kuboNode{binary: binary, home: filepath.Join(h.r.dir, fmt.Sprintf("%s-%d", kubo, i))}
 	if k.place, err = h.lab.Public(netns.Link{}); err != nil {
 		return nil, err
@@ -142,7 +142,7 @@ func (h *harbour) newKubo(ctx context.Context, binary string, i int, routing, jo
 		return nil, err
 	}
 	k.addr = "/ip4/" + ip + "/tcp/4001/p2p/" + strings.TrimSpace(id)
-	k.process, err = startProcessAt(ctx, spot{exec: k.place.Within()}, k.home+".log", k.env(), binary, "daemon")
+	k.process, err = startProcessAt(ctx, endpoint{exec: k.place.Within()}, k.home+".log", k.env(), binary, "daemon")
 	if err != nil {
 		return nil, err
 	}

@@ -23,8 +23,8 @@ import (
 
 const (
 	// journalBatch is how many events come together on a busy machine.
-	journalBatch = 256
-	journalFor   = time.Second
+	journalBatch    = 256
+	journalDuration = time.Second
 	// journalLast is how many entries of an image are asked for.
 	journalLast = 100
 	eventRate   = "events/s"
@@ -50,8 +50,8 @@ func journalRows() []plannedRow {
 	}
 }
 
-// happened is what a busy machine writes down, of one of so many images.
-func happened(n, images int) runs.Event {
+// sampleEvent is what a busy machine writes down, of one of so many images.
+func sampleEvent(n, images int) runs.Event {
 	exit := n % 2
 	return runs.Event{
 		At: time.Unix(1_795_190_400, int64(n)*int64(time.Millisecond)).UTC(), Kind: runs.Container, Action: runs.Die, ID: fmt.Sprintf("%064x", n),
@@ -59,10 +59,10 @@ func happened(n, images int) runs.Event {
 	}
 }
 
-func happenedFrom(n, count, images int) []runs.Event {
+func sampleEvents(n, count, images int) []runs.Event {
 	list := make([]runs.Event, count)
 	for i := range list {
-		list[i] = happened(n+i, images)
+		list[i] = sampleEvent(n+i, images)
 	}
 	return list
 }
@@ -104,8 +104,8 @@ func journalRate(ctx context.Context, dir string, s series) (err error) {
 			return 0, 0, err
 		}
 		n, began := 0, time.Now()
-		for time.Since(began) < journalFor {
-			if err := f(happenedFrom(n, journalBatch, 1000)); err != nil {
+		for time.Since(began) < journalDuration {
+			if err := f(sampleEvents(n, journalBatch, 1000)); err != nil {
 				return 0, 0, err
 			}
 			n += journalBatch
@@ -151,7 +151,7 @@ func readJournal(ctx context.Context, dir string, entries int, s series) (err er
 	const images = 1000
 	total := max(10*entries, journalLast*images)
 	for n := 0; n < total; n += 20_000 {
-		if err := j.Append(ctx, happenedFrom(n, min(20_000, total-n), images)); err != nil {
+		if err := j.Append(ctx, sampleEvents(n, min(20_000, total-n), images)); err != nil {
 			return err
 		}
 	}
@@ -193,11 +193,11 @@ func countImages(ctx context.Context, dir string, images int, s series) (err err
 	}
 	defer func() { err = errors.Join(err, j.Close()) }()
 	for n := 0; n < images; n += 20_000 {
-		if err := j.Append(ctx, happenedFrom(n, min(20_000, images-n), images)); err != nil {
+		if err := j.Append(ctx, sampleEvents(n, min(20_000, images-n), images)); err != nil {
 			return err
 		}
 	}
-	today := func() time.Time { return happened(images, images).At }
+	today := func() time.Time { return sampleEvent(images, images).At }
 	t := tally.Open(j, filepath.Join(dir, "tally"), today, slog.New(slog.DiscardHandler))
 	counting, stop := context.WithCancel(ctx)
 	done := make(chan struct{})

@@ -84,7 +84,7 @@ func cosignJournal(ctx context.Context, dir string) (series, error) {
 		return nil, err
 	}
 	s := series{}
-	err := onStage(ctx, func(t testing.TB) {
+	err := withFakeTB(ctx, func(t testing.TB) {
 		path := ""
 		net := testnet.New(t, 3).Configure(func(_ int, cfg *node.Config) { cfg.Policy = path }).Start()
 		three := net.Nodes()[:3:3]
@@ -113,7 +113,7 @@ func cosignJournal(ctx context.Context, dir string) (series, error) {
 		var took []float64
 		for n := range journalCosigned + 1 {
 			began := time.Now()
-			if err := j.Append(ctx, happenedFrom(n, 1, 1)); err != nil {
+			if err := j.Append(ctx, sampleEvents(n, 1, 1)); err != nil {
 				t.Fatal(err)
 			}
 			for !seen() {

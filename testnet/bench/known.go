@@ -78,7 +78,7 @@ func (r *rig) knownAs(ctx context.Context, s series, what string) (err error) {
 			}
 		}
 		took := milliseconds(time.Since(began)) / searches
-		r.tell("%d %s: all found after %.1f s, a search takes %.1f ms", r.entries, what, found.Seconds(), took)
+		r.logf("%d %s: all found after %.1f s, a search takes %.1f ms", r.entries, what, found.Seconds(), took)
 		if round > 0 {
 			s.add("known/"+what+"/found", found.Seconds())
 			s.add("known/"+what+"/search", took)

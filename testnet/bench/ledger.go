@@ -42,7 +42,7 @@ func (r *rig) appends(ctx context.Context, plan []plannedRow, s series) error {
 	if needs(plan, "ledger/"+tessera) {
 		var err error
 		if theirs, err = r.build(ctx, tessera, ".", tessera); err != nil {
-			r.tell("Tessera is left out: %v", err)
+			r.logf("Tessera is left out: %v", err)
 		}
 	}
 	for range appendRounds {
@@ -96,7 +96,7 @@ func (r *rig) workload(ctx context.Context, name string, s series) error {
 			s.add("ledger/"+name+"/"+of, v)
 		}
 	}
-	r.tell("ledger, %s: %s", name, bytes.TrimSpace(b))
+	r.logf("ledger, %s: %s", name, bytes.TrimSpace(b))
 	return nil
 }
 
@@ -149,7 +149,7 @@ func (r *rig) tessera(ctx context.Context, binary string, s series) error {
 		return err
 	}
 	cmd := exec.CommandContext(ctx, binary, "-dir", filepath.Join(dir, "log"), "-writers", strconv.Itoa(appendWriters),
-		"-size", strconv.Itoa(size), "-warm", appendWarm.String(), "-for", appendFor.String())
+		"-size", strconv.Itoa(size), "-warm", appendWarm.String(), "-for", appendDuration.String())
 	out, err := cmd.Output()
 	if err != nil {
 		var exit *exec.ExitError
@@ -163,6 +163,6 @@ func (r *rig) tessera(ctx context.Context, binary string, s series) error {
 		return fmt.Errorf("running Tessera: %w", err)
 	}
 	s.add("ledger/"+tessera+"/rate", perSecond)
-	r.tell("Tessera: %.0f entries/s", perSecond)
+	r.logf("Tessera: %.0f entries/s", perSecond)
 	return nil
 }

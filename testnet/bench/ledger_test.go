@@ -81,7 +81,7 @@ func TestThroughput(t *testing.T) {
 func TestStage(t *testing.T) {
 	t.Parallel()
 	var order []string
-	err := onStage(t.Context(), func(tb testing.TB) {
+	err := withFakeTB(t.Context(), func(tb testing.TB) {
 		tb.Cleanup(func() { order = append(order, "first") })
 		tb.Cleanup(func() { order = append(order, "second") })
 		tb.Errorf("error %d", 1)
@@ -91,7 +91,7 @@ func TestStage(t *testing.T) {
 	if err == nil || err.Error() != "error 1\nerror 2" || strings.Join(order, " ") != "second first" {
 		t.Errorf("%v, %v", err, order)
 	}
-	if err := onStage(t.Context(), func(testing.TB) {}); err != nil {
+	if err := withFakeTB(t.Context(), func(testing.TB) {}); err != nil {
 		t.Error(err)
 	}
 }
@@ -112,7 +112,7 @@ func TestCounter(t *testing.T) {
 		_, _ = io.CopyN(c, c, 5) // and no more
 	}()
 	_, port, _ := net.SplitHostPort(l.Addr().String())
-	wire, err := newCounter("/ip4/127.0.0.1/tcp/" + port + "/p2p/x")
+	wire, err := newCountingProxy("/ip4/127.0.0.1/tcp/" + port + "/p2p/x")
 	if err != nil {
 		t.Fatal(err)
 	}

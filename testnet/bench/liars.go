@@ -169,19 +169,19 @@ type anyRecord struct{}
 func (anyRecord) Validate(string, []byte) error        { return nil }
 func (anyRecord) Select(string, [][]byte) (int, error) { return 0, nil }
 
-// A gang is the process of some of them.
-type gang struct {
+// A liarProcess is the process of some of them.
+type liarProcess struct {
 	*process
 	dir, state string
 }
 
 // startLiars has peers of a node's claim to hold the layer of an image.
-func (r *rig) startLiars(ctx context.Context, count int, how lie, img imageDir, to *nodeProcess) (*gang, error) {
+func (r *rig) startLiars(ctx context.Context, count int, how lie, img imageDir, to *nodeProcess) (*liarProcess, error) {
 	dir, err := os.MkdirTemp(r.dir, "liars-")
 	if err != nil {
 		return nil, err
 	}
-	g := &gang{dir: dir, state: filepath.Join(dir, "state")}
+	g := &liarProcess{dir: dir, state: filepath.Join(dir, "state")}
 	layer := filepath.Join(img.blobs(), img.layers[0])
 	g.process, err = startProcess(ctx, filepath.Join(dir, "log"), os.Environ(), r.self, childRole, "liars", string(how),
 		strconv.Itoa(count), dir, r.network, to.addresses.Peer[0], layer, blobKey+img.layers[0], g.state)
@@ -196,7 +196,7 @@ func (r *rig) startLiars(ctx context.Context, count int, how lie, img imageDir, 
 }
 
 // end stops them and gives the bytes that they were asked for.
-func (g *gang) end(ctx context.Context) (int64, error) {
+func (g *liarProcess) end(ctx context.Context) (int64, error) {
 	_ = g.cmd.Process.Signal(syscall.SIGTERM)
 	report, err := readReport(ctx, g.process, g.state+".end")
 	g.stop()

@@ -53,7 +53,7 @@ func (r *rig) many(ctx context.Context, s series) error {
 	if err != nil {
 		return err
 	}
-	r.tell("published %d torrents", manyTorrents+activeLayers)
+	r.logf("published %d torrents", manyTorrents+activeLayers)
 	for range r.rounds {
 		if err := r.stopNode(n); err != nil {
 			return err
@@ -104,7 +104,7 @@ func (r *rig) manyIdle(ctx context.Context, n *nodeProcess, magnet string, s ser
 	}
 	s.add("many/rss", float64(rss)/1e6)
 	last := len(s["many/rss"]) - 1
-	r.tell("many torrents: ready after %.2f s, %.0f MB, %.2f %% CPU, and %.2f %% later",
+	r.logf("many torrents: ready after %.2f s, %.0f MB, %.2f %% CPU, and %.2f %% later",
 		s["many/restart"][last], s["many/rss"][last], s["many/cpu-after"][last], s["many/cpu"][last])
 	return nil
 }

@@ -34,7 +34,7 @@ func holdLogs(ctx context.Context, dir string) (_ series, err error) {
 	}
 	heads := reconcile.NewIndex()
 	g, grouped := errgroup.WithContext(ctx)
-	g.SetLimit(atOnce)
+	g.SetLimit(maxConcurrency)
 	for i, a := range authors {
 		g.Go(func() error {
 			if _, err := l.AppendRelease(grouped, a.id, a.key, ledgertest.Release("app", "1.0", i)); err != nil {

@@ -59,7 +59,7 @@ func (r *rig) news(ctx context.Context, s series) (err error) {
 			if err != nil {
 				return err
 			}
-			r.tell("--news %s: status %.2f ms, all entries %.2f s", from, status, entries)
+			r.logf("--news %s: status %.2f ms, all entries %.2f s", from, status, entries)
 			if round > 0 {
 				s.add("news/"+from+"/status", status)
 				s.add("news/"+from+"/entries", entries)

@@ -26,7 +26,7 @@ func (r *rig) startNode(ctx context.Context, name string, args ...string) (*node
 }
 
 // startNodeAt has other nodes reach it at a spot.
-func (r *rig) startNodeAt(ctx context.Context, at spot, name string, args ...string) (*nodeProcess, error) {
+func (r *rig) startNodeAt(ctx context.Context, at endpoint, name string, args ...string) (*nodeProcess, error) {
 	home := filepath.Join(r.dir, name)
 	if err := os.Mkdir(home, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
@@ -39,7 +39,7 @@ func (r *rig) startNodeAt(ctx context.Context, at spot, name string, args ...str
 }
 
 // runNode starts a node with no flags but these, and waits until it serves.
-func (r *rig) runNode(ctx context.Context, at spot, home string, args ...string) (*nodeProcess, error) {
+func (r *rig) runNode(ctx context.Context, at endpoint, home string, args ...string) (*nodeProcess, error) {
 	ready := filepath.Join(home, "ready.json")
 	if err := os.Remove(ready); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err

@@ -20,17 +20,17 @@ import (
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
-// An office is one local network with a node at each desk, started as people do, and Debian's
+// An siteLab is one local network with a node at each desk, started as people do, and Debian's
 // docker-registry outside, which counts what it gives and gives no more than officeRate.
-type office struct {
+type siteLab struct {
 	r      *rig
 	client string // asks for all layers at once, as Docker and containerd do
 	lab    *netns.Lab
 	router *netns.Place // the place of the first desk
-	desks  []*desk
-	hired  []*desk // later
+	desks  []*siteHost
+	hired  []*siteHost // later
 
-	store  *frontDoor // asked directly where nothing is measured
+	store  *registryServer // asked directly where nothing is measured
 	gate   *testnet.Gate
 	server *nethttp.Server
 	host   string // of the registry, as nodes and clients name it
@@ -38,8 +38,8 @@ type office struct {
 	isTeam bool // the registry wants a login, which all nodes have
 }
 
-// A desk has a node and a client.
-type desk struct {
+// A siteHost has a node and a client.
+type siteHost struct {
 	*nodeProcess
 	name   string
 	place  *netns.Place
@@ -52,12 +52,12 @@ const (
 	oras        = "oras"
 )
 
-func (r *rig) openOffice(ctx context.Context) (*office, error) {
-	return (&office{r: r}).open(ctx, officeRate)
+func (r *rig) openSiteLab(ctx context.Context) (*siteLab, error) {
+	return (&siteLab{r: r}).open(ctx, officeRate)
 }
 
 // open starts all nodes, with these flags.
-func (o *office) open(ctx context.Context, rate float64, args ...string) (_ *office, err error) {
+func (o *siteLab) open(ctx context.Context, rate float64, args ...string) (_ *siteLab, err error) {
 	r := o.r
 	defer func() {
 		if err != nil {
@@ -83,11 +83,11 @@ func (o *office) open(ctx context.Context, rate float64, args ...string) (_ *off
 				return nil, err
 			}
 		}
-		o.desks = append(o.desks, &desk{name: fmt.Sprintf("desk-%d", i+1), place: place})
+		o.desks = append(o.desks, &siteHost{name: fmt.Sprintf("desk-%d", i+1), place: place})
 	}
 	var g errgroup.Group
 	for _, d := range o.desks {
-		g.Go(func() error { return o.sit(ctx, d, args...) })
+		g.Go(func() error { return o.startNode(ctx, d, args...) })
 	}
 	if err := g.Wait(); err != nil {
 		return nil, err
@@ -96,7 +96,7 @@ func (o *office) open(ctx context.Context, rate float64, args ...string) (_ *off
 }
 
 // openRegistry puts the registry at a public address, on the port that needs no naming.
-func (o *office) openRegistry(ctx context.Context, rate float64) (err error) {
+func (o *siteLab) openRegistry(ctx context.Context, rate float64) (err error) {
 	if o.store, err = o.r.startDebianRegistry(ctx, ""); err != nil {
 		return err
 	}
@@ -119,8 +119,8 @@ func (o *office) openRegistry(ctx context.Context, rate float64) (err error) {
 	return nil
 }
 
-// sit starts the node of a desk, with the flags that nodes have by themselves and these.
-func (o *office) sit(ctx context.Context, d *desk, args ...string) error {
+// startNode starts the node of a desk, with the flags that nodes have by themselves and these.
+func (o *siteLab) startNode(ctx context.Context, d *siteHost, args ...string) error {
 	home := filepath.Join(o.r.dir, d.name)
 	if err := os.Mkdir(home, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
@@ -129,7 +129,7 @@ func (o *office) sit(ctx context.Context, d *desk, args ...string) error {
 	if err := os.WriteFile(config, fmt.Appendf(nil, "[upstream]\ninsecure = [%q]\n", o.host), 0o600); err != nil {
 		return err
 	}
-	at := spot{exec: d.place.Within()}
+	at := endpoint{exec: d.place.Within()}
 	if o.isTeam {
 		dir, err := o.logIn(home)
 		if err != nil {
@@ -142,30 +142,30 @@ func (o *office) sit(ctx context.Context, d *desk, args ...string) error {
 	return err
 }
 
-// hire starts a node at one more desk.
-func (o *office) hire(ctx context.Context, args ...string) (*desk, error) {
+// addNode starts a node at one more desk.
+func (o *siteLab) addNode(ctx context.Context, args ...string) (*siteHost, error) {
 	place, err := o.router.Neighbour()
 	if err != nil {
 		return nil, err
 	}
-	d := &desk{name: fmt.Sprintf("desk-%d", len(o.desks)+len(o.hired)+1), place: place}
+	d := &siteHost{name: fmt.Sprintf("desk-%d", len(o.desks)+len(o.hired)+1), place: place}
 	o.hired = append(o.hired, d)
-	return d, o.sit(ctx, d, args...)
+	return d, o.startNode(ctx, d, args...)
 }
 
 // awaitAll waits until all nodes have found each other.
-func (o *office) awaitAll(ctx context.Context) error {
+func (o *siteLab) awaitAll(ctx context.Context) error {
 	began := time.Now()
 	for _, d := range o.desks {
 		if err := o.r.awaitPeers(ctx, d.nodeProcess, len(o.desks)-1); err != nil {
 			return fmt.Errorf("finding %d neighbours: %w", len(o.desks)-1, err)
 		}
 	}
-	o.r.tell("%d nodes found each other %.1f s after the last had started", len(o.desks), time.Since(began).Seconds())
+	o.r.logf("%d nodes found each other %.1f s after the last had started", len(o.desks), time.Since(began).Seconds())
 	return nil
 }
 
-func (o *office) close() {
+func (o *siteLab) close() {
 	for _, d := range slices.Concat(o.desks, o.hired) {
 		if d.nodeProcess != nil {
 			d.resume()
@@ -193,7 +193,7 @@ type sample struct {
 
 func (s sample) repo() string { return strings.TrimSuffix(s.name, ":1") }
 
-func (o *office) newSample(ctx context.Context, layers int, size int64) (s sample, err error) {
+func (o *siteLab) newSample(ctx context.Context, layers int, size int64) (s sample, err error) {
 	o.images++
 	s.name = fmt.Sprintf("me/sample-%d:1", o.images)
 	if s.imageDir, err = makeImage(filepath.Join(o.r.dir, "sample"), layers, size); err != nil {
@@ -204,16 +204,16 @@ func (o *office) newSample(ctx context.Context, layers int, size int64) (s sampl
 }
 
 // pull has a desk's client pull through its node.
-func (o *office) pull(ctx context.Context, d *desk, s sample) (seconds float64, err error) {
+func (o *siteLab) pull(ctx context.Context, d *siteHost, s sample) (seconds float64, err error) {
 	return o.copy(ctx, d, "localhost:5000/"+o.host+"/"+s.name)
 }
 
 // pullAlone has it ask the registry, as if there was no node.
-func (o *office) pullAlone(ctx context.Context, d *desk, s sample) (seconds float64, err error) {
+func (o *siteLab) pullAlone(ctx context.Context, d *siteHost, s sample) (seconds float64, err error) {
 	return o.copy(ctx, d, o.host+"/"+s.name)
 }
 
-func (o *office) copy(ctx context.Context, d *desk, from string) (seconds float64, err error) {
+func (o *siteLab) copy(ctx context.Context, d *siteHost, from string) (seconds float64, err error) {
 	dir, err := os.MkdirTemp(o.r.dir, "pulled-")
 	if err != nil {
 		return 0, err
@@ -230,7 +230,7 @@ func (o *office) copy(ctx context.Context, d *desk, from string) (seconds float6
 }
 
 // client asks from a desk, as a program there would.
-func (d *desk) client() *nethttp.Client {
+func (d *siteHost) client() *nethttp.Client {
 	return &nethttp.Client{Transport: &nethttp.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {

@@ -14,11 +14,11 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// openFor is how long the page is open each time that it is counted what that costs the node, and
+// pageOpenDuration is how long the page is open each time that it is counted what that costs the node, and
 // openTimes how often: a node does other things now and then.
 const (
-	openFor   = 5 * time.Second
-	openTimes = 5
+	pageOpenDuration = 5 * time.Second
+	openTimes        = 5
 )
 
 // pageRows are of the node's page in Chromium.
@@ -98,7 +98,7 @@ func (n *nodeProcess) idles(ctx context.Context) (float64, error) {
 	}
 	all := make([]float64, openTimes)
 	for i := range all {
-		took, err := n.takes(ctx, openFor)
+		took, err := n.takes(ctx, pageOpenDuration)
 		if err != nil {
 			return 0, err
 		}

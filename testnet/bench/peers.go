@@ -37,7 +37,7 @@ func (r *rig) http(ctx context.Context, img imageDir, sync bool) (fetch result, 
 		return fetch, nil, err
 	}
 	args := append([]string{childRole, "get", strconv.FormatBool(sync), "http://" + string(addr) + "/", dir}, img.layers...)
-	fetch, err = r.fromAnd(ctx, from, func() (*process, error) {
+	fetch, err = r.runTransfer(ctx, from, func() (*process, error) {
 		return startProcess(ctx, filepath.Join(r.dir, "http-client.log"), os.Environ(), r.self, args...)
 	})
 	return fetch, nil, err
@@ -108,7 +108,7 @@ func (r *rig) aria(ctx context.Context, img imageDir) (fetch result, publish *re
 	if err := await(ctx, from, func() (bool, error) { return t.seeders() > 0, nil }); err != nil {
 		return fetch, nil, err
 	}
-	fetch, err = r.fromAnd(ctx, from, func() (*process, error) {
+	fetch, err = r.runTransfer(ctx, from, func() (*process, error) {
 		return r.startAria(ctx, "leecher", leech, "--seed-time=0", meta)
 	})
 	return fetch, nil, err
@@ -118,7 +118,7 @@ func (r *rig) startAria(ctx context.Context, name, dir string, args ...string) (
 	return r.startAriaAt(ctx, loopback, name, dir, args...)
 }
 
-func (r *rig) startAriaAt(ctx context.Context, at spot, name, dir string, args ...string) (*process, error) {
+func (r *rig) startAriaAt(ctx context.Context, at endpoint, name, dir string, args ...string) (*process, error) {
 	args = append([]string{
 		"--no-conf=true", "--dir=" + dir, "--enable-dht=false", "--enable-dht6=false", "--bt-enable-lpd=false",
 		"--enable-peer-exchange=false", "--disable-ipv6=true", "--interface=" + at.ip, "--listen-port=" + r.ariaPorts,

@@ -34,16 +34,16 @@ func privateRows() []plannedRow {
 	}
 }
 
-// A circle is an open network, or a private one.
-type circle struct {
+// A networkLab is an open network, or a private one.
+type networkLab struct {
 	r     *rig
 	name  string // "open" or "ours"
 	first *nodeProcess
 	count int
 }
 
-func (r *rig) newCircle(ctx context.Context, name string) (c *circle, err error) {
-	c = &circle{r: r, name: name}
+func (r *rig) newNetworkLab(ctx context.Context, name string) (c *networkLab, err error) {
+	c = &networkLab{r: r, name: name}
 	if name == ours {
 		home := filepath.Join(r.dir, "private-ours-0", "data")
 		if _, err := node.BeginPrivate(ctx, node.Config{Home: home}, api.NetworkRequest{Name: "acme"}, slog.New(slog.DiscardHandler)); err != nil {
@@ -54,7 +54,7 @@ func (r *rig) newCircle(ctx context.Context, name string) (c *circle, err error)
 	return c, err
 }
 
-func (c *circle) start(ctx context.Context, args ...string) (*nodeProcess, error) {
+func (c *networkLab) start(ctx context.Context, args ...string) (*nodeProcess, error) {
 	if args = append(args, "--encrypt-lan", "--bittorrent="); c.name == ours {
 		args = append(args, "--network", "acme")
 	}
@@ -62,8 +62,8 @@ func (c *circle) start(ctx context.Context, args ...string) (*nodeProcess, error
 	return c.r.startNode(ctx, fmt.Sprint("private-", c.name, "-", c.count-1), args...)
 }
 
-// way gives the flags by which one more node joins.
-func (c *circle) way(ctx context.Context, member string) ([]string, error) {
+// joinFlags gives the flags by which one more node joins.
+func (c *networkLab) joinFlags(ctx context.Context, member string) ([]string, error) {
 	if c.name != ours {
 		return []string{"--bootstrap", c.first.addresses.Peer[0]}, nil
 	}
@@ -85,9 +85,9 @@ func (r *rig) private(ctx context.Context, s series) error {
 	if err != nil {
 		return err
 	}
-	var circles []*circle
+	var circles []*networkLab
 	for _, name := range []string{ours, "open"} {
-		c, err := r.newCircle(ctx, name)
+		c, err := r.newNetworkLab(ctx, name)
 		if err != nil {
 			return err
 		}
@@ -115,12 +115,12 @@ func (r *rig) private(ctx context.Context, s series) error {
 }
 
 // newcomer starts with nothing, pulls the small image, and fetches the large one.
-func (c *circle) newcomer(ctx context.Context, small imageDir, s series) error {
+func (c *networkLab) newcomer(ctx context.Context, small imageDir, s series) error {
 	author, err := c.first.Status(ctx)
 	if err != nil {
 		return err
 	}
-	way, err := c.way(ctx, fmt.Sprint("newcomer", c.count))
+	way, err := c.joinFlags(ctx, fmt.Sprint("newcomer", c.count))
 	if err != nil {
 		return err
 	}
@@ -150,8 +150,8 @@ func (c *circle) newcomer(ctx context.Context, small imageDir, s series) error {
 }
 
 // secondNetwork compares two nodes of an open network that have run equally long. One of them is also in acme.
-func (c *circle) secondNetwork(ctx context.Context, s series) error {
-	way, err := c.way(ctx, fmt.Sprint("second", c.count))
+func (c *networkLab) secondNetwork(ctx context.Context, s series) error {
+	way, err := c.joinFlags(ctx, fmt.Sprint("second", c.count))
 	if err != nil {
 		return err
 	}
@@ -178,10 +178,10 @@ func (c *circle) secondNetwork(ctx context.Context, s series) error {
 }
 
 // removals times how long a member who is connected to all nodes stays so.
-func (c *circle) removals(ctx context.Context, s series) error {
+func (c *networkLab) removals(ctx context.Context, s series) error {
 	nodes := []*nodeProcess{c.first}
 	join := func(member string) (*nodeProcess, error) {
-		way, err := c.way(ctx, member)
+		way, err := c.joinFlags(ctx, member)
 		if err != nil {
 			return nil, err
 		}

@@ -29,7 +29,7 @@ type process struct {
 }
 
 // startProcessAt starts a process at a spot.
-func startProcessAt(ctx context.Context, at spot, log string, env []string, name string, args ...string) (*process, error) {
+func startProcessAt(ctx context.Context, at endpoint, log string, env []string, name string, args ...string) (*process, error) {
 	if len(at.exec) > 0 {
 		args = slices.Concat(at.exec[1:], []string{name}, args)
 		name = at.exec[0]

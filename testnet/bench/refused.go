@@ -67,7 +67,7 @@ func (r *rig) refusals(ctx context.Context, s series) error {
 				return errors.Join(to.failure(err), from.failure(err))
 			}
 		}
-		r.tell("taken back, round %d of %d: %.1f s", round+1, refusedRounds, time.Since(began).Seconds())
+		r.logf("taken back, round %d of %d: %.1f s", round+1, refusedRounds, time.Since(began).Seconds())
 		if time.Since(began) > refusedSlow {
 			break
 		}

@@ -20,18 +20,18 @@ import (
 
 const (
 	registryRounds = 3
-	// loadClients ask for small things, each one after the other, for loadFor.
-	loadClients = 16
-	loadWarm    = 500 * time.Millisecond
-	loadFor     = 3 * time.Second
-	smallBlob   = 4 << 10
+	// loadClients ask for small things, each one after the other, for loadDuration.
+	loadClients  = 16
+	loadWarm     = 500 * time.Millisecond
+	loadDuration = 3 * time.Second
+	smallBlob    = 4 << 10
 	// pullClients pull pulledImage bytes at the same time.
 	pullClients = 50
 	pulledImage = 128 << 20
 )
 
-// A frontDoor is a registry that is measured.
-type frontDoor struct {
+// A registryServer is a registry that is measured.
+type registryServer struct {
 	*process
 	host   string // as docker names it
 	remove func()
@@ -69,21 +69,21 @@ func (r *rig) registry(ctx context.Context, plan []plannedRow, s series) error {
 	return nil
 }
 
-// openDoor starts a fresh registry: ours in a node, or Debian's.
-func (r *rig) openDoor(ctx context.Context, who string) (*frontDoor, *nodeProcess, error) {
+// startRegistry starts a fresh registry: ours in a node, or Debian's.
+func (r *rig) startRegistry(ctx context.Context, who string) (*registryServer, *nodeProcess, error) {
 	if who == ours {
 		n, err := r.startNode(ctx, "registry-node")
 		if err != nil {
 			return nil, nil, err
 		}
-		return &frontDoor{n.process, n.addresses.Registry, n.remove}, n, nil
+		return &registryServer{n.process, n.addresses.Registry, n.remove}, n, nil
 	}
 	d, err := r.startDebianRegistry(ctx, "")
 	return d, nil, err
 }
 
 // startDebianRegistry starts one that has nothing, or is a pull-through cache of another.
-func (r *rig) startDebianRegistry(ctx context.Context, cacheOf string) (*frontDoor, error) {
+func (r *rig) startDebianRegistry(ctx context.Context, cacheOf string) (*registryServer, error) {
 	addr, err := freeAddr()
 	if err != nil {
 		return nil, err
@@ -92,7 +92,7 @@ func (r *rig) startDebianRegistry(ctx context.Context, cacheOf string) (*frontDo
 }
 
 // startDebianRegistryAt starts it somewhere else, where a client reaches it.
-func (r *rig) startDebianRegistryAt(ctx context.Context, at spot, addr, cacheOf string, client *nethttp.Client) (*frontDoor, error) {
+func (r *rig) startDebianRegistryAt(ctx context.Context, at endpoint, addr, cacheOf string, client *nethttp.Client) (*registryServer, error) {
 	binary, err := exec.LookPath(debianRegistry)
 	if err != nil {
 		return nil, fmt.Errorf("%w: install it, or choose rows with -run", err)
@@ -114,7 +114,7 @@ func (r *rig) startDebianRegistryAt(ctx context.Context, at spot, addr, cacheOf 
 	if err != nil {
 		return nil, err
 	}
-	d := &frontDoor{p, addr, func() { p.stop(); _ = os.RemoveAll(dir) }}
+	d := &registryServer{p, addr, func() { p.stop(); _ = os.RemoveAll(dir) }}
 	err = await(ctx, p, func() (bool, error) {
 		res, err := client.Get("http://" + addr + "/v2/")
 		if err != nil {
@@ -158,7 +158,7 @@ func (r *rig) dockerTransfers(ctx context.Context, s series) error {
 }
 
 func (r *rig) pushAndPull(ctx context.Context, who, local string, s series) error {
-	d, n, err := r.openDoor(ctx, who)
+	d, n, err := r.startRegistry(ctx, who)
 	if err != nil {
 		return err
 	}
@@ -177,7 +177,7 @@ func (r *rig) pushAndPull(ctx context.Context, who, local string, s series) erro
 		return d.failure(err)
 	}
 	s.add("registry/"+who+"/pull", pull)
-	r.tell("%s: docker push %.0f MB/s, pull %.0f MB/s", who, push, pull)
+	r.logf("%s: docker push %.0f MB/s, pull %.0f MB/s", who, push, pull)
 	if n == nil {
 		return nil
 	}
@@ -205,7 +205,7 @@ func (r *rig) pushAndPull(ctx context.Context, who, local string, s series) erro
 		return errors.Join(other.failure(err), n.failure(errors.New("the other side")))
 	}
 	s.add("registry/"+who+"/pull-from-peer", pull)
-	r.tell("%s: docker pull from a peer %.0f MB/s", who, pull)
+	r.logf("%s: docker pull from a peer %.0f MB/s", who, pull)
 	return nil
 }
 
@@ -265,7 +265,7 @@ func (r *rig) smallRequests(ctx context.Context, s series) error {
 }
 
 func (r *rig) smallRequestsOf(ctx context.Context, who string, s series) error {
-	d, _, err := r.openDoor(ctx, who)
+	d, _, err := r.startRegistry(ctx, who)
 	if err != nil {
 		return err
 	}
@@ -288,7 +288,7 @@ func (r *rig) smallRequestsOf(ctx context.Context, who string, s series) error {
 			return fmt.Errorf("asking %s: %w", who, d.failure(err))
 		}
 		s.add("registry/"+who+"/"+load.of, perSecond)
-		r.tell("%s: %s %.0f requests/s", who, load.of, perSecond)
+		r.logf("%s: %s %.0f requests/s", who, load.of, perSecond)
 	}
 	return nil
 }
@@ -300,7 +300,7 @@ func requests(ctx context.Context, method, url string) (float64, error) {
 	transport := &nethttp.Transport{MaxIdleConnsPerHost: loadClients}
 	defer transport.CloseIdleConnections()
 	client := &nethttp.Client{Transport: transport}
-	return throughput(ctx, loadClients, loadWarm, loadFor, func(ctx context.Context, _ int64) error {
+	return throughput(ctx, loadClients, loadWarm, loadDuration, func(ctx context.Context, _ int64) error {
 		req, err := nethttp.NewRequestWithContext(ctx, method, url, nil)
 		if err != nil {
 			return err
@@ -358,7 +358,7 @@ func (r *rig) manyPulls(ctx context.Context, s series) error {
 		return err
 	}
 	s.add("registry/"+ours+"/rss-50", float64(peak)/1e6)
-	r.tell("%d pulls at once: peak %.0f MB", pullClients, float64(peak)/1e6)
+	r.logf("%d pulls at once: peak %.0f MB", pullClients, float64(peak)/1e6)
 	return nil
 }
 

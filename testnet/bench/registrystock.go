@@ -17,28 +17,28 @@ import (
 
 // A stock is what a registry holds while it is asked: a repository with an image
 // under some tags, and other repositories beside it.
-type registryStock struct {
+type registryDataset struct {
 	name, words  string
 	tags, others int
 }
 
-var registryStocks = []registryStock{
+var registryDatasets = []registryDataset{
 	{name: "1-tag", words: "one tag", tags: 1},
 	{name: "10000-tags", words: "10,000 tags in the repository", tags: 10_000},
 	{name: "5000-repositories", words: "5,000 repositories", tags: 1, others: 4999},
 }
 
-// A question is asked of a registry again and again by loadClients.
-type question struct {
+// A registryQuery is asked of a registry again and again by loadClients.
+type registryQuery struct {
 	of, words string
 	ask       func(ctx context.Context, c *nethttp.Client, host string) error
 	// asked tells which stocks it is asked with; nil: all.
-	asked func(registryStock) bool
+	asked func(registryDataset) bool
 }
 
 const stockedRepository = "me/bench"
 
-var questions = []question{
+var registryQueries = []registryQuery{
 	{of: "head", words: "HEAD of a manifest by tag", ask: askManifest(nethttp.MethodHead)},
 	{of: "manifest", words: "GET of a manifest by tag", ask: askManifest(nethttp.MethodGet)},
 	{of: "tags", words: "list of all tags of a repository, page by page", ask: func(ctx context.Context, c *nethttp.Client, host string) error {
@@ -46,10 +46,10 @@ var questions = []question{
 	}},
 	{of: "catalog", words: "list of all repositories, page by page", ask: func(ctx context.Context, c *nethttp.Client, host string) error {
 		return readList(ctx, c, "http://"+host+"/v2/_catalog")
-	}, asked: func(s registryStock) bool { return s.others > 0 }},
+	}, asked: func(s registryDataset) bool { return s.others > 0 }},
 }
 
-func (q question) askedWith(s registryStock) bool { return q.asked == nil || q.asked(s) }
+func (q registryQuery) askedWith(s registryDataset) bool { return q.asked == nil || q.asked(s) }
 
 func askManifest(method string) func(context.Context, *nethttp.Client, string) error {
 	return func(ctx context.Context, c *nethttp.Client, host string) error {
@@ -99,8 +99,8 @@ func readList(ctx context.Context, c *nethttp.Client, list string) error {
 // stockRows are the questions with each stock.
 func stockRows() []plannedRow {
 	var rows []plannedRow
-	for _, stock := range registryStocks {
-		for _, q := range questions {
+	for _, stock := range registryDatasets {
+		for _, q := range registryQueries {
 			if !q.askedWith(stock) {
 				continue
 			}
@@ -117,9 +117,9 @@ func stockRows() []plannedRow {
 
 // stockedRequests asks both registries by turns, with each stock that is planned.
 func (r *rig) stockedRequests(ctx context.Context, plan []plannedRow, s series) error {
-	for _, stock := range registryStocks {
-		var asked []question
-		for _, q := range questions {
+	for _, stock := range registryDatasets {
+		var asked []registryQuery
+		for _, q := range registryQueries {
 			if q.askedWith(stock) && needs(plan, "registry/"+ours+"/"+q.of+"-with-"+stock.name) {
 				asked = append(asked, q)
 			}
@@ -134,11 +134,11 @@ func (r *rig) stockedRequests(ctx context.Context, plan []plannedRow, s series) 
 	return nil
 }
 
-func (r *rig) askStocked(ctx context.Context, stock registryStock, asked []question, s series) error {
-	doors := map[string]*frontDoor{}
+func (r *rig) askStocked(ctx context.Context, stock registryDataset, asked []registryQuery, s series) error {
+	doors := map[string]*registryServer{}
 	order := []string{ours, debianRegistry}
 	for _, who := range order {
-		d, _, err := r.openDoor(ctx, who)
+		d, _, err := r.startRegistry(ctx, who)
 		if err != nil {
 			return err
 		}
@@ -157,7 +157,7 @@ func (r *rig) askStocked(ctx context.Context, stock registryStock, asked []quest
 					return fmt.Errorf("asking %s for the %s: %w", who, q.words, doors[who].failure(err))
 				}
 				s.add("registry/"+who+"/"+q.of+"-with-"+stock.name, perSecond)
-				r.tell("%s: %s, %s: %.0f a second", who, q.words, stock.words, perSecond)
+				r.logf("%s: %s, %s: %.0f a second", who, q.words, stock.words, perSecond)
 			}
 		}
 	}
@@ -165,17 +165,17 @@ func (r *rig) askStocked(ctx context.Context, stock registryStock, asked []quest
 }
 
 // answers is how often a second a question is answered.
-func (r *rig) answers(ctx context.Context, q question, host string) (float64, error) {
+func (r *rig) answers(ctx context.Context, q registryQuery, host string) (float64, error) {
 	transport := &nethttp.Transport{MaxIdleConnsPerHost: loadClients}
 	defer transport.CloseIdleConnections()
 	client := &nethttp.Client{Transport: transport}
-	return throughput(ctx, loadClients, loadWarm, loadFor, func(ctx context.Context, _ int64) error {
+	return throughput(ctx, loadClients, loadWarm, loadDuration, func(ctx context.Context, _ int64) error {
 		return q.ask(ctx, client, host)
 	})
 }
 
 // fill pushes the stock.
-func (r *rig) fill(ctx context.Context, d *frontDoor, stock registryStock) error {
+func (r *rig) fill(ctx context.Context, d *registryServer, stock registryDataset) error {
 	img, err := makeImage(filepath.Join(r.dir, "stock"), oneLayer, smallBlob)
 	if err != nil {
 		return err

@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// atMost bounds the whole bench.
-const atMost = 30 * time.Minute
+// benchTimeout bounds the whole bench.
+const benchTimeout = 30 * time.Minute
 
 // largeImage is the size of the images whose transfer is measured, in bytes.
 const largeImage = 1 << 30
@@ -29,13 +29,13 @@ type rig struct {
 	rounds    int
 	entries   int // of all logs, where logs are read
 	scale     int // what the sizes of the roads' rows are divided by
-	warm      *warmth
+	warm      *memoryWarmer
 	began     time.Time
 }
 
 // measure runs what the planned rows need.
 func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, atMost, fmt.Errorf("not done within %s", atMost))
+	ctx, cancel := context.WithTimeoutCause(ctx, benchTimeout, fmt.Errorf("not done within %s", benchTimeout))
 	defer cancel()
 	r, err := newRig(ctx, o, plan)
 	if err != nil {
@@ -141,7 +141,7 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 			return nil, cause(ctx, fmt.Errorf("archives: %w", err))
 		}
 	}
-	if err := r.herds(ctx, plan, s); err != nil {
+	if err := r.swarms(ctx, plan, s); err != nil {
 		return nil, cause(ctx, err)
 	}
 	if needs(plan, "site") {
@@ -175,7 +175,7 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 		}
 	}
 	if needs(plan, "roads") {
-		if err := r.roads(ctx, plan, s); err != nil {
+		if err := r.transports(ctx, plan, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("roads: %w", err))
 		}
 	}
@@ -215,7 +215,7 @@ func cause(ctx context.Context, err error) error {
 }
 
 func newRig(ctx context.Context, o options, plan []plannedRow) (_ *rig, err error) {
-	r := &rig{rounds: o.rounds, entries: o.entries, scale: o.scale, began: time.Now(), warm: &warmth{size: 3 * largeImage}, ariaPorts: "20000-30000"}
+	r := &rig{rounds: o.rounds, entries: o.entries, scale: o.scale, began: time.Now(), warm: &memoryWarmer{size: 3 * largeImage}, ariaPorts: "20000-30000"}
 	if r.self, err = os.Executable(); err != nil {
 		return nil, err
 	}
@@ -241,7 +241,7 @@ func newRig(ctx context.Context, o options, plan []plannedRow) (_ *rig, err erro
 		return r, nil
 	}
 	r.binary = filepath.Join(r.dir, "dockchain")
-	r.tell("building dockchain")
+	r.logf("building dockchain")
 	build := exec.CommandContext(ctx, "go", "build", "-o", r.binary, "github.com/dockchains/dockchain/cmd/dockchain")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
@@ -255,7 +255,7 @@ func needsAria(plan []plannedRow) bool {
 	return slices.ContainsFunc(plan, func(r plannedRow) bool { return strings.Contains(r.peer, "/"+aria+"/") })
 }
 
-// tell says on stderr what goes on.
-func (r *rig) tell(format string, args ...any) {
+// logf says on stderr what goes on.
+func (r *rig) logf(format string, args ...any) {
 	fmt.Fprintf(os.Stderr, "%4.0fs  %s\n", time.Since(r.began).Seconds(), fmt.Sprintf(format, args...))
 }

@@ -24,8 +24,8 @@ const (
 	farFile = 4 << 20
 )
 
-// roadsRows compare the roads that lead to peers. The far ones need root.
-func roadsRows() []plannedRow {
+// transportRows compare the roads that lead to peers. The far ones need root.
+func transportRows() []plannedRow {
 	row := func(name, what, ours, who, peer string, a *aim) plannedRow {
 		return plannedRow{name: "roads/" + name, what: what, unit: rate, ours: "roads/" + ours, who: who, peer: "roads/" + peer, aim: a, digits: 1}
 	}
@@ -41,7 +41,7 @@ func roadsRows() []plannedRow {
 	}
 }
 
-func (r *rig) roads(ctx context.Context, plan []plannedRow, s series) error {
+func (r *rig) transports(ctx context.Context, plan []plannedRow, s series) error {
 	if needs(plan, "roads/stream") {
 		if err := r.streams(ctx, plan, s); err != nil {
 			return fmt.Errorf("streams: %w", err)
@@ -70,7 +70,7 @@ func (r *rig) roads(ctx context.Context, plan []plannedRow, s series) error {
 			}
 			s.add(name, float64(img.size)/1e6/seconds)
 			s.add("roads/far/link", farLink.Rate/1e6)
-			r.tell("%s round %d of %d: %.1f MB/s", name, round+1, r.rounds, float64(img.size)/1e6/seconds)
+			r.logf("%s round %d of %d: %.1f MB/s", name, round+1, r.rounds, float64(img.size)/1e6/seconds)
 		}
 		if needs(plan, "roads/far/http") {
 			seconds, err := r.farHTTP(ctx, r.scaled(farFile))
@@ -78,7 +78,7 @@ func (r *rig) roads(ctx context.Context, plan []plannedRow, s series) error {
 				return fmt.Errorf("HTTP far away: %w", err)
 			}
 			s.add("roads/far/http", float64(r.scaled(farFile))/1e6/seconds)
-			r.tell("roads/far/http round %d of %d: %.1f MB/s", round+1, r.rounds, float64(r.scaled(farFile))/1e6/seconds)
+			r.logf("roads/far/http round %d of %d: %.1f MB/s", round+1, r.rounds, float64(r.scaled(farFile))/1e6/seconds)
 		}
 	}
 	return nil
@@ -87,8 +87,8 @@ func (r *rig) roads(ctx context.Context, plan []plannedRow, s series) error {
 // A farLab is one fetching place behind the far link, and the others.
 type farLab struct {
 	*netns.Lab
-	to   spot
-	from []spot
+	to   endpoint
+	from []endpoint
 }
 
 func openFarLab(sources int) (_ *farLab, err error) {
@@ -116,7 +116,7 @@ func openFarLab(sources int) (_ *farLab, err error) {
 		if err := p.Sysctl("net.ipv4.tcp_congestion_control=reno"); err != nil {
 			return nil, err
 		}
-		at := spot{exec: p.Within(), ip: p.Addr.String()}
+		at := endpoint{exec: p.Within(), ip: p.Addr.String()}
 		if i == 0 {
 			f.to = at
 		} else {

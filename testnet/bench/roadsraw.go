@@ -28,7 +28,7 @@ const (
 	overQUIC   = "quic"
 )
 
-var streamRoads = []string{overLibp2p, overTCP, overTLS, overQUIC}
+var streamTransports = []string{overLibp2p, overTCP, overTLS, overQUIC}
 
 const streamSize = 1 << 30
 
@@ -41,8 +41,8 @@ func (r *rig) streams(ctx context.Context, plan []plannedRow, s series) error {
 	defer os.RemoveAll(img.path)
 	file := filepath.Join(img.blobs(), img.layers[0])
 	for round := range r.rounds {
-		for i := range streamRoads {
-			road := streamRoads[(round+i)%len(streamRoads)]
+		for i := range streamTransports {
+			road := streamTransports[(round+i)%len(streamTransports)]
 			if !needs(plan, "roads/stream/"+road) {
 				continue
 			}
@@ -51,7 +51,7 @@ func (r *rig) streams(ctx context.Context, plan []plannedRow, s series) error {
 				return fmt.Errorf("%s: %w", road, err)
 			}
 			s.add("roads/stream/"+road, float64(img.size)/1e6/seconds)
-			r.tell("roads/stream/%s round %d of %d: %.0f MB/s", road, round+1, r.rounds, float64(img.size)/1e6/seconds)
+			r.logf("roads/stream/%s round %d of %d: %.0f MB/s", road, round+1, r.rounds, float64(img.size)/1e6/seconds)
 		}
 	}
 	return nil
@@ -99,17 +99,17 @@ func (r *rig) stream(ctx context.Context, road, file string, size int64) (second
 	return strconv.ParseFloat(string(b), 64)
 }
 
-// A road is one end of a way between two swarms.
-type road struct {
+// A streamTransport is one end of a way between two swarms.
+type streamTransport struct {
 	dial   func(ctx context.Context, to string) (net.Conn, error)
 	listen func(accept func(from string, c net.Conn)) (addr string, err error)
 	meet   func(ctx context.Context, addr string) (name string, err error) // before the first dial
 	close  func() error
 }
 
-func openRoad(name string) (*road, error) {
+func openTransport(name string) (*streamTransport, error) {
 	if name == overTCP {
-		return tcpRoad(), nil
+		return tcpTransport(), nil
 	}
 	dir, err := os.MkdirTemp("", "dockchain-road-")
 	if err != nil {
@@ -127,7 +127,7 @@ func openRoad(name string) (*road, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &road{
+	return &streamTransport{
 		dial: func(ctx context.Context, to string) (net.Conn, error) {
 			id, err := peer.Decode(to)
 			if err != nil {
@@ -150,9 +150,9 @@ func openRoad(name string) (*road, error) {
 	}, nil
 }
 
-// tcpRoad is TCP and nothing else. Peers have no names there: one is enough.
-func tcpRoad() *road {
-	r := &road{close: func() error { return nil }}
+// tcpTransport is TCP and nothing else. Peers have no names there: one is enough.
+func tcpTransport() *streamTransport {
+	r := &streamTransport{close: func() error { return nil }}
 	r.meet = func(_ context.Context, port string) (string, error) { return port, nil }
 	r.dial = func(ctx context.Context, to string) (net.Conn, error) {
 		var d net.Dialer
@@ -183,7 +183,7 @@ func tcpRoad() *road {
 //
 //	swarm-seed ROAD ADDRFILE FILE    seeds a file until it is killed
 func runSwarmSeed(name, addrFile, file string) error {
-	r, err := openRoad(name)
+	r, err := openTransport(name)
 	if err != nil {
 		return err
 	}
@@ -217,7 +217,7 @@ func runSwarmSeed(name, addrFile, file string) error {
 	if err != nil {
 		return err
 	}
-	if err := writeWhole(addrFile, []byte(addr+" "+ih.String())); err != nil {
+	if err := writeAtomic(addrFile, []byte(addr+" "+ih.String())); err != nil {
 		return err
 	}
 	return s.Run(context.Background())
@@ -239,7 +239,7 @@ func runSwarmFetch(name, at, digest, size, partial, tookFile string) error {
 	if err != nil {
 		return err
 	}
-	r, err := openRoad(name)
+	r, err := openTransport(name)
 	if err != nil {
 		return err
 	}
@@ -261,5 +261,5 @@ func runSwarmFetch(name, at, digest, size, partial, tookFile string) error {
 	if res.Digest.Encoded() != digest {
 		return fmt.Errorf("the digest is %s", res.Digest)
 	}
-	return writeWhole(tookFile, []byte(strconv.FormatFloat(time.Since(start).Seconds(), 'f', 6, 64)))
+	return writeAtomic(tookFile, []byte(strconv.FormatFloat(time.Since(start).Seconds(), 'f', 6, 64)))
 }

@@ -10,9 +10,9 @@ import (
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
-// A rush is how it went when all desks wanted an image at the same moment that only the
+// A concurrentPullResult is how it went when all desks wanted an image at the same moment that only the
 // registry had.
-type rush struct {
+type concurrentPullResult struct {
 	seconds   float64 // until the last had all of it
 	copies    float64 // that the registry gave
 	manifests int     // that were got from it
@@ -26,7 +26,7 @@ const wayThrough = 0.4
 
 // rush has all pull. What upsets them, which may be nil, happens in the middle to the node that
 // brings most, whose own pull does not count then.
-func (o *office) rush(ctx context.Context, s sample, upset func(*desk)) (res rush, err error) {
+func (o *siteLab) rush(ctx context.Context, s sample, upset func(*siteHost)) (res concurrentPullResult, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	before := o.cpu()
@@ -35,7 +35,7 @@ func (o *office) rush(ctx context.Context, s sample, upset func(*desk)) (res rus
 	}
 	o.gate.Reset()
 	var mu sync.Mutex
-	var left *desk // out of the rush
+	var left *siteHost // out of the rush
 	var wg sync.WaitGroup
 	stop := make(chan struct{})
 	if upset != nil {
@@ -49,7 +49,7 @@ func (o *office) rush(ctx context.Context, s sample, upset func(*desk)) (res rus
 		})
 	}
 	type pulled struct {
-		*desk
+		*siteHost
 		seconds float64
 		err     error
 	}
@@ -60,18 +60,18 @@ func (o *office) rush(ctx context.Context, s sample, upset func(*desk)) (res rus
 			answers <- pulled{d, took, err}
 		}()
 	}
-	done := map[*desk]bool{}
+	done := map[*siteHost]bool{}
 	for range o.desks {
 		a := <-answers
 		mu.Lock()
 		out := left
 		mu.Unlock()
-		done[a.desk] = true
+		done[a.siteHost] = true
 		switch {
-		case a.desk == out:
+		case a.siteHost == out:
 		case a.err != nil:
 			res.failed++
-			o.r.tell("%s: %v", a.name, a.err)
+			o.r.logf("%s: %v", a.name, a.err)
 		default:
 			res.seconds = max(res.seconds, a.seconds)
 		}
@@ -96,7 +96,7 @@ func (o *office) rush(ctx context.Context, s sample, upset func(*desk)) (res rus
 }
 
 // awaitFetcher waits until the registry gave so much, and finds who got most of it.
-func (o *office) awaitFetcher(ctx context.Context, stop <-chan struct{}, bytes int64) *desk {
+func (o *siteLab) awaitFetcher(ctx context.Context, stop <-chan struct{}, bytes int64) *siteHost {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for o.gate.Counted().Blobs < bytes {
@@ -108,7 +108,7 @@ func (o *office) awaitFetcher(ctx context.Context, stop <-chan struct{}, bytes i
 			return nil
 		}
 	}
-	var first *desk
+	var first *siteHost
 	most := -1.0
 	for _, d := range o.desks {
 		if n := d.fetched(ctx) - d.before; n > most {
@@ -119,7 +119,7 @@ func (o *office) awaitFetcher(ctx context.Context, stop <-chan struct{}, bytes i
 }
 
 // fetched is how many bytes its node got from registries so far.
-func (d *desk) fetched(ctx context.Context) float64 {
+func (d *siteHost) fetched(ctx context.Context) float64 {
 	n, err := testnet.Metric(ctx, d.addresses.Socket, "dockchain_upstream_bytes_total")
 	if err != nil {
 		return 0 // it is gone
@@ -127,7 +127,7 @@ func (d *desk) fetched(ctx context.Context) float64 {
 	return n
 }
 
-func (o *office) cpu() float64 {
+func (o *siteLab) cpu() float64 {
 	var ps []*process
 	for _, d := range o.desks {
 		ps = append(ps, d.process)
@@ -135,6 +135,6 @@ func (o *office) cpu() float64 {
 	return cpuOf(ps)
 }
 
-func (r rush) String() string {
+func (r concurrentPullResult) String() string {
 	return fmt.Sprintf("last %.1f s, %.2f copies, %d manifests, %d pulls failed, CPU %.1f s, %.0f MB resident", r.seconds, r.copies, r.manifests, r.failed, r.cpu, r.peak)
 }

@@ -89,7 +89,7 @@ func (r *rig) startWithJournal(ctx context.Context, count int, args []string) (h
 	host.stop()
 	j, jerr := openBenchJournal(filepath.Join(host.home, "data", "journal"))
 	if err = errors.Join(err, jerr); err == nil {
-		err = errors.Join(j.Append(ctx, happenedFrom(0, count, 1000)), j.Close())
+		err = errors.Join(j.Append(ctx, sampleEvents(0, count, 1000)), j.Close())
 	}
 	if err != nil {
 		return nil, "", errors.Join(err, os.RemoveAll(host.home))
@@ -112,7 +112,7 @@ func bytesBelow(dir string) (size int64, err error) {
 }
 
 func openDay(ctx context.Context, host, keeper *nodeProcess, to string, s series) error {
-	since := happened(0, 1).At
+	since := sampleEvent(0, 1).At
 	if _, err := host.Disclose(ctx, api.DiscloseRequest{Author: "me", Since: since, Until: since.Add(time.Hour), To: []string{to}}); err != nil {
 		return err
 	}

@@ -44,13 +44,13 @@ func servedRows() []plannedRow {
 	}
 }
 
-// A cabinet is a local network with a registry, and a machine on which a cache for all others runs.
-type cabinet struct {
+// A cacheLab is a local network with a registry, and a machine on which a cache for all others runs.
+type cacheLab struct {
 	r        *rig
 	lab      *netns.Lab
 	at       *netns.Place // of the cache
 	machines []*nethttp.Client
-	store    *frontDoor
+	store    *registryServer
 	gate     *testnet.Gate
 	server   *nethttp.Server
 	host     string // of the registry
@@ -58,7 +58,7 @@ type cabinet struct {
 
 // served measures by turns ours and docker-registry, each with nothing in it.
 func (r *rig) served(ctx context.Context, s series) error {
-	c, err := r.openCabinet(ctx)
+	c, err := r.openCacheLab(ctx)
 	if err != nil {
 		return err
 	}
@@ -83,8 +83,8 @@ func (r *rig) served(ctx context.Context, s series) error {
 	return nil
 }
 
-func (r *rig) openCabinet(ctx context.Context) (_ *cabinet, err error) {
-	c := &cabinet{r: r}
+func (r *rig) openCacheLab(ctx context.Context) (_ *cacheLab, err error) {
+	c := &cacheLab{r: r}
 	defer func() {
 		if err != nil {
 			c.close()
@@ -121,7 +121,7 @@ func (r *rig) openCabinet(ctx context.Context) (_ *cabinet, err error) {
 	return c, nil
 }
 
-func (c *cabinet) close() {
+func (c *cacheLab) close() {
 	for _, m := range c.machines {
 		m.CloseIdleConnections()
 	}
@@ -139,7 +139,7 @@ func (c *cabinet) close() {
 }
 
 // pulls has all machines pull at the same moment what the cache does not have.
-func (c *cabinet) pulls(ctx context.Context, who string, img imageDir, s series) error {
+func (c *cacheLab) pulls(ctx context.Context, who string, img imageDir, s series) error {
 	d, base, err := c.start(ctx, who)
 	if err != nil {
 		return err
@@ -165,7 +165,7 @@ func (c *cabinet) pulls(ctx context.Context, who string, img imageDir, s series)
 	took, copies := time.Since(began).Seconds(), float64(c.gate.Counted().Blobs)/float64(img.size)
 	s.add("served/"+who+"/time", took)
 	s.add("served/"+who+"/copies", copies)
-	c.r.tell("served, %s: %.1f s, %.2f copies", who, took, copies)
+	c.r.logf("served, %s: %.1f s, %.2f copies", who, took, copies)
 	if who == ours {
 		c.rush(ctx, d, base, img, s)
 	}
@@ -173,7 +173,7 @@ func (c *cabinet) pulls(ctx context.Context, who string, img imageDir, s series)
 }
 
 // rush has many pull at once what the cache has.
-func (c *cabinet) rush(ctx context.Context, d *frontDoor, base string, img imageDir, s series) {
+func (c *cacheLab) rush(ctx context.Context, d *registryServer, base string, img imageDir, s series) {
 	var failed atomic.Int64
 	var wg sync.WaitGroup
 	began := time.Now()
@@ -188,7 +188,7 @@ func (c *cabinet) rush(ctx context.Context, d *frontDoor, base string, img image
 			}
 			if err != nil {
 				failed.Add(1)
-				c.r.tell("served, a pull of %d: %v", servedPulls, err)
+				c.r.logf("served, a pull of %d: %v", servedPulls, err)
 			}
 		})
 	}
@@ -197,12 +197,12 @@ func (c *cabinet) rush(ctx context.Context, d *frontDoor, base string, img image
 	if peak, err := d.statusBytes("VmHWM"); err == nil {
 		s.add("served/"+ours+"/peak", float64(peak)/1e6)
 	}
-	c.r.tell("served, %d pulls at once: %.1f s, %d failed", servedPulls, time.Since(began).Seconds(), failed.Load())
+	c.r.logf("served, %d pulls at once: %.1f s, %d failed", servedPulls, time.Since(began).Seconds(), failed.Load())
 }
 
 // start starts a cache that has nothing, and gives the URL below which the image is.
-func (c *cabinet) start(ctx context.Context, who string) (*frontDoor, string, error) {
-	at := spot{exec: c.at.Within(), ip: c.at.Inside.String()}
+func (c *cacheLab) start(ctx context.Context, who string) (*registryServer, string, error) {
+	at := endpoint{exec: c.at.Within(), ip: c.at.Inside.String()}
 	if who == debianRegistry {
 		d, err := c.r.startDebianRegistryAt(ctx, at, at.ip+":5000", "http://"+c.host, c.machines[0])
 		return d, "http://" + at.ip + ":5000/v2/org/app/", err
@@ -219,7 +219,7 @@ func (c *cabinet) start(ctx context.Context, who string) (*frontDoor, string, er
 	if err != nil {
 		return nil, "", err
 	}
-	return &frontDoor{n.process, at.ip + ":5000", n.remove}, "http://" + at.ip + ":5000/v2/" + c.host + "/org/app/", nil
+	return &registryServer{n.process, at.ip + ":5000", n.remove}, "http://" + at.ip + ":5000/v2/" + c.host + "/org/app/", nil
 }
 
 // getBy reads what a client gets, and wants all of it.

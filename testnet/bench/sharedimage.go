@@ -97,7 +97,7 @@ func (r *rig) shared(ctx context.Context, s series) (err error) {
 			return n.failure(err)
 		}
 		took := time.Since(began).Seconds()
-		r.tell("shared image: %.1f s from %d holders, %.1f s from its registry", took, sharers, alone)
+		r.logf("shared image: %.1f s from %d holders, %.1f s from its registry", took, sharers, alone)
 		s.add("shared/"+ours, took)
 		s.add("shared/"+debianRegistry, alone)
 	}

@@ -26,7 +26,7 @@ func (r *rig) sites(ctx context.Context, plan []plannedRow, s series) error {
 }
 
 func (r *rig) site(ctx context.Context, plan []plannedRow, s series, round int) error {
-	o, err := r.openOffice(ctx)
+	o, err := r.openSiteLab(ctx)
 	if err != nil {
 		return err
 	}
@@ -42,14 +42,14 @@ func (r *rig) site(ctx context.Context, plan []plannedRow, s series, round int) 
 		}
 	}
 	if needs(plan, "site/"+ours+"/away") {
-		if err := o.away(ctx, s); err != nil {
+		if err := o.registryDown(ctx, s); err != nil {
 			return fmt.Errorf("without the registry: %w", err)
 		}
 	}
 	for _, way := range []struct {
 		name  string
-		upset func(*desk)
-	}{{"cold", nil}, {"stopped", func(d *desk) { d.pause() }}, {"killed", func(d *desk) { d.process.kill() }}} {
+		upset func(*siteHost)
+	}{{"cold", nil}, {"stopped", func(d *siteHost) { d.pause() }}, {"killed", func(d *siteHost) { d.process.kill() }}} {
 		if !needs(plan, "site/"+ours+"/"+way.name) {
 			continue
 		}
@@ -60,7 +60,7 @@ func (r *rig) site(ctx context.Context, plan []plannedRow, s series, round int) 
 	return nil
 }
 
-func (o *office) rushed(ctx context.Context, name string, upset func(*desk), s series) error {
+func (o *siteLab) rushed(ctx context.Context, name string, upset func(*siteHost), s series) error {
 	img, err := o.newSample(ctx, officeLayers, o.r.scaled(officeImage))
 	if err != nil {
 		return err
@@ -72,7 +72,7 @@ func (o *office) rushed(ctx context.Context, name string, upset func(*desk), s s
 	for _, d := range o.desks {
 		d.resume()
 	}
-	o.r.tell("site, %s: %s", name, res)
+	o.r.logf("site, %s: %s", name, res)
 	for of, v := range map[string]float64{
 		"copies": res.copies, "manifests": float64(res.manifests), "ratio": res.seconds * officeRate / float64(img.size),
 		"failed": float64(res.failed), "cpu": res.cpu, "peak": res.peak,
@@ -83,7 +83,7 @@ func (o *office) rushed(ctx context.Context, name string, upset func(*desk), s s
 }
 
 // eachAlone has each client ask the registry, at the same moment.
-func (o *office) eachAlone(ctx context.Context, s series) error {
+func (o *siteLab) eachAlone(ctx context.Context, s series) error {
 	img, err := o.newSample(ctx, officeLayers, o.r.scaled(aloneImage))
 	if err != nil {
 		return err
@@ -105,19 +105,19 @@ func (o *office) eachAlone(ctx context.Context, s series) error {
 	s.add("site/"+alone+"/ratio", ratio)
 	s.add("site/"+alone+"/copies", copies)
 	s.add("site/"+alone+"/manifests", float64(counted.Manifests))
-	o.r.tell("site, each alone: last after %.1f × one copy, %.1f copies, %d manifests", ratio, copies, counted.Manifests)
+	o.r.logf("site, each alone: last after %.1f × one copy, %.1f copies, %d manifests", ratio, copies, counted.Manifests)
 	return nil
 }
 
 // one has a client pull with its node and without it, by turns.
-func (o *office) one(ctx context.Context, s series, round int) error {
+func (o *siteLab) one(ctx context.Context, s series, round int) error {
 	img, err := o.newSample(ctx, officeLayers, o.r.scaled(loneImage))
 	if err != nil {
 		return err
 	}
 	ways := []struct {
 		name string
-		pull func(context.Context, *desk, sample) (float64, error)
+		pull func(context.Context, *siteHost, sample) (float64, error)
 	}{{ours, o.pull}, {alone, o.pullAlone}}
 	for i := range ways {
 		way := ways[(round+i)%len(ways)]
@@ -126,14 +126,14 @@ func (o *office) one(ctx context.Context, s series, round int) error {
 			return err
 		}
 		s.add("site/"+way.name+"/one", took)
-		o.r.tell("site, one pull, %s: %.2f s", way.name, took)
+		o.r.logf("site, one pull, %s: %.2f s", way.name, took)
 	}
 	return nil
 }
 
-// away has members of a site pull what one of them has while the registry fails, each for the
+// registryDown has members of a site pull what one of them has while the registry fails, each for the
 // first time.
-func (o *office) away(ctx context.Context, s series) error {
+func (o *siteLab) registryDown(ctx context.Context, s series) error {
 	flags, err := o.membership(ctx)
 	if err != nil {
 		return err
@@ -146,9 +146,9 @@ func (o *office) away(ctx context.Context, s series) error {
 		name string
 		fail nethttp.Handler
 	}{{"kept", nil}, {"refusing", testnet.Status(nethttp.StatusServiceUnavailable)}, {"silent", testnet.Silence}}
-	var members []*desk
+	var members []*siteHost
 	for range ways {
-		d, err := o.hire(ctx, flags...)
+		d, err := o.addNode(ctx, flags...)
 		if err != nil {
 			return err
 		}
@@ -170,7 +170,7 @@ func (o *office) away(ctx context.Context, s series) error {
 		if err != nil {
 			failed = 1
 		}
-		o.r.tell("site, registry %s: manifest after %.0f ms, pulled: %v", way.name, answered.Seconds()*1000, err)
+		o.r.logf("site, registry %s: manifest after %.0f ms, pulled: %v", way.name, answered.Seconds()*1000, err)
 		if way.fail == nil {
 			if err != nil {
 				return err
@@ -184,7 +184,7 @@ func (o *office) away(ctx context.Context, s series) error {
 }
 
 // membership are the flags of a site's members, who believe each other what tags mean.
-func (o *office) membership(ctx context.Context) ([]string, error) {
+func (o *siteLab) membership(ctx context.Context) ([]string, error) {
 	help, err := exec.CommandContext(ctx, o.r.binary, "run", "--help").Output()
 	if err != nil || !bytes.Contains(help, []byte("--site-secret")) {
 		return nil, err

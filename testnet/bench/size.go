@@ -47,7 +47,7 @@ func (r *rig) size(ctx context.Context, plan []plannedRow, s series) error {
 			return fmt.Errorf("peers of one address: %w", err)
 		}
 		s.add("size/site", float64(n))
-		r.tell("%d of %d peers of one address are taken", n, siteNodes)
+		r.logf("%d of %d peers of one address are taken", n, siteNodes)
 	}
 	if needs(plan, "size/images") {
 		keeper, err := r.startNode(ctx, "keeper")
@@ -60,7 +60,7 @@ func (r *rig) size(ctx context.Context, plan []plannedRow, s series) error {
 			return fmt.Errorf("images of one node: %w", err)
 		}
 		s.add("size/images", float64(n))
-		r.tell("%d of %d images of one node are found", n, ownedImages)
+		r.logf("%d of %d images of one node are found", n, ownedImages)
 	}
 	return nil
 }
@@ -83,16 +83,16 @@ func (r *rig) siteTaken(ctx context.Context) (_ int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	hub, err := r.startNodeAt(ctx, spot{exec: open.Within(), ip: open.Addr.String()}, "hub", "--reach", "public", "--port-mapping=false")
+	hub, err := r.startNodeAt(ctx, endpoint{exec: open.Within(), ip: open.Addr.String()}, "hub", "--reach", "public", "--port-mapping=false")
 	if err != nil {
 		return 0, err
 	}
 	defer hub.remove()
-	return r.countedBy(ctx, spot{exec: office.Within()}, "site", hub)
+	return r.countedBy(ctx, endpoint{exec: office.Within()}, "site", hub)
 }
 
 // countedBy has a process of this program meet a node, and gives what it counted.
-func (r *rig) countedBy(ctx context.Context, at spot, role string, to *nodeProcess) (int64, error) {
+func (r *rig) countedBy(ctx context.Context, at endpoint, role string, to *nodeProcess) (int64, error) {
 	dir, err := os.MkdirTemp(r.dir, role+"-")
 	if err != nil {
 		return 0, err
@@ -150,7 +150,7 @@ func runSite(network, to, result string) error {
 		})
 	}
 	wg.Wait()
-	return writeWhole(result, strconv.AppendInt(nil, taken.Load(), 10))
+	return writeAtomic(result, strconv.AppendInt(nil, taken.Load(), 10))
 }
 
 // runImages announces the images of a node to another, and counts those whose holder a
@@ -193,5 +193,5 @@ func runImages(network, to, result string) error {
 		})
 	}
 	wg.Wait()
-	return writeWhole(result, strconv.AppendInt(nil, found.Load(), 10))
+	return writeAtomic(result, strconv.AppendInt(nil, found.Load(), 10))
 }

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// idleFor is how long a node is left alone before its memory is read.
-	idleFor = 5 * time.Second
+	// idleDuration is how long a node is left alone before its memory is read.
+	idleDuration = 5 * time.Second
 	// idleNodes are measured.
 	idleNodes = 3
 	// firstPieceRuns are the fetches of each first-piece row.
@@ -32,7 +32,7 @@ func (r *rig) idle(ctx context.Context, s series) error {
 		defer n.remove()
 		join = []string{"--bootstrap", n.addresses.Peer[0]}
 		select {
-		case <-time.After(idleFor):
+		case <-time.After(idleDuration):
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -41,7 +41,7 @@ func (r *rig) idle(ctx context.Context, s series) error {
 			return err
 		}
 		s.add("idle/rss", float64(rss)/1e6)
-		r.tell("idle node: %.0f MB", float64(rss)/1e6)
+		r.logf("idle node: %.0f MB", float64(rss)/1e6)
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ func (r *rig) firstPieces(ctx context.Context, s series) error {
 		if err := r.firstPieceByLink(ctx, magnet, i, s); err != nil {
 			return err
 		}
-		r.tell("first piece %d of %d: connected %.1f ms, by link %.1f ms", i+1, firstPieceRuns, first, s["first/link"][i])
+		r.logf("first piece %d of %d: connected %.1f ms, by link %.1f ms", i+1, firstPieceRuns, first, s["first/link"][i])
 	}
 	return nil
 }

@@ -55,7 +55,7 @@ func (r *rig) starts(ctx context.Context, s series) error {
 			return n.failure(err)
 		}
 		found := time.Since(began)
-		r.tell("start without an index: doors %.2f s, all found %.1f s", doors.Seconds(), found.Seconds())
+		r.logf("start without an index: doors %.2f s, all found %.1f s", doors.Seconds(), found.Seconds())
 		if round > 0 {
 			s.add("start/doors", doors.Seconds())
 			s.add("start/found", found.Seconds())
@@ -86,7 +86,7 @@ func (r *rig) know(ctx context.Context, home, what string) error {
 		p.stop()
 		return err
 	}
-	r.tell("%d %s are known", r.entries, what)
+	r.logf("%d %s are known", r.entries, what)
 	return nil
 }
 
@@ -117,7 +117,7 @@ func writeLogs(network, dir, entries string, ofEach int, say func(ctx context.Co
 		return err
 	}
 	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(atOnce)
+	g.SetLimit(maxConcurrency)
 	for i, a := range authors {
 		g.Go(func() error {
 			for k := i * ofEach; k < min(n, (i+1)*ofEach); k++ {

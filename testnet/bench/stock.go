@@ -131,11 +131,11 @@ func writeReport(path string, r stockReport) error {
 	if err != nil {
 		return err
 	}
-	return writeWhole(path, b)
+	return writeAtomic(path, b)
 }
 
-// writeWhole lets nobody read half of a file.
-func writeWhole(path string, b []byte) error {
+// writeAtomic lets nobody read half of a file.
+func writeAtomic(path string, b []byte) error {
 	if err := os.WriteFile(path+".new", b, 0o600); err != nil {
 		return err
 	}
@@ -163,9 +163,9 @@ type stockClient struct {
 	addr  string
 }
 
-// stockHerd has stock clients of anacrolix's library fetch, all of which know
+// stockSwarm has stock clients of anacrolix's library fetch, all of which know
 // one another.
-func (r *rig) stockHerd(ctx context.Context, f *field, img imageDir) (res passage, err error) {
+func (r *rig) stockSwarm(ctx context.Context, f *topology, img imageDir) (res swarmResult, err error) {
 	dir := filepath.Join(r.dir, "stock")
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return res, err
@@ -214,7 +214,7 @@ func (r *rig) stockHerd(ctx context.Context, f *field, img imageDir) (res passag
 	}
 	cpu, began := cpuOf(all), time.Now()
 	for _, c := range clients[1:] {
-		if err := writeWhole(c.state+".peers", list); err != nil {
+		if err := writeAtomic(c.state+".peers", list); err != nil {
 			return res, err
 		}
 	}
@@ -226,7 +226,7 @@ func (r *rig) stockHerd(ctx context.Context, f *field, img imageDir) (res passag
 				if err := start(i, f.uplink(i-1)); err != nil {
 					return err
 				}
-				if err := writeWhole(clients[len(clients)-1].state+".peers", list); err != nil {
+				if err := writeAtomic(clients[len(clients)-1].state+".peers", list); err != nil {
 					return err
 				}
 			}
@@ -269,7 +269,7 @@ func (r *rig) stockHerd(ctx context.Context, f *field, img imageDir) (res passag
 	return res, nil
 }
 
-func (r *rig) startStock(ctx context.Context, at spot, dir, meta string, limit int64, img imageDir, seed bool) (*stockClient, error) {
+func (r *rig) startStock(ctx context.Context, at endpoint, dir, meta string, limit int64, img imageDir, seed bool) (*stockClient, error) {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return nil, err
 	}
@@ -284,7 +284,7 @@ func (r *rig) startStock(ctx context.Context, at spot, dir, meta string, limit i
 }
 
 // startSeeder starts a client that has what is in its directory.
-func (r *rig) startSeeder(ctx context.Context, at spot, dir, meta string, limit int64) (_ *stockClient, err error) {
+func (r *rig) startSeeder(ctx context.Context, at endpoint, dir, meta string, limit int64) (_ *stockClient, err error) {
 	c := &stockClient{state: dir + ".state"}
 	c.process, err = startProcessAt(ctx, at, dir+".log", os.Environ(), r.self, childRole, stock, dir, meta, at.ip, strconv.FormatInt(limit, 10), c.state)
 	if err != nil {

@@ -55,7 +55,7 @@ func behindLogin(h nethttp.Handler) nethttp.Handler {
 }
 
 // logIn leaves in a folder what docker login would, and gives the folder.
-func (o *office) logIn(dir string) (string, error) {
+func (o *siteLab) logIn(dir string) (string, error) {
 	text := fmt.Sprintf(`{"auths":{%q:{"auth":%q}}}`, o.host, strings.TrimPrefix(teamLogin, "Basic "))
 	return dir, os.WriteFile(filepath.Join(dir, "config.json"), []byte(text), 0o600)
 }
@@ -87,7 +87,7 @@ func (r *rig) team(ctx context.Context, s series) error {
 	}
 	copies := float64(o.gate.Counted().Blobs) / float64(img.size)
 	s.add("team/"+ours+"/copies", copies)
-	r.tell("behind a login, %d members: %.2f copies", teamPulls, copies)
+	r.logf("behind a login, %d members: %.2f copies", teamPulls, copies)
 
 	if img, err = o.newSample(ctx, teamLayers, r.scaled(teamImage)); err != nil {
 		return err
@@ -102,7 +102,7 @@ func (r *rig) team(ctx context.Context, s series) error {
 		return fmt.Errorf("preheating: %w", err)
 	}
 	for _, p := range all {
-		r.tell("%s has it after %.1f s", p.Name, p.Seconds)
+		r.logf("%s has it after %.1f s", p.Name, p.Seconds)
 		if p.State != api.FetchDone {
 			return fmt.Errorf("preheating: %s: %s", p.Name, p.Why)
 		}
@@ -111,13 +111,13 @@ func (r *rig) team(ctx context.Context, s series) error {
 	copies = float64(o.gate.Counted().Blobs) / float64(img.size)
 	s.add("team/"+ours+"/preheat", ratio)
 	s.add("team/"+ours+"/preheat-copies", copies)
-	r.tell("preheating, %d members: %.2f × one copy, %.2f copies", len(o.desks), ratio, copies)
+	r.logf("preheating, %d members: %.2f × one copy, %.2f copies", len(o.desks), ratio, copies)
 	return nil
 }
 
 // openTeam is an office whose nodes are a site with a secret, with a login each.
-func (r *rig) openTeam(ctx context.Context) (*office, error) {
-	o := &office{r: r, isTeam: true}
+func (r *rig) openTeam(ctx context.Context) (*siteLab, error) {
+	o := &siteLab{r: r, isTeam: true}
 	flags, err := o.membership(ctx)
 	if err == nil && flags == nil {
 		err = errors.New("this program has no sites")

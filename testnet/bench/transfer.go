@@ -66,7 +66,7 @@ func (r *rig) transfers(ctx context.Context, layers int, plan []plannedRow, s se
 			if fetch.seconds > 0 {
 				r.record(s, shape, c.name, "fetch", img.size, fetch)
 			}
-			r.tell("%s round %d of %d, %s: %s", shape, round+1, r.rounds, c.name, speeds(img.size, fetch, publish))
+			r.logf("%s round %d of %d, %s: %s", shape, round+1, r.rounds, c.name, speeds(img.size, fetch, publish))
 		}
 	}
 	return nil
@@ -161,8 +161,8 @@ func timed(to, from *process, transfer func() error) (result, error) {
 	return res, err
 }
 
-// fromAnd runs a fetching process to its end beside a serving one.
-func (r *rig) fromAnd(ctx context.Context, from *process, start func() (*process, error)) (result, error) {
+// runTransfer runs a fetching process to its end beside a serving one.
+func (r *rig) runTransfer(ctx context.Context, from *process, start func() (*process, error)) (result, error) {
 	if err := r.warm.settle(); err != nil {
 		return result{}, err
 	}

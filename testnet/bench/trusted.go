@@ -65,7 +65,7 @@ func (r *rig) trusting(ctx context.Context, s series) error {
 			return errors.Join(ruled.failure(err), free.failure(err))
 		}
 	}
-	r.tell("rules for signatures: %d rounds", trustRounds)
+	r.logf("rules for signatures: %d rounds", trustRounds)
 	return nil
 }
 

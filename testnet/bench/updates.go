@@ -75,23 +75,23 @@ func (r *rig) updates(ctx context.Context, plan []plannedRow, s series) error {
 	return nil
 }
 
-// plainly are the places of the program that are other ones in the plain one.
-var plainly = []struct{ file, is, instead string }{
-	{"p2p/swarm/packed.go", `a.n < leastPacked`, `a.n > 0`},
-	{"node/internal/images/updates_lists.go", "const leastLayer = 1 << 20", "const leastLayer = 1 << 60"},
+// baselinePatches are the places of the program that are other ones in the plain one.
+var baselinePatches = []struct{ file, is, instead string }{
+	{"p2p/swarm/packed.go", `a.n < minCompressSize`, `a.n > 0`},
+	{"node/internal/images/updates_lists.go", "const minChunkedLayerSize = 1 << 20", "const minChunkedLayerSize = 1 << 60"},
 }
 
 // buildPlain builds a program that is the same, but neither compresses what it sends nor looks
 // for what is here.
 func (r *rig) buildPlain(ctx context.Context) (string, error) {
-	r.tell("building a dockchain that sends bytes as they are")
+	r.logf("building a dockchain that sends bytes as they are")
 	list := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/dockchains/dockchain")
 	out, err := list.Output()
 	if err != nil {
 		return "", fmt.Errorf("finding the module: %w", err)
 	}
 	module, instead := strings.TrimSpace(string(out)), map[string]string{}
-	for i, p := range plainly {
+	for i, p := range baselinePatches {
 		path := filepath.Join(module, p.file)
 		b, err := os.ReadFile(path)
 		if err != nil {
@@ -130,8 +130,8 @@ type updateLab struct {
 	fetcher []*nodeProcess
 }
 
-// quietly keeps nodes from looking for others than those they are told of.
-var quietly = []string{"--reach", "public", "--find-peers=false", "--mainline-dht=false"}
+// noDiscoveryFlags keeps nodes from looking for others than those they are told of.
+var noDiscoveryFlags = []string{"--reach", "public", "--find-peers=false", "--mainline-dht=false"}
 
 func (r *rig) openUpdateLab(ctx context.Context, fetchers int) (_ *updateLab, err error) {
 	l := &updateLab{r: r}
@@ -146,16 +146,16 @@ func (r *rig) openUpdateLab(ctx context.Context, fetchers int) (_ *updateLab, er
 	if l.place, err = l.lab.Public(updatesLink); err != nil {
 		return nil, err
 	}
-	if l.holder, err = r.startNodeAt(ctx, spot{exec: l.place.Within(), ip: l.place.Addr.String()}, "updates-holder", quietly...); err != nil {
+	if l.holder, err = r.startNodeAt(ctx, endpoint{exec: l.place.Within(), ip: l.place.Addr.String()}, "updates-holder", noDiscoveryFlags...); err != nil {
 		return nil, err
 	}
-	args := append([]string{"--bootstrap", l.holder.addresses.Peer[0]}, quietly...)
+	args := append([]string{"--bootstrap", l.holder.addresses.Peer[0]}, noDiscoveryFlags...)
 	for i := range fetchers {
 		place, err := l.lab.Public(updatesLink)
 		if err != nil {
 			return nil, err
 		}
-		n, err := r.startNodeAt(ctx, spot{exec: place.Within(), ip: place.Addr.String()}, fmt.Sprintf("updates-fetcher-%d", i+1), args...)
+		n, err := r.startNodeAt(ctx, endpoint{exec: place.Within(), ip: place.Addr.String()}, fmt.Sprintf("updates-fetcher-%d", i+1), args...)
 		if err != nil {
 			return nil, err
 		}
@@ -197,7 +197,7 @@ func (l *updateLab) fetch(ctx context.Context, name string, img imageDir, nodes 
 			if err != nil {
 				return n.failure(err)
 			}
-			l.r.tell("%s: %.1f MB from peers, %.1f of it on the wire, %.1f from disk, %.2f s", name,
+			l.r.logf("%s: %.1f MB from peers, %.1f of it on the wire, %.1f from disk, %.2f s", name,
 				float64(got.BytesFromPeers)/1e6, float64(got.BytesOnWire)/1e6, float64(got.BytesFromDisk)/1e6, got.Seconds)
 			return nil
 		})
@@ -244,7 +244,7 @@ func (r *rig) updated(ctx context.Context, plan []plannedRow, images map[string]
 		}
 		s.add(name+"/bytes", float64(sent)/float64(img.size))
 		s.add(name+"/seconds", seconds)
-		r.tell("%s: %.4f × the size left the holder, %.2f s", of.name, float64(sent)/float64(img.size), seconds)
+		r.logf("%s: %.4f × the size left the holder, %.2f s", of.name, float64(sent)/float64(img.size), seconds)
 		if of.name == "forty" {
 			difference = float64(sent)
 		}
@@ -260,7 +260,7 @@ func (r *rig) updated(ctx context.Context, plan []plannedRow, images map[string]
 		return err
 	}
 	s.add("updates/"+ours+"/herd", float64(sent)/difference)
-	r.tell("%d nodes: %.2f × what one gets left the holder, %.2f s", updating, float64(sent)/difference, seconds)
+	r.logf("%d nodes: %.2f × what one gets left the holder, %.2f s", updating, float64(sent)/difference, seconds)
 	return nil
 }
 
@@ -288,11 +288,11 @@ func (r *rig) fetchedNear(ctx context.Context, img imageDir, who string, s serie
 	if l.place, err = l.lab.Public(netns.Link{}); err != nil {
 		return err
 	}
-	at := spot{exec: l.place.Within(), ip: loopback.ip}
-	if l.holder, err = r.startNodeAt(ctx, at, "updates-near-holder", quietly...); err != nil {
+	at := endpoint{exec: l.place.Within(), ip: loopback.ip}
+	if l.holder, err = r.startNodeAt(ctx, at, "updates-near-holder", noDiscoveryFlags...); err != nil {
 		return err
 	}
-	n, err := r.startNodeAt(ctx, at, "updates-near-fetcher", append([]string{"--bootstrap", l.holder.addresses.Peer[0]}, quietly...)...)
+	n, err := r.startNodeAt(ctx, at, "updates-near-fetcher", append([]string{"--bootstrap", l.holder.addresses.Peer[0]}, noDiscoveryFlags...)...)
 	if err != nil {
 		return err
 	}
@@ -348,7 +348,7 @@ func (r *rig) copied(ctx context.Context, img imageDir, s series) error {
 	took, sent := time.Since(began).Seconds(), float64(from.Sent()-before)/float64(img.size)
 	s.add("updates/"+skopeo+"/seconds", took)
 	s.add("updates/"+skopeo+"/bytes", sent)
-	r.tell("%s: %.4f × the size, %.2f s", skopeo, sent, took)
+	r.logf("%s: %.4f × the size, %.2f s", skopeo, sent, took)
 	return nil
 }
 

@@ -67,7 +67,7 @@ func (r *rig) debianTree(ctx context.Context) (string, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", err
 	}
-	r.tell("making a Debian, which takes some minutes the first time")
+	r.logf("making a Debian, which takes some minutes the first time")
 	mount, part := filepath.Join(r.dir, "debian"), path+".part"
 	if err := os.Mkdir(mount, 0o755); err != nil {
 		return "", err

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A warmth makes the start of each contender the same. The disk has finished
+// A memoryWarmer makes the start of each contender the same. The disk has finished
 // what the last one left to it, and the memory that the page cache will take is
 // free and really there: a virtual machine gives its free memory back to the
 // host after a while, in blocks of 2 MiB, and the first touch afterwards costs a
@@ -17,7 +17,7 @@ import (
 // So a file is written, and freed again but for one page of each such block. (Memory
 // of a process that is freed likewise does not help: the kernel puts its pieces at
 // the end of its lists, and the file of a contender gets others.)
-type warmth struct {
+type memoryWarmer struct {
 	dir  string
 	size int64 // bytes, of one image and what else the two sides need
 	kept *os.File
@@ -29,12 +29,12 @@ const (
 )
 
 // settle frees warm memory. It is called right before the clock starts.
-func (w *warmth) settle() error { return w.settleFor(0) }
+func (w *memoryWarmer) settle() error { return w.settleFor(0) }
 
 // settleFor does it for a transfer that writes so many bytes, where that is more
 // than one image: if the memory were too little, a third of the CPU of eight nodes
 // would be the host's.
-func (w *warmth) settleFor(written int64) error {
+func (w *memoryWarmer) settleFor(written int64) error {
 	syscall.Sync()
 	if err := w.end(); err != nil {
 		return err
@@ -70,7 +70,7 @@ func quarterOfMemory() int64 {
 }
 
 // end frees what is kept.
-func (w *warmth) end() error {
+func (w *memoryWarmer) end() error {
 	if w.kept == nil {
 		return nil
 	}

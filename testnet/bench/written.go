@@ -67,12 +67,12 @@ func (r *rig) pullWrites(ctx context.Context, s series) error {
 }
 
 func (r *rig) pullWritesOf(ctx context.Context, who string, s series) error {
-	d, node, err := r.openDoor(ctx, who)
+	d, node, err := r.startRegistry(ctx, who)
 	if err != nil {
 		return err
 	}
 	defer d.remove()
-	if err := r.fill(ctx, d, registryStock{tags: 1}); err != nil {
+	if err := r.fill(ctx, d, registryDataset{tags: 1}); err != nil {
 		return d.failure(err)
 	}
 	counted := func() error { return nil }
@@ -109,7 +109,7 @@ func (r *rig) pullWritesOf(ctx context.Context, who string, s series) error {
 	}
 	each := float64(after-before) / countedPulls
 	s.add("registry/"+who+"/written", each)
-	r.tell("%s: %.0f bytes written for a pull", who, each)
+	r.logf("%s: %.0f bytes written for a pull", who, each)
 	return nil
 }
 
@@ -159,7 +159,7 @@ func monthOf(ctx context.Context, dir string, images int) (before, after int64, 
 	if err := st.Reclaim(ctx); err != nil {
 		return 0, 0, err
 	}
-	if before, err = occupied(filepath.Join(dir, "records")); err != nil {
+	if before, err = diskUsage(filepath.Join(dir, "records")); err != nil {
 		return 0, 0, err
 	}
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -175,11 +175,11 @@ func monthOf(ctx context.Context, dir string, images int) (before, after int64, 
 			}
 			return nil
 		})
-		if err := errors.Join(err, aWhile(st, book, now), st.Reclaim(ctx)); err != nil {
+		if err := errors.Join(err, simulateInterval(st, book, now), st.Reclaim(ctx)); err != nil {
 			return 0, 0, err
 		}
 	}
-	after, err = occupied(filepath.Join(dir, "records"))
+	after, err = diskUsage(filepath.Join(dir, "records"))
 	return before, after, err
 }
 
@@ -196,7 +196,7 @@ func holdImages(ctx context.Context, st *store.Store, n int) error {
 		return err
 	}
 	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(atOnce)
+	g.SetLimit(maxConcurrency)
 	for i := range n {
 		g.Go(func() error {
 			p, err := l.AppendRelease(ctx, me[0].id, me[0].key, ledgertest.Release("app", fmt.Sprintf("1.%d", i), i))
@@ -219,8 +219,8 @@ func holdImages(ctx context.Context, st *store.Store, n int) error {
 	return g.Wait()
 }
 
-// aWhile saves what changed of peers and of logs.
-func aWhile(st *store.Store, book *reputation.Book, now time.Time) error {
+// simulateInterval saves what changed of peers and of logs.
+func simulateInterval(st *store.Store, book *reputation.Book, now time.Time) error {
 	usage := map[ledger.AuthorID]store.Usage{}
 	var seen []store.Peer
 	for i := range quietPeers {
@@ -235,8 +235,8 @@ func aWhile(st *store.Store, book *reputation.Book, now time.Time) error {
 	return errors.Join(st.SavePeers(seen...), st.SaveReputation(book.Changed()), st.SaveUsage(usage))
 }
 
-// occupied is what the files of a directory take up on the disk, in bytes.
-func occupied(dir string) (size int64, err error) {
+// diskUsage is what the files of a directory take up on the disk, in bytes.
+func diskUsage(dir string) (size int64, err error) {
 	err = filepath.WalkDir(dir, func(_ string, f fs.DirEntry, err error) error {
 		if err != nil {
 			return err

@@ -12,7 +12,7 @@ const (
 	// nearly as long, on any machine.
 	Patience = 3 * time.Minute
 	// The longer a condition is awaited, the more rarely it is tried: trying takes the processor from the nodes.
-	pollFirst, pollLast = 10 * time.Millisecond, 200 * time.Millisecond
+	minPollInterval, maxPollInterval = 10 * time.Millisecond, 200 * time.Millisecond
 	// Short is the timeout for a fetch that must not find anything. What must be
 	// found, and refused, may take longer: see Node.Refuses.
 	Short = 3 * time.Second
@@ -46,6 +46,6 @@ func AwaitNil(t testing.TB, what string, try func() error) {
 		if time.Since(began) > Patience {
 			t.Fatalf("waited %s in vain for %s: %v", Patience, what, err)
 		}
-		time.Sleep(min(max(pollFirst, time.Since(began)/8), pollLast))
+		time.Sleep(min(max(minPollInterval, time.Since(began)/8), maxPollInterval))
 	}
 }

@@ -27,7 +27,7 @@ func SameLayout(t testing.TB, want *Layout, dir string) {
 	if len(index.Manifests) != 1 || index.Manifests[0].Digest != want.Root.Digest || index.Manifests[0].Size != want.Root.Size {
 		t.Fatalf("the exported layout is of %+v, want %s", index.Manifests, want.Root.Digest)
 	}
-	got, err := blobsIn(dir)
+	got, err := verifyBlobs(dir)
 	if err != nil {
 		t.Fatalf("reading the exported blobs: %v", err)
 	}
@@ -45,7 +45,7 @@ func SameLayout(t testing.TB, want *Layout, dir string) {
 
 // Whole tells what a directory lacks of the image.
 func (l *Layout) Whole(dir string) error {
-	got, err := blobsIn(dir)
+	got, err := verifyBlobs(dir)
 	if err != nil {
 		return err
 	}
@@ -61,13 +61,13 @@ func (l *Layout) Whole(dir string) error {
 // its name says.
 func WholeBlobs(t testing.TB, dir string) {
 	t.Helper()
-	if _, err := blobsIn(dir); err != nil {
+	if _, err := verifyBlobs(dir); err != nil {
 		t.Errorf("after a crash: %v", err)
 	}
 }
 
-// blobsIn hashes every file under DIR/blobs and gives their sizes.
-func blobsIn(dir string) (map[digest.Digest]int64, error) {
+// verifyBlobs hashes every file under DIR/blobs and gives their sizes.
+func verifyBlobs(dir string) (map[digest.Digest]int64, error) {
 	paths, err := filepath.Glob(filepath.Join(dir, ocispec.ImageBlobsDir, "*", "*"))
 	if err != nil {
 		return nil, err

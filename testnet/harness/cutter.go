@@ -15,10 +15,10 @@ import (
 // Cutter is the only way to a node, over which connections do not last: each is
 // cut when so many bytes have passed over it, in both directions.
 type Cutter struct {
-	listener net.Listener
-	each     int64
-	total    atomic.Int64
-	cuts     atomic.Int64
+	listener     net.Listener
+	bytesPerConn int64
+	total        atomic.Int64
+	cuts         atomic.Int64
 
 	mu     sync.Mutex
 	target string // host:port
@@ -31,7 +31,7 @@ func NewCutter(t testing.TB, each int64) *Cutter {
 	if err != nil {
 		t.Fatalf("listening before a node: %v", err)
 	}
-	c := &Cutter{listener: l, each: each}
+	c := &Cutter{listener: l, bytesPerConn: each}
 	t.Cleanup(func() { _ = l.Close() })
 	go c.accept()
 	return c
@@ -74,27 +74,27 @@ func (c *Cutter) accept() {
 			_ = from.Close()
 			continue
 		}
-		w := &way{cutter: c, ends: [2]net.Conn{from, to}}
-		go w.pass(to, from)
-		go w.pass(from, to)
+		w := &proxyConn{cutter: c, ends: [2]net.Conn{from, to}}
+		go w.forward(to, from)
+		go w.forward(from, to)
 	}
 }
 
-// way is one connection.
-type way struct {
-	cutter *Cutter
-	ends   [2]net.Conn
-	passed atomic.Int64
-	once   sync.Once
+// proxyConn is one connection.
+type proxyConn struct {
+	cutter    *Cutter
+	ends      [2]net.Conn
+	forwarded atomic.Int64
+	once      sync.Once
 }
 
-func (w *way) pass(to io.Writer, from io.Reader) {
+func (w *proxyConn) forward(to io.Writer, from io.Reader) {
 	b := make([]byte, 4<<10)
 	for {
 		n, err := from.Read(b)
 		if n > 0 {
 			w.cutter.total.Add(int64(n))
-			if w.passed.Add(int64(n)) > w.cutter.each {
+			if w.forwarded.Add(int64(n)) > w.cutter.bytesPerConn {
 				w.once.Do(func() { w.cutter.cuts.Add(1) })
 				break
 			}

@@ -28,8 +28,8 @@ type Counted struct {
 	Blobs     int64 // bytes
 }
 
-// portion is what the rate is kept with, in bytes.
-const portion = 16 << 10
+// chunkSize is what the rate is kept with, in bytes.
+const chunkSize = 16 << 10
 
 // Fail has every request answered by something else, until it is nil.
 func (g *Gate) Fail(h http.Handler) {
@@ -44,7 +44,7 @@ func (g *Gate) SetRate(perSecond float64) {
 	defer g.mu.Unlock()
 	g.limit = nil
 	if perSecond > 0 {
-		g.limit = rate.NewLimiter(rate.Limit(perSecond), portion)
+		g.limit = rate.NewLimiter(rate.Limit(perSecond), chunkSize)
 	}
 }
 
@@ -96,13 +96,13 @@ func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header()[k] = v
 	}
 	w.WriteHeader(res.StatusCode)
-	if err := g.let(r, w, res); err != nil {
+	if err := g.copyBody(r, w, res); err != nil {
 		panic(http.ErrAbortHandler) // so that nobody takes it for the whole
 	}
 }
 
-// let passes the body on, and counts it.
-func (g *Gate) let(r *http.Request, w io.Writer, res *http.Response) error {
+// copyBody passes the body on, and counts it.
+func (g *Gate) copyBody(r *http.Request, w io.Writer, res *http.Response) error {
 	if r.Method != http.MethodGet || res.StatusCode >= http.StatusMultipleChoices {
 		_, err := io.Copy(w, res.Body)
 		return err
@@ -114,11 +114,11 @@ func (g *Gate) let(r *http.Request, w io.Writer, res *http.Response) error {
 		_, err := io.Copy(w, res.Body)
 		return err
 	}
-	buf := make([]byte, portion)
+	buf := make([]byte, chunkSize)
 	for {
 		n, err := res.Body.Read(buf)
 		if n > 0 {
-			if err := g.pass(r.Context(), w, buf[:n]); err != nil {
+			if err := g.writeLimited(r.Context(), w, buf[:n]); err != nil {
 				return err
 			}
 		}
@@ -131,7 +131,7 @@ func (g *Gate) let(r *http.Request, w io.Writer, res *http.Response) error {
 	}
 }
 
-func (g *Gate) pass(ctx context.Context, w io.Writer, b []byte) error {
+func (g *Gate) writeLimited(ctx context.Context, w io.Writer, b []byte) error {
 	g.mu.Lock()
 	limit := g.limit
 	g.mu.Unlock()

@@ -29,7 +29,7 @@ type Hostile struct {
 
 	mu       sync.Mutex
 	torrents map[swarm.Infohash]Torrent
-	asked    map[string]int // by operation
+	requests map[string]int // by operation
 }
 
 // Torrent is an info dict and the bytes that are given for its pieces.
@@ -41,8 +41,8 @@ type Torrent struct {
 // Hostile makes a hostile peer that is not connected to anybody yet.
 func (n *Net) Hostile() *Hostile {
 	n.t.Helper()
-	h := &Hostile{t: n.t, torrents: map[swarm.Infohash]Torrent{}, asked: map[string]int{}}
-	h.log = slog.New(slog.NewTextHandler(newLogbook(n.t, "hostile peer"), &slog.HandlerOptions{Level: slog.LevelDebug}))
+	h := &Hostile{t: n.t, torrents: map[swarm.Infohash]Torrent{}, requests: map[string]int{}}
+	h.log = slog.New(slog.NewTextHandler(newLogBuffer(n.t, "hostile peer"), &slog.HandlerOptions{Level: slog.LevelDebug}))
 	if err := h.open(filepath.Join(n.dir, fmt.Sprintf("hostile-%p.key", h))); err != nil {
 		n.t.Fatalf("starting a hostile peer: %v", err)
 	}
@@ -55,7 +55,7 @@ func (h *Hostile) open(keyFile string) error {
 		return err
 	}
 	h.Host, err = p2p.New(p2p.Config{
-		Key: key, Listen: []string{"/ip4/127.0.0.1/tcp/0"}, Validator: anything{},
+		Key: key, Listen: []string{"/ip4/127.0.0.1/tcp/0"}, Validator: acceptAllValidator{},
 	}, h.log)
 	if err != nil {
 		return err
@@ -152,7 +152,7 @@ func (h *Hostile) Answer(op string, f func(req []byte) ([]byte, error)) *Hostile
 func (h *Hostile) count(op string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.asked[op]++
+	h.requests[op]++
 }
 
 // Asked is how often it was asked an operation; "stream" counts the torrents
@@ -160,7 +160,7 @@ func (h *Hostile) count(op string) {
 func (h *Hostile) Asked(op string) int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.asked[op]
+	return h.requests[op]
 }
 
 // Mimic makes it answer everything as an honest node would, but for what is
@@ -215,11 +215,11 @@ func (h *Hostile) Accuse(b []byte) *Hostile {
 	return h
 }
 
-// anything keeps every DHT record.
-type anything struct{}
+// acceptAllValidator keeps every DHT record.
+type acceptAllValidator struct{}
 
-func (anything) Validate(string, []byte) error        { return nil }
-func (anything) Select(string, [][]byte) (int, error) { return 0, nil }
+func (acceptAllValidator) Validate(string, []byte) error        { return nil }
+func (acceptAllValidator) Select(string, [][]byte) (int, error) { return 0, nil }
 
 // Corrupted gives the same files with every byte wrong.
 func Corrupted(files []swarm.Source) []swarm.Source {
@@ -227,7 +227,7 @@ func Corrupted(files []swarm.Source) []swarm.Source {
 	for i, f := range files {
 		out[i] = swarm.Source{Path: f.Path, Size: f.Size, Open: func() (io.ReaderAt, io.Closer, error) {
 			r, c, err := open(f)
-			return inverted{r}, c, err
+			return corruptReader{r}, c, err
 		}}
 	}
 	return out
@@ -240,9 +240,9 @@ func open(f swarm.Source) (io.ReaderAt, io.Closer, error) {
 	return f.Open()
 }
 
-type inverted struct{ io.ReaderAt }
+type corruptReader struct{ io.ReaderAt }
 
-func (r inverted) ReadAt(b []byte, off int64) (int, error) {
+func (r corruptReader) ReadAt(b []byte, off int64) (int, error) {
 	n, err := r.ReaderAt.ReadAt(b, off)
 	for i := range b[:n] {
 		b[i] ^= 0xff

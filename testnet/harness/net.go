@@ -32,7 +32,7 @@ func New(t testing.TB, n int) *Net {
 	t.Helper()
 	net := &Net{t: t, configure: func(int, *node.Config) {}, dir: shortTempDir(t)}
 	for range n {
-		net.grow()
+		net.newNode()
 	}
 	return net
 }
@@ -44,14 +44,14 @@ func (n *Net) Configure(f func(i int, cfg *node.Config)) *Net {
 	return n
 }
 
-func (n *Net) grow() *Node {
+func (n *Net) newNode() *Node {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	i := len(n.nodes)
 	name := fmt.Sprintf("node %d", i)
-	book := newLogbook(n.t, name)
+	book := newLogBuffer(n.t, name)
 	nd := &Node{
-		t: n.t, net: n, index: i, book: book,
+		t: n.t, net: n, index: i, logBuf: book,
 		home: filepath.Join(n.dir, fmt.Sprintf("n%d", i)),
 		log:  slog.New(slog.NewTextHandler(book, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	}
@@ -118,7 +118,7 @@ func (n *Net) Nodes() []*Node { return n.nodes }
 // Add makes another node, starts it and connects it to the given ones.
 func (n *Net) Add(neighbours ...*Node) *Node {
 	n.t.Helper()
-	nd := n.grow()
+	nd := n.newNode()
 	nd.Start()
 	for _, other := range neighbours {
 		nd.Connect(other)
@@ -126,17 +126,17 @@ func (n *Net) Add(neighbours ...*Node) *Node {
 	return nd
 }
 
-// cutFor is longer than any test.
-const cutFor = 24 * time.Hour
+// partitionDuration is longer than any test.
+const partitionDuration = 24 * time.Hour
 
 // Cut ends every connection between two nodes and lets none come back.
 func (n *Net) Cut(a, b *Node) {
-	a.Node.Host().Block(b.ID(), cutFor)
-	b.Node.Host().Block(a.ID(), cutFor)
+	a.Node.Host().Block(b.ID(), partitionDuration)
+	b.Node.Host().Block(a.ID(), partitionDuration)
 }
 
 // CutPeer keeps a node and a peer apart.
-func (n *Net) CutPeer(a *Node, p peer.ID) { a.Node.Host().Block(p, cutFor) }
+func (n *Net) CutPeer(a *Node, p peer.ID) { a.Node.Host().Block(p, partitionDuration) }
 
 // Heal undoes Cut and connects the two.
 func (n *Net) Heal(a, b *Node) {

@@ -21,12 +21,12 @@ import (
 // the same data. The node itself is nil while it is stopped.
 type Node struct {
 	*node.Node
-	t     testing.TB
-	net   *Net
-	index int
-	home  string
-	book  *logbook
-	log   *slog.Logger
+	t      testing.TB
+	net    *Net
+	index  int
+	home   string
+	logBuf *logBuffer
+	log    *slog.Logger
 
 	stop context.CancelFunc
 	done chan error
@@ -36,7 +36,7 @@ type Node struct {
 func (n *Node) Home() string { return n.home }
 
 // Log tells whether the node's log holds a text.
-func (n *Node) Log(s string) bool { return n.book.Contains(s) }
+func (n *Node) Log(s string) bool { return n.logBuf.Contains(s) }
 
 func (n *Node) running() bool { return n.Node != nil }
 
@@ -68,12 +68,12 @@ func (n *Node) Start() *Node {
 // Stop ends the node as a user would.
 func (n *Node) Stop() {
 	n.t.Helper()
-	if err := n.shut(); err != nil {
+	if err := n.shutdown(); err != nil {
 		n.t.Errorf("stopping %s: %v", n, err)
 	}
 }
 
-func (n *Node) shut() error {
+func (n *Node) shutdown() error {
 	n.stop()
 	err := <-n.done
 	if errors.Is(err, context.Canceled) {
@@ -86,7 +86,7 @@ func (n *Node) shut() error {
 
 func (n *Node) cleanup() {
 	if n.running() {
-		if err := n.shut(); err != nil {
+		if err := n.shutdown(); err != nil {
 			n.t.Errorf("stopping %s: %v", n, err)
 		}
 	}

@@ -46,7 +46,7 @@ type Process struct {
 	t      testing.TB
 	home   string
 	cmd    *exec.Cmd
-	book   *logbook
+	logBuf *logBuffer
 	exited chan struct{}
 }
 
@@ -95,14 +95,14 @@ func launch(t testing.TB, within []string, binary, home string, args []string) *
 	}
 	p := &Process{
 		Client: api.NewSocketClient(node.SocketPath(home)),
-		t:      t, home: home, exited: make(chan struct{}), book: newLogbook(t, "process over "+home),
+		t:      t, home: home, exited: make(chan struct{}), logBuf: newLogBuffer(t, "process over "+home),
 	}
 	line := slices.Concat(within, []string{
 		binary, "run", "--home", home, "--ready-file", ready, "--mdns=false", "--port-mapping=false", "--log-level", "debug",
 		"--registry", "127.0.0.1:0", "--api", "127.0.0.1:0", "--bittorrent", "127.0.0.1:0",
 	}, args)
 	p.cmd = exec.Command(line[0], line[1:]...)
-	p.cmd.Stdout, p.cmd.Stderr = p.book, p.book
+	p.cmd.Stdout, p.cmd.Stderr = p.logBuf, p.logBuf
 	if err := p.cmd.Start(); err != nil {
 		t.Fatalf("starting a process: %v", err)
 	}
@@ -120,7 +120,7 @@ func (p *Process) AwaitReady() {
 	AwaitNil(p.t, "a process to serve", func() error {
 		select {
 		case <-p.exited:
-			p.t.Fatalf("the process ended: %v\n%s", p.cmd.ProcessState, p.book.text)
+			p.t.Fatalf("the process ended: %v\n%s", p.cmd.ProcessState, p.logBuf.text)
 		default:
 		}
 		b, err := os.ReadFile(filepath.Join(filepath.Dir(p.home), filepath.Base(p.home)+".ready"))
@@ -176,7 +176,7 @@ func (p *Process) Exited() bool {
 }
 
 // Log tells whether the process wrote a text.
-func (p *Process) Log(s string) bool { return p.book.Contains(s) }
+func (p *Process) Log(s string) bool { return p.logBuf.Contains(s) }
 
 // Peak is the most memory that the process had resident so far, in bytes (Linux).
 func (p *Process) Peak() int64 {

@@ -33,7 +33,7 @@ type event struct {
 // heap has the earliest event first.
 type heap []event
 
-func (w *world) push(e event) {
+func (w *simulation) push(e event) {
 	h := append(w.events, e)
 	i := len(h) - 1
 	for i > 0 {
@@ -81,7 +81,7 @@ func (hp *heap) pop() (event, bool) {
 	return top, true
 }
 
-func (w *world) happen(e event) {
+func (w *simulation) handle(e event) {
 	switch e.kind {
 	case arrives:
 		w.arrive(e.a)
@@ -89,7 +89,7 @@ func (w *world) happen(e event) {
 		w.link(e.a, e.b)
 		w.link(e.b, e.a)
 	case asks:
-		w.ask(e.a, request{piece: e.piece, chunk: e.chunk})
+		w.onRequest(e.a, request{piece: e.piece, chunk: e.chunk})
 	case sends:
 		w.sentChunk(e.a, e.b, request{piece: e.piece, chunk: e.chunk})
 	case delivers:
@@ -97,9 +97,9 @@ func (w *world) happen(e event) {
 	case verifies:
 		w.verify(e.a, e.piece)
 	case shows:
-		w.show(e.a, e.piece)
+		w.announce(e.a, e.piece)
 	case tells:
-		w.told(e.a, e.piece)
+		w.onAnnounce(e.a, e.piece)
 	case ticks:
 		w.seeder.Tick(w.clock())
 		w.push(event{at: w.now + superseed.TickEvery, kind: ticks})

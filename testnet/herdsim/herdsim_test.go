@@ -16,14 +16,14 @@ import (
 
 // small is a scenario that takes milliseconds.
 func small(nodes int) Scenario {
-	s := Usual(nodes)
+	s := DefaultScenario(nodes)
 	s.Size, s.Piece = 16<<20-1000, 256<<10
 	return s
 }
 
 func play(t *testing.T, s Scenario) Result {
 	t.Helper()
-	r, err := Play(s)
+	r, err := Simulate(s)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,8 +66,8 @@ func TestEverybodyHasEverything(t *testing.T) {
 			t.Parallel()
 			s := small(20)
 			change(&s)
-			w := newWorld(s)
-			r, err := w.play()
+			w := newSimulation(s)
+			r, err := w.run()
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -106,7 +106,7 @@ func TestEverybodyHasEverything(t *testing.T) {
 
 func TestSuperSeedingIsBetterThanNone(t *testing.T) {
 	t.Parallel()
-	s := Usual(8)
+	s := DefaultScenario(8)
 	super := play(t, s)
 	s.Super = false
 	plain := play(t, s)

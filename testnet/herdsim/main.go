@@ -32,7 +32,7 @@ type options struct {
 }
 
 func parse(args []string, stderr io.Writer) (options, error) {
-	o := options{Scenario: Usual(0)}
+	o := options{Scenario: DefaultScenario(0)}
 	var nodes, uplinks string
 	var piece int64
 	var plain bool
@@ -99,7 +99,7 @@ func run(o options, stdout, stderr io.Writer) error {
 		s := o.Scenario
 		s.Nodes = n
 		start := time.Now()
-		r, err := Play(s)
+		r, err := Simulate(s)
 		if err != nil {
 			return err
 		}

@@ -7,17 +7,17 @@ import (
 )
 
 // arrive has a node come, and go to the source.
-func (w *world) arrive(i int32) {
+func (w *simulation) arrive(i int32) {
 	n := &w.nodes[i]
 	n.last = w.now
 	w.visit(i)
 	if !n.liar {
-		w.push(event{at: w.now + nudgeEvery, kind: nudges, a: i})
+		w.push(event{at: w.now + nudgeInterval, kind: nudges, a: i})
 	}
 }
 
 // visit connects a node to the source, or has it wait for a place.
-func (w *world) visit(i int32) {
+func (w *simulation) visit(i int32) {
 	if w.visitors >= maxConns {
 		w.waiting = append(w.waiting, i)
 		return
@@ -41,7 +41,7 @@ func (w *world) visit(i int32) {
 }
 
 // link makes one by which up sends to down.
-func (w *world) link(up, down int32) int32 {
+func (w *simulation) link(up, down int32) int32 {
 	k := int32(len(w.links))
 	w.links = append(w.links, link{up: up, down: down})
 	u, d := &w.nodes[up], &w.nodes[down]
@@ -59,8 +59,8 @@ func (w *world) link(up, down int32) int32 {
 	return k
 }
 
-// told has a node hear of a piece at the source.
-func (w *world) told(k, piece int32) {
+// onAnnounce has a node hear of a piece at the source.
+func (w *simulation) onAnnounce(k, piece int32) {
 	l := &w.links[k]
 	if l.dead || has(l.shown, piece) {
 		return
@@ -74,8 +74,8 @@ func (w *world) told(k, piece int32) {
 	w.refillOf(k, piece)
 }
 
-// ask has a request arrive at the sender, unless it was taken back.
-func (w *world) ask(k int32, r request) {
+// onRequest has a request arrive at the sender, unless it was taken back.
+func (w *simulation) onRequest(k int32, r request) {
 	l := &w.links[k]
 	if l.dead || !slices.ContainsFunc(l.reqs, r.same) {
 		return
@@ -94,7 +94,7 @@ func (w *world) ask(k int32, r request) {
 
 // serve has a node send the next chunk: its links have turns, and of the
 // requests of one any may be next, as the library takes them from a map.
-func (w *world) serve(i int32) {
+func (w *simulation) serve(i int32) {
 	u := &w.nodes[i]
 	if u.busy || u.frozen {
 		return
@@ -130,7 +130,7 @@ func (w *world) serve(i int32) {
 }
 
 // sentChunk has a chunk leave a node.
-func (w *world) sentChunk(i, k int32, r request) {
+func (w *simulation) sentChunk(i, k int32, r request) {
 	u, l := &w.nodes[i], &w.links[k]
 	u.busy = false
 	if !u.frozen {
@@ -145,7 +145,7 @@ func (w *world) sentChunk(i, k int32, r request) {
 }
 
 // deliver has a chunk arrive.
-func (w *world) deliver(k int32, r request) {
+func (w *simulation) deliver(k int32, r request) {
 	l := &w.links[k]
 	d := &w.nodes[l.down]
 	n := w.chunkLength(r)
@@ -185,7 +185,7 @@ func (w *world) deliver(k int32, r request) {
 }
 
 // verify has a node check a piece that is whole.
-func (w *world) verify(i, piece int32) {
+func (w *simulation) verify(i, piece int32) {
 	d := &w.nodes[i]
 	if d.frozen {
 		return
@@ -196,7 +196,7 @@ func (w *world) verify(i, piece int32) {
 		d.got[piece] = 0
 		w.settle(d, piece)
 		for _, k := range liars {
-			w.hangUp(k)
+			w.disconnect(k)
 		}
 		for _, k := range d.in {
 			w.refill(k, true)
@@ -212,8 +212,8 @@ func (w *world) verify(i, piece int32) {
 	w.push(event{at: w.now + w.RoundTrip/2, kind: shows, a: i, piece: piece})
 }
 
-// show has the neighbours of a node hear that it has a piece.
-func (w *world) show(i, piece int32) {
+// announce has the neighbours of a node hear that it has a piece.
+func (w *simulation) announce(i, piece int32) {
 	u := &w.nodes[i]
 	u.shown[piece/64] |= 1 << (piece % 64)
 	for _, k := range u.out {
@@ -227,13 +227,13 @@ func (w *world) show(i, piece int32) {
 	}
 	for _, k := range u.in {
 		if l := &w.links[k]; l.up == 0 && !l.dead {
-			w.showSource(l, u, piece)
+			w.announceToSource(l, u, piece)
 		}
 	}
 }
 
-// showSource tells the source; a node that has everything leaves it to others.
-func (w *world) showSource(l *link, u *node, piece int32) {
+// announceToSource tells the source; a node that has everything leaves it to others.
+func (w *simulation) announceToSource(l *link, u *node, piece int32) {
 	if l.visitor != nil {
 		l.visitor.Has(int(piece), w.clock())
 	}
@@ -255,8 +255,8 @@ func (w *world) showSource(l *link, u *node, piece int32) {
 	}
 }
 
-// hangUp ends a link with a liar: what it was asked for is asked of others.
-func (w *world) hangUp(k int32) {
+// disconnect ends a link with a liar: what it was asked for is asked of others.
+func (w *simulation) disconnect(k int32) {
 	l := &w.links[k]
 	if l.dead {
 		return

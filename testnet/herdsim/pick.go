@@ -15,7 +15,7 @@ type candidate struct {
 }
 
 // view is what the sender of a link is known to have.
-func (w *world) view(l *link) []uint64 {
+func (w *simulation) view(l *link) []uint64 {
 	if l.shown != nil {
 		return l.shown
 	}
@@ -26,7 +26,7 @@ func (w *world) view(l *link) []uint64 {
 // anacrolix/torrent: candidates for a few requests are taken by piece, those that
 // were begun first, then the rarest, then the lowest; and of them the rarest go
 // first, then those that come first in an order of the node's own.
-func (w *world) refill(i int32, steal bool) {
+func (w *simulation) refill(i int32, steal bool) {
 	l := &w.links[i]
 	d := &w.nodes[l.down]
 	if l.dead || d.done > 0 || d.frozen || d.liar || len(l.reqs) >= w.Depth {
@@ -50,7 +50,7 @@ func (w *world) refill(i int32, steal bool) {
 
 // refillOf is refill where one piece is new: had there been anything else to ask
 // for, the link would not have room.
-func (w *world) refillOf(i, piece int32) {
+func (w *simulation) refillOf(i, piece int32) {
 	l := &w.links[i]
 	d := &w.nodes[l.down]
 	if l.dead || d.done > 0 || d.frozen || d.liar || has(d.full, piece) {
@@ -67,7 +67,7 @@ func (w *world) refillOf(i, piece int32) {
 }
 
 // candidates gives in picked what a link may ask for, best first.
-func (w *world) candidates(l *link, d *node) {
+func (w *simulation) candidates(l *link, d *node) {
 	w.picked = w.picked[:0]
 	view := w.view(l)
 	for k, x := range view {
@@ -92,7 +92,7 @@ func (w *world) candidates(l *link, d *node) {
 }
 
 // cut keeps the first candidates in the order of pieces, worth limit chunks.
-func (w *world) cut(limit int32) {
+func (w *simulation) cut(limit int32) {
 	before := func(a, b candidate) int {
 		return cmp.Or(cmp.Compare(a.whole, b.whole), cmp.Compare(a.avail, b.avail), cmp.Compare(a.piece, b.piece))
 	}
@@ -112,7 +112,7 @@ func (w *world) cut(limit int32) {
 	}
 }
 
-func (w *world) request(i int32, r request) {
+func (w *simulation) request(i int32, r request) {
 	l := &w.links[i]
 	d := &w.nodes[l.down]
 	r.at = w.now
@@ -120,14 +120,14 @@ func (w *world) request(i int32, r request) {
 	d.asked[r.piece] |= 1 << r.chunk
 	w.settle(d, r.piece)
 	if w.RoundTrip == 0 {
-		w.ask(i, r)
+		w.onRequest(i, r)
 		return
 	}
 	w.push(event{at: w.now + w.RoundTrip/2, kind: asks, a: i, piece: r.piece, chunk: r.chunk})
 }
 
 // settle notes whether anything of a piece is left to ask for.
-func (w *world) settle(d *node, p int32) {
+func (w *simulation) settle(d *node, p int32) {
 	all := uint64(1)<<w.chunks(p) - 1
 	if (d.got[p]|d.asked[p])&all == all {
 		d.full[p/64] |= 1 << (p % 64)
@@ -138,7 +138,7 @@ func (w *world) settle(d *node, p int32) {
 
 // steal takes over by an idle link what another one was asked for long enough ago
 // and has more of: the longest queue first, and of it what was asked for last.
-func (w *world) steal(i int32) {
+func (w *simulation) steal(i int32) {
 	l := &w.links[i]
 	d := &w.nodes[l.down]
 	view := w.view(l)
@@ -167,7 +167,7 @@ func (w *world) steal(i int32) {
 }
 
 // cancel takes a request back. What is being sent already arrives all the same.
-func (w *world) cancel(i int32, r request) {
+func (w *simulation) cancel(i int32, r request) {
 	l := &w.links[i]
 	l.reqs = slices.DeleteFunc(l.reqs, r.same)
 	l.queue = slices.DeleteFunc(l.queue, r.same)
@@ -177,15 +177,15 @@ func (w *world) cancel(i int32, r request) {
 }
 
 // nudge has idle links look for work when nothing has arrived for a while.
-func (w *world) nudge(i int32) {
+func (w *simulation) nudge(i int32) {
 	d := &w.nodes[i]
 	if d.done > 0 || d.frozen || d.liar {
 		return
 	}
-	if w.now-d.last >= nudgeEvery {
+	if w.now-d.last >= nudgeInterval {
 		for _, j := range d.in {
 			w.refill(j, true)
 		}
 	}
-	w.push(event{at: w.now + nudgeEvery, kind: nudges, a: i})
+	w.push(event{at: w.now + nudgeInterval, kind: nudges, a: i})
 }

@@ -91,14 +91,14 @@ func draw(results []Result) []byte {
 	f.axes(&b, "Simulation: copies sent by the source")
 	f.line(&b, copies)
 	if len(results) > 0 {
-		fmt.Fprintf(&b, `<text class="note" x="0" y="%d">%s</text>`+"\n", height-10, html.EscapeString(results[0].words()))
+		fmt.Fprintf(&b, `<text class="note" x="0" y="%d">%s</text>`+"\n", height-10, html.EscapeString(results[0].caption()))
 	}
 	b.WriteString("</svg>\n")
 	return b.Bytes()
 }
 
-// words describe a play below the plot.
-func (r Result) words() string {
+// caption describe a play below the plot.
+func (r Result) caption() string {
 	s := fmt.Sprintf("virtual time, no sockets: %d MiB in pieces of %d KiB, source of %g MB/s, nodes of", r.Size>>20, r.Piece>>10, r.Source/1e6)
 	for _, u := range r.Uplinks {
 		s += fmt.Sprintf(" %g", u/1e6)

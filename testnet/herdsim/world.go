@@ -44,16 +44,16 @@ const (
 	// Connections, as p2p/swarm has them: how many a node seeks, and has at most.
 	wantConns = 30
 	maxConns  = 50
-	// stealGrace and nudgeEvery are p2p/swarm's too.
-	stealGrace = 300 * time.Millisecond
-	nudgeEvery = 200 * time.Millisecond
-	// patience bounds a play, in virtual time.
-	patience = time.Hour
+	// stealGrace and nudgeInterval are p2p/swarm's too.
+	stealGrace    = 300 * time.Millisecond
+	nudgeInterval = 200 * time.Millisecond
+	// maxSimTime bounds a play, in virtual time.
+	maxSimTime = time.Hour
 )
 
-// Usual is the scenario that is measured with real nodes: 256 MiB in pieces of 1
+// DefaultScenario is the scenario that is measured with real nodes: 256 MiB in pieces of 1
 // MiB, 50 MB/s for everybody.
-func Usual(nodes int) Scenario {
+func DefaultScenario(nodes int) Scenario {
 	return Scenario{
 		Nodes: nodes, Size: 256 << 20, Piece: 1 << 20, Chunk: 256 << 10, Source: 50e6, Uplinks: []float64{50e6},
 		Depth: 4, Super: true, Verify: 2 * time.Millisecond, Seed: 1,
@@ -113,8 +113,8 @@ type request struct {
 
 func (r request) same(o request) bool { return r.piece == o.piece && r.chunk == o.chunk }
 
-// world is a play.
-type world struct {
+// simulation is a play.
+type simulation struct {
 	Scenario
 	pieces, words int
 	now           time.Duration
@@ -129,8 +129,8 @@ type world struct {
 	picked        []candidate
 }
 
-func newWorld(s Scenario) *world {
-	w := &world{Scenario: s, random: rand.New(rand.NewPCG(s.Seed, 17))}
+func newSimulation(s Scenario) *simulation {
+	w := &simulation{Scenario: s, random: rand.New(rand.NewPCG(s.Seed, 17))}
 	w.pieces = int((s.Size + s.Piece - 1) / s.Piece)
 	w.words = (w.pieces + 63) / 64
 	w.nodes = make([]node, s.Nodes+1)
@@ -152,13 +152,13 @@ func newWorld(s Scenario) *world {
 		n.joined = s.Arrivals * time.Duration(i-1) / time.Duration(max(s.Nodes, 1))
 	}
 	w.seeder = superseed.New(superseed.Shape{Pieces: w.pieces, PieceLength: s.Piece, Size: s.Size}, w.random.IntN(w.pieces))
-	w.appoint()
+	w.assignFaults()
 	w.connect()
 	return w
 }
 
-// appoint chooses who freezes and who lies.
-func (w *world) appoint() {
+// assignFaults chooses who freezes and who lies.
+func (w *simulation) assignFaults() {
 	order := w.random.Perm(w.Nodes)
 	frozen, liars := int(w.Frozen*float64(w.Nodes)), int(w.Liars*float64(w.Nodes))
 	for k, i := range order {
@@ -178,7 +178,7 @@ func (w *world) appoint() {
 
 // connect has every node seek others at random among those who have come, and
 // then the source, which has place for some.
-func (w *world) connect() {
+func (w *simulation) connect() {
 	type pair struct{ a, b int32 }
 	known := map[pair]bool{}
 	degree := make([]int, w.Nodes+1)
@@ -205,7 +205,7 @@ func (w *world) connect() {
 	}
 }
 
-func (w *world) fill(set []uint64) {
+func (w *simulation) fill(set []uint64) {
 	for p := range w.pieces {
 		set[p/64] |= 1 << (p % 64)
 	}
@@ -221,19 +221,19 @@ func count(set []uint64) int {
 	return n
 }
 
-func (w *world) length(piece int32) int64 {
+func (w *simulation) length(piece int32) int64 {
 	return min(w.Piece, w.Size-int64(piece)*w.Piece)
 }
 
-func (w *world) chunks(piece int32) int32 {
+func (w *simulation) chunks(piece int32) int32 {
 	return int32((w.length(piece) + w.Chunk - 1) / w.Chunk)
 }
 
-func (w *world) chunkLength(r request) int64 {
+func (w *simulation) chunkLength(r request) int64 {
 	return min(w.Chunk, w.length(r.piece)-int64(r.chunk)*w.Chunk)
 }
 
-func (w *world) clock() time.Time { return time.Unix(0, int64(w.now)) }
+func (w *simulation) clock() time.Time { return time.Unix(0, int64(w.now)) }
 
 // Result is how a play ended.
 type Result struct {
@@ -253,11 +253,11 @@ func (r Result) Ratio(q float64) float64 {
 	return float64(r.Times[i]) / float64(r.Ideal())
 }
 
-// Play runs a scenario to its end.
-func Play(s Scenario) (Result, error) { return newWorld(s).play() }
+// Simulate runs a scenario to its end.
+func Simulate(s Scenario) (Result, error) { return newSimulation(s).run() }
 
 // drain lets what is under way arrive.
-func (w *world) drain() {
+func (w *simulation) drain() {
 	for _, e := range w.events {
 		if e.kind == delivers {
 			w.now = max(w.now, e.at)
@@ -266,17 +266,17 @@ func (w *world) drain() {
 	}
 }
 
-func (w *world) play() (Result, error) {
+func (w *simulation) run() (Result, error) {
 	s := w.Scenario
 	w.push(event{kind: ticks})
 	n := 0
 	for ; w.left > 0; n++ {
 		e, ok := w.events.pop()
-		if !ok || e.at > patience {
+		if !ok || e.at > maxSimTime {
 			return Result{}, fmt.Errorf("%d of %d nodes are not done at %s", w.left, s.Nodes, w.now)
 		}
 		w.now = e.at
-		w.happen(e)
+		w.handle(e)
 	}
 	r := Result{Scenario: s, Events: n}
 	for i := range w.nodes {

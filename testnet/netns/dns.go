@@ -13,14 +13,14 @@ import (
 type DNS struct {
 	conn net.PacketConn
 
-	mu    sync.Mutex
-	known map[string][]netip.Addr
-	asked map[string]int
+	mu      sync.Mutex
+	records map[string][]netip.Addr
+	queries map[string]int
 }
 
 // ServeDNS answers at port 53 of the place, until Close.
 func (p *Place) ServeDNS() (*DNS, error) {
-	d := &DNS{known: map[string][]netip.Addr{}, asked: map[string]int{}}
+	d := &DNS{records: map[string][]netip.Addr{}, queries: map[string]int{}}
 	if err := within(p.inner, func() (err error) {
 		d.conn, err = net.ListenPacket("udp4", netip.AddrPortFrom(p.Inside, 53).String())
 		return err
@@ -33,7 +33,7 @@ func (p *Place) ServeDNS() (*DNS, error) {
 			if err != nil {
 				return
 			}
-			if answer, err := d.answer(b[:n]); err == nil {
+			if answer, err := d.handle(b[:n]); err == nil {
 				_, _ = d.conn.WriteTo(answer, from) // the client asks again
 			}
 		}
@@ -48,17 +48,17 @@ func (d *DNS) Close() error { return d.conn.Close() }
 func (d *DNS) Set(host string, addresses ...netip.Addr) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.known[host], d.asked[host] = addresses, 0
+	d.records[host], d.queries[host] = addresses, 0
 }
 
 // Asked counts the questions for the address of a host since Set.
 func (d *DNS) Asked(host string) int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.asked[host]
+	return d.queries[host]
 }
 
-func (d *DNS) answer(question []byte) ([]byte, error) {
+func (d *DNS) handle(question []byte) ([]byte, error) {
 	var m dnsmessage.Message
 	if err := m.Unpack(question); err != nil {
 		return nil, err
@@ -68,14 +68,14 @@ func (d *DNS) answer(question []byte) ([]byte, error) {
 	defer d.mu.Unlock()
 	for _, q := range m.Questions {
 		host := strings.ToLower(strings.TrimSuffix(q.Name.String(), "."))
-		all := d.known[host]
+		all := d.records[host]
 		if len(all) == 0 {
 			m.RCode = dnsmessage.RCodeNameError
 		} else if q.Type == dnsmessage.TypeA {
 			m.Answers = append(m.Answers, dnsmessage.Resource{
-				Header: dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class}, Body: &dnsmessage.AResource{A: all[min(d.asked[host], len(all)-1)].As4()},
+				Header: dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class}, Body: &dnsmessage.AResource{A: all[min(d.queries[host], len(all)-1)].As4()},
 			})
-			d.asked[host]++
+			d.queries[host]++
 		}
 	}
 	return m.Pack()

@@ -36,11 +36,11 @@ type Lab struct {
 	done chan struct{}
 	wg   sync.WaitGroup
 
-	mu     sync.RWMutex
-	byAddr map[netip.Addr]*Place
-	spaces []string
-	places int
-	homes  int
+	mu         sync.RWMutex
+	byAddr     map[netip.Addr]*Place
+	namespaces []string
+	places     int
+	homes      int
 }
 
 // Supported says why labs cannot be made here, or nil.
@@ -66,14 +66,14 @@ func New() (*Lab, error) {
 	if err := Supported(); err != nil {
 		return nil, err
 	}
-	if err := sweep(); err != nil {
+	if err := removeStaleNamespaces(); err != nil {
 		return nil, err
 	}
 	name := strings.ToLower(rand.Text()[:6])
 	return &Lab{name: name, done: make(chan struct{}), byAddr: map[netip.Addr]*Place{}}, nil
 }
 
-func sweep() error {
+func removeStaleNamespaces() error {
 	out, err := exec.Command("ip", "netns", "list").Output()
 	if err != nil {
 		return fmt.Errorf("listing network namespaces: %w", err)
@@ -104,7 +104,7 @@ func (l *Lab) Close() error {
 	for _, p := range l.byAddr {
 		errs = append(errs, p.tun.Close())
 	}
-	spaces := l.spaces
+	spaces := l.namespaces
 	l.mu.Unlock()
 	l.wg.Wait()
 	for _, s := range slices.Backward(spaces) {
@@ -113,11 +113,11 @@ func (l *Lab) Close() error {
 	return errors.Join(errs...)
 }
 
-// space makes a namespace.
-func (l *Lab) space() (string, error) {
+// newNamespace makes a namespace.
+func (l *Lab) newNamespace() (string, error) {
 	l.mu.Lock()
-	name := fmt.Sprintf("%s-%d-%s-%d", prefix, os.Getpid(), l.name, len(l.spaces))
-	l.spaces = append(l.spaces, name)
+	name := fmt.Sprintf("%s-%d-%s-%d", prefix, os.Getpid(), l.name, len(l.namespaces))
+	l.namespaces = append(l.namespaces, name)
 	l.mu.Unlock()
 	if err := run("ip", "netns", "add", name); err != nil {
 		return "", err
@@ -127,7 +127,7 @@ func (l *Lab) space() (string, error) {
 
 // Public makes a place with a public address of its own.
 func (l *Lab) Public(link Link) (*Place, error) {
-	space, err := l.space()
+	space, err := l.newNamespace()
 	if err != nil {
 		return nil, err
 	}
@@ -136,11 +136,11 @@ func (l *Lab) Public(link Link) (*Place, error) {
 
 // Home makes a place behind a router with NAT.
 func (l *Lab) Home(nat NAT, link Link) (*Place, error) {
-	router, err := l.space()
+	router, err := l.newNamespace()
 	if err != nil {
 		return nil, err
 	}
-	inside, err := l.space()
+	inside, err := l.newNamespace()
 	if err != nil {
 		return nil, err
 	}
@@ -174,7 +174,7 @@ func (l *Lab) attach(outer, inner string, link Link) (*Place, error) {
 		return nil, err
 	}
 	p.tun = tun
-	err = all(
+	err = runAll(
 		[]string{"ip", "link", "set", device, "netns", outer, "name", "wan"},
 		// Without an address of IPv6 the kernel asks nobody for a router.
 		[]string{"ip", "-n", outer, "link", "set", "wan", "addrgenmode", "none"},
@@ -211,7 +211,7 @@ func (l *Lab) forward(packet []byte) {
 	}
 }
 
-func all(commands ...[]string) error {
+func runAll(commands ...[]string) error {
 	for _, c := range commands {
 		if err := run(c[0], c[1:]...); err != nil {
 			return err

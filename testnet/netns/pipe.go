@@ -42,18 +42,18 @@ const maxPacket = 1<<16 - 1
 type pipe struct {
 	next func([]byte)
 
-	mu   sync.Mutex
-	link Link
-	cut  bool
-	rnd  *rand.Rand
-	free time.Time // when the last packet will have left
-	wake chan struct{}
-	list []parcel
-	sent uint64 // bytes handed on
-	lost uint64 // packets that did not make it
+	mu    sync.Mutex
+	link  Link
+	cut   bool
+	rnd   *rand.Rand
+	free  time.Time // when the last packet will have left
+	wake  chan struct{}
+	queue []queuedPacket
+	sent  uint64 // bytes handed on
+	lost  uint64 // packets that did not make it
 }
 
-type parcel struct {
+type queuedPacket struct {
 	due  time.Time
 	data []byte
 }
@@ -68,8 +68,8 @@ func (p *pipe) set(l Link) {
 	p.link = l
 }
 
-// close cuts the pipe, or opens it again.
-func (p *pipe) close(cut bool) {
+// setCut cuts the pipe, or opens it again.
+func (p *pipe) setCut(cut bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.cut = cut
@@ -96,7 +96,7 @@ func (p *pipe) put(data []byte, now time.Time) {
 		leaves = start.Add(time.Duration(float64(len(data)) / p.link.Rate * float64(time.Second)))
 		p.free = leaves
 	}
-	p.list = append(p.list, parcel{leaves.Add(p.link.Delay), data})
+	p.queue = append(p.queue, queuedPacket{leaves.Add(p.link.Delay), data})
 	select {
 	case p.wake <- struct{}{}:
 	default:
@@ -123,17 +123,17 @@ func (p *pipe) run(done <-chan struct{}) {
 func (p *pipe) deliver(now time.Time) time.Duration {
 	for {
 		p.mu.Lock()
-		if len(p.list) == 0 {
-			p.list = nil
+		if len(p.queue) == 0 {
+			p.queue = nil
 			p.mu.Unlock()
 			return time.Hour
 		}
-		first := p.list[0]
+		first := p.queue[0]
 		if wait := first.due.Sub(now); wait > 0 {
 			p.mu.Unlock()
 			return wait
 		}
-		p.list = p.list[1:]
+		p.queue = p.queue[1:]
 		cut := p.cut
 		if !cut {
 			p.sent += uint64(len(first.data))

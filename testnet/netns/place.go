@@ -32,12 +32,12 @@ type lan struct {
 	places atomic.Int32 // so far
 }
 
-// maxHome is how many places stand behind one router at most.
-const maxHome = 40
+// maxLANHosts is how many places stand behind one router at most.
+const maxLANHosts = 40
 
 // build puts a router with NAT before the place.
 func (p *Place) build(nat NAT) error {
-	err := all(
+	err := runAll(
 		[]string{"ip", "-n", p.outer, "link", "add", "lan", "type", "bridge"},
 		[]string{"ip", "-n", p.outer, "addr", "add", p.lan.net + ".1/24", "dev", "lan"},
 		[]string{"ip", "-n", p.outer, "link", "set", "lan", "up"},
@@ -80,15 +80,15 @@ table ip lab {
 // multicast.
 func (p *Place) join() error {
 	n := p.lan.places.Add(1)
-	if n > maxHome {
-		return fmt.Errorf("a home has %d places at most", maxHome)
+	if n > maxLANHosts {
+		return fmt.Errorf("a home has %d places at most", maxLANHosts)
 	}
 	addr, port := fmt.Sprintf("%s.%d", p.lan.net, n+1), fmt.Sprintf("port%d", n)
 	var err error
 	if p.Inside, err = netip.ParseAddr(addr); err != nil {
 		return err
 	}
-	return all(
+	return runAll(
 		[]string{"ip", "-n", p.outer, "link", "add", port, "type", "veth", "peer", "name", "eth0", "netns", p.inner},
 		[]string{"ip", "-n", p.outer, "link", "set", port, "master", "lan", "up"},
 		[]string{"ip", "-n", p.inner, "addr", "add", addr + "/24", "dev", "eth0"},
@@ -111,7 +111,7 @@ func (p *Place) Neighbour() (*Place, error) {
 	if p.lan == nil {
 		return nil, errors.New("a public place has no neighbours")
 	}
-	space, err := p.lab.space()
+	space, err := p.lab.newNamespace()
 	if err != nil {
 		return nil, err
 	}
@@ -146,14 +146,14 @@ func (p *Place) Shape(l Link) {
 // Cut takes the place off the internet without a word to anybody, as if a cable
 // far away were pulled; Heal puts it back.
 func (p *Place) Cut() {
-	p.up.close(true)
-	p.down.close(true)
+	p.up.setCut(true)
+	p.down.setCut(true)
 }
 
 // Heal undoes Cut.
 func (p *Place) Heal() {
-	p.up.close(false)
-	p.down.close(false)
+	p.up.setCut(false)
+	p.down.setCut(false)
 }
 
 // BlockTCP has a firewall before the place swallow every TCP packet.
@@ -211,14 +211,14 @@ func (p *Place) read() {
 func (p *Place) write(packet []byte) {
 	_, _ = p.tun.Write(packet)
 	if cap(packet) == maxPacket {
-		packets.Put((*[maxPacket]byte)(packet[:maxPacket]))
+		packetPool.Put((*[maxPacket]byte)(packet[:maxPacket]))
 	}
 }
 
 // longPacket is from how many bytes on a packet is not copied.
 const longPacket = 4 << 10
 
-// packets are buffers for one each, that were on their way.
-var packets = sync.Pool{New: func() any { return new([maxPacket]byte) }}
+// packetPool are buffers for one each, that were on their way.
+var packetPool = sync.Pool{New: func() any { return new([maxPacket]byte) }}
 
-func newPacket() []byte { return packets.Get().(*[maxPacket]byte)[:] }
+func newPacket() []byte { return packetPool.Get().(*[maxPacket]byte)[:] }

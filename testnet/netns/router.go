@@ -7,8 +7,8 @@ import (
 	"net"
 )
 
-// portMapping is where routers are asked to forward ports (NAT-PMP, RFC 6886).
-const portMapping = ":5351"
+// natPMPAddr is where routers are asked to forward ports (NAT-PMP, RFC 6886).
+const natPMPAddr = ":5351"
 
 // ForwardPorts has the router of a home forward the ports that are asked of it by NAT-PMP,
 // as long as the lab is there.
@@ -18,7 +18,7 @@ func (p *Place) ForwardPorts() error {
 	}
 	var c net.PacketConn
 	err := within(p.outer, func() (err error) {
-		c, err = net.ListenPacket("udp4", p.lan.net+".1"+portMapping)
+		c, err = net.ListenPacket("udp4", p.lan.net+".1"+natPMPAddr)
 		return err
 	})
 	if err != nil {
@@ -35,7 +35,7 @@ func (p *Place) ForwardPorts() error {
 			if err != nil {
 				return
 			}
-			if answer := p.answer(buf[:n], from.(*net.UDPAddr).IP, forwarded); answer != nil {
+			if answer := p.handleNATPMP(buf[:n], from.(*net.UDPAddr).IP, forwarded); answer != nil {
 				_, _ = c.WriteTo(answer, from)
 			}
 		}
@@ -43,8 +43,8 @@ func (p *Place) ForwardPorts() error {
 	return nil
 }
 
-// answer does what a packet asks for, and keeps each port until the end of the lab.
-func (p *Place) answer(ask []byte, from net.IP, forwarded map[string]bool) []byte {
+// handleNATPMP does what a packet asks for, and keeps each port until the end of the lab.
+func (p *Place) handleNATPMP(ask []byte, from net.IP, forwarded map[string]bool) []byte {
 	const address, udp, tcp, refused = 0, 1, 2, 2
 	if len(ask) < 2 || ask[0] != 0 || ask[1] > tcp {
 		return nil

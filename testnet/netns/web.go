@@ -30,12 +30,12 @@ type Web struct {
 	mu       sync.Mutex
 	handlers map[string]http.Handler
 	expired  map[string]bool
-	asked    map[string][]string
+	requests map[string][]string
 }
 
 // NewWeb serves on a listener until Close.
 func NewWeb(l net.Listener) (w *Web, err error) {
-	w = &Web{listener: l, handlers: map[string]http.Handler{}, expired: map[string]bool{}, asked: map[string][]string{}}
+	w = &Web{listener: l, handlers: map[string]http.Handler{}, expired: map[string]bool{}, requests: map[string][]string{}}
 	if w.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
 		return nil, err
 	}
@@ -48,14 +48,14 @@ func NewWeb(l net.Listener) (w *Web, err error) {
 		return nil, err
 	}
 	w.server = &http.Server{Handler: w, ErrorLog: log.New(io.Discard, "", 0), ReadHeaderTimeout: time.Minute}
-	go func() { _ = w.server.Serve(tls.NewListener(l, &tls.Config{GetCertificate: w.certify})) }() // until Close
+	go func() { _ = w.server.Serve(tls.NewListener(l, &tls.Config{GetCertificate: w.getCertificate})) }() // until Close
 	return w, nil
 }
 
 // Close stops the server.
 func (w *Web) Close() error { return w.server.Close() }
 
-func (w *Web) certify(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+func (w *Web) getCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	c := &x509.Certificate{DNSNames: []string{hello.ServerName}, NotAfter: w.authority.NotAfter}
 	w.mu.Lock()
 	if w.expired[hello.ServerName] {
@@ -68,7 +68,7 @@ func (w *Web) certify(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 
 // Files are a certificate for a host and its key, in PEM, for another server.
 func (w *Web) Files(host string) (cert, key []byte, err error) {
-	c, err := w.certify(&tls.ClientHelloInfo{ServerName: host})
+	c, err := w.getCertificate(&tls.ClientHelloInfo{ServerName: host})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -124,7 +124,7 @@ func (w *Web) Expire(host string) {
 func (w *Web) Asked(host string) []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return slices.Clone(w.asked[host])
+	return slices.Clone(w.requests[host])
 }
 
 // ServeHTTP implements http.Handler.
@@ -132,7 +132,7 @@ func (w *Web) ServeHTTP(out http.ResponseWriter, req *http.Request) {
 	host, h := strings.TrimSuffix(req.Host, ":443"), http.NotFoundHandler()
 	w.mu.Lock()
 	for _, of := range []string{host, ""} {
-		w.asked[of] = append(w.asked[of], req.Method+" "+req.URL.Path)
+		w.requests[of] = append(w.requests[of], req.Method+" "+req.URL.Path)
 	}
 	for _, address := range []string{"", host, host + req.URL.Path} {
 		if w.handlers[address] != nil {

@@ -31,7 +31,7 @@ const ReplacedFix = "publish there; if this machine should replace it, stop both
 // KeysReplaced is what that copy hears.
 const KeysReplaced = "the keys here can no longer sign for your author"
 
-const newAuthor = "to start with a new author, choose another directory with --home DIR"
+const newAuthorFix = "to start with a new author, choose another directory with --home DIR"
 
 // checkAuthor looks at the log of this node's author, and at who else signs in it.
 func checkAuthor(ctx context.Context, p *Patient) []Line {
@@ -66,20 +66,20 @@ func authorLine(p *Patient, a api.AuthorStatus) []Line {
 	case a.Frozen != "" && a.Thaws:
 		return fail("author", frozen, a.Frozen+" were signed with your keys, probably because two copies of the data directory were used", ThawFix)
 	case a.Frozen != "":
-		return fail("author", frozen+", and this cannot be repaired", a.Frozen, "dockchain ledger log me shows the proof; "+newAuthor)
+		return fail("author", frozen+", and this cannot be repaired", a.Frozen, "dockchain ledger log me shows the proof; "+newAuthorFix)
 	case a.Retired:
-		return warn("author", "your author is retired", "its log says so", newAuthor)
+		return warn("author", "your author is retired", "its log says so", newAuthorFix)
 	case !a.CanSign && a.Threshold == 1 && missing == nil && errors.Is(lost, fs.ErrNotExist):
 		return fail("author", "the key that signs for your author is lost", signing+" does not exist", "put it back, or continue with the next key: dockchain author rotate")
 	case !a.CanSign && a.Threshold == 1:
-		return fail("author", KeysReplaced, "the keys were changed on another machine, which has a copy of this data directory", ReplacedFix+"; "+newAuthor)
+		return fail("author", KeysReplaced, "the keys were changed on another machine, which has a copy of this data directory", ReplacedFix+"; "+newAuthorFix)
 	case !a.CanSign:
 		return warn("author", "the keys here are not enough to sign for your author", fmt.Sprintf("%d of %d keys must sign together", a.Threshold, len(a.Keys)), "dockchain author sign --help")
 	}
-	return ok("author", fmt.Sprintf("%s, %s", a.Author, entries(a.Size)))
+	return ok("author", fmt.Sprintf("%s, %s", a.Author, formatEntryCount(a.Size)))
 }
 
-func entries(n uint64) string {
+func formatEntryCount(n uint64) string {
 	if n == 1 {
 		return "1 entry"
 	}

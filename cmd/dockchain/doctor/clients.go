@@ -15,19 +15,19 @@ import (
 // pulls tries it first, and of those that take from a registry what the node refuses.
 func checkClients(ctx context.Context, p *Patient) []Line {
 	var lines []Line
-	rule := aRule(ctx, p, func(host string) bool { return strings.ContainsAny(host, ".:") || host == "localhost" })
+	rule := describeRule(ctx, p, func(host string) bool { return strings.ContainsAny(host, ".:") || host == "localhost" })
 	for _, c := range p.Clients {
-		if samePlace(c.Node, p.Listeners["mirror"]) {
+		if sameLocalAddress(c.Node, p.Listeners["mirror"]) {
 			continue // the Docker Engine was asked
 		}
-		d := net.Dialer{Timeout: answerWithin}
+		d := net.Dialer{Timeout: probeTimeout}
 		conn, err := d.DialContext(ctx, "tcp", c.Node)
 		if err != nil {
-			lines = append(lines, warn("setup", c.Name+" asks a node before the registry, but that node does not answer", err.Error(), p.start()+"; or: "+c.Undo)...)
+			lines = append(lines, warn("setup", c.Name+" asks a node before the registry, but that node does not answer", err.Error(), p.startHint()+"; or: "+c.Undo)...)
 			continue
 		}
 		_ = conn.Close()
-		if other := notNode(ctx, p, c.Node); other != "" {
+		if other := describeNonNode(ctx, p, c.Node); other != "" {
 			lines = append(lines, warn("setup", c.Name+" asks "+c.Node+" for images, but the program there is not a node", other, strings.TrimSuffix(c.Undo, " --undo")+" sets it up again with the right address; or: "+c.Undo)...)
 			continue
 		}
@@ -40,11 +40,11 @@ func checkClients(ctx context.Context, p *Patient) []Line {
 	return lines
 }
 
-// notNode tells what answers where a client asks for a node; "" if that is one. Nodes of earlier
+// describeNonNode tells what answers where a client asks for a node; "" if that is one. Nodes of earlier
 // releases do not say so: this one knows its own address.
-func notNode(ctx context.Context, p *Patient, addr string) string {
+func describeNonNode(ctx context.Context, p *Patient, addr string) string {
 	if p.Running {
-		if s, err := p.Node.Status(ctx); err == nil && (samePlace(addr, s.Addresses.Registry) || samePlace(addr, s.Addresses.Mirror)) {
+		if s, err := p.Node.Status(ctx); err == nil && (sameLocalAddress(addr, s.Addresses.Registry) || sameLocalAddress(addr, s.Addresses.Mirror)) {
 			return ""
 		}
 	}
@@ -58,9 +58,9 @@ func notNode(ctx context.Context, p *Patient, addr string) string {
 	return strings.TrimSpace("GET /v2/ returns " + res.Status + " from " + cmp.Or(res.Header.Get("Server"), "an unknown program"))
 }
 
-// aRule is one of the user's rules that may refuse an image of a registry, in words; "" if
+// describeRule is one of the user's rules that may refuse an image of a registry, in words; "" if
 // there is none. Authors' images are at no registry, so nobody gets them there.
-func aRule(ctx context.Context, p *Patient, registry func(host string) bool) string {
+func describeRule(ctx context.Context, p *Patient, registry func(host string) bool) string {
 	node, ok := p.Node.(interface {
 		Trusted(context.Context) (api.TrustStatus, error)
 	})

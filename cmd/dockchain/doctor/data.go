@@ -23,9 +23,9 @@ import (
 
 // What there should be room for.
 const (
-	littleBytes = 1 << 30
-	fewBytes    = 64 << 20
-	fewFiles    = 1000
+	lowDiskBytes = 1 << 30
+	minDiskBytes = 64 << 20
+	minInodes    = 1000
 )
 
 // ReadOnlyFix is for data on a file system that can only be read.
@@ -36,9 +36,9 @@ func checkData(_ context.Context, p *Patient) []Line {
 	info, err := os.Stat(p.Home)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return warn("data", "there is no data directory yet", p.Home+" does not exist", p.start())
+		return warn("data", "there is no data directory yet", p.Home+" does not exist", p.startHint())
 	case errors.Is(err, fs.ErrPermission):
-		return notYours("data", NotYours(p.Home))
+		return ownershipLine("data", NotYours(p.Home))
 	case err != nil:
 		return fail("data", "cannot read the data directory", err.Error(), "ls -ld "+p.Home)
 	case !info.IsDir():
@@ -53,7 +53,7 @@ func checkData(_ context.Context, p *Patient) []Line {
 	}
 	f, err := os.CreateTemp(p.Home, ".doctor-*")
 	if err != nil {
-		return takesNothing(p.Home, err)
+		return notWritableLines(p.Home, err)
 	}
 	if err := errors.Join(f.Close(), os.Remove(f.Name())); err != nil {
 		return fail("data", "cannot remove files from the data directory", err.Error(), "chmod u+rwx "+p.Home)
@@ -61,14 +61,14 @@ func checkData(_ context.Context, p *Patient) []Line {
 	return ok("data", p.Home+" is writable")
 }
 
-// takesNothing says why no file can be made in the data directory.
-func takesNothing(home string, err error) []Line {
+// notWritableLines says why no file can be made in the data directory.
+func notWritableLines(home string, err error) []Line {
 	const what = "cannot write to the data directory"
 	switch {
 	case errors.Is(err, syscall.EROFS):
 		return readOnly(err)
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
-		return fail("data", "the disk of the data directory accepts no more files", err.Error(), fmt.Sprintf("df %s and df -i %[1]s show what is used up, and quota shows your own limit; ", home)+makeRoom)
+		return fail("data", "the disk of the data directory accepts no more files", err.Error(), fmt.Sprintf("df %s and df -i %[1]s show what is used up, and quota shows your own limit; ", home)+freeSpaceFix)
 	case errors.Is(err, fs.ErrPermission):
 		return fail("data", what, err.Error(), fmt.Sprintf("chown -R $(id -u) %s; chmod u+rwx %[1]s", home))
 	}
@@ -79,7 +79,7 @@ func readOnly(err error) []Line {
 	return fail("data", "the file system of the data directory is read-only", err.Error(), ReadOnlyFix)
 }
 
-const makeRoom = "free disk space: dockchain gc removes unneeded files, and more after dockchain repo rm or dockchain unpin; or move the directory and choose it with --home DIR"
+const freeSpaceFix = "free disk space: dockchain gc removes unneeded files, and more after dockchain repo rm or dockchain unpin; or move the directory and choose it with --home DIR"
 
 func checkDisk(_ context.Context, p *Patient) []Line {
 	dir := p.Home
@@ -93,12 +93,12 @@ func checkDisk(_ context.Context, p *Patient) []Line {
 	switch {
 	case err != nil:
 		return warn("disk", "cannot read the free disk space", err.Error(), "df "+dir)
-	case bytes < fewBytes:
-		return fail("disk", fmt.Sprintf("the disk is full: %d MB are free", bytes>>20), "the disk of "+dir, makeRoom)
-	case files < fewFiles:
-		return fail("disk", fmt.Sprintf("the file system has no room for more files: %d are left", files), "its inodes are used up: df -i "+dir, makeRoom)
-	case bytes < littleBytes:
-		return warn("disk", fmt.Sprintf("the disk is nearly full: %d MB are free", bytes>>20), "the disk of "+dir, makeRoom)
+	case bytes < minDiskBytes:
+		return fail("disk", fmt.Sprintf("the disk is full: %d MB are free", bytes>>20), "the disk of "+dir, freeSpaceFix)
+	case files < minInodes:
+		return fail("disk", fmt.Sprintf("the file system has no room for more files: %d are left", files), "its inodes are used up: df -i "+dir, freeSpaceFix)
+	case bytes < lowDiskBytes:
+		return warn("disk", fmt.Sprintf("the disk is nearly full: %d MB are free", bytes>>20), "the disk of "+dir, freeSpaceFix)
 	}
 	return ok("disk", fmt.Sprintf("%d GB are free", bytes>>30))
 }
@@ -119,10 +119,10 @@ func checkStore(ctx context.Context, p *Patient) []Line {
 		if _, err := os.Stat(p.Home); err != nil {
 			return nil // checkData says it
 		}
-		return notYours("store", NotYours(p.Home))
+		return ownershipLine("store", NotYours(p.Home))
 	case p.OpenErr != nil:
 		return fail("store", "cannot open the database", p.OpenErr.Error(),
-			"restore a backup of "+p.Home+"; if your keys never changed, author/ is enough: the node gets the rest of your log from others before it signs. Without a backup, "+newAuthor)
+			"restore a backup of "+p.Home+"; if your keys never changed, author/ is enough: the node gets the rest of your log from others before it signs. Without a backup, "+newAuthorFix)
 	case p.Node == nil:
 		return nil // there is none yet
 	}
@@ -133,7 +133,7 @@ func checkStore(ctx context.Context, p *Patient) []Line {
 	if err != nil {
 		return fail("store", "cannot read the database", err.Error(), "check the node's log, and restart it: dockchain run")
 	}
-	return ok("store", count(int(s.Entries), "one record of ", "%d records of ")+count(s.Authors, "one author, ", "%d authors, ")+count(s.Releases, "one image", "%d images")+" in the catalogue")
+	return ok("store", plural(int(s.Entries), "one record of ", "%d records of ")+plural(s.Authors, "one author, ", "%d authors, ")+plural(s.Releases, "one image", "%d images")+" in the catalogue")
 }
 
 // checkBlobs hashes some of the content, the smaller files rather: those are the
@@ -162,7 +162,7 @@ func checkBlobs(ctx context.Context, p *Patient) []Line {
 	paths = paths[:min(len(paths), max(p.Samples, 1))]
 	var lines []Line
 	for _, path := range paths {
-		err := hashed(ctx, path)
+		err := verifyBlob(ctx, path)
 		if ctx.Err() != nil {
 			break
 		}
@@ -173,10 +173,10 @@ func checkBlobs(ctx context.Context, p *Patient) []Line {
 	if lines != nil {
 		return lines
 	}
-	return ok("blobs", count(len(paths), "the one file checked is intact", "%d files checked are intact"))
+	return ok("blobs", plural(len(paths), "the one file checked is intact", "%d files checked are intact"))
 }
 
-func hashed(ctx context.Context, path string) error {
+func verifyBlob(ctx context.Context, path string) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return err
@@ -186,7 +186,7 @@ func hashed(ctx context.Context, path string) error {
 	if filepath.Base(filepath.Dir(path)) == "sha512" {
 		h = sha512.New()
 	}
-	if _, err := io.Copy(h, reader{ctx, f}); err != nil {
+	if _, err := io.Copy(h, contextReader{ctx, f}); err != nil {
 		return err
 	}
 	if got := hex.EncodeToString(h.Sum(nil)); got != filepath.Base(path) {
@@ -195,13 +195,13 @@ func hashed(ctx context.Context, path string) error {
 	return nil
 }
 
-// reader ends with its context.
-type reader struct {
+// contextReader ends with its context.
+type contextReader struct {
 	ctx context.Context
 	io.Reader
 }
 
-func (r reader) Read(p []byte) (int, error) {
+func (r contextReader) Read(p []byte) (int, error) {
 	if err := r.ctx.Err(); err != nil {
 		return 0, err
 	}
@@ -271,13 +271,13 @@ func checkWitnesses(ctx context.Context, p *Patient) []Line {
 	return ok("witnesses", fmt.Sprintf("%d in the policy", len(s.Witnesses)))
 }
 
-// clockOff is what a clock may be off; clockWrong is more than anybody takes.
+// clockSkewWarn is what a clock may be off; clockSkewFail is more than anybody takes.
 const (
-	clockOff   = 30 * time.Second
-	clockWrong = 10 * time.Minute
+	clockSkewWarn = 30 * time.Second
+	clockSkewFail = 10 * time.Minute
 )
 
-const setClock = "timedatectl set-ntp true"
+const setClockFix = "timedatectl set-ntp true"
 
 // checkClock compares the clock with the files written so far, with itself and with
 // peers.
@@ -288,9 +288,9 @@ func checkClock(ctx context.Context, p *Patient) []Line {
 		c, err = p.Node.Clock(ctx)
 	}
 	// Where peers say that the clock is right, it was ahead when that file was written.
-	isRight := c.Peers > 0 && seconds(c.Ahead).Abs() <= clockOff && c.Now.Sub(p.Now()).Abs() <= clockOff
-	if path, when := newest(p.Home); when.Sub(p.Now()) > clockOff && !isRight {
-		return fail("clock", "the clock was set back", fmt.Sprintf("%s was written at %s, which is in the future", path, when.Format(time.RFC3339)), setClock)
+	isRight := c.Peers > 0 && seconds(c.Ahead).Abs() <= clockSkewWarn && c.Now.Sub(p.Now()).Abs() <= clockSkewWarn
+	if path, when := newestFile(p.Home); when.Sub(p.Now()) > clockSkewWarn && !isRight {
+		return fail("clock", "the clock was set back", fmt.Sprintf("%s was written at %s, which is in the future", path, when.Format(time.RFC3339)), setClockFix)
 	}
 	if p.Node == nil || !p.Running {
 		return nil
@@ -299,22 +299,22 @@ func checkClock(ctx context.Context, p *Patient) []Line {
 		return warn("clock", "cannot compare the clock", err.Error(), "dockchain status")
 	}
 	ahead, stepped := seconds(c.Ahead), seconds(c.Stepped)
-	because := fmt.Sprintf("%s is %v off the median of ", c.Now.Format(time.RFC3339), ahead.Round(time.Second)) + count(c.Peers, "one peer", "%d peers")
+	because := fmt.Sprintf("%s is %v off the median of ", c.Now.Format(time.RFC3339), ahead.Round(time.Second)) + plural(c.Peers, "one peer", "%d peers")
 	switch {
-	case c.Peers > 0 && ahead.Abs() > clockWrong:
-		return fail("clock", "the clock is wrong", because, setClock)
-	case c.Peers > 0 && ahead.Abs() > clockOff:
-		return warn("clock", "the clock is slightly wrong", because, setClock)
-	case stepped.Abs() > clockOff:
-		return warn("clock", "the clock was changed while the node was running", fmt.Sprintf("by %v", stepped.Round(time.Second)), setClock)
+	case c.Peers > 0 && ahead.Abs() > clockSkewFail:
+		return fail("clock", "the clock is wrong", because, setClockFix)
+	case c.Peers > 0 && ahead.Abs() > clockSkewWarn:
+		return warn("clock", "the clock is slightly wrong", because, setClockFix)
+	case stepped.Abs() > clockSkewWarn:
+		return warn("clock", "the clock was changed while the node was running", fmt.Sprintf("by %v", stepped.Round(time.Second)), setClockFix)
 	case c.Peers == 0:
 		return ok("clock", "runs evenly; no peer to compare it with")
 	}
-	return ok("clock", fmt.Sprintf("within %v of ", max(ahead.Abs().Round(time.Second), time.Second))+count(c.Peers, "one peer", "%d peers"))
+	return ok("clock", fmt.Sprintf("within %v of ", max(ahead.Abs().Round(time.Second), time.Second))+plural(c.Peers, "one peer", "%d peers"))
 }
 
-// count says one thing of one, and another of none or several.
-func count(n int, one, several string) string {
+// plural says one thing of one, and another of none or several.
+func plural(n int, one, several string) string {
 	if n == 1 {
 		return one
 	}
@@ -326,8 +326,8 @@ func seconds(s float64) time.Duration {
 	return time.Duration(min(max(s, -most), most) * float64(time.Second))
 }
 
-// newest is the file of the records that was written last.
-func newest(home string) (path string, when time.Time) {
+// newestFile is the file of the records that was written last.
+func newestFile(home string) (path string, when time.Time) {
 	paths, err := filepath.Glob(filepath.Join(home, "db", "records", "*"))
 	if err != nil {
 		return "", when

@@ -18,7 +18,7 @@ func TestAdviceWhereNothingCanBeWritten(t *testing.T) {
 	for err, advice := range map[syscall.Errno]string{
 		syscall.ENOSPC: "df -i /data", syscall.EDQUOT: "quota", syscall.EROFS: "remount,rw", syscall.EACCES: "chown", syscall.EIO: "dmesg",
 	} {
-		l := takesNothing("/data", &fs.PathError{Op: "open", Path: "/data/x", Err: err})[0]
+		l := notWritableLines("/data", &fs.PathError{Op: "open", Path: "/data/x", Err: err})[0]
 		if l.State != Fail || !strings.Contains(l.Mend, advice) || err != syscall.EACCES && strings.Contains(l.Mend, "chown") {
 			t.Errorf("%v: %+v, want the advice %s", err, l, advice)
 		}

@@ -13,9 +13,9 @@ import (
 	"github.com/dockchains/dockchain/node/engine"
 )
 
-// inflaterTip is how Docker can unpack faster; "" if it cannot, or already does. Docker runs unpigz for each layer
+// decompressorTip is how Docker can unpack faster; "" if it cannot, or already does. Docker runs unpigz for each layer
 // if it finds one, and igzip can take that place.
-func inflaterTip(ctx context.Context, p *Patient, e Engine) string {
+func decompressorTip(ctx context.Context, p *Patient, e Engine) string {
 	asked, ok := e.(interface {
 		Machine(context.Context) (engine.Machine, error)
 	})
@@ -23,15 +23,15 @@ func inflaterTip(ctx context.Context, p *Patient, e Engine) string {
 		return ""
 	}
 	m, err := asked.Machine(ctx)
-	if err != nil || !m.Here || m.Podman || !packagesIsal(m) || p.Installed("unpigz") {
+	if err != nil || !m.Here || m.Podman || !hasIsalPackage(m) || p.Installed("unpigz") {
 		return ""
 	}
 	return "to unpack images about a fifth faster: sudo apt install isal && sudo ln -s /usr/bin/igzip /usr/local/bin/unpigz"
 }
 
-// packagesIsal reports whether apt has the package isal on a machine, with its fast code. Docker from snap calls its
+// hasIsalPackage reports whether apt has the package isal on a machine, with its fast code. Docker from snap calls its
 // system Ubuntu Core, and sees no programs of the machine.
-func packagesIsal(m engine.Machine) bool {
+func hasIsalPackage(m engine.Machine) bool {
 	major, _, _ := strings.Cut(m.Release, ".")
 	release, err := strconv.Atoi(major)
 	switch {

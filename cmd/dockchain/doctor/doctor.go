@@ -106,7 +106,7 @@ func Examine(ctx context.Context, p *Patient) []Line {
 	return lines
 }
 
-func (p *Patient) start() string { return cmp.Or(p.Start, "dockchain run") }
+func (p *Patient) startHint() string { return cmp.Or(p.Start, "dockchain run") }
 
 func ok(check, text string) []Line { return []Line{{Check: check, State: OK, Text: text}} }
 

@@ -332,7 +332,7 @@ func TestRegistryEverywhere(t *testing.T) {
 	t.Cleanup(srv.Close)
 	_, port, _ := net.SplitHostPort(srv.Listener.Addr().String())
 	for _, host := range []string{"127.0.0.1", "0.0.0.0", "::"} {
-		if lines := askRegistry(t.Context(), net.JoinHostPort(host, port)); lines[0].State != OK {
+		if lines := probeRegistry(t.Context(), net.JoinHostPort(host, port)); lines[0].State != OK {
 			t.Errorf("%s: %+v", host, lines)
 		}
 	}
@@ -346,7 +346,7 @@ func TestHolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = ln.Close() })
-	if got := holder(ln.Addr().String()); !strings.HasSuffix(got, fmt.Sprintf("(process %d)", os.Getpid())) {
+	if got := portOwner(ln.Addr().String()); !strings.HasSuffix(got, fmt.Sprintf("(process %d)", os.Getpid())) {
 		t.Errorf("it is %q", got)
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// holder names the process that listens on an address, as far as /proc tells.
-func holder(addr string) string {
+// portOwner names the process that listens on an address, as far as /proc tells.
+func portOwner(addr string) string {
 	_, text, err := net.SplitHostPort(addr)
 	if err != nil {
 		return "another program"

@@ -7,8 +7,8 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// expiresSoon is how early the end of a membership is a warning.
-const expiresSoon = 7 * 24 * time.Hour
+// expiryWarning is how early the end of a membership is a warning.
+const expiryWarning = 7 * 24 * time.Hour
 
 // Membership says how a node stands in a private network.
 func Membership(n api.Network) string {
@@ -39,7 +39,7 @@ func checkMembers(ctx context.Context, p *Patient) (lines []Line) {
 		text := n.Name + ": " + Membership(n)
 		switch {
 		case !n.Private:
-		case n.State == "left" || n.State == "member" && (n.Until.IsZero() || time.Until(n.Until) > expiresSoon):
+		case n.State == "left" || n.State == "member" && (n.Until.IsZero() || time.Until(n.Until) > expiryWarning):
 			lines = append(lines, ok("members", text)...)
 		case n.State == "waiting":
 			lines = append(lines, warn("members", text, "no member has answered, or those who did have an older list", "start the node, and check that it can reach the addresses in the invitation")...)

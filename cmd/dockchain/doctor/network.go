@@ -18,8 +18,8 @@ import (
 	"github.com/dockchains/dockchain/node"
 )
 
-// answerWithin bounds each question to something on this machine.
-const answerWithin = 5 * time.Second
+// probeTimeout bounds each question to something on this machine.
+const probeTimeout = 5 * time.Second
 
 // checkPorts tells what is in the way of a node that does not run.
 func checkPorts(_ context.Context, p *Patient) []Line {
@@ -42,7 +42,7 @@ func checkPorts(_ context.Context, p *Patient) []Line {
 		}
 		switch {
 		case errors.Is(err, syscall.EADDRINUSE):
-			lines = append(lines, fail("ports", fmt.Sprintf("the %s cannot listen on %s", who, addr), "it is in use by "+holder(addr), fmt.Sprintf("stop that program, or: dockchain run --%s %s:0", name, addr[:strings.LastIndex(addr, ":")]))...)
+			lines = append(lines, fail("ports", fmt.Sprintf("the %s cannot listen on %s", who, addr), "it is in use by "+portOwner(addr), fmt.Sprintf("stop that program, or: dockchain run --%s %s:0", name, addr[:strings.LastIndex(addr, ":")]))...)
 		case errors.Is(err, fs.ErrPermission):
 			lines = append(lines, fail("ports", fmt.Sprintf("the %s is not permitted to listen on %s", who, addr), err.Error(), fmt.Sprintf("use a port from 1024 up: dockchain run --%s HOST:PORT", name))...)
 		case err != nil:
@@ -61,7 +61,7 @@ func checkRegistry(ctx context.Context, p *Patient) []Line {
 		return nil // none of this version can
 	}
 	if !p.Running {
-		return warn("node", "no node is running", "nothing answers on "+p.Home+"/api.sock", p.start())
+		return warn("node", "no node is running", "nothing answers on "+p.Home+"/api.sock", p.startHint())
 	}
 	s, err := p.Node.Status(ctx)
 	if err != nil {
@@ -70,12 +70,12 @@ func checkRegistry(ctx context.Context, p *Patient) []Line {
 	if s.Addresses.Registry == "" {
 		return warn("registry", "it is turned off", "registry is empty in the configuration", "dockchain run --registry 127.0.0.1:5000")
 	}
-	return askRegistry(ctx, s.Addresses.Registry)
+	return probeRegistry(ctx, s.Addresses.Registry)
 }
 
-// dialled is where to ask for what listens on all addresses: these are no name of a host, and
+// dialAddress is where to ask for what listens on all addresses: these are no name of a host, and
 // the node answers only to its own.
-func dialled(addr string) string {
+func dialAddress(addr string) string {
 	if a, err := netip.ParseAddrPort(addr); err == nil && a.Addr().IsUnspecified() {
 		return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), a.Port()).String()
 	}
@@ -84,7 +84,7 @@ func dialled(addr string) string {
 
 // ping asks what docker asks first, over TLS where plain HTTP is refused. The answer has no body.
 func ping(ctx context.Context, addr string) (res *http.Response, err error) {
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	// Whether this is a registry is asked, and no secret is told it.
 	c := &http.Client{
@@ -112,8 +112,8 @@ func isNode(res *http.Response) bool {
 	return res.Header.Get("Server") == "dockchain" || strings.Contains(res.Header.Get("WWW-Authenticate"), `realm="dockchain"`)
 }
 
-func askRegistry(ctx context.Context, addr string) []Line {
-	addr = dialled(addr)
+func probeRegistry(ctx context.Context, addr string) []Line {
+	addr = dialAddress(addr)
 	res, err := ping(ctx, addr)
 	mend := "check the node's log, and restart it: dockchain run"
 	switch {
@@ -150,7 +150,7 @@ func checkPeers(ctx context.Context, p *Patient) []Line {
 	if connected == 0 {
 		return warn("peers", "not connected to any peer", "no node was found on the local network or through BitTorrent's DHT (--find-peers), and no --bootstrap address answers", "dockchain run --bootstrap MULTIADDR; on the other node, dockchain status --all shows its address")
 	}
-	text := count(connected, "connected to one peer", "connected to %d peers")
+	text := plural(connected, "connected to one peer", "connected to %d peers")
 	if s.Joined != "" {
 		text += "; joined the network through " + Way(s.Joined)
 	}
@@ -158,7 +158,7 @@ func checkPeers(ctx context.Context, p *Patient) []Line {
 	public := publicAddrs(s.Addresses.Peer)
 	switch {
 	case inbound > 0:
-		return append(lines, ok("reach", count(inbound, "one peer connected to this node", "%d peers connected to this node"))...)
+		return append(lines, ok("reach", plural(inbound, "one peer connected to this node", "%d peers connected to this node"))...)
 	case len(public) == 0:
 		return append(lines, warn("reach", "this node cannot be reached from outside", "it has no public address, and no peer has connected to it yet: a router or firewall is in between",
 			"forward TCP and UDP port 4747 and TCP port 4748 to this machine, or turn UPnP on")...)
@@ -169,13 +169,13 @@ func checkPeers(ctx context.Context, p *Patient) []Line {
 
 // Way says in words by which way a node came into the network, as api.Status.Joined has it.
 func Way(joined string) string {
-	if words, known := ways[joined]; known {
+	if words, known := discoveryLabels[joined]; known {
 		return words
 	}
 	return joined
 }
 
-var ways = map[string]string{
+var discoveryLabels = map[string]string{
 	"known": "a known peer", "local-network": "the local network", "bittorrent": "BitTorrent's DHT",
 	"dns": "DNS, from --bootstrap", "bootstrap": "--bootstrap", "address": "a given address",
 	"called": "another node, which connected to it",
@@ -202,7 +202,7 @@ func publicAddrs(addrs []string) []string {
 
 // checkDocker tells whether docker can be used, and whether it asks the node.
 func checkDocker(ctx context.Context, p *Patient) []Line {
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	e, err := p.OpenEngine(ctx)
 	switch {
@@ -219,7 +219,7 @@ func checkDocker(ctx context.Context, p *Patient) []Line {
 		return warn("docker", "cannot read the version of the Docker Engine", err.Error(), "sudo systemctl restart docker")
 	}
 	lines := ok("docker", "Docker Engine "+version+" answers")
-	lines[0].Tip = inflaterTip(ctx, p, e)
+	lines[0].Tip = decompressorTip(ctx, p, e)
 	var major int
 	if _, err := fmt.Sscanf(version, "%d.", &major); err == nil && major < 20 {
 		lines = warn("docker", "Docker Engine "+version+" is old", "loading and pushing images needs 20.10 or newer", "install a newer Docker Engine")
@@ -240,25 +240,25 @@ func checkMirror(ctx context.Context, p *Patient, e Engine) []Line {
 	}
 	ours := slices.ContainsFunc(mirrors, func(m string) bool {
 		host := strings.TrimSuffix(strings.TrimPrefix(strings.TrimPrefix(m, "http://"), "https://"), "/")
-		return host != "" && addr != "" && samePlace(host, addr)
+		return host != "" && addr != "" && sameLocalAddress(host, addr)
 	})
-	rule := aRule(ctx, p, func(host string) bool { return host == "docker.io" })
+	rule := describeRule(ctx, p, func(host string) bool { return host == "docker.io" })
 	switch {
 	case ours && !p.Running:
-		return warn("mirror", "docker asks a node before docker.io, but that node is not running", addr, p.start()+"; or: sudo dockchain setup docker --undo")
+		return warn("mirror", "docker asks a node before docker.io, but that node is not running", addr, p.startHint()+"; or: sudo dockchain setup docker --undo")
 	case ours && rule != "":
 		return warn("mirror", "docker gets images from docker.io that this node refuses", rule+"; with its classic image store, Docker cannot be set to prevent this",
 			"docker pull "+registryName(ctx, p)+"/docker.io/library/debian follows your rules")
 	case ours:
 		return ok("mirror", "docker asks this node for docker.io's images")
-	case addr != "" && !slices.ContainsFunc(p.Clients, func(c Client) bool { return c.Name == "docker" && !samePlace(c.Node, addr) }):
+	case addr != "" && !slices.ContainsFunc(p.Clients, func(c Client) bool { return c.Name == "docker" && !sameLocalAddress(c.Node, addr) }):
 		return warn("mirror", "docker does not ask this node for docker.io's images", "registry-mirrors of the Docker Engine does not have "+addr, "sudo dockchain setup docker --mirror "+addr)
 	}
 	return nil
 }
 
-// samePlace compares addresses of this machine by their ports.
-func samePlace(a, b string) bool {
+// sameLocalAddress compares addresses of this machine by their ports.
+func sameLocalAddress(a, b string) bool {
 	hostA, portA, errA := net.SplitHostPort(a)
 	hostB, portB, errB := net.SplitHostPort(b)
 	local := func(h string) bool {
@@ -274,7 +274,7 @@ func registryName(ctx context.Context, p *Patient) string {
 	if s, err := p.Node.Status(ctx); err == nil && s.Addresses.Registry != "" {
 		addr = s.Addresses.Registry
 	}
-	if _, port, err := net.SplitHostPort(addr); err == nil && samePlace(addr, "localhost:"+port) {
+	if _, port, err := net.SplitHostPort(addr); err == nil && sameLocalAddress(addr, "localhost:"+port) {
 		return "localhost:" + port
 	}
 	return addr

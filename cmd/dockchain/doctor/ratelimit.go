@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/internal/amounts"
 )
 
-// littleLeft is the part of its pulls below which a registry's limit is soon used up.
-const littleLeft = 0.2
+// lowRateLimit is the part of its pulls below which a registry's limit is soon used up.
+const lowRateLimit = 0.2
 
 // checkRateLimits warns before a registry refuses pulls.
 func checkRateLimits(ctx context.Context, p *Patient) (lines []Line) {
@@ -22,7 +22,7 @@ func checkRateLimits(ctx context.Context, p *Patient) (lines []Line) {
 	}
 	for _, l := range s.RateLimits {
 		left := fmt.Sprintf("%s allows %d more of %d pulls", l.Registry, l.Remaining, l.Limit)
-		if float64(l.Remaining) > littleLeft*float64(l.Limit) {
+		if float64(l.Remaining) > lowRateLimit*float64(l.Limit) {
 			lines = append(lines, ok("rate limit", left)...)
 			continue
 		}

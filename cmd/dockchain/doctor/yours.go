@@ -40,8 +40,8 @@ func NotYours(home string) (path string) {
 	return path
 }
 
-// notYours is the line about it: mostly sudo dockchain run was there before.
-func notYours(check, path string) []Line {
+// ownershipLine is the line about it: mostly sudo dockchain run was there before.
+func ownershipLine(check, path string) []Line {
 	return fail(check, "you cannot read some of the data", path+" belongs to another user, for example after sudo dockchain run",
 		"if it was yours: sudo chown -R $(id -u) "+path+", and do not use sudo from then on")
 }

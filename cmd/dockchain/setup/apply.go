@@ -16,7 +16,7 @@ import (
 // back.
 func (p Plan) Apply() error {
 	if err := p.apply(); err != nil {
-		return fmt.Errorf("changing the configuration of %s: %w", p.Client, allowed(err))
+		return fmt.Errorf("changing the configuration of %s: %w", p.Client, wrapPermission(err))
 	}
 	return nil
 }
@@ -24,19 +24,19 @@ func (p Plan) Apply() error {
 func (p Plan) apply() error {
 	old := p.old
 	for _, f := range p.Files {
-		if err := p.checked(f); err != nil {
+		if err := p.validate(f); err != nil {
 			return err
 		}
 	}
 	r := p.record()
 	if len(r.Files) > 0 {
-		if err := r.beside(old).save(p.Files); err != nil {
+		if err := r.merge(old).save(p.Files); err != nil {
 			return err
 		}
 	}
 	for i, f := range p.Files {
 		if err := f.write(); err != nil {
-			return errors.Join(err, p.putBack(p.Files[:i], r, old))
+			return errors.Join(err, p.rollback(p.Files[:i], r, old))
 		}
 	}
 	switch {
@@ -44,7 +44,7 @@ func (p Plan) apply() error {
 		// An empty folder of a registry would hide _default.
 		return errors.Join(r.save(p.Files), removeEmpty(r.Made))
 	case old.dir != "":
-		return old.forget()
+		return old.remove()
 	}
 	return nil
 }
@@ -54,17 +54,17 @@ func (p Plan) record() record {
 	r := record{Version: recordVersion, Made: slices.Clone(p.old.Made), dir: p.dir}
 	for _, f := range p.Files {
 		if f.after != nil && !bytes.Equal(f.after, f.before) {
-			r.note(f)
+			r.addOriginal(f)
 		}
 	}
 	if len(r.Files) > 0 {
-		r.addMissing(r.dir)
+		r.addMissingDirs(r.dir)
 	}
 	return r
 }
 
-// putBack undoes the first changes of a plan that did not come to its end.
-func (p Plan) putBack(files []File, r, old record) error {
+// rollback undoes the first changes of a plan that did not come to its end.
+func (p Plan) rollback(files []File, r, old record) error {
 	for _, f := range slices.Backward(files) {
 		f.Action, f.after = Change, f.current
 		if f.current == nil {
@@ -78,7 +78,7 @@ func (p Plan) putBack(files []File, r, old record) error {
 		made := slices.DeleteFunc(r.Made, func(dir string) bool { return slices.Contains(old.Made, dir) })
 		return errors.Join(removeEmpty(made), old.save(nil))
 	}
-	return r.forget()
+	return r.remove()
 }
 
 func (f File) write() error {
@@ -87,17 +87,17 @@ func (f File) write() error {
 		if err := os.MkdirAll(filepath.Dir(f.Path), 0o755); err != nil {
 			return err
 		}
-		return replace(f.Path, f.after, f.Path)
+		return writeAtomic(f.Path, f.after, f.Path)
 	case Remove:
-		return os.Remove(followed(f.Path))
+		return os.Remove(resolveSymlink(f.Path))
 	}
 	return nil
 }
 
-// replace puts a whole file there at once. A link stays a link, and the file has the
+// writeAtomic puts a whole file there at once. A link stays a link, and the file has the
 // mode and owner of another one, which is mostly itself as it was.
-func replace(path string, content []byte, like string) (err error) {
-	path = followed(path)
+func writeAtomic(path string, content []byte, like string) (err error) {
+	path = resolveSymlink(path)
 	f, err := os.CreateTemp(filepath.Dir(path), ".dockchain-*")
 	if err != nil {
 		return err
@@ -108,7 +108,7 @@ func replace(path string, content []byte, like string) (err error) {
 		}
 	}()
 	_, err = f.Write(content)
-	if err = errors.Join(err, becomeLike(f, like), f.Sync(), f.Close()); err != nil {
+	if err = errors.Join(err, copyModeAndOwner(f, like), f.Sync(), f.Close()); err != nil {
 		return err
 	}
 	if err := os.Rename(f.Name(), path); err != nil {
@@ -117,8 +117,8 @@ func replace(path string, content []byte, like string) (err error) {
 	return syncDir(filepath.Dir(path))
 }
 
-// followed is where a link leads, though nothing may be there yet.
-func followed(path string) string {
+// resolveSymlink is where a link leads, though nothing may be there yet.
+func resolveSymlink(path string) string {
 	for range 8 {
 		to, err := os.Readlink(path)
 		if err != nil {
@@ -132,7 +132,7 @@ func followed(path string) string {
 	return path
 }
 
-func becomeLike(f *os.File, path string) error {
+func copyModeAndOwner(f *os.File, path string) error {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return f.Chmod(0o644)

@@ -52,7 +52,7 @@ func TestUndoOfHalfASecond(t *testing.T) {
 				t.Fatal(err)
 			}
 			r := p.record()
-			if err := r.beside(p.old).save(p.Files); err != nil {
+			if err := r.merge(p.old).save(p.Files); err != nil {
 				t.Fatal(err)
 			}
 			for _, f := range p.Files[:min(done, len(p.Files))] {

@@ -18,20 +18,20 @@ const (
 	blockEnd   = "# dockchain setup: end"
 )
 
-// block is a TOML file with some lines of ours.
-type block struct {
+// tomlBlock is a TOML file with some lines of ours.
+type tomlBlock struct {
 	// lines are what the file shall say.
 	lines string
 	// skip tells that the file says it already, or why it must not.
 	skip func(doc map[string]any) (bool, error)
-	// says is what the file must say in the end.
-	says func(doc map[string]any) bool
-	// place is where the block goes in a file that is there: by default the end.
-	place func(o outline) int
+	// satisfied is what the file must say in the end.
+	satisfied func(doc map[string]any) bool
+	// position is where the block goes in a file that is there: by default the end.
+	position func(o tomlOutline) int
 }
 
-func (b block) add(text []byte) ([]byte, error) {
-	doc, err := tomlIn(text)
+func (b tomlBlock) add(text []byte) ([]byte, error) {
+	doc, err := parseTOML(text)
 	if err != nil {
 		return nil, err
 	}
@@ -42,47 +42,47 @@ func (b block) add(text []byte) ([]byte, error) {
 	}
 	text = bytes.TrimPrefix(text, byteOrderMark) // containerd 2.x passes over a file with one
 	at := len(text)
-	if b.place != nil {
-		o, err := outlineOf(text)
+	if b.position != nil {
+		o, err := parseOutline(text)
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrUnreadable, err)
 		}
-		at = b.place(o)
+		at = b.position(o)
 	}
 	after := insertBlock(text, at, b.lines)
-	return after, b.onlyAdds(doc, after)
+	return after, b.checkAdditive(doc, after)
 }
 
-func inBlock(lines string) string { return blockBegin + "\n" + lines + blockEnd + "\n" }
+func wrapInMarkers(lines string) string { return blockBegin + "\n" + lines + blockEnd + "\n" }
 
 // insertBlock puts lines of ours where a line begins.
 func insertBlock(text []byte, at int, lines string) []byte {
 	if at > 0 && text[at-1] != '\n' {
-		lines = "\n" + inBlock(lines)
+		lines = "\n" + wrapInMarkers(lines)
 	} else {
-		lines = inBlock(lines)
+		lines = wrapInMarkers(lines)
 	}
 	return slices.Concat(text[:at], []byte(lines), text[at:])
 }
 
-// onlyAdds makes sure that a text says what it said, and what is wanted.
-func (b block) onlyAdds(before map[string]any, after []byte) error {
-	doc, err := tomlIn(after)
+// checkAdditive makes sure that a text says what it said, and what is wanted.
+func (b tomlBlock) checkAdditive(before map[string]any, after []byte) error {
+	doc, err := parseTOML(after)
 	if err != nil {
 		return err
 	}
-	if !contained(before, doc) || b.says != nil && !b.says(doc) {
+	if !isSubset(before, doc) || b.satisfied != nil && !b.satisfied(doc) {
 		return fmt.Errorf("%w: %q does not fit into it", ErrUnreadable, b.lines)
 	}
 	return nil
 }
 
-// contained tells whether all that a says is said by b.
-func contained(a, b any) bool {
+// isSubset tells whether all that a says is said by b.
+func isSubset(a, b any) bool {
 	if a, ok := a.(map[string]any); ok {
 		b, ok := b.(map[string]any)
 		for key, value := range a {
-			if !ok || !contained(value, b[key]) {
+			if !ok || !isSubset(value, b[key]) {
 				return false
 			}
 		}
@@ -95,7 +95,7 @@ func contained(a, b any) bool {
 	return reflect.DeepEqual(a, b)
 }
 
-func (b block) cut(text, before []byte) ([]byte, error) {
+func (b tomlBlock) remove(text, before []byte) ([]byte, error) {
 	lines := splitLines(text)
 	trimmed := make([]string, len(lines))
 	for i, l := range lines {
@@ -104,11 +104,11 @@ func (b block) cut(text, before []byte) ([]byte, error) {
 	begin, end := slices.Index(trimmed, blockBegin), slices.Index(trimmed, blockEnd)
 	switch {
 	case begin < 0 && end < 0:
-		return broughtBack(text), nil // all are out, or somebody took them out by hand
+		return uncommentDisabled(text), nil // all are out, or somebody took them out by hand
 	case begin < 0, end < begin:
 		return nil, fmt.Errorf("%w: one of the lines %q and %q is missing", ErrUnreadable, blockBegin, blockEnd)
 	}
-	return b.cut([]byte(strings.Join(slices.Delete(lines, begin, end+1), "")), before)
+	return b.remove([]byte(strings.Join(slices.Delete(lines, begin, end+1), "")), before)
 }
 
 func splitLines(text []byte) []string {
@@ -119,8 +119,8 @@ func splitLines(text []byte) []string {
 	return out
 }
 
-func tomlIn(text []byte) (map[string]any, error) {
-	if err := asUTF8(text); err != nil {
+func parseTOML(text []byte) (map[string]any, error) {
+	if err := checkUTF8(text); err != nil {
 		return nil, err
 	}
 	doc := map[string]any{}
@@ -135,8 +135,8 @@ func tomlIn(text []byte) (map[string]any, error) {
 	return doc, nil
 }
 
-// at finds a table or value inside a document; nil is none.
-func at(doc any, path ...string) any {
+// lookup finds a table or value inside a document; nil is none.
+func lookup(doc any, path ...string) any {
 	for _, key := range path {
 		m, ok := doc.(map[string]any)
 		if !ok {
@@ -147,8 +147,8 @@ func at(doc any, path ...string) any {
 	return doc
 }
 
-// texts are the texts in a list of a document.
-func texts(v any) []string {
+// stringList are the texts in a list of a document.
+func stringList(v any) []string {
 	list, _ := v.([]any)
 	var out []string
 	for _, x := range list {

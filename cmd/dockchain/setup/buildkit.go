@@ -34,47 +34,49 @@ func planBuildkit(p *Plan, o Options, old record) error {
 	}
 	path := buildkitPath(o)
 	p.Next = "restart buildkitd; for docker buildx: docker buildx create --use --buildkitd-config " + path
-	return p.edit(path, builders{node: o.Registry, isPlain: strings.HasPrefix(o.url(o.Registry), "http://"), hosts: o.Hosts}, old)
+	return p.edit(path, buildkitEditor{node: o.Registry, plainHTTP: strings.HasPrefix(o.url(o.Registry), "http://"), hosts: o.Hosts}, old)
 }
 
-// builders is buildkitd.toml with the node before the other mirrors of some registries.
-type builders struct {
-	node    string
-	isPlain bool
-	hosts   []string
+// buildkitEditor is buildkitd.toml with the node before the other mirrors of some registries.
+type buildkitEditor struct {
+	node      string
+	plainHTTP bool
+	hosts     []string
 }
 
-func (b builders) add(text []byte) ([]byte, error) {
+func (b buildkitEditor) add(text []byte) ([]byte, error) {
 	text = bytes.TrimPrefix(text, byteOrderMark)
 	var err error
 	for _, h := range b.hosts {
-		doc, docErr := tomlIn(text)
+		doc, docErr := parseTOML(text)
 		if docErr != nil {
 			return nil, docErr
 		}
-		mirrors := texts(at(doc, "registry", h, "mirrors"))
+		mirrors := stringList(lookup(doc, "registry", h, "mirrors"))
 		if slices.Contains(mirrors, b.node) {
 			continue
 		}
-		if text, err = setIn(text, append([]string{b.node}, mirrors...), "registry", h, "mirrors"); err != nil {
+		if text, err = setTOMLValue(text, append([]string{b.node}, mirrors...), "registry", h, "mirrors"); err != nil {
 			return nil, err
 		}
 	}
-	if !b.isPlain {
+	if !b.plainHTTP {
 		return text, nil
 	}
-	return setIn(text, true, "registry", b.node, "http")
+	return setTOMLValue(text, true, "registry", b.node, "http")
 }
 
-func (builders) cut(text, before []byte) ([]byte, error) { return block{}.cut(text, before) }
+func (buildkitEditor) remove(text, before []byte) ([]byte, error) {
+	return tomlBlock{}.remove(text, before)
+}
 
-// setIn gives a setting of a TOML text a value, in a block of ours. The line that had another is set aside.
-func setIn(text []byte, value any, path ...string) ([]byte, error) {
-	doc, err := tomlIn(text)
+// setTOMLValue gives a setting of a TOML text a value, in a block of ours. The line that had another is set aside.
+func setTOMLValue(text []byte, value any, path ...string) ([]byte, error) {
+	doc, err := parseTOML(text)
 	if err != nil {
 		return nil, err
 	}
-	o, err := outlineOf(text)
+	o, err := parseOutline(text)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnreadable, err)
 	}
@@ -86,23 +88,23 @@ func setIn(text []byte, value any, path ...string) ([]byte, error) {
 		value = all
 	}
 	table, key := path[:len(path)-1], path[len(path)-1]
-	line := settingsIn(map[string]any{key: value}, "", "", "")
+	line := formatSettings(map[string]any{key: value}, "", "", "")
 	after := o.text
 	if v, ok := o.valueOf(path); ok {
 		from := o.lineStart(v.keys[0].from)
 		to := o.lineEnd(from)
-		for soundTOML(o.text[from:to]) != nil && to < len(o.text) { // a list over several lines
+		for validateTOML(o.text[from:to]) != nil && to < len(o.text) { // a list over several lines
 			to = o.lineEnd(to)
 		}
-		aside := setAside + strings.Join(splitLines(o.text[from:to]), setAside)
+		aside := disabledPrefix + strings.Join(splitLines(o.text[from:to]), disabledPrefix)
 		after = insertBlock(slices.Concat(o.text[:from], []byte(aside), o.text[to:]), from, line)
 	} else if h, ok := o.heading(table); ok {
 		after = insertBlock(after, o.lineEnd(h.keys[0].to), line)
 	} else {
-		after = insertBlock(after, len(after), headingOf(table)+line)
+		after = insertBlock(after, len(after), formatHeading(table)+line)
 	}
-	if is, err := tomlIn(after); err != nil || !reflect.DeepEqual(is, with(doc, value, path...)) {
-		return nil, fmt.Errorf("%w: cannot insert %s: write it below %s by hand", ErrUnreadable, strings.TrimSpace(line), strings.TrimSpace(headingOf(table)))
+	if is, err := parseTOML(after); err != nil || !reflect.DeepEqual(is, withValue(doc, value, path...)) {
+		return nil, fmt.Errorf("%w: cannot insert %s: write it below %s by hand", ErrUnreadable, strings.TrimSpace(line), strings.TrimSpace(formatHeading(table)))
 	}
 	return after, nil
 }

@@ -35,14 +35,14 @@ func TestBuildkit(t *testing.T) {
 		o.Registry, o.Mirror, o.Plain = "10.0.3.7:5000", "10.0.3.7:5005", true
 		apply(t, "buildkit", o)
 		apply(t, "buildkit", o) // again
-		doc, err := tomlIn([]byte(read(t, filepath.Join(root, "etc/buildkit/buildkitd.toml"))))
+		doc, err := parseTOML([]byte(read(t, filepath.Join(root, "etc/buildkit/buildkitd.toml"))))
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
-		if got := texts(at(doc, "registry", "docker.io", "mirrors")); !slices.Equal(got, tt.mirrors) {
+		if got := stringList(lookup(doc, "registry", "docker.io", "mirrors")); !slices.Equal(got, tt.mirrors) {
 			t.Errorf("%s: mirrors %q", name, got)
 		}
-		if got := texts(at(doc, "registry", "quay.io", "mirrors")); !slices.Equal(got, []string{"10.0.3.7:5000"}) || at(doc, "registry", "10.0.3.7:5000", "http") != true {
+		if got := stringList(lookup(doc, "registry", "quay.io", "mirrors")); !slices.Equal(got, []string{"10.0.3.7:5000"}) || lookup(doc, "registry", "10.0.3.7:5000", "http") != true {
 			t.Errorf("%s: it says %v", name, doc)
 		}
 		undo(t, "buildkit", root)

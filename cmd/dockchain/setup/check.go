@@ -13,53 +13,53 @@ import (
 	"context"
 )
 
-// checkWithin bounds how long a client's program may look at a file.
-const checkWithin = 20 * time.Second
+// validateTimeout bounds how long a client's program may look at a file.
+const validateTimeout = 20 * time.Second
 
-// checker is a client's own program that reads a configuration file without acting by it.
-type checker struct {
-	program string
-	args    []string // before the path of the file
-	after   []string
-	// needs is what the program's help must name, for it would start otherwise.
-	needs string
+// validator is a client's own program that reads a configuration file without acting by it.
+type validator struct {
+	program      string
+	args         []string // before the path of the file
+	trailingArgs []string
+	// requiredHelp is what the program's help must name, for it would start otherwise.
+	requiredHelp string
 }
 
-// checkerOf is the program that reads a file, by the kind of change.
-func checkerOf(f File) (checker, bool) {
-	switch f.kind.(type) {
-	case mirrors:
-		return checker{program: "dockerd", args: []string{"--validate", "--config-file"}, needs: "--validate"}, true
-	case configPath:
-		return checker{program: "containerd", args: []string{"--config"}, after: []string{"config", "dump"}, needs: "config"}, true
+// validatorFor is the program that reads a file, by the kind of change.
+func validatorFor(f File) (validator, bool) {
+	switch f.editor.(type) {
+	case mirrorsEditor:
+		return validator{program: "dockerd", args: []string{"--validate", "--config-file"}, requiredHelp: "--validate"}, true
+	case configPathEditor:
+		return validator{program: "containerd", args: []string{"--config"}, trailingArgs: []string{"config", "dump"}, requiredHelp: "config"}, true
 	}
-	return checker{}, false
+	return validator{}, false
 }
 
-// checked has a client's program read a file as it will be. Its no counts if it says yes
+// validate has a client's program read a file as it will be. Its no counts if it says yes
 // to the file as it is: else it is not the program that reads it.
-func (p Plan) checked(f File) error {
-	c, ok := checkerOf(f)
-	if !ok || p.look == nil || f.Action != Create && f.Action != Change {
+func (p Plan) validate(f File) error {
+	c, ok := validatorFor(f)
+	if !ok || p.lookPath == nil || f.Action != Create && f.Action != Change {
 		return nil
 	}
-	path, err := p.look(c.program)
+	path, err := p.lookPath(c.program)
 	if err != nil {
 		return nil
 	}
-	if help, _ := run(path, "--help"); !bytes.Contains(help, []byte(c.needs)) {
+	if help, _ := run(path, "--help"); !bytes.Contains(help, []byte(c.requiredHelp)) {
 		return nil
 	}
-	no := c.refuses(path, f.Path, f.after)
-	if no == nil || f.current != nil && c.refuses(path, f.Path, f.current) != nil {
+	no := c.validate(path, f.Path, f.after)
+	if no == nil || f.current != nil && c.validate(path, f.Path, f.current) != nil {
 		return nil
 	}
 	return fmt.Errorf("%s: %w: %w", f.Path, ErrWouldFail, no)
 }
 
-// refuses gives what a program says against a text, which it gets in the folder where the
+// validate gives what a program says against a text, which it gets in the folder where the
 // text will be: imports are named from there.
-func (c checker) refuses(program, path string, text []byte) (err error) {
+func (c validator) validate(program, path string, text []byte) (err error) {
 	dir := filepath.Dir(path)
 	if _, err := os.Stat(dir); err != nil {
 		dir = ""
@@ -75,7 +75,7 @@ func (c checker) refuses(program, path string, text []byte) (err error) {
 	if err := f.Close(); err != nil {
 		return err
 	}
-	out, err := run(program, append(append(c.args, f.Name()), c.after...)...)
+	out, err := run(program, append(append(c.args, f.Name()), c.trailingArgs...)...)
 	if err != nil {
 		return fmt.Errorf("%s says: %s", c.program, lastLine(out, err))
 	}
@@ -83,7 +83,7 @@ func (c checker) refuses(program, path string, text []byte) (err error) {
 }
 
 func run(program string, args ...string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), checkWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), validateTimeout)
 	defer cancel()
 	return exec.CommandContext(ctx, program, args...).CombinedOutput()
 }

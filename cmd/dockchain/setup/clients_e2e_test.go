@@ -44,7 +44,7 @@ func TestContainerdReadsIt(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%q: %v", text, err)
 		}
-		doc, err := tomlIn(out)
+		doc, err := parseTOML(out)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,7 +11,7 @@ func planContainerd(p *Plan, o Options, old record) error {
 	if o.User != nil {
 		p.Next = "nothing: nerdctl reads hosts.toml at each pull"
 		p.note("nerdctl before 2.0 pulls from a separate network, where 127.0.0.1 is not this machine")
-		return hostDirs{read: []string{filepath.Join(o.User.Config, "containerd", "certs.d")}, also: []string{filepath.Join(o.User.Config, "docker", "certs.d")}}.editAll(p, o, old)
+		return hostDirs{read: []string{filepath.Join(o.User.Config, "containerd", "certs.d")}, extra: []string{filepath.Join(o.User.Config, "docker", "certs.d")}}.editAll(p, o, old)
 	}
 	if others, err := planDistributions(p, o, old); err != nil || others && !hasContainerd(o.Root) {
 		return err
@@ -20,7 +20,7 @@ func planContainerd(p *Plan, o Options, old record) error {
 	if err != nil {
 		return err
 	}
-	d := hostDirs{read: below(o.Root, certs.read), also: append(below(o.Root, certs.before), filepath.Join(o.Root, dockerCerts))}
+	d := hostDirs{read: underRoot(o.Root, certs.read), extra: append(underRoot(o.Root, certs.before), filepath.Join(o.Root, dockerCerts))}
 	if len(certs.read) > 1 {
 		p.note("config_path names several folders (%s), but then containerd 2.1.0 to 2.3.4 reads none of them: name only one", strings.Join(certs.read, ":"))
 	}
@@ -31,11 +31,11 @@ func planContainerd(p *Plan, o Options, old record) error {
 	if err := d.editAll(p, o, old); err != nil || o.Strict {
 		return err
 	}
-	return d.keep(p, below(o.Root, certs.before), old)
+	return d.migrate(p, underRoot(o.Root, certs.before), old)
 }
 
-// below are paths of a file system that begins elsewhere.
-func below(root string, paths []string) []string {
+// underRoot are paths of a file system that begins elsewhere.
+func underRoot(root string, paths []string) []string {
 	all := make([]string, len(paths))
 	for i, path := range paths {
 		all[i] = filepath.Join(root, path)

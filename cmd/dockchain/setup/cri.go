@@ -47,7 +47,7 @@ type criFile struct {
 func (f criFile) table() []string { return []string{"plugins", criPlugin(f.version), "registry"} }
 
 func (f criFile) registry(path ...string) any {
-	return at(f.doc, append(f.table(), path...)...)
+	return lookup(f.doc, append(f.table(), path...)...)
 }
 
 // openCRI follows the imports of config.toml. It has no files where there is none.
@@ -69,7 +69,7 @@ func openCRI(main, root string, old record) (criConfig, error) {
 			return c, fmt.Errorf("%s: %w: it imports %s, which is not there, and containerd would not start again", main, ErrWouldFail, path)
 		}
 		f := criFile{path: path}
-		if f.doc, err = tomlIn(text); err != nil {
+		if f.doc, err = parseTOML(text); err != nil {
 			return c, fmt.Errorf("%s: %w", path, err)
 		}
 		var said bool
@@ -80,13 +80,13 @@ func openCRI(main, root string, old record) (criConfig, error) {
 		case len(f.doc) == 0:
 			f.version = 2
 		}
-		if f.version < 2 && at(f.doc, "plugins", criPlugin(2)) != nil {
+		if f.version < 2 && lookup(f.doc, "plugins", criPlugin(2)) != nil {
 			return c, fmt.Errorf("%s: %w: it has settings of version 2, which containerd 1.x ignores without the line version = 2", path, ErrUnreadable)
 		}
 		c.merges = c.merges || f.version > 2
 		c.files = append(c.files, f)
-		for _, i := range texts(f.doc["imports"]) {
-			more, err := imported(i, path, root)
+		for _, i := range stringList(f.doc["imports"]) {
+			more, err := resolveImport(i, path, root)
 			if err != nil {
 				return c, err
 			}
@@ -96,7 +96,7 @@ func openCRI(main, root string, old record) (criConfig, error) {
 	return c, nil
 }
 
-func imported(name, by, root string) ([]string, error) {
+func resolveImport(name, by, root string) ([]string, error) {
 	if filepath.IsAbs(name) {
 		name = filepath.Join(root, name)
 	} else {
@@ -112,10 +112,10 @@ func imported(name, by, root string) ([]string, error) {
 	return files, nil
 }
 
-// off tells that the plugin is turned off.
-func (c criConfig) off() bool {
+// disabled tells that the plugin is turned off.
+func (c criConfig) disabled() bool {
 	for _, f := range c.files {
-		for _, p := range texts(f.doc["disabled_plugins"]) {
+		for _, p := range stringList(f.doc["disabled_plugins"]) {
 			if p == "cri" || p == criPlugin(2) || p == criPlugin(3) {
 				return true
 			}
@@ -134,9 +134,9 @@ func (c criConfig) configPath() string {
 	return ""
 }
 
-// beside names a setting that containerd does not take beside a config_path: 1.x does not
+// conflictingSetting names a setting that containerd does not take beside a config_path: 1.x does not
 // load the plugin with it, and 2.x passes over some.
-func (c criConfig) beside() (path, setting string) {
+func (c criConfig) conflictingSetting() (path, setting string) {
 	for _, f := range c.files {
 		if len(keysOf(f.registry("mirrors"))) > 0 {
 			return f.path, "registry.mirrors"
@@ -150,15 +150,15 @@ func (c criConfig) beside() (path, setting string) {
 	return "", ""
 }
 
-// without are the files that want the setting. What main says holds for imports that have
+// filesMissingPath are the files that want the setting. What main says holds for imports that have
 // no section of the plugin.
-func (c criConfig) without() []criFile {
+func (c criConfig) filesMissingPath() []criFile {
 	if c.merges && c.configPath() != "" {
 		return nil
 	}
 	var all []criFile
 	for i, f := range c.files {
-		if said, _ := f.registry(configPathKey).(string); said == "" && (i == 0 || at(f.doc, f.table()[:2]...) != nil) {
+		if said, _ := f.registry(configPathKey).(string); said == "" && (i == 0 || lookup(f.doc, f.table()[:2]...) != nil) {
 			all = append(all, f)
 		}
 	}
@@ -173,7 +173,7 @@ type criCerts struct{ read, before []string }
 // Kubernetes pulls by that plugin.
 func planCRI(p *Plan, o Options, old record) (criCerts, error) {
 	main := filepath.Join(o.Root, "etc", "containerd", "config.toml")
-	flags, err := started.Containerd(o.Root, load)
+	flags, err := started.Containerd(o.Root, readConfig)
 	if err != nil {
 		return criCerts{}, err
 	}
@@ -190,45 +190,45 @@ func planCRIIn(main string, p *Plan, o Options, old record) (criCerts, error) {
 		return usual, err
 	}
 	if len(c.files) == 0 {
-		return usual, p.editCRI(main, configPath{table: criFile{version: 2}.table(), value: defaultCerts}, o, old)
+		return usual, p.editCRI(main, configPathEditor{table: criFile{version: 2}.table(), value: defaultCerts}, o, old)
 	}
-	if c.files[0].version < 2 && atLeast(versionOf(o, "containerd"), 2, 1) {
+	if c.files[0].version < 2 && versionAtLeast(programVersion(o, "containerd"), 2, 1) {
 		// containerd 2.1 ignores [plugins.cri.registry] in a file of version 1, but reads the table of version 3 there.
 		c.merges = true
 		for i := range c.files {
 			c.files[i].version = 3
 		}
 	}
-	if c.off() {
+	if c.disabled() {
 		p.note("%s turns off the CRI plugin, which Kubernetes pulls with; it needs no change", main)
 		return usual, nil
 	}
-	dirs, files := c.configPath(), c.without()
+	dirs, files := c.configPath(), c.filesMissingPath()
 	if dirs == "" {
 		dirs = defaultCerts
 	}
 	certs := criCerts{read: filepath.SplitList(dirs)}
-	if len(certs.read) > 1 && (o.Strict || c.merges || atLeast(versionOf(o, "containerd"), 2, 1)) {
+	if len(certs.read) > 1 && (o.Strict || c.merges || versionAtLeast(programVersion(o, "containerd"), 2, 1)) {
 		certs = criCerts{read: certs.read[:1], before: certs.read[1:]}
 		dirs = certs.read[0]
-		files = append(files, c.withSeveral()...)
+		files = append(files, c.filesWithMultipleDirs()...)
 		p.note("containerd 2.1.0 to 2.3.4 reads none of several folders in config_path, so %s now names only %s", main, dirs)
 	}
-	if path, setting := c.beside(); setting != "" && len(files) > 0 {
+	if path, setting := c.conflictingSetting(); setting != "" && len(files) > 0 {
 		return usual, fmt.Errorf("%s: %w: it has %s, which containerd's CRI plugin does not accept together with config_path: write it into %s/HOST/hosts.toml instead, then set up again", path, ErrWouldFail, setting, dirs)
 	} else if setting != "" {
 		p.note("%s has %s, which containerd does not accept together with config_path", path, setting)
 	}
 	for _, f := range files {
-		if err := p.editCRI(f.path, configPath{table: f.table(), value: dirs}, o, old); err != nil {
+		if err := p.editCRI(f.path, configPathEditor{table: f.table(), value: dirs}, o, old); err != nil {
 			return usual, err
 		}
 	}
 	return certs, nil
 }
 
-// withSeveral are the files that name several folders.
-func (c criConfig) withSeveral() []criFile {
+// filesWithMultipleDirs are the files that name several folders.
+func (c criConfig) filesWithMultipleDirs() []criFile {
 	return slices.DeleteFunc(slices.Clone(c.files), func(f criFile) bool {
 		dirs, _ := f.registry(configPathKey).(string)
 		return len(filepath.SplitList(dirs)) < 2

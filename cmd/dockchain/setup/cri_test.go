@@ -49,11 +49,11 @@ func TestConfigPathFits(t *testing.T) {
 			edit := "oom_score = 1\n"
 			write(t, path, edit+got)
 			undo(t, "containerd", root)
-			want, err := tomlIn([]byte(edit + text))
+			want, err := parseTOML([]byte(edit + text))
 			if err != nil {
 				t.Fatal(err)
 			}
-			is, err := tomlIn([]byte(read(t, path)))
+			is, err := parseTOML([]byte(read(t, path)))
 			if d := cmp.Diff(want, is); err != nil || d != "" {
 				t.Errorf("%v: %s", err, d)
 			}
@@ -188,8 +188,8 @@ func testSeveralFolders(t *testing.T, files map[string]string, strict bool) {
 		t.Errorf("strict %v: %s, %v", strict, read(t, path), err)
 	}
 	if !strict {
-		lan, err := tomlIn([]byte(read(t, filepath.Join(root, defaultCerts, "registry.lan_5001_", hostsTOML))))
-		if ca := texts(at(lan, "host", "https://registry.lan:5001", "ca")); err != nil || len(ca) != 1 || ca[0] != "../../../docker/certs.d/registry.lan_5001_/ca.crt" {
+		lan, err := parseTOML([]byte(read(t, filepath.Join(root, defaultCerts, "registry.lan_5001_", hostsTOML))))
+		if ca := stringList(lookup(lan, "host", "https://registry.lan:5001", "ca")); err != nil || len(ca) != 1 || ca[0] != "../../../docker/certs.d/registry.lan_5001_/ca.crt" {
 			t.Errorf("%v, %v", lan, err)
 		}
 		if text := read(t, filepath.Join(root, defaultCerts, "mirrored.example", hostsTOML)); !strings.Contains(text, "https://m.example") || strings.Contains(text, "127.0.0.1") {
@@ -218,8 +218,8 @@ func TestConfigPathInVersion1(t *testing.T) {
 		if _, err := planCRIIn(filepath.Join(dir, mainConfig), &p, o, record{}); err != nil || len(p.Files) != 1 {
 			t.Fatalf("containerd %s: %d files, %v", version, len(p.Files), err)
 		}
-		doc, err := tomlIn([]byte(p.Files[0].Content))
-		if err != nil || at(doc, "plugins", plugin, "registry", configPathKey) != defaultCerts {
+		doc, err := parseTOML([]byte(p.Files[0].Content))
+		if err != nil || lookup(doc, "plugins", plugin, "registry", configPathKey) != defaultCerts {
 			t.Errorf("containerd %s gets %q, %v", version, p.Files[0].Content, err)
 		}
 	}

@@ -14,7 +14,7 @@ var ErrOthersData = errors.New("it belongs to another user")
 // the user: it may be left from a crash before that, or made by whoever starts containers.
 func DataDirectory(dir string, user int) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return allowed(err)
+		return wrapPermission(err)
 	}
 	// Without looking into it, which root may not do without capabilities.
 	if info, err := os.Stat(dir); err != nil || ownerOf(info) == user {
@@ -22,7 +22,7 @@ func DataDirectory(dir string, user int) error {
 	}
 	d, err := os.Open(dir)
 	if err != nil {
-		return allowed(err)
+		return wrapPermission(err)
 	}
 	defer d.Close()
 	info, err := d.Stat()
@@ -32,7 +32,7 @@ func DataDirectory(dir string, user int) error {
 	if names, _ := d.Readdirnames(1); len(names) > 0 {
 		return fmt.Errorf("%s: %w: it has files and belongs to user %d, not to user %d", dir, ErrOthersData, ownerOf(info), user)
 	}
-	return allowed(errors.Join(d.Chmod(0o700), d.Chown(user, user)))
+	return wrapPermission(errors.Join(d.Chmod(0o700), d.Chown(user, user)))
 }
 
 func ownerOf(info os.FileInfo) int {

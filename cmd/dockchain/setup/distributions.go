@@ -10,21 +10,21 @@ import (
 // of /etc/containerd.
 type distribution struct {
 	name string
-	// has are folders of which there is one where it is installed.
-	has []string
+	// markerDirs are folders of which there is one where it is installed.
+	markerDirs []string
 	// file is its registries.yaml, or certs its folder for hosts.toml.
 	file, certs string
-	// reads finds that folder where it is not always the same.
-	reads     func(p *Plan, o Options, old record) (string, error)
-	templates string // where somebody may have put a config.toml.tmpl
-	next      string
+	// findCertsDir finds that folder where it is not always the same.
+	findCertsDir func(p *Plan, o Options, old record) (string, error)
+	templates    string // where somebody may have put a config.toml.tmpl
+	nextStep     string
 }
 
 var distributions = []distribution{
-	{name: "k3s", has: []string{"etc/rancher/k3s", "var/lib/rancher/k3s"}, file: "etc/rancher/k3s/registries.yaml", templates: "var/lib/rancher/k3s/agent/etc/containerd", next: "systemctl restart k3s (on agents k3s-agent)"},
-	{name: "rke2", has: []string{"etc/rancher/rke2", "var/lib/rancher/rke2"}, file: "etc/rancher/rke2/registries.yaml", templates: "var/lib/rancher/rke2/agent/etc/containerd", next: "systemctl restart rke2-server (on agents rke2-agent)"},
-	{name: "microk8s", has: []string{"var/snap/microk8s/current/args"}, certs: "var/snap/microk8s/current/args/certs.d", next: "microk8s reads hosts.toml at each pull"},
-	{name: "k0s", has: []string{"etc/k0s", "var/lib/k0s"}, certs: k0sCerts, reads: k0sReads, next: "k0s reads hosts.toml at each pull"},
+	{name: "k3s", markerDirs: []string{"etc/rancher/k3s", "var/lib/rancher/k3s"}, file: "etc/rancher/k3s/registries.yaml", templates: "var/lib/rancher/k3s/agent/etc/containerd", nextStep: "systemctl restart k3s (on agents k3s-agent)"},
+	{name: "rke2", markerDirs: []string{"etc/rancher/rke2", "var/lib/rancher/rke2"}, file: "etc/rancher/rke2/registries.yaml", templates: "var/lib/rancher/rke2/agent/etc/containerd", nextStep: "systemctl restart rke2-server (on agents rke2-agent)"},
+	{name: "microk8s", markerDirs: []string{"var/snap/microk8s/current/args"}, certs: "var/snap/microk8s/current/args/certs.d", nextStep: "microk8s reads hosts.toml at each pull"},
+	{name: "k0s", markerDirs: []string{"etc/k0s", "var/lib/k0s"}, certs: k0sCerts, findCertsDir: k0sCertsDir, nextStep: "k0s reads hosts.toml at each pull"},
 }
 
 // planDistributions writes where the containerds of Kubernetes distributions read, and
@@ -33,11 +33,11 @@ func planDistributions(p *Plan, o Options, old record) (bool, error) {
 	var then []string
 	found := false
 	for _, d := range distributions {
-		if !anyOf(o.Root, d.has...) {
+		if !anyExists(o.Root, d.markerDirs...) {
 			continue
 		}
 		found = true
-		certs, err := d.readAtPulls(p, o, old)
+		certs, err := d.hostsDir(p, o, old)
 		if err != nil {
 			return true, err
 		}
@@ -50,10 +50,10 @@ func planDistributions(p *Plan, o Options, old record) (bool, error) {
 		if d.certs != "" || o.watch != notWatched {
 			continue
 		}
-		then = append(then, d.next)
+		then = append(then, d.nextStep)
 		var left []string
 		if o.Strict {
-			if err := d.onlyNode(p, o, old); err != nil {
+			if err := d.planStrict(p, o, old); err != nil {
 				return true, err
 			}
 		} else if err := p.edit(filepath.Join(o.Root, d.file), registriesYAML{o.url(o.Registry), o.Hosts, &left}, old); err != nil {
@@ -73,11 +73,11 @@ func planDistributions(p *Plan, o Options, old record) (bool, error) {
 	return found, nil
 }
 
-// readAtPulls is the folder for hosts.toml. That of k3s and rke2 is written anew at each of
+// hostsDir is the folder for hosts.toml. That of k3s and rke2 is written anew at each of
 // their starts, with what is in registries.yaml, so it is for somebody who watches it.
-func (d distribution) readAtPulls(p *Plan, o Options, old record) (string, error) {
-	if d.reads != nil {
-		return d.reads(p, o, old)
+func (d distribution) hostsDir(p *Plan, o Options, old record) (string, error) {
+	if d.findCertsDir != nil {
+		return d.findCertsDir(p, o, old)
 	}
 	if d.certs != "" || o.watch == notWatched {
 		return d.certs, nil
@@ -92,9 +92,9 @@ func (d distribution) readAtPulls(p *Plan, o Options, old record) (string, error
 
 // hasContainerd tells whether there is one beside those of distributions.
 func hasContainerd(root string) bool {
-	return anyOf(root, "etc/containerd/config.toml", "usr/bin/containerd", "usr/local/bin/containerd")
+	return anyExists(root, "etc/containerd/config.toml", "usr/bin/containerd", "usr/local/bin/containerd")
 }
 
-func anyOf(root string, paths ...string) bool {
+func anyExists(root string, paths ...string) bool {
 	return slices.ContainsFunc(paths, func(path string) bool { return exists(root, path) })
 }

@@ -48,7 +48,7 @@ func TestRegistriesYAML(t *testing.T) {
 			if c.left != "" && !slices.ContainsFunc(p.Notes, func(n string) bool { return strings.Contains(n, "settings of "+c.left) }) {
 				t.Errorf("notes %q", p.Notes)
 			}
-			if _, err := load(filepath.Join(root, mainConfig)); err != nil || exists(root, mainConfig) {
+			if _, err := readConfig(filepath.Join(root, mainConfig)); err != nil || exists(root, mainConfig) {
 				t.Errorf("%s was written: %v", mainConfig, err)
 			}
 			edited := read(t, path) + "\n# edited\n"

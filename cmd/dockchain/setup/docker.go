@@ -16,19 +16,19 @@ import (
 // planDocker has Docker ask the node: for all registries where it keeps images in
 // containerd's store, else for docker.io's names alone, by the mirror listener in daemon.json.
 func planDocker(p *Plan, o Options, old record) error {
-	all, err := dockerds(o)
+	all, err := findDockerds(o)
 	if err != nil {
 		return err
 	}
-	var says *engineSays
+	var says *engineInfo
 	if o.Look != nil && o.engine != "" && len(all) == 1 { // else it is not known whose word it is
-		says = askEngine(o.engine)
+		says = queryEngine(o.engine)
 	}
-	version := versionOf(o, "dockerd")
+	version := programVersion(o, "dockerd")
 	if says != nil {
 		version = says.ServerVersion
 	}
-	if o.User != nil && !atLeast(version, 29, 5) {
+	if o.User != nil && !versionAtLeast(version, 29, 5) {
 		p.note("rootless Docker before 29.5 has a separate network, where 127.0.0.1 is not this machine: set DOCKERD_ROOTLESS_ROOTLESSKIT_DISABLE_HOST_LOOPBACK=false in its unit, and use --registry 10.0.2.2:5000 --mirror 10.0.2.2:5005")
 	}
 	var then []string
@@ -40,7 +40,7 @@ func planDocker(p *Plan, o Options, old record) error {
 		if says != nil {
 			reads = says.readsHosts()
 		}
-		next := d.next
+		next := d.nextStep
 		if !reads {
 			err = d.planMirror(p, o, old)
 		} else if err = d.planHosts(p, o, old); !old.has(d.daemon) { // else the mirror is taken out there
@@ -67,16 +67,16 @@ func (d dockerd) planMirror(p *Plan, o Options, old record) error {
 		p.note("for other registries, use docker pull %s/quay.io/ORG/APP:TAG: this Docker has mirrors only for docker.io; with its containerd image store, it has them for all", o.Registry)
 		p.note("the node must run with --mirror %s", o.Mirror)
 	}
-	return p.editDaemon(d.daemon, mirrors{urls: []string{o.url(o.Mirror)}}, d.flags, old)
+	return p.editDaemon(d.daemon, mirrorsEditor{urls: []string{o.url(o.Mirror)}}, d.flags, old)
 }
 
 // hasDocker tells whether there is one beside the snap.
 func hasDocker(root string) bool {
-	return anyOf(root, "etc/docker/daemon.json", "usr/bin/dockerd", "usr/sbin/dockerd")
+	return anyExists(root, "etc/docker/daemon.json", "usr/bin/dockerd", "usr/sbin/dockerd")
 }
 
 // editDaemon changes a daemon.json, unless dockerd would not start with it.
-func (p *Plan) editDaemon(path string, m mirrors, all started.Flags, old record) error {
+func (p *Plan) editDaemon(path string, m mirrorsEditor, all started.Flags, old record) error {
 	for _, f := range all {
 		if f.Sets(mirrorsKey) && strings.TrimSuffix(f.Value, "/") == m.urls[0] {
 			p.note("dockerd already gets --%s=%s from %s; %s needs no change", f.Name, f.Value, f.From, path)
@@ -109,27 +109,27 @@ func checkFlags(all started.Flags, path string, text []byte, url string) error {
 	return nil
 }
 
-// mirrors is daemon.json with a URL first in registry-mirrors. Of several, which a
+// mirrorsEditor is daemon.json with a URL first in registry-mirrors. Of several, which a
 // record can have, the first is written and all are taken out.
-type mirrors struct{ urls []string }
+type mirrorsEditor struct{ urls []string }
 
 const mirrorsKey = "registry-mirrors"
 
-func (m mirrors) added() []string { return m.urls }
+func (m mirrorsEditor) added() []string { return m.urls }
 
 var byteOrderMark = []byte("\ufeff")
 
-// asUTF8 refuses what Windows saves as Unicode.
-func asUTF8(text []byte) error {
+// checkUTF8 refuses what Windows saves as Unicode.
+func checkUTF8(text []byte) error {
 	if bytes.HasPrefix(text, []byte{0xff, 0xfe}) || bytes.HasPrefix(text, []byte{0xfe, 0xff}) {
 		return fmt.Errorf("%w: it is in UTF-16: save it as UTF-8", ErrUnreadable)
 	}
 	return nil
 }
 
-// notJSON tells why a text is no JSON object in more than the letter that the parser met.
-func notJSON(text []byte, err error) error {
-	if err := asUTF8(text); err != nil {
+// explainJSONError tells why a text is no JSON object in more than the letter that the parser met.
+func explainJSONError(text []byte, err error) error {
+	if err := checkUTF8(text); err != nil {
 		return err
 	}
 	var all map[string]json.RawMessage
@@ -144,12 +144,12 @@ func notJSON(text []byte, err error) error {
 	return fmt.Errorf("%w: line %d: %w", ErrUnreadable, line, err)
 }
 
-// inObject changes the JSON object of a text, whose byte-order mark stays.
-func inObject(text []byte, change func(text []byte, o list) ([]byte, error)) ([]byte, error) {
+// editObject changes the JSON object of a text, whose byte-order mark stays.
+func editObject(text []byte, change func(text []byte, o jsonContainer) ([]byte, error)) ([]byte, error) {
 	body, marked := bytes.CutPrefix(text, byteOrderMark)
 	o, err := scanObject(body)
 	if err != nil {
-		return nil, notJSON(body, err)
+		return nil, explainJSONError(body, err)
 	}
 	if body, err = change(body, o); err != nil || !marked {
 		return body, err
@@ -157,11 +157,11 @@ func inObject(text []byte, change func(text []byte, o list) ([]byte, error)) ([]
 	return slices.Concat(byteOrderMark, body), nil
 }
 
-func (m mirrors) add(text []byte) ([]byte, error) {
+func (m mirrorsEditor) add(text []byte) ([]byte, error) {
 	if len(bytes.TrimSpace(bytes.TrimPrefix(text, byteOrderMark))) == 0 {
 		return fmt.Appendf(nil, "{\n  %q: [%q]\n}\n", mirrorsKey, m.urls[0]), nil
 	}
-	return inObject(text, func(text []byte, o list) ([]byte, error) {
+	return editObject(text, func(text []byte, o jsonContainer) ([]byte, error) {
 		list, ok := o.find(mirrorsKey)
 		if !ok {
 			return o.insertFirst(text, fmt.Sprintf("%q: [%q]", mirrorsKey, m.urls[0])), nil
@@ -177,12 +177,12 @@ func (m mirrors) add(text []byte) ([]byte, error) {
 	})
 }
 
-func (m mirrors) cut(text, before []byte) ([]byte, error) {
+func (m mirrorsEditor) remove(text, before []byte) ([]byte, error) {
 	for _, url := range m.urls {
 		if !bytes.Contains(text, []byte(url)) {
 			continue
 		}
-		left, err := inObject(text, func(text []byte, o list) ([]byte, error) { return cutMirror(text, before, o, url) })
+		left, err := editObject(text, func(text []byte, o jsonContainer) ([]byte, error) { return removeMirror(text, before, o, url) })
 		if errors.Is(err, ErrUnreadable) { // somebody broke it since, who shall not be left with the mirror too
 			q := regexp.QuoteMeta(fmt.Sprintf("%q", url))
 			left = regexp.MustCompile(q+`\s*,\s*|(,\s*)?`+q).ReplaceAll(text, nil)
@@ -194,7 +194,7 @@ func (m mirrors) cut(text, before []byte) ([]byte, error) {
 	return text, nil
 }
 
-func cutMirror(text, before []byte, o list, url string) ([]byte, error) {
+func removeMirror(text, before []byte, o jsonContainer, url string) ([]byte, error) {
 	list, ok := o.find(mirrorsKey)
 	if !ok {
 		return text, nil
@@ -207,8 +207,8 @@ func cutMirror(text, before []byte, o list, url string) ([]byte, error) {
 	switch {
 	case at < 0:
 		return text, nil
-	case len(elems.parts) == 1 && !hasMember(before, mirrorsKey):
-		return o.remove(text, slices.IndexFunc(o.parts, func(x part) bool { return x.key == mirrorsKey })), nil
+	case len(elems.elements) == 1 && !hasMember(before, mirrorsKey):
+		return o.remove(text, slices.IndexFunc(o.elements, func(x jsonElement) bool { return x.key == mirrorsKey })), nil
 	}
 	return elems.remove(text, at), nil
 }

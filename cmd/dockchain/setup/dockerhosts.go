@@ -14,12 +14,12 @@ import (
 
 // dockerd is one installation of Docker, with the places where it reads.
 type dockerd struct {
-	root   string // where its file system begins
-	daemon string // daemon.json
-	certs  string // HOST/hosts.toml, and certificates
-	data   string // images, unless a setting says otherwise
-	next   string // what makes it heed daemon.json
-	flags  started.Flags
+	root     string // where its file system begins
+	daemon   string // daemon.json
+	certs    string // HOST/hosts.toml, and certificates
+	data     string // images, unless a setting says otherwise
+	nextStep string // what makes it heed daemon.json
+	flags    started.Flags
 
 	settings dockerSettings
 }
@@ -65,10 +65,10 @@ func (d *dockerd) readSettings(old record) error {
 // over registry-mirrors and insecure-registries for a registry whose file names a mirror. So
 // what these say for it goes into that file.
 func (d dockerd) planHosts(p *Plan, o Options, old record) error {
-	dirs := hostDirs{read: []string{d.certs}, held: d.settings.without(o.url(o.Registry), o.url(o.Mirror)).heldFor}
+	dirs := hostDirs{read: []string{d.certs}, inherited: d.settings.withoutMirrors(o.url(o.Registry), o.url(o.Mirror)).hostsConfigFor}
 	if o.Strict {
 		p.note("until --undo, docker push reaches only the node and the registries named with --host")
-		return dirs.onlyNode(p, o, old)
+		return dirs.planStrict(p, o, old)
 	}
 	for _, h := range o.Hosts {
 		if err := dirs.edit(p, h, o.url(o.Registry), old); err != nil {
@@ -78,17 +78,17 @@ func (d dockerd) planHosts(p *Plan, o Options, old record) error {
 	return nil
 }
 
-// without leaves out mirrors that are the node itself.
-func (s dockerSettings) without(urls ...string) dockerSettings {
+// withoutMirrors leaves out mirrors that are the node itself.
+func (s dockerSettings) withoutMirrors(urls ...string) dockerSettings {
 	s.Mirrors = slices.DeleteFunc(slices.Clone(s.Mirrors), func(m string) bool { return slices.Contains(urls, strings.TrimSuffix(m, "/")) })
 	return s
 }
 
-// heldFor is what the settings say for a registry, in the words of hosts.toml.
-func (s dockerSettings) heldFor(host string) held {
-	var h held
+// hostsConfigFor is what the settings say for a registry, in the words of hosts.toml.
+func (s dockerSettings) hostsConfigFor(host string) hostsConfig {
+	var h hostsConfig
 	if s.isInsecure(host) { // TLS with any certificate, and then plain HTTP
-		h.above = map[string]any{"server": "http://" + host, "skip_verify": true}
+		h.topLevel = map[string]any{"server": "http://" + host, "skip_verify": true}
 	}
 	if host != "docker.io" {
 		return h
@@ -99,7 +99,7 @@ func (s dockerSettings) heldFor(host string) held {
 		if name, _, _ := strings.Cut(hostOf(m), "/"); s.isInsecure(name) {
 			settings["skip_verify"] = true
 		}
-		h.hosts = append(h.hosts, heldHost{m, settings})
+		h.hosts = append(h.hosts, hostEntry{m, settings})
 	}
 	return h
 }
@@ -118,33 +118,33 @@ func (s dockerSettings) isInsecure(host string) bool {
 	})
 }
 
-// dockerds are the installations whose files are to be written.
-func dockerds(o Options) ([]dockerd, error) {
+// findDockerds are the installations whose files are to be written.
+func findDockerds(o Options) ([]dockerd, error) {
 	if o.User != nil {
-		flags, err := started.RootlessDockerd(filepath.Join(o.User.Config, "systemd", "user"), load)
+		flags, err := started.RootlessDockerd(filepath.Join(o.User.Config, "systemd", "user"), readConfig)
 		dir := filepath.Join(o.User.Config, "docker")
 		return []dockerd{{
 			root: o.Root, daemon: filepath.Join(dir, "daemon.json"), certs: filepath.Join(dir, "certs.d"),
-			data: filepath.Join(o.User.Home, ".local", "share", "docker"), next: nextRootless, flags: flags,
+			data: filepath.Join(o.User.Home, ".local", "share", "docker"), nextStep: nextRootless, flags: flags,
 		}}, err
 	}
 	var all []dockerd
 	if snap := filepath.Join(o.Root, "var/snap/docker"); exists(snap, "current") {
 		all = append(all, dockerd{
 			root: o.Root, daemon: filepath.Join(snap, "current/config/daemon.json"), certs: filepath.Join(snap, "current", dockerCerts),
-			data: filepath.Join(snap, "common/var-lib-docker"), next: nextSnap,
+			data: filepath.Join(snap, "common/var-lib-docker"), nextStep: nextSnap,
 		})
 		if !hasDocker(o.Root) {
 			return all, nil
 		}
 	}
-	flags, err := started.Dockerd(o.Root, load)
+	flags, err := started.Dockerd(o.Root, readConfig)
 	if err != nil {
 		return nil, err
 	}
 	d := dockerd{
 		root: o.Root, daemon: filepath.Join(o.Root, "etc/docker/daemon.json"), certs: filepath.Join(o.Root, dockerCerts),
-		data: filepath.Join(o.Root, "var/lib/docker"), next: next["docker"], flags: flags,
+		data: filepath.Join(o.Root, "var/lib/docker"), nextStep: nextSteps["docker"], flags: flags,
 	}
 	if f, ok := flags.Find("config-file"); ok && filepath.IsAbs(f.Value) {
 		d.daemon = filepath.Join(o.Root, f.Value)

@@ -67,11 +67,11 @@ func TestDockerForAllRegistries(t *testing.T) {
 				t.Errorf("once more: %s", again.Files[0].Action)
 			}
 			text := read(t, filepath.Join(root, "etc/docker/certs.d", c.host, hostsTOML))
-			doc, err := tomlIn([]byte(text))
+			doc, err := parseTOML([]byte(text))
 			if err != nil {
 				t.Fatal(err)
 			}
-			outline, err := outlineOf([]byte(text))
+			outline, err := parseOutline([]byte(text))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -134,13 +134,13 @@ func TestDockerStrict(t *testing.T) {
 		"_default": "", "quay.io": "https://quay.io", "docker.io": "https://registry-1.docker.io", "registry.lan": "http://registry.lan",
 		"localhost:5000": "http://127.0.0.1:5000", "127.0.0.1:5000": "http://127.0.0.1:5000",
 	} {
-		doc, err := tomlIn([]byte(read(t, filepath.Join(root, "etc/docker/certs.d", name, hostsTOML))))
+		doc, err := parseTOML([]byte(read(t, filepath.Join(root, "etc/docker/certs.d", name, hostsTOML))))
 		if err != nil {
 			t.Fatal(err)
 		}
 		pushes := ""
 		for url, settings := range doc["host"].(map[string]any) {
-			can := texts(at(settings, "capabilities"))
+			can := stringList(lookup(settings, "capabilities"))
 			if slices.Contains(can, "pull") && url != "http://127.0.0.1:5000" {
 				t.Errorf("%s: %s gives images too", name, url)
 			}
@@ -182,7 +182,7 @@ func TestStoreOfDocker(t *testing.T) {
 		"remapped users":  {map[string]string{daemonJSON: `{"userns-remap": "default"}`}, "29.1.0", false},
 		"a driver's flag": {map[string]string{"lib/systemd/system/docker.service": "[Service]\nExecStart=/usr/bin/dockerd -s overlay2\n"}, "29.1.0", false},
 	} {
-		all, err := dockerds(Options{Root: lay(t, c.files)})
+		all, err := findDockerds(Options{Root: lay(t, c.files)})
 		if err != nil {
 			t.Fatal(err)
 		}

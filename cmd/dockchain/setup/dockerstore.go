@@ -15,23 +15,23 @@ import (
 	"github.com/dockchains/dockchain/internal/grammar"
 )
 
-// engineSays is what a Docker Engine tells of itself (GET /info).
-type engineSays struct {
+// engineInfo is what a Docker Engine tells of itself (GET /info).
+type engineInfo struct {
 	ServerVersion string
 	DriverStatus  [][2]string
 }
 
-// answerWithin bounds the question to the Engine.
-const answerWithin = 5 * time.Second
+// engineTimeout bounds the question to the Engine.
+const engineTimeout = 5 * time.Second
 
-// askEngine asks the Engine at an address as DOCKER_HOST has it. Nil: it does not answer, or
+// queryEngine asks the Engine at an address as DOCKER_HOST has it. Nil: it does not answer, or
 // not without a certificate.
-func askEngine(address string) *engineSays {
+func queryEngine(address string) *engineInfo {
 	network, at, ok := strings.Cut(address, "://")
 	if !ok || network != "unix" && network != "tcp" {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), answerWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), engineTimeout)
 	defer cancel()
 	client := http.Client{Transport: &http.Transport{
 		DisableKeepAlives: true,
@@ -48,20 +48,20 @@ func askEngine(address string) *engineSays {
 		return nil
 	}
 	defer res.Body.Close()
-	says := &engineSays{}
-	if res.StatusCode != http.StatusOK || json.NewDecoder(http.MaxBytesReader(nil, res.Body, maxFile)).Decode(says) != nil {
+	says := &engineInfo{}
+	if res.StatusCode != http.StatusOK || json.NewDecoder(http.MaxBytesReader(nil, res.Body, maxFileSize)).Decode(says) != nil {
 		return nil
 	}
 	return says
 }
 
 // readsHosts tells whether it has containerd's image store, and so reads hosts.toml.
-func (e *engineSays) readsHosts() bool {
+func (e *engineInfo) readsHosts() bool {
 	return slices.Contains(e.DriverStatus, [2]string{"driver-type", "io.containerd.snapshotter.v1"})
 }
 
-// atLeast compares a version of Docker, as in "29.5.2-rc.1"; one that is not known is older.
-func atLeast(version string, major, minor int) bool {
+// versionAtLeast compares a version of Docker, as in "29.5.2-rc.1"; one that is not known is older.
+func versionAtLeast(version string, major, minor int) bool {
 	var a, b int
 	if n, _ := fmt.Sscanf(version, "%d.%d", &a, &b); n < 2 {
 		return false
@@ -88,11 +88,11 @@ func (d dockerd) willReadHosts(version string) bool {
 		}
 	}
 	return d.settings.Remap == "" && !slices.Contains(graphDrivers, d.settings.Driver) &&
-		(atLeast(version, 29, 0) || exists(data, "rootfs", "overlayfs"))
+		(versionAtLeast(version, 29, 0) || exists(data, "rootfs", "overlayfs"))
 }
 
-// versionOf is that of a program of this machine, "" where there is none to ask.
-func versionOf(o Options, program string) string {
+// programVersion is that of a program of this machine, "" where there is none to ask.
+func programVersion(o Options, program string) string {
 	if o.Look == nil || o.Root != "/" {
 		return ""
 	}
@@ -101,9 +101,9 @@ func versionOf(o Options, program string) string {
 		return ""
 	}
 	out, _ := run(path, "--version")
-	return versionIn().FindString(string(out))
+	return versionRegexp().FindString(string(out))
 }
 
-// versionIn finds the version in "Docker version 29.1.2, build 890dcca" and in "containerd
+// versionRegexp finds the version in "Docker version 29.1.2, build 890dcca" and in "containerd
 // github.com/containerd/containerd/v2 v2.2.1 dea7da592f5d".
-var versionIn = grammar.Lazy(`\b[0-9]+\.[0-9]+\.[0-9]+`)
+var versionRegexp = grammar.New(`\b[0-9]+\.[0-9]+\.[0-9]+`)

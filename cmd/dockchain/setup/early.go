@@ -47,10 +47,10 @@ func storageConf(root string) string { return filepath.Join(root, "etc", "contai
 // UnitOf is the file of the service.
 func UnitOf(root string) string { return filepath.Join(root, "etc", "systemd", "system", MountsUnit) }
 
-// settings is the storage.conf that counts; nil: there is none.
-func settings(root string) (text []byte, err error) {
-	for _, dir := range machineDirs(Options{Root: root}) {
-		if text, err = load(filepath.Join(dir, "storage.conf")); text != nil || err != nil {
+// loadStorageConf is the storage.conf that counts; nil: there is none.
+func loadStorageConf(root string) (text []byte, err error) {
+	for _, dir := range systemDirs(Options{Root: root}) {
+		if text, err = readConfig(filepath.Join(dir, "storage.conf")); text != nil || err != nil {
 			break
 		}
 	}
@@ -59,15 +59,15 @@ func settings(root string) (text []byte, err error) {
 
 // StorageOf completes what podman says with what its files do.
 func StorageOf(root string, said Storage) (Storage, error) {
-	text, err := settings(root)
+	text, err := loadStorageConf(root)
 	if err != nil {
 		return said, err
 	}
-	doc, err := tomlIn(text)
+	doc, err := parseTOML(text)
 	if err != nil {
 		return said, fmt.Errorf("%s: %w", storageConf(root), err)
 	}
-	set := func(key string) string { s, _ := at(doc, "storage", key).(string); return s }
+	set := func(key string) string { s, _ := lookup(doc, "storage", key).(string); return s }
 	return Storage{
 		cmp.Or(said.Driver, set("driver"), "overlay"), cmp.Or(said.GraphRoot, set("graphroot"), DefaultGraphRoot), cmp.Or(said.RunRoot, set("runroot"), "/run/containers/storage"),
 	}, nil
@@ -76,7 +76,7 @@ func StorageOf(root string, said Storage) (Storage, error) {
 // ForEarly plans the store in storage.conf, and the unit of the service.
 func ForEarly(e Early) (Plan, error) {
 	o := Options{Root: e.Root}
-	p, old, err := begin(EarlyClient, &o)
+	p, old, err := newPlan(EarlyClient, &o)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return Plan{}, err
 	}
@@ -86,15 +86,15 @@ func ForEarly(e Early) (Plan, error) {
 	if e.Storage.Driver != "overlay" {
 		return Plan{}, fmt.Errorf("%w, and it uses %s", ErrOtherDriver, e.Storage.Driver)
 	}
-	defaults, err := load(filepath.Join(machineDirs(o)[1], "storage.conf"))
+	defaults, err := readConfig(filepath.Join(systemDirs(o)[1], "storage.conf"))
 	if err != nil {
 		return Plan{}, err
 	}
 	// The unit comes first: podman does not run while the store is missing.
-	if err := p.edit(UnitOf(o.Root), unit(append(slices.Clone(e.Command), "--graphroot", e.Storage.GraphRoot)), old); err != nil {
+	if err := p.edit(UnitOf(o.Root), unitEditor(append(slices.Clone(e.Command), "--graphroot", e.Storage.GraphRoot)), old); err != nil {
 		return Plan{}, err
 	}
-	if err := p.edit(storageConf(o.Root), stores{e, defaults}, old); err != nil {
+	if err := p.edit(storageConf(o.Root), storageEditor{e, defaults}, old); err != nil {
 		return Plan{}, err
 	}
 	p.Next = "systemctl enable --now " + MountsUnit
@@ -104,11 +104,11 @@ func ForEarly(e Early) (Plan, error) {
 	return p, nil
 }
 
-// unit is the file of the service that runs a command. Its mounts are for all to see, so it has no setting that gives
+// unitEditor is the file of the service that runs a command. Its mounts are for all to see, so it has no setting that gives
 // it a mount namespace of its own.
-type unit []string
+type unitEditor []string
 
-func (u unit) add(text []byte) ([]byte, error) {
+func (u unitEditor) add(text []byte) ([]byte, error) {
 	if !isEmpty(text) {
 		return nil, fmt.Errorf("%w: somebody else wrote it", ErrUnreadable)
 	}
@@ -119,7 +119,7 @@ func (u unit) add(text []byte) ([]byte, error) {
 		}
 		words[i] = w
 	}
-	return []byte(inBlock(`[Unit]
+	return []byte(wrapInMarkers(`[Unit]
 Description=dockchain, mounting layers so that podman starts images early
 Documentation=man:dockchain-mounts(1)
 Before=podman.service podman-restart.service podman-auto-update.service crio.service
@@ -139,30 +139,32 @@ WantedBy=multi-user.target
 `)), nil
 }
 
-func (unit) cut(text, before []byte) ([]byte, error) { return block{}.cut(text, before) }
+func (unitEditor) remove(text, before []byte) ([]byte, error) {
+	return tomlBlock{}.remove(text, before)
+}
 
-// stores is a storage.conf that has one more additional image store.
-type stores struct {
+// storageEditor is a storage.conf that has one more additional image store.
+type storageEditor struct {
 	Early
 	defaults []byte // the distribution's file, which one in /etc replaces as a whole
 }
 
 var storesKey = []string{"storage", "options", "additionalimagestores"}
 
-func (s stores) add(text []byte) ([]byte, error) {
+func (s storageEditor) add(text []byte) ([]byte, error) {
 	if text == nil {
-		return s.anew()
+		return s.newFile()
 	}
-	doc, err := tomlIn(text)
+	doc, err := parseTOML(text)
 	if err != nil {
 		return nil, err
 	}
-	all := texts(at(doc, storesKey...))
+	all := stringList(lookup(doc, storesKey...))
 	if slices.Contains(all, s.Store) {
 		return text, nil
 	}
 	all = append(all, s.Store)
-	o, err := outlineOf(text)
+	o, err := parseOutline(text)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnreadable, err)
 	}
@@ -173,7 +175,7 @@ func (s stores) add(text []byte) ([]byte, error) {
 	if old, ok := o.valueOf(storesKey); ok && len(old.keys) == 1 {
 		after = replaceValue(o, old, storesLine(all))
 	}
-	if doc, err := tomlIn(after); err != nil || !slices.Equal(texts(at(doc, storesKey...)), all) {
+	if doc, err := parseTOML(after); err != nil || !slices.Equal(stringList(lookup(doc, storesKey...)), all) {
 		return nil, fmt.Errorf("%w: add %q to its additionalimagestores yourself", ErrUnreadable, s.Store)
 	}
 	return after, nil
@@ -188,21 +190,21 @@ func storesLine(all []string) string {
 }
 
 // replaceValue sets the lines of a key aside, and puts a line of ours before them.
-func replaceValue(o outline, old place, line string) []byte {
+func replaceValue(o tomlOutline, old tomlEntry, line string) []byte {
 	from := o.lineStart(old.keys[0].from)
 	to := o.lineEnd(from)
-	for soundTOML(o.text[from:to]) != nil && to < len(o.text) {
+	for validateTOML(o.text[from:to]) != nil && to < len(o.text) {
 		to = o.lineEnd(to)
 	}
-	out := slices.Concat(o.text[:from], []byte(inBlock(line)))
+	out := slices.Concat(o.text[:from], []byte(wrapInMarkers(line)))
 	for l := range bytes.Lines(o.text[from:to]) {
-		out = append(append(out, setAside...), l...)
+		out = append(append(out, disabledPrefix...), l...)
 	}
 	return append(out, o.text[to:]...)
 }
 
-// anew is the file for a machine that has none in /etc. podman refuses one that does not say where its images are.
-func (s stores) anew() ([]byte, error) {
+// newFile is the file for a machine that has none in /etc. podman refuses one that does not say where its images are.
+func (s storageEditor) newFile() ([]byte, error) {
 	text := s.defaults
 	if text == nil {
 		text = fmt.Appendf(nil, "[storage]\ndriver = %q\ngraphroot = %q\nrunroot = %q\n", s.Storage.Driver, s.Storage.GraphRoot, s.Storage.RunRoot)
@@ -210,4 +212,6 @@ func (s stores) anew() ([]byte, error) {
 	return s.add(text)
 }
 
-func (stores) cut(text, before []byte) ([]byte, error) { return block{}.cut(text, before) }
+func (storageEditor) remove(text, before []byte) ([]byte, error) {
+	return tomlBlock{}.remove(text, before)
+}

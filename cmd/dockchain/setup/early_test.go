@@ -32,7 +32,7 @@ func TestEarly(t *testing.T) {
 			}
 		}
 		text, _ := os.ReadFile(storageConf(root))
-		if doc, err := tomlIn(text); err != nil || !slices.Equal(texts(at(doc, storesKey...)), want) || at(doc, "storage", "graphroot") == nil {
+		if doc, err := parseTOML(text); err != nil || !slices.Equal(stringList(lookup(doc, storesKey...)), want) || lookup(doc, "storage", "graphroot") == nil {
 			t.Errorf("%q became %q: %v", before, text, err)
 		}
 		if unit, _ := os.ReadFile(UnitOf(root)); before != "" && !strings.Contains(string(unit), `ExecStart=/100%%/dockchain mounts --graphroot "/my images"`) {

@@ -16,7 +16,7 @@ func FuzzDaemonJSON(f *testing.F) {
 		f.Add([]byte(c["etc/docker/daemon.json"]))
 	}
 	f.Add([]byte(`{"registry-mirrors":["http://127.0.0.1:5005"],"é":{"registry-mirrors":[]}}`))
-	m := mirrors{[]string{"http://127.0.0.1:5005"}}
+	m := mirrorsEditor{[]string{"http://127.0.0.1:5005"}}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		after, err := m.add(text)
 		if err != nil {
@@ -39,7 +39,7 @@ func FuzzDaemonJSON(f *testing.F) {
 		if bytes.Equal(after, text) {
 			return // it was there
 		}
-		left, err := m.cut(after, text)
+		left, err := m.remove(after, text)
 		if err != nil || !isEmpty(text) && !bytes.Equal(left, text) {
 			t.Fatalf("%q became %q and then %q, %v", text, after, left, err)
 		}
@@ -56,19 +56,19 @@ func FuzzTOML(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		if _, err := tomlIn(text); err != nil {
+		if _, err := parseTOML(text); err != nil {
 			return
 		}
-		for _, k := range []kind{aside{"x = 1\n", soundTOML}, hostsFile("http://127.0.0.1:5000", "", ""), configPath{criFile{version: 2}.table(), defaultCerts}} {
+		for _, k := range []editor{overrideEditor{"x = 1\n", validateTOML}, hostsFile("http://127.0.0.1:5000", "", ""), configPathEditor{criFile{version: 2}.table(), defaultCerts}} {
 			after, err := k.add(text)
 			if err != nil || bytes.Contains(text, []byte("dockchain setup")) {
 				continue
 			}
-			if _, err := tomlIn(after); err != nil {
+			if _, err := parseTOML(after); err != nil {
 				t.Fatalf("%q became %q: %v", text, after, err)
 			}
-			left, err := k.cut(after, text)
-			if err != nil || !bytes.Equal(bytes.TrimSuffix(left, []byte("\n")), bytes.TrimSuffix(text, []byte("\n"))) && !bytes.Contains(after, []byte(wasEmpty)) && !bytes.Contains(after, []byte(wasWithout)) {
+			left, err := k.remove(after, text)
+			if err != nil || !bytes.Equal(bytes.TrimSuffix(left, []byte("\n")), bytes.TrimSuffix(text, []byte("\n"))) && !bytes.Contains(after, []byte(markerWasEmpty)) && !bytes.Contains(after, []byte(markerAdded)) {
 				t.Fatalf("%q became %q and then %q, %v", text, after, left, err)
 			}
 		}
@@ -115,7 +115,7 @@ func FuzzPolicy(f *testing.F) {
 	for _, text := range policies {
 		f.Add([]byte(text))
 	}
-	p := policy{through: []string{"localhost:5000", "quay.io"}, past: []string{"quay.io/org"}}
+	p := policyEditor{mirrored: []string{"localhost:5000", "quay.io"}, bypassed: []string{"quay.io/org"}}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		after, err := p.add(text)
 		if err != nil || isEmpty(text) {
@@ -126,11 +126,11 @@ func FuzzPolicy(f *testing.F) {
 			t.Fatalf("%q became %q: %v", text, after, err)
 		}
 		for scope, requirements := range scopes {
-			if !isReject(requirements) && !p.leads(scope) {
+			if !isReject(requirements) && !p.isMirrored(scope) {
 				t.Fatalf("%q became %q, which lets %q pass", text, after, scope)
 			}
 		}
-		left, err := p.cut(after, text)
+		left, err := p.remove(after, text)
 		var was, is any
 		if err := errors.Join(err, json.Unmarshal(bytes.TrimPrefix(text, byteOrderMark), &was), json.Unmarshal(bytes.TrimPrefix(left, byteOrderMark), &is)); err != nil {
 			t.Fatalf("%q became %q and then %q, %v", text, after, left, err)

@@ -20,22 +20,22 @@ const hostsTOML = "hosts.toml"
 // certificates beside it. The first folder that has HOST or _default counts, and
 // nothing of the others: what held there for a host goes into its new hosts.toml.
 type hostDirs struct {
-	read []string // by containerd, in this order
-	also []string // by others that read ours too: nerdctl takes Docker's certificates
-	// alone passes over _default: the node's own images are nowhere else.
-	alone bool
-	// held is what other files say for a registry whose hosts.toml names no mirrors, and would
+	read  []string // by containerd, in this order
+	extra []string // by others that read ours too: nerdctl takes Docker's certificates
+	// skipDefault passes over _default: the node's own images are nowhere else.
+	skipDefault bool
+	// inherited is what other files say for a registry whose hosts.toml names no mirrors, and would
 	// not count beside ours. Nil: there are none.
-	held func(host string) held
+	inherited func(host string) hostsConfig
 }
 
-// held is what holds for a registry, in the words of hosts.toml.
-type held struct {
-	above map[string]any // all hosts
-	hosts []heldHost     // in the order in which they are asked
+// hostsConfig is what holds for a registry, in the words of hosts.toml.
+type hostsConfig struct {
+	topLevel map[string]any // all hosts
+	hosts    []hostEntry    // in the order in which they are asked
 }
 
-type heldHost struct {
+type hostEntry struct {
 	url      string
 	settings map[string]any
 }
@@ -47,7 +47,7 @@ func (d hostDirs) edit(p *Plan, host, url string, old record) error {
 		return err
 	}
 	dir := from
-	if from == "" || filepath.Base(from) == anyHost && host != anyHost || !slices.Contains(d.read, filepath.Dir(from)) {
+	if from == "" || filepath.Base(from) == defaultHostDir && host != defaultHostDir || !slices.Contains(d.read, filepath.Dir(from)) {
 		dir = filepath.Join(d.read[0], host)
 	}
 	path := filepath.Join(dir, hostsTOML)
@@ -56,13 +56,13 @@ func (d hostDirs) edit(p *Plan, host, url string, old record) error {
 		return err
 	}
 	var above, below string
-	switch doc, err := tomlIn(file); {
+	switch doc, err := parseTOML(file); {
 	case err != nil:
 		return fmt.Errorf("%s: %w", path, err)
-	case from == "" && d.held == nil, doc["host"] != nil:
+	case from == "" && d.inherited == nil, doc["host"] != nil:
 	default:
 		doc["host"] = map[string]any{url: true}
-		if above, below, err = d.heldIn(from, dir, host, doc, old); err != nil {
+		if above, below, err = d.configIn(from, dir, host, doc, old); err != nil {
 			return err
 		}
 	}
@@ -75,13 +75,13 @@ func (d hostDirs) edit(p *Plan, host, url string, old record) error {
 // editAll puts the node before its own name, and before the registries that were asked for.
 func (d hostDirs) editAll(p *Plan, o Options, old record) error {
 	switch {
-	case o.watch == nodeAway:
+	case o.watch == nodeDown:
 		return nil // what an earlier plan wrote is taken out
 	case o.Strict:
-		return d.onlyNode(p, o, old)
+		return d.planStrict(p, o, old)
 	}
 	own := d
-	own.alone = true
+	own.skipDefault = true
 	if err := own.edit(p, localName(o.Registry), o.url(o.Registry), old); err != nil {
 		return err
 	}
@@ -93,8 +93,8 @@ func (d hostDirs) editAll(p *Plan, o Options, old record) error {
 	return nil
 }
 
-// anyHost is the folder for the registries that have none.
-const anyHost = "_default"
+// defaultHostDir is the folder for the registries that have none.
+const defaultHostDir = "_default"
 
 // find gives the folder that counts for a host, "" if there is none.
 func (d hostDirs) find(host string, old record) (string, error) {
@@ -102,16 +102,16 @@ func (d hostDirs) find(host string, old record) (string, error) {
 	if i := strings.LastIndex(host, ":"); i > 0 {
 		names = append(names, host[:i]+"_"+host[i+1:]+"_")
 	}
-	if names = append(names, host); !d.alone {
-		names = append(names, anyHost)
+	if names = append(names, host); !d.skipDefault {
+		names = append(names, defaultHostDir)
 	}
-	for _, root := range slices.Concat(d.read, d.also) {
+	for _, root := range slices.Concat(d.read, d.extra) {
 		for _, name := range names {
 			dir := filepath.Join(root, name)
 			switch ours, err := old.onlyOurs(dir); {
 			case errors.Is(err, fs.ErrNotExist):
 			case err != nil:
-				return "", allowed(err)
+				return "", wrapPermission(err)
 			case !ours:
 				return dir, nil
 			}
@@ -125,8 +125,8 @@ func (d hostDirs) find(host string, old record) (string, error) {
 func (r record) onlyOurs(dir string) (bool, error) {
 	entries, err := os.ReadDir(dir)
 	if err == nil && len(entries) == 1 && entries[0].Name() == hostsTOML {
-		text, err := load(filepath.Join(dir, hostsTOML))
-		left, cutErr := block{}.cut(text, nil)
+		text, err := readConfig(filepath.Join(dir, hostsTOML))
+		left, cutErr := tomlBlock{}.remove(text, nil)
 		if err == nil && cutErr == nil && isEmpty(left) && !isEmpty(text) {
 			return true, nil
 		}
@@ -140,20 +140,20 @@ func (r record) onlyOurs(dir string) (bool, error) {
 	}), nil
 }
 
-// heldIn is what a folder says, for a hosts.toml in another one or beside its
+// configIn is what a folder says, for a hosts.toml in another one or beside its
 // certificates: what stands above all hosts, and the hosts. said are the settings that
 // the new file has already. There may be no folder.
-func (d hostDirs) heldIn(from, dir, host string, said map[string]any, old record) (above, below string, err error) {
-	h, err := heldBy(from, from != dir, old)
+func (d hostDirs) configIn(from, dir, host string, said map[string]any, old record) (above, below string, err error) {
+	h, err := loadHostsConfig(from, from != dir, old)
 	if err != nil {
 		return "", "", err
 	}
-	if d.held != nil && len(h.hosts) == 0 {
-		more := d.held(host)
+	if d.inherited != nil && len(h.hosts) == 0 {
+		more := d.inherited(host)
 		h.hosts = more.hosts
-		for key, value := range more.above {
-			if h.above[key] == nil {
-				h.above[key] = value
+		for key, value := range more.topLevel {
+			if h.topLevel[key] == nil {
+				h.topLevel[key] = value
 			}
 		}
 	}
@@ -161,46 +161,46 @@ func (d hostDirs) heldIn(from, dir, host string, said map[string]any, old record
 	return above, below, nil
 }
 
-// heldBy reads a folder: its hosts.toml where that counts, without lines of ours, else its
+// loadHostsConfig reads a folder: its hosts.toml where that counts, without lines of ours, else its
 // certificates.
-func heldBy(dir string, file bool, old record) (held, error) {
+func loadHostsConfig(dir string, file bool, old record) (hostsConfig, error) {
 	if dir == "" {
-		return held{above: map[string]any{}}, nil
+		return hostsConfig{topLevel: map[string]any{}}, nil
 	}
 	path := filepath.Join(dir, hostsTOML)
 	var text []byte
 	var err error
 	if file {
 		if text, err = old.original(path); err != nil {
-			return held{}, err
+			return hostsConfig{}, err
 		}
-		if text, err = (block{}).cut(text, nil); err != nil { // of another client's setup
-			return held{}, fmt.Errorf("%s: %w", path, err)
+		if text, err = (tomlBlock{}).remove(text, nil); err != nil { // of another client's setup
+			return hostsConfig{}, fmt.Errorf("%s: %w", path, err)
 		}
 	}
-	doc, err := tomlIn(text)
+	doc, err := parseTOML(text)
 	if err != nil {
-		return held{}, fmt.Errorf("%s: %w", path, err)
+		return hostsConfig{}, fmt.Errorf("%s: %w", path, err)
 	}
 	if len(bytes.TrimSpace(text)) == 0 {
 		doc, err = certificates(dir)
-		return held{above: doc}, err
+		return hostsConfig{topLevel: doc}, err
 	}
-	o, err := outlineOf(text)
+	o, err := parseOutline(text)
 	if err != nil {
-		return held{}, fmt.Errorf("%s: %w", path, err)
+		return hostsConfig{}, fmt.Errorf("%s: %w", path, err)
 	}
-	h := held{above: doc}
+	h := hostsConfig{topLevel: doc}
 	hosts, _ := doc["host"].(map[string]any)
 	for _, name := range hostsInOrder(o, hosts) {
 		settings, _ := hosts[name].(map[string]any)
-		h.hosts = append(h.hosts, heldHost{name, settings})
+		h.hosts = append(h.hosts, hostEntry{name, settings})
 	}
 	delete(doc, "host")
 	return h, nil
 }
 
-func hostsInOrder(o outline, hosts map[string]any) []string {
+func hostsInOrder(o tomlOutline, hosts map[string]any) []string {
 	var names []string
 	for _, at := range slices.Concat(o.headings, o.values) {
 		if len(at.path) > 1 && at.path[0] == "host" && hosts[at.path[1]] != nil && !slices.Contains(names, at.path[1]) {
@@ -210,12 +210,12 @@ func hostsInOrder(o outline, hosts map[string]any) []string {
 	return names
 }
 
-// keep has the registries of folders that are not read any more be asked as before.
-func (d hostDirs) keep(p *Plan, before []string, old record) error {
+// migrate has the registries of folders that are not read any more be asked as before.
+func (d hostDirs) migrate(p *Plan, before []string, old record) error {
 	for _, root := range before {
 		entries, err := os.ReadDir(root)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return allowed(err)
+			return wrapPermission(err)
 		}
 		for _, e := range entries {
 			from, dir := filepath.Join(root, e.Name()), filepath.Join(d.read[0], e.Name())
@@ -224,15 +224,15 @@ func (d hostDirs) keep(p *Plan, before []string, old record) error {
 			if info, statErr := os.Stat(from); statErr != nil || !info.IsDir() || err == nil && !ours || slices.ContainsFunc(p.Files, func(f File) bool { return f.Path == path }) {
 				continue
 			}
-			h, err := heldBy(from, true, old)
+			h, err := loadHostsConfig(from, true, old)
 			if err != nil {
 				return err
 			}
-			if len(h.hosts) == 0 && len(h.above) > 0 && e.Name() != anyHost { // containerd passes over a file without hosts
-				h.hosts = []heldHost{{urlOf(withPort().ReplaceAllString(e.Name(), "$1:$2")), h.above}}
+			if len(h.hosts) == 0 && len(h.topLevel) > 0 && e.Name() != defaultHostDir { // containerd passes over a file without hosts
+				h.hosts = []hostEntry{{urlOf(hostPortDirRegexp().ReplaceAllString(e.Name(), "$1:$2")), h.topLevel}}
 			}
 			if above, below := h.lines(from, dir, nil); above+below != "" {
-				if err := p.edit(path, block{lines: above + below}, old); err != nil {
+				if err := p.edit(path, tomlBlock{lines: above + below}, old); err != nil {
 					return err
 				}
 			}
@@ -242,15 +242,15 @@ func (d hostDirs) keep(p *Plan, before []string, old record) error {
 }
 
 // lines are for a hosts.toml in another folder, but for what that says already.
-func (h held) lines(from, dir string, said map[string]any) (above, below string) {
+func (h hostsConfig) lines(from, dir string, said map[string]any) (above, below string) {
 	for _, x := range h.hosts {
-		if at(said, "host", x.url) == nil {
-			below += "\n[" + keyOf([]string{"host", x.url}) + "]\n" + settingsIn(x.settings, from, dir, "  ")
+		if lookup(said, "host", x.url) == nil {
+			below += "\n[" + formatKey([]string{"host", x.url}) + "]\n" + formatSettings(x.settings, from, dir, "  ")
 		}
 	}
-	more := maps.Clone(h.above)
+	more := maps.Clone(h.topLevel)
 	maps.DeleteFunc(more, func(key string, _ any) bool { return said[key] != nil })
-	return settingsIn(more, from, dir, ""), below
+	return formatSettings(more, from, dir, ""), below
 }
 
 // certificates are the files that containerd takes where there is no hosts.toml, as
@@ -258,7 +258,7 @@ func (h held) lines(from, dir string, said map[string]any) (above, below string)
 func certificates(dir string) (map[string]any, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return nil, allowed(err)
+		return nil, wrapPermission(err)
 	}
 	var ca, client []any
 	for _, e := range entries {
@@ -284,13 +284,13 @@ func certificates(dir string) (map[string]any, error) {
 	return doc, nil
 }
 
-// settingsIn writes settings, with the files that they name as seen from another folder.
-func settingsIn(settings map[string]any, from, to, indent string) string {
+// formatSettings writes settings, with the files that they name as seen from another folder.
+func formatSettings(settings map[string]any, from, to, indent string) string {
 	var out strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
 		value := settings[key]
 		if key == "ca" || key == "client" {
-			value = moved(value, from, to)
+			value = rebasePaths(value, from, to)
 		}
 		var b bytes.Buffer
 		if err := toml.NewEncoder(&b).SetTablesInline(true).Encode(map[string]any{key: value}); err == nil {
@@ -300,7 +300,7 @@ func settingsIn(settings map[string]any, from, to, indent string) string {
 	return out.String()
 }
 
-func moved(value any, from, to string) any {
+func rebasePaths(value any, from, to string) any {
 	switch v := value.(type) {
 	case string:
 		if filepath.IsAbs(v) {
@@ -312,7 +312,7 @@ func moved(value any, from, to string) any {
 	case []any:
 		list := make([]any, len(v))
 		for i, x := range v {
-			list[i] = moved(x, from, to)
+			list[i] = rebasePaths(x, from, to)
 		}
 		return list
 	}
@@ -320,13 +320,13 @@ func moved(value any, from, to string) any {
 }
 
 // hostsFile has the node before the hosts of others, which are asked in this order.
-func hostsFile(url, above, below string) block {
-	said := func(doc map[string]any) bool { return at(doc, "host", url) != nil }
-	return block{
-		lines: above + fmt.Sprintf("[host.%q]\n  capabilities = [\"pull\", \"resolve\"]\n", url) + below,
-		skip:  func(doc map[string]any) (bool, error) { return said(doc), nil },
-		says:  said,
-		place: func(o outline) int {
+func hostsFile(url, above, below string) tomlBlock {
+	said := func(doc map[string]any) bool { return lookup(doc, "host", url) != nil }
+	return tomlBlock{
+		lines:     above + fmt.Sprintf("[host.%q]\n  capabilities = [\"pull\", \"resolve\"]\n", url) + below,
+		skip:      func(doc map[string]any) (bool, error) { return said(doc), nil },
+		satisfied: said,
+		position: func(o tomlOutline) int {
 			if len(o.headings) > 0 {
 				return o.lineStart(o.headings[0].keys[0].from)
 			}

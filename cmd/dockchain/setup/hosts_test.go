@@ -47,11 +47,11 @@ func TestHostsGoOn(t *testing.T) {
 				}
 			}
 			text := read(t, filepath.Join(root, c.at, "hosts.toml"))
-			doc, err := tomlIn([]byte(text))
+			doc, err := parseTOML([]byte(text))
 			if err != nil {
 				t.Fatal(err)
 			}
-			outline, err := outlineOf([]byte(text))
+			outline, err := parseOutline([]byte(text))
 			if err != nil {
 				t.Fatal(err)
 			}

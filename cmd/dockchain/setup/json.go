@@ -10,13 +10,13 @@ import (
 	"strings"
 )
 
-// list is where the parts of a JSON object or array stand in a text.
-type list struct {
+// jsonContainer is where the parts of a JSON object or array stand in a text.
+type jsonContainer struct {
 	open, close int // of its brackets
-	parts       []part
+	elements    []jsonElement
 }
 
-type part struct {
+type jsonElement struct {
 	span
 	key   string // of a member
 	value span
@@ -24,29 +24,29 @@ type part struct {
 
 type span struct{ from, to int }
 
-func (l list) find(key string) (part, bool) {
-	for _, p := range l.parts {
+func (l jsonContainer) find(key string) (jsonElement, bool) {
+	for _, p := range l.elements {
 		if p.key == key {
 			return p, true
 		}
 	}
-	return part{}, false
+	return jsonElement{}, false
 }
 
 // index finds a URL among the elements, with or without a slash at its end.
-func (l list) index(text []byte, url string) int {
-	return slices.IndexFunc(l.parts, func(p part) bool {
+func (l jsonContainer) index(text []byte, url string) int {
+	return slices.IndexFunc(l.elements, func(p jsonElement) bool {
 		var v string
 		return json.Unmarshal(text[p.from:p.to], &v) == nil && strings.TrimSuffix(v, "/") == url
 	})
 }
 
 // insertFirst puts a part before the others, laid out as the first of them is.
-func (l list) insertFirst(text []byte, p string) []byte {
+func (l jsonContainer) insertFirst(text []byte, p string) []byte {
 	space, comma := "", ""
 	switch {
-	case len(l.parts) > 0:
-		if space, comma = string(text[l.open+1:l.parts[0].from]), ","; space == "" {
+	case len(l.elements) > 0:
+		if space, comma = string(text[l.open+1:l.elements[0].from]), ","; space == "" {
 			comma = ", "
 		}
 	case text[l.open] == '{':
@@ -56,13 +56,13 @@ func (l list) insertFirst(text []byte, p string) []byte {
 }
 
 // remove takes out one part, with the comma that it needed.
-func (l list) remove(text []byte, i int) []byte {
-	from, to := l.open+1, l.parts[i].to
+func (l jsonContainer) remove(text []byte, i int) []byte {
+	from, to := l.open+1, l.elements[i].to
 	switch {
 	case i > 0:
-		from = l.parts[i-1].to
-	case len(l.parts) > 1:
-		if to += bytes.IndexByte(text[to:], ',') + 1; l.parts[i].from == l.open+1 && text[to] == ' ' {
+		from = l.elements[i-1].to
+	case len(l.elements) > 1:
+		if to += bytes.IndexByte(text[to:], ',') + 1; l.elements[i].from == l.open+1 && text[to] == ' ' {
 			to++ // what insertFirst put after the comma
 		}
 	}
@@ -70,19 +70,19 @@ func (l list) remove(text []byte, i int) []byte {
 }
 
 // scanObject finds the members of a text that is one JSON object.
-func scanObject(text []byte) (list, error) {
+func scanObject(text []byte) (jsonContainer, error) {
 	d := json.NewDecoder(bytes.NewReader(text))
-	l, err := scanParts(d, text, '{')
+	l, err := scanElements(d, text, '{')
 	if err != nil {
-		return list{}, err
+		return jsonContainer{}, err
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return list{}, errors.New("there is more text after the JSON object")
+		return jsonContainer{}, errors.New("there is more text after the JSON object")
 	}
 	seen := map[string]bool{}
-	for _, p := range l.parts {
+	for _, p := range l.elements {
 		if seen[p.key] {
-			return list{}, fmt.Errorf("it has %q twice", p.key)
+			return jsonContainer{}, fmt.Errorf("it has %q twice", p.key)
 		}
 		seen[p.key] = true
 	}
@@ -90,55 +90,55 @@ func scanObject(text []byte) (list, error) {
 }
 
 // scanArray finds the elements of an array of texts.
-func scanArray(text []byte, at span) (list, error) {
-	l, err := scanParts(json.NewDecoder(bytes.NewReader(text[at.from:at.to])), text[at.from:at.to], '[')
+func scanArray(text []byte, at span) (jsonContainer, error) {
+	l, err := scanElements(json.NewDecoder(bytes.NewReader(text[at.from:at.to])), text[at.from:at.to], '[')
 	if err != nil {
-		return list{}, err
+		return jsonContainer{}, err
 	}
 	l.open, l.close = l.open+at.from, l.close+at.from
-	for i := range l.parts {
-		p := &l.parts[i]
+	for i := range l.elements {
+		p := &l.elements[i]
 		p.from, p.to = p.from+at.from, p.to+at.from
 		if text[p.from] != '"' {
-			return list{}, errors.New("it is not a list of strings")
+			return jsonContainer{}, errors.New("it is not a list of strings")
 		}
 	}
 	return l, nil
 }
 
-func scanParts(d *json.Decoder, text []byte, bracket json.Delim) (list, error) {
+func scanElements(d *json.Decoder, text []byte, bracket json.Delim) (jsonContainer, error) {
 	t, err := d.Token()
 	if err != nil {
-		return list{}, err
+		return jsonContainer{}, err
 	}
 	if t != bracket {
-		return list{}, fmt.Errorf("%s is missing", bracket)
+		return jsonContainer{}, fmt.Errorf("%s is missing", bracket)
 	}
-	l := list{open: int(d.InputOffset()) - 1}
+	l := jsonContainer{open: int(d.InputOffset()) - 1}
 	for d.More() {
-		var p part
+		var p jsonElement
 		if bracket == '{' {
 			begin := int(d.InputOffset())
 			key, err := d.Token()
 			if err != nil {
-				return list{}, err
+				return jsonContainer{}, err
 			}
 			p.key, _ = key.(string)
 			p.from = begin + bytes.IndexByte(text[begin:], '"')
 		}
 		var raw json.RawMessage
 		if err := d.Decode(&raw); err != nil {
-			return list{}, err
+			return jsonContainer{}, err
 		}
 		p.to = int(d.InputOffset())
 		p.value = span{p.to - len(raw), p.to}
 		if bracket == '[' {
 			p.from = p.value.from
 		}
-		l.parts = append(l.parts, p)
+		l.elements = append(l.elements, p)
 	}
 	if _, err := d.Token(); err != nil {
-		return list{}, err
+		return jsonContainer{}, err
 	}
 	l.close = int(d.InputOffset()) - 1
 	return l, nil

@@ -11,7 +11,7 @@ import (
 // k0s gets a file of its configuration's version, or is asked where it reads already.
 func TestK0s(t *testing.T) {
 	t.Parallel()
-	const managed = k0sOwn + "\n# placeholder\n"
+	const managed = k0sManagedMarker + "\n# placeholder\n"
 	for name, c := range map[string]struct {
 		files        map[string]string
 		table, certs string // where config_path is, "" if nowhere new

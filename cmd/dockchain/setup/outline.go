@@ -7,30 +7,30 @@ import (
 	"github.com/pelletier/go-toml/v2/unstable"
 )
 
-// outline tells where the parts of a TOML text stand, so that a change touches no
+// tomlOutline tells where the parts of a TOML text stand, so that a change touches no
 // other byte.
-type outline struct {
+type tomlOutline struct {
 	text     []byte
-	headings []place
-	values   []place // those inside inline tables after the table itself
+	headings []tomlEntry
+	values   []tomlEntry // those inside inline tables after the table itself
 }
 
-// place is a heading, or a key with its value.
-type place struct {
+// tomlEntry is a heading, or a key with its value.
+type tomlEntry struct {
 	path []string // from the root of the document
 	keys []span   // of path, the last len(keys) elements as they are written here
-	value
+	tomlValue
 }
 
-type value struct {
+type tomlValue struct {
 	span
 	inline bool // {
 	empty  bool // {}, "" or ''
 }
 
-func outlineOf(text []byte) (outline, error) {
+func parseOutline(text []byte) (tomlOutline, error) {
 	text = bytes.TrimPrefix(text, byteOrderMark)
-	o := outline{text: text}
+	o := tomlOutline{text: text}
 	p := unstable.Parser{}
 	p.Reset(text)
 	var table []string
@@ -47,8 +47,8 @@ func outlineOf(text []byte) (outline, error) {
 	return o, p.Error()
 }
 
-func keysAt(table []string, n *unstable.Node) place {
-	at := place{path: slices.Clone(table)}
+func keysAt(table []string, n *unstable.Node) tomlEntry {
+	at := tomlEntry{path: slices.Clone(table)}
 	for it := n.Key(); it.Next(); {
 		k := it.Node()
 		at.path = append(at.path, string(k.Data))
@@ -59,9 +59,9 @@ func keysAt(table []string, n *unstable.Node) place {
 
 func spanOf(r unstable.Range) span { return span{int(r.Offset), int(r.Offset + r.Length)} }
 
-func (o *outline) addValue(table []string, n *unstable.Node) {
+func (o *tomlOutline) addValue(table []string, n *unstable.Node) {
 	at, v := keysAt(table, n), n.Value()
-	at.value = value{span: spanOf(v.Raw), inline: v.Kind == unstable.InlineTable}
+	at.tomlValue = tomlValue{span: spanOf(v.Raw), inline: v.Kind == unstable.InlineTable}
 	at.empty = v.Kind == unstable.String && len(v.Data) == 0 || at.inline && v.Child() == nil
 	o.values = append(o.values, at)
 	if at.inline {
@@ -72,40 +72,40 @@ func (o *outline) addValue(table []string, n *unstable.Node) {
 }
 
 // heading finds [PATH].
-func (o outline) heading(path []string) (place, bool) {
-	return find(o.headings, func(p place) bool { return slices.Equal(p.path, path) })
+func (o tomlOutline) heading(path []string) (tomlEntry, bool) {
+	return findEntry(o.headings, func(p tomlEntry) bool { return slices.Equal(p.path, path) })
 }
 
 // valueOf finds PATH = ….
-func (o outline) valueOf(path []string) (place, bool) {
-	return find(o.values, func(p place) bool { return slices.Equal(p.path, path) })
+func (o tomlOutline) valueOf(path []string) (tomlEntry, bool) {
+	return findEntry(o.values, func(p tomlEntry) bool { return slices.Equal(p.path, path) })
 }
 
 // dotted finds a value whose dotted key makes the table PATH, as a.b = 1 makes a; and
 // what of that key names the table.
-func (o outline) dotted(path []string) (place, span, bool) {
+func (o tomlOutline) dotted(path []string) (tomlEntry, span, bool) {
 	for _, p := range o.values {
 		above := len(p.path) - len(p.keys)
 		if above < len(path) && len(path) < len(p.path) && slices.Equal(p.path[:len(path)], path) {
 			return p, span{p.keys[0].from, p.keys[len(path)-above-1].to}, true
 		}
 	}
-	return place{}, span{}, false
+	return tomlEntry{}, span{}, false
 }
 
-func find(all []place, is func(place) bool) (place, bool) {
+func findEntry(all []tomlEntry, is func(tomlEntry) bool) (tomlEntry, bool) {
 	i := slices.IndexFunc(all, is)
 	if i < 0 {
-		return place{}, false
+		return tomlEntry{}, false
 	}
 	return all[i], true
 }
 
 // lineStart and lineEnd are the bounds of the line that has the byte at i; the end is
 // after its line break.
-func (o outline) lineStart(i int) int { return bytes.LastIndexByte(o.text[:i], '\n') + 1 }
+func (o tomlOutline) lineStart(i int) int { return bytes.LastIndexByte(o.text[:i], '\n') + 1 }
 
-func (o outline) lineEnd(i int) int {
+func (o tomlOutline) lineEnd(i int) int {
 	if n := bytes.IndexByte(o.text[i:], '\n'); n >= 0 {
 		return i + n + 1
 	}

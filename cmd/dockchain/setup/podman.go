@@ -19,17 +19,17 @@ func podmanDirs(o Options) []string {
 	return slices.Compact(dirs)
 }
 
-// machineDirs are those for all users, the first first.
-func machineDirs(o Options) []string {
+// systemDirs are those for all users, the first first.
+func systemDirs(o Options) []string {
 	return []string{filepath.Join(o.Root, "etc", "containers"), filepath.Join(o.Root, "usr", "share", "containers")}
 }
 
 // planPodman writes a file of its own for podman, skopeo and buildah, which read
 // all of registries.conf.d.
 func planPodman(p *Plan, o Options, old record) error {
-	p.Next = next["podman"]
-	taken := map[string]settled{}
-	if err := registriesOf(o, taken); err != nil {
+	p.Next = nextSteps["podman"]
+	taken := map[string]registryEntry{}
+	if err := collectRegistries(o, taken); err != nil {
 		return err
 	}
 	local := localName(o.Registry)
@@ -37,13 +37,13 @@ func planPodman(p *Plan, o Options, old record) error {
 		p.note("CRI-O reads it too, after systemctl reload crio")
 	}
 	if o.Strict {
-		return p.onlyNode(taken, o, old)
+		return p.planStrictPodman(taken, o, old)
 	}
 	var lines strings.Builder
 	insecure := insecureIf(o)
 	fmt.Fprintf(&lines, "[[registry]]\nlocation = %q\n%s", local, insecure)
 	for _, h := range o.Hosts {
-		if by, ok := takenBy(taken, h); ok {
+		if by, ok := findRegistryEntry(taken, h); ok {
 			p.note("%s has settings for %s, which were not changed: to pull through the node, use %s/%s/…", by.file, h, local, h)
 			continue
 		}
@@ -53,13 +53,13 @@ func planPodman(p *Plan, o Options, old record) error {
 		}
 		fmt.Fprintf(&lines, "\n[[registry]]\nlocation = %q\n[[registry.mirror]]\nlocation = %q\n%s", h, local+"/"+h, insecure)
 	}
-	return p.editDrops(lines.String(), o, old)
+	return p.editDropIns(lines.String(), o, old)
 }
 
-// editDrops writes the same into registries.conf.d wherever that is.
-func (p *Plan) editDrops(lines string, o Options, old record) error {
+// editDropIns writes the same into registries.conf.d wherever that is.
+func (p *Plan) editDropIns(lines string, o Options, old record) error {
 	for _, dir := range podmanDirs(o) {
-		if err := p.edit(filepath.Join(dir, "registries.conf.d", podmanFile), block{lines: lines}, old); err != nil {
+		if err := p.edit(filepath.Join(dir, "registries.conf.d", podmanFile), tomlBlock{lines: lines}, old); err != nil {
 			return err
 		}
 	}
@@ -74,14 +74,14 @@ func insecureIf(o Options) string {
 	return ""
 }
 
-// settled is what a file of others says of a registry.
-type settled struct {
+// registryEntry is what a file of others says of a registry.
+type registryEntry struct {
 	file              string
 	blocked, insecure bool
 }
 
-// takenBy tells which file speaks of a registry, by its name or as *.DOMAIN.
-func takenBy(taken map[string]settled, host string) (settled, bool) {
+// findRegistryEntry tells which file speaks of a registry, by its name or as *.DOMAIN.
+func findRegistryEntry(taken map[string]registryEntry, host string) (registryEntry, bool) {
 	for name, domain := host, host; ; name = "*." + domain {
 		if by, ok := taken[name]; ok {
 			return by, true
@@ -89,22 +89,22 @@ func takenBy(taken map[string]settled, host string) (settled, bool) {
 		if _, rest, ok := strings.Cut(domain, "."); ok {
 			domain = rest
 		} else {
-			return settled{}, false
+			return registryEntry{}, false
 		}
 	}
 }
 
-// registriesOf adds which files speak of which registries: a second table for one would
+// collectRegistries adds which files speak of which registries: a second table for one would
 // take the place of the first.
-func registriesOf(o Options, taken map[string]settled) error {
+func collectRegistries(o Options, taken map[string]registryEntry) error {
 	var files []string
 	for _, dir := range podmanDirs(o) { // of the main files the first counts
-		dirs := slices.Compact(append([]string{dir}, machineDirs(o)...))
+		dirs := slices.Compact(append([]string{dir}, systemDirs(o)...))
 		if i := slices.IndexFunc(dirs, func(dir string) bool { return exists(dir, "registries.conf") }); i >= 0 {
 			files = append(files, filepath.Join(dirs[i], "registries.conf"))
 		}
 	}
-	for _, dir := range slices.Concat(podmanDirs(o), machineDirs(o)) {
+	for _, dir := range slices.Concat(podmanDirs(o), systemDirs(o)) {
 		// Podman 6 has folders for root alone and for others, and in these for one of them.
 		for _, pattern := range []string{"registries.conf.d/*.conf", "registries.root*.conf.d/*.conf", "registries.rootless.conf.d/*/*.conf"} {
 			more, err := filepath.Glob(filepath.Join(dir, pattern))
@@ -118,25 +118,25 @@ func registriesOf(o Options, taken map[string]settled) error {
 		if filepath.Base(f) == podmanFile {
 			continue
 		}
-		text, err := load(f)
+		text, err := readConfig(f)
 		if err != nil {
 			return err
 		}
-		doc, err := tomlIn(text)
+		doc, err := parseTOML(text)
 		if err != nil {
 			return fmt.Errorf("%s: %w", f, err)
 		}
 		tables, _ := doc["registry"].([]any)
 		for _, t := range tables {
 			for _, key := range []string{"prefix", "location"} {
-				if h, ok := at(t, key).(string); ok && h != "" {
-					taken[h] = settled{f, at(t, "blocked") == true, at(t, "insecure") == true}
+				if h, ok := lookup(t, key).(string); ok && h != "" {
+					taken[h] = registryEntry{f, lookup(t, "blocked") == true, lookup(t, "insecure") == true}
 				}
 			}
 		}
 		for _, list := range []string{"insecure", "block"} { // as files of version 1 have them
-			for _, h := range texts(at(doc, "registries", list, "registries")) {
-				taken[h] = settled{f, list == "block", list == "insecure"}
+			for _, h := range stringList(lookup(doc, "registries", list, "registries")) {
+				taken[h] = registryEntry{f, list == "block", list == "insecure"}
 			}
 		}
 	}

@@ -10,25 +10,25 @@ import (
 
 const policyFile = "policy.json"
 
-// onlyNode has podman, skopeo and buildah get the images of the registries that are asked
+// planStrict has podman, skopeo and buildah get the images of the registries that are asked
 // for from the node alone, by registries.conf, and refuse those of all others, by
 // policy.json: a rewrite for any registry there is not.
 //
 // A registry is not given the setting that lets the node speak plain HTTP, for that would
 // hold for pushes, which go to the registry itself. So the node is its own mirror, and asked
 // over TLS after that, which it does not speak: podman tells what both said.
-func (p *Plan) onlyNode(taken map[string]settled, o Options, old record) error {
+func (p *Plan) planStrictPodman(taken map[string]registryEntry, o Options, old record) error {
 	local, insecure := localName(o.Registry), insecureIf(o)
-	pol := policy{through: []string{local}}
+	pol := policyEditor{mirrored: []string{local}}
 	if local != o.Registry {
-		pol.through = append(pol.through, o.Registry)
+		pol.mirrored = append(pol.mirrored, o.Registry)
 	}
-	lines := fmt.Sprintf("%s[[registry]]\nlocation = %q\n%s", onlySource, local, insecure)
+	lines := fmt.Sprintf("%s[[registry]]\nlocation = %q\n%s", strictMarker, local, insecure)
 	if local != o.Registry {
 		lines += fmt.Sprintf("\n[[registry]]\nlocation = %q\n%s", o.Registry, insecure)
 	}
 	for _, h := range slices.Compact(slices.Sorted(slices.Values(o.Hosts))) {
-		by, ok := takenBy(taken, h)
+		by, ok := findRegistryEntry(taken, h)
 		_, byName := taken[h]
 		switch {
 		case ok && !(byName && !by.blocked && by.beforeOurs()):
@@ -38,7 +38,7 @@ func (p *Plan) onlyNode(taken map[string]settled, o Options, old record) error {
 			p.note("podman cannot ask the node for %s, because its name has a port, so podman now refuses it", h)
 			continue
 		}
-		pol.through = append(pol.through, h)
+		pol.mirrored = append(pol.mirrored, h)
 		lines += fmt.Sprintf("\n[[registry]]\nprefix = %q\nlocation = %q\n", h, local+"/"+h)
 		if by.insecure {
 			lines += "insecure = true\n"
@@ -48,17 +48,17 @@ func (p *Plan) onlyNode(taken map[string]settled, o Options, old record) error {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(taken)) {
-		if strings.Contains(name, "/") && pol.leads(name) {
-			pol.past = append(pol.past, name)
+		if strings.Contains(name, "/") && pol.isMirrored(name) {
+			pol.bypassed = append(pol.bypassed, name)
 			p.note("%s has settings for %s that would bypass the node, so podman now refuses it; use %s/%s/… instead", taken[name].file, name, local, name)
 		}
 	}
 	var err error
-	if pol.machine, err = machinePolicy(o); err != nil {
+	if pol.system, err = systemPolicy(o); err != nil {
 		return err
 	}
 	p.note("podman now refuses other registries: to pull through the node, use %s/HOST/…, or set up again with --host HOST", local)
-	if err := p.editDrops(lines, o, old); err != nil {
+	if err := p.editDropIns(lines, o, old); err != nil {
 		return err
 	}
 	for _, dir := range podmanDirs(o) {
@@ -69,11 +69,11 @@ func (p *Plan) onlyNode(taken map[string]settled, o Options, old record) error {
 	return nil
 }
 
-// machinePolicy is what counts for whoever has no policy.json: the first that there is, of which
+// systemPolicy is what counts for whoever has no policy.json: the first that there is, of which
 // Podman 6 knows one that distributions ship.
-func machinePolicy(o Options) ([]byte, error) {
-	for _, dir := range machineDirs(o) {
-		if text, err := load(filepath.Join(dir, policyFile)); text != nil || err != nil {
+func systemPolicy(o Options) ([]byte, error) {
+	for _, dir := range systemDirs(o) {
+		if text, err := readConfig(filepath.Join(dir, policyFile)); text != nil || err != nil {
 			return text, err
 		}
 	}
@@ -82,6 +82,6 @@ func machinePolicy(o Options) ([]byte, error) {
 
 // beforeOurs tells whether a file is read before the one that is written, whose settings for
 // the same registry then count. Podman 6 sorts the files of all folders by their names.
-func (s settled) beforeOurs() bool {
+func (s registryEntry) beforeOurs() bool {
 	return filepath.Base(s.file) == "registries.conf" || filepath.Base(s.file) < podmanFile
 }

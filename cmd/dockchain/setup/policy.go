@@ -8,32 +8,32 @@ import (
 	"strings"
 )
 
-// policy is the policy.json of podman, skopeo and buildah, in which nothing may come from a
+// policyEditor is the policy.json of podman, skopeo and buildah, in which nothing may come from a
 // registry but what is asked through the node:
 //
 //	"transports": {"docker": {"": [{"type": "reject"}], "quay.io": [{"type": "insecureAcceptAnything"}]}}
 //
 // What was asked of the images of these registries before is asked further on.
-type policy struct {
-	through []string // registries and repositories that lead to the node
-	past    []string // those that do not, inside of them
-	// machine is the policy that counts where there is none yet.
-	machine []byte
+type policyEditor struct {
+	mirrored []string // registries and repositories that lead to the node
+	bypassed []string // those that do not, inside of them
+	// system is the policy that counts where there is none yet.
+	system []byte
 }
 
 const (
-	rejects   = `[{"type": "reject"}]`
-	accepts   = `[{"type": "insecureAcceptAnything"}]`
-	noPolicy  = "{\n  \"default\": " + accepts + "\n}\n"
-	transport = "docker"
+	rejectRequirement = `[{"type": "reject"}]`
+	acceptRequirement = `[{"type": "insecureAcceptAnything"}]`
+	defaultPolicy     = "{\n  \"default\": " + acceptRequirement + "\n}\n"
+	transport         = "docker"
 )
 
 // scopes are those of the docker transport, with what holds for others.
-func (policy) scopes(text []byte) (scopes map[string]json.RawMessage, others json.RawMessage, err error) {
+func (policyEditor) scopes(text []byte) (scopes map[string]json.RawMessage, others json.RawMessage, err error) {
 	// Maps, for podman tells upper case from lower.
 	var doc map[string]json.RawMessage
 	if err := json.Unmarshal(bytes.TrimPrefix(text, byteOrderMark), &doc); err != nil {
-		return nil, nil, notJSON(text, err)
+		return nil, nil, explainJSONError(text, err)
 	}
 	var transports map[string]map[string]json.RawMessage
 	if all, ok := doc["transports"]; ok {
@@ -51,10 +51,10 @@ func (policy) scopes(text []byte) (scopes map[string]json.RawMessage, others jso
 	return scopes, others, nil
 }
 
-func (p policy) add(text []byte) ([]byte, error) {
+func (p policyEditor) add(text []byte) ([]byte, error) {
 	if len(bytes.TrimSpace(text)) == 0 {
-		if text = p.machine; len(bytes.TrimSpace(text)) == 0 {
-			text = []byte(noPolicy)
+		if text = p.system; len(bytes.TrimSpace(text)) == 0 {
+			text = []byte(defaultPolicy)
 		}
 	}
 	scopes, others, err := p.scopes(text)
@@ -66,41 +66,41 @@ func (p policy) add(text []byte) ([]byte, error) {
 		members = append(members, fmt.Sprintf("%q: %s", scope, requirements))
 	}
 	if all, ok := scopes[""]; !ok {
-		say("", rejects)
+		say("", rejectRequirement)
 	} else if !isReject(all) {
-		return nil, fmt.Errorf(`%w: transports.docker."" lets any registry pass: take it out, or make it %s`, ErrUnreadable, rejects)
+		return nil, fmt.Errorf(`%w: transports.docker."" lets any registry pass: take it out, or make it %s`, ErrUnreadable, rejectRequirement)
 	}
 	for scope, requirements := range scopes {
-		if scope != "" && !isReject(requirements) && !p.leads(scope) {
+		if scope != "" && !isReject(requirements) && !p.isMirrored(scope) {
 			return nil, fmt.Errorf("%w: transports.docker accepts %s, which podman cannot get from the node: remove it", ErrUnreadable, scope)
 		}
 	}
-	for _, scope := range p.through {
+	for _, scope := range p.mirrored {
 		if _, ok := scopes[scope]; !ok && !isReject(others) {
 			var line bytes.Buffer
 			if err := json.Compact(&line, others); err != nil {
-				return nil, notJSON(text, err)
+				return nil, explainJSONError(text, err)
 			}
 			say(scope, line.String())
 		}
 	}
-	for _, scope := range p.past {
+	for _, scope := range p.bypassed {
 		if _, ok := scopes[scope]; !ok {
-			say(scope, rejects)
+			say(scope, rejectRequirement)
 		}
 	}
 	for _, m := range slices.Backward(members) {
-		if text, err = within(text, m, "transports", transport); err != nil {
+		if text, err = insertNested(text, m, "transports", transport); err != nil {
 			return nil, err
 		}
 	}
 	return text, nil
 }
 
-// leads tells whether all that a scope means comes from the node.
-func (p policy) leads(scope string) bool {
+// isMirrored tells whether all that a scope means comes from the node.
+func (p policyEditor) isMirrored(scope string) bool {
 	below := func(of string) bool { return scope == of || strings.HasPrefix(scope, of+"/") }
-	return slices.ContainsFunc(p.through, below) && !slices.ContainsFunc(p.past, below)
+	return slices.ContainsFunc(p.mirrored, below) && !slices.ContainsFunc(p.bypassed, below)
 }
 
 func isReject(requirements json.RawMessage) bool {
@@ -108,9 +108,9 @@ func isReject(requirements json.RawMessage) bool {
 	return json.Unmarshal(requirements, &all) == nil && slices.ContainsFunc(all, func(r struct{ Type string }) bool { return r.Type == "reject" })
 }
 
-// within puts a member into an object inside of others, which are made where they are not.
-func within(text []byte, member string, path ...string) ([]byte, error) {
-	return inObject(text, func(text []byte, o list) ([]byte, error) {
+// insertNested puts a member into an object inside of others, which are made where they are not.
+func insertNested(text []byte, member string, path ...string) ([]byte, error) {
+	return editObject(text, func(text []byte, o jsonContainer) ([]byte, error) {
 		if len(path) == 0 {
 			return o.insertFirst(text, member), nil
 		}
@@ -121,20 +121,20 @@ func within(text []byte, member string, path ...string) ([]byte, error) {
 			}
 			return o.insertFirst(text, fmt.Sprintf("%q: {\n    %s\n  }", path[0], member)), nil
 		}
-		inner, err := within(text[m.value.from:m.value.to], member, path[1:]...)
+		inner, err := insertNested(text[m.value.from:m.value.to], member, path[1:]...)
 		return slices.Concat(text[:m.value.from], inner, text[m.value.to:]), err
 	})
 }
 
-func (p policy) added() []string { return slices.Concat([]string{""}, p.through, p.past) }
+func (p policyEditor) added() []string { return slices.Concat([]string{""}, p.mirrored, p.bypassed) }
 
-// cut takes out the scopes that add wrote, and what is empty then and was not there.
-func (p policy) cut(text, before []byte) ([]byte, error) {
+// remove takes out the scopes that add wrote, and what is empty then and was not there.
+func (p policyEditor) remove(text, before []byte) ([]byte, error) {
 	old, _, err := p.scopes(orEmpty(before))
 	if err != nil {
 		old = nil
 	}
-	return without(text, p.added(), func(scope string) bool { _, was := old[scope]; return was }, "transports", transport)
+	return removeNested(text, p.added(), func(scope string) bool { _, was := old[scope]; return was }, "transports", transport)
 }
 
 func orEmpty(text []byte) []byte {
@@ -144,13 +144,13 @@ func orEmpty(text []byte) []byte {
 	return text
 }
 
-// without takes members out of an object inside of others, and the objects that have none
+// removeNested takes members out of an object inside of others, and the objects that have none
 // then.
-func without(text []byte, members []string, keep func(string) bool, path ...string) ([]byte, error) {
-	return inObject(text, func(text []byte, o list) ([]byte, error) {
+func removeNested(text []byte, members []string, keep func(string) bool, path ...string) ([]byte, error) {
+	return editObject(text, func(text []byte, o jsonContainer) ([]byte, error) {
 		if len(path) == 0 {
 			for _, name := range members {
-				at := slices.IndexFunc(o.parts, func(x part) bool { return x.key == name })
+				at := slices.IndexFunc(o.elements, func(x jsonElement) bool { return x.key == name })
 				if at < 0 || keep(name) {
 					continue
 				}
@@ -162,12 +162,12 @@ func without(text []byte, members []string, keep func(string) bool, path ...stri
 			}
 			return text, nil
 		}
-		at := slices.IndexFunc(o.parts, func(x part) bool { return x.key == path[0] })
+		at := slices.IndexFunc(o.elements, func(x jsonElement) bool { return x.key == path[0] })
 		if at < 0 {
 			return text, nil
 		}
-		m := o.parts[at].value
-		inner, err := without(text[m.from:m.to], members, keep, path[1:]...)
+		m := o.elements[at].value
+		inner, err := removeNested(text[m.from:m.to], members, keep, path[1:]...)
 		if err != nil {
 			return nil, err
 		}

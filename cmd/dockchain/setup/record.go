@@ -21,15 +21,15 @@ var errReadOnly = syscall.EROFS
 // record is what a setup did: DIR/record.json, with the files as they were before
 // beside it (0-daemon.json).
 type record struct {
-	Version int        `json:"version"`
-	Files   []recorded `json:"files"`
+	Version int            `json:"version"`
+	Files   []recordedFile `json:"files"`
 	// Made are the directories that were not there, outermost first.
 	Made []string `json:"made,omitempty"`
 
 	dir string
 }
 
-type recorded struct {
+type recordedFile struct {
 	Path string `json:"path"`
 	// Before is the file in DIR with what it was like; empty: it did not exist.
 	Before string `json:"before,omitempty"`
@@ -46,7 +46,7 @@ func recordDir(root, client string) string {
 }
 
 func loadRecord(dir, root string) (record, error) {
-	b, err := load(filepath.Join(dir, "record.json"))
+	b, err := readConfig(filepath.Join(dir, "record.json"))
 	if err != nil {
 		return record{}, err
 	}
@@ -72,21 +72,21 @@ func decodeRecord(b []byte, root string) (record, error) {
 		return r, fmt.Errorf("the record has the unknown version %d", r.Version)
 	}
 	for i, f := range r.Files {
-		r.Files[i].Path = absolute(f.Path, root)
+		r.Files[i].Path = absolutePath(f.Path, root)
 		if r.Files[i].Path == "" || f.Before != "" && f.Before != filepath.Base(f.Before) {
 			return r, errors.New("the record has no path")
 		}
 	}
 	for i, dir := range r.Made {
-		r.Made[i] = absolute(dir, root)
+		r.Made[i] = absolutePath(dir, root)
 	}
 	r.Made = slices.DeleteFunc(r.Made, func(dir string) bool { return dir == "" })
 	return r, nil
 }
 
-// absolute is a path of a record. Earlier releases wrote those below a relative root as
+// absolutePath is a path of a record. Earlier releases wrote those below a relative root as
 // they were given; all of theirs are in the root's etc.
-func absolute(path, root string) string {
+func absolutePath(path, root string) string {
 	if filepath.IsAbs(path) {
 		return filepath.Clean(path)
 	}
@@ -96,49 +96,49 @@ func absolute(path, root string) string {
 	return ""
 }
 
-// kindOf is how a file of a record is undone. Records of earlier releases have
+// editorFor is how a file of a record is undone. Records of earlier releases have
 // "config_path" where the folder stands now, or nothing.
-func kindOf(w recorded) kind {
+func editorFor(w recordedFile) editor {
 	switch {
 	case filepath.Base(w.Path) == policyFile:
-		return policy{through: w.Added}
+		return policyEditor{mirrored: w.Added}
 	case len(w.Added) > 0 && strings.Contains(w.Added[0], "://"):
-		return mirrors{w.Added}
+		return mirrorsEditor{w.Added}
 	case len(w.Added) > 0 && w.Added[0] != configPathKey:
-		return configPath{value: w.Added[0]}
+		return configPathEditor{value: w.Added[0]}
 	case len(w.Added) > 0, filepath.Base(w.Path) == "config.toml":
-		return configPath{value: defaultCerts}
+		return configPathEditor{value: defaultCerts}
 	}
-	return block{}
+	return tomlBlock{}
 }
 
-func (r record) find(path string) (recorded, bool) {
+func (r record) find(path string) (recordedFile, bool) {
 	for _, f := range r.Files {
 		if f.Path == path {
 			return f, true
 		}
 	}
-	return recorded{}, false
+	return recordedFile{}, false
 }
 
 func (r record) has(path string) bool { _, ok := r.find(path); return ok }
 
 // original is a file that is there now, without what was written into it.
 func (r record) original(path string) ([]byte, error) {
-	current, err := load(path)
+	current, err := readConfig(path)
 	if err != nil {
 		return nil, err
 	}
-	text, err := r.without(path, current)
+	text, err := r.reverted(path, current)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return text, nil
 }
 
-// without is a text without what was written into it: as it was, if nobody has changed
+// reverted is a text without what was written into it: as it was, if nobody has changed
 // it since.
-func (r record) without(path string, current []byte) ([]byte, error) {
+func (r record) reverted(path string, current []byte) ([]byte, error) {
 	w, ok := r.find(path)
 	if !ok || current == nil {
 		return current, nil
@@ -146,14 +146,14 @@ func (r record) without(path string, current []byte) ([]byte, error) {
 	var before []byte
 	if w.Before != "" {
 		var err error
-		if before, err = load(filepath.Join(r.dir, w.Before)); err != nil {
+		if before, err = readConfig(filepath.Join(r.dir, w.Before)); err != nil {
 			return nil, err
 		}
 	}
 	if hash(current) == w.After && (before != nil || w.Before == "") {
 		return before, nil
 	}
-	left, err := kindOf(w).cut(current, before)
+	left, err := editorFor(w).remove(current, before)
 	if err != nil {
 		return nil, err
 	}
@@ -174,18 +174,18 @@ func hash(b []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// note keeps what a file is like without us. A copy is named by its content, so
+// addOriginal keeps what a file is like without us. A copy is named by its content, so
 // that an older record's stays what it is.
-func (r *record) note(f File) {
-	w := recorded{Path: f.Path, After: hash(f.after)}
+func (r *record) addOriginal(f File) {
+	w := recordedFile{Path: f.Path, After: hash(f.after)}
 	if f.before != nil {
 		w.Before = hash(f.before)[:12] + "-" + filepath.Base(f.Path)
 	}
-	if a, ok := f.kind.(interface{ added() []string }); ok {
+	if a, ok := f.editor.(interface{ added() []string }); ok {
 		w.Added = a.added()
 	}
 	r.Files = append(r.Files, w)
-	r.addMissing(filepath.Dir(f.Path))
+	r.addMissingDirs(filepath.Dir(f.Path))
 }
 
 // save writes the copies, then the record. A copy is for the same eyes as the file:
@@ -196,7 +196,7 @@ func (r record) save(files []File) error {
 	}
 	for _, f := range files {
 		if w, ok := r.find(f.Path); ok && w.Before != "" {
-			if err := replace(filepath.Join(r.dir, w.Before), f.before, f.Path); err != nil {
+			if err := writeAtomic(filepath.Join(r.dir, w.Before), f.before, f.Path); err != nil {
 				return err
 			}
 		}
@@ -206,15 +206,15 @@ func (r record) save(files []File) error {
 		return err
 	}
 	path := filepath.Join(r.dir, "record.json")
-	return replace(path, append(b, '\n'), path)
+	return writeAtomic(path, append(b, '\n'), path)
 }
 
-// beside is a record that undoes another one too: it is on the disk while files
+// merge is a record that undoes another one too: it is on the disk while files
 // are changed.
-func (r record) beside(old record) record {
+func (r record) merge(old record) record {
 	r.Files = slices.Clone(r.Files)
 	for _, w := range old.Files {
-		i := slices.IndexFunc(r.Files, func(f recorded) bool { return f.Path == w.Path })
+		i := slices.IndexFunc(r.Files, func(f recordedFile) bool { return f.Path == w.Path })
 		if i < 0 {
 			r.Files = append(r.Files, w)
 			continue
@@ -228,8 +228,8 @@ func (r record) beside(old record) record {
 	return r
 }
 
-// addMissing notes the directories of a path that are not there.
-func (r *record) addMissing(dir string) {
+// addMissingDirs notes the directories of a path that are not there.
+func (r *record) addMissingDirs(dir string) {
 	var absent []string
 	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		if _, err := os.Lstat(dir); err == nil {
@@ -243,9 +243,9 @@ func (r *record) addMissing(dir string) {
 	r.Made = append(r.Made, absent...)
 }
 
-// forget removes the record, the copies, and the directories that were made, as
+// remove removes the record, the copies, and the directories that were made, as
 // far as nobody else uses them.
-func (r record) forget() error {
+func (r record) remove() error {
 	entries, err := os.ReadDir(r.dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

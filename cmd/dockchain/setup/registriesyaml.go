@@ -24,8 +24,8 @@ import (
 type registriesYAML struct {
 	url   string
 	hosts []string
-	// left gets the registries whose settings do not let the node in.
-	left *[]string
+	// skipped gets the registries whose settings do not let the node in.
+	skipped *[]string
 }
 
 type mirrorYAML struct {
@@ -44,7 +44,7 @@ func (r registriesYAML) add(text []byte) ([]byte, error) {
 			return nil, err
 		}
 	}
-	y := textYAML{text: text, url: r.url}
+	y := yamlPatch{text: text, url: r.url}
 	mirrors := y.mirrors(&root)
 	all, set := doc.Mirrors["*"]
 	var entries strings.Builder
@@ -52,12 +52,12 @@ func (r registriesYAML) add(text []byte) ([]byte, error) {
 		m, ok := doc.Mirrors[h]
 		switch {
 		case slices.Contains(m.Endpoint, r.url):
-		case len(m.Rewrite) > 0, !ok && set && len(all.Rewrite) > 0, ok && !y.first(mirrors, h):
-			*r.left = append(*r.left, h)
+		case len(m.Rewrite) > 0, !ok && set && len(all.Rewrite) > 0, ok && !y.prependEndpoint(mirrors, h):
+			*r.skipped = append(*r.skipped, h)
 		case ok:
-			want = with(want, endpoints(r.url, m), "mirrors", h, "endpoint")
+			want = withValue(want, endpoints(r.url, m), "mirrors", h, "endpoint")
 		default: // what "*" says holds for registries without an entry alone
-			want = with(want, endpoints(r.url, all), "mirrors", h, "endpoint")
+			want = withValue(want, endpoints(r.url, all), "mirrors", h, "endpoint")
 			fmt.Fprintf(&entries, "%s%q:\n%[1]s  endpoint:\n", y.indent, h)
 			for _, e := range endpoints(r.url, all) {
 				fmt.Fprintf(&entries, "%s    - %q\n", y.indent, e)
@@ -70,7 +70,7 @@ func (r registriesYAML) add(text []byte) ([]byte, error) {
 		}
 		y.insert(y.at, entries.String())
 	}
-	after := y.done()
+	after := y.bytes()
 	is := map[string]any{}
 	if err := decodeYAML(after, &is); err != nil || !reflect.DeepEqual(is, want) {
 		return nil, fmt.Errorf("%w: cannot insert the endpoint %q: add it to mirrors by hand", ErrUnreadable, r.url)
@@ -86,13 +86,15 @@ func endpoints(url string, m mirrorYAML) []any {
 	return all
 }
 
-func (registriesYAML) cut(text, before []byte) ([]byte, error) { return block{}.cut(text, before) }
+func (registriesYAML) remove(text, before []byte) ([]byte, error) {
+	return tomlBlock{}.remove(text, before)
+}
 
 // onlyMirrors says nothing by itself.
 const onlyMirrors = "mirrors:"
 
 func decodeYAML(text []byte, into any) error {
-	if err := asUTF8(text); err != nil { // YAML may be, and is not changed as such
+	if err := checkUTF8(text); err != nil { // YAML may be, and is not changed as such
 		return err
 	}
 	if err := yaml.NewDecoder(bytes.NewReader(text)).Decode(into); err != nil && !errors.Is(err, io.EOF) {
@@ -101,19 +103,19 @@ func decodeYAML(text []byte, into any) error {
 	return nil
 }
 
-// breaksYAML are what ends a line for YAML, and so for the numbers of its lines.
-var breaksYAML = []string{"\r\n", "\n", "\r", "\u0085", "\u2028", "\u2029"}
+// yamlLineBreaks are what ends a line for YAML, and so for the numbers of its lines.
+var yamlLineBreaks = []string{"\r\n", "\n", "\r", "\u0085", "\u2028", "\u2029"}
 
-func linesYAML(text []byte) []string {
+func splitYAMLLines(text []byte) []string {
 	var out []string
 	rest := string(text)
 	for from := 0; from < len(rest); {
-		i := slices.IndexFunc(breaksYAML, func(b string) bool { return strings.HasPrefix(rest[from:], b) })
+		i := slices.IndexFunc(yamlLineBreaks, func(b string) bool { return strings.HasPrefix(rest[from:], b) })
 		if i < 0 {
 			from++
 			continue
 		}
-		from += len(breaksYAML[i])
+		from += len(yamlLineBreaks[i])
 		out, rest, from = append(out, rest[:from]), rest[from:], 0
 	}
 	if rest != "" {
@@ -122,8 +124,8 @@ func linesYAML(text []byte) []string {
 	return out
 }
 
-// textYAML collects lines to put into a YAML text.
-type textYAML struct {
+// yamlPatch collects lines to put into a YAML text.
+type yamlPatch struct {
 	text []byte
 	url  string
 	// at is the line before which a registry goes into mirrors, and open tells that it
@@ -135,8 +137,8 @@ type textYAML struct {
 }
 
 // mirrors finds the mapping, or where it goes.
-func (y *textYAML) mirrors(root *yaml.Node) *yaml.Node {
-	y.at, y.head, y.indent, y.open = len(linesYAML(y.text))+1, onlyMirrors+"\n", "  ", true
+func (y *yamlPatch) mirrors(root *yaml.Node) *yaml.Node {
+	y.at, y.head, y.indent, y.open = len(splitYAMLLines(y.text))+1, onlyMirrors+"\n", "  ", true
 	if len(root.Content) == 0 {
 		return nil
 	}
@@ -168,15 +170,15 @@ func entryOf(mapping *yaml.Node, name string) (key, value *yaml.Node) {
 	return nil, nil
 }
 
-// first puts the node before the other endpoints of a registry, where they are a list
+// prependEndpoint puts the node before the other endpoints of a registry, where they are a list
 // with a line for each.
-func (y *textYAML) first(mirrors *yaml.Node, host string) bool {
+func (y *yamlPatch) prependEndpoint(mirrors *yaml.Node, host string) bool {
 	_, entry := entryOf(mirrors, host)
 	_, list := entryOf(entry, "endpoint")
 	if list == nil || list.Kind != yaml.SequenceNode || list.Style&yaml.FlowStyle != 0 {
 		return false
 	}
-	line := linesYAML(y.text)[list.Content[0].Line-1]
+	line := splitYAMLLines(y.text)[list.Content[0].Line-1]
 	dash := strings.Index(line, "-")
 	if dash < 0 || strings.TrimSpace(line[:dash]) != "" {
 		return false
@@ -185,7 +187,7 @@ func (y *textYAML) first(mirrors *yaml.Node, host string) bool {
 	return true
 }
 
-func (y *textYAML) insert(line int, text string) {
+func (y *yamlPatch) insert(line int, text string) {
 	if y.lines == nil {
 		y.lines = map[int]string{}
 	}
@@ -193,16 +195,16 @@ func (y *textYAML) insert(line int, text string) {
 }
 
 // newLine is what a text needs at its end before another line.
-func (y *textYAML) newLine(at int) string {
+func (y *yamlPatch) newLine(at int) string {
 	if at == 0 || y.text[at-1] == '\n' {
 		return ""
 	}
 	return "\n"
 }
 
-func (y *textYAML) done() []byte {
+func (y *yamlPatch) bytes() []byte {
 	after := y.text
-	lines := linesYAML(y.text)
+	lines := splitYAMLLines(y.text)
 	for n := len(lines) + 1; n > 0; n-- {
 		if text, ok := y.lines[n]; ok {
 			at := len(strings.Join(lines[:n-1], ""))

@@ -10,32 +10,32 @@ import (
 	"github.com/dockchains/dockchain/internal/grammar"
 )
 
-// configPath is containerd's config_path as a kind of change: the table where it
+// configPathEditor is containerd's config_path as a kind of change: the table where it
 // belongs, and the folders that it shall name.
 //
 // The setting gets a block of its own where it fits, with the line before it set aside.
 // Inside a line of others the end of that line says what was done to it.
-type configPath struct {
+type configPathEditor struct {
 	table []string
 	value string
 }
 
 const (
-	configPathKey = "config_path"
-	wasOther      = ` # dockchain setup: was `
-	wasEmpty      = wasOther + `""`
-	wasWithout    = " # dockchain setup: added "
-	// newConfig is what config.toml begins with where there was none: containerd of
+	configPathKey  = "config_path"
+	markerReplaced = ` # dockchain setup: was `
+	markerWasEmpty = markerReplaced + `""`
+	markerAdded    = " # dockchain setup: added "
+	// configHeader is what config.toml begins with where there was none: containerd of
 	// all versions takes it.
-	newConfig = "version = 2\n"
+	configHeader = "version = 2\n"
 )
 
-func (c configPath) added() []string { return []string{c.value} }
+func (c configPathEditor) added() []string { return []string{c.value} }
 
-func (c configPath) line() string { return fmt.Sprintf("%s = %q", configPathKey, c.value) }
+func (c configPathEditor) line() string { return fmt.Sprintf("%s = %q", configPathKey, c.value) }
 
-func (c configPath) add(text []byte) ([]byte, error) {
-	doc, err := tomlIn(text)
+func (c configPathEditor) add(text []byte) ([]byte, error) {
+	doc, err := parseTOML(text)
 	if err != nil {
 		return nil, err
 	}
@@ -44,35 +44,35 @@ func (c configPath) add(text []byte) ([]byte, error) {
 		if len(text) > 0 && text[len(text)-1] != '\n' {
 			text = append(slices.Clone(text), '\n')
 		}
-		text = append(slices.Clip(text), newConfig...)
+		text = append(slices.Clip(text), configHeader...)
 		doc["version"] = int64(2)
 	}
-	o, err := outlineOf(text)
+	o, err := parseOutline(text)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnreadable, err)
 	}
-	after := c.place(o)
-	is, err := tomlIn(after)
-	if err != nil || !reflect.DeepEqual(is, with(doc, c.value, append(slices.Clone(c.table), configPathKey)...)) {
-		return nil, fmt.Errorf("%w: cannot insert %s: write it below %s by hand", ErrUnreadable, c.line(), strings.TrimSpace(headingOf(c.table)))
+	after := c.insert(o)
+	is, err := parseTOML(after)
+	if err != nil || !reflect.DeepEqual(is, withValue(doc, c.value, append(slices.Clone(c.table), configPathKey)...)) {
+		return nil, fmt.Errorf("%w: cannot insert %s: write it below %s by hand", ErrUnreadable, c.line(), strings.TrimSpace(formatHeading(c.table)))
 	}
 	return after, nil
 }
 
-// place writes the setting where the file has its table.
-func (c configPath) place(o outline) []byte {
+// insert writes the setting where the file has its table.
+func (c configPathEditor) insert(o tomlOutline) []byte {
 	if v, ok := o.valueOf(append(slices.Clone(c.table), configPathKey)); ok {
 		from := o.lineStart(v.keys[0].from)
 		before, after := bytes.TrimSpace(o.text[from:v.keys[0].from]), bytes.TrimSpace(o.text[v.to:o.lineEnd(v.to)])
 		alone := len(before) == 0 && (len(after) == 0 || after[0] == '#')
 		switch {
 		case v.empty:
-			return o.within(v.span, fmt.Sprintf("%q", c.value), wasEmpty)
+			return o.replaceInLine(v.span, fmt.Sprintf("%q", c.value), markerWasEmpty)
 		case alone && len(v.keys) == 1:
-			text := slices.Concat(o.text[:from], []byte(setAside), o.text[from:])
+			text := slices.Concat(o.text[:from], []byte(disabledPrefix), o.text[from:])
 			return insertBlock(text, from, c.line()+"\n")
 		}
-		return o.within(v.span, fmt.Sprintf("%q", c.value), wasOther+string(o.text[v.from:v.to]))
+		return o.replaceInLine(v.span, fmt.Sprintf("%q", c.value), markerReplaced+string(o.text[v.from:v.to]))
 	}
 	if h, ok := o.heading(c.table); ok {
 		return insertBlock(o.text, o.lineEnd(h.keys[0].to), c.line()+"\n")
@@ -82,49 +82,49 @@ func (c configPath) place(o outline) []byte {
 		if !ok || !v.inline {
 			continue
 		}
-		setting := keyOf(append(slices.Clone(c.table[n:]), configPathKey)) + c.line()[len(configPathKey):]
+		setting := formatKey(append(slices.Clone(c.table[n:]), configPathKey)) + c.line()[len(configPathKey):]
 		if comma := ", "; !v.empty {
-			return o.within(span{v.to, v.to}, setting+comma, wasWithout+setting)
+			return o.replaceInLine(span{v.to, v.to}, setting+comma, markerAdded+setting)
 		}
-		return o.within(span{v.to, v.to}, setting, wasWithout+setting)
+		return o.replaceInLine(span{v.to, v.to}, setting, markerAdded+setting)
 	}
 	if v, table, ok := o.dotted(c.table); ok {
 		return insertBlock(o.text, o.lineStart(v.keys[0].from), string(o.text[table.from:table.to])+"."+c.line()+"\n")
 	}
-	return insertBlock(o.text, len(o.text), headingOf(c.table)+c.line()+"\n")
+	return insertBlock(o.text, len(o.text), formatHeading(c.table)+c.line()+"\n")
 }
 
-// within replaces a part of a line, and says so at its end.
-func (o outline) within(s span, with, remark string) []byte {
+// replaceInLine replaces a part of a line, and says so at its end.
+func (o tomlOutline) replaceInLine(s span, with, remark string) []byte {
 	end := len(bytes.TrimRight(o.text[:o.lineEnd(s.to)], "\r\n"))
 	return slices.Concat(o.text[:s.from], []byte(with), o.text[s.to:end], []byte(remark), o.text[end:])
 }
 
-// changed finds the setting in a line that had another one, and that one.
-var changed = grammar.Lazy(`^(.*config_path["']?\s*=\s*)("[^"]*"|'[^']*')(.*)` + wasOther + `("[^"]*"|'[^']*')$`)
+// replacedRegexp finds the setting in a line that had another one, and that one.
+var replacedRegexp = grammar.New(`^(.*config_path["']?\s*=\s*)("[^"]*"|'[^']*')(.*)` + markerReplaced + `("[^"]*"|'[^']*')$`)
 
-func (c configPath) cut(text, before []byte) ([]byte, error) {
-	left, err := block{}.cut(text, before)
+func (c configPathEditor) remove(text, before []byte) ([]byte, error) {
+	left, err := tomlBlock{}.remove(text, before)
 	if err != nil {
 		return nil, err
 	}
-	if !bytes.Contains(text, []byte(setAside)) && !sameSettings(left, text) {
+	if !bytes.Contains(text, []byte(disabledPrefix)) && !sameSettings(left, text) {
 		left = withoutLine(text, c.line())
 	}
 	if !bytes.Contains(text, []byte("# dockchain setup: ")) {
-		left = c.cutBare(text, before)
+		left = c.removeUnmarked(text, before)
 	}
 	lines := splitLines(left)
 	for i, l := range lines {
 		body := strings.TrimRight(l, "\r\n")
 		end := l[len(body):]
-		if m := changed().FindStringSubmatch(body); m != nil {
+		if m := replacedRegexp().FindStringSubmatch(body); m != nil {
 			if strings.Trim(m[2], `"'`) == c.value {
 				m[2] = m[4]
 			}
 			lines[i] = m[1] + m[2] + m[3] + end
 		}
-		if rest, setting, ok := cutLast(body, wasWithout); ok {
+		if rest, setting, ok := cutLast(body, markerAdded); ok {
 			lines[i] = strings.Replace(strings.Replace(rest, setting+", ", "", 1), setting, "", 1) + end
 		}
 	}
@@ -134,29 +134,29 @@ func (c configPath) cut(text, before []byte) ([]byte, error) {
 // withoutVersion takes our first line out of a file that said nothing and says nothing
 // else now.
 func withoutVersion(text string, before []byte) []byte {
-	was, err := tomlIn(before)
-	is, err2 := tomlIn([]byte(text))
+	was, err := parseTOML(before)
+	is, err2 := parseTOML([]byte(text))
 	if err != nil || err2 != nil || len(was) > 0 || len(is) > 1 {
 		return []byte(text)
 	}
-	return []byte(strings.Replace(text, newConfig, "", 1))
+	return []byte(strings.Replace(text, configHeader, "", 1))
 }
 
-// cutBare takes the setting out of a file that was written anew by a program that keeps
+// removeUnmarked takes the setting out of a file that was written anew by a program that keeps
 // no comments, as nvidia-ctk does.
-func (c configPath) cutBare(text, before []byte) []byte {
-	o, err := outlineOf(text)
+func (c configPathEditor) removeUnmarked(text, before []byte) []byte {
+	o, err := parseOutline(text)
 	if err != nil {
 		return text
 	}
-	ours, ok := find(o.values, func(p place) bool {
+	ours, ok := findEntry(o.values, func(p tomlEntry) bool {
 		return p.path[len(p.path)-1] == configPathKey && slices.Contains(p.path, "registry") && string(bytes.Trim(text[p.from:p.to], `"'`)) == c.value
 	})
 	if !ok {
 		return text
 	}
 	was := []byte(`""`)
-	if o, err := outlineOf(before); err == nil {
+	if o, err := parseOutline(before); err == nil {
 		if v, ok := o.valueOf(ours.path); ok {
 			was = before[v.from:v.to]
 		} else if bytes.Contains(before, []byte(c.value)) {
@@ -169,9 +169,9 @@ func (c configPath) cutBare(text, before []byte) []byte {
 // sameSettings tells whether a text says nothing that the other one does not. Lines that
 // somebody wrote below a heading of ours would go to another table with it.
 func sameSettings(left, text []byte) bool {
-	is, err := tomlIn(left)
-	was, err2 := tomlIn(text)
-	return err2 != nil || err == nil && contained(is, was)
+	is, err := parseTOML(left)
+	was, err2 := parseTOML(text)
+	return err2 != nil || err == nil && isSubset(is, was)
 }
 
 // withoutLine takes our comments and a setting out, and leaves the heading.
@@ -191,8 +191,8 @@ func cutLast(s, sep string) (before, after string, ok bool) {
 	return s[:i], s[i+len(sep):], true
 }
 
-// with is a document with a value more. Nothing of the one before is changed.
-func with(doc map[string]any, value any, path ...string) map[string]any {
+// withValue is a document with a value more. Nothing of the one before is changed.
+func withValue(doc map[string]any, value any, path ...string) map[string]any {
 	out := make(map[string]any, len(doc)+1)
 	for k, v := range doc {
 		out[k] = v
@@ -202,18 +202,18 @@ func with(doc map[string]any, value any, path ...string) map[string]any {
 		return out
 	}
 	below, _ := doc[path[0]].(map[string]any)
-	out[path[0]] = with(below, value, path[1:]...)
+	out[path[0]] = withValue(below, value, path[1:]...)
 	return out
 }
 
-func headingOf(table []string) string { return "[" + keyOf(table) + "]\n" }
+func formatHeading(table []string) string { return "[" + formatKey(table) + "]\n" }
 
-var bare = grammar.Lazy(`^[A-Za-z0-9_-]+$`)
+var bareKeyRegexp = grammar.New(`^[A-Za-z0-9_-]+$`)
 
-func keyOf(path []string) string {
+func formatKey(path []string) string {
 	quoted := slices.Clone(path)
 	for i, k := range path {
-		if !bare().MatchString(k) {
+		if !bareKeyRegexp().MatchString(k) {
 			quoted[i] = fmt.Sprintf("%q", k)
 		}
 	}

@@ -57,8 +57,8 @@ var (
 	ErrBadAddress = errors.New("not the address of a registry")
 )
 
-// maxFile bounds a configuration file, in bytes.
-const maxFile = 1 << 20
+// maxFileSize bounds a configuration file, in bytes.
+const maxFileSize = 1 << 20
 
 // Options say what to write.
 type Options struct {
@@ -82,7 +82,7 @@ type Options struct {
 	// keeps images.
 	Look func(name string) (string, error)
 
-	watch  watching
+	watch  watchState
 	engine string // the address of Docker's Engine; "": not known
 }
 
@@ -96,13 +96,13 @@ func Clients() []string { return []string{"docker", "containerd", "podman", "bui
 
 // Plan is what is to be done to the files of one client.
 type Plan struct {
-	Client string   `json:"client"`
-	Files  []File   `json:"files"`
-	Notes  []string `json:"notes,omitempty"` // what is not done, and what else is needed
-	Next   string   `json:"next"`            // what makes the client heed it
-	dir    string   // of the record
-	old    record   // of the setup before
-	look   func(string) (string, error)
+	Client   string   `json:"client"`
+	Files    []File   `json:"files"`
+	Notes    []string `json:"notes,omitempty"` // what is not done, and what else is needed
+	Next     string   `json:"next"`            // what makes the client heed it
+	dir      string   // of the record
+	old      record   // of the setup before
+	lookPath func(string) (string, error)
 }
 
 // What happens to a file.
@@ -119,19 +119,19 @@ type File struct {
 	Action  string `json:"action"`
 	Content string `json:"content"` // as it will be; empty if removed
 
-	kind    kind
+	editor  editor
 	current []byte // nil: there is none
 	before  []byte // without us; nil: there is none
 	after   []byte // nil: there shall be none
 }
 
-// kind knows how one sort of file is changed.
-type kind interface {
+// editor knows how one sort of file is changed.
+type editor interface {
 	// add gives the text with the node in it; text is nil where there is no file.
 	add(text []byte) ([]byte, error)
-	// cut gives the text without what add put there. before is what it was like
+	// remove gives the text without what add put there. before is what it was like
 	// when add did.
-	cut(text, before []byte) ([]byte, error)
+	remove(text, before []byte) ([]byte, error)
 }
 
 // For plans the set-up of a client, with what an earlier one wrote taken out.
@@ -146,7 +146,7 @@ func For(client string, o Options) (Plan, error) {
 			return Plan{}, err
 		}
 	}
-	p, old, err := begin(client, &o)
+	p, old, err := newPlan(client, &o)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return Plan{}, err
 	}
@@ -169,7 +169,7 @@ func For(client string, o Options) (Plan, error) {
 		return Plan{}, fmt.Errorf("setting up %q: choose one of %v", client, Clients())
 	}
 	if err == nil {
-		err = p.addForgotten(old)
+		err = p.revertStale(old)
 	}
 	if err != nil {
 		return Plan{}, fmt.Errorf("setting up %s: %w", client, err)
@@ -177,8 +177,8 @@ func For(client string, o Options) (Plan, error) {
 	return p, nil
 }
 
-// begin is an empty plan, and the record of an earlier setup.
-func begin(client string, o *Options) (Plan, record, error) {
+// newPlan is an empty plan, and the record of an earlier setup.
+func newPlan(client string, o *Options) (Plan, record, error) {
 	if o.Root == "" {
 		o.Root = "/"
 	}
@@ -186,7 +186,7 @@ func begin(client string, o *Options) (Plan, record, error) {
 	if o.Root, err = filepath.Abs(o.Root); err != nil {
 		return Plan{}, record{}, err
 	}
-	p := Plan{Client: client, Next: next[client], dir: recordDir(o.Root, client), look: o.Look}
+	p := Plan{Client: client, Next: nextSteps[client], dir: recordDir(o.Root, client), lookPath: o.Look}
 	if o.User != nil {
 		p.dir = filepath.Join(o.User.Config, "dockchain", "setup", client)
 	}
@@ -195,13 +195,13 @@ func begin(client string, o *Options) (Plan, record, error) {
 }
 
 // edit plans the change of one file.
-func (p *Plan) edit(path string, k kind, old record) error {
-	f := File{Path: path, kind: k}
+func (p *Plan) edit(path string, k editor, old record) error {
+	f := File{Path: path, editor: k}
 	var err error
-	if f.current, err = load(path); err != nil {
+	if f.current, err = readConfig(path); err != nil {
 		return err
 	}
-	if f.before, err = old.without(path, f.current); err != nil {
+	if f.before, err = old.reverted(path, f.current); err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	if f.after, err = k.add(f.before); err != nil {
@@ -235,27 +235,27 @@ func (p *Plan) add(f File) {
 	p.Files = append(p.Files, f)
 }
 
-// addForgotten takes out what an earlier setup wrote into files that this one does
+// revertStale takes out what an earlier setup wrote into files that this one does
 // not write.
-func (p *Plan) addForgotten(old record) error {
+func (p *Plan) revertStale(old record) error {
 	for _, w := range old.Files {
 		if slices.ContainsFunc(p.Files, func(f File) bool { return f.Path == w.Path }) {
 			continue
 		}
-		if err := p.takeOut(w, old); err != nil {
+		if err := p.revert(w, old); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (p *Plan) takeOut(w recorded, old record) error {
-	f := File{Path: w.Path, kind: kindOf(w)}
+func (p *Plan) revert(w recordedFile, old record) error {
+	f := File{Path: w.Path, editor: editorFor(w)}
 	var err error
-	if f.current, err = load(w.Path); err != nil {
+	if f.current, err = readConfig(w.Path); err != nil {
 		return err
 	}
-	if f.before, err = old.without(w.Path, f.current); err != nil {
+	if f.before, err = old.reverted(w.Path, f.current); err != nil {
 		return fmt.Errorf("%s: %w", w.Path, err)
 	}
 	f.after = f.before
@@ -268,24 +268,24 @@ func Undo(client, root string) (Plan, error) { return UndoAt(client, Options{Roo
 
 // UndoAt is Undo with the user and the programs of the options.
 func UndoAt(client string, o Options) (Plan, error) {
-	p, old, err := begin(client, &o)
+	p, old, err := newPlan(client, &o)
 	if errors.Is(err, fs.ErrNotExist) {
-		if old, err = traces(client, p.dir, o); len(old.Files) == 0 && err == nil {
+		if old, err = recoverRecord(client, p.dir, o); len(old.Files) == 0 && err == nil {
 			err = ErrNothing
 		}
 	}
 	if p.old = old; err == nil {
-		err = p.addForgotten(old)
+		err = p.revertStale(old)
 	}
 	if err != nil {
 		return p, fmt.Errorf("undoing the setup of %s: %w", client, err)
 	}
-	p.Next = nextAfter(p, o)
+	p.Next = nextStepAfterUndo(p, o)
 	return p, nil
 }
 
-// next is what makes a client read its configuration.
-var next = map[string]string{
+// nextSteps is what makes a client read its configuration.
+var nextSteps = map[string]string{
 	"docker":     "systemctl reload docker (or send SIGHUP to dockerd)",
 	"containerd": "hosts.toml is read at each pull; where config.toml changed: systemctl restart containerd",
 	"podman":     "nothing: it is read at each pull",
@@ -298,11 +298,11 @@ const (
 	nextHosts    = "nothing: Docker reads hosts.toml at each pull"
 )
 
-// nextAfter is what makes a client forget the node, by the files that had it.
-func nextAfter(p Plan, o Options) string {
+// nextStepAfterUndo is what makes a client forget the node, by the files that had it.
+func nextStepAfterUndo(p Plan, o Options) string {
 	var all []string
 	for _, f := range p.Files {
-		then := next[p.Client]
+		then := nextSteps[p.Client]
 		switch rel, _ := filepath.Rel(o.Root, f.Path); {
 		case p.Client == "docker" && filepath.Base(f.Path) == hostsTOML:
 			then = nextHosts
@@ -313,7 +313,7 @@ func nextAfter(p Plan, o Options) string {
 		case p.Client == "containerd":
 			for _, d := range distributions {
 				if rel == d.file || d.certs != "" && strings.HasPrefix(rel, filepath.Dir(d.certs)) {
-					then = d.next
+					then = d.nextStep
 				}
 			}
 		}
@@ -327,22 +327,22 @@ func nextAfter(p Plan, o Options) string {
 	return strings.Join(all, "; ")
 }
 
-// load reads a configuration file; nil is one that is not there.
-func load(path string) ([]byte, error) {
+// readConfig reads a configuration file; nil is one that is not there.
+func readConfig(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, allowed(err)
+		return nil, wrapPermission(err)
 	}
 	defer f.Close()
-	b, err := io.ReadAll(io.LimitReader(f, maxFile+1))
+	b, err := io.ReadAll(io.LimitReader(f, maxFileSize+1))
 	if err != nil {
-		return nil, allowed(err)
+		return nil, wrapPermission(err)
 	}
-	if len(b) > maxFile {
-		return nil, fmt.Errorf("%s: %w: it is larger than %d bytes", path, ErrUnreadable, maxFile)
+	if len(b) > maxFileSize {
+		return nil, fmt.Errorf("%s: %w: it is larger than %d bytes", path, ErrUnreadable, maxFileSize)
 	}
 	if b == nil {
 		b = []byte{}
@@ -350,7 +350,7 @@ func load(path string) ([]byte, error) {
 	return b, nil
 }
 
-func allowed(err error) error {
+func wrapPermission(err error) error {
 	if errors.Is(err, fs.ErrPermission) || errors.Is(err, errReadOnly) {
 		return fmt.Errorf("%w: %w", ErrNotAllowed, err)
 	}

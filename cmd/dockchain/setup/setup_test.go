@@ -203,7 +203,7 @@ func TestUnreadableFilesAreLeftAlone(t *testing.T) {
 		{"docker", "etc/docker/daemon.json", `{"a": 1, "a": 2}`},
 		{"docker", "etc/docker/daemon.json", `{"registry-mirrors": "https://a.example"}`},
 		{"docker", "etc/docker/daemon.json", `{"registry-mirrors": [1]}`},
-		{"docker", "etc/docker/daemon.json", strings.Repeat(" ", maxFile) + "{}"},
+		{"docker", "etc/docker/daemon.json", strings.Repeat(" ", maxFileSize) + "{}"},
 		{"containerd", "etc/containerd/config.toml", "version = 2\n[[["},
 		{"containerd", "etc/containerd/config.toml", "[plugins.\"io.containerd.grpc.v1.cri\"]\n"},
 		{"containerd", "etc/containerd/certs.d/quay.io/hosts.toml", "host = 1 2"},
@@ -294,12 +294,12 @@ func TestWhatIsWritten(t *testing.T) {
 	if daemon.MTU != 1400 || !slices.Equal(daemon.Mirrors, []string{"http://127.0.0.1:5005", "https://m.example"}) {
 		t.Errorf("daemon.json says %+v", daemon)
 	}
-	hosts, err := tomlIn([]byte(read(t, filepath.Join(root, "etc/containerd/certs.d/quay.io/hosts.toml"))))
-	if err != nil || !slices.Equal(texts(at(hosts, "host", "http://127.0.0.1:5000", "capabilities")), []string{"pull", "resolve"}) {
+	hosts, err := parseTOML([]byte(read(t, filepath.Join(root, "etc/containerd/certs.d/quay.io/hosts.toml"))))
+	if err != nil || !slices.Equal(stringList(lookup(hosts, "host", "http://127.0.0.1:5000", "capabilities")), []string{"pull", "resolve"}) {
 		t.Errorf("hosts.toml says %v, %v", hosts, err)
 	}
-	cri, err := tomlIn([]byte(read(t, filepath.Join(root, "etc/containerd/config.toml"))))
-	if err != nil || at(cri, "plugins", "io.containerd.grpc.v1.cri", "registry", "config_path") != defaultCerts {
+	cri, err := parseTOML([]byte(read(t, filepath.Join(root, "etc/containerd/config.toml"))))
+	if err != nil || lookup(cri, "plugins", "io.containerd.grpc.v1.cri", "registry", "config_path") != defaultCerts {
 		t.Errorf("config.toml says %v, %v", cri, err)
 	}
 	podman := read(t, filepath.Join(root, "etc/containers/registries.conf.d/50-dockchain.conf"))

@@ -19,35 +19,35 @@ type Standing struct {
 	Hosts []string
 }
 
-// asked finds the node in what was written.
-var asked = grammar.Lazy(`# dockchain setup: begin\n(?s:.*?)"(?:https?://)?([^"/\s]+:[0-9]+)`)
+// nodeAddressRegexp finds the node in what was written.
+var nodeAddressRegexp = grammar.New(`# dockchain setup: begin\n(?s:.*?)"(?:https?://)?([^"/\s]+:[0-9]+)`)
 
 // Stands lists the set-ups that records tell of, with the options' root and user.
 func Stands(o Options) []Standing {
 	var all []Standing
 	for _, client := range Clients() {
-		_, old, err := begin(client, &o)
+		_, old, err := newPlan(client, &o)
 		if err != nil {
 			continue
 		}
 		s := Standing{Client: client, User: o.User != nil}
 		for _, w := range old.Files {
-			text, err := load(w.Path)
+			text, err := readConfig(w.Path)
 			if err != nil {
 				continue
 			}
 			if client == "podman" && s.Hosts == nil {
-				s.Hosts = throughNode(text)
+				s.Hosts = mirroredRegistries(text)
 			}
 			if client == "docker" && filepath.Base(w.Path) == hostsTOML {
 				s.Hosts = append(s.Hosts, filepath.Base(filepath.Dir(w.Path)))
 			}
-			s.Strict = s.Strict || bytes.Contains(text, []byte(onlySource))
-			if m := asked().FindSubmatch(text); s.Node != "" {
+			s.Strict = s.Strict || bytes.Contains(text, []byte(strictMarker))
+			if m := nodeAddressRegexp().FindSubmatch(text); s.Node != "" {
 				continue
 			} else if m != nil {
 				s.Node = string(m[1])
-			} else if m, ok := kindOf(w).(mirrors); ok && hasMember(text, mirrorsKey) {
+			} else if m, ok := editorFor(w).(mirrorsEditor); ok && hasMember(text, mirrorsKey) {
 				s.Node = hostOf(m.urls[0])
 			}
 			s.Plain = s.Node != "" && !IsLocal(s.Node) && (bytes.Contains(text, []byte("http://"+s.Node)) || client == "podman" && bytes.Contains(text, []byte("insecure = true")))
@@ -59,19 +59,19 @@ func Stands(o Options) []Standing {
 	return all
 }
 
-// throughNode are the registries that a registries.conf has mirrors for.
-func throughNode(text []byte) (hosts []string) {
-	doc, err := tomlIn(text)
+// mirroredRegistries are the registries that a registries.conf has mirrors for.
+func mirroredRegistries(text []byte) (hosts []string) {
+	doc, err := parseTOML(text)
 	if err != nil {
 		return nil
 	}
 	tables, _ := doc["registry"].([]any)
 	for _, t := range tables {
-		name, ok := at(t, "prefix").(string)
+		name, ok := lookup(t, "prefix").(string)
 		if !ok {
-			name, _ = at(t, "location").(string)
+			name, _ = lookup(t, "location").(string)
 		}
-		if at(t, "mirror") != nil {
+		if lookup(t, "mirror") != nil {
 			hosts = append(hosts, name)
 		}
 	}
@@ -85,11 +85,11 @@ func (r record) refusesOthers() bool {
 		if filepath.Base(w.Path) != policyFile {
 			continue
 		}
-		text, err := load(w.Path)
+		text, err := readConfig(w.Path)
 		if err != nil {
 			return false
 		}
-		scopes, _, err := policy{}.scopes(orEmpty(text))
+		scopes, _, err := policyEditor{}.scopes(orEmpty(text))
 		return err == nil && isReject(scopes[""])
 	}
 	return true

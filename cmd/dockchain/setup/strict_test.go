@@ -99,19 +99,19 @@ func TestStrictLeavesNoFolder(t *testing.T) {
 	apply(t, "containerd", o)
 	apply(t, "containerd", strictly(root))
 	certs := filepath.Join(root, "etc/containerd/certs.d")
-	for _, name := range []string{anyHost, "registry.lan", "ghcr.io", "quay.io", "localhost:5000"} {
-		doc, err := tomlIn([]byte(read(t, filepath.Join(certs, name, "hosts.toml"))))
+	for _, name := range []string{defaultHostDir, "registry.lan", "ghcr.io", "quay.io", "localhost:5000"} {
+		doc, err := parseTOML([]byte(read(t, filepath.Join(certs, name, "hosts.toml"))))
 		if err != nil || doc["server"] != "http://127.0.0.1:5000" {
 			t.Errorf("%s says %v, %v", name, doc, err)
 		}
 		for url, settings := range doc["host"].(map[string]any) {
-			if can := texts(at(settings, "capabilities")); url != doc["server"] && (len(can) != 1 || can[0] != "push") {
+			if can := stringList(lookup(settings, "capabilities")); url != doc["server"] && (len(can) != 1 || can[0] != "push") {
 				t.Errorf("%s: %s can %q", name, url, can)
 			}
 		}
 	}
-	lan, _ := tomlIn([]byte(read(t, filepath.Join(certs, "registry.lan/hosts.toml"))))
-	if ca := texts(at(lan, "host", "https://registry.lan", "ca")); len(ca) != 1 || ca[0] != "ca.crt" {
+	lan, _ := parseTOML([]byte(read(t, filepath.Join(certs, "registry.lan/hosts.toml"))))
+	if ca := stringList(lookup(lan, "host", "https://registry.lan", "ca")); len(ca) != 1 || ca[0] != "ca.crt" {
 		t.Errorf("pushes go by %v", lan)
 	}
 }
@@ -162,11 +162,11 @@ func TestStrictKeepsShippedPolicy(t *testing.T) {
 	root := lay(t, map[string]string{"usr/share/containers/policy.json": `{"default":[{"type":"insecureAcceptAnything"}],"transports":{"docker":{"quay.io":[{"type":"signedBy","keyType":"GPGKeys","keyPath":"/k"}],"docker.io":[{"type":"reject"}]}}}`})
 	before := tree(t, root)
 	apply(t, "podman", strictly(root))
-	text, err := load(filepath.Join(root, "etc/containers/policy.json"))
+	text, err := readConfig(filepath.Join(root, "etc/containers/policy.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	scopes, _, err := policy{}.scopes(text)
+	scopes, _, err := policyEditor{}.scopes(text)
 	if err != nil || !strings.Contains(string(scopes["quay.io"]), "signedBy") || !isReject(scopes["docker.io"]) || !isReject(scopes[""]) {
 		t.Errorf("%s, %v", text, err)
 	}

@@ -5,21 +5,21 @@ import (
 	"path/filepath"
 )
 
-// traces is a record made from what is in the files, for a setup whose own is gone: the
+// recoverRecord is a record made from what is in the files, for a setup whose own is gone: the
 // comments around our lines, and in daemon.json the address of the mirror.
-func traces(client, dir string, o Options) (record, error) {
+func recoverRecord(client, dir string, o Options) (record, error) {
 	r := record{dir: dir}
-	for _, name := range traced(client, o) {
+	for _, name := range candidateGlobs(client, o) {
 		paths, err := filepath.Glob(name)
 		if err != nil {
 			return r, err
 		}
 		for _, path := range paths {
-			text, err := load(path)
+			text, err := readConfig(path)
 			if err != nil {
 				return r, err
 			}
-			w := recorded{Path: path}
+			w := recordedFile{Path: path}
 			if client == "docker" && filepath.Base(path) != hostsTOML {
 				w.Added = []string{o.url(o.Mirror)}
 				if o.Mirror != "" && bytes.Contains(text, []byte(`"`+w.Added[0]+`"`)) {
@@ -36,8 +36,8 @@ func traces(client, dir string, o Options) (record, error) {
 	return r, nil
 }
 
-// traced are patterns for the files that a setup may have changed.
-func traced(client string, o Options) []string {
+// candidateGlobs are patterns for the files that a setup may have changed.
+func candidateGlobs(client string, o Options) []string {
 	etc := filepath.Join(o.Root, "etc")
 	if o.User != nil {
 		etc = o.User.Config

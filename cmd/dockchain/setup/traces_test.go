@@ -29,7 +29,7 @@ func TestUndoWithoutRecord(t *testing.T) {
 			t.Errorf("%s: %v", client, err)
 		}
 		for _, f := range p.Files {
-			if text, err := load(f.Path); err != nil || strings.Contains(string(text), "127.0.0.1:500") || strings.Contains(string(text), "certs.d") {
+			if text, err := readConfig(f.Path); err != nil || strings.Contains(string(text), "127.0.0.1:500") || strings.Contains(string(text), "certs.d") {
 				t.Errorf("%s: %s is %q, %v", client, f.Path, text, err)
 			}
 		}
@@ -45,7 +45,7 @@ func TestUndoWithoutComments(t *testing.T) {
 	root := lay(t, map[string]string{mainConfig: "version = 2\n[" + v2 + ".registry]\nconfig_path = ''\n"})
 	apply(t, "containerd", options(root))
 	path := filepath.Join(root, mainConfig)
-	text, _, _ := strings.Cut(read(t, path), wasEmpty)
+	text, _, _ := strings.Cut(read(t, path), markerWasEmpty)
 	write(t, path, text+"\n")
 	undo(t, "containerd", root)
 	if c, err := openCRI(path, root, record{}); err != nil || c.configPath() != "" {

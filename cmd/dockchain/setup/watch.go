@@ -15,13 +15,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// watching is whether somebody stays to change what is written, and what the node does.
-type watching int
+// watchState is whether somebody stays to change what is written, and what the node does.
+type watchState int
 
 const (
-	notWatched watching = iota
-	nodeHere
-	nodeAway // no hosts.toml leads to it; the rest stays, for it counts after a restart alone
+	notWatched watchState = iota
+	nodeUp
+	nodeDown // no hosts.toml leads to it; the rest stays, for it counts after a restart alone
 )
 
 // Watcher has containerd ask a node only while that answers. containerd does without a
@@ -39,42 +39,42 @@ type Watcher struct {
 	// machine some take seconds. Prompt is how long it may take before it counts as back.
 	Patience, Prompt time.Duration
 
-	told map[string]bool // notes
+	reported map[string]bool // notes
 }
 
-// lookAgain is how often a Watcher looks whether others changed what it wrote, as k3s does
+// resyncInterval is how often a Watcher looks whether others changed what it wrote, as k3s does
 // when it starts.
-const lookAgain = 15 * time.Second
+const resyncInterval = 15 * time.Second
 
 // Run keeps hosts.toml until the context ends, and takes them out then. With Strict they
 // stay all the time, and afterwards.
 func (w *Watcher) Run(ctx context.Context) error {
-	w.told = map[string]bool{}
+	w.reported = map[string]bool{}
 	is, looked, able := notWatched, time.Time{}, false
 	for {
-		no := w.ask(ctx, is)
+		no := w.probe(ctx, is)
 		if ctx.Err() != nil {
 			break
 		}
-		now, pause := nodeHere, w.Every
+		now, pause := nodeUp, w.Every
 		if no != nil && !w.Strict {
-			now = nodeAway
+			now = nodeDown
 		}
-		if now != is || time.Since(looked) > lookAgain {
-			err := w.write(now)
+		if now != is || time.Since(looked) > resyncInterval {
+			err := w.reconcile(now)
 			switch {
 			case err != nil && !able:
 				return err // somebody has to do something first
 			case err != nil:
 				w.Log.Error("containerd's configuration cannot be changed", "err", err)
-				pause = lookAgain
-			case now != is && now == nodeHere:
+				pause = resyncInterval
+			case now != is && now == nodeUp:
 				w.Log.Info("containerd asks the node", "node", w.Registry)
 			case now != is:
 				w.Log.Warn("the node does not answer: containerd asks the registries", "node", w.Registry, "err", no)
 			}
 			if err == nil {
-				is, looked, able = now, time.Now(), able || now == nodeHere
+				is, looked, able = now, time.Now(), able || now == nodeUp
 			}
 		}
 		select {
@@ -85,13 +85,13 @@ func (w *Watcher) Run(ctx context.Context) error {
 	if w.Strict || is == notWatched {
 		return nil
 	}
-	return w.write(nodeAway)
+	return w.reconcile(nodeDown)
 }
 
-// ask tells why the node gives no answer.
-func (w *Watcher) ask(ctx context.Context, is watching) error {
+// probe tells why the node gives no answer.
+func (w *Watcher) probe(ctx context.Context, is watchState) error {
 	patience := w.Patience
-	if is == nodeAway {
+	if is == nodeDown {
 		patience = w.Prompt
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
@@ -100,7 +100,7 @@ func (w *Watcher) ask(ctx context.Context, is watching) error {
 	if err != nil {
 		return err
 	}
-	res, err := asker.Do(req)
+	res, err := probeClient.Do(req)
 	if err != nil {
 		return err
 	}
@@ -111,15 +111,15 @@ func (w *Watcher) ask(ctx context.Context, is watching) error {
 	return nil
 }
 
-// asker connects anew each time, as containerd does. Nothing is told to the node and nothing
+// probeClient connects anew each time, as containerd does. Nothing is told to the node and nothing
 // taken from it, so its certificate does not matter: containerd may know one that we do not.
-var asker = &http.Client{
+var probeClient = &http.Client{
 	Transport:     &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}},
 	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 }
 
-// write brings the files in line with what the node does.
-func (w *Watcher) write(is watching) error {
+// reconcile brings the files in line with what the node does.
+func (w *Watcher) reconcile(is watchState) error {
 	o := w.Options
 	o.watch = is
 	p, err := For("containerd", o)
@@ -127,8 +127,8 @@ func (w *Watcher) write(is watching) error {
 		return err
 	}
 	for _, n := range p.Notes {
-		if !w.told[n] {
-			w.told[n] = true
+		if !w.reported[n] {
+			w.reported[n] = true
 			w.Log.Info("about containerd's configuration", "note", n)
 		}
 	}
@@ -146,7 +146,7 @@ func (w *Watcher) write(is watching) error {
 // withLeftovers adds the hosts.toml that have lines of ours and are in no record: somebody
 // was killed before, or had a record elsewhere.
 func (r record) withLeftovers(client, dir string, o Options) (record, error) {
-	all, err := traces(client, dir, o)
+	all, err := recoverRecord(client, dir, o)
 	if err != nil {
 		return r, err
 	}
@@ -166,11 +166,11 @@ func (r record) withLeftovers(client, dir string, o Options) (record, error) {
 
 // editCRI is edit for a file that containerd reads when it starts. Who watches the node may
 // have no right to change it, as in a container.
-func (p *Plan) editCRI(path string, k configPath, o Options, old record) error {
+func (p *Plan) editCRI(path string, k configPathEditor, o Options, old record) error {
 	if err := p.edit(path, k, old); err != nil || o.watch == notWatched || p.Files[len(p.Files)-1].Action == Keep {
 		return err
 	}
-	dir := filepath.Dir(followed(path))
+	dir := filepath.Dir(resolveSymlink(path))
 	for !exists(dir) {
 		dir = filepath.Dir(dir)
 	}
@@ -183,6 +183,6 @@ func (p *Plan) editCRI(path string, k configPath, o Options, old record) error {
 		return fmt.Errorf("%s: %w", dir, err)
 	}
 	p.Files = p.Files[:len(p.Files)-1]
-	p.note("containerd ignores hosts.toml until %s has %s below %s; then restart containerd", path, k.line(), headingOf(k.table)[:len(headingOf(k.table))-1])
+	p.note("containerd ignores hosts.toml until %s has %s below %s; then restart containerd", path, k.line(), formatHeading(k.table)[:len(formatHeading(k.table))-1])
 	return nil
 }

@@ -40,7 +40,7 @@ func (s Surroundings) Choose(client string, o Options) (Options, error) {
 		return o, fmt.Errorf("setting up %s: %w", client, err)
 	}
 	if own {
-		o.User = s.below(o.Root)
+		o.User = s.underRoot(o.Root)
 	}
 	if o.Root == "/" {
 		o.engine = s.Docker
@@ -51,15 +51,15 @@ func (s Surroundings) Choose(client string, o Options) (Options, error) {
 // Both are the places where an earlier setup may have been: the user's, and root's.
 func (s Surroundings) Both(o Options) []Options {
 	all := []Options{o, o}
-	all[0].User = s.below(o.Root)
+	all[0].User = s.underRoot(o.Root)
 	if s.UID == 0 {
 		slices.Reverse(all)
 	}
 	return all
 }
 
-// below is the user in a file system that begins elsewhere.
-func (s Surroundings) below(root string) *User {
+// underRoot is the user in a file system that begins elsewhere.
+func (s Surroundings) underRoot(root string) *User {
 	u := s.User
 	for _, dir := range []*string{&u.Home, &u.Config} {
 		if rel, err := filepath.Rel(root, *dir); err != nil || strings.HasPrefix(rel, "..") {
@@ -94,9 +94,9 @@ func (s Surroundings) rootless(host, from, root string) (bool, error) {
 	case "unix":
 		return s.ownSocket(u.Path, from, root)
 	case "npipe":
-		return false, fmt.Errorf("%w: %s names %s, which is Docker Desktop: %s", ErrElsewhere, from, host, desktops[0].where())
+		return false, fmt.Errorf("%w: %s names %s, which is Docker Desktop: %s", ErrElsewhere, from, host, desktops[0].instructions())
 	}
-	if isHere(u.Hostname()) {
+	if isLocalHost(u.Hostname()) {
 		return false, nil
 	}
 	return false, fmt.Errorf("%w: %s names %s: run dockchain setup docker on that machine, or here with DOCKER_HOST=unix:///var/run/docker.sock for the Engine of this one", ErrElsewhere, from, host)
@@ -104,8 +104,8 @@ func (s Surroundings) rootless(host, from, root string) (bool, error) {
 
 // desktop is a program whose Engine is in a virtual machine of its own.
 type desktop struct {
-	part    string // of the path of its socket
-	program string
+	socketPattern string // of the path of its socket
+	program       string
 	// settings is where its registry-mirrors are, and machine how it knows the machine around it.
 	settings, machine string
 }
@@ -120,7 +120,7 @@ var desktops = []desktop{
 	{"/.orbstack/", "OrbStack", "its settings, at Docker", "host.docker.internal"},
 }
 
-func (d desktop) where() string {
+func (d desktop) instructions() string {
 	return fmt.Sprintf(`start the node with --mirror 127.0.0.1:5005, and add "registry-mirrors": ["http://%s:5005"] in %s`, d.machine, d.settings)
 }
 
@@ -131,11 +131,11 @@ func (s Surroundings) ownSocket(path, from, root string) (bool, error) {
 		target = path
 	}
 	for _, d := range desktops {
-		if strings.Contains(path, d.part) || strings.Contains(target, d.part) {
+		if strings.Contains(path, d.socketPattern) || strings.Contains(target, d.socketPattern) {
 			if from == "" {
 				from = "/var/run/docker.sock"
 			}
-			return false, fmt.Errorf("%w: %s names %s, an Engine in the virtual machine of %s: %s", ErrElsewhere, from, target, d.program, d.where())
+			return false, fmt.Errorf("%w: %s names %s, an Engine in the virtual machine of %s: %s", ErrElsewhere, from, target, d.program, d.instructions())
 		}
 	}
 	if strings.HasSuffix(path, "/podman.sock") {
@@ -155,8 +155,8 @@ func (s Surroundings) ownSocket(path, from, root string) (bool, error) {
 	return true, nil
 }
 
-// isHere tells whether a name is one of this machine.
-func isHere(host string) bool {
+// isLocalHost tells whether a name is one of this machine.
+func isLocalHost(host string) bool {
 	if name, err := os.Hostname(); host == "" || host == "localhost" || err == nil && host == name {
 		return true
 	}

@@ -108,7 +108,7 @@ func TestOwnFiles(t *testing.T) {
 	}
 	// Below another root the user's home is there too.
 	o, err := around("/home/me").Choose("podman", options("/mnt"))
-	if u := around("/home/me").below("/mnt"); err != nil || o.User != nil || u.Config != "/mnt/home/me/.config" {
+	if u := around("/home/me").underRoot("/mnt"); err != nil || o.User != nil || u.Config != "/mnt/home/me/.config" {
 		t.Errorf("%+v, %+v, %v", o, u, err)
 	}
 }

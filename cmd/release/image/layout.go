@@ -22,13 +22,13 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 )
 
-// nobody owns /data and runs the program: the user 65534 of all Linux systems.
-const nobody = 65534
+// nobodyUID owns /data and runs the program: the user 65534 of all Linux systems.
+const nobodyUID = 65534
 
 // release is what an image is made of.
 type release struct {
 	version  string // empty: that of the first program
-	made     time.Time
+	created  time.Time
 	programs []program
 }
 
@@ -53,37 +53,37 @@ func (r release) write(dir string) (digest v1.Hash, err error) {
 	for _, p := range r.programs {
 		image, err := r.image(base, p)
 		if err != nil {
-			return digest, fmt.Errorf("%s: %w", nameOf(p.platform), err)
+			return digest, fmt.Errorf("%s: %w", platformName(p.platform), err)
 		}
 		images[p.platform.Architecture] = image
 		index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: image, Descriptor: v1.Descriptor{Platform: &p.platform}})
 	}
 	index = mutate.Annotations(index, r.labels()).(v1.ImageIndex)
-	if err := clear(dir); err != nil {
+	if err := clearLayout(dir); err != nil {
 		return digest, err
 	}
 	path, err := layout.Write(dir, mutate.IndexMediaType(empty.Index, types.OCIImageIndex))
 	if err != nil {
 		return digest, err
 	}
-	names := map[string]string{nameAnnotation: loadedAs}
+	names := map[string]string{nameAnnotation: loadedImageName}
 	if r.version != "" {
 		names[ocispec.AnnotationRefName] = r.version
 	}
 	if err := path.AppendIndex(index, layout.WithAnnotations(names)); err != nil {
 		return digest, err
 	}
-	if err := writeLoadable(dir, images, r.programs[0].platform.Architecture); err != nil {
+	if err := writeDockerManifest(dir, images, r.programs[0].platform.Architecture); err != nil {
 		return digest, err
 	}
-	if err := readable(dir); err != nil {
+	if err := makeReadable(dir); err != nil {
 		return digest, err
 	}
 	return index.Digest()
 }
 
-// readable lets everybody read the layout: a node may run as another user.
-func readable(dir string) error {
+// makeReadable lets everybody read the layout: a node may run as another user.
+func makeReadable(dir string) error {
 	return filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -95,8 +95,8 @@ func readable(dir string) error {
 	})
 }
 
-// clear removes the image of an earlier layout, and nothing from a directory that is none.
-func clear(dir string) error {
+// clearLayout removes the image of an earlier layout, and nothing from a directory that is none.
+func clearLayout(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(entries) == 0 {
 		return nil
@@ -128,20 +128,20 @@ func (r release) image(base v1.Layer, p program) (v1.Image, error) {
 	if err != nil {
 		return nil, err
 	}
-	layer, err := pack(entry{name: "dockchain", mode: 0o755, content: content})
+	layer, err := buildLayer(entry{name: "dockchain", mode: 0o755, content: content})
 	if err != nil {
 		return nil, err
 	}
 	image := mutate.ConfigMediaType(mutate.MediaType(empty.Image, types.OCIManifestSchema1), types.OCIConfigJSON)
 	image, err = mutate.ConfigFile(image, &v1.ConfigFile{
 		OS: p.platform.OS, Architecture: p.platform.Architecture, Variant: p.platform.Variant,
-		Created: v1.Time{Time: r.made}, RootFS: v1.RootFS{Type: "layers"}, Config: r.config(),
+		Created: v1.Time{Time: r.created}, RootFS: v1.RootFS{Type: "layers"}, Config: r.config(),
 	})
 	if err != nil {
 		return nil, err
 	}
 	made := func(what string) v1.History {
-		return v1.History{Created: v1.Time{Time: r.made}, CreatedBy: "cmd/release/image", Comment: what}
+		return v1.History{Created: v1.Time{Time: r.created}, CreatedBy: "cmd/release/image", Comment: what}
 	}
 	return mutate.Append(image,
 		mutate.Addendum{Layer: base, History: made("certificates of public authorities, /data")},
@@ -150,7 +150,7 @@ func (r release) image(base v1.Layer, p program) (v1.Image, error) {
 
 func (r release) config() v1.Config {
 	return v1.Config{
-		User:       fmt.Sprintf("%d:%d", nobody, nobody),
+		User:       fmt.Sprintf("%d:%d", nobodyUID, nobodyUID),
 		Entrypoint: []string{"/dockchain"},
 		Cmd:        []string{"run"},
 		// Commands of docker exec find the program by its name, the data, and logins of
@@ -175,8 +175,8 @@ func baseLayer() (v1.Layer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return pack(
-		entry{name: "data/", mode: 0o700, owner: nobody}, // a new volume is like it
+	return buildLayer(
+		entry{name: "data/", mode: 0o700, owner: nobodyUID}, // a new volume is like it
 		entry{name: "etc/", mode: 0o755},
 		entry{name: "etc/ssl/", mode: 0o755},
 		entry{name: "etc/ssl/certs/", mode: 0o755},
@@ -193,8 +193,8 @@ type entry struct {
 	content []byte
 }
 
-// pack makes a layer, whose files are all of 1970.
-func pack(entries ...entry) (v1.Layer, error) {
+// buildLayer makes a layer, whose files are all of 1970.
+func buildLayer(entries ...entry) (v1.Layer, error) {
 	var packed bytes.Buffer
 	w := tar.NewWriter(&packed)
 	for _, e := range entries {

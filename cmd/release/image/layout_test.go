@@ -25,7 +25,7 @@ func standIn(t *testing.T, content string) string {
 
 func written(t *testing.T, dir string, content string) v1.Hash {
 	t.Helper()
-	r := release{version: "v1.2.3", made: time.Unix(1e9, 0).UTC()}
+	r := release{version: "v1.2.3", created: time.Unix(1e9, 0).UTC()}
 	for _, p := range platforms {
 		r.programs = append(r.programs, program{p, standIn(t, content+p.Architecture)})
 	}

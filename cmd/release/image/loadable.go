@@ -9,16 +9,16 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 )
 
-// loadedAs is what the image is called by docker load, and in cluster.yaml. Docker asks no
+// loadedImageName is what the image is called by docker load, and in cluster.yaml. Docker asks no
 // registry of others for such a name.
-const loadedAs = "localhost/dockchain:latest"
+const loadedImageName = "localhost/dockchain:latest"
 
 // nameAnnotation names an image of a layout to Engines that keep theirs in containerd.
 const nameAnnotation = "io.containerd.image.name"
 
-// writeLoadable writes the manifest.json of docker save, so that docker load takes a tar of
+// writeDockerManifest writes the manifest.json of docker save, so that docker load takes a tar of
 // the layout, too. It has one image: that for this machine, else the first.
-func writeLoadable(dir string, images map[string]v1.Image, first string) error {
+func writeDockerManifest(dir string, images map[string]v1.Image, first string) error {
 	img, ok := images[runtime.GOARCH]
 	if !ok {
 		img = images[first]
@@ -32,7 +32,7 @@ func writeLoadable(dir string, images map[string]v1.Image, first string) error {
 		Config   string
 		RepoTags []string
 		Layers   []string
-	}{Config: blob(m.Config), RepoTags: []string{loadedAs}}
+	}{Config: blob(m.Config), RepoTags: []string{loadedImageName}}
 	for _, l := range m.Layers {
 		saved.Layers = append(saved.Layers, blob(l))
 	}

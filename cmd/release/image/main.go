@@ -41,7 +41,7 @@ func run(ctx context.Context, args []string) error {
 		if !ok || file == "" {
 			return fmt.Errorf("want OS/ARCH=FILE")
 		}
-		if _, ok := platformOf(platform); !ok {
+		if _, ok := parsePlatform(platform); !ok {
 			return fmt.Errorf("want one of %s", platformNames())
 		}
 		given[platform] = file
@@ -51,7 +51,7 @@ func run(ctx context.Context, args []string) error {
 	if flags.NArg() > 0 {
 		return fmt.Errorf("%q is not a flag; -help lists them", flags.Arg(0))
 	}
-	made, err := date(ctx)
+	made, err := sourceDate(ctx)
 	if err != nil {
 		return err
 	}
@@ -65,9 +65,9 @@ func run(ctx context.Context, args []string) error {
 			return err
 		}
 	}
-	release := release{version: *version, made: made}
+	release := release{version: *version, created: made}
 	for _, p := range platforms { // in this order, whatever that of the flags
-		if file := given[nameOf(p)]; file != "" {
+		if file := given[platformName(p)]; file != "" {
 			release.programs = append(release.programs, program{p, file})
 		}
 	}
@@ -79,11 +79,11 @@ func run(ctx context.Context, args []string) error {
 	return nil
 }
 
-func nameOf(p v1.Platform) string { return p.OS + "/" + p.Architecture }
+func platformName(p v1.Platform) string { return p.OS + "/" + p.Architecture }
 
-func platformOf(name string) (v1.Platform, bool) {
+func parsePlatform(name string) (v1.Platform, bool) {
 	for _, p := range platforms {
-		if nameOf(p) == name {
+		if platformName(p) == name {
 			return p, true
 		}
 	}
@@ -93,7 +93,7 @@ func platformOf(name string) (v1.Platform, bool) {
 func platformNames() string {
 	var names []string
 	for _, p := range platforms {
-		names = append(names, nameOf(p))
+		names = append(names, platformName(p))
 	}
 	return strings.Join(names, ", ")
 }
@@ -102,22 +102,22 @@ func platformNames() string {
 func build(ctx context.Context, dir string) (map[string]string, error) {
 	built := map[string]string{}
 	for i, p := range platforms {
-		fmt.Fprintf(os.Stderr, "building for %s, %d of %d: the first time this takes minutes\n", nameOf(p), i+1, len(platforms))
+		fmt.Fprintf(os.Stderr, "building for %s, %d of %d: the first time this takes minutes\n", platformName(p), i+1, len(platforms))
 		file := filepath.Join(dir, p.Architecture)
 		cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=auto", "-ldflags=-s -w", "-o", file, "github.com/dockchains/dockchain/cmd/dockchain")
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+p.OS, "GOARCH="+p.Architecture, "GOARM="+strings.TrimPrefix(p.Variant, "v"))
 		cmd.Stdout, cmd.Stderr = os.Stderr, os.Stderr
 		if err := cmd.Run(); err != nil {
-			return nil, fmt.Errorf("building for %s: %w", nameOf(p), err)
+			return nil, fmt.Errorf("building for %s: %w", platformName(p), err)
 		}
-		built[nameOf(p)] = file
+		built[platformName(p)] = file
 	}
 	return built, nil
 }
 
-// date is when the image was made, as https://reproducible-builds.org/specs/source-date-epoch
+// sourceDate is when the image was made, as https://reproducible-builds.org/specs/source-date-epoch
 // has it, else when its commit was.
-func date(ctx context.Context) (time.Time, error) {
+func sourceDate(ctx context.Context) (time.Time, error) {
 	seconds, from := os.Getenv("SOURCE_DATE_EPOCH"), "SOURCE_DATE_EPOCH"
 	if seconds == "" {
 		out, err := exec.CommandContext(ctx, "git", "log", "-1", "--format=%ct").Output()

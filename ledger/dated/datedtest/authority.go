@@ -22,7 +22,7 @@ type Authority struct {
 	mu    sync.Mutex
 }
 
-const settings = `[tsa]
+const opensslConfig = `[tsa]
 default_tsa = one
 [one]
 serial = serial
@@ -40,7 +40,7 @@ extendedKeyUsage = critical,timeStamping
 // NewAuthority makes a root and an authority with a name, in an empty directory.
 func NewAuthority(dir, name string) (*Authority, error) {
 	a := &Authority{Dir: dir}
-	if err := os.WriteFile(filepath.Join(dir, "tsa.cnf"), []byte(settings), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "tsa.cnf"), []byte(opensslConfig), 0o600); err != nil {
 		return nil, err
 	}
 	const key = " -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"

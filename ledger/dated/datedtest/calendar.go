@@ -66,18 +66,18 @@ func (c *Calendar) Mine(n int, at time.Time) {
 		}
 		last := make([]byte, 32)
 		if height > 0 {
-			last = twice(c.blocks[height-1])
+			last = doubleSHA256(c.blocks[height-1])
 		}
-		header := binary.LittleEndian.AppendUint32(slices.Concat([]byte{2, 0, 0, 0}, last, twice(body)), uint32(at.Unix()))
+		header := binary.LittleEndian.AppendUint32(slices.Concat([]byte{2, 0, 0, 0}, last, doubleSHA256(body)), uint32(at.Unix()))
 		header = append(header, 0xff, 0xff, 0x00, 0x1f, 0, 0, 0, 0) // 16 bits of work
-		for nonce := uint32(0); !bytes.HasSuffix(twice(header), []byte{0, 0}) || twice(header)[29] == 0xff; nonce++ {
+		for nonce := uint32(0); !bytes.HasSuffix(doubleSHA256(header), []byte{0, 0}) || doubleSHA256(header)[29] == 0xff; nonce++ {
 			binary.LittleEndian.PutUint32(header[76:], nonce)
 		}
 		c.blocks, c.in, c.waiting = append(c.blocks, header), append(c.in, c.waiting), nil
 	}
 }
 
-func twice(b []byte) []byte {
+func doubleSHA256(b []byte) []byte {
 	sum := sha256.Sum256(b)
 	sum = sha256.Sum256(sum[:])
 	return sum[:]

@@ -43,10 +43,10 @@ func swap(t *testing.T, s witness.Store, origin string, old, next witness.Record
 	if err := s.Swap(t.Context(), origin, old, next); err != nil {
 		t.Fatalf("swapping %s: %v", origin, err)
 	}
-	holds(t, s, origin, next)
+	assertStored(t, s, origin, next)
 }
 
-func holds(t *testing.T, s witness.Store, origin string, want witness.Record) {
+func assertStored(t *testing.T, s witness.Store, origin string, want witness.Record) {
 	t.Helper()
 	got, err := s.Record(t.Context(), origin)
 	if err != nil {
@@ -58,7 +58,7 @@ func holds(t *testing.T, s witness.Store, origin string, want witness.Record) {
 }
 
 func testUnknown(t *testing.T, s witness.Store) {
-	holds(t, s, "a", witness.Record{})
+	assertStored(t, s, "a", witness.Record{})
 	if got, err := s.Records(t.Context(), "", 10); err != nil || len(got) != 0 {
 		t.Errorf("%v, %v, want none", got, err)
 	}
@@ -69,7 +69,7 @@ func testSwap(t *testing.T, s witness.Store) {
 	swap(t, s, "b", witness.Record{}, record(7))
 	swap(t, s, "a", record(1), record(2))
 	swap(t, s, "a", record(2), record(1)) // whether it may shrink is not for the store to say
-	holds(t, s, "b", record(7))
+	assertStored(t, s, "b", record(7))
 }
 
 func testConflict(t *testing.T, s witness.Store) {
@@ -84,12 +84,12 @@ func testConflict(t *testing.T, s witness.Store) {
 		if err := s.Swap(t.Context(), "a", old, record(3)); !errors.Is(err, witness.ErrConflict) {
 			t.Errorf("%s: %v, want ErrConflict", name, err)
 		}
-		holds(t, s, "a", record(1))
+		assertStored(t, s, "a", record(1))
 	}
 	if err := s.Swap(t.Context(), "b", record(1), record(2)); !errors.Is(err, witness.ErrConflict) {
 		t.Errorf("no record: %v, want ErrConflict", err)
 	}
-	holds(t, s, "b", witness.Record{})
+	assertStored(t, s, "b", witness.Record{})
 }
 
 func testRecords(t *testing.T, s witness.Store) {
@@ -130,7 +130,7 @@ func testOddOrigins(t *testing.T, s witness.Store) {
 		swap(t, s, o, witness.Record{}, record(i+1))
 	}
 	for i, o := range origins {
-		holds(t, s, o, record(i+1))
+		assertStored(t, s, o, record(i+1))
 	}
 	if got, err := s.Records(t.Context(), "", 100); err != nil || len(got) != len(origins) {
 		t.Errorf("%d records, %v, want %d", len(got), err, len(origins))
@@ -143,7 +143,7 @@ func testCancelled(t *testing.T, s witness.Store) {
 	if err := s.Swap(ctx, "a", witness.Record{}, record(1)); !errors.Is(err, context.Canceled) {
 		t.Errorf("%v, want context.Canceled", err)
 	}
-	holds(t, s, "a", witness.Record{})
+	assertStored(t, s, "a", witness.Record{})
 }
 
 // testOneWinner: of many who swap the same record, one does.
@@ -187,7 +187,7 @@ func testReopen(t *testing.T, h ledgertest.Harness[witness.Store]) {
 	swap(t, s, "a", witness.Record{}, record(1))
 	swap(t, s, "a", record(1), record(2))
 	s = h.Reopen(t, s)
-	holds(t, s, "a", record(2))
+	assertStored(t, s, "a", record(2))
 	swap(t, s, "a", record(2), record(3))
 }
 

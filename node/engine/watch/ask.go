@@ -17,18 +17,18 @@ import (
 // errGone tells that the Engine has no such container or image (any more).
 var errGone = errors.New("the Engine does not have it")
 
-// asker asks an Engine, by GET alone, so that a proxy that lets nothing else through will do.
-type asker struct {
+// engineClient asks an Engine, by GET alone, so that a proxy that lets nothing else through will do.
+type engineClient struct {
 	http   *http.Client
 	seed   maphash.Seed
 	podman bool // it is no Docker; known once it was asked for its clock
 }
 
-func newAsker(dial func(context.Context) (net.Conn, error), seed maphash.Seed) *asker {
-	return &asker{seed: seed, http: &http.Client{
+func newEngineClient(dial func(context.Context) (net.Conn, error), seed maphash.Seed) *engineClient {
+	return &engineClient{seed: seed, http: &http.Client{
 		Transport: &http.Transport{
 			DialContext:         func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) },
-			MaxIdleConnsPerHost: inspectors,
+			MaxIdleConnsPerHost: maxConcurrentInspects,
 			IdleConnTimeout:     time.Minute,
 			DisableCompression:  true,
 		},
@@ -36,10 +36,10 @@ func newAsker(dial func(context.Context) (net.Conn, error), seed maphash.Seed) *
 	}}
 }
 
-func (a *asker) close() { a.http.CloseIdleConnections() }
+func (a *engineClient) close() { a.http.CloseIdleConnections() }
 
 // get asks for a path; the caller closes the answer. The Engine's clock is in its header.
-func (a *asker) get(ctx context.Context, path string, query url.Values) (*http.Response, error) {
+func (a *engineClient) get(ctx context.Context, path string, query url.Values) (*http.Response, error) {
 	// The host's name is for the header alone.
 	u := url.URL{Scheme: "http", Host: "docker.example.com", Path: path, RawQuery: query.Encode()}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
@@ -64,18 +64,18 @@ func (a *asker) get(ctx context.Context, path string, query url.Values) (*http.R
 }
 
 // clock asks the Engine what time it is, to the second that has begun.
-func (a *asker) clock(ctx context.Context) (time.Time, error) {
+func (a *engineClient) clock(ctx context.Context) (time.Time, error) {
 	resp, err := a.get(ctx, "/_ping", nil)
 	if err != nil {
 		return time.Time{}, err
 	}
-	finish(resp)
+	drainBody(resp)
 	a.podman = strings.HasPrefix(resp.Header.Get("Server"), "Libpod/")
 	return dateOf(resp), nil
 }
 
-// finish reads the end of an answer, so that its connection serves again.
-func finish(resp *http.Response) {
+// drainBody reads the end of an answer, so that its connection serves again.
+func drainBody(resp *http.Response) {
 	_, _ = io.CopyN(io.Discard, resp.Body, 4<<10)
 	_ = resp.Body.Close()
 }
@@ -87,39 +87,39 @@ func dateOf(resp *http.Response) time.Time {
 	return time.Now().Truncate(time.Second)
 }
 
-// stamp is a time as the Engine takes it in since and until, which are both inclusive.
-func stamp(nano int64) string {
+// formatTimestamp is a time as the Engine takes it in since and until, which are both inclusive.
+func formatTimestamp(nano int64) string {
 	nano = max(nano, 0)
 	return fmt.Sprintf("%d.%09d", nano/int64(time.Second), nano%int64(time.Second))
 }
 
 // inspect tells of a container. The error is errGone when there is none.
-func (a *asker) inspect(ctx context.Context, id string) (*inspection, error) {
+func (a *engineClient) inspect(ctx context.Context, id string) (*inspection, error) {
 	resp, err := a.get(ctx, "/containers/"+id+"/json", nil)
 	if err != nil {
 		return nil, err
 	}
-	defer finish(resp)
+	defer drainBody(resp)
 	return readInspection(newScanner(resp.Body, maxInspection), a.seed)
 }
 
-// look tells of an image. The error is errGone when there is none.
-func (a *asker) look(ctx context.Context, name string) (*picture, error) {
+// inspectImage tells of an image. The error is errGone when there is none.
+func (a *engineClient) inspectImage(ctx context.Context, name string) (*imageInfo, error) {
 	resp, err := a.get(ctx, "/images/"+name+"/json", nil)
 	if err != nil {
 		return nil, err
 	}
-	defer finish(resp)
-	return readPicture(newScanner(resp.Body, maxInspection))
+	defer drainBody(resp)
+	return readImageInfo(newScanner(resp.Body, maxInspection))
 }
 
 // list tells of all containers, and when that was.
-func (a *asker) list(ctx context.Context) ([]listed, time.Time, error) {
+func (a *engineClient) list(ctx context.Context) ([]listedContainer, time.Time, error) {
 	resp, err := a.get(ctx, "/containers/json", url.Values{"all": {strconv.FormatBool(true)}})
 	if err != nil {
 		return nil, time.Time{}, err
 	}
-	defer finish(resp)
+	defer drainBody(resp)
 	all, err := readList(newScanner(resp.Body, maxList), maxContainers)
 	return all, dateOf(resp), err
 }

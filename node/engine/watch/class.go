@@ -7,8 +7,8 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// ending is what is known of how a container ended.
-type ending struct {
+// exitInfo is what is known of how a container ended.
+type exitInfo struct {
 	exit *int // nil: nobody can say
 	// stopped: a signal that is meant to end it came before. unclear: it is not known whether.
 	stopped, unclear bool
@@ -18,7 +18,7 @@ type ending struct {
 }
 
 // class is the kind of an end. What somebody wanted is neither good nor bad, whatever the code.
-func (e ending) class() runs.Class {
+func (e exitInfo) class() runs.Class {
 	switch {
 	case e.stopped:
 		return runs.Stopped
@@ -71,9 +71,9 @@ func signalNumber(text string) int {
 	return signals[name]
 }
 
-// ends reports whether a signal is meant to end a container whose own stop signal is stop. Ctrl-C in
+// isStopSignal reports whether a signal is meant to end a container whose own stop signal is stop. Ctrl-C in
 // docker run comes as SIGINT.
-func ends(signal, stop int) bool {
+func isStopSignal(signal, stop int) bool {
 	switch signal {
 	case signals["TERM"], signals["KILL"], signals["INT"], signals["QUIT"]:
 		return true

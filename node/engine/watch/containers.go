@@ -8,17 +8,17 @@ import (
 
 const (
 	maxContainers = 16 << 10 // that are remembered
-	maxPictures   = 1 << 10
+	maxImageInfos = 1 << 10
 	maxExecs      = 1 << 10 // that run at one time
 )
 
 // container is what is remembered of one, from what was kept of it and from inspections.
 type container struct {
-	used   int64  // when it was last heard of, by the number of the event
-	name   string // now
-	named  string // of the image that it was made of
-	status string
-	health string
+	lastSeen  int64  // when it was last heard of, by the number of the event
+	name      string // now
+	imageName string // of the image that it was made of
+	status    string
+	health    string
 	// Health is known as of then: what comes again after a connection was lost is older.
 	healthAt int64
 
@@ -26,7 +26,7 @@ type container struct {
 	starting               bool // a network has been joined, as is done for a start
 
 	// labels are those that overwrite what the Engine says, as far as that is settled.
-	labels, settled attributes
+	labels, knownLabels attributes
 
 	inspected      bool
 	image          string // the Engine's id of it
@@ -37,54 +37,54 @@ type container struct {
 	probe          uint64
 }
 
-// hears learns from an event which of its attributes are labels: those that the Engine does not
+// learnLabels learns from an event which of its attributes are labels: those that the Engine does not
 // give to such an action.
-func (c *container) hears(s *said) {
-	others := ^own(s.action)
-	c.settled |= others
-	c.labels |= s.claims.has & others
+func (c *container) learnLabels(s *engineEvent) {
+	others := ^engineAttributes(s.action)
+	c.knownLabels |= others
+	c.labels |= s.attrs.has & others
 }
 
-// has reports whether a label overwrites an attribute, or may do so.
-func (c *container) has(a attributes) bool { return c.settled&a != a || c.labels&a != 0 }
+// hasLabel reports whether a label overwrites an attribute, or may do so.
+func (c *container) hasLabel(a attributes) bool { return c.knownLabels&a != a || c.labels&a != 0 }
 
-// containers are those that are remembered, by id.
-type containers struct {
+// containerCache are those that are remembered, by id.
+type containerCache struct {
 	byID  map[string]*container
 	count int64
 }
 
-// of is what is known of a container, which is remembered from now on.
-func (cs *containers) of(id string) *container {
+// get is what is known of a container, which is remembered from now on.
+func (cs *containerCache) get(id string) *container {
 	cs.count++
 	c := cs.byID[id]
 	if c == nil {
 		if len(cs.byID) >= maxContainers {
-			cs.forget()
+			cs.evict()
 		}
 		c = &container{}
 		cs.byID[id] = c
 	}
-	c.used = cs.count
+	c.lastSeen = cs.count
 	return c
 }
 
-// forget makes room: half of them were not heard of for longer than the others.
-func (cs *containers) forget() {
+// evict makes room: half of them were not heard of for longer than the others.
+func (cs *containerCache) evict() {
 	order := make([]int64, 0, len(cs.byID))
 	for _, c := range cs.byID {
-		order = append(order, c.used)
+		order = append(order, c.lastSeen)
 	}
 	slices.Sort(order)
 	for id, c := range cs.byID {
-		if c.used <= order[len(order)/2] {
+		if c.lastSeen <= order[len(order)/2] {
 			delete(cs.byID, id)
 		}
 	}
 }
 
-// learn takes in what is in the journal.
-func (cs *containers) learn(e *runs.Event) {
+// apply takes in what is in the journal.
+func (cs *containerCache) apply(e *runs.Event) {
 	if e.Kind == runs.Watch && e.Action != runs.Found || e.Kind == runs.Image || e.ID == "" {
 		return
 	}
@@ -92,15 +92,15 @@ func (cs *containers) learn(e *runs.Event) {
 		delete(cs.byID, e.ID)
 		return
 	}
-	c := cs.of(e.ID)
+	c := cs.get(e.ID)
 	if e.Action == runs.Destroy { // a list that is older may still have it
-		*c = container{used: c.used, status: gone}
+		*c = container{lastSeen: c.lastSeen, status: gone}
 		return
 	}
 	if e.Config != "" || e.Digest != "" {
 		c.config, c.digest = e.Config, e.Digest
 	}
-	c.name, c.named, c.privileged = e.Name, e.Image, c.privileged || e.Privileged
+	c.name, c.imageName, c.privileged = e.Name, e.Image, c.privileged || e.Privileged
 	switch e.Action {
 	case runs.Create:
 		c.status = created

@@ -35,13 +35,13 @@ func FuzzHear(f *testing.F) {
 	seeds(f)
 	seed := maphash.MakeSeed()
 	f.Fuzz(func(t *testing.T, b []byte) {
-		h := newHearer(bytes.NewReader(b), seed)
+		h := newEventDecoder(bytes.NewReader(b), seed)
 		for n := 0; ; n++ {
-			s, err := h.hear()
+			s, err := h.decode()
 			if errors.Is(err, io.EOF) {
 				break
 			}
-			if err != nil && !isPassedOver(err) {
+			if err != nil && !isSkippable(err) {
 				t.Fatal(err)
 			}
 			if n > len(b) {
@@ -50,7 +50,7 @@ func FuzzHear(f *testing.F) {
 			if err != nil {
 				continue
 			}
-			for _, text := range []string{s.kind, s.action, s.id, s.name, s.image, s.program, s.health, s.on, s.claims.exit, s.claims.signal} {
+			for _, text := range []string{s.kind, s.action, s.id, s.name, s.image, s.program, s.health, s.containerID, s.attrs.exit, s.attrs.signal} {
 				if len(text) > runs.MaxText || !utf8.ValidString(text) {
 					t.Errorf("%q is no text to keep", text)
 				}
@@ -70,7 +70,7 @@ func FuzzAnswers(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		seed := maphash.MakeSeed()
 		_, err1 := readInspection(newScanner(bytes.NewReader(b), maxInspection), seed)
-		p, err2 := readPicture(newScanner(bytes.NewReader(b), maxInspection))
+		p, err2 := readImageInfo(newScanner(bytes.NewReader(b), maxInspection))
 		_, err3 := readList(newScanner(bytes.NewReader(b), maxInspection), 10)
 		_, _ = p.configDigest(), p.manifestDigest("x")
 		var object map[string]json.RawMessage

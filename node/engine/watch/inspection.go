@@ -21,7 +21,7 @@ type inspection struct {
 	status              string
 	running, restarting bool
 	exit                int
-	broken              bool // it could not be started
+	startFailed         bool // it could not be started
 	started             time.Time
 
 	image      string // the Engine's id of the image
@@ -32,9 +32,9 @@ type inspection struct {
 	probe      uint64     // the sum that an exec of its health check has, see said.command
 }
 
-// tellsOf reports whether the state is the one that an end at that time left, and not that of
+// matchesExit reports whether the state is the one that an end at that time left, and not that of
 // a later run.
-func (i *inspection) tellsOf(end time.Time) bool {
+func (i *inspection) matchesExit(end time.Time) bool {
 	return i != nil && !i.started.After(end) && (!i.running || i.restarting)
 }
 
@@ -45,19 +45,19 @@ func readInspection(s *scanner, seed maphash.Seed) (*inspection, error) {
 		case "State":
 			err = s.object(func(key []byte) error { return i.state(s, string(key)) })
 		case "Image":
-			i.image, err = s.words(runs.MaxText)
+			i.image, err = s.stringValue(runs.MaxText)
 		case "HostConfig":
 			err = s.object(func(key []byte) (err error) {
 				if string(key) != "Privileged" {
-					return s.pass()
+					return s.skipValue()
 				}
-				i.privileged, err = s.truth()
+				i.privileged, err = s.boolean()
 				return err
 			})
 		case "Config":
 			err = i.config(s, seed)
 		default:
-			err = s.pass()
+			err = s.skipValue()
 		}
 		return err
 	})
@@ -69,22 +69,22 @@ func (i *inspection) state(s *scanner, key string) (err error) {
 	var n int64
 	switch key {
 	case "Status":
-		i.status, err = s.words(runs.MaxText)
+		i.status, err = s.stringValue(runs.MaxText)
 	case "Running":
-		i.running, err = s.truth()
+		i.running, err = s.boolean()
 	case "Restarting":
-		i.restarting, err = s.truth()
+		i.restarting, err = s.boolean()
 	case "ExitCode":
 		n, err = s.number()
 		i.exit = int(n)
 	case "Error": // it may quote arguments
-		text, err = s.words(1)
-		i.broken = text != ""
+		text, err = s.stringValue(1)
+		i.startFailed = text != ""
 	case "StartedAt":
-		text, err = s.words(maxNumber * 2)
+		text, err = s.stringValue(maxNumber * 2)
 		i.started, _ = time.Parse(time.RFC3339Nano, text) // never, where it is no time
 	default:
-		err = s.pass()
+		err = s.skipValue()
 	}
 	return err
 }
@@ -95,20 +95,20 @@ func (i *inspection) config(s *scanner, seed maphash.Seed) error {
 		switch string(key) {
 		case "StopSignal":
 			var name string
-			name, err = s.words(maxNumber)
+			name, err = s.stringValue(maxNumber)
 			i.stop = signalNumber(name)
 		case "Tty":
-			i.tty, err = s.truth()
+			i.tty, err = s.boolean()
 		case "OpenStdin":
-			i.stdin, err = s.truth()
+			i.stdin, err = s.boolean()
 		case "Shell":
-			shell, err = readTexts(s, maxProbe)
+			shell, err = readStrings(s, maxProbe)
 		case "Healthcheck":
 			err = s.object(func(key []byte) (err error) {
 				if string(key) != "Test" {
-					return s.pass()
+					return s.skipValue()
 				}
-				probe, err = readTexts(s, maxProbe)
+				probe, err = readStrings(s, maxProbe)
 				return err
 			})
 		case "Labels":
@@ -121,10 +121,10 @@ func (i *inspection) config(s *scanner, seed maphash.Seed) error {
 				case "execID":
 					i.labels |= execAttribute
 				}
-				return s.pass()
+				return s.skipValue()
 			})
 		default:
-			err = s.pass()
+			err = s.skipValue()
 		}
 		return err
 	})
@@ -132,8 +132,8 @@ func (i *inspection) config(s *scanner, seed maphash.Seed) error {
 	return err
 }
 
-// readTexts reads a list of texts of at most limit bytes together; a longer one is empty.
-func readTexts(s *scanner, limit int) (texts []string, err error) {
+// readStrings reads a list of texts of at most limit bytes together; a longer one is empty.
+func readStrings(s *scanner, limit int) (texts []string, err error) {
 	err = s.list(func() error {
 		b, err := s.text(nil, limit+1, nil)
 		if limit -= len(b) + 1; limit >= 0 {
@@ -166,51 +166,51 @@ func probeSum(test, shell []string, seed maphash.Seed) uint64 {
 	return maphash.String(seed, "exec_start: "+words[0]+" "+strings.Join(words[1:], " "))
 }
 
-// picture is what GET /images/NAME/json says, as far as it is needed.
-type picture struct {
-	id      string
-	stored  bool     // by containerd: the id is the digest of a manifest or index
-	digests []string // NAME@DIGEST
+// imageInfo is what GET /images/NAME/json says, as far as it is needed.
+type imageInfo struct {
+	id           string
+	inContainerd bool     // by containerd: the id is the digest of a manifest or index
+	digests      []string // NAME@DIGEST
 }
 
-func readPicture(s *scanner) (*picture, error) {
-	var p picture
+func readImageInfo(s *scanner) (*imageInfo, error) {
+	var p imageInfo
 	err := s.object(func(key []byte) (err error) {
 		switch string(key) {
 		case "Id":
-			p.id, err = s.words(runs.MaxText)
+			p.id, err = s.stringValue(runs.MaxText)
 		case "RepoDigests":
 			err = s.list(func() error {
-				name, err := s.words(runs.MaxText)
+				name, err := s.stringValue(runs.MaxText)
 				if len(p.digests) < maxDigests {
 					p.digests = append(p.digests, name)
 				}
 				return err
 			})
 		case "Descriptor":
-			err = s.object(func([]byte) error { p.stored = true; return s.pass() })
+			err = s.object(func([]byte) error { p.inContainerd = true; return s.skipValue() })
 		default:
-			err = s.pass()
+			err = s.skipValue()
 		}
 		return err
 	})
 	for _, name := range p.digests {
-		p.stored = p.stored || p.id != "" && strings.HasSuffix(name, "@"+p.id)
+		p.inContainerd = p.inContainerd || p.id != "" && strings.HasSuffix(name, "@"+p.id)
 	}
 	return &p, err
 }
 
 // configDigest is that of the image's configuration, "" where the Engine does not tell it.
-func (p *picture) configDigest() string {
-	if p.stored {
+func (p *imageInfo) configDigest() string {
+	if p.inContainerd {
 		return ""
 	}
 	return digestOf(p.id)
 }
 
 // manifestDigest is that of the image's manifest or index under a name, else under any.
-func (p *picture) manifestDigest(name string) string {
-	if p.stored {
+func (p *imageInfo) manifestDigest(name string) string {
+	if p.inContainerd {
 		return digestOf(p.id)
 	}
 	repo, pinned, _ := strings.Cut(name, "@")
@@ -246,30 +246,30 @@ func digestOf(text string) string {
 	return d.String()
 }
 
-// listed is a container in the answer to GET /containers/json.
-type listed struct{ id, name, image, status string }
+// listedContainer is a container in the answer to GET /containers/json.
+type listedContainer struct{ id, name, image, status string }
 
-func readList(s *scanner, limit int) (all []listed, err error) {
+func readList(s *scanner, limit int) (all []listedContainer, err error) {
 	err = s.list(func() error {
-		var l listed
+		var l listedContainer
 		err := s.object(func(key []byte) (err error) {
 			switch string(key) {
 			case "Id":
-				l.id, err = s.words(runs.MaxText)
+				l.id, err = s.stringValue(runs.MaxText)
 			case "Names":
 				err = s.list(func() error {
-					name, err := s.words(runs.MaxText)
+					name, err := s.stringValue(runs.MaxText)
 					if l.name == "" {
 						l.name = strings.TrimPrefix(name, "/")
 					}
 					return err
 				})
 			case "Image":
-				l.image, err = s.words(runs.MaxText)
+				l.image, err = s.stringValue(runs.MaxText)
 			case "State":
-				l.status, err = s.words(runs.MaxText)
+				l.status, err = s.stringValue(runs.MaxText)
 			default:
-				err = s.pass()
+				err = s.skipValue()
 			}
 			return err
 		})

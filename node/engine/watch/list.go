@@ -11,7 +11,7 @@ const maxList = 1 << 30 // bytes of a list of containers; labels are passed over
 
 // listing is which containers there were at some time.
 type listing struct {
-	containers []listed
+	containers []listedContainer
 	at         time.Time
 	count      int64 // what happened after this one was not seen by the list, or may not
 	late       bool  // the Engine had time enough to tell what it remembers
@@ -19,7 +19,7 @@ type listing struct {
 
 // listLater lists the containers, to be compared with what is known of them once all has been
 // heard that happened before.
-func (k *keeper) listLater(ctx context.Context) {
+func (k *recorder) listLater(ctx context.Context) {
 	if k.engine == nil {
 		return
 	}
@@ -31,11 +31,11 @@ func (k *keeper) listLater(ctx context.Context) {
 		k.log.Debug("the containers cannot be listed", "err", err)
 		return
 	}
-	time.AfterFunc(settling, func() { k.queue.push(item{listed: l}) })
+	time.AfterFunc(listDelay, func() { k.queue.push(item{listed: l}) })
 }
 
-// compare notes the containers that are not as the journal has them.
-func (k *keeper) compare(ctx context.Context, l *listing) {
+// reconcile notes the containers that are not as the journal has them.
+func (k *recorder) reconcile(ctx context.Context, l *listing) {
 	if last := k.expected.Load(); last != 0 {
 		if !l.late {
 			l.late = true
@@ -43,41 +43,41 @@ func (k *keeper) compare(ctx context.Context, l *listing) {
 			return
 		}
 		if k.expected.CompareAndSwap(last, 0) { // it was restarted, and nothing has happened since
-			k.miss(&gap{last, max(last, l.at.UnixNano()), whyForgotten})
+			k.recordGap(&gap{last, max(last, l.at.UnixNano()), reasonForgotten})
 		}
 	}
 	there := map[string]bool{}
-	var changed []listed
+	var changed []listedContainer
 	for _, c := range l.containers {
 		there[c.id] = true
 		c.status = statusOf(c.status)
-		if known := k.containers.byID[c.id]; known == nil || known.used <= l.count && known.status != c.status {
+		if known := k.containers.byID[c.id]; known == nil || known.lastSeen <= l.count && known.status != c.status {
 			changed = append(changed, c)
 		}
 	}
 	at := l.at
-	if read := time.Unix(0, k.read).UTC(); read.After(at) {
+	if read := time.Unix(0, k.lastRead).UTC(); read.After(at) {
 		at = read
 	}
 	for id, c := range k.containers.byID {
-		if there[id] || c.used > l.count {
+		if there[id] || c.lastSeen > l.count {
 			continue
 		}
 		if c.status == "" || c.status == gone {
 			delete(k.containers.byID, id)
 			continue
 		}
-		k.emit(runs.Event{At: at, Kind: runs.Watch, Action: runs.Found, ID: id, Name: c.name, Image: c.named, Config: c.config, Digest: c.digest, Privileged: c.privileged, Why: gone})
+		k.emit(runs.Event{At: at, Kind: runs.Watch, Action: runs.Found, ID: id, Name: c.name, Image: c.imageName, Config: c.config, Digest: c.digest, Privileged: c.privileged, Why: gone})
 	}
 	for len(changed) > 0 && ctx.Err() == nil {
-		part := changed[:min(len(changed), 8*inspectors)]
+		part := changed[:min(len(changed), 8*maxConcurrentInspects)]
 		changed = changed[len(part):]
-		k.find(ctx, part, at)
+		k.recordFound(ctx, part, at)
 	}
 }
 
-// find notes containers as they were found.
-func (k *keeper) find(ctx context.Context, part []listed, at time.Time) {
+// recordFound notes containers as they were found.
+func (k *recorder) recordFound(ctx context.Context, part []listedContainer, at time.Time) {
 	var ids []string
 	for _, c := range part {
 		ids = append(ids, c.id)
@@ -86,12 +86,12 @@ func (k *keeper) find(ctx context.Context, part []listed, at time.Time) {
 	defer cancel()
 	k.inspect(ctx, ids)
 	for _, f := range part {
-		c := k.containers.of(f.id)
+		c := k.containers.get(f.id)
 		e := runs.Event{At: at, Kind: runs.Watch, Action: runs.Found, ID: f.id, Name: f.name, Image: f.image, Privileged: c.privileged, Why: f.status}
 		k.describe(ctx, c, &e)
 		if i := k.inspections[f.id]; i != nil && f.status == exited && (c.status == running || c.status == paused) && !i.running {
 			// Whether somebody wanted that, nobody has heard.
-			e.Exit, e.Class = &i.exit, ending{exit: &i.exit, unclear: true}.class()
+			e.Exit, e.Class = &i.exit, exitInfo{exit: &i.exit, unclear: true}.class()
 		}
 		k.emit(e)
 	}

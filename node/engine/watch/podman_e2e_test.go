@@ -83,7 +83,7 @@ func TestPodman(t *testing.T) {
 	stop()
 	startWith(t, d.config(), j) // it is asked for what happened meanwhile, and nothing comes twice
 	run("exit-1", plain, "1", nil, runs.Failed)
-	seen := map[key]bool{}
+	seen := map[eventKey]bool{}
 	for _, e := range j.all(t, func(e runs.Event) bool { return e.Kind == runs.Container }) {
 		if seen[keyOf(&e)] {
 			t.Errorf("twice: %+v", e)

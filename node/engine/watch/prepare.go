@@ -9,75 +9,75 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-const inspectors = 8 // inspections at one time
+const maxConcurrentInspects = 8 // inspections at one time
 
-// prepare inspects the containers of which that is needed, beside one another, as an end can be
+// inspectBatch inspects the containers of which that is needed, beside one another, as an end can be
 // inspected only for a moment. Of one that has been removed meanwhile more is waited for: the
 // event of its removal shows which labels it had.
-func (k *keeper) prepare(ctx context.Context, items []item) []item {
+func (k *recorder) inspectBatch(ctx context.Context, items []item) []item {
 	ctx, cancel := context.WithTimeout(ctx, k.cfg.Patience)
 	defer cancel()
 	done := 0
 	for range 5 {
 		open := false
 		for _, i := range items[done:] {
-			if i.asker != nil {
-				k.engine = i.asker
+			if i.client != nil {
+				k.engine = i.client
 			}
-			if i.said != nil && i.said.kind == string(runs.Container) {
-				k.containers.of(i.said.id).hears(i.said)
+			if i.event != nil && i.event.kind == string(runs.Container) {
+				k.containers.get(i.event.id).learnLabels(i.event)
 			}
 		}
 		k.inspect(ctx, k.toInspect(items[done:]))
 		for _, i := range items {
-			open = open || k.isOpen(i.said)
+			open = open || k.isExitUnknown(i.event)
 		}
 		done = len(items)
 		if !open {
 			break
 		}
-		items = append(items, k.queue.take(ctx, time.Second/5, maxBatch)...)
+		items = append(items, k.queue.pop(ctx, time.Second/5, maxBatch)...)
 	}
 	return items
 }
 
-// isOpen reports whether it is not settled yet how a container ended.
-func (k *keeper) isOpen(s *said) bool {
+// isExitUnknown reports whether it is not settled yet how a container ended.
+func (k *recorder) isExitUnknown(s *engineEvent) bool {
 	return s != nil && s.kind == string(runs.Container) && s.action == runs.Die &&
-		k.containers.of(s.id).settled&exitAttribute == 0 && !k.inspections[s.id].tellsOf(s.time())
+		k.containers.get(s.id).knownLabels&exitAttribute == 0 && !k.inspections[s.id].matchesExit(s.time())
 }
 
 // toInspect are the containers that these events make it needful to inspect.
-func (k *keeper) toInspect(items []item) (ids []string) {
+func (k *recorder) toInspect(items []item) (ids []string) {
 	seen := map[string]bool{}
 	for _, i := range items {
-		if i.said == nil || i.said.kind != string(runs.Container) || seen[i.said.id] {
+		if i.event == nil || i.event.kind != string(runs.Container) || seen[i.event.id] {
 			continue
 		}
 		needed := false
-		switch i.said.action {
+		switch i.event.action {
 		case runs.Die:
 			needed = true
 		case runs.Start, runs.Kill, "exec_start":
-			needed = !k.containers.of(i.said.id).inspected
+			needed = !k.containers.get(i.event.id).inspected
 		}
 		if needed {
-			seen[i.said.id] = true
-			ids = append(ids, i.said.id)
+			seen[i.event.id] = true
+			ids = append(ids, i.event.id)
 		}
 	}
 	return ids
 }
 
 // inspect inspects containers, and remembers what does not change while they are there.
-func (k *keeper) inspect(ctx context.Context, ids []string) {
+func (k *recorder) inspect(ctx context.Context, ids []string) {
 	if k.engine == nil || len(ids) == 0 {
 		return
 	}
 	found := make([]*inspection, len(ids))
 	var tasks sync.WaitGroup
 	todo := make(chan int)
-	for range min(inspectors, len(ids)) {
+	for range min(maxConcurrentInspects, len(ids)) {
 		tasks.Go(func() {
 			for n := range todo {
 				i, err := k.engine.inspect(ctx, ids[n])
@@ -97,30 +97,30 @@ func (k *keeper) inspect(ctx context.Context, ids []string) {
 	for n, i := range found {
 		if i != nil {
 			k.inspections[ids[n]] = i
-			c := k.containers.of(ids[n])
+			c := k.containers.get(ids[n])
 			c.inspected, c.image, c.privileged, c.stop, c.probe = true, i.image, i.privileged, i.stop, i.probe
 			c.interactive = i.tty && i.stdin
-			c.labels, c.settled = i.labels, ^attributes(0)
+			c.labels, c.knownLabels = i.labels, ^attributes(0)
 		}
 	}
 }
 
-// picture tells of an image, by the Engine's id or a name; nil: it does not say.
-func (k *keeper) picture(ctx context.Context, name string) *picture {
-	if p, ok := k.pictures[name]; ok || k.engine == nil || k.slow || name == "" {
+// imageInfo tells of an image, by the Engine's id or a name; nil: it does not say.
+func (k *recorder) imageInfo(ctx context.Context, name string) *imageInfo {
+	if p, ok := k.imageInfos[name]; ok || k.engine == nil || k.slow || name == "" {
 		return p
 	}
 	ctx, cancel := context.WithTimeout(ctx, k.cfg.Patience)
 	defer cancel()
-	p, err := k.engine.look(ctx, name)
+	p, err := k.engine.inspectImage(ctx, name)
 	if err != nil && !errors.Is(err, errGone) {
 		k.log.Debug("an image cannot be inspected", "image", name, "err", err)
 		k.slow = true
 		return nil
 	}
-	if len(k.pictures) >= maxPictures {
-		clear(k.pictures)
+	if len(k.imageInfos) >= maxImageInfos {
+		clear(k.imageInfos)
 	}
-	k.pictures[name] = p
+	k.imageInfos[name] = p
 	return p
 }

@@ -8,22 +8,22 @@ import (
 
 // item is what the reading hands on: one of these.
 type item struct {
-	said   *said
+	event  *engineEvent
 	gap    *gap
-	asker  *asker   // the Engine that is listened to from now on
-	listed *listing // of containers, which all that was read before it goes ahead of
+	client *engineClient // the Engine that is listened to from now on
+	listed *listing      // of containers, which all that was read before it goes ahead of
 }
 
 // gap is a time of which nothing is known.
 type gap struct {
 	since, until int64
-	why          string
+	reason       string
 }
 
 const (
-	whyForgotten = "the Engine no longer remembered what came after that"
-	whyClock     = "the Engine's clock was set back"
-	whyFull      = "more events came than could be saved"
+	reasonForgotten = "the Engine no longer remembered what came after that"
+	reasonClock     = "the Engine's clock was set back"
+	reasonFull      = "more events came than could be saved"
 )
 
 // queue is between the reading, which never waits, and all that may have to. It is bounded in
@@ -44,14 +44,14 @@ func newQueue(limit int) *queue { return &queue{limit: limit, more: make(chan st
 func (q *queue) push(i item) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if i.said != nil {
-		if n := len(q.items); n > 0 && i.said.kind == "" && q.items[n-1].said != nil && q.items[n-1].said.kind == "" {
-			q.items[n-1].said = i.said
+	if i.event != nil {
+		if n := len(q.items); n > 0 && i.event.kind == "" && q.items[n-1].event != nil && q.items[n-1].event.kind == "" {
+			q.items[n-1].event = i.event
 			return
 		}
-		size := i.said.size()
+		size := i.event.size()
 		if q.full = q.size+size > q.limit || q.full && q.size > q.limit/2; q.full {
-			q.lose(i.said.at)
+			q.extendGap(i.event.at)
 			return
 		}
 		q.size += size
@@ -63,22 +63,22 @@ func (q *queue) push(i item) {
 	}
 }
 
-// lose lengthens the gap at the end, or begins one. There is something before it.
-func (q *queue) lose(at int64) {
-	if n := len(q.items); n > 0 && q.items[n-1].gap != nil && q.items[n-1].gap.why == whyFull {
+// extendGap lengthens the gap at the end, or begins one. There is something before it.
+func (q *queue) extendGap(at int64) {
+	if n := len(q.items); n > 0 && q.items[n-1].gap != nil && q.items[n-1].gap.reason == reasonFull {
 		q.items[n-1].gap.until = at
 		return
 	}
-	q.items = append(q.items, item{gap: &gap{at, at, whyFull}})
+	q.items = append(q.items, item{gap: &gap{at, at, reasonFull}})
 }
 
-// take takes up to limit items, after waiting for the first. There are none when the wait or
+// pop takes up to limit items, after waiting for the first. There are none when the wait or
 // ctx has ended.
-func (q *queue) take(ctx context.Context, wait time.Duration, limit int) []item {
+func (q *queue) pop(ctx context.Context, wait time.Duration, limit int) []item {
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
 	for {
-		if items := q.now(limit); len(items) > 0 {
+		if items := q.tryPop(limit); len(items) > 0 {
 			return items
 		}
 		select {
@@ -91,7 +91,7 @@ func (q *queue) take(ctx context.Context, wait time.Duration, limit int) []item 
 	}
 }
 
-func (q *queue) now(limit int) []item {
+func (q *queue) tryPop(limit int) []item {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	n := min(limit, len(q.items))
@@ -100,8 +100,8 @@ func (q *queue) now(limit int) []item {
 		q.items = nil
 	}
 	for _, i := range items {
-		if i.said != nil {
-			q.size -= i.said.size()
+		if i.event != nil {
+			q.size -= i.event.size()
 		}
 	}
 	return items

@@ -14,23 +14,23 @@ const (
 	// overlap is asked for again after a connection was lost: where what the Engine remembers
 	// meets what happens, two events may change their places.
 	overlap = int64(3 * time.Second)
-	// seam is how much later an event may be that comes before another.
-	seam = int64(100 * time.Millisecond)
-	// before is how far back the first reading goes.
-	before = int64(time.Hour)
-	// slack is how much earlier than the last event the Engine's clock may be, which is
+	// reorderTolerance is how much later an event may be that comes before another.
+	reorderTolerance = int64(100 * time.Millisecond)
+	// initialLookback is how far back the first reading goes.
+	initialLookback = int64(time.Hour)
+	// clockSlack is how much earlier than the last event the Engine's clock may be, which is
 	// told in whole seconds.
-	slack = int64(2 * time.Second)
+	clockSlack = int64(2 * time.Second)
 )
 
-// reading follows one Engine over its connections.
-type reading struct {
+// eventStream follows one Engine over its connections.
+type eventStream struct {
 	*Watcher
 	last int64 // time of the last event that was read; 0: none yet
 }
 
 // run listens, again and again.
-func (r *reading) run(ctx context.Context) {
+func (r *eventStream) run(ctx context.Context) {
 	pause, warned := r.cfg.Pause, false
 	for {
 		began := time.Now()
@@ -52,17 +52,17 @@ func (r *reading) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-time.After(pause):
-			pause = min(2*pause, max(maxPause, r.cfg.Pause))
+			pause = min(2*pause, max(maxBackoff, r.cfg.Pause))
 		}
 	}
 }
 
-func (r *reading) connect(ctx context.Context) error {
+func (r *eventStream) connect(ctx context.Context) error {
 	dial, err := r.cfg.Dial()
 	if err != nil {
 		return err
 	}
-	a := newAsker(dial, r.seed)
+	a := newEngineClient(dial, r.seed)
 	defer a.close()
 	now, err := r.clock(ctx, a)
 	if err != nil {
@@ -72,28 +72,28 @@ func (r *reading) connect(ctx context.Context) error {
 	var missing *gap
 	switch {
 	case r.last == 0:
-		since = now - before
-	case r.last > now+slack: // it was ahead for a while, or is behind now: what is known is passed over
-		since, expected = now-before, 0
-		missing = &gap{r.last, now, whyClock}
+		since = now - initialLookback
+	case r.last > now+clockSlack: // it was ahead for a while, or is behind now: what is known is passed over
+		since, expected = now-initialLookback, 0
+		missing = &gap{r.last, now, reasonClock}
 	}
 	r.expected.Store(expected)
-	resp, err := a.get(ctx, "/events", url.Values{"since": {stamp(since)}})
+	resp, err := a.get(ctx, "/events", url.Values{"since": {formatTimestamp(since)}})
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
-	r.queue.push(item{asker: a})
+	r.queue.push(item{client: a})
 	if missing != nil {
 		r.queue.push(item{gap: missing})
 	}
 	r.listening.Store(true)
 	r.log.Info("watching the Docker Engine")
-	return r.listen(newHearer(resp.Body, r.seed), now)
+	return r.listen(newEventDecoder(resp.Body, r.seed), now)
 }
 
 // clock asks the Engine for its time, and so whether it answers.
-func (r *reading) clock(ctx context.Context, a *asker) (int64, error) {
+func (r *eventStream) clock(ctx context.Context, a *engineClient) (int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.cfg.Patience)
 	defer cancel()
 	t, err := a.clock(ctx)
@@ -102,53 +102,53 @@ func (r *reading) clock(ctx context.Context, a *asker) (int64, error) {
 
 // listen reads, cuts and queues, and does nothing else: an Engine whose reader stalls slows
 // down for everybody. What happened before past it tells from memory.
-func (r *reading) listen(h *hearer, past int64) error {
+func (r *eventStream) listen(h *eventDecoder, past int64) error {
 	for {
-		s, err := h.hear()
-		if isPassedOver(err) {
+		s, err := h.decode()
+		if isSkippable(err) {
 			r.stats.broken.Add(1)
 			continue
 		}
 		if err != nil {
 			return err
 		}
-		r.expect(s.at)
+		r.checkResume(s.at)
 		r.last = s.at
-		s.past = s.at < past
-		if !isWanted(s) {
+		s.replayed = s.at < past
+		if !isRelevant(s) {
 			r.stats.passed.Add(1)
-			s = &said{at: s.at} // up to where all was read
+			s = &engineEvent{at: s.at} // up to where all was read
 		}
-		r.queue.push(item{said: s})
+		r.queue.push(item{event: s})
 	}
 }
 
-// expect sees whether the last event of an earlier connection comes again. Where later ones come
+// checkResume sees whether the last event of an earlier connection comes again. Where later ones come
 // instead, those between them are forgotten. Where nothing comes, see keeper.compare.
-func (r *reading) expect(at int64) {
+func (r *eventStream) checkResume(at int64) {
 	switch last := r.expected.Load(); {
 	case last == 0:
 	case at == last:
 		r.expected.Store(0)
-	case at > last+seam && r.expected.CompareAndSwap(last, 0):
-		r.queue.push(item{gap: &gap{last, at, whyForgotten}})
+	case at > last+reorderTolerance && r.expected.CompareAndSwap(last, 0):
+		r.queue.push(item{gap: &gap{last, at, reasonForgotten}})
 	}
 }
 
-// isPassedOver reports whether an error is of one event, and the stream goes on.
-func isPassedOver(err error) bool {
+// isSkippable reports whether an error is of one event, and the stream goes on.
+func isSkippable(err error) bool {
 	return errors.Is(err, errMalformed) || errors.Is(err, errTooLong)
 }
 
-// isWanted reports whether an event is kept, or helps to understand others.
-func isWanted(s *said) bool {
+// isRelevant reports whether an event is kept, or helps to understand others.
+func isRelevant(s *engineEvent) bool {
 	switch s.kind {
 	case string(runs.Container):
 		return containerActions[s.action] != ""
 	case string(runs.Image):
 		return imageActions[s.action] != ""
 	case "network":
-		return s.on != "" && (s.action == "connect" || s.action == "disconnect")
+		return s.containerID != "" && (s.action == "connect" || s.action == "disconnect")
 	}
 	return false
 }

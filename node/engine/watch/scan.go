@@ -111,7 +111,7 @@ func (s *scanner) members(open, end byte, each func(key []byte) error) error {
 		return err
 	}
 	if c == 'n' {
-		return s.pass()
+		return s.skipValue()
 	}
 	if c != open || s.depth >= maxDepth {
 		return errMalformed
@@ -159,8 +159,8 @@ func (s *scanner) list(each func() error) error {
 	return s.members('[', ']', func([]byte) error { return each() })
 }
 
-// pass passes over a value of any kind.
-func (s *scanner) pass() error {
+// skipValue passes over a value of any kind.
+func (s *scanner) skipValue() error {
 	c, err := s.next()
 	if err != nil {
 		return err
@@ -169,18 +169,18 @@ func (s *scanner) pass() error {
 	case '"':
 		_, err = s.text(nil, 0, nil)
 	case '{':
-		err = s.object(func([]byte) error { return s.pass() })
+		err = s.object(func([]byte) error { return s.skipValue() })
 	case '[':
-		err = s.list(s.pass)
+		err = s.list(s.skipValue)
 	default:
 		var room [maxNumber]byte
-		_, err = s.word(room[:0])
+		_, err = s.literal(room[:0])
 	}
 	return err
 }
 
-// word reads a number, true, false or null.
-func (s *scanner) word(dst []byte) ([]byte, error) {
+// literal reads a number, true, false or null.
+func (s *scanner) literal(dst []byte) ([]byte, error) {
 	if _, err := s.next(); err != nil {
 		return nil, err
 	}
@@ -214,10 +214,10 @@ func (s *scanner) number() (int64, error) {
 		return 0, err
 	}
 	if c == '"' || c == '{' || c == '[' {
-		return 0, s.pass()
+		return 0, s.skipValue()
 	}
 	var room [maxNumber]byte
-	w, err := s.word(room[:0])
+	w, err := s.literal(room[:0])
 	if err != nil {
 		return 0, err
 	}
@@ -228,29 +228,29 @@ func (s *scanner) number() (int64, error) {
 	return n, nil
 }
 
-// truth reads true or false. Anything else there is passed over and is false.
-func (s *scanner) truth() (bool, error) {
+// boolean reads true or false. Anything else there is passed over and is false.
+func (s *scanner) boolean() (bool, error) {
 	c, err := s.next()
 	if err != nil || c != 't' {
 		if err == nil {
-			err = s.pass()
+			err = s.skipValue()
 		}
 		return false, err
 	}
 	var room [maxNumber]byte
-	w, err := s.word(room[:0])
+	w, err := s.literal(room[:0])
 	return string(w) == "true", err
 }
 
-// words reads a text of at most limit bytes, in valid UTF-8; what is longer is cut. Anything
+// stringValue reads a text of at most limit bytes, in valid UTF-8; what is longer is cut. Anything
 // else there is passed over and is "".
-func (s *scanner) words(limit int) (string, error) {
+func (s *scanner) stringValue(limit int) (string, error) {
 	c, err := s.next()
 	if err != nil {
 		return "", err
 	}
 	if c != '"' {
-		return "", s.pass()
+		return "", s.skipValue()
 	}
 	var room [128]byte
 	b, err := s.text(room[:0], limit, nil)
@@ -294,7 +294,7 @@ func (s *scanner) text(dst []byte, limit int, sum *maphash.Hash) ([]byte, error)
 		if int64(len(rest)) > s.left {
 			rest = rest[:s.left]
 		}
-		n := plain(rest)
+		n := plainPrefixLen(rest)
 		take(rest[:n])
 		s.skip(n)
 		if n == len(rest) {
@@ -318,8 +318,8 @@ func (s *scanner) text(dst []byte, limit int, sum *maphash.Hash) ([]byte, error)
 	}
 }
 
-// plain counts the bytes up to a quotation mark, a backslash or a control character.
-func plain(b []byte) int {
+// plainPrefixLen counts the bytes up to a quotation mark, a backslash or a control character.
+func plainPrefixLen(b []byte) int {
 	for i, c := range b {
 		if c == '"' || c == '\\' || c < ' ' {
 			return i
@@ -381,8 +381,8 @@ func (s *scanner) hex() (r rune, err error) {
 	return r, nil
 }
 
-// line passes over what is left of a line, however long it is.
-func (s *scanner) line() error {
+// skipLine passes over what is left of a line, however long it is.
+func (s *scanner) skipLine() error {
 	for {
 		if err := s.fill(); err != nil {
 			return err

@@ -24,7 +24,7 @@ var imageActions = map[string]string{
 }
 
 // translate keeps what an event of the Engine tells.
-func (k *keeper) translate(ctx context.Context, s *said) {
+func (k *recorder) translate(ctx context.Context, s *engineEvent) {
 	switch s.kind {
 	case "network":
 		k.network(ctx, s)
@@ -35,8 +35,8 @@ func (k *keeper) translate(ctx context.Context, s *said) {
 	}
 }
 
-func (k *keeper) container(ctx context.Context, s *said) {
-	c := k.containers.of(s.id)
+func (k *recorder) container(ctx context.Context, s *engineEvent) {
+	c := k.containers.get(s.id)
 	e := runs.Event{At: s.time(), Kind: runs.Container, Action: containerActions[s.action], ID: s.id, Name: s.name, Image: s.image, Privileged: c.privileged}
 	switch e.Action {
 	case runs.Create, runs.Start:
@@ -44,10 +44,10 @@ func (k *keeper) container(ctx context.Context, s *said) {
 		k.describe(ctx, c, &e)
 	case runs.Die:
 		k.describe(ctx, c, &e)
-		end := k.ending(c, s)
+		end := k.exitInfo(c, s)
 		e.Exit, e.Class = end.exit, end.class()
 	case runs.Kill:
-		if n := signalNumber(s.claims.signal); s.claims.has&signalAttribute != 0 && !c.has(signalAttribute) && !ends(n, c.stop) {
+		if n := signalNumber(s.attrs.signal); s.attrs.has&signalAttribute != 0 && !c.hasLabel(signalAttribute) && !isStopSignal(n, c.stop) {
 			e.Action = runs.Signal
 		}
 	case runs.Rename:
@@ -66,46 +66,46 @@ func (k *keeper) container(ctx context.Context, s *said) {
 			return
 		}
 		e.Program = s.program
-		k.runs(c, s)
+		k.trackExec(c, s)
 	case runs.ExecDie:
-		program, ok := k.execs[s.claims.exec]
-		if !ok || c.has(execAttribute) {
+		program, ok := k.execs[s.attrs.exec]
+		if !ok || c.hasLabel(execAttribute) {
 			k.stats.passed.Add(1)
 			return
 		}
-		delete(k.execs, s.claims.exec)
+		delete(k.execs, s.attrs.exec)
 		e.Program = program
-		if n, ok := s.claims.exitCode(); ok && !c.has(exitAttribute) {
+		if n, ok := s.attrs.exitCode(); ok && !c.hasLabel(exitAttribute) {
 			e.Exit = &n
 		}
 	}
 	k.emit(e)
 }
 
-// runs remembers a program that runs beside a container's own, until it ends.
-func (k *keeper) runs(c *container, s *said) {
-	if s.claims.exec == 0 || c.has(execAttribute) {
+// trackExec remembers a program that runs beside a container's own, until it ends.
+func (k *recorder) trackExec(c *container, s *engineEvent) {
+	if s.attrs.exec == 0 || c.hasLabel(execAttribute) {
 		return
 	}
 	if len(k.execs) >= maxExecs { // many have no end that is told: those in containers that are killed
 		clear(k.execs)
 	}
-	k.execs[s.claims.exec] = s.program
+	k.execs[s.attrs.exec] = s.program
 }
 
-// ending is how a container ended: as an inspection says, else as the event says, where no label
+// exitInfo is how a container ended: as an inspection says, else as the event says, where no label
 // can have changed that.
-func (k *keeper) ending(c *container, s *said) ending {
-	end := ending{oom: c.oom, stopped: c.killed, signalled: c.signalled, interactive: c.interactive}
-	if (c.killed || c.signalled) && c.has(signalAttribute) {
+func (k *recorder) exitInfo(c *container, s *engineEvent) exitInfo {
+	end := exitInfo{oom: c.oom, stopped: c.killed, signalled: c.signalled, interactive: c.interactive}
+	if (c.killed || c.signalled) && c.hasLabel(signalAttribute) {
 		end.stopped, end.unclear = false, true
 	}
-	if !end.stopped && k.gapAt != 0 && s.at-k.gapAt < afterGap {
+	if !end.stopped && k.gapAt != 0 && s.at-k.gapAt < gapGrace {
 		end.unclear = true
 	}
-	if i := k.inspections[s.id]; i.tellsOf(s.time()) {
+	if i := k.inspections[s.id]; i.matchesExit(s.time()) {
 		end.exit = &i.exit
-	} else if n, ok := s.claims.exitCode(); ok && !c.has(exitAttribute) {
+	} else if n, ok := s.attrs.exitCode(); ok && !c.hasLabel(exitAttribute) {
 		end.exit = &n
 	}
 	// Podman tells of most kills, but seldom of a stop.
@@ -116,9 +116,9 @@ func (k *keeper) ending(c *container, s *said) ending {
 }
 
 // describe adds which image it is.
-func (k *keeper) describe(ctx context.Context, c *container, e *runs.Event) {
+func (k *recorder) describe(ctx context.Context, c *container, e *runs.Event) {
 	if c.config == "" && c.digest == "" && c.image != "" {
-		p := k.picture(ctx, c.image)
+		p := k.imageInfo(ctx, c.image)
 		if p == nil {
 			e.Config = digestOf(c.image)
 			return
@@ -128,18 +128,18 @@ func (k *keeper) describe(ctx context.Context, c *container, e *runs.Event) {
 	e.Config, e.Digest = c.config, c.digest
 }
 
-func (k *keeper) image(ctx context.Context, s *said) {
-	clear(k.pictures) // their names and digests may be others now
+func (k *recorder) image(ctx context.Context, s *engineEvent) {
+	clear(k.imageInfos) // their names and digests may be others now
 	e := runs.Event{At: s.time(), Kind: runs.Image, Action: imageActions[s.action], ID: s.id, Name: s.name}
 	switch e.Action {
 	case runs.Pull, runs.Push:
 		if s.id != "" { // Docker has the reference there, and in the name only a part of it
 			e.ID, e.Name = "", s.id
 		}
-		if s.past { // the name may be another image's by now
+		if s.replayed { // the name may be another image's by now
 			break
 		}
-		if p := k.picture(ctx, e.Name); p != nil {
+		if p := k.imageInfo(ctx, e.Name); p != nil {
 			e.ID, e.Config, e.Digest = p.id, p.configDigest(), p.manifestDigest(e.Name)
 		}
 	default:
@@ -152,8 +152,8 @@ func (k *keeper) image(ctx context.Context, s *said) {
 
 // network finds containers that cannot be started, of which the Engine says nothing else: they
 // join a network, and leave it again.
-func (k *keeper) network(ctx context.Context, s *said) {
-	c := k.containers.of(s.on)
+func (k *recorder) network(ctx context.Context, s *engineEvent) {
+	c := k.containers.get(s.containerID)
 	joined := c.starting
 	c.starting = s.action == "connect" && c.status != running && c.status != paused
 	if s.action != "disconnect" || !joined {
@@ -161,11 +161,11 @@ func (k *keeper) network(ctx context.Context, s *said) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, k.cfg.Patience)
 	defer cancel()
-	delete(k.inspections, s.on)
-	k.inspect(ctx, []string{s.on})
-	e := runs.Event{At: s.time(), Kind: runs.Container, Action: runs.StartFailed, ID: s.on, Name: c.name, Image: c.named, Privileged: c.privileged, Class: runs.Unknown}
-	if i := k.inspections[s.on]; i != nil {
-		if !i.broken || i.running {
+	delete(k.inspections, s.containerID)
+	k.inspect(ctx, []string{s.containerID})
+	e := runs.Event{At: s.time(), Kind: runs.Container, Action: runs.StartFailed, ID: s.containerID, Name: c.name, Image: c.imageName, Privileged: c.privileged, Class: runs.Unknown}
+	if i := k.inspections[s.containerID]; i != nil {
+		if !i.startFailed || i.running {
 			return
 		}
 		if i.exit == 126 || i.exit == 127 {

@@ -75,9 +75,9 @@ func TestRemovedAfterItWasListed(t *testing.T) {
 // Half of those that are remembered are forgotten at once, and not one by one.
 func TestForgetsHalf(t *testing.T) {
 	t.Parallel()
-	cs := containers{byID: map[string]*container{}}
+	cs := containerCache{byID: map[string]*container{}}
 	for i := range maxContainers + 1 {
-		cs.of(fmt.Sprint(i))
+		cs.get(fmt.Sprint(i))
 	}
 	if n := len(cs.byID); n > maxContainers/2+1 || n < maxContainers/2-1 || cs.byID[fmt.Sprint(maxContainers-1)] == nil || cs.byID["0"] != nil {
 		t.Errorf("%d are left of %d", n, maxContainers)

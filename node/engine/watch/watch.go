@@ -56,7 +56,7 @@ type Config struct {
 	Pause time.Duration
 }
 
-const maxPause = time.Minute
+const maxBackoff = time.Minute
 
 func (c Config) withDefaults() Config {
 	if c.Dial == nil {
@@ -101,14 +101,14 @@ func New(cfg Config, journal Journal, log *slog.Logger) *Watcher {
 // Run watches until ctx ends. An Engine that is not there, or lets nobody in, is asked again now
 // and then. Run can be called once.
 func (w *Watcher) Run(ctx context.Context) {
-	k := newKeeper(w)
-	last, ok := k.remember(ctx)
+	k := newRecorder(w)
+	last, ok := k.replay(ctx)
 	if !ok {
 		return
 	}
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
-	tasks.Go(func() { (&reading{Watcher: w, last: last}).run(ctx) })
+	tasks.Go(func() { (&eventStream{Watcher: w, last: last}).run(ctx) })
 	k.run(ctx)
 }
 

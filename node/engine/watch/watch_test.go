@@ -72,9 +72,9 @@ func TestGaps(t *testing.T) {
 			for i := range 300 {
 				m.say(event(later.Add(time.Duration(i)*time.Millisecond), "busy", "exec_die", nil))
 			}
-		}, whyForgotten, true},
-		"restarted, and nothing has happened since": {func(m *mock) { m.events = nil; m.first = 0 }, whyForgotten, true},
-		"clock set back": {func(m *mock) { m.now = at.Add(-time.Hour) }, whyClock, false},
+		}, reasonForgotten, true},
+		"restarted, and nothing has happened since": {func(m *mock) { m.events = nil; m.first = 0 }, reasonForgotten, true},
+		"clock set back": {func(m *mock) { m.now = at.Add(-time.Hour) }, reasonClock, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -225,7 +225,7 @@ func TestFullQueue(t *testing.T) {
 		last = e.At
 	}
 	for _, g := range gaps { // another one where the writing began while more came
-		if g.Why != whyFull || !g.Since.Before(g.At) {
+		if g.Why != reasonFull || !g.Since.Before(g.At) {
 			t.Errorf("%+v", g)
 		}
 	}

@@ -7,42 +7,42 @@ import (
 )
 
 const (
-	minKnown  = 1 << 10 // more than Docker remembers
-	maxKnown  = 64 << 10
-	keepKnown = 2*overlap + int64(time.Minute)
+	minSeen = 1 << 10 // more than Docker remembers
+	maxSeen = 64 << 10
+	seenTTL = 2*overlap + int64(time.Minute)
 )
 
-// key tells events apart: when, what, and what was done to it.
-type key struct {
-	at            int64
-	about, action string
+// eventKey tells events apart: when, what, and what was done to it.
+type eventKey struct {
+	at              int64
+	subject, action string
 }
 
-func keyOf(e *runs.Event) key {
-	k := key{e.At.UnixNano(), e.ID, e.Action}
+func keyOf(e *runs.Event) eventKey {
+	k := eventKey{e.At.UnixNano(), e.ID, e.Action}
 	switch e.Action {
 	case runs.Signal: // which of the two it is depends on what is known of the container
 		k.action = runs.Kill
 	case runs.Pull, runs.Push: // the id is not always known
-		k.about = e.Name
+		k.subject = e.Name
 	}
 	return k
 }
 
-// window is the events that were kept last, as far as an Engine may tell of them again.
-type window struct {
-	has   map[key]struct{}
-	order []key
+// dedupWindow is the events that were kept last, as far as an Engine may tell of them again.
+type dedupWindow struct {
+	has   map[eventKey]struct{}
+	order []eventKey
 }
 
-func newWindow() window { return window{has: map[key]struct{}{}} }
+func newDedupWindow() dedupWindow { return dedupWindow{has: map[eventKey]struct{}{}} }
 
 // add adds an event, and reports whether it is new.
-func (w *window) add(k key) bool {
+func (w *dedupWindow) add(k eventKey) bool {
 	if _, ok := w.has[k]; ok {
 		return false
 	}
-	for n := len(w.order); n >= maxKnown || n >= minKnown && w.order[0].at < k.at-keepKnown; n-- {
+	for n := len(w.order); n >= maxSeen || n >= minSeen && w.order[0].at < k.at-seenTTL; n-- {
 		delete(w.has, w.order[0])
 		w.order = w.order[1:] // append moves the rest when the room ends
 	}

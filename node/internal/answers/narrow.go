@@ -11,27 +11,27 @@ import (
 	"github.com/dockchains/dockchain/node/internal/problem"
 )
 
-// narrow adds the filters that only this node can answer: by whom its user trusts, and by what is
+// addLocalFilters adds the filters that only this node can answer: by whom its user trusts, and by what is
 // here.
-func (x Images) narrow(ctx context.Context, q *index.Query, req logs.SearchRequest) (err error) {
+func (x Images) addLocalFilters(ctx context.Context, q *index.Query, req logs.SearchRequest) (err error) {
 	switch req.Signer {
 	case "":
 	case logs.SignerTrusted:
-		q.Authors = x.Approval.TrustedSigners()
+		q.Authors = x.Approver.TrustedSigners()
 	default:
 		return fmt.Errorf("%w: signer must be %q, not %.100q", problem.ErrBadRequest, logs.SignerTrusted, req.Signer)
 	}
 	if req.Local {
-		q.Among, err = x.here(ctx, q.Platform)
+		q.Among, err = x.localImages(ctx, q.Platform)
 	}
 	return err
 }
 
-// here are the images that are on this node, for a platform or for any.
-func (x Images) here(ctx context.Context, platform string) (*index.Among, error) {
+// localImages are the images that are on this node, for a platform or for any.
+func (x Images) localImages(ctx context.Context, platform string) (*index.Among, error) {
 	among, held := &index.Among{}, map[string]bool{}
-	for _, hold := range x.Seeding.Holdings.All() {
-		if hold.Part == nil || isFor(platform, hold.Part.Platforms) {
+	for _, hold := range x.Seeder.Inventory.All() {
+		if hold.Subset == nil || matchesPlatform(platform, hold.Subset.Platforms) {
 			among.Infohashes, held[hold.Record.Infohash] = append(among.Infohashes, hold.Record.Infohash), true
 		}
 	}
@@ -42,15 +42,15 @@ func (x Images) here(ctx context.Context, platform string) (*index.Among, error)
 	// People may give different images for one name. The first one counts, as in the answers.
 	known, err := x.Index.Known(ctx, 1, names...)
 	for name, k := range known {
-		if len(k.Said) > 0 && held[k.Said[0].Infohash] && isFor(platform, k.Said[0].Platforms) {
+		if len(k.Said) > 0 && held[k.Said[0].Infohash] && matchesPlatform(platform, k.Said[0].Platforms) {
 			among.Names = append(among.Names, name)
 		}
 	}
 	return among, err
 }
 
-// isFor reports whether a platform, os/arch[/variant], is among others; "" is any.
-func isFor(platform string, all []string) bool {
+// matchesPlatform reports whether a platform, os/arch[/variant], is among others; "" is any.
+func matchesPlatform(platform string, all []string) bool {
 	return platform == "" || slices.ContainsFunc(all, func(p string) bool {
 		return p == platform || strings.HasPrefix(p, platform+"/")
 	})

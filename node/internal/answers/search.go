@@ -21,7 +21,7 @@ type Images struct{ *keeping.Room }
 
 // Search asks the catalogue; it never waits for the network.
 func (x Images) Search(ctx context.Context, req logs.SearchRequest) ([]logs.Found, int, error) {
-	q, err := queryOf(req.Query)
+	q, err := parseQuery(req.Query)
 	if err != nil {
 		return nil, 0, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
 	}
@@ -32,15 +32,15 @@ func (x Images) Search(ctx context.Context, req logs.SearchRequest) ([]logs.Foun
 	if req.Platform != "" {
 		q.Platform = req.Platform
 	}
-	q.Platform = platformMeant(q.Platform)
-	if name := logs.FirstOf(req.Author, q.Author); name != "" {
+	q.Platform = normalizePlatform(q.Platform)
+	if name := logs.FirstNonEmpty(req.Author, q.Author); name != "" {
 		author, err := x.Catalog.ResolveAuthor(name)
 		if err != nil {
 			return nil, 0, err
 		}
 		q.Author = string(author)
 	}
-	if err := x.narrow(ctx, &q, req); err != nil {
+	if err := x.addLocalFilters(ctx, &q, req); err != nil {
 		return nil, 0, err
 	}
 	hits, total, err := x.Index.Search(ctx, q)
@@ -51,7 +51,7 @@ func (x Images) Search(ctx context.Context, req logs.SearchRequest) ([]logs.Foun
 		return nil, 0, err
 	}
 	if total == 0 {
-		if err := x.Quotas.WhyNot(ledger.AuthorID(q.Author)); err != nil {
+		if err := x.Quotas.RefusalReason(ledger.AuthorID(q.Author)); err != nil {
 			return nil, 0, err
 		}
 	}
@@ -63,10 +63,10 @@ func (x Images) Search(ctx context.Context, req logs.SearchRequest) ([]logs.Foun
 	for _, h := range hits {
 		var f logs.Found
 		if h.Author != "" {
-			f = x.found(h.Record)
-			f.Unwitnessed, err = x.Trust.Unwitnessed(h.Record.Author, h.Record.Index)
-		} else if k := shared[h.Ref()]; k != nil && k.IsFor(q.Platform) {
-			f = x.foundShared(h.Ref(), k)
+			f = x.releaseResult(h.Record)
+			f.Unwitnessed, err = x.Validator.UnwitnessedReason(h.Record.Author, h.Record.Index)
+		} else if k := shared[h.Ref()]; k != nil && k.HasPlatform(q.Platform) {
+			f = x.sharedResult(h.Ref(), k)
 		} else {
 			total-- // it was taken back meanwhile, or is for other machines
 			continue
@@ -80,8 +80,8 @@ func (x Images) Search(ctx context.Context, req logs.SearchRequest) ([]logs.Foun
 	return found, total, nil
 }
 
-// platformMeant writes a platform as the catalogue has it. Without a variant it is any of them.
-func platformMeant(s string) string {
+// normalizePlatform writes a platform as the catalogue has it. Without a variant it is any of them.
+func normalizePlatform(s string) string {
 	p, err := image.ParsePlatform(typed.Word(s))
 	if err != nil {
 		return s
@@ -92,8 +92,8 @@ func platformMeant(s string) string {
 	return image.FormatPlatform(p)
 }
 
-// queryOf reads a query, which may be a magnet link as it was pasted.
-func queryOf(text string) (index.Query, error) {
+// parseQuery reads a query, which may be a magnet link as it was pasted.
+func parseQuery(text string) (index.Query, error) {
 	q, err := index.Parse(text)
 	if err == nil && q.Infohash != "" || !metainfo.IsMagnet(text) {
 		return q, err
@@ -102,17 +102,17 @@ func queryOf(text string) (index.Query, error) {
 	return index.Query{Infohash: m.Infohash.String()}, err
 }
 
-// found writes a record of the catalogue as this user sees it.
-func (x Images) found(r index.Record) logs.Found {
+// releaseResult writes a record of the catalogue as this user sees it.
+func (x Images) releaseResult(r index.Record) logs.Found {
 	f := logs.Found{
 		Ref: x.Catalog.RefOf(r.Author, r.Repo, r.Tag), Digest: r.Digest.String(), Author: string(r.Author),
 		Title: r.Title, Description: r.Description, Labels: r.Labels, Platforms: r.Platforms,
 		Size: r.Size, Created: r.Created, Names: x.Catalog.Claims().NamesOf(r.Author),
 	}
-	f.Signer, f.SignerName = x.Approval.SignerOf(r.Author)
+	f.Signer, f.SignerName = x.Approver.SignerOf(r.Author)
 	if ih, err := metainfo.ParseInfohash(r.Infohash); err == nil {
-		x.Seeding.TellHere(ih, &f)
-		f.Magnet = x.Seeding.LinkTo(ih, r.Author, r.Repo+":"+r.Tag, r.Size).String()
+		x.Seeder.FillLocalStatus(ih, &f)
+		f.Magnet = x.Seeder.LinkTo(ih, r.Author, r.Repo+":"+r.Tag, r.Size).String()
 	}
 	return f
 }
@@ -125,5 +125,5 @@ func (x Images) sharedAmong(ctx context.Context, hits []index.Hit) (map[string]*
 			names = append(names, h.Ref())
 		}
 	}
-	return x.Catalog.Shares.Known(ctx, x.Approval.People(), names...)
+	return x.Catalog.Shares.Known(ctx, x.Approver.People(), names...)
 }

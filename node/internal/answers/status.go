@@ -46,7 +46,7 @@ type Status struct {
 	// Site are the nodes with which a running node shares what registries sent.
 	Site *mirror.Status `json:"site,omitempty"`
 	// RegistriesAway are registries that do not answer, and from which clients pull.
-	RegistriesAway []mirror.AwayRegistry `json:"registries_away,omitempty"`
+	RegistriesAway []mirror.UnreachableRegistry `json:"registries_away,omitempty"`
 	// RateLimits are how many pulls registries still allow, where they say so.
 	RateLimits []mirror.RateLimit `json:"rate_limits,omitempty"`
 	// Members are all members of the site, this node first, if the request was about the site.

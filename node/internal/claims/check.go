@@ -10,19 +10,19 @@ import (
 )
 
 const (
-	// restFor is how long a site is left alone after a check there confirmed nothing. So invented names below one
+	// siteCooldown is how long a site is left alone after a check there confirmed nothing. So invented names below one
 	// domain cost its host little, and keep no other name waiting.
-	restFor = time.Minute
-	// freshFor is how long an answer serves those who ask at once.
-	freshFor = 2 * time.Second
+	siteCooldown = time.Minute
+	// resultTTL is how long an answer serves those who ask at once.
+	resultTTL = 2 * time.Second
 )
 
 // Results of checks.
 const (
-	resultNamed   = "named"
-	resultNobody  = "nobody"
-	resultChanged = "changed"
-	resultAway    = "away"
+	resultNamed       = "named"
+	resultNobody      = "nobody"
+	resultChanged     = "changed"
+	resultUnreachable = "away"
 )
 
 // Results counts the checks since the start: "named" (the host names an author who claims it), "changed" (another one
@@ -30,33 +30,33 @@ const (
 func (n *Names) Results() map[string]uint64 {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	all := map[string]uint64{resultNamed: 0, resultNobody: 0, resultChanged: 0, resultAway: 0}
+	all := map[string]uint64{resultNamed: 0, resultNobody: 0, resultChanged: 0, resultUnreachable: 0}
 	maps.Copy(all, n.results)
 	return all
 }
 
 // Run checks the names that are due, until ctx ends.
 func (n *Names) Run(ctx context.Context) {
-	if err := n.rereadAll(ctx); err != nil {
+	if err := n.reloadAll(ctx); err != nil {
 		n.log.Warn("cannot read the names that authors claim", "err", err)
 	}
-	for peers.Pause(ctx, n.cfg.Pause) {
-		if text := n.takeDue(); text != "" {
+	for peers.Sleep(ctx, n.cfg.Pause) {
+		if text := n.nextDue(); text != "" {
 			n.check(ctx, text)
 		}
 		n.save()
 	}
 }
 
-// mayBeDue has the next look at all names come in time for one. The caller holds mu.
-func (n *Names) mayBeDue(name *name) {
+// updateNextDue has the next look at all names come in time for one. The caller holds mu.
+func (n *Names) updateNextDue(name *nameState) {
 	if name.due.Before(n.next) {
 		n.next = name.due
 	}
 }
 
-// takeDue finds the name to check now, or "": first those that matter to the user, then the one that has waited longest.
-func (n *Names) takeDue() string {
+// nextDue finds the name to check now, or "": first those that matter to the user, then the one that has waited longest.
+func (n *Names) nextDue() string {
 	if !n.cfg.Check {
 		return ""
 	}
@@ -64,23 +64,23 @@ func (n *Names) takeDue() string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	now := n.Now()
-	if wait := n.next.Sub(now); wait > 0 && wait <= firstWithin { // else the clock was set back
+	if wait := n.next.Sub(now); wait > 0 && wait <= firstCheckWindow { // else the clock was set back
 		return ""
 	}
-	n.tidy()
-	maps.DeleteFunc(n.resting, func(_ string, since time.Time) bool { return now.Sub(since).Abs() >= restFor })
-	n.next = now.Add(firstWithin)
-	var first *name
-	matters := func(name *name) bool { return name.Used || known.claimed[name.text] }
+	n.prune()
+	maps.DeleteFunc(n.cooldown, func(_ string, since time.Time) bool { return now.Sub(since).Abs() >= siteCooldown })
+	n.next = now.Add(firstCheckWindow)
+	var first *nameState
+	matters := func(name *nameState) bool { return name.Used || known.claimed[name.text] }
 	for _, name := range n.names {
 		if len(name.claimants) == 0 {
 			continue
 		}
-		if name.due.Sub(now) > againAfter+firstWithin {
-			name.plan(now, false)
+		if name.due.Sub(now) > recheckInterval+firstCheckWindow {
+			name.schedule(now, false)
 		}
-		n.mayBeDue(name)
-		if _, rests := n.resting[siteOf(name.text)]; name.due.After(now) || rests && !matters(name) {
+		n.updateNextDue(name)
+		if _, rests := n.cooldown[baseDomain(name.text)]; name.due.After(now) || rests && !matters(name) {
 			continue
 		}
 		if first == nil || matters(name) && !matters(first) || matters(name) == matters(first) && name.due.Before(first.due) {
@@ -93,55 +93,55 @@ func (n *Names) takeDue() string {
 	return first.text
 }
 
-// siteOf is the last two labels of a name's host.
-func siteOf(name string) string {
+// baseDomain is the last two labels of a name's host.
+func baseDomain(name string) string {
 	host := name[:strings.IndexAny(name+"/", ":/")]
 	return host[strings.LastIndexByte(host[:max(0, strings.LastIndexByte(host, '.'))], '.')+1:]
 }
 
 // check asks the host of a name, unless somebody has just done so.
 func (n *Names) check(ctx context.Context, text string) {
-	unlock, err := n.asking.Lock(ctx, text)
+	unlock, err := n.checkLocks.Lock(ctx, text)
 	if err != nil {
 		return
 	}
 	defer unlock()
 	n.mu.Lock()
 	was := n.names[text]
-	isFresh := was != nil && n.Now().Sub(was.Asked).Abs() < freshFor && was.due.After(n.Now())
+	isFresh := was != nil && n.Now().Sub(was.Checked).Abs() < resultTTL && was.due.After(n.Now())
 	n.mu.Unlock()
 	if isFresh {
 		return
 	}
-	a := n.hosts.ask(ctx, text)
+	a := n.hosts.query(ctx, text)
 	if ctx.Err() != nil {
 		return
 	}
 	defer n.save()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	name, now := n.name(text), n.Now().UTC()
-	before := name.Says
-	if name.take(a, now); name.Says == n.Me.ID && name.isConfirmed() {
-		name.Means = name.Says // the user has taken it over
+	name, now := n.getOrAdd(text), n.Now().UTC()
+	before := name.HostAuthor
+	if name.applyResult(a, now); name.HostAuthor == n.Me.ID && name.isConfirmed() {
+		name.Owner = name.HostAuthor // the user has taken it over
 	}
-	name.plan(now, name.claimants[n.Me.ID])
-	n.mayBeDue(name)
-	n.unsaved[nameKey+text], n.familiar = true, nil
+	name.schedule(now, name.claimants[n.Me.ID])
+	n.updateNextDue(name)
+	n.dirty[nameKey+text], n.knownCache = true, nil
 	result := resultNobody
 	switch {
-	case a.away:
-		result = resultAway
-	case name.hasChangedHands():
+	case a.unreachable:
+		result = resultUnreachable
+	case name.ownerChanged():
 		result = resultChanged
 	case name.isConfirmed():
 		result = resultNamed
 	}
 	if n.results[result]++; result != resultNamed {
-		n.resting[siteOf(text)] = now
+		n.cooldown[baseDomain(text)] = now
 	}
-	if result == resultChanged && name.Says != before && name.Used {
-		n.log.Warn("a name has changed hands; dockchain doctor shows more", "name", text, "author", name.Says, "before", name.Means)
+	if result == resultChanged && name.HostAuthor != before && name.Used {
+		n.log.Warn("a name has changed hands; dockchain doctor shows more", "name", text, "author", name.HostAuthor, "before", name.Owner)
 	}
 	n.log.Debug("name checked", "name", text, "result", result, "problem", a.problem)
 }

@@ -44,14 +44,14 @@ func newWorld(t *testing.T) *world {
 	t.Cleanup(func() { _ = w.web.Close() })
 	d := roomtest.Domains(t)
 	d.Clock = func() time.Time { return w.now }
-	w.open(rules.Open(&mirror.Room{Room: &images.Room{Room: logstest.Open(t, d)}}, "", nil, roomtest.Quiet))
+	w.open(rules.Open(&mirror.Room{Room: &images.Room{Room: logstest.Open(t, d)}}, "", nil, roomtest.DiscardLogger))
 	return w
 }
 
 func (w *world) open(r *rules.Room) {
 	w.t.Helper()
 	var err error
-	if w.Names, err = Open(r, Config{Check: true, Roots: w.web.Roots(), Dial: w.web.Dial}, Surroundings{IsRegistry: func(string) bool { return false }}, roomtest.Quiet); err != nil {
+	if w.Names, err = Open(r, Config{Check: true, Roots: w.web.Roots(), Dial: w.web.Dial}, Deps{IsRegistry: func(string) bool { return false }}, roomtest.DiscardLogger); err != nil {
 		w.t.Fatal(err)
 	}
 }
@@ -69,7 +69,7 @@ func (w *world) claims(a *roomtest.Author, names ...string) {
 			w.t.Fatal(err)
 		}
 	}
-	roomtest.Keep(w.t, w.Ledger, a)
+	roomtest.ImportLog(w.t, w.Ledger, a)
 	head, _ := a.Ledger.Head(a.ID)
 	if _, err := w.Catalog.IndexLog(w.t.Context(), a.ID, 0, head.Size); err != nil {
 		w.t.Fatal(err)
@@ -80,7 +80,7 @@ func (w *world) claims(a *roomtest.Author, names ...string) {
 func (w *world) passes(d, step time.Duration) {
 	for end := w.now.Add(d); w.now.Before(end); {
 		w.now = w.now.Add(step)
-		if text := w.takeDue(); text != "" {
+		if text := w.nextDue(); text != "" {
 			w.check(w.t.Context(), text)
 		}
 	}
@@ -149,7 +149,7 @@ func TestClaimsThatCameUnheard(t *testing.T) {
 	if w.open(w.Room); len(w.claimsOf(alice.ID)) > 0 {
 		t.Fatal("the claim was saved")
 	}
-	if err := w.rereadAll(t.Context()); err != nil || len(w.claimsOf(alice.ID)) != 1 {
+	if err := w.reloadAll(t.Context()); err != nil || len(w.claimsOf(alice.ID)) != 1 {
 		t.Errorf("alice claims %v, %v", w.claimsOf(alice.ID), err)
 	}
 }
@@ -218,8 +218,8 @@ func TestWhatHostsAnswer(t *testing.T) {
 		"quay.io/alice":     {"quay.io/alice/dockchain:author does not exist (404)", false},
 		"moved.example":     {}, "github.com/alice": {}, "github.com/acme": {},
 	} {
-		a := w.hosts.ask(t.Context(), name)
-		if !strings.Contains(a.problem, want.words) || a.away != want.away || (a.author == alice.ID) != (want.words == "") {
+		a := w.hosts.query(t.Context(), name)
+		if !strings.Contains(a.problem, want.words) || a.unreachable != want.away || (a.author == alice.ID) != (want.words == "") {
 			t.Errorf("%s: %+v, want %+v", name, a, want)
 		}
 	}
@@ -245,8 +245,8 @@ func TestWhichAddressesAreAsked(t *testing.T) {
 		"11.0.0.1": {true, true}, "127.0.0.1": {false, true}, "10.1.2.3": {false, true}, "::ffff:192.168.0.1": {false, true}, "fe80::1": {}, "0.0.0.0": {},
 	} {
 		for i, local := range []bool{false, true} {
-			h := &hosts{Surroundings: Surroundings{LocalLinks: local}}
-			if err := h.mayReach(netip.MustParseAddr(text)); errors.Is(err, errNear) == want[i] {
+			h := &hostClient{Deps: Deps{LocalLinks: local}}
+			if err := h.checkAddr(netip.MustParseAddr(text)); errors.Is(err, errPrivateAddress) == want[i] {
 				t.Errorf("%s, local links %v: %v", text, local, err)
 			}
 		}

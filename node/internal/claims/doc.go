@@ -25,10 +25,10 @@ import (
 
 const (
 	day = 24 * time.Hour
-	// firstWithin is how soon a new claim is checked, and againAfter how often one that holds.
-	firstWithin, againAfter = time.Hour, 7 * day
-	// keptFor is how long a name counts after its host last said so.
-	keptFor = 30 * day
+	// firstCheckWindow is how soon a new claim is checked, and recheckInterval how often one that holds.
+	firstCheckWindow, recheckInterval = time.Hour, 7 * day
+	// confirmationTTL is how long a name counts after its host last said so.
+	confirmationTTL = 30 * day
 )
 
 // Config says whether and how hosts are asked.
@@ -45,8 +45,8 @@ type Config struct {
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// Surroundings are what the node knows.
-type Surroundings struct {
+// Deps are what the node knows.
+type Deps struct {
 	LocalLinks bool
 	UserAgent  string
 	// IsRegistry reports whether a host is a registry by the node's settings.
@@ -59,39 +59,39 @@ type Names struct {
 	cfg        Config
 	isRegistry func(host string) bool
 	log        *slog.Logger
-	hosts      *hosts
+	hosts      *hostClient
 
-	reading sync.Mutex           // one log at a time, so that the newest reading stays
-	saving  sync.Mutex           // likewise for the records
-	asking  transfers.KeyedMutex // one check of a name at a time
+	readMu     sync.Mutex           // one log at a time, so that the newest reading stays
+	saveMu     sync.Mutex           // likewise for the records
+	checkLocks transfers.KeyedMutex // one check of a name at a time
 
-	mu       sync.Mutex
-	claims   map[ledger.AuthorID][]claim // the oldest first
-	names    map[string]*name
-	unsaved  map[string]bool // keys of records
-	familiar *familiar       // nil: it has to be found out again
-	trusts   int             // counts the changes of whom the user knows
-	next     time.Time       // no check is due before
-	resting  map[string]time.Time
-	vain     map[string]time.Time // hosts that pulls need not ask again before
-	results  map[string]uint64
+	mu           sync.Mutex
+	claims       map[ledger.AuthorID][]claim // the oldest first
+	names        map[string]*nameState
+	dirty        map[string]bool // keys of records
+	knownCache   *knownNames     // nil: it has to be found out again
+	trustVersion int             // counts the changes of whom the user knows
+	next         time.Time       // no check is due before
+	cooldown     map[string]time.Time
+	negative     map[string]time.Time // hosts that pulls need not ask again before
+	results      map[string]uint64
 }
 
 // Open reads what is remembered, and has the catalogue use it.
-func Open(r *rules.Room, cfg Config, s Surroundings, log *slog.Logger) (*Names, error) {
+func Open(r *rules.Room, cfg Config, s Deps, log *slog.Logger) (*Names, error) {
 	if cfg.Pause <= 0 {
 		cfg.Pause = 5 * time.Second
 	}
 	cfg.Check = cfg.Check || cfg.CheckIfPublic && r.Ledger.Network() == "public"
 	n := &Names{
-		Room: r, cfg: cfg, isRegistry: s.IsRegistry, log: log.With("component", "claims"), hosts: newHosts(cfg, s),
-		claims: map[ledger.AuthorID][]claim{}, names: map[string]*name{}, unsaved: map[string]bool{},
-		resting: map[string]time.Time{}, vain: map[string]time.Time{}, results: map[string]uint64{},
+		Room: r, cfg: cfg, isRegistry: s.IsRegistry, log: log.With("component", "claims"), hosts: newHostClient(cfg, s),
+		claims: map[ledger.AuthorID][]claim{}, names: map[string]*nameState{}, dirty: map[string]bool{},
+		cooldown: map[string]time.Time{}, negative: map[string]time.Time{}, results: map[string]uint64{},
 	}
 	if err := n.load(); err != nil {
 		return nil, err
 	}
-	r.Catalog.UseClaims(n)
+	r.Catalog.SetClaims(n)
 	return n, nil
 }
 

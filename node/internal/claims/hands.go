@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// toldFor is how long a change of hands is reported that concerns nobody whom the user knows.
-	toldFor = 7 * day
+	// ownerChangeTTL is how long a change of hands is reported that concerns nobody whom the user knows.
+	ownerChangeTTL = 7 * day
 	// maxChanged bounds the names that are reported.
 	maxChanged = 10
 )
@@ -34,15 +34,15 @@ func (n *Names) Changed() (all []ChangedName) {
 	defer n.mu.Unlock()
 	rank := map[string]int{}
 	for _, name := range n.names {
-		if !name.hasChangedHands() || name.Declined == name.Says {
+		if !name.ownerChanged() || name.Declined == name.HostAuthor {
 			continue
 		}
-		if !name.Used && !known.authors[name.Means] {
-			if rank[name.text] = 1; n.Certain().Sub(name.Since) > toldFor {
+		if !name.Used && !known.authors[name.Owner] {
+			if rank[name.text] = 1; n.Certain().Sub(name.Since) > ownerChangeTTL {
 				continue
 			}
 		}
-		all = append(all, ChangedName{name.text, string(name.Means), string(name.Says), name.Since, known.given[name.text] == name.Means})
+		all = append(all, ChangedName{name.text, string(name.Owner), string(name.HostAuthor), name.Since, known.aliases[name.text] == name.Owner})
 	}
 	slices.SortFunc(all, func(a, b ChangedName) int {
 		return cmp.Or(rank[a.Name]-rank[b.Name], b.Since.Compare(a.Since), cmp.Compare(a.Name, b.Name))
@@ -50,35 +50,35 @@ func (n *Names) Changed() (all []ChangedName) {
 	return all[:min(len(all), maxChanged)]
 }
 
-// HidesNothing reports whether a domain is known to have no registry, which an alias of that name would hide.
-func (n *Names) HidesNothing(domain string) bool {
-	name := n.copyOf(domain)
+// HasNoRegistry reports whether a domain is known to have no registry, which an alias of that name would hide.
+func (n *Names) HasNoRegistry(domain string) bool {
+	name := n.snapshot(domain)
 	return name.namesImages()
 }
 
-// Decide notes whom the user wants a name to mean: its present owner, or another one.
-func (n *Names) Decide(text string, author ledger.AuthorID) {
-	n.change(text, func(name *name) {
-		if name.Says == author && name.isConfirmed() {
-			name.Means = author
+// SetOwner notes whom the user wants a name to mean: its present owner, or another one.
+func (n *Names) SetOwner(text string, author ledger.AuthorID) {
+	n.update(text, func(name *nameState) {
+		if name.HostAuthor == author && name.isConfirmed() {
+			name.Owner = author
 		} else {
-			name.Declined = name.Says
+			name.Declined = name.HostAuthor
 		}
 	})
 }
 
 // Forget drops whom a name has meant, if it no longer counts, and reports whether there was such a name.
 func (n *Names) Forget(text string) (was bool) {
-	n.change(text, func(name *name) {
-		if was = name.Means != "" && !name.counts(n.Certain()); was {
-			name.Means, name.Used, name.Declined = "", false, ""
-			name.settle()
+	n.update(text, func(name *nameState) {
+		if was = name.Owner != "" && !name.isValid(n.Certain()); was {
+			name.Owner, name.Used, name.Declined = "", false, ""
+			name.assignOwner()
 		}
 	})
 	return was
 }
 
-func (n *Names) change(text string, f func(*name)) {
+func (n *Names) update(text string, f func(*nameState)) {
 	text, err := nameproof.Parse(text)
 	if err != nil {
 		return
@@ -88,6 +88,6 @@ func (n *Names) change(text string, f func(*name)) {
 	defer n.mu.Unlock()
 	if name := n.names[text]; name != nil {
 		f(name)
-		n.unsaved[nameKey+text], n.familiar = true, nil
+		n.dirty[nameKey+text], n.knownCache = true, nil
 	}
 }

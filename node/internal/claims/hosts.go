@@ -19,29 +19,29 @@ import (
 	"github.com/dockchains/dockchain/p2p/reach"
 )
 
-// answerWithin bounds a question to a host, with its redirects.
-const answerWithin = 5 * time.Second
+// requestTimeout bounds a question to a host, with its redirects.
+const requestTimeout = 5 * time.Second
 
-var errNear = errors.New("it is on this machine or in a private network, where nodes ask only with --local-links")
+var errPrivateAddress = errors.New("it is on this machine or in a private network, where nodes ask only with --local-links")
 
-// answer is what a host said.
-type answer struct {
-	author   ledger.AuthorID
-	digest   digest.Digest // of the image that a registry has in its place
-	registry bool          // the domain has one
-	away     bool          // it said neither yes nor no
-	problem  string        // the address, what came of it, and the way out
+// checkResult is what a host said.
+type checkResult struct {
+	author      ledger.AuthorID
+	digest      digest.Digest // of the image that a registry has in its place
+	registry    bool          // the domain has one
+	unreachable bool          // it said neither yes nor no
+	problem     string        // the address, what came of it, and the way out
 }
 
-// hosts asks them, anonymously. Strangers choose the names, so it goes only to public addresses.
-type hosts struct {
-	Surroundings
+// hostClient asks them, anonymously. Strangers choose the names, so it goes only to public addresses.
+type hostClient struct {
+	Deps
 	direct, proxied *http.Transport
 	registries      *upstream.Client
 }
 
-func newHosts(cfg Config, s Surroundings) *hosts {
-	h := &hosts{Surroundings: s}
+func newHostClient(cfg Config, s Deps) *hostClient {
+	h := &hostClient{Deps: s}
 	h.proxied = &http.Transport{
 		Proxy: http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{RootCAs: cfg.Roots}, DisableKeepAlives: true, MaxResponseHeaderBytes: 64 << 10,
 	}
@@ -49,30 +49,30 @@ func newHosts(cfg Config, s Surroundings) *hosts {
 	if h.direct.Proxy, h.direct.DialContext = nil, cfg.Dial; cfg.Dial != nil {
 		h.proxied.Proxy = nil
 	} else {
-		h.direct.DialContext = (&net.Dialer{Control: h.control}).DialContext
+		h.direct.DialContext = (&net.Dialer{Control: h.dialControl}).DialContext
 	}
 	h.registries = upstream.New(upstream.Config{Transport: h, CertDirs: []string{}})
 	return h
 }
 
-// control sees each address that is dialled, whatever DNS said before.
-func (h *hosts) control(_, address string, _ syscall.RawConn) error {
+// dialControl sees each address that is dialled, whatever DNS said before.
+func (h *hostClient) dialControl(_, address string, _ syscall.RawConn) error {
 	at, err := netip.ParseAddrPort(address)
 	if err != nil {
 		return err
 	}
-	return h.mayReach(at.Addr())
+	return h.checkAddr(at.Addr())
 }
 
-func (h *hosts) mayReach(a netip.Addr) error {
+func (h *hostClient) checkAddr(a netip.Addr) error {
 	if d := reach.Of(a); d == reach.Public || h.LocalLinks && d > reach.Link && !a.Unmap().IsUnspecified() {
 		return nil
 	}
-	return errNear
+	return errPrivateAddress
 }
 
 // RoundTrip implements http.RoundTripper.
-func (h *hosts) RoundTrip(req *http.Request) (*http.Response, error) {
+func (h *hostClient) RoundTrip(req *http.Request) (*http.Response, error) {
 	if req.URL.Scheme != "https" {
 		return nil, errors.New("it leads to an address without TLS")
 	}
@@ -86,31 +86,31 @@ func (h *hosts) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 	all, _ := net.DefaultResolver.LookupNetIP(req.Context(), "ip", req.URL.Hostname()) // perhaps only the proxy finds it
 	for _, a := range all {
-		if err := h.mayReach(a); err != nil {
+		if err := h.checkAddr(a); err != nil {
 			return nil, err
 		}
 	}
 	return h.proxied.RoundTrip(req)
 }
 
-func (h *hosts) ask(ctx context.Context, name string) answer {
+func (h *hostClient) query(ctx context.Context, name string) checkResult {
 	switch nameproof.KindOf(name) {
 	case nameproof.Domain:
-		return h.askDomain(ctx, name)
+		return h.queryDomain(ctx, name)
 	case nameproof.GitHub:
-		return h.askGitHub(ctx, name)
+		return h.queryGitHub(ctx, name)
 	}
-	return h.askRegistry(ctx, name)
+	return h.queryRegistry(ctx, name)
 }
 
-// askRegistry asks by HEAD, which registries do not count as a pull, unless that tells no digest.
-func (h *hosts) askRegistry(ctx context.Context, name string) answer {
-	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), answerWithin)
+// queryRegistry asks by HEAD, which registries do not count as a pull, unless that tells no digest.
+func (h *hostClient) queryRegistry(ctx context.Context, name string) checkResult {
+	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), requestTimeout)
 	defer cancel()
-	place := nameproof.Place(name)
+	place := nameproof.Location(name)
 	ref, err := upstream.ParseRef(place)
 	if err != nil {
-		return answer{problem: err.Error()}
+		return checkResult{problem: err.Error()}
 	}
 	d, err := h.registries.Head(ctx, ref)
 	if d == "" && err == nil {
@@ -119,13 +119,13 @@ func (h *hosts) askRegistry(ctx context.Context, name string) answer {
 	}
 	switch {
 	case err == nil:
-		return answer{digest: d, problem: fmt.Sprintf("%s is %s, which is not the image of an author who claims %s; push it again with dockchain author claim %[3]s", place, d, name)}
+		return checkResult{digest: d, problem: fmt.Sprintf("%s is %s, which is not the image of an author who claims %s; push it again with dockchain author claim %[3]s", place, d, name)}
 	case errors.Is(err, upstream.ErrNotFound):
-		return answer{problem: fmt.Sprintf("%s does not exist (404); push it with dockchain author claim %s", place, name)}
+		return checkResult{problem: fmt.Sprintf("%s does not exist (404); push it with dockchain author claim %s", place, name)}
 	case errors.Is(err, upstream.ErrDenied) && ref.Host == "ghcr.io":
-		return answer{problem: place + " is private or does not exist (denied); new packages are private: on GitHub, open the package dockchain, then Package settings, Change visibility"}
+		return checkResult{problem: place + " is private or does not exist (denied); new packages are private: on GitHub, open the package dockchain, then Package settings, Change visibility"}
 	case errors.Is(err, upstream.ErrDenied):
-		return answer{problem: place + " is private or does not exist (denied); make that repository public"}
+		return checkResult{problem: place + " is private or does not exist (denied); make that repository public"}
 	}
-	return unanswered(place, err)
+	return unreachableResult(place, err)
 }

@@ -14,10 +14,10 @@ import (
 
 const (
 	claimsKey, nameKey = "claims/", "claimed/"
-	// rememberedFor is how long a name that nobody claims or used here keeps whom it meant.
-	rememberedFor = 365 * day
-	// savedAtOnce bounds the records of a transaction.
-	savedAtOnce = 500
+	// unusedNameTTL is how long a name that nobody claims or used here keeps whom it meant.
+	unusedNameTTL = 365 * day
+	// saveBatchSize bounds the records of a transaction.
+	saveBatchSize = 500
 )
 
 // load leaves out records that do not parse: logs and hosts have it all.
@@ -27,7 +27,7 @@ func (n *Names) load() error {
 		for text, b := range tx.Each(nameKey, "") {
 			var r record
 			if json.Unmarshal(b, &r) == nil {
-				n.name(text).record = r
+				n.getOrAdd(text).record = r
 			}
 		}
 		for author, b := range tx.Each(claimsKey, "") {
@@ -37,7 +37,7 @@ func (n *Names) load() error {
 			}
 			n.claims[ledger.AuthorID(author)] = all
 			for _, c := range all {
-				n.name(c.Name).admit(ledger.AuthorID(author), now)
+				n.getOrAdd(c.Name).addClaimant(ledger.AuthorID(author), now)
 			}
 		}
 		return tx.Err()
@@ -46,23 +46,23 @@ func (n *Names) load() error {
 		return fmt.Errorf("reading the names that authors claim: %w", err)
 	}
 	for _, name := range n.names {
-		name.plan(now, name.claimants[n.Me.ID])
+		name.schedule(now, name.claimants[n.Me.ID])
 	}
 	return nil
 }
 
 // save writes the records that have changed. What fails is tried again the next time.
 func (n *Names) save() {
-	n.saving.Lock()
-	defer n.saving.Unlock()
+	n.saveMu.Lock()
+	defer n.saveMu.Unlock()
 	n.mu.Lock()
-	values := make(map[string][]byte, len(n.unsaved))
-	for key := range n.unsaved {
+	values := make(map[string][]byte, len(n.dirty))
+	for key := range n.dirty {
 		values[key] = n.valueOf(key)
 	}
-	clear(n.unsaved)
+	clear(n.dirty)
 	n.mu.Unlock()
-	for keys := range slices.Chunk(slices.Collect(maps.Keys(values)), savedAtOnce) {
+	for keys := range slices.Chunk(slices.Collect(maps.Keys(values)), saveBatchSize) {
 		err := n.Store.Storage().Update(func(tx kv.Txn) (err error) {
 			for _, key := range keys {
 				if err = tx.Delete(key); err == nil && values[key] != nil {
@@ -78,7 +78,7 @@ func (n *Names) save() {
 			n.log.Debug("names are not saved", "err", err)
 			n.mu.Lock()
 			for _, key := range keys {
-				n.unsaved[key] = true
+				n.dirty[key] = true
 			}
 			n.mu.Unlock()
 		}
@@ -97,17 +97,17 @@ func (n *Names) valueOf(key string) []byte {
 	return nil
 }
 
-// tidy forgets names that nobody claims, and that nobody would miss. The caller holds mu.
-func (n *Names) tidy() {
+// prune forgets names that nobody claims, and that nobody would miss. The caller holds mu.
+func (n *Names) prune() {
 	now := n.Certain()
 	for text, name := range n.names {
 		keep := day // the claim may be on its way
-		if name.Means != "" {
-			keep = rememberedFor
+		if name.Owner != "" {
+			keep = unusedNameTTL
 		}
-		if len(name.claimants) == 0 && !name.Used && now.Sub(name.Asked) > keep {
+		if len(name.claimants) == 0 && !name.Used && now.Sub(name.Checked) > keep {
 			delete(n.names, text)
-			n.unsaved[nameKey+text] = true
+			n.dirty[nameKey+text] = true
 		}
 	}
 }

@@ -20,20 +20,20 @@ func (n *Names) AuthorOf(domain string) (ledger.AuthorID, error) {
 	if !namesImages {
 		return "", nil
 	}
-	if p := n.Approval.People().Person(domain); p != nil && len(p.Authors()) > 0 {
+	if p := n.Approver.People().Person(domain); p != nil && len(p.Authors()) > 0 {
 		return p.Authors()[0], nil
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	now := n.Certain()
 	switch {
-	case name.counts(now):
+	case name.isValid(now):
 		if !name.Used {
-			name.Used, n.unsaved[nameKey+domain] = true, true
+			name.Used, n.dirty[nameKey+domain] = true, true
 		}
-		return name.Means, nil
-	case name.Used, name.hasChangedHands():
-		return "", name.whyNot("", now)
+		return name.Owner, nil
+	case name.Used, name.ownerChanged():
+		return "", name.checkOwner("", now)
 	}
 	return "", nil
 }
@@ -44,7 +44,7 @@ func (n *Names) DomainOf(author ledger.AuthorID) string {
 		if nameproof.KindOf(name.Name) != nameproof.Domain || name.Registry || name.LooksLike != "" {
 			continue
 		}
-		if given := n.known().given[name.Name]; given == "" || given == author {
+		if given := n.known().aliases[name.Name]; given == "" || given == author {
 			return name.Name
 		}
 	}
@@ -54,7 +54,7 @@ func (n *Names) DomainOf(author ledger.AuthorID) string {
 // NamesOf implements logs.Claims.
 func (n *Names) NamesOf(author ledger.AuthorID) []logs.Name {
 	n.mu.Lock()
-	all := n.counting(author)
+	all := n.validNames(author)
 	n.mu.Unlock()
 	if len(all) == 0 {
 		return nil
@@ -67,10 +67,10 @@ func (n *Names) NamesOf(author ledger.AuthorID) []logs.Name {
 	return all
 }
 
-// counting are the names of an author that count. The caller holds mu.
-func (n *Names) counting(author ledger.AuthorID) (all []logs.Name) {
+// validNames are the names of an author that count. The caller holds mu.
+func (n *Names) validNames(author ledger.AuthorID) (all []logs.Name) {
 	for _, c := range n.claims[author] {
-		if name := n.names[c.Name]; name.Means == author && name.counts(n.Certain()) {
+		if name := n.names[c.Name]; name.Owner == author && name.isValid(n.Certain()) {
 			all = append(all, logs.Name{Name: c.Name, Checked: name.Answered, Registry: name.Registry})
 		}
 	}
@@ -84,10 +84,10 @@ func (n *Names) NamespaceOf(ctx context.Context, repository string, ask bool) (a
 		if nameproof.KindOf(text) != nameproof.Namespace {
 			break
 		}
-		author, open := n.meant(text)
-		if author == "" && open && ask && n.cfg.Check && n.mayAskAgain(text) {
+		author, open := n.resolve(text)
+		if author == "" && open && ask && n.cfg.Check && n.allowLookup(text) {
 			n.check(ctx, text)
-			author, _ = n.meant(text)
+			author, _ = n.resolve(text)
 		}
 		if author != "" {
 			return author, repository[len(text)+1:]
@@ -96,66 +96,66 @@ func (n *Names) NamespaceOf(ctx context.Context, repository string, ask bool) (a
 	return "", ""
 }
 
-// meant is whom a name means, or "". claimed: somebody claims it.
-func (n *Names) meant(text string) (author ledger.AuthorID, claimed bool) {
+// resolve is whom a name means, or "". claimed: somebody claims it.
+func (n *Names) resolve(text string) (author ledger.AuthorID, claimed bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	name := n.names[text]
-	if name != nil && name.counts(n.Certain()) {
-		author = name.Means
+	if name != nil && name.isValid(n.Certain()) {
+		author = name.Owner
 	}
 	return author, name != nil && len(name.claimants) > 0
 }
 
-// familiar is what the user knows. It does not change once it is made.
-type familiar struct {
-	authors map[ledger.AuthorID]bool   // the user's own, and those named or trusted
-	given   map[string]ledger.AuthorID // aliases and people
-	claimed map[string]bool            // by these authors
-	shapes  map[string]string          // of the names given, and of those of these authors that count
+// knownNames is what the user knows. It does not change once it is made.
+type knownNames struct {
+	authors   map[ledger.AuthorID]bool   // the user's own, and those named or trusted
+	aliases   map[string]ledger.AuthorID // aliases and people
+	claimed   map[string]bool            // by these authors
+	skeletons map[string]string          // of the names given, and of those of these authors that count
 }
 
-func (f *familiar) looksLike(name string) string { return f.shapes[typed.Shape(name)] }
+func (f *knownNames) looksLike(name string) string { return f.skeletons[typed.Shape(name)] }
 
-// NoteTrust implements logs.Claims.
-func (n *Names) NoteTrust() {
+// OnTrustChanged implements logs.Claims.
+func (n *Names) OnTrustChanged() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.familiar = nil
-	n.trusts++
+	n.knownCache = nil
+	n.trustVersion++
 }
 
-func (n *Names) known() *familiar {
+func (n *Names) known() *knownNames {
 	n.mu.Lock()
-	f, trusts := n.familiar, n.trusts
+	f, trusts := n.knownCache, n.trustVersion
 	n.mu.Unlock()
 	if f != nil {
 		return f
 	}
-	f = &familiar{map[ledger.AuthorID]bool{n.Me.ID: true}, map[string]ledger.AuthorID{}, map[string]bool{}, map[string]string{}}
-	for _, p := range n.Approval.People().People {
+	f = &knownNames{map[ledger.AuthorID]bool{n.Me.ID: true}, map[string]ledger.AuthorID{}, map[string]bool{}, map[string]string{}}
+	for _, p := range n.Approver.People().People {
 		for _, author := range slices.Backward(p.Authors()) {
-			f.authors[author], f.given[p.Name] = true, author
+			f.authors[author], f.aliases[p.Name] = true, author
 		}
 	}
 	aliases, err := n.Store.Aliases()
 	for _, a := range aliases {
-		f.authors[a.Author], f.given[a.Name] = true, a.Author
+		f.authors[a.Author], f.aliases[a.Name] = true, a.Author
 	}
-	for name := range f.given {
-		f.shapes[typed.Shape(name)] = name
+	for name := range f.aliases {
+		f.skeletons[typed.Shape(name)] = name
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for author := range f.authors {
 		for _, c := range n.claims[author] {
-			if f.claimed[c.Name] = true; n.names[c.Name].Means == author {
-				f.shapes[typed.Shape(c.Name)] = c.Name
+			if f.claimed[c.Name] = true; n.names[c.Name].Owner == author {
+				f.skeletons[typed.Shape(c.Name)] = c.Name
 			}
 		}
 	}
-	if err == nil && trusts == n.trusts {
-		n.familiar = f
+	if err == nil && trusts == n.trustVersion {
+		n.knownCache = f
 	}
 	return f
 }

@@ -46,9 +46,9 @@ func (n *Names) Claims(context.Context) ([]OwnClaim, error) {
 	all := []OwnClaim{}
 	for _, c := range n.claims[n.Me.ID] {
 		name := n.names[c.Name]
-		own := OwnClaim{Name: c.Name, Kind: nameproof.KindOf(c.Name), Entry: c.Entry, Proof: nameproof.Place(c.Name), Checked: name.Asked, Problem: name.Problem, Registry: name.Registry}
-		if own.Holds = name.whyNot(n.Me.ID, n.Certain()) == nil; !own.Holds {
-			own.Problem = name.fault(n.Me.ID)
+		own := OwnClaim{Name: c.Name, Kind: nameproof.KindOf(c.Name), Entry: c.Entry, Proof: nameproof.Location(c.Name), Checked: name.Checked, Problem: name.Problem, Registry: name.Registry}
+		if own.Holds = name.checkOwner(n.Me.ID, n.Certain()) == nil; !own.Holds {
+			own.Problem = name.invalidReason(n.Me.ID)
 		}
 		if !own.Holds && !n.cfg.Check {
 			own.Problem = "this node does not check names; start it with --check-names"
@@ -87,11 +87,11 @@ func (n *Names) sign(ctx context.Context, req ClaimRequest, end bool) (text stri
 	}
 	st, err := (&ledger.NameClaim{By: n.Me.ID, Name: text, End: end}).Attest()
 	if err != nil {
-		return "", logs.Appended{}, logs.BadEntry(err)
+		return "", logs.Appended{}, logs.WrapBadEntry(err)
 	}
 	defer n.save()
-	said, err := n.Signing.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) {
-		n.reread(n.Me.ID)
+	said, err := n.Signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) {
+		n.reload(n.Me.ID)
 		all := n.claimsOf(n.Me.ID)
 		switch i := slices.IndexFunc(all, func(c claim) bool { return c.Name == text }); {
 		case i >= 0:

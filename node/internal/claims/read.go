@@ -19,8 +19,8 @@ type claim struct {
 	Entry uint64 `json:"entry"`
 }
 
-// NoteEntries implements logs.Claims. A log that was frozen or recovered is indexed again from its beginning.
-func (n *Names) NoteEntries(entries []*ledger.Entry) {
+// OnEntries implements logs.Claims. A log that was frozen or recovered is indexed again from its beginning.
+func (n *Names) OnEntries(entries []*ledger.Entry) {
 	changed := map[ledger.AuthorID]bool{}
 	for _, e := range entries {
 		switch s := e.Statement.(type) {
@@ -36,7 +36,7 @@ func (n *Names) NoteEntries(entries []*ledger.Entry) {
 		}
 	}
 	for author := range changed {
-		n.reread(author)
+		n.reload(author)
 	}
 }
 
@@ -49,8 +49,8 @@ func isRecovery(s ledger.Statement) bool {
 	return false
 }
 
-// NoteGone implements logs.Claims.
-func (n *Names) NoteGone(author ledger.AuthorID) { n.reread(author) }
+// OnLogRemoved implements logs.Claims.
+func (n *Names) OnLogRemoved(author ledger.AuthorID) { n.reload(author) }
 
 func (n *Names) claimsOf(author ledger.AuthorID) []claim {
 	n.mu.Lock()
@@ -58,12 +58,12 @@ func (n *Names) claimsOf(author ledger.AuthorID) []claim {
 	return n.claims[author]
 }
 
-// reread takes an author's claims from the log.
-func (n *Names) reread(author ledger.AuthorID) {
-	n.reading.Lock()
-	defer n.reading.Unlock()
+// reload takes an author's claims from the log.
+func (n *Names) reload(author ledger.AuthorID) {
+	n.readMu.Lock()
+	defer n.readMu.Unlock()
 	all, err := n.read(author)
-	if err != nil && !problem.NotFound(err) {
+	if err != nil && !problem.IsNotFound(err) {
 		n.log.Warn("cannot read the names that an author claims", "author", author, "err", err)
 		return
 	}
@@ -98,7 +98,7 @@ func (n *Names) read(author ledger.AuthorID) (all []claim, err error) {
 			continue
 		}
 		c, err := ledger.NameClaimIn(a)
-		if err != nil || c.By != author || seen[c.Name] || !nameproof.Is(c.Name) {
+		if err != nil || c.By != author || seen[c.Name] || !nameproof.IsCanonical(c.Name) {
 			continue
 		}
 		if seen[c.Name] = true; !c.End {
@@ -119,32 +119,32 @@ func (n *Names) replace(author ledger.AuthorID, all []claim) {
 		delete(n.names[c.Name].claimants, author)
 	}
 	for _, c := range all {
-		name := n.name(c.Name)
+		name := n.getOrAdd(c.Name)
 		was := name.record
-		if name.admit(author, now); name.record != was {
-			n.unsaved[nameKey+c.Name] = true
+		if name.addClaimant(author, now); name.record != was {
+			n.dirty[nameKey+c.Name] = true
 		}
-		if isNew := !slices.Contains(before, c); isNew && (name.Says != author || name.due.IsZero()) {
-			name.hurry(now)
+		if isNew := !slices.Contains(before, c); isNew && (name.HostAuthor != author || name.due.IsZero()) {
+			name.scheduleSoon(now)
 		}
-		n.mayBeDue(name)
+		n.updateNextDue(name)
 	}
 	if n.claims[author] = all; len(all) == 0 {
 		delete(n.claims, author)
 	}
-	n.unsaved[claimsKey+string(author)], n.familiar = true, nil
+	n.dirty[claimsKey+string(author)], n.knownCache = true, nil
 }
 
-// name finds a name, or adds it. The caller holds mu.
-func (n *Names) name(text string) *name {
+// getOrAdd finds a name, or adds it. The caller holds mu.
+func (n *Names) getOrAdd(text string) *nameState {
 	if n.names[text] == nil {
-		n.names[text] = &name{text: text, claimants: map[ledger.AuthorID]bool{}}
+		n.names[text] = &nameState{text: text, claimants: map[ledger.AuthorID]bool{}}
 	}
 	return n.names[text]
 }
 
-// rereadAll reads the claims in all logs: some may have come before a crash, or while an older program ran.
-func (n *Names) rereadAll(ctx context.Context) error {
+// reloadAll reads the claims in all logs: some may have come before a crash, or while an older program ran.
+func (n *Names) reloadAll(ctx context.Context) error {
 	unseen := map[ledger.AuthorID]bool{}
 	n.mu.Lock()
 	for author := range n.claims {
@@ -158,14 +158,14 @@ func (n *Names) rereadAll(ctx context.Context) error {
 		}
 		if len(heads) == 0 {
 			for author := range unseen {
-				n.reread(author)
+				n.reload(author)
 			}
 			break
 		}
 		for _, h := range heads {
 			after = h.Author
 			delete(unseen, after)
-			n.reread(after)
+			n.reload(after)
 		}
 	}
 	return nil

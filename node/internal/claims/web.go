@@ -19,19 +19,19 @@ import (
 
 const maxRedirects = 3
 
-// page is an answer of a web server, up to a byte more than a file may have.
-type page struct {
+// webResponse is an answer of a web server, up to a byte more than a file may have.
+type webResponse struct {
 	*http.Response
 	body []byte
 }
 
 // get follows redirects only between a host and the same with or without "www.". Another one is the answer.
-func (h *hosts) get(ctx context.Context, address string) (page, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerWithin)
+func (h *hostClient) get(ctx context.Context, address string) (webResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
-		return page{}, err
+		return webResponse{}, err
 	}
 	client := http.Client{Transport: h, CheckRedirect: func(next *http.Request, before []*http.Request) error {
 		if len(before) > maxRedirects || next.URL.Scheme != "https" || next.URL.User != nil || siteName(next.URL) != siteName(req.URL) {
@@ -41,42 +41,44 @@ func (h *hosts) get(ctx context.Context, address string) (page, error) {
 	}}
 	res, err := client.Do(req)
 	if err != nil {
-		return page{}, err
+		return webResponse{}, err
 	}
 	defer res.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(res.Body, nameproof.MaxFile+1))
-	return page{res, body}, err
+	body, err := io.ReadAll(io.LimitReader(res.Body, nameproof.MaxFileSize+1))
+	return webResponse{res, body}, err
 }
 
 func siteName(u *url.URL) string {
 	return strings.TrimPrefix(strings.TrimSuffix(strings.ToLower(u.Host), ":443"), "www.")
 }
 
-// askFile reads the file at an address. missing tells the way out if it is not there.
-func (h *hosts) askFile(ctx context.Context, address string, missing func(page) string) (a answer, found bool) {
+// queryFile reads the file at an address. missing tells the way out if it is not there.
+func (h *hostClient) queryFile(ctx context.Context, address string, missing func(webResponse) string) (a checkResult, found bool) {
 	p, err := h.get(ctx, address)
 	if err != nil {
-		return unanswered(address, err), true
+		return unreachableResult(address, err), true
 	}
 	said := fmt.Sprintf("%s answers %s", address, strings.TrimSpace(fmt.Sprint(p.StatusCode, " ", http.StatusText(p.StatusCode))))
 	switch code := p.StatusCode; {
 	case code == http.StatusOK:
-		if a.author, err = nameproof.AuthorIn(p.body); err != nil {
+		if a.author, err = nameproof.ParseAuthor(p.body); err != nil {
 			a.problem = fmt.Sprintf("%s, but %v", said, err)
 		}
 	case code == http.StatusNotFound, code == http.StatusGone:
-		return answer{problem: said + "; " + missing(p)}, false
+		return checkResult{problem: said + "; " + missing(p)}, false
 	case code/100 == 3:
 		a.problem = said + ", and leads to another host or in a circle; serve the file at this address, or with www. before the domain"
 	default:
-		a.problem, a.away = said+"; let everybody read the file, also programs", true
+		a.problem, a.unreachable = said+"; let everybody read the file, also programs", true
 	}
 	return a, true
 }
 
-func (h *hosts) askGitHub(ctx context.Context, name string) (first answer) {
-	for i, address := range nameproof.Files(name) {
-		a, found := h.askFile(ctx, address, func(page) string { return "commit the line to " + nameproof.Place(name) + ", and wait five minutes" })
+func (h *hostClient) queryGitHub(ctx context.Context, name string) (first checkResult) {
+	for i, address := range nameproof.FileURLs(name) {
+		a, found := h.queryFile(ctx, address, func(webResponse) string {
+			return "commit the line to " + nameproof.Location(name) + ", and wait five minutes"
+		})
 		if found {
 			return a
 		}
@@ -87,10 +89,10 @@ func (h *hosts) askGitHub(ctx context.Context, name string) (first answer) {
 	return first
 }
 
-// askDomain also finds out whether the domain has a registry, but only if its file names somebody. So those who
+// queryDomain also finds out whether the domain has a registry, but only if its file names somebody. So those who
 // merely claim it cause one request.
-func (h *hosts) askDomain(ctx context.Context, domain string) answer {
-	a, _ := h.askFile(ctx, nameproof.Files(domain)[0], func(p page) string {
+func (h *hostClient) queryDomain(ctx context.Context, domain string) checkResult {
+	a, _ := h.queryFile(ctx, nameproof.FileURLs(domain)[0], func(p webResponse) string {
 		if strings.EqualFold(p.Header.Get("Server"), "github.com") {
 			return "GitHub Pages hides .well-known, unless the site has an empty file .nojekyll at its top"
 		}
@@ -101,13 +103,13 @@ func (h *hosts) askDomain(ctx context.Context, domain string) answer {
 	}
 	var err error
 	if a.registry, err = h.hasRegistry(ctx, domain, a.author); err != nil {
-		return unanswered("https://"+domain+"/v2/", err)
+		return unreachableResult("https://"+domain+"/v2/", err)
 	}
 	return a
 }
 
 // hasRegistry asks as clients do, knowing whom the domain names, or not yet. Many web servers answer every address with their first page.
-func (h *hosts) hasRegistry(ctx context.Context, domain string, author ledger.AuthorID) (bool, error) {
+func (h *hostClient) hasRegistry(ctx context.Context, domain string, author ledger.AuthorID) (bool, error) {
 	p, err := h.get(ctx, "https://"+domain+"/v2/")
 	if err != nil {
 		return false, err
@@ -130,8 +132,8 @@ func (h *hosts) hasRegistry(ctx context.Context, domain string, author ledger.Au
 	return false, nil
 }
 
-// unanswered says why an address gave no answer.
-func unanswered(address string, err error) answer {
+// unreachableResult says why an address gave no answer.
+func unreachableResult(address string, err error) checkResult {
 	var invalid x509.CertificateInvalidError
 	var unverified *tls.CertificateVerificationError
 	var dns *net.DNSError
@@ -141,8 +143,8 @@ func unanswered(address string, err error) answer {
 	}
 	why := fmt.Sprintf("%.300v; check that its server is running", err)
 	switch {
-	case errors.Is(err, errNear):
-		why = errNear.Error()
+	case errors.Is(err, errPrivateAddress):
+		why = errPrivateAddress.Error()
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		why = fmt.Sprintf("its certificate has expired or is not valid yet (it ends on %s); renew it, or correct this machine's clock", invalid.Cert.NotAfter.Format(time.DateOnly))
 	case errors.As(err, &unverified):
@@ -150,7 +152,7 @@ func unanswered(address string, err error) answer {
 	case errors.As(err, &dns) && dns.IsNotFound:
 		why = "DNS does not know the host; check its spelling"
 	case errors.Is(err, context.DeadlineExceeded):
-		why = fmt.Sprintf("it did not answer within %v; check that its server is running", answerWithin)
+		why = fmt.Sprintf("it did not answer within %v; check that its server is running", requestTimeout)
 	}
-	return answer{away: true, problem: fmt.Sprintf("cannot read %s: %s", address, why)}
+	return checkResult{unreachable: true, problem: fmt.Sprintf("cannot read %s: %s", address, why)}
 }

@@ -27,16 +27,16 @@ import (
 const (
 	// tolerance is how far a clock may be corrected without being in doubt.
 	tolerance = time.Minute
-	// A jump is believed after a part of it that is one in proofPart, within these bounds.
-	proofPart          = 16
-	minProof, maxProof = 10 * time.Minute, 7 * 24 * time.Hour
-	agreedProof        = time.Hour // at most, where others say the same
-	// askEvery is how often others are asked for their time while this one is in doubt.
-	askEvery = time.Minute
-	// noteEvery is how often the time is written down: a crash puts so much of it in doubt.
-	noteEvery = time.Hour
-	// worthTelling is how much has to be in doubt for a word in the log: more than a night.
-	worthTelling = 24 * time.Hour
+	// A jump is believed after a part of it that is one in probationDivisor, within these bounds.
+	probationDivisor           = 16
+	minProbation, maxProbation = 10 * time.Minute, 7 * 24 * time.Hour
+	agreedProbation            = time.Hour // at most, where others say the same
+	// queryInterval is how often others are asked for their time while this one is in doubt.
+	queryInterval = time.Minute
+	// saveInterval is how often the time is written down: a crash puts so much of it in doubt.
+	saveInterval = time.Hour
+	// minLoggedSkew is how much has to be in doubt for a word in the log: more than a night.
+	minLoggedSkew = 24 * time.Hour
 
 	recordKey = "clock"
 	maxRecord = 1 << 10 // bytes
@@ -45,31 +45,31 @@ const (
 // Clock compares the clock of the machine with the time that has gone by. Its methods may be called
 // concurrently.
 type Clock struct {
-	wall   func() time.Time
-	steady func() time.Duration // since some moment; no correction changes it
-	notes  kv.Bucket
-	log    *slog.Logger
+	wall      func() time.Time
+	monotonic func() time.Duration // since some moment; no correction changes it
+	bucket    kv.Bucket
+	log       *slog.Logger
 
-	mu       sync.Mutex
-	believed time.Time // on the clock, when steady was at
-	at       time.Duration
-	doubt    doubt
+	mu        sync.Mutex
+	trusted   time.Time // on the clock, when steady was at
+	trustedAt time.Duration
+	skew      skew
 }
 
-// doubt is another time than was to be expected, to which the clock went.
-type doubt struct {
-	ahead  time.Duration // 0: there is none
-	proof  time.Duration // for which the clock has gone on from there
-	agreed bool          // others said the same last
+// skew is another time than was to be expected, to which the clock went.
+type skew struct {
+	offset    time.Duration // 0: there is none
+	stableFor time.Duration // for which the clock has gone on from there
+	agreed    bool          // others said the same last
 }
 
-// isOver reports whether the clock has gone on for long enough.
-func (d doubt) isOver() bool {
-	needed := min(max(d.ahead.Abs()/proofPart, minProof), maxProof)
+// isAccepted reports whether the clock has gone on for long enough.
+func (d skew) isAccepted() bool {
+	needed := min(max(d.offset.Abs()/probationDivisor, minProbation), maxProbation)
 	if d.agreed {
-		needed = min(needed, agreedProof)
+		needed = min(needed, agreedProbation)
 	}
-	return d.proof >= needed
+	return d.stableFor >= needed
 }
 
 // record is what the database has.
@@ -86,9 +86,9 @@ func Open(notes kv.Bucket, last time.Time, log *slog.Logger) (*Clock, error) {
 }
 
 func open(wall func() time.Time, steady func() time.Duration, notes kv.Bucket, last time.Time, log *slog.Logger) (*Clock, error) {
-	c := &Clock{wall: wall, steady: steady, notes: notes, log: log, believed: last, at: steady()}
+	c := &Clock{wall: wall, monotonic: steady, bucket: notes, log: log, trusted: last, trustedAt: steady()}
 	if last.IsZero() {
-		c.believed = wall()
+		c.trusted = wall()
 	}
 	var raw []byte
 	err := notes.View(func(tx kv.Txn) (err error) {
@@ -107,7 +107,7 @@ func open(wall func() time.Time, steady func() time.Duration, notes kv.Bucket, l
 	if r, err := decodeRecord(raw); err != nil {
 		log.Warn("cannot read when the node last stopped", "err", err)
 	} else {
-		c.believed, c.doubt = r.Believed, doubt{ahead: r.Ahead, proof: r.Proof}
+		c.trusted, c.skew = r.Believed, skew{offset: r.Ahead, stableFor: r.Proof}
 	}
 	return c, nil
 }
@@ -129,7 +129,7 @@ func decodeRecord(b []byte) (r record, err error) {
 func (c *Clock) Doubt() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return max(0, c.look())
+	return max(0, c.check())
 }
 
 // IsOff reports whether the clock is at another time than was to be expected, or at one before this
@@ -137,31 +137,31 @@ func (c *Clock) Doubt() time.Duration {
 func (c *Clock) IsOff() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.look() != 0 || c.wall().Before(written)
+	return c.check() != 0 || c.wall().Before(written)
 }
 
 var written = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// look compares the clock with what was to be expected, and tells how far ahead it is; negative is
+// check compares the clock with what was to be expected, and tells how far ahead it is; negative is
 // behind. The caller holds mu.
-func (c *Clock) look() time.Duration {
-	now, steady := c.wall(), c.steady()
-	lived := steady - c.at
-	ahead := now.Sub(c.believed) - lived
+func (c *Clock) check() time.Duration {
+	now, steady := c.wall(), c.monotonic()
+	lived := steady - c.trustedAt
+	ahead := now.Sub(c.trusted) - lived
 	if ahead.Abs() <= tolerance {
-		c.believed, c.at, c.doubt = now, steady, doubt{}
+		c.trusted, c.trustedAt, c.skew = now, steady, skew{}
 		return 0
 	}
-	c.believed, c.at = c.believed.Add(lived), steady
-	more := ahead - c.doubt.ahead
-	if c.doubt.ahead == 0 || more < -tolerance || more > max(tolerance, 2*c.doubt.ahead.Abs()) {
-		c.doubt = doubt{ahead: ahead} // it went to yet another time
+	c.trusted, c.trustedAt = c.trusted.Add(lived), steady
+	more := ahead - c.skew.offset
+	if c.skew.offset == 0 || more < -tolerance || more > max(tolerance, 2*c.skew.offset.Abs()) {
+		c.skew = skew{offset: ahead} // it went to yet another time
 		return ahead
 	}
 	// A laptop that sleeps every night while the weeks before are in doubt is at no other time.
-	c.doubt.ahead = ahead
-	if c.doubt.proof += lived; c.doubt.isOver() {
-		c.believed, c.doubt = now, doubt{}
+	c.skew.offset = ahead
+	if c.skew.stableFor += lived; c.skew.isAccepted() {
+		c.trusted, c.skew = now, skew{}
 		return 0
 	}
 	return ahead
@@ -172,23 +172,23 @@ func (c *Clock) look() time.Duration {
 func (c *Clock) Heard(theirs time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.look() == 0 {
+	if c.check() == 0 {
 		return
 	}
 	now := c.wall()
-	since := theirs.Sub(c.believed) // the machine may have been off or asleep for so long
+	since := theirs.Sub(c.trusted) // the machine may have been off or asleep for so long
 	switch {
 	case now.Sub(theirs).Abs() <= tolerance:
-		c.doubt.agreed = true
+		c.skew.agreed = true
 	case since >= -tolerance && since < now.Sub(theirs):
-		c.doubt.agreed, c.doubt.proof = false, 0
+		c.skew.agreed, c.skew.stableFor = false, 0
 	}
 }
 
 // Run writes down what time it is, until ctx ends. While that is in doubt it asks others, by a function
 // that reports false where nobody says anything.
 func (c *Clock) Run(ctx context.Context, others func(context.Context) (time.Time, bool)) {
-	note, ask := time.NewTicker(noteEvery), time.NewTicker(askEvery)
+	note, ask := time.NewTicker(saveInterval), time.NewTicker(queryInterval)
 	defer note.Stop()
 	defer ask.Stop()
 	for warned := false; ; {
@@ -205,10 +205,10 @@ func (c *Clock) Run(ctx context.Context, others func(context.Context) (time.Time
 		case <-note.C:
 		}
 		d := c.Doubt()
-		if d > worthTelling && !warned {
+		if d > minLoggedSkew && !warned {
 			c.log.Info("the clock jumped ahead: nothing is removed because of its age until the new time is confirmed", "ahead", d.Round(time.Second))
 		}
-		warned = d > worthTelling
+		warned = d > minLoggedSkew
 		if err := c.Close(); err != nil {
 			c.log.Debug("the time is not written down", "err", err)
 		}
@@ -218,12 +218,12 @@ func (c *Clock) Run(ctx context.Context, others func(context.Context) (time.Time
 // Close writes down what time it is. The clock goes on.
 func (c *Clock) Close() error {
 	c.mu.Lock()
-	c.look()
-	r := record{c.believed.UTC(), c.doubt.ahead, c.doubt.proof}
+	c.check()
+	r := record{c.trusted.UTC(), c.skew.offset, c.skew.stableFor}
 	c.mu.Unlock()
 	b, err := json.Marshal(r)
 	if err != nil {
 		return err
 	}
-	return c.notes.Update(func(tx kv.Txn) error { return tx.Set(recordKey, b) })
+	return c.bucket.Update(func(tx kv.Txn) error { return tx.Set(recordKey, b) })
 }

@@ -193,12 +193,12 @@ func TestPeersAreAskedInDoubt(t *testing.T) {
 			asked++
 			return wall().Add(time.Second), asked > 1 // at first nobody is connected
 		})
-		time.Sleep(askEvery + time.Second)
+		time.Sleep(queryInterval + time.Second)
 		synctest.Wait()
 		if d := c.Doubt(); d != asleep {
 			t.Errorf("while nobody says anything %v are in doubt", d)
 		}
-		time.Sleep(agreedProof)
+		time.Sleep(agreedProbation)
 		synctest.Wait()
 		if d := c.Doubt(); d != 0 || asked < 2 {
 			t.Errorf("%v are in doubt after %d questions", d, asked)

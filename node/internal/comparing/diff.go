@@ -66,15 +66,15 @@ type PlatformDiff struct {
 func (c *Comparer) Diff(ctx context.Context, req DiffRequest, report func(transfers.Progress)) (Diff, error) {
 	report = transfers.Reporter(report)
 	defer c.Blobs.Lease()() // what is imported stays until the end
-	var sides [2]opened
+	var sides [2]openImage
 	var all, chosen [2][]platform
 	for i, target := range []string{req.From, req.To} {
 		var err error
-		if sides[i], err = c.find(ctx, strings.TrimSpace(target), req.Insecure, report); err == nil {
+		if sides[i], err = c.open(ctx, strings.TrimSpace(target), req.Insecure, report); err == nil {
 			all[i], err = sides[i].platforms(ctx)
 		}
 		if err == nil {
-			chosen[i], err = only(all[i], req.Platform)
+			chosen[i], err = filterPlatform(all[i], req.Platform)
 		}
 		if err != nil {
 			return Diff{}, fmt.Errorf("opening %.200s: %w", target, err)
@@ -88,7 +88,7 @@ func (c *Comparer) Diff(ctx context.Context, req DiffRequest, report func(transf
 		}
 		b := chosen[1][i]
 		p, err := c.diffPlatform(ctx, sides, [2]platform{a, b}, req, report)
-		if _, isKnown := problem.Of(err); errors.Is(err, files.ErrLayer) && !isKnown {
+		if _, isKnown := problem.Lookup(err); errors.Is(err, files.ErrLayer) && !isKnown {
 			err = fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
 		}
 		if err != nil {
@@ -104,7 +104,7 @@ func (c *Comparer) Diff(ctx context.Context, req DiffRequest, report func(transf
 	return out, nil
 }
 
-func (c *Comparer) diffPlatform(ctx context.Context, sides [2]opened, pair [2]platform, req DiffRequest, report func(transfers.Progress)) (PlatformDiff, error) {
+func (c *Comparer) diffPlatform(ctx context.Context, sides [2]openImage, pair [2]platform, req DiffRequest, report func(transfers.Progress)) (PlatformDiff, error) {
 	out := PlatformDiff{Platform: pair[0].name, Answer: Same}
 	if pair[0].manifest.Digest == pair[1].manifest.Digest {
 		return out, nil
@@ -120,13 +120,13 @@ func (c *Comparer) diffPlatform(ctx context.Context, sides [2]opened, pair [2]pl
 			return out, fmt.Errorf("%w: %s has %d layers, and its config %d", problem.ErrBadRequest, pair[i].manifest.Digest, len(m.Layers), len(m.config.RootFS.DiffIDs))
 		}
 		for n, l := range m.Layers {
-			open := func(ctx context.Context) (io.ReadCloser, error) { return img.tar(ctx, l, report) }
+			open := func(ctx context.Context) (io.ReadCloser, error) { return img.openTar(ctx, l, report) }
 			layers[i] = append(layers[i], files.Layer{ID: l.Digest, DiffID: m.config.RootFS.DiffIDs[n], Open: open})
 		}
 	}
 	select {
-	case c.turns <- struct{}{}:
-		defer func() { <-c.turns }()
+	case c.slots <- struct{}{}:
+		defer func() { <-c.slots }()
 	case <-ctx.Done():
 		return out, context.Cause(ctx)
 	}
@@ -134,7 +134,7 @@ func (c *Comparer) diffPlatform(ctx context.Context, sides [2]opened, pair [2]pl
 	if err != nil {
 		return out, err
 	}
-	out.Starts, out.Remarks = differing(configs[0].starts(), configs[1].starts()), differing(configs[0].remarks(), configs[1].remarks())
+	out.Starts, out.Remarks = diffSettings(configs[0].runtimeSettings(), configs[1].runtimeSettings()), diffSettings(configs[0].metadata(), configs[1].metadata())
 	out.setFiles(r, req.Limit)
 	return out, nil
 }

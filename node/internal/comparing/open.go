@@ -24,108 +24,108 @@ import (
 // Comparer compares images.
 type Comparer struct {
 	*rules.Room
-	turns chan struct{} // each comparison may need a gigabyte
+	slots chan struct{} // each comparison may need a gigabyte
 }
 
 // New makes one.
 func New(r *rules.Room) *Comparer { return &Comparer{r, make(chan struct{}, 2)} }
 
-// opened is an image whose files can be read. Those of releases and registries are fetched when they are.
-type opened struct {
+// openImage is an image whose files can be read. Those of releases and registries are fetched when they are.
+type openImage struct {
 	root    image.Descriptor
 	open    func(context.Context, digest.Digest) (io.ReadCloser, error)
 	name    string        // AUTHOR-ID/REPO or HOST/REPO; "": it is a file's, or Docker's
 	release *index.Record // nil: it is none that the logs here have
 }
 
-// find opens an image: a release if one is known, and else as publish takes it. The user's rules are not asked, because
+// open opens an image: a release if one is known, and else as publish takes it. The user's rules are not asked, because
 // comparing is how people come to sign.
-func (c *Comparer) find(ctx context.Context, target string, insecure bool, report func(transfers.Progress)) (img opened, err error) {
+func (c *Comparer) open(ctx context.Context, target string, insecure bool, report func(transfers.Progress)) (img openImage, err error) {
 	name, inRegistry := strings.CutPrefix(target, "docker://")
-	isThirdParty := c.Pullthrough.IsThirdParty(name) && c.Net != nil && !insecure
+	isThirdParty := c.Puller.IsThirdParty(name) && c.Net != nil && !insecure
 	switch {
 	case target == "":
 		return img, fmt.Errorf("%w: an image is missing", problem.ErrBadRequest)
 	case isThirdParty && (inRegistry || !rules.IsSource(target) && strings.Contains(name, "@")):
-		return c.inRegistry(ctx, name)
+		return c.openUpstream(ctx, name)
 	case rules.IsSource(target):
-		return c.imported(ctx, target, insecure, report)
+		return c.openImported(ctx, target, insecure, report)
 	}
 	t, notReleased := c.Catalog.MovedTarget(target)
 	if notReleased == nil {
-		if img, notReleased = c.released(ctx, t); !problem.NoRelease(notReleased) || t.Magnet != nil {
+		if img, notReleased = c.openRelease(ctx, t); !problem.IsNoRelease(notReleased) || t.Magnet != nil {
 			return img, notReleased
 		}
 	}
-	img, err = c.imported(ctx, target, insecure, report)
-	switch isAbsent := problem.NoRelease(err) || errors.Is(err, problem.ErrNoEngine); {
+	img, err = c.openImported(ctx, target, insecure, report)
+	switch isAbsent := problem.IsNoRelease(err) || errors.Is(err, problem.ErrNoEngine); {
 	case isAbsent && isThirdParty:
-		return c.inRegistry(ctx, name)
-	case isAbsent && c.Pullthrough.IsThirdParty(name):
-		return c.imported(ctx, "docker://"+name, insecure, report)
+		return c.openUpstream(ctx, name)
+	case isAbsent && c.Puller.IsThirdParty(name):
+		return c.openImported(ctx, "docker://"+name, insecure, report)
 	case isAbsent && strings.Contains(target, "/"):
 		return img, notReleased
 	}
 	return img, err
 }
 
-func (c *Comparer) onDisk(_ context.Context, d digest.Digest) (io.ReadCloser, error) {
+func (c *Comparer) openLocalBlob(_ context.Context, d digest.Digest) (io.ReadCloser, error) {
 	return c.Blobs.Open(d)
 }
 
-func (c *Comparer) imported(ctx context.Context, source string, insecure bool, report func(transfers.Progress)) (opened, error) {
-	root, err := c.Publish.Import(ctx, source, insecure, report)
-	return opened{root: root, open: c.onDisk}, problem.SpaceError(err)
+func (c *Comparer) openImported(ctx context.Context, source string, insecure bool, report func(transfers.Progress)) (openImage, error) {
+	root, err := c.Publisher.Import(ctx, source, insecure, report)
+	return openImage{root: root, open: c.openLocalBlob}, problem.SpaceError(err)
 }
 
-func (c *Comparer) inRegistry(ctx context.Context, name string) (opened, error) {
+func (c *Comparer) openUpstream(ctx context.Context, name string) (openImage, error) {
 	ref, err := upstream.ParseRef(name)
 	if err != nil {
-		return opened{}, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return openImage{}, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
 	}
-	got, err := c.Pullthrough.Pull(ctx, transfers.PullRequest{Target: name, Peek: true})
-	return opened{root: got.Root, name: ref.Name(), open: func(ctx context.Context, d digest.Digest) (io.ReadCloser, error) {
-		return c.Pullthrough.OpenUpstream(ctx, ref.Name(), d)
+	got, err := c.Puller.Pull(ctx, transfers.PullRequest{Target: name, Peek: true})
+	return openImage{root: got.Root, name: ref.Name(), open: func(ctx context.Context, d digest.Digest) (io.ReadCloser, error) {
+		return c.Puller.OpenUpstream(ctx, ref.Name(), d)
 	}}, err
 }
 
-// released also opens one that is revoked, if it is here: people want to know what was in it.
-func (c *Comparer) released(ctx context.Context, t logs.Target) (opened, error) {
-	if img, ok := c.here(ctx, t); ok && img.root.Digest != "" {
+// openRelease also opens one that is revoked, if it is here: people want to know what was in it.
+func (c *Comparer) openRelease(ctx context.Context, t logs.Target) (openImage, error) {
+	if img, ok := c.findLocal(ctx, t); ok && img.root.Digest != "" {
 		return img, nil
 	}
-	got, err := c.Pullthrough.Pull(ctx, transfers.PullRequest{Target: t.Text, Peek: true})
+	got, err := c.Puller.Pull(ctx, transfers.PullRequest{Target: t.Text, Peek: true})
 	if err != nil {
-		return opened{}, err
+		return openImage{}, err
 	}
 	if t.Magnet == nil {
 		t.Ref.Tag, t.Ref.Digest = "", got.Root.Digest
 	}
-	img, _ := c.here(ctx, t)
+	img, _ := c.findLocal(ctx, t)
 	img.root, img.open = got.Root, func(ctx context.Context, d digest.Digest) (io.ReadCloser, error) {
-		return c.Fetch.OpenReleased(ctx, logs.RepoName(t), d, false)
+		return c.Fetcher.OpenReleased(ctx, logs.RepoName(t), d, false)
 	}
 	return img, nil
 }
 
-// here finds a release in the logs that are here. It has a root only if it is on the disk whole.
-func (c *Comparer) here(ctx context.Context, t logs.Target) (opened, bool) {
-	records, err := c.Catalog.RecordsHere(ctx, t)
+// findLocal finds a release in the logs that are here. It has a root only if it is on the disk whole.
+func (c *Comparer) findLocal(ctx context.Context, t logs.Target) (openImage, bool) {
+	records, err := c.Catalog.LocalRecords(ctx, t)
 	if err != nil || len(records) == 0 {
-		return opened{}, false
+		return openImage{}, false
 	}
 	r := records[0]
-	img := opened{open: c.onDisk, name: string(r.Author) + "/" + r.Repo, release: &r}
+	img := openImage{open: c.openLocalBlob, name: string(r.Author) + "/" + r.Repo, release: &r}
 	if infohash, err := metainfo.ParseInfohash(r.Infohash); err == nil {
-		if held, ok := c.Seeding.Holdings.Image(infohash); ok {
+		if held, ok := c.Seeder.Inventory.Complete(infohash); ok {
 			img.root = held.Record.Root
 		}
 	}
 	return img, true
 }
 
-// small reads a document of the image, and verifies it.
-func (img opened) small(ctx context.Context, d image.Descriptor) ([]byte, error) {
+// readVerified reads a document of the image, and verifies it.
+func (img openImage) readVerified(ctx context.Context, d image.Descriptor) ([]byte, error) {
 	if err := image.CheckDigest(d.Digest); err != nil {
 		return nil, err
 	}
@@ -146,41 +146,41 @@ func (img opened) small(ctx context.Context, d image.Descriptor) ([]byte, error)
 	return b, nil
 }
 
-func (img opened) document(ctx context.Context, d image.Descriptor) (*image.Document, error) {
-	b, err := img.small(ctx, d)
+func (img openImage) document(ctx context.Context, d image.Descriptor) (*image.Document, error) {
+	b, err := img.readVerified(ctx, d)
 	if err != nil {
 		return nil, err
 	}
 	return image.Parse("", b)
 }
 
-// tar opens what a layer unpacks to.
-func (img opened) tar(ctx context.Context, d image.Descriptor, report func(transfers.Progress)) (io.ReadCloser, error) {
+// openTar opens what a layer unpacks to.
+func (img openImage) openTar(ctx context.Context, d image.Descriptor, report func(transfers.Progress)) (io.ReadCloser, error) {
 	packed, err := img.open(ctx, d.Digest)
 	if err != nil {
 		return nil, err
 	}
-	plain, _, err := transport.Unpacked(&counted{packed, transfers.Progress{Step: "compare", Item: d.Digest.String(), Total: d.Size}, report})
+	plain, _, err := transport.Unpacked(&progressReader{packed, transfers.Progress{Step: "compare", Item: d.Digest.String(), Total: d.Size}, report})
 	if err != nil {
 		return nil, errors.Join(err, packed.Close())
 	}
-	return unpacked{bufio.NewReaderSize(plain, 64<<10), func() error { return errors.Join(plain.Close(), packed.Close()) }}, nil
+	return layerReader{bufio.NewReaderSize(plain, 64<<10), func() error { return errors.Join(plain.Close(), packed.Close()) }}, nil
 }
 
-type unpacked struct {
+type layerReader struct {
 	io.Reader
 	close func() error
 }
 
-func (u unpacked) Close() error { return u.close() }
+func (u layerReader) Close() error { return u.close() }
 
-type counted struct {
+type progressReader struct {
 	io.Reader
 	transfers.Progress
 	report func(transfers.Progress)
 }
 
-func (c *counted) Read(b []byte) (int, error) {
+func (c *progressReader) Read(b []byte) (int, error) {
 	n, err := c.Reader.Read(b)
 	c.Done += int64(n)
 	c.report(c.Progress)

@@ -23,7 +23,7 @@ type platform struct {
 }
 
 // platforms lists them. Only an index that names no platform has its configs read.
-func (img opened) platforms(ctx context.Context) (all []platform, err error) {
+func (img openImage) platforms(ctx context.Context) (all []platform, err error) {
 	var beside []image.Descriptor
 	for next, n := []image.Descriptor{img.root}, 0; len(next) > 0; next, n = next[1:], n+1 {
 		d, name := next[0], ""
@@ -49,8 +49,8 @@ func (img opened) platforms(ctx context.Context) (all []platform, err error) {
 			}
 			name = image.FormatPlatform(m.config.Platform)
 		}
-		name = usual(name)
-		if same := len(slices.DeleteFunc(slices.Clone(all), func(p platform) bool { return !p.is(name) })); same > 0 {
+		name = trimDefaultVariant(name)
+		if same := len(slices.DeleteFunc(slices.Clone(all), func(p platform) bool { return !p.matches(name) })); same > 0 {
 			name += fmt.Sprintf(" (%d)", same+1)
 		}
 		all = append(all, platform{name: name, manifest: d})
@@ -66,15 +66,17 @@ func (img opened) platforms(ctx context.Context) (all []platform, err error) {
 	return all, nil
 }
 
-func (p platform) is(name string) bool { return p.name == name || strings.HasPrefix(p.name, name+" (") }
+func (p platform) matches(name string) bool {
+	return p.name == name || strings.HasPrefix(p.name, name+" (")
+}
 
-// usual leaves out a variant that goes without saying.
-func usual(platform string) string {
+// trimDefaultVariant leaves out a variant that goes without saying.
+func trimDefaultVariant(platform string) string {
 	return strings.NewReplacer("/arm64/v8", "/arm64", "/amd64/v1", "/amd64").Replace(platform)
 }
 
-// only keeps the platform that somebody chose; "" keeps all.
-func only(all []platform, chosen string) ([]platform, error) {
+// filterPlatform keeps the platform that somebody chose; "" keeps all.
+func filterPlatform(all []platform, chosen string) ([]platform, error) {
 	if chosen = typed.Word(chosen); chosen == "" {
 		return all, nil
 	}
@@ -82,8 +84,8 @@ func only(all []platform, chosen string) ([]platform, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
 	}
-	name := usual(image.FormatPlatform(wanted))
-	some := slices.DeleteFunc(slices.Clone(all), func(p platform) bool { return !p.is(name) && !strings.HasPrefix(p.name, name+"/") })
+	name := trimDefaultVariant(image.FormatPlatform(wanted))
+	some := slices.DeleteFunc(slices.Clone(all), func(p platform) bool { return !p.matches(name) && !strings.HasPrefix(p.name, name+"/") })
 	if len(some) == 0 {
 		return nil, fmt.Errorf("%w: it is not for %s, but for %s", problem.ErrNotFound, name, strings.Join(namesOf(all), ", "))
 	}

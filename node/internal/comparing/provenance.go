@@ -21,7 +21,7 @@ type recipe struct {
 	args, labels    map[string]string
 	bases           map[string]string // digests, by the names in FROM
 	isHint          bool              // it was built from a directory, which need not have been this commit
-	says            string            // who does
+	claimedBy       string            // who does
 }
 
 type resource struct {

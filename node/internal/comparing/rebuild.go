@@ -36,23 +36,23 @@ type Rebuild struct {
 
 // Rebuild writes the script, and runs nothing.
 func (c *Comparer) Rebuild(ctx context.Context, req RebuildRequest, report func(transfers.Progress)) (Rebuild, error) {
-	b := build{with: cmp.Or(strings.ToLower(typed.Word(req.With)), "docker"), image: strings.TrimSpace(req.Target), insecure: req.Insecure}
-	if !slices.Contains([]string{"docker", "buildx", "buildah"}, b.with) {
+	b := build{builder: cmp.Or(strings.ToLower(typed.Word(req.With)), "docker"), image: strings.TrimSpace(req.Target), insecure: req.Insecure}
+	if !slices.Contains([]string{"docker", "buildx", "buildah"}, b.builder) {
 		return Rebuild{}, fmt.Errorf("%w: the builder must be docker, buildx or buildah, not %.40q", problem.ErrBadRequest, req.With)
 	}
 	defer c.Blobs.Lease()()
-	img, err := c.find(ctx, b.image, req.Insecure, transfers.Reporter(report))
+	img, err := c.open(ctx, b.image, req.Insecure, transfers.Reporter(report))
 	if err != nil {
 		return Rebuild{}, err
 	}
 	all, err := img.platforms(ctx)
 	if err == nil {
-		all, err = only(all, req.Platform)
+		all, err = filterPlatform(all, req.Platform)
 	}
 	if err != nil {
 		return Rebuild{}, err
 	}
-	p := usualOf(all)
+	p := defaultPlatform(all)
 	m, err := img.manifest(ctx, p.manifest)
 	if err != nil {
 		return Rebuild{}, err
@@ -60,10 +60,10 @@ func (c *Comparer) Rebuild(ctx context.Context, req RebuildRequest, report func(
 	b.recipe = c.recipeOf(ctx, img, p, m, true)
 	if source := typed.Word(req.Source); source != "" {
 		b.setSource(source, "")
-		b.says, b.isHint = "--source", false
+		b.claimedBy, b.isHint = "--source", false
 	}
 	if revision := typed.Word(req.Revision); revision != "" && b.url != "" {
-		b.revision, b.says = revision, cmp.Or(strings.TrimSuffix(b.says, "--source"), "--source")+" with --revision"
+		b.revision, b.claimedBy = revision, cmp.Or(strings.TrimSuffix(b.claimedBy, "--source"), "--source")+" with --revision"
 	}
 	switch {
 	case ctx.Err() != nil:
@@ -71,25 +71,25 @@ func (c *Comparer) Rebuild(ctx context.Context, req RebuildRequest, report func(
 	case b.url == "":
 		return Rebuild{}, fmt.Errorf("%w: no source is known from provenance in or beside the image, from logs, or from labels; name it with --source URL --revision COMMIT", problem.ErrNotFound)
 	case b.revision == "":
-		return Rebuild{}, fmt.Errorf("%w: %s names the source %.200q, but no commit; name it with --revision COMMIT", problem.ErrNotFound, b.says, b.url)
+		return Rebuild{}, fmt.Errorf("%w: %s names the source %.200q, but no commit; name it with --revision COMMIT", problem.ErrNotFound, b.claimedBy, b.url)
 	}
-	if b.platforms, b.usual = namesOf(all), p.name; len(all) == 1 && m.config.OS == "" && p.manifest.Platform == nil { // it names none
-		b.platforms = []string{thisMachine}
+	if b.platforms, b.defaultPlatform = namesOf(all), p.name; len(all) == 1 && m.config.OS == "" && p.manifest.Platform == nil { // it names none
+		b.platforms = []string{hostPlatform}
 	}
 	if !m.config.Created.IsZero() {
 		b.created = strconv.FormatInt(max(m.config.Created.Unix(), 0), 10)
 	}
-	b.isDockers, b.name = m.MediaType != ocispec.MediaTypeImageManifest, cmp.Or(img.name, b.image)
+	b.isDockerFormat, b.name = m.MediaType != ocispec.MediaTypeImageManifest, cmp.Or(img.name, b.image)
 	script, err := b.script()
 	if err != nil {
-		return Rebuild{}, fmt.Errorf("%w: by %s, %w", problem.ErrBadRequest, b.says, err)
+		return Rebuild{}, fmt.Errorf("%w: by %s, %w", problem.ErrBadRequest, b.claimedBy, err)
 	}
-	return Rebuild{b.url, b.revision, b.says, script}, nil
+	return Rebuild{b.url, b.revision, b.claimedBy, script}, nil
 }
 
-const thisMachine = "linux/" + runtime.GOARCH
+const hostPlatform = "linux/" + runtime.GOARCH
 
-// usualOf is the platform of this machine, or the first.
-func usualOf(all []platform) platform {
-	return all[max(0, slices.IndexFunc(all, func(p platform) bool { return p.name == thisMachine }))]
+// defaultPlatform is the platform of this machine, or the first.
+func defaultPlatform(all []platform) platform {
+	return all[max(0, slices.IndexFunc(all, func(p platform) bool { return p.name == hostPlatform }))]
 }

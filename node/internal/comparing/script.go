@@ -15,22 +15,22 @@ import (
 
 // All texts in a script are a stranger's. Each is checked for what its program could mistake, and then quoted for sh.
 var (
-	urlGrammar      = grammar.Lazy(`^((https|git)://|ssh://(\w[\w.-]*@)?)[\w\[][\w.:\[\]-]*/[^#?\s]+$|^\w[\w.-]*@\w[\w.-]*:[^#?\s-][^#?\s]*$`)
-	revisionGrammar = grammar.Lazy(`^\w[\w./+-]*$`)
-	commitGrammar   = grammar.Lazy(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
-	baseGrammar     = grammar.Lazy(`^\w[\w.:/-]*@sha256:[0-9a-f]{64}$`)
-	platformGrammar = grammar.Lazy(`^\w+(/\w+){1,2}$`)
-	epochGrammar    = grammar.Lazy(`^[0-9]{1,12}$`)
-	plainGrammar    = grammar.Lazy(`^[\w@%+=:,./-]+$`)
-	wordGrammar     = grammar.Lazy(`[a-z0-9]+([._-][a-z0-9]+)*`)
+	urlRegexp      = grammar.New(`^((https|git)://|ssh://(\w[\w.-]*@)?)[\w\[][\w.:\[\]-]*/[^#?\s]+$|^\w[\w.-]*@\w[\w.-]*:[^#?\s-][^#?\s]*$`)
+	revisionRegexp = grammar.New(`^\w[\w./+-]*$`)
+	commitRegexp   = grammar.New(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
+	baseRegexp     = grammar.New(`^\w[\w.:/-]*@sha256:[0-9a-f]{64}$`)
+	platformRegexp = grammar.New(`^\w+(/\w+){1,2}$`)
+	epochRegexp    = grammar.New(`^[0-9]{1,12}$`)
+	plainRegexp    = grammar.New(`^[\w@%+=:,./-]+$`)
+	wordRegexp     = grammar.New(`[a-z0-9]+([._-][a-z0-9]+)*`)
 )
 
 func isPrintable(text string) bool {
 	return len(text) <= 4096 && utf8.ValidString(text) && !strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) })
 }
 
-// check refuses what cannot stand in a script, or in a line for people.
-func (r recipe) check() error {
+// validate refuses what cannot stand in a script, or in a line for people.
+func (r recipe) validate() error {
 	texts := []string{r.url, r.revision, r.dir, r.dockerfile, r.target}
 	for _, pairs := range []map[string]string{r.args, r.labels} {
 		for name, value := range pairs {
@@ -48,14 +48,14 @@ func (r recipe) check() error {
 		}
 	}
 	for name, d := range r.bases {
-		if !baseGrammar().MatchString(name + "@" + d) {
+		if !baseRegexp().MatchString(name + "@" + d) {
 			return fmt.Errorf("the base image %.100q has no valid name and digest", name)
 		}
 	}
-	if !urlGrammar().MatchString(r.url) {
+	if !urlRegexp().MatchString(r.url) {
 		return fmt.Errorf("the source %.100q is not a URL of https, ssh or git without a password", r.url)
 	}
-	if r.revision != "" && !revisionGrammar().MatchString(r.revision) {
+	if r.revision != "" && !revisionRegexp().MatchString(r.revision) {
 		return fmt.Errorf("%.100q is not a commit", r.revision)
 	}
 	return nil
@@ -67,19 +67,19 @@ func (r recipe) String() string {
 	if r.dir != "" {
 		text += ", directory " + r.dir + ","
 	}
-	if commitGrammar().MatchString(r.revision) {
+	if commitRegexp().MatchString(r.revision) {
 		text += " at " + r.revision[:7]
 	} else if r.revision != "" {
 		text += " at " + r.revision
 	}
-	if text = strings.TrimSuffix(text, ",") + ", says " + r.says; r.isHint {
+	if text = strings.TrimSuffix(text, ",") + ", says " + r.claimedBy; r.isHint {
 		text += "; this is only a hint: it was built from a local directory"
 	}
 	return text
 }
 
-func quoted(word string) string {
-	if plainGrammar().MatchString(word) {
+func shellQuote(word string) string {
+	if plainRegexp().MatchString(word) {
 		return word
 	}
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
@@ -88,35 +88,35 @@ func quoted(word string) string {
 // build is a recipe with the image that it should give.
 type build struct {
 	recipe
-	with      string
-	image     string // as the user named it
-	name      string // of its repository, or the same
-	platforms []string
-	usual     string // of these, for a builder that makes one
-	created   string // in seconds since 1970; "": it does not say
-	isDockers bool   // its manifest has Docker's format
-	insecure  bool
+	builder         string
+	image           string // as the user named it
+	name            string // of its repository, or the same
+	platforms       []string
+	defaultPlatform string // of these, for a builder that makes one
+	created         string // in seconds since 1970; "": it does not say
+	isDockerFormat  bool   // its manifest has Docker's format
+	insecure        bool
 
 	notes, commands []string
 }
 
-func (b *build) run(words ...string) {
+func (b *build) addCommand(words ...string) {
 	for i, w := range words {
-		words[i] = quoted(w)
+		words[i] = shellQuote(w)
 	}
 	b.commands = append(b.commands, strings.Join(words, " "))
 }
 
 // script joins its commands with &&, so that a failed build is not taken for the one before.
 func (b *build) script() (string, error) {
-	if err := b.check(); err != nil {
+	if err := b.validate(); err != nil {
 		return "", err
 	}
-	if !isPrintable(b.image) || strings.HasPrefix(b.image, "-") || slices.ContainsFunc(b.platforms, func(p string) bool { return !platformGrammar().MatchString(p) }) {
+	if !isPrintable(b.image) || strings.HasPrefix(b.image, "-") || slices.ContainsFunc(b.platforms, func(p string) bool { return !platformRegexp().MatchString(p) }) {
 		return "", fmt.Errorf("the name %.100q or the platforms %.100q cannot stand in a script", b.image, b.platforms)
 	}
 	b.notes = []string{"built from " + b.String()}
-	if !commitGrammar().MatchString(b.revision) {
+	if !commitRegexp().MatchString(b.revision) {
 		b.notes = append(b.notes, b.revision+" is not a whole commit id, so it may mean other files by now")
 	}
 	options, context := b.options(), b.context()
@@ -124,23 +124,23 @@ func (b *build) script() (string, error) {
 	tag, file := short+":rebuilt", short+"-rebuilt.tar"
 	result := "oci-archive:" + file
 	switch isMany := len(b.platforms) > 1; {
-	case b.with == "docker":
+	case b.builder == "docker":
 		b.build("docker build", append(options, "-t", tag), context)
 		result = "docker-daemon:" + tag
-	case b.with == "buildx" && isMany:
+	case b.builder == "buildx" && isMany:
 		b.build("docker buildx build", append(options, "--output", "type=oci,dest="+file), context)
-	case b.with == "buildx":
+	case b.builder == "buildx":
 		b.build("docker buildx build", append(options, "--load", "-t", tag), context)
 		result = "docker-daemon:" + tag
 	case isMany:
 		b.commands = append(b.commands, "{ buildah manifest rm "+tag+" 2>/dev/null || true; }")
 		b.build("buildah build", append(options, "--manifest", tag), context)
-		b.run("buildah", "manifest", "push", "--all", tag, result)
+		b.addCommand("buildah", "manifest", "push", "--all", tag, result)
 	default:
 		b.build("buildah build", append(options, "-t", tag), context)
-		b.run("buildah", "push", tag, result)
+		b.addCommand("buildah", "push", tag, result)
 	}
-	if b.run("dockchain", "diff", b.image, result); b.insecure {
+	if b.addCommand("dockchain", "diff", b.image, result); b.insecure {
 		b.commands[len(b.commands)-1] += " --insecure"
 	}
 	return "# " + strings.Join(b.notes, "\n# ") + "\n" + strings.Join(b.commands, " &&\n") + "\n", nil
@@ -148,9 +148,9 @@ func (b *build) script() (string, error) {
 
 // build runs a builder. Its context is quoted already.
 func (b *build) build(builder string, options []string, context string) {
-	b.run(append(strings.Fields(builder), options...)...)
+	b.addCommand(append(strings.Fields(builder), options...)...)
 	command := &b.commands[len(b.commands)-1]
-	if epoch := b.buildArgs()["SOURCE_DATE_EPOCH"]; b.with == "buildah" && epochGrammar().MatchString(epoch) {
+	if epoch := b.buildArgs()["SOURCE_DATE_EPOCH"]; b.builder == "buildah" && epochRegexp().MatchString(epoch) {
 		// A buildah that has --rewrite-timestamp refuses --timestamp together with SOURCE_DATE_EPOCH. The script
 		// may run on another machine, so it chooses the flag itself.
 		*command += " $(buildah build --help | grep -om1 -e --rewrite-timestamp || echo --timestamp " + epoch + ")"
@@ -161,7 +161,7 @@ func (b *build) build(builder string, options []string, context string) {
 // shortName is a word for the result, from the last part of the image's name.
 func (b *build) shortName() string {
 	name, _, _ := strings.Cut(path.Base(strings.ToLower(b.name)), "@")
-	return cmp.Or(wordGrammar().FindString(name[:min(len(name), 64)]), "image")
+	return cmp.Or(wordRegexp().FindString(name[:min(len(name), 64)]), "image")
 }
 
 // buildArgs returns the recipe's build arguments. SOURCE_DATE_EPOCH defaults to the image's creation time.
@@ -174,16 +174,16 @@ func (b *build) buildArgs() map[string]string {
 func (b *build) options() []string {
 	all := []string{"--no-cache"}
 	args := b.buildArgs()
-	if b.with == "buildah" {
+	if b.builder == "buildah" {
 		all = append(all, "--http-proxy=false", "--identity-label=false") // the proxy's address may have a password
-		if b.isDockers {
+		if b.isDockerFormat {
 			all = append(all, "--format", "docker")
 		}
 	}
-	if b.with == "docker" && len(b.platforms) > 1 {
-		b.platforms, b.notes = []string{b.usual}, append(b.notes, "this builds "+b.usual+" alone; --with buildx or --with buildah builds all platforms")
+	if b.builder == "docker" && len(b.platforms) > 1 {
+		b.platforms, b.notes = []string{b.defaultPlatform}, append(b.notes, "this builds "+b.defaultPlatform+" alone; --with buildx or --with buildah builds all platforms")
 	}
-	if list := strings.Join(b.platforms, ","); list != thisMachine {
+	if list := strings.Join(b.platforms, ","); list != hostPlatform {
 		all = append(all, "--platform", list)
 	}
 	for _, name := range slices.Sorted(maps.Keys(args)) {
@@ -192,7 +192,7 @@ func (b *build) options() []string {
 	for _, name := range slices.Sorted(maps.Keys(b.labels)) {
 		all = append(all, "--label", name+"="+b.labels[name])
 	}
-	if b.dockerfile != "" && b.dockerfile != "Dockerfile" && !b.isCloned() {
+	if b.dockerfile != "" && b.dockerfile != "Dockerfile" && !b.needsClone() {
 		all = append(all, "-f", b.dockerfile)
 	}
 	if b.target != "" {
@@ -202,7 +202,7 @@ func (b *build) options() []string {
 }
 
 func (b *build) pins() (all []string) {
-	scheme := map[string]string{"buildx": "docker-image://", "buildah": "container-image://"}[b.with]
+	scheme := map[string]string{"buildx": "docker-image://", "buildah": "container-image://"}[b.builder]
 	for _, name := range slices.Sorted(maps.Keys(b.bases)) {
 		if pinned := name + "@" + b.bases[name]; scheme != "" {
 			all = append(all, "--build-context", name+"="+scheme+pinned)
@@ -213,20 +213,20 @@ func (b *build) pins() (all []string) {
 	return all
 }
 
-// isCloned reports whether the script gets the source. Builders do so themselves, but not all of them know ssh.
-func (b *build) isCloned() bool {
+// needsClone reports whether the script gets the source. Builders do so themselves, but not all of them know ssh.
+func (b *build) needsClone() bool {
 	return !strings.HasPrefix(b.url, "https://") && !strings.HasPrefix(b.url, "git://")
 }
 
 // context is where the builder finds the source, quoted.
 func (b *build) context() string {
-	if b.isCloned() {
-		b.commands = append(b.commands, `source=$(mktemp -d)`, fmt.Sprintf(`(umask 022 && cd "$source" && git init -q && git fetch -q %s %s && git checkout -q FETCH_HEAD)`, quoted(b.url), quoted(b.revision)))
-		return `-f "$source"` + quoted(path.Join("/", b.dir, cmp.Or(b.dockerfile, "Dockerfile"))) + ` "$source"` + quoted("/"+b.dir)
+	if b.needsClone() {
+		b.commands = append(b.commands, `source=$(mktemp -d)`, fmt.Sprintf(`(umask 022 && cd "$source" && git init -q && git fetch -q %s %s && git checkout -q FETCH_HEAD)`, shellQuote(b.url), shellQuote(b.revision)))
+		return `-f "$source"` + shellQuote(path.Join("/", b.dir, cmp.Or(b.dockerfile, "Dockerfile"))) + ` "$source"` + shellQuote("/"+b.dir)
 	}
 	url := strings.TrimSuffix(b.url, "/")
 	if strings.HasPrefix(url, "https://") && !strings.HasSuffix(url, ".git") { // else builders take it for a file
 		url += ".git"
 	}
-	return quoted(strings.TrimSuffix(url+"#"+b.revision+":"+b.dir, ":"))
+	return shellQuote(strings.TrimSuffix(url+"#"+b.revision+":"+b.dir, ":"))
 }

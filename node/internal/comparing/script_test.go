@@ -28,8 +28,8 @@ const (
 )
 
 func buildOf(predicate, with string, platforms ...string) *build {
-	b := &build{recipe: parseProvenance([]byte(predicate)), with: with, image: "alice/app:1.1", name: "alice/app", created: "1700000000", usual: thisMachine}
-	b.says, b.platforms = "the test", append([]string{thisMachine}, platforms...)
+	b := &build{recipe: parseProvenance([]byte(predicate)), builder: with, image: "alice/app:1.1", name: "alice/app", created: "1700000000", defaultPlatform: hostPlatform}
+	b.claimedBy, b.platforms = "the test", append([]string{hostPlatform}, platforms...)
 	return b
 }
 
@@ -109,7 +109,7 @@ func TestStrangersWriteScripts(t *testing.T) {
 		}
 	}
 	for _, url := range []string{"http://example.org/a", "file:///etc", "/etc", "ext::sh", "ssh://-oProxyCommand=x/a", "https://user:secret@example.org/a", "a@b:-x"} {
-		if err := (recipe{url: url}).check(); err == nil {
+		if err := (recipe{url: url}).validate(); err == nil {
 			t.Errorf("%s is taken", url)
 		}
 	}

@@ -24,28 +24,28 @@ const maxStatements = 8
 
 // recipeOf takes the first source that exists. If provenance in the image has no source, its arguments still count.
 // Without asking, it reads only what is on the disk.
-func (c *Comparer) recipeOf(ctx context.Context, img opened, p platform, m manifest, asking bool) recipe {
+func (c *Comparer) recipeOf(ctx context.Context, img openImage, p platform, m manifest, asking bool) recipe {
 	inside := img.provenanceIn(ctx, p.attestations)
-	inside.says = "BuildKit's provenance in the image"
+	inside.claimedBy = "BuildKit's provenance in the image"
 	for _, find := range []func() (recipe, string){
-		func() (recipe, string) { return inside, inside.says },
+		func() (recipe, string) { return inside, inside.claimedBy },
 		func() (recipe, string) {
-			return c.provenanceBeside(ctx, img, asking), "GitHub's attestation beside the image"
+			return c.provenanceInReferrers(ctx, img, asking), "GitHub's attestation beside the image"
 		},
 		func() (recipe, string) { return c.provenanceInLog(img) },
 		func() (recipe, string) {
-			return labelled(m.Annotations, m.config.Config.Labels), "a label of the image"
+			return recipeFromLabels(m.Annotations, m.config.Config.Labels), "a label of the image"
 		},
 		func() (recipe, string) {
-			return labelled(cmp.Or(img.release, &noRelease).Labels), "a label of the release"
+			return recipeFromLabels(cmp.Or(img.release, &noRelease).Labels), "a label of the release"
 		},
 	} {
 		r, says := find()
 		if r.url == "" {
 			continue
 		}
-		if r.says = says; len(r.args)+len(r.bases) == 0 {
-			inside.url, inside.revision, inside.dir, inside.says = r.url, r.revision, r.dir, says
+		if r.claimedBy = says; len(r.args)+len(r.bases) == 0 {
+			inside.url, inside.revision, inside.dir, inside.claimedBy = r.url, r.revision, r.dir, says
 			inside.dockerfile, inside.isHint = cmp.Or(r.dockerfile, inside.dockerfile), r.isHint
 			return inside
 		}
@@ -56,7 +56,7 @@ func (c *Comparer) recipeOf(ctx context.Context, img opened, p platform, m manif
 
 var noRelease index.Record
 
-func labelled(places ...map[string]string) (r recipe) {
+func recipeFromLabels(places ...map[string]string) (r recipe) {
 	for _, labels := range places {
 		if source := labels["org.opencontainers.image.source"]; source != "" {
 			r.setSource(source, labels["org.opencontainers.image.revision"])
@@ -67,7 +67,7 @@ func labelled(places ...map[string]string) (r recipe) {
 }
 
 // provenanceIn reads the first provenance in the layers of some manifests.
-func (img opened) provenanceIn(ctx context.Context, manifests []image.Descriptor) recipe {
+func (img openImage) provenanceIn(ctx context.Context, manifests []image.Descriptor) recipe {
 	for _, d := range manifests[:min(len(manifests), maxStatements)] {
 		doc, err := img.document(ctx, d)
 		if err != nil {
@@ -77,7 +77,7 @@ func (img opened) provenanceIn(ctx context.Context, manifests []image.Descriptor
 			if kind := l.Annotations["in-toto.io/predicate-type"]; l.Size > image.MaxManifest || kind != "" && !strings.HasPrefix(kind, provenanceType) {
 				continue
 			}
-			if b, err := img.small(ctx, l); err == nil {
+			if b, err := img.readVerified(ctx, l); err == nil {
 				if predicate := parseStatement(b); predicate != nil {
 					return parseProvenance(predicate)
 				}
@@ -87,32 +87,32 @@ func (img opened) provenanceIn(ctx context.Context, manifests []image.Descriptor
 	return recipe{}
 }
 
-// provenanceBeside reads the Sigstore bundles that refer to the image.
-func (c *Comparer) provenanceBeside(ctx context.Context, img opened, asking bool) recipe {
+// provenanceInReferrers reads the Sigstore bundles that refer to the image.
+func (c *Comparer) provenanceInReferrers(ctx context.Context, img openImage, asking bool) recipe {
 	if img.name == "" {
 		return recipe{}
 	}
 	list, err := []image.Descriptor(nil), problem.ErrNotFound
 	if asking {
-		list, err = c.Pullthrough.Referrers(ctx, mirror.ReferrersRequest{Name: img.name, Subject: img.root.Digest, Peek: true})
-		img.open = c.besideOf(img)
+		list, err = c.Puller.Referrers(ctx, mirror.ReferrersRequest{Name: img.name, Subject: img.root.Digest, Peek: true})
+		img.open = c.openReferrers(img)
 	}
 	if err != nil {
-		list = c.listedByTag(ctx, img)
+		list = c.referrersByTag(ctx, img)
 	}
 	return img.provenanceIn(ctx, slices.DeleteFunc(list, func(d image.Descriptor) bool {
 		return !strings.HasPrefix(d.ArtifactType, "application/vnd.dev.sigstore.bundle")
 	}))
 }
 
-// listedByTag is what refers to an image by the index under its tag: on this disk, or in a registry that has no other list.
-func (c *Comparer) listedByTag(ctx context.Context, img opened) []image.Descriptor {
+// referrersByTag is what refers to an image by the index under its tag: on this disk, or in a registry that has no other list.
+func (c *Comparer) referrersByTag(ctx context.Context, img openImage) []image.Descriptor {
 	name := img.name + ":" + image.ReferrersTag(img.root.Digest)
-	var list opened
+	var list openImage
 	if img.release == nil {
-		list, _ = c.inRegistry(ctx, name)
+		list, _ = c.openUpstream(ctx, name)
 	} else if t, err := c.Catalog.ParseTarget(name); err == nil {
-		list, _ = c.here(ctx, t)
+		list, _ = c.findLocal(ctx, t)
 	}
 	doc, err := list.document(ctx, list.root)
 	if err != nil {
@@ -121,27 +121,27 @@ func (c *Comparer) listedByTag(ctx context.Context, img opened) []image.Descript
 	return doc.Manifests
 }
 
-// besideOf opens the files of what refers to an image.
-func (c *Comparer) besideOf(img opened) func(context.Context, digest.Digest) (io.ReadCloser, error) {
+// openReferrers opens the files of what refers to an image.
+func (c *Comparer) openReferrers(img openImage) func(context.Context, digest.Digest) (io.ReadCloser, error) {
 	return func(ctx context.Context, d digest.Digest) (io.ReadCloser, error) {
 		if img.release != nil {
-			return c.Fetch.OpenReleased(ctx, img.name, d, false)
+			return c.Fetcher.OpenReleased(ctx, img.name, d, false)
 		}
-		if _, known := c.Pullthrough.Granted(img.name, d); !known {
-			if _, err := c.Pullthrough.Pull(ctx, transfers.PullRequest{Target: img.name + "@" + d.String(), Peek: true}); err != nil {
+		if _, known := c.Puller.Granted(img.name, d); !known {
+			if _, err := c.Puller.Pull(ctx, transfers.PullRequest{Target: img.name + "@" + d.String(), Peek: true}); err != nil {
 				return nil, err
 			}
 		}
-		return c.Pullthrough.OpenUpstream(ctx, img.name, d)
+		return c.Puller.OpenUpstream(ctx, img.name, d)
 	}
 }
 
 // provenanceInLog believes the publisher, and else somebody whom the user trusts: anybody can attest anything.
-func (c *Comparer) provenanceInLog(img opened) (found recipe, says string) {
+func (c *Comparer) provenanceInLog(img openImage) (found recipe, says string) {
 	if img.release == nil {
 		return found, ""
 	}
-	opinions, _ := c.Catalog.OpinionsOf(*img.release, c.Approval.People()) // without them, labels may know
+	opinions, _ := c.Catalog.OpinionsOf(*img.release, c.Approver.People()) // without them, labels may know
 	for _, a := range opinions.Attestations {
 		isPublisher := a.Author == string(img.release.Author)
 		if !strings.HasPrefix(a.PredicateType, provenanceType) || !isPublisher && (!a.Trusted || found.url != "") {
@@ -167,22 +167,22 @@ func (c *Comparer) Describe(ctx context.Context, s *logs.Shown) {
 		return
 	}
 	t.Ref.Digest = digest.Digest(s.Digest)
-	img, ok := c.here(ctx, t)
+	img, ok := c.findLocal(ctx, t)
 	if !ok {
 		return
 	}
-	s.Before = c.tagBefore(ctx, *img.release)
+	s.Before = c.previousTag(ctx, *img.release)
 	if img.root.Digest == "" { // some platforms may be here
 		img.root = image.Descriptor{MediaType: s.MediaType, Digest: t.Ref.Digest}
 	}
 	p, m := platform{}, manifest{Document: &image.Document{}}
 	if all, err := img.platforms(ctx); err == nil {
-		p = usualOf(all)
+		p = defaultPlatform(all)
 		if known, err := img.manifest(ctx, p.manifest); err == nil {
 			m = known
 		}
 	}
-	if r := c.recipeOf(ctx, img, p, m, false); r.url != "" && r.check() == nil {
+	if r := c.recipeOf(ctx, img, p, m, false); r.url != "" && r.validate() == nil {
 		s.BuiltFrom = r.String()
 	}
 }
@@ -190,8 +190,8 @@ func (c *Comparer) Describe(ctx context.Context, s *logs.Shown) {
 // maxLookBack bounds the entries that are searched for an earlier release.
 const maxLookBack = 100
 
-// tagBefore is the name of the last image before a release that still has a tag in the same repository.
-func (c *Comparer) tagBefore(ctx context.Context, r index.Record) string {
+// previousTag is the name of the last image before a release that still has a tag in the same repository.
+func (c *Comparer) previousTag(ctx context.Context, r index.Record) string {
 	from := r.Index - min(r.Index, maxLookBack)
 	leaves, err := c.Ledger.Leaves(r.Author, from, r.Index)
 	for i := len(leaves) - 1; i >= 0 && err == nil && ctx.Err() == nil; i-- {

@@ -46,14 +46,14 @@ type manifest struct {
 	config config
 }
 
-func (img opened) manifest(ctx context.Context, d image.Descriptor) (m manifest, err error) {
+func (img openImage) manifest(ctx context.Context, d image.Descriptor) (m manifest, err error) {
 	if m.Document, err = img.document(ctx, d); err != nil {
 		return m, err
 	}
 	if m.Config == nil || slices.ContainsFunc(m.Layers, func(l image.Descriptor) bool { return !image.IsLayer(l.MediaType) }) {
 		return m, fmt.Errorf("%w: %s is an artifact or is encrypted, and has no files to compare", problem.ErrBadRequest, d.Digest)
 	}
-	b, err := img.small(ctx, *m.Config)
+	b, err := img.readVerified(ctx, *m.Config)
 	if err != nil {
 		return m, err
 	}
@@ -70,16 +70,16 @@ type Setting struct {
 	Is   string `json:"is"`
 }
 
-// usualPath is what engines give a container whose image has none.
-const usualPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+// defaultPath is what engines give a container whose image has none.
+const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-// starts is all that says how an image starts.
-func (c config) starts() map[string]any {
+// runtimeSettings is all that says how an image starts.
+func (c config) runtimeSettings() map[string]any {
 	r := c.Config
 	all := map[string]any{
-		"Platform": usual(image.FormatPlatform(c.Platform)), "User": r.User, "Entrypoint": r.Entrypoint, "Cmd": r.Cmd, "WorkingDir": r.WorkingDir,
+		"Platform": trimDefaultVariant(image.FormatPlatform(c.Platform)), "User": r.User, "Entrypoint": r.Entrypoint, "Cmd": r.Cmd, "WorkingDir": r.WorkingDir,
 		"ExposedPorts": slices.Sorted(maps.Keys(r.ExposedPorts)), "Volumes": slices.Sorted(maps.Keys(r.Volumes)),
-		"Healthcheck": r.Healthcheck, "StopSignal": r.StopSignal, "Shell": r.Shell, "OnBuild": r.OnBuild, "Env PATH": "PATH=" + usualPath,
+		"Healthcheck": r.Healthcheck, "StopSignal": r.StopSignal, "Shell": r.Shell, "OnBuild": r.OnBuild, "Env PATH": "PATH=" + defaultPath,
 	}
 	if r.WorkingDir == "/" {
 		delete(all, "WorkingDir")
@@ -97,8 +97,8 @@ func (c config) starts() map[string]any {
 	return all
 }
 
-// remarks are what an image says of itself, and changes nothing of what it does.
-func (c config) remarks() map[string]any {
+// metadata are what an image says of itself, and changes nothing of what it does.
+func (c config) metadata() map[string]any {
 	all := map[string]any{}
 	if !c.Created.IsZero() {
 		all["Created"] = c.Created.UTC().Format(time.RFC3339)
@@ -112,18 +112,18 @@ func (c config) remarks() map[string]any {
 	return all
 }
 
-func differing(a, b map[string]any) (all []Setting) {
+func diffSettings(a, b map[string]any) (all []Setting) {
 	names := slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b))
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
-		if was, is := inJSON(a[name]), inJSON(b[name]); was != is {
+		if was, is := toJSON(a[name]), toJSON(b[name]); was != is {
 			all = append(all, Setting{name, was, is})
 		}
 	}
 	return all
 }
 
-func inJSON(v any) string {
+func toJSON(v any) string {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)

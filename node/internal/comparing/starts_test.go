@@ -13,10 +13,10 @@ func TestHowImagesStart(t *testing.T) {
 		if err := json.Unmarshal([]byte(`{"os":"linux","architecture":"arm64","config":{`+text+`}}`), &c); err != nil {
 			t.Fatal(err)
 		}
-		return c.starts()
+		return c.runtimeSettings()
 	}
 	for _, tt := range []struct{ a, b, want string }{
-		{`"Env":["A=1","B=2"],"Cmd":[]`, `"Env":["B=2","PATH=` + usualPath + `","A=1"],"Labels":{"a":"b"},"WorkingDir":"/"`, "[]"},
+		{`"Env":["A=1","B=2"],"Cmd":[]`, `"Env":["B=2","PATH=` + defaultPath + `","A=1"],"Labels":{"a":"b"},"WorkingDir":"/"`, "[]"},
 		{`"Env":["A=1"]`, `"Env":["A=2"]`, `[{Env A "A=1" "A=2"}]`},
 		{`"Env":["A=1"]`, `"Env":["A=2","A=1"]`, `[{Env A "A=1" ["A=2","A=1"]}]`},
 		{`"Entrypoint":["app"]`, `"Entrypoint":["sh","-c","app"]`, `[{Entrypoint ["app"] ["sh","-c","app"]}]`},
@@ -24,7 +24,7 @@ func TestHowImagesStart(t *testing.T) {
 		{``, `"Healthcheck":{"Test":["CMD","x"]},"OnBuild":["RUN x"],"Shell":["x"]`, `[{Healthcheck  {"Test":["CMD","x"]}} {OnBuild  ["RUN x"]} {Shell  ["x"]}]`},
 		{``, `"ExposedPorts":{"1/tcp":{}},"StopSignal":"9","Volumes":{"/v":{}}`, `[{ExposedPorts  ["1/tcp"]} {StopSignal  "9"} {Volumes  ["/v"]}]`},
 	} {
-		if got := fmt.Sprint(differing(starts(tt.a), starts(tt.b))); got != tt.want {
+		if got := fmt.Sprint(diffSettings(starts(tt.a), starts(tt.b))); got != tt.want {
 			t.Errorf("%s and %s: %s, want %s", tt.a, tt.b, got, tt.want)
 		}
 	}

@@ -18,11 +18,11 @@ import (
 	"github.com/dockchains/dockchain/ledger/dated"
 )
 
-// errNotYet is no failure: a calendar waits for a block, or the chain has too few after it.
-var errNotYet = errors.New("it answers 404 Not Found")
+// errPending is no failure: a calendar waits for a block, or the chain has too few after it.
+var errPending = errors.New("it answers 404 Not Found")
 
-// exchange posts a body, or without one gets. It follows no redirect, and reads no more than a stamp can have.
-func (d *Dater) exchange(ctx context.Context, address, mediaType string, body []byte) ([]byte, error) {
+// doRequest posts a body, or without one gets. It follows no redirect, and reads no more than a stamp can have.
+func (d *Stamper) doRequest(ctx context.Context, address, mediaType string, body []byte) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, map[bool]string{true: http.MethodGet, false: http.MethodPost}[body == nil], address, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
@@ -37,7 +37,7 @@ func (d *Dater) exchange(ctx context.Context, address, mediaType string, body []
 	defer res.Body.Close()
 	switch {
 	case res.StatusCode == http.StatusNotFound:
-		return nil, errNotYet
+		return nil, errPending
 	case res.StatusCode != http.StatusOK:
 		return nil, fmt.Errorf("it answers %d %s", res.StatusCode, http.StatusText(res.StatusCode))
 	}
@@ -51,11 +51,11 @@ func (d *Dater) exchange(ctx context.Context, address, mediaType string, body []
 	return b, err
 }
 
-// askAuthority gives an encoded stamp that holds.
-func (j *job) askAuthority(ctx context.Context, text string) ([]byte, error) {
+// requestFromAuthority gives an encoded stamp that holds.
+func (j *job) requestFromAuthority(ctx context.Context, text string) ([]byte, error) {
 	b, err := dated.Request(text)
 	if err == nil {
-		b, err = j.exchange(ctx, j.service, "application/timestamp-query", b)
+		b, err = j.doRequest(ctx, j.service, "application/timestamp-query", b)
 	}
 	if err != nil {
 		return nil, err
@@ -64,10 +64,10 @@ func (j *job) askAuthority(ctx context.Context, text string) ([]byte, error) {
 	return s.Encode(), err
 }
 
-func below(server, path string) string { return strings.TrimSuffix(server, "/") + path }
+func joinURL(server, path string) string { return strings.TrimSuffix(server, "/") + path }
 
 // submit asks all calendars at once. Two must promise, since calendars fall away.
-func (d *Dater) submit(ctx context.Context, text string) (map[string][]byte, error) {
+func (d *Stamper) submit(ctx context.Context, text string) (map[string][]byte, error) {
 	sum, all := sha256.Sum256([]byte(text)), d.cfg.calendars()
 	promises := map[string][]byte{}
 	var failed error
@@ -75,16 +75,16 @@ func (d *Dater) submit(ctx context.Context, text string) (map[string][]byte, err
 	var wg sync.WaitGroup
 	for _, calendar := range all {
 		wg.Go(func() {
-			b, err := d.exchange(ctx, below(calendar, "/digest"), "application/x-www-form-urlencoded", sum[:])
+			b, err := d.doRequest(ctx, joinURL(calendar, "/digest"), "application/x-www-form-urlencoded", sum[:])
 			if err == nil {
 				_, err = firstPath(b, sum[:], true)
 			}
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
-				failed = fmt.Errorf("%s: %v", shown(calendar), err)
+				failed = fmt.Errorf("%s: %v", redactURL(calendar), err)
 			} else {
-				promises[shown(calendar)] = b
+				promises[redactURL(calendar)] = b
 			}
 		})
 	}
@@ -98,37 +98,37 @@ func (d *Dater) submit(ctx context.Context, text string) (map[string][]byte, err
 func firstPath(timestamp, message []byte, isPending bool) (dated.Path, error) {
 	paths, err := dated.ParsePaths(timestamp, message)
 	if paths = slices.DeleteFunc(paths, func(p dated.Path) bool { return p.IsPending != isPending }); len(paths) == 0 {
-		return dated.Path{}, cmp.Or(err, errNotYet)
+		return dated.Path{}, cmp.Or(err, errPending)
 	}
 	return slices.MinFunc(paths, func(a, b dated.Path) int { return cmp.Compare(a.Height, b.Height) }), nil
 }
 
-// complete asks each calendar that promised, until one leads to a block. It fails only if all of them do.
-func (d *Dater) complete(ctx context.Context, p pending) (dated.Stamp, error) {
+// upgrade asks each calendar that promised, until one leads to a block. It fails only if all of them do.
+func (d *Stamper) upgrade(ctx context.Context, p pendingStamp) (dated.Stamp, error) {
 	why := errors.New("no calendar that promised it is in use any more")
 	for _, calendar := range d.cfg.calendars() {
-		promise, promised := p.Promises[shown(calendar)]
+		promise, promised := p.Promises[redactURL(calendar)]
 		if !promised {
 			continue
 		}
-		s, err := d.completeAt(ctx, calendar, promise, p.Of.Text())
+		s, err := d.upgradeAt(ctx, calendar, promise, p.Of.Text())
 		if err == nil {
 			return s, nil
 		}
-		if !errors.Is(why, errNotYet) {
-			why = fmt.Errorf("%s: %w", shown(calendar), err)
+		if !errors.Is(why, errPending) {
+			why = fmt.Errorf("%s: %w", redactURL(calendar), err)
 		}
 	}
 	return dated.Stamp{}, why
 }
 
-func (d *Dater) completeAt(ctx context.Context, calendar string, promise []byte, text string) (s dated.Stamp, err error) {
+func (d *Stamper) upgradeAt(ctx context.Context, calendar string, promise []byte, text string) (s dated.Stamp, err error) {
 	sum := sha256.Sum256([]byte(text))
 	first, err := firstPath(promise, sum[:], true)
 	if err != nil {
 		return s, err
 	}
-	b, err := d.exchange(ctx, below(calendar, "/timestamp/"+hex.EncodeToString(first.Message)), "", nil)
+	b, err := d.doRequest(ctx, joinURL(calendar, "/timestamp/"+hex.EncodeToString(first.Message)), "", nil)
 	if err != nil {
 		return s, err
 	}
@@ -138,8 +138,8 @@ func (d *Dater) completeAt(ctx context.Context, calendar string, promise []byte,
 	}
 	s = dated.Stamp{Kind: dated.Bitcoin, Token: rest.Token(first.Operations)}
 	for _, server := range d.cfg.servers() {
-		if s.Headers, err = d.headers(ctx, server, rest.Height); err != nil {
-			err = fmt.Errorf("the headers at %s: %w", shown(server), err)
+		if s.Headers, err = d.fetchHeaders(ctx, server, rest.Height); err != nil {
+			err = fmt.Errorf("the headers at %s: %w", redactURL(server), err)
 		} else if _, _, err = d.Dates.Checker().Check(s, text); err == nil { // else the chain may have been reorganised
 			break
 		}
@@ -150,10 +150,10 @@ func (d *Dater) completeAt(ctx context.Context, calendar string, promise []byte,
 	return s, err
 }
 
-// headers asks an Esplora server for those of a block and the next ones, the last first: it is the one that may be missing.
-func (d *Dater) headers(ctx context.Context, server string, height uint64) (all []byte, err error) {
+// fetchHeaders asks an Esplora server for those of a block and the next ones, the last first: it is the one that may be missing.
+func (d *Stamper) fetchHeaders(ctx context.Context, server string, height uint64) (all []byte, err error) {
 	get := func(path string, size int) ([]byte, error) {
-		b, err := d.exchange(ctx, below(server, path), "", nil)
+		b, err := d.doRequest(ctx, joinURL(server, path), "", nil)
 		if err != nil {
 			return nil, err
 		}

@@ -101,8 +101,8 @@ func (c Config) servers() []string {
 	return []string{"https://blockstream.info/api", "https://mempool.space/api"}
 }
 
-// Dater asks for dates.
-type Dater struct {
+// Stamper asks for dates.
+type Stamper struct {
 	*logs.Room
 	cfg    Config
 	log    *slog.Logger
@@ -117,13 +117,13 @@ type Dater struct {
 type Result struct{ Service, Result string }
 
 // New has the logs heed the user's roots and headers. It asks nobody before Run.
-func New(r *logs.Room, j *journal.Journal, cfg Config, log *slog.Logger) (*Dater, error) {
+func New(r *logs.Room, j *journal.Journal, cfg Config, log *slog.Logger) (*Stamper, error) {
 	trust, err := logs.OpenDateTrust(cfg.Roots, cfg.Headers)
 	if err != nil {
 		return nil, err
 	}
-	r.Dates.Use(trust)
-	d := &Dater{Room: r, cfg: cfg, log: log.With("component", "dating"), results: map[Result]int64{}}
+	r.Dates.SetTrust(trust)
+	d := &Stamper{Room: r, cfg: cfg, log: log.With("component", "dating"), results: map[Result]int64{}}
 	d.client = &http.Client{
 		Timeout: cmp.Or(cfg.Patience, 20*time.Second), Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true, MaxResponseHeaderBytes: 64 << 10},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
@@ -131,12 +131,12 @@ func New(r *logs.Room, j *journal.Journal, cfg Config, log *slog.Logger) (*Dater
 	for _, service := range cfg.services() {
 		d.jobs = append(d.jobs, d.newJob(&ownLog{Room: r}, service), d.newJob(ownJournal{j}, service))
 	}
-	r.Dates.Awaited = len(d.jobs) > 0 && d.whyNot() == ""
+	r.Dates.StampsEnabled = len(d.jobs) > 0 && d.disabledReason() == ""
 	return d, nil
 }
 
-// whyNot says why this node's author gets no stamps, or "".
-func (d *Dater) whyNot() string {
+// disabledReason says why this node's author gets no stamps, or "".
+func (d *Stamper) disabledReason() string {
 	if keys, err := d.Ledger.Keys(d.Me.ID); err == nil && keys.Threshold > 1 {
 		return "several keys must sign for your author, so the node cannot add stamps to its log"
 	}
@@ -144,7 +144,7 @@ func (d *Dater) whyNot() string {
 }
 
 // Run asks until ctx ends. A service that hangs delays no other.
-func (d *Dater) Run(ctx context.Context) {
+func (d *Stamper) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	repeat := func(every time.Duration, do func()) {
@@ -160,26 +160,26 @@ func (d *Dater) Run(ctx context.Context) {
 		})
 	}
 	every := cmp.Or(d.cfg.Every, 5*time.Second)
-	if d.Trust.Rule.Policy != nil {
-		repeat(6*every, d.Dates.NoteWitnessed)
+	if d.Validator.Rule.Policy != nil {
+		repeat(6*every, d.Dates.RecordWitnessed)
 	}
 	for _, j := range d.jobs {
 		repeat(every, func() {
-			if d.whyNot() == "" {
+			if d.disabledReason() == "" {
 				j.step(ctx)
 			}
 		})
 	}
 }
 
-func (d *Dater) count(service, result string) {
+func (d *Stamper) count(service, result string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.results[Result{shown(service), result}]++
+	d.results[Result{redactURL(service), result}]++
 }
 
-// shown leaves the password out of a service's URL.
-func shown(service string) string {
+// redactURL leaves the password out of a service's URL.
+func redactURL(service string) string {
 	u, err := url.Parse(service)
 	if err != nil {
 		return service

@@ -9,11 +9,11 @@ import (
 )
 
 // Status says how each service does.
-func (d *Dater) Status() (all []answers.TimestampService) {
+func (d *Stamper) Status() (all []answers.TimestampService) {
 	for pair := range slices.Chunk(d.jobs, 2) { // of the log, and of the journal
-		s := answers.TimestampService{Service: shown(pair[0].service)}
+		s := answers.TimestampService{Service: redactURL(pair[0].service)}
 		for _, j := range pair {
-			r := j.shown.Load()
+			r := j.snapshot.Load()
 			if r.Dated.After(s.Dated) {
 				s.Dated = r.Dated
 			}
@@ -21,14 +21,14 @@ func (d *Dater) Status() (all []answers.TimestampService) {
 				s.Problem, s.FailingSince = r.Problem, r.FailingSince
 			}
 		}
-		s.Problem = cmp.Or(d.whyNot(), s.Problem)
+		s.Problem = cmp.Or(d.disabledReason(), s.Problem)
 		all = append(all, s)
 	}
 	return all
 }
 
 // Results counts the requests since the start.
-func (d *Dater) Results() map[Result]int64 {
+func (d *Stamper) Results() map[Result]int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return maps.Clone(d.results)

@@ -20,22 +20,22 @@ import (
 )
 
 const (
-	// holdersWithin is how long holders are looked for.
-	holdersWithin = 3 * time.Second
+	// holdersTimeout is how long holders are looked for.
+	holdersTimeout = 3 * time.Second
 	// maxHolders bounds those that are asked for the pieces of one layer.
 	maxHolders = 4
 )
 
-// approach gets all that is needed to read missing layers piece by piece, and room for the whole image.
-func (s *Starter) approach(ctx context.Context, p *plan, missing []*layer) (*start, error) {
-	if err := s.mayRelyOn(p); err != nil {
+// prepareFetch gets all that is needed to read missing layers piece by piece, and room for the whole image.
+func (s *Starter) prepareFetch(ctx context.Context, p *mountPlan, missing []*layer) (*lazyFetch, error) {
+	if err := s.checkAuthorSuffices(p); err != nil {
 		return nil, err
 	}
 	if s.IsPaused() {
 		return nil, problem.ErrPaused
 	}
 	s.mu.Lock()
-	st := s.starts[p.manifest]
+	st := s.active[p.manifest]
 	s.mu.Unlock()
 	if st != nil {
 		return st, nil // a pull before this one began it
@@ -48,19 +48,19 @@ func (s *Starter) approach(ctx context.Context, p *plan, missing []*layer) (*sta
 	if len(holders) < s.cfg.Holders {
 		return nil, fmt.Errorf("%d of the %d nodes that an early start needs have it", len(holders), s.cfg.Holders)
 	}
-	st = newStart(missing[0], p.layers)
+	st = newLazyFetch(missing[0], p.layers)
 	st.order = order
 	for _, l := range missing {
-		c, err := s.describe(ctx, l, holders)
+		c, err := s.fetchMetadata(ctx, l, holders)
 		if err != nil {
 			return nil, err
 		}
 		c.holders = slices.Clone(holders)
-		st.coming = append(st.coming, c)
+		st.pending = append(st.pending, c)
 	}
 	var wants []blobs.Want
 	for _, l := range p.layers {
-		wants = append(wants, l.wants()...)
+		wants = append(wants, l.requiredBlobs()...)
 	}
 	var err error
 	if st.release, err = s.Blobs.Reserve(ctx, wants); err != nil {
@@ -76,7 +76,7 @@ func (s *Starter) findHolders(ctx context.Context, infohash string, manifest dig
 	if err != nil {
 		return nil, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, holdersWithin)
+	ctx, cancel := context.WithTimeout(ctx, holdersTimeout)
 	defer cancel()
 	var mu sync.Mutex
 	s.Peers.EachPeer(ctx, peers.InfohashKey(ih), func(p peer.ID) {
@@ -91,46 +91,46 @@ func (s *Starter) findHolders(ctx context.Context, infohash string, manifest dig
 			return
 		}
 		if holders = append(holders, p); len(holders) == enough { // others that are as near come in the same time
-			time.AfterFunc(min(time.Since(began)/2, holdersWithin/30), cancel)
+			time.AfterFunc(min(time.Since(began)/2, holdersTimeout/30), cancel)
 		}
 	}, func() bool { return true })
 	return holders, order
 }
 
 func (s *Starter) probe(ctx context.Context, p peer.ID, manifest digest.Digest, layers []digest.Digest) (has bool, order []byte) {
-	c, err := s.open(ctx, p)
+	c, err := s.openStream(ctx, p)
 	if err != nil {
 		return false, nil
 	}
 	defer c.Close()
-	asks := []question{{kind: askOrder, digest: manifest}}
+	asks := []request{{kind: opOrder, digest: manifest}}
 	for _, d := range layers {
-		asks = append(asks, question{kind: askHas, digest: d})
+		asks = append(asks, request{kind: opHas, digest: d})
 	}
-	if c.ask(asks...) != nil {
+	if c.send(asks...) != nil {
 		return false, nil
 	}
-	if order, err = c.answer(maxOrder); err != nil && !errors.Is(err, errLacks) {
+	if order, err = c.receive(maxOrderBytes); err != nil && !errors.Is(err, errNotAvailable) {
 		return false, nil
 	}
 	for range layers {
-		if _, err := c.answer(0); err != nil {
+		if _, err := c.receive(0); err != nil {
 			return false, order
 		}
 	}
 	return true, order
 }
 
-// describe gets the info dict and the index of a layer from the first holder that has the right ones, and keeps them.
-func (s *Starter) describe(ctx context.Context, l *layer, holders []peer.ID) (*coming, error) {
+// fetchMetadata gets the info dict and the index of a layer from the first holder that has the right ones, and keeps them.
+func (s *Starter) fetchMetadata(ctx context.Context, l *layer, holders []peer.ID) (*pendingLayer, error) {
 	var info, index []byte
-	err := errLacks
+	err := errNotAvailable
 	for _, holder := range holders {
-		info, index, err = s.describeBy(ctx, holder, l)
-		if err == nil && (metainfo.InfohashOf(info).String() != l.signed || digest.FromBytes(index).String() != l.Index) {
-			err = errOtherIndex // the author may be the liar, so the holder is not blamed
-			if metainfo.InfohashOf(info).String() != l.signed && l.Packed == "" {
-				s.Peers.Blame(holder, reputation.BadPiece)
+		info, index, err = s.fetchMetadataFrom(ctx, holder, l)
+		if err == nil && (metainfo.InfohashOf(info).String() != l.signedInfohash || digest.FromBytes(index).String() != l.Index) {
+			err = errIndexMismatch // the author may be the liar, so the holder is not blamed
+			if metainfo.InfohashOf(info).String() != l.signedInfohash && l.Packed == "" {
+				s.Peers.Penalize(holder, reputation.BadPiece)
 			}
 		}
 		if err == nil {
@@ -143,28 +143,28 @@ func (s *Starter) describe(ctx context.Context, l *layer, holders []peer.ID) (*c
 	if _, err := layerindex.Parse(index, l.Size); err != nil {
 		return nil, err
 	}
-	if l.Info, err = s.Seeding.PutBytes(ctx, info); err != nil {
+	if l.Info, err = s.Seeder.PutBytes(ctx, info); err != nil {
 		return nil, err
 	}
-	if _, err := s.Seeding.PutBytes(ctx, index); err != nil {
+	if _, err := s.Seeder.PutBytes(ctx, index); err != nil {
 		return nil, err
 	}
-	return newComing(l, info)
+	return newPendingLayer(l, info)
 }
 
-func (s *Starter) describeBy(ctx context.Context, p peer.ID, l *layer) (info, index []byte, err error) {
-	c, err := s.open(ctx, p)
+func (s *Starter) fetchMetadataFrom(ctx context.Context, p peer.ID, l *layer) (info, index []byte, err error) {
+	c, err := s.openStream(ctx, p)
 	if err != nil {
 		return nil, nil, err
 	}
 	defer c.Close()
-	c.silence = prepareWithin / 2 // it may have to read all of the layer first
-	if err := c.ask(question{kind: askInfo, digest: l.blob()}, question{kind: askIndex, digest: l.blob()}); err != nil {
+	c.idleTimeout = prepareTimeout / 2 // it may have to read all of the layer first
+	if err := c.send(request{kind: opInfo, digest: l.blob()}, request{kind: opIndex, digest: l.blob()}); err != nil {
 		return nil, nil, err
 	}
-	if info, err = c.answer(metainfo.MaxInfo); err != nil {
+	if info, err = c.receive(metainfo.MaxInfo); err != nil {
 		return nil, nil, err
 	}
-	index, err = c.answer(layerindex.MaxSize)
+	index, err = c.receive(layerindex.MaxSize)
 	return info, index, err
 }

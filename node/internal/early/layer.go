@@ -33,7 +33,7 @@ type layer struct {
 	Image    string          `json:"image"` // what the user calls it
 	Dir      string          `json:"dir"`   // of the service that mounts it
 
-	signed string // the infohash of its tar, during a pull
+	signedInfohash string // the infohash of its tar, during a pull
 }
 
 // Mount is a layer that podman is to have.
@@ -57,13 +57,13 @@ type Mount struct {
 func (m Mount) blob() digest.Digest { return digest.Digest(cmp.Or(m.Packed, m.Digest)) }
 func (m Mount) blobSize() int64     { return cmp.Or(m.PackedSize, m.Size) }
 
-// wants are the files that it needs room for.
-func (m Mount) wants() []blobs.Want {
+// requiredBlobs are the files that it needs room for.
+func (m Mount) requiredBlobs() []blobs.Want {
 	return slices.Compact([]blobs.Want{{Digest: digest.Digest(m.Digest), Size: m.Size}, {Digest: m.blob(), Size: m.blobSize()}})
 }
 
 func (l *layer) digest() digest.Digest { return digest.Digest(l.Digest) }
-func (l *layer) isComing() bool        { return !l.Whole && l.Broken == "" }
+func (l *layer) isPending() bool       { return !l.Whole && l.Broken == "" }
 func (l *layer) key() string           { return images.MountedKey + l.Digest + "/" + l.ID }
 
 // LayerID is what podman calls a layer on top of another one; the lowest has none below it. With any other ID, podman
@@ -131,7 +131,7 @@ func (s *Starter) put(all ...*layer) error {
 // replan follows a change of the layers. The caller holds mu.
 func (s *Starter) replan() {
 	s.version++
-	s.endUnneeded()
+	s.cancelUnneeded()
 	s.wake()
 }
 
@@ -145,12 +145,12 @@ func (s *Starter) drop(l *layer) {
 	s.replan()
 }
 
-// settle notes that a layer is whole, or why it never will be.
-func (s *Starter) settle(d digest.Digest, broken string) {
+// finishLayer notes that a layer is whole, or why it never will be.
+func (s *Starter) finishLayer(d digest.Digest, broken string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, l := range s.layers {
-		if l.digest() != d || !l.isComing() {
+		if l.digest() != d || !l.isPending() {
 			continue
 		}
 		if l.Whole, l.Broken, l.Info = broken == "", broken, ""; broken != "" {
@@ -163,12 +163,12 @@ func (s *Starter) settle(d digest.Digest, broken string) {
 	}
 }
 
-// forgetRemoved forgets the layers of a service that was removed with its directory.
-func (s *Starter) forgetRemoved() {
+// pruneRemoved forgets the layers of a service that was removed with its directory.
+func (s *Starter) pruneRemoved() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, l := range s.layers {
-		if _, err := os.Lstat(l.Dir); errors.Is(err, fs.ErrNotExist) && !s.service.isHere() {
+		if _, err := os.Lstat(l.Dir); errors.Is(err, fs.ErrNotExist) && !s.service.isRunning() {
 			s.drop(l)
 		}
 	}

@@ -19,20 +19,20 @@ import (
 const orderKey = "order/"
 
 const (
-	// maxPlaces bounds the pieces in an order, and maxOrder its bytes.
-	maxPlaces = 2048
-	maxOrder  = maxPlaces * 6
-	// startLasts is how long after podman's pull a read belongs to the start.
-	startLasts = 30 * time.Second
-	// mostHinted bounds the bytes that are fetched because an order says so.
-	mostHinted = 512 << 20
+	// maxOrderPieces bounds the pieces in an order, and maxOrderBytes its bytes.
+	maxOrderPieces = 2048
+	maxOrderBytes  = maxOrderPieces * 6
+	// startupWindow is how long after podman's pull a read belongs to the start.
+	startupWindow = 30 * time.Second
+	// maxPrefetchBytes bounds the bytes that are fetched because an order says so.
+	maxPrefetchBytes = 512 << 20
 	// maxOrders bounds those kept.
 	maxOrders = 1000
 )
 
-type place struct{ layer, piece int }
+type pieceRef struct{ layer, piece int }
 
-func encodeOrder(all []place) (b []byte) {
+func encodeOrder(all []pieceRef) (b []byte) {
 	for _, p := range all {
 		b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(p.layer)), uint64(p.piece))
 	}
@@ -40,8 +40,8 @@ func encodeOrder(all []place) (b []byte) {
 }
 
 // decodeOrder reads as far as an order makes sense.
-func decodeOrder(b []byte) (all []place) {
-	for len(all) < maxPlaces {
+func decodeOrder(b []byte) (all []pieceRef) {
+	for len(all) < maxOrderPieces {
 		layer, n := binary.Uvarint(b)
 		if n <= 0 {
 			break
@@ -50,7 +50,7 @@ func decodeOrder(b []byte) (all []place) {
 		if m <= 0 || layer > math.MaxUint16 || piece >= 1<<20 {
 			break
 		}
-		all, b = append(all, place{int(layer), int(piece)}), b[n+m:]
+		all, b = append(all, pieceRef{int(layer), int(piece)}), b[n+m:]
 	}
 	return all
 }
@@ -58,9 +58,9 @@ func decodeOrder(b []byte) (all []place) {
 // orderOf is how a start of an image read here. Nobody hears of an image whose release may not be given.
 func (s *Starter) orderOf(manifest digest.Digest) (order []byte, err error) {
 	s.mu.Lock()
-	isComing := s.starts[manifest] != nil
+	isComing := s.active[manifest] != nil
 	s.mu.Unlock()
-	if !isComing && !s.Seeding.MayGiveBlob(s.ctx, manifest) {
+	if !isComing && !s.Seeder.MayServeBlob(s.ctx, manifest) {
 		return nil, problem.ErrNotFound
 	}
 	err = s.Store.Storage().View(func(tx kv.Txn) error {
@@ -70,42 +70,42 @@ func (s *Starter) orderOf(manifest digest.Digest) (order []byte, err error) {
 	return order, err
 }
 
-// fetchAhead fetches the pieces that an earlier start read, before the rest.
-func (s *Starter) fetchAhead(ctx context.Context, st *start) {
+// prefetch fetches the pieces that an earlier start read, before the rest.
+func (s *Starter) prefetch(ctx context.Context, st *lazyFetch) {
 	if own, err := s.orderOf(st.state.Manifest); err == nil {
 		st.order = own
 	}
-	var wants []*want
-	left := int64(mostHinted)
+	var wants []*wantedPiece
+	left := int64(maxPrefetchBytes)
 	for _, p := range decodeOrder(st.order) {
-		i := slices.IndexFunc(st.coming, func(c *coming) bool { return p.layer < len(st.digests) && c.digest == st.digests[p.layer] })
-		if i < 0 || left < 0 || st.coming[i].layout == nil || p.piece >= st.coming[i].layout.NumPieces() {
+		i := slices.IndexFunc(st.pending, func(c *pendingLayer) bool { return p.layer < len(st.digests) && c.digest == st.digests[p.layer] })
+		if i < 0 || left < 0 || st.pending[i].layout == nil || p.piece >= st.pending[i].layout.NumPieces() {
 			continue
 		}
-		if w := s.taker.want(st.coming[i], p.piece, false); w != nil {
+		if w := s.downloader.enqueue(st.pending[i], p.piece, false); w != nil {
 			wants, left = append(wants, w), left-w.layer.layout.PieceLength
 		}
 	}
 	if len(wants) == 0 {
 		return
 	}
-	defer s.Transfers.Reads.Waits()()
+	defer s.Transfers.ReadPriority.BeginRead()()
 	for _, w := range wants {
-		if s.awaitPiece(ctx, w, silence) != nil {
+		if s.awaitPiece(ctx, w, responseTimeout) != nil {
 			return
 		}
 	}
 }
 
-// noteReads hears which pieces containers read for the first time. The caller holds mu.
-func (s *Starter) noteReads(all []PieceRequest) {
-	for manifest, st := range s.starts {
+// recordReads hears which pieces containers read for the first time. The caller holds mu.
+func (s *Starter) recordReads(all []PieceRequest) {
+	for manifest, st := range s.active {
 		before, isRead := len(st.read), false
-		isStarting := s.Now().Sub(st.now().Started) < startLasts
+		isStarting := s.Now().Sub(st.snapshot().Started) < startupWindow
 		for _, r := range all {
-			isRead = isRead || slices.ContainsFunc(st.coming, func(c *coming) bool { return c.digest.String() == r.Digest })
-			p := place{slices.Index(st.digests, digest.Digest(r.Digest)), r.Piece}
-			if isStarting && p.layer >= 0 && p.piece >= 0 && len(st.read) < maxPlaces && !slices.Contains(st.read, p) {
+			isRead = isRead || slices.ContainsFunc(st.pending, func(c *pendingLayer) bool { return c.digest.String() == r.Digest })
+			p := pieceRef{slices.Index(st.digests, digest.Digest(r.Digest)), r.Piece}
+			if isStarting && p.layer >= 0 && p.piece >= 0 && len(st.read) < maxOrderPieces && !slices.Contains(st.read, p) {
 				st.read = append(st.read, p)
 			}
 		}
@@ -113,12 +113,12 @@ func (s *Starter) noteReads(all []PieceRequest) {
 			st.update(func(f *Fetch) { f.Read = true })
 		}
 		if len(st.read) > before {
-			s.keepOrder(manifest, encodeOrder(st.read))
+			s.saveOrder(manifest, encodeOrder(st.read))
 		}
 	}
 }
 
-func (s *Starter) keepOrder(manifest digest.Digest, order []byte) {
+func (s *Starter) saveOrder(manifest digest.Digest, order []byte) {
 	err := s.Store.Storage().Update(func(tx kv.Txn) error {
 		if others := slices.Collect(kv.Keys(tx, orderKey, "")); len(others) >= maxOrders {
 			if err := tx.Delete(orderKey + others[rand.N(len(others))]); err != nil {

@@ -21,38 +21,38 @@ import (
 // A layer that is a gzip file is mounted as its tar, of which holders give pieces. The rest comes as the gzip file, so
 // that this node holds the image as any other, and is then unpacked into a blob that only podman needs.
 
-// mostUnpackedNow bounds the gzip files that are unpacked while podman waits for a manifest, in bytes.
-const mostUnpackedNow = 1 << 30
+// maxSyncUnpackBytes bounds the gzip files that are unpacked while podman waits for a manifest, in bytes.
+const maxSyncUnpackBytes = 1 << 30
 
-var errOtherTar = fmt.Errorf("%w: it unpacks to other bytes", errOtherIndex)
+var errTarMismatch = fmt.Errorf("%w: it unpacks to other bytes", errIndexMismatch)
 
 // unpack makes sure that the tar of a layer is here, and that it is what its gzip file unpacks to.
 func (s *Starter) unpack(ctx context.Context, m Mount) error {
 	tar := digest.Digest(m.Digest)
-	unlock, err := s.preparing.Lock(ctx, "tar "+m.Digest)
+	unlock, err := s.prepareLocks.Lock(ctx, "tar "+m.Digest)
 	if err != nil {
 		return err
 	}
 	defer unlock()
 	if _, err := s.Blobs.Use(tar); err == nil { // it may have come with another image
-		made, err := s.giver.of(ctx, s, m.blob())
+		made, err := s.server.metadataOf(ctx, s, m.blob())
 		if err == nil && made.tar != tar {
-			err = errOtherTar
+			err = errTarMismatch
 		}
 		return err
 	}
-	release, err := s.Blobs.Reserve(ctx, m.wants())
+	release, err := s.Blobs.Reserve(ctx, m.requiredBlobs())
 	if err != nil {
 		return problem.SpaceError(err)
 	}
 	defer release()
 	if err = s.inflate(ctx, m); err == nil {
-		s.writing.Lock()
+		s.writeMu.Lock()
 		err = s.Blobs.Adopt(ctx, tar, m.Size)
-		s.writing.Unlock()
+		s.writeMu.Unlock()
 	}
 	if _, isDisk := errors.AsType[*os.PathError](err); err != nil && !isDisk && ctx.Err() == nil && !errors.Is(err, blobs.ErrNoSpace) {
-		return fmt.Errorf("%w: %w", errOtherTar, err)
+		return fmt.Errorf("%w: %w", errTarMismatch, err)
 	}
 	return problem.SpaceError(err)
 }
@@ -80,40 +80,40 @@ func (s *Starter) inflate(ctx context.Context, m Mount) error {
 	return errors.Join(err, out.Close())
 }
 
-// unpacking gives pieces of the tar of one gzip file.
-type unpacking struct {
-	of            digest.Digest
+// tarPieceReader gives pieces of the tar of one gzip file.
+type tarPieceReader struct {
+	layer         digest.Digest
 	file, windows *os.File
 	reader        gzipat.Reader
 	layout        *metainfo.Layout
 }
 
-func (u *unpacking) close() {
+func (u *tarPieceReader) close() {
 	_, _ = u.file.Close(), u.windows.Close() // they were only read
-	*u = unpacking{}
+	*u = tarPieceReader{}
 }
 
-func (u *unpacking) open(s *Starter, layer digest.Digest) error {
+func (u *tarPieceReader) open(s *Starter, layer digest.Digest) error {
 	u.close()
-	made, err := s.giver.of(s.ctx, s, layer)
+	made, err := s.server.metadataOf(s.ctx, s, layer)
 	if err != nil {
 		return err
 	}
-	if u.windows, err = os.Open(s.Seeding.TarFile(layer)); err != nil {
-		s.giver.forget(layer) // the user has deleted it
+	if u.windows, err = os.Open(s.Seeder.TarFile(layer)); err != nil {
+		s.server.dropMetadata(layer) // the user has deleted it
 		return err
 	}
 	if u.file, err = s.Blobs.Open(layer); err != nil {
 		return err
 	}
 	if u.layout, err = metainfo.Parse(made.info); err == nil {
-		u.of, u.reader = layer, gzipat.Reader{File: u.file, Windows: u.windows, Places: made.places}
+		u.layer, u.reader = layer, gzipat.Reader{File: u.file, Windows: u.windows, Checkpoints: made.seekPoints}
 	}
 	return err
 }
 
-func (u *unpacking) piece(s *Starter, layer digest.Digest, piece int) ([]byte, error) {
-	if u.of != layer {
+func (u *tarPieceReader) piece(s *Starter, layer digest.Digest, piece int) ([]byte, error) {
+	if u.layer != layer {
 		if err := u.open(s, layer); err != nil {
 			return nil, err
 		}

@@ -21,14 +21,14 @@ import (
 )
 
 const (
-	// prepareWithin bounds how long podman waits for a manifest because of all this.
-	prepareWithin = 20 * time.Second
+	// prepareTimeout bounds how long podman waits for a manifest because of all this.
+	prepareTimeout = 20 * time.Second
 	// maxLayers bounds the layers that are mounted: each takes two loop devices.
 	maxLayers = 1000
 )
 
-// plan is an image that podman is pulling.
-type plan struct {
+// mountPlan is an image that podman is pulling.
+type mountPlan struct {
 	images.Previewed
 	name     string // AUTHOR-ID/REPO, as it was asked for
 	ref      string // what the user calls it
@@ -41,9 +41,9 @@ type plan struct {
 // which is not verified yet, for an image that may not rely on that.
 func (s *Starter) Prepare(ctx context.Context, name string, manifest image.Descriptor) error {
 	s.mu.Lock()
-	idle := !s.service.isHere() && len(s.layers) == 0
+	idle := !s.service.isRunning() && len(s.layers) == 0
 	s.mu.Unlock()
-	if idle || !image.IsManifest(manifest.MediaType) || s.Pullthrough.IsThirdParty(name) {
+	if idle || !image.IsManifest(manifest.MediaType) || s.Puller.IsThirdParty(name) {
 		return nil
 	}
 	defer s.Blobs.Lease()()
@@ -51,12 +51,12 @@ func (s *Starter) Prepare(ctx context.Context, name string, manifest image.Descr
 	if !ok {
 		return nil
 	}
-	unlock, err := s.preparing.Lock(ctx, manifest.Digest.String())
+	unlock, err := s.prepareLocks.Lock(ctx, manifest.Digest.String())
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	within, cancel := context.WithTimeoutCause(ctx, prepareWithin, errors.New("it took too long to prepare"))
+	within, cancel := context.WithTimeoutCause(ctx, prepareTimeout, errors.New("it took too long to prepare"))
 	defer cancel()
 	mounted, err := s.mount(within, p)
 	if err != nil && ctx.Err() == nil {
@@ -66,14 +66,14 @@ func (s *Starter) Prepare(ctx context.Context, name string, manifest image.Descr
 }
 
 // planFor reads an image; false: it is nothing that podman runs.
-func (s *Starter) planFor(ctx context.Context, name string, manifest image.Descriptor) (*plan, bool) {
+func (s *Starter) planFor(ctx context.Context, name string, manifest image.Descriptor) (*mountPlan, bool) {
 	t, err := s.Catalog.ParseTarget(name + "@" + manifest.Digest.String())
 	if err != nil {
 		return nil, false
 	}
 	name = logs.RepoName(t)
-	seen, ok := s.Fetch.Previewed(ctx, name, manifest.Digest)
-	b, err := s.Seeding.ReadDocument(ctx, manifest)
+	seen, ok := s.Fetcher.Previewed(ctx, name, manifest.Digest)
+	b, err := s.Seeder.ReadDocument(ctx, manifest)
 	if !ok || err != nil {
 		return nil, false
 	}
@@ -86,11 +86,11 @@ func (s *Starter) planFor(ctx context.Context, name string, manifest image.Descr
 			DiffIDs []digest.Digest `json:"diff_ids"`
 		} `json:"rootfs"`
 	}
-	if b, err = s.Seeding.ReadDocument(ctx, *doc.Config); err != nil || json.Unmarshal(b, &config) != nil || len(config.RootFS.DiffIDs) != len(doc.Layers) {
+	if b, err = s.Seeder.ReadDocument(ctx, *doc.Config); err != nil || json.Unmarshal(b, &config) != nil || len(config.RootFS.DiffIDs) != len(doc.Layers) {
 		return nil, false
 	}
 	r := seen.Release
-	p := &plan{Previewed: seen, name: name, ref: s.Catalog.RefOf(seen.Author, r.Repo, r.Tag), manifest: manifest.Digest}
+	p := &mountPlan{Previewed: seen, name: name, ref: s.Catalog.RefOf(seen.Author, r.Repo, r.Tag), manifest: manifest.Digest}
 	parent := ""
 	for i, d := range doc.Layers {
 		diffID := config.RootFS.DiffIDs[i]
@@ -105,14 +105,14 @@ func (s *Starter) planFor(ctx context.Context, name string, manifest image.Descr
 }
 
 // mount has as many of the lowest layers mounted as can be, and tells how many these are.
-func (s *Starter) mount(ctx context.Context, p *plan) (int, error) {
+func (s *Starter) mount(ctx context.Context, p *mountPlan) (int, error) {
 	indexes, err := s.signedIndexes(ctx, p)
 	if err != nil {
 		return 0, err
 	}
 	var all, missing []*layer
 	for _, l := range p.layers {
-		if !l.signedIn(indexes, p.Blobs) {
+		if !l.applySignedIndex(indexes, p.Blobs) {
 			break
 		}
 		all = append(all, l)
@@ -120,16 +120,16 @@ func (s *Starter) mount(ctx context.Context, p *plan) (int, error) {
 	if len(all) == 0 {
 		return 0, errors.New("its lowest layer has no index")
 	}
-	if missing, err = s.checkHere(ctx, all); err != nil {
+	if missing, err = s.verifyLocal(ctx, all); err != nil {
 		return 0, err
 	}
-	var st *start
+	var st *lazyFetch
 	if len(missing) > 0 {
-		if st, err = s.approach(ctx, p, missing); err != nil {
+		if st, err = s.prepareFetch(ctx, p, missing); err != nil {
 			return 0, err
 		}
 	}
-	if err := s.offer(all, st); err != nil {
+	if err := s.addMounts(all, st); err != nil {
 		return 0, err
 	}
 	if err := s.awaitMounts(ctx, all); err != nil {
@@ -138,28 +138,28 @@ func (s *Starter) mount(ctx context.Context, p *plan) (int, error) {
 	return len(all), nil
 }
 
-// signedIn completes a layer with what its author signed, and reports whether it can be mounted.
-func (l *layer) signedIn(indexes images.Indexes, torrents []image.TorrentBlob) bool {
+// applySignedIndex completes a layer with what its author signed, and reports whether it can be mounted.
+func (l *layer) applySignedIndex(indexes images.Indexes, torrents []image.TorrentBlob) bool {
 	index, ok := indexes.Layers[l.digest()]
 	i := slices.IndexFunc(torrents, func(b image.TorrentBlob) bool { return b.Digest == l.digest() && b.Size == l.Size })
 	if !ok || i < 0 {
 		return false
 	}
-	l.Index, l.signed = index.String(), torrents[i].Infohash
+	l.Index, l.signedInfohash = index.String(), torrents[i].Infohash
 	if tar, ok := indexes.Tars[l.digest()]; ok {
-		l.Packed, l.PackedSize, l.Digest, l.Size, l.signed = l.Digest, l.Size, tar.Digest.String(), tar.Size, tar.Infohash
+		l.Packed, l.PackedSize, l.Digest, l.Size, l.signedInfohash = l.Digest, l.Size, tar.Digest.String(), tar.Size, tar.Infohash
 	}
 	return l.ID == LayerID(l.Parent, l.digest()) // the config names the same tar
 }
 
-func (s *Starter) isHere(d digest.Digest, size int64) bool {
+func (s *Starter) hasBlob(d digest.Digest, size int64) bool {
 	has, err := s.Blobs.Use(d)
 	return err == nil && has == size
 }
 
-func (s *Starter) signedIndexes(ctx context.Context, p *plan) (images.Indexes, error) {
+func (s *Starter) signedIndexes(ctx context.Context, p *mountPlan) (images.Indexes, error) {
 	s.mu.Lock()
-	isHere := s.service.isHere()
+	isHere := s.service.isRunning()
 	s.mu.Unlock()
 	if !isHere {
 		return images.Indexes{}, errors.New("the service dockchain-mounts is not running")
@@ -168,8 +168,8 @@ func (s *Starter) signedIndexes(ctx context.Context, p *plan) (images.Indexes, e
 	switch {
 	case err != nil:
 		return images.Indexes{}, err
-	case signed == nil && p.Release.Size < images.LeastIndexed:
-		return images.Indexes{}, fmt.Errorf("it is smaller than %s", amounts.Bytes(images.LeastIndexed))
+	case signed == nil && p.Release.Size < images.MinIndexedSize:
+		return images.Indexes{}, fmt.Errorf("it is smaller than %s", amounts.Bytes(images.MinIndexedSize))
 	case signed == nil:
 		return images.Indexes{}, errors.New("its author signed no index: its layers are neither tars nor gzip files, or an older program published it")
 	}
@@ -180,36 +180,36 @@ func (s *Starter) signedIndexes(ctx context.Context, p *plan) (images.Indexes, e
 	return images.DecodeIndexes(b)
 }
 
-// mayRelyOn says why containers may not read layers of which only the author vouches for the first bytes.
-func (s *Starter) mayRelyOn(p *plan) error {
-	if !s.Approval.AuthorSuffices(p.name, p.Author) {
+// checkAuthorSuffices says why containers may not read layers of which only the author vouches for the first bytes.
+func (s *Starter) checkAuthorSuffices(p *mountPlan) error {
+	if !s.Approver.AuthorSuffices(p.name, p.Author) {
 		return errors.New("your rules need the signatures of others, which count only for the whole image")
 	}
 	// podman uses a layer for all images that name its digest. So a stranger could get into other images.
-	if names, err := s.Store.NamesOf(p.Author); err != nil || len(names) == 0 && !s.Approval.Trusts(p.Author) {
+	if names, err := s.Store.NamesOf(p.Author); err != nil || len(names) == 0 && !s.Approver.Trusts(p.Author) {
 		return errors.New("its author is a stranger; dockchain alias add gives them a name")
 	}
 	return nil
 }
 
-// offer puts layers into the plan of the service. st fetches those that are missing; nil: none is.
-func (s *Starter) offer(all []*layer, st *start) (err error) {
+// addMounts puts layers into the plan of the service. st fetches those that are missing; nil: none is.
+func (s *Starter) addMounts(all []*layer, st *lazyFetch) (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if st != nil {
-		defer s.endUnneeded()
-		s.adopt(st)
+		defer s.cancelUnneeded()
+		s.startFetch(st)
 	}
 	added := 0
 	for i, l := range all {
 		for _, known := range s.layers {
-			if known.Digest == l.Digest && known.Broken == "" && !known.isSame(l) && (known.isComing() || !l.Whole) {
+			if known.Digest == l.Digest && known.Broken == "" && !known.isSame(l) && (known.isPending() || !l.Whole) {
 				return fmt.Errorf("%s has one of its layers in another form", known.Image)
 			}
 		}
 		if known := s.layers[l.ID]; known == nil {
 			added++
-		} else if known.isComing() {
+		} else if known.isPending() {
 			same := *known
 			all[i] = &same
 		}
@@ -242,14 +242,14 @@ func (s *Starter) awaitMounts(ctx context.Context, all []*layer) error {
 
 // awaitVerified holds back a manifest while podman would use layers for it that are not verified, and were not just
 // mounted for it.
-func (s *Starter) awaitVerified(ctx context.Context, p *plan, mounted int) error {
-	mayRely := s.mayRelyOn(p) == nil
+func (s *Starter) awaitVerified(ctx context.Context, p *mountPlan, mounted int) error {
+	mayRely := s.checkAuthorSuffices(p) == nil
 	other := ""
 	err := s.await(ctx, func() bool {
 		return !slices.ContainsFunc(p.layers[mounted:], func(l *layer) bool {
 			for _, known := range s.layers { // podman finds a layer by each of these
 				isFound := known.ID == l.ID || known.blob() == l.blob() || known.digest() == l.blob()
-				if isFound && known.isComing() && !(mayRely && known.Author == p.Author) {
+				if isFound && known.isPending() && !(mayRely && known.Author == p.Author) {
 					other = known.Image
 					return true
 				}
@@ -264,11 +264,11 @@ func (s *Starter) awaitVerified(ctx context.Context, p *plan, mounted int) error
 }
 
 // decline notes why an image is pulled as usual.
-func (s *Starter) decline(p *plan, why error) {
+func (s *Starter) decline(p *mountPlan, why error) {
 	s.log.Debug("an image does not start early", "image", p.ref, "err", why)
 	text := strings.TrimPrefix(why.Error(), problem.ErrNotFound.Error()+": ")
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.Now().UTC()
-	s.remember(Fetch{Image: p.ref, Manifest: p.manifest, Started: now, Ended: now, Declined: true, Why: text})
+	s.addHistory(Fetch{Image: p.ref, Manifest: p.manifest, Started: now, Ended: now, Declined: true, Why: text})
 }

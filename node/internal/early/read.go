@@ -20,32 +20,32 @@ import (
 )
 
 const (
-	// mostAhead bounds what is fetched ahead of a container that reads a file from end to end, in bytes.
-	mostAhead = 8 << 20
-	// briefPatience is how long reads wait after one has waited in vain, until somebody sends again.
-	briefPatience = 2 * time.Second
+	// maxReadAhead bounds what is fetched ahead of a container that reads a file from end to end, in bytes.
+	maxReadAhead = 8 << 20
+	// shortReadTimeout is how long reads wait after one has waited in vain, until somebody sends again.
+	shortReadTimeout = 2 * time.Second
 )
 
-// coming is a layer that containers read while it is fetched.
-type coming struct {
+// pendingLayer is a layer that containers read while it is fetched.
+type pendingLayer struct {
 	Mount            // as it was offered
 	digest, manifest digest.Digest
 	infohash, image  string
 	layout           *metainfo.Layout // nil: it was lost
 	end              func()           // of its standing back
 
-	taken atomic.Int64 // bytes, piece by piece
+	received atomic.Int64 // bytes, piece by piece
 
-	mu      sync.Mutex
-	holders []peer.ID
-	looked  time.Time // for more of them
-	last    int       // the piece that was waited for last
-	run     int       // how many before it were read in order
-	trouble string    // why a read failed, until somebody sends again
+	mu              sync.Mutex
+	holders         []peer.ID
+	lastLookup      time.Time // for more of them
+	lastPiece       int       // the piece that was waited for last
+	sequentialReads int       // how many before it were read in order
+	lastError       string    // why a read failed, until somebody sends again
 }
 
-func newComing(l *layer, info []byte) (c *coming, err error) {
-	c = &coming{Mount: l.Mount, digest: l.digest(), manifest: l.Manifest, infohash: l.Infohash, image: l.Image, last: -2}
+func newPendingLayer(l *layer, info []byte) (c *pendingLayer, err error) {
+	c = &pendingLayer{Mount: l.Mount, digest: l.digest(), manifest: l.Manifest, infohash: l.Infohash, image: l.Image, lastPiece: -2}
 	if err = metainfo.CheckLayerInfo(info, c.digest.Encoded(), l.Size); err == nil {
 		c.layout, err = metainfo.Parse(info)
 	}
@@ -62,7 +62,7 @@ type PieceRequest struct {
 func (s *Starter) ReadPiece(ctx context.Context, req PieceRequest) error {
 	d := digest.Digest(req.Digest)
 	s.mu.Lock()
-	c := s.coming[d]
+	c := s.pending[d]
 	s.mu.Unlock()
 	if _, err := s.Blobs.Stat(d); err == nil {
 		return nil
@@ -70,13 +70,13 @@ func (s *Starter) ReadPiece(ctx context.Context, req PieceRequest) error {
 	if c == nil || c.layout == nil || req.Piece < 0 || req.Piece >= c.layout.NumPieces() {
 		return fmt.Errorf("%w: no mounted layer has this piece", problem.ErrNotFound)
 	}
-	defer s.Transfers.Reads.Waits()()
-	w := s.taker.want(c, req.Piece, true)
-	defer s.taker.leave(w)
-	ahead, patience := c.reads(req.Piece, s.cfg.Patience)
+	defer s.Transfers.ReadPriority.BeginRead()()
+	w := s.downloader.enqueue(c, req.Piece, true)
+	defer s.downloader.leave(w)
+	ahead, patience := c.recordRead(req.Piece, s.cfg.Patience)
 	for i := req.Piece + 1; i <= req.Piece+ahead && i < c.layout.NumPieces(); i++ {
 		if !s.hasPiece(c, i) {
-			s.taker.want(c, i, false)
+			s.downloader.enqueue(c, i, false)
 		}
 	}
 	err := s.awaitPiece(ctx, w, patience)
@@ -86,27 +86,27 @@ func (s *Starter) ReadPiece(ctx context.Context, req PieceRequest) error {
 	return err
 }
 
-// reads notes a read that waits. It tells how many pieces to fetch ahead of it, and how long it may wait.
-func (c *coming) reads(piece int, patience time.Duration) (ahead int, _ time.Duration) {
+// recordRead notes a read that waits. It tells how many pieces to fetch ahead of it, and how long it may wait.
+func (c *pendingLayer) recordRead(piece int, patience time.Duration) (ahead int, _ time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if piece > c.last && piece <= c.last+c.run+1 {
-		c.run = min(2*c.run+1, int(mostAhead/c.layout.PieceLength))
+	if piece > c.lastPiece && piece <= c.lastPiece+c.sequentialReads+1 {
+		c.sequentialReads = min(2*c.sequentialReads+1, int(maxReadAhead/c.layout.PieceLength))
 	} else {
-		c.run = 0
+		c.sequentialReads = 0
 	}
-	if c.last = piece; c.trouble != "" {
-		patience = min(patience, briefPatience)
+	if c.lastPiece = piece; c.lastError != "" {
+		patience = min(patience, shortReadTimeout)
 	}
-	return c.run / 2 * 2, patience // two in a row are often chance
+	return c.sequentialReads / 2 * 2, patience // two in a row are often chance
 }
 
 // awaitPiece keeps holders at work for a piece, and looks for others while none sends.
-func (s *Starter) awaitPiece(ctx context.Context, w *want, patience time.Duration) error {
+func (s *Starter) awaitPiece(ctx context.Context, w *wantedPiece, patience time.Duration) error {
 	began := time.Now()
 	for {
-		if !s.taker.engage(w.layer) || time.Since(began) > holdersWithin {
-			s.lookAgain(w.layer)
+		if !s.downloader.connectHolders(w.layer) || time.Since(began) > holdersTimeout {
+			s.refreshHolders(w.layer)
 		}
 		select {
 		case <-w.done:
@@ -118,18 +118,18 @@ func (s *Starter) awaitPiece(ctx context.Context, w *want, patience time.Duratio
 		if s.hasPiece(w.layer, w.piece) { // by another road
 			return nil
 		}
-		if time.Since(began) > patience && s.taker.silentFor(w.layer) > patience && !s.isHere(w.layer.blob(), w.layer.blobSize()) { // else it is being unpacked
+		if time.Since(began) > patience && s.downloader.idleTime(w.layer) > patience && !s.hasBlob(w.layer.blob(), w.layer.blobSize()) { // else it is being unpacked
 			return fmt.Errorf("%w: nobody sends a piece of %s", problem.ErrTimeout, w.layer.image)
 		}
 	}
 }
 
-// lookAgain looks for holders in the background, at most once in two seconds.
-func (s *Starter) lookAgain(c *coming) {
+// refreshHolders looks for holders in the background, at most once in two seconds.
+func (s *Starter) refreshHolders(c *pendingLayer) {
 	c.mu.Lock()
-	due := time.Since(c.looked) > 2*time.Second
+	due := time.Since(c.lastLookup) > 2*time.Second
 	if due {
-		c.looked = time.Now()
+		c.lastLookup = time.Now()
 	}
 	c.mu.Unlock()
 	if !due {
@@ -137,29 +137,29 @@ func (s *Starter) lookAgain(c *coming) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.begin(func() {
+	s.spawn(func() {
 		found, _ := s.findHolders(s.ctx, c.infohash, c.manifest, []digest.Digest{c.blob()}, 1)
 		c.addHolders(found)
-		s.taker.engage(c)
+		s.downloader.connectHolders(c)
 	})
 }
 
 // failRead says that a container gets an error.
-func (s *Starter) failRead(c *coming, waited time.Duration) {
+func (s *Starter) failRead(c *pendingLayer, waited time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.trouble != "" {
+	if c.lastError != "" {
 		return
 	}
 	asked := peers.PeerStrings(c.holders)
 	s.log.Error("nobody sends what a container waits for; its reads fail", "image", c.image, "digest", c.digest, "peers", asked, "elapsed", waited)
-	if c.trouble = "no node that has it can be reached"; len(asked) > 0 {
-		c.trouble = "these nodes had it, and send nothing: " + strings.Join(asked, ", ")
+	if c.lastError = "no node that has it can be reached"; len(asked) > 0 {
+		c.lastError = "these nodes had it, and send nothing: " + strings.Join(asked, ", ")
 	}
 }
 
 // hasPiece reports whether a piece is here, and right.
-func (s *Starter) hasPiece(c *coming, piece int) bool {
+func (s *Starter) hasPiece(c *pendingLayer, piece int) bool {
 	if _, err := s.Blobs.Stat(c.digest); err == nil {
 		return true
 	}
@@ -168,7 +168,7 @@ func (s *Starter) hasPiece(c *coming, piece int) bool {
 }
 
 // readPiece gives a piece of the download if that is right.
-func (s *Starter) readPiece(c *coming, piece int) ([]byte, error) {
+func (s *Starter) readPiece(c *pendingLayer, piece int) ([]byte, error) {
 	f, err := os.Open(s.Blobs.Partial(c.digest))
 	if err != nil {
 		return nil, err
@@ -183,9 +183,9 @@ func (s *Starter) readPiece(c *coming, piece int) ([]byte, error) {
 }
 
 // writePiece puts a verified piece into the download. The swarm may write there too: it finds the piece at its next turn.
-func (s *Starter) writePiece(c *coming, piece int, b []byte) error {
-	s.writing.RLock()
-	defer s.writing.RUnlock()
+func (s *Starter) writePiece(c *pendingLayer, piece int, b []byte) error {
+	s.writeMu.RLock()
+	defer s.writeMu.RUnlock()
 	if _, err := s.Blobs.Stat(c.digest); err == nil {
 		return nil
 	}
@@ -195,9 +195,9 @@ func (s *Starter) writePiece(c *coming, piece int, b []byte) error {
 	}
 	off, _ := c.layout.Extent(piece)
 	_, err = f.WriteAt(b, off)
-	c.taken.Add(int64(len(b)))
+	c.received.Add(int64(len(b)))
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.trouble = ""
+	c.lastError = ""
 	return problem.SpaceError(errors.Join(err, f.Close()))
 }

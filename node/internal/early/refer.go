@@ -15,18 +15,18 @@ import (
 // Nodes that start an image at the same time need the same pieces. A holder gives a piece to one of them, and
 // refers the next few to that one. Those are not referred to in turn: answers come in order, so they could wait in a circle.
 const (
-	// referFor is how long after a piece was given that is done.
-	referFor = 10 * time.Second
-	fanOut   = 8
-	// crowdedFor is how long the fetch of the rest then leaves the holder to the starts of others.
-	crowdedFor = 3 * time.Second
-	// shunFor is how long no piece is asked of a taker that was too slow with one.
-	shunFor = time.Minute
-	// maxGiven bounds the pieces that are remembered for it.
-	maxGiven = 4096
+	// referralTTL is how long after a piece was given that is done.
+	referralTTL = 10 * time.Second
+	fanOut      = 8
+	// busyHolderDelay is how long the fetch of the rest then leaves the holder to the starts of others.
+	busyHolderDelay = 3 * time.Second
+	// slowPeerCooldown is how long no piece is asked of a taker that was too slow with one.
+	slowPeerCooldown = time.Minute
+	// maxServedPieces bounds the pieces that are remembered for it.
+	maxServedPieces = 4096
 )
 
-type given struct {
+type servedPiece struct {
 	to       peer.ID
 	at       time.Time
 	referred int
@@ -38,27 +38,27 @@ type referral struct{ to peer.ID }
 func (r referral) Error() string { return "it is to be asked of " + r.to.String() }
 
 // refer notes who asks for a piece, and tells whom to ask in this node's place; "": nobody.
-func (g *giver) refer(taker peer.ID, q question) peer.ID {
+func (g *pieceServer) refer(taker peer.ID, q request) peer.ID {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.given == nil || len(g.given) >= maxGiven {
-		g.given = map[question]given{}
+	if g.served == nil || len(g.served) >= maxServedPieces {
+		g.served = map[request]servedPiece{}
 	}
-	last := g.given[q]
-	if time.Since(last.at) > referFor || last.referred == fanOut || last.to == taker || !slices.Contains(g.streams, last.to) {
-		g.given[q] = given{to: taker, at: time.Now()}
+	last := g.served[q]
+	if time.Since(last.at) > referralTTL || last.referred == fanOut || last.to == taker || !slices.Contains(g.streams, last.to) {
+		g.served[q] = servedPiece{to: taker, at: time.Now()}
 		return ""
 	}
 	last.referred++
-	g.given[q] = last
+	g.served[q] = last
 	return last.to
 }
 
-// passOn gives a piece of a layer that this node is starting itself. It waits for one that is on its way.
-func (s *Starter) passOn(layer digest.Digest, piece int) ([]byte, error) {
-	var c *coming
+// relayPiece gives a piece of a layer that this node is starting itself. It waits for one that is on its way.
+func (s *Starter) relayPiece(layer digest.Digest, piece int) ([]byte, error) {
+	var c *pendingLayer
 	s.mu.Lock()
-	for _, one := range s.coming {
+	for _, one := range s.pending {
 		if one.blob() == layer && one.layout != nil && piece >= 0 && piece < one.layout.NumPieces() {
 			c = one
 		}
@@ -67,14 +67,14 @@ func (s *Starter) passOn(layer digest.Digest, piece int) ([]byte, error) {
 	if c == nil {
 		return nil, problem.ErrNotFound
 	}
-	ctx, cancel := context.WithTimeout(s.ctx, silence/2)
+	ctx, cancel := context.WithTimeout(s.ctx, responseTimeout/2)
 	defer cancel()
-	s.taker.await(ctx, c, piece)
+	s.downloader.await(ctx, c, piece)
 	return s.readPiece(c, piece)
 }
 
 // await waits for a piece if it is wanted.
-func (t *taker) await(ctx context.Context, c *coming, piece int) {
+func (t *downloader) await(ctx context.Context, c *pendingLayer, piece int) {
 	t.mu.Lock()
 	w := t.find(c, piece)
 	t.mu.Unlock()
@@ -86,29 +86,29 @@ func (t *taker) await(ctx context.Context, c *coming, piece int) {
 	}
 }
 
-// follow has a piece be asked of the taker to whom a holder refers. It is false if the holder had no right to.
-func (t *taker) follow(holder peer.ID, w *want, to peer.ID) bool {
+// followReferral has a piece be asked of the taker to whom a holder refers. It is false if the holder had no right to.
+func (t *downloader) followReferral(holder peer.ID, w *wantedPiece, to peer.ID) bool {
 	t.mu.Lock()
 	if w.via != "" {
 		t.mu.Unlock()
 		return false
 	}
-	w.notAskedOf(holder)
-	w.via, w.insists = to, time.Now().Before(t.resting[to]) || time.Since(t.letDown[to]) < shunFor || len(t.links) >= maxGiving
-	follows := !w.insists
+	w.clearRequest(holder)
+	w.via, w.noReferral = to, time.Now().Before(t.cooldown[to]) || time.Since(t.failedReferrals[to]) < slowPeerCooldown || len(t.streams) >= maxServedStreams
+	follows := !w.noReferral
 	t.wake()
 	t.mu.Unlock()
-	time.AfterFunc(crowdedFor, t.s.Transfers.Reads.Waits())
+	time.AfterFunc(busyHolderDelay, t.s.Transfers.ReadPriority.BeginRead())
 	if follows {
-		t.link(to)
+		t.connect(to)
 	}
 	return true
 }
 
-// giveUpOn notes that the taker to whom a piece was referred has not given it. The caller holds mu.
-func (t *taker) giveUpOn(w *want) {
-	if w.via != "" && !w.insists {
-		maps.DeleteFunc(t.letDown, func(_ peer.ID, at time.Time) bool { return time.Since(at) > shunFor })
-		t.letDown[w.via], w.insists = time.Now(), true
+// failReferral notes that the taker to whom a piece was referred has not given it. The caller holds mu.
+func (t *downloader) failReferral(w *wantedPiece) {
+	if w.via != "" && !w.noReferral {
+		maps.DeleteFunc(t.failedReferrals, func(_ peer.ID, at time.Time) bool { return time.Since(at) > slowPeerCooldown })
+		t.failedReferrals[w.via], w.noReferral = time.Now(), true
 	}
 }

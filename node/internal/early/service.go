@@ -24,10 +24,10 @@ const (
 )
 
 const (
-	// syncWithin is how long the service waits for a new plan before it reports again.
-	syncWithin = 20 * time.Second
-	// serviceGone is how long after its last request the service counts as running.
-	serviceGone = 3 * time.Second
+	// syncTimeout is how long the service waits for a new plan before it reports again.
+	syncTimeout = 20 * time.Second
+	// serviceTTL is how long after its last request the service counts as running.
+	serviceTTL = 3 * time.Second
 )
 
 // MountsReport is a report by the service that mounts layers.
@@ -60,20 +60,20 @@ type MountSource struct {
 	Partial string `json:"partial"`        // that has its pieces until then
 }
 
-// service is what is known of it.
-type service struct {
-	dir     string
-	mounts  map[string]MountState
-	waiting int
-	seen    time.Time
+// mountService is what is known of it.
+type mountService struct {
+	dir      string
+	mounts   map[string]MountState
+	waiting  int
+	lastSeen time.Time
 }
 
-func (v *service) isHere() bool { return v.waiting > 0 || time.Since(v.seen) < serviceGone }
+func (v *mountService) isRunning() bool { return v.waiting > 0 || time.Since(v.lastSeen) < serviceTTL }
 
 // SyncMounts hears a report, and gives the plan as soon as that is another than the report is about, or after some time.
 func (s *Starter) SyncMounts(ctx context.Context, r MountsReport) (MountsPlan, error) {
-	defer s.hear(r)()
-	ctx, cancel := context.WithTimeout(ctx, syncWithin)
+	defer s.applyReport(r)()
+	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
 	_ = s.await(ctx, func() bool { return s.version != r.Version }) // else the same plan is given again
 	if s.ctx.Err() != nil {
@@ -88,12 +88,12 @@ func (s *Starter) SyncMounts(ctx context.Context, r MountsReport) (MountsPlan, e
 	return plan, nil
 }
 
-func (s *Starter) hear(r MountsReport) (left func()) {
+func (s *Starter) applyReport(r MountsReport) (left func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.service.dir, s.service.mounts = r.Dir, map[string]MountState{}
 	s.service.waiting++
-	s.noteReads(r.Read)
+	s.recordReads(r.Read)
 	for _, m := range r.Mounts {
 		l := s.layers[m.ID]
 		if l != nil && m.State == Released && m.Offered == l.Offered {
@@ -106,7 +106,7 @@ func (s *Starter) hear(r MountsReport) (left func()) {
 	return func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.service.waiting, s.service.seen = s.service.waiting-1, time.Now()
+		s.service.waiting, s.service.lastSeen = s.service.waiting-1, time.Now()
 	}
 }
 
@@ -124,14 +124,14 @@ func (s *Starter) MountSource(ctx context.Context, id string) (src MountSource, 
 	}
 	src.File, src.Partial = s.Blobs.Path(l.digest()), s.Blobs.Partial(l.digest())
 	if l.Whole {
-		found, err := s.giver.of(ctx, s, l.digest())
+		found, err := s.server.metadataOf(ctx, s, l.digest())
 		src.Index = found.index
 		return src, err
 	}
-	if src.Index, err = s.Seeding.ReadBlob(digest.Digest(l.Index), layerindex.MaxSize); err != nil {
+	if src.Index, err = s.Seeder.ReadBlob(digest.Digest(l.Index), layerindex.MaxSize); err != nil {
 		return src, err
 	}
-	src.Info, err = s.Seeding.ReadBlob(l.Info, metainfo.MaxInfo)
+	src.Info, err = s.Seeder.ReadBlob(l.Info, metainfo.MaxInfo)
 	return src, err
 }
 
@@ -154,17 +154,17 @@ type MountStatus struct {
 func (s *Starter) Mounts(context.Context) (MountsStatus, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	all := MountsStatus{Service: s.service.isHere(), Layers: []MountStatus{}}
+	all := MountsStatus{Service: s.service.isRunning(), Layers: []MountStatus{}}
 	for id, l := range s.layers {
 		m, said := MountStatus{Image: l.Image, Digest: l.Digest, Size: l.Size, State: Early}, s.service.mounts[id]
-		switch c := s.coming[l.digest()]; {
+		switch c := s.pending[l.digest()]; {
 		case l.Broken != "" || said.State == Failed:
 			m.State, m.Why = Failed, cmp.Or(l.Broken, said.Why)
 		case l.Whole && said.State != Early:
 			m.State = Whole
 		case c != nil:
 			c.mu.Lock()
-			m.Why = c.trouble
+			m.Why = c.lastError
 			c.mu.Unlock()
 		}
 		all.Layers = append(all.Layers, m)

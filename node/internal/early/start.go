@@ -21,25 +21,25 @@ import (
 const (
 	// headStart is how long the fetch of the rest leaves the link to a container that is about to start.
 	headStart = time.Second
-	// A fetch that failed is tried again after firstPause, and then after twice as long each time.
-	firstPause, longestPause = time.Second, 30 * time.Second
-	// maxRemembered bounds the fetches that stay on the list after their end.
-	maxRemembered = 20
+	// A fetch that failed is tried again after minBackoff, and then after twice as long each time.
+	minBackoff, maxBackoff = time.Second, 30 * time.Second
+	// maxHistory bounds the fetches that stay on the list after their end.
+	maxHistory = 20
 )
 
-// start is one platform of an image that containers may read while it is fetched.
-type start struct {
+// lazyFetch is one platform of an image that containers may read while it is fetched.
+type lazyFetch struct {
 	target  string          // AUTHOR-ID/REPO@MANIFEST
 	digests []digest.Digest // of all its layers, from the lowest on; nil after a restart
-	coming  []*coming
+	pending []*pendingLayer
 	order   []byte // in which an earlier start read, as a peer says
 	release func() // of its room on the disk
 	stop    context.CancelFunc
-	read    []place // so far, guarded by the Starter's mu
+	read    []pieceRef // so far, guarded by the Starter's mu
 
 	mu    sync.Mutex
 	state Fetch
-	sum   transfers.Sum
+	sum   transfers.ProgressSum
 }
 
 // Fetch is an image that podman pulled: how far it is, or why it did not start early.
@@ -55,8 +55,8 @@ type Fetch struct {
 	Why            string // that is so, or the fetch does not get on
 }
 
-func newStart(of *layer, all []*layer) *start {
-	st := &start{target: string(of.Author) + "/" + of.Repo + "@" + of.Manifest.String(), release: func() {}}
+func newLazyFetch(of *layer, all []*layer) *lazyFetch {
+	st := &lazyFetch{target: string(of.Author) + "/" + of.Repo + "@" + of.Manifest.String(), release: func() {}}
 	st.state = Fetch{Image: of.Image, Manifest: of.Manifest}
 	for _, l := range all {
 		st.digests, st.state.Total = append(st.digests, l.digest()), st.state.Total+l.blobSize()
@@ -64,50 +64,50 @@ func newStart(of *layer, all []*layer) *start {
 	return st
 }
 
-// adopt begins to fetch the layers of a start, unless that goes on already. The caller holds mu.
-func (s *Starter) adopt(st *start) {
-	if s.starts[st.state.Manifest] != nil {
+// startFetch begins to fetch the layers of a start, unless that goes on already. The caller holds mu.
+func (s *Starter) startFetch(st *lazyFetch) {
+	if s.active[st.state.Manifest] != nil {
 		return
 	}
-	for i, c := range st.coming {
-		if known := s.coming[c.digest]; known != nil {
-			st.coming[i] = known
+	for i, c := range st.pending {
+		if known := s.pending[c.digest]; known != nil {
+			st.pending[i] = known
 			continue
 		}
-		c.end, s.coming[c.digest] = s.Transfers.Reads.Mounted(c.blob()), c
+		c.end, s.pending[c.digest] = s.Transfers.ReadPriority.MarkMounted(c.blob()), c
 	}
 	ctx, stop := context.WithCancel(s.ctx)
-	st.stop, st.state.Started, s.starts[st.state.Manifest] = stop, s.Now().UTC(), st
-	s.begin(func() { s.fetchAhead(ctx, st) })
-	s.begin(func() { s.fetchRest(ctx, st) })
+	st.stop, st.state.Started, s.active[st.state.Manifest] = stop, s.Now().UTC(), st
+	s.spawn(func() { s.prefetch(ctx, st) })
+	s.spawn(func() { s.fetchRest(ctx, st) })
 }
 
-// endUnneeded ends what goes on for layers that podman has no more, or has whole. The caller holds mu.
-func (s *Starter) endUnneeded() {
+// cancelUnneeded ends what goes on for layers that podman has no more, or has whole. The caller holds mu.
+func (s *Starter) cancelUnneeded() {
 	coming, whole := map[digest.Digest]bool{}, map[digest.Digest]bool{}
 	for _, l := range s.layers {
-		coming[l.digest()], whole[l.digest()] = coming[l.digest()] || l.isComing(), whole[l.digest()] || l.Whole
+		coming[l.digest()], whole[l.digest()] = coming[l.digest()] || l.isPending(), whole[l.digest()] || l.Whole
 	}
-	for d, c := range s.coming {
+	for d, c := range s.pending {
 		if !coming[d] {
 			c.end()
-			s.taker.cancel(c)
-			delete(s.coming, d)
+			s.downloader.cancel(c)
+			delete(s.pending, d)
 		}
 	}
-	for _, st := range s.starts {
+	for _, st := range s.active {
 		if !st.hasAny(coming) && !st.hasAll(whole) { // else its fetch is about to hold the image
 			st.stop()
 		}
 	}
 }
 
-func (st *start) hasAny(set map[digest.Digest]bool) bool {
-	return slices.ContainsFunc(st.coming, func(c *coming) bool { return set[c.digest] })
+func (st *lazyFetch) hasAny(set map[digest.Digest]bool) bool {
+	return slices.ContainsFunc(st.pending, func(c *pendingLayer) bool { return set[c.digest] })
 }
 
-func (st *start) hasAll(set map[digest.Digest]bool) bool {
-	return !slices.ContainsFunc(st.coming, func(c *coming) bool { return !set[c.digest] })
+func (st *lazyFetch) hasAll(set map[digest.Digest]bool) bool {
+	return !slices.ContainsFunc(st.pending, func(c *pendingLayer) bool { return !set[c.digest] })
 }
 
 // resume goes on with the starts that a restart cut short.
@@ -115,43 +115,43 @@ func (s *Starter) resume() {
 	s.mu.Lock()
 	byManifest := map[digest.Digest][]*layer{}
 	for _, l := range s.layers {
-		if l.isComing() && s.coming[l.digest()] == nil {
+		if l.isPending() && s.pending[l.digest()] == nil {
 			same := *l
 			byManifest[l.Manifest] = append(byManifest[l.Manifest], &same)
 		}
 	}
 	s.mu.Unlock()
 	for _, all := range byManifest {
-		st := newStart(all[0], all)
+		st := newLazyFetch(all[0], all)
 		st.digests = nil
 		var wants []blobs.Want
 		for _, l := range all {
-			info, err := s.Seeding.ReadBlob(l.Info, metainfo.MaxInfo)
-			c, badInfo := newComing(l, info)
+			info, err := s.Seeder.ReadBlob(l.Info, metainfo.MaxInfo)
+			c, badInfo := newPendingLayer(l, info)
 			if err != nil || badInfo != nil { // reads wait for the whole layer
 				s.log.Warn("cannot read the info dict of a mounted layer", "digest", l.Digest, "err", errors.Join(err, badInfo))
 			}
-			st.coming, wants = append(st.coming, c), append(wants, l.wants()...)
+			st.pending, wants = append(st.pending, c), append(wants, l.requiredBlobs()...)
 		}
 		if release, err := s.Blobs.Reserve(s.ctx, wants); err == nil { // else the fetch says so
 			st.release = release
 		}
 		s.mu.Lock()
-		s.adopt(st)
+		s.startFetch(st)
 		s.mu.Unlock()
 	}
 }
 
 // fetchRest fetches the image as any other, until it is here or turns out to be wrong.
-func (s *Starter) fetchRest(ctx context.Context, st *start) {
+func (s *Starter) fetchRest(ctx context.Context, st *lazyFetch) {
 	defer s.finish(st)
 	var watching sync.WaitGroup
 	defer watching.Wait()
-	for _, c := range st.coming {
+	for _, c := range st.pending {
 		watching.Go(func() { s.watch(ctx, c) })
 	}
-	for pause := headStart; peers.Pause(ctx, pause); pause = min(2*max(pause, firstPause), longestPause) {
-		_, err := s.Fetch.FetchToUse(ctx, images.FetchRequest{Target: st.target}, nil, st.progress)
+	for pause := headStart; peers.Sleep(ctx, pause); pause = min(2*max(pause, minBackoff), maxBackoff) {
+		_, err := s.Fetcher.FetchApproved(ctx, images.FetchRequest{Target: st.target}, nil, st.progress)
 		if ctx.Err() != nil {
 			return
 		}
@@ -163,10 +163,10 @@ func (s *Starter) fetchRest(ctx context.Context, st *start) {
 		if err == nil {
 			return
 		}
-		if isFinal(err) {
-			for _, c := range st.coming {
-				if !s.settleWhole(ctx, c) {
-					s.settle(c.digest, err.Error())
+		if isPermanent(err) {
+			for _, c := range st.pending {
+				if !s.finishIfComplete(ctx, c) {
+					s.finishLayer(c.digest, err.Error())
 				}
 			}
 			return
@@ -174,22 +174,22 @@ func (s *Starter) fetchRest(ctx context.Context, st *start) {
 	}
 }
 
-// isFinal reports whether an image is not what its author signed, or the author took it back.
-func isFinal(err error) bool {
+// isPermanent reports whether an image is not what its author signed, or the author took it back.
+func isPermanent(err error) bool {
 	rejected, ok := errors.AsType[*problem.RejectedError](err)
 	return errors.Is(err, ledger.ErrRevoked) || ok && slices.ContainsFunc(rejected.Verdict.Reasons, func(r ledger.Reason) bool {
 		return !r.OK && (r.Rule == ledger.RuleContent || r.Rule == ledger.RuleUnrevoked)
 	})
 }
 
-func (s *Starter) finish(st *start) {
+func (s *Starter) finish(st *lazyFetch) {
 	st.stop()
 	st.release()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.starts, st.state.Manifest)
-	f := st.now()
-	for _, c := range st.coming {
+	delete(s.active, st.state.Manifest)
+	f := st.snapshot()
+	for _, c := range st.pending {
 		if _, err := s.Blobs.Stat(c.blob()); err != nil && f.Why == "" {
 			return // podman removed the image, or the node stops
 		}
@@ -202,16 +202,16 @@ func (s *Starter) finish(st *start) {
 	if f.Ended, f.Rate, f.Peers = s.Now().UTC(), 0, 0; f.Why == "" {
 		f.Done = f.Total
 	}
-	s.remember(f)
+	s.addHistory(f)
 }
 
-// remember keeps a fetch on the list after its end, in the place of an earlier one. The caller holds mu.
-func (s *Starter) remember(f Fetch) {
-	all := append(slices.DeleteFunc(s.declined, func(old Fetch) bool { return old.Manifest == f.Manifest }), f)
-	s.declined = all[max(0, len(all)-maxRemembered):]
+// addHistory keeps a fetch on the list after its end, in the place of an earlier one. The caller holds mu.
+func (s *Starter) addHistory(f Fetch) {
+	all := append(slices.DeleteFunc(s.history, func(old Fetch) bool { return old.Manifest == f.Manifest }), f)
+	s.history = all[max(0, len(all)-maxHistory):]
 }
 
-func (st *start) progress(p transfers.Progress) {
+func (st *lazyFetch) progress(p transfers.Progress) {
 	if p.Step != "fetch" {
 		return
 	}
@@ -221,13 +221,13 @@ func (st *start) progress(p transfers.Progress) {
 	})
 }
 
-func (st *start) update(change func(*Fetch)) {
+func (st *lazyFetch) update(change func(*Fetch)) {
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	change(&st.state)
 }
 
-func (st *start) now() Fetch {
+func (st *lazyFetch) snapshot() Fetch {
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	return st.state
@@ -237,12 +237,12 @@ func (st *start) now() Fetch {
 func (s *Starter) Fetches() []Fetch {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	all := slices.DeleteFunc(slices.Clone(s.declined), func(f Fetch) bool { return s.starts[f.Manifest] != nil })
-	for _, st := range s.starts {
-		f, taken := st.now(), int64(0)
-		for _, c := range st.coming {
+	all := slices.DeleteFunc(slices.Clone(s.history), func(f Fetch) bool { return s.active[f.Manifest] != nil })
+	for _, st := range s.active {
+		f, taken := st.snapshot(), int64(0)
+		for _, c := range st.pending {
 			if c.Packed == "" { // else they are no part of what is fetched
-				taken += c.taken.Load()
+				taken += c.received.Load()
 			}
 		}
 		f.Done = max(f.Done, min(taken, f.Total))

@@ -32,25 +32,25 @@ type Swarm interface {
 type Starter struct {
 	*rules.Room
 
-	cfg       Config
-	swarm     Swarm // nil offline, where nobody is asked
-	log       *slog.Logger
-	ctx       context.Context // of all that it begins
-	stop      context.CancelFunc
-	working   sync.WaitGroup
-	preparing transfers.KeyedMutex // by manifest, and by tar
-	writing   sync.RWMutex         // shared while a piece is written, so that none is after a layer was hashed
-	taker     *taker
-	giver     giver
+	cfg          Config
+	swarm        Swarm // nil offline, where nobody is asked
+	log          *slog.Logger
+	ctx          context.Context // of all that it begins
+	stop         context.CancelFunc
+	wg           sync.WaitGroup
+	prepareLocks transfers.KeyedMutex // by manifest, and by tar
+	writeMu      sync.RWMutex         // shared while a piece is written, so that none is after a layer was hashed
+	downloader   *downloader
+	server       pieceServer
 
-	mu       sync.Mutex
-	layers   map[string]*layer         // by podman's ID
-	coming   map[digest.Digest]*coming // those of them that are not whole
-	starts   map[digest.Digest]*start  // images that are still being fetched, by manifest
-	declined []Fetch                   // the last pulls that did not start early, and starts that ended
-	version  uint64                    // of the plan
-	changed  chan struct{}             // closed when the plan, or what the service says, has
-	service  service
+	mu      sync.Mutex
+	layers  map[string]*layer               // by podman's ID
+	pending map[digest.Digest]*pendingLayer // those of them that are not whole
+	active  map[digest.Digest]*lazyFetch    // images that are still being fetched, by manifest
+	history []Fetch                         // the last pulls that did not start early, and starts that ended
+	version uint64                          // of the plan
+	changed chan struct{}                   // closed when the plan, or what the service says, has
+	service mountService
 }
 
 // New reads which layers are mounted. It fetches nothing before Run.
@@ -58,10 +58,10 @@ func New(r *rules.Room, sw Swarm, cfg Config, log *slog.Logger) (*Starter, error
 	cfg.Holders, cfg.Patience = cmp.Or(cfg.Holders, 2), cmp.Or(cfg.Patience, time.Minute)
 	s := &Starter{
 		Room: r, swarm: sw, cfg: cfg, log: log.With("component", "early"), changed: make(chan struct{}), version: uint64(time.Now().UnixMilli()),
-		layers: map[string]*layer{}, coming: map[digest.Digest]*coming{}, starts: map[digest.Digest]*start{},
+		layers: map[string]*layer{}, pending: map[digest.Digest]*pendingLayer{}, active: map[digest.Digest]*lazyFetch{},
 	}
 	s.ctx, s.stop = context.WithCancel(context.Background())
-	s.taker = newTaker(s)
+	s.downloader = newDownloader(s)
 	return s, s.load()
 }
 
@@ -69,8 +69,8 @@ func New(r *rules.Room, sw Swarm, cfg Config, log *slog.Logger) (*Starter, error
 func (s *Starter) Run(ctx context.Context) {
 	s.resume()
 	for tidy := time.NewTicker(time.Minute); ctx.Err() == nil; {
-		s.forgetRemoved()
-		s.Seeding.ForgetTars()
+		s.pruneRemoved()
+		s.Seeder.PruneTars()
 		select {
 		case <-ctx.Done():
 			tidy.Stop()
@@ -80,13 +80,13 @@ func (s *Starter) Run(ctx context.Context) {
 	s.mu.Lock()
 	s.stop()
 	s.mu.Unlock()
-	s.working.Wait()
+	s.wg.Wait()
 }
 
-// begin runs something until the node stops. The caller holds mu.
-func (s *Starter) begin(f func()) {
+// spawn runs something until the node stops. The caller holds mu.
+func (s *Starter) spawn(f func()) {
 	if s.ctx.Err() == nil {
-		s.working.Go(f)
+		s.wg.Go(f)
 	}
 }
 

@@ -14,14 +14,14 @@ func FuzzAnswers(f *testing.F) {
 	const most = 1 << 16
 	for _, b := range [][]byte{nil, []byte("piece"), make([]byte, 2000)} {
 		f.Add(b)
-		f.Add(appendAnswer(nil, b))
+		f.Add(appendResponse(nil, b))
 	}
-	f.Add(appendAnswer(nil, make([]byte, most+1)))
+	f.Add(appendResponse(nil, make([]byte, most+1)))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if got, err := readAnswer(bytes.NewReader(b), most); err == nil && len(got) > most {
+		if got, err := readResponse(bytes.NewReader(b), most); err == nil && len(got) > most {
 			t.Errorf("an answer has %d bytes", len(got))
 		}
-		if got, err := readAnswer(bytes.NewReader(appendAnswer(nil, b)), len(b)); err != nil || !bytes.Equal(got, b) {
+		if got, err := readResponse(bytes.NewReader(appendResponse(nil, b)), len(b)); err != nil || !bytes.Equal(got, b) {
 			t.Errorf("%q became %q: %v", b, got, err)
 		}
 	})
@@ -30,19 +30,19 @@ func FuzzAnswers(f *testing.F) {
 func FuzzDecodeQuestion(f *testing.F) {
 	f.Add([]byte("p../../../etc"))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if q := decodeQuestion(append(b, make([]byte, questionSize)...)[:questionSize]); q.digest.Validate() != nil {
+		if q := decodeRequest(append(b, make([]byte, requestSize)...)[:requestSize]); q.digest.Validate() != nil {
 			t.Errorf("it asks for %q", q.digest)
 		}
 	})
 }
 
 func FuzzDecodeOrder(f *testing.F) {
-	f.Add(encodeOrder([]place{{0, 1}, {2, 70_000}}))
+	f.Add(encodeOrder([]pieceRef{{0, 1}, {2, 70_000}}))
 	f.Add(bytes.Repeat([]byte{0xff}, 20))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		all := decodeOrder(b)
 		again := encodeOrder(all)
-		if len(again) > maxOrder || !slices.Equal(decodeOrder(again), all) || slices.ContainsFunc(all, func(p place) bool { return p.layer < 0 || p.piece < 0 }) {
+		if len(again) > maxOrderBytes || !slices.Equal(decodeOrder(again), all) || slices.ContainsFunc(all, func(p pieceRef) bool { return p.layer < 0 || p.piece < 0 }) {
 			t.Errorf("the order is %v", all)
 		}
 	})

@@ -45,7 +45,7 @@ func Compare(ctx context.Context, a, b []Layer, doubt bool) (Result, error) {
 	g, reading := errgroup.WithContext(ctx)
 	for i, layers := range [][]Layer{a[common:], b[common:]} {
 		g.Go(func() (err error) {
-			own[i], err = (&reader{verify: doubt}).layers(reading, layers)
+			own[i], err = (&reader{verify: doubt}).readLayers(reading, layers)
 			return err
 		})
 	}
@@ -58,7 +58,7 @@ func Compare(ctx context.Context, a, b []Layer, doubt bool) (Result, error) {
 	}
 	if len(alone) == 0 {
 		r, err := compareOver(nil, own)
-		if r.Unread = common; common == 0 || err == nil && !linksDown(own[0]) && !linksDown(own[1]) {
+		if r.Unread = common; common == 0 || err == nil && !linksToLowerLayers(own[0]) && !linksToLowerLayers(own[1]) {
 			return r, err
 		}
 	}
@@ -94,8 +94,8 @@ func touchedByOne(a, b [][]*entry) map[string]bool {
 	return alone
 }
 
-// linksDown reports whether a hard link may lead into lower layers.
-func linksDown(layers [][]*entry) bool {
+// linksToLowerLayers reports whether a hard link may lead into lower layers.
+func linksToLowerLayers(layers [][]*entry) bool {
 	has := map[string]bool{}
 	for _, e := range slices.Concat(layers...) {
 		if e.kind == tar.TypeLink && !has[e.link] {
@@ -107,7 +107,7 @@ func linksDown(layers [][]*entry) bool {
 }
 
 func compareWith(ctx context.Context, common []Layer, own [2][][]*entry, hashes func(string) bool) (Result, error) {
-	base, err := (&reader{hashes: hashes}).layers(ctx, common)
+	base, err := (&reader{shouldHash: hashes}).readLayers(ctx, common)
 	if err != nil {
 		return Result{}, err
 	}
@@ -126,15 +126,15 @@ func compareOver(base [][]*entry, own [2][][]*entry) (Result, error) {
 		return Result{}, err
 	}
 	var c comparison
-	c.below("/", a.root.children, b.root.children)
+	c.compareDir("/", a.root.children, b.root.children)
 	through := func(t *tree, path string) *file {
-		if e := t.through[path]; e != nil {
+		if e := t.nonDirParents[path]; e != nil {
 			return &file{entry: e, origin: e}
 		}
 		return nil
 	}
-	for _, path := range namesOf(a.through, b.through) {
-		if d := c.pair("/"+path, through(a, path), through(b, path)); d != nil {
+	for _, path := range sortedNames(a.nonDirParents, b.nonDirParents) {
+		if d := c.compareFile("/"+path, through(a, path), through(b, path)); d != nil {
 			d.Log, d.How = false, strings.TrimPrefix(d.How+", engines unpack it in different ways", ", ")
 		}
 	}
@@ -144,12 +144,12 @@ func compareOver(base [][]*entry, own [2][][]*entry) (Result, error) {
 
 type comparison struct {
 	Result
-	listed int // bytes of the paths in Differences
-	err    error
+	pathBytes int // bytes of the paths in Differences
+	err       error
 }
 
-func (c *comparison) below(dir string, a, b map[string]*node) {
-	for _, name := range namesOf(a, b) {
+func (c *comparison) compareDir(dir string, a, b map[string]*node) {
+	for _, name := range sortedNames(a, b) {
 		var x, y node
 		if n := a[name]; n != nil {
 			x = *n
@@ -160,14 +160,14 @@ func (c *comparison) below(dir string, a, b map[string]*node) {
 		if (x.file == nil || y.file == nil) && (x.isMountPoint(dir+name) || y.isMountPoint(dir+name)) {
 			continue
 		}
-		if c.pair(dir+name, x.file, y.file); len(x.children)+len(y.children) > 0 && c.listed <= maxNames {
-			c.below(dir+name+"/", x.children, y.children)
+		if c.compareFile(dir+name, x.file, y.file); len(x.children)+len(y.children) > 0 && c.pathBytes <= maxNameBytes {
+			c.compareDir(dir+name+"/", x.children, y.children)
 		}
 	}
 }
 
-// pair compares the files of a path, of which one may be nil, and gives the difference that it noted.
-func (c *comparison) pair(path string, a, b *file) *Difference {
+// compareFile compares the files of a path, of which one may be nil, and gives the difference that it noted.
+func (c *comparison) compareFile(path string, a, b *file) *Difference {
 	c.Files++
 	d := Difference{Path: path, Kind: Changed}
 	switch {
@@ -184,8 +184,8 @@ func (c *comparison) pair(path string, a, b *file) *Difference {
 			d.How = ""
 		}
 	}
-	if c.listed += len(path); c.listed > maxNames {
-		c.err = fmt.Errorf("%w: the paths that differ have more than %d MiB", ErrLayer, maxNames>>20)
+	if c.pathBytes += len(path); c.pathBytes > maxNameBytes {
+		c.err = fmt.Errorf("%w: the paths that differ have more than %d MiB", ErrLayer, maxNameBytes>>20)
 	}
 	d.Log = isLog(path[1:]) && a.isPlain() && b.isPlain()
 	c.Differences = append(c.Differences, d)
@@ -194,17 +194,17 @@ func (c *comparison) pair(path string, a, b *file) *Difference {
 
 // isPlain reports whether a file is absent, or nothing that could be run.
 func (f *file) isPlain() bool {
-	return f == nil || f.kind == tar.TypeReg && f.mode&0o7111 == 0 && f.names == 1 && f.attrs == ""
+	return f == nil || f.kind == tar.TypeReg && f.mode&0o7111 == 0 && f.nlink == 1 && f.xattrs == ""
 }
 
-var kinds = map[byte]string{
+var kindNames = map[byte]string{
 	tar.TypeReg: "a file", tar.TypeDir: "a directory", tar.TypeSymlink: "a symbolic link", tar.TypeLink: "a hard link", tar.TypeChar: "a character device",
 	tar.TypeBlock: "a block device", tar.TypeFifo: "a pipe", whiteout: "a whiteout", opaque: "an opaque whiteout",
 }
 
 func (c *comparison) changes(a, b *file) (how []string) {
 	if a.kind != b.kind {
-		return []string{"was " + kinds[a.kind] + ", is " + kinds[b.kind]}
+		return []string{"was " + kindNames[a.kind] + ", is " + kindNames[b.kind]}
 	}
 	switch isSame := a.isHashed && b.isHashed && a.sum == b.sum || a.origin == b.origin; {
 	case !isSame && (!a.isHashed || !b.isHashed):
@@ -221,10 +221,10 @@ func (c *comparison) changes(a, b *file) (how []string) {
 	if a.uid != b.uid || a.gid != b.gid {
 		how = append(how, fmt.Sprintf("owner was %d:%d, is %d:%d", a.uid, a.gid, b.uid, b.gid))
 	}
-	if a.attrs != b.attrs {
+	if a.xattrs != b.xattrs {
 		how = append(how, "extended attributes")
 	}
-	if a.first != b.first {
+	if a.firstName != b.firstName {
 		how = append(how, "hard links")
 	}
 	return how

@@ -175,10 +175,10 @@ func TestBadLayers(t *testing.T) {
 		}
 	}
 	r := reader{files: MaxFiles}
-	if _, err := r.layers(t.Context(), layersOf("a")); !errors.Is(err, ErrLayer) {
+	if _, err := r.readLayers(t.Context(), layersOf("a")); !errors.Is(err, ErrLayer) {
 		t.Errorf("one file too many gives %v", err)
 	}
-	if _, err := io.Copy(io.Discard, &bounded{t.Context(), zeros{}, 1 << 20}); !errors.Is(err, errTooLarge) {
+	if _, err := io.Copy(io.Discard, &limitedReader{t.Context(), zeros{}, 1 << 20}); !errors.Is(err, errTooLarge) {
 		t.Errorf("an endless layer gives %v", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())

@@ -21,10 +21,10 @@ var ErrLayer = errors.New("cannot compare the layer")
 
 // Limits of one image.
 const (
-	MaxFiles = 1_000_000
-	MaxBytes = 100 << 30 // unpacked
-	maxNames = 256 << 20 // bytes of all paths and links
-	maxPath  = 4096
+	MaxFiles     = 1_000_000
+	MaxBytes     = 100 << 30 // unpacked
+	maxNameBytes = 256 << 20 // bytes of all paths and links
+	maxPath      = 4096
 )
 
 // Layer is one of an image.
@@ -45,7 +45,7 @@ const (
 type entry struct {
 	path     string // without a slash at either end
 	link     string // of a symbolic or hard link; of a device, its numbers
-	attrs    string // a hash of its extended attributes; "": it has none
+	xattrs   string // a hash of its extended attributes; "": it has none
 	sum      [sha256.Size]byte
 	uid, gid int
 	mode     uint16
@@ -55,18 +55,18 @@ type entry struct {
 
 // reader reads the layers of one image, and holds them to the limits together.
 type reader struct {
-	files, names int
-	bytes        int64
-	verify       bool                   // the diff ID too
-	hashes       func(path string) bool // nil: all files
-	hash         hash.Hash
-	buffer       []byte
+	files, nameBytes int
+	bytes            int64
+	verify           bool                   // the diff ID too
+	shouldHash       func(path string) bool // nil: all files
+	hash             hash.Hash
+	buffer           []byte
 }
 
-func (r *reader) layers(ctx context.Context, all []Layer) (read [][]*entry, err error) {
+func (r *reader) readLayers(ctx context.Context, all []Layer) (read [][]*entry, err error) {
 	r.hash, r.buffer = sha256.New(), make([]byte, 256<<10)
 	for _, l := range all {
-		entries, err := r.layer(ctx, l)
+		entries, err := r.readLayer(ctx, l)
 		if ctx.Err() != nil {
 			return nil, context.Cause(ctx)
 		}
@@ -78,13 +78,13 @@ func (r *reader) layers(ctx context.Context, all []Layer) (read [][]*entry, err 
 	return read, nil
 }
 
-func (r *reader) layer(ctx context.Context, l Layer) (entries []*entry, err error) {
+func (r *reader) readLayer(ctx context.Context, l Layer) (entries []*entry, err error) {
 	src, err := l.Open(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer src.Close()
-	var in io.Reader = &bounded{ctx, src, MaxBytes}
+	var in io.Reader = &limitedReader{ctx, src, MaxBytes}
 	var whole digest.Verifier
 	if r.verify {
 		if err := l.DiffID.Validate(); err != nil {
@@ -101,7 +101,7 @@ func (r *reader) layer(ctx context.Context, l Layer) (entries []*entry, err erro
 		if err != nil && !errors.Is(err, tar.ErrInsecurePath) { // names are checked below
 			return nil, err
 		}
-		e, err := r.entry(h, archive)
+		e, err := r.readEntry(h, archive)
 		if err != nil {
 			return nil, fmt.Errorf("%.200q: %w", h.Name, err)
 		}
@@ -118,17 +118,17 @@ func (r *reader) layer(ctx context.Context, l Layer) (entries []*entry, err erro
 	return entries, nil
 }
 
-// entry gives nil for what makes no file.
-func (r *reader) entry(h *tar.Header, content io.Reader) (e *entry, err error) {
-	if r.files, r.names = r.files+1, r.names+len(h.Name)+len(h.Linkname); r.files > MaxFiles || r.names > maxNames {
-		return nil, fmt.Errorf("the image has more than %d files, or their names have more than %d MiB", MaxFiles, maxNames>>20)
+// readEntry gives nil for what makes no file.
+func (r *reader) readEntry(h *tar.Header, content io.Reader) (e *entry, err error) {
+	if r.files, r.nameBytes = r.files+1, r.nameBytes+len(h.Name)+len(h.Linkname); r.files > MaxFiles || r.nameBytes > maxNameBytes {
+		return nil, fmt.Errorf("the image has more than %d files, or their names have more than %d MiB", MaxFiles, maxNameBytes>>20)
 	}
 	if h.Size > MaxBytes-r.bytes {
 		return nil, errTooLarge
 	}
 	r.bytes += max(h.Size, 0)
-	e = &entry{kind: h.Typeflag, mode: uint16(h.Mode & 0o7777), uid: h.Uid, gid: h.Gid, attrs: attributesOf(h), isHashed: true}
-	if e.path, err = cleaned(h.Name); err != nil || h.Typeflag == tar.TypeXGlobalHeader {
+	e = &entry{kind: h.Typeflag, mode: uint16(h.Mode & 0o7777), uid: h.Uid, gid: h.Gid, xattrs: xattrHash(h), isHashed: true}
+	if e.path, err = cleanPath(h.Name); err != nil || h.Typeflag == tar.TypeXGlobalHeader {
 		return nil, err
 	}
 	switch dir, name := path.Split(e.path); {
@@ -144,11 +144,11 @@ func (r *reader) entry(h *tar.Header, content io.Reader) (e *entry, err error) {
 	}
 	switch e.kind {
 	case tar.TypeReg, tar.TypeGNUSparse, tar.TypeCont:
-		if e.kind, e.isHashed = tar.TypeReg, r.hashes == nil || r.hashes(e.path); e.isHashed {
+		if e.kind, e.isHashed = tar.TypeReg, r.shouldHash == nil || r.shouldHash(e.path); e.isHashed {
 			err = r.sum(e, h.Size, content)
 		}
 	case tar.TypeLink:
-		e.link, err = cleaned(h.Linkname)
+		e.link, err = cleanPath(h.Linkname)
 	case tar.TypeSymlink:
 		e.link, e.mode = strings.Clone(h.Linkname), 0o777
 	case tar.TypeChar, tar.TypeBlock:
@@ -172,8 +172,8 @@ func (r *reader) sum(e *entry, size int64, content io.Reader) (err error) {
 	return err
 }
 
-// cleaned keeps nothing of the header that the name is from, which may be large.
-func cleaned(name string) (string, error) {
+// cleanPath keeps nothing of the header that the name is from, which may be large.
+func cleanPath(name string) (string, error) {
 	if len(name) > maxPath {
 		return "", fmt.Errorf("a path has more than %d bytes", maxPath)
 	}
@@ -183,7 +183,7 @@ func cleaned(name string) (string, error) {
 	return path.Clean("/" + name)[1:], nil
 }
 
-func attributesOf(h *tar.Header) string {
+func xattrHash(h *tar.Header) string {
 	if len(h.PAXRecords) == 0 {
 		return ""
 	}
@@ -202,14 +202,14 @@ func attributesOf(h *tar.Header) string {
 
 var errTooLarge = fmt.Errorf("the image unpacks to more than %d GiB", MaxBytes>>30)
 
-// bounded ends a layer that does not.
-type bounded struct {
+// limitedReader ends a layer that does not.
+type limitedReader struct {
 	ctx  context.Context //nolint:containedctx // of one call
 	r    io.Reader
 	left int64
 }
 
-func (b *bounded) Read(p []byte) (int, error) {
+func (b *limitedReader) Read(p []byte) (int, error) {
 	if err := b.ctx.Err(); err != nil {
 		return 0, err
 	}

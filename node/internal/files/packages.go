@@ -56,7 +56,7 @@ var emptySum = sha256.Sum256([]byte{0})
 func (n node) isMountPoint(path string) bool {
 	switch path {
 	case "/etc/hosts", "/etc/hostname", "/etc/resolv.conf":
-		return n.file != nil && n.file.kind == tar.TypeReg && n.file.names == 1 && n.file.sum == emptySum
+		return n.file != nil && n.file.kind == tar.TypeReg && n.file.nlink == 1 && n.file.sum == emptySum
 	case "/dev", "/proc", "/sys":
 		return n.file != nil && n.file.kind == tar.TypeDir && len(n.children) == 0
 	}

@@ -19,27 +19,27 @@ type node struct {
 // file has one name, or several by hard links.
 type file struct {
 	*entry
-	origin *entry // that has its bytes
-	first  string // the least of its names, once the tree is settled
-	names  int
+	origin    *entry // that has its bytes
+	firstName string // the least of its names, once the tree is settled
+	nlink     int
 }
 
 // tree is what some layers unpack to.
 type tree struct {
 	root node
-	// through are the entries whose parent was no directory, by their paths.
-	through map[string]*entry
-	nodes   int
-	layer   int
+	// nonDirParents are the entries whose parent was no directory, by their paths.
+	nonDirParents map[string]*entry
+	nodes         int
+	layer         int
 }
 
-// unnamed is a directory that no entry describes.
-var unnamed = &entry{kind: tar.TypeDir, mode: 0o755, isHashed: true}
+// implicitDir is a directory that no entry describes.
+var implicitDir = &entry{kind: tar.TypeDir, mode: 0o755, isHashed: true}
 
 var errNoTarget = errors.New("is a hard link to a file that the image does not have")
 
 func unpack(layers ...[]*entry) (*tree, error) {
-	t := &tree{root: node{file: &file{entry: unnamed}}, through: map[string]*entry{}}
+	t := &tree{root: node{file: &file{entry: implicitDir}}, nonDirParents: map[string]*entry{}}
 	for _, entries := range layers {
 		t.layer++
 		for _, e := range entries {
@@ -48,7 +48,7 @@ func unpack(layers ...[]*entry) (*tree, error) {
 			}
 		}
 	}
-	t.root.settle("")
+	t.root.countLinks("")
 	return t, nil
 }
 
@@ -59,18 +59,18 @@ func (t *tree) apply(e *entry) error {
 	} else if i >= 0 {
 		dir, name = e.path[:i], e.path[i+1:]
 	}
-	parent := t.directory(dir)
+	parent := t.ensureDir(dir)
 	if t.nodes > MaxFiles {
 		return fmt.Errorf("is in an image of more than %d files", MaxFiles)
 	}
 	switch {
 	case parent == nil:
-		t.through[e.path] = e
+		t.nonDirParents[e.path] = e
 	case e.kind == opaque:
-		parent.hideBelow(t.layer)
+		parent.applyOpaque(t.layer)
 	case e.kind == whiteout:
 		if old := parent.children[name]; old != nil && old.layer == t.layer { // engines disagree on that too
-			t.through[e.path] = e
+			t.nonDirParents[e.path] = e
 		}
 		delete(parent.children, name)
 	case e.kind == tar.TypeLink:
@@ -81,8 +81,8 @@ func (t *tree) apply(e *entry) error {
 	return nil
 }
 
-// directory finds or makes one. It is nil where something else is in the way.
-func (t *tree) directory(path string) *node {
+// ensureDir finds or makes one. It is nil where something else is in the way.
+func (t *tree) ensureDir(path string) *node {
 	n := &t.root
 	for name := range strings.SplitSeq(path, "/") {
 		if name == "" {
@@ -90,7 +90,7 @@ func (t *tree) directory(path string) *node {
 		}
 		next := n.children[name]
 		if next == nil {
-			next = t.put(n, name, &file{entry: unnamed})
+			next = t.put(n, name, &file{entry: implicitDir})
 		}
 		if next.file.kind != tar.TypeDir {
 			return nil
@@ -121,7 +121,7 @@ func (t *tree) link(parent *node, name string, e *entry) error {
 	target := &t.root
 	for part := range strings.SplitSeq(e.link, "/") {
 		if target.file.kind != tar.TypeDir {
-			t.through[e.path] = e
+			t.nonDirParents[e.path] = e
 			return nil
 		}
 		if target = target.children[part]; target == nil {
@@ -136,8 +136,8 @@ func (t *tree) link(parent *node, name string, e *entry) error {
 	if changed.uid, changed.gid = e.uid, e.gid; f.kind != tar.TypeSymlink {
 		changed.mode = e.mode
 	}
-	if e.attrs != "" && e.attrs != f.attrs {
-		changed.attrs += e.attrs
+	if e.xattrs != "" && e.xattrs != f.xattrs {
+		changed.xattrs += e.xattrs
 	}
 	if changed != *f.entry {
 		f.entry = &changed
@@ -146,29 +146,29 @@ func (t *tree) link(parent *node, name string, e *entry) error {
 	return nil
 }
 
-// hideBelow removes what lower layers have put into a directory.
-func (n *node) hideBelow(layer int) {
+// applyOpaque removes what lower layers have put into a directory.
+func (n *node) applyOpaque(layer int) {
 	maps.DeleteFunc(n.children, func(_ string, child *node) bool { return child.layer < layer })
 	for _, child := range n.children {
-		child.hideBelow(layer)
+		child.applyOpaque(layer)
 	}
 }
 
-// settle counts the names of each file.
-func (n *node) settle(path string) {
+// countLinks counts the names of each file.
+func (n *node) countLinks(path string) {
 	for name, child := range n.children {
 		if f := child.file; f.kind == tar.TypeDir {
-			child.settle(path + name + "/")
-		} else if f.names++; f.names == 1 && len(f.path) == len(path)+len(name) && f.path == path+name {
-			f.first = f.path // which costs no memory
-		} else if f.names == 1 || path+name < f.first {
-			f.first = path + name
+			child.countLinks(path + name + "/")
+		} else if f.nlink++; f.nlink == 1 && len(f.path) == len(path)+len(name) && f.path == path+name {
+			f.firstName = f.path // which costs no memory
+		} else if f.nlink == 1 || path+name < f.firstName {
+			f.firstName = path + name
 		}
 	}
 }
 
-// namesOf are those in either of two maps, in ascending order.
-func namesOf[V any](a, b map[string]V) []string {
+// sortedNames are those in either of two maps, in ascending order.
+func sortedNames[V any](a, b map[string]V) []string {
 	names := slices.AppendSeq(make([]string, 0, len(a)), maps.Keys(a))
 	for name := range b {
 		if _, both := a[name]; !both {

@@ -45,13 +45,13 @@ type release struct {
 	created    time.Time
 
 	mu       sync.Mutex
-	verdicts map[bool]verdict // by whether it was asked for by its tag
+	verdicts map[bool]cachedVerdict // by whether it was asked for by its tag
 }
 
 // catalogueOf reads what is new in an author's log.
-func (s *Shown) catalogueOf(ctx context.Context, author ledger.AuthorID) (*catalogue, error) {
+func (s *VisibleImages) catalogueOf(ctx context.Context, author ledger.AuthorID) (*catalogue, error) {
 	head, err := s.Ledger.Head(author)
-	if problem.NotFound(err) {
+	if problem.IsNotFound(err) {
 		return &catalogue{}, nil
 	} else if err != nil {
 		return nil, err

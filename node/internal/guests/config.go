@@ -48,33 +48,33 @@ type Config struct {
 const (
 	defaultTraffic = 10e9
 	defaultPulls   = 100
-	// perAddress and inAll bound the requests that are answered at once. Further ones wait for their turn.
-	perAddress, inAll = 8, 256
+	// maxRequestsPerAddress and maxRequests bound the requests that are answered at once. Further ones wait for their turn.
+	maxRequestsPerAddress, maxRequests = 8, 256
 )
 
 var (
-	hostGrammar = grammar.Lazy(`^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$`)
-	nameGrammar = grammar.Lazy(`^[a-z0-9][a-z0-9._:-]*(/[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*)*$`)
-	tagGrammar  = grammar.Lazy(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
+	hostRegexp = grammar.New(`^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$`)
+	nameRegexp = grammar.New(`^[a-z0-9][a-z0-9._:-]*(/[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*)*$`)
+	tagRegexp  = grammar.New(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
 )
 
 // settings are a Config that was checked, with its defaults.
 type settings struct {
 	Config
-	host    string // Name without its port
-	isPlain bool
-	proxies []netip.Prefix
-	show    []pattern
-	contact string // a URL
+	host      string // Name without its port
+	plainHTTP bool
+	proxies   []netip.Prefix
+	show      []pattern
+	contact   string // a URL
 }
 
 // Validate reports everything that is wrong at once.
 func (c Config) Validate() error {
-	_, err := c.settle()
+	_, err := c.parse()
 	return err
 }
 
-func (c Config) settle() (s settings, err error) {
+func (c Config) parse() (s settings, err error) {
 	s.Config = c
 	s.Traffic, s.Pulls, s.Patience = cmp.Or(c.Traffic, defaultTraffic), cmp.Or(c.Pulls, defaultPulls), cmp.Or(c.Patience, 20*time.Second)
 	if c.Name == "" {
@@ -83,7 +83,7 @@ func (c Config) settle() (s settings, err error) {
 		}
 		return s, nil
 	}
-	errs := []error{s.settleAddresses(), s.settleCertificate()}
+	errs := []error{s.parseAddresses(), s.checkCertificate()}
 	for _, list := range c.Show {
 		for _, text := range typed.List(list) {
 			p, err := parsePattern(text)
@@ -98,7 +98,7 @@ func (c Config) settle() (s settings, err error) {
 	return s, errors.Join(append(errs, err)...)
 }
 
-func (s *settings) settleAddresses() (err error) {
+func (s *settings) parseAddresses() (err error) {
 	var port string
 	if s.host, port, err = parseHost(s.Name); err != nil {
 		return err
@@ -106,7 +106,7 @@ func (s *settings) settleAddresses() (err error) {
 	if s.Name = s.host; port != "443" {
 		s.Name += ":" + port
 	}
-	s.isPlain = s.Listen != "" && s.Cert == "" && s.ACME == ""
+	s.plainHTTP = s.Listen != "" && s.Cert == "" && s.ACME == ""
 	s.Listen = cmp.Or(s.Listen, ":"+port)
 	if _, _, err := net.SplitHostPort(s.Listen); err != nil {
 		return fmt.Errorf("guests-listen: %w", err)
@@ -116,7 +116,7 @@ func (s *settings) settleAddresses() (err error) {
 		if a, aerr := netip.ParseAddr(typed.Word(text)); aerr == nil {
 			p, err = netip.PrefixFrom(a.Unmap(), a.Unmap().BitLen()), nil
 		}
-		if err != nil || !s.isPlain {
+		if err != nil || !s.plainHTTP {
 			return fmt.Errorf("guests-proxy: %q: use an address or a range, such as 172.17.0.0/16, together with a plain --guests-listen", text)
 		}
 		s.proxies = append(s.proxies, p)
@@ -124,7 +124,7 @@ func (s *settings) settleAddresses() (err error) {
 	return nil
 }
 
-func (s *settings) settleCertificate() error {
+func (s *settings) checkCertificate() error {
 	_, notAddress := netip.ParseAddr(s.host)
 	switch u, err := url.Parse(s.ACME); {
 	case (s.Cert == "") != (s.Key == ""):
@@ -133,7 +133,7 @@ func (s *settings) settleCertificate() error {
 		return errors.New("guests-cert and guests-acme: use one of the two")
 	case s.ACME != "" && (err != nil || u.Scheme != "https" || u.Host == ""):
 		return fmt.Errorf("guests-acme: %q is not the https URL of an authority's directory", s.ACME)
-	case s.Cert == "" && !s.isPlain && s.host != "" && (notAddress == nil || !strings.Contains(s.host, ".")):
+	case s.Cert == "" && !s.plainHTTP && s.host != "" && (notAddress == nil || !strings.Contains(s.host, ".")):
 		return fmt.Errorf("guests: no authority gives a certificate for %s; use a domain, --guests-cert, or --guests-listen behind a proxy", s.host)
 	}
 	return nil
@@ -148,7 +148,7 @@ func parseHost(text string) (host, port string, err error) {
 	}
 	host = nameproof.ASCII(strings.TrimSuffix(host, "."))
 	n, err := strconv.ParseUint(port, 10, 16)
-	if err != nil || n == 0 || !hostGrammar().MatchString(host) || !hasPort && !upstream.IsHost(host) {
+	if err != nil || n == 0 || !hostRegexp().MatchString(host) || !hasPort && !upstream.IsHost(host) {
 		return "", "", fmt.Errorf("guests: %q is not a name that docker can pull from, such as images.example.org", text)
 	}
 	return host, strconv.FormatUint(n, 10), nil
@@ -178,7 +178,7 @@ func parsePattern(text string) (p pattern, err error) {
 		whole += "x"
 	}
 	first, rest, ok := strings.Cut(name, "/")
-	if !ok || !nameGrammar().MatchString(whole) {
+	if !ok || !nameRegexp().MatchString(whole) {
 		return p, fmt.Errorf("guests-show: %q: use a repository without a tag, such as bob/app or docker.io/library/postgres, or several, such as 'bob/*'", text)
 	}
 	if ref, err := upstream.ParseRef(name); err == nil && !isPrefix && upstream.IsHost(first) {
@@ -187,6 +187,6 @@ func parsePattern(text string) (p pattern, err error) {
 	return pattern{first, rest, isPrefix}, nil
 }
 
-func (p pattern) has(repo string) bool {
+func (p pattern) matches(repo string) bool {
 	return repo == p.rest || p.isPrefix && strings.HasPrefix(repo, p.rest)
 }

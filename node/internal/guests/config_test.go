@@ -14,7 +14,7 @@ func TestSettings(t *testing.T) {
 		"Images.Example.org": host, " https://images.example.org/ ": host, "images.example.org.": host, host + ":443": host,
 		host + ":8443": host + ":8443", "bücher.example": "xn--bcher-kva.example",
 	} {
-		if s, err := (Config{Name: typed}).settle(); s.Name != want || err != nil {
+		if s, err := (Config{Name: typed}).parse(); s.Name != want || err != nil {
 			t.Errorf("%q is %q, %v", typed, s.Name, err)
 		}
 	}

@@ -11,12 +11,12 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-type files interface {
+type blobOpener interface {
 	Open(d digest.Digest) (*os.File, error)
 }
 
 // loadSmall reads a manifest or a config, and verifies it: not all clients check what they get by a tag.
-func loadSmall(from files, d digest.Digest) ([]byte, error) {
+func loadSmall(from blobOpener, d digest.Digest) ([]byte, error) {
 	f, err := from.Open(d)
 	if err != nil {
 		return nil, err
@@ -40,7 +40,7 @@ func loadSmall(from files, d digest.Digest) ([]byte, error) {
 }
 
 // loadDocument gives errHidden for a file that is no manifest or index.
-func loadDocument(from files, d digest.Digest) (*image.Document, []byte, error) {
+func loadDocument(from blobOpener, d digest.Digest) (*image.Document, []byte, error) {
 	b, err := loadSmall(from, d)
 	if err != nil {
 		return nil, nil, err
@@ -52,8 +52,8 @@ func loadDocument(from files, d digest.Digest) (*image.Document, []byte, error) 
 	return doc, b, nil
 }
 
-// below are the files that a document lists, but for layers that only their vendor gives.
-func below(doc *image.Document) []image.Descriptor {
+// childDescriptors are the files that a document lists, but for layers that only their vendor gives.
+func childDescriptors(doc *image.Document) []image.Descriptor {
 	all := slices.DeleteFunc(slices.Concat(doc.Manifests, doc.Layers), func(d image.Descriptor) bool { return image.IsForeign(d.MediaType) })
 	if doc.Config != nil {
 		all = append(all, *doc.Config)
@@ -64,22 +64,22 @@ func below(doc *image.Document) []image.Descriptor {
 // maxPlatforms bounds the manifests of an index that are looked at.
 const maxPlatforms = 64
 
-// wholeManifests are up to n of an image whose files are all on this disk, without attestations.
-func wholeManifests(from files, root image.Descriptor, n int) (whole []*image.Document) {
+// completeManifests are up to n of an image whose files are all on this disk, without attestations.
+func completeManifests(from blobOpener, root image.Descriptor, n int) (whole []*image.Document) {
 	for next, looked := []image.Descriptor{root}, 0; len(next) > 0 && len(whole) < n && looked <= maxPlatforms; next, looked = next[1:], looked+1 {
 		doc, _, err := loadDocument(from, next[0].Digest)
 		switch {
 		case err != nil, next[0].Platform != nil && next[0].Platform.OS == "unknown":
 		case doc.Config == nil:
 			next = append(next, doc.Manifests...)
-		case !slices.ContainsFunc(below(doc), func(d image.Descriptor) bool { return !isHere(from, d.Digest) }):
+		case !slices.ContainsFunc(childDescriptors(doc), func(d image.Descriptor) bool { return !hasBlob(from, d.Digest) }):
 			whole = append(whole, doc)
 		}
 	}
 	return whole
 }
 
-func isHere(from files, d digest.Digest) bool {
+func hasBlob(from blobOpener, d digest.Digest) bool {
 	f, err := from.Open(d)
 	return err == nil && f.Close() == nil
 }

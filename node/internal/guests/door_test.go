@@ -72,14 +72,14 @@ func (o *oneImage) Repository(_ context.Context, name string) (Repository, error
 	return o, nil
 }
 
-func (o *oneImage) With(_ context.Context, d digest.Digest) (Image, error) {
-	if !isHere(o, d) {
+func (o *oneImage) ByBlob(_ context.Context, d digest.Digest) (Image, error) {
+	if !hasBlob(o, d) {
 		return Image{}, errHidden
 	}
 	return o.img, nil
 }
 
-func (o *oneImage) Tagged(_ context.Context, tag string) (Image, error) {
+func (o *oneImage) ByTag(_ context.Context, tag string) (Image, error) {
 	if tag != o.img.Tag {
 		return Image{}, errHidden
 	}
@@ -87,7 +87,7 @@ func (o *oneImage) Tagged(_ context.Context, tag string) (Image, error) {
 }
 
 type testDoor struct {
-	*Door
+	*Server
 	*oneImage
 	t     testing.TB
 	ahead atomic.Int64 // of the clock
@@ -99,17 +99,17 @@ func openDoor(t testing.TB, cfg Config, size int, kept kv.Bucket) *testDoor {
 	if cfg.Name = host; cfg.Listen == "" {
 		cfg.Listen = "127.0.0.1:0"
 	}
-	s, err := cfg.settle()
+	s, err := cfg.parse()
 	if err != nil {
 		t.Fatal(err)
 	}
 	d := &testDoor{oneImage: newOneImage(t, size), t: t}
-	around := Surroundings{Rate: func() (int64, bool) { return d.rate.Load(), false }, Observe: func(context.Context, answers.RegistryEvent) {}}
+	around := Deps{Rate: func() (int64, bool) { return d.rate.Load(), false }, Observe: func(context.Context, answers.RegistryEvent) {}}
 	if cfg.Htpasswd != "" {
 		around.IsUser = func(_ context.Context, name, password string) bool { return name == "bob" && password == "secret" }
 	}
 	noon := time.Date(2026, 12, 26, 12, 0, 0, 0, time.UTC)
-	d.Door = newDoor(s, around, d.oneImage, "bafkreiauthor", kept, func() time.Time { return noon.Add(time.Duration(d.ahead.Load())) }, slog.New(slog.DiscardHandler))
+	d.Server = newDoor(s, around, d.oneImage, "bafkreiauthor", kept, func() time.Time { return noon.Add(time.Duration(d.ahead.Load())) }, slog.New(slog.DiscardHandler))
 	ctx, cancel := context.WithCancel(context.Background())
 	var wg sync.WaitGroup
 	wg.Go(func() { d.Run(ctx) })
@@ -207,7 +207,7 @@ func TestEveryPathAndMethod(t *testing.T) {
 		d.wants(200, row.has, from, row.path)
 		d.wants(421, "another name", from, row.path, "Host", "evil.example")
 		w := d.ask(from, http.MethodHead, row.path)
-		if w.Code != 200 || w.Body.Len() > 0 || w.Header().Get("Content-Security-Policy") != policy || w.Header().Get("Set-Cookie") != "" {
+		if w.Code != 200 || w.Body.Len() > 0 || w.Header().Get("Content-Security-Policy") != contentSecurityPolicy || w.Header().Get("Set-Cookie") != "" {
 			t.Errorf("HEAD %s: %d, %d bytes, %v", row.path, w.Code, w.Body.Len(), w.Header())
 		}
 		for _, method := range []string{"POST", "PUT", "PATCH", "DELETE", "OPTIONS", "TRACE", "PROPFIND"} {

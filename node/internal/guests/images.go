@@ -27,9 +27,9 @@ type Images interface {
 
 // Repository is the images under one name. Those that guests do not see are errHidden, or a *blockedError.
 type Repository interface {
-	Tagged(ctx context.Context, tag string) (Image, error)
-	// With finds an image that has a file.
-	With(ctx context.Context, d digest.Digest) (Image, error)
+	ByTag(ctx context.Context, tag string) (Image, error)
+	// ByBlob finds an image that has a file.
+	ByBlob(ctx context.Context, d digest.Digest) (Image, error)
 	// Tags are up to n after one, in ascending order.
 	Tags(ctx context.Context, after string, n int) []string
 	// Newest are up to n images with tags, without signatures and the like. If there is none, the error says why.
@@ -68,8 +68,8 @@ type blockedError struct{ reason string }
 
 func (e *blockedError) Error() string { return "the owner of this node has blocked it: " + e.reason }
 
-// mostTelling chooses between the reasons why two images are not given.
-func mostTelling(a, b error) error {
+// mostSpecificError chooses between the reasons why two images are not given.
+func mostSpecificError(a, b error) error {
 	if a == nil || errors.Is(a, errHidden) {
 		return b
 	}

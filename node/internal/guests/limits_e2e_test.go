@@ -21,8 +21,8 @@ func TestHalfOpenConnections(t *testing.T) {
 	await(t, "the download", func() bool { _, n := d.Sent(); return n == 1 })
 	var flood []net.Conn
 	for i := range 10_000 {
-		if flood = append(flood, d.dial("127.0.0.1", "GET / HT")); i >= 2*maxOpen { // the test has a limit of files too
-			flood[i-2*maxOpen].Close()
+		if flood = append(flood, d.dial("127.0.0.1", "GET / HT")); i >= 2*maxConns { // the test has a limit of files too
+			flood[i-2*maxConns].Close()
 		}
 	}
 	if b, _ := io.ReadAll(d.dial("127.0.0.1", get(manifestPath, "192.0.2.2"))); !strings.HasPrefix(string(b), "HTTP/1.1 200") {
@@ -31,7 +31,7 @@ func TestHalfOpenConnections(t *testing.T) {
 	d.conns.mu.Lock()
 	open := len(d.conns.open)
 	d.conns.mu.Unlock()
-	if n, _ := io.Copy(io.Discard, download); open > maxOpen || n < size {
+	if n, _ := io.Copy(io.Discard, download); open > maxConns || n < size {
 		t.Errorf("%d connections are open, and the download has %d bytes", open, n)
 	}
 }

@@ -38,14 +38,14 @@ func TestAddressesAreForgotten(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		v := newVisitors(1)
-		one := v.of(netip.MustParseAddr("192.0.2.1"))
-		one.pull(pull{root: "a"}, true, false)
+		one := v.get(netip.MustParseAddr("192.0.2.1"))
+		one.allowPull(pullKey{root: "a"}, true, false)
 		time.Sleep(20 * time.Minute)
-		if _, _, wait := one.pull(pull{root: "a"}, true, false); wait != 40*time.Minute {
+		if _, _, wait := one.allowPull(pullKey{root: "a"}, true, false); wait != 40*time.Minute {
 			t.Errorf("the next pull waits %v", wait)
 		}
 		time.Sleep(40 * time.Minute)
-		if v.forget(); len(v.all) != 0 {
+		if v.prune(); len(v.all) != 0 {
 			t.Error("an address is still known after an hour")
 		}
 	})
@@ -55,12 +55,12 @@ func TestFloodOfHeads(t *testing.T) {
 	t.Parallel()
 	d := plainDoor(t, Config{})
 	began, answered := time.Now(), 0
-	for range 3 * askAtOnce {
+	for range 3 * requestBurst {
 		if d.ask("192.0.2.1", http.MethodHead, manifestPath).Code == 200 {
 			answered++
 		}
 	}
-	if most := askAtOnce + int(time.Since(began).Seconds()+1)*askPerSecond; answered < askAtOnce || answered > most || d.Status().Pulls != 0 {
+	if most := requestBurst + int(time.Since(began).Seconds()+1)*requestsPerSecond; answered < requestBurst || answered > most || d.Status().Pulls != 0 {
 		t.Errorf("%d are answered, want at most %d; %d pulls", answered, most, d.Status().Pulls)
 	}
 	d.wants(200, "", "192.0.2.2", manifestPath)
@@ -73,7 +73,7 @@ func TestMadeUpAddresses(t *testing.T) {
 	d.wants(200, "", "127.0.0.1", manifestPath, "X-Forwarded-For", "nonsense")
 	d.wants(429, "", "127.0.0.1", manifestPath, "X-Forwarded-For", strings.Repeat("more nonsense,", 500))
 	for a, n := netip.MustParseAddr("10.0.0.0"), 0; n < maxVisitors+1000; a, n = a.Next(), n+1 {
-		d.visitors.of(a)
+		d.visitors.get(a)
 	}
 	d.wants(200, "", "127.0.0.1", manifestPath, "X-Forwarded-For", "192.0.2.1")
 	d.wants(429, "", "127.0.0.1", manifestPath, "X-Forwarded-For", "192.0.2.2")
@@ -126,7 +126,7 @@ func TestRefusedHeadHasReason(t *testing.T) {
 func TestSlowGuests(t *testing.T) {
 	t.Parallel()
 	d := openDoor(t, Config{Patience: time.Second}, 32<<20, &kv.Mem{})
-	for range perAddress {
+	for range maxRequestsPerAddress {
 		c := d.dial("127.0.0.1", get(d.layerPath(), "192.0.2.1"))
 		go func() { // a byte a second
 			for b := make([]byte, 1); ; time.Sleep(time.Second) {
@@ -137,7 +137,7 @@ func TestSlowGuests(t *testing.T) {
 		}()
 	}
 	running := func(n int) func() bool { return func() bool { _, now := d.Sent(); return now == n } }
-	await(t, "all to begin", running(perAddress))
+	await(t, "all to begin", running(maxRequestsPerAddress))
 	d.wants(429, "8 downloads running; try again when one has ended. Any dockchain node", "192.0.2.1", manifestPath)
 	d.wants(200, "", "192.0.2.2", manifestPath)
 	await(t, "all to be cut off", running(0))
@@ -147,25 +147,25 @@ func TestSlowGuests(t *testing.T) {
 func TestAllPlacesTaken(t *testing.T) {
 	t.Parallel()
 	d := plainDoor(t, Config{Patience: 200 * time.Millisecond})
-	for range inAll {
-		d.places <- struct{}{}
+	for range maxRequests {
+		d.slots <- struct{}{}
 	}
 	d.wants(429, "256 downloads already", "192.0.2.1", manifestPath)
-	<-d.places
+	<-d.slots
 	d.wants(200, "", "192.0.2.1", manifestPath)
 }
 
 func TestConnectionsOfOneAddress(t *testing.T) {
 	t.Parallel()
-	var all connections
+	var all connTracker
 	open := func(from string) bool {
-		return all.admit(&conn{TCPConn: &net.TCPConn{}, all: &all, from: networkOf(netip.MustParseAddr(from)), since: time.Now()}, false)
+		return all.admit(&trackedConn{TCPConn: &net.TCPConn{}, tracker: &all, from: subnetOf(netip.MustParseAddr(from)), idleSince: time.Now()}, false)
 	}
 	open("192.0.2.2")
-	for range 3 * maxOpenOfAddress {
+	for range 3 * maxConnsPerAddress {
 		open("192.0.2.1")
 	}
-	if len(all.open) != maxOpenOfAddress+1 {
+	if len(all.open) != maxConnsPerAddress+1 {
 		t.Errorf("%d are open", len(all.open))
 	}
 	for c := range all.open {
@@ -179,11 +179,11 @@ func TestConnectionsOfOneAddress(t *testing.T) {
 func TestRates(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		d := &Door{traffic: newTraffic(-1, &kv.Mem{}, time.Now, nil)}
+		d := &Server{traffic: newTraffic(-1, &kv.Mem{}, time.Now, nil)}
 		takes := func(rate, bytes int64) time.Duration {
 			began := time.Now()
 			for bytes > 0 {
-				n, err := d.traffic.await(t.Context(), rate, step)
+				n, err := d.traffic.await(t.Context(), rate, chunkSize)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -194,12 +194,12 @@ func TestRates(t *testing.T) {
 		if got := takes(2e6, 20e6); got != 10*time.Second {
 			t.Errorf("20 MB at 2 MB/s take %v", got)
 		}
-		d.OwnerFirst(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
-			if got := takes(0, 5*besideOwner); got != 5*time.Second {
+		d.PrioritizeOwner(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+			if got := takes(0, 5*ownerBusyRate); got != 5*time.Second {
 				t.Errorf("beside the owner they take %v", got)
 			}
 		})).ServeHTTP(nil, nil)
-		if got := takes(0, 100*besideOwner); got != 0 {
+		if got := takes(0, 100*ownerBusyRate); got != 0 {
 			t.Errorf("without a limit they take %v", got)
 		}
 	})

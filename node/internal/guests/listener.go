@@ -17,28 +17,28 @@ import (
 )
 
 const (
-	// maxOpen and maxOpenOfAddress bound connections, most of which are idle, or wait.
-	maxOpen, maxOpenOfAddress = 4 * inAll, 16 * perAddress
-	// tendEvery is how often the count of the day is saved, and a taken port is tried again.
-	tendEvery = 5 * time.Second
+	// maxConns and maxConnsPerAddress bound connections, most of which are idle, or wait.
+	maxConns, maxConnsPerAddress = 4 * maxRequests, 16 * maxRequestsPerAddress
+	// maintenanceInterval is how often the count of the day is saved, and a taken port is tried again.
+	maintenanceInterval = 5 * time.Second
 )
 
 // listen opens the listener unless it is open, and gives it; nil: it cannot.
-func (d *Door) listen() net.Listener {
+func (d *Server) listen() net.Listener {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.listener != nil {
 		return d.listener
 	}
 	ln, err := net.Listen("tcp", d.Listen)
-	if err = d.explain(err); err != nil && d.trouble == nil {
+	if err = d.explainListenError(err); err != nil && d.listenErr == nil {
 		d.log.Error("guests cannot get in; the node goes on, and tries again", "err", err)
 	}
-	d.listener, d.trouble = ln, err
+	d.listener, d.listenErr = ln, err
 	return ln
 }
 
-func (d *Door) explain(err error) error {
+func (d *Server) explainListenError(err error) error {
 	const behind = "or put the node behind a web server with --guests-listen 127.0.0.1:8080"
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
@@ -50,7 +50,7 @@ func (d *Door) explain(err error) error {
 }
 
 // Run answers guests until ctx ends. Nothing that happens here ends the node.
-func (d *Door) Run(ctx context.Context) {
+func (d *Server) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	// Not HTTP/2: the system could not send files itself, and long answers would share their deadlines.
@@ -60,13 +60,13 @@ func (d *Door) Run(ctx context.Context) {
 		ErrorLog: log.New(io.Discard, "", 0), // it would have addresses
 	}
 	defer s.Close()
-	tick := time.NewTicker(min(tendEvery, d.Patience))
+	tick := time.NewTicker(min(maintenanceInterval, d.Patience))
 	defer tick.Stop()
 	for serves := false; ; {
 		if ln := d.listen(); ln != nil && !serves {
 			serves = true
 			d.log.Info("guests can pull", "name", d.Name, "listen", ln.Addr())
-			wg.Go(func() { _ = s.Serve(d.secured(&listener{ln, d})) }) // it ends when it is closed
+			wg.Go(func() { _ = s.Serve(d.wrapTLS(&limitListener{ln, d})) }) // it ends when it is closed
 			if d.tls != nil {
 				wg.Go(func() { d.tls.run(ctx) })
 			}
@@ -76,75 +76,75 @@ func (d *Door) Run(ctx context.Context) {
 			return
 		case <-tick.C:
 			d.traffic.save()
-			d.visitors.forget()
+			d.visitors.prune()
 		}
 	}
 }
 
-// listener bounds the connections.
-type listener struct {
+// limitListener bounds the connections.
+type limitListener struct {
 	net.Listener
-	door *Door
+	server *Server
 }
 
 // Accept implements net.Listener.
-func (l *listener) Accept() (net.Conn, error) {
+func (l *limitListener) Accept() (net.Conn, error) {
 	for {
 		c, err := l.Listener.Accept()
 		if err != nil {
 			return nil, err
 		}
 		from := c.RemoteAddr().(*net.TCPAddr).AddrPort().Addr()
-		one := &conn{TCPConn: c.(*net.TCPConn), all: &l.door.conns, from: networkOf(from), since: time.Now()}
-		if l.door.conns.admit(one, l.door.isProxy(from)) {
+		one := &trackedConn{TCPConn: c.(*net.TCPConn), tracker: &l.server.conns, from: subnetOf(from), idleSince: time.Now()}
+		if l.server.conns.admit(one, l.server.isProxy(from)) {
 			return one, nil
 		}
 		_ = c.Close()
 	}
 }
 
-// connections are the open ones. Where there are too many, the one goes that has rested longest: so connections that
+// connTracker are the open ones. Where there are too many, the one goes that has rested longest: so connections that
 // never send a request keep nobody out.
-type connections struct {
+type connTracker struct {
 	mu   sync.Mutex
-	open map[*conn]bool // whether a request on it is being answered
+	open map[*trackedConn]bool // whether a request on it is being answered
 }
 
-type conn struct {
+type trackedConn struct {
 	*net.TCPConn
-	all   *connections
-	from  netip.Prefix
-	since time.Time // it has rested; guarded by the mutex of all
+	tracker   *connTracker
+	from      netip.Prefix
+	idleSince time.Time // it has rested; guarded by the mutex of all
 }
 
-func (c *conn) Close() error {
-	c.all.mu.Lock()
-	delete(c.all.open, c)
-	c.all.mu.Unlock()
+func (c *trackedConn) Close() error {
+	c.tracker.mu.Lock()
+	delete(c.tracker.open, c)
+	c.tracker.mu.Unlock()
 	return c.TCPConn.Close()
 }
 
-func (all *connections) admit(c *conn, isProxy bool) bool {
+func (all *connTracker) admit(c *trackedConn, isProxy bool) bool {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	same := 0
-	var oldest, oldestOfSame *conn
+	var oldest, oldestOfSame *trackedConn
 	for other, works := range all.open {
 		if other.from == c.from {
 			same++
 		}
-		if !works && (oldest == nil || other.since.Before(oldest.since)) {
+		if !works && (oldest == nil || other.idleSince.Before(oldest.idleSince)) {
 			oldest = other
 		}
-		if !works && other.from == c.from && (oldestOfSame == nil || other.since.Before(oldestOfSame.since)) {
+		if !works && other.from == c.from && (oldestOfSame == nil || other.idleSince.Before(oldestOfSame.idleSince)) {
 			oldestOfSame = other
 		}
 	}
-	hasTooMany := same >= maxOpenOfAddress && !isProxy
+	hasTooMany := same >= maxConnsPerAddress && !isProxy
 	if hasTooMany {
 		oldest = oldestOfSame
 	}
-	if hasTooMany || len(all.open) >= maxOpen {
+	if hasTooMany || len(all.open) >= maxConns {
 		if oldest == nil {
 			return false
 		}
@@ -152,7 +152,7 @@ func (all *connections) admit(c *conn, isProxy bool) bool {
 		_ = oldest.TCPConn.Close()
 	}
 	if all.open == nil {
-		all.open = map[*conn]bool{}
+		all.open = map[*trackedConn]bool{}
 	}
 	all.open[c] = false
 	return true
@@ -167,14 +167,14 @@ func withConn(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, connKey{}, c)
 }
 
-// work keeps the connection of a request open until rest is called.
-func (all *connections) work(ctx context.Context) (rest func()) {
-	c, _ := ctx.Value(connKey{}).(*conn)
+// markActive keeps the connection of a request open until rest is called.
+func (all *connTracker) markActive(ctx context.Context) (rest func()) {
+	c, _ := ctx.Value(connKey{}).(*trackedConn)
 	set := func(works bool) {
 		all.mu.Lock()
 		defer all.mu.Unlock()
 		if _, isOpen := all.open[c]; isOpen {
-			all.open[c], c.since = works, time.Now()
+			all.open[c], c.idleSince = works, time.Now()
 		}
 	}
 	set(true)

@@ -52,7 +52,7 @@ type page struct {
 // row is an image in a list.
 type row struct{ Name, Tag, About, Age, Link string }
 
-func (d *Door) rowOf(img Image, link string) row {
+func (d *Server) rowOf(img Image, link string) row {
 	r := row{Name: img.Name, Tag: img.Tag, About: oneLine(img.About, 160), Link: "/" + link}
 	if !img.Created.IsZero() {
 		r.Age = amounts.Ago(img.Created, d.now())
@@ -60,8 +60,8 @@ func (d *Door) rowOf(img Image, link string) row {
 	return r
 }
 
-func (d *Door) frontPage(q *request) error {
-	words := q.words()
+func (d *Server) handleFrontPage(q *request) error {
+	words := q.searchTerms()
 	all, err := d.images.List(q.Context(), words, q.URL.Query().Get("after"), rowsPerPage+1)
 	if err != nil {
 		return err
@@ -78,11 +78,11 @@ func (d *Door) frontPage(q *request) error {
 	return d.render(q, http.StatusOK, "front", p)
 }
 
-// imagePage is at every name that docker pull takes: /app, /app:1.0, /app@sha256:….
-func (d *Door) imagePage(q *request) error {
-	q.name, q.last, _ = strings.Cut(strings.TrimSuffix(q.name, "/"), "@")
+// handleImagePage is at every name that docker pull takes: /app, /app:1.0, /app@sha256:….
+func (d *Server) handleImagePage(q *request) error {
+	q.name, q.lastSegment, _ = strings.Cut(strings.TrimSuffix(q.name, "/"), "@")
 	if i := strings.LastIndexByte(q.name, ':'); i > strings.LastIndexByte(q.name, '/') {
-		q.name, q.last = q.name[:i], cmp.Or(q.last, q.name[i+1:])
+		q.name, q.lastSegment = q.name[:i], cmp.Or(q.lastSegment, q.name[i+1:])
 	}
 	q.name = strings.ToLower(q.name)
 	repo, err := d.repository(q)
@@ -91,7 +91,7 @@ func (d *Door) imagePage(q *request) error {
 	}
 	newest, err := repo.Newest(q.Context(), tagsPerPage)
 	var img Image
-	if q.last != "" {
+	if q.lastSegment != "" {
 		img, _, err = d.find(q)
 	} else if err == nil {
 		img = newest[0]
@@ -99,7 +99,7 @@ func (d *Door) imagePage(q *request) error {
 	if err != nil {
 		return err
 	}
-	p, err := d.describe(img, digest.Digest(q.last).Validate() != nil)
+	p, err := d.describe(img, digest.Digest(q.lastSegment).Validate() != nil)
 	if err != nil {
 		return err
 	}
@@ -109,7 +109,7 @@ func (d *Door) imagePage(q *request) error {
 	return d.render(q, http.StatusOK, "image", p)
 }
 
-func (d *Door) describe(img Image, byTag bool) (page, error) {
+func (d *Server) describe(img Image, byTag bool) (page, error) {
 	about, err := d.images.About(img)
 	if err != nil {
 		return page{}, err
@@ -124,7 +124,7 @@ func (d *Door) describe(img Image, byTag bool) (page, error) {
 	} else {
 		p.Tag = "" // it may have moved on
 	}
-	for i, m := range wholeManifests(d.images, img.Root, maxPlatforms) {
+	for i, m := range completeManifests(d.images, img.Root, maxPlatforms) {
 		var config ocispec.Image
 		if b, err := loadSmall(d.images, m.Config.Digest); err == nil && json.Unmarshal(b, &config) == nil && config.OS != "" {
 			p.Platforms = append(p.Platforms, oneLine(image.FormatPlatform(config.Platform), 40))
@@ -141,7 +141,7 @@ func (d *Door) describe(img Image, byTag bool) (page, error) {
 	return p, nil
 }
 
-func (d *Door) render(q *request, status int, name string, p page) error {
+func (d *Server) render(q *request, status int, name string, p page) error {
 	p.Host, p.Contact = d.Name, d.contact
 	if p.NoIndex = p.NoIndex || d.IsUser != nil; p.NoIndex {
 		q.w.Header().Set("X-Robots-Tag", "noindex")
@@ -153,7 +153,7 @@ func (d *Door) render(q *request, status int, name string, p page) error {
 	return q.send(status, "text/html; charset=utf-8", b.Bytes())
 }
 
-func (d *Door) style(q *request) error {
+func (d *Server) handleStyle(q *request) error {
 	b, err := pageFiles.ReadFile("style.css")
 	if err != nil {
 		return err

@@ -14,49 +14,49 @@ import (
 	"github.com/dockchains/dockchain/node/internal/mirror"
 )
 
-// pulledImages are those of other registries, as they were a moment ago. Reading them takes a twentieth of the time at most.
-type pulledImages struct {
-	mu    sync.Mutex
-	repos map[string]*pulled
-	good  time.Time // until then
+// pulledCache are those of other registries, as they were a moment ago. Reading them takes a twentieth of the time at most.
+type pulledCache struct {
+	mu      sync.Mutex
+	repos   map[string]*pulledRepo
+	expires time.Time // until then
 }
 
-// pulled is a repository of another registry, with the images that it gave without a login.
-type pulled struct {
-	*Shown
+// pulledRepo is a repository of another registry, with the images that it gave without a login.
+type pulledRepo struct {
+	*VisibleImages
 	name   string
 	images []mirror.PublicImage // the newest first
 	files  func() map[digest.Digest][]mirror.PublicImage
 }
 
-func (s *Shown) pulledNow() (map[string]*pulled, error) {
+func (s *VisibleImages) pulledRepos() (map[string]*pulledRepo, error) {
 	s.pulled.mu.Lock()
 	defer s.pulled.mu.Unlock()
 	began := time.Now()
-	if began.Before(s.pulled.good) {
+	if began.Before(s.pulled.expires) {
 		return s.pulled.repos, nil
 	}
-	all, err := s.Pullthrough.PublicImages(s.showsPulled)
+	all, err := s.Puller.PublicImages(s.showsPulled)
 	if err != nil {
 		return nil, err
 	}
-	repos := map[string]*pulled{}
+	repos := map[string]*pulledRepo{}
 	for _, img := range all {
 		if repos[img.Repository] == nil {
-			p := &pulled{Shown: s, name: img.Repository}
+			p := &pulledRepo{VisibleImages: s, name: img.Repository}
 			p.files, repos[p.name] = sync.OnceValue(p.listFiles), p
 		}
 		repos[img.Repository].images = append(repos[img.Repository].images, img)
 	}
-	s.pulled.repos, s.pulled.good = repos, time.Now().Add(20*time.Since(began))
+	s.pulled.repos, s.pulled.expires = repos, time.Now().Add(20*time.Since(began))
 	return repos, nil
 }
 
-func (s *Shown) pulledRepository(name string) (Repository, error) {
-	if b := s.Trust.Blocks.Of(name); b != nil {
+func (s *VisibleImages) pulledRepository(name string) (Repository, error) {
+	if b := s.Validator.Blocks.Of(name); b != nil {
 		return nil, &blockedError{b.Reason}
 	}
-	repos, err := s.pulledNow()
+	repos, err := s.pulledRepos()
 	if err != nil {
 		return nil, err
 	}
@@ -66,10 +66,10 @@ func (s *Shown) pulledRepository(name string) (Repository, error) {
 	return repos[name], nil
 }
 
-func (s *Shown) listPulled(ctx context.Context, p pattern, words []string, after string, n int) (found []Image, err error) {
-	repos, err := s.pulledNow()
+func (s *VisibleImages) listPulled(ctx context.Context, p pattern, words []string, after string, n int) (found []Image, err error) {
+	repos, err := s.pulledRepos()
 	for _, name := range slices.Sorted(maps.Keys(repos)) {
-		if repo, ok := strings.CutPrefix(name, p.first+"/"); ok && len(found) < n && name > after && p.has(repo) && hasAll(words, name, "") {
+		if repo, ok := strings.CutPrefix(name, p.first+"/"); ok && len(found) < n && name > after && p.matches(repo) && matchesAllWords(words, name, "") {
 			newest, _ := repos[name].Newest(ctx, 1) // else it is not listed
 			found = append(found, newest...)
 		}
@@ -77,7 +77,7 @@ func (s *Shown) listPulled(ctx context.Context, p pattern, words []string, after
 	return found, err
 }
 
-func (p *pulled) listFiles() map[digest.Digest][]mirror.PublicImage {
+func (p *pulledRepo) listFiles() map[digest.Digest][]mirror.PublicImage {
 	files := map[digest.Digest][]mirror.PublicImage{}
 	for _, img := range p.images {
 		seen := map[digest.Digest]bool{}
@@ -89,7 +89,7 @@ func (p *pulled) listFiles() map[digest.Digest][]mirror.PublicImage {
 			seen[d.Digest], files[d.Digest] = true, append(files[d.Digest], img)
 			if image.IsManifest(d.MediaType) || image.IsIndex(d.MediaType) {
 				if doc, _, err := loadDocument(p, d.Digest); err == nil {
-					next = append(next, below(doc)...)
+					next = append(next, childDescriptors(doc)...)
 				}
 			}
 		}
@@ -97,33 +97,33 @@ func (p *pulled) listFiles() map[digest.Digest][]mirror.PublicImage {
 	return files
 }
 
-func (p *pulled) give(img mirror.PublicImage, file digest.Digest) (Image, error) {
+func (p *pulledRepo) visibleImage(img mirror.PublicImage, file digest.Digest) (Image, error) {
 	for _, d := range []digest.Digest{img.Root.Digest, file} {
-		if b := p.Pullthrough.BlockOf(img.Name, d); b != nil {
+		if b := p.Puller.BlockOf(img.Name, d); b != nil {
 			return Image{}, &blockedError{b.Reason}
 		}
 	}
 	return Image{Name: p.name, Tag: img.Tag, Root: img.Root, Created: img.Checked, Local: p.name}, nil
 }
 
-// Tagged implements Repository. Somebody may only have looked at the tag: then its layers are not here.
-func (p *pulled) Tagged(_ context.Context, tag string) (Image, error) {
+// ByTag implements Repository. Somebody may only have looked at the tag: then its layers are not here.
+func (p *pulledRepo) ByTag(_ context.Context, tag string) (Image, error) {
 	i := slices.IndexFunc(p.images, func(img mirror.PublicImage) bool { return img.Tag == tag })
 	if i < 0 {
 		return Image{}, errHidden
 	}
-	img, err := p.give(p.images[i], "")
-	if err == nil && len(wholeManifests(p, img.Root, 1)) == 0 {
+	img, err := p.visibleImage(p.images[i], "")
+	if err == nil && len(completeManifests(p, img.Root, 1)) == 0 {
 		return Image{}, errHidden
 	}
 	return img, err
 }
 
-// With implements Repository.
-func (p *pulled) With(_ context.Context, d digest.Digest) (Image, error) {
+// ByBlob implements Repository.
+func (p *pulledRepo) ByBlob(_ context.Context, d digest.Digest) (Image, error) {
 	why := errHidden
 	for _, with := range p.files()[d] {
-		img, err := p.give(with, d)
+		img, err := p.visibleImage(with, d)
 		if err == nil {
 			return img, nil
 		}
@@ -133,12 +133,12 @@ func (p *pulled) With(_ context.Context, d digest.Digest) (Image, error) {
 }
 
 // Tags implements Repository.
-func (p *pulled) Tags(ctx context.Context, after string, n int) (tags []string) {
+func (p *pulledRepo) Tags(ctx context.Context, after string, n int) (tags []string) {
 	for _, img := range p.images {
 		if img.Tag <= after {
 			continue
 		}
-		if _, err := p.Tagged(ctx, img.Tag); err == nil {
+		if _, err := p.ByTag(ctx, img.Tag); err == nil {
 			tags = append(tags, img.Tag)
 		}
 	}
@@ -147,16 +147,16 @@ func (p *pulled) Tags(ctx context.Context, after string, n int) (tags []string) 
 }
 
 // Newest implements Repository.
-func (p *pulled) Newest(ctx context.Context, n int) (found []Image, why error) {
+func (p *pulledRepo) Newest(ctx context.Context, n int) (found []Image, why error) {
 	why = errHidden
 	for _, one := range p.images {
 		if len(found) == n || one.Tag == "" || image.IsBesideTag(one.Tag) {
 			continue
 		}
-		if img, err := p.Tagged(ctx, one.Tag); err == nil {
+		if img, err := p.ByTag(ctx, one.Tag); err == nil {
 			found = append(found, img)
 		} else {
-			why = mostTelling(why, err)
+			why = mostSpecificError(why, err)
 		}
 	}
 	if len(found) > 0 {

@@ -14,29 +14,29 @@ import (
 	"github.com/dockchains/dockchain/node/internal/problem"
 )
 
-// refusal is an answer that docker prints, and that a browser shows.
-type refusal struct {
+// httpError is an answer that docker prints, and that a browser shows.
+type httpError struct {
 	status     int
 	code, text string
-	wait       time.Duration
+	retryAfter time.Duration
 }
 
-func (r *refusal) Error() string { return r.text }
+func (r *httpError) Error() string { return r.text }
 
-func tooMany(wait time.Duration, format string, args ...any) *refusal {
-	return &refusal{http.StatusTooManyRequests, "TOOMANYREQUESTS", fmt.Sprintf(format, args...), wait}
+func tooManyRequests(wait time.Duration, format string, args ...any) *httpError {
+	return &httpError{http.StatusTooManyRequests, "TOOMANYREQUESTS", fmt.Sprintf(format, args...), wait}
 }
 
-func inWords(wait time.Duration) string { return amounts.Duration(max(wait, time.Second)) }
+func formatWait(wait time.Duration) string { return amounts.Duration(max(wait, time.Second)) }
 
 // overBudget says when pulls go on, and who has the image now.
-func (d *Door) overBudget(img Image) *refusal {
+func (d *Server) overBudget(img Image) *httpError {
 	wait := d.traffic.untilTomorrow()
-	return tooMany(wait, "this node gives guests %s a day, and too little of that is left; it goes on at 00:00 UTC, in %s%s", amounts.Bytes(d.Traffic), inWords(wait), elsewhere(img))
+	return tooManyRequests(wait, "this node gives guests %s a day, and too little of that is left; it goes on at 00:00 UTC, in %s%s", amounts.Bytes(d.Traffic), formatWait(wait), alternativeHint(img))
 }
 
-// elsewhere ends a refusal with another way to get an image.
-func elsewhere(img Image) string {
+// alternativeHint ends a refusal with another way to get an image.
+func alternativeHint(img Image) string {
 	switch {
 	case img.Magnet != "":
 		return ". Any dockchain node can get the image now: dockchain fetch '" + img.Magnet + "'"
@@ -46,40 +46,40 @@ func elsewhere(img Image) string {
 	return ""
 }
 
-// elsewhereOf does so for a request that has had no turn, and so has not shown a password.
-func (d *Door) elsewhereOf(q *request) string {
-	if d.IsUser != nil || q.last == "" {
+// alternativeHintFor does so for a request that has had no turn, and so has not shown a password.
+func (d *Server) alternativeHintFor(q *request) string {
+	if d.IsUser != nil || q.lastSegment == "" {
 		return ""
 	}
 	img, _, _ := d.find(q) // else there is no other way either
-	return elsewhere(img)
+	return alternativeHint(img)
 }
 
-// refuse tells guests nothing of the node: what is hidden looks like what does not exist.
-func (d *Door) refuse(q *request, err error) {
-	var r *refusal
+// writeError tells guests nothing of the node: what is hidden looks like what does not exist.
+func (d *Server) writeError(q *request, err error) {
+	var r *httpError
 	var blocked *blockedError
 	switch {
 	case errors.As(err, &r):
 	case errors.As(err, &blocked):
-		r = &refusal{status: http.StatusUnavailableForLegalReasons, code: "DENIED", text: blocked.Error()}
-	case errors.Is(err, errHidden), problem.NotFound(err):
-		r = &refusal{status: http.StatusNotFound, code: unknownCode(q.URL.Path), text: "there is no such image here; " + d.url("") + " lists all"}
+		r = &httpError{status: http.StatusUnavailableForLegalReasons, code: "DENIED", text: blocked.Error()}
+	case errors.Is(err, errHidden), problem.IsNotFound(err):
+		r = &httpError{status: http.StatusNotFound, code: unknownCode(q.URL.Path), text: "there is no such image here; " + d.url("") + " lists all"}
 	default:
-		r = &refusal{status: http.StatusInternalServerError, code: "UNKNOWN", text: "the node could not answer; its log tells its owner why"}
+		r = &httpError{status: http.StatusInternalServerError, code: "UNKNOWN", text: "the node could not answer; its log tells its owner why"}
 		if !errors.Is(err, context.Canceled) {
 			d.log.Warn("cannot answer a guest", "err", err)
 		}
 	}
 	if r.status == http.StatusTooManyRequests {
-		q.w.Header().Set("Retry-After", strconv.Itoa(int(r.wait.Seconds())+1))
+		q.w.Header().Set("Retry-After", strconv.Itoa(int(r.retryAfter.Seconds())+1))
 		q.w.Header().Set("Connection", "close")
 	}
-	if q.isOfProgram() {
+	if q.isAPI() {
 		if (r.status == http.StatusTooManyRequests || r.status == http.StatusUnavailableForLegalReasons) &&
 			statusline.Send(q.w.ResponseWriter, q.Request, r.status, r.text, d.Patience) {
 			q.w.status = r.status
-			d.traffic.add(headBytes)
+			d.traffic.add(headerBytes)
 			return
 		}
 		_ = q.sendJSON(r.status, "application/json", map[string]any{"errors": []map[string]any{{"code": r.code, "message": r.text, "detail": nil}}})

@@ -20,44 +20,46 @@ import (
 
 // The parts of the OCI distribution specification that only read.
 
-func (d *Door) ping(q *request) error { return q.send(http.StatusOK, "application/json", []byte("{}")) }
+func (d *Server) handlePing(q *request) error {
+	return q.send(http.StatusOK, "application/json", []byte("{}"))
+}
 
 // find gives the image of a request for a tag or a digest, and the file that it wants.
-func (d *Door) find(q *request) (img Image, file digest.Digest, err error) {
+func (d *Server) find(q *request) (img Image, file digest.Digest, err error) {
 	repo, err := d.repository(q)
 	if err != nil {
 		return img, "", err
 	}
-	if tagGrammar().MatchString(q.last) {
-		img, err = repo.Tagged(q.Context(), q.last)
+	if tagRegexp().MatchString(q.lastSegment) {
+		img, err = repo.ByTag(q.Context(), q.lastSegment)
 		return img, img.Root.Digest, err
 	}
-	if file = digest.Digest(q.last); image.CheckDigest(file) != nil {
+	if file = digest.Digest(q.lastSegment); image.CheckDigest(file) != nil {
 		return img, "", errHidden
 	}
-	img, err = repo.With(q.Context(), file)
+	img, err = repo.ByBlob(q.Context(), file)
 	return img, file, err
 }
 
-// gone says of a file of a shown image that it is not on the disk.
-func gone(q *request, img Image, err error) error {
-	if !problem.NotFound(err) {
+// missingBlobError says of a file of a shown image that it is not on the disk.
+func missingBlobError(q *request, img Image, err error) error {
+	if !problem.IsNotFound(err) {
 		return err
 	}
 	text := "this part of the image is not on this node: it has only other platforms, or a file was removed. Its owner can fetch the image again"
-	return &refusal{status: http.StatusNotFound, code: unknownCode(q.URL.Path), text: text + elsewhere(img)}
+	return &httpError{status: http.StatusNotFound, code: unknownCode(q.URL.Path), text: text + alternativeHint(img)}
 }
 
-func (d *Door) manifest(q *request) error {
+func (d *Server) handleManifest(q *request) error {
 	img, file, err := d.find(q)
 	if err != nil {
 		return err
 	}
 	doc, b, err := loadDocument(d.images, file)
 	if err != nil {
-		return gone(q, img, err)
+		return missingBlobError(q, img, err)
 	}
-	if !d.traffic.hasRoom(int64(len(b))) {
+	if !d.traffic.hasBudget(int64(len(b))) {
 		return d.overBudget(img)
 	}
 	if !image.IsBesideTag(img.Tag) {
@@ -71,14 +73,14 @@ func (d *Door) manifest(q *request) error {
 }
 
 // countPull counts the requests of one pull once: for the tag, for the index, and for the manifest of a platform.
-func (d *Door) countPull(q *request, img Image, file digest.Digest) error {
-	tag := q.last
+func (d *Server) countPull(q *request, img Image, file digest.Digest) error {
+	tag := q.lastSegment
 	if file.String() == tag {
 		tag = ""
 	}
-	counts, tag, wait := q.from.pull(pull{img.Root.Digest, tag}, file == img.Root.Digest, q.Method == http.MethodHead)
+	counts, tag, wait := q.from.allowPull(pullKey{img.Root.Digest, tag}, file == img.Root.Digest, q.Method == http.MethodHead)
 	if wait > 0 {
-		return tooMany(wait, "this node gives an address %d pulls an hour; yours goes on in %s%s", d.Pulls, inWords(wait), elsewhere(img))
+		return tooManyRequests(wait, "this node gives an address %d pulls an hour; yours goes on in %s%s", d.Pulls, formatWait(wait), alternativeHint(img))
 	}
 	if counts {
 		d.traffic.countPull()
@@ -88,14 +90,14 @@ func (d *Door) countPull(q *request, img Image, file digest.Digest) error {
 }
 
 // observe counts for the statistics, without anything that the guest sent.
-func (d *Door) observe(q *request, img Image, e answers.RegistryEvent) {
+func (d *Server) observe(q *request, img Image, e answers.RegistryEvent) {
 	e.Action, e.Repository, e.Actor, e.Method, e.Addr, e.Time = answers.ActionPull, img.Local, "guests", http.MethodGet, q.from.alias, d.now()
-	e.URL = d.url("v2/" + img.Name + "/" + strings.TrimSuffix(strings.TrimPrefix(q.URL.Path, "/v2/"+q.name+"/"), q.last) + e.Digest.String())
+	e.URL = d.url("v2/" + img.Name + "/" + strings.TrimSuffix(strings.TrimPrefix(q.URL.Path, "/v2/"+q.name+"/"), q.lastSegment) + e.Digest.String())
 	d.Observe(q.Context(), e)
 }
 
-func (d *Door) blob(q *request) error {
-	if !strings.Contains(q.last, ":") {
+func (d *Server) handleBlob(q *request) error {
+	if !strings.Contains(q.lastSegment, ":") {
 		return errHidden
 	}
 	img, file, err := d.find(q)
@@ -104,21 +106,21 @@ func (d *Door) blob(q *request) error {
 	}
 	f, err := d.images.Open(file)
 	if err != nil {
-		return gone(q, img, err)
+		return missingBlobError(q, img, err)
 	}
 	defer f.Close()
 	if _, paused := d.Rate(); paused {
-		return &refusal{status: http.StatusServiceUnavailable, code: "UNAVAILABLE", text: "the owner has paused this node's traffic" + elsewhere(img)}
+		return &httpError{status: http.StatusServiceUnavailable, code: "UNAVAILABLE", text: "the owner has paused this node's traffic" + alternativeHint(img)}
 	}
 	if strings.Contains(q.Header.Get("Range"), ",") {
-		return &refusal{status: http.StatusRequestedRangeNotSatisfiable, code: "UNSUPPORTED", text: "ask for one range at a time"}
+		return &httpError{status: http.StatusRequestedRangeNotSatisfiable, code: "UNSUPPORTED", text: "ask for one range at a time"}
 	}
 	h := q.w.Header()
 	h.Set("Content-Type", "application/octet-stream")
 	h.Set("Docker-Content-Digest", file.String())
 	h.Set("ETag", strconv.Quote(file.String()))
-	q.w.admits = func(size int64) bool { return q.Method == http.MethodHead || d.traffic.hasRoom(size+headBytes) }
-	q.w.goesOn = func() bool { _, _, err := d.find(q); return err == nil }
+	q.w.mayStart = func(size int64) bool { return q.Method == http.MethodHead || d.traffic.hasBudget(size+headerBytes) }
+	q.w.mayContinue = func() bool { _, _, err := d.find(q); return err == nil }
 	http.ServeContent(q.w, q.Request, "", time.Time{}, f)
 	if q.w.status == 0 {
 		return d.overBudget(img)
@@ -129,10 +131,10 @@ func (d *Door) blob(q *request) error {
 	return nil
 }
 
-// referrers are in the index that publish released beside the image. For those of other registries, clients go on to
+// handleReferrers are in the index that publish released beside the image. For those of other registries, clients go on to
 // look for tags.
-func (d *Door) referrers(q *request) error {
-	subject := digest.Digest(q.last)
+func (d *Server) handleReferrers(q *request) error {
+	subject := digest.Digest(q.lastSegment)
 	repo, err := d.repository(q)
 	if err != nil {
 		return err
@@ -141,11 +143,11 @@ func (d *Door) referrers(q *request) error {
 		return errHidden
 	}
 	list := []image.Descriptor{}
-	img, err := repo.Tagged(q.Context(), image.ReferrersTag(subject))
+	img, err := repo.ByTag(q.Context(), image.ReferrersTag(subject))
 	if err == nil {
 		doc, _, err := loadDocument(d.images, img.Root.Digest)
 		if err != nil {
-			return gone(q, img, err)
+			return missingBlobError(q, img, err)
 		}
 		list = append(list, doc.Manifests...)
 	} else if !errors.Is(err, errHidden) {
@@ -163,7 +165,7 @@ func (d *Door) referrers(q *request) error {
 // maxList bounds the entries of one answer, whatever a client asks for.
 const maxList = 200
 
-func (q *request) wanted(usual int) int {
+func (q *request) pageSize(usual int) int {
 	n, err := strconv.Atoi(q.URL.Query().Get("n"))
 	if err != nil || n < 0 {
 		return usual
@@ -171,15 +173,15 @@ func (q *request) wanted(usual int) int {
 	return min(n, maxList)
 }
 
-// cut makes a page of a list that has one entry more if another page follows.
-func (q *request) cut(list []string, n int) []string {
+// paginate makes a page of a list that has one entry more if another page follows.
+func (q *request) paginate(list []string, n int) []string {
 	if len(list) > n && n > 0 {
 		q.w.Header().Set("Link", "<"+q.URL.Path+"?"+url.Values{"n": {strconv.Itoa(n)}, "last": {list[n-1]}}.Encode()+`>; rel="next"`)
 	}
 	return append([]string{}, list[:min(n, len(list))]...)
 }
 
-func (d *Door) tags(q *request) error {
+func (d *Server) handleTags(q *request) error {
 	repo, err := d.repository(q)
 	if err == nil {
 		_, err = repo.Newest(q.Context(), 1)
@@ -187,12 +189,12 @@ func (d *Door) tags(q *request) error {
 	if err != nil {
 		return err
 	}
-	n := q.wanted(maxList)
-	return q.sendJSON(http.StatusOK, "application/json", map[string]any{"name": q.name, "tags": q.cut(repo.Tags(q.Context(), q.URL.Query().Get("last"), n+1), n)})
+	n := q.pageSize(maxList)
+	return q.sendJSON(http.StatusOK, "application/json", map[string]any{"name": q.name, "tags": q.paginate(repo.Tags(q.Context(), q.URL.Query().Get("last"), n+1), n)})
 }
 
-func (d *Door) catalog(q *request) error {
-	n := q.wanted(maxList)
+func (d *Server) handleCatalog(q *request) error {
+	n := q.pageSize(maxList)
 	all, err := d.images.List(q.Context(), nil, q.URL.Query().Get("last"), n+1)
 	if err != nil {
 		return err
@@ -201,18 +203,18 @@ func (d *Door) catalog(q *request) error {
 	for _, img := range all {
 		names = append(names, img.Name)
 	}
-	return q.sendJSON(http.StatusOK, "application/json", map[string]any{"repositories": q.cut(names, n)})
+	return q.sendJSON(http.StatusOK, "application/json", map[string]any{"repositories": q.paginate(names, n)})
 }
 
-// pingSearch and search are what docker search asks.
-func (d *Door) pingSearch(q *request) error {
+// handleSearchPing and search are what docker search asks.
+func (d *Server) handleSearchPing(q *request) error {
 	q.w.Header().Set("X-Docker-Registry-Standalone", "true")
 	return q.send(http.StatusOK, "application/json", []byte(`{"standalone":true}`))
 }
 
-func (d *Door) search(q *request) error {
-	words := q.words()
-	all, err := d.images.List(q.Context(), words, "", q.wanted(25))
+func (d *Server) handleSearch(q *request) error {
+	words := q.searchTerms()
+	all, err := d.images.List(q.Context(), words, "", q.pageSize(25))
 	if err != nil {
 		return err
 	}
@@ -223,8 +225,8 @@ func (d *Door) search(q *request) error {
 	return q.sendJSON(http.StatusOK, "application/json", map[string]any{"query": oneLine(strings.Join(words, " "), 160), "num_results": len(results), "results": results})
 }
 
-// words are those of a search.
-func (q *request) words() []string {
+// searchTerms are those of a search.
+func (q *request) searchTerms() []string {
 	words := strings.Fields(strings.ToLower(q.URL.Query().Get("q")))
 	return words[:min(len(words), 8)]
 }

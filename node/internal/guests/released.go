@@ -17,16 +17,16 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// released is an author's repository.
-type released struct {
-	*Shown
-	in         *catalogue
+// releasedRepo is an author's repository.
+type releasedRepo struct {
+	*VisibleImages
+	catalogue  *catalogue
 	releases   *repoReleases
 	author     ledger.AuthorID
 	repo, name string // in the log, and for guests
 }
 
-func (s *Shown) released(ctx context.Context, author ledger.AuthorID, repo, name string) (Repository, error) {
+func (s *VisibleImages) releasedRepository(ctx context.Context, author ledger.AuthorID, repo, name string) (Repository, error) {
 	c, err := s.catalogueOf(ctx, author)
 	if err != nil {
 		return nil, err
@@ -36,11 +36,11 @@ func (s *Shown) released(ctx context.Context, author ledger.AuthorID, repo, name
 	if c.repos[repo] == nil {
 		return nil, errHidden
 	}
-	return &released{s, c, c.repos[repo], author, repo, name}, nil
+	return &releasedRepo{s, c, c.repos[repo], author, repo, name}, nil
 }
 
 // listReleased is List for one author, whose repositories have a prefix for guests.
-func (s *Shown) listReleased(ctx context.Context, author ledger.AuthorID, prefix string, p pattern, words []string, after string, n int) (found []Image, err error) {
+func (s *VisibleImages) listReleased(ctx context.Context, author ledger.AuthorID, prefix string, p pattern, words []string, after string, n int) (found []Image, err error) {
 	c, err := s.catalogueOf(ctx, author)
 	if err != nil {
 		return nil, err
@@ -55,10 +55,10 @@ func (s *Shown) listReleased(ctx context.Context, author ledger.AuthorID, prefix
 		}
 		c.mu.RLock()
 		releases := c.repos[repo]
-		fits := releases != nil && p.has(repo) && hasAll(words, prefix+repo, releases.about)
+		fits := releases != nil && p.matches(repo) && matchesAllWords(words, prefix+repo, releases.about)
 		c.mu.RUnlock()
 		if fits {
-			newest, _ := (&released{s, c, releases, author, repo, prefix + repo}).Newest(ctx, 1) // else it is not listed
+			newest, _ := (&releasedRepo{s, c, releases, author, repo, prefix + repo}).Newest(ctx, 1) // else it is not listed
 			found = append(found, newest...)
 		}
 	}
@@ -66,29 +66,29 @@ func (s *Shown) listReleased(ctx context.Context, author ledger.AuthorID, prefix
 }
 
 // all are the releases so far, which do not change.
-func (r *released) all() []*release {
-	r.in.mu.RLock()
-	defer r.in.mu.RUnlock()
+func (r *releasedRepo) all() []*release {
+	r.catalogue.mu.RLock()
+	defer r.catalogue.mu.RUnlock()
 	return r.releases.all
 }
 
-// Tagged implements Repository.
-func (r *released) Tagged(ctx context.Context, tag string) (Image, error) {
-	one, err := r.tagged(tag)
+// ByTag implements Repository.
+func (r *releasedRepo) ByTag(ctx context.Context, tag string) (Image, error) {
+	one, err := r.releaseByTag(tag)
 	if err != nil {
 		return Image{}, err
 	}
-	return r.give(ctx, one, true)
+	return r.visibleImage(ctx, one, true)
 }
 
-func (r *released) tagged(tag string) (*release, error) {
+func (r *releasedRepo) releaseByTag(tag string) (*release, error) {
 	index, err := r.Ledger.Tagged(r.author, r.repo, tag)
 	if errors.Is(err, ledger.ErrNotFound) {
 		return nil, errHidden
 	} else if err != nil {
 		return nil, err
 	}
-	t, err := r.Catalog.Follow(logs.Target{Author: r.author, Ref: image.Ref{Repo: r.repo}})
+	t, err := r.Catalog.FollowMoves(logs.Target{Author: r.author, Ref: image.Ref{Repo: r.repo}})
 	if err != nil {
 		return nil, err
 	}
@@ -105,37 +105,37 @@ func (r *released) tagged(tag string) (*release, error) {
 	return all[i], nil
 }
 
-// With implements Repository.
-func (r *released) With(ctx context.Context, d digest.Digest) (Image, error) {
-	if b := r.Trust.Blocks.OfRepository(r.author, r.repo); b != nil {
+// ByBlob implements Repository.
+func (r *releasedRepo) ByBlob(ctx context.Context, d digest.Digest) (Image, error) {
+	if b := r.Validator.Blocks.OfRepository(r.author, r.repo); b != nil {
 		return Image{}, &blockedError{b.Reason}
 	}
-	held := r.Seeding.Holdings.With(d)
-	r.in.mu.RLock()
+	held := r.Seeder.Inventory.WithBlob(d)
+	r.catalogue.mu.RLock()
 	var with []*release
 	for _, infohash := range held {
 		with = append(with, r.releases.byInfohash[infohash]...)
 	}
 	with = append(with, r.releases.byDigest[d]...) // these come first; they need not be here to be blocked
-	r.in.mu.RUnlock()
+	r.catalogue.mu.RUnlock()
 	why := errHidden
 	for _, one := range slices.Backward(with) {
-		img, err := r.give(ctx, one, false)
-		if b := r.Trust.Blocks.Of(d.String()); err == nil && b != nil { // one platform of it
+		img, err := r.visibleImage(ctx, one, false)
+		if b := r.Validator.Blocks.Of(d.String()); err == nil && b != nil { // one platform of it
 			return Image{}, &blockedError{b.Reason}
 		} else if err == nil {
 			return img, nil
 		}
-		why = mostTelling(why, err)
+		why = mostSpecificError(why, err)
 	}
 	return Image{}, why
 }
 
 // Tags implements Repository.
-func (r *released) Tags(ctx context.Context, after string, n int) (tags []string) {
-	r.in.mu.RLock()
+func (r *releasedRepo) Tags(ctx context.Context, after string, n int) (tags []string) {
+	r.catalogue.mu.RLock()
 	all := slices.Collect(maps.Keys(r.releases.tags))
-	r.in.mu.RUnlock()
+	r.catalogue.mu.RUnlock()
 	slices.Sort(all)
 	for _, tag := range all {
 		if len(tags) == n || ctx.Err() != nil {
@@ -144,7 +144,7 @@ func (r *released) Tags(ctx context.Context, after string, n int) (tags []string
 		if tag <= after || image.IsBesideTag(tag) && !strings.Contains(tag, ".") { // lists of referrers
 			continue
 		}
-		if _, err := r.Tagged(ctx, tag); err == nil {
+		if _, err := r.ByTag(ctx, tag); err == nil {
 			tags = append(tags, tag)
 		}
 	}
@@ -152,8 +152,8 @@ func (r *released) Tags(ctx context.Context, after string, n int) (tags []string
 }
 
 // Newest implements Repository.
-func (r *released) Newest(ctx context.Context, n int) (found []Image, why error) {
-	if b := r.Trust.Blocks.OfRepository(r.author, r.repo); b != nil {
+func (r *releasedRepo) Newest(ctx context.Context, n int) (found []Image, why error) {
+	if b := r.Validator.Blocks.OfRepository(r.author, r.repo); b != nil {
 		return nil, &blockedError{b.Reason}
 	}
 	why = errHidden
@@ -161,16 +161,16 @@ func (r *released) Newest(ctx context.Context, n int) (found []Image, why error)
 		if len(found) == n || ctx.Err() != nil {
 			break
 		}
-		if _, here := r.Seeding.Holdings.Here(one.infohash); !here && r.Trust.Blocks.Of(one.root.Digest.String()) == nil || image.IsBesideTag(one.tag) {
+		if _, here := r.Seeder.Inventory.Get(one.infohash); !here && r.Validator.Blocks.Of(one.root.Digest.String()) == nil || image.IsBesideTag(one.tag) {
 			continue
 		}
-		if now, _ := r.tagged(one.tag); now != one {
+		if now, _ := r.releaseByTag(one.tag); now != one {
 			continue
 		}
-		if img, err := r.give(ctx, one, true); err == nil {
+		if img, err := r.visibleImage(ctx, one, true); err == nil {
 			found = append(found, img)
 		} else {
-			why = mostTelling(why, err)
+			why = mostSpecificError(why, err)
 		}
 	}
 	if len(found) > 0 {
@@ -179,12 +179,12 @@ func (r *released) Newest(ctx context.Context, n int) (found []Image, why error)
 	return nil, why
 }
 
-// give is the image of a release that is accepted, and on this disk.
-func (r *released) give(ctx context.Context, one *release, byTag bool) (Image, error) {
-	if b := r.Trust.Blocks.Of(one.root.Digest.String(), one.infohash.String(), string(r.author)+"/"+r.repo, string(r.author)); b != nil {
+// visibleImage is the image of a release that is accepted, and on this disk.
+func (r *releasedRepo) visibleImage(ctx context.Context, one *release, byTag bool) (Image, error) {
+	if b := r.Validator.Blocks.Of(one.root.Digest.String(), one.infohash.String(), string(r.author)+"/"+r.repo, string(r.author)); b != nil {
 		return Image{}, &blockedError{b.Reason}
 	}
-	hold, here := r.Seeding.Holdings.Here(one.infohash)
+	hold, here := r.Seeder.Inventory.Get(one.infohash)
 	if !here || hold.Map.Image.Digest != one.root.Digest || !r.isAccepted(ctx, one, byTag) {
 		return Image{}, errHidden
 	}
@@ -198,32 +198,32 @@ func (r *released) give(ctx context.Context, one *release, byTag bool) (Image, e
 	}, nil
 }
 
-// verdict counts until the judge hears something new, and for a while: cosignatures grow old.
-type verdict struct {
+// cachedVerdict counts until the judge hears something new, and for a while: cosignatures grow old.
+type cachedVerdict struct {
 	accepted bool
 	epoch    int
 	at       time.Time
 }
 
-const verdictFor = time.Minute
+const verdictTTL = time.Minute
 
-func (r *released) isAccepted(ctx context.Context, one *release, byTag bool) bool {
+func (r *releasedRepo) isAccepted(ctx context.Context, one *release, byTag bool) bool {
 	one.mu.Lock()
 	defer one.mu.Unlock()
-	epoch := r.Trust.Verdicts.Epoch()
-	if v, known := one.verdicts[byTag]; known && v.epoch == epoch && time.Since(v.at) < verdictFor {
+	epoch := r.Validator.Verdicts.Epoch()
+	if v, known := one.verdicts[byTag]; known && v.epoch == epoch && time.Since(v.at) < verdictTTL {
 		return v.accepted
 	}
 	p, err := r.Ledger.Prove(ctx, r.author, one.index)
 	if err != nil {
 		return false
 	}
-	accepted := r.Trust.Verdict(ctx, ledger.Claim{Proved: p, Infohash: one.infohash.String(), Digest: one.root.Digest, Tagged: byTag}).Accepted
+	accepted := r.Validator.Verdict(ctx, ledger.Claim{Proved: p, Infohash: one.infohash.String(), Digest: one.root.Digest, Tagged: byTag}).Accepted
 	if one.verdicts == nil {
-		one.verdicts = map[bool]verdict{}
+		one.verdicts = map[bool]cachedVerdict{}
 	}
 	if ctx.Err() == nil {
-		one.verdicts[byTag] = verdict{accepted, epoch, time.Now()}
+		one.verdicts[byTag] = cachedVerdict{accepted, epoch, time.Now()}
 	}
 	return accepted
 }

@@ -18,29 +18,29 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Shown are the images on this disk that the owner shows.
-type Shown struct {
+// VisibleImages are the images on this disk that the owner shows.
+type VisibleImages struct {
 	*rules.Room
 	patterns []pattern
 
 	mu      sync.Mutex
 	authors map[ledger.AuthorID]*catalogue
-	pulled  pulledImages
+	pulled  pulledCache
 }
 
 // Repository implements Images. The owner's repositories come first: she may have one that is called bob/app.
-func (s *Shown) Repository(ctx context.Context, name string) (Repository, error) {
+func (s *VisibleImages) Repository(ctx context.Context, name string) (Repository, error) {
 	first, rest, _ := strings.Cut(name, "/")
-	repo, err := s.released(ctx, s.Me.ID, name, name)
+	repo, err := s.releasedRepository(ctx, s.Me.ID, name, name)
 	if !errors.Is(err, errHidden) {
 		return repo, err
 	}
 	if first == logs.SelfAuthor || first == string(s.Me.ID) {
-		return s.released(ctx, s.Me.ID, rest, name)
+		return s.releasedRepository(ctx, s.Me.ID, rest, name)
 	}
 	for _, p := range s.patterns {
-		if author := s.authorOf(p); author != "" && (first == p.first || first == string(author)) && p.has(rest) {
-			return s.released(ctx, author, rest, name)
+		if author := s.authorOf(p); author != "" && (first == p.first || first == string(author)) && p.matches(rest) {
+			return s.releasedRepository(ctx, author, rest, name)
 		}
 	}
 	if ref, err := upstream.ParseRef(name); err == nil && upstream.IsHost(first) && s.showsPulled(ref.Repository()) {
@@ -50,18 +50,18 @@ func (s *Shown) Repository(ctx context.Context, name string) (Repository, error)
 }
 
 // authorOf finds whom a pattern names now; "" for a registry, or a name that means nobody.
-func (s *Shown) authorOf(p pattern) ledger.AuthorID {
+func (s *VisibleImages) authorOf(p pattern) ledger.AuthorID {
 	author, _ := s.Catalog.ResolveAuthor(p.first)
 	return author
 }
 
-func (s *Shown) showsPulled(name string) bool {
+func (s *VisibleImages) showsPulled(name string) bool {
 	host, repo, _ := strings.Cut(name, "/")
-	return slices.ContainsFunc(s.patterns, func(p pattern) bool { return p.first == host && p.has(repo) }) && s.Pullthrough.IsThirdParty(name)
+	return slices.ContainsFunc(s.patterns, func(p pattern) bool { return p.first == host && p.matches(repo) }) && s.Puller.IsThirdParty(name)
 }
 
 // List implements Images.
-func (s *Shown) List(ctx context.Context, words []string, after string, n int) ([]Image, error) {
+func (s *VisibleImages) List(ctx context.Context, words []string, after string, n int) ([]Image, error) {
 	all, err := s.listReleased(ctx, s.Me.ID, "", pattern{isPrefix: true}, words, after, n)
 	if err != nil {
 		return nil, err
@@ -85,23 +85,23 @@ func (s *Shown) List(ctx context.Context, words []string, after string, n int) (
 	return all[:min(n, len(all))], nil
 }
 
-// hasAll reports whether each word is in one of two texts in lower case.
-func hasAll(words []string, name, about string) bool {
+// matchesAllWords reports whether each word is in one of two texts in lower case.
+func matchesAllWords(words []string, name, about string) bool {
 	return !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(name, w) && !strings.Contains(about, w) })
 }
 
 // Open implements Images.
-func (s *Shown) Open(d digest.Digest) (*os.File, error) { return s.Blobs.Open(d) }
+func (s *VisibleImages) Open(d digest.Digest) (*os.File, error) { return s.Blobs.Open(d) }
 
 // maxSigners bounds those on a page.
 const maxSigners = 20
 
 // About implements Images. Anybody can endorse an image, so only those count whom the owner trusts.
-func (s *Shown) About(img Image) (a About, err error) {
+func (s *VisibleImages) About(img Image) (a About, err error) {
 	if img.Author == "" {
 		return a, nil
 	}
-	if a.Readme, err = s.Documents.Here(img.Author, img.Root.Digest); err != nil {
+	if a.Readme, err = s.Documents.LocalReadme(img.Author, img.Root.Digest); err != nil {
 		return a, err
 	}
 	a.Signers = []Signer{s.signer(img.Author, "publisher")}
@@ -115,7 +115,7 @@ func (s *Shown) About(img Image) (a About, err error) {
 	return a, err
 }
 
-func (s *Shown) signer(author ledger.AuthorID, role string) Signer {
+func (s *VisibleImages) signer(author ledger.AuthorID, role string) Signer {
 	signer := Signer{ID: string(author), Role: role}
 	for _, n := range s.Catalog.Claims().NamesOf(author) {
 		signer.Names = append(signer.Names, n.Name)

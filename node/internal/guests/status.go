@@ -9,14 +9,14 @@ import (
 )
 
 // Status says how the door is. Without one it is nil.
-func (d *Door) Status() *answers.Guests {
+func (d *Server) Status() *answers.Guests {
 	if d == nil {
 		return nil
 	}
 	today, _ := d.traffic.counts()
-	s := &answers.Guests{Name: d.Name, Pulls: today.Pulls, Bytes: today.Bytes, Limit: max(d.Traffic, 0), BehindProxy: d.isPlain}
+	s := &answers.Guests{Name: d.Name, Pulls: today.Pulls, Bytes: today.Bytes, Limit: max(d.Traffic, 0), BehindProxy: d.plainHTTP}
 	d.mu.Lock()
-	err := d.trouble
+	err := d.listenErr
 	if d.listener != nil {
 		s.Listen = d.listener.Addr().String()
 	}
@@ -30,7 +30,7 @@ func (d *Door) Status() *answers.Guests {
 	return s
 }
 
-func (d *Door) checkCertificate() (until time.Time, err error) {
+func (d *Server) checkCertificate() (until time.Time, err error) {
 	cert, err := d.tls.current()
 	if err != nil || cert.Leaf == nil {
 		return until, err
@@ -45,23 +45,23 @@ func (d *Door) checkCertificate() (until time.Time, err error) {
 }
 
 // Links say how guests get a release of this node's author. Without a door they are nil.
-func (d *Door) Links(repo, tag string) *images.ForGuests {
+func (d *Server) Links(repo, tag string) *images.ForGuests {
 	if d == nil {
 		return nil
 	}
 	return &images.ForGuests{Image: d.Name + "/" + repo + ":" + tag, Page: d.url(repo), Password: d.IsUser != nil}
 }
 
-func (d *Door) url(path string) string { return "https://" + d.Name + "/" + path }
+func (d *Server) url(path string) string { return "https://" + d.Name + "/" + path }
 
 // Sent is the bytes that guests got since the start, and the requests that are being answered.
-func (d *Door) Sent() (bytes int64, requests int) {
+func (d *Server) Sent() (bytes int64, requests int) {
 	_, bytes = d.traffic.counts()
-	return bytes, len(d.places)
+	return bytes, len(d.slots)
 }
 
 // Requests counts those since the start, by their status.
-func (d *Door) Requests() map[int]int64 {
+func (d *Server) Requests() map[int]int64 {
 	all := map[int]int64{200: 0}
 	for status := range d.requests {
 		if n := d.requests[status].Load(); n > 0 {

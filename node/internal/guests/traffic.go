@@ -19,38 +19,38 @@ import (
 // dayKey -> day, in the bucket store.Storage: a restart gives guests no new day.
 const dayKey = "guests/day"
 
-// day is what guests have had on one.
-type day struct {
+// dailyUsage is what guests have had on one.
+type dailyUsage struct {
 	Began time.Time `json:"began"` // 00:00 UTC
 	Bytes int64     `json:"bytes"`
 	Pulls int64     `json:"pulls"`
 }
 
 const (
-	// besideOwner is the rate of all guests while the owner's registry answers somebody, and for lingerFor after that.
-	besideOwner = 16 << 20
-	lingerFor   = 100 * time.Millisecond
-	minStep     = 16 << 10
+	// ownerBusyRate is the rate of all guests while the owner's registry answers somebody, and for ownerLinger after that.
+	ownerBusyRate = 16 << 20
+	ownerLinger   = 100 * time.Millisecond
+	minChunkSize  = 16 << 10
 )
 
-// traffic holds all guests together to the bytes of a day, and to a rate.
-type traffic struct {
-	limit int64 // negative: none
-	kept  kv.Bucket
-	now   func() time.Time
-	log   *slog.Logger
+// trafficLimiter holds all guests together to the bytes of a day, and to a rate.
+type trafficLimiter struct {
+	limit  int64 // negative: none
+	bucket kv.Bucket
+	now    func() time.Time
+	log    *slog.Logger
 
 	mu           sync.Mutex
-	today, saved day
+	today, saved dailyUsage
 	total        int64 // since the start
 
-	pace       *rate.Limiter
-	owners     atomic.Int64              // requests at the owner's registry
-	ownerUntil atomic.Pointer[time.Time] // after the last one
+	limiter       *rate.Limiter
+	ownerRequests atomic.Int64              // requests at the owner's registry
+	ownerUntil    atomic.Pointer[time.Time] // after the last one
 }
 
-func newTraffic(limit int64, kept kv.Bucket, now func() time.Time, log *slog.Logger) *traffic {
-	t := &traffic{limit: limit, kept: kept, now: now, log: log, pace: rate.NewLimiter(rate.Inf, step)}
+func newTraffic(limit int64, kept kv.Bucket, now func() time.Time, log *slog.Logger) *trafficLimiter {
+	t := &trafficLimiter{limit: limit, bucket: kept, now: now, log: log, limiter: rate.NewLimiter(rate.Inf, chunkSize)}
 	t.ownerUntil.Store(&time.Time{})
 	err := kept.View(func(tx kv.Txn) error {
 		b, err := tx.Get(dayKey)
@@ -68,37 +68,37 @@ func newTraffic(limit int64, kept kv.Bucket, now func() time.Time, log *slog.Log
 
 // current begins a new day where one has come. A clock that steps back over midnight begins none, but a day that is far
 // ahead was a mistake. The caller holds mu.
-func (t *traffic) current() *day {
+func (t *trafficLimiter) current() *dailyUsage {
 	began := t.now().UTC().Truncate(24 * time.Hour)
 	switch {
 	case began.After(t.today.Began):
-		t.today = day{Began: began}
+		t.today = dailyUsage{Began: began}
 	case t.today.Began.Sub(began) > 24*time.Hour:
 		t.today.Began = began
 	}
 	return &t.today
 }
 
-func (t *traffic) add(bytes int64) {
+func (t *trafficLimiter) add(bytes int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.current().Bytes += bytes
 	t.total += bytes
 }
 
-func (t *traffic) countPull() {
+func (t *trafficLimiter) countPull() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.current().Pulls++
 }
 
-func (t *traffic) counts() (today day, total int64) {
+func (t *trafficLimiter) counts() (today dailyUsage, total int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return *t.current(), t.total
 }
 
-func (t *traffic) left() int64 {
+func (t *trafficLimiter) remaining() int64 {
 	if t.limit < 0 {
 		return math.MaxInt64
 	}
@@ -106,15 +106,15 @@ func (t *traffic) left() int64 {
 	return t.limit - today.Bytes
 }
 
-// hasRoom reports whether so much of an image fits. The last hundredth is for pages and for refusals with links.
-func (t *traffic) hasRoom(bytes int64) bool { return bytes <= t.left()-t.limit/100 }
+// hasBudget reports whether so much of an image fits. The last hundredth is for pages and for refusals with links.
+func (t *trafficLimiter) hasBudget(bytes int64) bool { return bytes <= t.remaining()-t.limit/100 }
 
-func (t *traffic) untilTomorrow() time.Duration {
+func (t *trafficLimiter) untilTomorrow() time.Duration {
 	today, _ := t.counts()
 	return today.Began.Add(24 * time.Hour).Sub(t.now())
 }
 
-func (t *traffic) save() {
+func (t *trafficLimiter) save() {
 	t.mu.Lock()
 	today, isNew := t.today, t.today != t.saved
 	t.saved = today
@@ -124,7 +124,7 @@ func (t *traffic) save() {
 	}
 	b, err := json.Marshal(today)
 	if err == nil {
-		err = t.kept.Update(func(tx kv.Txn) error { return tx.Set(dayKey, b) })
+		err = t.bucket.Update(func(tx kv.Txn) error { return tx.Set(dayKey, b) })
 	}
 	if err != nil {
 		t.log.Warn("cannot save how much guests have had today", "err", err)
@@ -132,31 +132,31 @@ func (t *traffic) save() {
 }
 
 // await waits until some bytes may be sent, and says how many: fewer at a low rate, so that each guest has turns.
-func (t *traffic) await(ctx context.Context, perSecond, wanted int64) (int64, error) {
-	if t.owners.Load() > 0 || time.Now().Before(*t.ownerUntil.Load()) {
-		if perSecond == 0 || perSecond > besideOwner {
-			perSecond = besideOwner
+func (t *trafficLimiter) await(ctx context.Context, perSecond, wanted int64) (int64, error) {
+	if t.ownerRequests.Load() > 0 || time.Now().Before(*t.ownerUntil.Load()) {
+		if perSecond == 0 || perSecond > ownerBusyRate {
+			perSecond = ownerBusyRate
 		}
 	}
 	if perSecond == 0 {
 		return wanted, ctx.Err()
 	}
-	t.pace.SetLimit(rate.Limit(perSecond))
-	wanted = min(wanted, max(perSecond/inAll, minStep))
-	return wanted, t.pace.WaitN(ctx, int(wanted))
+	t.limiter.SetLimit(rate.Limit(perSecond))
+	wanted = min(wanted, max(perSecond/maxRequests, minChunkSize))
+	return wanted, t.limiter.WaitN(ctx, int(wanted))
 }
 
-// OwnerFirst has guests make way while the owner's registry answers. Without a door it changes nothing.
-func (d *Door) OwnerFirst(registry http.Handler) http.Handler {
+// PrioritizeOwner has guests make way while the owner's registry answers. Without a door it changes nothing.
+func (d *Server) PrioritizeOwner(registry http.Handler) http.Handler {
 	if d == nil {
 		return registry
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
-		d.traffic.owners.Add(1)
+		d.traffic.ownerRequests.Add(1)
 		defer func() {
-			until := time.Now().Add(lingerFor)
+			until := time.Now().Add(ownerLinger)
 			d.traffic.ownerUntil.Store(&until)
-			d.traffic.owners.Add(-1)
+			d.traffic.ownerRequests.Add(-1)
 		}()
 		registry.ServeHTTP(w, req)
 	})

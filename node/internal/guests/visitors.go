@@ -13,113 +13,113 @@ import (
 )
 
 const (
-	// rememberFor is how long an address stays in memory after its last request.
-	rememberFor = time.Hour
+	// visitorTTL is how long an address stays in memory after its last request.
+	visitorTTL = time.Hour
 	// maxVisitors bounds the addresses. All further ones share the limits of one.
 	maxVisitors = 65_536
 
 	// An address may ask so much at once, and then so much a second. Pages and wrong passwords count as several requests.
-	askAtOnce, askPerSecond = 2000, 20
-	pageCost, passwordCost  = 10, 100
+	requestBurst, requestsPerSecond = 2000, 20
+	pageCost, passwordCost          = 10, 100
 
-	// onePull is how long requests for the same image belong together.
-	onePull = time.Minute
+	// pullWindow is how long requests for the same image belong together.
+	pullWindow = time.Minute
 )
 
 // visitors are the addresses of the last hour. Their times are monotonic, so a clock that jumps changes no limit.
 type visitors struct {
 	pulls int // an hour; negative: no limit
 
-	mu     sync.Mutex
-	all    map[netip.Prefix]*visitor
-	others *visitor
+	mu       sync.Mutex
+	all      map[netip.Prefix]*visitor
+	overflow *visitor
 }
 
 func newVisitors(pulls int) *visitors {
 	v := &visitors{pulls: pulls, all: map[netip.Prefix]*visitor{}}
-	v.others = v.newVisitor()
+	v.overflow = v.newVisitor()
 	return v
 }
 
 type visitor struct {
-	alias  string        // stands for the address in statistics; it is random
-	places chan struct{} // a token for each request that is being answered
-	asks   *rate.Limiter
-	limit  int
-	seen   time.Time // guarded by the mutex of visitors
+	alias    string        // stands for the address in statistics; it is random
+	slots    chan struct{} // a token for each request that is being answered
+	limiter  *rate.Limiter
+	limit    int
+	lastSeen time.Time // guarded by the mutex of visitors
 
 	mu     sync.Mutex
 	pulls  []time.Time // of the last hour, the oldest first
-	recent []recent
+	recent []recentPull
 }
 
-// pull is an image, and the tag by which it was asked for.
-type pull struct {
+// pullKey is an image, and the tag by which it was asked for.
+type pullKey struct {
 	root digest.Digest
 	tag  string
 }
 
-type recent struct {
-	pull
+type recentPull struct {
+	pullKey
 	at      time.Time
 	counted bool
 }
 
 func (v *visitors) newVisitor() *visitor {
-	return &visitor{alias: "guest-" + strings.ToLower(rand.Text()[:10]), places: make(chan struct{}, perAddress), asks: rate.NewLimiter(askPerSecond, askAtOnce), limit: v.pulls}
+	return &visitor{alias: "guest-" + strings.ToLower(rand.Text()[:10]), slots: make(chan struct{}, maxRequestsPerAddress), limiter: rate.NewLimiter(requestsPerSecond, requestBurst), limit: v.pulls}
 }
 
-// networkOf is what counts as one address: with IPv6 everybody has a whole network.
-func networkOf(a netip.Addr) netip.Prefix {
+// subnetOf is what counts as one address: with IPv6 everybody has a whole network.
+func subnetOf(a netip.Addr) netip.Prefix {
 	a = a.Unmap()
 	p, _ := a.Prefix(min(a.BitLen(), 64))
 	return p
 }
 
-func (v *visitors) of(a netip.Addr) *visitor {
-	network := networkOf(a)
+func (v *visitors) get(a netip.Addr) *visitor {
+	network := subnetOf(a)
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	one := v.all[network]
 	if one == nil && len(v.all) >= maxVisitors {
-		return v.others
+		return v.overflow
 	}
 	if one == nil {
 		one = v.newVisitor()
 		v.all[network] = one
 	}
-	one.seen = time.Now()
+	one.lastSeen = time.Now()
 	return one
 }
 
-func (v *visitors) forget() {
+func (v *visitors) prune() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	for network, one := range v.all {
-		if time.Since(one.seen) >= rememberFor && len(one.places) == 0 {
+		if time.Since(one.lastSeen) >= visitorTTL && len(one.slots) == 0 {
 			delete(v.all, network)
 		}
 	}
 }
 
-// ask counts a request, or says how long it has to wait.
-func (v *visitor) ask(cost int) (wait time.Duration) {
-	if v.asks.AllowN(time.Now(), cost) {
+// allowRequest counts a request, or says how long it has to wait.
+func (v *visitor) allowRequest(cost int) (wait time.Duration) {
+	if v.limiter.AllowN(time.Now(), cost) {
 		return 0
 	}
-	return time.Duration(cost) * time.Second / askPerSecond
+	return time.Duration(cost) * time.Second / requestsPerSecond
 }
 
-// pull hears of a request for a manifest. It reports whether that begins a pull, and of which tag; or how long it has
+// allowPull hears of a request for a manifest. It reports whether that begins a pull, and of which tag; or how long it has
 // to wait. A HEAD begins none, but may name the tag of the next.
-func (v *visitor) pull(p pull, isRoot, isHead bool) (begins bool, tag string, wait time.Duration) {
+func (v *visitor) allowPull(p pullKey, isRoot, isHead bool) (begins bool, tag string, wait time.Duration) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	now := time.Now()
 	v.pulls = slices.DeleteFunc(v.pulls, func(at time.Time) bool { return now.Sub(at) >= time.Hour })
-	v.recent = slices.DeleteFunc(v.recent, func(r recent) bool { return now.Sub(r.at) >= onePull })
-	var before recent
-	if i := slices.IndexFunc(v.recent, func(r recent) bool { return r.root == p.root }); i >= 0 {
+	v.recent = slices.DeleteFunc(v.recent, func(r recentPull) bool { return now.Sub(r.at) >= pullWindow })
+	var before recentPull
+	if i := slices.IndexFunc(v.recent, func(r recentPull) bool { return r.root == p.root }); i >= 0 {
 		if before = v.recent[i]; before.counted && !isRoot {
 			return false, "", 0
 		}
@@ -134,6 +134,6 @@ func (v *visitor) pull(p pull, isRoot, isHead bool) (begins bool, tag string, wa
 		}
 		v.pulls = append(v.pulls, now)
 	}
-	v.recent = append(v.recent[max(0, len(v.recent)-4*perAddress):], recent{p, now, !isHead})
+	v.recent = append(v.recent[max(0, len(v.recent)-4*maxRequestsPerAddress):], recentPull{p, now, !isHead})
 	return !isHead, p.tag, 0
 }

@@ -12,25 +12,25 @@ import (
 )
 
 const (
-	// maxImages bounds the images of one repository whose layers are looked at, the newest first.
-	maxImages = 4
-	// maxLayers bounds the layers from which one is put together, leastLike how many of the 64
+	// maxBaseImages bounds the images of one repository whose layers are looked at, the newest first.
+	maxBaseImages = 4
+	// maxBaseLayers bounds the layers from which one is put together, minSimilarity how many of the 64
 	// hashes one of another repository must have in common with it.
-	maxLayers = 16
-	leastLike = 4
+	maxBaseLayers = 16
+	minSimilarity = 4
 )
 
-// sameRepo are the layers of images of a repository that are here and can have something in
+// repoLayers are the layers of images of a repository that are here and can have something in
 // common with the next ones. known tells that there are images at all.
-func (u *Updater) sameRepo(ctx context.Context, author ledger.AuthorID, repo string) (layers []digest.Digest, known bool) {
+func (u *Updater) repoLayers(ctx context.Context, author ledger.AuthorID, repo string) (layers []digest.Digest, known bool) {
 	images := 0
 	for _, hold := range u.releasedIn(ctx, author, repo) {
-		if images == maxImages {
+		if images == maxBaseImages {
 			break
 		}
 		images++
 		for _, b := range hold.Map.Blobs {
-			if b.Size >= leastLayer && !slices.Contains(layers, b.Digest) && u.isRaw(b.Digest) {
+			if b.Size >= minChunkedLayerSize && !slices.Contains(layers, b.Digest) && u.isUncompressed(b.Digest) {
 				layers = append(layers, b.Digest)
 			}
 		}
@@ -38,7 +38,7 @@ func (u *Updater) sameRepo(ctx context.Context, author ledger.AuthorID, repo str
 	return layers, images > 0
 }
 
-func (u *Updater) isRaw(d digest.Digest) bool {
+func (u *Updater) isUncompressed(d digest.Digest) bool {
 	f, err := u.Blobs.Open(d)
 	if err != nil {
 		return false
@@ -47,14 +47,14 @@ func (u *Updater) isRaw(d digest.Digest) bool {
 	return !isCompressed(f)
 }
 
-// alike are layers that were cut before, the most alike first.
-func (u *Updater) alike(wanted chunks.Sketch) (layers []digest.Digest) {
-	u.remember()
+// similarLayers are layers that were cut before, the most alike first.
+func (u *Updater) similarLayers(wanted chunks.Sketch) (layers []digest.Digest) {
+	u.loadSketches()
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	like := map[digest.Digest]int{}
 	for d, s := range u.sketches {
-		if n := s.Like(wanted); n >= leastLike {
+		if n := s.Like(wanted); n >= minSimilarity {
 			like[d] = n
 			layers = append(layers, d)
 		}
@@ -65,14 +65,14 @@ func (u *Updater) alike(wanted chunks.Sketch) (layers []digest.Digest) {
 	return layers
 }
 
-// remember notes the layers that were cut before this start, once.
-func (u *Updater) remember() {
-	u.remembered.Do(func() {
+// loadSketches notes the layers that were cut before this start, once.
+func (u *Updater) loadSketches() {
+	u.sketchesOnce.Do(func() {
 		for _, d := range u.lists.layers() {
 			if size, err := u.Blobs.Stat(d); err != nil {
 				u.lists.drop(d) // the layer is gone
-			} else if l, ok := u.kept(d, size); ok {
-				u.note(d, l.Sketch())
+			} else if l, ok := u.cachedList(d, size); ok {
+				u.addSketch(d, l.Sketch())
 			}
 		}
 	})

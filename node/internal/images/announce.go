@@ -15,7 +15,7 @@ import (
 const (
 	// providedBlob is the size from which a blob has provider records of its
 	// own: smaller ones come with the image.
-	ProvidedBlob = 1 << 20
+	MinProvidedBlobSize = 1 << 20
 	// announceParallel bounds the announcements under way at once.
 	announceParallel = 8
 )
@@ -65,7 +65,7 @@ func isRelease(p *ledger.Proved) bool {
 func blobKeys(m image.TorrentMap) [][]byte {
 	var keys [][]byte
 	for _, b := range m.Blobs {
-		if b.Size >= ProvidedBlob {
+		if b.Size >= MinProvidedBlobSize {
 			keys = append(keys, peers.BlobKey(b.Digest))
 		}
 	}
@@ -73,14 +73,14 @@ func blobKeys(m image.TorrentMap) [][]byte {
 }
 
 // A network that announces many keys together, soon and without being waited for.
-type providesAll interface {
+type batchProvider interface {
 	ProvideAll(keys ...[]byte) error
 }
 
 // provide has the DHT told of a held image, with others where the network does that: there
 // may be ten thousand.
 func (seeder *Seeder) provide(ctx context.Context, ih metainfo.Infohash, m image.TorrentMap) {
-	many, ok := seeder.Net.(providesAll)
+	many, ok := seeder.Net.(batchProvider)
 	if !ok {
 		seeder.Announce(ctx, ih, m, nil)
 		return
@@ -90,44 +90,44 @@ func (seeder *Seeder) provide(ctx context.Context, ih metainfo.Infohash, m image
 	}
 }
 
-// maxRecords bounds the releases of this node's author that the DHT has records of, the
+// maxDHTRecords bounds the releases of this node's author that the DHT has records of, the
 // newest: of the others tell those who hold the image.
-const maxRecords = 1000
+const maxDHTRecords = 1000
 
 // putRecord puts a record of a release into the DHT, in the place of the oldest one where
 // there are too many.
 func (seeder *Seeder) putRecord(ctx context.Context, ih metainfo.Infohash, p *ledger.Proved) error {
 	key := peers.RecordKey(ih, ledger.AuthorIDOf(p.Inception))
-	seeder.recorded.Lock()
-	if !slices.Contains(seeder.recorded.keys, key) {
-		seeder.recorded.keys = append(seeder.recorded.keys, key)
+	seeder.dhtRecords.Lock()
+	if !slices.Contains(seeder.dhtRecords.keys, key) {
+		seeder.dhtRecords.keys = append(seeder.dhtRecords.keys, key)
 	}
-	if len(seeder.recorded.keys) > maxRecords {
-		seeder.Net.StopValue(seeder.recorded.keys[0])
-		seeder.recorded.keys = seeder.recorded.keys[1:]
+	if len(seeder.dhtRecords.keys) > maxDHTRecords {
+		seeder.Net.StopValue(seeder.dhtRecords.keys[0])
+		seeder.dhtRecords.keys = seeder.dhtRecords.keys[1:]
 	}
-	seeder.recorded.Unlock()
+	seeder.dhtRecords.Unlock()
 	return seeder.Net.PutValue(ctx, key, p.Encode())
 }
 
 // announceAll seeds and announces, at the start, what is held from before.
 func (seeder *Seeder) announceAll(ctx context.Context) {
-	var given []*Holding
-	for _, hold := range seeder.Holdings.All() {
+	var given []*LocalImage
+	for _, hold := range seeder.Inventory.All() {
 		if ctx.Err() != nil {
 			return
 		}
 		ih, err := metainfo.ParseInfohash(hold.Record.Infohash)
 		if err != nil {
-			continue // loadHoldings parsed it
+			continue // loadInventory parsed it
 		}
 		// Noted first: the verdict may change while it is asked for.
-		seeder.Holdings.setWithdrawn(ih, true)
-		if !seeder.Trust.MayGive(ctx, ih) {
+		seeder.Inventory.setWithdrawn(ih, true)
+		if !seeder.Validator.MayServe(ctx, ih) {
 			seeder.log.Info("an image is not seeded, because none of its releases is accepted", "infohash", ih)
 			continue
 		}
-		if seeder.Holdings.setWithdrawn(ih, false) && seeder.open(ctx, ih, hold) {
+		if seeder.Inventory.setWithdrawn(ih, false) && seeder.startServing(ctx, ih, hold) {
 			given = append(given, hold)
 		}
 	}
@@ -136,14 +136,14 @@ func (seeder *Seeder) announceAll(ctx context.Context) {
 
 // announceOwn tells of this author's releases, the newest first. Gossip has that one alone:
 // it leads to the whole log.
-func (seeder *Seeder) announceOwn(ctx context.Context, given []*Holding) {
-	slices.SortFunc(given, func(a, b *Holding) int { return b.Record.Added.Compare(a.Record.Added) })
+func (seeder *Seeder) announceOwn(ctx context.Context, given []*LocalImage) {
+	slices.SortFunc(given, func(a, b *LocalImage) int { return b.Record.Added.Compare(a.Record.Added) })
 	var g errgroup.Group
 	g.SetLimit(announceParallel)
 	own := 0
 	for _, hold := range given {
 		ih, err := metainfo.ParseInfohash(hold.Record.Infohash)
-		if err != nil || ctx.Err() != nil || own == maxRecords {
+		if err != nil || ctx.Err() != nil || own == maxDHTRecords {
 			continue
 		}
 		p := seeder.OwnRelease(ctx, ih)
@@ -169,14 +169,14 @@ func (seeder *Seeder) announceOwn(ctx context.Context, given []*Holding) {
 	_ = g.Wait() // every part reports itself
 }
 
-// announceNews announces what is fetched while the node runs.
-func (seeder *Seeder) announceNews(ctx context.Context) {
+// announceLoop announces what is fetched while the node runs.
+func (seeder *Seeder) announceLoop(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case hold := <-seeder.News:
-			if ih, err := metainfo.ParseInfohash(hold.Record.Infohash); err == nil && seeder.Holdings.holds(hold.Record.Infohash) { // else it was removed at once
+		case hold := <-seeder.AnnounceQueue:
+			if ih, err := metainfo.ParseInfohash(hold.Record.Infohash); err == nil && seeder.Inventory.has(hold.Record.Infohash) { // else it was removed at once
 				seeder.provide(ctx, ih, hold.Map)
 			}
 		}

@@ -13,18 +13,18 @@ import (
 )
 
 const (
-	// maxAsked bounds the holders that are asked for one list, askWithin the wait for it. Who
+	// maxChunkPeers bounds the holders that are asked for one list, askWithin the wait for it. Who
 	// says nothing for a moment is not waited for alone.
-	maxAsked     = 3
-	chunksWithin = 10 * time.Second
-	chunkPause   = 2 * time.Second
+	maxChunkPeers    = 3
+	chunksTimeout    = 10 * time.Second
+	chunksHedgeDelay = 2 * time.Second
 )
 
-// ask has a holder tell the chunks of a layer; nil: none does.
-func (u *Updater) ask(ctx context.Context, b image.TorrentBlob, holders []peer.ID) chunks.List {
-	ctx, cancel := context.WithTimeout(ctx, chunksWithin)
+// requestChunks has a holder tell the chunks of a layer; nil: none does.
+func (u *Updater) requestChunks(ctx context.Context, b image.TorrentBlob, holders []peer.ID) chunks.List {
+	ctx, cancel := context.WithTimeout(ctx, chunksTimeout)
 	defer cancel()
-	holders = holders[:min(len(holders), maxAsked)]
+	holders = holders[:min(len(holders), maxChunkPeers)]
 	answers := make(chan chunks.List, len(holders))
 	waiting := 0
 	for len(holders) > 0 || waiting > 0 {
@@ -33,8 +33,8 @@ func (u *Updater) ask(ctx context.Context, b image.TorrentBlob, holders []peer.I
 			p := holders[0]
 			holders = holders[1:]
 			waiting++
-			go func() { answers <- u.askOne(ctx, p, b) }()
-			next = time.After(chunkPause)
+			go func() { answers <- u.requestChunksFrom(ctx, p, b) }()
+			next = time.After(chunksHedgeDelay)
 		}
 		select {
 		case l := <-answers:
@@ -49,8 +49,8 @@ func (u *Updater) ask(ctx context.Context, b image.TorrentBlob, holders []peer.I
 	return nil
 }
 
-// askOne asks one holder. That it does not know the question is no fault: released nodes do not.
-func (u *Updater) askOne(ctx context.Context, p peer.ID, b image.TorrentBlob) chunks.List {
+// requestFrom asks one holder. That it does not know the question is no fault: released nodes do not.
+func (u *Updater) requestChunksFrom(ctx context.Context, p peer.ID, b image.TorrentBlob) chunks.List {
 	answer, err := u.Net.Request(ctx, p, peers.OpChunks, peers.Encode(peers.BlobRequest{Digest: b.Digest}))
 	if err != nil {
 		return nil

@@ -13,23 +13,23 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// besideKey + infohash + "/" + digest -> nothing, in the bucket store.Storage: indexes that are
+// parentIndexKey + infohash + "/" + digest -> nothing, in the bucket store.Storage: indexes that are
 // given and kept together with a held image, which is one platform of them. No torrent has them.
-const besideKey = "beside/"
+const parentIndexKey = "beside/"
 
-// GiveIndex has what a shared tag was given with the one platform of it that is held.
-func (seeder *Seeder) GiveIndex(ih metainfo.Infohash, s *ledger.Share) {
-	if s == nil || s.Index == nil || !seeder.Holdings.addBeside(ih, s.Index.Digest) {
+// AddParentIndex has what a shared tag was given with the one platform of it that is held.
+func (seeder *Seeder) AddParentIndex(ih metainfo.Infohash, s *ledger.Share) {
+	if s == nil || s.Index == nil || !seeder.Inventory.addParentIndex(ih, s.Index.Digest) {
 		return
 	}
-	key := besideKey + ih.String() + "/" + s.Index.Digest.String()
+	key := parentIndexKey + ih.String() + "/" + s.Index.Digest.String()
 	if err := seeder.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(key, nil) }); err != nil {
 		seeder.log.Warn("cannot save what a tag was; the node will not share it after a restart", "infohash", ih, "err", err)
 	}
 }
 
-// Lists is an error unless an index that is here has an image in it.
-func (seeder *Seeder) Lists(index, d digest.Digest) error {
+// CheckIndexContains is an error unless an index that is here has an image in it.
+func (seeder *Seeder) CheckIndexContains(index, d digest.Digest) error {
 	b, err := seeder.ReadBlob(index, image.MaxManifest)
 	if err != nil {
 		return err
@@ -41,31 +41,31 @@ func (seeder *Seeder) Lists(index, d digest.Digest) error {
 	return err
 }
 
-// loadBeside reads back which there are, and forgets those of images that are not held any more.
-func loadBeside(x *Seeder) error {
+// loadParentIndexes reads back which there are, and forgets those of images that are not held any more.
+func loadParentIndexes(x *Seeder) error {
 	var stale []string
 	err := x.Store.Storage().View(func(tx kv.Txn) error {
-		for key := range tx.Each(besideKey, "") {
+		for key := range tx.Each(parentIndexKey, "") {
 			of, d, _ := strings.Cut(key, "/")
 			ih, err := metainfo.ParseInfohash(of)
 			if err == nil {
-				if _, held := x.Holdings.Here(ih); held {
-					x.Holdings.addBeside(ih, digest.Digest(d))
+				if _, held := x.Inventory.Get(ih); held {
+					x.Inventory.addParentIndex(ih, digest.Digest(d))
 					continue
 				}
 			}
-			stale = append(stale, besideKey+key)
+			stale = append(stale, parentIndexKey+key)
 		}
 		return tx.Err()
 	})
 	if err != nil {
 		return err
 	}
-	return forgetKeys(x.Store.Storage(), stale)
+	return deleteKeys(x.Store.Storage(), stale)
 }
 
-// forgetKeys deletes records also where the disk is full.
-func forgetKeys(from kv.Bucket, stale []string) error {
+// deleteKeys deletes records also where the disk is full.
+func deleteKeys(from kv.Bucket, stale []string) error {
 	if len(stale) == 0 {
 		return nil
 	}
@@ -79,21 +79,21 @@ func forgetKeys(from kv.Bucket, stale []string) error {
 	})
 }
 
-// addBeside reports whether that is new.
-func (h *Holdings) addBeside(ih metainfo.Infohash, index digest.Digest) bool {
+// addParentIndex reports whether that is new.
+func (h *Inventory) addParentIndex(ih metainfo.Infohash, index digest.Digest) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if _, held := h.here(ih); !held || slices.Contains(h.beside[ih], index) {
+	if _, held := h.getLocked(ih); !held || slices.Contains(h.parentIndexes[ih], index) {
 		return false
 	}
-	h.beside[ih] = append(h.beside[ih], index)
-	h.Cover[index] = append(h.Cover[index], ih)
+	h.parentIndexes[ih] = append(h.parentIndexes[ih], index)
+	h.ByBlob[index] = append(h.ByBlob[index], ih)
 	return true
 }
 
-// Beside are the indexes that are given with a held image.
-func (h *Holdings) Beside(ih metainfo.Infohash) []digest.Digest {
+// ParentIndexes are the indexes that are given with a held image.
+func (h *Inventory) ParentIndexes(ih metainfo.Infohash) []digest.Digest {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return slices.Clone(h.beside[ih])
+	return slices.Clone(h.parentIndexes[ih])
 }

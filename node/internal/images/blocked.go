@@ -14,16 +14,16 @@ func (seeder *Seeder) WithdrawBlocked(ctx context.Context) {
 	if seeder.Swarm == nil || seeder.Net == nil {
 		return
 	}
-	for _, hold := range seeder.Holdings.All() {
-		if seeder.Trust.HasBlockedEntry(hold.Record.Infohash) {
+	for _, hold := range seeder.Inventory.All() {
+		if seeder.Validator.HasBlockedEntry(hold.Record.Infohash) {
 			seeder.review(ctx, hold)
 		}
 	}
 }
 
-// refuseBlocked is the refusal of an image that is about to be released here, or nil.
-func (publisher *Publisher) refuseBlocked(repo string, root digest.Digest) error {
-	blocks := publisher.Trust.Blocks
+// checkNotBlocked is the refusal of an image that is about to be released here, or nil.
+func (publisher *Publisher) checkNotBlocked(repo string, root digest.Digest) error {
+	blocks := publisher.Validator.Blocks
 	if b := cmp.Or(blocks.Of(root.String()), blocks.OfRepository(publisher.Me.ID, repo)); b != nil {
 		return b.Refusal(logs.SelfAuthor + "/" + repo)
 	}
@@ -31,6 +31,6 @@ func (publisher *Publisher) refuseBlocked(repo string, root digest.Digest) error
 }
 
 // blockOf finds the block of an image, or nil.
-func (c Called) blockOf(blocks *logs.Blocks) *logs.Block {
+func (c NamedImage) blockOf(blocks *logs.Blocks) *logs.Block {
 	return blocks.OfImage(c.Author, c.Release, c.Share)
 }

@@ -10,35 +10,35 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// branch is what an image has for one platform: a manifest, with its layers and those of the
+// platformManifest is what an image has for one platform: a manifest, with its layers and those of the
 // attestations about it.
-type branch struct {
+type platformManifest struct {
 	manifest  digest.Digest
 	platforms []string // os/arch[/variant]; none for what runs nowhere
 	layers    []digest.Digest
 }
 
-// branches are those of an image whose documents image.Walk read already, in its order. An
+// platformManifests are those of an image whose documents image.Walk read already, in its order. An
 // attestation that names no manifest of the image is a branch of its own.
-func branches(ctx context.Context, root image.Descriptor, get image.Getter) ([]branch, error) {
-	s := splitting{get: get, documents: map[digest.Digest]bool{}, about: map[digest.Digest]digest.Digest{}}
+func platformManifests(ctx context.Context, root image.Descriptor, get image.Getter) ([]platformManifest, error) {
+	s := platformSplitter{get: get, documents: map[digest.Digest]bool{}, subjects: map[digest.Digest]digest.Digest{}}
 	if err := s.read(ctx, root, false); err != nil {
 		return nil, err
 	}
-	return s.joined(), nil
+	return s.mergeAttestations(), nil
 }
 
-// splitting is an image that is taken apart.
-type splitting struct {
+// platformSplitter is an image that is taken apart.
+type platformSplitter struct {
 	get       image.Getter
-	all       []branch
+	all       []platformManifest
 	documents map[digest.Digest]bool          // manifests, indexes and configs
-	about     map[digest.Digest]digest.Digest // which manifest an attestation is about
+	subjects  map[digest.Digest]digest.Digest // which manifest an attestation is about
 }
 
-func (s *splitting) read(ctx context.Context, d image.Descriptor, attests bool) error {
+func (s *platformSplitter) read(ctx context.Context, d image.Descriptor, attests bool) error {
 	if s.documents[d.Digest] {
-		s.alsoFor(d)
+		s.addPlatform(d)
 		return nil
 	}
 	s.documents[d.Digest] = true
@@ -64,9 +64,9 @@ func (s *splitting) read(ctx context.Context, d image.Descriptor, attests bool) 
 	return nil
 }
 
-// alsoFor notes another platform that a manifest serves.
-func (s *splitting) alsoFor(d image.Descriptor) {
-	i := slices.IndexFunc(s.all, func(b branch) bool { return b.manifest == d.Digest })
+// addPlatform notes another platform that a manifest serves.
+func (s *platformSplitter) addPlatform(d image.Descriptor) {
+	i := slices.IndexFunc(s.all, func(b platformManifest) bool { return b.manifest == d.Digest })
 	if i < 0 || d.Platform == nil || isAttestation(d) {
 		return
 	}
@@ -75,9 +75,9 @@ func (s *splitting) alsoFor(d image.Descriptor) {
 	}
 }
 
-func (s *splitting) add(ctx context.Context, d image.Descriptor, doc *image.Document, attests bool) error {
+func (s *platformSplitter) add(ctx context.Context, d image.Descriptor, doc *image.Document, attests bool) error {
 	s.documents[doc.Config.Digest] = true
-	b := branch{manifest: d.Digest}
+	b := platformManifest{manifest: d.Digest}
 	for _, l := range doc.Layers {
 		if !image.IsForeign(l.MediaType) {
 			b.layers = append(b.layers, l.Digest)
@@ -86,7 +86,7 @@ func (s *splitting) add(ctx context.Context, d image.Descriptor, doc *image.Docu
 	name := ""
 	switch {
 	case attests:
-		s.about[d.Digest] = digest.Digest(d.Annotations["vnd.docker.reference.digest"])
+		s.subjects[d.Digest] = digest.Digest(d.Annotations["vnd.docker.reference.digest"])
 	case d.Platform != nil:
 		name = platformName(*d.Platform)
 	default:
@@ -105,17 +105,17 @@ func (s *splitting) add(ctx context.Context, d image.Descriptor, doc *image.Docu
 	return nil
 }
 
-// joined puts attestations to what they are about.
-func (s *splitting) joined() (out []branch) {
+// mergeAttestations puts attestations to what they are about.
+func (s *platformSplitter) mergeAttestations() (out []platformManifest) {
 	at := map[digest.Digest]int{}
 	for _, b := range s.all {
-		if _, attests := s.about[b.manifest]; !attests {
+		if _, attests := s.subjects[b.manifest]; !attests {
 			at[b.manifest] = len(out)
 			out = append(out, b)
 		}
 	}
 	for _, b := range s.all {
-		of, attests := s.about[b.manifest]
+		of, attests := s.subjects[b.manifest]
 		if i, known := at[of]; attests && known {
 			out[i].layers = append(out[i].layers, b.layers...)
 		} else if attests {
@@ -143,9 +143,9 @@ func platformName(p ocispec.Platform) string {
 	return image.FormatPlatform(p)
 }
 
-// only gives the blobs that some manifests of an image need: all documents and configs, by which
+// filterBlobs gives the blobs that some manifests of an image need: all documents and configs, by which
 // anybody sees what there is, and the layers of these manifests. Layers of no branch belong to all.
-func only(m image.TorrentMap, all []branch, manifests []digest.Digest) (out []image.TorrentBlob) {
+func filterBlobs(m image.TorrentMap, all []platformManifest, manifests []digest.Digest) (out []image.TorrentBlob) {
 	needed, others := map[digest.Digest]bool{}, map[digest.Digest]bool{}
 	for _, b := range all {
 		into := others

@@ -55,7 +55,7 @@ func TestBranches(t *testing.T) {
 	root := w.put(t, ocispec.MediaTypeImageIndex, ocispec.Index{
 		Versioned: specs.Versioned{SchemaVersion: 2}, MediaType: ocispec.MediaTypeImageIndex, Manifests: []image.Descriptor{one, other, said},
 	})
-	all, err := branches(t.Context(), root, w.get)
+	all, err := platformManifests(t.Context(), root, w.get)
 	if err != nil || len(all) != 2 || !slices.Equal(all[0].platforms, []string{"linux/amd64"}) || !slices.Equal(all[1].platforms, []string{"linux/arm64"}) {
 		t.Fatalf("the image has %+v, %v", all, err)
 	}
@@ -71,13 +71,13 @@ func TestBranches(t *testing.T) {
 		"base": {one.Digest, other.Digest}, "amd64": {one.Digest}, "arm64": {other.Digest}, "what is in amd64": {one.Digest},
 	} {
 		for _, manifest := range []digest.Digest{one.Digest, other.Digest} {
-			has := slices.ContainsFunc(only(m, all, []digest.Digest{manifest}), func(b image.TorrentBlob) bool { return b.Digest == digest.FromString(layer) })
+			has := slices.ContainsFunc(filterBlobs(m, all, []digest.Digest{manifest}), func(b image.TorrentBlob) bool { return b.Digest == digest.FromString(layer) })
 			if has != slices.Contains(want, manifest) {
 				t.Errorf("%s has %q: %t", manifest, layer, has)
 			}
 		}
 	}
-	if both := only(m, all, []digest.Digest{one.Digest, other.Digest}); len(both) != len(m.Blobs) {
+	if both := filterBlobs(m, all, []digest.Digest{one.Digest, other.Digest}); len(both) != len(m.Blobs) {
 		t.Errorf("both platforms have %d of %d blobs", len(both), len(m.Blobs))
 	}
 }
@@ -85,12 +85,12 @@ func TestBranches(t *testing.T) {
 // What is kept of an image that is here in part reads back as it was written, and names content.
 func FuzzKeptParts(f *testing.F) {
 	const d = "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
-	held := store.Held{Infohash: roomtest.AnInfohash, Root: image.Descriptor{Digest: d}, Map: d}
-	f.Add(peers.Encode(partRecord{Held: held, Manifests: []digest.Digest{d}}))
-	f.Add(peers.Encode(partRecord{Held: held}))
+	held := store.Held{Infohash: roomtest.FakeInfohash, Root: image.Descriptor{Digest: d}, Map: d}
+	f.Add(peers.Encode(subsetRecord{Held: held, Manifests: []digest.Digest{d}}))
+	f.Add(peers.Encode(subsetRecord{Held: held}))
 	f.Add([]byte("{}"))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		rec, err := decodePart(b)
+		rec, err := decodeSubset(b)
 		if err == nil && (string(peers.Encode(rec)) != string(b) || len(rec.Manifests) == 0 || image.CheckDigest(rec.Manifests[0]) != nil) {
 			t.Errorf("%q is read as %+v", b, rec)
 		}

@@ -8,17 +8,17 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Bring gets the documents about an image that is being fetched, beside it. Whoever has the image
+// Prefetch gets the documents about an image that is being fetched, beside it. Whoever has the image
 // calls wait, which gives them a moment more. What goes wrong is no trouble of theirs.
-func (r *Documents) Bring(author ledger.AuthorID, image digest.Digest, infohash string) (wait func()) {
+func (r *Documents) Prefetch(author ledger.AuthorID, image digest.Digest, infohash string) (wait func()) {
 	var waits []func()
-	for _, kind := range kinds {
+	for _, kind := range documentKinds {
 		s, err := r.Of(kind, author, image)
 		if err != nil {
 			r.log.Warn("cannot check which documents an image has", "image", image, "err", err)
 		}
 		if s != nil {
-			waits = append(waits, r.bring(*s, infohash))
+			waits = append(waits, r.prefetch(*s, infohash))
 		}
 	}
 	return func() {
@@ -28,11 +28,11 @@ func (r *Documents) Bring(author ledger.AuthorID, image digest.Digest, infohash 
 	}
 }
 
-func (r *Documents) bring(s SignedDocument, infohash string) (wait func()) {
-	if b, err := r.kept(s.Kind, s.Author, s.Image, s.Document.Digest); b != nil || err != nil {
+func (r *Documents) prefetch(s SignedDocument, infohash string) (wait func()) {
+	if b, err := r.load(s.Kind, s.Author, s.Image, s.Document.Digest); b != nil || err != nil {
 		return func() {}
 	}
-	t, leave, err := r.ask(s, infohash)
+	t, leave, err := r.startFetch(s, infohash)
 	if err != nil {
 		return func() {}
 	}
@@ -40,15 +40,15 @@ func (r *Documents) bring(s SignedDocument, infohash string) (wait func()) {
 	return func() {
 		select {
 		case <-t.Done:
-		case <-time.After(readmePause):
+		case <-time.After(readmeGracePeriod):
 		}
 	}
 }
 
-// NoteStatements gets the documents that authors sign of images which are here already.
-func (r *Documents) NoteStatements(entries []*ledger.Entry) {
+// OnEntries gets the documents that authors sign of images which are here already.
+func (r *Documents) OnEntries(entries []*ledger.Entry) {
 	for _, e := range entries {
-		s := signedIn(e)
+		s := signedDocumentOf(e)
 		if s == nil || e.Author == r.Me.ID || r.Net == nil {
 			continue
 		}
@@ -61,18 +61,18 @@ func (r *Documents) NoteStatements(entries []*ledger.Entry) {
 			if at.Author != s.Author {
 				continue
 			}
-			if infohash, held := r.heldAs(s.Image); held {
-				r.bring(*s, infohash)
+			if infohash, held := r.localImage(s.Image); held {
+				r.prefetch(*s, infohash)
 			}
 			break
 		}
 	}
 }
 
-// heldAs finds an image that is held here.
-func (r *Documents) heldAs(image digest.Digest) (infohash string, held bool) {
-	for _, ih := range r.Seeding.Holdings.With(image) {
-		if hold, ok := r.Seeding.Holdings.Here(ih); ok && hold.Map.Image.Digest == image {
+// localImage finds an image that is held here.
+func (r *Documents) localImage(image digest.Digest) (infohash string, held bool) {
+	for _, ih := range r.Seeder.Inventory.WithBlob(image) {
+		if hold, ok := r.Seeder.Inventory.Get(ih); ok && hold.Map.Image.Digest == image {
 			return ih.String(), true
 		}
 	}

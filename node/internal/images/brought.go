@@ -9,47 +9,47 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// sources are where the signatures of an image may be, besides the repository that it is
+// referrerSources are where the signatures of an image may be, besides the repository that it is
 // published to.
-type sources struct {
-	pushed  string   // another repository here, "me/NAME", or ""
-	brought *brought // nil: nothing
+type referrerSources struct {
+	pushed   string             // another repository here, "me/NAME", or ""
+	imported *importedReferrers // nil: nothing
 }
 
-// brought is what came with an image from where it was imported: from a registry or a layout.
-type brought struct {
-	mu sync.Mutex
-	to map[digest.Digest]Attached
+// importedReferrers is what came with an image from where it was imported: from a registry or a layout.
+type importedReferrers struct {
+	mu        sync.Mutex
+	bySubject map[digest.Digest]Attached
 }
 
-// newBrought has the importer of a request bring what the source has beside the image.
-func newBrought(req *PublishRequest) *brought {
-	b := &brought{to: map[digest.Digest]Attached{}}
+// newImportedReferrers has the importer of a request bring what the source has beside the image.
+func newImportedReferrers(req *PublishRequest) *importedReferrers {
+	b := &importedReferrers{bySubject: map[digest.Digest]Attached{}}
 	req.Attach = func(subject digest.Digest, a Attached) {
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		b.to[subject] = a
+		b.bySubject[subject] = a
 	}
 	return b
 }
 
-func (b *brought) attached(subject digest.Digest) Attached {
+func (b *importedReferrers) attached(subject digest.Digest) Attached {
 	if b == nil {
 		return Attached{}
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.to[subject]
+	return b.bySubject[subject]
 }
 
-// besideOf gathers what refers to a manifest. The signatures that several sources have under
+// collectReferrers gathers what refers to a manifest. The signatures that several sources have under
 // one tag are put together.
-func (publisher *Publisher) besideOf(ctx context.Context, ref image.Ref, others sources, subject digest.Digest) (all Attached, err error) {
+func (publisher *Publisher) collectReferrers(ctx context.Context, ref image.Ref, others referrerSources, subject digest.Digest) (all Attached, err error) {
 	names := []string{ref.Name()}
 	if others.pushed != "" && others.pushed != ref.Name() {
 		names = append(names, others.pushed)
 	}
-	found := []Attached{others.brought.attached(subject)}
+	found := []Attached{others.imported.attached(subject)}
 	for _, name := range names {
 		a, err := publisher.Pushed.Attached(name, subject)
 		if err != nil {
@@ -60,7 +60,7 @@ func (publisher *Publisher) besideOf(ctx context.Context, ref image.Ref, others 
 	for _, a := range found {
 		all.Referrers = append(all.Referrers, a.Referrers...)
 		all.Deleted = all.Deleted || a.Deleted
-		if all.Tags, err = publisher.joinTags(ctx, all.Tags, a.Tags); err != nil {
+		if all.Tags, err = publisher.mergeTags(ctx, all.Tags, a.Tags); err != nil {
 			return all, err
 		}
 	}

@@ -8,18 +8,18 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// Called is an image that somebody released, or one of another registry that somebody shares:
+// NamedImage is an image that somebody released, or one of another registry that somebody shares:
 // that has the name that it has there, and no author.
-type Called struct {
+type NamedImage struct {
 	Author  ledger.AuthorID // who says so
 	Release *ledger.Release
 	Share   *ledger.Share // nil: Author released it. Else Release is of this
-	// Asked tells that somebody asked for it by its name, and not by a link that has another.
-	Asked bool
+	// ByName tells that somebody asked for it by its name, and not by a link that has another.
+	ByName bool
 }
 
 // Publisher is who released it; "" where it is only shared.
-func (c Called) Publisher() ledger.AuthorID {
+func (c NamedImage) Publisher() ledger.AuthorID {
 	if c.Share != nil {
 		return ""
 	}
@@ -27,7 +27,7 @@ func (c Called) Publisher() ledger.AuthorID {
 }
 
 // Sharer is who shares it; "" where it was released.
-func (c Called) Sharer() string {
+func (c NamedImage) Sharer() string {
 	if c.Share == nil {
 		return ""
 	}
@@ -35,7 +35,7 @@ func (c Called) Sharer() string {
 }
 
 // Name is that in magnet links.
-func (c Called) Name() string {
+func (c NamedImage) Name() string {
 	if c.Share != nil {
 		return c.Share.Name()
 	}
@@ -43,7 +43,7 @@ func (c Called) Name() string {
 }
 
 // Repo is whose image it is: an author's, or a registry's.
-func (c Called) Repo() Repo {
+func (c NamedImage) Repo() Repo {
 	if c.Share != nil {
 		return Repo{Author: ledger.AuthorID(c.Share.Registry), Name: c.Share.Repo}
 	}
@@ -51,19 +51,19 @@ func (c Called) Repo() Repo {
 }
 
 // Ref is what this user calls it.
-func (c Called) Ref(names *logs.Catalog) string {
+func (c NamedImage) Ref(names *logs.Catalog) string {
 	if c.Share != nil {
 		return c.Share.Name()
 	}
 	return names.RefOf(c.Author, c.Release.Repo, c.Release.Tag)
 }
 
-// Outside is what it is called where it is handed on to, after somebody asked for a target.
+// ExportName is what it is called where it is handed on to, after somebody asked for a target.
 // Docker leaves its own registry away.
-func (c Called) Outside(names *logs.Catalog, target string) string {
+func (c NamedImage) ExportName(names *logs.Catalog, target string) string {
 	switch {
 	case c.Share == nil:
-		return NameOutside(names, target, c.Release.Repo, c.Release.Tag)
+		return ExportName(names, target, c.Release.Repo, c.Release.Tag)
 	case !metainfo.IsMagnet(target) && strings.Contains(target, "@"):
 		return ""
 	}

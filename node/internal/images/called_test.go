@@ -18,8 +18,8 @@ func TestCalledOutside(t *testing.T) {
 		{"docker.io", "library/postgres", "postgres@sha256:…", ""},
 	} {
 		s := &ledger.Share{Registry: c.registry, Release: ledger.Release{Repo: c.repo, Tag: "17"}}
-		called := Called{Author: "bafk", Release: &s.Release, Share: s}
-		if got := called.Outside(nil, c.target); got != c.want {
+		called := NamedImage{Author: "bafk", Release: &s.Release, Share: s}
+		if got := called.ExportName(nil, c.target); got != c.want {
 			t.Errorf("%s/%s, asked for as %s: %q, want %q", c.registry, c.repo, c.target, got, c.want)
 		}
 		if called.Publisher() != "" || called.Sharer() != "bafk" || called.Repo().String() != c.registry+"/"+c.repo {

@@ -25,8 +25,8 @@ type Run struct {
 	Created    *time.Time        `json:"created,omitempty"`
 }
 
-// described is what a config tells.
-type described struct {
+// configSummary is what a config tells.
+type configSummary struct {
 	Run
 	platform string
 	steps    []string // those that made layers
@@ -34,10 +34,10 @@ type described struct {
 
 // readConfig reads the config of an image. An artifact has another document in that place,
 // which tells nothing.
-func readConfig(b []byte) (d described) {
+func readConfig(b []byte) (d configSummary) {
 	var c ocispec.Image
 	if json.Unmarshal(b, &c) != nil {
-		return described{}
+		return configSummary{}
 	}
 	if c.OS != "" {
 		d.platform = image.FormatPlatform(c.Platform)

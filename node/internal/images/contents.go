@@ -21,13 +21,13 @@ import (
 )
 
 const (
-	// MaxBytes bounds the documents of an image that are fetched to describe it: a manifest and a
+	// MaxContentsBytes bounds the documents of an image that are fetched to describe it: a manifest and a
 	// config of the size that each may have.
-	MaxBytes = 2 * image.MaxManifest
-	// within is how long that may take.
-	within = 5 * time.Second
-	// contentsWithin is how long an image is looked for that this node has not heard of.
-	contentsWithin = 10 * time.Second
+	MaxContentsBytes = 2 * image.MaxManifest
+	// contentsTimeout is how long that may take.
+	contentsTimeout = 5 * time.Second
+	// discoverTimeout is how long an image is looked for that this node has not heard of.
+	discoverTimeout = 10 * time.Second
 )
 
 // ContentsReader reads what images are made of.
@@ -72,30 +72,30 @@ type Layer struct {
 	Local  bool   `json:"local"`
 }
 
-// Of describes an image that this node has heard of.
-func (reader *ContentsReader) Of(ctx context.Context, req ContentsRequest) (Contents, error) {
+// Read describes an image that this node has heard of.
+func (reader *ContentsReader) Read(ctx context.Context, req ContentsRequest) (Contents, error) {
 	root, ih, err := reader.find(ctx, req.Target)
 	if err != nil {
 		return Contents{}, err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, within, fmt.Errorf("%w: nobody sent the description of the image", problem.ErrTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, contentsTimeout, fmt.Errorf("%w: nobody sent the description of the image", problem.ErrTimeout))
 	defer cancel()
-	docs := &documents{x: reader, ih: ih, left: MaxBytes}
+	docs := &documentGetter{reader: reader, ih: ih, budget: MaxContentsBytes}
 	out := Contents{}
 	if image.IsIndex(root.MediaType) {
 		if out.Platforms, err = docs.platforms(ctx, root); err != nil {
 			return out, err
 		}
 	}
-	m, err := choose(ctx, root, req.Platform, docs.get)
+	m, err := choosePlatform(ctx, root, req.Platform, docs.get)
 	if err != nil {
 		return out, err
 	}
 	return out, reader.describe(ctx, &out, m, docs)
 }
 
-// choose takes the manifest of a platform. Without one it is this machine's, or the first.
-func choose(ctx context.Context, root image.Descriptor, platform string, get image.Getter) (image.Descriptor, error) {
+// choosePlatform takes the manifest of a platform. Without one it is this machine's, or the first.
+func choosePlatform(ctx context.Context, root image.Descriptor, platform string, get image.Getter) (image.Descriptor, error) {
 	if platform = typed.Word(platform); platform != "" {
 		p, err := image.ParsePlatform(platform)
 		if err != nil {
@@ -111,7 +111,7 @@ func choose(ctx context.Context, root image.Descriptor, platform string, get ima
 }
 
 // describe reads a manifest and its config.
-func (reader *ContentsReader) describe(ctx context.Context, out *Contents, m image.Descriptor, docs *documents) error {
+func (reader *ContentsReader) describe(ctx context.Context, out *Contents, m image.Descriptor, docs *documentGetter) error {
 	b, err := docs.get(ctx, m)
 	if err != nil {
 		return err
@@ -147,12 +147,12 @@ func (reader *ContentsReader) find(ctx context.Context, target string) (root ima
 	if err != nil {
 		return root, ih, err
 	}
-	records, err := reader.Catalog.RecordsHere(ctx, t)
+	records, err := reader.Catalog.LocalRecords(ctx, t)
 	if err != nil {
 		return root, ih, err
 	}
 	if len(records) > 0 {
-		root, err = reader.released(ctx, records[0])
+		root, err = reader.releaseRoot(ctx, records[0])
 		if err == nil {
 			ih, err = metainfo.ParseInfohash(records[0].Infohash)
 		}
@@ -168,11 +168,11 @@ func (reader *ContentsReader) find(ctx context.Context, target string) (root ima
 			return image.Descriptor{MediaType: d.MediaType, Digest: d.Digest, Size: d.Size}, t.Magnet.Infohash, nil
 		}
 	}
-	return root, ih, reader.Catalog.Absent(t)
+	return root, ih, reader.Catalog.NotFoundError(t)
 }
 
-// released names the document of a release, whose log alone tells its size.
-func (reader *ContentsReader) released(ctx context.Context, rec index.Record) (image.Descriptor, error) {
+// releaseRoot names the document of a release, whose log alone tells its size.
+func (reader *ContentsReader) releaseRoot(ctx context.Context, rec index.Record) (image.Descriptor, error) {
 	p, err := reader.Ledger.Prove(ctx, rec.Author, rec.Index)
 	if err != nil {
 		return image.Descriptor{}, err
@@ -188,9 +188,9 @@ func (reader *ContentsReader) released(ctx context.Context, rec index.Record) (i
 	return image.Descriptor{MediaType: r.MediaType, Digest: r.Digest, Size: r.Size}, nil
 }
 
-// Look asks others for an image that this node has not heard of, as when somebody pastes a
+// Discover asks others for an image that this node has not heard of, as when somebody pastes a
 // link. It is known here afterwards.
-func (reader *ContentsReader) Look(ctx context.Context, target string) error {
+func (reader *ContentsReader) Discover(ctx context.Context, target string) error {
 	if reader.Net == nil {
 		return problem.ErrOffline
 	}
@@ -198,28 +198,28 @@ func (reader *ContentsReader) Look(ctx context.Context, target string) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, contentsWithin, problem.ErrTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, discoverTimeout, problem.ErrTimeout)
 	defer cancel()
-	c, err := reader.Fetch.Find(ctx, t)
+	c, err := reader.Fetcher.Find(ctx, t)
 	if err != nil {
-		return t.Unfound(err)
+		return t.WrapNotFound(err)
 	}
 	for {
 		for _, p := range reader.Net.Connected() {
-			if _, _, err := reader.find(ctx, target); !problem.NotFound(err) {
+			if _, _, err := reader.find(ctx, target); !problem.IsNotFound(err) {
 				return err
 			}
-			if err := reader.Fetch.Logsync.CatchUp(ctx, c.Author, p); err != nil {
+			if err := reader.Fetcher.Syncer.CatchUp(ctx, c.Author, p); err != nil {
 				reader.log.Debug("the log of an image is not brought", "peer", p, "err", err)
 			}
 		}
-		if _, _, err := reader.find(ctx, target); !problem.NotFound(err) {
+		if _, _, err := reader.find(ctx, target); !problem.IsNotFound(err) {
 			return err
 		}
 		select {
 		case <-ctx.Done():
-			return t.Unfound(context.Cause(ctx))
-		case <-time.After(peers.LookEvery):
+			return t.WrapNotFound(context.Cause(ctx))
+		case <-time.After(peers.LookupInterval):
 		}
 	}
 }

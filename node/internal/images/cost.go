@@ -16,7 +16,7 @@ import (
 // a time, the same tag's where there is one. 0: nobody has another, or ctx ended before that was known. What
 // is cut for it, others are told at once when they ask.
 func (u *Updater) Cost(ctx context.Context, author ledger.AuthorID, repo, tag string, img *image.Image, before time.Time) (n int64) {
-	last := u.lastOf(ctx, author, repo, tag, img.Root.Digest, before)
+	last := u.previousImage(ctx, author, repo, tag, img.Root.Digest, before)
 	if last == nil {
 		return 0
 	}
@@ -30,7 +30,7 @@ func (u *Updater) Cost(ctx context.Context, author ledger.AuthorID, repo, tag st
 		if had[b.Digest] = true; here[b.Digest] {
 			continue
 		}
-		if l, err := u.listOf(ctx, b.Digest); err == nil {
+		if l, err := u.chunkList(ctx, b.Digest); err == nil {
 			old = append(old, l)
 		}
 	}
@@ -38,7 +38,7 @@ func (u *Updater) Cost(ctx context.Context, author ledger.AuthorID, repo, tag st
 		if had[b.Digest] {
 			continue
 		}
-		l, err := u.listOf(ctx, b.Digest)
+		l, err := u.chunkList(ctx, b.Digest)
 		if err != nil { // it comes whole
 			n += b.Size
 			continue
@@ -55,18 +55,18 @@ func (u *Updater) Cost(ctx context.Context, author ledger.AuthorID, repo, tag st
 	return n
 }
 
-// lastOf is the image that a tag had last beside one, or that was released last in its repository;
+// previousImage is the image that a tag had last beside one, or that was released last in its repository;
 // nil where there is none, or it is that one.
-func (u *Updater) lastOf(ctx context.Context, author ledger.AuthorID, repo, tag string, but digest.Digest, before time.Time) (last *Holding) {
+func (u *Updater) previousImage(ctx context.Context, author ledger.AuthorID, repo, tag string, but digest.Digest, before time.Time) (last *LocalImage) {
 	for _, hold := range u.releasedIn(ctx, author, repo) {
 		if hold.Record.Added.After(before) {
 			continue // this release itself, as a rule
 		}
 		if slices.Contains(hold.tags, tag) && hold.Map.Image.Digest != but {
-			return hold.Holding
+			return hold.LocalImage
 		}
 		if last == nil {
-			last = hold.Holding
+			last = hold.LocalImage
 		}
 	}
 	if last != nil && last.Map.Image.Digest == but {
@@ -75,13 +75,13 @@ func (u *Updater) lastOf(ctx context.Context, author ledger.AuthorID, repo, tag 
 	return last
 }
 
-// maxLater bounds the layers that are to be cut though nobody waits for it any more.
-const maxLater = 64
+// maxChunkQueue bounds the layers that are to be cut though nobody waits for it any more.
+const maxChunkQueue = 64
 
-// later has a layer cut when there is time, so that who asks again has its chunks.
-func (u *Updater) later(d digest.Digest) {
+// enqueueChunking has a layer cut when there is time, so that who asks again has its chunks.
+func (u *Updater) enqueueChunking(d digest.Digest) {
 	select {
-	case u.waiting <- d:
+	case u.chunkQueue <- d:
 	default:
 	}
 }
@@ -92,8 +92,8 @@ func (u *Updater) Run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case d := <-u.waiting:
-			if _, err := u.listOf(ctx, d); err != nil {
+		case d := <-u.chunkQueue:
+			if _, err := u.chunkList(ctx, d); err != nil {
 				u.log.Debug("a layer is not cut", "digest", d, "err", err)
 			}
 		}

@@ -15,30 +15,30 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// doubts are blobs that did not read as they should. Whoever fetches an image with one has it
+// suspectBlobs are blobs that did not read as they should. Whoever fetches an image with one has it
 // hashed again.
-type doubts struct {
+type suspectBlobs struct {
 	mu  sync.Mutex
 	all []digest.Digest
 }
 
-// maxDoubts bounds them; the oldest are forgotten.
-const maxDoubts = 4096
+// maxSuspectBlobs bounds them; the oldest are forgotten.
+const maxSuspectBlobs = 4096
 
-// Doubt notes blobs that may be damaged on the disk.
-func Doubt(x *Seeder, all ...image.TorrentBlob) {
-	x.doubts.mu.Lock()
-	defer x.doubts.mu.Unlock()
+// MarkSuspect notes blobs that may be damaged on the disk.
+func MarkSuspect(x *Seeder, all ...image.TorrentBlob) {
+	x.suspects.mu.Lock()
+	defer x.suspects.mu.Unlock()
 	for _, b := range all {
-		if !slices.Contains(x.doubts.all, b.Digest) {
-			x.doubts.all = append(x.doubts.all, b.Digest)
+		if !slices.Contains(x.suspects.all, b.Digest) {
+			x.suspects.all = append(x.suspects.all, b.Digest)
 		}
 	}
-	x.doubts.all = x.doubts.all[max(0, len(x.doubts.all)-maxDoubts):]
+	x.suspects.all = x.suspects.all[max(0, len(x.suspects.all)-maxSuspectBlobs):]
 }
 
 // among are those of an image.
-func (s *doubts) among(blobs []image.TorrentBlob) (all []digest.Digest) {
+func (s *suspectBlobs) among(blobs []image.TorrentBlob) (all []digest.Digest) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, b := range blobs {
@@ -49,57 +49,57 @@ func (s *doubts) among(blobs []image.TorrentBlob) (all []digest.Digest) {
 	return all
 }
 
-func (s *doubts) settle(d digest.Digest) {
+func (s *suspectBlobs) remove(d digest.Digest) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.all = slices.DeleteFunc(s.all, func(of digest.Digest) bool { return of == d })
 }
 
-// UseWhole finds a held image for who uses it. What was lost of one is to be fetched again,
+// UseIntact finds a held image for who uses it. What was lost of one is to be fetched again,
 // where that is possible now.
-func UseWhole(ctx context.Context, x *Seeder, ih metainfo.Infohash) (*Holding, bool) {
-	held, ok := x.UseHeld(ih)
-	if ok && x.Net != nil && !x.IsPaused() && !IsWhole(ctx, x, ih, held) {
+func UseIntact(ctx context.Context, x *Seeder, ih metainfo.Infohash) (*LocalImage, bool) {
+	held, ok := x.UseLocal(ih)
+	if ok && x.Net != nil && !x.IsPaused() && !IsIntact(ctx, x, ih, held) {
 		return nil, false
 	}
 	return held, ok
 }
 
-// IsWhole tells whether a held image is here still. One that lost files, or has damaged ones, is
+// IsIntact tells whether a held image is here still. One that lost files, or has damaged ones, is
 // not held any more, so that it can be fetched.
-func IsWhole(ctx context.Context, x *Seeder, ih metainfo.Infohash, hold *Holding) bool {
-	x.settleDoubts(ctx, hold.Map.Blobs)
-	_, _, err := x.ReadHolding(hold.Record)
+func IsIntact(ctx context.Context, x *Seeder, ih metainfo.Infohash, hold *LocalImage) bool {
+	x.verifySuspects(ctx, hold.Map.Blobs)
+	_, _, err := x.ReadLocalImage(hold.Record)
 	if err == nil {
 		return true
 	}
 	x.log.Warn("part of an image is missing on the disk", "infohash", ih, "err", err)
-	x.Holdings.Remove(ih)
-	x.Holdings.SetLost(ih, true)
+	x.Inventory.Remove(ih)
+	x.Inventory.SetLost(ih, true)
 	if x.Net != nil && x.Swarm != nil {
 		x.Unseed(ctx, ih, hold)
 	}
 	return false
 }
 
-// settleDoubts hashes those of some blobs that may be damaged.
-func (seeder *Seeder) settleDoubts(ctx context.Context, all []image.TorrentBlob) {
-	for _, d := range seeder.doubts.among(all) {
+// verifySuspects hashes those of some blobs that may be damaged.
+func (seeder *Seeder) verifySuspects(ctx context.Context, all []image.TorrentBlob) {
+	for _, d := range seeder.suspects.among(all) {
 		err := seeder.Blobs.Verify(ctx, d)
 		if errors.Is(err, blobs.ErrDigestMismatch) {
-			err = putAside(seeder, d)
+			err = demoteToPartial(seeder, d)
 		}
 		switch {
 		case err == nil, errors.Is(err, blobs.ErrNotFound):
-			seeder.doubts.settle(d)
+			seeder.suspects.remove(d)
 		default:
 			seeder.log.Warn("cannot remove a blob that may be damaged", "digest", d, "err", err)
 		}
 	}
 }
 
-// putAside makes a partial download of a damaged blob: what is right of it does not come again.
-func putAside(x *Seeder, d digest.Digest) error {
+// demoteToPartial makes a partial download of a damaged blob: what is right of it does not come again.
+func demoteToPartial(x *Seeder, d digest.Digest) error {
 	x.log.Warn("a damaged blob was set aside and will be fetched again", "digest", d)
 	part := x.Blobs.Partial(d)
 	err := os.Link(x.Blobs.Path(d), part)

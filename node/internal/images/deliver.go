@@ -11,42 +11,42 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// MayDeliver says before a fetch that nobody would take the image.
-func (fetcher *Fetcher) MayDeliver(ctx context.Context, req FetchRequest) error {
+// CheckDestination says before a fetch that nobody would take the image.
+func (fetcher *Fetcher) CheckDestination(ctx context.Context, req FetchRequest) error {
 	if !req.Load {
 		return nil
 	}
 	if fetcher.Engine == nil {
 		return fmt.Errorf("nothing was fetched: %w", problem.ErrNoEngine)
 	}
-	if e, ok := fetcher.Engine.(AnsweringEngine); ok {
-		if err := e.Answers(ctx); err != nil {
+	if e, ok := fetcher.Engine.(PingableEngine); ok {
+		if err := e.Ping(ctx); err != nil {
 			return fmt.Errorf("nothing was fetched: %w", err)
 		}
 	}
 	return nil
 }
 
-// newOnward hands a release on while it comes; nil where nothing is written in one go.
-func (fetcher *Fetcher) newOnward(ctx context.Context, req FetchRequest, c *Candidate, report func(transfers.Progress)) *Onward {
+// newStreamingExport hands a release on while it comes; nil where nothing is written in one go.
+func (fetcher *Fetcher) newStreamingExport(ctx context.Context, req FetchRequest, c *Candidate, report func(transfers.Progress)) *StreamingExport {
 	if !req.Load && !strings.HasPrefix(req.Export, "docker-archive:") && !strings.HasPrefix(req.Export, "oci-archive:") {
 		return nil
 	}
-	return NewOnward(ctx, fetcher.Domains, fetcher.Transfers, func(ctx context.Context, root image.Descriptor, src Source) (Handed, error) {
+	return NewStreamingExport(ctx, fetcher.Domains, fetcher.Transfers, func(ctx context.Context, root image.Descriptor, src Source) (ExportResult, error) {
 		return fetcher.deliver(ctx, req, c, root, src, report)
 	})
 }
 
-// stagesOf let it begin as soon as the documents are here.
-func stagesOf(h *Onward) *stages {
+// exportHooks let it begin as soon as the documents are here.
+func exportHooks(h *StreamingExport) *downloadHooks {
 	if h == nil {
 		return nil
 	}
-	return &stages{wants: h.Wants(), documentsHere: func(_ *download, m image.TorrentMap) { h.Begin(m) }}
+	return &downloadHooks{wants: h.Wants(), onDocuments: func(_ *download, m image.TorrentMap) { h.Start(m) }}
 }
 
 // deliver hands a fetched image on: into the Docker Engine, or to a file.
-func (fetcher *Fetcher) deliver(ctx context.Context, req FetchRequest, c *Candidate, root image.Descriptor, src Source, report func(transfers.Progress)) (out Handed, err error) {
+func (fetcher *Fetcher) deliver(ctx context.Context, req FetchRequest, c *Candidate, root image.Descriptor, src Source, report func(transfers.Progress)) (out ExportResult, err error) {
 	ref := c.Ref(fetcher.Catalog)
 	if req.Load {
 		if fetcher.Engine == nil {
@@ -57,7 +57,7 @@ func (fetcher *Fetcher) deliver(ctx context.Context, req FetchRequest, c *Candid
 		}
 	}
 	if req.Export != "" {
-		if err := fetcher.export(ctx, root, src, req, c.Outside(fetcher.Catalog, req.Target), report); err != nil {
+		if err := fetcher.export(ctx, root, src, req, c.ExportName(fetcher.Catalog, req.Target), report); err != nil {
 			return out, fmt.Errorf("exporting %s: %w", ref, problem.SpaceError(err))
 		}
 		out.Exported = req.Export
@@ -65,21 +65,21 @@ func (fetcher *Fetcher) deliver(ctx context.Context, req FetchRequest, c *Candid
 	return out, nil
 }
 
-// HandOn hands on an image that is here and that nobody released.
-func HandOn(ctx context.Context, x *Fetcher, req FetchRequest, c Called, root image.Descriptor, report func(transfers.Progress)) (Handed, error) {
-	return x.deliver(ctx, req, &Candidate{Called: c}, root, x.Blobs, report)
+// ExportLocal hands on an image that is here and that nobody released.
+func ExportLocal(ctx context.Context, x *Fetcher, req FetchRequest, c NamedImage, root image.Descriptor, report func(transfers.Progress)) (ExportResult, error) {
+	return x.deliver(ctx, req, &Candidate{NamedImage: c}, root, x.Blobs, report)
 }
 
 func (fetcher *Fetcher) load(ctx context.Context, req FetchRequest, c *Candidate, root image.Descriptor, src Source, report func(transfers.Progress)) (string, error) {
 	l := Loading{Name: req.LoadAs, Platform: req.Platform}
 	if l.Name == "" {
-		l.Name = c.Outside(fetcher.Catalog, req.Target)
+		l.Name = c.ExportName(fetcher.Catalog, req.Target)
 	}
 	l.Progress = func(done, total int64) {
 		report(transfers.Progress{Step: "load", Item: l.Name, Done: done, Total: total})
 	}
 	into := Loader{Room: fetcher.Room, Engine: fetcher.Engine, Log: fetcher.log}
-	return into.Load(ctx, c.Repo(), req.LoadAs != "" || c.Asked, root, src, l)
+	return into.Load(ctx, c.Repo(), req.LoadAs != "" || c.ByName, root, src, l)
 }
 
 func (fetcher *Fetcher) export(ctx context.Context, root image.Descriptor, src Source, req FetchRequest, name string, report func(transfers.Progress)) error {

@@ -20,58 +20,58 @@ import (
 const (
 	// maxDeliveries bounds the images on their way to clients at once.
 	maxDeliveries = 64
-	// maxWanted bounds the blobs of an image that are brought out of turn at once,
+	// maxPriorityBlobs bounds the blobs of an image that are brought out of turn at once,
 	// because a client reads them.
-	maxWanted = 6
+	maxPriorityBlobs = 6
 )
 
 // delivery is what an image of an author has for one platform, on its way to clients, who read
 // what is here of it before the rest is. There is one for each, however many ask. It begins when
 // somebody reads a layer.
 type delivery struct {
-	x        *Fetcher
-	of       *preview
-	manifest digest.Digest // "": all of the image is wanted
-	blobs    map[digest.Digest]image.TorrentBlob
-	size     int64
-	asked    int // how often the image had been asked for when this began
+	fetcher         *Fetcher
+	preview         *preview
+	manifest        digest.Digest // "": all of the image is wanted
+	blobs           map[digest.Digest]image.TorrentBlob
+	size            int64
+	requestsAtStart int // how often the image had been asked for when this began
 
 	start chan struct{} // closed when somebody reads
 	once  sync.Once
 	wants chan digest.Digest
-	readers
+	deliveryClients
 }
 
-// readers are the clients of a delivery, and what they are told.
-type readers struct {
-	mu    sync.Mutex
-	load  func() (fromPeers, fromDisk int64) // so far; nil until something is fetched
-	pulls []*transfers.Ongoing               // of the list, which wait for the end
-	sent  func()                             // notes for the first of them that nothing comes any more
-	over  bool
+// deliveryClients are the clients of a delivery, and what they are told.
+type deliveryClients struct {
+	mu         sync.Mutex
+	byteCounts func() (fromPeers, fromDisk int64) // so far; nil until something is fetched
+	pulls      []*transfers.TrackedPull           // of the list, which wait for the end
+	stopTimer  func()                             // notes for the first of them that nothing comes any more
+	finished   bool
 }
 
 func (fetcher *Fetcher) newDelivery(s *preview, manifest digest.Digest) *delivery {
 	d := &delivery{
-		x: fetcher, of: s, manifest: manifest, asked: s.times(), blobs: map[digest.Digest]image.TorrentBlob{},
+		fetcher: fetcher, preview: s, manifest: manifest, requestsAtStart: s.requestCount(), blobs: map[digest.Digest]image.TorrentBlob{},
 		start: make(chan struct{}), wants: make(chan digest.Digest, 64),
 	}
-	p := &choice{manifest, s.branches}
+	p := &selection{manifest, s.platforms}
 	if manifest == "" {
 		p = nil
 	}
-	for _, b := range p.of(s.torrents).Blobs {
+	for _, b := range p.filter(s.torrents).Blobs {
 		d.blobs[b.Digest] = b
 		d.size += b.Size
 	}
 	return d
 }
 
-// bring joins the delivery that has a layer of an image, or prepares one.
-func (fetcher *Fetcher) bring(s *preview, layer digest.Digest) (*transfers.Task[*delivery], func(), error) {
+// joinDelivery joins the delivery that has a layer of an image, or prepares one.
+func (fetcher *Fetcher) joinDelivery(s *preview, layer digest.Digest) (*transfers.Task[*delivery], func(), error) {
 	t, leave, ok := fetcher.deliveries.Find(func(d *delivery) bool {
 		_, has := d.blobs[layer]
-		return has && d.of.key == s.key && !d.isPast(s)
+		return has && d.preview.key == s.key && !d.isStale(s)
 	})
 	if ok {
 		return t, leave, nil
@@ -79,60 +79,60 @@ func (fetcher *Fetcher) bring(s *preview, layer digest.Digest) (*transfers.Task[
 	manifest := s.manifestWith(layer)
 	return fetcher.deliveries.Join(s.key+"/"+string(manifest),
 		func() *delivery { return fetcher.newDelivery(s, manifest) },
-		func(ctx context.Context, t *transfers.Task[*delivery]) error { return t.Of.run(ctx) })
+		func(ctx context.Context, t *transfers.Task[*delivery]) error { return t.Value.run(ctx) })
 }
 
-// isPast reports whether a delivery ended before the image was asked for anew. What went wrong with
+// isStale reports whether a delivery ended before the image was asked for anew. What went wrong with
 // it may be over.
-func (d *delivery) isPast(s *preview) bool {
+func (d *delivery) isStale(s *preview) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.over && d.asked < s.times()
+	return d.finished && d.requestsAtStart < s.requestCount()
 }
 
-// note has a pull on the list wait for the end.
-func (d *delivery) note(o *transfers.Ongoing) {
+// addPull has a pull on the list wait for the end.
+func (d *delivery) addPull(o *transfers.TrackedPull) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if o == nil || d.over || slices.Contains(d.pulls, o) || len(d.pulls) >= transfers.MaxPulls {
+	if o == nil || d.finished || slices.Contains(d.pulls, o) || len(d.pulls) >= transfers.MaxPulls {
 		return
 	}
 	joins := len(d.pulls) > 0
 	if d.pulls = append(d.pulls, o); !joins {
-		d.sent = d.x.Transfers.PullList.Spends(o, transfers.OnPeers)
+		d.stopTimer = d.fetcher.Transfers.PullList.StartPhase(o, transfers.PhasePeers)
 	}
-	d.x.Transfers.PullList.Change(o, func(o *transfers.Ongoing) {
+	d.fetcher.Transfers.PullList.Update(o, func(o *transfers.TrackedPull) {
 		o.Active++
 		if joins {
-			o.Because("it joined another transfer, which counts the bytes")
+			o.AddReason("it joined another transfer, which counts the bytes")
 		}
 	})
 }
 
-// tellPulls tells the list how the transfer ended.
-func (d *delivery) tellPulls(err error) {
+// finishPulls tells the list how the transfer ended.
+func (d *delivery) finishPulls(err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.over = true
-	if d.sent != nil {
-		d.sent()
+	d.finished = true
+	if d.stopTimer != nil {
+		d.stopTimer()
 	}
 	fromPeers, fromDisk := int64(0), int64(0)
-	if d.load != nil {
-		fromPeers, fromDisk = d.load()
+	if d.byteCounts != nil {
+		fromPeers, fromDisk = d.byteCounts()
 	}
 	for i, o := range d.pulls {
 		if i == 0 {
-			d.x.Transfers.PullList.Brought(o, transfers.Sources{Peers: fromPeers})
+			d.fetcher.Transfers.PullList.AddBytes(o, transfers.Sources{Peers: fromPeers})
 		}
-		d.x.Transfers.PullList.Change(o, func(o *transfers.Ongoing) {
+		d.fetcher.Transfers.PullList.Update(o, func(o *transfers.TrackedPull) {
 			o.Active = max(o.Active-1, 0)
 			if i == 0 {
 				o.FromDisk += fromDisk
 			}
 			if err != nil {
 				o.Failed = true
-				o.Because(err.Error())
+				o.AddReason(err.Error())
 			}
 		})
 	}
@@ -140,24 +140,24 @@ func (d *delivery) tellPulls(err error) {
 
 // run brings the image, and checks it as Fetch does.
 func (d *delivery) run(ctx context.Context) (err error) {
-	defer func() { d.tellPulls(err) }()
+	defer func() { d.finishPulls(err) }()
 	select {
 	case <-d.start:
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	stall, ctx := transfers.NewStall(ctx, d.x.Transfers.Pulling.Patience, problem.ErrTimeout)
+	stall, ctx := transfers.NewStall(ctx, d.fetcher.Transfers.PullConfig.Patience, problem.ErrTimeout)
 	defer stall.Cancel(nil)
-	t, c := d.of.release()
-	done := d.x.Transfers.Fetches.Begin(t.Text, d.size)
+	t, c := d.preview.release()
+	done := d.fetcher.Transfers.Fetches.Begin(t.Text, d.size)
 	defer done.End()
-	grown := transfers.Growth(stall.Progressed)
-	stall.HoldWhile(d.x.IsPaused)
+	grown := transfers.OnAdvance(stall.Progressed)
+	stall.PauseWhile(d.fetcher.IsPaused)
 	var pick picker
 	if d.manifest != "" {
 		pick = pickManifest(d.manifest)
 	}
-	got, err := d.x.obtainFor(ctx, t, c, pick, d.stages(), func(p transfers.Progress) {
+	got, err := d.fetcher.ensureContent(ctx, t, c, pick, d.hooks(), func(p transfers.Progress) {
 		grown(p)
 		done.Update(p)
 	})
@@ -165,37 +165,37 @@ func (d *delivery) run(ctx context.Context) (err error) {
 		return transfers.StallError(ctx, problem.SpaceError(err))
 	}
 	claim := t.Claim(c.proved)
-	claim.Content = &ledger.Content{Digest: got.held.Map.Image.Digest, Infohash: got.infohash.String()}
-	if v := d.x.Witnesses.Verdict(ctx, &claim); !v.Accepted {
+	claim.Content = &ledger.Content{Digest: got.local.Map.Image.Digest, Infohash: got.infohash.String()}
+	if v := d.fetcher.Witnesses.Verdict(ctx, &claim); !v.Accepted {
 		return &problem.RejectedError{Ref: t.Text, Verdict: v}
 	}
-	d.x.Quotas.Use(c.Author, true)
+	d.fetcher.Quotas.Touch(c.Author, true)
 	return nil
 }
 
-// stages are what an image passes through that is read before it is here whole.
-type stages struct {
-	// documentsHere is called with what is to come, when the documents and configs are here.
-	documentsHere func(dl *download, m image.TorrentMap)
+// downloadHooks are what an image passes through that is read before it is here whole.
+type downloadHooks struct {
+	// onDocuments is called with what is to come, when the documents and configs are here.
+	onDocuments func(dl *download, m image.TorrentMap)
 	// wants are blobs that somebody waits for.
 	wants <-chan digest.Digest
 }
 
-func (d *delivery) stages() *stages {
-	return &stages{wants: d.wants, documentsHere: func(dl *download, _ image.TorrentMap) {
+func (d *delivery) hooks() *downloadHooks {
+	return &downloadHooks{wants: d.wants, onDocuments: func(dl *download, _ image.TorrentMap) {
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		d.load = func() (int64, int64) {
+		d.byteCounts = func() (int64, int64) {
 			fromPeers, _ := dl.sources()
-			return fromPeers, dl.resumed()
+			return fromPeers, dl.resumedBytes()
 		}
 	}}
 }
 
-// want has a blob brought before others.
-func (d *delivery) want(of digest.Digest) {
-	for _, o := range d.of.waiting() {
-		d.note(o)
+// prioritize has a blob brought before others.
+func (d *delivery) prioritize(of digest.Digest) {
+	for _, o := range d.preview.takePulls() {
+		d.addPull(o)
 	}
 	d.once.Do(func() { close(d.start) })
 	select {
@@ -204,9 +204,9 @@ func (d *delivery) want(of digest.Digest) {
 	}
 }
 
-// documents gets all documents and configs of an image, from its root, and so finds
+// fetchDocuments gets all documents and configs of an image, from its root, and so finds
 // out whether the torrent map lists the blobs of the image, and no others.
-func (d *download) documents(ctx context.Context, c *Candidate, m image.TorrentMap) error {
+func (d *download) fetchDocuments(ctx context.Context, c *Candidate, m image.TorrentMap) error {
 	listed := make(map[digest.Digest]image.TorrentBlob, len(m.Blobs))
 	for _, b := range m.Blobs {
 		listed[b.Digest] = b
@@ -214,12 +214,12 @@ func (d *download) documents(ctx context.Context, c *Candidate, m image.TorrentM
 	get := func(ctx context.Context, want image.Descriptor) ([]byte, error) {
 		b, ok := listed[want.Digest]
 		if !ok {
-			return nil, ErrOtherBlobs
+			return nil, ErrMapMismatch
 		}
-		if err := d.blob(ctx, b); err != nil {
+		if err := d.fetchBlob(ctx, b); err != nil {
 			return nil, &fetchError{want.Digest, err}
 		}
-		return d.x.Seeding.ReadDocument(ctx, want)
+		return d.fetcher.Seeder.ReadDocument(ctx, want)
 	}
 	img, err := image.Walk(ctx, RootOf(m), get)
 	var fetching *fetchError
@@ -229,16 +229,16 @@ func (d *download) documents(ctx context.Context, c *Candidate, m image.TorrentM
 	case err != nil && ctx.Err() != nil:
 		return context.Cause(ctx)
 	case err == nil && !SameBlobs(img, m):
-		err = ErrOtherBlobs
+		err = ErrMapMismatch
 	}
 	if err != nil {
-		return d.x.contentRefused(ctx, c, "", fmt.Errorf("the image cannot be read: %w", err))
+		return d.fetcher.rejectContent(ctx, c, "", fmt.Errorf("the image cannot be read: %w", err))
 	}
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(parallelBlobs)
 	for _, b := range img.Blobs {
 		if b.Role == image.RoleConfig {
-			g.Go(func() error { return d.blobNamed(ctx, listed[b.Digest]) })
+			g.Go(func() error { return d.fetchNamedBlob(ctx, listed[b.Digest]) })
 		}
 	}
 	return g.Wait()

@@ -14,50 +14,50 @@ import (
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// documentWithin is how long one holder may take: others have the documents too.
-const documentWithin = 1500 * time.Millisecond
+// documentPeerTimeout is how long one holder may take: others have the documents too.
+const documentPeerTimeout = 1500 * time.Millisecond
 
-// documents are those of one image: of those that are not here, no more than so many bytes
+// documentGetter are those of one image: of those that are not here, no more than so many bytes
 // are fetched. They stay in memory for as long as they are read.
-type documents struct {
-	x    *ContentsReader
-	ih   metainfo.Infohash
-	left int64
-	here image.Documents
-	from peer.ID // who gave the last one
+type documentGetter struct {
+	reader   *ContentsReader
+	ih       metainfo.Infohash
+	budget   int64
+	fetched  image.Documents
+	lastPeer peer.ID // who gave the last one
 }
 
 // get is an image.Getter, which verifies what it gives.
-func (d *documents) get(ctx context.Context, want image.Descriptor) ([]byte, error) {
-	if b, err := d.here.Get(ctx, want); err == nil {
+func (d *documentGetter) get(ctx context.Context, want image.Descriptor) ([]byte, error) {
+	if b, err := d.fetched.Get(ctx, want); err == nil {
 		return b, nil
 	}
-	if b, err := d.x.Seeding.ReadBlob(want.Digest, image.MaxManifest); err == nil {
+	if b, err := d.reader.Seeder.ReadBlob(want.Digest, image.MaxManifest); err == nil {
 		return b, nil
 	}
-	if want.Size > d.left {
-		return nil, fmt.Errorf("%w: the description of this image has more than %d bytes; fetch it to see it", image.ErrTooLarge, MaxBytes)
+	if want.Size > d.budget {
+		return nil, fmt.Errorf("%w: the description of this image has more than %d bytes; fetch it to see it", image.ErrTooLarge, MaxContentsBytes)
 	}
-	b, err := d.ask(ctx, want)
+	b, err := d.request(ctx, want)
 	if err != nil {
 		return nil, err
 	}
-	d.left -= want.Size
-	if d.here == nil {
-		d.here = image.Documents{}
+	d.budget -= want.Size
+	if d.fetched == nil {
+		d.fetched = image.Documents{}
 	}
-	d.here[want.Digest] = b
+	d.fetched[want.Digest] = b
 	return b, nil
 }
 
-// ask has whoever holds the image give a document. Who gave the last one is asked first.
-func (d *documents) ask(ctx context.Context, want image.Descriptor) ([]byte, error) {
-	x := d.x
+// request has whoever holds the image give a document. Who gave the last one is asked first.
+func (d *documentGetter) request(ctx context.Context, want image.Descriptor) ([]byte, error) {
+	x := d.reader
 	if x.Net == nil {
 		return nil, fmt.Errorf("reading %s: %w", want.Digest, image.ErrNotFound)
 	}
-	if d.from != "" {
-		if b, ok := x.askOne(ctx, d.from, want); ok {
+	if d.lastPeer != "" {
+		if b, ok := x.requestFrom(ctx, d.lastPeer, want); ok {
 			return b, nil
 		}
 	}
@@ -67,13 +67,13 @@ func (d *documents) ask(ctx context.Context, want image.Descriptor) ([]byte, err
 	var mu sync.Mutex
 	var got []byte
 	x.Peers.EachPeer(ctx, peers.InfohashKey(d.ih), func(p peer.ID) {
-		b, ok := x.askOne(ctx, p, want)
+		b, ok := x.requestFrom(ctx, p, want)
 		if !ok {
 			return
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		got, d.from = b, p
+		got, d.lastPeer = b, p
 		found()
 	}, nil)
 	if got == nil {
@@ -82,23 +82,23 @@ func (d *documents) ask(ctx context.Context, want image.Descriptor) ([]byte, err
 	return got, nil
 }
 
-// askOne asks one peer. ok is false where it does not have the document, or gave another one.
-func (reader *ContentsReader) askOne(ctx context.Context, p peer.ID, want image.Descriptor) (b []byte, ok bool) {
-	ctx, cancel := context.WithTimeout(ctx, documentWithin)
+// requestFrom asks one peer. ok is false where it does not have the document, or gave another one.
+func (reader *ContentsReader) requestFrom(ctx context.Context, p peer.ID, want image.Descriptor) (b []byte, ok bool) {
+	ctx, cancel := context.WithTimeout(ctx, documentPeerTimeout)
 	defer cancel()
 	b, err := reader.Net.Request(ctx, p, peers.OpBlob, peers.Encode(peers.BlobRequest{Digest: want.Digest}))
 	if err != nil {
 		return nil, false
 	}
 	if int64(len(b)) != want.Size || want.Digest.Algorithm().FromBytes(b) != want.Digest {
-		reader.Peers.Blame(p, reputation.BrokenPromise)
+		reader.Peers.Penalize(p, reputation.BrokenPromise)
 		return nil, false
 	}
 	return b, true
 }
 
 // platforms are those of an index that its descriptors name.
-func (d *documents) platforms(ctx context.Context, root image.Descriptor) (all []Platform, err error) {
+func (d *documentGetter) platforms(ctx context.Context, root image.Descriptor) (all []Platform, err error) {
 	b, err := d.get(ctx, root)
 	if err != nil {
 		return nil, err

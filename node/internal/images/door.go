@@ -16,11 +16,11 @@ func (seeder *Seeder) OpenBlob(d digest.Digest) (*os.File, error) {
 	if err := d.Validate(); err != nil {
 		return nil, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
 	}
-	if !seeder.MayGiveBlob(context.Background(), d) {
+	if !seeder.MayServeBlob(context.Background(), d) {
 		return nil, fmt.Errorf("%w: %s", problem.ErrNotFound, d)
 	}
 	f, err := seeder.Blobs.Open(d)
-	if problem.NotFound(err) {
+	if problem.IsNotFound(err) {
 		return nil, fmt.Errorf("%w: %s", problem.ErrNotFound, d)
 	}
 	return f, err

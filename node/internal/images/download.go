@@ -29,49 +29,49 @@ import (
 const (
 	// parallelBlobs bounds the blobs of one image under way at once.
 	parallelBlobs = 6
-	// patience is how long nodes may leave a blob without a verified piece
+	// nodeIdleTimeout is how long nodes may leave a blob without a verified piece
 	// before ordinary clients are asked too.
-	patience = 15 * time.Second
-	// leastRate is how many bytes a second let nobody lose patience: a piece may take
+	nodeIdleTimeout = 15 * time.Second
+	// minRate is how many bytes a second let nobody lose patience: a piece may take
 	// minutes on a slow link, which several blobs share.
-	leastRate = 1 << 10
+	minRate = 1 << 10
 )
 
 // download brings the blobs of one image here. Its holders are found while it
 // runs.
 type download struct {
-	x       *Fetcher
-	ih      metainfo.Infohash
-	repo    Repo // whose image it is; set before blobs
-	report  func(transfers.Progress)
-	holders *peers.Holders
-	outside outside
-	image   *ImageHashing   // set before blobs
-	ctx     context.Context // of what goes on beside; ends with close
-	stop    context.CancelFunc
-	looking sync.WaitGroup
-	received
+	fetcher  *Fetcher
+	ih       metainfo.Infohash
+	repo     Repo // whose image it is; set before blobs
+	report   func(transfers.Progress)
+	holders  *peers.Holders
+	external externalSource
+	hashing  *ImageHashing   // set before blobs
+	ctx      context.Context // of what goes on beside; ends with close
+	stop     context.CancelFunc
+	lookups  sync.WaitGroup
+	downloadStats
 }
 
 func (fetcher *Fetcher) newDownload(ctx context.Context, ih metainfo.Infohash, report func(transfers.Progress)) *download {
 	ctx, stop := context.WithCancel(ctx)
-	d := &download{x: fetcher, ih: ih, holders: peers.NewHolders(), ctx: ctx, stop: stop, received: received{from: map[string]int64{}, seen: map[digest.Digest]bool{}}}
-	d.outside.came = make(chan struct{})
-	d.report = d.outside.heeds(report)
-	d.looking.Go(func() { d.look(ctx) })
+	d := &download{fetcher: fetcher, ih: ih, holders: peers.NewHolders(), ctx: ctx, stop: stop, downloadStats: downloadStats{from: map[string]int64{}, seen: map[digest.Digest]bool{}}}
+	d.external.done = make(chan struct{})
+	d.report = d.external.trackProgress(report)
+	d.lookups.Go(func() { d.findHolders(ctx) })
 	return d
 }
 
 func (d *download) close() {
 	d.stop()
-	d.looking.Wait()
+	d.lookups.Wait()
 }
 
-// look finds holders until the download ends, ever more seldom.
-func (d *download) look(ctx context.Context) {
-	for pause := peers.LookEvery; ctx.Err() == nil; pause = min(2*pause, 15*time.Second) {
-		for info := range d.x.Net.FindProviders(ctx, peers.InfohashKey(d.ih), peers.MaxProviders) {
-			if info.ID != d.x.Net.ID() {
+// findHolders finds holders until the download ends, ever more seldom.
+func (d *download) findHolders(ctx context.Context) {
+	for pause := peers.LookupInterval; ctx.Err() == nil; pause = min(2*pause, 15*time.Second) {
+		for info := range d.fetcher.Net.FindProviders(ctx, peers.InfohashKey(d.ih), peers.MaxProviders) {
+			if info.ID != d.fetcher.Net.ID() {
 				d.holders.Add(info.ID)
 			}
 		}
@@ -82,76 +82,76 @@ func (d *download) look(ctx context.Context) {
 	}
 }
 
-// torrentMap gets the document that lists the image's blobs and their torrents,
+// fetchTorrentMap gets the document that lists the image's blobs and their torrents,
 // which the release commits to by digest.
-func (d *download) torrentMap(ctx context.Context, c *Candidate) (image.TorrentMap, digest.Digest, error) {
+func (d *download) fetchTorrentMap(ctx context.Context, c *Candidate) (image.TorrentMap, digest.Digest, error) {
 	want := c.Release.Torrents
 	if want.Size > peers.MaxDirectBlob {
 		return image.TorrentMap{}, "", fmt.Errorf("its torrent map of %d bytes is larger than the %d allowed", want.Size, peers.MaxDirectBlob)
 	}
-	if err := d.direct(ctx, want.Digest, want.Size); err != nil {
+	if err := d.fetchDirect(ctx, want.Digest, want.Size); err != nil {
 		return image.TorrentMap{}, "", err
 	}
-	m, err := d.x.Seeding.ReadMap(want.Digest)
+	m, err := d.fetcher.Seeder.ReadMap(want.Digest)
 	if err == nil && (m.Infohash != c.Release.Infohash || m.Image.Digest != c.Release.Image.Digest || m.Size != c.Release.Size) {
 		err = errors.New("it belongs to another image than the release")
 	}
 	if err != nil {
-		return m, "", d.x.contentRefused(ctx, c, "", fmt.Errorf("the torrent map does not fit: %w", err))
+		return m, "", d.fetcher.rejectContent(ctx, c, "", fmt.Errorf("the torrent map does not fit: %w", err))
 	}
 	return m, want.Digest, nil
 }
 
-// described gets what is needed to know an image: its torrent map, and its author's log.
-func (d *download) described(ctx context.Context, c *Candidate) (image.TorrentMap, digest.Digest, error) {
-	m, mapDigest, err := d.torrentMap(ctx, c)
+// fetchMetadata gets what is needed to know an image: its torrent map, and its author's log.
+func (d *download) fetchMetadata(ctx context.Context, c *Candidate) (image.TorrentMap, digest.Digest, error) {
+	m, mapDigest, err := d.fetchTorrentMap(ctx, c)
 	if err != nil {
 		return m, "", fmt.Errorf("fetching the torrent map: %w", err)
 	}
-	if err := d.log(ctx, c); err != nil {
+	if err := d.ensureLog(ctx, c); err != nil {
 		return m, "", fmt.Errorf("fetching the author's log: %w", err)
 	}
 	return m, mapDigest, nil
 }
 
-// log makes sure that the author's log is here up to the release, so that this
+// ensureLog makes sure that the author's log is here up to the release, so that this
 // node can vouch for it to others and notices when the log changes.
-func (d *download) log(ctx context.Context, c *Candidate) error {
-	defer d.x.Quotas.Bounds.Ask(c.Author)()
+func (d *download) ensureLog(ctx context.Context, c *Candidate) error {
+	defer d.fetcher.Quotas.State.MarkAwaited(c.Author)()
 	for {
-		head, err := d.x.Ledger.Head(c.Author)
-		if err != nil && !problem.NotFound(err) {
+		head, err := d.fetcher.Ledger.Head(c.Author)
+		if err != nil && !problem.IsNotFound(err) {
 			return err
 		}
 		if head.Size >= c.size {
 			return nil
 		}
-		for _, p := range d.ranked(d.x.Net.Connected(), nil) {
-			if err = d.x.Logsync.CatchUp(ctx, c.Author, p); err == nil {
+		for _, p := range d.rankedPeers(d.fetcher.Net.Connected(), nil) {
+			if err = d.fetcher.Syncer.CatchUp(ctx, c.Author, p); err == nil {
 				break
 			}
 			if errors.Is(err, problem.ErrOverQuota) {
 				return err // which does not change by asking others
 			}
 		}
-		if head, herr := d.x.Ledger.Head(c.Author); herr == nil && head.Size >= c.size {
+		if head, herr := d.fetcher.Ledger.Head(c.Author); herr == nil && head.Size >= c.size {
 			return nil
 		}
 		select {
 		case <-ctx.Done():
 			return errors.Join(context.Cause(ctx), err)
-		case <-time.After(peers.LookEvery):
+		case <-time.After(peers.LookupInterval):
 		}
 	}
 }
 
-// blobs gets every blob of the map that is not here, those that somebody wants
+// fetchBlobs gets every blob of the map that is not here, those that somebody wants
 // meanwhile out of turn.
-func (d *download) blobs(ctx context.Context, m image.TorrentMap, wants <-chan digest.Digest) error {
+func (d *download) fetchBlobs(ctx context.Context, m image.TorrentMap, wants <-chan digest.Digest) error {
 	g, ctx := errgroup.WithContext(ctx)
 	out, stop := context.WithCancel(ctx)
 	defer stop()
-	g.Go(func() error { return d.outOfTurn(out, m, wants) })
+	g.Go(func() error { return d.fetchPriorityBlobs(out, m, wants) })
 	g.Go(func() error {
 		defer stop()
 		g, ctx := errgroup.WithContext(ctx)
@@ -160,23 +160,23 @@ func (d *download) blobs(ctx context.Context, m image.TorrentMap, wants <-chan d
 			if ctx.Err() != nil {
 				break
 			}
-			g.Go(func() error { return d.blobNamed(ctx, b) })
+			g.Go(func() error { return d.fetchNamedBlob(ctx, b) })
 		}
 		return g.Wait()
 	})
 	return g.Wait()
 }
 
-// outOfTurn gets blobs that somebody wants, until ctx ends, which is no error.
-func (d *download) outOfTurn(ctx context.Context, m image.TorrentMap, wants <-chan digest.Digest) error {
+// fetchPriorityBlobs gets blobs that somebody wants, until ctx ends, which is no error.
+func (d *download) fetchPriorityBlobs(ctx context.Context, m image.TorrentMap, wants <-chan digest.Digest) error {
 	g, gctx := errgroup.WithContext(ctx)
-	g.SetLimit(maxWanted)
+	g.SetLimit(maxPriorityBlobs)
 	for gctx.Err() == nil {
 		select {
 		case <-gctx.Done():
 		case want := <-wants:
 			if i := slices.IndexFunc(m.Blobs, func(b image.TorrentBlob) bool { return b.Digest == want }); i >= 0 {
-				g.Go(func() error { return d.blobNamed(gctx, m.Blobs[i]) })
+				g.Go(func() error { return d.fetchNamedBlob(gctx, m.Blobs[i]) })
 			}
 		}
 	}
@@ -186,49 +186,49 @@ func (d *download) outOfTurn(ctx context.Context, m image.TorrentMap, wants <-ch
 	return nil
 }
 
-func (d *download) blobNamed(ctx context.Context, b image.TorrentBlob) error {
-	if err := d.blob(ctx, b); err != nil {
+func (d *download) fetchNamedBlob(ctx context.Context, b image.TorrentBlob) error {
+	if err := d.fetchBlob(ctx, b); err != nil {
 		return fmt.Errorf("fetching %s: %w", b.Digest, err)
 	}
 	return nil
 }
 
-// blob gets one blob, unless it is here: directly where it is small, else
+// fetchBlob gets one blob, unless it is here: directly where it is small, else
 // through its layer torrent.
-func (d *download) blob(ctx context.Context, b image.TorrentBlob) error {
-	other := d.x.Transfers.PartialBlobs.Of(b.Digest, b.Size)
-	unlock, err := d.lock(ctx, b, other)
-	d.x.Transfers.PartialBlobs.Drop(other)
+func (d *download) fetchBlob(ctx context.Context, b image.TorrentBlob) error {
+	other := d.fetcher.Transfers.PartialBlobs.Acquire(b.Digest, b.Size)
+	unlock, err := d.lockBlob(ctx, b, other)
+	d.fetcher.Transfers.PartialBlobs.Release(other)
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	arr := d.x.Transfers.PartialBlobs.Of(b.Digest, b.Size)
-	defer d.x.Transfers.PartialBlobs.Drop(arr)
-	if size, err := d.x.Blobs.Use(b.Digest); err == nil && size == b.Size {
-		d.wasHere(b)
-		arr.Complete()
+	arr := d.fetcher.Transfers.PartialBlobs.Acquire(b.Digest, b.Size)
+	defer d.fetcher.Transfers.PartialBlobs.Release(arr)
+	if size, err := d.fetcher.Blobs.Use(b.Digest); err == nil && size == b.Size {
+		d.countLocal(b)
+		arr.MarkComplete()
 		return nil
 	}
 	switch {
 	case b.Size == 0:
-		err = d.x.Blobs.Put(ctx, b.Digest, 0, bytes.NewReader(nil))
-	case b.Size <= peers.DirectLayer:
-		err = d.direct(ctx, b.Digest, b.Size)
+		err = d.fetcher.Blobs.Put(ctx, b.Digest, 0, bytes.NewReader(nil))
+	case b.Size <= peers.MaxDirectLayer:
+		err = d.fetchDirect(ctx, b.Digest, b.Size)
 	default:
-		err = d.torrent(ctx, b, arr)
+		err = d.fetchTorrent(ctx, b, arr)
 	}
 	if err == nil {
 		d.mu.Lock()
 		d.seen[b.Digest] = true
 		d.mu.Unlock()
-		arr.Complete()
+		arr.MarkComplete()
 	}
 	return err
 }
 
-// wasHere counts a blob that was here before, once.
-func (d *download) wasHere(b image.TorrentBlob) {
+// countLocal counts a blob that was here before, once.
+func (d *download) countLocal(b image.TorrentBlob) {
 	d.mu.Lock()
 	known := d.seen[b.Digest]
 	if d.seen[b.Digest] = true; !known {
@@ -238,25 +238,25 @@ func (d *download) wasHere(b image.TorrentBlob) {
 	d.report(transfers.Progress{Step: "fetch", Item: b.Digest.String(), Done: b.Size, Total: b.Size})
 }
 
-// direct gets a small blob in one answer from any holder.
-func (d *download) direct(ctx context.Context, want digest.Digest, size int64) error {
+// fetchDirect gets a small blob in one answer from any holder.
+func (d *download) fetchDirect(ctx context.Context, want digest.Digest, size int64) error {
 	var last error
-	feed, cancel := d.holders.Follow()
+	feed, cancel := d.holders.Subscribe()
 	defer cancel()
-	connected := d.x.Net.Connected()
+	connected := d.fetcher.Net.Connected()
 	failed := map[peer.ID]int{}
-	came := d.outside.came
+	came := d.external.done
 	for {
-		if d.isHere(want, size) {
+		if d.hasBlob(want, size) {
 			return nil
 		}
-		for d.x.IsPaused() {
-			if !peers.Pause(ctx, peers.LookEvery) {
+		for d.fetcher.IsPaused() {
+			if !peers.Sleep(ctx, peers.LookupInterval) {
 				return context.Cause(ctx)
 			}
 		}
 		var p peer.ID
-		if ranked := d.ranked(connected, failed); len(ranked) > 0 {
+		if ranked := d.rankedPeers(connected, failed); len(ranked) > 0 {
 			p = ranked[0]
 		} else {
 			select {
@@ -265,15 +265,15 @@ func (d *download) direct(ctx context.Context, want digest.Digest, size int64) e
 			case <-came:
 				came = nil
 				continue
-			case <-time.After(peers.LookEvery):
-				connected = d.x.Net.Connected()
+			case <-time.After(peers.LookupInterval):
+				connected = d.fetcher.Net.Connected()
 				clear(failed)
 				continue
 			case <-ctx.Done():
 				return errors.Join(context.Cause(ctx), last)
 			}
 		}
-		if last = d.directFrom(ctx, p, want, size); last == nil {
+		if last = d.fetchDirectFrom(ctx, p, want, size); last == nil {
 			return nil
 		}
 		if errors.Is(last, problem.ErrNoSpace) || errors.Is(last, problem.ErrStorageQuota) {
@@ -283,37 +283,37 @@ func (d *download) direct(ctx context.Context, want digest.Digest, size int64) e
 	}
 }
 
-func (d *download) isHere(want digest.Digest, size int64) bool {
-	got, err := d.x.Blobs.Use(want)
+func (d *download) hasBlob(want digest.Digest, size int64) bool {
+	got, err := d.fetcher.Blobs.Use(want)
 	return err == nil && got == size
 }
 
-func (d *download) directFrom(ctx context.Context, p peer.ID, want digest.Digest, size int64) error {
-	ask, cancel := context.WithTimeout(ctx, peers.AskTimeout)
+func (d *download) fetchDirectFrom(ctx context.Context, p peer.ID, want digest.Digest, size int64) error {
+	ask, cancel := context.WithTimeout(ctx, peers.QueryTimeout)
 	defer cancel()
 	began := time.Now()
-	b, err := d.x.Net.Request(ask, p, peers.OpBlob, peers.Encode(peers.BlobRequest{Digest: want}))
+	b, err := d.fetcher.Net.Request(ask, p, peers.OpBlob, peers.Encode(peers.BlobRequest{Digest: want}))
 	if err != nil {
 		return err
 	}
 	if int64(len(b)) != size || want.Algorithm().FromBytes(b) != want {
-		d.x.Peers.Blame(p, reputation.BadPiece)
-		return fmt.Errorf("%w: the bytes are not %s", problem.ErrGarbage, want)
+		d.fetcher.Peers.Penalize(p, reputation.BadPiece)
+		return fmt.Errorf("%w: the bytes are not %s", problem.ErrMalformed, want)
 	}
-	d.x.Peers.Praise(p, size, time.Since(began))
-	d.got(p, size)
+	d.fetcher.Peers.Reward(p, size, time.Since(began))
+	d.countPeerBytes(p, size)
 	d.holders.Add(p)
 	d.report(transfers.Progress{Step: "fetch", Item: want.String(), Done: size, Total: size, Peers: 1})
-	return problem.SpaceError(d.x.Blobs.Put(ctx, want, size, bytes.NewReader(b)))
+	return problem.SpaceError(d.fetcher.Blobs.Put(ctx, want, size, bytes.NewReader(b)))
 }
 
-// ranked are the known holders, then other connected peers, best reputation
+// rankedPeers are the known holders, then other connected peers, best reputation
 // first, without those that failed.
-func (d *download) ranked(connected []peer.ID, failed map[peer.ID]int) []peer.ID {
+func (d *download) rankedPeers(connected []peer.ID, failed map[peer.ID]int) []peer.ID {
 	var out []peer.ID
-	seen := map[peer.ID]bool{d.x.Net.ID(): true}
+	seen := map[peer.ID]bool{d.fetcher.Net.ID(): true}
 	for _, group := range [][]peer.ID{d.holders.List(), connected} {
-		for _, s := range d.x.Reputation.Rank(reputation.Peer, peers.PeerStrings(group)) {
+		for _, s := range d.fetcher.Reputation.Rank(reputation.Peer, peers.PeerStrings(group)) {
 			p, err := peer.Decode(s)
 			if err == nil && !seen[p] && failed[p] == 0 {
 				seen[p] = true
@@ -324,83 +324,83 @@ func (d *download) ranked(connected []peer.ID, failed map[peer.ID]int) []peer.ID
 	return out
 }
 
-// quiet reports whether a fetch ended for want of somebody who sends.
-func quiet(err error) bool {
+// isStalled reports whether a fetch ended for want of somebody who sends.
+func isStalled(err error) bool {
 	return errors.Is(err, swarm.ErrNoPeers) || errors.Is(err, swarm.ErrStalled)
 }
 
-// torrent gets a blob through its layer torrent. The blob store sees it only
+// fetchTorrent gets a blob through its layer torrent. The blob store sees it only
 // when its digest matched; the swarm hashed it while it arrived.
-func (d *download) torrent(ctx context.Context, b image.TorrentBlob, arr *transfers.PartialBlob) error {
+func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, arr *transfers.PartialBlob) error {
 	ih, err := metainfo.ParseInfohash(b.Infohash)
 	if err != nil {
 		return err
 	}
 	more, cancel := d.holders.Feed(ctx)
 	defer cancel()
-	if b.Size >= ProvidedBlob {
+	if b.Size >= MinProvidedBlobSize {
 		// The same layer may be held by those who hold another image with it.
 		look, stop := context.WithCancel(ctx)
 		var looking sync.WaitGroup
 		defer looking.Wait()
 		defer stop()
 		looking.Go(func() {
-			for info := range d.x.Net.FindProviders(look, peers.BlobKey(b.Digest), peers.MaxProviders) {
-				if info.ID != d.x.Net.ID() {
+			for info := range d.fetcher.Net.FindProviders(look, peers.BlobKey(b.Digest), peers.MaxProviders) {
+				if info.ID != d.fetcher.Net.ID() {
 					d.holders.Add(info.ID)
 				}
 			}
 		})
 	}
-	found, missing := d.findHere(ctx, b)
+	found, missing := d.reuseChunks(ctx, b)
 	began := time.Now()
 	var passing *metainfo.PassingFile
 	content := func() io.Writer {
-		passing = d.image.File(b.Digest)
-		return passedOn{passing, arr.Follow()}
+		passing = d.hashing.File(b.Digest)
+		return blobTee{passing, arr.VerifiedWriter()}
 	}
 	job := swarm.Job{
 		Infohash: ih, Name: b.Digest.Encoded(), Size: b.Size,
-		Partial:   d.x.Blobs.Partial(b.Digest),
+		Partial:   d.fetcher.Blobs.Partial(b.Digest),
 		Missing:   missing,
-		Peers:     d.x.Reputation.Rank(reputation.Peer, peers.PeerStrings(d.holders.List())),
+		Peers:     d.fetcher.Reputation.Rank(reputation.Peer, peers.PeerStrings(d.holders.List())),
 		MorePeers: more,
-		Patience:  patience,
-		LeastRate: leastRate,
-		Near:      arr.Near,
+		Patience:  nodeIdleTimeout,
+		LeastRate: minRate,
+		Near:      arr.ReadOffset,
 		Progress: func(p swarm.Progress) {
 			now := transfers.Progress{Step: "fetch", Item: b.Digest.String(), Done: p.Done, Total: b.Size, Rate: p.Rate, Peers: p.Peers, Moved: p.Moved}
-			arr.Progressed(now)
+			arr.SetProgress(now)
 			d.report(now)
 		},
 	}
-	if t, err := d.x.Store.Torrent(b.Infohash); err == nil {
+	if t, err := d.fetcher.Store.Torrent(b.Infohash); err == nil {
 		job.Info = t.Info
 	}
-	alone, stopWaiting := d.outside.until(ctx)
+	alone, stopWaiting := d.external.cancelOnDone(ctx)
 	defer stopWaiting()
-	res, err := d.inTurns(alone, b, job, content)
-	for quiet(err) && peers.Pause(alone, peers.LookEvery) {
+	res, err := d.fetchPreemptible(alone, b, job, content)
+	for isStalled(err) && peers.Sleep(alone, peers.LookupInterval) {
 		// Nobody of ours delivers: let those help whom only ordinary clients reach,
 		// whose requests are shorter and slower.
-		job.Addrs, job.Public, job.Missing = d.outside.link.Peers, !d.x.Catalog.IsPrivate(), nil
-		job.Peers = d.x.Reputation.Rank(reputation.Peer, peers.PeerStrings(d.holders.List()))
-		res, err = d.inTurns(alone, b, job, content)
+		job.Addrs, job.Public, job.Missing = d.external.link.Peers, !d.fetcher.Catalog.IsPrivate(), nil
+		job.Peers = d.fetcher.Reputation.Rank(reputation.Peer, peers.PeerStrings(d.holders.List()))
+		res, err = d.fetchPreemptible(alone, b, job, content)
 	}
-	if err != nil && d.isHere(b.Digest, b.Size) {
+	if err != nil && d.hasBlob(b.Digest, b.Size) {
 		return nil // it came with the whole image
 	}
 	if errors.Is(err, swarm.ErrWrongContent) {
-		arr.Again()
+		arr.Restart()
 	}
 	if err != nil {
 		return errors.Join(context.Cause(ctx), problem.SpaceError(err))
 	}
-	d.x.Updates.Came(res.FromPeers, time.Since(began))
-	d.x.Updates.Found.Add(min(found, res.Resumed))
+	d.fetcher.Updater.RecordRate(res.FromPeers, time.Since(began))
+	d.fetcher.Updater.ReusedBytes.Add(min(found, res.Resumed))
 	passing.Keep()
-	if err := d.x.Blobs.AdoptHashed(b.Digest, b.Size, res.Digest); err != nil {
-		arr.Again()
+	if err := d.fetcher.Blobs.AdoptHashed(b.Digest, b.Size, res.Digest); err != nil {
+		arr.Restart()
 		return problem.SpaceError(err)
 	}
 	d.mu.Lock()
@@ -408,9 +408,9 @@ func (d *download) torrent(ctx context.Context, b image.TorrentBlob, arr *transf
 	d.saved += res.Saved
 	d.mu.Unlock()
 	for p, n := range res.FromPeers {
-		d.gotFrom(p, n)
+		d.countBytes(p, n)
 	}
-	return d.x.Store.PutTorrent(store.Torrent{
+	return d.fetcher.Store.PutTorrent(store.Torrent{
 		Infohash: b.Infohash, Kind: store.LayerTorrent, Digest: b.Digest, Size: b.Size, Info: res.Info,
 	})
 }

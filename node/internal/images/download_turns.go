@@ -11,11 +11,11 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// lock waits until no other download brings a blob. Meanwhile, the progress of that one counts as this one's.
-func (d *download) lock(ctx context.Context, b image.TorrentBlob, arr *transfers.PartialBlob) (unlock func(), err error) {
+// lockBlob waits until no other download brings a blob. Meanwhile, the progress of that one counts as this one's.
+func (d *download) lockBlob(ctx context.Context, b image.TorrentBlob, arr *transfers.PartialBlob) (unlock func(), err error) {
 	for {
 		waiting, cancel := context.WithTimeout(ctx, time.Second)
-		unlock, err := d.x.Transfers.BlobLock.Lock(waiting, b.Digest.String())
+		unlock, err := d.fetcher.Transfers.BlobLock.Lock(waiting, b.Digest.String())
 		cancel()
 		if err == nil || ctx.Err() != nil {
 			return unlock, err
@@ -26,19 +26,19 @@ func (d *download) lock(ctx context.Context, b image.TorrentBlob, arr *transfers
 	}
 }
 
-// inTurns fetches a blob, and stands back whenever a container waits for other bytes. content is called for each turn.
-func (d *download) inTurns(ctx context.Context, b image.TorrentBlob, job swarm.Job, content func() io.Writer) (swarm.Result, error) {
+// fetchPreemptible fetches a blob, and stands back whenever a container waits for other bytes. content is called for each turn.
+func (d *download) fetchPreemptible(ctx context.Context, b image.TorrentBlob, job swarm.Job, content func() io.Writer) (swarm.Result, error) {
 	all := swarm.Result{FromPeers: map[string]int64{}}
 	var done, came int64
 	for {
-		turn, end := d.x.Transfers.Reads.Turn(ctx, b.Digest, func() { job.Progress(swarm.Progress{Done: done, Moved: time.Now()}) })
+		turn, end := d.fetcher.Transfers.ReadPriority.Acquire(ctx, b.Digest, func() { job.Progress(swarm.Progress{Done: done, Moved: time.Now()}) })
 		job.Content = content()
-		res, err := FetchBlob(turn, d.x.Seeding, b.Digest, job)
+		res, err := FetchBlob(turn, d.fetcher.Seeder, b.Digest, job)
 		end()
 		for p, n := range res.FromPeers {
 			all.FromPeers[p] += n
 		}
-		if all.Saved += res.Saved; !errors.Is(err, transfers.ErrReadWaits) {
+		if all.Saved += res.Saved; !errors.Is(err, transfers.ErrPreempted) {
 			res.FromPeers, res.Saved, res.Resumed = all.FromPeers, all.Saved, max(res.Resumed-came, 0)
 			return res, err
 		}

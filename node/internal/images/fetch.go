@@ -31,14 +31,14 @@ const defaultTimeout = time.Minute
 // here, and then holds the image: seeds and announces it. It is handed on while it
 // arrives, but nothing is held, loaded or exported that either verdict refuses.
 func (fetcher *Fetcher) Fetch(ctx context.Context, req FetchRequest, report func(transfers.Progress)) (Fetched, error) {
-	return fetcher.FetchToUse(ctx, req, nil, report)
+	return fetcher.FetchApproved(ctx, req, nil, report)
 }
 
-// FetchToUse does so if the release may be used.
-func (fetcher *Fetcher) FetchToUse(ctx context.Context, req FetchRequest, approve Approve, report func(transfers.Progress)) (Fetched, error) {
+// FetchApproved does so if the release may be used.
+func (fetcher *Fetcher) FetchApproved(ctx context.Context, req FetchRequest, approve Approve, report func(transfers.Progress)) (Fetched, error) {
 	t, err := fetcher.Catalog.ParseTarget(req.Target)
 	if err == nil {
-		t, err = fetcher.followFar(ctx, t)
+		t, err = fetcher.followRemoteMoves(ctx, t)
 	}
 	if err != nil {
 		return Fetched{}, err
@@ -65,12 +65,12 @@ func (fetcher *Fetcher) FetchTarget(ctx context.Context, t logs.Target, req Fetc
 	}
 	stall, ctx := transfers.NewStall(ctx, timeout, problem.ErrTimeout)
 	defer stall.Cancel(nil)
-	c, got, err := fetcher.findAndObtain(ctx, t, asking{req, approve}, stall, report)
+	c, got, err := fetcher.findAndObtain(ctx, t, approvalRequest{req, approve}, stall, report)
 	if err != nil {
-		return Fetched{}, t.Unfound(transfers.StallError(ctx, problem.SpaceError(err)))
+		return Fetched{}, t.WrapNotFound(transfers.StallError(ctx, problem.SpaceError(err)))
 	}
-	defer got.onward.Refuse(ErrNotHandedOn)
-	if t, err = fetcher.Catalog.Follow(t); err != nil {
+	defer got.export.Abort(ErrExportAborted)
+	if t, err = fetcher.Catalog.FollowMoves(t); err != nil {
 		return Fetched{}, err
 	}
 	res := Fetched{
@@ -78,8 +78,8 @@ func (fetcher *Fetcher) FetchTarget(ctx context.Context, t logs.Target, req Fetc
 		Digest:         c.Release.Image.Digest.String(),
 		Author:         string(c.Publisher()),
 		SharedBy:       c.Sharer(),
-		Magnet:         fetcher.Seeding.LinkTo(got.infohash, c.Publisher(), c.Name(), c.Release.Size).String(),
-		Size:           got.held.Map.Size,
+		Magnet:         fetcher.Seeder.LinkTo(got.infohash, c.Publisher(), c.Name(), c.Release.Size).String(),
+		Size:           got.local.Map.Size,
 		Platform:       typed.Word(req.Platform),
 		BytesFromPeers: got.fromPeers,
 		BytesOnWire:    got.onWire,
@@ -88,26 +88,26 @@ func (fetcher *Fetcher) FetchTarget(ctx context.Context, t logs.Target, req Fetc
 		Moved:          t.Moved,
 	}
 	claim := t.Claim(c.proved)
-	claim.Content = &ledger.Content{Digest: got.held.Map.Image.Digest, Infohash: got.infohash.String()}
+	claim.Content = &ledger.Content{Digest: got.local.Map.Image.Digest, Infohash: got.infohash.String()}
 	res.Verdict = fetcher.Witnesses.Verdict(ctx, &claim)
 	res.Verdict.Reasons = append(res.Verdict.Reasons, c.trusted...)
 	if !res.Verdict.Accepted {
 		return res, &problem.RejectedError{Ref: res.Ref, Verdict: res.Verdict}
 	}
 	stall.Stop() // what follows is local
-	fetcher.Seeding.GiveIndex(got.infohash, c.Share)
-	fetcher.Quotas.Use(c.Author, true)
+	fetcher.Seeder.AddParentIndex(got.infohash, c.Share)
+	fetcher.Quotas.Touch(c.Author, true)
 	if !req.Behind {
-		fetcher.Seeding.NoteName(c.Called)
+		fetcher.Seeder.RecordName(c.NamedImage)
 	}
-	if res.Foreign, err = fetcher.Seeding.Foreign(ctx, got.held.Map); err != nil {
+	if res.Foreign, err = fetcher.Seeder.CountForeignLayers(ctx, got.local.Map); err != nil {
 		return res, err
 	}
-	handed, begun, err := got.onward.Accept()
+	handed, begun, err := got.export.Commit()
 	if !begun {
-		handed, err = fetcher.deliver(ctx, req, c, RootOf(got.held.Map), fetcher.Blobs, report)
+		handed, err = fetcher.deliver(ctx, req, c, RootOf(got.local.Map), fetcher.Blobs, report)
 		if err = problem.DamageError(err); errors.Is(err, problem.ErrDamaged) {
-			Doubt(fetcher.Seeding, got.held.Map.Blobs...)
+			MarkSuspect(fetcher.Seeder, got.local.Map.Blobs...)
 		}
 	}
 	res.Loaded, res.Exported = handed.Loaded, handed.Exported
@@ -115,36 +115,36 @@ func (fetcher *Fetcher) FetchTarget(ctx context.Context, t logs.Target, req Fetc
 	return res, err
 }
 
-// obtained is the content of an image, here and held: all of it, or what was picked.
-type obtained struct {
-	held      *Holding
+// fetchResult is the content of an image, here and held: all of it, or what was picked.
+type fetchResult struct {
+	local     *LocalImage
 	infohash  metainfo.Infohash
 	fromPeers int64
 	onWire    int64 // of these, 0 for all
 	fromDisk  int64
 	sources   map[string]int64
-	onward    *Onward // nil where nothing is handed on before the end
+	export    *StreamingExport // nil where nothing is handed on before the end
 }
 
-// obtainFor makes sure that the content of a release is here, checks it against
+// ensureContent makes sure that the content of a release is here, checks it against
 // the release, and holds it. Others read it meanwhile; nobody, where s is nil.
-func (fetcher *Fetcher) obtainFor(ctx context.Context, t logs.Target, c *Candidate, pick picker, s *stages, report func(transfers.Progress)) (got *obtained, err error) {
+func (fetcher *Fetcher) ensureContent(ctx context.Context, t logs.Target, c *Candidate, pick picker, s *downloadHooks, report func(transfers.Progress)) (got *fetchResult, err error) {
 	ih, err := metainfo.ParseInfohash(c.Release.Infohash)
 	if err != nil {
 		return nil, err
 	}
 	defer fetcher.Blobs.Lease()() // what comes or is found here stays until it is held
-	if held, ok := UseWhole(ctx, fetcher.Seeding, ih); ok && held.Map.Image.Digest == c.Release.Image.Digest {
-		return &obtained{held: held, infohash: ih, fromDisk: held.Map.Size}, nil
+	if held, ok := UseIntact(ctx, fetcher.Seeder, ih); ok && held.Map.Image.Digest == c.Release.Image.Digest {
+		return &fetchResult{local: held, infohash: ih, fromDisk: held.Map.Size}, nil
 	}
-	if fetcher.Seeding.Holdings.isLost(ih) {
+	if fetcher.Seeder.Inventory.isLost(ih) {
 		pick = nil
 	}
-	if held, ok := fetcher.pickHere(ctx, c, ih, pick); ok {
-		return &obtained{held: held, infohash: ih, fromDisk: held.Map.Size}, nil
+	if held, ok := fetcher.selectLocal(ctx, c, ih, pick); ok {
+		return &fetchResult{local: held, infohash: ih, fromDisk: held.Map.Size}, nil
 	}
 	err = fetcher.download(ctx, t, c, ih, report, func(ctx context.Context, dl *download) error {
-		got, err = fetcher.obtainBy(ctx, dl, c, pick, s, report)
+		got, err = fetcher.downloadContent(ctx, dl, c, pick, s, report)
 		return err
 	})
 	return got, err
@@ -167,11 +167,11 @@ func (fetcher *Fetcher) download(ctx context.Context, t logs.Target, c *Candidat
 		dl.holders.Add(p)
 	}
 	if t.Magnet != nil {
-		dl.outside.link = *t.Magnet
+		dl.external.link = *t.Magnet
 	}
 	defer dl.close()
-	dl.looking.Go(func() { dl.fromOutside(dl.ctx, c, report, refuse) })
-	dl.looking.Go(func() { dl.heedAuthor(dl.ctx, t, c, refuse) })
+	dl.lookups.Go(func() { dl.fetchExternal(dl.ctx, c, report, refuse) })
+	dl.lookups.Go(func() { dl.watchRevocation(dl.ctx, t, c, refuse) })
 	err := bring(ctx, dl)
 	var rejected *problem.RejectedError
 	if cause := context.Cause(ctx); err != nil && (errors.As(cause, &rejected) || errors.Is(cause, problem.ErrNoSpace) || errors.Is(cause, problem.ErrStorageQuota)) {
@@ -179,34 +179,34 @@ func (fetcher *Fetcher) download(ctx context.Context, t logs.Target, c *Candidat
 	}
 	if err == nil {
 		dl.close()
-		if err := fetcher.Blobs.DropPartial(dl.flat()); err != nil {
+		if err := fetcher.Blobs.DropPartial(dl.flatKey()); err != nil {
 			fetcher.log.Warn("cannot remove what came of the image torrent", "err", err)
 		}
 	}
 	return err
 }
 
-// obtainBy brings the image by a download.
-func (fetcher *Fetcher) obtainBy(ctx context.Context, dl *download, c *Candidate, pick picker, s *stages, report func(transfers.Progress)) (*obtained, error) {
-	m, mapDigest, err := dl.described(ctx, c)
+// downloadContent brings the image by a download.
+func (fetcher *Fetcher) downloadContent(ctx context.Context, dl *download, c *Candidate, pick picker, s *downloadHooks, report func(transfers.Progress)) (*fetchResult, error) {
+	m, mapDigest, err := dl.fetchMetadata(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	readme := fetcher.Documents.Bring(c.Author, c.Release.Image.Digest, c.Release.Infohash)
-	if dl.image, err = fetcher.Seeding.NewImageHashing(c.root(), m); err != nil {
-		return nil, fetcher.contentRefused(ctx, c, "", fmt.Errorf("its torrent map does not describe an image: %w", err))
+	readme := fetcher.Documents.Prefetch(c.Author, c.Release.Image.Digest, c.Release.Infohash)
+	if dl.hashing, err = fetcher.Seeder.NewImageHashing(c.root(), m); err != nil {
+		return nil, fetcher.rejectContent(ctx, c, "", fmt.Errorf("its torrent map does not describe an image: %w", err))
 	}
-	dl.looking.Go(func() { dl.learnInfo(dl.ctx) })
-	var picked *choice
+	dl.lookups.Go(func() { dl.fetchInfo(dl.ctx) })
+	var picked *selection
 	if s != nil || pick != nil {
-		if err := dl.documents(ctx, c, m); err != nil {
+		if err := dl.fetchDocuments(ctx, c, m); err != nil {
 			return nil, err
 		}
-		if picked, err = fetcher.choose(ctx, c, m, pick); err != nil {
+		if picked, err = fetcher.selectPlatform(ctx, c, m, pick); err != nil {
 			return nil, err
 		}
 	}
-	want := picked.of(m)
+	want := picked.filter(m)
 	room, err := fetcher.Blobs.Reserve(ctx, WantsOf(want))
 	if err != nil {
 		return nil, err
@@ -215,22 +215,22 @@ func (fetcher *Fetcher) obtainBy(ctx context.Context, dl *download, c *Candidate
 	var wants <-chan digest.Digest
 	if s != nil {
 		wants = s.wants
-		s.documentsHere(dl, want)
+		s.onDocuments(dl, want)
 	}
-	err = dl.blobs(ctx, want, wants)
+	err = dl.fetchBlobs(ctx, want, wants)
 	if errors.Is(err, swarm.ErrWrongContent) || errors.Is(err, metainfo.ErrBadInfo) {
-		return nil, fetcher.contentRefused(ctx, c, "", err)
+		return nil, fetcher.rejectContent(ctx, c, "", err)
 	}
 	if err != nil {
 		return nil, err
 	}
-	held, err := fetcher.holdPicked(ctx, c, m, mapDigest, picked)
+	held, err := fetcher.registerSelection(ctx, c, m, mapDigest, picked)
 	if err != nil {
 		return nil, err
 	}
 	if held == nil {
-		dl.believe()
-		if held, err = fetcher.verifyContent(ctx, c, m, dl.image, mapDigest, report); err != nil {
+		dl.loadStoredInfo()
+		if held, err = fetcher.verifyContent(ctx, c, m, dl.hashing, mapDigest, report); err != nil {
 			return nil, err
 		}
 	}
@@ -238,43 +238,43 @@ func (fetcher *Fetcher) obtainBy(ctx context.Context, dl *download, c *Candidate
 	fromPeers, sources := dl.sources()
 	fetcher.Reputation.Observe(peers.AuthorSubject(c.Author), reputation.Verified, max(fromPeers, 1))
 	select {
-	case fetcher.Seeding.News <- held:
+	case fetcher.Seeder.AnnounceQueue <- held:
 	default: // announced at the next start
 	}
-	return &obtained{held: held, infohash: dl.ih, fromPeers: fromPeers, onWire: dl.onWire(fromPeers), fromDisk: dl.resumed(), sources: sources}, nil
+	return &fetchResult{local: held, infohash: dl.ih, fromPeers: fromPeers, onWire: dl.wireBytes(fromPeers), fromDisk: dl.resumedBytes(), sources: sources}, nil
 }
 
 // verifyContent derives, from the bytes that are here, the list of blobs and the
 // torrents, and holds the image if they are what its author signed. What passed
 // by while it was fetched, and had its digest, is not read again, and nothing is
 // where the info dict of the image torrent was learned.
-func (fetcher *Fetcher) verifyContent(ctx context.Context, c *Candidate, m image.TorrentMap, hashed *ImageHashing, mapDigest digest.Digest, report func(transfers.Progress)) (*Holding, error) {
-	img, err := image.Walk(ctx, c.root(), fetcher.Seeding.ReadDocument)
+func (fetcher *Fetcher) verifyContent(ctx context.Context, c *Candidate, m image.TorrentMap, hashed *ImageHashing, mapDigest digest.Digest, report func(transfers.Progress)) (*LocalImage, error) {
+	img, err := image.Walk(ctx, c.root(), fetcher.Seeder.ReadDocument)
 	if err != nil {
-		return nil, fetcher.contentRefused(ctx, c, "", fmt.Errorf("the image cannot be read: %w", err))
+		return nil, fetcher.rejectContent(ctx, c, "", fmt.Errorf("the image cannot be read: %w", err))
 	}
 	if !SameBlobs(img, m) {
-		return nil, fetcher.contentRefused(ctx, c, "", ErrOtherBlobs)
+		return nil, fetcher.rejectContent(ctx, c, "", ErrMapMismatch)
 	}
-	d, err := fetcher.Seeding.DeriveTorrents(ctx, img, hashed.Torrent, func(done, total int64) {
+	d, err := fetcher.Seeder.DeriveTorrents(ctx, img, hashed.Torrent, func(done, total int64) {
 		report(transfers.Progress{Step: "verify", Item: img.Root.Digest.String(), Done: done, Total: total})
 	})
 	if err != nil {
 		return nil, fmt.Errorf("verifying the content: %w", err)
 	}
 	if !bytes.Equal(d.MapBytes, m.Encode()) {
-		return nil, fetcher.contentRefused(ctx, c, d.Infohash.String(), errors.New("its bytes do not match the torrents of the release"))
+		return nil, fetcher.rejectContent(ctx, c, d.Infohash.String(), errors.New("its bytes do not match the torrents of the release"))
 	}
-	if err := fetcher.Seeding.RecordTorrent(d); err != nil {
+	if err := fetcher.Seeder.RecordTorrent(d); err != nil {
 		return nil, err
 	}
-	return fetcher.Seeding.Hold(ctx, d.Map, mapDigest)
+	return fetcher.Seeder.Register(ctx, d.Map, mapDigest)
 }
 
-// contentRefused is the verdict against content that is not what was signed.
-func (fetcher *Fetcher) contentRefused(ctx context.Context, c *Candidate, infohash string, cause error) error {
+// rejectContent is the verdict against content that is not what was signed.
+func (fetcher *Fetcher) rejectContent(ctx context.Context, c *Candidate, infohash string, cause error) error {
 	fetcher.Reputation.Observe(peers.AuthorSubject(c.Author), reputation.BrokenPromise, 1)
-	v := fetcher.Trust.Verdict(ctx, ledger.Claim{
+	v := fetcher.Validator.Verdict(ctx, ledger.Claim{
 		Proved: c.proved, Infohash: c.Release.Infohash,
 		Content: &ledger.Content{Digest: c.Release.Image.Digest, Infohash: infohash, Err: cause},
 	})

@@ -5,18 +5,18 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// passedOn are the bytes of a blob on their way to the hash of the image torrent, and to
+// blobTee are the bytes of a blob on their way to the hash of the image torrent, and to
 // those who read them already.
-type passedOn struct {
+type blobTee struct {
 	hash    *metainfo.PassingFile
-	readers *transfers.Follower
+	readers *transfers.VerifiedWriter
 }
 
-func (p passedOn) Write(b []byte) (int, error) {
+func (p blobTee) Write(b []byte) (int, error) {
 	if n, err := p.hash.Write(b); err != nil {
 		return n, err
 	}
 	return p.readers.Write(b)
 }
 
-func (p passedOn) Pass(n int64) bool { return p.hash.Pass(n) && p.readers.Pass(n) }
+func (p blobTee) Pass(n int64) bool { return p.hash.Pass(n) && p.readers.Pass(n) }

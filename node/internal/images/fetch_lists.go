@@ -5,7 +5,7 @@ import "context"
 // Tags lists the tags of an author's repository as [logs.Catalog.Tags] does, as its
 // author has them now: a log that is not here is brought, and the others are refreshed.
 func (fetcher *Fetcher) Tags(ctx context.Context, name, after string, limit int) ([]string, error) {
-	author, _, err := fetcher.Catalog.RepoNamed(name)
+	author, _, err := fetcher.Catalog.ParseRepo(name)
 	if err != nil {
 		return nil, err
 	}
@@ -15,12 +15,12 @@ func (fetcher *Fetcher) Tags(ctx context.Context, name, after string, limit int)
 	}
 	if author != fetcher.Me.ID && fetcher.Net != nil && after == "" { // the pages are of one list
 		if _, err := fetcher.Ledger.Head(author); err != nil {
-			fetcher.Logsync.BringLog(ctx, author)
-		} else if _, err := fetcher.Logsync.Refresh(ctx, author); err != nil {
+			fetcher.Syncer.FetchLog(ctx, author)
+		} else if _, err := fetcher.Syncer.Refresh(ctx, author); err != nil {
 			return nil, err
 		}
 	}
-	if t, err = fetcher.followFar(ctx, t); err != nil {
+	if t, err = fetcher.followRemoteMoves(ctx, t); err != nil {
 		return nil, err
 	}
 	return fetcher.Catalog.Tags(t, after, limit)

@@ -38,14 +38,14 @@ type FetchRequest struct {
 // inside are indexes that have it in them.
 type Approve func(ctx context.Context, author ledger.AuthorID, repo string, image digest.Digest, inside ...digest.Digest) (*ledger.Reason, error)
 
-// asking is a request, and who is to be asked.
-type asking struct {
+// approvalRequest is a request, and who is to be asked.
+type approvalRequest struct {
 	FetchRequest
 	approve Approve // nil: nobody, for what is fetched is only kept
 }
 
-// mayUse asks before the content of a release comes.
-func (a asking) mayUse(ctx context.Context, c *Candidate) error {
+// checkApproved asks before the content of a release comes.
+func (a approvalRequest) checkApproved(ctx context.Context, c *Candidate) error {
 	if a.approve == nil {
 		return nil
 	}

@@ -23,8 +23,8 @@ type Fetcher struct {
 func NewFetcher(r *Room, exporters map[string]Exporter, engine Engine, log *slog.Logger) *Fetcher {
 	return &Fetcher{
 		Room: r, log: log, Exporters: exporters, Engine: engine,
-		deliveries:   transfers.NewTasks[*delivery](maxDeliveries, r.Transfers.Pulling.Linger),
-		previewTasks: transfers.NewTasks[*previewTask](maxDeliveries, r.Transfers.Pulling.Linger),
+		deliveries:   transfers.NewTasks[*delivery](maxDeliveries, r.Transfers.PullConfig.Linger),
+		previewTasks: transfers.NewTasks[*previewTask](maxDeliveries, r.Transfers.PullConfig.Linger),
 	}
 }
 

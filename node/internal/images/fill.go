@@ -19,11 +19,11 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// fillWithin bounds the search for what is here, and its copying.
-const fillWithin = 45 * time.Second
+// fillTimeout bounds the search for what is here, and its copying.
+const fillTimeout = 45 * time.Second
 
-// errUnlike: nothing of a layer that was being cut is wanted.
-var errUnlike = errors.New("the old layer is unlike the new one")
+// errNoCommonChunks: nothing of a layer that was being cut is wanted.
+var errNoCommonChunks = errors.New("the old layer is unlike the new one")
 
 // A Layer is one that is to be fetched.
 type WantedLayer struct {
@@ -39,7 +39,7 @@ type WantedLayer struct {
 // of it has been verified.
 func (u *Updater) Fill(ctx context.Context, l WantedLayer) (n int64, missing []chunks.Run) {
 	began := time.Now()
-	if l.Blob.Size < leastLayer || len(l.Holders) == 0 || u.IsPaused() || u.rates.isQuick(l.Holders) {
+	if l.Blob.Size < minChunkedLayerSize || len(l.Holders) == 0 || u.IsPaused() || u.rates.hasFasterPeer(l.Holders) {
 		return 0, nil
 	}
 	path := u.Blobs.Partial(l.Blob.Digest)
@@ -48,32 +48,32 @@ func (u *Updater) Fill(ctx context.Context, l WantedLayer) (n int64, missing []c
 	}
 	var cutting sync.WaitGroup
 	defer cutting.Wait()
-	ctx, cancel := context.WithTimeout(ctx, fillWithin)
+	ctx, cancel := context.WithTimeout(ctx, fillTimeout)
 	defer cancel()
-	old, known := u.sameRepo(ctx, l.Author, l.Repo)
+	old, known := u.repoLayers(ctx, l.Author, l.Repo)
 	if len(old) == 0 && (known || !u.hasLists()) {
 		return 0, nil // its layers come compressed, or nothing here is like any
 	}
 	cutCtx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	if len(old) > 0 && u.lists.dir != "" { // the holder may have to cut the new one meanwhile
-		cutting.Go(func() { _, _ = u.listOf(cutCtx, old[0]) })
+		cutting.Go(func() { _, _ = u.chunkList(cutCtx, old[0]) })
 	}
-	list := u.ask(ctx, l.Blob, l.Holders)
+	list := u.requestChunks(ctx, l.Blob, l.Holders)
 	if list == nil {
 		return 0, nil
 	}
-	f := filling{x: u, stop: stop, path: path, size: l.Blob.Size, wanted: chunks.NewWanted(list)}
-	begun, err := f.goOn(ctx)
+	f := layerFiller{updater: u, stop: stop, path: path, size: l.Blob.Size, wanted: chunks.NewWanted(list)}
+	begun, err := f.resume(ctx)
 	if err != nil { // what it has is verified by pieces
 		u.log.Debug("it is not known what a partial download lacks", "digest", l.Blob.Digest, "err", errors.Join(err, f.close()))
 		return 0, nil
 	}
-	err = f.from(ctx, u.order(old, list.Sketch()))
+	err = f.copyFromLayers(ctx, u.orderBases(old, list.Sketch()))
 	if err := errors.Join(err, f.close()); err != nil {
 		u.log.Warn("cannot copy everything that is here of a layer", "digest", l.Blob.Digest, "err", err)
 	}
-	u.rates.copied(f.copied, time.Since(began))
+	u.rates.recordCopy(f.copied, time.Since(began))
 	u.log.Debug("part of a layer is here", "digest", l.Blob.Digest, "size", l.Blob.Size, "here", f.copied, "elapsed", time.Since(began))
 	if f.copied == 0 && !begun {
 		return 0, nil
@@ -83,83 +83,83 @@ func (u *Updater) Fill(ctx context.Context, l WantedLayer) (n int64, missing []c
 
 // hasLists tells whether any layer was cut here.
 func (u *Updater) hasLists() bool {
-	u.remember()
+	u.loadSketches()
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return len(u.sketches) > 0
 }
 
-// order puts those that are alike behind those of the repository.
-func (u *Updater) order(old []digest.Digest, wanted chunks.Sketch) []digest.Digest {
-	for _, d := range u.alike(wanted) {
+// orderBases puts those that are alike behind those of the repository.
+func (u *Updater) orderBases(old []digest.Digest, wanted chunks.Sketch) []digest.Digest {
+	for _, d := range u.similarLayers(wanted) {
 		if !slices.Contains(old, d) {
 			old = append(old, d)
 		}
 	}
-	return old[:min(len(old), maxLayers)]
+	return old[:min(len(old), maxBaseLayers)]
 }
 
-// A filling is a partial download into which old layers are copied.
-type filling struct {
-	x      *Updater
-	stop   context.CancelCauseFunc // ends the cutting that began before it was known what is wanted
-	path   string
-	size   int64
-	wanted *chunks.Wanted
-	to     *os.File // nil until there is something to copy
-	copied int64
-	buf    []byte
+// A layerFiller is a partial download into which old layers are copied.
+type layerFiller struct {
+	updater *Updater
+	stop    context.CancelCauseFunc // ends the cutting that began before it was known what is wanted
+	path    string
+	size    int64
+	wanted  *chunks.Wanted
+	dst     *os.File // nil until there is something to copy
+	copied  int64
+	buf     []byte
 }
 
-// from copies out of one layer after another until nothing is missing.
-func (f *filling) from(ctx context.Context, layers []digest.Digest) error {
+// copyFromLayers copies out of one layer after another until nothing is missing.
+func (f *layerFiller) copyFromLayers(ctx context.Context, layers []digest.Digest) error {
 	for _, d := range layers {
 		if f.wanted.Left() == 0 || ctx.Err() != nil {
 			return nil
 		}
-		list := f.listOf(ctx, d)
+		list := f.chunkList(ctx, d)
 		if list == nil {
 			continue
 		}
-		if err := f.copy(ctx, d, f.wanted.Find(list)); err != nil {
+		if err := f.copyChunks(ctx, d, f.wanted.Find(list)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// listOf has the chunks of an old layer; nil: there are none, or it is not worth while to cut it.
-func (f *filling) listOf(ctx context.Context, d digest.Digest) chunks.List {
-	size, err := f.x.Blobs.Stat(d)
+// chunkList has the chunks of an old layer; nil: there are none, or it is not worth while to cut it.
+func (f *layerFiller) chunkList(ctx context.Context, d digest.Digest) chunks.List {
+	size, err := f.updater.Blobs.Stat(d)
 	if err != nil {
 		return nil
 	}
-	if l, ok := f.x.kept(d, size); ok {
+	if l, ok := f.updater.cachedList(d, size); ok {
 		return l
 	}
-	old, err := f.x.Blobs.Open(d)
+	old, err := f.updater.Blobs.Open(d)
 	if err != nil {
 		return nil
 	}
 	defer old.Close()
 	if !f.wanted.Resembles(old, size) {
-		f.stop(errUnlike)
+		f.stop(errNoCommonChunks)
 		return nil
 	}
-	l, err := f.x.listOf(ctx, d)
+	l, err := f.updater.chunkList(ctx, d)
 	if err != nil {
 		return nil
 	}
 	return l
 }
 
-// copy takes chunks out of one layer. What is not there as its list says is left out, and the
+// copyChunks takes chunks out of one layer. What is not there as its list says is left out, and the
 // list is given up.
-func (f *filling) copy(ctx context.Context, d digest.Digest, all []chunks.Copy) error {
+func (f *layerFiller) copyChunks(ctx context.Context, d digest.Digest, all []chunks.Copy) error {
 	if len(all) == 0 {
 		return nil
 	}
-	old, err := f.x.Blobs.Open(d) // open, it stays readable when it is collected
+	old, err := f.updater.Blobs.Open(d) // open, it stays readable when it is collected
 	if err != nil {
 		for _, c := range all {
 			f.wanted.Lacks(c)
@@ -172,8 +172,8 @@ func (f *filling) copy(ctx context.Context, d digest.Digest, all []chunks.Copy) 
 	}
 	damaged := 0
 	for len(all) > 0 && ctx.Err() == nil {
-		n := together(all)
-		wrong, err := f.run(old, all[:n])
+		n := contiguousChunks(all)
+		wrong, err := f.copyRun(old, all[:n])
 		if err != nil {
 			return err
 		}
@@ -184,28 +184,28 @@ func (f *filling) copy(ctx context.Context, d digest.Digest, all []chunks.Copy) 
 		f.wanted.Lacks(c)
 	}
 	if damaged > 0 {
-		f.x.log.Warn("a layer on the disk is damaged", "digest", d, "chunks", damaged)
-		f.x.lists.drop(d)
-		Doubt(f.x.Seeding, image.TorrentBlob{Digest: d})
+		f.updater.log.Warn("a layer on the disk is damaged", "digest", d, "chunks", damaged)
+		f.updater.lists.drop(d)
+		MarkSuspect(f.updater.Seeder, image.TorrentBlob{Digest: d})
 	}
 	return nil
 }
 
-// atOnce is how much is read at one time, at most.
-const atOnce = 1 << 20
+// maxReadSize is how much is read at one time, at most.
+const maxReadSize = 1 << 20
 
-// together is how many chunks follow one another in both layers.
-func together(all []chunks.Copy) int {
+// contiguousChunks is how many chunks follow one another in both layers.
+func contiguousChunks(all []chunks.Copy) int {
 	n, length := 1, int64(all[0].Len)
-	for n < len(all) && all[n].From == all[0].From+length && all[n].To == all[0].To+length && length+int64(all[n].Len) <= atOnce {
+	for n < len(all) && all[n].From == all[0].From+length && all[n].To == all[0].To+length && length+int64(all[n].Len) <= maxReadSize {
 		length += int64(all[n].Len)
 		n++
 	}
 	return n
 }
 
-// run copies chunks that follow one another, and tells how many were not what they should be.
-func (f *filling) run(old *os.File, run []chunks.Copy) (wrong int, err error) {
+// copyRun copies chunks that follow one another, and tells how many were not what they should be.
+func (f *layerFiller) copyRun(old *os.File, run []chunks.Copy) (wrong int, err error) {
 	last := run[len(run)-1]
 	b := f.buf[:last.From+int64(last.Len)-run[0].From]
 	n, _ := old.ReadAt(b, run[0].From) // what cannot be read is not right either
@@ -215,33 +215,33 @@ func (f *filling) run(old *os.File, run []chunks.Copy) (wrong int, err error) {
 			continue
 		}
 		if i > 0 { // those before it are right
-			if _, err := f.run(old, run[:i]); err != nil {
+			if _, err := f.copyRun(old, run[:i]); err != nil {
 				return 0, err
 			}
 		}
 		f.wanted.Lacks(c)
 		if i+1 < len(run) {
-			wrong, err = f.run(old, run[i+1:])
+			wrong, err = f.copyRun(old, run[i+1:])
 		}
 		return wrong + 1, err
 	}
 	f.copied += int64(len(b))
-	_, err = f.to.WriteAt(b, run[0].To)
+	_, err = f.dst.WriteAt(b, run[0].To)
 	return 0, err
 }
 
-// goOn looks for what a download has that was cut short, and tells whether there is one. Pieces
+// resume looks for what a download has that was cut short, and tells whether there is one. Pieces
 // of which some is missing do not verify, so they would come whole again.
-func (f *filling) goOn(ctx context.Context) (begun bool, err error) {
-	f.to, err = os.OpenFile(f.path, os.O_RDWR, 0o600)
+func (f *layerFiller) resume(ctx context.Context) (begun bool, err error) {
+	f.dst, err = os.OpenFile(f.path, os.O_RDWR, 0o600)
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
 	if err != nil {
 		return false, fmt.Errorf("opening the partial download: %w", err)
 	}
-	f.buf = make([]byte, atOnce)
-	if err := f.to.Truncate(f.size); err != nil {
+	f.buf = make([]byte, maxReadSize)
+	if err := f.dst.Truncate(f.size); err != nil {
 		return false, err
 	}
 	zeros := make([]byte, chunks.MaxChunk)
@@ -251,7 +251,7 @@ func (f *filling) goOn(ctx context.Context) (begun bool, err error) {
 		if ctx.Err() != nil {
 			return false
 		}
-		if _, err := f.to.ReadAt(b, at); err != nil {
+		if _, err := f.dst.ReadAt(b, at); err != nil {
 			return false
 		}
 		if !bytes.Equal(b, zeros[:c.Len]) {
@@ -265,20 +265,20 @@ func (f *filling) goOn(ctx context.Context) (begun bool, err error) {
 	return true, context.Cause(ctx)
 }
 
-func (f *filling) open() (err error) {
-	if f.to != nil {
+func (f *layerFiller) open() (err error) {
+	if f.dst != nil {
 		return nil
 	}
-	if f.to, err = os.OpenFile(f.path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600); err != nil {
+	if f.dst, err = os.OpenFile(f.path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600); err != nil {
 		return fmt.Errorf("making the partial download: %w", err)
 	}
-	f.buf = make([]byte, atOnce)
-	return f.to.Truncate(f.size)
+	f.buf = make([]byte, maxReadSize)
+	return f.dst.Truncate(f.size)
 }
 
-func (f *filling) close() error {
-	if f.to == nil {
+func (f *layerFiller) close() error {
+	if f.dst == nil {
 		return nil
 	}
-	return f.to.Close()
+	return f.dst.Close()
 }

@@ -25,7 +25,7 @@ import (
 // Candidate is a release whose verdict, as far as it goes without the content,
 // is good.
 type Candidate struct {
-	Called
+	NamedImage
 	proved  *ledger.Proved
 	size    uint64 // entries of the log to be had before the content is accepted
 	trusted []ledger.Reason
@@ -39,28 +39,28 @@ func (c *Candidate) root() image.Descriptor {
 	return image.Descriptor{MediaType: r.MediaType, Digest: r.Digest, Size: r.Size}
 }
 
-// sizeNeeded is how much of an author's log is to be had for a release: up to it,
+// requiredLogSize is how much of an author's log is to be had for a release: up to it,
 // or, where witnesses are required, all that they may have seen, so that what the
 // author said since is known.
-func (fetcher *Fetcher) sizeNeeded(e *ledger.Entry, c ledger.Checkpoint) uint64 {
-	if fetcher.Trust.Rule.Required {
+func (fetcher *Fetcher) requiredLogSize(e *ledger.Entry, c ledger.Checkpoint) uint64 {
+	if fetcher.Validator.Rule.Required {
 		return c.Size
 	}
 	return e.Index + 1
 }
 
-// lookWithin bounds the search for a name in a log that is not here, or not whole.
-const lookWithin = 10 * time.Second
+// lookupTimeout bounds the search for a name in a log that is not here, or not whole.
+const lookupTimeout = 10 * time.Second
 
 // Find looks for a release of the target: here first, then among peers. What was refused
 // on the way is told when nothing better came. A magnet link is looked for until ctx
 // ends; a name that the whole log of its author does not have is not.
 func (fetcher *Fetcher) Find(ctx context.Context, t logs.Target) (*Candidate, error) {
-	c, refused, err := fetcher.findHere(ctx, t)
+	c, refused, err := fetcher.findLocal(ctx, t)
 	if c != nil || err != nil {
 		return c, err
 	}
-	if !t.IsOpen() && fetcher.isFinal(t, refused) {
+	if !t.IsAnyAuthor() && fetcher.isFinal(t, refused) {
 		if fetcher.Net == nil || !t.IsByTag() {
 			return nil, refused
 		}
@@ -73,62 +73,62 @@ func (fetcher *Fetcher) Find(ctx context.Context, t logs.Target) (*Candidate, er
 		return nil, refused // whoever could help was asked
 	}
 	if fetcher.Net == nil {
-		return nil, fetcher.Catalog.Absent(t)
+		return nil, fetcher.Catalog.NotFoundError(t)
 	}
-	whole, err := fetcher.Logsync.Refresh(ctx, t.Author)
+	whole, err := fetcher.Syncer.Refresh(ctx, t.Author)
 	if err != nil {
 		return nil, err
 	}
-	if next, err := fetcher.Catalog.Follow(t); err != nil {
+	if next, err := fetcher.Catalog.FollowMoves(t); err != nil {
 		return nil, err
 	} else if next.Author != t.Author {
 		return nil, errMoved
 	}
-	if c, refused, err = fetcher.findHere(ctx, t); c != nil || err != nil {
+	if c, refused, err = fetcher.findLocal(ctx, t); c != nil || err != nil {
 		return c, err
 	}
 	switch {
 	case whole && refused != nil:
 		return nil, refused
 	case whole:
-		return nil, fetcher.Catalog.Absent(t)
+		return nil, fetcher.Catalog.NotFoundError(t)
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, lookWithin, problem.ErrTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, lookupTimeout, problem.ErrTimeout)
 	defer cancel()
 	return fetcher.findAmongPeers(ctx, t, refused)
 }
 
-// findHere looks for a release of the target in the logs here, and tells what was
+// reuseChunks looks for a release of the target in the logs here, and tells what was
 // refused.
-func (fetcher *Fetcher) findHere(ctx context.Context, t logs.Target) (c *Candidate, refused *problem.RejectedError, err error) {
+func (fetcher *Fetcher) findLocal(ctx context.Context, t logs.Target) (c *Candidate, refused *problem.RejectedError, err error) {
 	for again := true; again; {
-		here, err := fetcher.releasesHere(ctx, t)
+		here, err := fetcher.localReleases(ctx, t)
 		if err != nil {
 			return nil, nil, err
 		}
 		again = false
 		for _, p := range here {
-			c, err := fetcher.consider(ctx, t, p)
+			c, err := fetcher.evaluate(ctx, t, p)
 			if err == nil {
 				return c, nil, nil
 			}
 			if r := (*problem.RejectedError)(nil); errors.As(err, &r) && (refused == nil || fetcher.isFinal(t, refused)) {
 				refused = r
 			}
-			again = again || !logs.SameText(fetcher.Trust.NewestOf(p), p.Checkpoint) // asking for witnesses brought more of the log
+			again = again || !logs.SameText(fetcher.Validator.NewestCheckpoint(p), p.Checkpoint) // asking for witnesses brought more of the log
 		}
 	}
 	return nil, refused, nil
 }
 
-// releasesHere are those of the target in this node's ledger, and what shares it.
-func (fetcher *Fetcher) releasesHere(ctx context.Context, t logs.Target) ([]*ledger.Proved, error) {
-	places, err := fetcher.sharesHere(t)
+// localReleases are those of the target in this node's ledger, and what shares it.
+func (fetcher *Fetcher) localReleases(ctx context.Context, t logs.Target) ([]*ledger.Proved, error) {
+	places, err := fetcher.localShares(t)
 	if err != nil {
 		return nil, err
 	}
 	if t.Shared.Host == "" {
-		records, err := fetcher.Catalog.RecordsHere(ctx, t)
+		records, err := fetcher.Catalog.LocalRecords(ctx, t)
 		if err != nil {
 			return nil, err
 		}
@@ -146,12 +146,12 @@ func (fetcher *Fetcher) releasesHere(ctx context.Context, t logs.Target) ([]*led
 		}
 		out = append(out, p)
 	}
-	return t.CalledFirst(out), nil
+	return t.SortByLinkName(out), nil
 }
 
-// consider asks for the verdict on a release, as far as it goes without the
+// evaluate asks for the verdict on a release, as far as it goes without the
 // content.
-func (fetcher *Fetcher) consider(ctx context.Context, t logs.Target, p *ledger.Proved) (*Candidate, error) {
+func (fetcher *Fetcher) evaluate(ctx context.Context, t logs.Target, p *ledger.Proved) (*Candidate, error) {
 	claim := t.Claim(p)
 	v := fetcher.Witnesses.Verdict(ctx, &claim)
 	p = claim.Proved
@@ -165,22 +165,22 @@ func (fetcher *Fetcher) consider(ctx context.Context, t logs.Target, p *ledger.P
 	if err != nil {
 		return nil, err
 	}
-	if slices.Contains(t.PassOver, entry.Author) {
-		return nil, fmt.Errorf("%w: ignoring what %s released under this link", problem.ErrGarbage, entry.Author)
+	if slices.Contains(t.SkipAuthors, entry.Author) {
+		return nil, fmt.Errorf("%w: ignoring what %s released under this link", problem.ErrMalformed, entry.Author)
 	}
-	c := &Candidate{Called: Called{Author: entry.Author, Release: entry.Release}, proved: p, size: fetcher.sizeNeeded(entry, checkpoint)}
+	c := &Candidate{NamedImage: NamedImage{Author: entry.Author, Release: entry.Release}, proved: p, size: fetcher.requiredLogSize(entry, checkpoint)}
 	if entry.Share != nil {
-		if s, ok := t.AsksFor(*entry.Share, entry.Author); ok {
-			c.Release, c.Share, c.Asked = &s.Release, s, t.Shared.Host != ""
+		if s, ok := t.MatchShare(*entry.Share, entry.Author); ok {
+			c.Release, c.Share, c.ByName = &s.Release, s, t.Shared.Host != ""
 			return c, nil
 		}
 	}
 	r := entry.Release
-	if r == nil || !t.IsBy(entry.Author) || t.Shared.Host != "" {
-		return nil, fmt.Errorf("%w: the entry is not a release of %s", problem.ErrGarbage, t.Text)
+	if r == nil || !t.AcceptsAuthor(entry.Author) || t.Shared.Host != "" {
+		return nil, fmt.Errorf("%w: the entry is not a release of %s", problem.ErrMalformed, t.Text)
 	}
 	if t.Magnet == nil && (r.Repo != t.Ref.Repo || (t.Ref.Tag != "" && r.Tag != t.Ref.Tag)) {
-		return nil, fmt.Errorf("%w: the release is of %s:%s, not of %s", problem.ErrGarbage, r.Repo, r.Tag, t.Text)
+		return nil, fmt.Errorf("%w: the release is of %s:%s, not of %s", problem.ErrMalformed, r.Repo, r.Tag, t.Text)
 	}
 	return c, nil
 }
@@ -204,7 +204,7 @@ func (fetcher *Fetcher) findAmongPeers(ctx context.Context, t logs.Target, refus
 		var r *problem.RejectedError
 		if errors.As(err, &r) {
 			refused = r
-			if !t.IsOpen() && fetcher.isFinal(t, r) {
+			if !t.IsAnyAuthor() && fetcher.isFinal(t, r) {
 				cancel()
 			}
 		}
@@ -218,13 +218,13 @@ func (fetcher *Fetcher) findAmongPeers(ctx context.Context, t logs.Target, refus
 		others.Add(1)
 		wg.Go(func() {
 			defer others.Add(-1)
-			take(fetcher.askDHT(ctx, t))
+			take(fetcher.queryDHT(ctx, t))
 		})
 	}
 	key := peers.LogKey(t.Author)
 	if t.Magnet != nil {
 		key = peers.InfohashKey(t.Magnet.Infohash)
-		for id, addrs := range peers.ByPeer(t.Magnet.Addrs) {
+		for id, addrs := range peers.GroupByPeer(t.Magnet.Addrs) {
 			others.Add(1)
 			wg.Go(func() {
 				defer others.Add(-1)
@@ -232,11 +232,11 @@ func (fetcher *Fetcher) findAmongPeers(ctx context.Context, t logs.Target, refus
 					fetcher.log.Debug("peer in the link does not answer", "peer", id, "err", err)
 					return
 				}
-				take(fetcher.askPeer(ctx, t, id))
+				take(fetcher.queryPeer(ctx, t, id))
 			})
 		}
 	}
-	fetcher.Peers.EachPeer(ctx, key, func(p peer.ID) { take(fetcher.askPeer(ctx, t, p)) }, func() bool {
+	fetcher.Peers.EachPeer(ctx, key, func(p peer.ID) { take(fetcher.queryPeer(ctx, t, p)) }, func() bool {
 		mu.Lock()
 		defer mu.Unlock()
 		return others.Load() == 0 && refused != nil &&
@@ -249,7 +249,7 @@ func (fetcher *Fetcher) findAmongPeers(ctx context.Context, t logs.Target, refus
 		return found, nil
 	case moved:
 		return nil, errMoved
-	case whole.Err() == nil && !t.IsOpen() && fetcher.isFinal(t, refused):
+	case whole.Err() == nil && !t.IsAnyAuthor() && fetcher.isFinal(t, refused):
 		return fetcher.findRenewed(whole, t, refused)
 	case refused != nil:
 		return nil, refused
@@ -260,8 +260,8 @@ func (fetcher *Fetcher) findAmongPeers(ctx context.Context, t logs.Target, refus
 	}
 }
 
-// askDHT reads the record that the link's author put into the DHT.
-func (fetcher *Fetcher) askDHT(ctx context.Context, t logs.Target) (*Candidate, error) {
+// queryDHT reads the record that the link's author put into the DHT.
+func (fetcher *Fetcher) queryDHT(ctx context.Context, t logs.Target) (*Candidate, error) {
 	value, err := fetcher.Net.GetValue(ctx, peers.RecordKey(t.Magnet.Infohash, t.Author))
 	if err != nil {
 		return nil, err
@@ -273,13 +273,13 @@ func (fetcher *Fetcher) askDHT(ctx context.Context, t logs.Target) (*Candidate, 
 	if _, err := fetcher.Forks.Check(ctx, p); err != nil {
 		fetcher.log.Debug("record could not be checked", "err", err)
 	}
-	return fetcher.consider(ctx, t, p)
+	return fetcher.evaluate(ctx, t, p)
 }
 
-// askPeer asks one peer for its releases of the target, and brings our copy of
+// queryPeer asks one peer for its releases of the target, and brings our copy of
 // their authors' logs up to them, so that growth is checked now and remembered.
-func (fetcher *Fetcher) askPeer(ctx context.Context, t logs.Target, p peer.ID) (*Candidate, error) {
-	ask, cancel := context.WithTimeout(ctx, peers.AskTimeout)
+func (fetcher *Fetcher) queryPeer(ctx context.Context, t logs.Target, p peer.ID) (*Candidate, error) {
+	ask, cancel := context.WithTimeout(ctx, peers.QueryTimeout)
 	defer cancel()
 	op, q := peers.OpReleases, peers.Encode(peers.ReleasesRequest{Infohash: t.Infohash()})
 	if t.Magnet == nil {
@@ -291,15 +291,15 @@ func (fetcher *Fetcher) askPeer(ctx context.Context, t logs.Target, p peer.ID) (
 	}
 	releases, err := peers.DecodeReleases(b)
 	if err != nil {
-		fetcher.Peers.Blame(p, reputation.BrokenPromise)
+		fetcher.Peers.Penalize(p, reputation.BrokenPromise)
 		return nil, err
 	}
-	if err := fetcher.Quotas.Hear(p, len(releases), len(b)); err != nil {
+	if err := fetcher.Quotas.ChargePeer(p, len(releases), len(b)); err != nil {
 		return nil, err
 	}
 	var last error
-	for _, proved := range t.CalledFirst(releases) {
-		c, err := fetcher.adopt(ctx, t, proved, p)
+	for _, proved := range t.SortByLinkName(releases) {
+		c, err := fetcher.evaluateRemote(ctx, t, proved, p)
 		if err == nil {
 			return c, nil
 		}
@@ -308,17 +308,17 @@ func (fetcher *Fetcher) askPeer(ctx context.Context, t logs.Target, p peer.ID) (
 	return nil, last
 }
 
-// adopt considers a release that a peer told us.
-func (fetcher *Fetcher) adopt(ctx context.Context, t logs.Target, proved *ledger.Proved, from peer.ID) (*Candidate, error) {
+// evaluateRemote considers a release that a peer told us.
+func (fetcher *Fetcher) evaluateRemote(ctx context.Context, t logs.Target, proved *ledger.Proved, from peer.ID) (*Candidate, error) {
 	_, err := fetcher.Forks.Check(ctx, proved)
 	var behind *ledger.Behind
 	if errors.As(err, &behind) {
-		defer fetcher.Quotas.Bounds.Ask(behind.Author)()
-		if err := fetcher.Logsync.CatchUp(ctx, ledger.AuthorIDOf(proved.Inception), from); err != nil {
+		defer fetcher.Quotas.State.MarkAwaited(behind.Author)()
+		if err := fetcher.Syncer.CatchUp(ctx, ledger.AuthorIDOf(proved.Inception), from); err != nil {
 			fetcher.log.Debug("release without its log", "peer", from, "err", err)
 		}
 	} else if err != nil && !errors.Is(err, ledger.ErrFork) && !errors.Is(err, ledger.ErrSuperseded) {
-		fetcher.Peers.Blame(from, reputation.BadSignature)
+		fetcher.Peers.Penalize(from, reputation.BadSignature)
 	}
-	return fetcher.consider(ctx, t, proved)
+	return fetcher.evaluate(ctx, t, proved)
 }

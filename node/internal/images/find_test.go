@@ -14,7 +14,7 @@ func TestAddressesOfAPeerGoTogether(t *testing.T) {
 		one   = "12D3KooWQYhTNQdmr3ArTeUHRYzFg94BKyTkoWBDWez9kSCVe2Xo"
 		other = "12D3KooWJJTwbgTNXDU9GYR8KS6ZgEd3RX9FKVJMwVhjMCPYwzcE"
 	)
-	got := peers.ByPeer([]string{
+	got := peers.GroupByPeer([]string{
 		"/ip4/8.8.8.8/udp/1/quic-v1/p2p/" + one,
 		"/ip4/8.8.4.4/tcp/1/p2p/" + other,
 		"/ip4/8.8.8.8/tcp/1/p2p/" + one,

@@ -15,18 +15,18 @@ import (
 // its author may take it back, or be proven to have broken the rules. Every door
 // asks here, and what no door gives any more is not seeded or announced either.
 
-// MayGiveBlob reports whether a held image that may be given has the blob.
-func (seeder *Seeder) MayGiveBlob(ctx context.Context, d digest.Digest) bool {
-	for _, ih := range seeder.Holdings.With(d) {
-		if seeder.Trust.MayGive(ctx, ih) {
+// MayServeBlob reports whether a held image that may be given has the blob.
+func (seeder *Seeder) MayServeBlob(ctx context.Context, d digest.Digest) bool {
+	for _, ih := range seeder.Inventory.WithBlob(d) {
+		if seeder.Validator.MayServe(ctx, ih) {
 			return true
 		}
 	}
 	return false
 }
 
-// NoteStanding does so where entries call for it.
-func (seeder *Seeder) NoteStanding(entries []*ledger.Entry) {
+// OnEntries does so where entries call for it.
+func (seeder *Seeder) OnEntries(entries []*ledger.Entry) {
 	for _, e := range entries {
 		if e.Inception != nil {
 			continue // nothing of this author was held before
@@ -37,33 +37,33 @@ func (seeder *Seeder) NoteStanding(entries []*ledger.Entry) {
 		}
 		switch e.Statement.(type) {
 		case *ledger.Attest, *ledger.Endorse, *ledger.Vouch, *ledger.Release:
-			if released == nil || !seeder.Holdings.holds(released.Infohash) {
+			if released == nil || !seeder.Inventory.has(released.Infohash) {
 				continue
 			}
 		}
-		seeder.Trust.Reconsider()
+		seeder.Validator.Invalidate()
 		return
 	}
 }
 
-func (h *Holdings) holds(infohash string) bool {
+func (h *Inventory) has(infohash string) bool {
 	ih, err := metainfo.ParseInfohash(infohash)
 	if err != nil {
 		return false
 	}
-	_, held := h.Image(ih)
+	_, held := h.Complete(ih)
 	return held
 }
 
-// minLook is how often held images are judged anew where cosignatures grow old.
-const minLook = time.Minute
+// minReviewInterval is how often held images are judged anew where cosignatures grow old.
+const minReviewInterval = time.Minute
 
-// withdraw stops seeding and announcing what may not be given any more, and
+// reviewLoop stops seeding and announcing what may not be given any more, and
 // begins again with what may.
-func (seeder *Seeder) withdraw(ctx context.Context) {
+func (seeder *Seeder) reviewLoop(ctx context.Context) {
 	var old <-chan time.Time // cosignatures may be
-	if seeder.Trust.Rule.Required && seeder.Trust.Rule.MaxAge > 0 {
-		t := time.NewTicker(max(minLook, seeder.Trust.Rule.MaxAge/16))
+	if seeder.Validator.Rule.Required && seeder.Validator.Rule.MaxAge > 0 {
+		t := time.NewTicker(max(minReviewInterval, seeder.Validator.Rule.MaxAge/16))
 		defer t.Stop()
 		old = t.C
 	}
@@ -72,10 +72,10 @@ func (seeder *Seeder) withdraw(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-old:
-			seeder.Trust.Verdicts.Forget()
-		case <-seeder.Trust.Verdicts.Changed:
+			seeder.Validator.Verdicts.Invalidate()
+		case <-seeder.Validator.Verdicts.Changed:
 		}
-		for _, hold := range seeder.Holdings.All() {
+		for _, hold := range seeder.Inventory.All() {
 			if ctx.Err() != nil {
 				return
 			}
@@ -86,13 +86,13 @@ func (seeder *Seeder) withdraw(ctx context.Context) {
 
 // review stops or begins to seed and announce a held image, where the verdict on
 // it has changed.
-func (seeder *Seeder) review(ctx context.Context, hold *Holding) {
+func (seeder *Seeder) review(ctx context.Context, hold *LocalImage) {
 	ih, err := metainfo.ParseInfohash(hold.Record.Infohash)
 	if err != nil {
-		return // loadHoldings parsed it
+		return // loadInventory parsed it
 	}
-	may := seeder.Trust.MayGive(ctx, ih)
-	if ctx.Err() != nil || !seeder.Holdings.setWithdrawn(ih, !may) {
+	may := seeder.Validator.MayServe(ctx, ih)
+	if ctx.Err() != nil || !seeder.Inventory.setWithdrawn(ih, !may) {
 		return
 	}
 	if !may {
@@ -100,15 +100,15 @@ func (seeder *Seeder) review(ctx context.Context, hold *Holding) {
 		seeder.log.Info("an image is no longer seeded, because none of its releases is accepted", "infohash", ih)
 		return
 	}
-	if seeder.open(ctx, ih, hold) {
+	if seeder.startServing(ctx, ih, hold) {
 		if p := seeder.OwnRelease(ctx, ih); p != nil {
 			seeder.Announce(ctx, ih, hold.Map, p)
 		}
 	}
 }
 
-// open seeds a held image, and has its holders' keys announced.
-func (seeder *Seeder) open(ctx context.Context, ih metainfo.Infohash, hold *Holding) bool {
+// startServing seeds a held image, and has its holders' keys announced.
+func (seeder *Seeder) startServing(ctx context.Context, ih metainfo.Infohash, hold *LocalImage) bool {
 	if err := seeder.seed(ctx, hold); err != nil {
 		seeder.log.Warn("cannot seed an image", "infohash", ih, "err", err)
 		return false
@@ -118,12 +118,12 @@ func (seeder *Seeder) open(ctx context.Context, ih metainfo.Infohash, hold *Hold
 }
 
 // Unseed undoes seed and announce, but for layers that another image covers.
-func (seeder *Seeder) Unseed(ctx context.Context, ih metainfo.Infohash, hold *Holding) {
+func (seeder *Seeder) Unseed(ctx context.Context, ih metainfo.Infohash, hold *LocalImage) {
 	seeder.Swarm.Unseed(ih)
 	seeder.Net.StopProvide(peers.InfohashKey(ih))
 	seeder.Net.StopValue(peers.RecordKey(ih, seeder.Me.ID))
 	for _, b := range hold.Map.Blobs {
-		if seeder.MayGiveBlob(ctx, b.Digest) {
+		if seeder.MayServeBlob(ctx, b.Digest) {
 			continue
 		}
 		seeder.Net.StopProvide(peers.BlobKey(b.Digest))

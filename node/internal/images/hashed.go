@@ -9,22 +9,22 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// mostHashed bounds the states of hashes that are remembered, in bytes: those of 64 GiB.
-const mostHashed = 8 << 20
+// maxHashCacheBytes bounds the states of hashes that are remembered, in bytes: those of 64 GiB.
+const maxHashCacheBytes = 8 << 20
 
-// hashed remembers what hashing the latest blobs said about their torrents, so that
+// hashCache remembers what hashing the latest blobs said about their torrents, so that
 // publishing them takes no second SHA-256 of every byte. It is the blobs.Hashes.
-type hashed struct {
-	most   int // bytes
-	mu     sync.Mutex
-	states map[digest.Digest]*metainfo.States
-	order  []digest.Digest // oldest first
-	bytes  int
+type hashCache struct {
+	maxBytes int // bytes
+	mu       sync.Mutex
+	states   map[digest.Digest]*metainfo.States
+	order    []digest.Digest // oldest first
+	bytes    int
 }
 
-func (h *hashed) New(alg digest.Algorithm) hash.Hash { return metainfo.NewStates(alg) }
+func (h *hashCache) New(alg digest.Algorithm) hash.Hash { return metainfo.NewStates(alg) }
 
-func (h *hashed) Stored(d digest.Digest, by hash.Hash) {
+func (h *hashCache) Stored(d digest.Digest, by hash.Hash) {
 	s := by.(*metainfo.States)
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -36,14 +36,14 @@ func (h *hashed) Stored(d digest.Digest, by hash.Hash) {
 	}
 	h.states[d] = s
 	h.order = append(h.order, d)
-	for h.bytes += s.Kept(); h.bytes > h.most; h.order = h.order[1:] {
+	for h.bytes += s.Kept(); h.bytes > h.maxBytes; h.order = h.order[1:] {
 		h.bytes -= h.states[h.order[0]].Kept()
 		delete(h.states, h.order[0])
 	}
 }
 
-// of is what hashing a blob said, nil if that is forgotten.
-func (h *hashed) of(d digest.Digest) *metainfo.States {
+// get is what hashing a blob said, nil if that is forgotten.
+func (h *hashCache) get(d digest.Digest) *metainfo.States {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.states[d]

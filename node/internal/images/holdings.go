@@ -16,10 +16,10 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// UseHeld finds a held image for who uses it.
-func (seeder *Seeder) UseHeld(ih metainfo.Infohash) (*Holding, bool) {
-	held, ok := seeder.Holdings.Take(ih, seeder.Now())
-	if part, here := seeder.Holdings.Here(ih); here {
+// UseLocal finds a held image for who uses it.
+func (seeder *Seeder) UseLocal(ih metainfo.Infohash) (*LocalImage, bool) {
+	held, ok := seeder.Inventory.Use(ih, seeder.Now())
+	if part, here := seeder.Inventory.Get(ih); here {
 		seeder.Touch(part.Map.Image.Digest)
 	}
 	return held, ok
@@ -38,70 +38,70 @@ func SameBlobs(img *image.Image, m image.TorrentMap) bool {
 	return true
 }
 
-// Holding is an accepted image that is here, and therefore given to others: whole, or only for
+// LocalImage is an accepted image that is here, and therefore given to others: whole, or only for
 // some of its platforms.
-type Holding struct {
+type LocalImage struct {
 	Record store.Held
 	Map    image.TorrentMap // with the blobs that are here
-	Part   *Part            // nil: all are
+	Subset *PlatformSubset  // nil: all are
 }
 
-// uses are when somebody here used a held image last.
-type uses map[metainfo.Infohash]time.Time
+// lastUseTimes are when somebody here used a held image last.
+type lastUseTimes map[metainfo.Infohash]time.Time
 
-// Holdings is the stock of images held, as the doors ask for it: what may be
+// Inventory is the stock of images held, as the doors ask for it: what may be
 // given to peers is what some accepted release covers, and nothing else.
-type Holdings struct {
-	mu     sync.RWMutex
-	Images map[metainfo.Infohash]*Holding // those that are here whole
-	parts  map[metainfo.Infohash]*Holding // the others
-	// Cover has the held images that a blob belongs to.
-	Cover map[digest.Digest][]metainfo.Infohash
+type Inventory struct {
+	mu      sync.RWMutex
+	Images  map[metainfo.Infohash]*LocalImage // those that are here whole
+	partial map[metainfo.Infohash]*LocalImage // the others
+	// ByBlob has the held images that a blob belongs to.
+	ByBlob map[digest.Digest][]metainfo.Infohash
 	// Layer finds the blob of a layer torrent.
 	Layer map[metainfo.Infohash]digest.Digest
 	// withdrawn are those that are not seeded, because no release is accepted.
 	withdrawn map[metainfo.Infohash]bool
 	// lost are images that were here whole, and lack a file now. Who wants a part of one has all of
 	// it mended: nobody asked for less.
-	lost   map[metainfo.Infohash]bool
-	beside map[metainfo.Infohash][]digest.Digest // indexes that are given with an image
-	Used   uses
+	lost          map[metainfo.Infohash]bool
+	parentIndexes map[metainfo.Infohash][]digest.Digest // indexes that are given with an image
+	Used          lastUseTimes
 }
 
-func newHoldings() *Holdings {
-	return &Holdings{
-		Images: map[metainfo.Infohash]*Holding{},
-		parts:  map[metainfo.Infohash]*Holding{},
-		Cover:  map[digest.Digest][]metainfo.Infohash{},
-		Layer:  map[metainfo.Infohash]digest.Digest{},
+func newInventory() *Inventory {
+	return &Inventory{
+		Images:  map[metainfo.Infohash]*LocalImage{},
+		partial: map[metainfo.Infohash]*LocalImage{},
+		ByBlob:  map[digest.Digest][]metainfo.Infohash{},
+		Layer:   map[metainfo.Infohash]digest.Digest{},
 
-		withdrawn: map[metainfo.Infohash]bool{},
-		lost:      map[metainfo.Infohash]bool{},
-		beside:    map[metainfo.Infohash][]digest.Digest{},
-		Used:      uses{},
+		withdrawn:     map[metainfo.Infohash]bool{},
+		lost:          map[metainfo.Infohash]bool{},
+		parentIndexes: map[metainfo.Infohash][]digest.Digest{},
+		Used:          lastUseTimes{},
 	}
 }
 
 // Add puts an image into the stock, in the place of a part of it.
-func (h *Holdings) Add(ih metainfo.Infohash, hold *Holding) {
+func (h *Inventory) Add(ih metainfo.Infohash, hold *LocalImage) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if _, known := h.Images[ih]; known {
 		return
 	}
-	if part, known := h.parts[ih]; known {
-		delete(h.parts, ih)
-		h.uncoverAll(ih, part)
+	if part, known := h.partial[ih]; known {
+		delete(h.partial, ih)
+		h.unindexBlobs(ih, part)
 	}
-	if hold.Part != nil {
-		h.parts[ih] = hold
+	if hold.Subset != nil {
+		h.partial[ih] = hold
 	} else {
 		h.Images[ih] = hold
 		delete(h.lost, ih)
 	}
-	h.Cover[hold.Record.Map] = append(h.Cover[hold.Record.Map], ih)
+	h.ByBlob[hold.Record.Map] = append(h.ByBlob[hold.Record.Map], ih)
 	for _, b := range hold.Map.Blobs {
-		h.Cover[b.Digest] = append(h.Cover[b.Digest], ih)
+		h.ByBlob[b.Digest] = append(h.ByBlob[b.Digest], ih)
 		if b.Infohash == "" {
 			continue
 		}
@@ -112,7 +112,7 @@ func (h *Holdings) Add(ih metainfo.Infohash, hold *Holding) {
 }
 
 // SetLost notes that an image which was held whole lacks a file, or that this does not matter any more.
-func (h *Holdings) SetLost(ih metainfo.Infohash, lost bool) {
+func (h *Inventory) SetLost(ih metainfo.Infohash, lost bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.lost[ih] = lost; !lost {
@@ -120,42 +120,42 @@ func (h *Holdings) SetLost(ih metainfo.Infohash, lost bool) {
 	}
 }
 
-func (h *Holdings) isLost(ih metainfo.Infohash) bool {
+func (h *Inventory) isLost(ih metainfo.Infohash) bool {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	return h.lost[ih]
 }
 
 // Remove takes an image out of the stock.
-func (h *Holdings) Remove(ih metainfo.Infohash) {
+func (h *Inventory) Remove(ih metainfo.Infohash) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.drop(ih)
+	h.removeLocked(ih)
 }
 
-// drop does so. The caller holds mu.
-func (h *Holdings) drop(ih metainfo.Infohash) {
-	hold, ok := h.here(ih)
+// removeLocked does so. The caller holds mu.
+func (h *Inventory) removeLocked(ih metainfo.Infohash) {
+	hold, ok := h.getLocked(ih)
 	if !ok {
 		return
 	}
 	delete(h.Images, ih)
-	delete(h.parts, ih)
+	delete(h.partial, ih)
 	delete(h.Used, ih)
 	delete(h.withdrawn, ih)
-	for _, index := range h.beside[ih] {
-		h.uncover(index, ih)
+	for _, index := range h.parentIndexes[ih] {
+		h.unindexBlob(index, ih)
 	}
-	delete(h.beside, ih)
-	h.uncoverAll(ih, hold)
+	delete(h.parentIndexes, ih)
+	h.unindexBlobs(ih, hold)
 }
 
-// uncoverAll undoes what Add noted of the blobs of an image. The caller holds mu.
-func (h *Holdings) uncoverAll(ih metainfo.Infohash, hold *Holding) {
-	h.uncover(hold.Record.Map, ih)
+// unindexBlobs undoes what Add noted of the blobs of an image. The caller holds mu.
+func (h *Inventory) unindexBlobs(ih metainfo.Infohash, hold *LocalImage) {
+	h.unindexBlob(hold.Record.Map, ih)
 	for _, b := range hold.Map.Blobs {
-		h.uncover(b.Digest, ih)
-		if _, covered := h.Cover[b.Digest]; covered || b.Infohash == "" {
+		h.unindexBlob(b.Digest, ih)
+		if _, covered := h.ByBlob[b.Digest]; covered || b.Infohash == "" {
 			continue
 		}
 		if lih, err := metainfo.ParseInfohash(b.Infohash); err == nil {
@@ -164,30 +164,30 @@ func (h *Holdings) uncoverAll(ih metainfo.Infohash, hold *Holding) {
 	}
 }
 
-func (h *Holdings) uncover(d digest.Digest, ih metainfo.Infohash) {
-	left := slices.DeleteFunc(slices.Clone(h.Cover[d]), func(of metainfo.Infohash) bool { return of == ih })
-	if h.Cover[d] = left; len(left) == 0 {
-		delete(h.Cover, d)
+func (h *Inventory) unindexBlob(d digest.Digest, ih metainfo.Infohash) {
+	left := slices.DeleteFunc(slices.Clone(h.ByBlob[d]), func(of metainfo.Infohash) bool { return of == ih })
+	if h.ByBlob[d] = left; len(left) == 0 {
+		delete(h.ByBlob, d)
 	}
 }
 
 // RemoveIdle takes an image out of the stock that nobody used since a time.
-func (h *Holdings) RemoveIdle(ih metainfo.Infohash, since time.Time) (*Holding, bool) {
+func (h *Inventory) RemoveIdle(ih metainfo.Infohash, since time.Time) (*LocalImage, bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	hold, ok := h.here(ih)
-	if !ok || !h.lastUsed(ih).Before(since) {
+	hold, ok := h.getLocked(ih)
+	if !ok || !h.lastUseLocked(ih).Before(since) {
 		return nil, false
 	}
-	h.drop(ih)
+	h.removeLocked(ih)
 	return hold, true
 }
 
-// Take is Image for who uses it. That something uses a part of one is noted too.
-func (h *Holdings) Take(ih metainfo.Infohash, now time.Time) (*Holding, bool) {
+// Use is Image for who uses it. That something uses a part of one is noted too.
+func (h *Inventory) Use(ih metainfo.Infohash, now time.Time) (*LocalImage, bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if _, ok := h.here(ih); ok {
+	if _, ok := h.getLocked(ih); ok {
 		h.Used[ih] = now
 	}
 	hold, ok := h.Images[ih]
@@ -195,60 +195,60 @@ func (h *Holdings) Take(ih metainfo.Infohash, now time.Time) (*Holding, bool) {
 }
 
 // LastUse is when somebody used an image last, at the latest when it came.
-func (h *Holdings) LastUse(ih metainfo.Infohash) time.Time {
+func (h *Inventory) LastUse(ih metainfo.Infohash) time.Time {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return h.lastUsed(ih)
+	return h.lastUseLocked(ih)
 }
 
-// lastUsed does so. The caller holds mu.
-func (h *Holdings) lastUsed(ih metainfo.Infohash) time.Time {
+// lastUseLocked does so. The caller holds mu.
+func (h *Inventory) lastUseLocked(ih metainfo.Infohash) time.Time {
 	if at, ok := h.Used[ih]; ok {
 		return at
 	}
-	if hold, ok := h.here(ih); ok {
+	if hold, ok := h.getLocked(ih); ok {
 		return hold.Record.Added
 	}
 	return time.Time{}
 }
 
-// Image finds an image that is held whole.
-func (h *Holdings) Image(ih metainfo.Infohash) (*Holding, bool) {
+// Complete finds an image that is held whole.
+func (h *Inventory) Complete(ih metainfo.Infohash) (*LocalImage, bool) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	hold, ok := h.Images[ih]
 	return hold, ok
 }
 
-// Here finds an image of which all or some platforms are held.
-func (h *Holdings) Here(ih metainfo.Infohash) (*Holding, bool) {
+// Get finds an image of which all or some platforms are held.
+func (h *Inventory) Get(ih metainfo.Infohash) (*LocalImage, bool) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return h.here(ih)
+	return h.getLocked(ih)
 }
 
-// here does so. The caller holds mu.
-func (h *Holdings) here(ih metainfo.Infohash) (*Holding, bool) {
+// getLocked does so. The caller holds mu.
+func (h *Inventory) getLocked(ih metainfo.Infohash) (*LocalImage, bool) {
 	if hold, ok := h.Images[ih]; ok {
 		return hold, true
 	}
-	hold, ok := h.parts[ih]
+	hold, ok := h.partial[ih]
 	return hold, ok
 }
 
-// With are the held images that a blob belongs to.
-func (h *Holdings) With(d digest.Digest) []metainfo.Infohash {
+// WithBlob are the held images that a blob belongs to.
+func (h *Inventory) WithBlob(d digest.Digest) []metainfo.Infohash {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return slices.Clone(h.Cover[d])
+	return slices.Clone(h.ByBlob[d])
 }
 
 // setWithdrawn notes that an image is not seeded any more, or that it is again,
 // and reports whether that is new.
-func (h *Holdings) setWithdrawn(ih metainfo.Infohash, withdrawn bool) bool {
+func (h *Inventory) setWithdrawn(ih metainfo.Infohash, withdrawn bool) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if _, held := h.here(ih); !held || h.withdrawn[ih] == withdrawn {
+	if _, held := h.getLocked(ih); !held || h.withdrawn[ih] == withdrawn {
 		return false
 	}
 	if h.withdrawn[ih] = withdrawn; !withdrawn {
@@ -258,7 +258,7 @@ func (h *Holdings) setWithdrawn(ih metainfo.Infohash, withdrawn bool) bool {
 }
 
 // LayerBlob finds the blob of a layer torrent.
-func (h *Holdings) LayerBlob(ih metainfo.Infohash) (digest.Digest, bool) {
+func (h *Inventory) LayerBlob(ih metainfo.Infohash) (digest.Digest, bool) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	d, ok := h.Layer[ih]
@@ -266,20 +266,20 @@ func (h *Holdings) LayerBlob(ih metainfo.Infohash) (digest.Digest, bool) {
 }
 
 // All are the images held, whole or in part.
-func (h *Holdings) All() []*Holding {
+func (h *Inventory) All() []*LocalImage {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return slices.AppendSeq(slices.Collect(maps.Values(h.Images)), maps.Values(h.parts))
+	return slices.AppendSeq(slices.Collect(maps.Values(h.Images)), maps.Values(h.partial))
 }
 
-// IsInPart reports whether a document is the first one of an image, and no image that is held whole
+// IsPartialRoot reports whether a document is the first one of an image, and no image that is held whole
 // has it.
-func (h *Holdings) IsInPart(root digest.Digest) bool {
+func (h *Inventory) IsPartialRoot(root digest.Digest) bool {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	first := false
-	for _, ih := range h.Cover[root] {
-		part, ok := h.parts[ih]
+	for _, ih := range h.ByBlob[root] {
+		part, ok := h.partial[ih]
 		if !ok {
 			return false
 		}
@@ -288,89 +288,89 @@ func (h *Holdings) IsInPart(root digest.Digest) bool {
 	return first
 }
 
-// Parts are the images of which only some platforms are held.
-func (h *Holdings) Parts() []*Holding {
+// Partial are the images of which only some platforms are held.
+func (h *Inventory) Partial() []*LocalImage {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
-	return slices.Collect(maps.Values(h.parts))
+	return slices.Collect(maps.Values(h.partial))
 }
 
-// loadHoldings reads the records of held images back at the start. A record
+// loadInventory reads the records of held images back at the start. A record
 // whose torrent map or blobs are gone is passed over with a warning: the image
 // can be fetched again.
-func (seeder *Seeder) loadHoldings() error {
+func (seeder *Seeder) loadInventory() error {
 	records, err := seeder.Store.AllHeld()
 	if err != nil {
 		return err
 	}
 	for _, rec := range records {
-		hold, ih, err := seeder.ReadHolding(rec)
+		hold, ih, err := seeder.ReadLocalImage(rec)
 		if err != nil {
 			seeder.log.Warn("an image is incomplete on the disk", "digest", rec.Root.Digest, "err", err)
-			seeder.Holdings.SetLost(ih, true)
+			seeder.Inventory.SetLost(ih, true)
 			continue
 		}
-		seeder.Holdings.Add(ih, hold)
-		if at := seeder.LastTouch(rec.Root.Digest, rec.Added); at.After(rec.Added) {
-			seeder.Holdings.Take(ih, at)
+		seeder.Inventory.Add(ih, hold)
+		if at := seeder.LastAccess(rec.Root.Digest, rec.Added); at.After(rec.Added) {
+			seeder.Inventory.Use(ih, at)
 		}
 	}
-	if err := seeder.loadParts(); err != nil {
+	if err := seeder.loadSubsets(); err != nil {
 		return err
 	}
-	return loadBeside(seeder)
+	return loadParentIndexes(seeder)
 }
 
-// HoldReleased holds the images of this node's own releases that are here but
+// RestoreOwnReleases holds the images of this node's own releases that are here but
 // not held: a crash came between the signing and the holding.
-func (seeder *Seeder) HoldReleased(ctx context.Context) error {
+func (seeder *Seeder) RestoreOwnReleases(ctx context.Context) error {
 	return seeder.Ledger.EntriesOf(ctx, seeder.Me.ID, 0, func(e *ledger.Entry) error {
 		if e.Release != nil {
-			HoldAgain(ctx, seeder, e.Release)
+			RestoreOwn(ctx, seeder, e.Release)
 		}
 		return nil
 	})
 }
 
-// HoldAgain holds an image that this author released or shares, unless it is held, not here
+// RestoreOwn holds an image that this author released or shares, unless it is held, not here
 // whole, or was removed.
-func HoldAgain(ctx context.Context, x *Seeder, r *ledger.Release) {
-	if x.Holdings.holds(r.Infohash) || x.IsRemoved(r.Infohash) {
+func RestoreOwn(ctx context.Context, x *Seeder, r *ledger.Release) {
+	if x.Inventory.has(r.Infohash) || x.IsRemoved(r.Infohash) {
 		return
 	}
 	rec := store.Held{
 		Infohash: r.Infohash, Map: r.Torrents.Digest, Size: r.Size,
 		Root: image.Descriptor{MediaType: r.Image.MediaType, Digest: r.Image.Digest, Size: r.Image.Size},
 	}
-	hold, _, err := x.ReadHolding(rec)
+	hold, _, err := x.ReadLocalImage(rec)
 	if err != nil {
 		x.log.Debug("own image is not here whole", "digest", rec.Root.Digest, "err", err)
 		return
 	}
-	if _, err := x.Hold(ctx, hold.Map, rec.Map); err != nil {
+	if _, err := x.Register(ctx, hold.Map, rec.Map); err != nil {
 		x.log.Warn("cannot seed your own image", "digest", rec.Root.Digest, "err", err)
 	}
 }
 
-// LetGo ends that an image is held and given. Its files stay until their room is needed.
-func LetGo(ctx context.Context, x *Seeder, ih metainfo.Infohash) error {
-	hold, held := x.Holdings.Here(ih)
+// Unregister ends that an image is held and given. Its files stay until their room is needed.
+func Unregister(ctx context.Context, x *Seeder, ih metainfo.Infohash) error {
+	hold, held := x.Inventory.Get(ih)
 	if !held {
 		return nil
 	}
-	if err := x.Forget(hold); err != nil {
+	if err := x.DeleteRecord(hold); err != nil {
 		return fmt.Errorf("removing the record of an image: %w", err)
 	}
-	x.Holdings.Remove(ih)
+	x.Inventory.Remove(ih)
 	if x.Net != nil && x.Swarm != nil {
 		x.Unseed(ctx, ih, hold)
 	}
 	return nil
 }
 
-// ReadHolding reads the torrent map of a held image, and looks whether all of its blobs
+// ReadLocalImage reads the torrent map of a held image, and looks whether all of its blobs
 // are here.
-func (seeder *Seeder) ReadHolding(rec store.Held) (*Holding, metainfo.Infohash, error) {
+func (seeder *Seeder) ReadLocalImage(rec store.Held) (*LocalImage, metainfo.Infohash, error) {
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
 	if err != nil {
 		return nil, ih, err
@@ -379,11 +379,11 @@ func (seeder *Seeder) ReadHolding(rec store.Held) (*Holding, metainfo.Infohash, 
 	if err != nil {
 		return nil, ih, fmt.Errorf("reading its torrent map: %w", err)
 	}
-	return &Holding{Record: rec, Map: m}, ih, seeder.checkHere(m.Blobs)
+	return &LocalImage{Record: rec, Map: m}, ih, seeder.checkBlobsExist(m.Blobs)
 }
 
-// checkHere is an error unless all of these blobs are here.
-func (seeder *Seeder) checkHere(blobs []image.TorrentBlob) error {
+// checkBlobsExist is an error unless all of these blobs are here.
+func (seeder *Seeder) checkBlobsExist(blobs []image.TorrentBlob) error {
 	for _, b := range blobs {
 		size, err := seeder.Blobs.Stat(b.Digest)
 		if err != nil {

@@ -96,12 +96,12 @@ func TestLearnInfo(t *testing.T) {
 			}
 			net := &scriptedNet{info: c.holders, asked: make(chan peer.ID, 10)}
 			on := &domains.Domains{Net: net, Reputation: reputation.New(reputation.Config{})}
-			x := &Fetcher{Room: &Room{Room: &logs.Room{Domains: on, Peers: peers.New(on, roomtest.Quiet)}}, log: roomtest.Quiet}
-			d := &download{x: x, ih: c.ih, holders: peers.NewHolders(), image: &ImageHashing{Torrent: torrent}}
+			x := &Fetcher{Room: &Room{Room: &logs.Room{Domains: on, Peers: peers.New(on, roomtest.DiscardLogger)}}, log: roomtest.DiscardLogger}
+			d := &download{fetcher: x, ih: c.ih, holders: peers.NewHolders(), hashing: &ImageHashing{Torrent: torrent}}
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			done := make(chan struct{})
-			go func() { defer close(done); d.learnInfo(ctx) }()
+			go func() { defer close(done); d.fetchInfo(ctx) }()
 			// The good one comes last.
 			for _, p := range []peer.ID{liar, absent, good} {
 				if c.holders[p] != nil {

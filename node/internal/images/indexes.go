@@ -25,9 +25,9 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// LeastIndexed is the size from which on an image gets indexes, in bytes. A smaller one is here as soon as it could
+// MinIndexedSize is the size from which on an image gets indexes, in bytes. A smaller one is here as soon as it could
 // be mounted, and is not worth an entry in the log.
-const LeastIndexed = 32 << 20
+const MinIndexedSize = 32 << 20
 
 // Indexes is the document by which an author lets others mount the layers of an image before they have them:
 //
@@ -62,7 +62,7 @@ func DecodeIndexes(b []byte) (all Indexes, err error) {
 		}
 	}
 	if err != nil {
-		return Indexes{}, fmt.Errorf("%w: the list of indexes: %w", problem.ErrGarbage, err)
+		return Indexes{}, fmt.Errorf("%w: the list of indexes: %w", problem.ErrMalformed, err)
 	}
 	return all, nil
 }
@@ -81,8 +81,8 @@ func (seeder *Seeder) IndexOf(ctx context.Context, layer digest.Digest) ([]byte,
 	return layerindex.Build(ctx, f, info.Size())
 }
 
-// describe makes the index of a layer, and tells of its tar if it is a gzip file.
-func (seeder *Seeder) describe(ctx context.Context, layer digest.Digest) (index []byte, _ SignedTar, err error) {
+// indexLayer makes the index of a layer, and tells of its tar if it is a gzip file.
+func (seeder *Seeder) indexLayer(ctx context.Context, layer digest.Digest) (index []byte, _ SignedTar, err error) {
 	if !seeder.IsGzip(layer) {
 		index, err = seeder.IndexOf(ctx, layer)
 		return index, SignedTar{}, err
@@ -94,8 +94,8 @@ func (seeder *Seeder) describe(ctx context.Context, layer digest.Digest) (index 
 	return t.Index, SignedTar{t.Digest, t.Size, metainfo.InfohashOf(t.Info).String()}, nil
 }
 
-// index lists the indexes of an image beside other work. The document is nil if the image gets none.
-func (publisher *Publisher) index(ctx context.Context, img *image.Image) (document func(report func(transfers.Progress)) []byte) {
+// startIndexing lists the indexes of an image beside other work. The document is nil if the image gets none.
+func (publisher *Publisher) startIndexing(ctx context.Context, img *image.Image) (document func(report func(transfers.Progress)) []byte) {
 	ready := make(chan []byte, 1)
 	go func() {
 		defer close(ready)
@@ -104,11 +104,11 @@ func (publisher *Publisher) index(ctx context.Context, img *image.Image) (docume
 		var g errgroup.Group
 		g.SetLimit(runtime.GOMAXPROCS(0))
 		for _, b := range img.Blobs {
-			if b.Role != image.RoleLayer || b.Digest.Algorithm() != digest.SHA256 || img.Size() < LeastIndexed {
+			if b.Role != image.RoleLayer || b.Digest.Algorithm() != digest.SHA256 || img.Size() < MinIndexedSize {
 				continue
 			}
 			g.Go(func() error {
-				index, tar, err := publisher.Seeding.describe(ctx, b.Digest)
+				index, tar, err := publisher.Seeder.indexLayer(ctx, b.Digest)
 				if err != nil {
 					publisher.log.Debug("a layer gets no index", "digest", b.Digest, "err", err)
 					return nil
@@ -122,7 +122,7 @@ func (publisher *Publisher) index(ctx context.Context, img *image.Image) (docume
 			})
 		}
 		_ = g.Wait() // none fails
-		if b := peers.Encode(all); size >= LeastIndexed && len(b) <= MaxDocument {
+		if b := peers.Encode(all); size >= MinIndexedSize && len(b) <= MaxDocument {
 			ready <- b
 		}
 	}()
@@ -147,12 +147,12 @@ type Previewed struct {
 
 // Previewed finds the release that has a manifest and was asked for by a name, AUTHOR-ID/REPO.
 func (fetcher *Fetcher) Previewed(ctx context.Context, name string, manifest digest.Digest) (Previewed, bool) {
-	if s, ok := fetcher.previews.with(name, manifest); ok {
+	if s, ok := fetcher.previews.find(name, manifest); ok {
 		_, c := s.release()
 		return Previewed{c.Author, c.Release, s.torrents.Blobs, c.holders}, c.Share == nil
 	}
-	for _, ih := range fetcher.Seeding.Holdings.With(manifest) {
-		hold, ok := fetcher.Seeding.Holdings.Here(ih)
+	for _, ih := range fetcher.Seeder.Inventory.WithBlob(manifest) {
+		hold, ok := fetcher.Seeder.Inventory.Get(ih)
 		places, err := fetcher.Store.ReleasesOf(ih.String())
 		if !ok || err != nil {
 			continue
@@ -172,8 +172,8 @@ func (fetcher *Fetcher) Previewed(ctx context.Context, name string, manifest dig
 //	mounted/sha256:LAYER/ID -> a record of package early
 const MountedKey = "mounted/"
 
-// Mounted lists the files of these layers. They stay on the disk, whatever becomes of their images.
-func (seeder *Seeder) Mounted() (all []digest.Digest, err error) {
+// MountedBlobs lists the files of these layers. They stay on the disk, whatever becomes of their images.
+func (seeder *Seeder) MountedBlobs() (all []digest.Digest, err error) {
 	err = seeder.Store.Storage().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(MountedKey, "") {
 			all = append(all, digest.Digest(path.Dir(key)))

@@ -19,19 +19,19 @@ import (
 )
 
 const (
-	// maxInside bounds the releases of a repository that are searched for a manifest, the newest first.
-	maxInside = 256
-	// mapWithin is how long the description of one may take to come.
-	mapWithin = 5 * time.Second
+	// maxParentReleases bounds the releases of a repository that are searched for a manifest, the newest first.
+	maxParentReleases = 256
+	// torrentMapTimeout is how long the description of one may take to come.
+	torrentMapTimeout = 5 * time.Second
 )
 
 // platformOf finds, for the digest of a manifest that no release names, the image that it is in and
 // the platform for which it is. cause is why no release was found.
 func (fetcher *Fetcher) platformOf(ctx context.Context, t logs.Target, cause error) (in logs.Target, platform string, ok bool) {
-	if !mayBeInside(t, cause) {
+	if !mayBeChildManifest(t, cause) {
 		return t, "", false
 	}
-	in, c, err := fetcher.releaseWith(ctx, t)
+	in, c, err := fetcher.releaseWithBlob(ctx, t)
 	if err != nil {
 		return t, "", false
 	}
@@ -39,31 +39,31 @@ func (fetcher *Fetcher) platformOf(ctx context.Context, t logs.Target, cause err
 	if err != nil {
 		return t, "", false
 	}
-	i := slices.IndexFunc(s.branches, func(b branch) bool { return b.manifest == t.Ref.Digest && len(b.platforms) > 0 })
+	i := slices.IndexFunc(s.platforms, func(b platformManifest) bool { return b.manifest == t.Ref.Digest && len(b.platforms) > 0 })
 	if i < 0 {
 		return t, "", false
 	}
 	// Of several for one platform, as versions of Windows, a fetch takes the first.
-	pick, err := pickPlatform(s.branches[i].platforms[0])
+	pick, err := pickPlatform(s.platforms[i].platforms[0])
 	if err != nil {
 		return t, "", false
 	}
-	d, err := pick(ctx, c.root(), fetcher.Seeding.ReadDocument)
-	return in, s.branches[i].platforms[0], err == nil && d == t.Ref.Digest
+	d, err := pick(ctx, c.root(), fetcher.Seeder.ReadDocument)
+	return in, s.platforms[i].platforms[0], err == nil && d == t.Ref.Digest
 }
 
-// mayBeInside reports whether a digest that no release has may be that of a manifest in one.
-func mayBeInside(t logs.Target, cause error) bool {
-	return t.Magnet == nil && t.Ref.Digest != "" && t.Shared.Host == "" && (problem.NotFound(cause) || errors.Is(cause, problem.ErrTimeout))
+// mayBeChildManifest reports whether a digest that no release has may be that of a manifest in one.
+func mayBeChildManifest(t logs.Target, cause error) bool {
+	return t.Magnet == nil && t.Ref.Digest != "" && t.Shared.Host == "" && (problem.IsNotFound(cause) || errors.Is(cause, problem.ErrTimeout))
 }
 
-// pullInside pulls a manifest that no release names, as that of one platform: by the image that it is
+// pullChildManifest pulls a manifest that no release names, as that of one platform: by the image that it is
 // in. cause is why no release was found.
-func (fetcher *Fetcher) pullInside(ctx context.Context, req transfers.PullRequest, t logs.Target, o *transfers.Ongoing, cause error) (image.Descriptor, error) {
-	if !mayBeInside(t, cause) {
+func (fetcher *Fetcher) pullChildManifest(ctx context.Context, req transfers.PullRequest, t logs.Target, o *transfers.TrackedPull, cause error) (image.Descriptor, error) {
+	if !mayBeChildManifest(t, cause) {
 		return image.Descriptor{}, cause
 	}
-	in, c, err := fetcher.releaseWith(ctx, t)
+	in, c, err := fetcher.releaseWithBlob(ctx, t)
 	if err != nil {
 		return image.Descriptor{}, cause
 	}
@@ -71,32 +71,32 @@ func (fetcher *Fetcher) pullInside(ctx context.Context, req transfers.PullReques
 	if err != nil {
 		return image.Descriptor{}, err
 	}
-	s.ask(t)
+	s.recordRequest(t)
 	// Rules may let the image through and not know the manifest by itself.
 	_ = req.Approve(ctx, c.root())
-	d, ok := fetcher.documentHere(ctx, t)
+	d, ok := fetcher.localDocument(ctx, t)
 	if !ok {
 		return image.Descriptor{}, cause
 	}
 	if err := req.Approve(ctx, d); err != nil {
 		return image.Descriptor{}, err
 	}
-	fetcher.noteHere(o, logs.RepoName(t), d.Digest)
+	fetcher.recordPullSource(o, logs.RepoName(t), d.Digest)
 	return d, nil
 }
 
-// releaseWith finds the release of a repository whose image has a blob.
-func (fetcher *Fetcher) releaseWith(ctx context.Context, t logs.Target) (logs.Target, *Candidate, error) {
-	moved, err := fetcher.Catalog.Follow(t)
+// releaseWithBlob finds the release of a repository whose image has a blob.
+func (fetcher *Fetcher) releaseWithBlob(ctx context.Context, t logs.Target) (logs.Target, *Candidate, error) {
+	moved, err := fetcher.Catalog.FollowMoves(t)
 	if err != nil {
 		return t, nil, err
 	}
 	for _, author := range slices.Compact([]ledger.AuthorID{moved.Author, t.Author}) {
-		all, err := fetcher.indexesOf(ctx, author, t.Ref.Repo)
+		all, err := fetcher.indexReleases(ctx, author, t.Ref.Repo)
 		if err != nil {
 			return t, nil, err
 		}
-		r := fetcher.firstWith(ctx, all, t.Ref.Digest)
+		r := fetcher.firstWithBlob(ctx, all, t.Ref.Digest)
 		if r == nil {
 			continue
 		}
@@ -110,14 +110,14 @@ func (fetcher *Fetcher) releaseWith(ctx context.Context, t logs.Target) (logs.Ta
 	return t, nil, problem.ErrNotFound
 }
 
-// indexesOf are the releases of a repository that have other manifests in them, the newest first.
-func (fetcher *Fetcher) indexesOf(ctx context.Context, author ledger.AuthorID, repo string) ([]*ledger.Release, error) {
+// indexReleases are the releases of a repository that have other manifests in them, the newest first.
+func (fetcher *Fetcher) indexReleases(ctx context.Context, author ledger.AuthorID, repo string) ([]*ledger.Release, error) {
 	var all []*ledger.Release
 	err := fetcher.Ledger.EntriesOf(ctx, author, 0, func(e *ledger.Entry) error {
 		if r := e.Release; r != nil && r.Repo == repo && image.IsIndex(r.Image.MediaType) {
 			all = slices.DeleteFunc(all, func(old *ledger.Release) bool { return old.Infohash == r.Infohash })
 			all = append(all, r)
-			all = all[max(0, len(all)-maxInside):]
+			all = all[max(0, len(all)-maxParentReleases):]
 		}
 		return nil
 	})
@@ -125,19 +125,19 @@ func (fetcher *Fetcher) indexesOf(ctx context.Context, author ledger.AuthorID, r
 	return all, err
 }
 
-// firstWith finds one of some releases whose image has a blob; nil: none is known to.
-func (fetcher *Fetcher) firstWith(ctx context.Context, all []*ledger.Release, d digest.Digest) (found *ledger.Release) {
-	ctx, cancel := context.WithTimeout(ctx, fetcher.Transfers.Pulling.Patience)
+// firstWithBlob finds one of some releases whose image has a blob; nil: none is known to.
+func (fetcher *Fetcher) firstWithBlob(ctx context.Context, all []*ledger.Release, d digest.Digest) (found *ledger.Release) {
+	ctx, cancel := context.WithTimeout(ctx, fetcher.Transfers.PullConfig.Patience)
 	defer cancel()
 	var mu sync.Mutex
 	var g errgroup.Group
-	g.SetLimit(peers.AskParallel)
+	g.SetLimit(peers.MaxParallelQueries)
 	for _, r := range all {
 		if ctx.Err() != nil {
 			break
 		}
 		g.Go(func() error {
-			m, err := fetcher.mapOf(ctx, r)
+			m, err := fetcher.torrentMap(ctx, r)
 			if err == nil && slices.ContainsFunc(m.Blobs, func(b image.TorrentBlob) bool { return b.Digest == d }) {
 				mu.Lock()
 				defer mu.Unlock()
@@ -151,24 +151,24 @@ func (fetcher *Fetcher) firstWith(ctx context.Context, all []*ledger.Release, d 
 	return found
 }
 
-// mapOf gets the list of an image's blobs, from peers if need be. It stays for a while.
-func (fetcher *Fetcher) mapOf(ctx context.Context, r *ledger.Release) (m image.TorrentMap, err error) {
-	if m, err = fetcher.Seeding.ReadMap(r.Torrents.Digest); err == nil || fetcher.Net == nil {
+// torrentMap gets the list of an image's blobs, from peers if need be. It stays for a while.
+func (fetcher *Fetcher) torrentMap(ctx context.Context, r *ledger.Release) (m image.TorrentMap, err error) {
+	if m, err = fetcher.Seeder.ReadMap(r.Torrents.Digest); err == nil || fetcher.Net == nil {
 		return m, err
 	}
 	ih, err := infohashOf(r)
 	if err != nil {
 		return m, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, mapWithin)
+	ctx, cancel := context.WithTimeout(ctx, torrentMapTimeout)
 	defer cancel()
-	from := &documents{x: fetcher.Contents, ih: ih, left: image.MaxManifest}
+	from := &documentGetter{reader: fetcher.ContentsReader, ih: ih, budget: image.MaxManifest}
 	b, err := from.get(ctx, image.Descriptor{Digest: r.Torrents.Digest, Size: r.Torrents.Size})
 	if err != nil {
 		return m, err
 	}
 	if m, err = image.ParseTorrentMap(b); err == nil {
-		_, err = fetcher.Seeding.PutBytes(ctx, b)
+		_, err = fetcher.Seeder.PutBytes(ctx, b)
 	}
 	return m, err
 }

@@ -11,17 +11,17 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// joinTags adds manifests under tags to others. cosign has the signatures of an image as the
+// mergeTags adds manifests under tags to others. cosign has the signatures of an image as the
 // layers of one manifest, each with its annotations: where two sources have other ones, the
 // layers of both are in it.
-func (publisher *Publisher) joinTags(ctx context.Context, have, more []Tagged) ([]Tagged, error) {
+func (publisher *Publisher) mergeTags(ctx context.Context, have, more []Tagged) ([]Tagged, error) {
 	for _, t := range more {
 		i := slices.IndexFunc(have, func(h Tagged) bool { return h.Tag == t.Tag })
 		if i < 0 {
 			have = append(have, t)
 			continue
 		}
-		joined, err := publisher.joinManifests(ctx, have[i].Root, t.Root)
+		joined, err := publisher.mergeManifests(ctx, have[i].Root, t.Root)
 		if err != nil {
 			return have, fmt.Errorf("joining what is at %s: %w", t.Tag, err)
 		}
@@ -30,13 +30,13 @@ func (publisher *Publisher) joinTags(ctx context.Context, have, more []Tagged) (
 	return have, nil
 }
 
-// joinManifests gives a manifest with the layers of two. What does not read is left out.
-func (publisher *Publisher) joinManifests(ctx context.Context, a, b image.Descriptor) (image.Descriptor, error) {
+// mergeManifests gives a manifest with the layers of two. What does not read is left out.
+func (publisher *Publisher) mergeManifests(ctx context.Context, a, b image.Descriptor) (image.Descriptor, error) {
 	if a.Digest == b.Digest {
 		return a, nil
 	}
-	first, ferr := publisher.readSigned(a)
-	second, serr := publisher.readSigned(b)
+	first, ferr := publisher.readSignatureManifest(a)
+	second, serr := publisher.readSignatureManifest(b)
 	switch {
 	case serr != nil:
 		return a, nil //nolint:nilerr // it is no manifest of signatures
@@ -61,14 +61,14 @@ func (publisher *Publisher) joinManifests(ctx context.Context, a, b image.Descri
 	return publisher.putJSON(ctx, a.MediaType, first.Manifest)
 }
 
-// signedManifest is one whose layers are signatures.
-type signedManifest struct {
+// signatureManifest is one whose layers are signatures.
+type signatureManifest struct {
 	ocispec.Manifest
 	config ocispec.Image
 }
 
-func (publisher *Publisher) readSigned(d image.Descriptor) (m signedManifest, err error) {
-	b, err := publisher.Seeding.ReadBlob(d.Digest, image.MaxManifest)
+func (publisher *Publisher) readSignatureManifest(d image.Descriptor) (m signatureManifest, err error) {
+	b, err := publisher.Seeder.ReadBlob(d.Digest, image.MaxManifest)
 	if err != nil {
 		return m, err
 	}
@@ -78,7 +78,7 @@ func (publisher *Publisher) readSigned(d image.Descriptor) (m signedManifest, er
 	if err := json.Unmarshal(b, &m.Manifest); err != nil {
 		return m, err
 	}
-	if b, err = publisher.Seeding.ReadBlob(m.Config.Digest, image.MaxManifest); err != nil {
+	if b, err = publisher.Seeder.ReadBlob(m.Config.Digest, image.MaxManifest); err != nil {
 		return m, err
 	}
 	if err := json.Unmarshal(b, &m.config); err != nil {
@@ -104,6 +104,6 @@ func (publisher *Publisher) putJSON(ctx context.Context, mediaType string, v any
 	if err != nil {
 		return image.Descriptor{}, err
 	}
-	d, err := publisher.Seeding.PutBytes(ctx, b)
+	d, err := publisher.Seeder.PutBytes(ctx, b)
 	return image.Descriptor{MediaType: mediaType, Digest: d, Size: int64(len(b))}, err
 }

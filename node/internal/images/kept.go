@@ -19,35 +19,37 @@ import (
 //	KIND/IMAGE/AUTHOR -> the digest of the document
 //	KIND-copy/IMAGE   -> the document that this node's author signed. Nobody else may have it, and an earlier
 //	                     release takes the file for one that nothing needs.
-func (k *Kind) keyOf(author ledger.AuthorID, image digest.Digest) string {
+func (k *DocumentKind) recordKey(author ledger.AuthorID, image digest.Digest) string {
 	return k.name + "/" + image.String() + "/" + string(author)
 }
 
-func (k *Kind) copyOf(image digest.Digest) string { return k.name + "-copy/" + image.String() }
+func (k *DocumentKind) backupKey(image digest.Digest) string {
+	return k.name + "-copy/" + image.String()
+}
 
-// keep stores a document, and notes what it is.
-func (r *Documents) keep(ctx context.Context, s SignedDocument, document []byte) error {
+// save stores a document, and notes what it is.
+func (r *Documents) save(ctx context.Context, s SignedDocument, document []byte) error {
 	defer r.Blobs.Lease()()
-	if _, err := r.Seeding.PutBytes(ctx, document); err != nil {
+	if _, err := r.Seeder.PutBytes(ctx, document); err != nil {
 		return err
 	}
 	return problem.SpaceError(r.Store.Storage().Update(func(tx kv.Txn) error {
 		if s.Author == r.Me.ID {
-			if err := tx.Set(s.Kind.copyOf(s.Image), document); err != nil {
+			if err := tx.Set(s.Kind.backupKey(s.Image), document); err != nil {
 				return err
 			}
 		}
-		return tx.Set(s.Kind.keyOf(s.Author, s.Image), []byte(s.Document.Digest))
+		return tx.Set(s.Kind.recordKey(s.Author, s.Image), []byte(s.Document.Digest))
 	}))
 }
 
 // restore brings a document back from its copy; nil: there is none.
-func (r *Documents) restore(kind *Kind, author ledger.AuthorID, image, document digest.Digest) (text []byte, err error) {
+func (r *Documents) restore(kind *DocumentKind, author ledger.AuthorID, image, document digest.Digest) (text []byte, err error) {
 	if author != r.Me.ID {
 		return nil, nil
 	}
 	err = r.Store.Storage().View(func(tx kv.Txn) (err error) {
-		text, err = tx.Get(kind.copyOf(image))
+		text, err = tx.Get(kind.backupKey(image))
 		return err
 	})
 	if errors.Is(err, kv.ErrNotFound) || err == nil && document.Algorithm().FromBytes(text) != document {
@@ -56,26 +58,26 @@ func (r *Documents) restore(kind *Kind, author ledger.AuthorID, image, document 
 	if err != nil {
 		return nil, err
 	}
-	if _, err := r.Seeding.PutBytes(context.Background(), text); err != nil {
+	if _, err := r.Seeder.PutBytes(context.Background(), text); err != nil {
 		r.log.Warn("cannot restore the file of a document; using the copy", "image", image, "err", err)
 	}
 	return text, nil
 }
 
-// copyOwn makes the copies that an earlier release did not make.
-func (r *Documents) copyOwn(kind *Kind, needs map[digest.Digest][]digest.Digest) error {
+// backUpOwn makes the copies that an earlier release did not make.
+func (r *Documents) backUpOwn(kind *DocumentKind, needs map[digest.Digest][]digest.Digest) error {
 	missing := map[string][]byte{}
 	err := r.Store.Storage().View(func(tx kv.Txn) error {
 		for image := range needs {
-			document, err := tx.Get(kind.keyOf(r.Me.ID, image))
+			document, err := tx.Get(kind.recordKey(r.Me.ID, image))
 			if err != nil {
 				continue // it is another author's
 			}
-			if _, err := tx.Get(kind.copyOf(image)); !errors.Is(err, kv.ErrNotFound) {
+			if _, err := tx.Get(kind.backupKey(image)); !errors.Is(err, kv.ErrNotFound) {
 				continue
 			}
-			if b, err := r.Seeding.ReadBlob(digest.Digest(document), kind.limit); err == nil {
-				missing[kind.copyOf(image)] = b
+			if b, err := r.Seeder.ReadBlob(digest.Digest(document), kind.limit); err == nil {
+				missing[kind.backupKey(image)] = b
 			}
 		}
 		return tx.Err()
@@ -86,11 +88,11 @@ func (r *Documents) copyOwn(kind *Kind, needs map[digest.Digest][]digest.Digest)
 	return err
 }
 
-// kept is a document that was kept, or nil.
-func (r *Documents) kept(kind *Kind, author ledger.AuthorID, image, document digest.Digest) ([]byte, error) {
+// load is a document that was kept, or nil.
+func (r *Documents) load(kind *DocumentKind, author ledger.AuthorID, image, document digest.Digest) ([]byte, error) {
 	var noted []byte
 	err := r.Store.Storage().View(func(tx kv.Txn) (err error) {
-		noted, err = tx.Get(kind.keyOf(author, image))
+		noted, err = tx.Get(kind.recordKey(author, image))
 		return err
 	})
 	if errors.Is(err, kv.ErrNotFound) || err == nil && string(noted) != string(document) {
@@ -105,30 +107,30 @@ func (r *Documents) kept(kind *Kind, author ledger.AuthorID, image, document dig
 		}
 		return r.restore(kind, author, image, document)
 	}
-	b, err := r.Seeding.ReadBlob(document, kind.limit)
+	b, err := r.Seeder.ReadBlob(document, kind.limit)
 	return b, ignoreMissing(err)
 }
 
 func ignoreMissing(err error) error {
-	if problem.NotFound(err) {
+	if problem.IsNotFound(err) {
 		return nil
 	}
 	return err
 }
 
-// Needs tells the documents that belong to images, by the image. Which of the others are not
+// Referenced tells the documents that belong to images, by the image. Which of the others are not
 // here any more is forgotten.
-func (r *Documents) Needs(isKept func(image digest.Digest) bool) (map[digest.Digest][]digest.Digest, error) {
+func (r *Documents) Referenced(isKept func(image digest.Digest) bool) (map[digest.Digest][]digest.Digest, error) {
 	needs := map[digest.Digest][]digest.Digest{}
-	for _, kind := range kinds {
-		if err := r.needs(kind, isKept, needs); err != nil {
+	for _, kind := range documentKinds {
+		if err := r.addReferenced(kind, isKept, needs); err != nil {
 			return needs, err
 		}
 	}
 	return needs, nil
 }
 
-func (r *Documents) needs(kind *Kind, isKept func(image digest.Digest) bool, needs map[digest.Digest][]digest.Digest) error {
+func (r *Documents) addReferenced(kind *DocumentKind, isKept func(image digest.Digest) bool, needs map[digest.Digest][]digest.Digest) error {
 	var stale []string
 	err := r.Store.Storage().View(func(tx kv.Txn) error {
 		for key, document := range tx.Each(kind.name+"/", "") {
@@ -136,14 +138,14 @@ func (r *Documents) needs(kind *Kind, isKept func(image digest.Digest) bool, nee
 			d := digest.Digest(bytes.Clone(document))
 			if isKept(digest.Digest(image)) {
 				needs[digest.Digest(image)] = append(needs[digest.Digest(image)], d)
-			} else if _, err := r.Blobs.Stat(d); problem.NotFound(err) {
-				stale = append(stale, kind.name+"/"+key, kind.copyOf(digest.Digest(image)))
+			} else if _, err := r.Blobs.Stat(d); problem.IsNotFound(err) {
+				stale = append(stale, kind.name+"/"+key, kind.backupKey(digest.Digest(image)))
 			}
 		}
 		return tx.Err()
 	})
 	if err == nil {
-		if err := r.copyOwn(kind, needs); err != nil {
+		if err := r.backUpOwn(kind, needs); err != nil {
 			r.log.Debug("a document has no copy in the database", "err", err)
 		}
 	}

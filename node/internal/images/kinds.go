@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// Kind is a kind of document that authors sign about their images.
-type Kind struct {
+// DocumentKind is a kind of document that authors sign about their images.
+type DocumentKind struct {
 	name      string // begins the keys of its records
 	predicate string
 	mediaType string
@@ -20,30 +20,30 @@ type Kind struct {
 // MaxDocument bounds the documents of all kinds, in bytes.
 const MaxDocument = 1 << 20
 
-// The kinds.
+// The documentKinds.
 var (
-	ReadmeKind = &Kind{"readme", ledger.ReadmePredicate, "text/markdown", ledger.MaxReadme, peers.OpReadme}
+	ReadmeKind = &DocumentKind{"readme", ledger.ReadmePredicate, "text/markdown", ledger.MaxReadme, peers.OpReadme}
 	// IndexesKind is the list of the indexes of an image's layers: see indexes.go.
-	IndexesKind = &Kind{"indexes", logs.IndexesPredicate, "application/vnd.dockchain.layer-indexes.v1+json", MaxDocument, peers.OpDocument}
+	IndexesKind = &DocumentKind{"indexes", logs.IndexesPredicate, "application/vnd.dockchain.layer-indexes.v1+json", MaxDocument, peers.OpDocument}
 
-	kinds = []*Kind{ReadmeKind, IndexesKind}
+	documentKinds = []*DocumentKind{ReadmeKind, IndexesKind}
 )
 
 // statement says that a document is of this kind and about an image, which is named for people.
-func (k *Kind) statement(image digest.Digest, name string, document []byte) *ledger.Attest {
+func (k *DocumentKind) statement(image digest.Digest, name string, document []byte) *ledger.Attest {
 	return &ledger.Attest{
 		Name: name[max(len(name)-ledger.MaxTitle, 0):], Subject: image, PredicateType: k.predicate,
 		Content: &ledger.Descriptor{MediaType: k.mediaType, Digest: digest.FromBytes(document), Size: int64(len(document))},
 	}
 }
 
-// signedIn is the document that an entry signs, or nil.
-func signedIn(e *ledger.Entry) *SignedDocument {
+// signedDocumentOf is the document that an entry signs, or nil.
+func signedDocumentOf(e *ledger.Entry) *SignedDocument {
 	a, ok := e.Statement.(*ledger.Attest)
 	if !ok || a.Content == nil {
 		return nil
 	}
-	for _, k := range kinds {
+	for _, k := range documentKinds {
 		if a.PredicateType == k.predicate && a.Content.MediaType == k.mediaType && a.Content.Size >= 1 && a.Content.Size <= k.limit {
 			return &SignedDocument{Kind: k, Author: e.Author, Image: a.Subject, Entry: e.Index, Document: *a.Content}
 		}

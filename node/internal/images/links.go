@@ -12,8 +12,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// ErrOtherBlobs: the torrent map does not describe the image.
-var ErrOtherBlobs = errors.New("its torrent map lists other blobs than the image has")
+// ErrMapMismatch: the torrent map does not describe the image.
+var ErrMapMismatch = errors.New("its torrent map lists other blobs than the image has")
 
 // Swarm is what the roads need of BitTorrent.
 type Swarm interface {
@@ -27,30 +27,30 @@ type Swarm interface {
 const (
 	maxLinkNodes  = 3 // multiaddrs, this node's included
 	maxLinkOthers = 2
-	// seekHolders is how long a question about one image waits to hear who has it.
-	seekHolders = 500 * time.Millisecond
+	// findHoldersTimeout is how long a question about one image waits to hear who has it.
+	findHoldersTimeout = 500 * time.Millisecond
 )
 
 // A network that remembers who has what.
-type knowsHolders interface {
+type holderLister interface {
 	// Holders gives an address each of up to max peers that provide a key, and asks nobody.
 	Holders(key []byte, max int) []string
 }
 
 // HoldersOf are addresses of up to max other nodes that are known to have an image.
 func (seeder *Seeder) HoldersOf(ih metainfo.Infohash, max int) []string {
-	if net, ok := seeder.Net.(knowsHolders); ok {
+	if net, ok := seeder.Net.(holderLister); ok {
 		return net.Holders(peers.InfohashKey(ih), max)
 	}
 	return nil
 }
 
-// SeekHolders asks the network for a moment who has an image, where nobody is known to.
-func (seeder *Seeder) SeekHolders(ctx context.Context, ih metainfo.Infohash) {
-	if _, here := seeder.Holdings.Image(ih); here || seeder.Net == nil || len(seeder.Net.Connected()) == 0 || len(seeder.HoldersOf(ih, 1)) > 0 {
+// FindHolders asks the network for a moment who has an image, where nobody is known to.
+func (seeder *Seeder) FindHolders(ctx context.Context, ih metainfo.Infohash) {
+	if _, here := seeder.Inventory.Complete(ih); here || seeder.Net == nil || len(seeder.Net.Connected()) == 0 || len(seeder.HoldersOf(ih, 1)) > 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, seekHolders)
+	ctx, cancel := context.WithTimeout(ctx, findHoldersTimeout)
 	defer cancel()
 	for range seeder.Net.FindProviders(ctx, peers.InfohashKey(ih), 1) { // the network remembers them
 	}
@@ -68,7 +68,7 @@ func (seeder *Seeder) LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name 
 		m.Addrs, m.Peers = seeder.Links.Peers()
 	}
 	others := seeder.HoldersOf(ih, maxLinkOthers)
-	if _, here := seeder.Holdings.Image(ih); here {
+	if _, here := seeder.Inventory.Complete(ih); here {
 		m.WebSeeds = seeder.Links.WebSeeds
 		m.Addrs = slices.Concat(m.Addrs, others)
 		if len(m.Trackers) == 0 && len(m.Peers) > 0 { // many clients know nothing of x.pe

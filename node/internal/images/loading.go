@@ -29,18 +29,18 @@ type Engine interface {
 	Load(ctx context.Context, root image.Descriptor, src Source, name, platform string, progress func(done, total int64)) error
 }
 
-// CarefulEngine is an Engine that asks before a name there changes its image.
-type CarefulEngine interface {
+// GuardedEngine is an Engine that asks before a name there changes its image.
+type GuardedEngine interface {
 	Engine
 	// LoadAs loads an image and tells its id there.
 	LoadAs(ctx context.Context, root image.Descriptor, src Source, l Loading) (id string, err error)
 }
 
-// AnsweringEngine is an Engine that can be asked whether it is there, before anything is
+// PingableEngine is an Engine that can be asked whether it is there, before anything is
 // fetched for it.
-type AnsweringEngine interface {
+type PingableEngine interface {
 	Engine
-	Answers(ctx context.Context) error
+	Ping(ctx context.Context) error
 }
 
 // Loading says how an image is put into the Docker Engine.
@@ -57,10 +57,10 @@ type Loading struct {
 // was chosen, as skopeo writes it; else the image is called refName, as "app:1.0".
 type Exporter func(ctx context.Context, root image.Descriptor, src Source, path, refName, platform string, report func(item string, done, total int64)) error
 
-// NameOutside is what an image is called where it is handed on to, and no author stands
+// ExportName is what an image is called where it is handed on to, and no author stands
 // before names: me/team/app:1.0 is team/app:1.0. One that was asked for by its digest alone
 // has no name, as after docker pull NAME@DIGEST.
-func NameOutside(names *logs.Catalog, target, repo, tag string) string {
+func ExportName(names *logs.Catalog, target, repo, tag string) string {
 	if t, err := names.ParseTarget(target); err == nil && t.Magnet == nil && t.Ref.Tag == "" {
 		return ""
 	}
@@ -89,7 +89,7 @@ func (loader *Loader) Load(ctx context.Context, repo Repo, chosen bool, root ima
 	if !chosen {
 		l.Yields = func(digests []digest.Digest) bool { return loader.isRelease(ctx, repo, l.Name, digests) }
 	}
-	careful, ok := loader.Engine.(CarefulEngine)
+	careful, ok := loader.Engine.(GuardedEngine)
 	if !ok {
 		return l.Name, loader.Engine.Load(ctx, root, src, l.Name, l.Platform, l.Progress)
 	}
@@ -97,7 +97,7 @@ func (loader *Loader) Load(ctx context.Context, repo Repo, chosen bool, root ima
 	if err != nil || l.Name == "" {
 		return id, err
 	}
-	if err := loader.noteLoaded(repo, l.Name, id, root.Digest); err != nil {
+	if err := loader.recordLoaded(repo, l.Name, id, root.Digest); err != nil {
 		loader.Log.Warn("the next release may not get this name in the Docker Engine", "name", l.Name, "err", err)
 	}
 	return l.Name, nil
@@ -112,7 +112,7 @@ const loadedKey = "loaded/"
 // and the digest of the manifest or index.
 const loadedRootKey = "loaded-root/"
 
-func (loader *Loader) noteLoaded(repo Repo, name, id string, root digest.Digest) error {
+func (loader *Loader) recordLoaded(repo Repo, name, id string, root digest.Digest) error {
 	return loader.Store.Storage().Update(func(tx kv.Txn) error {
 		return errors.Join(tx.Set(loadedKey+name, []byte(id+" "+repo.String())), tx.Set(loadedRootKey+name, []byte(id+" "+root.String())))
 	})
@@ -138,7 +138,7 @@ func (loader *Loader) isRelease(ctx context.Context, repo Repo, name string, dig
 		if err == nil && loader.anyOfRepo(ctx, repo, at) {
 			return true
 		}
-		for _, ih := range loader.Seeding.Holdings.With(d) {
+		for _, ih := range loader.Seeder.Inventory.WithBlob(d) {
 			if at, err := loader.Store.ReleasesOf(ih.String()); err == nil && loader.anyOfRepo(ctx, repo, at) || loader.isShared(repo, ih.String()) {
 				return true
 			}

@@ -10,11 +10,11 @@ import (
 	"github.com/dockchains/dockchain/node/internal/logs"
 )
 
-// followFar follows a name to authors whose logs are not here yet.
-func (fetcher *Fetcher) followFar(ctx context.Context, t logs.Target) (logs.Target, error) {
+// followRemoteMoves follows a name to authors whose logs are not here yet.
+func (fetcher *Fetcher) followRemoteMoves(ctx context.Context, t logs.Target) (logs.Target, error) {
 	for range logs.MaxMoves {
 		var err error
-		if t, err = fetcher.Catalog.Follow(t); err != nil || len(t.Moved) == 0 {
+		if t, err = fetcher.Catalog.FollowMoves(t); err != nil || len(t.Moved) == 0 {
 			return t, err
 		}
 		last := t.Moved[len(t.Moved)-1]
@@ -24,7 +24,7 @@ func (fetcher *Fetcher) followFar(ctx context.Context, t logs.Target) (logs.Targ
 		if _, err := fetcher.Ledger.Head(ledger.AuthorID(last.To)); !errors.Is(err, ledger.ErrUnknownAuthor) || fetcher.Net == nil {
 			return t, nil
 		}
-		if !fetcher.Logsync.BringLog(ctx, ledger.AuthorID(last.To)) {
+		if !fetcher.Syncer.FetchLog(ctx, ledger.AuthorID(last.To)) {
 			return t, nil
 		}
 	}
@@ -42,22 +42,22 @@ func (fetcher *Fetcher) orMoved(ctx context.Context, t logs.Target, from peer.ID
 	if t.Magnet != nil || len(t.Moved) > 0 {
 		return err
 	}
-	if _, unknown := fetcher.Ledger.Head(t.Author); !errors.Is(unknown, ledger.ErrUnknownAuthor) || fetcher.Logsync.CatchUp(ctx, t.Author, from) != nil {
+	if _, unknown := fetcher.Ledger.Head(t.Author); !errors.Is(unknown, ledger.ErrUnknownAuthor) || fetcher.Syncer.CatchUp(ctx, t.Author, from) != nil {
 		return err
 	}
-	if next, followed := fetcher.Catalog.Follow(t); followed == nil && len(next.Moved) > 0 {
+	if next, followed := fetcher.Catalog.FollowMoves(t); followed == nil && len(next.Moved) > 0 {
 		return errors.Join(errMoved, err)
 	}
 	return err
 }
 
-// movedOn follows a name further than before, where a search brought the log of
+// followNewMoves follows a name further than before, where a search brought the log of
 // its author.
-func (fetcher *Fetcher) movedOn(ctx context.Context, t logs.Target, err error) (further logs.Target, far bool) {
+func (fetcher *Fetcher) followNewMoves(ctx context.Context, t logs.Target, err error) (further logs.Target, far bool) {
 	wasMoved := errors.Is(err, errMoved)
 	if t.Magnet != nil || err != nil && !wasMoved {
 		return t, false
 	}
-	further, err = fetcher.followFar(ctx, t)
+	further, err = fetcher.followRemoteMoves(ctx, t)
 	return further, err == nil && (wasMoved || further.Author != t.Author)
 }

@@ -12,13 +12,13 @@ import (
 // tag does in Docker. What the logs of others call that image besides is no name of the user's.
 const nameKey = "name/"
 
-// keyOf is the name of an image in these records.
-func (c Called) keyOf() string { return c.Repo().String() + ":" + c.Release.Tag }
+// recordKey is the name of an image in these records.
+func (c NamedImage) recordKey() string { return c.Repo().String() + ":" + c.Release.Tag }
 
-// NoteName remembers by which name the user has an image. Without the record, it has one name less.
-func (seeder *Seeder) NoteName(c Called) {
-	key, infohash := nameKey+c.keyOf(), c.Release.Infohash
-	if c.Release.Tag == "" || seeder.Named(c.keyOf()) == infohash {
+// RecordName remembers by which name the user has an image. Without the record, it has one name less.
+func (seeder *Seeder) RecordName(c NamedImage) {
+	key, infohash := nameKey+c.recordKey(), c.Release.Infohash
+	if c.Release.Tag == "" || seeder.LookupName(c.recordKey()) == infohash {
 		return
 	}
 	if err := seeder.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(key, []byte(infohash)) }); err != nil {
@@ -26,8 +26,8 @@ func (seeder *Seeder) NoteName(c Called) {
 	}
 }
 
-// Named is the image that has a name here, by its infohash; "" if none has.
-func (seeder *Seeder) Named(name string) (infohash string) {
+// LookupName is the image that has a name here, by its infohash; "" if none has.
+func (seeder *Seeder) LookupName(name string) (infohash string) {
 	err := seeder.Store.Storage().View(func(tx kv.Txn) error {
 		b, err := tx.Get(nameKey + name)
 		infohash = string(b)
@@ -68,8 +68,8 @@ func (seeder *Seeder) names(is func(infohash string) bool) (names []string, err 
 	return names, err
 }
 
-// ForgetNames takes names away from the images that have them.
-func (seeder *Seeder) ForgetNames(names ...string) error {
+// RemoveNames takes names away from the images that have them.
+func (seeder *Seeder) RemoveNames(names ...string) error {
 	for some := range slices.Chunk(names, 1000) { // a transaction has its limits
 		err := kv.MakeRoom(seeder.Store.Storage(), func(tx kv.Txn) error {
 			var errs []error
@@ -85,11 +85,11 @@ func (seeder *Seeder) ForgetNames(names ...string) error {
 	return nil
 }
 
-// TidyNames forgets the names of images that are not here.
-func (seeder *Seeder) TidyNames() error {
-	names, err := seeder.names(func(infohash string) bool { return !seeder.Holdings.holds(infohash) })
+// PruneNames forgets the names of images that are not here.
+func (seeder *Seeder) PruneNames() error {
+	names, err := seeder.names(func(infohash string) bool { return !seeder.Inventory.has(infohash) })
 	if err != nil {
 		return err
 	}
-	return seeder.ForgetNames(names...)
+	return seeder.RemoveNames(names...)
 }

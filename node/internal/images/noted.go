@@ -29,9 +29,9 @@ func Loaded(d *domains.Domains, name string) (repo Repo, id digest.Digest, ok bo
 	return repo, id, err == nil && repo.Name != ""
 }
 
-// Manifest is the digest of the manifest or index of an image that was loaded, by its name in the
+// LoadedManifest is the digest of the manifest or index of an image that was loaded, by its name in the
 // Docker Engine and the digest of its configuration. "": it was not, or is not known any more.
-func Manifest(d *domains.Domains, name, config string) (root string) {
+func LoadedManifest(d *domains.Domains, name, config string) (root string) {
 	err := d.Store.Storage().View(func(tx kv.Txn) error {
 		noted, err := tx.Get(loadedRootKey + name)
 		if id, of, _ := strings.Cut(string(noted), " "); err == nil && id == config {

@@ -28,38 +28,38 @@ import (
 // by what discovery is on. All that is needed of it is the release: what its torrent
 // map lists is derived from the bytes.
 
-// quietFor is how long nothing may come from nodes, of whom none is known to hold the
+// externalFallbackDelay is how long nothing may come from nodes, of whom none is known to hold the
 // image, before ordinary clients are asked; it is patience where some are.
-const quietFor = 3 * time.Second
+const externalFallbackDelay = 3 * time.Second
 
-// lookFetchersMost is the longest pause between two look-ups of others who fetch the
+// maxFetcherLookupInterval is the longest pause between two look-ups of others who fetch the
 // same.
-const lookFetchersMost = 15 * time.Second
+const maxFetcherLookupInterval = 15 * time.Second
 
-// outside is the road by the image torrent.
-type outside struct {
+// externalSource is the road by the image torrent.
+type externalSource struct {
 	link metainfo.Magnet // what it says of others; zero where there is no link
-	came chan struct{}   // closed when all blobs and the torrent map are in the store
+	done chan struct{}   // closed when all blobs and the torrent map are in the store
 
-	silence transfers.Silence // of nodes
+	idle transfers.IdleTimer // of nodes
 }
 
-// heeds notes what comes from nodes.
-func (o *outside) heeds(report func(transfers.Progress)) func(transfers.Progress) {
-	o.silence.Broken()
-	grown := transfers.Growth(o.silence.Broken)
+// trackProgress notes what comes from nodes.
+func (o *externalSource) trackProgress(report func(transfers.Progress)) func(transfers.Progress) {
+	o.idle.Reset()
+	grown := transfers.OnAdvance(o.idle.Reset)
 	return func(p transfers.Progress) {
 		grown(p)
 		report(p)
 	}
 }
 
-// until ends a context also when the image has come this way.
-func (o *outside) until(ctx context.Context) (context.Context, context.CancelFunc) {
+// cancelOnDone ends a context also when the image has come this way.
+func (o *externalSource) cancelOnDone(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {
 		select {
-		case <-o.came:
+		case <-o.done:
 			cancel()
 		case <-ctx.Done():
 		}
@@ -67,140 +67,142 @@ func (o *outside) until(ctx context.Context) (context.Context, context.CancelFun
 	return ctx, cancel
 }
 
-// flat is the name under which the flat bytes of the image torrent are kept, which
+// flatKey is the name under which the flat bytes of the image torrent are kept, which
 // is not their digest.
-func (d *download) flat() digest.Digest { return digest.FromString("image torrent " + d.ih.String()) }
+func (d *download) flatKey() digest.Digest {
+	return digest.FromString("image torrent " + d.ih.String())
+}
 
-// partial is where those bytes are while they arrive.
-func (d *download) partial() string { return d.x.Blobs.Partial(d.flat()) }
+// partialPath is where those bytes are while they arrive.
+func (d *download) partialPath() string { return d.fetcher.Blobs.Partial(d.flatKey()) }
 
-// fromOutside fetches the image by its image torrent when nodes are quiet. Only that
+// fetchExternal fetches the image by its image torrent when nodes are quiet. Only that
 // the content is not what was signed ends the download.
-func (d *download) fromOutside(ctx context.Context, c *Candidate, report func(transfers.Progress), refuse func(error)) {
-	if d.x.Catalog.IsPrivate() || !d.awaitQuiet(ctx) {
+func (d *download) fetchExternal(ctx context.Context, c *Candidate, report func(transfers.Progress), refuse func(error)) {
+	if d.fetcher.Catalog.IsPrivate() || !d.awaitIdle(ctx) {
 		return
 	}
 	// The bytes are there twice while they are put into the store.
-	room, err := d.x.Blobs.Reserve(ctx, []blobs.Want{{Digest: d.flat(), Size: 2 * c.Release.Size}})
+	room, err := d.fetcher.Blobs.Reserve(ctx, []blobs.Want{{Digest: d.flatKey(), Size: 2 * c.Release.Size}})
 	if err != nil {
-		d.x.log.Info("no node has the image, and there is no room to fetch it from ordinary BitTorrent clients", "infohash", d.ih, "err", err)
+		d.fetcher.log.Info("no node has the image, and there is no room to fetch it from ordinary BitTorrent clients", "infohash", d.ih, "err", err)
 		return
 	}
 	defer room()
-	d.x.log.Info("no node has the image: asking ordinary BitTorrent clients", "infohash", d.ih,
-		"addrs", len(d.outside.link.Peers), "trackers", len(d.outside.link.Trackers), "web_seeds", len(d.outside.link.WebSeeds))
+	d.fetcher.log.Info("no node has the image: asking ordinary BitTorrent clients", "infohash", d.ih,
+		"addrs", len(d.external.link.Peers), "trackers", len(d.external.link.Trackers), "web_seeds", len(d.external.link.WebSeeds))
 	for {
-		res, err := d.fetchWhole(ctx, c, report)
+		res, err := d.fetchImageTorrent(ctx, c, report)
 		if err == nil {
 			err = d.unpack(ctx, c, res, report)
 		}
 		var rejected *problem.RejectedError
 		switch {
 		case err == nil:
-			close(d.outside.came)
+			close(d.external.done)
 			return
 		case errors.Is(err, metainfo.ErrBadInfo):
-			err = d.x.contentRefused(ctx, c, "", fmt.Errorf("its torrent is not an image: %w", err))
+			err = d.fetcher.rejectContent(ctx, c, "", fmt.Errorf("its torrent is not an image: %w", err))
 			refuse(err)
 			return
 		case errors.As(err, &rejected), errors.Is(problem.SpaceError(err), problem.ErrNoSpace), errors.Is(err, problem.ErrStorageQuota):
 			refuse(problem.SpaceError(err))
 			return
 		}
-		d.x.log.Debug("ordinary clients", "infohash", d.ih, "err", err)
-		if !peers.Pause(ctx, peers.LookEvery) {
+		d.fetcher.log.Debug("ordinary clients", "infohash", d.ih, "err", err)
+		if !peers.Sleep(ctx, peers.LookupInterval) {
 			return
 		}
 	}
 }
 
-// awaitQuiet waits until it is time to ask others than nodes.
-func (d *download) awaitQuiet(ctx context.Context) bool {
-	for peers.Pause(ctx, peers.LookEvery) {
-		limit := quietFor
-		connected := d.x.Net.Connected()
+// awaitIdle waits until it is time to ask others than nodes.
+func (d *download) awaitIdle(ctx context.Context) bool {
+	for peers.Sleep(ctx, peers.LookupInterval) {
+		limit := externalFallbackDelay
+		connected := d.fetcher.Net.Connected()
 		for _, p := range d.holders.List() {
 			if slices.Contains(connected, p) {
-				limit = patience
+				limit = nodeIdleTimeout
 			}
 		}
-		if d.outside.silence.Lasts(d.x.IsPaused()) > limit {
+		if d.external.idle.Elapsed(d.fetcher.IsPaused()) > limit {
 			return true
 		}
 	}
 	return false
 }
 
-// meetFetchers has nodes that fetch from the same ordinary clients know each other,
+// connectFetchers has nodes that fetch from the same ordinary clients know each other,
 // until ctx ends.
-func (d *download) meetFetchers(ctx context.Context, met *peers.Holders) {
+func (d *download) connectFetchers(ctx context.Context, met *peers.Holders) {
 	key := peers.FetchersKey(d.ih)
-	defer d.x.Net.StopProvide(key)
-	if err := d.x.Net.Provide(ctx, key); err != nil {
-		d.x.log.Debug("not announced", "what", "fetcher", "infohash", d.ih, "err", err)
+	defer d.fetcher.Net.StopProvide(key)
+	if err := d.fetcher.Net.Provide(ctx, key); err != nil {
+		d.fetcher.log.Debug("not announced", "what", "fetcher", "infohash", d.ih, "err", err)
 	}
-	for again := peers.LookEvery; ; again = min(2*again, lookFetchersMost) {
-		for info := range d.x.Net.FindProviders(ctx, key, peers.MaxProviders) {
-			if info.ID != d.x.Net.ID() {
+	for again := peers.LookupInterval; ; again = min(2*again, maxFetcherLookupInterval) {
+		for info := range d.fetcher.Net.FindProviders(ctx, key, peers.MaxProviders) {
+			if info.ID != d.fetcher.Net.ID() {
 				met.Add(info.ID)
 			}
 		}
-		if !peers.Pause(ctx, again) {
+		if !peers.Sleep(ctx, again) {
 			return
 		}
 	}
 }
 
-func (d *download) fetchWhole(ctx context.Context, c *Candidate, report func(transfers.Progress)) (swarm.Result, error) {
+func (d *download) fetchImageTorrent(ctx context.Context, c *Candidate, report func(transfers.Progress)) (swarm.Result, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var meeting sync.WaitGroup
 	defer meeting.Wait()
 	defer cancel()
 	fetchers := peers.NewHolders()
-	meeting.Go(func() { d.meetFetchers(ctx, fetchers) })
+	meeting.Go(func() { d.connectFetchers(ctx, fetchers) })
 	more, stop := fetchers.Feed(ctx)
 	defer stop()
-	root, link := c.Release.Image.Digest, d.outside.link
+	root, link := c.Release.Image.Digest, d.external.link
 	job := swarm.Job{
 		Infohash: d.ih, Name: image.LayoutName(root), Size: c.Release.Size,
-		Partial: d.partial(), Public: true, MorePeers: more, LeastRate: leastRate,
+		Partial: d.partialPath(), Public: true, MorePeers: more, LeastRate: minRate,
 		Addrs: link.Peers, Trackers: link.Trackers, WebSeeds: link.WebSeeds,
-		Check: func(info []byte) error { return d.fillIn(ctx, info) },
+		Check: func(info []byte) error { return d.prefill(ctx, info) },
 		Progress: func(p swarm.Progress) {
 			report(transfers.Progress{Step: "fetch", Item: root.String(), Done: p.Done, Total: p.Total, Rate: p.Rate, Peers: p.Peers, Moved: p.Moved})
 		},
 	}
-	if t, err := d.x.Store.Torrent(d.ih.String()); err == nil {
+	if t, err := d.fetcher.Store.Torrent(d.ih.String()); err == nil {
 		job.Info = t.Info
 	}
-	res, err := d.x.Seeding.Swarm.Fetch(ctx, job)
+	res, err := d.fetcher.Seeder.Swarm.Fetch(ctx, job)
 	for p, n := range res.FromPeers {
-		d.gotFrom(p, n)
+		d.countBytes(p, n)
 	}
 	return res, err
 }
 
-// fillIn refuses a torrent that is not in the shape of an image layout, and puts the
+// prefill refuses a torrent that is not in the shape of an image layout, and puts the
 // blobs that are here into the file that is to be filled.
-func (d *download) fillIn(ctx context.Context, info []byte) error {
+func (d *download) prefill(ctx context.Context, info []byte) error {
 	files, err := layoutFiles(info)
 	if err != nil {
 		return err
 	}
-	f, err := os.OpenFile(d.partial(), os.O_RDWR|os.O_CREATE, 0o600)
+	f, err := os.OpenFile(d.partialPath(), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}
 	for _, file := range files {
 		if err == nil {
-			err = d.copyHere(ctx, f, file)
+			err = d.copyLocal(ctx, f, file)
 		}
 	}
 	return errors.Join(err, f.Close())
 }
 
-func (d *download) copyHere(ctx context.Context, to *os.File, file layoutFile) error {
-	b, err := d.x.Blobs.Open(file.digest)
+func (d *download) copyLocal(ctx context.Context, to *os.File, file layoutFile) error {
+	b, err := d.fetcher.Blobs.Open(file.digest)
 	if err != nil {
 		return nil // it is to be fetched
 	}
@@ -252,15 +254,15 @@ func (d *download) unpack(ctx context.Context, c *Candidate, res swarm.Result, r
 	if err != nil {
 		return err
 	}
-	f, err := os.Open(d.partial())
+	f, err := os.Open(d.partialPath())
 	if err != nil {
 		return err
 	}
 	defer f.Close()
 	for _, file := range files {
-		err := d.x.Blobs.Put(ctx, file.digest, file.Size, io.NewSectionReader(f, file.Offset, file.Size))
+		err := d.fetcher.Blobs.Put(ctx, file.digest, file.Size, io.NewSectionReader(f, file.Offset, file.Size))
 		if errors.Is(err, blobs.ErrDigestMismatch) {
-			return d.x.contentRefused(ctx, c, "", err)
+			return d.fetcher.rejectContent(ctx, c, "", err)
 		}
 		if err != nil {
 			return err
@@ -280,36 +282,36 @@ func (d *download) unpack(ctx context.Context, c *Candidate, res swarm.Result, r
 
 // deriveMap makes the torrent map of an image whose blobs are here.
 func (d *download) deriveMap(ctx context.Context, c *Candidate, info []byte) error {
-	img, err := image.Walk(ctx, c.root(), d.x.Seeding.ReadDocument)
+	img, err := image.Walk(ctx, c.root(), d.fetcher.Seeder.ReadDocument)
 	if err != nil {
-		return d.x.contentRefused(ctx, c, "", fmt.Errorf("the image cannot be read: %w", err))
+		return d.fetcher.rejectContent(ctx, c, "", fmt.Errorf("the image cannot be read: %w", err))
 	}
-	hasher, err := metainfo.NewImageHasher(image.LayoutName(c.root().Digest), d.x.Seeding.LayoutSources(img))
+	hasher, err := metainfo.NewImageHasher(image.LayoutName(c.root().Digest), d.fetcher.Seeder.LayoutSources(img))
 	if err == nil {
 		err = hasher.Believe(info)
 	}
 	if err != nil {
-		return d.x.contentRefused(ctx, c, "", fmt.Errorf("its torrent is not that of the image: %w", err))
+		return d.fetcher.rejectContent(ctx, c, "", fmt.Errorf("its torrent is not that of the image: %w", err))
 	}
-	got, err := d.x.Seeding.DeriveTorrents(ctx, img, hasher, nil)
+	got, err := d.fetcher.Seeder.DeriveTorrents(ctx, img, hasher, nil)
 	if err != nil {
 		return err
 	}
 	if want := c.Release.Torrents; digest.FromBytes(got.MapBytes) != want.Digest {
-		return d.x.contentRefused(ctx, c, "", errors.New("its bytes do not match the torrents of the release"))
+		return d.fetcher.rejectContent(ctx, c, "", errors.New("its bytes do not match the torrents of the release"))
 	}
-	if err := d.x.Seeding.RecordTorrent(got); err != nil {
+	if err := d.fetcher.Seeder.RecordTorrent(got); err != nil {
 		return err
 	}
-	_, err = d.x.Seeding.PutBytes(ctx, got.MapBytes)
+	_, err = d.fetcher.Seeder.PutBytes(ctx, got.MapBytes)
 	return err
 }
 
-// believe takes the info dict of the image torrent from the store, if it is there.
-func (d *download) believe() {
-	if t, err := d.x.Store.Torrent(d.ih.String()); err == nil {
-		if err := d.image.Torrent.Believe(t.Info); err != nil {
-			d.x.log.Debug("image torrent in the store", "infohash", d.ih, "err", err)
+// loadStoredInfo takes the info dict of the image torrent from the store, if it is there.
+func (d *download) loadStoredInfo() {
+	if t, err := d.fetcher.Store.Torrent(d.ih.String()); err == nil {
+		if err := d.hashing.Torrent.Believe(t.Info); err != nil {
+			d.fetcher.log.Debug("image torrent in the store", "infohash", d.ih, "err", err)
 		}
 	}
 }

@@ -16,32 +16,32 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// Part says which platforms of an image are here, where that is not all of it. All documents are,
+// PlatformSubset says which platforms of an image are here, where that is not all of it. All documents are,
 // so that anybody sees what there is; the layers are those of some manifests.
-type Part struct {
-	Whole     image.TorrentMap // what the author signed; that of the Holding has what is here
-	Platforms []string
-	branches  []branch
-	manifests []digest.Digest
+type PlatformSubset struct {
+	FullMap           image.TorrentMap // what the author signed; that of the Holding has what is here
+	Platforms         []string
+	platformManifests []platformManifest
+	manifests         []digest.Digest
 }
 
-// partKey + infohash -> partRecord, in the bucket store.Storage. An earlier release does not know
+// subsetKey + infohash -> subsetRecord, in the bucket store.Storage. An earlier release does not know
 // it: there the image is not held, and its files go when nothing else needs them.
-const partKey = "part/"
+const subsetKey = "part/"
 
-// partRecord is what is kept of an image that is here in part. It is written last, and alone:
+// subsetRecord is what is kept of an image that is here in part. It is written last, and alone:
 // a crash before that leaves files that the next fetch finds.
-type partRecord struct {
+type subsetRecord struct {
 	Held      store.Held      `json:"held"`
 	Manifests []digest.Digest `json:"manifests"` // with all of their layers
 }
 
-func decodePart(b []byte) (rec partRecord, err error) {
+func decodeSubset(b []byte) (rec subsetRecord, err error) {
 	if err := peers.DecodeStrict(b, &rec); err != nil {
 		return rec, err
 	}
 	if len(rec.Manifests) == 0 || len(rec.Manifests) > image.MaxBlobs {
-		return rec, fmt.Errorf("%w: %d manifests", problem.ErrGarbage, len(rec.Manifests))
+		return rec, fmt.Errorf("%w: %d manifests", problem.ErrMalformed, len(rec.Manifests))
 	}
 	for _, d := range append([]digest.Digest{rec.Held.Map, rec.Held.Root.Digest}, rec.Manifests...) {
 		if err := image.CheckDigest(d); err != nil {
@@ -52,11 +52,11 @@ func decodePart(b []byte) (rec partRecord, err error) {
 	return rec, err
 }
 
-// partOf describes what some manifests of an image have. All of them may be all of the image.
-func partOf(rec store.Held, m image.TorrentMap, all []branch, manifests []digest.Digest) *Holding {
-	p := &Part{Whole: m, branches: all, manifests: manifests}
-	hold := &Holding{Record: rec, Map: m, Part: p}
-	hold.Map.Blobs, hold.Map.Size = only(m, all, manifests), 0
+// subsetOf describes what some manifests of an image have. All of them may be all of the image.
+func subsetOf(rec store.Held, m image.TorrentMap, all []platformManifest, manifests []digest.Digest) *LocalImage {
+	p := &PlatformSubset{FullMap: m, platformManifests: all, manifests: manifests}
+	hold := &LocalImage{Record: rec, Map: m, Subset: p}
+	hold.Map.Blobs, hold.Map.Size = filterBlobs(m, all, manifests), 0
 	for _, b := range hold.Map.Blobs {
 		hold.Map.Size += b.Size
 	}
@@ -73,31 +73,31 @@ func partOf(rec store.Held, m image.TorrentMap, all []branch, manifests []digest
 	return hold
 }
 
-// Signed is the torrent map that an author signed, also of an image that is here in part.
-func (hold *Holding) Signed() image.TorrentMap {
-	if hold.Part != nil {
-		return hold.Part.Whole
+// SignedMap is the torrent map that an author signed, also of an image that is here in part.
+func (hold *LocalImage) SignedMap() image.TorrentMap {
+	if hold.Subset != nil {
+		return hold.Subset.FullMap
 	}
 	return hold.Map
 }
 
-// has reports whether a manifest is here with its layers.
-func (hold *Holding) has(manifest digest.Digest) bool {
-	return hold.Part == nil || slices.Contains(hold.Part.manifests, manifest)
+// hasManifest reports whether a manifest is here with its layers.
+func (hold *LocalImage) hasManifest(manifest digest.Digest) bool {
+	return hold.Subset == nil || slices.Contains(hold.Subset.manifests, manifest)
 }
 
-// TellHere notes whether an image is here, or which platforms of it are.
-func (seeder *Seeder) TellHere(ih metainfo.Infohash, f *logs.Found) {
-	hold, ok := seeder.Holdings.Here(ih)
-	if f.Local = ok && hold.Part == nil; ok && hold.Part != nil {
-		f.LocalPlatforms = hold.Part.Platforms
+// FillLocalStatus notes whether an image is here, or which platforms of it are.
+func (seeder *Seeder) FillLocalStatus(ih metainfo.Infohash, f *logs.Found) {
+	hold, ok := seeder.Inventory.Get(ih)
+	if f.Local = ok && hold.Subset == nil; ok && hold.Subset != nil {
+		f.LocalPlatforms = hold.Subset.Platforms
 	}
 }
 
 // HasPlatform reports whether an image is here for a platform, as a fetch for that would find it.
 func (seeder *Seeder) HasPlatform(ctx context.Context, ih metainfo.Infohash, platform string) bool {
-	hold, ok := seeder.Holdings.Here(ih)
-	if !ok || hold.Part == nil {
+	hold, ok := seeder.Inventory.Get(ih)
+	if !ok || hold.Subset == nil {
 		return ok
 	}
 	pick, err := pickPlatform(platform)
@@ -105,75 +105,75 @@ func (seeder *Seeder) HasPlatform(ctx context.Context, ih metainfo.Infohash, pla
 		return false
 	}
 	d, err := pick(ctx, RootOf(hold.Map), seeder.ReadDocument)
-	return err == nil && hold.has(d)
+	return err == nil && hold.hasManifest(d)
 }
 
-// IsPartHere reports whether an image that is held in part lost nothing of that. Else it is to be
+// IsSubsetIntact reports whether an image that is held in part lost nothing of that. Else it is to be
 // fetched again.
-func (seeder *Seeder) IsPartHere(ctx context.Context, ih metainfo.Infohash) bool {
-	hold, ok := seeder.Holdings.Here(ih)
+func (seeder *Seeder) IsSubsetIntact(ctx context.Context, ih metainfo.Infohash) bool {
+	hold, ok := seeder.Inventory.Get(ih)
 	if !ok {
 		return false
 	}
-	seeder.settleDoubts(ctx, hold.Map.Blobs)
-	return seeder.checkHere(hold.Map.Blobs) == nil
+	seeder.verifySuspects(ctx, hold.Map.Blobs)
+	return seeder.checkBlobsExist(hold.Map.Blobs) == nil
 }
 
-// holdPart adds a manifest to what is held of an accepted image. Its files and their torrents are
+// registerPlatform adds a manifest to what is held of an accepted image. Its files and their torrents are
 // here, and stay until then.
-func (seeder *Seeder) holdPart(m image.TorrentMap, mapDigest digest.Digest, all []branch, manifest digest.Digest) (*Holding, error) {
-	seeder.adding.Lock()
-	defer seeder.adding.Unlock()
+func (seeder *Seeder) registerPlatform(m image.TorrentMap, mapDigest digest.Digest, all []platformManifest, manifest digest.Digest) (*LocalImage, error) {
+	seeder.subsetMu.Lock()
+	defer seeder.subsetMu.Unlock()
 	ih, err := metainfo.ParseInfohash(m.Infohash)
 	if err != nil {
 		return nil, err
 	}
 	manifests := []digest.Digest{manifest}
-	if old, here := seeder.Holdings.Here(ih); here {
-		if old.has(manifest) {
-			seeder.UseHeld(ih)
+	if old, here := seeder.Inventory.Get(ih); here {
+		if old.hasManifest(manifest) {
+			seeder.UseLocal(ih)
 			return old, nil
 		}
-		manifests = append(manifests, old.Part.manifests...)
+		manifests = append(manifests, old.Subset.manifests...)
 	}
 	rec := store.Held{Infohash: m.Infohash, Root: RootOf(m), Map: mapDigest, Size: m.Size, Added: seeder.Now().UTC()}
-	hold := partOf(rec, m, all, manifests)
-	b := peers.Encode(partRecord{Held: rec, Manifests: manifests})
-	if err := seeder.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(partKey+m.Infohash, b) }); err != nil {
+	hold := subsetOf(rec, m, all, manifests)
+	b := peers.Encode(subsetRecord{Held: rec, Manifests: manifests})
+	if err := seeder.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(subsetKey+m.Infohash, b) }); err != nil {
 		return nil, fmt.Errorf("recording a part of the image: %w", problem.SpaceError(err))
 	}
-	seeder.Holdings.Add(ih, hold)
-	seeder.UseHeld(ih)
-	seeder.wantAgain(m.Infohash)
+	seeder.Inventory.Add(ih, hold)
+	seeder.UseLocal(ih)
+	seeder.clearRemoved(m.Infohash)
 	return hold, nil
 }
 
-// partHere finds an image of which a manifest is held with all that belongs to it. What was lost
+// localSubset finds an image of which a manifest is held with all that belongs to it. What was lost
 // of that is to be fetched again.
-func (seeder *Seeder) partHere(ctx context.Context, ih metainfo.Infohash, manifest digest.Digest) (*Holding, bool) {
-	hold, ok := seeder.Holdings.Here(ih)
-	if !ok || hold.Part == nil || !hold.has(manifest) {
+func (seeder *Seeder) localSubset(ctx context.Context, ih metainfo.Infohash, manifest digest.Digest) (*LocalImage, bool) {
+	hold, ok := seeder.Inventory.Get(ih)
+	if !ok || hold.Subset == nil || !hold.hasManifest(manifest) {
 		return nil, false
 	}
-	seeder.UseHeld(ih)
-	needed := only(hold.Part.Whole, hold.Part.branches, []digest.Digest{manifest})
-	seeder.settleDoubts(ctx, needed)
-	if err := seeder.checkHere(needed); err != nil {
+	seeder.UseLocal(ih)
+	needed := filterBlobs(hold.Subset.FullMap, hold.Subset.platformManifests, []digest.Digest{manifest})
+	seeder.verifySuspects(ctx, needed)
+	if err := seeder.checkBlobsExist(needed); err != nil {
 		seeder.log.Warn("a part of an image was lost", "infohash", ih, "err", err)
 		return nil, false
 	}
 	return hold, true
 }
 
-// loadParts reads back, at the start, of which images there are parts. Manifests that lost a file
+// loadSubsets reads back, at the start, of which images there are parts. Manifests that lost a file
 // are passed over: they can be fetched again.
-func (seeder *Seeder) loadParts() error {
+func (seeder *Seeder) loadSubsets() error {
 	var stale []string
 	err := seeder.Store.Storage().View(func(tx kv.Txn) error {
-		for key, b := range tx.Each(partKey, "") {
-			if err := seeder.loadPart(b); err != nil {
+		for key, b := range tx.Each(subsetKey, "") {
+			if err := seeder.loadSubset(b); err != nil {
 				seeder.log.Warn("files are missing from an image that is partly here", "infohash", key, "err", err)
-				stale = append(stale, partKey+key)
+				stale = append(stale, subsetKey+key)
 			}
 		}
 		return tx.Err()
@@ -181,15 +181,15 @@ func (seeder *Seeder) loadParts() error {
 	if err != nil {
 		return err
 	}
-	return forgetKeys(seeder.Store.Storage(), stale)
+	return deleteKeys(seeder.Store.Storage(), stale)
 }
 
-func (seeder *Seeder) loadPart(b []byte) error {
-	rec, err := decodePart(b)
+func (seeder *Seeder) loadSubset(b []byte) error {
+	rec, err := decodeSubset(b)
 	if err != nil {
 		return err
 	}
-	hold, err := seeder.readPart(rec)
+	hold, err := seeder.readSubset(rec)
 	if err != nil {
 		return err
 	}
@@ -197,39 +197,39 @@ func (seeder *Seeder) loadPart(b []byte) error {
 	if err != nil {
 		return err
 	}
-	seeder.Holdings.Add(ih, hold) // unless it is held whole: a crash came before this was forgotten
-	if at := seeder.LastTouch(rec.Held.Root.Digest, rec.Held.Added); at.After(rec.Held.Added) {
-		seeder.Holdings.Take(ih, at)
+	seeder.Inventory.Add(ih, hold) // unless it is held whole: a crash came before this was forgotten
+	if at := seeder.LastAccess(rec.Held.Root.Digest, rec.Held.Added); at.After(rec.Held.Added) {
+		seeder.Inventory.Use(ih, at)
 	}
 	return nil
 }
 
-// readPart finds what is here of an image, by its documents.
-func (seeder *Seeder) readPart(rec partRecord) (*Holding, error) {
+// readSubset finds what is here of an image, by its documents.
+func (seeder *Seeder) readSubset(rec subsetRecord) (*LocalImage, error) {
 	m, err := seeder.ReadMap(rec.Held.Map)
 	if err != nil {
 		return nil, fmt.Errorf("reading its torrent map: %w", err)
 	}
-	all, err := branches(context.Background(), RootOf(m), seeder.ReadDocument)
+	all, err := platformManifests(context.Background(), RootOf(m), seeder.ReadDocument)
 	if err != nil {
 		return nil, err
 	}
 	var whole []digest.Digest
 	for _, manifest := range rec.Manifests {
-		if err = seeder.checkHere(only(m, all, []digest.Digest{manifest})); err == nil {
+		if err = seeder.checkBlobsExist(filterBlobs(m, all, []digest.Digest{manifest})); err == nil {
 			whole = append(whole, manifest)
 		}
 	}
 	if len(whole) == 0 {
 		return nil, err
 	}
-	return partOf(rec.Held, m, all, whole), nil
+	return subsetOf(rec.Held, m, all, whole), nil
 }
 
-// Forget removes the record of an image that was held.
-func (seeder *Seeder) Forget(hold *Holding) error {
-	if hold.Part == nil {
+// DeleteRecord removes the record of an image that was held.
+func (seeder *Seeder) DeleteRecord(hold *LocalImage) error {
+	if hold.Subset == nil {
 		return seeder.Store.DeleteHeld(hold.Record.Infohash)
 	}
-	return forgetKeys(seeder.Store.Storage(), []string{partKey + hold.Record.Infohash})
+	return deleteKeys(seeder.Store.Storage(), []string{subsetKey + hold.Record.Infohash})
 }

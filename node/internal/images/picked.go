@@ -38,69 +38,69 @@ func pickManifest(d digest.Digest) picker {
 	return func(context.Context, image.Descriptor, image.Getter) (digest.Digest, error) { return d, nil }
 }
 
-// choice is what was picked of an image; nil is all of it.
-type choice struct {
-	manifest digest.Digest
-	branches []branch
+// selection is what was picked of an image; nil is all of it.
+type selection struct {
+	manifest  digest.Digest
+	platforms []platformManifest
 }
 
-// of lists the blobs that are wanted.
-func (p *choice) of(m image.TorrentMap) image.TorrentMap {
+// filter lists the blobs that are wanted.
+func (p *selection) filter(m image.TorrentMap) image.TorrentMap {
 	if p != nil {
-		m.Blobs = only(m, p.branches, []digest.Digest{p.manifest})
+		m.Blobs = filterBlobs(m, p.platforms, []digest.Digest{p.manifest})
 	}
 	return m
 }
 
-// choose picks of an image whose documents are here. It is nil also where that is all there is.
-func (fetcher *Fetcher) choose(ctx context.Context, c *Candidate, m image.TorrentMap, pick picker) (*choice, error) {
+// selectPlatform picks of an image whose documents are here. It is nil also where that is all there is.
+func (fetcher *Fetcher) selectPlatform(ctx context.Context, c *Candidate, m image.TorrentMap, pick picker) (*selection, error) {
 	if pick == nil {
 		return nil, nil
 	}
-	d, err := pick(ctx, c.root(), fetcher.Seeding.ReadDocument)
+	d, err := pick(ctx, c.root(), fetcher.Seeder.ReadDocument)
 	if err != nil {
 		return nil, err
 	}
-	all, err := branches(ctx, c.root(), fetcher.Seeding.ReadDocument)
+	all, err := platformManifests(ctx, c.root(), fetcher.Seeder.ReadDocument)
 	if err != nil {
 		return nil, err
 	}
-	p := &choice{d, all}
-	if !slices.ContainsFunc(all, func(b branch) bool { return b.manifest == d }) || len(p.of(m).Blobs) == len(m.Blobs) {
+	p := &selection{d, all}
+	if !slices.ContainsFunc(all, func(b platformManifest) bool { return b.manifest == d }) || len(p.filter(m).Blobs) == len(m.Blobs) {
 		return nil, nil
 	}
 	return p, nil
 }
 
-// pickHere finds what is picked of an image that is held in part.
-func (fetcher *Fetcher) pickHere(ctx context.Context, c *Candidate, ih metainfo.Infohash, pick picker) (*Holding, bool) {
-	if hold, ok := fetcher.Seeding.Holdings.Here(ih); pick == nil || !ok || hold.Map.Image.Digest != c.Release.Image.Digest {
+// selectLocal finds what is picked of an image that is held in part.
+func (fetcher *Fetcher) selectLocal(ctx context.Context, c *Candidate, ih metainfo.Infohash, pick picker) (*LocalImage, bool) {
+	if hold, ok := fetcher.Seeder.Inventory.Get(ih); pick == nil || !ok || hold.Map.Image.Digest != c.Release.Image.Digest {
 		return nil, false
 	}
-	d, err := pick(ctx, c.root(), fetcher.Seeding.ReadDocument)
+	d, err := pick(ctx, c.root(), fetcher.Seeder.ReadDocument)
 	if err != nil {
 		return nil, false
 	}
-	return fetcher.Seeding.partHere(ctx, ih, d)
+	return fetcher.Seeder.localSubset(ctx, ih, d)
 }
 
-// holdPicked holds what was picked, now that it is here. Each document and layer has the digest by
+// registerSelection holds what was picked, now that it is here. Each document and layer has the digest by
 // which the signed one names it; that others get the layers by the torrents in the map is checked
 // here. It is nil where all of the image is here by now, to be held as a whole.
-func (fetcher *Fetcher) holdPicked(ctx context.Context, c *Candidate, m image.TorrentMap, mapDigest digest.Digest, p *choice) (*Holding, error) {
-	if p == nil || fetcher.Seeding.checkHere(m.Blobs) == nil {
+func (fetcher *Fetcher) registerSelection(ctx context.Context, c *Candidate, m image.TorrentMap, mapDigest digest.Digest, p *selection) (*LocalImage, error) {
+	if p == nil || fetcher.Seeder.checkBlobsExist(m.Blobs) == nil {
 		return nil, nil
 	}
-	for _, b := range p.of(m).Blobs {
-		ih, err := fetcher.Seeding.layerTorrent(ctx, b.Digest, b.Size)
+	for _, b := range p.filter(m).Blobs {
+		ih, err := fetcher.Seeder.layerTorrent(ctx, b.Digest, b.Size)
 		if err != nil {
 			return nil, fmt.Errorf("verifying %s: %w", b.Digest, err)
 		}
 		if ih != b.Infohash {
-			return nil, fetcher.contentRefused(ctx, c, "", errors.New("its bytes do not match the torrents of the release"))
+			return nil, fetcher.rejectContent(ctx, c, "", errors.New("its bytes do not match the torrents of the release"))
 		}
 	}
-	return fetcher.Seeding.holdPart(m, mapDigest, p.branches, p.manifest)
+	return fetcher.Seeder.registerPlatform(m, mapDigest, p.platforms, p.manifest)
 }
 
 func infohashOf(r *ledger.Release) (metainfo.Infohash, error) {

@@ -18,8 +18,8 @@ import (
 const (
 	// maxPreviews bounds the images that are remembered because clients looked at them.
 	maxPreviews = 256
-	// pullsWithin is how soon after a look at an image its layers belong to the same pull.
-	pullsWithin = 30 * time.Second
+	// samePullWindow is how soon after a look at an image its layers belong to the same pull.
+	samePullWindow = 30 * time.Second
 )
 
 // preview is an image of an author of which only the documents were fetched. Clients read these first.
@@ -28,20 +28,20 @@ type preview struct {
 	key       string
 	torrents  image.TorrentMap
 	documents map[digest.Digest]int64 // indexes, manifests and configs, with their sizes
-	branches  []branch
+	platforms []platformManifest
 
-	mu    sync.Mutex
-	t     logs.Target
-	c     *Candidate
-	names map[string]bool // AUTHOR-ID/REPO by which it was asked for
-	asked int             // how often
-	read  []digest.Digest // manifests, the one that was read last at the end
-	pulls []noted
+	mu        sync.Mutex
+	target    logs.Target
+	candidate *Candidate
+	names     map[string]bool // AUTHOR-ID/REPO by which it was asked for
+	requests  int             // how often
+	read      []digest.Digest // manifests, the one that was read last at the end
+	pulls     []pendingPull
 }
 
-// noted is a pull of the list that may ask for layers.
-type noted struct {
-	pull *transfers.Ongoing
+// pendingPull is a pull of the list that may ask for layers.
+type pendingPull struct {
+	pull *transfers.TrackedPull
 	at   time.Time
 }
 
@@ -49,7 +49,7 @@ type noted struct {
 func (s *preview) release() (logs.Target, *Candidate) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.t, s.c
+	return s.target, s.candidate
 }
 
 func (s *preview) renew(by *preview) {
@@ -58,47 +58,47 @@ func (s *preview) renew(by *preview) {
 	defer s.mu.Unlock()
 	if len(c.holders) == 0 {
 		known := *c
-		known.holders = s.c.holders
+		known.holders = s.candidate.holders
 		c = &known
 	}
-	s.t, s.c = t, c
+	s.target, s.candidate = t, c
 }
 
-// ask notes the name by which a client asked for the image.
-func (s *preview) ask(t logs.Target) {
+// recordRequest notes the name by which a client asked for the image.
+func (s *preview) recordRequest(t logs.Target) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.asked++
+	s.requests++
 	if t.Magnet == nil {
 		s.names[logs.RepoName(t)] = true
 	}
 }
 
-func (s *preview) times() int {
+func (s *preview) requestCount() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.asked
+	return s.requests
 }
 
-// note remembers a pull on the list for the layers that it asks for.
-func (s *preview) note(o *transfers.Ongoing) {
+// addPull remembers a pull on the list for the layers that it asks for.
+func (s *preview) addPull(o *transfers.TrackedPull) {
 	if o == nil {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.pulls = slices.DeleteFunc(s.pulls, func(n noted) bool { return n.pull == o || time.Since(n.at) > pullsWithin })
+	s.pulls = slices.DeleteFunc(s.pulls, func(n pendingPull) bool { return n.pull == o || time.Since(n.at) > samePullWindow })
 	if len(s.pulls) < transfers.MaxPulls {
-		s.pulls = append(s.pulls, noted{o, time.Now()})
+		s.pulls = append(s.pulls, pendingPull{o, time.Now()})
 	}
 }
 
-// waiting takes the pulls that were noted of late, the newest first.
-func (s *preview) waiting() (all []*transfers.Ongoing) {
+// takePulls takes the pulls that were noted of late, the newest first.
+func (s *preview) takePulls() (all []*transfers.TrackedPull) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, n := range slices.Backward(s.pulls) {
-		if time.Since(n.at) <= pullsWithin {
+		if time.Since(n.at) <= samePullWindow {
 			all = append(all, n.pull)
 		}
 	}
@@ -106,9 +106,9 @@ func (s *preview) waiting() (all []*transfers.Ongoing) {
 	return all
 }
 
-// reads notes which manifest a client reads.
-func (s *preview) reads(d digest.Digest) {
-	if !slices.ContainsFunc(s.branches, func(b branch) bool { return b.manifest == d }) {
+// recordRead notes which manifest a client reads.
+func (s *preview) recordRead(d digest.Digest) {
+	if !slices.ContainsFunc(s.platforms, func(b platformManifest) bool { return b.manifest == d }) {
 		return
 	}
 	s.mu.Lock()
@@ -122,7 +122,7 @@ func (s *preview) manifestWith(layer digest.Digest) (manifest digest.Digest) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	last := -1
-	for _, b := range s.branches {
+	for _, b := range s.platforms {
 		if !slices.Contains(b.layers, layer) {
 			continue
 		}
@@ -155,8 +155,8 @@ func (all *previews) add(s *preview) *preview {
 	return s
 }
 
-// with finds the image that has a blob and was asked for by a name, the last one first.
-func (all *previews) with(name string, d digest.Digest) (*preview, bool) {
+// find finds the image that has a blob and was asked for by a name, the last one first.
+func (all *previews) find(name string, d digest.Digest) (*preview, bool) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	for _, s := range slices.Backward(all.all) {
@@ -175,7 +175,7 @@ func (s *preview) has(name string, d digest.Digest) bool {
 }
 
 // previewTask fetches the documents of one image for all clients that wait for them.
-type previewTask struct{ seen *preview }
+type previewTask struct{ result *preview }
 
 // preview waits with others for the documents of a release. Where they are here, nobody is asked.
 func (fetcher *Fetcher) preview(ctx context.Context, t logs.Target, c *Candidate) (*preview, error) {
@@ -185,7 +185,7 @@ func (fetcher *Fetcher) preview(ctx context.Context, t logs.Target, c *Candidate
 	task, leave, err := fetcher.previewTasks.Join(c.Release.Infohash+"/"+string(c.Author),
 		func() *previewTask { return &previewTask{} },
 		func(ctx context.Context, task *transfers.Task[*previewTask]) (err error) {
-			task.Of.seen, err = fetcher.bringDocuments(ctx, t, c)
+			task.Value.result, err = fetcher.fetchDocuments(ctx, t, c)
 			return err
 		})
 	if err != nil {
@@ -197,28 +197,28 @@ func (fetcher *Fetcher) preview(ctx context.Context, t logs.Target, c *Candidate
 		if task.Err != nil {
 			return nil, task.Err
 		}
-		return fetcher.previews.add(task.Of.seen), nil
+		return fetcher.previews.add(task.Value.result), nil
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
 }
 
-// bringDocuments fetches the documents of a release.
-func (fetcher *Fetcher) bringDocuments(ctx context.Context, t logs.Target, c *Candidate) (s *preview, err error) {
+// fetchDocuments fetches the documents of a release.
+func (fetcher *Fetcher) fetchDocuments(ctx context.Context, t logs.Target, c *Candidate) (s *preview, err error) {
 	defer fetcher.Blobs.Lease()()
-	stall, ctx := transfers.NewStall(ctx, fetcher.Transfers.Pulling.Patience, problem.ErrTimeout)
+	stall, ctx := transfers.NewStall(ctx, fetcher.Transfers.PullConfig.Patience, problem.ErrTimeout)
 	defer stall.Cancel(nil)
-	stall.HoldWhile(fetcher.IsPaused)
+	stall.PauseWhile(fetcher.IsPaused)
 	ih, err := infohashOf(c.Release)
 	if err != nil {
 		return nil, err
 	}
-	err = fetcher.download(ctx, t, c, ih, transfers.Growth(stall.Progressed), func(ctx context.Context, dl *download) error {
-		m, _, err := dl.described(ctx, c)
+	err = fetcher.download(ctx, t, c, ih, transfers.OnAdvance(stall.Progressed), func(ctx context.Context, dl *download) error {
+		m, _, err := dl.fetchMetadata(ctx, c)
 		if err != nil {
 			return err
 		}
-		if err := dl.documents(ctx, c, m); err != nil {
+		if err := dl.fetchDocuments(ctx, c, m); err != nil {
 			return err
 		}
 		if s, err = fetcher.readPreview(ctx, t, c); err == nil {
@@ -237,19 +237,19 @@ func (fetcher *Fetcher) readPreview(ctx context.Context, t logs.Target, c *Candi
 	if head, err := fetcher.Ledger.Head(c.Author); err != nil || head.Size < c.size {
 		return nil, errors.Join(err, problem.ErrNotFound)
 	}
-	m, err := fetcher.Seeding.ReadMap(c.Release.Torrents.Digest)
+	m, err := fetcher.Seeder.ReadMap(c.Release.Torrents.Digest)
 	if err != nil {
 		return nil, err
 	}
-	img, err := image.Walk(ctx, c.root(), fetcher.Seeding.ReadDocument)
+	img, err := image.Walk(ctx, c.root(), fetcher.Seeder.ReadDocument)
 	if err != nil {
 		return nil, err
 	}
 	if m.Infohash != c.Release.Infohash || !SameBlobs(img, m) {
-		return nil, ErrOtherBlobs
+		return nil, ErrMapMismatch
 	}
 	s := &preview{
-		key: c.Release.Infohash + "/" + string(c.Author), t: t, c: c, torrents: m,
+		key: c.Release.Infohash + "/" + string(c.Author), target: t, candidate: c, torrents: m,
 		documents: map[digest.Digest]int64{}, names: map[string]bool{},
 	}
 	for _, b := range img.Blobs {
@@ -261,6 +261,6 @@ func (fetcher *Fetcher) readPreview(ctx context.Context, t logs.Target, c *Candi
 		}
 		s.documents[b.Digest] = b.Size
 	}
-	s.branches, err = branches(ctx, c.root(), fetcher.Seeding.ReadDocument)
+	s.platforms, err = platformManifests(ctx, c.root(), fetcher.Seeder.ReadDocument)
 	return s, err
 }

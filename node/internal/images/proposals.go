@@ -17,7 +17,7 @@ import (
 func (publisher *Publisher) AppendProposal(ctx context.Context, proposal string) (logs.Appended, error) {
 	p, err := ledger.DecodeProposal([]byte(proposal))
 	if err != nil {
-		return logs.Appended{}, logs.BadEntry(err)
+		return logs.Appended{}, logs.WrapBadEntry(err)
 	}
 	out, proved, err := publisher.appendProposalLocked(ctx, p)
 	if proved == nil || err != nil {
@@ -25,25 +25,25 @@ func (publisher *Publisher) AppendProposal(ctx context.Context, proposal string)
 	}
 	e, _, err := proved.Verify()
 	if err != nil || e.Release == nil {
-		publisher.Signing.Gossip(ctx, proved)
+		publisher.Signer.Gossip(ctx, proved)
 		return out, err
 	}
 	return out, publisher.announceRelease(ctx, e, proved)
 }
 
 func (publisher *Publisher) appendProposalLocked(ctx context.Context, p *ledger.Proposal) (logs.Appended, *ledger.Proved, error) {
-	publisher.Signing.Publish.Lock()
-	defer publisher.Signing.Publish.Unlock()
+	publisher.Signer.AppendMu.Lock()
+	defer publisher.Signer.AppendMu.Unlock()
 	said, err := p.Verify()
 	if err != nil {
-		return logs.Appended{}, nil, logs.BadEntry(err)
+		return logs.Appended{}, nil, logs.WrapBadEntry(err)
 	}
 	e := said.Entry
-	out := logs.Appended{Type: e.Type, What: logs.About(e), Author: string(e.Author), Entry: e.Index}
+	out := logs.Appended{Type: e.Type, What: logs.DescribeEntry(e), Author: string(e.Author), Entry: e.Index}
 	if e.Author != publisher.Me.ID {
 		return out, nil, fmt.Errorf("%w: the proposal is of %s", problem.ErrNotYours, e.Author)
 	}
-	if err := publisher.Signing.Assure(ctx); err != nil {
+	if err := publisher.Signer.EnsureReady(ctx); err != nil {
 		return out, nil, err
 	}
 	key := publisher.Me.Key
@@ -57,35 +57,35 @@ func (publisher *Publisher) appendProposalLocked(ctx context.Context, p *ledger.
 	}
 	proved, err := publisher.Ledger.AppendProposal(ctx, p)
 	if err != nil {
-		return out, nil, problem.SpaceError(logs.BadEntry(err))
+		return out, nil, problem.SpaceError(logs.WrapBadEntry(err))
 	}
 	if said.MustChange > 0 {
 		keys, kerr := publisher.Ledger.Keys(publisher.Me.ID)
 		if kerr == nil {
 			publisher.Me.Key, kerr = publisher.Me.Files.Settle(keys)
-			publisher.Signing.UpdateIdentity()
+			publisher.Signer.UpdateIdentity()
 		}
 		err = kerr
 	}
-	return out, proved, errors.Join(err, publisher.Signing.IndexOwn(ctx, proved))
+	return out, proved, errors.Join(err, publisher.Signer.IndexOwn(ctx, proved))
 }
 
 // announceRelease holds the image of an own release, which was imported when it
 // was proposed, and announces it.
 func (publisher *Publisher) announceRelease(ctx context.Context, e *ledger.Entry, p *ledger.Proved) error {
 	defer publisher.Blobs.Lease()()
-	if err := publisher.Seeding.HoldReleased(ctx); err != nil {
+	if err := publisher.Seeder.RestoreOwnReleases(ctx); err != nil {
 		return err
 	}
 	ih, err := metainfo.ParseInfohash(e.Release.Infohash)
 	if err != nil {
 		return err
 	}
-	hold, ok := publisher.Seeding.Holdings.Image(ih)
+	hold, ok := publisher.Seeder.Inventory.Complete(ih)
 	if !ok {
-		publisher.Signing.Gossip(ctx, p)
+		publisher.Signer.Gossip(ctx, p)
 		return fmt.Errorf("%w: the content of %s:%s; publish it again", problem.ErrNotFound, e.Release.Repo, e.Release.Tag)
 	}
-	publisher.Seeding.Announce(ctx, ih, hold.Map, p)
+	publisher.Seeder.Announce(ctx, ih, hold.Map, p)
 	return nil
 }

@@ -21,8 +21,8 @@ type ProposedRelease struct {
 	At   time.Time     `json:"at"`
 }
 
-// proposedFor is how long that content is kept.
-const proposedFor = 30 * 24 * time.Hour
+// proposalTTL is how long that content is kept.
+const proposalTTL = 30 * 24 * time.Hour
 
 // DecodeProposed reads a record of a release that waits to be signed.
 func DecodeProposed(b []byte) (p ProposedRelease, err error) {
@@ -32,8 +32,8 @@ func DecodeProposed(b []byte) (p ProposedRelease, err error) {
 	return p, errors.Join(image.CheckDigest(p.Root), image.CheckDigest(p.Map))
 }
 
-// KeepProposed keeps the content of a release, or of an image to share, until it is signed.
-func (publisher *Publisher) KeepProposed(root, torrents digest.Digest) error {
+// RetainProposed keeps the content of a release, or of an image to share, until it is signed.
+func (publisher *Publisher) RetainProposed(root, torrents digest.Digest) error {
 	return publisher.Store.Storage().Update(func(tx kv.Txn) error {
 		return tx.Set(proposedKey+root.String(), peers.Encode(ProposedRelease{Root: root, Map: torrents, At: publisher.Now().UTC()}))
 	})
@@ -45,7 +45,7 @@ func (publisher *Publisher) Proposed() (all []ProposedRelease, err error) {
 	var old []string
 	err = publisher.Store.Storage().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(proposedKey, "") {
-			if p, err := DecodeProposed(b); err == nil && publisher.Certain().Sub(p.At) < proposedFor {
+			if p, err := DecodeProposed(b); err == nil && publisher.Certain().Sub(p.At) < proposalTTL {
 				all = append(all, p)
 			} else {
 				old = append(old, proposedKey+key)

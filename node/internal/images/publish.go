@@ -37,36 +37,36 @@ func (publisher *Publisher) Publish(ctx context.Context, req PublishRequest, rep
 		return Published{}, err
 	}
 	if publisher.Me.Restored.Unsure() { // else it is asked when the release is signed
-		if err := publisher.maySign(ctx); err != nil {
+		if err := publisher.checkCanSign(ctx); err != nil {
 			return Published{}, fmt.Errorf("signing the release: nothing was read yet: %w", err)
 		}
 	}
 	defer publisher.Blobs.Lease()() // what comes stays until it is held
-	brought := newBrought(&req)
+	brought := newImportedReferrers(&req)
 	root, err := publisher.importImage(ctx, req, report)
 	if err != nil {
 		return Published{}, fmt.Errorf("importing %s: %w", req.Source, problem.SpaceError(err))
 	}
-	img, err := image.Walk(ctx, root, publisher.Seeding.ReadDocument)
+	img, err := image.Walk(ctx, root, publisher.Seeder.ReadDocument)
 	if err != nil {
 		return Published{}, fmt.Errorf("reading the image: %w", err)
 	}
-	if err := image.CheckLayers(ctx, root, publisher.Seeding.ReadDocument); err != nil {
+	if err := image.CheckLayers(ctx, root, publisher.Seeder.ReadDocument); err != nil {
 		return Published{}, err
 	}
-	if err := cmp.Or(publisher.refuseBlocked(ref.Repo, root.Digest), publisher.Seeding.KeepPrivate(ctx, root.Digest, req.FromPrivate)); err != nil {
+	if err := cmp.Or(publisher.checkNotBlocked(ref.Repo, root.Digest), publisher.Seeder.CheckLeak(ctx, root.Digest, req.FromPrivate)); err != nil {
 		return Published{}, err
 	}
-	toUpdate, stop := publisher.costs(ctx, ref, img)
+	toUpdate, stop := publisher.startCostEstimate(ctx, ref, img)
 	defer stop()
-	indexing := publisher.index(ctx, img)
-	d, mapDigest, err := publisher.derive(ctx, img, report)
+	indexing := publisher.startIndexing(ctx, img)
+	d, mapDigest, err := publisher.deriveTorrents(ctx, img, report)
 	indexes := indexing(report)
 	if err != nil {
 		return Published{}, err
 	}
 	if req.Propose {
-		if err := publisher.KeepProposed(root.Digest, mapDigest); err != nil {
+		if err := publisher.RetainProposed(root.Digest, mapDigest); err != nil {
 			return Published{}, problem.SpaceError(err)
 		}
 		return publisher.proposeRelease(ctx, ref, releaseOf(req, ref, img, d, mapDigest, publisher.Now()))
@@ -83,12 +83,12 @@ func (publisher *Publisher) Publish(ctx context.Context, req PublishRequest, rep
 		return Published{}, err
 	}
 	report(transfers.Progress{Step: "announce", Item: d.Infohash.String()})
-	publisher.Seeding.Announce(ctx, d.Infohash, d.Map, said.proved)
+	publisher.Seeder.Announce(ctx, d.Infohash, d.Map, said.proved)
 	return Published{
 		Ref:    ref.String(),
 		Digest: root.Digest.String(),
 		Author: string(publisher.Me.ID),
-		Magnet: publisher.Seeding.LinkTo(d.Infohash, publisher.Me.ID, ref.Repo+":"+ref.Tag, d.Map.Size).String(),
+		Magnet: publisher.Seeder.LinkTo(d.Infohash, publisher.Me.ID, ref.Repo+":"+ref.Tag, d.Map.Size).String(),
 		Size:   d.Map.Size,
 		Layers: img.Layers(),
 		Beside: Beside{Foreign: len(img.Foreign), Referrers: said.referrers},
@@ -97,22 +97,22 @@ func (publisher *Publisher) Publish(ctx context.Context, req PublishRequest, rep
 	}, nil
 }
 
-// maySign wants restored data to be as long as the author's log is by now.
-func (publisher *Publisher) maySign(ctx context.Context) error {
-	publisher.Signing.Publish.Lock()
-	defer publisher.Signing.Publish.Unlock()
-	return publisher.Signing.Assure(ctx)
+// checkCanSign wants restored data to be as long as the author's log is by now.
+func (publisher *Publisher) checkCanSign(ctx context.Context) error {
+	publisher.Signer.AppendMu.Lock()
+	defer publisher.Signer.AppendMu.Unlock()
+	return publisher.Signer.EnsureReady(ctx)
 }
 
-// costs finds out what an update to an image costs, while that is hashed, signed and announced.
+// startCostEstimate finds out what an update to an image costs, while that is hashed, signed and announced.
 // Who wants to be told then waits a quarter as long again, or a second.
-func (publisher *Publisher) costs(ctx context.Context, ref image.Ref, img *image.Image) (told func() int64, stop func()) {
+func (publisher *Publisher) startCostEstimate(ctx context.Context, ref image.Ref, img *image.Image) (told func() int64, stop func()) {
 	began, before := time.Now(), publisher.Now()
 	ctx, cancel := context.WithCancel(ctx)
 	n, done := int64(0), make(chan struct{})
 	go func() {
 		defer close(done)
-		n = publisher.Updates.Cost(ctx, publisher.Me.ID, ref.Repo, ref.Tag, img, before)
+		n = publisher.Updater.Cost(ctx, publisher.Me.ID, ref.Repo, ref.Tag, img, before)
 	}()
 	stop = func() {
 		cancel()
@@ -126,23 +126,23 @@ func (publisher *Publisher) costs(ctx context.Context, ref image.Ref, img *image
 	}, stop
 }
 
-// derive makes and records the torrents of an image, and gives the digest of their map.
-func (publisher *Publisher) derive(ctx context.Context, img *image.Image, report func(transfers.Progress)) (*Derived, digest.Digest, error) {
-	d, err := publisher.Seeding.DeriveTorrents(ctx, img, nil, func(done, total int64) {
+// deriveTorrents makes and records the torrents of an image, and gives the digest of their map.
+func (publisher *Publisher) deriveTorrents(ctx context.Context, img *image.Image, report func(transfers.Progress)) (*DerivedTorrents, digest.Digest, error) {
+	d, err := publisher.Seeder.DeriveTorrents(ctx, img, nil, func(done, total int64) {
 		report(transfers.Progress{Step: "hash", Item: img.Root.Digest.String(), Done: done, Total: total})
 	})
 	if err != nil {
 		return nil, "", fmt.Errorf("deriving torrents: %w", err)
 	}
-	mapDigest, err := publisher.Seeding.PutBytes(ctx, d.MapBytes)
+	mapDigest, err := publisher.Seeder.PutBytes(ctx, d.MapBytes)
 	if err != nil {
 		return nil, "", fmt.Errorf("storing the torrent map: %w", err)
 	}
-	return d, mapDigest, problem.SpaceError(publisher.Seeding.RecordTorrent(d))
+	return d, mapDigest, problem.SpaceError(publisher.Seeder.RecordTorrent(d))
 }
 
-// signed is what the log says now.
-type signed struct {
+// signResult is what the log says now.
+type signResult struct {
 	proved    *ledger.Proved
 	existed   bool
 	referrers int
@@ -150,11 +150,11 @@ type signed struct {
 }
 
 // sign releases an image, after what refers to it, and holds it.
-func (publisher *Publisher) sign(ctx context.Context, req PublishRequest, ref image.Ref, img *image.Image, d *Derived, mapDigest digest.Digest, brought *brought, announcing *sync.WaitGroup) (s signed, err error) {
-	publisher.attaching.Lock()
-	defer publisher.attaching.Unlock()
+func (publisher *Publisher) sign(ctx context.Context, req PublishRequest, ref image.Ref, img *image.Image, d *DerivedTorrents, mapDigest digest.Digest, brought *importedReferrers, announcing *sync.WaitGroup) (s signResult, err error) {
+	publisher.referrersMu.Lock()
+	defer publisher.referrersMu.Unlock()
 	if publisher.Pushed != nil {
-		if s.referrers, err = publisher.releaseAttached(ctx, ref, sources{req.Pushed, brought}, documentsOf(img), announcing); err != nil {
+		if s.referrers, err = publisher.releaseAttached(ctx, ref, referrerSources{req.Pushed, brought}, documentsOf(img), announcing); err != nil {
 			return s, err
 		}
 	}
@@ -166,14 +166,14 @@ func (publisher *Publisher) sign(ctx context.Context, req PublishRequest, ref im
 	}
 	// Only now: what nobody signed is not seeded. A crash in between is mended by
 	// holdReleased at the next start.
-	publisher.Seeding.HoldSigned(ctx, d.Map, mapDigest)
-	publisher.Seeding.NoteName(Called{Author: publisher.Me.ID, Release: &ledger.Release{Repo: ref.Repo, Tag: ref.Tag, Infohash: d.Infohash.String()}})
+	publisher.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
+	publisher.Seeder.RecordName(NamedImage{Author: publisher.Me.ID, Release: &ledger.Release{Repo: ref.Repo, Tag: ref.Tag, Infohash: d.Infohash.String()}})
 	return s, nil
 }
 
 // ownRef parses a name under "me", or under this author's own id. Without either it is under "me".
 func (publisher *Publisher) ownRef(s string) (image.Ref, error) {
-	name := publisher.Catalog.Meant(s)
+	name := publisher.Catalog.Normalize(s)
 	if name != "" && !strings.Contains(name, "/") {
 		name = logs.SelfAuthor + "/" + name
 	}
@@ -219,7 +219,7 @@ func (publisher *Publisher) importImage(ctx context.Context, req PublishRequest,
 	if err != nil {
 		return root, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
 	}
-	return image.Select(ctx, root, p, publisher.Seeding.ReadDocument)
+	return image.Select(ctx, root, p, publisher.Seeder.ReadDocument)
 }
 
 // splitSource splits "transport:name"; a source without a known transport is the
@@ -233,7 +233,7 @@ func splitSource(source string, known map[string]Importer) (transport, name stri
 	return EngineTransport, source
 }
 
-func releaseOf(req PublishRequest, ref image.Ref, img *image.Image, d *Derived, mapDigest digest.Digest, now time.Time) ledger.Release {
+func releaseOf(req PublishRequest, ref image.Ref, img *image.Image, d *DerivedTorrents, mapDigest digest.Digest, now time.Time) ledger.Release {
 	r := ledger.Release{
 		Repo: ref.Repo,
 		Tag:  ref.Tag,
@@ -246,8 +246,8 @@ func releaseOf(req PublishRequest, ref image.Ref, img *image.Image, d *Derived, 
 			MediaType: image.MediaTypeTorrents, Digest: mapDigest, Size: int64(len(d.MapBytes)),
 		},
 		Layers:      img.Layers(),
-		Title:       logs.FirstOf(req.Title, labelOf(img, "org.opencontainers.image.title")),
-		Description: logs.FirstOf(req.Description, labelOf(img, "org.opencontainers.image.description")),
+		Title:       logs.FirstNonEmpty(req.Title, labelOf(img, "org.opencontainers.image.title")),
+		Description: logs.FirstNonEmpty(req.Description, labelOf(img, "org.opencontainers.image.description")),
 		Labels:      map[string]string{},
 		Created:     now.UTC().Truncate(time.Second),
 	}
@@ -265,15 +265,15 @@ func releaseOf(req PublishRequest, ref image.Ref, img *image.Image, d *Derived, 
 
 // labelOf is an annotation of the image, or a label of its config.
 func labelOf(img *image.Image, key string) string {
-	return logs.FirstOf(img.Annotations[key], img.Labels[key])
+	return logs.FirstNonEmpty(img.Annotations[key], img.Labels[key])
 }
 
 // release appends to this author's log, unless the log's latest word on the tag
 // is the same already, and was not taken back.
 func (publisher *Publisher) release(ctx context.Context, ref image.Ref, r ledger.Release) (p *ledger.Proved, existed bool, err error) {
-	publisher.Signing.Publish.Lock()
-	defer publisher.Signing.Publish.Unlock()
-	if err := publisher.Signing.Assure(ctx); err != nil {
+	publisher.Signer.AppendMu.Lock()
+	defer publisher.Signer.AppendMu.Unlock()
+	if err := publisher.Signer.EnsureReady(ctx); err != nil {
 		return nil, false, err
 	}
 	rec, err := publisher.Catalog.Resolve(ctx, publisher.Me.ID, ref.Repo, ref.Tag)
@@ -282,14 +282,14 @@ func (publisher *Publisher) release(ctx context.Context, ref image.Ref, r ledger
 		if err != nil {
 			return nil, false, err
 		}
-		if said, _, err := p.Verify(); err == nil && said.Release != nil && saysSame(*said.Release, r) {
+		if said, _, err := p.Verify(); err == nil && said.Release != nil && sameRelease(*said.Release, r) {
 			return p, true, nil
 		}
 	}
-	if err != nil && !problem.NotFound(err) {
+	if err != nil && !problem.IsNotFound(err) {
 		return nil, false, err
 	}
-	if err := publisher.Signing.MayAlone(false); err != nil {
+	if err := publisher.Signer.CheckSingleKey(false); err != nil {
 		return nil, false, err
 	}
 	p, err = publisher.Ledger.AppendRelease(ctx, publisher.Me.ID, publisher.Me.Key, r)
@@ -307,8 +307,8 @@ func (publisher *Publisher) release(ctx context.Context, ref image.Ref, r ledger
 	return p, false, nil
 }
 
-// saysSame tells whether two releases of an image say the same of it.
-func saysSame(a, b ledger.Release) bool {
+// sameRelease tells whether two releases of an image say the same of it.
+func sameRelease(a, b ledger.Release) bool {
 	return a.Image == b.Image && a.Title == b.Title && a.Description == b.Description && maps.Equal(a.Labels, b.Labels) &&
 		a.Torrents.Digest == b.Torrents.Digest // what an earlier version released may name torrents that nobody seeds now
 }
@@ -316,15 +316,15 @@ func saysSame(a, b ledger.Release) bool {
 // proposeRelease leaves the signing to several people. Nothing is held or
 // announced before they have.
 func (publisher *Publisher) proposeRelease(ctx context.Context, ref image.Ref, r ledger.Release) (Published, error) {
-	publisher.Signing.Publish.Lock()
-	defer publisher.Signing.Publish.Unlock()
-	said, err := publisher.Signing.Propose(ctx, &r, publisher.Me.Key)
+	publisher.Signer.AppendMu.Lock()
+	defer publisher.Signer.AppendMu.Unlock()
+	said, err := publisher.Signer.Propose(ctx, &r, publisher.Me.Key)
 	if err != nil {
 		return Published{}, fmt.Errorf("proposing the release: %w", err)
 	}
 	ih, err := metainfo.ParseInfohash(r.Infohash)
 	return Published{
 		Ref: ref.String(), Digest: r.Image.Digest.String(), Author: said.Author, Entry: said.Entry, Size: r.Size, Layers: r.Layers,
-		Magnet: publisher.Seeding.LinkTo(ih, publisher.Me.ID, ref.Repo+":"+ref.Tag, r.Size).String(), Proposal: said.Proposal,
+		Magnet: publisher.Seeder.LinkTo(ih, publisher.Me.ID, ref.Repo+":"+ref.Tag, r.Size).String(), Proposal: said.Proposal,
 	}, err
 }

@@ -18,9 +18,9 @@ type Publisher struct {
 	Importers map[string]Importer
 	// Pushed is the local registry; nil: there is none.
 	Pushed Pushed
-	// attaching is held from reading what refers to an image until it is released: lists
+	// referrersMu is held from reading what refers to an image until it is released: lists
 	// follow one another, and what is pushed meanwhile finds the image released.
-	attaching sync.Mutex
+	referrersMu sync.Mutex
 }
 
 // NewPublisher knows where images may come from.

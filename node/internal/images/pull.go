@@ -17,8 +17,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// Noted puts a pull on the list; nil where nobody pulls yet.
-func (fetcher *Fetcher) Noted(req transfers.PullRequest, repo string) *transfers.Ongoing {
+// TrackPull puts a pull on the list; nil where nobody pulls yet.
+func (fetcher *Fetcher) TrackPull(req transfers.PullRequest, repo string) *transfers.TrackedPull {
 	if req.Peek {
 		return nil
 	}
@@ -27,40 +27,40 @@ func (fetcher *Fetcher) Noted(req transfers.PullRequest, repo string) *transfers
 
 // PullReleased finds the image of a name for a client of the registry, and begins to
 // fetch it where it is not here.
-func (fetcher *Fetcher) PullReleased(ctx context.Context, req transfers.PullRequest, t logs.Target, o *transfers.Ongoing) (image.Descriptor, error) {
+func (fetcher *Fetcher) PullReleased(ctx context.Context, req transfers.PullRequest, t logs.Target, o *transfers.TrackedPull) (image.Descriptor, error) {
 	for overtaken := 0; ; overtaken++ {
-		root, err := fetcher.pullNow(ctx, req, t, o)
-		if overtaken == problem.MaxOvertaken || !problem.Overtaken(err) {
+		root, err := fetcher.pullCurrent(ctx, req, t, o)
+		if overtaken == problem.MaxSupersededRetries || !problem.IsSuperseded(err) {
 			return root, err
 		}
 	}
 }
 
-// pullNow pulls the release that a name has now. Its layers come when the client asks for them.
-func (fetcher *Fetcher) pullNow(ctx context.Context, req transfers.PullRequest, t logs.Target, o *transfers.Ongoing) (image.Descriptor, error) {
-	if d, ok := fetcher.documentHere(ctx, t); ok {
+// pullCurrent pulls the release that a name has now. Its layers come when the client asks for them.
+func (fetcher *Fetcher) pullCurrent(ctx context.Context, req transfers.PullRequest, t logs.Target, o *transfers.TrackedPull) (image.Descriptor, error) {
+	if d, ok := fetcher.localDocument(ctx, t); ok {
 		if err := req.Approve(ctx, d); err != nil {
 			return image.Descriptor{}, err
 		}
-		fetcher.noteHere(o, logs.RepoName(t), d.Digest)
+		fetcher.recordPullSource(o, logs.RepoName(t), d.Digest)
 		return d, nil
 	}
 	asked := t
 	c, t, err := fetcher.findToPull(ctx, t)
 	if err != nil {
-		return fetcher.pullInside(ctx, req, asked, o, err)
+		return fetcher.pullChildManifest(ctx, req, asked, o, err)
 	}
 	if t.IsByTag() { // clients look for a tag, and then take what it means by its digest
-		defer fetcher.Seeding.NoteName(c.Called)
+		defer fetcher.Seeder.RecordName(c.NamedImage)
 	}
-	if root, held, err := fetcher.heldRoot(ctx, t, c); held || err != nil {
+	if root, held, err := fetcher.localRoot(ctx, t, c); held || err != nil {
 		if err == nil {
 			err = req.Approve(ctx, root)
 		}
-		fetcher.Transfers.PullList.Change(o, func(o *transfers.Ongoing) {
+		fetcher.Transfers.PullList.Update(o, func(o *transfers.TrackedPull) {
 			if held && o.FromDisk+o.FromPeers == 0 {
 				o.FromDisk = c.Release.Size
-				o.Because("it was already here")
+				o.AddReason("it was already here")
 			}
 		})
 		return root, err
@@ -69,25 +69,25 @@ func (fetcher *Fetcher) pullNow(ctx context.Context, req transfers.PullRequest, 
 	if err != nil {
 		return image.Descriptor{}, err
 	}
-	s.ask(t)
+	s.recordRequest(t)
 	if err := req.Approve(ctx, c.root()); err != nil {
 		return image.Descriptor{}, err
 	}
-	s.ask(asked) // the name as the client knows it, where the repository moved
-	s.note(o)
+	s.recordRequest(asked) // the name as the client knows it, where the repository moved
+	s.addPull(o)
 	return c.root(), nil
 }
 
 // findToPull finds a release of the target whose verdict is good.
 func (fetcher *Fetcher) findToPull(ctx context.Context, t logs.Target) (*Candidate, logs.Target, error) {
-	stall, ctx := transfers.NewStall(ctx, fetcher.Transfers.Pulling.Patience, problem.ErrTimeout)
+	stall, ctx := transfers.NewStall(ctx, fetcher.Transfers.PullConfig.Patience, problem.ErrTimeout)
 	defer stall.Cancel(nil)
 	defer fetcher.Transfers.Priority.Foreground()()
-	t, err := fetcher.followFar(ctx, t)
+	t, err := fetcher.followRemoteMoves(ctx, t)
 	for err == nil {
 		var c *Candidate
 		c, err = fetcher.Find(ctx, t)
-		if further, far := fetcher.movedOn(ctx, t, err); far {
+		if further, far := fetcher.followNewMoves(ctx, t, err); far {
 			t, err = further, nil
 			continue
 		}
@@ -98,14 +98,14 @@ func (fetcher *Fetcher) findToPull(ctx context.Context, t logs.Target) (*Candida
 	return nil, t, transfers.StallError(ctx, err)
 }
 
-// heldRoot gives the root of an image that is held already, if the verdict on its
+// localRoot gives the root of an image that is held already, if the verdict on its
 // content is good too.
-func (fetcher *Fetcher) heldRoot(ctx context.Context, t logs.Target, c *Candidate) (image.Descriptor, bool, error) {
+func (fetcher *Fetcher) localRoot(ctx context.Context, t logs.Target, c *Candidate) (image.Descriptor, bool, error) {
 	ih, err := metainfo.ParseInfohash(c.Release.Infohash)
 	if err != nil {
 		return image.Descriptor{}, false, err
 	}
-	held, ok := UseWhole(ctx, fetcher.Seeding, ih)
+	held, ok := UseIntact(ctx, fetcher.Seeder, ih)
 	if !ok || held.Map.Image.Digest != c.Release.Image.Digest {
 		return image.Descriptor{}, false, nil
 	}
@@ -114,13 +114,13 @@ func (fetcher *Fetcher) heldRoot(ctx context.Context, t logs.Target, c *Candidat
 	if v := fetcher.Witnesses.Verdict(ctx, &claim); !v.Accepted {
 		return image.Descriptor{}, false, &problem.RejectedError{Ref: t.Text, Verdict: v}
 	}
-	fetcher.Quotas.Use(c.Author, true)
+	fetcher.Quotas.Touch(c.Author, true)
 	return RootOf(held.Map), true, nil
 }
 
-// documentHere finds a document that is named by its digest inside an image that
+// localDocument finds a document that is named by its digest inside an image that
 // may be read already, as that of one platform, which no release names.
-func (fetcher *Fetcher) documentHere(ctx context.Context, t logs.Target) (image.Descriptor, bool) {
+func (fetcher *Fetcher) localDocument(ctx context.Context, t logs.Target) (image.Descriptor, bool) {
 	if t.Magnet != nil || t.Ref.Digest == "" {
 		return image.Descriptor{}, false
 	}
@@ -143,25 +143,25 @@ func (fetcher *Fetcher) documentHere(ctx context.Context, t logs.Target) (image.
 	return image.Descriptor{MediaType: doc.MediaType, Digest: t.Ref.Digest, Size: int64(len(b))}, true
 }
 
-// noteHere tells a pull of an image by digest, after somebody looked at its tag, where
+// recordPullSource tells a pull of an image by digest, after somebody looked at its tag, where
 // its bytes come from: out of what is held, or with the layers that its client asks for next.
-func (fetcher *Fetcher) noteHere(o *transfers.Ongoing, name string, d digest.Digest) {
+func (fetcher *Fetcher) recordPullSource(o *transfers.TrackedPull, name string, d digest.Digest) {
 	if o == nil {
 		return
 	}
-	for _, ih := range fetcher.Seeding.Holdings.With(d) {
-		if hold, ok := fetcher.Seeding.Holdings.Here(ih); ok && hold.has(d) {
-			fetcher.Transfers.PullList.Change(o, func(o *transfers.Ongoing) {
+	for _, ih := range fetcher.Seeder.Inventory.WithBlob(d) {
+		if hold, ok := fetcher.Seeder.Inventory.Get(ih); ok && hold.hasManifest(d) {
+			fetcher.Transfers.PullList.Update(o, func(o *transfers.TrackedPull) {
 				if o.FromDisk+o.FromPeers == 0 {
 					o.FromDisk = hold.Map.Size
-					o.Because("it was already here")
+					o.AddReason("it was already here")
 				}
 			})
 			return
 		}
 	}
-	if s, ok := fetcher.previews.with(name, d); ok {
-		s.note(o)
+	if s, ok := fetcher.previews.find(name, d); ok {
+		s.addPull(o)
 	}
 }
 
@@ -169,18 +169,18 @@ func (fetcher *Fetcher) noteHere(o *transfers.Ongoing, name string, d digest.Dig
 // asked for by the name. What is not here begins to come with the first read, unless somebody only
 // peeks.
 func (fetcher *Fetcher) OpenReleased(ctx context.Context, name string, d digest.Digest, peek bool) (transfers.Content, error) {
-	s, seen := fetcher.previews.with(name, d)
+	s, seen := fetcher.previews.find(name, d)
 	if seen && !peek {
-		s.reads(d)
+		s.recordRead(d)
 	}
 	if !peek {
-		fetcher.Transfers.PullList.Opens(ctx, name, d)
+		fetcher.Transfers.PullList.BeginRead(ctx, name, d)
 	}
-	if fetcher.Seeding.MayGiveBlob(ctx, d) {
-		for _, ih := range fetcher.Seeding.Holdings.With(d) {
-			fetcher.Seeding.UseHeld(ih)
+	if fetcher.Seeder.MayServeBlob(ctx, d) {
+		for _, ih := range fetcher.Seeder.Inventory.WithBlob(d) {
+			fetcher.Seeder.UseLocal(ih)
 		}
-		if c, err := fetcher.Transfers.OpenWhole(d); err == nil || !errors.Is(err, problem.ErrNotFound) {
+		if c, err := fetcher.Transfers.OpenComplete(d); err == nil || !errors.Is(err, problem.ErrNotFound) {
 			return c, err
 		}
 	}
@@ -188,23 +188,23 @@ func (fetcher *Fetcher) OpenReleased(ctx context.Context, name string, d digest.
 		return nil, fmt.Errorf("%w: %s", problem.ErrNotFound, d)
 	}
 	t, release := s.release()
-	if b := release.blockOf(fetcher.Trust.Blocks); b != nil { // since it was looked at
+	if b := release.blockOf(fetcher.Validator.Blocks); b != nil { // since it was looked at
 		return nil, b.Refusal(t.Text)
 	}
 	if _, ok := s.documents[d]; ok {
 		return fetcher.openDocument(ctx, s, d)
 	}
-	e, leave, err := fetcher.bring(s, d)
+	e, leave, err := fetcher.joinDelivery(s, d)
 	if err != nil {
 		return nil, err
 	}
-	if e.Ended() && e.Err != nil {
+	if e.IsDone() && e.Err != nil {
 		leave()
 		return nil, e.Err
 	}
-	c := fetcher.Transfers.OpenComing(ctx, d, e.Of.blobs[d].Size, e.Done, func() error { return e.Err }, leave)
+	c := fetcher.Transfers.OpenPartial(ctx, d, e.Value.blobs[d].Size, e.Done, func() error { return e.Err }, leave)
 	if !peek {
-		c.Begins(func() { e.Of.want(d) })
+		c.OnFirstRead(func() { e.Value.prioritize(d) })
 	}
 	return c, nil
 }
@@ -217,7 +217,7 @@ func (fetcher *Fetcher) openDocument(ctx context.Context, s *preview, d digest.D
 	if err != nil {
 		return nil, err
 	}
-	if !fetcher.Seeding.Trust.MayGive(ctx, ih) {
+	if !fetcher.Seeder.Validator.MayServe(ctx, ih) {
 		return nil, fmt.Errorf("%w: %s", problem.ErrNotFound, d)
 	}
 	if _, err := fetcher.Blobs.Use(d); err != nil {
@@ -225,5 +225,5 @@ func (fetcher *Fetcher) openDocument(ctx context.Context, s *preview, d digest.D
 			return nil, err
 		}
 	}
-	return fetcher.Transfers.OpenWhole(d)
+	return fetcher.Transfers.OpenComplete(d)
 }

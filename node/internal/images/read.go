@@ -30,8 +30,8 @@ type Readme struct {
 	Text   string `json:"text"`  // Markdown
 }
 
-// Read gives the README of a release, wherever it is.
-func (r *Documents) Read(ctx context.Context, rec index.Record) (Readme, error) {
+// Readme gives the README of a release, wherever it is.
+func (r *Documents) Readme(ctx context.Context, rec index.Record) (Readme, error) {
 	s, err := r.Of(ReadmeKind, rec.Author, rec.Digest)
 	if err != nil {
 		return Readme{}, fmt.Errorf("looking up the README: %w", err)
@@ -47,18 +47,18 @@ func (r *Documents) Read(ctx context.Context, rec index.Record) (Readme, error) 
 	return Readme{Digest: s.Document.Digest.String(), Author: string(s.Author), Entry: s.Entry, Size: s.Document.Size, Text: string(b)}, nil
 }
 
-// Here gives the README of a release if it is on this disk, and else "". It asks nobody.
-func (r *Documents) Here(author ledger.AuthorID, image digest.Digest) (string, error) {
+// LocalReadme gives the README of a release if it is on this disk, and else "". It asks nobody.
+func (r *Documents) LocalReadme(author ledger.AuthorID, image digest.Digest) (string, error) {
 	s, err := r.Of(ReadmeKind, author, image)
 	if s == nil || err != nil {
 		return "", err
 	}
-	b, err := r.kept(s.Kind, s.Author, s.Image, s.Document.Digest)
+	b, err := r.load(s.Kind, s.Author, s.Image, s.Document.Digest)
 	return string(b), err
 }
 
-// Shown names the README of a release, or is nil.
-func (r *Documents) Shown(rec index.Record) (*logs.AttestedContent, error) {
+// ReadmeRef names the README of a release, or is nil.
+func (r *Documents) ReadmeRef(rec index.Record) (*logs.AttestedContent, error) {
 	s, err := r.Of(ReadmeKind, rec.Author, rec.Digest)
 	if s == nil || err != nil {
 		return nil, err
@@ -68,34 +68,34 @@ func (r *Documents) Shown(rec index.Record) (*logs.AttestedContent, error) {
 
 // Get gives a document that is here, or at a peer.
 func (r *Documents) Get(ctx context.Context, s SignedDocument, infohash string) ([]byte, error) {
-	b, err := r.kept(s.Kind, s.Author, s.Image, s.Document.Digest)
+	b, err := r.load(s.Kind, s.Author, s.Image, s.Document.Digest)
 	if b != nil || err != nil {
 		return b, err
 	}
-	t, leave, err := r.ask(s, infohash)
+	t, leave, err := r.startFetch(s, infohash)
 	if err != nil {
 		return nil, err
 	}
 	defer leave()
 	select {
 	case <-t.Done:
-		return t.Of.document, t.Err
+		return t.Value.document, t.Err
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
 }
 
-// answer is what a peer gave.
-type answer struct {
-	mu       sync.Mutex
-	document []byte
-	asked    int
+// documentResult is what a peer gave.
+type documentResult struct {
+	mu           sync.Mutex
+	document     []byte
+	peersQueried int
 }
 
-var errNobody = fmt.Errorf("%w: no node that can be reached has it now", problem.ErrNotFound)
+var errNoHolder = fmt.Errorf("%w: no node that can be reached has it now", problem.ErrNotFound)
 
-// ask has peers asked in the background, and joins whoever waits for it already.
-func (r *Documents) ask(s SignedDocument, infohash string) (t *transfers.Task[*answer], leave func(), err error) {
+// startFetch has peers asked in the background, and joins whoever waits for it already.
+func (r *Documents) startFetch(s SignedDocument, infohash string) (t *transfers.Task[*documentResult], leave func(), err error) {
 	if r.Net == nil {
 		return nil, nil, problem.ErrOffline
 	}
@@ -106,16 +106,16 @@ func (r *Documents) ask(s SignedDocument, infohash string) (t *transfers.Task[*a
 	if err != nil {
 		return nil, nil, err
 	}
-	key := s.Kind.keyOf(s.Author, s.Image) + "/" + s.Document.Digest.String()
-	return r.asking.Join(key, func() *answer { return &answer{} }, func(ctx context.Context, t *transfers.Task[*answer]) error {
-		ctx, cancel := context.WithTimeout(ctx, askFor)
+	key := s.Kind.recordKey(s.Author, s.Image) + "/" + s.Document.Digest.String()
+	return r.fetchTasks.Join(key, func() *documentResult { return &documentResult{} }, func(ctx context.Context, t *transfers.Task[*documentResult]) error {
+		ctx, cancel := context.WithTimeout(ctx, documentFetchTimeout)
 		defer cancel()
-		a := t.Of
+		a := t.Value
 		r.Peers.EachPeer(ctx, peers.InfohashKey(ih), func(p peer.ID) {
-			b, err := r.askPeer(ctx, p, s)
+			b, err := r.requestFrom(ctx, p, s)
 			a.mu.Lock()
 			defer a.mu.Unlock()
-			a.asked++
+			a.peersQueried++
 			if err == nil && a.document == nil {
 				a.document = b
 				cancel()
@@ -123,12 +123,12 @@ func (r *Documents) ask(s SignedDocument, infohash string) (t *transfers.Task[*a
 		}, func() bool {
 			a.mu.Lock()
 			defer a.mu.Unlock()
-			return a.asked > 0
+			return a.peersQueried > 0
 		})
 		if a.document == nil {
-			return errNobody
+			return errNoHolder
 		}
-		if err := r.keep(context.WithoutCancel(ctx), s, a.document); err != nil {
+		if err := r.save(context.WithoutCancel(ctx), s, a.document); err != nil {
 			r.log.Warn("cannot save a document of an image", "kind", s.Kind.name, "image", s.Image, "err", err)
 		}
 		return nil
@@ -142,37 +142,37 @@ type ReadmeRequest struct {
 	Digest digest.Digest `json:"digest"` // of the document
 }
 
-func (r *Documents) askPeer(ctx context.Context, p peer.ID, s SignedDocument) ([]byte, error) {
+func (r *Documents) requestFrom(ctx context.Context, p peer.ID, s SignedDocument) ([]byte, error) {
 	began := time.Now()
 	b, err := r.Net.Request(ctx, p, s.Kind.op, peers.Encode(ReadmeRequest{Image: s.Image, Author: string(s.Author), Digest: s.Document.Digest}))
 	if err != nil {
 		return nil, err
 	}
 	if int64(len(b)) != s.Document.Size || s.Document.Digest.Algorithm().FromBytes(b) != s.Document.Digest {
-		r.Peers.Blame(p, reputation.BadPiece)
-		return nil, fmt.Errorf("%w: the bytes are not %s", problem.ErrGarbage, s.Document.Digest)
+		r.Peers.Penalize(p, reputation.BadPiece)
+		return nil, fmt.Errorf("%w: the bytes are not %s", problem.ErrMalformed, s.Document.Digest)
 	}
-	r.Peers.Praise(p, s.Document.Size, time.Since(began))
+	r.Peers.Reward(p, s.Document.Size, time.Since(began))
 	return b, nil
 }
 
-// Answer gives a document that is kept here, unless its author takes the image back, or it is blocked.
-func (r *Documents) Answer(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
+// HandleDocument gives a document that is kept here, unless its author takes the image back, or it is blocked.
+func (r *Documents) HandleDocument(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q ReadmeRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
 		return nil, err
 	}
 	author, err := ledger.ParseAuthorID(q.Author)
 	if err = errors.Join(err, image.CheckDigest(q.Image), image.CheckDigest(q.Digest)); err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
 	var b []byte
-	for _, kind := range kinds {
+	for _, kind := range documentKinds {
 		if b == nil && err == nil {
-			b, err = r.kept(kind, author, q.Image, q.Digest)
+			b, err = r.load(kind, author, q.Image, q.Digest)
 		}
 	}
-	if err != nil || b == nil || r.Trust.IsFrozen(author) || r.Trust.CheckStands(author, q.Image) != nil || r.Trust.IsReleaseBlocked(author, q.Image) {
+	if err != nil || b == nil || r.Validator.IsFrozen(author) || r.Validator.CheckNotRevoked(author, q.Image) != nil || r.Validator.IsReleaseBlocked(author, q.Image) {
 		return nil, errors.Join(problem.ErrNotFound, err)
 	}
 	return b, nil

@@ -19,7 +19,7 @@ func checkReadme(req PublishRequest) error {
 	if req.Propose {
 		return fmt.Errorf("%w: a README cannot be proposed to others yet; propose the release without it", problem.ErrBadRequest)
 	}
-	return Check(req.Readme)
+	return ValidateReadme(req.Readme)
 }
 
 // signReadme signs the README of a request, if it has one.

@@ -8,26 +8,26 @@ import (
 )
 
 const (
-	// askFor is how long peers are asked for a document.
-	askFor = 5 * time.Second
-	// readmePause is how long a fetch waits for it at its end.
-	readmePause = time.Second
-	// maxAsking bounds the documents that are asked for at once.
-	maxAsking = 64
+	// documentFetchTimeout is how long peers are asked for a document.
+	documentFetchTimeout = 5 * time.Second
+	// readmeGracePeriod is how long a fetch waits for it at its end.
+	readmeGracePeriod = time.Second
+	// maxDocumentFetches bounds the documents that are asked for at once.
+	maxDocumentFetches = 64
 )
 
 // Documents signs, keeps, finds and gives the documents that authors sign about their images.
 type Documents struct {
 	*Room
 
-	log    *slog.Logger
-	asking *transfers.Tasks[*answer]
+	log        *slog.Logger
+	fetchTasks *transfers.Tasks[*documentResult]
 }
 
 // NewDocuments makes the room.
 func NewDocuments(r *Room, log *slog.Logger) *Documents {
-	return &Documents{Room: r, log: log, asking: transfers.NewTasks[*answer](maxAsking, askFor)}
+	return &Documents{Room: r, log: log, fetchTasks: transfers.NewTasks[*documentResult](maxDocumentFetches, documentFetchTimeout)}
 }
 
 // Stop ends what is asked for.
-func (r *Documents) Stop() { r.asking.StopAll() }
+func (r *Documents) Stop() { r.fetchTasks.StopAll() }

@@ -21,7 +21,7 @@ var anImage = digest.FromString("an image")
 // room is one of an offline node, whose author says things without others being asked.
 func room(t testing.TB) *Documents {
 	t.Helper()
-	r, err := Open(logstest.Open(t, roomtest.Domains(t)), Config{}, roomtest.Quiet)
+	r, err := Open(logstest.Open(t, roomtest.Domains(t)), Config{}, roomtest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +77,7 @@ func TestCheck(t *testing.T) {
 	for text, ok := range map[string]bool{
 		"# App\n": true, strings.Repeat("a", ledger.MaxReadme): true, strings.Repeat("a", ledger.MaxReadme+1): false, "": false, " \n\t": false, "a\x00": false, "\xff": false,
 	} {
-		if err := Check(text); (err == nil) != ok {
+		if err := ValidateReadme(text); (err == nil) != ok {
 			t.Errorf("%.20q: %v", text, err)
 		}
 	}
@@ -88,11 +88,11 @@ func TestNeeds(t *testing.T) {
 	t.Parallel()
 	x := room(t)
 	said := SignedDocument{Kind: ReadmeKind, Author: x.Me.ID, Image: anImage, Document: *ledger.NewReadme(anImage, "app:1", []byte("text")).Content}
-	if err := x.keep(t.Context(), said, []byte("text")); err != nil {
+	if err := x.save(t.Context(), said, []byte("text")); err != nil {
 		t.Fatal(err)
 	}
 	needs := func(kept bool) []digest.Digest {
-		all, err := x.Needs(func(image digest.Digest) bool { return kept && image == anImage })
+		all, err := x.Referenced(func(image digest.Digest) bool { return kept && image == anImage })
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -104,7 +104,7 @@ func TestNeeds(t *testing.T) {
 	if got := needs(false); got != nil {
 		t.Errorf("an image that is not here needs %v", got)
 	}
-	if b, err := x.kept(ReadmeKind, said.Author, anImage, said.Document.Digest); string(b) != "text" || err != nil {
+	if b, err := x.load(ReadmeKind, said.Author, anImage, said.Document.Digest); string(b) != "text" || err != nil {
 		t.Errorf("it is forgotten before it is gone: %q (%v)", b, err)
 	}
 	if err := x.Blobs.Delete(said.Document.Digest); err != nil {
@@ -119,10 +119,10 @@ func TestNeeds(t *testing.T) {
 func FuzzAnswer(f *testing.F) {
 	x := room(f)
 	document := *ledger.NewReadme(anImage, "app:1", []byte("text")).Content
-	if err := x.keep(f.Context(), SignedDocument{Kind: ReadmeKind, Author: x.Me.ID, Image: anImage, Document: document}, []byte("text")); err != nil {
+	if err := x.save(f.Context(), SignedDocument{Kind: ReadmeKind, Author: x.Me.ID, Image: anImage, Document: document}, []byte("text")); err != nil {
 		f.Fatal(err)
 	}
-	private, err := x.Seeding.PutBytes(f.Context(), []byte("private"))
+	private, err := x.Seeder.PutBytes(f.Context(), []byte("private"))
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -131,11 +131,11 @@ func FuzzAnswer(f *testing.F) {
 	f.Add(peers.Encode(ReadmeRequest{Image: anImage, Author: string(x.Me.ID), Digest: private}))
 	f.Add([]byte(`{"image":"sha256:../../x","author":"","digest":""}`))
 	f.Fuzz(func(t *testing.T, req []byte) {
-		b, err := x.Answer(t.Context(), "", req)
+		b, err := x.HandleDocument(t.Context(), "", req)
 		if asked := string(req) == string(peers.Encode(good)); asked != (err == nil) || asked && string(b) != "text" {
 			t.Errorf("%q is answered with %q (%v)", req, b, err)
 		}
-		if err != nil && !problem.NotFound(err) && !strings.Contains(err.Error(), problem.ErrGarbage.Error()) {
+		if err != nil && !problem.IsNotFound(err) && !strings.Contains(err.Error(), problem.ErrMalformed.Error()) {
 			t.Errorf("%q: %v", req, err)
 		}
 	})
@@ -149,12 +149,12 @@ func TestOwnReadmeComesBack(t *testing.T) {
 	const text = "# App\n"
 	st := ledger.NewReadme(anImage, "app:1", []byte(text))
 	s := SignedDocument{Kind: ReadmeKind, Author: x.Me.ID, Image: anImage, Document: *st.Content}
-	if err := x.keep(t.Context(), s, []byte(text)); err != nil {
+	if err := x.save(t.Context(), s, []byte(text)); err != nil {
 		t.Fatal(err)
 	}
 	read := func(when string) {
 		t.Helper()
-		if b, err := x.kept(ReadmeKind, s.Author, s.Image, s.Document.Digest); err != nil || string(b) != text {
+		if b, err := x.load(ReadmeKind, s.Author, s.Image, s.Document.Digest); err != nil || string(b) != text {
 			t.Errorf("%s: %q, %v", when, b, err)
 		}
 	}
@@ -166,10 +166,10 @@ func TestOwnReadmeComesBack(t *testing.T) {
 	}
 	remove()
 	read("without its file")
-	if err := x.Store.Storage().Update(func(tx kv.Txn) error { return tx.Delete(ReadmeKind.copyOf(anImage)) }); err != nil {
+	if err := x.Store.Storage().Update(func(tx kv.Txn) error { return tx.Delete(ReadmeKind.backupKey(anImage)) }); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := x.Needs(func(digest.Digest) bool { return true }); err != nil {
+	if _, err := x.Referenced(func(digest.Digest) bool { return true }); err != nil {
 		t.Fatal(err)
 	}
 	remove()

@@ -7,8 +7,8 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// received is what a download has got, and from whom.
-type received struct {
+// downloadStats is what a download has got, and from whom.
+type downloadStats struct {
 	mu       sync.Mutex
 	from     map[string]int64 // bytes by peer
 	fromDisk int64
@@ -16,9 +16,9 @@ type received struct {
 	seen     map[digest.Digest]bool // blobs that were here or have come
 }
 
-func (d *download) got(from peer.ID, n int64) { d.gotFrom(from.String(), n) }
+func (d *download) countPeerBytes(from peer.ID, n int64) { d.countBytes(from.String(), n) }
 
-func (d *download) gotFrom(from string, n int64) {
+func (d *download) countBytes(from string, n int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.from[from] += n
@@ -35,8 +35,8 @@ func (d *download) sources() (int64, map[string]int64) {
 	return total, d.from
 }
 
-// onWire is how many of n bytes from peers passed the wire, 0 where that is all of them.
-func (d *download) onWire(n int64) int64 {
+// wireBytes is how many of n bytes from peers passed the wire, 0 where that is all of them.
+func (d *download) wireBytes(n int64) int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.saved == 0 {
@@ -45,8 +45,8 @@ func (d *download) onWire(n int64) int64 {
 	return max(n-d.saved, 1)
 }
 
-// resumed are the bytes that were here already.
-func (d *download) resumed() int64 {
+// resumedBytes are the bytes that were here already.
+func (d *download) resumedBytes() int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.fromDisk

@@ -62,9 +62,9 @@ type Tagged struct {
 // attachment is a release beside an image.
 type attachment struct {
 	Tagged
-	img *image.Image
-	n   int  // manifests that refer to what it is beside
-	old bool // the log says so already
+	img       *image.Image
+	referrers int  // manifests that refer to what it is beside
+	existed   bool // the log says so already
 }
 
 // PublishReferrers releases what was pushed to a repository of this node's author, "me/app",
@@ -78,23 +78,23 @@ func (publisher *Publisher) PublishReferrers(ctx context.Context, name string, s
 	defer publisher.Blobs.Lease()()
 	var announcing sync.WaitGroup
 	defer announcing.Wait()
-	publisher.attaching.Lock()
-	defer publisher.attaching.Unlock()
-	if covered, err := publisher.covers(ctx, ref, subject); err != nil || !covered {
+	publisher.referrersMu.Lock()
+	defer publisher.referrersMu.Unlock()
+	if covered, err := publisher.isManifestReleased(ctx, ref, subject); err != nil || !covered {
 		return err
 	}
-	_, err = publisher.releaseAttached(ctx, ref, sources{}, []digest.Digest{subject}, &announcing)
+	_, err = publisher.releaseAttached(ctx, ref, referrerSources{}, []digest.Digest{subject}, &announcing)
 	return err
 }
 
-// covers reports whether a manifest is in an image that was released in a repository.
-func (publisher *Publisher) covers(ctx context.Context, ref image.Ref, d digest.Digest) (bool, error) {
-	for _, ih := range publisher.Seeding.Holdings.With(d) {
-		hold, ok := publisher.Seeding.Holdings.Image(ih)
+// isManifestReleased reports whether a manifest is in an image that was released in a repository.
+func (publisher *Publisher) isManifestReleased(ctx context.Context, ref image.Ref, d digest.Digest) (bool, error) {
+	for _, ih := range publisher.Seeder.Inventory.WithBlob(d) {
+		hold, ok := publisher.Seeder.Inventory.Complete(ih)
 		if !ok {
 			continue
 		}
-		released, err := publisher.Catalog.Released(ctx, ref.Name()+"@"+hold.Map.Image.Digest.String())
+		released, err := publisher.Catalog.IsReleased(ctx, ref.Name()+"@"+hold.Map.Image.Digest.String())
 		if released || err != nil {
 			return released, err
 		}
@@ -105,7 +105,7 @@ func (publisher *Publisher) covers(ctx context.Context, ref image.Ref, d digest.
 // releaseAttached releases what was pushed to the repository of ref, or is in other sources,
 // and refers to manifests or to what refers to them. It gives how much that is, in all. The
 // caller holds attaching, and waits for the announcements.
-func (publisher *Publisher) releaseAttached(ctx context.Context, ref image.Ref, others sources, subjects []digest.Digest, announcing *sync.WaitGroup) (n int, err error) {
+func (publisher *Publisher) releaseAttached(ctx context.Context, ref image.Ref, others referrerSources, subjects []digest.Digest, announcing *sync.WaitGroup) (n int, err error) {
 	var all []attachment // each after what it belongs to
 	seen := map[digest.Digest]bool{}
 	for len(subjects) > 0 {
@@ -125,8 +125,8 @@ func (publisher *Publisher) releaseAttached(ctx context.Context, ref image.Ref, 
 		all = append(all, more...)
 	}
 	for _, a := range slices.Backward(all) {
-		n += a.n
-		if a.old {
+		n += a.referrers
+		if a.existed {
 			continue
 		}
 		r := ref
@@ -140,7 +140,7 @@ func (publisher *Publisher) releaseAttached(ctx context.Context, ref image.Ref, 
 
 // releaseOne releases an image whose documents were read.
 func (publisher *Publisher) releaseOne(ctx context.Context, ref image.Ref, img *image.Image, announcing *sync.WaitGroup) error {
-	d, mapDigest, err := publisher.derive(ctx, img, transfers.Reporter(nil))
+	d, mapDigest, err := publisher.deriveTorrents(ctx, img, transfers.Reporter(nil))
 	if err != nil {
 		return err
 	}
@@ -148,34 +148,34 @@ func (publisher *Publisher) releaseOne(ctx context.Context, ref image.Ref, img *
 	if err != nil {
 		return fmt.Errorf("signing the release: %w", problem.SpaceError(err))
 	}
-	publisher.Seeding.HoldSigned(ctx, d.Map, mapDigest)
-	announcing.Go(func() { publisher.Seeding.Announce(ctx, d.Infohash, d.Map, proved) })
+	publisher.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
+	announcing.Go(func() { publisher.Seeder.Announce(ctx, d.Infohash, d.Map, proved) })
 	return nil
 }
 
 // attachedTo gives the releases that a manifest is to have beside it.
-func (publisher *Publisher) attachedTo(ctx context.Context, ref image.Ref, others sources, subject digest.Digest) ([]attachment, error) {
-	pushed, err := publisher.besideOf(ctx, ref, others, subject)
+func (publisher *Publisher) attachedTo(ctx context.Context, ref image.Ref, others referrerSources, subject digest.Digest) ([]attachment, error) {
+	pushed, err := publisher.collectReferrers(ctx, ref, others, subject)
 	if err != nil {
 		return nil, err
 	}
 	var all []attachment
 	for _, t := range pushed.Tags {
-		img, err := image.Walk(ctx, t.Root, publisher.Seeding.ReadDocument)
+		img, err := image.Walk(ctx, t.Root, publisher.Seeder.ReadDocument)
 		if err != nil {
 			publisher.log.Warn("something pushed beside an image was not published with it", "tag", t.Tag, "err", err)
 			continue
 		}
-		all = append(all, attachment{Tagged: t, img: img, n: 1, old: publisher.isReleased(ctx, ref.Repo, t)})
+		all = append(all, attachment{Tagged: t, img: img, referrers: 1, existed: publisher.isReleased(ctx, ref.Repo, t)})
 	}
 	if len(pushed.Referrers) == 0 && !pushed.Deleted {
 		return all, nil
 	}
-	l, err := publisher.list(ctx, ref, subject, pushed.Referrers)
+	l, err := publisher.buildReferrersIndex(ctx, ref, subject, pushed.Referrers)
 	if err != nil || l.Root.Digest == "" {
 		return all, err
 	}
-	if l.img, err = image.Walk(ctx, l.Root, publisher.Seeding.ReadDocument); err != nil {
+	if l.img, err = image.Walk(ctx, l.Root, publisher.Seeder.ReadDocument); err != nil {
 		return nil, err
 	}
 	return append(all, l), nil
@@ -195,15 +195,15 @@ func documentsOf(img *image.Image) (all []digest.Digest) {
 // held here.
 func (publisher *Publisher) isReleased(ctx context.Context, repo string, t Tagged) bool {
 	rec, err := publisher.Catalog.Resolve(ctx, publisher.Me.ID, repo, t.Tag)
-	return err == nil && rec.Revoked == "" && rec.Digest == t.Root.Digest && len(publisher.Seeding.Holdings.With(rec.Digest)) > 0
+	return err == nil && rec.Revoked == "" && rec.Digest == t.Root.Digest && len(publisher.Seeder.Inventory.WithBlob(rec.Digest)) > 0
 }
 
-// list gives the index of what refers to a manifest: what an earlier one has and was not
+// buildReferrersIndex gives the index of what refers to a manifest: what an earlier one has and was not
 // deleted since, though its push may be gone, and what was pushed. Where there never was
 // any, it has no root.
-func (publisher *Publisher) list(ctx context.Context, ref image.Ref, subject digest.Digest, pushed []image.Descriptor) (attachment, error) {
+func (publisher *Publisher) buildReferrersIndex(ctx context.Context, ref image.Ref, subject digest.Digest, pushed []image.Descriptor) (attachment, error) {
 	l := attachment{Tagged: Tagged{Tag: image.ReferrersTag(subject)}}
-	last, had := publisher.lastList(ctx, ref.Repo, l.Tag)
+	last, had := publisher.lastReferrersIndex(ctx, ref.Repo, l.Tag)
 	all, err := publisher.Pushed.Left(ref.Name(), had)
 	if err != nil {
 		return l, err
@@ -212,7 +212,7 @@ func (publisher *Publisher) list(ctx context.Context, ref image.Ref, subject dig
 		if slices.ContainsFunc(all, func(b image.Descriptor) bool { return b.Digest == d.Digest }) {
 			continue
 		}
-		if _, err := image.Walk(ctx, d, publisher.Seeding.ReadDocument); ctx.Err() != nil {
+		if _, err := image.Walk(ctx, d, publisher.Seeder.ReadDocument); ctx.Err() != nil {
 			return l, context.Cause(ctx)
 		} else if err != nil {
 			publisher.log.Warn("a referrer of an image was not published with it", "digest", d.Digest, "subject", subject, "err", err)
@@ -224,9 +224,9 @@ func (publisher *Publisher) list(ctx context.Context, ref image.Ref, subject dig
 		publisher.log.Warn("only the newest referrers of an image were published with it", "subject", subject, "of", len(all), "published", len(newest))
 		all = newest
 	}
-	l.n = len(all)
-	if sameList(all, had) && (last.Digest == "" || len(publisher.Seeding.Holdings.With(last.Digest)) > 0) {
-		l.Root, l.old = last, true
+	l.referrers = len(all)
+	if sameList(all, had) && (last.Digest == "" || len(publisher.Seeder.Inventory.WithBlob(last.Digest)) > 0) {
+		l.Root, l.existed = last, true
 		return l, nil
 	}
 	b, err := json.Marshal(ocispec.Index{
@@ -235,18 +235,18 @@ func (publisher *Publisher) list(ctx context.Context, ref image.Ref, subject dig
 	if err != nil {
 		return l, err
 	}
-	d, err := publisher.Seeding.PutBytes(ctx, b)
+	d, err := publisher.Seeder.PutBytes(ctx, b)
 	l.Root = image.Descriptor{MediaType: ocispec.MediaTypeImageIndex, Digest: d, Size: int64(len(b))}
 	return l, err
 }
 
-// lastList is the index that was released last, and what it has.
-func (publisher *Publisher) lastList(ctx context.Context, repo, tag string) (image.Descriptor, []image.Descriptor) {
+// lastReferrersIndex is the index that was released last, and what it has.
+func (publisher *Publisher) lastReferrersIndex(ctx context.Context, repo, tag string) (image.Descriptor, []image.Descriptor) {
 	rec, err := publisher.Catalog.Resolve(ctx, publisher.Me.ID, repo, tag)
 	if err != nil || rec.Revoked != "" || !image.IsIndex(rec.MediaType) {
 		return image.Descriptor{}, nil
 	}
-	b, err := publisher.Seeding.ReadBlob(rec.Digest, image.MaxManifest)
+	b, err := publisher.Seeder.ReadBlob(rec.Digest, image.MaxManifest)
 	if err != nil {
 		publisher.log.Warn("the last list of an image's referrers is missing", "tag", tag, "err", err)
 		return image.Descriptor{}, nil

@@ -12,34 +12,34 @@ import (
 // What an author takes back is given by nobody any more. To wait for it would take the
 // whole time that a fetch has; so it is refused as soon as the author's log says so.
 
-// heedWithin bounds the asking whether an author released a tag again: news of that come within
+// authorCheckTimeout bounds the asking whether an author released a tag again: news of that come within
 // moments anyway. A download that takes longer looks for what its author says by now.
-const heedWithin = 250 * time.Millisecond
+const authorCheckTimeout = 250 * time.Millisecond
 
 // isFinal reports whether to look further for a release of the target is in vain.
 func (fetcher *Fetcher) isFinal(t logs.Target, refused *problem.RejectedError) bool {
-	return refused != nil && fetcher.Trust.IsFinal(t.Author, refused.Verdict)
+	return refused != nil && fetcher.Validator.IsFinal(t.Author, refused.Verdict)
 }
 
 // findRenewed gives the release of a target that its author made after one that was
 // taken back, or says why that one is refused.
 func (fetcher *Fetcher) findRenewed(ctx context.Context, t logs.Target, refused *problem.RejectedError) (*Candidate, error) {
 	if t.IsByTag() { // other bytes, which a tag alone may mean
-		ask, cancel := context.WithTimeout(ctx, heedWithin)
+		ask, cancel := context.WithTimeout(ctx, authorCheckTimeout)
 		defer cancel()
-		if _, err := fetcher.Logsync.Refresh(ask, t.Author); err != nil && ask.Err() == nil {
+		if _, err := fetcher.Syncer.Refresh(ask, t.Author); err != nil && ask.Err() == nil {
 			return nil, err
 		}
 	}
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	if next, err := fetcher.Catalog.Follow(t); err != nil {
+	if next, err := fetcher.Catalog.FollowMoves(t); err != nil {
 		return nil, err
 	} else if next.Author != t.Author {
 		return nil, errMoved
 	}
-	c, still, err := fetcher.findHere(ctx, t)
+	c, still, err := fetcher.findLocal(ctx, t)
 	if c != nil || err != nil {
 		return c, err
 	}
@@ -49,16 +49,16 @@ func (fetcher *Fetcher) findRenewed(ctx context.Context, t logs.Target, refused 
 	return nil, refused
 }
 
-// heedAuthor ends a download when the author of its release turns out to take it back:
+// watchRevocation ends a download when the author of its release turns out to take it back:
 // who fetches by a link may not have heard of the author before.
-func (d *download) heedAuthor(ctx context.Context, t logs.Target, c *Candidate, refuse func(error)) {
-	if !peers.Pause(ctx, heedWithin) {
+func (d *download) watchRevocation(ctx context.Context, t logs.Target, c *Candidate, refuse func(error)) {
+	if !peers.Sleep(ctx, authorCheckTimeout) {
 		return
 	}
 	claim := t.Claim(c.proved)
 	claim.Tagged = false // a newer release of the tag is for the end to find out
-	d.x.Logsync.Heed(ctx, c.Author, func() {
-		if v := d.x.Trust.Verdict(ctx, claim); ctx.Err() == nil && d.x.Trust.IsFinal(c.Author, v) {
+	d.fetcher.Syncer.Watch(ctx, c.Author, func() {
+		if v := d.fetcher.Validator.Verdict(ctx, claim); ctx.Err() == nil && d.fetcher.Validator.IsFinal(c.Author, v) {
 			refuse(&problem.RejectedError{Ref: t.Text, Verdict: v})
 		}
 	})

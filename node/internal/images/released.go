@@ -10,19 +10,19 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// released is an image that is here, with the tags under which it came out in one repository.
-type released struct {
-	*Holding
+// taggedImage is an image that is here, with the tags under which it came out in one repository.
+type taggedImage struct {
+	*LocalImage
 	tags []string
 }
 
 // releaseNames remembers what the author who was asked about last has called the images that are
 // here. Without it, each release would read one entry of the log for every image on the disk.
 type releaseNames struct {
-	mu     sync.Mutex
-	author ledger.AuthorID
-	size   uint64                   // of the log, as far as it is considered
-	of     map[string][]releaseName // by infohash
+	mu         sync.Mutex
+	author     ledger.AuthorID
+	size       uint64                   // of the log, as far as it is considered
+	byInfohash map[string][]releaseName // by infohash
 }
 
 type releaseName struct{ repo, tag string }
@@ -31,23 +31,23 @@ type releaseName struct{ repo, tag string }
 const maxNewEntries = 1000
 
 // releasedIn are the images here that an author released in a repository, the last to come first.
-func (u *Updater) releasedIn(ctx context.Context, author ledger.AuthorID, repo string) (found []released) {
+func (u *Updater) releasedIn(ctx context.Context, author ledger.AuthorID, repo string) (found []taggedImage) {
 	known := &u.names
 	known.mu.Lock()
 	defer known.mu.Unlock()
-	if u.followNames(ctx, author) != nil {
+	if u.updateNames(ctx, author) != nil {
 		return nil
 	}
-	for _, hold := range u.Seeding.Holdings.All() {
-		names, ok := known.of[hold.Record.Infohash]
+	for _, hold := range u.Seeder.Inventory.All() {
+		names, ok := known.byInfohash[hold.Record.Infohash]
 		if !ok {
 			var err error
 			if names, err = u.namesOf(ctx, hold.Record.Infohash, author); err != nil {
 				continue
 			}
-			known.of[hold.Record.Infohash] = names
+			known.byInfohash[hold.Record.Infohash] = names
 		}
-		r := released{Holding: hold}
+		r := taggedImage{LocalImage: hold}
 		for _, n := range names {
 			if n.repo == repo {
 				r.tags = append(r.tags, n.tag)
@@ -57,21 +57,21 @@ func (u *Updater) releasedIn(ctx context.Context, author ledger.AuthorID, repo s
 			found = append(found, r)
 		}
 	}
-	slices.SortFunc(found, func(a, b released) int {
+	slices.SortFunc(found, func(a, b taggedImage) int {
 		return cmp.Or(b.Record.Added.Compare(a.Record.Added), cmp.Compare(a.Record.Infohash, b.Record.Infohash))
 	})
 	return found
 }
 
-// followNames takes in what a log has got since the last time.
-func (u *Updater) followNames(ctx context.Context, author ledger.AuthorID) error {
+// updateNames takes in what a log has got since the last time.
+func (u *Updater) updateNames(ctx context.Context, author ledger.AuthorID) error {
 	k := &u.names
 	head, err := u.Ledger.Head(author)
 	if err != nil {
 		return err
 	}
 	if k.author != author || head.Size < k.size || head.Size-k.size > maxNewEntries {
-		k.author, k.size, k.of = author, head.Size, map[string][]releaseName{}
+		k.author, k.size, k.byInfohash = author, head.Size, map[string][]releaseName{}
 		return nil
 	}
 	return u.Ledger.EntriesOf(ctx, author, k.size, func(e *ledger.Entry) error {
@@ -80,7 +80,7 @@ func (u *Updater) followNames(ctx context.Context, author ledger.AuthorID) error
 			if err != nil {
 				return err
 			}
-			k.of[r.Infohash] = append(names, releaseName{r.Repo, r.Tag}) // the store may not have noted it yet
+			k.byInfohash[r.Infohash] = append(names, releaseName{r.Repo, r.Tag}) // the store may not have noted it yet
 		}
 		k.size = e.Index + 1
 		return nil

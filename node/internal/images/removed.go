@@ -16,8 +16,8 @@ const removedKey = "removed/"
 // maxRemoved bounds these records. Of too many, the oldest goes.
 const maxRemoved = 10_000
 
-// NoteRemoved remembers that the user removed an image.
-func (seeder *Seeder) NoteRemoved(infohash string) error {
+// MarkRemoved remembers that the user removed an image.
+func (seeder *Seeder) MarkRemoved(infohash string) error {
 	err := kv.MakeRoom(seeder.Store.Storage(), func(tx kv.Txn) error {
 		n, oldest, first := 0, "", ""
 		for key, at := range tx.Each(removedKey, "") {
@@ -50,8 +50,8 @@ func (seeder *Seeder) IsRemoved(infohash string) bool {
 	return err == nil
 }
 
-// wantAgain forgets that an image was removed: it is here again.
-func (seeder *Seeder) wantAgain(infohash string) {
+// clearRemoved forgets that an image was removed: it is here again.
+func (seeder *Seeder) clearRemoved(infohash string) {
 	if !seeder.IsRemoved(infohash) {
 		return
 	}

@@ -19,28 +19,28 @@ import (
 // of one is here and is what its author signed.
 
 const (
-	// rivalTimeout bounds the search for another release of a link after one
+	// alternativeTimeout bounds the search for another release of a link after one
 	// was passed over.
-	rivalTimeout = 5 * time.Second
-	// rivalPatience is how long a release of a link may bring no byte before
+	alternativeTimeout = 5 * time.Second
+	// alternativeIdleTimeout is how long a release of a link may bring no byte before
 	// others are tried, if there are any.
-	rivalPatience = 10 * time.Second
+	alternativeIdleTimeout = 10 * time.Second
 )
 
-// errAbsent ends the attempt at a release whose content nobody gives.
-var errAbsent = errors.New("no node has the content of this release")
+// errContentUnavailable ends the attempt at a release whose content nobody gives.
+var errContentUnavailable = errors.New("no node has the content of this release")
 
 // findAndObtain finds a release of the target whose content can be had, and
 // obtains it.
-func (fetcher *Fetcher) findAndObtain(ctx context.Context, t logs.Target, req asking, stall *transfers.Stall, report func(transfers.Progress)) (*Candidate, *obtained, error) {
+func (fetcher *Fetcher) findAndObtain(ctx context.Context, t logs.Target, req approvalRequest, stall *transfers.Stall, report func(transfers.Progress)) (*Candidate, *fetchResult, error) {
 	var refused *problem.RejectedError // what was wrong with one
 	var liars, absent []ledger.AuthorID
 	overtaken := 0
 	for first := true; ; first = false {
 		report(transfers.Progress{Step: "find", Item: t.Text})
-		t.PassOver = slices.Concat(liars, absent)
-		c, err := fetcher.findRival(ctx, t)
-		if further, far := fetcher.movedOn(ctx, t, err); far {
+		t.SkipAuthors = slices.Concat(liars, absent)
+		c, err := fetcher.findAlternative(ctx, t)
+		if further, far := fetcher.followNewMoves(ctx, t, err); far {
 			t = further
 			continue
 		}
@@ -59,14 +59,14 @@ func (fetcher *Fetcher) findAndObtain(ctx context.Context, t logs.Target, req as
 		if first {
 			stall.Progressed()
 		}
-		t.PassOver = slices.Concat(liars, []ledger.AuthorID{c.Author})
-		got, err := fetcher.tryRival(ctx, t, c, req, stall, report)
+		t.SkipAuthors = slices.Concat(liars, []ledger.AuthorID{c.Author})
+		got, err := fetcher.tryCandidate(ctx, t, c, req, stall, report)
 		switch {
-		case problem.Overtaken(err) && overtaken < problem.MaxOvertaken:
+		case problem.IsSuperseded(err) && overtaken < problem.MaxSupersededRetries:
 			overtaken++
-		case !t.IsOpen() || c.refused:
+		case !t.IsAnyAuthor() || c.refused:
 			return c, got, err
-		case errors.Is(err, errAbsent) && ctx.Err() == nil:
+		case errors.Is(err, errContentUnavailable) && ctx.Err() == nil:
 			absent = append(absent, c.Author)
 		case errors.As(err, &refused):
 			liars = append(liars, c.Author)
@@ -76,41 +76,41 @@ func (fetcher *Fetcher) findAndObtain(ctx context.Context, t logs.Target, req as
 	}
 }
 
-// findRival is find, but does not look for long when there was one already.
-func (fetcher *Fetcher) findRival(ctx context.Context, t logs.Target) (*Candidate, error) {
-	if len(t.PassOver) > 0 {
+// findAlternative is find, but does not look for long when there was one already.
+func (fetcher *Fetcher) findAlternative(ctx context.Context, t logs.Target) (*Candidate, error) {
+	if len(t.SkipAuthors) > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, rivalTimeout)
+		ctx, cancel = context.WithTimeout(ctx, alternativeTimeout)
 		defer cancel()
 	}
 	return fetcher.Find(ctx, t)
 }
 
-// hasRival says whether there is a release of the target by somebody whom it does not
+// hasAlternative says whether there is a release of the target by somebody whom it does not
 // pass over.
-func (fetcher *Fetcher) hasRival(ctx context.Context, t logs.Target) bool {
-	_, err := fetcher.findRival(ctx, t)
+func (fetcher *Fetcher) hasAlternative(ctx context.Context, t logs.Target) bool {
+	_, err := fetcher.findAlternative(ctx, t)
 	return err == nil
 }
 
-// tryRival obtains the content of a release, and gives up early where there is another
+// tryCandidate obtains the content of a release, and gives up early where there is another
 // one, by somebody whom t does not pass over.
-func (fetcher *Fetcher) tryRival(ctx context.Context, t logs.Target, c *Candidate, req asking, whole *transfers.Stall, report func(transfers.Progress)) (*obtained, error) {
+func (fetcher *Fetcher) tryCandidate(ctx context.Context, t logs.Target, c *Candidate, req approvalRequest, whole *transfers.Stall, report func(transfers.Progress)) (*fetchResult, error) {
 	done := fetcher.Transfers.Fetches.Begin(t.Text, c.Release.Size)
 	defer done.End()
 	own, outer := whole, ctx
 	var moves atomic.Int64
-	if t.IsOpen() {
-		own, ctx = transfers.NewStall(ctx, rivalPatience, errAbsent)
+	if t.IsAnyAuthor() {
+		own, ctx = transfers.NewStall(ctx, alternativeIdleTimeout, errContentUnavailable)
 		defer own.Cancel(nil)
-		own.HoldWhile(func() bool {
+		own.PauseWhile(func() bool {
 			before := moves.Load()
-			return fetcher.IsPaused() || !fetcher.hasRival(ctx, t) || moves.Load() > before
+			return fetcher.IsPaused() || !fetcher.hasAlternative(ctx, t) || moves.Load() > before
 		})
 	}
-	whole.HoldWhile(fetcher.IsPaused)
-	defer whole.HoldWhile(nil)
-	grown := transfers.Growth(func() {
+	whole.PauseWhile(fetcher.IsPaused)
+	defer whole.PauseWhile(nil)
+	grown := transfers.OnAdvance(func() {
 		moves.Add(1)
 		whole.Progressed()
 		own.Progressed()
@@ -121,14 +121,14 @@ func (fetcher *Fetcher) tryRival(ctx context.Context, t logs.Target, c *Candidat
 		report(p)
 	}
 	orAbsent := func(err error) error {
-		if err != nil && errors.Is(context.Cause(ctx), errAbsent) {
-			return errors.Join(errAbsent, err)
+		if err != nil && errors.Is(context.Cause(ctx), errContentUnavailable) {
+			return errors.Join(errContentUnavailable, err)
 		}
 		return err
 	}
-	err := fetcher.bringIndex(ctx, c, tell)
+	err := fetcher.fetchParentIndex(ctx, c, tell)
 	if err == nil {
-		err = req.mayUse(ctx, c)
+		err = req.checkApproved(ctx, c)
 	}
 	if err != nil {
 		return nil, orAbsent(err)
@@ -138,13 +138,13 @@ func (fetcher *Fetcher) tryRival(ctx context.Context, t logs.Target, c *Candidat
 	if err != nil {
 		return nil, err
 	}
-	onward := fetcher.newOnward(outer, req.FetchRequest, c, report)
-	got, err := fetcher.obtainFor(ctx, t, c, pick, stagesOf(onward), tell)
+	onward := fetcher.newStreamingExport(outer, req.FetchRequest, c, report)
+	got, err := fetcher.ensureContent(ctx, t, c, pick, exportHooks(onward), tell)
 	err = orAbsent(err)
-	onward.Arrived(err)
+	onward.FetchDone(err)
 	if err != nil {
 		return nil, err
 	}
-	got.onward = onward
+	got.export = onward
 	return got, nil
 }

@@ -23,27 +23,27 @@ type Config struct {
 // Room is everything in this package: its parts reach each other through it.
 type Room struct {
 	*logs.Room
-	Seeding   *Seeder
-	Updates   *Updater
-	Documents *Documents
-	Fetch     *Fetcher
-	Contents  *ContentsReader
-	Publish   *Publisher
+	Seeder         *Seeder
+	Updater        *Updater
+	Documents      *Documents
+	Fetcher        *Fetcher
+	ContentsReader *ContentsReader
+	Publisher      *Publisher
 }
 
 // Open takes stock of the images that are here.
 func Open(l *logs.Room, cfg Config, log *slog.Logger) (_ *Room, err error) {
 	r := &Room{Room: l}
-	if r.Seeding, err = NewSeeder(r, cfg.Links, log); err != nil {
+	if r.Seeder, err = NewSeeder(r, cfg.Links, log); err != nil {
 		return nil, err
 	}
 	if cfg.ChunkLists != "" {
-		r.Seeding.tars.dir = filepath.Join(cfg.ChunkLists, "tars")
+		r.Seeder.tars.dir = filepath.Join(cfg.ChunkLists, "tars")
 	}
-	r.Updates = NewUpdater(r, cfg.ChunkLists, log)
+	r.Updater = NewUpdater(r, cfg.ChunkLists, log)
 	r.Documents = NewDocuments(r, log)
-	r.Fetch = NewFetcher(r, cfg.Exporters, cfg.Engine, log)
-	r.Contents = NewContentsReader(r, log)
-	r.Publish = NewPublisher(r, cfg.Importers, cfg.Pushed, log)
+	r.Fetcher = NewFetcher(r, cfg.Exporters, cfg.Engine, log)
+	r.ContentsReader = NewContentsReader(r, log)
+	r.Publisher = NewPublisher(r, cfg.Importers, cfg.Pushed, log)
 	return r, nil
 }

@@ -16,22 +16,22 @@ import (
 
 // SignedDocument is what the author of an image says its document of a kind is.
 type SignedDocument struct {
-	Kind     *Kind
+	Kind     *DocumentKind
 	Author   ledger.AuthorID
 	Image    digest.Digest
 	Entry    uint64 // of the author's log
 	Document ledger.Descriptor
 }
 
-// maxSaid bounds the last statements of an author about one image that are looked at.
-const maxSaid = 256
+// maxStatementLookback bounds the last statements of an author about one image that are looked at.
+const maxStatementLookback = 256
 
 // Of is the document of a kind about an image that an author released, or nil.
-func (r *Documents) Of(kind *Kind, author ledger.AuthorID, image digest.Digest) (*SignedDocument, error) {
+func (r *Documents) Of(kind *DocumentKind, author ledger.AuthorID, image digest.Digest) (*SignedDocument, error) {
 	var places []store.EntryAt // the newest last
 	err := r.Store.EachAbout(string(image), author, func(at store.EntryAt) bool {
-		if places = append(places, at); len(places) >= 2*maxSaid {
-			places = append(places[:0], places[maxSaid:]...)
+		if places = append(places, at); len(places) >= 2*maxStatementLookback {
+			places = append(places[:0], places[maxStatementLookback:]...)
 		}
 		return true
 	})
@@ -43,15 +43,15 @@ func (r *Documents) Of(kind *Kind, author ledger.AuthorID, image digest.Digest) 
 		if err != nil {
 			return nil, err
 		}
-		if s := signedIn(e); s != nil && s.Kind == kind && why == "" {
+		if s := signedDocumentOf(e); s != nil && s.Kind == kind && why == "" {
 			return s, nil
 		}
 	}
 	return nil, nil
 }
 
-// Check tells whether a text can be a README.
-func Check(text string) error {
+// ValidateReadme tells whether a text can be a README.
+func ValidateReadme(text string) error {
 	switch {
 	case len(text) > ledger.MaxReadme:
 		return fmt.Errorf("%w: the README has %d bytes, the limit is %d", problem.ErrBadRequest, len(text), ledger.MaxReadme)
@@ -65,12 +65,12 @@ func Check(text string) error {
 
 // Sign keeps a document and says that it is the one of its kind about an image, unless that is said already.
 // The image is named for people.
-func (r *Documents) Sign(ctx context.Context, kind *Kind, image digest.Digest, name string, document []byte) (ledger.Descriptor, error) {
+func (r *Documents) Sign(ctx context.Context, kind *DocumentKind, image digest.Digest, name string, document []byte) (ledger.Descriptor, error) {
 	st := kind.statement(image, name, document)
-	if err := r.keep(ctx, SignedDocument{Kind: kind, Author: r.Me.ID, Image: image, Document: *st.Content}, document); err != nil {
+	if err := r.save(ctx, SignedDocument{Kind: kind, Author: r.Me.ID, Image: image, Document: *st.Content}, document); err != nil {
 		return *st.Content, fmt.Errorf("storing it: %w", err)
 	}
-	_, err := r.Signing.AppendStatement(ctx, st, logs.Way{}, func() (uint64, bool, error) {
+	_, err := r.Signer.AppendStatement(ctx, st, logs.Way{}, func() (uint64, bool, error) {
 		last, err := r.Of(kind, r.Me.ID, image)
 		if err != nil || last == nil {
 			return 0, false, err

@@ -12,24 +12,24 @@ import (
 // Seeder gives the images that are held.
 type Seeder struct {
 	*Room
-	// MayLeave refuses an image that has a layer of a private network; nil: none has. It is set before the node runs.
-	MayLeave func(ctx context.Context, root digest.Digest) error
+	// LeakCheck refuses an image that has a layer of a private network; nil: none has. It is set before the node runs.
+	LeakCheck func(ctx context.Context, root digest.Digest) error
 
-	log      *slog.Logger
-	Links    Links // for magnet links
-	Swarm    Swarm // nil offline
-	Holdings *Holdings
-	News     chan *Holding // fetched images to be announced
-	hashed   hashed
-	touched  touched
-	recorded recorded
-	doubts   doubts
-	tars     tars
-	adding   sync.Mutex // of platforms to what is here of an image
+	log           *slog.Logger
+	Links         Links // for magnet links
+	Swarm         Swarm // nil offline
+	Inventory     *Inventory
+	AnnounceQueue chan *LocalImage // fetched images to be announced
+	hashes        hashCache
+	accessTimes   accessTimes
+	dhtRecords    dhtRecordKeys
+	suspects      suspectBlobs
+	tars          tarCache
+	subsetMu      sync.Mutex // of platforms to what is here of an image
 }
 
-// recorded are the keys of the releases that the DHT has records of, the oldest first.
-type recorded struct {
+// dhtRecordKeys are the keys of the releases that the DHT has records of, the oldest first.
+type dhtRecordKeys struct {
 	sync.Mutex
 	keys []string
 }
@@ -44,14 +44,14 @@ type Links struct {
 	Trackers, WebSeeds []string
 }
 
-// maxNews bounds the fetched images that wait to be announced.
-const maxNews = 1024
+// maxAnnounceQueue bounds the fetched images that wait to be announced.
+const maxAnnounceQueue = 1024
 
 // NewSeeder takes stock of the images held.
 func NewSeeder(r *Room, links Links, log *slog.Logger) (*Seeder, error) {
-	x := &Seeder{Room: r, log: log, Links: links, Holdings: newHoldings(), News: make(chan *Holding, maxNews), hashed: hashed{most: mostHashed}}
-	r.Blobs.HashBy(&x.hashed)
-	if err := x.loadHoldings(); err != nil {
+	x := &Seeder{Room: r, log: log, Links: links, Inventory: newInventory(), AnnounceQueue: make(chan *LocalImage, maxAnnounceQueue), hashes: hashCache{maxBytes: maxHashCacheBytes}}
+	r.Blobs.HashBy(&x.hashes)
+	if err := x.loadInventory(); err != nil {
 		return nil, fmt.Errorf("taking stock of images: %w", err)
 	}
 	return x, nil
@@ -61,15 +61,15 @@ func NewSeeder(r *Room, links Links, log *slog.Logger) (*Seeder, error) {
 func (seeder *Seeder) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	wg.Go(func() { seeder.announceAll(ctx) })
-	wg.Go(func() { seeder.announceNews(ctx) })
-	wg.Go(func() { seeder.withdraw(ctx) })
+	wg.Go(func() { seeder.announceLoop(ctx) })
+	wg.Go(func() { seeder.reviewLoop(ctx) })
 	wg.Wait()
 }
 
-// KeepPrivate asks MayLeave, unless the user said that the image may leave.
-func (seeder *Seeder) KeepPrivate(ctx context.Context, root digest.Digest, mayLeave bool) error {
-	if mayLeave || seeder.MayLeave == nil {
+// CheckLeak asks LeakCheck, unless the user said that the image may leave.
+func (seeder *Seeder) CheckLeak(ctx context.Context, root digest.Digest, mayLeave bool) error {
+	if mayLeave || seeder.LeakCheck == nil {
 		return nil
 	}
-	return seeder.MayLeave(ctx, root)
+	return seeder.LeakCheck(ctx, root)
 }

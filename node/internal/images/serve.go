@@ -11,32 +11,32 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// AnswerBlob gives a small blob that an accepted release covers.
-func (seeder *Seeder) AnswerBlob(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
+// HandleBlob gives a small blob that an accepted release covers.
+func (seeder *Seeder) HandleBlob(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q peers.BlobRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
 		return nil, err
 	}
 	if err := q.Digest.Validate(); err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
-	if !seeder.MayGiveBlob(ctx, q.Digest) {
+	if !seeder.MayServeBlob(ctx, q.Digest) {
 		return nil, problem.ErrNotFound
 	}
 	return seeder.ReadBlob(q.Digest, peers.MaxDirectBlob)
 }
 
-// AnswerInfo gives the info dictionary of a held image's torrent.
-func (seeder *Seeder) AnswerInfo(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
+// HandleInfo gives the info dictionary of a held image's torrent.
+func (seeder *Seeder) HandleInfo(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q peers.InfoRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
 		return nil, err
 	}
 	ih, err := metainfo.ParseInfohash(q.Infohash)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
-	if _, held := seeder.Holdings.Image(ih); !held || !seeder.Trust.MayGive(ctx, ih) {
+	if _, held := seeder.Inventory.Complete(ih); !held || !seeder.Validator.MayServe(ctx, ih) {
 		return nil, problem.ErrNotFound
 	}
 	t, err := seeder.Store.Torrent(ih.String())
@@ -54,14 +54,14 @@ func (seeder *Seeder) ResolveTorrent(ih metainfo.Infohash) (info []byte, files [
 		return nil, nil, false
 	}
 	ctx := context.Background()
-	if d, isLayer := seeder.Holdings.LayerBlob(ih); isLayer && seeder.MayGiveBlob(ctx, d) {
+	if d, isLayer := seeder.Inventory.LayerBlob(ih); isLayer && seeder.MayServeBlob(ctx, d) {
 		size, err := seeder.Blobs.Stat(d)
 		if err != nil {
 			return nil, nil, false
 		}
 		return t.Info, []metainfo.Source{seeder.blobSource(nil, d, size)}, true
 	}
-	if hold, isImage := seeder.Holdings.Image(ih); isImage && seeder.Trust.MayGive(ctx, ih) {
+	if hold, isImage := seeder.Inventory.Complete(ih); isImage && seeder.Validator.MayServe(ctx, ih) {
 		return t.Info, seeder.ImageSources(hold.Map), true
 	}
 	return nil, nil, false

@@ -15,30 +15,30 @@ import (
 // maxSharers bounds the statements that are looked at for one link.
 const maxSharers = 16
 
-// sharesHere are the entries by which a link's image is shared, whom this user trusts first. It
+// localShares are the entries by which a link's image is shared, whom this user trusts first. It
 // comes as a release does, but has the name that it has in its registry, and no author.
-func (fetcher *Fetcher) sharesHere(t logs.Target) (places []store.EntryAt, err error) {
+func (fetcher *Fetcher) localShares(t logs.Target) (places []store.EntryAt, err error) {
 	if t.Magnet == nil || t.Shared.Host != "" {
 		return t.SharedAt[:min(len(t.SharedAt), maxSharers)], nil
 	}
 	all, err := fetcher.Catalog.Shares.Names(t.Infohash(), maxSharers)
 	for _, s := range all {
-		if _, ok := t.AsksFor(*s.Share, s.Author); ok {
+		if _, ok := t.MatchShare(*s.Share, s.Author); ok {
 			places = append(places, store.EntryAt{Author: s.Author, Index: s.Entry})
 		}
 	}
 	return places, err
 }
 
-// bringIndex gets what the tag was, where only one platform of it is shared, and makes sure that
+// fetchParentIndex gets what the tag was, where only one platform of it is shared, and makes sure that
 // this is one of them: anybody may say so.
-func (fetcher *Fetcher) bringIndex(ctx context.Context, c *Candidate, report func(transfers.Progress)) error {
+func (fetcher *Fetcher) fetchParentIndex(ctx context.Context, c *Candidate, report func(transfers.Progress)) error {
 	if c.Share == nil || c.Share.Index == nil {
 		return nil
 	}
 	index := *c.Share.Index
 	refuse := func(why error) error {
-		return fetcher.contentRefused(ctx, c, "", fmt.Errorf("what the tag was: %w", why))
+		return fetcher.rejectContent(ctx, c, "", fmt.Errorf("what the tag was: %w", why))
 	}
 	if index.Size > peers.MaxDirectBlob {
 		return refuse(fmt.Errorf("%d bytes are more than an index has", index.Size))
@@ -53,11 +53,11 @@ func (fetcher *Fetcher) bringIndex(ctx context.Context, c *Candidate, report fun
 		}
 		d := fetcher.newDownload(ctx, ih, report)
 		defer d.close()
-		if err := d.direct(ctx, index.Digest, index.Size); err != nil {
+		if err := d.fetchDirect(ctx, index.Digest, index.Size); err != nil {
 			return fmt.Errorf("fetching what the tag was: %w", err)
 		}
 	}
-	if err := fetcher.Seeding.Lists(index.Digest, c.Release.Image.Digest); err != nil {
+	if err := fetcher.Seeder.CheckIndexContains(index.Digest, c.Release.Image.Digest); err != nil {
 		return refuse(err)
 	}
 	return nil

@@ -13,23 +13,23 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// mostKept bounds the lists on the disk, in bytes: those of some 100 GB of layers.
-const mostKept = 64 << 20
+// maxChunkListBytes bounds the lists on the disk, in bytes: those of some 100 GB of layers.
+const maxChunkListBytes = 64 << 20
 
 // A shelf has encoded lists as files that are named after their layers. It may lose any of them,
 // as after a crash: they are made again.
-type listStore struct {
-	dir  string // "": there is none
-	most int64
-	mu   sync.Mutex
+type chunkListStore struct {
+	dir      string // "": there is none
+	maxBytes int64
+	mu       sync.Mutex
 }
 
-func (s *listStore) path(d digest.Digest) string {
+func (s *chunkListStore) path(d digest.Digest) string {
 	return filepath.Join(s.dir, d.Algorithm().String()+"-"+d.Encoded())
 }
 
 // get is the list of a layer, nil where it is not here.
-func (s *listStore) get(d digest.Digest) []byte {
+func (s *chunkListStore) get(d digest.Digest) []byte {
 	if s.dir == "" {
 		return nil
 	}
@@ -42,14 +42,14 @@ func (s *listStore) get(d digest.Digest) []byte {
 	return b
 }
 
-func (s *listStore) drop(d digest.Digest) {
+func (s *chunkListStore) drop(d digest.Digest) {
 	if s.dir != "" {
 		_ = os.Remove(s.path(d))
 	}
 }
 
 // put keeps a list, and gives up the ones that were not used for longest.
-func (s *listStore) put(d digest.Digest, b []byte) error {
+func (s *chunkListStore) put(d digest.Digest, b []byte) error {
 	if s.dir == "" {
 		return nil
 	}
@@ -58,19 +58,19 @@ func (s *listStore) put(d digest.Digest, b []byte) error {
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return err
 	}
-	if err := s.makeRoom(int64(len(b))); err != nil {
+	if err := s.evict(int64(len(b))); err != nil {
 		return err
 	}
-	part := filepath.Join(s.dir, partName)
+	part := filepath.Join(s.dir, tempName)
 	if err := os.WriteFile(part, b, 0o600); err != nil {
 		return errors.Join(err, os.Remove(part))
 	}
 	return os.Rename(part, s.path(d))
 }
 
-const partName = "part"
+const tempName = "part"
 
-func (s *listStore) makeRoom(n int64) error {
+func (s *chunkListStore) evict(n int64) error {
 	entries, err := os.ReadDir(s.dir)
 	if err != nil {
 		return err
@@ -84,7 +84,7 @@ func (s *listStore) makeRoom(n int64) error {
 	}
 	slices.SortFunc(all, func(a, b fs.FileInfo) int { return a.ModTime().Compare(b.ModTime()) })
 	for _, info := range all {
-		if n <= s.most {
+		if n <= s.maxBytes {
 			break
 		}
 		if err := os.Remove(filepath.Join(s.dir, info.Name())); err != nil {
@@ -96,7 +96,7 @@ func (s *listStore) makeRoom(n int64) error {
 }
 
 // layers are those of which there is a list.
-func (s *listStore) layers() (all []digest.Digest) {
+func (s *chunkListStore) layers() (all []digest.Digest) {
 	if s.dir == "" {
 		return nil
 	}

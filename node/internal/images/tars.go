@@ -26,23 +26,23 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// mostUnpacked is how many times longer than its gzip file a tar may be, beyond its first 64 MiB.
-const mostUnpacked = 50
+// maxCompressionRatio is how many times longer than its gzip file a tar may be, beyond its first 64 MiB.
+const maxCompressionRatio = 50
 
 // Tar is what a layer unpacks to that is a gzip file. Finding that out takes as long as unpacking, so it is kept in a
 // file, which may be deleted at any time: the windows of package gzipat, this as JSON, and where that begins (8 bytes).
 type Tar struct {
-	Digest digest.Digest  `json:"digest"`
-	Size   int64          `json:"size"`
-	Index  []byte         `json:"index"` // of package layerindex
-	Info   []byte         `json:"info"`  // the info dict that the tar would have as a layer
-	Places []gzipat.Place `json:"places"`
+	Digest digest.Digest       `json:"digest"`
+	Size   int64               `json:"size"`
+	Index  []byte              `json:"index"` // of package layerindex
+	Info   []byte              `json:"info"`  // the info dict that the tar would have as a layer
+	Places []gzipat.Checkpoint `json:"places"`
 }
 
-// tars are these files.
-type tars struct {
-	dir    string
-	making transfers.KeyedMutex
+// tarCache are these files.
+type tarCache struct {
+	dir   string
+	locks transfers.KeyedMutex
 }
 
 // TarFile is where the Tar of a layer is kept.
@@ -57,12 +57,12 @@ func (seeder *Seeder) IsGzip(layer digest.Digest) bool {
 		return false
 	}
 	defer f.Close()
-	return gzipat.Is(f)
+	return gzipat.IsGzip(f)
 }
 
 // TarOf reads or makes the Tar of such a layer.
 func (seeder *Seeder) TarOf(ctx context.Context, layer digest.Digest) (*Tar, error) {
-	unlock, err := seeder.tars.making.Lock(ctx, layer.String())
+	unlock, err := seeder.tars.locks.Lock(ctx, layer.String())
 	if err != nil {
 		return nil, err
 	}
@@ -80,7 +80,7 @@ func (seeder *Seeder) TarOf(ctx context.Context, layer digest.Digest) (*Tar, err
 		return nil, err
 	}
 	var t *Tar
-	err = durable.WriteBy(seeder.TarFile(layer), 0o600, func(windows io.Writer) (err error) {
+	err = durable.WriteFunc(seeder.TarFile(layer), 0o600, func(windows io.Writer) (err error) {
 		if t, err = scanTar(ctx, f, info.Size(), layer.Encoded(), windows); err != nil {
 			return err
 		}
@@ -88,8 +88,8 @@ func (seeder *Seeder) TarOf(ctx context.Context, layer digest.Digest) (*Tar, err
 		_, err = windows.Write(binary.BigEndian.AppendUint64(peers.Encode(t), uint64(last.Window)+uint64(last.Length)))
 		return err
 	})
-	if errors.Is(err, gzipat.ErrUnfit) {
-		err = fmt.Errorf("%w: %w", layerindex.ErrUnfit, err)
+	if errors.Is(err, gzipat.ErrUnsupported) {
+		err = fmt.Errorf("%w: %w", layerindex.ErrUnmountable, err)
 	}
 	return t, problem.SpaceError(err)
 }
@@ -114,10 +114,10 @@ func readTar(path string) (*Tar, error) {
 func scanTar(ctx context.Context, f io.ReaderAt, size int64, name string, windows io.Writer) (*Tar, error) {
 	var trailer [4]byte
 	if _, err := f.ReadAt(trailer[:], size-4); err != nil {
-		return nil, gzipat.ErrUnfit
+		return nil, gzipat.ErrUnsupported
 	}
 	t, sum, guess := &Tar{}, digest.SHA256.Digester(), int64(binary.LittleEndian.Uint32(trailer[:]))
-	err := tee(size*mostUnpacked+64<<20, func(w io.Writer) (err error) {
+	err := tee(size*maxCompressionRatio+64<<20, func(w io.Writer) (err error) {
 		t.Places, err = gzipat.Scan(f, size, w, windows)
 		return err
 	}, func(r io.Reader) (err error) {
@@ -134,7 +134,7 @@ func scanTar(ctx context.Context, f io.ReaderAt, size int64, name string, window
 		t.Info = bytes.Replace(t.Info, []byte(name), []byte(t.Digest.Encoded()), 1)
 		return t, nil
 	}
-	again := io.NewSectionReader(&gzipat.Reader{File: f, Places: t.Places[:1], Windows: bytes.NewReader(nil)}, 0, t.Size)
+	again := io.NewSectionReader(&gzipat.Reader{File: f, Checkpoints: t.Places[:1], Windows: bytes.NewReader(nil)}, 0, t.Size)
 	t.Info, _, err = metainfo.BuildLayer(ctx, t.Digest.Encoded(), t.Size, again, nil)
 	return t, err
 }
@@ -154,7 +154,7 @@ func tee(most int64, source func(io.Writer) error, readers ...func(io.Reader) er
 				_, err = io.Copy(io.Discard, bounded)
 			}
 			if bounded.N == 0 {
-				err = fmt.Errorf("%w: it unpacks to more than %d bytes", layerindex.ErrUnfit, most)
+				err = fmt.Errorf("%w: it unpacks to more than %d bytes", layerindex.ErrUnmountable, most)
 			}
 			_ = r.CloseWithError(err) // it never fails
 			return err
@@ -171,8 +171,8 @@ func tee(most int64, source func(io.Writer) error, readers ...func(io.Reader) er
 	return cmp.Or(g.Wait(), err)
 }
 
-// ForgetTars removes the files of layers that are gone.
-func (seeder *Seeder) ForgetTars() {
+// PruneTars removes the files of layers that are gone.
+func (seeder *Seeder) PruneTars() {
 	all, _ := os.ReadDir(seeder.tars.dir) // there may be none
 	for _, e := range all {
 		if d := digest.NewDigestFromEncoded(digest.SHA256, e.Name()); d.Validate() == nil {

@@ -81,9 +81,9 @@ func RootOf(m image.TorrentMap) image.Descriptor {
 	return image.Descriptor{MediaType: m.Image.MediaType, Digest: m.Image.Digest, Size: m.Image.Size}
 }
 
-// Foreign counts the layers of an image held here that no node has, as only their
+// CountForeignLayers counts the layers of an image held here that no node has, as only their
 // maker may distribute them.
-func (seeder *Seeder) Foreign(ctx context.Context, m image.TorrentMap) (int, error) {
+func (seeder *Seeder) CountForeignLayers(ctx context.Context, m image.TorrentMap) (int, error) {
 	img, err := image.Walk(ctx, RootOf(m), seeder.ReadDocument)
 	if err != nil {
 		return 0, err
@@ -91,8 +91,8 @@ func (seeder *Seeder) Foreign(ctx context.Context, m image.TorrentMap) (int, err
 	return len(img.Foreign), nil
 }
 
-// Derived is what the bytes of an image say about its torrents.
-type Derived struct {
+// DerivedTorrents is what the bytes of an image say about its torrents.
+type DerivedTorrents struct {
 	Map      image.TorrentMap
 	MapBytes []byte
 	Infohash metainfo.Infohash
@@ -102,14 +102,14 @@ type Derived struct {
 // DeriveTorrents computes the torrents of an image whose blobs are all here, and
 // records those of its layers, which need not be computed twice. hasher is the
 // image's where some of its bytes passed by already, else nil.
-func (seeder *Seeder) DeriveTorrents(ctx context.Context, img *image.Image, hasher *metainfo.ImageHasher, report func(done, total int64)) (*Derived, error) {
+func (seeder *Seeder) DeriveTorrents(ctx context.Context, img *image.Image, hasher *metainfo.ImageHasher, report func(done, total int64)) (*DerivedTorrents, error) {
 	if hasher == nil {
 		var err error
 		if hasher, err = metainfo.NewImageHasher(image.LayoutName(img.Root.Digest), seeder.LayoutSources(img)); err != nil {
 			return nil, err
 		}
 	}
-	d := &Derived{}
+	d := &DerivedTorrents{}
 	layers := make(map[digest.Digest]string, len(img.Blobs))
 	g, gctx := errgroup.WithContext(ctx)
 	g.Go(func() (err error) {
@@ -161,7 +161,7 @@ func (seeder *Seeder) layerTorrent(ctx context.Context, d digest.Digest, size in
 		return "", err
 	}
 	defer f.Close()
-	info, ih, err := metainfo.BuildLayer(ctx, d.Encoded(), size, f, seeder.hashed.of(d))
+	info, ih, err := metainfo.BuildLayer(ctx, d.Encoded(), size, f, seeder.hashes.get(d))
 	if err != nil {
 		return "", err
 	}
@@ -170,7 +170,7 @@ func (seeder *Seeder) layerTorrent(ctx context.Context, d digest.Digest, size in
 
 // RecordTorrent keeps the image torrent, which says nothing yet about whether
 // the image is accepted.
-func (seeder *Seeder) RecordTorrent(d *Derived) error {
+func (seeder *Seeder) RecordTorrent(d *DerivedTorrents) error {
 	err := seeder.Store.PutTorrent(store.Torrent{
 		Infohash: d.Infohash.String(), Kind: store.ImageTorrent,
 		Digest: d.Map.Image.Digest, Size: d.Map.Size, Info: d.Info,
@@ -181,20 +181,20 @@ func (seeder *Seeder) RecordTorrent(d *Derived) error {
 	return nil
 }
 
-// Hold records an accepted image, whose blobs and torrents are here, and opens it to the
+// Register records an accepted image, whose blobs and torrents are here, and opens it to the
 // swarm. Where it cannot be recorded it is held all the same, until the next start: an error
 // together with a holding says so.
-func (seeder *Seeder) Hold(ctx context.Context, m image.TorrentMap, mapDigest digest.Digest) (*Holding, error) {
-	hold := &Holding{Map: m, Record: store.Held{
+func (seeder *Seeder) Register(ctx context.Context, m image.TorrentMap, mapDigest digest.Digest) (*LocalImage, error) {
+	hold := &LocalImage{Map: m, Record: store.Held{
 		Infohash: m.Infohash, Root: RootOf(m), Map: mapDigest, Size: m.Size, Added: seeder.Now().UTC(),
 	}}
 	ih, err := metainfo.ParseInfohash(m.Infohash)
 	if err != nil {
 		return nil, err
 	}
-	part, partly := seeder.Holdings.Here(ih)
-	seeder.Holdings.Add(ih, hold)
-	seeder.UseHeld(ih)
+	part, partly := seeder.Inventory.Get(ih)
+	seeder.Inventory.Add(ih, hold)
+	seeder.UseLocal(ih)
 	if seeder.Swarm != nil {
 		if err := seeder.seed(ctx, hold); err != nil {
 			seeder.log.Warn("cannot seed an image", "infohash", ih, "err", err)
@@ -203,26 +203,26 @@ func (seeder *Seeder) Hold(ctx context.Context, m image.TorrentMap, mapDigest di
 	if err := seeder.Store.PutHeld(hold.Record); err != nil {
 		return hold, fmt.Errorf("recording the image: %w", err)
 	}
-	if partly && part.Part != nil {
-		if err := seeder.Forget(part); err != nil { // the next start passes it over
+	if partly && part.Subset != nil {
+		if err := seeder.DeleteRecord(part); err != nil { // the next start passes it over
 			seeder.log.Debug("that an image was here in part is not forgotten", "infohash", ih, "err", err)
 		}
 	}
-	seeder.wantAgain(m.Infohash)
+	seeder.clearRemoved(m.Infohash)
 	return hold, nil
 }
 
-// HoldSigned does so for a release that was signed just now: nothing may fail any more.
-func (seeder *Seeder) HoldSigned(ctx context.Context, m image.TorrentMap, mapDigest digest.Digest) {
-	if _, err := seeder.Hold(ctx, m, mapDigest); err != nil {
+// RegisterSigned does so for a release that was signed just now: nothing may fail any more.
+func (seeder *Seeder) RegisterSigned(ctx context.Context, m image.TorrentMap, mapDigest digest.Digest) {
+	if _, err := seeder.Register(ctx, m, mapDigest); err != nil {
 		seeder.log.Warn("your release will be recorded only at the next start", "infohash", m.Infohash, "err", err)
 	}
 }
 
 // seed opens a held image to ordinary BitTorrent clients; nodes find its layers
 // through ResolveTorrent.
-func (seeder *Seeder) seed(ctx context.Context, hold *Holding) error {
-	if hold.Part != nil {
+func (seeder *Seeder) seed(ctx context.Context, hold *LocalImage) error {
+	if hold.Subset != nil {
 		return nil // only nodes ask for single layers
 	}
 	t, err := seeder.Store.Torrent(hold.Record.Infohash)

@@ -13,27 +13,27 @@ import (
 // usedKey begins the records of when an image was used last, by its digest.
 const usedKey = "used/"
 
-// touched is when images were used, as far as it is not written down yet.
-type touched struct {
+// accessTimes is when images were used, as far as it is not written down yet.
+type accessTimes struct {
 	mu sync.Mutex
 	at map[digest.Digest]time.Time
 }
 
 // Touch notes that an image is used now, which is written down now and then.
 func (seeder *Seeder) Touch(root digest.Digest) {
-	seeder.touched.mu.Lock()
-	defer seeder.touched.mu.Unlock()
-	if seeder.touched.at == nil {
-		seeder.touched.at = map[digest.Digest]time.Time{}
+	seeder.accessTimes.mu.Lock()
+	defer seeder.accessTimes.mu.Unlock()
+	if seeder.accessTimes.at == nil {
+		seeder.accessTimes.at = map[digest.Digest]time.Time{}
 	}
-	seeder.touched.at[root] = seeder.Now()
+	seeder.accessTimes.at[root] = seeder.Now()
 }
 
-// LastTouch is when an image was used last; otherwise, if nobody used it since.
-func (seeder *Seeder) LastTouch(root digest.Digest, otherwise time.Time) time.Time {
-	seeder.touched.mu.Lock()
-	at, ok := seeder.touched.at[root]
-	seeder.touched.mu.Unlock()
+// LastAccess is when an image was used last; otherwise, if nobody used it since.
+func (seeder *Seeder) LastAccess(root digest.Digest, otherwise time.Time) time.Time {
+	seeder.accessTimes.mu.Lock()
+	at, ok := seeder.accessTimes.at[root]
+	seeder.accessTimes.mu.Unlock()
 	if ok {
 		return at
 	}
@@ -53,9 +53,9 @@ func (seeder *Seeder) LastTouch(root digest.Digest, otherwise time.Time) time.Ti
 // DecodeUsed reads when an image was used.
 func DecodeUsed(b []byte) (time.Time, error) { return time.Parse(time.RFC3339, string(b)) }
 
-// StoreTouched writes down what was used.
-func (seeder *Seeder) StoreTouched() {
-	st := &seeder.touched
+// FlushAccessTimes writes down what was used.
+func (seeder *Seeder) FlushAccessTimes() {
+	st := &seeder.accessTimes
 	st.mu.Lock()
 	all := maps.Clone(st.at)
 	st.mu.Unlock()
@@ -83,12 +83,12 @@ func (seeder *Seeder) StoreTouched() {
 	}
 }
 
-// ForgetUsed forgets when an image was used that is here no more. That it is not
+// DeleteAccessTime forgets when an image was used that is here no more. That it is not
 // forgotten costs a record.
-func (seeder *Seeder) ForgetUsed(root digest.Digest) {
-	seeder.touched.mu.Lock()
-	delete(seeder.touched.at, root)
-	seeder.touched.mu.Unlock()
+func (seeder *Seeder) DeleteAccessTime(root digest.Digest) {
+	seeder.accessTimes.mu.Lock()
+	delete(seeder.accessTimes.at, root)
+	seeder.accessTimes.mu.Unlock()
 	if err := kv.MakeRoom(seeder.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(usedKey + root.String()) }); err != nil {
 		seeder.log.Warn("cannot remove the record of a removed image", "digest", root, "err", err)
 	}

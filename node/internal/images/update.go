@@ -8,11 +8,11 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// findHere copies what older layers have of one into its partial download, and tells how many
+// reuseChunks copies what older layers have of one into its partial download, and tells how many
 // bytes that are and which ones are missing then. None: it is not known.
-func (d *download) findHere(ctx context.Context, b image.TorrentBlob) (found int64, missing []swarm.Extent) {
-	found, runs := d.x.Updates.Fill(ctx, WantedLayer{
-		Blob: b, Author: d.repo.Author, Repo: d.repo.Name, Holders: d.ranked(d.x.Net.Connected(), nil),
+func (d *download) reuseChunks(ctx context.Context, b image.TorrentBlob) (found int64, missing []swarm.Extent) {
+	found, runs := d.fetcher.Updater.Fill(ctx, WantedLayer{
+		Blob: b, Author: d.repo.Author, Repo: d.repo.Name, Holders: d.rankedPeers(d.fetcher.Net.Connected(), nil),
 	})
 	for _, r := range runs {
 		missing = append(missing, swarm.Extent(r))

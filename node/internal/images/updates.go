@@ -14,16 +14,16 @@ import (
 type Updater struct {
 	*Room
 
-	log     *slog.Logger
-	lists   listStore
-	making  chan struct{}      // one layer is cut at a time
-	waiting chan digest.Digest // layers to be cut that nobody waits for
-	rates   rates
-	names   releaseNames
+	log        *slog.Logger
+	lists      chunkListStore
+	chunkSlot  chan struct{}      // one layer is cut at a time
+	chunkQueue chan digest.Digest // layers to be cut that nobody waits for
+	rates      rates
+	names      releaseNames
 
-	remembered sync.Once
-	// Found is how many bytes that verified were found here.
-	Found atomic.Int64
+	sketchesOnce sync.Once
+	// ReusedBytes is how many bytes that verified were found here.
+	ReusedBytes atomic.Int64
 
 	mu       sync.Mutex
 	sketches map[digest.Digest]chunks.Sketch // of layers that were cut
@@ -33,7 +33,7 @@ type Updater struct {
 // makes each list again whenever it is needed.
 func NewUpdater(r *Room, dir string, log *slog.Logger) *Updater {
 	return &Updater{
-		Room: r, log: log, lists: listStore{dir: dir, most: mostKept},
-		making: make(chan struct{}, 1), waiting: make(chan digest.Digest, maxLater), sketches: map[digest.Digest]chunks.Sketch{},
+		Room: r, log: log, lists: chunkListStore{dir: dir, maxBytes: maxChunkListBytes},
+		chunkSlot: make(chan struct{}, 1), chunkQueue: make(chan digest.Digest, maxChunkQueue), sketches: map[digest.Digest]chunks.Sketch{},
 	}
 }

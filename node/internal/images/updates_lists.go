@@ -17,25 +17,25 @@ import (
 	"github.com/dockchains/dockchain/p2p/press"
 )
 
-// leastLayer is from how many bytes on it is worth while to ask for the chunks of a layer.
-const leastLayer = 1 << 20
+// minChunkedLayerSize is from how many bytes on it is worth while to ask for the chunks of a layer.
+const minChunkedLayerSize = 1 << 20
 
 // errCompressed: the layer is compressed, or too short to be cut.
 var errCompressed = errors.New("only layers that are not compressed have chunks")
 
-// AnswerChunks tells the chunks of a layer that an accepted release covers.
-func (u *Updater) AnswerChunks(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
+// HandleChunks tells the chunks of a layer that an accepted release covers.
+func (u *Updater) HandleChunks(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q peers.BlobRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
 		return nil, err
 	}
 	if err := image.CheckDigest(q.Digest); err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
-	if !u.Seeding.MayGiveBlob(ctx, q.Digest) {
+	if !u.Seeder.MayServeBlob(ctx, q.Digest) {
 		return nil, problem.ErrNotFound
 	}
-	l, err := u.listOf(ctx, q.Digest)
+	l, err := u.chunkList(ctx, q.Digest)
 	if err != nil {
 		u.log.Debug("the chunks of a layer are not told", "digest", q.Digest, "err", err)
 		return nil, problem.ErrNotFound
@@ -43,13 +43,13 @@ func (u *Updater) AnswerChunks(ctx context.Context, _ peer.ID, req []byte) ([]by
 	return l.Encode(), nil
 }
 
-// listOf has the chunks of a layer that is here, which it cuts where nobody did.
-func (u *Updater) listOf(ctx context.Context, d digest.Digest) (chunks.List, error) {
+// chunkList has the chunks of a layer that is here, which it cuts where nobody did.
+func (u *Updater) chunkList(ctx context.Context, d digest.Digest) (chunks.List, error) {
 	size, err := u.Blobs.Stat(d)
 	if err != nil {
 		return nil, err
 	}
-	if l, ok := u.kept(d, size); ok {
+	if l, ok := u.cachedList(d, size); ok {
 		return l, nil
 	}
 	f, err := u.Blobs.Open(d)
@@ -57,40 +57,40 @@ func (u *Updater) listOf(ctx context.Context, d digest.Digest) (chunks.List, err
 		return nil, err
 	}
 	defer f.Close()
-	if size < leastLayer || isCompressed(f) {
+	if size < minChunkedLayerSize || isCompressed(f) {
 		return nil, errCompressed
 	}
 	select {
-	case u.making <- struct{}{}:
-		defer func() { <-u.making }()
+	case u.chunkSlot <- struct{}{}:
+		defer func() { <-u.chunkSlot }()
 	case <-ctx.Done():
-		u.afterAll(ctx, d)
+		u.requeueIfCanceled(ctx, d)
 		return nil, context.Cause(ctx)
 	}
-	if l, ok := u.kept(d, size); ok {
+	if l, ok := u.cachedList(d, size); ok {
 		return l, nil // somebody made it meanwhile
 	}
-	l, err := chunks.Cut(untilDone{ctx, f})
+	l, err := chunks.Cut(contextReader{ctx, f})
 	if err != nil {
-		u.afterAll(ctx, d)
+		u.requeueIfCanceled(ctx, d)
 		return nil, fmt.Errorf("cutting layer %s: %w", d, err)
 	}
 	if err := u.lists.put(d, l.Encode()); err != nil {
 		u.log.Debug("the chunks of a layer are not kept", "digest", d, "err", err)
 	}
-	u.note(d, l.Sketch())
+	u.addSketch(d, l.Sketch())
 	return l, nil
 }
 
-// afterAll has a layer cut later whose cutting ctx ended, unless that is of no use.
-func (u *Updater) afterAll(ctx context.Context, d digest.Digest) {
-	if ctx.Err() != nil && !errors.Is(context.Cause(ctx), errUnlike) {
-		u.later(d)
+// requeueIfCanceled has a layer cut later whose cutting ctx ended, unless that is of no use.
+func (u *Updater) requeueIfCanceled(ctx context.Context, d digest.Digest) {
+	if ctx.Err() != nil && !errors.Is(context.Cause(ctx), errNoCommonChunks) {
+		u.enqueueChunking(d)
 	}
 }
 
-// kept is a list from the disk.
-func (u *Updater) kept(d digest.Digest, size int64) (chunks.List, bool) {
+// cachedList is a list from the disk.
+func (u *Updater) cachedList(d digest.Digest, size int64) (chunks.List, bool) {
 	b := u.lists.get(d)
 	if b == nil {
 		return nil, false
@@ -106,7 +106,7 @@ func (u *Updater) kept(d digest.Digest, size int64) (chunks.List, bool) {
 // maxSketches bounds the layers that are compared by what was noted of them.
 const maxSketches = 4096
 
-func (u *Updater) note(d digest.Digest, s chunks.Sketch) {
+func (u *Updater) addSketch(d digest.Digest, s chunks.Sketch) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if len(u.sketches) < maxSketches {
@@ -114,13 +114,13 @@ func (u *Updater) note(d digest.Digest, s chunks.Sketch) {
 	}
 }
 
-// untilDone reads until ctx ends.
-type untilDone struct {
+// contextReader reads until ctx ends.
+type contextReader struct {
 	ctx context.Context
 	r   io.Reader
 }
 
-func (u untilDone) Read(b []byte) (int, error) {
+func (u contextReader) Read(b []byte) (int, error) {
 	if u.ctx.Err() != nil {
 		return 0, context.Cause(u.ctx)
 	}

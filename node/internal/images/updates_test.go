@@ -60,16 +60,16 @@ func newRoom(t *testing.T, here []byte, say func() ([]byte, error)) (*Updater, d
 	t.Helper()
 	d := roomtest.Domains(t)
 	d.Net = answers{say: say}
-	r, err := Open(logstest.Open(t, d), Config{}, roomtest.Quiet)
+	r, err := Open(logstest.Open(t, d), Config{}, roomtest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
-	x := NewUpdater(r, filepath.Join(t.TempDir(), "chunks"), roomtest.Quiet)
+	x := NewUpdater(r, filepath.Join(t.TempDir(), "chunks"), roomtest.DiscardLogger)
 	of := digest.FromBytes(here)
 	if err := d.Blobs.Put(t.Context(), of, int64(len(here)), bytes.NewReader(here)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := x.listOf(t.Context(), of); err != nil && !errors.Is(err, errCompressed) {
+	if _, err := x.chunkList(t.Context(), of); err != nil && !errors.Is(err, errCompressed) {
 		t.Fatal(err)
 	}
 	return x, of
@@ -249,11 +249,11 @@ func TestQuickNeighbour(t *testing.T) {
 	t.Parallel()
 	next := layer(t, 40)
 	x, _ := newRoom(t, layer(t, 10), func() ([]byte, error) { return listOf(t, next), nil })
-	x.Came(map[string]int64{peer.ID("two").String(): 1 << 30}, time.Second)
+	x.RecordRate(map[string]int64{peer.ID("two").String(): 1 << 30}, time.Second)
 	if n, _ := x.Fill(t.Context(), wanted(next)); n != 0 {
 		t.Errorf("%d bytes were copied", n)
 	}
-	x.Came(map[string]int64{peer.ID("two").String(): 1 << 30}, time.Minute)
+	x.RecordRate(map[string]int64{peer.ID("two").String(): 1 << 30}, time.Minute)
 	if n, _ := x.Fill(t.Context(), wanted(next)); n == 0 {
 		t.Error("nothing was copied, and the neighbour is slow now")
 	}
@@ -262,7 +262,7 @@ func TestQuickNeighbour(t *testing.T) {
 // The lists that were not used for longest make room for new ones.
 func TestShelf(t *testing.T) {
 	t.Parallel()
-	s := listStore{dir: filepath.Join(t.TempDir(), "chunks"), most: 250}
+	s := chunkListStore{dir: filepath.Join(t.TempDir(), "chunks"), maxBytes: 250}
 	one, two, three := digest.FromString("1"), digest.FromString("2"), digest.FromString("3")
 	for i, d := range []digest.Digest{one, two} {
 		if err := s.put(d, make([]byte, 100)); err != nil {
@@ -293,7 +293,7 @@ func TestListIsMadeLater(t *testing.T) {
 	}
 	gone, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := x.listOf(gone, d); err == nil {
+	if _, err := x.chunkList(gone, d); err == nil {
 		t.Fatal("the list is made for nobody")
 	}
 	ctx, stop := context.WithCancel(t.Context())

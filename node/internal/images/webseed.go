@@ -21,22 +21,22 @@ type LayoutFile struct {
 	Digest digest.Digest
 }
 
-// given finds the held image whose torrent has a name, if it may be given.
-func (seeder *Seeder) given(ctx context.Context, name string) (*Holding, error) {
+// servableImage finds the held image whose torrent has a name, if it may be given.
+func (seeder *Seeder) servableImage(ctx context.Context, name string) (*LocalImage, error) {
 	alg, hex, ok := strings.Cut(name, "-")
 	root := digest.Digest(alg + ":" + hex)
 	if !ok || image.CheckDigest(root) != nil {
 		return nil, fmt.Errorf("%w: no image is called %.140q", problem.ErrNotFound, name)
 	}
-	for _, ih := range seeder.Holdings.With(root) {
-		hold, held := seeder.Holdings.Image(ih)
+	for _, ih := range seeder.Inventory.WithBlob(root) {
+		hold, held := seeder.Inventory.Complete(ih)
 		if !held || hold.Map.Image.Digest != root {
 			continue
 		}
-		if seeder.Trust.MayGive(ctx, ih) {
+		if seeder.Validator.MayServe(ctx, ih) {
 			return hold, nil
 		}
-		if err := seeder.Trust.WhyNot(ctx, ih); err != nil {
+		if err := seeder.Validator.Rejection(ctx, ih); err != nil {
 			return nil, fmt.Errorf("%w: this node does not share the image %s: %v", problem.ErrNotFound, root, err)
 		}
 	}
@@ -46,7 +46,7 @@ func (seeder *Seeder) given(ctx context.Context, name string) (*Holding, error) 
 // OpenLayout opens a file of the layout of an image that is seeded: name and path are
 // those in its torrent.
 func (seeder *Seeder) OpenLayout(ctx context.Context, name, path string) (LayoutFile, error) {
-	hold, err := seeder.given(ctx, name)
+	hold, err := seeder.servableImage(ctx, name)
 	if err != nil {
 		return LayoutFile{}, err
 	}
@@ -59,7 +59,7 @@ func (seeder *Seeder) OpenLayout(ctx context.Context, name, path string) (Layout
 			continue
 		}
 		if f.Digest == "" {
-			return LayoutFile{ReadSeekCloser: inMemory{bytes.NewReader(f.Data)}}, nil
+			return LayoutFile{ReadSeekCloser: memoryFile{bytes.NewReader(f.Data)}}, nil
 		}
 		blob, err := seeder.Blobs.Open(f.Digest)
 		if err != nil {
@@ -70,13 +70,13 @@ func (seeder *Seeder) OpenLayout(ctx context.Context, name, path string) (Layout
 	return LayoutFile{}, fmt.Errorf("%w: the image has no file %.200q", problem.ErrNotFound, path)
 }
 
-type inMemory struct{ *bytes.Reader }
+type memoryFile struct{ *bytes.Reader }
 
-func (inMemory) Close() error { return nil }
+func (memoryFile) Close() error { return nil }
 
 // TorrentFile is the .torrent file of an image that is seeded.
 func (seeder *Seeder) TorrentFile(ctx context.Context, name string) ([]byte, error) {
-	hold, err := seeder.given(ctx, name)
+	hold, err := seeder.servableImage(ctx, name)
 	if err != nil {
 		return nil, err
 	}

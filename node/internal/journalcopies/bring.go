@@ -17,25 +17,25 @@ import (
 )
 
 const (
-	// partSize is how many bytes of entries a request has, which is text of 64 KiB at most.
-	partSize = 40 << 10
-	// signOfLife is how often others hear of a machine where nothing happens.
-	signOfLife = time.Minute
-	// gather is how long what happens is put together.
-	gather = 200 * time.Millisecond
+	// maxBatchBytes is how many bytes of entries a request has, which is text of 64 KiB at most.
+	maxBatchBytes = 40 << 10
+	// heartbeatInterval is how often others hear of a machine where nothing happens.
+	heartbeatInterval = time.Minute
+	// batchDelay is how long what happens is put together.
+	batchDelay = 200 * time.Millisecond
 	// The first pause after a failure, doubled each time up to the second.
-	pauseFirst, pauseLast = 250 * time.Millisecond, signOfLife
-	// tellAfter is after how many failures the user hears of one that may be away for a moment.
-	tellAfter = 5
+	minBackoff, maxBackoff = 250 * time.Millisecond, heartbeatInterval
+	// warnAfterFailures is after how many failures the user hears of one that may be away for a moment.
+	warnAfterFailures = 5
 )
 
 // Reasons why a journal is not copied.
 var (
-	errOld      = errors.New("it runs an older release, which keeps no copies of journals")
-	errStranger = errors.New("it keeps no copy for this author")
-	errUnheard  = errors.New("it does not know the log of this author yet")
-	errChanged  = errors.New("its copy differs from the journal here: the journal was changed on this machine")
-	errShorter  = errors.New("its copy has more entries than the journal here: some were lost or removed on this machine")
+	errPeerTooOld    = errors.New("it runs an older release, which keeps no copies of journals")
+	errUntrusted     = errors.New("it keeps no copy for this author")
+	errUnknownAuthor = errors.New("it does not know the log of this author yet")
+	errChanged       = errors.New("its copy differs from the journal here: the journal was changed on this machine")
+	errShorter       = errors.New("its copy has more entries than the journal here: some were lost or removed on this machine")
 )
 
 // target is a node that keeps a copy.
@@ -45,13 +45,13 @@ type target struct {
 	addr string // multiaddr; "": it is found by its id
 
 	// For who brings it the journal:
-	journal uint64 // its number; another one: nothing is known yet
-	has     uint64
-	fails   int
-	told    bool
+	journal  uint64 // its number; another one: nothing is known yet
+	copied   uint64
+	failures int
+	warned   bool
 
-	mu   sync.Mutex
-	seen Target
+	mu     sync.Mutex
+	status Target
 }
 
 // Target is how far a node is that keeps a copy of this journal.
@@ -91,12 +91,12 @@ func (copier *Copier) Bring(ctx context.Context, j *journal.Journal, to []string
 			return err
 		}
 		copier.mu.Lock()
-		copier.to = append(copier.to, t)
+		copier.targets = append(copier.targets, t)
 		copier.mu.Unlock()
 	}
 	var wg sync.WaitGroup
-	for _, t := range copier.to {
-		wg.Go(func() { copier.serve(ctx, j, t) })
+	for _, t := range copier.targets {
+		wg.Go(func() { copier.sendLoop(ctx, j, t) })
 	}
 	wg.Wait()
 	return nil
@@ -107,9 +107,9 @@ func (copier *Copier) Targets(size uint64) []Target {
 	copier.mu.Lock()
 	defer copier.mu.Unlock()
 	var out []Target
-	for _, t := range copier.to {
+	for _, t := range copier.targets {
 		t.mu.Lock()
-		s := t.seen
+		s := t.status
 		t.mu.Unlock()
 		s.Peer = t.name
 		if size > s.Entries {
@@ -120,29 +120,29 @@ func (copier *Copier) Targets(size uint64) []Target {
 	return out
 }
 
-func (copier *Copier) serve(ctx context.Context, j *journal.Journal, t *target) {
+func (copier *Copier) sendLoop(ctx context.Context, j *journal.Journal, t *target) {
 	for ctx.Err() == nil {
 		grown := j.Grown()
-		err := copier.bring(ctx, j, t)
+		err := copier.sendMissing(ctx, j, t)
 		if ctx.Err() != nil {
 			return
 		}
-		copier.note(t, err)
+		copier.recordResult(t, err)
 		if err != nil {
-			peers.Pause(ctx, min(pauseFirst<<min(t.fails, 16), pauseLast))
+			peers.Sleep(ctx, min(minBackoff<<min(t.failures, 16), maxBackoff))
 			continue
 		}
 		select {
 		case <-ctx.Done():
 		case <-grown:
-			peers.Pause(ctx, gather)
-		case <-time.After(signOfLife):
+			peers.Sleep(ctx, batchDelay)
+		case <-time.After(heartbeatInterval):
 		}
 	}
 }
 
-// bring sends all that a node does not have, and at least a sign of life.
-func (copier *Copier) bring(ctx context.Context, j *journal.Journal, t *target) error {
+// sendMissing sends all that a node does not have, and at least a sign of life.
+func (copier *Copier) sendMissing(ctx context.Context, j *journal.Journal, t *target) error {
 	number := j.Number()
 	if number == 0 {
 		return nil
@@ -153,29 +153,29 @@ func (copier *Copier) bring(ctx context.Context, j *journal.Journal, t *target) 
 		}
 	}
 	if t.journal != number {
-		t.journal, t.has = number, 0
+		t.journal, t.copied = number, 0
 	}
 	size := j.Size()
-	has, err := copier.ask(ctx, j, t, journal.Part{First: size})
+	has, err := copier.sendBatch(ctx, j, t, journal.Part{First: size})
 	for err == nil && has < size {
-		t.has = has
+		t.copied = has
 		var part journal.Part
-		if part, err = j.Part(ctx, has, partSize); err != nil {
+		if part, err = j.Part(ctx, has, maxBatchBytes); err != nil {
 			return fmt.Errorf("reading the journal: %w", err)
 		}
 		before := has
-		if has, err = copier.ask(ctx, j, t, part); err == nil && has <= before {
-			return fmt.Errorf("%w: it accepted nothing", problem.ErrGarbage)
+		if has, err = copier.sendBatch(ctx, j, t, part); err == nil && has <= before {
+			return fmt.Errorf("%w: it accepted nothing", problem.ErrMalformed)
 		}
 	}
 	if err == nil {
-		t.has = has
+		t.copied = has
 	}
 	return err
 }
 
-// ask sends one part, with a checkpoint of the journal up to there.
-func (copier *Copier) ask(ctx context.Context, j *journal.Journal, t *target, p journal.Part) (has uint64, err error) {
+// sendBatch sends one part, with a checkpoint of the journal up to there.
+func (copier *Copier) sendBatch(ctx context.Context, j *journal.Journal, t *target, p journal.Part) (has uint64, err error) {
 	if copier.cfg.Seals {
 		if p, err = p.Seal(func(day uint32) (journal.LockedDay, []byte, error) { return copier.cfg.Sealer().SealDay(ctx, day) }); err != nil {
 			return 0, err
@@ -190,9 +190,9 @@ func (copier *Copier) ask(ctx context.Context, j *journal.Journal, t *target, p 
 		r.Gone = append(r.Gone, h[:])
 	}
 	var b []byte
-	op, old := Op, errOld
+	op, old := Op, errPeerTooOld
 	if copier.cfg.Seals {
-		op, old = OpSealed, errOldForSealed
+		op, old = OpSealed, errSealedUnsupported
 		b, err = encodeSealed(j, r)
 	} else {
 		b = peers.Encode(r)
@@ -206,52 +206,52 @@ func (copier *Copier) ask(ctx context.Context, j *journal.Journal, t *target, p 
 		}
 		return 0, err
 	}
-	has, err = decodeAnswer(b)
-	if errors.Is(err, errStranger) {
+	has, err = decodeResponse(b)
+	if errors.Is(err, errUntrusted) {
 		err = fmt.Errorf("%w: to make it keep one, run dockchain alias add NAME %s there", err, copier.Me.ID)
 	}
 	return has, err
 }
 
-func decodeAnswer(b []byte) (has uint64, err error) {
-	var a answer
+func decodeResponse(b []byte) (has uint64, err error) {
+	var a response
 	if err := peers.DecodeStrict(b, &a); err != nil {
 		return 0, err
 	}
 	switch a.Wrong {
 	case "":
 		return a.Size, nil
-	case stranger:
-		return 0, errStranger
-	case unheard:
-		return 0, errUnheard
+	case reasonUntrusted:
+		return 0, errUntrusted
+	case reasonUnknownAuthor:
+		return 0, errUnknownAuthor
 	case copies.Changed:
 		return 0, errChanged
 	case copies.Shorter:
 		return 0, errShorter
 	}
-	return 0, fmt.Errorf("%w: an unknown reason", problem.ErrGarbage)
+	return 0, fmt.Errorf("%w: an unknown reason", problem.ErrMalformed)
 }
 
-// note tells the user of trouble, once.
-func (copier *Copier) note(t *target, err error) {
+// recordResult tells the user of trouble, once.
+func (copier *Copier) recordResult(t *target, err error) {
 	t.mu.Lock()
-	t.seen.Entries, t.seen.Error = t.has, ""
+	t.status.Entries, t.status.Error = t.copied, ""
 	if err != nil {
-		t.seen.Error = err.Error()
+		t.status.Error = err.Error()
 	}
 	t.mu.Unlock()
 	if err == nil {
-		if t.told {
+		if t.warned {
 			copier.log.Info("a node copies this journal again", "peer", t.id)
 		}
-		t.fails, t.told = 0, false
+		t.failures, t.warned = 0, false
 		return
 	}
-	t.fails++
-	lasting := errors.Is(err, errOld) || errors.Is(err, errOldForSealed) || errors.Is(err, errStranger) || errors.Is(err, errChanged) || errors.Is(err, errShorter)
-	if !t.told && (lasting || t.fails >= tellAfter) {
-		t.told = true
+	t.failures++
+	lasting := errors.Is(err, errPeerTooOld) || errors.Is(err, errSealedUnsupported) || errors.Is(err, errUntrusted) || errors.Is(err, errChanged) || errors.Is(err, errShorter)
+	if !t.warned && (lasting || t.failures >= warnAfterFailures) {
+		t.warned = true
 		copier.log.Warn("a node does not copy this journal; trying again", "peer", t.id, "err", err)
 	}
 }

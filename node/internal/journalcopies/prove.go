@@ -40,14 +40,14 @@ func (s Span) String() string {
 	return s.Since.UTC().Format(form) + " to " + s.Until.UTC().Format(form) + " UTC"
 }
 
-// missing is what of a span lies in none of those that are covered.
-func missing(whole Span, covered []Span) (all []Span) {
+// uncoveredSpans is what of a span lies in none of those that are covered.
+func uncoveredSpans(whole Span, covered []Span) (all []Span) {
 	slices.SortFunc(covered, func(a, b Span) int { return a.Since.Compare(b.Since) })
 	for _, c := range append(covered, Span{whole.Until, whole.Until}) {
 		if c.Since.After(whole.Until) {
 			c.Since = whole.Until
 		}
-		if c.Since.Sub(whole.Since) > 2*signOfLife {
+		if c.Since.Sub(whole.Since) > 2*heartbeatInterval {
 			all = append(all, Span{whole.Since, c.Since})
 		}
 		if c.Until.After(whole.Since) {
@@ -87,7 +87,7 @@ func (copier *Copier) Prove(ctx context.Context, own *journal.Journal, req Stret
 		line, err = own.ProveStretch(ctx, req.Since, req.Until, author)
 		proof, covered = append(proof, line...), append(covered, Span{begins, whole.Until})
 	}
-	out.Proof, out.Missing = string(proof), missing(whole, covered)
+	out.Proof, out.Missing = string(proof), uncoveredSpans(whole, covered)
 	switch {
 	case errors.Is(err, journal.ErrLongStretch), len(proof) > journal.MaxStretch:
 		return Stretch{}, fmt.Errorf("%w: %w", problem.ErrBadRequest, journal.ErrLongStretch)

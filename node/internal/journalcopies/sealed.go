@@ -28,7 +28,7 @@ import (
 //  3. each entry, as journal.Part has it
 const OpSealed = "journal-sealed"
 
-var errOldForSealed = errors.New("it runs an older release, which keeps only plain copies, so it gets none; update it")
+var errSealedUnsupported = errors.New("it runs an older release, which keeps only plain copies, so it gets none; update it")
 
 // Sealer has the keys of sealed copies.
 type Sealer interface {
@@ -51,7 +51,7 @@ func cutField(b []byte) (field, rest []byte, ok bool) {
 func encodeSealed(j *journal.Journal, r request) ([]byte, error) {
 	entries := r.Entries
 	r.Entries = nil
-	body := appendField(make([]byte, 0, partSize+partSize/2), peers.Encode(r))
+	body := appendField(make([]byte, 0, maxBatchBytes+maxBatchBytes/2), peers.Encode(r))
 	for _, e := range entries {
 		body = appendField(body, e)
 	}
@@ -64,7 +64,7 @@ func decodeSealed(b []byte) (r request, signed []byte, err error) {
 	signed, body, ok := cutField(b)
 	head, rest, hasHead := cutField(body)
 	if !ok || !hasHead {
-		return r, nil, fmt.Errorf("%w: it is cut short", problem.ErrGarbage)
+		return r, nil, fmt.Errorf("%w: it is cut short", problem.ErrMalformed)
 	}
 	if err := peers.DecodeStrict(head, &r); err != nil {
 		return r, nil, err
@@ -80,7 +80,7 @@ func decodeSealed(b []byte) (r request, signed []byte, err error) {
 		c, err = ledger.ParseCheckpointText(n.Text)
 	}
 	if sum := sha256.Sum256(body); err != nil || !ok || (r.Sealed == nil) != (r.Entries == nil) || !bytes.Equal(c.Root[:], sum[:]) {
-		return r, nil, fmt.Errorf("%w: it is not what was signed", problem.ErrGarbage)
+		return r, nil, fmt.Errorf("%w: it is not what was signed", problem.ErrMalformed)
 	}
 	return r, signed, nil
 }
@@ -91,14 +91,14 @@ func (copier *Copier) TakeSealed(ctx context.Context, from peer.ID, b []byte) ([
 	if err != nil {
 		return nil, err
 	}
-	return copier.take(ctx, from, r, func(s copies.Signed) error {
+	return copier.receive(ctx, from, r, func(s copies.Signed) error {
 		keys, err := copier.Ledger.Keys(s.Author)
 		if err == nil {
 			origin, _, _ := bytes.Cut(s.Checkpoint, []byte("\n"))
 			_, err = ledger.ParseCheckpoint(signed, journal.SealedOrigin(string(origin)), keys)
 		}
 		if err != nil {
-			return errors.Join(problem.ErrGarbage, err)
+			return errors.Join(problem.ErrMalformed, err)
 		}
 		return nil
 	})

@@ -34,14 +34,14 @@ import (
 const (
 	// Op is the operation of the direct protocol.
 	Op = "journal-copy"
-	// MaxAnswer bounds an answer, in bytes.
-	MaxAnswer = 256
+	// MaxResponse bounds an answer, in bytes.
+	MaxResponse = 256
 )
 
 // What can be wrong, beside what package journal/copies says.
 const (
-	stranger = "stranger" // the node asked has no reason to keep something of this author
-	unheard  = "unheard"  // it does not have the author's log yet, which says by which key
+	reasonUntrusted     = "stranger" // the node asked has no reason to keep something of this author
+	reasonUnknownAuthor = "unheard"  // it does not have the author's log yet, which says by which key
 )
 
 // request brings entries.
@@ -53,7 +53,7 @@ type request struct {
 	Sealed     *journal.LockedDay `json:"sealed,omitempty"` // only with OpSealed
 }
 
-type answer struct {
+type response struct {
 	Size  uint64 `json:"size"`
 	Wrong string `json:"wrong,omitempty"`
 }
@@ -65,8 +65,8 @@ type Copier struct {
 	catalog *logs.Catalog
 	log     *slog.Logger
 
-	mu sync.Mutex
-	to []*target
+	mu      sync.Mutex
+	targets []*target
 }
 
 // Config says whose journals are kept here.
@@ -89,7 +89,7 @@ type Config struct {
 func New(d *domains.Domains, c *logs.Catalog, cfg Config, log *slog.Logger) *Copier {
 	for _, text := range cfg.To {
 		if t, err := parseTarget(text); err == nil { // else Bring says so
-			c.LetHear(t.id)
+			c.ExposeLogTo(t.id)
 		}
 	}
 	return &Copier{Domains: d, cfg: cfg, catalog: c, log: log}
@@ -101,11 +101,11 @@ func (copier *Copier) Take(ctx context.Context, from peer.ID, b []byte) ([]byte,
 	if err != nil {
 		return nil, err
 	}
-	return copier.take(ctx, from, r, func(copies.Signed) error { return nil })
+	return copier.receive(ctx, from, r, func(copies.Signed) error { return nil })
 }
 
-// take adds entries whose author signed them, and that pass one more check.
-func (copier *Copier) take(ctx context.Context, from peer.ID, r request, check func(copies.Signed) error) ([]byte, error) {
+// receive adds entries whose author signed them, and that pass one more check.
+func (copier *Copier) receive(ctx context.Context, from peer.ID, r request, check func(copies.Signed) error) ([]byte, error) {
 	if copier.cfg.Keeper == nil {
 		return nil, problem.ErrNotFound
 	}
@@ -113,10 +113,10 @@ func (copier *Copier) take(ctx context.Context, from peer.ID, r request, check f
 	if err != nil {
 		return nil, err
 	}
-	var a answer
-	a.Wrong, err = copier.refuses(ctx, signed)
-	if a.Wrong == unheard {
-		copier.catalog.Logsync.Want(signed.Author, from)
+	var a response
+	a.Wrong, err = copier.refusalReason(ctx, signed)
+	if a.Wrong == reasonUnknownAuthor {
+		copier.catalog.Syncer.Enqueue(signed.Author, from)
 	}
 	if err == nil && a.Wrong == "" {
 		if err := check(signed); err != nil {
@@ -131,10 +131,10 @@ func (copier *Copier) take(ctx context.Context, from peer.ID, r request, check f
 	return peers.Encode(a), nil
 }
 
-// refuses says why nothing of an author is kept here.
-func (copier *Copier) refuses(ctx context.Context, s copies.Signed) (string, error) {
-	if wanted, err := copier.wants(s.Author); err != nil || !wanted {
-		return stranger, err
+// refusalReason says why nothing of an author is kept here.
+func (copier *Copier) refusalReason(ctx context.Context, s copies.Signed) (string, error) {
+	if wanted, err := copier.acceptsAuthor(s.Author); err != nil || !wanted {
+		return reasonUntrusted, err
 	}
 	n, err := note.Parse(s.Checkpoint)
 	if err != nil {
@@ -147,14 +147,14 @@ func (copier *Copier) refuses(ctx context.Context, s copies.Signed) (string, err
 	err = witness.Authors(copier.Ledger).Verify(ctx, c, n)
 	switch {
 	case errors.Is(err, witness.ErrUnknownLog), errors.Is(err, witness.ErrUntrusted): // or keys changed, and that is not known here yet
-		return unheard, nil
+		return reasonUnknownAuthor, nil
 	case err != nil:
 		return "", err
 	}
 	return "", nil
 }
 
-func (copier *Copier) wants(author ledger.AuthorID) (bool, error) {
+func (copier *Copier) acceptsAuthor(author ledger.AuthorID) (bool, error) {
 	if trusted, err := copier.catalog.Trusts(author); err != nil || trusted {
 		return trusted, err
 	}
@@ -167,7 +167,7 @@ func (copier *Copier) wants(author ledger.AuthorID) (bool, error) {
 // decodeRequest reads what somebody brings for a plain copy.
 func decodeRequest(b []byte) (r request, err error) {
 	if err = peers.DecodeStrict(b, &r); err == nil && r.Sealed != nil {
-		err = fmt.Errorf("%w: sealed entries need their own signature", problem.ErrGarbage)
+		err = fmt.Errorf("%w: sealed entries need their own signature", problem.ErrMalformed)
 	}
 	return r, err
 }
@@ -176,20 +176,20 @@ func decodeRequest(b []byte) (r request, err error) {
 func (r request) part() (s copies.Signed, p journal.Part, err error) {
 	n, err := note.Parse([]byte(r.Checkpoint))
 	if err != nil {
-		return s, p, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		return s, p, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
 	c, err := ledger.ParseCheckpointText(n.Text)
 	if err != nil {
-		return s, p, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		return s, p, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
 	author, number, ok := witness.ParseJournal(c.Origin)
 	if !ok || c.Size > 1<<62 || r.First > c.Size || len(r.Entries) > 0 && r.First+uint64(len(r.Entries)) != c.Size {
-		return s, p, fmt.Errorf("%w: it is not part of a journal", problem.ErrGarbage)
+		return s, p, fmt.Errorf("%w: it is not part of a journal", problem.ErrMalformed)
 	}
 	p = journal.Part{First: r.First, Entries: r.Entries, Sealed: r.Sealed}
 	for _, h := range r.Gone {
 		if len(h) != tlog.HashSize {
-			return s, p, fmt.Errorf("%w: a hash of %d bytes", problem.ErrGarbage, len(h))
+			return s, p, fmt.Errorf("%w: a hash of %d bytes", problem.ErrMalformed, len(h))
 		}
 		p.Gone = append(p.Gone, tlog.Hash(h))
 	}

@@ -33,7 +33,7 @@ func FuzzDecodeRequest(f *testing.F) {
 func FuzzDecodeAnswer(f *testing.F) {
 	f.Add([]byte(`{"size":3}`))
 	f.Add([]byte(`{"size":3,"wrong":"changed"}`))
-	f.Fuzz(func(t *testing.T, b []byte) { _, _ = decodeAnswer(b) })
+	f.Fuzz(func(t *testing.T, b []byte) { _, _ = decodeResponse(b) })
 }
 
 func TestPeersAreChecked(t *testing.T) {

@@ -15,23 +15,23 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// begin starts what may go on now, and tells when to look again. The caller holds mu.
-func (fetches *Fetches) begin() time.Duration {
-	_ = fetches.tidy(0) // nobody wants room
-	if fetches.run == nil || fetches.run.Err() != nil || fetches.Net == nil {
-		return longestPause
+// schedule starts what may go on now, and tells when to look again. The caller holds mu.
+func (fetches *Fetches) schedule() time.Duration {
+	_ = fetches.prune(0) // nobody wants room
+	if fetches.runCtx == nil || fetches.runCtx.Err() != nil || fetches.Net == nil {
+		return maxFetchBackoff
 	}
-	now, wait := time.Now(), longestPause
+	now, wait := time.Now(), maxFetchBackoff
 	busy, all := 0, 0
-	var waiting []*entry
+	var waiting []*fetchEntry
 	for _, e := range fetches.list {
 		switch {
-		case e.waits():
+		case e.isWaiting():
 			waiting = append(waiting, e)
 		case e.stop == nil:
-		case now.Sub(e.moved) < quietAfter:
+		case now.Sub(e.lastProgress) < stallThreshold:
 			all, busy = all+1, busy+1
-			wait = min(wait, quietAfter-now.Sub(e.moved))
+			wait = min(wait, stallThreshold-now.Sub(e.lastProgress))
 		default:
 			all++
 			if e.State == Running && !fetches.IsPaused() {
@@ -41,17 +41,17 @@ func (fetches *Fetches) begin() time.Duration {
 		}
 	}
 	if len(waiting) > 0 && fetches.IsPaused() {
-		return min(wait, lookAgain)
+		return min(wait, pausePollInterval)
 	}
-	slices.SortStableFunc(waiting, func(a, b *entry) int { // what was never tried comes first
-		return cmp.Or(cmp.Compare(a.turn(), b.turn()), a.due.Compare(b.due))
+	slices.SortStableFunc(waiting, func(a, b *fetchEntry) int { // what was never tried comes first
+		return cmp.Or(cmp.Compare(a.priority(), b.priority()), a.due.Compare(b.due))
 	})
 	for _, e := range waiting {
 		if e.due.After(now) {
 			wait = min(wait, e.due.Sub(now))
 			continue
 		}
-		if busy >= atOnce || all >= atMost || !e.tried.IsZero() && all >= atOnce {
+		if busy >= maxActiveFetches || all >= maxRunningFetches || !e.lastAttempt.IsZero() && all >= maxActiveFetches {
 			break // the end of another one begins it
 		}
 		all, busy = all+1, busy+1
@@ -60,34 +60,34 @@ func (fetches *Fetches) begin() time.Duration {
 	return max(wait, 10*time.Millisecond)
 }
 
-// turn is 0 for what was not tried yet.
-func (e *entry) turn() int {
-	if e.tried.IsZero() {
+// priority is 0 for what was not tried yet.
+func (e *fetchEntry) priority() int {
+	if e.lastAttempt.IsZero() {
 		return 0
 	}
 	return 1
 }
 
 // start begins an attempt. The caller holds mu.
-func (fetches *Fetches) start(e *entry, now time.Time) {
-	ctx, stop := context.WithCancel(fetches.run)
-	e.stop, e.moved, e.sum = stop, now, transfers.Sum{}
-	if e.tried.IsZero() { // else it waits until something comes
+func (fetches *Fetches) start(e *fetchEntry, now time.Time) {
+	ctx, stop := context.WithCancel(fetches.runCtx)
+	e.stop, e.lastProgress, e.sum = stop, now, transfers.ProgressSum{}
+	if e.lastAttempt.IsZero() { // else it waits until something comes
 		e.State = Running
 	}
-	fetches.working.Go(func() {
+	fetches.wg.Go(func() {
 		defer stop()
-		got, err := fetches.Sharing.FetchToUse(ctx, images.FetchRequest{Target: e.Target}, fetches.Approval.Release(e.Target), func(p transfers.Progress) { fetches.progress(e, p) })
+		got, err := fetches.Sharer.FetchApproved(ctx, images.FetchRequest{Target: e.Target}, fetches.Approver.CheckRelease(e.Target), func(p transfers.Progress) { fetches.progress(e, p) })
 		fetches.mu.Lock()
 		defer fetches.mu.Unlock()
-		fetches.end(e, got, err, ctx.Err() != nil)
-		fetches.begin()
+		fetches.finishAttempt(e, got, err, ctx.Err() != nil)
+		fetches.schedule()
 		fetches.wakeUp()
 	})
 }
 
-// found notes which release a fetch brings. The caller holds mu.
-func (fetches *Fetches) found(e *entry, f *transfers.Found) {
+// setRelease notes which release a fetch brings. The caller holds mu.
+func (fetches *Fetches) setRelease(e *fetchEntry, f *transfers.Found) {
 	if e.Digest == f.Digest.String() && e.Ref == f.Ref || !slices.Contains(fetches.list, e) {
 		return
 	}
@@ -95,29 +95,29 @@ func (fetches *Fetches) found(e *entry, f *transfers.Found) {
 		e.Done = 0 // the tag has another image by now
 	}
 	e.Ref, e.Digest, e.Total = f.Ref, f.Digest.String(), f.Size
-	if err := fetches.keep(e); err != nil {
+	if err := fetches.save(e); err != nil {
 		fetches.log.Debug("what a fetch brings is not noted", "err", err)
 	}
 }
 
 // progress notes how far a fetch is, which never goes back: what came stays here.
-func (fetches *Fetches) progress(e *entry, p transfers.Progress) {
+func (fetches *Fetches) progress(e *fetchEntry, p transfers.Progress) {
 	fetches.mu.Lock()
 	defer fetches.mu.Unlock()
 	if p.Found != nil {
-		fetches.found(e, p.Found)
+		fetches.setRelease(e, p.Found)
 	}
 	if p.Step != "fetch" {
 		if p.Done > 0 {
-			e.moved = time.Now() // it is at its end
+			e.lastProgress = time.Now() // it is at its end
 		}
 		return
 	}
 	e.sum.Add(p)
 	done := min(e.sum.Done, e.Total)
-	if done > e.Done || p.Moved.After(e.moved) {
+	if done > e.Done || p.Moved.After(e.lastProgress) {
 		e.Done = max(e.Done, done)
-		e.moved = time.Now()
+		e.lastProgress = time.Now()
 		e.State, e.Why, e.Code = Running, "", ""
 	}
 	if e.State == Running {
@@ -125,10 +125,10 @@ func (fetches *Fetches) progress(e *entry, p transfers.Progress) {
 	}
 }
 
-// end notes what became of an attempt. The caller holds mu.
-func (fetches *Fetches) end(e *entry, got images.Fetched, err error, stopped bool) {
+// finishAttempt notes what became of an attempt. The caller holds mu.
+func (fetches *Fetches) finishAttempt(e *fetchEntry, got images.Fetched, err error, stopped bool) {
 	e.stop, e.Rate, e.Peers = nil, 0, 0
-	e.tried = time.Now()
+	e.lastAttempt = time.Now()
 	if !slices.Contains(fetches.list, e) {
 		return // somebody took it off
 	}
@@ -137,24 +137,24 @@ func (fetches *Fetches) end(e *entry, got images.Fetched, err error, stopped boo
 		e.State, e.Why, e.Code, e.Ended = Done, "", "", fetches.Now().UTC()
 		e.Ref, e.Digest, e.Total, e.Done = got.Ref, got.Digest, got.Size, got.Size
 	case stopped: // the node stops
-	case fetches.passes(err):
+	case fetches.isTransient(err):
 		e.State = Waiting
 		e.Why, e.Code = explain(err)
-		e.pause = min(max(2*e.pause, firstPause), longestPause)
-		if lacksRoom(err) {
-			e.pause = min(e.pause, lookForRoom)
+		e.backoff = min(max(2*e.backoff, minFetchBackoff), maxFetchBackoff)
+		if isNoSpace(err) {
+			e.backoff = min(e.backoff, maxNoSpaceBackoff)
 		}
-		e.due = e.tried.Add(e.pause)
+		e.due = e.lastAttempt.Add(e.backoff)
 		return
 	default:
 		fetches.fail(e, err)
 	}
-	if err := fetches.keep(e); err != nil {
+	if err := fetches.save(e); err != nil {
 		fetches.log.Warn("cannot save that a fetch ended; it will be tried again after a restart", "err", err)
 	}
 }
 
-func (fetches *Fetches) fail(e *entry, err error) {
+func (fetches *Fetches) fail(e *fetchEntry, err error) {
 	e.State, e.Ended = Failed, fetches.Now().UTC()
 	e.Why, e.Code = explain(err)
 	var rejected *problem.RejectedError
@@ -163,14 +163,14 @@ func (fetches *Fetches) fail(e *entry, err error) {
 	}
 }
 
-// passes reports whether what an attempt ended with may be over by itself.
-func (fetches *Fetches) passes(err error) bool {
+// isTransient reports whether what an attempt ended with may be over by itself.
+func (fetches *Fetches) isTransient(err error) bool {
 	alone := len(fetches.Net.Connected()) == 0
 	var rejected *problem.RejectedError
 	if errors.As(err, &rejected) { // by a wrong clock, cosignatures are too old or in the future
 		return (alone || fetches.Doubts != nil && fetches.Doubts.IsOff()) && logs.LacksWitnesses(rejected.Verdict)
 	}
-	if lacksRoom(err) {
+	if isNoSpace(err) {
 		return true
 	}
 	if errors.Is(err, problem.ErrNotFound) {
@@ -187,19 +187,19 @@ func (fetches *Fetches) passes(err error) bool {
 	return true
 }
 
-// lookForRoom bounds the pauses of a fetch for which there is no room: somebody may make some any time.
-const lookForRoom = time.Minute
+// maxNoSpaceBackoff bounds the pauses of a fetch for which there is no room: somebody may make some any time.
+const maxNoSpaceBackoff = time.Minute
 
-func lacksRoom(err error) bool {
+func isNoSpace(err error) bool {
 	return errors.Is(err, problem.ErrNoSpace) || errors.Is(err, problem.ErrStorageQuota)
 }
 
 // explain is what people and programs are told of an error.
 func explain(err error) (why, code string) {
 	code = "internal"
-	if p, ok := problem.Of(err); ok && p.Code != "" {
+	if p, ok := problem.Lookup(err); ok && p.Code != "" {
 		code = p.Code
 	}
 	why = err.Error()
-	return strings.ToValidUTF8(why[:min(len(why), maxWhy)], ""), code
+	return strings.ToValidUTF8(why[:min(len(why), maxErrorText)], ""), code
 }

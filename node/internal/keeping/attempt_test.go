@@ -53,7 +53,7 @@ func TestWhatAFetchWaitsFor(t *testing.T) {
 	} {
 		d := &domains.Domains{Net: met{peers: c.peers}, Doubts: c.off}
 		r := &Room{Room: &rules.Room{Room: &mirror.Room{Room: &images.Room{Room: &logs.Room{Domains: d}}}}}
-		if got := (&Fetches{Room: r}).passes(c.err); got != c.want {
+		if got := (&Fetches{Room: r}).isTransient(c.err); got != c.want {
 			t.Errorf("%s: it waits %v, want %v", name, got, c.want)
 		}
 	}

@@ -34,7 +34,7 @@ type BlockRequest struct {
 
 // Blocks lists what is blocked, the newest first.
 func (collector *Collector) Blocks(context.Context) (all []logs.Block, _ error) {
-	for _, r := range collector.Trust.Blocks.All() {
+	for _, r := range collector.Validator.Blocks.All() {
 		all = append(all, r.Block)
 	}
 	return all, nil
@@ -47,30 +47,30 @@ func (collector *Collector) Block(ctx context.Context, req BlockRequest) (logs.B
 	if reason == "" || !utf8.ValidString(reason) || utf8.RuneCountInString(reason) > maxReason || strings.ContainsFunc(reason, isHidden) {
 		return logs.Block{}, fmt.Errorf("%w: a block needs a reason, as plain text of at most %d characters", problem.ErrBadRequest, maxReason)
 	}
-	r, err := collector.toBlock(ctx, typed.Word(req.Target))
+	r, err := collector.resolveBlock(ctx, typed.Word(req.Target))
 	if err != nil {
 		return logs.Block{}, err
 	}
 	r.Reason, r.Since = reason, collector.Now().UTC()
-	if err := collector.Trust.Blocks.Put(r); err != nil {
+	if err := collector.Validator.Blocks.Put(r); err != nil {
 		return logs.Block{}, fmt.Errorf("saving the block: %w", err)
 	}
-	collector.Seeding.WithdrawBlocked(context.WithoutCancel(ctx))
+	collector.Seeder.WithdrawBlocked(context.WithoutCancel(ctx))
 	collector.log.Info("blocked", "kind", r.Kind, "id", r.ID)
 	return r.Block, nil
 }
 
 // Unblock ends a block: the one that is listed so, or else the one that Block would make of the target.
 func (collector *Collector) Unblock(ctx context.Context, target string) (logs.Block, error) {
-	all := collector.Trust.Blocks.All()
+	all := collector.Validator.Blocks.All()
 	target = typed.Word(target)
 	i := slices.IndexFunc(all, func(r logs.BlockRecord) bool { return r.Name == target || r.ID == target })
 	if begins, ok := image.BareDigest(target); ok && i < 0 {
 		i = slices.IndexFunc(all, func(r logs.BlockRecord) bool { return r.Kind == logs.BlockedImage && strings.Contains(r.ID, begins) })
 	}
 	if i < 0 {
-		meant, err := collector.toBlock(ctx, target)
-		if err != nil && !problem.NoRelease(err) {
+		meant, err := collector.resolveBlock(ctx, target)
+		if err != nil && !problem.IsNoRelease(err) {
 			return logs.Block{}, err
 		}
 		i = slices.IndexFunc(all, func(r logs.BlockRecord) bool {
@@ -80,27 +80,27 @@ func (collector *Collector) Unblock(ctx context.Context, target string) (logs.Bl
 	if i < 0 {
 		return logs.Block{}, fmt.Errorf("%w: there is no block of %.200q", problem.ErrNotFound, target)
 	}
-	if err := collector.Trust.Blocks.Delete(all[i].ID); err != nil {
+	if err := collector.Validator.Blocks.Delete(all[i].ID); err != nil {
 		return logs.Block{}, fmt.Errorf("ending the block: %w", err)
 	}
 	return all[i].Block, nil
 }
 
-// toBlock finds what a text means. Without a tag, a name is the whole repository.
-func (collector *Collector) toBlock(ctx context.Context, text string) (r logs.BlockRecord, err error) {
+// resolveBlock finds what a text means. Without a tag, a name is the whole repository.
+func (collector *Collector) resolveBlock(ctx context.Context, text string) (r logs.BlockRecord, err error) {
 	text = strings.TrimSuffix(text, "/*")
 	_, isDigest := image.BareDigest(text)
 	switch last := text[strings.LastIndexByte(text, '/')+1:]; {
 	case text == "":
 		return r, fmt.Errorf("%w: name an image, a repository or an author", problem.ErrBadRequest)
 	case isDigest || metainfo.IsMagnet(text) || strings.ContainsAny(last, ":@"):
-		return collector.imageToBlock(ctx, text)
+		return collector.resolveImageBlock(ctx, text)
 	case last == text:
 		author, err := collector.Catalog.ResolveAuthor(text)
 		r.Block = logs.Block{Kind: logs.BlockedAuthor, ID: string(author), Name: collector.Catalog.NameOf(author)}
 		return r, err
-	case collector.Pullthrough.IsThirdParty(text):
-		return collector.outsideToBlock(text)
+	case collector.Puller.IsThirdParty(text):
+		return collector.resolveThirdPartyBlock(text)
 	}
 	t, err := collector.Catalog.MovedTarget(text)
 	if err != nil {
@@ -115,7 +115,7 @@ func (collector *Collector) toBlock(ctx context.Context, text string) (r logs.Bl
 	return r, nil
 }
 
-func (collector *Collector) outsideToBlock(text string) (r logs.BlockRecord, err error) {
+func (collector *Collector) resolveThirdPartyBlock(text string) (r logs.BlockRecord, err error) {
 	ref, err := upstream.ParseRef(text)
 	if err != nil {
 		return r, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
@@ -135,13 +135,13 @@ func (collector *Collector) outsideToBlock(text string) (r logs.BlockRecord, err
 	return r, err
 }
 
-func (collector *Collector) imageToBlock(ctx context.Context, text string) (r logs.BlockRecord, err error) {
+func (collector *Collector) resolveImageBlock(ctx context.Context, text string) (r logs.BlockRecord, err error) {
 	r.Block = logs.Block{Kind: logs.BlockedImage, Name: text}
 	if m, err := metainfo.ParseMagnet(text); err == nil {
 		r.ID = m.Infohash.String()
 		r.Name, r.Also = metainfo.Magnet{Infohash: m.Infohash}.String(), []string{r.ID}
 	}
-	root, err := collector.rootToBlock(ctx, text)
+	root, err := collector.resolveBlockRoot(ctx, text)
 	if root == "" {
 		if r.ID != "" { // a link that nobody here has heard of
 			err = nil
@@ -153,13 +153,13 @@ func (collector *Collector) imageToBlock(ctx context.Context, text string) (r lo
 	return r, err
 }
 
-// rootToBlock finds the digest of an image by what is here. It asks nobody.
-func (collector *Collector) rootToBlock(ctx context.Context, text string) (digest.Digest, error) {
+// resolveBlockRoot finds the digest of an image by what is here. It asks nobody.
+func (collector *Collector) resolveBlockRoot(ctx context.Context, text string) (digest.Digest, error) {
 	if d, ok := image.MeantDigest(text[strings.LastIndexByte(text, '@')+1:]); ok {
 		return d, nil
 	}
 	if t, err := collector.Catalog.MovedTarget(text); err == nil {
-		if records, err := collector.Catalog.RecordsHere(ctx, t); err != nil {
+		if records, err := collector.Catalog.LocalRecords(ctx, t); err != nil {
 			return "", err
 		} else if len(records) > 0 {
 			return records[0].Digest, nil
@@ -171,7 +171,7 @@ func (collector *Collector) rootToBlock(ctx context.Context, text string) (diges
 		return "", err
 	case len(c.pulled) > 0: // the whole index, also where one platform of it is shared
 		return c.pulled[0].root, nil
-	case !c.isNone():
+	case !c.isEmpty():
 		return c.root(), nil
 	}
 	return "", fmt.Errorf("%w: this node does not know which image %.200q is; block its digest, or the repository without a tag", problem.ErrNotFound, text)
@@ -180,7 +180,7 @@ func (collector *Collector) rootToBlock(ctx context.Context, text string) (diges
 func (collector *Collector) filesOf(roots ...digest.Digest) ([]digest.Digest, error) {
 	files := map[digest.Digest]bool{}
 	for _, root := range roots {
-		if err := collector.Pins.Reach(root, func(d digest.Digest, _ int64) { files[d] = true }); err != nil {
+		if err := collector.Pinner.WalkBlobs(root, func(d digest.Digest, _ int64) { files[d] = true }); err != nil {
 			return nil, fmt.Errorf("reading %s: %w", root, err)
 		}
 	}

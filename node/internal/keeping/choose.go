@@ -16,13 +16,13 @@ import (
 // holders in two networks, and counts against these; none of them brings in more than its part of
 // the room.
 const (
-	// enough holders need no help.
-	enough = 8
-	// trustedPart and strangersPart are which part of the room is the most that one author brings
+	// enoughHolders holders need no help.
+	enoughHolders = 8
+	// trustedQuotaDivisor and untrustedQuotaDivisor are which part of the room is the most that one author brings
 	// in whom this user trusts, and one whom she does not, or one network.
-	trustedPart, strangersPart = 2, 8
-	// witnesses are the authors and the networks that have to speak for an image.
-	witnesses = 2
+	trustedQuotaDivisor, untrustedQuotaDivisor = 2, 8
+	// minSponsors are the authors and the networks that have to speak for an image.
+	minSponsors = 2
 )
 
 // candidate is an image that could be held.
@@ -30,22 +30,22 @@ type candidate struct {
 	infohash  metainfo.Infohash
 	size      int64
 	trusted   []ledger.AuthorID // who share it
-	strangers []ledger.AuthorID
+	untrusted []ledger.AuthorID
 	holders   int
-	from      []string // their networks
-	place     []byte   // in an order that is another one on each node
+	subnets   []string // their networks
+	orderKey  []byte   // in an order that is another one on each node
 }
 
-// choose picks what is to be held beside what is, and on whose account: the rarest first, and of
+// chooseCandidates picks what is to be held beside what is, and on whose account: the rarest first, and of
 // those as rare what the most share whom this user trusts.
-func choose(all []candidate, held []record, room int64) (chosen []candidate, as []record) {
+func chooseCandidates(all []candidate, held []donation, room int64) (chosen []candidate, as []donation) {
 	used, spent := int64(0), map[string]int64{}
-	charge := func(r record) {
+	charge := func(r donation) {
 		used += r.Size
-		for _, a := range r.By {
+		for _, a := range r.Sponsors {
 			spent[string(a)] += r.Size
 		}
-		for _, n := range r.From {
+		for _, n := range r.Subnets {
 			spent[n] += r.Size
 		}
 	}
@@ -53,19 +53,19 @@ func choose(all []candidate, held []record, room int64) (chosen []candidate, as 
 		charge(r)
 	}
 	slices.SortFunc(all, func(a, b candidate) int {
-		return cmp.Or(cmp.Compare(a.holders, b.holders), cmp.Compare(len(b.trusted), len(a.trusted)), bytes.Compare(a.place, b.place))
+		return cmp.Or(cmp.Compare(a.holders, b.holders), cmp.Compare(len(b.trusted), len(a.trusted)), bytes.Compare(a.orderKey, b.orderKey))
 	})
 	for _, c := range all {
-		if c.holders == 0 || c.holders >= enough || c.size > room-used {
+		if c.holders == 0 || c.holders >= enoughHolders || c.size > room-used {
 			continue
 		}
 		may := func(part int64) func(string) bool {
 			return func(who string) bool { return spent[who]+c.size <= room/part }
 		}
-		r := record{Size: c.size, By: firstOf(c.trusted, 1, may(trustedPart))}
-		if len(r.By) == 0 {
-			r.By, r.From = firstOf(c.strangers, witnesses, may(strangersPart)), firstOf(c.from, witnesses, may(strangersPart))
-			if len(r.By) < witnesses || len(r.From) < witnesses {
+		r := donation{Size: c.size, Sponsors: firstEligible(c.trusted, 1, may(trustedQuotaDivisor))}
+		if len(r.Sponsors) == 0 {
+			r.Sponsors, r.Subnets = firstEligible(c.untrusted, minSponsors, may(untrustedQuotaDivisor)), firstEligible(c.subnets, minSponsors, may(untrustedQuotaDivisor))
+			if len(r.Sponsors) < minSponsors || len(r.Subnets) < minSponsors {
 				continue
 			}
 		}
@@ -75,8 +75,8 @@ func choose(all []candidate, held []record, room int64) (chosen []candidate, as 
 	return chosen, as
 }
 
-// firstOf are the first n that may.
-func firstOf[T ~string](all []T, n int, may func(string) bool) (out []T) {
+// firstEligible are the first n that may.
+func firstEligible[T ~string](all []T, n int, may func(string) bool) (out []T) {
 	for _, one := range all {
 		if len(out) < n && may(string(one)) {
 			out = append(out, one)
@@ -85,9 +85,9 @@ func firstOf[T ~string](all []T, n int, may func(string) bool) (out []T) {
 	return out
 }
 
-// networkOf is the network of an address, of which one person may have all addresses: /24, or
+// subnetOf is the network of an address, of which one person may have all addresses: /24, or
 // /48 of IPv6. "" where the address does not tell, as behind a relay.
-func networkOf(addr string) string {
+func subnetOf(addr string) string {
 	parts := strings.Split(addr, "/")
 	if len(parts) < 3 || slices.Contains(parts, "p2p-circuit") {
 		return ""

@@ -12,7 +12,7 @@ import (
 const room = 800
 
 func of(n byte, size int64, holders int) candidate {
-	return candidate{infohash: metainfo.Infohash{n}, size: size, holders: holders, place: []byte{n}}
+	return candidate{infohash: metainfo.Infohash{n}, size: size, holders: holders, orderKey: []byte{n}}
 }
 
 func names(all []candidate) (out []byte) {
@@ -26,16 +26,16 @@ func names(all []candidate) (out []byte) {
 func TestChooseRarest(t *testing.T) {
 	t.Parallel()
 	var all []candidate
-	for n, holders := range []int{3, 1, 0, enough, 2, 5} {
+	for n, holders := range []int{3, 1, 0, enoughHolders, 2, 5} {
 		c := of(byte(n), 200, holders)
 		c.trusted = []ledger.AuthorID{ledger.AuthorID(fmt.Sprint("friend ", n))}
 		all = append(all, c)
 	}
-	chosen, as := choose(all, []record{{Size: 100}}, room)
-	if got := names(chosen); !slices.Equal(got, []byte{1, 4, 0}) || len(as) != 3 || len(as[0].By) != 1 || as[0].From != nil {
+	chosen, as := chooseCandidates(all, []donation{{Size: 100}}, room)
+	if got := names(chosen); !slices.Equal(got, []byte{1, 4, 0}) || len(as) != 3 || len(as[0].Sponsors) != 1 || as[0].Subnets != nil {
 		t.Errorf("chosen %v as %+v", got, as)
 	}
-	chosen, _ = choose(all, []record{{Size: 300, By: []ledger.AuthorID{"friend 1"}}}, room)
+	chosen, _ = chooseCandidates(all, []donation{{Size: 300, Sponsors: []ledger.AuthorID{"friend 1"}}}, room)
 	if got := names(chosen); !slices.Equal(got, []byte{4, 0}) {
 		t.Errorf("beside much of one friend: %v", got)
 	}
@@ -47,17 +47,17 @@ func TestChooseCrowd(t *testing.T) {
 	for _, tt := range []struct {
 		from []string
 		most int64
-	}{{nil, 0}, {[]string{"192.0.2.0/24"}, 0}, {[]string{"192.0.2.0/24", "198.51.100.0/24"}, room / strangersPart}} {
+	}{{nil, 0}, {[]string{"192.0.2.0/24"}, 0}, {[]string{"192.0.2.0/24", "198.51.100.0/24"}, room / untrustedQuotaDivisor}} {
 		var all []candidate
 		for n := range 250 {
 			c := of(byte(n), 10, 1)
 			for i := range 4 {
-				c.strangers = append(c.strangers, ledger.AuthorID(fmt.Sprint("crowd ", 4*n+i)))
+				c.untrusted = append(c.untrusted, ledger.AuthorID(fmt.Sprint("crowd ", 4*n+i)))
 			}
-			c.from = tt.from
+			c.subnets = tt.from
 			all = append(all, c)
 		}
-		chosen, as := choose(all, nil, room)
+		chosen, as := chooseCandidates(all, nil, room)
 		got := int64(0)
 		for _, r := range as {
 			got += r.Size
@@ -74,7 +74,7 @@ func TestNetworkOf(t *testing.T) {
 		"/ip4/192.0.2.7/tcp/4747": "192.0.2.0/24", "/ip4/192.0.2.9/udp/4747/quic-v1": "192.0.2.0/24",
 		"/ip6/2001:db8:1:2::3/tcp/1": "2001:db8:1::/48", "/dns4/a.example/tcp/1": "", "nonsense": "",
 	} {
-		if got := networkOf(addr); got != want {
+		if got := subnetOf(addr); got != want {
 			t.Errorf("%s is of %q, want %q", addr, got, want)
 		}
 	}
@@ -83,7 +83,7 @@ func TestNetworkOf(t *testing.T) {
 func FuzzRecord(f *testing.F) {
 	f.Add([]byte(`{"size":7,"at":"2026-12-21T00:00:00Z","by":["bafk"]}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if r, err := decodeRecord(b); err == nil && r.Size < 0 {
+		if r, err := decodeDonation(b); err == nil && r.Size < 0 {
 			t.Errorf("%q has %d bytes", b, r.Size)
 		}
 	})

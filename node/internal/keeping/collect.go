@@ -69,18 +69,18 @@ type CollectedItem struct {
 
 // collection is one run.
 type collection struct {
-	x     *Collector
-	req   CollectRequest
-	began time.Time
-	grace time.Duration
-	room  int64 // bytes wanted at once; 0: nobody waits
-	res   Collected
+	collector *Collector
+	req       CollectRequest
+	began     time.Time
+	grace     time.Duration
+	wantBytes int64 // bytes wanted at once; 0: nobody waits
+	res       Collected
 }
 
 // Collect removes what nobody needs, and has images give way where there is more
 // than the quota.
 func (collector *Collector) Collect(ctx context.Context, req CollectRequest, report func(transfers.Progress)) (Collected, error) {
-	c := &collection{x: collector, req: req, grace: collector.Pins.Keeping.Cfg.Grace}
+	c := &collection{collector: collector, req: req, grace: collector.Pinner.State.Cfg.Grace}
 	if req.Grace != nil {
 		if *req.Grace < 0 {
 			return Collected{}, fmt.Errorf("%w: the grace period must not be negative", problem.ErrBadRequest)
@@ -90,21 +90,21 @@ func (collector *Collector) Collect(ctx context.Context, req CollectRequest, rep
 	if req.To != nil && *req.To < 0 {
 		return Collected{}, fmt.Errorf("%w: the number of bytes must not be negative", problem.ErrBadRequest)
 	}
-	err := c.locked(ctx, transfers.Reporter(report))
+	err := c.runExclusive(ctx, transfers.Reporter(report))
 	return c.res, err
 }
 
-// locked runs when no other does.
-func (c *collection) locked(ctx context.Context, report func(transfers.Progress)) error {
-	st := c.x.disk
-	done, err := st.alone(ctx)
+// runExclusive runs when no other does.
+func (c *collection) runExclusive(ctx context.Context, report func(transfers.Progress)) error {
+	st := c.collector.disk
+	done, err := st.lock(ctx)
 	if err != nil {
 		return err
 	}
 	defer done()
 	c.began = time.Now()
 	err = c.run(ctx, report)
-	u := c.x.Blobs.Usage()
+	u := c.collector.Blobs.Usage()
 	c.res.DryRun, c.res.Used, c.res.Quota = c.req.DryRun, u.Used(), u.Quota
 	c.res.Seconds = time.Since(c.began).Seconds()
 	if c.res.Items == nil {
@@ -118,10 +118,10 @@ func (c *collection) locked(ctx context.Context, report func(transfers.Progress)
 	st.collected.Add(c.res.Freed)
 	st.evicted.Add(int64(c.res.Images))
 	st.mu.Lock()
-	st.last = c.x.Now().UTC()
+	st.lastRun = c.collector.Now().UTC()
 	st.mu.Unlock()
 	if c.res.Freed > 0 || err != nil {
-		c.x.log.Info("removed unneeded files", "images", c.res.Images, "files", c.res.Files, "bytes", c.res.Freed, "elapsed", time.Since(c.began), "err", err)
+		c.collector.log.Info("removed unneeded files", "images", c.res.Images, "files", c.res.Files, "bytes", c.res.Freed, "elapsed", time.Since(c.began), "err", err)
 	}
 	return err
 }
@@ -131,10 +131,10 @@ func (c *collection) add(i CollectedItem) { c.res.Items = append(c.res.Items, i)
 func (c *collection) run(ctx context.Context, report func(transfers.Progress)) error {
 	report(transfers.Progress{Step: "look"})
 	// What is relied on now stays, also when it is no longer by the time the files go.
-	began := c.x.Blobs.Cutoff(c.began)
-	before := c.x.Blobs.Cutoff(c.ago(c.grace))
-	sweep := Sweep{Before: before, DryRun: c.req.DryRun, Untagged: c.req.Untagged || c.x.Pins.Keeping.Cfg.Untagged}
-	s, err := c.x.takeStock(ctx, sweep, c.add)
+	began := c.collector.Blobs.Cutoff(c.began)
+	before := c.collector.Blobs.Cutoff(c.cutoff(c.grace))
+	sweep := Sweep{Before: before, DryRun: c.req.DryRun, Untagged: c.req.Untagged || c.collector.Pinner.State.Cfg.Untagged}
+	s, err := c.collector.buildLiveSet(ctx, sweep, c.add)
 	if err != nil {
 		return err
 	}
@@ -143,7 +143,7 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 	if pressed { // what fetches left behind goes before images do
 		before = began
 	}
-	if err := c.giveWay(ctx, s, before, target, pressed); err != nil {
+	if err := c.evictTo(ctx, s, before, target, pressed); err != nil {
 		return err
 	}
 	needed := s.needed()
@@ -157,8 +157,8 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 		}
 	}
 	went := file("file", "nothing needs it")
-	err = c.x.Blobs.Collect(before, c.req.DryRun, func(d digest.Digest) bool {
-		if size, err := c.x.Blobs.Stat(d); err == nil && !needed[d] {
+	err = c.collector.Blobs.Collect(before, c.req.DryRun, func(d digest.Digest) bool {
+		if size, err := c.collector.Blobs.Stat(d); err == nil && !needed[d] {
 			c.res.Recent += size
 		}
 		return needed[d]
@@ -166,44 +166,44 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 		c.res.Recent -= size
 		went(d, size)
 	})
-	left := c.ago(partialGrace)
+	left := c.cutoff(partialGrace)
 	if pressed || c.req.Grace != nil {
 		left = before
 	}
-	err = errors.Join(err, c.x.Blobs.CollectPartials(left, c.req.DryRun, file("download", "it was abandoned")))
+	err = errors.Join(err, c.collector.Blobs.CollectPartials(left, c.req.DryRun, file("download", "it was abandoned")))
 	if pressed || c.req.Grace != nil { // else they stay for as long as the registry has it
 		upload := file("upload", "it was abandoned")
-		err = errors.Join(err, c.x.Blobs.CollectUploads(c.restingSince(before), c.req.DryRun, func(_ string, size int64) { upload("", size) }))
+		err = errors.Join(err, c.collector.Blobs.CollectUploads(c.uploadCutoff(before), c.req.DryRun, func(_ string, size int64) { upload("", size) }))
 	}
 	if c.req.DryRun {
 		return problem.SpaceError(err)
 	}
-	return problem.SpaceError(errors.Join(err, c.forgetTorrents(needed), c.x.Seeding.TidyNames()))
+	return problem.SpaceError(errors.Join(err, c.pruneTorrents(needed), c.collector.Seeder.PruneNames()))
 }
 
-// ago is so long before this run. Where nobody said how long, a clock that jumped ahead makes nothing
+// cutoff is so long before this run. Where nobody said how long, a clock that jumped ahead makes nothing
 // older.
-func (c *collection) ago(d time.Duration) time.Time {
+func (c *collection) cutoff(d time.Duration) time.Time {
 	if c.req.Grace == nil {
-		d += c.x.Doubt()
+		d += c.collector.Doubt()
 	}
 	return c.began.Add(-d)
 }
 
-// restingSince is since when nothing must have come to an upload that goes. Between two
+// uploadCutoff is since when nothing must have come to an upload that goes. Between two
 // pieces of one nobody writes to it, so that it is let be for a moment where nobody said
 // how long.
-func (c *collection) restingSince(before time.Time) time.Time {
+func (c *collection) uploadCutoff(before time.Time) time.Time {
 	if c.req.Grace != nil {
 		return before
 	}
-	return before.Add(-c.x.Pins.Keeping.Cfg.Settle)
+	return before.Add(-c.collector.Pinner.State.Cfg.Settle)
 }
 
 // target is how many bytes may be used afterwards; pressed tells that it is fewer
 // than are.
 func (c *collection) target() (bytes int64, pressed bool) {
-	u := c.x.Blobs.Usage()
+	u := c.collector.Blobs.Usage()
 	used := u.Used()
 	bytes = used
 	if c.req.To != nil {
@@ -215,35 +215,35 @@ func (c *collection) target() (bytes int64, pressed bool) {
 	if u.Disk > 0 && u.Free < u.KeepFree {
 		bytes = min(bytes, used-(u.KeepFree-u.Free))
 	}
-	if c.room > 0 {
-		bytes = min(bytes, used-c.room-u.Quota/lowWater)
+	if c.wantBytes > 0 {
+		bytes = min(bytes, used-c.wantBytes-u.Quota/lowWater)
 	}
 	return max(bytes, 0), bytes < used
 }
 
 // dropStale forgets records of images that are not here whole and that nobody
 // pinned: they can be fetched again.
-func (c *collection) dropStale(s *stock) {
+func (c *collection) dropStale(s *liveSet) {
 	for _, rec := range s.stale {
-		if !c.x.Blobs.IsIdle(rec.Root.Digest, c.began) {
+		if !c.collector.Blobs.IsIdle(rec.Root.Digest, c.began) {
 			continue // it is just being held
 		}
 		c.add(CollectedItem{Kind: "image", Digest: rec.Root.Digest.String(), Why: "it is incomplete"})
 		if c.req.DryRun {
 			continue
 		}
-		if err := c.x.Store.DeleteHeld(rec.Infohash); err != nil {
-			c.x.log.Warn("cannot remove the record of an incomplete image", "digest", rec.Root.Digest, "err", err)
+		if err := c.collector.Store.DeleteHeld(rec.Infohash); err != nil {
+			c.collector.log.Warn("cannot remove the record of an incomplete image", "digest", rec.Root.Digest, "err", err)
 		} else if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil {
-			c.x.Seeding.Holdings.SetLost(ih, false)
+			c.collector.Seeder.Inventory.SetLost(ih, false)
 		}
 	}
 }
 
-// forgetTorrents forgets the torrents of layers that are not here and of images that
+// pruneTorrents forgets the torrents of layers that are not here and of images that
 // are not held, and ends their being seeded and announced.
-func (c *collection) forgetTorrents(needed map[digest.Digest]bool) error {
-	x := c.x
+func (c *collection) pruneTorrents(needed map[digest.Digest]bool) error {
+	x := c.collector
 	all, err := x.Store.AllTorrents()
 	if err != nil {
 		return err
@@ -254,7 +254,7 @@ func (c *collection) forgetTorrents(needed map[digest.Digest]bool) error {
 		if err != nil || needed[t.Digest] || !x.Blobs.IsIdle(t.Digest, c.began) {
 			continue
 		}
-		if _, held := x.Seeding.Holdings.Here(ih); held {
+		if _, held := x.Seeder.Inventory.Get(ih); held {
 			continue
 		}
 		if _, err := x.Blobs.Stat(t.Digest); err == nil {
@@ -264,8 +264,8 @@ func (c *collection) forgetTorrents(needed map[digest.Digest]bool) error {
 		if x.Net != nil && t.Kind == store.LayerTorrent {
 			x.Net.StopProvide(peers.BlobKey(t.Digest))
 		}
-		if x.Seeding.Swarm != nil {
-			x.Seeding.Swarm.Unseed(ih)
+		if x.Seeder.Swarm != nil {
+			x.Seeder.Swarm.Unseed(ih)
 		}
 	}
 	if err := x.Store.DeleteTorrents(going...); err != nil {

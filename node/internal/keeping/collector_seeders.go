@@ -11,16 +11,16 @@ import (
 )
 
 const (
-	// countedUnpinned is how many images that may give way are counted in one round,
+	// unpinnedCountsPerRound is how many images that may give way are counted in one round,
 	// once the quota is nearly used up, those first that were unused the longest.
-	countedUnpinned = 16
+	unpinnedCountsPerRound = 16
 )
 
-// keepSeeded looks after pinned images until ctx ends: what was lost of them is
+// runReplication looks after pinned images until ctx ends: what was lost of them is
 // fetched again, their holders are counted, and where there are too few it is done
 // more often, they are announced anew and others are asked to hold them too.
-func (collector *Collector) keepSeeded(ctx context.Context) {
-	cfg := collector.Pins.Keeping.Cfg
+func (collector *Collector) runReplication(ctx context.Context) {
+	cfg := collector.Pinner.State.Cfg
 	tries := map[metainfo.Infohash]int{}
 	next := map[digest.Digest]time.Time{}
 	wait := min(time.Second, cfg.CheckEvery)
@@ -30,12 +30,12 @@ func (collector *Collector) keepSeeded(ctx context.Context) {
 		case <-ctx.Done():
 			timer.Stop()
 			return
-		case <-collector.Pins.Keeping.Pins.Changed:
+		case <-collector.Pinner.State.Pins.Changed:
 			timer.Stop()
 		case <-timer.C:
 		}
-		collector.Pins.KeepFollowed(ctx)
-		for _, rec := range collector.Pins.Keeping.Pins.List() {
+		collector.Pinner.SyncFollowed(ctx)
+		for _, rec := range collector.Pinner.State.Pins.List() {
 			if ctx.Err() != nil {
 				return
 			}
@@ -43,13 +43,13 @@ func (collector *Collector) keepSeeded(ctx context.Context) {
 				continue
 			}
 			every := cfg.CheckEvery
-			if collector.Pins.KeepPinned(ctx, rec, tries) {
-				every /= ScarceFaster
+			if collector.Pinner.MaintainPin(ctx, rec, tries) {
+				every /= ScarceSpeedup
 			}
 			next[rec.Digest] = time.Now().Add(every)
 		}
 		collector.countUnpinned(ctx)
-		wait = max(cfg.CheckEvery/ScarceFaster, 10*time.Millisecond)
+		wait = max(cfg.CheckEvery/ScarceSpeedup, 10*time.Millisecond)
 	}
 }
 
@@ -60,21 +60,21 @@ func (collector *Collector) countUnpinned(ctx context.Context) {
 	if (u.Quota == 0 || u.Used() < u.Quota/10*8) && (u.Free == 0 || u.Free > 2*u.KeepFree) {
 		return
 	}
-	s := newStock()
+	s := newLiveSet()
 	s.brief = true
-	if err := collector.heldUnits(ctx, s); err != nil {
+	if err := collector.markLocalImages(ctx, s); err != nil {
 		collector.log.Warn("cannot count the holders of images", "err", err)
 		return
 	}
-	s.units = slices.DeleteFunc(s.units, (*unit).stays)
-	slices.SortFunc(s.units, func(a, b *unit) int { return a.used.Compare(b.used) })
-	for _, v := range s.units[:min(len(s.units), countedUnpinned)] {
+	s.images = slices.DeleteFunc(s.images, (*storedImage).isProtected)
+	slices.SortFunc(s.images, func(a, b *storedImage) int { return a.lastUsed.Compare(b.lastUsed) })
+	for _, v := range s.images[:min(len(s.images), unpinnedCountsPerRound)] {
 		ih, err := metainfo.ParseInfohash(v.infohash)
 		if err != nil || ctx.Err() != nil {
 			continue
 		}
-		if c, known := collector.Pins.Keeping.Counts.Get(ih); !known || collector.Now().Sub(c.At) > collector.Pins.Keeping.Cfg.CheckEvery {
-			collector.Pins.CountHolders(ctx, ih, v.root)
+		if c, known := collector.Pinner.State.Counts.Get(ih); !known || collector.Now().Sub(c.At) > collector.Pinner.State.Cfg.CheckEvery {
+			collector.Pinner.CountHolders(ctx, ih, v.root)
 		}
 	}
 }

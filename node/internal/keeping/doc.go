@@ -20,7 +20,7 @@
 // [Collector] collects what nothing needs any more, and makes room: of what may go,
 // that goes first which is missed least.
 //
-// [LentRoom] holds images of other registries that others share, in room that this node's user
+// [Donor] holds images of other registries that others share, in room that this node's user
 // lends to everybody: those that few hold. Nobody waits for them, so they come one at a time, while
 // nothing else does, and are the first to go.
 //

@@ -14,19 +14,19 @@ func TestWhoGivesWay(t *testing.T) {
 	t.Parallel()
 	now := time.Date(2026, 11, 27, 12, 0, 0, 0, time.UTC)
 	layer := func(name string) digest.Digest { return digest.FromString("layer of " + name) }
-	made := func(name, why string, hours, holders int) *unit {
-		return &unit{
-			root: digest.FromString(name), name: name, why: why, used: now.Add(-time.Duration(hours) * time.Hour),
-			others: others{holders, true}, files: []digest.Digest{layer(name)},
+	made := func(name, why string, hours, holders int) *storedImage {
+		return &storedImage{
+			root: digest.FromString(name), name: name, reason: why, lastUsed: now.Add(-time.Duration(hours) * time.Hour),
+			holderInfo: holderInfo{holders, true}, files: []digest.Digest{layer(name)},
 		}
 	}
-	all := func() []*unit {
-		refused := made("refused", fetched, 2, 0)
+	all := func() []*storedImage {
+		refused := made("refused", fetchedImage, 2, 0)
 		refused.refused = true
-		return []*unit{
-			made("own", ownImage, 1000, 50), made("pinned", pinnedImage, 1000, 50), made("used now", fetched, 0, 50),
-			made("old and rare", fetched, 100, 1), made("young and rare", fetched, 1, 0), made("young and common", fetched, 20, 9),
-			made("of a registry", fromOthers, 30, 0), made("lent", lentImage, 10, 4), refused,
+		return []*storedImage{
+			made("own", ownImage, 1000, 50), made("pinned", pinnedImage, 1000, 50), made("used now", fetchedImage, 0, 50),
+			made("old and rare", fetchedImage, 100, 1), made("young and rare", fetchedImage, 1, 0), made("young and common", fetchedImage, 20, 9),
+			made("of a registry", upstreamImage, 30, 0), made("lent", replicaImage, 10, 4), refused,
 		}
 	}
 	for name, tt := range map[string]struct {
@@ -41,11 +41,11 @@ func TestWhoGivesWay(t *testing.T) {
 		"rare stays": {3, 0, []string{"refused", "young and common", "of a registry", "lent", "old and rare", "young and rare"}},
 	} {
 		units := all()
-		p := &plan{sizes: map[digest.Digest]int64{}, by: map[digest.Digest]int{}, frees: map[*unit]int64{}}
+		p := &evictionPlan{sizes: map[digest.Digest]int64{}, refCount: map[digest.Digest]int{}, frees: map[*storedImage]int64{}}
 		for _, u := range units {
 			for _, d := range u.files {
 				p.sizes[d] = 100
-				p.by[d]++
+				p.refCount[d]++
 				p.used += 100
 			}
 		}
@@ -80,12 +80,12 @@ func TestSharedLayersAreFreedLast(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	base := digest.FromString("base")
-	p := &plan{sizes: map[digest.Digest]int64{base: 1000}, by: map[digest.Digest]int{base: 3}, used: 1030, frees: map[*unit]int64{}}
-	var units []*unit
+	p := &evictionPlan{sizes: map[digest.Digest]int64{base: 1000}, refCount: map[digest.Digest]int{base: 3}, used: 1030, frees: map[*storedImage]int64{}}
+	var units []*storedImage
 	for i := range 3 {
 		top := digest.FromString(fmt.Sprint(i))
-		p.sizes[top], p.by[top] = 10, 1
-		units = append(units, &unit{root: top, why: fetched, used: now.Add(-time.Duration(10-i) * time.Hour), files: []digest.Digest{top, base}})
+		p.sizes[top], p.refCount[top] = 10, 1
+		units = append(units, &storedImage{root: top, reason: fetchedImage, lastUsed: now.Add(-time.Duration(10-i) * time.Hour), files: []digest.Digest{top, base}})
 	}
 	got := p.choose(units, 0, now, now, 0)
 	if len(got) != 3 || p.frees[got[0]] != 10 || p.frees[got[1]] != 10 || p.frees[got[2]] != 1010 || p.used != 0 {

@@ -9,30 +9,30 @@ import (
 )
 
 const (
-	// atOnce is how many images come at a time.
-	atOnce = 3
-	// atMost bounds those too of which nothing comes: they let others pass.
-	atMost = 2 * atOnce
-	// quietAfter is how long a fetch may bring nothing before others begin beside it.
-	quietAfter = 10 * time.Second
-	// firstPause and longestPause are between two attempts at an image that nobody gives.
-	firstPause, longestPause = time.Second, 10 * time.Minute
-	// lookAgain is how often it is seen whether a pause of all traffic is over.
-	lookAgain = time.Second
+	// maxActiveFetches is how many images come at a time.
+	maxActiveFetches = 3
+	// maxRunningFetches bounds those too of which nothing comes: they let others pass.
+	maxRunningFetches = 2 * maxActiveFetches
+	// stallThreshold is how long a fetch may bring nothing before others begin beside it.
+	stallThreshold = 10 * time.Second
+	// minFetchBackoff and maxFetchBackoff are between two attempts at an image that nobody gives.
+	minFetchBackoff, maxFetchBackoff = time.Second, 10 * time.Minute
+	// pausePollInterval is how often it is seen whether a pause of all traffic is over.
+	pausePollInterval = time.Second
 )
 
 // Fetches are those of the list.
 type Fetches struct {
 	*Room
 
-	log     *slog.Logger
-	wake    chan struct{}
-	working sync.WaitGroup
+	log  *slog.Logger
+	wake chan struct{}
+	wg   sync.WaitGroup
 
-	mu   sync.Mutex
-	run  context.Context // nil while nothing is fetched
-	list []*entry        // in the order in which they were asked for
-	next uint64          // order of the next one
+	mu     sync.Mutex
+	runCtx context.Context // nil while nothing is fetched
+	list   []*fetchEntry   // in the order in which they were asked for
+	next   uint64          // order of the next one
 }
 
 // NewFetches reads the list back.
@@ -47,7 +47,7 @@ func NewFetches(r *Room, log *slog.Logger) (*Fetches, error) {
 // Run fetches until ctx ends. What is under way then goes on with the next Run.
 func (fetches *Fetches) Run(ctx context.Context) {
 	fetches.mu.Lock()
-	fetches.run = ctx
+	fetches.runCtx = ctx
 	fetches.mu.Unlock()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -55,15 +55,15 @@ func (fetches *Fetches) Run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			fetches.mu.Lock()
-			fetches.run = nil
+			fetches.runCtx = nil
 			fetches.mu.Unlock()
-			fetches.working.Wait()
+			fetches.wg.Wait()
 			return
 		case <-fetches.wake:
 		case <-timer.C:
 		}
 		fetches.mu.Lock()
-		timer.Reset(fetches.begin())
+		timer.Reset(fetches.schedule())
 		fetches.mu.Unlock()
 	}
 }
@@ -73,9 +73,9 @@ func (fetches *Fetches) Connected() {
 	fetches.mu.Lock()
 	defer fetches.mu.Unlock()
 	for _, e := range fetches.list {
-		if e.waits() {
-			e.pause = max(e.pause/4, firstPause)
-			if soon := e.tried.Add(e.pause); soon.Before(e.due) {
+		if e.isWaiting() {
+			e.backoff = max(e.backoff/4, minFetchBackoff)
+			if soon := e.lastAttempt.Add(e.backoff); soon.Before(e.due) {
 				e.due = soon
 			}
 		}

@@ -11,7 +11,7 @@ func FuzzKept(f *testing.F) {
 	f.Add([]byte(`{"id":"A","target":"magnet:?xt=urn:btih:1","state":"failed","why":"it is refused","code":"rejected","verdict":{"accepted":false}}`))
 	f.Add([]byte(`{"id":"A","target":"a","state":"gone"}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		k, err := decodeKept(b)
+		k, err := decodeStoredFetch(b)
 		if err != nil {
 			return
 		}
@@ -22,7 +22,7 @@ func FuzzKept(f *testing.F) {
 		if err != nil {
 			return // a time that cannot be written is none of ours
 		}
-		again, err := decodeKept(first)
+		again, err := decodeStoredFetch(first)
 		if err != nil {
 			t.Fatalf("%q is written as %q, which does not read: %v", b, first, err)
 		}

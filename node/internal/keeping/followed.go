@@ -25,10 +25,10 @@ type followRecord struct {
 	Digest digest.Digest `json:"digest,omitempty"` // that is pinned
 
 	// Only tags of other registries have these.
-	Checked time.Time     `json:"checked,omitzero"`  // the last answer of the registry
-	Asked   time.Time     `json:"asked,omitzero"`    // from when the next question counts
-	Limited time.Duration `json:"limited,omitempty"` // how long the registry wants to be left alone from then on
-	Failed  string        `json:"failed,omitempty"`  // why the newest is not pinned
+	Checked    time.Time     `json:"checked,omitzero"`  // the last answer of the registry
+	Asked      time.Time     `json:"asked,omitzero"`    // from when the next question counts
+	RetryAfter time.Duration `json:"limited,omitempty"` // how long the registry wants to be left alone from then on
+	Failed     string        `json:"failed,omitempty"`  // why the newest is not pinned
 
 	failed    string // the same for an author's
 	platforms platforms
@@ -45,8 +45,8 @@ func decodeFollow(b []byte) (f followRecord, err error) {
 }
 
 // parseFollow parses AUTHOR/REPO[:TAG] or HOST/REPO[:TAG].
-func (k *Keeper) parseFollow(name string) (key string, err error) {
-	if name = k.meant(name); k.Pullthrough.IsThirdParty(name) {
+func (k *Pinner) parseFollow(name string) (key string, err error) {
+	if name = k.normalizeName(name); k.Puller.IsThirdParty(name) {
 		return parseFollowedTag(name)
 	}
 	ref, err := image.ParseRef(name)
@@ -68,33 +68,33 @@ func (k *Keeper) parseFollow(name string) (key string, err error) {
 }
 
 // followName is what this user would call it.
-func (k *Keeper) followName(key string) string {
-	if isOutside(key) {
+func (k *Pinner) followName(key string) string {
+	if isThirdPartyKey(key) {
 		return key
 	}
 	author, rest, _ := strings.Cut(key, "/")
 	return k.Catalog.NameOf(ledger.AuthorID(author)) + "/" + rest
 }
 
-// followedAs reports whether a name is followed.
-func (k *Keeper) followedAs(name string) (key string, ok bool) {
+// isFollowed reports whether a name is followed.
+func (k *Pinner) isFollowed(name string) (key string, ok bool) {
 	key, err := k.parseFollow(name)
 	if err != nil {
 		return "", false
 	}
-	_, ok = k.Keeping.Pins.followed(key)
+	_, ok = k.State.Pins.followed(key)
 	return key, ok
 }
 
 // pinFollowed begins to follow a repository or a tag, and pins its newest release if there is
 // one already.
-func (k *Keeper) pinFollowed(ctx context.Context, req PinRequest, report func(transfers.Progress)) (Pin, error) {
+func (k *Pinner) pinFollowed(ctx context.Context, req PinRequest, report func(transfers.Progress)) (Pin, error) {
 	key, err := k.parseFollow(req.Target)
 	if err != nil {
 		return Pin{}, err
 	}
 	pin := k.pinFollowedRepo
-	if host, _, _ := strings.Cut(key, "/"); isOutside(key) {
+	if host, _, _ := strings.Cut(key, "/"); isThirdPartyKey(key) {
 		if req.Load && strings.Contains(host, ":") {
 			return Pin{}, fmt.Errorf("%w: Docker cannot pull this image through a node, because its registry has a port in its name; follow it without loading it", problem.ErrBadRequest)
 		}
@@ -109,34 +109,34 @@ func (k *Keeper) pinFollowed(ctx context.Context, req PinRequest, report func(tr
 		p = k.describePin(rec)
 	}
 	if req.Load {
-		if err := k.Loads.want(key); err != nil {
+		if err := k.Loads.enable(key); err != nil {
 			return p, err
 		}
-		p.Loader = k.Loads.look(ctx)
+		p.Loader = k.Loads.probeEngine(ctx)
 	}
 	p.Docker = k.Loads.describe(key, rec.Digest)
 	return p, nil
 }
 
 // pinFollowedRepo is for an author's repository. The record is empty while that has no release to pin.
-func (k *Keeper) pinFollowedRepo(ctx context.Context, key string, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+func (k *Pinner) pinFollowedRepo(ctx context.Context, key string, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
 	author, _, _ := strings.Cut(key, "/")
 	if _, err := k.Ledger.Head(ledger.AuthorID(author)); errors.Is(err, ledger.ErrUnknownAuthor) {
-		k.Logsync.BringLog(ctx, ledger.AuthorID(author))
+		k.Syncer.FetchLog(ctx, ledger.AuthorID(author))
 	}
 	if err := k.checkReleased(ctx, key, req.Target); err != nil {
 		return pinRecord{}, err
 	}
-	if unlock, ok := k.Keeping.Pins.bringing.TryLock(key); ok {
-		defer k.Keeping.Pins.wake()
+	if unlock, ok := k.State.Pins.fetchLocks.TryLock(key); ok {
+		defer k.State.Pins.wake()
 		defer unlock()
 	}
-	wanted, err := platformsOf(req.Platform)
+	wanted, err := parsePlatforms(req.Platform)
 	if err == nil {
 		err = k.follow(key, wanted)
 	}
 	if err == nil && req.Load { // also if this first fetch breaks off
-		err = k.Loads.want(key)
+		err = k.Loads.enable(key)
 	}
 	if err != nil {
 		return pinRecord{}, err
@@ -150,13 +150,13 @@ func (k *Keeper) pinFollowedRepo(ctx context.Context, key string, req PinRequest
 
 // checkReleased refuses a name under which its author never released anything: it is
 // mistyped more often than it is early.
-func (k *Keeper) checkReleased(ctx context.Context, key, typed string) error {
+func (k *Pinner) checkReleased(ctx context.Context, key, typed string) error {
 	author, rest, _ := strings.Cut(key, "/")
 	repo, tag, tagged := strings.Cut(rest, ":")
 	is := func() (bool, error) { // by the log: the index may not have read it yet
 		if tagged {
 			_, err := k.Ledger.Tagged(ledger.AuthorID(author), repo, tag)
-			if problem.NotFound(err) || errors.Is(err, ledger.ErrNotFound) {
+			if problem.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
 				return false, nil
 			}
 			return err == nil, err
@@ -168,7 +168,7 @@ func (k *Keeper) checkReleased(ctx context.Context, key, typed string) error {
 	if known || err != nil {
 		return err
 	}
-	if _, err := k.Logsync.Refresh(ctx, ledger.AuthorID(author)); err != nil {
+	if _, err := k.Syncer.Refresh(ctx, ledger.AuthorID(author)); err != nil {
 		return err
 	}
 	if known, err = is(); known || err != nil {
@@ -178,12 +178,12 @@ func (k *Keeper) checkReleased(ctx context.Context, key, typed string) error {
 	if err != nil {
 		return err
 	}
-	return k.Catalog.Absent(t)
+	return k.Catalog.NotFoundError(t)
 }
 
 // follow begins to follow something, or adds platforms to it.
-func (k *Keeper) follow(key string, wanted platforms) error {
-	p := &k.Keeping.Pins
+func (k *Pinner) follow(key string, wanted platforms) error {
+	p := &k.State.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f, known := p.follows[key]
@@ -200,9 +200,9 @@ func (k *Keeper) follow(key string, wanted platforms) error {
 
 var errNotFollowed = fmt.Errorf("%w: it is not followed", problem.ErrNotFound)
 
-// changeFollow changes what is still followed.
-func (k *Keeper) changeFollow(key string, change func(*followRecord)) error {
-	p := &k.Keeping.Pins
+// updateFollow changes what is still followed.
+func (k *Pinner) updateFollow(key string, change func(*followRecord)) error {
+	p := &k.State.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f, known := p.follows[key]
@@ -215,24 +215,24 @@ func (k *Keeper) changeFollow(key string, change func(*followRecord)) error {
 }
 
 // putFollow saves a record. The caller holds the lock of the pins.
-func (k *Keeper) putFollow(key string, f followRecord) error {
+func (k *Pinner) putFollow(key string, f followRecord) error {
 	err := k.Store.Storage().Update(func(tx kv.Txn) error {
-		return errors.Join(tx.Set(storedAs(key), peers.Encode(f)), f.platforms.write(tx, storedAs(key)))
+		return errors.Join(tx.Set(followStoreKey(key), peers.Encode(f)), f.platforms.write(tx, followStoreKey(key)))
 	})
 	if err != nil {
 		return fmt.Errorf("saving which repositories are followed: %w", problem.SpaceError(err))
 	}
-	k.Keeping.Pins.follows[key] = f
+	k.State.Pins.follows[key] = f
 	return nil
 }
 
-func (k *Keeper) unfollow(key string) error {
+func (k *Pinner) unfollow(key string) error {
 	k.Loads.forget(key)
-	p := &k.Keeping.Pins
+	p := &k.State.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	err := kv.MakeRoom(k.Store.Storage(), func(tx kv.Txn) error {
-		return errors.Join(tx.Delete(storedAs(key)), tx.Delete(loadKey+key), platforms(nil).write(tx, storedAs(key)))
+		return errors.Join(tx.Delete(followStoreKey(key)), tx.Delete(loadKey+key), platforms(nil).write(tx, followStoreKey(key)))
 	})
 	if err != nil {
 		return fmt.Errorf("removing a followed repository: %w", problem.SpaceError(err))
@@ -241,15 +241,15 @@ func (k *Keeper) unfollow(key string) error {
 	return nil
 }
 
-// newest is the release of a repository, or of one tag of it, that its author made
+// newestRelease is the release of a repository, or of one tag of it, that its author made
 // last and did not take back. A signature that came later is no newer image.
-func (k *Keeper) newest(ctx context.Context, key string) (index.Record, error) {
+func (k *Pinner) newestRelease(ctx context.Context, key string) (index.Record, error) {
 	author, rest, _ := strings.Cut(key, "/")
 	repo, tag, tagged := strings.Cut(rest, ":")
 	r, err := k.Catalog.Newest(ctx, ledger.AuthorID(author), repo, func(t string) bool {
 		return t == tag || !tagged && !image.IsBesideTag(t)
 	})
-	if problem.NotFound(err) {
+	if problem.IsNotFound(err) {
 		return r, fmt.Errorf("%w: a release of %s", problem.ErrNotFound, k.followName(key))
 	}
 	return r, err
@@ -257,9 +257,9 @@ func (k *Keeper) newest(ctx context.Context, key string) (index.Record, error) {
 
 // pinNewest pins the newest release of what is followed, and then takes the pin of
 // the one before back. A release that the user removed comes back only if he asked just now.
-func (k *Keeper) pinNewest(ctx context.Context, key string, req PinRequest, asked bool, report func(transfers.Progress)) (rec pinRecord, err error) {
+func (k *Pinner) pinNewest(ctx context.Context, key string, req PinRequest, asked bool, report func(transfers.Progress)) (rec pinRecord, err error) {
 	defer func() {
-		p := &k.Keeping.Pins
+		p := &k.State.Pins
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		if f, ok := p.follows[key]; ok {
@@ -269,19 +269,19 @@ func (k *Keeper) pinNewest(ctx context.Context, key string, req PinRequest, aske
 			p.follows[key] = f
 		}
 	}()
-	r, err := k.newest(ctx, key)
+	r, err := k.newestRelease(ctx, key)
 	if err != nil {
 		return rec, err
 	}
-	have, known := k.Keeping.Pins.pin(r.Digest)
-	f, followed := k.Keeping.Pins.followed(key)
+	have, known := k.State.Pins.pin(r.Digest)
+	f, followed := k.State.Pins.followed(key)
 	if !followed {
 		return rec, fmt.Errorf("%w: %s is not followed", problem.ErrNotFound, k.followName(key))
 	}
 	if known && f.Digest == r.Digest && have.platforms.cover(f.platforms) {
 		return have, nil
 	}
-	if !asked && k.Seeding.IsRemoved(r.Infohash) { // after the look at its pin, which a removal takes later
+	if !asked && k.Seeder.IsRemoved(r.Infohash) { // after the look at its pin, which a removal takes later
 		return rec, nil
 	}
 	release := k.Blobs.Lease()
@@ -298,32 +298,32 @@ func (k *Keeper) pinNewest(ctx context.Context, key string, req PinRequest, aske
 }
 
 // movePin pins a new image of what is followed, and then takes the pin of the one before back.
-func (k *Keeper) movePin(key string, rec pinRecord) (pinRecord, error) {
+func (k *Pinner) movePin(key string, rec pinRecord) (pinRecord, error) {
 	rec.Follows = key
 	rec, err := k.putPin(rec)
 	if err != nil {
 		return rec, err
 	}
-	if rec.Infohash != "" && k.Seeding.IsRemoved(rec.Infohash) { // since it came
+	if rec.Infohash != "" && k.Seeder.IsRemoved(rec.Infohash) { // since it came
 		return rec, errors.Join(fmt.Errorf("%w: it was removed", problem.ErrNotFound), k.dropPin(rec.Digest))
 	}
-	err = k.changeFollow(key, func(f *followRecord) { f.Digest = rec.Digest })
+	err = k.updateFollow(key, func(f *followRecord) { f.Digest = rec.Digest })
 	if errors.Is(err, errNotFollowed) { // since it began to come
-		return rec, errors.Join(err, k.leavePins(key, ""))
+		return rec, errors.Join(err, k.dropFollowPins(key, ""))
 	}
 	if err == nil {
-		err = k.leavePins(key, rec.Digest)
+		err = k.dropFollowPins(key, rec.Digest)
 	}
-	k.Keeping.Pins.wake()
-	k.Loads.notice()
+	k.State.Pins.wake()
+	k.Loads.notify()
 	return rec, err
 }
 
-// leavePins takes back the pins that something followed has, but for one. An image that is the newest under another
+// dropFollowPins takes back the pins that something followed has, but for one. An image that is the newest under another
 // followed name too stays pinned for that.
-func (k *Keeper) leavePins(key string, but digest.Digest) error {
-	follows := k.Keeping.Pins.allFollowed()
-	for _, old := range k.Keeping.Pins.List() {
+func (k *Pinner) dropFollowPins(key string, but digest.Digest) error {
+	follows := k.State.Pins.allFollowed()
+	for _, old := range k.State.Pins.List() {
 		if old.Follows != key || old.Digest == but {
 			continue
 		}
@@ -345,9 +345,9 @@ func (k *Keeper) leavePins(key string, but digest.Digest) error {
 	return nil
 }
 
-// NoteFollowed has what is followed looked at when its author released something.
-func (k *Keeper) NoteFollowed(entries []*ledger.Entry) {
-	p := &k.Keeping.Pins
+// OnEntries has what is followed looked at when its author released something.
+func (k *Pinner) OnEntries(entries []*ledger.Entry) {
+	p := &k.State.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, e := range entries {
@@ -364,16 +364,16 @@ func (k *Keeper) NoteFollowed(entries []*ledger.Entry) {
 	}
 }
 
-// KeepFollowed brings the newest releases of what is followed.
-func (k *Keeper) KeepFollowed(ctx context.Context) {
-	for key := range k.Keeping.Pins.allFollowed() {
-		if isOutside(key) {
-			continue // keepTags asks their registries
+// SyncFollowed brings the newest releases of what is followed.
+func (k *Pinner) SyncFollowed(ctx context.Context) {
+	for key := range k.State.Pins.allFollowed() {
+		if isThirdPartyKey(key) {
+			continue // pollTags asks their registries
 		}
 		if ctx.Err() != nil {
 			return
 		}
-		unlock, ok := k.Keeping.Pins.bringing.TryLock(key)
+		unlock, ok := k.State.Pins.fetchLocks.TryLock(key)
 		if !ok {
 			continue // the user's request does it. A second fetch might end after he has removed the image
 		}

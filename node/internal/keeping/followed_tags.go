@@ -23,15 +23,15 @@ import (
 // which earlier releases read strictly.
 const followTagKey = "followtag/"
 
-// isOutside reports whether the key of something followed is a tag of another registry, HOST/REPO:TAG.
-func isOutside(key string) bool {
+// isThirdPartyKey reports whether the key of something followed is a tag of another registry, HOST/REPO:TAG.
+func isThirdPartyKey(key string) bool {
 	host, _, _ := strings.Cut(key, "/")
 	return upstream.IsHost(host)
 }
 
-// storedAs is the key of its record.
-func storedAs(key string) string {
-	if isOutside(key) {
+// followStoreKey is the key of its record.
+func followStoreKey(key string) string {
+	if isThirdPartyKey(key) {
 		return followTagKey + key
 	}
 	return followKey + key
@@ -50,21 +50,21 @@ func parseFollowedTag(name string) (key string, err error) {
 }
 
 // pinFollowedTag begins to follow a tag, and pins what it is now. A tag that nobody has ever seen is refused.
-func (k *Keeper) pinFollowedTag(ctx context.Context, key string, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+func (k *Pinner) pinFollowedTag(ctx context.Context, key string, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
 	ref, err := upstream.ParseRef(key)
 	if err != nil {
 		return pinRecord{}, err
 	}
-	wanted, err := platformsOf(cmp.Or(req.Platform, "linux/"+runtime.GOARCH))
+	wanted, err := parsePlatforms(cmp.Or(req.Platform, "linux/"+runtime.GOARCH))
 	if err != nil {
 		return pinRecord{}, err
 	}
-	now, err := mirror.Answer{}, error(problem.ErrOffline)
+	now, err := mirror.TagRecord{}, error(problem.ErrOffline)
 	if !req.NoFetch {
 		now, err = k.Tags.Recent(ctx, ref, 0)
 	}
 	if err != nil {
-		last, known := k.Tags.Last(ref)
+		last, known := k.Tags.Cached(ref)
 		if !known && req.NoFetch {
 			return pinRecord{}, fmt.Errorf("%w: %s was not pulled", problem.ErrNotFound, key)
 		}
@@ -73,11 +73,11 @@ func (k *Keeper) pinFollowedTag(ctx context.Context, key string, req PinRequest,
 		}
 		now = last
 	}
-	if f, ok := k.Keeping.Pins.followed(key); ok {
+	if f, ok := k.State.Pins.followed(key); ok {
 		wanted = wanted.with(f.platforms)
 	}
 	defer k.Blobs.Lease()()
-	rec, err := k.bringTag(ctx, ref, now.Root, wanted, req.NoFetch, report)
+	rec, err := k.fetchTag(ctx, ref, now.Root, wanted, req.NoFetch, report)
 	if err != nil {
 		return rec, err
 	}
@@ -87,11 +87,11 @@ func (k *Keeper) pinFollowedTag(ctx context.Context, key string, req PinRequest,
 	if rec, err = k.movePin(key, rec); err != nil {
 		return rec, err
 	}
-	return rec, k.noteChecked(key, now.Checked, nil)
+	return rec, k.recordCheck(key, now.Checked, nil)
 }
 
-// bringTag brings some platforms of what a tag is, from neighbours first.
-func (k *Keeper) bringTag(ctx context.Context, ref upstream.Ref, root image.Descriptor, wanted platforms, noFetch bool, report func(transfers.Progress)) (pinRecord, error) {
+// fetchTag brings some platforms of what a tag is, from neighbours first.
+func (k *Pinner) fetchTag(ctx context.Context, ref upstream.Ref, root image.Descriptor, wanted platforms, noFetch bool, report func(transfers.Progress)) (pinRecord, error) {
 	rec := pinRecord{Digest: root.Digest, Name: ref.String(), Added: k.Now().UTC().Truncate(time.Second)}
 	if image.IsIndex(root.MediaType) {
 		rec.platforms = wanted
@@ -100,7 +100,7 @@ func (k *Keeper) bringTag(ctx context.Context, ref upstream.Ref, root image.Desc
 		if noFetch {
 			break
 		}
-		if err := k.Sharing.Bring(ctx, ref, root.Digest, platform, report); err != nil {
+		if err := k.Sharer.Download(ctx, ref, root.Digest, platform, report); err != nil {
 			return rec, err
 		}
 	}
@@ -112,7 +112,7 @@ func (k *Keeper) bringTag(ctx context.Context, ref upstream.Ref, root image.Desc
 }
 
 // measure tells the size of what is pinned of an image that nobody released, and whether all of that is here.
-func (k *Keeper) measure(ctx context.Context, rec pinRecord) (size int64, whole bool) {
+func (k *Pinner) measure(ctx context.Context, rec pinRecord) (size int64, whole bool) {
 	whole = true
 	seen := map[digest.Digest]bool{}
 	for _, platform := range rec.platforms.each() {
@@ -121,7 +121,7 @@ func (k *Keeper) measure(ctx context.Context, rec pinRecord) (size int64, whole 
 			root, err = k.manifestFor(ctx, rec.Digest, platform)
 		}
 		if err == nil {
-			err = k.Reach(root, func(d digest.Digest, n int64) {
+			err = k.WalkBlobs(root, func(d digest.Digest, n int64) {
 				if _, err := k.Blobs.Stat(d); err != nil {
 					whole = false
 				}
@@ -136,9 +136,9 @@ func (k *Keeper) measure(ctx context.Context, rec pinRecord) (size int64, whole 
 }
 
 // manifestFor finds the manifest of a platform among the documents that are here.
-func (k *Keeper) manifestFor(ctx context.Context, root digest.Digest, platform string) (digest.Digest, error) {
+func (k *Pinner) manifestFor(ctx context.Context, root digest.Digest, platform string) (digest.Digest, error) {
 	read := func(_ context.Context, d image.Descriptor) ([]byte, error) {
-		return k.Seeding.ReadBlob(d.Digest, image.MaxManifest)
+		return k.Seeder.ReadBlob(d.Digest, image.MaxManifest)
 	}
 	b, err := read(ctx, image.Descriptor{Digest: root})
 	if err != nil {
@@ -156,22 +156,22 @@ func (k *Keeper) manifestFor(ctx context.Context, root digest.Digest, platform s
 	return m.Digest, err
 }
 
-// keepTags asks for followed tags when it is time, until ctx ends.
-func (k *Keeper) keepTags(ctx context.Context) {
-	every := k.Keeping.Cfg.FollowEvery
-	for peers.Pause(ctx, min(every/4, time.Second)) {
-		for _, key := range k.Keeping.Pins.tagsDue(k.Now(), every) {
+// pollTags asks for followed tags when it is time, until ctx ends.
+func (k *Pinner) pollTags(ctx context.Context) {
+	every := k.State.Cfg.FollowEvery
+	for peers.Sleep(ctx, min(every/4, time.Second)) {
+		for _, key := range k.State.Pins.tagsDue(k.Now(), every) {
 			if ctx.Err() != nil || k.IsPaused() {
 				break
 			}
-			checked, err := k.checkTag(transfers.Behind(ctx), key)
+			checked, err := k.checkTag(transfers.WithBackground(ctx), key)
 			if ctx.Err() != nil {
 				return
 			}
 			if err != nil {
 				k.log.Warn("cannot pin the newest image of a followed tag", "name", key, "err", err)
 			}
-			if err := k.noteChecked(key, checked, err); err != nil && !errors.Is(err, errNotFollowed) {
+			if err := k.recordCheck(key, checked, err); err != nil && !errors.Is(err, errNotFollowed) {
 				k.log.Warn("cannot save that a followed tag was checked", "name", key, "err", err)
 			}
 		}
@@ -183,52 +183,52 @@ func (p *pinList) tagsDue(now time.Time, every time.Duration) (keys []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for key, f := range p.follows {
-		if isOutside(key) && isOver(f.Asked, max(every, f.Limited), now) {
+		if isThirdPartyKey(key) && hasElapsed(f.Asked, max(every, f.RetryAfter), now) {
 			keys = append(keys, key)
 		}
 	}
 	return keys
 }
 
-// isOver reports whether a pause has passed. After a clock was set back, it has.
-func isOver(began time.Time, pause time.Duration, now time.Time) bool {
+// hasElapsed reports whether a pause has passed. After a clock was set back, it has.
+func hasElapsed(began time.Time, pause time.Duration, now time.Time) bool {
 	since := now.Sub(began)
 	return since >= pause || since < -time.Minute
 }
 
 // checkTag pins what a tag is now, and tells when the registry said that.
-func (k *Keeper) checkTag(ctx context.Context, key string) (checked time.Time, err error) {
+func (k *Pinner) checkTag(ctx context.Context, key string) (checked time.Time, err error) {
 	ref, err := upstream.ParseRef(key)
 	if err != nil {
 		return checked, err
 	}
-	now, err := k.Tags.Recent(ctx, ref, k.Keeping.Cfg.FollowEvery*9/10)
+	now, err := k.Tags.Recent(ctx, ref, k.State.Cfg.FollowEvery*9/10)
 	if err != nil {
 		return checked, err
 	}
-	f, followed := k.Keeping.Pins.followed(key)
+	f, followed := k.State.Pins.followed(key)
 	if !followed {
 		return now.Checked, nil
 	}
 	if f.Digest == now.Root.Digest {
-		rec, pinned := k.Keeping.Pins.pin(f.Digest)
+		rec, pinned := k.State.Pins.pin(f.Digest)
 		if _, whole := k.measure(ctx, rec); whole || !pinned { // one that the user removed stays so
 			return now.Checked, nil
 		}
 	}
 	defer k.Blobs.Lease()()
-	rec, err := k.bringTag(ctx, ref, now.Root, f.platforms, false, nil)
+	rec, err := k.fetchTag(ctx, ref, now.Root, f.platforms, false, nil)
 	if err == nil {
 		_, err = k.movePin(key, rec)
 	}
 	return now.Checked, err
 }
 
-// noteChecked saves how a check ended. The next one counts from the registry's answer, whoever had it: so all
+// recordCheck saves how a check ended. The next one counts from the registry's answer, whoever had it: so all
 // members of a site ask at the same time, and one request serves them.
-func (k *Keeper) noteChecked(key string, checked time.Time, failed error) error {
-	return k.changeFollow(key, func(f *followRecord) {
-		f.Asked, f.Limited, f.Failed = checked, 0, ""
+func (k *Pinner) recordCheck(key string, checked time.Time, failed error) error {
+	return k.updateFollow(key, func(f *followRecord) {
+		f.Asked, f.RetryAfter, f.Failed = checked, 0, ""
 		if !checked.IsZero() {
 			f.Checked = checked
 		}
@@ -238,7 +238,7 @@ func (k *Keeper) noteChecked(key string, checked time.Time, failed error) error 
 		f.Asked = k.Now().UTC()
 		f.Failed, _ = explain(failed)
 		if limit, ok := errors.AsType[*upstream.RateError](failed); ok {
-			f.Limited = limit.Until.Sub(f.Asked)
+			f.RetryAfter = limit.Until.Sub(f.Asked)
 		}
 	})
 }

@@ -39,9 +39,9 @@ func imageKinds() []string {
 }
 
 const (
-	usualPage, largestPage = 100, 1000
-	// restTimes has a list that takes long to make serve for that many times as long.
-	restTimes = 4
+	defaultPageSize, maxPageSize = 100, 1000
+	// cacheTTLFactor has a list that takes long to make serve for that many times as long.
+	cacheTTLFactor = 4
 )
 
 // ImagesRequest asks for a part of the images that are here.
@@ -98,22 +98,22 @@ func (h *ImagesHere) Add(kind string, bytes int64) {
 
 // inventory is the images that are here, the largest first, and the sums of their kinds.
 type inventory struct {
-	images []*unit
+	images []*storedImage
 	sums   ImagesHere
 }
 
-// lastInventory is kept for a moment where it takes long to make.
-type lastInventory struct {
-	mu   sync.Mutex
-	of   *inventory
-	good time.Time // until then
+// inventoryCache is kept for a moment where it takes long to make.
+type inventoryCache struct {
+	mu      sync.Mutex
+	value   *inventory
+	expires time.Time // until then
 }
 
-// forget has it made anew.
-func (l *lastInventory) forget() {
+// invalidate has it made anew.
+func (l *inventoryCache) invalidate() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.of = nil
+	l.value = nil
 }
 
 func (collector *Collector) inventory(ctx context.Context) (*inventory, error) {
@@ -121,26 +121,26 @@ func (collector *Collector) inventory(ctx context.Context) (*inventory, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	began := time.Now()
-	if l.of != nil && began.Before(l.good) {
-		return l.of, nil
+	if l.value != nil && began.Before(l.expires) {
+		return l.value, nil
 	}
 	inv, err := collector.newInventory(ctx)
 	if err != nil {
 		return nil, err
 	}
-	l.of, l.good = inv, time.Now().Add(restTimes*time.Since(began))
+	l.value, l.expires = inv, time.Now().Add(cacheTTLFactor*time.Since(began))
 	return inv, nil
 }
 
 // newInventory takes stock without telling anybody that something is used.
 func (collector *Collector) newInventory(ctx context.Context) (*inventory, error) {
-	s := newStock()
+	s := newLiveSet()
 	s.brief = true
-	if err := collector.needs(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {}); err != nil {
+	if err := collector.markLive(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {}); err != nil {
 		return nil, err
 	}
-	inv := &inventory{images: merged(s.units)}
-	slices.SortFunc(inv.images, func(a, b *unit) int { return cmp.Or(cmp.Compare(b.size, a.size), cmp.Compare(a.root, b.root)) })
+	inv := &inventory{images: mergeDuplicates(s.images)}
+	slices.SortFunc(inv.images, func(a, b *storedImage) int { return cmp.Or(cmp.Compare(b.size, a.size), cmp.Compare(a.root, b.root)) })
 	images := map[string]int{}
 	for _, u := range inv.images {
 		images[u.kind()]++
@@ -166,7 +166,7 @@ func (collector *Collector) newInventory(ctx context.Context) (*inventory, error
 }
 
 // kinds tells for each file that something needs with which kind it counts.
-func (s *stock) kinds(images []*unit) map[digest.Digest]string {
+func (s *liveSet) kinds(images []*storedImage) map[digest.Digest]string {
 	of := map[digest.Digest]string{}
 	claim := func(kind string, d digest.Digest) {
 		if of[d] == "" {
@@ -182,7 +182,7 @@ func (s *stock) kinds(images []*unit) map[digest.Digest]string {
 			}
 		}
 	}
-	for d := range s.shelf {
+	for d := range s.registry {
 		claim(KindPushed, d)
 	}
 	for d := range s.loose {
@@ -191,9 +191,9 @@ func (s *stock) kinds(images []*unit) map[digest.Digest]string {
 	return of
 }
 
-// merged has each image once, also one that was released and pulled from a registry.
-func merged(units []*unit) (out []*unit) {
-	byRoot := map[digest.Digest]*unit{}
+// mergeDuplicates has each image once, also one that was released and pulled from a registry.
+func mergeDuplicates(units []*storedImage) (out []*storedImage) {
+	byRoot := map[digest.Digest]*storedImage{}
 	for _, u := range units {
 		first := byRoot[u.root]
 		if first == nil {
@@ -202,28 +202,28 @@ func merged(units []*unit) (out []*unit) {
 			continue
 		}
 		if first.infohash == "" {
-			first.infohash, first.why, first.others, first.part = u.infohash, u.why, u.others, u.part
+			first.infohash, first.reason, first.holderInfo, first.part = u.infohash, u.reason, u.holderInfo, u.part
 		}
 		first.names = append(first.names, u.names...)
 		first.files = append(first.files, u.files...)
-		if u.used.After(first.used) {
-			first.used = u.used
+		if u.lastUsed.After(first.lastUsed) {
+			first.lastUsed = u.lastUsed
 		}
 	}
 	return out
 }
 
-func (u *unit) kind() string {
-	switch u.why {
+func (u *storedImage) kind() string {
+	switch u.reason {
 	case ownImage:
 		return KindPublished
 	case pinnedImage:
 		return KindPinned
-	case lentImage:
+	case replicaImage:
 		return KindLent
-	case spareImage:
+	case donatedImage:
 		return KindSpare
-	case fromOthers:
+	case upstreamImage:
 		return KindRegistry
 	}
 	return KindFetched
@@ -245,40 +245,40 @@ func (collector *Collector) Images(ctx context.Context, req ImagesRequest) (Imag
 	out.Kinds, out.Images = slices.Clone(out.Kinds), []ImageHere{}
 	page := inv.images
 	if req.Kind != "" {
-		page = slices.DeleteFunc(slices.Clone(page), func(u *unit) bool { return u.kind() != req.Kind })
+		page = slices.DeleteFunc(slices.Clone(page), func(u *storedImage) bool { return u.kind() != req.Kind })
 	}
 	out.Total = len(page)
 	page = page[min(req.Offset, len(page)):]
-	for _, u := range page[:min(cmp.Or(req.Limit, usualPage), largestPage, len(page))] {
-		out.Images = append(out.Images, collector.imageHere(ctx, u))
+	for _, u := range page[:min(cmp.Or(req.Limit, defaultPageSize), maxPageSize, len(page))] {
+		out.Images = append(out.Images, collector.describeImage(ctx, u))
 	}
 	return out, ctx.Err()
 }
 
-// imageHere tells of one image what is only looked up for those that are shown.
-func (collector *Collector) imageHere(ctx context.Context, u *unit) ImageHere {
-	i := ImageHere{Digest: u.root.String(), Size: u.size, Kind: u.kind(), Pinned: collector.Pins.IsPinned(u.root), Used: u.used.UTC()}
+// describeImage tells of one image what is only looked up for those that are shown.
+func (collector *Collector) describeImage(ctx context.Context, u *storedImage) ImageHere {
+	i := ImageHere{Digest: u.root.String(), Size: u.size, Kind: u.kind(), Pinned: collector.Pinner.IsPinned(u.root), Used: u.lastUsed.UTC()}
 	if u.counted {
 		i.Holders = &u.holders
 	}
 	signed := u.size // of all platforms
 	if u.part != nil {
-		i.Platforms, i.Partial, signed = u.part.Platforms, true, u.part.Whole.Size
+		i.Platforms, i.Partial, signed = u.part.Platforms, true, u.part.FullMap.Size
 	}
 	var names []string
 	if ih, err := metainfo.ParseInfohash(u.infohash); err == nil {
-		_, i.Revoked, _ = collector.revoked(ctx, u.infohash)                             // likewise
-		for n, rec := range collector.mineFirst(collector.releasesOf(ctx, u.infohash)) { // without them it has its digest for a name
+		_, i.Revoked, _ = collector.revocationOf(ctx, u.infohash)                           // likewise
+		for n, rec := range collector.sortOwnFirst(collector.releasesOf(ctx, u.infohash)) { // without them it has its digest for a name
 			if names = append(names, collector.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag)); n == 0 {
-				i.Magnet = collector.Seeding.LinkTo(ih, rec.Author, rec.Repo+":"+rec.Tag, signed).String()
-				i.Signer, _ = collector.Approval.SignerOf(rec.Author)
+				i.Magnet = collector.Seeder.LinkTo(ih, rec.Author, rec.Repo+":"+rec.Tag, signed).String()
+				i.Signer, _ = collector.Approver.SignerOf(rec.Author)
 			}
 			if !i.Partial {
 				i.Platforms = rec.Platforms
 			}
 		}
 		if i.Magnet == "" {
-			i.Magnet = collector.Seeding.LinkTo(ih, "", "", signed).String()
+			i.Magnet = collector.Seeder.LinkTo(ih, "", "", signed).String()
 		}
 	}
 	if len(names) == 0 && u.infohash != "" {
@@ -287,7 +287,7 @@ func (collector *Collector) imageHere(ctx context.Context, u *unit) ImageHere {
 			names = append(names, s.Name())
 		}
 	}
-	names = append(names, collector.namesElsewhere(u)...)
+	names = append(names, collector.upstreamNames(u)...)
 	slices.Sort(names[min(1, len(names)):])
 	names = slices.Compact(names)
 	if i.Ref = i.Digest; len(names) > 0 {
@@ -296,11 +296,11 @@ func (collector *Collector) imageHere(ctx context.Context, u *unit) ImageHere {
 	return i
 }
 
-// mineFirst puts releases first whose names the user chose or asked for, and of these the user's own. Earlier
+// sortOwnFirst puts releases first whose names the user chose or asked for, and of these the user's own. Earlier
 // releases of this program did not record such names.
-func (collector *Collector) mineFirst(all []index.Record) []index.Record {
+func (collector *Collector) sortOwnFirst(all []index.Record) []index.Record {
 	rank := func(r index.Record) (rank int) {
-		if collector.Seeding.Named(string(r.Author)+"/"+r.Repo+":"+r.Tag) != r.Infohash {
+		if collector.Seeder.LookupName(string(r.Author)+"/"+r.Repo+":"+r.Tag) != r.Infohash {
 			rank += 2
 		}
 		if r.Author != collector.Me.ID {
@@ -312,16 +312,16 @@ func (collector *Collector) mineFirst(all []index.Record) []index.Record {
 	return all
 }
 
-// namesElsewhere are those by which an image was pulled from other registries.
-func (collector *Collector) namesElsewhere(u *unit) (names []string) {
+// upstreamNames are those by which an image was pulled from other registries.
+func (collector *Collector) upstreamNames(u *storedImage) (names []string) {
 	if len(u.names) == 0 {
 		return nil
 	}
 	err := collector.Store.Upstream().View(func(tx kv.Txn) error {
 		for _, name := range u.names {
-			keys := mirror.KeysOf(tx, name, u.root)
+			keys := mirror.TagKeysOf(tx, name, u.root)
 			for _, key := range keys {
-				names = append(names, strings.TrimPrefix(key, mirror.Key))
+				names = append(names, strings.TrimPrefix(key, mirror.TagKey))
 			}
 			if len(keys) == 0 {
 				names = append(names, name+"@"+u.root.String())

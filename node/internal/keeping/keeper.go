@@ -6,29 +6,29 @@ import (
 	"sync"
 )
 
-// Keeper keeps what is pinned.
-type Keeper struct {
+// Pinner keeps what is pinned.
+type Pinner struct {
 	*Room
 
-	log     *slog.Logger
-	Keeping *Keeping
+	log   *slog.Logger
+	State *PinState
 }
 
-// NewKeeper reads back what is kept.
-func NewKeeper(r *Room, cfg StorageConfig, log *slog.Logger) (*Keeper, error) {
-	x := &Keeper{Room: r, log: log, Keeping: newKeeping(cfg)}
+// NewPinner reads back what is kept.
+func NewPinner(r *Room, cfg StorageConfig, log *slog.Logger) (*Pinner, error) {
+	x := &Pinner{Room: r, log: log, State: newPinState(cfg)}
 	if err := x.loadPins(); err != nil {
 		return nil, err
 	}
-	return x, x.loadLent()
+	return x, x.loadReplicas()
 }
 
 // Run holds what others ask for, and follows tags of other registries, until ctx ends.
-func (k *Keeper) Run(ctx context.Context) {
+func (k *Pinner) Run(ctx context.Context) {
 	var wg sync.WaitGroup
-	wg.Go(func() { k.keepLending(ctx) })
-	wg.Go(func() { k.keepTags(ctx) })
+	wg.Go(func() { k.acceptReplicas(ctx) })
+	wg.Go(func() { k.pollTags(ctx) })
 	<-ctx.Done()
-	k.Preheating.Stop()
+	k.Preheater.Stop()
 	wg.Wait()
 }

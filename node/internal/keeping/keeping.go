@@ -18,9 +18,9 @@ import (
 //	lent/2f72…          -> TIME: since when an image is kept for others
 //	proposed/sha256:…   -> proposedRelease
 const (
-	pinKey    = images.PinKey
-	followKey = "follow/"
-	lentKey   = "lent/"
+	pinKey     = images.PinKey
+	followKey  = "follow/"
+	replicaKey = "lent/"
 )
 
 // StorageConfig says what a node keeps on its disk.
@@ -56,11 +56,11 @@ type StorageConfig struct {
 	// kept, because too few hold them. Default 0: none.
 	Lend int64
 	// ShareRoom is how many bytes may be taken by images of other registries that others share
-	// and few hold ([LentRoom]). Default 0: none.
+	// and few hold ([Donor]). Default 0: none.
 	ShareRoom int64
 }
 
-func (c StorageConfig) filled() StorageConfig {
+func (c StorageConfig) withDefaults() StorageConfig {
 	or := func(d *time.Duration, v time.Duration) {
 		if *d == 0 {
 			*d = v
@@ -86,16 +86,16 @@ func (c StorageConfig) Limits(disk int64) blobs.Limits {
 	return l
 }
 
-// Keeping is what stays here for a reason, and how many others hold it.
-type Keeping struct {
-	Cfg     StorageConfig
-	Pins    pinList
-	Counts  holderCounts
-	lending lending
+// PinState is what stays here for a reason, and how many others hold it.
+type PinState struct {
+	Cfg      StorageConfig
+	Pins     pinList
+	Counts   holderCounts
+	replicas replicaState
 }
 
-func newKeeping(cfg StorageConfig) *Keeping {
-	k := &Keeping{Cfg: cfg.filled()}
+func newPinState(cfg StorageConfig) *PinState {
+	k := &PinState{Cfg: cfg.withDefaults()}
 	k.Pins.Changed = make(chan struct{}, 1)
 	return k
 }

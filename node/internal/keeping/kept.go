@@ -13,13 +13,13 @@ import (
 // fetchKey begins the records of the list in the bucket store.Storage.
 const fetchKey = "fetching/"
 
-// kept is a record of the list as it is written down.
-type kept struct {
+// storedFetch is a record of the list as it is written down.
+type storedFetch struct {
 	Record
 	Order uint64 `json:"order"`
 }
 
-func decodeKept(b []byte) (k kept, err error) {
+func decodeStoredFetch(b []byte) (k storedFetch, err error) {
 	if err := json.Unmarshal(b, &k); err != nil {
 		return k, err
 	}
@@ -36,12 +36,12 @@ func decodeKept(b []byte) (k kept, err error) {
 func (fetches *Fetches) load() error {
 	return fetches.Store.Storage().View(func(tx kv.Txn) error {
 		for _, b := range tx.Each(fetchKey, "") {
-			k, err := decodeKept(b)
+			k, err := decodeStoredFetch(b)
 			if err != nil {
 				fetches.log.Warn("cannot read a saved fetch", "err", err)
 				continue
 			}
-			e := &entry{Record: k.Record, order: k.Order, due: time.Now()}
+			e := &fetchEntry{Record: k.Record, order: k.Order, due: time.Now()}
 			e.key, _ = fetches.keyOf(e.Target) // a name that nobody has any more fails later
 			if !e.ended() {
 				e.State, e.Why, e.Code, e.Rate, e.Peers = Waiting, "", "", 0, 0
@@ -49,20 +49,20 @@ func (fetches *Fetches) load() error {
 			fetches.list = append(fetches.list, e)
 			fetches.next = max(fetches.next, k.Order+1)
 		}
-		slices.SortFunc(fetches.list, func(a, b *entry) int { return cmp.Compare(a.order, b.order) })
+		slices.SortFunc(fetches.list, func(a, b *fetchEntry) int { return cmp.Compare(a.order, b.order) })
 		return tx.Err()
 	})
 }
 
-// keep writes a fetch down.
-func (fetches *Fetches) keep(e *entry) error {
-	b, err := json.Marshal(kept{e.Record, e.order})
+// save writes a fetch down.
+func (fetches *Fetches) save(e *fetchEntry) error {
+	b, err := json.Marshal(storedFetch{e.Record, e.order})
 	if err != nil {
 		return err
 	}
 	return fetches.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(fetchKey+e.ID, b) })
 }
 
-func (fetches *Fetches) forget(e *entry) error {
+func (fetches *Fetches) deleteStored(e *fetchEntry) error {
 	return kv.MakeRoom(fetches.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(fetchKey + e.ID) })
 }

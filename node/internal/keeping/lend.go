@@ -23,55 +23,55 @@ import (
 // nobody in particular, gets no more than that.
 
 const (
-	// lendEvery is how soon the same peer may ask for another image.
-	lendEvery = 5 * time.Second
-	// lendWithin is how long an image that was asked for may make no progress.
-	lendWithin = time.Minute
-	// maxLendAskers bounds the peers remembered that asked.
-	maxLendAskers = 1024
+	// replicaRequestInterval is how soon the same peer may ask for another image.
+	replicaRequestInterval = 5 * time.Second
+	// replicaIdleTimeout is how long an image that was asked for may make no progress.
+	replicaIdleTimeout = time.Minute
+	// maxReplicaRequesters bounds the peers remembered that asked.
+	maxReplicaRequesters = 1024
 )
 
-type lending struct {
-	mu    sync.Mutex
-	busy  bool                        // somebody asks, or is given
-	lent  map[metainfo.Infohash]int64 // bytes
-	asked map[peer.ID]time.Time
-	work  sync.WaitGroup  // added to under mu, while ctx lasts
-	ctx   context.Context // of Run; nil: not running
+type replicaState struct {
+	mu          sync.Mutex
+	busy        bool                        // somebody asks, or is given
+	sizes       map[metainfo.Infohash]int64 // bytes
+	lastRequest map[peer.ID]time.Time
+	wg          sync.WaitGroup  // added to under mu, while ctx lasts
+	ctx         context.Context // of Run; nil: not running
 }
 
-// loadLent reads back what is kept for others.
-func (k *Keeper) loadLent() error {
-	l := &k.Keeping.lending
-	l.lent, l.asked = map[metainfo.Infohash]int64{}, map[peer.ID]time.Time{}
+// loadReplicas reads back what is kept for others.
+func (k *Pinner) loadReplicas() error {
+	l := &k.State.replicas
+	l.sizes, l.lastRequest = map[metainfo.Infohash]int64{}, map[peer.ID]time.Time{}
 	return k.Store.Storage().View(func(tx kv.Txn) error {
-		for key := range tx.Each(lentKey, "") {
+		for key := range tx.Each(replicaKey, "") {
 			ih, err := metainfo.ParseInfohash(key)
 			if err != nil {
-				return fmt.Errorf("%s%s: %w", lentKey, key, err)
+				return fmt.Errorf("%s%s: %w", replicaKey, key, err)
 			}
-			l.lent[ih] = 0
+			l.sizes[ih] = 0
 		}
 		return tx.Err()
 	})
 }
 
-// IsLent reports whether an image is kept because another node asked for it.
-func (k *Keeper) IsLent(ih metainfo.Infohash) bool {
-	l := &k.Keeping.lending
+// IsReplica reports whether an image is kept because another node asked for it.
+func (k *Pinner) IsReplica(ih metainfo.Infohash) bool {
+	l := &k.State.replicas
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	_, ok := l.lent[ih]
+	_, ok := l.sizes[ih]
 	return ok
 }
 
-// LentBytes is what the images kept for others take.
-func (k *Keeper) LentBytes() (n int64) {
-	l := &k.Keeping.lending
+// ReplicaBytes is what the images kept for others take.
+func (k *Pinner) ReplicaBytes() (n int64) {
+	l := &k.State.replicas
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for ih, size := range l.lent {
-		if hold, ok := k.Seeding.Holdings.Image(ih); ok {
+	for ih, size := range l.sizes {
+		if hold, ok := k.Seeder.Inventory.Complete(ih); ok {
 			size = hold.Map.Size
 		}
 		n += size
@@ -79,22 +79,22 @@ func (k *Keeper) LentBytes() (n int64) {
 	return n
 }
 
-// ForgetLent forgets that an image was kept for others.
-func (k *Keeper) ForgetLent(ih metainfo.Infohash) {
-	if !k.IsLent(ih) {
+// ForgetReplica forgets that an image was kept for others.
+func (k *Pinner) ForgetReplica(ih metainfo.Infohash) {
+	if !k.IsReplica(ih) {
 		return
 	}
-	l := &k.Keeping.lending
+	l := &k.State.replicas
 	l.mu.Lock()
-	delete(l.lent, ih)
+	delete(l.sizes, ih)
 	l.mu.Unlock()
-	if err := kv.MakeRoom(k.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(lentKey + ih.String()) }); err != nil {
+	if err := kv.MakeRoom(k.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(replicaKey + ih.String()) }); err != nil {
 		k.log.Warn("cannot save that an image is no longer kept for others", "infohash", ih, "err", err)
 	}
 }
 
-// AnswerKeep takes on an image that a peer asks to be kept.
-func (k *Keeper) AnswerKeep(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
+// HandleKeep takes on an image that a peer asks to be kept.
+func (k *Pinner) HandleKeep(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	var q keepRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
 		return nil, err
@@ -104,96 +104,96 @@ func (k *Keeper) AnswerKeep(ctx context.Context, from peer.ID, req []byte) ([]by
 		_, err = ledger.ParseAuthorID(q.Author)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
-	if _, held := k.Seeding.Holdings.Image(ih); held {
-		return peers.Encode(keepAnswer{}), nil
+	if _, held := k.Seeder.Inventory.Complete(ih); held {
+		return peers.Encode(keepResponse{}), nil
 	}
-	if k.Seeding.IsRemoved(ih.String()) {
-		return nil, errNotLent
+	if k.Seeder.IsRemoved(ih.String()) {
+		return nil, errReplicaRefused
 	}
-	lending, done, err := k.mayLend(from)
+	lending, done, err := k.acquireReplicaSlot(from)
 	if err != nil {
 		return nil, err
 	}
 	t, err := k.Catalog.ParseTarget(metainfo.Magnet{Infohash: ih, Author: q.Author}.String())
 	var c *images.Candidate
 	if err == nil {
-		c, err = k.findToLend(ctx, t)
+		c, err = k.resolveReplica(ctx, t)
 	}
 	if err != nil {
 		done()
-		return nil, errNotLent
+		return nil, errReplicaRefused
 	}
 	go func() {
 		defer done()
-		if err := k.lend(lending, ih, t, c.Release.Size); err != nil {
+		if err := k.fetchReplica(lending, ih, t, c.Release.Size); err != nil {
 			k.log.Debug("image is not kept for another", "infohash", ih, "err", err)
 		}
 	}()
-	return peers.Encode(keepAnswer{New: true}), nil
+	return peers.Encode(keepResponse{New: true}), nil
 }
 
-// mayLend reports whether a peer may ask now, and takes the one place there is. What is
+// acquireReplicaSlot reports whether a peer may ask now, and takes the one place there is. What is
 // done for the peer ends with ctx.
-func (k *Keeper) mayLend(from peer.ID) (ctx context.Context, done func(), err error) {
-	l := &k.Keeping.lending
+func (k *Pinner) acquireReplicaSlot(from peer.ID) (ctx context.Context, done func(), err error) {
+	l := &k.State.replicas
 	now := time.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	last, known := l.asked[from]
+	last, known := l.lastRequest[from]
 	switch {
-	case k.Keeping.Cfg.Lend <= 0 || l.ctx == nil || l.ctx.Err() != nil || k.Peers.PeerScore(from) < 0:
-		return nil, nil, errNotLent
-	case l.busy || known && now.Sub(last) < lendEvery:
+	case k.State.Cfg.Lend <= 0 || l.ctx == nil || l.ctx.Err() != nil || k.Peers.PeerScore(from) < 0:
+		return nil, nil, errReplicaRefused
+	case l.busy || known && now.Sub(last) < replicaRequestInterval:
 		return nil, nil, errTooBusy
 	}
-	if len(l.asked) >= maxLendAskers {
-		clear(l.asked)
+	if len(l.lastRequest) >= maxReplicaRequesters {
+		clear(l.lastRequest)
 	}
-	l.busy, l.asked[from] = true, now
-	l.work.Add(1)
+	l.busy, l.lastRequest[from] = true, now
+	l.wg.Add(1)
 	return l.ctx, func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		l.busy = false
-		l.work.Done()
+		l.wg.Done()
 	}, nil
 }
 
-// findToLend finds the release, and whether there is room for it.
-func (k *Keeper) findToLend(ctx context.Context, t logs.Target) (*images.Candidate, error) {
-	ctx, cancel := context.WithTimeout(ctx, peers.AskTimeout/2)
+// resolveReplica finds the release, and whether there is room for it.
+func (k *Pinner) resolveReplica(ctx context.Context, t logs.Target) (*images.Candidate, error) {
+	ctx, cancel := context.WithTimeout(ctx, peers.QueryTimeout/2)
 	defer cancel()
-	c, err := k.Fetch.Find(ctx, t)
-	if err == nil && c.Release.Size > k.Keeping.Cfg.Lend-k.LentBytes() {
-		err = errNotLent
+	c, err := k.Fetcher.Find(ctx, t)
+	if err == nil && c.Release.Size > k.State.Cfg.Lend-k.ReplicaBytes() {
+		err = errReplicaRefused
 	}
 	return c, err
 }
 
-// lend fetches an image for others. It is noted before, so that what a crash leaves
+// fetchReplica fetches an image for others. It is noted before, so that what a crash leaves
 // counts as lent.
-func (k *Keeper) lend(ctx context.Context, ih metainfo.Infohash, t logs.Target, size int64) error {
-	l := &k.Keeping.lending
+func (k *Pinner) fetchReplica(ctx context.Context, ih metainfo.Infohash, t logs.Target, size int64) error {
+	l := &k.State.replicas
 	if err := k.Store.Storage().Update(func(tx kv.Txn) error {
-		return tx.Set(lentKey+ih.String(), k.Now().UTC().AppendFormat(nil, time.RFC3339))
+		return tx.Set(replicaKey+ih.String(), k.Now().UTC().AppendFormat(nil, time.RFC3339))
 	}); err != nil {
 		return err
 	}
 	l.mu.Lock()
-	l.lent[ih] = size
+	l.sizes[ih] = size
 	l.mu.Unlock()
-	_, err := k.Sharing.FetchToUse(ctx, images.FetchRequest{Target: t.Text, Timeout: lendWithin}, nil, nil)
+	_, err := k.Sharer.FetchApproved(ctx, images.FetchRequest{Target: t.Text, Timeout: replicaIdleTimeout}, nil, nil)
 	if err != nil {
-		k.ForgetLent(ih)
+		k.ForgetReplica(ih)
 	}
 	return err
 }
 
-// keepLending lets peers ask until ctx ends, and waits for what is under way.
-func (k *Keeper) keepLending(ctx context.Context) {
-	l := &k.Keeping.lending
+// acceptReplicas lets peers ask until ctx ends, and waits for what is under way.
+func (k *Pinner) acceptReplicas(ctx context.Context) {
+	l := &k.State.replicas
 	l.mu.Lock()
 	l.ctx = ctx
 	l.mu.Unlock()
@@ -201,5 +201,5 @@ func (k *Keeper) keepLending(ctx context.Context) {
 	l.mu.Lock()
 	l.ctx = nil // whoever asks from here on is refused
 	l.mu.Unlock()
-	l.work.Wait()
+	l.wg.Wait()
 }

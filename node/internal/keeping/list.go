@@ -15,12 +15,12 @@ import (
 
 const (
 	maxFetches = 1000
-	// maxEnded and endedFor are how many that ended stay on the list, and how long.
+	// maxEnded and endedTTL are how many that ended stay on the list, and how long.
 	maxEnded = 100
-	endedFor = 24 * time.Hour
+	endedTTL = 24 * time.Hour
 	// maxTarget bounds what names an image, in bytes. Links have addresses in them.
-	maxTarget = 16 << 10
-	maxWhy    = 1000
+	maxTarget    = 16 << 10
+	maxErrorText = 1000
 )
 
 // States of a Record.
@@ -65,24 +65,24 @@ type Request struct {
 	Target string `json:"target"` // a magnet link or a reference, as in a FetchRequest
 }
 
-// entry is a fetch of the list, and what goes on for it.
-type entry struct {
+// fetchEntry is a fetch of the list, and what goes on for it.
+type fetchEntry struct {
 	Record
 	order uint64
 	key   string // of the target, however it is written
 
-	stop  context.CancelFunc // nil: nothing goes on
-	due   time.Time          // for the next attempt
-	tried time.Time          // when the last one ended; zero: there was none
-	pause time.Duration      // after the next attempt
-	moved time.Time          // when something came, or the attempt began
-	sum   transfers.Sum      // of the attempt
+	stop         context.CancelFunc    // nil: nothing goes on
+	due          time.Time             // for the next attempt
+	lastAttempt  time.Time             // when the last one ended; zero: there was none
+	backoff      time.Duration         // after the next attempt
+	lastProgress time.Time             // when something came, or the attempt began
+	sum          transfers.ProgressSum // of the attempt
 }
 
-func (e *entry) ended() bool { return e.State == Done || e.State == Failed }
+func (e *fetchEntry) ended() bool { return e.State == Done || e.State == Failed }
 
-// waits reports whether it is to be tried again.
-func (e *entry) waits() bool { return !e.ended() && e.stop == nil }
+// isWaiting reports whether it is to be tried again.
+func (e *fetchEntry) isWaiting() bool { return !e.ended() && e.stop == nil }
 
 // AskFetch puts an image on the list, and answers when it is written down there. What is there
 // already, and has not ended, is the same fetch, and is tried at once.
@@ -96,33 +96,33 @@ func (fetches *Fetches) AskFetch(_ context.Context, req Request) (Record, error)
 	key, bad := fetches.keyOf(req.Target)
 	fetches.mu.Lock()
 	defer fetches.mu.Unlock()
-	old := slices.IndexFunc(fetches.list, func(e *entry) bool { return e.key == key })
+	old := slices.IndexFunc(fetches.list, func(e *fetchEntry) bool { return e.key == key })
 	now := time.Now()
 	if old >= 0 && !fetches.list[old].ended() {
 		e := fetches.list[old]
-		if e.waits() { // whoever asks again may have made room for it
-			e.due, e.pause = now, 0
-			fetches.begin()
+		if e.isWaiting() { // whoever asks again may have made room for it
+			e.due, e.backoff = now, 0
+			fetches.schedule()
 			fetches.wakeUp()
 		}
 		return fetches.recordOf(e), nil
 	}
-	e := &entry{key: key, order: fetches.next, due: now, Record: Record{ID: rand.Text(), Target: req.Target, Outcome: Outcome{State: Waiting}, Started: fetches.Now().UTC()}}
+	e := &fetchEntry{key: key, order: fetches.next, due: now, Record: Record{ID: rand.Text(), Target: req.Target, Outcome: Outcome{State: Waiting}, Started: fetches.Now().UTC()}}
 	if bad != nil {
 		fetches.fail(e, bad)
 	}
-	if err := fetches.tidy(1); err != nil {
+	if err := fetches.prune(1); err != nil {
 		return Record{}, err
 	}
-	if err := fetches.keep(e); err != nil {
+	if err := fetches.save(e); err != nil {
 		return Record{}, fmt.Errorf("saving the fetch: %w", problem.SpaceError(err))
 	}
 	fetches.next++
-	if old = slices.IndexFunc(fetches.list, func(e *entry) bool { return e.key == key }); old >= 0 {
+	if old = slices.IndexFunc(fetches.list, func(e *fetchEntry) bool { return e.key == key }); old >= 0 {
 		fetches.drop(fetches.list[old])
 	}
 	fetches.list = append(fetches.list, e)
-	fetches.begin()
+	fetches.schedule()
 	fetches.wakeUp() // for its next pause
 	return fetches.recordOf(e), nil
 }
@@ -143,7 +143,7 @@ func (fetches *Fetches) keyOf(target string) (string, error) {
 func (fetches *Fetches) Fetches(context.Context) ([]Record, error) {
 	fetches.mu.Lock()
 	defer fetches.mu.Unlock()
-	_ = fetches.tidy(0) // nobody wants room
+	_ = fetches.prune(0) // nobody wants room
 	out := make([]Record, 0, len(fetches.list))
 	for _, e := range slices.Backward(fetches.list) {
 		out = append(out, fetches.recordOf(e))
@@ -152,7 +152,7 @@ func (fetches *Fetches) Fetches(context.Context) ([]Record, error) {
 }
 
 // recordOf is how people see a fetch now. The caller holds mu.
-func (fetches *Fetches) recordOf(e *entry) Record {
+func (fetches *Fetches) recordOf(e *fetchEntry) Record {
 	r := e.Record
 	if e.ended() {
 		return r
@@ -179,15 +179,15 @@ func (fetches *Fetches) StopFetch(_ context.Context, which string) error {
 	key, _ := fetches.keyOf(which) // of a text that is no target, itself
 	fetches.mu.Lock()
 	defer fetches.mu.Unlock()
-	i := slices.IndexFunc(fetches.list, func(e *entry) bool { return e.ID == which })
+	i := slices.IndexFunc(fetches.list, func(e *fetchEntry) bool { return e.ID == which })
 	if i < 0 {
-		i = slices.IndexFunc(fetches.list, func(e *entry) bool { return e.key == key })
+		i = slices.IndexFunc(fetches.list, func(e *fetchEntry) bool { return e.key == key })
 	}
 	if i < 0 {
 		return fmt.Errorf("%w: no such fetch is on the list", problem.ErrNotFound)
 	}
 	e := fetches.list[i]
-	if err := fetches.forget(e); err != nil {
+	if err := fetches.deleteStored(e); err != nil {
 		return fmt.Errorf("removing the fetch from the list: %w", problem.SpaceError(err))
 	}
 	fetches.list = slices.Delete(fetches.list, i, i+1)
@@ -198,20 +198,20 @@ func (fetches *Fetches) StopFetch(_ context.Context, which string) error {
 	return nil
 }
 
-// tidy drops those that ended long ago or are too many, and makes room for more. The caller
+// prune drops those that ended long ago or are too many, and makes room for more. The caller
 // holds mu.
-func (fetches *Fetches) tidy(more int) error {
+func (fetches *Fetches) prune(more int) error {
 	ended := 0
 	for _, e := range slices.Backward(slices.Clone(fetches.list)) {
 		if !e.ended() {
 			continue
 		}
-		if ended++; ended > maxEnded || fetches.Certain().Sub(e.Ended) > endedFor {
+		if ended++; ended > maxEnded || fetches.Certain().Sub(e.Ended) > endedTTL {
 			fetches.drop(e)
 		}
 	}
 	for len(fetches.list)+more > maxFetches {
-		i := slices.IndexFunc(fetches.list, (*entry).ended)
+		i := slices.IndexFunc(fetches.list, (*fetchEntry).ended)
 		if i < 0 {
 			return fmt.Errorf("%w: %d are waiting or running", problem.ErrManyFetches, len(fetches.list))
 		}
@@ -221,16 +221,16 @@ func (fetches *Fetches) tidy(more int) error {
 }
 
 // drop takes one that ended off the list. The caller holds mu.
-func (fetches *Fetches) drop(e *entry) {
-	if err := fetches.forget(e); err != nil {
+func (fetches *Fetches) drop(e *fetchEntry) {
+	if err := fetches.deleteStored(e); err != nil {
 		fetches.log.Warn("cannot remove a fetch that ended; it returns with the next start", "err", err)
 	}
-	fetches.list = slices.DeleteFunc(fetches.list, func(other *entry) bool { return other == e })
+	fetches.list = slices.DeleteFunc(fetches.list, func(other *fetchEntry) bool { return other == e })
 }
 
-// isComing reports whether a fetch of the list has yet to end.
-func (fetches *Fetches) isComing(key string) bool {
+// hasPending reports whether a fetch of the list has yet to end.
+func (fetches *Fetches) hasPending(key string) bool {
 	fetches.mu.Lock()
 	defer fetches.mu.Unlock()
-	return slices.ContainsFunc(fetches.list, func(e *entry) bool { return e.key == key && !e.ended() })
+	return slices.ContainsFunc(fetches.list, func(e *fetchEntry) bool { return e.key == key && !e.ended() })
 }

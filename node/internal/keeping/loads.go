@@ -21,10 +21,10 @@ import (
 const loadKey = "load/"
 
 const (
-	// loadEvery is the least time between two loads of one image.
-	loadEvery = 15 * time.Minute
-	// A load that failed starts again after firstRetry, and then after twice as long each time.
-	firstRetry, longestRetry = time.Minute, time.Hour
+	// minLoadInterval is the least time between two loads of one image.
+	minLoadInterval = 15 * time.Minute
+	// A load that failed starts again after minLoadBackoff, and then after twice as long each time.
+	minLoadBackoff, maxLoadBackoff = time.Minute, time.Hour
 	// maxReplaced bounds the old images of one name that wait for their containers to go.
 	maxReplaced = 50
 )
@@ -73,43 +73,43 @@ type loadRecord struct {
 	At       time.Time     `json:"at,omitzero"`
 	Ours     bool          `json:"ours,omitempty"`     // Docker did not have it before
 	Replaced []Loaded      `json:"replaced,omitempty"` // ours, and still in Docker
-	Again    bool          `json:"again,omitempty"`    // the user asked for it: it waits for no pause
-	Setback  setback       `json:"setback,omitzero"`
+	Forced   bool          `json:"again,omitempty"`    // the user asked for it: it waits for no pause
+	Failure  loadFailure   `json:"setback,omitzero"`
 
 	removed bool // from Docker, as the loader saw last
 }
 
-// setback is why a release was not loaded.
-type setback struct {
+// loadFailure is why a release was not loaded.
+type loadFailure struct {
 	Digest  digest.Digest `json:"digest"`
 	State   string        `json:"state"`
-	Why     string        `json:"why"`
+	Reason  string        `json:"why"`
 	Missing int64         `json:"missing,omitempty"`
 	At      time.Time     `json:"at"`
-	Pause   time.Duration `json:"pause"`
+	Backoff time.Duration `json:"pause"`
 }
 
 func decodeLoad(b []byte) (r loadRecord, err error) {
-	if err = json.Unmarshal(b, &r); err == nil && (r.Setback.Pause < 0 || len(r.Replaced) > maxReplaced) {
+	if err = json.Unmarshal(b, &r); err == nil && (r.Failure.Backoff < 0 || len(r.Replaced) > maxReplaced) {
 		err = errors.New("a load beyond its limits")
 	}
 	return r, err
 }
 
-// lacks reports whether a release is yet to be loaded.
-func (r loadRecord) lacks(newest digest.Digest) bool {
-	return newest != "" && (r.Again || newest != r.Digest)
+// needsLoad reports whether a release is yet to be loaded.
+func (r loadRecord) needsLoad(newest digest.Digest) bool {
+	return newest != "" && (r.Forced || newest != r.Digest)
 }
 
-// next is when a release may be loaded; zero: now.
-func (r loadRecord) next(newest digest.Digest, now time.Time) time.Time {
-	began, pause := r.At, loadEvery
-	if r.Setback.Digest == newest {
-		began, pause = r.Setback.At, r.Setback.Pause
-	} else if r.Again {
+// nextAttempt is when a release may be loaded; zero: now.
+func (r loadRecord) nextAttempt(newest digest.Digest, now time.Time) time.Time {
+	began, pause := r.At, minLoadInterval
+	if r.Failure.Digest == newest {
+		began, pause = r.Failure.At, r.Failure.Backoff
+	} else if r.Forced {
 		return time.Time{}
 	}
-	if isOver(began, pause, now) {
+	if hasElapsed(began, pause, now) {
 		return time.Time{}
 	}
 	return began.Add(pause)
@@ -120,18 +120,18 @@ func (r loadRecord) next(newest digest.Digest, now time.Time) time.Time {
 type Loads struct {
 	*Room
 
-	log      *slog.Logger
-	choosing sync.Mutex // one loader at a time gets a job
+	log        *slog.Logger
+	dispatchMu sync.Mutex // one loader at a time gets a job
 
-	mu      sync.Mutex
-	records map[string]loadRecord // by the key of what is followed
-	changed chan struct{}         // closed when any of the following has
-	job     *runningJob           // nil: none
-	asking  int                   // loaders that wait for a job
-	seen    time.Time             // when a loader was here last
-	looks   bool                  // somebody wants to know whether Docker answers
-	looked  time.Time             // when the last job began that has ended
-	problem *LoadProblem          // nil: Docker answered
+	mu             sync.Mutex
+	records        map[string]loadRecord // by the key of what is followed
+	changed        chan struct{}         // closed when any of the following has
+	job            *runningJob           // nil: none
+	waitingLoaders int                   // loaders that wait for a job
+	loaderSeen     time.Time             // when a loader was here last
+	probeWanted    bool                  // somebody wants to know whether Docker answers
+	lastProbe      time.Time             // when the last job began that has ended
+	problem        *LoadProblem          // nil: Docker answered
 }
 
 // NewLoads reads what was loaded.
@@ -144,7 +144,7 @@ func NewLoads(r *Room, log *slog.Logger) (*Loads, error) {
 				log.Warn("cannot read what was loaded into Docker; it is loaded again", "name", key, "err", err)
 				rec = loadRecord{}
 			}
-			if _, followed := r.Pins.Keeping.Pins.followed(key); followed { // an earlier release may have ended that
+			if _, followed := r.Pinner.State.Pins.followed(key); followed { // an earlier release may have ended that
 				l.records[key] = rec
 			}
 		}
@@ -156,12 +156,12 @@ func NewLoads(r *Room, log *slog.Logger) (*Loads, error) {
 	return l, nil
 }
 
-// want has the newest release of something followed loaded now, and each later one.
-func (l *Loads) want(key string) error {
+// enable has the newest release of something followed loaded now, and each later one.
+func (l *Loads) enable(key string) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	rec := l.records[key]
-	rec.Again, rec.Setback = true, setback{}
+	rec.Forced, rec.Failure = true, loadFailure{}
 	return l.put(key, rec)
 }
 
@@ -171,7 +171,7 @@ func (l *Loads) put(key string, rec loadRecord) error {
 		return fmt.Errorf("saving what is loaded into Docker: %w", problem.SpaceError(err))
 	}
 	l.records[key] = rec
-	l.wake()
+	l.notifyLocked()
 	return nil
 }
 
@@ -184,18 +184,18 @@ func (l *Loads) forget(key string) {
 	if l.job != nil && l.job.key == key {
 		l.job = nil // the loader stops at its next report
 	}
-	l.wake()
+	l.notifyLocked()
 }
 
-// notice has the queue looked at again.
-func (l *Loads) notice() {
+// notify has the queue looked at again.
+func (l *Loads) notify() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.wake()
+	l.notifyLocked()
 }
 
-// wake does the same. The caller holds mu.
-func (l *Loads) wake() {
+// notifyLocked does the same. The caller holds mu.
+func (l *Loads) notifyLocked() {
 	close(l.changed)
 	l.changed = make(chan struct{})
 }
@@ -204,7 +204,7 @@ func (l *Loads) wake() {
 func (l *Loads) describe(key string, newest digest.Digest) *InDocker {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.giveUp()
+	l.abandonJob()
 	rec, ok := l.records[key]
 	if !ok {
 		return nil
@@ -213,10 +213,10 @@ func (l *Loads) describe(key string, newest digest.Digest) *InDocker {
 	switch {
 	case l.job != nil && l.job.key == key && l.job.began:
 		d.State = LoadUnpacking
-	case rec.lacks(newest):
-		d.Next = rec.next(newest, l.Now())
-		if s := rec.Setback; s.Digest == newest {
-			d.State, d.Why, d.Missing = s.State, s.Why, s.Missing
+	case rec.needsLoad(newest):
+		d.Next = rec.nextAttempt(newest, l.Now())
+		if s := rec.Failure; s.Digest == newest {
+			d.State, d.Why, d.Missing = s.State, s.Reason, s.Missing
 		}
 	case rec.removed:
 		d.State = LoadRemoved
@@ -226,35 +226,35 @@ func (l *Loads) describe(key string, newest digest.Digest) *InDocker {
 	return d
 }
 
-// lookWithin is how long a loader may take to say whether Docker answers.
-const lookWithin = 8 * time.Second
+// engineProbeTimeout is how long a loader may take to say whether Docker answers.
+const engineProbeTimeout = 8 * time.Second
 
-// look has the loader find out now whether Docker answers, and which images it still has. It is nil if all is
+// probeEngine has the loader find out now whether Docker answers, and which images it still has. It is nil if all is
 // well, or nothing is to be loaded.
-func (l *Loads) look(ctx context.Context) *LoadProblem {
+func (l *Loads) probeEngine(ctx context.Context) *LoadProblem {
 	asked := time.Now()
-	ctx, cancel := context.WithTimeout(ctx, lookWithin)
+	ctx, cancel := context.WithTimeout(ctx, engineProbeTimeout)
 	defer cancel()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.records) == 0 || l.Net == nil {
 		return nil
 	}
-	l.looks = true
-	l.wake()
-	for !l.looked.After(asked) && (l.job == nil || !l.job.began) && ctx.Err() == nil {
-		if l.asking == 0 && l.job == nil && time.Since(asked) > loaderWithin {
+	l.probeWanted = true
+	l.notifyLocked()
+	for !l.lastProbe.After(asked) && (l.job == nil || !l.job.began) && ctx.Err() == nil {
+		if l.waitingLoaders == 0 && l.job == nil && time.Since(asked) > loaderReconnectTimeout {
 			break
 		}
 		changed := l.changed
 		l.mu.Unlock()
 		select {
 		case <-changed:
-		case <-time.After(loaderWithin / 4):
+		case <-time.After(loaderReconnectTimeout / 4):
 		}
 		l.mu.Lock()
 	}
-	if l.asking == 0 && l.job == nil && l.seen.Before(asked) {
+	if l.waitingLoaders == 0 && l.job == nil && l.loaderSeen.Before(asked) {
 		return &LoadProblem{Why: "this node has no access to Docker, and its loader is not running", Fix: "sudo systemctl enable --now dockchain-load"}
 	}
 	return l.problem

@@ -19,16 +19,16 @@ import (
 )
 
 const (
-	// LoadReportEvery is how often a loader says that it is still unpacking.
-	LoadReportEvery = 2 * time.Second
-	// loaderGone is how long it may say nothing before its load counts as failed.
-	loaderGone = 30 * time.Second
-	// loaderWithin is how soon a loader that runs asks for its next job, also after the node restarted.
-	loaderWithin = 2 * time.Second
-	// nothingAfter is how long a loader waits for a job before it asks again.
-	nothingAfter = 25 * time.Second
-	// engineAgain is how soon a Docker that did not answer is tried again, while an image waits for it.
-	engineAgain = 5 * time.Second
+	// LoadReportInterval is how often a loader says that it is still unpacking.
+	LoadReportInterval = 2 * time.Second
+	// loaderHeartbeatTimeout is how long it may say nothing before its load counts as failed.
+	loaderHeartbeatTimeout = 30 * time.Second
+	// loaderReconnectTimeout is how soon a loader that runs asks for its next job, also after the node restarted.
+	loaderReconnectTimeout = 2 * time.Second
+	// jobPollTimeout is how long a loader waits for a job before it asks again.
+	jobPollTimeout = 25 * time.Second
+	// engineRetryInterval is how soon a Docker that did not answer is tried again, while an image waits for it.
+	engineRetryInterval = 5 * time.Second
 )
 
 // Loader is a program that asks for images to load into Docker.
@@ -63,24 +63,24 @@ type LoadReport struct {
 
 type runningJob struct {
 	LoadJob
-	key          string // of what is followed; "": it only looks
-	given, heard time.Time
-	began        bool // Docker answered, and pulls
+	key                  string // of what is followed; "": it only looks
+	assigned, lastReport time.Time
+	began                bool // Docker answered, and pulls
 }
 
 // NextLoad waits for a job. After some seconds without one, it gives an empty job.
 func (l *Loads) NextLoad(ctx context.Context, by Loader) (LoadJob, error) {
 	if l.IsRegistry == nil || !l.IsRegistry(by.Registry) {
-		return LoadJob{}, l.wrongRegistry(by)
+		return LoadJob{}, l.checkRegistry(by)
 	}
-	defer l.asks()()
-	ctx, cancel := context.WithTimeout(ctx, nothingAfter)
+	defer l.addWaiter()()
+	ctx, cancel := context.WithTimeout(ctx, jobPollTimeout)
 	defer cancel()
 	for {
 		l.mu.Lock()
 		changed := l.changed
 		l.mu.Unlock()
-		job, waits := l.choose(ctx, by)
+		job, waits := l.nextJob(ctx, by)
 		if job.ID != "" {
 			return job, nil
 		}
@@ -97,7 +97,7 @@ func (l *Loads) NextLoad(ctx context.Context, by Loader) (LoadJob, error) {
 	}
 }
 
-func (l *Loads) wrongRegistry(by Loader) error {
+func (l *Loads) checkRegistry(by Loader) error {
 	p := &LoadProblem{Why: "this node has no registry from which Docker could pull", Fix: "dockchain run --registry 127.0.0.1:5000"}
 	if by.Registry != "" {
 		p = &LoadProblem{
@@ -107,26 +107,26 @@ func (l *Loads) wrongRegistry(by Loader) error {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.problem, l.seen, l.looked = p, time.Now(), time.Now()
+	l.problem, l.loaderSeen, l.lastProbe = p, time.Now(), time.Now()
 	return fmt.Errorf("%w: %s", problem.ErrBadRequest, p.Why)
 }
 
-// asks counts a loader that waits.
-func (l *Loads) asks() (done func()) {
+// addWaiter counts a loader that waits.
+func (l *Loads) addWaiter() (done func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.asking++
+	l.waitingLoaders++
 	return func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		l.asking, l.seen = l.asking-1, time.Now()
+		l.waitingLoaders, l.loaderSeen = l.waitingLoaders-1, time.Now()
 	}
 }
 
-// choose begins the next job. waits says that one may become due as time passes.
-func (l *Loads) choose(ctx context.Context, by Loader) (job LoadJob, waits bool) {
-	l.choosing.Lock()
-	defer l.choosing.Unlock()
+// nextJob begins the next job. waits says that one may become due as time passes.
+func (l *Loads) nextJob(ctx context.Context, by Loader) (job LoadJob, waits bool) {
+	l.dispatchMu.Lock()
+	defer l.dispatchMu.Unlock()
 	due, waits := l.due()
 	for _, key := range due {
 		job, err := l.prepare(ctx, by, key)
@@ -136,27 +136,27 @@ func (l *Loads) choose(ctx context.Context, by Loader) (job LoadJob, waits bool)
 		if err != nil {
 			l.refuse(key, digest.Digest(job.Digest), err)
 		} else if job.Name != "" {
-			return l.begin(key, job), true
+			return l.startJob(key, job), true
 		}
 	}
-	return l.begin("", LoadJob{}), waits
+	return l.startJob("", LoadJob{}), waits
 }
 
 // due lists what may be loaded now, the one first that has waited longest.
 func (l *Loads) due() (keys []string, waits bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.giveUp()
+	l.abandonJob()
 	now := l.Now()
 	for _, key := range slices.Sorted(maps.Keys(l.records)) {
-		f, _ := l.Pins.Keeping.Pins.followed(key)
-		if rec := l.records[key]; rec.lacks(f.Digest) && l.Pins.IsPinned(f.Digest) {
-			if waits = true; rec.next(f.Digest, now).IsZero() {
+		f, _ := l.Pinner.State.Pins.followed(key)
+		if rec := l.records[key]; rec.needsLoad(f.Digest) && l.Pinner.IsPinned(f.Digest) {
+			if waits = true; rec.nextAttempt(f.Digest, now).IsZero() {
 				keys = append(keys, key)
 			}
 		}
 	}
-	if l.job != nil || l.problem != nil && time.Since(l.looked) < engineAgain || l.Transfers.PullList.IsTaken() {
+	if l.job != nil || l.problem != nil && time.Since(l.lastProbe) < engineRetryInterval || l.Transfers.PullList.HasActiveClients() {
 		return nil, waits || l.job != nil
 	}
 	slices.SortStableFunc(keys, func(a, b string) int { return l.records[a].At.Compare(l.records[b].At) })
@@ -165,23 +165,23 @@ func (l *Loads) due() (keys []string, waits bool) {
 
 // prepare names the newest release, if the user's rules allow it. The name is empty while a newer one is coming.
 func (l *Loads) prepare(ctx context.Context, by Loader, key string) (job LoadJob, err error) {
-	f, _ := l.Pins.Keeping.Pins.followed(key)
+	f, _ := l.Pinner.State.Pins.followed(key)
 	job.Digest = f.Digest.String()
 	name, author, repo := key, ledger.AuthorID(""), ""
-	if isOutside(key) {
+	if isThirdPartyKey(key) {
 		ref, err := upstream.ParseRef(key)
 		if err != nil {
 			return job, err
 		}
 		repo = ref.Name()
 	} else {
-		r, err := l.Pins.newest(ctx, key)
+		r, err := l.Pinner.newestRelease(ctx, key)
 		if err != nil || r.Digest != f.Digest {
 			return job, err
 		}
 		name, author, repo = l.Catalog.RefOf(r.Author, r.Repo, r.Tag), r.Author, r.Repo
 	}
-	if _, err := l.Approval.Release(name)(ctx, author, repo, f.Digest); err != nil {
+	if _, err := l.Approver.CheckRelease(name)(ctx, author, repo, f.Digest); err != nil {
 		return job, err
 	}
 	job.Name = by.Registry + "/" + name
@@ -193,22 +193,22 @@ func (l *Loads) prepare(ctx context.Context, by Loader, key string) (job LoadJob
 
 // refuse notes that a release may not be loaded. Signatures can still come, so it is looked at again.
 func (l *Loads) refuse(key string, d digest.Digest, why error) {
-	s := setback{Digest: d, State: LoadRefused, Pause: firstRetry}
-	s.Why, _ = explain(why)
-	if isOutside(key) {
-		s.Pause = l.Pins.Keeping.Cfg.FollowEvery // its registry is asked for them
+	s := loadFailure{Digest: d, State: LoadRefused, Backoff: minLoadBackoff}
+	s.Reason, _ = explain(why)
+	if isThirdPartyKey(key) {
+		s.Backoff = l.Pinner.State.Cfg.FollowEvery // its registry is asked for them
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.setBack(key, s)
+	l.recordFailure(key, s)
 }
 
-// begin hands out a job. Without a key, it does so only if somebody wants Docker looked at.
-func (l *Loads) begin(key string, job LoadJob) LoadJob {
+// startJob hands out a job. Without a key, it does so only if somebody wants Docker looked at.
+func (l *Loads) startJob(key string, job LoadJob) LoadJob {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	rec, wanted := l.records[key]
-	if l.job != nil || !wanted && (key != "" || !l.looks) {
+	if l.job != nil || !wanted && (key != "" || !l.probeWanted) {
 		return LoadJob{}
 	}
 	job.ID, job.Remove = rand.Text(), slices.Clone(rec.Replaced)
@@ -221,15 +221,15 @@ func (l *Loads) begin(key string, job LoadJob) LoadJob {
 			job.Remove = slices.DeleteFunc(job.Remove, func(old Loaded) bool { return old.ID == r.Loaded.ID })
 		}
 	}
-	l.job, l.looks = &runningJob{LoadJob: job, key: key, given: time.Now(), heard: time.Now()}, false
+	l.job, l.probeWanted = &runningJob{LoadJob: job, key: key, assigned: time.Now(), lastReport: time.Now()}, false
 	return job
 }
 
-// giveUp ends a job whose loader has gone. The caller holds mu.
-func (l *Loads) giveUp() {
-	if job := l.job; job != nil && time.Since(job.heard) > loaderGone {
+// abandonJob ends a job whose loader has gone. The caller holds mu.
+func (l *Loads) abandonJob() {
+	if job := l.job; job != nil && time.Since(job.lastReport) > loaderHeartbeatTimeout {
 		l.job = nil
-		l.failed(job, "the loader stopped")
+		l.scheduleRetry(job, "the loader stopped")
 	}
 }
 
@@ -244,56 +244,56 @@ func (l *Loads) ReportLoad(_ context.Context, r LoadReport) error {
 	if job == nil || job.ID != r.ID {
 		return fmt.Errorf("%w: no such load is running", problem.ErrNotFound)
 	}
-	defer l.wake()
-	job.heard, l.seen, l.problem = time.Now(), time.Now(), nil
+	defer l.notifyLocked()
+	job.lastReport, l.loaderSeen, l.problem = time.Now(), time.Now(), nil
 	if r.State == LoadUnpacking {
 		job.began = true
 		return nil
 	}
-	l.job, l.looked = nil, job.given
-	why := strings.ToValidUTF8(r.Why[:min(len(r.Why), maxWhy)], "")
+	l.job, l.lastProbe = nil, job.assigned
+	why := strings.ToValidUTF8(r.Why[:min(len(r.Why), maxErrorText)], "")
 	switch r.State {
 	case LoadNoEngine:
 		l.problem = &LoadProblem{Why: why, Fix: r.Fix}
 	case LoadFailed:
-		l.failed(job, why)
+		l.scheduleRetry(job, why)
 	case LoadNoRoom:
 		why = "Docker's disk needs " + amounts.Bytes(r.Missing) + " more"
-		l.setBack(job.key, setback{Digest: digest.Digest(job.Digest), State: LoadNoRoom, Why: why, Missing: r.Missing, Pause: firstRetry})
+		l.recordFailure(job.key, loadFailure{Digest: digest.Digest(job.Digest), State: LoadNoRoom, Reason: why, Missing: r.Missing, Backoff: minLoadBackoff})
 	default:
-		return l.done(job, r)
+		return l.recordLoaded(job, r)
 	}
 	return nil
 }
 
-// failed has a load start again, each time after a longer pause. The caller holds mu.
-func (l *Loads) failed(job *runningJob, why string) {
-	s := setback{Digest: digest.Digest(job.Digest), State: LoadFailed, Why: why, Pause: firstRetry}
-	if last := l.records[job.key].Setback; last.Digest == s.Digest && last.State == LoadFailed {
-		s.Pause = min(2*last.Pause, longestRetry)
+// scheduleRetry has a load start again, each time after a longer pause. The caller holds mu.
+func (l *Loads) scheduleRetry(job *runningJob, why string) {
+	s := loadFailure{Digest: digest.Digest(job.Digest), State: LoadFailed, Reason: why, Backoff: minLoadBackoff}
+	if last := l.records[job.key].Failure; last.Digest == s.Digest && last.State == LoadFailed {
+		s.Backoff = min(2*last.Backoff, maxLoadBackoff)
 	}
-	l.setBack(job.key, s)
+	l.recordFailure(job.key, s)
 }
 
-// setBack notes why a release was not loaded. The caller holds mu.
-func (l *Loads) setBack(key string, s setback) {
+// recordFailure notes why a release was not loaded. The caller holds mu.
+func (l *Loads) recordFailure(key string, s loadFailure) {
 	rec, ok := l.records[key]
 	if !ok {
 		return
 	}
-	if rec.Setback.Digest != s.Digest || rec.Setback.State != s.State {
-		l.log.Warn("cannot load a followed image into Docker", "name", key, "state", s.State, "err", s.Why)
+	if rec.Failure.Digest != s.Digest || rec.Failure.State != s.State {
+		l.log.Warn("cannot load a followed image into Docker", "name", key, "state", s.State, "err", s.Reason)
 	}
 	s.At = l.Now().UTC()
-	rec.Setback = s
+	rec.Failure = s
 	l.records[key] = rec // the pause holds even if the disk is full
 	if err := l.put(key, rec); err != nil {
 		l.log.Warn("cannot save why an image was not loaded", "name", key, "err", err)
 	}
 }
 
-// done notes what Docker has now. The caller holds mu.
-func (l *Loads) done(job *runningJob, r LoadReport) error {
+// recordLoaded notes what Docker has now. The caller holds mu.
+func (l *Loads) recordLoaded(job *runningJob, r LoadReport) error {
 	for key, rec := range l.records {
 		if slices.Contains(job.Check, rec.Loaded) {
 			rec.removed = slices.Contains(r.Gone, rec.Loaded)
@@ -315,7 +315,7 @@ func (l *Loads) done(job *runningJob, r LoadReport) error {
 	}
 	ours = slices.DeleteFunc(ours, func(old Loaded) bool { return isNew(old) || slices.Contains(r.Gone, old) })
 	rec.Replaced = ours[max(0, len(ours)-maxReplaced):]
-	l.log.Info("a followed image was loaded into Docker", "name", job.Name, "digest", rec.Digest, "elapsed", time.Since(job.given))
+	l.log.Info("a followed image was loaded into Docker", "name", job.Name, "digest", rec.Digest, "elapsed", time.Since(job.assigned))
 	l.records[job.key] = rec // it is not loaded again even if the disk is full
 	return l.put(job.key, rec)
 }

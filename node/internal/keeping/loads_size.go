@@ -21,16 +21,16 @@ type LoadLayer struct {
 	Unpacked int64  `json:"unpacked"` // bytes of its tar; an estimate if the file does not say
 }
 
-// usualRatio is about how much larger a layer becomes when it is unpacked.
-const usualRatio = 3
+// defaultUnpackRatio is about how much larger a layer becomes when it is unpacked.
+const defaultUnpackRatio = 3
 
 // layersOf lists the layers of an image for this machine.
 func (l *Loads) layersOf(ctx context.Context, root digest.Digest) ([]LoadLayer, error) {
-	manifest, err := l.Pins.manifestFor(ctx, root, "linux/"+runtime.GOARCH)
+	manifest, err := l.Pinner.manifestFor(ctx, root, "linux/"+runtime.GOARCH)
 	if err != nil {
 		return nil, err
 	}
-	b, err := l.Seeding.ReadBlob(manifest, image.MaxManifest)
+	b, err := l.Seeder.ReadBlob(manifest, image.MaxManifest)
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func (l *Loads) layersOf(ctx context.Context, root digest.Digest) ([]LoadLayer, 
 	if err != nil || doc.Config == nil {
 		return nil, err
 	}
-	if b, err = l.Seeding.ReadBlob(doc.Config.Digest, image.MaxManifest); err != nil {
+	if b, err = l.Seeder.ReadBlob(doc.Config.Digest, image.MaxManifest); err != nil {
 		return nil, err
 	}
 	var config struct {
@@ -72,17 +72,17 @@ func unpackedSize(f io.ReaderAt, size int64) int64 {
 		return size
 	}
 	if bytes.Equal(head[:], []byte{0x28, 0xb5, 0x2f, 0xfd}) { // zstd
-		return usualRatio * size
+		return defaultUnpackRatio * size
 	}
 	if _, err := f.ReadAt(tail[:], size-4); err != nil || !bytes.HasPrefix(head[:], []byte{0x1f, 0x8b}) {
 		return size
 	}
 	n, least := int64(binary.LittleEndian.Uint32(tail[:])), size-size/100-100
-	for n < least && usualRatio*size >= 1<<32 {
+	for n < least && defaultUnpackRatio*size >= 1<<32 {
 		n += 1 << 32
 	}
 	if n < least {
-		return usualRatio * size
+		return defaultUnpackRatio * size
 	}
 	return n
 }

@@ -53,10 +53,10 @@ func FuzzKeptLoads(f *testing.F) {
 	now := time.Date(2026, 12, 25, 12, 0, 0, 0, time.UTC)
 	f.Add(peers.Encode(loadRecord{Digest: "a", At: now.Add(-time.Minute), Ours: true}))
 	f.Add(peers.Encode(loadRecord{Digest: "a", At: now.AddDate(1, 0, 0)}))
-	f.Add(peers.Encode(loadRecord{Setback: setback{Digest: "b", At: now.AddDate(1, 0, 0), Pause: time.Hour}}))
+	f.Add(peers.Encode(loadRecord{Failure: loadFailure{Digest: "b", At: now.AddDate(1, 0, 0), Backoff: time.Hour}}))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r, err := decodeLoad(b)
-		if next := r.next("b", now); err == nil && !next.IsZero() && next.Sub(now)-time.Minute > max(loadEvery, r.Setback.Pause) {
+		if next := r.nextAttempt("b", now); err == nil && !next.IsZero() && next.Sub(now)-time.Minute > max(minLoadInterval, r.Failure.Backoff) {
 			t.Errorf("%q waits until %s", b, next)
 		}
 		if n := unpackedSize(bytes.NewReader(b), int64(len(b))); n < 0 {

@@ -22,64 +22,64 @@ import (
 
 // Why an image stays. What has no such reason may make room for others.
 const (
-	ownImage    = "released by this node"
-	pinnedImage = "pinned"
-	sharedImage = "shared by this node"
-	fetched     = "fetched"
-	fromOthers  = "from another registry"
-	lentImage   = "kept for others"
-	spareImage  = "held for everybody in --share-room"
+	ownImage      = "released by this node"
+	pinnedImage   = "pinned"
+	sharedImage   = "shared by this node"
+	fetchedImage  = "fetched"
+	upstreamImage = "from another registry"
+	replicaImage  = "kept for others"
+	donatedImage  = "held for everybody in --share-room"
 )
 
-// unit is an image that is here, with its files.
-type unit struct {
+// storedImage is an image that is here, with its files.
+type storedImage struct {
 	root     digest.Digest
 	infohash string   // "" for one of another registry that nobody released
 	names    []string // under which it was pulled from another registry
 	name     string   // for people
 	size     int64
 	files    []digest.Digest
-	why      string
-	used     time.Time    // last
-	refused  bool         // none of its releases is accepted any more
-	part     *images.Part // nil: all of it is here
-	others
+	reason   string
+	lastUsed time.Time              // last
+	refused  bool                   // none of its releases is accepted any more
+	part     *images.PlatformSubset // nil: all of it is here
+	holderInfo
 }
 
-// others are the nodes that are known to have an image too.
-type others struct {
+// holderInfo are the nodes that are known to have an image too.
+type holderInfo struct {
 	holders int
 	counted bool
 }
 
-// stays reports whether the quota has no say in it.
-func (u *unit) stays() bool {
-	return u.why == ownImage && !u.refused || u.why == pinnedImage || u.why == sharedImage
+// isProtected reports whether the quota has no say in it.
+func (u *storedImage) isProtected() bool {
+	return u.reason == ownImage && !u.refused || u.reason == pinnedImage || u.reason == sharedImage
 }
 
-// stock is what is needed, and by what.
-type stock struct {
-	shelf   map[digest.Digest]bool // by the local registry
-	loose   map[digest.Digest]bool // by pins that are no units, and by proposals
-	mounted []digest.Digest        // those of loose that podman has from here
-	units   []*unit
-	stale   []store.Held // records of images that are not here whole
-	brief   bool         // nobody asks for names, and whether images are still accepted
+// liveSet is what is needed, and by what.
+type liveSet struct {
+	registry map[digest.Digest]bool // by the local registry
+	loose    map[digest.Digest]bool // by pins that are no units, and by proposals
+	mounted  []digest.Digest        // those of loose that podman has from here
+	images   []*storedImage
+	stale    []store.Held // records of images that are not here whole
+	brief    bool         // nobody asks for names, and whether images are still accepted
 }
 
-func newStock() *stock {
-	return &stock{shelf: map[digest.Digest]bool{}, loose: map[digest.Digest]bool{}}
+func newLiveSet() *liveSet {
+	return &liveSet{registry: map[digest.Digest]bool{}, loose: map[digest.Digest]bool{}}
 }
 
 // needed is everything.
-func (s *stock) needed() map[digest.Digest]bool {
+func (s *liveSet) needed() map[digest.Digest]bool {
 	all := map[digest.Digest]bool{}
-	for _, set := range []map[digest.Digest]bool{s.shelf, s.loose} {
+	for _, set := range []map[digest.Digest]bool{s.registry, s.loose} {
 		for d := range set {
 			all[d] = true
 		}
 	}
-	for _, u := range s.units {
+	for _, u := range s.images {
 		for _, d := range u.files {
 			all[d] = true
 		}
@@ -87,48 +87,48 @@ func (s *stock) needed() map[digest.Digest]bool {
 	return all
 }
 
-// stays tells of images that the quota has no say in, whatever else they are.
-func (s *stock) stays() func(root digest.Digest) bool {
+// protected tells of images that the quota has no say in, whatever else they are.
+func (s *liveSet) protected() func(root digest.Digest) bool {
 	roots := map[digest.Digest]bool{}
-	for _, u := range s.units {
-		roots[u.root] = roots[u.root] || u.stays()
+	for _, u := range s.images {
+		roots[u.root] = roots[u.root] || u.isProtected()
 	}
 	return func(root digest.Digest) bool { return roots[root] || s.loose[root] }
 }
 
-// takeStock finds out what is needed. Whoever brings something meanwhile is known to
+// buildLiveSet finds out what is needed. Whoever brings something meanwhile is known to
 // the blob store.
-func (collector *Collector) takeStock(ctx context.Context, sweep Sweep, gone func(CollectedItem)) (*stock, error) {
-	collector.Pullthrough.TouchGiven()
-	s := newStock()
-	return s, collector.needs(ctx, s, sweep, gone)
+func (collector *Collector) buildLiveSet(ctx context.Context, sweep Sweep, gone func(CollectedItem)) (*liveSet, error) {
+	collector.Puller.TouchServed()
+	s := newLiveSet()
+	return s, collector.markLive(ctx, s, sweep, gone)
 }
 
-func (collector *Collector) needs(ctx context.Context, s *stock, sweep Sweep, gone func(CollectedItem)) error {
-	if err := collector.heldUnits(ctx, s); err != nil {
+func (collector *Collector) markLive(ctx context.Context, s *liveSet, sweep Sweep, gone func(CollectedItem)) error {
+	if err := collector.markLocalImages(ctx, s); err != nil {
 		return fmt.Errorf("reading the images held: %w", err)
 	}
-	if err := collector.upstreamUnits(s); err != nil {
+	if err := collector.markUpstreamImages(s); err != nil {
 		return fmt.Errorf("reading the images of other registries: %w", err)
 	}
-	if err := collector.looseNeeds(s); err != nil {
+	if err := collector.markLoose(s); err != nil {
 		return fmt.Errorf("reading pins: %w", err)
 	}
-	if err := collector.readmeNeeds(s); err != nil {
+	if err := collector.markAttachments(s); err != nil {
 		return fmt.Errorf("reading which READMEs there are: %w", err)
 	}
-	sweep.Stays = s.stays()
-	if collector.Shelf != nil {
-		if err := collector.Shelf.Needs(ctx, sweep, func(d digest.Digest) { s.shelf[d] = true }, gone); err != nil {
+	sweep.Stays = s.protected()
+	if collector.LocalRegistry != nil {
+		if err := collector.LocalRegistry.Needs(ctx, sweep, func(d digest.Digest) { s.registry[d] = true }, gone); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// heldUnits are the images that are held, and the records of those that are not
+// markLocalImages are the images that are held, and the records of those that are not
 // whole.
-func (collector *Collector) heldUnits(ctx context.Context, s *stock) error {
+func (collector *Collector) markLocalImages(ctx context.Context, s *liveSet) error {
 	records, err := collector.Store.AllHeld()
 	if err != nil {
 		return err
@@ -138,20 +138,20 @@ func (collector *Collector) heldUnits(ctx context.Context, s *stock) error {
 		if err != nil {
 			return err
 		}
-		hold, ok := collector.Seeding.Holdings.Image(ih)
+		hold, ok := collector.Seeder.Inventory.Complete(ih)
 		if ok {
-			err = collector.addHeld(ctx, s, ih, hold)
+			err = collector.markLocalImage(ctx, s, ih, hold)
 		} else {
-			err = collector.partNeeds(ctx, s, rec, ih)
+			err = collector.markPartial(ctx, s, rec, ih)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	for _, hold := range collector.Seeding.Holdings.Parts() {
+	for _, hold := range collector.Seeder.Inventory.Partial() {
 		ih, err := metainfo.ParseInfohash(hold.Record.Infohash)
 		if err == nil {
-			err = collector.addHeld(ctx, s, ih, hold)
+			err = collector.markLocalImage(ctx, s, ih, hold)
 		}
 		if err != nil {
 			return err
@@ -160,42 +160,42 @@ func (collector *Collector) heldUnits(ctx context.Context, s *stock) error {
 	return ctx.Err()
 }
 
-// addHeld is for an image that is held, with as much of it as is here.
-func (collector *Collector) addHeld(ctx context.Context, s *stock, ih metainfo.Infohash, hold *images.Holding) (err error) {
+// markLocalImage is for an image that is held, with as much of it as is here.
+func (collector *Collector) markLocalImage(ctx context.Context, s *liveSet, ih metainfo.Infohash, hold *images.LocalImage) (err error) {
 	rec := hold.Record
-	u := &unit{
+	u := &storedImage{
 		root: rec.Root.Digest, infohash: rec.Infohash, size: hold.Map.Size, files: []digest.Digest{rec.Map},
-		used: collector.Seeding.Holdings.LastUse(ih), part: hold.Part,
+		lastUsed: collector.Seeder.Inventory.LastUse(ih), part: hold.Subset,
 	}
 	for _, b := range hold.Map.Blobs {
 		u.files = append(u.files, b.Digest)
 	}
-	u.files = append(u.files, collector.Seeding.Holdings.Beside(ih)...)
-	if u.why, err = collector.whyHeld(ih, rec.Root.Digest); err != nil {
+	u.files = append(u.files, collector.Seeder.Inventory.ParentIndexes(ih)...)
+	if u.reason, err = collector.retentionReason(ih, rec.Root.Digest); err != nil {
 		return err
 	}
-	u.holders, u.counted = collector.Pins.Keeping.Counts.Of(ih)
+	u.holders, u.counted = collector.Pinner.State.Counts.Of(ih)
 	if !s.brief {
 		u.name = collector.imageName(ctx, ih, rec.Root.Digest)
-		u.refused = (!u.stays() || u.why == ownImage && collector.isTakenBack(ctx, ih)) && !collector.Trust.MayGive(ctx, ih)
+		u.refused = (!u.isProtected() || u.reason == ownImage && collector.isRevoked(ctx, ih)) && !collector.Validator.MayServe(ctx, ih)
 	}
-	s.units = append(s.units, u)
+	s.images = append(s.images, u)
 	return nil
 }
 
-// partNeeds is for an image that is not here whole. What is left of one that would stay is needed:
+// markPartial is for an image that is not here whole. What is left of one that would stay is needed:
 // nobody else may have it.
-func (collector *Collector) partNeeds(ctx context.Context, s *stock, rec store.Held, ih metainfo.Infohash) error {
-	why, err := collector.whyHeld(ih, rec.Root.Digest)
+func (collector *Collector) markPartial(ctx context.Context, s *liveSet, rec store.Held, ih metainfo.Infohash) error {
+	why, err := collector.retentionReason(ih, rec.Root.Digest)
 	if err != nil {
 		return err
 	}
-	u := unit{why: why, refused: why == ownImage && collector.isTakenBack(ctx, ih)}
-	if !u.stays() {
+	u := storedImage{reason: why, refused: why == ownImage && collector.isRevoked(ctx, ih)}
+	if !u.isProtected() {
 		s.stale = append(s.stale, rec)
 		return nil
 	}
-	if m, err := collector.Seeding.ReadMap(rec.Map); err == nil {
+	if m, err := collector.Seeder.ReadMap(rec.Map); err == nil {
 		s.loose[rec.Map] = true
 		for _, b := range m.Blobs {
 			s.loose[b.Digest] = true
@@ -204,8 +204,8 @@ func (collector *Collector) partNeeds(ctx context.Context, s *stock, rec store.H
 	return nil
 }
 
-func (collector *Collector) whyHeld(ih metainfo.Infohash, root digest.Digest) (string, error) {
-	if collector.Pins.IsPinned(root) {
+func (collector *Collector) retentionReason(ih metainfo.Infohash, root digest.Digest) (string, error) {
+	if collector.Pinner.IsPinned(root) {
 		return pinnedImage, nil
 	}
 	places, err := collector.Store.ReleasesOf(ih.String())
@@ -215,23 +215,23 @@ func (collector *Collector) whyHeld(ih metainfo.Infohash, root digest.Digest) (s
 	if slices.ContainsFunc(places, func(at store.ReleaseAt) bool { return at.Author == collector.Me.ID }) {
 		return ownImage, nil
 	}
-	if collector.Sharing.IsShared(ih.String()) {
+	if collector.Sharer.IsShared(ih.String()) {
 		return sharedImage, nil
 	}
-	if collector.Spare.Has(ih) {
-		return spareImage, nil
+	if collector.Donor.Has(ih) {
+		return donatedImage, nil
 	}
-	if collector.Pins.IsLent(ih) {
-		return lentImage, nil
+	if collector.Pinner.IsReplica(ih) {
+		return replicaImage, nil
 	}
-	return fetched, nil
+	return fetchedImage, nil
 }
 
-// isTakenBack reports whether the newest release of an image was revoked. What is refused
+// isRevoked reports whether the newest release of an image was revoked. What is refused
 // for another reason, as for want of witnesses, may be accepted later.
-func (collector *Collector) isTakenBack(ctx context.Context, ih metainfo.Infohash) bool {
+func (collector *Collector) isRevoked(ctx context.Context, ih metainfo.Infohash) bool {
 	var e *problem.RejectedError
-	return errors.As(collector.Trust.WhyNot(ctx, ih), &e) && slices.ContainsFunc(e.Verdict.Reasons, func(r ledger.Reason) bool {
+	return errors.As(collector.Validator.Rejection(ctx, ih), &e) && slices.ContainsFunc(e.Verdict.Reasons, func(r ledger.Reason) bool {
 		return r.Rule == ledger.RuleUnrevoked && !r.OK
 	})
 }
@@ -250,19 +250,19 @@ func (collector *Collector) imageName(ctx context.Context, ih metainfo.Infohash,
 	return root.String()
 }
 
-// upstreamUnits are the images that were pulled from other registries.
-func (collector *Collector) upstreamUnits(s *stock) error {
-	byRoot := map[digest.Digest]*unit{}
+// markUpstreamImages are the images that were pulled from other registries.
+func (collector *Collector) markUpstreamImages(s *liveSet) error {
+	byRoot := map[digest.Digest]*storedImage{}
 	err := collector.Store.Upstream().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(mirror.ImageKey, "") {
-			a, err := mirror.DecodeAnswer(b)
+			a, err := mirror.DecodeTagRecord(b)
 			if err != nil {
 				continue // nothing can be read by it either
 			}
 			name, _, _ := strings.Cut(key, "@")
 			u := byRoot[a.Root.Digest]
 			if u == nil {
-				u = &unit{root: a.Root.Digest, name: name + "@" + a.Root.Digest.String(), why: fromOthers, used: collector.Seeding.LastTouch(a.Root.Digest, a.Checked)}
+				u = &storedImage{root: a.Root.Digest, name: name + "@" + a.Root.Digest.String(), reason: upstreamImage, lastUsed: collector.Seeder.LastAccess(a.Root.Digest, a.Checked)}
 				byRoot[a.Root.Digest] = u
 			}
 			u.names = append(u.names, name)
@@ -273,28 +273,28 @@ func (collector *Collector) upstreamUnits(s *stock) error {
 		return err
 	}
 	for _, u := range byRoot {
-		if collector.Pins.IsPinned(u.root) {
-			u.why = pinnedImage
+		if collector.Pinner.IsPinned(u.root) {
+			u.reason = pinnedImage
 		}
-		err := collector.Pins.Reach(u.root, func(d digest.Digest, size int64) {
+		err := collector.Pinner.WalkBlobs(u.root, func(d digest.Digest, size int64) {
 			u.files = append(u.files, d)
 			u.size += size
 		})
 		if err != nil {
 			return err
 		}
-		s.units = append(s.units, u)
+		s.images = append(s.images, u)
 	}
 	return nil
 }
 
-// looseNeeds are what pins need that are no units, proposals, and the layers that podman has from here.
-func (collector *Collector) looseNeeds(s *stock) error {
+// markLoose are what pins need that are no units, proposals, and the layers that podman has from here.
+func (collector *Collector) markLoose(s *liveSet) error {
 	roots := map[digest.Digest]bool{}
-	for _, p := range collector.Pins.Keeping.Pins.List() {
+	for _, p := range collector.Pinner.State.Pins.List() {
 		roots[p.Digest] = true
 	}
-	proposed, err := collector.Publish.Proposed()
+	proposed, err := collector.Publisher.Proposed()
 	if err != nil {
 		return err
 	}
@@ -302,27 +302,27 @@ func (collector *Collector) looseNeeds(s *stock) error {
 		roots[p.Root] = true
 		s.loose[p.Map] = true
 	}
-	if s.mounted, err = collector.Seeding.Mounted(); err != nil {
+	if s.mounted, err = collector.Seeder.MountedBlobs(); err != nil {
 		return err
 	}
 	for _, d := range s.mounted {
 		s.loose[d] = true
 	}
 	for root := range roots {
-		if err := collector.Pins.Reach(root, func(d digest.Digest, _ int64) { s.loose[d] = true }); err != nil {
+		if err := collector.Pinner.WalkBlobs(root, func(d digest.Digest, _ int64) { s.loose[d] = true }); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// readmeNeeds are the READMEs and other documents of the images that are here: they go when these do.
-func (collector *Collector) readmeNeeds(s *stock) error {
-	units := map[digest.Digest][]*unit{}
-	for _, u := range s.units {
+// markAttachments are the READMEs and other documents of the images that are here: they go when these do.
+func (collector *Collector) markAttachments(s *liveSet) error {
+	units := map[digest.Digest][]*storedImage{}
+	for _, u := range s.images {
 		units[u.root] = append(units[u.root], u)
 	}
-	needs, err := collector.Documents.Needs(func(image digest.Digest) bool { return units[image] != nil || s.loose[image] })
+	needs, err := collector.Documents.Referenced(func(image digest.Digest) bool { return units[image] != nil || s.loose[image] })
 	for image, documents := range needs {
 		for _, u := range units[image] {
 			u.files = append(u.files, documents...)

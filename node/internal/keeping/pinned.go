@@ -57,7 +57,7 @@ func (p pinRecord) target() string {
 
 // pinList are those in force, as records of the bucket store.Storage.
 type pinList struct {
-	bringing transfers.KeyedMutex // by what is followed, while its newest release is fetched
+	fetchLocks transfers.KeyedMutex // by what is followed, while its newest release is fetched
 
 	mu      sync.Mutex
 	byRoot  map[digest.Digest]pinRecord
@@ -101,13 +101,13 @@ func (p *pinList) wake() {
 }
 
 // IsPinned reports whether an image is pinned, by its root.
-func (k *Keeper) IsPinned(root digest.Digest) bool {
-	_, ok := k.Keeping.Pins.pin(root)
+func (k *Pinner) IsPinned(root digest.Digest) bool {
+	_, ok := k.State.Pins.pin(root)
 	return ok
 }
 
-func (k *Keeper) loadPins() error {
-	p := &k.Keeping.Pins
+func (k *Pinner) loadPins() error {
+	p := &k.State.Pins
 	p.byRoot, p.follows = map[digest.Digest]pinRecord{}, map[string]followRecord{}
 	err := k.Store.Storage().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(pinKey, "") {
@@ -137,8 +137,8 @@ func (k *Keeper) loadPins() error {
 }
 
 // putPin keeps a pin, together with what was pinned of the image before.
-func (k *Keeper) putPin(rec pinRecord) (pinRecord, error) {
-	p := &k.Keeping.Pins
+func (k *Pinner) putPin(rec pinRecord) (pinRecord, error) {
+	p := &k.State.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if old, known := p.byRoot[rec.Digest]; known {
@@ -164,8 +164,8 @@ func (k *Keeper) putPin(rec pinRecord) (pinRecord, error) {
 	return rec, nil
 }
 
-func (k *Keeper) dropPin(root digest.Digest) error {
-	p := &k.Keeping.Pins
+func (k *Pinner) dropPin(root digest.Digest) error {
+	p := &k.State.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	rec := p.byRoot[root]
@@ -177,8 +177,8 @@ func (k *Keeper) dropPin(root digest.Digest) error {
 		return fmt.Errorf("removing the pin: %w", problem.SpaceError(err))
 	}
 	delete(p.byRoot, root)
-	if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil && k.Seeding.Swarm != nil {
-		k.Seeding.Swarm.Keep(ih, false)
+	if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil && k.Seeder.Swarm != nil {
+		k.Seeder.Swarm.Keep(ih, false)
 	}
 	return nil
 }

@@ -84,7 +84,7 @@ type Pins struct {
 
 // Pin keeps an image, which is fetched if it is not here. It is durable when Pin
 // returns.
-func (k *Keeper) Pin(ctx context.Context, req PinRequest, report func(transfers.Progress)) (Pin, error) {
+func (k *Pinner) Pin(ctx context.Context, req PinRequest, report func(transfers.Progress)) (Pin, error) {
 	if req.Follow {
 		return k.pinFollowed(ctx, req, report)
 	}
@@ -100,14 +100,14 @@ func (k *Keeper) Pin(ctx context.Context, req PinRequest, report func(transfers.
 	if err != nil {
 		return Pin{}, err
 	}
-	k.Keeping.Pins.wake()
+	k.State.Pins.wake()
 	return k.describePin(rec), nil
 }
 
 // findPin finds what is to be pinned, and brings it.
-func (k *Keeper) findPin(ctx context.Context, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+func (k *Pinner) findPin(ctx context.Context, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
 	rec := pinRecord{Added: k.Now().UTC().Truncate(time.Second)}
-	wanted, err := platformsOf(req.Platform)
+	wanted, err := parsePlatforms(req.Platform)
 	if err != nil {
 		return rec, err
 	}
@@ -115,26 +115,26 @@ func (k *Keeper) findPin(ctx context.Context, req PinRequest, report func(transf
 	if d, ok := image.MeantDigest(req.Target); ok {
 		return k.pinDigest(ctx, rec, d, req, report)
 	}
-	req.Target = k.meant(req.Target)
-	if k.Pullthrough.IsThirdParty(req.Target) {
+	req.Target = k.normalizeName(req.Target)
+	if k.Puller.IsThirdParty(req.Target) {
 		if wanted != nil {
 			return rec, errOnlyAuthors
 		}
-		return k.pinElsewhere(ctx, rec, req, report)
+		return k.pinThirdParty(ctx, rec, req, report)
 	}
 	t, err := k.Catalog.ParseTarget(req.Target)
 	if err != nil {
 		return rec, err
 	}
 	if req.NoFetch {
-		return k.pinHere(ctx, rec, t)
+		return k.pinLocal(ctx, rec, t)
 	}
 	return k.pinFetched(ctx, rec, req, report)
 }
 
 // pinFetched fetches what is to be pinned.
-func (k *Keeper) pinFetched(ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
-	got, err := k.Sharing.FetchToUse(ctx, images.FetchRequest{Target: req.Target, Timeout: req.Timeout, Platform: req.Platform}, nil, report)
+func (k *Pinner) pinFetched(ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+	got, err := k.Sharer.FetchApproved(ctx, images.FetchRequest{Target: req.Target, Timeout: req.Timeout, Platform: req.Platform}, nil, report)
 	if err != nil {
 		return rec, err
 	}
@@ -144,17 +144,17 @@ func (k *Keeper) pinFetched(ctx context.Context, rec pinRecord, req PinRequest, 
 	}
 	rec.Digest, rec.Infohash, rec.Author = digest.Digest(got.Digest), m.Infohash.String(), ledger.AuthorID(got.Author)
 	rec.Name, rec.Size = m.Name, got.Size
-	rec.platforms, err = platformsOf(got.Platform)
+	rec.platforms, err = parsePlatforms(got.Platform)
 	return rec, err
 }
 
-// pinHere finds a release that is held.
-func (k *Keeper) pinHere(ctx context.Context, rec pinRecord, t logs.Target) (pinRecord, error) {
-	t, err := k.Catalog.Follow(t)
+// pinLocal finds a release that is held.
+func (k *Pinner) pinLocal(ctx context.Context, rec pinRecord, t logs.Target) (pinRecord, error) {
+	t, err := k.Catalog.FollowMoves(t)
 	if err != nil {
 		return rec, err
 	}
-	records, err := k.Catalog.RecordsHere(ctx, t)
+	records, err := k.Catalog.LocalRecords(ctx, t)
 	if err != nil {
 		return rec, err
 	}
@@ -163,8 +163,8 @@ func (k *Keeper) pinHere(ctx context.Context, rec pinRecord, t logs.Target) (pin
 		if err != nil {
 			return rec, err
 		}
-		k.Seeding.UseHeld(ih)
-		if hold, ok := k.Seeding.Holdings.Here(ih); ok && k.isHere(ctx, ih, rec.platforms) {
+		k.Seeder.UseLocal(ih)
+		if hold, ok := k.Seeder.Inventory.Get(ih); ok && k.hasPlatforms(ctx, ih, rec.platforms) {
 			rec.Digest, rec.Infohash, rec.Author, rec.Name, rec.Size = r.Digest, r.Infohash, r.Author, r.Repo+":"+r.Tag, hold.Map.Size
 			return rec, nil
 		}
@@ -174,7 +174,7 @@ func (k *Keeper) pinHere(ctx context.Context, rec pinRecord, t logs.Target) (pin
 
 // pinDigest pins what is here under a digest: an image that is held, one that was
 // pushed or pulled from another registry, or else one that somebody released.
-func (k *Keeper) pinDigest(ctx context.Context, rec pinRecord, d digest.Digest, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+func (k *Pinner) pinDigest(ctx context.Context, rec pinRecord, d digest.Digest, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
 	places, err := k.Store.ReleasesOfDigest(d)
 	if err != nil {
 		return rec, err
@@ -195,7 +195,7 @@ func (k *Keeper) pinDigest(ctx context.Context, rec pinRecord, d digest.Digest, 
 	if _, err := k.Blobs.Use(d); err != nil {
 		return rec, fmt.Errorf("%w: %s is not here, and no known author has released it", problem.ErrNotFound, d)
 	}
-	b, err := k.Seeding.ReadBlob(d, image.MaxManifest)
+	b, err := k.Seeder.ReadBlob(d, image.MaxManifest)
 	if err != nil {
 		return rec, err
 	}
@@ -207,7 +207,7 @@ func (k *Keeper) pinDigest(ctx context.Context, rec pinRecord, d digest.Digest, 
 		return rec, k.measurePin(&rec)
 	}
 	missing := digest.Digest("")
-	err = k.Reach(d, func(of digest.Digest, size int64) {
+	err = k.WalkBlobs(d, func(of digest.Digest, size int64) {
 		rec.Size += size
 		if _, err := k.Blobs.Use(of); err != nil {
 			missing = of
@@ -221,19 +221,19 @@ func (k *Keeper) pinDigest(ctx context.Context, rec pinRecord, d digest.Digest, 
 
 // pinUpstream pins an image of another registry: what clients pulled of it, and pull
 // from now on, as only they know which platforms they want.
-func (k *Keeper) pinUpstream(ctx context.Context, rec pinRecord, req PinRequest) (pinRecord, error) {
+func (k *Pinner) pinUpstream(ctx context.Context, rec pinRecord, req PinRequest) (pinRecord, error) {
 	ref, err := upstream.ParseRef(req.Target)
 	if err != nil {
 		return rec, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
 	}
-	if last, ok := k.Pullthrough.LastAnswer(ref); ok && k.Pullthrough.IsHere(last.Root) && req.NoFetch {
+	if last, ok := k.Puller.CachedTag(ref); ok && k.Puller.HasBlob(last.Root) && req.NoFetch {
 		rec.Digest = last.Root.Digest
 		return rec, k.measurePin(&rec)
 	}
 	if req.NoFetch {
 		return rec, fmt.Errorf("%w: %s was not pulled", problem.ErrNotFound, req.Target)
 	}
-	got, err := k.Pullthrough.Pull(ctx, transfers.PullRequest{Target: req.Target, Client: transfers.Own, Peek: true})
+	got, err := k.Puller.Pull(ctx, transfers.PullRequest{Target: req.Target, Client: transfers.SelfClient, Peek: true})
 	if err != nil {
 		return rec, err
 	}
@@ -242,12 +242,12 @@ func (k *Keeper) pinUpstream(ctx context.Context, rec pinRecord, req PinRequest)
 }
 
 // measurePin finds out how large an image is.
-func (k *Keeper) measurePin(rec *pinRecord) error {
-	return k.Reach(rec.Digest, func(_ digest.Digest, size int64) { rec.Size += size })
+func (k *Pinner) measurePin(rec *pinRecord) error {
+	return k.WalkBlobs(rec.Digest, func(_ digest.Digest, size int64) { rec.Size += size })
 }
 
 // isUpstreamRoot reports whether an image was pulled from another registry.
-func (k *Keeper) isUpstreamRoot(d digest.Digest) bool {
+func (k *Pinner) isUpstreamRoot(d digest.Digest) bool {
 	found := false
 	err := k.Store.Upstream().View(func(tx kv.Txn) error {
 		for key := range tx.Each(mirror.ImageKey, "") {
@@ -263,22 +263,22 @@ func (k *Keeper) isUpstreamRoot(d digest.Digest) bool {
 
 // Unpin takes a pin back, or stops following. The image stays until its room is
 // needed.
-func (k *Keeper) Unpin(_ context.Context, target string) error {
+func (k *Pinner) Unpin(_ context.Context, target string) error {
 	match, err := k.pinMatcher(target)
 	if err != nil {
 		return err
 	}
-	key, isFollow := k.followedAs(target)
+	key, isFollow := k.isFollowed(target)
 	if isFollow {
 		if err := k.unfollow(key); err != nil {
 			return err
 		}
-		if err := k.leavePins(key, ""); err != nil {
+		if err := k.dropFollowPins(key, ""); err != nil {
 			return err
 		}
 	}
 	n := 0
-	for _, rec := range k.Keeping.Pins.List() {
+	for _, rec := range k.State.Pins.List() {
 		if match(rec) && (!isFollow || rec.Follows == "") {
 			if err := k.dropPin(rec.Digest); err != nil {
 				return err
@@ -293,18 +293,18 @@ func (k *Keeper) Unpin(_ context.Context, target string) error {
 }
 
 // pinMatcher tells the pins that a person means: by digest, link or name.
-func (k *Keeper) pinMatcher(target string) (func(pinRecord) bool, error) {
+func (k *Pinner) pinMatcher(target string) (func(pinRecord) bool, error) {
 	if d, ok := image.MeantDigest(target); ok {
 		return func(p pinRecord) bool { return p.Digest == d }, nil
 	}
-	target = k.meant(target)
-	if k.Pullthrough.IsThirdParty(target) {
+	target = k.normalizeName(target)
+	if k.Puller.IsThirdParty(target) {
 		ref, err := upstream.ParseRef(target)
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
 		}
-		last, ok := k.Pullthrough.LastAnswer(ref)
-		shared, _, _ := k.Catalog.Shares.Meant(target) // it parses
+		last, ok := k.Puller.CachedTag(ref)
+		shared, _, _ := k.Catalog.Shares.ParseUpstreamRef(target) // it parses
 		return func(p pinRecord) bool {
 			return ok && p.Digest == last.Root.Digest || p.Digest == ref.Digest || p.Author == "" && p.Name == shared.String()
 		}, nil
@@ -325,9 +325,9 @@ func (k *Keeper) pinMatcher(target string) (func(pinRecord) bool, error) {
 }
 
 // Pins lists the pins, the oldest first.
-func (k *Keeper) Pins(ctx context.Context) (Pins, error) {
-	all := Pins{Pins: []Pin{}, Follows: []Followed{}, Loader: k.Loads.look(ctx)}
-	follows, inDocker := k.Keeping.Pins.allFollowed(), map[digest.Digest]*InDocker{}
+func (k *Pinner) Pins(ctx context.Context) (Pins, error) {
+	all := Pins{Pins: []Pin{}, Follows: []Followed{}, Loader: k.Loads.probeEngine(ctx)}
+	follows, inDocker := k.State.Pins.allFollowed(), map[digest.Digest]*InDocker{}
 	for _, key := range slices.Sorted(maps.Keys(follows)) {
 		f := follows[key]
 		d := k.Loads.describe(key, f.Digest)
@@ -338,7 +338,7 @@ func (k *Keeper) Pins(ctx context.Context) (Pins, error) {
 			Name: k.followName(key), Added: f.Added, Digest: f.Digest.String(), Error: cmp.Or(f.failed, f.Failed), Checked: f.Checked, Docker: d,
 		})
 	}
-	for _, rec := range k.Keeping.Pins.List() {
+	for _, rec := range k.State.Pins.List() {
 		p := k.describePin(rec)
 		p.Docker = inDocker[rec.Digest]
 		all.Pins = append(all.Pins, p)
@@ -346,7 +346,7 @@ func (k *Keeper) Pins(ctx context.Context) (Pins, error) {
 	return all, nil
 }
 
-func (k *Keeper) describePin(rec pinRecord) Pin {
+func (k *Pinner) describePin(rec pinRecord) Pin {
 	p := Pin{Digest: rec.Digest.String(), Infohash: rec.Infohash, Size: rec.Size, Added: rec.Added, Platforms: rec.platforms.String()}
 	if rec.Follows != "" {
 		p.Follows = k.followName(rec.Follows)
@@ -362,16 +362,16 @@ func (k *Keeper) describePin(rec pinRecord) Pin {
 	} else if ok {
 		p.Ref = k.Catalog.RefOf(rec.Author, repo, tag)
 	}
-	p.Whole = k.isHere(context.Background(), ih, rec.platforms)
+	p.Whole = k.hasPlatforms(context.Background(), ih, rec.platforms)
 	size := rec.Size
 	if rec.platforms != nil {
 		size = 0 // of all of it, which is not known here
 	}
-	p.Magnet = k.Seeding.LinkTo(ih, rec.Author, rec.Name, size).String()
-	c, known := k.Keeping.Counts.Get(ih)
+	p.Magnet = k.Seeder.LinkTo(ih, rec.Author, rec.Name, size).String()
+	c, known := k.State.Counts.Get(ih)
 	if known {
 		n := c.others
-		if _, whole := k.Seeding.Holdings.Image(ih); whole {
+		if _, whole := k.Seeder.Inventory.Complete(ih); whole {
 			n++
 		}
 		p.Holders, p.Counted = &n, c.At
@@ -379,11 +379,11 @@ func (k *Keeper) describePin(rec pinRecord) Pin {
 	return p
 }
 
-// PinFigures counts pins, and those with too few holders.
-func (k *Keeper) PinFigures() (pinned, scarce int) {
-	for _, rec := range k.Keeping.Pins.List() {
+// PinStats counts pins, and those with too few holders.
+func (k *Pinner) PinStats() (pinned, scarce int) {
+	for _, rec := range k.State.Pins.List() {
 		pinned++
-		if k.isScarce(rec) {
+		if k.isUnderReplicated(rec) {
 			scarce++
 		}
 	}

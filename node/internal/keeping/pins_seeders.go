@@ -24,11 +24,11 @@ import (
 const (
 	// maxCounted bounds the holders of an image that are asked.
 	maxCounted = 32
-	// countWithin bounds the count of one image.
-	countWithin = 15 * time.Second
+	// countTimeout bounds the count of one image.
+	countTimeout = 15 * time.Second
 	// scarceFaster is how much more often than others images are looked after that
 	// have too few holders.
-	ScarceFaster = 5
+	ScarceSpeedup = 5
 )
 
 // holderCount is how many others answered that they hold an image.
@@ -70,32 +70,32 @@ func (c *holderCounts) set(ih metainfo.Infohash, n holderCount) {
 	c.all[ih] = n
 }
 
-// isScarce reports whether fewer nodes than there should be hold a pinned image, as far
+// isUnderReplicated reports whether fewer nodes than there should be hold a pinned image, as far
 // as is known.
-func (k *Keeper) isScarce(rec pinRecord) bool {
+func (k *Pinner) isUnderReplicated(rec pinRecord) bool {
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
-	if err != nil || k.Keeping.Cfg.KeepSeeders <= 0 || rec.platforms != nil {
+	if err != nil || k.State.Cfg.KeepSeeders <= 0 || rec.platforms != nil {
 		return false
 	}
-	c, known := k.Keeping.Counts.Get(ih)
+	c, known := k.State.Counts.Get(ih)
 	holders := c.others
-	if _, whole := k.Seeding.Holdings.Image(ih); whole {
+	if _, whole := k.Seeder.Inventory.Complete(ih); whole {
 		holders++
 	}
-	return known && holders < k.Keeping.Cfg.KeepSeeders
+	return known && holders < k.State.Cfg.KeepSeeders
 }
 
 // CountHolders asks whom the DHT names as holders of an image, and those connected,
 // whether they have it. Who answers has it as far as it says so: a liar can make an
 // image seem to be held by one more.
-func (k *Keeper) CountHolders(ctx context.Context, ih metainfo.Infohash, root digest.Digest) holderCount {
-	ctx, cancel := context.WithTimeout(ctx, countWithin)
+func (k *Pinner) CountHolders(ctx context.Context, ih metainfo.Infohash, root digest.Digest) holderCount {
+	ctx, cancel := context.WithTimeout(ctx, countTimeout)
 	defer cancel()
 	var mu sync.Mutex
 	var found []peer.ID
 	asked := map[peer.ID]bool{k.Net.ID(): true}
 	var wg sync.WaitGroup
-	slots := make(chan struct{}, peers.AskParallel)
+	slots := make(chan struct{}, peers.MaxParallelQueries)
 	ask := func(p peer.ID) {
 		if asked[p] || len(asked) > 2*maxCounted {
 			return
@@ -120,94 +120,94 @@ func (k *Keeper) CountHolders(ctx context.Context, ih metainfo.Infohash, root di
 	}
 	wg.Wait()
 	n := holderCount{others: len(found), At: k.Now().UTC(), Peers: found}
-	mine := placeOf(ih, k.Net.ID())
+	mine := holderOrderKey(ih, k.Net.ID())
 	for _, p := range found {
-		theirs := placeOf(ih, p)
+		theirs := holderOrderKey(ih, p)
 		if bytes.Compare(theirs[:], mine[:]) < 0 {
 			n.rank++
 		}
 	}
 	kept := n
 	kept.Peers = nil
-	k.Keeping.Counts.set(ih, kept)
+	k.State.Counts.set(ih, kept)
 	return n
 }
 
-// placeOf orders those who hold an image, in another way for each image, and in the
+// holderOrderKey orders those who hold an image, in another way for each image, and in the
 // same way for all of them.
-func placeOf(ih metainfo.Infohash, p peer.ID) [sha256.Size]byte {
+func holderOrderKey(ih metainfo.Infohash, p peer.ID) [sha256.Size]byte {
 	return sha256.Sum256([]byte(ih.String() + "/" + string(p)))
 }
 
-// KeepPinned looks after one image, and reports whether it has to be soon again.
-func (k *Keeper) KeepPinned(ctx context.Context, rec pinRecord, tries map[metainfo.Infohash]int) (soon bool) {
+// MaintainPin looks after one image, and reports whether it has to be soon again.
+func (k *Pinner) MaintainPin(ctx context.Context, rec pinRecord, tries map[metainfo.Infohash]int) (soon bool) {
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
 	if err != nil || !k.IsPinned(rec.Digest) {
 		return false // of another registry, where nobody can be asked for it; or unpinned meanwhile
 	}
-	if err := k.makeWhole(ctx, ih, rec); err != nil {
+	if err := k.fetchMissing(ctx, ih, rec); err != nil {
 		k.log.Warn("a pinned image is incomplete here", "infohash", ih, "err", err)
 		soon = true
 	}
-	want := k.Keeping.Cfg.KeepSeeders
+	want := k.State.Cfg.KeepSeeders
 	n := k.CountHolders(ctx, ih, rec.Digest)
-	hold, whole := k.Seeding.Holdings.Image(ih)
+	hold, whole := k.Seeder.Inventory.Complete(ih)
 	if want <= 0 || !whole {
 		return soon
 	}
 	if n.others+1 >= want {
 		delete(tries, ih)
-		k.Seeding.Swarm.Keep(ih, false)
+		k.Seeder.Swarm.Keep(ih, false)
 		return soon
 	}
 	if tries[ih]++; tries[ih] == 1 {
 		k.log.Info("too few nodes hold a pinned image", "infohash", ih, "holders", n.others+1, "wanted", want)
 	}
-	k.Seeding.Swarm.Keep(ih, true)
-	k.Seeding.Announce(ctx, ih, hold.Map, k.Seeding.OwnRelease(ctx, ih))
+	k.Seeder.Swarm.Keep(ih, true)
+	k.Seeder.Announce(ctx, ih, hold.Map, k.Seeder.OwnRelease(ctx, ih))
 	if tries[ih] > n.rank { // those before this one had their turn
-		k.askToKeep(ctx, ih, rec, want-n.others-1)
+		k.requestReplicas(ctx, ih, rec, want-n.others-1)
 	}
 	return true
 }
 
-// makeWhole fetches what is missing of a pinned image.
-func (k *Keeper) makeWhole(ctx context.Context, ih metainfo.Infohash, rec pinRecord) error {
-	if hold, held := k.Seeding.Holdings.Image(ih); held && images.IsWhole(ctx, k.Seeding, ih, hold) {
+// fetchMissing fetches what is missing of a pinned image.
+func (k *Pinner) fetchMissing(ctx context.Context, ih metainfo.Infohash, rec pinRecord) error {
+	if hold, held := k.Seeder.Inventory.Complete(ih); held && images.IsIntact(ctx, k.Seeder, ih, hold) {
 		return nil
 	}
 	if !k.IsPinned(rec.Digest) {
 		return nil // it is missing because the user has just removed it
 	}
 	for _, platform := range rec.platforms.each() {
-		if platform != "" && k.Seeding.HasPlatform(ctx, ih, platform) && k.Seeding.IsPartHere(ctx, ih) {
+		if platform != "" && k.Seeder.HasPlatform(ctx, ih, platform) && k.Seeder.IsSubsetIntact(ctx, ih) {
 			continue
 		}
-		if _, err := k.Sharing.FetchToUse(ctx, images.FetchRequest{Target: rec.target(), Platform: platform}, nil, nil); err != nil {
+		if _, err := k.Sharer.FetchApproved(ctx, images.FetchRequest{Target: rec.target(), Platform: platform}, nil, nil); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// askToKeep asks connected nodes, the best first, to hold an image too, until so many
+// requestReplicas asks connected nodes, the best first, to hold an image too, until so many
 // said that they will.
-func (k *Keeper) askToKeep(ctx context.Context, ih metainfo.Infohash, rec pinRecord, need int) {
+func (k *Pinner) requestReplicas(ctx context.Context, ih metainfo.Infohash, rec pinRecord, need int) {
 	req := peers.Encode(keepRequest{Infohash: ih.String(), Author: string(rec.Author)})
 	for _, s := range k.Reputation.Rank(reputation.Peer, peers.PeerStrings(k.Net.Connected())) {
 		p, err := peer.Decode(s)
 		if err != nil || need <= 0 || ctx.Err() != nil {
 			continue
 		}
-		ask, cancel := context.WithTimeout(ctx, peers.AskTimeout)
+		ask, cancel := context.WithTimeout(ctx, peers.QueryTimeout)
 		b, err := k.Net.Request(ask, p, peers.OpKeep, req)
 		cancel()
 		if err != nil {
 			k.log.Debug("peer does not keep an image", "peer", p, "infohash", ih, "err", err)
 			continue
 		}
-		if new, err := decodeKeep(b); err != nil {
-			k.Peers.Blame(p, reputation.BrokenPromise)
+		if new, err := decodeKeepResponse(b); err != nil {
+			k.Peers.Penalize(p, reputation.BrokenPromise)
 		} else if new {
 			need--
 			k.log.Debug("peer keeps an image", "peer", p, "infohash", ih)
@@ -220,18 +220,18 @@ type keepRequest struct {
 	Author   string `json:"author"`
 }
 
-// keepAnswer says that the image will be held; New, that it was not before.
-type keepAnswer struct {
+// keepResponse says that the image will be held; New, that it was not before.
+type keepResponse struct {
 	New bool `json:"new"`
 }
 
-func decodeKeep(b []byte) (bool, error) {
-	var a keepAnswer
+func decodeKeepResponse(b []byte) (bool, error) {
+	var a keepResponse
 	err := peers.DecodeStrict(b, &a)
 	return a.New, err
 }
 
-// errNotLent: this node does not keep what others ask for, or no more of it.
-var errNotLent = fmt.Errorf("%w: this node lends no space, or no more of it", problem.ErrNotFound)
+// errReplicaRefused: this node does not keep what others ask for, or no more of it.
+var errReplicaRefused = fmt.Errorf("%w: this node lends no space, or no more of it", problem.ErrNotFound)
 
 var errTooBusy = errors.New("enough is being fetched for others")

@@ -22,8 +22,8 @@ const platformsKey = "platforms/"
 
 var errOnlyAuthors = fmt.Errorf("%w: only an author's image can be pinned for one platform; for an image in another registry, the node keeps the platforms that were pulled", problem.ErrBadRequest)
 
-// platformsOf reads what somebody typed; nothing is all of them.
-func platformsOf(typedIn string) (platforms, error) {
+// parsePlatforms reads what somebody typed; nothing is all of them.
+func parsePlatforms(typedIn string) (platforms, error) {
 	name := typed.Word(typedIn)
 	if name == "" {
 		return nil, nil
@@ -73,7 +73,7 @@ func readPlatforms(tx kv.Txn, of string) (all platforms) {
 		return nil
 	}
 	for name := range strings.SplitSeq(string(b), ",") {
-		p, err := platformsOf(name)
+		p, err := parsePlatforms(name)
 		if err != nil || p == nil {
 			return nil
 		}
@@ -82,10 +82,10 @@ func readPlatforms(tx kv.Txn, of string) (all platforms) {
 	return all
 }
 
-// isHere reports whether an image is here for some platforms, or whole where none are named.
-func (k *Keeper) isHere(ctx context.Context, ih metainfo.Infohash, wanted platforms) bool {
-	if _, whole := k.Seeding.Holdings.Image(ih); whole || wanted == nil {
+// hasPlatforms reports whether an image is here for some platforms, or whole where none are named.
+func (k *Pinner) hasPlatforms(ctx context.Context, ih metainfo.Infohash, wanted platforms) bool {
+	if _, whole := k.Seeder.Inventory.Complete(ih); whole || wanted == nil {
 		return whole
 	}
-	return !slices.ContainsFunc(wanted, func(p string) bool { return !k.Seeding.HasPlatform(ctx, ih, p) })
+	return !slices.ContainsFunc(wanted, func(p string) bool { return !k.Seeder.HasPlatform(ctx, ih, p) })
 }

@@ -20,12 +20,12 @@ import (
 )
 
 const (
-	// preheatEvery is how often members are asked how far they are, and preheatWithin how long one may take
+	// preheatPollInterval is how often members are asked how far they are, and preheatTimeout how long one may take
 	// to say it.
-	preheatEvery  = 500 * time.Millisecond
-	preheatWithin = 5 * time.Second
-	// leftAfter is how long a member may say nothing.
-	leftAfter = 15 * time.Second
+	preheatPollInterval = 500 * time.Millisecond
+	preheatTimeout      = 5 * time.Second
+	// memberIdleTimeout is how long a member may say nothing.
+	memberIdleTimeout = 15 * time.Second
 	// maxPreheated bounds the images of one request.
 	maxPreheated = 100
 )
@@ -95,7 +95,7 @@ func (h *Preheater) Preheat(ctx context.Context, req PreheatRequest, report func
 			if len(req.Images) > 1 {
 				item += " " + p.Image
 			}
-			h.follow(ctx, p, preheatQuestion{ID: id, Image: p.Image, Platform: req.Platform, Load: req.Load}, func(a preheatAnswer) {
+			h.preheatMember(ctx, p, preheatQuery{ID: id, Image: p.Image, Platform: req.Platform, Load: req.Load}, func(a preheatResponse) {
 				report(transfers.Progress{Step: "fetch", Item: item, Done: a.Done, Total: a.Total})
 			})
 		})
@@ -124,20 +124,20 @@ func chooseMembers(all []mirror.MemberStatus, names []string) (chosen []mirror.M
 	return chosen, nil
 }
 
-// follow has a member fetch an image, and asks after it until it has ended.
-func (h *Preheater) follow(ctx context.Context, p *Preheated, q preheatQuestion, report func(preheatAnswer)) {
+// preheatMember has a member fetch an image, and asks after it until it has ended.
+func (h *Preheater) preheatMember(ctx context.Context, p *Preheated, q preheatQuery, report func(preheatResponse)) {
 	heard := time.Now()
 	for {
-		a, err := h.ask(ctx, p.Peer, q)
+		a, err := h.query(ctx, p.Peer, q)
 		switch {
 		case ctx.Err() != nil:
-			stop, cancel := context.WithTimeout(context.WithoutCancel(ctx), preheatEvery)
+			stop, cancel := context.WithTimeout(context.WithoutCancel(ctx), preheatPollInterval)
 			defer cancel()
 			q.Stop = true
-			_, _ = h.ask(stop, p.Peer, q) // else it ends by itself
+			_, _ = h.query(stop, p.Peer, q) // else it ends by itself
 			p.State, p.Why = Failed, "stopped"
 			return
-		case err != nil && time.Since(heard) > leftAfter:
+		case err != nil && time.Since(heard) > memberIdleTimeout:
 			p.State, p.Code, p.Why = Failed, "not_found", "it does not answer, or its program is too old for this"
 			return
 		case err != nil:
@@ -150,24 +150,24 @@ func (h *Preheater) follow(ctx context.Context, p *Preheated, q preheatQuestion,
 				return
 			}
 		}
-		peers.Pause(ctx, preheatEvery)
+		peers.Sleep(ctx, preheatPollInterval)
 	}
 }
 
-// ask asks a member, or this node itself.
-func (h *Preheater) ask(ctx context.Context, member string, q preheatQuestion) (preheatAnswer, error) {
+// query asks a member, or this node itself.
+func (h *Preheater) query(ctx context.Context, member string, q preheatQuery) (preheatResponse, error) {
 	if member == h.Net.ID().String() {
-		return h.take(member, q), nil
+		return h.startOrPoll(member, q), nil
 	}
 	id, err := peer.Decode(member)
 	if err != nil {
-		return preheatAnswer{}, err
+		return preheatResponse{}, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, preheatWithin)
+	ctx, cancel := context.WithTimeout(ctx, preheatTimeout)
 	defer cancel()
-	b, err := h.Site.AskMember(ctx, id, peers.OpPreheat, peers.Encode(q))
+	b, err := h.Site.QueryMember(ctx, id, peers.OpPreheat, peers.Encode(q))
 	if err != nil {
-		return preheatAnswer{}, err
+		return preheatResponse{}, err
 	}
-	return decodePreheated(b)
+	return decodePreheatResponse(b)
 }

@@ -16,11 +16,11 @@ import (
 )
 
 const (
-	// preheatedAtOnce is how many images come at a time, and maxPreheats bounds those that wait too.
-	preheatedAtOnce = 3
-	maxPreheats     = 256
-	// askedWithin is how long a fetch goes on for somebody who does not ask after it any more.
-	askedWithin = time.Minute
+	// maxParallelPreheats is how many images come at a time, and maxPreheats bounds those that wait too.
+	maxParallelPreheats = 3
+	maxPreheats         = 256
+	// preheatIdleTimeout is how long a fetch goes on for somebody who does not ask after it any more.
+	preheatIdleTimeout = time.Minute
 )
 
 // Preheater has members of the site fetch images before anybody pulls them, and this node for them.
@@ -28,58 +28,58 @@ type Preheater struct {
 	*Room
 
 	log   *slog.Logger
-	tasks *transfers.Tasks[*preheated]
+	tasks *transfers.Tasks[*preheatTask]
 	slots chan struct{}
 
-	mu    sync.Mutex
-	asked map[string]*askedPreheat // by what was asked
+	mu      sync.Mutex
+	waiters map[string]*preheatWaiter // by what was asked
 }
 
 // NewPreheater fetches nothing yet.
 func NewPreheater(r *Room, log *slog.Logger) *Preheater {
-	return &Preheater{Room: r, log: log, tasks: transfers.NewTasks[*preheated](maxPreheats, time.Second), slots: make(chan struct{}, preheatedAtOnce), asked: map[string]*askedPreheat{}}
+	return &Preheater{Room: r, log: log, tasks: transfers.NewTasks[*preheatTask](maxPreheats, time.Second), slots: make(chan struct{}, maxParallelPreheats), waiters: map[string]*preheatWaiter{}}
 }
 
 // Stop ends what is fetched for members. They ask for it anew.
 func (h *Preheater) Stop() { h.tasks.StopAll() }
 
-// preheated is an image that comes for members, once however many ask.
-type preheated struct {
+// preheatTask is an image that comes for members, once however many ask.
+type preheatTask struct {
 	began time.Time
 
 	mu      sync.Mutex
 	running bool
-	sum     transfers.Sum
+	sum     transfers.ProgressSum
 	done    int64
 	total   int64
-	got     images.Fetched
+	result  images.Fetched
 	took    time.Duration
 }
 
-// askedPreheat is one as one command asked for it.
-type askedPreheat struct {
-	task  *transfers.Task[*preheated]
+// preheatWaiter is one as one command asked for it.
+type preheatWaiter struct {
+	task  *transfers.Task[*preheatTask]
 	leave func()
 	idle  *time.Timer
 }
 
-// Answer fetches an image for a member of the site, and tells how far it is.
-func (h *Preheater) Answer(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
-	q, err := decodePreheat(req)
+// HandlePreheat fetches an image for a member of the site, and tells how far it is.
+func (h *Preheater) HandlePreheat(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
+	q, err := decodePreheatQuery(req)
 	if err != nil {
 		return nil, err
 	}
 	if !h.Site.HasSecret() || !h.Site.IsMember(from) {
 		return nil, problem.ErrNotFound
 	}
-	if !h.Site.TakesPreheats() {
-		return peers.Encode(preheatAnswer{State: Failed, Code: "refused", Why: "it fetches nothing for others (--accept-preheat=false)"}), nil
+	if !h.Site.AcceptsPreheats() {
+		return peers.Encode(preheatResponse{State: Failed, Code: "refused", Why: "it fetches nothing for others (--accept-preheat=false)"}), nil
 	}
-	return peers.Encode(h.take(from.String(), q)), nil
+	return peers.Encode(h.startOrPoll(from.String(), q)), nil
 }
 
-// take begins to fetch what somebody asks for the first time, and tells how far it is.
-func (h *Preheater) take(by string, q preheatQuestion) preheatAnswer {
+// startOrPoll begins to fetch what somebody asks for the first time, and tells how far it is.
+func (h *Preheater) startOrPoll(by string, q preheatQuery) preheatResponse {
 	what := q.Image + " " + q.Platform
 	if q.Load {
 		what += " loaded"
@@ -87,71 +87,71 @@ func (h *Preheater) take(by string, q preheatQuestion) preheatAnswer {
 	key := by + " " + q.ID + " " + what
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	a := h.asked[key]
+	a := h.waiters[key]
 	if q.Stop {
 		if a != nil {
-			h.forget(key, a)
+			h.removeWaiter(key, a)
 		}
-		return preheatAnswer{State: Failed, Why: "stopped"}
+		return preheatResponse{State: Failed, Why: "stopped"}
 	}
 	if a == nil {
-		task, leave, err := h.tasks.Join(what, func() *preheated { return &preheated{began: time.Now()} },
-			func(ctx context.Context, t *transfers.Task[*preheated]) error { return h.bring(ctx, q, t.Of) })
+		task, leave, err := h.tasks.Join(what, func() *preheatTask { return &preheatTask{began: time.Now()} },
+			func(ctx context.Context, t *transfers.Task[*preheatTask]) error { return h.fetch(ctx, q, t.Value) })
 		if errors.Is(err, transfers.ErrBusy) {
-			return preheatAnswer{State: Waiting}
+			return preheatResponse{State: Waiting}
 		}
 		if err != nil {
 			return failedPreheat(err)
 		}
-		a = &askedPreheat{task: task, leave: leave}
-		a.idle = time.AfterFunc(askedWithin, func() {
+		a = &preheatWaiter{task: task, leave: leave}
+		a.idle = time.AfterFunc(preheatIdleTimeout, func() {
 			h.mu.Lock()
 			defer h.mu.Unlock()
-			h.forget(key, a)
+			h.removeWaiter(key, a)
 		})
-		h.asked[key] = a
+		h.waiters[key] = a
 	}
-	a.idle.Reset(askedWithin)
-	return a.task.Of.answer(a.task)
+	a.idle.Reset(preheatIdleTimeout)
+	return a.task.Value.response(a.task)
 }
 
-// forget ends that somebody asks. The caller holds mu.
-func (h *Preheater) forget(key string, a *askedPreheat) {
-	if h.asked[key] == a {
+// removeWaiter ends that somebody asks. The caller holds mu.
+func (h *Preheater) removeWaiter(key string, a *preheatWaiter) {
+	if h.waiters[key] == a {
 		a.idle.Stop()
 		a.leave()
-		delete(h.asked, key)
+		delete(h.waiters, key)
 	}
 }
 
-func failedPreheat(err error) preheatAnswer {
-	a := preheatAnswer{State: Failed}
+func failedPreheat(err error) preheatResponse {
+	a := preheatResponse{State: Failed}
 	a.Why, a.Code = explain(err)
 	return a
 }
 
-// bring fetches an image when it is its turn, as far as the user's rules and the quota allow it.
-func (h *Preheater) bring(ctx context.Context, q preheatQuestion, of *preheated) error {
+// fetch fetches an image when it is its turn, as far as the user's rules and the quota allow it.
+func (h *Preheater) fetch(ctx context.Context, q preheatQuery, of *preheatTask) error {
 	select {
 	case h.slots <- struct{}{}:
 		defer func() { <-h.slots }()
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	of.set(func() { of.running = true })
+	of.update(func() { of.running = true })
 	req := images.FetchRequest{Target: q.Image, Platform: q.Platform, Load: q.Load}
-	got, err := h.Sharing.FetchToUse(transfers.Behind(ctx), req, h.Approval.Release(q.Image), of.progress)
-	of.set(func() { of.got, of.took = got, time.Since(of.began) })
+	got, err := h.Sharer.FetchApproved(transfers.WithBackground(ctx), req, h.Approver.CheckRelease(q.Image), of.progress)
+	of.update(func() { of.result, of.took = got, time.Since(of.began) })
 	return err
 }
 
-func (of *preheated) set(f func()) {
+func (of *preheatTask) update(f func()) {
 	of.mu.Lock()
 	defer of.mu.Unlock()
 	f()
 }
 
-func (of *preheated) progress(p transfers.Progress) {
+func (of *preheatTask) progress(p transfers.Progress) {
 	of.mu.Lock()
 	defer of.mu.Unlock()
 	if p.Found != nil {
@@ -166,18 +166,18 @@ func (of *preheated) progress(p transfers.Progress) {
 	}
 }
 
-func (of *preheated) answer(t *transfers.Task[*preheated]) preheatAnswer {
+func (of *preheatTask) response(t *transfers.Task[*preheatTask]) preheatResponse {
 	of.mu.Lock()
 	defer of.mu.Unlock()
 	switch {
-	case !t.Ended() && !of.running:
-		return preheatAnswer{State: Waiting}
-	case !t.Ended():
-		return preheatAnswer{State: Running, Done: of.done, Total: of.total}
+	case !t.IsDone() && !of.running:
+		return preheatResponse{State: Waiting}
+	case !t.IsDone():
+		return preheatResponse{State: Running, Done: of.done, Total: of.total}
 	case transfers.IsStopping(t.Err):
-		return preheatAnswer{State: Waiting} // until it is back
+		return preheatResponse{State: Waiting} // until it is back
 	case t.Err != nil:
 		return failedPreheat(t.Err)
 	}
-	return preheatAnswer{State: Done, Done: of.got.Size, Total: of.got.Size, Digest: of.got.Digest, Took: of.took.Seconds()}
+	return preheatResponse{State: Done, Done: of.result.Size, Total: of.result.Size, Digest: of.result.Digest, Took: of.took.Seconds()}
 }

@@ -14,16 +14,16 @@ import (
 )
 
 const (
-	// MaxPreheatAnswer bounds the answers to direct requests, in bytes.
-	MaxPreheatAnswer = 16 << 10
-	// maxSaid bounds a text in one.
-	maxSaid = 1000
+	// MaxPreheatResponse bounds the answers to direct requests, in bytes.
+	MaxPreheatResponse = 16 << 10
+	// maxPreheatText bounds a text in one.
+	maxPreheatText = 1000
 )
 
-// preheatQuestion has a member fetch an image, and tell how far it is. Whoever hears of the id for the first
+// preheatQuery has a member fetch an image, and tell how far it is. Whoever hears of the id for the first
 // time begins. Members of several releases understand each other: fields that one of them does not know are
 // passed over.
-type preheatQuestion struct {
+type preheatQuery struct {
 	ID       string `json:"id"`    // of the command
 	Image    string `json:"image"` // as FetchRequest.Target
 	Platform string `json:"platform,omitempty"`
@@ -31,7 +31,7 @@ type preheatQuestion struct {
 	Stop     bool   `json:"stop,omitempty"` // the command was stopped
 }
 
-type preheatAnswer struct {
+type preheatResponse struct {
 	State  string  `json:"state"` // as in Record
 	Done   int64   `json:"done"`  // bytes
 	Total  int64   `json:"total"`
@@ -41,23 +41,23 @@ type preheatAnswer struct {
 	Why    string  `json:"why,omitempty"`
 }
 
-func decodePreheat(b []byte) (q preheatQuestion, err error) {
+func decodePreheatQuery(b []byte) (q preheatQuery, err error) {
 	if err := json.Unmarshal(b, &q); err != nil {
-		return q, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		return q, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
 	if q.ID == "" || len(q.ID) > 64 || q.Image == "" || len(q.Image) > maxTarget || len(q.Platform) > 100 {
-		return q, fmt.Errorf("%w: nothing to fetch", problem.ErrGarbage)
+		return q, fmt.Errorf("%w: nothing to fetch", problem.ErrMalformed)
 	}
 	return q, nil
 }
 
-func decodePreheated(b []byte) (a preheatAnswer, err error) {
+func decodePreheatResponse(b []byte) (a preheatResponse, err error) {
 	if err := json.Unmarshal(b, &a); err != nil {
-		return a, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		return a, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
 	if !slices.Contains([]string{Waiting, Running, Done, Failed}, a.State) || a.Done < 0 || a.Total < 0 || !(a.Took >= 0) ||
 		a.Digest != "" && image.CheckDigest(digest.Digest(a.Digest)) != nil {
-		return a, fmt.Errorf("%w: a member says what makes no sense", problem.ErrGarbage)
+		return a, fmt.Errorf("%w: a member says what makes no sense", problem.ErrMalformed)
 	}
 	for _, s := range []*string{&a.Code, &a.Why} {
 		*s = strings.Map(func(r rune) rune {
@@ -66,7 +66,7 @@ func decodePreheated(b []byte) (a preheatAnswer, err error) {
 			}
 			return r
 		}, strings.ToValidUTF8(*s, ""))
-		*s = strings.ToValidUTF8((*s)[:min(len(*s), maxSaid)], "")
+		*s = strings.ToValidUTF8((*s)[:min(len(*s), maxPreheatText)], "")
 	}
 	return a, nil
 }

@@ -7,10 +7,10 @@ import (
 	"github.com/dockchains/dockchain/node/internal/problem"
 )
 
-// Reach tells each blob that a document refers to, with its size, whether or not it
+// WalkBlobs tells each blob that a document refers to, with its size, whether or not it
 // is here, and itself. A document that is not here, or is none, refers to nothing;
 // one that cannot be read is an error, for what it refers to must stay.
-func (k *Keeper) Reach(root digest.Digest, tell func(d digest.Digest, size int64)) error {
+func (k *Pinner) WalkBlobs(root digest.Digest, tell func(d digest.Digest, size int64)) error {
 	seen := map[digest.Digest]bool{}
 	var walk func(d digest.Digest, size int64, depth int) error
 	walk = func(d digest.Digest, size int64, depth int) error {
@@ -19,7 +19,7 @@ func (k *Keeper) Reach(root digest.Digest, tell func(d digest.Digest, size int64
 		}
 		seen[d] = true
 		have, err := k.Blobs.Stat(d)
-		if problem.NotFound(err) {
+		if problem.IsNotFound(err) {
 			tell(d, size)
 			return nil
 		}
@@ -30,7 +30,7 @@ func (k *Keeper) Reach(root digest.Digest, tell func(d digest.Digest, size int64
 		if have > image.MaxManifest {
 			return nil
 		}
-		b, err := k.Seeding.ReadBlob(d, image.MaxManifest)
+		b, err := k.Seeder.ReadBlob(d, image.MaxManifest)
 		if err != nil {
 			return err
 		}

@@ -16,33 +16,33 @@ import (
 // removal is an image that goes, or loses a name, and what it is to the user.
 type removal struct {
 	*Collector
-	chosen
-	digest digest.Digest
-	goes   []store.Held // of those chosen, that have no other name
-	parts  []pulled     // platforms that clients asked for by digest, of what goes
-	names  []string     // that go
-	noted  []string     // of these, as images.Seeder remembers them
-	others []string     // of the same image, that stay
+	selection
+	digest      digest.Digest
+	removed     []store.Held  // of those chosen, that have no other name
+	children    []pulledImage // platforms that clients asked for by digest, of what goes
+	names       []string      // that go
+	seederNames []string      // of these, as images.Seeder remembers them
+	otherNames  []string      // of the same image, that stay
 
 	published, shared, followed []string
 	pinned                      []digest.Digest
 }
 
-func (collector *Collector) newRemoval(ctx context.Context, c chosen) (*removal, error) {
-	r := &removal{Collector: collector, chosen: c, digest: c.root()}
-	for _, rec := range c.held {
-		if err := r.look(ctx, rec); err != nil {
+func (collector *Collector) newRemoval(ctx context.Context, c selection) (*removal, error) {
+	r := &removal{Collector: collector, selection: c, digest: c.root()}
+	for _, rec := range c.local {
+		if err := r.inspect(ctx, rec); err != nil {
 			return nil, err
 		}
 	}
 	for _, p := range c.pulled {
 		r.names = append(r.names, p.names()...)
 	}
-	if err := r.findOthers(ctx); err != nil {
+	if err := r.findOtherNames(ctx); err != nil {
 		return nil, err
 	}
-	for _, root := range r.going() {
-		if collector.Transfers.PullList.IsPulled(root) {
+	for _, root := range r.removedRoots() {
+		if collector.Transfers.PullList.IsPulling(root) {
 			return nil, fmt.Errorf("%w: a client is pulling it", problem.ErrInUse)
 		}
 	}
@@ -50,23 +50,23 @@ func (collector *Collector) newRemoval(ctx context.Context, c chosen) (*removal,
 	return r, nil
 }
 
-// look finds out whether an image that is held goes, and what of it is the user's.
-func (r *removal) look(ctx context.Context, rec store.Held) error {
-	noted, err := r.Seeding.NamesOf(rec.Infohash)
+// inspect finds out whether an image that is held goes, and what of it is the user's.
+func (r *removal) inspect(ctx context.Context, rec store.Held) error {
+	noted, err := r.Seeder.NamesOf(rec.Infohash)
 	if err != nil {
 		return err
 	}
-	shared, err := r.Sharing.SharedAs(rec.Infohash)
+	shared, err := r.Sharer.SharedAs(rec.Infohash)
 	if err != nil {
 		return err
 	}
-	if r.is != nil {
-		if others := slices.DeleteFunc(slices.Clone(noted), r.is); len(others) > 0 {
-			return r.loseName(slices.DeleteFunc(noted, func(name string) bool { return !r.is(name) }), others, shared)
+	if r.matches != nil {
+		if others := slices.DeleteFunc(slices.Clone(noted), r.matches); len(others) > 0 {
+			return r.dropName(slices.DeleteFunc(noted, func(name string) bool { return !r.matches(name) }), others, shared)
 		}
 	}
-	r.goes, r.noted, r.shared = append(r.goes, rec), append(r.noted, noted...), append(r.shared, shared...)
-	r.names = append(r.names, r.called(ctx, rec)...)
+	r.removed, r.seederNames, r.shared = append(r.removed, rec), append(r.seederNames, noted...), append(r.shared, shared...)
+	r.names = append(r.names, r.namesOf(ctx, rec)...)
 	for _, rel := range r.releasesOf(ctx, rec.Infohash) {
 		if rel.Author == r.Me.ID && rel.Revoked == "" {
 			r.published = append(r.published, r.Catalog.RefOf(rel.Author, rel.Repo, rel.Tag))
@@ -75,17 +75,17 @@ func (r *removal) look(ctx context.Context, rec store.Held) error {
 	return nil
 }
 
-// loseName has an image that is held lose the name that was given, and keep others. One that it has in
+// dropName has an image that is held lose the name that was given, and keep others. One that it has in
 // the logs alone is not to lose.
-func (r *removal) loseName(noted, others, shared []string) error {
+func (r *removal) dropName(noted, others, shared []string) error {
 	for _, name := range others {
-		r.others = append(r.others, r.nameFor(name))
+		r.otherNames = append(r.otherNames, r.displayName(name))
 	}
 	if len(noted) == 0 && len(r.pulled) == 0 {
-		return fmt.Errorf("%w: it is here only as %s", problem.ErrNotFound, strings.Join(compacted(r.others), ", "))
+		return fmt.Errorf("%w: it is here only as %s", problem.ErrNotFound, strings.Join(compacted(r.otherNames), ", "))
 	}
 	if len(noted) > 0 {
-		r.names, r.noted = append(r.names, r.name), append(r.noted, noted...)
+		r.names, r.seederNames = append(r.names, r.name), append(r.seederNames, noted...)
 	}
 	if slices.Contains(shared, r.name) {
 		r.shared = append(r.shared, r.name)
@@ -93,8 +93,8 @@ func (r *removal) loseName(noted, others, shared []string) error {
 	return nil
 }
 
-// nameFor writes a name that images.Seeder remembers as this user would.
-func (collector *Collector) nameFor(noted string) string {
+// displayName writes a name that images.Seeder remembers as this user would.
+func (collector *Collector) displayName(noted string) string {
 	first, rest, _ := strings.Cut(noted, "/")
 	if author, err := ledger.ParseAuthorID(first); err == nil {
 		repo, tag, _ := strings.Cut(rest, ":")
@@ -103,46 +103,46 @@ func (collector *Collector) nameFor(noted string) string {
 	return noted
 }
 
-// findOthers finds the names that the image has here besides, in other registries and by other people.
-func (r *removal) findOthers(ctx context.Context) error {
+// findOtherNames finds the names that the image has here besides, in other registries and by other people.
+func (r *removal) findOtherNames(ctx context.Context) error {
 	all, err := r.pulledImages()
 	if err != nil {
 		return err
 	}
 	for _, p := range r.pulled {
-		if len(p.rest) == 0 {
-			parts, err := r.partsOf(p, all)
+		if len(p.otherTags) == 0 {
+			parts, err := r.childManifests(p, all)
 			if err != nil {
 				return err
 			}
-			r.parts = append(r.parts, parts...)
+			r.children = append(r.children, parts...)
 		}
 	}
 	for _, p := range all {
-		i := slices.IndexFunc(r.pulled, func(q pulled) bool { return q.name == p.name && q.root == p.root })
+		i := slices.IndexFunc(r.pulled, func(q pulledImage) bool { return q.name == p.name && q.root == p.root })
 		switch {
 		case i >= 0:
-			r.others = append(r.others, r.pulled[i].rest...)
-		case p.root == r.digest || slices.ContainsFunc(r.pulled, func(q pulled) bool { return q.root == p.root }):
-			r.others = append(r.others, p.whole().names()...)
+			r.otherNames = append(r.otherNames, r.pulled[i].otherTags...)
+		case p.root == r.digest || slices.ContainsFunc(r.pulled, func(q pulledImage) bool { return q.root == p.root }):
+			r.otherNames = append(r.otherNames, p.withAllTags().names()...)
 		}
 	}
-	held, err := r.heldIf(func(rec store.Held) bool {
-		return rec.Root.Digest == r.digest && !slices.ContainsFunc(r.held, func(h store.Held) bool { return h.Infohash == rec.Infohash })
+	held, err := r.filterLocal(func(rec store.Held) bool {
+		return rec.Root.Digest == r.digest && !slices.ContainsFunc(r.local, func(h store.Held) bool { return h.Infohash == rec.Infohash })
 	})
 	for _, rec := range held {
-		r.others = append(r.others, r.called(ctx, rec)...)
+		r.otherNames = append(r.otherNames, r.namesOf(ctx, rec)...)
 	}
-	r.others = compacted(r.others)
+	r.otherNames = compacted(r.otherNames)
 	return err
 }
 
-// going are the images that are here no more afterwards, whatever they were called.
-func (r *removal) going() (roots []digest.Digest) {
-	if len(r.others) > 0 {
+// removedRoots are the images that are here no more afterwards, whatever they were called.
+func (r *removal) removedRoots() (roots []digest.Digest) {
+	if len(r.otherNames) > 0 {
 		return nil
 	}
-	for _, rec := range r.goes {
+	for _, rec := range r.removed {
 		roots = append(roots, rec.Root.Digest)
 	}
 	for _, p := range r.pulled {
@@ -155,21 +155,21 @@ func (r *removal) going() (roots []digest.Digest) {
 
 // findPins finds the pins that would bring it again.
 func (r *removal) findPins() {
-	going := r.going()
+	going := r.removedRoots()
 	r.pinned = nil
-	for _, rec := range r.Pins.Keeping.Pins.List() {
-		if !slices.Contains(going, rec.Digest) && !slices.ContainsFunc(r.goes, func(h store.Held) bool { return h.Infohash == rec.Infohash }) {
+	for _, rec := range r.Pinner.State.Pins.List() {
+		if !slices.Contains(going, rec.Digest) && !slices.ContainsFunc(r.removed, func(h store.Held) bool { return h.Infohash == rec.Infohash }) {
 			continue
 		}
 		r.pinned = append(r.pinned, rec.Digest)
 		if rec.Follows != "" {
-			r.followed = append(r.followed, r.Pins.followName(rec.Follows))
+			r.followed = append(r.followed, r.Pinner.followName(rec.Follows))
 		}
 	}
 }
 
-// kept says why the user may want to keep it, as the end of a sentence; "" if nothing speaks for it.
-func (r *removal) kept() string {
+// keepReason says why the user may want to keep it, as the end of a sentence; "" if nothing speaks for it.
+func (r *removal) keepReason() string {
 	var parts []string
 	if len(r.published) > 0 {
 		parts = append(parts, "you published it as "+strings.Join(compacted(r.published), ", "))
@@ -178,7 +178,7 @@ func (r *removal) kept() string {
 		parts = append(parts, "you share it as "+strings.Join(compacted(r.shared), ", "))
 	}
 	lost := ""
-	if len(parts) > 0 && len(r.goes) > 0 {
+	if len(parts) > 0 && len(r.removed) > 0 {
 		lost = "; if you remove it, others can no longer get it from this node, and if no other node has it, it is lost"
 	}
 	if len(r.pinned) > 0 {

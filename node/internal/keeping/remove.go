@@ -40,14 +40,14 @@ func (collector *Collector) Remove(ctx context.Context, req RemoveRequest) (Remo
 	if req.Image == "" {
 		return Removed{}, fmt.Errorf("%w: no image is named", problem.ErrBadRequest)
 	}
-	done, err := collector.disk.alone(ctx)
+	done, err := collector.disk.lock(ctx)
 	if err != nil {
 		return Removed{}, err
 	}
 	defer done()
-	c, err := collector.choose(ctx, req.Image)
-	if err == nil && c.isNone() {
-		err = collector.whyNone(ctx, req.Image)
+	c, err := collector.selectImage(ctx, req.Image)
+	if err == nil && c.isEmpty() {
+		err = collector.notFoundError(ctx, req.Image)
 	}
 	if err != nil {
 		return Removed{}, err
@@ -56,11 +56,11 @@ func (collector *Collector) Remove(ctx context.Context, req RemoveRequest) (Remo
 	if err != nil {
 		return Removed{}, err
 	}
-	if why := r.kept(); why != "" && !req.Yes {
+	if why := r.keepReason(); why != "" && !req.Yes {
 		return Removed{}, fmt.Errorf("%w: %s", problem.ErrKept, why)
 	}
 	out, err := r.run(context.WithoutCancel(ctx)) // half of it helps nobody
-	collector.disk.listed.forget()
+	collector.disk.listed.invalidate()
 	collector.log.Info("image removed", "digest", r.digest, "freed", out.Freed, "err", err)
 	return out, problem.SpaceError(err)
 }
@@ -68,22 +68,22 @@ func (collector *Collector) Remove(ctx context.Context, req RemoveRequest) (Remo
 // run does it. What is the user's goes first, so that nothing brings the image back meanwhile.
 func (r *removal) run(ctx context.Context) (out Removed, err error) {
 	before := r.Blobs.Cutoff(time.Now())
-	had, err := r.stock(ctx)
+	had, err := r.buildLiveSet(ctx)
 	if err != nil {
 		return out, err
 	}
-	for _, step := range []func(context.Context) error{r.unshare, r.note, r.unpin, r.letGo, r.unpin, r.untag} {
+	for _, step := range []func(context.Context) error{r.unshare, r.recordRemoved, r.unpin, r.stopSeeding, r.unpin, r.untag} {
 		if err := step(ctx); err != nil {
 			return out, err
 		}
 	}
-	has, err := r.stock(ctx)
+	has, err := r.buildLiveSet(ctx)
 	if err != nil {
 		return out, err
 	}
 	out = r.describe(has)
 	isMounted := func(d digest.Digest) bool { return slices.Contains(has.mounted, d) }
-	if slices.ContainsFunc(had.units, func(u *unit) bool { return u.root == r.digest && slices.ContainsFunc(u.files, isMounted) }) {
+	if slices.ContainsFunc(had.images, func(u *storedImage) bool { return u.root == r.digest && slices.ContainsFunc(u.files, isMounted) }) {
 		out.Notes = append(out.Notes, "Its layers stay, because images of podman use them. They are collected after podman rmi.")
 	}
 	freed, later, err := r.free(before, had.needed(), has.needed())
@@ -93,26 +93,26 @@ func (r *removal) run(ctx context.Context) (out Removed, err error) {
 	return out, err
 }
 
-// stock is what is needed now.
-func (r *removal) stock(ctx context.Context) (*stock, error) {
-	s := newStock()
+// buildLiveSet is what is needed now.
+func (r *removal) buildLiveSet(ctx context.Context) (*liveSet, error) {
+	s := newLiveSet()
 	s.brief = true
-	return s, r.needs(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {})
+	return s, r.markLive(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {})
 }
 
 func (r *removal) unshare(ctx context.Context) error {
 	for _, name := range compacted(r.shared) {
-		if err := r.Sharing.Unshare(ctx, name); err != nil && !errors.Is(err, problem.ErrNotFound) {
+		if err := r.Sharer.Unshare(ctx, name); err != nil && !errors.Is(err, problem.ErrNotFound) {
 			return err
 		}
 	}
 	return nil
 }
 
-// note comes before unpin: what follows a repository, and misses its pin, must find the reason.
-func (r *removal) note(context.Context) error {
-	for _, rec := range r.goes {
-		if err := r.Seeding.NoteRemoved(rec.Infohash); err != nil {
+// recordRemoved comes before unpin: what follows a repository, and misses its pin, must find the reason.
+func (r *removal) recordRemoved(context.Context) error {
+	for _, rec := range r.removed {
+		if err := r.Seeder.MarkRemoved(rec.Infohash); err != nil {
 			return err
 		}
 	}
@@ -123,19 +123,19 @@ func (r *removal) note(context.Context) error {
 func (r *removal) unpin(context.Context) error {
 	r.findPins()
 	for _, root := range r.pinned {
-		if err := r.Pins.dropPin(root); err != nil {
+		if err := r.Pinner.dropPin(root); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// letGo ends that the image is held and given.
-func (r *removal) letGo(ctx context.Context) error {
-	for _, rec := range r.goes {
+// stopSeeding ends that the image is held and given.
+func (r *removal) stopSeeding(ctx context.Context) error {
+	for _, rec := range r.removed {
 		ih, err := metainfo.ParseInfohash(rec.Infohash)
 		if err == nil {
-			err = images.LetGo(ctx, r.Seeding, ih)
+			err = images.Unregister(ctx, r.Seeder, ih)
 		}
 		if err == nil {
 			err = r.Store.DeleteHeld(rec.Infohash) // of one that is not here whole, too
@@ -143,13 +143,13 @@ func (r *removal) letGo(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		r.Pins.ForgetLent(ih)
-		r.Spare.Forget(ih)
+		r.Pinner.ForgetReplica(ih)
+		r.Donor.Forget(ih)
 	}
-	for _, root := range r.going() {
-		r.Seeding.ForgetUsed(root)
+	for _, root := range r.removedRoots() {
+		r.Seeder.DeleteAccessTime(root)
 	}
-	return r.Seeding.ForgetNames(r.noted...)
+	return r.Seeder.RemoveNames(r.seederNames...)
 }
 
 // untag forgets tags of other registries, so that the next pull asks these, and the images that have
@@ -160,11 +160,11 @@ func (r *removal) untag(context.Context) error {
 	}
 	err := kv.MakeRoom(r.Store.Upstream(), func(tx kv.Txn) error {
 		var errs []error
-		for _, p := range slices.Concat(r.pulled, r.parts) {
+		for _, p := range slices.Concat(r.pulled, r.children) {
 			for _, tag := range p.tags {
-				errs = append(errs, tx.Delete(mirror.Key+tag))
+				errs = append(errs, tx.Delete(mirror.TagKey+tag))
 			}
-			if len(p.rest) == 0 {
+			if len(p.otherTags) == 0 {
 				errs = append(errs, tx.Delete(mirror.ImageKey+p.name+"@"+p.root.String()))
 			}
 		}
@@ -173,7 +173,7 @@ func (r *removal) untag(context.Context) error {
 	if err != nil {
 		return fmt.Errorf("forgetting an image of another registry: %w", err)
 	}
-	r.Pullthrough.Grants.Forget()
+	r.Puller.Grants.Invalidate()
 	return nil
 }
 
@@ -191,18 +191,18 @@ func (r *removal) free(before time.Time, had, has map[digest.Digest]bool) (freed
 		freed += size
 		later -= size
 	})
-	c := &collection{x: r.Collector, began: time.Now()}
-	return freed, later, errors.Join(err, c.forgetTorrents(has))
+	c := &collection{collector: r.Collector, began: time.Now()}
+	return freed, later, errors.Join(err, c.pruneTorrents(has))
 }
 
 // describe tells what went, and what did not.
-func (r *removal) describe(has *stock) Removed {
-	out := Removed{Ref: r.names[0], Digest: r.digest.String(), Left: r.others}
+func (r *removal) describe(has *liveSet) Removed {
+	out := Removed{Ref: r.names[0], Digest: r.digest.String(), Left: r.otherNames}
 	if slices.Contains(r.names, r.name) {
 		out.Ref = r.name
 	}
 	out.Names = slices.DeleteFunc(compacted(r.names), func(name string) bool { return name == out.Ref })
-	if has.shelf[r.digest] && len(r.others) == 0 {
+	if has.registry[r.digest] && len(r.otherNames) == 0 {
 		out.Notes = append(out.Notes, "Its files stay, because it was also pushed to the local registry. dockchain repo rm REPOSITORY removes that.")
 	}
 	for _, name := range compacted(r.followed) {
@@ -211,8 +211,8 @@ func (r *removal) describe(has *stock) Removed {
 	return out
 }
 
-// called are the names of an image that is held, as images has them.
-func (collector *Collector) called(ctx context.Context, rec store.Held) (names []string) {
+// namesOf are the names of an image that is held, as images has them.
+func (collector *Collector) namesOf(ctx context.Context, rec store.Held) (names []string) {
 	for _, rel := range collector.releasesOf(ctx, rec.Infohash) {
 		names = append(names, collector.Catalog.RefOf(rel.Author, rel.Repo, rel.Tag))
 	}

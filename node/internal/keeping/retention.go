@@ -10,15 +10,15 @@ import (
 type Collector struct {
 	*Room
 
-	log   *slog.Logger
-	Shelf Shelf // nil: there is no local registry
-	disk  *disk
+	log           *slog.Logger
+	LocalRegistry Shelf // nil: there is no local registry
+	disk          *diskState
 }
 
 // NewCollector bounds the files that are here.
 func NewCollector(r *Room, shelf Shelf, log *slog.Logger) *Collector {
-	x := &Collector{Room: r, log: log, Shelf: shelf, disk: newStorage()}
-	r.Blobs.SetLimits(r.Pins.Keeping.Cfg.Limits(r.Blobs.Usage().Disk), x.freeSpace)
+	x := &Collector{Room: r, log: log, LocalRegistry: shelf, disk: newDiskState()}
+	r.Blobs.SetLimits(r.Pinner.State.Cfg.Limits(r.Blobs.Usage().Disk), x.reclaim)
 	return x
 }
 
@@ -26,9 +26,9 @@ func NewCollector(r *Room, shelf Shelf, log *slog.Logger) *Collector {
 // pinned, until ctx ends.
 func (collector *Collector) Run(ctx context.Context) {
 	var wg sync.WaitGroup
-	wg.Go(func() { collector.keepRoom(ctx) })
+	wg.Go(func() { collector.runGC(ctx) })
 	if collector.Net != nil {
-		wg.Go(func() { collector.keepSeeded(ctx) })
+		wg.Go(func() { collector.runReplication(ctx) })
 	}
 	wg.Wait()
 }

@@ -21,11 +21,11 @@ type RevokedImage struct {
 // maxRevoked bounds those that are told of.
 const maxRevoked = 100
 
-// lastRevoked is kept for a moment where it takes long to make.
-type lastRevoked struct {
-	mu   sync.Mutex
-	all  []RevokedImage
-	good time.Time // until then
+// revokedCache is kept for a moment where it takes long to make.
+type revokedCache struct {
+	mu      sync.Mutex
+	all     []RevokedImage
+	expires time.Time // until then
 }
 
 // Revoked are the images that are here and that their authors take back, the first of them by name.
@@ -34,12 +34,12 @@ func (collector *Collector) Revoked(ctx context.Context) ([]RevokedImage, error)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	began := time.Now()
-	if began.Before(l.good) {
+	if began.Before(l.expires) {
 		return l.all, nil
 	}
 	all := []RevokedImage{}
-	for _, held := range collector.Seeding.Holdings.All() {
-		ref, why, err := collector.revoked(ctx, held.Record.Infohash)
+	for _, held := range collector.Seeder.Inventory.All() {
+		ref, why, err := collector.revocationOf(ctx, held.Record.Infohash)
 		if err != nil {
 			return nil, fmt.Errorf("looking for revoked images: %w", err)
 		}
@@ -48,13 +48,13 @@ func (collector *Collector) Revoked(ctx context.Context) ([]RevokedImage, error)
 		}
 	}
 	slices.SortFunc(all, func(a, b RevokedImage) int { return cmp.Compare(a.Ref, b.Ref) })
-	l.all, l.good = all[:min(len(all), maxRevoked)], time.Now().Add(restTimes*time.Since(began))
+	l.all, l.expires = all[:min(len(all), maxRevoked)], time.Now().Add(cacheTTLFactor*time.Since(began))
 	return l.all, nil
 }
 
-// revoked is why an author takes back all that it released of an image, and its name there; "" where
+// revocationOf is why an author takes back all that it released of an image, and its name there; "" where
 // none does.
-func (collector *Collector) revoked(ctx context.Context, infohash string) (ref, why string, err error) {
+func (collector *Collector) revocationOf(ctx context.Context, infohash string) (ref, why string, err error) {
 	places, err := collector.Store.ReleasesOf(infohash)
 	if err != nil {
 		return "", "", err

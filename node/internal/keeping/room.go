@@ -14,11 +14,11 @@ import (
 type Room struct {
 	*rules.Room
 	Fetches   *Fetches
-	Pins      *Keeper
-	Retention *Collector
-	Spare     *LentRoom
-	// Preheating has members of the site fetch images, and this node for them.
-	Preheating *Preheater
+	Pinner    *Pinner
+	Collector *Collector
+	Donor     *Donor
+	// Preheater has members of the site fetch images, and this node for them.
+	Preheater *Preheater
 	// Loads puts followed images into Docker.
 	Loads *Loads
 }
@@ -29,26 +29,26 @@ func Open(u *rules.Room, cfg StorageConfig, shelf Shelf, log *slog.Logger) (_ *R
 	if r.Fetches, err = NewFetches(r, log); err != nil {
 		return nil, err
 	}
-	if r.Pins, err = NewKeeper(r, cfg, log); err != nil {
+	if r.Pinner, err = NewPinner(r, cfg, log); err != nil {
 		return nil, fmt.Errorf("reading what is kept: %w", err)
 	}
 	if r.Loads, err = NewLoads(r, log); err != nil {
 		return nil, err
 	}
-	if r.Spare, err = NewLentRoom(r, log); err != nil {
+	if r.Donor, err = NewDonor(r, log); err != nil {
 		return nil, err
 	}
-	r.Retention = NewCollector(r, shelf, log)
-	r.Preheating = NewPreheater(r, log)
+	r.Collector = NewCollector(r, shelf, log)
+	r.Preheater = NewPreheater(r, log)
 	return r, nil
 }
 
 // Operations are what this node answers its peers, beside those that the exchange lists.
 func (r *Room) Operations() []peers.Operation {
 	return []peers.Operation{
-		{Name: peers.OpDocument, MaxAnswer: images.MaxDocument, Answer: r.Documents.Answer},
-		{Name: peers.OpPermit, MaxAnswer: mirror.MaxPermitAnswer, Answer: r.Site.AnswerPermit},
-		{Name: peers.OpRecent, MaxAnswer: mirror.MaxTagAnswer, Answer: r.Tags.AnswerRecent},
-		{Name: peers.OpPreheat, MaxAnswer: MaxPreheatAnswer, Answer: r.Preheating.Answer},
+		{Name: peers.OpDocument, MaxAnswer: images.MaxDocument, Answer: r.Documents.HandleDocument},
+		{Name: peers.OpPermit, MaxAnswer: mirror.MaxPermitResponse, Answer: r.Site.HandlePermit},
+		{Name: peers.OpRecent, MaxAnswer: mirror.MaxTagResponse, Answer: r.Tags.HandleRecent},
+		{Name: peers.OpPreheat, MaxAnswer: MaxPreheatResponse, Answer: r.Preheater.HandlePreheat},
 	}
 }

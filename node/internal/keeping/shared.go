@@ -12,11 +12,11 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// meant writes what somebody typed for an image as names are written: postgres:17 is
+// normalizeName writes what somebody typed for an image as names are written: postgres:17 is
 // docker.io/library/postgres:17 where people share that.
-func (k *Keeper) meant(target string) string {
-	name := k.Catalog.Meant(target)
-	if !k.Pullthrough.IsThirdParty(name) {
+func (k *Pinner) normalizeName(target string) string {
+	name := k.Catalog.Normalize(target)
+	if !k.Puller.IsThirdParty(name) {
 		if ref, sharers := k.sharedAs(target); len(sharers) > 0 {
 			return ref.String()
 		}
@@ -26,8 +26,8 @@ func (k *Keeper) meant(target string) string {
 
 // sharedAs reads a name as that of an image of another registry which people share; none do, where
 // there are no sharers.
-func (k *Keeper) sharedAs(name string) (ref upstream.Ref, sharers []logs.Sharer) {
-	ref, ok, err := k.Catalog.Shares.Meant(name)
+func (k *Pinner) sharedAs(name string) (ref upstream.Ref, sharers []logs.Sharer) {
+	ref, ok, err := k.Catalog.Shares.ParseUpstreamRef(name)
 	if err != nil || !ok {
 		return ref, nil
 	}
@@ -38,13 +38,13 @@ func (k *Keeper) sharedAs(name string) (ref upstream.Ref, sharers []logs.Sharer)
 	return ref, sharers
 }
 
-// pinElsewhere pins an image of another registry: as people share it where that is the same, or the
+// pinThirdParty pins an image of another registry: as people share it where that is the same, or the
 // registry does not tell what it is.
-func (k *Keeper) pinElsewhere(ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+func (k *Pinner) pinThirdParty(ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
 	got, err := k.pinUpstream(ctx, rec, req)
 	if err == nil {
 		ref, sharers := k.sharedAs(req.Target)
-		if here, ok := k.sharedHere(rec, ref, sharers); ok && here.Digest == got.Digest {
+		if here, ok := k.findLocalShared(rec, ref, sharers); ok && here.Digest == got.Digest {
 			return here, nil
 		}
 		return got, nil
@@ -60,21 +60,21 @@ func (k *Keeper) pinElsewhere(ctx context.Context, rec pinRecord, req PinRequest
 
 // pinShared pins an image of another registry as people share it: what is here or else, unless
 // only that is wanted, what a fetch by its name brings.
-func (k *Keeper) pinShared(ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress)) (_ pinRecord, ok bool, err error) {
+func (k *Pinner) pinShared(ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress)) (_ pinRecord, ok bool, err error) {
 	ref, sharers := k.sharedAs(req.Target)
 	if len(sharers) == 0 {
 		return rec, false, nil
 	}
-	if here, ok := k.sharedHere(rec, ref, sharers); ok || req.NoFetch {
+	if here, ok := k.findLocalShared(rec, ref, sharers); ok || req.NoFetch {
 		return here, ok, nil
 	}
 	rec, err = k.pinFetched(ctx, rec, PinRequest{Target: ref.String(), Timeout: req.Timeout}, report)
 	return rec, true, err
 }
 
-// sharedHere finds what is here of an image that people share. Whom this user trusts comes first,
+// findLocalShared finds what is here of an image that people share. Whom this user trusts comes first,
 // and is heard alone. It is none where they say different things.
-func (k *Keeper) sharedHere(rec pinRecord, ref upstream.Ref, sharers []logs.Sharer) (here pinRecord, ok bool) {
+func (k *Pinner) findLocalShared(rec pinRecord, ref upstream.Ref, sharers []logs.Sharer) (here pinRecord, ok bool) {
 	var root digest.Digest
 	for _, s := range sharers {
 		if s.Trusted != sharers[0].Trusted {
@@ -84,7 +84,7 @@ func (k *Keeper) sharedHere(rec pinRecord, ref upstream.Ref, sharers []logs.Shar
 		if err != nil || s.Registry+"/"+s.Repo != ref.Name() {
 			continue
 		}
-		hold, held := k.Seeding.Holdings.Take(ih, k.Now())
+		hold, held := k.Seeder.Inventory.Use(ih, k.Now())
 		if !held && !s.Trusted {
 			continue // a stranger's word on what is not here
 		}

@@ -8,29 +8,29 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// LentRoom is what is lent.
-type LentRoom struct {
+// Donor is what is lent.
+type Donor struct {
 	*Room
-	log  *slog.Logger
-	mu   sync.Mutex
-	held map[metainfo.Infohash]record
+	log       *slog.Logger
+	mu        sync.Mutex
+	donations map[metainfo.Infohash]donation
 }
 
-// NewLentRoom reads back what is held.
-func NewLentRoom(r *Room, log *slog.Logger) (*LentRoom, error) {
-	x := &LentRoom{Room: r, log: log, held: map[metainfo.Infohash]record{}}
+// NewDonor reads back what is held.
+func NewDonor(r *Room, log *slog.Logger) (*Donor, error) {
+	x := &Donor{Room: r, log: log, donations: map[metainfo.Infohash]donation{}}
 	return x, x.load()
 }
 
 // Run fills the room until ctx ends, or empties it where none is lent any more.
-func (l *LentRoom) Run(ctx context.Context) {
+func (l *Donor) Run(ctx context.Context) {
 	for {
-		l.tidy(ctx)
-		if l.size() <= 0 || !l.pause(ctx) {
+		l.prune(ctx)
+		if l.capacity() <= 0 || !l.awaitRound(ctx) {
 			return
 		}
 		l.fill(ctx)
 	}
 }
 
-func (l *LentRoom) size() int64 { return l.Pins.Keeping.Cfg.ShareRoom }
+func (l *Donor) capacity() int64 { return l.Pinner.State.Cfg.ShareRoom }

@@ -52,26 +52,26 @@ type SpareRoom struct {
 	Size   int64 `json:"size"` // the most that they may use
 }
 
-// disk is what is known of the disk.
-type disk struct {
+// diskState is what is known of the disk.
+type diskState struct {
 	collecting chan struct{} // holds a token while something is collected or removed
 
 	runs, collected, evicted, refused atomic.Int64
 
-	mu   sync.Mutex
-	last time.Time // of a run
-	vain time.Time // when room was wanted that could not be made
+	mu              sync.Mutex
+	lastRun         time.Time // of a run
+	reclaimFailedAt time.Time // when room was wanted that could not be made
 
-	vainly int64 // bytes that were wanted then
-	listed lastInventory
+	reclaimFailedBytes int64 // bytes that were wanted then
+	listed             inventoryCache
 
-	revoked lastRevoked
+	revoked revokedCache
 }
 
-func newStorage() *disk { return &disk{collecting: make(chan struct{}, 1)} }
+func newDiskState() *diskState { return &diskState{collecting: make(chan struct{}, 1)} }
 
-// alone waits until nobody else collects or removes anything, and keeps others from it until done.
-func (st *disk) alone(ctx context.Context) (done func(), err error) {
+// lock waits until nobody else collects or removes anything, and keeps others from it until done.
+func (st *diskState) lock(ctx context.Context) (done func(), err error) {
 	select {
 	case st.collecting <- struct{}{}:
 		return func() { <-st.collecting }, nil
@@ -83,20 +83,20 @@ func (st *disk) alone(ctx context.Context) (done func(), err error) {
 // StorageStatus tells of the disk.
 func (collector *Collector) StorageStatus(ctx context.Context) (*StorageStatus, error) {
 	u := collector.Blobs.Usage()
-	pins, err := collector.Pins.Pins(ctx)
+	pins, err := collector.Pinner.Pins(ctx)
 	if err != nil {
 		return nil, err
 	}
 	st := collector.disk
 	s := &StorageStatus{
-		Used: u.Used(), Quota: u.Quota, Free: u.Free, KeepFree: u.KeepFree, Seeders: collector.Pins.Keeping.Cfg.KeepSeeders, Pins: pins.Pins, Pinned: len(pins.Pins),
-		Lent: collector.Pins.LentBytes(), Runs: st.runs.Load(), Collected: st.collected.Load(), Evicted: st.evicted.Load(), Refused: st.refused.Load(),
+		Used: u.Used(), Quota: u.Quota, Free: u.Free, KeepFree: u.KeepFree, Seeders: collector.Pinner.State.Cfg.KeepSeeders, Pins: pins.Pins, Pinned: len(pins.Pins),
+		Lent: collector.Pinner.ReplicaBytes(), Runs: st.runs.Load(), Collected: st.collected.Load(), Evicted: st.evicted.Load(), Refused: st.refused.Load(),
 	}
-	s.Spare.Images, s.Spare.Bytes = collector.Spare.Usage()
-	s.Spare.Size = collector.Pins.Keeping.Cfg.ShareRoom
+	s.Spare.Images, s.Spare.Bytes = collector.Donor.Usage()
+	s.Spare.Size = collector.Pinner.State.Cfg.ShareRoom
 	st.mu.Lock()
 	defer st.mu.Unlock()
-	s.Last = st.last
+	s.Last = st.lastRun
 	return s, nil
 }
 
@@ -108,12 +108,12 @@ type StorageFigures struct {
 	Runs, Collected, Evicted, Refused int64
 }
 
-// StorageFigures are for metrics.
-func (collector *Collector) StorageFigures() StorageFigures {
+// StorageStats are for metrics.
+func (collector *Collector) StorageStats() StorageFigures {
 	st := collector.disk
-	pinned, scarce := collector.Pins.PinFigures()
+	pinned, scarce := collector.Pinner.PinStats()
 	return StorageFigures{
-		Usage: collector.Blobs.Usage(), Pinned: pinned, Scarce: scarce, Lent: collector.Pins.LentBytes(),
+		Usage: collector.Blobs.Usage(), Pinned: pinned, Scarce: scarce, Lent: collector.Pinner.ReplicaBytes(),
 		Runs: st.runs.Load(), Collected: st.collected.Load(), Evicted: st.evicted.Load(), Refused: st.refused.Load(),
 	}
 }

@@ -41,7 +41,7 @@ func TestSkopeoLogin(t *testing.T) {
 	}
 	want := func(repo string, users ...string) {
 		t.Helper()
-		got, err := new(Reader).Left(host, repo)
+		got, err := new(Reader).Lookup(host, repo)
 		var have []string
 		for _, s := range got {
 			have = append(have, s.User)

@@ -12,56 +12,56 @@ import (
 	"time"
 )
 
-// helperPatience is how long a credential helper may take: some ask a cloud.
-const helperPatience = 10 * time.Second
+// helperTimeout is how long a credential helper may take: some ask a cloud.
+const helperTimeout = 10 * time.Second
 
 // identityUser stands before an identity token in place of a user.
 const identityUser = "<token>"
 
 // Reader reads what logins left. The zero value is ready for use.
 type Reader struct {
-	run func(name, server string) (Secret, error) // nil: askHelper
+	run func(name, server string) (Secret, error) // nil: runHelper
 
-	mu   sync.Mutex
-	slow map[[2]string]slowAnswer // by helper and server
+	mu          sync.Mutex
+	slowResults map[[2]string]cachedSecret // by helper and server
 }
 
-type slowAnswer struct {
+type cachedSecret struct {
 	secret Secret
 	err    error
 	until  time.Time
 }
 
-// ask asks a helper, one at a time. What took a second or more, as where a keyring waits
+// queryHelper asks a helper, one at a time. What took a second or more, as where a keyring waits
 // for somebody to unlock it, counts for thirty times as long: no pull waits for it twice.
-func (r *Reader) ask(name, server string) (Secret, error) {
+func (r *Reader) queryHelper(name, server string) (Secret, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	key, begin := [2]string{name, server}, time.Now()
-	if a, ok := r.slow[key]; ok && begin.Before(a.until) {
+	if a, ok := r.slowResults[key]; ok && begin.Before(a.until) {
 		return a.secret, a.err
 	}
 	run := r.run
 	if run == nil {
-		run = askHelper
+		run = runHelper
 	}
 	s, err := run(name, server)
 	if took := time.Since(begin); took >= time.Second {
-		if r.slow == nil || len(r.slow) >= maxTokens {
-			r.slow = map[[2]string]slowAnswer{}
+		if r.slowResults == nil || len(r.slowResults) >= maxTokens {
+			r.slowResults = map[[2]string]cachedSecret{}
 		}
-		r.slow[key] = slowAnswer{s, err, time.Now().Add(30 * took)}
+		r.slowResults[key] = cachedSecret{s, err, time.Now().Add(30 * took)}
 	}
 	return s, err
 }
 
-// askHelper runs a credential helper of Docker
+// runHelper runs a credential helper of Docker
 // (https://github.com/docker/docker-credential-helpers#development):
 //
 //	$ echo quay.io | docker-credential-pass get
 //	{"ServerURL":"quay.io","Username":"alice","Secret":"…"}
-func askHelper(name, server string) (Secret, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), helperPatience)
+func runHelper(name, server string) (Secret, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), helperTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "docker-credential-"+name, "get")
 	cmd.Stdin = strings.NewReader(server + "\n")

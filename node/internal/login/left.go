@@ -16,7 +16,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// Left gives what docker login, podman login and their like left for a repository of a
+// Lookup gives what docker login, podman login and their like left for a repository of a
 // registry, host[:port], what is said of the repository itself first. They are read
 // anew each time, so that a new login counts at once. In order:
 //
@@ -28,35 +28,35 @@ import (
 //	$XDG_CONFIG_HOME/containers/auth.json, or ~/.config/containers/auth.json
 //
 // An error tells what could not be read; what was found counts all the same.
-func (r *Reader) Left(host, repo string) ([]Secret, error) {
-	var files []file
+func (r *Reader) Lookup(host, repo string) ([]Secret, error) {
+	var files []authFile
 	var errs []error
 	if text := os.Getenv("DOCKER_AUTH_CONFIG"); text != "" {
 		f, err := decodeFile([]byte(text))
-		files, errs = append(files, f), append(errs, about("DOCKER_AUTH_CONFIG", err))
+		files, errs = append(files, f), append(errs, wrapError("DOCKER_AUTH_CONFIG", err))
 	}
-	for i, path := range paths(os.Getenv) {
+	for i, path := range authFilePaths(os.Getenv) {
 		f, err := readFile(path)
 		if i == 0 {
 			files = slices.Insert(files, 0, f)
 		} else {
 			files = append(files, f)
 		}
-		errs = append(errs, about(path, err))
+		errs = append(errs, wrapError(path, err))
 	}
-	got, err := find(files, host, repo, r.ask)
+	got, err := findSecrets(files, host, repo, r.queryHelper)
 	return got, errors.Join(append(errs, err)...)
 }
 
-func about(what string, err error) error {
+func wrapError(what string, err error) error {
 	if err == nil {
 		return nil
 	}
 	return fmt.Errorf("reading %s: %w", what, err)
 }
 
-// paths are the files that logins are left in; the first is "" where none is named.
-func paths(env func(string) string) []string {
+// authFilePaths are the files that logins are left in; the first is "" where none is named.
+func authFilePaths(env func(string) string) []string {
 	home, uid := env("HOME"), os.Getuid()
 	if me, err := user.Current(); home == "" && err == nil {
 		home = me.HomeDir // services may have no HOME
@@ -76,16 +76,16 @@ func paths(env func(string) string) []string {
 	}
 }
 
-// file is a config.json of Docker
+// authFile is a config.json of Docker
 // (https://github.com/docker/cli/blob/v28.2.2/cli/config/configfile/file.go), or an
 // auth.json (https://github.com/containers/image/blob/main/docs/containers-auth.json.5.md).
-type file struct {
-	Auths       map[string]entry  `json:"auths"`
-	CredHelpers map[string]string `json:"credHelpers"`
-	CredsStore  string            `json:"credsStore"`
+type authFile struct {
+	Auths       map[string]authEntry `json:"auths"`
+	CredHelpers map[string]string    `json:"credHelpers"`
+	CredsStore  string               `json:"credsStore"`
 }
 
-type entry struct {
+type authEntry struct {
 	Auth          string `json:"auth"` // user:password in base64
 	Username      string `json:"username"`
 	Password      string `json:"password"`
@@ -95,29 +95,29 @@ type entry struct {
 
 const maxFile = 4 << 20
 
-func readFile(path string) (file, error) {
+func readFile(path string) (authFile, error) {
 	if path == "" {
-		return file{}, nil
+		return authFile{}, nil
 	}
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
-		return file{}, nil // somebody else's home
+		return authFile{}, nil // somebody else's home
 	}
 	if err == nil && info.Size() > maxFile {
 		err = fmt.Errorf("more than %d bytes", maxFile)
 	}
 	if err != nil {
-		return file{}, err
+		return authFile{}, err
 	}
 	b, err := os.ReadFile(path)
 	if err != nil {
-		return file{}, err
+		return authFile{}, err
 	}
 	return decodeFile(b)
 }
 
-func decodeFile(b []byte) (file, error) {
-	var f file
+func decodeFile(b []byte) (authFile, error) {
+	var f authFile
 	b, err := typed.Saved(b)
 	if err != nil || len(b) == 0 {
 		return f, err // nothing is in it as podman makes it before the first login
@@ -127,7 +127,7 @@ func decodeFile(b []byte) (file, error) {
 }
 
 // secret reads an entry. Some have what docker login wrote, some what people did.
-func (e entry) secret() Secret {
+func (e authEntry) secret() Secret {
 	s := Secret{User: e.Username, Password: e.Password, Identity: e.IdentityToken, Bearer: e.RegistryToken}
 	text := strings.TrimRight(strings.TrimSpace(e.Auth), "=")
 	b, err := base64.RawStdEncoding.DecodeString(text)
@@ -140,12 +140,12 @@ func (e entry) secret() Secret {
 	return s
 }
 
-// key is what a login was left for.
-type key struct{ host, repo string }
+// authKey is what a login was left for.
+type authKey struct{ host, repo string }
 
-// keyOf reads the spellings of keys: https://index.docker.io/v1/, HOST, HOST:443,
+// parseAuthKey reads the spellings of keys: https://index.docker.io/v1/, HOST, HOST:443,
 // http://HOST/v2/, and, as podman has them, HOST/ORG and HOST/ORG/APP.
-func keyOf(s string) key {
+func parseAuthKey(s string) authKey {
 	rest := strings.ToLower(strings.TrimSpace(s))
 	_, after, isURL := strings.Cut(rest, "://")
 	if isURL {
@@ -156,13 +156,13 @@ func keyOf(s string) key {
 	if first, _, _ := strings.Cut(path, "/"); isURL || first == "v1" || first == "v2" {
 		path = ""
 	}
-	return key{DockerName(strings.TrimSuffix(host, ":443")), path}
+	return authKey{DockerName(strings.TrimSuffix(host, ":443")), path}
 }
 
-// covers tells how well a key fits what is asked for: by the length of its path, or -1.
-func (k key) covers(host, repo string) int {
+// matchLength tells how well a key fits what is asked for: by the length of its path, or -1.
+func (k authKey) matchLength(host, repo string) int {
 	switch {
-	case k.host != keyOf(host).host:
+	case k.host != parseAuthKey(host).host:
 		return -1
 	case k.repo == "", k.repo == repo, strings.HasPrefix(repo, k.repo+"/"):
 		return len(k.repo)
@@ -170,8 +170,8 @@ func (k key) covers(host, repo string) int {
 	return -1
 }
 
-// find looks for a repository in files, and asks the helpers that they name.
-func find(files []file, host, repo string, ask func(helper, server string) (Secret, error)) ([]Secret, error) {
+// findSecrets looks for a repository in files, and asks the helpers that they name.
+func findSecrets(files []authFile, host, repo string, ask func(helper, server string) (Secret, error)) ([]Secret, error) {
 	type fit struct {
 		Secret
 		how int
@@ -196,13 +196,13 @@ func find(files []file, host, repo string, ask func(helper, server string) (Secr
 	for _, f := range files {
 		server, named := serverName(host), false
 		for _, name := range slices.Sorted(maps.Keys(f.CredHelpers)) {
-			if keyOf(name).covers(host, repo) >= 0 {
+			if parseAuthKey(name).matchLength(host, repo) >= 0 {
 				askOnce(f.CredHelpers[name], name)
 				server = ""
 			}
 		}
 		for _, name := range f.names(host) {
-			e, how := f.Auths[name], keyOf(name).covers(host, repo)
+			e, how := f.Auths[name], parseAuthKey(name).matchLength(host, repo)
 			if how < 0 {
 				continue
 			}
@@ -229,10 +229,10 @@ func find(files []file, host, repo string, ask func(helper, server string) (Secr
 // registry. Signing in by browser leaves two tokens of the docker command's own beside the password of
 // Docker Hub, which no registry takes
 // (https://github.com/docker/cli/blob/v28.2.2/cli/command/registry/login.go).
-func (f file) names(host string) []string {
+func (f authFile) names(host string) []string {
 	all := slices.DeleteFunc(slices.Sorted(maps.Keys(f.Auths)), func(name string) bool {
-		k, name := keyOf(name), strings.TrimRight(name, "/")
-		return k == keyOf("docker.io") && (strings.HasSuffix(name, "/access-token") || strings.HasSuffix(name, "/refresh-token"))
+		k, name := parseAuthKey(name), strings.TrimRight(name, "/")
+		return k == parseAuthKey("docker.io") && (strings.HasSuffix(name, "/access-token") || strings.HasSuffix(name, "/refresh-token"))
 	})
 	usual := serverName(host)
 	slices.SortStableFunc(all, func(a, b string) int {

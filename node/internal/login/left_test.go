@@ -50,7 +50,7 @@ func TestSpellingsOfHosts(t *testing.T) {
 		for i, names := range [][]string{tt.is, tt.isNot} {
 			for _, name := range names {
 				host, repo, _ := strings.Cut(name, "/")
-				got, err := find([]file{f}, host, repo, noHelper)
+				got, err := findSecrets([]authFile{f}, host, repo, noHelper)
 				if found := slices.Equal(got, []Secret{{User: "alice", Password: "a:b"}}); err != nil || found != (i == 0) {
 					t.Errorf("%s for %s: %v, %v", key, name, got, err)
 				}
@@ -85,7 +85,7 @@ func TestWhatLoginsLeave(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		got, err := find([]file{f}, "x.io", "org/app", func(helper, server string) (Secret, error) {
+		got, err := findSecrets([]authFile{f}, "x.io", "org/app", func(helper, server string) (Secret, error) {
 			return Secret{User: helper, Password: server}, nil
 		})
 		if err != nil || !slices.Equal(got, tt.want) {
@@ -109,7 +109,7 @@ func TestLoginByBrowser(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := find([]file{f}, "registry-1.docker.io", "alice/private", func(helper, server string) (Secret, error) { return Secret{User: helper, Password: server}, nil })
+		got, err := findSecrets([]authFile{f}, "registry-1.docker.io", "alice/private", func(helper, server string) (Secret, error) { return Secret{User: helper, Password: server}, nil })
 		if err != nil || len(got) == 0 || got[0] != (Secret{User: "s", Password: hub}) || slices.ContainsFunc(got, func(s Secret) bool { return s.Password == "t" }) {
 			t.Errorf("%s: %v, %v", name, got, err)
 		}
@@ -134,7 +134,7 @@ func TestLeft(t *testing.T) {
 	}
 	want := func(users ...string) {
 		t.Helper()
-		got, err := new(Reader).Left("x.io", "org/app")
+		got, err := new(Reader).Lookup("x.io", "org/app")
 		var have []string
 		for _, s := range got {
 			have = append(have, s.User+s.Identity)
@@ -159,12 +159,12 @@ func TestLeft(t *testing.T) {
 	t.Setenv("DOCKER_CONFIG", filepath.Join(home, "other"))
 	write("other/config.json", `{"credsStore":"mine"}`)
 	want("id", "podman", "config")
-	if got, err := new(Reader).Left("y.io", ""); len(got) > 0 || err != nil {
+	if got, err := new(Reader).Lookup("y.io", ""); len(got) > 0 || err != nil {
 		t.Errorf("a helper that has nothing: %v, %v", got, err)
 	}
 	for _, broken := range []string{`{"credsStore":"not-there"}`, `{"auths":`} {
 		write("other/config.json", broken)
-		if got, err := new(Reader).Left("x.io", "org/app"); err == nil || len(got) != 2 {
+		if got, err := new(Reader).Lookup("x.io", "org/app"); err == nil || len(got) != 2 {
 			t.Errorf("%s: %v, %v", broken, got, err)
 		}
 	}
@@ -303,7 +303,7 @@ func TestWrongPasswordIsNotRepeated(t *testing.T) {
 		case 2:
 			password = "other"
 		case 3:
-			now = now.Add(refusedFor)
+			now = now.Add(refusalTTL)
 		}
 		for range 2 {
 			var te *TokenError
@@ -415,7 +415,7 @@ func TestSlowHelper(t *testing.T) {
 				return Secret{Identity: "x"}, nil
 			}}
 			for range 12 {
-				if s, err := r.ask("one", "x.io"); s.Identity != "x" || err != nil {
+				if s, err := r.queryHelper("one", "x.io"); s.Identity != "x" || err != nil {
 					t.Errorf("%v, %v", s, err)
 				}
 				time.Sleep(30 * time.Second)

@@ -76,24 +76,24 @@ type Config struct {
 	// first, and tells what could not be looked at. The repository is "" where it is not
 	// known. Nil: nothing.
 	Secrets func(host, repo string) ([]Secret, error)
-	// Plain tells whether a host[:port] may be told secrets over plain HTTP. Nil: none.
-	Plain func(host string) bool
+	// AllowHTTP tells whether a host[:port] may be told secrets over plain HTTP. Nil: none.
+	AllowHTTP func(host string) bool
 	// Now is the clock. Default time.Now.
 	Now func() time.Time
 }
 
-// Keys are what places want to be shown. They are safe for concurrent use.
-type Keys struct {
+// Authorizer are what places want to be shown. They are safe for concurrent use.
+type Authorizer struct {
 	cfg Config
 
 	mu      sync.Mutex
-	known   map[use]token
-	refused map[login]refusal
+	tokens  map[tokenKey]token
+	refused map[loginKey]refusal
 }
 
-// login is a secret at a place whose token server did not take it.
-type login struct {
-	place
+// loginKey is a secret at a place whose token server did not take it.
+type loginKey struct {
+	origin
 	Secret
 }
 
@@ -102,45 +102,45 @@ type refusal struct {
 	until time.Time
 }
 
-// refusedFor is how long a secret is not shown to a token server again that did not take
+// refusalTTL is how long a secret is not shown to a token server again that did not take
 // it: who shows a wrong one often is locked out.
-const refusedFor = 10 * time.Minute
+const refusalTTL = 10 * time.Minute
 
 // New makes Keys that know nothing yet.
-func New(cfg Config) *Keys {
+func New(cfg Config) *Authorizer {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	return &Keys{cfg: cfg, known: map[use]token{}, refused: map[login]refusal{}}
+	return &Authorizer{cfg: cfg, tokens: map[tokenKey]token{}, refused: map[loginKey]refusal{}}
 }
 
-// place is where an answer comes from.
-type place struct{ scheme, host string }
+// origin is where an answer comes from.
+type origin struct{ scheme, host string }
 
 var defaultPorts = map[string]string{"http": ":80", "https": ":443"}
 
-// placeOf writes a place in one way: names in lower case, without the usual port.
-func placeOf(u *url.URL) place {
+// originOf writes a place in one way: names in lower case, without the usual port.
+func originOf(u *url.URL) origin {
 	scheme := strings.ToLower(u.Scheme)
 	host := strings.TrimSuffix(strings.ToLower(u.Host), ":")
-	return place{scheme, strings.TrimSuffix(host, defaultPorts[scheme])}
+	return origin{scheme, strings.TrimSuffix(host, defaultPorts[scheme])}
 }
 
-// Same tells whether two URLs are of one place.
-func Same(a, b *url.URL) bool { return placeOf(a) == placeOf(b) }
+// SameOrigin tells whether two URLs are of one place.
+func SameOrigin(a, b *url.URL) bool { return originOf(a) == originOf(b) }
 
-// use is what a token is for: a place, and what the registry was first asked for.
-type use struct {
-	place
+// tokenKey is what a token is for: a place, and what the registry was first asked for.
+type tokenKey struct {
+	origin
 	scope string
 }
 
 // token is what a place was shown, and accepted.
 type token struct {
-	header  string
-	until   time.Time
-	offered []challenge // what it was the answer to
-	logins  []Secret    // that there were then
+	header     string
+	expires    time.Time
+	challenges []challenge // what it was the answer to
+	logins     []Secret    // that there were then
 }
 
 // Send makes one request, without following redirects.
@@ -149,15 +149,15 @@ type Send func(*http.Request) (*http.Response, error)
 // Do makes a request without a body, and answers the challenge of its place. Where
 // there is nothing to answer it with, the challenge itself is the answer. Token servers
 // are asked with send too, which judges where that leads.
-func (k *Keys) Do(req *http.Request, scope string, send Send) (*http.Response, error) {
-	u := use{placeOf(req.URL), scope}
-	shown := k.recall(u)
-	res, err := send(with(req, shown.header))
+func (k *Authorizer) Do(req *http.Request, scope string, send Send) (*http.Response, error) {
+	u := tokenKey{originOf(req.URL), scope}
+	shown := k.cachedToken(u)
+	res, err := send(withAuthorization(req, shown.header))
 	if err != nil || res.StatusCode < http.StatusBadRequest {
 		return res, err
 	}
 	logins, unread := k.Logins(req.URL)
-	if !isWorthMore(res.StatusCode, shown, logins) {
+	if !shouldTryNextLogin(res.StatusCode, shown, logins) {
 		return res, nil
 	}
 	offered, err := challengesOf(req, res, send)
@@ -166,7 +166,7 @@ func (k *Keys) Do(req *http.Request, scope string, send Send) (*http.Response, e
 		return nil, err
 	}
 	if len(offered) == 0 {
-		offered = shown.offered // who refuses an expired password need not ask for another
+		offered = shown.challenges // who refuses an expired password need not ask for another
 	}
 	res, err = k.logIn(req, u, shown, offered, logins, res, send)
 	if err == nil && res.StatusCode == http.StatusUnauthorized && unread != nil {
@@ -176,9 +176,9 @@ func (k *Keys) Do(req *http.Request, scope string, send Send) (*http.Response, e
 	return res, err
 }
 
-// isWorthMore tells whether another login may change an answer. Registries hide what
+// shouldTryNextLogin tells whether another login may change an answer. Registries hide what
 // somebody may not see in several ways, and limit whom they do not know.
-func isWorthMore(code int, shown token, logins []Secret) bool {
+func shouldTryNextLogin(code int, shown token, logins []Secret) bool {
 	switch code {
 	case http.StatusUnauthorized:
 		return true
@@ -192,7 +192,7 @@ func isWorthMore(code int, shown token, logins []Secret) bool {
 
 // logIn tries what there is, and nothing at the end, until the place is content. If it
 // never is, the first refusal counts.
-func (k *Keys) logIn(req *http.Request, u use, shown token, offered []challenge, logins []Secret, res *http.Response, send Send) (*http.Response, error) {
+func (k *Authorizer) logIn(req *http.Request, u tokenKey, shown token, offered []challenge, logins []Secret, res *http.Response, send Send) (*http.Response, error) {
 	var first error
 	tried := []string{"", shown.header}
 	asks := res.StatusCode == http.StatusUnauthorized
@@ -204,7 +204,7 @@ func (k *Keys) logIn(req *http.Request, u use, shown token, offered []challenge,
 		return nil, err
 	}
 	for _, secret := range append(slices.Clip(logins), Secret{}) {
-		t, err := k.answerOnce(req, u, offered, secret, send)
+		t, err := k.authorizeUnlessRefused(req, u, offered, secret, send)
 		var te *TokenError
 		switch {
 		case errors.As(err, &te) && te.isRefusal():
@@ -217,14 +217,14 @@ func (k *Keys) logIn(req *http.Request, u use, shown token, offered []challenge,
 		case slices.Contains(tried, t.header):
 			continue
 		}
-		next, err := send(with(req, t.header))
+		next, err := send(withAuthorization(req, t.header))
 		if err != nil {
 			return fail(err)
 		}
 		if next.StatusCode != http.StatusUnauthorized && next.StatusCode != http.StatusForbidden {
 			discard(res)
-			t.offered, t.logins = offered, logins
-			k.remember(u, t)
+			t.challenges, t.logins = offered, logins
+			k.cacheToken(u, t)
 			return next, nil
 		}
 		if len(tried) == 2 {
@@ -245,8 +245,8 @@ func discard(res *http.Response) {
 	_ = res.Body.Close()
 }
 
-// with is a request that shows one thing, or nothing.
-func with(req *http.Request, header string) *http.Request {
+// withAuthorization is a request that shows one thing, or nothing.
+func withAuthorization(req *http.Request, header string) *http.Request {
 	req = req.Clone(req.Context())
 	req.Header.Del("Authorization")
 	if header != "" {
@@ -255,10 +255,10 @@ func with(req *http.Request, header string) *http.Request {
 	return req
 }
 
-func (k *Keys) recall(u use) token {
+func (k *Authorizer) cachedToken(u tokenKey) token {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if t, ok := k.known[u]; ok && k.cfg.Now().Before(t.until) {
+	if t, ok := k.tokens[u]; ok && k.cfg.Now().Before(t.expires) {
 		return t
 	}
 	return token{}
@@ -267,30 +267,30 @@ func (k *Keys) recall(u use) token {
 // maxTokens bounds what is remembered.
 const maxTokens = 1000
 
-func (k *Keys) remember(u use, t token) {
+func (k *Authorizer) cacheToken(u tokenKey, t token) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if len(k.known) >= maxTokens {
-		clear(k.known)
+	if len(k.tokens) >= maxTokens {
+		clear(k.tokens)
 	}
-	k.known[u] = t
+	k.tokens[u] = t
 }
 
-// isOwn tells whether a place is the registry that is asked first.
-func (k *Keys) isOwn(p place) bool {
-	return placeOf(&url.URL{Scheme: p.scheme, Host: k.cfg.Registry}) == p
+// isPrimary tells whether a place is the registry that is asked first.
+func (k *Authorizer) isPrimary(p origin) bool {
+	return originOf(&url.URL{Scheme: p.scheme, Host: k.cfg.Registry}) == p
 }
 
 // Logins gives what there is for the place and the repository of a URL, and tells what
 // could not be looked at. docker login keeps a host as it was given, with the usual port
 // too.
-func (k *Keys) Logins(of *url.URL) ([]Secret, error) {
-	at := placeOf(of)
-	if k.cfg.Secrets == nil || at.host == "" || at.scheme != "https" && !k.isPlain(at.host) {
+func (k *Authorizer) Logins(of *url.URL) ([]Secret, error) {
+	at := originOf(of)
+	if k.cfg.Secrets == nil || at.host == "" || at.scheme != "https" && !k.allowsHTTP(at.host) {
 		return nil, nil
 	}
 	repo := repoOf(of.Path)
-	if k.isOwn(at) && k.cfg.Registry != at.host {
+	if k.isPrimary(at) && k.cfg.Registry != at.host {
 		if s, err := k.cfg.Secrets(k.cfg.Registry, repo); len(s) > 0 || err != nil {
 			return s, err
 		}
@@ -309,8 +309,8 @@ func repoOf(path string) string {
 	return ""
 }
 
-func (k *Keys) isPlain(host string) bool {
-	return k.cfg.Plain != nil && (k.cfg.Plain(host) || k.cfg.Plain(host+defaultPorts["http"]))
+func (k *Authorizer) allowsHTTP(host string) bool {
+	return k.cfg.AllowHTTP != nil && (k.cfg.AllowHTTP(host) || k.cfg.AllowHTTP(host+defaultPorts["http"]))
 }
 
 func (s Secret) basic() string {
@@ -320,16 +320,16 @@ func (s Secret) basic() string {
 	return "Basic " + base64.StdEncoding.EncodeToString([]byte(s.User+":"+s.Password))
 }
 
-// answerOnce is answer for a secret that was not refused a moment ago.
-func (k *Keys) answerOnce(req *http.Request, u use, offered []challenge, secret Secret, send Send) (token, error) {
-	l := login{u.place, secret}
+// authorizeUnlessRefused is answer for a secret that was not refused a moment ago.
+func (k *Authorizer) authorizeUnlessRefused(req *http.Request, u tokenKey, offered []challenge, secret Secret, send Send) (token, error) {
+	l := loginKey{u.origin, secret}
 	k.mu.Lock()
 	before := k.refused[l]
 	k.mu.Unlock()
 	if k.cfg.Now().Before(before.until) {
 		return token{}, before.err
 	}
-	t, err := k.answer(req, u, offered, secret, send)
+	t, err := k.authorize(req, u, offered, secret, send)
 	var te *TokenError
 	if errors.As(err, &te) && te.Response.StatusCode == http.StatusUnauthorized && secret.isSet() {
 		k.mu.Lock()
@@ -337,18 +337,18 @@ func (k *Keys) answerOnce(req *http.Request, u use, offered []challenge, secret 
 		if len(k.refused) >= maxTokens {
 			clear(k.refused)
 		}
-		k.refused[l] = refusal{err, k.cfg.Now().Add(refusedFor)}
+		k.refused[l] = refusal{err, k.cfg.Now().Add(refusalTTL)}
 	}
 	return t, err
 }
 
-// answer does what a place asks for: it shows a token that its server gives, or the
+// authorize does what a place asks for: it shows a token that its server gives, or the
 // password, or nothing.
-func (k *Keys) answer(req *http.Request, u use, offered []challenge, secret Secret, send Send) (t token, err error) {
+func (k *Authorizer) authorize(req *http.Request, u tokenKey, offered []challenge, secret Secret, send Send) (t token, err error) {
 	for _, c := range offered {
 		switch {
 		case c.scheme == "bearer" && secret.Bearer != "":
-			return token{header: "Bearer " + secret.Bearer, until: k.cfg.Now().Add(time.Hour)}, nil
+			return token{header: "Bearer " + secret.Bearer, expires: k.cfg.Now().Add(time.Hour)}, nil
 		case c.scheme == "bearer" && c.params["realm"] != "":
 			if t, err = k.fetchToken(req, u, c.params, secret, send); err == nil {
 				return t, nil
@@ -357,7 +357,7 @@ func (k *Keys) answer(req *http.Request, u use, offered []challenge, secret Secr
 	}
 	for _, c := range offered {
 		if c.scheme == "basic" && secret.basic() != "" {
-			return token{header: secret.basic(), until: k.cfg.Now().Add(time.Minute)}, nil // then a logout counts
+			return token{header: secret.basic(), expires: k.cfg.Now().Add(time.Minute)}, nil // then a logout counts
 		}
 	}
 	return token{}, err

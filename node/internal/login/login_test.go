@@ -59,7 +59,7 @@ func newWorld(t *testing.T, hosts map[string]http.HandlerFunc) *world {
 	return w
 }
 
-func (w *world) do(t *testing.T, k *Keys, url string) (int, error) {
+func (w *world) do(t *testing.T, k *Authorizer, url string) (int, error) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
 	if err != nil {
@@ -150,9 +150,9 @@ func TestSecretsStayWhereTheyBelong(t *testing.T) {
 			for _, registry := range []string{"registry.example", strings.TrimSuffix(rest, "/")} { // led there, and asked first
 				w.shown = nil
 				k := New(Config{
-					Registry: registry,
-					Secrets:  func(host, _ string) ([]Secret, error) { return listOf(secrets[host]), nil },
-					Plain:    func(host string) bool { return host == "registry.lan:5000" },
+					Registry:  registry,
+					Secrets:   func(host, _ string) ([]Secret, error) { return listOf(secrets[host]), nil },
+					AllowHTTP: func(host string) bool { return host == "registry.lan:5000" },
 				})
 				code, err := w.do(t, k, tt.url)
 				if denied := errors.Is(err, ErrDenied) || code == http.StatusUnauthorized; denied != tt.denied || !denied && code != http.StatusOK {
@@ -174,7 +174,7 @@ func TestUsualPort(t *testing.T) {
 		w := newWorld(t, map[string]http.HandlerFunc{url: wants(s.basic(), `Basic realm="x"`)})
 		_, host, _ := strings.Cut(url, "://")
 		k := New(Config{
-			Registry: host, Plain: func(h string) bool { return h == "registry.example:80" },
+			Registry: host, AllowHTTP: func(h string) bool { return h == "registry.example:80" },
 			Secrets: func(h, _ string) ([]Secret, error) { return listOf(map[string]Secret{host: s}[h]), nil },
 		})
 		if code, err := w.do(t, k, url); err != nil || code != http.StatusOK {
@@ -268,7 +268,7 @@ func TestTokenServerRefuses(t *testing.T) {
 			"https://auth.example":     func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(code) },
 		})
 		k := New(Config{})
-		k.remember(use{place{"https", "registry.example"}, "repository:org/app:pull"}, token{header: "Bearer old", until: time.Now().Add(time.Hour)})
+		k.cacheToken(tokenKey{origin{"https", "registry.example"}, "repository:org/app:pull"}, token{header: "Bearer old", expires: time.Now().Add(time.Hour)})
 		_, err := w.do(t, k, "https://registry.example/")
 		var te *TokenError
 		if !errors.As(err, &te) || te.Response.StatusCode != code {
@@ -293,7 +293,7 @@ func FuzzAnswers(f *testing.F) {
 			t.Errorf("%q: %q for %v", s, text, lives)
 		}
 		if read, err := decodeFile([]byte(s)); err == nil {
-			_, _ = find([]file{read}, "quay.io", "org/app", func(string, string) (Secret, error) { return decodeHelper([]byte(s)) })
+			_, _ = findSecrets([]authFile{read}, "quay.io", "org/app", func(string, string) (Secret, error) { return decodeHelper([]byte(s)) })
 		}
 	})
 }

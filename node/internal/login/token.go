@@ -16,13 +16,13 @@ import (
 
 const (
 	maxToken = 64 << 10 // bytes of a token server's answer
-	// tokenLives is how long a token counts whose server does not say.
-	tokenLives = time.Minute
+	// defaultTokenTTL is how long a token counts whose server does not say.
+	defaultTokenTTL = time.Minute
 )
 
 // fetchToken asks the token server that a place names, which gets the secret of that
 // place and leads nowhere else.
-func (k *Keys) fetchToken(asked *http.Request, u use, params map[string]string, secret Secret, send Send) (token, error) {
+func (k *Authorizer) fetchToken(asked *http.Request, u tokenKey, params map[string]string, secret Secret, send Send) (token, error) {
 	realm, err := url.Parse(params["realm"])
 	if err != nil || realm.Host == "" {
 		return token{}, fmt.Errorf("%w: the address of its token server is not a URL", ErrDenied)
@@ -30,19 +30,19 @@ func (k *Keys) fetchToken(asked *http.Request, u use, params map[string]string, 
 	if Upgrade(realm, asked.URL) {
 		realm.Scheme, realm.Host = asked.URL.Scheme, asked.URL.Host
 	}
-	if err := k.mayTell(placeOf(realm), u.place, secret); err != nil {
+	if err := k.checkCleartext(originOf(realm), u.origin, secret); err != nil {
 		return token{}, err
 	}
 	q := realm.Query()
 	if params["service"] != "" {
 		q.Set("service", params["service"])
 	}
-	q["scope"] = scopes(u.scope, params["scope"], k.isOwn(u.place))
+	q["scope"] = scopes(u.scope, params["scope"], k.isPrimary(u.origin))
 	req, err := tokenRequest(asked, realm, q, secret)
 	if err != nil {
 		return token{}, fmt.Errorf("%w: %w", ErrDenied, err)
 	}
-	res, err := sendToken(req, send)
+	res, err := sendTokenRequest(req, send)
 	if err != nil {
 		return token{}, fmt.Errorf("asking its token server: %w", err)
 	}
@@ -58,7 +58,7 @@ func (k *Keys) fetchToken(asked *http.Request, u use, params map[string]string, 
 	if err != nil {
 		return token{}, err
 	}
-	return token{header: "Bearer " + text, until: k.cfg.Now().Add(lives)}, nil
+	return token{header: "Bearer " + text, expires: k.cfg.Now().Add(lives)}, nil
 }
 
 // Upgrade tells whether a URL in the clear means the place that gave it over HTTPS: a
@@ -68,15 +68,15 @@ func Upgrade(u, by *url.URL) bool {
 		(u.Port() == "" || u.Port() == "80" || u.Port() == by.Port())
 }
 
-// sendToken follows a token server to another path of its own, and nowhere else.
-func sendToken(req *http.Request, send Send) (*http.Response, error) {
+// sendTokenRequest follows a token server to another path of its own, and nowhere else.
+func sendTokenRequest(req *http.Request, send Send) (*http.Response, error) {
 	for range 3 {
 		res, err := send(req)
 		if err != nil || req.Method != http.MethodGet || res.StatusCode/100 != 3 {
 			return res, err
 		}
 		to, err := req.URL.Parse(res.Header.Get("Location"))
-		if err != nil || !Same(to, req.URL) || to.String() == req.URL.String() {
+		if err != nil || !SameOrigin(to, req.URL) || to.String() == req.URL.String() {
 			return res, nil
 		}
 		discard(res)
@@ -125,20 +125,20 @@ func withActions(scopes []string, repository string, actions []string) []string 
 	return scopes
 }
 
-// mayTell refuses to tell a secret in the clear that is not told so anyway.
-func (k *Keys) mayTell(realm, by place, secret Secret) error {
+// checkCleartext refuses to tell a secret in the clear that is not told so anyway.
+func (k *Authorizer) checkCleartext(realm, by origin, secret Secret) error {
 	switch {
 	case realm.scheme == "https":
 		return nil
 	case realm.scheme != "http" || by.scheme != "http":
 		return fmt.Errorf("%w: %s uses HTTPS, but its token server %s does not", ErrDenied, by.host, realm.host)
-	case secret == (Secret{}), k.isPlain(realm.host), nameOf(realm) == nameOf(by):
+	case secret == (Secret{}), k.allowsHTTP(realm.host), nameOf(realm) == nameOf(by):
 		return nil
 	}
 	return fmt.Errorf("%w: its token server %s would get the password over plain HTTP; to allow that, add it to the insecure registries", ErrDenied, realm.host)
 }
 
-func nameOf(p place) string { return (&url.URL{Host: p.host}).Hostname() }
+func nameOf(p origin) string { return (&url.URL{Host: p.host}).Hostname() }
 
 // tokenRequest asks for a token: with an identity token by POST, else by GET.
 func tokenRequest(asked *http.Request, realm *url.URL, q url.Values, secret Secret) (*http.Request, error) {
@@ -192,7 +192,7 @@ func decodeToken(b []byte) (string, time.Duration, error) {
 	if text == "" || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return "", 0, errors.New("its token server sent no token")
 	}
-	lives := tokenLives
+	lives := defaultTokenTTL
 	if n, err := strconv.ParseFloat(fmt.Sprint(a.ExpiresIn), 64); err == nil && n >= 1 {
 		lives = time.Duration(min(n, 3600)) * time.Second
 	}

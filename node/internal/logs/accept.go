@@ -12,17 +12,17 @@ import (
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// Judge verifies a gossiped entry before it is passed on: its author's
+// ValidateGossip verifies a gossiped entry before it is passed on: its author's
 // signatures, its place in the author's log, and that this log is a
 // continuation of the one this node has seen.
-func (syncer *Syncer) Judge(ctx context.Context, from peer.ID, data []byte) Judgement {
-	if err := syncer.Quotas.Hear(from, 1, len(data)); err != nil {
+func (syncer *Syncer) ValidateGossip(ctx context.Context, from peer.ID, data []byte) Judgement {
+	if err := syncer.Quotas.ChargePeer(from, 1, len(data)); err != nil {
 		syncer.log.Debug("entry refused", "peer", from, "err", err)
 		return Ignore
 	}
 	p, err := ledger.DecodeProved(data)
 	if err != nil {
-		syncer.Peers.Blame(from, reputation.BadSignature)
+		syncer.Peers.Penalize(from, reputation.BadSignature)
 		return Reject
 	}
 	entry, err := syncer.Forks.Check(ctx, p)
@@ -32,10 +32,10 @@ func (syncer *Syncer) Judge(ctx context.Context, from peer.ID, data []byte) Judg
 		return Accept // caught up with already; others may not have
 	case err == nil:
 		return Ignore
-	case errors.As(err, &behind) && !behind.Keys && syncer.Trust.IsFrozen(behind.Author):
+	case errors.As(err, &behind) && !behind.Keys && syncer.Validator.IsFrozen(behind.Author):
 		return Ignore
 	case errors.As(err, &behind):
-		if err := syncer.Quotas.MayPublish(ctx, p); err != nil {
+		if err := syncer.Quotas.ChargeAuthor(ctx, p); err != nil {
 			syncer.log.Debug("entry refused", "author", behind.Author, "err", err)
 			return Ignore
 		}
@@ -47,7 +47,7 @@ func (syncer *Syncer) Judge(ctx context.Context, from peer.ID, data []byte) Judg
 		return Ignore
 	default:
 		syncer.log.Debug("entry refused", "peer", from, "err", err)
-		syncer.Peers.Blame(from, reputation.BadSignature)
+		syncer.Peers.Penalize(from, reputation.BadSignature)
 		return Reject
 	}
 }
@@ -60,7 +60,7 @@ func (syncer *Syncer) Receive(ctx context.Context, from peer.ID, data []byte) {
 		return // Judge had it, and accepts no such thing
 	}
 	author := ledger.AuthorIDOf(p.Inception)
-	c := catchUp{author: author, from: from, size: p.Index + 1}
+	c := syncJob{author: author, from: from, size: p.Index + 1}
 	if head, err := syncer.Ledger.Head(author); err == nil {
 		var behind *ledger.Behind
 		e, err := syncer.Ledger.Check(p)
@@ -70,14 +70,14 @@ func (syncer *Syncer) Receive(ctx context.Context, from peer.ID, data []byte) {
 				c.keys++
 			}
 		} else if p.Index < head.Size {
-			syncer.Trust.AdoptCosignatures(ctx, author, p.Checkpoint)
+			syncer.Validator.AdoptCosignatures(ctx, author, p.Checkpoint)
 			return
 		}
 	}
-	if len(syncer.Trust.WitnessKeys()) > 0 {
+	if len(syncer.Validator.WitnessKeys()) > 0 {
 		c.signed = p.Checkpoint // who passed it on may not have kept its cosignatures
 	}
-	syncer.wantLog(c)
+	syncer.enqueue(c)
 }
 
 // isLatest reports whether no later entry of its author is known here.

@@ -12,18 +12,18 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Agreed is what a tag of another registry was by the word of people.
-type Agreed struct {
+// TagConsensus is what a tag of another registry was by the word of people.
+type TagConsensus struct {
 	Root  ledger.Descriptor
 	Since time.Time // the day on which one of them said so last
 	Who   []string  // as this user calls them
 }
 
-// Agreed asks the people whom this user trusts what a tag was. It is nil where none of them
+// Consensus asks the people whom this user trusts what a tag was. It is nil where none of them
 // shares it, or they say different things. Said tells who says what, strangers too, and is ""
 // where nobody shares it. A mere name for an author is no trust in what is run here, and what
 // this node's own author shares, this node had from the registry.
-func (shares Shares) Agreed(tag upstream.Ref) (agreed *Agreed, said string, err error) {
+func (shares Shares) Consensus(tag upstream.Ref) (agreed *TagConsensus, said string, err error) {
 	all, more, err := shares.Of(tag.String())
 	if err != nil || len(all) == 0 {
 		return nil, "", err
@@ -31,9 +31,9 @@ func (shares Shares) Agreed(tag upstream.Ref) (agreed *Agreed, said string, err 
 	shares.named.mu.Lock()
 	people := slices.Clone(shares.named.people)
 	shares.named.mu.Unlock()
-	a := Agreed{}
+	a := TagConsensus{}
 	for _, s := range all {
-		if s.Author == shares.Me.ID || !slices.Contains(people, s.Author) || shares.Trust.IsFrozen(s.Author) {
+		if s.Author == shares.Me.ID || !slices.Contains(people, s.Author) || shares.Validator.IsFrozen(s.Author) {
 			continue
 		}
 		if len(a.Who) > 0 && s.Root().Digest != a.Root.Digest {

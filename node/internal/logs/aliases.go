@@ -28,10 +28,10 @@ func (syncer *Syncer) SetAlias(ctx context.Context, a Alias) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(syncer.Catalog.LearnNames(), syncer.LearnVouches(ctx, author)); err != nil {
+	if err := errors.Join(syncer.Catalog.LoadAliases(), syncer.LoadVouches(ctx, author)); err != nil {
 		return err
 	}
-	syncer.wantAgain(author)
+	syncer.retryRefused(author)
 	return nil
 }
 
@@ -41,25 +41,25 @@ func (syncer *Syncer) RemoveAlias(_ context.Context, name string) error {
 	if errors.Is(err, store.ErrNotFound) {
 		return fmt.Errorf("%w: %s", problem.ErrNoAlias, name)
 	}
-	return errors.Join(err, syncer.Catalog.LearnNames())
+	return errors.Join(err, syncer.Catalog.LoadAliases())
 }
 
-// wantAgain asks the peers for a log that a limit kept out and may not any more.
-func (syncer *Syncer) wantAgain(author ledger.AuthorID) {
-	if syncer.Quotas.WhyNot(author) == nil {
+// retryRefused asks the peers for a log that a limit kept out and may not any more.
+func (syncer *Syncer) retryRefused(author ledger.AuthorID) {
+	if syncer.Quotas.RefusalReason(author) == nil {
 		return
 	}
-	syncer.Quotas.Bounds.Forgive(author)
+	syncer.Quotas.State.ClearRefusal(author)
 	if syncer.Net == nil {
 		return
 	}
 	if peers := syncer.Net.Connected(); len(peers) > 0 {
-		syncer.wantLog(catchUp{author: author, from: peers[rand.IntN(len(peers))], size: 1})
+		syncer.enqueue(syncJob{author: author, from: peers[rand.IntN(len(peers))], size: 1})
 	}
 }
 
-// NoteVouches remembers for whom trusted authors vouch.
-func (syncer *Syncer) NoteVouches(entries []*ledger.Entry) error {
+// RecordVouches remembers for whom trusted authors vouch.
+func (syncer *Syncer) RecordVouches(entries []*ledger.Entry) error {
 	for _, e := range entries {
 		v, ok := e.Statement.(*ledger.Vouch)
 		if !ok {
@@ -70,16 +70,16 @@ func (syncer *Syncer) NoteVouches(entries []*ledger.Entry) error {
 			return err
 		}
 		if trusted {
-			syncer.Quotas.Bounds.Vouch(e.Author, v)
-			syncer.wantAgain(v.For)
+			syncer.Quotas.State.RecordVouch(e.Author, v)
+			syncer.retryRefused(v.For)
 		}
 	}
 	return nil
 }
 
-// LearnVouches reads for whom the trusted authors vouch: all of them, or the one
+// LoadVouches reads for whom the trusted authors vouch: all of them, or the one
 // given.
-func (syncer *Syncer) LearnVouches(ctx context.Context, only ledger.AuthorID) error {
+func (syncer *Syncer) LoadVouches(ctx context.Context, only ledger.AuthorID) error {
 	authors := []ledger.AuthorID{only}
 	if only == "" {
 		aliases, err := syncer.Store.Aliases()
@@ -94,12 +94,12 @@ func (syncer *Syncer) LearnVouches(ctx context.Context, only ledger.AuthorID) er
 	for _, by := range authors {
 		err := syncer.Ledger.EntriesOf(ctx, by, 0, func(e *ledger.Entry) error {
 			if v, ok := e.Statement.(*ledger.Vouch); ok {
-				syncer.Quotas.Bounds.Vouch(by, v)
-				syncer.wantAgain(v.For)
+				syncer.Quotas.State.RecordVouch(by, v)
+				syncer.retryRefused(v.For)
 			}
 			return nil
 		})
-		if err != nil && !problem.NotFound(err) {
+		if err != nil && !problem.IsNotFound(err) {
 			return fmt.Errorf("reading for whom %s vouches: %w", by, err)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 // newSyncer hears of names and vouches, and has nobody to ask.
 func newSyncer(t *testing.T) *Syncer {
 	t.Helper()
-	return open(t, roomtest.Domains(t), Config{}).Logsync
+	return open(t, roomtest.Domains(t), Config{}).Syncer
 }
 
 func TestVouchesOfTrustedAuthorsCount(t *testing.T) {
@@ -26,7 +26,7 @@ func TestVouchesOfTrustedAuthorsCount(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		roomtest.Keep(t, x.Ledger, by)
+		roomtest.ImportLog(t, x.Ledger, by)
 	}
 	want := func(who *roomtest.Author, n int) {
 		t.Helper()
@@ -40,11 +40,11 @@ func TestVouchesOfTrustedAuthorsCount(t *testing.T) {
 	}
 	want(idler, 1)
 	want(late, 0)
-	p := idler.Release(t, "1", roomtest.AnInfohash)
-	if err := x.Quotas.MayKeep(t.Context(), idler.ID, p.Inception, 2, 1000); err != nil {
+	p := idler.Release(t, "1", roomtest.FakeInfohash)
+	if err := x.Quotas.EnsureSpace(t.Context(), idler.ID, p.Inception, 2, 1000); err != nil {
 		t.Errorf("an author who is vouched for: %v", err)
 	}
-	if err := x.Quotas.MayKeep(t.Context(), late.ID, late.Release(t, "1", roomtest.AnInfohash).Inception, 2, 1000); err == nil {
+	if err := x.Quotas.EnsureSpace(t.Context(), late.ID, late.Release(t, "1", roomtest.FakeInfohash).Inception, 2, 1000); err == nil {
 		t.Error("there is room for an author whose vouch ran out")
 	}
 	if err := x.RemoveAlias(t.Context(), "friend"); err != nil {

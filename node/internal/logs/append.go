@@ -40,10 +40,10 @@ func (signer *Signer) AppendStatement(ctx context.Context, st ledger.Statement, 
 
 // appendLocked gives the entry as soon as it is in the log, even beside an error.
 func (signer *Signer) appendLocked(ctx context.Context, st ledger.Statement, opts SignOptions, said func() (uint64, bool, error)) (Appended, *ledger.Proved, error) {
-	signer.Publish.Lock()
-	defer signer.Publish.Unlock()
-	out := Appended{Type: st.Type(), What: Says(st), Author: string(signer.Me.ID)}
-	err := signer.Assure(ctx)
+	signer.AppendMu.Lock()
+	defer signer.AppendMu.Unlock()
+	out := Appended{Type: st.Type(), What: DescribeStatement(st), Author: string(signer.Me.ID)}
+	err := signer.EnsureReady(ctx)
 	if err != nil {
 		return out, nil, err
 	}
@@ -54,12 +54,12 @@ func (signer *Signer) appendLocked(ctx context.Context, st ledger.Statement, opt
 		out, err := signer.Propose(ctx, st, signer.Me.Key)
 		return out, nil, err
 	}
-	if err := signer.MayAlone(false); err != nil {
+	if err := signer.CheckSingleKey(false); err != nil {
 		return out, nil, err
 	}
 	p, err := signer.Ledger.Append(ctx, signer.Me.ID, []ledger.Key{signer.Me.Key}, st)
 	if err != nil {
-		return out, nil, problem.SpaceError(BadEntry(err))
+		return out, nil, problem.SpaceError(WrapBadEntry(err))
 	}
 	out.Entry = p.Index
 	return out, p, signer.IndexOwn(ctx, p)

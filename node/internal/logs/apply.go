@@ -12,7 +12,7 @@ import (
 func (c *Catalog) IndexLog(ctx context.Context, author ledger.AuthorID, from, to uint64) (int, error) {
 	n := 0
 	for from < to {
-		entries, err := c.page(ctx, author, from, min(to, from+256))
+		entries, err := c.readPage(ctx, author, from, min(to, from+256))
 		if err != nil {
 			return n, err
 		}
@@ -25,8 +25,8 @@ func (c *Catalog) IndexLog(ctx context.Context, author ledger.AuthorID, from, to
 	return n, nil
 }
 
-// page reads some of the entries [from, to) of a log, at least one.
-func (c *Catalog) page(ctx context.Context, author ledger.AuthorID, from, to uint64) ([]*ledger.Entry, error) {
+// readPage reads some of the entries [from, to) of a log, at least one.
+func (c *Catalog) readPage(ctx context.Context, author ledger.AuthorID, from, to uint64) ([]*ledger.Entry, error) {
 	leaves, err := c.Ledger.Range(ctx, author, from, to, 1<<20)
 	if err != nil {
 		return nil, err
@@ -49,16 +49,16 @@ func (c *Catalog) apply(entries []*ledger.Entry) error {
 	if err := errors.Join(c.Store.NoteReleases(entries...), c.Store.NoteAbout(entries...)); err != nil {
 		return err
 	}
-	c.Claims().NoteEntries(entries)
-	c.Members().NoteEntries(entries)
+	c.Claims().OnEntries(entries)
+	c.Members().OnEntries(entries)
 	if err := c.Index.Apply(c.Ledger, entries...); err != nil {
 		return err
 	}
 	var errs []error
-	for _, hear := range c.hear {
+	for _, hear := range c.subscribers {
 		errs = append(errs, hear(entries))
 	}
-	if also := c.also.Load(); also != nil {
+	if also := c.lateSubscribers.Load(); also != nil {
 		for _, hear := range *also {
 			hear(entries)
 		}
@@ -66,9 +66,9 @@ func (c *Catalog) apply(entries []*ledger.Entry) error {
 	return errors.Join(errs...)
 }
 
-// ForgetRefolded has the logs folded anew that did not only grow: the index may
+// ResetRewrittenLogs has the logs folded anew that did not only grow: the index may
 // not have heard of it before the node stopped.
-func (c *Catalog) ForgetRefolded() error {
+func (c *Catalog) ResetRewrittenLogs() error {
 	authors, err := c.Store.Refolded()
 	if err != nil {
 		return err
@@ -81,9 +81,9 @@ func (c *Catalog) ForgetRefolded() error {
 	return nil
 }
 
-// Refold folds a log anew of which other entries stand than before.
-func (c *Catalog) Refold(ctx context.Context, author ledger.AuthorID) error {
-	unlock, err := c.refolding.Lock(ctx, string(author))
+// Reindex folds a log anew of which other entries stand than before.
+func (c *Catalog) Reindex(ctx context.Context, author ledger.AuthorID) error {
+	unlock, err := c.reindexLock.Lock(ctx, string(author))
 	if err != nil {
 		return err
 	}
@@ -96,6 +96,6 @@ func (c *Catalog) Refold(ctx context.Context, author ledger.AuthorID) error {
 		return err
 	}
 	_, err = c.IndexLog(context.WithoutCancel(ctx), author, 0, stands)
-	c.Trust.Reconsider()
+	c.Validator.Invalidate()
 	return err
 }

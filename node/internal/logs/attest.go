@@ -25,8 +25,8 @@ type AttestRequest struct {
 	Way
 }
 
-// AttestOf is the statement that a request asks for.
-func (signer *Signer) AttestOf(ctx context.Context, req AttestRequest, in Sources) (*ledger.Attest, error) {
+// BuildAttest is the statement that a request asks for.
+func (signer *Signer) BuildAttest(ctx context.Context, req AttestRequest, in Sources) (*ledger.Attest, error) {
 	st := &ledger.Attest{PredicateType: typed.Word(req.PredicateType)}
 	if rec, err := signer.knownImage(ctx, req.Target); err == nil {
 		st.Name, st.Subject = rec.Repo+":"+rec.Tag, rec.Digest
@@ -50,7 +50,7 @@ func (signer *Signer) AttestOf(ctx context.Context, req AttestRequest, in Source
 
 // Attest says something about an image: a release, or any that [Signer.Endorse] takes.
 func (signer *Signer) Attest(ctx context.Context, req AttestRequest, in Sources) (Appended, error) {
-	st, err := signer.AttestOf(ctx, req, in)
+	st, err := signer.BuildAttest(ctx, req, in)
 	if err != nil {
 		return Appended{}, err
 	}

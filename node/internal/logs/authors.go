@@ -56,7 +56,7 @@ const (
 
 // Author tells who speaks for an author.
 func (signer *Signer) Author(ctx context.Context, name string) (AuthorStatus, error) {
-	author, head, err := signer.Logs.LogOf(name)
+	author, head, err := signer.Reader.LogOf(name)
 	if err != nil {
 		return AuthorStatus{}, err
 	}
@@ -73,17 +73,17 @@ func (signer *Signer) Author(ctx context.Context, name string) (AuthorStatus, er
 		vkey := note.Key{Name: ledger.Origin(signer.Ledger.Network(), author), Alg: note.Ed25519, Public: k}
 		s.VerifierKeys = append(s.VerifierKeys, vkey.String())
 	}
-	if err := signer.describeRoom(ctx, author, &s); err != nil {
+	if err := signer.describeQuota(ctx, author, &s); err != nil {
 		return AuthorStatus{}, err
 	}
 	if s.Retired, err = signer.isRetired(author); err != nil {
 		return AuthorStatus{}, err
 	}
-	if s.Frozen, err = signer.Logs.Frozen(author); err != nil {
+	if s.Frozen, err = signer.Reader.FrozenReason(author); err != nil {
 		return AuthorStatus{}, err
 	}
 	s.Thaws = s.Frozen != "" && s.Frozen != ledger.FaultKeys
-	if err := signer.regard(ctx, author, &s); err != nil {
+	if err := signer.addRevocationsAndVouches(ctx, author, &s); err != nil {
 		return AuthorStatus{}, err
 	}
 	if author == signer.Me.ID {
@@ -92,8 +92,8 @@ func (signer *Signer) Author(ctx context.Context, name string) (AuthorStatus, er
 	return s, nil
 }
 
-// regard adds the keys that the author revoked, and who speaks for whom.
-func (signer *Signer) regard(ctx context.Context, author ledger.AuthorID, s *AuthorStatus) (err error) {
+// addRevocationsAndVouches adds the keys that the author revoked, and who speaks for whom.
+func (signer *Signer) addRevocationsAndVouches(ctx context.Context, author ledger.AuthorID, s *AuthorStatus) (err error) {
 	items, err := signer.Ledger.States(author)
 	if err != nil {
 		return err
@@ -128,8 +128,8 @@ func (signer *Signer) isRetired(author ledger.AuthorID) (bool, error) {
 // another node runs with a copy of the keys, it does so twice: the copy has the next key,
 // and not the one after it.
 func (signer *Signer) RotateKeys(ctx context.Context) (AuthorStatus, error) {
-	ctx = context.WithValue(ctx, besideCopy{}, true) // who changes keys decides which one goes on
-	copied := len(signer.Copies.SeekCopies(ctx)) > 0
+	ctx = context.WithValue(ctx, ignoreCopyKey{}, true) // who changes keys decides which one goes on
+	copied := len(signer.CopyFinder.SeekCopies(ctx)) > 0
 	s, err := rotate(ctx, signer)
 	if err == nil && copied {
 		return rotate(ctx, signer)
@@ -158,7 +158,7 @@ func (signer *Signer) changeKeys(ctx context.Context, successor bool, write func
 		signer.Gossip(ctx, p)
 	}
 	if err != nil {
-		return AuthorStatus{}, problem.SpaceError(BadEntry(err))
+		return AuthorStatus{}, problem.SpaceError(WrapBadEntry(err))
 	}
 	return signer.Author(ctx, SelfAuthor)
 }
@@ -166,9 +166,9 @@ func (signer *Signer) changeKeys(ctx context.Context, successor bool, write func
 // changeKeysLocked gives the key event as soon as it is in the log, even beside
 // an error.
 func (signer *Signer) changeKeysLocked(ctx context.Context, successor bool, write func(next ledger.Key, to ledger.KeySet) (*ledger.Proved, error)) (*ledger.Proved, error) {
-	signer.Publish.Lock()
-	defer signer.Publish.Unlock()
-	if err := signer.Assure(ctx); err != nil {
+	signer.AppendMu.Lock()
+	defer signer.AppendMu.Unlock()
+	if err := signer.EnsureReady(ctx); err != nil {
 		return nil, err
 	}
 	switch retired, err := signer.isRetired(signer.Me.ID); {
@@ -177,7 +177,7 @@ func (signer *Signer) changeKeysLocked(ctx context.Context, successor bool, writ
 	case retired:
 		return nil, ledger.ErrRetired
 	}
-	if err := signer.MayAlone(true); err != nil {
+	if err := signer.CheckSingleKey(true); err != nil {
 		return nil, err
 	}
 	next, err := signer.Me.Files.Next()
@@ -192,7 +192,7 @@ func (signer *Signer) changeKeysLocked(ctx context.Context, successor bool, writ
 		}
 		to.Next, to.NextThreshold = []string{upcoming.Public().Fingerprint()}, 1
 	}
-	frozen := signer.Trust.IsFrozen(signer.Me.ID)
+	frozen := signer.Validator.IsFrozen(signer.Me.ID)
 	p, err := write(next, to)
 	if err != nil {
 		return nil, err
@@ -208,7 +208,7 @@ func (signer *Signer) changeKeysLocked(ctx context.Context, successor bool, writ
 		_, err = signer.Me.Files.Settle(keys)
 	}
 	if frozen {
-		return p, errors.Join(err, signer.Catalog.Refold(ctx, signer.Me.ID))
+		return p, errors.Join(err, signer.Catalog.Reindex(ctx, signer.Me.ID))
 	}
 	return p, errors.Join(err, signer.IndexOwn(ctx, p))
 }
@@ -233,16 +233,16 @@ func (signer *Signer) Gossip(ctx context.Context, p *ledger.Proved) {
 	}
 }
 
-// BadEntry says of what the ledger does not take that the request was bad.
-func BadEntry(err error) error {
+// WrapBadEntry says of what the ledger does not take that the request was bad.
+func WrapBadEntry(err error) error {
 	if errors.Is(err, ledger.ErrBadEntry) {
 		return fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
 	}
 	return err
 }
 
-// describeRoom tells how much an author may keep here, and why.
-func (signer *Signer) describeRoom(ctx context.Context, author ledger.AuthorID, s *AuthorStatus) error {
+// describeQuota tells how much an author may keep here, and why.
+func (signer *Signer) describeQuota(ctx context.Context, author ledger.AuthorID, s *AuthorStatus) error {
 	begin, err := signer.Ledger.Leaves(author, 0, 1)
 	if err != nil {
 		return err
@@ -260,10 +260,10 @@ func (signer *Signer) describeRoom(ctx context.Context, author ledger.AuthorID, 
 		return err
 	}
 	if !trusted {
-		s.Room = signer.Quotas.Bounds.Allowance(quota.Author{WorkBits: s.Work, Vouches: s.Vouches}).Bytes
+		s.Room = signer.Quotas.State.Allowance(quota.Author{WorkBits: s.Work, Vouches: s.Vouches}).Bytes
 	}
 	if author != signer.Me.ID {
-		held, err := signer.Quotas.HeldOf(ctx, author)
+		held, err := signer.Quotas.UsageOf(ctx, author)
 		s.Used = held.Bytes
 		return err
 	}

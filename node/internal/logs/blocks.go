@@ -45,7 +45,7 @@ type Block struct {
 
 // Refusal is the error for a request that the block stops.
 func (b Block) Refusal(ref string) error {
-	return &problem.RejectedError{Ref: ref, Verdict: ledger.Verdict{Reasons: []ledger.Reason{problem.Blocked(b.Name, b.Reason)}}}
+	return &problem.RejectedError{Ref: ref, Verdict: ledger.Verdict{Reasons: []ledger.Reason{problem.BlockedReason(b.Name, b.Reason)}}}
 }
 
 // BlockRecord is a block with what it covers.
@@ -59,18 +59,18 @@ type BlockRecord struct {
 
 // Blocks are all of them. Every request asks here, so they are in memory, and reading takes no lock.
 type Blocks struct {
-	bucket  kv.Bucket
-	changed func()
+	bucket   kv.Bucket
+	onChange func()
 
-	changing sync.Mutex
-	now      atomic.Pointer[blockSet]
+	writeMu sync.Mutex
+	current atomic.Pointer[blockSet]
 }
 
 // blockSet does not change once it is made.
 type blockSet struct {
 	records map[string]BlockRecord
 	byID    map[string]*Block
-	byPart  map[digest.Digest]*Block
+	byBlob  map[digest.Digest]*Block
 }
 
 func newBlockSet(records map[string]BlockRecord) *blockSet {
@@ -81,8 +81,8 @@ func newBlockSet(records map[string]BlockRecord) *blockSet {
 			s.byID[id] = cmp.Or(s.byID[id], &r.Block)
 		}
 		for _, d := range r.Parts {
-			if s.byPart[d] == nil || r.Kind == BlockedImage {
-				s.byPart[d] = &r.Block
+			if s.byBlob[d] == nil || r.Kind == BlockedImage {
+				s.byBlob[d] = &r.Block
 			}
 		}
 	}
@@ -105,16 +105,16 @@ func openBlocks(bucket kv.Bucket, changed func()) (*Blocks, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading what is blocked: %w", err)
 	}
-	b := &Blocks{bucket: bucket, changed: changed}
-	b.now.Store(newBlockSet(records))
+	b := &Blocks{bucket: bucket, onChange: changed}
+	b.current.Store(newBlockSet(records))
 	return b, nil
 }
 
-func (b *Blocks) set() *blockSet {
+func (b *Blocks) snapshot() *blockSet {
 	if b == nil {
 		return &blockSet{}
 	}
-	return b.now.Load()
+	return b.current.Load()
 }
 
 // Put adds a block, or replaces the one with its id. It works on a full disk too.
@@ -123,7 +123,7 @@ func (b *Blocks) Put(r BlockRecord) error {
 	if err != nil {
 		return err
 	}
-	return b.change(func(tx kv.Txn, records map[string]BlockRecord) error {
+	return b.update(func(tx kv.Txn, records map[string]BlockRecord) error {
 		if records[r.ID] = r; len(records) > maxBlocks {
 			return fmt.Errorf("%w: a node has at most %d blocks; block a repository or an author instead of their images", problem.ErrBadRequest, maxBlocks)
 		}
@@ -133,37 +133,37 @@ func (b *Blocks) Put(r BlockRecord) error {
 
 // Delete ends a block.
 func (b *Blocks) Delete(id string) error {
-	return b.change(func(tx kv.Txn, records map[string]BlockRecord) error {
+	return b.update(func(tx kv.Txn, records map[string]BlockRecord) error {
 		delete(records, id)
 		return tx.Delete(blockKey + id)
 	})
 }
 
-func (b *Blocks) change(do func(kv.Txn, map[string]BlockRecord) error) error {
-	b.changing.Lock()
-	defer b.changing.Unlock()
-	records := maps.Clone(b.set().records)
+func (b *Blocks) update(do func(kv.Txn, map[string]BlockRecord) error) error {
+	b.writeMu.Lock()
+	defer b.writeMu.Unlock()
+	records := maps.Clone(b.snapshot().records)
 	if err := kv.MakeRoom(b.bucket, func(tx kv.Txn) error { return do(tx, records) }); err != nil {
 		return problem.SpaceError(err)
 	}
-	b.now.Store(newBlockSet(records))
-	b.changed()
+	b.current.Store(newBlockSet(records))
+	b.onChange()
 	return nil
 }
 
 // All lists them, the newest first.
 func (b *Blocks) All() []BlockRecord {
-	return slices.SortedFunc(maps.Values(b.set().records), func(x, y BlockRecord) int {
+	return slices.SortedFunc(maps.Values(b.snapshot().records), func(x, y BlockRecord) int {
 		return cmp.Or(y.Since.Compare(x.Since), cmp.Compare(x.ID, y.ID))
 	})
 }
 
 // IsEmpty reports whether nothing is blocked.
-func (b *Blocks) IsEmpty() bool { return len(b.set().records) == 0 }
+func (b *Blocks) IsEmpty() bool { return len(b.snapshot().records) == 0 }
 
 // Of finds the block of any of some ids, or nil.
 func (b *Blocks) Of(ids ...string) *Block {
-	s := b.set()
+	s := b.snapshot()
 	for _, id := range ids {
 		if found := s.byID[id]; found != nil {
 			return found
@@ -172,16 +172,16 @@ func (b *Blocks) Of(ids ...string) *Block {
 	return nil
 }
 
-// OfPart finds the block of an image that has a file, or nil. Other images may have that file too.
-func (b *Blocks) OfPart(d digest.Digest) *Block { return b.set().byPart[d] }
+// OfBlob finds the block of an image that has a file, or nil. Other images may have that file too.
+func (b *Blocks) OfBlob(d digest.Digest) *Block { return b.snapshot().byBlob[d] }
 
 // OfRepository finds the block of an author's repository, or nil.
 func (b *Blocks) OfRepository(author ledger.AuthorID, repo string) *Block {
 	return b.Of(string(author)+"/"+repo, string(author))
 }
 
-// OfOutside finds the block of a repository in another registry, however it is written, or nil.
-func (b *Blocks) OfOutside(name string) *Block {
+// OfUpstream finds the block of a repository in another registry, however it is written, or nil.
+func (b *Blocks) OfUpstream(name string) *Block {
 	if b.IsEmpty() {
 		return nil
 	}
@@ -199,15 +199,15 @@ func (b *Blocks) OfEntry(e *ledger.Entry) *Block { return b.OfImage(e.Author, e.
 func (b *Blocks) OfImage(author ledger.AuthorID, r *ledger.Release, s *ledger.Share) *Block {
 	switch {
 	case s != nil:
-		return cmp.Or(b.Of(s.Image.Digest.String(), s.Root().Digest.String(), s.Infohash, string(author)), b.OfOutside(s.Name()))
+		return cmp.Or(b.Of(s.Image.Digest.String(), s.Root().Digest.String(), s.Infohash, string(author)), b.OfUpstream(s.Name()))
 	case r != nil:
 		return cmp.Or(b.Of(r.Image.Digest.String(), r.Infohash), b.OfRepository(author, r.Repo))
 	}
 	return nil
 }
 
-// judge adds a row to the verdict on what is blocked.
-func (b *Blocks) judge(v ledger.Verdict, c ledger.Claim) ledger.Verdict {
+// addToVerdict adds a row to the verdict on what is blocked.
+func (b *Blocks) addToVerdict(v ledger.Verdict, c ledger.Claim) ledger.Verdict {
 	if b.IsEmpty() {
 		return v
 	}
@@ -218,23 +218,23 @@ func (b *Blocks) judge(v ledger.Verdict, c ledger.Claim) ledger.Verdict {
 		}
 	}
 	if found != nil {
-		v.Accepted, v.Reasons = false, append(v.Reasons, problem.Blocked(found.Name, found.Reason))
+		v.Accepted, v.Reasons = false, append(v.Reasons, problem.BlockedReason(found.Name, found.Reason))
 	}
 	return v
 }
 
 // HasBlockedEntry reports whether a block covers something that releases or shares an image, or might.
-func (j *Judge) HasBlockedEntry(infohash string) bool {
+func (j *Validator) HasBlockedEntry(infohash string) bool {
 	ih, err := metainfo.ParseInfohash(infohash)
 	if err != nil {
 		return false
 	}
-	places, err := j.vouched(ih)
+	places, err := j.authorizingEntries(ih)
 	return err != nil || slices.ContainsFunc(places, j.isBlocked)
 }
 
 // IsReleaseBlocked reports whether a block covers an author's release of an image, or might.
-func (j *Judge) IsReleaseBlocked(author ledger.AuthorID, image digest.Digest) bool {
+func (j *Validator) IsReleaseBlocked(author ledger.AuthorID, image digest.Digest) bool {
 	if j.Blocks.IsEmpty() {
 		return false
 	}
@@ -242,7 +242,7 @@ func (j *Judge) IsReleaseBlocked(author ledger.AuthorID, image digest.Digest) bo
 	return err != nil || slices.ContainsFunc(places, func(at store.ReleaseAt) bool { return at.Author == author && j.isBlocked(store.EntryAt(at)) })
 }
 
-func (j *Judge) isBlocked(at store.EntryAt) bool {
+func (j *Validator) isBlocked(at store.EntryAt) bool {
 	leaves, err := j.Ledger.Leaves(at.Author, at.Index, at.Index+1)
 	if err != nil {
 		return true

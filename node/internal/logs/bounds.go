@@ -28,30 +28,30 @@ import (
 // A log that somebody here waits for, as in a fetch, is asked for at no rate, and
 // no log that came unasked keeps it out. A private network has no quotas for authors: it takes in only members' logs.
 
-// Bounds are the quotas with what they rest on.
-type Bounds struct {
+// QuotaState are the quotas with what they rest on.
+type QuotaState struct {
 	*quota.Quota
-	stock   *quota.Stock
-	givenUp atomic.Uint64 // logs
+	inventory *quota.Stock
+	evicted   atomic.Uint64 // logs
 
 	mu      sync.Mutex
 	vouches map[ledger.AuthorID]map[ledger.AuthorID]time.Time // for whom, by which author, until when
-	asked   map[ledger.AuthorID]int                           // who somebody here waits for
+	awaited map[ledger.AuthorID]int                           // who somebody here waits for
 	refused map[ledger.AuthorID]refusedLog
-	changed map[ledger.AuthorID]bool // logs whose usage is not stored yet
+	dirty   map[ledger.AuthorID]bool // logs whose usage is not stored yet
 }
 
-func newBounds(cfg quota.Config) (*Bounds, error) {
+func newQuotaState(cfg quota.Config) (*QuotaState, error) {
 	q, err := quota.New(cfg)
 	if err != nil {
 		return nil, err
 	}
-	return &Bounds{
-		Quota: q, stock: quota.NewStock(cfg),
+	return &QuotaState{
+		Quota: q, inventory: quota.NewStock(cfg),
 		vouches: map[ledger.AuthorID]map[ledger.AuthorID]time.Time{},
-		asked:   map[ledger.AuthorID]int{},
+		awaited: map[ledger.AuthorID]int{},
 		refused: map[ledger.AuthorID]refusedLog{},
-		changed: map[ledger.AuthorID]bool{},
+		dirty:   map[ledger.AuthorID]bool{},
 	}, nil
 }
 
@@ -65,26 +65,26 @@ func (e *OverQuotaError) Error() string { return problem.ErrOverQuota.Error() + 
 
 func (e *OverQuotaError) Unwrap() error { return problem.ErrOverQuota }
 
-// Refusal is nil if d is not one.
-func Refusal(d quota.Decision) error {
+// QuotaRefusal is nil if d is not one.
+func QuotaRefusal(d quota.Decision) error {
 	if d.OK {
 		return nil
 	}
 	return &OverQuotaError{Decision: d}
 }
 
-// Hear charges a peer for what it sent.
-func (q *Quotas) Hear(from peer.ID, entries, bytes int) error {
-	return Refusal(q.Bounds.Hear(from.String(), quota.Cost{Entries: int64(entries), Bytes: int64(bytes)}))
+// ChargePeer charges a peer for what it sent.
+func (q *Quotas) ChargePeer(from peer.ID, entries, bytes int) error {
+	return QuotaRefusal(q.State.Hear(from.String(), quota.Cost{Entries: int64(entries), Bytes: int64(bytes)}))
 }
 
-// MayPublish charges an author for a verified entry that is new here.
-func (q *Quotas) MayPublish(ctx context.Context, p *ledger.Proved) error {
+// ChargeAuthor charges an author for a verified entry that is new here.
+func (q *Quotas) ChargeAuthor(ctx context.Context, p *ledger.Proved) error {
 	a, err := q.quotaOf(ctx, p.Author(), p.Inception)
 	if err != nil {
 		return err
 	}
-	return Refusal(q.Bounds.Publish(a, quota.Cost{Entries: 1, Bytes: int64(len(p.Entry))}))
+	return QuotaRefusal(q.State.Publish(a, quota.Cost{Entries: 1, Bytes: int64(len(p.Entry))}))
 }
 
 // Fits reports whether there is room for so much more of an author's log, before
@@ -94,38 +94,38 @@ func (q *Quotas) Fits(ctx context.Context, author ledger.AuthorID, inception []b
 	if err != nil || a.Exempt {
 		return err
 	}
-	may := q.Bounds.Allowance(a)
+	may := q.State.Allowance(a)
 	if entries > uint64(max(0, may.Entries-a.Held.Entries)) || int64(bytes) > may.Bytes-a.Held.Bytes {
-		return q.MayKeep(ctx, author, inception, int(min(entries, math.MaxInt32)), bytes)
+		return q.EnsureSpace(ctx, author, inception, int(min(entries, math.MaxInt32)), bytes)
 	}
 	return nil
 }
 
-// MayKeep wants room for entries of an author, and makes it where that means to
+// EnsureSpace wants room for entries of an author, and makes it where that means to
 // give up logs that are worth less.
-func (q *Quotas) MayKeep(ctx context.Context, author ledger.AuthorID, inception []byte, entries, bytes int) error {
+func (q *Quotas) EnsureSpace(ctx context.Context, author ledger.AuthorID, inception []byte, entries, bytes int) error {
 	a, err := q.quotaOf(ctx, author, inception)
 	if err != nil {
 		return err
 	}
 	cost := quota.Cost{Entries: int64(entries), Bytes: int64(bytes)}
-	if err := Refusal(q.Bounds.Keep(a, cost)); err != nil {
+	if err := QuotaRefusal(q.State.Keep(a, cost)); err != nil {
 		return err
 	}
-	return q.makeRoom(ctx, a, cost)
+	return q.reclaim(ctx, a, cost)
 }
 
-// MayBegin charges a peer for a log that is new here, unless somebody waits for
+// AdmitLog charges a peer for a log that is new here, unless somebody waits for
 // it, and refuses one again that was refused a short while ago.
-func (q *Quotas) MayBegin(author ledger.AuthorID, from peer.ID) error {
+func (q *Quotas) AdmitLog(author ledger.AuthorID, from peer.ID) error {
 	trusted, err := q.Catalog.Trusts(author)
-	if err != nil || trusted || q.Catalog.IsPrivate() || q.Bounds.isAsked(author) {
+	if err != nil || trusted || q.Catalog.IsPrivate() || q.State.isAwaited(author) {
 		return err
 	}
-	if err := q.Bounds.RefusedBefore(author); err != nil {
+	if err := q.State.CachedRefusal(author); err != nil {
 		return err
 	}
-	return Refusal(q.Bounds.Begin(from.String()))
+	return QuotaRefusal(q.State.Begin(from.String()))
 }
 
 // quotaOf is what decisions on an author rest on; inception is leaf 0 of its log.
@@ -143,7 +143,7 @@ func (q *Quotas) quotaOf(ctx context.Context, author ledger.AuthorID, inception 
 	if a.Vouches, err = q.VouchesFor(author); err != nil {
 		return a, err
 	}
-	if a.Held, err = q.HeldOf(ctx, author); err != nil {
+	if a.Held, err = q.UsageOf(ctx, author); err != nil {
 		return a, fmt.Errorf("measuring the log of %s: %w", author, err)
 	}
 	return a, nil

@@ -19,8 +19,8 @@ func TestHeldIsCountedOn(t *testing.T) {
 	x := newLimited(t, quota.Config{})
 	a := roomtest.NewAuthor(t)
 	for range 3 {
-		a.Release(t, "1", roomtest.AnInfohash)
-		roomtest.Keep(t, x.Ledger, a)
+		a.Release(t, "1", roomtest.FakeInfohash)
+		roomtest.ImportLog(t, x.Ledger, a)
 		head, err := a.Ledger.Head(a.ID)
 		if err != nil {
 			t.Fatal(err)
@@ -30,7 +30,7 @@ func TestHeldIsCountedOn(t *testing.T) {
 			t.Fatal(err)
 		}
 		want := quota.Room{Entries: int64(head.Size), Bytes: int64(SizeOf(leaves))}
-		if got, err := x.HeldOf(t.Context(), a.ID); err != nil || got != want {
+		if got, err := x.UsageOf(t.Context(), a.ID); err != nil || got != want {
 			t.Errorf("held %+v (%v), want %+v", got, err, want)
 		}
 	}

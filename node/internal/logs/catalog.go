@@ -17,35 +17,35 @@ type Catalog struct {
 	// Shares are the images of other registries that somebody shares.
 	Shares Shares
 
-	log       *slog.Logger
-	Heads     *reconcile.Index // of all logs here
-	named     named
-	refolding transfers.KeyedMutex // one change of what stands of a log at a time
-	hear      []func([]*ledger.Entry) error
-	also      atomic.Pointer[[]func([]*ledger.Entry)]
-	claims    atomic.Pointer[Claims]
-	members   atomic.Pointer[MemberList]
-	pass      pass
-	hearers   hearers
+	log             *slog.Logger
+	Heads           *reconcile.Index // of all logs here
+	named           namedAuthors
+	reindexLock     transfers.KeyedMutex // one change of what stands of a log at a time
+	subscribers     []func([]*ledger.Entry) error
+	lateSubscribers atomic.Pointer[[]func([]*ledger.Entry)]
+	claims          atomic.Pointer[Claims]
+	members         atomic.Pointer[MemberList]
+	pass            indexPass
+	audience        logAudience
 }
 
 // NewCatalog reads whom this node's user gave a name. The entries that the index lacks are
 // for Compare and CatchUp.
 func NewCatalog(r *Room, log *slog.Logger) (*Catalog, error) {
-	x := &Catalog{Room: r, log: log, Heads: reconcile.NewIndex(), hearers: hearers{all: r.Me.Given}}
+	x := &Catalog{Room: r, log: log, Heads: reconcile.NewIndex(), audience: logAudience{all: r.Me.Given}}
 	x.Shares = Shares{x}
-	return x, x.LearnNames()
+	return x, x.LoadAliases()
 }
 
 // OnEntries has others hear of the entries that the index has got, one after the other.
 // It is called before any come.
-func (c *Catalog) OnEntries(hear ...func([]*ledger.Entry) error) { c.hear = hear }
+func (c *Catalog) OnEntries(hear ...func([]*ledger.Entry) error) { c.subscribers = hear }
 
-// AlsoHear has one more hear of them, after all others. It may be called while entries come, by one at a time.
-func (c *Catalog) AlsoHear(hear func([]*ledger.Entry)) {
+// Subscribe has one more hear of them, after all others. It may be called while entries come, by one at a time.
+func (c *Catalog) Subscribe(hear func([]*ledger.Entry)) {
 	all := []func([]*ledger.Entry){hear}
-	if before := c.also.Load(); before != nil {
+	if before := c.lateSubscribers.Load(); before != nil {
 		all = slices.Concat(*before, all)
 	}
-	c.also.Store(&all)
+	c.lateSubscribers.Store(&all)
 }

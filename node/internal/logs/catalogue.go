@@ -20,10 +20,10 @@ const (
 	MaxResults     = 100
 )
 
-// RecordsHere are the releases of a target that this node's ledger has, best
+// LocalRecords are the releases of a target that this node's ledger has, best
 // first; none is no error. What the owners before released counts where those
 // after released nothing.
-func (c *Catalog) RecordsHere(ctx context.Context, t Target) ([]index.Record, error) {
+func (c *Catalog) LocalRecords(ctx context.Context, t Target) ([]index.Record, error) {
 	if len(t.owners) == 0 {
 		return c.recordsOf(ctx, t)
 	}
@@ -40,7 +40,7 @@ func (c *Catalog) RecordsHere(ctx context.Context, t Target) ([]index.Record, er
 func (c *Catalog) recordsOf(ctx context.Context, t Target) ([]index.Record, error) {
 	if t.Magnet == nil && t.Ref.Digest == "" {
 		rec, err := c.Resolve(ctx, t.Author, t.Ref.Repo, t.Ref.Tag)
-		if problem.NotFound(err) {
+		if problem.IsNotFound(err) {
 			return nil, nil
 		}
 		return []index.Record{rec}, err
@@ -61,7 +61,7 @@ func (c *Catalog) recordsOf(ctx context.Context, t Target) ([]index.Record, erro
 		if err != nil {
 			return nil, err
 		}
-		if c.isOf(rec, t) {
+		if c.matchesTarget(rec, t) {
 			records = append(records, rec)
 		}
 	}
@@ -86,13 +86,13 @@ func (c *Catalog) Resolve(ctx context.Context, author ledger.AuthorID, repo, tag
 func (c *Catalog) Newest(ctx context.Context, author ledger.AuthorID, repo string, wanted func(tag string) bool) (index.Record, error) {
 	at, err := c.Ledger.Newest(author, repo, wanted)
 	if err != nil {
-		return index.Record{}, problem.Missing(err)
+		return index.Record{}, problem.WrapNotFound(err)
 	}
 	return c.RecordAt(ctx, store.ReleaseAt{Author: author, Index: at})
 }
 
-// isOf reports whether a release answers a target as far as names go.
-func (c *Catalog) isOf(r index.Record, t Target) bool {
+// matchesTarget reports whether a release answers a target as far as names go.
+func (c *Catalog) matchesTarget(r index.Record, t Target) bool {
 	if t.Author != "" && r.Author != t.Author {
 		return false
 	}
@@ -115,8 +115,8 @@ func (c *Catalog) RecordAt(ctx context.Context, at store.ReleaseAt) (index.Recor
 	return rec, err
 }
 
-// ShownBlob describes a blob of an image, and says whether it is here.
-func (c *Catalog) ShownBlob(d digest.Digest, size int64, infohash string) ShownBlob {
+// DescribeBlob describes a blob of an image, and says whether it is here.
+func (c *Catalog) DescribeBlob(d digest.Digest, size int64, infohash string) ShownBlob {
 	_, err := c.Blobs.Stat(d)
 	return ShownBlob{Digest: d.String(), Size: size, Infohash: infohash, Local: err == nil}
 }

@@ -24,21 +24,21 @@ const (
 	catchUpsPerPeer = 256
 	comparesPerPeer = 2
 	maxSources      = 256
-	// catchUpTries bounds how often a log is asked for that is known to be
-	// longer than it is here, firstRetry the pause after the first time; each
+	// maxCatchUpTries bounds how often a log is asked for that is known to be
+	// longer than it is here, firstRetryDelay the pause after the first time; each
 	// one after is twice as long.
-	catchUpTries = 8
-	firstRetry   = 50 * time.Millisecond
-	// compareEvery is how often the logs of some peer are compared with ours:
+	maxCatchUpTries = 8
+	firstRetryDelay = 50 * time.Millisecond
+	// compareInterval is how often the logs of some peer are compared with ours:
 	// gossip is a hint, and now and then one is missed.
-	compareEvery = time.Minute
-	// compareAgain is when a new peer takes part in gossip, at the latest.
-	compareAgain = 3 * time.Second
+	compareInterval = time.Minute
+	// recompareDelay is when a new peer takes part in gossip, at the latest.
+	recompareDelay = 3 * time.Second
 )
 
-// catchUp is a log, or with no author the list of all logs, to be had from a
+// syncJob is a log, or with no author the list of all logs, to be had from a
 // peer.
-type catchUp struct {
+type syncJob struct {
 	author ledger.AuthorID
 	from   peer.ID
 	size   uint64 // entries that the log is known to have
@@ -47,20 +47,20 @@ type catchUp struct {
 	keys   int    // changes of keys that the log is known to have, if there are more than here
 }
 
-// Connected is called for each new peer: its logs are compared with ours, and
+// OnConnect is called for each new peer: its logs are compared with ours, and
 // what is longer there is fetched. Gossip between the two begins only after
 // that, and what was passed on in between is found by comparing again.
-func (syncer *Syncer) Connected(p peer.ID) {
-	syncer.wantLog(catchUp{from: p})
-	syncer.wantLater(catchUp{from: p}, compareAgain)
+func (syncer *Syncer) OnConnect(p peer.ID) {
+	syncer.enqueue(syncJob{from: p})
+	syncer.enqueueAfter(syncJob{from: p}, recompareDelay)
 }
 
-// Want has the log of an author brought from a peer, soon.
-func (syncer *Syncer) Want(author ledger.AuthorID, from peer.ID) {
-	syncer.wantLog(catchUp{author: author, from: from})
+// Enqueue has the log of an author brought from a peer, soon.
+func (syncer *Syncer) Enqueue(author ledger.AuthorID, from peer.ID) {
+	syncer.enqueue(syncJob{author: author, from: from})
 }
 
-func (syncer *Syncer) wantLog(c catchUp) {
+func (syncer *Syncer) enqueue(c syncJob) {
 	to := syncer.catchUps
 	if c.author == "" {
 		to = syncer.compares
@@ -70,8 +70,8 @@ func (syncer *Syncer) wantLog(c catchUp) {
 	}
 }
 
-// workOffAll works off what waits, with so many workers, until ctx ends.
-func (syncer *Syncer) workOffAll(ctx context.Context, waiting *fairQueue, workers int) {
+// runWorkers works off what waits, with so many workers, until ctx ends.
+func (syncer *Syncer) runWorkers(ctx context.Context, waiting *fairQueue, workers int) {
 	var wg sync.WaitGroup
 	for range workers {
 		wg.Go(func() {
@@ -80,7 +80,7 @@ func (syncer *Syncer) workOffAll(ctx context.Context, waiting *fairQueue, worker
 				if err != nil {
 					return
 				}
-				syncer.workOff(ctx, c)
+				syncer.process(ctx, c)
 				done()
 			}
 		})
@@ -88,18 +88,18 @@ func (syncer *Syncer) workOffAll(ctx context.Context, waiting *fairQueue, worker
 	wg.Wait()
 }
 
-func (syncer *Syncer) workOff(ctx context.Context, c catchUp) {
+func (syncer *Syncer) process(ctx context.Context, c syncJob) {
 	var err error
-	from := syncer.source(c)
+	from := syncer.pickPeer(c)
 	if c.author == "" {
 		err = syncer.compare(ctx, from)
 	} else {
-		before := syncer.reached(ctx, c.author)
+		before := syncer.localSize(ctx, c.author)
 		if head, herr := syncer.Ledger.Head(c.author); herr != nil || head.Size < c.size {
 			err = syncer.CatchUp(ctx, c.author, from)
 		}
-		syncer.Trust.AdoptCosignatures(ctx, c.author, c.signed)
-		if syncer.reached(ctx, c.author) > before {
+		syncer.Validator.AdoptCosignatures(ctx, c.author, c.signed)
+		if syncer.localSize(ctx, c.author) > before {
 			c.tries = 0
 		}
 	}
@@ -107,12 +107,12 @@ func (syncer *Syncer) workOff(ctx context.Context, c catchUp) {
 		syncer.log.Debug("not caught up", "peer", from, "author", c.author, "err", err)
 	}
 	if c.author != "" && ctx.Err() == nil {
-		syncer.tryLater(c)
+		syncer.retryLater(c)
 	}
 }
 
-// reached is how far a log reaches here, 0 when that cannot be told.
-func (syncer *Syncer) reached(ctx context.Context, author ledger.AuthorID) uint64 {
+// localSize is how far a log reaches here, 0 when that cannot be told.
+func (syncer *Syncer) localSize(ctx context.Context, author ledger.AuthorID) uint64 {
 	size, _, err := syncer.Ledger.Reached(ctx, author)
 	if err != nil {
 		return 0
@@ -125,14 +125,14 @@ func (syncer *Syncer) reached(ctx context.Context, author ledger.AuthorID) uint6
 func (syncer *Syncer) resumeLater(author ledger.AuthorID, from peer.ID) bool {
 	st, err := syncer.Ledger.Staged(author)
 	if err == nil {
-		syncer.wantLater(catchUp{author: author, from: from, size: st.Size + 1}, firstRetry)
+		syncer.enqueueAfter(syncJob{author: author, from: from, size: st.Size + 1}, firstRetryDelay)
 	}
 	return err == nil
 }
 
-// source is whom to ask: who passed the news on, and from the second time on,
+// pickPeer is whom to ask: who passed the news on, and from the second time on,
 // one after the other, one of the other peers.
-func (syncer *Syncer) source(c catchUp) peer.ID {
+func (syncer *Syncer) pickPeer(c syncJob) peer.ID {
 	if c.tries%2 == 0 {
 		return c.from
 	}
@@ -147,40 +147,40 @@ func (syncer *Syncer) source(c catchUp) peer.ID {
 	return p
 }
 
-// tryLater asks again for a log that is still shorter here than it is known to
+// retryLater asks again for a log that is still shorter here than it is known to
 // be. Whoever passes news on may not have caught up with it yet.
-func (syncer *Syncer) tryLater(c catchUp) {
+func (syncer *Syncer) retryLater(c syncJob) {
 	head, err := syncer.Ledger.Head(c.author)
-	if err != nil && !problem.NotFound(err) {
+	if err != nil && !problem.IsNotFound(err) {
 		return
 	}
 	if changes, err := syncer.Ledger.KeyChanges(c.author); c.keys == 0 || err != nil || changes >= c.keys {
-		if head.Size >= c.size || syncer.Trust.IsFrozen(c.author) {
+		if head.Size >= c.size || syncer.Validator.IsFrozen(c.author) {
 			return
 		}
 	}
-	pause := firstRetry << c.tries
-	if c.tries++; c.tries == catchUpTries {
+	pause := firstRetryDelay << c.tries
+	if c.tries++; c.tries == maxCatchUpTries {
 		return
 	}
-	syncer.wantLater(c, pause)
+	syncer.enqueueAfter(c, pause)
 }
 
-func (syncer *Syncer) wantLater(c catchUp, pause time.Duration) {
+func (syncer *Syncer) enqueueAfter(c syncJob, pause time.Duration) {
 	if syncer.delayed.Add(1) > maxCatchUps {
 		syncer.delayed.Add(-1)
 		return
 	}
 	time.AfterFunc(pause, func() {
 		syncer.delayed.Add(-1)
-		syncer.wantLog(c)
+		syncer.enqueue(c)
 	})
 }
 
-// compareNowAndThen compares logs with one peer after the other, so that what
+// compareLoop compares logs with one peer after the other, so that what
 // gossip did not bring comes all the same.
-func (syncer *Syncer) compareNowAndThen(ctx context.Context) {
-	tick := time.NewTicker(compareEvery)
+func (syncer *Syncer) compareLoop(ctx context.Context) {
+	tick := time.NewTicker(compareInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -188,7 +188,7 @@ func (syncer *Syncer) compareNowAndThen(ctx context.Context) {
 			return
 		case <-tick.C:
 			if peers := syncer.Net.Connected(); len(peers) > 0 {
-				syncer.wantLog(catchUp{from: peers[rand.IntN(len(peers))]})
+				syncer.enqueue(syncJob{from: peers[rand.IntN(len(peers))]})
 			}
 		}
 	}
@@ -198,17 +198,17 @@ func (syncer *Syncer) compareNowAndThen(ctx context.Context) {
 // is dropped, and the next gossip or connection asks again.
 const maxCatchUps = 1024
 
-// bringTimeout bounds the search for a log that nobody here has heard of.
-const bringTimeout = 10 * time.Second
+// fetchLogTimeout bounds the search for a log that nobody here has heard of.
+const fetchLogTimeout = 10 * time.Second
 
-// BringRest asks peers, and those who announce it, for more of a log that is here, and
+// FetchRest asks peers, and those who announce it, for more of a log that is here, and
 // reports whether anybody answered.
-func (syncer *Syncer) BringRest(ctx context.Context, author ledger.AuthorID) bool {
-	ctx, cancel := context.WithTimeout(ctx, bringTimeout)
+func (syncer *Syncer) FetchRest(ctx context.Context, author ledger.AuthorID) bool {
+	ctx, cancel := context.WithTimeout(ctx, fetchLogTimeout)
 	defer cancel()
 	var answered atomic.Bool
 	syncer.Peers.EachPeer(ctx, peers.LogKey(author), func(p peer.ID) {
-		if err := syncer.CatchUp(ctx, author, p); err != nil && !problem.NotFound(err) {
+		if err := syncer.CatchUp(ctx, author, p); err != nil && !problem.IsNotFound(err) {
 			syncer.log.Debug("log not brought", "author", author, "peer", p, "err", err)
 			return
 		}
@@ -217,12 +217,12 @@ func (syncer *Syncer) BringRest(ctx context.Context, author ledger.AuthorID) boo
 	return answered.Load()
 }
 
-// BringLog asks peers for a log that is not here, and reports whether it is now.
-func (syncer *Syncer) BringLog(ctx context.Context, author ledger.AuthorID) bool {
+// FetchLog asks peers for a log that is not here, and reports whether it is now.
+func (syncer *Syncer) FetchLog(ctx context.Context, author ledger.AuthorID) bool {
 	if syncer.Net == nil {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, bringTimeout)
+	ctx, cancel := context.WithTimeout(ctx, fetchLogTimeout)
 	defer cancel()
 	syncer.Peers.EachPeer(ctx, peers.LogKey(author), func(p peer.ID) {
 		if err := syncer.CatchUp(ctx, author, p); err != nil {

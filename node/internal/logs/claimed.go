@@ -30,15 +30,15 @@ type Claims interface {
 	// NamespaceOf finds the author whom the namespace of HOST/REPO names, and the rest of REPO. With ask, the
 	// registry is asked about claims that do not count yet.
 	NamespaceOf(ctx context.Context, repository string, ask bool) (author ledger.AuthorID, rest string)
-	// NoteEntries hears of entries that were indexed, and NoteGone of a log that is no longer here.
-	NoteEntries([]*ledger.Entry)
-	NoteGone(ledger.AuthorID)
-	// NoteTrust hears that the user named or trusts other authors than before.
-	NoteTrust()
+	// OnEntries hears of entries that were indexed, and OnLogRemoved of a log that is no longer here.
+	OnEntries([]*ledger.Entry)
+	OnLogRemoved(ledger.AuthorID)
+	// OnTrustChanged hears that the user named or trusts other authors than before.
+	OnTrustChanged()
 }
 
-// UseClaims has names count from now on.
-func (c *Catalog) UseClaims(claims Claims) { c.claims.Store(&claims) }
+// SetClaims has names count from now on.
+func (c *Catalog) SetClaims(claims Claims) { c.claims.Store(&claims) }
 
 // Claims are those in use.
 func (c *Catalog) Claims() Claims {
@@ -53,8 +53,8 @@ type noClaims struct{}
 func (noClaims) AuthorOf(string) (ledger.AuthorID, error) { return "", nil }
 func (noClaims) DomainOf(ledger.AuthorID) string          { return "" }
 func (noClaims) NamesOf(ledger.AuthorID) []Name           { return nil }
-func (noClaims) NoteEntries([]*ledger.Entry)              {}
-func (noClaims) NoteGone(ledger.AuthorID)                 {}
-func (noClaims) NoteTrust()                               {}
+func (noClaims) OnEntries([]*ledger.Entry)                {}
+func (noClaims) OnLogRemoved(ledger.AuthorID)             {}
+func (noClaims) OnTrustChanged()                          {}
 
 func (noClaims) NamespaceOf(context.Context, string, bool) (ledger.AuthorID, string) { return "", "" }

@@ -16,13 +16,13 @@ type comparedHeads struct {
 	roots map[ledger.AuthorID]tlog.Hash
 }
 
-// maxWeighedHeads bounds the heads remembered; to have forgotten one costs a reading.
-const maxWeighedHeads = 4096
+// maxComparedHeads bounds the heads remembered; to have forgotten one costs a reading.
+const maxComparedHeads = 4096
 
-func (w *comparedHeads) note(h reconcile.Head) {
+func (w *comparedHeads) add(h reconcile.Head) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.roots == nil || len(w.roots) >= maxWeighedHeads {
+	if w.roots == nil || len(w.roots) >= maxComparedHeads {
 		w.roots = map[ledger.AuthorID]tlog.Hash{}
 	}
 	w.roots[h.Author] = h.Root

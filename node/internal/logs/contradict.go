@@ -15,40 +15,40 @@ import (
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// contradicted finds out why entries of the peer do not go on from those here:
+// diagnoseConflict finds out why entries of the peer do not go on from those here:
 // it made them up, or the author signed two histories. target is the newest
 // entry of the peer, or nil where that is not known.
-func (p *Pull) contradicted(ctx context.Context, target *ledger.Proved) (err error) {
-	x := p.X
+func (p *LogFetch) diagnoseConflict(ctx context.Context, target *ledger.Proved) (err error) {
+	x := p.Syncer
 	if target == nil {
-		if target, err = p.newest(ctx); err != nil {
+		if target, err = p.requestHead(ctx); err != nil {
 			return err
 		}
 	}
 	_, err = x.Forks.Check(ctx, target) // which convicts, if it sees a contradiction
 	var behind *ledger.Behind
 	if err != nil && !errors.As(err, &behind) {
-		p.refused(ctx, err)
+		p.assignBlame(ctx, err)
 		return err
 	}
 	if err == nil {
-		x.Peers.Blame(p.From, reputation.BadSignature)
-		return fmt.Errorf("%w: entries of no log", problem.ErrGarbage)
+		x.Peers.Penalize(p.From, reputation.BadSignature)
+		return fmt.Errorf("%w: entries of no log", problem.ErrMalformed)
 	}
 	reached, root, err := x.Ledger.Reached(ctx, p.Author)
 	if err != nil {
 		return err
 	}
-	grown, err := p.growth(ctx, target, reached)
+	grown, err := p.requestGrowthProof(ctx, target, reached)
 	if err != nil {
 		return err
 	}
 	switch {
 	case grown.prefix == root:
-		x.Peers.Blame(p.From, reputation.BadSignature)
-		return fmt.Errorf("%w: entries of no log", problem.ErrGarbage)
+		x.Peers.Penalize(p.From, reputation.BadSignature)
+		return fmt.Errorf("%w: entries of no log", problem.ErrMalformed)
 	case reached > p.Head.Size:
-		return p.otherStage(ctx, target)
+		return p.discardStaged(ctx, target)
 	}
 	x.Forks.Convict(ctx, p.Author, func() (*evidence.Proof, error) {
 		return evidence.FromGrowth(ctx, x.Ledger, target, grown.prefix, grown.proof)
@@ -56,10 +56,10 @@ func (p *Pull) contradicted(ctx context.Context, target *ledger.Proved) (err err
 	return ledger.ErrFork
 }
 
-// otherStage drops what is kept beyond the head, because the log of the peer is
+// discardStaged drops what is kept beyond the head, because the log of the peer is
 // another one, and proves that, if the peer's is the longer of the two.
-func (p *Pull) otherStage(ctx context.Context, theirs *ledger.Proved) error {
-	x := p.X
+func (p *LogFetch) discardStaged(ctx context.Context, theirs *ledger.Proved) error {
+	x := p.Syncer
 	st, err := x.Ledger.Staged(p.Author)
 	if err != nil {
 		return err
@@ -75,7 +75,7 @@ func (p *Pull) otherStage(ctx context.Context, theirs *ledger.Proved) error {
 	if err != nil {
 		return err
 	}
-	grown, err := p.growth(ctx, theirs, c.Size)
+	grown, err := p.requestGrowthProof(ctx, theirs, c.Size)
 	if err != nil {
 		return err
 	}
@@ -85,30 +85,30 @@ func (p *Pull) otherStage(ctx context.Context, theirs *ledger.Proved) error {
 	return ledger.ErrFork
 }
 
-// grown is how the peer's log grew from a size.
-type grown struct {
+// growthProof is how the peer's log grew from a size.
+type growthProof struct {
 	prefix tlog.Hash
 	proof  []tlog.Hash
 }
 
-// growth asks how the log under a proved entry grew from a size, and verifies
+// requestGrowthProof asks how the log under a proved entry grew from a size, and verifies
 // the answer.
-func (p *Pull) growth(ctx context.Context, target *ledger.Proved, from uint64) (grown, error) {
+func (p *LogFetch) requestGrowthProof(ctx context.Context, target *ledger.Proved, from uint64) (growthProof, error) {
 	_, c, err := target.Verify()
 	if err != nil {
-		return grown{}, err
+		return growthProof{}, err
 	}
-	b, err := p.X.Peers.Request(ctx, p.From, peers.OpGrowth, peers.Encode(peers.GrowthRequest{Author: string(p.Author), From: from, To: c.Size}))
+	b, err := p.Syncer.Peers.Request(ctx, p.From, peers.OpGrowth, peers.Encode(peers.GrowthRequest{Author: string(p.Author), From: from, To: c.Size}))
 	if err != nil {
-		return grown{}, err
+		return growthProof{}, err
 	}
 	prefix, proof, err := reconcile.DecodeGrowth(b)
 	if err == nil {
 		err = ledger.CheckConsistency(proof, ledger.Checkpoint{Size: from, Root: prefix}, c)
 	}
 	if err != nil {
-		p.X.Peers.Blame(p.From, reputation.BrokenPromise)
-		return grown{}, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		p.Syncer.Peers.Penalize(p.From, reputation.BrokenPromise)
+		return growthProof{}, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
-	return grown{prefix, proof}, nil
+	return growthProof{prefix, proof}, nil
 }

@@ -22,29 +22,29 @@ import (
 )
 
 const (
-	// MaxCopyAnswer bounds an answer, in bytes.
-	MaxCopyAnswer = 256
-	// askWithin bounds the questions that are asked at once, maxAsked the connected peers
+	// MaxCopyResponse bounds an answer, in bytes.
+	MaxCopyResponse = 256
+	// copyQueryTimeout bounds the questions that are asked at once, maxCopyQueryPeers the connected peers
 	// among those who are.
-	askWithin = 5 * time.Second
-	maxAsked  = 16
-	// lookAgain is how often those that were seen are asked again.
-	lookAgain = 20 * time.Second
+	copyQueryTimeout  = 5 * time.Second
+	maxCopyQueryPeers = 16
+	// copyPollInterval is how often those that were seen are asked again.
+	copyPollInterval = 20 * time.Second
 )
 
 // CopyFinder finds them. It is a domains.Copies.
 type CopyFinder struct {
 	*Room
-	log  *slog.Logger
-	says atomic.Pointer[copyNotice]
-	grew chan struct{}
+	log        *slog.Logger
+	credential atomic.Pointer[copyCredential]
+	grew       chan struct{}
 
 	mu   sync.Mutex
 	seen map[peer.ID]domains.Copy // those with one of their own
 }
 
-// copyNotice is what this node can prove.
-type copyNotice struct {
+// copyCredential is what this node can prove.
+type copyCredential struct {
 	secret [sha256.Size]byte
 	signs  bool
 }
@@ -58,10 +58,10 @@ func NewCopyFinder(r *Room, log *slog.Logger) *CopyFinder {
 func (f *CopyFinder) SetKey(key ledger.Key, signs bool) {
 	pem, err := key.MarshalPrivate()
 	if err != nil { // there is no key, and no copy of it
-		f.says.Store(nil)
+		f.credential.Store(nil)
 		return
 	}
-	f.says.Store(&copyNotice{sha256.Sum256(append([]byte("dockchain copy\n"), pem...)), signs})
+	f.credential.Store(&copyCredential{sha256.Sum256(append([]byte("dockchain copy\n"), pem...)), signs})
 }
 
 // Copies implements domains.Copies.
@@ -86,18 +86,18 @@ func (f *CopyFinder) SeekCopies(ctx context.Context) []domains.Copy {
 		wg.Go(func() { f.SameKeys.SeekCopies(ctx) })
 	}
 	connected := f.Net.Connected()
-	f.Ask(ctx, append(f.known(), connected[:min(len(connected), maxAsked)]...)...)
+	f.Query(ctx, append(f.known(), connected[:min(len(connected), maxCopyQueryPeers)]...)...)
 	wg.Wait()
 	return f.Copies()
 }
 
-// Ask asks peers whether they are copies.
-func (f *CopyFinder) Ask(ctx context.Context, who ...peer.ID) {
-	mine := f.says.Load()
+// Query asks peers whether they are copies.
+func (f *CopyFinder) Query(ctx context.Context, who ...peer.ID) {
+	mine := f.credential.Load()
 	if mine == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, askWithin)
+	ctx, cancel := context.WithTimeout(ctx, copyQueryTimeout)
 	defer cancel()
 	slices.Sort(who)
 	var wg sync.WaitGroup
@@ -106,8 +106,8 @@ func (f *CopyFinder) Ask(ctx context.Context, who ...peer.ID) {
 			continue
 		}
 		wg.Go(func() {
-			var theirs peers.SameKey
-			b, err := f.Net.Request(ctx, p, peers.OpCopy, peers.Encode(f.tell(mine, p)))
+			var theirs peers.SameKeyProof
+			b, err := f.Net.Request(ctx, p, peers.OpCopy, peers.Encode(f.proofFor(mine, p)))
 			if err == nil {
 				err = peers.DecodeStrict(b, &theirs)
 			}
@@ -115,37 +115,37 @@ func (f *CopyFinder) Ask(ctx context.Context, who ...peer.ID) {
 				f.forget(p)
 				return
 			}
-			f.hear(mine, p, theirs)
+			f.verifyPeer(mine, p, theirs)
 		})
 	}
 	wg.Wait()
 }
 
-// AnswerCopy tells a copy that this node is one. Others learn nothing.
-func (f *CopyFinder) AnswerCopy(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
-	var theirs peers.SameKey
+// HandleCopy tells a copy that this node is one. Others learn nothing.
+func (f *CopyFinder) HandleCopy(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
+	var theirs peers.SameKeyProof
 	if err := peers.DecodeStrict(req, &theirs); err != nil {
 		return nil, err
 	}
-	mine := f.says.Load()
-	if mine == nil || !f.hear(mine, from, theirs) {
+	mine := f.credential.Load()
+	if mine == nil || !f.verifyPeer(mine, from, theirs) {
 		return nil, problem.ErrNotFound
 	}
-	return peers.Encode(f.tell(mine, from)), nil
+	return peers.Encode(f.proofFor(mine, from)), nil
 }
 
-func (f *CopyFinder) tell(mine *copyNotice, to peer.ID) peers.SameKey {
-	return peers.SameKey{Proof: mine.proof(f.Net.ID(), to), Signs: mine.signs}
+func (f *CopyFinder) proofFor(mine *copyCredential, to peer.ID) peers.SameKeyProof {
+	return peers.SameKeyProof{Proof: mine.proof(f.Net.ID(), to), Signs: mine.signs}
 }
 
-func (s *copyNotice) proof(from, to peer.ID) string {
+func (s *copyCredential) proof(from, to peer.ID) string {
 	m := hmac.New(sha256.New, s.secret[:])
 	fmt.Fprintf(m, "%s %s", from, to)
 	return base64.RawURLEncoding.EncodeToString(m.Sum(nil))
 }
 
-// hear reports whether a peer proved that it has this node's key.
-func (f *CopyFinder) hear(mine *copyNotice, from peer.ID, theirs peers.SameKey) bool {
+// verifyPeer reports whether a peer proved that it has this node's key.
+func (f *CopyFinder) verifyPeer(mine *copyCredential, from peer.ID, theirs peers.SameKeyProof) bool {
 	if !hmac.Equal([]byte(theirs.Proof), []byte(mine.proof(from, f.Net.ID()))) {
 		f.forget(from)
 		return false
@@ -182,8 +182,8 @@ func (f *CopyFinder) addrOf(p peer.ID) string {
 	return "/p2p/" + p.String()
 }
 
-// NoteGrown is told that this author's log grew elsewhere: whoever signed may run now.
-func (f *CopyFinder) NoteGrown() {
+// OnRemoteAppend is told that this author's log grew elsewhere: whoever signed may run now.
+func (f *CopyFinder) OnRemoteAppend() {
 	select {
 	case f.grew <- struct{}{}:
 	default: // somebody looks soon
@@ -192,7 +192,7 @@ func (f *CopyFinder) NoteGrown() {
 
 // Run looks for who signs elsewhere, until ctx ends.
 func (f *CopyFinder) Run(ctx context.Context) {
-	tick := time.NewTicker(lookAgain)
+	tick := time.NewTicker(copyPollInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -200,17 +200,17 @@ func (f *CopyFinder) Run(ctx context.Context) {
 			return
 		case <-tick.C:
 			if known := f.known(); len(known) > 0 {
-				f.Ask(ctx, known...)
+				f.Query(ctx, known...)
 			}
 		case <-f.grew:
-			f.Ask(ctx, append(f.Net.Connected(), f.Homes(ctx)...)...)
+			f.Query(ctx, append(f.Net.Connected(), f.LogProviders(ctx)...)...)
 		}
 	}
 }
 
-// Homes are those who announce this author's log, as its own nodes do.
-func (f *CopyFinder) Homes(ctx context.Context) []peer.ID {
-	ctx, cancel := context.WithTimeout(ctx, askWithin)
+// LogProviders are those who announce this author's log, as its own nodes do.
+func (f *CopyFinder) LogProviders(ctx context.Context) []peer.ID {
+	ctx, cancel := context.WithTimeout(ctx, copyQueryTimeout)
 	defer cancel()
 	var ids []peer.ID
 	for info := range f.Net.FindProviders(ctx, peers.LogKey(f.Me.ID), peers.MaxProviders) {

@@ -34,20 +34,20 @@ func (d *Dates) AddTo(ctx context.Context, p *LedgerProof) {
 	p.Dates = strings.Join(lines, "")
 }
 
-// datesOfProof are the stamps in its file.
-type datesOfProof struct {
+// proofDates are the stamps in its file.
+type proofDates struct {
 	all    []dated.Proof
 	broken int
 }
 
-// datesIn finds those in the file of a proof. They stand after its JSON, where earlier releases do not look.
-func datesIn(proof []byte) (all []dated.Proof, broken int) {
-	text := utf8Of(proof)
+// parseProofDates finds those in the file of a proof. They stand after its JSON, where earlier releases do not look.
+func parseProofDates(proof []byte) (all []dated.Proof, broken int) {
+	text := toUTF8(proof)
 	if !strings.Contains(text, "dated:") {
 		return nil, 0
 	}
 	var answer LedgerProof
-	if json.Unmarshal(restored(proof), &answer) == nil && answer.Dates != "" { // printed with -o json
+	if json.Unmarshal(repairProofText(proof), &answer) == nil && answer.Dates != "" { // printed with -o json
 		return dated.ParseProofs(answer.Dates)
 	}
 	return dated.ParseProofs(text[strings.LastIndexByte(text, '}')+1:])
@@ -60,7 +60,7 @@ func (by Checking) datesOf(index uint64, c ledger.Checkpoint) (all []Date, wrong
 	}
 	checked := 0
 	for _, p := range by.dates.all {
-		if p.Checkpoint.Origin != c.Origin || p.Checkpoint.Size <= index || checked == stampsOfOne*maxAuthorities {
+		if p.Checkpoint.Origin != c.Origin || p.Checkpoint.Size <= index || checked == maxStampsPerAuthority*maxAuthorities {
 			continue
 		}
 		checked++

@@ -23,9 +23,9 @@ const (
 	// maxDatedLogs bounds the logs whose stamps are remembered; beyond it all are forgotten.
 	maxDatedLogs = 1000
 	// Of the stamps that cover an entry, the first few of each authority are checked, for some authorities.
-	stampsOfOne, maxAuthorities = 2, 8
-	// checkAgain is how long a stamp that failed is left alone: the user's headers may grow.
-	checkAgain = 10 * time.Second
+	maxStampsPerAuthority, maxAuthorities = 2, 8
+	// stampRecheckInterval is how long a stamp that failed is left alone: the user's headers may grow.
+	stampRecheckInterval = 10 * time.Second
 )
 
 // Dates finds out before which time entries were said: by the stamps in their logs, and by witnesses. A stamp that is wrong
@@ -34,15 +34,15 @@ type Dates struct {
 	*Room
 	log   *slog.Logger
 	trust atomic.Pointer[DateTrust]
-	// Awaited says that this node asks for stamps of its own log. It is set before the node runs.
-	Awaited bool
+	// StampsEnabled says that this node asks for stamps of its own log. It is set before the node runs.
+	StampsEnabled bool
 
 	mu   sync.Mutex
-	logs map[ledger.AuthorID]*stamps
+	logs map[ledger.AuthorID]*logStamps
 }
 
-// stamps are those in one log, as far as its head.
-type stamps struct {
+// logStamps are those in one log, as far as its head.
+type logStamps struct {
 	// isStale says that the store has noted a stamp since. It does that a moment after the head has moved.
 	isStale atomic.Bool
 
@@ -61,8 +61,8 @@ type stamp struct {
 	err     error
 }
 
-// Use says whose dates count, in the place of the defaults.
-func (d *Dates) Use(t DateTrust) { d.trust.Store(&t) }
+// SetTrust says whose dates count, in the place of the defaults.
+func (d *Dates) SetTrust(t DateTrust) { d.trust.Store(&t) }
 
 // Checker checks stamps as the user wants it.
 func (d *Dates) Checker() DateTrust {
@@ -72,8 +72,8 @@ func (d *Dates) Checker() DateTrust {
 	return DateTrust{}
 }
 
-// note hears of entries once the store has noted them.
-func (d *Dates) note(entries []*ledger.Entry) {
+// onEntries hears of entries once the store has noted them.
+func (d *Dates) onEntries(entries []*ledger.Entry) {
 	for _, e := range entries {
 		if a, ok := e.Statement.(*ledger.Attest); ok && a.PredicateType == dated.Predicate {
 			d.mu.Lock()
@@ -85,18 +85,18 @@ func (d *Dates) note(entries []*ledger.Entry) {
 	}
 }
 
-// with reads what is new in a log, and holds its stamps for do.
-func (d *Dates) with(author ledger.AuthorID, do func(*stamps)) {
+// withStamps reads what is new in a log, and holds its stamps for do.
+func (d *Dates) withStamps(author ledger.AuthorID, do func(*logStamps)) {
 	head, err := d.Ledger.Head(author)
 	if err != nil {
 		return
 	}
 	d.mu.Lock()
 	if d.logs == nil || len(d.logs) >= maxDatedLogs && d.logs[author] == nil {
-		d.logs = map[ledger.AuthorID]*stamps{}
+		d.logs = map[ledger.AuthorID]*logStamps{}
 	}
 	if d.logs[author] == nil {
-		d.logs[author] = &stamps{}
+		d.logs[author] = &logStamps{}
 	}
 	s := d.logs[author]
 	d.mu.Unlock()
@@ -108,8 +108,8 @@ func (d *Dates) with(author ledger.AuthorID, do func(*stamps)) {
 	do(s)
 }
 
-func (d *Dates) update(s *stamps, author ledger.AuthorID, head ledger.Head) {
-	if !d.isBeginning(author, s.head.Size, s.head.Root) {
+func (d *Dates) update(s *logStamps, author ledger.AuthorID, head ledger.Head) {
+	if !d.hasPrefix(author, s.head.Size, s.head.Root) {
 		s.all = nil
 	}
 	known := map[uint64]bool{}
@@ -142,8 +142,8 @@ func (d *Dates) update(s *stamps, author ledger.AuthorID, head ledger.Head) {
 	s.head = head
 }
 
-// isBeginning reports whether a log still begins as it did. After a theft its author may give a history up.
-func (d *Dates) isBeginning(author ledger.AuthorID, size uint64, root tlog.Hash) bool {
+// hasPrefix reports whether a log still begins as it did. After a theft its author may give a history up.
+func (d *Dates) hasPrefix(author ledger.AuthorID, size uint64, root tlog.Hash) bool {
 	now, err := d.Ledger.RootAt(author, size)
 	return size > 0 && err == nil && now == root
 }
@@ -177,8 +177,8 @@ func (d *Dates) CertificatesAt(author ledger.AuthorID, index uint64) [][]byte {
 	return s.Certificates
 }
 
-// whole is a stamp with its certificates, and the checkpoint that it must be about.
-func (d *Dates) whole(author ledger.AuthorID, one *stamp) (p dated.Proof, err error) {
+// loadStamp is a stamp with its certificates, and the checkpoint that it must be about.
+func (d *Dates) loadStamp(author ledger.AuthorID, one *stamp) (p dated.Proof, err error) {
 	e, s, _ := d.stampAt(author, one.index)
 	if e.Certificates > 0 {
 		s.Certificates = d.CertificatesAt(author, e.Certificates)
@@ -190,9 +190,9 @@ func (d *Dates) whole(author ledger.AuthorID, one *stamp) (p dated.Proof, err er
 
 // check says why a stamp is no date. The caller holds its log.
 func (d *Dates) check(author ledger.AuthorID, one *stamp) error {
-	if one.checked.IsZero() || one.err != nil && time.Since(one.checked) > checkAgain {
+	if one.checked.IsZero() || one.err != nil && time.Since(one.checked) > stampRecheckInterval {
 		var p dated.Proof
-		if p, one.err = d.whole(author, one); one.err == nil {
+		if p, one.err = d.loadStamp(author, one); one.err == nil {
 			before, by, err := d.Checker().Check(p.Stamp, p.Checkpoint.Text())
 			one.date, one.err = DateOf(one.kind, before, by), err
 		}
@@ -205,11 +205,11 @@ func (d *Dates) check(author ledger.AuthorID, one *stamp) error {
 }
 
 // covering are the first stamps that are about an entry, whether they hold or not.
-func (s *stamps) covering(index uint64) (some []*stamp) {
+func (s *logStamps) covering(index uint64) (some []*stamp) {
 	from, _ := slices.BinarySearchFunc(s.all, index, func(one *stamp, index uint64) int { return map[bool]int{true: 1, false: -1}[one.size > index] })
 	taken := map[uint64]int{}
 	for _, one := range s.all[from:] {
-		if n, known := taken[one.authority]; n < stampsOfOne && (known || len(taken) < maxAuthorities) {
+		if n, known := taken[one.authority]; n < maxStampsPerAuthority && (known || len(taken) < maxAuthorities) {
 			taken[one.authority], some = n+1, append(some, one)
 		}
 	}
@@ -221,7 +221,7 @@ func (d *Dates) Earliest(author ledger.AuthorID, index uint64) *Date {
 	if d == nil {
 		return nil
 	}
-	return d.earliest(author, index, d.seenNow(author))
+	return d.earliest(author, index, d.currentWitnessed(author))
 }
 
 // TimeOf finds, when it is called, the earliest time at which an entry is known to have existed.
@@ -234,9 +234,9 @@ func (d *Dates) TimeOf(at store.EntryAt) func() time.Time {
 	}
 }
 
-func (d *Dates) earliest(author ledger.AuthorID, index uint64, now seen) *Date {
+func (d *Dates) earliest(author ledger.AuthorID, index uint64, now witnessedRecord) *Date {
 	first := d.witnessed(author, index, now)
-	d.with(author, func(s *stamps) {
+	d.withStamps(author, func(s *logStamps) {
 		for _, one := range s.covering(index) {
 			if d.check(author, one) == nil && (first == nil || one.date.Before.Before(first.Before)) {
 				first = new(one.date)
@@ -251,12 +251,12 @@ func (d *Dates) describe(author ledger.AuthorID, entries []LogEntry) {
 	if d == nil {
 		return
 	}
-	now := d.seenNow(author)
+	now := d.currentWitnessed(author)
 	for i := range entries {
 		e := &entries[i]
 		e.Dated = d.earliest(author, e.Index, now)
-		e.DatePending = e.Dated == nil && d.Awaited && author == d.Me.ID
-		d.with(author, func(s *stamps) {
+		e.DatePending = e.Dated == nil && d.StampsEnabled && author == d.Me.ID
+		d.withStamps(author, func(s *logStamps) {
 			at := slices.IndexFunc(s.all, func(one *stamp) bool { return one.index == e.Index })
 			if at < 0 {
 				return
@@ -273,13 +273,13 @@ func (d *Dates) describe(author ledger.AuthorID, entries []LogEntry) {
 // prove gives the lines that date an entry in a proof whose checkpoint has some size. It has the stamps of authorities
 // that this node does not know too: the reader may.
 func (d *Dates) prove(ctx context.Context, author ledger.AuthorID, index, size uint64) (lines []string) {
-	d.with(author, func(s *stamps) {
+	d.withStamps(author, func(s *logStamps) {
 		holds := map[uint64]bool{}
 		for _, one := range s.covering(index) {
 			if one.size > size || holds[one.authority] {
 				continue
 			}
-			p, err := d.whole(author, one)
+			p, err := d.loadStamp(author, one)
 			if err == nil {
 				p.Growth, err = d.Ledger.ProveConsistency(ctx, author, one.size, size)
 			}
@@ -291,27 +291,27 @@ func (d *Dates) prove(ctx context.Context, author ledger.AuthorID, index, size u
 	return lines
 }
 
-// seenKey + AUTHOR/SIZE -> seen, in the bucket store.Storage. Only the newest cosignatures are kept with a log, and the oldest
+// witnessedKey + AUTHOR/SIZE -> seen, in the bucket store.Storage. Only the newest cosignatures are kept with a log, and the oldest
 // give the best dates.
-const seenKey = "seen/"
+const witnessedKey = "seen/"
 
-// seen is when witnesses saw the beginning of a log.
-type seen struct {
+// witnessedRecord is when witnesses saw the beginning of a log.
+type witnessedRecord struct {
 	Size uint64    `json:"size"`
 	Root tlog.Hash `json:"root"`
 	Date *Date     `json:"date"` // nil: they have not
 }
 
-func (d *Dates) seenNow(author ledger.AuthorID) seen {
-	if d.Trust.Rule.Policy == nil {
-		return seen{}
+func (d *Dates) currentWitnessed(author ledger.AuthorID) witnessedRecord {
+	if d.Validator.Rule.Policy == nil {
+		return witnessedRecord{}
 	}
-	s, _ := d.Trust.Sighting(author, 1) // else it has no quorum
-	return seen{s.Checkpoint.Size, s.Checkpoint.Root, witnessedDate(s)}
+	s, _ := d.Validator.Observation(author, 1) // else it has no quorum
+	return witnessedRecord{s.Checkpoint.Size, s.Checkpoint.Root, witnessedDate(s)}
 }
 
-func (d *Dates) witnessed(author ledger.AuthorID, index uint64, now seen) *Date {
-	if first := d.firstSeen(author, index+1); first.Date != nil {
+func (d *Dates) witnessed(author ledger.AuthorID, index uint64, now witnessedRecord) *Date {
+	if first := d.firstWitnessed(author, index+1); first.Date != nil {
 		return first.Date
 	}
 	if now.Size > index {
@@ -320,39 +320,39 @@ func (d *Dates) witnessed(author ledger.AuthorID, index uint64, now seen) *Date 
 	return nil
 }
 
-// firstSeen is the first record of at least some size.
-func (d *Dates) firstSeen(author ledger.AuthorID, size uint64) (first seen) {
-	if d.Trust.Rule.Policy == nil {
+// firstWitnessed is the first record of at least some size.
+func (d *Dates) firstWitnessed(author ledger.AuthorID, size uint64) (first witnessedRecord) {
+	if d.Validator.Rule.Policy == nil {
 		return first
 	}
 	_ = d.Store.Storage().View(func(tx kv.Txn) error { // without it, the newest cosignatures count
-		for _, b := range tx.Each(seenKey+string(author)+"/", fmt.Sprintf("%020d", size)) {
+		for _, b := range tx.Each(witnessedKey+string(author)+"/", fmt.Sprintf("%020d", size)) {
 			return json.Unmarshal(b, &first)
 		}
 		return nil
 	})
-	if !d.isBeginning(author, first.Size, first.Root) {
-		return seen{}
+	if !d.hasPrefix(author, first.Size, first.Root) {
+		return witnessedRecord{}
 	}
 	return first
 }
 
-// NoteWitnessed remembers when witnesses first saw the logs of this node's author and of those whom its user trusts.
-func (d *Dates) NoteWitnessed() {
-	if d.Trust.Rule.Policy == nil {
+// RecordWitnessed remembers when witnesses first saw the logs of this node's author and of those whom its user trusts.
+func (d *Dates) RecordWitnessed() {
+	if d.Validator.Rule.Policy == nil {
 		return
 	}
 	for _, author := range append(slices.Collect(maps.Keys(d.Catalog.Shares.trusted())), d.Me.ID) {
-		if head, err := d.Ledger.Head(author); err != nil || d.firstSeen(author, head.Size).Date != nil {
+		if head, err := d.Ledger.Head(author); err != nil || d.firstWitnessed(author, head.Size).Date != nil {
 			continue
 		}
-		now := d.seenNow(author)
-		if now.Date == nil || d.firstSeen(author, now.Size).Date != nil {
+		now := d.currentWitnessed(author)
+		if now.Date == nil || d.firstWitnessed(author, now.Size).Date != nil {
 			continue
 		}
 		b, err := json.Marshal(now)
 		if err == nil {
-			err = d.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(fmt.Sprintf("%s%s/%020d", seenKey, author, now.Size), b) })
+			err = d.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(fmt.Sprintf("%s%s/%020d", witnessedKey, author, now.Size), b) })
 		}
 		if err != nil {
 			d.log.Warn("cannot save when witnesses saw a log", "author", author, "err", err)

@@ -38,7 +38,7 @@ func (signer *Signer) Endorse(ctx context.Context, req EndorseRequest, in Source
 	if req.Digest != "" && req.Digest != img.digest.String() {
 		return Appended{}, fmt.Errorf("%w: %s means %s now, and not %.100s", problem.ErrUndecided, req.Target, img.digest, req.Digest)
 	}
-	if err := find.maySign(img); err != nil {
+	if err := find.checkSignable(img); err != nil {
 		return Appended{}, err
 	}
 	if !req.Ask && req.OpenPGP == "" && img.publisher != "" && img.publisher != signer.Me.ID {
@@ -46,25 +46,25 @@ func (signer *Signer) Endorse(ctx context.Context, req EndorseRequest, in Source
 	}
 	s := ledger.ImageSignature{Repository: img.repository(), Digest: img.digest, Role: req.Role, Comment: req.Comment}
 	if req.OpenPGP != "" {
-		if s.OpenPGP, err = detached(req.OpenPGP); err != nil {
+		if s.OpenPGP, err = detachedSignature(req.OpenPGP); err != nil {
 			return Appended{}, err
 		}
 	}
 	st, err := s.Attest()
 	if err != nil {
-		return Appended{}, BadEntry(err)
+		return Appended{}, WrapBadEntry(err)
 	}
 	if req.Ask {
-		return Appended{Type: st.Type(), What: Says(st), Author: string(signer.Me.ID), Image: img.String(), Text: string(s.Text())}, nil
+		return Appended{Type: st.Type(), What: DescribeStatement(st), Author: string(signer.Me.ID), Image: img.String(), Text: string(s.Text())}, nil
 	}
 	out, err := signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) {
-		return signer.findStatement(string(s.Digest), func(other ledger.Statement) bool { return isSame(other, s) })
+		return signer.findStatement(string(s.Digest), func(other ledger.Statement) bool { return isSameSignature(other, s) })
 	})
 	out.Image = img.String()
 	return out, err
 }
 
-func (i imageFinder) endorse(ctx context.Context, img imageNamed, req EndorseRequest) (Appended, error) {
+func (i imageFinder) endorse(ctx context.Context, img signTarget, req EndorseRequest) (Appended, error) {
 	st := &ledger.Endorse{Author: img.publisher, Repo: img.name, Digest: img.digest, Role: req.Role, Comment: req.Comment}
 	out, err := i.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) {
 		return i.findStatement(string(img.digest), func(s ledger.Statement) bool {
@@ -76,10 +76,10 @@ func (i imageFinder) endorse(ctx context.Context, img imageNamed, req EndorseReq
 	return out, err
 }
 
-// maySign wants an image that nobody took back, neither its publisher nor this author.
-func (i imageFinder) maySign(img imageNamed) error {
+// checkSignable wants an image that nobody took back, neither its publisher nor this author.
+func (i imageFinder) checkSignable(img signTarget) error {
 	if img.publisher != "" {
-		if err := i.Trust.CheckStands(img.publisher, img.digest); err != nil {
+		if err := i.Validator.CheckNotRevoked(img.publisher, img.digest); err != nil {
 			return err
 		}
 	}
@@ -90,8 +90,8 @@ func (i imageFinder) maySign(img imageNamed) error {
 	return err
 }
 
-// detached reads the one OpenPGP signature of a request.
-func detached(text string) ([]byte, error) {
+// detachedSignature reads the one OpenPGP signature of a request.
+func detachedSignature(text string) ([]byte, error) {
 	b, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
 		return nil, fmt.Errorf("%w: the OpenPGP signature is not in base64", problem.ErrBadRequest)
@@ -106,8 +106,8 @@ func detached(text string) ([]byte, error) {
 	return found[0].Bytes(), nil
 }
 
-// isSame tells whether a statement is a signature that says the same by the same key.
-func isSame(st ledger.Statement, s ledger.ImageSignature) bool {
+// isSameSignature tells whether a statement is a signature that says the same by the same key.
+func isSameSignature(st ledger.Statement, s ledger.ImageSignature) bool {
 	a, ok := st.(*ledger.Attest)
 	if !ok {
 		return false

@@ -60,8 +60,8 @@ func (forks *Forks) Check(ctx context.Context, p *ledger.Proved) (*ledger.Entry,
 // Convict freezes the log of an author who contradicts itself and tells others.
 // That it fails changes nothing about what was refused.
 func (forks *Forks) Convict(ctx context.Context, author ledger.AuthorID, prove func() (*evidence.Proof, error)) {
-	data, err := forks.freezeBy(ctx, prove)
-	if errors.Is(err, errReplaced) || errors.Is(err, errKnown) {
+	data, err := forks.proveAndFreeze(ctx, prove)
+	if errors.Is(err, errReplaced) || errors.Is(err, errDuplicateEvidence) {
 		return
 	}
 	if err != nil {
@@ -71,7 +71,7 @@ func (forks *Forks) Convict(ctx context.Context, author ledger.AuthorID, prove f
 	forks.PublishEvidence(ctx, data)
 }
 
-func (forks *Forks) freezeBy(ctx context.Context, prove func() (*evidence.Proof, error)) ([]byte, error) {
+func (forks *Forks) proveAndFreeze(ctx context.Context, prove func() (*evidence.Proof, error)) ([]byte, error) {
 	proof, err := prove()
 	if err != nil {
 		return nil, err
@@ -101,8 +101,8 @@ func (forks *Forks) PublishEvidence(ctx context.Context, data []byte) {
 // keys have decided which stands: it convicts nobody.
 var errReplaced = errors.New("the author's next keys have decided between these histories")
 
-// errKnown is a contradiction that says nothing more than what is kept.
-var errKnown = errors.New("as much is known of this author")
+// errDuplicateEvidence is a contradiction that says nothing more than what is kept.
+var errDuplicateEvidence = errors.New("as much is known of this author")
 
 // freeze keeps a verified proof against an author whose log is here.
 func (forks *Forks) freeze(ctx context.Context, fork *evidence.Fork, data []byte) error {
@@ -121,12 +121,12 @@ func (forks *Forks) freeze(ctx context.Context, fork *evidence.Fork, data []byte
 	case err != nil:
 		return err
 	case !fresh:
-		return errKnown
+		return errDuplicateEvidence
 	}
-	forks.Trust.Reconsider()
+	forks.Validator.Invalidate()
 	forks.Reputation.Observe(peers.AuthorSubject(fork.Author), reputation.BadSignature, 1)
 	forks.log.Warn("log is frozen: its author signed two histories", "author", fork.Author, "stands", f.Common, "final", f.Final())
-	return forks.Catalog.Refold(ctx, fork.Author)
+	return forks.Catalog.Reindex(ctx, fork.Author)
 }
 
 // isReplaced reports whether the log here decides between the sides of a fork: each
@@ -141,7 +141,7 @@ func (forks *Forks) isReplaced(ctx context.Context, fork *evidence.Fork) (bool, 
 		return false, err
 	}
 	for _, side := range []evidence.Side{fork.Older, fork.Newer} {
-		if forks.isOurs(ctx, fork.Author, head, side.Checkpoint) {
+		if forks.matchesLocalLog(ctx, fork.Author, head, side.Checkpoint) {
 			continue
 		}
 		given, err := forks.Ledger.GivenUp(fork.Author, side.Size, side.Keys)
@@ -152,8 +152,8 @@ func (forks *Forks) isReplaced(ctx context.Context, fork *evidence.Fork) (bool, 
 	return true, nil
 }
 
-// isOurs reports whether a checkpoint is of the log here.
-func (forks *Forks) isOurs(ctx context.Context, author ledger.AuthorID, head ledger.Head, c ledger.Checkpoint) bool {
+// matchesLocalLog reports whether a checkpoint is of the log here.
+func (forks *Forks) matchesLocalLog(ctx context.Context, author ledger.AuthorID, head ledger.Head, c ledger.Checkpoint) bool {
 	if c.Size == 0 || c.Size > head.Size {
 		return false
 	}
@@ -161,16 +161,16 @@ func (forks *Forks) isOurs(ctx context.Context, author ledger.AuthorID, head led
 	return err == nil && ledger.CheckConsistency(proof, c, ledger.Checkpoint{Size: head.Size, Root: head.Root}) == nil
 }
 
-// judgeEvidence verifies what is gossiped against an author, and freezes the
+// verifyEvidence verifies what is gossiped against an author, and freezes the
 // author's log if it holds. About an author of whom nothing is here it is not
 // passed on: anybody can make authors to convict. known tells that the author was
 // found guilty before.
-func (forks *Forks) judgeEvidence(ctx context.Context, from peer.ID, data []byte) (_ Judgement, known bool) {
+func (forks *Forks) verifyEvidence(ctx context.Context, from peer.ID, data []byte) (_ Judgement, known bool) {
 	proof, err := evidence.Decode(data)
 	if err != nil {
-		return forks.judgeState(ctx, from, data)
+		return forks.verifyStateEvidence(ctx, from, data)
 	}
-	if forks.knows(proof.Proved.Author(), data) {
+	if forks.hasEvidence(proof.Proved.Author(), data) {
 		return Ignore, true // and has been passed on when it was new
 	}
 	fork, err := proof.Verify()
@@ -179,27 +179,27 @@ func (forks *Forks) judgeEvidence(ctx context.Context, from peer.ID, data []byte
 	}
 	if err != nil {
 		forks.log.Debug("evidence refused", "peer", from, "err", err)
-		forks.Peers.Blame(from, reputation.BadSignature)
+		forks.Peers.Penalize(from, reputation.BadSignature)
 		return Reject, false
 	}
 	if err := forks.freeze(ctx, fork, data); err != nil {
 		forks.log.Debug("evidence is not kept", "author", fork.Author, "err", err)
-		return Ignore, errors.Is(err, errKnown)
+		return Ignore, errors.Is(err, errDuplicateEvidence)
 	}
 	return Accept, false
 }
 
-// knows reports whether this evidence is kept already.
-func (forks *Forks) knows(author ledger.AuthorID, data []byte) bool {
+// hasEvidence reports whether this evidence is kept already.
+func (forks *Forks) hasEvidence(author ledger.AuthorID, data []byte) bool {
 	f, err := forks.Ledger.Fault(author)
 	return err == nil && bytes.Equal(f.Evidence, data)
 }
 
-// judgeState judges the evidence of a wrong state.
-func (forks *Forks) judgeState(ctx context.Context, from peer.ID, data []byte) (_ Judgement, known bool) {
+// verifyStateEvidence judges the evidence of a wrong state.
+func (forks *Forks) verifyStateEvidence(ctx context.Context, from peer.ID, data []byte) (_ Judgement, known bool) {
 	p, err := ledger.DecodeProved(data)
 	if err == nil {
-		if forks.Trust.IsFrozen(p.Author()) {
+		if forks.Validator.IsFrozen(p.Author()) {
 			return Ignore, true
 		}
 		err = forks.Ledger.Accuse(ctx, p)
@@ -207,10 +207,10 @@ func (forks *Forks) judgeState(ctx context.Context, from peer.ID, data []byte) (
 	var behind *ledger.Behind
 	switch {
 	case err == nil:
-		forks.Trust.Reconsider()
+		forks.Validator.Invalidate()
 		forks.Reputation.Observe(peers.AuthorSubject(p.Author()), reputation.BadSignature, 1)
 		forks.log.Warn("log is frozen: its author committed to a wrong state", "author", p.Author())
-		if err := forks.Catalog.Refold(ctx, p.Author()); err != nil {
+		if err := forks.Catalog.Reindex(ctx, p.Author()); err != nil {
 			forks.log.Warn("cannot index a log again", "author", p.Author(), "err", err)
 		}
 		return Accept, false
@@ -218,20 +218,20 @@ func (forks *Forks) judgeState(ctx context.Context, from peer.ID, data []byte) (
 		return Ignore, false
 	default:
 		forks.log.Debug("evidence refused", "peer", from, "err", err)
-		forks.Peers.Blame(from, reputation.BadSignature)
+		forks.Peers.Penalize(from, reputation.BadSignature)
 		return Reject, false
 	}
 }
 
-// AnswerEvidence gives what proves that an author broke the rules.
-func (forks *Forks) AnswerEvidence(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
+// HandleEvidence gives what proves that an author broke the rules.
+func (forks *Forks) HandleEvidence(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q peers.EvidenceRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
 		return nil, err
 	}
 	author, err := ledger.ParseAuthorID(q.Author)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
 	f, err := forks.Ledger.Fault(author)
 	if errors.Is(err, ledger.ErrNotFound) {
@@ -240,31 +240,31 @@ func (forks *Forks) AnswerEvidence(_ context.Context, _ peer.ID, req []byte) ([]
 	return f.Evidence, err
 }
 
-// AnswerFrozen lists the authors whose logs are frozen here.
-func (forks *Forks) AnswerFrozen(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
+// HandleFrozen lists the authors whose logs are frozen here.
+func (forks *Forks) HandleFrozen(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q peers.FrozenRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
 		return nil, err
 	}
 	if q.After != "" {
 		if _, err := ledger.ParseAuthorID(q.After); err != nil {
-			return nil, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+			return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 		}
 	}
 	authors, err := forks.Store.Frozen(ledger.AuthorID(q.After), peers.MaxFrozen)
 	if err != nil {
 		return nil, err
 	}
-	a := peers.FrozenAnswer{Authors: make([]string, len(authors))}
+	a := peers.FrozenResponse{Authors: make([]string, len(authors))}
 	for i, author := range authors {
 		a.Authors[i] = string(author)
 	}
 	return peers.Encode(a), nil
 }
 
-// LearnFaults asks a peer for the evidence against authors that are frozen there
+// SyncEvidence asks a peer for the evidence against authors that are frozen there
 // and not here.
-func (forks *Forks) LearnFaults(ctx context.Context, from peer.ID) error {
+func (forks *Forks) SyncEvidence(ctx context.Context, from peer.ID) error {
 	after := ""
 	for range maxFrozenPages {
 		b, err := forks.Net.Request(ctx, from, peers.OpFrozen, peers.Encode(peers.FrozenRequest{After: after}))
@@ -273,20 +273,20 @@ func (forks *Forks) LearnFaults(ctx context.Context, from peer.ID) error {
 		}
 		authors, err := peers.DecodeFrozen(b, after)
 		if err != nil {
-			forks.Peers.Blame(from, reputation.BrokenPromise)
+			forks.Peers.Penalize(from, reputation.BrokenPromise)
 			return fmt.Errorf("asking for frozen logs: %w", err)
 		}
 		for _, author := range authors {
 			after = string(author)
-			if _, known := forks.Catalog.headOf(author); !known || forks.Trust.IsFrozen(author) {
+			if _, known := forks.Catalog.headOf(author); !known || forks.Validator.IsFrozen(author) {
 				continue
 			}
 			b, err := forks.Net.Request(ctx, from, peers.OpEvidence, peers.Encode(peers.EvidenceRequest{Author: after}))
 			if err != nil {
 				return fmt.Errorf("asking for evidence: %w", err)
 			}
-			if judged, _ := forks.judgeEvidence(ctx, from, b); judged == Reject {
-				return fmt.Errorf("asking for evidence: %w", problem.ErrGarbage)
+			if judged, _ := forks.verifyEvidence(ctx, from, b); judged == Reject {
+				return fmt.Errorf("asking for evidence: %w", problem.ErrMalformed)
 			}
 		}
 		if len(authors) < peers.MaxFrozen {

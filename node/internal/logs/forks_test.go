@@ -48,7 +48,7 @@ func (r *rotated) history(tags ...string) *roomtest.Author {
 	r.id = a.ID
 	for _, tag := range tags {
 		if tag != "rotate" {
-			a.Release(r.t, tag, roomtest.AnInfohash)
+			a.Release(r.t, tag, roomtest.FakeInfohash)
 			continue
 		}
 		to := ledger.KeySet{Keys: []ledger.PublicKey{r.next.Public()}, Threshold: 1}
@@ -98,14 +98,14 @@ func TestReplacedKeysConvictNobody(t *testing.T) {
 	ours := r.history("1", "rotate", "2")
 	x := newForks(t, ours.Ledger, quota.Config{})
 	stolen := against(t, ours, r.history("stolen"))
-	if got := x.JudgeEvidence(t.Context(), "thief", stolen); got != Ignore || x.Trust.IsFrozen(r.id) {
-		t.Errorf("a history under stolen keys that were replaced: judged %v, frozen %v", got, x.Trust.IsFrozen(r.id))
+	if got := x.ValidateEvidence(t.Context(), "thief", stolen); got != Ignore || x.Validator.IsFrozen(r.id) {
+		t.Errorf("a history under stolen keys that were replaced: judged %v, frozen %v", got, x.Validator.IsFrozen(r.id))
 	}
 	forked := against(t, ours, r.history("1", "rotate", "other"))
-	if got := x.JudgeEvidence(t.Context(), "peer", forked); got != Accept || !x.Trust.IsFrozen(r.id) {
-		t.Errorf("two histories under the keys in use: judged %v, frozen %v", got, x.Trust.IsFrozen(r.id))
+	if got := x.ValidateEvidence(t.Context(), "peer", forked); got != Accept || !x.Validator.IsFrozen(r.id) {
+		t.Errorf("two histories under the keys in use: judged %v, frozen %v", got, x.Validator.IsFrozen(r.id))
 	}
-	if got := x.JudgeEvidence(t.Context(), "peer", forked); got != Ignore {
+	if got := x.ValidateEvidence(t.Context(), "peer", forked); got != Ignore {
 		t.Errorf("the same again: judged %v", got)
 	}
 	if _, err := ours.Ledger.Append(t.Context(), r.id, []ledger.Key{r.next}, &ledger.Revoke{Repo: "app", Tag: "1"}); !errors.Is(err, ledger.ErrFrozen) {
@@ -119,11 +119,11 @@ func TestEvidenceAboutStrangers(t *testing.T) {
 	r := newRotated(t)
 	proof := against(t, r.history("1"), r.history("2"))
 	x := newForks(t, ledger.New(ledger.NewMem(), "public"), quota.Config{})
-	if got := x.JudgeEvidence(t.Context(), "peer", proof); got != Ignore || x.Trust.IsFrozen(r.id) {
-		t.Errorf("judged %v, frozen %v", got, x.Trust.IsFrozen(r.id))
+	if got := x.ValidateEvidence(t.Context(), "peer", proof); got != Ignore || x.Validator.IsFrozen(r.id) {
+		t.Errorf("judged %v, frozen %v", got, x.Validator.IsFrozen(r.id))
 	}
 	x.Ledger = ledger.New(ledger.NewMem(), "other")
-	if got := x.JudgeEvidence(t.Context(), "peer", proof); got != Reject {
+	if got := x.ValidateEvidence(t.Context(), "peer", proof); got != Reject {
 		t.Errorf("of another network: judged %v", got)
 	}
 }

@@ -15,8 +15,8 @@ import (
 func TestDoorsAgreeWithFetch(t *testing.T) {
 	t.Parallel()
 	c := newCosigned(t, 0)
-	c.Trust.Rule.Required = true
-	c.Ledger.Require(c.Trust.Rule)
+	c.Validator.Rule.Required = true
+	c.Ledger.Require(c.Validator.Rule)
 	p := ledgertest.Append(t, c.Ledger, c.Me.ID, c.Me.Key, "app", "1", 1)
 	e, _, err := p.Verify()
 	if err != nil {
@@ -35,10 +35,10 @@ func TestDoorsAgreeWithFetch(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v := c.Trust.Verdict(t.Context(), ledger.Claim{Proved: q, Infohash: ih.String()}); v.Accepted != want {
+		if v := c.Validator.Verdict(t.Context(), ledger.Claim{Proved: q, Infohash: ih.String()}); v.Accepted != want {
 			t.Errorf("%s: a fetch accepts it: %v, want %v: %+v", when, v.Accepted, want, v.Reasons)
 		}
-		if got := c.Trust.MayGive(t.Context(), ih); got != want {
+		if got := c.Validator.MayServe(t.Context(), ih); got != want {
 			t.Errorf("%s: the doors give it: %v, want %v", when, got, want)
 		}
 	}
@@ -47,17 +47,17 @@ func TestDoorsAgreeWithFetch(t *testing.T) {
 		t.Fatal(done, err)
 	}
 	select {
-	case <-c.Trust.Verdicts.Changed:
+	case <-c.Validator.Verdicts.Changed:
 	default:
 		t.Error("nobody looks whether it may be seeded now")
 	}
 	agree("cosigned", true)
 	ledgertest.Append(t, c.Ledger, c.Me.ID, c.Me.Key, "app", "2", 2)
-	c.Trust.Verdicts = NewVerdicts() // as after a restart
+	c.Validator.Verdicts = NewVerdictCache() // as after a restart
 	agree("another one released", true)
-	c.Trust.Rule.MaxAge = time.Hour
-	c.Ledger.Require(c.Trust.Rule)
-	c.Trust.Verdicts = NewVerdicts()
+	c.Validator.Rule.MaxAge = time.Hour
+	c.Ledger.Require(c.Validator.Rule)
+	c.Validator.Verdicts = NewVerdictCache()
 	agree("cosigned a moment ago", true)
 	c.now = c.now.Add(2 * time.Hour)
 	agree("cosigned too long ago", false)

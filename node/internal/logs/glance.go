@@ -17,14 +17,14 @@ import (
 // are enough, and nobody waits for the others.
 
 const (
-	// quickFresh is how long an answer counts: a word is asked about more than once.
-	quickFresh = 500 * time.Millisecond
-	// quickWithin bounds the wait, glanceEnough the answers that end it.
-	quickWithin = 500 * time.Millisecond
-	quickEnough = 3
-	// quickAgain is when a peer is waited for again that did not answer in time, or
+	// quickCheckTTL is how long an answer counts: a word is asked about more than once.
+	quickCheckTTL = 500 * time.Millisecond
+	// quickCheckTimeout bounds the wait, glanceEnough the answers that end it.
+	quickCheckTimeout   = 500 * time.Millisecond
+	quickCheckResponses = 3
+	// slowPeerCooldown is when a peer is waited for again that did not answer in time, or
 	// said what was not true.
-	quickAgain = 10 * time.Minute
+	slowPeerCooldown = 10 * time.Minute
 )
 
 // quickChecks is what is remembered of them.
@@ -38,15 +38,15 @@ type quickChecks struct {
 func (g *quickChecks) begin() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if time.Since(g.at) < quickFresh {
+	if time.Since(g.at) < quickCheckTTL {
 		return false
 	}
 	g.at = time.Now()
-	maps.DeleteFunc(g.slow, func(_ peer.ID, since time.Time) bool { return time.Since(since) > quickAgain })
+	maps.DeleteFunc(g.slow, func(_ peer.ID, since time.Time) bool { return time.Since(since) > slowPeerCooldown })
 	return true
 }
 
-func (g *quickChecks) distrust(p peer.ID) {
+func (g *quickChecks) markSlow(p peer.ID) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.slow == nil {
@@ -55,22 +55,22 @@ func (g *quickChecks) distrust(p peer.ID) {
 	g.slow[p] = time.Now()
 }
 
-func (g *quickChecks) trusts(p peer.ID) bool {
+func (g *quickChecks) isResponsive(p peer.ID) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	_, slow := g.slow[p]
 	return !slow
 }
 
-// quickAnswer is what a peer answered.
-type quickAnswer struct {
-	by         peer.ID
-	other, any bool
+// quickResponse is what a peer answered.
+type quickResponse struct {
+	peer            peer.ID
+	differs, hasLog bool
 }
 
-// checkQuickly takes in what peers have more of this author's log. Who is late is heard all the
+// quickCheck takes in what peers have more of this author's log. Who is late is heard all the
 // same: then the next word waits until all were asked.
-func (signer *Signer) checkQuickly(ctx context.Context) error {
+func (signer *Signer) quickCheck(ctx context.Context) error {
 	if signer.Net == nil || !signer.quickChecks.begin() {
 		return nil
 	}
@@ -79,52 +79,52 @@ func (signer *Signer) checkQuickly(ctx context.Context) error {
 		return err
 	}
 	var asked []peer.ID
-	for _, p := range signer.ownersPeers() {
-		if signer.quickChecks.trusts(p) {
+	for _, p := range signer.ownLogPeers() {
+		if signer.quickChecks.isResponsive(p) {
 			asked = append(asked, p)
 		}
 	}
-	more := signer.firstOf(ctx, asked, head)
+	more := signer.firstDifferingPeers(ctx, asked, head)
 	if len(more) == 0 {
 		return nil
 	}
-	if err := signer.takeIn(ctx, more); err != nil {
+	if err := signer.fetchOwnLog(ctx, more); err != nil {
 		return err
 	}
-	return signer.settleKeys()
+	return signer.reconcileKeys()
 }
 
-// firstOf asks peers, and gives those among the first to answer that have another log.
-func (signer *Signer) firstOf(ctx context.Context, asked []peer.ID, head ledger.Head) (more []peer.ID) {
-	answers := make(chan quickAnswer, len(asked))
+// firstDifferingPeers asks peers, and gives those among the first to answer that have another log.
+func (signer *Signer) firstDifferingPeers(ctx context.Context, asked []peer.ID, head ledger.Head) (more []peer.ID) {
+	answers := make(chan quickResponse, len(asked))
 	for _, p := range asked {
 		go func() {
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), ownTimeout)
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), ownLogTimeout)
 			defer cancel()
 			began := time.Now()
-			other, any := signer.hasOtherOwn(ctx, p, head)
-			if time.Since(began) > quickWithin {
-				signer.quickChecks.distrust(p)
+			other, any := signer.peerHeadDiffers(ctx, p, head)
+			if time.Since(began) > quickCheckTimeout {
+				signer.quickChecks.markSlow(p)
 			}
-			answers <- quickAnswer{p, other, any}
+			answers <- quickResponse{p, other, any}
 			if other {
-				signer.Witnesses.Doubt() // waits for the word that is being asked about
+				signer.Witnesses.InvalidateOwnLog() // waits for the word that is being asked about
 			}
 		}()
 	}
-	timer := time.NewTimer(quickWithin)
+	timer := time.NewTimer(quickCheckTimeout)
 	defer timer.Stop()
 	enough := 0
 	for range asked {
 		select {
 		case a := <-answers:
-			if a.other {
-				more = append(more, a.by)
+			if a.differs {
+				more = append(more, a.peer)
 			}
-			if a.any {
+			if a.hasLog {
 				enough++
 			}
-			if enough == quickEnough {
+			if enough == quickCheckResponses {
 				return more
 			}
 		case <-timer.C:

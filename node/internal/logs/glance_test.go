@@ -15,17 +15,17 @@ func TestGlances(t *testing.T) {
 		if !g.begin() || g.begin() {
 			t.Error("a word is asked about twice, or not at all")
 		}
-		g.distrust("slow")
+		g.markSlow("slow")
 		for _, step := range []struct {
 			after  time.Duration
 			trusts bool
-		}{{quickFresh, false}, {quickAgain / 2, false}, {quickAgain, true}} {
+		}{{quickCheckTTL, false}, {slowPeerCooldown / 2, false}, {slowPeerCooldown, true}} {
 			time.Sleep(step.after)
 			if !g.begin() {
 				t.Errorf("after %v the next word is not asked about", step.after)
 			}
-			if g.trusts("slow") != step.trusts || !g.trusts("quick") {
-				t.Errorf("after %v: slow peer waited for: %v", step.after, g.trusts("slow"))
+			if g.isResponsive("slow") != step.trusts || !g.isResponsive("quick") {
+				t.Errorf("after %v: slow peer waited for: %v", step.after, g.isResponsive("slow"))
 			}
 		}
 	})

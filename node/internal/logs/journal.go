@@ -32,34 +32,34 @@ type Journal interface {
 	// NoteBefore keeps what it said.
 	NoteBefore(ctx context.Context, key note.Key, cosigned uint64) error
 
-	JournalsAsker
+	JournalQuerySigner
 	// NoteKnown keeps which of the journals that a witness cosigned are missing here, and says how
 	// many of these are news.
 	NoteKnown(ctx context.Context, known []witness.KnownJournal) (int, error)
 }
 
-// JournalsAsker signs the question which journals of its author a witness has cosigned.
-type JournalsAsker interface {
+// JournalQuerySigner signs the question which journals of its author a witness has cosigned.
+type JournalQuerySigner interface {
 	AskJournals(to note.Key) ([]byte, error)
 }
 
 const (
-	// journalGather is how long what happens is put together before witnesses are asked.
-	journalGather = 200 * time.Millisecond
-	// journalAgain is when they are asked though nothing happened: a journal that falls silent
+	// journalBatchDelay is how long what happens is put together before witnesses are asked.
+	journalBatchDelay = 200 * time.Millisecond
+	// journalHeartbeatInterval is when they are asked though nothing happened: a journal that falls silent
 	// is one that somebody stopped.
-	journalAgain = 10 * time.Minute
-	// journalRarely bounds the pauses between questions to one that does not cosign.
-	journalRarely = time.Minute
+	journalHeartbeatInterval = 10 * time.Minute
+	// journalMaxBackoff bounds the pauses between questions to one that does not cosign.
+	journalMaxBackoff = time.Minute
 )
 
-// KeepJournal has a journal cosigned, until ctx ends. Each witness is asked by itself: one that
+// RunJournalCosigning has a journal cosigned, until ctx ends. Each witness is asked by itself: one that
 // is slow or away holds up none.
-func (witnesses *Witnesses) KeepJournal(ctx context.Context, j Journal) {
+func (witnesses *Witnesses) RunJournalCosigning(ctx context.Context, j Journal) {
 	var wg sync.WaitGroup
-	for _, c := range witnesses.Members.Clients {
+	for _, c := range witnesses.Set.Clients {
 		wg.Go(func() {
-			(&journalWitness{x: witnesses, journal: j, client: c, log: witnesses.log.With("witness", c.Key().Name)}).run(ctx)
+			(&journalWitness{witnesses: witnesses, journal: j, client: c, log: witnesses.log.With("witness", c.Key().Name)}).run(ctx)
 		})
 	}
 	wg.Wait()
@@ -67,39 +67,39 @@ func (witnesses *Witnesses) KeepJournal(ctx context.Context, j Journal) {
 
 // journalWitness is one that is asked about the journal.
 type journalWitness struct {
-	x       *Witnesses
-	journal Journal
-	client  *witness.Client
-	log     *slog.Logger
-	done    uint64 // entries that it cosigned
-	tries   int    // in vain, since it did last
-	told    bool   // the user, of this trouble
-	listed  bool   // it was asked which journals it knows
+	witnesses *Witnesses
+	journal   Journal
+	client    *witness.Client
+	log       *slog.Logger
+	cosigned  uint64 // entries that it cosigned
+	failures  int    // in vain, since it did last
+	warned    bool   // the user, of this trouble
+	listed    bool   // it was asked which journals it knows
 }
 
 func (w *journalWitness) run(ctx context.Context) {
 	for ctx.Err() == nil {
-		grown, here := w.journal.Grown(), w.x.connected.next()
+		grown, here := w.journal.Grown(), w.witnesses.connected.next()
 		if w.journal.Size() == 0 {
-			w.pause(ctx, grown, journalAgain)
+			w.wait(ctx, grown, journalHeartbeatInterval)
 			continue
 		}
-		switch err := w.ask(ctx); {
+		switch err := w.requestCosignature(ctx); {
 		case ctx.Err() != nil:
 			return
 		case err != nil:
-			w.failed(err)
-			w.pause(ctx, here, min(pauseAfter(w.tries), journalRarely))
-			w.tries++
+			w.reportFailure(err)
+			w.wait(ctx, here, min(cosignBackoff(w.failures), journalMaxBackoff))
+			w.failures++
 			continue
-		case w.told:
+		case w.warned:
 			w.log.Info("the witness cosigns the journal again")
 		}
-		w.tries, w.told = 0, false
-		if w.journal.Size() == w.done {
-			w.pause(ctx, grown, journalAgain)
+		w.failures, w.warned = 0, false
+		if w.journal.Size() == w.cosigned {
+			w.wait(ctx, grown, journalHeartbeatInterval)
 		}
-		w.pause(ctx, nil, journalGather)
+		w.wait(ctx, nil, journalBatchDelay)
 	}
 }
 
@@ -128,23 +128,23 @@ func (w *connectedWitnesses) wake() {
 	}
 }
 
-// pause waits for a time, or for what may come before.
-func (w *journalWitness) pause(ctx context.Context, before <-chan struct{}, d time.Duration) {
+// wait waits for a time, or for what may come before.
+func (w *journalWitness) wait(ctx context.Context, before <-chan struct{}, d time.Duration) {
 	select {
 	case <-ctx.Done():
 	case <-before:
-	case <-w.x.Members.after(d):
+	case <-w.witnesses.Set.after(d):
 	}
 }
 
-// ask has the newest checkpoint cosigned.
-func (w *journalWitness) ask(ctx context.Context) error {
-	if w.x.Me.Restored.Unsure() {
+// requestCosignature has the newest checkpoint cosigned.
+func (w *journalWitness) requestCosignature(ctx context.Context) error {
+	if w.witnesses.Me.Restored.Unsure() {
 		return errNotYet // its keys may have been changed
 	}
 	ctx, cancel := context.WithTimeout(ctx, cosignTimeout)
 	defer cancel()
-	if err := w.askBefore(ctx); err != nil {
+	if err := w.queryLostJournal(ctx); err != nil {
 		return err
 	}
 	signed, size, err := w.journal.Head()
@@ -155,20 +155,20 @@ func (w *journalWitness) ask(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	w.done = size
-	if at, _ := note.Time(sig); w.x.Doubts != nil {
-		w.x.Doubts.Heard(time.Unix(at, 0))
+	w.cosigned = size
+	if at, _ := note.Time(sig); w.witnesses.Doubts != nil {
+		w.witnesses.Doubts.Heard(time.Unix(at, 0))
 	}
 	if err := w.journal.Note(w.client.Key(), signed, sig); err != nil || w.listed {
 		return err
 	}
 	w.listed = true
-	return w.askKnown(ctx)
+	return w.queryKnown(ctx)
 }
 
-// askKnown looks for journals that somebody deleted here with all that told of them.
-func (w *journalWitness) askKnown(ctx context.Context) error {
-	known, err := knownTo(ctx, w.journal, w.client)
+// queryKnown looks for journals that somebody deleted here with all that told of them.
+func (w *journalWitness) queryKnown(ctx context.Context) error {
+	known, err := queryKnownJournals(ctx, w.journal, w.client)
 	if err != nil {
 		w.log.Debug("the witness does not tell which journals it knows", "err", err)
 		return nil // as one of an older release; verify asks again
@@ -182,8 +182,8 @@ func (w *journalWitness) askKnown(ctx context.Context) error {
 
 var errNotYet = errors.New("it is not known yet whether the keys of this author are the newest")
 
-// askBefore asks how much was cosigned of a journal that is lost.
-func (w *journalWitness) askBefore(ctx context.Context) error {
+// queryLostJournal asks how much was cosigned of a journal that is lost.
+func (w *journalWitness) queryLostJournal(ctx context.Context) error {
 	number, _ := w.journal.Before(w.client.Key())
 	if number == 0 {
 		return nil
@@ -202,23 +202,23 @@ func (w *journalWitness) askBefore(ctx context.Context) error {
 	return w.journal.NoteBefore(ctx, w.client.Key(), size)
 }
 
-// failed tells the user, once.
-func (w *journalWitness) failed(err error) {
+// reportFailure tells the user, once.
+func (w *journalWitness) reportFailure(err error) {
 	w.log.Debug("the journal is not cosigned", "err", err)
-	if w.told {
+	if w.warned {
 		return
 	}
 	switch {
 	case isContradiction(err):
 		w.log.Warn("a witness has seen another journal than the one here: dockchain journal verify explains it", "err", err)
-	case w.tries < cosignTries:
+	case w.failures < cosignWarnAfter:
 		return
 	case errors.Is(err, witness.ErrUnknownLog):
 		w.log.Info("a witness does not cosign the journal: it runs an older release, or does not know this author; asking it again")
 	default:
 		w.log.Warn("a witness does not cosign the journal; asking it again", "err", err)
 	}
-	w.told = true
+	w.warned = true
 }
 
 // isContradiction tells that a witness saw something else than is here.

@@ -40,14 +40,14 @@ type SignedJournal interface {
 
 // CheckJournal asks each witness what it saw of a journal, and tells it nothing new.
 func (witnesses *Witnesses) CheckJournal(ctx context.Context, j SignedJournal) []JournalSeen {
-	out := make([]JournalSeen, len(witnesses.Members.Clients))
+	out := make([]JournalSeen, len(witnesses.Set.Clients))
 	if j.Size() == 0 {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, cosignTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
-	for i, c := range witnesses.Members.Clients {
+	for i, c := range witnesses.Set.Clients {
 		wg.Go(func() {
 			out[i] = compareJournal(ctx, j, c)
 			out[i].Witness = witnesses.nameOf(c)
@@ -58,7 +58,7 @@ func (witnesses *Witnesses) CheckJournal(ctx context.Context, j SignedJournal) [
 }
 
 func (witnesses *Witnesses) nameOf(c *witness.Client) string {
-	for _, w := range witnesses.Trust.Rule.Policy.Witnesses {
+	for _, w := range witnesses.Validator.Rule.Policy.Witnesses {
 		if w.Key == c.Key() {
 			return w.Name
 		}

@@ -11,15 +11,15 @@ import (
 
 // KnownJournals are those of this author that witnesses have cosigned, with the most that one of
 // them knows. Those that do not answer, or know no such question, say nothing.
-func (witnesses *Witnesses) KnownJournals(ctx context.Context, j JournalsAsker) []witness.KnownJournal {
+func (witnesses *Witnesses) KnownJournals(ctx context.Context, j JournalQuerySigner) []witness.KnownJournal {
 	ctx, cancel := context.WithTimeout(ctx, cosignTimeout)
 	defer cancel()
 	var mu sync.Mutex
 	all := map[uint64]witness.KnownJournal{}
 	var wg sync.WaitGroup
-	for _, c := range witnesses.Members.Clients {
+	for _, c := range witnesses.Set.Clients {
 		wg.Go(func() {
-			known, err := knownTo(ctx, j, c)
+			known, err := queryKnownJournals(ctx, j, c)
 			if err != nil {
 				witnesses.log.Debug("the witness does not tell which journals it knows", "witness", c.Key().Name, "err", err)
 			}
@@ -37,7 +37,7 @@ func (witnesses *Witnesses) KnownJournals(ctx context.Context, j JournalsAsker) 
 	return slices.SortedFunc(maps.Values(all), func(a, b witness.KnownJournal) int { return a.Time.Compare(b.Time) })
 }
 
-func knownTo(ctx context.Context, j JournalsAsker, c *witness.Client) ([]witness.KnownJournal, error) {
+func queryKnownJournals(ctx context.Context, j JournalQuerySigner, c *witness.Client) ([]witness.KnownJournal, error) {
 	question, err := j.AskJournals(c.Key())
 	if err != nil {
 		return nil, err

@@ -85,19 +85,19 @@ func TestJournalOfOldWitness(t *testing.T) {
 	}
 	c.net.witness = old
 	woken := c.connected.next()
-	c.Connected("somebody else")
-	c.Connected(witnessPeer(t))
+	c.OnConnect("somebody else")
+	c.OnConnect(witnessPeer(t))
 	<-woken
 	j := &oneEntry{witness.JournalOrigin(ledger.Origin(c.Ledger.Network(), c.Me.ID), 7), make(chan uint64, 10)}
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		c.KeepJournal(ctx, j)
+		c.RunJournalCosigning(ctx, j)
 	}()
 	for tries := range 40 {
 		p := <-c.pauses
-		if p.d > journalRarely {
+		if p.d > journalMaxBackoff {
 			t.Errorf("a pause of %v after %d tries", p.d, tries)
 		}
 		if tries == 39 {
@@ -110,7 +110,7 @@ func TestJournalOfOldWitness(t *testing.T) {
 		t.Errorf("said %d times", n)
 	}
 	for range 3 {
-		if p := <-c.pauses; p.d != journalAgain {
+		if p := <-c.pauses; p.d != journalHeartbeatInterval {
 			t.Errorf("a pause of %v", p.d)
 		} else {
 			c.pass(p)

@@ -15,17 +15,17 @@ import (
 )
 
 // IsFrozen reports whether an author is proven to have broken the rules.
-func (j *Judge) IsFrozen(author ledger.AuthorID) bool {
+func (j *Validator) IsFrozen(author ledger.AuthorID) bool {
 	_, err := j.Ledger.Fault(author)
 	return err == nil
 }
 
 // Verdict asks for the verdict on a claim, as far as this node knows.
-func (j *Judge) Verdict(ctx context.Context, c ledger.Claim) ledger.Verdict {
+func (j *Validator) Verdict(ctx context.Context, c ledger.Claim) ledger.Verdict {
 	if c.Proved != nil {
 		c.Cosigned = j.cosigned(c.Proved.Author())
 	}
-	return j.Blocks.judge(j.Ledger.Verdict(ctx, c), c)
+	return j.Blocks.addToVerdict(j.Ledger.Verdict(ctx, c), c)
 }
 
 // LacksWitnesses tells that a verdict would be another one with more witnesses.
@@ -40,7 +40,7 @@ func LacksWitnesses(v ledger.Verdict) bool {
 
 // IsFinal tells that nobody who is asked could bring a better verdict on a release than
 // this one: its author takes it back or may say nothing new any more, or it is blocked.
-func (j *Judge) IsFinal(author ledger.AuthorID, v ledger.Verdict) bool {
+func (j *Validator) IsFinal(author ledger.AuthorID, v ledger.Verdict) bool {
 	failed := map[string]bool{}
 	for _, r := range v.Reasons {
 		failed[r.Rule] = !r.OK
@@ -51,9 +51,9 @@ func (j *Judge) IsFinal(author ledger.AuthorID, v ledger.Verdict) bool {
 	return failed[ledger.RuleUnrevoked] || failed[problem.RuleAllowed] || failed[ledger.RuleGrown] && author != "" && j.IsFrozen(author)
 }
 
-// CheckStands gives ledger.ErrRevoked, with the reason, for an image of which its author
+// CheckNotRevoked gives ledger.ErrRevoked, with the reason, for an image of which its author
 // takes every release back.
-func (j *Judge) CheckStands(author ledger.AuthorID, image digest.Digest) error {
+func (j *Validator) CheckNotRevoked(author ledger.AuthorID, image digest.Digest) error {
 	places, err := j.Store.ReleasesOfDigest(image)
 	if err != nil {
 		return err
@@ -85,7 +85,7 @@ func (j *Judge) CheckStands(author ledger.AuthorID, image digest.Digest) error {
 
 // cosigned is the checkpoint of a log that its quorum cosigned last, as far as
 // this node was told; none, if there is none.
-func (j *Judge) cosigned(author ledger.AuthorID) [][]byte {
+func (j *Validator) cosigned(author ledger.AuthorID) [][]byte {
 	signed, err := j.Store.Cosigned(author)
 	switch {
 	case errors.Is(err, store.ErrNotFound):
@@ -97,9 +97,9 @@ func (j *Judge) cosigned(author ledger.AuthorID) [][]byte {
 	return [][]byte{signed}
 }
 
-// KeepCosignedHead remembers the head of a log if the quorum cosigned it: the
+// SaveCosignedHead remembers the head of a log if the quorum cosigned it: the
 // log grows on before the next head is.
-func (j *Judge) KeepCosignedHead(author ledger.AuthorID) {
+func (j *Validator) SaveCosignedHead(author ledger.AuthorID) {
 	if j.Rule.Policy == nil {
 		return
 	}
@@ -108,17 +108,17 @@ func (j *Judge) KeepCosignedHead(author ledger.AuthorID) {
 		if s := j.Rule.Judge(head.Checkpoint); s.Quorum && s.Asked > 0 {
 			err = j.Store.PutCosigned(author, s.Signed)
 			if j.Rule.Required {
-				j.ReconsiderBy(author)
+				j.InvalidateAuthor(author)
 			}
 		}
 	}
-	if err != nil && !problem.NotFound(err) {
+	if err != nil && !problem.IsNotFound(err) {
 		j.log.Warn("cannot save a cosigned checkpoint", "author", author, "err", err)
 	}
 }
 
-// Sighting is what witnesses have seen of a log that has at least size entries.
-func (j *Judge) Sighting(author ledger.AuthorID, size uint64) (policy.Sighting, error) {
+// Observation is what witnesses have seen of a log that has at least size entries.
+func (j *Validator) Observation(author ledger.AuthorID, size uint64) (policy.Sighting, error) {
 	head, err := j.Ledger.Head(author)
 	if err != nil {
 		return policy.Sighting{}, err
@@ -134,9 +134,9 @@ func (j *Judge) Sighting(author ledger.AuthorID, size uint64) (policy.Sighting, 
 	return j.Rule.Judge(notes...), nil
 }
 
-// NewestOf is the larger of two checkpoints of a log: that of a proof, and the
+// NewestCheckpoint is the larger of two checkpoints of a log: that of a proof, and the
 // newest here.
-func (j *Judge) NewestOf(p *ledger.Proved) []byte {
+func (j *Validator) NewestCheckpoint(p *ledger.Proved) []byte {
 	head, err := j.Ledger.Head(p.Author())
 	if err != nil {
 		return p.Checkpoint
@@ -149,9 +149,9 @@ func (j *Judge) NewestOf(p *ledger.Proved) []byte {
 	return head.Checkpoint
 }
 
-// WithSigned is the proof with the signatures on its checkpoint that signed has,
+// WithSignatures is the proof with the signatures on its checkpoint that signed has,
 // if it is the same one.
-func WithSigned(p *ledger.Proved, signed []byte) *ledger.Proved {
+func WithSignatures(p *ledger.Proved, signed []byte) *ledger.Proved {
 	if !SameText(p.Checkpoint, signed) {
 		return p
 	}
@@ -170,13 +170,13 @@ func SameText(a, b []byte) bool {
 	return err == nil && n.Text == m.Text
 }
 
-// Unwitnessed says in a few words why a release does not have the witnesses that
+// UnwitnessedReason says in a few words why a release does not have the witnesses that
 // this node asks for, or "".
-func (j *Judge) Unwitnessed(author ledger.AuthorID, index uint64) (string, error) {
+func (j *Validator) UnwitnessedReason(author ledger.AuthorID, index uint64) (string, error) {
 	if j.Rule.Policy == nil {
 		return "", nil
 	}
-	s, err := j.Sighting(author, index+1)
+	s, err := j.Observation(author, index+1)
 	if err != nil || s.Wrong == nil {
 		return "", err
 	}
@@ -185,21 +185,21 @@ func (j *Judge) Unwitnessed(author ledger.AuthorID, index uint64) (string, error
 
 // AdoptCosignatures keeps what witnesses of the policy signed of a head that is
 // here, as somebody else tells it.
-func (j *Judge) AdoptCosignatures(ctx context.Context, author ledger.AuthorID, signed []byte) {
+func (j *Validator) AdoptCosignatures(ctx context.Context, author ledger.AuthorID, signed []byte) {
 	if len(j.WitnessKeys()) == 0 || len(signed) == 0 {
 		return
 	}
 	fresh, err := j.Ledger.Cosigned(ctx, author, signed, j.WitnessKeys()...)
 	if fresh {
-		j.KeepCosignedHead(author)
+		j.SaveCosignedHead(author)
 	}
-	if err != nil && !problem.NotFound(err) && !errors.Is(err, ledger.ErrConflict) {
+	if err != nil && !problem.IsNotFound(err) && !errors.Is(err, ledger.ErrConflict) {
 		j.log.Warn("cannot save cosignatures", "err", err)
 	}
 }
 
 // WitnessKeys are those of the policy.
-func (j *Judge) WitnessKeys() []note.Key {
+func (j *Validator) WitnessKeys() []note.Key {
 	if j.Rule.Policy == nil {
 		return nil
 	}

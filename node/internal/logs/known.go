@@ -26,14 +26,14 @@ type KnownImage struct {
 	Description string
 }
 
-// caller knows what this user calls people.
-type caller struct {
+// authorNamer knows what this user calls people.
+type authorNamer struct {
 	catalog *Catalog
 	names   map[ledger.AuthorID]string
 	trust   *people.Trust
 }
 
-func (c caller) name(author ledger.AuthorID) string {
+func (c authorNamer) name(author ledger.AuthorID) string {
 	name, ok := c.catalog.NameIn(c.names, author)
 	if person, _, known := c.trust.Owner(string(author)); !ok && known {
 		return person
@@ -41,7 +41,7 @@ func (c caller) name(author ledger.AuthorID) string {
 	return name
 }
 
-func (c caller) all(authors []ledger.AuthorID) (names []string) {
+func (c authorNamer) nameAll(authors []ledger.AuthorID) (names []string) {
 	for _, author := range authors {
 		names = append(names, c.name(author))
 	}
@@ -59,19 +59,19 @@ func (shares Shares) Known(ctx context.Context, trust *people.Trust, names ...st
 	if err != nil {
 		return nil, err
 	}
-	by := caller{shares.Catalog, called, trust}
-	all, err := shares.Index.Known(ctx, MaxSaid, names...)
+	by := authorNamer{shares.Catalog, called, trust}
+	all, err := shares.Index.Known(ctx, MaxSharedDigests, names...)
 	if err != nil {
 		return nil, err
 	}
 	known := make(map[string]*KnownImage, len(all))
 	likes := map[string]*Likeness{}
 	for name, k := range all {
-		known[name] = by.tell(k)
+		known[name] = by.describe(k)
 		repo := name[:strings.LastIndexByte(name, ':')]
 		like, asked := likes[repo]
 		if !asked {
-			if like, err = shares.likeness(ctx, by, repo); err != nil {
+			if like, err = shares.lookalike(ctx, by, repo); err != nil {
 				return nil, err
 			}
 			likes[repo] = like
@@ -81,7 +81,7 @@ func (shares Shares) Known(ctx context.Context, trust *people.Trust, names ...st
 	return known, nil
 }
 
-func (c caller) tell(k *index.Known) *KnownImage {
+func (c authorNamer) describe(k *index.Known) *KnownImage {
 	out := &KnownImage{Shared: Shared{People: k.People, More: k.More, Digests: []SaidDigest{}}}
 	var trusted []ledger.AuthorID
 	byDigest := map[digest.Digest][]ledger.AuthorID{}
@@ -90,14 +90,14 @@ func (c caller) tell(k *index.Known) *KnownImage {
 		if len(k.Said) == 0 || w.Digest != k.Said[0].Digest {
 			continue
 		}
-		out.Title, out.Description = FirstOf(out.Title, w.Title), FirstOf(out.Description, w.Description)
+		out.Title, out.Description = FirstNonEmpty(out.Title, w.Title), FirstNonEmpty(out.Description, w.Description)
 		if out.Since.IsZero() || w.Since.Before(out.Since) {
 			out.Since = w.Since
 		}
 	}
-	out.Trusted = c.all(trusted)
+	out.Trusted = c.nameAll(trusted)
 	for _, s := range k.Said {
-		out.Digests = append(out.Digests, SaidDigest{Digest: s.Digest.String(), People: s.People, Trusted: c.all(byDigest[s.Digest]), First: s.Since, Last: s.Last})
+		out.Digests = append(out.Digests, SaidDigest{Digest: s.Digest.String(), People: s.People, Trusted: c.nameAll(byDigest[s.Digest]), First: s.Since, Last: s.Last})
 		out.Said = append(out.Said, s.Claim)
 	}
 	if out.Since.IsZero() && len(k.Said) > 0 {
@@ -111,11 +111,11 @@ func (c caller) tell(k *index.Known) *KnownImage {
 	return out
 }
 
-// farMore is how many times as many people make one of two names the better known.
-const farMore = 5
+// popularityFactor is how many times as many people make one of two names the better known.
+const popularityFactor = 5
 
-// likeness finds the best known repository that one is taken for, if that is better known.
-func (shares Shares) likeness(ctx context.Context, by caller, repo string) (*Likeness, error) {
+// lookalike finds the best known repository that one is taken for, if that is better known.
+func (shares Shares) lookalike(ctx context.Context, by authorNamer, repo string) (*Likeness, error) {
 	all, err := shares.Index.Alike(ctx, repo)
 	if err != nil || len(all) == 0 {
 		return nil, err
@@ -127,17 +127,17 @@ func (shares Shares) likeness(ctx context.Context, by caller, repo string) (*Lik
 		}
 		return a.People - b.People
 	})
-	if more := len(best.Preferred) - len(this.Preferred); more < 0 || more == 0 && best.People < farMore*max(this.People, 1) {
+	if more := len(best.Preferred) - len(this.Preferred); more < 0 || more == 0 && best.People < popularityFactor*max(this.People, 1) {
 		return nil, nil
 	}
-	return &Likeness{Ref: best.Repo, People: best.People, Trusted: by.all(best.Preferred)}, nil
+	return &Likeness{Ref: best.Repo, People: best.People, Trusted: by.nameAll(best.Preferred)}, nil
 }
 
-// Asked finds the image of another registry that somebody asks about: by its name as Docker
+// Lookup finds the image of another registry that somebody asks about: by its name as Docker
 // reads it, by a digest or by a link. ErrNotFound where nobody shares it.
-func (shares Shares) Asked(ctx context.Context, trust *people.Trust, text string) (name string, k *KnownImage, err error) {
+func (shares Shares) Lookup(ctx context.Context, trust *people.Trust, text string) (name string, k *KnownImage, err error) {
 	nobody := fmt.Errorf("%w: nobody known to this node shares %s", problem.ErrNotFound, text)
-	ref, ok, err := shares.Meant(text)
+	ref, ok, err := shares.ParseUpstreamRef(text)
 	subject := ref.String()
 	d, isDigest := image.MeantDigest(text)
 	switch m, merr := metainfo.ParseMagnet(text); {
@@ -174,8 +174,8 @@ func (shares Shares) Asked(ctx context.Context, trust *people.Trust, text string
 // Linker makes the link to an image.
 type Linker func(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet
 
-// Tell gives what people see of an image, with links to what is given for each digest.
-func (k *KnownImage) Tell(name string, link Linker) *Shared {
+// View gives what people see of an image, with links to what is given for each digest.
+func (k *KnownImage) View(name string, link Linker) *Shared {
 	s := k.Shared
 	s.Digests = slices.Clone(s.Digests)
 	for i, c := range k.Said {
@@ -186,8 +186,8 @@ func (k *KnownImage) Tell(name string, link Linker) *Shared {
 	return &s
 }
 
-// IsFor tells whether what is given is for a platform, os/arch[/variant]; "" is any.
-func (k *KnownImage) IsFor(platform string) bool {
+// HasPlatform tells whether what is given is for a platform, os/arch[/variant]; "" is any.
+func (k *KnownImage) HasPlatform(platform string) bool {
 	return platform == "" || len(k.Said) > 0 && slices.ContainsFunc(k.Said[0].Platforms, func(p string) bool {
 		return p == platform || strings.HasPrefix(p, platform+"/")
 	})

@@ -17,7 +17,7 @@ import (
 func TestKnown(t *testing.T) {
 	t.Parallel()
 	x := ofMany(t, 0)
-	x.LearnPeople(nil)
+	x.SetTrustedAuthors(nil)
 	now := time.Date(2026, 12, 24, 0, 0, 0, 0, time.UTC)
 	digestOf := func(n int) string { return ledgertest.Release("library/postgres", "17", n).Image.Digest.String() }
 	var all []*roomtest.Author
@@ -43,8 +43,8 @@ func TestKnown(t *testing.T) {
 		for _, i := range test.trusted {
 			authors = append(authors, all[i].ID)
 		}
-		x.LearnPeople(authors)
-		name, k, err := x.Shares.Asked(t.Context(), &people.Trust{}, " postgres:17 ")
+		x.SetTrustedAuthors(authors)
+		name, k, err := x.Shares.Lookup(t.Context(), &people.Trust{}, " postgres:17 ")
 		if err != nil || name != postgres {
 			t.Fatalf("%s: %s, %v", test.name, name, err)
 		}
@@ -58,9 +58,9 @@ func TestKnown(t *testing.T) {
 	for text, found := range map[string]bool{
 		digestOf(1): true, "postgres@" + digestOf(2): true, "debian@" + digestOf(2): false, "postgres:16": false,
 		"magnet:?xt=urn:btih:" + ledgertest.Release("library/postgres", "17", 1).Infohash: true,
-		"magnet:?xt=urn:btih:" + roomtest.AnInfohash:                                      false,
+		"magnet:?xt=urn:btih:" + roomtest.FakeInfohash:                                    false,
 	} {
-		if name, _, err := x.Shares.Asked(t.Context(), &people.Trust{}, text); (err == nil && name == postgres) != found {
+		if name, _, err := x.Shares.Lookup(t.Context(), &people.Trust{}, text); (err == nil && name == postgres) != found {
 			t.Errorf("%s: %q, %v", text, name, err)
 		}
 	}

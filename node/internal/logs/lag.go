@@ -17,18 +17,18 @@ type Lag struct {
 	Total uint64 `json:"total"`
 }
 
-// behind is a log of which the index lacks the entries [from, to).
-type behind struct {
+// unindexedRange is a log of which the index lacks the entries [from, to).
+type unindexedRange struct {
 	author   ledger.AuthorID
 	from, to uint64
 }
 
-// pass is one bringing of the index up to the ledger; there is one at a time.
-type pass struct {
-	turn sync.Mutex // held by who indexes
+// indexPass is one bringing of the index up to the ledger; there is one at a time.
+type indexPass struct {
+	runMu sync.Mutex // held by who indexes
 
 	mu   sync.Mutex
-	logs []behind
+	logs []unindexedRange
 	lag  Lag
 	stop context.CancelFunc // ends the one under way
 }
@@ -40,12 +40,12 @@ func (c *Catalog) Lag() Lag {
 	return c.pass.lag
 }
 
-// Compare finds out which ledger entries the index lacks, so that a crash between ledger
+// ComputeLag finds out which ledger entries the index lacks, so that a crash between ledger
 // and index, a damaged index and one of another version mend themselves: CatchUp brings
 // them. It tells how many they are.
-func (c *Catalog) Compare(ctx context.Context) (uint64, error) {
+func (c *Catalog) ComputeLag(ctx context.Context) (uint64, error) {
 	applied := c.Index.Applied()
-	var logs []behind
+	var logs []unindexedRange
 	var lag Lag
 	var after ledger.AuthorID
 	for {
@@ -59,10 +59,10 @@ func (c *Catalog) Compare(ctx context.Context) (uint64, error) {
 			if err != nil {
 				return 0, err
 			}
-			if err := c.noteHead(h); err != nil {
+			if err := c.advertiseHead(h); err != nil {
 				return 0, err
 			}
-			if b := (behind{h.Author, applied[h.Author], stands}); b.from < b.to {
+			if b := (unindexedRange{h.Author, applied[h.Author], stands}); b.from < b.to {
 				logs = append(logs, b)
 				lag.Total += b.to - b.from
 			}
@@ -80,8 +80,8 @@ func (c *Catalog) Compare(ctx context.Context) (uint64, error) {
 // CatchUp folds into the index what Compare found that it lacks, and returns the number of
 // entries read.
 func (c *Catalog) CatchUp(ctx context.Context, report func(transfers.Progress)) (int, error) {
-	c.pass.turn.Lock()
-	defer c.pass.turn.Unlock()
+	c.pass.runMu.Lock()
+	defer c.pass.runMu.Unlock()
 	return c.catchUp(ctx, report)
 }
 
@@ -93,12 +93,12 @@ func (c *Catalog) RebuildIndex(ctx context.Context, report func(transfers.Progre
 		c.pass.stop() // what it does is in vain
 	}
 	c.pass.mu.Unlock()
-	c.pass.turn.Lock()
-	defer c.pass.turn.Unlock()
+	c.pass.runMu.Lock()
+	defer c.pass.runMu.Unlock()
 	if err := c.Index.Reset(); err != nil {
 		return 0, fmt.Errorf("emptying the index: %w", err)
 	}
-	if _, err := c.Compare(ctx); err != nil {
+	if _, err := c.ComputeLag(ctx); err != nil {
 		return 0, err
 	}
 	return c.catchUp(ctx, report)
@@ -111,10 +111,10 @@ func (c *Catalog) catchUp(ctx context.Context, report func(transfers.Progress)) 
 	c.pass.stop = stop
 	logs := c.pass.logs
 	c.pass.mu.Unlock()
-	g := gathering{x: c}
-	defer g.letGo()
+	g := indexBatch{catalog: c}
+	defer g.unlockAll()
 	for _, b := range logs {
-		if err := g.take(ctx, b); err != nil {
+		if err := g.add(ctx, b); err != nil {
 			return g.read, fmt.Errorf("indexing author %s: %w", b.author, err)
 		}
 		if report != nil {
@@ -130,46 +130,46 @@ func (c *Catalog) catchUp(ctx context.Context, report func(transfers.Progress)) 
 	return g.read, nil
 }
 
-// TryHold keeps a log from being indexed until unlock, unless that goes on just now.
-func (c *Catalog) TryHold(author ledger.AuthorID) (unlock func(), ok bool) {
-	return c.refolding.TryLock(string(author))
+// TryLockLog keeps a log from being indexed until unlock, unless that goes on just now.
+func (c *Catalog) TryLockLog(author ledger.AuthorID) (unlock func(), ok bool) {
+	return c.reindexLock.TryLock(string(author))
 }
 
-// gathering has the entries of several short logs indexed together, which costs a fraction
+// indexBatch has the entries of several short logs indexed together, which costs a fraction
 // of one log after the other. While it has any of a log, nobody changes what stands of it.
-type gathering struct {
-	x       *Catalog
+type indexBatch struct {
+	catalog *Catalog
 	entries []*ledger.Entry
-	held    []func()
+	unlocks []func()
 	lag     uint64 // what the entries are of it
 	read    int
 }
 
-// gatherAtMost bounds the entries that are applied at once.
-const gatherAtMost = 1000
+// maxIndexBatch bounds the entries that are applied at once.
+const maxIndexBatch = 1000
 
-func (g *gathering) take(ctx context.Context, b behind) error {
-	unlock, err := g.x.refolding.Lock(ctx, string(b.author))
+func (g *indexBatch) add(ctx context.Context, b unindexedRange) error {
+	unlock, err := g.catalog.reindexLock.Lock(ctx, string(b.author))
 	if err != nil {
 		return err
 	}
-	g.held = append(g.held, unlock)
-	stands, err := g.x.Ledger.StandingSize(b.author)
-	if problem.NotFound(err) {
+	g.unlocks = append(g.unlocks, unlock)
+	stands, err := g.catalog.Ledger.StandingSize(b.author)
+	if problem.IsNotFound(err) {
 		stands, err = 0, nil // it was given up since
 	}
 	if err != nil {
 		return err
 	}
 	for from := b.from; from < min(b.to, stands); {
-		entries, err := g.x.page(ctx, b.author, from, min(b.to, stands, from+gatherAtMost))
+		entries, err := g.catalog.readPage(ctx, b.author, from, min(b.to, stands, from+maxIndexBatch))
 		if err != nil {
 			return err
 		}
 		from += uint64(len(entries))
 		g.read += len(entries)
 		g.lag += uint64(len(entries))
-		if g.entries = append(g.entries, entries...); len(g.entries) < gatherAtMost {
+		if g.entries = append(g.entries, entries...); len(g.entries) < maxIndexBatch {
 			continue
 		}
 		if err := g.flush(); err != nil {
@@ -177,31 +177,31 @@ func (g *gathering) take(ctx context.Context, b behind) error {
 		}
 	}
 	if len(g.entries) == 0 {
-		g.letGo()
+		g.unlockAll()
 	}
 	return nil
 }
 
 // flush applies what was gathered, and keeps the logs.
-func (g *gathering) flush() error {
-	if err := g.x.apply(g.entries); err != nil {
+func (g *indexBatch) flush() error {
+	if err := g.catalog.apply(g.entries); err != nil {
 		return err
 	}
-	g.x.pass.mu.Lock()
-	g.x.pass.lag.Done += g.lag
-	g.x.pass.mu.Unlock()
+	g.catalog.pass.mu.Lock()
+	g.catalog.pass.lag.Done += g.lag
+	g.catalog.pass.mu.Unlock()
 	g.entries, g.lag = nil, 0
 	return nil
 }
 
-func (g *gathering) apply() error {
-	defer g.letGo()
+func (g *indexBatch) apply() error {
+	defer g.unlockAll()
 	return g.flush()
 }
 
-func (g *gathering) letGo() {
-	for _, unlock := range g.held {
+func (g *indexBatch) unlockAll() {
+	for _, unlock := range g.unlocks {
 		unlock()
 	}
-	g.held = nil
+	g.unlocks = nil
 }

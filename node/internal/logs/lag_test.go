@@ -31,7 +31,7 @@ func TestWithoutIndex(t *testing.T) {
 	t.Parallel()
 	const n = 30
 	x := ofMany(t, n)
-	lacks, err := x.Compare(t.Context())
+	lacks, err := x.ComputeLag(t.Context())
 	if lag := x.Lag(); err != nil || lacks != n+1 || lag != (Lag{Total: n + 1}) { // with the inception
 		t.Fatalf("lacks %d, %+v, %v", lacks, lag, err)
 	}
@@ -39,7 +39,7 @@ func TestWithoutIndex(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	records, err := x.RecordsHere(t.Context(), target)
+	records, err := x.LocalRecords(t.Context(), target)
 	if err != nil || len(records) != 1 || records[0].Tag != "1.7" {
 		t.Fatalf("1.7 is %v, %v", records, err)
 	}
@@ -47,7 +47,7 @@ func TestWithoutIndex(t *testing.T) {
 	if err != nil || newest.Tag != "1.28" {
 		t.Errorf("the newest is %s, %v", newest.Tag, err)
 	}
-	if _, err := x.Resolve(t.Context(), x.Me.ID, "app", "2.0"); !problem.NotFound(err) {
+	if _, err := x.Resolve(t.Context(), x.Me.ID, "app", "2.0"); !problem.IsNotFound(err) {
 		t.Errorf("2.0: %v", err)
 	}
 	for range 2 { // the second time there is nothing to do
@@ -77,7 +77,7 @@ func TestNewestCounts(t *testing.T) {
 func TestRebuildTakesOver(t *testing.T) {
 	t.Parallel()
 	x := ofMany(t, 10)
-	if _, err := x.Compare(t.Context()); err != nil {
+	if _, err := x.ComputeLag(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	done := make(chan error, 1)

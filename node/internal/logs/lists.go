@@ -93,15 +93,15 @@ func (c *Catalog) tagsAfter(t Target, after string, limit int) (all []ledger.Tag
 	return all, upTo, nil
 }
 
-// Absent is an ErrNotFound that says what there is instead of a release that no log here
+// NotFoundError is an ErrNotFound that says what there is instead of a release that no log here
 // has.
-func (c *Catalog) Absent(t Target) error {
+func (c *Catalog) NotFoundError(t Target) error {
 	if t.Magnet != nil {
 		return fmt.Errorf("%w: no author known to this node has released %s", problem.ErrNotFound, t.Text)
 	}
 	name := c.NameOf(t.Author)
 	repo := name + "/" + t.Ref.Repo
-	tags, err := c.tagsOf(t, "", maxNear)
+	tags, err := c.tagsOf(t, "", maxSuggestionCandidates)
 	if err != nil {
 		return err
 	}
@@ -109,9 +109,9 @@ func (c *Catalog) Absent(t Target) error {
 		return fmt.Errorf("%w: %s has no image %s", problem.ErrNotFound, repo, t.Ref.Digest)
 	}
 	if len(tags) > 0 {
-		return fmt.Errorf("%w: %s has no tag %s, but %s", problem.ErrNotFound, repo, t.Ref.Tag, strings.Join(nearest(t.Ref.Tag, tags), ", "))
+		return fmt.Errorf("%w: %s has no tag %s, but %s", problem.ErrNotFound, repo, t.Ref.Tag, strings.Join(similarNames(t.Ref.Tag, tags), ", "))
 	}
-	repos, err := c.Ledger.Repos(t.Author, "", maxNear)
+	repos, err := c.Ledger.Repos(t.Author, "", maxSuggestionCandidates)
 	if err != nil {
 		return err
 	}
@@ -119,31 +119,31 @@ func (c *Catalog) Absent(t Target) error {
 	if len(repos) == 0 {
 		return fmt.Errorf("%w: this node knows no release of %s", problem.ErrNotFound, repo)
 	}
-	for i, r := range nearest(t.Ref.Repo, repos) {
+	for i, r := range similarNames(t.Ref.Repo, repos) {
 		repos[i] = name + "/" + r
 	}
-	return fmt.Errorf("%w: %s has released no %s, but %s", problem.ErrNotFound, name, t.Ref.Repo, strings.Join(repos[:min(len(repos), maxNamed)], ", "))
+	return fmt.Errorf("%w: %s has released no %s, but %s", problem.ErrNotFound, name, t.Ref.Repo, strings.Join(repos[:min(len(repos), maxSuggestions)], ", "))
 }
 
 const (
-	maxNear  = 1000 // names that are compared with one that is not there
-	maxNamed = 3    // of them that are told
+	maxSuggestionCandidates = 1000 // names that are compared with one that is not there
+	maxSuggestions          = 3    // of them that are told
 )
 
-// nearest are the few names that are most like one that somebody typed.
-func nearest(name string, names []string) []string {
+// similarNames are the few names that are most like one that somebody typed.
+func similarNames(name string, names []string) []string {
 	names = slices.Clone(names)
 	far := make(map[string]int, len(names))
 	for _, n := range names {
 		far[n] = typed.Distance(name, n)
 	}
 	slices.SortStableFunc(names, func(a, b string) int { return far[a] - far[b] })
-	return names[:min(len(names), maxNamed)]
+	return names[:min(len(names), maxSuggestions)]
 }
 
-// Mine lists up to limit repositories of this node's author, "me/app", after a name of
+// OwnRepositories lists up to limit repositories of this node's author, "me/app", after a name of
 // any ("": from the first), in ascending order of bytes.
-func (c *Catalog) Mine(after string, limit int) ([]string, error) {
+func (c *Catalog) OwnRepositories(after string, limit int) ([]string, error) {
 	const mine = SelfAuthor + "/"
 	repo, isMine := strings.CutPrefix(after, mine)
 	if !isMine && after > mine {

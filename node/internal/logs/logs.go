@@ -99,15 +99,15 @@ func (r *Reader) Log(ctx context.Context, req LogRequest) (Log, error) {
 		}
 		out, err := r.entriesOf(ctx, author, head, req)
 		r.Dates.describe(author, out.Entries)
-		if replaced, rerr := r.isAnother(author, head); !replaced {
+		if replaced, rerr := r.wasReplaced(author, head); !replaced {
 			return out, errors.Join(err, rerr)
 		}
 	}
 }
 
-// isAnother says whether a log, since it had a head, was replaced by one that does
+// wasReplaced says whether a log, since it had a head, was replaced by one that does
 // not begin with it, as a recovery does.
-func (r *Reader) isAnother(author ledger.AuthorID, head ledger.Head) (bool, error) {
+func (r *Reader) wasReplaced(author ledger.AuthorID, head ledger.Head) (bool, error) {
 	now, err := r.Ledger.Head(author)
 	if err != nil || now.Size == head.Size {
 		return err == nil && now.Root != head.Root, err
@@ -121,7 +121,7 @@ func (r *Reader) isAnother(author ledger.AuthorID, head ledger.Head) (bool, erro
 
 func (r *Reader) entriesOf(ctx context.Context, author ledger.AuthorID, head ledger.Head, req LogRequest) (_ Log, err error) {
 	out := Log{Author: string(author), Size: head.Size, Root: head.Root.String(), Entries: []LogEntry{}}
-	if out.Frozen, err = r.Frozen(author); err != nil {
+	if out.Frozen, err = r.FrozenReason(author); err != nil {
 		return Log{}, err
 	}
 	limit := uint64(defaultEntries)
@@ -191,25 +191,25 @@ func (r *Reader) ProveRelease(ctx context.Context, text string) (LedgerProof, er
 			}
 			return r.proofOf(e, ProofLatest, p.Encode()), nil
 		}
-		if err = problem.Missing(err); len(t.Moved) == 0 || !errors.Is(err, problem.ErrNotFound) && !errors.Is(err, ledger.ErrTransferred) {
+		if err = problem.WrapNotFound(err); len(t.Moved) == 0 || !errors.Is(err, problem.ErrNotFound) && !errors.Is(err, ledger.ErrTransferred) {
 			if errors.Is(err, problem.ErrNotFound) {
-				err = r.Catalog.Absent(t)
+				err = r.Catalog.NotFoundError(t)
 			}
 			return LedgerProof{}, err
 		}
 		// Who gave the repository away released it: that it is in that log can be proven, but
 		// not that it is the latest word.
 	}
-	records, err := r.Catalog.RecordsHere(ctx, t)
+	records, err := r.Catalog.LocalRecords(ctx, t)
 	if err != nil {
 		return LedgerProof{}, err
 	}
 	if len(records) == 0 {
-		return LedgerProof{}, r.Catalog.Absent(t)
+		return LedgerProof{}, r.Catalog.NotFoundError(t)
 	}
 	p, err := r.Ledger.Prove(ctx, records[0].Author, records[0].Index)
 	if err != nil {
-		return LedgerProof{}, problem.Missing(err)
+		return LedgerProof{}, problem.WrapNotFound(err)
 	}
 	e, _, err := p.Verify()
 	if err != nil {
@@ -270,15 +270,15 @@ func (r *Reader) LogOf(name string) (ledger.AuthorID, ledger.Head, error) {
 	}
 	head, err := r.Ledger.Head(author)
 	if errors.Is(err, ledger.ErrUnknownAuthor) {
-		if why := r.Quotas.WhyNot(author); why != nil {
+		if why := r.Quotas.RefusalReason(author); why != nil {
 			return author, head, why
 		}
 	}
-	return author, head, problem.Missing(err)
+	return author, head, problem.WrapNotFound(err)
 }
 
-// Frozen says why a log is frozen, or "".
-func (r *Reader) Frozen(author ledger.AuthorID) (string, error) {
+// FrozenReason says why a log is frozen, or "".
+func (r *Reader) FrozenReason(author ledger.AuthorID) (string, error) {
 	fault, err := r.Ledger.Fault(author)
 	if errors.Is(err, ledger.ErrNotFound) {
 		return "", nil
@@ -297,23 +297,23 @@ func EntryOf(e *ledger.Entry) (LogEntry, error) {
 	if err := json.Unmarshal(e.Leaf, &envelope); err != nil {
 		return LogEntry{}, fmt.Errorf("reading entry %d of %s: %w", e.Index, e.Author, err)
 	}
-	out := LogEntry{Author: string(e.Author), Index: e.Index, Type: e.Type, About: About(e), Statement: envelope.Payload}
+	out := LogEntry{Author: string(e.Author), Index: e.Index, Type: e.Type, About: DescribeEntry(e), Statement: envelope.Payload}
 	for _, s := range envelope.Signatures {
 		out.SignedBy = append(out.SignedBy, s.KeyID)
 	}
 	return out, nil
 }
 
-// About says in a line what an entry says.
-func About(e *ledger.Entry) string {
+// DescribeEntry says in a line what an entry says.
+func DescribeEntry(e *ledger.Entry) string {
 	if in := e.Inception; in != nil {
 		return fmt.Sprintf("an author of the network %s, for whom %d of %d keys speak", in.Network, in.Threshold, len(in.Keys))
 	}
-	return Says(e.Statement)
+	return DescribeStatement(e.Statement)
 }
 
-// Says puts a statement into a line.
-func Says(st ledger.Statement) string {
+// DescribeStatement puts a statement into a line.
+func DescribeStatement(st ledger.Statement) string {
 	keys := func(k ledger.KeySet) string { return fmt.Sprintf("%d of %d new keys", k.Threshold, len(k.Keys)) }
 	switch s := st.(type) {
 	case *ledger.Release:
@@ -334,7 +334,7 @@ func Says(st ledger.Statement) string {
 		return withText(fmt.Sprintf("stands by %s/%s@%s%s", s.Author, s.Repo, s.Digest, role), s.Comment)
 	case *ledger.Attest:
 		if signed, err := ledger.SignatureIn(s); err == nil {
-			return signs(signed)
+			return describeSignature(signed)
 		}
 		if shared, err := ledger.ShareIn(s); err == nil {
 			return fmt.Sprintf("shares %s, which was %s on %s", shared.Name(), shared.Root().Digest, shared.Created.Format(time.DateOnly))
@@ -351,11 +351,11 @@ func Says(st ledger.Statement) string {
 		if t, ok := ledger.TalkIn(s); ok {
 			return "talk about " + t.Repo + ": " + cmp.Or(strings.TrimSpace(t.Act+" "+t.URL), "a text")
 		}
-		if says := sealed.Says(s); says != "" {
+		if says := sealed.Describe(s); says != "" {
 			return says
 		}
 		if s.Subject == ledger.MembersSubject {
-			return saysOfMembers(s)
+			return describeMemberAttest(s)
 		}
 		if c, err := ledger.NameClaimIn(s); err == nil && c.End {
 			return "gives up the name " + c.Name
@@ -379,8 +379,8 @@ func Says(st ledger.Statement) string {
 	return "of a type that this version does not know"
 }
 
-// signs tells what a signature is for, and by whom it is if not by the log's author.
-func signs(s ledger.ImageSignature) string {
+// describeSignature tells what a signature is for, and by whom it is if not by the log's author.
+func describeSignature(s ledger.ImageSignature) string {
 	line := fmt.Sprintf("stands by %s@%s", s.Repository, s.Digest)
 	if s.Role != "" {
 		line += " as " + s.Role

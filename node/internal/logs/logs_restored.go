@@ -15,26 +15,26 @@ import (
 // MaxProofFile bounds a file with a proof in bytes: it may be in UTF-16.
 const MaxProofFile = 2*ledger.MaxLatest + 2
 
-// dash is what stands before each signature of a checkpoint, at the beginning of a line:
+// signaturePrefix is what stands before each signature of a checkpoint, at the beginning of a line:
 // an em dash and a space. It is the one character of a proof that is not in ASCII, and
 // becomes another one, or several, where a program takes the text for another encoding.
-var dash = regexp.MustCompile(`(^|\n|\\n)(?:[^\x00-\x7f]{1,12}|-{1,3}|\?{1,3}) `)
+var signaturePrefix = regexp.MustCompile(`(^|\n|\\n)(?:[^\x00-\x7f]{1,12}|-{1,3}|\?{1,3}) `)
 
-// restored gives the text of a proof as it was before a mail broke its lines, Notepad
+// repairProofText gives the text of a proof as it was before a mail broke its lines, Notepad
 // saved it, or PowerShell wrote it to a file. What it restores wrongly does not verify.
-func restored(b []byte) []byte {
-	s := utf8Of(b)
+func repairProofText(b []byte) []byte {
+	s := toUTF8(b)
 	s = strings.NewReplacer("\r\n", "\n", "\r", "\n", "\ufeff", "", "\u00a0", " ").Replace(s)
-	s = dash.ReplaceAllString(s, "$1— ")
+	s = signaturePrefix.ReplaceAllString(s, "$1— ")
 	if i := strings.Index(s, tlogHeader); i >= 0 && !strings.Contains(s[:i], "{") {
-		return []byte(restoredLines(s[i:]))
+		return []byte(repairLines(s[i:]))
 	}
 	if from, to := strings.IndexByte(s, '{'), strings.LastIndexByte(s, '}'); from >= 0 && from < to {
 		s = s[from : to+1]
 	}
-	s = lineBreak.ReplaceAllString(s, "")
+	s = lineBreakRegexp.ReplaceAllString(s, "")
 	var broken, twice []string // lines are broken at spaces, which only signatures have
-	for _, m := range origin.FindAllStringSubmatch(s, -1) {
+	for _, m := range originRegexp.FindAllStringSubmatch(s, -1) {
 		broken = append(broken, `\n—`+m[1], `\n— `+m[1]+" ", `\n— `+m[1], `\n— `+m[1]+" ")
 		twice = append(twice, m[1]+"  ", m[1]+" ")
 	}
@@ -44,23 +44,23 @@ func restored(b []byte) []byte {
 }
 
 var (
-	// lineBreak is one, with what a reply puts before the next line.
-	lineBreak = regexp.MustCompile(`\n[> ]*`)
-	origin    = regexp.MustCompile(`"checkpoint":"([^"\\]+)\\n`)
+	// lineBreakRegexp is one, with what a reply puts before the next line.
+	lineBreakRegexp = regexp.MustCompile(`\n[> ]*`)
+	originRegexp    = regexp.MustCompile(`"checkpoint":"([^"\\]+)\\n`)
 )
 
-// utf8Of reads text in any encoding of Unicode, or else in Windows-1252, of which proofs
+// toUTF8 reads text in any encoding of Unicode, or else in Windows-1252, of which proofs
 // have the em dash only.
-func utf8Of(b []byte) string {
+func toUTF8(b []byte) string {
 	if s, err := typed.Decode(b); err == nil {
 		return s
 	}
 	return string(bytes.ReplaceAll(b, []byte{0x97}, []byte("—")))
 }
 
-// restoredLines gives a tlog-proof its lines back: the extra data and the signatures are
+// repairLines gives a tlog-proof its lines back: the extra data and the signatures are
 // long ones, which mails and terminals break. Other text may come after it.
-func restoredLines(s string) string {
+func repairLines(s string) string {
 	var head, text, sigs []string // up to the hashes, the checkpoint without its signatures, and these
 	for line := range strings.SplitSeq(s, "\n") {
 		line = strings.Trim(line, "> ")
@@ -90,19 +90,19 @@ func isHash(line string) bool {
 
 func proofOfLines(head, text, sigs []string) string {
 	if len(head) > 1 && strings.HasPrefix(head[1], "extra") {
-		head[1] = "extra " + unspaced(head[1][len("extra"):])
+		head[1] = "extra " + stripSpaces(head[1][len("extra"):])
 	}
 	if n := len(text) - 2; n > 1 { // the origin is broken: size and root are short, and nothing else is there
 		text = append([]string{strings.Join(text[:n], "")}, text[n:]...)
 	}
 	for i, sig := range sigs {
 		name, raw, _ := strings.Cut(strings.TrimLeft(sig, "— "), " ")
-		if whole := name + unspaced(raw); len(text) > 0 && strings.HasPrefix(whole, text[0]) {
+		if whole := name + stripSpaces(raw); len(text) > 0 && strings.HasPrefix(whole, text[0]) {
 			name, raw = text[0], whole[len(text[0]):]
 		}
-		sigs[i] = "— " + name + " " + unspaced(raw)
+		sigs[i] = "— " + name + " " + stripSpaces(raw)
 	}
 	return strings.Join(head, "\n") + "\n\n" + strings.Join(text, "\n") + "\n\n" + strings.Join(sigs, "\n") + "\n"
 }
 
-func unspaced(s string) string { return strings.ReplaceAll(s, " ", "") }
+func stripSpaces(s string) string { return strings.ReplaceAll(s, " ", "") }

@@ -138,7 +138,7 @@ func TestLogIsReplacedMeanwhile(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			mem := ledger.NewMem()
-			roomtest.Keep(t, ledger.New(mem, "public"), a)
+			roomtest.ImportLog(t, ledger.New(mem, "public"), a)
 			d := &domains.Domains{Me: &domains.Author{}, Ledger: ledger.New(&outdated{Store: mem, before: before}, "public")}
 			r := &Room{Domains: d}
 			r.Catalog = &Catalog{Room: r}

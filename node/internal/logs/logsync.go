@@ -11,12 +11,12 @@ import (
 type Syncer struct {
 	*Room
 
-	log      *slog.Logger
-	catchUps *fairQueue   // single logs
-	compares *fairQueue   // all logs of a peer
-	delayed  atomic.Int64 // catch-ups that wait to be tried again
-	compared comparedHeads
-	fresh    freshLogs
+	log       *slog.Logger
+	catchUps  *fairQueue   // single logs
+	compares  *fairQueue   // all logs of a peer
+	delayed   atomic.Int64 // catch-ups that wait to be tried again
+	compared  comparedHeads
+	refreshes refreshCache
 }
 
 // NewSyncer has nothing to catch up with yet.
@@ -31,8 +31,8 @@ func NewSyncer(r *Room, log *slog.Logger) *Syncer {
 // Run catches up and compares, until ctx ends.
 func (syncer *Syncer) Run(ctx context.Context) {
 	var wg sync.WaitGroup
-	wg.Go(func() { syncer.compareNowAndThen(ctx) })
-	wg.Go(func() { syncer.workOffAll(ctx, syncer.catchUps, catchUpWorkers) })
-	wg.Go(func() { syncer.workOffAll(ctx, syncer.compares, compareWorkers) })
+	wg.Go(func() { syncer.compareLoop(ctx) })
+	wg.Go(func() { syncer.runWorkers(ctx, syncer.catchUps, catchUpWorkers) })
+	wg.Go(func() { syncer.runWorkers(ctx, syncer.compares, compareWorkers) })
 	wg.Wait()
 }

@@ -14,10 +14,10 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// Meant writes what somebody typed for an image as names are written, see [image.Meant], and
+// Normalize writes what somebody typed for an image as names are written, see [image.Meant], and
 // without this node's registry before it: "127.0.0.1:5000/me/app" is me/app. Magnet links
 // stay as they are.
-func (c *Catalog) Meant(text string) string {
+func (c *Catalog) Normalize(text string) string {
 	if metainfo.IsMagnet(text) {
 		return text
 	}
@@ -36,15 +36,15 @@ func (c *Catalog) Meant(text string) string {
 	return name
 }
 
-// authorMeant writes the name or the id of an author as it is written.
-func authorMeant(name string) string {
+// normalizeAuthor writes the name or the id of an author as it is written.
+func normalizeAuthor(name string) string {
 	return nameproof.ASCII(strings.ToLower(strings.TrimRight(typed.Word(name), "/")))
 }
 
 // parseName reads AUTHOR/REPO[:TAG][@DIGEST] as it is meant.
 func (c *Catalog) parseName(text string) (t Target, err error) {
 	t.Text = text
-	name, begins, short := image.ShortDigest(c.Meant(text))
+	name, begins, short := image.ShortDigest(c.Normalize(text))
 	if host, _, ok := strings.Cut(name, "/"); ok && strings.ContainsAny(host, ".:") {
 		if owner, err := c.OwnerOf(host); err != nil || owner == OwnerNone {
 			return t, fmt.Errorf("%w: %s: %w", problem.ErrNoAlias, host, problem.ErrOtherRegistry)
@@ -59,7 +59,7 @@ func (c *Catalog) parseName(text string) (t Target, err error) {
 	if !strings.HasSuffix(name, ":"+t.Ref.Tag) { // the default
 		t.Ref.Tag = ""
 	}
-	t.Ref.Digest, err = c.wholeDigest(t, begins)
+	t.Ref.Digest, err = c.expandDigest(t, begins)
 	return t, err
 }
 
@@ -98,9 +98,9 @@ func byDigest(x *Catalog, t Target, begins string) (Target, error) {
 	return t, nil
 }
 
-// wholeDigest finds the one image of the target's repository whose digest begins so.
-func (c *Catalog) wholeDigest(t Target, begins string) (digest.Digest, error) {
-	t, err := c.Follow(t)
+// expandDigest finds the one image of the target's repository whose digest begins so.
+func (c *Catalog) expandDigest(t Target, begins string) (digest.Digest, error) {
+	t, err := c.FollowMoves(t)
 	if err != nil {
 		return "", err
 	}
@@ -119,7 +119,7 @@ func (c *Catalog) wholeDigest(t Target, begins string) (digest.Digest, error) {
 			if err != nil {
 				return "", err
 			}
-			if r := e.Release; r != nil && r.Repo == t.Ref.Repo && t.IsBy(at.Author) {
+			if r := e.Release; r != nil && r.Repo == t.Ref.Repo && t.AcceptsAuthor(at.Author) {
 				fit = append(fit, d.String())
 				break
 			}

@@ -10,8 +10,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/problem"
 )
 
-// IsOpen reports whether the target says nothing of whose release is meant.
-func (t Target) IsOpen() bool { return t.Magnet != nil && t.Author == "" }
+// IsAnyAuthor reports whether the target says nothing of whose release is meant.
+func (t Target) IsAnyAuthor() bool { return t.Magnet != nil && t.Author == "" }
 
 // Move is a step of a repository from one author to another.
 type Move struct {
@@ -27,9 +27,9 @@ type Move struct {
 // MaxMoves bounds the steps that a name is followed.
 const MaxMoves = 16
 
-// RepoNamed parses AUTHOR/REPO.
-func (c *Catalog) RepoNamed(name string) (ledger.AuthorID, string, error) {
-	name = c.Meant(name)
+// ParseRepo parses AUTHOR/REPO.
+func (c *Catalog) ParseRepo(name string) (ledger.AuthorID, string, error) {
+	name = c.Normalize(name)
 	ref, err := image.ParseRef(name)
 	if err != nil {
 		return "", "", fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
@@ -63,10 +63,10 @@ func (c *Catalog) moves(author ledger.AuthorID, repo string) ([]Move, error) {
 	return nil, fmt.Errorf("%w: %s was transferred more than %d times", ledger.ErrTransferred, repo, MaxMoves)
 }
 
-// Follow makes a name one under the author that its repository went to, and
+// FollowMoves makes a name one under the author that its repository went to, and
 // remembers the steps. What the authors before released counts where those after
 // released nothing under the tag.
-func (c *Catalog) Follow(t Target) (Target, error) {
+func (c *Catalog) FollowMoves(t Target) (Target, error) {
 	if t.Magnet != nil {
 		return t, nil
 	}
@@ -94,10 +94,10 @@ func (c *Catalog) MovedTarget(text string) (Target, error) {
 	if err != nil {
 		return t, err
 	}
-	return c.Follow(t)
+	return c.FollowMoves(t)
 }
 
-// IsBy reports whether an author's release may answer the target.
-func (t Target) IsBy(author ledger.AuthorID) bool {
+// AcceptsAuthor reports whether an author's release may answer the target.
+func (t Target) AcceptsAuthor(author ledger.AuthorID) bool {
 	return t.Author == "" || author == t.Author || slices.Contains(t.owners, author)
 }

@@ -20,13 +20,13 @@ import (
 // Sources know images that nobody released.
 type Sources struct {
 	Registries Registries
-	Shelf      Shelf // nil: nothing is pushed here
+	Local      LocalRegistry // nil: nothing is pushed here
 }
 
 // SourcesOf are other registries and, if it can tell of images, what was pushed here.
 func SourcesOf(r Registries, pushed any) Sources {
-	shelf, _ := pushed.(Shelf) // nil: nothing is pushed here
-	return Sources{Registries: r, Shelf: shelf}
+	shelf, _ := pushed.(LocalRegistry) // nil: nothing is pushed here
+	return Sources{Registries: r, Local: shelf}
 }
 
 // Registries are others than this node's.
@@ -37,52 +37,52 @@ type Registries interface {
 	NamesOf(d digest.Digest) ([]string, error)
 }
 
-// Shelf is what was pushed here, by names as "me/app" and "team/app".
-type Shelf interface {
+// LocalRegistry is what was pushed here, by names as "me/app" and "team/app".
+type LocalRegistry interface {
 	// DigestOf is what has a tag, or "".
 	DigestOf(name, tag string) (digest.Digest, error)
 	// NamesOf are the names to which an image was pushed.
 	NamesOf(d digest.Digest) ([]string, error)
 }
 
-// imageNamed is an image as it is signed: a digest in one repository.
-type imageNamed struct {
+// signTarget is an image as it is signed: a digest in one repository.
+type signTarget struct {
 	root      string // an author id, or a registry
 	name      string
 	digest    digest.Digest
 	publisher ledger.AuthorID // who released it; "": nobody
 }
 
-func (i imageNamed) repository() string { return i.root + "/" + i.name }
-func (i imageNamed) String() string     { return i.repository() + "@" + i.digest.String() }
+func (i signTarget) repository() string { return i.root + "/" + i.name }
+func (i signTarget) String() string     { return i.repository() + "@" + i.digest.String() }
 
-func releasedImage(rec index.Record) imageNamed {
-	return imageNamed{string(rec.Author), rec.Repo, rec.Digest, rec.Author}
+func releasedImage(rec index.Record) signTarget {
+	return signTarget{string(rec.Author), rec.Repo, rec.Digest, rec.Author}
 }
 
 // imageFinder finds images that are to be signed.
 type imageFinder struct {
 	*Signer
-	in Sources
+	sources Sources
 }
 
 // find finds what people mean. One word is an image of Docker Hub, as for docker; this
 // node's registry before it makes it one that was pushed here.
-func (i imageFinder) find(ctx context.Context, text string) (imageNamed, error) {
+func (i imageFinder) find(ctx context.Context, text string) (signTarget, error) {
 	if d, ok := image.MeantDigest(text); ok {
-		return i.with(ctx, d)
+		return i.findByDigest(ctx, d)
 	}
 	if metainfo.IsMagnet(text) {
 		rec, err := i.knownImage(ctx, text)
 		return releasedImage(rec), err
 	}
-	name := i.Catalog.Meant(text)
+	name := i.Catalog.Normalize(text)
 	first, rest, several := strings.Cut(name, "/")
 	owner := OwnerNone
 	if several {
 		var err error
 		if owner, err = i.Catalog.OwnerOf(first); err != nil {
-			return imageNamed{}, err
+			return signTarget{}, err
 		}
 	}
 	switch here := name != image.Meant(text); {
@@ -90,67 +90,67 @@ func (i imageFinder) find(ctx context.Context, text string) (imageNamed, error) 
 		rec, err := i.knownImage(ctx, text)
 		return releasedImage(rec), err
 	case owner == OwnerMe:
-		return i.own(ctx, SelfAuthor+"/", rest)
+		return i.findOwn(ctx, SelfAuthor+"/", rest)
 	case here:
-		return i.own(ctx, "", name)
+		return i.findOwn(ctx, "", name)
 	case !several:
-		return outsideImage(ctx, "docker.io/"+name, i.in.Registries)
+		return upstreamImage(ctx, "docker.io/"+name, i.sources.Registries)
 	case upstream.IsHost(first):
-		return outsideImage(ctx, name, i.in.Registries)
+		return upstreamImage(ctx, name, i.sources.Registries)
 	}
-	img, err := i.own(ctx, "", name)
-	if problem.NotFound(err) {
+	img, err := i.findOwn(ctx, "", name)
+	if problem.IsNotFound(err) {
 		err = fmt.Errorf("%w: %s, and nothing was pushed here as %s; for Docker Hub's image, write docker.io/%s", problem.ErrNoAlias, first, name, name)
 	}
 	return img, err
 }
 
-// outsideImage asks for an image of another registry. A digest is what it is, so it can be
+// upstreamImage asks for an image of another registry. A digest is what it is, so it can be
 // signed while nobody can be asked; but not if the registry has no such image.
-func outsideImage(ctx context.Context, name string, r Registries) (imageNamed, error) {
+func upstreamImage(ctx context.Context, name string, r Registries) (signTarget, error) {
 	ref, err := upstream.ParseRef(name)
 	if err != nil {
-		return imageNamed{}, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return signTarget{}, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
 	}
 	d, err := r.DigestOf(ctx, ref)
 	if err != nil && (ref.Digest == "" || ctx.Err() != nil || errors.Is(err, problem.ErrNotFound)) {
-		return imageNamed{}, fmt.Errorf("asking for %s: %w", ref, err)
+		return signTarget{}, fmt.Errorf("asking for %s: %w", ref, err)
 	}
 	if ref.Digest != "" {
 		d = ref.Digest
 	}
 	root, repo, _ := strings.Cut(ref.Repository(), "/")
-	return imageNamed{root: root, name: repo, digest: d}, nil
+	return signTarget{root: root, name: repo, digest: d}, nil
 }
 
-// own finds what this author released under a name, or what was pushed here under it,
+// findOwn finds what this author released under a name, or what was pushed here under it,
 // which is signed as what it becomes when it is published.
-func (i imageFinder) own(ctx context.Context, shelf, name string) (imageNamed, error) {
+func (i imageFinder) findOwn(ctx context.Context, shelf, name string) (signTarget, error) {
 	ref, err := image.ParseRef(SelfAuthor + "/" + name)
 	if err != nil {
-		return imageNamed{}, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return signTarget{}, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
 	}
 	rec, err := i.knownImage(ctx, ref.String())
-	if err != nil && !problem.NotFound(err) {
-		return imageNamed{}, err
+	if err != nil && !problem.IsNotFound(err) {
+		return signTarget{}, err
 	}
 	released := err == nil
-	there, perr := digestOn(i.in.Shelf, shelf+ref.Repo, ref)
+	there, perr := pushedDigest(i.sources.Local, shelf+ref.Repo, ref)
 	switch {
 	case perr != nil:
-		return imageNamed{}, perr
+		return signTarget{}, perr
 	case released && (there == "" || there == rec.Digest):
 		return releasedImage(rec), nil
 	case released:
-		return imageNamed{}, fmt.Errorf("%w: %s was released as %s, but %s was pushed here; name the one that you mean: me/%s@DIGEST", problem.ErrBadRequest, ref, rec.Digest, there, ref.Repo)
+		return signTarget{}, fmt.Errorf("%w: %s was released as %s, but %s was pushed here; name the one that you mean: me/%s@DIGEST", problem.ErrBadRequest, ref, rec.Digest, there, ref.Repo)
 	case there == "":
-		return imageNamed{}, err
+		return signTarget{}, err
 	}
-	return imageNamed{root: string(i.Me.ID), name: ref.Repo, digest: there}, nil
+	return signTarget{root: string(i.Me.ID), name: ref.Repo, digest: there}, nil
 }
 
-// digestOn is what a reference means on the shelf, or "".
-func digestOn(s Shelf, name string, ref image.Ref) (digest.Digest, error) {
+// pushedDigest is what a reference means on the shelf, or "".
+func pushedDigest(s LocalRegistry, name string, ref image.Ref) (digest.Digest, error) {
 	if s == nil {
 		return "", nil
 	}
@@ -166,39 +166,39 @@ func digestOn(s Shelf, name string, ref image.Ref) (digest.Digest, error) {
 	return "", err
 }
 
-// with finds the one repository that an image is known to be in.
-func (i imageFinder) with(ctx context.Context, d digest.Digest) (imageNamed, error) {
+// findByDigest finds the one repository that an image is known to be in.
+func (i imageFinder) findByDigest(ctx context.Context, d digest.Digest) (signTarget, error) {
 	rec, err := i.knownImage(ctx, d.String())
-	if err == nil || !problem.NotFound(err) {
+	if err == nil || !problem.IsNotFound(err) {
 		return releasedImage(rec), err
 	}
-	pulled, perr := i.in.Registries.NamesOf(d)
+	pulled, perr := i.sources.Registries.NamesOf(d)
 	if perr != nil {
-		return imageNamed{}, perr
+		return signTarget{}, perr
 	}
-	var all []imageNamed
+	var all []signTarget
 	for _, name := range pulled {
 		if ref, err := upstream.ParseRef(name); err == nil {
 			root, repo, _ := strings.Cut(ref.Repository(), "/")
-			all = append(all, imageNamed{root: root, name: repo, digest: d})
+			all = append(all, signTarget{root: root, name: repo, digest: d})
 		}
 	}
-	if i.in.Shelf != nil {
-		names, err := i.in.Shelf.NamesOf(d)
+	if i.sources.Local != nil {
+		names, err := i.sources.Local.NamesOf(d)
 		if err != nil {
-			return imageNamed{}, err
+			return signTarget{}, err
 		}
 		for _, name := range names {
-			all = append(all, imageNamed{root: string(i.Me.ID), name: strings.TrimPrefix(name, SelfAuthor+"/"), digest: d})
+			all = append(all, signTarget{root: string(i.Me.ID), name: strings.TrimPrefix(name, SelfAuthor+"/"), digest: d})
 		}
 	}
 	switch len(all) {
 	case 0:
-		return imageNamed{}, fmt.Errorf("%w: this node does not know in which repository %s is; name it, as in quay.io/org/app@%s", problem.ErrNotFound, d, d)
+		return signTarget{}, fmt.Errorf("%w: this node does not know in which repository %s is; name it, as in quay.io/org/app@%s", problem.ErrNotFound, d, d)
 	case 1:
 		return all[0], nil
 	}
-	return imageNamed{}, fmt.Errorf("%w: %s is in several repositories, but a signature covers one: name %s or %s", problem.ErrBadRequest, d, all[0], all[1])
+	return signTarget{}, fmt.Errorf("%w: %s is in several repositories, but a signature covers one: name %s or %s", problem.ErrBadRequest, d, all[0], all[1])
 }
 
 // knownImage is the release that a name, a magnet link or a digest means here.
@@ -217,12 +217,12 @@ func (signer *Signer) knownImage(ctx context.Context, text string) (index.Record
 	if err != nil {
 		return index.Record{}, err
 	}
-	records, err := signer.Catalog.RecordsHere(ctx, t)
+	records, err := signer.Catalog.LocalRecords(ctx, t)
 	if err != nil {
 		return index.Record{}, err
 	}
 	if len(records) == 0 {
-		return index.Record{}, signer.Catalog.Absent(t)
+		return index.Record{}, signer.Catalog.NotFoundError(t)
 	}
 	return records[0], nil
 }

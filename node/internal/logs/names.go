@@ -11,31 +11,31 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// named are the authors that this node's user gave a name, and those of the people whom she
+// namedAuthors are the authors that this node's user gave a name, and those of the people whom she
 // trusts.
-type named struct {
-	mu      sync.Mutex
-	authors map[ledger.AuthorID]bool
-	people  []ledger.AuthorID
-	learned bool // the people were told
+type namedAuthors struct {
+	mu           sync.Mutex
+	authors      map[ledger.AuthorID]bool
+	people       []ledger.AuthorID
+	peopleLoaded bool // the people were told
 }
 
-// LearnPeople is told by which authors the people speak whom this node's user trusts.
-func (c *Catalog) LearnPeople(all []ledger.AuthorID) {
+// SetTrustedAuthors is told by which authors the people speak whom this node's user trusts.
+func (c *Catalog) SetTrustedAuthors(all []ledger.AuthorID) {
 	c.named.mu.Lock()
-	c.named.people, c.named.learned = all, true
+	c.named.people, c.named.peopleLoaded = all, true
 	c.named.mu.Unlock()
-	if err := c.prefer(); err != nil {
+	if err := c.updateRanking(); err != nil {
 		c.log.Warn("search results still follow the people you trusted before", "err", err)
 	}
 }
 
-// prefer has what those released or share whom this user trusts found before what others did.
+// updateRanking has what those released or share whom this user trusts found before what others did.
 // It waits until the people are known, so that a start ranks nothing twice.
-func (c *Catalog) prefer() error {
-	c.Claims().NoteTrust()
+func (c *Catalog) updateRanking() error {
+	c.Claims().OnTrustChanged()
 	c.named.mu.Lock()
-	learned := c.named.learned
+	learned := c.named.peopleLoaded
 	c.named.mu.Unlock()
 	if !learned {
 		return nil
@@ -46,7 +46,7 @@ func (c *Catalog) prefer() error {
 // Trusts reports whether an author is this node's own, or its user gave it a name or trusts
 // who speaks by it, or it is a member's.
 func (c *Catalog) Trusts(author ledger.AuthorID) (bool, error) {
-	if author == c.Me.ID || c.Members().IsIn(author) {
+	if author == c.Me.ID || c.Members().IsMember(author) {
 		return true, nil
 	}
 	c.named.mu.Lock()
@@ -64,8 +64,8 @@ func (c *Catalog) IsNamed(author ledger.AuthorID) bool {
 	return c.named.authors[author]
 }
 
-// LearnNames reads whom this node's user gave a name.
-func (c *Catalog) LearnNames() error {
+// LoadAliases reads whom this node's user gave a name.
+func (c *Catalog) LoadAliases() error {
 	aliases, err := c.Store.Aliases()
 	if err != nil {
 		return err
@@ -77,7 +77,7 @@ func (c *Catalog) LearnNames() error {
 	c.named.mu.Lock()
 	c.named.authors = authors
 	c.named.mu.Unlock()
-	return c.prefer()
+	return c.updateRanking()
 }
 
 // Owner says whose a name is, by its first component.
@@ -137,25 +137,25 @@ func (c *Catalog) memberName(author ledger.AuthorID) string {
 	return name
 }
 
-// Released reports whether the ledger here has a release of a reference, whatever
+// IsReleased reports whether the ledger here has a release of a reference, whatever
 // the verdict on it; it asks nobody.
-func (c *Catalog) Released(ctx context.Context, ref string) (bool, error) {
+func (c *Catalog) IsReleased(ctx context.Context, ref string) (bool, error) {
 	t, err := c.ParseTarget(ref)
 	if err == nil {
-		t, err = c.Follow(t)
+		t, err = c.FollowMoves(t)
 	}
 	if err != nil {
 		return false, err
 	}
-	records, err := c.RecordsHere(ctx, t)
+	records, err := c.LocalRecords(ctx, t)
 	return len(records) > 0, err
 }
 
 // SelfAuthor is the name by which this node's user calls its own author.
 const SelfAuthor = "me"
 
-// FirstOf is the first value that is not empty.
-func FirstOf(values ...string) string {
+// FirstNonEmpty is the first value that is not empty.
+func FirstNonEmpty(values ...string) string {
 	for _, v := range values {
 		if v != "" {
 			return v

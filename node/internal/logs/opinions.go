@@ -95,7 +95,7 @@ func (c *Catalog) OpinionsOf(rec index.Record, trusted *people.Trust) (Opinions,
 		o.Dated = c.Dates.Earliest(rec.Author, rec.Index)
 	}
 	endorsed := map[string]Endorsement{} // by author or key, the newest of each
-	err := c.eachAbout(string(rec.Digest), trusted, func(e *ledger.Entry, by speaker) {
+	err := c.eachStatementAbout(string(rec.Digest), trusted, func(e *ledger.Entry, by statementAuthor) {
 		said := Endorsement{Author: string(e.Author), Name: by.name, Trusted: by.named, Entry: e.Index, Person: by.person}
 		switch s := e.Statement.(type) {
 		case *ledger.Endorse:
@@ -106,7 +106,7 @@ func (c *Catalog) OpinionsOf(rec index.Record, trusted *people.Trust) (Opinions,
 		case *ledger.Attest:
 			if signed, err := ledger.SignatureIn(s); err == nil {
 				if signed.Repository == RepoOf(rec) && c.signedBy(signed, store.EntryAt{Author: e.Author, Index: e.Index}, trusted, &said) && (said.Key != "" || e.Author != rec.Author) {
-					endorsed[FirstOf(said.Key, said.Author)] = said
+					endorsed[FirstNonEmpty(said.Key, said.Author)] = said
 				}
 				return
 			}
@@ -117,7 +117,7 @@ func (c *Catalog) OpinionsOf(rec index.Record, trusted *people.Trust) (Opinions,
 				return // it is a part of the release
 			}
 			a := Attestation{Author: said.Author, Name: by.name, Trusted: by.named, Entry: e.Index, PredicateType: s.PredicateType, Size: len(s.Predicate)}
-			if a.Sealed = c.sealedIn(s, store.EntryAt{Author: e.Author, Index: e.Index}); s.Content != nil {
+			if a.Sealed = c.describeSealed(s, store.EntryAt{Author: e.Author, Index: e.Index}); s.Content != nil {
 				a.Content = &AttestedContent{s.Content.MediaType, s.Content.Digest.String(), s.Content.Size}
 			}
 			o.Attestations = append(o.Attestations, a)
@@ -184,22 +184,22 @@ func TrueFirst(a, b bool) int {
 	return 1
 }
 
-// speaker is an author who says something.
-type speaker struct {
+// statementAuthor is an author who says something.
+type statementAuthor struct {
 	name   string // as this user calls the author
 	named  bool   // this user gave it a name
 	person string // of whom this user trusts
 }
 
-// eachAbout calls f with the statements about a subject that count, in the order
+// eachStatementAbout calls f with the statements about a subject that count, in the order
 // in which each author made them. However many strangers speak, those that this
 // user named or trusts are heard.
-func (c *Catalog) eachAbout(subject string, trusted *people.Trust, f func(e *ledger.Entry, by speaker)) error {
+func (c *Catalog) eachStatementAbout(subject string, trusted *people.Trust, f func(e *ledger.Entry, by statementAuthor)) error {
 	names, err := c.NamedAuthors()
 	if err != nil {
 		return err
 	}
-	places, err := c.placesAbout(subject, names, trusted)
+	places, err := c.entriesAbout(subject, names, trusted)
 	if err != nil {
 		return err
 	}
@@ -211,7 +211,7 @@ func (c *Catalog) eachAbout(subject string, trusted *people.Trust, f func(e *led
 		if why != "" {
 			continue
 		}
-		var by speaker
+		var by statementAuthor
 		by.name, by.named = c.NameIn(names, e.Author)
 		by.person, _, _ = trusted.Owner(string(e.Author))
 		f(e, by)
@@ -219,7 +219,7 @@ func (c *Catalog) eachAbout(subject string, trusted *people.Trust, f func(e *led
 	return nil
 }
 
-func (c *Catalog) placesAbout(subject string, names map[ledger.AuthorID]string, trusted *people.Trust) ([]store.EntryAt, error) {
+func (c *Catalog) entriesAbout(subject string, names map[ledger.AuthorID]string, trusted *people.Trust) ([]store.EntryAt, error) {
 	places, err := c.Store.About(subject, "")
 	if err != nil {
 		return nil, err
@@ -284,7 +284,7 @@ func (c *Catalog) NamedAuthors() (map[ledger.AuthorID]string, error) {
 // NameIn is what to call an author, and whether that is a name that this user gave.
 func (c *Catalog) NameIn(names map[ledger.AuthorID]string, author ledger.AuthorID) (name string, trusted bool) {
 	if name, trusted = names[author]; !trusted {
-		name = FirstOf(c.Claims().DomainOf(author), string(author))
+		name = FirstNonEmpty(c.Claims().DomainOf(author), string(author))
 	}
 	return name, trusted
 }
@@ -292,7 +292,7 @@ func (c *Catalog) NameIn(names map[ledger.AuthorID]string, author ledger.AuthorI
 // VouchersFor are those who speak for an author now.
 func (c *Catalog) VouchersFor(author ledger.AuthorID) ([]Voucher, error) {
 	latest := map[ledger.AuthorID]Voucher{}
-	err := c.eachAbout(string(author), &people.Trust{}, func(e *ledger.Entry, by speaker) {
+	err := c.eachStatementAbout(string(author), &people.Trust{}, func(e *ledger.Entry, by statementAuthor) {
 		if v, ok := e.Statement.(*ledger.Vouch); ok {
 			latest[e.Author] = Voucher{string(e.Author), by.name, by.named, e.Index, v.Expires}
 		}

@@ -37,96 +37,96 @@ import (
 // restored with dockchain restore wants more: see Restoration.
 
 const (
-	// ownAsked bounds the peers asked for this author's log at once, ownTimeout
+	// maxOwnLogPeers bounds the peers asked for this author's log at once, ownLogTimeout
 	// the wait for their answers and for those of the witnesses.
-	ownAsked   = 16
-	ownTimeout = 5 * time.Second
-	// ownPeers is how long the first word after a start waits for one of the
+	maxOwnLogPeers = 16
+	ownLogTimeout  = 5 * time.Second
+	// knownPeerTimeout is how long the first word after a start waits for one of the
 	// peers known from before.
-	ownPeers = 5 * time.Second
+	knownPeerTimeout = 5 * time.Second
 )
 
-type withoutMissing struct{}
+type ignoreMissingKey struct{}
 
-// Assure is called before anything is signed. In a private network it has the log say whose it is.
-func (signer *Signer) Assure(ctx context.Context) error {
-	if err := signer.assureWhole(ctx); err != nil {
+// EnsureReady is called before anything is signed. In a private network it has the log say whose it is.
+func (signer *Signer) EnsureReady(ctx context.Context) error {
+	if err := signer.ensureLogComplete(ctx); err != nil {
 		return err
 	}
 	return signer.signMembership(ctx)
 }
 
-// assureWhole wants the log of this author to be whole, and nobody else to sign with its key. It asks thoroughly once
+// ensureLogComplete wants the log of this author to be whole, and nobody else to sign with its key. It asks thoroughly once
 // after a start and when there is doubt, and else briefly.
-func (signer *Signer) assureWhole(ctx context.Context) (err error) {
+func (signer *Signer) ensureLogComplete(ctx context.Context) (err error) {
 	signer.Witnesses.Own.Mu.Lock()
 	defer signer.Witnesses.Own.Mu.Unlock()
 	defer func() {
 		signer.UpdateIdentity()
 		err = signer.Restoration.orReplaced(err)
 	}()
-	if err := signer.Restoration.settle(ctx); err != nil {
+	if err := signer.Restoration.confirmLogSize(ctx); err != nil {
 		return err
 	}
-	if signer.Witnesses.Own.Whole {
-		left, err := signer.alone(ctx)
+	if signer.Witnesses.Own.Complete {
+		left, err := signer.checkSoleSigner(ctx)
 		if err != nil {
 			return err
 		}
 		if !left {
-			return signer.checkQuickly(ctx)
+			return signer.quickCheck(ctx)
 		}
-		signer.Witnesses.Own.Whole = false // what the other one signed is to be taken in
+		signer.Witnesses.Own.Complete = false // what the other one signed is to be taken in
 	}
-	if err := signer.askOthers(ctx); err != nil {
-		if ctx.Value(withoutMissing{}) == nil || !errors.Is(err, problem.ErrBehind) && !errors.Is(err, problem.ErrDiverged) {
+	if err := signer.syncOwnLog(ctx); err != nil {
+		if ctx.Value(ignoreMissingKey{}) == nil || !errors.Is(err, problem.ErrBehind) && !errors.Is(err, problem.ErrDiverged) {
 			return err
 		}
 		signer.log.Warn("signing without entries that others have seen of this author's log", "err", err)
 		return nil
 	}
-	signer.Witnesses.Own.Whole = true
+	signer.Witnesses.Own.Complete = true
 	return nil
 }
 
-func (signer *Signer) askOthers(ctx context.Context) error {
+func (signer *Signer) syncOwnLog(ctx context.Context) error {
 	if signer.Net == nil {
-		if signer.wantsQuorum() {
+		if signer.requiresQuorum() {
 			return fmt.Errorf("%w: only a running node can ask them", problem.ErrUnwitnessed)
 		}
 		return nil
 	}
-	if err := signer.bringRest(ctx); err != nil {
+	if err := signer.fetchRest(ctx); err != nil {
 		return err
 	}
 	signer.awaitKnownPeers(ctx)
 	var wg sync.WaitGroup
-	wg.Go(func() { signer.seekCopies(ctx) })
-	behind := signer.askPeersForOwn(ctx)
+	wg.Go(func() { signer.findCopies(ctx) })
+	behind := signer.syncFromPeers(ctx)
 	wg.Wait()
-	if _, err := signer.alone(ctx); err != nil {
+	if _, err := signer.checkSoleSigner(ctx); err != nil {
 		return err
 	}
-	if err := errors.Join(behind, signer.settleKeys()); err != nil {
+	if err := errors.Join(behind, signer.reconcileKeys()); err != nil {
 		return err
 	}
-	if signer.Trust.IsFrozen(signer.Me.ID) {
+	if signer.Validator.IsFrozen(signer.Me.ID) {
 		return nil // the ledger refuses, and says why
 	}
-	return signer.askWitnessesForOwn(ctx)
+	return signer.checkWitnessedSize(ctx)
 }
 
-// wantsQuorum reports whether this author's policy wants cosignatures.
-func (signer *Signer) wantsQuorum() bool {
-	return signer.Trust.Rule.Policy != nil && signer.Trust.Rule.Policy.Quorum != "none" && len(signer.Trust.Rule.Policy.Witnesses) > 0
+// requiresQuorum reports whether this author's policy wants cosignatures.
+func (signer *Signer) requiresQuorum() bool {
+	return signer.Validator.Rule.Policy != nil && signer.Validator.Rule.Policy.Quorum != "none" && len(signer.Validator.Rule.Policy.Witnesses) > 0
 }
 
-// bringRest wants somebody to be asked for the rest of a log that was lost here and begun
+// fetchRest wants somebody to be asked for the rest of a log that was lost here and begun
 // again: a node with a new database knows no peer yet, and its first word would begin a
 // second history.
-func (signer *Signer) bringRest(ctx context.Context) error {
+func (signer *Signer) fetchRest(ctx context.Context) error {
 	head, err := signer.Ledger.Head(signer.Me.ID)
-	if err != nil || !signer.Me.Again || head.Size > 1 || signer.Logsync.BringRest(ctx, signer.Me.ID) {
+	if err != nil || !signer.Me.Again || head.Size > 1 || signer.Syncer.FetchRest(ctx, signer.Me.ID) {
 		return err
 	}
 	return fmt.Errorf("%w: the data directory was lost, and no node that may have the rest of the log answers", problem.ErrBehind)
@@ -139,7 +139,7 @@ func (signer *Signer) awaitKnownPeers(ctx context.Context) {
 	if err != nil || len(known) == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, ownPeers)
+	ctx, cancel := context.WithTimeout(ctx, knownPeerTimeout)
 	defer cancel()
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
@@ -152,21 +152,21 @@ func (signer *Signer) awaitKnownPeers(ctx context.Context) {
 	}
 }
 
-// askPeersForOwn fetches from peers what they have of this author's log and is
+// syncFromPeers fetches from peers what they have of this author's log and is
 // missing here. A peer who has made it up is blamed for it and changes nothing.
-func (signer *Signer) askPeersForOwn(ctx context.Context) error {
+func (signer *Signer) syncFromPeers(ctx context.Context) error {
 	head, err := signer.Ledger.Head(signer.Me.ID)
 	if err != nil {
 		return err
 	}
-	asked := signer.ownersPeers()
+	asked := signer.ownLogPeers()
 	more := make(chan peer.ID, len(asked))
-	ask, cancel := context.WithTimeout(ctx, ownTimeout)
+	ask, cancel := context.WithTimeout(ctx, ownLogTimeout)
 	defer cancel()
 	var wg sync.WaitGroup
 	for _, p := range asked {
 		wg.Go(func() {
-			if other, _ := signer.hasOtherOwn(ask, p, head); other {
+			if other, _ := signer.peerHeadDiffers(ask, p, head); other {
 				more <- p
 			}
 		})
@@ -177,14 +177,14 @@ func (signer *Signer) askPeersForOwn(ctx context.Context) error {
 	for p := range more {
 		from = append(from, p)
 	}
-	return signer.takeIn(ctx, from)
+	return signer.fetchOwnLog(ctx, from)
 }
 
-// ownersPeers are those that are asked for this author's log.
-func (signer *Signer) ownersPeers() []peer.ID {
+// ownLogPeers are those that are asked for this author's log.
+func (signer *Signer) ownLogPeers() []peer.ID {
 	var out []peer.ID
 	ranked := signer.Reputation.Rank(reputation.Peer, peers.PeerStrings(signer.Net.Connected()))
-	for _, s := range ranked[:min(len(ranked), ownAsked)] {
+	for _, s := range ranked[:min(len(ranked), maxOwnLogPeers)] {
 		if p, err := peer.Decode(s); err == nil {
 			out = append(out, p)
 		}
@@ -192,35 +192,35 @@ func (signer *Signer) ownersPeers() []peer.ID {
 	return out
 }
 
-// takeIn fetches what peers say they have more of this author's log. Of one that shows
+// fetchOwnLog fetches what peers say they have more of this author's log. Of one that shows
 // an entry with this author's signatures it is true: then nothing may be signed before
 // it is here.
-func (signer *Signer) takeIn(ctx context.Context, from []peer.ID) error {
+func (signer *Signer) fetchOwnLog(ctx context.Context, from []peer.ID) error {
 	known := uint64(0)
 	for _, p := range from {
-		ask, cancel := context.WithTimeout(ctx, ownTimeout)
-		size, err := signer.Logsync.Shown(ask, signer.Me.ID, p)
+		ask, cancel := context.WithTimeout(ctx, ownLogTimeout)
+		size, err := signer.Syncer.ProvenSize(ask, signer.Me.ID, p)
 		cancel()
 		if err == nil {
 			known = max(known, size)
-			err = signer.Logsync.CatchUp(ctx, signer.Me.ID, p)
+			err = signer.Syncer.CatchUp(ctx, signer.Me.ID, p)
 		}
 		if err != nil {
-			signer.quickChecks.distrust(p)
+			signer.quickChecks.markSlow(p)
 			signer.log.Debug("not caught up", "peer", p, "author", signer.Me.ID, "err", err)
 		}
 	}
 	head, err := signer.Ledger.Head(signer.Me.ID)
-	if err != nil || head.Size >= known || signer.Trust.IsFrozen(signer.Me.ID) {
+	if err != nil || head.Size >= known || signer.Validator.IsFrozen(signer.Me.ID) {
 		return err
 	}
 	return fmt.Errorf("%w: %d entries, and this node has %d", problem.ErrBehind, known, head.Size)
 }
 
-// hasOtherOwn reports whether a peer says that it has another log of this author
+// peerHeadDiffers reports whether a peer says that it has another log of this author
 // than the one here or its beginning, and whether it has any.
-func (signer *Signer) hasOtherOwn(ctx context.Context, p peer.ID, head ledger.Head) (other, any bool) {
-	parts, err := signer.Logsync.AskParts(ctx, p, reconcile.Pull{MaxBytes: 1, Wants: []reconcile.Want{{Author: signer.Me.ID, From: head.Size}}})
+func (signer *Signer) peerHeadDiffers(ctx context.Context, p peer.ID, head ledger.Head) (other, any bool) {
+	parts, err := signer.Syncer.RequestParts(ctx, p, reconcile.Pull{MaxBytes: 1, Wants: []reconcile.Want{{Author: signer.Me.ID, From: head.Size}}})
 	if err != nil {
 		return false, false
 	}
@@ -237,9 +237,9 @@ func noteText(signed []byte) string {
 	return n.Text
 }
 
-// settleKeys puts the keys in their places, in case that what was caught up with
+// reconcileKeys puts the keys in their places, in case that what was caught up with
 // changes them. The caller is about to sign.
-func (signer *Signer) settleKeys() error {
+func (signer *Signer) reconcileKeys() error {
 	keys, err := signer.Ledger.Keys(signer.Me.ID)
 	if err != nil || signer.Me.Files == nil || keys.Has(signer.Me.Key.Public()) {
 		return err
@@ -251,11 +251,11 @@ func (signer *Signer) settleKeys() error {
 	return err
 }
 
-// askWitnessesForOwn asks all witnesses of the policy for the size of this
+// checkWitnessedSize asks all witnesses of the policy for the size of this
 // author's log that they have seen, by having the newest checkpoint cosigned.
-func (signer *Signer) askWitnessesForOwn(ctx context.Context) error {
-	if len(signer.Witnesses.Members.Clients) == 0 {
-		if signer.wantsQuorum() {
+func (signer *Signer) checkWitnessedSize(ctx context.Context) error {
+	if len(signer.Witnesses.Set.Clients) == 0 {
+		if signer.requiresQuorum() {
 			return fmt.Errorf("%w: the policy has no addresses for them", problem.ErrUnwitnessed)
 		}
 		return nil
@@ -264,10 +264,10 @@ func (signer *Signer) askWitnessesForOwn(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, ownTimeout)
+	ctx, cancel := context.WithTimeout(ctx, ownLogTimeout)
 	defer cancel()
-	answers := make(chan error, len(signer.Witnesses.Members.Clients))
-	for _, w := range signer.Witnesses.Members.Clients {
+	answers := make(chan error, len(signer.Witnesses.Set.Clients))
+	for _, w := range signer.Witnesses.Set.Clients {
 		go func() {
 			_, err := w.Cosign(ctx, head.Checkpoint, func(ctx context.Context, older, newer uint64) ([]tlog.Hash, error) {
 				return signer.Ledger.ProveConsistency(ctx, signer.Me.ID, older, newer)
@@ -277,7 +277,7 @@ func (signer *Signer) askWitnessesForOwn(ctx context.Context) error {
 	}
 	answered := false
 	var forbids, failed error
-	for range signer.Witnesses.Members.Clients {
+	for range signer.Witnesses.Set.Clients {
 		err := <-answers
 		switch {
 		case errors.Is(err, witness.ErrAhead):
@@ -293,7 +293,7 @@ func (signer *Signer) askWitnessesForOwn(ctx context.Context) error {
 	switch {
 	case forbids != nil:
 		return forbids
-	case !answered && signer.wantsQuorum():
+	case !answered && signer.requiresQuorum():
 		return fmt.Errorf("%w: %w", problem.ErrUnwitnessed, failed)
 	}
 	return nil

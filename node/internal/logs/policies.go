@@ -52,7 +52,7 @@ const (
 // cosign the newest checkpoint of this author's log. What they sign is kept if
 // they are witnesses of this node's own policy.
 func (witnesses *Witnesses) ExplainPolicy(ctx context.Context, req PolicyRequest) (PolicyStatus, error) {
-	p := witnesses.Trust.Rule.Policy
+	p := witnesses.Validator.Rule.Policy
 	if req.Text != "" {
 		var err error
 		if p, err = policy.Parse([]byte(req.Text)); err != nil {
@@ -78,18 +78,18 @@ func (witnesses *Witnesses) ExplainPolicy(ctx context.Context, req PolicyRequest
 	if witnesses.Net == nil {
 		return PolicyStatus{}, problem.ErrOffline
 	}
-	return out, witnesses.askEach(ctx, p, out.Witnesses)
+	return out, witnesses.probeAll(ctx, p, out.Witnesses)
 }
 
-// askEach asks the witnesses of a policy, and writes down their answers.
-func (witnesses *Witnesses) askEach(ctx context.Context, p *policy.Policy, answers []PolicyWitness) error {
+// probeAll asks the witnesses of a policy, and writes down their answers.
+func (witnesses *Witnesses) probeAll(ctx context.Context, p *policy.Policy, answers []PolicyWitness) error {
 	head, err := witnesses.Ledger.Head(witnesses.Me.ID)
 	if err != nil {
 		return err
 	}
 	asking, cancel := context.WithTimeout(ctx, cosignTimeout)
 	defer cancel()
-	slots := make(chan struct{}, peers.AskParallel)
+	slots := make(chan struct{}, peers.MaxParallelQueries)
 	var wg sync.WaitGroup
 	for i, w := range p.Witnesses {
 		if w.URL == "" {
@@ -98,14 +98,14 @@ func (witnesses *Witnesses) askEach(ctx context.Context, p *policy.Policy, answe
 		wg.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
-			answers[i].Answer, answers[i].Why = witnesses.askOne(asking, w, head.Checkpoint)
+			answers[i].Answer, answers[i].Why = witnesses.probe(asking, w, head.Checkpoint)
 		})
 	}
 	wg.Wait()
 	return ctx.Err()
 }
 
-func (witnesses *Witnesses) askOne(ctx context.Context, w policy.Witness, checkpoint []byte) (answer, why string) {
+func (witnesses *Witnesses) probe(ctx context.Context, w policy.Witness, checkpoint []byte) (answer, why string) {
 	t, err := transportTo(w.URL, witnesses.Net)
 	if err != nil {
 		return AnswerNone, err.Error()
@@ -113,7 +113,7 @@ func (witnesses *Witnesses) askOne(ctx context.Context, w policy.Witness, checkp
 	n, err := witness.Collect(ctx, checkpoint, witnesses.proveGrowth(witnesses.Me.ID), []*witness.Client{witness.NewClient(w.Key, t)}, nil)
 	switch {
 	case err == nil:
-		witnesses.Trust.AdoptCosignatures(ctx, witnesses.Me.ID, n.Encode())
+		witnesses.Validator.AdoptCosignatures(ctx, witnesses.Me.ID, n.Encode())
 		return AnswerCosigned, ""
 	case isRefusal(err):
 		return AnswerRefused, err.Error()

@@ -19,8 +19,8 @@ type KeyChange struct {
 
 // ProposeKeys proposes to change the keys, which the new ones have to sign.
 func (signer *Signer) ProposeKeys(ctx context.Context, req KeyChange) (Appended, error) {
-	signer.Publish.Lock()
-	defer signer.Publish.Unlock()
+	signer.AppendMu.Lock()
+	defer signer.AppendMu.Unlock()
 	next, err := signer.Me.Files.Next()
 	if err != nil {
 		return Appended{}, fmt.Errorf("reading the next key: %w", err)
@@ -56,13 +56,13 @@ func parseHolders(lines []string) ([]ledger.Holder, error) {
 // Propose makes a proposal of a statement, signed by a key that is here. The
 // caller holds x.publish.
 func (signer *Signer) Propose(ctx context.Context, st ledger.Statement, key ledger.Key) (Appended, error) {
-	out := Appended{Type: st.Type(), What: Says(st), Author: string(signer.Me.ID)}
-	if err := signer.Assure(ctx); err != nil {
+	out := Appended{Type: st.Type(), What: DescribeStatement(st), Author: string(signer.Me.ID)}
+	if err := signer.EnsureReady(ctx); err != nil {
 		return out, err
 	}
 	p, err := signer.Ledger.Propose(ctx, signer.Me.ID, st, key)
 	if err != nil {
-		return out, problem.SpaceError(BadEntry(err))
+		return out, problem.SpaceError(WrapBadEntry(err))
 	}
 	said, err := p.Verify()
 	if err != nil {
@@ -72,9 +72,9 @@ func (signer *Signer) Propose(ctx context.Context, st ledger.Statement, key ledg
 	return out, nil
 }
 
-// MayAlone wants one key to be enough to speak for this author, or to change its
+// CheckSingleKey wants one key to be enough to speak for this author, or to change its
 // keys; and to speak, that its log goes on.
-func (signer *Signer) MayAlone(change bool) error {
+func (signer *Signer) CheckSingleKey(change bool) error {
 	if f, err := signer.Ledger.Fault(signer.Me.ID); err == nil && !change && !f.Final() {
 		return fmt.Errorf("%w: its first %d entries stay valid", problem.ErrOwnFrozen, f.Common)
 	}

@@ -12,12 +12,12 @@ import (
 // workers may be busy with the same one, so that whoever brings much, or answers
 // slowly, holds up nobody else's news.
 type fairQueue struct {
-	perPeer int // that may wait, for each peer
-	atOnce  int // that may be worked on, for each peer
-	peers   int // that may have some waiting
+	maxQueued int // that may wait, for each peer
+	maxActive int // that may be worked on, for each peer
+	maxPeers  int // that may have some waiting
 
 	mu      sync.Mutex
-	waiting map[peer.ID][]catchUp // never empty lists
+	waiting map[peer.ID][]syncJob // never empty lists
 	order   []peer.ID             // of those with some waiting, whose turn is next first
 	busy    map[peer.ID]int
 	changed chan struct{} // closed and replaced when there may be something to do
@@ -25,17 +25,17 @@ type fairQueue struct {
 
 func newFairQueue(perPeer, atOnce, peers int) *fairQueue {
 	return &fairQueue{
-		perPeer: perPeer, atOnce: atOnce, peers: peers,
-		waiting: map[peer.ID][]catchUp{}, busy: map[peer.ID]int{}, changed: make(chan struct{}),
+		maxQueued: perPeer, maxActive: atOnce, maxPeers: peers,
+		waiting: map[peer.ID][]syncJob{}, busy: map[peer.ID]int{}, changed: make(chan struct{}),
 	}
 }
 
 // add lets one wait, and reports whether there was room for it.
-func (t *fairQueue) add(c catchUp) bool {
+func (t *fairQueue) add(c syncJob) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	mine := t.waiting[c.from]
-	if len(mine) >= t.perPeer || mine == nil && len(t.order) >= t.peers {
+	if len(mine) >= t.maxQueued || mine == nil && len(t.order) >= t.maxPeers {
 		return false
 	}
 	if mine == nil {
@@ -47,7 +47,7 @@ func (t *fairQueue) add(c catchUp) bool {
 }
 
 // take waits for the next one. done is to be called when it is worked off.
-func (t *fairQueue) take(ctx context.Context) (c catchUp, done func(), err error) {
+func (t *fairQueue) take(ctx context.Context) (c syncJob, done func(), err error) {
 	for {
 		t.mu.Lock()
 		c, ok := t.next()
@@ -64,10 +64,10 @@ func (t *fairQueue) take(ctx context.Context) (c catchUp, done func(), err error
 	}
 }
 
-func (t *fairQueue) next() (catchUp, bool) {
-	i := slices.IndexFunc(t.order, func(p peer.ID) bool { return t.busy[p] < t.atOnce })
+func (t *fairQueue) next() (syncJob, bool) {
+	i := slices.IndexFunc(t.order, func(p peer.ID) bool { return t.busy[p] < t.maxActive })
 	if i < 0 {
-		return catchUp{}, false
+		return syncJob{}, false
 	}
 	p := t.order[i]
 	t.order = slices.Delete(t.order, i, i+1)

@@ -11,8 +11,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-func waiting(author string, from peer.ID) catchUp {
-	return catchUp{author: ledger.AuthorID(author), from: from}
+func waiting(author string, from peer.ID) syncJob {
+	return syncJob{author: ledger.AuthorID(author), from: from}
 }
 
 // Whoever brings much holds up nobody else.

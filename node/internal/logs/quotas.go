@@ -13,15 +13,15 @@ type Quotas struct {
 	*Room
 
 	log     *slog.Logger
-	Bounds  *Bounds
+	State   *QuotaState
 	LogLock transfers.KeyedMutex // one catch-up of an author at a time
 }
 
 // NewQuotas checks the limits.
 func NewQuotas(r *Room, cfg quota.Config, log *slog.Logger) (*Quotas, error) {
-	b, err := newBounds(cfg)
+	b, err := newQuotaState(cfg)
 	if err != nil {
 		return nil, err
 	}
-	return &Quotas{Room: r, log: log, Bounds: b}, nil
+	return &Quotas{Room: r, log: log, State: b}, nil
 }

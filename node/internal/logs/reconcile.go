@@ -23,12 +23,12 @@ const (
 	// maxFailures is how many logs in a row a peer may fail to give before the
 	// comparison with it ends.
 	maxFailures = 8
-	// ManyParts is how many bytes of entries are asked for at once, of many logs.
-	ManyParts = 256 << 10
+	// MultiPartSize is how many bytes of entries are asked for at once, of many logs.
+	MultiPartSize = 256 << 10
 )
 
-// NoteHeads brings the index of heads up to what entries were added to.
-func (syncer *Syncer) NoteHeads(entries []*ledger.Entry) error {
+// UpdateHeads brings the index of heads up to what entries were added to.
+func (syncer *Syncer) UpdateHeads(entries []*ledger.Entry) error {
 	var last ledger.AuthorID
 	for _, e := range entries {
 		if e.Author == last {
@@ -39,22 +39,22 @@ func (syncer *Syncer) NoteHeads(entries []*ledger.Entry) error {
 		if err != nil {
 			return err
 		}
-		if err := syncer.Catalog.noteHead(h); err != nil {
+		if err := syncer.Catalog.advertiseHead(h); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// AnswerReconcile tells which heads here differ from the asker's.
-func (syncer *Syncer) AnswerReconcile(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
+// HandleReconcile tells which heads here differ from the asker's.
+func (syncer *Syncer) HandleReconcile(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
 	var also []reconcile.Head
-	if own, err := syncer.Ledger.Head(syncer.Me.ID); err == nil && syncer.Catalog.keepsBack(own) && syncer.Catalog.mayHear(from, own) {
+	if own, err := syncer.Ledger.Head(syncer.Me.ID); err == nil && syncer.Catalog.isWithheld(own) && syncer.Catalog.isVisibleTo(from, own) {
 		also = append(also, reconcile.Head{Author: own.Author, Size: own.Size, Root: own.Root})
 	}
 	b, err := syncer.Catalog.Heads.RespondWith(req, also...)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
 	return b, nil
 }
@@ -67,7 +67,7 @@ func (syncer *Syncer) compare(ctx context.Context, from peer.ID) error {
 	if err := syncer.compareHeads(ctx, from); err != nil {
 		return err
 	}
-	return syncer.Forks.LearnFaults(ctx, from)
+	return syncer.Forks.SyncEvidence(ctx, from)
 }
 
 func (syncer *Syncer) compareHeads(ctx context.Context, from peer.ID) error {
@@ -82,12 +82,12 @@ func (syncer *Syncer) compareHeads(ctx context.Context, from peer.ID) error {
 		var theirs []reconcile.Head
 		req, theirs, done, err = s.Next(answer)
 		if errors.Is(err, reconcile.ErrBadAnswer) {
-			syncer.Peers.Blame(from, reputation.BrokenPromise)
+			syncer.Peers.Penalize(from, reputation.BrokenPromise)
 		}
 		if err != nil && len(theirs) == 0 {
 			return fmt.Errorf("comparing logs: %w", err)
 		}
-		if err := syncer.takeHeads(ctx, from, theirs, &failures); err != nil {
+		if err := syncer.syncHeads(ctx, from, theirs, &failures); err != nil {
 			return fmt.Errorf("comparing logs: %w", err)
 		}
 		if err != nil {
@@ -97,33 +97,33 @@ func (syncer *Syncer) compareHeads(ctx context.Context, from peer.ID) error {
 	return nil
 }
 
-// answered is a part of a log that came with those of others.
-type answered struct {
+// prefetchedPart is a part of a log that came with those of others.
+type prefetchedPart struct {
 	from uint64 // the index that it was asked for from
 	part reconcile.Part
 }
 
-// takeHeads catches up with logs that a peer has more of. Many of them come in
+// syncHeads catches up with logs that a peer has more of. Many of them come in
 // one answer.
-func (syncer *Syncer) takeHeads(ctx context.Context, from peer.ID, heads []reconcile.Head, failures *int) error {
-	heads = slices.DeleteFunc(slices.Clone(heads), func(h reconcile.Head) bool { return !syncer.worthAsking(h) })
+func (syncer *Syncer) syncHeads(ctx context.Context, from peer.ID, heads []reconcile.Head, failures *int) error {
+	heads = slices.DeleteFunc(slices.Clone(heads), func(h reconcile.Head) bool { return !syncer.needsSync(h) })
 	// One that is on its way in parts goes on where it stopped.
 	heads = slices.DeleteFunc(heads, func(h reconcile.Head) bool { return syncer.resumeLater(h.Author, from) })
-	heads = slices.DeleteFunc(heads, func(h reconcile.Head) bool { return syncer.mayTake(h, from) != nil })
+	heads = slices.DeleteFunc(heads, func(h reconcile.Head) bool { return syncer.admitLog(h, from) != nil })
 	for len(heads) > 0 {
-		q := reconcile.Pull{MaxBytes: ManyParts}
+		q := reconcile.Pull{MaxBytes: MultiPartSize}
 		for _, h := range heads[:min(len(heads), reconcile.MaxWants)] {
 			mine, _ := syncer.Catalog.headOf(h.Author)
 			q.Wants = append(q.Wants, reconcile.Want{Author: h.Author, From: mine.Size})
 		}
-		parts, err := syncer.AskParts(ctx, from, q)
+		parts, err := syncer.RequestParts(ctx, from, q)
 		if err != nil {
 			return err
 		}
 		for i, part := range parts {
 			syncer.Transfers.Priority.Yield(ctx)
 			author := q.Wants[i].Author
-			err := syncer.catchUp(ctx, author, from, &answered{q.Wants[i].From, part})
+			err := syncer.catchUp(ctx, author, from, &prefetchedPart{q.Wants[i].From, part})
 			if err == nil {
 				*failures = 0
 				continue
@@ -131,8 +131,8 @@ func (syncer *Syncer) takeHeads(ctx context.Context, from peer.ID, heads []recon
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}
-			if isWeighed(err) {
-				syncer.compared.note(heads[i])
+			if wasCompared(err) {
+				syncer.compared.add(heads[i])
 				continue
 			}
 			syncer.log.Debug("not caught up", "peer", from, "author", author, "err", err)
@@ -149,20 +149,20 @@ func (syncer *Syncer) takeHeads(ctx context.Context, from peer.ID, heads []recon
 	return nil
 }
 
-// mayTake charges the peer for a log that is new here.
-func (syncer *Syncer) mayTake(h reconcile.Head, from peer.ID) error {
+// admitLog charges the peer for a log that is new here.
+func (syncer *Syncer) admitLog(h reconcile.Head, from peer.ID) error {
 	if _, known := syncer.Catalog.headOf(h.Author); known {
 		return nil
 	}
-	return syncer.Quotas.MayBegin(h.Author, from)
+	return syncer.Quotas.AdmitLog(h.Author, from)
 }
 
-// worthAsking reports whether a head that a peer told has something for us: more
+// needsSync reports whether a head that a peer told has something for us: more
 // entries, or others in the same number.
-func (syncer *Syncer) worthAsking(h reconcile.Head) bool {
+func (syncer *Syncer) needsSync(h reconcile.Head) bool {
 	mine, known := syncer.Catalog.headOf(h.Author)
 	switch {
-	case syncer.Quotas.Bounds.RefusedBefore(h.Author) != nil:
+	case syncer.Quotas.State.CachedRefusal(h.Author) != nil:
 		return false
 	case !known:
 		return true
@@ -175,8 +175,8 @@ func (syncer *Syncer) worthAsking(h reconcile.Head) bool {
 	return err == nil && root != h.Root
 }
 
-// isWeighed says of the outcome of a catch-up that a log was read and weighed, and
+// wasCompared says of the outcome of a catch-up that a log was read and weighed, and
 // changed nothing.
-func isWeighed(err error) bool {
+func wasCompared(err error) bool {
 	return errors.Is(err, ledger.ErrFork) || errors.Is(err, ledger.ErrFrozen) || errors.Is(err, ledger.ErrSuperseded)
 }

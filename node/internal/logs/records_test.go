@@ -15,7 +15,7 @@ import (
 func TestRecords(t *testing.T) {
 	t.Parallel()
 	a, b := roomtest.NewAuthor(t), roomtest.NewAuthor(t)
-	ih, err := metainfo.ParseInfohash(roomtest.AnInfohash)
+	ih, err := metainfo.ParseInfohash(roomtest.FakeInfohash)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -23,8 +23,8 @@ func TestRecords(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	first := a.Release(t, "1", roomtest.AnInfohash).Encode()
-	second := a.Release(t, "2", roomtest.AnInfohash).Encode()
+	first := a.Release(t, "1", roomtest.FakeInfohash).Encode()
+	second := a.Release(t, "2", roomtest.FakeInfohash).Encode()
 	broken := bytes.Replace(first, []byte(`"index":1`), []byte(`"index":0`), 1)
 	for _, c := range []struct {
 		name  string
@@ -37,7 +37,7 @@ func TestRecords(t *testing.T) {
 		{"somebody else's name", peers.RecordKey(ih, b.ID), first, false},
 		{"broken", peers.RecordKey(ih, a.ID), broken, false},
 		{"garbage", peers.RecordKey(ih, a.ID), []byte("garbage"), false},
-		{"another namespace", "/pk/" + roomtest.AnInfohash, first, false},
+		{"another namespace", "/pk/" + roomtest.FakeInfohash, first, false},
 		{"no key", "", first, false},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -36,9 +36,9 @@ const maxDropped = 1000
 // takes entries back. The log goes on here and everywhere else, also where it is
 // frozen: the key that the author had committed to decides which history stands.
 func (signer *Signer) RecoverKeys(ctx context.Context, req RecoverRequest) (Recovered, error) {
-	ctx = context.WithValue(ctx, besideCopy{}, true) // who recovers decides which one goes on
+	ctx = context.WithValue(ctx, ignoreCopyKey{}, true) // who recovers decides which one goes on
 	if req.WithoutMissing {
-		ctx = context.WithValue(ctx, withoutMissing{}, true)
+		ctx = context.WithValue(ctx, ignoreMissingKey{}, true)
 	}
 	out := Recovered{Dropped: []LogEntry{}}
 	var err error

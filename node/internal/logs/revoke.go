@@ -66,7 +66,7 @@ func (signer *Signer) revocation(req RevokeRequest) (*ledger.Revoke, error) {
 		}
 		var err error
 		if st.Key, err = signer.ownKey(req.Key); err == nil {
-			err = signer.canLose(st.Key)
+			err = signer.checkKeyRevocable(st.Key)
 		}
 		return st, err
 	}
@@ -74,7 +74,7 @@ func (signer *Signer) revocation(req RevokeRequest) (*ledger.Revoke, error) {
 		st.Digest = d
 		return st, nil
 	}
-	if d, ok := (imageFinder{Signer: signer}).saidOf(req.Target); ok {
+	if d, ok := (imageFinder{Signer: signer}).attestedDigest(req.Target); ok {
 		st.Digest = d
 		return st, nil
 	}
@@ -96,9 +96,9 @@ func (signer *Signer) revocation(req RevokeRequest) (*ledger.Revoke, error) {
 	return st, nil
 }
 
-// saidOf is the digest in a name, HOST/REPO@DIGEST or AUTHOR/REPO@DIGEST, if this author said
+// attestedDigest is the digest in a name, HOST/REPO@DIGEST or AUTHOR/REPO@DIGEST, if this author said
 // something of that image.
-func (i imageFinder) saidOf(name string) (d digest.Digest, ok bool) {
+func (i imageFinder) attestedDigest(name string) (d digest.Digest, ok bool) {
 	_, text, pinned := strings.Cut(name, "@")
 	if d, ok = image.MeantDigest(text); !pinned || !ok {
 		return "", false
@@ -135,8 +135,8 @@ func (signer *Signer) ownKey(begins string) (string, error) {
 	return found, nil
 }
 
-// canLose wants enough keys to be left without one.
-func (signer *Signer) canLose(fingerprint string) error {
+// checkKeyRevocable wants enough keys to be left without one.
+func (signer *Signer) checkKeyRevocable(fingerprint string) error {
 	keys, err := signer.Ledger.Keys(signer.Me.ID)
 	if err != nil {
 		return err
@@ -158,7 +158,7 @@ func (signer *Signer) lastReleased(ctx context.Context, st *ledger.Revoke) (uint
 	}
 	if st.Digest == "" {
 		rec, err := signer.Catalog.Resolve(ctx, signer.Me.ID, st.Repo, st.Tag)
-		if problem.NotFound(err) {
+		if problem.IsNotFound(err) {
 			return 0, never
 		}
 		return rec.Index, err

@@ -24,23 +24,23 @@ type Room struct {
 	Peers     *peers.Peers
 	Transfers *transfers.Transfers
 
-	Trust     *Judge
-	Catalog   *Catalog
-	Quotas    *Quotas
-	Forks     *Forks
-	Logs      *Reader
-	Logsync   *Syncer
-	Witnesses *Witnesses
-	Copies    *CopyFinder
-	Signing   *Signer
-	Dates     *Dates
+	Validator  *Validator
+	Catalog    *Catalog
+	Quotas     *Quotas
+	Forks      *Forks
+	Reader     *Reader
+	Syncer     *Syncer
+	Witnesses  *Witnesses
+	CopyFinder *CopyFinder
+	Signer     *Signer
+	Dates      *Dates
 }
 
 // Open reads what is remembered of all logs. Peers may ask the parts from then on.
 func Open(p *peers.Peers, t *transfers.Transfers, cfg Config, log *slog.Logger) (_ *Room, err error) {
 	r := &Room{Domains: p.Domains, Peers: p, Transfers: t}
-	r.Trust = NewJudge(r, cfg.Rule, log)
-	if r.Trust.Blocks, err = openBlocks(r.Store.Storage(), r.Trust.Reconsider); err != nil {
+	r.Validator = NewValidator(r, cfg.Rule, log)
+	if r.Validator.Blocks, err = openBlocks(r.Store.Storage(), r.Validator.Invalidate); err != nil {
 		return nil, err
 	}
 	if r.Catalog, err = NewCatalog(r, log); err != nil {
@@ -50,12 +50,12 @@ func Open(p *peers.Peers, t *transfers.Transfers, cfg Config, log *slog.Logger) 
 		return nil, err
 	}
 	r.Dates = &Dates{Room: r, log: log}
-	r.Catalog.AlsoHear(r.Dates.note)
+	r.Catalog.Subscribe(r.Dates.onEntries)
 	r.Forks = NewForks(r, log)
-	r.Logs = NewReader(r, log)
-	r.Logsync = NewSyncer(r, log)
+	r.Reader = NewReader(r, log)
+	r.Syncer = NewSyncer(r, log)
 	r.Witnesses = NewWitnesses(r, log)
-	r.Copies = NewCopyFinder(r, log)
-	r.Signing = NewSigner(r, log)
+	r.CopyFinder = NewCopyFinder(r, log)
+	r.Signer = NewSigner(r, log)
 	return r, nil
 }

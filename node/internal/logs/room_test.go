@@ -12,11 +12,11 @@ import (
 // open opens the logs of an offline node.
 func open(t testing.TB, d *domains.Domains, cfg Config) *Room {
 	t.Helper()
-	work, err := transfers.New(d, transfers.PullConfig{}, roomtest.Quiet)
+	work, err := transfers.New(d, transfers.PullConfig{}, roomtest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := Open(peers.New(d, roomtest.Quiet), work, cfg, roomtest.Quiet)
+	r, err := Open(peers.New(d, roomtest.DiscardLogger), work, cfg, roomtest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -77,7 +77,7 @@ func (c *Catalog) DisclosuresOf(at store.EntryAt, s sealed.Seal) (all []Disclosu
 	for i := 0; i < len(people) && err == nil; i++ {
 		by, from := people[i], len(all)
 		err = c.EachAttest(sealed.SealSubject(at.Author, at.Index), by, func(a *ledger.Attest, index uint64, _ bool) bool {
-			if d, ok := sealed.DisclosureIn(a); ok && (!d.IsPart || s.TrusteeNumber(by) >= 0) {
+			if d, ok := sealed.ParseDisclosure(a); ok && (!d.IsPart || s.TrusteeIndex(by) >= 0) {
 				all = slices.Insert(all, from, Disclosure{d, store.EntryAt{Author: by, Index: index}})
 				add(d.To...)
 			}
@@ -95,9 +95,9 @@ func (c *Catalog) NamesOf(authors []ledger.AuthorID) (names []string) {
 	return names
 }
 
-// sealedIn describes a sealed document, or is nil.
-func (c *Catalog) sealedIn(a *ledger.Attest, at store.EntryAt) *Sealed {
-	s, ok := sealed.SealIn(a)
+// describeSealed describes a sealed document, or is nil.
+func (c *Catalog) describeSealed(a *ledger.Attest, at store.EntryAt) *Sealed {
+	s, ok := sealed.ParseSeal(a)
 	if !ok {
 		return nil
 	}

@@ -21,16 +21,16 @@ import (
 // maxShares bounds what is told of those who share one image, and of the names that it has.
 const maxShares = 8
 
-// AnswerReleases tells every release this node knows for an infohash, and after these who shares
+// HandleReleases tells every release this node knows for an infohash, and after these who shares
 // it. Earlier versions pass over shares as over other entries that are no release.
-func (r *Reader) AnswerReleases(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
+func (r *Reader) HandleReleases(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q peers.ReleasesRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
 		return nil, err
 	}
 	ih, err := metainfo.ParseInfohash(q.Infohash)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
 	releases, err := r.Store.ReleasesOf(ih.String())
 	if err != nil {
@@ -47,7 +47,7 @@ func (r *Reader) AnswerReleases(ctx context.Context, _ peer.ID, req []byte) ([]b
 	for _, s := range sharers {
 		places = append(places, store.EntryAt{Author: s.Author, Index: s.Entry})
 	}
-	var a peers.ReleasesAnswer
+	var a peers.ReleasesResponse
 	size := 0
 	for _, at := range places[:min(len(places), peers.MaxReleases)] {
 		p, err := r.Ledger.Prove(ctx, at.Author, at.Index)
@@ -58,7 +58,7 @@ func (r *Reader) AnswerReleases(ctx context.Context, _ peer.ID, req []byte) ([]b
 			return nil, err
 		}
 		proved := p.Encode()
-		if size += len(proved) + 1; size > peers.MaxAnswer-64 {
+		if size += len(proved) + 1; size > peers.MaxResponse-64 {
 			break // of authors whose keys changed often, fewer fit
 		}
 		a.Releases = append(a.Releases, proved)
@@ -69,14 +69,14 @@ func (r *Reader) AnswerReleases(ctx context.Context, _ peer.ID, req []byte) ([]b
 	return peers.Encode(a), nil
 }
 
-// AnswerRelease tells the latest release under a name.
-func (r *Reader) AnswerRelease(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
+// HandleRelease tells the latest release under a name.
+func (r *Reader) HandleRelease(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q peers.ReleaseRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
 		return nil, err
 	}
 	rec, err := r.Catalog.Resolve(ctx, ledger.AuthorID(q.Author), q.Repo, q.Tag)
-	if problem.NotFound(err) {
+	if problem.IsNotFound(err) {
 		return nil, problem.ErrNotFound
 	}
 	if err != nil {
@@ -86,16 +86,16 @@ func (r *Reader) AnswerRelease(ctx context.Context, _ peer.ID, req []byte) ([]by
 	if err != nil {
 		return nil, err
 	}
-	return peers.Encode(peers.ReleasesAnswer{Releases: []json.RawMessage{p.Encode()}}), nil
+	return peers.Encode(peers.ReleasesResponse{Releases: []json.RawMessage{p.Encode()}}), nil
 }
 
-// AnswerLog gives entries of logs, from where the asker has them on, as many as
+// HandleLog gives entries of logs, from where the asker has them on, as many as
 // it wants. Of a log that another one follows there may be none, when there is no
 // room for it any more; the asker asks again.
-func (r *Reader) AnswerLog(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
+func (r *Reader) HandleLog(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	q, err := reconcile.DecodePull(req)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
 	var parts []reconcile.Part
 	left, spare := q.MaxBytes, reconcile.MaxPullAnswer-reconcile.MaxPull-2*ledger.MaxLeaf
@@ -118,18 +118,18 @@ func (r *Reader) AnswerLog(ctx context.Context, from peer.ID, req []byte) ([]byt
 	return reconcile.EncodeParts(parts)
 }
 
-// maxEntriesPart bounds the entries in one part, which may be very short.
-const maxEntriesPart = 8192
+// maxEntriesPerPart bounds the entries in one part, which may be very short.
+const maxEntriesPerPart = 8192
 
 func (r *Reader) partOf(ctx context.Context, by peer.ID, w reconcile.Want, maxBytes int) (reconcile.Part, error) {
 	if w.Author == r.Me.ID && w.From == 0 && r.Me.Restored.Unsure() {
 		return reconcile.Part{}, nil // who has nothing of it would only say again what is here
 	}
 	head, err := r.Ledger.Head(w.Author)
-	if err == nil && !r.Catalog.mayHear(by, head) {
+	if err == nil && !r.Catalog.isVisibleTo(by, head) {
 		return reconcile.Part{}, nil
 	}
-	if problem.NotFound(err) || err == nil && (w.Size > head.Size || w.From > head.Size) {
+	if problem.IsNotFound(err) || err == nil && (w.Size > head.Size || w.From > head.Size) {
 		if err == nil && w.Size == 0 { // the asker has more; it may want to know what is here
 			return reconcile.Part{Size: head.Size, Checkpoint: head.Checkpoint}, nil
 		}
@@ -145,7 +145,7 @@ func (r *Reader) partOf(ctx context.Context, by peer.ID, w reconcile.Want, maxBy
 	if w.From == part.Size {
 		return part, nil
 	}
-	part.Leaves, err = r.Ledger.Range(ctx, w.Author, w.From, min(part.Size, w.From+maxEntriesPart), maxBytes)
+	part.Leaves, err = r.Ledger.Range(ctx, w.Author, w.From, min(part.Size, w.From+maxEntriesPerPart), maxBytes)
 	if err != nil {
 		return reconcile.Part{}, err
 	}
@@ -155,18 +155,18 @@ func (r *Reader) partOf(ctx context.Context, by peer.ID, w reconcile.Want, maxBy
 	return part, err
 }
 
-// AnswerHead gives the newest entry of a log, proven.
-func (r *Reader) AnswerHead(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
+// HandleHead gives the newest entry of a log, proven.
+func (r *Reader) HandleHead(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	var q peers.HeadRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
 		return nil, err
 	}
 	author, err := ledger.ParseAuthorID(q.Author)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
 	head, err := r.Ledger.Head(author)
-	if problem.NotFound(err) || err == nil && !r.Catalog.mayHear(from, head) {
+	if problem.IsNotFound(err) || err == nil && !r.Catalog.isVisibleTo(from, head) {
 		return nil, problem.ErrNotFound
 	}
 	if err != nil {
@@ -179,18 +179,18 @@ func (r *Reader) AnswerHead(ctx context.Context, from peer.ID, req []byte) ([]by
 	return p.Encode(), nil
 }
 
-// AnswerGrowth proves how a log grew.
-func (r *Reader) AnswerGrowth(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
+// HandleGrowth proves how a log grew.
+func (r *Reader) HandleGrowth(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q peers.GrowthRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
 		return nil, err
 	}
 	author, err := ledger.ParseAuthorID(q.Author)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
 	growth, err := r.Ledger.ProveConsistency(ctx, author, q.From, q.To)
-	if problem.NotFound(err) || errors.Is(err, ledger.ErrNotFound) {
+	if problem.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
 		return nil, problem.ErrNotFound
 	}
 	if err != nil {

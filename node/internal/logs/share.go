@@ -9,8 +9,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/problem"
 )
 
-// maxWords bounds what this author said of a tag before that a new word is compared with.
-const maxWords = 64
+// maxPriorShares bounds what this author said of a tag before that a new word is compared with.
+const maxPriorShares = 64
 
 // Share says in this author's log what a tag of another registry was on a day, and proves it, or
 // proposes to say so: then there is no proof. What Existed is in the log already, and the tag was
@@ -18,7 +18,7 @@ const maxWords = 64
 func Share(ctx context.Context, x *Signer, s *ledger.Share, opts SignOptions) (Appended, *ledger.Proved, error) {
 	st, err := s.Attest()
 	if err != nil {
-		return Appended{}, nil, BadEntry(err)
+		return Appended{}, nil, WrapBadEntry(err)
 	}
 	entry, _, err := x.isRevoked(&ledger.Revoke{Digest: st.Subject}, 0)
 	if err == nil && entry > 0 {
@@ -43,14 +43,14 @@ func Share(ctx context.Context, x *Signer, s *ledger.Share, opts SignOptions) (A
 
 // shareOfTag finds where this author says the same of a tag.
 func shareOfTag(x *Signer, s *ledger.Share, st *ledger.Attest) (entry uint64, is bool, err error) {
-	places, err := x.Store.Shares(s.Name(), x.Me.ID, maxWords)
+	places, err := x.Store.Shares(s.Name(), x.Me.ID, maxPriorShares)
 	if err != nil {
 		return 0, false, err
 	}
 	stayed := true // the tag was the same since
 	for _, at := range places {
 		e, err := x.Catalog.Shares.At(at, s.Name())
-		if problem.NotFound(err) {
+		if problem.IsNotFound(err) {
 			continue // it was taken back
 		}
 		if err != nil {

@@ -24,8 +24,8 @@ type Shared struct {
 	LooksLike *Likeness    `json:"looks_like,omitempty"`
 }
 
-// MaxSaid bounds the digests that are told of one name.
-const MaxSaid = 8
+// MaxSharedDigests bounds the digests that are told of one name.
+const MaxSharedDigests = 8
 
 // SaidDigest is an image that a tag was, according to some people.
 type SaidDigest struct {
@@ -48,7 +48,7 @@ type Likeness struct {
 //
 //	shared by 12 people, 2 of them yours; same digest since 3 December
 func (s *Shared) Summary(now time.Time) string {
-	text := "shared by " + peopleOf(s.People)
+	text := "shared by " + formatPeople(s.People)
 	switch yours := len(s.Trusted); {
 	case yours == 0:
 	case s.People == 1:
@@ -56,7 +56,7 @@ func (s *Shared) Summary(now time.Time) string {
 	default:
 		text += fmt.Sprintf(", %d of them yours", yours)
 	}
-	since := dayOf(s.Since, now)
+	since := formatDay(s.Since, now)
 	switch several := len(s.Digests)+s.More > 1; {
 	case s.Disputed:
 		text += fmt.Sprintf("; they disagree: %d digests", len(s.Digests)+s.More)
@@ -79,35 +79,35 @@ func (l *Likeness) String() string {
 	if l.People == 1 {
 		verb = " shares"
 	}
-	return "looks like " + l.Ref + ", which " + peopleOf(l.People) + verb
+	return "looks like " + l.Ref + ", which " + formatPeople(l.People) + verb
 }
 
 // Summary tells who says it, and since when:
 //
 //	11 people, alice among them, since 3 December, the last since 9 December
 func (d *SaidDigest) Summary(now time.Time) string {
-	text := peopleOf(d.People)
+	text := formatPeople(d.People)
 	switch {
 	case len(d.Trusted) == d.People:
 		text = strings.Join(d.Trusted, ", ")
 	case len(d.Trusted) > 0:
 		text += ", " + strings.Join(d.Trusted, ", ") + " among them"
 	}
-	text += ", since " + dayOf(d.First, now)
+	text += ", since " + formatDay(d.First, now)
 	if !d.Last.Equal(d.First) {
-		text += ", the last since " + dayOf(d.Last, now)
+		text += ", the last since " + formatDay(d.Last, now)
 	}
 	return text
 }
 
-func peopleOf(n int) string {
+func formatPeople(n int) string {
 	if n == 1 {
 		return "1 person"
 	}
 	return strconv.Itoa(n) + " people"
 }
 
-func dayOf(t, now time.Time) string {
+func formatDay(t, now time.Time) string {
 	if t.Year() == now.UTC().Year() {
 		return t.Format("2 January")
 	}

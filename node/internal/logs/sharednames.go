@@ -6,8 +6,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// ofOne is how many statements of an author on an image are looked at for all names that it has.
-const ofOne = 16
+// maxSharesPerAuthor is how many statements of an author on an image are looked at for all names that it has.
+const maxSharesPerAuthor = 16
 
 // Names tells who shares an image, as Of does, and after that what else they say of it: one image
 // is postgres:17 and postgres:latest, and of one index several platforms may be shared. There are
@@ -19,17 +19,17 @@ func (shares Shares) Names(image string, most int) ([]Sharer, error) {
 	}
 	all = all[:min(len(all), most)]
 	for _, s := range slices.Clone(all) {
-		places, err := shares.Store.Shares(image, s.Author, ofOne)
+		places, err := shares.Store.Shares(image, s.Author, maxSharesPerAuthor)
 		if err != nil {
 			return nil, err
 		}
-		heard := []string{what(s.Share)}
+		heard := []string{shareKey(s.Share)}
 		for _, at := range places {
 			e, err := shares.At(at, image)
-			if err != nil || slices.Contains(heard, what(e.Share)) {
+			if err != nil || slices.Contains(heard, shareKey(e.Share)) {
 				continue // it was taken back, or said anew
 			}
-			heard = append(heard, what(e.Share))
+			heard = append(heard, shareKey(e.Share))
 			s.Entry, s.Share = e.Index, e.Share
 			all = append(all, s)
 		}
@@ -37,14 +37,14 @@ func (shares Shares) Names(image string, most int) ([]Sharer, error) {
 	return all[:min(len(all), most)], nil
 }
 
-// what is said, whenever that was.
-func what(s *ledger.Share) string {
+// shareKey is said, whenever that was.
+func shareKey(s *ledger.Share) string {
 	return s.Name() + " " + s.Infohash + " " + string(s.Root().Digest)
 }
 
-// CalledFirst puts first what shares the image of a link by the name that the link has: others
+// SortByLinkName puts first what shares the image of a link by the name that the link has: others
 // may share the same one by other names.
-func (t Target) CalledFirst(all []*ledger.Proved) []*ledger.Proved {
+func (t Target) SortByLinkName(all []*ledger.Proved) []*ledger.Proved {
 	if t.Magnet == nil || t.Magnet.Name == "" || len(all) < 2 {
 		return all
 	}

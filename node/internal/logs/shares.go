@@ -19,12 +19,12 @@ import (
 )
 
 const (
-	// maxStrangers bounds the sharers of an image that are told besides those whom this user
+	// maxUntrustedSharers bounds the sharers of an image that are told besides those whom this user
 	// trusts.
-	maxStrangers = 100
-	// lastWords is how many statements of an author on an image are looked at for one that it
+	maxUntrustedSharers = 100
+	// maxShareLookback is how many statements of an author on an image are looked at for one that it
 	// did not take back.
-	lastWords = 4
+	maxShareLookback = 4
 )
 
 // Sharer is an author who shares an image of another registry, with the last that it says of
@@ -58,7 +58,7 @@ func (shares Shares) Of(image string) (all []Sharer, more int, err error) {
 	}
 	trusted := shares.trusted()
 	for author := range trusted {
-		places, err := shares.Store.Shares(image, author, lastWords)
+		places, err := shares.Store.Shares(image, author, maxShareLookback)
 		if err != nil {
 			return nil, 0, err
 		}
@@ -68,7 +68,7 @@ func (shares Shares) Of(image string) (all []Sharer, more int, err error) {
 	for i := range all {
 		all[i].Trusted = true
 	}
-	places, err := shares.Store.Shares(image, "", lastWords)
+	places, err := shares.Store.Shares(image, "", maxShareLookback)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -92,7 +92,7 @@ func (shares Shares) trusted() map[ledger.AuthorID]bool {
 	}
 	all[shares.Me.ID] = true
 	for author := range shares.Members().Names() {
-		if shares.Members().IsIn(author) {
+		if shares.Members().IsMember(author) {
 			all[author] = true
 		}
 	}
@@ -102,7 +102,7 @@ func (shares Shares) trusted() map[ledger.AuthorID]bool {
 	return all
 }
 
-// sharers reads the first word of each author that counts, of up to maxStrangers, and counts the
+// sharers reads the first word of each author that counts, of up to maxUntrustedSharers, and counts the
 // authors after these.
 func (shares Shares) sharers(places []store.EntryAt, image string, names map[ledger.AuthorID]string) (all []Sharer, more int) {
 	var heard ledger.AuthorID
@@ -110,7 +110,7 @@ func (shares Shares) sharers(places []store.EntryAt, image string, names map[led
 		if at.Author == heard {
 			continue
 		}
-		if len(all) == maxStrangers {
+		if len(all) == maxUntrustedSharers {
 			heard = at.Author
 			more++
 			continue
@@ -133,7 +133,7 @@ func (shares Shares) sharers(places []store.EntryAt, image string, names map[led
 func (shares Shares) Torrents(repo string, image digest.Digest, most int) (all []string, err error) {
 	var places []store.EntryAt
 	for _, author := range append(slices.Sorted(maps.Keys(shares.trusted())), "") {
-		more, err := shares.Store.Shares(string(image), author, lastWords)
+		more, err := shares.Store.Shares(string(image), author, maxShareLookback)
 		if err != nil {
 			return nil, err
 		}
@@ -148,7 +148,7 @@ func (shares Shares) Torrents(repo string, image digest.Digest, most int) (all [
 		if !slices.Contains(all, e.Share.Infohash) {
 			all = append(all, e.Share.Infohash)
 		}
-		if heard++; len(all) == most || heard == maxStrangers {
+		if heard++; len(all) == most || heard == maxUntrustedSharers {
 			break
 		}
 	}
@@ -176,14 +176,14 @@ func isSubject(s *ledger.Share, image string) bool {
 	return slices.Contains([]string{s.Name(), s.Infohash, string(s.Image.Digest), string(s.Root().Digest)}, image)
 }
 
-// Meant reads what somebody typed for an image of another registry, as Docker does where
+// ParseUpstreamRef reads what somebody typed for an image of another registry, as Docker does where
 // nothing here has that name: "postgres:17" is docker.io/library/postgres:17. ok is false where
 // it is a magnet link, or an author's.
-func (shares Shares) Meant(text string) (ref upstream.Ref, ok bool, err error) {
+func (shares Shares) ParseUpstreamRef(text string) (ref upstream.Ref, ok bool, err error) {
 	if _, is := image.BareDigest(text); is || metainfo.IsMagnet(text) {
 		return ref, false, nil
 	}
-	name := shares.Catalog.Meant(text)
+	name := shares.Catalog.Normalize(text)
 	if name != image.Meant(text) {
 		return ref, false, nil // it was named with this node's registry
 	}
@@ -209,10 +209,10 @@ func (shares Shares) Meant(text string) (ref upstream.Ref, ok bool, err error) {
 	return ref, true, nil
 }
 
-// AsksFor tells whether what somebody shares may answer the target, and gives it the name that
+// MatchShare tells whether what somebody shares may answer the target, and gives it the name that
 // was asked for.
-func (t Target) AsksFor(s ledger.Share, by ledger.AuthorID) (*ledger.Share, bool) {
-	if t.Magnet == nil || !t.IsBy(by) || t.Shared.Host != "" && t.Shared.Name() != s.Registry+"/"+s.Repo {
+func (t Target) MatchShare(s ledger.Share, by ledger.AuthorID) (*ledger.Share, bool) {
+	if t.Magnet == nil || !t.AcceptsAuthor(by) || t.Shared.Host != "" && t.Shared.Name() != s.Registry+"/"+s.Repo {
 		return nil, false
 	}
 	if t.Shared.Tag != "" {

@@ -36,7 +36,7 @@ func say(t testing.TB, a *roomtest.Author, s *ledger.Share) {
 // keep takes over what an author has said.
 func keep(t testing.TB, x *Catalog, a *roomtest.Author) {
 	t.Helper()
-	roomtest.Keep(t, x.Ledger, a)
+	roomtest.ImportLog(t, x.Ledger, a)
 	head, err := x.Ledger.Head(a.ID)
 	if err == nil {
 		_, err = x.IndexLog(t.Context(), a.ID, 0, head.Size)
@@ -59,15 +59,15 @@ func TestSharesOf(t *testing.T) {
 	if _, err := friend.Ledger.Append(t.Context(), friend.ID, []ledger.Key{friend.Key}, &ledger.Revoke{Digest: wrong}); err != nil {
 		t.Fatal(err)
 	}
-	for i := range maxStrangers + 2 {
+	for i := range maxUntrustedSharers + 2 {
 		a := roomtest.NewAuthor(t)
 		shares(t, a, 5, 20-i%10)
 		keep(t, x, a)
 	}
 	keep(t, x, friend)
-	x.LearnPeople([]ledger.AuthorID{friend.ID})
+	x.SetTrustedAuthors([]ledger.AuthorID{friend.ID})
 	all, more, err := x.Shares.Of(postgres)
-	if err != nil || len(all) != maxStrangers+1 || more != 2 {
+	if err != nil || len(all) != maxUntrustedSharers+1 || more != 2 {
 		t.Fatalf("%d sharers and %d more, %v", len(all), more, err)
 	}
 	first := all[0]
@@ -100,23 +100,23 @@ func TestSharesMeant(t *testing.T) {
 	d := ledgertest.Release("library/postgres", "17", 1).Image.Digest
 	got := map[string]string{}
 	want := map[string]string{
-		"postgres":                                   "docker.io/library/postgres:latest",
-		" Postgres:17 ":                              postgres,
-		"library/postgres:17":                        postgres,
-		"docker.io/postgres:17":                      postgres,
-		"docker pull postgres:17":                    postgres,
-		"index.docker.io/library/postgres":           "docker.io/library/postgres:latest",
-		"grafana/loki:3":                             "docker.io/grafana/loki:3",
-		"quay.io/org/app":                            "quay.io/org/app:latest",
-		"postgres@" + string(d):                      "docker.io/library/postgres@" + string(d),
-		"bitnami/redis":                              "none",
-		"me/app":                                     "none",
-		"localhost:5000/postgres:17":                 "none",
-		"magnet:?xt=urn:btih:" + roomtest.AnInfohash: "none",
-		string(x.Me.ID) + "/app:1.0":                 "none",
+		"postgres":                         "docker.io/library/postgres:latest",
+		" Postgres:17 ":                    postgres,
+		"library/postgres:17":              postgres,
+		"docker.io/postgres:17":            postgres,
+		"docker pull postgres:17":          postgres,
+		"index.docker.io/library/postgres": "docker.io/library/postgres:latest",
+		"grafana/loki:3":                   "docker.io/grafana/loki:3",
+		"quay.io/org/app":                  "quay.io/org/app:latest",
+		"postgres@" + string(d):            "docker.io/library/postgres@" + string(d),
+		"bitnami/redis":                    "none",
+		"me/app":                           "none",
+		"localhost:5000/postgres:17":       "none",
+		"magnet:?xt=urn:btih:" + roomtest.FakeInfohash: "none",
+		string(x.Me.ID) + "/app:1.0":                   "none",
 	}
 	for text := range want {
-		ref, ok, err := x.Shares.Meant(text)
+		ref, ok, err := x.Shares.ParseUpstreamRef(text)
 		if got[text] = ref.String(); err != nil {
 			got[text] = fmt.Sprint(err)
 		} else if !ok {
@@ -142,7 +142,7 @@ func TestTorrents(t *testing.T) {
 	say(t, stranger, whole)
 	keep(t, x, friend)
 	keep(t, x, stranger)
-	x.LearnPeople([]ledger.AuthorID{friend.ID})
+	x.SetTrustedAuthors([]ledger.AuthorID{friend.ID})
 	for repo, want := range map[string][]string{
 		"docker.io/library/postgres": {r.Infohash, whole.Infohash}, "docker.io/1ibrary/postgres": nil, "library/postgres": nil,
 	} {

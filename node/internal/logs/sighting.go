@@ -37,11 +37,11 @@ type SightingWitness struct {
 	Time *time.Time `json:"time,omitempty"` // when it cosigned; absent: it has not
 }
 
-// Sighting tells what witnesses have seen of a release or, where the target is
+// Observe tells what witnesses have seen of a release or, where the target is
 // the name or the id of an author, of a log. Where that is not enough they are
 // asked now, as for a fetch.
-func (witnesses *Witnesses) Sighting(ctx context.Context, text string) (Sighted, error) {
-	author, entry, err := witnesses.sightingOf(ctx, text)
+func (witnesses *Witnesses) Observe(ctx context.Context, text string) (Sighted, error) {
+	author, entry, err := witnesses.resolveSubject(ctx, text)
 	if err != nil {
 		return Sighted{}, err
 	}
@@ -56,9 +56,9 @@ func (witnesses *Witnesses) Sighting(ctx context.Context, text string) (Sighted,
 	if entry != nil {
 		need = *entry + 1
 	}
-	s, err := witnesses.Trust.Sighting(author, need)
-	if err == nil && (s.Wrong != nil || !s.Quorum) && len(witnesses.Members.Clients) > 0 {
-		s, err = witnesses.askedSighting(ctx, author, need, head.Size-1)
+	s, err := witnesses.Validator.Observation(author, need)
+	if err == nil && (s.Wrong != nil || !s.Quorum) && len(witnesses.Set.Clients) > 0 {
+		s, err = witnesses.refreshObservation(ctx, author, need, head.Size-1)
 	}
 	if err != nil {
 		return Sighted{}, err
@@ -66,13 +66,13 @@ func (witnesses *Witnesses) Sighting(ctx context.Context, text string) (Sighted,
 	if head, err = witnesses.Ledger.Head(author); err != nil { // asking may have brought more of it
 		return Sighted{}, err
 	}
-	out := witnesses.sighted(s)
+	out := witnesses.describeObservation(s)
 	out.Author, out.Entry, out.LogSize = string(author), entry, head.Size
 	return out, nil
 }
 
-// sightingOf is the author, and the entry of the release, that a text means.
-func (witnesses *Witnesses) sightingOf(ctx context.Context, text string) (ledger.AuthorID, *uint64, error) {
+// resolveSubject is the author, and the entry of the release, that a text means.
+func (witnesses *Witnesses) resolveSubject(ctx context.Context, text string) (ledger.AuthorID, *uint64, error) {
 	if !strings.ContainsAny(text, "/:") {
 		author, err := witnesses.Catalog.ResolveAuthor(text)
 		return author, nil, err
@@ -81,7 +81,7 @@ func (witnesses *Witnesses) sightingOf(ctx context.Context, text string) (ledger
 	if err != nil {
 		return "", nil, err
 	}
-	records, err := witnesses.Catalog.RecordsHere(ctx, t)
+	records, err := witnesses.Catalog.LocalRecords(ctx, t)
 	if err != nil {
 		return "", nil, err
 	}
@@ -91,8 +91,8 @@ func (witnesses *Witnesses) sightingOf(ctx context.Context, text string) (ledger
 	return records[0].Author, &records[0].Index, nil
 }
 
-// askedSighting is a sighting after the witnesses were asked.
-func (witnesses *Witnesses) askedSighting(ctx context.Context, author ledger.AuthorID, need, last uint64) (policy.Sighting, error) {
+// refreshObservation is a sighting after the witnesses were asked.
+func (witnesses *Witnesses) refreshObservation(ctx context.Context, author ledger.AuthorID, need, last uint64) (policy.Sighting, error) {
 	unlock, err := witnesses.recentSearches.Lock(ctx, string(author))
 	if err != nil {
 		return policy.Sighting{}, err
@@ -102,17 +102,17 @@ func (witnesses *Witnesses) askedSighting(ctx context.Context, author ledger.Aut
 	if err != nil {
 		return policy.Sighting{}, err
 	}
-	if _, err := witnesses.seekCosignatures(ctx, p); err != nil {
+	if _, err := witnesses.findCosignatures(ctx, p); err != nil {
 		witnesses.log.Debug("not all witnesses cosigned", "author", author, "err", err)
 	}
-	return witnesses.Trust.Sighting(author, need)
+	return witnesses.Validator.Observation(author, need)
 }
 
-func (witnesses *Witnesses) sighted(s policy.Sighting) Sighted {
-	_, _, why := witnesses.Trust.Rule.Witnessed(s.Signed)
+func (witnesses *Witnesses) describeObservation(s policy.Sighting) Sighted {
+	_, _, why := witnesses.Validator.Rule.Witnessed(s.Signed)
 	out := Sighted{
-		Policy: witnesses.Trust.Rule.Policy != nil, Required: witnesses.Trust.Rule.Required, Asked: s.Asked, Of: s.Of, Unknown: s.Unknown,
-		Quorum: witnesses.Trust.Rule.Policy != nil && s.Quorum && s.Wrong == nil, Why: why, Witnesses: []SightingWitness{},
+		Policy: witnesses.Validator.Rule.Policy != nil, Required: witnesses.Validator.Rule.Required, Asked: s.Asked, Of: s.Of, Unknown: s.Unknown,
+		Quorum: witnesses.Validator.Rule.Policy != nil && s.Quorum && s.Wrong == nil, Why: why, Witnesses: []SightingWitness{},
 	}
 	if len(s.Seen) > 0 {
 		out.Size = s.Checkpoint.Size
@@ -123,7 +123,7 @@ func (witnesses *Witnesses) sighted(s policy.Sighting) Sighted {
 	if !out.Policy {
 		return out
 	}
-	for _, w := range witnesses.Trust.Rule.Policy.Witnesses {
+	for _, w := range witnesses.Validator.Rule.Policy.Witnesses {
 		sw := SightingWitness{Name: w.Name, Key: w.Key.String()}
 		for _, c := range s.Seen {
 			if c.Witness.Name == w.Name {

@@ -30,7 +30,7 @@ type Checking struct {
 	Dates  *DateTrust // whose dates count; nil: the usual ones
 
 	witnesses *policy.Policy
-	dates     *datesOfProof
+	dates     *proofDates
 }
 
 // CheckedSignatures is who signed an image, and what the user's rules say of it.
@@ -76,8 +76,8 @@ type CheckedRule struct {
 	Text   string `json:"text"` // why, in a sentence
 }
 
-// unknown is the state of a signature by an OpenPGP key that is not here.
-const unknown = "unknown"
+// stateUnknown is the state of a signature by an OpenPGP key that is not here.
+const stateUnknown = "unknown"
 
 // CheckSignatures verifies a proof of who signed an image, as CheckProof does others, and asks
 // the user's rules. Of a proof of a release it is the publisher who signed; what is neither is
@@ -93,9 +93,9 @@ func CheckSignatures(proof []byte, by Checking) (CheckedSignatures, error) {
 	if err != nil {
 		return CheckedSignatures{}, err
 	}
-	by.dates = &datesOfProof{}
-	if by.dates.all, by.dates.broken = datesIn(proof); p == nil {
-		return by.release(proof)
+	by.dates = &proofDates{}
+	if by.dates.all, by.dates.broken = parseProofDates(proof); p == nil {
+		return by.checkRelease(proof)
 	}
 	out := CheckedSignatures{Kind: ProofSignatures, Repository: p.Repository, Digest: p.Digest.String()}
 	if first := all[0]; first.Entry.Release != nil {
@@ -106,14 +106,14 @@ func CheckSignatures(proof []byte, by Checking) (CheckedSignatures, error) {
 		out.Release = &release
 	}
 	for _, s := range all {
-		one := by.signature(s)
-		one.Witnesses = by.whoSaw(s.Note)
+		one := by.checkSignature(s)
+		one.Witnesses = by.cosigners(s.Note)
 		out.Signatures = append(out.Signatures, one)
 	}
 	if out.Release != nil {
 		out.Release.Dates, out.Release.NotDated = out.Signatures[0].Dates, out.Signatures[0].NotDated
 	}
-	by.ask(&out)
+	by.applyRule(&out)
 	return out, nil
 }
 
@@ -124,17 +124,17 @@ func verifySigned(proof []byte) (*ledger.Signed, []ledger.Signature, error) {
 	}
 	text := bytes.TrimSpace(proof)
 	if isSigned(text) { // most come as they were written
-		if p, all, err := signedIn(text); err == nil {
+		if p, all, err := parseSignedProof(text); err == nil {
 			return p, all, nil
 		}
 	}
 	if text = proofText(proof); !isSigned(text) {
 		return nil, nil, nil
 	}
-	return signedIn(text)
+	return parseSignedProof(text)
 }
 
-func signedIn(text []byte) (*ledger.Signed, []ledger.Signature, error) {
+func parseSignedProof(text []byte) (*ledger.Signed, []ledger.Signature, error) {
 	p, err := ledger.DecodeSigned(text)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: %w", ErrNoProof, err)
@@ -145,7 +145,7 @@ func signedIn(text []byte) (*ledger.Signed, []ledger.Signature, error) {
 
 // releaseIn is what a proof of signatures proves of the release.
 func releaseIn(text []byte) (CheckedProof, error) {
-	_, all, err := signedIn(text)
+	_, all, err := parseSignedProof(text)
 	if err != nil {
 		return CheckedProof{}, err
 	}
@@ -157,13 +157,13 @@ func releaseIn(text []byte) (CheckedProof, error) {
 
 func isSigned(text []byte) bool { return bytes.HasPrefix(text, []byte(`{"repository":`)) }
 
-// release takes the proof of a release for the signature of its publisher.
-func (by Checking) release(proof []byte) (out CheckedSignatures, err error) {
+// checkRelease takes the proof of a release for the signature of its publisher.
+func (by Checking) checkRelease(proof []byte) (out CheckedSignatures, err error) {
 	p, err := CheckProof(proof)
 	if err != nil {
 		return out, err
 	}
-	p.Witnesses = by.whoSaw(checkpointIn(proof))
+	p.Witnesses = by.cosigners(checkpointIn(proof))
 	if root, err := tlog.ParseHash(p.Root); err == nil {
 		p.Dates, p.NotDated = by.datesOf(p.Entry.Index, ledger.Checkpoint{Origin: p.Origin, Size: p.Size, Root: root})
 	}
@@ -173,15 +173,15 @@ func (by Checking) release(proof []byte) (out CheckedSignatures, err error) {
 	}
 	out.Repository, out.Digest = p.Ref[:max(0, lastColon(p.Ref))], p.Digest
 	one := CheckedSignature{Key: p.Entry.Author, State: people.Good, Author: p.Entry.Author, Entry: p.Entry.Index, Type: p.Entry.Type, Size: p.Size, Witnesses: p.Witnesses, Dates: p.Dates}
-	by.name(&one)
+	by.identifyKey(&one)
 	out.Signatures = []CheckedSignature{one}
-	by.ask(&out)
+	by.applyRule(&out)
 	return out, nil
 }
 
 func lastColon(ref string) int { return bytes.LastIndexByte([]byte(ref), ':') }
 
-func (by Checking) signature(s ledger.Signature) CheckedSignature {
+func (by Checking) checkSignature(s ledger.Signature) CheckedSignature {
 	e := s.Entry
 	one := CheckedSignature{Key: string(e.Author), State: people.Good, Author: string(e.Author), Entry: e.Index, Type: e.Type, Size: s.Checkpoint.Size, Role: s.Image.Role}
 	if endorsed, ok := e.Statement.(*ledger.Endorse); ok {
@@ -189,17 +189,17 @@ func (by Checking) signature(s ledger.Signature) CheckedSignature {
 	}
 	one.Dates, one.NotDated = by.datesOf(e.Index, s.Checkpoint)
 	if len(s.Image.OpenPGP) > 0 {
-		by.openPGP(&one, s.Image, by.provenAt(one.Dates, s.Note))
+		by.checkOpenPGP(&one, s.Image, by.provenAt(one.Dates, s.Note))
 	}
-	by.name(&one)
+	by.identifyKey(&one)
 	if s.Revoked != "" && one.State == people.Good {
 		one.State, one.Why = openpgp.Revoked, s.Revoked
 	}
 	return one
 }
 
-// name says whose the key is.
-func (by Checking) name(one *CheckedSignature) {
+// identifyKey says whose the key is.
+func (by Checking) identifyKey(one *CheckedSignature) {
 	one.Name = one.Key
 	if by.Trust == nil {
 		return
@@ -209,14 +209,14 @@ func (by Checking) name(one *CheckedSignature) {
 	}
 }
 
-// openPGP checks a signature by the keys in the user's file. Nobody else's can be checked.
-func (by Checking) openPGP(one *CheckedSignature, signed ledger.ImageSignature, made time.Time) {
+// checkOpenPGP checks a signature by the keys in the user's file. Nobody else's can be checked.
+func (by Checking) checkOpenPGP(one *CheckedSignature, signed ledger.ImageSignature, made time.Time) {
 	found, err := openpgp.ReadSignatures(signed.OpenPGP)
 	if err != nil || len(found) != 1 {
 		one.Key, one.State, one.Why = "openpgp:", openpgp.Unfit, "it is not an OpenPGP signature"
 		return
 	}
-	one.Key, one.State, one.Why = "openpgp:"+found[0].Signer(), unknown, "nobody you trust has this key"
+	one.Key, one.State, one.Why = "openpgp:"+found[0].Signer(), stateUnknown, "nobody you trust has this key"
 	if by.Trust == nil {
 		return
 	}
@@ -244,8 +244,8 @@ func (by Checking) openPGP(one *CheckedSignature, signed ledger.ImageSignature, 
 	}
 }
 
-// whoSaw tells which witnesses saw a checkpoint. Cosignatures of others say nothing here.
-func (by Checking) whoSaw(note []byte) (all []CheckedWitness) {
+// cosigners tells which witnesses saw a checkpoint. Cosignatures of others say nothing here.
+func (by Checking) cosigners(note []byte) (all []CheckedWitness) {
 	if by.witnesses == nil {
 		return nil
 	}
@@ -289,8 +289,8 @@ func (c CheckedSignatures) Refusal() error {
 	return &problem.RejectedError{Ref: c.Repository + "@" + c.Digest, Verdict: v}
 }
 
-// ask has the rule for an image count its signatures.
-func (by Checking) ask(out *CheckedSignatures) {
+// applyRule has the rule for an image count its signatures.
+func (by Checking) applyRule(out *CheckedSignatures) {
 	rank := func(s CheckedSignature) int {
 		switch {
 		case s.Trusted && s.State == people.Good:
@@ -305,7 +305,7 @@ func (by Checking) ask(out *CheckedSignatures) {
 		return
 	}
 	for _, rule := range by.Trust.RulesFor(out.Repository) {
-		a := by.Trust.Answer(rule, by.said(rule, *out), by.Now)
+		a := by.Trust.Answer(rule, by.ruleSignatures(rule, *out), by.Now)
 		if out.Rule == nil {
 			out.Rule = &CheckedRule{Images: rule.Images, OK: true}
 		}
@@ -313,12 +313,12 @@ func (by Checking) ask(out *CheckedSignatures) {
 	}
 }
 
-// said are the signatures of a proof as a rule sees them.
-func (by Checking) said(rule people.Rule, proof CheckedSignatures) (all []people.Said) {
+// ruleSignatures are the signatures of a proof as a rule sees them.
+func (by Checking) ruleSignatures(rule people.Rule, proof CheckedSignatures) (all []people.Said) {
 	for _, s := range proof.Signatures {
 		name, _, _ := by.Trust.Owner(s.Key)
 		switch p := by.Trust.Person(name); {
-		case s.State == unknown, s.State == openpgp.Altered: // anybody can put somebody's name on one
+		case s.State == stateUnknown, s.State == openpgp.Altered: // anybody can put somebody's name on one
 		case rule.As != "" && p != nil && p.Owns(proof.Repository):
 			all = append(all, p.AsPublisher(rule))
 		case s.State == people.Good:

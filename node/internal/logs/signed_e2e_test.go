@@ -167,8 +167,8 @@ func TestRenewedKeyIsAskedFor(t *testing.T) {
 		t.Fatal(err)
 	}
 	var one CheckedSignature
-	Checking{Trust: trust, Now: time.Now()}.openPGP(&one, signed, time.Time{})
-	if one.State != unknown || !strings.Contains(one.Why, "that of alice has expired: ask for the renewed key") {
+	Checking{Trust: trust, Now: time.Now()}.checkOpenPGP(&one, signed, time.Time{})
+	if one.State != stateUnknown || !strings.Contains(one.Why, "that of alice has expired: ask for the renewed key") {
 		t.Errorf("%+v", one)
 	}
 }

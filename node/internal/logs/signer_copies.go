@@ -9,8 +9,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/problem"
 )
 
-// besideCopy is in the context of who says that this node is the one to go on.
-type besideCopy struct{}
+// ignoreCopyKey is in the context of who says that this node is the one to go on.
+type ignoreCopyKey struct{}
 
 // SigningIdentity is whom a node speaks for. Rank is how often the keys changed up to the one that
 // is here, and one more: of two copies the one above is right. 0: it signs nothing.
@@ -37,36 +37,36 @@ func (signer *Signer) UpdateIdentity() {
 		v.Rank = uint32(changes) + 1
 	}
 	signer.identity.Store(&v)
-	signer.Copies.SetKey(signer.Me.Key, v.Rank > 0)
+	signer.CopyFinder.SetKey(signer.Me.Key, v.Rank > 0)
 }
 
-// seekCopies asks who else runs with this node's keys.
-func (signer *Signer) seekCopies(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, ownTimeout)
+// findCopies asks who else runs with this node's keys.
+func (signer *Signer) findCopies(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, ownLogTimeout)
 	defer cancel()
-	signer.Copies.SeekCopies(ctx)
+	signer.CopyFinder.SeekCopies(ctx)
 }
 
-// alone wants no other node to sign as this author. left reports that there was one, and
+// checkSoleSigner wants no other node to sign as this author. left reports that there was one, and
 // is not any more.
-func (signer *Signer) alone(ctx context.Context) (left bool, err error) {
+func (signer *Signer) checkSoleSigner(ctx context.Context) (left bool, err error) {
 	if signer.Identity().Rank == 0 || signer.signingCopy() == nil {
 		return false, nil
 	}
-	signer.seekCopies(ctx) // it may have been stopped since
+	signer.findCopies(ctx) // it may have been stopped since
 	switch c := signer.signingCopy(); {
 	case c == nil:
 		return true, nil
 	case c.Decided: // a second change of keys would freeze the log for good
 		return false, fmt.Errorf("%w, at %s", problem.ErrReplaced, c.Where())
-	case ctx.Value(besideCopy{}) == nil:
+	case ctx.Value(ignoreCopyKey{}) == nil:
 		return false, fmt.Errorf("%w, at %s", problem.ErrCopied, c.Where())
 	}
 	return false, nil
 }
 
 func (signer *Signer) signingCopy() *domains.Copy {
-	for _, c := range signer.Copies.Copies() {
+	for _, c := range signer.CopyFinder.Copies() {
 		if c.Signs {
 			return &c
 		}

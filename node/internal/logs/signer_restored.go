@@ -31,53 +31,53 @@ import (
 // logs), nor do witnesses: they would only say again what this node said.
 
 const (
-	keepersWanted = 3
-	// hearSoon is the pause after others were asked in vain the first time. Each one after
-	// is twice as long, up to hearRarely, as long as no other peer connects.
-	hearSoon   = 500 * time.Millisecond
-	hearRarely = 30 * time.Second
-	lookOften  = 50 * time.Millisecond
+	minHolders = 3
+	// restoreMinBackoff is the pause after others were asked in vain the first time. Each one after
+	// is twice as long, up to restoreMaxBackoff, as long as no other peer connects.
+	restoreMinBackoff   = 500 * time.Millisecond
+	restoreMaxBackoff   = 30 * time.Second
+	restorePollInterval = 50 * time.Millisecond
 )
 
 // Restoration hears out those who know how long the log is.
 type Restoration struct {
-	x      *Signer
+	signer *Signer
 	copies *CopyFinder
 
 	// Who has said it since the start of the node. Witnesses.Own.Mu guards them.
-	keepers   map[peer.ID]bool
+	holders   map[peer.ID]bool
 	witnesses map[string]bool // by their names in the policy
 }
 
 // Run asks until enough have answered, or ctx ends, so that the next word need not wait.
 func (r *Restoration) Run(ctx context.Context) {
-	x := r.x
-	for pause := hearSoon; x.Me.Restored.Unsure() && ctx.Err() == nil; pause = min(2*pause, hearRarely) {
+	x := r.signer
+	for pause := restoreMinBackoff; x.Me.Restored.Unsure() && ctx.Err() == nil; pause = min(2*pause, restoreMaxBackoff) {
 		met := len(x.Net.Connected())
-		x.Publish.Lock()
-		err := x.assureWhole(ctx)
-		x.Publish.Unlock()
+		x.AppendMu.Lock()
+		err := x.ensureLogComplete(ctx)
+		x.AppendMu.Unlock()
 		if err != nil {
 			x.log.Debug("restored data signs nothing yet", "err", err)
 		}
-		if r.awaitOthers(ctx, met, pause) {
-			pause = hearSoon / 2
+		if r.awaitPeers(ctx, met, pause) {
+			pause = restoreMinBackoff / 2
 		}
 	}
 }
 
-// awaitOthers waits, and reports whether others connected meanwhile.
-func (r *Restoration) awaitOthers(ctx context.Context, met int, pause time.Duration) bool {
+// awaitPeers waits, and reports whether others connected meanwhile.
+func (r *Restoration) awaitPeers(ctx context.Context, met int, pause time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, pause)
 	defer cancel()
-	tick := time.NewTicker(lookOften)
+	tick := time.NewTicker(restorePollInterval)
 	defer tick.Stop()
-	for r.x.Me.Restored.Unsure() {
+	for r.signer.Me.Restored.Unsure() {
 		select {
 		case <-ctx.Done():
 			return false
 		case <-tick.C:
-			if len(r.x.Net.Connected()) != met {
+			if len(r.signer.Net.Connected()) != met {
 				return true
 			}
 		}
@@ -85,10 +85,10 @@ func (r *Restoration) awaitOthers(ctx context.Context, met int, pause time.Durat
 	return false
 }
 
-// settle wants enough others to have said how long the log is, and takes in what is
+// confirmLogSize wants enough others to have said how long the log is, and takes in what is
 // missing. The caller is about to sign, and holds Own.Mu.
-func (r *Restoration) settle(ctx context.Context) error {
-	x := r.x
+func (r *Restoration) confirmLogSize(ctx context.Context) error {
+	x := r.signer
 	if !x.Me.Restored.Unsure() {
 		return nil
 	}
@@ -96,17 +96,17 @@ func (r *Restoration) settle(ctx context.Context) error {
 		return fmt.Errorf("%w: only a running node can ask them", problem.ErrRestored)
 	}
 	x.awaitKnownPeers(ctx)
-	missing := errors.Join(r.hearKeepers(ctx), r.hearWitnesses(ctx), x.settleKeys())
+	missing := errors.Join(r.queryHolders(ctx), r.queryWitnesses(ctx), x.reconcileKeys())
 	x.UpdateIdentity() // copies know each other by the key
-	x.seekCopies(ctx)
-	r.copies.Ask(ctx, r.known()...)
-	if lacks := r.lacks(); lacks != "" {
+	x.findCopies(ctx)
+	r.copies.Query(ctx, r.known()...)
+	if lacks := r.missingResponses(); lacks != "" {
 		x.Me.Restored.Say(lacks)
 		return fmt.Errorf("%w: %s", problem.ErrRestored, lacks)
 	}
-	if missing != nil && !x.Trust.IsFrozen(x.Me.ID) {
+	if missing != nil && !x.Validator.IsFrozen(x.Me.ID) {
 		x.Me.Restored.Say(missing.Error())
-		if ctx.Value(withoutMissing{}) != nil && (errors.Is(missing, problem.ErrBehind) || errors.Is(missing, problem.ErrDiverged)) {
+		if ctx.Value(ignoreMissingKey{}) != nil && (errors.Is(missing, problem.ErrBehind) || errors.Is(missing, problem.ErrDiverged)) {
 			return nil // settled when the keys are changed
 		}
 		return missing
@@ -114,7 +114,7 @@ func (r *Restoration) settle(ctx context.Context) error {
 	if c := x.signingCopy(); c != nil {
 		// It goes on undisturbed, until the user says which one is to.
 		x.Me.Restored.Say("another node signs for your author")
-		if ctx.Value(besideCopy{}) != nil {
+		if ctx.Value(ignoreCopyKey{}) != nil {
 			return nil
 		}
 		return fmt.Errorf("%w, at %s", problem.ErrCopied, c.Where())
@@ -123,25 +123,25 @@ func (r *Restoration) settle(ctx context.Context) error {
 }
 
 func (r *Restoration) done() error {
-	if !r.x.Me.Restored.Unsure() {
+	if !r.signer.Me.Restored.Unsure() {
 		return nil
 	}
-	if err := r.x.Me.Restored.Settle(); err != nil {
+	if err := r.signer.Me.Restored.Settle(); err != nil {
 		return err
 	}
-	r.x.log.Info("the restored data can sign from now on")
-	r.x.UpdateIdentity()
-	r.x.Witnesses.Wake()
+	r.signer.log.Info("the restored data can sign from now on")
+	r.signer.UpdateIdentity()
+	r.signer.Witnesses.Wake()
 	return nil
 }
 
 // NobodyElse takes the user's word for it that nobody has more of this author's log. Where
 // somebody shows more, nothing is signed all the same.
 func (r *Restoration) NobodyElse(ctx context.Context) (AuthorStatus, error) {
-	x := r.x
-	x.Publish.Lock()
+	x := r.signer
+	x.AppendMu.Lock()
 	err := r.trustUser()
-	x.Publish.Unlock()
+	x.AppendMu.Unlock()
 	if err != nil {
 		return AuthorStatus{}, err
 	}
@@ -149,23 +149,23 @@ func (r *Restoration) NobodyElse(ctx context.Context) (AuthorStatus, error) {
 }
 
 func (r *Restoration) trustUser() error {
-	if c := r.x.signingCopy(); c != nil && r.x.Me.Restored.Unsure() {
+	if c := r.signer.signingCopy(); c != nil && r.signer.Me.Restored.Unsure() {
 		return fmt.Errorf("%w, at %s", problem.ErrCopied, c.Where())
 	}
 	return r.done()
 }
 
-// hearKeepers asks peers how long the log is, which they prove with the author's
+// queryHolders asks peers how long the log is, which they prove with the author's
 // signatures, and fetches what is missing.
-func (r *Restoration) hearKeepers(ctx context.Context) error {
-	x := r.x
+func (r *Restoration) queryHolders(ctx context.Context) error {
+	x := r.signer
 	head, err := x.Ledger.Head(x.Me.ID)
 	if err != nil {
 		return err
 	}
-	asked := append(x.ownersPeers(), r.copies.Homes(ctx)...)
+	asked := append(x.ownLogPeers(), r.copies.LogProviders(ctx)...)
 	slices.Sort(asked)
-	ask, cancel := context.WithTimeout(ctx, ownTimeout)
+	ask, cancel := context.WithTimeout(ctx, ownLogTimeout)
 	defer cancel()
 	var (
 		wg     sync.WaitGroup
@@ -174,39 +174,39 @@ func (r *Restoration) hearKeepers(ctx context.Context) error {
 	)
 	for _, p := range slices.Compact(asked) {
 		wg.Go(func() {
-			size, err := x.Logsync.Shown(ask, x.Me.ID, p)
+			size, err := x.Syncer.ProvenSize(ask, x.Me.ID, p)
 			if err != nil && !errors.Is(err, ledger.ErrFork) && !errors.Is(err, ledger.ErrFrozen) {
 				x.log.Debug("a peer does not say how long this author's log is", "peer", p, "err", err)
 				return
 			}
-			other, _ := x.hasOtherOwn(ask, p, head)
+			other, _ := x.peerHeadDiffers(ask, p, head)
 			mu.Lock()
 			defer mu.Unlock()
-			r.keepers[p] = true
+			r.holders[p] = true
 			if other || size != head.Size {
 				others = append(others, p)
 			}
 		})
 	}
 	wg.Wait()
-	return x.takeIn(ctx, others)
+	return x.fetchOwnLog(ctx, others)
 }
 
-// hearWitnesses asks those of the policy how much of the log they have cosigned.
-func (r *Restoration) hearWitnesses(ctx context.Context) error {
-	x := r.x
+// queryWitnesses asks those of the policy how much of the log they have cosigned.
+func (r *Restoration) queryWitnesses(ctx context.Context) error {
+	x := r.signer
 	head, err := x.Ledger.Head(x.Me.ID)
-	if err != nil || !x.wantsQuorum() {
+	if err != nil || !x.requiresQuorum() {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, ownTimeout)
+	ctx, cancel := context.WithTimeout(ctx, ownLogTimeout)
 	defer cancel()
 	var (
 		wg      sync.WaitGroup
 		mu      sync.Mutex
 		missing error
 	)
-	for _, w := range x.Witnesses.Members.Clients {
+	for _, w := range x.Witnesses.Set.Clients {
 		wg.Go(func() {
 			size, err := w.Seen(ctx, head.Checkpoint)
 			mu.Lock()
@@ -220,7 +220,7 @@ func (r *Restoration) hearWitnesses(ctx context.Context) error {
 			case size > head.Size:
 				missing = errors.Join(missing, fmt.Errorf("%w: %d entries, and this node has %d", problem.ErrBehind, size, head.Size))
 			}
-			for _, member := range x.Trust.Rule.Policy.Witnesses {
+			for _, member := range x.Validator.Rule.Policy.Witnesses {
 				if member.Key.SameKey(w.Key()) {
 					r.witnesses[member.Name] = true
 				}
@@ -234,7 +234,7 @@ func (r *Restoration) hearWitnesses(ctx context.Context) error {
 // Replaced reports whether the keys of this author were changed elsewhere, to none that is
 // here. Where the next key can still change them, only the signing key was lost.
 func (r *Restoration) Replaced() bool {
-	x := r.x
+	x := r.signer
 	keys, err := x.Ledger.Keys(x.Me.ID)
 	if err != nil || keys.Threshold > 1 || keys.Has(x.identity.Load().key) {
 		return false
@@ -248,7 +248,7 @@ func (r *Restoration) Replaced() bool {
 // orReplaced says first that the keys here are of no use any more: no answer of others
 // helps then, and no signature either.
 func (r *Restoration) orReplaced(err error) error {
-	if err != nil && !errors.Is(err, problem.ErrRestored) || r.x.Trust.IsFrozen(r.x.Me.ID) || !r.Replaced() {
+	if err != nil && !errors.Is(err, problem.ErrRestored) || r.signer.Validator.IsFrozen(r.signer.Me.ID) || !r.Replaced() {
 		return err
 	}
 	return fmt.Errorf("%w: with the keys here, a %w", problem.ErrReplaced, ledger.ErrBadSignature)
@@ -256,28 +256,28 @@ func (r *Restoration) orReplaced(err error) error {
 
 func (r *Restoration) known() []peer.ID {
 	var ids []peer.ID
-	for p := range r.keepers {
+	for p := range r.holders {
 		ids = append(ids, p)
 	}
 	return ids
 }
 
-// lacks says who has not answered yet, "" where enough have.
-func (r *Restoration) lacks() string {
+// missingResponses says who has not answered yet, "" where enough have.
+func (r *Restoration) missingResponses() string {
 	for _, c := range r.copies.Copies() {
-		if p, err := peer.Decode(c.Peer); err == nil && c.Signs && r.keepers[p] {
+		if p, err := peer.Decode(c.Peer); err == nil && c.Signs && r.holders[p] {
 			return ""
 		}
 	}
-	if r.x.wantsQuorum() {
-		quorum, heard, of := r.x.Trust.Rule.Policy.Reached(r.witnesses)
+	if r.signer.requiresQuorum() {
+		quorum, heard, of := r.signer.Validator.Rule.Policy.Reached(r.witnesses)
 		if quorum {
 			return ""
 		}
 		return fmt.Sprintf("%d of %d witnesses have not answered", of-heard, of)
 	}
-	if n := len(r.keepers); n < keepersWanted {
-		return fmt.Sprintf("%d of the %d peers that should have a copy have answered", n, keepersWanted)
+	if n := len(r.holders); n < minHolders {
+		return fmt.Sprintf("%d of the %d peers that should have a copy have answered", n, minHolders)
 	}
 	return ""
 }

@@ -14,7 +14,7 @@ type Signer struct {
 
 	Restoration *Restoration
 	log         *slog.Logger
-	Publish     sync.Mutex // one entry at a time: sequence numbers are in order
+	AppendMu    sync.Mutex // one entry at a time: sequence numbers are in order
 	identity    atomic.Pointer[currentIdentity]
 	quickChecks quickChecks
 }
@@ -23,8 +23,8 @@ type Signer struct {
 // whole.
 func NewSigner(r *Room, log *slog.Logger) *Signer {
 	x := &Signer{Room: r, log: log}
-	x.Restoration = &Restoration{x: x, copies: r.Copies, keepers: map[peer.ID]bool{}, witnesses: map[string]bool{}}
+	x.Restoration = &Restoration{signer: x, copies: r.CopyFinder, holders: map[peer.ID]bool{}, witnesses: map[string]bool{}}
 	x.UpdateIdentity()
-	r.Ledger.Guard(r.Me.ID, x.Assure)
+	r.Ledger.Guard(r.Me.ID, x.EnsureReady)
 	return x
 }

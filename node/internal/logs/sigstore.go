@@ -45,7 +45,7 @@ func entriesIn(proof []byte) (entries []*ledger.Entry, err error) {
 		e, _, err := p.Verify()
 		return []*ledger.Entry{e}, err
 	}
-	_, all, err := signedIn(proof)
+	_, all, err := parseSignedProof(proof)
 	for _, s := range all {
 		if s.Revoked == "" && len(s.Image.OpenPGP) == 0 {
 			entries = append(entries, s.Entry)

@@ -21,45 +21,45 @@ import (
 //
 // A witness that is reached over HTTP may be any peer, so with one of these everybody gets it too.
 
-// hearers are those who get the log of this node's author before it says anything.
-type hearers struct {
-	mu   sync.Mutex
-	some map[peer.ID]bool
-	all  bool
+// logAudience are those who get the log of this node's author before it says anything.
+type logAudience struct {
+	mu    sync.Mutex
+	peers map[peer.ID]bool
+	all   bool
 }
 
-// LetHear has a peer get the log of this node's author from its beginning.
-func (c *Catalog) LetHear(p peer.ID) {
-	c.hearers.mu.Lock()
-	defer c.hearers.mu.Unlock()
-	if c.hearers.some == nil {
-		c.hearers.some = map[peer.ID]bool{}
+// ExposeLogTo has a peer get the log of this node's author from its beginning.
+func (c *Catalog) ExposeLogTo(p peer.ID) {
+	c.audience.mu.Lock()
+	defer c.audience.mu.Unlock()
+	if c.audience.peers == nil {
+		c.audience.peers = map[peer.ID]bool{}
 	}
-	c.hearers.some[p] = true
+	c.audience.peers[p] = true
 }
 
-// LetAllHear has everybody get it.
-func (c *Catalog) LetAllHear() error {
-	c.hearers.mu.Lock()
-	c.hearers.all = true
-	c.hearers.mu.Unlock()
+// ExposeLog has everybody get it.
+func (c *Catalog) ExposeLog() error {
+	c.audience.mu.Lock()
+	c.audience.all = true
+	c.audience.mu.Unlock()
 	head, err := c.Ledger.Head(c.Me.ID)
-	if problem.NotFound(err) {
+	if problem.IsNotFound(err) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	return c.noteHead(head)
+	return c.advertiseHead(head)
 }
 
-// GiveLog has everybody get the log of this node's author now, though it may say nothing yet.
-func (signer *Signer) GiveLog(ctx context.Context) error {
+// ExposeLog has everybody get the log of this node's author now, though it may say nothing yet.
+func (signer *Signer) ExposeLog(ctx context.Context) error {
 	head, err := signer.Ledger.Head(signer.Me.ID)
-	if err != nil || !signer.Catalog.keepsBack(head) {
+	if err != nil || !signer.Catalog.isWithheld(head) {
 		return err
 	}
-	if err := signer.Catalog.LetAllHear(); err != nil {
+	if err := signer.Catalog.ExposeLog(); err != nil {
 		return err
 	}
 	if signer.Net != nil {
@@ -68,30 +68,30 @@ func (signer *Signer) GiveLog(ctx context.Context) error {
 	return nil
 }
 
-// keepsBack reports whether a log is that of this node's author, and says nothing that others are to
+// isWithheld reports whether a log is that of this node's author, and says nothing that others are to
 // hear.
-func (c *Catalog) keepsBack(head ledger.Head) bool {
+func (c *Catalog) isWithheld(head ledger.Head) bool {
 	if head.Author != c.Me.ID || head.Size > 1 {
 		return false
 	}
-	c.hearers.mu.Lock()
-	defer c.hearers.mu.Unlock()
-	return !c.hearers.all
+	c.audience.mu.Lock()
+	defer c.audience.mu.Unlock()
+	return !c.audience.all
 }
 
-// mayHear reports whether a peer gets a log that is here.
-func (c *Catalog) mayHear(p peer.ID, head ledger.Head) bool {
-	if !c.keepsBack(head) || slices.Contains(c.Witnesses.Members.peers, p) {
+// isVisibleTo reports whether a peer gets a log that is here.
+func (c *Catalog) isVisibleTo(p peer.ID, head ledger.Head) bool {
+	if !c.isWithheld(head) || slices.Contains(c.Witnesses.Set.peers, p) {
 		return true
 	}
-	c.hearers.mu.Lock()
-	defer c.hearers.mu.Unlock()
-	return c.hearers.some[p]
+	c.audience.mu.Lock()
+	defer c.audience.mu.Unlock()
+	return c.audience.peers[p]
 }
 
-// noteHead has others hear of a log, unless it is kept back.
-func (c *Catalog) noteHead(h ledger.Head) error {
-	if c.keepsBack(h) {
+// advertiseHead has others hear of a log, unless it is kept back.
+func (c *Catalog) advertiseHead(h ledger.Head) error {
+	if c.isWithheld(h) {
 		return nil
 	}
 	return c.Heads.Set(reconcile.Head{Author: h.Author, Size: h.Size, Root: h.Root})

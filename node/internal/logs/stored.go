@@ -11,9 +11,9 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// HeldOf is how much of a log is stored here. It is measured when it is asked for
+// UsageOf is how much of a log is stored here. It is measured when it is asked for
 // and counted on from there.
-func (q *Quotas) HeldOf(ctx context.Context, author ledger.AuthorID) (quota.Room, error) {
+func (q *Quotas) UsageOf(ctx context.Context, author ledger.AuthorID) (quota.Room, error) {
 	head, err := q.Ledger.Head(author)
 	if errors.Is(err, ledger.ErrUnknownAuthor) {
 		return quota.Room{}, nil
@@ -27,7 +27,7 @@ func (q *Quotas) HeldOf(ctx context.Context, author ledger.AuthorID) (quota.Room
 
 // measure counts on what is stored of a log up to a size.
 func (q *Quotas) measure(ctx context.Context, author ledger.AuthorID, size uint64) (quota.Log, error) {
-	l, known := q.Bounds.stock.Get(string(author))
+	l, known := q.State.inventory.Get(string(author))
 	if !known || l.Entries > int64(size) {
 		l = quota.Log{Since: q.Now(), Used: l.Used, Fetched: l.Fetched}
 	}
@@ -49,8 +49,8 @@ func (q *Quotas) measure(ctx context.Context, author ledger.AuthorID, size uint6
 		l.Entries += int64(len(leaves))
 		l.Bytes += int64(SizeOf(leaves))
 	}
-	q.Bounds.stock.Set(string(author), l)
-	q.Bounds.touch(author)
+	q.State.inventory.Set(string(author), l)
+	q.State.markDirty(author)
 	return l, nil
 }
 
@@ -62,11 +62,11 @@ func SizeOf(leaves [][]byte) (n int) {
 	return n
 }
 
-// touch notes that the usage of a log is to be stored.
-func (l *Bounds) touch(author ledger.AuthorID) {
+// markDirty notes that the usage of a log is to be stored.
+func (l *QuotaState) markDirty(author ledger.AuthorID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.changed[author] = true
+	l.dirty[author] = true
 }
 
 // MeasureAll measures all logs of others: those that a crash kept from being
@@ -88,7 +88,7 @@ func (q *Quotas) MeasureAll(ctx context.Context) error {
 				continue
 			}
 			if u, ok := known[h.Author]; ok {
-				q.Bounds.stock.Set(string(h.Author), quota.Log{
+				q.State.inventory.Set(string(h.Author), quota.Log{
 					Entries: u.Entries, Bytes: u.Bytes, WorkBits: u.WorkBits, Since: u.Since, Used: u.Used, Fetched: u.Fetched,
 				})
 			}
@@ -99,37 +99,37 @@ func (q *Quotas) MeasureAll(ctx context.Context) error {
 	}
 }
 
-// NoteStored measures logs that grew.
-func (q *Quotas) NoteStored(entries []*ledger.Entry) error {
+// OnStored measures logs that grew.
+func (q *Quotas) OnStored(entries []*ledger.Entry) error {
 	var last ledger.AuthorID
 	for _, e := range entries {
 		if e.Author == last || e.Author == q.Me.ID {
 			continue
 		}
 		last = e.Author
-		if _, err := q.HeldOf(context.Background(), last); err != nil {
+		if _, err := q.UsageOf(context.Background(), last); err != nil {
 			return err
 		}
-		q.Bounds.Forgive(last)
+		q.State.ClearRefusal(last)
 	}
 	return nil
 }
 
-// Use notes that somebody here asked for an author's log, or fetched an image.
-func (q *Quotas) Use(author ledger.AuthorID, fetched bool) {
-	q.Bounds.stock.Use(string(author), fetched)
-	q.Bounds.touch(author)
+// Touch notes that somebody here asked for an author's log, or fetched an image.
+func (q *Quotas) Touch(author ledger.AuthorID, fetched bool) {
+	q.State.inventory.Use(string(author), fetched)
+	q.State.markDirty(author)
 }
 
-// StoreUsage writes down what changed since the last time.
-func (q *Quotas) StoreUsage() {
-	q.Bounds.mu.Lock()
-	changed := q.Bounds.changed
-	q.Bounds.changed = map[ledger.AuthorID]bool{}
-	q.Bounds.mu.Unlock()
+// FlushUsage writes down what changed since the last time.
+func (q *Quotas) FlushUsage() {
+	q.State.mu.Lock()
+	changed := q.State.dirty
+	q.State.dirty = map[ledger.AuthorID]bool{}
+	q.State.mu.Unlock()
 	all := map[ledger.AuthorID]store.Usage{}
 	for author := range changed {
-		if l, ok := q.Bounds.stock.Get(string(author)); ok {
+		if l, ok := q.State.inventory.Get(string(author)); ok {
 			all[author] = store.Usage{Entries: l.Entries, Bytes: l.Bytes, WorkBits: l.WorkBits, Since: l.Since.UTC(), Used: l.Used.UTC(), Fetched: l.Fetched}
 		}
 	}
@@ -138,28 +138,28 @@ func (q *Quotas) StoreUsage() {
 	}
 }
 
-// makeRoom gives up logs for more of an author's, where all of them together are
+// reclaim gives up logs for more of an author's, where all of them together are
 // at their bound.
-func (q *Quotas) makeRoom(ctx context.Context, a quota.Author, cost quota.Cost) error {
-	giveUp, d := q.Bounds.stock.Admit(a, q.Bounds.isAsked(ledger.AuthorID(a.ID)), cost, q.regards,
-		func(author string) bool { return q.Trust.IsFrozen(ledger.AuthorID(author)) })
+func (q *Quotas) reclaim(ctx context.Context, a quota.Author, cost quota.Cost) error {
+	giveUp, d := q.State.inventory.Admit(a, q.State.isAwaited(ledger.AuthorID(a.ID)), cost, q.authorPriority,
+		func(author string) bool { return q.Validator.IsFrozen(ledger.AuthorID(author)) })
 	if !d.OK {
-		q.Bounds.Refuse(d)
-		return Refusal(d)
+		q.State.Refuse(d)
+		return QuotaRefusal(d)
 	}
 	for _, author := range giveUp {
-		if err := q.giveUp(ctx, ledger.AuthorID(author)); err != nil {
+		if err := q.evict(ctx, ledger.AuthorID(author)); err != nil {
 			return fmt.Errorf("removing the log of %s: %w", author, err)
 		}
 	}
 	return nil
 }
 
-// regards tells what this node thinks of an author. That an image is held says
+// authorPriority tells what this node thinks of an author. That an image is held says
 // nothing of whoever released it: anybody can release what others have made.
-func (q *Quotas) regards(author string) quota.Regard {
+func (q *Quotas) authorPriority(author string) quota.Regard {
 	id := ledger.AuthorID(author)
-	r := quota.Regard{Asked: q.Bounds.isAsked(id)}
+	r := quota.Regard{Asked: q.State.isAwaited(id)}
 	trusted, err := q.Catalog.Trusts(id)
 	r.Kept = err != nil || trusted
 	if r.Vouches, err = q.VouchesFor(id); err != nil {
@@ -168,15 +168,15 @@ func (q *Quotas) regards(author string) quota.Regard {
 	return r
 }
 
-// giveUp forgets an author's log, unless it is being caught up with or indexed. What is left
+// evict forgets an author's log, unless it is being caught up with or indexed. What is left
 // after a crash in it, the next start puts right: the ledger goes last.
-func (q *Quotas) giveUp(ctx context.Context, author ledger.AuthorID) error {
+func (q *Quotas) evict(ctx context.Context, author ledger.AuthorID) error {
 	unlock, ok := q.LogLock.TryLock(string(author))
 	if !ok {
 		return nil
 	}
 	defer unlock()
-	release, ok := q.Catalog.TryHold(author)
+	release, ok := q.Catalog.TryLockLog(author)
 	if !ok {
 		return nil
 	}
@@ -185,16 +185,16 @@ func (q *Quotas) giveUp(ctx context.Context, author ledger.AuthorID) error {
 	if err := q.Index.Forget(author); err != nil {
 		return err
 	}
-	if err := q.Ledger.EntriesOf(ctx, author, 0, func(e *ledger.Entry) error { return q.Store.ForgetReleases(e) }); err != nil && !problem.NotFound(err) {
+	if err := q.Ledger.EntriesOf(ctx, author, 0, func(e *ledger.Entry) error { return q.Store.ForgetReleases(e) }); err != nil && !problem.IsNotFound(err) {
 		return err
 	}
 	if err := q.Ledger.Forget(ctx, author); err != nil {
 		return err
 	}
 	q.Catalog.Heads.Remove(author)
-	q.Catalog.Claims().NoteGone(author)
-	q.Bounds.stock.Remove(string(author))
-	q.Bounds.givenUp.Add(1)
+	q.Catalog.Claims().OnLogRemoved(author)
+	q.State.inventory.Remove(string(author))
+	q.State.evicted.Add(1)
 	q.log.Debug("log given up for want of room", "author", author)
 	return nil
 }

@@ -33,7 +33,7 @@ func (forks *Forks) CheckRecord(p *ledger.Proved) (*ledger.Entry, error) {
 		return e, nil
 	}
 	if errors.Is(err, ledger.ErrFork) {
-		forks.suspect(suspect{record: p})
+		forks.enqueueSuspect(suspect{record: p})
 	}
 	return e, err
 }
@@ -41,11 +41,11 @@ func (forks *Forks) CheckRecord(p *ledger.Proved) (*ledger.Entry, error) {
 // CompareRecords looks for a contradiction between two records of one author.
 func (forks *Forks) CompareRecords(a, b *ledger.Proved) {
 	if a.Author() == b.Author() && !bytes.Equal(a.Checkpoint, b.Checkpoint) {
-		forks.suspect(suspect{a, b})
+		forks.enqueueSuspect(suspect{a, b})
 	}
 }
 
-func (forks *Forks) suspect(s suspect) {
+func (forks *Forks) enqueueSuspect(s suspect) {
 	select {
 	case forks.suspects <- s:
 	default:

@@ -27,8 +27,8 @@ type Target struct {
 	Shared upstream.Ref
 	// SharedAt are the entries that say so, whom this user trusts first.
 	SharedAt []store.EntryAt
-	// PassOver are authors whose release of the link is not wanted any more.
-	PassOver []ledger.AuthorID
+	// SkipAuthors are authors whose release of the link is not wanted any more.
+	SkipAuthors []ledger.AuthorID
 	// Moved are the steps by which the name's repository came to author, and owners
 	// who had it, the present one first; see follow.
 	Moved  []Move
@@ -54,9 +54,9 @@ func (t Target) Claim(p *ledger.Proved) ledger.Claim {
 // IsByTag reports whether the target means whatever has a tag now, and not certain bytes.
 func (t Target) IsByTag() bool { return t.Magnet == nil && t.Ref.Digest == "" }
 
-// Unfound adds to the error that nobody has the image why that may be so: a link without
+// WrapNotFound adds to the error that nobody has the image why that may be so: a link without
 // quotes ends for the shell at its first &, before the addresses.
-func (t Target) Unfound(err error) error {
+func (t Target) WrapNotFound(err error) error {
 	if t.Magnet == nil || t.Shared.Host != "" || !t.Magnet.IsBare() || !errors.Is(err, problem.ErrTimeout) && !errors.Is(err, problem.ErrNotFound) {
 		return err
 	}
@@ -95,7 +95,7 @@ func (c *Catalog) ParseTarget(s string) (Target, error) {
 // ResolveAuthor finds the author that this user calls by a name: "me", a
 // petname, a member's name, a domain, or the id itself.
 func (c *Catalog) ResolveAuthor(name string) (ledger.AuthorID, error) {
-	name = authorMeant(name)
+	name = normalizeAuthor(name)
 	if name == SelfAuthor {
 		return c.Me.ID, nil
 	}
@@ -126,5 +126,5 @@ func (c *Catalog) NameOf(author ledger.AuthorID) string {
 	if names, err := c.Store.NamesOf(author); err == nil && len(names) > 0 {
 		return names[0]
 	}
-	return FirstOf(c.memberName(author), c.Claims().DomainOf(author), string(author))
+	return FirstNonEmpty(c.memberName(author), c.Claims().DomainOf(author), string(author))
 }

@@ -21,7 +21,7 @@ func TestCutLink(t *testing.T) {
 		{bare, problem.ErrTimeout, true}, {bare, problem.ErrNotFound, true}, {bare, problem.ErrNoSpace, false},
 		{whole, problem.ErrTimeout, false}, {nil, problem.ErrTimeout, false},
 	} {
-		got := (Target{Magnet: test.link}).Unfound(test.err)
+		got := (Target{Magnet: test.link}).WrapNotFound(test.err)
 		if !errors.Is(got, test.err) || strings.Contains(got.Error(), "quotes") != test.says {
 			t.Errorf("%v, %v: got %v", test.link, test.err, got)
 		}

@@ -103,7 +103,7 @@ func CheckProof(proof []byte) (CheckedProof, error) {
 	if isSigned(text) {
 		return releaseIn(text)
 	}
-	if !isWhole(text) {
+	if !isCompleteProof(text) {
 		return CheckedProof{}, ErrNoProof
 	}
 	p, err := decodeProof(text)
@@ -129,10 +129,10 @@ func kindOf(latest bool) string {
 
 // proofText gives a proof as it was written, out of what people did to it since.
 func proofText(proof []byte) []byte {
-	text := restored(proof)
+	text := repairProofText(proof)
 	var answer LedgerProof
 	if err := json.Unmarshal(text, &answer); err == nil && answer.Proof != "" { // printed with -o json
-		text = restored([]byte(answer.Proof))
+		text = repairProofText([]byte(answer.Proof))
 	}
 	if plain, err := typed.JSON(text); err == nil { // a formatter may have had it
 		text = typed.Members(plain, ledger.Members())
@@ -140,8 +140,8 @@ func proofText(proof []byte) []byte {
 	return text
 }
 
-// isWhole reports whether a text has the beginning and the end of a proof.
-func isWhole(text []byte) bool {
+// isCompleteProof reports whether a text has the beginning and the end of a proof.
+func isCompleteProof(text []byte) bool {
 	if bytes.HasPrefix(text, []byte(tlogHeader)) {
 		return bytes.Contains(text, []byte("\n\n— "))
 	}

@@ -24,7 +24,7 @@ type AcceptRequest struct {
 
 // Transfer gives a repository to another author, who has to accept it.
 func (signer *Signer) Transfer(ctx context.Context, req TransferRequest) (Appended, error) {
-	author, repo, err := signer.Catalog.RepoNamed(req.Name)
+	author, repo, err := signer.Catalog.ParseRepo(req.Name)
 	if err != nil {
 		return Appended{}, err
 	}
@@ -49,12 +49,12 @@ func (signer *Signer) Transfer(ctx context.Context, req TransferRequest) (Append
 
 // AcceptRepository takes over what another author's log gives to this one.
 func (signer *Signer) AcceptRepository(ctx context.Context, req AcceptRequest) (Appended, error) {
-	from, repo, err := signer.Catalog.RepoNamed(req.Name)
+	from, repo, err := signer.Catalog.ParseRepo(req.Name)
 	if err != nil {
 		return Appended{}, err
 	}
 	if _, err := signer.Ledger.Head(from); errors.Is(err, ledger.ErrUnknownAuthor) {
-		signer.Logsync.BringLog(ctx, from)
+		signer.Syncer.FetchLog(ctx, from)
 	}
 	given, err := signer.Ledger.Ownership(from, repo)
 	if err != nil {

@@ -17,19 +17,19 @@ type LimitStatus struct {
 }
 
 // QuotaStats are for metrics.
-func (q *Quotas) QuotaStats() quota.Stats { return q.Bounds.Stats() }
+func (q *Quotas) QuotaStats() quota.Stats { return q.State.Stats() }
 
 // Limits tells of the limits and of what they bound.
 func (q *Quotas) Limits() LimitStatus {
-	t := q.Bounds.stock.Totals()
+	t := q.State.inventory.Totals()
 	s := LimitStatus{
 		Limits: map[string]float64{}, Refused: map[string]uint64{},
-		Authors: t.Authors, Entries: t.Entries, Bytes: t.Bytes, Largest: t.Largest, GivenUp: q.Bounds.givenUp.Load(),
+		Authors: t.Authors, Entries: t.Entries, Bytes: t.Bytes, Largest: t.Largest, GivenUp: q.State.evicted.Load(),
 	}
-	for _, l := range q.Bounds.Config().Limits() {
+	for _, l := range q.State.Config().Limits() {
 		s.Limits[l.Name] = l.Value
 	}
-	for rule, n := range q.Bounds.Stats().Refused {
+	for rule, n := range q.State.Stats().Refused {
 		s.Refused[string(rule)] = n
 	}
 	return s

@@ -14,33 +14,33 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// verdict says whether an image may be given, and whose releases were asked.
-type verdict struct {
-	ok bool
-	by []ledger.AuthorID
-	at time.Time // when it was asked for
+// cachedVerdict says whether an image may be given, and whose releases were asked.
+type cachedVerdict struct {
+	ok      bool
+	authors []ledger.AuthorID
+	at      time.Time // when it was asked for
 }
 
-// countsFor is how long a verdict counts where cosignatures grow too old by themselves.
-const countsFor = time.Second
+// verdictTTL is how long a verdict counts where cosignatures grow too old by themselves.
+const verdictTTL = time.Second
 
-// Verdicts are those on images, as far as somebody asked, until something is
+// VerdictCache are those on images, as far as somebody asked, until something is
 // heard that may change them.
-type Verdicts struct {
+type VerdictCache struct {
 	Changed chan struct{} // what is held must be looked at anew
 
 	mu    sync.RWMutex
-	known map[metainfo.Infohash]verdict
+	known map[metainfo.Infohash]cachedVerdict
 	epoch int
 }
 
-// NewVerdicts knows none yet.
-func NewVerdicts() *Verdicts {
-	return &Verdicts{Changed: make(chan struct{}, 1), known: map[metainfo.Infohash]verdict{}}
+// NewVerdictCache knows none yet.
+func NewVerdictCache() *VerdictCache {
+	return &VerdictCache{Changed: make(chan struct{}, 1), known: map[metainfo.Infohash]cachedVerdict{}}
 }
 
-// of is the verdict on an image, if it is known.
-func (v *Verdicts) of(ih metainfo.Infohash) (is verdict, known bool, epoch int) {
+// get is the verdict on an image, if it is known.
+func (v *VerdictCache) get(ih metainfo.Infohash) (is cachedVerdict, known bool, epoch int) {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 	is, known = v.known[ih]
@@ -48,14 +48,14 @@ func (v *Verdicts) of(ih metainfo.Infohash) (is verdict, known bool, epoch int) 
 }
 
 // Epoch changes whenever a verdict may have.
-func (v *Verdicts) Epoch() int {
+func (v *VerdictCache) Epoch() int {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 	return v.epoch
 }
 
 // set keeps a verdict that was asked for in an epoch.
-func (v *Verdicts) set(ih metainfo.Infohash, is verdict, epoch int) {
+func (v *VerdictCache) set(ih metainfo.Infohash, is cachedVerdict, epoch int) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if epoch == v.epoch {
@@ -63,39 +63,39 @@ func (v *Verdicts) set(ih metainfo.Infohash, is verdict, epoch int) {
 	}
 }
 
-// Forget begins another epoch.
-func (v *Verdicts) Forget() {
+// Invalidate begins another epoch.
+func (v *VerdictCache) Invalidate() {
 	v.mu.Lock()
 	v.epoch++
 	clear(v.known)
 	v.mu.Unlock()
-	v.tell()
+	v.notify()
 }
 
-// forgetBy does so for the images that an author released.
-func (v *Verdicts) forgetBy(author ledger.AuthorID) {
+// invalidateAuthor does so for the images that an author released.
+func (v *VerdictCache) invalidateAuthor(author ledger.AuthorID) {
 	v.mu.Lock()
 	v.epoch++
-	maps.DeleteFunc(v.known, func(_ metainfo.Infohash, is verdict) bool { return slices.Contains(is.by, author) })
+	maps.DeleteFunc(v.known, func(_ metainfo.Infohash, is cachedVerdict) bool { return slices.Contains(is.authors, author) })
 	v.mu.Unlock()
-	v.tell()
+	v.notify()
 }
 
-func (v *Verdicts) tell() {
+func (v *VerdictCache) notify() {
 	select {
 	case v.Changed <- struct{}{}:
 	default: // it will be looked at anyway
 	}
 }
 
-// MayGive reports whether some release of a held image is accepted, or something that shares
+// MayServe reports whether some release of a held image is accepted, or something that shares
 // it.
-func (j *Judge) MayGive(ctx context.Context, ih metainfo.Infohash) bool {
-	old, known, epoch := j.Verdicts.of(ih)
-	if known && (j.Rule.MaxAge == 0 || j.Now().Sub(old.at).Abs() < countsFor) {
+func (j *Validator) MayServe(ctx context.Context, ih metainfo.Infohash) bool {
+	old, known, epoch := j.Verdicts.get(ih)
+	if known && (j.Rule.MaxAge == 0 || j.Now().Sub(old.at).Abs() < verdictTTL) {
 		return old.ok
 	}
-	v, err := j.askVerdict(ctx, ih)
+	v, err := j.computeVerdict(ctx, ih)
 	if err != nil {
 		j.log.Warn("cannot check whether an image may be shared", "infohash", ih, "err", err)
 		return false
@@ -104,9 +104,9 @@ func (j *Judge) MayGive(ctx context.Context, ih metainfo.Infohash) bool {
 	return v.ok
 }
 
-// vouched are the entries by which an image may be given: its releases, and after these what
+// authorizingEntries are the entries by which an image may be given: its releases, and after these what
 // shares it, this node's own first.
-func (j *Judge) vouched(ih metainfo.Infohash) ([]store.EntryAt, error) {
+func (j *Validator) authorizingEntries(ih metainfo.Infohash) ([]store.EntryAt, error) {
 	var all []store.EntryAt
 	releases, err := j.Store.ReleasesOf(ih.String())
 	for _, at := range releases {
@@ -119,10 +119,10 @@ func (j *Judge) vouched(ih metainfo.Infohash) ([]store.EntryAt, error) {
 	return all, err
 }
 
-// WhyNot is the verdict against the newest release of an image that may not be given; nil
+// Rejection is the verdict against the newest release of an image that may not be given; nil
 // where there is none.
-func (j *Judge) WhyNot(ctx context.Context, ih metainfo.Infohash) error {
-	places, err := j.vouched(ih)
+func (j *Validator) Rejection(ctx context.Context, ih metainfo.Infohash) error {
+	places, err := j.authorizingEntries(ih)
 	if err != nil || len(places) == 0 {
 		return err
 	}
@@ -138,11 +138,11 @@ func (j *Judge) WhyNot(ctx context.Context, ih metainfo.Infohash) error {
 	return &problem.RejectedError{Verdict: v}
 }
 
-// askVerdict asks for the verdict on the releases of an image, and on what shares it, until
+// computeVerdict asks for the verdict on the releases of an image, and on what shares it, until
 // one is accepted.
-func (j *Judge) askVerdict(ctx context.Context, ih metainfo.Infohash) (verdict, error) {
-	v := verdict{at: j.Now()}
-	places, err := j.vouched(ih)
+func (j *Validator) computeVerdict(ctx context.Context, ih metainfo.Infohash) (cachedVerdict, error) {
+	v := cachedVerdict{at: j.Now()}
+	places, err := j.authorizingEntries(ih)
 	if err != nil {
 		return v, err
 	}
@@ -154,7 +154,7 @@ func (j *Judge) askVerdict(ctx context.Context, ih metainfo.Infohash) (verdict, 
 		if err != nil {
 			return v, err
 		}
-		v.by = append(v.by, at.Author)
+		v.authors = append(v.authors, at.Author)
 		if v.ok = j.Verdict(ctx, ledger.Claim{Proved: p, Infohash: ih.String()}).Accepted; v.ok {
 			break
 		}
@@ -162,14 +162,14 @@ func (j *Judge) askVerdict(ctx context.Context, ih metainfo.Infohash) (verdict, 
 	return v, ctx.Err()
 }
 
-// Reconsider has the doors ask again, because an author said or did something
+// Invalidate has the doors ask again, because an author said or did something
 // that may change the verdict on what is held.
-func (j *Judge) Reconsider() {
-	j.Verdicts.Forget()
+func (j *Validator) Invalidate() {
+	j.Verdicts.Invalidate()
 }
 
-// ReconsiderBy does so for the images of one author, of whose log witnesses have
+// InvalidateAuthor does so for the images of one author, of whose log witnesses have
 // seen more.
-func (j *Judge) ReconsiderBy(author ledger.AuthorID) {
-	j.Verdicts.forgetBy(author)
+func (j *Validator) InvalidateAuthor(author ledger.AuthorID) {
+	j.Verdicts.invalidateAuthor(author)
 }

@@ -13,9 +13,9 @@ import (
 
 // VouchesFor counts the trusted authors that vouch for one now.
 func (q *Quotas) VouchesFor(author ledger.AuthorID) (n int, err error) {
-	q.Bounds.mu.Lock()
-	vouches := maps.Clone(q.Bounds.vouches[author])
-	q.Bounds.mu.Unlock()
+	q.State.mu.Lock()
+	vouches := maps.Clone(q.State.vouches[author])
+	q.State.mu.Unlock()
 	for by, expires := range vouches {
 		trusted, err := q.Catalog.Trusts(by) // a name may have been taken back since
 		if err != nil {
@@ -28,8 +28,8 @@ func (q *Quotas) VouchesFor(author ledger.AuthorID) (n int, err error) {
 	return n, nil
 }
 
-// Vouch remembers that an author speaks for another one.
-func (l *Bounds) Vouch(by ledger.AuthorID, v *ledger.Vouch) {
+// RecordVouch remembers that an author speaks for another one.
+func (l *QuotaState) RecordVouch(by ledger.AuthorID, v *ledger.Vouch) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.vouches[v.For] == nil {

@@ -55,8 +55,8 @@ func (witnesses *Witnesses) WitnessStatus(ctx context.Context, req CosignedReque
 	if witnesses.Net != nil {
 		s.Address = PeerScheme + witnesses.Net.ID().String()
 	}
-	if witnesses.Trust.Rule.Policy != nil {
-		s.Policy = string(witnesses.Trust.Rule.Policy.Encode())
+	if witnesses.Validator.Rule.Policy != nil {
+		s.Policy = string(witnesses.Validator.Rule.Policy.Encode())
 	}
 	records, err := witnesses.Store.Witness().Records(ctx, req.After, limit)
 	for _, r := range records {

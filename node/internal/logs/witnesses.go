@@ -28,7 +28,7 @@ type Witnesses struct {
 
 	log            *slog.Logger
 	Witness        *witness.Witness // this node as one; may be nil
-	Members        *Members
+	Set            *WitnessSet
 	Own            OwnLog
 	recentSearches recentSearches
 	connected      connectedWitnesses // for the journal
@@ -36,24 +36,24 @@ type Witnesses struct {
 
 // NewWitnesses asks nobody before Join.
 func NewWitnesses(r *Room, log *slog.Logger) *Witnesses {
-	return &Witnesses{Room: r, log: log, Members: newMembers()}
+	return &Witnesses{Room: r, log: log, Set: newWitnessSet()}
 }
 
 // Join reads the addresses of the witnesses, now that there is a network to reach them by.
 // A nil self: this node is not a witness.
 func (witnesses *Witnesses) Join(self *witness.Witness) error {
 	witnesses.Witness = self
-	if err := witnesses.Members.meet(witnesses.Trust.Rule.Policy, witnesses.Net); err != nil {
+	if err := witnesses.Set.configure(witnesses.Validator.Rule.Policy, witnesses.Net); err != nil {
 		return err
 	}
-	if len(witnesses.Members.peers) < len(witnesses.Members.Clients) { // any peer may be one that is asked over HTTP
-		return witnesses.Catalog.LetAllHear()
+	if len(witnesses.Set.peers) < len(witnesses.Set.Clients) { // any peer may be one that is asked over HTTP
+		return witnesses.Catalog.ExposeLog()
 	}
 	return nil
 }
 
 // Run has this author's log cosigned, until ctx ends.
-func (witnesses *Witnesses) Run(ctx context.Context) { witnesses.keepCosigned(ctx) }
+func (witnesses *Witnesses) Run(ctx context.Context) { witnesses.cosignLoop(ctx) }
 
 // PeerScheme begins the URL of a witness in a policy that is asked over this
 // network, before its peer id: "libp2p:12D3KooW…". Others are asked over HTTP.
@@ -62,34 +62,34 @@ const PeerScheme = "libp2p:"
 const (
 	// cosignTimeout bounds one round of asking all witnesses.
 	cosignTimeout = 10 * time.Second
-	// cosignRetry is the pause after the first round in which too few answered: a
+	// cosignMinBackoff is the pause after the first round in which too few answered: a
 	// witness that knows nothing of the log yet hears of it soon. Each one after is
-	// twice as long, up to cosignRarely: one that is away comes back.
-	cosignRetry  = 100 * time.Millisecond
-	cosignRarely = 5 * time.Minute
-	// cosignTries is after how many rounds the operator hears of it.
-	cosignTries = 10
-	// cosignAgain is when witnesses are asked to say again, and today, what they
+	// twice as long, up to cosignMaxBackoff: one that is away comes back.
+	cosignMinBackoff = 100 * time.Millisecond
+	cosignMaxBackoff = 5 * time.Minute
+	// cosignWarnAfter is after how many rounds the operator hears of it.
+	cosignWarnAfter = 10
+	// cosignRefreshInterval is when witnesses are asked to say again, and today, what they
 	// said of a log that does not grow: readers may want it fresh.
-	cosignAgain = 6 * time.Hour
+	cosignRefreshInterval = 6 * time.Hour
 )
 
-// Members are those of the policy, for this author to ask.
-type Members struct {
-	Clients []*witness.Client
-	peers   []peer.ID     // those that are asked over this network
-	grown   chan struct{} // this author's log has
-	back    chan struct{} // one of the peers connected
-	after   func(time.Duration) <-chan time.Time
-	round   *round // under way; nil: none is
+// WitnessSet are those of the policy, for this author to ask.
+type WitnessSet struct {
+	Clients     []*witness.Client
+	peers       []peer.ID     // those that are asked over this network
+	grown       chan struct{} // this author's log has
+	reconnected chan struct{} // one of the peers connected
+	after       func(time.Duration) <-chan time.Time
+	round       *cosignRound // under way; nil: none is
 }
 
-func newMembers() *Members {
-	return &Members{grown: make(chan struct{}, 1), back: make(chan struct{}, 1), after: time.After}
+func newWitnessSet() *WitnessSet {
+	return &WitnessSet{grown: make(chan struct{}, 1), reconnected: make(chan struct{}, 1), after: time.After}
 }
 
-// meet reads where the witnesses of a policy are. A nil policy has none.
-func (w *Members) meet(p *policy.Policy, net domains.Network) error {
+// configure reads where the witnesses of a policy are. A nil policy has none.
+func (w *WitnessSet) configure(p *policy.Policy, net domains.Network) error {
 	if p == nil || net == nil {
 		return nil
 	}
@@ -136,8 +136,8 @@ func (w peerWitness) AddCheckpoint(ctx context.Context, body []byte) (witness.An
 	return witness.ParseAnswer(b)
 }
 
-// AnswerCosign cosigns a checkpoint, where this node is a witness.
-func (witnesses *Witnesses) AnswerCosign(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
+// HandleCosign cosigns a checkpoint, where this node is a witness.
+func (witnesses *Witnesses) HandleCosign(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	if witnesses.Witness == nil {
 		return nil, problem.ErrNotFound
 	}
@@ -148,9 +148,9 @@ func (witnesses *Witnesses) AnswerCosign(ctx context.Context, from peer.ID, req 
 	return a.Encode(), nil
 }
 
-// Contradicted freezes the log of an author of whom this node, as a witness, was
+// OnContradiction freezes the log of an author of whom this node, as a witness, was
 // shown another checkpoint than the one it cosigned.
-func (witnesses *Witnesses) Contradicted(ctx context.Context, origin string, theirs []byte) {
+func (witnesses *Witnesses) OnContradiction(ctx context.Context, origin string, theirs []byte) {
 	_, name, _ := strings.Cut(origin, "/l/")
 	author, err := ledger.ParseAuthorID(name)
 	if err != nil {
@@ -161,12 +161,12 @@ func (witnesses *Witnesses) Contradicted(ctx context.Context, origin string, the
 	})
 }
 
-// NoteGrowth has the witnesses asked, if the entries are this author's.
-func (witnesses *Witnesses) NoteGrowth(entries []*ledger.Entry) {
+// OnEntries has the witnesses asked, if the entries are this author's.
+func (witnesses *Witnesses) OnEntries(entries []*ledger.Entry) {
 	if !slices.ContainsFunc(entries, func(e *ledger.Entry) bool { return e.Author == witnesses.Me.ID }) {
 		return
 	}
-	wake(witnesses.Members.grown)
+	wake(witnesses.Set.grown)
 }
 
 func (witnesses *Witnesses) proveGrowth(author ledger.AuthorID) witness.Prover {
@@ -178,14 +178,14 @@ func (witnesses *Witnesses) proveGrowth(author ledger.AuthorID) witness.Prover {
 // isCosigned reports whether the quorum has signed a checkpoint, and not long ago:
 // nor in a future that the clock here knows nothing of.
 func (witnesses *Witnesses) isCosigned(signed []byte) bool {
-	s := witnesses.Trust.Rule.Judge(signed)
+	s := witnesses.Validator.Rule.Judge(signed)
 	age := witnesses.Now().Sub(s.Time)
-	return s.Quorum && (s.Of == 0 || age < cosignAgain && age > -policy.MaxAhead)
+	return s.Quorum && (s.Of == 0 || age < cosignRefreshInterval && age > -policy.MaxAhead)
 }
 
 // gossipLast tells others of the cosignatures on a head.
 func (witnesses *Witnesses) gossipLast(ctx context.Context, head ledger.Head) {
-	if witnesses.Catalog.keepsBack(head) {
+	if witnesses.Catalog.isWithheld(head) {
 		return
 	}
 	p, err := witnesses.Ledger.Prove(ctx, head.Author, head.Size-1)

@@ -86,7 +86,7 @@ func newCosigned(t *testing.T, ahead time.Duration) *cosignedLog {
 		t.Fatal(err)
 	}
 	d.Ledger.Guard(d.Me.ID, func(context.Context) error { return nil }) // others are not asked first
-	c.Members.after = func(d time.Duration) <-chan time.Time {
+	c.Set.after = func(d time.Duration) <-chan time.Time {
 		end := make(chan time.Time)
 		select {
 		case c.pauses <- rest{d, end}:
@@ -112,7 +112,7 @@ func (c *cosignedLog) run(t *testing.T) {
 	ctx, stop := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() {
-		c.keepCosigned(ctx)
+		c.cosignLoop(ctx)
 		close(done)
 	}()
 	t.Cleanup(func() {
@@ -126,13 +126,13 @@ func (c *cosignedLog) run(t *testing.T) {
 func (c *cosignedLog) pausing(t *testing.T, asked int32) rest {
 	t.Helper()
 	p := <-c.pauses
-	if p.d != cosignAgain {
-		t.Errorf("a pause of %v, want %v", p.d, cosignAgain)
+	if p.d != cosignRefreshInterval {
+		t.Errorf("a pause of %v, want %v", p.d, cosignRefreshInterval)
 	}
 	if a, told := c.net.asked.Load(), c.net.published.Load(); a != asked || told != asked {
 		t.Errorf("asked %d times, told others %d times, want %d", a, told, asked)
 	}
-	if s, err := c.Trust.Sighting(c.Me.ID, 1); err != nil || !s.Quorum || !s.Time.Equal(c.now) {
+	if s, err := c.Validator.Observation(c.Me.ID, 1); err != nil || !s.Quorum || !s.Time.Equal(c.now) {
 		t.Errorf("cosigned at %v, %v, want %v", s.Time, err, c.now)
 	}
 	return p
@@ -159,7 +159,7 @@ func TestCosignedAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.now = c.now.Add(time.Minute)
-	c.NoteGrowth([]*ledger.Entry{e})
+	c.OnEntries([]*ledger.Entry{e})
 	c.pausing(t, 7)
 }
 
@@ -201,7 +201,7 @@ func TestWitnessComesBack(t *testing.T) {
 			var p rest
 			for before, tries := time.Duration(0), 0; tries < 100; tries++ {
 				p = <-c.pauses
-				if p.d <= before && before < cosignRarely*7/8 || p.d > cosignRarely*9/8 {
+				if p.d <= before && before < cosignMaxBackoff*7/8 || p.d > cosignMaxBackoff*9/8 {
 					t.Errorf("a pause of %v after one of %v", p.d, before)
 				}
 				before = p.d
@@ -210,10 +210,10 @@ func TestWitnessComesBack(t *testing.T) {
 			p = <-c.pauses
 			c.net.away.Store(false)
 			c.pass(p)
-			if p = <-c.pauses; p.d != cosignAgain {
+			if p = <-c.pauses; p.d != cosignRefreshInterval {
 				t.Errorf("not cosigned: a pause of %v", p.d)
 			}
-			if s, err := c.Trust.Sighting(c.Me.ID, 1); err != nil || !s.Time.Equal(c.now.Truncate(time.Second)) {
+			if s, err := c.Validator.Observation(c.Me.ID, 1); err != nil || !s.Time.Equal(c.now.Truncate(time.Second)) {
 				t.Errorf("cosigned at %v, %v, want %v", s.Time, err, c.now)
 			}
 		})
@@ -231,9 +231,9 @@ func TestWitnessConnects(t *testing.T) {
 	}
 	<-c.pauses
 	c.net.away.Store(false)
-	c.Connected("somebody else")
-	c.Connected(witnessPeer(t))
-	if p := <-c.pauses; p.d != cosignAgain || c.net.asked.Load() != 7 {
+	c.OnConnect("somebody else")
+	c.OnConnect(witnessPeer(t))
+	if p := <-c.pauses; p.d != cosignRefreshInterval || c.net.asked.Load() != 7 {
 		t.Errorf("a pause of %v after %d questions", p.d, c.net.asked.Load())
 	}
 }

@@ -40,53 +40,53 @@ type RemoveRequest struct {
 	logs.Way
 }
 
-// Meant writes the name of a member or network as it is written.
-func Meant(name string) string { return strings.ToLower(typed.Word(name)) }
+// NormalizeName writes the name of a member or network as it is written.
+func NormalizeName(name string) string { return strings.ToLower(typed.Word(name)) }
 
-func (m *Members) mayChange() error {
+func (m *Members) checkMayEdit() error {
 	if i := m.Invitation(); m.cfg.Me != i.Founder {
 		return fmt.Errorf("%w: the founder of %s is %s", problem.ErrNotFounder, i.Network, m.room.Catalog.NameOf(i.Founder))
 	}
 	return nil
 }
 
-// ListFounder writes the first entry of the list, unless it is there.
-func (m *Members) ListFounder(ctx context.Context) error {
+// EnsureFounder writes the first entry of the list, unless it is there.
+func (m *Members) EnsureFounder(ctx context.Context) error {
 	i := m.Invitation()
 	if m.cfg.Me != i.Founder || len(m.list.Load().members) > 0 || m.left.Load() {
 		return nil
 	}
-	_, err := m.sign(ctx, ledger.Member{Name: i.Member, Key: i.public()}, logs.Way{}, func() error { return nil })
+	_, err := m.sign(ctx, ledger.Member{Name: i.Member, Key: i.publicKey()}, logs.Way{}, func() error { return nil })
 	return err
 }
 
 func (m *Members) sign(ctx context.Context, who ledger.Member, way logs.Way, may func() error) (logs.Appended, error) {
 	st, err := who.Attest(m.cfg.Me)
 	if err != nil {
-		return logs.Appended{}, logs.BadEntry(err)
+		return logs.Appended{}, logs.WrapBadEntry(err)
 	}
-	return m.room.Signing.AppendStatement(ctx, st, way, func() (uint64, bool, error) { return 0, false, may() })
+	return m.room.Signer.AppendStatement(ctx, st, way, func() (uint64, bool, error) { return 0, false, may() })
 }
 
 // Invite lists a new key.
 func (m *Members) Invite(ctx context.Context, req InviteRequest) (Invited, error) {
-	if err := m.mayChange(); err != nil {
+	if err := m.checkMayEdit(); err != nil {
 		return Invited{}, err
 	}
-	i, err := m.Invitation().forAnother(Meant(req.Name), req.Until)
+	i, err := m.Invitation().withNewKey(NormalizeName(req.Name), req.Until)
 	if err != nil {
 		return Invited{}, err
 	}
-	if isOver(i.Until, m.cfg.Now()) {
+	if isExpired(i.Until, m.cfg.Now()) {
 		return Invited{}, fmt.Errorf("%w: the invitation would be expired already", problem.ErrBadRequest)
 	}
 	if i.At, err = m.addressesFor(req.At); err != nil {
 		return Invited{}, err
 	}
-	if err := m.ListFounder(ctx); err != nil {
+	if err := m.EnsureFounder(ctx); err != nil {
 		return Invited{}, err
 	}
-	said, err := m.sign(ctx, ledger.Member{Name: i.Member, Key: i.public(), ReadOnly: req.ReadOnly, Until: i.Until}, req.Way, func() error {
+	said, err := m.sign(ctx, ledger.Member{Name: i.Member, Key: i.publicKey(), ReadOnly: req.ReadOnly, Until: i.Until}, req.Way, func() error {
 		if has := m.list.Load().current(i.Member); has != nil && has.Until.IsZero() {
 			return fmt.Errorf("%w: %s is a member of %s already", problem.ErrMemberExists, i.Member, i.Network)
 		}
@@ -95,7 +95,7 @@ func (m *Members) Invite(ctx context.Context, req InviteRequest) (Invited, error
 	if err != nil {
 		return Invited{}, err
 	}
-	return Invited{Appended: said, Name: i.Member, Invitation: i.Line(), Addresses: len(i.At)}, nil
+	return Invited{Appended: said, Name: i.Member, Invitation: i.Encode(), Addresses: len(i.At)}, nil
 }
 
 func (m *Members) addressesFor(asked []string) ([]string, error) {
@@ -116,10 +116,10 @@ func (m *Members) addressesFor(asked []string) ([]string, error) {
 
 // Remove puts out all keys that have a name. Their logs stay as long as they are here now.
 func (m *Members) Remove(ctx context.Context, req RemoveRequest) (said logs.Appended, err error) {
-	if err := m.mayChange(); err != nil {
+	if err := m.checkMayEdit(); err != nil {
 		return said, err
 	}
-	name, l := Meant(req.Name), m.list.Load()
+	name, l := NormalizeName(req.Name), m.list.Load()
 	all := slices.DeleteFunc(slices.Clone(l.members), func(who *member) bool { return who.Name != name || who.Removed })
 	switch {
 	case len(all) == 0:

@@ -53,18 +53,18 @@ func (i Invitation) Format(f fmt.State, _ rune) {
 	_, _ = io.WriteString(f, "the invitation of "+i.Member+" to "+i.Network)
 }
 
-// Found makes the secret of a new network, and the founder's own invitation. The founder is set later.
-func Found(network, member string) (Invitation, error) {
+// NewNetwork makes the secret of a new network, and the founder's own invitation. The founder is set later.
+func NewNetwork(network, member string) (Invitation, error) {
 	if err := CheckName(network); err != nil {
 		return Invitation{}, err
 	}
 	i := Invitation{Network: network, secret: make([]byte, secretSize)}
 	_, _ = rand.Read(i.secret) // it cannot fail
-	return i.forAnother(member, time.Time{})
+	return i.withNewKey(member, time.Time{})
 }
 
-// forAnother is an invitation to the same network with a new key.
-func (i Invitation) forAnother(member string, until time.Time) (_ Invitation, err error) {
+// withNewKey is an invitation to the same network with a new key.
+func (i Invitation) withNewKey(member string, until time.Time) (_ Invitation, err error) {
 	if ledger.CheckMemberName(member) != nil {
 		return Invitation{}, fmt.Errorf("%w: a member's name is at most %d letters and digits, with - or _ between them, and not me or localhost", problem.ErrBadRequest, ledger.MaxMemberName)
 	}
@@ -87,7 +87,7 @@ func CheckName(name string) error {
 	return nil
 }
 
-func (i Invitation) public() ed25519.PublicKey { return ed25519.PublicKey(i.key[ed25519.SeedSize:]) }
+func (i Invitation) publicKey() ed25519.PublicKey { return ed25519.PublicKey(i.key[ed25519.SeedSize:]) }
 
 // IsSameNetwork reports whether two invitations lead to one network.
 func (i Invitation) IsSameNetwork(other Invitation) bool {
@@ -110,12 +110,12 @@ func (i Invitation) derive(purpose string, size int) []byte {
 	return b
 }
 
-func letters() *base32.Encoding {
+func secretEncoding() *base32.Encoding {
 	return base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
 }
 
-// Line is the invitation with its secrets.
-func (i Invitation) Line() string {
+// Encode is the invitation with its secrets.
+func (i Invitation) Encode() string {
 	line := Scheme + i.Network + "?member=" + i.Member
 	if !i.Until.IsZero() {
 		line += fmt.Sprint("&until=", i.Until.Unix())
@@ -123,18 +123,18 @@ func (i Invitation) Line() string {
 	for _, addr := range i.At {
 		line += "&at=" + addr
 	}
-	line += "&founder=" + string(i.Founder) + "&secret=" + letters().EncodeToString(i.secret) + "&key=" + letters().EncodeToString(i.key.Seed())
-	return line + "&sum=" + sumOf(line)
+	line += "&founder=" + string(i.Founder) + "&secret=" + secretEncoding().EncodeToString(i.secret) + "&key=" + secretEncoding().EncodeToString(i.key.Seed())
+	return line + "&sum=" + checksum(line)
 }
 
-func sumOf(line string) string {
+func checksum(line string) string {
 	sum := sha256.Sum256([]byte(line))
 	return hex.EncodeToString(sum[:4])
 }
 
 var (
-	beginning = grammar.Lazy(`(?i:dockchain):[a-z0-9_-]+\?member=`)
-	ending    = grammar.Lazy(`&sum=[0-9a-f]{8}`)
+	startRegexp = grammar.New(`(?i:dockchain):[a-z0-9_-]+\?member=`)
+	endRegexp   = grammar.New(`&sum=[0-9a-f]{8}`)
 )
 
 func badInvitation(why string) error { return fmt.Errorf("%w: %s", problem.ErrBadInvitation, why) }
@@ -152,10 +152,10 @@ func Parse(text string) (Invitation, error) {
 	}, text)
 	text = strings.NewReplacer("&amp;amp;", "&", "&amp;", "&", "&#38;", "&").Replace(text)
 	var line string
-	starts := beginning().FindAllStringIndex(text, -1)
+	starts := startRegexp().FindAllStringIndex(text, -1)
 	for _, at := range starts {
 		rest := Scheme + text[at[0]+len(Scheme):]
-		end := ending().FindStringIndex(rest)
+		end := endRegexp().FindStringIndex(rest)
 		if end == nil {
 			return Invitation{}, badInvitation("its end is missing; copy the whole line, and put it in quotes in a shell")
 		}
@@ -168,14 +168,14 @@ func Parse(text string) (Invitation, error) {
 		return Invitation{}, badInvitation("there is no line that begins with " + Scheme + "NETWORK?member=")
 	}
 	body, sum, _ := strings.Cut(line, "&sum=")
-	if sumOf(body) != sum {
+	if checksum(body) != sum {
 		return Invitation{}, badInvitation("a part is missing or was changed; copy the whole line again")
 	}
-	return read(body)
+	return parseLine(body)
 }
 
-// read leaves out fields that it does not know.
-func read(body string) (i Invitation, err error) {
+// parseLine leaves out fields that it does not know.
+func parseLine(body string) (i Invitation, err error) {
 	var fields string
 	var seed []byte
 	i.Network, fields, _ = strings.Cut(strings.TrimPrefix(body, Scheme), "?")
@@ -193,9 +193,9 @@ func read(body string) (i Invitation, err error) {
 		case "founder":
 			i.Founder, err = ledger.ParseAuthorID(value)
 		case "secret":
-			i.secret, err = letters().DecodeString(value)
+			i.secret, err = secretEncoding().DecodeString(value)
 		case "key":
-			seed, err = letters().DecodeString(value)
+			seed, err = secretEncoding().DecodeString(value)
 		}
 		if err != nil {
 			break

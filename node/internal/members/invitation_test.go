@@ -14,7 +14,7 @@ import (
 
 func sample(t testing.TB) Invitation {
 	t.Helper()
-	i, err := Found("acme", "bob")
+	i, err := NewNetwork("acme", "bob")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +33,7 @@ func wrapped(line string, width int, between string) string {
 
 func TestInvitationsAsTheyArrive(t *testing.T) {
 	t.Parallel()
-	line := sample(t).Line()
+	line := sample(t).Encode()
 	for name, text := range map[string]string{
 		"plain":          line + "\n",
 		"quoted":         `"` + line + `"`,
@@ -46,11 +46,11 @@ func TestInvitationsAsTheyArrive(t *testing.T) {
 		"in HTML":        `<a href="` + strings.ReplaceAll(line, "&", "&amp;") + `">` + strings.ReplaceAll(line, "&", "&amp;") + "</a>",
 		"shell's escape": strings.NewReplacer("&", `\&`, "?", `\?`).Replace(line),
 	} {
-		if got, err := Parse(text); err != nil || got.Line() != line {
+		if got, err := Parse(text); err != nil || got.Encode() != line {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, err := Parse(line + "\n" + sample(t).Line()); err == nil || !strings.Contains(err.Error(), "several") {
+	if _, err := Parse(line + "\n" + sample(t).Encode()); err == nil || !strings.Contains(err.Error(), "several") {
 		t.Errorf("two invitations: %v", err)
 	}
 }
@@ -59,8 +59,8 @@ func TestInvitationsAsTheyArrive(t *testing.T) {
 func TestDamagedInvitations(t *testing.T) {
 	t.Parallel()
 	i := sample(t)
-	line, r := i.Line(), rand.New(rand.NewPCG(46, 1))
-	secret := letters().EncodeToString(i.secret)[:12]
+	line, r := i.Encode(), rand.New(rand.NewPCG(46, 1))
+	secret := secretEncoding().EncodeToString(i.secret)[:12]
 	for at := range len(line) {
 		other := string(rune('2' + (int(line[at])+1+r.IntN(3))%6))
 		for _, text := range []string{line[:at], line[:at] + line[at+1:], line[:at] + other + line[at+1:]} {
@@ -75,16 +75,16 @@ func TestDamagedInvitations(t *testing.T) {
 }
 
 func FuzzInvitation(f *testing.F) {
-	body, _, _ := strings.Cut(sample(f).Line(), "&sum=")
+	body, _, _ := strings.Cut(sample(f).Encode(), "&sum=")
 	f.Add(body)
 	f.Add(body + "&later=field")
 	f.Add("dockchain:a?member=b&key=&secret=")
 	f.Fuzz(func(t *testing.T, body string) {
-		i, err := Parse(body + "&sum=" + sumOf(body))
+		i, err := Parse(body + "&sum=" + checksum(body))
 		if err != nil {
 			return
 		}
-		if again, err := Parse(i.Line()); err != nil || again.Line() != i.Line() || !again.IsSameNetwork(i) || !again.IsSameKey(i) {
+		if again, err := Parse(i.Encode()); err != nil || again.Encode() != i.Encode() || !again.IsSameNetwork(i) || !again.IsSameKey(i) {
 			t.Errorf("%q is not read again as it was: %v", body, err)
 		}
 	})

@@ -116,8 +116,8 @@ func (l *LayerFile) Has(layer Layer) bool {
 	return l.known[layer.Digest] || l.known[layer.DiffID]
 }
 
-// Note lists the layers that a file names, if it is a manifest or a config.
-func (l *LayerFile) Note(path string, size int64) error {
+// Record lists the layers that a file names, if it is a manifest or a config.
+func (l *LayerFile) Record(path string, size int64) error {
 	if size > maxDocument {
 		return nil
 	}

@@ -26,8 +26,8 @@ type author struct {
 	since int64
 }
 
-// list is what the logs here say. It is never changed.
-type list struct {
+// memberList is what the logs here say. It is never changed.
+type memberList struct {
 	members []*member // in the order of their invitations
 	byKey   map[keyID]*member
 	keysOf  map[ledger.AuthorID][]keyID // listed or not
@@ -37,8 +37,8 @@ type list struct {
 }
 
 // readList reads all entries about members.
-func readList(s *store.Store, l *ledger.Ledger, founder ledger.AuthorID) (*list, error) {
-	out := &list{byKey: map[keyID]*member{}, keysOf: map[ledger.AuthorID][]keyID{}}
+func readList(s *store.Store, l *ledger.Ledger, founder ledger.AuthorID) (*memberList, error) {
+	out := &memberList{byKey: map[keyID]*member{}, keysOf: map[ledger.AuthorID][]keyID{}}
 	if head, err := l.Head(founder); err == nil {
 		out.size = head.Size
 	}
@@ -70,7 +70,7 @@ func readList(s *store.Store, l *ledger.Ledger, founder ledger.AuthorID) (*list,
 			m.authors = slices.Insert(m.authors, 0, author{id: founder})
 		}
 	}
-	out.name()
+	out.assignNames()
 	return out, nil
 }
 
@@ -92,7 +92,7 @@ func entryAt(l *ledger.Ledger, at store.EntryAt) (*ledger.Entry, error) {
 
 // add takes an entry of the founder. What a thief of the founder's key wrote counts no longer once the founder has
 // recovered. While the log is only frozen, removals still count: a fork must let nobody back in.
-func (l *list) add(led *ledger.Ledger, e *ledger.Entry, m ledger.Member) error {
+func (l *memberList) add(led *ledger.Ledger, e *ledger.Entry, m ledger.Member) error {
 	why, err := led.Stands(e)
 	if err != nil {
 		return err
@@ -116,9 +116,9 @@ func (l *list) add(led *ledger.Ledger, e *ledger.Entry, m ledger.Member) error {
 // suffixSize is how much of an id tells the further authors of a member apart.
 const suffixSize = 8
 
-// name gives a name to the earliest author of the latest member who has that name and an author. An author of several
+// assignNames gives a name to the earliest author of the latest member who has that name and an author. An author of several
 // members has the latest one's name, and is found by all.
-func (l *list) name() {
+func (l *memberList) assignNames() {
 	l.names, l.authors = map[ledger.AuthorID]string{}, map[string]ledger.AuthorID{}
 	for _, m := range slices.Backward(l.members) {
 		for _, a := range m.authors {
@@ -138,7 +138,7 @@ func (l *list) name() {
 }
 
 // current is the latest member of a name who was not removed, or nil.
-func (l *list) current(name string) *member {
+func (l *memberList) current(name string) *member {
 	for _, m := range slices.Backward(l.members) {
 		if m.Name == name && !m.Removed {
 			return m
@@ -147,8 +147,8 @@ func (l *list) current(name string) *member {
 	return nil
 }
 
-// mayComeToName reports whether logs that are not here yet may give a name an author.
-func (l *list) mayComeToName(name string) bool {
+// mayResolveLater reports whether logs that are not here yet may give a name an author.
+func (l *memberList) mayResolveLater(name string) bool {
 	if len(l.members) == 0 {
 		return ledger.CheckMemberName(name) == nil
 	}
@@ -157,10 +157,10 @@ func (l *list) mayComeToName(name string) bool {
 	})
 }
 
-func (l *list) member(key ed25519.PublicKey) *member { return l.byKey[keyID(key)] }
+func (l *memberList) member(key ed25519.PublicKey) *member { return l.byKey[keyID(key)] }
 
-// isSame reports whether two lists let in and name the same.
-func (l *list) isSame(other *list) bool {
+// equal reports whether two lists let in and name the same.
+func (l *memberList) equal(other *memberList) bool {
 	return maps.Equal(l.names, other.names) && slices.EqualFunc(l.members, other.members, func(a, b *member) bool {
 		return a.Key.Equal(b.Key) && a.Removed == b.Removed
 	})

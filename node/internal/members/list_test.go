@@ -26,7 +26,7 @@ func newBench(t *testing.T) *bench {
 	i := sample(t)
 	i.Founder = b.founder.ID
 	var err error
-	if b.Members, err = Open(Config{Invitation: i, Me: b.here.Me.ID, Store: b.here.Store, Ledger: b.here.Ledger, Now: time.Now}, roomtest.Quiet); err != nil {
+	if b.Members, err = Open(Config{Invitation: i, Me: b.here.Me.ID, Store: b.here.Store, Ledger: b.here.Ledger, Now: time.Now}, roomtest.DiscardLogger); err != nil {
 		t.Fatal(err)
 	}
 	return b
@@ -47,11 +47,11 @@ func (b *bench) says(by *roomtest.Author, st *ledger.Attest, err error) *ledger.
 // invite signs an entry of the founder, which this node has not heard of yet.
 func (b *bench) invite(name string, readOnly bool) (Invitation, *ledger.Proved) {
 	b.t.Helper()
-	i, err := b.Invitation().forAnother(name, time.Time{})
+	i, err := b.Invitation().withNewKey(name, time.Time{})
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	st, err := ledger.Member{Name: name, Key: i.public(), ReadOnly: readOnly}.Attest(b.founder.ID)
+	st, err := ledger.Member{Name: name, Key: i.publicKey(), ReadOnly: readOnly}.Attest(b.founder.ID)
 	return i, b.says(b.founder, st, err)
 }
 
@@ -70,9 +70,9 @@ func (b *bench) leaves(a *roomtest.Author) [][]byte {
 
 func (b *bench) hear(a *roomtest.Author) {
 	b.t.Helper()
-	roomtest.Keep(b.t, b.here.Ledger, a)
+	roomtest.ImportLog(b.t, b.here.Ledger, a)
 	err := b.here.Ledger.EntriesOf(b.t.Context(), a.ID, 0, func(e *ledger.Entry) error { return b.here.Store.NoteAbout(e) })
-	if _, rerr := b.reread(); err != nil || rerr != nil {
+	if _, rerr := b.reload(); err != nil || rerr != nil {
 		b.t.Fatal(err, rerr)
 	}
 }
@@ -97,7 +97,7 @@ func TestWhoseLogsAreTakenIn(t *testing.T) {
 	unlisted.Founder = b.founder.ID
 	want := func(a *roomtest.Author, leaves [][]byte, refusal string) {
 		t.Helper()
-		if err := b.MayTake(a.ID, 0, leaves); refusal == "" && err != nil || refusal != "" && (!errors.Is(err, problem.ErrNotMember) || !strings.Contains(err.Error(), refusal)) {
+		if err := b.CheckAppend(a.ID, 0, leaves); refusal == "" && err != nil || refusal != "" && (!errors.Is(err, problem.ErrNotMember) || !strings.Contains(err.Error(), refusal)) {
 			t.Errorf("%v, want %q", err, refusal)
 		}
 	}
@@ -107,7 +107,7 @@ func TestWhoseLogsAreTakenIn(t *testing.T) {
 		want(a, append(b.leaves(a)[:1], b.leaves(bob)[1]), refusal)
 	}
 
-	st, err := ledger.Member{Name: "bob", Key: forBob.public(), Removed: true, Logs: map[ledger.AuthorID]uint64{bob.ID: 3}}.Attest(b.founder.ID)
+	st, err := ledger.Member{Name: "bob", Key: forBob.publicKey(), Removed: true, Logs: map[ledger.AuthorID]uint64{bob.ID: 3}}.Attest(b.founder.ID)
 	b.says(b.founder, st, err)
 	b.hear(b.founder)
 	want(bob, b.leaves(bob), "")
@@ -120,7 +120,7 @@ func TestWhoseLogsAreTakenIn(t *testing.T) {
 func TestWhoseConnectionsAreTaken(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
-	anybody := sample(t).public()
+	anybody := sample(t).publicKey()
 	if err := b.Admit(anybody, nil); err != nil {
 		t.Errorf("without a list the secret is enough: %v", err)
 	}
@@ -131,11 +131,11 @@ func TestWhoseConnectionsAreTaken(t *testing.T) {
 	st, err := ledger.Member{Name: "eve", Key: anybody}.Attest(eve.ID)
 	b.says(eve, st, err)
 	forged := b.says(eve, st, err)
-	if err := b.Admit(carol.public(), proved.Encode()); err != nil {
+	if err := b.Admit(carol.publicKey(), proved.Encode()); err != nil {
 		t.Errorf("carol shows her entry: %v", err)
 	}
 	for name, err := range map[string]error{
-		"carol without her entry": b.Admit(carol.public(), nil),
+		"carol without her entry": b.Admit(carol.publicKey(), nil),
 		"carol's entry":           b.Admit(anybody, proved.Encode()),
 		"an entry of another log": b.Admit(anybody, forged.Encode()),
 	} {
@@ -143,10 +143,10 @@ func TestWhoseConnectionsAreTaken(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	st, err = ledger.Member{Name: "carol", Key: carol.public(), Removed: true}.Attest(b.founder.ID)
+	st, err = ledger.Member{Name: "carol", Key: carol.publicKey(), Removed: true}.Attest(b.founder.ID)
 	b.says(b.founder, st, err)
 	b.hear(b.founder)
-	if err := b.Admit(carol.public(), proved.Encode()); err == nil || !isFinal(err.Error()) {
+	if err := b.Admit(carol.publicKey(), proved.Encode()); err == nil || !isPermanent(err.Error()) {
 		t.Errorf("carol shows her entry after her removal: %v", err)
 	}
 }

@@ -12,15 +12,15 @@ import (
 // maxOffered bounds the logs whose memberships are remembered before the logs are here.
 const maxOffered = 4096
 
-// MayTake implements logs.MemberList. The log of a member whose time has run out is still taken in: newcomers need it, and
+// CheckAppend implements logs.MemberList. The log of a member whose time has run out is still taken in: newcomers need it, and
 // that member cannot bring more of it.
-func (m *Members) MayTake(author ledger.AuthorID, from uint64, leaves [][]byte) error {
+func (m *Members) CheckAppend(author ledger.AuthorID, from uint64, leaves [][]byte) error {
 	i, l := m.Invitation(), m.list.Load()
-	if author == m.cfg.Me || m.IsIn(author) {
+	if author == m.cfg.Me || m.IsMember(author) {
 		return nil
 	}
 	why := "it belongs to no member of " + i.Network
-	for _, key := range slices.Concat(l.keysOf[author], m.noteOffered(author, from, leaves)) {
+	for _, key := range slices.Concat(l.keysOf[author], m.recordOffered(author, from, leaves)) {
 		switch listed := l.byKey[key]; {
 		case listed == nil:
 		case listed.ReadOnly:
@@ -34,8 +34,8 @@ func (m *Members) MayTake(author ledger.AuthorID, from uint64, leaves [][]byte) 
 	return fmt.Errorf("%w: the log of %s is not taken in: %s", problem.ErrNotMember, author, why)
 }
 
-// noteOffered finds the memberships of a log that comes in parts. Their signatures need nothing else of the log.
-func (m *Members) noteOffered(author ledger.AuthorID, from uint64, leaves [][]byte) []keyID {
+// recordOffered finds the memberships of a log that comes in parts. Their signatures need nothing else of the log.
+func (m *Members) recordOffered(author ledger.AuthorID, from uint64, leaves [][]byte) []keyID {
 	var found []keyID
 	for n, leaf := range leaves {
 		e, err := ledger.DecodeEntry(author, from+uint64(n), leaf) //nolint:gosec // an index
@@ -67,14 +67,14 @@ func (m *Members) Membership(ctx context.Context) (ledger.Statement, error) {
 	}
 	m.AwaitListed(ctx)
 	l := m.list.Load()
-	own := l.member(i.public())
-	if _, why := m.state(); own == nil || isFinal(why) {
+	own := l.member(i.publicKey())
+	if _, why := m.state(); own == nil || isPermanent(why) {
 		return nil, fmt.Errorf("%w: %s", problem.ErrNotMember, why)
 	}
 	if own.ReadOnly {
 		return nil, fmt.Errorf("%w: %s may only read in %s", problem.ErrReadOnlyMember, own.Name, i.Network)
 	}
-	if slices.Contains(l.keysOf[me], keyID(i.public())) {
+	if slices.Contains(l.keysOf[me], keyID(i.publicKey())) {
 		return nil, nil
 	}
 	return ledger.NewMembership(i.Founder, me, i.key, m.cfg.Now()).Attest(me)

@@ -50,17 +50,17 @@ type Members struct {
 	// addresses are those that an invitation names.
 	addresses func() []string
 
-	invitation atomic.Pointer[Invitation]
-	left       atomic.Bool
-	list       atomic.Pointer[list]
-	shown      atomic.Pointer[[]byte]
-	reading    sync.Mutex // one reading of the list at a time, so that the newest stays
+	invitation  atomic.Pointer[Invitation]
+	left        atomic.Bool
+	list        atomic.Pointer[memberList]
+	credentials atomic.Pointer[[]byte]
+	reloadMu    sync.Mutex // one reading of the list at a time, so that the newest stays
 
 	mu      sync.Mutex
 	changed chan struct{}               // closed and made anew when the list or refusal is another
 	refusal string                      // the latest answer of a member
 	offered map[ledger.AuthorID][]keyID // memberships in logs that are on their way here
-	seen    map[string]sighting
+	seen    map[string]presence
 }
 
 // Open reads the list, so that peers can be judged from the first connection on.
@@ -68,18 +68,18 @@ func Open(cfg Config, log *slog.Logger) (*Members, error) {
 	m := &Members{cfg: cfg, opened: time.Now(), log: log.With("component", "members"), changed: make(chan struct{}), offered: map[ledger.AuthorID][]keyID{}}
 	m.invitation.Store(&cfg.Invitation)
 	m.left.Store(cfg.Left)
-	if _, err := m.reread(); err != nil {
+	if _, err := m.reload(); err != nil {
 		return nil, err
 	}
 	return m, m.loadSeen()
 }
 
-// Use has the logs heed the list. It is called before the node runs.
-func (m *Members) Use(r *logs.Room, host Host, addresses func() []string) error {
+// Attach has the logs heed the list. It is called before the node runs.
+func (m *Members) Attach(r *logs.Room, host Host, addresses func() []string) error {
 	m.room, m.host, m.addresses = r, host, addresses
-	r.Catalog.UseMembers(m)
-	_, err := m.reread() // the index may have caught up meanwhile
-	r.Logsync.MembersChanged()
+	r.Catalog.SetMembers(m)
+	_, err := m.reload() // the index may have caught up meanwhile
+	r.Syncer.OnMembersChanged()
 	return err
 }
 
@@ -91,7 +91,7 @@ func (m *Members) Renew(i Invitation) error {
 	m.invitation.Store(&i)
 	m.left.Store(false)
 	m.Heard(i.key, "")
-	_, err := m.reread()
+	_, err := m.reload()
 	return err
 }
 
@@ -103,39 +103,39 @@ func (m *Members) Leave() {
 	}
 }
 
-// reread reports whether the list is another than before.
-func (m *Members) reread() (changed bool, err error) {
-	m.reading.Lock()
-	defer m.reading.Unlock()
+// reload reports whether the list is another than before.
+func (m *Members) reload() (changed bool, err error) {
+	m.reloadMu.Lock()
+	defer m.reloadMu.Unlock()
 	i := m.Invitation()
 	now, err := readList(m.cfg.Store, m.cfg.Ledger, i.Founder)
 	if err != nil {
 		return false, err
 	}
 	var shown []byte
-	if own := now.member(i.public()); own != nil {
+	if own := now.member(i.publicKey()); own != nil {
 		p, err := m.cfg.Ledger.Prove(context.Background(), i.Founder, own.entry)
 		if err != nil {
 			return false, err
 		}
 		shown = p.Encode()
 	}
-	m.shown.Store(&shown)
+	m.credentials.Store(&shown)
 	before := m.list.Swap(now)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.tell()
-	return before == nil || !before.isSame(now), nil
+	m.notify()
+	return before == nil || !before.equal(now), nil
 }
 
-// tell wakes those who wait for news. The caller holds mu.
-func (m *Members) tell() {
+// notify wakes those who wait for news. The caller holds mu.
+func (m *Members) notify() {
 	close(m.changed)
 	m.changed = make(chan struct{})
 }
 
-// NoteEntries implements logs.MemberList.
-func (m *Members) NoteEntries(entries []*ledger.Entry) {
+// OnEntries implements logs.MemberList.
+func (m *Members) OnEntries(entries []*ledger.Entry) {
 	founder := m.Invitation().Founder
 	matters := func(e *ledger.Entry) bool {
 		switch s := e.Statement.(type) {
@@ -149,7 +149,7 @@ func (m *Members) NoteEntries(entries []*ledger.Entry) {
 	if !slices.ContainsFunc(entries, matters) {
 		return
 	}
-	changed, err := m.reread()
+	changed, err := m.reload()
 	if err != nil {
 		m.log.Error("cannot read the list of members; the earlier one stays in use", "err", err)
 	}
@@ -159,11 +159,11 @@ func (m *Members) NoteEntries(entries []*ledger.Entry) {
 	if m.host != nil {
 		m.host.MembersChanged()
 	}
-	m.room.Logsync.MembersChanged()
+	m.room.Syncer.OnMembersChanged()
 }
 
-// namesWithin is how long after its start a node may still lack the logs that say whose a name is.
-const namesWithin = 15 * time.Second
+// namesTimeout is how long after its start a node may still lack the logs that say whose a name is.
+const namesTimeout = 15 * time.Second
 
 // AuthorOf implements logs.MemberList. A runner pulls as soon as its node serves, so in the first seconds a name waits
 // for the list, and a listed member's name for that member's log.
@@ -172,8 +172,8 @@ func (m *Members) AuthorOf(name string) ledger.AuthorID {
 		m.mu.Lock()
 		changed, refusal := m.changed, m.refusal
 		m.mu.Unlock()
-		l, left := m.list.Load(), time.Until(m.opened.Add(namesWithin))
-		if id := l.authors[name]; id != "" || left <= 0 || m.host == nil || m.left.Load() || isFinal(refusal) || !l.mayComeToName(name) {
+		l, left := m.list.Load(), time.Until(m.opened.Add(namesTimeout))
+		if id := l.authors[name]; id != "" || left <= 0 || m.host == nil || m.left.Load() || isPermanent(refusal) || !l.mayResolveLater(name) {
 			return id
 		}
 		select {
@@ -189,8 +189,8 @@ func (m *Members) Names() map[ledger.AuthorID]string { return m.list.Load().name
 // Prefix implements logs.MemberList.
 func (m *Members) Prefix() string { return m.cfg.Called }
 
-// IsIn implements logs.MemberList.
-func (m *Members) IsIn(author ledger.AuthorID) bool {
+// IsMember implements logs.MemberList.
+func (m *Members) IsMember(author ledger.AuthorID) bool {
 	l := m.list.Load()
 	return author == m.Invitation().Founder || slices.ContainsFunc(l.keysOf[author], func(key keyID) bool {
 		listed := l.byKey[key]

@@ -18,7 +18,7 @@ func (m *Members) Credentials() (ed25519.PrivateKey, []byte) {
 	if m.left.Load() {
 		return nil, nil
 	}
-	return m.Invitation().key, *m.shown.Load()
+	return m.Invitation().key, *m.credentials.Load()
 }
 
 // errUnlisted is the one refusal that may pass: the other end's list may be behind.
@@ -31,14 +31,14 @@ func (m *Members) Admit(key ed25519.PublicKey, shown []byte) error {
 		return errors.New("this node has left " + i.Network)
 	}
 	if listed := l.member(key); listed != nil {
-		err := m.whyOut(listed.Member)
+		err := m.checkActive(listed.Member)
 		if err == nil {
-			m.noteSeen(key)
+			m.recordSeen(key)
 		}
 		return err
 	}
-	if said, ok := m.isNews(shown, l); ok && said.Key.Equal(key) {
-		return m.whyOut(said)
+	if said, ok := m.readNewerEntry(shown, l); ok && said.Key.Equal(key) {
+		return m.checkActive(said)
 	}
 	if len(l.members) == 0 && m.cfg.Me != i.Founder {
 		return nil // a newcomer has only the secret to go by
@@ -46,8 +46,8 @@ func (m *Members) Admit(key ed25519.PublicKey, shown []byte) error {
 	return errUnlisted
 }
 
-// isNews reads an entry of the founder that comes after those here. An earlier one that the list lacks was made void.
-func (m *Members) isNews(shown []byte, l *list) (ledger.Member, bool) {
+// readNewerEntry reads an entry of the founder that comes after those here. An earlier one that the list lacks was made void.
+func (m *Members) readNewerEntry(shown []byte, l *memberList) (ledger.Member, bool) {
 	p, err := ledger.DecodeProved(shown)
 	if err != nil || p.Author() != m.Invitation().Founder || p.Index < l.size {
 		return ledger.Member{}, false
@@ -59,20 +59,20 @@ func (m *Members) isNews(shown []byte, l *list) (ledger.Member, bool) {
 	return ledger.MemberIn(e)
 }
 
-// whyOut is nil for a member who is in now.
-func (m *Members) whyOut(who ledger.Member) error {
+// checkActive is nil for a member who is in now.
+func (m *Members) checkActive(who ledger.Member) error {
 	switch network := m.Invitation().Network; {
 	case who.Removed:
 		return fmt.Errorf("%s was removed from %s", who.Name, network)
-	case isOver(who.Until, m.cfg.Now()):
-		return expired(who.Name, network, who.Until)
+	case isExpired(who.Until, m.cfg.Now()):
+		return expiredError(who.Name, network, who.Until)
 	}
 	return nil
 }
 
-func isOver(until, now time.Time) bool { return !until.IsZero() && !now.Before(until) }
+func isExpired(until, now time.Time) bool { return !until.IsZero() && !now.Before(until) }
 
-func expired(member, network string, until time.Time) error {
+func expiredError(member, network string, until time.Time) error {
 	return fmt.Errorf("the invitation of %s to %s expired on %s", member, network, until.UTC().Format("2006-01-02 15:04 UTC"))
 }
 
@@ -87,21 +87,21 @@ func (m *Members) Heard(own ed25519.PrivateKey, refusal string) {
 		m.log.Warn("a member refuses this node", "network", m.cfg.Called, "reason", refusal)
 	}
 	m.refusal = refusal
-	m.tell()
+	m.notify()
 }
 
-// listedWithin is how long whoever is about to sign waits for the list at a new node.
-const listedWithin = 10 * time.Second
+// listedTimeout is how long whoever is about to sign waits for the list at a new node.
+const listedTimeout = 10 * time.Second
 
 // AwaitListed returns when the list here has this node's key, a member has refused it for good, or ctx ends.
 func (m *Members) AwaitListed(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, listedWithin)
+	ctx, cancel := context.WithTimeout(ctx, listedTimeout)
 	defer cancel()
 	for m.host != nil && !m.left.Load() {
 		m.mu.Lock()
 		changed, refusal := m.changed, m.refusal
 		m.mu.Unlock()
-		if m.list.Load().member(m.Invitation().public()) != nil || isFinal(refusal) {
+		if m.list.Load().member(m.Invitation().publicKey()) != nil || isPermanent(refusal) {
 			return
 		}
 		select {
@@ -112,4 +112,4 @@ func (m *Members) AwaitListed(ctx context.Context) {
 	}
 }
 
-func isFinal(refusal string) bool { return refusal != "" && refusal != errUnlisted.Error() }
+func isPermanent(refusal string) bool { return refusal != "" && refusal != errUnlisted.Error() }

@@ -59,17 +59,17 @@ type Member struct {
 
 func (m *Members) state() (state, why string) {
 	i := m.Invitation()
-	own := m.list.Load().member(i.public())
+	own := m.list.Load().member(i.publicKey())
 	m.mu.Lock()
 	refusal := m.refusal
 	m.mu.Unlock()
 	switch {
 	case m.left.Load():
 		return StateLeft, "this node has left " + i.Network
-	case own != nil && m.whyOut(own.Member) != nil:
-		return m.stateOf(own), m.whyOut(own.Member).Error()
-	case isOver(i.Until, m.cfg.Now()):
-		return StateExpired, expired(i.Member, i.Network, i.Until).Error()
+	case own != nil && m.checkActive(own.Member) != nil:
+		return m.stateOf(own), m.checkActive(own.Member).Error()
+	case isExpired(i.Until, m.cfg.Now()):
+		return StateExpired, expiredError(i.Member, i.Network, i.Until).Error()
 	case refusal != "" && (m.host == nil || len(m.host.MemberKeys()) == 0):
 		return StateRefused, refusal
 	case own == nil:
@@ -82,13 +82,13 @@ func (m *Members) stateOf(who *member) string {
 	switch {
 	case who.Removed:
 		return StateRemoved
-	case isOver(who.Until, m.cfg.Now()):
+	case isExpired(who.Until, m.cfg.Now()):
 		return StateExpired
 	}
 	return StateMember
 }
 
-func (l *list) may(who *member) string {
+func (l *memberList) permissionOf(who *member) string {
 	switch {
 	case who == l.members[0]:
 		return "invite"
@@ -103,8 +103,8 @@ func (m *Members) Network() Network {
 	i, l := m.Invitation(), m.list.Load()
 	n := Network{Name: m.cfg.Called, Private: true, Member: i.Member, Until: i.Until, Founder: string(i.Founder)}
 	n.State, n.Reason = m.state()
-	if own := l.member(i.public()); own != nil {
-		n.May, n.Until = l.may(own), own.Until
+	if own := l.member(i.publicKey()); own != nil {
+		n.May, n.Until = l.permissionOf(own), own.Until
 	}
 	in := map[string]bool{}
 	for _, who := range l.members {
@@ -118,15 +118,15 @@ func (m *Members) Network() Network {
 
 // Members lists all who were ever invited, in that order.
 func (m *Members) Members() []Member {
-	online := m.look()
-	l, own := m.list.Load(), m.Invitation().public()
+	online := m.pollConnected()
+	l, own := m.list.Load(), m.Invitation().publicKey()
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	all := make([]Member, len(l.members))
 	for n, who := range l.members {
 		key := base64.StdEncoding.EncodeToString(who.Key)
 		all[n] = Member{
-			Name: who.Name, May: l.may(who), State: m.stateOf(who), Until: who.Until, Entry: who.entry, Me: who.Key.Equal(own),
+			Name: who.Name, May: l.permissionOf(who), State: m.stateOf(who), Until: who.Until, Entry: who.entry, Me: who.Key.Equal(own),
 			Authors: []string{}, Nodes: append([]string{}, m.seen[key].Nodes...), Online: online[key], Seen: m.seen[key].Seen,
 		}
 		for _, a := range who.authors {
@@ -142,25 +142,25 @@ const (
 	seenKey = "members-seen"
 	// maxNodes bounds the nodes that are remembered of a member: runners come with a new id each time.
 	maxNodes = 8
-	// lookEvery is how long a node must stay to be remembered for certain, and saveEvery what a crash loses.
-	lookEvery, saveEvery = 5 * time.Second, 5 * time.Minute
+	// pollInterval is how long a node must stay to be remembered for certain, and saveInterval what a crash loses.
+	pollInterval, saveInterval = 5 * time.Second, 5 * time.Minute
 )
 
-type sighting struct {
+type presence struct {
 	Nodes []string  `json:"nodes"`
 	Seen  time.Time `json:"seen"`
 }
 
-// noteSeen is called when a member connects, and every few seconds while it stays.
-func (m *Members) noteSeen(member ed25519.PublicKey) {
+// recordSeen is called when a member connects, and every few seconds while it stays.
+func (m *Members) recordSeen(member ed25519.PublicKey) {
 	key, now := base64.StdEncoding.EncodeToString(member), m.cfg.Now().UTC().Truncate(time.Second)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.seen[key] = sighting{m.seen[key].Nodes, now}
+	m.seen[key] = presence{m.seen[key].Nodes, now}
 }
 
-// look notes who is connected, and counts the nodes of each key.
-func (m *Members) look() map[string]int {
+// pollConnected notes who is connected, and counts the nodes of each key.
+func (m *Members) pollConnected() map[string]int {
 	online := map[string]int{}
 	if m.host == nil {
 		return online
@@ -175,24 +175,24 @@ func (m *Members) look() map[string]int {
 		if !slices.Contains(nodes, p.String()) {
 			nodes = append([]string{p.String()}, nodes[:min(len(nodes), maxNodes-1)]...)
 		}
-		m.seen[key] = sighting{nodes, m.seen[key].Seen}
+		m.seen[key] = presence{nodes, m.seen[key].Seen}
 	}
 	return online
 }
 
 // Run remembers who was connected, until ctx ends.
 func (m *Members) Run(ctx context.Context) {
-	look, save := time.NewTicker(lookEvery), time.NewTicker(saveEvery)
+	look, save := time.NewTicker(pollInterval), time.NewTicker(saveInterval)
 	defer look.Stop()
 	defer save.Stop()
 	for {
 		select {
 		case <-look.C:
-			m.look()
+			m.pollConnected()
 		case <-save.C:
 			m.saveSeen()
 		case <-ctx.Done():
-			m.look()
+			m.pollConnected()
 			m.saveSeen()
 			return
 		}
@@ -208,7 +208,7 @@ func (m *Members) loadSeen() error {
 		return err
 	})
 	if m.seen == nil {
-		m.seen = map[string]sighting{}
+		m.seen = map[string]presence{}
 	}
 	if errors.Is(err, kv.ErrNotFound) {
 		return nil

@@ -17,14 +17,14 @@ import (
 	"github.com/dockchains/dockchain/p2p"
 )
 
-// trialWithin is how long an invitation waits for a member's answer.
-const trialWithin = 5 * time.Second
+// probeTimeout is how long an invitation waits for a member's answer.
+const probeTimeout = 5 * time.Second
 
-// Try asks the members at an invitation's addresses, and at more, whether they take it. It writes nothing. The error
+// ProbeInvitation asks the members at an invitation's addresses, and at more, whether they take it. It writes nothing. The error
 // says why they never will; met is false where nobody answered.
-func Try(ctx context.Context, i Invitation, more []string, now time.Time) (met bool, err error) {
-	if isOver(i.Until, now) {
-		return false, fmt.Errorf("%w: %w", problem.ErrNotMember, expired(i.Member, i.Network, i.Until))
+func ProbeInvitation(ctx context.Context, i Invitation, more []string, now time.Time) (met bool, err error) {
+	if isExpired(i.Until, now) {
+		return false, fmt.Errorf("%w: %w", problem.ErrNotMember, expiredError(i.Member, i.Network, i.Until))
 	}
 	at := slices.Concat(i.At, more)
 	if len(at) == 0 {
@@ -36,12 +36,12 @@ func Try(ctx context.Context, i Invitation, more []string, now time.Time) (met b
 	}
 	asking, cancel := context.WithCancel(ctx)
 	defer cancel()
-	t := &trial{Invitation: i, answered: cancel}
+	t := &invitationProbe{Invitation: i, answered: cancel}
 	host, err := p2p.New(p2p.Config{Network: i.WireName(), Members: t, Key: key, Listen: []string{}, Bootstrap: at, DHT: p2p.ModeClient}, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return false, err
 	}
-	defer time.AfterFunc(trialWithin, cancel).Stop()
+	defer time.AfterFunc(probeTimeout, cancel).Stop()
 	if err = host.Run(asking); asking.Err() != nil {
 		err = ctx.Err()
 	}
@@ -51,31 +51,31 @@ func Try(ctx context.Context, i Invitation, more []string, now time.Time) (met b
 	if t.refusal != "" {
 		return true, errors.Join(fmt.Errorf("%w: %s", problem.ErrNotMember, t.refusal), err)
 	}
-	return t.met, err
+	return t.connected, err
 }
 
-// trial is a newcomer without data. It implements p2p.Members.
-type trial struct {
+// invitationProbe is a newcomer without data. It implements p2p.Members.
+type invitationProbe struct {
 	Invitation
 	answered func()
 
-	mu      sync.Mutex
-	met     bool
-	refusal string
+	mu        sync.Mutex
+	connected bool
+	refusal   string
 }
 
-func (t *trial) Secret() []byte                            { return t.secret }
-func (t *trial) Credentials() (ed25519.PrivateKey, []byte) { return t.key, nil }
-func (t *trial) Admit(ed25519.PublicKey, []byte) error     { return nil }
+func (t *invitationProbe) Secret() []byte                            { return t.secret }
+func (t *invitationProbe) Credentials() (ed25519.PrivateKey, []byte) { return t.key, nil }
+func (t *invitationProbe) Admit(ed25519.PublicKey, []byte) error     { return nil }
 
-func (t *trial) Heard(_ ed25519.PrivateKey, refusal string) {
-	if refusal != "" && !isFinal(refusal) {
+func (t *invitationProbe) Heard(_ ed25519.PrivateKey, refusal string) {
+	if refusal != "" && !isPermanent(refusal) {
 		return
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !t.met {
-		t.met, t.refusal = true, refusal
+	if !t.connected {
+		t.connected, t.refusal = true, refusal
 	}
 	t.answered()
 }

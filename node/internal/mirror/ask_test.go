@@ -42,7 +42,7 @@ func play(t *testing.T, n int, story func(t *testing.T, r *registry, nodes []*no
 func (n *node) pull(t *testing.T, ref upstream.Ref, want string) (transfers.Pulled, time.Duration) {
 	t.Helper()
 	began := time.Now()
-	got, err := n.Ask(t.Context(), ref)
+	got, err := n.Resolve(t.Context(), ref)
 	if err != nil || got.Root.Digest != digest.FromString(want) {
 		t.Fatalf("%s means %v, %v; want %q", ref, got, err, want)
 	}
@@ -53,7 +53,7 @@ func (n *node) pull(t *testing.T, ref upstream.Ref, want string) (transfers.Pull
 func (n *node) fails(t *testing.T, ref upstream.Ref, want error) time.Duration {
 	t.Helper()
 	began := time.Now()
-	if got, err := n.Ask(t.Context(), ref); !errors.Is(err, want) {
+	if got, err := n.Resolve(t.Context(), ref); !errors.Is(err, want) {
 		t.Fatalf("%s means %v, %v; want %v", ref, got, err, want)
 	}
 	return time.Since(began)
@@ -87,7 +87,7 @@ func TestWhatItIsNow(t *testing.T) {
 func TestFresh(t *testing.T) {
 	play(t, 1, func(t *testing.T, r *registry, nodes []*node) {
 		x := nodes[0]
-		x.pulling.Fresh = 10 * time.Second
+		x.pullConfig.Fresh = 10 * time.Second
 		x.pull(t, app, "one")
 		r.set(func(r *registry) { r.means = "two" })
 		time.Sleep(9 * time.Second)
@@ -135,7 +135,7 @@ func TestSlowRegistry(t *testing.T) {
 			t.Errorf("%v after %v", got, took)
 		}
 		synctest.Wait()
-		if _, took := x.pull(t, app, "one"); took > backWithin {
+		if _, took := x.pull(t, app, "one"); took > recoveryTimeout {
 			t.Errorf("the next one waited for %v", took)
 		}
 		time.Sleep(12 * time.Second)
@@ -168,7 +168,7 @@ func TestAway(t *testing.T) {
 			x.fails(t, other, problem.ErrUpstream)
 			for range 60 {
 				time.Sleep(5 * time.Second)
-				if got, took := x.pull(t, app, "one"); took > backWithin || got.Stale.IsZero() {
+				if got, took := x.pull(t, app, "one"); took > recoveryTimeout || got.Stale.IsZero() {
 					t.Fatalf("%s: %v after %v", name, got, took)
 				}
 				if took := x.fails(t, other, problem.ErrUpstream); took > time.Second {
@@ -176,7 +176,7 @@ func TestAway(t *testing.T) {
 				}
 			}
 			r.set(func(r *registry) { r.means, r.fails = "two", nil })
-			time.Sleep(x.pulling.Away)
+			time.Sleep(x.pullConfig.Away)
 			if got, _ := x.pull(t, app, "two"); !got.Stale.IsZero() {
 				t.Errorf("%s: it is back, and its old answer serves", name)
 			}
@@ -217,21 +217,21 @@ func TestPeople(t *testing.T) {
 		known := time.Now()
 		time.Sleep(time.Hour)
 		since, said := known.Add(-time.Minute), ""
-		x.People = func(tag string) (*Answer, string) {
+		x.Trusted = func(tag string) (*TagRecord, string) {
 			if tag != "quay.io/org/app:1.0" && tag != "quay.io/org/app:2.0" {
 				t.Errorf("they were asked for %s", tag)
 			}
 			if said != "" {
 				return nil, said
 			}
-			return &Answer{Root: image.Descriptor{Digest: digest.FromString("two"), Size: 3}, Checked: since, By: []string{"alice"}}, "two (alice)"
+			return &TagRecord{Root: image.Descriptor{Digest: digest.FromString("two"), Size: 3}, Checked: since, By: []string{"alice"}}, "two (alice)"
 		}
 		other := app
 		other.Tag = "2.0"
 		r.set(func(r *registry) { r.means, r.fails = "two", refuses })
 		x.pull(t, app, "one")
 		x.fails(t, other, problem.ErrUpstream)
-		x.pulling.TrustPeople = true
+		x.pullConfig.TrustPeople = true
 		if got, _ := x.pull(t, app, "one"); len(got.People) > 0 {
 			t.Errorf("what they said before: %+v", got)
 		}
@@ -244,7 +244,7 @@ func TestPeople(t *testing.T) {
 		if got, _ := x.pull(t, app, "one"); got.Said != said {
 			t.Errorf("where they differ: %+v", got)
 		}
-		if _, err := x.Ask(t.Context(), other); err == nil || !strings.Contains(err.Error(), said) {
+		if _, err := x.Resolve(t.Context(), other); err == nil || !strings.Contains(err.Error(), said) {
 			t.Errorf("where nobody knows: %v", err)
 		}
 		time.Sleep(time.Minute)

@@ -22,47 +22,47 @@ import (
 )
 
 const (
-	// assureWithin is how long the blobs of an image are looked for before a client is
+	// ensureTimeout is how long the blobs of an image are looked for before a client is
 	// told of it.
-	assureWithin = 15 * time.Second
-	// assuredFor is how long that counts for whoever asks by digest: a pull gets an index
+	ensureTimeout = 15 * time.Second
+	// availabilityTTL is how long that counts for whoever asks by digest: a pull gets an index
 	// by its tag, and then the manifest of a platform.
-	assuredFor = time.Minute
-	maxAssured = 1000
-	maxProbes  = 6 // of layers at once
+	availabilityTTL    = time.Minute
+	maxAvailableImages = 1000
+	maxProbes          = 6 // of layers at once
 )
 
-// assured are the images whose blobs were found of late.
-type assured struct {
+// availabilityCache are the images whose blobs were found of late.
+type availabilityCache struct {
 	mu sync.Mutex
 	at map[digest.Digest]time.Time
 }
 
-func (a *assured) has(d digest.Digest, now time.Time) bool {
+func (a *availabilityCache) has(d digest.Digest, now time.Time) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	at, ok := a.at[d]
-	return ok && now.Sub(at) < assuredFor
+	return ok && now.Sub(at) < availabilityTTL
 }
 
-func (a *assured) note(d digest.Digest, now time.Time) {
+func (a *availabilityCache) add(d digest.Digest, now time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.at == nil || len(a.at) >= maxAssured {
+	if a.at == nil || len(a.at) >= maxAvailableImages {
 		a.at = map[digest.Digest]time.Time{}
 	}
 	a.at[d] = now
 }
 
-// assure finds out whether the blobs of an image can be had, before its manifest is given
+// ensureBlobs finds out whether the blobs of an image can be had, before its manifest is given
 // to a client that takes all of an image from one host: podman, skopeo and buildah choose
 // among mirrors by the manifest, and never again (containers/image,
 // docker/docker_image_src.go, newImageSource).
 //
 // Of an index it is the image for this machine: clients on others find that the registry
 // gives blobs.
-func (p *Puller) assure(ctx context.Context, ref upstream.Ref, got transfers.Pulled) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, assureWithin, problem.ErrTimeout)
+func (p *Puller) ensureBlobs(ctx context.Context, ref upstream.Ref, got transfers.Pulled) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, ensureTimeout, problem.ErrTimeout)
 	defer cancel()
 	name := ref.Name()
 	get := func(ctx context.Context, d image.Descriptor) ([]byte, error) { return p.readUpstream(ctx, name, d) }
@@ -77,12 +77,12 @@ func (p *Puller) assure(ctx context.Context, ref upstream.Ref, got transfers.Pul
 		}
 		root = sub
 	}
-	away := !got.Stale.IsZero() || p.isAway(ref)
-	if ref.Digest != "" && p.assured.has(root.Digest, p.Now()) {
+	away := !got.Stale.IsZero() || p.isUnreachable(ref)
+	if ref.Digest != "" && p.available.has(root.Digest, p.Now()) {
 		return nil
 	}
-	shared := len(p.publicWith(name, root.Digest)) > 0
-	if away && !shared && !p.IsHere(root) && !p.isAround(ctx, ref, root) {
+	shared := len(p.publicImagesWith(name, root.Digest)) > 0
+	if away && !shared && !p.HasBlob(root) && !p.neighboursHave(ctx, ref, root) {
 		return fmt.Errorf("%w: %s is not here", problem.ErrUpstream, root.Digest)
 	}
 	before := p.upstreamStats.bytes.Load()
@@ -96,9 +96,9 @@ func (p *Puller) assure(ctx context.Context, ref upstream.Ref, got transfers.Pul
 	}
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(maxProbes)
-	if !p.IsHere(*doc.Config) {
+	if !p.HasBlob(*doc.Config) {
 		g.Go(func() error {
-			if away && !shared && !p.isAround(ctx, ref, *doc.Config) {
+			if away && !shared && !p.neighboursHave(ctx, ref, *doc.Config) {
 				return fmt.Errorf("%w: %s is not here", problem.ErrUpstream, doc.Config.Digest)
 			}
 			_, err := get(ctx, *doc.Config) // it is wanted next
@@ -107,8 +107,8 @@ func (p *Puller) assure(ctx context.Context, ref upstream.Ref, got transfers.Pul
 	}
 	asked := 0
 	for _, l := range doc.Layers {
-		if !image.IsForeign(l.MediaType) && !p.IsHere(l) && (away || asked == 0) {
-			g.Go(func() error { return p.canBeHad(ctx, name, l, away) })
+		if !image.IsForeign(l.MediaType) && !p.HasBlob(l) && (away || asked == 0) {
+			g.Go(func() error { return p.probeLayer(ctx, name, l, away) })
 			asked++ // a registry gives all layers or none; neighbours may have some
 		}
 	}
@@ -119,7 +119,7 @@ func (p *Puller) assure(ctx context.Context, ref upstream.Ref, got transfers.Pul
 	if err != nil {
 		return fmt.Errorf("looking for its layers: %w", err)
 	}
-	p.assured.note(root.Digest, p.Now())
+	p.available.add(root.Digest, p.Now())
 	return nil
 }
 
@@ -136,26 +136,26 @@ func (p *Puller) readUpstream(ctx context.Context, name string, d image.Descript
 	return io.ReadAll(c)
 }
 
-// isAround reports whether neighbours give what a registry gives to anybody.
-func (p *Puller) isAround(ctx context.Context, ref upstream.Ref, d image.Descriptor) bool {
+// neighboursHave reports whether neighbours give what a registry gives to anybody.
+func (p *Puller) neighboursHave(ctx context.Context, ref upstream.Ref, d image.Descriptor) bool {
 	isDocument := image.IsManifest(d.MediaType) || image.IsIndex(d.MediaType)
-	return p.openness(ref).asks(ctx, blobQuestion{d, isDocument, false}) && p.Site.Has(ctx, d.Digest)
+	return p.checkVisibility(ref).mayQueryBlob(ctx, blobAccess{d, isDocument, false}) && p.Site.NeighbourHas(ctx, d.Digest)
 }
 
-// canBeHad asks neighbours for a layer, then the registry for a byte of it, and where it
+// probeLayer asks neighbours for a layer, then the registry for a byte of it, and where it
 // refuses looks for a peer who has it.
-func (p *Puller) canBeHad(ctx context.Context, name string, l image.Descriptor, away bool) error {
+func (p *Puller) probeLayer(ctx context.Context, name string, l image.Descriptor, away bool) error {
 	ref, err := upstream.ParseRef(name + "@" + l.Digest.String())
 	if err != nil {
 		return fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
 	}
-	if p.isAround(ctx, ref, l) {
+	if p.neighboursHave(ctx, ref, l) {
 		return nil
 	}
 	err = upstream.ErrUnreachable
 	if !away {
 		var body io.ReadCloser
-		next := p.nextByte(l)
+		next := p.resumeOffset(l)
 		if body, err = p.Upstream.Blob(ctx, ref, l.Digest, next, next+1); err == nil {
 			return body.Close()
 		}
@@ -163,24 +163,24 @@ func (p *Puller) canBeHad(ctx context.Context, name string, l image.Descriptor, 
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if p.Net != nil && p.Seeding.Swarm != nil && !p.IsPaused() && len(p.publicWith(name, l.Digest)) > 0 {
-		if l.Size < images.ProvidedBlob {
+	if p.Net != nil && p.Seeder.Swarm != nil && !p.IsPaused() && len(p.publicImagesWith(name, l.Digest)) > 0 {
+		if l.Size < images.MinProvidedBlobSize {
 			_, err := p.readUpstream(ctx, name, l) // which is no more than to look for it
 			return err
 		}
-		budget := p.Transfers.Pulling.SwarmBudget
+		budget := p.Transfers.PullConfig.SwarmBudget
 		if away {
-			budget = secondBudget
+			budget = fallbackBudget
 		}
-		if _, serr := p.Holders.Layer(ctx, l, budget, nil); serr == nil {
+		if _, serr := p.HolderFinder.Layer(ctx, l, budget, nil); serr == nil {
 			return nil
 		}
 	}
 	return fmt.Errorf("%s: %w", l.Digest, problem.UpstreamError(err))
 }
 
-// nextByte is the one from which the registry would be asked for a layer.
-func (p *Puller) nextByte(l image.Descriptor) int64 {
+// resumeOffset is the one from which the registry would be asked for a layer.
+func (p *Puller) resumeOffset(l image.Descriptor) int64 {
 	info, err := os.Stat(p.Blobs.Partial(l.Digest))
 	if err != nil || info.Size() >= l.Size {
 		return 0

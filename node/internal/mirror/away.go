@@ -13,44 +13,44 @@ import (
 )
 
 const (
-	// wantedFor is how long a registry is asked on from which nobody pulls any more. After
+	// unreachableIdleTTL is how long a registry is asked on from which nobody pulls any more. After
 	// that the next pull finds out how it is.
-	wantedFor = 10 * time.Minute
-	// ownTurn is how often a node asks the registry itself although it is for another member
+	unreachableIdleTTL = 10 * time.Minute
+	// roundsPerOwnProbe is how often a node asks the registry itself although it is for another member
 	// to do it, whose way there may be broken.
-	ownTurn = 4
-	// maxAway bounds the registries remembered as away.
-	maxAway = 128
-	// backWithin is how long a pull waits for a registry that is away, for it may be back. One that
+	roundsPerOwnProbe = 4
+	// maxUnreachable bounds the registries remembered as away.
+	maxUnreachable = 128
+	// recoveryTimeout is how long a pull waits for a registry that is away, for it may be back. One that
 	// refuses the connection costs no time at all.
-	backWithin = 300 * time.Millisecond
-	// latelyFor is how long a registry gets more time for an answer after it gave one.
-	latelyFor = 10 * time.Minute
+	recoveryTimeout = 300 * time.Millisecond
+	// recentSuccessTTL is how long a registry gets more time for an answer after it gave one.
+	recentSuccessTTL = 10 * time.Minute
 )
 
-// absences are the registries that do not answer.
-type absences struct {
+// unreachableHosts are the registries that do not answer.
+type unreachableHosts struct {
 	ctx  context.Context
 	stop context.CancelFunc
 
-	mu      sync.Mutex
-	of      map[string]*absence  // by host
-	lately  map[string]time.Time // when others answered last
-	failing failing
-	running sync.WaitGroup
+	mu          sync.Mutex
+	byHost      map[string]*outage   // by host
+	lastSuccess map[string]time.Time // when others answered last
+	failing     failingHosts
+	running     sync.WaitGroup
 
-	members transfers.Quiet // of the site, who say nothing either
+	memberCooldown transfers.Cooldown // of the site, who say nothing either
 }
 
-// absence is one of them.
-type absence struct {
-	ref    upstream.Ref // what it is asked
-	since  time.Time
-	err    error     // why; nil: it said nothing so far
-	failed time.Time // the last time
-	wanted time.Time // by a client, the last time
-	old    int       // older answers that served meanwhile
-	stop   context.CancelFunc
+// outage is one of them.
+type outage struct {
+	ref         upstream.Ref // what it is asked
+	since       time.Time
+	err         error     // why; nil: it said nothing so far
+	lastFailure time.Time // the last time
+	lastWanted  time.Time // by a client, the last time
+	staleServed int       // older answers that served meanwhile
+	stop        context.CancelFunc
 }
 
 func hostOf(ref upstream.Ref) string {
@@ -58,118 +58,118 @@ func hostOf(ref upstream.Ref) string {
 	return host
 }
 
-// wants tells whether a registry is away from which somebody pulls.
-func (s *absences) wants(ref upstream.Ref) (absence, bool) {
+// touch tells whether a registry is away from which somebody pulls.
+func (s *unreachableHosts) touch(ref upstream.Ref) (outage, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	a := s.of[hostOf(ref)]
+	a := s.byHost[hostOf(ref)]
 	if a == nil {
-		return absence{}, false
+		return outage{}, false
 	}
-	a.wanted = time.Now()
+	a.lastWanted = time.Now()
 	return *a, true
 }
 
-// AwayRegistry is a registry from which somebody pulls, and which does not answer, or only with
+// UnreachableRegistry is a registry from which somebody pulls, and which does not answer, or only with
 // errors.
-type AwayRegistry struct {
+type UnreachableRegistry struct {
 	Host  string    `json:"host"`
 	Since time.Time `json:"since"`
 	Old   int       `json:"old_answers"` // number of pulls that got an older image since then
 }
 
-// Away lists them.
-func (ts *Tags) Away() (all []AwayRegistry) {
-	s := &ts.away
+// Unreachable lists them.
+func (ts *Tags) Unreachable() (all []UnreachableRegistry) {
+	s := &ts.unreachable
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for host, a := range s.of {
-		all = append(all, AwayRegistry{host, ts.Now().Add(-time.Since(a.since)).UTC(), a.old})
+	for host, a := range s.byHost {
+		all = append(all, UnreachableRegistry{host, ts.Now().Add(-time.Since(a.since)).UTC(), a.staleServed})
 	}
 	all = s.failing.list(all, ts.Now())
-	slices.SortFunc(all, func(a, b AwayRegistry) int { return strings.Compare(a.Host, b.Host) })
+	slices.SortFunc(all, func(a, b UnreachableRegistry) int { return strings.Compare(a.Host, b.Host) })
 	return all
 }
 
-// serves counts an older answer.
-func (s *absences) serves(ref upstream.Ref) {
+// countStale counts an older answer.
+func (s *unreachableHosts) countStale(ref upstream.Ref) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if a := s.of[hostOf(ref)]; a != nil {
-		a.old++
-	} else if f := s.note(hostOf(ref)); f != nil { // it answered, or its question is about to end
-		f.old++
+	if a := s.byHost[hostOf(ref)]; a != nil {
+		a.staleServed++
+	} else if f := s.failureOf(hostOf(ref)); f != nil { // it answered, or its question is about to end
+		f.staleServed++
 	}
 }
 
-// IsAway reports whether a registry does not answer these days.
-func (ts *Tags) IsAway(ref upstream.Ref) bool {
-	_, is := ts.away.wants(ref)
+// IsUnreachable reports whether a registry does not answer these days.
+func (ts *Tags) IsUnreachable(ref upstream.Ref) bool {
+	_, is := ts.unreachable.touch(ref)
 	return is
 }
 
-// within is how long a registry may be silent before it counts as away: twice as long as others if
+// timeout is how long a registry may be silent before it counts as away: twice as long as others if
 // it answered lately.
-func (s *absences) within(ref upstream.Ref, usually time.Duration) time.Duration {
+func (s *unreachableHosts) timeout(ref upstream.Ref, usually time.Duration) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if at, ok := s.lately[hostOf(ref)]; ok && time.Since(at) < latelyFor {
+	if at, ok := s.lastSuccess[hostOf(ref)]; ok && time.Since(at) < recentSuccessTTL {
 		return 2 * usually
 	}
 	return usually
 }
 
-// misses notes that a registry does not answer what it was asked then, and has it asked until it
+// markUnreachable notes that a registry does not answer what it was asked then, and has it asked until it
 // does. Without an error it may only be slow. If it answered others since, it is there.
-func (ts *Tags) misses(ref upstream.Ref, asked time.Time, err error) {
-	s, host, now := &ts.away, hostOf(ref), time.Now()
+func (ts *Tags) markUnreachable(ref upstream.Ref, asked time.Time, err error) {
+	s, host, now := &ts.unreachable, hostOf(ref), time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	a := s.of[host]
-	if s.lately[host].After(asked) {
+	a := s.byHost[host]
+	if s.lastSuccess[host].After(asked) {
 		return
 	}
 	if a == nil {
-		if s.ctx.Err() != nil || len(s.of) >= maxAway {
+		if s.ctx.Err() != nil || len(s.byHost) >= maxUnreachable {
 			return
 		}
 		ctx, stop := context.WithCancel(s.ctx)
-		a = &absence{ref: ref, since: now, wanted: now, stop: stop}
+		a = &outage{ref: ref, since: now, lastWanted: now, stop: stop}
 		if f := s.failing[host]; f != nil {
-			a.since, a.old = f.since, f.old
+			a.since, a.staleServed = f.since, f.staleServed
 		}
-		if s.of == nil {
-			s.of = map[string]*absence{}
+		if s.byHost == nil {
+			s.byHost = map[string]*outage{}
 		}
-		s.of[host] = a
-		s.running.Go(func() { ts.watch(ctx, a) })
+		s.byHost[host] = a
+		s.running.Go(func() { ts.probeUntilReachable(ctx, a) })
 	}
 	delete(s.failing, host)
 	if err != nil {
-		a.err, a.failed = err, now
+		a.err, a.lastFailure = err, now
 	}
 }
 
-// returns notes that a registry answers.
-func (ts *Tags) returns(ref upstream.Ref) {
-	ts.away.mu.Lock()
-	defer ts.away.mu.Unlock()
-	ts.away.end(hostOf(ref))
-	if ts.away.lately == nil || len(ts.away.lately) >= maxAway {
-		ts.away.lately = map[string]time.Time{}
+// markReachable notes that a registry answers.
+func (ts *Tags) markReachable(ref upstream.Ref) {
+	ts.unreachable.mu.Lock()
+	defer ts.unreachable.mu.Unlock()
+	ts.unreachable.remove(hostOf(ref))
+	if ts.unreachable.lastSuccess == nil || len(ts.unreachable.lastSuccess) >= maxUnreachable {
+		ts.unreachable.lastSuccess = map[string]time.Time{}
 	}
-	ts.away.lately[hostOf(ref)] = time.Now()
+	ts.unreachable.lastSuccess[hostOf(ref)] = time.Now()
 }
 
-// end forgets an absence. The caller holds mu.
-func (s *absences) end(host string) {
-	if a := s.of[host]; a != nil {
+// remove forgets an absence. The caller holds mu.
+func (s *unreachableHosts) remove(host string) {
+	if a := s.byHost[host]; a != nil {
 		a.stop()
-		delete(s.of, host)
+		delete(s.byHost, host)
 	}
 }
 
-func (s *absences) stopAll() {
+func (s *unreachableHosts) stopAll() {
 	s.mu.Lock()
 	s.stop()
 	s.mu.Unlock()
@@ -177,35 +177,35 @@ func (s *absences) stopAll() {
 }
 
 // isWanted reports whether somebody pulled from a registry of late. Else it is forgotten.
-func (s *absences) isWanted(a *absence) bool {
+func (s *unreachableHosts) isWanted(a *outage) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if time.Since(a.wanted) < wantedFor {
+	if time.Since(a.lastWanted) < unreachableIdleTTL {
 		return true
 	}
-	if host := hostOf(a.ref); s.of[host] == a {
-		s.end(host)
+	if host := hostOf(a.ref); s.byHost[host] == a {
+		s.remove(host)
 	}
 	return false
 }
 
-// watch asks for a registry until it answers, which ends ctx.
-func (ts *Tags) watch(ctx context.Context, a *absence) {
-	pause := ts.pulling.Away
-	for turn := 1; peers.Pause(ctx, pause) && ts.away.isWanted(a); turn++ {
-		if turn%ownTurn == 0 || ts.isMyTurn(ctx, a) {
-			ts.askAgain(ctx, a.ref)
+// probeUntilReachable asks for a registry until it answers, which ends ctx.
+func (ts *Tags) probeUntilReachable(ctx context.Context, a *outage) {
+	pause := ts.pullConfig.Away
+	for turn := 1; peers.Sleep(ctx, pause) && ts.unreachable.isWanted(a); turn++ {
+		if turn%roundsPerOwnProbe == 0 || ts.shouldProbe(ctx, a) {
+			ts.probe(ctx, a.ref)
 		}
-		pause = min(2*pause, ts.pulling.AwayMost)
+		pause = min(2*pause, ts.pullConfig.AwayMost)
 	}
 }
 
-// askAgain asks a registry, and waits for what comes of it.
-func (ts *Tags) askAgain(ctx context.Context, ref upstream.Ref) {
-	q, leave, err := ts.ask(ref)
+// probe asks a registry, and waits for what comes of it.
+func (ts *Tags) probe(ctx context.Context, ref upstream.Ref) {
+	q, leave, err := ts.startQuery(ref)
 	if err != nil {
 		return
 	}
 	defer leave()
-	_, _ = await(ctx, q) // it is noted by who asked
+	_, _ = awaitQuery(ctx, q) // it is noted by who asked
 }

@@ -15,12 +15,12 @@ import (
 
 // bad makes some neighbours answer so that they have the blob, or go first, and then do
 // something else.
-func (v *village) bad(n int, state string, at int64, give func(m *villager, c net.Conn, q takeRequest)) {
+func (v *village) bad(n int, state string, at int64, give func(m *villager, c net.Conn, q downloadRequest)) {
 	ids := v.ids()
 	for _, id := range ids[:n] {
 		m := v.all[id]
 		m.answer = func(context.Context, string, []byte) ([]byte, error) {
-			return peers.Encode(seekAnswer{State: state, At: at}), nil
+			return peers.Encode(seekResponse{State: state, Offset: at}), nil
 		}
 		m.give = func(c net.Conn) {
 			defer c.Close()
@@ -28,7 +28,7 @@ func (v *village) bad(n int, state string, at int64, give func(m *villager, c ne
 			if err != nil {
 				return
 			}
-			if q, err := decodeTake(line); err == nil {
+			if q, err := decodeDownloadRequest(line); err == nil {
 				give(m, c, q)
 			}
 		}
@@ -44,14 +44,14 @@ func (v *village) ids() (out []peer.ID) {
 }
 
 // says writes the line before the bytes.
-func says(c net.Conn, a takeAnswer) bool {
+func says(c net.Conn, a downloadResponse) bool {
 	_, err := c.Write(append(peers.Encode(a), '\n'))
 	return err == nil
 }
 
 // lies gives the right number of wrong bytes, fast.
-func lies(m *villager, c net.Conn, q takeRequest) {
-	if says(c, takeAnswer{Size: m.v.blob.Size}) {
+func lies(m *villager, c net.Conn, q downloadRequest) {
+	if says(c, downloadResponse{Size: m.v.blob.Size}) {
 		_, _ = c.Write(make([]byte, m.v.blob.Size-q.From))
 	}
 }
@@ -63,33 +63,33 @@ func TestBadNeighbours(t *testing.T) {
 		n      int
 		state  string
 		at     int64
-		give   func(m *villager, c net.Conn, q takeRequest)
+		give   func(m *villager, c net.Conn, q downloadRequest)
 		copies int // in hundredths
 		within time.Duration
 	}{
-		{"wrong bytes", 1, isWhole, 0, lies, 150, 5 * time.Second},
-		{"wrong bytes of three", 3, isWhole, 0, lies, 250, 8 * time.Second},
-		{"wrong bytes as they come", 2, isComing, 0, lies, 250, 8 * time.Second},
-		{"another size", 2, isWhole, 0, func(m *villager, c net.Conn, _ takeRequest) {
-			says(c, takeAnswer{Size: m.v.blob.Size + 1})
+		{"wrong bytes", 1, blobComplete, 0, lies, 150, 5 * time.Second},
+		{"wrong bytes of three", 3, blobComplete, 0, lies, 250, 8 * time.Second},
+		{"wrong bytes as they come", 2, blobDownloading, 0, lies, 250, 8 * time.Second},
+		{"another size", 2, blobComplete, 0, func(m *villager, c net.Conn, _ downloadRequest) {
+			says(c, downloadResponse{Size: m.v.blob.Size + 1})
 		}, 110, 4 * time.Second},
-		{"nothing there", 3, isWhole, 0, func(_ *villager, c net.Conn, _ takeRequest) { says(c, takeAnswer{}) }, 110, 4 * time.Second},
-		{"goes first, with nothing", 3, isAsking, 500_000, func(_ *villager, c net.Conn, _ takeRequest) { says(c, takeAnswer{}) }, 110, 4 * time.Second},
-		{"silence", 1, isWhole, 0, func(_ *villager, c net.Conn, _ takeRequest) {
+		{"nothing there", 3, blobComplete, 0, func(_ *villager, c net.Conn, _ downloadRequest) { says(c, downloadResponse{}) }, 110, 4 * time.Second},
+		{"goes first, with nothing", 3, blobSeeking, 500_000, func(_ *villager, c net.Conn, _ downloadRequest) { says(c, downloadResponse{}) }, 110, 4 * time.Second},
+		{"silence", 1, blobComplete, 0, func(_ *villager, c net.Conn, _ downloadRequest) {
 			_, _ = c.Read(make([]byte, 1)) // until the taker leaves
 		}, 110, 7 * time.Second},
-		{"a trickle", 2, isComing, 0, func(m *villager, c net.Conn, q takeRequest) {
-			for ok := says(c, takeAnswer{Size: m.v.blob.Size}); ok; time.Sleep(100 * time.Millisecond) {
+		{"a trickle", 2, blobDownloading, 0, func(m *villager, c net.Conn, q downloadRequest) {
+			for ok := says(c, downloadResponse{Size: m.v.blob.Size}); ok; time.Sleep(100 * time.Millisecond) {
 				_, err := c.Write(m.v.data[q.From : q.From+10])
 				q.From += 10
 				ok = err == nil
 			}
 		}, 110, 8 * time.Second},
-		{"circles", 3, isWhole, 0, func(m *villager, c net.Conn, _ takeRequest) {
-			says(c, takeAnswer{Ask: peers.PeerStrings(m.v.ids()[:3])})
+		{"circles", 3, blobComplete, 0, func(m *villager, c net.Conn, _ downloadRequest) {
+			says(c, downloadResponse{Redirects: peers.PeerStrings(m.v.ids()[:3])})
 		}, 110, 4 * time.Second},
-		{"strangers", 3, isWhole, 0, func(_ *villager, c net.Conn, _ takeRequest) {
-			says(c, takeAnswer{Ask: peers.PeerStrings([]peer.ID{"\x00\x03one", "\x00\x03two"})})
+		{"strangers", 3, blobComplete, 0, func(_ *villager, c net.Conn, _ downloadRequest) {
+			says(c, downloadResponse{Redirects: peers.PeerStrings([]peer.ID{"\x00\x03one", "\x00\x03two"})})
 		}, 110, 4 * time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -148,17 +148,17 @@ func TestWrongOnTheWay(t *testing.T) {
 	seeds(t, 1, func(t *testing.T, seed uint64) {
 		v := newVillage(t, seed, 2, 600_000)
 		gave := 0
-		v.bad(1, isWhole, 0, func(m *villager, c net.Conn, q takeRequest) {
+		v.bad(1, blobComplete, 0, func(m *villager, c net.Conn, q downloadRequest) {
 			if gave++; gave == 1 {
 				lies(m, c, q)
-			} else if says(c, takeAnswer{Size: m.v.blob.Size}) {
+			} else if says(c, downloadResponse{Size: m.v.blob.Size}) {
 				_, _ = c.Write(m.v.data[q.From:])
 			}
 		})
 		ids := v.ids()
 		me, plain, encrypted := v.all[ids[1]], false, false
 		me.road = func(c net.Conn) net.Conn { return doubted{c, &plain, &encrypted} }
-		me.site.people.rights(ids[0])
+		me.site.health.markVerified(ids[0])
 		v.pull(3*time.Second, 1)
 		v.copies(0)
 		if gave != 2 {
@@ -173,15 +173,15 @@ func TestNamingTheSilent(t *testing.T) {
 		v := newVillage(t, seed, 3, 600_000)
 		ids := v.ids()
 		asked := 0
-		v.bad(2, isComing, 0, func(m *villager, c net.Conn, _ takeRequest) {
+		v.bad(2, blobDownloading, 0, func(m *villager, c net.Conn, _ downloadRequest) {
 			if m.id == ids[1] {
 				asked++
 				_, _ = c.Read(make([]byte, 1)) // until the taker leaves
 				return
 			}
-			says(c, takeAnswer{Ask: peers.PeerStrings(ids[1:2])})
+			says(c, downloadResponse{Redirects: peers.PeerStrings(ids[1:2])})
 		})
-		v.all[ids[2]].site.people.passOver(ids[1], neighbourSilentFor)
+		v.all[ids[2]].site.health.skipFor(ids[1], neighbourCooldown)
 		v.pull(2*time.Second, 1)
 		v.copies(100)
 		if asked != 0 {

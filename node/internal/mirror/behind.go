@@ -18,82 +18,82 @@ import (
 //	login/HOST sha256:…
 const loginKey = "login/"
 
-// behind are the blobs that registries gave to this node's logins, and who may have them from here.
-type behind struct {
-	mu    sync.Mutex
-	hosts map[digest.Digest][]string // the registries that gave a blob
-	news  map[behindLogin]bool       // what is not written down yet; false: it is gone
-	shown map[peer.ID][]shownPermit
-	told  map[peer.ID]map[string]time.Time // who heard of this node's permits
+// privateBlobs are the blobs that registries gave to this node's logins, and who may have them from here.
+type privateBlobs struct {
+	mu          sync.Mutex
+	hosts       map[digest.Digest][]string // the registries that gave a blob
+	dirty       map[privateBlob]bool       // what is not written down yet; false: it is gone
+	peerPermits map[peer.ID][]peerPermit
+	sentPermits map[peer.ID]map[string]time.Time // who heard of this node's permits
 }
 
-// lazily makes the maps. The caller holds mu.
-func (b *behind) lazily() {
+// lazyInit makes the maps. The caller holds mu.
+func (b *privateBlobs) lazyInit() {
 	if b.hosts == nil {
-		b.hosts, b.shown, b.told = map[digest.Digest][]string{}, map[peer.ID][]shownPermit{}, map[peer.ID]map[string]time.Time{}
+		b.hosts, b.peerPermits, b.sentPermits = map[digest.Digest][]string{}, map[peer.ID][]peerPermit{}, map[peer.ID]map[string]time.Time{}
 	}
-	if b.news == nil {
-		b.news = map[behindLogin]bool{}
+	if b.dirty == nil {
+		b.dirty = map[privateBlob]bool{}
 	}
 }
 
-// behindLogin is a blob at a registry.
-type behindLogin struct {
+// loginVisibility is a blob at a registry.
+type privateBlob struct {
 	host string
 	blob digest.Digest
 }
 
-// cameBehind notes that a registry gave a blob to a login of this node.
-func (s *Site) cameBehind(host string, d digest.Digest) {
+// markPrivate notes that a registry gave a blob to a login of this node.
+func (s *Site) markPrivate(host string, d digest.Digest) {
 	if !s.HasSecret() || host == "" {
 		return
 	}
-	b := &s.behind
+	b := &s.private
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.lazily()
-	if slices.Contains(b.hosts[d], host) || len(b.hosts[d]) == 0 && !s.hasRoomBehind() {
+	b.lazyInit()
+	if slices.Contains(b.hosts[d], host) || len(b.hosts[d]) == 0 && !s.ensurePrivateCapacity() {
 		return
 	}
 	b.hosts[d] = append(b.hosts[d], host)
-	b.news[behindLogin{host, d}] = true
+	b.dirty[privateBlob{host, d}] = true
 }
 
-// isBehind reports whether a registry is known to have given a blob to a login of this node.
-func (s *Site) isBehind(host string, d digest.Digest) bool {
-	s.behind.mu.Lock()
-	defer s.behind.mu.Unlock()
-	return slices.Contains(s.behind.hosts[d], host)
+// isPrivate reports whether a registry is known to have given a blob to a login of this node.
+func (s *Site) isPrivate(host string, d digest.Digest) bool {
+	s.private.mu.Lock()
+	defer s.private.mu.Unlock()
+	return slices.Contains(s.private.hosts[d], host)
 }
 
-// hasRoomBehind makes room where too many blobs are remembered: those go that are not here any more. The
+// ensurePrivateCapacity makes room where too many blobs are remembered: those go that are not here any more. The
 // caller holds mu.
-func (s *Site) hasRoomBehind() bool {
-	if len(s.behind.hosts) < maxShared {
+func (s *Site) ensurePrivateCapacity() bool {
+	if len(s.private.hosts) < maxShared {
 		return true
 	}
-	s.forgetGoneBehind()
-	return len(s.behind.hosts) < maxShared
+	s.prunePrivate()
+	return len(s.private.hosts) < maxShared
 }
 
-func (s *Site) forgetGoneBehind() {
-	for d, hosts := range s.behind.hosts {
+func (s *Site) prunePrivate() {
+	for d, hosts := range s.private.hosts {
 		if _, err := s.Blobs.Stat(d); err == nil {
 			continue
 		}
 		for _, host := range hosts {
-			s.behind.news[behindLogin{host, d}] = false
+			s.private.dirty[privateBlob{host, d}] = false
 		}
-		delete(s.behind.hosts, d)
+		delete(s.private.hosts, d)
 	}
 }
 
-// loadBehind reads what was written down.
-func (s *Site) loadBehind() error {
-	b := &s.behind
+// loadPrivate reads what was written down.
+func (s *Site) loadPrivate() error {
+	b := &s.private
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.lazily()
+	b.lazyInit()
 	err := s.Store.Upstream().View(func(tx kv.Txn) error {
 		for key := range kv.Keys(tx, loginKey, "") {
 			if host, d, ok := strings.Cut(key, " "); ok {
@@ -102,16 +102,16 @@ func (s *Site) loadBehind() error {
 		}
 		return tx.Err()
 	})
-	s.forgetGoneBehind()
+	s.prunePrivate()
 	return err
 }
 
-// storeBehind writes down what is new. What a crash loses is found out again when it is pulled.
-func (s *Site) storeBehind() {
-	s.behind.mu.Lock()
-	news := s.behind.news
-	s.behind.news = nil
-	s.behind.mu.Unlock()
+// savePrivate writes down what is new. What a crash loses is found out again when it is pulled.
+func (s *Site) savePrivate() {
+	s.private.mu.Lock()
+	news := s.private.dirty
+	s.private.dirty = nil
+	s.private.mu.Unlock()
 	const atOnce = 10_000 // a transaction has room for so many
 	for some := range slices.Chunk(slices.Collect(maps.Keys(news)), atOnce) {
 		err := s.Store.Upstream().Update(func(tx kv.Txn) error {

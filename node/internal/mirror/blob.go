@@ -17,9 +17,9 @@ import (
 const (
 	// maxImages bounds the torrents by whose key the holders of one blob are looked for.
 	maxImages = 4
-	// blobWithin bounds that, and answerWithin the wait for one of them.
-	blobWithin   = 20 * time.Second
-	answerWithin = 5 * time.Second
+	// holderSearchTimeout bounds that, and holderResponseTimeout the wait for one of them.
+	holderSearchTimeout   = 20 * time.Second
+	holderResponseTimeout = 5 * time.Second
 )
 
 // Images are the torrents of what somebody released or shares, by the digest of an image or of an
@@ -53,9 +53,9 @@ func (h *HolderFinder) Images(roots ...digest.Digest) (images []metainfo.Infohas
 // is in.
 func (h *HolderFinder) Blob(ctx context.Context, d digest.Digest, images []metainfo.Infohash) ([]byte, error) {
 	if h.Net == nil || h.IsPaused() {
-		return nil, ErrNone
+		return nil, ErrNoHolders
 	}
-	ctx, cancel := context.WithTimeout(ctx, blobWithin)
+	ctx, cancel := context.WithTimeout(ctx, holderSearchTimeout)
 	defer cancel()
 	var mu sync.Mutex
 	var got []byte
@@ -69,17 +69,17 @@ func (h *HolderFinder) Blob(ctx context.Context, d digest.Digest, images []metai
 			return
 		}
 		began := time.Now()
-		asking, leave := context.WithTimeout(ctx, answerWithin)
+		asking, leave := context.WithTimeout(ctx, holderResponseTimeout)
 		defer leave()
 		b, err := h.Net.Request(asking, p, peers.OpBlob, peers.Encode(peers.BlobRequest{Digest: d}))
 		if err != nil {
 			return
 		}
 		if d.Algorithm().FromBytes(b) != d {
-			h.Peers.Blame(p, reputation.BadPiece)
+			h.Peers.Penalize(p, reputation.BadPiece)
 			return
 		}
-		h.Peers.Praise(p, int64(len(b)), time.Since(began))
+		h.Peers.Reward(p, int64(len(b)), time.Since(began))
 		mu.Lock()
 		defer mu.Unlock()
 		got = b
@@ -91,7 +91,7 @@ func (h *HolderFinder) Blob(ctx context.Context, d digest.Digest, images []metai
 	}
 	wg.Wait()
 	if got == nil {
-		return nil, ErrNone
+		return nil, ErrNoHolders
 	}
 	return got, nil
 }

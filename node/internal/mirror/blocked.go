@@ -18,34 +18,34 @@ import (
 // BlockOf finds the block that keeps a file from being given under a name, HOST/REPO, or nil. A part of a blocked
 // image is given if another image of that name has it too.
 func (p *Puller) BlockOf(name string, d digest.Digest) *logs.Block {
-	blocks := p.Trust.Blocks
-	if b := cmp.Or(blocks.OfOutside(name), blocks.Of(d.String())); b != nil {
+	blocks := p.Validator.Blocks
+	if b := cmp.Or(blocks.OfUpstream(name), blocks.Of(d.String())); b != nil {
 		return b
 	}
-	if b := blocks.OfPart(d); b != nil && b.Kind == logs.BlockedImage && !p.isInOther(name, d, 0) {
+	if b := blocks.OfBlob(d); b != nil && b.Kind == logs.BlockedImage && !p.isInUnblockedImage(name, d, 0) {
 		return b
 	}
 	return nil
 }
 
-// isInOther reports whether an image of a name has a file, and is not blocked.
-func (p *Puller) isInOther(name string, d digest.Digest, depth int) bool {
+// isInUnblockedImage reports whether an image of a name has a file, and is not blocked.
+func (p *Puller) isInUnblockedImage(name string, d digest.Digest, depth int) bool {
 	around := p.IndexesWith(name, d)
 	for _, m := range p.ManifestsWith(name, d) {
 		around = append(around, m.Digest)
 	}
 	return depth <= image.MaxDepth && slices.ContainsFunc(around, func(in digest.Digest) bool {
-		if p.Trust.Blocks.Of(in.String()) != nil {
+		if p.Validator.Blocks.Of(in.String()) != nil {
 			return false
 		}
-		b := p.Trust.Blocks.OfPart(in)
-		return b == nil || b.Kind != logs.BlockedImage || p.isInOther(name, in, depth+1)
+		b := p.Validator.Blocks.OfBlob(in)
+		return b == nil || b.Kind != logs.BlockedImage || p.isInUnblockedImage(name, in, depth+1)
 	})
 }
 
-// isWithheld reports whether only blocked images have a file. Neighbours ask without a name.
-func (p *Puller) isWithheld(d digest.Digest) bool {
-	if p.Trust.Blocks.OfPart(d) == nil || p.Seeding.MayGiveBlob(context.Background(), d) {
+// isOnlyInBlocked reports whether only blocked images have a file. Neighbours ask without a name.
+func (p *Puller) isOnlyInBlocked(d digest.Digest) bool {
+	if p.Validator.Blocks.OfBlob(d) == nil || p.Seeder.MayServeBlob(context.Background(), d) {
 		return false
 	}
 	names := map[string]bool{}
@@ -67,8 +67,8 @@ func (p *Puller) isWithheld(d digest.Digest) bool {
 	return true
 }
 
-// refuseBlocked is the refusal of what BlockOf finds, or nil.
-func (p *Puller) refuseBlocked(name string, d digest.Digest) error {
+// checkBlocked is the refusal of what BlockOf finds, or nil.
+func (p *Puller) checkBlocked(name string, d digest.Digest) error {
 	if b := p.BlockOf(name, d); b != nil {
 		return b.Refusal(name)
 	}

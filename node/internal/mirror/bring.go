@@ -16,20 +16,20 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// layersAtOnce bounds the layers that are brought at the same time.
-const layersAtOnce = 4
+// maxParallelLayers bounds the layers that are brought at the same time.
+const maxParallelLayers = 4
 
-// bringing is an image of another registry on its way here, as clients of this node's registry
+// imageDownload is an image of another registry on its way here, as clients of this node's registry
 // get it: from whoever has it.
-type bringing struct {
-	x      *Sharer
+type imageDownload struct {
+	sharer *Sharer
 	ref    upstream.Ref
 	report func(transfers.Progress)
 }
 
 // read is the image.Getter.
-func (b *bringing) read(ctx context.Context, d image.Descriptor) ([]byte, error) {
-	c, err := b.x.Pullthrough.OpenUpstream(ctx, b.ref.Name(), d.Digest)
+func (b *imageDownload) read(ctx context.Context, d image.Descriptor) ([]byte, error) {
+	c, err := b.sharer.Puller.OpenUpstream(ctx, b.ref.Name(), d.Digest)
 	if err != nil {
 		return nil, err
 	}
@@ -37,13 +37,13 @@ func (b *bringing) read(ctx context.Context, d image.Descriptor) ([]byte, error)
 	return io.ReadAll(io.LimitReader(c, image.MaxManifest+1))
 }
 
-// all brings the blobs of an image that are not here, if there is room for them.
-func (b *bringing) all(ctx context.Context, img *image.Image) error {
+// downloadAll brings the blobs of an image that are not here, if there is room for them.
+func (b *imageDownload) downloadAll(ctx context.Context, img *image.Image) error {
 	wants := make([]blobs.Want, len(img.Blobs))
 	for i, blob := range img.Blobs {
 		wants[i] = blobs.Want{Digest: blob.Digest, Size: blob.Size}
 	}
-	room, err := b.x.Blobs.Reserve(ctx, wants)
+	room, err := b.sharer.Blobs.Reserve(ctx, wants)
 	if err != nil {
 		return err
 	}
@@ -51,10 +51,10 @@ func (b *bringing) all(ctx context.Context, img *image.Image) error {
 	var done atomic.Int64
 	total := img.Size()
 	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(layersAtOnce)
+	g.SetLimit(maxParallelLayers)
 	for _, blob := range img.Blobs {
 		g.Go(func() error {
-			return b.one(ctx, blob.Descriptor, func(n int64) {
+			return b.downloadBlob(ctx, blob.Descriptor, func(n int64) {
 				b.report(transfers.Progress{Step: "import", Item: b.ref.String(), Done: done.Add(n), Total: total})
 			})
 		})
@@ -62,34 +62,34 @@ func (b *bringing) all(ctx context.Context, img *image.Image) error {
 	return g.Wait()
 }
 
-// one brings a blob, and tells how many bytes of it came.
-func (b *bringing) one(ctx context.Context, d image.Descriptor, came func(int64)) error {
-	if b.x.Pullthrough.IsHere(d) {
+// downloadBlob brings a blob, and tells how many bytes of it came.
+func (b *imageDownload) downloadBlob(ctx context.Context, d image.Descriptor, came func(int64)) error {
+	if b.sharer.Puller.HasBlob(d) {
 		came(d.Size)
 		return nil
 	}
-	c, err := b.x.Pullthrough.OpenUpstream(ctx, b.ref.Name(), d.Digest)
+	c, err := b.sharer.Puller.OpenUpstream(ctx, b.ref.Name(), d.Digest)
 	if err != nil {
 		return fmt.Errorf("%s: %w", d.Digest, err)
 	}
 	defer c.Close()
-	if err := follow(c, came); err != nil {
+	if err := awaitBlob(c, came); err != nil {
 		return fmt.Errorf("%s: %w", d.Digest, err)
 	}
-	if b.x.Pullthrough.IsHere(d) {
+	if b.sharer.Puller.HasBlob(d) {
 		return nil
 	}
-	if _, err := b.x.Blobs.Reserve(ctx, []blobs.Want{{Digest: d.Digest, Size: d.Size}}); err != nil {
+	if _, err := b.sharer.Blobs.Reserve(ctx, []blobs.Want{{Digest: d.Digest, Size: d.Size}}); err != nil {
 		return err
 	}
 	return fmt.Errorf("%w: %s was fetched, but not saved", problem.ErrBroken, d.Digest)
 }
 
-// follow waits for all of a blob, and tells how much of it came. It reads only what is not kept.
-func follow(c transfers.Content, came func(int64)) error {
+// awaitBlob waits for all of a blob, and tells how much of it came. It reads only what is not kept.
+func awaitBlob(c transfers.Content, came func(int64)) error {
 	s, ok := c.(interface{ Skip() (int64, error) })
 	if !ok {
-		_, err := io.Copy(counter(came), c)
+		_, err := io.Copy(progressWriter(came), c)
 		return err
 	}
 	for {
@@ -106,10 +106,10 @@ func follow(c transfers.Content, came func(int64)) error {
 	}
 }
 
-// counter is told what was written.
-type counter func(int64)
+// progressWriter is told what was written.
+type progressWriter func(int64)
 
-func (c counter) Write(b []byte) (int, error) {
+func (c progressWriter) Write(b []byte) (int, error) {
 	c(int64(len(b)))
 	return len(b), nil
 }

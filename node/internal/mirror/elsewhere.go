@@ -16,54 +16,54 @@ import (
 )
 
 const (
-	// proofBytes are asked of a registry to find out whether it has a layer.
-	proofBytes = 32 << 10
-	// askedElsewhereFor is how long it is not asked again.
-	askedElsewhereFor = time.Hour
-	maxElsewhere      = 10_000
+	// probeBytes are asked of a registry to find out whether it has a layer.
+	probeBytes = 32 << 10
+	// visibilityProbeTTL is how long it is not asked again.
+	visibilityProbeTTL  = time.Hour
+	maxVisibilityProbes = 10_000
 )
 
-// elsewhere are blobs of images of other registries that came here by another way, as by a push of
+// visibilityProbes are blobs of images of other registries that came here by another way, as by a push of
 // something built on them. Neighbours get them once their registry proved that it gives them to
 // anybody: it may list what it never had, for somebody who would like to have it from here.
-type elsewhere struct {
-	mu    sync.Mutex
-	asked map[string]time.Time // by name and digest
+type visibilityProbes struct {
+	mu        sync.Mutex
+	lastProbe map[string]time.Time // by name and digest
 }
 
-func (e *elsewhere) begins(ref string, now time.Time) bool {
+func (e *visibilityProbes) tryBegin(ref string, now time.Time) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if at, ok := e.asked[ref]; ok && now.Sub(at).Abs() < askedElsewhereFor {
+	if at, ok := e.lastProbe[ref]; ok && now.Sub(at).Abs() < visibilityProbeTTL {
 		return false
 	}
-	if e.asked == nil || len(e.asked) >= maxElsewhere {
-		e.asked = map[string]time.Time{}
+	if e.lastProbe == nil || len(e.lastProbe) >= maxVisibilityProbes {
+		e.lastProbe = map[string]time.Time{}
 	}
-	e.asked[ref] = now
+	e.lastProbe[ref] = now
 	return true
 }
 
-// proveOpen finds out, beside a pull, whether neighbours may have blobs that are here. Those that came by
+// probeVisibility finds out, beside a pull, whether neighbours may have blobs that are here. Those that came by
 // this pull are left out: its registry has them, and they are shared once it is known to be open.
-func (p *Puller) proveOpen(name string, blobs ...image.Descriptor) {
+func (p *Puller) probeVisibility(name string, blobs ...image.Descriptor) {
 	if p.Upstream == nil {
 		return
 	}
 	for _, d := range blobs {
 		ref, err := upstream.ParseRef(name + "@" + d.Digest.String())
 		// A transfer may end meanwhile. It makes a blob be here, then shared, and then no longer wanted.
-		if err != nil || d.Size == 0 || !p.IsHere(d) || p.Site.wanted(d.Digest) != nil {
+		if err != nil || d.Size == 0 || !p.HasBlob(d) || p.Site.findWant(d.Digest) != nil {
 			continue
 		}
-		if p.Site.IsShared(d.Digest) || p.Site.isBehind(hostOf(ref), d.Digest) || !p.elsewhere.begins(ref.String(), p.Now()) {
+		if p.Site.IsShared(d.Digest) || p.Site.isPrivate(hostOf(ref), d.Digest) || !p.probes.tryBegin(ref.String(), p.Now()) {
 			continue
 		}
-		_, leave, err := p.opening.Join("proof of "+ref.String(), NewOpenness, func(ctx context.Context, _ *transfers.Task[*Openness]) error {
-			err := p.provesToHave(upstream.Anonymously(ctx), ref, d)
+		_, leave, err := p.visibilityChecks.Join("proof of "+ref.String(), NewVisibility, func(ctx context.Context, _ *transfers.Task[*Visibility]) error {
+			err := p.probeUpstreamBlob(upstream.Anonymously(ctx), ref, d)
 			if isRefusal(err) && p.needsLogin(ref) {
-				if err = p.provesToHave(ctx, ref, d); err == nil {
-					p.Site.cameBehind(hostOf(ref), d.Digest)
+				if err = p.probeUpstreamBlob(ctx, ref, d); err == nil {
+					p.Site.markPrivate(hostOf(ref), d.Digest)
 					return nil
 				}
 			}
@@ -71,9 +71,9 @@ func (p *Puller) proveOpen(name string, blobs ...image.Descriptor) {
 				p.log.Debug("neighbours do not get what came by another way", "ref", ref, "err", err)
 				return nil
 			}
-			to := ToAnybody
-			if u, ok := p.Upstream.(openUpstream); ok {
-				to = toWhom(ctx, u, ref)
+			to := AudiencePublic
+			if u, ok := p.Upstream.(visibilityUpstream); ok {
+				to = anonymousAudience(ctx, u, ref)
 			}
 			p.Site.shareAs(to, d.Digest)
 			return nil
@@ -84,10 +84,10 @@ func (p *Puller) proveOpen(name string, blobs ...image.Descriptor) {
 	}
 }
 
-var errOtherBytes = errors.New("the registry sent other bytes")
+var errProbeMismatch = errors.New("the registry sent other bytes")
 
-// provesToHave asks a registry for some bytes of a blob, which nobody can guess, or for a document.
-func (p *Puller) provesToHave(ctx context.Context, ref upstream.Ref, d image.Descriptor) error {
+// probeUpstreamBlob asks a registry for some bytes of a blob, which nobody can guess, or for a document.
+func (p *Puller) probeUpstreamBlob(ctx context.Context, ref upstream.Ref, d image.Descriptor) error {
 	if image.IsManifest(d.MediaType) || image.IsIndex(d.MediaType) {
 		_, _, err := p.Upstream.Manifest(ctx, ref) // it compares the digest
 		return err
@@ -97,8 +97,8 @@ func (p *Puller) provesToHave(ctx context.Context, ref upstream.Ref, d image.Des
 		return err
 	}
 	defer f.Close()
-	from := rand.Int64N(max(1, d.Size-proofBytes+1))
-	ours, err := io.ReadAll(io.NewSectionReader(f, from, min(proofBytes, d.Size-from)))
+	from := rand.Int64N(max(1, d.Size-probeBytes+1))
+	ours, err := io.ReadAll(io.NewSectionReader(f, from, min(probeBytes, d.Size-from)))
 	if err != nil {
 		return fmt.Errorf("reading %s: %w", d.Digest, err)
 	}
@@ -112,17 +112,17 @@ func (p *Puller) provesToHave(ctx context.Context, ref upstream.Ref, d image.Des
 		return err
 	}
 	if !bytes.Equal(ours, theirs) {
-		return errOtherBytes
+		return errProbeMismatch
 	}
 	return nil
 }
 
-// listedHere are a document and what it lists, but for an index: of that each image is pulled by itself.
-func (p *Puller) listedHere(root image.Descriptor) []image.Descriptor {
-	if !image.IsManifest(root.MediaType) || !p.IsHere(root) {
+// localBlobsOf are a document and what it lists, but for an index: of that each image is pulled by itself.
+func (p *Puller) localBlobsOf(root image.Descriptor) []image.Descriptor {
+	if !image.IsManifest(root.MediaType) || !p.HasBlob(root) {
 		return []image.Descriptor{root}
 	}
-	b, err := p.Seeding.ReadBlob(root.Digest, image.MaxManifest)
+	b, err := p.Seeder.ReadBlob(root.Digest, image.MaxManifest)
 	if err != nil {
 		return nil
 	}

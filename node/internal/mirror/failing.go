@@ -6,37 +6,37 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// failing are registries that answer, but only with errors. They are asked at each pull, as nobody waits for
+// failingHosts are registries that answer, but only with errors. They are asked at each pull, as nobody waits for
 // them; an older image serves meanwhile, as for those that are away. The caller holds the lock.
-type failing map[string]*failure // by host
+type failingHosts map[string]*hostFailure // by host
 
-type failure struct {
+type hostFailure struct {
 	since, last time.Time
-	old         int // older answers that served
+	staleServed int // older answers that served
 }
 
-// fails notes that a registry answered a pull with an error.
-func (ts *Tags) fails(ref upstream.Ref) {
-	ts.away.mu.Lock()
-	defer ts.away.mu.Unlock()
-	ts.away.note(hostOf(ref))
+// recordFailure notes that a registry answered a pull with an error.
+func (ts *Tags) recordFailure(ref upstream.Ref) {
+	ts.unreachable.mu.Lock()
+	defer ts.unreachable.mu.Unlock()
+	ts.unreachable.failureOf(hostOf(ref))
 }
 
-// note finds what is noted of a registry that fails. It is nil where too many do. The caller holds mu.
-func (s *absences) note(host string) *failure {
+// failureOf finds what is noted of a registry that fails. It is nil where too many do. The caller holds mu.
+func (s *unreachableHosts) failureOf(host string) *hostFailure {
 	now := time.Now()
 	for host, f := range s.failing {
-		if now.Sub(f.last) > wantedFor {
+		if now.Sub(f.last) > unreachableIdleTTL {
 			delete(s.failing, host)
 		}
 	}
 	f := s.failing[host]
 	if f == nil {
-		if len(s.failing) >= maxAway {
+		if len(s.failing) >= maxUnreachable {
 			return nil
 		}
-		if f = (&failure{since: now}); s.failing == nil {
-			s.failing = failing{}
+		if f = (&hostFailure{since: now}); s.failing == nil {
+			s.failing = failingHosts{}
 		}
 		s.failing[host] = f
 	}
@@ -44,18 +44,18 @@ func (s *absences) note(host string) *failure {
 	return f
 }
 
-// recovers notes that a registry answered a pull.
-func (ts *Tags) recovers(ref upstream.Ref) {
-	ts.away.mu.Lock()
-	defer ts.away.mu.Unlock()
-	delete(ts.away.failing, hostOf(ref))
+// recordSuccess notes that a registry answered a pull.
+func (ts *Tags) recordSuccess(ref upstream.Ref) {
+	ts.unreachable.mu.Lock()
+	defer ts.unreachable.mu.Unlock()
+	delete(ts.unreachable.failing, hostOf(ref))
 }
 
 // list appends those that failed lately, by the clock of the user.
-func (all failing) list(to []AwayRegistry, now time.Time) []AwayRegistry {
+func (all failingHosts) list(to []UnreachableRegistry, now time.Time) []UnreachableRegistry {
 	for host, f := range all {
-		if time.Since(f.last) <= wantedFor {
-			to = append(to, AwayRegistry{host, now.Add(-time.Since(f.since)).UTC(), f.old})
+		if time.Since(f.last) <= unreachableIdleTTL {
+			to = append(to, UnreachableRegistry{host, now.Add(-time.Since(f.since)).UTC(), f.staleServed})
 		}
 	}
 	return to

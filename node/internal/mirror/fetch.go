@@ -25,35 +25,35 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// sharersWithin is how long a registry may take to say what a tag is, where others can tell what it
+// sharedTagTimeout is how long a registry may take to say what a tag is, where others can tell what it
 // was.
-const sharersWithin = 8 * time.Second
+const sharedTagTimeout = 8 * time.Second
 
-// maxSaid bounds the statements that are looked at for what a tag is.
-const maxSaid = 1000
+// maxTagStatements bounds the statements that are looked at for what a tag is.
+const maxTagStatements = 1000
 
 // Where people share different parts of what a tag is, as one platform and all, so many are tried,
 // and each is given up after so long without a byte while there is another.
 const (
-	maxSharersTried = 3
-	tryWithin       = 10 * time.Second
+	maxSharersTried      = 3
+	sharerAttemptTimeout = 10 * time.Second
 )
 
-// FetchToUse fetches an image that may be used: by its name in another registry, or by what its
+// FetchApproved fetches an image that may be used: by its name in another registry, or by what its
 // author calls it.
-func (sharer *Sharer) FetchToUse(ctx context.Context, req images.FetchRequest, approve images.Approve, report func(transfers.Progress)) (images.Fetched, error) {
-	if got, ok, err := sharer.fetchOutside(ctx, req, approve, report); ok {
+func (sharer *Sharer) FetchApproved(ctx context.Context, req images.FetchRequest, approve images.Approve, report func(transfers.Progress)) (images.Fetched, error) {
+	if got, ok, err := sharer.fetchThirdParty(ctx, req, approve, report); ok {
 		return got, err
 	}
-	return sharer.Fetch.FetchToUse(ctx, req, approve, report)
+	return sharer.Fetcher.FetchApproved(ctx, req, approve, report)
 }
 
-// fetchOutside fetches an image by its name in another registry, from whoever shares it. What that
+// fetchThirdParty fetches an image by its name in another registry, from whoever shares it. What that
 // registry does not give to others any more is fetched all the same; and what nobody shares
 // comes from the registry, and is not given to others. ok is false where the name is none of
 // those.
-func (sharer *Sharer) fetchOutside(ctx context.Context, req images.FetchRequest, approve images.Approve, report func(transfers.Progress)) (got images.Fetched, ok bool, err error) {
-	ref, ok, err := sharer.Catalog.Shares.Meant(req.Target)
+func (sharer *Sharer) fetchThirdParty(ctx context.Context, req images.FetchRequest, approve images.Approve, report func(transfers.Progress)) (got images.Fetched, ok bool, err error) {
+	ref, ok, err := sharer.Catalog.Shares.ParseUpstreamRef(req.Target)
 	if err != nil || !ok || sharer.Net == nil {
 		return got, false, nil //nolint:nilerr // what is wrong with it, others tell
 	}
@@ -61,16 +61,16 @@ func (sharer *Sharer) fetchOutside(ctx context.Context, req images.FetchRequest,
 	if err != nil {
 		return got, true, err
 	}
-	if first, _, _ := strings.Cut(sharer.Catalog.Meant(req.Target), "/"); len(sharers) == 0 && !upstream.IsHost(first) {
+	if first, _, _ := strings.Cut(sharer.Catalog.Normalize(req.Target), "/"); len(sharers) == 0 && !upstream.IsHost(first) {
 		return got, false, nil // it may be an author's, whom nobody knows here
 	}
 	report = transfers.Reporter(report)
 	report(transfers.Progress{Step: "find", Item: ref.String()})
-	root, answers, err := sharer.decide(ctx, ref, sharers, more)
+	root, answers, err := sharer.resolve(ctx, ref, sharers, more)
 	if err != nil {
 		return got, true, err
 	}
-	shared, err := sharer.shared(ref, root, req.Platform)
+	shared, err := sharer.findShared(ref, root, req.Platform)
 	switch {
 	case err == nil:
 		got, err = sharer.fromSharers(ctx, shared, answers, req, approve, report)
@@ -84,16 +84,16 @@ func (sharer *Sharer) fetchOutside(ctx context.Context, req images.FetchRequest,
 	return got, true, err
 }
 
-// decide tells which image a name means: the one that the registry says, as long as it answers;
+// resolve tells which image a name means: the one that the registry says, as long as it answers;
 // else the one on which all agree whom this user trusts. answers tells whether it did.
-func (sharer *Sharer) decide(ctx context.Context, ref upstream.Ref, sharers []logs.Sharer, more int) (root digest.Digest, answers bool, err error) {
+func (sharer *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []logs.Sharer, more int) (root digest.Digest, answers bool, err error) {
 	if ref.Digest != "" {
-		return ref.Digest, sharer.Pullthrough.Upstream != nil, nil
+		return ref.Digest, sharer.Puller.Upstream != nil, nil
 	}
 	why := problem.ErrOffline
-	if sharer.Pullthrough.Upstream != nil {
-		asking, cancel := context.WithTimeoutCause(ctx, sharersWithin, fmt.Errorf("%w: it does not answer", problem.ErrUpstream))
-		root, why = sharer.Pullthrough.DigestOf(asking, ref)
+	if sharer.Puller.Upstream != nil {
+		asking, cancel := context.WithTimeoutCause(ctx, sharedTagTimeout, fmt.Errorf("%w: it does not answer", problem.ErrUpstream))
+		root, why = sharer.Puller.DigestOf(asking, ref)
 		cancel()
 	}
 	switch {
@@ -128,11 +128,11 @@ func (sharer *Sharer) decide(ctx context.Context, ref upstream.Ref, sharers []lo
 func (sharer *Sharer) fromSharers(ctx context.Context, shared []logs.Target, answers bool, req images.FetchRequest, approve images.Approve, report func(transfers.Progress)) (got images.Fetched, err error) {
 	if len(shared) > 1 {
 		soon := req
-		if soon.Timeout == 0 || soon.Timeout > tryWithin {
-			soon.Timeout = tryWithin
+		if soon.Timeout == 0 || soon.Timeout > sharerAttemptTimeout {
+			soon.Timeout = sharerAttemptTimeout
 		}
 		for _, t := range shared {
-			got, err = sharer.Fetch.FetchTarget(ctx, t, soon, approve, report)
+			got, err = sharer.Fetcher.FetchTarget(ctx, t, soon, approve, report)
 			if !errors.Is(err, problem.ErrTimeout) {
 				return got, err
 			}
@@ -141,11 +141,11 @@ func (sharer *Sharer) fromSharers(ctx context.Context, shared []logs.Target, ans
 			return got, err
 		}
 	}
-	return sharer.Fetch.FetchTarget(ctx, shared[0], req, approve, report)
+	return sharer.Fetcher.FetchTarget(ctx, shared[0], req, approve, report)
 }
 
-// shared finds what people share of what a tag is that has a platform, the smallest first.
-func (sharer *Sharer) shared(ref upstream.Ref, root digest.Digest, platform string) (t []logs.Target, err error) {
+// findShared finds what people share of what a tag is that has a platform, the smallest first.
+func (sharer *Sharer) findShared(ref upstream.Ref, root digest.Digest, platform string) (t []logs.Target, err error) {
 	want := "linux/" + runtime.GOARCH
 	if platform != "" {
 		p, err := image.ParsePlatform(typed.Word(platform))
@@ -154,7 +154,7 @@ func (sharer *Sharer) shared(ref upstream.Ref, root digest.Digest, platform stri
 		}
 		want = image.FormatPlatform(p)
 	}
-	all, err := sharer.Catalog.Shares.Names(string(root), maxSaid)
+	all, err := sharer.Catalog.Shares.Names(string(root), maxTagStatements)
 	if err != nil {
 		return t, err
 	}
@@ -200,9 +200,9 @@ func (sharer *Sharer) shared(ref upstream.Ref, root digest.Digest, platform stri
 	return t, nil
 }
 
-// Bring brings one platform of an image of another registry, as for a client that pulls it: from neighbours first.
+// Download brings one platform of an image of another registry, as for a client that pulls it: from neighbours first.
 // "" is the platform of this machine.
-func (sharer *Sharer) Bring(ctx context.Context, ref upstream.Ref, d digest.Digest, platform string, report func(transfers.Progress)) error {
+func (sharer *Sharer) Download(ctx context.Context, ref upstream.Ref, d digest.Digest, platform string, report func(transfers.Progress)) error {
 	_, err := sharer.fromRegistry(ctx, ref, d, images.FetchRequest{Platform: platform}, nil, transfers.Reporter(report))
 	return err
 }
@@ -213,15 +213,15 @@ func (sharer *Sharer) fromRegistry(ctx context.Context, ref upstream.Ref, d dige
 	defer sharer.Blobs.Lease()()
 	at := ref
 	at.Tag, at.Digest = "", d
-	if _, err := sharer.Pullthrough.Pull(ctx, transfers.PullRequest{Target: at.String(), Client: transfers.Own, Peek: true}); err != nil {
+	if _, err := sharer.Puller.Pull(ctx, transfers.PullRequest{Target: at.String(), Client: transfers.SelfClient, Peek: true}); err != nil {
 		return got, err
 	}
-	root, err := sharer.Pullthrough.Document(ctx, at)
+	root, err := sharer.Puller.Document(ctx, at)
 	if err != nil {
 		return got, err
 	}
-	b := bringing{x: sharer, ref: ref, report: report}
-	t, err := b.pick(ctx, root, ShareRequest{Platform: req.Platform})
+	b := imageDownload{sharer: sharer, ref: ref, report: report}
+	t, err := b.selectImage(ctx, root, ShareRequest{Platform: req.Platform})
 	if err != nil {
 		return got, err
 	}
@@ -239,18 +239,18 @@ func (sharer *Sharer) fromRegistry(ctx context.Context, ref upstream.Ref, d dige
 		}
 	}
 	for _, blob := range img.Blobs {
-		if sharer.Pullthrough.IsHere(blob.Descriptor) {
+		if sharer.Puller.HasBlob(blob.Descriptor) {
 			got.BytesFromDisk += blob.Size
 		}
 	}
-	if err := b.all(ctx, img); err != nil {
+	if err := b.downloadAll(ctx, img); err != nil {
 		return got, fmt.Errorf("fetching %s: %w", ref, problem.SpaceError(err))
 	}
 	if rest := got.Size - got.BytesFromDisk; rest > 0 {
 		got.Sources = map[string]int64{ref.Host: rest}
 	}
 	s := &ledger.Share{Registry: ref.Host, Release: ledger.Release{Repo: ref.Repo, Tag: ref.Tag}}
-	handed, err := images.HandOn(ctx, sharer.Room.Fetch, req, images.Called{Release: &s.Release, Share: s, Asked: true}, img.Root, report)
+	handed, err := images.ExportLocal(ctx, sharer.Room.Fetcher, req, images.NamedImage{Release: &s.Release, Share: s, ByName: true}, img.Root, report)
 	got.Loaded, got.Exported, got.Seconds = handed.Loaded, handed.Exported, time.Since(start).Seconds()
 	return got, err
 }

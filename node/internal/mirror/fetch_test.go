@@ -19,7 +19,7 @@ import (
 // alone is a room that can ask no registry.
 func alone(t *testing.T) *Sharer {
 	t.Helper()
-	return openRoom(t).Sharing
+	return openRoom(t).Sharer
 }
 
 // says has a new author share the n-th postgres:17, since a day.
@@ -35,7 +35,7 @@ func (sharer *Sharer) says(t *testing.T, n, day int) ledger.AuthorID {
 	if _, err := a.Ledger.Append(t.Context(), a.ID, []ledger.Key{a.Key}, st); err != nil {
 		t.Fatal(err)
 	}
-	roomtest.Keep(t, sharer.Ledger, a)
+	roomtest.ImportLog(t, sharer.Ledger, a)
 	if _, err := sharer.Catalog.IndexLog(t.Context(), a.ID, 0, 2); err != nil {
 		t.Fatal(err)
 	}
@@ -54,7 +54,7 @@ func TestDecide(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, _, err := x.decide(t.Context(), ref, sharers, more)
+		got, _, err := x.resolve(t.Context(), ref, sharers, more)
 		if string(got) != want || (err == nil) != (want != "") {
 			t.Errorf("%s: %q, %v", when, got, err)
 		}
@@ -69,15 +69,15 @@ func TestDecide(t *testing.T) {
 	x.says(t, 2, 1)
 	alice, bob := x.says(t, 1, 9), x.says(t, 2, 8)
 	decide("strangers", "", "nobody you trust", "postgres@"+string(two)+" (3 people, since 1 December 2026)", "postgres@"+string(one)+" (1 person, since 9 December 2026)")
-	x.Catalog.LearnPeople([]ledger.AuthorID{alice})
+	x.Catalog.SetTrustedAuthors([]ledger.AuthorID{alice})
 	decide("alice is trusted", string(one))
-	x.Catalog.LearnPeople([]ledger.AuthorID{alice, bob})
+	x.Catalog.SetTrustedAuthors([]ledger.AuthorID{alice, bob})
 	decide("they disagree", "", "disagree")
 	sharers, _, err := x.Catalog.Shares.Of(ref.String())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := x.decide(t.Context(), ref, sharers, 0); !errors.Is(err, problem.ErrUndecided) {
+	if _, _, err := x.resolve(t.Context(), ref, sharers, 0); !errors.Is(err, problem.ErrUndecided) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -87,14 +87,14 @@ func TestRecords(t *testing.T) {
 	t.Parallel()
 	x := alone(t)
 	const name = "docker.io/library/postgres:17"
-	now := given{Infohash: roomtest.AnInfohash, Root: ledgertest.Release("a", "1", 1).Image.Digest}
-	if err := x.note(entry{name: name, platform: "linux/arm64", record: record{Now: now, Follow: true}}); err != nil {
+	now := seededImage{Infohash: roomtest.FakeInfohash, Root: ledgertest.Release("a", "1", 1).Image.Digest}
+	if err := x.updateRecord(shareEntry{name: name, platform: "linux/arm64", shareRecord: shareRecord{Current: now, Follow: true}}); err != nil {
 		t.Fatal(err)
 	}
 	next := now
 	next.Infohash = strings.Repeat("1", 40)
-	for _, g := range []given{next, next, now, next} { // it goes back and forth
-		if err := x.note(entry{name: name, platform: "linux/arm64", record: record{Now: g}}); err != nil {
+	for _, g := range []seededImage{next, next, now, next} { // it goes back and forth
+		if err := x.updateRecord(shareEntry{name: name, platform: "linux/arm64", shareRecord: shareRecord{Current: g}}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -102,7 +102,7 @@ func TestRecords(t *testing.T) {
 		t.Fatal(err)
 	}
 	all, err := x.records(name)
-	if err != nil || len(all) != 1 || all[0].Now != next || len(all[0].Before) != 1 || all[0].Before[0].Infohash != now.Infohash || all[0].Before[0].Until.IsZero() {
+	if err != nil || len(all) != 1 || all[0].Current != next || len(all[0].Previous) != 1 || all[0].Previous[0].Infohash != now.Infohash || all[0].Previous[0].Until.IsZero() {
 		t.Errorf("%+v, %v", all, err)
 	}
 	if other, err := x.records("docker.io/library/postgres:1"); err != nil || len(other) != 0 {

@@ -11,39 +11,39 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// looks is how often in the time between two questions about a tag it is looked which are due.
-const looks = 12
+// scansPerInterval is how often in the time between two questions about a tag it is looked which are due.
+const scansPerInterval = 12
 
 // Run shares, until ctx ends, what followed tags become, and ends that what they were is given
 // when its time is over. It looks soon after the start, and not at the same moment as others.
 func (sharer *Sharer) Run(ctx context.Context) {
-	every := sharer.Transfers.Pulling.Follow
-	for peers.Pause(ctx, every/looks/2+rand.N(every/looks+1)) {
+	every := sharer.Transfers.PullConfig.Follow
+	for peers.Sleep(ctx, every/scansPerInterval/2+rand.N(every/scansPerInterval+1)) {
 		all, err := sharer.records("")
 		if err != nil {
 			sharer.log.Warn("cannot read what you share", "err", err)
 		}
 		for _, e := range all {
-			if err := sharer.endOld(ctx, e); err != nil {
+			if err := sharer.expireOld(ctx, e); err != nil {
 				sharer.log.Warn("cannot stop sharing what a tag was", "name", e.name, "err", err)
 			}
-			if e.Follow && sharer.Now().Sub(e.Checked).Abs() >= every-every/looks && ctx.Err() == nil {
-				sharer.look(ctx, e)
+			if e.Follow && sharer.Now().Sub(e.Checked).Abs() >= every-every/scansPerInterval && ctx.Err() == nil {
+				sharer.poll(ctx, e)
 			}
 		}
 	}
 }
 
-// look asks what a tag is now, by HEAD, and shares that if it is new.
-func (sharer *Sharer) look(ctx context.Context, e entry) {
-	unlock, err := sharer.changing.Lock(ctx, e.name)
+// poll asks what a tag is now, by HEAD, and shares that if it is new.
+func (sharer *Sharer) poll(ctx context.Context, e shareEntry) {
+	unlock, err := sharer.nameLocks.Lock(ctx, e.name)
 	if err != nil {
 		return
 	}
 	defer unlock()
 	e, known, err := sharer.find(e.name, e.platform)
 	if err == nil && known {
-		err = sharer.lookAt(ctx, e)
+		err = sharer.pollLocked(ctx, e)
 	}
 	if ctx.Err() != nil || !known {
 		return // the node stops, or it is not shared any more
@@ -61,17 +61,17 @@ func (sharer *Sharer) look(ctx context.Context, e entry) {
 	}
 }
 
-// lookAt does so. The caller holds the name.
-func (sharer *Sharer) lookAt(ctx context.Context, e entry) error {
+// pollLocked does so. The caller holds the name.
+func (sharer *Sharer) pollLocked(ctx context.Context, e shareEntry) error {
 	ref, err := upstream.ParseRef(e.name)
 	if err != nil {
 		return err
 	}
-	if sharer.Pullthrough.Upstream == nil {
+	if sharer.Puller.Upstream == nil {
 		return problem.ErrOffline
 	}
-	asking, cancel := context.WithTimeoutCause(ctx, sharer.Transfers.Pulling.Patience, problem.ErrUpstream)
-	d, err := sharer.Pullthrough.Upstream.Head(asking, ref)
+	asking, cancel := context.WithTimeoutCause(ctx, sharer.Transfers.PullConfig.Patience, problem.ErrUpstream)
+	d, err := sharer.Puller.Upstream.Head(asking, ref)
 	cancel()
 	if err != nil {
 		return problem.UpstreamError(err)
@@ -87,14 +87,14 @@ func (sharer *Sharer) lookAt(ctx context.Context, e entry) error {
 	return err
 }
 
-// endOld lets go of what a tag was long ago.
-func (sharer *Sharer) endOld(ctx context.Context, e entry) error {
+// expireOld lets go of what a tag was long ago.
+func (sharer *Sharer) expireOld(ctx context.Context, e shareEntry) error {
 	now := sharer.Now()
-	isOver := func(g given) bool { return now.After(g.Until) }
-	if !slices.ContainsFunc(e.Before, isOver) {
+	isOver := func(g seededImage) bool { return now.After(g.Until) }
+	if !slices.ContainsFunc(e.Previous, isOver) {
 		return nil
 	}
-	unlock, err := sharer.changing.Lock(ctx, e.name)
+	unlock, err := sharer.nameLocks.Lock(ctx, e.name)
 	if err != nil {
 		return err
 	}
@@ -103,17 +103,17 @@ func (sharer *Sharer) endOld(ctx context.Context, e entry) error {
 	if err != nil || !known {
 		return err
 	}
-	var over, left []given
-	for _, g := range e.Before {
+	var over, left []seededImage
+	for _, g := range e.Previous {
 		if isOver(g) {
 			over = append(over, g)
 		} else {
 			left = append(left, g)
 		}
 	}
-	e.Before = left
+	e.Previous = left
 	if err := sharer.put(e); err != nil {
 		return err
 	}
-	return sharer.letGo(ctx, over)
+	return sharer.stopSeeding(ctx, over)
 }

@@ -30,10 +30,10 @@ func (p *Puller) AdmitGuest(ctx context.Context, name, reference string) (contex
 	if err != nil {
 		return ctx, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
 	}
-	if !isTag && p.isKnownOpen(ref.Name(), d) {
+	if !isTag && p.isKnownPublic(ref.Name(), d) {
 		return ctx, nil
 	}
-	u, ok := p.Upstream.(openUpstream)
+	u, ok := p.Upstream.(visibilityUpstream)
 	if !ok {
 		return ctx, problem.ErrOffline
 	}
@@ -46,8 +46,8 @@ func (p *Puller) AdmitGuest(ctx context.Context, name, reference string) (contex
 	switch {
 	case open && err == nil:
 		return ctx, nil
-	case err != nil && isTag && !isRefusal(err) && p.wasOpen(ref):
-		return onlyOpen(ctx), nil // the last answer serves while the registry is away
+	case err != nil && isTag && !isRefusal(err) && p.wasTagPublic(ref):
+		return withPublicOnly(ctx), nil // the last answer serves while the registry is away
 	case err != nil:
 		return ctx, problem.UpstreamError(err)
 	}
@@ -55,9 +55,9 @@ func (p *Puller) AdmitGuest(ctx context.Context, name, reference string) (contex
 		problem.ErrUpstreamDenied, ref.Host, ref)
 }
 
-// isKnownOpen reports whether the registry said of an image that is here, or of one around a layer, that
+// isKnownPublic reports whether the registry said of an image that is here, or of one around a layer, that
 // anybody may have it.
-func (p *Puller) isKnownOpen(name string, d digest.Digest) bool {
+func (p *Puller) isKnownPublic(name string, d digest.Digest) bool {
 	open := false
 	err := p.Store.Upstream().View(func(tx kv.Txn) error {
 		for _, root := range append(p.ManifestsWith(name, d), image.Descriptor{Digest: d}) {
@@ -68,7 +68,7 @@ func (p *Puller) isKnownOpen(name string, d digest.Digest) bool {
 			if err != nil {
 				return err
 			}
-			if a, err := decodePulled(b); err == nil && a.Open != nil && *a.Open {
+			if a, err := decodePulled(b); err == nil && a.Public != nil && *a.Public {
 				open = true
 			}
 		}
@@ -77,30 +77,30 @@ func (p *Puller) isKnownOpen(name string, d digest.Digest) bool {
 	return open && err == nil
 }
 
-type onlyOpenKey struct{}
+type publicOnlyKey struct{}
 
-// onlyOpen has a pull give nothing but an image that its registry gave anybody: the registry may be back
+// withPublicOnly has a pull give nothing but an image that its registry gave anybody: the registry may be back
 // by then, and would answer the login of this node's owner.
-func onlyOpen(ctx context.Context) context.Context {
-	return context.WithValue(ctx, onlyOpenKey{}, true)
+func withPublicOnly(ctx context.Context) context.Context {
+	return context.WithValue(ctx, publicOnlyKey{}, true)
 }
 
-// mayHave refuses what onlyOpen leaves out.
-func (p *Puller) mayHave(ctx context.Context, name string, d digest.Digest) error {
-	if ctx.Value(onlyOpenKey{}) == nil || p.gaveAnybody(name, d) {
+// hasPermit refuses what withPublicOnly leaves out.
+func (p *Puller) checkPublicOnly(ctx context.Context, name string, d digest.Digest) error {
+	if ctx.Value(publicOnlyKey{}) == nil || p.wasImagePublic(name, d) {
 		return nil
 	}
 	return fmt.Errorf("%w: it is not known whether %s gives this image to anybody; try again in a minute", problem.ErrUpstreamDenied, name)
 }
 
-// wasOpen reports whether a registry gave anybody the image that a tag stood for, when it last answered.
-func (p *Puller) wasOpen(ref upstream.Ref) bool {
-	last, ok := p.Room.Tags.Last(ref)
-	return ok && p.gaveAnybody(ref.Name(), last.Root.Digest)
+// wasTagPublic reports whether a registry gave anybody the image that a tag stood for, when it last answered.
+func (p *Puller) wasTagPublic(ref upstream.Ref) bool {
+	last, ok := p.Room.Tags.Cached(ref)
+	return ok && p.wasImagePublic(ref.Name(), last.Root.Digest)
 }
 
-// gaveAnybody reports whether a registry gave an image that was pulled here to anybody.
-func (p *Puller) gaveAnybody(name string, d digest.Digest) bool {
+// wasImagePublic reports whether a registry gave an image that was pulled here to anybody.
+func (p *Puller) wasImagePublic(name string, d digest.Digest) bool {
 	b := []byte{}
 	err := p.Store.Upstream().View(func(tx kv.Txn) (err error) {
 		b, err = tx.Get(ImageKey + name + "@" + d.String())
@@ -110,5 +110,5 @@ func (p *Puller) gaveAnybody(name string, d digest.Digest) bool {
 		return false
 	}
 	a, err := decodePulled(b)
-	return err == nil && pulled{p}.isOpen(a)
+	return err == nil && pulledStore{p}.isPublic(a)
 }

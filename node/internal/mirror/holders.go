@@ -17,5 +17,5 @@ func NewHolderFinder(r *Room, log *slog.Logger) *HolderFinder {
 	return &HolderFinder{r, log}
 }
 
-// ErrNone: nobody in the swarm is known to have it.
-var ErrNone = errors.New("nobody in the swarm has it")
+// ErrNoHolders: nobody in the swarm is known to have it.
+var ErrNoHolders = errors.New("nobody in the swarm has it")

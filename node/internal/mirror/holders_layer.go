@@ -17,8 +17,8 @@ import (
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// Layer is a torrent of a blob, and who has it.
-type Layer struct {
+// LayerTorrent is a torrent of a blob, and who has it.
+type LayerTorrent struct {
 	Infohash metainfo.Infohash
 	Info     []byte // nil: peers have to give it
 	Trusted  bool   // this node derived it, or had it from content that matched
@@ -28,30 +28,30 @@ type Layer struct {
 // Layer looks for a layer torrent for a short while: here, and among those whom
 // the DHT says to have the blob. Torrents that gave other content are passed over. Who is slow to
 // say anything is not waited for when others have it.
-func (h *HolderFinder) Layer(ctx context.Context, want image.Descriptor, budget time.Duration, wrong []metainfo.Infohash) (Layer, error) {
-	var f Layer
-	if t, err := h.Seeding.KnownLayer(want.Digest); err == nil && t.Size == want.Size {
+func (h *HolderFinder) Layer(ctx context.Context, want image.Descriptor, budget time.Duration, wrong []metainfo.Infohash) (LayerTorrent, error) {
+	var f LayerTorrent
+	if t, err := h.Seeder.KnownLayer(want.Digest); err == nil && t.Size == want.Size {
 		if ih, err := metainfo.ParseInfohash(t.Infohash); err == nil {
-			f = Layer{Infohash: ih, Info: t.Info, Trusted: true}
+			f = LayerTorrent{Infohash: ih, Info: t.Info, Trusted: true}
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, budget)
 	defer cancel()
-	answers := make(chan Layer)
+	answers := make(chan LayerTorrent)
 	var asking sync.WaitGroup
 	asked := 0
 	ask := func(p peer.ID) {
-		if p == h.Net.ID() || asked >= peers.AskConnected {
+		if p == h.Net.ID() || asked >= peers.MaxConnectedQueries {
 			return
 		}
 		asked++
 		asking.Go(func() {
-			ih, err := h.askLayer(ctx, p, want)
+			ih, err := h.queryLayer(ctx, p, want)
 			if err != nil || slices.Contains(wrong, ih) {
 				return
 			}
 			select {
-			case answers <- Layer{Infohash: ih, Peers: []peer.ID{p}}:
+			case answers <- LayerTorrent{Infohash: ih, Peers: []peer.ID{p}}:
 			case <-ctx.Done():
 			}
 		})
@@ -73,7 +73,7 @@ func (h *HolderFinder) Layer(ctx context.Context, want image.Descriptor, budget 
 		select {
 		case a := <-answers:
 			if enough == nil {
-				enough = time.After(h.Transfers.Pulling.SwarmBudget)
+				enough = time.After(h.Transfers.PullConfig.SwarmBudget)
 			}
 			switch {
 			case len(f.Peers) == 0 && !f.Trusted:
@@ -85,11 +85,11 @@ func (h *HolderFinder) Layer(ctx context.Context, want image.Descriptor, budget 
 				return f, nil
 			}
 		case <-looked:
-			return f, f.orNobody()
+			return f, f.requirePeers()
 		case <-enough:
-			return f, f.orNobody()
+			return f, f.requirePeers()
 		case <-ctx.Done():
-			return f, f.orNobody()
+			return f, f.requirePeers()
 		}
 	}
 }
@@ -97,63 +97,63 @@ func (h *HolderFinder) Layer(ctx context.Context, want image.Descriptor, budget 
 // maxSources is how many holders of a layer are enough to begin.
 const maxSources = 8
 
-func (f Layer) orNobody() error {
+func (f LayerTorrent) requirePeers() error {
 	if len(f.Peers) == 0 {
-		return ErrNone
+		return ErrNoHolders
 	}
 	return nil
 }
 
-// askLayer asks a peer for the torrent of a blob.
-func (h *HolderFinder) askLayer(ctx context.Context, p peer.ID, want image.Descriptor) (metainfo.Infohash, error) {
+// queryLayer asks a peer for the torrent of a blob.
+func (h *HolderFinder) queryLayer(ctx context.Context, p peer.ID, want image.Descriptor) (metainfo.Infohash, error) {
 	b, err := h.Net.Request(ctx, p, peers.OpLayer, peers.Encode(LayerRequest{Digest: want.Digest}))
 	if err != nil {
 		return metainfo.Infohash{}, err
 	}
-	ih, size, err := decodeLayer(b)
+	ih, size, err := decodeLayerResponse(b)
 	if err == nil && size != want.Size {
-		err = fmt.Errorf("%w: another size than that of %s", problem.ErrGarbage, want.Digest)
+		err = fmt.Errorf("%w: another size than that of %s", problem.ErrMalformed, want.Digest)
 	}
 	if err != nil {
-		h.Peers.Blame(p, reputation.BrokenPromise)
+		h.Peers.Penalize(p, reputation.BrokenPromise)
 	}
 	return ih, err
 }
 
-func decodeLayer(b []byte) (metainfo.Infohash, int64, error) {
-	var a layerAnswer
+func decodeLayerResponse(b []byte) (metainfo.Infohash, int64, error) {
+	var a layerResponse
 	if err := peers.DecodeStrict(b, &a); err != nil {
 		return metainfo.Infohash{}, 0, err
 	}
 	ih, err := metainfo.ParseInfohash(a.Infohash)
 	if err != nil || a.Size <= 0 || ih.String() != a.Infohash {
-		return metainfo.Infohash{}, 0, fmt.Errorf("%w: no torrent of a blob", problem.ErrGarbage)
+		return metainfo.Infohash{}, 0, fmt.Errorf("%w: no torrent of a blob", problem.ErrMalformed)
 	}
 	return ih, a.Size, nil
 }
 
-// AnswerLayer tells the torrent of a blob that an accepted release covers. Nodes count by the first
+// HandleLayer tells the torrent of a blob that an accepted release covers. Nodes count by the first
 // document of an image who holds it, so that of one that is here in part is not told.
-func (h *HolderFinder) AnswerLayer(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
+func (h *HolderFinder) HandleLayer(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q LayerRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
 		return nil, err
 	}
 	if err := image.CheckDigest(q.Digest); err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
-	if !h.Seeding.MayGiveBlob(ctx, q.Digest) || h.Seeding.Holdings.IsInPart(q.Digest) {
+	if !h.Seeder.MayServeBlob(ctx, q.Digest) || h.Seeder.Inventory.IsPartialRoot(q.Digest) {
 		return nil, problem.ErrNotFound
 	}
-	t, err := h.Seeding.KnownLayer(q.Digest)
+	t, err := h.Seeder.KnownLayer(q.Digest)
 	if err != nil {
 		return nil, problem.ErrNotFound
 	}
-	return peers.Encode(layerAnswer{Infohash: t.Infohash, Size: t.Size}), nil
+	return peers.Encode(layerResponse{Infohash: t.Infohash, Size: t.Size}), nil
 }
 
-// layerAnswer tells the torrent of a blob.
-type layerAnswer struct {
+// layerResponse tells the torrent of a blob.
+type layerResponse struct {
 	Infohash string `json:"infohash"`
 	Size     int64  `json:"size"`
 }

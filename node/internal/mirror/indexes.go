@@ -16,7 +16,7 @@ func (p *Puller) Granted(name string, d digest.Digest) (image.Descriptor, bool) 
 // IndexesWith are the indexes that were pulled by a name, HOST/REPO, and have a manifest in
 // them.
 func (p *Puller) IndexesWith(name string, d digest.Digest) (all []digest.Digest) {
-	for _, root := range p.pulledWith(name, func(doc *image.Document) bool { return has(doc.Manifests, d) }) {
+	for _, root := range p.pulledWith(name, func(doc *image.Document) bool { return containsDigest(doc.Manifests, d) }) {
 		all = append(all, root.Digest)
 	}
 	return all
@@ -26,11 +26,11 @@ func (p *Puller) IndexesWith(name string, d digest.Digest) (all []digest.Digest)
 // or layer.
 func (p *Puller) ManifestsWith(name string, d digest.Digest) []image.Descriptor {
 	return p.pulledWith(name, func(doc *image.Document) bool {
-		return doc.Config != nil && doc.Config.Digest == d || has(doc.Layers, d)
+		return doc.Config != nil && doc.Config.Digest == d || containsDigest(doc.Layers, d)
 	})
 }
 
-func has(all []image.Descriptor, d digest.Digest) bool {
+func containsDigest(all []image.Descriptor, d digest.Digest) bool {
 	return slices.ContainsFunc(all, func(one image.Descriptor) bool { return one.Digest == d })
 }
 
@@ -38,10 +38,10 @@ func has(all []image.Descriptor, d digest.Digest) bool {
 // holds.
 func (p *Puller) pulledWith(name string, holds func(*image.Document) bool) (all []image.Descriptor) {
 	for _, root := range p.imagesOf(name) {
-		if !p.IsHere(root) {
+		if !p.HasBlob(root) {
 			continue
 		}
-		b, err := p.Seeding.ReadBlob(root.Digest, image.MaxManifest)
+		b, err := p.Seeder.ReadBlob(root.Digest, image.MaxManifest)
 		if err != nil {
 			continue
 		}

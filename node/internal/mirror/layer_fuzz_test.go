@@ -9,14 +9,14 @@ import (
 
 // What a peer says of a layer's torrent has one spelling, and a size.
 func FuzzLayerAnswer(f *testing.F) {
-	f.Add([]byte(`{"infohash":"` + roomtest.AnInfohash + `","size":1048576}`))
+	f.Add([]byte(`{"infohash":"` + roomtest.FakeInfohash + `","size":1048576}`))
 	f.Add([]byte(`{"infohash":"","size":-1}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		ih, size, err := decodeLayer(b)
+		ih, size, err := decodeLayerResponse(b)
 		if err != nil {
 			return
 		}
-		if again := peers.Encode(layerAnswer{ih.String(), size}); size <= 0 || string(again) != string(b) {
+		if again := peers.Encode(layerResponse{ih.String(), size}); size <= 0 || string(again) != string(b) {
 			t.Errorf("%q is read as %s, %d", b, ih, size)
 		}
 	})

@@ -27,20 +27,20 @@ import (
 
 // fromRegistry gets what is missing from the registry, by ranges, each from the byte
 // where the one before stopped.
-func (l *layer) fromRegistry(ctx context.Context, have []swarm.Extent, stall *transfers.Stall) error {
-	f, err := os.OpenFile(l.x.Blobs.Partial(l.want.Digest), os.O_RDWR|os.O_CREATE, 0o600)
+func (l *layerDownload) fromRegistry(ctx context.Context, have []swarm.Extent, stall *transfers.Stall) error {
+	f, err := os.OpenFile(l.puller.Blobs.Partial(l.desc.Digest), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return fmt.Errorf("opening partial download: %w", err)
 	}
-	missing := transfers.Gaps(have, l.want.Size)
-	var also *inOrder
+	missing := transfers.Gaps(have, l.desc.Size)
+	var also *sequentialWriter
 	if len(have) > 0 {
-		err = f.Truncate(l.want.Size)
+		err = f.Truncate(l.desc.Size)
 	} else {
-		also = &inOrder{l: l, hashed: l.want.Digest.Algorithm().Digester(), ahead: l.x.Blobs.Ahead(l.want.Digest)}
-		l.near.unproven = l.x.isUnproven(l.want.Digest)
-		l.kept, err = l.goOn(ctx, f, also, stall)
-		missing = []swarm.Extent{{From: l.kept, To: l.want.Size}}
+		also = &sequentialWriter{l: l, digester: l.desc.Digest.Algorithm().Digester(), ahead: l.puller.Blobs.Ahead(l.desc.Digest)}
+		l.lan.unverified = l.puller.isUnverified(l.desc.Digest)
+		l.resumedBytes, err = l.resume(ctx, f, also, stall)
+		missing = []swarm.Extent{{From: l.resumedBytes, To: l.desc.Size}}
 	}
 	if err == nil {
 		err = l.fillAll(ctx, f, missing, also, stall)
@@ -53,50 +53,50 @@ func (l *layer) fromRegistry(ctx context.Context, have []swarm.Extent, stall *tr
 	}
 	if len(have) == 0 {
 		if err = also.compare(); err == nil { // else what clients saw of the file stays
-			err = l.x.Blobs.AdoptHashed(l.want.Digest, l.want.Size, l.want.Digest)
+			err = l.puller.Blobs.AdoptHashed(l.desc.Digest, l.desc.Size, l.desc.Digest)
 		}
 	} else {
-		err = l.x.Blobs.Adopt(ctx, l.want.Digest, l.want.Size)
+		err = l.puller.Blobs.Adopt(ctx, l.desc.Digest, l.desc.Size)
 	}
 	if err == nil {
-		l.near.want.Right()
-		l.proven()
+		l.lan.want.OnVerified()
+		l.clearUnverified()
 	}
 	return err
 }
 
-// inOrder takes the bytes of a layer that comes from its first one on. Clients read what came
+// sequentialWriter takes the bytes of a layer that comes from its first one on. Clients read what came
 // from whom they asked for it, so up to the first byte that a neighbour gave.
-type inOrder struct {
-	l      *layer
-	hashed digest.Digester
-	ahead  *blobs.Ahead
-	n      int64
+type sequentialWriter struct {
+	l        *layerDownload
+	digester digest.Digester
+	ahead    *blobs.Ahead
+	n        int64
 }
 
-func (o *inOrder) Write(b []byte) (int, error) {
+func (o *sequentialWriter) Write(b []byte) (int, error) {
 	o.n += int64(len(b))
 	o.ahead.Reached(o.n)
-	if o.l.near.unproven {
-		o.l.arr.Arrive(o.n)
+	if o.l.lan.unverified {
+		o.l.partial.SetWritten(o.n)
 	} else {
-		o.l.arr.Show(o.n)
+		o.l.partial.SetVerified(o.n)
 	}
-	return o.hashed.Hash().Write(b)
+	return o.digester.Hash().Write(b)
 }
 
-func (o *inOrder) compare() error {
-	if got := o.hashed.Digest(); got != o.l.want.Digest {
-		return fmt.Errorf("%w: %s, not %s", blobs.ErrDigestMismatch, got, o.l.want.Digest)
+func (o *sequentialWriter) compare() error {
+	if got := o.digester.Digest(); got != o.l.desc.Digest {
+		return fmt.Errorf("%w: %s, not %s", blobs.ErrDigestMismatch, got, o.l.desc.Digest)
 	}
 	return nil
 }
 
 // fillAll gets what is missing. Clients that wait see proven parts meanwhile.
-func (l *layer) fillAll(ctx context.Context, f *os.File, missing []swarm.Extent, also *inOrder, stall *transfers.Stall) (err error) {
+func (l *layerDownload) fillAll(ctx context.Context, f *os.File, missing []swarm.Extent, also *sequentialWriter, stall *transfers.Stall) (err error) {
 	if also != nil {
 		var end func() error
-		ctx, end = l.prove(ctx, f)
+		ctx, end = l.startPrefixVerifier(ctx, f)
 		defer func() { err = cmp.Or(end(), err) }()
 	}
 	for _, gap := range missing {
@@ -107,16 +107,16 @@ func (l *layer) fillAll(ctx context.Context, f *os.File, missing []swarm.Extent,
 	return err
 }
 
-// goOn reads what a transfer that was left brought from the registry, and tells how
+// resume reads what a transfer that was left brought from the registry, and tells how
 // many bytes that is. What peers left, who are away now, gives way.
-func (l *layer) goOn(ctx context.Context, f *os.File, also *inOrder, stall *transfers.Stall) (int64, error) {
+func (l *layerDownload) resume(ctx context.Context, f *os.File, also *sequentialWriter, stall *transfers.Stall) (int64, error) {
 	info, err := f.Stat()
 	if err != nil {
 		return 0, fmt.Errorf("opening partial download: %w", err)
 	}
 	size := info.Size()
-	if size >= l.want.Size {
-		if shown, _, _ := l.arr.State(); shown > 0 {
+	if size >= l.desc.Size {
+		if shown, _, _ := l.partial.State(); shown > 0 {
 			return 0, nil // somebody reads it
 		}
 		if err := f.Truncate(0); err != nil {
@@ -125,7 +125,7 @@ func (l *layer) goOn(ctx context.Context, f *os.File, also *inOrder, stall *tran
 		size = 0
 	}
 	if size == 0 {
-		l.proven()
+		l.clearUnverified()
 	}
 	buf := make([]byte, 256<<10)
 	for r := io.NewSectionReader(f, 0, size); ; {
@@ -139,7 +139,7 @@ func (l *layer) goOn(ctx context.Context, f *os.File, also *inOrder, stall *tran
 		switch {
 		case err == io.EOF:
 			if size > 0 {
-				l.says(fmt.Sprintf("it had been started before and continued at byte %d", size))
+				l.setReason(fmt.Sprintf("it had been started before and continued at byte %d", size))
 			}
 			return size, nil
 		case err != nil:
@@ -152,7 +152,7 @@ func (l *layer) goOn(ctx context.Context, f *os.File, also *inOrder, stall *tran
 
 // fill gets one range, however often the registry breaks off. One that refuses parts is
 // asked for all of it in the end.
-func (l *layer) fill(ctx context.Context, f *os.File, gap swarm.Extent, also *inOrder, stall *transfers.Stall) error {
+func (l *layerDownload) fill(ctx context.Context, f *os.File, gap swarm.Extent, also *sequentialWriter, stall *transfers.Stall) error {
 	whole := false
 	for tries := 0; ; {
 		n, err := l.fillOnce(ctx, f, gap, also, stall, whole)
@@ -163,50 +163,50 @@ func (l *layer) fill(ctx context.Context, f *os.File, gap swarm.Extent, also *in
 		if space = problem.SpaceError(err); errors.Is(space, problem.ErrNoSpace) || ctx.Err() != nil {
 			return space
 		}
-		if errors.Is(err, errOther) {
+		if errors.Is(err, errPrefixMismatch) {
 			return err
 		}
-		if errors.Is(err, errSlow) {
+		if errors.Is(err, errNeighbourSlow) {
 			gap.From += l.race(ctx, f, gap, also, stall)
 			continue
 		}
 		if errors.Is(err, errNeighbour) {
-			l.says("a neighbour stopped sending")
+			l.setReason("a neighbour stopped sending")
 			continue // those who are left, or the registry, go on
 		}
 		if n > 0 {
 			tries = 0
-			l.says(fmt.Sprintf("the registry stopped at byte %d and was asked for the rest", gap.From))
-		} else if tries += weight(err); tries >= upstreamTries || isFinal(err) {
+			l.setReason(fmt.Sprintf("the registry stopped at byte %d and was asked for the rest", gap.From))
+		} else if tries += attemptCost(err); tries >= upstreamTries || isPermanent(err) {
 			if whole || gap.From == 0 || errors.Is(err, upstream.ErrRateLimited) {
 				return problem.UpstreamError(err)
 			}
 			whole = true
-			l.says(fmt.Sprintf("the registry does not continue from byte %d, so it was asked for all of it", gap.From))
+			l.setReason(fmt.Sprintf("the registry does not continue from byte %d, so it was asked for all of it", gap.From))
 		}
-		if !peers.Pause(ctx, time.Duration(tries)*200*time.Millisecond) {
+		if !peers.Sleep(ctx, time.Duration(tries)*200*time.Millisecond) {
 			return errors.Join(context.Cause(ctx), err)
 		}
 	}
 }
 
-// weight is how many tries one counts for that ended so: silence takes long.
-func weight(err error) int {
+// attemptCost is how many tries one counts for that ended so: silence takes long.
+func attemptCost(err error) int {
 	var late net.Error
-	if errors.Is(err, errSilent) || errors.As(err, &late) && late.Timeout() {
+	if errors.Is(err, errRegistryStalled) || errors.As(err, &late) && late.Timeout() {
 		return upstreamTries / 2
 	}
 	return 1
 }
 
-// errSilent: a registry gave nothing more of what it had begun to give.
-var errSilent = fmt.Errorf("%w: it stopped answering", upstream.ErrUnreachable)
+// errRegistryStalled: a registry gave nothing more of what it had begun to give.
+var errRegistryStalled = fmt.Errorf("%w: it stopped answering", upstream.ErrUnreachable)
 
 // errNeighbour: it was no registry that broke off.
 var errNeighbour = errors.New("a neighbour sends no more")
 
 // fillOnce gets what it can of a range at one place.
-func (l *layer) fillOnce(ctx context.Context, f *os.File, gap swarm.Extent, also *inOrder, stall *transfers.Stall, whole bool) (done int64, err error) {
+func (l *layerDownload) fillOnce(ctx context.Context, f *os.File, gap swarm.Extent, also *sequentialWriter, stall *transfers.Stall, whole bool) (done int64, err error) {
 	ctx, leave := context.WithCancelCause(ctx)
 	defer leave(nil)
 	stall.Stop() // it may have to wait for its turn, and has limits of its own
@@ -216,56 +216,56 @@ func (l *layer) fillOnce(ctx context.Context, f *os.File, gap swarm.Extent, also
 		return 0, err
 	}
 	defer body.Close()
-	patience := l.x.Transfers.Pulling.Patience / 2 // so that the rest can be asked for before all is given up
-	silence := time.AfterFunc(patience, func() { leave(errSilent) })
+	patience := l.puller.Transfers.PullConfig.Patience / 2 // so that the rest can be asked for before all is given up
+	silence := time.AfterFunc(patience, func() { leave(errRegistryStalled) })
 	defer silence.Stop()
-	sending, last := transfers.OnRegistry, time.Now()
+	sending, last := transfers.PhaseRegistry, time.Now()
 	if neighbour != "" {
-		sending = transfers.OnNeighbours
+		sending = transfers.PhaseNeighbours
 	}
-	sent := l.load.Spends(sending)
-	done, err = l.pour(f, body, pouring{gap: gap, from: from, also: also, neighbour: neighbour, came: func() {
+	sent := l.load.StartPhase(sending)
+	done, err = l.copyRange(f, body, rangeCopy{gap: gap, from: from, tee: also, neighbour: neighbour, onProgress: func() {
 		silence.Reset(patience)
 		stall.Progressed()
 		last = time.Now()
 	}})
 	if sent(); errors.Is(err, errNeighbour) {
-		l.load.Spent(transfers.OnSilence, time.Since(last))
+		l.load.AddPhase(transfers.PhaseIdle, time.Since(last))
 	}
-	if errors.Is(context.Cause(ctx), errSilent) {
-		err = errSilent
+	if errors.Is(context.Cause(ctx), errRegistryStalled) {
+		err = errRegistryStalled
 	}
 	return done, err
 }
 
-// standsBackFor is the time between two reads for what no client wants, while clients take something else. It
+// backgroundReadDelay is the time between two reads for what no client wants, while clients take something else. It
 // leaves 1.3 MB/s, which no neighbour takes for silence.
-const standsBackFor = 50 * time.Millisecond
+const backgroundReadDelay = 50 * time.Millisecond
 
-func (l *layer) standBack() {
-	if l.behind.Load() && l.x.Transfers.PullList.IsTaken() {
-		time.Sleep(standsBackFor)
+func (l *layerDownload) yieldToClients() {
+	if l.background.Load() && l.puller.Transfers.PullList.HasActiveClients() {
+		time.Sleep(backgroundReadDelay)
 	}
 }
 
-// pouring is what is known of bytes that are written to the partial file.
-type pouring struct {
-	gap       swarm.Extent
-	from      int64 // where they begin; those before the gap are left out
-	also      *inOrder
-	neighbour peer.ID // who gives them; "" is the registry
-	came      func()  // is called when something came
+// rangeCopy is what is known of bytes that are written to the partial file.
+type rangeCopy struct {
+	gap        swarm.Extent
+	from       int64 // where they begin; those before the gap are left out
+	tee        *sequentialWriter
+	neighbour  peer.ID // who gives them; "" is the registry
+	onProgress func()  // is called when something came
 }
 
-// pour writes what comes, and tells how much of the gap that was.
-func (l *layer) pour(f *os.File, body io.Reader, p pouring) (done int64, err error) {
+// copyRange writes what comes, and tells how much of the gap that was.
+func (l *layerDownload) copyRange(f *os.File, body io.Reader, p rangeCopy) (done int64, err error) {
 	buf := make([]byte, 64<<10)
 	for at := p.from; at < p.gap.To; {
 		n, rerr := body.Read(buf)
 		if n > 0 {
-			p.came()
-			l.standBack()
-			if err := l.came(n, p.neighbour); err != nil {
+			p.onProgress()
+			l.yieldToClients()
+			if err := l.recordReceived(n, p.neighbour); err != nil {
 				return done, err
 			}
 			known := min(int64(n), max(p.gap.From-at, 0))
@@ -276,8 +276,8 @@ func (l *layer) pour(f *os.File, body io.Reader, p pouring) (done int64, err err
 				if _, err := f.WriteAt(fresh, p.gap.From+done); err != nil {
 					return done, fmt.Errorf("writing download: %w", err)
 				}
-				if p.also != nil {
-					if _, err := p.also.Write(fresh); err != nil {
+				if p.tee != nil {
+					if _, err := p.tee.Write(fresh); err != nil {
 						return done, err
 					}
 				}
@@ -286,7 +286,7 @@ func (l *layer) pour(f *os.File, body io.Reader, p pouring) (done int64, err err
 			at += int64(n)
 		}
 		if rerr == nil && l.isTooSlow(body, p.gap.To-at) {
-			rerr = errSlow
+			rerr = errNeighbourSlow
 		}
 		if rerr != nil {
 			if p.neighbour != "" {
@@ -301,35 +301,35 @@ func (l *layer) pour(f *os.File, body io.Reader, p pouring) (done int64, err err
 // open opens what is missing of the layer, at a neighbour or, where none has it, at the
 // registry, and tells where that begins: the registry is asked too for a little that neighbours
 // gave before, which is compared, or for all where it has no parts.
-func (l *layer) open(ctx context.Context, gap swarm.Extent, inOrder, whole bool) (body io.ReadCloser, neighbour peer.ID, from int64, err error) {
+func (l *layerDownload) open(ctx context.Context, gap swarm.Extent, inOrder, whole bool) (body io.ReadCloser, neighbour peer.ID, from int64, err error) {
 	if inOrder && !whole {
-		waited := l.load.Spends(transfers.OnSilence)
-		part := l.near.want.Ask(ctx, gap.From)
+		waited := l.load.StartPhase(transfers.PhaseIdle)
+		part := l.lan.want.OpenFromNeighbour(ctx, gap.From)
 		waited()
 		if part != nil {
 			return part, part.Peer, gap.From, nil
 		}
 	}
 	from = gap.From
-	if shown, _, _ := l.arr.State(); inOrder && l.near.unproven && from-shown <= transfers.SmallGap {
+	if shown, _, _ := l.partial.State(); inOrder && l.lan.unverified && from-shown <= transfers.SmallGap {
 		from = min(from, shown)
 	}
 	if whole {
 		from = 0
 	}
-	queued := func() func() { return l.load.Spends(transfers.OnQueue) }
-	body, err = l.x.Upstream.Blob(upstream.WithQueue(ctx, queued), l.ref, l.want.Digest, from, gap.To)
+	queued := func() func() { return l.load.StartPhase(transfers.PhaseQueue) }
+	body, err = l.puller.Upstream.Blob(upstream.WithQueue(ctx, queued), l.ref, l.desc.Digest, from, gap.To)
 	return body, "", from, err
 }
 
-// came notes bytes before they are written, and whose they are.
-func (l *layer) came(n int, neighbour peer.ID) error {
+// recordReceived notes bytes before they are written, and whose they are.
+func (l *layerDownload) recordReceived(n int, neighbour peer.ID) error {
 	if neighbour == "" {
-		l.load.Came(transfers.Sources{Upstream: int64(n)})
-		l.x.upstreamStats.bytes.Add(int64(n))
+		l.load.AddBytes(transfers.Sources{Upstream: int64(n)})
+		l.puller.upstreamStats.bytes.Add(int64(n))
 		return nil
 	}
-	l.load.Came(transfers.Sources{Neighbours: int64(n)})
-	l.near.want.Came()
-	return l.fromNeighbour(neighbour)
+	l.load.AddBytes(transfers.Sources{Neighbours: int64(n)})
+	l.lan.want.OnReceived()
+	return l.recordNeighbour(neighbour)
 }

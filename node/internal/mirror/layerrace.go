@@ -17,44 +17,44 @@ const (
 	slowRate = 512 << 10
 	// raceSize is that part. It is needed anyway.
 	raceSize = 512 << 10
-	// raceAgain is how long a registry is not tried again that gave no more: twenty nodes that
+	// raceCooldown is how long a registry is not tried again that gave no more: twenty nodes that
 	// wait for a slow one would make it slower.
-	raceAgain = time.Minute
+	raceCooldown = time.Minute
 )
 
-// errSlow: a neighbour gives so little that the registry may give more.
-var errSlow = errors.New("a neighbour is slow")
+// errNeighbourSlow: a neighbour gives so little that the registry may give more.
+var errNeighbourSlow = errors.New("a neighbour is slow")
 
 // isTooSlow reports whether it is worth trying what the registry gives, when so much is missing.
-func (l *layer) isTooSlow(body io.Reader, missing int64) bool {
-	part, ok := body.(*Part)
-	if !ok || part.Rate() == 0 || part.Rate() >= slowRate || missing < 2*raceSize || l.x.slower.Is(l.ref.Host, time.Now()) {
+func (l *layerDownload) isTooSlow(body io.Reader, missing int64) bool {
+	part, ok := body.(*NeighbourReader)
+	if !ok || part.Rate() == 0 || part.Rate() >= slowRate || missing < 2*raceSize || l.puller.slowHosts.Active(l.ref.Host, time.Now()) {
 		return false
 	}
-	l.near.slow = part
+	l.lan.slow = part
 	return true
 }
 
 // race gets the next part from the registry, and tells how much came. A neighbour that gives
 // less than half as much in the time is left alone.
-func (l *layer) race(ctx context.Context, f *os.File, gap swarm.Extent, also *inOrder, stall *transfers.Stall) int64 {
-	slow := l.near.slow
-	l.near.slow = nil
+func (l *layerDownload) race(ctx context.Context, f *os.File, gap swarm.Extent, also *sequentialWriter, stall *transfers.Stall) int64 {
+	slow := l.lan.slow
+	l.lan.slow = nil
 	gap.To = min(gap.From+raceSize, gap.To)
 	within := time.Duration(float64(gap.To-gap.From) / float64(slow.Rate()) / 2 * float64(time.Second))
-	ctx, cancel := context.WithTimeout(ctx, min(within, l.x.Transfers.Pulling.Patience/4))
+	ctx, cancel := context.WithTimeout(ctx, min(within, l.puller.Transfers.PullConfig.Patience/4))
 	defer cancel()
 	n := int64(0)
-	body, err := l.x.Upstream.Blob(ctx, l.ref, l.want.Digest, gap.From, gap.To)
+	body, err := l.puller.Upstream.Blob(ctx, l.ref, l.desc.Digest, gap.From, gap.To)
 	if err == nil {
-		n, _ = l.pour(f, body, pouring{gap: gap, from: gap.From, also: also, came: stall.Progressed}) // what is wrong shows in n
-		_ = body.Close()                                                                              // it was only read
+		n, _ = l.copyRange(f, body, rangeCopy{gap: gap, from: gap.From, tee: also, onProgress: stall.Progressed}) // what is wrong shows in n
+		_ = body.Close()                                                                                          // it was only read
 	}
 	if n == gap.To-gap.From {
-		l.says("the registry is faster than a slow neighbour")
-		slow.TooSlow()
+		l.setReason("the registry is faster than a slow neighbour")
+		slow.MarkSlow()
 	} else {
-		l.x.slower.Note(l.ref.Host, time.Now().Add(raceAgain))
+		l.puller.slowHosts.Set(l.ref.Host, time.Now().Add(raceCooldown))
 	}
 	return n
 }

@@ -19,7 +19,7 @@ func (sharer *Sharer) Shares(context.Context) ([]Shared, error) {
 	out := []Shared{}
 	for _, e := range all {
 		s, err := sharer.describe(e)
-		if problem.NotFound(err) {
+		if problem.IsNotFound(err) {
 			continue // it was never signed, or is taken back
 		}
 		if err != nil {
@@ -31,14 +31,14 @@ func (sharer *Sharer) Shares(context.Context) ([]Shared, error) {
 }
 
 // describe tells what the log says of a record.
-func (sharer *Sharer) describe(e entry) (Shared, error) {
-	places, err := sharer.Store.Shares(e.Now.Infohash, sharer.Me.ID, 16)
+func (sharer *Sharer) describe(e shareEntry) (Shared, error) {
+	places, err := sharer.Store.Shares(e.Current.Infohash, sharer.Me.ID, 16)
 	if err != nil {
 		return Shared{}, err
 	}
 	for _, at := range places {
 		said, err := sharer.Catalog.Shares.At(at, e.name)
-		if problem.NotFound(err) {
+		if problem.IsNotFound(err) {
 			continue // by another name, or taken back
 		}
 		if err != nil {
@@ -50,7 +50,7 @@ func (sharer *Sharer) describe(e entry) (Shared, error) {
 		}
 		out := Shared{
 			Name: e.name, Digest: said.Share.Root().Digest.String(), Since: said.Share.Created, Size: said.Share.Size, Entry: at.Index, Follow: e.Follow,
-			Magnet: sharer.Seeding.LinkTo(ih, "", e.name, said.Share.Size).String(),
+			Magnet: sharer.Seeder.LinkTo(ih, "", e.name, said.Share.Size).String(),
 			State:  State{Checked: e.Checked, Failed: e.Failed},
 		}
 		if out.Platform = e.platform; e.platform == allPlatforms {
@@ -58,7 +58,7 @@ func (sharer *Sharer) describe(e entry) (Shared, error) {
 				out.Platform = said.Share.Platforms[0]
 			}
 		}
-		_, out.Given = sharer.Seeding.Holdings.Image(ih)
+		_, out.Given = sharer.Seeder.Inventory.Complete(ih)
 		return out, nil
 	}
 	return Shared{}, fmt.Errorf("%w: your log does not say that you share %s", problem.ErrNotFound, e.name)
@@ -67,11 +67,11 @@ func (sharer *Sharer) describe(e entry) (Shared, error) {
 // Unshare ends that an image is given to others, and that its tag is followed. What was signed
 // stays in the log.
 func (sharer *Sharer) Unshare(ctx context.Context, name string) error {
-	ref, err := sharer.tag(name)
+	ref, err := sharer.parseTag(name)
 	if err != nil {
 		return err
 	}
-	unlock, err := sharer.changing.Lock(ctx, ref.String())
+	unlock, err := sharer.nameLocks.Lock(ctx, ref.String())
 	if err != nil {
 		return err
 	}
@@ -83,11 +83,11 @@ func (sharer *Sharer) Unshare(ctx context.Context, name string) error {
 	if len(all) == 0 {
 		return fmt.Errorf("%w: you do not share %s", problem.ErrNotFound, ref)
 	}
-	var images []given
+	var images []seededImage
 	err = kv.MakeRoom(sharer.Store.Sharing(), func(tx kv.Txn) error {
 		var errs []error
 		for _, e := range all {
-			images = append(append(images, e.Now), e.Before...)
+			images = append(append(images, e.Current), e.Previous...)
 			errs = append(errs, tx.Delete(e.key()))
 		}
 		return errors.Join(errs...)
@@ -95,5 +95,5 @@ func (sharer *Sharer) Unshare(ctx context.Context, name string) error {
 	if err != nil {
 		return fmt.Errorf("saving that it is no longer shared: %w", err)
 	}
-	return sharer.letGo(ctx, images)
+	return sharer.stopSeeding(ctx, images)
 }

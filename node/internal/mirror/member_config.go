@@ -39,26 +39,26 @@ type Config struct {
 }
 
 const (
-	usualLoginValid = 24 * time.Hour
+	defaultLoginValid = 24 * time.Hour
 	// MaxLoginValid is the most for Config.LoginValid.
 	MaxLoginValid = 366 * 24 * time.Hour
 )
 
 const (
-	maxName     = 64 // characters
-	leastSecret = 16 // characters
-	maxSecret   = 4 << 10
+	maxName   = 64 // characters
+	minSecret = 16 // characters
+	maxSecret = 4 << 10
 )
 
-// meant gives Off and Name as they were meant, and the default.
-func (c Config) meant() Config {
+// normalized gives Off and Name as they were meant, and the default.
+func (c Config) normalized() Config {
 	if c.AnswerWithin <= 0 {
 		c.AnswerWithin = time.Second
 	}
 	if c.LoginValid == 0 {
-		c.LoginValid = usualLoginValid
+		c.LoginValid = defaultLoginValid
 	}
-	c.Name = strings.ToLower(passphrase.Prepare(c.Name))
+	c.Name = strings.ToLower(passphrase.Normalize(c.Name))
 	switch c.Name {
 	case "off", "no", "false", "none":
 		c.Off = true
@@ -73,7 +73,7 @@ func (c Config) meant() Config {
 
 // Validate tells what is wrong, but for what is in the file.
 func (c Config) Validate() error {
-	c = c.meant()
+	c = c.normalized()
 	switch n := utf8.RuneCountInString(c.Name); {
 	case n > maxName || !utf8.ValidString(c.Name) || strings.ContainsFunc(c.Name, unicode.IsControl):
 		return fmt.Errorf("the name has %d characters: use 1 to %d that are readable", n, maxName)
@@ -94,12 +94,12 @@ func readSecret(name string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", problem.ErrSiteSecret, err)
 	}
-	text = []byte(passphrase.Prepare(string(text)))
+	text = []byte(passphrase.Normalize(string(text)))
 	switch n := utf8.RuneCount(text); {
 	case n == 0:
 		return nil, fmt.Errorf("%w: %s is empty", problem.ErrSiteSecret, name)
-	case n < leastSecret:
-		return nil, fmt.Errorf("%w: %s has %d characters, which can be guessed; use at least %d", problem.ErrSiteSecret, name, n, leastSecret)
+	case n < minSecret:
+		return nil, fmt.Errorf("%w: %s has %d characters, which can be guessed; use at least %d", problem.ErrSiteSecret, name, n, minSecret)
 	}
 	return text, nil
 }

@@ -40,7 +40,7 @@ func TestFindMembers(t *testing.T) {
 		synctest.Wait()
 		most := 0
 		for i, s := range sites {
-			if n := s.members.count(); n < enoughMembers {
+			if n := s.members.count(); n < targetMembers {
 				t.Errorf("node %d knows %d members", i, n)
 			}
 			most = max(most, len(c.asked[s.Net.ID()]))
@@ -84,7 +84,7 @@ func TestHalvesFindTogether(t *testing.T) {
 		c.mu.Lock()
 		c.cut = nil
 		c.mu.Unlock()
-		time.Sleep(3 * lookLast)
+		time.Sleep(3 * maxDiscoveryInterval)
 		whole(5)
 	})
 }
@@ -99,7 +99,7 @@ func TestAloneLooksAgain(t *testing.T) {
 		synctest.Wait()
 		sites[0].Disconnected("1")
 		sites[1].Disconnected("0")
-		time.Sleep(2 * lookFirst)
+		time.Sleep(2 * minDiscoveryInterval)
 		synctest.Wait()
 		if !sites[0].IsMember("1") || !sites[1].IsMember("0") {
 			t.Error("they are alone")

@@ -24,7 +24,7 @@ type Status struct {
 // Status tells who is there now.
 func (s *Site) Status() Status {
 	out := Status{Off: s.cfg.Off, Name: s.members.site}
-	if s.cfg.Off || s.Net == nil || s.Around == nil {
+	if s.cfg.Off || s.Net == nil || s.Network == nil {
 		return out
 	}
 	for _, p := range s.Net.Connected() {
@@ -32,22 +32,22 @@ func (s *Site) Status() Status {
 		case s.IsMember(p):
 			out.Members++
 			fallthrough
-		case s.Around.IsNear(p):
+		case s.Network.IsNear(p):
 			out.Neighbours++
 		}
 	}
-	out.Differ = s.members.whoDiffers()
+	out.Differ = s.members.mismatchedPeers()
 	if out.Name != "" {
 		out.Since = &s.members.since
 	}
 	return out
 }
 
-func (m *members) whoDiffers() []string {
+func (m *memberSet) mismatchedPeers() []string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	ids := make([]peer.ID, 0, len(m.strange))
-	for p := range m.strange {
+	ids := make([]peer.ID, 0, len(m.mismatched))
+	for p := range m.mismatched {
 		ids = append(ids, p)
 	}
 	return peers.PeerStrings(ids)
@@ -55,13 +55,13 @@ func (m *members) whoDiffers() []string {
 
 // What a connected peer is to this node.
 const (
-	isMember    = "member"
-	isNeighbour = "neighbour"
+	roleMember    = "member"
+	roleNeighbour = "neighbour"
 )
 
-// Mark notes in a list of peers who is a neighbour, and who a member of the site.
-func (s *Site) Mark(list []domains.PeerStatus) {
-	if s.cfg.Off || s.Around == nil {
+// AnnotatePeers notes in a list of peers who is a neighbour, and who a member of the site.
+func (s *Site) AnnotatePeers(list []domains.PeerStatus) {
+	if s.cfg.Off || s.Network == nil {
 		return
 	}
 	for i := range list {
@@ -69,9 +69,9 @@ func (s *Site) Mark(list []domains.PeerStatus) {
 		switch {
 		case err != nil || !list[i].Connected:
 		case s.IsMember(p):
-			list[i].Site = isMember
-		case s.Around.IsNear(p):
-			list[i].Site = isNeighbour
+			list[i].Site = roleMember
+		case s.Network.IsNear(p):
+			list[i].Site = roleNeighbour
 		}
 	}
 }

@@ -16,31 +16,31 @@ type proofRequest struct {
 	Site  string `json:"site"`
 }
 
-// proofAnswer has the proof of who was asked, if it found that of the asker good; else
+// proofResponse has the proof of who was asked, if it found that of the asker good; else
 // nothing, as from nodes that are of no site.
-type proofAnswer struct {
+type proofResponse struct {
 	Proof []byte `json:"proof"`
 }
 
-// MaxProofAnswer bounds such an answer, in bytes.
-const MaxProofAnswer = 128
+// MaxProofResponse bounds such an answer, in bytes.
+const MaxProofResponse = 128
 
 func decodeProofRequest(b []byte) (q proofRequest, err error) {
 	if err := peers.DecodeStrict(b, &q); err != nil {
 		return q, err
 	}
 	if len(q.Proof) != sha256.Size || utf8.RuneCountInString(q.Site) > maxName {
-		return q, fmt.Errorf("%w: no proof of a site", problem.ErrGarbage)
+		return q, fmt.Errorf("%w: no proof of a site", problem.ErrMalformed)
 	}
 	return q, nil
 }
 
-func decodeProofAnswer(b []byte) (a proofAnswer, err error) {
+func decodeProofResponse(b []byte) (a proofResponse, err error) {
 	if err := peers.DecodeStrict(b, &a); err != nil {
 		return a, err
 	}
 	if len(a.Proof) != 0 && len(a.Proof) != sha256.Size {
-		return a, fmt.Errorf("%w: no proof of a site", problem.ErrGarbage)
+		return a, fmt.Errorf("%w: no proof of a site", problem.ErrMalformed)
 	}
 	return a, nil
 }

@@ -15,31 +15,31 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// peersWithin bounds the time for which a person waits for a registry.
-const peersWithin = 20 * time.Second
+// digestLookupTimeout bounds the time for which a person waits for a registry.
+const digestLookupTimeout = 20 * time.Second
 
 // DigestOf asks a registry what a name means now, as a pull does. For a pull an old answer is
 // better than none; but here somebody is about to sign it.
 func (p *Puller) DigestOf(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, peersWithin, fmt.Errorf("%w: the registry does not answer", problem.ErrUpstream))
+	ctx, cancel := context.WithTimeoutCause(ctx, digestLookupTimeout, fmt.Errorf("%w: the registry does not answer", problem.ErrUpstream))
 	defer cancel()
 	if ref.Digest != "" || p.Upstream == nil {
 		got, err := p.pullUpstream(ctx, transfers.PullRequest{Target: ref.String()})
-		return got.Root.Digest, late(ctx, err)
+		return got.Root.Digest, wrapTimeout(ctx, err)
 	}
-	root, err := p.Room.Tags.AskRegistry(ctx, ref)
+	root, err := p.Room.Tags.ResolveUpstream(ctx, ref)
 	if err == nil {
 		return root.Digest, p.Grants.add(p, ref.Name(), root)
 	}
-	last, known := p.LastAnswer(ref)
+	last, known := p.CachedTag(ref)
 	if known && errors.Is(err, problem.ErrUpstream) {
 		err = fmt.Errorf("%w; the last time, it was %s; name the digest to sign that", err, last.Root.Digest)
 	}
-	return "", late(ctx, err)
+	return "", wrapTimeout(ctx, err)
 }
 
-// late says that a registry took too long, where that is why.
-func late(ctx context.Context, err error) error {
+// wrapTimeout says that a registry took too long, where that is why.
+func wrapTimeout(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)
 	}

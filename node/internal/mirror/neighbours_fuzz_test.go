@@ -16,15 +16,15 @@ func FuzzToldSignatures(f *testing.F) {
 	d := digest.FromString("an image")
 	f.Add([]byte(`{"digest":"` + d.String() + `"}`))
 	f.Add([]byte(`{"signatures":[]}`))
-	f.Add(peers.Encode(signedAnswer{Signatures: []cosign.Signature{{Form: cosign.Bare, Signature: []byte("x")}}}))
-	f.Add(peers.Encode(signedAnswer{Signatures: []cosign.Signature{{Form: cosign.Simple, Payload: []byte(`{"critical":{"image":{"docker-manifest-digest":"` + d.String() + `"}}}`)}}}))
+	f.Add(peers.Encode(signaturesResponse{Signatures: []cosign.Signature{{Form: cosign.Bare, Signature: []byte("x")}}}))
+	f.Add(peers.Encode(signaturesResponse{Signatures: []cosign.Signature{{Form: cosign.Simple, Payload: []byte(`{"critical":{"image":{"docker-manifest-digest":"` + d.String() + `"}}}`)}}}))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		var q signedRequest
+		var q signaturesRequest
 		asks := peers.DecodeStrict(b, &q) == nil && image.CheckDigest(q.Digest) == nil
-		if _, err := (&SignatureFinder{}).AnswerSigned(t.Context(), "", b); (err == nil) != asks {
+		if _, err := (&SignatureFinder{}).HandleSignatures(t.Context(), "", b); (err == nil) != asks {
 			t.Errorf("%q is answered with %v", b, err)
 		}
-		all, err := decodeSignedAnswer(b, d)
+		all, err := decodeSignaturesResponse(b, d)
 		if err != nil {
 			return
 		}
@@ -33,7 +33,7 @@ func FuzzToldSignatures(f *testing.F) {
 				t.Errorf("%q tells of another image", b)
 			}
 		}
-		if again := peers.Encode(signedAnswer{Signatures: all}); !bytes.Equal(again, b) {
+		if again := peers.Encode(signaturesResponse{Signatures: all}); !bytes.Equal(again, b) {
 			t.Errorf("%q is read as %q", b, again)
 		}
 	})

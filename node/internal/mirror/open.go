@@ -8,124 +8,126 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// Given is to whom a registry gives something.
-type Given int
+// Audience is to whom a registry gives something.
+type Audience int
 
 // To whom it does.
 const (
-	ToUnknown Given = iota // nobody can tell now
-	ToAnybody
-	ToInner   // to anybody who can reach it, and that is not everybody
-	ToMembers // who log in
+	AudienceUnknown Audience = iota // nobody can tell now
+	AudiencePublic
+	AudienceIntranet      // to anybody who can reach it, and that is not everybody
+	AudienceAuthenticated // who log in
 )
 
-// Openness tells to whom a registry gives something, as soon as that is known: pulls do not wait
+// Visibility tells to whom a registry gives something, as soon as that is known: pulls do not wait
 // for it.
-type Openness struct {
-	settled chan struct{}
+type Visibility struct {
+	resolved chan struct{}
 
 	// Where this node has a login for the registry, they tell that registry, and whether neighbours may be
 	// asked for something of it that everybody may not have.
-	host   string
-	mayAsk func(context.Context, blobQuestion) bool
+	host      string
+	authorize func(context.Context, blobAccess) bool
 
 	// isPrivate reports whether the registry has turned out to be that of a private network; nil: it cannot.
 	isPrivate func() bool
 
-	mu    sync.Mutex
-	given Given
-	then  []func(Given)
+	mu        sync.Mutex
+	audience  Audience
+	callbacks []func(Audience)
 }
 
-// blobQuestion is whether a blob may be had. A document comes from its registry, as long as that answers.
-type blobQuestion struct {
-	blob       image.Descriptor
-	isDocument bool
-	isAway     bool // the registry was found to be
+// blobAccess is whether a blob may be had. A document comes from its registry, as long as that answers.
+type blobAccess struct {
+	blob         image.Descriptor
+	isDocument   bool
+	upstreamDown bool // the registry was found to be
 }
 
-// NewOpenness knows nothing before Settle.
-func NewOpenness() *Openness { return &Openness{settled: make(chan struct{})} }
+// NewVisibility knows nothing before Settle.
+func NewVisibility() *Visibility { return &Visibility{resolved: make(chan struct{})} }
 
-// Settled is an Openness that is known.
-func Settled(g Given) *Openness {
-	o := NewOpenness()
-	o.Settle(g)
+// KnownVisibility is an Openness that is known.
+func KnownVisibility(g Audience) *Visibility {
+	o := NewVisibility()
+	o.Resolve(g)
 	return o
 }
 
-// Settle says it, once.
-func (o *Openness) Settle(g Given) {
+// Resolve says it, once.
+func (o *Visibility) Resolve(g Audience) {
 	o.mu.Lock()
-	o.given = g
-	then := o.then
-	o.then = nil
-	close(o.settled)
+	o.audience = g
+	then := o.callbacks
+	o.callbacks = nil
+	close(o.resolved)
 	o.mu.Unlock()
 	for _, f := range then {
 		f(o.unlessPrivate(g))
 	}
 }
 
-// now is what is known.
-func (o *Openness) now() Given {
+// current is what is known.
+func (o *Visibility) current() Audience {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.unlessPrivate(o.given)
+	return o.unlessPrivate(o.audience)
 }
 
 // unlessPrivate gives nothing of a private network. Its registry says so before the first byte, and that may be after
 // Settle.
-func (o *Openness) unlessPrivate(g Given) Given {
-	if o.keepsAll() {
-		return ToUnknown
+func (o *Visibility) unlessPrivate(g Audience) Audience {
+	if o.isPrivateNetwork() {
+		return AudienceUnknown
 	}
 	return g
 }
 
-func (o *Openness) keepsAll() bool { return o.isPrivate != nil && o.isPrivate() }
+func (o *Visibility) isPrivateNetwork() bool { return o.isPrivate != nil && o.isPrivate() }
 
-// MayAsk reports whether neighbours are asked for it: also where nobody can tell now, for that
+// MayQuery reports whether neighbours are asked for it: also where nobody can tell now, for that
 // gives nothing away but a hash.
-func (o *Openness) MayAsk() bool { return o.now() != ToMembers && !o.keepsAll() }
+func (o *Visibility) MayQuery() bool {
+	return o.current() != AudienceAuthenticated && !o.isPrivateNetwork()
+}
 
-// asks reports whether neighbours are asked for a blob.
-func (o *Openness) asks(ctx context.Context, q blobQuestion) bool {
-	if o.mayAsk == nil || o.keepsAll() {
-		return o.MayAsk()
+// mayQueryBlob reports whether neighbours are asked for a blob.
+func (o *Visibility) mayQueryBlob(ctx context.Context, q blobAccess) bool {
+	if o.authorize == nil || o.isPrivateNetwork() {
+		return o.MayQuery()
 	}
-	return o.mayAsk(ctx, q)
+	return o.authorize(ctx, q)
 }
 
 // wait is what is known after a moment.
-func (o *Openness) wait(ctx context.Context, within time.Duration) Given {
+func (o *Visibility) wait(ctx context.Context, within time.Duration) Audience {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	select {
-	case <-o.settled:
+	case <-o.resolved:
 	case <-ctx.Done():
 	}
-	return o.now()
+	return o.current()
 }
 
-// isOpen tells whether a neighbour may have it, or one from inside the network of its registry. It
+// isPublic tells whether a neighbour may have it, or one from inside the network of its registry. It
 // waits a moment for what is about to be known.
-func (o *Openness) isOpen(ctx context.Context, within time.Duration, inside bool) bool {
+func (o *Visibility) allows(ctx context.Context, within time.Duration, inside bool) bool {
 	given := o.wait(ctx, within)
-	return given == ToAnybody || given == ToInner && inside
+	return given == AudiencePublic || given == AudienceIntranet && inside
 }
 
 // whenKnown does something once it is known to whom a registry gives.
-func (o *Openness) whenKnown(f func(Given)) {
+func (o *Visibility) whenKnown(f func(Audience)) {
 	o.mu.Lock()
 	known := false
 	select {
-	case <-o.settled:
+	case <-o.resolved:
 		known = true
 	default:
-		o.then = append(o.then, f)
+		o.callbacks = append(o.callbacks, f)
 	}
-	given := o.unlessPrivate(o.given)
+	given := o.unlessPrivate(o.audience)
 	o.mu.Unlock()
 	if known {
 		f(given)

@@ -20,44 +20,44 @@ import (
 )
 
 const (
-	// maxOpening bounds the registries asked at once what they give to anybody.
-	maxOpening = 32
-	// openingFor is how long one may take.
-	openingFor = 30 * time.Second
-	// shareEvery is how often it is looked for images that neighbours may have too.
-	shareEvery = time.Minute
-	// askOpenEvery keeps a registry from being asked about all of its repositories at once.
-	askOpenEvery = time.Second
+	// maxVisibilityChecks bounds the registries asked at once what they give to anybody.
+	maxVisibilityChecks = 32
+	// visibilityCheckTimeout is how long one may take.
+	visibilityCheckTimeout = 30 * time.Second
+	// visibilityScanInterval is how often it is looked for images that neighbours may have too.
+	visibilityScanInterval = time.Minute
+	// visibilityCheckInterval keeps a registry from being asked about all of its repositories at once.
+	visibilityCheckInterval = time.Second
 	// renewAfter is how old a record may be of what neighbours use.
 	renewAfter = time.Hour
 )
 
-// openUpstream is an Upstream that knows what a registry gives to anybody.
-type openUpstream interface {
+// visibilityUpstream is an Upstream that knows what a registry gives to anybody.
+type visibilityUpstream interface {
 	HasLogin(ref upstream.Ref) bool
 	IsOpen(ctx context.Context, ref upstream.Ref) (bool, error)
 	IsInner(ctx context.Context, ref upstream.Ref) bool
 }
 
-// toWhom is what it means that a registry wants no login.
-func toWhom(ctx context.Context, u openUpstream, ref upstream.Ref) Given {
+// anonymousAudience is what it means that a registry wants no login.
+func anonymousAudience(ctx context.Context, u visibilityUpstream, ref upstream.Ref) Audience {
 	if u.IsInner(ctx, ref) {
-		return ToInner
+		return AudienceIntranet
 	}
-	return ToAnybody
+	return AudiencePublic
 }
 
-// openness finds out, beside a pull, whether a registry gives a document or a layer to anybody,
+// checkVisibility finds out, beside a pull, whether a registry gives a document or a layer to anybody,
 // so that neighbours may have it from here.
-func (p *Puller) openness(ref upstream.Ref) *Openness {
-	u, ok := p.Upstream.(openUpstream)
+func (p *Puller) checkVisibility(ref upstream.Ref) *Visibility {
+	u, ok := p.Upstream.(visibilityUpstream)
 	if !ok {
-		return Settled(ToUnknown)
+		return KnownVisibility(AudienceUnknown)
 	}
-	begin := func() *Openness {
-		o := NewOpenness()
+	begin := func() *Visibility {
+		o := NewVisibility()
 		if u.HasLogin(ref) {
-			o = p.behindLogin(ref)
+			o = p.loginVisibility(ref)
 		}
 		if c, ok := u.(interface{ IsPrivate(upstream.Ref) bool }); ok {
 			asked := ref
@@ -65,31 +65,31 @@ func (p *Puller) openness(ref upstream.Ref) *Openness {
 		}
 		return o
 	}
-	task, leave, err := p.opening.Join(ref.Name(), begin, func(ctx context.Context, t *transfers.Task[*Openness]) error {
+	task, leave, err := p.visibilityChecks.Join(ref.Name(), begin, func(ctx context.Context, t *transfers.Task[*Visibility]) error {
 		if !u.HasLogin(ref) {
-			t.Of.Settle(toWhom(ctx, u, ref))
+			t.Value.Resolve(anonymousAudience(ctx, u, ref))
 			return nil
 		}
 		if with := p.ManifestsWith(ref.Name(), ref.Digest); len(with) > 0 { // it is a layer
 			ref.Digest = with[0].Digest
 		}
-		given, err := pulled{p}.askOpen(ctx, u, ref)
-		t.Of.Settle(given)
+		given, err := pulledStore{p}.checkPublic(ctx, u, ref)
+		t.Value.Resolve(given)
 		return err
 	})
 	if err != nil {
-		return Settled(ToUnknown)
+		return KnownVisibility(AudienceUnknown)
 	}
 	leave()
-	return task.Of
+	return task.Value
 }
 
 // pulledImage is the record of one, below ImageKey.
 type pulledImage struct {
 	Root    image.Descriptor `json:"root"`
 	Checked time.Time        `json:"checked"`
-	// Open tells whether its registry gives it to anybody. Nil: it was not asked.
-	Open *bool `json:"open,omitempty"`
+	// Public tells whether its registry gives it to anybody. Nil: it was not asked.
+	Public *bool `json:"open,omitempty"`
 }
 
 func decodePulled(b []byte) (a pulledImage, err error) {
@@ -99,44 +99,44 @@ func decodePulled(b []byte) (a pulledImage, err error) {
 	return a, image.CheckDescriptor(a.Root)
 }
 
-// isOpen reports whether neighbours may have an image: its registry said so, or gave it without
+// isPublic reports whether neighbours may have an image: its registry said so, or gave it without
 // a login.
-func (pl pulled) isOpen(a pulledImage) bool {
-	if a.Open != nil {
-		return *a.Open
+func (pl pulledStore) isPublic(a pulledImage) bool {
+	if a.Public != nil {
+		return *a.Public
 	}
 	return pl.Site.IsShared(a.Root.Digest)
 }
 
-// pulled are the images that were pulled from other registries.
-type pulled struct{ *Puller }
+// pulledStore are the images that were pulled from other registries.
+type pulledStore struct{ *Puller }
 
-// askOpen asks a registry without a login, and notes what that means for the images here.
-func (pl pulled) askOpen(ctx context.Context, u openUpstream, ref upstream.Ref) (Given, error) {
+// checkPublic asks a registry without a login, and notes what that means for the images here.
+func (pl pulledStore) checkPublic(ctx context.Context, u visibilityUpstream, ref upstream.Ref) (Audience, error) {
 	open, err := u.IsOpen(ctx, ref)
 	switch {
 	case errors.Is(err, upstream.ErrNotFound):
-		return ToMembers, pl.noteOpen(ref.Name(), ref.Digest, ToMembers)
+		return AudienceAuthenticated, pl.setPublic(ref.Name(), ref.Digest, AudienceAuthenticated)
 	case err != nil:
 		pl.log.Debug("registry does not tell what it gives to anybody", "ref", ref, "err", err)
-		return ToUnknown, nil
+		return AudienceUnknown, nil
 	case open:
-		to := toWhom(ctx, u, ref)
-		return to, pl.noteOpen(ref.Name(), "", to)
+		to := anonymousAudience(ctx, u, ref)
+		return to, pl.setPublic(ref.Name(), "", to)
 	}
-	return ToMembers, pl.noteOpen(ref.Name(), "", ToMembers)
+	return AudienceAuthenticated, pl.setPublic(ref.Name(), "", AudienceAuthenticated)
 }
 
-// noteOpen notes whether a registry gives the images of a name to anybody, or one of them, and
+// setPublic notes whether a registry gives the images of a name to anybody, or one of them, and
 // lets neighbours have what is here of them, or no more.
-func (pl pulled) noteOpen(name string, only digest.Digest, to Given) error {
-	open := to != ToMembers
+func (pl pulledStore) setPublic(name string, only digest.Digest, to Audience) error {
+	open := to != AudienceAuthenticated
 	news := map[string]pulledImage{}
 	err := pl.Store.Upstream().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(ImageKey+name+"@", "") {
 			a, err := decodePulled(b)
-			if err == nil && (a.Open == nil || *a.Open != open) && (only == "" || only == a.Root.Digest) {
-				a.Open = &open
+			if err == nil && (a.Public == nil || *a.Public != open) && (only == "" || only == a.Root.Digest) {
+				a.Public = &open
 				news[ImageKey+name+"@"+key] = a
 			}
 		}
@@ -172,18 +172,18 @@ func setImages(tx kv.Txn, images map[string]pulledImage) error {
 // reshare lets neighbours have what is here of some images that are open now, but for what is
 // also in others that are not: it may have come from there. Of images that are open no more,
 // what is in others that are stays shared.
-func (pl pulled) reshare(images map[string]pulledImage, to Given) {
-	open := to != ToMembers
+func (pl pulledStore) reshare(images map[string]pulledImage, to Audience) {
+	open := to != AudienceAuthenticated
 	except := map[digest.Digest]bool{}
 	pl.eachImage(func(_ string, a pulledImage) {
-		if pl.isOpen(a) != open {
-			for _, d := range pl.listed(a.Root) {
+		if pl.isPublic(a) != open {
+			for _, d := range pl.blobsOf(a.Root) {
 				except[d] = true
 			}
 		}
 	})
 	for _, a := range images {
-		blobs := slices.DeleteFunc(pl.listed(a.Root), func(d digest.Digest) bool { return except[d] })
+		blobs := slices.DeleteFunc(pl.blobsOf(a.Root), func(d digest.Digest) bool { return except[d] })
 		if open {
 			pl.Site.shareAs(to, blobs...)
 		} else {
@@ -193,7 +193,7 @@ func (pl pulled) reshare(images map[string]pulledImage, to Given) {
 }
 
 // eachImage tells the images that were pulled from other registries, with their names.
-func (pl pulled) eachImage(tell func(name string, a pulledImage)) {
+func (pl pulledStore) eachImage(tell func(name string, a pulledImage)) {
 	type named struct {
 		name string
 		pulledImage
@@ -216,10 +216,10 @@ func (pl pulled) eachImage(tell func(name string, a pulledImage)) {
 	}
 }
 
-// listed are a document and what it lists. The manifests of an index that were pulled are
+// blobsOf are a document and what it lists. The manifests of an index that were pulled are
 // images by themselves.
-func (pl pulled) listed(root image.Descriptor) []digest.Digest {
-	b, err := pl.Seeding.ReadBlob(root.Digest, image.MaxManifest)
+func (pl pulledStore) blobsOf(root image.Descriptor) []digest.Digest {
+	b, err := pl.Seeder.ReadBlob(root.Digest, image.MaxManifest)
 	if err != nil {
 		return nil
 	}
@@ -240,57 +240,57 @@ func (pl pulled) listed(root image.Descriptor) []digest.Digest {
 // Run finds out, until ctx ends, whether neighbours may have images that nobody told of yet:
 // earlier versions pulled them, or their registry could not be asked.
 func (p *Puller) Run(ctx context.Context) {
-	for peers.Pause(ctx, shareEvery) {
-		p.Site.StoreShared()
-		p.forgetPermits()
-		if u, ok := p.Upstream.(openUpstream); ok && p.Site.HasNeighbours() {
-			pulled{p}.askUnknown(ctx, u)
+	for peers.Sleep(ctx, visibilityScanInterval) {
+		p.Site.SaveShared()
+		p.prunePermits()
+		if u, ok := p.Upstream.(visibilityUpstream); ok && p.Site.HasNeighbours() {
+			pulledStore{p}.checkUnknown(ctx, u)
 		}
 	}
 }
 
-func (pl pulled) askUnknown(ctx context.Context, u openUpstream) {
+func (pl pulledStore) checkUnknown(ctx context.Context, u visibilityUpstream) {
 	unknown := map[string]digest.Digest{}
 	pl.eachImage(func(name string, a pulledImage) {
-		if a.Open == nil && !pl.isOpen(a) {
+		if a.Public == nil && !pl.isPublic(a) {
 			unknown[name] = a.Root.Digest
 		}
 	})
 	for name, d := range unknown {
 		ref, err := upstream.ParseRef(name + "@" + d.String())
 		if err == nil {
-			_, err = pl.askOpen(ctx, u, ref)
+			_, err = pl.checkPublic(ctx, u, ref)
 		}
 		if err != nil {
 			pl.log.Debug("image is not shared", "name", name, "err", err)
 		}
-		if !peers.Pause(ctx, askOpenEvery) {
+		if !peers.Sleep(ctx, visibilityCheckInterval) {
 			return
 		}
 	}
 }
 
-// TouchGiven has the images count as used that neighbours took something of: theirs may be the
+// TouchServed has the images count as used that neighbours took something of: theirs may be the
 // only use of the last copy on a site.
-func (p *Puller) TouchGiven() {
-	given := p.Site.Given()
+func (p *Puller) TouchServed() {
+	given := p.Site.DrainServed()
 	if len(given) == 0 {
 		return
 	}
-	images := pulled{p}
+	images := pulledStore{p}
 	images.eachImage(func(name string, a pulledImage) {
-		if !slices.ContainsFunc(images.listed(a.Root), func(d digest.Digest) bool { _, is := given[d]; return is }) {
+		if !slices.ContainsFunc(images.blobsOf(a.Root), func(d digest.Digest) bool { _, is := given[d]; return is }) {
 			return
 		}
-		p.Seeding.Touch(a.Root.Digest)
+		p.Seeder.Touch(a.Root.Digest)
 		if p.Now().Sub(a.Checked) > renewAfter {
-			images.renew(name, a)
+			images.touch(name, a)
 		}
 	})
 }
 
-// renew has an image count as pulled now: of too many of one name the oldest are forgotten.
-func (pl pulled) renew(name string, a pulledImage) {
+// touch has an image count as pulled now: of too many of one name the oldest are forgotten.
+func (pl pulledStore) touch(name string, a pulledImage) {
 	a.Checked = pl.Now().UTC()
 	key := ImageKey + name + "@" + a.Root.Digest.String()
 	err := pl.Store.Upstream().Update(func(tx kv.Txn) error { return setImages(tx, map[string]pulledImage{key: a}) })

@@ -15,7 +15,7 @@ import (
 
 func newPuller(t *testing.T) *Puller {
 	t.Helper()
-	return openRoom(t).Pullthrough
+	return openRoom(t).Puller
 }
 
 // holds has an image that an earlier version pulled by a name.
@@ -37,7 +37,7 @@ func (p *Puller) holds(t *testing.T, name string, layers ...string) digest.Diges
 		t.Fatal(err)
 	}
 	root := put(m.MediaType, b)
-	if err := p.rememberImage(name, image.Descriptor{MediaType: root.MediaType, Digest: root.Digest, Size: root.Size}); err != nil {
+	if err := p.recordImage(name, image.Descriptor{MediaType: root.MediaType, Digest: root.Digest, Size: root.Size}); err != nil {
 		t.Fatal(err)
 	}
 	return root.Digest
@@ -52,8 +52,8 @@ func TestWhatIsShared(t *testing.T) {
 	app, secret := x.holds(t, public, "base", "app"), x.holds(t, private, "base", "secret")
 	shares := func(when string, want ...digest.Digest) {
 		t.Helper()
-		again, err := NewSite(x.Room, Config{}, roomtest.Quiet)
-		x.Site.StoreShared()
+		again, err := NewSite(x.Room, Config{}, roomtest.DiscardLogger)
+		x.Site.SaveShared()
 		if err == nil {
 			err = again.LoadShared()
 		}
@@ -71,12 +71,12 @@ func TestWhatIsShared(t *testing.T) {
 		}
 	}
 	note := func(name string, open bool) {
-		to := ToMembers
+		to := AudienceAuthenticated
 		if open {
-			to = ToAnybody
+			to = AudiencePublic
 		}
 		t.Helper()
-		if err := (pulled{x}).noteOpen(name, "", to); err != nil {
+		if err := (pulledStore{x}).setPublic(name, "", to); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -95,29 +95,29 @@ func TestWhatIsShared(t *testing.T) {
 func TestWhatIsInner(t *testing.T) {
 	t.Parallel()
 	x := newPuller(t)
-	x.Site.Around = one{c: newCrowd()}
+	x.Site.Network = one{c: newCrowd()}
 	d := x.holds(t, "registry.lan/org/app", "base")
-	if err := (pulled{x}).noteOpen("registry.lan/org/app", "", ToInner); err != nil {
+	if err := (pulledStore{x}).setPublic("registry.lan/org/app", "", AudienceIntranet); err != nil {
 		t.Fatal(err)
 	}
 	gives := func(want bool) {
 		t.Helper()
-		if _, ok := x.Site.gives(d, "guest"); ok != want {
+		if _, ok := x.Site.canServe(d, "guest"); ok != want {
 			t.Errorf("a neighbour gets it: %v", ok)
 		}
 	}
 	gives(false)
-	x.Site.StoreShared()
-	again, err := NewSite(x.Room, Config{}, roomtest.Quiet)
+	x.Site.SaveShared()
+	again, err := NewSite(x.Room, Config{}, roomtest.DiscardLogger)
 	if err == nil {
-		again.Around = x.Site.Around
+		again.Network = x.Site.Network
 		err = again.LoadShared()
 	}
-	if _, ok := again.gives(d, "guest"); ok || err != nil || !again.IsShared(d) {
+	if _, ok := again.canServe(d, "guest"); ok || err != nil || !again.IsShared(d) {
 		t.Errorf("after a restart: %v, %v", ok, err)
 	}
 	x.Site.Share(d)
-	x.Site.shareAs(ToInner, d)
+	x.Site.shareAs(AudienceIntranet, d)
 	gives(true)
 }
 

@@ -10,30 +10,30 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// askPeople is what the people say whom this user trusts, if she wants them to; else who says
+// fallBackToTrusted is what the people say whom this user trusts, if she wants them to; else who says
 // what.
-func (ts *Tags) askPeople(ref upstream.Ref) (agreed *Answer, said string) {
-	if !ts.pulling.TrustPeople {
+func (ts *Tags) fallBackToTrusted(ref upstream.Ref) (agreed *TagRecord, said string) {
+	if !ts.pullConfig.TrustPeople {
 		return nil, ""
 	}
-	if agreed, said = ts.People(nameOf(ref)); agreed != nil {
+	if agreed, said = ts.Trusted(canonicalTag(ref)); agreed != nil {
 		return agreed, ""
 	}
 	return nil, said
 }
 
-func (ts *Tags) peopleKnow(ref upstream.Ref) bool {
-	agreed, _ := ts.askPeople(ref)
+func (ts *Tags) hasTrustedRecord(ref upstream.Ref) bool {
+	agreed, _ := ts.fallBackToTrusted(ref)
 	return agreed != nil
 }
 
-// peopleSay tells what a tag was by the word of those whom this user trusts.
-func (ts *Tags) peopleSay(tag string) (*Answer, string) {
+// trustedRecord tells what a tag was by the word of those whom this user trusts.
+func (ts *Tags) trustedRecord(tag string) (*TagRecord, string) {
 	ref, err := upstream.ParseRef(tag)
 	if err != nil {
 		return nil, ""
 	}
-	agreed, said, err := ts.Catalog.Shares.Agreed(ref)
+	agreed, said, err := ts.Catalog.Shares.Consensus(ref)
 	if err != nil {
 		ts.log.Warn("cannot read what people say about a tag", "tag", tag, "err", err)
 	}
@@ -41,16 +41,16 @@ func (ts *Tags) peopleSay(tag string) (*Answer, string) {
 		return nil, said
 	}
 	root := image.Descriptor{MediaType: agreed.Root.MediaType, Digest: agreed.Root.Digest, Size: agreed.Root.Size}
-	return &Answer{Root: root, Checked: agreed.Since, By: agreed.Who}, said
+	return &TagRecord{Root: root, Checked: agreed.Since, By: agreed.Who}, said
 }
 
-// withSaid adds to the trouble with a registry that cannot be asked who says what the tag was:
+// withSharersHint adds to the trouble with a registry that cannot be asked who says what the tag was:
 // people can then ask for a digest.
-func (ts *Tags) withSaid(ctx context.Context, ref upstream.Ref, err error) error {
+func (ts *Tags) withSharersHint(ctx context.Context, ref upstream.Ref, err error) error {
 	if err == nil || ctx.Err() != nil || isRefusal(err) || errors.Is(err, problem.ErrNoSpace) || errors.Is(err, problem.ErrNotFound) {
 		return err
 	}
-	agreed, said := ts.People(nameOf(ref))
+	agreed, said := ts.Trusted(canonicalTag(ref))
 	switch {
 	case said == "":
 		return err

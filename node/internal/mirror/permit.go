@@ -28,17 +28,17 @@ import (
 const permitKey = "permit/"
 
 const (
-	// permitFresh is how long a permit counts without another question.
-	permitFresh = 10 * time.Second
-	// permitWithin bounds that question, and byteWithin the one for a byte.
-	permitWithin = 5 * time.Second
-	byteWithin   = 2 * time.Second
-	// maxPermitsAsked bounds the manifests around one layer that a registry is asked for.
-	maxPermitsAsked = 3
+	// permitTTL is how long a permit counts without another question.
+	permitTTL = 10 * time.Second
+	// permitTimeout bounds that question, and byteProbeTimeout the one for a byte.
+	permitTimeout    = 5 * time.Second
+	byteProbeTimeout = 2 * time.Second
+	// maxPermitRequests bounds the manifests around one layer that a registry is asked for.
+	maxPermitRequests = 3
 	// maxPermits bounds those kept.
 	maxPermits = 10_000
-	// openSoon is how long a pull waits to hear whether everybody may have something.
-	openSoon = time.Second
+	// visibilityWait is how long a pull waits to hear whether everybody may have something.
+	visibilityWait = time.Second
 )
 
 // permit says that a registry gave a document to this node's own login.
@@ -49,83 +49,83 @@ type permit struct {
 
 // permits are those of this node, with the layers of which the registry gave a byte for them.
 type permits struct {
-	mu   sync.Mutex
-	gave map[string]bool
+	mu     sync.Mutex
+	probed map[string]bool
 }
 
-// behindLogin is the openness of a repository for which this node has a login.
-func (p *Puller) behindLogin(ref upstream.Ref) *Openness {
-	o := NewOpenness()
+// loginVisibility is the openness of a repository for which this node has a login.
+func (p *Puller) loginVisibility(ref upstream.Ref) *Visibility {
+	o := NewVisibility()
 	o.host = hostOf(ref)
-	o.mayAsk = func(ctx context.Context, q blobQuestion) bool {
+	o.authorize = func(ctx context.Context, q blobAccess) bool {
 		members := p.Site.Members()
 		if len(members) == 0 {
-			return o.MayAsk()
+			return o.MayQuery()
 		}
-		soon := openSoon
-		if q.isAway = q.isAway || p.isAway(ref); q.isAway {
+		soon := visibilityWait
+		if q.upstreamDown = q.upstreamDown || p.isUnreachable(ref); q.upstreamDown {
 			soon = 0
 		}
-		if to := o.wait(ctx, soon); to == ToAnybody || to == ToInner {
+		if to := o.wait(ctx, soon); to == AudiencePublic || to == AudienceIntranet {
 			return true
 		}
-		return p.mayTake(ctx, ref, q, members) || o.MayAsk()
+		return p.presentPermit(ctx, ref, q, members) || o.MayQuery()
 	}
 	return o
 }
 
 // needsLogin reports whether this node has a login for a registry, and is in a site that may share what it gives.
 func (p *Puller) needsLogin(ref upstream.Ref) bool {
-	u, ok := p.Upstream.(openUpstream)
+	u, ok := p.Upstream.(visibilityUpstream)
 	return ok && p.Site.HasSecret() && u.HasLogin(ref)
 }
 
-// mayTake has members know that this node may have a blob, if its registry says so.
-func (p *Puller) mayTake(ctx context.Context, ref upstream.Ref, q blobQuestion, members []peer.ID) bool {
-	if q.isDocument && !q.isAway {
+// presentPermit has members know that this node may have a blob, if its registry says so.
+func (p *Puller) presentPermit(ctx context.Context, ref upstream.Ref, q blobAccess, members []peer.ID) bool {
+	if q.isDocument && !q.upstreamDown {
 		return false // the registry answers by giving it
 	}
 	got, err := p.permitFor(ctx, ref, q)
-	if err == nil && !q.isAway {
-		err = p.givesByte(ctx, ref, q.blob, got)
+	if err == nil && !q.upstreamDown {
+		err = p.checkLayerAccess(ctx, ref, q.blob, got)
 	}
 	if err != nil {
 		p.log.Debug("no permit for an image behind a login", "ref", ref, "digest", q.blob.Digest, "err", err)
 		return false
 	}
-	shown := permitShown{Name: ref.Name(), Digest: got.root, Age: p.age(got).Milliseconds()}
-	if doc, err := p.Seeding.ReadBlob(got.root, maxShown); err == nil { // else members may have it
+	shown := permitMessage{Name: ref.Name(), Digest: got.root, Age: p.permitAge(got).Milliseconds()}
+	if doc, err := p.Seeder.ReadBlob(got.root, maxPermitDocument); err == nil { // else members may have it
 		shown.Document = doc
 	}
-	p.Site.show(ctx, shown, members)
+	p.Site.sendPermit(ctx, shown, members)
 	return true
 }
 
 var errNoPermit = errors.New("the registry did not give the image to this node's login of late")
 
 // permitFor finds a permit for a blob: a new one, or while the registry cannot be asked one that is old.
-func (p *Puller) permitFor(ctx context.Context, ref upstream.Ref, q blobQuestion) (permit, error) {
-	around, away := p.permitsAround(ref, q), q.isAway
+func (p *Puller) permitFor(ctx context.Context, ref upstream.Ref, q blobAccess) (permit, error) {
+	around, away := p.candidatePermits(ref, q), q.upstreamDown
 	if len(around) == 0 {
 		return permit{}, errNoPermit
 	}
-	if p.age(around[0]) < permitFresh {
+	if p.permitAge(around[0]) < permitTTL {
 		return around[0], nil
 	}
-	for _, a := range around[:min(len(around), maxPermitsAsked)] {
+	for _, a := range around[:min(len(around), maxPermitRequests)] {
 		if away {
 			break
 		}
 		ref.Tag, ref.Digest = "", a.root
-		err := p.asks(ctx, ref)
+		err := p.checkDocumentAccess(ctx, ref)
 		switch {
 		case err == nil:
 			a.at = p.Now()
-			return a, p.keepPermit(ref, a)
+			return a, p.savePermit(ref, a)
 		case errors.Is(err, upstream.ErrNotFound): // another tag may have the same layer
-			err = p.withdraw(ref, a.root)
+			err = p.revokePermit(ref, a.root)
 		case isRefusal(err):
-			return permit{}, errors.Join(err, p.withdraw(ref, ""))
+			return permit{}, errors.Join(err, p.revokePermit(ref, ""))
 		default:
 			away, err = true, context.Cause(ctx)
 		}
@@ -133,16 +133,16 @@ func (p *Puller) permitFor(ctx context.Context, ref upstream.Ref, q blobQuestion
 			return permit{}, err
 		}
 	}
-	if away && p.age(around[0]) < p.Site.cfg.LoginValid {
+	if away && p.permitAge(around[0]) < p.Site.cfg.LoginValid {
 		return around[0], nil
 	}
 	return permit{}, errNoPermit
 }
 
-// permitsAround are the manifests around a layer, or a document itself, with the time when the registry
+// candidatePermits are the manifests around a layer, or a document itself, with the time when the registry
 // gave each to this node's login, or an index that it is in: the newest first.
-func (p *Puller) permitsAround(ref upstream.Ref, q blobQuestion) (all []permit) {
-	kept := p.keptPermits(ref)
+func (p *Puller) candidatePermits(ref upstream.Ref, q blobAccess) (all []permit) {
+	kept := p.storedPermits(ref)
 	add := func(root digest.Digest) {
 		a := permit{root, kept[root]}
 		for _, index := range p.IndexesWith(ref.Name(), root) {
@@ -163,8 +163,8 @@ func (p *Puller) permitsAround(ref upstream.Ref, q blobQuestion) (all []permit) 
 	return all
 }
 
-// age is how old a permit is. One from the future is none: the clock went back.
-func (p *Puller) age(a permit) time.Duration {
+// permitAge is how old a permit is. One from the future is none: the clock went back.
+func (p *Puller) permitAge(a permit) time.Duration {
 	age := p.Now().Sub(a.at)
 	if age < -time.Minute {
 		return 1 << 62
@@ -172,9 +172,9 @@ func (p *Puller) age(a permit) time.Duration {
 	return max(age, 0)
 }
 
-// asks finds out whether a registry gives a document to this node's login now.
-func (p *Puller) asks(ctx context.Context, ref upstream.Ref) error {
-	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), permitWithin)
+// checkDocumentAccess finds out whether a registry gives a document to this node's login now.
+func (p *Puller) checkDocumentAccess(ctx context.Context, ref upstream.Ref) error {
+	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), permitTimeout)
 	defer cancel()
 	d, err := p.Upstream.Head(ctx, ref)
 	if err == nil && d == "" { // it says nothing, also where it refuses
@@ -183,16 +183,16 @@ func (p *Puller) asks(ctx context.Context, ref upstream.Ref) error {
 	return err
 }
 
-// givesByte finds out whether a registry gives a layer too, for each permit once.
-func (p *Puller) givesByte(ctx context.Context, ref upstream.Ref, blob image.Descriptor, a permit) error {
+// checkLayerAccess finds out whether a registry gives a layer too, for each permit once.
+func (p *Puller) checkLayerAccess(ctx context.Context, ref upstream.Ref, blob image.Descriptor, a permit) error {
 	key := ref.Name() + "@" + a.root.String() + " " + blob.Digest.String() + " " + a.at.String()
 	p.permits.mu.Lock()
-	known := p.permits.gave[key]
+	known := p.permits.probed[key]
 	p.permits.mu.Unlock()
 	if known || blob.Size == 0 {
 		return nil
 	}
-	asking, cancel := context.WithTimeout(ctx, byteWithin)
+	asking, cancel := context.WithTimeout(ctx, byteProbeTimeout)
 	defer cancel()
 	body, err := p.Upstream.Blob(asking, ref, blob.Digest, 0, 1)
 	if isRefusal(err) {
@@ -204,9 +204,9 @@ func (p *Puller) givesByte(ctx context.Context, ref upstream.Ref, blob image.Des
 	_ = body.Close() // it was only to be had
 	p.permits.mu.Lock()
 	defer p.permits.mu.Unlock()
-	if p.permits.gave == nil || len(p.permits.gave) >= maxPermits {
-		p.permits.gave = map[string]bool{}
+	if p.permits.probed == nil || len(p.permits.probed) >= maxPermits {
+		p.permits.probed = map[string]bool{}
 	}
-	p.permits.gave[key] = true
+	p.permits.probed[key] = true
 	return nil
 }

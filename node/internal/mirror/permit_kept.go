@@ -12,11 +12,11 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// keptPermits are those of a repository, by document.
-func (p *Puller) keptPermits(ref upstream.Ref) map[digest.Digest]time.Time {
+// storedPermits are those of a repository, by document.
+func (p *Puller) storedPermits(ref upstream.Ref) map[digest.Digest]time.Time {
 	all := map[digest.Digest]time.Time{}
 	err := p.Store.Upstream().View(func(tx kv.Txn) error {
-		for d, b := range tx.Each(permitsOf(ref), "") {
+		for d, b := range tx.Each(permitPrefix(ref), "") {
 			if at, err := decodePermit(b); err == nil {
 				all[digest.Digest(d)] = at
 			}
@@ -29,45 +29,45 @@ func (p *Puller) keptPermits(ref upstream.Ref) map[digest.Digest]time.Time {
 	return all
 }
 
-func permitsOf(ref upstream.Ref) string { return permitKey + ref.Repository() + "@" }
+func permitPrefix(ref upstream.Ref) string { return permitKey + ref.Repository() + "@" }
 
 func decodePermit(b []byte) (time.Time, error) { return time.Parse(time.RFC3339Nano, string(b)) }
 
 // setPermit writes down that a registry gave a document.
 func setPermit(tx kv.Txn, ref upstream.Ref, a permit) error {
-	return tx.Set(permitsOf(ref)+a.root.String(), []byte(a.at.UTC().Format(time.RFC3339Nano)))
+	return tx.Set(permitPrefix(ref)+a.root.String(), []byte(a.at.UTC().Format(time.RFC3339Nano)))
 }
 
-// hears notes what a registry said when it was asked for a document with this node's login.
-func (p *Puller) hears(ref upstream.Ref, said error) {
+// recordAccess notes what a registry said when it was asked for a document with this node's login.
+func (p *Puller) recordAccess(ref upstream.Ref, said error) {
 	var err error
 	switch {
 	case said == nil:
-		err = p.keepPermit(ref, permit{ref.Digest, p.Now()})
+		err = p.savePermit(ref, permit{ref.Digest, p.Now()})
 	case errors.Is(said, upstream.ErrNotFound):
-		err = p.withdraw(ref, ref.Digest)
+		err = p.revokePermit(ref, ref.Digest)
 	case isRefusal(said):
-		err = p.withdraw(ref, "")
+		err = p.revokePermit(ref, "")
 	}
 	if err != nil {
 		p.log.Warn("cannot save what a registry said to your login", "ref", ref, "err", err)
 	}
 }
 
-func (p *Puller) keepPermit(ref upstream.Ref, a permit) error {
+func (p *Puller) savePermit(ref upstream.Ref, a permit) error {
 	if err := p.Store.Upstream().Update(func(tx kv.Txn) error { return setPermit(tx, ref, a) }); err != nil {
 		return fmt.Errorf("saving what a registry gave: %w", err)
 	}
 	return nil
 }
 
-// withdraw forgets a permit that a registry took back, or with "" all of a repository.
-func (p *Puller) withdraw(ref upstream.Ref, root digest.Digest) error {
+// revokePermit forgets a permit that a registry took back, or with "" all of a repository.
+func (p *Puller) revokePermit(ref upstream.Ref, root digest.Digest) error {
 	return p.Store.Upstream().Update(func(tx kv.Txn) error { return dropPermits(tx, ref, root) })
 }
 
 func dropPermits(tx kv.Txn, ref upstream.Ref, root digest.Digest) error {
-	prefix := permitsOf(ref)
+	prefix := permitPrefix(ref)
 	if root != "" {
 		return tx.Delete(prefix + root.String())
 	}
@@ -79,8 +79,8 @@ func dropPermits(tx kv.Txn, ref upstream.Ref, root digest.Digest) error {
 	return tx.Err()
 }
 
-// forgetPermits forgets those that count no more.
-func (p *Puller) forgetPermits() {
+// prunePermits forgets those that count no more.
+func (p *Puller) prunePermits() {
 	err := p.Store.Upstream().Update(func(tx kv.Txn) error {
 		var gone []string
 		for key, b := range tx.Each(permitKey, "") {

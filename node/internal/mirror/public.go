@@ -16,44 +16,44 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// openSilentFor is how long a registry is not asked first that said nothing while others gave.
-const openSilentFor = 30 * time.Second
+// registryCooldown is how long a registry is not asked first that said nothing while others gave.
+const registryCooldown = 30 * time.Second
 
-// publicWith are the images that somebody released or shares, and that have a blob in them which
+// publicImagesWith are the images that somebody released or shares, and that have a blob in them which
 // was pulled by a name. Only of these others than neighbours are asked for it: what one pulls is
 // nobody's business.
-func (p *Puller) publicWith(name string, d digest.Digest) []metainfo.Infohash {
+func (p *Puller) publicImagesWith(name string, d digest.Digest) []metainfo.Infohash {
 	roots := append([]digest.Digest{d}, p.IndexesWith(name, d)...)
 	for _, m := range p.ManifestsWith(name, d) {
 		roots = append(append(roots, m.Digest), p.IndexesWith(name, m.Digest)...)
 	}
 	slices.Sort(roots[1:])
-	return p.Holders.Images(slices.Compact(roots)...)
+	return p.HolderFinder.Images(slices.Compact(roots)...)
 }
 
 // fromHolders gets a small blob from those who have a public image that it is in.
 func (p *Puller) fromHolders(ctx context.Context, name string, d digest.Digest, images []metainfo.Infohash) ([]byte, error) {
-	b, err := p.Holders.Blob(ctx, d, images)
+	b, err := p.HolderFinder.Blob(ctx, d, images)
 	if err == nil {
-		p.Transfers.PullList.Came(name, transfers.Sources{Peers: int64(len(b))})
+		p.Transfers.PullList.AddDocumentBytes(name, transfers.Sources{Peers: int64(len(b))})
 	}
 	return b, err
 }
 
-// othersAfter is how long a registry is waited for alone, where others have the same document.
-const othersAfter = time.Second
+// hedgeDelay is how long a registry is waited for alone, where others have the same document.
+const hedgeDelay = time.Second
 
-// isAway reports whether a registry is known not to answer.
-func (p *Puller) isAway(ref upstream.Ref) bool {
-	return p.Room.Tags.IsAway(ref) || p.silent.Is(ref.Host, time.Now())
+// blobAbsent reports whether a registry is known not to answer.
+func (p *Puller) isUnreachable(ref upstream.Ref) bool {
+	return p.Room.Tags.IsUnreachable(ref) || p.stalledHosts.Active(ref.Host, time.Now())
 }
 
-// askAll asks the registry for a document, and where it does not answer soon or does not give it,
+// fetchDocumentHedged asks the registry for a document, and where it does not answer soon or does not give it,
 // those who have a public image that it is in. What comes first counts: it has its digest.
-func (p *Puller) askAll(ctx context.Context, ref upstream.Ref) (d image.Descriptor, b []byte, err error) {
+func (p *Puller) fetchDocumentHedged(ctx context.Context, ref upstream.Ref) (d image.Descriptor, b []byte, err error) {
 	var images []metainfo.Infohash
 	if ref.Digest != "" && p.Net != nil {
-		images = p.publicWith(ref.Name(), ref.Digest)
+		images = p.publicImagesWith(ref.Name(), ref.Digest)
 	}
 	if len(images) == 0 {
 		d, b, err = p.Upstream.Manifest(ctx, ref)
@@ -72,9 +72,9 @@ func (p *Puller) askAll(ctx context.Context, ref upstream.Ref) (d image.Descript
 		d, b, err := p.Upstream.Manifest(ctx, ref)
 		answers <- answer{d: d, b: b, err: err}
 	}()
-	soon := time.NewTimer(othersAfter)
+	soon := time.NewTimer(hedgeDelay)
 	defer soon.Stop()
-	if p.isAway(ref) {
+	if p.isUnreachable(ref) {
 		soon.Reset(0)
 	}
 	var refused error
@@ -87,7 +87,7 @@ func (p *Puller) askAll(ctx context.Context, ref upstream.Ref) (d image.Descript
 				return a.d, a.b, p.fromUpstream(ref, a.b, nil)
 			case a.err == nil:
 				if refused == nil || upstream.IsAway(refused) {
-					p.silent.Note(ref.Host, time.Now().Add(openSilentFor))
+					p.stalledHosts.Set(ref.Host, time.Now().Add(registryCooldown))
 				}
 				return a.d, a.b, nil
 			case !a.byHolders:
@@ -102,7 +102,7 @@ func (p *Puller) askAll(ctx context.Context, ref upstream.Ref) (d image.Descript
 				b, err := p.fromHolders(ctx, ref.Name(), ref.Digest, images)
 				a := answer{b: b, err: err, byHolders: true}
 				if err == nil {
-					a.d, a.err = describe(ref.Digest, b)
+					a.d, a.err = describeDocument(ref.Digest, b)
 				}
 				answers <- a
 			}()
@@ -111,7 +111,7 @@ func (p *Puller) askAll(ctx context.Context, ref upstream.Ref) (d image.Descript
 	return d, nil, fmt.Errorf("%w; and nobody who shares or released it can send it now", problem.UpstreamError(refused))
 }
 
-func describe(d digest.Digest, b []byte) (image.Descriptor, error) {
+func describeDocument(d digest.Digest, b []byte) (image.Descriptor, error) {
 	doc, err := image.Parse("", b)
 	if err != nil {
 		return image.Descriptor{}, err
@@ -122,21 +122,21 @@ func describe(d digest.Digest, b []byte) (image.Descriptor, error) {
 // fromUpstream counts what a registry gave, or says why it gives nothing.
 func (p *Puller) fromUpstream(ref upstream.Ref, b []byte, err error) error {
 	if ref.Digest != "" && p.needsLogin(ref) {
-		p.hears(ref, err)
+		p.recordAccess(ref, err)
 	}
 	if err != nil {
 		return problem.UpstreamError(err)
 	}
 	p.upstreamStats.bytes.Add(int64(len(b)))
-	p.Transfers.PullList.Came(ref.Name(), transfers.Sources{Upstream: int64(len(b))})
+	p.Transfers.PullList.AddDocumentBytes(ref.Name(), transfers.Sources{Upstream: int64(len(b))})
 	return nil
 }
 
-// direct gets a small blob from holders of a public image, as its registry does not give it.
-func (l *layer) direct(ctx context.Context, images []metainfo.Infohash) error {
-	b, err := l.x.fromHolders(ctx, l.ref.Name(), l.want.Digest, images)
+// fromHolders gets a small blob from holders of a public image, as its registry does not give it.
+func (l *layerDownload) fromHolders(ctx context.Context, images []metainfo.Infohash) error {
+	b, err := l.puller.fromHolders(ctx, l.ref.Name(), l.desc.Digest, images)
 	if err != nil {
 		return err
 	}
-	return l.x.Blobs.Put(ctx, l.want.Digest, l.want.Size, bytes.NewReader(b))
+	return l.puller.Blobs.Put(ctx, l.desc.Digest, l.desc.Size, bytes.NewReader(b))
 }

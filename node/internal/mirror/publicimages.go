@@ -43,7 +43,7 @@ func (p *Puller) PublicImages(wanted func(repository string) bool) (all []Public
 				return err
 			}
 			a, err := decodePulled(b)
-			if err != nil || !(pulled{p}).isOpen(a) {
+			if err != nil || !(pulledStore{p}).isPublic(a) {
 				continue
 			}
 			for _, img := range append(tags[a.Root.Digest], PublicImage{}) {
@@ -61,8 +61,8 @@ func (p *Puller) PublicImages(wanted func(repository string) bool) (all []Public
 
 func tagsByDigest(tx kv.Txn, repository string) map[digest.Digest][]PublicImage {
 	tags := map[digest.Digest][]PublicImage{}
-	for tag, b := range tx.Each(Key+repository+":", "") {
-		if a, err := DecodeAnswer(b); err == nil {
+	for tag, b := range tx.Each(TagKey+repository+":", "") {
+		if a, err := DecodeTagRecord(b); err == nil {
 			tags[a.Root.Digest] = append(tags[a.Root.Digest], PublicImage{Tag: tag, Checked: a.Checked})
 		}
 	}

@@ -25,48 +25,48 @@ func (p *Puller) Pull(ctx context.Context, req transfers.PullRequest) (transfers
 		if err != nil {
 			name = req.Target
 		}
-		o := p.Fetch.Noted(req, name)
-		known := p.Transfers.PullList.Spends(o, transfers.OnAnswer)
+		o := p.Fetcher.TrackPull(req, name)
+		known := p.Transfers.PullList.StartPhase(o, transfers.PhaseResolve)
 		got, err := p.pullUpstream(ctx, req)
 		if err == nil {
-			err = p.mayHave(ctx, name, got.Root.Digest)
+			err = p.checkPublicOnly(ctx, name, got.Root.Digest)
 		}
 		if err == nil {
-			err = p.refuseBlocked(name, got.Root.Digest)
+			err = p.checkBlocked(name, got.Root.Digest)
 		}
 		if err == nil {
 			err = req.Approve(ctx, got.Root)
 		}
 		if err == nil && req.Wholly && !req.Peek {
-			err = p.assure(ctx, ref, got)
+			err = p.ensureBlobs(ctx, ref, got)
 		}
 		known()
 		if err == nil && !req.Peek {
-			p.proveOpen(name, p.listedHere(got.Root)...)
+			p.probeVisibility(name, p.localBlobsOf(got.Root)...)
 		}
 		if err == nil {
-			o = p.Transfers.PullList.Again(o, req, name, got)
+			o = p.Transfers.PullList.RestartIfChanged(o, req, name, got)
 		}
-		p.answered(req, name, o, got, err)
+		p.recordResolved(req, name, o, got, err)
 		return got, err
 	}
 	t, err := p.Catalog.ParseTarget(req.Target)
 	if err != nil {
 		return transfers.Pulled{}, err
 	}
-	o := p.Fetch.Noted(req, logs.RepoName(t))
-	known := p.Transfers.PullList.Spends(o, transfers.OnAnswer)
-	root, err := p.Fetch.PullReleased(ctx, req, t, o)
+	o := p.Fetcher.TrackPull(req, logs.RepoName(t))
+	known := p.Transfers.PullList.StartPhase(o, transfers.PhaseResolve)
+	root, err := p.Fetcher.PullReleased(ctx, req, t, o)
 	known()
 	got := transfers.Pulled{Root: root}
-	p.answered(req, logs.RepoName(t), o, got, err)
+	p.recordResolved(req, logs.RepoName(t), o, got, err)
 	return got, err
 }
 
-// answered has the list of pulls know what a client was told of a name.
-func (p *Puller) answered(req transfers.PullRequest, name string, o *transfers.Ongoing, got transfers.Pulled, err error) {
+// recordResolved has the list of pulls know what a client was told of a name.
+func (p *Puller) recordResolved(req transfers.PullRequest, name string, o *transfers.TrackedPull, got transfers.Pulled, err error) {
 	if req.Peek && err == nil {
-		p.Transfers.PullList.Looked(req, name, got.Root.Digest)
+		p.Transfers.PullList.RecordTagLookup(req, name, got.Root.Digest)
 	}
-	p.Transfers.PullList.Resolved(o, got, err)
+	p.Transfers.PullList.SetResolved(o, got, err)
 }

@@ -17,19 +17,19 @@ import (
 const (
 	ImageKey = "image/"
 
-	// maxImagesOf bounds the images remembered for each name, the oldest go first.
-	maxImagesOf = 64
+	// maxImagesPerName bounds the images remembered for each name, the oldest go first.
+	maxImagesPerName = 64
 )
 
-// LastAnswer is what the registry said last of a tag.
-func (p *Puller) LastAnswer(ref upstream.Ref) (Answer, bool) {
-	return p.Room.Tags.Last(ref)
+// CachedTag is what the registry said last of a tag.
+func (p *Puller) CachedTag(ref upstream.Ref) (TagRecord, bool) {
+	return p.Room.Tags.Cached(ref)
 }
 
 // Document brings a manifest or an index here, unless it is.
 func (p *Puller) Document(ctx context.Context, ref upstream.Ref) (image.Descriptor, error) {
 	if ref.Digest != "" {
-		if b, err := p.Seeding.ReadBlob(ref.Digest, image.MaxManifest); err == nil {
+		if b, err := p.Seeder.ReadBlob(ref.Digest, image.MaxManifest); err == nil {
 			if doc, err := image.Parse("", b); err == nil {
 				return image.Descriptor{MediaType: doc.MediaType, Digest: ref.Digest, Size: int64(len(b))}, nil
 			}
@@ -38,17 +38,17 @@ func (p *Puller) Document(ctx context.Context, ref upstream.Ref) (image.Descript
 	return p.fetchDocument(ctx, ref)
 }
 
-// rememberImage notes that an image was pulled under a name.
-func (p *Puller) rememberImage(name string, root image.Descriptor) error {
+// recordImage notes that an image was pulled under a name.
+func (p *Puller) recordImage(name string, root image.Descriptor) error {
 	root = image.Descriptor{MediaType: root.MediaType, Digest: root.Digest, Size: root.Size}
 	return p.Store.Upstream().Update(func(tx kv.Txn) error {
 		prefix, key := ImageKey+name+"@", root.Digest.String()
 		if old, err := tx.Get(prefix + key); err == nil {
-			if _, err := DecodeAnswer(old); err == nil {
+			if _, err := DecodeTagRecord(old); err == nil {
 				return nil
 			}
 		}
-		return Put(tx, prefix, key, Answer{Root: root, Checked: p.Now().UTC()}, maxImagesOf)
+		return PutRecord(tx, prefix, key, TagRecord{Root: root, Checked: p.Now().UTC()}, maxImagesPerName)
 	})
 }
 
@@ -56,7 +56,7 @@ func (p *Puller) rememberImage(name string, root image.Descriptor) error {
 func (p *Puller) imagesOf(name string) (roots []image.Descriptor) {
 	err := p.Store.Upstream().View(func(tx kv.Txn) error {
 		for _, b := range tx.Each(ImageKey+name+"@", "") {
-			if a, err := DecodeAnswer(b); err == nil {
+			if a, err := DecodeTagRecord(b); err == nil {
 				roots = append(roots, a.Root)
 			}
 		}

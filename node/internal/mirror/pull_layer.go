@@ -50,92 +50,92 @@ func (p *Puller) UpstreamStats() UpstreamStats {
 	return UpstreamStats{Bytes: p.upstreamStats.bytes.Load(), Stale: p.upstreamStats.stale.Load()}
 }
 
-// layer is a blob of an image in another registry on its way here: from the swarm as
+// layerDownload is a blob of an image in another registry on its way here: from the swarm as
 // far as that goes, and the rest from the registry.
-type layer struct {
-	x    *Puller
-	ref  upstream.Ref // with the digest
-	want image.Descriptor
-	pull *transfers.Ongoing // that began it; nil: it is not on the list
-	arr  *transfers.PartialBlob
-	kept int64 // bytes that a transfer before this one brought from the registry
+type layerDownload struct {
+	puller       *Puller
+	ref          upstream.Ref // with the digest
+	desc         image.Descriptor
+	pull         *transfers.TrackedPull // that began it; nil: it is not on the list
+	partial      *transfers.PartialBlob
+	resumedBytes int64 // bytes that a transfer before this one brought from the registry
 
-	// behind is set as long as no client wants it: others go first.
-	behind atomic.Bool
+	// background is set as long as no client wants it: others go first.
+	background atomic.Bool
 
-	near  neighbours
-	wrong []metainfo.Infohash // torrents that gave other content
-	load  *transfers.Load     // for the list of pulls
-	tally
+	lan         neighbourState
+	badTorrents []metainfo.Infohash     // torrents that gave other content
+	load        *transfers.PullTransfer // for the list of pulls
+	sourceReason
 }
 
-// neighbours are those of a layer.
-type neighbours struct {
-	want     *Want
-	gave     []peer.ID // who gave a part of it
-	unproven bool      // some of what is here came from them
-	slow     *Part     // one that gives little
+// neighbourState are those of a layer.
+type neighbourState struct {
+	want       *Want
+	sources    []peer.ID        // who gave a part of it
+	unverified bool             // some of what is here came from them
+	slow       *NeighbourReader // one that gives little
 }
 
-// tally tells why the bytes of a layer came from where they did.
-type tally struct {
+// sourceReason tells why the bytes of a layer came from where they did.
+type sourceReason struct {
 	mu  sync.Mutex
 	why string
 }
 
-func (l *layer) run(ctx context.Context) (err error) {
-	x := l.x
+func (l *layerDownload) run(ctx context.Context) (err error) {
+	x := l.puller
 	name := l.ref.Name()
-	if l.load = x.Transfers.PullList.Unlisted(name); !l.behind.Load() {
-		l.load = x.Transfers.PullList.Begins(name, l.pull)
+	if l.load = x.Transfers.PullList.UntrackedTransfer(name); !l.background.Load() {
+		l.load = x.Transfers.PullList.BeginTransfer(name, l.pull)
 	}
 	defer func() {
 		failed := err
-		if ctx.Err() == nil && isOurs(err) { // its clients get it all the same
-			l.says("not kept: " + err.Error())
+		if ctx.Err() == nil && isLocalError(err) { // its clients get it all the same
+			l.setReason("not kept: " + err.Error())
 			failed = nil
 		}
-		l.load.Ends(l.because(), failed)
+		l.load.End(l.reason(), failed)
 	}()
-	if err := l.locked(ctx); err != nil {
+	if err := l.downloadOnce(ctx); err != nil {
 		return err
 	}
-	x.holdIfReleased(ctx, name, l.want.Digest)
+	x.holdIfReleased(ctx, name, l.desc.Digest)
 	return nil
 }
 
-// locked brings the blob, unless somebody else did.
-func (l *layer) locked(ctx context.Context) error {
-	x := l.x
-	unlock, err := x.Transfers.BlobLock.Lock(ctx, l.want.Digest.String())
+// downloadOnce brings the blob, unless somebody else did.
+func (l *layerDownload) downloadOnce(ctx context.Context) error {
+	x := l.puller
+	unlock, err := x.Transfers.BlobLock.Lock(ctx, l.desc.Digest.String())
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	l.arr = x.Transfers.PartialBlobs.Of(l.want.Digest, l.want.Size)
-	defer x.Transfers.PartialBlobs.Drop(l.arr)
-	if x.IsHere(l.want) {
-		l.arr.Complete()
+	l.partial = x.Transfers.PartialBlobs.Acquire(l.desc.Digest, l.desc.Size)
+	defer x.Transfers.PartialBlobs.Release(l.partial)
+	if x.HasBlob(l.desc) {
+		l.partial.MarkComplete()
 		return nil
 	}
-	room, err := x.Blobs.Reserve(ctx, []blobs.Want{{Digest: l.want.Digest, Size: l.want.Size}})
+	room, err := x.Blobs.Reserve(ctx, []blobs.Want{{Digest: l.desc.Digest, Size: l.desc.Size}})
 	if err != nil {
 		return problem.SpaceError(err)
 	}
 	defer room()
-	l.near.want = x.Site.Want(l.want, x.openness(l.ref), l.arr)
-	defer l.near.want.End()
-	stall, ctx := transfers.NewStall(ctx, x.Transfers.Pulling.Patience, problem.ErrTimeout)
+	l.lan.want = x.Site.Want(l.desc, x.checkVisibility(l.ref), l.partial)
+	defer l.lan.want.End()
+	stall, ctx := transfers.NewStall(ctx, x.Transfers.PullConfig.Patience, problem.ErrTimeout)
 	defer stall.Cancel(nil)
-	if err := l.bring(ctx, stall); err != nil {
-		l.near.want.Fails()
+	if err := l.download(ctx, stall); err != nil {
+		l.lan.want.Fail()
 		return transfers.StallError(ctx, problem.SpaceError(err))
 	}
-	l.arr.Complete()
+	l.partial.MarkComplete()
 	return nil
 }
 
-func (l *tally) says(why string) {
+func (l *sourceReason) setReason(why string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
@@ -147,59 +147,59 @@ func (l *tally) says(why string) {
 	l.why = why
 }
 
-// bring gets the blob into the store.
-func (l *layer) bring(ctx context.Context, stall *transfers.Stall) error {
-	if l.want.Size == 0 {
-		return l.x.Blobs.Put(ctx, l.want.Digest, 0, bytes.NewReader(nil))
+// download gets the blob into the store.
+func (l *layerDownload) download(ctx context.Context, stall *transfers.Stall) error {
+	if l.desc.Size == 0 {
+		return l.puller.Blobs.Put(ctx, l.desc.Digest, 0, bytes.NewReader(nil))
 	}
-	away, budget := l.x.isAway(l.ref), l.x.Transfers.Pulling.SwarmBudget
+	away, budget := l.puller.isUnreachable(l.ref), l.puller.Transfers.PullConfig.SwarmBudget
 	if away {
-		budget = secondBudget
+		budget = fallbackBudget
 	}
 	have, err := l.fromSwarm(ctx, stall, budget, away)
 	if err == nil {
 		return nil
 	}
 	err = l.fromRegistry(ctx, have, stall)
-	if err != nil && isUpstream(err) && ctx.Err() == nil {
+	if err != nil && isUpstreamError(err) && ctx.Err() == nil {
 		// Then it may be worth looking for somebody for longer.
-		l.says("the registry failed: " + err.Error())
-		if l.insist(ctx, stall) == nil {
+		l.setReason("the registry failed: " + err.Error())
+		if l.retrySwarm(ctx, stall) == nil {
 			return nil
 		}
 	}
-	for tries := 1; (len(have) > 0 || l.kept > 0 || len(l.near.gave) > 0) && errors.Is(err, blobs.ErrDigestMismatch); tries++ {
+	for tries := 1; (len(have) > 0 || l.resumedBytes > 0 || len(l.lan.sources) > 0) && errors.Is(err, blobs.ErrDigestMismatch); tries++ {
 		// Some peer gave what it should not have, or the disk did not keep what came
 		// before. The registry has all of it.
-		l.says("earlier data was wrong and is fetched again")
-		l.near.want.Wrong()
-		if aerr := l.beginAnew(len(l.near.gave) > 0 && (tries > 1 || l.kept == 0)); aerr != nil {
+		l.setReason("earlier data was wrong and is fetched again")
+		l.lan.want.OnCorrupt()
+		if aerr := l.restart(len(l.lan.sources) > 0 && (tries > 1 || l.resumedBytes == 0)); aerr != nil {
 			return aerr
 		}
-		l.proven()
-		if tries == maxWrong {
-			l.near.want.Alone()
+		l.clearUnverified()
+		if tries == maxCorruptAttempts {
+			l.lan.want.SkipNeighbours()
 		}
-		have, l.kept = nil, 0
+		have, l.resumedBytes = nil, 0
 		err = l.fromRegistry(ctx, nil, stall)
 	}
 	if errors.Is(err, blobs.ErrDigestMismatch) {
-		err = fmt.Errorf("%w: %w: %w", problem.ErrUpstream, swarm.ErrWrongContent, errors.Join(err, l.beginAnew(false)))
+		err = fmt.Errorf("%w: %w: %w", problem.ErrUpstream, swarm.ErrWrongContent, errors.Join(err, l.restart(false)))
 	}
 	return err
 }
 
-// secondBudget is how long somebody is looked for when the registry failed.
-const secondBudget = 5 * time.Second
+// fallbackBudget is how long somebody is looked for when the registry failed.
+const fallbackBudget = 5 * time.Second
 
-// insist looks again and again for somebody who has it, as long as that brings something and, of
+// retrySwarm looks again and again for somebody who has it, as long as that brings something and, of
 // those who give what is wrong, for a few times.
-func (l *layer) insist(ctx context.Context, stall *transfers.Stall) error {
+func (l *layerDownload) retrySwarm(ctx context.Context, stall *transfers.Stall) error {
 	had := int64(-1)
 	for tries := 0; ; tries++ {
-		have, err := l.fromSwarm(ctx, stall, secondBudget, true)
+		have, err := l.fromSwarm(ctx, stall, fallbackBudget, true)
 		n := bytesOf(have)
-		if err == nil || ctx.Err() != nil || tries >= maxWrong || n <= had && !errors.Is(err, swarm.ErrWrongContent) {
+		if err == nil || ctx.Err() != nil || tries >= maxCorruptAttempts || n <= had && !errors.Is(err, swarm.ErrWrongContent) {
 			return err
 		}
 		if n > had {
@@ -208,84 +208,84 @@ func (l *layer) insist(ctx context.Context, stall *transfers.Stall) error {
 	}
 }
 
-// isUpstream reports whether a registry is at fault, and not this node.
-func isUpstream(err error) bool {
+// isUpstreamError reports whether a registry is at fault, and not this node.
+func isUpstreamError(err error) bool {
 	return errors.Is(err, problem.ErrUpstream) || errors.Is(err, problem.ErrUpstreamDenied) || errors.Is(err, problem.ErrUpstreamLimited) || errors.Is(err, problem.ErrNotFound)
 }
 
 // fromSwarm tries to get the blob through its layer torrent. Otherwise it tells what
 // of it is in the partial file. Small blobs are asked for only where the registry does not give
 // them.
-func (l *layer) fromSwarm(ctx context.Context, stall *transfers.Stall, budget time.Duration, alone bool) ([]swarm.Extent, error) {
-	x := l.x
-	if x.Seeding.Swarm == nil || x.Net == nil {
-		return nil, ErrNone
+func (l *layerDownload) fromSwarm(ctx context.Context, stall *transfers.Stall, budget time.Duration, alone bool) ([]swarm.Extent, error) {
+	x := l.puller
+	if x.Seeder.Swarm == nil || x.Net == nil {
+		return nil, ErrNoHolders
 	}
 	if x.IsPaused() {
-		l.says("traffic with peers is paused")
-		return nil, ErrNone
+		l.setReason("traffic with peers is paused")
+		return nil, ErrNoHolders
 	}
-	small := l.want.Size < images.ProvidedBlob
+	small := l.desc.Size < images.MinProvidedBlobSize
 	if small && !alone {
-		l.says("small blobs come from the registry")
-		return nil, ErrNone
+		l.setReason("small blobs come from the registry")
+		return nil, ErrNoHolders
 	}
-	swarms := x.publicWith(l.ref.Name(), l.want.Digest)
+	swarms := x.publicImagesWith(l.ref.Name(), l.desc.Digest)
 	if len(swarms) == 0 {
-		l.says("nobody has released or shared it, so only neighbours are asked for it")
-		return nil, ErrNone
+		l.setReason("nobody has released or shared it, so only neighbours are asked for it")
+		return nil, ErrNoHolders
 	}
 	if small {
-		return nil, l.direct(ctx, swarms)
+		return nil, l.fromHolders(ctx, swarms)
 	}
-	found, err := x.Holders.Layer(ctx, l.want, budget, l.wrong)
+	found, err := x.HolderFinder.Layer(ctx, l.desc, budget, l.badTorrents)
 	if err != nil {
-		l.says(ErrNone.Error())
+		l.setReason(ErrNoHolders.Error())
 		return nil, err
 	}
-	grown := transfers.Growth(stall.Progressed)
+	grown := transfers.OnAdvance(stall.Progressed)
 	job := swarm.Job{
-		Infohash: found.Infohash, Info: found.Info, Name: l.want.Digest.Encoded(), Size: l.want.Size,
-		Partial: x.Blobs.Partial(l.want.Digest), Peers: peers.PeerStrings(found.Peers),
-		Patience: x.Transfers.Pulling.SwarmPatience, TakeOnly: true, Near: l.arr.Near,
+		Infohash: found.Infohash, Info: found.Info, Name: l.desc.Digest.Encoded(), Size: l.desc.Size,
+		Partial: x.Blobs.Partial(l.desc.Digest), Peers: peers.PeerStrings(found.Peers),
+		Patience: x.Transfers.PullConfig.SwarmPatience, TakeOnly: true, Near: l.partial.ReadOffset,
 		Progress: func(p swarm.Progress) {
 			grown(transfers.Progress{Step: "fetch", Done: p.Done})
 		},
 	}
 	if found.Trusted {
-		job.Content = l.arr.Follow() // else nobody vouches for the pieces before the digest does
+		job.Content = l.partial.VerifiedWriter() // else nobody vouches for the pieces before the digest does
 	}
-	stall.HoldWhile(x.IsPaused)
-	sent := l.load.Spends(transfers.OnPeers)
-	res, err := images.FetchBlob(ctx, x.Seeding, l.want.Digest, job)
+	stall.PauseWhile(x.IsPaused)
+	sent := l.load.StartPhase(transfers.PhasePeers)
+	res, err := images.FetchBlob(ctx, x.Seeder, l.desc.Digest, job)
 	sent()
-	stall.HoldWhile(nil)
+	stall.PauseWhile(nil)
 	for _, n := range res.FromPeers {
-		l.load.Came(transfers.Sources{Peers: n})
+		l.load.AddBytes(transfers.Sources{Peers: n})
 	}
 	if err != nil {
 		if errors.Is(err, swarm.ErrWrongContent) {
 			for p := range res.FromPeers {
 				if id, derr := peer.Decode(p); derr == nil {
-					x.Peers.Blame(id, reputation.BadPiece)
+					x.Peers.Penalize(id, reputation.BadPiece)
 				}
 			}
-			l.wrong = append(l.wrong, found.Infohash)
-			l.arr.Again()
-			l.says("peers sent other content")
+			l.badTorrents = append(l.badTorrents, found.Infohash)
+			l.partial.Restart()
+			l.setReason("peers sent other content")
 			return nil, err
 		}
-		l.says(fmt.Sprintf("the swarm stalled after %s, the registry continues", amounts.Bytes(bytesOf(res.Have))))
+		l.setReason(fmt.Sprintf("the swarm stalled after %s, the registry continues", amounts.Bytes(bytesOf(res.Have))))
 		return res.Have, err
 	}
-	if err := x.Blobs.AdoptHashed(l.want.Digest, l.want.Size, res.Digest); err != nil {
+	if err := x.Blobs.AdoptHashed(l.desc.Digest, l.desc.Size, res.Digest); err != nil {
 		return nil, err
 	}
-	if !x.Seeding.MayGiveBlob(ctx, l.want.Digest) {
-		x.Seeding.Swarm.Unseed(found.Infohash)
+	if !x.Seeder.MayServeBlob(ctx, l.desc.Digest) {
+		x.Seeder.Swarm.Unseed(found.Infohash)
 	}
 	return nil, x.Store.PutTorrent(store.Torrent{
-		Infohash: found.Infohash.String(), Kind: store.LayerTorrent, Digest: l.want.Digest, Size: l.want.Size, Info: res.Info,
+		Infohash: found.Infohash.String(), Kind: store.LayerTorrent, Digest: l.desc.Digest, Size: l.desc.Size, Info: res.Info,
 	})
 }
 
@@ -307,14 +307,14 @@ func (p *Puller) holdIfReleased(ctx context.Context, name string, d digest.Diges
 		if err != nil || len(records) == 0 {
 			continue
 		}
-		img, err := image.Walk(ctx, root, p.Seeding.ReadDocument)
-		if err != nil || !covers(img, d) || !p.allHere(img) {
+		img, err := image.Walk(ctx, root, p.Seeder.ReadDocument)
+		if err != nil || !covers(img, d) || !p.isComplete(img) {
 			continue
 		}
 		for _, rec := range records {
 			target := string(rec.Author) + "/" + rec.Repo + "@" + root.Digest.String()
 			p.log.Debug("a pulled image was released", "digest", root.Digest, "author", rec.Author)
-			if _, err := p.Fetch.Fetch(ctx, images.FetchRequest{Target: target, Behind: true}, nil); err == nil {
+			if _, err := p.Fetcher.Fetch(ctx, images.FetchRequest{Target: target, Behind: true}, nil); err == nil {
 				break
 			}
 		}
@@ -330,16 +330,16 @@ func covers(img *image.Image, d digest.Digest) bool {
 	return false
 }
 
-func (p *Puller) allHere(img *image.Image) bool {
+func (p *Puller) isComplete(img *image.Image) bool {
 	for _, b := range img.Blobs {
-		if !p.IsHere(b.Descriptor) {
+		if !p.HasBlob(b.Descriptor) {
 			return false
 		}
 	}
 	return true
 }
 
-func (l *tally) because() string {
+func (l *sourceReason) reason() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.why

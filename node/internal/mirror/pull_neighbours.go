@@ -19,27 +19,27 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// maxWrong is how often neighbours may give something else than a blob before its registry
+// maxCorruptAttempts is how often neighbours may give something else than a blob before its registry
 // alone is asked.
-const maxWrong = 3
+const maxCorruptAttempts = 3
 
 // documentFromNeighbours gets a manifest or an index by its digest. Nil says that the registry
 // is to be asked.
 func documentFromNeighbours(ctx context.Context, want *Want, d digest.Digest) []byte {
-	for range maxWrong {
-		part := want.Ask(ctx, 0)
+	for range maxCorruptAttempts {
+		part := want.OpenFromNeighbour(ctx, 0)
 		if part == nil {
 			return nil
 		}
 		b, err := io.ReadAll(io.LimitReader(part, image.MaxManifest+1))
 		_ = part.Close() // it was only read
 		if err == nil && int64(len(b)) == part.Size && d.Algorithm().FromBytes(b) == d {
-			want.Came()
-			want.Right()
+			want.OnReceived()
+			want.OnVerified()
 			return b
 		}
 		if err == nil {
-			want.Wrong()
+			want.OnCorrupt()
 		}
 	}
 	return nil
@@ -49,7 +49,7 @@ func documentFromNeighbours(ctx context.Context, want *Want, d digest.Digest) []
 // same moment.
 func (p *Puller) fetchDocument(ctx context.Context, ref upstream.Ref) (image.Descriptor, error) {
 	if ref.Digest == "" {
-		return p.bringDocument(ctx, ref)
+		return p.downloadDocument(ctx, ref)
 	}
 	_, before := p.Blobs.Stat(ref.Digest)
 	unlock, err := p.Transfers.BlobLock.Lock(ctx, ref.Digest.String())
@@ -61,74 +61,74 @@ func (p *Puller) fetchDocument(ctx context.Context, ref upstream.Ref) (image.Des
 		return p.Document(ctx, ref)
 	}
 	defer unlock()
-	return p.bringDocument(ctx, ref)
+	return p.downloadDocument(ctx, ref)
 }
 
-// bringDocument brings it from neighbours where its digest is known, or else from the registry,
+// downloadDocument brings it from neighbours where its digest is known, or else from the registry,
 // or from whoever has it of what somebody shares or released.
-func (p *Puller) bringDocument(ctx context.Context, ref upstream.Ref) (image.Descriptor, error) {
+func (p *Puller) downloadDocument(ctx context.Context, ref upstream.Ref) (image.Descriptor, error) {
 	if ref.Digest != "" {
-		want := p.Site.Want(image.Descriptor{Digest: ref.Digest}, p.openness(ref), nil)
+		want := p.Site.Want(image.Descriptor{Digest: ref.Digest}, p.checkVisibility(ref), nil)
 		defer want.End()
-		if d, ok, err := p.documentAround(ctx, ref, want); ok {
+		if d, ok, err := p.tryNeighbourDocument(ctx, ref, want); ok {
 			return d, err
 		}
-		d, b, err := p.askAll(ctx, ref)
+		d, b, err := p.fetchDocumentHedged(ctx, ref)
 		if err == nil {
-			return d, p.keepDocument(ctx, d, b)
+			return d, p.storeDocument(ctx, d, b)
 		}
-		if want.away = upstream.IsAway(err); want.away {
-			if d, ok, err := p.documentAround(ctx, ref, want); ok {
+		if want.upstreamDown = upstream.IsAway(err); want.upstreamDown {
+			if d, ok, err := p.tryNeighbourDocument(ctx, ref, want); ok {
 				return d, err
 			}
 		}
-		want.Fails()
+		want.Fail()
 		return image.Descriptor{}, err
 	}
-	d, b, err := p.askAll(ctx, ref)
+	d, b, err := p.fetchDocumentHedged(ctx, ref)
 	if err != nil {
 		return image.Descriptor{}, err
 	}
 	ref.Tag, ref.Digest = "", d.Digest
-	defer p.Site.Want(d, p.openness(ref), nil).End()
-	return d, p.keepDocument(ctx, d, b)
+	defer p.Site.Want(d, p.checkVisibility(ref), nil).End()
+	return d, p.storeDocument(ctx, d, b)
 }
 
-// documentAround brings a document from neighbours. ok is false where they do not give it.
-func (p *Puller) documentAround(ctx context.Context, ref upstream.Ref, want *Want) (d image.Descriptor, ok bool, err error) {
+// tryNeighbourDocument brings a document from neighbours. ok is false where they do not give it.
+func (p *Puller) tryNeighbourDocument(ctx context.Context, ref upstream.Ref, want *Want) (d image.Descriptor, ok bool, err error) {
 	b := documentFromNeighbours(ctx, want, ref.Digest)
 	if b == nil {
 		return d, false, nil
 	}
-	if d, err = describe(ref.Digest, b); err != nil {
+	if d, err = describeDocument(ref.Digest, b); err != nil {
 		return d, false, nil //nolint:nilerr // the registry may have one
 	}
-	p.Transfers.PullList.Came(ref.Name(), transfers.Sources{Neighbours: d.Size})
-	return d, true, p.keepDocument(ctx, d, b)
+	p.Transfers.PullList.AddDocumentBytes(ref.Name(), transfers.Sources{Neighbours: d.Size})
+	return d, true, p.storeDocument(ctx, d, b)
 }
 
-func (p *Puller) keepDocument(ctx context.Context, d image.Descriptor, b []byte) error {
+func (p *Puller) storeDocument(ctx context.Context, d image.Descriptor, b []byte) error {
 	return problem.SpaceError(p.Blobs.Put(ctx, d.Digest, d.Size, bytes.NewReader(b)))
 }
 
-// unprovenKey begins the records of partial downloads that neighbours gave a part of. Clients
+// unverifiedKey begins the records of partial downloads that neighbours gave a part of. Clients
 // see nothing of them before the digest of the whole matched.
-const unprovenKey = "unproven/"
+const unverifiedKey = "unproven/"
 
-func (p *Puller) isUnproven(d digest.Digest) bool {
+func (p *Puller) isUnverified(d digest.Digest) bool {
 	err := p.Store.Upstream().View(func(tx kv.Txn) error {
-		_, err := tx.Get(unprovenKey + d.String())
+		_, err := tx.Get(unverifiedKey + d.String())
 		return err
 	})
 	return !errors.Is(err, kv.ErrNotFound)
 }
 
-func (p *Puller) noteUnproven(d digest.Digest, is bool) error {
+func (p *Puller) setUnverified(d digest.Digest, is bool) error {
 	err := p.Store.Upstream().Update(func(tx kv.Txn) error {
 		if is {
-			return tx.Set(unprovenKey+d.String(), nil)
+			return tx.Set(unverifiedKey+d.String(), nil)
 		}
-		return tx.Delete(unprovenKey + d.String())
+		return tx.Delete(unverifiedKey + d.String())
 	})
 	if err != nil {
 		return fmt.Errorf("saving what neighbours sent: %w", err)
@@ -136,25 +136,25 @@ func (p *Puller) noteUnproven(d digest.Digest, is bool) error {
 	return nil
 }
 
-// fromNeighbour notes who gave a part of a layer, before it is written.
-func (l *layer) fromNeighbour(p peer.ID) error {
-	if !slices.Contains(l.near.gave, p) {
-		l.near.gave = append(l.near.gave, p)
+// recordNeighbour notes who gave a part of a layer, before it is written.
+func (l *layerDownload) recordNeighbour(p peer.ID) error {
+	if !slices.Contains(l.lan.sources, p) {
+		l.lan.sources = append(l.lan.sources, p)
 	}
-	if l.near.unproven {
+	if l.lan.unverified {
 		return nil
 	}
-	l.near.unproven = true
-	return l.x.noteUnproven(l.want.Digest, true)
+	l.lan.unverified = true
+	return l.puller.setUnverified(l.desc.Digest, true)
 }
 
-// proven forgets whose bytes they were: the layer is here whole, or begins anew.
-func (l *layer) proven() {
-	if !l.near.unproven {
+// clearUnverified forgets whose bytes they were: the layer is here whole, or begins anew.
+func (l *layerDownload) clearUnverified() {
+	if !l.lan.unverified {
 		return
 	}
-	l.near.unproven, l.near.gave = false, nil
-	if err := l.x.noteUnproven(l.want.Digest, false); err != nil {
-		l.x.log.Debug("what is proven is not noted", "digest", l.want.Digest, "err", err)
+	l.lan.unverified, l.lan.sources = false, nil
+	if err := l.puller.setUnverified(l.desc.Digest, false); err != nil {
+		l.puller.log.Debug("what is proven is not noted", "digest", l.desc.Digest, "err", err)
 	}
 }

@@ -10,32 +10,32 @@ import (
 type Puller struct {
 	*Room
 
-	log           *slog.Logger
-	Upstream      Upstream // nil: names in other registries are not resolved
-	Grants        Grants
-	layers        *transfers.Tasks[*layer]
-	slower        transfers.Quiet // registries that gave less than slow neighbours
-	silent        transfers.Quiet // registries that gave nothing where others did
-	assured       assured
-	looked        looked
-	elsewhere     elsewhere
-	upstreamStats upstreamStats
-	opening       *transfers.Tasks[*Openness] // registries what they give to anybody
-	permits       permits
+	log              *slog.Logger
+	Upstream         Upstream // nil: names in other registries are not resolved
+	Grants           Grants
+	layers           *transfers.Tasks[*layerDownload]
+	slowHosts        transfers.Cooldown // registries that gave less than slow neighbours
+	stalledHosts     transfers.Cooldown // registries that gave nothing where others did
+	available        availabilityCache
+	heads            headCache
+	probes           visibilityProbes
+	upstreamStats    upstreamStats
+	visibilityChecks *transfers.Tasks[*Visibility] // registries what they give to anybody
+	permits          permits
 }
 
 // NewPuller asks no registry yet.
 func NewPuller(r *Room, upstream Upstream, log *slog.Logger) *Puller {
 	return &Puller{
 		Room: r, log: log, Upstream: upstream,
-		layers: transfers.NewTasks[*layer](maxLayers, r.Transfers.Pulling.Linger),
+		layers: transfers.NewTasks[*layerDownload](maxLayers, r.Transfers.PullConfig.Linger),
 
-		opening: transfers.NewTasks[*Openness](maxOpening, openingFor),
+		visibilityChecks: transfers.NewTasks[*Visibility](maxVisibilityChecks, visibilityCheckTimeout),
 	}
 }
 
 // Stop ends what comes from registries.
 func (p *Puller) Stop() {
-	p.opening.StopAll()
+	p.visibilityChecks.StopAll()
 	p.layers.StopAll()
 }

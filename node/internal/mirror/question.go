@@ -17,147 +17,147 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// question is what a registry is asked, once for all who came before it was sent: to who comes
+// tagQuery is what a registry is asked, once for all who came before it was sent: to who comes
 // later its answer may be old.
-type question struct {
-	ref    upstream.Ref
-	before *asked // was sent before this one; nil: none, or it ended
-	sent   chan struct{}
+type tagQuery struct {
+	ref  upstream.Ref
+	prev *queryTask // was sent before this one; nil: none, or it ended
+	sent chan struct{}
 	// Read after sent is closed:
-	at    time.Time // when it was
-	byTag *asked    // asks for the document itself, and not for its digest: this one, or one before it
-	last  Answer
-	known bool // last is here
+	at      time.Time  // when it was
+	byTag   *queryTask // asks for the document itself, and not for its digest: this one, or one before it
+	last    TagRecord
+	hasLast bool // last is here
 
-	isFirst bool          // its first word counts, as an old answer can serve
-	busy    chan struct{} // closed when that was none that counts, and it is asked on
-	only    atomic.Bool   // no old answer could serve when it was sent: one that is here now is as new as its own
-	root    image.Descriptor
+	failFast   bool          // its first word counts, as an old answer can serve
+	busy       chan struct{} // closed when that was none that counts, and it is asked on
+	noFallback atomic.Bool   // no old answer could serve when it was sent: one that is here now is as new as its own
+	root       image.Descriptor
 }
 
-type asked = transfers.Task[*question]
+type queryTask = transfers.Task[*tagQuery]
 
-// gatherWithin is the time between two questions for a tag while the first is on its way.
-const gatherWithin = 100 * time.Millisecond
+// coalesceWindow is the time between two questions for a tag while the first is on its way.
+const coalesceWindow = 100 * time.Millisecond
 
-// turns are the newest questions for each tag.
-type turns struct {
-	mu sync.Mutex
-	n  uint64 // of all
-	of map[string]*turn
+// queryQueue are the newest questions for each tag.
+type queryQueue struct {
+	mu    sync.Mutex
+	n     uint64 // of all
+	byTag map[string]*querySlot
 }
 
-type turn struct {
-	key         string // in Tags.questions
-	task        *asked
-	next        *turn
-	sent, heard bool
+type querySlot struct {
+	key            string // in Tags.questions
+	task           *queryTask
+	next           *querySlot
+	sent, answered bool
 }
 
-// ask begins to ask the registry, or joins those who are about to. It goes on when all have left.
-func (ts *Tags) ask(ref upstream.Ref) (q *asked, leave func(), err error) {
+// startQuery begins to ask the registry, or joins those who are about to. It goes on when all have left.
+func (ts *Tags) startQuery(ref upstream.Ref) (q *queryTask, leave func(), err error) {
 	if ts.registries == nil {
 		return nil, nil, problem.ErrOffline
 	}
-	ts.turns.mu.Lock()
-	defer ts.turns.mu.Unlock()
-	now := ts.turns.of[nameOf(ref)]
+	ts.queue.mu.Lock()
+	defer ts.queue.mu.Unlock()
+	now := ts.queue.byTag[canonicalTag(ref)]
 	if now == nil || now.sent {
 		before := now
-		ts.turns.n++
-		now = &turn{key: nameOf(ref) + " " + strconv.FormatUint(ts.turns.n, 10)}
-		q := &question{ref: ref, busy: make(chan struct{}), sent: make(chan struct{})}
+		ts.queue.n++
+		now = &querySlot{key: canonicalTag(ref) + " " + strconv.FormatUint(ts.queue.n, 10)}
+		q := &tagQuery{ref: ref, busy: make(chan struct{}), sent: make(chan struct{})}
 		if before != nil {
-			q.before = before.task
+			q.prev = before.task
 		}
-		now.task, leave, err = ts.questions.Join(now.key, func() *question { return q },
-			func(ctx context.Context, t *asked) error { return ts.run(ctx, now, t.Of) })
+		now.task, leave, err = ts.queries.Join(now.key, func() *tagQuery { return q },
+			func(ctx context.Context, t *queryTask) error { return ts.runQuery(ctx, now, t.Value) })
 		if err == nil {
-			ts.turns.add(nameOf(ref), now)
+			ts.queue.add(canonicalTag(ref), now)
 		}
 		return now.task, leave, err
 	}
-	return ts.questions.Join(now.key, nil, nil)
+	return ts.queries.Join(now.key, nil, nil)
 }
 
 // add has a question be the newest for a tag. The caller holds mu.
-func (s *turns) add(name string, t *turn) {
-	if s.of == nil {
-		s.of = map[string]*turn{}
+func (s *queryQueue) add(name string, t *querySlot) {
+	if s.byTag == nil {
+		s.byTag = map[string]*querySlot{}
 	}
-	if before := s.of[name]; before != nil {
+	if before := s.byTag[name]; before != nil {
 		before.next = t
 	}
-	s.of[name] = t
+	s.byTag[name] = t
 }
 
-// begin lets nobody join a question any more, as it is sent now.
-func (s *turns) begin(t *turn) {
+// markSent lets nobody join a question any more, as it is sent now.
+func (s *queryQueue) markSent(t *querySlot) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t.sent = true
 }
 
-// hears notes that a question was answered, and tells whether a newer one was before it: its answer
+// markAnswered notes that a question was answered, and tells whether a newer one was before it: its answer
 // counts for who asked, and for nobody else.
-func (s *turns) hears(t *turn) (overtaken bool) {
+func (s *queryQueue) markAnswered(t *querySlot) (overtaken bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	t.heard = true
+	t.answered = true
 	for t = t.next; t != nil; t = t.next {
-		overtaken = overtaken || t.heard
+		overtaken = overtaken || t.answered
 	}
 	return overtaken
 }
 
-// end forgets a question, unless there is a newer one.
-func (s *turns) end(name string, t *turn) {
+// remove forgets a question, unless there is a newer one.
+func (s *queryQueue) remove(name string, t *querySlot) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.of[name] == t {
-		delete(s.of, name)
+	if s.byTag[name] == t {
+		delete(s.byTag, name)
 	}
 }
 
-func (ts *Tags) run(ctx context.Context, t *turn, q *question) (err error) {
-	defer ts.turns.end(nameOf(q.ref), t)
-	ctx, cancel := context.WithTimeout(ctx, ts.pulling.Patience)
+func (ts *Tags) runQuery(ctx context.Context, t *querySlot, q *tagQuery) (err error) {
+	defer ts.queue.remove(canonicalTag(q.ref), t)
+	ctx, cancel := context.WithTimeout(ctx, ts.pullConfig.Patience)
 	defer cancel()
-	ts.gather(ctx, q)
-	ts.turns.begin(t)
-	q.last, q.known = ts.Last(q.ref)
-	q.known = q.known && ts.isHere(q.last.Root)
+	ts.coalesce(ctx, q)
+	ts.queue.markSent(t)
+	q.last, q.hasLast = ts.Cached(q.ref)
+	q.hasLast = q.hasLast && ts.hasDocument(q.last.Root)
 	q.at = time.Now()
 	switch {
-	case q.before != nil:
-		q.byTag = q.before.Of.byTag
-	case !q.known && !ts.site.HasNeighbours():
+	case q.prev != nil:
+		q.byTag = q.prev.Value.byTag
+	case !q.hasLast && !ts.site.HasNeighbours():
 		q.byTag = t.task
 	}
 	close(q.sent)
-	q.isFirst = q.known || len(ts.site.Members()) > 0 || ts.peopleKnow(q.ref)
-	q.only.Store(!q.isFirst && q.last.Root.Digest == "")
-	if q.isFirst {
-		err = ts.try(upstream.Promptly(ctx), t, q)
+	q.failFast = q.hasLast || len(ts.site.Members()) > 0 || ts.hasTrustedRecord(q.ref)
+	q.noFallback.Store(!q.failFast && q.last.Root.Digest == "")
+	if q.failFast {
+		err = ts.queryOnce(upstream.Promptly(ctx), t, q)
 	}
-	if !q.isFirst || isBusy(ctx, err) {
-		q.isFirst = false
+	if !q.failFast || isBusy(ctx, err) {
+		q.failFast = false
 		close(q.busy)
-		err = ts.try(ctx, t, q)
+		err = ts.queryOnce(ctx, t, q)
 	}
-	return ts.hear(ctx, t, q, err)
+	return ts.recordResult(ctx, t, q, err)
 }
 
-// gather waits for others who want to know the same, where an earlier question was sent a moment ago.
-func (ts *Tags) gather(ctx context.Context, q *question) {
-	if q.before == nil {
+// coalesce waits for others who want to know the same, where an earlier question was sent a moment ago.
+func (ts *Tags) coalesce(ctx context.Context, q *tagQuery) {
+	if q.prev == nil {
 		return
 	}
-	<-q.before.Of.sent // or nobody could have come after it
-	others := time.NewTimer(gatherWithin - time.Since(q.before.Of.at))
+	<-q.prev.Value.sent // or nobody could have come after it
+	others := time.NewTimer(coalesceWindow - time.Since(q.prev.Value.at))
 	defer others.Stop()
 	select {
-	case <-q.before.Done:
+	case <-q.prev.Done:
 	case <-others.C:
 	case <-ctx.Done():
 	}
@@ -168,22 +168,22 @@ func isBusy(ctx context.Context, err error) bool {
 	return err != nil && ctx.Err() == nil && !isRefusal(err) && !upstream.IsAway(err) && !errors.Is(err, problem.ErrNoSpace)
 }
 
-// try asks by HEAD first, which registries do not count, and for the document only if it is
+// queryOnce asks by HEAD first, which registries do not count, and for the document only if it is
 // not here and nobody is bringing it.
-func (ts *Tags) try(ctx context.Context, t *turn, q *question) (err error) {
+func (ts *Tags) queryOnce(ctx context.Context, t *querySlot, q *tagQuery) (err error) {
 	ref := q.ref
 	if q.byTag != t.task {
 		d, err := ts.head(ctx, q)
 		if err != nil {
 			return problem.UpstreamError(err)
 		}
-		if q.known && d == q.last.Root.Digest {
+		if q.hasLast && d == q.last.Root.Digest {
 			q.root = q.last.Root
 			return nil
 		}
 		if ref.Digest = d; d != "" && q.byTag != nil { // else the registry does not tell
-			waiting, cancel := context.WithTimeout(ctx, ts.pulling.Soon)
-			_, _ = await(waiting, q.byTag) // it may have brought this very one
+			waiting, cancel := context.WithTimeout(ctx, ts.pullConfig.Soon)
+			_, _ = awaitQuery(waiting, q.byTag) // it may have brought this very one
 			cancel()
 		}
 	}
@@ -191,44 +191,44 @@ func (ts *Tags) try(ctx context.Context, t *turn, q *question) (err error) {
 	return err
 }
 
-func (ts *Tags) head(ctx context.Context, q *question) (digest.Digest, error) {
-	if q.isFirst {
-		silent := time.AfterFunc(ts.away.within(q.ref, ts.pulling.Soon), func() { ts.misses(q.ref, q.at, nil) })
+func (ts *Tags) head(ctx context.Context, q *tagQuery) (digest.Digest, error) {
+	if q.failFast {
+		silent := time.AfterFunc(ts.unreachable.timeout(q.ref, ts.pullConfig.Soon), func() { ts.markUnreachable(q.ref, q.at, nil) })
 		defer silent.Stop()
 	}
 	return ts.registries.Head(ctx, q.ref)
 }
 
-// hear keeps what a registry said, or that it says nothing.
-func (ts *Tags) hear(ctx context.Context, t *turn, q *question, err error) error {
+// recordResult keeps what a registry said, or that it says nothing.
+func (ts *Tags) recordResult(ctx context.Context, t *querySlot, q *tagQuery, err error) error {
 	switch {
 	case err == nil:
-		ts.returns(q.ref)
-		ts.recovers(q.ref)
-		if ts.turns.hears(t) {
+		ts.markReachable(q.ref)
+		ts.recordSuccess(q.ref)
+		if ts.queue.markAnswered(t) {
 			return nil
 		}
-		ts.refusals.note(q.ref, time.Time{})
-		return ts.keep(q.ref, Answer{Root: q.root, Checked: ts.Now().UTC()})
+		ts.refusals.set(q.ref, time.Time{})
+		return ts.save(q.ref, TagRecord{Root: q.root, Checked: ts.Now().UTC()})
 	case isRefusal(err):
-		ts.returns(q.ref)
-		ts.recovers(q.ref)
-		if ts.turns.hears(t) {
+		ts.markReachable(q.ref)
+		ts.recordSuccess(q.ref)
+		if ts.queue.markAnswered(t) {
 			return err
 		}
-		ts.refusals.note(q.ref, ts.Now())
+		ts.refusals.set(q.ref, ts.Now())
 		if isGone := errors.Is(err, upstream.ErrNotFound); isGone || ts.needsLogin(q.ref) {
-			err = errors.Join(err, ts.refuse(q.ref, isGone))
+			err = errors.Join(err, ts.recordRefusal(q.ref, isGone))
 		}
 	case errors.Is(ctx.Err(), context.Canceled): // nobody waits, or the node stops
 	case upstream.IsAway(err):
 		if ctx.Err() != nil {
 			err = problem.UpstreamError(fmt.Errorf("%w: %s does not answer", upstream.ErrUnreachable, q.ref.Host))
 		}
-		ts.misses(q.ref, q.at, err)
+		ts.markUnreachable(q.ref, q.at, err)
 	default:
-		ts.returns(q.ref)
-		ts.fails(q.ref)
+		ts.markReachable(q.ref)
+		ts.recordFailure(q.ref)
 	}
 	return err
 }

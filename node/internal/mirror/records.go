@@ -19,28 +19,28 @@ import (
 // allPlatforms is in the place of a platform where a tag is shared whole.
 const allPlatforms = "*"
 
-// record is what is shared under a name.
-type record struct {
-	Follow  bool      `json:"follow,omitempty"` // and what the tag becomes
-	Added   time.Time `json:"added"`
-	Checked time.Time `json:"checked,omitzero"` // when the registry told last what the tag is
-	Failed  string    `json:"failed,omitempty"` // why what it became is not shared
-	Now     given     `json:"now"`
-	Before  []given   `json:"before,omitempty"` // what the tag was, given for a while yet
+// shareRecord is what is shared under a name.
+type shareRecord struct {
+	Follow   bool          `json:"follow,omitempty"` // and what the tag becomes
+	Added    time.Time     `json:"added"`
+	Checked  time.Time     `json:"checked,omitzero"` // when the registry told last what the tag is
+	Failed   string        `json:"failed,omitempty"` // why what it became is not shared
+	Current  seededImage   `json:"now"`
+	Previous []seededImage `json:"before,omitempty"` // what the tag was, given for a while yet
 }
 
-// given is an image that is seeded for a name.
-type given struct {
+// seededImage is an image that is seeded for a name.
+type seededImage struct {
 	Infohash string        `json:"infohash"`
 	Root     digest.Digest `json:"root"`           // what the tag was
 	Until    time.Time     `json:"until,omitzero"` // of what it was before
 }
 
-func decodeRecord(b []byte) (r record, err error) {
+func decodeShareRecord(b []byte) (r shareRecord, err error) {
 	if err = json.Unmarshal(b, &r); err != nil {
 		return r, err
 	}
-	for _, g := range append(slices.Clone(r.Before), r.Now) {
+	for _, g := range append(slices.Clone(r.Previous), r.Current) {
 		if _, err := metainfo.ParseInfohash(g.Infohash); err != nil {
 			return r, err
 		}
@@ -51,37 +51,37 @@ func decodeRecord(b []byte) (r record, err error) {
 	return r, nil
 }
 
-// entry is a record with its key.
-type entry struct {
+// shareEntry is a record with its key.
+type shareEntry struct {
 	name, platform string
-	record
+	shareRecord
 }
 
-func (e entry) key() string { return e.name + " " + e.platform }
+func (e shareEntry) key() string { return e.name + " " + e.platform }
 
 // records are those of a name, or with "" all.
-func (sharer *Sharer) records(name string) (all []entry, err error) {
+func (sharer *Sharer) records(name string) (all []shareEntry, err error) {
 	prefix := ""
 	if name != "" {
 		prefix = name + " "
 	}
 	err = sharer.Store.Sharing().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(prefix, "") {
-			r, err := decodeRecord(b)
+			r, err := decodeShareRecord(b)
 			if err != nil {
 				sharer.log.Warn("cannot read a record of what you share", "key", prefix+key, "err", err)
 				continue
 			}
 			name, platform, _ := strings.Cut(prefix+key, " ")
-			all = append(all, entry{name, platform, r})
+			all = append(all, shareEntry{name, platform, r})
 		}
 		return tx.Err()
 	})
 	return all, err
 }
 
-func (sharer *Sharer) put(e entry) error {
-	b, err := json.Marshal(e.record)
+func (sharer *Sharer) put(e shareEntry) error {
+	b, err := json.Marshal(e.shareRecord)
 	if err != nil {
 		return err
 	}
@@ -91,12 +91,12 @@ func (sharer *Sharer) put(e entry) error {
 	return nil
 }
 
-func (sharer *Sharer) find(name, platform string) (entry, bool, error) {
-	e := entry{name: name, platform: platform}
+func (sharer *Sharer) find(name, platform string) (shareEntry, bool, error) {
+	e := shareEntry{name: name, platform: platform}
 	err := sharer.Store.Sharing().View(func(tx kv.Txn) error {
 		b, err := tx.Get(e.key())
 		if err == nil {
-			e.record, err = decodeRecord(b)
+			e.shareRecord, err = decodeShareRecord(b)
 		}
 		return err
 	})
@@ -109,30 +109,30 @@ func (sharer *Sharer) find(name, platform string) (entry, bool, error) {
 // IsShared tells whether an image is what a shared tag is now: then it stays.
 func (sharer *Sharer) IsShared(infohash string) bool {
 	all, err := sharer.records("")
-	return err != nil || slices.ContainsFunc(all, func(e entry) bool { return e.Now.Infohash == infohash })
+	return err != nil || slices.ContainsFunc(all, func(e shareEntry) bool { return e.Current.Infohash == infohash })
 }
 
 // SharedAs are the names, HOST/REPO:TAG, under which an image is shared now.
 func (sharer *Sharer) SharedAs(infohash string) (names []string, err error) {
 	all, err := sharer.records("")
 	for _, e := range all {
-		if e.Now.Infohash == infohash && !slices.Contains(names, e.name) {
+		if e.Current.Infohash == infohash && !slices.Contains(names, e.name) {
 			names = append(names, e.name)
 		}
 	}
 	return names, err
 }
 
-// letGo ends that images are given, but for what is shared by another name, what this author
+// stopSeeding ends that images are given, but for what is shared by another name, what this author
 // released, and what is pinned.
-func (sharer *Sharer) letGo(ctx context.Context, list []given) error {
+func (sharer *Sharer) stopSeeding(ctx context.Context, list []seededImage) error {
 	all, err := sharer.records("")
 	if err != nil {
 		return err
 	}
 	kept := map[string]bool{}
 	for _, e := range all {
-		for _, g := range append(e.Before, e.Now) {
+		for _, g := range append(e.Previous, e.Current) {
 			kept[g.Infohash] = true
 		}
 	}
@@ -148,10 +148,10 @@ func (sharer *Sharer) letGo(ctx context.Context, list []given) error {
 		for _, at := range releases {
 			kept[g.Infohash] = kept[g.Infohash] || at.Author == sharer.Me.ID
 		}
-		if hold, here := sharer.Seeding.Holdings.Image(ih); here && (sharer.Seeding.IsPinned(g.Root) || sharer.Seeding.IsPinned(hold.Record.Root.Digest)) || kept[g.Infohash] {
+		if hold, here := sharer.Seeder.Inventory.Complete(ih); here && (sharer.Seeder.IsPinned(g.Root) || sharer.Seeder.IsPinned(hold.Record.Root.Digest)) || kept[g.Infohash] {
 			continue
 		}
-		if err := images.LetGo(ctx, sharer.Seeding, ih); err != nil {
+		if err := images.Unregister(ctx, sharer.Seeder, ih); err != nil {
 			return err
 		}
 	}
@@ -166,7 +166,7 @@ func (sharer *Sharer) HoldShared(ctx context.Context) error {
 		return err
 	}
 	for _, e := range all {
-		for _, g := range append(e.Before, e.Now) {
+		for _, g := range append(e.Previous, e.Current) {
 			places, err := sharer.Store.Shares(g.Infohash, sharer.Me.ID, 1)
 			if err != nil {
 				return err
@@ -179,9 +179,9 @@ func (sharer *Sharer) HoldShared(ctx context.Context) error {
 				sharer.log.Debug("what is shared was taken back", "name", e.name, "err", err)
 				continue
 			}
-			images.HoldAgain(ctx, sharer.Seeding, &said.Share.Release)
+			images.RestoreOwn(ctx, sharer.Seeder, &said.Share.Release)
 			if ih, err := metainfo.ParseInfohash(g.Infohash); err == nil {
-				sharer.Seeding.GiveIndex(ih, said.Share)
+				sharer.Seeder.AddParentIndex(ih, said.Share)
 			}
 		}
 	}

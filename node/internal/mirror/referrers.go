@@ -24,8 +24,8 @@ type ReferrersRequest struct {
 	Peek         bool   // nobody reads them yet
 }
 
-// referring is an [Upstream] that lists referrers.
-type referring interface {
+// referrersLister is an [Upstream] that lists referrers.
+type referrersLister interface {
 	Referrers(ctx context.Context, ref upstream.Ref, artifactType string) ([]image.Descriptor, error)
 }
 
@@ -40,7 +40,7 @@ func (p *Puller) Referrers(ctx context.Context, req ReferrersRequest) ([]image.D
 	}
 	for overtaken := 0; ; overtaken++ {
 		list, err := p.releasedReferrers(ctx, req)
-		if overtaken == problem.MaxOvertaken || !problem.Overtaken(err) {
+		if overtaken == problem.MaxSupersededRetries || !problem.IsSuperseded(err) {
 			return list, err
 		}
 	}
@@ -54,14 +54,14 @@ func (p *Puller) releasedReferrers(ctx context.Context, req ReferrersRequest) ([
 		return nil, err
 	}
 	if t.Author == p.Me.ID {
-		if none, err := p.hasNone(ctx, t); none || err != nil {
+		if none, err := p.isKnownMissing(ctx, t); none || err != nil {
 			return nil, err
 		}
 	}
 	got, err := p.Pull(ctx, transfers.PullRequest{Target: target, Client: req.Client, Peek: req.Peek})
 	switch {
-	case problem.NotFound(err), errors.Is(err, problem.ErrTimeout), errors.Is(err, problem.ErrOffline):
-		if none, err := p.hasNone(ctx, t); none || err != nil {
+	case problem.IsNotFound(err), errors.Is(err, problem.ErrTimeout), errors.Is(err, problem.ErrOffline):
+		if none, err := p.isKnownMissing(ctx, t); none || err != nil {
 			return nil, err
 		}
 		return nil, fmt.Errorf("%w: no node that can be reached knows what refers to %s: %w", problem.ErrNotFound, req.Subject, err)
@@ -72,21 +72,21 @@ func (p *Puller) releasedReferrers(ctx context.Context, req ReferrersRequest) ([
 	if err != nil {
 		return nil, fmt.Errorf("reading what refers to %s: %w", req.Subject, err)
 	}
-	return ofType(list, req.ArtifactType), nil
+	return filterByArtifactType(list, req.ArtifactType), nil
 }
 
-// hasNone reports whether the log of a target's author is here and has no such release.
-func (p *Puller) hasNone(ctx context.Context, t logs.Target) (bool, error) {
+// isKnownMissing reports whether the log of a target's author is here and has no such release.
+func (p *Puller) isKnownMissing(ctx context.Context, t logs.Target) (bool, error) {
 	if _, err := p.Ledger.Head(t.Author); err != nil {
 		return false, nil //nolint:nilerr // it is not here
 	}
-	released, err := p.Catalog.Released(ctx, t.Text)
+	released, err := p.Catalog.IsReleased(ctx, t.Text)
 	return !released, err
 }
 
 // readIndex reads the manifests that an index of a release lists.
 func (p *Puller) readIndex(ctx context.Context, name string, root image.Descriptor, peek bool) ([]image.Descriptor, error) {
-	c, err := p.Fetch.OpenReleased(ctx, name, root.Digest, peek)
+	c, err := p.Fetcher.OpenReleased(ctx, name, root.Digest, peek)
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +96,7 @@ func (p *Puller) readIndex(ctx context.Context, name string, root image.Descript
 		return nil, err
 	}
 	if root.Digest.Algorithm().FromBytes(b) != root.Digest {
-		return nil, fmt.Errorf("%w: %s is damaged", problem.ErrGarbage, root.Digest)
+		return nil, fmt.Errorf("%w: %s is damaged", problem.ErrMalformed, root.Digest)
 	}
 	doc, err := image.Parse(root.MediaType, b)
 	if err != nil {
@@ -105,7 +105,7 @@ func (p *Puller) readIndex(ctx context.Context, name string, root image.Descript
 	return doc.Manifests, nil
 }
 
-func ofType(list []image.Descriptor, artifactType string) (out []image.Descriptor) {
+func filterByArtifactType(list []image.Descriptor, artifactType string) (out []image.Descriptor) {
 	for _, d := range list {
 		if artifactType == "" || d.ArtifactType == artifactType {
 			out = append(out, d)
@@ -119,11 +119,11 @@ func (p *Puller) upstreamReferrers(ctx context.Context, req ReferrersRequest) ([
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
 	}
-	registries, ok := p.Upstream.(referring)
+	registries, ok := p.Upstream.(referrersLister)
 	if !ok {
 		return nil, fmt.Errorf("%w: this node asks no other registries", problem.ErrNotFound)
 	}
-	ctx, cancel := context.WithTimeout(ctx, p.Transfers.Pulling.Patience)
+	ctx, cancel := context.WithTimeout(ctx, p.Transfers.PullConfig.Patience)
 	defer cancel()
 	list, err := registries.Referrers(ctx, ref, req.ArtifactType)
 	if err != nil {

@@ -129,8 +129,8 @@ func (r *otherRegistry) setSilent(silent chan struct{}) {
 func newFinder(t *testing.T, fresh time.Duration) *SignatureFinder {
 	c := upstream.New(upstream.Config{})
 	r := openRoom(t)
-	r.Transfers.Pulling.Fresh = fresh
-	x := NewSignatureFinder(r, nil, c, roomtest.Quiet)
+	r.Transfers.PullConfig.Fresh = fresh
+	x := NewSignatureFinder(r, nil, c, roomtest.DiscardLogger)
 	t.Cleanup(func() {
 		x.Stop()
 		_ = c.Close() // it has idle connections only

@@ -10,12 +10,12 @@ import (
 // Room is everything in this package: its parts reach each other through it.
 type Room struct {
 	*images.Room
-	Site        *Site
-	Holders     *HolderFinder
-	Tags        *Tags
-	Pullthrough *Puller
-	Sharing     *Sharer
-	Signatures  *SignatureFinder
+	Site            *Site
+	HolderFinder    *HolderFinder
+	Tags            *Tags
+	Puller          *Puller
+	Sharer          *Sharer
+	SignatureFinder *SignatureFinder
 }
 
 // Open reads what neighbours may have. A nil upstream: no registry is asked.
@@ -27,11 +27,11 @@ func Open(i *images.Room, cfg Config, upstream Upstream, log *slog.Logger) (_ *R
 	if err = r.Site.LoadShared(); err != nil {
 		return nil, fmt.Errorf("reading what neighbours may have: %w", err)
 	}
-	r.Holders = NewHolderFinder(r, log)
-	r.Pullthrough = NewPuller(r, upstream, log)
-	r.Tags = NewTags(r, r.Site, r.Pullthrough, upstream, i.Store.Upstream(), log)
-	r.Sharing = NewSharer(r, log)
+	r.HolderFinder = NewHolderFinder(r, log)
+	r.Puller = NewPuller(r, upstream, log)
+	r.Tags = NewTags(r, r.Site, r.Puller, upstream, i.Store.Upstream(), log)
+	r.Sharer = NewSharer(r, log)
 	registry, _ := upstream.(Registry) // nil: none is asked
-	r.Signatures = NewSignatureFinder(r, r.Site, registry, log)
+	r.SignatureFinder = NewSignatureFinder(r, r.Site, registry, log)
 	return r, nil
 }

@@ -11,11 +11,11 @@ import (
 // openRoom is that of an offline node, which can ask no registry.
 func openRoom(t testing.TB) *Room {
 	t.Helper()
-	i, err := images.Open(logstest.Open(t, roomtest.Domains(t)), images.Config{}, roomtest.Quiet)
+	i, err := images.Open(logstest.Open(t, roomtest.Domains(t)), images.Config{}, roomtest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := Open(i, Config{}, nil, roomtest.Quiet)
+	r, err := Open(i, Config{}, nil, roomtest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}

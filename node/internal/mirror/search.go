@@ -28,91 +28,93 @@ type Registry interface {
 	Document(ctx context.Context, ref upstream.Ref, d digest.Digest, max int64) ([]byte, error)
 }
 
-// maxSigned bounds the documents of the signatures of one image, in bytes.
-const maxSigned = 32 << 20
+// maxSignatureBytes bounds the documents of the signatures of one image, in bytes.
+const maxSignatureBytes = 32 << 20
 
-var errManySigned = fmt.Errorf("%w: the signatures of an image have more than %d bytes", problem.ErrUpstream, maxSigned)
+var errSignaturesTooLarge = fmt.Errorf("%w: the signatures of an image have more than %d bytes", problem.ErrUpstream, maxSignatureBytes)
 
-// search asks a registry for the signatures of an image, where cosign and others leave them:
+// signatureSearch asks a registry for the signatures of an image, where cosign and others leave them:
 //
 //	GET /v2/org/app/manifests/sha256-….sig    the old form
 //	GET /v2/org/app/referrers/sha256:…        the new one
 //	GET /v2/org/app/manifests/sha256-…        the same, in registries without such lists
-type search struct {
-	x        *SignatureFinder
+type signatureSearch struct {
+	finder   *SignatureFinder
 	registry Registry
 	ref      upstream.Ref // with the digest
-	last     signed
+	last     signatureRecord
 
-	asked atomic.Int64 // when the registry said something last, in nanoseconds since 1970
-	slots chan struct{}
-	wg    sync.WaitGroup
+	lastResponse atomic.Int64 // when the registry said something last, in nanoseconds since 1970
+	slots        chan struct{}
+	wg           sync.WaitGroup
 
 	mu    sync.Mutex
-	found signed
+	found signatureRecord
 	err   error // the first
 }
 
-func newSearch(x *SignatureFinder, registry Registry, ref upstream.Ref, last signed) *search {
-	s := &search{x: x, registry: registry, ref: ref, last: last, slots: make(chan struct{}, maxDocuments), found: newSigned()}
-	s.heard()
+func newSignatureSearch(x *SignatureFinder, registry Registry, ref upstream.Ref, last signatureRecord) *signatureSearch {
+	s := &signatureSearch{finder: x, registry: registry, ref: ref, last: last, slots: make(chan struct{}, maxDocuments), found: newSignatureRecord()}
+	s.touch()
 	return s
 }
 
-func (s *search) heard()                 { s.asked.Store(time.Now().UnixNano()) }
-func (s *search) silence() time.Duration { return time.Since(time.Unix(0, s.asked.Load())) }
+func (s *signatureSearch) touch() { s.lastResponse.Store(time.Now().UnixNano()) }
+func (s *signatureSearch) idleTime() time.Duration {
+	return time.Since(time.Unix(0, s.lastResponse.Load()))
+}
 
-func (s *search) soFar() signed {
+func (s *signatureSearch) snapshot() signatureRecord {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return signed{Checked: s.found.Checked, From: maps.Clone(s.found.From)}
+	return signatureRecord{Checked: s.found.Checked, ByManifest: maps.Clone(s.found.ByManifest)}
 }
 
 // run finds what there is, and keeps it: after a failure the next search goes on from it.
-func (s *search) run(ctx context.Context) error {
+func (s *signatureSearch) run(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() {
-		patience := s.x.pulling.Patience
-		for s.silence() < patience {
-			if !peers.Pause(ctx, patience-s.silence()) {
+		patience := s.finder.pullConfig.Patience
+		for s.idleTime() < patience {
+			if !peers.Sleep(ctx, patience-s.idleTime()) {
 				return
 			}
 		}
 		cancel(fmt.Errorf("%w: it does not answer", upstream.ErrUnreachable))
 	}()
-	at := s.x.Now().UTC()
+	at := s.finder.Now().UTC()
 	open := make(chan bool, 1)
-	go func() { open <- isOpen(ctx, s.registry, s.ref) }()
-	s.wg.Go(func() { s.tagged(ctx) })
-	s.wg.Go(func() { s.listed(ctx) })
-	s.wg.Go(func() { s.listedByTag(ctx) })
+	go func() { open <- isPublic(ctx, s.registry, s.ref) }()
+	s.wg.Go(func() { s.readLegacyTag(ctx) })
+	s.wg.Go(func() { s.readReferrers(ctx) })
+	s.wg.Go(func() { s.readReferrersTag(ctx) })
 	s.wg.Wait()
 	is := <-open
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.err == nil {
-		s.found.Checked, s.found.Open = at, is
-		s.x.quiet.Note(s.ref.Host, time.Time{})
+		s.found.Checked, s.found.Public = at, is
+		s.finder.cooldown.Set(s.ref.Host, time.Time{})
 	}
-	s.x.keepSigned(s.ref, s.last, s.found)
+	s.finder.mergeRecord(s.ref, s.last, s.found)
 	return s.err
 }
 
-// ask makes a request, one of a few at a time.
-func (s *search) ask(ctx context.Context, request func() error) error {
+// request makes a request, one of a few at a time.
+func (s *signatureSearch) request(ctx context.Context, request func() error) error {
 	select {
 	case s.slots <- struct{}{}:
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
 	defer func() { <-s.slots }()
-	defer s.heard()
+	defer s.touch()
 	return request()
 }
 
-// failed notes why something was not found out.
-func (s *search) failed(err error) {
+// recordError notes why something was not found out.
+func (s *signatureSearch) recordError(err error) {
 	if err == nil || isMissing(err) {
 		return
 	}
@@ -123,98 +125,98 @@ func (s *search) failed(err error) {
 	}
 }
 
-// tagged reads the manifest with the signatures of the old form. Registries do not count
+// readLegacyTag reads the manifest with the signatures of the old form. Registries do not count
 // questions by HEAD.
-func (s *search) tagged(ctx context.Context) {
+func (s *signatureSearch) readLegacyTag(ctx context.Context) {
 	ref := s.ref
 	ref.Digest, ref.Tag = "", image.ReferrersTag(s.ref.Digest)+".sig"
-	if len(s.last.From) > 0 {
+	if len(s.last.ByManifest) > 0 {
 		d, err := s.registry.Head(ctx, ref)
-		s.heard()
-		if err == nil && s.last.From[d] != nil && s.has(d) {
+		s.touch()
+		if err == nil && s.last.ByManifest[d] != nil && s.reuseCached(d) {
 			return
 		}
 	}
-	s.manifest(ctx, ref)
+	s.readManifest(ctx, ref)
 }
 
-// listed reads what the registry lists as referring to the image.
-func (s *search) listed(ctx context.Context) {
+// readReferrers reads what the registry lists as referring to the image.
+func (s *signatureSearch) readReferrers(ctx context.Context) {
 	for page, err := range s.registry.ReferrerPages(ctx, s.ref, "") {
-		s.heard()
-		s.failed(err)
-		s.eachOf(ctx, page)
+		s.touch()
+		s.recordError(err)
+		s.readCandidates(ctx, page)
 	}
 }
 
-// listedByTag reads the list that clients keep where the registry has none.
-func (s *search) listedByTag(ctx context.Context) {
+// readReferrersTag reads the list that clients keep where the registry has none.
+func (s *signatureSearch) readReferrersTag(ctx context.Context) {
 	ref := s.ref
 	ref.Digest, ref.Tag = "", image.ReferrersTag(s.ref.Digest)
 	d, b, err := s.registry.Manifest(ctx, ref)
-	s.heard()
+	s.touch()
 	if err != nil || !image.IsIndex(d.MediaType) {
-		s.failed(err)
+		s.recordError(err)
 		return
 	}
 	doc, err := image.Parse(d.MediaType, b)
-	s.failed(err)
+	s.recordError(err)
 	if err == nil {
-		s.eachOf(ctx, doc.Manifests)
+		s.readCandidates(ctx, doc.Manifests)
 	}
 }
 
-// eachOf reads those of a list that may be signatures.
-func (s *search) eachOf(ctx context.Context, list []image.Descriptor) {
+// readCandidates reads those of a list that may be signatures.
+func (s *signatureSearch) readCandidates(ctx context.Context, list []image.Descriptor) {
 	for _, d := range list {
-		if image.IsManifest(d.MediaType) && cosign.MayBe(d.ArtifactType, d.Annotations) && !s.has(d.Digest) {
+		if image.IsManifest(d.MediaType) && cosign.MayBe(d.ArtifactType, d.Annotations) && !s.reuseCached(d.Digest) {
 			ref := s.ref
 			ref.Digest = d.Digest
-			s.wg.Go(func() { s.manifest(ctx, ref) })
+			s.wg.Go(func() { s.readManifest(ctx, ref) })
 		}
 	}
 }
 
-// has tells whether it is known what a manifest has, and notes that the registry has it still.
-func (s *search) has(d digest.Digest) bool {
+// reuseCached tells whether it is known what a manifest has, and notes that the registry has it still.
+func (s *signatureSearch) reuseCached(d digest.Digest) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if _, is := s.found.From[d]; is {
+	if _, is := s.found.ByManifest[d]; is {
 		return true
 	}
-	known, is := s.last.From[d]
+	known, is := s.last.ByManifest[d]
 	if is {
-		s.found.From[d] = known
+		s.found.ByManifest[d] = known
 	}
 	return is
 }
 
-// manifest reads the signatures that are in a manifest.
-func (s *search) manifest(ctx context.Context, ref upstream.Ref) {
+// readManifest reads the signatures that are in a manifest.
+func (s *signatureSearch) readManifest(ctx context.Context, ref upstream.Ref) {
 	var d image.Descriptor
 	var b []byte
-	err := s.ask(ctx, func() (err error) {
+	err := s.request(ctx, func() (err error) {
 		d, b, err = s.registry.Manifest(ctx, ref)
 		return err
 	})
 	if err != nil {
-		s.failed(err)
+		s.recordError(err)
 		return
 	}
 	doc, err := image.Parse(d.MediaType, b)
 	if err != nil || doc.Kind != image.KindManifest {
 		return // it is in nobody's way
 	}
-	of, err := s.documents(ctx, doc.Layers)
+	of, err := s.readPayloads(ctx, doc.Layers)
 	if err != nil {
-		s.failed(err)
+		s.recordError(err)
 		return
 	}
 	all, size := []cosign.Signature{}, 0
 	for _, l := range doc.Layers {
 		more, err := signaturesIn(l, of[l.Digest])
 		if err != nil {
-			s.x.log.Debug("signature does not read", "ref", s.ref, "layer", l.Digest, "err", err)
+			s.finder.log.Debug("signature does not read", "ref", s.ref, "layer", l.Digest, "err", err)
 		}
 		for _, one := range more {
 			if one.Names(s.ref.Digest) {
@@ -225,18 +227,18 @@ func (s *search) manifest(ctx context.Context, ref upstream.Ref) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.found.size += size; s.found.size > maxSigned {
-		s.err = errManySigned
+	if s.found.size += size; s.found.size > maxSignatureBytes {
+		s.err = errSignaturesTooLarge
 		return
 	}
-	s.found.From[d.Digest] = all
+	s.found.ByManifest[d.Digest] = all
 }
 
-// documents reads the blobs of layers that may be signatures, each once: payloads are often
+// readPayloads reads the blobs of layers that may be signatures, each once: payloads are often
 // the same. What the registry does not have as it should be is left out.
-func (s *search) documents(ctx context.Context, layers []image.Descriptor) (map[digest.Digest][]byte, error) {
+func (s *signatureSearch) readPayloads(ctx context.Context, layers []image.Descriptor) (map[digest.Digest][]byte, error) {
 	of := map[digest.Digest][]byte{}
-	for _, all := range s.last.From {
+	for _, all := range s.last.ByManifest {
 		for _, one := range all {
 			of[digest.FromBytes(one.Payload)] = one.Payload
 		}
@@ -252,7 +254,7 @@ func (s *search) documents(ctx context.Context, layers []image.Descriptor) (map[
 	g, ctx := errgroup.WithContext(ctx)
 	for _, l := range wanted {
 		g.Go(func() error {
-			return s.ask(ctx, func() error {
+			return s.request(ctx, func() error {
 				b, err := s.registry.Document(ctx, s.ref, l.Digest, documentLimit(l))
 				if err != nil && !isMissing(err) {
 					return err

@@ -60,17 +60,17 @@ type State struct {
 	Failed  string    `json:"failed,omitempty"` // why the present image of a followed tag is not shared
 }
 
-// keepFor is how long what a tag was is given after it moved.
-const keepFor = 30 * 24 * time.Hour
+// oldDigestTTL is how long what a tag was is given after it moved.
+const oldDigestTTL = 30 * 24 * time.Hour
 
 // Share brings an image, says in this author's log what its tag is today, and gives it to
 // everybody from then on. When it returns without error that is durable.
 func (sharer *Sharer) Share(ctx context.Context, req ShareRequest, report func(transfers.Progress)) (Shared, error) {
-	ref, err := sharer.tag(req.Name)
+	ref, err := sharer.parseTag(req.Name)
 	if err != nil {
 		return Shared{}, err
 	}
-	unlock, err := sharer.changing.Lock(ctx, ref.String())
+	unlock, err := sharer.nameLocks.Lock(ctx, ref.String())
 	if err != nil {
 		return Shared{}, err
 	}
@@ -82,35 +82,35 @@ func (sharer *Sharer) Share(ctx context.Context, req ShareRequest, report func(t
 func (sharer *Sharer) share(ctx context.Context, ref upstream.Ref, req ShareRequest, report func(transfers.Progress)) (Shared, error) {
 	defer sharer.Blobs.Lease()() // what comes stays until it is held
 	report(transfers.Progress{Step: "find", Item: ref.String()})
-	root, err := sharer.ask(ctx, ref)
+	root, err := sharer.queryTag(ctx, ref)
 	if err != nil {
 		return Shared{}, fmt.Errorf("asking for %s: %w", ref, err)
 	}
-	if err := sharer.Pullthrough.refuseBlocked(ref.Name(), root.Digest); err != nil {
+	if err := sharer.Puller.checkBlocked(ref.Name(), root.Digest); err != nil {
 		return Shared{}, err
 	}
-	b := bringing{x: sharer, ref: ref, report: report}
-	t, err := b.pick(ctx, root, req)
+	b := imageDownload{sharer: sharer, ref: ref, report: report}
+	t, err := b.selectImage(ctx, root, req)
 	if err != nil {
 		return Shared{}, err
 	}
-	if err := b.all(ctx, t.img); err != nil {
+	if err := b.downloadAll(ctx, t.img); err != nil {
 		return Shared{}, fmt.Errorf("fetching %s: %w", ref, problem.SpaceError(err))
 	}
-	if err := image.CheckLayers(ctx, t.img.Root, sharer.Seeding.ReadDocument); err != nil {
+	if err := image.CheckLayers(ctx, t.img.Root, sharer.Seeder.ReadDocument); err != nil {
 		return Shared{}, err
 	}
-	u, ok := sharer.Pullthrough.Upstream.(openUpstream)
+	u, ok := sharer.Puller.Upstream.(visibilityUpstream)
 	isWorldwide := ok && !u.IsInner(ctx, ref) // so its layers are known from there
-	if err := sharer.Seeding.KeepPrivate(ctx, t.img.Root.Digest, req.FromPrivate || isWorldwide); err != nil {
+	if err := sharer.Seeder.CheckLeak(ctx, t.img.Root.Digest, req.FromPrivate || isWorldwide); err != nil {
 		return Shared{}, err
 	}
-	return sharer.give(ctx, b, t, req)
+	return sharer.publish(ctx, b, t, req)
 }
 
-// tag reads the name of a tag in another registry.
-func (sharer *Sharer) tag(name string) (upstream.Ref, error) {
-	ref, ok, err := sharer.Catalog.Shares.Meant(name)
+// parseTag reads the name of a tag in another registry.
+func (sharer *Sharer) parseTag(name string) (upstream.Ref, error) {
+	ref, ok, err := sharer.Catalog.Shares.ParseUpstreamRef(name)
 	switch {
 	case err != nil:
 		return ref, err
@@ -122,12 +122,12 @@ func (sharer *Sharer) tag(name string) (upstream.Ref, error) {
 	return ref, nil
 }
 
-// ask asks the registry what a tag is, and whether it gives that to anybody.
-func (sharer *Sharer) ask(ctx context.Context, ref upstream.Ref) (root image.Descriptor, err error) {
+// queryTag asks the registry what a tag is, and whether it gives that to anybody.
+func (sharer *Sharer) queryTag(ctx context.Context, ref upstream.Ref) (root image.Descriptor, err error) {
 	if sharer.Net == nil {
 		return root, problem.ErrOffline
 	}
-	ref.Digest, err = sharer.Pullthrough.DigestOf(ctx, ref)
+	ref.Digest, err = sharer.Puller.DigestOf(ctx, ref)
 	if errors.Is(err, problem.ErrUpstreamDenied) { // Docker Hub says the same of names that it does not know
 		return root, fmt.Errorf("%w, or does not exist: %v", problem.ErrNotOpen, err) //nolint:errorlint // a login would not help
 	}
@@ -135,7 +135,7 @@ func (sharer *Sharer) ask(ctx context.Context, ref upstream.Ref) (root image.Des
 		return root, err
 	}
 	ref.Tag = ""
-	registry, ok := sharer.Pullthrough.Upstream.(openSource)
+	registry, ok := sharer.Puller.Upstream.(visibilitySource)
 	if !ok {
 		return root, problem.ErrOffline
 	}
@@ -146,11 +146,11 @@ func (sharer *Sharer) ask(ctx context.Context, ref upstream.Ref) (root image.Des
 	if !open {
 		return root, problem.ErrNotOpen
 	}
-	return sharer.Pullthrough.Document(ctx, ref)
+	return sharer.Puller.Document(ctx, ref)
 }
 
-// note replaces the record of a name. What the tag was before is given for a while yet.
-func (sharer *Sharer) note(e entry) error {
+// updateRecord replaces the record of a name. What the tag was before is given for a while yet.
+func (sharer *Sharer) updateRecord(e shareEntry) error {
 	now := sharer.Now().UTC()
 	old, known, err := sharer.find(e.name, e.platform)
 	if err != nil {
@@ -158,19 +158,19 @@ func (sharer *Sharer) note(e entry) error {
 	}
 	e.Added, e.Checked = now, now
 	if known {
-		e.Added, e.Before = old.Added, old.Before
-		if old.Now.Infohash != e.Now.Infohash {
-			old.Now.Until = now.Add(keepFor)
-			e.Before = append(e.Before, old.Now)
+		e.Added, e.Previous = old.Added, old.Previous
+		if old.Current.Infohash != e.Current.Infohash {
+			old.Current.Until = now.Add(oldDigestTTL)
+			e.Previous = append(e.Previous, old.Current)
 		}
-		e.Before = slices.DeleteFunc(e.Before, func(g given) bool { return g.Infohash == e.Now.Infohash })
+		e.Previous = slices.DeleteFunc(e.Previous, func(g seededImage) bool { return g.Infohash == e.Current.Infohash })
 	}
 	return sharer.put(e)
 }
 
-// pick finds out what is to be shared of what a tag is, and reads its documents.
-func (b *bringing) pick(ctx context.Context, root image.Descriptor, req ShareRequest) (tagged, error) {
-	t := tagged{root: root, platform: allPlatforms}
+// selectImage finds out what is to be shared of what a tag is, and reads its documents.
+func (b *imageDownload) selectImage(ctx context.Context, root image.Descriptor, req ShareRequest) (taggedImage, error) {
+	t := taggedImage{root: root, platform: allPlatforms}
 	one := root
 	want := ocispec.Platform{OS: "linux", Architecture: runtime.GOARCH}
 	if req.Platform != "" {
@@ -185,7 +185,7 @@ func (b *bringing) pick(ctx context.Context, root image.Descriptor, req ShareReq
 		if one, err = image.Select(ctx, root, want, b.read); err != nil {
 			return t, err
 		}
-		if one.Digest != root.Digest && b.x.Seeding.Lists(root.Digest, one.Digest) != nil { // it is in an index in the index
+		if one.Digest != root.Digest && b.sharer.Seeder.CheckIndexContains(root.Digest, one.Digest) != nil { // it is in an index in the index
 			one, t.platform = root, allPlatforms
 		}
 	}

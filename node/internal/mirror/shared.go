@@ -17,76 +17,76 @@ import (
 //	open/sha256:…    to anybody
 //	inner/sha256:…   to anybody who can reach it, and it is in a private network
 const (
-	openKey  = "open/"
-	innerKey = "inner/"
+	publicBlobKey   = "open/"
+	intranetBlobKey = "inner/"
 )
 
 // maxShared bounds the blobs remembered as open to neighbours.
 const maxShared = 200_000
 
-// shared are the blobs that a registry gives to anybody.
-type shared struct {
-	mu   sync.Mutex
-	all  map[digest.Digest]Given    // ToAnybody or ToInner
-	news map[digest.Digest]Given    // what is not written down yet; ToUnknown: it is shared no more
-	gave map[digest.Digest]struct{} // to neighbours, since Given
+// sharedBlobs are the blobs that a registry gives to anybody.
+type sharedBlobs struct {
+	mu     sync.Mutex
+	all    map[digest.Digest]Audience // AudiencePublic or AudienceIntranet
+	dirty  map[digest.Digest]Audience // what is not written down yet; AudienceUnknown: it is shared no more
+	served map[digest.Digest]struct{} // to neighbours, since Given
 }
 
 // lock is mu.Lock. The zero value is ready for use.
-func (sh *shared) lock() {
+func (sh *sharedBlobs) lock() {
 	sh.mu.Lock()
 	if sh.all == nil {
-		sh.all, sh.news, sh.gave = map[digest.Digest]Given{}, map[digest.Digest]Given{}, map[digest.Digest]struct{}{}
+		sh.all, sh.dirty, sh.served = map[digest.Digest]Audience{}, map[digest.Digest]Audience{}, map[digest.Digest]struct{}{}
 	}
 }
 
 // Share lets neighbours have blobs, whenever they are here whole.
-func (s *Site) Share(blobs ...digest.Digest) { s.shareAs(ToAnybody, blobs...) }
+func (s *Site) Share(blobs ...digest.Digest) { s.shareAs(AudiencePublic, blobs...) }
 
-// ShareInside lets members of the site have them.
-func (s *Site) ShareInside(blobs ...digest.Digest) { s.shareAs(ToInner, blobs...) }
+// ShareWithMembers lets members of the site have them.
+func (s *Site) ShareWithMembers(blobs ...digest.Digest) { s.shareAs(AudienceIntranet, blobs...) }
 
 // Unshare does not any more.
-func (s *Site) Unshare(blobs ...digest.Digest) { s.share(ToUnknown, blobs) }
+func (s *Site) Unshare(blobs ...digest.Digest) { s.share(AudienceUnknown, blobs) }
 
 // shareAs lets neighbours have blobs if a registry gives them to anybody, or those inside its network.
 // What one registry gives to all stays so.
-func (s *Site) shareAs(to Given, blobs ...digest.Digest) {
-	if to == ToAnybody || to == ToInner {
+func (s *Site) shareAs(to Audience, blobs ...digest.Digest) {
+	if to == AudiencePublic || to == AudienceIntranet {
 		s.share(to, blobs)
 	}
 }
 
-func (s *Site) share(to Given, blobs []digest.Digest) {
+func (s *Site) share(to Audience, blobs []digest.Digest) {
 	sh := &s.shared
 	sh.lock()
 	defer sh.mu.Unlock()
 	for _, d := range blobs {
 		was := sh.all[d]
-		if was == to || was == ToAnybody && to == ToInner {
+		if was == to || was == AudiencePublic && to == AudienceIntranet {
 			continue
 		}
-		if was == ToUnknown && len(sh.all) >= maxShared {
-			s.forgetGone()
+		if was == AudienceUnknown && len(sh.all) >= maxShared {
+			s.pruneShared()
 		}
 		switch {
-		case to == ToUnknown:
+		case to == AudienceUnknown:
 			delete(sh.all, d)
-		case was != ToUnknown, len(sh.all) < maxShared:
+		case was != AudienceUnknown, len(sh.all) < maxShared:
 			sh.all[d] = to
 		default:
 			continue
 		}
-		sh.news[d] = to
+		sh.dirty[d] = to
 	}
 }
 
-// forgetGone forgets what is not here any more. The caller holds mu.
-func (s *Site) forgetGone() {
+// pruneShared forgets what is not here any more. The caller holds mu.
+func (s *Site) pruneShared() {
 	for d := range s.shared.all {
 		if _, err := s.Blobs.Stat(d); err != nil {
 			delete(s.shared.all, d)
-			s.shared.news[d] = ToUnknown
+			s.shared.dirty[d] = AudienceUnknown
 		}
 	}
 }
@@ -97,30 +97,30 @@ func (s *Site) LoadShared() error {
 	sh.lock()
 	defer sh.mu.Unlock()
 	err := s.Store.Upstream().View(func(tx kv.Txn) error {
-		for d := range kv.Keys(tx, innerKey, "") {
-			sh.all[digest.Digest(d)] = ToInner
+		for d := range kv.Keys(tx, intranetBlobKey, "") {
+			sh.all[digest.Digest(d)] = AudienceIntranet
 		}
-		for d := range kv.Keys(tx, openKey, "") {
-			sh.all[digest.Digest(d)] = ToAnybody
+		for d := range kv.Keys(tx, publicBlobKey, "") {
+			sh.all[digest.Digest(d)] = AudiencePublic
 		}
 		return tx.Err()
 	})
-	s.forgetGone()
-	return errors.Join(err, s.loadBehind())
+	s.pruneShared()
+	return errors.Join(err, s.loadPrivate())
 }
 
-// StoreShared writes down what is new. What a crash loses is shared again when it is pulled.
-func (s *Site) StoreShared() {
-	s.storeBehind()
+// SaveShared writes down what is new. What a crash loses is shared again when it is pulled.
+func (s *Site) SaveShared() {
+	s.savePrivate()
 	s.shared.lock()
-	news := maps.Clone(s.shared.news)
-	clear(s.shared.news)
+	news := maps.Clone(s.shared.dirty)
+	clear(s.shared.dirty)
 	s.shared.mu.Unlock()
 	const atOnce = 10_000 // a transaction has room for so many
 	for some := range slices.Chunk(slices.Collect(maps.Keys(news)), atOnce) {
 		err := s.Store.Upstream().Update(func(tx kv.Txn) error {
 			for _, d := range some {
-				for key, to := range map[string]Given{openKey: ToAnybody, innerKey: ToInner} {
+				for key, to := range map[string]Audience{publicBlobKey: AudiencePublic, intranetBlobKey: AudienceIntranet} {
 					write := tx.Delete
 					if news[d] == to {
 						write = func(key string) error { return tx.Set(key, nil) }
@@ -138,13 +138,13 @@ func (s *Site) StoreShared() {
 	}
 }
 
-// gives reports whether a neighbour may have a blob that is here whole, and how long it is. It
+// canServe reports whether a neighbour may have a blob that is here whole, and how long it is. It
 // stays for who asks for it next.
-func (s *Site) gives(d digest.Digest, p peer.ID) (size int64, ok bool) {
+func (s *Site) canServe(d digest.Digest, p peer.ID) (size int64, ok bool) {
 	s.shared.lock()
 	to := s.shared.all[d]
 	s.shared.mu.Unlock()
-	if (to == ToUnknown || to == ToInner && !s.isInside(p)) && !s.mayHave(p, d, "") || s.Pullthrough.isWithheld(d) {
+	if (to == AudienceUnknown || to == AudienceIntranet && !s.isOnIntranet(p)) && !s.hasPermit(p, d, "") || s.Puller.isOnlyInBlocked(d) {
 		return 0, false
 	}
 	size, err := s.Blobs.Use(d)
@@ -159,18 +159,18 @@ func (s *Site) IsShared(d digest.Digest) bool {
 	return is
 }
 
-// gave notes that a neighbour takes a blob.
-func (s *Site) gave(d digest.Digest) {
+// recordServed notes that a neighbour takes a blob.
+func (s *Site) recordServed(d digest.Digest) {
 	s.shared.lock()
 	defer s.shared.mu.Unlock()
-	s.shared.gave[d] = struct{}{}
+	s.shared.served[d] = struct{}{}
 }
 
-// Given are the blobs that neighbours took since it was asked last.
-func (s *Site) Given() map[digest.Digest]struct{} {
+// DrainServed are the blobs that neighbours took since it was asked last.
+func (s *Site) DrainServed() map[digest.Digest]struct{} {
 	s.shared.lock()
 	defer s.shared.mu.Unlock()
-	gave := s.shared.gave
-	s.shared.gave = map[digest.Digest]struct{}{}
+	gave := s.shared.served
+	s.shared.served = map[digest.Digest]struct{}{}
 	return gave
 }

@@ -12,8 +12,8 @@ import (
 type Sharer struct {
 	*Room
 
-	log      *slog.Logger
-	changing transfers.KeyedMutex // by name
+	log       *slog.Logger
+	nameLocks transfers.KeyedMutex // by name
 }
 
 // NewSharer shares nothing yet that was not shared before.
@@ -21,7 +21,7 @@ func NewSharer(r *Room, log *slog.Logger) *Sharer {
 	return &Sharer{Room: r, log: log}
 }
 
-// openSource is a registry client that knows what anybody gets.
-type openSource interface {
+// visibilitySource is a registry client that knows what anybody gets.
+type visibilitySource interface {
 	IsOpen(ctx context.Context, ref upstream.Ref) (bool, error)
 }

@@ -19,53 +19,53 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// tagged is what a tag is, and what is shared of it.
-type tagged struct {
+// taggedImage is what a tag is, and what is shared of it.
+type taggedImage struct {
 	root     image.Descriptor
 	img      *image.Image
 	platform string
 }
 
-// give signs what the tag is, and holds and announces the image; or proposes to sign that, and
+// publish signs what the tag is, and holds and announces the image; or proposes to sign that, and
 // keeps the image until it is signed.
-func (sharer *Sharer) give(ctx context.Context, b bringing, t tagged, req ShareRequest) (out Shared, err error) {
-	d, err := sharer.Seeding.DeriveTorrents(ctx, t.img, nil, func(done, total int64) {
+func (sharer *Sharer) publish(ctx context.Context, b imageDownload, t taggedImage, req ShareRequest) (out Shared, err error) {
+	d, err := sharer.Seeder.DeriveTorrents(ctx, t.img, nil, func(done, total int64) {
 		b.report(transfers.Progress{Step: "hash", Item: t.img.Root.Digest.String(), Done: done, Total: total})
 	})
 	if err != nil {
 		return out, fmt.Errorf("deriving torrents: %w", err)
 	}
-	mapDigest, err := sharer.Seeding.PutBytes(ctx, d.MapBytes)
+	mapDigest, err := sharer.Seeder.PutBytes(ctx, d.MapBytes)
 	if err == nil {
-		err = problem.SpaceError(sharer.Seeding.RecordTorrent(d))
+		err = problem.SpaceError(sharer.Seeder.RecordTorrent(d))
 	}
 	if err != nil {
 		return out, fmt.Errorf("storing the torrent map: %w", err)
 	}
 	s := sharer.statement(b.ref, t.root, t.img, d, mapDigest)
 	// Before it is signed: what a crash leaves is held at the next start, if it was signed.
-	err = sharer.note(entry{name: s.Name(), platform: t.platform, record: record{Follow: req.Follow, Now: given{Infohash: s.Infohash, Root: t.root.Digest}}})
+	err = sharer.updateRecord(shareEntry{name: s.Name(), platform: t.platform, shareRecord: shareRecord{Follow: req.Follow, Current: seededImage{Infohash: s.Infohash, Root: t.root.Digest}}})
 	if err == nil && req.Propose {
-		err = sharer.Publish.KeepProposed(t.root.Digest, mapDigest)
+		err = sharer.Publisher.RetainProposed(t.root.Digest, mapDigest)
 	}
 	if err != nil {
 		return out, problem.SpaceError(err)
 	}
-	said, p, err := logs.Share(ctx, sharer.Signing, s, req.Way)
+	said, p, err := logs.Share(ctx, sharer.Signer, s, req.Way)
 	if err != nil {
 		return out, fmt.Errorf("signing what %s is: %w", b.ref, err)
 	}
 	if said.Proposal != "" {
 		return Shared{
 			Name: s.Name(), Digest: t.root.Digest.String(), Since: s.Created, Size: s.Size, Entry: said.Entry, Came: Came{Proposal: said.Proposal},
-			Magnet: sharer.Seeding.LinkTo(d.Infohash, "", s.Name(), s.Size).String(), Follow: req.Follow,
+			Magnet: sharer.Seeder.LinkTo(d.Infohash, "", s.Name(), s.Size).String(), Follow: req.Follow,
 		}, nil
 	}
-	sharer.Seeding.HoldSigned(ctx, d.Map, mapDigest)
-	sharer.Seeding.NoteName(images.Called{Author: sharer.Me.ID, Release: &s.Release, Share: s})
-	sharer.Seeding.GiveIndex(d.Infohash, s)
+	sharer.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
+	sharer.Seeder.RecordName(images.NamedImage{Author: sharer.Me.ID, Release: &s.Release, Share: s})
+	sharer.Seeder.AddParentIndex(d.Infohash, s)
 	b.report(transfers.Progress{Step: "announce", Item: s.Infohash})
-	sharer.Seeding.Announce(ctx, d.Infohash, d.Map, p)
+	sharer.Seeder.Announce(ctx, d.Infohash, d.Map, p)
 	e, _, err := sharer.find(s.Name(), t.platform)
 	if err != nil {
 		return out, err
@@ -76,9 +76,9 @@ func (sharer *Sharer) give(ctx context.Context, b bringing, t tagged, req ShareR
 	return out, err
 }
 
-// Signed gives an image whose sharing others had to sign, now that they have. It is told of each
+// OnSigned gives an image whose sharing others had to sign, now that they have. It is told of each
 // entry that was proposed.
-func (sharer *Sharer) Signed(ctx context.Context, index uint64) error {
+func (sharer *Sharer) OnSigned(ctx context.Context, index uint64) error {
 	p, err := sharer.Ledger.Prove(ctx, sharer.Me.ID, index)
 	if err != nil {
 		return err
@@ -102,17 +102,17 @@ func (sharer *Sharer) Signed(ctx context.Context, index uint64) error {
 	if err != nil {
 		return err
 	}
-	hold, here := sharer.Seeding.Holdings.Image(ih)
+	hold, here := sharer.Seeder.Inventory.Complete(ih)
 	if !here {
 		return fmt.Errorf("%w: the content of %s; share it again", problem.ErrNotFound, s.Name())
 	}
-	sharer.Seeding.Announce(ctx, ih, hold.Map, p)
+	sharer.Seeder.Announce(ctx, ih, hold.Map, p)
 	return nil
 }
 
 // statement is what the log will say.
-func (sharer *Sharer) statement(ref upstream.Ref, root image.Descriptor, img *image.Image, d *images.Derived, mapDigest digest.Digest) *ledger.Share {
-	label := func(key string) string { return logs.FirstOf(img.Annotations[key], img.Labels[key]) }
+func (sharer *Sharer) statement(ref upstream.Ref, root image.Descriptor, img *image.Image, d *images.DerivedTorrents, mapDigest digest.Digest) *ledger.Share {
+	label := func(key string) string { return logs.FirstNonEmpty(img.Annotations[key], img.Labels[key]) }
 	r := ledger.Release{
 		Repo: ref.Repo, Tag: ref.Tag,
 		Image: ledger.Descriptor{MediaType: img.Root.MediaType, Digest: img.Root.Digest, Size: img.Root.Size},

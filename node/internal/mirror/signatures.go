@@ -14,14 +14,14 @@ import (
 )
 
 const (
-	// silentWithin is how long a registry may say nothing before whoever asks is told
+	// signatureIdleTimeout is how long a registry may say nothing before whoever asks is told
 	// what is known without it.
-	silentWithin = 4 * time.Second
-	// signedSilentFor is how long it is left alone then.
-	signedSilentFor = time.Minute
-	// signedFor is how long signatures that were found count, for one pull asks several times. That
+	signatureIdleTimeout = 4 * time.Second
+	// signatureCooldown is how long it is left alone then.
+	signatureCooldown = time.Minute
+	// signatureTTL is how long signatures that were found count, for one pull asks several times. That
 	// there are none never does: somebody may be signing.
-	signedFor    = 2 * time.Second
+	signatureTTL = 2 * time.Second
 	maxSearches  = 64
 	maxDocuments = 6 // read at once
 )
@@ -35,9 +35,9 @@ func (s *SignatureFinder) CosignSignatures(ctx context.Context, repository strin
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
 	}
-	last := s.lastSigned(ref)
+	last := s.loadRecord(ref)
 	now := s.Now()
-	if age := now.Sub(last.Checked); age >= 0 && (age < s.pulling.Fresh || age < signedFor && len(last.From) > 0) {
+	if age := now.Sub(last.Checked); age >= 0 && (age < s.pullConfig.Fresh || age < signatureTTL && len(last.ByManifest) > 0) {
 		return last.all(), nil
 	}
 	found, err := s.searchSignatures(ctx, ref, last)
@@ -47,10 +47,10 @@ func (s *SignatureFinder) CosignSignatures(ctx context.Context, repository strin
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	s.askNeighbours(ctx, ref, last, found)
-	for from, signed := range last.From {
-		if _, again := found.From[from]; !again {
-			found.From[from] = signed
+	s.queryNeighbours(ctx, ref, last, found)
+	for from, signed := range last.ByManifest {
+		if _, again := found.ByManifest[from]; !again {
+			found.ByManifest[from] = signed
 		}
 	}
 	if !last.Checked.IsZero() {
@@ -63,34 +63,34 @@ func (s *SignatureFinder) CosignSignatures(ctx context.Context, repository strin
 
 // searchSignatures asks the registry, once for all who want to know, and gives what was found
 // when it falls silent.
-func (s *SignatureFinder) searchSignatures(ctx context.Context, ref upstream.Ref, last signed) (signed, error) {
+func (s *SignatureFinder) searchSignatures(ctx context.Context, ref upstream.Ref, last signatureRecord) (signatureRecord, error) {
 	registry := s.registry
 	if registry == nil {
-		return newSigned(), problem.ErrOffline
+		return newSignatureRecord(), problem.ErrOffline
 	}
-	if s.quiet.Is(ref.Host, time.Now()) {
-		return newSigned(), fmt.Errorf("%w: %s did not answer a moment ago", problem.ErrUpstream, ref.Host)
+	if s.cooldown.Active(ref.Host, time.Now()) {
+		return newSignatureRecord(), fmt.Errorf("%w: %s did not answer a moment ago", problem.ErrUpstream, ref.Host)
 	}
 	task, leave, err := s.searches.Join(ref.String(),
-		func() *search { return newSearch(s, registry, ref, last) },
-		func(ctx context.Context, t *transfers.Task[*search]) error { return t.Of.run(ctx) })
+		func() *signatureSearch { return newSignatureSearch(s, registry, ref, last) },
+		func(ctx context.Context, t *transfers.Task[*signatureSearch]) error { return t.Value.run(ctx) })
 	if err != nil {
-		return newSigned(), err
+		return newSignatureRecord(), err
 	}
 	defer leave()
 	for {
-		wait := silentWithin - task.Of.silence()
+		wait := signatureIdleTimeout - task.Value.idleTime()
 		if wait <= 0 {
-			s.quiet.Note(ref.Host, time.Now().Add(signedSilentFor))
-			found := task.Of.soFar()
-			s.keepSigned(ref, last, found)
+			s.cooldown.Set(ref.Host, time.Now().Add(signatureCooldown))
+			found := task.Value.snapshot()
+			s.mergeRecord(ref, last, found)
 			return found, fmt.Errorf("%w: %s does not answer", problem.ErrUpstream, ref.Host)
 		}
 		select {
 		case <-task.Done:
-			return task.Of.soFar(), task.Err
+			return task.Value.snapshot(), task.Err
 		case <-ctx.Done():
-			return newSigned(), context.Cause(ctx)
+			return newSignatureRecord(), context.Cause(ctx)
 		case <-time.After(wait):
 		}
 	}

@@ -178,11 +178,11 @@ func TestCosignSignaturesOfSilentRegistry(t *testing.T) {
 }
 
 func FuzzKeptSignatures(f *testing.F) {
-	b, _ := json.Marshal(signed{From: map[digest.Digest][]cosign.Signature{digest.FromString("x"): {{Form: cosign.Simple}}}})
+	b, _ := json.Marshal(signatureRecord{ByManifest: map[digest.Digest][]cosign.Signature{digest.FromString("x"): {{Form: cosign.Simple}}}})
 	f.Add(b)
 	f.Fuzz(func(t *testing.T, b []byte) {
-		a, err := decodeSigned(b)
-		for d := range a.From {
+		a, err := decodeSignatureRecord(b)
+		for d := range a.ByManifest {
 			if err == nil && image.CheckDigest(d) != nil {
 				t.Errorf("%q has digest %q", b, d)
 			}

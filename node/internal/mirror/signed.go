@@ -25,27 +25,29 @@ import (
 //
 //	signed/quay.io/org/app@sha256:…   -> {"checked":TIME,"from":{"sha256:…":[SIGNATURE,…]}}
 const (
-	signedKey = "signed/"
-	// maxSignedRecords bounds the images whose signatures are remembered.
-	maxSignedRecords = 2000
-	maxSignedRecord  = 1 << 20 // bytes of one; a transaction has room for two
+	signatureKey = "signed/"
+	// maxSignatureRecords bounds the images whose signatures are remembered.
+	maxSignatureRecords    = 2000
+	maxSignatureRecordSize = 1 << 20 // bytes of one; a transaction has room for two
 )
 
-// signed is who signed an image, by the manifests that tell it.
-type signed struct {
-	Checked time.Time                            `json:"checked"` // zero: the registry did not say all
-	From    map[digest.Digest][]cosign.Signature `json:"from"`
-	// Open: the registry gives the image to anybody, so that neighbours may know it too.
-	Open bool `json:"open,omitempty"`
-	size int  // of their documents, in bytes, as they are found
+// signatureRecord is who signed an image, by the manifests that tell it.
+type signatureRecord struct {
+	Checked    time.Time                            `json:"checked"` // zero: the registry did not say all
+	ByManifest map[digest.Digest][]cosign.Signature `json:"from"`
+	// Public: the registry gives the image to anybody, so that neighbours may know it too.
+	Public bool `json:"open,omitempty"`
+	size   int  // of their documents, in bytes, as they are found
 }
 
-func newSigned() signed { return signed{From: map[digest.Digest][]cosign.Signature{}} }
+func newSignatureRecord() signatureRecord {
+	return signatureRecord{ByManifest: map[digest.Digest][]cosign.Signature{}}
+}
 
 // all are the signatures, each once.
-func (a signed) all() []cosign.Signature {
+func (a signatureRecord) all() []cosign.Signature {
 	all, seen := []cosign.Signature{}, map[string]bool{}
-	for _, more := range a.From {
+	for _, more := range a.ByManifest {
 		for _, s := range more {
 			if key := string(s.Signature) + string(s.Payload); !seen[key] {
 				seen[key] = true
@@ -57,92 +59,92 @@ func (a signed) all() []cosign.Signature {
 	return all
 }
 
-// lastSigned is what the registry said last; what does not read is asked for again.
-func (s *SignatureFinder) lastSigned(ref upstream.Ref) signed {
-	a := newSigned()
+// loadRecord is what the registry said last; what does not read is asked for again.
+func (s *SignatureFinder) loadRecord(ref upstream.Ref) signatureRecord {
+	a := newSignatureRecord()
 	err := s.Store.Upstream().View(func(tx kv.Txn) error {
-		b, err := tx.Get(signedKey + ref.String())
+		b, err := tx.Get(signatureKey + ref.String())
 		if err == nil {
-			a, err = decodeSigned(b)
+			a, err = decodeSignatureRecord(b)
 		}
 		return err
 	})
 	if err != nil {
-		return newSigned()
+		return newSignatureRecord()
 	}
 	return a
 }
 
-// decodeSigned reads a record of who signed an image.
-func decodeSigned(b []byte) (signed, error) {
-	a := newSigned()
+// decodeSignatureRecord reads a record of who signed an image.
+func decodeSignatureRecord(b []byte) (signatureRecord, error) {
+	a := newSignatureRecord()
 	z, err := gzip.NewReader(bytes.NewReader(b))
 	if err != nil {
 		return a, err
 	}
-	text, err := io.ReadAll(io.LimitReader(z, 2*maxSigned))
+	text, err := io.ReadAll(io.LimitReader(z, 2*maxSignatureBytes))
 	if err != nil {
 		return a, err
 	}
 	if err := json.Unmarshal(text, &a); err != nil {
 		return a, err
 	}
-	for d := range a.From {
+	for d := range a.ByManifest {
 		if err := image.CheckDigest(d); err != nil {
 			return a, err
 		}
 	}
-	if a.From == nil {
+	if a.ByManifest == nil {
 		return a, errors.New("a record without signatures")
 	}
 	return a, nil
 }
 
-// keepSigned keeps an answer. One that is not whole is added to the last one.
-func (s *SignatureFinder) keepSigned(ref upstream.Ref, last, a signed) {
+// mergeRecord keeps an answer. One that is not whole is added to the last one.
+func (s *SignatureFinder) mergeRecord(ref upstream.Ref, last, a signatureRecord) {
 	if a.Checked.IsZero() {
-		a = signed{Checked: last.Checked, From: maps.Clone(a.From), Open: last.Open}
-		for d, all := range last.From {
-			a.From[d] = all
+		a = signatureRecord{Checked: last.Checked, ByManifest: maps.Clone(a.ByManifest), Public: last.Public}
+		for d, all := range last.ByManifest {
+			a.ByManifest[d] = all
 		}
 	}
-	err := s.putSigned(ref, a)
+	err := s.putRecord(ref, a)
 	if err != nil {
 		s.log.Warn("cannot save who signed an image", "ref", ref, "err", err)
 	}
 }
 
-func (s *SignatureFinder) putSigned(ref upstream.Ref, a signed) error {
+func (s *SignatureFinder) putRecord(ref upstream.Ref, a signatureRecord) error {
 	var b bytes.Buffer
 	z := gzip.NewWriter(&b)
 	if err := errors.Join(json.NewEncoder(z).Encode(a), z.Close()); err != nil {
 		return fmt.Errorf("encoding an answer: %w", err)
 	}
-	if b.Len() > maxSignedRecord {
+	if b.Len() > maxSignatureRecordSize {
 		return fmt.Errorf("%w: %d bytes", image.ErrTooLarge, b.Len())
 	}
 	return s.Store.Upstream().Update(func(tx kv.Txn) error {
-		if _, err := tx.Get(signedKey + ref.String()); errors.Is(err, kv.ErrNotFound) {
-			if err := makeSignedRoom(tx); err != nil {
+		if _, err := tx.Get(signatureKey + ref.String()); errors.Is(err, kv.ErrNotFound) {
+			if err := evictSignatureRecords(tx); err != nil {
 				return err
 			}
 		}
-		return tx.Set(signedKey+ref.String(), b.Bytes())
+		return tx.Set(signatureKey+ref.String(), b.Bytes())
 	})
 }
 
-// makeSignedRoom forgets a part of too many records. Which does not matter: the registries
+// evictSignatureRecords forgets a part of too many records. Which does not matter: the registries
 // are asked again.
-func makeSignedRoom(tx kv.Txn) error {
+func evictSignatureRecords(tx kv.Txn) error {
 	var all []string
-	for key := range kv.Keys(tx, signedKey, "") {
+	for key := range kv.Keys(tx, signatureKey, "") {
 		all = append(all, strings.Clone(key))
 	}
-	if err := tx.Err(); err != nil || len(all) < maxSignedRecords {
+	if err := tx.Err(); err != nil || len(all) < maxSignatureRecords {
 		return err
 	}
 	for i := 0; i < len(all); i += 16 {
-		if err := tx.Delete(signedKey + all[i]); err != nil {
+		if err := tx.Delete(signatureKey + all[i]); err != nil {
 			return err
 		}
 	}

@@ -86,11 +86,11 @@ func newVillage(t *testing.T, seed uint64, n, size int) *village {
 		d := &domains.Domains{Net: m, Blobs: store}
 		log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug})).With("me", m.id)
 		m.site = &Site{
-			Room: &Room{Room: &images.Room{Room: &logs.Room{Domains: d, Transfers: &transfers.Transfers{}}}}, Around: m, log: log,
-			wants: map[digest.Digest]*Want{}, given: map[digest.Digest]map[peer.ID]int{},
+			Room: &Room{Room: &images.Room{Room: &logs.Room{Domains: d, Transfers: &transfers.Transfers{}}}}, Network: m, log: log,
+			wants: map[digest.Digest]*Want{}, uploads: map[digest.Digest]map[peer.ID]int{},
 		}
-		m.site.Trust, m.site.Pullthrough = &logs.Judge{}, &Puller{Room: m.site.Room}
-		if m.site.members, err = openMembers(Config{}, "test"); err != nil {
+		m.site.Validator, m.site.Puller = &logs.Validator{}, &Puller{Room: m.site.Room}
+		if m.site.members, err = newMemberSet(Config{}, "test"); err != nil {
 			t.Fatal(err)
 		}
 		v.all[m.id] = m
@@ -134,7 +134,7 @@ func (m *villager) Request(ctx context.Context, to peer.ID, op string, req []byt
 	if other.answer != nil {
 		return other.answer(ctx, op, req)
 	}
-	return other.site.AnswerSeek(ctx, m.id, req)
+	return other.site.HandleSeek(ctx, m.id, req)
 }
 
 func (m *villager) OpenStream(_ context.Context, to peer.ID) (net.Conn, error) {
@@ -149,7 +149,7 @@ func (m *villager) OpenStream(_ context.Context, to peer.ID) (net.Conn, error) {
 	if other.give != nil {
 		go other.give(there)
 	} else {
-		go other.site.Give(other.away, m.id, stopping{there, other})
+		go other.site.ServeStream(other.away, m.id, stopping{there, other})
 	}
 	if m.road != nil {
 		return m.road(here), nil
@@ -212,22 +212,22 @@ func (m *villager) isGone() bool {
 
 // pull brings the blob as [Puller] does.
 func (m *villager) pull() error {
-	part := m.site.Transfers.PartialBlobs.Of(m.v.blob.Digest, m.v.blob.Size)
-	defer m.site.Transfers.PartialBlobs.Drop(part)
-	want := m.site.Want(m.v.blob, Settled(ToAnybody), part)
+	part := m.site.Transfers.PartialBlobs.Acquire(m.v.blob.Digest, m.v.blob.Size)
+	defer m.site.Transfers.PartialBlobs.Release(part)
+	want := m.site.Want(m.v.blob, KnownVisibility(AudiencePublic), part)
 	defer want.End()
 	for tries := 0; ; tries++ {
 		err := m.fill(want, part)
 		if err == nil {
-			part.Complete()
-			want.Right()
+			part.MarkComplete()
+			want.OnVerified()
 			return nil
 		}
 		if !errors.Is(err, blobs.ErrDigestMismatch) || tries > 6 {
 			return err
 		}
-		want.Wrong()
-		part.Again()
+		want.OnCorrupt()
+		part.Restart()
 	}
 }
 
@@ -239,7 +239,7 @@ func (m *villager) fill(want *Want, part *transfers.PartialBlob) error {
 	defer f.Close()
 	for at := int64(0); at < m.v.blob.Size; {
 		body := io.ReadCloser(nil)
-		if p := want.Ask(m.away, at); p != nil {
+		if p := want.OpenFromNeighbour(m.away, at); p != nil {
 			body = p
 		} else {
 			body = m.v.registry(m, at)
@@ -254,8 +254,8 @@ func (m *villager) fill(want *Want, part *transfers.PartialBlob) error {
 				return werr
 			}
 			if at += int64(n); n > 0 {
-				want.Came()
-				part.Arrive(at)
+				want.OnReceived()
+				part.SetWritten(at)
 			}
 			if err != nil {
 				break

@@ -11,8 +11,8 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// Around is what the network tells of neighbours.
-type Around interface {
+// SiteNetwork is what the network tells of neighbours.
+type SiteNetwork interface {
 	// IsNear reports whether a connected peer is on this machine or its local network.
 	IsNear(p peer.ID) bool
 	// IsNamed reports whether the user of this node named the peer to join by.
@@ -27,57 +27,61 @@ type Around interface {
 	OpenStream(ctx context.Context, p peer.ID) (net.Conn, error)
 }
 
-// knowsMachine is what an Around also tells where it knows which peers run on this machine.
-type knowsMachine interface{ IsHere(p peer.ID) bool }
+// sameHostChecker is what an Around also tells where it knows which peers run on this machine.
+type sameHostChecker interface{ IsHere(p peer.ID) bool }
 
 // Site is this node among its neighbours.
 type Site struct {
 	*Room
 
-	cfg    Config
-	log    *slog.Logger
-	Around Around // nil: there is no network
-	// About describes this node to members. Nil: it says nothing of itself.
-	About func(context.Context) MemberStatus
+	cfg     Config
+	log     *slog.Logger
+	Network SiteNetwork // nil: there is no network
+	// LocalStatus describes this node to members. Nil: it says nothing of itself.
+	LocalStatus func(context.Context) MemberStatus
 
-	shared  shared
-	behind  behind
-	people  standings
-	members *members
+	shared  sharedBlobs
+	private privateBlobs
+	health  peerHealth
+	members *memberSet
 
-	mu    sync.Mutex
-	wants map[digest.Digest]*Want
-	given map[digest.Digest]map[peer.ID]int // who takes what from here, by streams
+	mu      sync.Mutex
+	wants   map[digest.Digest]*Want
+	uploads map[digest.Digest]map[peer.ID]int // who takes what from here, by streams
 }
 
 // NewSite reads the secret of the site, and asks nobody yet.
 func NewSite(r *Room, cfg Config, log *slog.Logger) (_ *Site, err error) {
-	s := &Site{Room: r, cfg: cfg.meant(), log: log, wants: map[digest.Digest]*Want{}, given: map[digest.Digest]map[peer.ID]int{}}
-	s.members, err = openMembers(s.cfg, r.Ledger.Network())
+	s := &Site{Room: r, cfg: cfg.normalized(), log: log, wants: map[digest.Digest]*Want{}, uploads: map[digest.Digest]map[peer.ID]int{}}
+	s.members, err = newMemberSet(s.cfg, r.Ledger.Network())
 	return s, err
 }
 
-// isOn reports whether this node has to do with neighbours now.
-func (s *Site) isOn() bool { return !s.cfg.Off && s.Around != nil && s.Net != nil && !s.IsPaused() }
+// isEnabled reports whether this node has to do with neighbours now.
+func (s *Site) isEnabled() bool {
+	return !s.cfg.Off && s.Network != nil && s.Net != nil && !s.IsPaused()
+}
 
 // IsNeighbour reports whether a connected peer is one.
-func (s *Site) IsNeighbour(p peer.ID) bool { return s.isOn() && (s.Around.IsNear(p) || s.IsMember(p)) }
+func (s *Site) IsNeighbour(p peer.ID) bool {
+	return s.isEnabled() && (s.Network.IsNear(p) || s.IsMember(p))
+}
 
-// isInside reports whether a neighbour can be expected to reach the registries in private networks that
+// isOnIntranet reports whether a neighbour can be expected to reach the registries in private networks that
 // this node reaches: who is merely on the same local network may be a guest in it.
-func (s *Site) isInside(p peer.ID) bool {
-	local, ok := s.Around.(knowsMachine)
+func (s *Site) isOnIntranet(p peer.ID) bool {
+	local, ok := s.Network.(sameHostChecker)
 	return s.IsMember(p) || ok && local.IsHere(p)
 }
 
 // neighbours are those who can be asked now.
 func (s *Site) neighbours() (out []peer.ID) {
-	if !s.isOn() {
+	if !s.isEnabled() {
 		return nil
 	}
 	now := time.Now()
 	for _, p := range s.Net.Connected() {
-		if len(out) < maxAsked && !s.people.isPassedOver(p, now) && s.IsNeighbour(p) {
+		if len(out) < maxNeighboursQueried && !s.health.isSkipped(p, now) && s.IsNeighbour(p) {
 			out = append(out, p)
 		}
 	}
@@ -87,5 +91,5 @@ func (s *Site) neighbours() (out []peer.ID) {
 // HasNeighbours reports whether anybody can be asked now.
 func (s *Site) HasNeighbours() bool { return len(s.neighbours()) > 0 }
 
-// maxAsked bounds the neighbours asked for one blob.
-const maxAsked = 128
+// maxNeighboursQueried bounds the neighbours asked for one blob.
+const maxNeighboursQueried = 128

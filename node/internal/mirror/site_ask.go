@@ -7,8 +7,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// AskAll asks all neighbours the same, and gives what they answer in time.
-func (s *Site) AskAll(ctx context.Context, op string, question []byte) (answers [][]byte) {
+// Broadcast asks all neighbours the same, and gives what they answer in time.
+func (s *Site) Broadcast(ctx context.Context, op string, question []byte) (answers [][]byte) {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.AnswerWithin)
 	defer cancel()
 	var wg sync.WaitGroup

@@ -16,38 +16,38 @@ import (
 )
 
 const (
-	// lineWithin bounds the first line of a stream.
-	lineWithin = 10 * time.Second
-	// takerWithin is how long a taker may take nothing of what is here.
-	takerWithin = 30 * time.Second
-	// portion is sent at once.
-	portion = 1 << 20
-	// worthSending is how much of what is coming is sent at once. Less waits until gatherFor
+	// headerTimeout bounds the first line of a stream.
+	headerTimeout = 10 * time.Second
+	// uploadIdleTimeout is how long a taker may take nothing of what is here.
+	uploadIdleTimeout = 30 * time.Second
+	// sendChunkSize is sent at once.
+	sendChunkSize = 1 << 20
+	// minSendSize is how much of what is coming is sent at once. Less waits until flushDelay
 	// after the last: small packets would wake this node and all after it all the time.
-	worthSending = 256 << 10
-	gatherFor    = 100 * time.Millisecond
+	minSendSize = 256 << 10
+	flushDelay  = 100 * time.Millisecond
 )
 
-// sender sends a part of a file without copying it, where the system can.
-type sender interface {
+// fileSender sends a part of a file without copying it, where the system can.
+type fileSender interface {
 	SendFile(head []byte, f *os.File, off, n int64) error
 }
 
-// Give serves a stream that a neighbour opened to take a blob, and closes it.
-func (s *Site) Give(ctx context.Context, to peer.ID, c net.Conn) {
+// ServeStream serves a stream that a neighbour opened to take a blob, and closes it.
+func (s *Site) ServeStream(ctx context.Context, to peer.ID, c net.Conn) {
 	defer c.Close()
-	if err := c.SetReadDeadline(time.Now().Add(lineWithin)); err != nil {
+	if err := c.SetReadDeadline(time.Now().Add(headerTimeout)); err != nil {
 		return
 	}
 	line, err := readLine(bufio.NewReaderSize(c, maxLine))
 	if err != nil {
 		return
 	}
-	q, err := decodeTake(line)
+	q, err := decodeDownloadRequest(line)
 	if err != nil || !s.IsNeighbour(to) {
 		return
 	}
-	s.people.isBack(to)
+	s.health.markResponsive(to)
 	ctx, left := context.WithCancel(ctx)
 	defer left()
 	go func() { // a taker says nothing more: it leaves
@@ -55,28 +55,28 @@ func (s *Site) Give(ctx context.Context, to peer.ID, c net.Conn) {
 		_, _ = io.Copy(io.Discard, c)
 		left()
 	}()
-	if err := s.give(ctx, to, c, q); err != nil {
+	if err := s.serveBlob(ctx, to, c, q); err != nil {
 		s.log.Debug("blob is not given to a neighbour", "peer", to, "digest", q.Digest, "err", err)
 		return
 	}
 	select { // closing drops what is on its way
 	case <-ctx.Done():
-	case <-time.After(takerWithin):
+	case <-time.After(uploadIdleTimeout):
 	}
 }
 
-func (s *Site) give(ctx context.Context, to peer.ID, c net.Conn, q takeRequest) error {
-	src, ask := s.source(ctx, to, q)
+func (s *Site) serveBlob(ctx context.Context, to peer.ID, c net.Conn, q downloadRequest) error {
+	src, ask := s.findSource(ctx, to, q)
 	if src == nil {
-		return answer(c, takeAnswer{Ask: peers.PeerStrings(ask)})
+		return writeDownloadResponse(c, downloadResponse{Redirects: peers.PeerStrings(ask)})
 	}
 	defer src.close()
-	leave, others := s.enter(q.Digest, to)
+	leave, others := s.acquireUploadSlot(q.Digest, to)
 	if leave == nil {
-		return answer(c, takeAnswer{Ask: peers.PeerStrings(others)})
+		return writeDownloadResponse(c, downloadResponse{Redirects: peers.PeerStrings(others)})
 	}
 	defer leave()
-	s.gave(q.Digest)
+	s.recordServed(q.Digest)
 	off := q.From
 	for told := false; ; told = true {
 		here, err := src.await(ctx, off)
@@ -84,7 +84,7 @@ func (s *Site) give(ctx context.Context, to peer.ID, c net.Conn, q takeRequest) 
 			return err
 		}
 		if !told {
-			if err := answer(c, takeAnswer{Size: src.size, By: src.by()}); err != nil {
+			if err := writeDownloadResponse(c, downloadResponse{Size: src.size, Origin: src.origin()}); err != nil {
 				return err
 			}
 		}
@@ -98,25 +98,25 @@ func (s *Site) give(ctx context.Context, to peer.ID, c net.Conn, q takeRequest) 
 	}
 }
 
-func answer(c net.Conn, a takeAnswer) error {
-	if err := c.SetWriteDeadline(time.Now().Add(takerWithin)); err != nil {
+func writeDownloadResponse(c net.Conn, a downloadResponse) error {
+	if err := c.SetWriteDeadline(time.Now().Add(uploadIdleTimeout)); err != nil {
 		return err
 	}
 	_, err := c.Write(append(peers.Encode(a), '\n'))
 	return err
 }
 
-// enter takes one of the places for takers of a blob. Where there is none, it names those who
+// acquireUploadSlot takes one of the places for takers of a blob. Where there is none, it names those who
 // have them.
-func (s *Site) enter(d digest.Digest, p peer.ID) (leave func(), others []peer.ID) {
+func (s *Site) acquireUploadSlot(d digest.Digest, p peer.ID) (leave func(), others []peer.ID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	takers := s.given[d]
+	takers := s.uploads[d]
 	if takers == nil {
 		takers = map[peer.ID]int{}
-		s.given[d] = takers
+		s.uploads[d] = takers
 	}
-	if takers[p] == 0 && len(takers) >= maxTakers {
+	if takers[p] == 0 && len(takers) >= maxDownloaders {
 		for other := range takers {
 			others = append(others, other)
 		}
@@ -130,21 +130,21 @@ func (s *Site) enter(d digest.Digest, p peer.ID) (leave func(), others []peer.ID
 			delete(takers, p)
 		}
 		if len(takers) == 0 {
-			delete(s.given, d)
+			delete(s.uploads, d)
 		}
 	}, nil
 }
 
-// source finds what there is of a blob for a taker, or who else to ask.
-func (s *Site) source(ctx context.Context, to peer.ID, q takeRequest) (*source, []peer.ID) {
-	if size, ok := s.gives(q.Digest, to); ok {
-		return &source{s: s, digest: q.Digest, size: size}, nil
+// findSource finds what there is of a blob for a taker, or who else to ask.
+func (s *Site) findSource(ctx context.Context, to peer.ID, q downloadRequest) (*uploadSource, []peer.ID) {
+	if size, ok := s.canServe(q.Digest, to); ok {
+		return &uploadSource{s: s, digest: q.Digest, size: size}, nil
 	}
-	w := s.wanted(q.Digest)
-	if w == nil || !w.mayGive(ctx, to) {
+	w := s.findWant(q.Digest)
+	if w == nil || !w.mayServe(ctx, to) {
 		return nil, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, w.site.silence())
+	ctx, cancel := context.WithTimeout(ctx, w.site.idleTimeout())
 	defer cancel()
 	for {
 		w.mu.Lock()
@@ -152,15 +152,15 @@ func (s *Site) source(ctx context.Context, to peer.ID, q takeRequest) (*source, 
 		w.mu.Unlock()
 		switch {
 		case ended:
-			w.came()
-			if size, ok := s.gives(q.Digest, to); ok {
-				return &source{s: s, digest: q.Digest, size: size}, nil
+			w.isServable()
+			if size, ok := s.canServe(q.Digest, to); ok {
+				return &uploadSource{s: s, digest: q.Digest, size: size}, nil
 			}
 			return nil, nil
-		case state == isAway && !q.Sent && from != "":
+		case state == blobAbsent && !q.Redirected && from != "":
 			return nil, []peer.ID{from}
-		case state != isAsking && w.part != nil:
-			return &source{s: s, digest: q.Digest, size: w.blob.Size, want: w}, nil
+		case state != blobSeeking && w.partial != nil:
+			return &uploadSource{s: s, digest: q.Digest, size: w.blob.Size, want: w}, nil
 		}
 		select {
 		case <-changed:
@@ -170,23 +170,23 @@ func (s *Site) source(ctx context.Context, to peer.ID, q takeRequest) (*source, 
 	}
 }
 
-// A source is a blob that is here, or comes.
-type source struct {
-	s      *Site
-	digest digest.Digest
-	size   int64
-	want   *Want // nil: it is whole
-	turn   int   // of the partial blob
-	f      *os.File
-	sent   time.Time // something, last
+// A uploadSource is a blob that is here, or comes.
+type uploadSource struct {
+	s          *Site
+	digest     digest.Digest
+	size       int64
+	want       *Want // nil: it is whole
+	generation int   // of the partial blob
+	f          *os.File
+	lastSend   time.Time // something, last
 }
 
-// by is whom the bytes are passed on from, as long as nobody proved them.
-func (src *source) by() string {
+// origin is whom the bytes are passed on from, as long as nobody proved them.
+func (src *uploadSource) origin() string {
 	if src.want == nil {
 		return ""
 	}
-	if p := src.want.passedOn(); p != "" {
+	if p := src.want.relayOrigin(); p != "" {
 		return p.String()
 	}
 	return ""
@@ -195,27 +195,27 @@ func (src *source) by() string {
 var errStopped = errors.New("it is no longer fetched here")
 
 // await waits until there is more than so much of it, and tells how much.
-func (src *source) await(ctx context.Context, off int64) (int64, error) {
+func (src *uploadSource) await(ctx context.Context, off int64) (int64, error) {
 	if src.want == nil {
 		return src.size, src.open(src.s.Blobs.Open)
 	}
 	for {
-		here, turn, changed := src.want.part.Arrived()
-		if more := here - off; more > 0 && more < worthSending && here < src.size && time.Since(src.sent) < gatherFor {
-			if !peers.Pause(ctx, gatherFor-time.Since(src.sent)) {
+		here, turn, changed := src.want.partial.Written()
+		if more := here - off; more > 0 && more < minSendSize && here < src.size && time.Since(src.lastSend) < flushDelay {
+			if !peers.Sleep(ctx, flushDelay-time.Since(src.lastSend)) {
 				return 0, context.Cause(ctx)
 			}
 			continue
 		}
 		switch {
-		case src.f != nil && turn != src.turn:
-			if src.want.part.WasFull(src.turn) { // it was wrong, and who takes it finds that out
+		case src.f != nil && turn != src.generation:
+			if src.want.partial.WasFull(src.generation) { // it was wrong, and who takes it finds that out
 				return src.size, nil
 			}
 			return 0, errStopped
 		case here > off || here == src.size:
-			src.turn = turn
-			return here, src.open(src.openComing)
+			src.generation = turn
+			return here, src.open(src.openPartial)
 		}
 		src.want.mu.Lock()
 		ended, other := src.want.ended, src.want.changed
@@ -232,15 +232,15 @@ func (src *source) await(ctx context.Context, off int64) (int64, error) {
 	}
 }
 
-func (src *source) open(open func(digest.Digest) (*os.File, error)) (err error) {
+func (src *uploadSource) open(open func(digest.Digest) (*os.File, error)) (err error) {
 	if src.f == nil {
 		src.f, err = open(src.digest)
 	}
 	return err
 }
 
-// openComing opens the partial file, or the blob that it has become.
-func (src *source) openComing(d digest.Digest) (*os.File, error) {
+// openPartial opens the partial file, or the blob that it has become.
+func (src *uploadSource) openPartial(d digest.Digest) (*os.File, error) {
 	f, err := os.Open(src.s.Blobs.Partial(d))
 	if err != nil {
 		return src.s.Blobs.Open(d)
@@ -248,22 +248,22 @@ func (src *source) openComing(d digest.Digest) (*os.File, error) {
 	return f, nil
 }
 
-func (src *source) close() {
+func (src *uploadSource) close() {
 	if src.f != nil {
 		_ = src.f.Close() // it was only read
 	}
 }
 
 // send sends what is here from one byte up to another.
-func (src *source) send(c net.Conn, from, to int64) error {
-	defer func() { src.sent = time.Now() }()
+func (src *uploadSource) send(c net.Conn, from, to int64) error {
+	defer func() { src.lastSend = time.Now() }()
 	for from < to {
-		n := min(to-from, portion)
-		if err := c.SetWriteDeadline(time.Now().Add(takerWithin)); err != nil {
+		n := min(to-from, sendChunkSize)
+		if err := c.SetWriteDeadline(time.Now().Add(uploadIdleTimeout)); err != nil {
 			return err
 		}
 		err := errors.ErrUnsupported
-		if w, ok := c.(sender); ok {
+		if w, ok := c.(fileSender); ok {
 			err = w.SendFile(nil, src.f, from, n)
 		}
 		if errors.Is(err, errors.ErrUnsupported) {

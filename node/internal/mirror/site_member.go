@@ -10,40 +10,40 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// members are the peers that proved that they know the site's secret. Only they are believed
+// memberSet are the peers that proved that they know the site's secret. Only they are believed
 // what tags mean, and they are neighbours wherever they are.
-type members struct {
-	site  string // its name; "": this node has no secret
-	since time.Time
-	key   siteKey
-	came  chan peer.ID // who is yet to be shown that this node is one
-	// alone has one when the last member left.
-	alone chan struct{}
+type memberSet struct {
+	site    string // its name; "": this node has no secret
+	since   time.Time
+	key     siteKey
+	pending chan peer.ID // who is yet to be shown that this node is one
+	// emptied has one when the last member left.
+	emptied chan struct{}
 
-	mu  sync.Mutex
-	all map[peer.ID]bool // connected now
-	// met are those who proved it since this node began. They are asked again when they
+	mu        sync.Mutex
+	connected map[peer.ID]bool // connected now
+	// known are those who proved it since this node began. They are asked again when they
 	// come back, and sought while they are away.
-	met map[peer.ID]past
-	// strange are connected, and say the name of the site with another secret.
-	strange map[peer.ID]bool
-	names   map[peer.ID]string // of their machines
+	known map[peer.ID]memberHistory
+	// mismatched are connected, and say the name of the site with another secret.
+	mismatched map[peer.ID]bool
+	names      map[peer.ID]string // of their machines
 }
 
-// past is when a member left, and how it was reached until then.
-type past struct {
-	card []byte
-	left time.Time // zero: it is here
+// memberHistory is when a member left, and how it was reached until then.
+type memberHistory struct {
+	peerRecord []byte
+	left       time.Time // zero: it is here
 }
 
-// maxMet bounds the peers remembered of each kind.
-const maxMet = 4096
+// maxKnownPeers bounds the peers remembered of each kind.
+const maxKnownPeers = 4096
 
-// openMembers reads the secret.
-func openMembers(cfg Config, network string) (_ *members, err error) {
-	m := &members{site: cfg.Name, since: time.Now(), came: make(chan peer.ID, 1024), alone: make(chan struct{}, 1), all: map[peer.ID]bool{}, met: map[peer.ID]past{}, strange: map[peer.ID]bool{}}
+// newMemberSet reads the secret.
+func newMemberSet(cfg Config, network string) (_ *memberSet, err error) {
+	m := &memberSet{site: cfg.Name, since: time.Now(), pending: make(chan peer.ID, 1024), emptied: make(chan struct{}, 1), connected: map[peer.ID]bool{}, known: map[peer.ID]memberHistory{}, mismatched: map[peer.ID]bool{}}
 	if m.site == "" {
-		m.key, err = nobodysKey()
+		m.key, err = dummySiteKey()
 		return m, err
 	}
 	secret := []byte(cfg.NetworkSecret)
@@ -56,72 +56,72 @@ func openMembers(cfg Config, network string) (_ *members, err error) {
 	return m, err
 }
 
-func (m *members) enter(p peer.ID) {
+func (m *memberSet) add(p peer.ID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	delete(m.strange, p)
-	m.all[p] = true
-	if len(m.met) >= maxMet {
-		clear(m.met)
+	delete(m.mismatched, p)
+	m.connected[p] = true
+	if len(m.known) >= maxKnownPeers {
+		clear(m.known)
 	}
-	m.met[p] = past{}
+	m.known[p] = memberHistory{}
 }
 
-// leave ends the membership of a peer, whose card tells how it was reached.
-func (m *members) leave(p peer.ID, card func(peer.ID) []byte) {
+// remove ends the membership of a peer, whose card tells how it was reached.
+func (m *memberSet) remove(p peer.ID, card func(peer.ID) []byte) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	delete(m.strange, p)
-	if !m.all[p] {
+	delete(m.mismatched, p)
+	if !m.connected[p] {
 		return
 	}
-	delete(m.all, p)
-	m.met[p] = past{card(p), time.Now()}
-	if len(m.all) == 0 {
+	delete(m.connected, p)
+	m.known[p] = memberHistory{card(p), time.Now()}
+	if len(m.connected) == 0 {
 		select {
-		case m.alone <- struct{}{}:
+		case m.emptied <- struct{}{}:
 		default: // it is known
 		}
 	}
 }
 
-func (m *members) hasMet(p peer.ID) bool {
+func (m *memberSet) isKnown(p peer.ID) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	_, ok := m.met[p]
+	_, ok := m.known[p]
 	return ok
 }
 
-func (m *members) count() int {
+func (m *memberSet) count() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return len(m.all)
+	return len(m.connected)
 }
 
 // lostSince gives members that left after a time, with their cards, and forgets the others.
-func (m *members) lostSince(t time.Time) map[peer.ID][]byte {
+func (m *memberSet) lostSince(t time.Time) map[peer.ID][]byte {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	out := map[peer.ID][]byte{}
-	for p, was := range m.met {
+	for p, was := range m.known {
 		switch {
-		case m.all[p]:
+		case m.connected[p]:
 		case was.left.Before(t):
-			delete(m.met, p)
+			delete(m.known, p)
 		default:
-			out[p] = was.card
+			out[p] = was.peerRecord
 		}
 	}
 	return out
 }
 
-// differs notes a peer whose secret is another, and tells whether it is the first.
-func (m *members) differs(p peer.ID) (first bool) {
+// recordMismatch notes a peer whose secret is another, and tells whether it is the first.
+func (m *memberSet) recordMismatch(p peer.ID) (first bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	first = len(m.strange) == 0
-	if len(m.strange) < maxMet {
-		m.strange[p] = true
+	first = len(m.mismatched) == 0
+	if len(m.mismatched) < maxKnownPeers {
+		m.mismatched[p] = true
 	}
 	return first
 }
@@ -130,7 +130,7 @@ func (m *members) differs(p peer.ID) (first bool) {
 func (s *Site) IsMember(p peer.ID) bool {
 	s.members.mu.Lock()
 	defer s.members.mu.Unlock()
-	return s.members.all[p]
+	return s.members.connected[p]
 }
 
 // Members are those who are connected and can be asked now.
@@ -143,21 +143,21 @@ func (s *Site) Members() (out []peer.ID) {
 	return out
 }
 
-// AnswerProof checks the proof of a peer, and gives it that of this node if it is good. Who
+// HandleProof checks the proof of a peer, and gives it that of this node if it is good. Who
 // has none learns nothing.
-func (s *Site) AnswerProof(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
+func (s *Site) HandleProof(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
 	q, err := decodeProofRequest(req)
 	if err != nil {
 		return nil, err
 	}
-	a := proofAnswer{Proof: []byte{}}
+	a := proofResponse{Proof: []byte{}}
 	m := s.members
 	switch {
-	case m.key.isProof(q.Proof, from, s.Net.ID()):
-		m.enter(from)
-		s.Around.Favour(from)
+	case m.key.verify(q.Proof, from, s.Net.ID()):
+		m.add(from)
+		s.Network.Favour(from)
 		a.Proof = m.key.proof(s.Net.ID(), from)
-	case m.site != "" && q.Site == m.site && m.differs(from):
+	case m.site != "" && q.Site == m.site && m.recordMismatch(from):
 		s.log.Warn("another node claims to be in this site, but has another secret", "peer", from, "site", m.site)
 	}
 	return peers.Encode(a), nil

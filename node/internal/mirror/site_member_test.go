@@ -47,7 +47,7 @@ func TestConfig(t *testing.T) {
 		"turned off":  {cfg: Config{Off: true, Name: "office"}, off: true},
 		"only spaces": {cfg: Config{Name: "  "}},
 	} {
-		got, err := c.cfg.meant(), c.cfg.Validate()
+		got, err := c.cfg.normalized(), c.cfg.Validate()
 		if got.Off != c.off || !got.Off && got.Name != c.site {
 			t.Errorf("%s: %+v is meant as %+v", name, c.cfg, got)
 		}
@@ -128,7 +128,7 @@ func newCrowd() *crowd {
 // one is how a member of the crowd sees it.
 type one struct {
 	domains.Network
-	Around
+	SiteNetwork
 	c  *crowd
 	id peer.ID
 }
@@ -195,9 +195,9 @@ func (o one) Request(ctx context.Context, to peer.ID, op string, req []byte) ([]
 	}
 	switch op {
 	case peers.OpSite:
-		return s.AnswerProof(ctx, o.id, req)
+		return s.HandleProof(ctx, o.id, req)
 	case peers.OpView:
-		return s.AnswerView(ctx, o.id, req)
+		return s.HandleView(ctx, o.id, req)
 	}
 	return nil, errors.New("another question")
 }
@@ -214,11 +214,11 @@ func (c *crowd) add(t *testing.T, id peer.ID, name, secret string) *Site {
 	}
 	o := one{c: c, id: id}
 	d := &domains.Domains{Ledger: ledger.New(ledger.NewMem(), "public"), Net: o}
-	s, err := NewSite(&Room{Room: &images.Room{Room: &logs.Room{Domains: d}}}, cfg, roomtest.Quiet)
+	s, err := NewSite(&Room{Room: &images.Room{Room: &logs.Room{Domains: d}}}, cfg, roomtest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Around = o
+	s.Network = o
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.sites[id] = s
@@ -233,7 +233,7 @@ func TestProof(t *testing.T) {
 	if a.IsMember("b") || b.IsMember("a") {
 		t.Fatal("members before they proved it")
 	}
-	if err := a.prove(t.Context(), "b"); err != nil {
+	if err := a.handshake(t.Context(), "b"); err != nil {
 		t.Fatal(err)
 	}
 	if !a.IsMember("b") || !b.IsMember("a") || !a.IsNeighbour("b") || len(b.Members()) != 1 {
@@ -257,19 +257,19 @@ func TestStrangers(t *testing.T) {
 		"other secret": c.add(t, "secret", "office", "another secret than that"),
 		"other site":   c.add(t, "site", "lab", aSecret),
 	} {
-		if err := s.prove(t.Context(), "a"); !errors.Is(err, errNoMember) {
+		if err := s.handshake(t.Context(), "a"); !errors.Is(err, errNotMember) {
 			t.Errorf("%s: %v", name, err)
 		}
 		if a.IsMember(s.Net.ID()) || s.IsMember("a") {
 			t.Errorf("%s: a member", name)
 		}
-		if err := a.prove(t.Context(), s.Net.ID()); !errors.Is(err, errNoMember) {
+		if err := a.handshake(t.Context(), s.Net.ID()); !errors.Is(err, errNotMember) {
 			t.Errorf("%s is asked: %v", name, err)
 		}
 	}
 	q := peers.Encode(proofRequest{Proof: make([]byte, 32), Site: "office"})
-	x, err := a.AnswerProof(t.Context(), "x", q)
-	y, err2 := none.AnswerProof(t.Context(), "x", q)
+	x, err := a.HandleProof(t.Context(), "x", q)
+	y, err2 := none.HandleProof(t.Context(), "x", q)
 	if err != nil || err2 != nil || !bytes.Equal(x, y) {
 		t.Errorf("a stranger hears %q, %v of a member, and %q, %v of another node", x, err, y, err2)
 	}
@@ -289,7 +289,7 @@ func TestSecretsDiffer(t *testing.T) {
 	for _, s := range []*Site{a, b} {
 		for other := range c.sites {
 			if other != s.Net.ID() {
-				_ = s.prove(t.Context(), other)
+				_ = s.handshake(t.Context(), other)
 			}
 		}
 	}
@@ -317,7 +317,7 @@ func TestBorrowedProofs(t *testing.T) {
 		"its own sent back":  key.proof("b", "thief"),
 		"cut between others": key.proof("thie", "fb"),
 	} {
-		got, err := b.AnswerProof(t.Context(), "thief", peers.Encode(proofRequest{Proof: proof}))
+		got, err := b.HandleProof(t.Context(), "thief", peers.Encode(proofRequest{Proof: proof}))
 		if err != nil || string(got) != `{"proof":""}` || b.IsMember("thief") {
 			t.Errorf("a proof %s is answered with %s, %v", name, got, err)
 		}
@@ -325,9 +325,9 @@ func TestBorrowedProofs(t *testing.T) {
 	// As an answer, too.
 	c.instead["thief"] = func(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
 		q, err := decodeProofRequest(req)
-		return peers.Encode(proofAnswer{Proof: q.Proof}), err
+		return peers.Encode(proofResponse{Proof: q.Proof}), err
 	}
-	if err := a.prove(t.Context(), "thief"); !errors.Is(err, errNoMember) || a.IsMember("thief") {
+	if err := a.handshake(t.Context(), "thief"); !errors.Is(err, errNotMember) || a.IsMember("thief") {
 		t.Errorf("who sends the proof back is a member: %v", err)
 	}
 }
@@ -380,7 +380,7 @@ func FuzzProof(f *testing.F) {
 		if q, err := decodeProofRequest(b); err == nil && (len(q.Proof) != 32 || !bytes.Equal(peers.Encode(q), b)) {
 			t.Errorf("%q is read as %+v", b, q)
 		}
-		if a, err := decodeProofAnswer(b); err == nil && len(a.Proof) != 0 && len(a.Proof) != 32 {
+		if a, err := decodeProofResponse(b); err == nil && len(a.Proof) != 0 && len(a.Proof) != 32 {
 			t.Errorf("%q is read as %+v", b, a)
 		}
 	})
@@ -395,7 +395,7 @@ func FuzzSecretFile(f *testing.F) {
 		if err := os.WriteFile(file, b, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if s, err := readSecret(file); err == nil && len(s) < leastSecret {
+		if s, err := readSecret(file); err == nil && len(s) < minSecret {
 			t.Errorf("%q has the secret %q", b, s)
 		}
 	})

@@ -16,77 +16,77 @@ import (
 
 // What a node has of a blob.
 const (
-	isWhole  = "whole"  // it is here
-	isComing = "coming" // it is being brought from its registry
-	isAsking = "asking" // its neighbours are being asked
-	isAway   = "no"
+	blobComplete    = "whole"  // it is here
+	blobDownloading = "coming" // it is being brought from its registry
+	blobSeeking     = "asking" // its neighbours are being asked
+	blobAbsent      = "no"
 )
 
 // seekRequest asks for a blob. At is how much of it the asker has: of those who ask at the
 // same moment, who has most goes on; -1 is of who does not want it yet.
 type seekRequest struct {
 	Digest digest.Digest `json:"digest"`
-	At     int64         `json:"at"`
+	Offset int64         `json:"at"`
 }
 
-type seekAnswer struct {
-	State string `json:"state"`
-	At    int64  `json:"at"`
+type seekResponse struct {
+	State  string `json:"state"`
+	Offset int64  `json:"at"`
 }
 
-func decodeSeek(b []byte) (seekRequest, error) {
+func decodeSeekRequest(b []byte) (seekRequest, error) {
 	var q seekRequest
 	if err := peers.DecodeStrict(b, &q); err != nil {
 		return q, err
 	}
-	if err := image.CheckDigest(q.Digest); err != nil || q.At < onlyAsks {
-		return q, fmt.Errorf("%w: no question for a blob", problem.ErrGarbage)
+	if err := image.CheckDigest(q.Digest); err != nil || q.Offset < probeOffset {
+		return q, fmt.Errorf("%w: no question for a blob", problem.ErrMalformed)
 	}
 	return q, nil
 }
 
-func decodeSought(b []byte) (seekAnswer, error) {
-	var a seekAnswer
+func decodeSeekResponse(b []byte) (seekResponse, error) {
+	var a seekResponse
 	if err := peers.DecodeStrict(b, &a); err != nil {
 		return a, err
 	}
 	switch a.State {
-	case isWhole, isComing, isAsking, isAway:
+	case blobComplete, blobDownloading, blobSeeking, blobAbsent:
 		return a, nil
 	}
-	return a, fmt.Errorf("%w: a state that there is not", problem.ErrGarbage)
+	return a, fmt.Errorf("%w: a state that there is not", problem.ErrMalformed)
 }
 
-// takeRequest begins a stream.
-type takeRequest struct {
+// downloadRequest begins a stream.
+type downloadRequest struct {
 	Digest digest.Digest `json:"digest"`
 	From   int64         `json:"from"`
-	// Sent says that the one who brings the blob sent the taker here.
-	Sent bool `json:"sent"`
+	// Redirected says that the one who brings the blob sent the taker here.
+	Redirected bool `json:"sent"`
 }
 
-// takeAnswer is what comes before the bytes. Size is that of the whole blob, 0 where it is not
+// downloadResponse is what comes before the bytes. Size is that of the whole blob, 0 where it is not
 // to be had here.
-type takeAnswer struct {
-	Size int64    `json:"size"`
-	By   string   `json:"by"`  // the peer that the bytes are passed on from; "" where they are proven, or the registry's
-	Ask  []string `json:"ask"` // peers who may have it
+type downloadResponse struct {
+	Size      int64    `json:"size"`
+	Origin    string   `json:"by"`  // the peer that the bytes are passed on from; "" where they are proven, or the registry's
+	Redirects []string `json:"ask"` // peers who may have it
 }
 
-// taken is a takeAnswer that was read.
-type taken struct {
-	size int64
-	by   peer.ID
-	ask  []peer.ID
+// downloadHeader is a downloadResponse that was read.
+type downloadHeader struct {
+	size      int64
+	origin    peer.ID
+	redirects []peer.ID
 }
 
-// MaxSiteAnswer bounds the answers to direct requests, in bytes.
-const MaxSiteAnswer = 64 << 10
+// MaxSiteResponse bounds the answers to direct requests, in bytes.
+const MaxSiteResponse = 64 << 10
 
 const (
 	maxLine = 4096 // bytes
-	// maxTakers is how many take a blob from one node at a time.
-	maxTakers = 4
+	// maxDownloaders is how many take a blob from one node at a time.
+	maxDownloaders = 4
 )
 
 var errLongLine = errors.New("a line without an end")
@@ -107,42 +107,42 @@ func readLine(r *bufio.Reader) ([]byte, error) {
 			return line, err
 		}
 	}
-	return nil, fmt.Errorf("%w: %w", problem.ErrGarbage, errLongLine)
+	return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, errLongLine)
 }
 
-func decodeTake(line []byte) (takeRequest, error) {
-	var q takeRequest
+func decodeDownloadRequest(line []byte) (downloadRequest, error) {
+	var q downloadRequest
 	if err := peers.DecodeStrict(line, &q); err != nil {
 		return q, err
 	}
 	if err := image.CheckDigest(q.Digest); err != nil || q.From < 0 {
-		return q, fmt.Errorf("%w: no request for a blob", problem.ErrGarbage)
+		return q, fmt.Errorf("%w: no request for a blob", problem.ErrMalformed)
 	}
 	return q, nil
 }
 
-func decodeTaken(line []byte) (taken, error) {
-	var a takeAnswer
+func decodeDownloadResponse(line []byte) (downloadHeader, error) {
+	var a downloadResponse
 	if err := peers.DecodeStrict(line, &a); err != nil {
-		return taken{}, err
+		return downloadHeader{}, err
 	}
-	if a.Size < 0 || len(a.Ask) > maxTakers {
-		return taken{}, fmt.Errorf("%w: no answer about a blob", problem.ErrGarbage)
+	if a.Size < 0 || len(a.Redirects) > maxDownloaders {
+		return downloadHeader{}, fmt.Errorf("%w: no answer about a blob", problem.ErrMalformed)
 	}
-	t := taken{size: a.Size}
-	for _, s := range a.Ask {
+	t := downloadHeader{size: a.Size}
+	for _, s := range a.Redirects {
 		p, err := peer.Decode(s)
 		if err != nil {
-			return taken{}, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+			return downloadHeader{}, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 		}
-		t.ask = append(t.ask, p)
+		t.redirects = append(t.redirects, p)
 	}
-	if a.By != "" {
-		p, err := peer.Decode(a.By)
+	if a.Origin != "" {
+		p, err := peer.Decode(a.Origin)
 		if err != nil {
-			return taken{}, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+			return downloadHeader{}, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 		}
-		t.by = p
+		t.origin = p
 	}
 	return t, nil
 }

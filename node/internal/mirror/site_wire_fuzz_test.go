@@ -21,25 +21,25 @@ func FuzzQuestions(f *testing.F) {
 	f.Add([]byte(`{"size":7,"by":"12D3KooWGVoz2gua6GDFAkVFz6njFucdfzjvNf7G2YQnpaRSG9Zc","ask":["12D3KooWGVoz2gua6GDFAkVFz6njFucdfzjvNf7G2YQnpaRSG9Zc"]}`))
 	f.Add([]byte(`{"size":-1,"by":"","ask":null}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if q, err := decodeSeek(b); err == nil && (image.CheckDigest(q.Digest) != nil || q.At < onlyAsks || !bytes.Equal(peers.Encode(q), b)) {
+		if q, err := decodeSeekRequest(b); err == nil && (image.CheckDigest(q.Digest) != nil || q.Offset < probeOffset || !bytes.Equal(peers.Encode(q), b)) {
 			t.Errorf("%q is read as %+v", b, q)
 		}
-		if q, err := decodeTake(b); err == nil && (image.CheckDigest(q.Digest) != nil || q.From < 0) {
+		if q, err := decodeDownloadRequest(b); err == nil && (image.CheckDigest(q.Digest) != nil || q.From < 0) {
 			t.Errorf("%q is read as %+v", b, q)
 		}
-		if a, err := decodeSought(b); err == nil && a.State == "" {
+		if a, err := decodeSeekResponse(b); err == nil && a.State == "" {
 			t.Errorf("%q is read as %+v", b, a)
 		}
-		if a, err := decodeTaken(b); err == nil && (a.size < 0 || len(a.ask) > maxTakers) {
+		if a, err := decodeDownloadResponse(b); err == nil && (a.size < 0 || len(a.redirects) > maxDownloaders) {
 			t.Errorf("%q is read as %+v", b, a)
 		}
-		if _, err := (&Site{}).AnswerSeek(t.Context(), "", b); (err == nil) != validSeek(b) {
+		if _, err := (&Site{}).HandleSeek(t.Context(), "", b); (err == nil) != validSeek(b) {
 			t.Errorf("%q is answered with %v", b, err)
 		}
 	})
 }
 
-func validSeek(b []byte) bool { _, err := decodeSeek(b); return err == nil }
+func validSeek(b []byte) bool { _, err := decodeSeekRequest(b); return err == nil }
 
 // A line is read up to its end and no further, and has one.
 func FuzzLine(f *testing.F) {

@@ -8,95 +8,95 @@ import (
 )
 
 const (
-	// neighbourSilentFor is how long a neighbour is not asked who did not answer, or gave nothing. When
+	// neighbourCooldown is how long a neighbour is not asked who did not answer, or gave nothing. When
 	// it asks for something itself, it is back.
-	neighbourSilentFor = 30 * time.Second
-	// wrongFor is how long nothing is taken from one that gave wrong bytes. It may have been
+	neighbourCooldown = 30 * time.Second
+	// corruptCooldown is how long nothing is taken from one that gave wrong bytes. It may have been
 	// deceived itself, so that is all.
-	wrongFor = time.Hour
-	// saidWrongFor is that for one that others say wrong bytes came from, or that gave a part
+	corruptCooldown = time.Hour
+	// accusedCooldown is that for one that others say wrong bytes came from, or that gave a part
 	// of what was wrong: who lies about that keeps nobody out for long.
-	saidWrongFor = 10 * time.Minute
-	// foreignFor is how long one is left alone that does not know these questions.
-	foreignFor = 10 * time.Minute
+	accusedCooldown = 10 * time.Minute
+	// unsupportedCooldown is how long one is left alone that does not know these questions.
+	unsupportedCooldown = 10 * time.Minute
 
-	maxStandings = 4096
+	maxPeerHealthEntries = 4096
 )
 
-// standings are the neighbours that are passed over for a while.
-type standings struct {
-	mu      sync.Mutex
-	silent  map[peer.ID]time.Time // until then
-	wrong   map[peer.ID]time.Time
-	suspect map[peer.ID]time.Time // until then the next wrong bytes are its own
-	right   map[peer.ID]time.Time // until then it is trusted to send without a cipher
+// peerHealth are the neighbours that are passed over for a while.
+type peerHealth struct {
+	mu           sync.Mutex
+	unresponsive map[peer.ID]time.Time // until then
+	corrupt      map[peer.ID]time.Time
+	suspect      map[peer.ID]time.Time // until then the next wrong bytes are its own
+	verified     map[peer.ID]time.Time // until then it is trusted to send without a cipher
 }
 
-func (s *standings) isPassedOver(p peer.ID, now time.Time) bool {
+func (s *peerHealth) isSkipped(p peer.ID, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return now.Before(s.silent[p]) || now.Before(s.wrong[p])
+	return now.Before(s.unresponsive[p]) || now.Before(s.corrupt[p])
 }
 
-func (s *standings) isSilent(p peer.ID, now time.Time) bool {
+func (s *peerHealth) isUnresponsive(p peer.ID, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return now.Before(s.silent[p])
+	return now.Before(s.unresponsive[p])
 }
 
-// passOver leaves a neighbour alone for a while.
-func (s *standings) passOver(p peer.ID, d time.Duration) {
+// skipFor leaves a neighbour alone for a while.
+func (s *peerHealth) skipFor(p peer.ID, d time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	remember(&s.silent, p, time.Now().Add(d))
+	setExpiry(&s.unresponsive, p, time.Now().Add(d))
 }
 
-// isBack takes that back.
-func (s *standings) isBack(p peer.ID) {
+// markResponsive takes that back.
+func (s *peerHealth) markResponsive(p peer.ID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.silent, p)
+	delete(s.unresponsive, p)
 }
 
-// wrongs notes who gave wrong bytes.
-func (s *standings) wrongs(p peer.ID, d time.Duration) {
+// markCorrupt notes who gave wrong bytes.
+func (s *peerHealth) markCorrupt(p peer.ID, d time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if until := time.Now().Add(d); until.After(s.wrong[p]) {
-		remember(&s.wrong, p, until)
+	if until := time.Now().Add(d); until.After(s.corrupt[p]) {
+		setExpiry(&s.corrupt, p, until)
 	}
-	delete(s.right, p)
+	delete(s.verified, p)
 }
 
-// suspects notes who may have given wrong bytes in good faith.
-func (s *standings) suspects(p peer.ID) {
+// markSuspect notes who may have given wrong bytes in good faith.
+func (s *peerHealth) markSuspect(p peer.ID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	remember(&s.suspect, p, time.Now().Add(wrongFor))
-	delete(s.right, p)
+	setExpiry(&s.suspect, p, time.Now().Add(corruptCooldown))
+	delete(s.verified, p)
 }
 
-func (s *standings) isSuspect(p peer.ID) bool {
+func (s *peerHealth) isSuspect(p peer.ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return time.Now().Before(s.suspect[p])
 }
 
-// rights notes who gave something that was proven.
-func (s *standings) rights(p peer.ID) {
+// markVerified notes who gave something that was proven.
+func (s *peerHealth) markVerified(p peer.ID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	remember(&s.right, p, time.Now().Add(wrongFor))
+	setExpiry(&s.verified, p, time.Now().Add(corruptCooldown))
 }
 
-func (s *standings) isRight(p peer.ID) bool {
+func (s *peerHealth) isVerified(p peer.ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return time.Now().Before(s.right[p])
+	return time.Now().Before(s.verified[p])
 }
 
-func remember(m *map[peer.ID]time.Time, p peer.ID, until time.Time) {
-	if *m == nil || len(*m) >= maxStandings {
+func setExpiry(m *map[peer.ID]time.Time, p peer.ID, until time.Time) {
+	if *m == nil || len(*m) >= maxPeerHealthEntries {
 		*m = map[peer.ID]time.Time{}
 	}
 	(*m)[p] = until

@@ -27,53 +27,53 @@ type Documents interface {
 	Document(ctx context.Context, ref upstream.Ref) (image.Descriptor, error)
 }
 
-// People tells what the people whom this user trusts say a tag was, HOST/REPO:TAG: nil where none
+// TrustedTagLookup tells what the people whom this user trusts say a tag was, HOST/REPO:TAG: nil where none
 // does, or they do not agree. Said is who says what, "" if nobody speaks of it.
-type People func(tag string) (agreed *Answer, said string)
+type TrustedTagLookup func(tag string) (agreed *TagRecord, said string)
 
 // Members are the neighbours. Its members are believed what tags mean.
 type Members interface {
 	HasNeighbours() bool
 	IsMember(p peer.ID) bool
-	Members() []peer.ID               // who can be asked now
-	ShareInside(all ...digest.Digest) // with who can be expected to reach its registry
+	Members() []peer.ID                    // who can be asked now
+	ShareWithMembers(all ...digest.Digest) // with who can be expected to reach its registry
 }
 
 // Tags finds out what tags mean.
 type Tags struct {
 	*Room
 	Documents Documents
-	// People are those whom this user trusts.
-	People People
+	// Trusted are those whom this user trusts.
+	Trusted TrustedTagLookup
 
-	pulling    transfers.PullConfig // filled
-	site       Members
-	registries Registries // nil: none is asked
-	records    kv.Bucket
-	log        *slog.Logger
-	questions  *transfers.Tasks[*question]
-	turns      turns
-	recent     transfers.KeyedMutex // followed tags that are being asked for
-	refusals   refusals
-	away       absences
+	pullConfig  transfers.PullConfig // filled
+	site        Members
+	registries  Registries // nil: none is asked
+	records     kv.Bucket
+	log         *slog.Logger
+	queries     *transfers.Tasks[*tagQuery]
+	queue       queryQueue
+	recent      transfers.KeyedMutex // followed tags that are being asked for
+	refusals    refusals
+	unreachable unreachableHosts
 }
 
-// maxQuestions bounds those under way at once.
-const maxQuestions = 512
+// maxQueries bounds those under way at once.
+const maxQueries = 512
 
 // NewTags asks nobody yet. What is remembered stands in the bucket.
 func NewTags(r *Room, site Members, documents Documents, registries Registries, records kv.Bucket, log *slog.Logger) *Tags {
-	x := &Tags{Room: r, Documents: documents, pulling: r.Transfers.Pulling, site: site, registries: registries, records: records, log: log}
-	x.People = x.peopleSay
-	x.questions = transfers.NewTasks[*question](maxQuestions, x.pulling.Patience)
-	x.away.ctx, x.away.stop = context.WithCancel(context.Background())
+	x := &Tags{Room: r, Documents: documents, pullConfig: r.Transfers.PullConfig, site: site, registries: registries, records: records, log: log}
+	x.Trusted = x.trustedRecord
+	x.queries = transfers.NewTasks[*tagQuery](maxQueries, x.pullConfig.Patience)
+	x.unreachable.ctx, x.unreachable.stop = context.WithCancel(context.Background())
 	return x
 }
 
 // Stop ends all questions.
 func (ts *Tags) Stop() {
-	ts.away.stopAll()
-	ts.questions.StopAll()
+	ts.unreachable.stopAll()
+	ts.queries.StopAll()
 }
 
 // refusals tell when registries said last that they do not give a tag.
@@ -82,22 +82,22 @@ type refusals struct {
 	at map[string]time.Time
 }
 
-// note keeps when that was; the zero time: the registry gives it.
-func (r *refusals) note(ref upstream.Ref, at time.Time) {
+// set keeps when that was; the zero time: the registry gives it.
+func (r *refusals) set(ref upstream.Ref, at time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if at.IsZero() {
-		delete(r.at, nameOf(ref))
+		delete(r.at, canonicalTag(ref))
 		return
 	}
-	if r.at == nil || len(r.at) >= maxAnswers {
+	if r.at == nil || len(r.at) >= maxCachedTags {
 		r.at = map[string]time.Time{}
 	}
-	r.at[nameOf(ref)] = at
+	r.at[canonicalTag(ref)] = at
 }
 
 func (r *refusals) find(ref upstream.Ref) time.Time {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.at[nameOf(ref)]
+	return r.at[canonicalTag(ref)]
 }

@@ -13,36 +13,36 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Key begins the records of tags in the bucket store.Upstream:
+// TagKey begins the records of tags in the bucket store.Upstream:
 //
 //	tag/quay.io/org/app:1.0  -> {"root":DESCRIPTOR,"checked":TIME}: the last good answer
-const Key = "tag/"
+const TagKey = "tag/"
 
-// maxAnswers bounds the tags remembered.
-const maxAnswers = 10_000
+// maxCachedTags bounds the tags remembered.
+const maxCachedTags = 10_000
 
-// Answer is what a registry said.
-type Answer struct {
+// TagRecord is what a registry said.
+type TagRecord struct {
 	Root    image.Descriptor `json:"root"`
 	Checked time.Time        `json:"checked"`
-	// Whose is the member of the site who had it, a peer ID; "": this node.
-	Whose string `json:"whose,omitempty"`
+	// FromMember is the member of the site who had it, a peer ID; "": this node.
+	FromMember string `json:"whose,omitempty"`
 	// By are people who say so, where it is no answer of the registry. It is never kept: they may
 	// take it back.
 	By []string `json:"-"`
 }
 
-// DecodeAnswer reads a record.
-func DecodeAnswer(b []byte) (Answer, error) {
-	var a Answer
+// DecodeTagRecord reads a record.
+func DecodeTagRecord(b []byte) (TagRecord, error) {
+	var a TagRecord
 	if err := json.Unmarshal(b, &a); err != nil {
 		return a, err
 	}
 	return a, image.CheckDescriptor(a.Root)
 }
 
-// nameOf is the one name of a tag, however it was written.
-func nameOf(ref upstream.Ref) string {
+// canonicalTag is the one name of a tag, however it was written.
+func canonicalTag(ref upstream.Ref) string {
 	tag := ref.Tag
 	if tag == "" {
 		tag = image.DefaultTag
@@ -50,29 +50,29 @@ func nameOf(ref upstream.Ref) string {
 	return ref.Repository() + ":" + tag
 }
 
-// Last is the last answer for a tag.
-func (ts *Tags) Last(ref upstream.Ref) (a Answer, ok bool) {
+// Cached is the last answer for a tag.
+func (ts *Tags) Cached(ref upstream.Ref) (a TagRecord, ok bool) {
 	err := ts.records.View(func(tx kv.Txn) error {
-		b, err := tx.Get(Key + nameOf(ref))
+		b, err := tx.Get(TagKey + canonicalTag(ref))
 		if errors.Is(err, kv.ErrNotFound) {
-			b, err = tx.Get(Key + ref.String()) // as earlier releases kept it
+			b, err = tx.Get(TagKey + ref.String()) // as earlier releases kept it
 		}
 		if err == nil {
-			a, err = DecodeAnswer(b)
+			a, err = DecodeTagRecord(b)
 		}
 		return err
 	})
 	return a, err == nil
 }
 
-func (ts *Tags) keep(ref upstream.Ref, a Answer) error {
+func (ts *Tags) save(ref upstream.Ref, a TagRecord) error {
 	err := ts.records.Update(func(tx kv.Txn) error {
-		if a.Whose == "" && ts.needsLogin(ref) {
+		if a.FromMember == "" && ts.needsLogin(ref) {
 			if err := setPermit(tx, ref, permit{a.Root.Digest, a.Checked}); err != nil {
 				return err
 			}
 		}
-		return Put(tx, Key, nameOf(ref), a, maxAnswers)
+		return PutRecord(tx, TagKey, canonicalTag(ref), a, maxCachedTags)
 	})
 	if err != nil {
 		return fmt.Errorf("keeping the answer: %w", err)
@@ -80,9 +80,9 @@ func (ts *Tags) keep(ref upstream.Ref, a Answer) error {
 	return nil
 }
 
-// refuse keeps that a registry refuses a tag, or drops the answer for one that is gone.
-func (ts *Tags) refuse(ref upstream.Ref, isGone bool) error {
-	last, known := ts.Last(ref)
+// recordRefusal keeps that a registry refuses a tag, or drops the answer for one that is gone.
+func (ts *Tags) recordRefusal(ref upstream.Ref, isGone bool) error {
+	last, known := ts.Cached(ref)
 	return ts.records.Update(func(tx kv.Txn) error {
 		if !isGone {
 			return dropPermits(tx, ref, "")
@@ -92,18 +92,18 @@ func (ts *Tags) refuse(ref upstream.Ref, isGone bool) error {
 				return err
 			}
 		}
-		return errors.Join(tx.Delete(Key+nameOf(ref)), tx.Delete(Key+ref.String()))
+		return errors.Join(tx.Delete(TagKey+canonicalTag(ref)), tx.Delete(TagKey+ref.String()))
 	})
 }
 
 // needsLogin reports whether this node has a login for a registry.
 func (ts *Tags) needsLogin(ref upstream.Ref) bool {
-	r, ok := ts.registries.(openRegistry)
+	r, ok := ts.registries.(visibilityRegistry)
 	return ok && r.HasLogin(ref)
 }
 
-// Put stores an answer, and of too many below a prefix forgets the oldest.
-func Put(tx kv.Txn, prefix, key string, a Answer, max int) error {
+// PutRecord stores an answer, and of too many below a prefix forgets the oldest.
+func PutRecord(tx kv.Txn, prefix, key string, a TagRecord, max int) error {
 	b, err := json.Marshal(a)
 	if err != nil {
 		return fmt.Errorf("encoding an answer: %w", err)
@@ -116,7 +116,7 @@ func Put(tx kv.Txn, prefix, key string, a Answer, max int) error {
 	n, oldest, at := 0, "", time.Time{}
 	for k, v := range tx.Each(prefix, "") {
 		n++
-		if w, err := DecodeAnswer(v); err != nil || oldest == "" || w.Checked.Before(at) {
+		if w, err := DecodeTagRecord(v); err != nil || oldest == "" || w.Checked.Before(at) {
 			oldest, at = k, w.Checked
 		}
 	}
@@ -131,16 +131,16 @@ func Put(tx kv.Txn, prefix, key string, a Answer, max int) error {
 	return tx.Set(prefix+key, b)
 }
 
-// KeysOf are the records of tags that mean an image under a name, HOST/REPO.
-func KeysOf(tx kv.Txn, name string, d digest.Digest) (keys []string) {
+// TagKeysOf are the records of tags that mean an image under a name, HOST/REPO.
+func TagKeysOf(tx kv.Txn, name string, d digest.Digest) (keys []string) {
 	names := []string{name}
 	if ref, err := upstream.ParseRef(name); err == nil && ref.Repository() != name {
 		names = append(names, ref.Repository())
 	}
 	for _, name := range names {
-		for tag, b := range tx.Each(Key+name+":", "") {
-			if a, err := DecodeAnswer(b); err == nil && a.Root.Digest == d {
-				keys = append(keys, Key+name+":"+tag)
+		for tag, b := range tx.Each(TagKey+name+":", "") {
+			if a, err := DecodeTagRecord(b); err == nil && a.Root.Digest == d {
+				keys = append(keys, TagKey+name+":"+tag)
 			}
 		}
 	}

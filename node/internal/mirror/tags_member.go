@@ -18,26 +18,26 @@ import (
 )
 
 const (
-	// memberWithin is how long members are waited for, and memberSoon where an answer is here.
-	memberWithin = time.Second
-	memberSoon   = 300 * time.Millisecond
-	// askedWithin is how long a member has this node ask the registry before it answers.
-	askedWithin = 200 * time.Millisecond
-	// knownWithin is enough to tell what is known of a repository.
-	knownWithin = 100 * time.Millisecond
-	// memberSilentFor is how long a member is passed over that said nothing.
-	memberSilentFor = 30 * time.Second
+	// memberTimeout is how long members are waited for, and memberShortTimeout where an answer is here.
+	memberTimeout      = time.Second
+	memberShortTimeout = 300 * time.Millisecond
+	// delegatedQueryTimeout is how long a member has this node ask the registry before it answers.
+	delegatedQueryTimeout = 200 * time.Millisecond
+	// cachedVisibilityTimeout is enough to tell what is known of a repository.
+	cachedVisibilityTimeout = 100 * time.Millisecond
+	// memberCooldown is how long a member is passed over that said nothing.
+	memberCooldown = 30 * time.Second
 )
 
-// openRegistry are Registries that know what they give to anybody.
-type openRegistry interface {
+// visibilityRegistry are Registries that know what they give to anybody.
+type visibilityRegistry interface {
 	HasLogin(ref upstream.Ref) bool
 	IsOpen(ctx context.Context, ref upstream.Ref) (bool, error)
 }
 
-// isOpen reports whether members may hear of a repository: its registry gives it to anybody.
-func (ts *Tags) isOpen(ctx context.Context, ref upstream.Ref) bool {
-	r, ok := ts.registries.(openRegistry)
+// isPublic reports whether members may hear of a repository: its registry gives it to anybody.
+func (ts *Tags) isPublic(ctx context.Context, ref upstream.Ref) bool {
+	r, ok := ts.registries.(visibilityRegistry)
 	if !ok {
 		return false
 	}
@@ -48,28 +48,28 @@ func (ts *Tags) isOpen(ctx context.Context, ref upstream.Ref) bool {
 	return open && err == nil
 }
 
-// mayAsk reports whether members may be asked about a repository: its registry is not known to
+// mayQuery reports whether members may be asked about a repository: its registry is not known to
 // keep it from anybody. While that does not answer it cannot say, and members tell only what is
 // open.
-func (ts *Tags) mayAsk(ctx context.Context, ref upstream.Ref) bool {
-	r, ok := ts.registries.(openRegistry)
+func (ts *Tags) mayQueryMembers(ctx context.Context, ref upstream.Ref) bool {
+	r, ok := ts.registries.(visibilityRegistry)
 	if !ok || !r.HasLogin(ref) {
 		return ok
 	}
-	ctx, cancel := context.WithTimeout(ctx, knownWithin)
+	ctx, cancel := context.WithTimeout(ctx, cachedVisibilityTimeout)
 	defer cancel()
 	open, err := r.IsOpen(ctx, ref)
 	return open || err != nil && !errors.Is(err, upstream.ErrNotFound)
 }
 
-// members are those who can be asked, in the order in which it is for them to ask a registry,
+// rankedMembers are those who can be asked, in the order in which it is for them to ask a registry,
 // and this node among them.
-func (ts *Tags) members(host string) []peer.ID {
+func (ts *Tags) rankedMembers(host string) []peer.ID {
 	if ts.Net == nil {
 		return nil
 	}
 	now := time.Now()
-	all := slices.DeleteFunc(ts.site.Members(), func(p peer.ID) bool { return ts.away.members.Is(string(p), now) })
+	all := slices.DeleteFunc(ts.site.Members(), func(p peer.ID) bool { return ts.unreachable.memberCooldown.Active(string(p), now) })
 	all = append(all, ts.Net.ID())
 	slices.SortFunc(all, func(a, b peer.ID) int {
 		i, j := sha256.Sum256([]byte(string(a)+host)), sha256.Sum256([]byte(string(b)+host))
@@ -78,25 +78,25 @@ func (ts *Tags) members(host string) []peer.ID {
 	return all
 }
 
-// askMembers asks all members of the site for their last answer for a tag, and the first of
+// queryMembers asks all members of the site for their last answer for a tag, and the first of
 // them to ask the registry.
-func (ts *Tags) askMembers(ctx context.Context, ref upstream.Ref, known bool) (all []Answer) {
-	within := memberWithin
+func (ts *Tags) queryMembers(ctx context.Context, ref upstream.Ref, known bool) (all []TagRecord) {
+	within := memberTimeout
 	if known {
-		within = memberSoon
+		within = memberShortTimeout
 	}
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
-	members := ts.members(hostOf(ref))
-	if len(members) < 2 || !ts.mayAsk(ctx, ref) {
+	members := ts.rankedMembers(hostOf(ref))
+	if len(members) < 2 || !ts.mayQueryMembers(ctx, ref) {
 		return nil
 	}
-	answers := make(chan Answer, len(members))
+	answers := make(chan TagRecord, len(members))
 	for i, p := range members {
 		go func() {
-			a := Answer{}
+			a := TagRecord{}
 			if p != ts.Net.ID() {
-				a, _ = ts.askMember(ctx, p, ref, i == 0) // who has none says nothing that counts
+				a, _ = ts.queryMember(ctx, p, ref, i == 0) // who has none says nothing that counts
 			}
 			answers <- a
 		}()
@@ -109,77 +109,77 @@ func (ts *Tags) askMembers(ctx context.Context, ref upstream.Ref, known bool) (a
 	return all
 }
 
-// askMember asks one member, who may have no answer. Who says nothing is passed over for a
+// queryMember asks one member, who may have no answer. Who says nothing is passed over for a
 // while.
-func (ts *Tags) askMember(ctx context.Context, p peer.ID, ref upstream.Ref, ask bool) (Answer, error) {
-	b, err := ts.Net.Request(ctx, p, peers.OpTag, peers.Encode(tagQuestion{Ref: nameOf(ref), Ask: ask}))
+func (ts *Tags) queryMember(ctx context.Context, p peer.ID, ref upstream.Ref, ask bool) (TagRecord, error) {
+	b, err := ts.Net.Request(ctx, p, peers.OpTag, peers.Encode(tagRequest{Ref: canonicalTag(ref), Refresh: ask}))
 	if errors.Is(err, context.DeadlineExceeded) {
-		ts.away.members.Note(string(p), time.Now().Add(memberSilentFor))
+		ts.unreachable.memberCooldown.Set(string(p), time.Now().Add(memberCooldown))
 	}
 	if err != nil {
-		return Answer{}, err
+		return TagRecord{}, err
 	}
-	root, age, err := decodeTagAnswer(b)
-	return Answer{Root: root, Checked: ts.Now().Add(-age).UTC(), Whose: p.String()}, err
+	root, age, err := decodeTagResponse(b)
+	return TagRecord{Root: root, Checked: ts.Now().Add(-age).UTC(), FromMember: p.String()}, err
 }
 
-// isMyTurn reports whether it is for this node to ask a registry that is away: no member goes
+// shouldProbe reports whether it is for this node to ask a registry that is away: no member goes
 // before it, or that one has an answer by now.
-func (ts *Tags) isMyTurn(ctx context.Context, a *absence) bool {
-	for _, p := range ts.members(hostOf(a.ref)) {
+func (ts *Tags) shouldProbe(ctx context.Context, a *outage) bool {
+	for _, p := range ts.rankedMembers(hostOf(a.ref)) {
 		if p == ts.Net.ID() {
 			break
 		}
-		asking, cancel := context.WithTimeout(ctx, memberWithin)
-		said, err := ts.askMember(asking, p, a.ref, true)
+		asking, cancel := context.WithTimeout(ctx, memberTimeout)
+		said, err := ts.queryMember(asking, p, a.ref, true)
 		cancel()
 		if err == nil {
-			return ts.isNews(said.Checked, a)
+			return ts.isSinceOutage(said.Checked, a)
 		}
 	}
 	return true
 }
 
-// isNews reports whether a registry said something since it was found to be away.
-func (ts *Tags) isNews(checked time.Time, a *absence) bool {
+// isSinceOutage reports whether a registry said something since it was found to be away.
+func (ts *Tags) isSinceOutage(checked time.Time, a *outage) bool {
 	return ts.Now().Sub(checked) < time.Since(a.since)
 }
 
-// AnswerTag tells a member of the site the last answer for a tag.
-func (ts *Tags) AnswerTag(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
-	ref, ask, err := decodeAsked(req)
+// HandleTag tells a member of the site the last answer for a tag.
+func (ts *Tags) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
+	ref, ask, err := decodeTagRequest(req)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, memberWithin)
+	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
-	if !ts.site.IsMember(from) || !ts.isOpen(ctx, ref) {
+	if !ts.site.IsMember(from) || !ts.isPublic(ctx, ref) {
 		return nil, problem.ErrNotFound
 	}
 	if _, fresh := ts.fresh(ref); ask && !fresh {
-		ts.askFor(ctx, ref)
+		ts.queryForMember(ctx, ref)
 	}
-	last, ok := ts.Last(ref)
+	last, ok := ts.Cached(ref)
 	age := ts.Now().Sub(last.Checked)
-	if !ok || age < 0 || !ts.isHere(last.Root) {
-		return peers.Encode(tagAnswer{}), nil
+	if !ok || age < 0 || !ts.hasDocument(last.Root) {
+		return peers.Encode(tagResponse{}), nil
 	}
-	ts.site.ShareInside(last.Root.Digest)
+	ts.site.ShareWithMembers(last.Root.Digest)
 	root := image.Descriptor{MediaType: last.Root.MediaType, Digest: last.Root.Digest, Size: last.Root.Size}
-	return peers.Encode(tagAnswer{Root: &root, Age: age.Milliseconds()}), nil
+	return peers.Encode(tagResponse{Root: &root, Age: age.Milliseconds()}), nil
 }
 
-// askFor asks a registry on behalf of a member. One that is away is being asked.
-func (ts *Tags) askFor(ctx context.Context, ref upstream.Ref) {
-	if _, isAway := ts.away.wants(ref); isAway {
+// queryForMember asks a registry on behalf of a member. One that is away is being asked.
+func (ts *Tags) queryForMember(ctx context.Context, ref upstream.Ref) {
+	if _, isAway := ts.unreachable.touch(ref); isAway {
 		return
 	}
-	q, leave, err := ts.ask(ref)
+	q, leave, err := ts.startQuery(ref)
 	if err != nil {
 		return
 	}
 	defer leave()
-	ctx, cancel := context.WithTimeout(ctx, askedWithin)
+	ctx, cancel := context.WithTimeout(ctx, delegatedQueryTimeout)
 	defer cancel()
-	_, _ = await(ctx, q) // what came of it is kept
+	_, _ = awaitQuery(ctx, q) // what came of it is kept
 }

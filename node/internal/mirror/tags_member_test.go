@@ -30,10 +30,10 @@ func TestMembersAnswer(t *testing.T) {
 		}
 		// It serves too when that member is gone.
 		a.hangs = true
-		if got, took := c.pull(t, app, "two"); got.Stale.IsZero() || took > backWithin+memberSoon {
+		if got, took := c.pull(t, app, "two"); got.Stale.IsZero() || took > recoveryTimeout+memberShortTimeout {
 			t.Errorf("%v after %v", got, took)
 		}
-		if _, took := c.pull(t, app, "two"); took > backWithin {
+		if _, took := c.pull(t, app, "two"); took > recoveryTimeout {
 			t.Errorf("who says nothing held up the next pull for %v", took)
 		}
 	})
@@ -55,9 +55,9 @@ func TestOnlyMembers(t *testing.T) {
 		a, b := nodes[0], nodes[1]
 		a.pull(t, app, "one")
 		r.set(func(r *registry) { r.fails = refuses })
-		question := peers.Encode(tagQuestion{Ref: nameOf(app)})
+		question := peers.Encode(tagRequest{Ref: canonicalTag(app)})
 		told := func() bool {
-			_, err := a.AnswerTag(t.Context(), b.net.id, question)
+			_, err := a.HandleTag(t.Context(), b.net.id, question)
 			if err != nil && !errors.Is(err, problem.ErrNotFound) {
 				t.Error(err)
 			}
@@ -108,7 +108,7 @@ func TestOneAsksForAll(t *testing.T) {
 // A member who cannot reach the registry has the answers of one who can.
 func TestOneWayIsBroken(t *testing.T) {
 	play(t, 2, func(t *testing.T, r *registry, nodes []*node) {
-		first := nodes[0].members("quay.io")[0]
+		first := nodes[0].rankedMembers("quay.io")[0]
 		able, cut := nodes[0], nodes[1]
 		if able.net.id != first {
 			able, cut = cut, able

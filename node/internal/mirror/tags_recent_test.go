@@ -12,11 +12,11 @@ func FuzzRecent(f *testing.F) {
 	f.Add([]byte(`{"root":{"mediaType":"application/vnd.oci.image.manifest.v1+json","digest":"` + aDigest + `","size":2},"age":40}`))
 	f.Add([]byte(`{"root":null,"age":0,"limited":9223372036854775807}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if ref, age, err := decodeRecentQuestion(b); err == nil && (ref.Tag == "" || age <= 0) {
+		if ref, age, err := decodeRecentRequest(b); err == nil && (ref.Tag == "" || age <= 0) {
 			t.Errorf("%q is read as %s, %s", b, ref, age)
 		}
-		a, err := decodeRecent(b)
-		if err == nil && (a.Age < 0 || a.Limited > maxLimited.Milliseconds() || a.Root != nil && image.CheckDigest(a.Root.Digest) != nil) {
+		a, err := decodeRecentResponse(b)
+		if err == nil && (a.Age < 0 || a.RetryAfter > maxRetryAfter.Milliseconds() || a.Root != nil && image.CheckDigest(a.Root.Digest) != nil) {
 			t.Errorf("%q is read as %+v", b, a)
 		}
 	})

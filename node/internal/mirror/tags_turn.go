@@ -8,18 +8,18 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Asker is the member of the site whose turn it is to ask the registry of a tag, for all of them; "": it is
+// Leader is the member of the site whose turn it is to ask the registry of a tag, for all of them; "": it is
 // this node's.
-func (ts *Tags) Asker(ctx context.Context, ref upstream.Ref) peer.ID {
-	members := ts.members(hostOf(ref))
-	if len(members) < 2 || members[0] == ts.Net.ID() || !ts.mayAsk(ctx, ref) {
+func (ts *Tags) Leader(ctx context.Context, ref upstream.Ref) peer.ID {
+	members := ts.rankedMembers(hostOf(ref))
+	if len(members) < 2 || members[0] == ts.Net.ID() || !ts.mayQueryMembers(ctx, ref) {
 		return ""
 	}
 	return members[0]
 }
 
-// MayTell reports whether a peer may hear from this node what a tag is: it is a member of the site, and the
+// MayDisclose reports whether a peer may hear from this node what a tag is: it is a member of the site, and the
 // registry tells anybody.
-func (ts *Tags) MayTell(ctx context.Context, p peer.ID, ref upstream.Ref) bool {
-	return ts.site.IsMember(p) && ts.isOpen(ctx, ref)
+func (ts *Tags) MayDisclose(ctx context.Context, p peer.ID, ref upstream.Ref) bool {
+	return ts.site.IsMember(p) && ts.isPublic(ctx, ref)
 }

@@ -10,50 +10,50 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// MaxTagAnswer bounds the answers to direct requests, in bytes.
-const MaxTagAnswer = 4 << 10
+// MaxTagResponse bounds the answers to direct requests, in bytes.
+const MaxTagResponse = 4 << 10
 
 // maxAge is older than any answer.
 const maxAge = 10 * 365 * 24 * time.Hour
 
-// tagQuestion asks a member for its last answer. Ask has it ask the registry first, as far as
+// tagRequest asks a member for its last answer. Ask has it ask the registry first, as far as
 // that takes no time.
-type tagQuestion struct {
-	Ref string `json:"ref"` // with the tag
-	Ask bool   `json:"ask,omitempty"`
+type tagRequest struct {
+	Ref     string `json:"ref"` // with the tag
+	Refresh bool   `json:"ask,omitempty"`
 }
 
-type tagAnswer struct {
+type tagResponse struct {
 	Root *image.Descriptor `json:"root"` // null: there is none
 	Age  int64             `json:"age"`  // in milliseconds
 }
 
-func decodeAsked(b []byte) (ref upstream.Ref, ask bool, err error) {
-	var q tagQuestion
+func decodeTagRequest(b []byte) (ref upstream.Ref, ask bool, err error) {
+	var q tagRequest
 	if err := peers.DecodeStrict(b, &q); err != nil {
 		return ref, false, err
 	}
 	ref, err = upstream.ParseRef(q.Ref)
 	if err != nil || ref.Tag == "" {
-		return ref, false, fmt.Errorf("%w: no question for a tag", problem.ErrGarbage)
+		return ref, false, fmt.Errorf("%w: no question for a tag", problem.ErrMalformed)
 	}
-	return ref, q.Ask, nil
+	return ref, q.Refresh, nil
 }
 
-// decodeTagAnswer gives an empty descriptor where there is no answer.
-func decodeTagAnswer(b []byte) (root image.Descriptor, age time.Duration, err error) {
-	var a tagAnswer
+// decodeTagResponse gives an empty descriptor where there is no answer.
+func decodeTagResponse(b []byte) (root image.Descriptor, age time.Duration, err error) {
+	var a tagResponse
 	if err := peers.DecodeStrict(b, &a); err != nil {
 		return root, 0, err
 	}
 	if a.Age < 0 || a.Age > maxAge.Milliseconds() {
-		return root, 0, fmt.Errorf("%w: an answer of %d ms ago", problem.ErrGarbage, a.Age)
+		return root, 0, fmt.Errorf("%w: an answer of %d ms ago", problem.ErrMalformed, a.Age)
 	}
 	if a.Root == nil {
 		return root, 0, nil
 	}
 	if err := image.CheckDescriptor(*a.Root); err != nil {
-		return root, 0, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		return root, 0, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
 	return *a.Root, time.Duration(a.Age) * time.Millisecond, nil
 }

@@ -19,14 +19,14 @@ func FuzzTag(f *testing.F) {
 	f.Add([]byte(`{"root":` + aRoot + `,"age":-1}`))
 	x := world(f, 1, nil)[0]
 	f.Fuzz(func(t *testing.T, b []byte) {
-		ref, ask, err := decodeAsked(b)
+		ref, ask, err := decodeTagRequest(b)
 		if err == nil && (ref.Tag == "" || ref.Digest != "" || bytes.Contains(b, []byte(`"ask"`)) != ask) {
 			t.Errorf("%q is read as %v, %t", b, ref, ask)
 		}
-		if root, age, err := decodeTagAnswer(b); err == nil && (age < 0 || age > maxAge || root.Digest != "" && image.CheckDescriptor(root) != nil) {
+		if root, age, err := decodeTagResponse(b); err == nil && (age < 0 || age > maxAge || root.Digest != "" && image.CheckDescriptor(root) != nil) {
 			t.Errorf("%q is read as %v, %v", b, root, age)
 		}
-		if got, err := x.AnswerTag(t.Context(), "a stranger", b); err == nil {
+		if got, err := x.HandleTag(t.Context(), "a stranger", b); err == nil {
 			t.Errorf("a stranger who says %q is told %q", b, got)
 		}
 	})
@@ -36,7 +36,7 @@ func FuzzTag(f *testing.F) {
 func FuzzKept(f *testing.F) {
 	f.Add([]byte(`{"root":` + aRoot + `,"checked":"2026-11-27T00:00:00Z"}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if a, err := DecodeAnswer(b); err == nil && image.CheckDigest(a.Root.Digest) != nil {
+		if a, err := DecodeTagRecord(b); err == nil && image.CheckDigest(a.Root.Digest) != nil {
 			t.Errorf("%q has digest %q", b, a.Root.Digest)
 		}
 	})
@@ -46,11 +46,11 @@ func FuzzKept(f *testing.F) {
 func TestSpelling(t *testing.T) {
 	t.Parallel()
 	for _, s := range []string{`{"root":` + aRoot + `,"age":1}`, `{"root":null,"age":0}`} {
-		if _, _, err := decodeTagAnswer([]byte(s)); err != nil {
+		if _, _, err := decodeTagResponse([]byte(s)); err != nil {
 			t.Errorf("%s: %v", s, err)
 		}
 	}
-	if b := peers.Encode(tagQuestion{Ref: "quay.io/org/app:1.0"}); string(b) != `{"ref":"quay.io/org/app:1.0"}` {
+	if b := peers.Encode(tagRequest{Ref: "quay.io/org/app:1.0"}); string(b) != `{"ref":"quay.io/org/app:1.0"}` {
 		t.Errorf("a question is spelled %s", b)
 	}
 }

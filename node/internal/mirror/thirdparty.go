@@ -17,8 +17,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Forget has the grants read anew.
-func (g *Grants) Forget() {
+// Invalidate has the grants read anew.
+func (g *Grants) Invalidate() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.names, g.size = nil, 0
@@ -52,22 +52,22 @@ func (p *Puller) pullUpstream(ctx context.Context, req transfers.PullRequest) (t
 	if p.Upstream == nil {
 		return transfers.Pulled{}, problem.ErrOffline
 	}
-	if err := p.refuseBlocked(ref.Name(), ref.Digest); err != nil {
+	if err := p.checkBlocked(ref.Name(), ref.Digest); err != nil {
 		return transfers.Pulled{}, err
 	}
 	if ref.Digest != "" {
 		got, err := p.pullByDigest(ctx, ref)
-		if was, ok := p.looked.find(req, ref); ok && err == nil {
+		if was, ok := p.heads.find(req, ref); ok && err == nil {
 			got = was.got // that may be an old answer, and who sees the pull is to know it
 		}
 		return got, err
 	}
 	if !req.Peek {
-		if got, ok := p.looked.take(req, ref); ok {
+		if got, ok := p.heads.take(req, ref); ok {
 			return got, nil
 		}
 	}
-	got, err := p.Room.Tags.Ask(ctx, ref)
+	got, err := p.Room.Tags.Resolve(ctx, ref)
 	if err != nil {
 		return transfers.Pulled{}, err
 	}
@@ -75,7 +75,7 @@ func (p *Puller) pullUpstream(ctx context.Context, req transfers.PullRequest) (t
 		p.upstreamStats.stale.Add(1)
 	}
 	if req.Peek {
-		p.looked.note(req, ref, got)
+		p.heads.add(req, ref, got)
 	}
 	return got, p.Grants.add(p, ref.Name(), got.Root)
 }
@@ -103,8 +103,8 @@ func (p *Puller) pullByDigest(ctx context.Context, ref upstream.Ref) (transfers.
 	return transfers.Pulled{Root: root}, p.Grants.add(p, ref.Name(), root)
 }
 
-// IsHere reports whether a blob is here whole.
-func (p *Puller) IsHere(d image.Descriptor) bool {
+// HasBlob reports whether a blob is here whole.
+func (p *Puller) HasBlob(d image.Descriptor) bool {
 	size, err := p.Blobs.Use(d.Digest)
 	return err == nil && size == d.Size
 }
@@ -112,23 +112,23 @@ func (p *Puller) IsHere(d image.Descriptor) bool {
 // OpenUpstream opens a blob of an image that was pulled by a name, and begins to
 // bring it if it is not here.
 func (p *Puller) OpenUpstream(ctx context.Context, name string, d digest.Digest) (transfers.Content, error) {
-	if err := p.refuseBlocked(name, d); err != nil {
+	if err := p.checkBlocked(name, d); err != nil {
 		return nil, err
 	}
 	want, ok := p.Grants.find(p, name, d)
 	if !ok {
 		return nil, fmt.Errorf("%w: %s was not pulled as part of %s", problem.ErrNotFound, d, name)
 	}
-	var o *transfers.Ongoing
+	var o *transfers.TrackedPull
 	isDocument := image.IsManifest(want.MediaType) || image.IsIndex(want.MediaType)
-	behind := transfers.IsBehind(ctx)
+	behind := transfers.IsBackground(ctx)
 	if !isDocument && !behind {
-		o = p.Transfers.PullList.Opens(ctx, name, d)
+		o = p.Transfers.PullList.BeginRead(ctx, name, d)
 	}
-	if p.IsHere(want) {
-		p.Transfers.PullList.FromDisk(o, want)
-		p.proveOpen(name, want)
-		return p.Transfers.OpenWhole(d)
+	if p.HasBlob(want) {
+		p.Transfers.PullList.AddDiskBytes(o, want)
+		p.probeVisibility(name, want)
+		return p.Transfers.OpenComplete(d)
 	}
 	if p.Upstream == nil {
 		return nil, problem.ErrOffline
@@ -148,31 +148,31 @@ func (p *Puller) OpenUpstream(ctx context.Context, name string, d digest.Digest)
 		if err != nil {
 			return nil, err
 		}
-		return p.Transfers.OpenWhole(d)
+		return p.Transfers.OpenComplete(d)
 	}
 	e, leave, err := p.layers.Join(ref.String(),
-		func() *layer {
-			l := &layer{x: p, ref: ref, want: want, pull: o}
-			l.behind.Store(behind)
+		func() *layerDownload {
+			l := &layerDownload{puller: p, ref: ref, desc: want, pull: o}
+			l.background.Store(behind)
 			return l
 		},
-		func(ctx context.Context, e *transfers.Task[*layer]) error { return e.Of.run(ctx) })
+		func(ctx context.Context, e *transfers.Task[*layerDownload]) error { return e.Value.run(ctx) })
 	if errors.Is(err, transfers.ErrBusy) {
-		return p.openUnkept(ctx, ref, want, 0, o), nil
+		return p.openPassthrough(ctx, ref, want, 0, o), nil
 	}
 	if err != nil {
 		return nil, err
 	}
 	if !behind {
-		e.Of.behind.Store(false)
+		e.Value.background.Store(false)
 	}
-	if e.Of.pull != o {
-		p.Transfers.PullList.Joins(o, e.Of.pull)
+	if e.Value.pull != o {
+		p.Transfers.PullList.JoinTransfer(o, e.Value.pull)
 	}
-	return &keptOrNot{
-		ctx:     ctx,
-		Content: p.Transfers.OpenComing(ctx, d, want.Size, e.Done, func() error { return e.Err }, leave),
-		unkept:  func(off int64) *unkept { return p.openUnkept(ctx, ref, want, off, o) },
+	return &fallbackReader{
+		ctx:             ctx,
+		Content:         p.Transfers.OpenPartial(ctx, d, want.Size, e.Done, func() error { return e.Err }, leave),
+		openPassthrough: func(off int64) *passthroughReader { return p.openPassthrough(ctx, ref, want, off, o) },
 	}, nil
 }
 
@@ -191,17 +191,17 @@ const maxGrants = 200_000
 // add lets an image be read under a name, as far as its documents are here, and
 // remembers it.
 func (g *Grants) add(x *Puller, name string, root image.Descriptor) error {
-	x.Seeding.Touch(root.Digest)
-	if err := x.rememberImage(name, root); err != nil {
+	x.Seeder.Touch(root.Digest)
+	if err := x.recordImage(name, root); err != nil {
 		return err
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.walk(x, g.of(x, name), root, 0)
+	return g.walk(x, g.forName(x, name), root, 0)
 }
 
-// of gives the grants of a name. The caller holds mu.
-func (g *Grants) of(x *Puller, name string) map[digest.Digest]image.Descriptor {
+// forName gives the grants of a name. The caller holds mu.
+func (g *Grants) forName(x *Puller, name string) map[digest.Digest]image.Descriptor {
 	if g.names == nil || g.size > maxGrants {
 		g.names, g.size = map[string]map[digest.Digest]image.Descriptor{}, 0
 	}
@@ -224,10 +224,10 @@ func (g *Grants) walk(x *Puller, m map[digest.Digest]image.Descriptor, d image.D
 		g.size++
 	}
 	m[d.Digest] = d
-	if !image.IsManifest(d.MediaType) && !image.IsIndex(d.MediaType) || depth > image.MaxDepth || !x.IsHere(d) {
+	if !image.IsManifest(d.MediaType) && !image.IsIndex(d.MediaType) || depth > image.MaxDepth || !x.HasBlob(d) {
 		return nil
 	}
-	b, err := x.Seeding.ReadBlob(d.Digest, image.MaxManifest)
+	b, err := x.Seeder.ReadBlob(d.Digest, image.MaxManifest)
 	if err != nil {
 		return err
 	}
@@ -257,6 +257,6 @@ func (g *Grants) walk(x *Puller, m map[digest.Digest]image.Descriptor, d image.D
 func (g *Grants) find(x *Puller, name string, d digest.Digest) (image.Descriptor, bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	want, ok := g.of(x, name)[d]
+	want, ok := g.forName(x, name)[d]
 	return want, ok
 }

@@ -18,12 +18,12 @@ import (
 )
 
 const (
-	// viewWithin is how long members are waited for.
-	viewWithin = 2 * time.Second
-	// missedFor is how long a member that left is named among those who do not answer.
-	missedFor = time.Hour
-	// maxViewed bounds the members that are asked.
-	maxViewed = 512
+	// viewTimeout is how long members are waited for.
+	viewTimeout = 2 * time.Second
+	// absentMemberTTL is how long a member that left is named among those who do not answer.
+	absentMemberTTL = time.Hour
+	// maxViewMembers bounds the members that are asked.
+	maxViewMembers = 512
 )
 
 // Member is a node of the site.
@@ -64,13 +64,13 @@ func (s *Site) SitePulls(ctx context.Context, req transfers.PullsRequest) (all [
 	if !s.HasSecret() {
 		return nil, nil, errNoSite
 	}
-	req.After, req.Limit = 0, min(cmp.Or(req.Limit, usualPulls), transfers.MaxPulls) // members number their pulls each by itself
+	req.After, req.Limit = 0, min(cmp.Or(req.Limit, defaultPullLimit), transfers.MaxPulls) // members number their pulls each by itself
 	own, err := s.Transfers.Pulls(ctx, req)
 	if err != nil {
 		return nil, nil, err
 	}
-	said, silent, err := s.askMembers(ctx, viewQuestion{Of: ofPulls, Limit: req.Limit})
-	said = append(said, viewAnswer{Member: s.me(), Pulls: own})
+	said, silent, err := s.queryMembers(ctx, viewRequest{Kind: viewPulls, Limit: req.Limit})
+	said = append(said, viewResponse{Member: s.localMember(), Pulls: own})
 	called := shortNames(said)
 	for _, a := range said {
 		for _, r := range a.Pulls {
@@ -88,16 +88,16 @@ func (s *Site) SiteFigures(ctx context.Context, req transfers.FiguresRequest) (a
 	if all, err = s.Transfers.Savings.Savings(ctx, req); err != nil {
 		return nil, nil, err
 	}
-	said, silent, err := s.askMembers(ctx, viewQuestion{Of: ofFigures, From: req.From, To: req.To, Daily: req.Daily})
+	said, silent, err := s.queryMembers(ctx, viewRequest{Kind: viewStats, From: req.From, To: req.To, Daily: req.Daily})
 	for _, a := range said {
-		all = append(all, a.Figures...)
+		all = append(all, a.Stats...)
 	}
-	return transfers.SumUp(all), silent, err
+	return transfers.MergeRows(all), silent, err
 }
 
 // SiteMembers describes all members of the site, this node first.
 func (s *Site) SiteMembers(ctx context.Context) ([]MemberStatus, error) {
-	said, silent, err := s.askMembers(ctx, viewQuestion{Of: ofStatus})
+	said, silent, err := s.queryMembers(ctx, viewRequest{Kind: viewStatus})
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +115,7 @@ func (s *Site) SiteMembers(ctx context.Context) ([]MemberStatus, error) {
 
 // shortNames are how members are called where there is little room: like their machines, with the end of
 // the peer ID where several have the same name. They are by peer ID.
-func shortNames(said []viewAnswer) map[string]string {
+func shortNames(said []viewResponse) map[string]string {
 	named, short := map[string]int{}, map[string]string{}
 	for _, a := range said {
 		named[a.Member.Name]++
@@ -133,35 +133,37 @@ func shortNames(said []viewAnswer) map[string]string {
 	return short
 }
 
-func (s *Site) me() Member { return Member{s.Net.ID().String(), cleanText(s.cfg.Machine, maxMachine)} }
+func (s *Site) localMember() Member {
+	return Member{s.Net.ID().String(), cleanText(s.cfg.Machine, maxHostname)}
+}
 
 func (s *Site) myStatus(ctx context.Context) MemberStatus {
 	m := MemberStatus{}
-	if s.About != nil {
-		m = s.About(ctx)
+	if s.LocalStatus != nil {
+		m = s.LocalStatus(ctx)
 	}
-	m.Member = s.me()
+	m.Member = s.localMember()
 	return m
 }
 
 // HasSecret reports whether this node is in a site whose members know each other.
 func (s *Site) HasSecret() bool {
-	return !s.cfg.Off && s.Net != nil && s.Around != nil && s.members.site != ""
+	return !s.cfg.Off && s.Net != nil && s.Network != nil && s.members.site != ""
 }
 
-// askMembers asks all members at once. Those that say nothing in time, or nothing that makes sense,
+// queryMembers asks all members at once. Those that say nothing in time, or nothing that makes sense,
 // are silent.
-func (s *Site) askMembers(ctx context.Context, q viewQuestion) (said []viewAnswer, silent []Member, err error) {
+func (s *Site) queryMembers(ctx context.Context, q viewRequest) (said []viewResponse, silent []Member, err error) {
 	if !s.HasSecret() {
 		return nil, nil, errNoSite
 	}
-	ctx, cancel := context.WithTimeout(ctx, viewWithin)
+	ctx, cancel := context.WithTimeout(ctx, viewTimeout)
 	defer cancel()
 	var mu sync.Mutex
 	var wg sync.WaitGroup
-	for _, p := range s.members.expected(time.Now().Add(-missedFor)) {
+	for _, p := range s.members.expected(time.Now().Add(-absentMemberTTL)) {
 		wg.Go(func() {
-			a, err := s.view(ctx, p, q)
+			a, err := s.queryView(ctx, p, q)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
@@ -179,47 +181,47 @@ func (s *Site) askMembers(ctx context.Context, q viewQuestion) (said []viewAnswe
 
 var errAbsent = errors.New("it is not connected")
 
-// AskMember asks a member of the site something.
-func (s *Site) AskMember(ctx context.Context, p peer.ID, op string, question []byte) ([]byte, error) {
+// QueryMember asks a member of the site something.
+func (s *Site) QueryMember(ctx context.Context, p peer.ID, op string, question []byte) ([]byte, error) {
 	if !s.IsMember(p) {
 		return nil, errAbsent
 	}
 	return s.Net.Request(ctx, p, op, question)
 }
 
-// TakesPreheats reports whether members may have this node fetch images.
-func (s *Site) TakesPreheats() bool { return !s.cfg.NoPreheat }
+// AcceptsPreheats reports whether members may have this node fetch images.
+func (s *Site) AcceptsPreheats() bool { return !s.cfg.NoPreheat }
 
-func (s *Site) view(ctx context.Context, p peer.ID, q viewQuestion) (a viewAnswer, err error) {
-	b, err := s.AskMember(ctx, p, peers.OpView, peers.Encode(q))
+func (s *Site) queryView(ctx context.Context, p peer.ID, q viewRequest) (a viewResponse, err error) {
+	b, err := s.QueryMember(ctx, p, peers.OpView, peers.Encode(q))
 	if err != nil {
 		return a, err
 	}
-	if a, err = decodeView(b, q); err != nil {
+	if a, err = decodeViewResponse(b, q); err != nil {
 		return a, err
 	}
 	a.Member = Member{p.String(), a.Name}
-	s.members.isCalled(p, a.Name)
+	s.members.setName(p, a.Name)
 	return a, nil
 }
 
-// AnswerView tells a member of the site what this node did.
-func (s *Site) AnswerView(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
-	q, err := decodeViewQuestion(req)
+// HandleView tells a member of the site what this node did.
+func (s *Site) HandleView(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
+	q, err := decodeViewRequest(req)
 	if err != nil {
 		return nil, err
 	}
 	if !s.HasSecret() || !s.IsMember(from) {
 		return nil, problem.ErrNotFound
 	}
-	a := viewAnswer{Name: s.me().Name}
-	switch q.Of {
-	case ofPulls:
+	a := viewResponse{Name: s.localMember().Name}
+	switch q.Kind {
+	case viewPulls:
 		a.Pulls, err = s.Transfers.Pulls(ctx, transfers.PullsRequest{Limit: q.Limit})
-	case ofFigures:
-		a.Figures, err = s.Transfers.Savings.Savings(ctx, transfers.FiguresRequest{From: q.From, To: q.To, Daily: q.Daily})
-		a.Figures = transfers.Fold(a.Figures, maxFigures)
-	case ofStatus:
+	case viewStats:
+		a.Stats, err = s.Transfers.Savings.Savings(ctx, transfers.FiguresRequest{From: q.From, To: q.To, Daily: q.Daily})
+		a.Stats = transfers.CollapseRows(a.Stats, maxStatsRows)
+	case viewStatus:
 		m := s.myStatus(ctx)
 		a.Status = &m
 	}
@@ -227,7 +229,7 @@ func (s *Site) AnswerView(ctx context.Context, from peer.ID, req []byte) ([]byte
 		return nil, err
 	}
 	b := peers.Encode(a)
-	for len(b) > MaxViewAnswer && len(a.Pulls) > 0 { // the newest come first
+	for len(b) > MaxViewResponse && len(a.Pulls) > 0 { // the newest come first
 		a.Pulls = a.Pulls[:len(a.Pulls)/2]
 		b = peers.Encode(a)
 	}
@@ -235,29 +237,29 @@ func (s *Site) AnswerView(ctx context.Context, from peer.ID, req []byte) ([]byte
 }
 
 // expected are the members that are connected, and those that left after a time.
-func (m *members) expected(after time.Time) []peer.ID {
+func (m *memberSet) expected(after time.Time) []peer.ID {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	out := slices.Collect(maps.Keys(m.all))
-	for p, was := range m.met {
-		if !m.all[p] && was.left.After(after) {
+	out := slices.Collect(maps.Keys(m.connected))
+	for p, was := range m.known {
+		if !m.connected[p] && was.left.After(after) {
 			out = append(out, p)
 		}
 	}
-	return out[:min(len(out), maxViewed)]
+	return out[:min(len(out), maxViewMembers)]
 }
 
-// isCalled notes what a member says of its machine, for when it says nothing.
-func (m *members) isCalled(p peer.ID, name string) {
+// setName notes what a member says of its machine, for when it says nothing.
+func (m *memberSet) setName(p peer.ID, name string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.names == nil || len(m.names) >= maxMet {
+	if m.names == nil || len(m.names) >= maxKnownPeers {
 		m.names = map[peer.ID]string{}
 	}
 	m.names[p] = name
 }
 
-func (m *members) nameOf(p peer.ID) string {
+func (m *memberSet) nameOf(p peer.ID) string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.names[p]

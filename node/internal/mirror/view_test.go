@@ -22,13 +22,13 @@ import (
 func visited(t *testing.T, s *Site, machine, tag string) {
 	t.Helper()
 	var err error
-	if s.Transfers, err = transfers.New(roomtest.Domains(t), transfers.PullConfig{}, roomtest.Quiet); err != nil {
+	if s.Transfers, err = transfers.New(roomtest.Domains(t), transfers.PullConfig{}, roomtest.DiscardLogger); err != nil {
 		t.Fatal(err)
 	}
 	s.cfg.Machine = machine
-	s.About = func(context.Context) MemberStatus { return MemberStatus{Version: "v1\x1b", Images: 3} }
+	s.LocalStatus = func(context.Context) MemberStatus { return MemberStatus{Version: "v1\x1b", Images: 3} }
 	o := s.Transfers.PullList.Begin(transfers.PullRequest{Target: "quay.io/org/app:" + tag, Client: "docker"}, "quay.io/org/app")
-	s.Transfers.PullList.Resolved(o, transfers.Pulled{Root: image.Descriptor{Digest: aDigest}}, nil)
+	s.Transfers.PullList.SetResolved(o, transfers.Pulled{Root: image.Descriptor{Digest: aDigest}}, nil)
 }
 
 // One member tells what went through all of them, and names those that say nothing. Strangers are
@@ -42,7 +42,7 @@ func TestSiteView(t *testing.T) {
 	visited(t, b, "two", "2")
 	visited(t, left, "four", "4")
 	for _, s := range []*Site{b, silent, left} {
-		if err := a.prove(t.Context(), s.Net.ID()); err != nil {
+		if err := a.handshake(t.Context(), s.Net.ID()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -51,7 +51,7 @@ func TestSiteView(t *testing.T) {
 	}
 	a.Disconnected("d")
 	c.instead["c"] = func(ctx context.Context, _ peer.ID, _ []byte) ([]byte, error) {
-		if by, ok := ctx.Deadline(); !ok || time.Until(by) > viewWithin {
+		if by, ok := ctx.Deadline(); !ok || time.Until(by) > viewTimeout {
 			t.Error("a member is waited for longer than two seconds")
 		}
 		return nil, context.DeadlineExceeded
@@ -78,7 +78,7 @@ func TestSiteView(t *testing.T) {
 	if len(c.asked["x"]) > 0 {
 		t.Error("a stranger is asked")
 	}
-	if _, err := b.AnswerView(t.Context(), "x", peers.Encode(viewQuestion{Of: ofPulls})); !errors.Is(err, problem.ErrNotFound) {
+	if _, err := b.HandleView(t.Context(), "x", peers.Encode(viewRequest{Kind: viewPulls})); !errors.Is(err, problem.ErrNotFound) {
 		t.Errorf("a stranger is told: %v", err)
 	}
 	if _, _, err := stranger.SitePulls(t.Context(), transfers.PullsRequest{}); !errors.Is(err, problem.ErrBadRequest) {
@@ -89,7 +89,7 @@ func TestSiteView(t *testing.T) {
 // Members of one name are told apart.
 func TestShortNames(t *testing.T) {
 	t.Parallel()
-	got := shortNames([]viewAnswer{{Member: Member{"12D3KooWA11111", "ci"}}, {Member: Member{"12D3KooWB22222", "ci"}}, {Member: Member{"12D3KooWC", "db"}}, {Member: Member{Peer: "12D3KooWD"}}})
+	got := shortNames([]viewResponse{{Member: Member{"12D3KooWA11111", "ci"}}, {Member: Member{"12D3KooWB22222", "ci"}}, {Member: Member{"12D3KooWC", "db"}}, {Member: Member{Peer: "12D3KooWD"}}})
 	want := map[string]string{"12D3KooWA11111": "ci/A11111", "12D3KooWB22222": "ci/B22222", "12D3KooWC": "db", "12D3KooWD": "12D3KooWD"}
 	if !maps.Equal(got, want) {
 		t.Errorf("%v", got)
@@ -100,24 +100,24 @@ func TestShortNames(t *testing.T) {
 func TestViewIsChecked(t *testing.T) {
 	t.Parallel()
 	pull := `{"id":1,"name":"a\u001b[31mb\u202ec` + strings.Repeat("x", 2000) + `","state":"done","member":"liar","later":1}`
-	a, err := decodeView([]byte(`{"name":"\u0007ci\n","pulls":[`+pull+`]}`), viewQuestion{Of: ofPulls})
+	a, err := decodeViewResponse([]byte(`{"name":"\u0007ci\n","pulls":[`+pull+`]}`), viewRequest{Kind: viewPulls})
 	if err != nil || a.Name != "ci" || !strings.HasPrefix(a.Pulls[0].Name, "a[31mbcx") || len(a.Pulls[0].Name) != maxText || a.Pulls[0].Member != "" {
 		t.Errorf("%+v, %v", a, err)
 	}
-	for said, q := range map[string]viewQuestion{
-		``:                            {Of: ofPulls},
-		`{}`:                          {Of: ofStatus},
-		`{"status":{"bytes":-1}}`:     {Of: ofStatus},
-		`{"pulls":[{"state":"won"}]}`: {Of: ofPulls},
-		`{"pulls":[{"state":"done","seconds":-1}]}`:                      {Of: ofPulls},
-		`{"pulls":[{"state":"done","digest":"x"}]}`:                      {Of: ofPulls},
-		`{"pulls":[` + strings.Repeat(pull+",", 20) + pull + `]}`:        {Of: ofPulls, Limit: 20},
-		`{"registries":[{"registry":"a","pulls":9223372036854775807}]}`:  {Of: ofFigures},
-		`{"registries":[{"registry":"a","day":"2026-12-20","pulls":1}]}`: {Of: ofFigures},
-		`{"registries":[{"registry":"a","pulls":1}]}`:                    {Of: ofFigures, Daily: true},
-		`{"registries":[{"registry":"\u0007","pulls":1}]}`:               {Of: ofFigures},
+	for said, q := range map[string]viewRequest{
+		``:                            {Kind: viewPulls},
+		`{}`:                          {Kind: viewStatus},
+		`{"status":{"bytes":-1}}`:     {Kind: viewStatus},
+		`{"pulls":[{"state":"won"}]}`: {Kind: viewPulls},
+		`{"pulls":[{"state":"done","seconds":-1}]}`:                      {Kind: viewPulls},
+		`{"pulls":[{"state":"done","digest":"x"}]}`:                      {Kind: viewPulls},
+		`{"pulls":[` + strings.Repeat(pull+",", 20) + pull + `]}`:        {Kind: viewPulls, Limit: 20},
+		`{"registries":[{"registry":"a","pulls":9223372036854775807}]}`:  {Kind: viewStats},
+		`{"registries":[{"registry":"a","day":"2026-12-20","pulls":1}]}`: {Kind: viewStats},
+		`{"registries":[{"registry":"a","pulls":1}]}`:                    {Kind: viewStats, Daily: true},
+		`{"registries":[{"registry":"\u0007","pulls":1}]}`:               {Kind: viewStats},
 	} {
-		if a, err := decodeView([]byte(said), q); !errors.Is(err, problem.ErrGarbage) {
+		if a, err := decodeViewResponse([]byte(said), q); !errors.Is(err, problem.ErrMalformed) {
 			t.Errorf("%.80s is read as %+v, %v", said, a, err)
 		}
 	}
@@ -135,8 +135,8 @@ func FuzzView(f *testing.F) {
 				}
 			}
 		}
-		for _, of := range []string{ofPulls, ofFigures, ofStatus} {
-			a, err := decodeView(b, viewQuestion{Of: of, Daily: daily})
+		for _, of := range []string{viewPulls, viewStats, viewStatus} {
+			a, err := decodeViewResponse(b, viewRequest{Kind: of, Daily: daily})
 			if err != nil {
 				continue
 			}
@@ -144,7 +144,7 @@ func FuzzView(f *testing.F) {
 			for _, r := range a.Pulls {
 				isText(r.Name, r.Client, r.Why, r.Digest, r.State, r.Member)
 			}
-			for _, r := range transfers.SumUp(a.Figures) {
+			for _, r := range transfers.MergeRows(a.Stats) {
 				if isText(r.Registry, r.Day); min(r.Pulls, r.Saved, r.FromPeers) < 0 {
 					t.Errorf("%+v came through", r)
 				}
@@ -153,7 +153,7 @@ func FuzzView(f *testing.F) {
 				isText(a.Status.Version, a.Status.Name, a.Status.Peer)
 			}
 		}
-		if q, err := decodeViewQuestion(b); err == nil && (q.Limit < 0 || q.Limit > transfers.MaxPulls) {
+		if q, err := decodeViewRequest(b); err == nil && (q.Limit < 0 || q.Limit > transfers.MaxPulls) {
 			t.Errorf("%+v is a question", q)
 		}
 	})

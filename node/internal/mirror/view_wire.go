@@ -17,72 +17,72 @@ import (
 
 // What members ask each other for.
 const (
-	ofPulls   = "pulls"
-	ofFigures = "registries"
-	ofStatus  = "status"
+	viewPulls  = "pulls"
+	viewStats  = "registries"
+	viewStatus = "status"
 )
 
 const (
-	// MaxViewAnswer bounds the answers to direct requests, in bytes.
-	MaxViewAnswer = 512 << 10
-	// maxFigures bounds the rows about registries in one answer.
-	maxFigures = 1500
-	maxLimits  = 16 // registries with a rate limit
-	maxMachine = 64 // bytes of a machine's name
-	maxText    = 1000
-	// usualPulls is how many pulls are listed where nobody says how many.
-	usualPulls = 20
+	// MaxViewResponse bounds the answers to direct requests, in bytes.
+	MaxViewResponse = 512 << 10
+	// maxStatsRows bounds the rows about registries in one answer.
+	maxStatsRows = 1500
+	maxLimits    = 16 // registries with a rate limit
+	maxHostname  = 64 // bytes of a machine's name
+	maxText      = 1000
+	// defaultPullLimit is how many pulls are listed where nobody says how many.
+	defaultPullLimit = 20
 )
 
-// viewQuestion asks a member what it did. Members of several releases understand each other: fields
+// viewRequest asks a member what it did. Members of several releases understand each other: fields
 // that one of them does not know are passed over.
-type viewQuestion struct {
-	Of    string `json:"of"`
+type viewRequest struct {
+	Kind  string `json:"of"`
 	Limit int    `json:"limit,omitempty"` // of pulls
 	From  string `json:"from,omitempty"`  // days of figures
 	To    string `json:"to,omitempty"`
 	Daily bool   `json:"daily,omitempty"`
 }
 
-type viewAnswer struct {
-	Name    string                      `json:"name,omitempty"` // of the machine
-	Status  *MemberStatus               `json:"status,omitempty"`
-	Pulls   []transfers.PullRecord      `json:"pulls,omitempty"`
-	Figures []transfers.RegistryFigures `json:"registries,omitempty"`
-	Member  Member                      `json:"-"` // who says so
+type viewResponse struct {
+	Name   string                      `json:"name,omitempty"` // of the machine
+	Status *MemberStatus               `json:"status,omitempty"`
+	Pulls  []transfers.PullRecord      `json:"pulls,omitempty"`
+	Stats  []transfers.RegistryFigures `json:"registries,omitempty"`
+	Member Member                      `json:"-"` // who says so
 }
 
-func decodeViewQuestion(b []byte) (q viewQuestion, err error) {
+func decodeViewRequest(b []byte) (q viewRequest, err error) {
 	if err := json.Unmarshal(b, &q); err != nil {
-		return q, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		return q, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
-	if q.Of != ofPulls && q.Of != ofFigures && q.Of != ofStatus || q.Limit < 0 || q.Limit > transfers.MaxPulls {
-		return q, fmt.Errorf("%w: no question of a member", problem.ErrGarbage)
+	if q.Kind != viewPulls && q.Kind != viewStats && q.Kind != viewStatus || q.Limit < 0 || q.Limit > transfers.MaxPulls {
+		return q, fmt.Errorf("%w: no question of a member", problem.ErrMalformed)
 	}
 	return q, nil
 }
 
-// decodeView reads the answer of a member. Its texts are without control characters and of bounded
+// decodeViewResponse reads the answer of a member. Its texts are without control characters and of bounded
 // length, and its figures can be added up.
-func decodeView(b []byte, q viewQuestion) (a viewAnswer, err error) {
-	bad := func(what string) (viewAnswer, error) {
-		return viewAnswer{}, fmt.Errorf("%w: a member says %s", problem.ErrGarbage, what)
+func decodeViewResponse(b []byte, q viewRequest) (a viewResponse, err error) {
+	bad := func(what string) (viewResponse, error) {
+		return viewResponse{}, fmt.Errorf("%w: a member says %s", problem.ErrMalformed, what)
 	}
-	if len(b) > MaxViewAnswer {
+	if len(b) > MaxViewResponse {
 		return bad("too much")
 	}
 	if err := json.Unmarshal(b, &a); err != nil {
-		return viewAnswer{}, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		return viewResponse{}, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
-	a.Name = cleanText(a.Name, maxMachine)
-	switch q.Of {
-	case ofStatus:
+	a.Name = cleanText(a.Name, maxHostname)
+	switch q.Kind {
+	case viewStatus:
 		if a.Status == nil || !a.Status.check() {
 			return bad("nothing of itself")
 		}
-		return viewAnswer{Name: a.Name, Status: a.Status}, nil
-	case ofPulls:
-		if len(a.Pulls) > max(q.Limit, usualPulls) {
+		return viewResponse{Name: a.Name, Status: a.Status}, nil
+	case viewPulls:
+		if len(a.Pulls) > max(q.Limit, defaultPullLimit) {
 			return bad("more than it was asked")
 		}
 		for i := range a.Pulls {
@@ -90,21 +90,21 @@ func decodeView(b []byte, q viewQuestion) (a viewAnswer, err error) {
 				return bad("what is no pull")
 			}
 		}
-		return viewAnswer{Name: a.Name, Pulls: a.Pulls}, nil
+		return viewResponse{Name: a.Name, Pulls: a.Pulls}, nil
 	}
-	if len(a.Figures) > maxFigures {
+	if len(a.Stats) > maxStatsRows {
 		return bad("too much")
 	}
-	for i := range a.Figures {
-		if !checkFigures(&a.Figures[i], q.Daily) {
+	for i := range a.Stats {
+		if !checkStats(&a.Stats[i], q.Daily) {
 			return bad("what are no figures")
 		}
 	}
-	return viewAnswer{Name: a.Name, Figures: a.Figures}, nil
+	return viewResponse{Name: a.Name, Stats: a.Stats}, nil
 }
 
 func (m *MemberStatus) check() bool {
-	m.Member, m.Silent, m.Version = Member{}, false, cleanText(m.Version, maxMachine)
+	m.Member, m.Silent, m.Version = Member{}, false, cleanText(m.Version, maxHostname)
 	for i := range m.RateLimits {
 		l := &m.RateLimits[i]
 		l.Registry = cleanText(l.Registry, maxText)
@@ -112,7 +112,7 @@ func (m *MemberStatus) check() bool {
 			return false
 		}
 	}
-	return len(m.RateLimits) <= maxLimits && min(m.Peers, m.Images) >= 0 && isAmount(m.Bytes) && (m.Today == nil || areFigures(*m.Today))
+	return len(m.RateLimits) <= maxLimits && min(m.Peers, m.Images) >= 0 && validAmounts(m.Bytes) && (m.Today == nil || validStats(*m.Today))
 }
 
 func checkPull(r *transfers.PullRecord) bool {
@@ -123,22 +123,22 @@ func checkPull(r *transfers.PullRecord) bool {
 	t := r.PullTimes
 	return (r.Digest == "" || image.CheckDigest(digest.Digest(r.Digest)) == nil) &&
 		(r.State == transfers.PullRunning || r.State == transfers.PullDone || r.State == transfers.PullFailed) &&
-		isAmount(r.FromPeers, r.FromNeighbours, r.FromUpstream, r.FromDisk) &&
-		isTime(r.Seconds, t.Answer, t.Queue, t.Silence, t.Registry, t.Neighbours, t.Peers)
+		validAmounts(r.FromPeers, r.FromNeighbours, r.FromUpstream, r.FromDisk) &&
+		validSeconds(r.Seconds, t.Answer, t.Queue, t.Silence, t.Registry, t.Neighbours, t.Peers)
 }
 
-func checkFigures(r *transfers.RegistryFigures, daily bool) bool {
+func checkStats(r *transfers.RegistryFigures, daily bool) bool {
 	r.Registry = cleanText(r.Registry, maxText)
 	_, err := time.Parse(time.DateOnly, r.Day)
-	return r.Registry != "" && (err == nil) == daily && (daily || r.Day == "") && areFigures(r.PullFigures)
+	return r.Registry != "" && (err == nil) == daily && (daily || r.Day == "") && validStats(r.PullFigures)
 }
 
-func areFigures(f transfers.PullFigures) bool {
-	return isAmount(f.Pulls, f.Asked, f.FromPeers, f.FromNeighbours, f.FromUpstream, f.FromDisk, f.Saved)
+func validStats(f transfers.PullFigures) bool {
+	return validAmounts(f.Pulls, f.Asked, f.FromPeers, f.FromNeighbours, f.FromUpstream, f.FromDisk, f.Saved)
 }
 
-// isAmount reports whether numbers are none below zero, and small enough to be added up.
-func isAmount(all ...int64) bool {
+// validAmounts reports whether numbers are none below zero, and small enough to be added up.
+func validAmounts(all ...int64) bool {
 	for _, n := range all {
 		if n < 0 || n > 1<<50 {
 			return false
@@ -147,8 +147,8 @@ func isAmount(all ...int64) bool {
 	return true
 }
 
-// isTime does the same with seconds.
-func isTime(all ...float64) bool {
+// validSeconds does the same with seconds.
+func validSeconds(all ...float64) bool {
 	for _, s := range all {
 		if !(s >= 0 && s < 1e9) {
 			return false

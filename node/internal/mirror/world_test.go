@@ -69,7 +69,7 @@ func (r *registry) HasLogin(upstream.Ref) bool { return r.closed }
 
 func (r *registry) IsOpen(context.Context, upstream.Ref) (bool, error) { return !r.closed, nil }
 
-var _ openRegistry = (*upstream.Client)(nil) // or members would tell each other nothing
+var _ visibilityRegistry = (*upstream.Client)(nil) // or members would tell each other nothing
 
 // says nothing, as when the machine stopped; after some time the rest of a question fails.
 func silent(ctx context.Context) error {
@@ -105,7 +105,7 @@ func (n *directNet) Request(ctx context.Context, to peer.ID, _ string, req []byt
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
-	return other.AnswerTag(ctx, n.id, req)
+	return other.HandleTag(ctx, n.id, req)
 }
 
 // node is one of a site, or merely near.
@@ -132,7 +132,7 @@ func (n *node) Members() (out []peer.ID) {
 	return out
 }
 
-func (n *node) ShareInside(...digest.Digest) {}
+func (n *node) ShareWithMembers(...digest.Digest) {}
 
 // Document gives the manifest that a tag means, which is its text.
 func (n *node) Document(ctx context.Context, ref upstream.Ref) (image.Descriptor, error) {
@@ -175,9 +175,9 @@ func world(t testing.TB, n int, r *registry) []*node {
 		}
 		x := &node{net: &directNet{id: peer.ID(fmt.Sprintf("node %d", i)), all: all}}
 		d := &domains.Domains{Net: x.net, Blobs: b}
-		on := &Room{Room: &images.Room{Room: &logs.Room{Domains: d, Transfers: &transfers.Transfers{Pulling: transfers.PullConfig{}.Filled()}}}}
-		x.Tags = NewTags(on, x, x, r, &kv.Mem{}, roomtest.Quiet)
-		x.People = func(string) (*Answer, string) { return nil, "" }
+		on := &Room{Room: &images.Room{Room: &logs.Room{Domains: d, Transfers: &transfers.Transfers{PullConfig: transfers.PullConfig{}.Filled()}}}}
+		x.Tags = NewTags(on, x, x, r, &kv.Mem{}, roomtest.DiscardLogger)
+		x.Trusted = func(string) (*TagRecord, string) { return nil, "" }
 		all[x.net.id] = x
 		nodes = append(nodes, x)
 	}

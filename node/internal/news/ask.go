@@ -22,93 +22,93 @@ import (
 //	{"ref":"docker.io/library/postgres:17"}  → {"digest":"sha256:…"}, or "" where the registry does not tell
 const Op = "tag-now"
 
-// MaxAnswer bounds the answers, in bytes.
-const MaxAnswer = 1 << 10
+// MaxResponse bounds the answers, in bytes.
+const MaxResponse = 1 << 10
 
 type (
-	question struct {
+	tagRequest struct {
 		Ref string `json:"ref"`
 	}
-	reply struct {
+	tagResponse struct {
 		Digest string `json:"digest"`
 	}
 )
 
-// askRegistries asks whether tags moved, until ctx ends: first some minutes after the start, and never at
+// pollRegistries asks whether tags moved, until ctx ends: first some minutes after the start, and never at
 // the same time as others.
-func (n *News) askRegistries(ctx context.Context) {
+func (n *News) pollRegistries(ctx context.Context) {
 	every := n.cfg.Every
 	n.tags.mu.Lock()
-	next := n.tags.asked.Next
+	next := n.tags.budget.Next
 	n.tags.mu.Unlock()
 	wait := min(max(next.Sub(n.Now()), every/72+rand.N(every/12+1)), every*7/6)
-	for peers.Pause(ctx, wait) {
+	for peers.Sleep(ctx, wait) {
 		if !n.IsPaused() {
-			n.askAll(ctx)
+			n.pollTags(ctx)
 		}
 		wait = every*5/6 + rand.N(every/3+1)
-		n.noteAsked(n.Now().Add(wait))
+		n.saveBudget(n.Now().Add(wait))
 	}
 }
 
-// askAll asks for each tag that is here: those of running images first, then those for which nobody asked
+// pollTags asks for each tag that is here: those of running images first, then those for which nobody asked
 // for the longest time.
-func (n *News) askAll(ctx context.Context) {
+func (n *News) pollTags(ctx context.Context) {
 	silent := map[string]bool{} // hosts
-	for _, w := range n.wanted(ctx) {
+	for _, w := range n.tagsToPoll(ctx) {
 		if silent[w.ref.Host] || ctx.Err() != nil {
 			continue
 		}
-		d, err := n.ask(ctx, w.ref)
+		d, err := n.queryTag(ctx, w.ref)
 		if err != nil {
 			n.log.Debug("a registry does not say what a tag is", "ref", w.ref, "err", err)
 		}
-		if errors.Is(err, errSpent) || err != nil && !errors.Is(err, upstream.ErrNotFound) && !errors.Is(err, upstream.ErrDenied) {
+		if errors.Is(err, errBudgetSpent) || err != nil && !errors.Is(err, upstream.ErrNotFound) && !errors.Is(err, upstream.ErrDenied) {
 			silent[w.ref.Host] = true // it is away, or limits requests
 			continue
 		}
-		n.hear(w.ref.String(), d)
+		n.recordTag(w.ref.String(), d)
 	}
-	n.lookAgain()
-	if err := n.look(ctx); err != nil && ctx.Err() == nil {
+	n.invalidate()
+	if err := n.scan(ctx); err != nil && ctx.Err() == nil {
 		n.log.Warn("cannot look for news of your images", "err", err)
 	}
 }
 
-// wanted is a tag to ask for.
-type wanted struct {
-	ref  upstream.Ref
-	runs bool
-	last time.Time
+// polledTag is a tag to ask for.
+type polledTag struct {
+	ref     upstream.Ref
+	running bool
+	last    time.Time
 }
 
-func (n *News) wanted(ctx context.Context) (all []wanted) {
-	n.looking.Lock()
-	defer n.looking.Unlock()
-	have, err := n.gather(ctx)
+func (n *News) tagsToPoll(ctx context.Context) (all []polledTag) {
+	n.scanMu.Lock()
+	defer n.scanMu.Unlock()
+	have, err := n.buildInventory(ctx)
 	if err != nil {
 		return nil
 	}
 	known := map[upstream.Ref]int{}
 	for repo, list := range have {
-		if !upstream.IsHost(string(repo.Author)) || n.kept.isMuted(repo) {
+		if !upstream.IsHost(string(repo.Author)) || n.state.isMuted(repo) {
 			continue
 		}
 		for _, h := range list {
 			ref := upstream.Ref{Host: string(repo.Author), Repo: repo.Name, Tag: h.tag}
 			at, ok := known[ref]
 			if !ok {
-				a, _ := n.tagNow(ref.String())
+				a, _ := n.cachedTag(ref.String())
 				at, known[ref] = len(all), len(all)
-				all = append(all, wanted{ref: ref, last: a.at})
+				all = append(all, polledTag{ref: ref, last: a.at})
 			}
-			all[at].runs = all[at].runs || len(h.runs) > 0
+			all[at].running = all[at].running || len(h.containers) > 0
 		}
 	}
 	rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-	slices.SortStableFunc(all, func(a, b wanted) int {
-		if a.runs != b.runs {
-			if a.runs {
+	slices.SortStableFunc(all, func(a, b polledTag) int {
+		if a.running != b.running {
+			if a.running {
 				return -1
 			}
 			return 1
@@ -118,40 +118,40 @@ func (n *News) wanted(ctx context.Context) (all []wanted) {
 	return all
 }
 
-// ask finds out what a tag is: from the member of the site whose turn it is, else from the registry.
-func (n *News) ask(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
-	if p := n.Tags.Asker(ctx, ref); p != "" {
-		asking, cancel := context.WithTimeout(ctx, askWithin+time.Second)
-		d, err := n.askMember(asking, p, ref)
+// queryTag finds out what a tag is: from the member of the site whose turn it is, else from the registry.
+func (n *News) queryTag(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
+	if p := n.Tags.Leader(ctx, ref); p != "" {
+		asking, cancel := context.WithTimeout(ctx, queryTimeout+time.Second)
+		d, err := n.queryMember(asking, p, ref)
 		cancel()
 		if err == nil {
 			return d, nil
 		}
 		n.log.Debug("a member of the site does not say what a tag is", "peer", p, "err", err)
 	}
-	return n.askRegistry(ctx, ref)
+	return n.queryRegistry(ctx, ref)
 }
 
-// askRegistry gives what the registry said a while ago, as to another member, or asks it now.
-func (n *News) askRegistry(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
-	n.tags.one.Lock()
-	defer n.tags.one.Unlock()
-	if a, ok := n.tagNow(ref.String()); ok && n.Now().Sub(a.at).Abs() < n.cfg.Every*3/4 {
+// queryRegistry gives what the registry said a while ago, as to another member, or asks it now.
+func (n *News) queryRegistry(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
+	n.tags.queryMu.Lock()
+	defer n.tags.queryMu.Unlock()
+	if a, ok := n.cachedTag(ref.String()); ok && n.Now().Sub(a.at).Abs() < n.cfg.Every*3/4 {
 		return a.digest, nil
 	}
 	d, err := n.head(ctx, ref)
-	if !errors.Is(err, errSpent) {
-		n.hear(ref.String(), d)
+	if !errors.Is(err, errBudgetSpent) {
+		n.recordTag(ref.String(), d)
 	}
 	return d, err
 }
 
-func (n *News) askMember(ctx context.Context, p peer.ID, ref upstream.Ref) (digest.Digest, error) {
-	b, err := n.Net.Request(ctx, p, Op, peers.Encode(question{ref.String()}))
+func (n *News) queryMember(ctx context.Context, p peer.ID, ref upstream.Ref) (digest.Digest, error) {
+	b, err := n.Net.Request(ctx, p, Op, peers.Encode(tagRequest{ref.String()}))
 	if err != nil {
 		return "", err
 	}
-	var r reply
+	var r tagResponse
 	if err := peers.DecodeStrict(b, &r); err != nil {
 		return "", err
 	}
@@ -162,22 +162,22 @@ func (n *News) askMember(ctx context.Context, p peer.ID, ref upstream.Ref) (dige
 	return d, err
 }
 
-// Answer tells a member of the site what a tag is now, and asks the registry once for all of them.
-func (n *News) Answer(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
-	var q question
+// HandleTag tells a member of the site what a tag is now, and asks the registry once for all of them.
+func (n *News) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
+	var q tagRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
 		return nil, err
 	}
 	ref, err := upstream.ParseRef(q.Ref)
 	if err != nil || ref.Tag == "" {
-		return nil, fmt.Errorf("%w: no question for a tag", problem.ErrGarbage)
+		return nil, fmt.Errorf("%w: no question for a tag", problem.ErrMalformed)
 	}
-	if n.cfg.From != FromAll || !n.Tags.MayTell(ctx, from, ref) {
+	if n.cfg.From != FromAll || !n.Tags.MayDisclose(ctx, from, ref) {
 		return nil, problem.ErrNotFound
 	}
-	d, err := n.askRegistry(ctx, ref)
+	d, err := n.queryRegistry(ctx, ref)
 	if err != nil {
 		n.log.Debug("a registry does not say what a tag is", "ref", ref, "err", err)
 	}
-	return peers.Encode(reply{d.String()}), nil
+	return peers.Encode(tagResponse{d.String()}), nil
 }

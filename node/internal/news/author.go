@@ -16,18 +16,18 @@ import (
 	"github.com/dockchains/dockchain/node/internal/problem"
 )
 
-// ofAuthor is the most urgent news of an author's repository, nil where there is none.
-func (n *News) ofAuthor(ctx context.Context, repo images.Repo, list []*had) (*Item, error) {
-	var back, again []standing
+// authorItem is the most urgent news of an author's repository, nil where there is none.
+func (n *News) authorItem(ctx context.Context, repo images.Repo, list []*localImage) (*Item, error) {
+	var back, again []imageStatus
 	for _, h := range list {
-		s, err := n.standingOf(ctx, repo, h)
+		s, err := n.statusOf(ctx, repo, h)
 		if err != nil {
 			return nil, err
 		}
 		switch {
-		case s.now != nil:
+		case s.current != nil:
 			again = append(again, s)
-		case s.why != "":
+		case s.revokedReason != "":
 			back = append(back, s)
 		}
 	}
@@ -36,55 +36,55 @@ func (n *News) ofAuthor(ctx context.Context, repo images.Repo, list []*had) (*It
 		return nil, err
 	}
 	if len(back) > 0 {
-		i := n.revoked(repo, back, newest(back[0].had.tag, tags))
-		if len(i.RunsAs) == 0 && n.isHere(back[0].had) && slices.ContainsFunc(list, func(h *had) bool { return i.Newer == n.refOf(repo, h.tag) }) {
+		i := n.revokedItem(repo, back, newest(back[0].image.tag, tags))
+		if len(i.RunsAs) == 0 && n.hasImage(back[0].image) && slices.ContainsFunc(list, func(h *localImage) bool { return i.Newer == n.refOf(repo, h.tag) }) {
 			i.Command = "dockchain rm " + i.Ref // the newer one is here, and nobody runs this one
 		}
 		return i, nil
 	}
-	if i, err := n.newer(ctx, repo, list, tags); i != nil || err != nil {
+	if i, err := n.newerItem(ctx, repo, list, tags); i != nil || err != nil {
 		return i, err
 	}
 	if len(again) > 0 {
-		return n.again(repo, again[0]), nil
+		return n.retaggedItem(repo, again[0]), nil
 	}
 	return nil, nil
 }
 
-// isHere reports whether this node has an image itself.
-func (n *News) isHere(h *had) bool {
-	return slices.ContainsFunc(h.roots, func(d digest.Digest) bool { return len(n.Seeding.Holdings.With(d)) > 0 })
+// hasImage reports whether this node has an image itself.
+func (n *News) hasImage(h *localImage) bool {
+	return slices.ContainsFunc(h.roots, func(d digest.Digest) bool { return len(n.Seeder.Inventory.WithBlob(d)) > 0 })
 }
 
-// standing is what became of an image that somebody has.
-type standing struct {
-	had *had
-	why string        // its author takes it back; "": it stands
-	now *index.Record // what its tag is now, where that is another image that stands
+// imageStatus is what became of an image that somebody has.
+type imageStatus struct {
+	image         *localImage
+	revokedReason string        // its author takes it back; "": it stands
+	current       *index.Record // what its tag is now, where that is another image that stands
 }
 
-func (n *News) standingOf(ctx context.Context, repo images.Repo, h *had) (s standing, err error) {
-	s.had = h
+func (n *News) statusOf(ctx context.Context, repo images.Repo, h *localImage) (s imageStatus, err error) {
+	s.image = h
 	rec, err := n.Catalog.Resolve(ctx, repo.Author, repo.Name, h.tag)
-	if problem.NotFound(err) || errors.Is(err, ledger.ErrNotFound) {
-		s.why, err = n.revokedAs(ctx, repo, h)
+	if problem.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
+		s.revokedReason, err = n.revokedReason(ctx, repo, h)
 		return s, err
 	}
 	if err != nil {
 		return s, err
 	}
 	if len(h.roots) == 0 || slices.Contains(h.roots, rec.Digest) {
-		s.why = rec.Revoked
+		s.revokedReason = rec.Revoked
 		return s, nil
 	}
-	if s.why, err = n.revokedAs(ctx, repo, h); rec.Revoked == "" {
-		s.now = &rec
+	if s.revokedReason, err = n.revokedReason(ctx, repo, h); rec.Revoked == "" {
+		s.current = &rec
 	}
 	return s, err
 }
 
-// revokedAs is why the author takes back all releases of an image in a repository, "" where one stands.
-func (n *News) revokedAs(ctx context.Context, repo images.Repo, h *had) (why string, err error) {
+// revokedReason is why the author takes back all releases of an image in a repository, "" where one stands.
+func (n *News) revokedReason(ctx context.Context, repo images.Repo, h *localImage) (why string, err error) {
 	for _, root := range h.roots {
 		places, err := n.Store.ReleasesOfDigest(root)
 		if err != nil {
@@ -126,20 +126,20 @@ func (n *News) tagsOf(ctx context.Context, repo images.Repo) (all []string, err 
 	return all, ctx.Err()
 }
 
-// revoked tells that the author takes images back, and which one to use.
-func (n *News) revoked(repo images.Repo, back []standing, newer string) *Item {
+// revokedItem tells that the author takes images back, and which one to use.
+func (n *News) revokedItem(repo images.Repo, back []imageStatus, newer string) *Item {
 	first := back[0]
-	i := &Item{Kind: Revoked, Ref: n.refOf(repo, first.had.tag), Digest: first.had.digest(), subject: repo.String()}
+	i := &Item{Kind: Revoked, Ref: n.refOf(repo, first.image.tag), Digest: first.image.digest(), subject: repo.String()}
 	var what []string
 	for _, s := range back {
-		i.runsAs(s.had)
-		what = append(what, s.had.tag+"@"+s.had.digest())
+		i.setContainers(s.image)
+		what = append(what, s.image.tag+"@"+s.image.digest())
 		if i.Reason == "" {
-			i.Reason = reasonIn(s.why)
+			i.Reason = revocationReason(s.revokedReason)
 		}
 	}
 	slices.Sort(what)
-	i.what = digest.FromString(strings.Join(what, " ")).Encoded()
+	i.dedupKey = digest.FromString(strings.Join(what, " ")).Encoded()
 	why, others := "its author revoked it", ""
 	if i.Reason != "" {
 		why = strconv.Quote(i.Reason)
@@ -147,34 +147,34 @@ func (n *News) revoked(repo images.Repo, back []standing, newer string) *Item {
 	switch len(back) {
 	case 1:
 	case 2:
-		others = "so is " + back[1].had.tag
+		others = "so is " + back[1].image.tag
 	default:
 		others = fmt.Sprintf("so are %d others that you have", len(back)-1)
 	}
-	i.Text, i.Command = sentence(why, others, i.running()), "dockchain search "+repo.Name
+	i.Text, i.Command = sentence(why, others, i.runningText()), "dockchain search "+repo.Name
 	if newer != "" {
 		i.Newer = n.refOf(repo, newer)
-		i.Command = fetchOf(i.Newer)
+		i.Command = fetchCommand(i.Newer)
 	}
 	return i
 }
 
-// reasonIn is what an author said when taking something back, at the end of what the ledger says of it.
-func reasonIn(why string) string {
+// revocationReason is what an author said when taking something back, at the end of what the ledger says of it.
+func revocationReason(why string) string {
 	_, quoted, _ := strings.Cut(why, ", saying ")
 	text, err := strconv.Unquote(quoted)
 	if err != nil {
 		return ""
 	}
-	return line(text)
+	return sanitizeLine(text)
 }
 
-func fetchOf(ref string) string { return "dockchain fetch " + ref + " --load" }
+func fetchCommand(ref string) string { return "dockchain fetch " + ref + " --load" }
 
-// newer finds the newest version after one that runs here or, where none does, after the newest that is here.
-func (n *News) newer(ctx context.Context, repo images.Repo, list []*had, tags []string) (*Item, error) {
+// newerItem finds the newest version after one that runs here or, where none does, after the newest that is here.
+func (n *News) newerItem(ctx context.Context, repo images.Repo, list []*localImage, tags []string) (*Item, error) {
 	for at, h := range list {
-		if at > 0 && len(h.runs) == 0 && (len(list[0].runs) > 0 || !startsKind(list[:at], h)) {
+		if at > 0 && len(h.containers) == 0 && (len(list[0].containers) > 0 || !isFirstOfKind(list[:at], h)) {
 			continue
 		}
 		tag := newest(h.tag, tags)
@@ -182,7 +182,7 @@ func (n *News) newer(ctx context.Context, repo images.Repo, list []*had, tags []
 			continue
 		}
 		rec, err := n.Catalog.Resolve(ctx, repo.Author, repo.Name, tag)
-		if problem.NotFound(err) {
+		if problem.IsNotFound(err) {
 			continue
 		}
 		if err != nil {
@@ -196,50 +196,50 @@ func (n *News) newer(ctx context.Context, repo images.Repo, list []*had, tags []
 	return nil, nil
 }
 
-// startsKind reports whether none of those before is another version of the same kind.
-func startsKind(before []*had, h *had) bool {
+// isFirstOfKind reports whether none of those before is another version of the same kind.
+func isFirstOfKind(before []*localImage, h *localImage) bool {
 	v, ok := parseVersion(h.tag)
-	return ok && !slices.ContainsFunc(before, func(b *had) bool {
+	return ok && !slices.ContainsFunc(before, func(b *localImage) bool {
 		w, ok := parseVersion(b.tag)
 		return ok && w.kind == v.kind
 	})
 }
 
-func (n *News) newerThan(repo images.Repo, h *had, rec index.Record) *Item {
+func (n *News) newerThan(repo images.Repo, h *localImage, rec index.Record) *Item {
 	i := &Item{
 		Kind: Newer, Ref: n.refOf(repo, h.tag), Digest: h.digest(), Newer: n.refOf(repo, rec.Tag),
-		subject: repo.String(), what: rec.Tag + "@" + rec.Digest.String(),
+		subject: repo.String(), dedupKey: rec.Tag + "@" + rec.Digest.String(),
 	}
-	i.runsAs(h)
+	i.setContainers(h)
 	text := "you have " + h.tag
-	if len(h.runs) > 0 {
+	if len(h.containers) > 0 {
 		text = "you run " + h.tag
 	}
 	stands := ""
-	if s, _ := n.Standing.Of(repo.Author, repo.Name); s != nil {
+	if s, _ := n.Rater.Of(repo.Author, repo.Name); s != nil {
 		stands = fmt.Sprintf("stands %d, by %d people", s.Score, s.People)
 		if s.People == 1 {
 			stands = fmt.Sprintf("stands %d, by 1 person", s.Score)
 		}
 	}
-	i.Text, i.Command = sentence(text, stands), fetchOf(i.Newer)
+	i.Text, i.Command = sentence(text, stands), fetchCommand(i.Newer)
 	return i
 }
 
-// again tells that a tag is another image of the same author now. One that was revoked before is newer; any
+// retaggedItem tells that a tag is another image of the same author now. One that was revoked before is newer; any
 // other moved.
-func (n *News) again(repo images.Repo, s standing) *Item {
-	ref := n.refOf(repo, s.had.tag)
-	i := &Item{Kind: Moved, Ref: ref, Digest: s.had.digest(), Newer: ref, Command: fetchOf(ref), subject: repo.String(), what: s.now.Digest.String()}
-	i.runsAs(s.had)
+func (n *News) retaggedItem(repo images.Repo, s imageStatus) *Item {
+	ref := n.refOf(repo, s.image.tag)
+	i := &Item{Kind: Moved, Ref: ref, Digest: s.image.digest(), Newer: ref, Command: fetchCommand(ref), subject: repo.String(), dedupKey: s.current.Digest.String()}
+	i.setContainers(s.image)
 	text := movedText
-	if s.why != "" {
-		i.Kind, i.Reason = Newer, reasonIn(s.why)
+	if s.revokedReason != "" {
+		i.Kind, i.Reason = Newer, revocationReason(s.revokedReason)
 		text = "yours was revoked, and released again"
 		if i.Reason != "" {
 			text = "yours was revoked (" + strconv.Quote(i.Reason) + "), and released again"
 		}
 	}
-	i.Text = sentence(text, i.running())
+	i.Text = sentence(text, i.runningText())
 	return i
 }

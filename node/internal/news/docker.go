@@ -17,43 +17,43 @@ type DockerImage struct {
 }
 
 const (
-	// dockerWithin is how long Docker may take to list its images, and dockerFor how long the list serves.
-	dockerWithin = 5 * time.Second
-	dockerFor    = time.Minute
+	// dockerTimeout is how long Docker may take to list its images, and dockerCacheTTL how long the list serves.
+	dockerTimeout  = 5 * time.Second
+	dockerCacheTTL = time.Minute
 )
 
-// docker remembers what the local Docker has.
-type docker struct {
-	ask func(context.Context) ([]DockerImage, error) // nil: there is none
-	log *slog.Logger
+// dockerCache remembers what the local Docker has.
+type dockerCache struct {
+	list func(context.Context) ([]DockerImage, error) // nil: there is none
+	log  *slog.Logger
 
-	mu   sync.Mutex
-	last []DockerImage
-	good time.Time // until then
+	mu      sync.Mutex
+	last    []DockerImage
+	expires time.Time // until then
 }
 
 // images are those that there are. While Docker does not answer, they are those that it had last.
-func (d *docker) images(ctx context.Context) []DockerImage {
+func (d *dockerCache) images(ctx context.Context) []DockerImage {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.ask == nil || time.Now().Before(d.good) {
+	if d.list == nil || time.Now().Before(d.expires) {
 		return d.last
 	}
-	ctx, cancel := context.WithTimeout(ctx, dockerWithin)
+	ctx, cancel := context.WithTimeout(ctx, dockerTimeout)
 	defer cancel()
-	all, err := d.ask(ctx)
+	all, err := d.list(ctx)
 	if err != nil {
 		d.log.Debug("the images of Docker are not known", "err", err)
 	} else {
 		d.last = all
 	}
-	d.good = time.Now().Add(dockerFor)
+	d.expires = time.Now().Add(dockerCacheTTL)
 	return d.last
 }
 
-// forget has Docker asked again.
-func (d *docker) forget() {
+// invalidate has Docker asked again.
+func (d *dockerCache) invalidate() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.good = time.Time{}
+	d.expires = time.Time{}
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// find works out what there is of all repositories. What was found before serves where nothing was said since.
-func (n *News) find(ctx context.Context, have stock, stale map[images.Repo]bool) (now []Item, err error) {
+// findItems works out what there is of all repositories. What was found before serves where nothing was said since.
+func (n *News) findItems(ctx context.Context, have inventory, stale map[images.Repo]bool) (now []Item, err error) {
 	now = []Item{}
 	found := make(map[images.Repo]finding, len(have))
 	frozen := map[ledger.AuthorID]*Item{}
@@ -23,23 +23,23 @@ func (n *News) find(ctx context.Context, have stock, stale map[images.Repo]bool)
 		}
 		slices.SortFunc(list, inUseFirst)
 		if upstream.IsHost(string(repo.Author)) {
-			if i := n.moved(repo, list); i != nil {
+			if i := n.movedItem(repo, list); i != nil {
 				now = append(now, *i)
 			}
 			continue
 		}
-		why, err := n.Logs.Frozen(repo.Author)
+		why, err := n.Reader.FrozenReason(repo.Author)
 		if err != nil {
 			return nil, err
 		}
 		if why != "" {
-			n.freeze(frozen, repo, list, why)
+			n.addFrozen(frozen, repo, list, why)
 			continue
 		}
 		f, known := n.found[repo]
-		if of := fingerprint(list); !known || stale[repo] || f.of != of {
-			f = finding{of: of}
-			if f.item, err = n.ofAuthor(ctx, repo, list); err != nil {
+		if of := fingerprint(list); !known || stale[repo] || f.fingerprint != of {
+			f = finding{fingerprint: of}
+			if f.item, err = n.authorItem(ctx, repo, list); err != nil {
 				return nil, fmt.Errorf("looking for news of %s: %w", repo, err)
 			}
 		}
@@ -56,17 +56,17 @@ func (n *News) find(ctx context.Context, have stock, stale map[images.Repo]bool)
 }
 
 // fingerprint is another one when something else is here.
-func fingerprint(list []*had) string {
+func fingerprint(list []*localImage) string {
 	var b strings.Builder
 	for _, h := range list {
-		fmt.Fprintln(&b, h.tag, h.roots, h.runs)
+		fmt.Fprintln(&b, h.tag, h.roots, h.containers)
 	}
 	return b.String()
 }
 
 // inUseFirst orders images: those that run, and of these and the others the newest version.
-func inUseFirst(a, b *had) int {
-	if x, y := len(a.runs) > 0, len(b.runs) > 0; x != y {
+func inUseFirst(a, b *localImage) int {
+	if x, y := len(a.containers) > 0, len(b.containers) > 0; x != y {
 		if x {
 			return -1
 		}
@@ -87,28 +87,28 @@ func urgentFirst(a, b Item) int {
 	return cmp.Or(cmp.Compare(slices.Index(Kinds(), a.Kind), slices.Index(Kinds(), b.Kind)), cmp.Compare(runs(b), runs(a)), cmp.Compare(a.Ref, b.Ref))
 }
 
-// freeze notes that an author's log is frozen: once for all that is here of them.
-func (n *News) freeze(frozen map[ledger.AuthorID]*Item, repo images.Repo, list []*had, why string) {
+// addFrozen notes that an author's log is frozen: once for all that is here of them.
+func (n *News) addFrozen(frozen map[ledger.AuthorID]*Item, repo images.Repo, list []*localImage, why string) {
 	i := frozen[repo.Author]
-	if i == nil || len(i.RunsAs) == 0 && len(list[0].runs) > 0 {
+	if i == nil || len(i.RunsAs) == 0 && len(list[0].containers) > 0 {
 		runs := []string(nil)
 		if i != nil {
 			runs = i.RunsAs
 		}
 		i = &Item{
 			Kind: Frozen, Ref: n.refOf(repo, list[0].tag), Digest: list[0].digest(), Reason: why, RunsAs: runs,
-			Command: "dockchain author show " + n.Catalog.NameOf(repo.Author), subject: string(repo.Author), what: why,
+			Command: "dockchain author show " + n.Catalog.NameOf(repo.Author), subject: string(repo.Author), dedupKey: why,
 		}
 		frozen[repo.Author] = i
 	}
-	i.runsAs(list...)
-	i.Text = sentence("its author signed "+why+", so nothing new by them counts", i.running())
+	i.setContainers(list...)
+	i.Text = sentence("its author signed "+why+", so nothing new by them counts", i.runningText())
 }
 
-// runsAs notes the containers of images.
-func (i *Item) runsAs(list ...*had) {
+// setContainers notes the containers of images.
+func (i *Item) setContainers(list ...*localImage) {
 	for _, h := range list {
-		i.RunsAs = append(i.RunsAs, h.runs...)
+		i.RunsAs = append(i.RunsAs, h.containers...)
 	}
 	slices.Sort(i.RunsAs)
 	i.RunsAs = slices.Compact(i.RunsAs)
@@ -120,8 +120,8 @@ func (i *Item) runsAs(list ...*had) {
 // maxContainers bounds those that are named.
 const maxContainers = 10
 
-// running says where it runs; "" where it does not.
-func (i *Item) running() string {
+// runningText says where it runs; "" where it does not.
+func (i *Item) runningText() string {
 	if len(i.RunsAs) == 0 {
 		return ""
 	}
@@ -137,7 +137,7 @@ func sentence(parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(p string) bool { return p == "" }), "; ")
 }
 
-func (h *had) digest() string {
+func (h *localImage) digest() string {
 	if len(h.roots) == 0 {
 		return ""
 	}

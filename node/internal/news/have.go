@@ -15,22 +15,22 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// recent is how long somebody has an image that was only fetched or pulled.
-const recent = 30 * 24 * time.Hour
+// recentUseTTL is how long somebody has an image that was only fetched or pulled.
+const recentUseTTL = 30 * 24 * time.Hour
 
-// had is an image that somebody has here.
-type had struct {
-	tag   string
-	roots []digest.Digest // of its manifest or index, which Docker may know by several; none: only its name is known
-	runs  []string        // names of containers
+// localImage is an image that somebody has here.
+type localImage struct {
+	tag        string
+	roots      []digest.Digest // of its manifest or index, which Docker may know by several; none: only its name is known
+	containers []string        // names of containers
 }
 
-// stock is what is here, by repository: an author's, or one in another registry.
-type stock map[images.Repo][]*had
+// inventory is what is here, by repository: an author's, or one in another registry.
+type inventory map[images.Repo][]*localImage
 
 // add notes an image, or what else is known of it.
-func (s stock) add(repo images.Repo, h had) {
-	same := func(k *had) bool {
+func (s inventory) add(repo images.Repo, h localImage) {
+	same := func(k *localImage) bool {
 		return k.tag == h.tag && (len(k.roots) == 0 || len(h.roots) == 0 || slices.ContainsFunc(h.roots, func(d digest.Digest) bool { return slices.Contains(k.roots, d) }))
 	}
 	i := slices.IndexFunc(s[repo], same)
@@ -40,59 +40,59 @@ func (s stock) add(repo images.Repo, h had) {
 	}
 	k := s[repo][i]
 	k.roots = slices.Compact(slices.Sorted(slices.Values(append(k.roots, h.roots...))))
-	k.runs = append(k.runs, h.runs...)
+	k.containers = append(k.containers, h.containers...)
 }
 
-// gatherer takes stock once.
-type gatherer struct {
+// inventoryBuilder takes stock once.
+type inventoryBuilder struct {
 	*News
-	stock
+	inventory
 	named map[string]string // infohashes by the names that the user has for them: AUTHOR-ID/REPO:TAG
 	since time.Time
 }
 
-// gather takes stock of what the news is about.
-func (n *News) gather(ctx context.Context) (stock, error) {
-	g := gatherer{News: n, stock: stock{}, since: n.Now().Add(-recent)}
+// buildInventory takes stock of what the news is about.
+func (n *News) buildInventory(ctx context.Context) (inventory, error) {
+	g := inventoryBuilder{News: n, inventory: inventory{}, since: n.Now().Add(-recentUseTTL)}
 	var err error
-	if g.named, err = n.Seeding.AllNames(); err != nil {
+	if g.named, err = n.Seeder.AllNames(); err != nil {
 		return nil, err
 	}
-	g.fetched()
-	g.pinned(ctx)
-	if err := g.pulled(ctx); err != nil {
+	g.addFetched()
+	g.addPinned(ctx)
+	if err := g.addPulled(ctx); err != nil {
 		return nil, err
 	}
-	g.inDocker(ctx)
+	g.addDocker(ctx)
 	if n.Containers != nil {
 		for _, c := range n.Containers() {
 			name := c.Name
 			if name == "" {
 				name = c.ID[:min(len(c.ID), 12)]
 			}
-			g.take(ctx, c.Image, []string{line(name)}, false, digest.Digest(c.Digest), digest.Digest(c.Config))
+			g.addImage(ctx, c.Image, []string{sanitizeLine(name)}, false, digest.Digest(c.Digest), digest.Digest(c.Config))
 		}
 	}
-	return g.stock, ctx.Err()
+	return g.inventory, ctx.Err()
 }
 
-// fetched are the images that somebody fetched lately, by the names that were asked for.
-func (g *gatherer) fetched() {
+// addFetched are the images that somebody fetched lately, by the names that were asked for.
+func (g *inventoryBuilder) addFetched() {
 	for name, infohash := range g.named {
 		repo, tag, ok := splitName(name)
 		ih, err := metainfo.ParseInfohash(infohash)
 		if !ok || err != nil || repo.Author == g.Me.ID {
 			continue // who published an image knows what came of it
 		}
-		if held, here := g.Seeding.Holdings.Here(ih); here && held.Record.Added.After(g.since) {
-			g.add(repo, had{tag: tag, roots: g.rootsOf(repo, infohash, held.Record.Root.Digest)})
+		if held, here := g.Seeder.Inventory.Get(ih); here && held.Record.Added.After(g.since) {
+			g.add(repo, localImage{tag: tag, roots: g.rootsOf(repo, infohash, held.Record.Root.Digest)})
 		}
 	}
 }
 
 // rootsOf are the digests by which a registry may know an image: of one that somebody shares, also that of
 // the index that it is in.
-func (g *gatherer) rootsOf(repo images.Repo, infohash string, root digest.Digest) []digest.Digest {
+func (g *inventoryBuilder) rootsOf(repo images.Repo, infohash string, root digest.Digest) []digest.Digest {
 	roots := []digest.Digest{root}
 	if !upstream.IsHost(string(repo.Author)) || infohash == "" {
 		return roots
@@ -109,38 +109,38 @@ func (g *gatherer) rootsOf(repo images.Repo, infohash string, root digest.Digest
 	return roots
 }
 
-func (g *gatherer) pinned(ctx context.Context) {
-	for _, p := range g.Pins.Keeping.Pins.List() {
+func (g *inventoryBuilder) addPinned(ctx context.Context) {
+	for _, p := range g.Pinner.State.Pins.List() {
 		repo, tag, ok := splitName(string(p.Author) + "/" + p.Name)
 		if p.Author == "" {
 			repo, tag, ok = splitName(p.Name)
 		}
 		if ok {
-			g.add(repo, had{tag: tag, roots: g.rootsOf(repo, p.Infohash, p.Digest)})
+			g.add(repo, localImage{tag: tag, roots: g.rootsOf(repo, p.Infohash, p.Digest)})
 		} else {
-			g.take(ctx, "", nil, true, p.Digest)
+			g.addImage(ctx, "", nil, true, p.Digest)
 		}
 	}
 }
 
-// pulled are the images that clients of the registry pulled lately.
-func (g *gatherer) pulled(ctx context.Context) error {
+// addPulled are the images that clients of the registry pulled lately.
+func (g *inventoryBuilder) addPulled(ctx context.Context) error {
 	list, err := g.Transfers.Pulls(ctx, transfers.PullsRequest{Limit: transfers.MaxPulls})
 	if err != nil {
 		return err
 	}
 	known := map[string]bool{} // by name: the newest pull comes first, and took the place of those before
 	for _, p := range list {
-		if p.State == transfers.PullDone && p.Client != transfers.Own && p.Digest != "" && p.Started.After(g.since) && !known[p.Name] {
+		if p.State == transfers.PullDone && p.Client != transfers.SelfClient && p.Digest != "" && p.Started.After(g.since) && !known[p.Name] {
 			known[p.Name] = true
-			g.take(ctx, p.Name, nil, true, digest.Digest(p.Digest))
+			g.addImage(ctx, p.Name, nil, true, digest.Digest(p.Digest))
 		}
 	}
 	return nil
 }
 
-// inDocker are the images of the local Docker. Without one, there are none.
-func (g *gatherer) inDocker(ctx context.Context) {
+// addDocker are the images of the local Docker. Without one, there are none.
+func (g *inventoryBuilder) addDocker(ctx context.Context) {
 	for _, i := range g.docker.images(ctx) {
 		var roots []digest.Digest
 		for _, origin := range i.Origins {
@@ -148,47 +148,47 @@ func (g *gatherer) inDocker(ctx context.Context) {
 			roots = append(roots, digest.Digest(d))
 		}
 		for _, name := range i.Names {
-			if root := images.Manifest(g.Domains, name, string(i.ID)); root != "" {
+			if root := images.LoadedManifest(g.Domains, name, string(i.ID)); root != "" {
 				roots = append(roots, digest.Digest(root))
 			}
-			g.take(ctx, name, nil, i.Pulled, append(roots, i.ID)...)
+			g.addImage(ctx, name, nil, i.Pulled, append(roots, i.ID)...)
 		}
 	}
 }
 
-// take notes an image by its digests, and by its name where nobody released them. One of another registry
+// addImage notes an image by its digests, and by its name where nobody released them. One of another registry
 // is only taken where it is known to be there: the registry will be asked for that name.
-func (g *gatherer) take(ctx context.Context, name string, runs []string, isElsewhere bool, digests ...digest.Digest) {
+func (g *inventoryBuilder) addImage(ctx context.Context, name string, runs []string, isElsewhere bool, digests ...digest.Digest) {
 	digests = slices.DeleteFunc(slices.Clone(digests), func(d digest.Digest) bool { return d.Validate() != nil })
-	ref, isName := g.elsewhere(name)
+	ref, isName := g.parseThirdParty(name)
 	host, path, _ := strings.Cut(ref.Repository(), "/")
 	there := images.Repo{Author: ledger.AuthorID(host), Name: path}
-	isElsewhere = isName && (isElsewhere || len(g.stock[there]) > 0)
-	if repo, h, ok := g.released(ctx, name, isElsewhere, digests); ok {
-		h.runs = runs
+	isElsewhere = isName && (isElsewhere || len(g.inventory[there]) > 0)
+	if repo, h, ok := g.findRelease(ctx, name, isElsewhere, digests); ok {
+		h.containers = runs
 		g.add(repo, h)
 		return
 	}
-	if t, err := g.Catalog.ParseTarget(name); err == nil && t.Magnet == nil && (len(digests) == 0 || g.isOurs(name)) {
-		g.add(images.Repo{Author: t.Author, Name: t.Ref.Repo}, had{tag: t.Ref.Tag, runs: runs})
+	if t, err := g.Catalog.ParseTarget(name); err == nil && t.Magnet == nil && (len(digests) == 0 || g.isOwnRegistry(name)) {
+		g.add(images.Repo{Author: t.Author, Name: t.Ref.Repo}, localImage{tag: t.Ref.Tag, containers: runs})
 		return
 	}
 	if isElsewhere && len(digests) > 0 {
-		g.add(there, had{tag: ref.Tag, roots: digests, runs: runs})
+		g.add(there, localImage{tag: ref.Tag, roots: digests, containers: runs})
 	}
 }
 
-// isOurs reports whether a name begins with this node's registry.
-func (g *gatherer) isOurs(name string) bool {
+// isOwnRegistry reports whether a name begins with this node's registry.
+func (g *inventoryBuilder) isOwnRegistry(name string) bool {
 	host, _, ok := strings.Cut(name, "/")
 	return ok && g.IsRegistry != nil && g.IsRegistry(host)
 }
 
-// elsewhere reads the name of an image in another registry, as Docker does.
-func (g *gatherer) elsewhere(name string) (ref upstream.Ref, ok bool) {
+// parseThirdParty reads the name of an image in another registry, as Docker does.
+func (g *inventoryBuilder) parseThirdParty(name string) (ref upstream.Ref, ok bool) {
 	first, _, several := strings.Cut(name, "/")
 	switch {
-	case name == "" || g.isOurs(name) || several && first == "localhost": // what podman built
+	case name == "" || g.isOwnRegistry(name) || several && first == "localhost": // what podman built
 		return ref, false
 	case !several || !upstream.IsHost(first):
 		name = "docker.io/" + name

@@ -8,27 +8,27 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 )
 
-// heeded are the repositories of which something is here. What is said about any other costs a look into
+// watchList are the repositories of which something is here. What is said about any other costs a look into
 // a map.
-type heeded struct {
-	came chan struct{} // has one when something was said about one of them
+type watchList struct {
+	changed chan struct{} // has one when something was said about one of them
 
-	mu    sync.Mutex
-	of    map[ledger.AuthorID]map[string]bool // names of repositories by author
-	stale map[images.Repo]bool                // something was said about these
+	mu       sync.Mutex
+	byAuthor map[ledger.AuthorID]map[string]bool // names of repositories by author
+	stale    map[images.Repo]bool                // something was said about these
 }
 
-func newHeeded() *heeded {
-	return &heeded{came: make(chan struct{}, 1), stale: map[images.Repo]bool{}}
+func newWatchList() *watchList {
+	return &watchList{changed: make(chan struct{}, 1), stale: map[images.Repo]bool{}}
 }
 
-// note is told of new entries.
-func (h *heeded) note(entries []*ledger.Entry) {
+// onEntries is told of new entries.
+func (h *watchList) onEntries(entries []*ledger.Entry) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	some := false
 	for _, e := range entries {
-		repos := h.of[e.Author]
+		repos := h.byAuthor[e.Author]
 		if repos == nil || e.Share != nil {
 			continue
 		}
@@ -48,14 +48,14 @@ func (h *heeded) note(entries []*ledger.Entry) {
 	}
 	if some {
 		select {
-		case h.came <- struct{}{}:
+		case h.changed <- struct{}{}:
 		default:
 		}
 	}
 }
 
-// heed replaces the repositories.
-func (h *heeded) heed(have stock) {
+// set replaces the repositories.
+func (h *watchList) set(have inventory) {
 	of := map[ledger.AuthorID]map[string]bool{}
 	for repo := range have {
 		if of[repo.Author] == nil {
@@ -65,11 +65,11 @@ func (h *heeded) heed(have stock) {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.of = of
+	h.byAuthor = of
 }
 
-// take gives those about which something was said since the last time.
-func (h *heeded) take() map[images.Repo]bool {
+// drainStale gives those about which something was said since the last time.
+func (h *watchList) drainStale() map[images.Repo]bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	stale := h.stale
@@ -77,8 +77,8 @@ func (h *heeded) take() map[images.Repo]bool {
 	return stale
 }
 
-// putBack has them looked at the next time.
-func (h *heeded) putBack(stale map[images.Repo]bool) {
+// markStale has them looked at the next time.
+func (h *watchList) markStale(stale map[images.Repo]bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	maps.Copy(h.stale, stale)

@@ -32,9 +32,9 @@ type Item struct {
 	Since   time.Time `json:"since"`   // when this node noticed it
 	Read    bool      `json:"read,omitempty"`
 
-	number  uint64 // in the order of being reported
-	subject string // AUTHOR-ID/REPO, HOST/REPO or AUTHOR-ID
-	what    string // is another one when there is something else to report
+	number   uint64 // in the order of being reported
+	subject  string // AUTHOR-ID/REPO, HOST/REPO or AUTHOR-ID
+	dedupKey string // is another one when there is something else to report
 }
 
 // Request asks for news.
@@ -66,8 +66,8 @@ type Counts struct {
 // maxLine bounds what strangers say, in letters.
 const maxLine = 120
 
-// line makes one short line of what a stranger wrote, without control characters.
-func line(text string) string {
+// sanitizeLine makes one short line of what a stranger wrote, without control characters.
+func sanitizeLine(text string) string {
 	out, space := make([]rune, 0, maxLine), false
 	for _, r := range text {
 		switch {

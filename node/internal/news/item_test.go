@@ -21,7 +21,7 @@ func TestLine(t *testing.T) {
 		strings.Repeat("long", 2500):            strings.Repeat("long", 30)[:119] + "…",
 		strings.Repeat("ü", 119) + "\n\n\n\x00": strings.Repeat("ü", 119),
 	} {
-		if got := line(text); got != want {
+		if got := sanitizeLine(text); got != want {
 			t.Errorf("%.40q becomes %q, want %q", text, got, want)
 		}
 	}
@@ -32,7 +32,7 @@ func TestLine(t *testing.T) {
 func TestReportedOnce(t *testing.T) {
 	t.Parallel()
 	bucket := new(kv.Mem)
-	k := &kept{bucket: bucket, log: slog.New(slog.NewTextHandler(t.Output(), nil))}
+	k := &stateStore{bucket: bucket, log: slog.New(slog.NewTextHandler(t.Output(), nil))}
 	if err := k.load(); err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +40,7 @@ func TestReportedOnce(t *testing.T) {
 	reported := 0
 	for minute := range 3 * 24 * 60 {
 		at := now.Add(time.Duration(minute) * time.Minute)
-		items := []Item{{Kind: Newer, subject: "alice/app", what: at.String()}}
+		items := []Item{{Kind: Newer, subject: "alice/app", dedupKey: at.String()}}
 		if k.report(items, at) {
 			reported++
 		}
@@ -51,15 +51,15 @@ func TestReportedOnce(t *testing.T) {
 	if reported != 3 {
 		t.Errorf("it was reported %d times in 3 days", reported)
 	}
-	k.read("alice/app")
-	again := &kept{bucket: bucket, log: k.log}
+	k.markRead("alice/app")
+	again := &stateStore{bucket: bucket, log: k.log}
 	if err := again.load(); err != nil {
 		t.Fatal(err)
 	}
 	if r := again.records["alice/app"]; !r.Read || r.Number != 3 || again.last != 3 {
 		t.Errorf("after a restart, it is %+v", r)
 	}
-	items := []Item{{Kind: Revoked, subject: "alice/app", what: "1"}}
+	items := []Item{{Kind: Revoked, subject: "alice/app", dedupKey: "1"}}
 	if !again.report(items, now.Add(3*24*time.Hour)) || items[0].Read {
 		t.Errorf("that it was revoked was not reported: %+v", items[0])
 	}

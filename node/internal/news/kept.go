@@ -19,10 +19,10 @@ import (
 
 // Keys in the bucket store.Storage, which earlier releases of this program ignore.
 const (
-	itemKey  = "news/item/"
-	mutedKey = "news/muted/"
-	placeKey = "news/endpoint/"
-	askedKey = "news/asked"
+	itemKey   = "news/item/"
+	mutedKey  = "news/muted/"
+	cursorKey = "news/endpoint/"
+	budgetKey = "news/asked"
 )
 
 // maxRecords bounds what is remembered of news that there is no more.
@@ -30,30 +30,30 @@ const maxRecords = 20_000
 
 // record is what was reported of a repository or an author.
 type record struct {
-	Number uint64    `json:"number"` // later ones have higher numbers
-	What   string    `json:"what"`   // KIND and what it was about
-	Since  time.Time `json:"since"`
-	Read   bool      `json:"read,omitempty"`
+	Number   uint64    `json:"number"` // later ones have higher numbers
+	DedupKey string    `json:"what"`   // KIND and what it was about
+	Since    time.Time `json:"since"`
+	Read     bool      `json:"read,omitempty"`
 }
 
-func decodeReported(b []byte) (r record, err error) {
-	if err = json.Unmarshal(b, &r); err == nil && (r.Number == 0 || r.What == "") {
+func decodeRecord(b []byte) (r record, err error) {
+	if err = json.Unmarshal(b, &r); err == nil && (r.Number == 0 || r.DedupKey == "") {
 		err = errors.New("a record without a number or a subject")
 	}
 	return r, err
 }
 
-// restOf is how long nothing else is reported of the same kind and subject: who releases every minute makes
+// cooldownOf is how long nothing else is reported of the same kind and subject: who releases every minute makes
 // one item a day.
-func restOf(kind string) time.Duration {
+func cooldownOf(kind string) time.Duration {
 	if kind == Revoked || kind == Frozen {
 		return 10 * time.Minute
 	}
 	return 24 * time.Hour
 }
 
-// kept is what was reported, read and muted.
-type kept struct {
+// stateStore is what was reported, read and muted.
+type stateStore struct {
 	bucket kv.Bucket
 	log    *slog.Logger
 
@@ -63,11 +63,11 @@ type kept struct {
 	last    uint64 // number
 }
 
-func (k *kept) load() error {
+func (k *stateStore) load() error {
 	k.records, k.muted = map[string]record{}, map[string]bool{}
 	return k.bucket.View(func(tx kv.Txn) error {
 		for subject, b := range tx.Each(itemKey, "") {
-			r, err := decodeReported(b)
+			r, err := decodeRecord(b)
 			if err != nil {
 				k.log.Warn("cannot read which news was reported", "subject", subject, "err", err)
 				continue
@@ -82,41 +82,41 @@ func (k *kept) load() error {
 }
 
 // report completes items by when they were reported, and tells whether some are new.
-func (k *kept) report(items []Item, now time.Time) (some bool) {
+func (k *stateStore) report(items []Item, now time.Time) (some bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	changes := map[string]*record{}
 	for at := range items {
 		i := &items[at]
-		what := i.Kind + " " + i.what
+		what := i.Kind + " " + i.dedupKey
 		r, known := k.records[i.subject]
-		kind, _, _ := strings.Cut(r.What, " ")
-		if !known || r.What != what && (kind != i.Kind || now.Sub(r.Since).Abs() >= restOf(i.Kind)) {
+		kind, _, _ := strings.Cut(r.DedupKey, " ")
+		if !known || r.DedupKey != what && (kind != i.Kind || now.Sub(r.Since).Abs() >= cooldownOf(i.Kind)) {
 			k.last++
-			r, some = record{Number: k.last, What: what, Since: now.UTC()}, true
+			r, some = record{Number: k.last, DedupKey: what, Since: now.UTC()}, true
 			k.records[i.subject], changes[i.subject] = r, &r
 		}
 		i.complete(r, now)
 	}
 	if len(k.records) > maxRecords {
-		k.forget(items, changes)
+		k.prune(items, changes)
 	}
 	k.put(changes)
 	return some
 }
 
 func (i *Item) complete(r record, now time.Time) {
-	i.ID = digest.FromString(i.subject + " " + r.What).Encoded()[:16]
+	i.ID = digest.FromString(i.subject + " " + r.DedupKey).Encoded()[:16]
 	i.number, i.Since, i.Read = r.Number, r.Since, r.Read
 	if i.Kind == Moved {
-		i.Text = sentence(movedText+" since "+dayOf(r.Since, now), i.running())
+		i.Text = sentence(movedText+" since "+formatDay(r.Since, now), i.runningText())
 	}
 }
 
 const movedText = "its tag is another image"
 
-// dayOf is a day as people say it.
-func dayOf(at, now time.Time) string {
+// formatDay is a day as people say it.
+func formatDay(at, now time.Time) string {
 	at, now = at.Local(), now.Local()
 	switch {
 	case now.Sub(at) >= 6*24*time.Hour || at.After(now):
@@ -127,8 +127,8 @@ func dayOf(at, now time.Time) string {
 	return at.Weekday().String()
 }
 
-// forget drops the older half of the records without news. The caller holds mu.
-func (k *kept) forget(items []Item, changes map[string]*record) {
+// prune drops the older half of the records without news. The caller holds mu.
+func (k *stateStore) prune(items []Item, changes map[string]*record) {
 	open := map[string]bool{}
 	for _, i := range items {
 		open[i.subject] = true
@@ -144,7 +144,7 @@ func (k *kept) forget(items []Item, changes map[string]*record) {
 
 // put writes records, and removes those that are nil. Without them, something is reported twice after a
 // restart.
-func (k *kept) put(changes map[string]*record) {
+func (k *stateStore) put(changes map[string]*record) {
 	for some := range slices.Chunk(slices.Collect(maps.Keys(changes)), 1000) { // a transaction has its limits
 		err := k.bucket.Update(func(tx kv.Txn) error {
 			var errs []error
@@ -165,8 +165,8 @@ func (k *kept) put(changes map[string]*record) {
 	}
 }
 
-// read notes that an item was.
-func (k *kept) read(subject string) {
+// markRead notes that an item was.
+func (k *stateStore) markRead(subject string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if r, known := k.records[subject]; known && !r.Read {
@@ -176,14 +176,14 @@ func (k *kept) read(subject string) {
 	}
 }
 
-func (k *kept) isMuted(repo images.Repo) bool {
+func (k *stateStore) isMuted(repo images.Repo) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.muted[repo.String()]
 }
 
 // mute leaves a repository out, or takes it in again.
-func (k *kept) mute(repo images.Repo, on bool) error {
+func (k *stateStore) mute(repo images.Repo, on bool) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	err := k.bucket.Update(func(tx kv.Txn) error {
@@ -201,15 +201,15 @@ func (k *kept) mute(repo images.Repo, on bool) error {
 	return nil
 }
 
-func (k *kept) allMuted() []string {
+func (k *stateStore) allMuted() []string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return slices.Sorted(maps.Keys(k.muted))
 }
 
-// reported is what was reported last of a repository: KIND and what it was about.
-func (k *kept) reported(repo images.Repo) string {
+// lastReported is what was reported last of a repository: KIND and what it was about.
+func (k *stateStore) lastReported(repo images.Repo) string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	return k.records[repo.String()].What
+	return k.records[repo.String()].DedupKey
 }

@@ -18,9 +18,9 @@ func (n *News) News(ctx context.Context, req Request) (List, error) {
 	defer timeout.Stop()
 	for {
 		n.mu.Lock()
-		came := n.came
+		came := n.changed
 		n.mu.Unlock()
-		if err := n.look(ctx); err != nil {
+		if err := n.scan(ctx); err != nil {
 			return List{}, err
 		}
 		list := n.list(req)
@@ -45,7 +45,7 @@ func (n *News) list(req Request) List {
 			l.News = append(l.News, i)
 		}
 	}
-	for _, name := range n.kept.allMuted() {
+	for _, name := range n.state.allMuted() {
 		author, repo, _ := strings.Cut(name, "/")
 		l.Muted = append(l.Muted, n.nameOf(images.Repo{Author: ledger.AuthorID(author), Name: repo}))
 	}
@@ -56,17 +56,17 @@ func (n *News) list(req Request) List {
 func (n *News) items() []Item {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return slices.Clone(n.now)
+	return slices.Clone(n.current)
 }
 
 // Counts are of what was found last; nil where there is nothing. It looks itself only where no node runs,
 // so that nobody waits.
 func (n *News) Counts(ctx context.Context) (*Counts, error) {
 	n.mu.Lock()
-	looked := n.now != nil
+	looked := n.current != nil
 	n.mu.Unlock()
 	if !looked && n.Net == nil {
-		if err := n.look(ctx); err != nil {
+		if err := n.scan(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -93,9 +93,9 @@ func (n *News) Counts(ctx context.Context) (*Counts, error) {
 func (n *News) ReadNews(_ context.Context, id string) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for at := range n.now {
-		if i := &n.now[at]; i.ID == id {
-			n.kept.read(i.subject)
+	for at := range n.current {
+		if i := &n.current[at]; i.ID == id {
+			n.state.markRead(i.subject)
 			i.Read = true
 			return nil
 		}
@@ -105,35 +105,35 @@ func (n *News) ReadNews(_ context.Context, id string) error {
 
 // MuteNews leaves a repository out, or takes it in again.
 func (n *News) MuteNews(ctx context.Context, name string, on bool) error {
-	repo, err := n.repoOf(name)
+	repo, err := n.parseRepo(name)
 	if err != nil {
 		return err
 	}
-	if !on && !n.kept.isMuted(repo) {
+	if !on && !n.state.isMuted(repo) {
 		return fmt.Errorf("%w: %s is not muted", problem.ErrNotFound, n.nameOf(repo))
 	}
-	if err := n.kept.mute(repo, on); err != nil {
+	if err := n.state.mute(repo, on); err != nil {
 		return err
 	}
-	n.lookAgain()
-	err = n.look(ctx)
+	n.invalidate()
+	err = n.scan(ctx)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.wake()
 	return err
 }
 
-// lookAgain has the next look not rely on the last one.
-func (n *News) lookAgain() {
-	n.looking.Lock()
-	defer n.looking.Unlock()
-	n.looked = false
+// invalidate has the next look not rely on the last one.
+func (n *News) invalidate() {
+	n.scanMu.Lock()
+	defer n.scanMu.Unlock()
+	n.scanned = false
 }
 
-// repoOf reads what somebody typed for a repository: alice/app, postgres, quay.io/org/app. A tag is no part
+// parseRepo reads what somebody typed for a repository: alice/app, postgres, quay.io/org/app. A tag is no part
 // of it.
-func (n *News) repoOf(name string) (repo images.Repo, err error) {
-	ref, elsewhere, err := n.Catalog.Shares.Meant(name)
+func (n *News) parseRepo(name string) (repo images.Repo, err error) {
+	ref, elsewhere, err := n.Catalog.Shares.ParseUpstreamRef(name)
 	if err != nil {
 		return repo, err
 	}

@@ -65,26 +65,26 @@ type News struct {
 	Sources // set before Run
 	log     *slog.Logger
 
-	docker    docker
-	heeded    *heeded
-	kept      kept
-	tags      *tags
+	docker    dockerCache
+	watched   *watchList
+	state     stateStore
+	tags      *tagCache
 	endpoints []*endpoint
 
-	looking sync.Mutex // one look at a time; it guards the following
+	scanMu  sync.Mutex // one look at a time; it guards the following
 	found   map[images.Repo]finding
-	good    time.Time // until then nobody looks again
-	looked  bool
+	expires time.Time // until then nobody looks again
+	scanned bool
 
-	mu   sync.Mutex
-	now  []Item        // what there is, also what is muted
-	came chan struct{} // closed when something new was reported
+	mu      sync.Mutex
+	current []Item        // what there is, also what is muted
+	changed chan struct{} // closed when something new was reported
 }
 
 // finding is what was found of a repository, which holds until something is said about it.
 type finding struct {
-	of   string // what was had of it
-	item *Item
+	fingerprint string // what was had of it
+	item        *Item
 }
 
 // New reads what was reported, read and muted. It asks nobody yet.
@@ -97,18 +97,18 @@ func New(r *keeping.Room, cfg Config, src Sources, log *slog.Logger) (*News, err
 	}
 	n := &News{
 		Room: r, cfg: cfg, Sources: src, log: log.With("component", "news"),
-		heeded: newHeeded(), found: map[images.Repo]finding{}, came: make(chan struct{}),
+		watched: newWatchList(), found: map[images.Repo]finding{}, changed: make(chan struct{}),
 	}
-	n.docker = docker{ask: src.Docker, log: n.log}
-	n.kept = kept{bucket: r.Store.Storage(), log: n.log}
-	if err := n.kept.load(); err != nil {
+	n.docker = dockerCache{list: src.Docker, log: n.log}
+	n.state = stateStore{bucket: r.Store.Storage(), log: n.log}
+	if err := n.state.load(); err != nil {
 		return nil, err
 	}
-	n.tags = newTags(n)
+	n.tags = newTagCache(n)
 	if n.isOff() {
 		return n, nil
 	}
-	r.Catalog.AlsoHear(n.heeded.note)
+	r.Catalog.Subscribe(n.watched.onEntries)
 	if r.Net == nil {
 		return n, nil // a command has opened the data, and tells nobody
 	}
@@ -118,13 +118,13 @@ func New(r *keeping.Room, cfg Config, src Sources, log *slog.Logger) (*News, err
 func (n *News) isOff() bool { return n.cfg.From == FromNone }
 
 const (
-	// lookEvery is how often it is looked without a reason: pins and fetches come without one.
-	lookEvery = time.Minute
-	// settleFor is how long more may come before it is looked.
-	settleFor = 200 * time.Millisecond
-	// restTimes has what was found serve for that many times as long as finding it took: a machine whose
+	// scanInterval is how often it is looked without a reason: pins and fetches come without one.
+	scanInterval = time.Minute
+	// scanDebounce is how long more may come before it is looked.
+	scanDebounce = 200 * time.Millisecond
+	// cacheTTLFactor has what was found serve for that many times as long as finding it took: a machine whose
 	// containers come and go spends a twentieth of a core on it at most.
-	restTimes = 19
+	cacheTTLFactor = 19
 )
 
 // Run looks for news whenever something happened, until ctx ends.
@@ -135,76 +135,76 @@ func (n *News) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	for _, e := range n.endpoints {
-		wg.Go(func() { n.tell(ctx, e) })
+		wg.Go(func() { n.deliver(ctx, e) })
 	}
 	if n.cfg.From == FromAll {
-		wg.Go(func() { n.askRegistries(ctx) })
+		wg.Go(func() { n.pollRegistries(ctx) })
 	}
-	tick := time.NewTicker(lookEvery)
+	tick := time.NewTicker(scanInterval)
 	defer tick.Stop()
 	for ctx.Err() == nil {
 		var grown <-chan struct{}
 		if n.Grown != nil {
 			grown = n.Grown()
 		}
-		if err := n.look(ctx); err != nil && ctx.Err() == nil {
+		if err := n.scan(ctx); err != nil && ctx.Err() == nil {
 			n.log.Warn("cannot look for news of your images", "err", err)
 		}
 		select {
 		case <-ctx.Done():
 		case <-tick.C:
-		case <-n.heeded.came:
+		case <-n.watched.changed:
 		case <-grown:
-			n.docker.forget()
+			n.docker.invalidate()
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(max(settleFor, n.rests())):
+		case <-time.After(max(scanDebounce, n.remainingTTL())):
 		}
 	}
 }
 
-// rests is how long what was found serves yet.
-func (n *News) rests() time.Duration {
-	n.looking.Lock()
-	defer n.looking.Unlock()
-	return time.Until(n.good)
+// remainingTTL is how long what was found serves yet.
+func (n *News) remainingTTL() time.Duration {
+	n.scanMu.Lock()
+	defer n.scanMu.Unlock()
+	return time.Until(n.expires)
 }
 
-// look brings what is known up to what is here.
-func (n *News) look(ctx context.Context) error {
-	n.looking.Lock()
-	defer n.looking.Unlock()
+// scan brings what is known up to what is here.
+func (n *News) scan(ctx context.Context) error {
+	n.scanMu.Lock()
+	defer n.scanMu.Unlock()
 	began := time.Now()
-	if n.isOff() || n.looked && began.Before(n.good) {
+	if n.isOff() || n.scanned && began.Before(n.expires) {
 		return nil
 	}
-	stale := n.heeded.take()
-	have, err := n.gather(ctx)
+	stale := n.watched.drainStale()
+	have, err := n.buildInventory(ctx)
 	if err != nil {
-		n.heeded.putBack(stale)
+		n.watched.markStale(stale)
 		return err
 	}
-	maps.DeleteFunc(have, func(repo images.Repo, _ []*had) bool { return n.kept.isMuted(repo) })
-	n.heeded.heed(have)
-	now, err := n.find(ctx, have, stale)
+	maps.DeleteFunc(have, func(repo images.Repo, _ []*localImage) bool { return n.state.isMuted(repo) })
+	n.watched.set(have)
+	now, err := n.findItems(ctx, have, stale)
 	if err != nil {
-		n.heeded.putBack(stale)
+		n.watched.markStale(stale)
 		return err
 	}
-	some := n.kept.report(now, n.Now())
-	n.looked, n.good = true, time.Now().Add(restTimes*time.Since(began))
+	some := n.state.report(now, n.Now())
+	n.scanned, n.expires = true, time.Now().Add(cacheTTLFactor*time.Since(began))
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if some || n.now == nil { // the first time, endpoints may lack what was reported before a restart
+	if some || n.current == nil { // the first time, endpoints may lack what was reported before a restart
 		defer n.wake()
 	}
-	n.now = now
+	n.current = now
 	return nil
 }
 
 // wake has those hear who wait for something new. The caller holds mu.
 func (n *News) wake() {
-	close(n.came)
-	n.came = make(chan struct{})
+	close(n.changed)
+	n.changed = make(chan struct{})
 }

@@ -10,14 +10,14 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// released finds the release by which the user has an image: the one of the name that it has here, else of
+// findRelease finds the release by which the user has an image: the one of the name that it has here, else of
 // somebody whom the user knows. Strangers can release what is in other registries, too, and count for
 // nothing there.
-func (g *gatherer) released(ctx context.Context, name string, isElsewhere bool, digests []digest.Digest) (images.Repo, had, bool) {
+func (g *inventoryBuilder) findRelease(ctx context.Context, name string, isElsewhere bool, digests []digest.Digest) (images.Repo, localImage, bool) {
 	var best index.Record
 	rank := 0
 	for _, d := range digests {
-		for _, at := range g.placesOf(d) {
+		for _, at := range g.releasesOf(d) {
 			rec, err := g.Catalog.RecordAt(ctx, at)
 			if err != nil {
 				g.log.Debug("a release is not read", "author", at.Author, "entry", at.Index, "err", err)
@@ -28,16 +28,16 @@ func (g *gatherer) released(ctx context.Context, name string, isElsewhere bool, 
 			}
 		}
 	}
-	return images.Repo{Author: best.Author, Name: best.Repo}, had{tag: best.Tag, roots: []digest.Digest{best.Digest}}, rank > 0
+	return images.Repo{Author: best.Author, Name: best.Repo}, localImage{tag: best.Tag, roots: []digest.Digest{best.Digest}}, rank > 0
 }
 
 // rank is how sure it is that somebody means a release by a name; 0: they do not.
-func (g *gatherer) rank(rec index.Record, name string, isElsewhere bool) int {
+func (g *inventoryBuilder) rank(rec index.Record, name string, isElsewhere bool) int {
 	ref := rec.Repo + ":" + rec.Tag
 	trusted, err := g.Catalog.Trusts(rec.Author)
 	trusted = trusted && err == nil
 	switch {
-	case name != "" && g.Catalog.Meant(name) == g.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag):
+	case name != "" && g.Catalog.Normalize(name) == g.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag):
 		return 6
 	case trusted && name == ref: // as fetch --load calls it
 		return 5
@@ -53,11 +53,11 @@ func (g *gatherer) rank(rec index.Record, name string, isElsewhere bool) int {
 	return 1
 }
 
-// placesOf are the releases of an image, by the digest of its index or manifest, or of a part of it.
-func (g *gatherer) placesOf(d digest.Digest) []store.ReleaseAt {
+// releasesOf are the releases of an image, by the digest of its index or manifest, or of a part of it.
+func (g *inventoryBuilder) releasesOf(d digest.Digest) []store.ReleaseAt {
 	places, err := g.Store.ReleasesOfDigest(d)
 	if err == nil && len(places) == 0 {
-		for _, ih := range g.Seeding.Holdings.With(d) {
+		for _, ih := range g.Seeder.Inventory.WithBlob(d) {
 			more, merr := g.Store.ReleasesOf(ih.String())
 			places, err = append(places, more...), merr
 		}
@@ -65,8 +65,8 @@ func (g *gatherer) placesOf(d digest.Digest) []store.ReleaseAt {
 	if err != nil {
 		g.log.Debug("releases of an image are not read", "digest", d, "err", err)
 	}
-	return places[:min(len(places), maxPlaces)]
+	return places[:min(len(places), maxReleases)]
 }
 
-// maxPlaces bounds the releases of one image that are looked at: anybody can release it once more.
-const maxPlaces = 100
+// maxReleases bounds the releases of one image that are looked at: anybody can release it once more.
+const maxReleases = 100

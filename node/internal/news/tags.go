@@ -17,39 +17,39 @@ import (
 )
 
 const (
-	// maxAsked is how many tags a registry is asked for in a day.
-	maxAsked = 100
-	// askWithin is how long a registry may take.
-	askWithin = 20 * time.Second
+	// maxDailyQueries is how many tags a registry is asked for in a day.
+	maxDailyQueries = 100
+	// queryTimeout is how long a registry may take.
+	queryTimeout = 20 * time.Second
 )
 
-// tags are what other registries say that tags are.
-type tags struct {
-	mu    sync.Mutex
-	said  map[string]answer // by HOST/REPO:TAG
-	asked asked
-	one   sync.Mutex // question at a time
+// tagCache are what other registries say that tags are.
+type tagCache struct {
+	mu      sync.Mutex
+	results map[string]tagResult // by HOST/REPO:TAG
+	budget  queryBudget
+	queryMu sync.Mutex // question at a time
 }
 
-// answer is what a registry said; Digest is "" where it said nothing.
-type answer struct {
+// tagResult is what a registry said; Digest is "" where it said nothing.
+type tagResult struct {
 	digest digest.Digest
 	at     time.Time
 }
 
-// asked is how often registries were asked, which a restart does not begin anew.
-type asked struct {
+// queryBudget is how often registries were asked, which a restart does not begin anew.
+type queryBudget struct {
 	Next time.Time      `json:"next"` // when they are asked again
 	Day  string         `json:"day"`
 	Tags map[string]int `json:"tags"` // on that day, by host
 }
 
-func newTags(n *News) *tags {
-	t := &tags{said: map[string]answer{}}
-	err := n.kept.bucket.View(func(tx kv.Txn) error {
-		b, err := tx.Get(askedKey)
+func newTagCache(n *News) *tagCache {
+	t := &tagCache{results: map[string]tagResult{}}
+	err := n.state.bucket.View(func(tx kv.Txn) error {
+		b, err := tx.Get(budgetKey)
 		if err == nil {
-			err = json.Unmarshal(b, &t.asked)
+			err = json.Unmarshal(b, &t.budget)
 		}
 		return err
 	})
@@ -59,81 +59,81 @@ func newTags(n *News) *tags {
 	return t
 }
 
-// spend counts a question, and tells whether the registry may be asked.
-func (n *News) spend(host string) bool {
+// spendBudget counts a question, and tells whether the registry may be asked.
+func (n *News) spendBudget(host string) bool {
 	t := n.tags
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if today := n.Now().UTC().Format(time.DateOnly); t.asked.Day != today || t.asked.Tags == nil {
-		t.asked.Day, t.asked.Tags = today, map[string]int{}
+	if today := n.Now().UTC().Format(time.DateOnly); t.budget.Day != today || t.budget.Tags == nil {
+		t.budget.Day, t.budget.Tags = today, map[string]int{}
 	}
-	if t.asked.Tags[host] >= maxAsked {
+	if t.budget.Tags[host] >= maxDailyQueries {
 		return false
 	}
-	t.asked.Tags[host]++
+	t.budget.Tags[host]++
 	return true
 }
 
-// noteAsked writes down when registries are asked again, and how often they were.
-func (n *News) noteAsked(next time.Time) {
+// saveBudget writes down when registries are asked again, and how often they were.
+func (n *News) saveBudget(next time.Time) {
 	n.tags.mu.Lock()
-	n.tags.asked.Next = next.UTC()
-	b, err := json.Marshal(n.tags.asked)
+	n.tags.budget.Next = next.UTC()
+	b, err := json.Marshal(n.tags.budget)
 	n.tags.mu.Unlock()
 	if err == nil {
-		err = n.kept.bucket.Update(func(tx kv.Txn) error { return tx.Set(askedKey, b) })
+		err = n.state.bucket.Update(func(tx kv.Txn) error { return tx.Set(budgetKey, b) })
 	}
 	if err != nil {
 		n.log.Warn("cannot save when registries were asked", "err", err)
 	}
 }
 
-// tagNow is what a registry said last of a tag; ok is false where that is not known.
-func (n *News) tagNow(name string) (a answer, ok bool) {
+// cachedTag is what a registry said last of a tag; ok is false where that is not known.
+func (n *News) cachedTag(name string) (a tagResult, ok bool) {
 	n.tags.mu.Lock()
 	defer n.tags.mu.Unlock()
-	a, ok = n.tags.said[name]
+	a, ok = n.tags.results[name]
 	return a, ok
 }
 
-// hear notes what a registry says. Where it says nothing, what it said before stands.
-func (n *News) hear(name string, d digest.Digest) {
+// recordTag notes what a registry says. Where it says nothing, what it said before stands.
+func (n *News) recordTag(name string, d digest.Digest) {
 	n.tags.mu.Lock()
 	defer n.tags.mu.Unlock()
 	if d == "" {
-		d = n.tags.said[name].digest
+		d = n.tags.results[name].digest
 	}
-	n.tags.said[name] = answer{d, n.Now()}
+	n.tags.results[name] = tagResult{d, n.Now()}
 }
 
-// moved tells of a repository in another registry that the tag of an image is another one now.
-func (n *News) moved(repo images.Repo, list []*had) *Item {
+// movedItem tells of a repository in another registry that the tag of an image is another one now.
+func (n *News) movedItem(repo images.Repo, list []*localImage) *Item {
 	for _, h := range list {
-		now := n.isNow(repo, h.tag)
+		now := n.currentDigest(repo, h.tag)
 		if now == "" || slices.Contains(h.roots, now) {
 			continue
 		}
-		pulled := func(other *had) bool { return other.tag == h.tag && slices.Contains(other.roots, now) }
-		if len(h.runs) == 0 && slices.ContainsFunc(list, pulled) {
+		pulled := func(other *localImage) bool { return other.tag == h.tag && slices.Contains(other.roots, now) }
+		if len(h.containers) == 0 && slices.ContainsFunc(list, pulled) {
 			continue // the new one is here, and nobody runs the old one
 		}
 		ref := n.refOf(repo, h.tag)
 		i := &Item{
 			Kind: Moved, Ref: ref, Digest: h.digest(), Newer: ref, Command: "docker pull " + ref,
-			subject: repo.String(), what: h.tag + "@" + now.String(),
+			subject: repo.String(), dedupKey: h.tag + "@" + now.String(),
 		}
-		i.runsAs(h)
+		i.setContainers(h)
 		return i
 	}
 	return nil
 }
 
-// isNow is the image that a tag is, as far as is known: after a restart, as it was reported.
-func (n *News) isNow(repo images.Repo, tag string) digest.Digest {
-	if a, ok := n.tagNow(repo.String() + ":" + tag); ok && a.digest != "" {
+// currentDigest is the image that a tag is, as far as is known: after a restart, as it was reported.
+func (n *News) currentDigest(repo images.Repo, tag string) digest.Digest {
+	if a, ok := n.cachedTag(repo.String() + ":" + tag); ok && a.digest != "" {
 		return a.digest
 	}
-	of, d, _ := strings.Cut(strings.TrimPrefix(n.kept.reported(repo), Moved+" "), "@")
+	of, d, _ := strings.Cut(strings.TrimPrefix(n.state.lastReported(repo), Moved+" "), "@")
 	if of != tag {
 		return ""
 	}
@@ -142,13 +142,13 @@ func (n *News) isNow(repo images.Repo, tag string) digest.Digest {
 
 // head asks a registry, within bounds. Whatever keeps it from answering is no news.
 func (n *News) head(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
-	if n.Pullthrough.Upstream == nil || !n.spend(ref.Host) {
-		return "", errSpent
+	if n.Puller.Upstream == nil || !n.spendBudget(ref.Host) {
+		return "", errBudgetSpent
 	}
-	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), askWithin)
+	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), queryTimeout)
 	defer cancel()
-	return n.Pullthrough.Upstream.Head(ctx, ref)
+	return n.Puller.Upstream.Head(ctx, ref)
 }
 
-// errSpent: the registry was asked often enough today.
-var errSpent = errors.New("the registry is not asked any more today")
+// errBudgetSpent: the registry was asked often enough today.
+var errBudgetSpent = errors.New("the registry is not asked any more today")

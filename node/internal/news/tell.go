@@ -25,18 +25,18 @@ func (n *News) openEndpoints() error {
 	names := map[string]bool{}
 	for _, e := range n.cfg.Endpoints {
 		names[e.Name] = true
-		ep := &endpoint{name: e.Name, next: n.kept.last + 1}
+		ep := &endpoint{name: e.Name, next: n.state.last + 1}
 		if e.FromStart {
 			ep.next = 1
 		}
-		known, err := n.kept.place(e.Name)
+		known, err := n.state.cursor(e.Name)
 		if err != nil {
 			return fmt.Errorf("reading the progress of endpoints of the news: %w", err)
 		}
 		if known > 0 {
 			ep.next = known
 		} else {
-			n.keepPlace(ep)
+			n.saveCursor(ep)
 		}
 		if e.Disabled {
 			continue
@@ -46,22 +46,22 @@ func (n *News) openEndpoints() error {
 		}
 		n.endpoints = append(n.endpoints, ep)
 	}
-	return n.kept.forgetPlaces(names)
+	return n.state.pruneCursors(names)
 }
 
-func (n *News) keepPlace(e *endpoint) {
-	if err := n.kept.setPlace(e.name, e.next); err != nil {
+func (n *News) saveCursor(e *endpoint) {
+	if err := n.state.setCursor(e.name, e.next); err != nil {
 		n.log.Warn("cannot save the progress of an endpoint; after a restart, it gets some news again", "endpoint", e.name, "err", err)
 	}
 }
 
-// tell sends an endpoint each item once, until ctx ends. What is no news any more when its turn comes is left
+// deliver sends an endpoint each item once, until ctx ends. What is no news any more when its turn comes is left
 // out.
-func (n *News) tell(ctx context.Context, e *endpoint) {
+func (n *News) deliver(ctx context.Context, e *endpoint) {
 	defer e.Close()
 	for ctx.Err() == nil {
 		n.mu.Lock()
-		came, items := n.came, slices.Clone(n.now)
+		came, items := n.changed, slices.Clone(n.current)
 		n.mu.Unlock()
 		items = slices.DeleteFunc(items, func(i Item) bool { return i.number < e.next || i.Read })
 		slices.SortFunc(items, func(a, b Item) int { return cmp.Compare(a.number, b.number) })
@@ -76,7 +76,7 @@ func (n *News) tell(ctx context.Context, e *endpoint) {
 			return
 		}
 		e.next = items[0].number + 1
-		n.keepPlace(e)
+		n.saveCursor(e)
 	}
 }
 
@@ -97,10 +97,10 @@ func (i Item) Line() string {
 	return i.Kind + ": " + ref + ": " + i.Text + " (" + i.Command + ")"
 }
 
-// place is the next item of an endpoint; 0: it is new.
-func (k *kept) place(name string) (next uint64, err error) {
+// cursor is the next item of an endpoint; 0: it is new.
+func (k *stateStore) cursor(name string) (next uint64, err error) {
 	err = k.bucket.View(func(tx kv.Txn) error {
-		b, err := tx.Get(placeKey + name)
+		b, err := tx.Get(cursorKey + name)
 		if err == nil {
 			next, _ = strconv.ParseUint(string(b), 10, 64) // one that does not read begins anew
 		}
@@ -112,15 +112,15 @@ func (k *kept) place(name string) (next uint64, err error) {
 	return next, err
 }
 
-func (k *kept) setPlace(name string, next uint64) error {
-	return k.bucket.Update(func(tx kv.Txn) error { return tx.Set(placeKey+name, strconv.AppendUint(nil, next, 10)) })
+func (k *stateStore) setCursor(name string, next uint64) error {
+	return k.bucket.Update(func(tx kv.Txn) error { return tx.Set(cursorKey+name, strconv.AppendUint(nil, next, 10)) })
 }
 
-// forgetPlaces drops those of all endpoints but the named ones.
-func (k *kept) forgetPlaces(but map[string]bool) error {
+// pruneCursors drops those of all endpoints but the named ones.
+func (k *stateStore) pruneCursors(but map[string]bool) error {
 	var gone []string
 	err := k.bucket.View(func(tx kv.Txn) error {
-		for name := range kv.Keys(tx, placeKey, "") {
+		for name := range kv.Keys(tx, cursorKey, "") {
 			if !but[name] {
 				gone = append(gone, name)
 			}
@@ -133,7 +133,7 @@ func (k *kept) forgetPlaces(but map[string]bool) error {
 	return k.bucket.Update(func(tx kv.Txn) error {
 		var errs []error
 		for _, name := range gone {
-			errs = append(errs, tx.Delete(placeKey+name))
+			errs = append(errs, tx.Delete(cursorKey+name))
 		}
 		return errors.Join(errs...)
 	})

@@ -12,15 +12,15 @@ import (
 // version is a tag that people count up: 1.2, v1.2.3-alpine3.19, 2024-01-05, 1.2-rc1.
 type version struct {
 	// kind is what has to be the same for one to follow another: 1.2-alpine is of another kind than 1.2.
-	kind    string
-	numbers []uint64
-	stage   int      // of one that is not final yet; final: it is
-	again   []uint64 // the number of that stage
-	more    []uint64 // revisions of the image, and versions of the system in it
+	kind         string
+	numbers      []uint64
+	stage        int      // of one that is not final yet; final: it is
+	stageNumbers []uint64 // the number of that stage
+	revisions    []uint64 // revisions of the image, and versions of the system in it
 }
 
-// final is the stage after all others.
-const final = 9
+// finalStage is the stage after all others.
+const finalStage = 9
 
 // stages come in this order. Tags of the first are built again and again.
 var stages = map[string]int{
@@ -29,12 +29,12 @@ var stages = map[string]int{
 }
 
 var (
-	commits  = grammar.Lazy(`^[0-9a-f]*[a-f][0-9a-f]*$`)
-	dates    = grammar.Lazy(`^((?:19|20)[0-9]{2})(-?)([01][0-9])(-?)([0-3][0-9])(?:t?[-_.]?([0-2][0-9])[-:]?([0-5][0-9])(?:[-:]?([0-5][0-9]))?z?)?([-_.+].*)?$`)
-	counts   = grammar.Lazy(`^([0-9]+(?:\.[0-9]+)*)(.*)$`)
-	unready  = grammar.Lazy(`^([a-z]+)[.]?([0-9]*(?:\.[0-9]+)*)$`)
-	systems  = grammar.Lazy(`^(alpine|debian|ubuntu|fedora|centos|rocky|alma|photon|ubi|rhel|el|deb|r|rev|ls|build|p|patch|u|post)?([0-9]+(?:\.[0-9]+)*)$`)
-	noSeries = []string{"sha", "sha1", "sha256", "git", "commit", "ref", "pr", "mr", "g"}
+	commitRegexp     = grammar.New(`^[0-9a-f]*[a-f][0-9a-f]*$`)
+	dateRegexp       = grammar.New(`^((?:19|20)[0-9]{2})(-?)([01][0-9])(-?)([0-3][0-9])(?:t?[-_.]?([0-2][0-9])[-:]?([0-5][0-9])(?:[-:]?([0-5][0-9]))?z?)?([-_.+].*)?$`)
+	numbersRegexp    = grammar.New(`^([0-9]+(?:\.[0-9]+)*)(.*)$`)
+	prereleaseRegexp = grammar.New(`^([a-z]+)[.]?([0-9]*(?:\.[0-9]+)*)$`)
+	distroRegexp     = grammar.New(`^(alpine|debian|ubuntu|fedora|centos|rocky|alma|photon|ubi|rhel|el|deb|r|rev|ls|build|p|patch|u|post)?([0-9]+(?:\.[0-9]+)*)$`)
+	noSeries         = []string{"sha", "sha1", "sha256", "git", "commit", "ref", "pr", "mr", "g"}
 )
 
 // maxNumbers bounds those in a version. Nobody counts with more.
@@ -44,7 +44,7 @@ const maxNumbers = 8
 func parseVersion(tag string) (v version, ok bool) {
 	tag = strings.ToLower(tag)
 	first := strings.IndexAny(tag, "0123456789")
-	if first < 0 || len(tag) > 128 || len(tag) >= 7 && commits().MatchString(tag) {
+	if first < 0 || len(tag) > 128 || len(tag) >= 7 && commitRegexp().MatchString(tag) {
 		return v, false
 	}
 	series := strings.TrimRight(tag[:first], "-_.")
@@ -55,28 +55,28 @@ func parseVersion(tag string) (v version, ok bool) {
 	if slices.Contains([]string{"v", "ver", "version", "release"}, series) {
 		series = ""
 	}
-	v.stage = final
-	class, rest, ok := v.count(tag[first:])
+	v.stage = finalStage
+	class, rest, ok := v.parseNumbers(tag[first:])
 	rest, _, _ = strings.Cut(rest, "+")
-	if !ok || !v.readRest(rest) {
+	if !ok || !v.parseSuffix(rest) {
 		return version{}, false
 	}
 	v.kind = series + "/" + class + "/" + v.kind
-	return v, len(v.numbers)+len(v.again)+len(v.more) <= maxNumbers
+	return v, len(v.numbers)+len(v.stageNumbers)+len(v.revisions) <= maxNumbers
 }
 
-// count reads the numbers that come first. Dates and numbers of builds are of other classes than versions.
-func (v *version) count(text string) (class, rest string, ok bool) {
-	if m := dates().FindStringSubmatch(text); m != nil && m[2] == m[4] {
+// parseNumbers reads the numbers that come first. Dates and numbers of builds are of other classes than versions.
+func (v *version) parseNumbers(text string) (class, rest string, ok bool) {
+	if m := dateRegexp().FindStringSubmatch(text); m != nil && m[2] == m[4] {
 		for _, n := range []string{m[1], m[3], m[5], m[6], m[7], m[8]} {
-			if n != "" && !add(&v.numbers, n) {
+			if n != "" && !appendNumbers(&v.numbers, n) {
 				return "", "", false
 			}
 		}
 		return "date", m[9], true
 	}
-	m := counts().FindStringSubmatch(text)
-	if m == nil || !add(&v.numbers, m[1]) {
+	m := numbersRegexp().FindStringSubmatch(text)
+	if m == nil || !appendNumbers(&v.numbers, m[1]) {
 		return "", "", false
 	}
 	if len(v.numbers) == 1 && v.numbers[0] >= 1000 {
@@ -85,8 +85,8 @@ func (v *version) count(text string) (class, rest string, ok bool) {
 	return class, m[2], true
 }
 
-// readRest reads what comes after them, and false where that is not about a version.
-func (v *version) readRest(rest string) bool {
+// parseSuffix reads what comes after them, and false where that is not about a version.
+func (v *version) parseSuffix(rest string) bool {
 	if rest == "" {
 		return true
 	}
@@ -94,23 +94,23 @@ func (v *version) readRest(rest string) bool {
 	var kind []string
 	for i, word := range strings.FieldsFunc(rest, func(r rune) bool { return r == '-' || r == '_' }) {
 		word = strings.Trim(word, ".")
-		m := unready().FindStringSubmatch(word)
+		m := prereleaseRegexp().FindStringSubmatch(word)
 		stage, isStage := 0, false
 		if m != nil {
 			stage, isStage = stages[m[1]]
-			isStage = isStage && (len(m[1]) > 1 || m[2] != "") && v.stage == final
+			isStage = isStage && (len(m[1]) > 1 || m[2] != "") && v.stage == finalStage
 		}
 		switch {
 		case isStage:
-			if v.stage = stage; m[2] != "" && !add(&v.again, m[2]) {
+			if v.stage = stage; m[2] != "" && !appendNumbers(&v.stageNumbers, m[2]) {
 				return false
 			}
 			continue
 		case attached && i == 0:
 			return false // as 4f is in a commit
 		}
-		if m := systems().FindStringSubmatch(word); m != nil {
-			if !add(&v.more, m[2]) {
+		if m := distroRegexp().FindStringSubmatch(word); m != nil {
+			if !appendNumbers(&v.revisions, m[2]) {
 				return false
 			}
 			word = m[1] + "#"
@@ -121,7 +121,7 @@ func (v *version) readRest(rest string) bool {
 	return true
 }
 
-func add(to *[]uint64, numbers string) bool {
+func appendNumbers(to *[]uint64, numbers string) bool {
 	for _, text := range strings.Split(numbers, ".") {
 		if text == "" {
 			continue
@@ -137,7 +137,7 @@ func add(to *[]uint64, numbers string) bool {
 
 // compare orders versions of one kind.
 func (v version) compare(w version) int {
-	return cmp.Or(compareNumbers(v.numbers, w.numbers), cmp.Compare(v.stage, w.stage), compareNumbers(v.again, w.again), compareNumbers(v.more, w.more))
+	return cmp.Or(compareNumbers(v.numbers, w.numbers), cmp.Compare(v.stage, w.stage), compareNumbers(v.stageNumbers, w.stageNumbers), compareNumbers(v.revisions, w.revisions))
 }
 
 // compareNumbers has 1.2 and 1.2.0 be the same.
@@ -156,10 +156,10 @@ func compareNumbers(a, b []uint64) int {
 	return 0
 }
 
-// follows reports whether somebody who has one version may want this one: it comes after it, is of its
+// isUpgradeOf reports whether somebody who has one version may want this one: it comes after it, is of its
 // kind, and is final unless the other is not either.
-func (v version) follows(w version) bool {
-	return v.kind == w.kind && (v.stage == final || w.stage != final) && v.compare(w) > 0
+func (v version) isUpgradeOf(w version) bool {
+	return v.kind == w.kind && (v.stage == finalStage || w.stage != finalStage) && v.compare(w) > 0
 }
 
 // newest is the last of the tags that follow one, "" if none does. Of 2 and 2.0 it takes the one that is
@@ -172,7 +172,7 @@ func newest(than string, tags []string) string {
 	best, last := "", mine
 	for _, tag := range tags {
 		v, ok := parseVersion(tag)
-		if !ok || !v.follows(mine) {
+		if !ok || !v.isUpgradeOf(mine) {
 			continue
 		}
 		c := v.compare(last)

@@ -73,7 +73,7 @@ func TestVersionsAreOrdered(t *testing.T) {
 		}
 	}
 	for _, a := range all {
-		if a.follows(a) {
+		if a.isUpgradeOf(a) {
 			t.Fatalf("%+v is newer than itself", a)
 		}
 		for _, b := range all {
@@ -100,13 +100,13 @@ func FuzzVersion(f *testing.F) {
 		if !isV || !isW {
 			return
 		}
-		if v.compare(v) != 0 || v.follows(v) {
+		if v.compare(v) != 0 || v.isUpgradeOf(v) {
 			t.Errorf("%q is not itself", a)
 		}
-		if v.compare(w) != -w.compare(v) || v.follows(w) && w.follows(v) {
+		if v.compare(w) != -w.compare(v) || v.isUpgradeOf(w) && w.isUpgradeOf(v) {
 			t.Errorf("%q and %q follow each other", a, b)
 		}
-		if n := newest(a, []string{b}); n != "" && n != b || (n == b) != w.follows(v) {
+		if n := newest(a, []string{b}); n != "" && n != b || (n == b) != w.isUpgradeOf(v) {
 			t.Errorf("after %q comes %q", a, n)
 		}
 	})

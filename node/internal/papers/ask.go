@@ -17,46 +17,46 @@ import (
 )
 
 const (
-	// lookFor is how long holders are looked for, and askWithin how long one may take.
-	lookFor, askWithin = 3 * time.Second, 3 * time.Second
-	// nextAfter is when the next peer is asked beside one that has not answered.
-	nextAfter = 150 * time.Millisecond
+	// lookupTimeout is how long holders are looked for, and requestTimeout how long one may take.
+	lookupTimeout, requestTimeout = 3 * time.Second, 3 * time.Second
+	// hedgeDelay is when the next peer is asked beside one that has not answered.
+	hedgeDelay = 150 * time.Millisecond
 	// maxHolders bounds those that are looked for, and maxConnected the other peers that are asked.
 	maxHolders, maxConnected = 16, 16
 )
 
-// ErrNobody says that a paper was asked for in vain.
-var ErrNobody = fmt.Errorf("%w: no node that can be reached has it now", problem.ErrNotFound)
+// ErrNoHolder says that a paper was asked for in vain.
+var ErrNoHolder = fmt.Errorf("%w: no node that can be reached has it now", problem.ErrNotFound)
 
 // Holders are those who may have some papers. They are looked for once, and who gave the last paper is asked first.
 type Holders struct {
-	shelf *Shelf
+	store *Store
 	key   []byte
 
-	looking sync.Once
-	found   []peer.ID
+	lookupOnce sync.Once
+	found      []peer.ID
 
 	mu   sync.Mutex
 	last peer.ID
 }
 
 // Holders are the nodes that announce a key in the DHT.
-func (s *Shelf) Holders(key []byte) *Holders { return &Holders{shelf: s, key: key} }
+func (s *Store) Holders(key []byte) *Holders { return &Holders{store: s, key: key} }
 
 // Announce says in the DHT that this node holds what a key stands for, until it stops.
-func (s *Shelf) Announce(ctx context.Context, key []byte) {
+func (s *Store) Announce(ctx context.Context, key []byte) {
 	if net := s.peers.Net; net != nil {
-		ctx, cancel := context.WithTimeout(ctx, lookFor)
+		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 		defer cancel()
 		_ = net.Provide(ctx, key) // it is tried again by itself
 	}
 }
 
-func (h *Holders) look(ctx context.Context) []peer.ID {
-	h.looking.Do(func() {
-		ctx, cancel := context.WithTimeout(ctx, lookFor)
+func (h *Holders) lookup(ctx context.Context) []peer.ID {
+	h.lookupOnce.Do(func() {
+		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 		defer cancel()
-		for info := range h.shelf.peers.Net.FindProviders(ctx, h.key, maxHolders) {
+		for info := range h.store.peers.Net.FindProviders(ctx, h.key, maxHolders) {
 			h.found = append(h.found, info.ID)
 		}
 	})
@@ -69,9 +69,9 @@ func shuffled(all []peer.ID, most int) []peer.ID {
 	return all[:min(len(all), most)]
 }
 
-// Ask gets a paper from a peer, and does not keep it.
-func (h *Holders) Ask(ctx context.Context, d digest.Digest) ([]byte, error) {
-	ps := h.shelf.peers
+// Fetch gets a paper from a peer, and does not keep it.
+func (h *Holders) Fetch(ctx context.Context, d digest.Digest) ([]byte, error) {
+	ps := h.store.peers
 	if ps.Net == nil {
 		return nil, problem.ErrOffline
 	}
@@ -82,27 +82,27 @@ func (h *Holders) Ask(ctx context.Context, d digest.Digest) ([]byte, error) {
 	last := h.last
 	h.mu.Unlock()
 	if last != "" {
-		if b := h.askEach(ctx, []peer.ID{last}, request{Digest: d}); b != nil {
+		if b := h.requestHedged(ctx, []peer.ID{last}, request{Digest: d}); b != nil {
 			return b, nil
 		}
 	}
 	near := shuffled(ps.Net.Connected(), maxConnected)
-	if b := h.askEach(ctx, near, request{Digest: d}); b != nil {
+	if b := h.requestHedged(ctx, near, request{Digest: d}); b != nil {
 		return b, nil
 	}
-	holders := shuffled(h.look(ctx), maxHolders)
+	holders := shuffled(h.lookup(ctx), maxHolders)
 	far := slices.DeleteFunc(slices.Clone(holders), func(p peer.ID) bool { return slices.Contains(near, p) })
-	if b := h.askEach(ctx, far, request{Digest: d}); b != nil {
+	if b := h.requestHedged(ctx, far, request{Digest: d}); b != nil {
 		return b, nil
 	}
-	if b := h.askEach(ctx, append(far, near...), request{Digest: d, Insist: true}); b != nil {
+	if b := h.requestHedged(ctx, append(far, near...), request{Digest: d, Insist: true}); b != nil {
 		return b, nil
 	}
-	return nil, ErrNobody
+	return nil, ErrNoHolder
 }
 
-// askEach asks one after the other, so that a paper comes once. One that hangs delays the next for a moment.
-func (h *Holders) askEach(ctx context.Context, all []peer.ID, q request) []byte {
+// requestHedged asks one after the other, so that a paper comes once. One that hangs delays the next for a moment.
+func (h *Holders) requestHedged(ctx context.Context, all []peer.ID, q request) []byte {
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	ctx, cancel := context.WithCancel(ctx)
@@ -112,8 +112,8 @@ func (h *Holders) askEach(ctx context.Context, all []peer.ID, q request) []byte 
 		var next <-chan time.Time
 		if len(all) > 0 {
 			p := all[0]
-			all, open, next = all[1:], open+1, time.After(nextAfter)
-			asking.Go(func() { answers <- h.askOne(ctx, p, q) })
+			all, open, next = all[1:], open+1, time.After(hedgeDelay)
+			asking.Go(func() { answers <- h.requestFrom(ctx, p, q) })
 		}
 		select {
 		case b := <-answers:
@@ -126,15 +126,15 @@ func (h *Holders) askEach(ctx context.Context, all []peer.ID, q request) []byte 
 	return nil
 }
 
-func (h *Holders) askOne(ctx context.Context, p peer.ID, q request) []byte {
-	ctx, cancel := context.WithTimeout(ctx, askWithin)
+func (h *Holders) requestFrom(ctx context.Context, p peer.ID, q request) []byte {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	b, err := h.shelf.peers.Net.Request(ctx, p, h.shelf.cfg.Kind, peers.Encode(q))
+	b, err := h.store.peers.Net.Request(ctx, p, h.store.cfg.Kind, peers.Encode(q))
 	if err != nil {
 		return nil
 	}
 	if digest.FromBytes(b) != q.Digest {
-		h.shelf.peers.Blame(p, reputation.BadPiece)
+		h.store.peers.Penalize(p, reputation.BadPiece)
 		return nil
 	}
 	h.mu.Lock()

@@ -25,35 +25,35 @@ import (
 	"github.com/dockchains/dockchain/node/internal/problem"
 )
 
-// ErrChanged says that the file of a paper is not what its name says.
-var ErrChanged = errors.New("the file was changed")
+// ErrCorrupt says that the file of a paper is not what its name says.
+var ErrCorrupt = errors.New("the file was changed")
 
-// freely is how often a node gives its own paper to those who do not insist.
-const freely = 3
+// maxOwnServes is how often a node gives its own paper to those who do not insist.
+const maxOwnServes = 3
 
 // Config says which papers a shelf has.
 type Config struct {
 	Home string
 	Kind string // names the directory, and the operation of the direct protocol
 	Max  int    // bytes of one
-	// Gives says whether peers get a paper that is here, and whether this node wrote it. Nil: all, and none.
-	Gives func(d digest.Digest) (gives, isOwn bool)
+	// MayServe says whether peers get a paper that is here, and whether this node wrote it. Nil: all, and none.
+	MayServe func(d digest.Digest) (gives, isOwn bool)
 }
 
-// Shelf has the papers of one kind.
-type Shelf struct {
+// Store has the papers of one kind.
+type Store struct {
 	cfg   Config
 	peers *peers.Peers
 
-	mu    sync.Mutex
-	sizes map[digest.Digest]int64
-	bytes int64
-	given map[digest.Digest]int // own ones
+	mu     sync.Mutex
+	sizes  map[digest.Digest]int64
+	bytes  int64
+	served map[digest.Digest]int // own ones
 }
 
 // Open takes stock.
-func Open(p *peers.Peers, cfg Config) (*Shelf, error) {
-	s := &Shelf{cfg: cfg, peers: p, sizes: map[digest.Digest]int64{}, given: map[digest.Digest]int{}}
+func Open(p *peers.Peers, cfg Config) (*Store, error) {
+	s := &Store{cfg: cfg, peers: p, sizes: map[digest.Digest]int64{}, served: map[digest.Digest]int{}}
 	files, err := os.ReadDir(s.dir())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -69,25 +69,25 @@ func Open(p *peers.Peers, cfg Config) (*Shelf, error) {
 	return s, nil
 }
 
-func (s *Shelf) dir() string                 { return filepath.Join(s.cfg.Home, s.cfg.Kind) }
-func (s *Shelf) path(d digest.Digest) string { return filepath.Join(s.dir(), d.Encoded()) }
+func (s *Store) dir() string                 { return filepath.Join(s.cfg.Home, s.cfg.Kind) }
+func (s *Store) path(d digest.Digest) string { return filepath.Join(s.dir(), d.Encoded()) }
 
 // Has reports whether a paper is here.
-func (s *Shelf) Has(d digest.Digest) bool {
+func (s *Store) Has(d digest.Digest) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.sizes[d] > 0
 }
 
 // Bytes is what all take.
-func (s *Shelf) Bytes() int64 {
+func (s *Store) Bytes() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.bytes
 }
 
 // All are those that are here.
-func (s *Shelf) All() (all []digest.Digest) {
+func (s *Store) All() (all []digest.Digest) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for d := range s.sizes {
@@ -97,7 +97,7 @@ func (s *Shelf) All() (all []digest.Digest) {
 }
 
 // Put has a paper on the disk when it returns.
-func (s *Shelf) Put(b []byte) (digest.Digest, error) {
+func (s *Store) Put(b []byte) (digest.Digest, error) {
 	d := digest.FromBytes(b)
 	err := os.Mkdir(s.dir(), 0o700)
 	if err == nil {
@@ -116,8 +116,8 @@ func (s *Shelf) Put(b []byte) (digest.Digest, error) {
 	return d, nil
 }
 
-// Get reads a paper. It may be problem.ErrNotFound, or ErrChanged.
-func (s *Shelf) Get(d digest.Digest) ([]byte, error) {
+// Get reads a paper. It may be problem.ErrNotFound, or ErrCorrupt.
+func (s *Store) Get(d digest.Digest) ([]byte, error) {
 	if !s.Has(d) {
 		return nil, problem.ErrNotFound
 	}
@@ -126,13 +126,13 @@ func (s *Shelf) Get(d digest.Digest) ([]byte, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, errors.Join(problem.ErrNotFound, s.Remove(d))
 	case err == nil && digest.FromBytes(b) != d:
-		return nil, fmt.Errorf("%w: %s", ErrChanged, s.path(d))
+		return nil, fmt.Errorf("%w: %s", ErrCorrupt, s.path(d))
 	}
 	return b, err
 }
 
 // Remove deletes a paper, if it is here.
-func (s *Shelf) Remove(d digest.Digest) error {
+func (s *Store) Remove(d digest.Digest) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if _, has := s.sizes[d]; !has {
@@ -143,7 +143,7 @@ func (s *Shelf) Remove(d digest.Digest) error {
 	}
 	s.bytes -= s.sizes[d]
 	delete(s.sizes, d)
-	delete(s.given, d)
+	delete(s.served, d)
 	return nil
 }
 
@@ -153,16 +153,16 @@ type request struct {
 }
 
 // Operation is how peers ask for papers.
-func (s *Shelf) Operation() peers.Operation {
-	return peers.Operation{Name: s.cfg.Kind, MaxAnswer: s.cfg.Max, Answer: s.answer}
+func (s *Store) Operation() peers.Operation {
+	return peers.Operation{Name: s.cfg.Kind, MaxAnswer: s.cfg.Max, Answer: s.handle}
 }
 
-func (s *Shelf) answer(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
+func (s *Store) handle(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q request
 	if err := peers.DecodeStrict(req, &q); err != nil {
 		return nil, err
 	}
-	if !s.Has(q.Digest) || !s.gives(q) {
+	if !s.Has(q.Digest) || !s.shouldServe(q) {
 		return nil, problem.ErrNotFound
 	}
 	b, err := s.Get(q.Digest)
@@ -172,16 +172,16 @@ func (s *Shelf) answer(_ context.Context, _ peer.ID, req []byte) ([]byte, error)
 	return b, nil
 }
 
-func (s *Shelf) gives(q request) bool {
-	if s.cfg.Gives == nil {
+func (s *Store) shouldServe(q request) bool {
+	if s.cfg.MayServe == nil {
 		return true
 	}
-	gives, isOwn := s.cfg.Gives(q.Digest)
+	gives, isOwn := s.cfg.MayServe(q.Digest)
 	if !gives || !isOwn {
 		return gives
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.given[q.Digest]++
-	return q.Insist || s.given[q.Digest] <= freely
+	s.served[q.Digest]++
+	return q.Insist || s.served[q.Digest] <= maxOwnServes
 }

@@ -11,7 +11,7 @@ import (
 // No request gets anything but a paper that is given.
 func FuzzAnswer(f *testing.F) {
 	given := digest.FromString("given")
-	s, err := Open(nil, Config{Home: f.TempDir(), Kind: "k", Gives: func(d digest.Digest) (bool, bool) { return d == given, false }})
+	s, err := Open(nil, Config{Home: f.TempDir(), Kind: "k", MayServe: func(d digest.Digest) (bool, bool) { return d == given, false }})
 	for _, text := range []string{"given", "kept back"} {
 		d, perr := s.Put([]byte(text))
 		if err != nil || perr != nil {
@@ -21,7 +21,7 @@ func FuzzAnswer(f *testing.F) {
 	}
 	f.Add([]byte(`{"digest":"sha256:../../peer.key"}`))
 	f.Fuzz(func(t *testing.T, req []byte) {
-		if b, err := s.answer(t.Context(), "", req); err == nil && string(b) != "given" {
+		if b, err := s.handle(t.Context(), "", req); err == nil && string(b) != "given" {
 			t.Errorf("%s gets %q", req, b)
 		}
 	})

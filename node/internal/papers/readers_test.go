@@ -21,7 +21,7 @@ import (
 // and nobody else, which is the worst case for her.
 type crowd struct {
 	domains.Network
-	writer  *Shelf
+	writer  *Store
 	paper   []byte
 	lookups atomic.Uint64 // seeds the order of providers
 
@@ -48,7 +48,7 @@ func (c *crowd) Request(ctx context.Context, to peer.ID, _ string, req []byte) (
 	defer c.mu.Unlock()
 	switch {
 	case to == "writer":
-		b, err := c.writer.answer(ctx, "", req)
+		b, err := c.writer.handle(ctx, "", req)
 		c.cost += len(b)
 		return b, err
 	case c.away:
@@ -61,14 +61,14 @@ func (c *crowd) Request(ctx context.Context, to peer.ID, _ string, req []byte) (
 func TestReadersPassItOn(t *testing.T) {
 	c := &crowd{paper: []byte(strings.Repeat("an answer ", 100)), holders: []peer.ID{"writer"}}
 	var err error
-	if c.writer, err = Open(nil, Config{Home: t.TempDir(), Kind: "k", Gives: func(digest.Digest) (bool, bool) { return true, true }}); err != nil {
+	if c.writer, err = Open(nil, Config{Home: t.TempDir(), Kind: "k", MayServe: func(digest.Digest) (bool, bool) { return true, true }}); err != nil {
 		t.Fatal(err)
 	}
 	d, err := c.writer.Put(c.paper)
 	if err != nil {
 		t.Fatal(err)
 	}
-	reader, ofTen := &Shelf{peers: &peers.Peers{Domains: &domains.Domains{Net: c}}}, 0
+	reader, ofTen := &Store{peers: &peers.Peers{Domains: &domains.Domains{Net: c}}}, 0
 	for i := 1; i <= 1001; i++ {
 		if c.away = i == 1001; c.away {
 			if t.Logf("10 readers cost %d bytes, and 1,000 cost %d", ofTen, c.cost); 2*c.cost > 3*ofTen {
@@ -76,7 +76,7 @@ func TestReadersPassItOn(t *testing.T) {
 			}
 			c.holders = c.holders[:5]
 		}
-		if _, err := reader.Holders(nil).Ask(t.Context(), d); err != nil {
+		if _, err := reader.Holders(nil).Fetch(t.Context(), d); err != nil {
 			t.Fatalf("reader %d: %v", i, err)
 		}
 		if c.holders = append(c.holders, peer.ID(fmt.Sprint(i))); i == 10 {

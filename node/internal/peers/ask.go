@@ -12,22 +12,22 @@ import (
 )
 
 const (
-	// AskParallel bounds the peers asked at once.
-	AskParallel = 8
-	// AskConnected bounds the connected peers asked besides the DHT's providers.
-	AskConnected = 16
-	// AskTimeout bounds one question.
-	AskTimeout = 10 * time.Second
-	// LookEvery is the pause between two look-ups of providers while nobody has
+	// MaxParallelQueries bounds the peers asked at once.
+	MaxParallelQueries = 8
+	// MaxConnectedQueries bounds the connected peers asked besides the DHT's providers.
+	MaxConnectedQueries = 16
+	// QueryTimeout bounds one question.
+	QueryTimeout = 10 * time.Second
+	// LookupInterval is the pause between two look-ups of providers while nobody has
 	// answered, or more are wanted.
-	LookEvery = 500 * time.Millisecond
+	LookupInterval = 500 * time.Millisecond
 	// MaxProviders bounds the providers taken from one look-up.
 	MaxProviders = 32
 )
 
-// ByPeer sorts multiaddrs by the peer they lead to. Each peer is dialled at all of its
+// GroupByPeer sorts multiaddrs by the peer they lead to. Each peer is dialled at all of its
 // addresses together: a goroutine for each would have chance choose the road.
-func ByPeer(addrs []string) map[peer.ID][]string {
+func GroupByPeer(addrs []string) map[peer.ID][]string {
 	out := map[peer.ID][]string{}
 	for _, a := range addrs {
 		if info, err := peer.AddrInfoFromString(a); err == nil {
@@ -45,10 +45,10 @@ func (ps *Peers) EachPeer(ctx context.Context, key []byte, f func(peer.ID), enou
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	var asking atomic.Int32
-	slots := make(chan struct{}, AskParallel)
+	slots := make(chan struct{}, MaxParallelQueries)
 	asked := map[peer.ID]time.Time{}
 	ask := func(p peer.ID) {
-		if last, ok := asked[p]; p == ps.Net.ID() || ok && time.Since(last) < AskTimeout {
+		if last, ok := asked[p]; p == ps.Net.ID() || ok && time.Since(last) < QueryTimeout {
 			return
 		}
 		select {
@@ -68,7 +68,7 @@ func (ps *Peers) EachPeer(ctx context.Context, key []byte, f func(peer.ID), enou
 	}
 	for ctx.Err() == nil {
 		connected := PeerStrings(ps.Net.Connected())
-		for _, s := range ps.Reputation.Rank(reputation.Peer, connected)[:min(len(connected), AskConnected)] {
+		for _, s := range ps.Reputation.Rank(reputation.Peer, connected)[:min(len(connected), MaxConnectedQueries)] {
 			if p, err := peer.Decode(s); err == nil {
 				ask(p)
 			}
@@ -78,7 +78,7 @@ func (ps *Peers) EachPeer(ctx context.Context, key []byte, f func(peer.ID), enou
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(LookEvery):
+		case <-time.After(LookupInterval):
 		}
 		if enough != nil && asking.Load() == 0 && enough() {
 			return

@@ -15,8 +15,8 @@ import (
 
 // Bounds of asking peers for their time.
 const (
-	maxClocks   = 16
-	clockWithin = 3 * time.Second
+	maxClockPeers = 16
+	clockTimeout  = 3 * time.Second
 )
 
 // ClockStatus compares this node's clock with those of its peers. Some of them may lie, but it takes
@@ -30,22 +30,22 @@ type ClockStatus struct {
 	Stepped float64 `json:"stepped"`
 }
 
-// ticking is what the clock said when the node began.
-type ticking struct{ wall, steady time.Time }
+// clockBaseline is what the clock said when the node began.
+type clockBaseline struct{ wall, monotonic time.Time }
 
-func startTicking(now func() time.Time) ticking {
-	return ticking{wall: now().Round(0), steady: time.Now()}
+func newClockBaseline(now func() time.Time) clockBaseline {
+	return clockBaseline{wall: now().Round(0), monotonic: time.Now()}
 }
 
-// stepped is how much more time went by on the clock than did.
-func (t ticking) stepped(now time.Time) time.Duration {
-	return now.Round(0).Sub(t.wall) - time.Since(t.steady)
+// drift is how much more time went by on the clock than did.
+func (t clockBaseline) drift(now time.Time) time.Duration {
+	return now.Round(0).Sub(t.wall) - time.Since(t.monotonic)
 }
 
-// AnswerTime tells what the clock of this node says.
-func (ps *Peers) AnswerTime(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
+// HandleTime tells what the clock of this node says.
+func (ps *Peers) HandleTime(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	if len(req) != 0 {
-		return nil, fmt.Errorf("%w: a question about the time is empty", problem.ErrGarbage)
+		return nil, fmt.Errorf("%w: a question about the time is empty", problem.ErrMalformed)
 	}
 	return strconv.AppendInt(nil, ps.Now().UnixMilli(), 10), nil
 }
@@ -53,29 +53,29 @@ func (ps *Peers) AnswerTime(_ context.Context, _ peer.ID, req []byte) ([]byte, e
 // decodeTime reads such an answer.
 func decodeTime(b []byte) (time.Time, error) {
 	if len(b) > 20 {
-		return time.Time{}, fmt.Errorf("%w: a time of %d bytes", problem.ErrGarbage, len(b))
+		return time.Time{}, fmt.Errorf("%w: a time of %d bytes", problem.ErrMalformed, len(b))
 	}
 	ms, err := strconv.ParseInt(string(b), 10, 64)
 	if err != nil {
-		return time.Time{}, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		return time.Time{}, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
 	return time.UnixMilli(ms), nil
 }
 
 // Clock asks peers for their time.
 func (ps *Peers) Clock(ctx context.Context) (ClockStatus, error) {
-	s := ClockStatus{Now: ps.Now(), Stepped: ps.ticking.stepped(ps.Now()).Seconds()}
+	s := ClockStatus{Now: ps.Now(), Stepped: ps.baseline.drift(ps.Now()).Seconds()}
 	if ps.Net == nil {
 		return s, nil
 	}
 	peers := ps.Net.Connected()
-	peers = peers[:min(len(peers), maxClocks)]
-	ctx, cancel := context.WithTimeout(ctx, clockWithin)
+	peers = peers[:min(len(peers), maxClockPeers)]
+	ctx, cancel := context.WithTimeout(ctx, clockTimeout)
 	defer cancel()
 	ahead := make([]*float64, len(peers))
 	var wg sync.WaitGroup
 	for i, p := range peers {
-		wg.Go(func() { ahead[i] = ps.aheadOf(ctx, p) })
+		wg.Go(func() { ahead[i] = ps.clockOffset(ctx, p) })
 	}
 	wg.Wait()
 	var all []float64
@@ -91,9 +91,9 @@ func (ps *Peers) Clock(ctx context.Context) (ClockStatus, error) {
 	return s, nil
 }
 
-// aheadOf is how many seconds this clock is ahead of a peer's, halfway through the
+// clockOffset is how many seconds this clock is ahead of a peer's, halfway through the
 // question; nil: it did not say.
-func (ps *Peers) aheadOf(ctx context.Context, p peer.ID) *float64 {
+func (ps *Peers) clockOffset(ctx context.Context, p peer.ID) *float64 {
 	asked, began := ps.Now(), time.Now()
 	b, err := ps.Net.Request(ctx, p, OpTime, nil)
 	if err != nil {

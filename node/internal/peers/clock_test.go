@@ -10,7 +10,7 @@ func FuzzTime(f *testing.F) {
 	f.Add([]byte("-9223372036854775808"))
 	f.Add([]byte("1e9"))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if answer, err := (&Peers{}).AnswerTime(t.Context(), "", b); (err == nil) != (len(b) == 0) {
+		if answer, err := (&Peers{}).HandleTime(t.Context(), "", b); (err == nil) != (len(b) == 0) {
 			t.Errorf("asked %q: %q, %v", b, answer, err)
 		}
 		when, err := decodeTime(b)
@@ -25,9 +25,9 @@ func FuzzTime(f *testing.F) {
 func TestStep(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
-	began := startTicking(func() time.Time { return now })
+	began := newClockBaseline(func() time.Time { return now })
 	for step, want := range map[time.Duration]bool{0: false, time.Hour: true, -time.Hour: true} {
-		if got := began.stepped(time.Now().Add(step)); (got.Abs() > time.Minute) != want {
+		if got := began.drift(time.Now().Add(step)); (got.Abs() > time.Minute) != want {
 			t.Errorf("set by %v: %v", step, got)
 		}
 	}

@@ -10,13 +10,13 @@ import (
 
 // Holders is the growing set of peers that have an image. It is safe for concurrent use.
 type Holders struct {
-	mu        sync.Mutex
-	known     []peer.ID
-	followers map[chan struct{}]struct{}
+	mu          sync.Mutex
+	known       []peer.ID
+	subscribers map[chan struct{}]struct{}
 }
 
 // NewHolders is an empty set.
-func NewHolders() *Holders { return &Holders{followers: map[chan struct{}]struct{}{}} }
+func NewHolders() *Holders { return &Holders{subscribers: map[chan struct{}]struct{}{}} }
 
 // Add puts a peer into the set, once.
 func (h *Holders) Add(p peer.ID) {
@@ -26,7 +26,7 @@ func (h *Holders) Add(p peer.ID) {
 		return
 	}
 	h.known = append(h.known, p)
-	for f := range h.followers {
+	for f := range h.subscribers {
 		select {
 		case f <- struct{}{}:
 		default:
@@ -41,23 +41,23 @@ func (h *Holders) List() []peer.ID {
 	return slices.Clone(h.known)
 }
 
-// Follow gives a channel that says when the set has grown.
-func (h *Holders) Follow() (grown <-chan struct{}, cancel func()) {
+// Subscribe gives a channel that says when the set has grown.
+func (h *Holders) Subscribe() (grown <-chan struct{}, cancel func()) {
 	f := make(chan struct{}, 1)
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.followers[f] = struct{}{}
+	h.subscribers[f] = struct{}{}
 	return f, func() {
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		delete(h.followers, f)
+		delete(h.subscribers, f)
 	}
 }
 
 // Feed sends each holder, known or to come, once, until it is cancelled.
 func (h *Holders) Feed(ctx context.Context) (<-chan string, func()) {
 	ctx, stop := context.WithCancel(ctx)
-	grown, unfollow := h.Follow()
+	grown, unfollow := h.Subscribe()
 	out := make(chan string)
 	go func() {
 		defer close(out)

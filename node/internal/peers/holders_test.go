@@ -26,7 +26,7 @@ func TestHoldersFeed(t *testing.T) {
 			t.Errorf("%q after the end", got)
 		}
 		synctest.Wait()
-		if len(h.followers) != 0 {
+		if len(h.subscribers) != 0 {
 			t.Error("the follower was not forgotten")
 		}
 	})

@@ -11,17 +11,17 @@ import (
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// Info asks a peer for the info dict of a torrent.
-func (ps *Peers) Info(ctx context.Context, p peer.ID, ih metainfo.Infohash) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
+// RequestInfo asks a peer for the info dict of a torrent.
+func (ps *Peers) RequestInfo(ctx context.Context, p peer.ID, ih metainfo.Infohash) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, QueryTimeout)
 	defer cancel()
 	info, err := ps.Net.Request(ctx, p, OpInfo, Encode(InfoRequest{Infohash: ih.String()}))
 	if err != nil {
 		return nil, err
 	}
 	if metainfo.InfohashOf(info) != ih {
-		ps.Blame(p, reputation.BadPiece)
-		return nil, fmt.Errorf("%w: an info dict of another torrent", problem.ErrGarbage)
+		ps.Penalize(p, reputation.BadPiece)
+		return nil, fmt.Errorf("%w: an info dict of another torrent", problem.ErrMalformed)
 	}
 	return info, nil
 }

@@ -20,8 +20,8 @@ const (
 	AnnounceWait = 10 * time.Second
 )
 
-// Pause waits, and reports whether ctx is still good.
-func Pause(ctx context.Context, d time.Duration) bool {
+// Sleep waits, and reports whether ctx is still good.
+func Sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():
 		return false
@@ -40,9 +40,9 @@ const (
 	MaxFrozen = 1024
 )
 
-// KeepEvery is how often reputation is written to the store. It changes all the time,
+// FlushInterval is how often reputation is written to the store. It changes all the time,
 // a stop writes it too, and what a crash loses are observations.
-const KeepEvery = 15 * time.Minute
+const FlushInterval = 15 * time.Minute
 
 // PeerSubject is a peer as reputation knows it.
 func PeerSubject(p peer.ID) reputation.Subject {
@@ -54,13 +54,13 @@ func AuthorSubject(a ledger.AuthorID) reputation.Subject {
 	return reputation.Subject{Kind: reputation.Author, ID: string(a)}
 }
 
-// Blame remembers what a peer did wrong.
-func (ps *Peers) Blame(p peer.ID, what reputation.Event) {
+// Penalize remembers what a peer did wrong.
+func (ps *Peers) Penalize(p peer.ID, what reputation.Event) {
 	ps.Reputation.Observe(PeerSubject(p), what, 1)
 }
 
-// Praise remembers what a peer did well.
-func (ps *Peers) Praise(p peer.ID, bytes int64, took time.Duration) {
+// Reward remembers what a peer did well.
+func (ps *Peers) Reward(p peer.ID, bytes int64, took time.Duration) {
 	ps.Reputation.Observe(PeerSubject(p), reputation.Verified, bytes)
 	ps.Reputation.ObserveLatency(PeerSubject(p), took)
 }
@@ -120,13 +120,13 @@ func (ps *Peers) Connect(ctx context.Context, addr string) error {
 }
 
 const (
-	// partTimeout bounds one question and its answer.
-	partTimeout = 30 * time.Second
+	// requestTimeout bounds one question and its answer.
+	requestTimeout = 30 * time.Second
 )
 
 // Request asks a peer one question.
 func (ps *Peers) Request(ctx context.Context, to peer.ID, op string, req []byte) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, partTimeout)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	return ps.Net.Request(ctx, to, op, req)
 }

@@ -14,12 +14,12 @@ import (
 type Peers struct {
 	*domains.Domains
 
-	log     *slog.Logger
-	Started time.Time
-	ticking ticking
+	log      *slog.Logger
+	Started  time.Time
+	baseline clockBaseline
 }
 
 // New begins to watch the clock, which is compared with those of peers.
 func New(d *domains.Domains, log *slog.Logger) *Peers {
-	return &Peers{Domains: d, log: log, Started: time.Now(), ticking: startTicking(d.Now)}
+	return &Peers{Domains: d, log: log, Started: time.Now(), baseline: newClockBaseline(d.Now)}
 }

@@ -81,14 +81,14 @@ const (
 	MaxReleases = 16
 	// MaxPage bounds the leaves that are read at once for people, in bytes.
 	MaxPage = 2 << 20
-	// MaxAnswer bounds every answer but blobs.
-	MaxAnswer = 4 << 20
+	// MaxResponse bounds every answer but blobs.
+	MaxResponse = 4 << 20
 	// MaxDirectBlob bounds a blob that travels in one answer: documents and
 	// torrent maps.
 	MaxDirectBlob = image.MaxManifest
-	// DirectLayer is the size up to which layers and configs travel in one
+	// MaxDirectLayer is the size up to which layers and configs travel in one
 	// answer too: a torrent would cost more round trips than bytes.
-	DirectLayer = 64 << 10
+	MaxDirectLayer = 64 << 10
 )
 
 // ReleasesRequest asks for every release that is known for an infohash.
@@ -108,8 +108,8 @@ type ReleaseRequest struct {
 	Tag    string `json:"tag"`
 }
 
-// ReleasesAnswer has proved releases.
-type ReleasesAnswer struct {
+// ReleasesResponse has proved releases.
+type ReleasesResponse struct {
 	Releases []json.RawMessage `json:"releases"`
 }
 
@@ -118,8 +118,8 @@ type FrozenRequest struct {
 	After string `json:"after"`
 }
 
-// FrozenAnswer has author ids, sorted.
-type FrozenAnswer struct {
+// FrozenResponse has author ids, sorted.
+type FrozenResponse struct {
 	Authors []string `json:"authors"`
 }
 
@@ -140,9 +140,9 @@ type GrowthRequest struct {
 	To     uint64 `json:"to"`
 }
 
-// SameKey proves to a peer that this node has the key of its author, as package logs
+// SameKeyProof proves to a peer that this node has the key of its author, as package logs
 // specifies.
-type SameKey struct {
+type SameKeyProof struct {
 	Proof string `json:"proof"`
 	Signs bool   `json:"signs"` // and that it signs with it
 }
@@ -157,10 +157,10 @@ func DecodeStrict(b []byte, v any) error {
 	dec := json.NewDecoder(bytes.NewReader(b))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(v); err != nil {
-		return fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		return fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
 	if !bytes.Equal(Encode(v), b) {
-		return fmt.Errorf("%w: not the one spelling of it", problem.ErrGarbage)
+		return fmt.Errorf("%w: not the one spelling of it", problem.ErrMalformed)
 	}
 	return nil
 }
@@ -176,20 +176,20 @@ func Encode(v any) []byte {
 	return bytes.TrimSuffix(b.Bytes(), []byte("\n"))
 }
 
-// DecodeReleases reads a ReleasesAnswer. The proofs are yet to be verified.
+// DecodeReleases reads a ReleasesResponse. The proofs are yet to be verified.
 func DecodeReleases(b []byte) ([]*ledger.Proved, error) {
-	var a ReleasesAnswer
+	var a ReleasesResponse
 	if err := DecodeStrict(b, &a); err != nil {
 		return nil, err
 	}
 	if len(a.Releases) > MaxReleases {
-		return nil, fmt.Errorf("%w: %d releases in one answer", problem.ErrGarbage, len(a.Releases))
+		return nil, fmt.Errorf("%w: %d releases in one answer", problem.ErrMalformed, len(a.Releases))
 	}
 	out := make([]*ledger.Proved, 0, len(a.Releases))
 	for _, raw := range a.Releases {
 		p, err := ledger.DecodeProved(raw)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+			return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 		}
 		out = append(out, p)
 	}
@@ -198,21 +198,21 @@ func DecodeReleases(b []byte) ([]*ledger.Proved, error) {
 
 // DecodeFrozen wants authors in ascending order, after the given one.
 func DecodeFrozen(b []byte, after string) ([]ledger.AuthorID, error) {
-	var a FrozenAnswer
+	var a FrozenResponse
 	if err := DecodeStrict(b, &a); err != nil {
 		return nil, err
 	}
 	if len(a.Authors) > MaxFrozen {
-		return nil, fmt.Errorf("%w: %d authors in one answer", problem.ErrGarbage, len(a.Authors))
+		return nil, fmt.Errorf("%w: %d authors in one answer", problem.ErrMalformed, len(a.Authors))
 	}
 	out := make([]ledger.AuthorID, len(a.Authors))
 	for i, s := range a.Authors {
 		id, err := ledger.ParseAuthorID(s)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+			return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 		}
 		if s <= after {
-			return nil, fmt.Errorf("%w: authors out of order", problem.ErrGarbage)
+			return nil, fmt.Errorf("%w: authors out of order", problem.ErrMalformed)
 		}
 		out[i], after = id, s
 	}

@@ -14,9 +14,9 @@ import (
 
 func TestDecodersRefuse(t *testing.T) {
 	t.Parallel()
-	p := roomtest.NewAuthor(t).Release(t, "1", roomtest.AnInfohash).Encode()
+	p := roomtest.NewAuthor(t).Release(t, "1", roomtest.FakeInfohash).Encode()
 	one := roomtest.NewAuthor(t).ID
-	many := Encode(ReleasesAnswer{Releases: slicesRepeat(json.RawMessage(p), MaxReleases+1)})
+	many := Encode(ReleasesResponse{Releases: slicesRepeat(json.RawMessage(p), MaxReleases+1)})
 	for _, c := range []struct {
 		name   string
 		decode func([]byte) error
@@ -35,12 +35,12 @@ func TestDecodersRefuse(t *testing.T) {
 		{"frozen: too many", frozenErr, `{"authors":[` + strings.Repeat(`"x",`, MaxFrozen) + `"x"]}`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if err := c.decode([]byte(c.in)); !errors.Is(err, problem.ErrGarbage) {
+			if err := c.decode([]byte(c.in)); !errors.Is(err, problem.ErrMalformed) {
 				t.Errorf("got %v, want ErrGarbage", err)
 			}
 		})
 	}
-	if got, err := DecodeReleases(Encode(ReleasesAnswer{Releases: []json.RawMessage{p}})); err != nil || len(got) != 1 {
+	if got, err := DecodeReleases(Encode(ReleasesResponse{Releases: []json.RawMessage{p}})); err != nil || len(got) != 1 {
 		t.Errorf("a good answer: %v, %v", got, err)
 	}
 }
@@ -59,12 +59,12 @@ func slicesRepeat[T any](v T, n int) []T {
 
 func FuzzAnswers(f *testing.F) {
 	a := roomtest.NewAuthor(f)
-	f.Add(Encode(ReleasesAnswer{Releases: []json.RawMessage{a.Release(f, "1", roomtest.AnInfohash).Encode()}}))
+	f.Add(Encode(ReleasesResponse{Releases: []json.RawMessage{a.Release(f, "1", roomtest.FakeInfohash).Encode()}}))
 	f.Add([]byte(`{"releases":null}`))
-	f.Add(Encode(FrozenAnswer{Authors: []string{string(a.ID)}}))
+	f.Add(Encode(FrozenResponse{Authors: []string{string(a.ID)}}))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if releases, err := DecodeReleases(b); err == nil {
-			var a ReleasesAnswer
+			var a ReleasesResponse
 			for _, p := range releases {
 				a.Releases = append(a.Releases, p.Encode())
 			}
@@ -73,7 +73,7 @@ func FuzzAnswers(f *testing.F) {
 			}
 		}
 		if authors, err := DecodeFrozen(b, ""); err == nil {
-			a := FrozenAnswer{Authors: []string{}}
+			a := FrozenResponse{Authors: []string{}}
 			for _, author := range authors {
 				a.Authors = append(a.Authors, string(author))
 			}
@@ -86,7 +86,7 @@ func FuzzAnswers(f *testing.F) {
 
 // FuzzSpelling wants every question in JSON to be spelled in one way.
 func FuzzSpelling(f *testing.F) {
-	f.Add([]byte(`{"infohash":"` + roomtest.AnInfohash + `"}`))
+	f.Add([]byte(`{"infohash":"` + roomtest.FakeInfohash + `"}`))
 	f.Add([]byte(`{"author":"x","repo":"a<b","tag":"1"}`))
 	f.Add([]byte(`{"author":"x","from":3,"to":18446744073709551615}`))
 	f.Add([]byte(`{"after":""}`))
@@ -99,7 +99,7 @@ func FuzzSpelling(f *testing.F) {
 			if err == nil && !bytes.Equal(Encode(v), b) {
 				t.Errorf("%T takes %q and spells it %q", v, b, Encode(v))
 			}
-			if err != nil && !errors.Is(err, problem.ErrGarbage) {
+			if err != nil && !errors.Is(err, problem.ErrMalformed) {
 				t.Errorf("%T: %v is not ErrGarbage", v, err)
 			}
 		}

@@ -9,8 +9,8 @@ import (
 // RuleAllowed is the row of a verdict that a block adds. Images that are not blocked do not have it.
 const RuleAllowed = "allowed"
 
-// Blocked is that row. name is what was blocked, as the user called it.
-func Blocked(name, reason string) ledger.Reason {
+// BlockedReason is that row. name is what was blocked, as the user called it.
+func BlockedReason(name, reason string) ledger.Reason {
 	return ledger.Reason{Rule: RuleAllowed, Text: fmt.Sprintf("The owner of this node has blocked %s: %s", name, reason)}
 }
 

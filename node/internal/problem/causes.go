@@ -38,8 +38,8 @@ func causes() []cause {
 	}
 }
 
-// caused gives a problem the hint of its cause.
-func caused(p Problem, err error) Problem {
+// withCauseHint gives a problem the hint of its cause.
+func withCauseHint(p Problem, err error) Problem {
 	if p.Err != ErrBadRequest && p.Err != ErrNoAlias {
 		return p
 	}

@@ -26,7 +26,7 @@ func TestOvertaken(t *testing.T) {
 		"released again":          {refused(ledger.RuleLatest), true},
 		"released again, revoked": {refused(ledger.RuleLatest, ledger.RuleUnrevoked), false},
 	} {
-		if got := Overtaken(c.err); got != c.want {
+		if got := IsSuperseded(c.err); got != c.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}

@@ -2,6 +2,6 @@ package problem
 
 import "errors"
 
-// ErrGarbage is an answer or request of a peer that does not parse. It is told to peers,
+// ErrMalformed is an answer or request of a peer that does not parse. It is told to peers,
 // and to nobody at a terminal.
-var ErrGarbage = errors.New("the peer sent garbage")
+var ErrMalformed = errors.New("the peer sent garbage")

@@ -160,9 +160,9 @@ type RejectedError struct {
 	Verdict ledger.Verdict
 }
 
-// Overtaken tells whether an image was refused for nothing but that its author released the
+// IsSuperseded tells whether an image was refused for nothing but that its author released the
 // tag again while it was on its way: then the new one is to be had.
-func Overtaken(err error) bool {
+func IsSuperseded(err error) bool {
 	var e *RejectedError
 	if !errors.As(err, &e) {
 		return false
@@ -175,8 +175,8 @@ func Overtaken(err error) bool {
 	return true
 }
 
-// MaxOvertaken is how often a pull or fetch begins anew for that.
-const MaxOvertaken = 5
+// MaxSupersededRetries is how often a pull or fetch begins anew for that.
+const MaxSupersededRetries = 5
 
 func (e *RejectedError) Error() string {
 	var bad []string
@@ -190,21 +190,21 @@ func (e *RejectedError) Error() string {
 
 func (e *RejectedError) Unwrap() error { return ErrRejected }
 
-// NotFound reports whether err says that something is simply not there, in any of
+// IsNotFound reports whether err says that something is simply not there, in any of
 // the domains.
-func NotFound(err error) bool {
+func IsNotFound(err error) bool {
 	return errors.Is(err, ErrNotFound) || errors.Is(err, store.ErrNotFound) ||
 		errors.Is(err, blobs.ErrNotFound) || errors.Is(err, ledger.ErrUnknownAuthor) ||
 		errors.Is(err, index.ErrNotFound)
 }
 
-// NoRelease tells whether a name that is no release's may still be that of another image.
-func NoRelease(err error) bool {
-	return NotFound(err) || errors.Is(err, ErrNoAlias) || errors.Is(err, ErrBadRequest)
+// IsNoRelease tells whether a name that is no release's may still be that of another image.
+func IsNoRelease(err error) bool {
+	return IsNotFound(err) || errors.Is(err, ErrNoAlias) || errors.Is(err, ErrBadRequest)
 }
 
-// Missing says of what the ledger does not have that it was not found.
-func Missing(err error) error {
+// WrapNotFound says of what the ledger does not have that it was not found.
+func WrapNotFound(err error) error {
 	if errors.Is(err, ledger.ErrUnknownAuthor) || errors.Is(err, ledger.ErrNotFound) {
 		return fmt.Errorf("%w: %w", ErrNotFound, err)
 	}

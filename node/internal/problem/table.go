@@ -120,11 +120,11 @@ func Problems() []Problem {
 	}
 }
 
-// Of finds what is said of an error.
-func Of(err error) (Problem, bool) {
+// Lookup finds what is said of an error.
+func Lookup(err error) (Problem, bool) {
 	for _, p := range Problems() {
 		if errors.Is(err, p.Err) {
-			return caused(p, err), true
+			return withCauseHint(p, err), true
 		}
 	}
 	return Problem{}, false

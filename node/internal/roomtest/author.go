@@ -51,5 +51,5 @@ func (a *Author) Release(t testing.TB, tag, infohash string) *ledger.Proved {
 	return p
 }
 
-// AnInfohash is one of nothing.
-const AnInfohash = "92d8a68ae0b4a6aa668f9c6addb2b69240fea1e3"
+// FakeInfohash is one of nothing.
+const FakeInfohash = "92d8a68ae0b4a6aa668f9c6addb2b69240fea1e3"

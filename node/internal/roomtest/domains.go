@@ -13,18 +13,18 @@ import (
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// Quiet logs nothing.
-var Quiet = slog.New(slog.DiscardHandler)
+// DiscardLogger logs nothing.
+var DiscardLogger = slog.New(slog.DiscardHandler)
 
 // Domains are those of an offline node whose directory goes with the test. Its author
 // has begun a log.
 func Domains(t testing.TB) *domains.Domains {
 	t.Helper()
-	s, err := store.Open(t.TempDir(), Quiet)
+	s, err := store.Open(t.TempDir(), DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
-	i, err := index.Create(t.TempDir(), Quiet)
+	i, err := index.Create(t.TempDir(), DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,12 +44,12 @@ func Domains(t testing.TB) *domains.Domains {
 		Me: &domains.Author{ID: me.ID, Key: me.Key}, Store: s, Blobs: b, Index: i,
 		Ledger: ledger.New(s.Ledgers(), "public"), Reputation: reputation.New(reputation.Config{}),
 	}
-	Keep(t, d.Ledger, me)
+	ImportLog(t, d.Ledger, me)
 	return d
 }
 
-// Keep takes over an author's log as it is.
-func Keep(t testing.TB, l *ledger.Ledger, a *Author) {
+// ImportLog takes over an author's log as it is.
+func ImportLog(t testing.TB, l *ledger.Ledger, a *Author) {
 	t.Helper()
 	head, err := a.Ledger.Head(a.ID)
 	if err != nil {

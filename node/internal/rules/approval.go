@@ -14,8 +14,8 @@ import (
 // RuleTrusted is the name of the user's own rules in a verdict.
 const RuleTrusted = "trusted"
 
-// Outside is what is known of images of other registries.
-type Outside interface {
+// ThirdPartyImages is what is known of images of other registries.
+type ThirdPartyImages interface {
 	// IsThirdParty tells whether a name is one in another registry.
 	IsThirdParty(name string) bool
 	// Granted describes a blob of an image that was pulled by a name.
@@ -37,41 +37,41 @@ type Signatures interface {
 // Approver asks the rules. Its zero file asks for nothing.
 type Approver struct {
 	*Room
-	Outside    Outside
+	ThirdParty ThirdPartyImages
 	Signatures Signatures
 
-	log    *slog.Logger
-	file   *file
-	seen   answers
-	asked  *askedLogs
-	forged forgeries
-	inside indexes
-	parts  parts
+	log       *slog.Logger
+	file      *policyFile
+	decisions decisionCache
+	syncs     *logSyncs
+	forged    forgeryCache
+	parents   parentIndexes
+	approved  approvedBlobs
 }
 
 // NewApprover reads the file of people and rules; path is "" where there is none. A file that cannot
 // be read is no error here, but see [Approver.Broken].
-func NewApprover(r *Room, outside Outside, signatures Signatures, path string, log *slog.Logger) *Approver {
-	x := &Approver{Room: r, Outside: outside, Signatures: signatures, log: log, asked: newAskedLogs()}
-	x.file = &file{path: path, log: log, settle: x.settled}
+func NewApprover(r *Room, outside ThirdPartyImages, signatures Signatures, path string, log *slog.Logger) *Approver {
+	x := &Approver{Room: r, ThirdParty: outside, Signatures: signatures, log: log, syncs: newLogSyncs()}
+	x.file = &policyFile{path: path, log: log, normalize: x.normalizePolicy}
 	return x
 }
 
-// Broken is why the file of people and rules cannot be used, or nil. Nothing that a rule
+// PolicyError is why the file of people and rules cannot be used, or nil. Nothing that a rule
 // might refuse is given before it was read once.
-func (approver *Approver) Broken() error {
+func (approver *Approver) PolicyError() error {
 	_, _, err := approver.file.read()
 	return err
 }
 
-// NoteStatements is told of new entries: they may be signatures that were missing, or take some
+// OnEntries is told of new entries: they may be signatures that were missing, or take some
 // back.
-func (approver *Approver) NoteStatements(entries []*ledger.Entry) {
+func (approver *Approver) OnEntries(entries []*ledger.Entry) {
 	for _, e := range entries {
 		switch e.Statement.(type) {
 		case *ledger.Vouch, *ledger.Transfer, *ledger.Accept:
 		default:
-			approver.seen.forget()
+			approver.decisions.invalidate()
 			return
 		}
 	}

@@ -15,11 +15,11 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// said are the signatures here on an image by the people of a rule.
-func (approver *Approver) said(ctx context.Context, trust *people.Trust, r people.Rule, u Use) (all []people.Said) {
+// localSignatures are the signatures here on an image by the people of a rule.
+func (approver *Approver) localSignatures(ctx context.Context, trust *people.Trust, r people.Rule, u Use) (all []people.Said) {
 	u.role = r.As
 	for _, p := range trust.PeopleOf(r) {
-		if r.As != "" && approver.publishes(ctx, p, u) {
+		if r.As != "" && approver.isPublisher(ctx, p, u) {
 			all = append(all, p.AsPublisher(r))
 			continue
 		}
@@ -27,22 +27,22 @@ func (approver *Approver) said(ctx context.Context, trust *people.Trust, r peopl
 			if ctx.Err() != nil {
 				return all
 			}
-			all = slices.Concat(all, approver.saidBy(p, k, u), approver.releasedThere(ctx, k, u))
+			all = slices.Concat(all, approver.signaturesBy(p, k, u), approver.namespaceSignature(ctx, k, u))
 		}
 	}
 	return all
 }
 
-// publishes reports whether an image is a person's own: by its release, its repository, or its namespace in a registry.
-func (approver *Approver) publishes(ctx context.Context, p people.Person, u Use) bool {
+// isPublisher reports whether an image is a person's own: by its release, its repository, or its namespace in a registry.
+func (approver *Approver) isPublisher(ctx context.Context, p people.Person, u Use) bool {
 	return slices.Contains(p.Authors(), u.Publisher) || slices.ContainsFunc(u.Repositories, func(repository string) bool {
 		owner, _ := approver.Catalog.Claims().NamespaceOf(ctx, repository, false)
 		return p.Owns(repository) || slices.Contains(p.Authors(), owner)
 	})
 }
 
-// saidBy stops at the first signature of a person's key that counts.
-func (approver *Approver) saidBy(p people.Person, k people.Key, u Use) (all []people.Said) {
+// signaturesBy stops at the first signature of a person's key that counts.
+func (approver *Approver) signaturesBy(p people.Person, k people.Key, u Use) (all []people.Said) {
 	if k.Author != "" && k.Author == u.Publisher {
 		return []people.Said{{Key: k.ID()}}
 	}
@@ -55,7 +55,7 @@ func (approver *Approver) saidBy(p people.Person, k people.Key, u Use) (all []pe
 	}
 	for _, log := range logs {
 		for _, subject := range subjectsOf(k, u.digests()) {
-			found := approver.saidIn(log, subject, p, k, u)
+			found := approver.signaturesInLog(log, subject, p, k, u)
 			if n := len(found); n > 0 && found[n-1].Fault == nil {
 				return found[n-1:]
 			}
@@ -65,13 +65,13 @@ func (approver *Approver) saidBy(p people.Person, k people.Key, u Use) (all []pe
 	return all
 }
 
-// saidIn reads what one log, or with "" all, have of a key on a subject, up to the first
+// signaturesInLog reads what one log, or with "" all, have of a key on a subject, up to the first
 // signature that counts.
-func (approver *Approver) saidIn(log ledger.AuthorID, subject string, p people.Person, k people.Key, u Use) (all []people.Said) {
+func (approver *Approver) signaturesInLog(log ledger.AuthorID, subject string, p people.Person, k people.Key, u Use) (all []people.Said) {
 	err := approver.Store.EachAbout(subject, log, func(at store.EntryAt) bool {
 		s, ok := approver.signature(k, at, u)
 		if ok && s.Fault == nil && k.OpenPGP != nil {
-			s.Fault = approver.tookBack(p, at, u)
+			s.Fault = approver.hasRevoked(p, at, u)
 		}
 		if ok {
 			all = append(all, s)
@@ -116,7 +116,7 @@ func (approver *Approver) signature(k people.Key, at store.EntryAt, u Use) (s pe
 		signed, err := ledger.SignatureIn(said)
 		s.Role = signed.Role
 		if ok = err == nil && slices.Contains(u.Repositories, signed.Repository) && (len(signed.OpenPGP) > 0) == (k.OpenPGP != nil); ok && k.OpenPGP != nil {
-			if s.Fault, s.Outlived = approver.openPGP(k, signed, at); s.Fault != nil && s.Fault.Word == openpgp.Altered {
+			if s.Fault, s.Outlived = approver.verifyOpenPGP(k, signed, at); s.Fault != nil && s.Fault.Word == openpgp.Altered {
 				approver.forged.add(forgery{at, s.Key}) // by a stranger
 				return s, false
 			}
@@ -128,9 +128,9 @@ func (approver *Approver) signature(k people.Key, at store.EntryAt, u Use) (s pe
 	return s, ok && (u.role == "" || s.Role == u.role)
 }
 
-// tookBack tells whether a person took an image back in a log of her own, where somebody else
+// hasRevoked tells whether a person took an image back in a log of her own, where somebody else
 // has her OpenPGP signature on it in theirs.
-func (approver *Approver) tookBack(p people.Person, at store.EntryAt, u Use) *people.Fault {
+func (approver *Approver) hasRevoked(p people.Person, at store.EntryAt, u Use) *people.Fault {
 	own := p.Authors()
 	if slices.Contains(own, at.Author) {
 		return nil
@@ -150,8 +150,8 @@ func (approver *Approver) tookBack(p people.Person, at store.EntryAt, u Use) *pe
 	return nil
 }
 
-// openPGP checks an OpenPGP signature on an image. Whose log it is in matters only for its date.
-func (approver *Approver) openPGP(k people.Key, signed ledger.ImageSignature, at store.EntryAt) (_ *people.Fault, outlived bool) {
+// verifyOpenPGP checks an OpenPGP signature on an image. Whose log it is in matters only for its date.
+func (approver *Approver) verifyOpenPGP(k people.Key, signed ledger.ImageSignature, at store.EntryAt) (_ *people.Fault, outlived bool) {
 	found, err := openpgp.ReadSignatures(signed.OpenPGP)
 	if err != nil || len(found) != 1 {
 		return &people.Fault{Word: openpgp.Altered}, false
@@ -165,9 +165,9 @@ func (approver *Approver) openPGP(k people.Key, signed ledger.ImageSignature, at
 	return nil, outlived
 }
 
-// cosigned are the signatures of cosign that the registry of an image has. An error says
+// cosignSignatures are the signatures of cosign that the registry of an image has. An error says
 // that they could not be read.
-func (approver *Approver) cosigned(ctx context.Context, trust *people.Trust, r people.Rule, u Use) (all []people.Said, err error) {
+func (approver *Approver) cosignSignatures(ctx context.Context, trust *people.Trust, r people.Rule, u Use) (all []people.Said, err error) {
 	var keys []people.Key
 	for _, p := range trust.PeopleOf(r) {
 		keys = append(keys, p.Keys...)
@@ -201,21 +201,21 @@ type forgery struct {
 	key string
 }
 
-// forgeries are remembered, for anybody may write a thousand of them: each is checked once.
-type forgeries struct {
+// forgeryCache are remembered, for anybody may write a thousand of them: each is checked once.
+type forgeryCache struct {
 	mu    sync.Mutex
 	known map[forgery]bool
 }
 
 const maxForgeries = 100_000
 
-func (f *forgeries) has(one forgery) bool {
+func (f *forgeryCache) has(one forgery) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.known[one]
 }
 
-func (f *forgeries) add(one forgery) {
+func (f *forgeryCache) add(one forgery) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.known == nil || len(f.known) >= maxForgeries {

@@ -69,8 +69,8 @@ func (approver *Approver) Trusted(context.Context) (TrustStatus, error) {
 	return s, nil
 }
 
-// Text is the file that counts.
-func (approver *Approver) Text(context.Context) ([]byte, error) {
+// PolicyText is the file that counts.
+func (approver *Approver) PolicyText(context.Context) ([]byte, error) {
 	if trust, _, err := approver.file.read(); trust == nil {
 		return nil, err
 	}
@@ -128,12 +128,12 @@ func (approver *Approver) Trust(_ context.Context, req TrustRequest) (TrustStatu
 		}
 		keys = append(keys, more...)
 	}
-	return approver.changed(func(t *people.Trust) error { t.Add(name, keys...); return nil })
+	return approver.updatePolicy(func(t *people.Trust) error { t.Add(name, keys...); return nil })
 }
 
-// changed changes the file, and tells what there is then.
-func (approver *Approver) changed(change func(*people.Trust) error) (TrustStatus, error) {
-	t, err := approver.file.change(change)
+// updatePolicy changes the file, and tells what there is then.
+func (approver *Approver) updatePolicy(change func(*people.Trust) error) (TrustStatus, error) {
+	t, err := approver.file.update(change)
 	if err != nil {
 		return TrustStatus{}, err
 	}
@@ -142,17 +142,17 @@ func (approver *Approver) changed(change func(*people.Trust) error) (TrustStatus
 
 // Distrust forgets a person, or some keys of hers, by their ids.
 func (approver *Approver) Distrust(_ context.Context, name string, keys ...string) (TrustStatus, error) {
-	return approver.changed(func(t *people.Trust) error { return t.Remove(strings.ToLower(typed.Word(name)), keys...) })
+	return approver.updatePolicy(func(t *people.Trust) error { return t.Remove(strings.ToLower(typed.Word(name)), keys...) })
 }
 
 // Require has images need signatures from now on.
 func (approver *Approver) Require(_ context.Context, r TrustRule) (TrustStatus, error) {
-	images, err := approver.lasting(r.Images)
+	images, err := approver.portablePattern(r.Images)
 	if err != nil {
 		return TrustStatus{}, err
 	}
 	notes := []string{"the rule covers " + people.Covers(images)}
-	s, err := approver.changed(func(t *people.Trust) error {
+	s, err := approver.updatePolicy(func(t *people.Trust) error {
 		for _, name := range r.Of {
 			if t.Person(name) == nil {
 				notes = append(notes, fmt.Sprintf("this node has no key of %s yet: dockchain trust add %s KEY", name, name))
@@ -171,16 +171,16 @@ func (approver *Approver) Unrequire(ctx context.Context, images string) (TrustSt
 
 // UnrequireAs does so for the rule that asks for a role.
 func (approver *Approver) UnrequireAs(_ context.Context, images, role string) (TrustStatus, error) {
-	images, err := approver.lasting(images)
+	images, err := approver.portablePattern(images)
 	if err != nil {
 		return TrustStatus{}, err
 	}
-	return approver.changed(func(t *people.Trust) error { return t.ForgetAs(images, role) })
+	return approver.updatePolicy(func(t *people.Trust) error { return t.ForgetAs(images, role) })
 }
 
-// lasting writes what a rule is for as it means the same on other machines: without this
+// portablePattern writes what a rule is for as it means the same on other machines: without this
 // node's own address, and with the id of an author whom only this node calls so.
-func (approver *Approver) lasting(images string) (string, error) {
+func (approver *Approver) portablePattern(images string) (string, error) {
 	images = approver.withoutHost(images)
 	first, rest, more := strings.Cut(images, "/")
 	trust, _, err := approver.file.read()
@@ -211,8 +211,8 @@ func (approver *Approver) withoutHost(images string) string {
 	return approver.withoutHost(rest)
 }
 
-// settled reads a file as it is meant at this node, or refuses it.
-func (approver *Approver) settled(t *people.Trust) (*people.Trust, error) {
+// normalizePolicy reads a file as it is meant at this node, or refuses it.
+func (approver *Approver) normalizePolicy(t *people.Trust) (*people.Trust, error) {
 	if err := approver.checkNames(t); err != nil {
 		return nil, err
 	}
@@ -244,8 +244,8 @@ func (approver *Approver) checkNames(t *people.Trust) error {
 	return nil
 }
 
-// MayMean refuses a name for an author that is somebody else's whom the user trusts.
-func (approver *Approver) MayMean(name string, author ledger.AuthorID) error {
+// CheckAlias refuses a name for an author that is somebody else's whom the user trusts.
+func (approver *Approver) CheckAlias(name string, author ledger.AuthorID) error {
 	trust, _, _ := approver.file.read()
 	if trust == nil {
 		return nil

@@ -19,7 +19,7 @@
 // compress layers or not. Its config has the digests of what is in the layers. So two images
 // are one if they have one config, and the bytes are what it says.
 //
-// [StandingJudge] tells how well images stand with this node's user, from 0 to 100, by what
+// [Rater] tells how well images stand with this node's user, from 0 to 100, by what
 // became of them: on her own machines, and on those of people whom she trusts, or for whose
 // judgement these vouch. Nobody else counts, however many there are. What they say stands in
 // their logs: endorsements, reports (ledger.Report) and judgements (ledger.Judgement). The formula

@@ -16,75 +16,75 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// file is trust.toml as it was read last. People edit it by hand, or copy another one over
+// policyFile is trust.toml as it was read last. People edit it by hand, or copy another one over
 // it, so it is looked at whenever it is asked.
-type file struct {
-	path   string
-	log    *slog.Logger
-	settle func(*people.Trust) (*people.Trust, error) // reads it as it is meant at this node
+type policyFile struct {
+	path      string
+	log       *slog.Logger
+	normalize func(*people.Trust) (*people.Trust, error) // reads it as it is meant at this node
 
 	mu      sync.Mutex
-	stamp   stamp
+	stamp   fileStamp
 	trust   *people.Trust // nil before it was read once
 	text    []byte
-	broken  error // why what is there now is not what counts
-	changes int
+	loadErr error // why what is there now is not what counts
+	version int
 }
 
-// stamp tells whether a file is another one than before.
-type stamp struct {
-	there   bool
+// fileStamp tells whether a file is another one than before.
+type fileStamp struct {
+	exists  bool
 	size    int64
-	changed time.Time
+	modTime time.Time
 }
 
 // read gives what counts now, and how often that changed; err is why the file as it is now
 // does not count. Without a file nobody is trusted and nothing asked.
-func (f *file) read() (t *people.Trust, changes int, err error) {
+func (f *policyFile) read() (t *people.Trust, changes int, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.look()
-	return f.trust, f.changes, f.broken
+	f.reloadIfChanged()
+	return f.trust, f.version, f.loadErr
 }
 
-// look reads the file if it changed. The caller holds mu.
-func (f *file) look() {
-	now := stamp{}
+// reloadIfChanged reads the file if it changed. The caller holds mu.
+func (f *policyFile) reloadIfChanged() {
+	now := fileStamp{}
 	if f.path != "" {
 		info, err := os.Stat(f.path)
 		switch {
 		case err == nil:
-			now = stamp{true, info.Size(), info.ModTime()}
+			now = fileStamp{true, info.Size(), info.ModTime()}
 		case !errors.Is(err, fs.ErrNotExist):
-			f.say(fmt.Errorf("%w: %w", people.ErrBadFile, err))
+			f.reportError(fmt.Errorf("%w: %w", people.ErrBadFile, err))
 			return
 		}
 	}
-	if now == f.stamp && (f.trust != nil || f.broken != nil) {
+	if now == f.stamp && (f.trust != nil || f.loadErr != nil) {
 		return
 	}
 	f.stamp = now
 	trust, text, err := &people.Trust{}, []byte(nil), error(nil)
-	if now.there {
+	if now.exists {
 		trust, text, err = readFile(f.path)
 	}
 	if err == nil {
-		trust, err = f.settle(trust)
+		trust, err = f.normalize(trust)
 	}
 	if err != nil {
-		f.say(fmt.Errorf("%s: %w", f.path, err))
+		f.reportError(fmt.Errorf("%s: %w", f.path, err))
 		return
 	}
-	f.trust, f.text, f.broken = trust, text, nil
-	f.changes++
+	f.trust, f.text, f.loadErr = trust, text, nil
+	f.version++
 }
 
-// say tells once what is wrong.
-func (f *file) say(err error) {
-	if f.broken == nil || f.broken.Error() != err.Error() {
+// reportError tells once what is wrong.
+func (f *policyFile) reportError(err error) {
+	if f.loadErr == nil || f.loadErr.Error() != err.Error() {
 		f.log.Error("cannot use the file of people and rules; the last good version applies", "path", f.path, "err", err)
 	}
-	f.broken = err
+	f.loadErr = err
 }
 
 func readFile(path string) (*people.Trust, []byte, error) {
@@ -101,21 +101,21 @@ func readFile(path string) (*people.Trust, []byte, error) {
 	return t, text, err
 }
 
-// change writes another file, if the change can be. What a person wrote into it besides
+// update writes another file, if the change can be. What a person wrote into it besides
 // stays.
-func (f *file) change(change func(*people.Trust) error) (*people.Trust, error) {
+func (f *policyFile) update(change func(*people.Trust) error) (*people.Trust, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.look()
+	f.reloadIfChanged()
 	if f.path == "" {
 		return nil, problem.ErrOffline
 	}
-	if f.broken != nil {
-		return nil, f.broken
+	if f.loadErr != nil {
+		return nil, f.loadErr
 	}
 	next, err := f.trust.Change(change)
 	if err == nil {
-		next, err = f.settle(next)
+		next, err = f.normalize(next)
 	}
 	if err != nil {
 		return nil, err
@@ -127,9 +127,9 @@ func (f *file) change(change func(*people.Trust) error) (*people.Trust, error) {
 	if err := replaceFile(f.path, text); err != nil {
 		return nil, problem.SpaceError(err)
 	}
-	f.look()
-	if f.broken != nil {
-		return nil, f.broken
+	f.reloadIfChanged()
+	if f.loadErr != nil {
+		return nil, f.loadErr
 	}
 	return f.trust, nil
 }

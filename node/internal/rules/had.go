@@ -10,10 +10,10 @@ import (
 	"github.com/dockchains/dockchain/node/people"
 )
 
-// Had says whether an image may be used that somebody has already, by the name of its
+// CheckLocal says whether an image may be used that somebody has already, by the name of its
 // repository: AUTHOR/REPO, or HOST/REPO in another registry. It is one image by all digests,
 // and who signed it by one of them, signed it. ok is false where there is nothing to say.
-func (approver *Approver) Had(ctx context.Context, name string, digests []digest.Digest) (reason ledger.Reason, ok bool, err error) {
+func (approver *Approver) CheckLocal(ctx context.Context, name string, digests []digest.Digest) (reason ledger.Reason, ok bool, err error) {
 	u, own, err := approver.repositories(name)
 	if err != nil || own || len(digests) == 0 {
 		return reason, false, err
@@ -26,10 +26,10 @@ func (approver *Approver) Had(ctx context.Context, name string, digests []digest
 			}
 		}
 	}
-	if err := approver.publisher(ctx, &u); err != nil {
+	if err := approver.resolvePublisher(ctx, &u); err != nil {
 		return reason, false, err
 	}
-	reason, ok = approver.Reason(ctx, u)
+	reason, ok = approver.Evaluate(ctx, u)
 	if ctx.Err() != nil {
 		return reason, false, context.Cause(ctx)
 	}
@@ -58,5 +58,5 @@ func (approver *Approver) AuthorSuffices(name string, author ledger.AuthorID) bo
 	if _, key, ok := trust.Owner(string(author)); ok {
 		said = []people.Said{{Key: key.ID()}}
 	}
-	return !slices.ContainsFunc(rules(trust, u), func(r people.Rule) bool { return !trust.Answer(r, said, approver.Now()).Enough() })
+	return !slices.ContainsFunc(matchingRules(trust, u), func(r people.Rule) bool { return !trust.Answer(r, said, approver.Now()).Enough() })
 }

@@ -39,7 +39,7 @@ func (verifier *Verifier) VerifyImage(ctx context.Context, req VerifyRequest, re
 	}
 	var same []digest.Digest
 	if img != nil && err != nil {
-		same = verifier.same(ctx, *img)
+		same = verifier.equivalentDigests(ctx, *img)
 	}
 	return verifier.withSharers(ctx, req.Target, same, v, err)
 }
@@ -49,8 +49,8 @@ func (verifier *Verifier) verify(ctx context.Context, req VerifyRequest, report 
 	report = transfers.Reporter(report)
 	var unreleased error
 	if !IsSource(req.Target) {
-		v, err := verifier.Release(ctx, req, report)
-		if err == nil || verifier.Reader == nil || metainfo.IsMagnet(req.Target) || ctx.Err() != nil || !problem.NoRelease(err) {
+		v, err := verifier.VerifyRelease(ctx, req, report)
+		if err == nil || verifier.Reader == nil || metainfo.IsMagnet(req.Target) || ctx.Err() != nil || !problem.IsNoRelease(err) {
 			return v, nil, err
 		}
 		unreleased = err
@@ -63,7 +63,7 @@ func (verifier *Verifier) verify(ctx context.Context, req VerifyRequest, report 
 	})
 	d, isDigest := image.MeantDigest(req.Target)
 	switch {
-	case err != nil && isDigest && (problem.NotFound(err) || errors.Is(err, problem.ErrNoEngine)):
+	case err != nil && isDigest && (problem.IsNotFound(err) || errors.Is(err, problem.ErrNoEngine)):
 		img = Image{Root: d} // of a release whose bytes are somewhere else
 	case err != nil && unreleased != nil && (!errors.Is(unreleased, problem.ErrBadRequest) || strings.Contains(req.Target, "/")):
 		return Verified{}, nil, unreleased
@@ -72,12 +72,12 @@ func (verifier *Verifier) verify(ctx context.Context, req VerifyRequest, report 
 	case img.Unread != nil:
 		return Verified{}, nil, img.Unread
 	}
-	f, err := verifier.judge(ctx, img)
+	f, err := verifier.evaluate(ctx, img)
 	if err != nil {
 		return Verified{}, nil, err
 	}
 	if len(f.Verdict.Reasons) == 0 {
-		return Verified{}, &img, fmt.Errorf("%w: %s: %s", problem.ErrNotFound, img.called(), f.why)
+		return Verified{}, &img, fmt.Errorf("%w: %s: %s", problem.ErrNotFound, img.displayName(), f.reason)
 	}
 	if img.ID == "" && len(img.Configs) == 0 {
 		f.Local = false
@@ -116,8 +116,8 @@ type CheckedAll struct {
 	Images []Checked `json:"images"`
 }
 
-// hashedAtOnce is how many images are judged while others are hashed.
-const hashedAtOnce = 8
+// maxParallelVerifies is how many images are judged while others are hashed.
+const maxParallelVerifies = 8
 
 // VerifyAll tells of all images that the Docker Engine has.
 func (verifier *Verifier) VerifyAll(ctx context.Context, report func(transfers.Progress)) (CheckedAll, error) {
@@ -127,7 +127,7 @@ func (verifier *Verifier) VerifyAll(ctx context.Context, report func(transfers.P
 	}
 	var wg sync.WaitGroup
 	var mu sync.Mutex
-	slots := make(chan struct{}, hashedAtOnce)
+	slots := make(chan struct{}, maxParallelVerifies)
 	all := CheckedAll{Images: []Checked{}}
 	err := verifier.Reader.ReadEngine(ctx, func(done, total int64) {
 		report(transfers.Progress{Step: "verify", Item: "images", Done: done, Total: total})
@@ -135,11 +135,11 @@ func (verifier *Verifier) VerifyAll(ctx context.Context, report func(transfers.P
 		slots <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-slots }()
-			f, err := verifier.judge(ctx, img)
+			f, err := verifier.evaluate(ctx, img)
 			if err != nil {
-				f.state, f.why = Unread, err.Error()
+				f.state, f.reason = Unread, err.Error()
 			}
-			one := Checked{ID: img.ID, Names: img.Names, State: f.state, Why: f.why, Author: f.Author}
+			one := Checked{ID: img.ID, Names: img.Names, State: f.state, Why: f.reason, Author: f.Author}
 			if f.Author != "" {
 				one.Ref = f.Ref
 			}
@@ -153,7 +153,7 @@ func (verifier *Verifier) VerifyAll(ctx context.Context, report func(transfers.P
 	})
 	wg.Wait()
 	slices.SortFunc(all.Images, func(a, b Checked) int {
-		return cmp.Or(slices.Index(states, b.State)-slices.Index(states, a.State), slices.Compare(a.Names, b.Names), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(slices.Index(statesBySeverity, b.State)-slices.Index(statesBySeverity, a.State), slices.Compare(a.Names, b.Names), cmp.Compare(a.ID, b.ID))
 	})
 	if err == nil {
 		err = context.Cause(ctx)

@@ -10,61 +10,61 @@ import (
 )
 
 const (
-	// learnWithin bounds the asking for what people said of late. Gossip brings that
+	// logRefreshTimeout bounds the asking for what people said of late. Gossip brings that
 	// within moments, so whoever refuses an image need not wait long for it.
-	learnWithin = time.Second
-	// bringWithin bounds it for somebody of whom nothing was read yet.
-	bringWithin = 3 * time.Second
-	// learnEvery is how long nobody asks again.
-	learnEvery = 30 * time.Second
+	logRefreshTimeout = time.Second
+	// firstSyncTimeout bounds it for somebody of whom nothing was read yet.
+	firstSyncTimeout = 3 * time.Second
+	// logRefreshInterval is how long nobody asks again.
+	logRefreshInterval = 30 * time.Second
 )
 
-// askedLogs are the askings of others for what people said: one at a time for each author,
+// logSyncs are the askings of others for what people said: one at a time for each author,
 // for all who wait for it.
-type askedLogs struct {
+type logSyncs struct {
 	ctx  context.Context // of all of them
 	stop context.CancelFunc
-	all  sync.WaitGroup
+	wg   sync.WaitGroup
 
-	mu sync.Mutex
-	of map[ledger.AuthorID]*asking
+	mu       sync.Mutex
+	byAuthor map[ledger.AuthorID]*logSync
 }
 
-func newAskedLogs() *askedLogs {
-	a := &askedLogs{of: map[ledger.AuthorID]*asking{}}
+func newLogSyncs() *logSyncs {
+	a := &logSyncs{byAuthor: map[ledger.AuthorID]*logSync{}}
 	a.ctx, a.stop = context.WithCancel(context.Background())
 	return a
 }
 
-// asking is one of them.
-type asking struct {
+// logSync is one of them.
+type logSync struct {
 	since time.Time
 	done  chan struct{}
 	found bool // set before done: the log is here
 }
 
-// ask gives the asking to wait for, and begins another when it is time. Who found nobody
+// start gives the asking to wait for, and begins another when it is time. Who found nobody
 // the last time does not keep people waiting the next time.
-func (a *askedLogs) ask(author ledger.AuthorID, now time.Time, bring func(context.Context, ledger.AuthorID) bool) *asking {
+func (a *logSyncs) start(author ledger.AuthorID, now time.Time, bring func(context.Context, ledger.AuthorID) bool) *logSync {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	was := a.of[author]
-	if was != nil && now.Sub(was.since).Abs() < learnEvery || a.ctx.Err() != nil {
+	was := a.byAuthor[author]
+	if was != nil && now.Sub(was.since).Abs() < logRefreshInterval || a.ctx.Err() != nil {
 		return was
 	}
-	next := &asking{since: now, done: make(chan struct{})}
-	a.of[author] = next
-	a.all.Go(func() {
+	next := &logSync{since: now, done: make(chan struct{})}
+	a.byAuthor[author] = next
+	a.wg.Go(func() {
 		defer close(next.done)
 		next.found = bring(a.ctx, author)
 	})
-	if was != nil && was.over() && !was.found {
+	if was != nil && was.isDone() && !was.found {
 		return was
 	}
 	return next
 }
 
-func (a *asking) over() bool {
+func (a *logSync) isDone() bool {
 	select {
 	case <-a.done:
 		return true
@@ -75,14 +75,14 @@ func (a *asking) over() bool {
 
 // Stop ends what others are asked.
 func (approver *Approver) Stop() {
-	approver.asked.stop()
-	approver.asked.all.Wait()
+	approver.syncs.stop()
+	approver.syncs.wg.Wait()
 }
 
-// learn asks others for what people said that is not here yet, and tells by name of whom
+// syncLogs asks others for what people said that is not here yet, and tells by name of whom
 // nothing was ever read.
-func (approver *Approver) learn(ctx context.Context, all []people.Person) (unread map[string]bool) {
-	for _, a := range approver.askFor(all) {
+func (approver *Approver) syncLogs(ctx context.Context, all []people.Person) (unread map[string]bool) {
+	for _, a := range approver.startSyncs(all) {
 		select {
 		case <-a.done:
 		case <-ctx.Done():
@@ -99,14 +99,14 @@ func (approver *Approver) learn(ctx context.Context, all []people.Person) (unrea
 	return unread
 }
 
-// askFor begins to ask where it is time, and gives what to wait for.
-func (approver *Approver) askFor(all []people.Person) (waits []*asking) {
+// startSyncs begins to ask where it is time, and gives what to wait for.
+func (approver *Approver) startSyncs(all []people.Person) (waits []*logSync) {
 	for _, p := range all {
 		for _, author := range p.Authors() {
 			if approver.Net == nil || author == approver.Me.ID {
 				continue
 			}
-			if a := approver.asked.ask(author, approver.Now(), approver.bring); a != nil {
+			if a := approver.syncs.start(author, approver.Now(), approver.syncLog); a != nil {
 				waits = append(waits, a)
 			}
 		}
@@ -114,26 +114,26 @@ func (approver *Approver) askFor(all []people.Person) (waits []*asking) {
 	return waits
 }
 
-// bring reads an author's log, or what is new of it, and tells whether it is here.
-func (approver *Approver) bring(ctx context.Context, author ledger.AuthorID) bool {
+// syncLog reads an author's log, or what is new of it, and tells whether it is here.
+func (approver *Approver) syncLog(ctx context.Context, author ledger.AuthorID) bool {
 	if _, err := approver.Ledger.Head(author); err != nil {
-		ctx, cancel := context.WithTimeout(ctx, bringWithin)
+		ctx, cancel := context.WithTimeout(ctx, firstSyncTimeout)
 		defer cancel()
-		return approver.Logsync.BringLog(ctx, author)
+		return approver.Syncer.FetchLog(ctx, author)
 	}
-	ctx, cancel := context.WithTimeout(ctx, learnWithin)
+	ctx, cancel := context.WithTimeout(ctx, logRefreshTimeout)
 	defer cancel()
-	_, err := approver.Logsync.Refresh(ctx, author)
+	_, err := approver.Syncer.Refresh(ctx, author)
 	if err != nil {
 		approver.log.Debug("log not refreshed", "author", author, "err", err)
 	}
 	return err == nil
 }
 
-// Meet begins to read the logs of people who were just named, so that their signatures are
+// PrefetchLogs begins to read the logs of people who were just named, so that their signatures are
 // here when they are asked for.
-func (approver *Approver) Meet() {
+func (approver *Approver) PrefetchLogs() {
 	trust := approver.People()
-	approver.Catalog.LearnPeople(trust.Authors()) // no limit keeps out what they say
-	approver.askFor(trust.People)
+	approver.Catalog.SetTrustedAuthors(trust.Authors()) // no limit keeps out what they say
+	approver.startSyncs(trust.People)
 }

@@ -25,8 +25,8 @@ type FullName struct {
 	Standing *runs.Standing `json:"standing,omitempty"` // of the image
 }
 
-// registryWithin is how long a person waits for a registry that may have the image, too.
-const registryWithin = 8 * time.Second
+// registryTimeout is how long a person waits for a registry that may have the image, too.
+const registryTimeout = 8 * time.Second
 
 // maxFullNames bounds how many are told of one short name.
 const maxFullNames = 20
@@ -38,8 +38,8 @@ const maxFullNames = 20
 //
 // Anybody can make an id that looks like another one when it is short. So only people may use
 // short names, at a terminal or the page, and choose where there are several.
-func (judge *StandingJudge) FullImages(ctx context.Context, text string, look bool) ([]FullName, error) {
-	name := judge.Catalog.Meant(text)
+func (judge *Rater) FullImages(ctx context.Context, text string, look bool) ([]FullName, error) {
+	name := judge.Catalog.Normalize(text)
 	if name != image.Meant(text) { // it was named with this node's registry
 		return nil, nil
 	}
@@ -62,7 +62,7 @@ func (judge *StandingJudge) FullImages(ctx context.Context, text string, look bo
 }
 
 // FullAuthors gives the authors that a short id may mean, and none for any other name.
-func (judge *StandingJudge) FullAuthors(_ context.Context, text string) ([]FullName, error) {
+func (judge *Rater) FullAuthors(_ context.Context, text string) ([]FullName, error) {
 	ids, err := judge.authorsLike(strings.TrimRight(typed.Word(text), "/"))
 	names := make([]FullName, 0, len(ids))
 	for _, id := range ids {
@@ -75,18 +75,18 @@ func (judge *StandingJudge) FullAuthors(_ context.Context, text string) ([]FullN
 	return names, err
 }
 
-func (judge *StandingJudge) fullName(author ledger.AuthorID, name string) (FullName, error) {
+func (judge *Rater) fullName(author ledger.AuthorID, name string) (FullName, error) {
 	known, err := judge.Catalog.Trusts(author)
 	return FullName{Name: name, Author: string(author), Known: known}, err
 }
 
 // releasedAs finds the releases that have a name without its author.
-func (judge *StandingJudge) releasedAs(ctx context.Context, name string, look bool) ([]FullName, error) {
+func (judge *Rater) releasedAs(ctx context.Context, name string, look bool) ([]FullName, error) {
 	ref, err := image.ParseRef(logs.SelfAuthor + "/" + name)
 	if _, is := image.BareDigest(name); is || err != nil {
 		return nil, nil //nolint:nilerr // a digest, a link, or what others tell is wrong
 	}
-	hub, _, err := judge.Catalog.Shares.Meant(name)
+	hub, _, err := judge.Catalog.Shares.ParseUpstreamRef(name)
 	if err != nil {
 		return nil, err
 	}
@@ -117,19 +117,19 @@ func (judge *StandingJudge) releasedAs(ctx context.Context, name string, look bo
 }
 
 // isAtRegistry tells whether a registry has an image, or had it the last time.
-func (judge *StandingJudge) isAtRegistry(ctx context.Context, ref upstream.Ref) bool {
-	if _, known := judge.Pullthrough.LastAnswer(ref); known {
+func (judge *Rater) isAtRegistry(ctx context.Context, ref upstream.Ref) bool {
+	if _, known := judge.Puller.CachedTag(ref); known {
 		return true
 	}
-	ctx, cancel := context.WithTimeout(ctx, registryWithin)
+	ctx, cancel := context.WithTimeout(ctx, registryTimeout)
 	defer cancel()
-	_, err := judge.Pullthrough.DigestOf(ctx, ref)
+	_, err := judge.Puller.DigestOf(ctx, ref)
 	return err == nil
 }
 
 // authorsLike finds the authors known here who have a short id. There are none where it is a
 // name that this user gave to somebody.
-func (judge *StandingJudge) authorsLike(short string) (ids []ledger.AuthorID, err error) {
+func (judge *Rater) authorsLike(short string) (ids []ledger.AuthorID, err error) {
 	begins, ends, marked, ok := typed.ShortID(short)
 	if !ok {
 		return nil, nil

@@ -62,7 +62,7 @@ func TestThreatAlikeIDs(t *testing.T) {
 	if err != nil || len(found) != 2 {
 		t.Errorf("%s may be %+v, %v", short, found, err)
 	}
-	if err := w.Logsync.SetAlias(t.Context(), logs.Alias{Name: id[:8], Author: made}); err != nil {
+	if err := w.Syncer.SetAlias(t.Context(), logs.Alias{Name: id[:8], Author: made}); err != nil {
 		t.Fatal(err)
 	}
 	w.means(id[:8] + "/hello:1") // which is a name of the user's own now
@@ -79,7 +79,7 @@ func TestFullImages(t *testing.T) {
 	full := string(one.ID) + "/hello"
 	w.means("hello:1", full+":1")
 	w.means(" docker pull Hello:1 ", full+":1")
-	for _, name := range []string{"hello", "hello:2", "tools/hello:1", full + ":1", "me/hello:1", "docker.io/library/hello:1", "", "a b", "magnet:?xt=urn:btih:" + roomtest.AnInfohash} {
+	for _, name := range []string{"hello", "hello:2", "tools/hello:1", full + ":1", "me/hello:1", "docker.io/library/hello:1", "", "a b", "magnet:?xt=urn:btih:" + roomtest.FakeInfohash} {
 		w.means(name)
 	}
 	w.releases(two, "hello", "1", 4)

@@ -22,8 +22,8 @@ import (
 // whom its namespace names.
 const RuleRegistry = "registry"
 
-// releasedThere is an author's release as a signature on the same image in a namespace that names the author.
-func (approver *Approver) releasedThere(ctx context.Context, k people.Key, u Use) (all []people.Said) {
+// namespaceSignature is an author's release as a signature on the same image in a namespace that names the author.
+func (approver *Approver) namespaceSignature(ctx context.Context, k people.Key, u Use) (all []people.Said) {
 	if k.Author == "" || u.Outside == "" {
 		return nil
 	}
@@ -54,7 +54,7 @@ func (approver *Approver) checkNamespace(ctx context.Context, all []people.Perso
 	for _, p := range all {
 		for _, author := range p.Authors() {
 			for _, d := range u.digests() {
-				if places, _ := approver.Store.ReleasesOfDigestBy(d, author); len(places) > 0 { // releasedThere logs errors
+				if places, _ := approver.Store.ReleasesOfDigestBy(d, author); len(places) > 0 { // namespaceSignature logs errors
 					approver.Catalog.Claims().NamespaceOf(ctx, u.Repositories[0], true)
 					return
 				}
@@ -88,8 +88,8 @@ func (approver *Approver) releasesBy(ctx context.Context, author ledger.AuthorID
 // withNamespace adds to an answer whether a registry has what the author released whom its namespace names. img is the
 // image that was read, if any.
 func (verifier *Verifier) withNamespace(ctx context.Context, target string, img *Image, v Verified, err error) (Verified, error) {
-	ref, ok, _ := verifier.Catalog.Shares.Meant(strings.TrimPrefix(target, "docker://"))
-	if !ok || err != nil && !problem.NoRelease(err) || verifier.Pullthrough.Upstream == nil {
+	ref, ok, _ := verifier.Catalog.Shares.ParseUpstreamRef(strings.TrimPrefix(target, "docker://"))
+	if !ok || err != nil && !problem.IsNoRelease(err) || verifier.Puller.Upstream == nil {
 		return v, err
 	}
 	author, repo := verifier.Catalog.Claims().NamespaceOf(ctx, ref.Repository(), true)
@@ -106,14 +106,14 @@ func (verifier *Verifier) withNamespace(ctx context.Context, target string, img 
 	case err == nil:
 		v.add(c.reason)
 		return v, nil
-	case img != nil && c.reason.OK && !meet(img.Configs, c.configs):
+	case img != nil && c.reason.OK && !intersects(img.Configs, c.configs):
 		return v, fmt.Errorf("%w. %s The image here is another one", err, c.reason.Text)
 	}
-	return verifier.verdictThere(ctx, ref, c, img != nil)
+	return verifier.namespaceVerdict(ctx, ref, c, img != nil)
 }
 
-// compared is an image of a registry beside a release.
-type compared struct {
+// comparison is an image of a registry beside a release.
+type comparison struct {
 	root    digest.Digest
 	configs []digest.Digest // of root, as far as they were needed
 	release index.Record
@@ -121,25 +121,25 @@ type compared struct {
 }
 
 // compare asks the registry. docker push and publish give one image two digests, so configs are compared too.
-func (verifier *Verifier) compare(ctx context.Context, ref upstream.Ref, author ledger.AuthorID, repo string) (c compared, err error) {
-	if c.root, err = verifier.Pullthrough.DigestOf(ctx, ref); err != nil {
+func (verifier *Verifier) compare(ctx context.Context, ref upstream.Ref, author ledger.AuthorID, repo string) (c comparison, err error) {
+	if c.root, err = verifier.Puller.DigestOf(ctx, ref); err != nil {
 		return c, fmt.Errorf("asking for %s: %w", ref, err)
 	}
-	if c.release, err = verifier.releaseThere(ctx, ref, author, repo, c.root); err != nil {
+	if c.release, err = verifier.namespaceRelease(ctx, ref, author, repo, c.root); err != nil {
 		return c, err
 	}
 	c.configs, _ = verifier.configs(ctx, c.root, func(ctx context.Context, d digest.Digest) ([]byte, error) { // else the digest decides
-		if _, err := verifier.Pullthrough.DigestOf(ctx, upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: d}); err != nil {
+		if _, err := verifier.Puller.DigestOf(ctx, upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: d}); err != nil {
 			return nil, err
 		}
-		return verifier.here(ctx, d)
+		return verifier.localDocument(ctx, d)
 	})
 	name := verifier.Catalog.RefOf(author, c.release.Repo, c.release.Tag)
 	c.reason = ledger.Reason{Rule: RuleRegistry, OK: true, Text: fmt.Sprintf("The registry %s has what was released as %s.", ref.Host, name)}
 	if c.root == c.release.Digest {
 		return c, nil
 	}
-	released, err := verifier.released(ctx, c.release)
+	released, err := verifier.releaseConfigs(ctx, c.release)
 	switch {
 	case len(c.configs) > 0 && !slices.ContainsFunc(c.configs, func(d digest.Digest) bool { return !slices.Contains(released, d) }):
 		c.reason.Text = fmt.Sprintf("The registry %s has the image that was released as %s, packed in another way: as %s, which the release does not sign.", ref.Host, name, c.root)
@@ -151,14 +151,14 @@ func (verifier *Verifier) compare(ctx context.Context, ref upstream.Ref, author 
 	return c, nil
 }
 
-// releaseThere finds the release of the tag, or else one of the digest.
-func (verifier *Verifier) releaseThere(ctx context.Context, ref upstream.Ref, author ledger.AuthorID, repo string, root digest.Digest) (index.Record, error) {
+// namespaceRelease finds the release of the tag, or else one of the digest.
+func (verifier *Verifier) namespaceRelease(ctx context.Context, ref upstream.Ref, author ledger.AuthorID, repo string, root digest.Digest) (index.Record, error) {
 	if ref.Tag != "" {
-		if rec, err := verifier.Catalog.Resolve(ctx, author, repo, ref.Tag); !problem.NotFound(err) && !errors.Is(err, ledger.ErrNotFound) {
+		if rec, err := verifier.Catalog.Resolve(ctx, author, repo, ref.Tag); !problem.IsNotFound(err) && !errors.Is(err, ledger.ErrNotFound) {
 			return rec, err
 		}
 	}
-	all, err := verifier.Approval.releasesBy(ctx, author, repo, root)
+	all, err := verifier.Approver.releasesBy(ctx, author, repo, root)
 	if err != nil {
 		return index.Record{}, err
 	}
@@ -168,8 +168,8 @@ func (verifier *Verifier) releaseThere(ctx context.Context, ref upstream.Ref, au
 	return all[0], nil
 }
 
-// verdictThere is the verdict on the release, and by the rules for the name in the registry.
-func (verifier *Verifier) verdictThere(ctx context.Context, ref upstream.Ref, c compared, local bool) (Verified, error) {
+// namespaceVerdict is the verdict on the release, and by the rules for the name in the registry.
+func (verifier *Verifier) namespaceVerdict(ctx context.Context, ref upstream.Ref, c comparison, local bool) (Verified, error) {
 	t, err := verifier.Catalog.MovedTarget(c.release.Ref())
 	if err != nil {
 		return Verified{}, err
@@ -182,7 +182,7 @@ func (verifier *Verifier) verdictThere(ctx context.Context, ref upstream.Ref, c 
 	}
 	v.Verdict = verifier.Witnesses.Verdict(ctx, &ledger.Claim{Proved: p})
 	v.add(c.reason)
-	why, said, err := verifier.Approval.Had(ctx, ref.Name(), []digest.Digest{c.root})
+	why, said, err := verifier.Approver.CheckLocal(ctx, ref.Name(), []digest.Digest{c.root})
 	if said {
 		v.add(why)
 	}

@@ -106,9 +106,9 @@ func BenchmarkForgedSignatures(b *testing.B) {
 	for name, forget := range map[string]bool{"first": true, "again": false} {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
-				w.seen.forget()
+				w.decisions.invalidate()
 				if forget {
-					w.forged = forgeries{}
+					w.forged = forgeryCache{}
 				}
 				w.wants("forged", false, "alice did not")
 			}

@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	// maxStrangers bounds the entries by strangers that are looked at for a proof.
-	maxStrangers = 4096
-	// ofStranger bounds those of one log.
-	ofStranger = 16
+	// maxUntrustedEntries bounds the entries by strangers that are looked at for a proof.
+	maxUntrustedEntries = 4096
+	// maxEntriesPerLog bounds those of one log.
+	maxEntriesPerLog = 16
 	// maxRoles bounds those of one key.
 	maxRoles = 8
 )
@@ -27,7 +27,7 @@ const (
 // release is that by its publisher, or nil. Where there is no room for all, the people whom
 // the user trusts come first, and then authors who have a name here.
 func (approver *Approver) ProveSigned(ctx context.Context, repository string, d digest.Digest, release *store.EntryAt) (*ledger.Signed, error) {
-	found := &places{of: map[ledger.AuthorID][]uint64{}}
+	found := &entrySet{byAuthor: map[ledger.AuthorID][]uint64{}}
 	if release != nil {
 		found.add(*release)
 	}
@@ -38,17 +38,17 @@ func (approver *Approver) ProveSigned(ctx context.Context, repository string, d 
 	u := Use{Repositories: []string{repository}, Digest: d}
 	for _, p := range trust.People {
 		for _, k := range p.Keys {
-			if err := approver.placesOf(ctx, k, u, found); err != nil {
+			if err := approver.addKeyEntries(ctx, k, u, found); err != nil {
 				return nil, err
 			}
 		}
 	}
-	if err := approver.otherPlaces(ctx, u, found); err != nil {
+	if err := approver.addOtherEntries(ctx, u, found); err != nil {
 		return nil, err
 	}
 	var logs []*ledger.SignedLog
 	for _, author := range found.authors {
-		log, err := approver.Ledger.ProveSigned(ctx, author, d, found.of[author]...)
+		log, err := approver.Ledger.ProveSigned(ctx, author, d, found.byAuthor[author]...)
 		switch {
 		case ctx.Err() != nil:
 			return nil, context.Cause(ctx)
@@ -68,23 +68,23 @@ func (approver *Approver) ProveSigned(ctx context.Context, repository string, d 
 	return p, nil
 }
 
-// places are the entries that sign an image, the first log first.
-type places struct {
-	authors []ledger.AuthorID
-	of      map[ledger.AuthorID][]uint64
+// entrySet are the entries that sign an image, the first log first.
+type entrySet struct {
+	authors  []ledger.AuthorID
+	byAuthor map[ledger.AuthorID][]uint64
 }
 
-func (p *places) add(at store.EntryAt) {
-	if len(p.of[at.Author]) == 0 {
+func (p *entrySet) add(at store.EntryAt) {
+	if len(p.byAuthor[at.Author]) == 0 {
 		p.authors = append(p.authors, at.Author)
 	}
-	if !slices.Contains(p.of[at.Author], at.Index) {
-		p.of[at.Author] = append(p.of[at.Author], at.Index)
+	if !slices.Contains(p.byAuthor[at.Author], at.Index) {
+		p.byAuthor[at.Author] = append(p.byAuthor[at.Author], at.Index)
 	}
 }
 
-// placesOf adds for each role the signature of a key that counts, or else the last one that does not, for people to see why.
-func (approver *Approver) placesOf(ctx context.Context, k people.Key, u Use, found *places) error {
+// addKeyEntries adds for each role the signature of a key that counts, or else the last one that does not, for people to see why.
+func (approver *Approver) addKeyEntries(ctx context.Context, k people.Key, u Use, found *entrySet) error {
 	if k.Cosign != nil {
 		return nil // no log has these
 	}
@@ -106,20 +106,20 @@ func (approver *Approver) placesOf(ctx context.Context, k people.Key, u Use, fou
 	return ctx.Err()
 }
 
-// otherPlaces adds what this user, authors with a name here, and strangers signed.
-func (approver *Approver) otherPlaces(ctx context.Context, u Use, found *places) error {
+// addOtherEntries adds what this user, authors with a name here, and strangers signed.
+func (approver *Approver) addOtherEntries(ctx context.Context, u Use, found *entrySet) error {
 	named, err := approver.Catalog.NamedAuthors()
 	if err != nil {
 		return err
 	}
 	for author := range named {
-		if err := approver.placesOf(ctx, people.Key{Author: author}, u, found); err != nil {
+		if err := approver.addKeyEntries(ctx, people.Key{Author: author}, u, found); err != nil {
 			return err
 		}
 	}
 	looked, of := 0, map[ledger.AuthorID]int{}
 	err = approver.Store.EachAbout(string(u.Digest), "", func(at store.EntryAt) bool {
-		if of[at.Author]++; of[at.Author] > ofStranger {
+		if of[at.Author]++; of[at.Author] > maxEntriesPerLog {
 			return true
 		}
 		looked++
@@ -129,7 +129,7 @@ func (approver *Approver) otherPlaces(ctx context.Context, u Use, found *places)
 				found.add(at)
 			}
 		}
-		return looked < maxStrangers && len(found.authors) < ledger.MaxSignedSignatures && ctx.Err() == nil
+		return looked < maxUntrustedEntries && len(found.authors) < ledger.MaxSignedSignatures && ctx.Err() == nil
 	})
 	if err != nil {
 		return err

@@ -17,76 +17,76 @@ import (
 // its documents are fetched before the answer.
 func (approver *Approver) Pull(ctx context.Context, req transfers.PullRequest, pull func(context.Context, transfers.PullRequest) (transfers.Pulled, error)) (transfers.Pulled, error) {
 	u, own, err := approver.repositories(req.Target)
-	if err != nil || own || !approver.asks(u) {
+	if err != nil || own || !approver.hasRuleFor(u) {
 		return pull(ctx, req)
 	}
-	req.Approver = &puller{approver, req.Target, u}
+	req.Approver = &pullApprover{approver, req.Target, u}
 	return pull(ctx, req)
 }
 
-// puller is a client that a rule is for.
-type puller struct {
-	x      *Approver
-	target string
-	use    Use
+// pullApprover is a client that a rule is for.
+type pullApprover struct {
+	approver *Approver
+	target   string
+	use      Use
 }
 
 // Approve implements transfers.Approver.
-func (p *puller) Approve(ctx context.Context, root image.Descriptor) error {
-	return p.x.mayPull(ctx, p.target, p.use, root)
+func (p *pullApprover) Approve(ctx context.Context, root image.Descriptor) error {
+	return p.approver.checkPull(ctx, p.target, p.use, root)
 }
 
-// asks tells whether a rule is for an image, or could be.
-func (approver *Approver) asks(u Use) bool {
+// hasRuleFor tells whether a rule is for an image, or could be.
+func (approver *Approver) hasRuleFor(u Use) bool {
 	trust, _, _ := approver.file.read()
-	return trust == nil || len(rules(trust, u)) > 0
+	return trust == nil || len(matchingRules(trust, u)) > 0
 }
 
-// mayPull is the refusal of an image, or nil.
-func (approver *Approver) mayPull(ctx context.Context, target string, u Use, root image.Descriptor) error {
-	changes, news := approver.since()
+// checkPull is the refusal of an image, or nil.
+func (approver *Approver) checkPull(ctx context.Context, target string, u Use, root image.Descriptor) error {
+	changes, news := approver.generations()
 	_, tag, _ := strings.Cut(target[strings.LastIndexByte(target, '/')+1:], ":")
-	if approver.isBeside(root, tag) {
-		approver.let(u, root, changes, news)
+	if approver.isAttachment(root, tag) {
+		approver.recordApproved(u, root, changes, news)
 		return nil
 	}
 	u.Digest = root.Digest
 	u.Inside = approver.indexesWith(u, root.Digest)
-	if err := approver.publisher(ctx, &u); err != nil {
+	if err := approver.resolvePublisher(ctx, &u); err != nil {
 		return err
 	}
-	reason, _ := approver.Reason(ctx, u)
+	reason, _ := approver.Evaluate(ctx, u)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 	if !reason.OK {
 		return Refusal(target, reason)
 	}
-	approver.let(u, root, changes, news)
+	approver.recordApproved(u, root, changes, news)
 	if image.IsIndex(root.MediaType) {
-		approver.inside.note(approver, root)
+		approver.parents.add(approver, root)
 	}
 	return nil
 }
 
-// MayOpen is the refusal of a blob, or nil: of what is in refused images, and of documents,
+// CheckOpen is the refusal of a blob, or nil: of what is in refused images, and of documents,
 // for some clients ask so for manifests.
-func (approver *Approver) MayOpen(ctx context.Context, name string, d digest.Digest) error {
+func (approver *Approver) CheckOpen(ctx context.Context, name string, d digest.Digest) error {
 	u, own, err := approver.repositories(name + "@" + d.String())
-	if err != nil || own || !approver.asks(u) {
+	if err != nil || own || !approver.hasRuleFor(u) {
 		return nil //nolint:nilerr // whoever opens it tells
 	}
 	root, ok := approver.document(u, d)
 	if !ok {
-		return approver.mayOpenPart(ctx, name, u, d)
+		return approver.checkBlob(ctx, name, u, d)
 	}
-	return approver.mayPull(ctx, name+"@"+d.String(), u, root)
+	return approver.checkPull(ctx, name+"@"+d.String(), u, root)
 }
 
 // document tells a manifest or an index from other blobs.
 func (approver *Approver) document(u Use, d digest.Digest) (root image.Descriptor, ok bool) {
 	if u.Outside != "" {
-		root, ok = approver.Outside.Granted(u.Outside, d)
+		root, ok = approver.ThirdParty.Granted(u.Outside, d)
 		return root, ok && (image.IsManifest(root.MediaType) || image.IsIndex(root.MediaType))
 	}
 	f, err := approver.Blobs.Open(d)
@@ -98,7 +98,7 @@ func (approver *Approver) document(u Use, d digest.Digest) (root image.Descripto
 	if _, err := f.Read(first); err != nil || first[0] != '{' && first[0] > ' ' {
 		return root, false // a layer: most are not read for this
 	}
-	b, err := approver.Seeding.ReadBlob(d, image.MaxManifest)
+	b, err := approver.Seeder.ReadBlob(d, image.MaxManifest)
 	if err != nil {
 		return root, false
 	}
@@ -109,10 +109,10 @@ func (approver *Approver) document(u Use, d digest.Digest) (root image.Descripto
 	return image.Descriptor{MediaType: doc.MediaType, Digest: d, Size: int64(len(b))}, true
 }
 
-// Release says whether a release may be used that a target means: for fetches, before its
+// CheckRelease says whether a release may be used that a target means: for fetches, before its
 // content comes, and for verify. The reason is for the verdict. An image of another registry,
 // whoever shares it, has no author, and the rules for its repository there hold.
-func (approver *Approver) Release(target string) func(context.Context, ledger.AuthorID, string, digest.Digest, ...digest.Digest) (*ledger.Reason, error) {
+func (approver *Approver) CheckRelease(target string) func(context.Context, ledger.AuthorID, string, digest.Digest, ...digest.Digest) (*ledger.Reason, error) {
 	return func(ctx context.Context, author ledger.AuthorID, repo string, d digest.Digest, inside ...digest.Digest) (*ledger.Reason, error) {
 		if author == approver.Me.ID {
 			return nil, nil
@@ -128,13 +128,13 @@ func (approver *Approver) Release(target string) func(context.Context, ledger.Au
 		if name := string(author) + "/" + repo; !slices.Contains(u.Repositories, name) {
 			u.Repositories = append(u.Repositories, name)
 		}
-		u.Digest, u.Publisher, u.Domains = d, author, approver.byDomains(u.Repositories)
+		u.Digest, u.Publisher, u.Domains = d, author, approver.domainNames(u.Repositories)
 		return decide(ctx, approver, target, u)
 	}
 }
 
 func decide(ctx context.Context, x *Approver, target string, u Use) (*ledger.Reason, error) {
-	reason, ok := x.Reason(ctx, u)
+	reason, ok := x.Evaluate(ctx, u)
 	switch {
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
@@ -146,17 +146,17 @@ func decide(ctx context.Context, x *Approver, target string, u Use) (*ledger.Rea
 	return &reason, nil
 }
 
-// indexes remembers which indexes were let through, for clients ask for what is in them next.
-type indexes struct {
-	mu    sync.Mutex
-	known map[digest.Digest][]digest.Digest // by what is in them
+// parentIndexes remembers which indexes were let through, for clients ask for what is in them next.
+type parentIndexes struct {
+	mu         sync.Mutex
+	byManifest map[digest.Digest][]digest.Digest // by what is in them
 }
 
-const maxInside = 50_000
+const maxIndexedManifests = 50_000
 
-// note reads what is in an index.
-func (i *indexes) note(x *Approver, root image.Descriptor) {
-	b, err := x.Seeding.ReadBlob(root.Digest, image.MaxManifest)
+// add reads what is in an index.
+func (i *parentIndexes) add(x *Approver, root image.Descriptor) {
+	b, err := x.Seeder.ReadBlob(root.Digest, image.MaxManifest)
 	if err != nil {
 		return
 	}
@@ -166,36 +166,36 @@ func (i *indexes) note(x *Approver, root image.Descriptor) {
 	}
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if i.known == nil || len(i.known) > maxInside {
-		i.known = map[digest.Digest][]digest.Digest{}
+	if i.byManifest == nil || len(i.byManifest) > maxIndexedManifests {
+		i.byManifest = map[digest.Digest][]digest.Digest{}
 	}
 	for _, m := range doc.Manifests {
-		if in := i.known[m.Digest]; !slices.Contains(in, root.Digest) {
-			i.known[m.Digest] = append(in[max(0, len(in)-7):], root.Digest)
+		if in := i.byManifest[m.Digest]; !slices.Contains(in, root.Digest) {
+			i.byManifest[m.Digest] = append(in[max(0, len(in)-7):], root.Digest)
 		}
 	}
 }
 
-func (i *indexes) with(d digest.Digest) []digest.Digest {
+func (i *parentIndexes) containing(d digest.Digest) []digest.Digest {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	return slices.Clone(i.known[d])
+	return slices.Clone(i.byManifest[d])
 }
 
 // indexesWith are the indexes that have a manifest in them, and came by the same name or are
 // held.
 func (approver *Approver) indexesWith(u Use, d digest.Digest) []digest.Digest {
-	all := approver.inside.with(d)
+	all := approver.parents.containing(d)
 	if u.Outside != "" {
-		all = append(all, approver.Outside.IndexesWith(u.Outside, d)...)
+		all = append(all, approver.ThirdParty.IndexesWith(u.Outside, d)...)
 	}
-	for _, ih := range approver.Seeding.Holdings.With(d) {
-		held, ok := approver.Seeding.Holdings.Here(ih)
+	for _, ih := range approver.Seeder.Inventory.WithBlob(d) {
+		held, ok := approver.Seeder.Inventory.Get(ih)
 		if !ok {
 			continue
 		}
-		for _, in := range append(approver.Seeding.Holdings.Beside(ih), held.Map.Image.Digest) {
-			if approver.lists(in, d) {
+		for _, in := range append(approver.Seeder.Inventory.ParentIndexes(ih), held.Map.Image.Digest) {
+			if approver.indexContains(in, d) {
 				all = append(all, in)
 			}
 		}
@@ -204,10 +204,10 @@ func (approver *Approver) indexesWith(u Use, d digest.Digest) []digest.Digest {
 	return slices.DeleteFunc(slices.Compact(all), func(in digest.Digest) bool { return in == d })
 }
 
-// lists tells whether a document is an index that names another one: a layer may have the
+// indexContains tells whether a document is an index that names another one: a layer may have the
 // bytes of a manifest, and nobody signs that with it.
-func (approver *Approver) lists(index, d digest.Digest) bool {
-	b, err := approver.Seeding.ReadBlob(index, image.MaxManifest)
+func (approver *Approver) indexContains(index, d digest.Digest) bool {
+	b, err := approver.Seeder.ReadBlob(index, image.MaxManifest)
 	if err != nil {
 		return false
 	}

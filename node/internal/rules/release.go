@@ -35,47 +35,47 @@ type Verified struct {
 	logs.Opinions
 }
 
-// Release asks for the verdict on a release that this node knows. Where its
+// VerifyRelease asks for the verdict on a release that this node knows. Where its
 // content is here, every byte is hashed again, unless it is to be quick. A verdict
 // against it is an answer, not an error.
-func (verifier *Verifier) Release(ctx context.Context, req VerifyRequest, report func(transfers.Progress)) (Verified, error) {
+func (verifier *Verifier) VerifyRelease(ctx context.Context, req VerifyRequest, report func(transfers.Progress)) (Verified, error) {
 	t, err := verifier.Catalog.MovedTarget(req.Target)
 	if err != nil {
 		return Verified{}, err
 	}
-	records, err := verifier.Catalog.RecordsHere(ctx, t)
+	records, err := verifier.Catalog.LocalRecords(ctx, t)
 	if err != nil {
 		return Verified{}, err
 	}
 	if len(records) == 0 {
-		if err := verifier.Quotas.WhyNot(t.Author); err != nil {
+		if err := verifier.Quotas.RefusalReason(t.Author); err != nil {
 			return Verified{}, err
 		}
-		return Verified{}, verifier.Catalog.Absent(t)
+		return Verified{}, verifier.Catalog.NotFoundError(t)
 	}
 	var out Verified
 	for _, rec := range records {
-		if out, err = verifier.record(ctx, t, rec, req.Quick, report); err != nil || out.Verdict.Accepted {
+		if out, err = verifier.verifyRecord(ctx, t, rec, req.Quick, report); err != nil || out.Verdict.Accepted {
 			break
 		}
 	}
 	return out, err
 }
 
-func (verifier *Verifier) record(ctx context.Context, t logs.Target, rec index.Record, quick bool, report func(transfers.Progress)) (Verified, error) {
-	verifier.Quotas.Use(rec.Author, false)
+func (verifier *Verifier) verifyRecord(ctx context.Context, t logs.Target, rec index.Record, quick bool, report func(transfers.Progress)) (Verified, error) {
+	verifier.Quotas.Touch(rec.Author, false)
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
 	if err != nil {
 		return verifier.describe(t, rec), err
 	}
-	verifier.Seeding.SeekHolders(ctx, ih)
+	verifier.Seeder.FindHolders(ctx, ih)
 	v := verifier.describe(t, rec)
 	p, err := verifier.Ledger.Prove(ctx, rec.Author, rec.Index)
 	if err != nil {
 		return v, err
 	}
 	claim := t.Claim(p)
-	if hold, ok := verifier.Seeding.Holdings.Here(ih); ok && quick {
+	if hold, ok := verifier.Seeder.Inventory.Get(ih); ok && quick {
 		claim.Content = &ledger.Content{Digest: hold.Map.Image.Digest, Infohash: ih.String()}
 	} else if ok {
 		claim.Content = verifier.hashContent(ctx, hold, rec.Digest, report)
@@ -83,19 +83,19 @@ func (verifier *Verifier) record(ctx context.Context, t logs.Target, rec index.R
 			return v, context.Cause(ctx)
 		}
 		if claim.Content.Err == nil {
-			if v.Foreign, err = verifier.Seeding.Foreign(ctx, hold.Map); err != nil {
+			if v.Foreign, err = verifier.Seeder.CountForeignLayers(ctx, hold.Map); err != nil {
 				return v, err
 			}
 		}
 	}
 	v.Verdict = verifier.Witnesses.Verdict(ctx, &claim)
-	why, err := verifier.Approval.Release(t.Text)(ctx, rec.Author, rec.Repo, rec.Digest)
+	why, err := verifier.Approver.CheckRelease(t.Text)(ctx, rec.Author, rec.Repo, rec.Digest)
 	if why != nil {
 		v.add(*why)
 	} else if err != nil {
 		return v, err
 	}
-	v.Opinions, err = verifier.Catalog.OpinionsOf(rec, verifier.Approval.People())
+	v.Opinions, err = verifier.Catalog.OpinionsOf(rec, verifier.Approver.People())
 	return v, err
 }
 
@@ -104,8 +104,8 @@ func (verifier *Verifier) describe(t logs.Target, rec index.Record) Verified {
 	v := Verified{Ref: verifier.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag), Digest: rec.Digest.String(), Author: string(rec.Author), Moved: t.Moved}
 	v.Names = verifier.Catalog.Claims().NamesOf(rec.Author)
 	if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil {
-		_, v.Local = verifier.Seeding.Holdings.Image(ih)
-		v.Magnet = verifier.Seeding.LinkTo(ih, rec.Author, rec.Repo+":"+rec.Tag, rec.Size).String()
+		_, v.Local = verifier.Seeder.Inventory.Complete(ih)
+		v.Magnet = verifier.Seeder.LinkTo(ih, rec.Author, rec.Repo+":"+rec.Tag, rec.Size).String()
 	}
 	return v
 }
@@ -117,20 +117,20 @@ func (v *Verified) add(why ledger.Reason) {
 }
 
 // hashContent hashes every blob of a held image again, and derives its torrent if all of it is here.
-func (verifier *Verifier) hashContent(ctx context.Context, hold *images.Holding, root digest.Digest, report func(transfers.Progress)) *ledger.Content {
+func (verifier *Verifier) hashContent(ctx context.Context, hold *images.LocalImage, root digest.Digest, report func(transfers.Progress)) *ledger.Content {
 	done := int64(0)
 	for i, b := range hold.Map.Blobs {
 		if err := verifier.Blobs.Verify(ctx, b.Digest); err != nil {
-			images.Doubt(verifier.Seeding, hold.Map.Blobs[i:]...)
+			images.MarkSuspect(verifier.Seeder, hold.Map.Blobs[i:]...)
 			return &ledger.Content{Digest: root, Err: fmt.Errorf("blob %s: %w", b.Digest, err)}
 		}
 		done += b.Size
 		report(transfers.Progress{Step: "verify", Item: root.String(), Done: done, Total: hold.Map.Size})
 	}
-	if hold.Part != nil && hold.Map.Image.Digest == root {
+	if hold.Subset != nil && hold.Map.Image.Digest == root {
 		return &ledger.Content{Digest: root, Infohash: hold.Record.Infohash}
 	}
-	files := verifier.Seeding.ImageSources(hold.Map)
+	files := verifier.Seeder.ImageSources(hold.Map)
 	_, ih, err := metainfo.BuildImage(ctx, image.LayoutName(root), files, nil)
 	if err == nil && hold.Map.Image.Digest != root {
 		err = errors.New("another image is stored under this infohash")

@@ -23,7 +23,7 @@ type world struct {
 func newWorld(t testing.TB) world {
 	t.Helper()
 	r := &Room{Room: &mirror.Room{Room: &images.Room{Room: logstest.Open(t, roomtest.Domains(t))}}}
-	return world{NewApprover(r, nil, nil, filepath.Join(t.TempDir(), "trust.toml"), roomtest.Quiet), t}
+	return world{NewApprover(r, nil, nil, filepath.Join(t.TempDir(), "trust.toml"), roomtest.DiscardLogger), t}
 }
 
 // says has a log say things, and this node read it.
@@ -34,7 +34,7 @@ func (w world) says(a *roomtest.Author, all ...ledger.Statement) {
 			w.t.Fatal(err)
 		}
 	}
-	roomtest.Keep(w.t, w.Ledger, a)
+	roomtest.ImportLog(w.t, w.Ledger, a)
 	var entries []*ledger.Entry
 	if err := w.Ledger.EntriesOf(w.t.Context(), a.ID, 0, func(e *ledger.Entry) error { entries = append(entries, e); return nil }); err != nil {
 		w.t.Fatal(err)
@@ -42,7 +42,7 @@ func (w world) says(a *roomtest.Author, all ...ledger.Statement) {
 	if err := w.Store.NoteAbout(entries...); err != nil {
 		w.t.Fatal(err)
 	}
-	w.NoteStatements(entries)
+	w.OnEntries(entries)
 }
 
 func (w world) trusts(name string, keys ...string) {
@@ -62,7 +62,7 @@ func (w world) requires(n int, images string, of ...string) {
 // wants asks for the image of another registry.
 func (w world) wants(what string, ok bool, says string) {
 	w.t.Helper()
-	reason, _ := w.Reason(w.t.Context(), Use{Repositories: []string{anImage.Repository}, Digest: anImage.Digest})
+	reason, _ := w.Evaluate(w.t.Context(), Use{Repositories: []string{anImage.Repository}, Digest: anImage.Digest})
 	if reason.OK != ok || !strings.Contains(reason.Text, says) {
 		w.t.Errorf("%s: ok is %t, want %t with %q: %s", what, reason.OK, ok, says, reason.Text)
 	}

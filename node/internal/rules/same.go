@@ -17,9 +17,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// same are the digests that an image has, as far as is known here. Its config is what makes
+// equivalentDigests are the digests that an image has, as far as is known here. Its config is what makes
 // them one: who signed a manifest, signed the config in it.
-func (verifier *Verifier) same(ctx context.Context, img Image) []digest.Digest {
+func (verifier *Verifier) equivalentDigests(ctx context.Context, img Image) []digest.Digest {
 	all := []digest.Digest{img.Root}
 	add := func(d digest.Digest) {
 		if image.CheckDigest(d) == nil && !slices.Contains(all, d) {
@@ -29,18 +29,18 @@ func (verifier *Verifier) same(ctx context.Context, img Image) []digest.Digest {
 	for _, origin := range img.Origins {
 		_, d, _ := strings.Cut(origin, "@")
 		// Docker compared it as it pulled. What is here of it is better than its word.
-		if configs, err := verifier.configs(ctx, digest.Digest(d), verifier.here); err != nil || meet(configs, img.Configs) {
+		if configs, err := verifier.configs(ctx, digest.Digest(d), verifier.localDocument); err != nil || intersects(configs, img.Configs) {
 			add(digest.Digest(d))
 		}
 	}
 	for _, config := range img.Configs {
-		for _, ih := range verifier.Seeding.Holdings.With(config) {
-			hold, ok := verifier.Seeding.Holdings.Here(ih)
+		for _, ih := range verifier.Seeder.Inventory.WithBlob(config) {
+			hold, ok := verifier.Seeder.Inventory.Get(ih)
 			if !ok {
 				continue
 			}
 			root := hold.Map.Image.Digest
-			if configs, err := verifier.configs(ctx, root, verifier.here); err == nil && slices.Contains(configs, config) {
+			if configs, err := verifier.configs(ctx, root, verifier.localDocument); err == nil && slices.Contains(configs, config) {
 				add(root)
 			}
 		}
@@ -48,22 +48,22 @@ func (verifier *Verifier) same(ctx context.Context, img Image) []digest.Digest {
 	return all
 }
 
-func meet(a, b []digest.Digest) bool {
+func intersects(a, b []digest.Digest) bool {
 	return slices.ContainsFunc(a, func(d digest.Digest) bool { return slices.Contains(b, d) })
 }
 
 // maxManifests bounds the documents of an image that are read for their configs.
 const maxManifests = 1000
 
-// getter gives a manifest or an index.
-type getter func(context.Context, digest.Digest) ([]byte, error)
+// manifestGetter gives a manifest or an index.
+type manifestGetter func(context.Context, digest.Digest) ([]byte, error)
 
-func (verifier *Verifier) here(_ context.Context, d digest.Digest) ([]byte, error) {
-	return verifier.Seeding.ReadBlob(d, image.MaxManifest)
+func (verifier *Verifier) localDocument(_ context.Context, d digest.Digest) ([]byte, error) {
+	return verifier.Seeder.ReadBlob(d, image.MaxManifest)
 }
 
 // configs are those of all platforms of an image.
-func (verifier *Verifier) configs(ctx context.Context, root digest.Digest, get getter) (all []digest.Digest, err error) {
+func (verifier *Verifier) configs(ctx context.Context, root digest.Digest, get manifestGetter) (all []digest.Digest, err error) {
 	todo := []digest.Digest{root}
 	for n := 0; n < len(todo); n++ {
 		if n == maxManifests {
@@ -92,22 +92,22 @@ func (verifier *Verifier) configs(ctx context.Context, root digest.Digest, get g
 	return all, nil
 }
 
-// askWithin bounds the asking for the documents of a release that is not here.
-const askWithin = 5 * time.Second
+// documentTimeout bounds the asking for the documents of a release that is not here.
+const documentTimeout = 5 * time.Second
 
-// released are the configs of a release. Its documents come from who has them.
-func (verifier *Verifier) released(ctx context.Context, rec index.Record) ([]digest.Digest, error) {
-	if configs, err := verifier.configs(ctx, rec.Digest, verifier.here); err == nil && len(configs) > 0 {
+// releaseConfigs are the configs of a release. Its documents come from who has them.
+func (verifier *Verifier) releaseConfigs(ctx context.Context, rec index.Record) ([]digest.Digest, error) {
+	if configs, err := verifier.configs(ctx, rec.Digest, verifier.localDocument); err == nil && len(configs) > 0 {
 		return configs, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, askWithin)
+	ctx, cancel := context.WithTimeout(ctx, documentTimeout)
 	defer cancel()
 	name := string(rec.Author) + "/" + rec.Repo
-	if _, err := verifier.Pullthrough.Pull(ctx, transfers.PullRequest{Target: name + "@" + rec.Digest.String(), Peek: true}); err != nil {
+	if _, err := verifier.Puller.Pull(ctx, transfers.PullRequest{Target: name + "@" + rec.Digest.String(), Peek: true}); err != nil {
 		return nil, err
 	}
 	return verifier.configs(ctx, rec.Digest, func(ctx context.Context, d digest.Digest) ([]byte, error) {
-		c, err := verifier.Pullthrough.Fetch.OpenReleased(ctx, name, d, true)
+		c, err := verifier.Puller.Fetcher.OpenReleased(ctx, name, d, true)
 		if err != nil {
 			return nil, err
 		}
@@ -116,22 +116,22 @@ func (verifier *Verifier) released(ctx context.Context, rec index.Record) ([]dig
 	})
 }
 
-// place is the repository that a name means.
-type place struct {
-	author ledger.AuthorID // "": it is in another registry
-	repo   string
-	tag    string
-	full   string // HOST/REPO:TAG in another registry
-	sure   bool   // it has this node's registry before it: the author's and nobody else's
-	came   bool   // this very image was loaded from there
+// imageLocation is the repository that a name means.
+type imageLocation struct {
+	author         ledger.AuthorID // "": it is in another registry
+	repo           string
+	tag            string
+	full           string // HOST/REPO:TAG in another registry
+	viaOwnRegistry bool   // it has this node's registry before it: the author's and nobody else's
+	isOrigin       bool   // this very image was loaded from there
 }
 
 // target names a place of an author.
-func (p place) target() string { return string(p.author) + "/" + p.repo }
+func (p imageLocation) target() string { return string(p.author) + "/" + p.repo }
 
-// placeOf reads a name as docker images shows it. ok is false for what was pushed to this
+// parseLocation reads a name as docker images shows it. ok is false for what was pushed to this
 // node under no author's name.
-func (verifier *Verifier) placeOf(name string, loaded func(string) (place, bool)) (p place, ok bool) {
+func (verifier *Verifier) parseLocation(name string, loaded func(string) (imageLocation, bool)) (p imageLocation, ok bool) {
 	if p, ok := loaded(name); ok {
 		return p, true
 	}
@@ -147,14 +147,14 @@ func (verifier *Verifier) placeOf(name string, loaded func(string) (place, bool)
 	first, below, more := strings.Cut(repo, "/")
 	if owner, err := verifier.Catalog.OwnerOf(first); more && err == nil && owner != logs.OwnerNone {
 		author, err := verifier.Catalog.ResolveAuthor(first)
-		return place{author: author, repo: below, tag: tag, sure: own}, err == nil
+		return imageLocation{author: author, repo: below, tag: tag, viaOwnRegistry: own}, err == nil
 	}
-	p.full = outside(rest)
-	return p, !own || verifier.Pullthrough.IsThirdParty(rest)
+	p.full = qualifyName(rest)
+	return p, !own || verifier.Puller.IsThirdParty(rest)
 }
 
-// outside writes a name with its registry, as Docker reads it.
-func outside(name string) string {
+// qualifyName writes a name with its registry, as Docker reads it.
+func qualifyName(name string) string {
 	first, _, more := strings.Cut(name, "/")
 	switch {
 	case !more:

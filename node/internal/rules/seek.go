@@ -22,77 +22,77 @@ import (
 // away, however many strangers speak of the image, and by who knows a link and whom she trusts.
 
 const (
-	// bringEvery is how often the logs are looked for of those who count and are unread.
-	bringEvery = time.Minute
-	// maxAsked bounds those whose word on one image is asked for, whom the user heeds most first.
-	maxAsked = 64
+	// logSyncInterval is how often the logs are looked for of those who count and are unread.
+	logSyncInterval = time.Minute
+	// maxQueriedAuthors bounds those whose word on one image is asked for, whom the user heeds most first.
+	maxQueriedAuthors = 64
 	// maxAnnounced bounds the images on which the DHT has this author's word: the newest.
-	maxAnnounced = 200
-	askedAtOnce  = 8
+	maxAnnounced       = 200
+	maxParallelQueries = 8
 )
 
-// Seek begins to ask for what people say of an image who count.
-func (judge *StandingJudge) Seek(ih metainfo.Infohash) {
+// RequestOpinions begins to ask for what people say of an image who count.
+func (judge *Rater) RequestOpinions(ih metainfo.Infohash) {
 	select {
-	case judge.news.sought <- ih:
+	case judge.events.requested <- ih:
 	default: // many are looked for already
 	}
 }
 
-// meet announces what this author says, and finds what others do, until ctx ends.
-func (judge *StandingJudge) meet(ctx context.Context) {
-	bring := time.NewTicker(bringEvery)
+// runDiscovery announces what this author says, and finds what others do, until ctx ends.
+func (judge *Rater) runDiscovery(ctx context.Context) {
+	bring := time.NewTicker(logSyncInterval)
 	defer bring.Stop()
 	asked := map[metainfo.Infohash]time.Time{}
 	for told := false; ; {
 		told = told || judge.announce(ctx)
-		judge.bring(ctx)
+		judge.syncLogs(ctx)
 		for again := false; !again; {
 			select {
 			case <-ctx.Done():
 				return
-			case <-judge.news.spoke:
+			case <-judge.events.ownStatement:
 				told, again = false, true
-			case <-judge.news.met:
+			case <-judge.events.newAuthor:
 				again = true
 			case <-bring.C:
 				again = true
-			case ih := <-judge.news.sought:
-				if time.Since(asked[ih]) < bringEvery {
+			case ih := <-judge.events.requested:
+				if time.Since(asked[ih]) < logSyncInterval {
 					continue
 				}
 				if len(asked) >= 1000 {
 					clear(asked)
 				}
 				asked[ih] = time.Now()
-				judge.ask(ctx, ih)
+				judge.queryOpinions(ctx, ih)
 			}
 		}
 	}
 }
 
-// unread are the authors of those who count of whose logs nothing is here.
-func (judge *StandingJudge) unread() (all []ledger.AuthorID) {
-	for _, p := range judge.now.Load().people {
+// unsyncedAuthors are the authors of those who count of whose logs nothing is here.
+func (judge *Rater) unsyncedAuthors() (all []ledger.AuthorID) {
+	for _, p := range judge.scores.Load().people {
 		for _, id := range p.Authors {
 			if _, err := judge.Ledger.Head(ledger.AuthorID(id)); err != nil {
 				all = append(all, ledger.AuthorID(id))
 			}
 		}
 	}
-	return all[:min(len(all), maxAsked)]
+	return all[:min(len(all), maxQueriedAuthors)]
 }
 
-// bring has the logs come here of those who count.
-func (judge *StandingJudge) bring(ctx context.Context) {
-	reportsAtOnce(judge.unread(), func(author ledger.AuthorID) { judge.Logsync.BringLog(ctx, author) })
+// syncLogs has the logs come here of those who count.
+func (judge *Rater) syncLogs(ctx context.Context) {
+	forEachParallel(judge.unsyncedAuthors(), func(author ledger.AuthorID) { judge.Syncer.FetchLog(ctx, author) })
 }
 
-// ask reads in the DHT what those say of an image of whose logs nothing is here.
-func (judge *StandingJudge) ask(ctx context.Context, ih metainfo.Infohash) {
+// queryOpinions reads in the DHT what those say of an image of whose logs nothing is here.
+func (judge *Rater) queryOpinions(ctx context.Context, ih metainfo.Infohash) {
 	ctx, cancel := context.WithTimeout(ctx, peers.AnnounceWait)
 	defer cancel()
-	reportsAtOnce(judge.unread(), func(author ledger.AuthorID) {
+	forEachParallel(judge.unsyncedAuthors(), func(author ledger.AuthorID) {
 		value, err := judge.Net.GetValue(ctx, peers.OpinionKey(ih, author))
 		if err != nil {
 			return
@@ -102,16 +102,16 @@ func (judge *StandingJudge) ask(ctx context.Context, ih metainfo.Infohash) {
 			return
 		}
 		if e, _, err := p.Verify(); err == nil && e.Author == author {
-			judge.followed.learn(e)
-			signal(judge.news.changed)
+			judge.followed.addRemote(e)
+			signal(judge.events.changed)
 		}
 	})
 }
 
-func reportsAtOnce(authors []ledger.AuthorID, f func(ledger.AuthorID)) {
+func forEachParallel(authors []ledger.AuthorID, f func(ledger.AuthorID)) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	slots := make(chan struct{}, askedAtOnce)
+	slots := make(chan struct{}, maxParallelQueries)
 	for _, author := range authors {
 		slots <- struct{}{}
 		wg.Go(func() {
@@ -124,26 +124,26 @@ func reportsAtOnce(authors []ledger.AuthorID, f func(ledger.AuthorID)) {
 // maxLearned bounds what is remembered of an author whose log is not here.
 const maxLearned = 64
 
-// learn remembers an entry of a log that is not here.
-func (h *followedAuthors) learn(e *ledger.Entry) {
+// addRemote remembers an entry of a log that is not here.
+func (h *watchedAuthors) addRemote(e *ledger.Entry) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	all := slices.DeleteFunc(h.learned[e.Author], func(old *ledger.Entry) bool { return old.Index == e.Index })
+	all := slices.DeleteFunc(h.remote[e.Author], func(old *ledger.Entry) bool { return old.Index == e.Index })
 	all = append(all, e)
 	slices.SortFunc(all, func(a, b *ledger.Entry) int { return cmp.Compare(a.Index, b.Index) })
-	h.learned[e.Author] = all[max(len(all)-maxLearned, 0):]
-	h.of[e.Author], h.stale = true, true
+	h.remote[e.Author] = all[max(len(all)-maxLearned, 0):]
+	h.dirty[e.Author], h.stale = true, true
 }
 
-func (h *followedAuthors) learnedOf(author ledger.AuthorID) []*ledger.Entry {
+func (h *watchedAuthors) remoteEntries(author ledger.AuthorID) []*ledger.Entry {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return slices.Clone(h.learned[author])
+	return slices.Clone(h.remote[author])
 }
 
 // announce puts into the DHT what this author said last of each image, and where its log is. It
 // reports whether all of it is there, which p2p repeats from then on.
-func (judge *StandingJudge) announce(ctx context.Context) bool {
+func (judge *Rater) announce(ctx context.Context) bool {
 	var places []store.EntryAt
 	if err := judge.Store.EachAbout(store.Judged, judge.Me.ID, func(at store.EntryAt) bool {
 		places = append(places, at)
@@ -153,7 +153,7 @@ func (judge *StandingJudge) announce(ctx context.Context) bool {
 	}
 	ctx, cancel := context.WithTimeout(ctx, peers.AnnounceWait)
 	defer cancel()
-	all := judge.tell(string(judge.Me.ID), func() error { return judge.Net.Provide(ctx, peers.LogKey(judge.Me.ID)) })
+	all := judge.announceOnce(string(judge.Me.ID), func() error { return judge.Net.Provide(ctx, peers.LogKey(judge.Me.ID)) })
 	seen := map[string]bool{}
 	for _, at := range slices.Backward(places) {
 		e, why, err := judge.Catalog.EntryAt(at)
@@ -167,7 +167,7 @@ func (judge *StandingJudge) announce(ctx context.Context) bool {
 			if seen[key] = true; len(seen) > maxAnnounced {
 				return all
 			}
-			all = judge.tell(fmt.Sprint(key, at.Index), func() error {
+			all = judge.announceOnce(fmt.Sprint(key, at.Index), func() error {
 				p, err := judge.Ledger.Prove(ctx, at.Author, at.Index)
 				if err != nil {
 					return err
@@ -179,20 +179,20 @@ func (judge *StandingJudge) announce(ctx context.Context) bool {
 	return all
 }
 
-// tell does what was not done yet.
-func (judge *StandingJudge) tell(what string, f func() error) bool {
-	if !judge.told[what] {
+// announceOnce does what was not done yet.
+func (judge *Rater) announceOnce(what string, f func() error) bool {
+	if !judge.announced[what] {
 		err := f()
-		if judge.told[what] = err == nil; err != nil {
+		if judge.announced[what] = err == nil; err != nil {
 			judge.log.Debug("not announced", "what", what, "err", err)
 		}
 	}
-	return judge.told[what]
+	return judge.announced[what]
 }
 
 // opinionKeys are where the DHT has what an entry of this author's says of an image: one for each
 // torrent under which others know it. None: it is about no image that somebody released or shares.
-func (judge *StandingJudge) opinionKeys(e *ledger.Entry) (keys []string) {
+func (judge *Rater) opinionKeys(e *ledger.Entry) (keys []string) {
 	var repo index.Repo
 	var image digest.Digest
 	s := &statements{}
@@ -222,7 +222,7 @@ func (judge *StandingJudge) opinionKeys(e *ledger.Entry) (keys []string) {
 const maxTorrents = 4
 
 // torrents are the infohashes of an image in a repository: one of a release.
-func (judge *StandingJudge) torrents(repo index.Repo, image digest.Digest) ([]string, error) {
+func (judge *Rater) torrents(repo index.Repo, image digest.Digest) ([]string, error) {
 	if repo.Author == "" {
 		return judge.Catalog.Shares.Torrents(repo.Name, image, maxTorrents)
 	}

@@ -23,8 +23,8 @@ import (
 // most days.
 const MaxReports = 50
 
-// shareEvery is how often it is looked whether four weeks are over.
-const shareEvery = time.Hour
+// reportCheckInterval is how often it is looked whether four weeks are over.
+const reportCheckInterval = time.Hour
 
 // RanReport is everything that becomes public about one image.
 type RanReport struct {
@@ -50,13 +50,13 @@ type ReportsRequest struct {
 	On bool `json:"on"`
 }
 
-// sharing is the record "share" of the bucket.
-type sharing struct {
-	On   bool      `json:"on"`
-	Told time.Time `json:"told,omitzero"` // the four weeks on which all is signed begin here
+// reportState is the record "share" of the bucket.
+type reportState struct {
+	On         bool      `json:"on"`
+	LastPeriod time.Time `json:"told,omitzero"` // the four weeks on which all is signed begin here
 }
 
-func (judge *StandingJudge) sharing() (s sharing, err error) {
+func (judge *Rater) loadReportState() (s reportState, err error) {
 	err = judge.Store.Standing().View(func(txn kv.Txn) error {
 		b, err := txn.Get("share")
 		if err != nil {
@@ -67,7 +67,7 @@ func (judge *StandingJudge) sharing() (s sharing, err error) {
 	return s, err
 }
 
-func (judge *StandingJudge) setSharing(s sharing) error {
+func (judge *Rater) saveReportState(s reportState) error {
 	b, err := json.Marshal(s)
 	if err != nil {
 		return err
@@ -76,41 +76,41 @@ func (judge *StandingJudge) setSharing(s sharing) error {
 }
 
 // Reports tells what would become public now, and signs nothing.
-func (judge *StandingJudge) Reports(context.Context) (Reports, error) {
-	s, err := judge.sharing()
+func (judge *Rater) Reports(context.Context) (Reports, error) {
+	s, err := judge.loadReportState()
 	if err != nil {
 		return Reports{}, err
 	}
 	all, err := judge.reports()
 	r := Reports{On: s.On, Next: ledger.ReportFrom(judge.Now()).AddDate(0, 0, ledger.ReportDays), Reports: []RanReport{}}
 	for _, one := range all {
-		r.Reports = append(r.Reports, told(one))
+		r.Reports = append(r.Reports, toRanReport(one))
 	}
 	return r, err
 }
 
-func told(r *ledger.Report) RanReport {
+func toRanReport(r *ledger.Report) RanReport {
 	return RanReport{Author: string(r.Author), Repo: r.Repo, Release: r.Release, Digest: r.Digest.String(), From: r.From, Days: r.Days, Bad: r.Bad}
 }
 
 // ShareReports begins to sign reports, with those of the last four weeks, or ends it.
-func (judge *StandingJudge) ShareReports(ctx context.Context, req ReportsRequest) (Reports, error) {
+func (judge *Rater) ShareReports(ctx context.Context, req ReportsRequest) (Reports, error) {
 	if !req.On {
-		if err := judge.setSharing(sharing{}); err != nil {
+		if err := judge.saveReportState(reportState{}); err != nil {
 			return Reports{}, err
 		}
 		return judge.Reports(ctx)
 	}
-	if err := judge.Signing.MayAlone(false); err != nil {
+	if err := judge.Signer.CheckSingleKey(false); err != nil {
 		return Reports{}, err
 	}
 	if judge.Journal == nil {
 		return Reports{}, fmt.Errorf("%w: this node keeps no journal of containers", problem.ErrNotFound)
 	}
-	if err := judge.setSharing(sharing{On: true}); err != nil {
+	if err := judge.saveReportState(reportState{On: true}); err != nil {
 		return Reports{}, err
 	}
-	signed, err := judge.share(ctx)
+	signed, err := judge.publishReports(ctx)
 	if err != nil {
 		return Reports{}, err
 	}
@@ -119,13 +119,13 @@ func (judge *StandingJudge) ShareReports(ctx context.Context, req ReportsRequest
 	return r, err
 }
 
-// share signs what is due.
-func (judge *StandingJudge) share(ctx context.Context) ([]RanReport, error) {
-	judge.signs.Lock()
-	defer judge.signs.Unlock()
-	s, err := judge.sharing()
-	last := lastWeeks(judge.Now())
-	if err != nil || !s.On || !s.Told.Before(last) {
+// publishReports signs what is due.
+func (judge *Rater) publishReports(ctx context.Context) ([]RanReport, error) {
+	judge.reportMu.Lock()
+	defer judge.reportMu.Unlock()
+	s, err := judge.loadReportState()
+	last := lastPeriodStart(judge.Now())
+	if err != nil || !s.On || !s.LastPeriod.Before(last) {
 		return []RanReport{}, err
 	}
 	all, err := judge.reports()
@@ -138,35 +138,35 @@ func (judge *StandingJudge) share(ctx context.Context) ([]RanReport, error) {
 		if err != nil {
 			return signed, err
 		}
-		out, err := judge.Signing.AppendStatement(ctx, st, logs.Way{}, func() (uint64, bool, error) { return judge.saidSame(st) })
+		out, err := judge.Signer.AppendStatement(ctx, st, logs.Way{}, func() (uint64, bool, error) { return judge.findDuplicate(st) })
 		if err != nil {
 			return signed, fmt.Errorf("reporting on %s: %w", r.Repository(), err)
 		}
-		one := told(r)
+		one := toRanReport(r)
 		one.Entry = out.Entry
 		signed = append(signed, one)
 	}
-	return signed, judge.setSharing(sharing{On: true, Told: last})
+	return signed, judge.saveReportState(reportState{On: true, LastPeriod: last})
 }
 
-// shareOn signs every four weeks, until ctx ends.
-func (judge *StandingJudge) shareOn(ctx context.Context) {
+// runReports signs every four weeks, until ctx ends.
+func (judge *Rater) runReports(ctx context.Context) {
 	for ctx.Err() == nil {
-		if signed, err := judge.share(ctx); err != nil && ctx.Err() == nil {
+		if signed, err := judge.publishReports(ctx); err != nil && ctx.Err() == nil {
 			judge.log.Warn("cannot report what ran here; trying again", "err", err)
 		} else if len(signed) > 0 {
 			judge.log.Info("published a report of what ran here in four weeks", "images", len(signed))
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(shareEvery):
+		case <-time.After(reportCheckInterval):
 		}
 	}
 }
 
-// saidSame tells where this author says the same already.
-func (judge *StandingJudge) saidSame(st *ledger.Attest) (entry uint64, is bool, err error) {
-	err = judge.own(func(at uint64, a *ledger.Attest) bool {
+// findDuplicate tells where this author says the same already.
+func (judge *Rater) findDuplicate(st *ledger.Attest) (entry uint64, is bool, err error) {
+	err = judge.eachOwnStatement(func(at uint64, a *ledger.Attest) bool {
 		if a.PredicateType == st.PredicateType && a.Subject == st.Subject && bytes.Equal(a.Predicate, st.Predicate) {
 			entry, is = at, true
 		}
@@ -175,18 +175,18 @@ func (judge *StandingJudge) saidSame(st *ledger.Attest) (entry uint64, is bool, 
 	return entry, is, err
 }
 
-// lastWeeks is the first day of the last four weeks that are over.
-func lastWeeks(now time.Time) time.Time {
+// lastPeriodStart is the first day of the last four weeks that are over.
+func lastPeriodStart(now time.Time) time.Time {
 	return ledger.ReportFrom(now).AddDate(0, 0, -ledger.ReportDays)
 }
 
 // reports are on the images that ran here in the last four weeks that are over, and that others
 // released or somebody shares; nothing else is known to everybody.
-func (judge *StandingJudge) reports() (all []*ledger.Report, err error) {
+func (judge *Rater) reports() (all []*ledger.Report, err error) {
 	if judge.Journal == nil {
 		return nil, nil
 	}
-	from := lastWeeks(judge.Now())
+	from := lastPeriodStart(judge.Now())
 	for image, days := range judge.Journal.Ran(from, from.AddDate(0, 0, ledger.ReportDays)) {
 		r, err := judge.report(image, days, from)
 		if err != nil {
@@ -202,7 +202,7 @@ func (judge *StandingJudge) reports() (all []*ledger.Report, err error) {
 	return all[:min(len(all), MaxReports)], nil
 }
 
-func (judge *StandingJudge) report(image digest.Digest, days runs.Days, from time.Time) (*ledger.Report, error) {
+func (judge *Rater) report(image digest.Digest, days runs.Days, from time.Time) (*ledger.Report, error) {
 	repo, release, err := judge.ranAs(image)
 	if err != nil || repo.Name == "" || repo.Author != "" && release == 0 || days.Clean+days.Bad == 0 {
 		return nil, err
@@ -210,15 +210,15 @@ func (judge *StandingJudge) report(image digest.Digest, days runs.Days, from tim
 	if by, err := judge.releasers(image); err != nil || repo.Author == judge.Me.ID || repo.Author == "" && slices.Contains(by, judge.Me.ID) {
 		return nil, err // this author's own
 	}
-	r := &ledger.Report{Author: repo.Author, Repo: repo.Name, Release: release, Digest: image, From: from, Days: rounded(days.Clean + days.Bad), Bad: rounded(days.Bad)}
+	r := &ledger.Report{Author: repo.Author, Repo: repo.Name, Release: release, Digest: image, From: from, Days: roundDays(days.Clean + days.Bad), Bad: roundDays(days.Bad)}
 	if _, err := r.Attest(); errors.Is(err, ledger.ErrBadEntry) {
 		return nil, nil // as of a journal that counted more days than there were
 	}
 	return r, nil
 }
 
-// rounded tells of days no more than whether they were a few, or how many weeks.
-func rounded(days int) int {
+// roundDays tells of days no more than whether they were a few, or how many weeks.
+func roundDays(days int) int {
 	if days <= 0 {
 		return 0
 	}

@@ -26,7 +26,7 @@ type JudgementRequest struct {
 }
 
 // TrustJudgement says in this author's log that another one judges images well, as the last word on it.
-func (judge *StandingJudge) TrustJudgement(ctx context.Context, req JudgementRequest) (logs.Appended, error) {
+func (judge *Rater) TrustJudgement(ctx context.Context, req JudgementRequest) (logs.Appended, error) {
 	author, err := judge.Catalog.ResolveAuthor(req.Author)
 	if errors.Is(err, problem.ErrNoAlias) {
 		if p := judge.People().Person(req.Author); p != nil && len(p.Authors()) > 0 {
@@ -42,14 +42,14 @@ func (judge *StandingJudge) TrustJudgement(ctx context.Context, req JudgementReq
 	j := ledger.Judgement{Of: author, Until: req.Until.UTC().Truncate(time.Second)}
 	st, err := j.Attest()
 	if err != nil {
-		return logs.Appended{}, logs.BadEntry(err)
+		return logs.Appended{}, logs.WrapBadEntry(err)
 	}
-	return judge.Signing.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) { return judge.saidLast(st) })
+	return judge.Signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) { return judge.isLatestJudgement(st) })
 }
 
-// saidLast tells whether this author's last word on somebody's judgement is a statement.
-func (judge *StandingJudge) saidLast(st *ledger.Attest) (entry uint64, is bool, err error) {
-	err = judge.own(func(at uint64, a *ledger.Attest) bool {
+// isLatestJudgement tells whether this author's last word on somebody's judgement is a statement.
+func (judge *Rater) isLatestJudgement(st *ledger.Attest) (entry uint64, is bool, err error) {
+	err = judge.eachOwnStatement(func(at uint64, a *ledger.Attest) bool {
 		if a.PredicateType != st.PredicateType || a.Subject != st.Subject {
 			return true
 		}
@@ -59,9 +59,9 @@ func (judge *StandingJudge) saidLast(st *ledger.Attest) (entry uint64, is bool, 
 	return entry, is, err
 }
 
-// own gives what this author attests of images and people that still counts, the newest first,
+// eachOwnStatement gives what this author attests of images and people that still counts, the newest first,
 // until f returns false.
-func (judge *StandingJudge) own(f func(at uint64, a *ledger.Attest) bool) error {
+func (judge *Rater) eachOwnStatement(f func(at uint64, a *ledger.Attest) bool) error {
 	var places []store.EntryAt
 	if err := judge.Store.EachAbout(store.Judged, judge.Me.ID, func(at store.EntryAt) bool {
 		places = append(places, at)
@@ -108,18 +108,18 @@ type RepositoryStanding struct {
 
 // Standings tells who counts and, with an author's name, how that one's images stand, or with
 // HOST/REPO, how those do.
-func (judge *StandingJudge) Standings(_ context.Context, of string) (Standings, error) {
-	if err := judge.Settle(); err != nil {
+func (judge *Rater) Standings(_ context.Context, of string) (Standings, error) {
+	if err := judge.RescoreIfStale(); err != nil {
 		return Standings{}, err
 	}
-	t := judge.now.Load()
+	t := judge.scores.Load()
 	s := Standings{People: t.people}
 	if of == "" {
 		return s, nil
 	}
 	author, err := judge.Catalog.ResolveAuthor(of)
 	if err != nil {
-		ref, ok, merr := judge.Catalog.Shares.Meant(of)
+		ref, ok, merr := judge.Catalog.Shares.ParseUpstreamRef(of)
 		stands := t.repos[index.Repo{Name: ref.Name()}]
 		if merr != nil || !ok || stands == nil && !strings.Contains(of, "/") { // one word is rather an author's name
 			return s, err
@@ -141,17 +141,17 @@ func (judge *StandingJudge) Standings(_ context.Context, of string) (Standings, 
 	return s, nil
 }
 
-// counted lists who counts.
-func (w *scoring) counted() []Counted {
+// countedPeople lists who counts.
+func (w *scoring) countedPeople() []Counted {
 	all := []Counted{}
-	for who, weight := range w.circle.weighed("") {
+	for who, weight := range w.circle.weightsFor("") {
 		c := Counted{Who: who, Weight: weight, Unread: true}
 		if id, err := ledger.ParseAuthorID(who); err == nil {
-			c.Who, c.VouchedBy = w.x.Catalog.NameOf(id), w.circle.vouchersOf(who, "")
+			c.Who, c.VouchedBy = w.standings.Catalog.NameOf(id), w.circle.vouchersOf(who, "")
 		}
 		for _, a := range w.circle.authors[who] {
 			c.Authors = append(c.Authors, string(a))
-			if _, err := w.x.Ledger.Head(a); err == nil {
+			if _, err := w.standings.Ledger.Head(a); err == nil {
 				c.Unread = false
 			}
 		}

@@ -28,31 +28,31 @@ const (
 // statements are what an author says that counts.
 type statements struct {
 	ran      []*ledger.Report
-	endorsed []endorsed
+	endorsed []endorsement
 	vouches  []*ledger.Judgement
 }
 
-type endorsed struct {
+type endorsement struct {
 	repo  index.Repo
 	image digest.Digest
 	by    string // the OpenPGP key that signed, if one did: "openpgp:" and its fingerprint
 }
 
-// say reads what an author says, unless that is known.
-func (judge *StandingJudge) say(author ledger.AuthorID) (*statements, error) {
-	if stale := judge.followed.begin(author); !stale && judge.read[author] != nil {
-		return judge.read[author], nil
+// statementsOf reads what an author says, unless that is known.
+func (judge *Rater) statementsOf(author ledger.AuthorID) (*statements, error) {
+	if stale := judge.followed.begin(author); !stale && judge.byAuthor[author] != nil {
+		return judge.byAuthor[author], nil
 	}
 	s := &statements{}
-	judge.read[author] = s
-	if judge.Trust.IsFrozen(author) { // of two histories neither counts
+	judge.byAuthor[author] = s
+	if judge.Validator.IsFrozen(author) { // of two histories neither counts
 		return s, nil
 	}
 	if _, err := judge.Ledger.Head(author); err != nil {
-		for _, e := range judge.followed.learnedOf(author) {
+		for _, e := range judge.followed.remoteEntries(author) {
 			s.add(e.Statement)
 		}
-		s.settle()
+		s.keepLatest()
 		return s, nil
 	}
 	var places []store.EntryAt
@@ -60,21 +60,21 @@ func (judge *StandingJudge) say(author ledger.AuthorID) (*statements, error) {
 		places = append(places, at)
 		return true
 	}); err != nil {
-		delete(judge.read, author)
+		delete(judge.byAuthor, author)
 		return nil, err
 	}
 	for _, at := range places[max(len(places)-maxStatements, 0):] {
 		e, why, err := judge.Catalog.EntryAt(at)
-		if problem.NotFound(err) || errors.Is(err, ledger.ErrNotFound) || err == nil && why != "" {
+		if problem.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) || err == nil && why != "" {
 			continue // it was of a history that was given up, or is taken back
 		}
 		if err != nil {
-			delete(judge.read, author)
+			delete(judge.byAuthor, author)
 			return nil, fmt.Errorf("reading entry %d of %s: %w", at.Index, author, err)
 		}
 		s.add(e.Statement)
 	}
-	s.settle()
+	s.keepLatest()
 	return s, nil
 }
 
@@ -82,21 +82,21 @@ func (judge *StandingJudge) say(author ledger.AuthorID) (*statements, error) {
 func (s *statements) add(st ledger.Statement) {
 	switch st := st.(type) {
 	case *ledger.Endorse:
-		s.endorsed = append(s.endorsed, endorsed{repo: index.Repo{Author: st.Author, Name: st.Repo}, image: st.Digest})
+		s.endorsed = append(s.endorsed, endorsement{repo: index.Repo{Author: st.Author, Name: st.Repo}, image: st.Digest})
 	case *ledger.Attest:
 		if r, err := ledger.ReportIn(st); err == nil {
 			s.ran = append(s.ran, r)
 		} else if j, err := ledger.JudgementIn(st); err == nil {
 			s.vouches = append(s.vouches, j)
 		} else if signed, err := ledger.SignatureIn(st); err == nil {
-			s.sign(signed)
+			s.addSignature(signed)
 		}
 	}
 }
 
-// sign takes a signature on an image, which may be by an OpenPGP key.
-func (s *statements) sign(signed ledger.ImageSignature) {
-	e := endorsed{repo: index.Repo{Name: signed.Repository}, image: signed.Digest} // in another registry
+// addSignature takes a signature on an image, which may be by an OpenPGP key.
+func (s *statements) addSignature(signed ledger.ImageSignature) {
+	e := endorsement{repo: index.Repo{Name: signed.Repository}, image: signed.Digest} // in another registry
 	author, repo, _ := strings.Cut(signed.Repository, "/")
 	if id, err := ledger.ParseAuthorID(author); err == nil {
 		e.repo = index.Repo{Author: id, Name: repo}
@@ -111,16 +111,16 @@ func (s *statements) sign(signed ledger.ImageSignature) {
 	s.endorsed = append(s.endorsed, e)
 }
 
-// settle leaves the last word on each thing.
-func (s *statements) settle() {
-	s.ran = last(s.ran, func(r *ledger.Report) string {
+// keepLatest leaves the last word on each thing.
+func (s *statements) keepLatest() {
+	s.ran = lastByKey(s.ran, func(r *ledger.Report) string {
 		return fmt.Sprint(r.Repository(), "@", r.Digest, " ", r.From.Unix())
 	})
-	s.vouches = last(s.vouches, func(j *ledger.Judgement) string { return string(j.Of) })
+	s.vouches = lastByKey(s.vouches, func(j *ledger.Judgement) string { return string(j.Of) })
 }
 
-// last keeps the last of those with one key.
-func last[T any](all []T, key func(T) string) []T {
+// lastByKey keeps the last of those with one key.
+func lastByKey[T any](all []T, key func(T) string) []T {
 	seen := map[string]bool{}
 	out := make([]T, 0, len(all))
 	for _, one := range slices.Backward(all) {
@@ -142,9 +142,9 @@ func (s *statements) vouched(now time.Time) (all []ledger.AuthorID) {
 	return all
 }
 
-// circle is who counts for this user, by what she calls them: herself and the people whom she
+// trustCircle is who counts for this user, by what she calls them: herself and the people whom she
 // trusts by their names, and those for whom these vouch by their author ids.
-type circle struct {
+type trustCircle struct {
 	named   []string
 	authors map[string][]ledger.AuthorID // by which each of them speaks
 	owner   map[ledger.AuthorID]string
@@ -152,8 +152,8 @@ type circle struct {
 	weights map[string]map[string]float64 // by whose vouches are left out
 }
 
-func (judge *StandingJudge) circle(trusted *people.Trust) (*circle, error) {
-	c := &circle{authors: map[string][]ledger.AuthorID{}, owner: map[ledger.AuthorID]string{}, vouches: map[string][]string{}, weights: map[string]map[string]float64{}}
+func (judge *Rater) buildCircle(trusted *people.Trust) (*trustCircle, error) {
+	c := &trustCircle{authors: map[string][]ledger.AuthorID{}, owner: map[ledger.AuthorID]string{}, vouches: map[string][]string{}, weights: map[string]map[string]float64{}}
 	add := func(who string, authors ...ledger.AuthorID) {
 		for _, a := range authors {
 			if _, taken := c.owner[a]; !taken {
@@ -162,11 +162,11 @@ func (judge *StandingJudge) circle(trusted *people.Trust) (*circle, error) {
 			}
 		}
 	}
-	add(me, judge.Me.ID)
+	add(selfName, judge.Me.ID)
 	for _, p := range trusted.People {
 		who := p.Name
 		if slices.Contains(p.Authors(), judge.Me.ID) {
-			who = me // the file names this user too
+			who = selfName // the file names this user too
 		}
 		add(who, p.Authors()...)
 	}
@@ -176,7 +176,7 @@ func (judge *StandingJudge) circle(trusted *people.Trust) (*circle, error) {
 	slices.Sort(c.named)
 	for _, who := range c.named {
 		for _, a := range c.authors[who] {
-			s, err := judge.say(a)
+			s, err := judge.statementsOf(a)
 			if err != nil {
 				return nil, err
 			}

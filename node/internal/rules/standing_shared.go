@@ -17,15 +17,15 @@ import (
 // Images of other registries have no author. Their repository is HOST/REPO, by its one name, and
 // sharing them says nothing of what they are worth.
 
-// ranElsewhere finds the repository of another registry as whose image something ran here, if it is
+// ranAsThirdParty finds the repository of another registry as whose image something ran here, if it is
 // shared as that. The first name by which it ran counts: one that gives the same bytes later, as a
 // lookalike does, inherits nothing.
-func (judge *StandingJudge) ranElsewhere(d digest.Digest) (repo index.Repo, err error) {
+func (judge *Rater) ranAsThirdParty(d digest.Digest) (repo index.Repo, err error) {
 	key := "named/" + string(d)
-	name, err := judge.noted(key)
+	name, err := judge.loadAttribution(key)
 	if errors.Is(err, kv.ErrNotFound) {
-		if name = judge.nameElsewhere(d); name != "" {
-			judge.note(key, name)
+		if name = judge.thirdPartyName(d); name != "" {
+			judge.saveAttribution(key, name)
 		}
 		err = nil
 	}
@@ -41,15 +41,15 @@ func (judge *StandingJudge) ranElsewhere(d digest.Digest) (repo index.Repo, err 
 	return index.Repo{Name: name}, nil
 }
 
-// nameElsewhere is the repository by whose name containers were made of an image; "" where it is
+// thirdPartyName is the repository by whose name containers were made of an image; "" where it is
 // none of another registry.
-func (judge *StandingJudge) nameElsewhere(d digest.Digest) string {
+func (judge *Rater) thirdPartyName(d digest.Digest) string {
 	for _, ran := range judge.Journal.Names(d) {
-		name := judge.Catalog.Meant(ran)
+		name := judge.Catalog.Normalize(ran)
 		if host, _, ok := strings.Cut(name, "/"); name != image.Meant(ran) && !(ok && upstream.IsHost(host)) {
 			continue // it was pushed to this node's registry
 		}
-		if ref, ok, err := judge.Catalog.Shares.Meant(name); err == nil && ok {
+		if ref, ok, err := judge.Catalog.Shares.ParseUpstreamRef(name); err == nil && ok {
 			return ref.Name()
 		}
 	}
@@ -57,7 +57,7 @@ func (judge *StandingJudge) nameElsewhere(d digest.Digest) string {
 }
 
 // await has it noticed when somebody shares an image that ran here as one of a repository.
-func (h *followedAuthors) await(repo string, d digest.Digest, wanted bool) {
+func (h *watchedAuthors) await(repo string, d digest.Digest, wanted bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if wanted {
@@ -68,7 +68,7 @@ func (h *followedAuthors) await(repo string, d digest.Digest, wanted bool) {
 }
 
 // isAwaited tells whether an image ran here and nobody shared it; the caller holds h.mu.
-func (h *followedAuthors) isAwaited(s *ledger.Share) bool {
+func (h *watchedAuthors) isAwaited(s *ledger.Share) bool {
 	at := s.Registry + "/" + s.Repo + "@"
 	return h.awaited[at+string(s.Root().Digest)] || h.awaited[at+string(s.Image.Digest)]
 }
@@ -76,15 +76,15 @@ func (h *followedAuthors) isAwaited(s *ledger.Share) bool {
 // isOwn tells whether somebody's word on an image of another registry is one on an own image, as
 // that is what she released too, or somebody for whom she alone vouches speaks for her.
 func (w *scoring) isOwn(who string, d digest.Digest) (bool, error) {
-	publishers, err := w.x.releasers(d)
+	publishers, err := w.standings.releasers(d)
 	return slices.ContainsFunc(publishers, func(author ledger.AuthorID) bool {
 		publisher := w.circle.owner[author]
-		return publisher != "" && (publisher == who || w.circle.weighed(publisher)[who] == 0)
+		return publisher != "" && (publisher == who || w.circle.weightsFor(publisher)[who] == 0)
 	}), err
 }
 
 // releasers are the authors who released an image.
-func (judge *StandingJudge) releasers(d digest.Digest) (all []ledger.AuthorID, err error) {
+func (judge *Rater) releasers(d digest.Digest) (all []ledger.AuthorID, err error) {
 	places, err := judge.Store.ReleasesOfDigest(d)
 	for _, at := range places {
 		all = append(all, at.Author)

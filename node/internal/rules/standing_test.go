@@ -186,7 +186,7 @@ func TestFrozen(t *testing.T) {
 		if err := w.Store.Ledgers().SetFault(t.Context(), author, ledger.Fault{Kind: ledger.FaultFork, Common: 1, Evidence: []byte("proof")}); err != nil {
 			t.Fatal(err)
 		}
-		if err := w.Catalog.Refold(t.Context(), author); err != nil {
+		if err := w.Catalog.Reindex(t.Context(), author); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -33,7 +33,7 @@ type Use struct {
 // repositories finds what a target is called by its one names. own: it is this user's, and
 // not asked about.
 func (approver *Approver) repositories(target string) (u Use, own bool, err error) {
-	if approver.Outside != nil && approver.Outside.IsThirdParty(target) {
+	if approver.ThirdParty != nil && approver.ThirdParty.IsThirdParty(target) {
 		ref, err := upstream.ParseRef(target)
 		if err != nil {
 			return u, false, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
@@ -45,18 +45,18 @@ func (approver *Approver) repositories(target string) (u Use, own bool, err erro
 		return u, false, err
 	}
 	first := string(t.Author) + "/" + t.Ref.Repo
-	if t, err = approver.Catalog.Follow(t); err != nil {
+	if t, err = approver.Catalog.FollowMoves(t); err != nil {
 		return u, false, err
 	}
 	u.Repositories = []string{string(t.Author) + "/" + t.Ref.Repo}
 	if u.Repositories[0] != first {
 		u.Repositories = append(u.Repositories, first)
 	}
-	u.Domains = approver.byDomains(u.Repositories)
+	u.Domains = approver.domainNames(u.Repositories)
 	return u, t.Author == approver.Me.ID, nil
 }
 
-func (approver *Approver) byDomains(repositories []string) (all []string) {
+func (approver *Approver) domainNames(repositories []string) (all []string) {
 	for _, r := range repositories {
 		author, repo, _ := strings.Cut(r, "/")
 		for _, n := range approver.Catalog.Claims().NamesOf(ledger.AuthorID(author)) {
@@ -68,8 +68,8 @@ func (approver *Approver) byDomains(repositories []string) (all []string) {
 	return all
 }
 
-// rules are those for the names of an image, each once.
-func rules(t *people.Trust, u Use) (all []people.Rule) {
+// matchingRules are those for the names of an image, each once.
+func matchingRules(t *people.Trust, u Use) (all []people.Rule) {
 	for i, name := range slices.Concat(u.Repositories, u.Domains) {
 		for _, r := range t.RulesFor(name) {
 			holds := i < len(u.Repositories) || r.Images != "*" // an exception for the author holds
@@ -81,20 +81,20 @@ func rules(t *people.Trust, u Use) (all []people.Rule) {
 	return all
 }
 
-// Reason says whether the user's rules let an image be used. ok is false where there is
+// Evaluate says whether the user's rules let an image be used. ok is false where there is
 // nothing to say: no rule, and nobody who is trusted signed it.
-func (approver *Approver) Reason(ctx context.Context, u Use) (reason ledger.Reason, ok bool) {
+func (approver *Approver) Evaluate(ctx context.Context, u Use) (reason ledger.Reason, ok bool) {
 	trust, changes, broken := approver.file.read()
 	if trust == nil {
 		return ledger.Reason{Rule: RuleTrusted, Text: fmt.Sprintf("Cannot tell whose signatures it needs: %v.", broken)}, true
 	}
-	asked := rules(trust, u)
+	asked := matchingRules(trust, u)
 	if len(asked) == 0 {
-		return approver.unasked(ctx, trust, u)
+		return approver.reasonWithoutRule(ctx, trust, u)
 	}
 	reason = ledger.Reason{Rule: RuleTrusted, OK: true}
 	for _, r := range asked {
-		a := approver.answer(ctx, trust, changes, r, u)
+		a := approver.evaluateRule(ctx, trust, changes, r, u)
 		if reason.Text != "" {
 			reason.Text += " "
 		}
@@ -104,12 +104,12 @@ func (approver *Approver) Reason(ctx context.Context, u Use) (reason ledger.Reas
 	return reason, true
 }
 
-// unasked tells who signed an image of which no rule asks anything.
-func (approver *Approver) unasked(ctx context.Context, trust *people.Trust, u Use) (reason ledger.Reason, ok bool) {
+// reasonWithoutRule tells who signed an image of which no rule asks anything.
+func (approver *Approver) reasonWithoutRule(ctx context.Context, trust *people.Trust, u Use) (reason ledger.Reason, ok bool) {
 	if len(trust.People) == 0 {
 		return reason, false
 	}
-	a := trust.Answer(people.Rule{}, approver.said(ctx, trust, people.Rule{}, u), approver.Now())
+	a := trust.Answer(people.Rule{}, approver.localSignatures(ctx, trust, people.Rule{}, u), approver.Now())
 	return ledger.Reason{Rule: RuleTrusted, OK: true, Text: a.Text()}, a.Got > 0
 }
 
@@ -118,8 +118,8 @@ func Refusal(ref string, reason ledger.Reason) error {
 	return &problem.RejectedError{Ref: ref, Verdict: ledger.Verdict{Reasons: []ledger.Reason{reason}}}
 }
 
-// publisher notes who released an image under one of its names, or an index that has it.
-func (approver *Approver) publisher(ctx context.Context, u *Use) error {
+// resolvePublisher notes who released an image under one of its names, or an index that has it.
+func (approver *Approver) resolvePublisher(ctx context.Context, u *Use) error {
 	for _, d := range u.digests() {
 		places, err := approver.Store.ReleasesOfDigest(d)
 		if err != nil {
@@ -138,10 +138,10 @@ func (approver *Approver) publisher(ctx context.Context, u *Use) error {
 
 func (u Use) digests() []digest.Digest { return append([]digest.Digest{u.Digest}, u.Inside...) }
 
-// isBeside tells a signature, an SBOM or a list of them from an image: clients must have it
+// isAttachment tells a signature, an SBOM or a list of them from an image: clients must have it
 // to find out who signed, and there is nothing in it to run.
-func (approver *Approver) isBeside(root image.Descriptor, tag string) bool {
-	b, err := approver.Seeding.ReadBlob(root.Digest, image.MaxManifest)
+func (approver *Approver) isAttachment(root image.Descriptor, tag string) bool {
+	b, err := approver.Seeder.ReadBlob(root.Digest, image.MaxManifest)
 	if err != nil {
 		return false
 	}

@@ -30,15 +30,15 @@ const (
 	Altered = "altered"
 )
 
-// states are in the order of what is worse.
-var states = []string{Unknown, Trusted, Unread, Refused, Altered}
+// statesBySeverity are in the order of what is worse.
+var statesBySeverity = []string{Unknown, Trusted, Unread, Refused, Altered}
 
 const nobody = "no known author has released or signed it"
 
 // finding is what was found out about an image, under one name or all.
 type finding struct {
-	state string
-	why   string
+	state  string
+	reason string
 	Verified
 }
 
@@ -46,12 +46,12 @@ func (f finding) worse(than finding) bool {
 	if f.state == than.state {
 		return than.Ref == "" && f.Ref != ""
 	}
-	return slices.Index(states, f.state) > slices.Index(states, than.state)
+	return slices.Index(statesBySeverity, f.state) > slices.Index(statesBySeverity, than.state)
 }
 
-// against is a finding whose verdict is against the image, for its bytes.
-func against(name, why string) finding {
-	f := finding{state: Altered, why: why}
+// alteredFinding is a finding whose verdict is against the image, for its bytes.
+func alteredFinding(name, why string) finding {
+	f := finding{state: Altered, reason: why}
 	f.Ref = name
 	f.Verdict.Reasons = []ledger.Reason{{Rule: ledger.RuleContent, Text: sentence(why)}}
 	return f
@@ -64,19 +64,19 @@ func sentence(s string) string {
 	return strings.ToUpper(s[:1]) + strings.TrimSuffix(s[1:], ".") + "."
 }
 
-// judge finds out by what releases and signatures an image is known, and what they say.
-func (verifier *Verifier) judge(ctx context.Context, img Image) (finding, error) {
-	name := img.called()
+// evaluate finds out by what releases and signatures an image is known, and what they say.
+func (verifier *Verifier) evaluate(ctx context.Context, img Image) (finding, error) {
+	name := img.displayName()
 	switch {
 	case img.Altered != nil:
-		return against(name, "its bytes do not match its manifest and config: "+img.Altered.Error()), nil
+		return alteredFinding(name, "its bytes do not match its manifest and config: "+img.Altered.Error()), nil
 	case img.Unread != nil:
-		return finding{state: Unread, why: img.Unread.Error(), Verified: Verified{Ref: name}}, nil
+		return finding{state: Unread, reason: img.Unread.Error(), Verified: Verified{Ref: name}}, nil
 	}
-	same := verifier.same(ctx, img)
-	out := finding{state: Unknown, why: nobody}
+	same := verifier.equivalentDigests(ctx, img)
+	out := finding{state: Unknown, reason: nobody}
 	for _, name := range img.Names {
-		f, err := verifier.underName(ctx, img, name, same)
+		f, err := verifier.checkName(ctx, img, name, same)
 		if err != nil {
 			return f, fmt.Errorf("verifying %s: %w", name, err)
 		}
@@ -85,7 +85,7 @@ func (verifier *Verifier) judge(ctx context.Context, img Image) (finding, error)
 		}
 	}
 	if out.state == Unknown && out.Author == "" {
-		f, err := verifier.anywhere(ctx, same)
+		f, err := verifier.findTrustedRelease(ctx, same)
 		if err != nil || f.worse(out) {
 			out = f
 		}
@@ -94,8 +94,8 @@ func (verifier *Verifier) judge(ctx context.Context, img Image) (finding, error)
 	return out, nil
 }
 
-// called is one name for an image.
-func (img Image) called() string {
+// displayName is one name for an image.
+func (img Image) displayName() string {
 	switch {
 	case len(img.Names) > 0:
 		return img.Names[0]
@@ -105,28 +105,28 @@ func (img Image) called() string {
 	return img.Root.String()
 }
 
-func (verifier *Verifier) underName(ctx context.Context, img Image, name string, same []digest.Digest) (finding, error) {
-	p, ok := verifier.placeOf(name, func(name string) (place, bool) {
+func (verifier *Verifier) checkName(ctx context.Context, img Image, name string, same []digest.Digest) (finding, error) {
+	p, ok := verifier.parseLocation(name, func(name string) (imageLocation, bool) {
 		repo, id, ok := images.Loaded(verifier.Domains, name)
 		if !ok || img.ID == "" { // names in archives are of other machines
-			return place{}, false
+			return imageLocation{}, false
 		}
 		_, tag, _ := strings.Cut(name[strings.LastIndexByte(name, '/')+1:], ":")
-		return place{author: repo.Author, repo: repo.Name, tag: tag, came: id == img.ID}, true
+		return imageLocation{author: repo.Author, repo: repo.Name, tag: tag, isOrigin: id == img.ID}, true
 	})
 	switch {
 	case !ok:
-		return finding{state: Unknown, why: name + " was pushed here, but not published"}, nil
+		return finding{state: Unknown, reason: name + " was pushed here, but not published"}, nil
 	case p.author == "":
-		return verifier.inRegistry(ctx, img, name, p.full, same)
+		return verifier.checkRegistryName(ctx, img, name, p.full, same)
 	}
-	return verifier.byAuthor(ctx, img, name, p, same)
+	return verifier.checkAuthorName(ctx, img, name, p, same)
 }
 
-// inRegistry asks the rules for the name that an image has in another registry.
-func (verifier *Verifier) inRegistry(ctx context.Context, img Image, name, full string, same []digest.Digest) (finding, error) {
-	f := finding{state: Unknown, why: nobody}
-	why, ok, err := verifier.Approval.Had(ctx, full, same)
+// checkRegistryName asks the rules for the name that an image has in another registry.
+func (verifier *Verifier) checkRegistryName(ctx context.Context, img Image, name, full string, same []digest.Digest) (finding, error) {
+	f := finding{state: Unknown, reason: nobody}
+	why, ok, err := verifier.Approver.CheckLocal(ctx, full, same)
 	if err != nil || !ok {
 		return f, err
 	}
@@ -135,16 +135,16 @@ func (verifier *Verifier) inRegistry(ctx context.Context, img Image, name, full 
 		Rule: ledger.RuleContent, OK: true, Text: "Its bytes match its config and manifest.",
 	}}}
 	f.add(why)
-	f.state, f.why = Trusted, why.Text
+	f.state, f.reason = Trusted, why.Text
 	if !why.OK {
 		f.state = Refused
 	}
 	return f, err
 }
 
-// byAuthor compares an image with what an author released under its name.
-func (verifier *Verifier) byAuthor(ctx context.Context, img Image, name string, p place, same []digest.Digest) (finding, error) {
-	unknown := finding{state: Unknown, why: fmt.Sprintf("%s is not known to have released it", verifier.Catalog.NameOf(p.author))}
+// checkAuthorName compares an image with what an author released under its name.
+func (verifier *Verifier) checkAuthorName(ctx context.Context, img Image, name string, p imageLocation, same []digest.Digest) (finding, error) {
+	unknown := finding{state: Unknown, reason: fmt.Sprintf("%s is not known to have released it", verifier.Catalog.NameOf(p.author))}
 	rec, found, err := verifier.releaseOf(ctx, p, same)
 	if err != nil {
 		return unknown, err
@@ -155,34 +155,34 @@ func (verifier *Verifier) byAuthor(ctx context.Context, img Image, name string, 
 		if err != nil {
 			return unknown, err
 		}
-		if now, err = verifier.Catalog.RecordsHere(ctx, t); err != nil {
+		if now, err = verifier.Catalog.LocalRecords(ctx, t); err != nil {
 			return unknown, err
 		}
 	}
 	switch {
 	case found && len(now) == 0:
-		return verifier.release(ctx, rec, same)
+		return verifier.checkRelease(ctx, rec, same)
 	case found:
-		return against(name, fmt.Sprintf("%s was released as another image: these are the bytes of %s", verifier.Catalog.RefOf(rec.Author, rec.Repo, p.tag), verifier.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag))), nil
-	case !p.sure && !p.came && (len(now) == 0 || img.isFrom(name)):
-		return verifier.inRegistry(ctx, img, name, outside(name), same)
+		return alteredFinding(name, fmt.Sprintf("%s was released as another image: these are the bytes of %s", verifier.Catalog.RefOf(rec.Author, rec.Repo, p.tag), verifier.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag))), nil
+	case !p.viaOwnRegistry && !p.isOrigin && (len(now) == 0 || img.isFrom(name)):
+		return verifier.checkRegistryName(ctx, img, name, qualifyName(name), same)
 	case len(now) == 0:
 		return unknown, nil
 	}
-	configs, err := verifier.released(ctx, now[0])
+	configs, err := verifier.releaseConfigs(ctx, now[0])
 	switch {
 	case ctx.Err() != nil:
 		return unknown, context.Cause(ctx)
 	case err != nil:
-		unknown.why = fmt.Sprintf("it could not be compared with %s: %v", verifier.Catalog.RefOf(now[0].Author, now[0].Repo, now[0].Tag), err)
+		unknown.reason = fmt.Sprintf("it could not be compared with %s: %v", verifier.Catalog.RefOf(now[0].Author, now[0].Repo, now[0].Tag), err)
 		return unknown, nil
-	case meet(configs, img.Configs):
-		return verifier.release(ctx, now[0], append(same, now[0].Digest))
-	case p.came:
-		unknown.why = fmt.Sprintf("it came from %s, but it is no longer known which release it was", verifier.Catalog.RefOf(p.author, p.repo, p.tag))
+	case intersects(configs, img.Configs):
+		return verifier.checkRelease(ctx, now[0], append(same, now[0].Digest))
+	case p.isOrigin:
+		unknown.reason = fmt.Sprintf("it came from %s, but it is no longer known which release it was", verifier.Catalog.RefOf(p.author, p.repo, p.tag))
 		return unknown, nil
 	}
-	return against(name, fmt.Sprintf("%s was released as other bytes", verifier.Catalog.RefOf(now[0].Author, now[0].Repo, now[0].Tag))), nil
+	return alteredFinding(name, fmt.Sprintf("%s was released as other bytes", verifier.Catalog.RefOf(now[0].Author, now[0].Repo, now[0].Tag))), nil
 }
 
 // isFrom tells whether Docker pulled the image by a name, or pushed it there.
@@ -195,13 +195,13 @@ func (img Image) isFrom(name string) bool {
 }
 
 // releaseOf finds the release of a place that has one of the digests, best under its tag.
-func (verifier *Verifier) releaseOf(ctx context.Context, p place, same []digest.Digest) (rec index.Record, found bool, err error) {
+func (verifier *Verifier) releaseOf(ctx context.Context, p imageLocation, same []digest.Digest) (rec index.Record, found bool, err error) {
 	for _, d := range same {
 		t, err := verifier.Catalog.MovedTarget(p.target() + "@" + d.String())
 		if err != nil {
 			return rec, false, err
 		}
-		records, err := verifier.Catalog.RecordsHere(ctx, t)
+		records, err := verifier.Catalog.LocalRecords(ctx, t)
 		if err != nil {
 			return rec, false, err
 		}
@@ -215,8 +215,8 @@ func (verifier *Verifier) releaseOf(ctx context.Context, p place, same []digest.
 	return rec, found, nil
 }
 
-// release gives the verdict on an image that is one that was released.
-func (verifier *Verifier) release(ctx context.Context, rec index.Record, same []digest.Digest) (finding, error) {
+// checkRelease gives the verdict on an image that is one that was released.
+func (verifier *Verifier) checkRelease(ctx context.Context, rec index.Record, same []digest.Digest) (finding, error) {
 	f := finding{}
 	t, err := verifier.Catalog.MovedTarget(rec.Ref())
 	if err != nil {
@@ -229,7 +229,7 @@ func (verifier *Verifier) release(ctx context.Context, rec index.Record, same []
 		return f, err
 	}
 	f.Verdict = verifier.Witnesses.Verdict(ctx, &ledger.Claim{Proved: p, Content: &ledger.Content{Digest: rec.Digest}})
-	why, said, err := verifier.Approval.Had(ctx, string(rec.Author)+"/"+rec.Repo, same)
+	why, said, err := verifier.Approver.CheckLocal(ctx, string(rec.Author)+"/"+rec.Repo, same)
 	if err != nil {
 		return f, err
 	}
@@ -239,20 +239,20 @@ func (verifier *Verifier) release(ctx context.Context, rec index.Record, same []
 	name := verifier.Catalog.NameOf(rec.Author)
 	switch {
 	case !f.Verdict.Accepted:
-		f.state, f.why = Refused, faults(f.Verdict)
+		f.state, f.reason = Refused, failedReasons(f.Verdict)
 	case rec.Author == verifier.Me.ID:
-		f.state, f.why = Trusted, "you released it"
+		f.state, f.reason = Trusted, "you released it"
 	case said:
-		f.state, f.why = Trusted, why.Text
+		f.state, f.reason = Trusted, why.Text
 	default:
-		f.state, f.why = Unknown, fmt.Sprintf("released by %s, whom you do not trust", name)
+		f.state, f.reason = Unknown, fmt.Sprintf("released by %s, whom you do not trust", name)
 	}
-	f.Opinions, err = verifier.Catalog.OpinionsOf(rec, verifier.Approval.People())
+	f.Opinions, err = verifier.Catalog.OpinionsOf(rec, verifier.Approver.People())
 	return f, err
 }
 
-// faults are the reasons against an image.
-func faults(v ledger.Verdict) string {
+// failedReasons are the reasons against an image.
+func failedReasons(v ledger.Verdict) string {
 	var all []string
 	for _, r := range v.Reasons {
 		if !r.OK {
@@ -262,10 +262,10 @@ func faults(v ledger.Verdict) string {
 	return strings.Join(all, " ")
 }
 
-// anywhere finds a release of an image under any name: by this user, or by somebody trusted.
+// findTrustedRelease finds a release of an image under any name: by this user, or by somebody trusted.
 // What strangers released says nothing for it, and their taking it back nothing against it.
-func (verifier *Verifier) anywhere(ctx context.Context, same []digest.Digest) (finding, error) {
-	out := finding{state: Unknown, why: nobody}
+func (verifier *Verifier) findTrustedRelease(ctx context.Context, same []digest.Digest) (finding, error) {
+	out := finding{state: Unknown, reason: nobody}
 	var stranger *store.ReleaseAt
 	for _, d := range same {
 		places, err := verifier.Store.ReleasesOfDigest(d)
@@ -273,7 +273,7 @@ func (verifier *Verifier) anywhere(ctx context.Context, same []digest.Digest) (f
 			return out, err
 		}
 		for _, at := range places {
-			if !verifier.Approval.Trusts(at.Author) {
+			if !verifier.Approver.Trusts(at.Author) {
 				if stranger == nil {
 					stranger = &at
 				}
@@ -283,7 +283,7 @@ func (verifier *Verifier) anywhere(ctx context.Context, same []digest.Digest) (f
 			if err != nil {
 				return out, err
 			}
-			f, err := verifier.release(ctx, rec, same)
+			f, err := verifier.checkRelease(ctx, rec, same)
 			if err != nil || f.state == Trusted {
 				return f, err
 			}
@@ -299,7 +299,7 @@ func (verifier *Verifier) anywhere(ctx context.Context, same []digest.Digest) (f
 	if err != nil || rec.Revoked != "" {
 		return out, err
 	}
-	f, err := verifier.release(ctx, rec, same)
+	f, err := verifier.checkRelease(ctx, rec, same)
 	if f.state == Refused && !isRefusedByRule(f.Verdict) {
 		return out, err
 	}

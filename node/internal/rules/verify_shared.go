@@ -16,32 +16,32 @@ import (
 // withSharers adds to an answer who shares the image, which is neither a signature nor a
 // release. Nobody's sharing makes an image known that is not.
 func (verifier *Verifier) withSharers(ctx context.Context, target string, same []digest.Digest, v Verified, err error) (Verified, error) {
-	if err != nil && !problem.NoRelease(err) {
+	if err != nil && !problem.IsNoRelease(err) {
 		return v, err
 	}
-	name, k, unknown := verifier.Catalog.Shares.Asked(ctx, verifier.Approval.People(), target)
+	name, k, unknown := verifier.Catalog.Shares.Lookup(ctx, verifier.Approver.People(), target)
 	if unknown != nil {
 		return v, err
 	}
-	if v.Shared = k.Tell(name, verifier.Seeding.LinkTo); err == nil {
+	if v.Shared = k.View(name, verifier.Seeder.LinkTo); err == nil {
 		return v, nil
 	}
-	if signed, ok := verifier.signed(ctx, name, k); ok {
+	if signed, ok := verifier.checkSignatures(ctx, name, k); ok {
 		signed.Shared = v.Shared
 		return signed, nil
 	}
-	return Verified{}, fmt.Errorf("%w: %s; %s, which says only what the tag was", problem.ErrNotFound, nobody, sharers(v.Shared, same))
+	return Verified{}, fmt.Errorf("%w: %s; %s, which says only what the tag was", problem.ErrNotFound, nobody, countSharers(v.Shared, same))
 }
 
-// signed tells what signatures and the user's rules say of an image that is shared, and need not be
+// checkSignatures tells what signatures and the user's rules say of an image that is shared, and need not be
 // here. ok is false where they say nothing.
-func (verifier *Verifier) signed(ctx context.Context, name string, k *logs.KnownImage) (v Verified, ok bool) {
+func (verifier *Verifier) checkSignatures(ctx context.Context, name string, k *logs.KnownImage) (v Verified, ok bool) {
 	ref, err := upstream.ParseRef(name)
 	if err != nil || len(k.Said) == 0 {
 		return v, false
 	}
 	d := k.Said[0].Digest
-	why, ok, err := verifier.Approval.Had(ctx, ref.Name(), []digest.Digest{d})
+	why, ok, err := verifier.Approver.CheckLocal(ctx, ref.Name(), []digest.Digest{d})
 	if err != nil || !ok {
 		return v, false
 	}
@@ -49,14 +49,14 @@ func (verifier *Verifier) signed(ctx context.Context, name string, k *logs.Known
 	f.Ref, f.Digest = name, d.String()
 	f.Verdict.Accepted = true
 	f.add(why)
-	if f.Opinions, err = verifier.Catalog.OpinionsOf(index.Record{Digest: d, Repo: ref.Repository()}, verifier.Approval.People()); err != nil {
+	if f.Opinions, err = verifier.Catalog.OpinionsOf(index.Record{Digest: d, Repo: ref.Repository()}, verifier.Approver.People()); err != nil {
 		verifier.log.Warn("cannot read what others say about an image", "digest", d, "err", err)
 	}
 	return f.Verified, true
 }
 
-// sharers counts those who share an image, and those of them who mean the one that is here.
-func sharers(s *logs.Shared, same []digest.Digest) string {
+// countSharers counts those who share an image, and those of them who mean the one that is here.
+func countSharers(s *logs.Shared, same []digest.Digest) string {
 	text := fmt.Sprintf("%d people share it", s.People)
 	if s.People == 1 {
 		text = "one author shares it"

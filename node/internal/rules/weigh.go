@@ -20,25 +20,27 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// me is what this user is called.
-const me = logs.SelfAuthor
+// selfName is what this user is called.
+const selfName = logs.SelfAuthor
 
-// heededFor is how long a report counts.
-const heededFor = 13 * ledger.ReportDays * 24 * time.Hour
+// reportTTL is how long a report counts.
+const reportTTL = 13 * ledger.ReportDays * 24 * time.Hour
 
-// table is how all images stand of which somebody says something who counts.
-type table struct {
-	by      string // whom the user trusted
-	people  []Counted
-	circle  []ledger.AuthorID // all authors whose word counts, in order
-	repos   map[index.Repo]*runs.Standing
-	authors map[ledger.AuthorID]*runs.Standing
+// scoreTable is how all images stand of which somebody says something who counts.
+type scoreTable struct {
+	fingerprint string // whom the user trusted
+	people      []Counted
+	circle      []ledger.AuthorID // all authors whose word counts, in order
+	repos       map[index.Repo]*runs.Standing
+	authors     map[ledger.AuthorID]*runs.Standing
 }
 
-// isBy tells whether the user trusts the same people as then.
-func (t *table) isBy(trusted *people.Trust) bool { return t.by == keyOf(trusted) }
+// matches tells whether the user trusts the same people as then.
+func (t *scoreTable) matches(trusted *people.Trust) bool {
+	return t.fingerprint == trustFingerprint(trusted)
+}
 
-func keyOf(trusted *people.Trust) string {
+func trustFingerprint(trusted *people.Trust) string {
 	var b strings.Builder
 	for _, p := range trusted.People {
 		fmt.Fprintln(&b, p.Name, p.Authors())
@@ -47,9 +49,9 @@ func keyOf(trusted *people.Trust) string {
 }
 
 // Rescore weighs what people say now, and has the index rank by it.
-func (judge *StandingJudge) Rescore() (err error) {
-	judge.weigh.Lock()
-	defer judge.weigh.Unlock()
+func (judge *Rater) Rescore() (err error) {
+	judge.scoreMu.Lock()
+	defer judge.scoreMu.Unlock()
 	judge.followed.setStale(false)
 	defer func() {
 		if err != nil {
@@ -57,18 +59,18 @@ func (judge *StandingJudge) Rescore() (err error) {
 		}
 	}()
 	trusted := judge.People()
-	c, err := judge.circle(trusted)
+	c, err := judge.buildCircle(trusted)
 	if err != nil {
 		return fmt.Errorf("reading whose word counts: %w", err)
 	}
-	w := &scoring{x: judge, circle: c, trusted: trusted, voices: map[index.Repo]map[string]*runs.Voice{}, claims: map[index.Repo]claim{}}
+	w := &scoring{standings: judge, circle: c, trusted: trusted, voices: map[index.Repo]map[string]*runs.Voice{}, ownerships: map[index.Repo]ownership{}}
 	if err := w.readAll(); err != nil {
 		return fmt.Errorf("reading what people say about images: %w", err)
 	}
 	t := w.table()
-	t.by, t.people = keyOf(trusted), w.counted()
+	t.fingerprint, t.people = trustFingerprint(trusted), w.countedPeople()
 	t.circle = slices.Sorted(maps.Keys(c.owner))
-	judge.now.Store(t)
+	judge.scores.Store(t)
 	ranks := make(map[index.Repo]int, len(t.repos))
 	for repo, s := range t.repos {
 		ranks[repo] = s.Score
@@ -78,36 +80,36 @@ func (judge *StandingJudge) Rescore() (err error) {
 
 // scoring is one of them.
 type scoring struct {
-	x       *StandingJudge
-	circle  *circle
-	trusted *people.Trust
-	voices  map[index.Repo]map[string]*runs.Voice
-	claims  map[index.Repo]claim
+	standings  *Rater
+	circle     *trustCircle
+	trusted    *people.Trust
+	voices     map[index.Repo]map[string]*runs.Voice
+	ownerships map[index.Repo]ownership
 }
 
-// claim is whether an author has a repository, and since when.
-type claim struct {
-	stands bool
-	since  uint64 // entry by which it came back from another author; what was before does not count
+// ownership is whether an author has a repository, and since when.
+type ownership struct {
+	valid bool
+	since uint64 // entry by which it came back from another author; what was before does not count
 }
 
-func (w *scoring) claim(repo index.Repo) (claim, error) {
-	if c, ok := w.claims[repo]; ok {
+func (w *scoring) ownershipOf(repo index.Repo) (ownership, error) {
+	if c, ok := w.ownerships[repo]; ok {
 		return c, nil
 	}
 	if repo.Author == "" {
-		return claim{stands: true}, nil // nobody's: no log can give it away
+		return ownership{valid: true}, nil // nobody's: no log can give it away
 	}
-	w.x.followed.watch(repo.Author) // it may give the repository away
-	o, err := w.x.Ledger.Ownership(repo.Author, repo.Name)
+	w.standings.followed.watch(repo.Author) // it may give the repository away
+	o, err := w.standings.Ledger.Ownership(repo.Author, repo.Name)
 	if err != nil {
-		return claim{}, err
+		return ownership{}, err
 	}
-	c := claim{stands: o.Transferred == "" && !w.x.Trust.IsFrozen(repo.Author)}
+	c := ownership{valid: o.Transferred == "" && !w.standings.Validator.IsFrozen(repo.Author)}
 	if o.Accepted != "" {
 		c.since = o.Index
 	}
-	w.claims[repo] = c
+	w.ownerships[repo] = c
 	return c, nil
 }
 
@@ -124,7 +126,7 @@ func (w *scoring) opinion(repo index.Repo, who string) *runs.Voice {
 func (w *scoring) readAll() error {
 	for who, authors := range w.circle.authors {
 		for _, author := range authors {
-			s, err := w.x.say(author)
+			s, err := w.standings.statementsOf(author)
 			if err == nil {
 				err = w.read(who, author, s)
 			}
@@ -138,17 +140,17 @@ func (w *scoring) readAll() error {
 
 // read takes what somebody says of the images of others.
 func (w *scoring) read(who string, author ledger.AuthorID, s *statements) error {
-	oldest, now := ledger.ReportFrom(w.x.Now().Add(-heededFor)), w.x.Now()
+	oldest, now := ledger.ReportFrom(w.standings.Now().Add(-reportTTL)), w.standings.Now()
 	for _, r := range s.ran {
 		repo := index.Repo{Author: r.Author, Name: r.Repo}
-		if w.circle.owner[r.Author] == who || r.From.Before(oldest) || r.From.After(now) || author == w.x.Me.ID && w.x.Journal != nil {
+		if w.circle.owner[r.Author] == who || r.From.Before(oldest) || r.From.After(now) || author == w.standings.Me.ID && w.standings.Journal != nil {
 			continue // of one's own image, too old, or known better
 		}
-		c, err := w.claimBy(who, repo, r.Digest)
+		c, err := w.ownershipFor(who, repo, r.Digest)
 		if err != nil {
 			return err
 		}
-		if c.stands && (r.Release > c.since || repo.Author == "") {
+		if c.valid && (r.Release > c.since || repo.Author == "") {
 			v := w.opinion(repo, who)
 			v.Days = v.Days.Add(runs.Days{Clean: r.Days - r.Bad, Bad: r.Bad})
 		}
@@ -160,7 +162,7 @@ func (w *scoring) read(who string, author ledger.AuthorID, s *statements) error 
 		if by, _, _ := w.trusted.Owner(e.by); e.by != "" && by != who {
 			continue // somebody else's signature, of which this author only tells
 		}
-		c, err := w.claimBy(who, e.repo, e.image)
+		c, err := w.ownershipFor(who, e.repo, e.image)
 		if err != nil {
 			return err
 		}
@@ -168,21 +170,21 @@ func (w *scoring) read(who string, author ledger.AuthorID, s *statements) error 
 		if err != nil {
 			return err
 		}
-		if c.stands && released {
+		if c.valid && released {
 			w.opinion(e.repo, who).Endorsed = true
 		}
 	}
 	return nil
 }
 
-// claimBy is the claim to a repository for somebody's word on one of its images, which counts for
+// ownershipFor is the claim to a repository for somebody's word on one of its images, which counts for
 // nothing in another registry if the image is her own.
-func (w *scoring) claimBy(who string, repo index.Repo, image digest.Digest) (claim, error) {
+func (w *scoring) ownershipFor(who string, repo index.Repo, image digest.Digest) (ownership, error) {
 	if repo.Author == "" {
 		own, err := w.isOwn(who, image)
-		return claim{stands: !own}, err
+		return ownership{valid: !own}, err
 	}
-	return w.claim(repo)
+	return w.ownershipOf(repo)
 }
 
 // releasedSince tells whether an author released an image after an entry; 0: it does not matter.
@@ -190,29 +192,29 @@ func (w *scoring) releasedSince(repo index.Repo, image digest.Digest, since uint
 	if since == 0 {
 		return true, nil
 	}
-	places, err := w.x.Store.ReleasesOfDigest(image)
+	places, err := w.standings.Store.ReleasesOfDigest(image)
 	return slices.ContainsFunc(places, func(at store.ReleaseAt) bool { return at.Author == repo.Author && at.Index > since }), err
 }
 
 // readJournal takes what became of images on this user's own machines: her own ones too.
 func (w *scoring) readJournal() error {
-	if w.x.Journal == nil {
+	if w.standings.Journal == nil {
 		return nil
 	}
-	for image := range w.x.Journal.Ran(time.Time{}, w.x.Now().AddDate(0, 0, 1)) {
-		repo, _, err := w.x.ranAs(image)
+	for image := range w.standings.Journal.Ran(time.Time{}, w.standings.Now().AddDate(0, 0, 1)) {
+		repo, _, err := w.standings.ranAs(image)
 		if err != nil {
 			return err
 		}
-		c := claim{}
+		c := ownership{}
 		if repo.Name != "" {
-			if c, err = w.claim(repo); err != nil {
+			if c, err = w.ownershipOf(repo); err != nil {
 				return err
 			}
 		}
-		if c.stands {
-			v := w.opinion(repo, me)
-			v.Days = v.Days.Add(w.x.Journal.OwnDays(image))
+		if c.valid {
+			v := w.opinion(repo, selfName)
+			v.Days = v.Days.Add(w.standings.Journal.OwnDays(image))
 		}
 	}
 	return nil
@@ -222,8 +224,8 @@ func (w *scoring) readJournal() error {
 // by its name in another registry, and is shared as that, is of there. Others can release the same
 // bytes: whom this user trusts goes first, and else whoever was the only one when that was asked
 // first. None: nobody can say.
-func (judge *StandingJudge) ranAs(image digest.Digest) (repo index.Repo, release uint64, err error) {
-	if repo, err = judge.ranElsewhere(image); err != nil || repo.Name != "" {
+func (judge *Rater) ranAs(image digest.Digest) (repo index.Repo, release uint64, err error) {
+	if repo, err = judge.ranAsThirdParty(image); err != nil || repo.Name != "" {
 		return repo, 0, err
 	}
 	places, err := judge.Store.ReleasesOfDigest(image)
@@ -252,7 +254,7 @@ func (judge *StandingJudge) ranAs(image digest.Digest) (repo index.Repo, release
 		return repo, all[repo], nil
 	}
 	key := "ran/" + string(image)
-	was, err := judge.noted(key)
+	was, err := judge.loadAttribution(key)
 	author, name, _ := strings.Cut(was, "/")
 	repo = index.Repo{Author: ledger.AuthorID(author), Name: name}
 	if !errors.Is(err, kv.ErrNotFound) || len(all) != 1 {
@@ -261,12 +263,12 @@ func (judge *StandingJudge) ranAs(image digest.Digest) (repo index.Repo, release
 	for r := range all {
 		repo = r
 	}
-	judge.note(key, string(repo.Author)+"/"+repo.Name)
+	judge.saveAttribution(key, string(repo.Author)+"/"+repo.Name)
 	return repo, all[repo], nil
 }
 
-// noted is as whose image something ran, or kv.ErrNotFound.
-func (judge *StandingJudge) noted(key string) (value string, err error) {
+// loadAttribution is as whose image something ran, or kv.ErrNotFound.
+func (judge *Rater) loadAttribution(key string) (value string, err error) {
 	err = judge.Store.Standing().View(func(txn kv.Txn) error {
 		b, err := txn.Get(key)
 		value = string(b)
@@ -275,7 +277,7 @@ func (judge *StandingJudge) noted(key string) (value string, err error) {
 	return value, err
 }
 
-func (judge *StandingJudge) note(key, value string) {
+func (judge *Rater) saveAttribution(key, value string) {
 	if err := judge.Store.Standing().Update(func(txn kv.Txn) error { return txn.Set(key, []byte(value)) }); err != nil {
 		judge.log.Debug("as whose image something ran is not noted", "key", key, "err", err) // as on a full disk
 	}
@@ -289,8 +291,8 @@ func ignore(err, known error) error {
 }
 
 // table sums up.
-func (w *scoring) table() *table {
-	t := &table{repos: map[index.Repo]*runs.Standing{}, authors: map[ledger.AuthorID]*runs.Standing{}}
+func (w *scoring) table() *scoreTable {
+	t := &scoreTable{repos: map[index.Repo]*runs.Standing{}, authors: map[ledger.AuthorID]*runs.Standing{}}
 	whole := map[ledger.AuthorID]map[string]*runs.Voice{}
 	for repo, voices := range w.voices {
 		if s := w.sum(repo.Author, voices); s.People > 0 {
@@ -322,7 +324,7 @@ func (w *scoring) table() *table {
 // sum is how something of an author stands by what people say of it.
 func (w *scoring) sum(author ledger.AuthorID, voices map[string]*runs.Voice) *runs.Standing {
 	publisher := w.circle.owner[author]
-	weights := w.circle.weighed(publisher)
+	weights := w.circle.weightsFor(publisher)
 	s := &runs.Standing{}
 	var all []runs.Voice
 	for _, who := range slices.Sorted(maps.Keys(voices)) { // in order, for sums of fractions differ by it
@@ -333,7 +335,7 @@ func (w *scoring) sum(author ledger.AuthorID, voices map[string]*runs.Voice) *ru
 		all = append(all, v)
 		said := runs.Said{Who: who, Weight: v.Weight, Days: v.Days, Endorsed: v.Endorsed}
 		if id, err := ledger.ParseAuthorID(who); err == nil {
-			said.Who, said.VouchedBy = w.x.Catalog.NameOf(id), w.circle.vouchersOf(who, publisher)
+			said.Who, said.VouchedBy = w.standings.Catalog.NameOf(id), w.circle.vouchersOf(who, publisher)
 		}
 		s.Said = append(s.Said, said)
 	}
@@ -342,9 +344,9 @@ func (w *scoring) sum(author ledger.AuthorID, voices map[string]*runs.Voice) *ru
 	return s
 }
 
-// weighed is how much everybody counts for an image of somebody, whose own vouches do not: those
+// weightsFor is how much everybody counts for an image of somebody, whose own vouches do not: those
 // are words on her own images by another mouth.
-func (c *circle) weighed(publisher string) map[string]float64 {
+func (c *trustCircle) weightsFor(publisher string) map[string]float64 {
 	if !slices.Contains(c.named, publisher) {
 		publisher = ""
 	}
@@ -358,7 +360,7 @@ func (c *circle) weighed(publisher string) map[string]float64 {
 }
 
 // vouchersOf are those who vouch for somebody's judgement.
-func (c *circle) vouchersOf(who, publisher string) (all []string) {
+func (c *trustCircle) vouchersOf(who, publisher string) (all []string) {
 	for _, by := range c.named {
 		if by != publisher && slices.Contains(c.vouches[by], who) {
 			all = append(all, by)

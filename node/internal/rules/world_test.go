@@ -20,7 +20,7 @@ var today = time.Date(2026, 12, 24, 12, 0, 0, 0, time.UTC)
 
 // standingWorld is a node without a network that has the logs of others.
 type standingWorld struct {
-	*StandingJudge
+	*Rater
 	t       testing.TB
 	trusted *people.Trust
 	applied map[ledger.AuthorID]uint64
@@ -32,9 +32,9 @@ func newStandingWorld(t testing.TB) *standingWorld {
 	d.Clock = func() time.Time { return today }
 	w := &standingWorld{t: t, trusted: &people.Trust{}, applied: map[ledger.AuthorID]uint64{}}
 	r := &Room{Room: &mirror.Room{Room: &images.Room{Room: logstest.Open(t, d)}}}
-	w.StandingJudge = NewStandingJudge(r, roomtest.Quiet)
+	w.Rater = NewRater(r, roomtest.DiscardLogger)
 	w.People = func() *people.Trust { return w.trusted }
-	r.Catalog.OnEntries(func(entries []*ledger.Entry) error { w.NoteStatements(entries); return nil })
+	r.Catalog.OnEntries(func(entries []*ledger.Entry) error { w.OnEntries(entries); return nil })
 	return w
 }
 
@@ -104,7 +104,7 @@ func (w *standingWorld) releases(a *roomtest.Author, repo, tag string, n int) le
 // stands wants an image to stand so: "80  4 people".
 func (w *standingWorld) stands(what string, a *roomtest.Author, repo, want string) {
 	w.t.Helper()
-	if err := w.Settle(); err != nil {
+	if err := w.RescoreIfStale(); err != nil {
 		w.t.Fatal(err)
 	}
 	if s, _ := w.Of(a.ID, repo); s.String() != want {

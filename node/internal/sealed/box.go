@@ -11,8 +11,8 @@ import (
 // MaxDocument bounds a sealed file, in bytes.
 const MaxDocument = 64 << 10
 
-// Box is an age file for some recipients, "age1…".
-func Box(plain []byte, recipients ...string) ([]byte, error) {
+// Encrypt is an age file for some recipients, "age1…".
+func Encrypt(plain []byte, recipients ...string) ([]byte, error) {
 	var to []age.Recipient
 	for _, text := range recipients {
 		r, err := age.ParseX25519Recipient(text)
@@ -31,8 +31,8 @@ func Box(plain []byte, recipients ...string) ([]byte, error) {
 	return b.Bytes(), err
 }
 
-// Unbox reads such a file.
-func Unbox(box []byte, with age.Identity) ([]byte, error) {
+// Decrypt reads such a file.
+func Decrypt(box []byte, with age.Identity) ([]byte, error) {
 	r, err := age.Decrypt(bytes.NewReader(box), with)
 	if err != nil {
 		return nil, err
@@ -40,8 +40,8 @@ func Unbox(box []byte, with age.Identity) ([]byte, error) {
 	return io.ReadAll(r)
 }
 
-// KeyOf finds the key of a file that is for an identity.
-func KeyOf(box []byte, with age.Identity) ([]byte, error) {
+// FileKey finds the key of a file that is for an identity.
+func FileKey(box []byte, with age.Identity) ([]byte, error) {
 	header, err := age.ExtractHeader(bytes.NewReader(box))
 	if err != nil {
 		return nil, err
@@ -49,5 +49,7 @@ func KeyOf(box []byte, with age.Identity) ([]byte, error) {
 	return age.DecryptHeader(header, with)
 }
 
-// UnboxBy reads a file with its key.
-func UnboxBy(box, key []byte) ([]byte, error) { return Unbox(box, age.NewInjectedFileKeyIdentity(key)) }
+// DecryptWithKey reads a file with its key.
+func DecryptWithKey(box, key []byte) ([]byte, error) {
+	return Decrypt(box, age.NewInjectedFileKeyIdentity(key))
+}

@@ -51,13 +51,13 @@ type announcement struct {
 	Recipient string `json:"recipient"`
 }
 
-// Announce says under which key an author reads.
-func Announce(author ledger.AuthorID, recipient string) *ledger.Attest {
+// KeyAnnouncement says under which key an author reads.
+func KeyAnnouncement(author ledger.AuthorID, recipient string) *ledger.Attest {
 	return attest("reader key", KeySubject(author), KeyPredicate, announcement{recipient})
 }
 
-// RecipientIn is the key that an attestation announces, or "".
-func RecipientIn(a *ledger.Attest) string {
+// ParseRecipient is the key that an attestation announces, or "".
+func ParseRecipient(a *ledger.Attest) string {
 	var k announcement
 	if a.PredicateType != KeyPredicate || json.Unmarshal(a.Predicate, &k) != nil {
 		return ""
@@ -95,8 +95,8 @@ func (s Seal) Context(author ledger.AuthorID) string {
 	return string(author) + " " + string(s.Document)
 }
 
-// TrusteeNumber is an author's place among the trustees, or -1.
-func (s Seal) TrusteeNumber(author ledger.AuthorID) int {
+// TrusteeIndex is an author's place among the trustees, or -1.
+func (s Seal) TrusteeIndex(author ledger.AuthorID) int {
 	return slices.IndexFunc(s.Trustees, func(t Trustee) bool { return t.Author == author })
 }
 
@@ -108,8 +108,8 @@ func (s Seal) Attest(name string, subject digest.Digest) *ledger.Attest {
 	return attest(name, subject, DocumentPredicate, s)
 }
 
-// SealIn reads one, and reports whether an attestation is one.
-func SealIn(a *ledger.Attest) (s Seal, ok bool) {
+// ParseSeal reads one, and reports whether an attestation is one.
+func ParseSeal(a *ledger.Attest) (s Seal, ok bool) {
 	isJournal := a.PredicateType == JournalPredicate
 	if !isJournal && a.PredicateType != DocumentPredicate || json.Unmarshal(a.Predicate, &s) != nil || s.IsJournal() != isJournal {
 		return Seal{}, false
@@ -122,11 +122,11 @@ func SealIn(a *ledger.Attest) (s Seal, ok bool) {
 		trustees = append(trustees, t.Author)
 	}
 	n := len(trustees)
-	return s, n <= MaxTrustees && s.Need <= n && s.Need >= min(n, 1) && areAuthors(trustees) && areAuthors(s.For)
+	return s, n <= MaxTrustees && s.Need <= n && s.Need >= min(n, 1) && validAuthors(trustees) && validAuthors(s.For)
 }
 
-// areAuthors wants few, and none twice.
-func areAuthors(all []ledger.AuthorID) bool {
+// validAuthors wants few, and none twice.
+func validAuthors(all []ledger.AuthorID) bool {
 	for i, a := range all {
 		if id, err := ledger.ParseAuthorID(string(a)); err != nil || id != a || i == MaxReaders || slices.Contains(all[:i], a) {
 			return false
@@ -158,31 +158,31 @@ func (d Disclosure) IsFor(author ledger.AuthorID) bool {
 	return len(d.To) == 0 || slices.Contains(d.To, author)
 }
 
-// DisclosureIn reads one, and reports whether an attestation is one.
-func DisclosureIn(a *ledger.Attest) (d Disclosure, ok bool) {
+// ParseDisclosure reads one, and reports whether an attestation is one.
+func ParseDisclosure(a *ledger.Attest) (d Disclosure, ok bool) {
 	if a.PredicateType != DisclosurePredicate || json.Unmarshal(a.Predicate, &d) != nil {
 		return Disclosure{}, false
 	}
-	return d, a.Subject == SealSubject(d.Author, d.Entry) && areAuthors(d.To) && areAuthors([]ledger.AuthorID{d.Author}) && d.Days <= MaxDays && d.Day < 1<<24
+	return d, a.Subject == SealSubject(d.Author, d.Entry) && validAuthors(d.To) && validAuthors([]ledger.AuthorID{d.Author}) && d.Days <= MaxDays && d.Day < 1<<24
 }
 
-// Says tells people what an attestation of these types says, or is "".
-func Says(a *ledger.Attest) string {
-	if key := RecipientIn(a); key != "" {
+// Describe tells people what an attestation of these types says, or is "".
+func Describe(a *ledger.Attest) string {
+	if key := ParseRecipient(a); key != "" {
 		return "reads sealed documents with " + key
 	}
-	if s, ok := SealIn(a); ok && s.IsJournal() {
+	if s, ok := ParseSeal(a); ok && s.IsJournal() {
 		return fmt.Sprintf("seals copies of the journal; %d of %d trustees can open them", s.Need, len(s.Trustees))
 	} else if ok {
 		return "a sealed document about " + string(a.Subject)
 	}
-	d, ok := DisclosureIn(a)
+	d, ok := ParseDisclosure(a)
 	if !ok {
 		return ""
 	}
 	what, whom := fmt.Sprintf("entry %d of %s", d.Entry, d.Author), "everybody"
 	if d.Days > 0 {
-		what = fmt.Sprintf("%s to %s of the journal of %s", dayText(d.Day), dayText(d.Day+d.Days-1), d.Author)
+		what = fmt.Sprintf("%s to %s of the journal of %s", formatDay(d.Day), formatDay(d.Day+d.Days-1), d.Author)
 	}
 	if d.IsPart {
 		what = "a trustee's part of " + what
@@ -196,4 +196,4 @@ func Says(a *ledger.Attest) string {
 	return "discloses " + what + " to " + whom
 }
 
-func dayText(day uint32) string { return time.Unix(int64(day)*86400, 0).UTC().Format(time.DateOnly) }
+func formatDay(day uint32) string { return time.Unix(int64(day)*86400, 0).UTC().Format(time.DateOnly) }

@@ -81,8 +81,8 @@ func nth(b []byte, i int) []byte {
 	return b[i*KeySize : (i+1)*KeySize]
 }
 
-// Fits reports whether a part is that of a trustee.
-func (l Lock) Fits(trustee int, part []byte, context string) bool {
+// VerifyPart reports whether a part is that of a trustee.
+func (l Lock) VerifyPart(trustee int, part []byte, context string) bool {
 	return len(part) == KeySize && hmac.Equal(nth(l.Hashes, trustee), Derive(part, "hash", context))
 }
 

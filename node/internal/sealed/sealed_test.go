@@ -33,7 +33,7 @@ func TestLocks(t *testing.T) {
 					t.Errorf("%d of %d: the group %b gets %x", need, n, group, got)
 				}
 			}
-			if !lock.Fits(n-1, parts[n-1], "here") || lock.Fits(n-1, parts[n-1], "elsewhere") || lock.Fits(0, Random(), "here") || lock.Fits(n, parts[0], "here") || lock.Fits(-1, parts[0], "here") {
+			if !lock.VerifyPart(n-1, parts[n-1], "here") || lock.VerifyPart(n-1, parts[n-1], "elsewhere") || lock.VerifyPart(0, Random(), "here") || lock.VerifyPart(n, parts[0], "here") || lock.VerifyPart(-1, parts[0], "here") {
 				t.Errorf("%d of %d: a part fits that should not, or the other way round", need, n)
 			}
 		}
@@ -43,17 +43,17 @@ func TestLocks(t *testing.T) {
 func TestBoxes(t *testing.T) {
 	reader, _ := age.GenerateX25519Identity()
 	other, _ := age.GenerateX25519Identity()
-	box, err := Box([]byte("text"), reader.Recipient().String())
-	key, kerr := KeyOf(box, reader)
-	if plain, uerr := UnboxBy(box, key); err != nil || kerr != nil || uerr != nil || string(plain) != "text" {
+	box, err := Encrypt([]byte("text"), reader.Recipient().String())
+	key, kerr := FileKey(box, reader)
+	if plain, uerr := DecryptWithKey(box, key); err != nil || kerr != nil || uerr != nil || string(plain) != "text" {
 		t.Fatal(plain, err, kerr, uerr)
 	}
-	if _, err := Unbox(box, other); err == nil {
+	if _, err := Decrypt(box, other); err == nil {
 		t.Error("another one reads it")
 	}
 	for i := range box {
 		box[i] ^= 1
-		if _, err := UnboxBy(box, key); err == nil {
+		if _, err := DecryptWithKey(box, key); err == nil {
 			t.Errorf("it opens with byte %d changed", i)
 		}
 		box[i] ^= 1
@@ -63,7 +63,7 @@ func TestBoxes(t *testing.T) {
 func FuzzEntries(f *testing.F) {
 	seal := Seal{Document: digest.FromString("x"), Size: 1, For: []ledger.AuthorID{someone}, Trustees: []Trustee{{Author: someone}}, Need: 1, Lock: NewLock(Random(), [][]byte{Random()}, 1, "")}
 	for _, a := range []*ledger.Attest{seal.Attest("", digest.FromString("image")), Disclosure{Author: someone, Entry: 7, Days: 2}.Attest()} {
-		if Says(a) == "" {
+		if Describe(a) == "" {
 			f.Fatalf("%s is not read", a.Predicate)
 		}
 		f.Add(a.Predicate)
@@ -71,8 +71,8 @@ func FuzzEntries(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		for _, kind := range []string{KeyPredicate, DocumentPredicate, JournalPredicate, DisclosurePredicate} {
 			a := &ledger.Attest{Subject: SealSubject(someone, 7), PredicateType: kind, Predicate: b}
-			Says(a)
-			s, ok := SealIn(a)
+			Describe(a)
+			s, ok := ParseSeal(a)
 			if ok && (s.Need > len(s.Trustees) || len(s.For) > MaxReaders || s.Size > MaxDocument && !s.IsJournal()) {
 				t.Errorf("%+v passes", s)
 			}

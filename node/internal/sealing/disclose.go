@@ -48,20 +48,20 @@ func (s *Sealer) Disclose(ctx context.Context, req DiscloseRequest) (out Disclos
 	}
 	var all []sealed.Disclosure
 	if out.To = s.Catalog.NamesOf(to); req.Since.IsZero() {
-		all, err = s.ofDocument(ctx, store.EntryAt{Author: author, Index: req.Entry}, &out)
+		all, err = s.documentDisclosures(ctx, store.EntryAt{Author: author, Index: req.Entry}, &out)
 	} else {
-		all, err = s.ofJournal(ctx, author, req.Since, req.Until, &out)
+		all, err = s.journalDisclosures(ctx, author, req.Since, req.Until, &out)
 	}
 	if err != nil || req.DryRun {
 		return out, err
 	}
 	for _, d := range all {
 		if d.To = to; to != nil {
-			if d.Secret, err = sealed.Box(d.Secret, recipients...); err != nil {
+			if d.Secret, err = sealed.Encrypt(d.Secret, recipients...); err != nil {
 				return out, err
 			}
 		}
-		said, err := s.Signing.AppendStatement(ctx, d.Attest(), req.Way, func() (uint64, bool, error) { return s.saidAlready(d) })
+		said, err := s.Signer.AppendStatement(ctx, d.Attest(), req.Way, func() (uint64, bool, error) { return s.findPublicDisclosure(d) })
 		if err != nil {
 			return out, err
 		}
@@ -72,13 +72,13 @@ func (s *Sealer) Disclose(ctx context.Context, req DiscloseRequest) (out Disclos
 
 // audience is nobody where it is everybody.
 func (s *Sealer) audience(ctx context.Context, names []string) (to []ledger.AuthorID, recipients []string, err error) {
-	switch names = words(names); {
+	switch names = splitNames(names); {
 	case len(names) == 1 && strings.EqualFold(names[0], "all"):
 		return nil, nil, nil
 	case len(names) == 0 || slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, "all") }):
 		return nil, nil, fmt.Errorf("%w: disclose either to some people, or to all", problem.ErrBadRequest)
 	}
-	if to, err = s.people(names); err != nil {
+	if to, err = s.resolveAuthors(names); err != nil {
 		return nil, nil, err
 	}
 	s.refresh(ctx, to...)
@@ -86,8 +86,8 @@ func (s *Sealer) audience(ctx context.Context, names []string) (to []ledger.Auth
 	return to, recipients, err
 }
 
-// saidAlready finds the same disclosure for everybody. One for people is made again: their keys may have changed.
-func (s *Sealer) saidAlready(d sealed.Disclosure) (entry uint64, is bool, err error) {
+// findPublicDisclosure finds the same disclosure for everybody. One for people is made again: their keys may have changed.
+func (s *Sealer) findPublicDisclosure(d sealed.Disclosure) (entry uint64, is bool, err error) {
 	want := d.Attest()
 	err = s.Catalog.EachAttest(want.Subject, s.Me.ID, func(a *ledger.Attest, index uint64, stands bool) bool {
 		entry, is = index, stands && slices.Equal(a.Predicate, want.Predicate)
@@ -96,13 +96,13 @@ func (s *Sealer) saidAlready(d sealed.Disclosure) (entry uint64, is bool, err er
 	return entry, is, err
 }
 
-func (s *Sealer) ofDocument(ctx context.Context, at store.EntryAt, out *Disclosed) ([]sealed.Disclosure, error) {
+func (s *Sealer) documentDisclosures(ctx context.Context, at store.EntryAt, out *Disclosed) ([]sealed.Disclosure, error) {
 	of, err := s.documentAt(ctx, at)
 	if err != nil {
 		return nil, err
 	}
 	d := sealed.Disclosure{Author: at.Author, Entry: at.Index}
-	if d.IsPart = of.TrusteeNumber(s.Me.ID) >= 0 && at.Author != s.Me.ID && !slices.Contains(of.For, s.Me.ID); d.IsPart {
+	if d.IsPart = of.TrusteeIndex(s.Me.ID) >= 0 && at.Author != s.Me.ID && !slices.Contains(of.For, s.Me.ID); d.IsPart {
 		d.Secret, err = s.ownPart(of)
 		out.Need = of.Need
 	} else {

@@ -40,7 +40,7 @@ type subject struct {
 
 // Seal signs a sealed document.
 func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none logs.Appended, err error) {
-	readers, err := s.people(req.For)
+	readers, err := s.resolveAuthors(req.For)
 	if err != nil {
 		return none, err
 	}
@@ -48,7 +48,7 @@ func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none logs.Appended,
 	if err != nil {
 		return none, err
 	}
-	a, err := s.Signing.AttestOf(ctx, req.AttestRequest, s.cfg.Sources)
+	a, err := s.Signer.BuildAttest(ctx, req.AttestRequest, s.cfg.Sources)
 	if err != nil {
 		return none, err
 	}
@@ -56,7 +56,7 @@ func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none logs.Appended,
 	if err != nil {
 		return none, err
 	}
-	own, err := s.ownKey(ctx)
+	own, err := s.ensureOwnKey(ctx)
 	if err != nil {
 		return none, err
 	}
@@ -66,26 +66,26 @@ func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none logs.Appended,
 	if err != nil {
 		return none, err
 	}
-	box, err := sealed.Box(plain, append(recipients[:len(readers)], own.Recipient().String())...)
+	box, err := sealed.Encrypt(plain, append(recipients[:len(readers)], own.Recipient().String())...)
 	if err == nil && len(box) > sealed.MaxDocument {
 		err = fmt.Errorf("%w: the sealed document has %d bytes, the limit is %d", problem.ErrBadRequest, len(box), sealed.MaxDocument)
 	}
 	if err != nil {
 		return none, err
 	}
-	key, err := sealed.KeyOf(box, own)
+	key, err := sealed.FileKey(box, own)
 	if err != nil {
 		return none, err
 	}
 	seal := sealed.Seal{At: s.Now().UTC().Truncate(time.Second), Size: int64(len(box)), For: readers, Need: need}
-	if seal.Document, err = s.shelf.Put(box); err == nil {
-		err = s.entrust(&seal, trustees, key, func(int) []byte { return sealed.Random() })
+	if seal.Document, err = s.files.Put(box); err == nil {
+		err = s.splitKey(&seal, trustees, key, func(int) []byte { return sealed.Random() })
 	}
 	if err != nil {
 		return none, err
 	}
-	s.poke()
-	return s.Signing.AppendStatement(ctx, seal.Attest(a.Name, a.Subject), req.Way, func() (uint64, bool, error) { return 0, false, nil })
+	s.notify()
+	return s.Signer.AppendStatement(ctx, seal.Attest(a.Name, a.Subject), req.Way, func() (uint64, bool, error) { return 0, false, nil })
 }
 
 func (s *Sealer) statementOf(a *ledger.Attest) ([]byte, error) {
@@ -96,12 +96,12 @@ func (s *Sealer) statementOf(a *ledger.Attest) ([]byte, error) {
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)
 	about := subject{a.Name, map[string]string{string(a.Subject.Algorithm()): a.Subject.Encoded()}}
-	err := enc.Encode(statement{"https://in-toto.io/Statement/v1", []subject{about}, a.PredicateType, []byte(asWritten(string(a.Predicate))), s.Me.ID})
+	err := enc.Encode(statement{"https://in-toto.io/Statement/v1", []subject{about}, a.PredicateType, []byte(unescapeHTML(string(a.Predicate))), s.Me.ID})
 	return b.Bytes(), err
 }
 
-// asWritten undoes what Go's JSON does to three characters on the way through the API.
-func asWritten(json string) string {
+// unescapeHTML undoes what Go's JSON does to three characters on the way through the API.
+func unescapeHTML(json string) string {
 	return strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&").Replace(json)
 }
 
@@ -129,7 +129,7 @@ type Opened struct {
 func (o Opened) Text() (string, error) {
 	var b bytes.Buffer
 	err := json.Indent(&b, o.Predicate, "", "  ")
-	return asWritten(b.String()), err
+	return unescapeHTML(b.String()), err
 }
 
 // Open reads a document that this author may read.
@@ -147,7 +147,7 @@ func (s *Sealer) Open(ctx context.Context, req OpenRequest) (Opened, error) {
 	}
 	out := Opened{Image: of.attest.Subject.String(), Name: of.attest.Name}
 	if req.Sealed {
-		out.File, err = s.file(ctx, of)
+		out.File, err = s.ensureFile(ctx, of)
 		return out, err
 	}
 	_, st, err := s.unseal(ctx, of)
@@ -157,7 +157,7 @@ func (s *Sealer) Open(ctx context.Context, req OpenRequest) (Opened, error) {
 
 func (s *Sealer) documentAt(ctx context.Context, at store.EntryAt) (seal, error) {
 	of, err := s.sealAt(at)
-	if problem.NotFound(err) {
+	if problem.IsNotFound(err) {
 		s.refresh(ctx, at.Author)
 		of, err = s.sealAt(at)
 	}
@@ -174,32 +174,32 @@ func (s *Sealer) unseal(ctx context.Context, of seal) (key []byte, st statement,
 		return nil, st, err
 	}
 	isReader := of.at.Author == s.Me.ID || slices.Contains(of.For, s.Me.ID)
-	keys, why := have.keys(of.Lock, of.Context(of.at.Author), nil)
+	keys, why := have.candidateKeys(of.Lock, of.Context(of.at.Author), nil)
 	if !isReader && why != nil {
 		if have, err = s.secretsOf(ctx, of, true); err != nil {
 			return nil, st, err
 		}
-		if keys, why = have.keys(of.Lock, of.Context(of.at.Author), nil); keys == nil {
+		if keys, why = have.candidateKeys(of.Lock, of.Context(of.at.Author), nil); keys == nil {
 			return nil, st, why
 		}
 	}
-	box, err := s.file(ctx, of)
+	box, err := s.ensureFile(ctx, of)
 	if err != nil {
 		return nil, st, err
 	}
 	if isReader {
 		why = fmt.Errorf("%w: it is not for the key in %s", problem.ErrNoReaderKey, s.cfg.KeyFile)
 		if id, err := s.identity(); err == nil {
-			if key, err := sealed.KeyOf(box, id); err == nil {
-				keys = slices.Insert(keys, 0, givenKey{key, s.Me.ID})
+			if key, err := sealed.FileKey(box, id); err == nil {
+				keys = slices.Insert(keys, 0, candidateKey{key, s.Me.ID})
 			}
 		}
 	}
 	var wrong []error
 	for _, k := range keys {
-		plain, err := sealed.UnboxBy(box, k.key)
+		plain, err := sealed.DecryptWithKey(box, k.key)
 		if err == nil {
-			st, err = of.statementIn(plain)
+			st, err = of.parseStatement(plain)
 			return k.key, st, err
 		}
 		wrong = append(wrong, fmt.Errorf("%w: the key from %s does not open it", problem.ErrSealed, s.Catalog.NameOf(k.from)))
@@ -207,8 +207,8 @@ func (s *Sealer) unseal(ctx context.Context, of seal) (key []byte, st statement,
 	return nil, st, errors.Join(append(wrong, why)...)
 }
 
-// statementIn wants one by the seal's author, about its image.
-func (of seal) statementIn(plain []byte) (st statement, err error) {
+// parseStatement wants one by the seal's author, about its image.
+func (of seal) parseStatement(plain []byte) (st statement, err error) {
 	about := of.attest.Subject
 	if json.Unmarshal(plain, &st) != nil || st.Author != of.at.Author || len(st.Subject) != 1 || st.Subject[0].Digest[string(about.Algorithm())] != about.Encoded() {
 		return statement{}, fmt.Errorf("%w: the document is by another author, or about another image, than its entry says", problem.ErrSealed)

@@ -25,8 +25,8 @@ type OpenedDay struct {
 	Why string `json:"why,omitempty"`
 }
 
-// checkTrustees is how often the node looks whether a trustee has another key.
-const checkTrustees = time.Minute
+// trusteeCheckInterval is how often the node looks whether a trustee has another key.
+const trusteeCheckInterval = time.Minute
 
 // ownJournal is the seal under which this machine's journal is copied.
 type ownJournal struct {
@@ -54,7 +54,7 @@ func (s *Sealer) SealDay(ctx context.Context, day uint32) (LockedDay, []byte, er
 	own := &s.journal
 	own.mu.Lock()
 	defer own.mu.Unlock()
-	if own.secret == nil || time.Since(own.checked) > checkTrustees {
+	if own.secret == nil || time.Since(own.checked) > trusteeCheckInterval {
 		found, secret, err := s.sealJournal(ctx)
 		if err != nil {
 			return LockedDay{}, nil, err
@@ -73,7 +73,7 @@ func (s *Sealer) SealDay(ctx context.Context, day uint32) (LockedDay, []byte, er
 // sealsOf are those of an author's journals, the newest first.
 func (s *Sealer) sealsOf(author ledger.AuthorID) (all []seal, err error) {
 	err = s.Catalog.EachAttest(sealed.JournalSubject(author), author, func(a *ledger.Attest, index uint64, _ bool) bool {
-		if found, ok := sealed.SealIn(a); ok && found.IsJournal() {
+		if found, ok := sealed.ParseSeal(a); ok && found.IsJournal() {
 			all = append(all, seal{found, store.EntryAt{Author: author, Index: index}, a})
 		}
 		return true
@@ -87,7 +87,7 @@ func (s *Sealer) sealJournal(ctx context.Context) (seal, []byte, error) {
 	if err != nil {
 		return seal{}, nil, err
 	}
-	own, err := s.ownKey(ctx)
+	own, err := s.ensureOwnKey(ctx)
 	if err != nil {
 		return seal{}, nil, err
 	}
@@ -106,18 +106,18 @@ func (s *Sealer) sealJournal(ctx context.Context) (seal, []byte, error) {
 		i := slices.Index(trustees, t.Author)
 		return i < 0 || recipients[i] != t.Recipient
 	}) {
-		if secret, err := s.unbox(all[0].Own); err == nil {
+		if secret, err := s.decrypt(all[0].Own); err == nil {
 			return all[0], secret, nil
 		}
 	}
 	secret, made := sealed.Random(), sealed.Seal{At: s.Now().UTC().Truncate(time.Second), Need: need}
-	if made.Own, err = sealed.Box(secret, own.Recipient().String()); err == nil {
-		err = s.entrust(&made, trustees, nil, func(i int) []byte { return seedOf(secret, i) })
+	if made.Own, err = sealed.Encrypt(secret, own.Recipient().String()); err == nil {
+		err = s.splitKey(&made, trustees, nil, func(i int) []byte { return seedOf(secret, i) })
 	}
 	if err != nil {
 		return seal{}, nil, err
 	}
-	said, err := s.Signing.AppendStatement(ctx, made.Attest("journal", sealed.JournalSubject(s.Me.ID)), logs.Way{}, func() (uint64, bool, error) { return 0, false, nil })
+	said, err := s.Signer.AppendStatement(ctx, made.Attest("journal", sealed.JournalSubject(s.Me.ID)), logs.Way{}, func() (uint64, bool, error) { return 0, false, nil })
 	return seal{Seal: made, at: store.EntryAt{Author: s.Me.ID, Index: said.Entry}}, secret, err
 }
 
@@ -159,22 +159,22 @@ func (have secrets) openDay(d LockedDay) ([]byte, error) {
 	if err := json.Unmarshal(d.Lock, &lock); err != nil {
 		return nil, fmt.Errorf("%w: the lock of that day is damaged", problem.ErrSealed)
 	}
-	keys, why := have.keys(lock.Lock, dayContext(have.of.at.Author, d.Day.Day), &d.Day.Day)
-	if have.of.at.Author == have.s.Me.ID {
-		secret, _ := have.s.unbox(have.of.Own) // without it, the key is wrong
-		keys = append(keys, givenKey{dayKey(secret, d.Day.Day), have.s.Me.ID})
+	keys, why := have.candidateKeys(lock.Lock, dayContext(have.seal.at.Author, d.Day.Day), &d.Day.Day)
+	if have.seal.at.Author == have.sealer.Me.ID {
+		secret, _ := have.sealer.decrypt(have.seal.Own) // without it, the key is wrong
+		keys = append(keys, candidateKey{dayKey(secret, d.Day.Day), have.sealer.Me.ID})
 	}
 	for _, k := range keys {
 		if slices.Equal(sealed.Derive(k.key, "check"), lock.Check) {
 			return k.key, nil
 		}
-		why = fmt.Errorf("%w: the key from %s does not open it", problem.ErrSealed, have.s.Catalog.NameOf(k.from))
+		why = fmt.Errorf("%w: the key from %s does not open it", problem.ErrSealed, have.sealer.Catalog.NameOf(k.from))
 	}
 	return nil, why
 }
 
-// ofJournal has this author's secrets for some days, of each seal that it has any of.
-func (s *Sealer) ofJournal(ctx context.Context, author ledger.AuthorID, since, until time.Time, out *Disclosed) (all []sealed.Disclosure, err error) {
+// journalDisclosures has this author's secrets for some days, of each seal that it has any of.
+func (s *Sealer) journalDisclosures(ctx context.Context, author ledger.AuthorID, since, until time.Time, out *Disclosed) (all []sealed.Disclosure, err error) {
 	if until.IsZero() || until.After(s.Now()) {
 		until = s.Now()
 	}
@@ -198,7 +198,7 @@ func (s *Sealer) ofJournal(ctx context.Context, author ledger.AuthorID, since, u
 			secret, err = s.ownPart(of)
 			derive = partOf
 		} else {
-			secret, err = s.unbox(of.Own)
+			secret, err = s.decrypt(of.Own)
 		}
 		if err != nil || secret == nil {
 			continue

@@ -37,20 +37,20 @@ func (s *Sealer) identity() (*age.X25519Identity, error) {
 	return id, nil
 }
 
-// announced is the last key that an author's log has, or "".
-func (s *Sealer) announced(author ledger.AuthorID) (recipient string, entry uint64, err error) {
+// announcedKey is the last key that an author's log has, or "".
+func (s *Sealer) announcedKey(author ledger.AuthorID) (recipient string, entry uint64, err error) {
 	err = s.Catalog.EachAttest(sealed.KeySubject(author), author, func(a *ledger.Attest, index uint64, stands bool) bool {
 		if stands {
-			recipient, entry = sealed.RecipientIn(a), index
+			recipient, entry = sealed.ParseRecipient(a), index
 		}
 		return recipient == ""
 	})
 	return recipient, entry, err
 }
 
-// lostKey says why this author cannot read what others seal for it, or is nil.
-func (s *Sealer) lostKey() error {
-	recipient, _, err := s.announced(s.Me.ID)
+// checkOwnKey says why this author cannot read what others seal for it, or is nil.
+func (s *Sealer) checkOwnKey() error {
+	recipient, _, err := s.announcedKey(s.Me.ID)
 	if recipient == "" || err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func (s *Sealer) lostKey() error {
 func (s *Sealer) ReaderKey(ctx context.Context, req ReaderKeyRequest) (logs.Appended, error) {
 	s.keyMu.Lock()
 	defer s.keyMu.Unlock()
-	if err := s.lostKey(); err != nil && !req.Replace {
+	if err := s.checkOwnKey(); err != nil && !req.Replace {
 		return logs.Appended{}, err
 	}
 	id, err := s.identity()
@@ -77,14 +77,14 @@ func (s *Sealer) ReaderKey(ctx context.Context, req ReaderKeyRequest) (logs.Appe
 		return logs.Appended{}, err
 	}
 	own := id.Recipient().String()
-	return s.Signing.AppendStatement(ctx, sealed.Announce(s.Me.ID, own), req.Way, func() (uint64, bool, error) {
-		recipient, entry, err := s.announced(s.Me.ID)
+	return s.Signer.AppendStatement(ctx, sealed.KeyAnnouncement(s.Me.ID, own), req.Way, func() (uint64, bool, error) {
+		recipient, entry, err := s.announcedKey(s.Me.ID)
 		return entry, recipient == own, err
 	})
 }
 
-// ownKey is that of an author who seals something. It is made and announced the first time.
-func (s *Sealer) ownKey(ctx context.Context) (*age.X25519Identity, error) {
+// ensureOwnKey is that of an author who seals something. It is made and announced the first time.
+func (s *Sealer) ensureOwnKey(ctx context.Context) (*age.X25519Identity, error) {
 	if _, err := s.ReaderKey(ctx, ReaderKeyRequest{}); err != nil {
 		return nil, fmt.Errorf("announcing your reader's key (dockchain author reader-key): %w", err)
 	}
@@ -95,7 +95,7 @@ func (s *Sealer) ownKey(ctx context.Context) (*age.X25519Identity, error) {
 func (s *Sealer) recipients(authors []ledger.AuthorID) (all []string, err error) {
 	var without []ledger.AuthorID
 	for _, a := range authors {
-		recipient, _, err := s.announced(a)
+		recipient, _, err := s.announcedKey(a)
 		if err != nil {
 			return nil, err
 		}
@@ -104,18 +104,18 @@ func (s *Sealer) recipients(authors []ledger.AuthorID) (all []string, err error)
 		}
 	}
 	if without != nil {
-		return nil, fmt.Errorf("%w: %s must first run dockchain author reader-key, on a node that is online", problem.ErrNoReaderKey, s.listOf(without))
+		return nil, fmt.Errorf("%w: %s must first run dockchain author reader-key, on a node that is online", problem.ErrNoReaderKey, s.formatNames(without))
 	}
 	return all, nil
 }
 
-func (s *Sealer) listOf(authors []ledger.AuthorID) string {
+func (s *Sealer) formatNames(authors []ledger.AuthorID) string {
 	return strings.Join(s.Catalog.NamesOf(authors), ", ")
 }
 
 // Problems are the keys that are missing: this author's, and those of the journal's trustees. It asks nobody.
 func (s *Sealer) Problems() (all []string) {
-	if err := s.lostKey(); err != nil {
+	if err := s.checkOwnKey(); err != nil {
 		all = append(all, err.Error())
 	}
 	trustees, _, err := s.trustees(s.cfg.Journal)

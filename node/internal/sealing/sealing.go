@@ -38,7 +38,7 @@ type Sealer struct {
 	*logs.Room
 	cfg   Config
 	log   *slog.Logger
-	shelf *papers.Shelf
+	files *papers.Store
 	wake  chan struct{}
 
 	keyMu   sync.Mutex // while a reader's key is made
@@ -51,13 +51,13 @@ func New(r *logs.Room, cfg Config, log *slog.Logger) (*Sealer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("opening the sealed documents: %w", err)
 	}
-	s := &Sealer{Room: r, cfg: cfg, log: log.With("component", "sealing"), shelf: shelf, wake: make(chan struct{}, 1)}
-	r.Catalog.AlsoHear(s.note)
+	s := &Sealer{Room: r, cfg: cfg, log: log.With("component", "sealing"), files: shelf, wake: make(chan struct{}, 1)}
+	r.Catalog.Subscribe(s.onEntries)
 	return s, nil
 }
 
 // Operations are what this room answers peers.
-func (s *Sealer) Operations() []peers.Operation { return []peers.Operation{s.shelf.Operation()} }
+func (s *Sealer) Operations() []peers.Operation { return []peers.Operation{s.files.Operation()} }
 
 // seal is one with its place.
 type seal struct {
@@ -76,16 +76,16 @@ func (s *Sealer) sealAt(at store.EntryAt) (seal, error) {
 		return seal{}, err
 	}
 	if a, ok := e.Statement.(*ledger.Attest); ok {
-		if found, ok := sealed.SealIn(a); ok {
+		if found, ok := sealed.ParseSeal(a); ok {
 			return seal{found, at, a}, nil
 		}
 	}
-	return seal{}, fmt.Errorf("%w: entry %d of %s is not sealed: %s", problem.ErrBadRequest, at.Index, s.Catalog.NameOf(at.Author), logs.Says(e.Statement))
+	return seal{}, fmt.Errorf("%w: entry %d of %s is not sealed: %s", problem.ErrBadRequest, at.Index, s.Catalog.NameOf(at.Author), logs.DescribeStatement(e.Statement))
 }
 
-// people finds authors by names, which commas or spaces may separate.
-func (s *Sealer) people(names []string) (all []ledger.AuthorID, err error) {
-	for _, name := range words(names) {
+// resolveAuthors finds authors by names, which commas or spaces may separate.
+func (s *Sealer) resolveAuthors(names []string) (all []ledger.AuthorID, err error) {
+	for _, name := range splitNames(names) {
 		id, err := s.Catalog.ResolveAuthor(typed.Word(name))
 		if err != nil {
 			return nil, err
@@ -109,9 +109,9 @@ func (s *Sealer) refresh(ctx context.Context, authors ...ledger.AuthorID) {
 	for _, a := range authors {
 		wg.Go(func() {
 			if _, err := s.Ledger.Head(a); err != nil {
-				s.Logsync.BringLog(ctx, a)
+				s.Syncer.FetchLog(ctx, a)
 			} else {
-				_, _ = s.Logsync.Refresh(ctx, a) // what is here has to do then
+				_, _ = s.Syncer.Refresh(ctx, a) // what is here has to do then
 			}
 		})
 	}

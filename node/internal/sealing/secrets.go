@@ -13,10 +13,10 @@ import (
 
 // secrets are all that this author has of one seal.
 type secrets struct {
-	s     *Sealer
-	of    seal
-	own   []byte            // its part or seed
-	given []logs.Disclosure // with their secrets in the open
+	sealer    *Sealer
+	seal      seal
+	own       []byte            // its part or seed
+	disclosed []logs.Disclosure // with their secrets in the open
 }
 
 // secretsOf reads what was disclosed to this author. With fresh, it first asks peers for what people have said lately.
@@ -26,21 +26,21 @@ func (s *Sealer) secretsOf(ctx context.Context, of seal, fresh bool) (secrets, e
 		s.refresh(ctx, people...)
 		all, _, err = s.Catalog.DisclosuresOf(of.at, of.Seal)
 	}
-	have := secrets{s: s, of: of}
+	have := secrets{sealer: s, seal: of}
 	have.own, _ = s.ownPart(of) // others' may do without it
 	for _, d := range all {
 		if !d.IsFor(s.Me.ID) {
 			continue
 		}
 		if len(d.To) > 0 {
-			d.Secret, _ = s.unbox(d.Secret) // then it fits nothing, and is named as wrong
+			d.Secret, _ = s.decrypt(d.Secret) // then it fits nothing, and is named as wrong
 		}
-		have.given = append(have.given, d)
+		have.disclosed = append(have.disclosed, d)
 	}
 	return have, err
 }
 
-type givenKey struct {
+type candidateKey struct {
 	key  []byte
 	from ledger.AuthorID
 }
@@ -59,42 +59,42 @@ func secretIn(d logs.Disclosure, day *uint32) (secret []byte, covers bool) {
 	return secret, true
 }
 
-// keys are those that may open a lock: from the trustees' parts first, and then as people gave them. why says what the parts lack.
-func (have secrets) keys(lock sealed.Lock, context string, day *uint32) (keys []givenKey, why error) {
-	of, me := have.of, have.s.Me.ID
+// candidateKeys are those that may open a lock: from the trustees' parts first, and then as people gave them. why says what the parts lack.
+func (have secrets) candidateKeys(lock sealed.Lock, context string, day *uint32) (keys []candidateKey, why error) {
+	of, me := have.seal, have.sealer.Me.ID
 	parts := make([][]byte, len(of.Trustees))
 	if own := have.own; own != nil {
 		if day != nil {
 			own = partOf(own, *day)
 		}
-		if i := of.TrusteeNumber(me); lock.Fits(i, own, context) {
+		if i := of.TrusteeIndex(me); lock.VerifyPart(i, own, context) {
 			parts[i] = own
 		}
 	}
 	wrong := map[ledger.AuthorID]bool{}
-	for _, d := range have.given {
+	for _, d := range have.disclosed {
 		switch secret, covers := secretIn(d, day); {
 		case !covers:
 		case !d.IsPart && len(secret) == sealed.KeySize:
-			keys = append(keys, givenKey{secret, d.At.Author})
-		case d.IsPart && lock.Fits(of.TrusteeNumber(d.At.Author), secret, context):
-			parts[of.TrusteeNumber(d.At.Author)] = secret
+			keys = append(keys, candidateKey{secret, d.At.Author})
+		case d.IsPart && lock.VerifyPart(of.TrusteeIndex(d.At.Author), secret, context):
+			parts[of.TrusteeIndex(d.At.Author)] = secret
 		default:
 			wrong[d.At.Author] = true
 		}
 	}
 	if key := lock.Open(parts, of.Need); key != nil && of.Need > 0 {
-		return append([]givenKey{{key, of.at.Author}}, keys...), nil
+		return append([]candidateKey{{key, of.at.Author}}, keys...), nil
 	}
-	return keys, have.lacks(parts, wrong)
+	return keys, have.describeMissing(parts, wrong)
 }
 
-// lacks says who could open a seal for this author.
-func (have secrets) lacks(parts [][]byte, wrong map[ledger.AuthorID]bool) error {
-	s, of := have.s, have.of
+// describeMissing says who could open a seal for this author.
+func (have secrets) describeMissing(parts [][]byte, wrong map[ledger.AuthorID]bool) error {
+	s, of := have.sealer, have.seal
 	var says []string
 	if !of.IsJournal() {
-		says = append(says, "its readers are "+s.listOf(append([]ledger.AuthorID{of.at.Author}, of.For...)))
+		says = append(says, "its readers are "+s.formatNames(append([]ledger.AuthorID{of.at.Author}, of.For...)))
 	}
 	var gave, others, bad []ledger.AuthorID
 	for i, t := range of.Trustees {
@@ -106,12 +106,12 @@ func (have secrets) lacks(parts [][]byte, wrong map[ledger.AuthorID]bool) error 
 	}
 	switch {
 	case gave != nil:
-		says = append(says, fmt.Sprintf("too few trustees have disclosed it to you: %d are needed, and you have the part of %s, but not of %s", of.Need, s.listOf(gave), s.listOf(others)))
+		says = append(says, fmt.Sprintf("too few trustees have disclosed it to you: %d are needed, and you have the part of %s, but not of %s", of.Need, s.formatNames(gave), s.formatNames(others)))
 	case others != nil:
-		says = append(says, fmt.Sprintf("%d of the trustees %s can disclose it", of.Need, s.listOf(others)))
+		says = append(says, fmt.Sprintf("%d of the trustees %s can disclose it", of.Need, s.formatNames(others)))
 	}
 	if bad != nil {
-		says = append(says, "the part from "+s.listOf(bad)+" is wrong")
+		says = append(says, "the part from "+s.formatNames(bad)+" is wrong")
 	}
 	return fmt.Errorf("%w: %s", problem.ErrSealed, strings.Join(says, "; "))
 }

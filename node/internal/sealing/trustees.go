@@ -18,16 +18,16 @@ type Trustees struct {
 	Need     int      `json:"need,omitempty"`     // how many of them; default: more than half
 }
 
-func words(names []string) []string {
+func splitNames(names []string) []string {
 	return strings.FieldsFunc(strings.Join(names, ","), func(r rune) bool { return r == ',' || r == ';' || unicode.IsSpace(r) })
 }
 
 // Validate says what is wrong with the numbers.
 func (t Trustees) Validate() error {
-	return t.fit(len(slices.Compact(slices.Sorted(slices.Values(words(t.Trustees))))))
+	return t.checkCount(len(slices.Compact(slices.Sorted(slices.Values(splitNames(t.Trustees))))))
 }
 
-func (t Trustees) fit(n int) error {
+func (t Trustees) checkCount(n int) error {
 	switch {
 	case n > sealed.MaxTrustees:
 		return fmt.Errorf("%d trustees are named, the limit is %d", n, sealed.MaxTrustees)
@@ -40,17 +40,17 @@ func (t Trustees) fit(n int) error {
 }
 
 func (s *Sealer) trustees(t Trustees) (all []ledger.AuthorID, need int, err error) {
-	if all, err = s.people(t.Trustees); err != nil {
+	if all, err = s.resolveAuthors(t.Trustees); err != nil {
 		return nil, 0, err
 	}
-	if err := t.fit(len(all)); err != nil {
+	if err := t.checkCount(len(all)); err != nil {
 		return nil, 0, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
 	}
 	return all, min(cmp.Or(t.Need, len(all)/2+1), len(all)), nil
 }
 
-// entrust gives each trustee a secret, and locks a key with them.
-func (s *Sealer) entrust(seal *sealed.Seal, trustees []ledger.AuthorID, key []byte, secret func(i int) []byte) error {
+// splitKey gives each trustee a secret, and locks a key with them.
+func (s *Sealer) splitKey(seal *sealed.Seal, trustees []ledger.AuthorID, key []byte, secret func(i int) []byte) error {
 	recipients, err := s.recipients(trustees)
 	if err != nil || len(trustees) == 0 {
 		return err
@@ -58,7 +58,7 @@ func (s *Sealer) entrust(seal *sealed.Seal, trustees []ledger.AuthorID, key []by
 	parts := make([][]byte, len(trustees))
 	for i, a := range trustees {
 		parts[i] = secret(i)
-		box, err := sealed.Box(parts[i], recipients[i])
+		box, err := sealed.Encrypt(parts[i], recipients[i])
 		if err != nil {
 			return err
 		}
@@ -70,23 +70,23 @@ func (s *Sealer) entrust(seal *sealed.Seal, trustees []ledger.AuthorID, key []by
 
 // ownPart is this author's part of a seal, or its seed; nil: it is no trustee.
 func (s *Sealer) ownPart(of seal) ([]byte, error) {
-	i := of.TrusteeNumber(s.Me.ID)
+	i := of.TrusteeIndex(s.Me.ID)
 	if i < 0 {
 		return nil, nil
 	}
-	part, err := s.unbox(of.Trustees[i].Box)
-	if err == nil && !of.Lock.Fits(i, part, of.Context(of.at.Author)) {
+	part, err := s.decrypt(of.Trustees[i].Box)
+	if err == nil && !of.Lock.VerifyPart(i, part, of.Context(of.at.Author)) {
 		err = fmt.Errorf("%w: your part in entry %d of %s is wrong, or belongs to something else", problem.ErrSealed, of.at.Index, s.Catalog.NameOf(of.at.Author))
 	}
 	return part, err
 }
 
-func (s *Sealer) unbox(box []byte) ([]byte, error) {
+func (s *Sealer) decrypt(box []byte) ([]byte, error) {
 	id, err := s.identity()
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", problem.ErrNoReaderKey, err)
 	}
-	b, err := sealed.Unbox(box, id)
+	b, err := sealed.Decrypt(box, id)
 	if err != nil {
 		return nil, fmt.Errorf("%w: it is not for the key in %s", problem.ErrNoReaderKey, s.cfg.KeyFile)
 	}

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// maxOfOne bounds the last entries of one author about one repository that are read.
-	maxOfOne = 5000
+	// maxEntriesPerAuthor bounds the last entries of one author about one repository that are read.
+	maxEntriesPerAuthor = 5000
 	// maxThreads bounds the newest threads of a repository that are shown, beside the inbox, and maxTexts the last texts of one.
 	maxThreads, maxTexts = 500, 200
 	// maxBoards bounds those that stay in memory although their talk is not kept up to date.
@@ -24,14 +24,14 @@ const (
 
 // Why a text is shown here, the best reason first.
 const (
-	byMe = iota
-	byFriend
-	isPublic
-	byStranger // only in the inbox
+	rankOwn = iota
+	rankTrusted
+	rankPublic
+	rankUntrusted // only in the inbox
 )
 
-// text is an entry that names one.
-type text struct {
+// message is an entry that names one.
+type message struct {
 	ledger.Talk
 	at   store.EntryAt
 	id   string
@@ -41,20 +41,20 @@ type text struct {
 }
 
 type thread struct {
-	place          string // of its first text, which may be unknown here
+	rootKey        string // of its first text, which may be unknown here
 	id             string
-	texts          []*text
+	messages       []*message
 	closed, hidden bool
 }
 
 // board is the talk about one repository, as far as this node may show it.
 type board struct {
-	repo      string
-	said      map[ledger.AuthorID][]*text // all entries of those whom it was read for
-	threads   []*thread                   // the newest first
-	off       bool
-	elsewhere string
-	isStale   bool
+	repo     string
+	byAuthor map[ledger.AuthorID][]*message // all entries of those whom it was read for
+	threads  []*thread                      // the newest first
+	off      bool
+	redirect string
+	isStale  bool
 }
 
 // idOf names a text, and the thread that it begins.
@@ -63,21 +63,21 @@ func idOf(place string) string {
 	return strings.ToLower(base32.StdEncoding.EncodeToString(sum[:10]))
 }
 
-func (x *text) place() string { return ledger.TalkPlace(x.at.Author, x.at.Index) }
+func (x *message) entryKey() string { return ledger.TalkPlace(x.at.Author, x.at.Index) }
 
-// catchUp takes in what was heard, and who counts now. The caller holds mu.
-func (t *Talk) catchUp() {
-	t.heardMu.Lock()
-	heard := t.heard
-	t.heard = nil
-	t.heardMu.Unlock()
+// applyEvents takes in what was heard, and who counts now. The caller holds mu.
+func (t *Talk) applyEvents() {
+	t.eventsMu.Lock()
+	heard := t.events
+	t.events = nil
+	t.eventsMu.Unlock()
 	if circle := t.cfg.Circle(); !slices.Equal(circle, t.circle) {
 		t.circle = circle
-		t.reconsider()
+		t.invalidateBoards()
 	}
 	for _, h := range heard {
-		if h.repo != "" && !t.notes.has(aboutKey+h.repo) && (h.author == t.Me.ID || t.isMine(h.repo)) {
-			t.keepUp(h.repo)
+		if h.repo != "" && !t.flags.has(aboutKey+h.repo) && (h.author == t.Me.ID || t.isMine(h.repo)) {
+			t.track(h.repo)
 		}
 		boards := t.boards
 		if h.repo != "" {
@@ -88,29 +88,29 @@ func (t *Talk) catchUp() {
 				continue
 			}
 			owner, _ := ownerOf(repo)
-			_, wasRead := b.said[h.author]
-			if delete(b.said, h.author); wasRead || h.repo != "" && owner == t.Me.ID {
+			_, wasRead := b.byAuthor[h.author]
+			if delete(b.byAuthor, h.author); wasRead || h.repo != "" && owner == t.Me.ID {
 				b.isStale, t.inbox = true, nil
 			}
 		}
 	}
 }
 
-// reconsider has all boards made again. The caller holds mu.
-func (t *Talk) reconsider() {
+// invalidateBoards has all boards made again. The caller holds mu.
+func (t *Talk) invalidateBoards() {
 	for _, b := range t.boards {
 		b.isStale = true
 	}
 	t.inbox = nil
-	signal(t.wake)
+	signal(t.wakeSync)
 }
 
-// keepUp has the talk about a repository kept up to date from now on. The caller holds mu.
-func (t *Talk) keepUp(repo string) {
-	if t.notes.has(aboutKey + repo) {
+// track has the talk about a repository kept up to date from now on. The caller holds mu.
+func (t *Talk) track(repo string) {
+	if t.flags.has(aboutKey + repo) {
 		return
 	}
-	if err := t.notes.set(true, aboutKey, repo); err != nil {
+	if err := t.flags.set(true, aboutKey, repo); err != nil {
 		t.log.Warn("cannot note that a repository has questions", "repo", repo, "err", err)
 	}
 	t.inbox = nil
@@ -121,9 +121,9 @@ func (t *Talk) board(repo string) (*board, error) {
 	b := t.boards[repo]
 	if b == nil {
 		if len(t.boards) >= maxBoards && len(t.boards)%maxBoards == 0 {
-			maps.DeleteFunc(t.boards, func(repo string, _ *board) bool { return !t.notes.has(aboutKey + repo) })
+			maps.DeleteFunc(t.boards, func(repo string, _ *board) bool { return !t.flags.has(aboutKey + repo) })
 		}
-		b = &board{repo: repo, said: map[ledger.AuthorID][]*text{}, isStale: true}
+		b = &board{repo: repo, byAuthor: map[ledger.AuthorID][]*message{}, isStale: true}
 		t.boards[repo] = b
 	}
 	if b.isStale {
@@ -135,17 +135,17 @@ func (t *Talk) board(repo string) (*board, error) {
 	return b, nil
 }
 
-// saidBy are an author's entries about a repository that count, in order.
-func (t *Talk) saidBy(b *board, author ledger.AuthorID) ([]*text, error) {
-	if all, ok := b.said[author]; ok {
+// messagesBy are an author's entries about a repository that count, in order.
+func (t *Talk) messagesBy(b *board, author ledger.AuthorID) ([]*message, error) {
+	if all, ok := b.byAuthor[author]; ok {
 		return all, nil
 	}
 	var places []store.EntryAt
 	err := t.Store.EachAbout(string(ledger.TalkSubject(b.repo)), author, func(at store.EntryAt) bool {
-		places = append(places[max(len(places)+1-maxOfOne, 0):], at)
+		places = append(places[max(len(places)+1-maxEntriesPerAuthor, 0):], at)
 		return true
 	})
-	var all []*text
+	var all []*message
 	for _, at := range places {
 		e, why, err := t.Catalog.EntryAt(at)
 		if err != nil {
@@ -153,18 +153,18 @@ func (t *Talk) saidBy(b *board, author ledger.AuthorID) ([]*text, error) {
 		}
 		if a, ok := e.Statement.(*ledger.Attest); ok {
 			if said, ok := ledger.TalkIn(a); ok && said.Repo == b.repo && (why == "" || said.Act == ledger.TalkTakeBack) {
-				all = append(all, &text{Talk: said, at: at, id: idOf(ledger.TalkPlace(author, at.Index))})
+				all = append(all, &message{Talk: said, at: at, id: idOf(ledger.TalkPlace(author, at.Index))})
 			}
 		}
 	}
 	if err == nil {
-		b.said[author] = all
+		b.byAuthor[author] = all
 	}
 	return all, err
 }
 
-// standing are the texts among an author's entries that are not taken back, nor over the limit of their day.
-func standing(all []*text, isOwner bool) (texts []*text) {
+// activeMessages are the texts among an author's entries that are not taken back, nor over the limit of their day.
+func activeMessages(all []*message, isOwner bool) (texts []*message) {
 	gone, ofDay := map[uint64]bool{}, map[int64]int{}
 	for _, x := range all {
 		for _, index := range x.Entries {
@@ -176,30 +176,30 @@ func standing(all []*text, isOwner bool) (texts []*text) {
 			continue
 		}
 		day := x.At.Unix() / 86400
-		if ofDay[day]++; !gone[x.at.Index] && (isOwner || ofDay[day] <= perDay) {
+		if ofDay[day]++; !gone[x.at.Index] && (isOwner || ofDay[day] <= maxPerDay) {
 			texts = append(texts, x)
 		}
 	}
 	return texts
 }
 
-// decisions are those of a repository's author about one thread.
-type decisions struct {
+// moderation are those of a repository's author about one thread.
+type moderation struct {
 	closed, hidden bool
 	answered       map[ledger.AuthorID]uint64 // up to which entry she has answered somebody
 }
 
-// decide reads what a repository's author has said. A text of hers opens a thread again that she had closed or hidden.
-func (b *board) decide(said []*text) map[string]*decisions {
-	all, stands := map[string]*decisions{}, map[*text]bool{}
-	for _, x := range standing(said, true) {
+// applyModeration reads what a repository's author has said. A text of hers opens a thread again that she had closed or hidden.
+func (b *board) applyModeration(said []*message) map[string]*moderation {
+	all, stands := map[string]*moderation{}, map[*message]bool{}
+	for _, x := range activeMessages(said, true) {
 		stands[x] = true
 	}
-	b.off, b.elsewhere = false, ""
+	b.off, b.redirect = false, ""
 	for _, x := range said {
-		place := cmp.Or(x.Thread, x.place())
+		place := cmp.Or(x.Thread, x.entryKey())
 		if all[place] == nil {
-			all[place] = &decisions{answered: map[ledger.AuthorID]uint64{}}
+			all[place] = &moderation{answered: map[ledger.AuthorID]uint64{}}
 		}
 		switch d := all[place]; {
 		case x.Act == ledger.TalkClose:
@@ -207,7 +207,7 @@ func (b *board) decide(said []*text) map[string]*decisions {
 		case x.Act == ledger.TalkHide:
 			d.hidden = true
 		case x.Act == ledger.TalkOff, x.Act == ledger.TalkOn, x.Act == ledger.TalkElsewhere:
-			b.off, b.elsewhere = x.Act == ledger.TalkOff, map[bool]string{true: x.URL}[x.Act == ledger.TalkElsewhere]
+			b.off, b.redirect = x.Act == ledger.TalkOff, map[bool]string{true: x.URL}[x.Act == ledger.TalkElsewhere]
 		case stands[x]:
 			d.closed, d.hidden = false, false
 			for _, answered := range []string{x.Thread, x.Reply} {
@@ -220,8 +220,8 @@ func (b *board) decide(said []*text) map[string]*decisions {
 	return all
 }
 
-// speakers are those whose entries are read. Only the repository's author hears everybody.
-func (t *Talk) speakers(b *board, decided map[string]*decisions) (map[ledger.AuthorID]bool, error) {
+// participants are those whose entries are read. Only the repository's author hears everybody.
+func (t *Talk) participants(b *board, decided map[string]*moderation) (map[ledger.AuthorID]bool, error) {
 	owner, _ := ownerOf(b.repo)
 	all := map[ledger.AuthorID]bool{owner: true, t.Me.ID: true}
 	for _, a := range t.circle {
@@ -244,96 +244,96 @@ func (t *Talk) speakers(b *board, decided map[string]*decisions) (map[ledger.Aut
 
 func (t *Talk) readBoard(b *board) error {
 	owner, _ := ownerOf(b.repo)
-	hers, err := t.saidBy(b, owner)
+	hers, err := t.messagesBy(b, owner)
 	if err != nil {
 		return err
 	}
-	decided := b.decide(hers)
-	speakers, err := t.speakers(b, decided)
+	decided := b.applyModeration(hers)
+	speakers, err := t.participants(b, decided)
 	if err != nil {
 		return err
 	}
 	threads := map[string]*thread{}
 	for author := range speakers {
-		said, err := t.saidBy(b, author)
+		said, err := t.messagesBy(b, author)
 		if err != nil {
 			return err
 		}
-		if len(said) == 0 || t.notes.has(mutedKey+string(author)) {
+		if len(said) == 0 || t.flags.has(mutedKey+string(author)) {
 			continue
 		}
-		for _, x := range standing(said, author == owner) {
-			place := cmp.Or(x.Thread, x.place())
-			d := cmp.Or(decided[place], &decisions{})
+		for _, x := range activeMessages(said, author == owner) {
+			place := cmp.Or(x.Thread, x.entryKey())
+			d := cmp.Or(decided[place], &moderation{})
 			if !t.rank(b, x, place, d) {
 				continue
 			}
 			if threads[place] == nil {
-				threads[place] = &thread{place: place, id: idOf(b.repo + " " + place), closed: d.closed, hidden: d.hidden}
+				threads[place] = &thread{rootKey: place, id: idOf(b.repo + " " + place), closed: d.closed, hidden: d.hidden}
 			}
-			threads[place].texts = append(threads[place].texts, x)
+			threads[place].messages = append(threads[place].messages, x)
 		}
 	}
 	for place, th := range threads { // anybody can claim to answer a text of another repository, and must not get its id
 		author, _, _ := ledger.ParseTalkPlace(place)
-		if id := idOf(place); slices.ContainsFunc(b.said[author], func(x *text) bool { return x.id == id && x.Thread+x.Act == "" }) {
+		if id := idOf(place); slices.ContainsFunc(b.byAuthor[author], func(x *message) bool { return x.id == id && x.Thread+x.Act == "" }) {
 			th.id = id
 		}
 	}
-	b.threads = inOrder(slices.Collect(maps.Values(threads)), t.Now())
+	b.threads = sortMessages(slices.Collect(maps.Values(threads)), t.Now())
 	return nil
 }
 
 // rank says why a text is shown here, and reports whether it is.
-func (t *Talk) rank(b *board, x *text, place string, d *decisions) bool {
+func (t *Talk) rank(b *board, x *message, place string, d *moderation) bool {
 	owner, _ := ownerOf(b.repo)
 	asker, _, _ := ledger.ParseTalkPlace(place)
 	_, isFriend := slices.BinarySearch(t.circle, x.at.Author)
 	isAnswered := x.at.Author == owner || x.at.Index <= d.answered[x.at.Author]
 	switch x.published = isAnswered && !d.hidden; {
 	case x.at.Author == t.Me.ID:
-		x.rank = byMe
+		x.rank = rankOwn
 	case isFriend:
-		x.rank = byFriend
+		x.rank = rankTrusted
 	case x.published, isAnswered && (owner == t.Me.ID || asker == t.Me.ID):
-		x.rank = isPublic
-	case owner == t.Me.ID && !d.closed && !d.hidden && (!b.off && b.elsewhere == "" || len(d.answered) > 0 || t.shelf.Has(x.Text)):
-		x.rank = byStranger
+		x.rank = rankPublic
+	case owner == t.Me.ID && !d.closed && !d.hidden && (!b.off && b.redirect == "" || len(d.answered) > 0 || t.public.Has(x.Text)):
+		x.rank = rankUntrusted
 	default:
 		return false
 	}
 	return true
 }
 
-// inOrder sorts by the times that authors claim, but puts an answer after what it answers, whatever their clocks say. A reply to
+// sortMessages sorts by the times that authors claim, but puts an answer after what it answers, whatever their clocks say. A reply to
 // nothing, to itself or in a circle stays where its time puts it.
-func inOrder(threads []*thread, now time.Time) []*thread {
+func sortMessages(threads []*thread, now time.Time) []*thread {
 	began := map[*thread]time.Time{}
 	for _, th := range threads {
-		slices.SortFunc(th.texts, func(a, b *text) int {
+		slices.SortFunc(th.messages, func(a, b *message) int {
 			return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.at.Author, b.at.Author), cmp.Compare(a.at.Index, b.at.Index))
 		})
-		byPlace, sorted := map[string]*text{}, make([]*text, 0, len(th.texts))
-		for _, x := range th.texts {
-			byPlace[x.place()] = x
+		byPlace, sorted := map[string]*message{}, make([]*message, 0, len(th.messages))
+		for _, x := range th.messages {
+			byPlace[x.entryKey()] = x
 		}
-		add := func(x *text) {
-			var chain []*text
-			for ; x != nil && byPlace[x.place()] != nil; x = byPlace[x.Reply] {
-				delete(byPlace, x.place())
+		add := func(x *message) {
+			var chain []*message
+			for ; x != nil && byPlace[x.entryKey()] != nil; x = byPlace[x.Reply] {
+				delete(byPlace, x.entryKey())
 				chain = append(chain, x)
 			}
 			slices.Reverse(chain)
 			sorted = append(sorted, chain...)
 		}
-		add(byPlace[th.place])
-		for _, x := range th.texts {
+		add(byPlace[th.rootKey])
+		for _, x := range th.messages {
 			add(x)
 		}
-		if th.texts, began[th] = sorted, sorted[0].At; began[th].After(now.Add(24 * time.Hour)) {
+		if th.messages, began[th] = sorted, sorted[0].At; began[th].After(now.Add(24 * time.Hour)) {
 			began[th] = time.Time{} // nobody gets the first place that way
 		}
 	}
-	slices.SortFunc(threads, func(a, b *thread) int { return cmp.Or(began[b].Compare(began[a]), cmp.Compare(b.place, a.place)) })
+	slices.SortFunc(threads, func(a, b *thread) int { return cmp.Or(began[b].Compare(began[a]), cmp.Compare(b.rootKey, a.rootKey)) })
 	return threads
 }

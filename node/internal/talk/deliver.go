@@ -26,8 +26,8 @@ import (
 // author is a ledger.Proved with the writer's keys, since his log may be nowhere else. Signatures have the form of checkpoints, with
 // an origin that no log has, and a hash as the root.
 const (
-	opPrivate        = "talk-private"
-	maxPrivateAnswer = 2 << 10
+	opPrivate          = "talk-private"
+	maxPrivateResponse = 2 << 10
 )
 
 type delivery struct {
@@ -38,17 +38,17 @@ type delivery struct {
 	Signed string `json:"signed,omitempty"`
 }
 
-// word is what an author signs of something.
-func (t *Talk) word(author ledger.AuthorID, purpose string, of ...any) ledger.Checkpoint {
+// token is what an author signs of something.
+func (t *Talk) token(author ledger.AuthorID, purpose string, of ...any) ledger.Checkpoint {
 	return ledger.Checkpoint{Origin: ledger.Origin(t.Ledger.Network(), author) + "/talk-" + purpose, Size: 1, Root: sha256.Sum256(fmt.Appendln(nil, of...))}
 }
 
-func (t *Talk) signWord(purpose string, of ...any) ([]byte, error) {
+func (t *Talk) signToken(purpose string, of ...any) ([]byte, error) {
 	key, err := t.cfg.Signer()
 	if err != nil {
 		return nil, err
 	}
-	return ledger.SignCheckpoint(t.word(t.Me.ID, purpose, of...), key)
+	return ledger.SignCheckpoint(t.token(t.Me.ID, purpose, of...), key)
 }
 
 func isSigned(signed []byte, want ledger.Checkpoint, keys ledger.KeyState) bool {
@@ -61,8 +61,8 @@ func (t *Talk) deliver(ctx context.Context) {
 	for pause := time.Second; ; pause = min(2*pause, 5*time.Minute) {
 		var again <-chan time.Time
 		for d, doc := range t.privateTexts() {
-			if doc.By == t.Me.ID && !t.notes.has(sentKey+d.String()) {
-				sending, cancel := context.WithTimeout(ctx, roundWithin)
+			if doc.By == t.Me.ID && !t.flags.has(sentKey+d.String()) {
+				sending, cancel := context.WithTimeout(ctx, roundTimeout)
 				if !t.send(sending, d, doc) {
 					again = time.After(pause)
 				}
@@ -72,7 +72,7 @@ func (t *Talk) deliver(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-t.post:
+		case <-t.wakeDelivery:
 			pause = time.Second / 2
 		case <-again:
 		}
@@ -85,11 +85,11 @@ func (t *Talk) send(ctx context.Context, d digest.Digest, doc ledger.TalkText) b
 		return false
 	}
 	owner, _ := ownerOf(doc.Repo)
-	_, _ = t.Logsync.Refresh(ctx, owner) // her keys may have been stolen
+	_, _ = t.Syncer.Refresh(ctx, owner) // her keys may have been stolen
 	keys, err := t.Ledger.Keys(owner)
 	me, perr := t.Ledger.Prove(ctx, t.Me.ID, 0)
-	signed, serr := t.signWord("text", d)
-	if errors.Join(err, perr, serr) != nil || t.Trust.IsFrozen(owner) {
+	signed, serr := t.signToken("text", d)
+	if errors.Join(err, perr, serr) != nil || t.Validator.IsFrozen(owner) {
 		return false
 	}
 	keys.Threshold = 1 // any of several people may read it
@@ -99,14 +99,14 @@ func (t *Talk) send(ctx context.Context, d digest.Digest, doc ledger.TalkText) b
 	t.Peers.EachPeer(ctx, peers.LogKey(owner), func(p peer.ID) {
 		nonce := rand.Text()
 		proof, err := t.Peers.Request(ctx, p, opPrivate, peers.Encode(delivery{Repo: doc.Repo, Nonce: nonce}))
-		if err != nil || !isSigned(proof, t.word(owner, "node", nonce, t.Net.ID(), p), keys) {
+		if err != nil || !isSigned(proof, t.token(owner, "node", nonce, t.Net.ID(), p), keys) {
 			return
 		}
 		b, err := t.private.Get(d) // unless it was taken back
 		if err == nil {
 			_, err = t.Peers.Request(ctx, p, opPrivate, peers.Encode(delivery{Text: b, Author: me.Encode(), Signed: string(signed)}))
 		}
-		if err == nil && t.notes.set(true, sentKey, d.String()) == nil {
+		if err == nil && t.flags.set(true, sentKey, d.String()) == nil {
 			arrived.Store(true)
 			cancel()
 		}
@@ -122,39 +122,39 @@ func decodeDelivery(b []byte) (q delivery, doc ledger.TalkText, by *ledger.Prove
 		by, err = ledger.DecodeProved(q.Author)
 	}
 	if err != nil {
-		return q, doc, nil, fmt.Errorf("%w: %w", problem.ErrGarbage, err)
+		return q, doc, nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
 	}
 	return q, doc, by, nil
 }
 
-func (t *Talk) answerPrivate(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
+func (t *Talk) handlePrivate(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
 	q, doc, by, err := decodeDelivery(req)
 	switch {
 	case err != nil:
 		return nil, err
 	case by == nil && t.isMine(q.Repo):
-		return t.signWord("node", q.Nonce, from, t.Net.ID())
+		return t.signToken("node", q.Nonce, from, t.Net.ID())
 	case by == nil || !t.isMine(doc.Repo):
 		return nil, problem.ErrNotFound
 	}
 	_, head, err := by.Verify()
 	if err != nil || by.Author() != doc.By || doc.By == t.Me.ID {
-		return nil, problem.ErrGarbage
+		return nil, problem.ErrMalformed
 	}
 	keys, err := by.KeysAt(head.Size)
 	if here, herr := t.Ledger.Head(doc.By); herr == nil && here.Size > head.Size {
 		keys, err = t.Ledger.Keys(doc.By)
 	}
-	if err != nil || !isSigned([]byte(q.Signed), t.word(doc.By, "text", digest.FromBytes(q.Text)), keys) {
-		return nil, problem.ErrGarbage
+	if err != nil || !isSigned([]byte(q.Signed), t.token(doc.By, "text", digest.FromBytes(q.Text)), keys) {
+		return nil, problem.ErrMalformed
 	}
-	return nil, t.takePrivate(doc, q.Text)
+	return nil, t.acceptPrivate(doc, q.Text)
 }
 
-// takePrivate refuses a text for which there is no room: its writer tries again.
-func (t *Talk) takePrivate(doc ledger.TalkText, b []byte) error {
-	t.writing.Lock()
-	defer t.writing.Unlock()
+// acceptPrivate refuses a text for which there is no room: its writer tries again.
+func (t *Talk) acceptPrivate(doc ledger.TalkText, b []byte) error {
+	t.writeMu.Lock()
+	defer t.writeMu.Unlock()
 	if t.private.Has(digest.FromBytes(b)) {
 		return nil
 	}
@@ -167,10 +167,10 @@ func (t *Talk) takePrivate(doc ledger.TalkText, b []byte) error {
 			strangers++
 		}
 	}
-	if t.notes.has(mutedKey+string(doc.By)) || his >= perDay || strangers >= maxStrangers && !slices.Contains(circle, doc.By) {
+	if t.flags.has(mutedKey+string(doc.By)) || his >= maxPerDay || strangers >= maxUntrusted && !slices.Contains(circle, doc.By) {
 		return problem.ErrNotFound
 	}
-	defer t.tell()
+	defer t.notify()
 	_, err := t.private.Put(b)
 	return err
 }

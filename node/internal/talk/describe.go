@@ -27,9 +27,9 @@ func (t *Talk) repoOf(ctx context.Context, name string) (repo, version string, e
 	owner, ref := target.Author, target.Ref
 	o, err := t.Ledger.Ownership(owner, ref.Repo)
 	if !o.Owned && o.Transferred == "" && t.Net != nil {
-		ctx, cancel := context.WithTimeout(ctx, fetchWithin)
+		ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 		defer cancel()
-		t.hear(ctx, []ledger.AuthorID{owner})
+		t.requestLogs(ctx, []ledger.AuthorID{owner})
 		o, err = t.Ledger.Ownership(owner, ref.Repo)
 	}
 	if err == nil && !o.Owned && o.Transferred == "" {
@@ -47,8 +47,8 @@ func (t *Talk) release(ctx context.Context, repo, tag string) (index.Record, err
 	return t.Catalog.Newest(ctx, owner, name, func(has string) bool { return has == tag || tag == "" && !strings.HasPrefix(has, "sha256-") })
 }
 
-// about names a repository, with the tag under which an image came out last in it.
-func (t *Talk) about(repo string, image digest.Digest) string {
+// subjectName names a repository, with the tag under which an image came out last in it.
+func (t *Talk) subjectName(repo string, image digest.Digest) string {
 	owner, name := ownerOf(repo)
 	text := t.Catalog.NameOf(owner) + "/" + name
 	if image == "" {
@@ -63,19 +63,19 @@ func (t *Talk) about(repo string, image digest.Digest) string {
 	return text
 }
 
-// waits reports whether a thread lacks a word of the repository's author.
-func (t *Talk) waits(repo string, th shownThread) bool {
+// isUnanswered reports whether a thread lacks a word of the repository's author.
+func (t *Talk) isUnanswered(repo string, th threadView) bool {
 	owner, _ := ownerOf(repo)
-	return !th.closed && !th.hidden && slices.ContainsFunc(th.texts, func(x text) bool { return !x.published && x.at.Author != owner })
+	return !th.closed && !th.hidden && slices.ContainsFunc(th.messages, func(x message) bool { return !x.published && x.at.Author != owner })
 }
 
-// waitsFor names a repository's author, and what may keep her from answering.
-func (t *Talk) waitsFor(repo string) string {
+// awaitedAuthor names a repository's author, and what may keep her from answering.
+func (t *Talk) awaitedAuthor(repo string) string {
 	owner, name := ownerOf(repo)
 	who := t.Catalog.NameOf(owner)
 	keys, _ := t.Ledger.Keys(owner)
 	o, _ := t.Ledger.Ownership(owner, name)
-	status, _ := t.Signing.Author(context.Background(), string(owner))
+	status, _ := t.Signer.Author(context.Background(), string(owner))
 	switch {
 	case o.Transferred != "":
 		return fmt.Sprintf("%s, who gave the repository away: ask about %s/%s", who, t.Catalog.NameOf(o.Transferred), name)
@@ -91,9 +91,9 @@ func (t *Talk) waitsFor(repo string) string {
 	return who
 }
 
-func (t *Talk) describe(ctx context.Context, s shown, wanted func(shownThread) bool) (all []Thread) {
+func (t *Talk) describe(ctx context.Context, s boardView, wanted func(threadView) bool) (all []Thread) {
 	owner, _ := ownerOf(s.repo)
-	waitsFor := sync.OnceValue(func() string { return t.waitsFor(s.repo) })
+	waitsFor := sync.OnceValue(func() string { return t.awaitedAuthor(s.repo) })
 	newest := sync.OnceValue(func() index.Record {
 		rec, _ := t.release(ctx, s.repo, "") // all may be revoked
 		return rec
@@ -105,24 +105,24 @@ func (t *Talk) describe(ctx context.Context, s shown, wanted func(shownThread) b
 		one := Thread{ID: th.id, IsYours: owner == t.Me.ID, Closed: th.closed, Hidden: th.hidden}
 		concerns, _ := t.concerns(s.repo, th)
 		var image digest.Digest
-		for _, x := range th.texts {
+		for _, x := range th.messages {
 			doc, fits := t.document(&x)
-			if !fits && (doc.Text != "" || t.isBad(&x)) {
+			if !fits && (doc.Text != "" || t.isInvalid(&x)) {
 				continue
 			}
 			if one.Published = one.Published || x.published; image == "" {
 				image = doc.Image
 			}
 			one.Texts = append(one.Texts, Text{
-				ID: x.id, Author: string(x.at.Author), Name: t.Catalog.NameOf(x.at.Author), ByAuthor: x.at.Author == owner, Stranger: x.rank >= isPublic,
+				ID: x.id, Author: string(x.at.Author), Name: t.Catalog.NameOf(x.at.Author), ByAuthor: x.at.Author == owner, Stranger: x.rank >= rankPublic,
 				At: x.At, Published: x.published, Text: doc.Text,
 				Unread: concerns && doc.Text != "" && t.isUnread(&x), // it may have arrived since it was looked for
 			})
 		}
-		if one.About = t.about(s.repo, image); image != "" && newest().Digest != image {
+		if one.About = t.subjectName(s.repo, image); image != "" && newest().Digest != image {
 			one.Newest = newest().Tag
 		}
-		if t.waits(s.repo, th) {
+		if t.isUnanswered(s.repo, th) {
 			one.Waits = waitsFor()
 		}
 		if one.Texts != nil {
@@ -132,10 +132,10 @@ func (t *Talk) describe(ctx context.Context, s shown, wanted func(shownThread) b
 	return all
 }
 
-// isBad reports whether a text was fetched, and cannot be shown.
-func (t *Talk) isBad(x *text) bool {
+// isInvalid reports whether a text was fetched, and cannot be shown.
+func (t *Talk) isInvalid(x *message) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	h, isRead := t.headers[x.Text]
-	return isRead && !h.fits(x)
+	return isRead && !h.matches(x)
 }

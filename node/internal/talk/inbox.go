@@ -10,17 +10,17 @@ import (
 
 // inbox says which texts of strangers this author sees.
 type inbox struct {
-	taken map[*text]bool
-	more  map[string]int // by repository: the questions that found no room
+	admitted map[*message]bool
+	overflow map[string]int // by repository: the questions that found no room
 }
 
 // question is what one stranger says in one thread.
 type question struct {
 	repo          string
-	texts         []*text
+	messages      []*message
 	vouches, work int
 	nth           int // of this stranger's questions, so that one cannot crowd the others out
-	isHere        bool
+	isLocal       bool
 }
 
 // fillInbox takes the open questions with most vouches and work. The caller holds mu, and has caught up.
@@ -30,7 +30,7 @@ func (t *Talk) fillInbox() (*inbox, error) {
 	}
 	var all []*question
 	asked := map[ledger.AuthorID]int{}
-	for _, repo := range slices.Sorted(slices.Values(t.notes.all(aboutKey))) {
+	for _, repo := range slices.Sorted(slices.Values(t.flags.all(aboutKey))) {
 		if owner, _ := ownerOf(repo); owner != t.Me.ID {
 			continue
 		}
@@ -43,16 +43,16 @@ func (t *Talk) fillInbox() (*inbox, error) {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b *question) int {
-		return cmp.Or(cmp.Compare(b.vouches, a.vouches), cmp.Compare(a.nth/perDay, b.nth/perDay), cmp.Compare(b.work, a.work), cmp.Compare(a.nth, b.nth), trueFirst(a.isHere, b.isHere))
+		return cmp.Or(cmp.Compare(b.vouches, a.vouches), cmp.Compare(a.nth/maxPerDay, b.nth/maxPerDay), cmp.Compare(b.work, a.work), cmp.Compare(a.nth, b.nth), trueFirst(a.isLocal, b.isLocal))
 	})
-	t.inbox = &inbox{taken: map[*text]bool{}, more: map[string]int{}}
+	t.inbox = &inbox{admitted: map[*message]bool{}, overflow: map[string]int{}}
 	for i, q := range all {
-		if i >= maxStrangers {
-			t.inbox.more[q.repo]++
+		if i >= maxUntrusted {
+			t.inbox.overflow[q.repo]++
 			continue
 		}
-		for _, x := range q.texts[:min(len(q.texts), perDay)] {
-			t.inbox.taken[x] = true
+		for _, x := range q.messages[:min(len(q.messages), maxPerDay)] {
+			t.inbox.admitted[x] = true
 		}
 	}
 	return t.inbox, nil
@@ -60,54 +60,54 @@ func (t *Talk) fillInbox() (*inbox, error) {
 
 func (t *Talk) questionsIn(repo string, th *thread, asked map[ledger.AuthorID]int) (all []*question) {
 	by := map[ledger.AuthorID]*question{}
-	for _, x := range th.texts {
+	for _, x := range th.messages {
 		author := x.at.Author
-		if h, isRead := t.headers[x.Text]; x.rank != byStranger || isRead && !h.fits(x) {
+		if h, isRead := t.headers[x.Text]; x.rank != rankUntrusted || isRead && !h.matches(x) {
 			continue
 		}
 		if by[author] == nil {
-			q := &question{repo: repo, work: t.workOf(author), nth: asked[author], isHere: t.shelf.Has(x.Text)}
+			q := &question{repo: repo, work: t.workOf(author), nth: asked[author], isLocal: t.public.Has(x.Text)}
 			q.vouches, _ = t.Quotas.VouchesFor(author) // else none
 			by[author], all = q, append(all, q)
 			asked[author]++
 		}
-		by[author].texts = append(by[author].texts, x)
+		by[author].messages = append(by[author].messages, x)
 	}
 	return all
 }
 
 func (t *Talk) workOf(author ledger.AuthorID) int {
-	if _, known := t.worth[author]; !known {
+	if _, known := t.workBits[author]; !known {
 		if e, _, err := t.Catalog.EntryAt(store.EntryAt{Author: author}); err == nil && e.Inception != nil {
-			t.worth[author] = e.Inception.Work.Bits
+			t.workBits[author] = e.Inception.Work.Bits
 		}
 	}
-	return t.worth[author]
+	return t.workBits[author]
 }
 
-// shown is a repository's talk as the user sees it. It is a copy, which needs no lock.
-type shown struct {
-	repo      string
-	threads   []shownThread
-	off       bool
-	elsewhere string
-	more      int
-	unheard   []ledger.AuthorID // who were answered, and whose logs are not here
+// boardView is a repository's talk as the user sees it. It is a copy, which needs no lock.
+type boardView struct {
+	repo        string
+	threads     []threadView
+	off         bool
+	redirect    string
+	overflow    int
+	missingLogs []ledger.AuthorID // who were answered, and whose logs are not here
 }
 
-type shownThread struct {
-	place, id      string
-	texts          []text
+type threadView struct {
+	rootKey, id    string
+	messages       []message
 	closed, hidden bool
 }
 
-// shownOf is the talk about some repositories.
-func (t *Talk) shownOf(repos ...string) (all []shown, err error) {
+// viewsOf is the talk about some repositories.
+func (t *Talk) viewsOf(repos ...string) (all []boardView, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.catchUp()
+	t.applyEvents()
 	for _, repo := range repos {
-		one, err := t.shownOne(repo)
+		one, err := t.viewOf(repo)
 		if err != nil {
 			return nil, err
 		}
@@ -116,49 +116,49 @@ func (t *Talk) shownOf(repos ...string) (all []shown, err error) {
 	return all, nil
 }
 
-// keptUp is all talk that is kept up to date.
-func (t *Talk) keptUp() ([]shown, error) {
+// trackedViews is all talk that is kept up to date.
+func (t *Talk) trackedViews() ([]boardView, error) {
 	t.mu.Lock() // nobody is between hearing and noting
-	t.heardMu.Lock()
-	isQuiet := t.heard == nil && len(t.notes.all(aboutKey)) == 0
-	t.heardMu.Unlock()
+	t.eventsMu.Lock()
+	isQuiet := t.events == nil && len(t.flags.all(aboutKey)) == 0
+	t.eventsMu.Unlock()
 	t.mu.Unlock()
 	if isQuiet {
 		return nil, nil
 	}
-	if _, err := t.shownOf(); err != nil { // there may be more of it by now
+	if _, err := t.viewsOf(); err != nil { // there may be more of it by now
 		return nil, err
 	}
-	return t.shownOf(t.notes.all(aboutKey)...)
+	return t.viewsOf(t.flags.all(aboutKey)...)
 }
 
-func (t *Talk) shownOne(repo string) (shown, error) {
+func (t *Talk) viewOf(repo string) (boardView, error) {
 	b, err := t.board(repo)
 	if err != nil {
-		return shown{}, err
+		return boardView{}, err
 	}
-	in, out := &inbox{}, shown{repo: repo, off: b.off, elsewhere: b.elsewhere}
+	in, out := &inbox{}, boardView{repo: repo, off: b.off, redirect: b.redirect}
 	if owner, _ := ownerOf(repo); owner == t.Me.ID && len(b.threads) > 0 {
-		t.keepUp(repo)
+		t.track(repo)
 		if in, err = t.fillInbox(); err != nil {
-			return shown{}, err
+			return boardView{}, err
 		}
 	}
-	out.more = in.more[repo]
+	out.overflow = in.overflow[repo]
 	for _, th := range b.threads {
-		one, isMine := shownThread{place: th.place, id: th.id, closed: th.closed, hidden: th.hidden}, false
-		for _, x := range th.texts {
-			if h, isRead := t.headers[x.Text]; (x.rank != byStranger || in.taken[x]) && (!isRead || h.fits(x)) {
-				one.texts, isMine = append(one.texts, *x), isMine || x.rank != isPublic
+		one, isMine := threadView{rootKey: th.rootKey, id: th.id, closed: th.closed, hidden: th.hidden}, false
+		for _, x := range th.messages {
+			if h, isRead := t.headers[x.Text]; (x.rank != rankUntrusted || in.admitted[x]) && (!isRead || h.matches(x)) {
+				one.messages, isMine = append(one.messages, *x), isMine || x.rank != rankPublic
 			}
-			if author, index, ok := ledger.ParseTalkPlace(x.Reply); ok && x.published && !slices.ContainsFunc(b.said[author], func(x *text) bool { return x.at.Index == index }) {
-				out.unheard = append(out.unheard, author)
+			if author, index, ok := ledger.ParseTalkPlace(x.Reply); ok && x.published && !slices.ContainsFunc(b.byAuthor[author], func(x *message) bool { return x.at.Index == index }) {
+				out.missingLogs = append(out.missingLogs, author)
 			}
 		}
-		if n := len(one.texts); n > maxTexts {
-			one.texts = slices.Delete(one.texts, 1, n+1-maxTexts)
+		if n := len(one.messages); n > maxTexts {
+			one.messages = slices.Delete(one.messages, 1, n+1-maxTexts)
 		}
-		if len(one.texts) > 0 && (isMine || len(out.threads) < maxThreads) {
+		if len(one.messages) > 0 && (isMine || len(out.threads) < maxThreads) {
 			out.threads = append(out.threads, one)
 		}
 	}

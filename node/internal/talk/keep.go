@@ -17,12 +17,12 @@ import (
 )
 
 const (
-	// gather is how long a flood of entries is put together, and lookEvery how often the node looks whether its user trusts others.
-	gather, lookEvery = 200 * time.Millisecond, 5 * time.Second
-	// roundWithin bounds the fetching of one round, so that texts that nobody has hold nothing up.
-	roundWithin = 20 * time.Second
-	// maxUnheard bounds the logs that are asked for at once.
-	maxUnheard = 8
+	// syncDebounce is how long a flood of entries is put together, and trustPollInterval how often the node looks whether its user trusts others.
+	syncDebounce, trustPollInterval = 200 * time.Millisecond, 5 * time.Second
+	// roundTimeout bounds the fetching of one round, so that texts that nobody has hold nothing up.
+	roundTimeout = 20 * time.Second
+	// maxLogRequests bounds the logs that are asked for at once.
+	maxLogRequests = 8
 )
 
 // header is what a text says of itself; the zero value is that of one that cannot be shown.
@@ -32,12 +32,12 @@ type header struct {
 	size int64
 }
 
-func (h header) fits(x *text) bool { return h == header{x.at.Author, x.Repo, x.Size} }
+func (h header) matches(x *message) bool { return h == header{x.at.Author, x.Repo, x.Size} }
 
 func keyOf(repo string) []byte { return []byte("/talk/" + repo) }
 
 // check reads a document, and reports whether it is the text of an entry.
-func (t *Talk) check(x *text, b []byte) (ledger.TalkText, bool) {
+func (t *Talk) check(x *message, b []byte) (ledger.TalkText, bool) {
 	doc, err := ledger.DecodeTalkText(b)
 	h := header{doc.By, doc.Repo, int64(len(b))}
 	if err != nil {
@@ -45,17 +45,17 @@ func (t *Talk) check(x *text, b []byte) (ledger.TalkText, bool) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.headers[x.Text] = h; !h.fits(x) {
+	if t.headers[x.Text] = h; !h.matches(x) {
 		t.inbox = nil
 	}
-	return doc, h.fits(x)
+	return doc, h.matches(x)
 }
 
 // document is the text of an entry, if it is here.
-func (t *Talk) document(x *text) (ledger.TalkText, bool) {
-	b, err := t.shelf.Get(x.Text)
-	if errors.Is(err, papers.ErrChanged) {
-		_ = t.shelf.Remove(x.Text) // it is fetched again
+func (t *Talk) document(x *message) (ledger.TalkText, bool) {
+	b, err := t.public.Get(x.Text)
+	if errors.Is(err, papers.ErrCorrupt) {
+		_ = t.public.Remove(x.Text) // it is fetched again
 	}
 	if err != nil {
 		return ledger.TalkText{}, false
@@ -63,19 +63,19 @@ func (t *Talk) document(x *text) (ledger.TalkText, bool) {
 	return t.check(x, b)
 }
 
-// wanted are the texts that have room here, the most trusted first.
-func wanted(all []shown) (texts []*text) {
+// withinQuota are the texts that have room here, the most trusted first.
+func withinQuota(all []boardView) (texts []*message) {
 	for _, s := range all {
 		for _, th := range s.threads {
-			for i := range th.texts {
-				texts = append(texts, &th.texts[i])
+			for i := range th.messages {
+				texts = append(texts, &th.messages[i])
 			}
 		}
 	}
-	slices.SortStableFunc(texts, func(a, b *text) int { return cmp.Compare(a.rank, b.rank) })
+	slices.SortStableFunc(texts, func(a, b *message) int { return cmp.Compare(a.rank, b.rank) })
 	var size int64
 	for i, x := range texts {
-		if size += x.Size; size > maxKept && x.rank != byMe {
+		if size += x.Size; size > maxStoredBytes && x.rank != rankOwn {
 			return texts[:i]
 		}
 	}
@@ -83,16 +83,16 @@ func wanted(all []shown) (texts []*text) {
 }
 
 // prune deletes the texts that are not shown any more, and gives those that are.
-func (t *Talk) prune() ([]shown, error) {
-	t.writing.Lock()
-	defer t.writing.Unlock()
-	here := t.shelf.All() // what comes after this was wanted after it
-	all, err := t.keptUp()
+func (t *Talk) prune() ([]boardView, error) {
+	t.writeMu.Lock()
+	defer t.writeMu.Unlock()
+	here := t.public.All() // what comes after this was wanted after it
+	all, err := t.trackedViews()
 	if err != nil {
 		return nil, err
 	}
 	stays := map[digest.Digest]bool{}
-	for _, x := range wanted(all) {
+	for _, x := range withinQuota(all) {
 		t.mu.Lock()
 		_, isRead := t.headers[x.Text]
 		t.mu.Unlock()
@@ -102,19 +102,19 @@ func (t *Talk) prune() ([]shown, error) {
 		stays[x.Text] = stays[x.Text] || isRead
 	}
 	for _, d := range here {
-		if !stays[d] && !t.notes.has(ownKey+d.String()) {
-			err = errors.Join(err, t.shelf.Remove(d))
+		if !stays[d] && !t.flags.has(ownKey+d.String()) {
+			err = errors.Join(err, t.public.Remove(d))
 		}
 	}
 	return all, err
 }
 
-func (t *Talk) missing(all []shown) []*text {
-	return slices.DeleteFunc(wanted(all), func(x *text) bool { return t.shelf.Has(x.Text) })
+func (t *Talk) missing(all []boardView) []*message {
+	return slices.DeleteFunc(withinQuota(all), func(x *message) bool { return t.public.Has(x.Text) })
 }
 
 // fetch brings texts, as far as somebody has them.
-func (t *Talk) fetch(ctx context.Context, missing []*text) {
+func (t *Talk) fetch(ctx context.Context, missing []*message) {
 	if t.Net == nil {
 		return
 	}
@@ -123,23 +123,23 @@ func (t *Talk) fetch(ctx context.Context, missing []*text) {
 	holders := map[string]*papers.Holders{}
 	for _, x := range missing {
 		if holders[x.Repo] == nil {
-			holders[x.Repo] = t.shelf.Holders(keyOf(x.Repo))
+			holders[x.Repo] = t.public.Holders(keyOf(x.Repo))
 		}
 		from := holders[x.Repo]
 		g.Go(func() error {
-			if ctx.Err() != nil || t.shelf.Bytes()+x.Size > maxKept {
-				return papers.ErrNobody
+			if ctx.Err() != nil || t.public.Bytes()+x.Size > maxStoredBytes {
+				return papers.ErrNoHolder
 			}
-			b, err := from.Ask(ctx, x.Text)
+			b, err := from.Fetch(ctx, x.Text)
 			if err != nil {
 				return err
 			}
 			if _, fits := t.check(x, b); fits {
-				if _, err = t.shelf.Put(b); err == nil {
-					t.tell()
+				if _, err = t.public.Put(b); err == nil {
+					t.notify()
 				}
 			}
-			signal(t.wake) // it may have been taken back meanwhile
+			signal(t.wakeSync) // it may have been taken back meanwhile
 			return err
 		})
 	}
@@ -148,18 +148,18 @@ func (t *Talk) fetch(ctx context.Context, missing []*text) {
 	}
 }
 
-// hear asks for the logs of people whom a repository's author has answered.
-func (t *Talk) hear(ctx context.Context, authors []ledger.AuthorID) {
+// requestLogs asks for the logs of people whom a repository's author has answered.
+func (t *Talk) requestLogs(ctx context.Context, authors []ledger.AuthorID) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	slices.Sort(authors)
 	authors = slices.Compact(authors)
-	for _, a := range authors[:min(len(authors), maxUnheard)] {
+	for _, a := range authors[:min(len(authors), maxLogRequests)] {
 		wg.Go(func() {
 			if _, err := t.Ledger.Head(a); err != nil {
-				t.Logsync.BringLog(ctx, a)
+				t.Syncer.FetchLog(ctx, a)
 			} else {
-				_, _ = t.Logsync.Refresh(ctx, a) // what is here has to do then
+				_, _ = t.Syncer.Refresh(ctx, a) // what is here has to do then
 			}
 		})
 	}
@@ -169,21 +169,21 @@ func (t *Talk) hear(ctx context.Context, authors []ledger.AuthorID) {
 func (t *Talk) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	work := make(chan []shown, 1)
+	work := make(chan []boardView, 1)
 	wg.Go(func() { t.deliver(ctx) })
-	wg.Go(func() { t.bring(ctx, work) }) // apart, so that nothing delays the deleting
+	wg.Go(func() { t.runFetch(ctx, work) }) // apart, so that nothing delays the deleting
 	t.findOwn()
-	look := time.NewTicker(lookEvery)
+	look := time.NewTicker(trustPollInterval)
 	defer look.Stop()
-	for signal(t.wake); ; {
+	for signal(t.wakeSync); ; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-look.C:
-			if len(t.notes.all(aboutKey)) > 0 {
-				_, _ = t.shownOf() // it wakes this loop if others count now
+			if len(t.flags.all(aboutKey)) > 0 {
+				_, _ = t.viewsOf() // it wakes this loop if others count now
 			}
-		case <-t.wake:
+		case <-t.wakeSync:
 			all, err := t.prune()
 			if err != nil && ctx.Err() == nil {
 				t.log.Warn("cannot bring questions and answers up to date", "err", err)
@@ -193,23 +193,23 @@ func (t *Talk) Run(ctx context.Context) {
 			default:
 			}
 			work <- all
-			t.tell()
-			peers.Pause(ctx, gather)
+			t.notify()
+			peers.Sleep(ctx, syncDebounce)
 		}
 	}
 }
 
-// try is the last one for a text. Each has its own pause, so that texts that nobody has cause little traffic.
-type try struct {
-	at    time.Time
-	pause time.Duration
+// fetchAttempt is the last one for a text. Each has its own pause, so that texts that nobody has cause little traffic.
+type fetchAttempt struct {
+	at      time.Time
+	backoff time.Duration
 }
 
-// bring fetches what is missing of the latest talk, again and again, and announces what is here.
-func (t *Talk) bring(ctx context.Context, work chan []shown) {
-	var all []shown
+// runFetch fetches what is missing of the latest talk, again and again, and announces what is here.
+func (t *Talk) runFetch(ctx context.Context, work chan []boardView) {
+	var all []boardView
 	var again <-chan time.Time
-	announced, tries := map[string]bool{}, map[digest.Digest]try{}
+	announced, tries := map[string]bool{}, map[digest.Digest]fetchAttempt{}
 	for {
 		select {
 		case <-ctx.Done():
@@ -217,17 +217,17 @@ func (t *Talk) bring(ctx context.Context, work chan []shown) {
 		case all = <-work:
 		case <-again:
 		}
-		var due []*text
+		var due []*message
 		before := tries
-		tries, again = map[digest.Digest]try{}, nil
+		tries, again = map[digest.Digest]fetchAttempt{}, nil
 		for _, x := range t.missing(all) {
 			last := before[x.Text]
-			if time.Since(last.at) >= last.pause {
-				due, last = append(due, x), try{time.Now(), min(max(2*last.pause, time.Second), 5*time.Minute)}
+			if time.Since(last.at) >= last.backoff {
+				due, last = append(due, x), fetchAttempt{time.Now(), min(max(2*last.backoff, time.Second), 5*time.Minute)}
 			}
 			tries[x.Text] = last
 		}
-		round, cancel := context.WithTimeout(ctx, roundWithin)
+		round, cancel := context.WithTimeout(ctx, roundTimeout)
 		t.fetch(round, due)
 		if cancel(); len(tries) > 0 {
 			again = time.After(time.Second)
@@ -235,7 +235,7 @@ func (t *Talk) bring(ctx context.Context, work chan []shown) {
 		for _, s := range all {
 			if len(s.threads) > 0 && !announced[s.repo] && ctx.Err() == nil && len(work) == 0 {
 				announced[s.repo] = true
-				t.shelf.Announce(ctx, keyOf(s.repo))
+				t.public.Announce(ctx, keyOf(s.repo))
 			}
 		}
 	}
@@ -249,7 +249,7 @@ func (t *Talk) findOwn() {
 		for _, name := range names {
 			if after = name; t.hasEntries(string(t.Me.ID) + "/" + name) {
 				t.mu.Lock()
-				t.keepUp(string(t.Me.ID) + "/" + name)
+				t.track(string(t.Me.ID) + "/" + name)
 				t.mu.Unlock()
 			}
 		}

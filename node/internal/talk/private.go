@@ -28,16 +28,16 @@ func (t *Talk) privateTexts() map[digest.Digest]ledger.TalkText {
 func (t *Talk) privateThreads(repo string) (all []Thread) {
 	circle := t.cfg.Circle()
 	for d, doc := range t.privateTexts() {
-		id, isOwn, isSent := idOf(d.String()), doc.By == t.Me.ID, t.notes.has(sentKey+d.String())
+		id, isOwn, isSent := idOf(d.String()), doc.By == t.Me.ID, t.flags.has(sentKey+d.String())
 		if repo != "" && doc.Repo != repo {
 			continue
 		}
-		th := Thread{ID: id, About: t.about(doc.Repo, doc.Image), IsYours: !isOwn, Private: true, Texts: []Text{{
+		th := Thread{ID: id, About: t.subjectName(doc.Repo, doc.Image), IsYours: !isOwn, Private: true, Texts: []Text{{
 			ID: id, Author: string(doc.By), Name: t.Catalog.NameOf(doc.By), Stranger: !isOwn && !slices.Contains(circle, doc.By),
-			At: doc.At, Unread: !isOwn && !t.notes.has(readKey+id), Text: doc.Text,
+			At: doc.At, Unread: !isOwn && !t.flags.has(readKey+id), Text: doc.Text,
 		}}}
 		if isOwn && !isSent {
-			th.Waits = "a node of " + t.waitsFor(doc.Repo)
+			th.Waits = "a node of " + t.awaitedAuthor(doc.Repo)
 		}
 		all = append(all, th)
 	}
@@ -45,8 +45,8 @@ func (t *Talk) privateThreads(repo string) (all []Thread) {
 	return all
 }
 
-// sayPrivately keeps a text until a node of the repository's author has taken it.
-func (t *Talk) sayPrivately(ctx context.Context, doc ledger.TalkText) (Done, error) {
+// queuePrivate keeps a text until a node of the repository's author has taken it.
+func (t *Talk) queuePrivate(ctx context.Context, doc ledger.TalkText) (Done, error) {
 	if t.isMine(doc.Repo) {
 		return Done{}, fmt.Errorf("%w: the repository is yours", problem.ErrBadRequest)
 	}
@@ -60,38 +60,38 @@ func (t *Talk) sayPrivately(ctx context.Context, doc ledger.TalkText) (Done, err
 	doc.At = t.Now().UTC().Truncate(time.Second)
 	b := doc.Encode()
 	d := digest.FromBytes(b)
-	err := t.notes.set(true, ownKey, d.String())
+	err := t.flags.set(true, ownKey, d.String())
 	if err == nil {
 		_, err = t.private.Put(b)
 	}
 	if err != nil {
 		return Done{}, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, fetchWithin)
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	if t.send(ctx, d, doc) {
 		return Done{Thread: idOf(d.String()), Says: "a node of " + t.Catalog.NameOf(owner) + " has it, and nobody else"}, nil
 	}
-	signal(t.post)
+	signal(t.wakeDelivery)
 	return Done{Thread: idOf(d.String()), Says: "it waits on your node until a node of " + t.Catalog.NameOf(owner) + " takes it; keep yours running"}, nil
 }
 
 func (t *Talk) replyToPrivate(d digest.Digest, req ReplyRequest) (Done, error) {
-	defer t.tell()
+	defer t.notify()
 	switch id := idOf(d.String()); {
 	case req.Read:
-		return Done{Thread: id, Says: "marked as read"}, t.notes.set(true, readKey, id)
+		return Done{Thread: id, Says: "marked as read"}, t.flags.set(true, readKey, id)
 	case req.Close:
 		return Done{Thread: id, Says: "it is deleted here"}, t.forget(t.private.Remove, d)
 	}
 	return Done{}, fmt.Errorf("%w: a private text has no thread: answer by the means that it names, and delete it with --close", problem.ErrBadRequest)
 }
 
-func (t *Talk) takeBackPrivate(d digest.Digest) (Done, error) {
+func (t *Talk) retractPrivate(d digest.Digest) (Done, error) {
 	switch {
-	case !t.notes.has(ownKey + d.String()):
+	case !t.flags.has(ownKey + d.String()):
 		return Done{}, fmt.Errorf("%w: you have no text in this thread", problem.ErrNotFound)
-	case t.notes.has(sentKey + d.String()):
+	case t.flags.has(sentKey + d.String()):
 		return Done{Says: "it is deleted here; it had arrived, and stays with the repository's author"}, t.forget(t.private.Remove, d)
 	}
 	return Done{Says: "it is deleted before it arrived"}, t.forget(t.private.Remove, d)

@@ -15,8 +15,8 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// fetchWithin is how long a reader waits for texts that are not here.
-const fetchWithin = 4 * time.Second
+// fetchTimeout is how long a reader waits for texts that are not here.
+const fetchTimeout = 4 * time.Second
 
 // Request asks for threads: of a repository, one of them, or with neither the inbox.
 type Request struct {
@@ -98,27 +98,27 @@ func (t *Talk) Count(ref string) int {
 	if err != nil || !t.hasEntries(repo) {
 		return 0
 	}
-	all, err := t.shownOf(repo)
+	all, err := t.viewsOf(repo)
 	if err != nil {
 		return 0
 	}
 	return len(all[0].threads)
 }
 
-func (t *Talk) isUnread(x *text) bool {
-	return x.at.Author != t.Me.ID && t.shelf.Has(x.Text) && !t.notes.has(readKey+x.id)
+func (t *Talk) isUnread(x *message) bool {
+	return x.at.Author != t.Me.ID && t.public.Has(x.Text) && !t.flags.has(readKey+x.id)
 }
 
 // concerns reports whether a thread is about the user's repository or has a text of his, and whether he has something to read in it.
-func (t *Talk) concerns(repo string, th shownThread) (concerns, unread bool) {
+func (t *Talk) concerns(repo string, th threadView) (concerns, unread bool) {
 	owner, _ := ownerOf(repo)
-	concerns = owner == t.Me.ID && !th.closed || owner != t.Me.ID && slices.ContainsFunc(th.texts, func(x text) bool { return x.rank == byMe })
-	return concerns, concerns && slices.ContainsFunc(th.texts, func(x text) bool { return t.isUnread(&x) })
+	concerns = owner == t.Me.ID && !th.closed || owner != t.Me.ID && slices.ContainsFunc(th.messages, func(x message) bool { return x.rank == rankOwn })
+	return concerns, concerns && slices.ContainsFunc(th.messages, func(x message) bool { return t.isUnread(&x) })
 }
 
 // Unread is nil where there is nothing to read.
 func (t *Talk) Unread() (*Counts, error) {
-	all, err := t.keptUp()
+	all, err := t.trackedViews()
 	var c Counts
 	for _, s := range all {
 		for _, th := range s.threads {
@@ -130,7 +130,7 @@ func (t *Talk) Unread() (*Counts, error) {
 		}
 	}
 	for _, d := range t.private.All() {
-		if !t.notes.has(ownKey+d.String()) && !t.notes.has(readKey+idOf(d.String())) {
+		if !t.flags.has(ownKey+d.String()) && !t.flags.has(readKey+idOf(d.String())) {
 			c.Questions++
 		}
 	}
@@ -142,9 +142,9 @@ func (t *Talk) Unread() (*Counts, error) {
 
 // Threads fetches the texts that are missing, for a few seconds.
 func (t *Talk) Threads(ctx context.Context, req Request) (out Threads, err error) {
-	t.heardMu.Lock()
+	t.eventsMu.Lock()
 	changed, version := t.changed, t.version
-	t.heardMu.Unlock()
+	t.eventsMu.Unlock()
 	if req.After == version {
 		select {
 		case <-changed:
@@ -159,53 +159,53 @@ func (t *Talk) Threads(ctx context.Context, req Request) (out Threads, err error
 	case req.Thread != "":
 		out, err = t.oneThread(ctx, req.Thread)
 	case req.Repo != "":
-		out, err = t.ofRepo(ctx, req.Repo)
+		out, err = t.repoThreads(ctx, req.Repo)
 	default:
-		out, err = t.ofInbox(ctx)
+		out, err = t.inboxThreads(ctx)
 	}
-	out.Version, out.HasSpoken = version, slices.ContainsFunc(t.notes.all(ownKey), func(d string) bool { return !t.private.Has(digest.Digest(d)) })
+	out.Version, out.HasSpoken = version, slices.ContainsFunc(t.flags.all(ownKey), func(d string) bool { return !t.private.Has(digest.Digest(d)) })
 	if out.Threads == nil {
 		out.Threads = []Thread{}
 	}
 	return out, err
 }
 
-func (t *Talk) ofRepo(ctx context.Context, name string) (out Threads, err error) {
+func (t *Talk) repoThreads(ctx context.Context, name string) (out Threads, err error) {
 	repo, _, err := t.repoOf(ctx, name)
 	if err != nil {
 		return out, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, fetchWithin)
+	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
-	all, err := t.shownOf(repo)
-	if err == nil && all[0].unheard != nil {
-		asking, cancel := context.WithTimeout(ctx, fetchWithin/2)
-		t.hear(asking, all[0].unheard)
+	all, err := t.viewsOf(repo)
+	if err == nil && all[0].missingLogs != nil {
+		asking, cancel := context.WithTimeout(ctx, fetchTimeout/2)
+		t.requestLogs(asking, all[0].missingLogs)
 		cancel()
-		all, err = t.shownOf(repo)
+		all, err = t.viewsOf(repo)
 	}
 	if err != nil {
 		return out, err
 	}
 	if len(all[0].threads) > 0 {
 		t.mu.Lock()
-		t.keepUp(repo)
+		t.track(repo)
 		t.mu.Unlock()
 		t.fetch(ctx, t.missing(all))
 	}
-	out = Threads{More: all[0].more, Off: all[0].off, Elsewhere: all[0].elsewhere}
-	out.Threads = append(t.privateThreads(repo), t.describe(context.WithoutCancel(ctx), all[0], func(shownThread) bool { return true })...)
+	out = Threads{More: all[0].overflow, Off: all[0].off, Elsewhere: all[0].redirect}
+	out.Threads = append(t.privateThreads(repo), t.describe(context.WithoutCancel(ctx), all[0], func(threadView) bool { return true })...)
 	return out, nil
 }
 
-func (t *Talk) ofInbox(ctx context.Context) (out Threads, err error) {
-	all, err := t.keptUp()
+func (t *Talk) inboxThreads(ctx context.Context) (out Threads, err error) {
+	all, err := t.trackedViews()
 	out.Threads = t.privateThreads("")
 	for _, s := range all {
-		out.More += s.more
-		out.Threads = append(out.Threads, t.describe(ctx, s, func(th shownThread) bool {
+		out.More += s.overflow
+		out.Threads = append(out.Threads, t.describe(ctx, s, func(th threadView) bool {
 			concerns, unread := t.concerns(s.repo, th)
-			return unread || concerns && t.waits(s.repo, th)
+			return unread || concerns && t.isUnanswered(s.repo, th)
 		})...)
 	}
 	isStrangers := func(th Thread) bool {
@@ -217,43 +217,43 @@ func (t *Talk) ofInbox(ctx context.Context) (out Threads, err error) {
 		}
 		return b.Texts[0].At.Compare(a.Texts[0].At)
 	})
-	for _, author := range t.notes.all(mutedKey) {
+	for _, author := range t.flags.all(mutedKey) {
 		out.Muted = append(out.Muted, t.Catalog.NameOf(ledger.AuthorID(author)))
 	}
 	slices.Sort(out.Muted)
 	return out, err
 }
 
-// found is a thread, and the text in it that somebody named.
-type found struct {
-	shown
-	thread  shownThread
-	named   *text         // nil: the thread itself
+// threadMatch is a thread, and the text in it that somebody named.
+type threadMatch struct {
+	boardView
+	thread  threadView
+	named   *message      // nil: the thread itself
 	private digest.Digest // instead of all that
 }
 
 // find looks among the threads that the user has seen.
-func (t *Talk) find(id string) (f found, err error) {
+func (t *Talk) find(id string) (f threadMatch, err error) {
 	if id = strings.ToLower(typed.Word(id)); len(id) < 4 {
 		return f, fmt.Errorf("%w: %q is neither a thread nor AUTHOR/REPO", problem.ErrBadRequest, id)
 	}
-	all, err := t.keptUp()
+	all, err := t.trackedViews()
 	var ids []string
-	match := func(whole string, what found) {
+	match := func(whole string, what threadMatch) {
 		if strings.HasPrefix(whole, id) && !slices.Contains(ids, whole) {
 			ids, f = append(ids, whole), what
 		}
 	}
 	for _, s := range all {
 		for _, th := range s.threads {
-			match(th.id, found{shown: s, thread: th})
-			for i := range th.texts {
-				match(th.texts[i].id, found{shown: s, thread: th, named: &th.texts[i]})
+			match(th.id, threadMatch{boardView: s, thread: th})
+			for i := range th.messages {
+				match(th.messages[i].id, threadMatch{boardView: s, thread: th, named: &th.messages[i]})
 			}
 		}
 	}
 	for _, d := range t.private.All() {
-		match(idOf(d.String()), found{private: d})
+		match(idOf(d.String()), threadMatch{private: d})
 	}
 	switch {
 	case err == nil && len(ids) == 0:
@@ -272,9 +272,9 @@ func (t *Talk) oneThread(ctx context.Context, id string) (Threads, error) {
 	if f.private != "" {
 		return Threads{Threads: slices.DeleteFunc(t.privateThreads(""), func(th Thread) bool { return th.ID != idOf(f.private.String()) })}, nil
 	}
-	f.threads = []shownThread{f.thread}
-	fetching, cancel := context.WithTimeout(ctx, fetchWithin)
+	f.threads = []threadView{f.thread}
+	fetching, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
-	t.fetch(fetching, t.missing([]shown{f.shown}))
-	return Threads{Threads: t.describe(ctx, f.shown, func(shownThread) bool { return true })}, nil
+	t.fetch(fetching, t.missing([]boardView{f.boardView}))
+	return Threads{Threads: t.describe(ctx, f.boardView, func(threadView) bool { return true })}, nil
 }

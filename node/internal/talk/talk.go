@@ -32,12 +32,12 @@ import (
 const (
 	aboutKey, readKey, mutedKey, ownKey, sentKey = "about/", "read/", "muted/", "own/", "sent/"
 
-	// maxKept bounds the bytes of all texts.
-	maxKept = 256 << 20
-	// perDay bounds the texts of one author about another's repository.
-	perDay = 20
-	// maxStrangers bounds the open questions of strangers in the inbox, and apart from them their private texts.
-	maxStrangers = 100
+	// maxStoredBytes bounds the bytes of all texts.
+	maxStoredBytes = 256 << 20
+	// maxPerDay bounds the texts of one author about another's repository.
+	maxPerDay = 20
+	// maxUntrusted bounds the open questions of strangers in the inbox, and apart from them their private texts.
+	maxUntrusted = 100
 )
 
 // Config is what the room needs of the node.
@@ -52,49 +52,49 @@ type Config struct {
 // Talk is the room.
 type Talk struct {
 	*logs.Room
-	cfg            Config
-	log            *slog.Logger
-	shelf, private *papers.Shelf
-	wake, post     chan struct{} // of the loops for public and for private texts
-	notes          notes
-	writing        sync.Mutex // from the check of a text's limits until it is in the log
+	cfg                    Config
+	log                    *slog.Logger
+	public, private        *papers.Store
+	wakeSync, wakeDelivery chan struct{} // of the loops for public and for private texts
+	flags                  flagStore
+	writeMu                sync.Mutex // from the check of a text's limits until it is in the log
 
-	heardMu sync.Mutex
-	heard   []heard // since the boards were read
-	changed chan struct{}
-	version uint64
+	eventsMu sync.Mutex
+	events   []logEvent // since the boards were read
+	changed  chan struct{}
+	version  uint64
 
-	mu      sync.Mutex
-	boards  map[string]*board // by AUTHOR-ID/REPO
-	circle  []ledger.AuthorID
-	inbox   *inbox                   // nil: it is to be made again
-	headers map[digest.Digest]header // of texts that were read
-	worth   map[ledger.AuthorID]int  // bits of work
+	mu       sync.Mutex
+	boards   map[string]*board // by AUTHOR-ID/REPO
+	circle   []ledger.AuthorID
+	inbox    *inbox                   // nil: it is to be made again
+	headers  map[digest.Digest]header // of texts that were read
+	workBits map[ledger.AuthorID]int  // bits of work
 }
 
 // New hears of talk from now on.
 func New(r *logs.Room, cfg Config, log *slog.Logger) (t *Talk, err error) {
 	t = &Talk{
-		Room: r, cfg: cfg, log: log.With("component", "talk"), wake: make(chan struct{}, 1), post: make(chan struct{}, 1), changed: make(chan struct{}), version: 1,
-		boards: map[string]*board{}, headers: map[digest.Digest]header{}, worth: map[ledger.AuthorID]int{},
+		Room: r, cfg: cfg, log: log.With("component", "talk"), wakeSync: make(chan struct{}, 1), wakeDelivery: make(chan struct{}, 1), changed: make(chan struct{}), version: 1,
+		boards: map[string]*board{}, headers: map[digest.Digest]header{}, workBits: map[ledger.AuthorID]int{},
 	}
-	gives := func(d digest.Digest) (gives, isOwn bool) { return true, t.notes.has(ownKey + d.String()) }
-	if t.shelf, err = papers.Open(r.Peers, papers.Config{Home: cfg.Home, Kind: "talk", Max: ledger.MaxTalkDocument, Gives: gives}); err == nil {
+	gives := func(d digest.Digest) (gives, isOwn bool) { return true, t.flags.has(ownKey + d.String()) }
+	if t.public, err = papers.Open(r.Peers, papers.Config{Home: cfg.Home, Kind: "talk", Max: ledger.MaxTalkDocument, MayServe: gives}); err == nil {
 		t.private, err = papers.Open(r.Peers, papers.Config{Home: cfg.Home, Kind: opPrivate})
 	}
 	if err == nil {
-		err = t.notes.load(r.Store.Storage())
+		err = t.flags.load(r.Store.Storage())
 	}
 	if err != nil {
 		return nil, fmt.Errorf("opening questions and answers: %w", err)
 	}
-	r.Catalog.AlsoHear(t.note)
+	r.Catalog.Subscribe(t.onEntries)
 	return t, nil
 }
 
 // Operations are what this room answers peers. Nobody can ask for a private text.
 func (t *Talk) Operations() []peers.Operation {
-	return []peers.Operation{t.shelf.Operation(), {Name: opPrivate, MaxAnswer: maxPrivateAnswer, Answer: t.answerPrivate}}
+	return []peers.Operation{t.public.Operation(), {Name: opPrivate, MaxAnswer: maxPrivateResponse, Answer: t.handlePrivate}}
 }
 
 func ownerOf(repo string) (ledger.AuthorID, string) {
@@ -112,30 +112,30 @@ func (t *Talk) isMine(repo string) bool {
 	return o.Owned || o.Transferred != ""
 }
 
-// heard says that somebody has said something: about a repository, or with "" about his keys.
-type heard struct {
+// logEvent says that somebody has said something: about a repository, or with "" about his keys.
+type logEvent struct {
 	author ledger.AuthorID
 	repo   string
 }
 
-// note is called while a log is locked, so it only remembers.
-func (t *Talk) note(entries []*ledger.Entry) {
-	var all []heard
+// onEntries is called while a log is locked, so it only remembers.
+func (t *Talk) onEntries(entries []*ledger.Entry) {
+	var all []logEvent
 	for _, e := range entries {
 		switch s := e.Statement.(type) {
 		case *ledger.Attest:
 			if said, ok := ledger.TalkIn(s); ok {
-				all = append(all, heard{e.Author, said.Repo})
+				all = append(all, logEvent{e.Author, said.Repo})
 			}
 		case *ledger.Revoke, *ledger.Recover:
-			all = append(all, heard{author: e.Author})
+			all = append(all, logEvent{author: e.Author})
 		}
 	}
 	if all != nil {
-		t.heardMu.Lock()
-		t.heard = append(t.heard, all...)
-		t.heardMu.Unlock()
-		signal(t.wake)
+		t.eventsMu.Lock()
+		t.events = append(t.events, all...)
+		t.eventsMu.Unlock()
+		signal(t.wakeSync)
 	}
 }
 
@@ -146,22 +146,22 @@ func signal(c chan struct{}) {
 	}
 }
 
-// tell wakes those who follow.
-func (t *Talk) tell() {
-	t.heardMu.Lock()
-	defer t.heardMu.Unlock()
+// notify wakes those who follow.
+func (t *Talk) notify() {
+	t.eventsMu.Lock()
+	defer t.eventsMu.Unlock()
 	close(t.changed)
 	t.changed, t.version = make(chan struct{}), t.version+1
 }
 
-// notes are the room's records, which have no values.
-type notes struct {
+// flagStore are the room's records, which have no values.
+type flagStore struct {
 	bucket kv.Bucket
 	mu     sync.Mutex
 	keys   map[string]map[string]bool // by what is before the first slash
 }
 
-func (n *notes) load(b kv.Bucket) error {
+func (n *flagStore) load(b kv.Bucket) error {
 	n.bucket, n.keys = b, map[string]map[string]bool{aboutKey: {}, readKey: {}, mutedKey: {}, ownKey: {}, sentKey: {}}
 	return b.View(func(tx kv.Txn) error {
 		for kind, keys := range n.keys {
@@ -173,14 +173,14 @@ func (n *notes) load(b kv.Bucket) error {
 	})
 }
 
-func (n *notes) has(key string) bool {
+func (n *flagStore) has(key string) bool {
 	kind, rest, _ := strings.Cut(key, "/")
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.keys[kind+"/"][rest]
 }
 
-func (n *notes) all(kind string) (all []string) {
+func (n *flagStore) all(kind string) (all []string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for key := range n.keys[kind] {
@@ -190,7 +190,7 @@ func (n *notes) all(kind string) (all []string) {
 }
 
 // set makes records, or removes them.
-func (n *notes) set(there bool, kind string, keys ...string) error {
+func (n *flagStore) set(there bool, kind string, keys ...string) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	var others []string

@@ -16,9 +16,9 @@ const someone = "bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku"
 func TestOrder(t *testing.T) {
 	now := time.Now()
 	texts := func(replies ...uint64) *thread {
-		th := &thread{place: ledger.TalkPlace(someone, 0)}
+		th := &thread{rootKey: ledger.TalkPlace(someone, 0)}
 		for i, to := range replies { // each claims to be older than the one before
-			th.texts = append(th.texts, &text{Talk: ledger.Talk{At: now.Add(-time.Duration(i)), Reply: ledger.TalkPlace(someone, to)}, at: store.EntryAt{Author: someone, Index: uint64(i)}})
+			th.messages = append(th.messages, &message{Talk: ledger.Talk{At: now.Add(-time.Duration(i)), Reply: ledger.TalkPlace(someone, to)}, at: store.EntryAt{Author: someone, Index: uint64(i)}})
 		}
 		return th
 	}
@@ -28,7 +28,7 @@ func TestOrder(t *testing.T) {
 	}
 	for name, replies := range map[string][]uint64{"a thousand deep": deep, "to nothing": {77, 78}, "to themselves": {0, 1, 2}, "in a circle": {0, 3, 1, 2}} {
 		var got []uint64
-		for _, x := range inOrder([]*thread{texts(replies...)}, now)[0].texts {
+		for _, x := range sortMessages([]*thread{texts(replies...)}, now)[0].messages {
 			got = append(got, x.at.Index)
 		}
 		if len(slices.Compact(slices.Sorted(slices.Values(got)))) != len(replies) || len(got) != len(replies) || got[0] != 0 || len(replies) == len(deep) && !slices.IsSorted(got) {

@@ -48,15 +48,15 @@ type Done struct {
 	Signed *logs.Appended `json:"signed,omitempty"`
 }
 
-func justOne(fields ...bool) error {
+func exactlyOne(fields ...bool) error {
 	if len(slices.DeleteFunc(fields, func(is bool) bool { return !is })) != 1 {
 		return fmt.Errorf("%w: give a text, or one thing to do", problem.ErrBadRequest)
 	}
 	return nil
 }
 
-// Tidy makes a text as it was typed or pasted fit to be shown, or says why it is not.
-func Tidy(text string) (string, error) {
+// NormalizeText makes a text as it was typed or pasted fit to be shown, or says why it is not.
+func NormalizeText(text string) (string, error) {
 	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(strings.TrimPrefix(text, "\ufeff"))
 	text = strings.TrimRight(strings.TrimLeft(text, "\n"), " \t\n")
 	if err := ledger.CheckTalk(text); err != nil {
@@ -67,7 +67,7 @@ func Tidy(text string) (string, error) {
 
 // Say begins a thread, or changes what is taken here.
 func (t *Talk) Say(ctx context.Context, req SayRequest) (Done, error) {
-	if err := justOne(req.Text != "", req.Off, req.On, req.Elsewhere != "", req.Mute != "", req.Unmute != ""); err != nil {
+	if err := exactlyOne(req.Text != "", req.Off, req.On, req.Elsewhere != "", req.Mute != "", req.Unmute != ""); err != nil {
 		return Done{}, err
 	}
 	if req.Mute+req.Unmute != "" {
@@ -79,20 +79,20 @@ func (t *Talk) Say(ctx context.Context, req SayRequest) (Done, error) {
 	}
 	switch {
 	case req.Off:
-		return t.act(ctx, ledger.Talk{Repo: repo, Act: ledger.TalkOff}, req.Way, "it takes no more questions")
+		return t.signAction(ctx, ledger.Talk{Repo: repo, Act: ledger.TalkOff}, req.Way, "it takes no more questions")
 	case req.On:
-		return t.act(ctx, ledger.Talk{Repo: repo, Act: ledger.TalkOn}, req.Way, "it takes questions here")
+		return t.signAction(ctx, ledger.Talk{Repo: repo, Act: ledger.TalkOn}, req.Way, "it takes questions here")
 	case req.Elsewhere != "":
 		if err := ledger.CheckTalkURL(req.Elsewhere); err != nil {
 			return Done{}, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
 		}
-		return t.act(ctx, ledger.Talk{Repo: repo, Act: ledger.TalkElsewhere, URL: req.Elsewhere}, req.Way, "people with questions are sent to "+req.Elsewhere)
+		return t.signAction(ctx, ledger.Talk{Repo: repo, Act: ledger.TalkElsewhere, URL: req.Elsewhere}, req.Way, "people with questions are sent to "+req.Elsewhere)
 	}
-	return t.begin(ctx, t.present(repo), version, req)
+	return t.startThread(ctx, t.currentName(repo), version, req)
 }
 
-// present is the name that a repository has now.
-func (t *Talk) present(repo string) string {
+// currentName is the name that a repository has now.
+func (t *Talk) currentName(repo string) string {
 	owner, name := ownerOf(repo)
 	for range 8 {
 		o, _ := t.Ledger.Ownership(owner, name)
@@ -104,9 +104,9 @@ func (t *Talk) present(repo string) string {
 	return string(owner) + "/" + name
 }
 
-func (t *Talk) begin(ctx context.Context, repo, version string, req SayRequest) (_ Done, err error) {
+func (t *Talk) startThread(ctx context.Context, repo, version string, req SayRequest) (_ Done, err error) {
 	doc := ledger.TalkText{By: t.Me.ID, Repo: repo}
-	if doc.Text, err = Tidy(req.Text); err != nil {
+	if doc.Text, err = NormalizeText(req.Text); err != nil {
 		return Done{}, err
 	}
 	if doc.Image, err = digest.Parse(version); err != nil {
@@ -114,80 +114,80 @@ func (t *Talk) begin(ctx context.Context, repo, version string, req SayRequest) 
 		if doc.Image = rec.Digest; err != nil && version != "" { // revoked, perhaps: a good reason to ask
 			owner, name := ownerOf(repo)
 			if _, err := t.Ledger.Tagged(owner, name, version); err != nil {
-				return Done{}, fmt.Errorf("%w: %s has no tag %s", problem.ErrNotFound, t.about(repo, ""), version)
+				return Done{}, fmt.Errorf("%w: %s has no tag %s", problem.ErrNotFound, t.subjectName(repo, ""), version)
 			}
 		}
 	}
 	if req.Private {
-		return t.sayPrivately(ctx, doc)
+		return t.queuePrivate(ctx, doc)
 	}
-	all, err := t.shownOf(repo)
+	all, err := t.viewsOf(repo)
 	if err != nil {
 		return Done{}, err
 	}
 	if s := all[0]; !t.isMine(repo) && s.off {
-		return Done{}, fmt.Errorf("%w: %s takes no questions", problem.ErrNoQuestions, t.about(repo, ""))
-	} else if !t.isMine(repo) && s.elsewhere != "" {
-		return Done{}, fmt.Errorf("%w: %s takes them at %s", problem.ErrNoQuestions, t.about(repo, ""), s.elsewhere)
+		return Done{}, fmt.Errorf("%w: %s takes no questions", problem.ErrNoQuestions, t.subjectName(repo, ""))
+	} else if !t.isMine(repo) && s.redirect != "" {
+		return Done{}, fmt.Errorf("%w: %s takes them at %s", problem.ErrNoQuestions, t.subjectName(repo, ""), s.redirect)
 	}
 	return t.write(ctx, doc, ledger.Talk{}, req.Way)
 }
 
 // write keeps a text, and signs its entry.
 func (t *Talk) write(ctx context.Context, doc ledger.TalkText, said ledger.Talk, way logs.Way) (Done, error) {
-	t.writing.Lock()
-	defer t.writing.Unlock()
+	t.writeMu.Lock()
+	defer t.writeMu.Unlock()
 	b := doc.Encode()
 	said.Repo, said.At, said.Size, said.Text = doc.Repo, t.Now().UTC().Truncate(time.Second), int64(len(b)), digest.FromBytes(b)
-	if err := t.mayWrite(said); err != nil {
+	if err := t.checkWrite(said); err != nil {
 		return Done{}, err
 	}
-	err := t.notes.set(true, ownKey, said.Text.String())
+	err := t.flags.set(true, ownKey, said.Text.String())
 	if err == nil {
-		_, err = t.shelf.Put(b)
+		_, err = t.public.Put(b)
 	}
 	if err != nil {
 		return Done{}, err
 	}
 	signed, err := t.sign(ctx, said, way)
 	if err != nil && signed.Entry == 0 {
-		return Done{}, errors.Join(err, t.forget(t.shelf.Remove, said.Text))
+		return Done{}, errors.Join(err, t.forget(t.public.Remove, said.Text))
 	}
 	done := Done{Thread: idOf(ledger.TalkPlace(t.Me.ID, signed.Entry)), Signed: &signed, Says: "everybody can read it"}
 	if !t.isMine(doc.Repo) {
-		done.Says = "it waits for " + t.waitsFor(doc.Repo) + "; until the answer, only people who trust you see it too"
+		done.Says = "it waits for " + t.awaitedAuthor(doc.Repo) + "; until the answer, only people who trust you see it too"
 	}
 	return done, err
 }
 
 func (t *Talk) forget(remove func(digest.Digest) error, d digest.Digest) error {
-	return errors.Join(remove(d), t.notes.set(false, ownKey, d.String()), t.notes.set(false, sentKey, d.String()))
+	return errors.Join(remove(d), t.flags.set(false, ownKey, d.String()), t.flags.set(false, sentKey, d.String()))
 }
 
 func (t *Talk) sign(ctx context.Context, said ledger.Talk, way logs.Way) (logs.Appended, error) {
-	return t.Signing.AppendStatement(ctx, said.Attest(), way, func() (uint64, bool, error) { return 0, false, nil })
+	return t.Signer.AppendStatement(ctx, said.Attest(), way, func() (uint64, bool, error) { return 0, false, nil })
 }
 
-// mayWrite refuses what no node would show.
-func (t *Talk) mayWrite(said ledger.Talk) error {
+// checkWrite refuses what no node would show.
+func (t *Talk) checkWrite(said ledger.Talk) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.catchUp()
+	t.applyEvents()
 	b, err := t.board(said.Repo)
 	if err != nil {
 		return err
 	}
-	today := slices.DeleteFunc(slices.Clone(b.said[t.Me.ID]), func(x *text) bool { return x.Act != "" || x.At.Unix()/86400 != said.At.Unix()/86400 })
-	if len(today) >= perDay && !t.isMine(said.Repo) {
-		return fmt.Errorf("%w: you can write %d texts a day (UTC) about one repository", problem.ErrNoQuestions, perDay)
+	today := slices.DeleteFunc(slices.Clone(b.byAuthor[t.Me.ID]), func(x *message) bool { return x.Act != "" || x.At.Unix()/86400 != said.At.Unix()/86400 })
+	if len(today) >= maxPerDay && !t.isMine(said.Repo) {
+		return fmt.Errorf("%w: you can write %d texts a day (UTC) about one repository", problem.ErrNoQuestions, maxPerDay)
 	}
 	return nil
 }
 
-// act signs a decision of a repository's author, or a take-back, and deletes what is not shown any more.
-func (t *Talk) act(ctx context.Context, said ledger.Talk, way logs.Way, says string) (Done, error) {
+// signAction signs a decision of a repository's author, or a take-back, and deletes what is not shown any more.
+func (t *Talk) signAction(ctx context.Context, said ledger.Talk, way logs.Way, says string) (Done, error) {
 	if said.Act != ledger.TalkTakeBack && !t.isMine(said.Repo) {
-		return Done{}, fmt.Errorf("%w: only the author of %s decides that", problem.ErrNotYours, t.about(said.Repo, ""))
+		return Done{}, fmt.Errorf("%w: only the author of %s decides that", problem.ErrNotYours, t.subjectName(said.Repo, ""))
 	}
 	said.At = t.Now().UTC().Truncate(time.Second)
 	signed, err := t.sign(ctx, said, way)
@@ -199,7 +199,7 @@ func (t *Talk) act(ctx context.Context, said ledger.Talk, way logs.Way, says str
 
 // Reply writes in a thread, or decides about it.
 func (t *Talk) Reply(ctx context.Context, id string, req ReplyRequest) (done Done, err error) {
-	if err := justOne(req.Text != "", req.Read, req.Close, req.Hide); err != nil {
+	if err := exactlyOne(req.Text != "", req.Read, req.Close, req.Hide); err != nil {
 		return done, err
 	}
 	f, err := t.find(id)
@@ -211,48 +211,48 @@ func (t *Talk) Reply(ctx context.Context, id string, req ReplyRequest) (done Don
 	}
 	switch {
 	case req.Close:
-		done, err = t.act(ctx, ledger.Talk{Repo: f.repo, Act: ledger.TalkClose, Thread: f.thread.place}, req.Way, "the thread is closed; a text of yours opens it again")
+		done, err = t.signAction(ctx, ledger.Talk{Repo: f.repo, Act: ledger.TalkClose, Thread: f.thread.rootKey}, req.Way, "the thread is closed; a text of yours opens it again")
 	case req.Hide:
-		done, err = t.act(ctx, ledger.Talk{Repo: f.repo, Act: ledger.TalkHide, Thread: f.thread.place}, req.Way, "the thread is no longer public; a text of yours publishes it again")
+		done, err = t.signAction(ctx, ledger.Talk{Repo: f.repo, Act: ledger.TalkHide, Thread: f.thread.rootKey}, req.Way, "the thread is no longer public; a text of yours publishes it again")
 	case req.Read:
 		done.Says = "marked as read"
 	default:
-		done, err = t.answer(ctx, f, req)
+		done, err = t.reply(ctx, f, req)
 	}
 	if done.Thread = f.thread.id; err != nil {
 		return done, err
 	}
 	var read []string
-	for _, x := range f.thread.texts {
+	for _, x := range f.thread.messages {
 		if t.isUnread(&x) {
 			read = append(read, x.id)
 		}
 	}
-	defer t.tell()
-	return done, t.notes.set(true, readKey, read...)
+	defer t.notify()
+	return done, t.flags.set(true, readKey, read...)
 }
 
-// answer replies to the text that was named, or else to the last one of whoever began the thread. The author's answer publishes it,
+// reply replies to the text that was named, or else to the last one of whoever began the thread. The author's answer publishes it,
 // with what that person wrote there before. So a stranger who adds spam to a thread gains nothing.
-func (t *Talk) answer(ctx context.Context, f found, req ReplyRequest) (_ Done, err error) {
+func (t *Talk) reply(ctx context.Context, f threadMatch, req ReplyRequest) (_ Done, err error) {
 	isMine := t.isMine(f.repo)
 	if f.thread.closed && !isMine {
 		return Done{}, fmt.Errorf("%w: the repository's author has closed this thread", problem.ErrNoQuestions)
 	}
-	to := cmp.Or(f.named, &f.thread.texts[len(f.thread.texts)-1])
+	to := cmp.Or(f.named, &f.thread.messages[len(f.thread.messages)-1])
 	if isMine {
 		if to, err = t.lastRead(f); err != nil {
 			return Done{}, err
 		}
 	}
-	doc := ledger.TalkText{By: t.Me.ID, Repo: f.repo, Reply: f.thread.place}
+	doc := ledger.TalkText{By: t.Me.ID, Repo: f.repo, Reply: f.thread.rootKey}
 	if to != nil {
-		doc.Reply = to.place()
+		doc.Reply = to.entryKey()
 	}
-	if doc.Text, err = Tidy(req.Text); err != nil {
+	if doc.Text, err = NormalizeText(req.Text); err != nil {
 		return Done{}, err
 	}
-	done, err := t.write(ctx, doc, ledger.Talk{Thread: f.thread.place, Reply: doc.Reply}, req.Way)
+	done, err := t.write(ctx, doc, ledger.Talk{Thread: f.thread.rootKey, Reply: doc.Reply}, req.Way)
 	if isMine {
 		done.Says = "everybody can read it, and what you answered"
 	}
@@ -261,15 +261,15 @@ func (t *Talk) answer(ctx context.Context, f found, req ReplyRequest) (_ Done, e
 
 // lastRead is the text that a repository's author answers, or nil. None before it may be missing here, or its writer could
 // hold one back until it is published.
-func (t *Talk) lastRead(f found) (to *text, err error) {
-	writer, _, _ := ledger.ParseTalkPlace(f.thread.place)
+func (t *Talk) lastRead(f threadMatch) (to *message, err error) {
+	writer, _, _ := ledger.ParseTalkPlace(f.thread.rootKey)
 	if f.named != nil {
 		writer = f.named.at.Author
 	}
-	his := slices.DeleteFunc(slices.Clone(f.thread.texts), func(x text) bool { return x.at.Author != writer })
-	slices.SortFunc(his, func(a, b text) int { return cmp.Compare(a.at.Index, b.at.Index) })
+	his := slices.DeleteFunc(slices.Clone(f.thread.messages), func(x message) bool { return x.at.Author != writer })
+	slices.SortFunc(his, func(a, b message) int { return cmp.Compare(a.at.Index, b.at.Index) })
 	for i, x := range his {
-		if !x.published && !t.shelf.Has(x.Text) {
+		if !x.published && !t.public.Has(x.Text) {
 			break
 		}
 		if to = &his[i]; f.named != nil && x.id == f.named.id {
@@ -289,14 +289,14 @@ func (t *Talk) TakeBack(ctx context.Context, id string, way logs.Way) (Done, err
 		return Done{}, err
 	}
 	if f.private != "" {
-		return t.takeBackPrivate(f.private)
+		return t.retractPrivate(f.private)
 	}
 	said := ledger.Talk{Repo: f.repo, Act: ledger.TalkTakeBack}
 	var texts []digest.Digest
 	t.mu.Lock()
 	if b, err := t.board(f.repo); err == nil {
-		for _, x := range standing(b.said[t.Me.ID], true) {
-			if (x.Thread == f.thread.place || x.place() == f.thread.place) && len(texts) < ledger.MaxTakenBack {
+		for _, x := range activeMessages(b.byAuthor[t.Me.ID], true) {
+			if (x.Thread == f.thread.rootKey || x.entryKey() == f.thread.rootKey) && len(texts) < ledger.MaxTakenBack {
 				said.Entries, texts = append(said.Entries, x.at.Index), append(texts, x.Text)
 			}
 		}
@@ -305,10 +305,10 @@ func (t *Talk) TakeBack(ctx context.Context, id string, way logs.Way) (Done, err
 	if texts == nil {
 		return Done{}, fmt.Errorf("%w: you have no text in this thread", problem.ErrNotFound)
 	}
-	done, err := t.act(ctx, said, way, "your texts in this thread are deleted here, and on every node that hears of it")
+	done, err := t.signAction(ctx, said, way, "your texts in this thread are deleted here, and on every node that hears of it")
 	for _, d := range texts {
 		if err == nil {
-			err = t.forget(t.shelf.Remove, d)
+			err = t.forget(t.public.Remove, d)
 		}
 	}
 	return done, err
@@ -320,13 +320,13 @@ func (t *Talk) mute(name string, mutes bool) (Done, error) {
 		err = fmt.Errorf("%w: that is you; --take-back removes your texts", problem.ErrBadRequest)
 	}
 	if err == nil {
-		err = t.notes.set(mutes, mutedKey, string(author))
+		err = t.flags.set(mutes, mutedKey, string(author))
 	}
 	if err != nil {
 		return Done{}, err
 	}
 	t.mu.Lock()
-	t.reconsider()
+	t.invalidateBoards()
 	t.mu.Unlock()
 	if _, err = t.prune(); !mutes {
 		return Done{Says: "the texts of " + t.Catalog.NameOf(author) + " are shown again"}, err

@@ -5,20 +5,24 @@ import (
 	"slices"
 )
 
-type behindKey struct{}
+type backgroundKey struct{}
 
-// Behind is for what no client waits for: it stands back while clients pull, and is on no pull's account.
-func Behind(ctx context.Context) context.Context { return context.WithValue(ctx, behindKey{}, true) }
-
-// IsBehind reports whether a context is that of something that stands back.
-func IsBehind(ctx context.Context) bool { return ctx.Value(behindKey{}) != nil }
-
-// IsTaken reports whether clients are taking images from here now.
-func (p *PullList) IsTaken() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return slices.ContainsFunc(p.list, func(o *Ongoing) bool { return o.taking.now > 0 })
+// WithBackground is for what no client waits for: it stands back while clients pull, and is on no pull's account.
+func WithBackground(ctx context.Context) context.Context {
+	return context.WithValue(ctx, backgroundKey{}, true)
 }
 
-// Unlisted is a transfer that belongs to no pull.
-func (p *PullList) Unlisted(repo string) *Load { return &Load{list: p, registry: RegistryOf(repo)} }
+// IsBackground reports whether a context is that of something that stands back.
+func IsBackground(ctx context.Context) bool { return ctx.Value(backgroundKey{}) != nil }
+
+// HasActiveClients reports whether clients are taking images from here now.
+func (p *PullList) HasActiveClients() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.ContainsFunc(p.list, func(o *TrackedPull) bool { return o.progress.requests > 0 })
+}
+
+// UntrackedTransfer is a transfer that belongs to no pull.
+func (p *PullList) UntrackedTransfer(repo string) *PullTransfer {
+	return &PullTransfer{list: p, registry: RegistryOf(repo)}
+}

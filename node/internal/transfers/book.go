@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	// Released is what images of authors are counted under, which need no registry.
-	Released = "dockchain"
-	// Others is what registries are counted under for which there is no room.
-	Others = "others"
-	// maxNamed bounds the registries that are counted by name since the start: metrics have
+	// ReleasedLabel is what images of authors are counted under, which need no registry.
+	ReleasedLabel = "dockchain"
+	// OthersLabel is what registries are counted under for which there is no room.
+	OthersLabel = "others"
+	// maxRegistryLabels bounds the registries that are counted by name since the start: metrics have
 	// all of them.
-	maxNamed = 100
+	maxRegistryLabels = 100
 )
 
 // PullFigures counts the pulls of a period.
@@ -53,34 +53,34 @@ type Sources struct {
 type Savings struct {
 	bucket  kv.Bucket
 	now     func() time.Time
-	certain func() time.Time // by which days are old
+	safeNow func() time.Time // by which days are old
 	log     *slog.Logger
 
-	storing sync.Mutex // held while figures are neither fresh nor in the bucket
+	flushMu sync.Mutex // held while figures are neither fresh nor in the bucket
 
-	mu    sync.Mutex
-	since map[string]*account   // by registry, since the start
-	fresh map[place]PullFigures // not in the bucket yet
+	mu      sync.Mutex
+	totals  map[string]*registryAccount // by registry, since the start
+	pending map[statsKey]PullFigures    // not in the bucket yet
 }
 
-type account struct {
+type registryAccount struct {
 	PullFigures
-	owed int64 // bytes that the registry gave, and no client got yet
+	unserved int64 // bytes that the registry gave, and no client got yet
 }
 
-// place is where figures stand in the bucket.
-type place struct{ day, registry string }
+// statsKey is where figures stand in the bucket.
+type statsKey struct{ day, registry string }
 
 // NewSavings opens the book that is in a bucket.
 func NewSavings(bucket kv.Bucket, now func() time.Time, log *slog.Logger) *Savings {
-	return &Savings{bucket: bucket, now: now, certain: now, log: log, since: map[string]*account{}, fresh: map[place]PullFigures{}}
+	return &Savings{bucket: bucket, now: now, safeNow: now, log: log, totals: map[string]*registryAccount{}, pending: map[statsKey]PullFigures{}}
 }
 
 // RegistryOf is what a repository is counted under, HOST/REPO or AUTHOR-ID/REPO.
 func RegistryOf(repo string) string {
 	ref, err := upstream.ParseRef(repo)
 	if err != nil {
-		return Released
+		return ReleasedLabel
 	}
 	host, _, _ := strings.Cut(ref.Repository(), "/")
 	return host
@@ -90,15 +90,15 @@ func RegistryOf(repo string) string {
 func dayOf(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 
 // account is that of a registry. The caller holds mu.
-func (b *Savings) account(registry string) *account {
-	a := b.since[registry]
-	if a == nil && len(b.since) >= maxNamed {
-		registry = Others
-		a = b.since[registry]
+func (b *Savings) account(registry string) *registryAccount {
+	a := b.totals[registry]
+	if a == nil && len(b.totals) >= maxRegistryLabels {
+		registry = OthersLabel
+		a = b.totals[registry]
 	}
 	if a == nil {
-		a = &account{}
-		b.since[registry] = a
+		a = &registryAccount{}
+		b.totals[registry] = a
 	}
 	return a
 }
@@ -106,44 +106,44 @@ func (b *Savings) account(registry string) *account {
 // add counts on a day. The caller holds mu.
 func (b *Savings) add(day, registry string, f PullFigures) {
 	b.account(registry).Add(f)
-	at := place{day, registry}
-	if _, there := b.fresh[at]; !there && len(b.fresh) >= maxRegistries {
-		at.registry = Others
+	at := statsKey{day, registry}
+	if _, there := b.pending[at]; !there && len(b.pending) >= maxRegistries {
+		at.registry = OthersLabel
 	}
-	sum := b.fresh[at]
+	sum := b.pending[at]
 	sum.Add(f)
-	b.fresh[at] = sum
+	b.pending[at] = sum
 }
 
-// Pulled counts a pull that began on a day.
-func (b *Savings) Pulled(registry, day string) {
+// CountPull counts a pull that began on a day.
+func (b *Savings) CountPull(registry, day string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.add(day, registry, PullFigures{Pulls: 1})
 }
 
-// Asked counts that a registry gave something for a pull of a day.
-func (b *Savings) Asked(registry, day string) {
+// CountUpstreamPull counts that a registry gave something for a pull of a day.
+func (b *Savings) CountUpstreamPull(registry, day string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.add(day, registry, PullFigures{Asked: 1})
 }
 
-// Came counts what came to this node for a pull that began on a day.
-func (b *Savings) Came(registry, day string, s Sources) {
+// AddReceived counts what came to this node for a pull that began on a day.
+func (b *Savings) AddReceived(registry, day string, s Sources) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.account(registry).owed += s.Upstream
+	b.account(registry).unserved += s.Upstream
 	b.add(day, registry, PullFigures{FromPeers: s.Peers + s.Neighbours, FromNeighbours: s.Neighbours, FromUpstream: s.Upstream})
 }
 
-// Gave counts what a client got. Here says that it had not to be waited for.
-func (b *Savings) Gave(registry string, n int64, here bool) {
+// AddServed counts what a client got. Here says that it had not to be waited for.
+func (b *Savings) AddServed(registry string, n int64, here bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	a := b.account(registry)
-	due := min(n, a.owed)
-	a.owed -= due
+	due := min(n, a.unserved)
+	a.unserved -= due
 	f := PullFigures{Saved: n - due}
 	if here {
 		f.FromDisk = f.Saved
@@ -151,39 +151,39 @@ func (b *Savings) Gave(registry string, n int64, here bool) {
 	b.add(dayOf(b.now()), registry, f)
 }
 
-// Since are the figures by registry since the start, for metrics.
-func (b *Savings) Since() map[string]PullFigures {
+// Totals are the figures by registry since the start, for metrics.
+func (b *Savings) Totals() map[string]PullFigures {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	out := make(map[string]PullFigures, len(b.since))
-	for registry, a := range b.since {
+	out := make(map[string]PullFigures, len(b.totals))
+	for registry, a := range b.totals {
 		out[registry] = a.PullFigures
 	}
 	return out
 }
 
-// take gives what is not in the bucket yet, and begins anew.
-func (b *Savings) take() map[place]PullFigures {
+// takePending gives what is not in the bucket yet, and begins anew.
+func (b *Savings) takePending() map[statsKey]PullFigures {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	taken := b.fresh
-	b.fresh = map[place]PullFigures{}
+	taken := b.pending
+	b.pending = map[statsKey]PullFigures{}
 	return taken
 }
 
-// putBack adds figures that could not be written to those that came meanwhile.
-func (b *Savings) putBack(taken map[place]PullFigures) {
+// restorePending adds figures that could not be written to those that came meanwhile.
+func (b *Savings) restorePending(taken map[statsKey]PullFigures) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for at, f := range b.fresh {
+	for at, f := range b.pending {
 		f.Add(taken[at])
 		taken[at] = f
 	}
-	b.fresh = taken
+	b.pending = taken
 }
 
-func (b *Savings) unwritten() map[place]PullFigures {
+func (b *Savings) copyPending() map[statsKey]PullFigures {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return maps.Clone(b.fresh)
+	return maps.Clone(b.pending)
 }

@@ -36,15 +36,15 @@ func (d *desk) restart() {
 
 // Pulled and Came are of pulls that begin now.
 func (d *desk) Pulled(registry string) (day string) {
-	d.Savings.Pulled(registry, dayOf(d.now))
+	d.Savings.CountPull(registry, dayOf(d.now))
 	return dayOf(d.now)
 }
 
-func (d *desk) Came(registry string, s Sources) { d.Savings.Came(registry, dayOf(d.now), s) }
+func (d *desk) Came(registry string, s Sources) { d.Savings.AddReceived(registry, dayOf(d.now), s) }
 
 func (d *desk) store() {
 	d.t.Helper()
-	if err := d.Store(); err != nil {
+	if err := d.Flush(); err != nil {
 		d.t.Fatal(err)
 	}
 }
@@ -61,7 +61,7 @@ func TestRegistryOf(t *testing.T) {
 	t.Parallel()
 	for repo, want := range map[string]string{
 		"docker.io/library/debian": hub, "index.docker.io/debian": hub, "registry-1.docker.io/a/b": hub, "quay.io/org/app": quay,
-		"localhost:5000/app": "localhost:5000", "bafkauthor/app": Released, "": Released,
+		"localhost:5000/app": "localhost:5000", "bafkauthor/app": ReleasedLabel, "": ReleasedLabel,
 	} {
 		if got := RegistryOf(repo); got != want {
 			t.Errorf("%q is counted under %q, not %q", repo, got, want)
@@ -75,21 +75,21 @@ func TestSaved(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
 	d.Came(hub, Sources{Upstream: 100})
-	d.Gave(hub, 30, false)
-	d.Gave(hub, 70, true)
+	d.AddServed(hub, 30, false)
+	d.AddServed(hub, 70, true)
 	f := PullFigures{FromUpstream: 100}
 	d.want(FiguresRequest{}, RegistryFigures{Registry: hub, PullFigures: f})
-	d.Gave(hub, 100, false)
+	d.AddServed(hub, 100, false)
 	f.Saved = 100
 	d.want(FiguresRequest{}, RegistryFigures{Registry: hub, PullFigures: f})
-	d.Gave(hub, 100, true)
+	d.AddServed(hub, 100, true)
 	f.Saved, f.FromDisk = 200, 100
 	d.want(FiguresRequest{}, RegistryFigures{Registry: hub, PullFigures: f})
 	d.Came(hub, Sources{Neighbours: 50, Peers: 7})
-	d.Gave(hub, 57, false)
+	d.AddServed(hub, 57, false)
 	f.Saved, f.FromNeighbours, f.FromPeers = 257, 50, 57
 	d.want(FiguresRequest{}, RegistryFigures{Registry: hub, PullFigures: f})
-	if got := d.Since()[hub]; got != f {
+	if got := d.Totals()[hub]; got != f {
 		t.Errorf("since the start it is %+v", got)
 	}
 }
@@ -101,13 +101,13 @@ func TestMidnight(t *testing.T) {
 	d := newDesk(t)
 	day := d.Pulled(hub)
 	d.Came(hub, Sources{Upstream: 60})
-	d.Gave(hub, 10, false)
+	d.AddServed(hub, 10, false)
 	d.store()
 	d.now = d.now.Add(2 * time.Minute)
-	d.Asked(hub, day)
-	d.Savings.Came(hub, day, Sources{Upstream: 10, Peers: 30})
+	d.CountUpstreamPull(hub, day)
+	d.Savings.AddReceived(hub, day, Sources{Upstream: 10, Peers: 30})
 	d.Came(hub, Sources{Upstream: 40}) // for another one
-	d.Gave(hub, 100, false)
+	d.AddServed(hub, 100, false)
 	yesterday := RegistryFigures{hub, "2026-12-20", PullFigures{Pulls: 1, Asked: 1, FromUpstream: 70, FromPeers: 30}}
 	today := RegistryFigures{hub, "2026-12-21", PullFigures{FromUpstream: 40}}
 	d.want(FiguresRequest{Daily: true}, today, yesterday)
@@ -115,7 +115,7 @@ func TestMidnight(t *testing.T) {
 	d.restart()
 	d.want(FiguresRequest{Daily: true}, today, yesterday)
 	d.Pulled(quay)
-	d.Gave(quay, 5, true)
+	d.AddServed(quay, 5, true)
 	d.want(FiguresRequest{From: "2026-12-21"}, RegistryFigures{Registry: quay, PullFigures: PullFigures{Pulls: 1, FromDisk: 5, Saved: 5}}, RegistryFigures{Registry: hub, PullFigures: today.PullFigures})
 	d.want(FiguresRequest{To: "2026-12-20"}, RegistryFigures{Registry: hub, PullFigures: yesterday.PullFigures})
 	if f, err := d.Today(); err != nil || f != (PullFigures{Pulls: 1, FromUpstream: 40, FromDisk: 5, Saved: 5}) {
@@ -144,11 +144,11 @@ func TestOverflow(t *testing.T) {
 	}
 	d.store()
 	rows, err := d.Savings.Savings(t.Context(), FiguresRequest{})
-	if err != nil || len(rows) != maxRegistries+1 || rows[0] != (RegistryFigures{Registry: Others, PullFigures: PullFigures{Pulls: 50}}) {
+	if err != nil || len(rows) != maxRegistries+1 || rows[0] != (RegistryFigures{Registry: OthersLabel, PullFigures: PullFigures{Pulls: 50}}) {
 		t.Errorf("%d rows, the first is %+v: %v", len(rows), rows[0], err)
 	}
-	if since := d.Since(); len(since) != maxNamed+1 || since[Others].Pulls != maxRegistries+50-701-maxNamed {
-		t.Errorf("metrics have %d registries, and %+v of others", len(since), since[Others])
+	if since := d.Totals(); len(since) != maxRegistryLabels+1 || since[OthersLabel].Pulls != maxRegistries+50-701-maxRegistryLabels {
+		t.Errorf("metrics have %d registries, and %+v of others", len(since), since[OthersLabel])
 	}
 }
 
@@ -163,7 +163,7 @@ func TestFullDisk(t *testing.T) {
 	d := newDesk(t)
 	d.Pulled(hub)
 	d.Savings.bucket = full{d.bucket}
-	if err := d.Store(); !errors.Is(err, problem.ErrNoSpace) {
+	if err := d.Flush(); !errors.Is(err, problem.ErrNoSpace) {
 		t.Errorf("on a full disk: %v", err)
 	}
 	d.Pulled(hub)
@@ -189,10 +189,10 @@ func FuzzKept(f *testing.F) {
 	f.Add("2026-12-21/", []byte(`{"pulls":-1}`))
 	f.Add("today/docker.io", []byte(`{"pulls":1}{}`))
 	f.Fuzz(func(t *testing.T, key string, b []byte) {
-		if at, err := decodePlace(key); err == nil && (at.key() != dayKey+key || at.registry == "" || len(at.day) != len(time.DateOnly)) {
+		if at, err := decodeStatsKey(key); err == nil && (at.key() != dayKey+key || at.registry == "" || len(at.day) != len(time.DateOnly)) {
 			t.Errorf("%q is read as %+v", key, at)
 		}
-		if got, err := decodeFigures(b); err == nil && min(got.Pulls, got.Asked, got.FromPeers, got.FromNeighbours, got.FromUpstream, got.FromDisk, got.Saved) < 0 {
+		if got, err := decodeStats(b); err == nil && min(got.Pulls, got.Asked, got.FromPeers, got.FromNeighbours, got.FromUpstream, got.FromDisk, got.Saved) < 0 {
 			t.Errorf("%q is read as %+v", b, got)
 		}
 	})

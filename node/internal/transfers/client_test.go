@@ -24,41 +24,41 @@ func (c *clock) passes(d time.Duration) { c.Time = c.Add(d) }
 
 func newList() (*clock, *PullList) {
 	c := &clock{time.Date(2026, 12, 20, 12, 0, 0, 0, time.UTC)}
-	return c, newPulls(c.now, NewSavings(&kv.Mem{}, c.now, slog.New(slog.DiscardHandler)))
+	return c, newPullList(c.now, NewSavings(&kv.Mem{}, c.now, slog.New(slog.DiscardHandler)))
 }
 
 // pulls asks for an image as docker does: by its tag, and then by the digest that it was told.
-func (p *PullList) pulls(from, tag string, d digest.Digest) *Ongoing {
+func (p *PullList) pulls(from, tag string, d digest.Digest) *TrackedPull {
 	got := Pulled{Root: image.Descriptor{Digest: d}}
-	p.Looked(PullRequest{Target: aRepo + ":" + tag, Client: "docker", From: from, Peek: true}, aRepo, d)
+	p.RecordTagLookup(PullRequest{Target: aRepo + ":" + tag, Client: "docker", From: from, Peek: true}, aRepo, d)
 	o := p.Begin(PullRequest{Target: aRepo + "@" + string(d), Client: "docker", From: from}, aRepo)
-	p.Resolved(o, got, nil)
+	p.SetResolved(o, got, nil)
 	return o
 }
 
 // opens begins a request for a layer.
-func (p *PullList) opens(t *testing.T, from string, layer digest.Digest) (*Client, *Ongoing) {
+func (p *PullList) opens(t *testing.T, from string, layer digest.Digest) (*Client, *TrackedPull) {
 	ctx, c := WithClient(t.Context(), "docker", from)
 	c.Reads = true
-	return c, p.Opens(ctx, aRepo, layer)
+	return c, p.BeginRead(ctx, aRepo, layer)
 }
 
 // Each pull is a row of its own, under the tag that was asked for, and has what its own client reads.
 func TestEachPullIsARow(t *testing.T) {
 	t.Parallel()
 	_, p := newList()
-	p.has = func(root, part digest.Digest) bool { return strings.HasPrefix(string(part), string(root)) }
+	p.imageHasBlob = func(root, part digest.Digest) bool { return strings.HasPrefix(string(part), string(root)) }
 	one := p.pulls("10.0.0.1:1", "1", "a")
 	if part := p.Begin(PullRequest{Target: aRepo + "@a/arm", Client: "docker", From: "10.0.0.1:2"}, aRepo); part != one {
 		t.Errorf("a document of the same image is %+v", part.PullRecord)
 	}
 	two := p.pulls("10.0.0.1:3", "2", "b")
 	other := p.pulls("10.0.0.2:1", "1", "a")
-	for from, want := range map[string]*Ongoing{"10.0.0.1:9": one, "10.0.0.2:9": other} {
+	for from, want := range map[string]*TrackedPull{"10.0.0.1:9": one, "10.0.0.2:9": other} {
 		if c, o := p.opens(t, from, "a/layer"); o != want {
 			t.Errorf("%s reads for %+v", from, o.PullRecord)
 		} else {
-			c.Ended(true, nil)
+			c.Finish(true, nil)
 		}
 	}
 	if _, o := p.opens(t, "10.0.0.1:9", "b/layer"); o != two {
@@ -80,28 +80,28 @@ func TestPullThatBrokeOff(t *testing.T) {
 	c, p := newList()
 	o := p.pulls("10.0.0.1:1", "1", "a")
 	client, _ := p.opens(t, "10.0.0.1:1", "layer")
-	load := p.Begins(aRepo, o)
+	load := p.BeginTransfer(aRepo, o)
 	if o.State != PullRunning {
 		t.Errorf("while its client reads it is %s", o.State)
 	}
-	client.Ended(false, nil)
-	load.Came(Sources{Upstream: 5})
-	load.Ends("", nil)
+	client.Finish(false, nil)
+	load.AddBytes(Sources{Upstream: 5})
+	load.End("", nil)
 	if r := o.record(c.now()); r.State != PullFailed || r.Why != "the client left before it had everything" {
 		t.Errorf("broken off, it is %+v", r)
 	}
 	client, _ = p.opens(t, "10.0.0.1:2", "layer")
-	client.Ended(true, nil)
+	client.Finish(true, nil)
 	if r := o.record(c.now()); r.State != PullDone || r.Why != "" {
 		t.Errorf("gone on with, it is %+v", r)
 	}
 	client, _ = p.opens(t, "10.0.0.1:2", "other")
-	client.Ended(false, errors.New("the registry is away"))
+	client.Finish(false, errors.New("the registry is away"))
 	if r := o.record(c.now()); r.State != PullFailed || r.Why != "the registry is away" {
 		t.Errorf("refused a layer, it is %+v", r)
 	}
 	left := p.Begin(PullRequest{Target: aRepo + ":2", Client: "docker"}, aRepo)
-	p.Resolved(left, Pulled{}, context.Canceled)
+	p.SetResolved(left, Pulled{}, context.Canceled)
 	if left.State != PullFailed || left.Why != clientLeft {
 		t.Errorf("left before an answer, it is %+v", left.PullRecord)
 	}
@@ -113,15 +113,15 @@ func TestPullTakesOver(t *testing.T) {
 	_, p := newList()
 	first := p.pulls("10.0.0.1:1", "1", "a")
 	client, _ := p.opens(t, "10.0.0.1:1", "layer")
-	load := p.Begins(aRepo, first)
-	load.Came(Sources{Upstream: 5})
+	load := p.BeginTransfer(aRepo, first)
+	load.AddBytes(Sources{Upstream: 5})
 	joined := p.pulls("10.0.0.2:1", "1", "a")
-	p.Joins(joined, first)
-	client.Ended(false, nil)
+	p.JoinTransfer(joined, first)
+	client.Finish(false, nil)
 	next := p.pulls("10.0.0.1:2", "1", "a")
-	p.Joins(next, first)
-	load.Came(Sources{Upstream: 7})
-	load.Ends("", nil)
+	p.JoinTransfer(next, first)
+	load.AddBytes(Sources{Upstream: 7})
+	load.End("", nil)
 	if first.FromUpstream != 5 || joined.FromUpstream != 0 || next.FromUpstream != 7 {
 		t.Errorf("the first has %d, who joined it %d, and the next %d", first.FromUpstream, joined.FromUpstream, next.FromUpstream)
 	}
@@ -135,35 +135,35 @@ func TestWhyAPullWasSlow(t *testing.T) {
 	t.Parallel()
 	c, p := newList()
 	o := p.pulls("10.0.0.1:1", "1", "a")
-	first, second := p.Begins(aRepo, o), p.Begins(aRepo, o)
-	queue := first.Spends(OnQueue)
+	first, second := p.BeginTransfer(aRepo, o), p.BeginTransfer(aRepo, o)
+	queue := first.StartPhase(PhaseQueue)
 	c.passes(12 * time.Second)
 	queue()
-	one := first.Spends(OnRegistry)
+	one := first.StartPhase(PhaseRegistry)
 	c.passes(5 * time.Second)
-	two := second.Spends(OnRegistry) // at the same time
+	two := second.StartPhase(PhaseRegistry) // at the same time
 	c.passes(5 * time.Second)
 	one()
 	c.passes(10 * time.Second)
-	first.Came(Sources{Upstream: 8e6})
+	first.AddBytes(Sources{Upstream: 8e6})
 	if r := o.record(c.now()); r.State != PullRunning || r.Registry != 20 || r.Seconds != 32 {
 		t.Errorf("while it runs it is %+v", r)
 	}
 	two()
 	c.passes(8 * time.Second)
-	second.Spent(OnSilence, 8*time.Second)
-	first.Ends("", nil)
-	second.Ends("small blobs come from the registry", nil)
+	second.AddPhase(PhaseIdle, 8*time.Second)
+	first.End("", nil)
+	second.End("small blobs come from the registry", nil)
 	const want = "the registry gave 400 kB/s; 12 s in a queue; waited 8 s for a neighbour; small blobs come from the registry"
 	if r := o.record(c.now()); r.Why != want || r.Queue != 12 || r.Silence != 8 || r.State != PullDone {
 		t.Errorf("it says %+v, not %q", r, want)
 	}
 	quick := p.pulls("10.0.0.3:1", "1", "a")
-	load := p.Begins(aRepo, quick)
-	sent := load.Spends(OnRegistry)
+	load := p.BeginTransfer(aRepo, quick)
+	sent := load.StartPhase(PhaseRegistry)
 	c.passes(time.Second)
 	sent()
-	load.Ends("", nil)
+	load.End("", nil)
 	if r := quick.record(c.now()); r.Why != "" || r.Registry != 1 {
 		t.Errorf("a quick one says %+v", r)
 	}
@@ -174,7 +174,7 @@ func TestSpent(t *testing.T) {
 	t.Parallel()
 	start := time.Date(2026, 12, 20, 12, 0, 0, 0, time.UTC)
 	at := func(s int) time.Time { return start.Add(time.Duration(s) * time.Second) }
-	var s spent
+	var s phaseTimer
 	for _, x := range [][2]int{{5, 6}, {0, 10}, {20, 30}, {25, 40}, {3, 3}, {50, 40}} {
 		s.add(at(x[0]), at(x[1]))
 	}

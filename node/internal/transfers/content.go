@@ -30,19 +30,19 @@ type fileContent struct {
 
 func (c *fileContent) Size() int64 { return c.size }
 
-// Whole gives the file of a content that is here whole, at its present place, so
+// CompleteFile gives the file of a content that is here whole, at its present place, so
 // that it can be sent without being copied; nil for one that is on its way.
-func Whole(c Content) *os.File {
+func CompleteFile(c Content) *os.File {
 	if f, ok := c.(*fileContent); ok {
 		return f.File
 	}
 	return nil
 }
 
-// OpenWhole opens a blob of the store.
-func (t *Transfers) OpenWhole(d digest.Digest) (Content, error) {
+// OpenComplete opens a blob of the store.
+func (t *Transfers) OpenComplete(d digest.Digest) (Content, error) {
 	f, err := t.Blobs.Open(d)
-	if problem.NotFound(err) {
+	if problem.IsNotFound(err) {
 		return nil, fmt.Errorf("%w: %s", problem.ErrNotFound, d)
 	}
 	if err != nil {
@@ -55,69 +55,69 @@ func (t *Transfers) OpenWhole(d digest.Digest) (Content, error) {
 	return &fileContent{f, st.Size()}, nil
 }
 
-// coming is a blob on its way.
-type coming struct {
-	ctx   context.Context
-	x     *Transfers
-	a     *PartialBlob
-	done  <-chan struct{} // closed when nobody brings it any more
-	err   func() error    // why, after done
-	leave func()
-	asks  bool   // the swarm is to bring first what is read next
-	begin func() // called before the first byte is waited for; nil: it comes by itself
-	reading
+// partialReader is a blob on its way.
+type partialReader struct {
+	ctx         context.Context
+	transfers   *Transfers
+	blob        *PartialBlob
+	done        <-chan struct{} // closed when nobody brings it any more
+	err         func() error    // why, after done
+	release     func()
+	prioritize  bool   // the swarm is to bring first what is read next
+	onFirstRead func() // called before the first byte is waited for; nil: it comes by itself
+	readState
 }
 
-// reading is how far a blob on its way was read.
-type reading struct {
-	f    *os.File // nil until the first bytes are here
-	turn int      // of f
-	off  int64
-	read bool // something was read from f
+// readState is how far a blob on its way was read.
+type readState struct {
+	f       *os.File // nil until the first bytes are here
+	attempt int      // of f
+	off     int64
+	read    bool // something was read from f
 }
 
-// OpenComing follows a blob that somebody brings. leave is called by Close.
-func (t *Transfers) OpenComing(ctx context.Context, d digest.Digest, size int64, done <-chan struct{}, err func() error, leave func()) *coming {
-	a := t.PartialBlobs.Of(d, size)
+// OpenPartial follows a blob that somebody brings. leave is called by Close.
+func (t *Transfers) OpenPartial(ctx context.Context, d digest.Digest, size int64, done <-chan struct{}, err func() error, leave func()) *partialReader {
+	a := t.PartialBlobs.Acquire(d, size)
 	if have, serr := t.Blobs.Stat(d); serr == nil && have == size {
-		a.Complete()
+		a.MarkComplete()
 	}
-	c := &coming{ctx: ctx, x: t, a: a, done: done, err: err, leave: leave, asks: true}
-	a.reads(c, 0)
+	c := &partialReader{ctx: ctx, transfers: t, blob: a, done: done, err: err, release: leave, prioritize: true}
+	a.setReaderOffset(c, 0)
 	return c
 }
 
-// Waits has it read what comes in whatever order the swarm brings it.
-func (c *coming) Waits() {
-	c.asks = false
-	c.a.left(c)
+// DisablePriority has it read what comes in whatever order the swarm brings it.
+func (c *partialReader) DisablePriority() {
+	c.prioritize = false
+	c.blob.removeReader(c)
 }
 
-// Begins has begin called once somebody waits for a byte: until then nothing need come.
-func (c *coming) Begins(begin func()) { c.begin = sync.OnceFunc(begin) }
+// OnFirstRead has begin called once somebody waits for a byte: until then nothing need come.
+func (c *partialReader) OnFirstRead(begin func()) { c.onFirstRead = sync.OnceFunc(begin) }
 
 // Rests reports whether nothing is to come unless somebody reads.
-func (c *coming) Rests() bool { return c.begin != nil }
+func (c *partialReader) Rests() bool { return c.onFirstRead != nil }
 
-func (c *coming) Size() int64 { return c.a.size }
+func (c *partialReader) Size() int64 { return c.blob.size }
 
-func (c *coming) Close() error {
+func (c *partialReader) Close() error {
 	var err error
 	if c.f != nil {
 		err = c.f.Close()
 	}
-	c.a.left(c)
-	c.x.PartialBlobs.Drop(c.a)
-	c.leave()
+	c.blob.removeReader(c)
+	c.transfers.PartialBlobs.Release(c.blob)
+	c.release()
 	return err
 }
 
-func (c *coming) Seek(offset int64, whence int) (int64, error) {
+func (c *partialReader) Seek(offset int64, whence int) (int64, error) {
 	switch whence {
 	case io.SeekCurrent:
 		offset += c.off
 	case io.SeekEnd:
-		offset += c.a.size
+		offset += c.blob.size
 	}
 	if offset < 0 {
 		return 0, fmt.Errorf("%w: seeking before the first byte", problem.ErrBadRequest)
@@ -128,33 +128,33 @@ func (c *coming) Seek(offset int64, whence int) (int64, error) {
 
 // Unseen is how much of it is here already, as long as that is more than may be read yet. While
 // it grows, waiting is not in vain.
-func (c *coming) Unseen() int64 {
-	shown, _, _ := c.a.State()
-	if here, _, _ := c.a.Arrived(); here > shown {
+func (c *partialReader) Unseen() int64 {
+	shown, _, _ := c.blob.State()
+	if here, _, _ := c.blob.Written(); here > shown {
 		return here
 	}
 	return 0
 }
 
 // Await waits until the next byte may be read, or why not is known.
-func (c *coming) Await(ctx context.Context) error {
+func (c *partialReader) Await(ctx context.Context) error {
 	_, err := c.await(ctx)
 	return err
 }
 
-func (c *coming) Read(b []byte) (int, error) {
-	if c.off >= c.a.size {
+func (c *partialReader) Read(b []byte) (int, error) {
+	if c.off >= c.blob.size {
 		return 0, io.EOF
 	}
 	if len(b) == 0 {
 		return 0, nil
 	}
-	if c.asks {
-		c.a.reads(c, c.off)
+	if c.prioritize {
+		c.blob.setReaderOffset(c, c.off)
 	}
 	shown, err := c.await(c.ctx)
 	if err != nil {
-		return 0, fmt.Errorf("reading %s at byte %d: %w", c.a.digest, c.off, err)
+		return 0, fmt.Errorf("reading %s at byte %d: %w", c.blob.digest, c.off, err)
 	}
 	n, err := c.f.ReadAt(b[:min(int64(len(b)), shown-c.off)], c.off)
 	if n > 0 {
@@ -169,16 +169,16 @@ func (c *coming) Read(b []byte) (int, error) {
 
 // Skip waits until more is here, goes to the end of it, and tells how much that was. At the end of the blob, it
 // gives io.EOF.
-func (c *coming) Skip() (int64, error) {
-	if c.off >= c.a.size {
+func (c *partialReader) Skip() (int64, error) {
+	if c.off >= c.blob.size {
 		return 0, io.EOF
 	}
-	if c.asks {
-		c.a.reads(c, c.off)
+	if c.prioritize {
+		c.blob.setReaderOffset(c, c.off)
 	}
 	shown, err := c.await(c.ctx)
 	if err != nil {
-		return 0, fmt.Errorf("waiting for %s at byte %d: %w", c.a.digest, c.off, err)
+		return 0, fmt.Errorf("waiting for %s at byte %d: %w", c.blob.digest, c.off, err)
 	}
 	n := shown - c.off
 	c.off = shown
@@ -186,24 +186,24 @@ func (c *coming) Skip() (int64, error) {
 }
 
 // await waits for the next byte, and opens the file that has it.
-func (c *coming) await(ctx context.Context) (int64, error) {
-	if c.begin != nil {
-		c.begin()
+func (c *partialReader) await(ctx context.Context) (int64, error) {
+	if c.onFirstRead != nil {
+		c.onFirstRead()
 	}
 	for {
-		shown, turn, changed := c.a.State()
-		if turn != c.turn {
-			if c.read && !c.a.goesOn(c.turn) {
+		shown, turn, changed := c.blob.State()
+		if turn != c.attempt {
+			if c.read && !c.blob.canResume(c.attempt) {
 				return 0, swarm.ErrWrongContent
 			}
 			if err := c.closeFile(); err != nil {
 				return 0, err
 			}
-			c.turn = turn
+			c.attempt = turn
 		}
 		if shown > c.off {
 			err := c.open()
-			if _, now, _ := c.a.State(); now != c.turn {
+			if _, now, _ := c.blob.State(); now != c.attempt {
 				continue // it may be another file
 			}
 			return shown, err
@@ -215,21 +215,21 @@ func (c *coming) await(ctx context.Context) (int64, error) {
 		case <-c.ctx.Done():
 			return 0, context.Cause(c.ctx)
 		case <-c.done:
-			if shown, turn, _ := c.a.State(); turn == c.turn && shown > c.off {
+			if shown, turn, _ := c.blob.State(); turn == c.attempt && shown > c.off {
 				continue
 			}
 			if err := c.err(); err != nil {
 				return 0, err
 			}
-			if _, err := c.x.Blobs.Stat(c.a.digest); err != nil {
+			if _, err := c.transfers.Blobs.Stat(c.blob.digest); err != nil {
 				return 0, err
 			}
-			c.a.Complete()
+			c.blob.MarkComplete()
 		}
 	}
 }
 
-func (c *coming) closeFile() error {
+func (c *partialReader) closeFile() error {
 	if c.f == nil {
 		return nil
 	}
@@ -240,15 +240,15 @@ func (c *coming) closeFile() error {
 
 // open opens the blob or what is here of it. Once open, it is the same file,
 // wherever it is moved to.
-func (c *coming) open() (err error) {
+func (c *partialReader) open() (err error) {
 	if c.f != nil {
 		return nil
 	}
 	for range 2 { // it may be moved in between
-		if c.f, err = c.x.Blobs.Open(c.a.digest); err == nil {
+		if c.f, err = c.transfers.Blobs.Open(c.blob.digest); err == nil {
 			return nil
 		}
-		if c.f, err = os.Open(c.x.Blobs.Partial(c.a.digest)); err == nil {
+		if c.f, err = os.Open(c.transfers.Blobs.Partial(c.blob.digest)); err == nil {
 			return nil
 		}
 		c.f = nil

@@ -19,84 +19,84 @@ const (
 	dayKey = "day/"
 	// maxRegistries are counted by name on a day.
 	maxRegistries = 1000
-	// keepDays is how many days are kept.
-	keepDays = 366
-	// maxForget bounds the records forgotten at one time.
-	maxForget = 1000
+	// retentionDays is how many days are kept.
+	retentionDays = 366
+	// maxPruneBatch bounds the records forgotten at one time.
+	maxPruneBatch = 1000
 )
 
-var errBadFigures = errors.New("no figures of a day")
+var errBadStats = errors.New("no figures of a day")
 
-// decodeFigures reads a record.
-func decodeFigures(b []byte) (f PullFigures, err error) {
+// decodeStats reads a record.
+func decodeStats(b []byte) (f PullFigures, err error) {
 	dec := json.NewDecoder(bytes.NewReader(b))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(&f); err != nil {
-		return PullFigures{}, fmt.Errorf("%w: %w", errBadFigures, err)
+		return PullFigures{}, fmt.Errorf("%w: %w", errBadStats, err)
 	}
 	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
-		return PullFigures{}, fmt.Errorf("%w: something follows", errBadFigures)
+		return PullFigures{}, fmt.Errorf("%w: something follows", errBadStats)
 	}
 	if min(f.Pulls, f.Asked, f.FromPeers, f.FromNeighbours, f.FromUpstream, f.FromDisk, f.Saved) < 0 {
-		return PullFigures{}, fmt.Errorf("%w: less than nothing", errBadFigures)
+		return PullFigures{}, fmt.Errorf("%w: less than nothing", errBadStats)
 	}
 	return f, nil
 }
 
-// decodePlace reads the key of a record, without dayKey.
-func decodePlace(key string) (place, error) {
+// decodeStatsKey reads the key of a record, without dayKey.
+func decodeStatsKey(key string) (statsKey, error) {
 	day, registry, ok := strings.Cut(key, "/")
 	if _, err := time.Parse(time.DateOnly, day); err != nil || !ok || registry == "" {
-		return place{}, fmt.Errorf("%w: %.100q", errBadFigures, key)
+		return statsKey{}, fmt.Errorf("%w: %.100q", errBadStats, key)
 	}
-	return place{day, registry}, nil
+	return statsKey{day, registry}, nil
 }
 
-func (p place) key() string { return dayKey + p.day + "/" + p.registry }
+func (p statsKey) key() string { return dayKey + p.day + "/" + p.registry }
 
-// Store writes down what was counted since the last time.
-func (b *Savings) Store() error {
-	b.storing.Lock()
-	defer b.storing.Unlock()
-	taken := b.take()
+// Flush writes down what was counted since the last time.
+func (b *Savings) Flush() error {
+	b.flushMu.Lock()
+	defer b.flushMu.Unlock()
+	taken := b.takePending()
 	if len(taken) == 0 {
 		return nil
 	}
 	err := b.bucket.Update(func(tx kv.Txn) error {
-		w := writing{tx: tx, registries: map[string]int{}}
+		w := statsWriter{tx: tx, registries: map[string]int{}}
 		for at, f := range taken {
 			if err := w.add(at, f); err != nil {
 				return err
 			}
 		}
-		return b.forget(tx, w.added)
+		return b.prune(tx, w.added)
 	})
 	if err != nil {
-		b.putBack(taken)
+		b.restorePending(taken)
 		return fmt.Errorf("keeping what pulls saved: %w", err)
 	}
 	return nil
 }
 
-// writing adds figures to records.
-type writing struct {
+// statsWriter adds figures to records.
+type statsWriter struct {
 	tx         kv.Txn
 	registries map[string]int // of days that got another one
 	added      bool           // some did
 }
 
-func (w *writing) add(at place, f PullFigures) error {
+func (w *statsWriter) add(at statsKey, f PullFigures) error {
 	was, err := w.tx.Get(at.key())
 	if errors.Is(err, kv.ErrNotFound) {
-		if at.registry != Others && !w.hasRoom(at.day) {
-			return w.add(place{at.day, Others}, f)
+		if at.registry != OthersLabel && !w.hasCapacity(at.day) {
+			return w.add(statsKey{at.day, OthersLabel}, f)
 		}
 		w.registries[at.day]++
 		w.added = true
 	} else if err != nil {
 		return err
 	}
-	if old, err := decodeFigures(was); err == nil { // a damaged one begins anew
+	if old, err := decodeStats(was); err == nil { // a damaged one begins anew
 		f.Add(old)
 	}
 	b, err := json.Marshal(f)
@@ -106,8 +106,8 @@ func (w *writing) add(at place, f PullFigures) error {
 	return w.tx.Set(at.key(), b)
 }
 
-// hasRoom reports whether a day takes another registry.
-func (w *writing) hasRoom(day string) bool {
+// hasCapacity reports whether a day takes another registry.
+func (w *statsWriter) hasCapacity(day string) bool {
 	if _, counted := w.registries[day]; !counted {
 		for range kv.Keys(w.tx, dayKey+day+"/", "") {
 			w.registries[day]++
@@ -116,15 +116,15 @@ func (w *writing) hasRoom(day string) bool {
 	return w.registries[day] < maxRegistries
 }
 
-// forget removes the oldest days when there are new records.
-func (b *Savings) forget(tx kv.Txn, added bool) error {
+// prune removes the oldest days when there are new records.
+func (b *Savings) prune(tx kv.Txn, added bool) error {
 	if !added {
 		return tx.Err()
 	}
-	oldest := dayOf(b.certain().AddDate(0, 0, 1-keepDays))
+	oldest := dayOf(b.safeNow().AddDate(0, 0, 1-retentionDays))
 	var gone []string
 	for key := range kv.Keys(tx, dayKey, "") {
-		if key >= oldest || len(gone) == maxForget {
+		if key >= oldest || len(gone) == maxPruneBatch {
 			break
 		}
 		gone = append(gone, key)

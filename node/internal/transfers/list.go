@@ -26,7 +26,7 @@ type RegistryFigures struct {
 }
 
 const (
-	usualDays = 30
+	defaultDays = 30
 	// maxRows bounds an answer.
 	maxRows = 50_000
 )
@@ -39,7 +39,7 @@ func (r FiguresRequest) days(now time.Time) (from, to string, err error) {
 			return "", "", fmt.Errorf("%w: %.40q is not a day such as 2026-12-21", problem.ErrBadRequest, r.To)
 		}
 	}
-	first := last.AddDate(0, 0, 1-usualDays)
+	first := last.AddDate(0, 0, 1-defaultDays)
 	if r.From != "" {
 		if first, err = time.Parse(time.DateOnly, r.From); err != nil {
 			return "", "", fmt.Errorf("%w: %.40q is not a day such as 2026-12-21", problem.ErrBadRequest, r.From)
@@ -57,8 +57,8 @@ func (b *Savings) Savings(_ context.Context, r FiguresRequest) ([]RegistryFigure
 	if err != nil {
 		return nil, err
 	}
-	sums := map[place]PullFigures{}
-	err = b.each(from, to, func(at place, f PullFigures) error {
+	sums := map[statsKey]PullFigures{}
+	err = b.each(from, to, func(at statsKey, f PullFigures) error {
 		if !r.Daily {
 			at.day = ""
 		}
@@ -73,13 +73,13 @@ func (b *Savings) Savings(_ context.Context, r FiguresRequest) ([]RegistryFigure
 	if err != nil {
 		return nil, err
 	}
-	return listOf(sums), nil
+	return sortedRows(sums), nil
 }
 
 // Today are the figures of this day, of all registries.
 func (b *Savings) Today() (sum PullFigures, err error) {
 	day := dayOf(b.now())
-	err = b.each(day, day, func(_ place, f PullFigures) error {
+	err = b.each(day, day, func(_ statsKey, f PullFigures) error {
 		sum.Add(f)
 		return nil
 	})
@@ -87,16 +87,16 @@ func (b *Savings) Today() (sum PullFigures, err error) {
 }
 
 // each goes through the figures of days, some of which come in two parts.
-func (b *Savings) each(from, to string, fn func(place, PullFigures) error) error {
-	b.storing.Lock()
-	defer b.storing.Unlock()
+func (b *Savings) each(from, to string, fn func(statsKey, PullFigures) error) error {
+	b.flushMu.Lock()
+	defer b.flushMu.Unlock()
 	err := b.bucket.View(func(tx kv.Txn) error {
 		for key, value := range tx.Each(dayKey, from) {
-			at, err := decodePlace(key)
+			at, err := decodeStatsKey(key)
 			if err == nil && at.day > to {
 				break
 			}
-			f, ferr := decodeFigures(value)
+			f, ferr := decodeStats(value)
 			if err != nil || ferr != nil {
 				b.log.Warn("cannot read the figures of a day", "key", key)
 				continue
@@ -110,7 +110,7 @@ func (b *Savings) each(from, to string, fn func(place, PullFigures) error) error
 	if err != nil {
 		return err
 	}
-	for at, f := range b.unwritten() {
+	for at, f := range b.copyPending() {
 		if at.day >= from && at.day <= to {
 			if err := fn(at, f); err != nil {
 				return err

@@ -6,10 +6,10 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// heldBack is how much of the end of a blob nobody sees before the digest of the
+// withheldTail is how much of the end of a blob nobody sees before the digest of the
 // whole matched: whoever reads what is still on its way has either all of the right
 // bytes, or not all bytes.
-const heldBack = 64 << 10
+const withheldTail = 64 << 10
 
 // PartialBlob is a blob on its way here, as those see it who read it meanwhile. It has two
 // marks. Clients read up to what is proven, or came from whom they asked for it; neighbours,
@@ -19,22 +19,22 @@ type PartialBlob struct {
 	size   int64
 	refs   int // guarded by mu of PartialBlobs
 
-	mu    sync.Mutex
-	shown int64 // bytes from the start that may be read
-	here  int64 // bytes from the start that are in the file, proven or not
-	whole bool  // the blob is in the store
-	turns
+	mu       sync.Mutex
+	readable int64 // bytes from the start that may be read
+	written  int64 // bytes from the start that are in the file, proven or not
+	complete bool  // the blob is in the store
+	attempts
 	changed chan struct{} // closed and replaced when any of these changes
 
-	readers map[*coming]int64 // and where they are
-	last    Progress          // of the download that brings it
+	readers map[*partialReader]int64 // and where they are
+	last    Progress                 // of the download that brings it
 }
 
-// turns are how often a blob began anew because it was wrong.
-type turns struct {
-	turn   int // that often
-	afresh int // the turn that began with the first byte last
-	full   int // 1 + the last turn at whose end all was here; 0: none
+// attempts are how often a blob began anew because it was wrong.
+type attempts struct {
+	attempt     int // that often
+	lastRestart int // the turn that began with the first byte last
+	full        int // 1 + the last turn at whose end all was here; 0: none
 }
 
 // PartialBlobs are the blobs that somebody brings or waits for.
@@ -43,8 +43,8 @@ type PartialBlobs struct {
 	live map[digest.Digest]*PartialBlob
 }
 
-// Of gives a blob on its way; the caller lets go of it with Drop.
-func (bs *PartialBlobs) Of(d digest.Digest, size int64) *PartialBlob {
+// Acquire gives a blob on its way; the caller lets go of it with Drop.
+func (bs *PartialBlobs) Acquire(d digest.Digest, size int64) *PartialBlob {
 	bs.mu.Lock()
 	defer bs.mu.Unlock()
 	b := bs.live[d]
@@ -52,15 +52,15 @@ func (bs *PartialBlobs) Of(d digest.Digest, size int64) *PartialBlob {
 		if bs.live == nil {
 			bs.live = map[digest.Digest]*PartialBlob{}
 		}
-		b = &PartialBlob{digest: d, size: size, changed: make(chan struct{}), readers: map[*coming]int64{}}
+		b = &PartialBlob{digest: d, size: size, changed: make(chan struct{}), readers: map[*partialReader]int64{}}
 		bs.live[d] = b
 	}
 	b.refs++
 	return b
 }
 
-// Drop lets go of a blob that Of gave.
-func (bs *PartialBlobs) Drop(b *PartialBlob) {
+// Release lets go of a blob that Of gave.
+func (bs *PartialBlobs) Release(b *PartialBlob) {
 	bs.mu.Lock()
 	defer bs.mu.Unlock()
 	if b.refs--; b.refs == 0 && bs.live[b.digest] == b {
@@ -72,11 +72,11 @@ func (bs *PartialBlobs) Drop(b *PartialBlob) {
 func (b *PartialBlob) State() (shown int64, turn int, changed <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.shown, b.turn, b.changed
+	return b.readable, b.attempt, b.changed
 }
 
-// Progressed notes how far the download is that brings it.
-func (b *PartialBlob) Progressed(p Progress) {
+// SetProgress notes how far the download is that brings it.
+func (b *PartialBlob) SetProgress(p Progress) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.last = p
@@ -89,14 +89,14 @@ func (b *PartialBlob) Progress() (p Progress, ok bool) {
 	return b.last, b.last.Step != ""
 }
 
-// reads notes where a reader is.
-func (b *PartialBlob) reads(c *coming, off int64) {
+// setReaderOffset notes where a reader is.
+func (b *PartialBlob) setReaderOffset(c *partialReader, off int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.readers[c] = off
 }
 
-func (b *PartialBlob) left(c *coming) {
+func (b *PartialBlob) removeReader(c *partialReader) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	delete(b.readers, c)
@@ -114,8 +114,8 @@ func (b *PartialBlob) IsAwaited(from, n int64) bool {
 	return false
 }
 
-// Near is where the first of the readers is.
-func (b *PartialBlob) Near() (off int64, ok bool) {
+// ReadOffset is where the first of the readers is.
+func (b *PartialBlob) ReadOffset() (off int64, ok bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, at := range b.readers {
@@ -126,67 +126,67 @@ func (b *PartialBlob) Near() (off int64, ok bool) {
 	return off, ok
 }
 
-func (b *PartialBlob) tell() {
+func (b *PartialBlob) notify() {
 	close(b.changed)
 	b.changed = make(chan struct{})
 }
 
-// Show lets readers go on up to a byte that verified, except for what is held back.
-func (b *PartialBlob) Show(verified int64) {
+// SetVerified lets readers go on up to a byte that verified, except for what is held back.
+func (b *PartialBlob) SetVerified(verified int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	shown := max(b.shown, min(verified, b.size-heldBack))
-	if verified > b.here || shown > b.shown {
-		b.here, b.shown = max(b.here, verified), shown
-		b.tell()
+	shown := max(b.readable, min(verified, b.size-withheldTail))
+	if verified > b.written || shown > b.readable {
+		b.written, b.readable = max(b.written, verified), shown
+		b.notify()
 	}
 }
 
-// Complete says that the blob is in the store.
-func (b *PartialBlob) Complete() {
+// MarkComplete says that the blob is in the store.
+func (b *PartialBlob) MarkComplete() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.whole, b.shown, b.here = true, b.size, b.size
-	b.tell()
+	b.complete, b.readable, b.written = true, b.size, b.size
+	b.notify()
 }
 
-// Arrive says that the file has so many bytes from the start.
-func (b *PartialBlob) Arrive(n int64) {
+// SetWritten says that the file has so many bytes from the start.
+func (b *PartialBlob) SetWritten(n int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if n > b.here {
-		b.here = n
-		b.tell()
+	if n > b.written {
+		b.written = n
+		b.notify()
 	}
 }
 
-// Arrived is how many bytes from the start the file has, at which turn, and what tells of a
+// Written is how many bytes from the start the file has, at which turn, and what tells of a
 // change.
-func (b *PartialBlob) Arrived() (here int64, turn int, changed <-chan struct{}) {
+func (b *PartialBlob) Written() (here int64, turn int, changed <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.here, b.turn, b.changed
+	return b.written, b.attempt, b.changed
 }
 
-// Again says that what arrived was wrong.
-func (b *PartialBlob) Again() { b.again(false) }
+// Restart says that what arrived was wrong.
+func (b *PartialBlob) Restart() { b.restart(false) }
 
-// GoBack says that what arrived after the bytes that are shown was wrong. These are the first
+// Rewind says that what arrived after the bytes that are shown was wrong. These are the first
 // of the file that is written from now on, so readers go on.
-func (b *PartialBlob) GoBack() { b.again(true) }
+func (b *PartialBlob) Rewind() { b.restart(true) }
 
-func (b *PartialBlob) again(shown bool) {
+func (b *PartialBlob) restart(shown bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.here == b.size {
-		b.full = b.turn + 1
+	if b.written == b.size {
+		b.full = b.attempt + 1
 	}
-	b.turn++
+	b.attempt++
 	if !shown {
-		b.afresh, b.shown = b.turn, 0
+		b.lastRestart, b.readable = b.attempt, 0
 	}
-	b.whole, b.here = false, b.shown
-	b.tell()
+	b.complete, b.written = false, b.readable
+	b.notify()
 }
 
 // WasFull reports whether all of the blob was here at a turn, though it was wrong.
@@ -196,30 +196,30 @@ func (b *PartialBlob) WasFull(turn int) bool {
 	return b.full == turn+1
 }
 
-// goesOn reports whether who read something at a turn can read on.
-func (b *PartialBlob) goesOn(turn int) bool {
+// canResume reports whether who read something at a turn can read on.
+func (b *PartialBlob) canResume(turn int) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return turn >= b.afresh
+	return turn >= b.lastRestart
 }
 
-// Follow is a writer for verified bytes in order from the first, which shows them.
-func (b *PartialBlob) Follow() *Follower { return &Follower{of: b} }
+// VerifiedWriter is a writer for verified bytes in order from the first, which shows them.
+func (b *PartialBlob) VerifiedWriter() *VerifiedWriter { return &VerifiedWriter{blob: b} }
 
-// Follower shows readers as much of a blob as was written to it.
-type Follower struct {
-	of *PartialBlob
-	n  int64
+// VerifiedWriter shows readers as much of a blob as was written to it.
+type VerifiedWriter struct {
+	blob *PartialBlob
+	n    int64
 }
 
-func (f *Follower) Write(b []byte) (int, error) {
+func (f *VerifiedWriter) Write(b []byte) (int, error) {
 	f.Pass(int64(len(b)))
 	return len(b), nil
 }
 
 // Pass implements swarm.Passer: the bytes are read from the file.
-func (f *Follower) Pass(n int64) bool {
+func (f *VerifiedWriter) Pass(n int64) bool {
 	f.n += n
-	f.of.Show(f.n)
+	f.blob.SetVerified(f.n)
 	return true
 }

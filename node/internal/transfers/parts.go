@@ -9,12 +9,12 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// maxLooked bounds the documents that are read to find a part, as the list of pulls waits for that.
-const maxLooked = 32
+// maxScannedDocuments bounds the documents that are read to find a part, as the list of pulls waits for that.
+const maxScannedDocuments = 32
 
-// has reports whether an image has a part, as far as its documents are here. Of one that is not here
+// imageHasBlob reports whether an image has a part, as far as its documents are here. Of one that is not here
 // anything may be a part.
-func (t *Transfers) has(root, part digest.Digest) bool {
+func (t *Transfers) imageHasBlob(root, part digest.Digest) bool {
 	if root == part {
 		return true
 	}
@@ -22,7 +22,7 @@ func (t *Transfers) has(root, part digest.Digest) bool {
 		return true
 	}
 	below := []digest.Digest{root}
-	for i := 0; i < len(below) && i < maxLooked; i++ {
+	for i := 0; i < len(below) && i < maxScannedDocuments; i++ {
 		doc, err := t.document(below[i])
 		if err != nil {
 			continue
@@ -31,7 +31,7 @@ func (t *Transfers) has(root, part digest.Digest) bool {
 		if slices.ContainsFunc(doc.Manifests, is) || slices.ContainsFunc(doc.Layers, is) || doc.Config != nil && is(*doc.Config) {
 			return true
 		}
-		for _, m := range doc.Manifests[:min(len(doc.Manifests), maxLooked)] {
+		for _, m := range doc.Manifests[:min(len(doc.Manifests), maxScannedDocuments)] {
 			below = append(below, m.Digest)
 		}
 	}

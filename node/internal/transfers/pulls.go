@@ -18,10 +18,10 @@ import (
 const (
 	// MaxPulls bounds the list of pulls.
 	MaxPulls = 1000
-	// samePull is how soon the next request of a client belongs to the same pull:
+	// samePullWindow is how soon the next request of a client belongs to the same pull:
 	// one pull asks for a tag, digests and layers, one after the other.
-	samePull = 30 * time.Second
-	maxWhy   = 400 // bytes
+	samePullWindow = 30 * time.Second
+	maxReasonLen   = 400 // bytes
 )
 
 // States of a PullRecord.
@@ -56,70 +56,70 @@ type PullsRequest struct {
 	After uint64 `json:"after,omitempty"` // only those with a higher id
 }
 
-// Ongoing is a pull of the list, and what goes on for it.
-type Ongoing struct {
+// TrackedPull is a pull of the list, and what goes on for it.
+type TrackedPull struct {
 	PullRecord
 	repo   string // HOST/REPO or AUTHOR-ID/REPO
 	Active int    // transfers
 	last   time.Time
 	Failed bool
 
-	counted string // the day on which it was counted; "": not yet
-	asked   bool   // it was counted that a registry gave something
+	countedDay      string // the day on which it was counted; "": not yet
+	upstreamCounted bool   // it was counted that a registry gave something
 
-	ended    bool     // it was counted how it ended
-	restored bool     // it is from before a restart
-	machine  string   // of its client
-	from     string   // the connection by which it was asked for
-	content  bool     // more than documents was asked for
-	troubled bool     // Why tells what went wrong
-	heir     *Ongoing // the pull that its transfers go on for, as its client left
-	taking   taking
-	spent    [kindsOfTime]spent
+	outcomeCounted bool         // it was counted how it ended
+	restored       bool         // it is from before a restart
+	machine        string       // of its client
+	remoteAddr     string       // the connection by which it was asked for
+	wantsContent   bool         // more than documents was asked for
+	hasError       bool         // Why tells what went wrong
+	successor      *TrackedPull // the pull that its transfers go on for, as its client left
+	progress       clientProgress
+	phases         [numPhases]phaseTimer
 }
 
 // PullList is the list, the newest last.
 type PullList struct {
 	now func() time.Time
-	// has tells whether an image has a part, as far as its documents are here; nil: nobody knows.
-	has func(root, part digest.Digest) bool
+	// imageHasBlob tells whether an image has a part, as far as its documents are here; nil: nobody knows.
+	imageHasBlob func(root, part digest.Digest) bool
 
-	mu    sync.Mutex
-	list  []*Ongoing
-	next  uint64
-	dirty map[uint64]bool
-	early map[string]early // by repository
-	looks []look           // the newest last
-	book  *Savings
-	ended Ended
+	mu           sync.Mutex
+	list         []*TrackedPull
+	nextID       uint64
+	dirty        map[uint64]bool
+	unattributed map[string]unattributedBytes // by repository
+	tagLookups   []tagLookup                  // the newest last
+	savings      *Savings
+	outcomes     PullOutcomes
 }
 
-func newPulls(now func() time.Time, book *Savings) *PullList {
-	return &PullList{now: now, book: book, next: 1, ended: newEnded(), dirty: map[uint64]bool{}, early: map[string]early{}}
+func newPullList(now func() time.Time, book *Savings) *PullList {
+	return &PullList{now: now, savings: book, nextID: 1, outcomes: newPullOutcomes(), dirty: map[uint64]bool{}, unattributed: map[string]unattributedBytes{}}
 }
 
 // Begin notes that a client asks for an image, or for a document inside the one that it is pulling.
 // Each time that it asks for an image is a pull of its own, under the tag by which it looked for it;
 // only that it asks twice over one connection before it reads anything does not count.
-func (p *PullList) Begin(req PullRequest, repo string) *Ongoing {
+func (p *PullList) Begin(req PullRequest, repo string) *TrackedPull {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now, who := p.now().UTC(), clientOf(req.Client, req.From)
-	part := partOf(req.Target)
-	req.Target = p.lookedAt(who, repo, req.Target, now)
-	all := p.at(who, repo)
+	part := targetDigest(req.Target)
+	req.Target = p.lookedUpTag(who, repo, req.Target, now)
+	all := p.clientPulls(who, repo)
 	for _, o := range all {
 		if o.Name != req.Target && (part == "" || o.Digest != string(part)) {
 			continue
 		}
-		if o.content || o.from != req.From && !o.restored {
+		if o.wantsContent || o.remoteAddr != req.From && !o.restored {
 			return p.add(req, repo, now)
 		}
 		o.last = now
 		return o
 	}
-	all = slices.DeleteFunc(all, func(o *Ongoing) bool {
-		return part == "" || o.Digest == "" || p.has != nil && !p.has(digest.Digest(o.Digest), part)
+	all = slices.DeleteFunc(all, func(o *TrackedPull) bool {
+		return part == "" || o.Digest == "" || p.imageHasBlob != nil && !p.imageHasBlob(digest.Digest(o.Digest), part)
 	})
 	if len(all) == 0 {
 		return p.add(req, repo, now)
@@ -128,43 +128,43 @@ func (p *PullList) Begin(req PullRequest, repo string) *Ongoing {
 	return all[0]
 }
 
-// Again gives the pull that a client is at which asked for a tag: another one, if the tag was another
+// RestartIfChanged gives the pull that a client is at which asked for a tag: another one, if the tag was another
 // image when it asked last.
-func (p *PullList) Again(o *Ongoing, req PullRequest, repo string, got Pulled) *Ongoing {
+func (p *PullList) RestartIfChanged(o *TrackedPull, req PullRequest, repo string, got Pulled) *TrackedPull {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if o == nil || o.Digest == "" || o.Digest == got.Root.Digest.String() || partOf(req.Target) != "" {
+	if o == nil || o.Digest == "" || o.Digest == got.Root.Digest.String() || targetDigest(req.Target) != "" {
 		return o
 	}
 	return p.add(req, repo, p.now().UTC())
 }
 
 // add puts a pull on the list. The caller holds mu.
-func (p *PullList) add(req PullRequest, repo string, now time.Time) *Ongoing {
-	o := &Ongoing{repo: repo, last: now, PullRecord: PullRecord{
-		ID: p.next, Started: now, Name: shorten(req.Target, 600), Client: shorten(req.Client, 200), State: PullRunning,
-	}, machine: clientOf(req.Client, req.From).machine, from: req.From}
-	if e := p.early[repo]; now.Sub(e.at) <= samePull {
-		o.came(e.Sources)
-		p.book.Came(RegistryOf(repo), dayOf(now), e.fromNodes())
+func (p *PullList) add(req PullRequest, repo string, now time.Time) *TrackedPull {
+	o := &TrackedPull{repo: repo, last: now, PullRecord: PullRecord{
+		ID: p.nextID, Started: now, Name: truncate(req.Target, 600), Client: truncate(req.Client, 200), State: PullRunning,
+	}, machine: clientOf(req.Client, req.From).machine, remoteAddr: req.From}
+	if e := p.unattributed[repo]; now.Sub(e.at) <= samePullWindow {
+		o.addBytes(e.Sources)
+		p.savings.AddReceived(RegistryOf(repo), dayOf(now), e.fromNodes())
 	}
-	delete(p.early, repo)
-	p.next++
+	delete(p.unattributed, repo)
+	p.nextID++
 	p.list = append(p.list, o)
-	p.forget(now)
+	p.trim(now)
 	return o
 }
 
-func shorten(s string, max int) string { return s[:min(len(s), max)] }
+func truncate(s string, max int) string { return s[:min(len(s), max)] }
 
-// partOf is the digest by which a target is named; "": it has a tag.
-func partOf(target string) digest.Digest {
+// targetDigest is the digest by which a target is named; "": it has a tag.
+func targetDigest(target string) digest.Digest {
 	_, d, _ := strings.Cut(target, "@")
 	return digest.Digest(d)
 }
 
-// Change changes a pull of the list, and tells what it has come to.
-func (p *PullList) Change(o *Ongoing, f func(*Ongoing)) {
+// Update changes a pull of the list, and tells what it has come to.
+func (p *PullList) Update(o *TrackedPull, f func(*TrackedPull)) {
 	if o == nil {
 		return
 	}
@@ -173,11 +173,11 @@ func (p *PullList) Change(o *Ongoing, f func(*Ongoing)) {
 	f(o)
 	now := p.now().UTC()
 	o.last, o.Seconds = now, now.Sub(o.Started).Seconds()
-	o.Why = shorten(o.Why, maxWhy)
+	o.Why = truncate(o.Why, maxReasonLen)
 	switch {
-	case o.Failed, o.taking.isBroken():
+	case o.Failed, o.progress.isAborted():
 		o.State = PullFailed
-	case o.Active > 0, o.taking.now > 0:
+	case o.Active > 0, o.progress.requests > 0:
 		o.State = PullRunning
 	default:
 		o.State = PullDone
@@ -186,31 +186,31 @@ func (p *PullList) Change(o *Ongoing, f func(*Ongoing)) {
 	p.count(o)
 }
 
-// Own is the client of what this node pulls for itself.
-const Own = "dockchain"
+// SelfClient is the client of what this node pulls for itself.
+const SelfClient = "dockchain"
 
 // count counts a pull once its image was found, and that a registry gave something for it.
-func (p *PullList) count(o *Ongoing) {
-	if o.repo == "" || o.Client == Own {
+func (p *PullList) count(o *TrackedPull) {
+	if o.repo == "" || o.Client == SelfClient {
 		return // it was counted before a restart, or is nobody's
 	}
-	if o.counted == "" && o.Digest != "" {
-		o.counted = dayOf(o.Started)
-		p.book.Pulled(RegistryOf(o.repo), o.counted)
+	if o.countedDay == "" && o.Digest != "" {
+		o.countedDay = dayOf(o.Started)
+		p.savings.CountPull(RegistryOf(o.repo), o.countedDay)
 	}
-	if o.counted != "" && !o.asked && o.FromUpstream > 0 {
-		o.asked = true
-		p.book.Asked(RegistryOf(o.repo), o.counted)
+	if o.countedDay != "" && !o.upstreamCounted && o.FromUpstream > 0 {
+		o.upstreamCounted = true
+		p.savings.CountUpstreamPull(RegistryOf(o.repo), o.countedDay)
 	}
 }
 
-// Because adds a reason that is not there yet.
-func (o *Ongoing) Because(why string) {
+// AddReason adds a reason that is not there yet.
+func (o *TrackedPull) AddReason(why string) {
 	switch {
 	case why == "" || o.Why == why:
 	case o.Why == "":
 		o.Why = why
-	case len(o.Why)+len(why) < maxWhy && !containsReason(o.Why, why):
+	case len(o.Why)+len(why) < maxReasonLen && !containsReason(o.Why, why):
 		o.Why += "; " + why
 	}
 }
@@ -225,33 +225,33 @@ func containsReason(all, why string) bool {
 	return false
 }
 
-// Resolved notes what a name turned out to be.
-func (p *PullList) Resolved(o *Ongoing, got Pulled, err error) {
-	p.Change(o, func(o *Ongoing) {
+// SetResolved notes what a name turned out to be.
+func (p *PullList) SetResolved(o *TrackedPull, got Pulled, err error) {
+	p.Update(o, func(o *TrackedPull) {
 		if err != nil {
-			o.fails(err)
+			o.recordError(err)
 			return
 		}
 		o.Failed = false
 		if o.Digest == "" {
 			o.Digest = got.Root.Digest.String()
 		}
-		o.Because(got.Old())
+		o.AddReason(got.Old())
 	})
 }
 
-// fails notes what went wrong with it.
-func (o *Ongoing) fails(err error) {
-	o.Failed, o.troubled = true, true
+// recordError notes what went wrong with it.
+func (o *TrackedPull) recordError(err error) {
+	o.Failed, o.hasError = true, true
 	if errors.Is(err, context.Canceled) {
-		o.Because(clientLeft)
+		o.AddReason(clientLeft)
 		return
 	}
-	o.Because(err.Error())
+	o.AddReason(err.Error())
 }
 
-// of is the newest pull of a repository.
-func (p *PullList) of(repo string) *Ongoing {
+// latest is the newest pull of a repository.
+func (p *PullList) latest(repo string) *TrackedPull {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i := len(p.list) - 1; i >= 0; i-- {
@@ -262,21 +262,21 @@ func (p *PullList) of(repo string) *Ongoing {
 	return nil
 }
 
-// goesOn reports whether the next request of its client may still belong to a pull.
-func (o *Ongoing) goesOn(now time.Time) bool {
-	return o.Active > 0 || o.taking.now > 0 || now.Sub(o.last) <= samePull
+// canResume reports whether the next request of its client may still belong to a pull.
+func (o *TrackedPull) isOpen(now time.Time) bool {
+	return o.Active > 0 || o.progress.requests > 0 || now.Sub(o.last) <= samePullWindow
 }
 
-// FromDisk notes a blob that was here.
-func (p *PullList) FromDisk(o *Ongoing, d image.Descriptor) {
-	p.Change(o, func(o *Ongoing) { o.FromDisk += d.Size })
+// AddDiskBytes notes a blob that was here.
+func (p *PullList) AddDiskBytes(o *TrackedPull, d image.Descriptor) {
+	p.Update(o, func(o *TrackedPull) { o.FromDisk += d.Size })
 }
 
-// IsPulled reports whether bytes of an image are on their way to a client.
-func (p *PullList) IsPulled(root digest.Digest) bool {
+// IsPulling reports whether bytes of an image are on their way to a client.
+func (p *PullList) IsPulling(root digest.Digest) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return slices.ContainsFunc(p.list, func(o *Ongoing) bool { return o.Active > 0 && o.Digest == root.String() })
+	return slices.ContainsFunc(p.list, func(o *TrackedPull) bool { return o.Active > 0 && o.Digest == root.String() })
 }
 
 // Pulls lists what clients pulled, the newest first.

@@ -18,19 +18,19 @@ func TestPullsAndWhatTheyBring(t *testing.T) {
 	t.Parallel()
 	now := time.Date(2026, 12, 20, 12, 0, 0, 0, time.UTC)
 	book := NewSavings(&kv.Mem{}, func() time.Time { return now }, slog.New(slog.DiscardHandler))
-	p := newPulls(func() time.Time { return now }, book)
+	p := newPullList(func() time.Time { return now }, book)
 	const repo = "quay.io/org/app"
-	p.Came(repo, Sources{Upstream: 7})
+	p.AddDocumentBytes(repo, Sources{Upstream: 7})
 	first := p.Begin(PullRequest{Target: repo + ":1", Client: "a"}, repo)
-	load := p.Begins(repo, nil)
-	p.Resolved(first, Pulled{Root: image.Descriptor{Digest: "sha256:1"}}, nil)
+	load := p.BeginTransfer(repo, nil)
+	p.SetResolved(first, Pulled{Root: image.Descriptor{Digest: "sha256:1"}}, nil)
 	second := p.Begin(PullRequest{Target: repo + ":1", Client: "b"}, repo)
-	load.Came(Sources{Neighbours: 100, Peers: 20})
-	load.Came(Sources{Upstream: 5})
+	load.AddBytes(Sources{Neighbours: 100, Peers: 20})
+	load.AddBytes(Sources{Upstream: 5})
 	if first.State != PullRunning {
 		t.Errorf("while a transfer is under way it is %s", first.State)
 	}
-	load.Ends("why", nil)
+	load.End("why", nil)
 	if first.FromPeers != 120 || first.FromNeighbours != 100 || first.FromUpstream != 12 || first.State != PullDone || first.Why != "why" {
 		t.Errorf("the first pull is %+v", first.PullRecord)
 	}
@@ -39,7 +39,7 @@ func TestPullsAndWhatTheyBring(t *testing.T) {
 	}
 	seconds := second.Seconds
 	now = now.Add(time.Hour)
-	p.Came(repo, Sources{Upstream: 9}) // somebody looks whether there is a newer one, and leaves
+	p.AddDocumentBytes(repo, Sources{Upstream: 9}) // somebody looks whether there is a newer one, and leaves
 	if second.Seconds != seconds || second.FromUpstream != 0 {
 		t.Errorf("an hour later it is %+v", second.PullRecord)
 	}
@@ -47,11 +47,11 @@ func TestPullsAndWhatTheyBring(t *testing.T) {
 	if later := p.Begin(PullRequest{Target: repo + ":1", Client: "a"}, repo); later == first || later.FromUpstream != 0 {
 		t.Errorf("two hours later it is %+v", later.PullRecord)
 	}
-	lost := p.Begins("quay.io/org/other", nil) // its pull was before a restart
-	lost.Came(Sources{Upstream: 1})
-	lost.Ends("", errors.New("broken"))
-	own := p.Begin(PullRequest{Target: repo + ":1", Client: Own}, repo)
-	p.Resolved(own, Pulled{Root: image.Descriptor{Digest: "sha256:1"}}, nil)
+	lost := p.BeginTransfer("quay.io/org/other", nil) // its pull was before a restart
+	lost.AddBytes(Sources{Upstream: 1})
+	lost.End("", errors.New("broken"))
+	own := p.Begin(PullRequest{Target: repo + ":1", Client: SelfClient}, repo)
+	p.SetResolved(own, Pulled{Root: image.Descriptor{Digest: "sha256:1"}}, nil)
 	f, err := book.Today()
 	if want := (PullFigures{Pulls: 1, Asked: 1, FromPeers: 120, FromNeighbours: 100, FromUpstream: 22}); err != nil || f != want {
 		t.Errorf("counted are %+v, %v, not %+v", f, err, want)
@@ -65,30 +65,30 @@ func TestDaysAreTheirPulls(t *testing.T) {
 	now := time.Date(2026, 12, 20, 23, 59, 50, 0, time.UTC)
 	clock := func() time.Time { return now }
 	book := NewSavings(&kv.Mem{}, clock, slog.New(slog.DiscardHandler))
-	p := newPulls(clock, book)
+	p := newPullList(clock, book)
 	const repo, author = "quay.io/org/app", "bafkauthor/app"
-	pull := func(repo string) *Ongoing {
+	pull := func(repo string) *TrackedPull {
 		o := p.Begin(PullRequest{Target: repo + ":1", Client: "a"}, repo)
-		p.Resolved(o, Pulled{Root: image.Descriptor{Digest: "sha256:1"}}, nil)
+		p.SetResolved(o, Pulled{Root: image.Descriptor{Digest: "sha256:1"}}, nil)
 		return o
 	}
-	p.Came(repo, Sources{Peers: 1})
-	p.Came(repo, Sources{Neighbours: 2})
-	old, load := pull(repo), p.Begins(repo, nil)
+	p.AddDocumentBytes(repo, Sources{Peers: 1})
+	p.AddDocumentBytes(repo, Sources{Neighbours: 2})
+	old, load := pull(repo), p.BeginTransfer(repo, nil)
 	released := pull(author)
-	p.Came("quay.io/org/other", Sources{Peers: 1000}) // somebody looks, and leaves
+	p.AddDocumentBytes("quay.io/org/other", Sources{Peers: 1000}) // somebody looks, and leaves
 	now = now.Add(time.Minute)
-	load.Came(Sources{Peers: 10, Neighbours: 20})
-	load.Ends("", nil)
-	p.Brought(released, Sources{Peers: 100})
+	load.AddBytes(Sources{Peers: 10, Neighbours: 20})
+	load.End("", nil)
+	p.AddBytes(released, Sources{Peers: 100})
 	now = now.Add(time.Hour)
-	p.Brought(pull(author), Sources{Peers: 200})
+	p.AddBytes(pull(author), Sources{Peers: 200})
 	for i, o := range p.list {
-		p.list[i] = restored(o.PullRecord)
+		p.list[i] = restoredPull(o.PullRecord)
 	}
-	load = p.Begins(repo, nil)
-	load.Came(Sources{Peers: 5})
-	load.Ends("", nil)
+	load = p.BeginTransfer(repo, nil)
+	load.AddBytes(Sources{Peers: 5})
+	load.End("", nil)
 
 	days := map[string]int64{}
 	for _, o := range p.list {

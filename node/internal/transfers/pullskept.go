@@ -16,8 +16,8 @@ import (
 // How often the list of pulls, and what they saved, is written down. A crash loses that much
 // of it.
 const (
-	storePulls = time.Second
-	storeSums  = 10 * time.Second
+	pullsFlushInterval   = time.Second
+	savingsFlushInterval = 10 * time.Second
 )
 
 // loadPulls reads the list back. What was under way when the node stopped is not in
@@ -31,23 +31,23 @@ func (t *Transfers) loadPulls() error {
 				t.log.Warn("cannot read a saved pull", "err", err)
 				continue
 			}
-			p.list = append(p.list, restored(r))
-			p.next = max(p.next, r.ID+1)
+			p.list = append(p.list, restoredPull(r))
+			p.nextID = max(p.nextID, r.ID+1)
 		}
-		slices.SortFunc(p.list, func(a, b *Ongoing) int { return cmp.Compare(a.ID, b.ID) })
+		slices.SortFunc(p.list, func(a, b *TrackedPull) int { return cmp.Compare(a.ID, b.ID) })
 		return tx.Err()
 	})
 }
 
-// restored is a pull from before a restart. Its client may go on with it, if it is of another
+// restoredPull is a pull from before a restart. Its client may go on with it, if it is of another
 // registry; else its name is not enough to know it by.
-func restored(r PullRecord) *Ongoing {
-	o := &Ongoing{PullRecord: r, restored: true, last: r.Started, Failed: r.State == PullFailed, asked: r.FromUpstream > 0}
+func restoredPull(r PullRecord) *TrackedPull {
+	o := &TrackedPull{PullRecord: r, restored: true, last: r.Started, Failed: r.State == PullFailed, upstreamCounted: r.FromUpstream > 0}
 	if ref, err := upstream.ParseRef(r.Name); err == nil {
 		o.repo = ref.Name()
 	}
 	if r.Digest != "" {
-		o.counted = dayOf(r.Started)
+		o.countedDay = dayOf(r.Started)
 	}
 	return o
 }
@@ -66,9 +66,9 @@ func DecodePull(b []byte) (PullRecord, error) {
 
 func pullKeyOf(id uint64) string { return fmt.Sprintf("%s%020d", pullKey, id) }
 
-// keepPulls writes the list down now and then, until ctx ends.
-func (t *Transfers) keepPulls(ctx context.Context) {
-	tick, sums := time.NewTicker(storePulls), time.NewTicker(storeSums)
+// flushLoop writes the list down now and then, until ctx ends.
+func (t *Transfers) flushLoop(ctx context.Context) {
+	tick, sums := time.NewTicker(pullsFlushInterval), time.NewTicker(savingsFlushInterval)
 	defer tick.Stop()
 	defer sums.Stop()
 	for {
@@ -76,27 +76,27 @@ func (t *Transfers) keepPulls(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			t.StorePulls()
+			t.FlushPulls()
 		case <-sums.C:
-			t.storeSavings()
+			t.flushSavings()
 		}
 	}
 }
 
-func (t *Transfers) storeSavings() {
-	if err := t.Savings.Store(); err != nil {
+func (t *Transfers) flushSavings() {
+	if err := t.Savings.Flush(); err != nil {
 		t.log.Warn("cannot save yet what pulls saved", "err", err)
 	}
 }
 
-// StoreAll writes down the last of it.
-func (t *Transfers) StoreAll() {
-	t.StorePulls()
-	t.storeSavings()
+// Flush writes down the last of it.
+func (t *Transfers) Flush() {
+	t.FlushPulls()
+	t.flushSavings()
 }
 
-// StorePulls writes down what changed in the list of pulls.
-func (t *Transfers) StorePulls() {
+// FlushPulls writes down what changed in the list of pulls.
+func (t *Transfers) FlushPulls() {
 	p := t.PullList
 	p.mu.Lock()
 	now := p.now()

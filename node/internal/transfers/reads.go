@@ -9,29 +9,29 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// afterRead is how long a fetch stands back after a container's read was served: the next one usually follows.
-const afterRead = 500 * time.Millisecond
+// readGracePeriod is how long a fetch stands back after a container's read was served: the next one usually follows.
+const readGracePeriod = 500 * time.Millisecond
 
-// ErrReadWaits ends the turn of a fetch.
-var ErrReadWaits = errors.New("a container waits for other bytes")
+// ErrPreempted ends the turn of a fetch.
+var ErrPreempted = errors.New("a container waits for other bytes")
 
-// Reads has the fetches of layers that containers already read stand back while any such read waits. Otherwise the
+// ReadPriority has the fetches of layers that containers already read stand back while any such read waits. Otherwise the
 // bytes that it needs would queue behind all the rest. The zero value is ready.
-type Reads struct {
+type ReadPriority struct {
 	mu      sync.Mutex
 	mounted map[digest.Digest]int
 	waiting int
 	last    time.Time // when the last one was served
-	turns   map[*turn]bool
+	slots   map[*fetchSlot]bool
 }
 
-type turn struct {
-	blob digest.Digest
-	end  context.CancelCauseFunc
+type fetchSlot struct {
+	blob   digest.Digest
+	cancel context.CancelCauseFunc
 }
 
-// Mounted says that containers may read a blob while it is fetched.
-func (r *Reads) Mounted(d digest.Digest) (end func()) {
+// MarkMounted says that containers may read a blob while it is fetched.
+func (r *ReadPriority) MarkMounted(d digest.Digest) (end func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.mounted == nil {
@@ -47,14 +47,14 @@ func (r *Reads) Mounted(d digest.Digest) (end func()) {
 	})
 }
 
-// Waits says that a read waits for bytes.
-func (r *Reads) Waits() (served func()) {
+// BeginRead says that a read waits for bytes.
+func (r *ReadPriority) BeginRead() (served func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.waiting++
-	for t := range r.turns {
+	for t := range r.slots {
 		if r.mounted[t.blob] > 0 {
-			t.end(ErrReadWaits)
+			t.cancel(ErrPreempted)
 		}
 	}
 	return sync.OnceFunc(func() {
@@ -64,35 +64,35 @@ func (r *Reads) Waits() (served func()) {
 	})
 }
 
-// Turn waits until a blob may be fetched, and calls meanwhile now and then. Its context ends with [ErrReadWaits] when
+// Acquire waits until a blob may be fetched, and calls meanwhile now and then. Its context ends with [ErrPreempted] when
 // the fetch has to stand back again.
-func (r *Reads) Turn(ctx context.Context, d digest.Digest, meanwhile func()) (_ context.Context, done func()) {
+func (r *ReadPriority) Acquire(ctx context.Context, d digest.Digest, meanwhile func()) (_ context.Context, done func()) {
 	ctx, end := context.WithCancelCause(ctx)
-	t := &turn{d, end}
-	for ctx.Err() == nil && !r.begins(t) {
+	t := &fetchSlot{d, end}
+	for ctx.Err() == nil && !r.tryAcquire(t) {
 		meanwhile()
 		select {
 		case <-ctx.Done():
-		case <-time.After(afterRead / 5):
+		case <-time.After(readGracePeriod / 5):
 		}
 	}
 	return ctx, func() {
 		end(nil)
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		delete(r.turns, t)
+		delete(r.slots, t)
 	}
 }
 
-func (r *Reads) begins(t *turn) bool {
+func (r *ReadPriority) tryAcquire(t *fetchSlot) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.mounted[t.blob] > 0 && (r.waiting > 0 || time.Since(r.last) < afterRead) {
+	if r.mounted[t.blob] > 0 && (r.waiting > 0 || time.Since(r.last) < readGracePeriod) {
 		return false
 	}
-	if r.turns == nil {
-		r.turns = map[*turn]bool{}
+	if r.slots == nil {
+		r.slots = map[*fetchSlot]bool{}
 	}
-	r.turns[t] = true
+	r.slots[t] = true
 	return true
 }

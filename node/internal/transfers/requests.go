@@ -11,9 +11,9 @@ const (
 	pullKey = "pull/"
 )
 
-// Growth calls progressed when something has arrived, for reports come also while
+// OnAdvance calls progressed when something has arrived, for reports come also while
 // nothing does.
-func Growth(progressed func()) func(Progress) {
+func OnAdvance(progressed func()) func(Progress) {
 	var mu sync.Mutex
 	seen := map[string]Progress{}
 	return func(p Progress) {

@@ -13,11 +13,11 @@ type Transfers struct {
 	*domains.Domains
 
 	log          *slog.Logger
-	Pulling      PullConfig // filled
+	PullConfig   PullConfig // filled
 	BlobLock     KeyedMutex // one download of a digest at a time
 	Fetches      TransferList
 	Priority     Priority
-	Reads        Reads
+	ReadPriority ReadPriority
 	PartialBlobs PartialBlobs
 	PullList     *PullList
 	Savings      *Savings
@@ -26,9 +26,9 @@ type Transfers struct {
 // New reads back the list of pulls.
 func New(d *domains.Domains, cfg PullConfig, log *slog.Logger) (*Transfers, error) {
 	book := NewSavings(d.Store.Upstream(), d.Now, log)
-	book.certain = d.Certain
-	x := &Transfers{Domains: d, log: log, Pulling: cfg.Filled(), PullList: newPulls(d.Now, book), Savings: book}
-	x.PullList.has = x.has
+	book.safeNow = d.Certain
+	x := &Transfers{Domains: d, log: log, PullConfig: cfg.Filled(), PullList: newPullList(d.Now, book), Savings: book}
+	x.PullList.imageHasBlob = x.imageHasBlob
 	if err := x.loadPulls(); err != nil {
 		return nil, fmt.Errorf("reading the list of pulls: %w", err)
 	}
@@ -36,4 +36,4 @@ func New(d *domains.Domains, cfg PullConfig, log *slog.Logger) (*Transfers, erro
 }
 
 // Run writes the list of pulls down now and then, until ctx ends.
-func (t *Transfers) Run(ctx context.Context) { t.keepPulls(ctx) }
+func (t *Transfers) Run(ctx context.Context) { t.flushLoop(ctx) }

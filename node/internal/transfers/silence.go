@@ -5,23 +5,23 @@ import (
 	"time"
 )
 
-// Silence is how long nothing has come.
-type Silence struct {
+// IdleTimer is how long nothing has come.
+type IdleTimer struct {
 	mu    sync.Mutex
 	since time.Time
 }
 
-// Broken begins it anew: something came.
-func (s *Silence) Broken() {
+// Reset begins it anew: something came.
+func (s *IdleTimer) Reset() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.since = time.Now()
 }
 
-// Lasts tells how long it is. In a pause nothing can come, so that does not count.
-func (s *Silence) Lasts(paused bool) time.Duration {
+// Elapsed tells how long it is. In a pause nothing can come, so that does not count.
+func (s *IdleTimer) Elapsed(paused bool) time.Duration {
 	if paused {
-		s.Broken()
+		s.Reset()
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -10,17 +10,17 @@ import (
 func TestPauseIsNoSilence(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		var s Silence
-		s.Broken()
+		var s IdleTimer
+		s.Reset()
 		time.Sleep(time.Hour)
-		if n := s.Lasts(false); n != time.Hour {
+		if n := s.Elapsed(false); n != time.Hour {
 			t.Errorf("%v after an hour without a byte", n)
 		}
-		if n := s.Lasts(true); n != 0 {
+		if n := s.Elapsed(true); n != 0 {
 			t.Errorf("%v in a pause", n)
 		}
 		time.Sleep(time.Second)
-		if n := s.Lasts(false); n != time.Second {
+		if n := s.Elapsed(false); n != time.Second {
 			t.Errorf("%v a second after a pause", n)
 		}
 	})

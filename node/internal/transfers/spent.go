@@ -7,13 +7,13 @@ import (
 
 // What a pull spends its time on.
 const (
-	OnAnswer     = iota // until it was known which image it is
-	OnQueue             // other transfers from the registry went first
-	OnSilence           // neighbours sent nothing
-	OnRegistry          // the registry sent
-	OnNeighbours        // neighbours sent
-	OnPeers             // other peers sent
-	kindsOfTime
+	PhaseResolve    = iota // until it was known which image it is
+	PhaseQueue             // other transfers from the registry went first
+	PhaseIdle              // neighbours sent nothing
+	PhaseRegistry          // the registry sent
+	PhaseNeighbours        // neighbours sent
+	PhasePeers             // other peers sent
+	numPhases
 )
 
 // PullTimes are how long parts of a pull took, in seconds. Several may go on at once.
@@ -29,8 +29,8 @@ type PullTimes struct {
 // span is a time from one moment to another.
 type span struct{ from, to time.Time }
 
-// spent is the time in which at least one thing of a kind went on.
-type spent struct {
+// phaseTimer is the time in which at least one thing of a kind went on.
+type phaseTimer struct {
 	open int
 	from time.Time // when open became 1
 	past []span    // apart from each other, in order
@@ -39,19 +39,19 @@ type spent struct {
 // maxSpans bounds the spans of one kind; beyond it the closest two become one.
 const maxSpans = 32
 
-func (s *spent) begin(now time.Time) {
+func (s *phaseTimer) begin(now time.Time) {
 	if s.open++; s.open == 1 {
 		s.from = now
 	}
 }
 
-func (s *spent) end(now time.Time) {
+func (s *phaseTimer) end(now time.Time) {
 	if s.open--; s.open == 0 {
 		s.add(s.from, now)
 	}
 }
 
-func (s *spent) add(from, to time.Time) {
+func (s *phaseTimer) add(from, to time.Time) {
 	if !to.After(from) {
 		return
 	}
@@ -78,7 +78,7 @@ func (s *spent) add(from, to time.Time) {
 	s.past = slices.Delete(s.past, closest, closest+1)
 }
 
-func (s *spent) gap(i int) time.Duration { return s.past[i].from.Sub(s.past[i-1].to) }
+func (s *phaseTimer) gap(i int) time.Duration { return s.past[i].from.Sub(s.past[i-1].to) }
 
 func later(a, b time.Time) time.Time {
 	if a.After(b) {
@@ -88,7 +88,7 @@ func later(a, b time.Time) time.Time {
 }
 
 // seconds are those until now.
-func (s spent) seconds(now time.Time) float64 {
+func (s phaseTimer) seconds(now time.Time) float64 {
 	if s.open > 0 {
 		s.past = slices.Clone(s.past)
 		s.add(s.from, now)
@@ -100,27 +100,27 @@ func (s spent) seconds(now time.Time) float64 {
 	return sum.Round(time.Millisecond).Seconds()
 }
 
-// Spends notes that a pull is at something until done is called.
-func (p *PullList) Spends(o *Ongoing, on int) (done func()) {
+// StartPhase notes that a pull is at something until done is called.
+func (p *PullList) StartPhase(o *TrackedPull, on int) (done func()) {
 	if o == nil {
 		return func() {}
 	}
-	note := func(f func(*spent, time.Time)) {
+	note := func(f func(*phaseTimer, time.Time)) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		f(&o.spent[on], p.now())
+		f(&o.phases[on], p.now())
 	}
-	note((*spent).begin)
-	return func() { note((*spent).end) }
+	note((*phaseTimer).begin)
+	return func() { note((*phaseTimer).end) }
 }
 
-// Spent notes that a pull was at something for the last while.
-func (p *PullList) Spent(o *Ongoing, on int, last time.Duration) {
+// AddPhase notes that a pull was at something for the last while.
+func (p *PullList) AddPhase(o *TrackedPull, on int, last time.Duration) {
 	if o == nil {
 		return
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.now()
-	o.spent[on].add(now.Add(-last), now)
+	o.phases[on].add(now.Add(-last), now)
 }

@@ -5,19 +5,19 @@ import (
 	"slices"
 )
 
-// SumUp adds rows that are about the same registry and day, and has them in the order of a list.
-func SumUp(rows []RegistryFigures) []RegistryFigures {
-	sums := map[place]PullFigures{}
+// MergeRows adds rows that are about the same registry and day, and has them in the order of a list.
+func MergeRows(rows []RegistryFigures) []RegistryFigures {
+	sums := map[statsKey]PullFigures{}
 	for _, r := range rows {
-		at := place{r.Day, r.Registry}
+		at := statsKey{r.Day, r.Registry}
 		sum := sums[at]
 		sum.Add(r.PullFigures)
 		sums[at] = sum
 	}
-	return listOf(sums)
+	return sortedRows(sums)
 }
 
-func listOf(sums map[place]PullFigures) []RegistryFigures {
+func sortedRows(sums map[statsKey]PullFigures) []RegistryFigures {
 	rows := make([]RegistryFigures, 0, len(sums))
 	for at, f := range sums {
 		rows = append(rows, RegistryFigures{at.registry, at.day, f})
@@ -28,9 +28,9 @@ func listOf(sums map[place]PullFigures) []RegistryFigures {
 	return rows
 }
 
-// Fold makes at most so many rows of a list, or two for each day: registries with few pulls go into
+// CollapseRows makes at most so many rows of a list, or two for each day: registries with few pulls go into
 // the row of others.
-func Fold(rows []RegistryFigures, most int) []RegistryFigures {
+func CollapseRows(rows []RegistryFigures, most int) []RegistryFigures {
 	if len(rows) <= most {
 		return rows
 	}
@@ -48,8 +48,8 @@ func Fold(rows []RegistryFigures, most int) []RegistryFigures {
 	rows = slices.Clone(rows)
 	for i := range rows {
 		if !slices.Contains(named, rows[i].Registry) {
-			rows[i].Registry = Others
+			rows[i].Registry = OthersLabel
 		}
 	}
-	return SumUp(rows)
+	return MergeRows(rows)
 }

@@ -14,7 +14,7 @@ func TestFold(t *testing.T) {
 			rows = append(rows, RegistryFigures{fmt.Sprintf("r%d.example", r), fmt.Sprintf("2026-12-%02d", day+1), PullFigures{Pulls: int64(r)}})
 		}
 	}
-	folded := Fold(rows, 300)
+	folded := CollapseRows(rows, 300)
 	if len(folded) > 300 || len(folded) < 200 {
 		t.Errorf("%d rows", len(folded))
 	}
@@ -27,10 +27,10 @@ func TestFold(t *testing.T) {
 			t.Errorf("%d pulls on %s", sum, day)
 		}
 	}
-	if folded[0].Registry != Others || folded[1].Registry != "r99.example" || len(sums) != 30 {
+	if folded[0].Registry != OthersLabel || folded[1].Registry != "r99.example" || len(sums) != 30 {
 		t.Errorf("it begins with %+v, of %d days", folded[:2], len(sums))
 	}
-	if same := Fold(rows[:5], 5); len(same) != 5 || same[4].Registry != "r4.example" {
+	if same := CollapseRows(rows[:5], 5); len(same) != 5 || same[4].Registry != "r4.example" {
 		t.Errorf("what fits becomes %+v", same)
 	}
 }

@@ -10,13 +10,13 @@ import (
 	"github.com/dockchains/dockchain/node/internal/problem"
 )
 
-// rememberFor is how long the reason of a failure is kept for those who ask for a
+// failureTTL is how long the reason of a failure is kept for those who ask for a
 // part of what failed.
-const rememberFor = time.Minute
+const failureTTL = time.Minute
 
 var (
-	errNobodyWaits = errors.New("nobody is waiting for it any more")
-	errStopping    = errors.New("the node is stopping")
+	errNoWaiters = errors.New("nobody is waiting for it any more")
+	errStopping  = errors.New("the node is stopping")
 )
 
 // IsStopping reports whether something ended because the node is stopping.
@@ -25,16 +25,16 @@ func IsStopping(err error) bool { return errors.Is(err, errStopping) }
 // Task is work in the background for whoever waits for it. It ends a while after
 // the last one left.
 type Task[T any] struct {
-	Of   T
-	all  *Tasks[T]
-	key  string
-	stop context.CancelCauseFunc
-	Done chan struct{}
-	Err  error // of the work; set before done is closed
+	Value T
+	group *Tasks[T]
+	key   string
+	stop  context.CancelCauseFunc
+	Done  chan struct{}
+	Err   error // of the work; set before done is closed
 
-	givenUp bool        // guarded by all.mu; it is ending, because nobody waited
-	joined  int         // guarded by all.mu
-	timer   *time.Timer // guarded by all.mu; runs while joined is 0
+	abandoned bool        // guarded by all.mu; it is ending, because nobody waited
+	waiters   int         // guarded by all.mu
+	timer     *time.Timer // guarded by all.mu; runs while joined is 0
 }
 
 // Tasks are those under way, at most one for each key.
@@ -62,26 +62,26 @@ func (ts *Tasks[T]) Join(key string, begin func() T, run func(context.Context, *
 	if ts.stopped {
 		return nil, nil, fmt.Errorf("%w: %w", problem.ErrOffline, errStopping)
 	}
-	if t = ts.live[key]; t == nil || t.givenUp || t.Ended() {
+	if t = ts.live[key]; t == nil || t.abandoned || t.IsDone() {
 		if ts.working >= ts.max {
 			return nil, nil, fmt.Errorf("%w: %d are under way", ErrBusy, ts.working)
 		}
-		t = ts.begin(key, begin(), run)
+		t = ts.start(key, begin(), run)
 	}
-	return t, ts.enter(t), nil
+	return t, ts.addWaiter(t), nil
 }
 
-// begin starts the work, once the task that had the key has ended. The caller holds mu.
-func (ts *Tasks[T]) begin(key string, of T, run func(context.Context, *Task[T]) error) *Task[T] {
+// start starts the work, once the task that had the key has ended. The caller holds mu.
+func (ts *Tasks[T]) start(key string, of T, run func(context.Context, *Task[T]) error) *Task[T] {
 	ctx, stop := context.WithCancelCause(context.Background())
-	t := &Task[T]{Of: of, all: ts, key: key, stop: stop, Done: make(chan struct{})}
+	t := &Task[T]{Value: of, group: ts, key: key, stop: stop, Done: make(chan struct{})}
 	old := ts.live[key]
 	if old != nil {
 		old.timer.Stop()
 	}
 	ts.live[key] = t
 	ts.working++
-	t.timer = time.AfterFunc(ts.linger, t.giveUp)
+	t.timer = time.AfterFunc(ts.linger, t.abandon)
 	ts.running.Go(func() {
 		if old != nil {
 			<-old.Done
@@ -96,26 +96,26 @@ func (ts *Tasks[T]) begin(key string, of T, run func(context.Context, *Task[T]) 
 		t.timer.Stop()
 		switch {
 		case ts.live[key] != t:
-		case err == nil || errors.Is(err, errNobodyWaits):
+		case err == nil || errors.Is(err, errNoWaiters):
 			delete(ts.live, key)
 		default:
-			t.timer = time.AfterFunc(rememberFor, func() { ts.forget(t) })
+			t.timer = time.AfterFunc(failureTTL, func() { ts.remove(t) })
 		}
 	})
 	return t
 }
 
-// giveUp ends the work, unless somebody has just come.
-func (t *Task[T]) giveUp() {
-	t.all.mu.Lock()
-	defer t.all.mu.Unlock()
-	if t.joined == 0 {
-		t.givenUp = true
-		t.stop(errNobodyWaits)
+// abandon ends the work, unless somebody has just come.
+func (t *Task[T]) abandon() {
+	t.group.mu.Lock()
+	defer t.group.mu.Unlock()
+	if t.waiters == 0 {
+		t.abandoned = true
+		t.stop(errNoWaiters)
 	}
 }
 
-func (ts *Tasks[T]) forget(t *Task[T]) {
+func (ts *Tasks[T]) remove(t *Task[T]) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
 	if ts.live[t.key] == t {
@@ -123,16 +123,16 @@ func (ts *Tasks[T]) forget(t *Task[T]) {
 	}
 }
 
-// enter counts one more who waits. The caller holds mu.
-func (ts *Tasks[T]) enter(t *Task[T]) (leave func()) {
-	if !t.Ended() {
-		t.joined++
+// addWaiter counts one more who waits. The caller holds mu.
+func (ts *Tasks[T]) addWaiter(t *Task[T]) (leave func()) {
+	if !t.IsDone() {
+		t.waiters++
 		t.timer.Stop()
 	}
 	return sync.OnceFunc(func() {
 		ts.mu.Lock()
 		defer ts.mu.Unlock()
-		if t.joined--; t.joined == 0 && !t.Ended() {
+		if t.waiters--; t.waiters == 0 && !t.IsDone() {
 			t.timer.Reset(ts.linger)
 		}
 	})
@@ -145,11 +145,11 @@ func (ts *Tasks[T]) Find(match func(T) bool) (t *Task[T], leave func(), ok bool)
 	var failed *Task[T]
 	for _, t := range ts.live {
 		switch {
-		case !match(t.Of) || t.givenUp:
-		case t.Ended():
+		case !match(t.Value) || t.abandoned:
+		case t.IsDone():
 			failed = t
 		default:
-			return t, ts.enter(t), true
+			return t, ts.addWaiter(t), true
 		}
 	}
 	if failed != nil {
@@ -158,8 +158,8 @@ func (ts *Tasks[T]) Find(match func(T) bool) (t *Task[T], leave func(), ok bool)
 	return nil, nil, false
 }
 
-// Ended reports whether the work is over.
-func (t *Task[T]) Ended() bool {
+// IsDone reports whether the work is over.
+func (t *Task[T]) IsDone() bool {
 	select {
 	case <-t.Done:
 		return true

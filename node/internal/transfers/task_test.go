@@ -25,7 +25,7 @@ func TestJoinWhileGivingUp(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 
 		second, leave, err := tasks.Join("layer", func() string { return "second" }, func(ctx context.Context, _ *Task[string]) error {
-			if !first.Ended() {
+			if !first.IsDone() {
 				t.Error("two tasks of one key run at once")
 			}
 			return ctx.Err()
@@ -36,8 +36,8 @@ func TestJoinWhileGivingUp(t *testing.T) {
 		defer leave()
 		synctest.Wait()
 		close(ending)
-		if <-second.Done; second.Of != "second" || second.Err != nil {
-			t.Errorf("the client joined the %s task, which ended with %v", second.Of, second.Err)
+		if <-second.Done; second.Value != "second" || second.Err != nil {
+			t.Errorf("the client joined the %s task, which ended with %v", second.Value, second.Err)
 		}
 	})
 }

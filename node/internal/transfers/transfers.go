@@ -13,14 +13,14 @@ type TransferList struct {
 }
 
 type transferEntry struct {
-	all   *TransferList
+	list  *TransferList
 	state Transfer
-	sum   Sum
+	sum   ProgressSum
 }
 
-// Sum is how far the blobs of one image are. The zero value is ready; whoever has it guards
+// ProgressSum is how far the blobs of one image are. The zero value is ready; whoever has it guards
 // it.
-type Sum struct {
+type ProgressSum struct {
 	Done  int64
 	Rate  float64
 	Peers int
@@ -28,7 +28,7 @@ type Sum struct {
 }
 
 // Add notes how far one is.
-func (s *Sum) Add(p Progress) {
+func (s *ProgressSum) Add(p Progress) {
 	if s.items == nil {
 		s.items = map[string]Progress{}
 	}
@@ -45,7 +45,7 @@ func (s *Sum) Add(p Progress) {
 
 // Begin puts a fetch on the list.
 func (t *TransferList) Begin(target string, total int64) *transferEntry {
-	e := &transferEntry{all: t, state: Transfer{Target: target, Total: total, Started: time.Now()}}
+	e := &transferEntry{list: t, state: Transfer{Target: target, Total: total, Started: time.Now()}}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.live == nil {
@@ -60,17 +60,17 @@ func (e *transferEntry) Update(p Progress) {
 	if p.Step != "fetch" {
 		return
 	}
-	e.all.mu.Lock()
-	defer e.all.mu.Unlock()
+	e.list.mu.Lock()
+	defer e.list.mu.Unlock()
 	e.sum.Add(p)
 	e.state.Done, e.state.Rate, e.state.Peers = e.sum.Done, e.sum.Rate, e.sum.Peers
 }
 
 // End takes a fetch off the list.
 func (e *transferEntry) End() {
-	e.all.mu.Lock()
-	defer e.all.mu.Unlock()
-	delete(e.all.live, e)
+	e.list.mu.Lock()
+	defer e.list.mu.Unlock()
+	delete(e.list.live, e)
 }
 
 // Transfers are the fetches under way, the oldest first.
@@ -99,5 +99,5 @@ func (t *Transfers) IsBusy(fetches int) bool {
 	p := t.PullList
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return slices.ContainsFunc(p.list, func(o *Ongoing) bool { return o.Active > 0 })
+	return slices.ContainsFunc(p.list, func(o *TrackedPull) bool { return o.Active > 0 })
 }

@@ -10,43 +10,43 @@ import (
 )
 
 const (
-	// slowPull is how long a pull takes, in seconds, before it says what took the time.
-	slowPull = 2
-	// worthTelling is the least that a part of it took, in seconds and of the whole.
-	worthTelling, ofWhole = 1, 0.1
+	// slowPullSeconds is how long a pull takes, in seconds, before it says what took the time.
+	slowPullSeconds = 2
+	// minCauseSeconds is the least that a part of it took, in seconds and of the whole.
+	minCauseSeconds, minCauseFraction = 1, 0.1
 	// maxCauses bounds the parts that are told.
 	maxCauses = 3
 )
 
 // record is a pull as people see it, with what it spent its time on. The caller holds mu.
-func (o *Ongoing) record(now time.Time) PullRecord {
+func (o *TrackedPull) record(now time.Time) PullRecord {
 	r := o.PullRecord
 	if o.restored { // it was written down so
 		return r
 	}
-	of := func(on int) float64 { return o.spent[on].seconds(now) }
-	r.PullTimes = PullTimes{of(OnAnswer), of(OnQueue), of(OnSilence), of(OnRegistry), of(OnNeighbours), of(OnPeers)}
+	of := func(on int) float64 { return o.phases[on].seconds(now) }
+	r.PullTimes = PullTimes{of(PhaseResolve), of(PhaseQueue), of(PhaseIdle), of(PhaseRegistry), of(PhaseNeighbours), of(PhasePeers)}
 	if r.State == PullRunning {
 		r.Seconds = max(r.Seconds, now.Sub(r.Started).Seconds())
 	}
-	why := r.slowness()
-	if o.taking.isBroken() && !o.troubled {
+	why := r.slowReason()
+	if o.progress.isAborted() && !o.hasError {
 		why = append([]string{"the client left before it had everything"}, why...)
 	}
 	if r.Why != "" {
 		why = append(why, r.Why)
 	}
-	r.Why = shorten(strings.Join(why, "; "), maxWhy)
+	r.Why = truncate(strings.Join(why, "; "), maxReasonLen)
 	return r
 }
 
-// slowness tells what a slow pull spent most of its time on.
-func (r *PullRecord) slowness() (why []string) {
+// slowReason tells what a slow pull spent most of its time on.
+func (r *PullRecord) slowReason() (why []string) {
 	type cause struct {
 		seconds float64
 		text    string
 	}
-	if r.Seconds < slowPull {
+	if r.Seconds < slowPullSeconds {
 		return nil
 	}
 	took := func(s float64) string { return amounts.Duration(time.Duration(s * float64(time.Second))) }
@@ -63,7 +63,7 @@ func (r *PullRecord) slowness() (why []string) {
 	}
 	slices.SortStableFunc(causes, func(a, b cause) int { return cmp.Compare(b.seconds, a.seconds) })
 	for _, c := range causes[:maxCauses] {
-		if c.seconds >= worthTelling && c.seconds >= ofWhole*r.Seconds {
+		if c.seconds >= minCauseSeconds && c.seconds >= minCauseFraction*r.Seconds {
 			why = append(why, c.text)
 		}
 	}

@@ -44,11 +44,11 @@ type Config struct {
 }
 
 const (
-	defaultSilent = 5 * time.Minute
-	// maxParts bounds the copies of one author.
-	maxParts = 32
-	// noteEvery is how often the newest checkpoint is written down.
-	noteEvery      = 10 * time.Second
+	defaultSilenceTimeout = 5 * time.Minute
+	// maxCopies bounds the copies of one author.
+	maxCopies = 32
+	// saveInterval is how often the newest checkpoint is written down.
+	saveInterval   = 10 * time.Second
 	checkpointFile = "checkpoint"
 	defaultSize    = 1_000_000_000
 )
@@ -71,24 +71,24 @@ type Keeper struct {
 
 // author is a machine. Its copies are taken in one after another.
 type author struct {
-	mu    sync.Mutex
-	parts []*kept // by the time of their checkpoints
+	mu     sync.Mutex
+	copies []*storedCopy // by the time of their checkpoints
 
-	seen Status // under mu of the keeper, as silent is
+	status Status // under mu of the keeper, as silent is
 }
 
-// kept is one copy.
-type kept struct {
+// storedCopy is one copy.
+type storedCopy struct {
 	*journal.Copy
-	first  uint64
-	signed []byte    // the newest checkpoint
-	noted  time.Time // when it was written down
+	first   uint64
+	signed  []byte    // the newest checkpoint
+	savedAt time.Time // when it was written down
 }
 
 // Open opens the copies that there are.
 func Open(cfg Config) (*Keeper, error) {
 	if cfg.Silent <= 0 {
-		cfg.Silent = defaultSilent
+		cfg.Silent = defaultSilenceTimeout
 	}
 	if cfg.Size <= 0 {
 		cfg.Size = defaultSize
@@ -109,20 +109,20 @@ func Open(cfg Config) (*Keeper, error) {
 		if err != nil {
 			continue
 		}
-		a := &author{seen: Status{Author: id, Heard: cfg.Now()}} // it has time to be heard
+		a := &author{status: Status{Author: id, Heard: cfg.Now()}} // it has time to be heard
 		if err := k.load(a); err != nil {
 			return nil, errors.Join(fmt.Errorf("opening the copies of the journals of %s: %w", id, err), k.Close())
 		}
-		if len(a.parts) > 0 {
+		if len(a.copies) > 0 {
 			k.authors[id] = a
-			a.seen.Journal, a.seen.Entries = a.last().Number(), a.last().Size()
+			a.status.Journal, a.status.Entries = a.last().Number(), a.last().Size()
 		}
 	}
 	return k, nil
 }
 
 func (k *Keeper) load(a *author) error {
-	dir := filepath.Join(k.cfg.Dir, string(a.seen.Author))
+	dir := filepath.Join(k.cfg.Dir, string(a.status.Author))
 	firsts, err := os.ReadDir(dir)
 	if err != nil {
 		return err
@@ -137,33 +137,33 @@ func (k *Keeper) load(a *author) error {
 			return err
 		}
 		for _, number := range numbers {
-			p, err := k.openPart(a.seen.Author, first, number)
+			p, err := k.openCopy(a.status.Author, first, number)
 			if err != nil {
 				return err
 			}
 			if info, err := os.Stat(filepath.Join(p.Dir(), checkpointFile)); err == nil {
-				p.noted = info.ModTime()
+				p.savedAt = info.ModTime()
 			}
-			a.parts = append(a.parts, p)
+			a.copies = append(a.copies, p)
 		}
 	}
-	slices.SortStableFunc(a.parts, func(a, b *kept) int { return cmp.Or(a.noted.Compare(b.noted), cmp.Compare(a.first, b.first)) })
+	slices.SortStableFunc(a.copies, func(a, b *storedCopy) int { return cmp.Or(a.savedAt.Compare(b.savedAt), cmp.Compare(a.first, b.first)) })
 	return nil
 }
 
-func (k *Keeper) openPart(id ledger.AuthorID, first, number uint64) (*kept, error) {
+func (k *Keeper) openCopy(id ledger.AuthorID, first, number uint64) (*storedCopy, error) {
 	c, err := journal.OpenCopy(filepath.Join(k.cfg.Dir, string(id), strconv.FormatUint(first, 10)), number, k.cfg.Limits, k.cfg.Certain, k.cfg.Log)
 	if err != nil {
 		return nil, err
 	}
-	return &kept{Copy: c, first: first}, nil
+	return &storedCopy{Copy: c, first: first}, nil
 }
 
-func (a *author) last() *kept { return a.parts[len(a.parts)-1] }
+func (a *author) last() *storedCopy { return a.copies[len(a.copies)-1] }
 
 // find gives the copy that goes on with a journal, which is the last one of it.
-func (a *author) find(number uint64) *kept {
-	for _, p := range slices.Backward(a.parts) {
+func (a *author) find(number uint64) *storedCopy {
+	for _, p := range slices.Backward(a.copies) {
 		if p.Number() == number {
 			return p
 		}
@@ -195,38 +195,38 @@ func (k *Keeper) Add(s Signed, more journal.Part) (have uint64, wrong string, er
 		p, missed = nil, more.First-p.Size()
 	}
 	if p == nil && len(more.Entries) > 0 {
-		if p, err = k.openPart(s.Author, more.First, s.Journal); err != nil {
+		if p, err = k.openCopy(s.Author, more.First, s.Journal); err != nil {
 			return 0, "", err
 		}
 	}
 	if p != nil {
-		wrong, err = p.take(s, more)
+		wrong, err = p.merge(s, more)
 		have = p.Size()
 	}
 	if err != nil {
 		return have, "", err
 	}
-	k.heard(a, s.Journal, have, wrong, missed)
+	k.recordContact(a, s.Journal, have, wrong, missed)
 	switch {
 	case p == nil:
 		return 0, "", nil
-	case wrong != "" && !slices.Contains(a.parts, p):
+	case wrong != "" && !slices.Contains(a.copies, p):
 		return 0, wrong, p.Close()
 	case wrong != "":
 		return have, wrong, nil
 	}
-	a.parts = append(slices.DeleteFunc(a.parts, func(other *kept) bool { return other == p }), p)
+	a.copies = append(slices.DeleteFunc(a.copies, func(other *storedCopy) bool { return other == p }), p)
 	if len(more.Entries) > 0 {
 		defer k.wake()
 	}
 	if s.Size == have {
-		p.note(s.Checkpoint, k.cfg.Now(), k.cfg.Log)
+		p.setCheckpoint(s.Checkpoint, k.cfg.Now(), k.cfg.Log)
 	}
-	return have, "", k.makeRoom(a)
+	return have, "", k.evictOldest(a)
 }
 
-// take compares what an author signed with what is here, and adds what is new.
-func (p *kept) take(s Signed, more journal.Part) (wrong string, err error) {
+// merge compares what an author signed with what is here, and adds what is new.
+func (p *storedCopy) merge(s Signed, more journal.Part) (wrong string, err error) {
 	if len(more.Entries) == 0 {
 		if s.Size > p.Size() {
 			return "", nil // entries will come
@@ -254,20 +254,20 @@ func (p *kept) take(s Signed, more journal.Part) (wrong string, err error) {
 	return "", err
 }
 
-// note keeps the newest checkpoint, and writes it down now and then: it proves what the author
+// setCheckpoint keeps the newest checkpoint, and writes it down now and then: it proves what the author
 // signed.
-func (p *kept) note(signed []byte, now time.Time, log *slog.Logger) {
+func (p *storedCopy) setCheckpoint(signed []byte, now time.Time, log *slog.Logger) {
 	p.signed = signed
-	if now.Sub(p.noted).Abs() < noteEvery {
+	if now.Sub(p.savedAt).Abs() < saveInterval {
 		return
 	}
-	p.noted = now
+	p.savedAt = now
 	if err := p.write(); err != nil {
 		log.Warn("cannot save the checkpoint of a copied journal", "err", err)
 	}
 }
 
-func (p *kept) write() error {
+func (p *storedCopy) write() error {
 	if p.signed == nil {
 		return nil
 	}
@@ -275,22 +275,22 @@ func (p *kept) write() error {
 	if err := durable.Write(file, p.signed, 0o600); err != nil {
 		return err
 	}
-	return os.Chtimes(file, p.noted, p.noted) // until when the copy is whole, also if its machine has long been silent
+	return os.Chtimes(file, p.savedAt, p.savedAt) // until when the copy is whole, also if its machine has long been silent
 }
 
-// makeRoom removes the oldest copies of an author that has too much.
-func (k *Keeper) makeRoom(a *author) error {
+// evictOldest removes the oldest copies of an author that has too much.
+func (k *Keeper) evictOldest(a *author) error {
 	total := int64(0)
-	for _, p := range a.parts {
+	for _, p := range a.copies {
 		total += p.Bytes()
 	}
-	for len(a.parts) > 1 && (total > k.cfg.Size || len(a.parts) > maxParts) {
-		old := a.parts[0]
+	for len(a.copies) > 1 && (total > k.cfg.Size || len(a.copies) > maxCopies) {
+		old := a.copies[0]
 		total -= old.Bytes()
 		if err := errors.Join(old.Close(), os.RemoveAll(old.Dir())); err != nil {
 			return fmt.Errorf("removing an old copy: %w", err)
 		}
-		a.parts = a.parts[1:]
+		a.copies = a.copies[1:]
 	}
 	return nil
 }
@@ -304,7 +304,7 @@ func (k *Keeper) author(id ledger.AuthorID) (*author, error) {
 	}
 	a, ok := k.authors[id]
 	if !ok {
-		a = &author{seen: Status{Author: id}}
+		a = &author{status: Status{Author: id}}
 		k.authors[id] = a
 	}
 	return a, nil
@@ -320,7 +320,7 @@ func (k *Keeper) Close() error {
 	var errs []error
 	for _, a := range all {
 		a.mu.Lock()
-		for _, p := range a.parts {
+		for _, p := range a.copies {
 			errs = append(errs, p.write(), p.Close())
 		}
 		a.mu.Unlock()

@@ -103,7 +103,7 @@ func TestSilence(t *testing.T) {
 	a.bring(t, k)
 	b.bring(t, k)
 	silent := func() (out []ledger.AuthorID) {
-		k.listen()
+		k.checkSilence()
 		for _, s := range k.List() {
 			if s.Silent {
 				out = append(out, s.Author)
@@ -174,7 +174,7 @@ func TestMissedEntries(t *testing.T) {
 		other.bring(t, k)
 	}
 	total := int64(0)
-	for _, p := range k.authors[web].parts {
+	for _, p := range k.authors[web].copies {
 		total += p.Bytes()
 	}
 	if total > cfg.Size {

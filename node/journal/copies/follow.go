@@ -35,8 +35,8 @@ func (m Machine) key() string {
 func (k *Keeper) Machines() (out []Machine) {
 	for _, a := range k.all() {
 		a.mu.Lock()
-		for _, p := range a.parts {
-			out = append(out, Machine{a.seen.Author, p})
+		for _, p := range a.copies {
+			out = append(out, Machine{a.status.Author, p})
 		}
 		a.mu.Unlock()
 	}

@@ -23,9 +23,9 @@ type Held struct {
 func (k *Keeper) Held(of ledger.AuthorID) (all []Held) {
 	for _, a := range k.all() {
 		a.mu.Lock()
-		for _, p := range a.parts {
-			if of == "" || of == a.seen.Author {
-				all = append(all, Held{p.Copy, a.seen.Author, p.noted, p.signed})
+		for _, p := range a.copies {
+			if of == "" || of == a.status.Author {
+				all = append(all, Held{p.Copy, a.status.Author, p.savedAt, p.signed})
 			}
 		}
 		a.mu.Unlock()

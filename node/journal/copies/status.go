@@ -26,11 +26,11 @@ type Status struct {
 	Missed uint64
 }
 
-// heard notes a sign of life, and what it showed.
-func (k *Keeper) heard(a *author, number, have uint64, wrong string, missed uint64) {
+// recordContact notes a sign of life, and what it showed.
+func (k *Keeper) recordContact(a *author, number, have uint64, wrong string, missed uint64) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	log, s := k.cfg.Log.With("author", a.seen.Author), &a.seen
+	log, s := k.cfg.Log.With("author", a.status.Author), &a.status
 	now := k.cfg.Now()
 	if s.Silent {
 		log.Info("a machine whose journal is copied here is back", "silent_for", now.Sub(s.Heard).Round(time.Second))
@@ -63,7 +63,7 @@ func (k *Keeper) List() []Status {
 	defer k.mu.Unlock()
 	var out []Status
 	for _, a := range k.authors {
-		out = append(out, a.seen)
+		out = append(out, a.status)
 	}
 	slices.SortFunc(out, func(a, b Status) int { return cmp.Compare(a.Author, b.Author) })
 	return out
@@ -74,7 +74,7 @@ func (k *Keeper) Run(ctx context.Context) {
 	tick := time.NewTicker(min(k.cfg.Silent/4, 30*time.Second))
 	defer tick.Stop()
 	for {
-		k.listen()
+		k.checkSilence()
 		select {
 		case <-ctx.Done():
 			return
@@ -83,14 +83,14 @@ func (k *Keeper) Run(ctx context.Context) {
 	}
 }
 
-func (k *Keeper) listen() {
+func (k *Keeper) checkSilence() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	now := k.cfg.Now()
 	for id, a := range k.authors {
-		if !a.seen.Silent && now.Sub(a.seen.Heard) > k.cfg.Silent {
-			a.seen.Silent = true
-			k.cfg.Log.Warn("a machine whose journal is copied here has fallen silent", "author", id, "heard", a.seen.Heard.UTC())
+		if !a.status.Silent && now.Sub(a.status.Heard) > k.cfg.Silent {
+			a.status.Silent = true
+			k.cfg.Log.Warn("a machine whose journal is copied here has fallen silent", "author", id, "heard", a.status.Heard.UTC())
 		}
 	}
 }

@@ -20,21 +20,21 @@ const (
 type batch struct {
 	entries []json.RawMessage
 	count   int64 // entries of the journal in it; gaps are none
-	after   place
+	after   cursor
 }
 
-// errEnough ends the reading of the journal.
-var errEnough = errors.New("enough is read")
+// errStopIteration ends the reading of the journal.
+var errStopIteration = errors.New("enough is read")
 
-// next reads what an endpoint gets next. It is empty when the endpoint has all.
-func (s *Service) next(ctx context.Context, ep *endpoint) (batch, error) {
-	at := ep.place()
+// nextBatch reads what an endpoint gets next. It is empty when the endpoint has all.
+func (s *Service) nextBatch(ctx context.Context, ep *endpoint) (batch, error) {
+	at := ep.cursor()
 	number, size := s.cfg.Journal.Number(), s.cfg.Journal.Size()
 	if number == 0 {
 		return batch{after: at}, nil
 	}
 	if number != at.Journal { // a restored host has another one, whose first entry names the former
-		at = place{Journal: number}
+		at = cursor{Journal: number}
 	}
 	b, bytes := batch{after: at}, 0
 	add := func(id string, e runs.Event) error {
@@ -46,15 +46,15 @@ func (s *Service) next(ctx context.Context, ep *endpoint) (batch, error) {
 		return nil
 	}
 	if at.Lost > 0 {
-		err := add(at.gap(at.left(), at.Next), gapOf(s.cfg.Now(), fmt.Sprintf("entries %d to %d of the journal were sent, but are no longer in it: somebody cut off its end", at.left(), at.Next-1)))
-		b.after = place{Journal: number, Next: at.left(), Cuts: at.Cuts + 1}
+		err := add(at.gapID(at.firstUnsent(), at.Next), gapOf(s.cfg.Now(), fmt.Sprintf("entries %d to %d of the journal were sent, but are no longer in it: somebody cut off its end", at.firstUnsent(), at.Next-1)))
+		b.after = cursor{Journal: number, Next: at.firstUnsent(), Cuts: at.Cuts + 1}
 		return b, err
 	}
 	missing := func(to uint64, when time.Time) error { // entries up to before a number
 		if b.after.Next == to {
 			return nil
 		}
-		id := b.after.gap(b.after.Next, to)
+		id := b.after.gapID(b.after.Next, to)
 		why := fmt.Sprintf("entries %d to %d of the journal were removed or changed before they could be sent", b.after.Next, to-1)
 		b.after.Next = to
 		return add(id, gapOf(when, why))
@@ -63,8 +63,8 @@ func (s *Service) next(ctx context.Context, ep *endpoint) (batch, error) {
 		if err := missing(n, e.At); err != nil {
 			return err
 		}
-		if len(b.entries) >= ep.format.atMost(ep.most) || bytes >= maxBytes {
-			return errEnough
+		if len(b.entries) >= ep.format.batchLimit(ep.batchSize) || bytes >= maxBytes {
+			return errStopIteration
 		}
 		if err := add(b.after.id(n), e); err != nil {
 			return err
@@ -73,7 +73,7 @@ func (s *Service) next(ctx context.Context, ep *endpoint) (batch, error) {
 		b.count++
 		return nil
 	})
-	if errors.Is(err, errEnough) {
+	if errors.Is(err, errStopIteration) {
 		return b, nil
 	}
 	if err == nil && b.after.Next < size {
@@ -87,15 +87,15 @@ func gapOf(at time.Time, why string) runs.Event {
 }
 
 // id is that of an entry, the same whenever it is sent.
-func (p place) id(n uint64) string { return fmt.Sprintf("%d/%d%s", p.Journal, n, p.again()) }
+func (p cursor) id(n uint64) string { return fmt.Sprintf("%d/%d%s", p.Journal, n, p.cutSuffix()) }
 
-// gap is the id of what stands for entries up to before a number.
-func (p place) gap(from, to uint64) string {
-	return fmt.Sprintf("%d/%d-%d%s", p.Journal, from, to-1, p.again())
+// gapID is the id of what stands for entries up to before a number.
+func (p cursor) gapID(from, to uint64) string {
+	return fmt.Sprintf("%d/%d-%d%s", p.Journal, from, to-1, p.cutSuffix())
 }
 
-// again tells entries from others of the same number, which were cut off.
-func (p place) again() string {
+// cutSuffix tells entries from others of the same number, which were cut off.
+func (p cursor) cutSuffix() string {
 	if p.Cuts == 0 {
 		return ""
 	}

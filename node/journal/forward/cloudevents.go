@@ -14,18 +14,18 @@ type format interface {
 	entry(id string, e runs.Event) any
 	// body has all that are sent together.
 	body(entries []json.RawMessage) any
-	// atMost is how many can be sent together, of so many.
-	atMost(n int) int
+	// batchLimit is how many can be sent together, of so many.
+	batchLimit(n int) int
 }
 
 // typePrefix is before kind and action in the type of an event.
 const typePrefix = "com.github.dockchains."
 
 // cloudEvent is an entry of the journal.
-type cloudEvent = eventOf[runs.Event]
+type cloudEvent = cloudEventOf[runs.Event]
 
-// eventOf is one of CloudEvents 1.0. Host is an extension.
-type eventOf[T any] struct {
+// cloudEventOf is one of CloudEvents 1.0. Host is an extension.
+type cloudEventOf[T any] struct {
 	SpecVersion     string    `json:"specversion"`
 	ID              string    `json:"id"`
 	Source          string    `json:"source"`
@@ -64,7 +64,7 @@ func (c cloudEvents) body(entries []json.RawMessage) any {
 	return entries
 }
 
-func (c cloudEvents) atMost(n int) int {
+func (c cloudEvents) batchLimit(n int) int {
 	if c.single {
 		return 1
 	}

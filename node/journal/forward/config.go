@@ -72,10 +72,10 @@ type Endpoint struct {
 
 const (
 	maxEndpoints = 16
-	maxPause     = 5 * time.Minute
+	maxBackoff   = 5 * time.Minute
 )
 
-func or[T comparable](v *T, byDefault T) {
+func setDefault[T comparable](v *T, byDefault T) {
 	var zero T
 	if *v == zero {
 		*v = byDefault
@@ -83,10 +83,10 @@ func or[T comparable](v *T, byDefault T) {
 }
 
 func (e Endpoint) withDefaults() Endpoint {
-	or(&e.Format, CloudEvents)
-	or(&e.Timeout, 10*time.Second)
-	or(&e.Backoff, time.Second)
-	or(&e.Threshold, 10)
+	setDefault(&e.Format, CloudEvents)
+	setDefault(&e.Timeout, 10*time.Second)
+	setDefault(&e.Backoff, time.Second)
+	setDefault(&e.Threshold, 10)
 	return e
 }
 
@@ -114,11 +114,11 @@ func validate(endpoints []Endpoint, formats ...string) error {
 	return errors.Join(errs...)
 }
 
-var endpointNames = grammar.Lazy(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
+var endpointNameRegexp = grammar.New(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
 func (e Endpoint) validate(formats []string) error {
 	var errs []error
-	if !endpointNames().MatchString(e.Name) {
+	if !endpointNameRegexp().MatchString(e.Name) {
 		errs = append(errs, errors.New("name: use letters, digits, dots and dashes, at most 64"))
 	}
 	if _, err := e.target(); err != nil {

@@ -48,7 +48,7 @@ func New(cfg Config) (*Service, error) {
 		}
 		s.endpoints = append(s.endpoints, ep)
 	}
-	if err := s.findPlaces(); err != nil {
+	if err := s.loadCursors(); err != nil {
 		return nil, fmt.Errorf("forwarding the journal: reading the progress of endpoints: %w", err)
 	}
 	return s, nil
@@ -60,15 +60,15 @@ func (s *Service) Run(ctx context.Context) error {
 	defer wg.Wait()
 	for _, ep := range s.endpoints {
 		if !ep.Disabled {
-			wg.Go(func() { s.tell(ctx, ep) })
+			wg.Go(func() { s.runEndpoint(ctx, ep) })
 		}
 	}
 	return nil
 }
 
-// tell sends an endpoint what it does not have yet, until ctx ends. While it waits it holds
+// runEndpoint sends an endpoint what it does not have yet, until ctx ends. While it waits it holds
 // nothing of the journal.
-func (s *Service) tell(ctx context.Context, ep *endpoint) {
+func (s *Service) runEndpoint(ctx context.Context, ep *endpoint) {
 	defer ep.client.CloseIdleConnections()
 	for failures := 0; ctx.Err() == nil; {
 		grown := s.cfg.Journal.Grown()
@@ -77,11 +77,11 @@ func (s *Service) tell(ctx context.Context, ep *endpoint) {
 		case ctx.Err() != nil:
 		case err != nil:
 			failures++
-			ep.fail(err)
+			ep.recordFailure(err)
 			if failures == 1 || failures == ep.Threshold {
 				s.log.Warn("cannot send the journal to an endpoint", "endpoint", ep.Name, "failures", failures, "err", err)
 			}
-			sleep(ctx, max(ep.pause(failures), waitOf(err)))
+			sleep(ctx, max(ep.backoff(failures), retryAfter(err)))
 		case sent:
 			if failures >= ep.Threshold {
 				s.log.Info("the journal is sent to an endpoint again", "endpoint", ep.Name)
@@ -98,7 +98,7 @@ func (s *Service) tell(ctx context.Context, ep *endpoint) {
 
 // step sends one batch, if there is one, and notes that. After sent it goes on at once.
 func (s *Service) step(ctx context.Context, ep *endpoint) (sent bool, err error) {
-	b, err := s.next(ctx, ep)
+	b, err := s.nextBatch(ctx, ep)
 	if err != nil {
 		return false, fmt.Errorf("reading the journal: %w", err)
 	}
@@ -107,30 +107,30 @@ func (s *Service) step(ctx context.Context, ep *endpoint) (sent bool, err error)
 	}
 	if err := s.post(ctx, ep, b); err != nil {
 		if errors.Is(err, errRefused) {
-			return s.narrow(ctx, ep, b, err)
+			return s.bisectRejected(ctx, ep, b, err)
 		}
 		return false, err
 	}
-	ep.most = min(maxEntries, ep.most*2)
-	s.goOn(ep, b)
+	ep.batchSize = min(maxEntries, ep.batchSize*2)
+	s.advance(ep, b)
 	return true, nil
 }
 
-// goOn notes that an endpoint has got a batch.
-func (s *Service) goOn(ep *endpoint, b batch) {
-	ep.sent(b)
-	if err := s.note(ep.Name, b.after); err != nil {
+// advance notes that an endpoint has got a batch.
+func (s *Service) advance(ep *endpoint, b batch) {
+	ep.recordSent(b)
+	if err := s.saveCursor(ep.Name, b.after); err != nil {
 		s.log.Warn("cannot save the progress of an endpoint; after a restart, it gets some entries again", "endpoint", ep.Name, "err", err)
 	}
 }
 
-// pause is the one after so many failures in a row.
-func (e Endpoint) pause(failures int) time.Duration {
+// backoff is the one after so many failures in a row.
+func (e Endpoint) backoff(failures int) time.Duration {
 	d := e.Backoff
-	for n := e.Threshold; n < failures && d < maxPause; n++ {
+	for n := e.Threshold; n < failures && d < maxBackoff; n++ {
 		d *= 2
 	}
-	d = min(d, max(maxPause, e.Backoff))
+	d = min(d, max(maxBackoff, e.Backoff))
 	return d/2 + rand.N(d+1)
 }
 
@@ -166,15 +166,15 @@ func (s *Service) Stats() []Stats {
 		st, at := ep.stats()
 		number, size := s.cfg.Journal.Number(), s.cfg.Journal.Size()
 		if at.Journal != number {
-			at = place{Journal: number}
+			at = cursor{Journal: number}
 		}
-		if number != 0 && at.left() < size {
-			st.Behind = size - at.left()
-			err := s.cfg.Journal.Read(context.Background(), at.left(), func(_ uint64, e runs.Event) error {
+		if number != 0 && at.firstUnsent() < size {
+			st.Behind = size - at.firstUnsent()
+			err := s.cfg.Journal.Read(context.Background(), at.firstUnsent(), func(_ uint64, e runs.Event) error {
 				st.Oldest = e.At
-				return errEnough
+				return errStopIteration
 			})
-			if err != nil && !errors.Is(err, errEnough) {
+			if err != nil && !errors.Is(err, errStopIteration) {
 				s.log.Debug("journal is not read", "err", err)
 			}
 		}

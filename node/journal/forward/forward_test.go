@@ -128,7 +128,7 @@ func TestGap(t *testing.T) {
 		happen(t, j, n, n+1000)
 	}
 	first := uint64(0)
-	_ = j.Read(t.Context(), 0, func(n uint64, _ runs.Event) error { first = n; return errEnough })
+	_ = j.Read(t.Context(), 0, func(n uint64, _ runs.Event) error { first = n; return errStopIteration })
 	if first == 0 {
 		t.Fatal("nothing made room")
 	}
@@ -310,8 +310,8 @@ func TestTargets(t *testing.T) {
 func TestPauses(t *testing.T) {
 	t.Parallel()
 	e := Endpoint{Backoff: time.Second, Threshold: 3}.withDefaults()
-	for failures, want := range map[int]time.Duration{1: time.Second, 3: time.Second, 4: 2 * time.Second, 6: 8 * time.Second, 1000: maxPause} {
-		if got := e.pause(failures); got < want/2 || got > want*3/2 {
+	for failures, want := range map[int]time.Duration{1: time.Second, 3: time.Second, 4: 2 * time.Second, 6: 8 * time.Second, 1000: maxBackoff} {
+		if got := e.backoff(failures); got < want/2 || got > want*3/2 {
 			t.Errorf("after %d failures %v, want about %v", failures, got, want)
 		}
 	}

@@ -49,7 +49,7 @@ type (
 		Bool   *bool   `json:"boolValue,omitempty"`
 		Int    *string `json:"intValue,omitempty"`
 	}
-	otlpAnswer struct {
+	otlpResponse struct {
 		Partial struct {
 			Rejected json.RawMessage `json:"rejectedLogRecords"` // a number, as text or not
 			Message  string          `json:"errorMessage"`
@@ -70,8 +70,8 @@ type otlp struct {
 	now                   func() time.Time
 }
 
-func (otlp) contentType() string { return "application/json" }
-func (otlp) atMost(n int) int    { return n }
+func (otlp) contentType() string  { return "application/json" }
+func (otlp) batchLimit(n int) int { return n }
 
 func (o otlp) body(entries []json.RawMessage) any {
 	about := attributes{}
@@ -123,7 +123,7 @@ func (o otlp) entry(id string, e runs.Event) any {
 	a.text("dockchain.why", e.Why)
 	return logRecord{
 		Time: nanos(e.At), Observed: nanos(o.now()), Severity: level, Level: map[int]string{levelInfo: "INFO", levelWarn: "WARN", levelError: "ERROR"}[level],
-		Body: textValue(sentence(e)), Attributes: a, EventName: "dockchain." + string(e.Kind) + "." + e.Action,
+		Body: textValue(eventSummary(e)), Attributes: a, EventName: "dockchain." + string(e.Kind) + "." + e.Action,
 	}
 }
 
@@ -138,8 +138,8 @@ func levelOf(e runs.Event) int {
 	return levelInfo
 }
 
-// sentence is an event for people: container web die: crash, exit 139.
-func sentence(e runs.Event) string {
+// eventSummary is an event for people: container web die: crash, exit 139.
+func eventSummary(e runs.Event) string {
 	words := []string{string(e.Kind)}
 	if s := subject(e); s != "" {
 		words = append(words, s)
@@ -185,7 +185,7 @@ func nanos(t time.Time) string { return strconv.FormatInt(max(0, t.UnixNano()), 
 // parseRejected tells how many records of a batch the receiver did not keep, though it took the
 // batch, and why. To send it once more is forbidden by the specification.
 func parseRejected(b []byte) (n int64, why string) {
-	var a otlpAnswer
+	var a otlpResponse
 	if json.Unmarshal(b, &a) != nil {
 		return 0, ""
 	}

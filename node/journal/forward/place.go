@@ -8,11 +8,11 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// placePrefix is before the name of an endpoint in the key of its record.
-const placePrefix = "journal-endpoint/"
+// cursorPrefix is before the name of an endpoint in the key of its record.
+const cursorPrefix = "journal-endpoint/"
 
-// place is how far an endpoint is.
-type place struct {
+// cursor is how far an endpoint is.
+type cursor struct {
 	Journal uint64 `json:"journal"` // its number; 0: there was none
 	Next    uint64 `json:"next"`    // first entry that was not sent
 	// Lost is how many entries before Next were gone when the journal was opened, of which the
@@ -23,15 +23,15 @@ type place struct {
 	Cuts int `json:"cuts,omitempty"`
 }
 
-// left is the first entry that an endpoint does not have of the journal as it is.
-func (p place) left() uint64 { return p.Next - min(p.Lost, p.Next) }
+// firstUnsent is the first entry that an endpoint does not have of the journal as it is.
+func (p cursor) firstUnsent() uint64 { return p.Next - min(p.Lost, p.Next) }
 
-// findPlaces reads the records of the endpoints, begins those of new ones, and removes those of
+// loadCursors reads the records of the endpoints, begins those of new ones, and removes those of
 // endpoints that are configured no more.
-func (s *Service) findPlaces() error {
+func (s *Service) loadCursors() error {
 	known := map[string][]byte{}
 	err := s.cfg.Places.View(func(tx kv.Txn) error {
-		for name, raw := range tx.Each(placePrefix, "") {
+		for name, raw := range tx.Each(cursorPrefix, "") {
 			known[name] = raw
 		}
 		return tx.Err()
@@ -48,47 +48,47 @@ func (s *Service) findPlaces() error {
 	for _, ep := range s.endpoints {
 		number, size := s.cfg.Journal.Number(), s.cfg.Journal.Size()
 		switch raw, ok := known[ep.Name]; {
-		case !ok || json.Unmarshal(raw, &ep.at) != nil:
-			ep.at = place{Journal: number}
+		case !ok || json.Unmarshal(raw, &ep.pos) != nil:
+			ep.pos = cursor{Journal: number}
 			if !ep.FromStart {
-				ep.at.Next = size
+				ep.pos.Next = size
 			}
-		case ep.at.Journal == number && size < ep.at.left(): // noted before others take the numbers
-			ep.at.Lost = ep.at.Next - size
+		case ep.pos.Journal == number && size < ep.pos.firstUnsent(): // noted before others take the numbers
+			ep.pos.Lost = ep.pos.Next - size
 		default:
 			continue
 		}
-		if changes[ep.Name], err = json.Marshal(ep.at); err != nil {
+		if changes[ep.Name], err = json.Marshal(ep.pos); err != nil {
 			return err
 		}
 	}
 	if len(changes) == 0 {
 		return nil
 	}
-	if err := s.change(changes); err != nil { // as on a full disk, which is no reason not to start
+	if err := s.writeRecords(changes); err != nil { // as on a full disk, which is no reason not to start
 		s.log.Warn("cannot save the progress of endpoints of the journal", "err", err)
 	}
 	return nil
 }
 
-func (s *Service) change(records map[string][]byte) error {
+func (s *Service) writeRecords(records map[string][]byte) error {
 	return s.cfg.Places.Update(func(tx kv.Txn) error {
 		var errs []error
 		for name, raw := range records {
 			if raw == nil {
-				errs = append(errs, tx.Delete(placePrefix+name))
+				errs = append(errs, tx.Delete(cursorPrefix+name))
 			} else {
-				errs = append(errs, tx.Set(placePrefix+name, raw))
+				errs = append(errs, tx.Set(cursorPrefix+name, raw))
 			}
 		}
 		return errors.Join(errs...)
 	})
 }
 
-func (s *Service) note(name string, at place) error {
+func (s *Service) saveCursor(name string, at cursor) error {
 	raw, err := json.Marshal(at)
 	if err != nil {
 		return err
 	}
-	return s.change(map[string][]byte{name: raw})
+	return s.writeRecords(map[string][]byte{name: raw})
 }

@@ -28,33 +28,33 @@ func isRefused(status int) bool {
 	return status >= http.StatusBadRequest
 }
 
-// narrow finds the entry for which a batch was refused, by halves, and leaves it out: it would hold up
+// bisectRejected finds the entry for which a batch was refused, by halves, and leaves it out: it would hold up
 // all that come after it for ever, as one that is too old for Loki. But an endpoint that refuses the
 // newest entry too refuses everything, and has to be mended first.
-func (s *Service) narrow(ctx context.Context, ep *endpoint, b batch, refusal error) (goOn bool, err error) {
-	if errors.Is(refusal, errNoBatches) && ep.singly() {
+func (s *Service) bisectRejected(ctx context.Context, ep *endpoint, b batch, refusal error) (goOn bool, err error) {
+	if errors.Is(refusal, errNoBatches) && ep.disableBatching() {
 		return true, nil
 	}
 	if n := len(b.entries); n > 1 {
-		ep.fail(refusal)
-		ep.most = n / 2
+		ep.recordFailure(refusal)
+		ep.batchSize = n / 2
 		return true, nil
 	}
-	if takes, err := s.takesNewest(ctx, ep, b.after); err != nil || !takes {
+	if takes, err := s.probeNewest(ctx, ep, b.after); err != nil || !takes {
 		return false, errors.Join(refusal, err)
 	}
-	if !ep.told {
+	if !ep.warned {
 		s.log.Warn("an endpoint does not accept some entries of the journal, which are left out", "endpoint", ep.Name, "entry", b.after.Next-1, "err", refusal)
 	}
-	ep.told = true
-	ep.refused(1)
+	ep.warned = true
+	ep.recordRefused(1)
 	b.count = 0
-	s.goOn(ep, b)
+	s.advance(ep, b)
 	return true, nil
 }
 
-// takesNewest sends the newest entry, which comes again in its turn. There has to be one after a place.
-func (s *Service) takesNewest(ctx context.Context, ep *endpoint, after place) (bool, error) {
+// probeNewest sends the newest entry, which comes again in its turn. There has to be one after a place.
+func (s *Service) probeNewest(ctx context.Context, ep *endpoint, after cursor) (bool, error) {
 	last := s.cfg.Journal.Size() - 1
 	if last < after.Next || after.Journal != s.cfg.Journal.Number() {
 		return false, nil
@@ -63,17 +63,17 @@ func (s *Service) takesNewest(ctx context.Context, ep *endpoint, after place) (b
 	err := s.cfg.Journal.Read(ctx, last, func(n uint64, e runs.Event) error {
 		raw, err := json.Marshal(ep.format.entry(after.id(n), e))
 		b.entries = []json.RawMessage{raw}
-		return errors.Join(err, errEnough)
+		return errors.Join(err, errStopIteration)
 	})
-	if len(b.entries) == 0 || !errors.Is(err, errEnough) {
+	if len(b.entries) == 0 || !errors.Is(err, errStopIteration) {
 		return false, err
 	}
 	return s.post(ctx, ep, b) == nil, nil
 }
 
-// singly has CloudEvents sent one by one from now on. It reports false where they are, or where the
+// disableBatching has CloudEvents sent one by one from now on. It reports false where they are, or where the
 // format has no such way.
-func (ep *endpoint) singly() bool {
+func (ep *endpoint) disableBatching() bool {
 	c, ok := ep.format.(cloudEvents)
 	if !ok || c.single {
 		return false

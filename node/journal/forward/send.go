@@ -19,15 +19,15 @@ import (
 // endpoint is an Endpoint with its client, and how far it is.
 type endpoint struct {
 	Endpoint
-	client *http.Client
-	target *url.URL
-	format format
-	most   int  // entries in the next batch, for who runs it
-	told   bool // the user, that it refuses entries, for who runs it
+	client    *http.Client
+	target    *url.URL
+	format    format
+	batchSize int  // entries in the next batch, for who runs it
+	warned    bool // the user, that it refuses entries, for who runs it
 
-	mu   sync.Mutex
-	at   place
-	seen Stats
+	mu       sync.Mutex
+	pos      cursor
+	counters Stats
 }
 
 func (s *Service) newEndpoint(e Endpoint) (*endpoint, error) {
@@ -41,7 +41,7 @@ func (s *Service) newEndpoint(e Endpoint) (*endpoint, error) {
 	}
 	source := s.cfg.Source + "/journal"
 	ep := &endpoint{
-		Endpoint: e, target: target, format: cloudEvents{source: source, host: s.cfg.Host}, most: maxEntries, seen: Stats{Name: e.Name, Disabled: e.Disabled},
+		Endpoint: e, target: target, format: cloudEvents{source: source, host: s.cfg.Host}, batchSize: maxEntries, counters: Stats{Name: e.Name, Disabled: e.Disabled},
 		client: &http.Client{
 			Transport: &http.Transport{
 				Proxy:                  http.ProxyFromEnvironment,
@@ -62,58 +62,58 @@ func (s *Service) newEndpoint(e Endpoint) (*endpoint, error) {
 	return ep, nil
 }
 
-func (ep *endpoint) place() place {
+func (ep *endpoint) cursor() cursor {
 	ep.mu.Lock()
 	defer ep.mu.Unlock()
-	return ep.at
+	return ep.pos
 }
 
-func (ep *endpoint) stats() (Stats, place) {
+func (ep *endpoint) stats() (Stats, cursor) {
 	ep.mu.Lock()
 	defer ep.mu.Unlock()
-	return ep.seen, ep.at
+	return ep.counters, ep.pos
 }
 
-func (ep *endpoint) sent(b batch) {
+func (ep *endpoint) recordSent(b batch) {
 	ep.mu.Lock()
 	defer ep.mu.Unlock()
-	ep.at = b.after
-	ep.seen.Delivered += b.count
-	ep.seen.LastError = ""
+	ep.pos = b.after
+	ep.counters.Delivered += b.count
+	ep.counters.LastError = ""
 }
 
-func (ep *endpoint) fail(err error) {
+func (ep *endpoint) recordFailure(err error) {
 	message := strings.ToValidUTF8(err.Error(), "")
 	ep.mu.Lock()
 	defer ep.mu.Unlock()
-	ep.seen.Failures++
-	ep.seen.LastError = message[:min(len(message), 512)]
+	ep.counters.Failures++
+	ep.counters.LastError = message[:min(len(message), 512)]
 }
 
-func (ep *endpoint) answered(status int) {
+func (ep *endpoint) recordStatus(status int) {
 	ep.mu.Lock()
 	defer ep.mu.Unlock()
-	ep.seen.LastStatus = status
+	ep.counters.LastStatus = status
 }
 
-func (ep *endpoint) refused(n int64) {
+func (ep *endpoint) recordRefused(n int64) {
 	ep.mu.Lock()
 	defer ep.mu.Unlock()
-	ep.seen.Refused += n
+	ep.counters.Refused += n
 }
 
-// laterError is an answer that says when to come again.
-type laterError struct {
+// retryAfterError is an answer that says when to come again.
+type retryAfterError struct {
 	error
 	wait time.Duration
 }
 
-func (e laterError) Unwrap() error { return e.error }
+func (e retryAfterError) Unwrap() error { return e.error }
 
-// waitOf is how long an endpoint wants to be left alone, within bounds.
-func waitOf(err error) time.Duration {
-	if later, ok := errors.AsType[laterError](err); ok {
-		return min(later.wait, maxPause)
+// retryAfter is how long an endpoint wants to be left alone, within bounds.
+func retryAfter(err error) time.Duration {
+	if later, ok := errors.AsType[retryAfterError](err); ok {
+		return min(later.wait, maxBackoff)
 	}
 	return 0
 }
@@ -153,23 +153,23 @@ func (s *Service) postBody(ctx context.Context, ep *endpoint, contentType string
 	sign(req, body, key, s.cfg.Now())
 	res, err := ep.client.Do(req)
 	if err != nil {
-		ep.answered(0)
+		ep.recordStatus(0)
 		return err
 	}
 	defer res.Body.Close()
 	answer, _ := io.ReadAll(io.LimitReader(res.Body, 64<<10)) // read, the connection can be used again
-	ep.answered(res.StatusCode)
+	ep.recordStatus(res.StatusCode)
 	if res.StatusCode/100 != 2 {
-		return refusal(res)
+		return responseError(res)
 	}
 	if n, why := parseRejected(answer); ep.Format == OTLP && n > 0 {
-		ep.refused(n)
+		ep.recordRefused(n)
 		s.log.Warn("an endpoint does not keep some entries of the journal", "endpoint", ep.Name, "entries", n, "why", why)
 	}
 	return nil
 }
 
-func refusal(res *http.Response) error {
+func responseError(res *http.Response) error {
 	err := fmt.Errorf("it answered %s", res.Status)
 	switch code := res.StatusCode; {
 	case code == http.StatusUnsupportedMediaType:
@@ -178,7 +178,7 @@ func refusal(res *http.Response) error {
 		err = fmt.Errorf("%w: %w", errRefused, err)
 	}
 	if seconds, bad := strconv.Atoi(res.Header.Get("Retry-After")); bad == nil && seconds > 0 {
-		return laterError{err, time.Duration(min(seconds, 3600)) * time.Second}
+		return retryAfterError{err, time.Duration(min(seconds, 3600)) * time.Second}
 	}
 	return err
 }

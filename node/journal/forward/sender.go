@@ -48,7 +48,7 @@ func (s *Sender) Send(ctx context.Context, m Message) error {
 	ep := s.endpoint
 	for failures := 1; ; failures++ {
 		err := s.post(ctx, m)
-		if errors.Is(err, errNoBatches) && ep.singly() {
+		if errors.Is(err, errNoBatches) && ep.disableBatching() {
 			err = s.post(ctx, m)
 		}
 		switch {
@@ -62,7 +62,7 @@ func (s *Sender) Send(ctx context.Context, m Message) error {
 		case failures == 1 || failures == ep.Threshold:
 			s.service.log.Warn("cannot reach an endpoint; it gets everything later", "endpoint", ep.Name, "failures", failures, "err", err)
 		}
-		sleep(ctx, max(ep.pause(failures), waitOf(err)))
+		sleep(ctx, max(ep.backoff(failures), retryAfter(err)))
 	}
 }
 
@@ -72,7 +72,7 @@ func (s *Sender) post(ctx context.Context, m Message) error {
 		return s.service.postBody(ctx, ep, "text/plain; charset=utf-8", []byte(m.Line+"\n"))
 	}
 	source := cfg.Source + "/" + s.about
-	f, entry := ep.format, any(eventOf[any]{
+	f, entry := ep.format, any(cloudEventOf[any]{
 		SpecVersion: "1.0", ID: m.ID, Source: source, Type: typePrefix + m.Kind, Subject: m.Subject,
 		Time: m.Time, Host: cfg.Host, DataContentType: "application/json", Data: m.Data,
 	})

@@ -11,8 +11,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// label is that of our signature, of which a request can have several.
-const label = "dockchain"
+// signatureLabel is that of our signature, of which a request can have several.
+const signatureLabel = "dockchain"
 
 // component is a part of a request that is signed, by the name that RFC 9421 gives it.
 type component struct{ name, value string }
@@ -40,6 +40,6 @@ func sign(req *http.Request, body []byte, key ledger.Key, now time.Time) {
 		{"content-type", req.Header.Get("Content-Type")},
 		{"content-digest", req.Header.Get("Content-Digest")},
 	}, now, key.Public().Fingerprint(), `;alg="ed25519"`)
-	req.Header.Set("Signature-Input", label+"="+params)
-	req.Header.Set("Signature", label+"=:"+base64.StdEncoding.EncodeToString(key.Sign([]byte(base)))+":")
+	req.Header.Set("Signature-Input", signatureLabel+"="+params)
+	req.Header.Set("Signature", signatureLabel+"=:"+base64.StdEncoding.EncodeToString(key.Sign([]byte(base)))+":")
 }

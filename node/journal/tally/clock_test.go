@@ -68,15 +68,15 @@ func TestRowsAreJoined(t *testing.T) {
 	x := &Tally{now: func() time.Time { return begin }}
 	x.reset()
 	for _, l := range []fileLine{
-		{Image: "a:1", Name: "a:1", Ran: days{1}, Ends: map[runs.Class]int{runs.Clean: 1}, Last: dayOf(begin)},
-		{Image: "sha256:aa", Config: "sha256:aa", Name: "a:1", Ran: days{2}, Ends: map[runs.Class]int{runs.Clean: 2}, Last: dayOf(begin)},
+		{Image: "a:1", Name: "a:1", Ran: daySet{1}, Ends: map[runs.Class]int{runs.Clean: 1}, Last: dayOf(begin)},
+		{Image: "sha256:aa", Config: "sha256:aa", Name: "a:1", Ran: daySet{2}, Ends: map[runs.Class]int{runs.Clean: 2}, Last: dayOf(begin)},
 		{Container: "1", Of: "a:1", Since: dayOf(begin)},
 	} {
-		if err := x.take(&l); err != nil {
+		if err := x.loadLine(&l); err != nil {
 			t.Fatal(err)
 		}
 	}
-	x.join()
+	x.mergeDuplicates()
 	if all, total := x.Top(Request{}); total != 1 || all[0].Running != 1 || all[0].Ends[runs.Clean] != 3 || all[0].Config != "sha256:aa" {
 		t.Errorf("%+v", all)
 	}

@@ -31,8 +31,8 @@ type fileLine struct {
 	Config string             `json:"config,omitempty"`
 	Digest string             `json:"digest,omitempty"`
 	Name   string             `json:"name,omitempty"`
-	Ran    days               `json:"ran,omitzero"`
-	Bad    days               `json:"bad,omitzero"`
+	Ran    daySet             `json:"ran,omitzero"`
+	Bad    daySet             `json:"bad,omitzero"`
 	Ends   map[runs.Class]int `json:"ends,omitempty"`
 	Last   day                `json:"last,omitempty"`
 
@@ -74,7 +74,7 @@ func (t *Tally) write(to io.Writer) error {
 		}
 	}
 	for id, r := range t.running {
-		if err := enc.Encode(fileLine{Container: id, Of: r.of, Since: r.seen, Name: r.name}); err != nil {
+		if err := enc.Encode(fileLine{Container: id, Of: r.imageKey, Since: r.seen, Name: r.name}); err != nil {
 			return err
 		}
 	}
@@ -100,7 +100,7 @@ func (t *Tally) read(from io.Reader) error {
 	if err := dec.Decode(&head); err != nil {
 		return fmt.Errorf("%w: %w", errBadFile, err)
 	}
-	if head.Version != fileVersion || head.Journal == 0 || head.Today > dayOf(t.now())+asleep {
+	if head.Version != fileVersion || head.Journal == 0 || head.Today > dayOf(t.now())+maxClockLead {
 		return fmt.Errorf("%w: version %d, of %s", errBadFile, head.Version, head.Today.start())
 	}
 	if head.Next > t.journal.Size() && head.Journal == t.journal.Number() {
@@ -113,24 +113,24 @@ func (t *Tally) read(from io.Reader) error {
 			break
 		}
 		if err == nil {
-			err = t.take(&l)
+			err = t.loadLine(&l)
 		}
 		if err != nil {
 			return fmt.Errorf("%w: %w", errBadFile, err)
 		}
 	}
-	t.join()
+	t.mergeDuplicates()
 	t.number, t.next, t.today = head.Journal, head.Next, head.Today
 	return nil
 }
 
-func (t *Tally) take(l *fileLine) error {
+func (t *Tally) loadLine(l *fileLine) error {
 	switch {
 	case l.Image != "" && l.Container == "" && len(t.images) < maxImages && t.images[l.Image] == nil:
 		i := &image{id: l.Image, config: l.Config, digest: l.Digest, name: l.Name, ran: l.Ran, bad: l.Bad, ends: l.Ends, last: l.Last}
 		t.add(i)
 		if i.digest != "" {
-			t.known(i.digest, i)
+			t.indexByDigest(i.digest, i)
 		}
 	case l.Container != "" && l.Image == "" && len(t.running) < maxRunning:
 		t.running[l.Container] = &running{l.Of, l.Since, l.Name}

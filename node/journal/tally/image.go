@@ -17,42 +17,42 @@ func dayOf(t time.Time) day { return day(t.Unix() / (24 * 60 * 60)) }
 
 func (d day) start() time.Time { return time.Unix(int64(d)*24*60*60, 0).UTC() }
 
-// window is how many days are counted, as long as the journal keeps its entries by default.
-const window = 400
+// windowDays is how many days are counted, as long as the journal keeps its entries by default.
+const windowDays = 400
 
-// days are some of the last window days.
-type days [(window + 63) / 64]uint64
+// daySet are some of the last window days.
+type daySet [(windowDays + 63) / 64]uint64
 
-func at(d day) (word, bit int) {
-	n := int(((d % window) + window) % window)
+func bitPos(d day) (word, bit int) {
+	n := int(((d % windowDays) + windowDays) % windowDays)
 	return n / 64, n % 64
 }
 
-func (s *days) set(d day) {
-	w, b := at(d)
+func (s *daySet) set(d day) {
+	w, b := bitPos(d)
 	s[w] |= 1 << b
 }
 
-// forget makes room for the days from first to last.
-func (s *days) forget(first, last day) {
-	if last-first >= window {
-		*s = days{}
+// clearRange makes room for the days from first to last.
+func (s *daySet) clearRange(first, last day) {
+	if last-first >= windowDays {
+		*s = daySet{}
 		return
 	}
 	for d := first; d <= last; d++ {
-		w, b := at(d)
+		w, b := bitPos(d)
 		s[w] &^= 1 << b
 	}
 }
 
-func (s days) and(other days) days {
+func (s daySet) and(other daySet) daySet {
 	for w := range s {
 		s[w] &= other[w]
 	}
 	return s
 }
 
-func (s days) count() (n int) {
+func (s daySet) count() (n int) {
 	for _, w := range s {
 		n += bits.OnesCount64(w)
 	}
@@ -65,7 +65,7 @@ type image struct {
 	config   string // digest of its configuration
 	digest   string // of its manifest or index, where the Engine knows it
 	name     string // by which containers were made of it last
-	ran, bad days
+	ran, bad daySet
 	ends     map[runs.Class]int
 	last     day // on which it ran
 }
@@ -90,7 +90,7 @@ func (t *Tally) image(e runs.Event) *image {
 	i := t.find(e)
 	if i == nil {
 		if len(t.images) >= maxImages {
-			t.giveWay()
+			t.evictOldest()
 		}
 		i = &image{id: keyOf(e.Config, e.Digest, e.Image), config: e.Config}
 		t.add(i)
@@ -111,7 +111,7 @@ func (t *Tally) image(e runs.Event) *image {
 	}
 	if digest != "" && digest != i.digest {
 		i.digest = digest
-		t.known(digest, i)
+		t.indexByDigest(digest, i)
 	}
 	i.last = max(i.last, dayOf(e.At))
 	return i
@@ -122,16 +122,16 @@ func (t *Tally) add(i *image) {
 	t.list = append(t.list, i)
 }
 
-// known notes an image by a digest of its manifest; it can have several.
-func (t *Tally) known(digest string, i *image) {
+// indexByDigest notes an image by a digest of its manifest; it can have several.
+func (t *Tally) indexByDigest(digest string, i *image) {
 	if t.byRoot[digest] == nil {
 		t.byRoot[digest] = map[*image]bool{}
 	}
 	t.byRoot[digest][i] = true
 }
 
-// giveWay forgets the tenth of the images that ran longest ago.
-func (t *Tally) giveWay() {
+// evictOldest forgets the tenth of the images that ran longest ago.
+func (t *Tally) evictOldest() {
 	order := slices.SortedFunc(maps.Keys(t.images), func(a, b string) int {
 		return cmp.Or(cmp.Compare(t.images[a].last, t.images[b].last), cmp.Compare(a, b))
 	})

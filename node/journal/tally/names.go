@@ -9,7 +9,7 @@ import (
 // Names are the references by which containers were made last of an image, by the digest of its
 // manifest or index.
 func (t *Tally) Names(image digest.Digest) (all []string) {
-	t.settle()
+	t.countAllRunning()
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	for i := range t.byRoot[string(image)] {

@@ -21,7 +21,7 @@ func (t *Tally) Running() []Container {
 	defer t.mu.RUnlock()
 	all := make([]Container, 0, len(t.running))
 	for id, r := range t.running {
-		if i := t.images[r.of]; i != nil {
+		if i := t.images[r.imageKey]; i != nil {
 			all = append(all, Container{ID: id, Name: r.name, Image: i.name, Digest: i.digest, Config: i.config})
 		}
 	}
@@ -29,8 +29,8 @@ func (t *Tally) Running() []Container {
 	return all
 }
 
-// called notes what a container is called. The caller holds t.mu.
-func (t *Tally) called(e runs.Event) {
+// setContainerName notes what a container is called. The caller holds t.mu.
+func (t *Tally) setContainerName(e runs.Event) {
 	if r := t.running[e.ID]; r != nil && e.Name != "" {
 		r.name = e.Name
 	}

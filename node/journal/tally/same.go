@@ -11,8 +11,8 @@ func (t *Tally) find(e runs.Event) *image {
 	if i := t.images[e.Config]; e.Config != "" && i != nil {
 		return i
 	}
-	if r := t.running[e.ID]; r != nil && e.Config == "" && t.images[r.of] != nil {
-		return t.images[r.of] // who removed an image that runs took away what was known of it
+	if r := t.running[e.ID]; r != nil && e.Config == "" && t.images[r.imageKey] != nil {
+		return t.images[r.imageKey] // who removed an image that runs took away what was known of it
 	}
 	if e.Digest != "" {
 		for i := range t.byRoot[e.Digest] {
@@ -22,19 +22,19 @@ func (t *Tally) find(e runs.Event) *image {
 		}
 	}
 	i := t.byName[e.Image]
-	if i != nil && (e.Config == "" && e.Digest == "" || i.isNameAlone()) {
+	if i != nil && (e.Config == "" && e.Digest == "" || i.hasOnlyName()) {
 		return i
 	}
 	return nil
 }
 
-func (i *image) isNameAlone() bool { return i.config == "" && i.digest == "" }
+func (i *image) hasOnlyName() bool { return i.config == "" && i.digest == "" }
 
 // rename has an image counted under another key.
 func (t *Tally) rename(i *image, key string) {
 	for _, r := range t.running {
-		if r.of == i.id {
-			r.of = key
+		if r.imageKey == i.id {
+			r.imageKey = key
 		}
 	}
 	delete(t.images, i.id)
@@ -42,22 +42,22 @@ func (t *Tally) rename(i *image, key string) {
 	t.images[key] = i
 }
 
-// join puts images together that an earlier release counted apart, as one of them was known by its name
+// mergeDuplicates puts images together that an earlier release counted apart, as one of them was known by its name
 // alone. The caller holds t.mu, or nobody else knows t.
-func (t *Tally) join() {
+func (t *Tally) mergeDuplicates() {
 	for _, i := range t.list {
-		if last := t.byName[i.name]; i.name != "" && (last == nil || last.isNameAlone() || !i.isNameAlone() && i.last > last.last) {
+		if last := t.byName[i.name]; i.name != "" && (last == nil || last.hasOnlyName() || !i.hasOnlyName() && i.last > last.last) {
 			t.byName[i.name] = i
 		}
 	}
 	kept := t.list[:0]
 	for _, i := range t.list {
 		same := t.byName[i.name]
-		if !i.isNameAlone() || same == nil || same == i {
+		if !i.hasOnlyName() || same == nil || same == i {
 			kept = append(kept, i)
 			continue
 		}
-		same.take(i)
+		same.merge(i)
 		t.rename(i, same.id) // with the containers that run
 		t.images[same.id] = same
 	}
@@ -65,8 +65,8 @@ func (t *Tally) join() {
 	t.list = kept
 }
 
-// take adds what was counted of another one.
-func (i *image) take(other *image) {
+// merge adds what was counted of another one.
+func (i *image) merge(other *image) {
 	for w := range i.ran {
 		i.ran[w] |= other.ran[w]
 		i.bad[w] |= other.bad[w]

@@ -31,8 +31,8 @@ type Journal interface {
 const (
 	// maxImages and maxRunning bound what is counted; what ran longest ago gives way.
 	maxImages, maxRunning = 100_000, 100_000
-	// saveEvery is how often the counts are written while something happens.
-	saveEvery = 10 * time.Minute
+	// saveInterval is how often the counts are written while something happens.
+	saveInterval = 10 * time.Minute
 )
 
 // Tally is open from Open to the end of Run. Its methods may be called concurrently.
@@ -60,9 +60,9 @@ type Tally struct {
 
 // running is a container that runs.
 type running struct {
-	of   string // key of its image
-	seen day    // up to which its days are counted
-	name string // "": an earlier release did not note it
+	imageKey string // key of its image
+	seen     day    // up to which its days are counted
+	name     string // "": an earlier release did not note it
 }
 
 // Open reads back what was counted. Where that does not read, or is of another journal, Run counts
@@ -88,12 +88,12 @@ func (t *Tally) Run(ctx context.Context) {
 	saved := t.now()
 	for ctx.Err() == nil {
 		grown := t.journal.Grown()
-		changed, err := t.fold(ctx)
+		changed, err := t.catchUp(ctx)
 		if err != nil && ctx.Err() == nil {
 			t.log.Warn("cannot count the journal", "err", err)
 		}
-		if changed && t.now().Sub(saved) >= saveEvery {
-			t.keep()
+		if changed && t.now().Sub(saved) >= saveInterval {
+			t.persist()
 			saved = t.now()
 		}
 		select {
@@ -101,23 +101,23 @@ func (t *Tally) Run(ctx context.Context) {
 		case <-grown:
 		}
 	}
-	t.keep()
+	t.persist()
 }
 
-func (t *Tally) keep() {
+func (t *Tally) persist() {
 	if err := t.save(); err != nil {
 		t.log.Warn("cannot save what images did here; it will be counted again after a restart", "err", err)
 	}
 }
 
-// batch is how many events are counted while nobody else may ask.
-const batch = 1000
+// batchSize is how many events are counted while nobody else may ask.
+const batchSize = 1000
 
 // errFull ends a batch.
 var errFull = errors.New("enough at once")
 
-// fold counts what the journal has that was not counted.
-func (t *Tally) fold(ctx context.Context) (changed bool, err error) {
+// catchUp counts what the journal has that was not counted.
+func (t *Tally) catchUp(ctx context.Context) (changed bool, err error) {
 	if n := t.journal.Number(); n != t.number {
 		t.mu.Lock()
 		if t.number != 0 { // the machine was restored, and its journal begins anew: its days stay
@@ -127,10 +127,10 @@ func (t *Tally) fold(ctx context.Context) (changed bool, err error) {
 		t.mu.Unlock()
 	}
 	for ctx.Err() == nil && t.next < t.journal.Size() {
-		events, next := make([]runs.Event, 0, batch), t.next
+		events, next := make([]runs.Event, 0, batchSize), t.next
 		err := t.journal.Read(ctx, t.next, func(n uint64, e runs.Event) error {
 			events, next = append(events, e), n+1
-			if len(events) == batch {
+			if len(events) == batchSize {
 				return errFull
 			}
 			return nil
@@ -158,17 +158,17 @@ func (t *Tally) count(e runs.Event) {
 	e.At = today.start()
 	t.advance(today)
 	if e.Kind == runs.Watch && e.Action == runs.Found {
-		t.found(e, today)
+		t.onFound(e, today)
 	}
 	if e.Kind != runs.Container {
 		return
 	}
 	switch e.Action {
 	case runs.Start, runs.Unpause, runs.Restart:
-		t.runs(e, today)
+		t.onRunning(e, today)
 	case runs.Die, runs.StartFailed:
 		i := t.image(e)
-		t.ended(e.ID, today)
+		t.onEnded(e.ID, today)
 		i.ran.set(today)
 		if e.Class.IsBad() {
 			i.bad.set(today)
@@ -178,15 +178,15 @@ func (t *Tally) count(e runs.Event) {
 		}
 		i.ends[e.Class]++
 	case runs.Destroy:
-		t.ended(e.ID, today)
+		t.onEnded(e.ID, today)
 	case runs.Rename:
-		t.called(e)
+		t.setContainerName(e)
 	}
 }
 
 const (
-	// asleep is how far an event may be ahead of what is certain: the machine may have slept for so long.
-	asleep day = 30
+	// maxClockLead is how far an event may be ahead of what is certain: the machine may have slept for so long.
+	maxClockLead day = 30
 	// firstDay is before all journals, 2026-01-01.
 	firstDay day = 20_454
 )
@@ -195,7 +195,7 @@ const (
 // the event before it: it must neither push out days that were counted nor add some that never were.
 func (t *Tally) dayOf(at time.Time) day {
 	d, now := dayOf(at), dayOf(t.now())
-	if d >= firstDay && d <= now+asleep {
+	if d >= firstDay && d <= now+maxClockLead {
 		t.last = d
 		return d
 	}
@@ -205,37 +205,37 @@ func (t *Tally) dayOf(at time.Time) day {
 	return t.last
 }
 
-// found takes over in which state a container was, of which nobody saw how it got there.
-func (t *Tally) found(e runs.Event, today day) {
+// onFound takes over in which state a container was, of which nobody saw how it got there.
+func (t *Tally) onFound(e runs.Event, today day) {
 	switch e.Why {
 	case "running", "paused", "restarting": // as engines call it
-		t.runs(e, today)
+		t.onRunning(e, today)
 	default:
 		delete(t.running, e.ID) // when it ended is not known: its days count up to the last one seen
 	}
 }
 
-func (t *Tally) runs(e runs.Event, today day) {
+func (t *Tally) onRunning(e runs.Event, today day) {
 	i := t.image(e)
 	i.ran.set(today)
 	if t.running[e.ID] == nil && len(t.running) < maxRunning {
-		t.running[e.ID] = &running{of: i.id, seen: today}
+		t.running[e.ID] = &running{imageKey: i.id, seen: today}
 	}
-	t.called(e)
+	t.setContainerName(e)
 }
 
-// ended counts the days of a container up to its last one.
-func (t *Tally) ended(container string, today day) {
+// onEnded counts the days of a container up to its last one.
+func (t *Tally) onEnded(container string, today day) {
 	if r := t.running[container]; r != nil {
-		t.live(r, today)
+		t.countRunningDays(r, today)
 		delete(t.running, container)
 	}
 }
 
-// live counts the days on which a container ran since it was looked at last.
-func (t *Tally) live(r *running, today day) {
-	if i := t.images[r.of]; i != nil {
-		for d := max(r.seen, today-window); d <= today; d++ {
+// countRunningDays counts the days on which a container ran since it was looked at last.
+func (t *Tally) countRunningDays(r *running, today day) {
+	if i := t.images[r.imageKey]; i != nil {
+		for d := max(r.seen, today-windowDays); d <= today; d++ {
 			i.ran.set(d)
 		}
 		i.last = max(i.last, today)
@@ -249,14 +249,14 @@ func (t *Tally) advance(today day) {
 		return
 	}
 	for _, i := range t.list {
-		i.ran.forget(t.today+1, today)
-		i.bad.forget(t.today+1, today)
+		i.ran.clearRange(t.today+1, today)
+		i.bad.clearRange(t.today+1, today)
 	}
 	t.today = today
 }
 
-// settle counts the days of what runs up to now.
-func (t *Tally) settle() {
+// countAllRunning counts the days of what runs up to now.
+func (t *Tally) countAllRunning() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	today := dayOf(t.now())
@@ -266,7 +266,7 @@ func (t *Tally) settle() {
 	t.advance(today)
 	for _, r := range t.running {
 		if r.seen < today {
-			t.live(r, today)
+			t.countRunningDays(r, today)
 		}
 	}
 }

@@ -36,21 +36,21 @@ type Request struct {
 
 // Top gives images in their order, and how many there are.
 func (t *Tally) Top(req Request) ([]Image, int) {
-	t.settle()
+	t.countAllRunning()
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	best := ranking{worst: req.Worst, most: req.Limit}
+	best := ranking{worst: req.Worst, limit: req.Limit}
 	for _, i := range t.list {
 		d := i.days()
-		if d.Clean+d.Bad == 0 || req.Worst && d.Bad == 0 || !i.is(req.Image) {
+		if d.Clean+d.Bad == 0 || req.Worst && d.Bad == 0 || !i.matches(req.Image) {
 			continue
 		}
-		best.add(counted{i, d})
+		best.add(rankedImage{i, d})
 	}
 	all := best.sorted()
 	running := map[string]int{}
 	for _, r := range t.running {
-		running[r.of]++
+		running[r.imageKey]++
 	}
 	out := make([]Image, len(all))
 	for n, i := range all {
@@ -62,7 +62,7 @@ func (t *Tally) Top(req Request) ([]Image, int) {
 	return out, best.total
 }
 
-type counted struct {
+type rankedImage struct {
 	*image
 	runs.Days
 }
@@ -70,12 +70,12 @@ type counted struct {
 // ranking keeps the first of many images.
 type ranking struct {
 	worst bool
-	most  int // 0: all
+	limit int // 0: all
 	total int
-	kept  []counted
+	top   []rankedImage
 }
 
-func (r *ranking) compare(a, b counted) int {
+func (r *ranking) compare(a, b rankedImage) int {
 	first, second := cmp.Compare(b.Clean, a.Clean), cmp.Compare(a.Bad, b.Bad)
 	if r.worst {
 		first, second = cmp.Compare(b.Bad, a.Bad), cmp.Compare(a.Clean, b.Clean)
@@ -92,31 +92,31 @@ func (r *ranking) compare(a, b counted) int {
 	return strings.Compare(a.id, b.id)
 }
 
-func (r *ranking) add(i counted) {
+func (r *ranking) add(i rankedImage) {
 	r.total++
-	if r.most == 0 {
-		r.kept = append(r.kept, i)
+	if r.limit == 0 {
+		r.top = append(r.top, i)
 		return
 	}
-	if len(r.kept) == r.most {
-		if r.compare(i, r.kept[r.most-1]) > 0 {
+	if len(r.top) == r.limit {
+		if r.compare(i, r.top[r.limit-1]) > 0 {
 			return
 		}
-		r.kept = r.kept[:r.most-1]
+		r.top = r.top[:r.limit-1]
 	}
-	at, _ := slices.BinarySearchFunc(r.kept, i, r.compare)
-	r.kept = slices.Insert(r.kept, at, i)
+	at, _ := slices.BinarySearchFunc(r.top, i, r.compare)
+	r.top = slices.Insert(r.top, at, i)
 }
 
-func (r *ranking) sorted() []counted {
-	if r.most == 0 {
-		slices.SortFunc(r.kept, r.compare)
+func (r *ranking) sorted() []rankedImage {
+	if r.limit == 0 {
+		slices.SortFunc(r.top, r.compare)
 	}
-	return r.kept
+	return r.top
 }
 
-// is reports whether somebody means an image so: by a digest, its beginning, or words of its name.
-func (i *image) is(typed string) bool {
+// matches reports whether somebody means an image so: by a digest, its beginning, or words of its name.
+func (i *image) matches(typed string) bool {
 	if typed == "" {
 		return true
 	}
@@ -135,11 +135,11 @@ func (t *Tally) OwnDays(image digest.Digest) runs.Days { return t.Days(string(im
 // Ran are the days of all images that ran from a day on, and before another, by the digest of
 // their manifest or index.
 func (t *Tally) Ran(from, to time.Time) map[digest.Digest]runs.Days {
-	t.settle()
+	t.countAllRunning()
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	var in days
-	for d := max(dayOf(from), t.today-window+1); d < dayOf(to) && d <= t.today; d++ {
+	var in daySet
+	for d := max(dayOf(from), t.today-windowDays+1); d < dayOf(to) && d <= t.today; d++ {
 		in.set(d)
 	}
 	out := map[digest.Digest]runs.Days{}
@@ -157,7 +157,7 @@ func (t *Tally) Ran(from, to time.Time) map[digest.Digest]runs.Days {
 
 // Days are those of an image by the digest of its manifest or index, or of its configuration.
 func (t *Tally) Days(digest string) (d runs.Days) {
-	t.settle()
+	t.countAllRunning()
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	if i := t.images[digest]; i != nil {

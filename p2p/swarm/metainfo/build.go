@@ -35,7 +35,7 @@ func BuildLayer(ctx context.Context, name string, size int64, r io.Reader, known
 	}
 	if named {
 		head, _ := statesHead(name, size)
-		hashes = append(append(hashes, head...), known.ofPieces()...)
+		hashes = append(append(hashes, head...), known.pieceStates()...)
 	}
 	return finishInfo(layerHead(name, size), hashes)
 }
@@ -104,7 +104,7 @@ func hashFile(ctx context.Context, r *io.SectionReader, size int64, unseen *Stat
 		})
 	}
 	g.Go(func() error {
-		all := cut{r, size, PieceLength(size)}
+		all := pieceHasher{r, size, PieceLength(size)}
 		return all.sums(gctx, func(int) bool { return false }, func(first int, some []byte) { copy(sums[first*sha1.Size:], some) })
 	})
 	if err := g.Wait(); err != nil {

@@ -9,8 +9,8 @@ import (
 	"sync"
 )
 
-// mostOpen bounds the files of one torrent that stay open: an image may have thousands.
-const mostOpen = 128
+// maxOpenFiles bounds the files of one torrent that stay open: an image may have thousands.
+const maxOpenFiles = 128
 
 // Files reads the files of a torrent as one, in their order. The first that are read stay open,
 // others are opened each time. It is safe for concurrent use.
@@ -52,7 +52,7 @@ func (f *Files) file(i int) (o openFile, stays bool, err error) {
 	if o.r, o.c, err = f.files[i].Reader(); err != nil {
 		return o, false, fmt.Errorf("opening file %d of torrent: %w", i, err)
 	}
-	if len(f.open) >= mostOpen {
+	if len(f.open) >= maxOpenFiles {
 		return o, false, nil
 	}
 	f.open[i] = o

@@ -35,7 +35,7 @@ func TestManyFiles(t *testing.T) {
 			t.Fatalf("other bytes, %v", err)
 		}
 	}
-	if err := f.Close(); err != nil || open.Load() != 0 || most.Load() > mostOpen+1 {
+	if err := f.Close(); err != nil || open.Load() != 0 || most.Load() > maxOpenFiles+1 {
 		t.Errorf("%d files are open, %d were, %v", open.Load(), most.Load(), err)
 	}
 }

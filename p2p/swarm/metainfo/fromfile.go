@@ -32,7 +32,7 @@ func MagnetOf(torrent []byte) (Magnet, error) {
 	if !info.HasV1() {
 		return Magnet{}, fmt.Errorf("%w: the .torrent file has only version 2", ErrUnknownHash)
 	}
-	m := Magnet{Infohash: InfohashOf(file.InfoBytes), Name: nameIn(escape(info.BestName())), Size: max(info.TotalLength(), 0)}
+	m := Magnet{Infohash: InfohashOf(file.InfoBytes), Name: decodeName(escape(info.BestName())), Size: max(info.TotalLength(), 0)}
 	for _, tier := range file.UpvertedAnnounceList() {
 		for _, u := range tier {
 			m.Trackers = addURL(m.Trackers, u, CheckTracker)

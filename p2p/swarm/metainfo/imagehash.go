@@ -21,7 +21,7 @@ type ImageHasher struct {
 	size  int64
 	piece int64
 
-	believed atomic.Pointer[[]byte] // an info dict
+	trustedInfo atomic.Pointer[[]byte] // an info dict
 
 	mu     sync.Mutex
 	hashes []byte // guarded by mu; of all pieces
@@ -49,7 +49,7 @@ func (h *ImageHasher) Believe(info []byte) error {
 	if err := checkInfo(info, imageHead(h.name, h.files), h.size, nil, 0); err != nil {
 		return err
 	}
-	h.believed.Store(&info)
+	h.trustedInfo.Store(&info)
 	return nil
 }
 
@@ -84,7 +84,7 @@ func (f *PassingFile) Write(b []byte) (int, error) {
 	}
 	n := len(b)
 	f.left -= int64(n)
-	if f.h.believed.Load() != nil {
+	if f.h.trustedInfo.Load() != nil {
 		return n, nil
 	}
 	skipped := min(f.skip, int64(n))
@@ -104,7 +104,7 @@ func (f *PassingFile) Write(b []byte) (int, error) {
 // Pass passes over n bytes that need not be written, for nothing is hashed once an info
 // dict is believed; false: they are wanted.
 func (f *PassingFile) Pass(n int64) bool {
-	if n > f.left || f.h.believed.Load() == nil {
+	if n > f.left || f.h.trustedInfo.Load() == nil {
 		return false
 	}
 	f.left -= n
@@ -121,7 +121,7 @@ func (f *PassingFile) flush() {
 // than the whole passed by, the file is read at the end.
 func (f *PassingFile) Keep() {
 	h := f.h
-	if f.left > 0 || h.believed.Load() != nil {
+	if f.left > 0 || h.trustedInfo.Load() != nil {
 		return
 	}
 	end := (f.first+int64(len(f.hashes)/sha1.Size))*h.piece + f.filled
@@ -139,7 +139,7 @@ func (f *PassingFile) Keep() {
 // Finish reads and hashes what did not pass by, and gives the info dict and
 // infohash. progress may be nil; it hears of bytes hashed.
 func (h *ImageHasher) Finish(ctx context.Context, progress func(done, total int64)) (info []byte, ih Infohash, err error) {
-	if b := h.believed.Load(); b != nil {
+	if b := h.trustedInfo.Load(); b != nil {
 		return *b, InfohashOf(*b), nil
 	}
 	if err := h.readRest(ctx, progress); err != nil {
@@ -166,7 +166,7 @@ func (h *ImageHasher) readRest(ctx context.Context, progress func(done, total in
 	}
 	files := NewFiles(h.files)
 	defer files.Close()
-	return cut{files, h.size, h.piece}.sums(ctx, func(i int) bool { return known[i] }, func(first int, sums []byte) {
+	return pieceHasher{files, h.size, h.piece}.sums(ctx, func(i int) bool { return known[i] }, func(first int, sums []byte) {
 		h.mu.Lock()
 		copy(h.hashes[first*sha1.Size:], sums)
 		for i := range len(sums) / sha1.Size {

@@ -53,7 +53,7 @@ func ParseMagnet(s string) (Magnet, error) {
 	if len(s) > maxMagnet {
 		return Magnet{}, badMagnet("longer than %d bytes", maxMagnet)
 	}
-	links := linksIn(s)
+	links := findLinks(s)
 	if len(links) == 0 {
 		return Magnet{}, badMagnet("does not start with %q", "magnet:")
 	}
@@ -79,12 +79,12 @@ func ParseMagnet(s string) (Magnet, error) {
 
 // readLink reads a link without what was around it.
 func readLink(link string) (Magnet, error) {
-	link = joined(link)
+	link = joinLines(link)
 	if hasScheme(link) {
 		link = link[len("magnet:"):]
 	}
-	query := queryMark().ReplaceAllString(link, "")
-	if !strings.Contains(query, "=") || escapedAnd().MatchString(query) {
+	query := queryMarkRegexp().ReplaceAllString(link, "")
+	if !strings.Contains(query, "=") || escapedAmpRegexp().MatchString(query) {
 		query = unescape(query)
 	}
 	if query == "" {

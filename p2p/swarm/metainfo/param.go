@@ -11,15 +11,15 @@ import (
 // A param is a parameter of a magnet link as it stands there.
 type param struct{ key, raw string }
 
-// known are the parameters of magnet links that may stand without a value.
-var known = map[string]bool{
+// knownParams are the parameters of magnet links that may stand without a value.
+var knownParams = map[string]bool{
 	"xt": true, "dn": true, "xl": true, "tr": true, "ws": true, "as": true, "xs": true, "kt": true, "mt": true, "so": true,
 	"x.pe": true, "x.dc": true, "x.author": true,
 }
 
 var (
-	keyGrammar = lazily(`^[a-z][a-z0-9._-]*$`)
-	numbered   = lazily(`\.[0-9]+$`) // xt.1 and x.pe.2 are the same as xt and x.pe
+	keyRegexp         = lazyRegexp(`^[a-z][a-z0-9._-]*$`)
+	numberedKeyRegexp = lazyRegexp(`\.[0-9]+$`) // xt.1 and x.pe.2 are the same as xt and x.pe
 )
 
 // paramsOf takes a query apart. What stands between two & and is no parameter belongs to
@@ -28,10 +28,10 @@ func paramsOf(query string) []param {
 	var out []param
 	for part := range strings.SplitSeq(query, "&") {
 		key, raw, valued := strings.Cut(part, "=")
-		name := numbered().ReplaceAllString(strings.ToLower(unspaced(unescape(key))), "")
+		name := numberedKeyRegexp().ReplaceAllString(strings.ToLower(stripSpaces(unescape(key))), "")
 		oneWord := !strings.Contains(strings.TrimSpace(key), " ")
 		switch {
-		case known[name], valued && oneWord && keyGrammar().MatchString(name):
+		case knownParams[name], valued && oneWord && keyRegexp().MatchString(name):
 			out = append(out, param{name, raw})
 		case len(out) > 0 && part != "":
 			out[len(out)-1].raw += "&" + part
@@ -40,8 +40,8 @@ func paramsOf(query string) []param {
 	return out
 }
 
-// accepts has, by key, what tells a value from one with the words after the link.
-var accepts = map[string]func(string) bool{
+// valueValidators has, by key, what tells a value from one with the words after the link.
+var valueValidators = map[string]func(string) bool{
 	"xt": func(s string) bool {
 		const btih = "urn:btih:"
 		_, err := topicInfohash(s[min(len(s), len(btih)):])
@@ -61,35 +61,35 @@ const authorLength = 59
 // value reads what a parameter says. last: there may be more text after it.
 func (p param) value(last bool) string {
 	if p.key == "dn" {
-		return nameIn(p.raw)
+		return decodeName(p.raw)
 	}
-	whole := decoded(p.raw)
+	whole := decodeValue(p.raw)
 	if !last {
 		return whole
 	}
-	if accept := accepts[p.key]; accept != nil {
+	if accept := valueValidators[p.key]; accept != nil {
 		for raw := p.raw[:min(len(p.raw), maxValue)]; raw != ""; raw = raw[:max(0, strings.LastIndexAny(raw, " \n&"))] {
-			if v := decoded(raw); accept(v) {
+			if v := decodeValue(raw); accept(v) {
 				return v
 			}
 		}
 		return whole
 	}
 	raw, _, _ := strings.Cut(strings.TrimSpace(strings.ReplaceAll(p.raw, " \n", "\n")), " ")
-	return decoded(raw)
+	return decodeValue(raw)
 }
 
-// decoded reads a value that has no white space in it.
-func decoded(raw string) string {
-	s := unescape(unspaced(raw))
+// decodeValue reads a value that has no white space in it.
+func decodeValue(raw string) string {
+	s := unescape(stripSpaces(raw))
 	if !strings.ContainsAny(s, ":/") { // as every value has that is escaped at all: it is so twice
 		s = unescape(s)
 	}
 	return s
 }
 
-// nameIn reads a name, which is in Latin-1 when it is not in UTF-8.
-func nameIn(raw string) string {
+// decodeName reads a name, which is in Latin-1 when it is not in UTF-8.
+func decodeName(raw string) string {
 	s := unescape(strings.ReplaceAll(strings.ReplaceAll(raw, "\n", ""), "+", " "))
 	if !utf8.ValidString(s) {
 		runes := make([]rune, len(s))
@@ -106,8 +106,8 @@ func nameIn(raw string) string {
 	}, s))
 }
 
-// lazily compiles a regular expression when it is first needed: commands that read no magnet
+// lazyRegexp compiles a regular expression when it is first needed: commands that read no magnet
 // link start sooner without.
-func lazily(expr string) func() *regexp.Regexp {
+func lazyRegexp(expr string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })
 }

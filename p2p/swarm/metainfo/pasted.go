@@ -14,78 +14,78 @@ import (
 // quotes around them, break their lines, and escape what is in them. What [Magnet.String]
 // writes has none of the characters that are taken for such here.
 
-// closing has, by what stands before a link, what ends it.
-var closing = map[rune]string{
+// closerOf has, by what stands before a link, what ends it.
+var closerOf = map[rune]string{
 	'"': `"`, '\'': "'", '`': "`", '<': ">", '>': "<", '(': ")", '[': "]", '{': "}",
 	'“': "”“", '„': "“”", '‘': "’‘", '‚': "‘’", '«': "»", '»': "«", '‹': "›", '›': "‹", '「': "」",
 }
 
-// opens has, by what closes a pair, what opens it.
-var opens = map[rune]rune{')': '(', ']': '[', '}': '{', '>': '<'}
+// openerOf has, by what closes a pair, what opens it.
+var openerOf = map[rune]rune{')': '(', ']': '[', '}': '{', '>': '<'}
 
 const (
-	around = "\"'`<>()[]{}“”„‘’‚«»‹›「」*|" // may stand around a link, beside white space
-	after  = ".,;!?…\"'`>”“’‘»«›‹」*|\\"   // may stand after one that nothing was around
+	surroundingChars = "\"'`<>()[]{}“”„‘’‚«»‹›「」*|" // may stand around a link, beside white space
+	trailingChars    = ".,;!?…\"'`>”“’‘»«›‹」*|\\"   // may stand after one that nothing was around
 )
 
 var (
-	// scheme begins a link anywhere in a text. A reference like me/magnet:1.0 is none.
-	scheme = lazily(`(?i)magnet:[\s/\\]*\?`)
-	// escapedScheme begins one that is part of another URL.
-	escapedScheme = lazily(`(?i)magnet%(?:25)*3a`)
-	escapedAnd    = lazily(`^(?i:xt=urn(?::|%3a)btih(?::|%3a)[0-9a-z]+%26)`)
-	queryMark     = lazily(`^(?i:[\s/?]|%3f)*`)
-	jsonEscape    = lazily(`\\u00[2-7][0-9a-fA-F]`)
-	entity        = lazily(`&(?:#[0-9]{1,7}|#[xX][0-9a-fA-F]{1,6}|[a-zA-Z][a-zA-Z0-9]{1,10});`)
-	// bareHash is an infohash alone, or nearly one.
-	bareHash = lazily(`^(?i:(?:(?:xt=)?urn:)?btih:[0-9a-z]*|[0-9a-f]{36,44})$|^[A-Z2-7]{32}$`)
+	// schemeRegexp begins a link anywhere in a text. A reference like me/magnet:1.0 is none.
+	schemeRegexp = lazyRegexp(`(?i)magnet:[\s/\\]*\?`)
+	// escapedSchemeRegexp begins one that is part of another URL.
+	escapedSchemeRegexp = lazyRegexp(`(?i)magnet%(?:25)*3a`)
+	escapedAmpRegexp    = lazyRegexp(`^(?i:xt=urn(?::|%3a)btih(?::|%3a)[0-9a-z]+%26)`)
+	queryMarkRegexp     = lazyRegexp(`^(?i:[\s/?]|%3f)*`)
+	jsonEscapeRegexp    = lazyRegexp(`\\u00[2-7][0-9a-fA-F]`)
+	entityRegexp        = lazyRegexp(`&(?:#[0-9]{1,7}|#[xX][0-9a-fA-F]{1,6}|[a-zA-Z][a-zA-Z0-9]{1,10});`)
+	// bareHashRegexp is an infohash alone, or nearly one.
+	bareHashRegexp = lazyRegexp(`^(?i:(?:(?:xt=)?urn:)?btih:[0-9a-z]*|[0-9a-f]{36,44})$|^[A-Z2-7]{32}$`)
 )
 
 // IsMagnet reports whether a text is meant as a magnet link, or as the infohash in one:
 // whether it is for [ParseMagnet] to read or to refuse.
-func IsMagnet(s string) bool { return len(s) <= maxMagnet && len(linksIn(s)) > 0 || hasScheme(s) }
+func IsMagnet(s string) bool { return len(s) <= maxMagnet && len(findLinks(s)) > 0 || hasScheme(s) }
 
 func hasScheme(s string) bool {
 	const magnet = "magnet:"
 	return len(s) >= len(magnet) && strings.EqualFold(s[:len(magnet)], magnet)
 }
 
-// linksIn finds the magnet links in a text, each without what is around it.
-func linksIn(s string) []string {
-	s = visible(s)
+// findLinks finds the magnet links in a text, each without what is around it.
+func findLinks(s string) []string {
+	s = stripInvisible(s)
 	if strings.Contains(strings.ToLower(s), "xt=3durn") { // a mail as it is sent
 		if b, err := io.ReadAll(quotedprintable.NewReader(strings.NewReader(s))); err == nil {
 			s = string(b)
 		}
 	}
-	s = jsonEscape().ReplaceAllStringFunc(s, func(s string) string { return unescape("%" + s[len(`\u00`):]) })
+	s = jsonEscapeRegexp().ReplaceAllStringFunc(s, func(s string) string { return unescape("%" + s[len(`\u00`):]) })
 	for range 3 { // &amp;amp;
-		s = entity().ReplaceAllStringFunc(s, html.UnescapeString)
+		s = entityRegexp().ReplaceAllStringFunc(s, html.UnescapeString)
 	}
-	if links := cutLinks(s, scheme().FindAllStringIndex(s, -1)); len(links) > 0 {
+	if links := cutLinks(s, schemeRegexp().FindAllStringIndex(s, -1)); len(links) > 0 {
 		return links
 	}
-	if at := escapedScheme().FindStringIndex(s); at != nil {
+	if at := escapedSchemeRegexp().FindStringIndex(s); at != nil {
 		link, _, _ := strings.Cut(s[at[0]:], "&")
 		for range 3 {
-			if link = unescape(link); scheme().MatchString(link) {
+			if link = unescape(link); schemeRegexp().MatchString(link) {
 				return cutLinks(link, [][]int{{0, 0}})
 			}
 		}
 	}
-	core := strings.TrimFunc(s, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(around, r) })
+	core := strings.TrimFunc(s, func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(surroundingChars, r) })
 	switch lower := strings.ToLower(core); {
 	case strings.HasPrefix(lower, "magnet:"), strings.HasPrefix(lower, "?xt="), strings.HasPrefix(lower, "xt="):
-		return []string{strings.TrimRight(core, after)}
+		return []string{strings.TrimRight(core, trailingChars)}
 	}
-	if hash := strings.TrimRight(unspaced(core), after); bareHash().MatchString(hash) {
+	if hash := strings.TrimRight(stripSpaces(core), trailingChars); bareHashRegexp().MatchString(hash) {
 		return []string{"xt=urn:btih:" + hash[strings.LastIndexByte(hash, ':')+1:]}
 	}
 	return nil
 }
 
-// visible leaves out what has no width, and writes all white space as ' ' or '\n'.
-func visible(s string) string {
+// stripInvisible leaves out what has no width, and writes all white space as ' ' or '\n'.
+func stripInvisible(s string) string {
 	s = strings.ReplaceAll(s, "\r\n", "\n")
 	return strings.Map(func(r rune) rune {
 		switch {
@@ -111,14 +111,14 @@ func cutLinks(s string, begins [][]int) []string {
 		before := strings.TrimRight(s[:at[0]], " \n")
 		opener, width := utf8.DecodeLastRuneInString(before)
 		alone := len(begins) == 1 && strings.TrimSpace(before[:len(before)-width]) == ""
-		links = append(links, ending(s[at[0]:end], opener, alone))
+		links = append(links, trimTrailing(s[at[0]:end], opener, alone))
 	}
 	return links
 }
 
-// ending cuts off what comes after a link. alone: there is nothing before its opener.
-func ending(link string, opener rune, alone bool) string {
-	closers := closing[opener]
+// trimTrailing cuts off what comes after a link. alone: there is nothing before its opener.
+func trimTrailing(link string, opener rune, alone bool) string {
+	closers := closerOf[opener]
 	if trimmed := strings.TrimRight(link, " \n.,;"); alone && closers != "" {
 		if r, n := utf8.DecodeLastRuneInString(trimmed); strings.ContainsRune(closers, r) {
 			return trimmed[:len(trimmed)-n]
@@ -138,8 +138,8 @@ func ending(link string, opener rune, alone bool) string {
 	for {
 		link = strings.TrimRight(link, " \n")
 		r, n := utf8.DecodeLastRuneInString(link)
-		open, pair := opens[r]
-		if n == 0 || !strings.ContainsRune(after+"([{<", r) && !(pair && strings.Count(link, string(open)) < strings.Count(link, string(r))) {
+		open, pair := openerOf[r]
+		if n == 0 || !strings.ContainsRune(trailingChars+"([{<", r) && !(pair && strings.Count(link, string(open)) < strings.Count(link, string(r))) {
 			return link
 		}
 		link = link[:len(link)-n]
@@ -147,17 +147,17 @@ func ending(link string, opener rune, alone bool) string {
 }
 
 var (
-	shellEscape = lazily(`\\([^0-9A-Za-z])|\^([&\n])`)
-	lineBreak   = lazily(`( ?) *\n[ >|]*`)
-	blankLines  = lazily(`\n+&`)
+	shellEscapeRegexp = lazyRegexp(`\\([^0-9A-Za-z])|\^([&\n])`)
+	lineBreakRegexp   = lazyRegexp(`( ?) *\n[ >|]*`)
+	blankLinesRegexp  = lazyRegexp(`\n+&`)
 )
 
-// joined puts the lines of a link together again. Breaks stay marked by '\n', for what
+// joinLines puts the lines of a link together again. Breaks stay marked by '\n', for what
 // comes after the link may be taken for a part of it.
-func joined(link string) string {
-	link = shellEscape().ReplaceAllString(link, "$1$2")
-	link = lineBreak().ReplaceAllString(link, "$1\n")
-	lines := strings.Split(blankLines().ReplaceAllString(link, "\n&"), "\n")
+func joinLines(link string) string {
+	link = shellEscapeRegexp().ReplaceAllString(link, "$1$2")
+	link = lineBreakRegexp().ReplaceAllString(link, "$1\n")
+	lines := strings.Split(blankLinesRegexp().ReplaceAllString(link, "\n&"), "\n")
 	for i, line := range lines[1:] {
 		text := strings.TrimSpace(line)
 		if text == "" || strings.Contains(text, " ") && !strings.ContainsAny(text, "&=") { // a paragraph, or a sentence
@@ -167,8 +167,8 @@ func joined(link string) string {
 	return strings.Join(lines, "\n")
 }
 
-// unspaced leaves out white space.
-func unspaced(s string) string {
+// stripSpaces leaves out white space.
+func stripSpaces(s string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsSpace(r) {
 			return -1

@@ -19,15 +19,15 @@ const pieceStep = 128 << 10
 
 var pieceBuffers = sync.Pool{New: func() any { b := make([]byte, lanes.Width*pieceStep); return &b }}
 
-// A cut is the bytes of a torrent, cut as it cuts them.
-type cut struct {
+// A pieceHasher is the bytes of a torrent, cut as it cuts them.
+type pieceHasher struct {
 	r              io.ReaderAt
 	size, pieceLen int64
 }
 
 // sums hashes all pieces but those that are known, on all cores, and hands each run of SHA-1
 // to done as it comes, one at a time.
-func (c cut) sums(ctx context.Context, known func(piece int) bool, done func(first int, sums []byte)) error {
+func (c pieceHasher) sums(ctx context.Context, known func(piece int) bool, done func(first int, sums []byte)) error {
 	g, gctx := errgroup.WithContext(ctx)
 	g.SetLimit(max(1, runtime.GOMAXPROCS(0)))
 	var mu sync.Mutex
@@ -59,7 +59,7 @@ func (c cut) sums(ctx context.Context, known func(piece int) bool, done func(fir
 }
 
 // sum is the SHA-1 of each of n pieces.
-func (c cut) sum(ctx context.Context, first, n int) (sums []byte, err error) {
+func (c pieceHasher) sum(ctx context.Context, first, n int) (sums []byte, err error) {
 	buf := pieceBuffers.Get().(*[]byte)
 	defer pieceBuffers.Put(buf)
 	all := make([]lanes.Lane, n)

@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/lanes"
 )
 
-// resumed is a hash that came to a state by n bytes, whole blocks.
-func resumed(alg digest.Algorithm, state []byte, n int64) hash.Hash {
+// resumeHash is a hash that came to a state by n bytes, whole blocks.
+func resumeHash(alg digest.Algorithm, state []byte, n int64) hash.Hash {
 	h := alg.Hash()
 	lanes.Resume(h, state, n)
 	return h
@@ -22,9 +22,9 @@ const stateStep = 256 << 10
 // States is the hash of a layer, which keeps its states for BuildLayer.
 type States struct {
 	hash.Hash
-	alg  digest.Algorithm
-	n    int64 // bytes
-	kept []byte
+	alg    digest.Algorithm
+	n      int64 // bytes
+	states []byte
 }
 
 // NewStates is a hash that saw nothing yet.
@@ -37,20 +37,20 @@ func (s *States) Write(b []byte) (int, error) {
 		s.Hash.Write(part)
 		b = b[len(part):]
 		if s.n += int64(len(part)); s.n%stateStep == 0 {
-			s.kept = append(s.kept, lanes.StateOf(s.Hash)...)
+			s.states = append(s.states, lanes.StateOf(s.Hash)...)
 		}
 	}
 	return n, nil
 }
 
 // Kept is how many bytes the states take.
-func (s *States) Kept() int { return len(s.kept) }
+func (s *States) Kept() int { return len(s.states) }
 
 // Reset forgets everything.
 func (s *States) Reset() { *s = *NewStates(s.alg) }
 
-// ofPieces are the states between the pieces of a layer that was hashed whole.
-func (s *States) ofPieces() []byte {
+// pieceStates are the states between the pieces of a layer that was hashed whole.
+func (s *States) pieceStates() []byte {
 	pieceLen := PieceLength(s.n)
 	out := make([]byte, 0, (numPieces(s.n)-1)*int64(s.Size()))
 	for at := pieceLen; at < s.n; at += pieceLen {
@@ -60,5 +60,5 @@ func (s *States) ofPieces() []byte {
 }
 
 func (s *States) at(n int64) []byte {
-	return s.kept[(n/stateStep-1)*int64(s.Size()):][:s.Size()]
+	return s.states[(n/stateStep-1)*int64(s.Size()):][:s.Size()]
 }

@@ -22,7 +22,7 @@ var ErrWrongPiece = errors.New("piece does not match its hash")
 // blockSize is how much of a file is read at once to be hashed.
 const blockSize = 256 << 10
 
-var blocks = sync.Pool{New: func() any { b := make([]byte, blockSize); return &b }}
+var blockPool = sync.Pool{New: func() any { b := make([]byte, blockSize); return &b }}
 
 // Verify hashes the bytes of a piece; ErrWrongPiece, if they are not what the info dict
 // says.
@@ -39,7 +39,7 @@ func (l *Layout) Verify(piece int, b io.ReaderAt) (digest.Digest, error) {
 	}
 	off, n := l.Extent(piece)
 	alg, _ := AlgorithmOf(l.Name)
-	h := resumed(alg, l.state(piece, alg), off)
+	h := resumeHash(alg, l.state(piece, alg), off)
 	if err := hashAll(h, b, n); err != nil {
 		return "", err
 	}
@@ -80,8 +80,8 @@ func (l *Layout) VerifySHA1(piece int, b io.ReaderAt) error {
 
 // hashAll hashes n bytes from the first on.
 func hashAll(h hash.Hash, b io.ReaderAt, n int64) error {
-	buf := blocks.Get().(*[]byte)
-	defer blocks.Put(buf)
+	buf := blockPool.Get().(*[]byte)
+	defer blockPool.Put(buf)
 	got, err := io.CopyBuffer(h, io.NewSectionReader(b, 0, n), *buf)
 	if err == nil && got < n {
 		err = io.ErrUnexpectedEOF

@@ -28,7 +28,7 @@ func TestStates(t *testing.T) {
 			t.Errorf("%s is %s", alg, got)
 		}
 		for n := int64(stateStep); n < int64(len(data)); n += stateStep {
-			h := resumed(alg, s.at(n), n)
+			h := resumeHash(alg, s.at(n), n)
 			h.Write(data[n:])
 			if got := digest.NewDigest(alg, h); got != alg.FromBytes(data) {
 				t.Errorf("from byte %d on %s is %s", n, alg, got)

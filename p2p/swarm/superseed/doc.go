@@ -25,9 +25,9 @@
 //     in the mean is told of none while the others take as much as the source can send:
 //     it passes them on more slowly than they do. So who has little upload is given
 //     little to pass on.
-//   - A visitor that takes nothing of what it was told of for stallAfter loses
+//   - A visitor that takes nothing of what it was told of for stallTimeout loses
 //     these pieces to others, and is told of none until it takes or announces one.
-//   - A visitor that got nothing at all for starveAfter, neither from the source
+//   - A visitor that got nothing at all for starveTimeout, neither from the source
 //     nor from others, is told of everything: better twice than never.
 //   - A visitor where somebody reads in order (Reads) is told next of the piece that he
 //     comes to first of those that nobody was told of: so those who read the same
@@ -53,7 +53,7 @@
 //   - Of what is not its share a node asks for little ahead, and for any piece: the
 //     one that comes next is what its owner asks for.
 //   - What somebody reads next in order is asked for at once by who has the best
-//     claim to it, by the second wantTurn later, and so on.
+//     claim to it, by the second minRankDelay later, and so on.
 //
 // # Example
 //

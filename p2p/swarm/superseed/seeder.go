@@ -16,25 +16,25 @@ const (
 	// manyPieces are told of by halves to a visitor that is alone: each time it hears of
 	// some it looks for what to ask for.
 	manyPieces = 16
-	// leastRate is how fast a source is taken to be, in bytes a second, towards a
+	// minRate is how fast a source is taken to be, in bytes a second, towards a
 	// visitor that is alone, once it sent something.
-	leastRate = 20_000_000
+	minRate = 20_000_000
 	// maxCredit bounds what one visitor is told of ahead, in bytes.
 	maxCredit = 32 << 20
 	// maxUnannounced is how many pieces a visitor may have been sent without
 	// having announced them, and more where its share of queueTime is more.
 	maxUnannounced = 8
-	// someAlone is told at mostAlone, busyShare and topTime at isBusy.
-	someAlone = 2
-	busyShare = 0.9
-	topTime   = 5 * time.Second
-	// stallAfter and starveAfter are told in the package comment.
+	// exclusiveSlack is told at maxExclusive, busyShare and peakWindow at isBusy.
+	exclusiveSlack = 2
+	busyShare      = 0.9
+	peakWindow     = 5 * time.Second
+	// stallTimeout and starveTimeout are told in the package comment.
 	// readAhead is how many pieces a reader that waited in vain is told of.
 	readAhead = 4
-	// readPatience is how long others have at least to pass on what a reader waits for.
-	readPatience = 500 * time.Millisecond
-	stallAfter   = 3 * time.Second
-	starveAfter  = 3 * time.Second
+	// minReadWait is how long others have at least to pass on what a reader waits for.
+	minReadWait   = 500 * time.Millisecond
+	stallTimeout  = 3 * time.Second
+	starveTimeout = 3 * time.Second
 	// maxRoundTrip bounds what a visitor can make of its distance.
 	maxRoundTrip = time.Second
 )
@@ -60,13 +60,13 @@ type Seeder struct {
 	// By piece: visitors that have it and were sent all of it from here, that say
 	// they have it, and that were told of it and neither announced nor lost it.
 	proven, claimed, assigned []int32
-	only                      []*Visitor // who alone claims to have it; nil: nobody, or several
+	soleHolder                []*Visitor // who alone claims to have it; nil: nobody, or several
 	cursor                    int        // where the search for the next piece begins
 	visitors                  []*Visitor
-	turn                      int // who is told of pieces first, next time
-	rate                      meter
-	top                       float64 // the most that was sent of late, bytes a second
-	topAt                     time.Time
+	nextVisitor               int // who is told of pieces first, next time
+	rate                      rateMeter
+	peakRate                  float64 // the most that was sent of late, bytes a second
+	peakAt                    time.Time
 	sent                      int64
 }
 
@@ -74,12 +74,12 @@ type Seeder struct {
 // different pieces, so that they send different ones.
 func New(shape Shape, begin int) *Seeder {
 	return &Seeder{
-		shape:    shape,
-		proven:   make([]int32, shape.Pieces),
-		claimed:  make([]int32, shape.Pieces),
-		assigned: make([]int32, shape.Pieces),
-		only:     make([]*Visitor, shape.Pieces),
-		cursor:   begin % max(shape.Pieces, 1),
+		shape:      shape,
+		proven:     make([]int32, shape.Pieces),
+		claimed:    make([]int32, shape.Pieces),
+		assigned:   make([]int32, shape.Pieces),
+		soleHolder: make([]*Visitor, shape.Pieces),
+		cursor:     begin % max(shape.Pieces, 1),
 	}
 }
 
@@ -94,15 +94,15 @@ func (s *Seeder) Sent() int64 { return s.sent }
 // not call them.
 func (s *Seeder) Join(now time.Time, tell func(piece int)) *Visitor {
 	v := &Visitor{
-		s: s, tell: tell,
-		has:      newSet(s.shape.Pieces),
-		revealed: newSet(s.shape.Pieces),
-		pending:  map[int]*pending{},
+		s: s, notify: tell,
+		has:      newBitset(s.shape.Pieces),
+		revealed: newBitset(s.shape.Pieces),
+		pending:  map[int]*pendingPiece{},
 		progress: now,
-		reader:   -1,
+		readPos:  -1,
 	}
 	for _, o := range s.visitors {
-		o.before = o.alone
+		o.exclusiveAtJoin = o.exclusive
 	}
 	s.visitors = append(s.visitors, v)
 	v.fill(now)
@@ -122,66 +122,66 @@ func (s *Seeder) Tick(now time.Time) {
 func (s *Seeder) fillAll(now time.Time) {
 	n := len(s.visitors)
 	for i := range n {
-		s.visitors[(s.turn+i)%n].fill(now)
+		s.visitors[(s.nextVisitor+i)%n].fill(now)
 	}
-	s.turn++
+	s.nextVisitor++
 }
 
 // active is how many visitors take something.
 func (s *Seeder) active(now time.Time) int {
-	n, most := 0, s.mostAlone(now)
+	n, most := 0, s.maxExclusive(now)
 	for _, v := range s.visitors {
-		if v.takes() && v.held() <= most {
+		if v.isActive() && v.unshared() <= most {
 			n++
 		}
 	}
 	return max(n, 1)
 }
 
-// mostAlone is how many pieces a visitor may have that nobody else has: half as many
+// maxExclusive is how many pieces a visitor may have that nobody else has: half as many
 // again as all have in the mean, and some. Who has more passes them on more slowly
 // than the others, and what it is told of would be late for all. But it may be the
 // others who take slowly: then there is no bound as long as less is sent than could be.
-func (s *Seeder) mostAlone(now time.Time) int {
+func (s *Seeder) maxExclusive(now time.Time) int {
 	if !s.isBusy(now) {
 		return math.MaxInt
 	}
 	n, sum := 0, 0
 	for _, v := range s.visitors {
-		if v.takes() {
+		if v.isActive() {
 			n++
-			sum += v.held()
+			sum += v.unshared()
 		}
 	}
 	if n < 2 {
 		return math.MaxInt
 	}
-	return 3*sum/(2*n) + someAlone
+	return 3*sum/(2*n) + exclusiveSlack
 }
 
 // isBusy says whether as much is sent as could be, by what was seen of late.
 func (s *Seeder) isBusy(now time.Time) bool {
 	rate := s.rate.perSecond(now)
-	if d := now.Sub(s.topAt); d > 0 {
-		s.top *= math.Exp(-float64(d) / float64(topTime))
-		s.topAt = now
+	if d := now.Sub(s.peakAt); d > 0 {
+		s.peakRate *= math.Exp(-float64(d) / float64(peakWindow))
+		s.peakAt = now
 	}
-	s.top = max(s.top, rate)
-	return rate > 0 && rate >= busyShare*s.top
+	s.peakRate = max(s.peakRate, rate)
+	return rate > 0 && rate >= busyShare*s.peakRate
 }
 
-// findOnly finds out anew who alone has a piece.
-func (s *Seeder) findOnly(piece int) {
-	if o := s.only[piece]; o != nil {
-		o.alone--
-		s.only[piece] = nil
+// updateSoleHolder finds out anew who alone has a piece.
+func (s *Seeder) updateSoleHolder(piece int) {
+	if o := s.soleHolder[piece]; o != nil {
+		o.exclusive--
+		s.soleHolder[piece] = nil
 	}
 	if s.claimed[piece] != 1 {
 		return
 	}
 	i := slices.IndexFunc(s.visitors, func(v *Visitor) bool { return v.has.has(piece) })
-	s.only[piece] = s.visitors[i]
-	s.visitors[i].alone++
+	s.soleHolder[piece] = s.visitors[i]
+	s.visitors[i].exclusive++
 }
 
 // weight orders pieces: the less of them there are, the sooner they are told of.
@@ -193,22 +193,22 @@ func (s *Seeder) weight(piece int) int32 {
 	return w
 }
 
-// patience is how long a reader waits for what another visitor was told of: that one
+// readWait is how long a reader waits for what another visitor was told of: that one
 // gets it while all get some pieces, and then passes it on.
-func (s *Seeder) patience(now time.Time) time.Duration {
+func (s *Seeder) readWait(now time.Time) time.Duration {
 	rate := s.rate.perSecond(now)
 	if rate == 0 {
-		return readPatience
+		return minReadWait
 	}
 	round := float64(s.shape.PieceLength) * float64(s.active(now)) / rate
-	return readPatience + min(time.Duration(2*round*float64(time.Second)), starveAfter)
+	return minReadWait + min(time.Duration(2*round*float64(time.Second)), starveTimeout)
 }
 
 // next is the rarest piece that a visitor has not and was not told of; of those that
 // nobody has, what a reader comes to next.
 func (s *Seeder) next(v *Visitor) (int, bool) {
-	inOrder := v.reader >= 0 || len(s.visitors) == 1 && v.hasOnlyOurs()
-	for p := max(v.reader, 0); inOrder && p < s.shape.Pieces; p++ {
+	inOrder := v.readPos >= 0 || len(s.visitors) == 1 && v.hasOnlyOurs()
+	for p := max(v.readPos, 0); inOrder && p < s.shape.Pieces; p++ {
 		if !v.has.has(p) && !v.revealed.has(p) && s.weight(p) == 0 {
 			return p, true
 		}
@@ -236,36 +236,36 @@ func (s *Seeder) next(v *Visitor) (int, bool) {
 	return best, true
 }
 
-// A meter measures a rate over the last second or so.
-type meter struct {
+// A rateMeter measures a rate over the last second or so.
+type rateMeter struct {
 	begun, at time.Time
 	sum       float64
 }
 
-const meterTime = 500 * time.Millisecond
+const meterWindow = 500 * time.Millisecond
 
-func (m *meter) add(n int64, now time.Time) {
-	if m.begun.IsZero() || now.Sub(m.at) > 10*meterTime {
+func (m *rateMeter) add(n int64, now time.Time) {
+	if m.begun.IsZero() || now.Sub(m.at) > 10*meterWindow {
 		m.begun, m.at, m.sum = now, now, 0 // the time that these took is not known
 		return
 	}
-	m.fade(now)
+	m.decay(now)
 	m.sum += float64(n)
 }
 
-func (m *meter) fade(now time.Time) {
+func (m *rateMeter) decay(now time.Time) {
 	if d := now.Sub(m.at); d > 0 {
-		m.sum *= math.Exp(-float64(d) / float64(meterTime))
+		m.sum *= math.Exp(-float64(d) / float64(meterWindow))
 		m.at = now
 	}
 }
 
 // perSecond is the rate in bytes a second, right also shortly after it began.
-func (m *meter) perSecond(now time.Time) float64 {
+func (m *rateMeter) perSecond(now time.Time) float64 {
 	if m.begun.IsZero() {
 		return 0
 	}
-	m.fade(now)
+	m.decay(now)
 	age := max(now.Sub(m.begun), 10*time.Millisecond)
-	return m.sum / meterTime.Seconds() / (1 - math.Exp(-float64(age)/float64(meterTime)))
+	return m.sum / meterWindow.Seconds() / (1 - math.Exp(-float64(age)/float64(meterWindow)))
 }

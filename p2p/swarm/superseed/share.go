@@ -8,23 +8,23 @@ import (
 )
 
 const (
-	// aloneTime, and companyTime and a round trip, are how much of a source's sending
+	// soloQueueTime, and sharedQueueTime and a round trip, are how much of a source's sending
 	// a node knows of ahead. In company what it knows of and has not got is what
 	// others may ask for too, in the end.
-	aloneTime   = time.Second
-	companyTime = 300 * time.Millisecond
-	// spareTime is the same of pieces that are not the node's own share.
-	spareTime = 100 * time.Millisecond
-	// leastAlone and leastAloneLong bound these from below, in bytes, at first and
-	// after aloneLong without fellows.
-	leastAlone     = 512 << 10
-	leastAloneLong = 8 << 20
-	aloneLong      = 3 * time.Second
-	mostAlone      = 64 << 20
-	// wantTurn is how long a node that ranks second for a piece that it reads next
-	// waits for the first at least, who ranks third for both, and so on to wantMost.
-	wantTurn = 150 * time.Millisecond
-	wantMost = time.Second
+	soloQueueTime   = time.Second
+	sharedQueueTime = 300 * time.Millisecond
+	// spareQueueTime is the same of pieces that are not the node's own share.
+	spareQueueTime = 100 * time.Millisecond
+	// minSoloCredit and minLongSoloCredit bound these from below, in bytes, at first and
+	// after longSoloThreshold without fellows.
+	minSoloCredit     = 512 << 10
+	minLongSoloCredit = 8 << 20
+	longSoloThreshold = 3 * time.Second
+	maxSoloCredit     = 64 << 20
+	// minRankDelay is how long a node that ranks second for a piece that it reads next
+	// waits for the first at least, who ranks third for both, and so on to maxWantDelay.
+	minRankDelay = 150 * time.Millisecond
+	maxWantDelay = time.Second
 	// maxWanted bounds the pieces that are wanted and not here.
 	maxWanted = 64
 )
@@ -32,21 +32,21 @@ const (
 // A Share is what one downloader asks sources for that hide nothing: ordinary clients
 // that have the whole torrent, and HTTP servers. It is not safe for concurrent use.
 type Share struct {
-	shape   Shape
-	me      uint64
-	stretch int // pieces in a row that belong to the same downloader
-	got     set
-	claims  []int32 // by piece: fellows that have it
-	told    []int32 // by piece: sources that were asked for it, or may be now
-	mine    set
-	stale   bool // mine has to be found anew
-	cursor  int
-	dice    uint64
-	reader  int // the piece that somebody reads next here, -1 for none
-	fellows []*Fellow
-	sources []*Source
-	wanted  map[int]time.Time
-	alone   time.Time // since when there were no fellows
+	shape     Shape
+	me        uint64
+	rangeLen  int // pieces in a row that belong to the same downloader
+	have      bitset
+	claims    []int32 // by piece: fellows that have it
+	requested []int32 // by piece: sources that were asked for it, or may be now
+	mine      bitset
+	stale     bool // mine has to be found anew
+	cursor    int
+	rng       uint64
+	readPos   int // the piece that somebody reads next here, -1 for none
+	fellows   []*Fellow
+	sources   []*Source
+	wanted    map[int]time.Time
+	soloSince time.Time // since when there were no fellows
 }
 
 // NewShare makes the share of a downloader without fellows. It and its fellows know
@@ -54,15 +54,15 @@ type Share struct {
 func NewShare(shape Shape, me string, now time.Time) *Share {
 	s := &Share{
 		shape: shape, me: hash(me),
-		stretch: min(max(shape.Pieces/256, 1), 8),
-		got:     newSet(shape.Pieces),
-		claims:  make([]int32, shape.Pieces),
-		told:    make([]int32, shape.Pieces),
-		stale:   true,
-		dice:    hash(me),
-		reader:  -1,
-		wanted:  map[int]time.Time{},
-		alone:   now,
+		rangeLen:  min(max(shape.Pieces/256, 1), 8),
+		have:      newBitset(shape.Pieces),
+		claims:    make([]int32, shape.Pieces),
+		requested: make([]int32, shape.Pieces),
+		stale:     true,
+		rng:       hash(me),
+		readPos:   -1,
+		wanted:    map[int]time.Time{},
+		soloSince: now,
 	}
 	s.cursor = int(s.me % uint64(max(shape.Pieces, 1)))
 	return s
@@ -77,8 +77,8 @@ func hash(id string) uint64 {
 	return h.Sum64()
 }
 
-// claim is how good a downloader's claim to a stretch of pieces is.
-func claim(id uint64, stretch int) uint64 {
+// rendezvousScore is how good a downloader's claim to a stretch of pieces is.
+func rendezvousScore(id uint64, stretch int) uint64 {
 	x := id ^ (uint64(stretch)+1)*0x9e3779b97f4a7c15 // splitmix64
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
 	x = (x ^ x>>27) * 0x94d049bb133111eb
@@ -90,9 +90,9 @@ func (s *Share) rank(piece int) int {
 	if s.isMine(piece) {
 		return 0
 	}
-	own, n := claim(s.me, piece/s.stretch), 0
+	own, n := rendezvousScore(s.me, piece/s.rangeLen), 0
 	for _, f := range s.fellows {
-		if f.shares() && claim(f.id, piece/s.stretch) > own {
+		if f.shares() && rendezvousScore(f.id, piece/s.rangeLen) > own {
 			n++
 		}
 	}
@@ -106,25 +106,25 @@ func (s *Share) isMine(piece int) bool {
 	if !s.stale {
 		return s.mine.has(piece)
 	}
-	s.stale, s.mine = false, newSet(s.shape.Pieces)
+	s.stale, s.mine = false, newBitset(s.shape.Pieces)
 	ids := []uint64{s.me}
 	for _, f := range s.fellows {
 		if f.shares() {
 			ids = append(ids, f.id)
 		}
 	}
-	stretches := (s.shape.Pieces + s.stretch - 1) / s.stretch
+	stretches := (s.shape.Pieces + s.rangeLen - 1) / s.rangeLen
 	part := (stretches + len(ids) - 1) / len(ids)
 	taken := make([]int, len(ids))
 	for st := range stretches {
 		best := -1
 		for i, id := range ids {
-			if taken[i] < part && (best < 0 || claim(id, st) > claim(ids[best], st)) {
+			if taken[i] < part && (best < 0 || rendezvousScore(id, st) > rendezvousScore(ids[best], st)) {
 				best = i
 			}
 		}
 		taken[best]++
-		for p := st * s.stretch; best == 0 && p < min((st+1)*s.stretch, s.shape.Pieces); p++ {
+		for p := st * s.rangeLen; best == 0 && p < min((st+1)*s.rangeLen, s.shape.Pieces); p++ {
 			s.mine.add(p)
 		}
 	}
@@ -144,14 +144,14 @@ func (s *Share) weight(piece int) int32 {
 // Next is the first n pieces or fewer, in a row, to ask an HTTP server for. free says
 // which may be asked for.
 func (s *Share) Next(n int, free func(piece int) bool) (first, count int) {
-	first, w := s.next(func(p int) bool { return s.told[p] == 0 && free(p) })
+	first, w := s.next(func(p int) bool { return s.requested[p] == 0 && free(p) })
 	if first < 0 {
 		if first, w = s.next(free); first < 0 {
 			return 0, 0
 		}
 	}
 	for count = 1; count < n && first+count < s.shape.Pieces; count++ {
-		if p := first + count; s.got.has(p) || s.told[p] > s.told[first] || s.weight(p) > w || !free(p) {
+		if p := first + count; s.have.has(p) || s.requested[p] > s.requested[first] || s.weight(p) > w || !free(p) {
 			break
 		}
 	}
@@ -163,14 +163,14 @@ func (s *Share) Next(n int, free func(piece int) bool) (first, count int) {
 // reads here if somebody does; of the rest any, lest it is what its owner asks for next.
 func (s *Share) next(may func(piece int) bool) (piece int, weight int32) {
 	from := s.cursor
-	if s.reader >= 0 {
-		from = s.reader
+	if s.readPos >= 0 {
+		from = s.readPos
 	}
 	if piece, weight = s.lightest(from, may); weight == 0 || piece < 0 {
 		return piece, weight
 	}
-	s.dice = s.dice*6364136223846793005 + 1442695040888963407
-	return s.lightest(int(s.dice>>33)%s.shape.Pieces, may)
+	s.rng = s.rng*6364136223846793005 + 1442695040888963407
+	return s.lightest(int(s.rng>>33)%s.shape.Pieces, may)
 }
 
 func (s *Share) lightest(from int, may func(piece int) bool) (piece int, weight int32) {
@@ -181,7 +181,7 @@ func (s *Share) lightest(from int, may func(piece int) bool) (piece int, weight 
 		if p >= n {
 			p -= n
 		}
-		if s.got.has(p) || !may(p) {
+		if s.have.has(p) || !may(p) {
 			continue
 		}
 		if w := s.weight(p); w < least {
@@ -195,10 +195,10 @@ func (s *Share) lightest(from int, may func(piece int) bool) (piece int, weight 
 
 // Got says that a piece is here.
 func (s *Share) Got(piece int, now time.Time) {
-	if piece < 0 || piece >= s.shape.Pieces || s.got.has(piece) {
+	if piece < 0 || piece >= s.shape.Pieces || s.have.has(piece) {
 		return
 	}
-	s.got.add(piece)
+	s.have.add(piece)
 	delete(s.wanted, piece)
 	for _, src := range s.sources {
 		src.drop(piece)
@@ -213,10 +213,10 @@ func (s *Share) Got(piece int, now time.Time) {
 // asked for by who has the best claim to it, and by the next only if that is in vain.
 func (s *Share) Reads(from int, waits []int, now time.Time) {
 	if from >= 0 && from < s.shape.Pieces {
-		s.reader = from
+		s.readPos = from
 	}
 	for _, p := range waits {
-		if p >= 0 && p < s.shape.Pieces && !s.got.has(p) && len(s.wanted) < maxWanted {
+		if p >= 0 && p < s.shape.Pieces && !s.have.has(p) && len(s.wanted) < maxWanted {
 			s.wanted[p] = now
 		}
 	}
@@ -226,8 +226,8 @@ func (s *Share) Reads(from int, waits []int, now time.Time) {
 // grant has sources asked for what was waited for long enough.
 func (s *Share) grant(now time.Time) {
 	for p, since := range s.wanted {
-		turn := s.turn(now)
-		most := max(wantMost, 4*turn)
+		turn := s.rankDelay(now)
+		most := max(maxWantDelay, 4*turn)
 		wait := most
 		if s.claims[p] == 0 {
 			wait = min(time.Duration(s.rank(p))*turn, most)
@@ -236,24 +236,24 @@ func (s *Share) grant(now time.Time) {
 			continue
 		}
 		for _, src := range s.sources {
-			if s.told[p] == 0 || now.Sub(since) >= most {
+			if s.requested[p] == 0 || now.Sub(since) >= most {
 				src.reveal(p, now)
 			}
 		}
 	}
 }
 
-// turn is wantTurn, or longer if sources send so little that a piece takes more.
-func (s *Share) turn(now time.Time) time.Duration {
+// rankDelay is minRankDelay, or longer if sources send so little that a piece takes more.
+func (s *Share) rankDelay(now time.Time) time.Duration {
 	rate := 0.0
 	for _, src := range s.sources {
 		rate += src.rate.perSecond(now)
 	}
 	if rate == 0 {
-		return wantTurn
+		return minRankDelay
 	}
 	piece := time.Duration(float64(s.shape.PieceLength) / rate * float64(time.Second))
-	return max(wantTurn, min(2*piece, wantMost))
+	return max(minRankDelay, min(2*piece, maxWantDelay))
 }
 
 // Tick does what is due to time alone.
@@ -268,13 +268,13 @@ func (s *Share) Tick(now time.Time) {
 type Fellow struct {
 	s    *Share
 	id   uint64
-	has  set
+	has  bitset
 	left bool
 }
 
 // Meet takes a fellow in.
 func (s *Share) Meet(id string) *Fellow {
-	f := &Fellow{s: s, id: hash(id), has: newSet(s.shape.Pieces)}
+	f := &Fellow{s: s, id: hash(id), has: newBitset(s.shape.Pieces)}
 	s.fellows = append(s.fellows, f)
 	s.stale = true
 	return f
@@ -318,7 +318,7 @@ func (f *Fellow) Leave(now time.Time) {
 		}
 	}
 	if len(s.fellows) == 0 {
-		s.alone = now
+		s.soloSince = now
 	}
 }
 
@@ -326,26 +326,26 @@ func (f *Fellow) Leave(now time.Time) {
 // downloader's BitTorrent library is told piece by piece.
 type Source struct {
 	s         *Share
-	tell      func(piece int)
-	revealed  set
-	pending   map[int]*coming
+	notify    func(piece int)
+	revealed  bitset
+	pending   map[int]*inFlightPiece
 	unsent    int64 // bytes of pending that did not come yet
-	rate      meter
-	came      int64         // bytes in all
-	fresh     int64         // bytes since fill looked
+	rate      rateMeter
+	received  int64         // bytes in all
+	newBytes  int64         // bytes since fill looked
 	roundTrip time.Duration // from telling of a piece to its first byte, the least
 	left      bool
 }
 
-type coming struct {
-	told time.Time
-	came int64
+type inFlightPiece struct {
+	revealedAt time.Time
+	received   int64
 }
 
 // Open takes a source in. tell is called from within methods of the share and of what
 // belongs to it, and must not call them.
 func (s *Share) Open(now time.Time, tell func(piece int)) *Source {
-	src := &Source{s: s, tell: tell, revealed: newSet(s.shape.Pieces), pending: map[int]*coming{}}
+	src := &Source{s: s, notify: tell, revealed: newBitset(s.shape.Pieces), pending: map[int]*inFlightPiece{}}
 	s.sources = append(s.sources, src)
 	src.fill(now)
 	return src
@@ -357,16 +357,16 @@ func (src *Source) Received(piece int, n int64, now time.Time) {
 		return
 	}
 	src.rate.add(n, now)
-	src.came += n
+	src.received += n
 	if c := src.pending[piece]; c != nil {
-		if d := now.Sub(c.told); c.came == 0 && (src.roundTrip == 0 || d < src.roundTrip) {
+		if d := now.Sub(c.revealedAt); c.received == 0 && (src.roundTrip == 0 || d < src.roundTrip) {
 			src.roundTrip = max(d, time.Microsecond)
 		}
-		before := max(src.s.shape.length(piece)-c.came, 0)
-		c.came += n
-		src.unsent -= before - max(src.s.shape.length(piece)-c.came, 0)
+		before := max(src.s.shape.length(piece)-c.received, 0)
+		c.received += n
+		src.unsent -= before - max(src.s.shape.length(piece)-c.received, 0)
 	}
-	if src.fresh += n; src.fresh >= src.s.shape.PieceLength/4 || src.unsent == 0 {
+	if src.newBytes += n; src.newBytes >= src.s.shape.PieceLength/4 || src.unsent == 0 {
 		src.fill(now)
 	}
 }
@@ -390,8 +390,8 @@ func (src *Source) Leave(now time.Time) {
 
 func (src *Source) drop(piece int) {
 	if c := src.pending[piece]; c != nil {
-		src.unsent -= max(src.s.shape.length(piece)-c.came, 0)
-		src.s.told[piece]--
+		src.unsent -= max(src.s.shape.length(piece)-c.received, 0)
+		src.s.requested[piece]--
 		delete(src.pending, piece)
 	}
 }
@@ -401,10 +401,10 @@ func (src *Source) reveal(piece int, now time.Time) {
 		return
 	}
 	src.revealed.add(piece)
-	src.pending[piece] = &coming{told: now}
-	src.s.told[piece]++
+	src.pending[piece] = &inFlightPiece{revealedAt: now}
+	src.s.requested[piece]++
 	src.unsent += src.s.shape.length(piece)
-	src.tell(piece)
+	src.notify(piece)
 }
 
 // credit is the bytes to know of ahead, of the own share and of other pieces: no more than
@@ -414,29 +414,29 @@ func (src *Source) credit(now time.Time) (own, other int64) {
 	rate := src.rate.perSecond(now)
 	trip := min(src.roundTrip, maxRoundTrip)
 	part := func(d time.Duration, least, most int64) int64 {
-		return max(min(int64(rate*d.Seconds()), src.came, most), least)
+		return max(min(int64(rate*d.Seconds()), src.received, most), least)
 	}
 	if len(s.fellows) == 0 {
-		least := int64(leastAlone)
-		if now.Sub(s.alone) > aloneLong {
-			least = leastAloneLong
+		least := int64(minSoloCredit)
+		if now.Sub(s.soloSince) > longSoloThreshold {
+			least = minLongSoloCredit
 		}
-		own = part(aloneTime+trip, max(least, 2*s.shape.PieceLength), mostAlone)
+		own = part(soloQueueTime+trip, max(least, 2*s.shape.PieceLength), maxSoloCredit)
 		return own, own
 	}
-	return part(companyTime+trip, 2*s.shape.PieceLength, maxCredit), part(spareTime+trip, s.shape.PieceLength/2, maxCredit)
+	return part(sharedQueueTime+trip, 2*s.shape.PieceLength, maxCredit), part(spareQueueTime+trip, s.shape.PieceLength/2, maxCredit)
 }
 
 // fill tells of pieces as far as the credit goes.
 func (src *Source) fill(now time.Time) {
 	s := src.s
-	src.fresh = 0
-	if src.left || s.got.len() == s.shape.Pieces {
+	src.newBytes = 0
+	if src.left || s.have.len() == s.shape.Pieces {
 		return
 	}
 	own, other := src.credit(now)
 	for src.unsent < max(own, other) {
-		p, w := s.next(func(p int) bool { return !src.revealed.has(p) && s.told[p] == 0 })
+		p, w := s.next(func(p int) bool { return !src.revealed.has(p) && s.requested[p] == 0 })
 		if p < 0 {
 			p, w = s.next(func(p int) bool { return !src.revealed.has(p) })
 		}

@@ -39,7 +39,7 @@ func company(n, pieces int, now time.Time) []*downloader {
 func (d *downloader) take(now time.Time) (piece int, ok bool) {
 	for len(d.told) > 0 {
 		piece, d.told = d.told[0], d.told[1:]
-		if d.got.has(piece) {
+		if d.have.has(piece) {
 			continue
 		}
 		d.src.Received(piece, d.shape.length(piece), now)
@@ -102,8 +102,8 @@ func TestFellowsThatDoNothingHoldNobodyUp(t *testing.T) {
 				now = now.Add(time.Millisecond)
 			}
 			for p := range 64 {
-				if d.claims[p] < 0 || d.Share.told[p] != 0 {
-					t.Errorf("piece %d: claimed by %d, told %d times", p, d.claims[p], d.Share.told[p])
+				if d.claims[p] < 0 || d.Share.requested[p] != 0 {
+					t.Errorf("piece %d: claimed by %d, told %d times", p, d.claims[p], d.Share.requested[p])
 				}
 			}
 			if d.src.unsent != 0 {
@@ -161,7 +161,7 @@ func TestSourcesAreAskedForDifferentPieces(t *testing.T) {
 		d.take(now)
 		now = now.Add(time.Millisecond)
 	}
-	if !d.got.has(lost) {
+	if !d.have.has(lost) {
 		t.Errorf("piece %d was asked of a source that left, and of no other", lost)
 	}
 }

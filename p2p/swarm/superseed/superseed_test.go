@@ -76,12 +76,12 @@ func (h *herd) check() {
 			if v.has.has(p) && claimed[p] == 1 {
 				alone++
 			}
-			if (h.s.only[p] == v) != (v.has.has(p) && claimed[p] == 1) {
+			if (h.s.soleHolder[p] == v) != (v.has.has(p) && claimed[p] == 1) {
 				h.t.Errorf("who alone has piece %d is wrong", p)
 			}
 		}
-		if alone != v.alone {
-			h.t.Errorf("has %d pieces alone, not %d", v.alone, alone)
+		if alone != v.exclusive {
+			h.t.Errorf("has %d pieces alone, not %d", v.exclusive, alone)
 		}
 	}
 	if !slices.Equal(proven, h.s.proven) || !slices.Equal(claimed, h.s.claimed) || !slices.Equal(assigned, h.s.assigned) {
@@ -211,21 +211,21 @@ func TestStalledVisitorLosesItsPieces(t *testing.T) {
 	h := newHerd(t, 30)
 	frozen, quick := h.join(), h.join()
 	stuck := frozen.told[0]
-	for end := h.now.Add(stallAfter); h.now.Before(end); h.after(TickEvery) {
+	for end := h.now.Add(stallTimeout); h.now.Before(end); h.after(TickEvery) {
 		h.get(quick)
 		h.check()
 	}
 	h.check()
 	if !frozen.stalled || h.s.assigned[stuck] != 0 {
-		t.Errorf("after %v without a byte: stalled %v, still assigned %d", stallAfter, frozen.stalled, h.s.assigned[stuck])
+		t.Errorf("after %v without a byte: stalled %v, still assigned %d", stallTimeout, frozen.stalled, h.s.assigned[stuck])
 	}
-	if !frozen.open {
+	if !frozen.revealedAll {
 		t.Error("it was not told of everything")
 	}
 	if n := len(frozen.told); n != 30 {
 		t.Errorf("it was told of %d pieces of 30", n)
 	}
-	if quick.open {
+	if quick.revealedAll {
 		t.Error("who gets something was told of everything")
 	}
 }

@@ -8,30 +8,30 @@ import (
 // A Visitor is one connection of the torrent.
 type Visitor struct {
 	s        *Seeder
-	tell     func(piece int)
-	has      set // by its own word
-	revealed set // told of
-	pending  map[int]*pending
+	notify   func(piece int)
+	has      bitset // by its own word
+	revealed bitset // told of
+	pending  map[int]*pendingPiece
 	unsent   int64 // bytes of pending that were not sent yet
 	sent     int64 // bytes
-	ours     int   // pieces that it has and was sent from here
+	served   int   // pieces that it has and was sent from here
 
-	progress  time.Time     // last byte sent or piece announced
-	roundTrip time.Duration // from telling of a piece to being asked for it, the least
-	stalled   bool          // see the package comment
-	reader    int           // the piece that somebody waits for there, -1 for none
-	waits     time.Time     // since when
-	open      bool          // told of everything
-	left      bool
-	alone     int // pieces that it has by its word, and nobody else
-	before    int // of these, how many it had when somebody came the last time
+	progress        time.Time     // last byte sent or piece announced
+	roundTrip       time.Duration // from telling of a piece to being asked for it, the least
+	stalled         bool          // see the package comment
+	readPos         int           // the piece that somebody waits for there, -1 for none
+	waitingSince    time.Time     // since when
+	revealedAll     bool          // told of everything
+	left            bool
+	exclusive       int // pieces that it has by its word, and nobody else
+	exclusiveAtJoin int // of these, how many it had when somebody came the last time
 }
 
-// A pending piece was told of and not announced yet.
-type pending struct {
-	sent  int64
-	told  time.Time
-	asked bool
+// A pendingPiece piece was told of and not announced yet.
+type pendingPiece struct {
+	sent       int64
+	revealedAt time.Time
+	requested  bool
 }
 
 // Has says that the visitor announced a piece.
@@ -40,7 +40,7 @@ func (v *Visitor) Has(piece int, now time.Time) {
 		return
 	}
 	v.claim(piece)
-	v.moved(now)
+	v.recordProgress(now)
 	v.fill(now)
 }
 
@@ -52,7 +52,7 @@ func (v *Visitor) HasAll(now time.Time) {
 	for p := range v.s.shape.Pieces {
 		v.claim(p)
 	}
-	v.moved(now)
+	v.recordProgress(now)
 }
 
 func (v *Visitor) claim(piece int) {
@@ -63,16 +63,16 @@ func (v *Visitor) claim(piece int) {
 	v.s.claimed[piece]++
 	switch v.s.claimed[piece] {
 	case 1:
-		v.s.only[piece] = v
-		v.alone++
+		v.s.soleHolder[piece] = v
+		v.exclusive++
 	case 2:
-		v.s.only[piece].alone--
-		v.s.only[piece] = nil
+		v.s.soleHolder[piece].exclusive--
+		v.s.soleHolder[piece] = nil
 	}
 	if pd := v.pending[piece]; pd != nil {
 		if pd.sent >= v.s.shape.length(piece) {
 			v.s.proven[piece]++
-			v.ours++
+			v.served++
 			v.revealed.add(piece) // it stays so: see Leave
 		} else {
 			v.revealed.remove(piece)
@@ -84,7 +84,7 @@ func (v *Visitor) claim(piece int) {
 }
 
 // drop ends what is pending of a piece.
-func (v *Visitor) drop(piece int, pd *pending) {
+func (v *Visitor) drop(piece int, pd *pendingPiece) {
 	v.unsent -= max(v.s.shape.length(piece)-pd.sent, 0)
 	v.s.assigned[piece]--
 	delete(v.pending, piece)
@@ -93,11 +93,11 @@ func (v *Visitor) drop(piece int, pd *pending) {
 // Asked says that the visitor asked for a part of a piece.
 func (v *Visitor) Asked(piece int, now time.Time) {
 	pd := v.pending[piece]
-	if pd == nil || pd.asked {
+	if pd == nil || pd.requested {
 		return
 	}
-	pd.asked = true
-	if d := now.Sub(pd.told); v.roundTrip == 0 || d < v.roundTrip {
+	pd.requested = true
+	if d := now.Sub(pd.revealedAt); v.roundTrip == 0 || d < v.roundTrip {
 		v.roundTrip = max(d, time.Microsecond)
 	}
 }
@@ -122,7 +122,7 @@ func (v *Visitor) Sent(piece int, n int64, now time.Time) {
 	if v.left {
 		return
 	}
-	v.moved(now)
+	v.recordProgress(now)
 	v.sent += n
 	if pd := v.pending[piece]; pd != nil {
 		before := max(v.s.shape.length(piece)-pd.sent, 0)
@@ -147,7 +147,7 @@ func (v *Visitor) Leave(now time.Time) {
 	for p := range v.s.shape.Pieces {
 		if v.has.has(p) {
 			v.s.claimed[p]--
-			v.s.findOnly(p)
+			v.s.updateSoleHolder(p)
 			if v.revealed.has(p) {
 				v.s.proven[p]--
 			}
@@ -156,58 +156,58 @@ func (v *Visitor) Leave(now time.Time) {
 	v.s.fillAll(now)
 }
 
-func (v *Visitor) moved(now time.Time) {
+func (v *Visitor) recordProgress(now time.Time) {
 	v.progress = now
 	v.stalled = false
 }
 
 // hasOnlyOurs says that nobody else sent it anything so far.
-func (v *Visitor) hasOnlyOurs() bool { return v.ours == v.has.len() }
+func (v *Visitor) hasOnlyOurs() bool { return v.served == v.has.len() }
 
-func (v *Visitor) whole() bool { return v.has.len() == v.s.shape.Pieces }
+func (v *Visitor) isComplete() bool { return v.has.len() == v.s.shape.Pieces }
 
-// held are the pieces that nobody else has, though all could have them by now.
-func (v *Visitor) held() int {
-	v.before = min(v.before, v.alone)
-	return v.alone - v.before
+// unshared are the pieces that nobody else has, though all could have them by now.
+func (v *Visitor) unshared() int {
+	v.exclusiveAtJoin = min(v.exclusiveAtJoin, v.exclusive)
+	return v.exclusive - v.exclusiveAtJoin
 }
 
-// takes says whether it wants what it is told of.
-func (v *Visitor) takes() bool { return !v.stalled && !v.open && !v.whole() }
+// isActive says whether it wants what it is told of.
+func (v *Visitor) isActive() bool { return !v.stalled && !v.revealedAll && !v.isComplete() }
 
 func (v *Visitor) tick(now time.Time) {
 	quiet := now.Sub(v.progress)
-	if quiet >= stallAfter+v.roundTrip && len(v.pending) > 0 {
+	if quiet >= stallTimeout+v.roundTrip && len(v.pending) > 0 {
 		v.stalled = true
 		for p, pd := range v.pending {
 			v.drop(p, pd)
 		}
 	}
 	v.grant(now)
-	if quiet >= starveAfter+v.roundTrip && !v.open && !v.whole() {
-		v.open = true
+	if quiet >= starveTimeout+v.roundTrip && !v.revealedAll && !v.isComplete() {
+		v.revealedAll = true
 		v.revealAll()
 	}
 }
 
 // Reads says that somebody reads there in order, and waits for a piece.
 func (v *Visitor) Reads(piece int, now time.Time) {
-	if piece < 0 || piece >= v.s.shape.Pieces || piece == v.reader || v.left {
+	if piece < 0 || piece >= v.s.shape.Pieces || piece == v.readPos || v.left {
 		return
 	}
-	v.reader, v.waits = piece, now
+	v.readPos, v.waitingSince = piece, now
 	v.grant(now)
 }
 
 // grant tells of what is waited for: at once if nobody was told of it, else when those
 // who were have had time to pass it on.
 func (v *Visitor) grant(now time.Time) {
-	if v.reader < 0 || v.stalled || v.open {
+	if v.readPos < 0 || v.stalled || v.revealedAll {
 		return
 	}
-	late := now.Sub(v.waits) >= v.s.patience(now)
-	for p := v.reader; p < min(v.reader+readAhead, v.s.shape.Pieces); p++ {
-		if !v.has.has(p) && !v.revealed.has(p) && (late || p == v.reader && v.s.weight(p) == 0) {
+	late := now.Sub(v.waitingSince) >= v.s.readWait(now)
+	for p := v.readPos; p < min(v.readPos+readAhead, v.s.shape.Pieces); p++ {
+		if !v.has.has(p) && !v.revealed.has(p) && (late || p == v.readPos && v.s.weight(p) == 0) {
 			v.reveal(p, now)
 		}
 	}
@@ -219,7 +219,7 @@ func (v *Visitor) revealAll() {
 		p := (v.s.cursor + i) % n
 		if !v.has.has(p) && !v.revealed.has(p) {
 			v.revealed.add(p)
-			v.tell(p)
+			v.notify(p)
 		}
 	}
 }
@@ -233,7 +233,7 @@ func (v *Visitor) credit(now time.Time) int64 {
 	least := 0.0
 	if active == 1 {
 		far *= 3
-		least = min(float64(v.sent), leastRate*far)
+		least = min(float64(v.sent), minRate*far)
 	}
 	rate := v.s.rate.perSecond(now)
 	share := (min(rate*queueTime.Seconds(), maxQueue) + rate*far) / float64(active)
@@ -242,7 +242,7 @@ func (v *Visitor) credit(now time.Time) int64 {
 
 // fill tells the visitor of pieces as far as its credit goes.
 func (v *Visitor) fill(now time.Time) {
-	if v.left || !v.takes() || v.held() > v.s.mostAlone(now) {
+	if v.left || !v.isActive() || v.unshared() > v.s.maxExclusive(now) {
 		return
 	}
 	credit := v.credit(now)
@@ -261,31 +261,31 @@ func (v *Visitor) fill(now time.Time) {
 
 func (v *Visitor) reveal(piece int, now time.Time) {
 	v.revealed.add(piece)
-	v.pending[piece] = &pending{told: now}
+	v.pending[piece] = &pendingPiece{revealedAt: now}
 	v.unsent += v.s.shape.length(piece)
 	v.s.assigned[piece]++
-	v.tell(piece)
+	v.notify(piece)
 }
 
-// A set is some of a torrent's pieces.
-type set struct {
+// A bitset is some of a torrent's pieces.
+type bitset struct {
 	bits []uint64
 	n    int
 }
 
-func newSet(size int) set { return set{bits: make([]uint64, (size+63)/64)} }
+func newBitset(size int) bitset { return bitset{bits: make([]uint64, (size+63)/64)} }
 
-func (s *set) has(i int) bool { return s.bits[i/64]&(1<<(i%64)) != 0 }
-func (s *set) len() int       { return s.n }
+func (s *bitset) has(i int) bool { return s.bits[i/64]&(1<<(i%64)) != 0 }
+func (s *bitset) len() int       { return s.n }
 
-func (s *set) add(i int) {
+func (s *bitset) add(i int) {
 	if !s.has(i) {
 		s.bits[i/64] |= 1 << (i % 64)
 		s.n++
 	}
 }
 
-func (s *set) remove(i int) {
+func (s *bitset) remove(i int) {
 	if s.has(i) {
 		s.bits[i/64] &^= 1 << (i % 64)
 		s.n--

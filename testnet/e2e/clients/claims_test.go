@@ -19,20 +19,20 @@ func TestDockerPullsByDomain(t *testing.T) {
 	}
 	docker := tool.Docker(t)
 	l := fixture.NewClaimLab(t)
-	l.Quiet.Store(true)
+	l.NoBackgroundChecks.Store(true)
 	l.Bob.Restart().Connect(l.Alice)
 	repo := "alice.example/" + fixture.Unique()
 	pub := l.Alice.Publish(strings.TrimPrefix(repo, "alice.example/")+":1", testnet.Image{Blobs: []testnet.Blob{{MediaType: "application/vnd.oci.image.layer.v1.tar", Data: fixture.TarLayer(t, 4502, "")}}})
-	l.Says("trust add carol " + fixture.AuthorID(t, l.Carol))
-	l.Says("trust require 1 alice.example/*", "alice.example/*")
-	l.Proves(l.Alice, "alice.example")
+	l.WantOutput("trust add carol " + fixture.AuthorID(t, l.Carol))
+	l.WantOutput("trust require 1 alice.example/*", "alice.example/*")
+	l.Prove(l.Alice, "alice.example")
 	name := fixture.Localhost(t, l.Bob.Addresses().Registry) + "/" + repo + ":1"
 	if out, err := docker.Try("pull", name); err == nil || !strings.Contains(out, "carol") {
 		t.Fatalf("docker pull: %v\n%s", err, out)
 	}
-	l.Says("trust add alice.example", pub.Author)
+	l.WantOutput("trust add alice.example", pub.Author)
 	fixture.WantWords(t, "docker pull", docker.Must("pull", name), pub.Digest)
-	if out := l.Says("status"); strings.Contains(out, "has not answered") {
+	if out := l.WantOutput("status"); strings.Contains(out, "has not answered") {
 		t.Errorf("status says\n%s", out)
 	}
 }

@@ -178,7 +178,7 @@ func TestLoadsKeepToRulesAndClients(t *testing.T) {
 	first := l.release("app:1", 4001)
 	l.follow(app)
 	l.await(app, first, api.LoadDone)
-	fixture.Trust(t, l.bob, map[string]*testnet.Node{"bob": l.bob}).Requires(1, "alice/*")
+	fixture.Trust(t, l.bob, map[string]*testnet.Node{"bob": l.bob}).Require(1, "alice/*")
 	l.pass(betweenLoads)
 	second := l.release("app:1", 4002)
 	if d := l.await(app, second, api.LoadRefused); !strings.Contains(d.Why, "1 is needed") || d.Digest != first || l.way.pulled() != 1 {

@@ -165,7 +165,7 @@ func TestWatchedContainerd(t *testing.T) {
 		defer close(pulled)
 		out, err = w.try("killed")
 	}()
-	testnet.Await(t, "a part of the layer", func() bool { return w.SentOf(layer) == 100_000 })
+	testnet.Await(t, "a part of the layer", func() bool { return w.BytesSent(layer) == 100_000 })
 	w.node.Kill()
 	<-pulled
 	w.judge("killed in the middle of a layer", out, err, false)

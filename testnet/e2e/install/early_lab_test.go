@@ -136,7 +136,7 @@ func (l *earlyLab) another() *earlyLab {
 	l.podman = tool.New(t, "podman", "--tmpdir", l.dir+"/tmp", "--cgroup-manager", "cgroupfs", "--events-backend", "none")
 	l.podman.Env = []string{"CONTAINERS_STORAGE_CONF=" + l.dir + "/storage.conf"}
 	storage := fmt.Sprintf("[storage]\ndriver = \"overlay\"\ngraphroot = \"%s/root\"\nrunroot = \"%[1]s/run\"\n[storage.options]\nadditionalimagestores = [%q]\n"+
-		"[storage.options.overlay]\nskip_mount_home = \"true\"\n", l.dir, mounts.StoreOf(l.dir+"/mounts"))
+		"[storage.options.overlay]\nskip_mount_home = \"true\"\n", l.dir, mounts.StoreDir(l.dir+"/mounts"))
 	if err := os.WriteFile(l.dir+"/storage.conf", []byte(storage), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -205,7 +205,7 @@ func (l *earlyLab) boot() {
 	l.t.Helper()
 	l.podman.Must("rm", "-a", "-f", "-t", "0")
 	l.killService()
-	points, _ := filepath.Glob(mounts.StoreOf(l.dir+"/mounts") + "/overlay/*/diff")
+	points, _ := filepath.Glob(mounts.StoreDir(l.dir+"/mounts") + "/overlay/*/diff")
 	for _, at := range points {
 		tool.New(l.t, "umount").Must("--lazy", at)
 	}

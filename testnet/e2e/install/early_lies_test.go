@@ -96,7 +96,7 @@ func TestEarlyStartIsRefused(t *testing.T) {
 	}
 
 	l.alice.Publish("app:2", testnet.Image{Blobs: []testnet.Blob{fixture.TarOfFiles(t, 33, earlyFile)}})
-	fixture.Trust(t, bob, map[string]*testnet.Node{"carol": carol}).Requires(1, "alice/*")
+	fixture.Trust(t, bob, map[string]*testnet.Node{"carol": carol}).Require(1, "alice/*")
 	if out := l.command(carol.Home(), "endorse", fixture.AuthorID(t, l.alice)+"/app:2"); strings.Contains(out, "dockchain:") {
 		t.Fatal(out)
 	}

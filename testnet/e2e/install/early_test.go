@@ -128,7 +128,7 @@ func TestEarlyStartWhenAllFail(t *testing.T) {
 // dropCaches has the kernel forget what containers have read.
 func dropCaches(t *testing.T, l *earlyLab) {
 	t.Helper()
-	files, _ := filepath.Glob(mounts.StoreOf(l.dir+"/mounts") + "/overlay/*/diff/data/*")
+	files, _ := filepath.Glob(mounts.StoreDir(l.dir+"/mounts") + "/overlay/*/diff/data/*")
 	for _, name := range files {
 		if out, err := tool.New(t, "dd").Try("if="+name, "iflag=nocache", "count=0"); err != nil {
 			t.Fatalf("%v: %s", err, out)

@@ -31,7 +31,7 @@ func (l *roadLab) runMember(p *netns.Place, args ...string) *roadNode {
 	home := testnet.Home(l.t)
 	args = append([]string{"--bittorrent="}, args...)
 	if l.founder == nil {
-		fixture.FoundNetwork(l.t, home)
+		fixture.CreateNetwork(l.t, home)
 	} else {
 		args = append(args, "--invitation", l.invitation(fmt.Sprint("m", l.invited())))
 	}

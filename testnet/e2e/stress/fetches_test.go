@@ -37,9 +37,9 @@ func TestFetchOutlivesAKill(t *testing.T) {
 	pub := net.Node(0).Publish("app:1.0", testnet.Image{Seed: 702, Layers: []int64{3 << 20, 4 << 20, 5 << 20}})
 	p := testnet.Run(t, bin, home, "--port-mapping=false", "--find-peers=false", "--mainline-dht=false", "--bootstrap", net.Node(0).Addr())
 	list := fixture.NewFetchQueue(t, p.Client)
-	r := list.Ask(pub.Magnet)
+	r := list.Start(pub.Magnet)
 	list.Await(r.ID, "half here", func(r api.FetchRecord) bool { return r.Done > pub.Size/2 })
-	other := list.Ask(pub.Author + "/other:1.0")
+	other := list.Start(pub.Author + "/other:1.0")
 	p.Kill()
 	before := sentBy(t, net.Node(0))
 
@@ -64,9 +64,9 @@ func TestFetchOntoFullDisk(t *testing.T) {
 	pub := net.Node(0).Publish("big:1", testnet.Image{Seed: 705, Layers: []int64{4 << 20, 36 << 20}})
 	p := testnet.Run(t, fixture.Program(t), filepath.Join(dir, "home"), "--keep-free", "0", "--port-mapping=false", "--find-peers=false", "--mainline-dht=false", "--bootstrap", net.Node(0).Addr())
 	list := fixture.NewFetchQueue(t, p.Client)
-	list.Await(list.Ask(pub.Magnet).ID, "waiting for room", func(r api.FetchRecord) bool { return r.State == api.FetchWaiting && r.Code == "no_space" })
+	list.Await(list.Start(pub.Magnet).ID, "waiting for room", func(r api.FetchRecord) bool { return r.State == api.FetchWaiting && r.Code == "no_space" })
 	resize(256)
-	if got := list.AwaitState(list.Ask(pub.Magnet).ID, api.FetchDone); got.Digest != pub.Digest {
+	if got := list.AwaitState(list.Start(pub.Magnet).ID, api.FetchDone); got.Digest != pub.Digest {
 		t.Errorf("with room it ended as %+v", got)
 	}
 	if all := list.List(); len(all) != 1 {

@@ -26,14 +26,14 @@ func main() {
 	os.Exit(code)
 }
 
-func goesOn(word string) bool {
+func isLongRunning(word string) bool {
 	return slices.Contains([]string{"run", "quickstart", "web", "--follow", "--watch"}, word)
 }
 
 // relay sends the number of arguments, the folder, the arguments and the environment, with zeros between them. The
 // answer is one byte, the exit code.
 func relay(args []string, socket string) (code int, err error) {
-	if os.Getenv("RELAY_PARENT") != strconv.Itoa(os.Getppid()) || slices.ContainsFunc(args, goesOn) {
+	if os.Getenv("RELAY_PARENT") != strconv.Itoa(os.Getppid()) || slices.ContainsFunc(args, isLongRunning) {
 		self, err := os.Executable()
 		if err != nil {
 			return 0, err

@@ -47,8 +47,8 @@ func (all Flags) Find(name string) (Flag, bool) {
 	return Flag{}, false
 }
 
-// flagsIn reads a command line; what is no flag and no value of one is passed over.
-func flagsIn(words []string, from string, sure bool) Flags {
+// parseFlags reads a command line; what is no flag and no value of one is passed over.
+func parseFlags(words []string, from string, sure bool) Flags {
 	var all Flags
 	for i, w := range words {
 		name, ok := strings.CutPrefix(w, "-")
@@ -83,8 +83,8 @@ func Dockerd(root string, load Load) (Flags, error) {
 		if err != nil {
 			return nil, err
 		}
-		for _, value := range assignments(text) {
-			all = append(all, flagsIn(shellWords(value.text), path, !units)...)
+		for _, value := range parseAssignments(text) {
+			all = append(all, parseFlags(shellWords(value.text), path, !units)...)
 		}
 	}
 	return append(all, runningFlags(root)...), nil
@@ -104,15 +104,15 @@ func runningFlags(root string) Flags {
 		if there, err := os.Readlink(filepath.Join(dir, "ns", "mnt")); err == nil && there != here {
 			continue
 		}
-		all = append(all, flagsIn(words[1:], "process "+filepath.Base(dir)+", which is running", true)...)
+		all = append(all, parseFlags(words[1:], "process "+filepath.Base(dir)+", which is running", true)...)
 	}
 	return all
 }
 
 type assignment struct{ name, text string }
 
-// assignments are the NAME=VALUE lines of a file for the shell or systemd.
-func assignments(text []byte) []assignment {
+// parseAssignments are the NAME=VALUE lines of a file for the shell or systemd.
+func parseAssignments(text []byte) []assignment {
 	var out []assignment
 	for line := range strings.Lines(strings.ReplaceAll(string(text), "\\\n", " ")) {
 		line = strings.TrimPrefix(strings.TrimSpace(line), "export ")

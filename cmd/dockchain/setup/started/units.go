@@ -60,7 +60,7 @@ func unitFlags(root, unit string, load Load, dirs ...string) (all Flags, found b
 				if err != nil {
 					return nil, false, err
 				}
-				for _, v := range assignments(text) {
+				for _, v := range parseAssignments(text) {
 					env[v.name] = v.text
 				}
 			}
@@ -68,7 +68,7 @@ func unitFlags(root, unit string, load Load, dirs ...string) (all Flags, found b
 	}
 	for _, c := range start {
 		line := os.Expand(c.text, func(name string) string { return env[name] })
-		all = append(all, flagsIn(shellWords(line), c.name, true)...)
+		all = append(all, parseFlags(shellWords(line), c.name, true)...)
 	}
 	return all, len(start) > 0, nil
 }

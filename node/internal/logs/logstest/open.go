@@ -14,11 +14,11 @@ import (
 // Open opens what is in the stores, with the settings of a new node.
 func Open(t testing.TB, d *domains.Domains) *logs.Room {
 	t.Helper()
-	work, err := transfers.New(d, transfers.PullConfig{}, roomtest.Quiet)
+	work, err := transfers.New(d, transfers.PullConfig{}, roomtest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
-	l, err := logs.Open(peers.New(d, roomtest.Quiet), work, logs.Config{}, roomtest.Quiet)
+	l, err := logs.Open(peers.New(d, roomtest.DiscardLogger), work, logs.Config{}, roomtest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -61,7 +61,7 @@
 // # Private networks
 //
 // With [Config.Members] both ends of every connection prove that they know the network's secret and have a listed key
-// (members_proof.go), on all roads (members_roads.go). There are no plain streams.
+// (members_proof.go), on all roads (members_transport.go). There are no plain streams.
 //
 // # Protocols
 //

@@ -67,12 +67,12 @@ func TestWhatCannotBeSynced(t *testing.T) {
 
 // losable are files that may be gone after a power cut, or as they were before.
 var losable = []string{
-	"cmd/dockchain/quickstart_image.go", // an image that is made for each try
-	"cmd/dockchain/run.go",              // the ready file, which a new start writes anew
-	"node/internal/images/shelf.go",     // lists that are made again
-	"node/journal/tally/file.go",        // counted again from the journal
-	"node/transport/scratch.go",         // what a command needs while it runs
-	"p2p/swarm/dht_nodes.go",            // addresses to begin with, found again
+	"cmd/dockchain/cmd_quickstart_image.go",    // an image that is made for each try
+	"cmd/dockchain/cmd_run.go",                 // the ready file, which a new start writes anew
+	"node/internal/images/chunk_list_store.go", // lists that are made again
+	"node/journal/tally/persistence.go",        // counted again from the journal
+	"node/transport/scratch.go",                // what a command needs while it runs
+	"p2p/swarm/dht_nodes.go",                   // addresses to begin with, found again
 }
 
 var (

@@ -21,13 +21,13 @@
 // event says is asked for, its URL least of all.
 //
 // Harbor, Quay, Docker Hub, GitHub, Gitea, Azure and Amazon post one notification at a time,
-// each in a form of its own (hooks.go). What they tell becomes the same events; of what is
+// each in a form of its own (webhooks.go). What they tell becomes the same events; of what is
 // none they hear the reason, with status 422, and it is put aside, too.
 //
 // # What is counted
 //
 // A push is a manifest or index with a tag. A pull is one image that a client got,
-// however many requests that took (window.go). HEAD counts for nothing. Blobs count
+// however many requests that took (pull_window.go). HEAD counts for nothing. Blobs count
 // by their bytes. Deleting is counted too, and takes nothing away of what was
 // counted. Times are those of the events.
 //
@@ -44,7 +44,7 @@
 //	tag/REPO TAG           answers.StatsTag
 //	actor/REPO NAME        answers.StatsActor
 //	star/REPO USER         nothing: the star
-//	win/REPO CLIENT        the last requests of a client (window.go)
+//	win/REPO CLIENT        the last requests of a client (pull_window.go)
 //	winq/TIME REPO CLIENT  nothing: which window to forget first, within an hour
 //	odd/N                  when, why, and the bytes of what was put aside
 //	outbox/ENDPOINT        numbers over the following two
@@ -54,7 +54,7 @@
 // That an event was seen, what it counts for, and that it waits for the endpoints,
 // are one transaction. A crash leaves all of it or nothing: the sender, who got no
 // answer, sends again, and an id that was seen counts for nothing. Pulls of our own
-// registry, which nobody waits for, are written together a while later (pulls.go), and
+// registry, which nobody waits for, are written together a while later (pull_buffer.go), and
 // known by their number instead of an id. An event is taken
 // out of an outbox after it was delivered, so that a crash in between delivers it
 // twice and none not at all.

@@ -13,7 +13,7 @@ import (
 // Observe takes in what a client did at our registry. Of a push, a mount and a
 // delete it returns when the event is durable, or when it cannot be written, as
 // on a full disk: the registry goes on, and the event is tried again with the next
-// pulls. Of a pull it returns at once: pulls are written together (pulls.go).
+// pulls. Of a pull it returns at once: pulls are written together (pull_buffer.go).
 func (s *Service) Observe(_ context.Context, r answers.RegistryEvent) {
 	it := item{event: s.event(r), own: true, received: s.cfg.Now()}
 	s.counts.own.Add(1)

@@ -77,8 +77,8 @@ func (r *rig) updates(ctx context.Context, plan []plannedRow, s series) error {
 
 // baselinePatches are the places of the program that are other ones in the plain one.
 var baselinePatches = []struct{ file, is, instead string }{
-	{"p2p/swarm/packed.go", `a.n < minCompressSize`, `a.n > 0`},
-	{"node/internal/images/updates_lists.go", "const minChunkedLayerSize = 1 << 20", "const minChunkedLayerSize = 1 << 60"},
+	{"p2p/swarm/wire_compression.go", `a.n < minCompressSize`, `a.n > 0`},
+	{"node/internal/images/updater_chunk_lists.go", "const minChunkedLayerSize = 1 << 20", "const minChunkedLayerSize = 1 << 60"},
 }
 
 // buildPlain builds a program that is the same, but neither compresses what it sends nor looks

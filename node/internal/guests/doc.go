@@ -8,6 +8,6 @@
 // The [Door] sees nothing of the node but [Images]. [Shown] is that interface over the disk: it starts no fetch, asks no
 // registry and uses no login. A file is given only by the name of a shown image that has it.
 //
-// A request passes listener.go (connections, TLS), door.go (the table of routes, host, method, password), visitors.go
+// A request passes listener.go (connections, TLS), server.go (the table of routes, host, method, password), visitors.go
 // and traffic.go (limits), and ends in registry.go or page.go. Addresses of guests stay in visitors.go, in memory.
 package guests

@@ -4,10 +4,10 @@
 // [Seeder] is the stock of images held here: it derives their torrents, opens them
 // to the swarm and announces them, as long as a release of theirs is accepted.
 //
-// An image for several platforms may be here for some of them ([Part]): branches.go tells which layers
-// these need, parts.go keeps the record, and picked.go chooses what a fetch brings.
+// An image for several platforms may be here for some of them ([Part]): platform_manifests.go tells which layers
+// these need, platform_subset.go keeps the record, and fetcher_selection.go chooses what a fetch brings.
 //
-// [Documents] has the READMEs of images, and other kinds of documents (kinds.go). Whoever releases an image signs the digest of a
+// [Documents] has the READMEs of images, and other kinds of documents (documents_kinds.go). Whoever releases an image signs the digest of a
 // Markdown document about it (ledger.ReadmePredicate); the last one that its author did not take
 // back counts, and what others attest is none. Read finds out which it is by the log that is
 // here, and the document here or at peers, who are believed nothing: its digest must match.
@@ -27,9 +27,9 @@
 // goes from release to release of a repository, and is not taken from other images.
 //
 // [Fetcher] brings images here. Read Fetch from top to bottom: a target is parsed and
-// followed to its author, a release is found (find.go) and judged, its content comes from
-// peers (download.go) or from ordinary clients and web servers (outside.go), is verified
-// against what its author signed, held, and handed on (deliver.go). A client of the registry
+// followed to its author, a release is found (fetcher_find.go) and judged, its content comes from
+// peers (download.go) or from ordinary clients and web servers (download_external.go), is verified
+// against what its author signed, held, and handed on (fetcher_export.go). A client of the registry
 // first gets the documents of an image (preview.go); when it asks for a layer, the platform that has
 // it comes, and the client reads the beginning before the end is here (delivery.go).
 //

@@ -2,187 +2,235 @@ package keeping
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
-	"strings"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// removal is an image that goes, or loses a name, and what it is to the user.
-type removal struct {
-	*Collector
-	selection
-	digest      digest.Digest
-	removed     []store.Held  // of those chosen, that have no other name
-	children    []pulledImage // platforms that clients asked for by digest, of what goes
-	names       []string      // that go
-	seederNames []string      // of these, as images.Seeder remembers them
-	otherNames  []string      // of the same image, that stay
-
-	published, shared, followed []string
-	pinned                      []digest.Digest
+// RemoveRequest asks for an image to go from this disk.
+type RemoveRequest struct {
+	Image string // a name, digest or magnet link
+	// Yes removes it although the user published, shares or pinned it.
+	Yes bool
 }
 
-func (collector *Collector) newRemoval(ctx context.Context, c selection) (*removal, error) {
-	r := &removal{Collector: collector, selection: c, digest: c.root()}
-	for _, rec := range c.local {
-		if err := r.inspect(ctx, rec); err != nil {
-			return nil, err
+// Removed is the result of a removal.
+type Removed struct {
+	Ref    string   `json:"ref"`             // its name, or its digest
+	Names  []string `json:"names,omitempty"` // other names that were removed with it
+	Digest string   `json:"digest"`          // digest of its root document
+	Freed  int64    `json:"freed"`           // bytes of files that nothing else needs
+	Left   []string `json:"left,omitempty"`  // names that the image still has on this node
+	Notes  []string `json:"notes,omitempty"` // surprising consequences, in sentences
+}
+
+// Remove has an image go from this disk, and ends that it is given to others. Files that something
+// else needs stay. After a crash in the middle, the same request or a collection does the rest.
+func (collector *Collector) Remove(ctx context.Context, req RemoveRequest) (Removed, error) {
+	if req.Image == "" {
+		return Removed{}, fmt.Errorf("%w: no image is named", problem.ErrBadRequest)
+	}
+	done, err := collector.disk.lock(ctx)
+	if err != nil {
+		return Removed{}, err
+	}
+	defer done()
+	c, err := collector.selectImage(ctx, req.Image)
+	if err == nil && c.isEmpty() {
+		err = collector.notFoundError(ctx, req.Image)
+	}
+	if err != nil {
+		return Removed{}, err
+	}
+	r, err := collector.newRemoval(ctx, c)
+	if err != nil {
+		return Removed{}, err
+	}
+	if why := r.keepReason(); why != "" && !req.Yes {
+		return Removed{}, fmt.Errorf("%w: %s", problem.ErrKept, why)
+	}
+	out, err := r.run(context.WithoutCancel(ctx)) // half of it helps nobody
+	collector.disk.listed.invalidate()
+	collector.log.Info("image removed", "digest", r.digest, "freed", out.Freed, "err", err)
+	return out, problem.SpaceError(err)
+}
+
+// run does it. What is the user's goes first, so that nothing brings the image back meanwhile.
+func (r *removal) run(ctx context.Context) (out Removed, err error) {
+	before := r.Blobs.Cutoff(time.Now())
+	had, err := r.buildLiveSet(ctx)
+	if err != nil {
+		return out, err
+	}
+	for _, step := range []func(context.Context) error{r.unshare, r.recordRemoved, r.unpin, r.stopSeeding, r.unpin, r.untag} {
+		if err := step(ctx); err != nil {
+			return out, err
 		}
 	}
-	for _, p := range c.pulled {
-		r.names = append(r.names, p.names()...)
+	has, err := r.buildLiveSet(ctx)
+	if err != nil {
+		return out, err
 	}
-	if err := r.findOtherNames(ctx); err != nil {
-		return nil, err
+	out = r.describe(has)
+	isMounted := func(d digest.Digest) bool { return slices.Contains(has.mounted, d) }
+	if slices.ContainsFunc(had.images, func(u *storedImage) bool { return u.root == r.digest && slices.ContainsFunc(u.files, isMounted) }) {
+		out.Notes = append(out.Notes, "Its layers stay, because images of podman use them. They are collected after podman rmi.")
+	}
+	freed, later, err := r.free(before, had.needed(), has.needed())
+	if out.Freed = freed; later > 0 {
+		out.Notes = append(out.Notes, "A transfer may still need some of its files. They are removed automatically.")
+	}
+	return out, err
+}
+
+// buildLiveSet is what is needed now.
+func (r *removal) buildLiveSet(ctx context.Context) (*liveSet, error) {
+	s := newLiveSet()
+	s.brief = true
+	return s, r.markLive(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {})
+}
+
+func (r *removal) unshare(ctx context.Context) error {
+	for _, name := range compacted(r.shared) {
+		if err := r.Sharer.Unshare(ctx, name); err != nil && !errors.Is(err, problem.ErrNotFound) {
+			return err
+		}
+	}
+	return nil
+}
+
+// recordRemoved comes before unpin: what follows a repository, and misses its pin, must find the reason.
+func (r *removal) recordRemoved(context.Context) error {
+	for _, rec := range r.removed {
+		if err := r.Seeder.MarkRemoved(rec.Infohash); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// unpin is done twice: a followed repository may just be pinning it.
+func (r *removal) unpin(context.Context) error {
+	r.findPins()
+	for _, root := range r.pinned {
+		if err := r.Pinner.dropPin(root); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// stopSeeding ends that the image is held and given.
+func (r *removal) stopSeeding(ctx context.Context) error {
+	for _, rec := range r.removed {
+		ih, err := metainfo.ParseInfohash(rec.Infohash)
+		if err == nil {
+			err = images.Unregister(ctx, r.Seeder, ih)
+		}
+		if err == nil {
+			err = r.Store.DeleteHeld(rec.Infohash) // of one that is not here whole, too
+		}
+		if err != nil {
+			return err
+		}
+		r.Pinner.ForgetReplica(ih)
+		r.Donor.Forget(ih)
 	}
 	for _, root := range r.removedRoots() {
-		if collector.Transfers.PullList.IsPulling(root) {
-			return nil, fmt.Errorf("%w: a client is pulling it", problem.ErrInUse)
-		}
+		r.Seeder.DeleteAccessTime(root)
 	}
-	r.findPins()
-	return r, nil
+	return r.Seeder.RemoveNames(r.seederNames...)
 }
 
-// inspect finds out whether an image that is held goes, and what of it is the user's.
-func (r *removal) inspect(ctx context.Context, rec store.Held) error {
-	noted, err := r.Seeder.NamesOf(rec.Infohash)
-	if err != nil {
-		return err
-	}
-	shared, err := r.Sharer.SharedAs(rec.Infohash)
-	if err != nil {
-		return err
-	}
-	if r.matches != nil {
-		if others := slices.DeleteFunc(slices.Clone(noted), r.matches); len(others) > 0 {
-			return r.dropName(slices.DeleteFunc(noted, func(name string) bool { return !r.matches(name) }), others, shared)
-		}
-	}
-	r.removed, r.seederNames, r.shared = append(r.removed, rec), append(r.seederNames, noted...), append(r.shared, shared...)
-	r.names = append(r.names, r.namesOf(ctx, rec)...)
-	for _, rel := range r.releasesOf(ctx, rec.Infohash) {
-		if rel.Author == r.Me.ID && rel.Revoked == "" {
-			r.published = append(r.published, r.Catalog.RefOf(rel.Author, rel.Repo, rel.Tag))
-		}
-	}
-	return nil
-}
-
-// dropName has an image that is held lose the name that was given, and keep others. One that it has in
-// the logs alone is not to lose.
-func (r *removal) dropName(noted, others, shared []string) error {
-	for _, name := range others {
-		r.otherNames = append(r.otherNames, r.displayName(name))
-	}
-	if len(noted) == 0 && len(r.pulled) == 0 {
-		return fmt.Errorf("%w: it is here only as %s", problem.ErrNotFound, strings.Join(compacted(r.otherNames), ", "))
-	}
-	if len(noted) > 0 {
-		r.names, r.seederNames = append(r.names, r.name), append(r.seederNames, noted...)
-	}
-	if slices.Contains(shared, r.name) {
-		r.shared = append(r.shared, r.name)
-	}
-	return nil
-}
-
-// displayName writes a name that images.Seeder remembers as this user would.
-func (collector *Collector) displayName(noted string) string {
-	first, rest, _ := strings.Cut(noted, "/")
-	if author, err := ledger.ParseAuthorID(first); err == nil {
-		repo, tag, _ := strings.Cut(rest, ":")
-		return collector.Catalog.RefOf(author, repo, tag)
-	}
-	return noted
-}
-
-// findOtherNames finds the names that the image has here besides, in other registries and by other people.
-func (r *removal) findOtherNames(ctx context.Context) error {
-	all, err := r.pulledImages()
-	if err != nil {
-		return err
-	}
-	for _, p := range r.pulled {
-		if len(p.otherTags) == 0 {
-			parts, err := r.childManifests(p, all)
-			if err != nil {
-				return err
-			}
-			r.children = append(r.children, parts...)
-		}
-	}
-	for _, p := range all {
-		i := slices.IndexFunc(r.pulled, func(q pulledImage) bool { return q.name == p.name && q.root == p.root })
-		switch {
-		case i >= 0:
-			r.otherNames = append(r.otherNames, r.pulled[i].otherTags...)
-		case p.root == r.digest || slices.ContainsFunc(r.pulled, func(q pulledImage) bool { return q.root == p.root }):
-			r.otherNames = append(r.otherNames, p.withAllTags().names()...)
-		}
-	}
-	held, err := r.filterLocal(func(rec store.Held) bool {
-		return rec.Root.Digest == r.digest && !slices.ContainsFunc(r.local, func(h store.Held) bool { return h.Infohash == rec.Infohash })
-	})
-	for _, rec := range held {
-		r.otherNames = append(r.otherNames, r.namesOf(ctx, rec)...)
-	}
-	r.otherNames = compacted(r.otherNames)
-	return err
-}
-
-// removedRoots are the images that are here no more afterwards, whatever they were called.
-func (r *removal) removedRoots() (roots []digest.Digest) {
-	if len(r.otherNames) > 0 {
+// untag forgets tags of other registries, so that the next pull asks these, and the images that have
+// no other there.
+func (r *removal) untag(context.Context) error {
+	if len(r.pulled) == 0 {
 		return nil
 	}
-	for _, rec := range r.removed {
-		roots = append(roots, rec.Root.Digest)
-	}
-	for _, p := range r.pulled {
-		if !slices.Contains(roots, p.root) {
-			roots = append(roots, p.root)
+	err := kv.MakeRoom(r.Store.Upstream(), func(tx kv.Txn) error {
+		var errs []error
+		for _, p := range slices.Concat(r.pulled, r.children) {
+			for _, tag := range p.tags {
+				errs = append(errs, tx.Delete(mirror.TagKey+tag))
+			}
+			if len(p.otherTags) == 0 {
+				errs = append(errs, tx.Delete(mirror.ImageKey+p.name+"@"+p.root.String()))
+			}
 		}
+		return errors.Join(errs...)
+	})
+	if err != nil {
+		return fmt.Errorf("forgetting an image of another registry: %w", err)
 	}
-	return roots
+	r.Puller.Grants.Invalidate()
+	return nil
 }
 
-// findPins finds the pins that would bring it again.
-func (r *removal) findPins() {
-	going := r.removedRoots()
-	r.pinned = nil
-	for _, rec := range r.Pinner.State.Pins.List() {
-		if !slices.Contains(going, rec.Digest) && !slices.ContainsFunc(r.removed, func(h store.Held) bool { return h.Infohash == rec.Infohash }) {
-			continue
+// free removes the files that were needed before and are not any more. What somebody relies on since
+// then goes later.
+func (r *removal) free(before time.Time, had, has map[digest.Digest]bool) (freed, later int64, err error) {
+	err = r.Blobs.Collect(before, false, func(d digest.Digest) bool {
+		if !had[d] || has[d] {
+			return true
 		}
-		r.pinned = append(r.pinned, rec.Digest)
-		if rec.Follows != "" {
-			r.followed = append(r.followed, r.Pinner.followName(rec.Follows))
-		}
-	}
+		size, _ := r.Blobs.Stat(d) // of one that is gone, 0
+		later += size
+		return false
+	}, func(_ digest.Digest, size int64) {
+		freed += size
+		later -= size
+	})
+	c := &collection{collector: r.Collector, began: time.Now()}
+	return freed, later, errors.Join(err, c.pruneTorrents(has))
 }
 
-// keepReason says why the user may want to keep it, as the end of a sentence; "" if nothing speaks for it.
-func (r *removal) keepReason() string {
-	var parts []string
-	if len(r.published) > 0 {
-		parts = append(parts, "you published it as "+strings.Join(compacted(r.published), ", "))
+// describe tells what went, and what did not.
+func (r *removal) describe(has *liveSet) Removed {
+	out := Removed{Ref: r.names[0], Digest: r.digest.String(), Left: r.otherNames}
+	if slices.Contains(r.names, r.name) {
+		out.Ref = r.name
 	}
-	if len(r.shared) > 0 {
-		parts = append(parts, "you share it as "+strings.Join(compacted(r.shared), ", "))
+	out.Names = slices.DeleteFunc(compacted(r.names), func(name string) bool { return name == out.Ref })
+	if has.registry[r.digest] && len(r.otherNames) == 0 {
+		out.Notes = append(out.Notes, "Its files stay, because it was also pushed to the local registry. dockchain repo rm REPOSITORY removes that.")
 	}
-	lost := ""
-	if len(parts) > 0 && len(r.removed) > 0 {
-		lost = "; if you remove it, others can no longer get it from this node, and if no other node has it, it is lost"
+	for _, name := range compacted(r.followed) {
+		out.Notes = append(out.Notes, "You follow "+name+", so the node fetches its next release. To stop that: dockchain unpin "+name)
 	}
-	if len(r.pinned) > 0 {
-		parts = append(parts, "you pinned it")
+	return out
+}
+
+// namesOf are the names of an image that is held, as images has them.
+func (collector *Collector) namesOf(ctx context.Context, rec store.Held) (names []string) {
+	for _, rel := range collector.releasesOf(ctx, rec.Infohash) {
+		names = append(names, collector.Catalog.RefOf(rel.Author, rel.Repo, rel.Tag))
 	}
-	return strings.Join(parts, ", and ") + lost
+	if len(names) > 0 {
+		return names
+	}
+	sharers, _, _ := collector.Catalog.Shares.Of(rec.Infohash) // without them its digest is its name
+	for _, s := range sharers {
+		names = append(names, s.Name())
+	}
+	if len(names) == 0 {
+		names = append(names, rec.Root.Digest.String())
+	}
+	return names
+}
+
+func compacted(names []string) []string {
+	names = slices.Clone(names)
+	slices.Sort(names)
+	return slices.Compact(names)
 }

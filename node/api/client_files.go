@@ -12,7 +12,7 @@ import (
 	"sync"
 )
 
-// Files are lent as the Docker Engine is, see lend.go: a request names them in the header
+// Files are lent as the Docker Engine is, see client_engine.go: a request names them in the header
 // Dockchain-Files: ID, and the node asks for connections at POST /api/v1/files/ID. Over these
 // it speaks the protocol of package lent, which hands over open files, and that only a unix
 // socket can do.

@@ -23,7 +23,7 @@ const MaxDocument = 1 << 20
 // The documentKinds.
 var (
 	ReadmeKind = &DocumentKind{"readme", ledger.ReadmePredicate, "text/markdown", ledger.MaxReadme, peers.OpReadme}
-	// IndexesKind is the list of the indexes of an image's layers: see indexes.go.
+	// IndexesKind is the list of the indexes of an image's layers: see layer_indexes.go.
 	IndexesKind = &DocumentKind{"indexes", logs.IndexesPredicate, "application/vnd.dockchain.layer-indexes.v1+json", MaxDocument, peers.OpDocument}
 
 	documentKinds = []*DocumentKind{ReadmeKind, IndexesKind}

@@ -72,7 +72,7 @@ func TestTablesAreListed(t *testing.T) {
 	}
 	found := map[string]bool{}
 	for _, file := range files {
-		if strings.HasSuffix(file, "_test.go") || file == "ui.go" || file == "table.go" || file == "spoken.go" { // which print them
+		if strings.HasSuffix(file, "_test.go") || file == "ui.go" || file == "ui_table.go" || file == "ui_tty.go" { // which print them
 			continue
 		}
 		f, err := parser.ParseFile(token.NewFileSet(), file, nil, 0)

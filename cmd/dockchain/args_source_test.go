@@ -62,7 +62,7 @@ func TestAbsoluteSource(t *testing.T) {
 		"oci:///srv/a":           "oci:/srv/a",
 		"OCI: a ":                "oci:" + filepath.Join(wd, "a"),
 		"./testdata":             "oci:" + filepath.Join(wd, "testdata"),
-		"./source.go":            "docker-archive:" + filepath.Join(wd, "source.go"),
+		"./args_source.go":       "docker-archive:" + filepath.Join(wd, "args_source.go"),
 		"testdata":               "testdata", // as well an image of that name
 		"/nowhere/a":             "oci:/nowhere/a",
 		"nowhere.tar.gz":         "docker-archive:" + filepath.Join(wd, "nowhere.tar.gz"),

@@ -17,7 +17,7 @@ import (
 // fetch goes on for a while.
 //
 // A name in a third-party registry, "quay.io/org/app:1.0", is resolved there; see
-// thirdparty.go.
+// puller_upstream.go.
 func (p *Puller) Pull(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error) {
 	if p.IsThirdParty(req.Target) {
 		ref, err := upstream.ParseRef(req.Target)

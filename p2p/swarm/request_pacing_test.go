@@ -13,7 +13,7 @@ func TestPeakRequestsIsFound(t *testing.T) {
 	t.Parallel()
 	p := findPeakRequests()
 	if !p.known {
-		t.Fatal("the library has no such field any more: see pace.go for what to do about it")
+		t.Fatal("the library has no such field any more: see request_pacing.go for what to do about it")
 	}
 	var pc torrent.PeerConn
 	*p.of(&pc) = 77

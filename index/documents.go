@@ -15,7 +15,7 @@ import (
 	"github.com/blevesearch/bleve/v2/mapping"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/ledger"
 )
 
@@ -108,7 +108,7 @@ func joinTerms(terms ...string) string { return strings.Join(terms, " ") }
 
 // referrersTag is the tag of an index of what refers to an image (the fallback of the OCI
 // distribution specification).
-var referrersTag = grammar.New(`^sha256-[0-9a-f]{64}$`)
+var referrersTag = lazyregexp.New(`^sha256-[0-9a-f]{64}$`)
 
 const wordsAnalyzer = "words"
 

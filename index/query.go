@@ -8,7 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/ledger"
 )
 
@@ -82,7 +82,7 @@ func Parse(text string) (Query, error) {
 }
 
 // tagRegexp is that of the OCI distribution specification.
-var tagRegexp = grammar.New(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,127}$`)
+var tagRegexp = lazyregexp.New(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,127}$`)
 
 // parseWord reads one word: it sets a filter, or gives back what is to be searched.
 func (q *Query) parseWord(w string) (rest string, err error) {

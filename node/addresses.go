@@ -1,10 +1,10 @@
 package node
 
-import "github.com/dockchains/dockchain/node/internal/answers"
+import "github.com/dockchains/dockchain/node/internal/views"
 
 // Addresses are those in use.
-func (n *Node) Addresses() answers.Addresses {
-	a := answers.Addresses{Peer: []string{}}
+func (n *Node) Addresses() views.Addresses {
+	a := views.Addresses{Peer: []string{}}
 	if n.host == nil {
 		return a
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -87,7 +87,7 @@ func SignProposal(name string, keyFiles []string) (SignedProposal, error) {
 		}
 	}
 	res := SignedProposal{
-		Author: string(said.Entry.Author), Entry: said.Entry.Index, Type: said.Entry.Type, What: logs.DescribeEntry(said.Entry),
+		Author: string(said.Entry.Author), Entry: said.Entry.Index, Type: said.Entry.Type, What: authorlog.DescribeEntry(said.Entry),
 		Keys: said.Keys, Must: said.Must, Signed: said.Signed, Confirmed: said.Confirmed, Complete: said.IsComplete(), Changed: changed,
 	}
 	if said.Entry.Inception != nil && !said.IsSigned() {

@@ -11,8 +11,8 @@ import (
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/bandwidth"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/p2p"
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
@@ -113,7 +113,7 @@ func (n *Node) awaitUpload(ctx context.Context, to peer.ID, bytes int) {
 // awaitWebSeed lets what the web seed sends wait for its turn, and refuses while paused.
 func (n *Node) awaitWebSeed(ctx context.Context, to netip.Addr, bytes int) error {
 	if n.swarm.Paused() {
-		return problem.ErrPaused
+		return errdefs.ErrPaused
 	}
 	return n.swarm.AwaitTurn(ctx, n.swarm.ClientAt(to), bytes)
 }

@@ -7,25 +7,25 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
 // BlockOf finds the block of an author's repository, or of an image.
-func (x pullsByDomain) BlockOf(name string, d digest.Digest) *logs.Block {
+func (x pullsByDomain) BlockOf(name string, d digest.Digest) *authorlog.Block {
 	return cmp.Or(x.Rooms().Validator.Blocks.Of(d.String()), x.blockOfName(name))
 }
 
 // BlockOfPart finds the block of an image that has a file.
-func (x pullsByDomain) BlockOfPart(d digest.Digest) *logs.Block {
-	if b := x.Rooms().Validator.Blocks.OfBlob(d); b != nil && b.Kind == logs.BlockedImage {
+func (x pullsByDomain) BlockOfPart(d digest.Digest) *authorlog.Block {
+	if b := x.Rooms().Validator.Blocks.OfBlob(d); b != nil && b.Kind == authorlog.BlockedImage {
 		return b
 	}
 	return nil
 }
 
 // blockOfName finds the block of AUTHOR/REPO, which a tag or digest may follow.
-func (x pullsByDomain) blockOfName(name string) *logs.Block {
+func (x pullsByDomain) blockOfName(name string) *authorlog.Block {
 	rooms := x.Rooms()
 	if rooms.Validator.Blocks.IsEmpty() || !strings.Contains(name, "/") {
 		return nil

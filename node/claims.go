@@ -11,11 +11,11 @@ import (
 	"github.com/dockchains/dockchain/internal/nameproof"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/claims"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/keeping"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/retention"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/typed"
 )
@@ -59,7 +59,7 @@ func (b backend) Fetch(ctx context.Context, req images.FetchRequest, report func
 }
 
 // Pin does the same.
-func (b backend) Pin(ctx context.Context, req keeping.PinRequest, report func(transfers.Progress)) (got keeping.Pin, err error) {
+func (b backend) Pin(ctx context.Context, req retention.PinRequest, report func(transfers.Progress)) (got retention.Pin, err error) {
 	err = b.node.names.WithDomainLookup(ctx, req.Target, func() error {
 		got, err = b.Exchange.Pin(ctx, req, report)
 		return err
@@ -69,7 +69,7 @@ func (b backend) Pin(ctx context.Context, req keeping.PinRequest, report func(tr
 
 // SetAlias gives an author a name that means nothing else in the registry. The author may be given by a name that it
 // claims, or left out where the alias is that name.
-func (b backend) SetAlias(ctx context.Context, a logs.Alias) error {
+func (b backend) SetAlias(ctx context.Context, a authorlog.Alias) error {
 	claimed := a.Name
 	if a.Author == "" && strings.Contains(a.Name, ".") {
 		a.Author = a.Name
@@ -79,7 +79,7 @@ func (b backend) SetAlias(ctx context.Context, a logs.Alias) error {
 	}
 	if strings.Contains(a.Author, ".") {
 		author, err := b.node.names.Lookup(ctx, a.Author)
-		if err != nil && !errors.Is(err, problem.ErrChangedHands) { // else this is the user's decision
+		if err != nil && !errors.Is(err, errdefs.ErrChangedHands) { // else this is the user's decision
 			return err
 		}
 		claimed, a.Author = a.Author, string(author)
@@ -93,9 +93,9 @@ func (b backend) SetAlias(ctx context.Context, a logs.Alias) error {
 	return nil
 }
 
-func (n *Node) setAlias(ctx context.Context, a logs.Alias) error {
+func (n *Node) setAlias(ctx context.Context, a authorlog.Alias) error {
 	if name := typed.Word(a.Name); n.secondaries.find(name) != nil || name != "" && name == n.prefix() {
-		return fmt.Errorf("%w: %s is one of this node's networks; choose another name", problem.ErrBadRequest, name)
+		return fmt.Errorf("%w: %s is one of this node's networks; choose another name", errdefs.ErrBadRequest, name)
 	}
 	if !n.names.HasNoRegistry(a.Name) {
 		if err := n.registry.MayName(ctx, a); err != nil {
@@ -109,7 +109,7 @@ func (n *Node) setAlias(ctx context.Context, a logs.Alias) error {
 // RemoveAlias also forgets whom a name meant that no longer counts.
 func (b backend) RemoveAlias(ctx context.Context, name string) error {
 	err := b.Exchange.RemoveAlias(ctx, name)
-	if errors.Is(err, problem.ErrNoAlias) && b.node.names.Forget(name) {
+	if errors.Is(err, errdefs.ErrNoAlias) && b.node.names.Forget(name) {
 		return nil
 	}
 	return err

@@ -11,9 +11,9 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/engine"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/problem"
-	"github.com/dockchains/dockchain/node/internal/rules"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/node/transport"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -25,17 +25,17 @@ type imageReader struct {
 }
 
 // Read makes it an rules.Reader.
-func (r imageReader) Read(ctx context.Context, source string, insecure bool, report func(string, int64, int64)) (rules.Image, error) {
+func (r imageReader) Read(ctx context.Context, source string, insecure bool, report func(string, int64, int64)) (trustpolicy.Image, error) {
 	kind, rest, _ := strings.Cut(source, ":")
 	if kind == "blobs" {
 		root, err := storedRoot(r.blobs, rest)
-		return rules.Image{Root: root.Digest}, err
+		return trustpolicy.Image{Root: root.Digest}, err
 	}
 	h, err := transport.NewHasher()
 	if err != nil {
-		return rules.Image{}, err
+		return trustpolicy.Image{}, err
 	}
-	var img rules.Image
+	var img trustpolicy.Image
 	switch {
 	case kind == "docker" && strings.HasPrefix(rest, "//"):
 		img, err = r.fromRegistry(ctx, h, strings.TrimPrefix(rest, "//"), insecure, report)
@@ -49,14 +49,14 @@ func (r imageReader) Read(ctx context.Context, source string, insecure bool, rep
 }
 
 // hashResult tells an image that is not what it says from one that cannot be read.
-func hashResult(p transport.Passed, err error) (rules.Image, error) {
+func hashResult(p transport.Passed, err error) (trustpolicy.Image, error) {
 	if transport.IsAltered(err) {
-		return rules.Image{Altered: err}, nil
+		return trustpolicy.Image{Altered: err}, nil
 	}
-	return rules.Image{Names: p.Names, Root: p.Root.Digest, Configs: p.Configs}, err
+	return trustpolicy.Image{Names: p.Names, Root: p.Root.Digest, Configs: p.Configs}, err
 }
 
-func (r imageReader) fromRegistry(ctx context.Context, h *transport.Hasher, name string, insecure bool, report func(string, int64, int64)) (rules.Image, error) {
+func (r imageReader) fromRegistry(ctx context.Context, h *transport.Hasher, name string, insecure bool, report func(string, int64, int64)) (trustpolicy.Image, error) {
 	root, err := transport.ReadRegistry(ctx, name, transport.RegistryOptions{Insecure: insecure, Upstream: r.registries}, h, report)
 	var p transport.Passed
 	if err == nil {
@@ -68,30 +68,30 @@ func (r imageReader) fromRegistry(ctx context.Context, h *transport.Hasher, name
 	return img, err
 }
 
-func fromEngine(ctx context.Context, ref string, report func(string, int64, int64)) (rules.Image, error) {
+func fromEngine(ctx context.Context, ref string, report func(string, int64, int64)) (trustpolicy.Image, error) {
 	e, err := openEngine(ctx)
 	if err != nil {
-		return rules.Image{}, err
+		return trustpolicy.Image{}, err
 	}
 	defer e.Close()
 	img, err := e.Image(ctx, ref)
 	if errors.Is(err, engine.ErrNoSuchImage) {
-		err = fmt.Errorf("%w: %w", problem.ErrNotFound, err)
+		err = fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)
 	}
 	if err != nil {
-		return rules.Image{}, err
+		return trustpolicy.Image{}, err
 	}
 	if name, err := transport.DockerName(ref); err == nil && slices.Contains(img.Names, name) {
 		img.Names = []string{name} // the others may be under other rules
 	}
-	var out rules.Image
+	var out trustpolicy.Image
 	err = e.Hash(ctx, []engine.Image{img}, report, func(img engine.Image, p transport.Passed, err error) { out = engineResult(img, p, err) })
 	return out, err
 }
 
 // engineResult is an image of the Engine after it was hashed, or could not be.
-func engineResult(img engine.Image, p transport.Passed, err error) rules.Image {
-	out := rules.Image{ID: img.ID, Names: img.Names, Origins: img.Origins, Root: p.Root.Digest, Configs: p.Configs}
+func engineResult(img engine.Image, p transport.Passed, err error) trustpolicy.Image {
+	out := trustpolicy.Image{ID: img.ID, Names: img.Names, Origins: img.Origins, Root: p.Root.Digest, Configs: p.Configs}
 	if engine.IsAltered(err) {
 		out.Altered = err
 	} else {
@@ -101,7 +101,7 @@ func engineResult(img engine.Image, p transport.Passed, err error) rules.Image {
 }
 
 // ReadEngine makes it an rules.Reader.
-func (imageReader) ReadEngine(ctx context.Context, report func(done, total int64), found func(rules.Image)) error {
+func (imageReader) ReadEngine(ctx context.Context, report func(done, total int64), found func(trustpolicy.Image)) error {
 	e, err := openEngine(ctx)
 	if err != nil {
 		return err

@@ -15,8 +15,8 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/engine"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/lent"
 	"github.com/dockchains/dockchain/node/transport"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -54,7 +54,7 @@ func importers(b *blobs.Store, registries *upstream.Client) map[string]images.Im
 			defer e.Close()
 			root, err := e.Import(ctx, ref, b, report)
 			if errors.Is(err, engine.ErrNoSuchImage) {
-				err = fmt.Errorf("%w: %w", problem.ErrNotFound, err)
+				err = fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)
 			}
 			return root, err
 		},
@@ -95,14 +95,14 @@ func attachLayout(ctx context.Context, path string, root image.Descriptor, b *bl
 func storedRoot(b *blobs.Store, ref string) (image.Descriptor, error) {
 	d := digest.Digest(ref)
 	if err := image.CheckDigest(d); err != nil {
-		return image.Descriptor{}, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return image.Descriptor{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	if _, err := b.Use(d); err != nil && !errors.Is(err, blobs.ErrNotFound) {
 		return image.Descriptor{}, err
 	}
 	f, err := b.Open(d)
 	if errors.Is(err, blobs.ErrNotFound) {
-		return image.Descriptor{}, fmt.Errorf("%w: %w", problem.ErrNotFound, err)
+		return image.Descriptor{}, fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)
 	}
 	if err != nil {
 		return image.Descriptor{}, err
@@ -114,7 +114,7 @@ func storedRoot(b *blobs.Store, ref string) (image.Descriptor, error) {
 	}
 	parsed, err := image.Parse("", doc)
 	if err != nil {
-		return image.Descriptor{}, fmt.Errorf("%w: %s: %w", problem.ErrBadRequest, d, err)
+		return image.Descriptor{}, fmt.Errorf("%w: %s: %w", errdefs.ErrBadRequest, d, err)
 	}
 	return image.Descriptor{MediaType: parsed.MediaType, Digest: d, Size: int64(len(doc))}, nil
 }
@@ -128,10 +128,10 @@ func openEngine(ctx context.Context) (e *engine.Engine, err error) {
 		e, err = engine.Open(ctx)
 	}
 	if errors.Is(err, engine.ErrNotAllowed) {
-		err = classifiedError{err, problem.ErrEngineDenied}
+		err = classifiedError{err, errdefs.ErrEngineDenied}
 	}
 	if errors.Is(err, engine.ErrNoEngine) {
-		err = classifiedError{err, problem.ErrNoEngine}
+		err = classifiedError{err, errdefs.ErrNoEngine}
 	}
 	return e, err
 }
@@ -158,7 +158,7 @@ func exporters() map[string]images.Exporter {
 				return transport.SaveLayout(ctx, dir, root, refName, src, report)
 			}
 			if err := transport.CheckRefName(chosen); err != nil {
-				return fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+				return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 			}
 			return transport.WriteLayout(ctx, dir, root, chosen, src, report)
 		},
@@ -171,7 +171,7 @@ func exporters() map[string]images.Exporter {
 			write := transport.WriteArchive
 			if chosen != "" && !transport.IsTagOf(refName, chosen) {
 				if err := transport.CheckRefName(chosen); err != nil {
-					return fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+					return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 				}
 				refName, write = chosen, transport.WriteNamedArchive
 			}
@@ -185,7 +185,7 @@ func exporters() map[string]images.Exporter {
 			ctx, file, chosen := resolvePath(ctx, path)
 			if chosen != "" && !transport.IsTagOf(refName, chosen) {
 				if refName, err = transport.DockerName(chosen); err != nil {
-					return fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+					return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 				}
 			}
 			return transport.DiskOf(ctx).Write(ctx, file, func(w io.Writer) error { return transport.WriteDockerArchive(ctx, w, root, refName, nil, src, report) })
@@ -223,7 +223,7 @@ func parsePlatform(s string) (*ocispec.Platform, error) {
 	}
 	p, err := image.ParsePlatform(s)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	return &p, nil
 }
@@ -261,8 +261,8 @@ func (dockerEngine) LoadAs(ctx context.Context, root image.Descriptor, src image
 		Name: l.Name, Platform: p, Yields: l.Yields, Progress: func(_ string, done, total int64) { l.Progress(done, total) },
 	})
 	for ours, as := range map[error]error{
-		engine.ErrNameTaken: problem.ErrNameTaken, engine.ErrRefused: problem.ErrNotLoaded,
-		transport.ErrElsewhere: problem.ErrElsewhere, image.ErrBadReference: problem.ErrBadRequest,
+		engine.ErrNameTaken: errdefs.ErrNameTaken, engine.ErrRefused: errdefs.ErrNotLoaded,
+		transport.ErrElsewhere: errdefs.ErrElsewhere, image.ErrBadReference: errdefs.ErrBadRequest,
 	} {
 		if errors.Is(err, ours) {
 			return "", classifiedError{err, as}

@@ -6,11 +6,11 @@ import (
 	"path/filepath"
 
 	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/internal/keeping"
+	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
 // Images lists the images that are here, and adds to the sums what else the data directory has.
-func (b backend) Images(ctx context.Context, req keeping.ImagesRequest) (keeping.ImagesHere, error) {
+func (b backend) Images(ctx context.Context, req retention.ImagesRequest) (retention.ImagesHere, error) {
 	here, err := b.Exchange.ListImages(ctx, req)
 	if err != nil {
 		return here, err
@@ -25,8 +25,8 @@ func (b backend) Images(ctx context.Context, req keeping.ImagesRequest) (keeping
 	if err != nil {
 		return here, fmt.Errorf("measuring the database: %w", err)
 	}
-	here.Add(keeping.KindUnfinished, unfinished)
-	here.Add(keeping.KindDatabase, records)
+	here.Add(retention.KindUnfinished, unfinished)
+	here.Add(retention.KindDatabase, records)
 	if req.Kind != "" {
 		here.Bytes = 0
 		for _, k := range here.Kinds {

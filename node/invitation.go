@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/members"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -44,7 +44,7 @@ func ReadInvitation(fileOrLine string) (string, error) {
 	defer f.Close()
 	b, err := typed.ReadRaw(f, 2*members.MaxText)
 	if err != nil {
-		return "", fmt.Errorf("%w: %w", problem.ErrBadInvitation, err)
+		return "", fmt.Errorf("%w: %w", errdefs.ErrBadInvitation, err)
 	}
 	return InvitationText(b)
 }
@@ -56,7 +56,7 @@ func InvitationText(b []byte) (string, error) {
 		text = strings.ToValidUTF8(string(b), " ") // the line itself is ASCII
 	}
 	if strings.TrimSpace(text) == "" {
-		return "", fmt.Errorf("%w: it is empty", problem.ErrBadInvitation)
+		return "", fmt.Errorf("%w: it is empty", errdefs.ErrBadInvitation)
 	}
 	return text, nil
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/journal"
 )
 
@@ -60,7 +60,7 @@ func (d journalAPI) ProveJournal(ctx context.Context, entry uint64) (api.Journal
 	}
 	b, err := d.n.journal.Prove(entry, author)
 	if errors.Is(err, journal.ErrNoEntry) || errors.Is(err, journal.ErrGone) {
-		err = fmt.Errorf("%w: %w", problem.ErrNotFound, err)
+		err = fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)
 	}
 	return api.JournalProof{Entry: entry, Proof: string(b)}, err
 }
@@ -88,7 +88,7 @@ func (d journalAPI) VerifyJournal(ctx context.Context) (c api.JournalCheck, err 
 	asking.Go(func() { c.Lost = j.Lost(d.n.exchange.KnownJournals(ctx, j)) })
 	c.Witnesses = d.n.exchange.CheckJournal(ctx, j)
 	asking.Wait()
-	c.Cosigned, c.CosignedBy = logs.CosignedBy(c.Witnesses)
+	c.Cosigned, c.CosignedBy = authorlog.CosignedBy(c.Witnesses)
 	return c, nil
 }
 

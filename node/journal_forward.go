@@ -7,8 +7,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/answers"
 	"github.com/dockchains/dockchain/node/internal/domains"
+	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/journal/forward"
 )
 
@@ -30,12 +30,12 @@ func (n *Node) openForwarding(me domains.Author) (err error) {
 }
 
 // journalEndpoints tells how far they are.
-func (n *Node) journalEndpoints() (out []answers.JournalEndpoint) {
+func (n *Node) journalEndpoints() (out []views.JournalEndpoint) {
 	if n.forwarding == nil {
 		return nil
 	}
 	for _, s := range n.forwarding.Stats() {
-		e := answers.JournalEndpoint{Name: s.Name, Behind: s.Behind, Error: s.LastError, Disabled: s.Disabled}
+		e := views.JournalEndpoint{Name: s.Name, Behind: s.Behind, Error: s.LastError, Disabled: s.Disabled}
 		if !s.Oldest.IsZero() {
 			e.Oldest = &s.Oldest
 		}

@@ -9,24 +9,24 @@ import (
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/claims"
-	"github.com/dockchains/dockchain/node/internal/early"
-	"github.com/dockchains/dockchain/node/internal/keeping"
+	"github.com/dockchains/dockchain/node/internal/lazypull"
+	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
 // EarlyConfig says when podman starts images before their layers are here. Its fields say their defaults.
-type EarlyConfig = early.Config
+type EarlyConfig = lazypull.Config
 
-type backgroundFetches = keeping.Fetches
+type backgroundFetches = retention.Fetches
 
 // allFetches lists the images that podman pulled among the fetches in the background.
 type allFetches struct {
 	*backgroundFetches
-	starter *early.Starter
+	starter *lazypull.Starter
 	names   *claims.Names
 }
 
 // AskFetch implements api.Fetches.
-func (all allFetches) AskFetch(ctx context.Context, req keeping.Request) (keeping.Record, error) {
+func (all allFetches) AskFetch(ctx context.Context, req retention.Request) (retention.Record, error) {
 	_ = all.names.WithDomainLookup(ctx, req.Target, func() error { // the record says what is wrong with it
 		_, err := all.names.Catalog.ParseTarget(req.Target)
 		return err
@@ -64,7 +64,7 @@ func (all allFetches) Fetches(ctx context.Context) ([]api.FetchRecord, error) {
 }
 
 // mountMetrics counts the layers that podman has from here.
-type mountMetrics struct{ starter *early.Starter }
+type mountMetrics struct{ starter *lazypull.Starter }
 
 var lazyMounts = limitDesc("early_mounts", "Layers that are mounted for podman: early (still being fetched), whole, or failed.", "state")
 
@@ -74,7 +74,7 @@ func (mountMetrics) Describe(out chan<- *prometheus.Desc) { out <- lazyMounts }
 // Collect implements prometheus.Collector.
 func (m mountMetrics) Collect(out chan<- prometheus.Metric) {
 	all, _ := m.starter.Mounts(context.Background()) // it reads memory
-	counts := map[string]float64{early.Early: 0, early.Whole: 0, early.Failed: 0}
+	counts := map[string]float64{lazypull.Early: 0, lazypull.Whole: 0, lazypull.Failed: 0}
 	for _, l := range all.Layers {
 		counts[l.State]++
 	}

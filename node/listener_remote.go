@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/reach"
 )
@@ -198,14 +198,14 @@ func (s remoteClients) AdmitGuest(ctx context.Context, name, reference string) (
 	host, _, _ := strings.Cut(name, "/")
 	ref, err := upstream.ParseRef(name + ":latest") // whichever: only the registry counts
 	if err != nil {
-		return ctx, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return ctx, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	if !s.upstream.IsFor(ctx, ref, s.ranges.isSite) {
-		return ctx, fmt.Errorf("%w: %s is in a network that this node does not serve", problem.ErrUpstreamDenied, host)
+		return ctx, fmt.Errorf("%w: %s is in a network that this node does not serve", errdefs.ErrUpstreamDenied, host)
 	}
 	admitted, err := s.admit(ctx, name, reference)
-	if errors.Is(err, problem.ErrUpstreamDenied) {
-		return ctx, fmt.Errorf("%w: %s requires a login for %s, and this node gives other machines only images that need none", problem.ErrUpstreamDenied, host, name)
+	if errors.Is(err, errdefs.ErrUpstreamDenied) {
+		return ctx, fmt.Errorf("%w: %s requires a login for %s, and this node gives other machines only images that need none", errdefs.ErrUpstreamDenied, host, name)
 	}
 	return admitted, err
 }

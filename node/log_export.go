@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/transport"
 )
 
@@ -18,7 +18,7 @@ const checkpointFile = "checkpoint"
 
 // ExportLog writes a log into a directory of the client's, if that lends its files. What the
 // log has there already is not written again.
-func (b backend) ExportLog(ctx context.Context, name, dir string) (res logs.ExportedLog, err error) {
+func (b backend) ExportLog(ctx context.Context, name, dir string) (res authorlog.ExportedLog, err error) {
 	if _, ok := api.LentFiles(ctx); !ok {
 		return b.Exchange.ExportLog(ctx, name, dir)
 	}

@@ -4,7 +4,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dockchains/dockchain/ledger/quota"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
 // The limits of Config.Quota, named again for those who know only this package.
@@ -17,7 +17,7 @@ type (
 
 // limitMetrics shows the limits, what they bound, and what they refused.
 type limitMetrics struct {
-	limits func() logs.LimitStatus
+	limits func() authorlog.LimitStatus
 	stats  func() quota.Stats
 }
 
@@ -25,7 +25,7 @@ type limitMetrics struct {
 type limitMetric struct {
 	desc  *prometheus.Desc
 	kind  prometheus.ValueType
-	value func(logs.LimitStatus, quota.Stats) float64
+	value func(authorlog.LimitStatus, quota.Stats) float64
 }
 
 func limitDesc(name, help string, labels ...string) *prometheus.Desc {
@@ -38,13 +38,13 @@ var (
 )
 
 func limitMetricTable() []limitMetric {
-	gauge := func(name, help string, f func(logs.LimitStatus, quota.Stats) float64) limitMetric {
+	gauge := func(name, help string, f func(authorlog.LimitStatus, quota.Stats) float64) limitMetric {
 		return limitMetric{limitDesc(name, help), prometheus.GaugeValue, f}
 	}
-	counter := func(name, help string, f func(logs.LimitStatus, quota.Stats) float64) limitMetric {
+	counter := func(name, help string, f func(authorlog.LimitStatus, quota.Stats) float64) limitMetric {
 		return limitMetric{limitDesc(name, help), prometheus.CounterValue, f}
 	}
-	type l = logs.LimitStatus
+	type l = authorlog.LimitStatus
 	type s = quota.Stats
 	return []limitMetric{
 		gauge("ledger_others", "Authors whose logs are kept, without this node's own.", func(l l, _ s) float64 { return float64(l.Authors) }),

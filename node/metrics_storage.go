@@ -3,26 +3,26 @@ package node
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dockchains/dockchain/node/internal/keeping"
+	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
 // Storage is keeping.StorageConfig, named again for those who know only this
 // package.
-type Storage = keeping.StorageConfig
+type Storage = retention.StorageConfig
 
 // storageMetrics shows what is on the disk, and what was collected.
 type storageMetrics struct {
-	stats func() keeping.StorageFigures
+	stats func() retention.StorageFigures
 }
 
 type storageMetric struct {
 	desc  *prometheus.Desc
 	kind  prometheus.ValueType
-	value func(keeping.StorageFigures) float64
+	value func(retention.StorageFigures) float64
 }
 
 func storageMetricTable() []storageMetric {
-	type s = keeping.StorageFigures
+	type s = retention.StorageFigures
 	gauge := func(name, help string, f func(s) float64) storageMetric {
 		return storageMetric{prometheus.NewDesc("dockchain_storage_"+name, help, nil, nil), prometheus.GaugeValue, f}
 	}

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/members"
-	"github.com/dockchains/dockchain/node/internal/problem"
 )
 
 // networksAPI are the first network and the further ones, as the API has them.
@@ -79,7 +79,7 @@ func (all networksAPI) Networks(context.Context) ([]api.Network, error) {
 func (all networksAPI) private(name string) (*Node, error) {
 	n, err := all.node(members.NormalizeName(name))
 	if err == nil && n.members == nil {
-		err = fmt.Errorf("%w: %s is an open network, which has no members", problem.ErrBadRequest, n.cfg.Network)
+		err = fmt.Errorf("%w: %s is an open network, which has no members", errdefs.ErrBadRequest, n.cfg.Network)
 	}
 	return n, err
 }
@@ -184,11 +184,11 @@ func (all networksAPI) checkName(ctx context.Context, name string) error {
 	case err != nil:
 		return err
 	case name == first.networkStatus().Name || all.find(name) != nil:
-		return fmt.Errorf("%w: this node takes part in another network called %s", problem.ErrNetworkTaken, name)
-	case owner != logs.OwnerNone:
-		return fmt.Errorf("%w: %s is the name of an author", problem.ErrNetworkTaken, name)
+		return fmt.Errorf("%w: this node takes part in another network called %s", errdefs.ErrNetworkTaken, name)
+	case owner != authorlog.OwnerNone:
+		return fmt.Errorf("%w: %s is the name of an author", errdefs.ErrNetworkTaken, name)
 	case len(all.names()) >= maxSecondaries:
-		return fmt.Errorf("%w: a node takes part in at most %d networks", problem.ErrBadRequest, maxSecondaries+1)
+		return fmt.Errorf("%w: a node takes part in at most %d networks", errdefs.ErrBadRequest, maxSecondaries+1)
 	}
 	return first.registry.MayNameNetwork(ctx, name)
 }
@@ -232,7 +232,7 @@ const rejoinTimeout = 5 * time.Second
 // rejoin has a node go on with another invitation to its network, or come back after it left.
 func (n *Node) rejoin(ctx context.Context, i members.Invitation) error {
 	if was := n.members.Invitation(); n.exchange.Rooms().Reader.Me.ID == was.Founder && !was.IsSameKey(i) && n.networkStatus().State != members.StateLeft {
-		return fmt.Errorf("%w: this node founded %s; the invitation is for the node of %s", problem.ErrBadRequest, n.prefix(), i.Member)
+		return fmt.Errorf("%w: this node founded %s; the invitation is for the node of %s", errdefs.ErrBadRequest, n.prefix(), i.Member)
 	}
 	if err := writePrivate(n.cfg.Home, i, n.prefix()); err != nil {
 		return err
@@ -262,7 +262,7 @@ func (all networksAPI) Leave(ctx context.Context, req api.LeaveRequest) (api.Lef
 	defer all.changeMu.Unlock()
 	if !isBroken {
 		if s := n.networkStatus(); s.May == "invite" && !req.Force {
-			return api.Left{}, fmt.Errorf("%w: this node founded %s, and without it nobody can be invited or removed; back it up, and add --force", problem.ErrBadRequest, name)
+			return api.Left{}, fmt.Errorf("%w: this node founded %s, and without it nobody can be invited or removed; back it up, and add --force", errdefs.ErrBadRequest, name)
 		}
 		if err := writeFileSynced(filepath.Join(n.cfg.Home, leftFile), nil); err != nil {
 			return api.Left{}, err
@@ -289,7 +289,7 @@ func (n *Node) removeImages(ctx context.Context) error {
 	var digests []string
 	err := n.eachImage(ctx, func(img api.ImageHere) { digests = append(digests, img.Digest) })
 	for _, d := range digests {
-		if _, failed := n.exchange.Rooms().Collector.Remove(ctx, api.RemoveRequest{Image: d, Yes: true}); !problem.IsNotFound(failed) {
+		if _, failed := n.exchange.Rooms().Collector.Remove(ctx, api.RemoveRequest{Image: d, Yes: true}); !errdefs.IsNotFound(failed) {
 			err = errors.Join(err, failed)
 		}
 	}

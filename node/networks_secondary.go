@@ -13,9 +13,9 @@ import (
 	"sync"
 	"syscall"
 
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/node/internal/news"
-	"github.com/dockchains/dockchain/node/internal/problem"
 )
 
 // Each network after the first is a node of its own in this process, with its data in networks/NAME. They share no
@@ -119,7 +119,7 @@ func (f *secondaries) nodeLocked(name string) (*Node, error) {
 		return known.node, nil
 	case known == nil:
 		if names, _ := secondaryNames(f.primary.cfg.Home); !slices.Contains(names, name) { // else it was restored meanwhile
-			return nil, fmt.Errorf("%w: this node does not take part in %.64q", problem.ErrNoNetwork, name)
+			return nil, fmt.Errorf("%w: this node does not take part in %.64q", errdefs.ErrNoNetwork, name)
 		}
 	}
 	return f.open(name)

@@ -49,17 +49,17 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/engine/watch"
 	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/claims"
 	"github.com/dockchains/dockchain/node/internal/clock"
-	"github.com/dockchains/dockchain/node/internal/comparing"
-	"github.com/dockchains/dockchain/node/internal/dating"
-	"github.com/dockchains/dockchain/node/internal/early"
 	"github.com/dockchains/dockchain/node/internal/guests"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/imagediff"
+	"github.com/dockchains/dockchain/node/internal/lazypull"
 	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/node/internal/news"
 	"github.com/dockchains/dockchain/node/internal/sealing"
 	"github.com/dockchains/dockchain/node/internal/talk"
+	"github.com/dockchains/dockchain/node/internal/timestamps"
 	"github.com/dockchains/dockchain/node/journal"
 	"github.com/dockchains/dockchain/node/journal/forward"
 	"github.com/dockchains/dockchain/node/journal/tally"
@@ -94,12 +94,12 @@ type Node struct {
 	tally      *tally.Tally
 	forwarding *forward.Service // of the journal; nil offline
 	news       *news.News
-	lazyPull   *early.Starter
+	lazyPull   *lazypull.Starter
 	names      *claims.Names
-	stamper    *dating.Stamper
+	stamper    *timestamps.Stamper
 	sealer     *sealing.Sealer
 	talk       *talk.Talk
-	comparer   *comparing.Comparer
+	comparer   *imagediff.Comparer
 	guests     *guests.Server // nil: there is none
 	journalKey journalKey
 	watcher    *watch.Watcher // nil: the Docker Engine is not watched
@@ -217,7 +217,7 @@ func open(cfg Config, log *slog.Logger, online bool, first *Node) (_ *Node, err 
 		return nil, err
 	}
 	n.exchange.Rooms().Seeder.LeakCheck = n.checkPrivateLayers
-	if n.stamper, err = dating.New(n.exchange.Rooms().Validator.Room, n.journal, cfg.Dates, log); err != nil {
+	if n.stamper, err = timestamps.New(n.exchange.Rooms().Validator.Room, n.journal, cfg.Dates, log); err != nil {
 		return nil, err
 	}
 	if err := errors.Join(n.openSealing(), n.openTalk()); err != nil {
@@ -226,7 +226,7 @@ func open(cfg Config, log *slog.Logger, online bool, first *Node) (_ *Node, err 
 	if err := n.openClaims(); err != nil {
 		return nil, err
 	}
-	if n.lazyPull, err = early.New(n.exchange.Rooms().Room, n.swarm, cfg.Early, log); err != nil {
+	if n.lazyPull, err = lazypull.New(n.exchange.Rooms().Room, n.swarm, cfg.Early, log); err != nil {
 		return nil, err
 	}
 	door := cfg.Door
@@ -250,7 +250,7 @@ func open(cfg Config, log *slog.Logger, online bool, first *Node) (_ *Node, err 
 		return nil, fmt.Errorf("opening the registry: %w", err)
 	}
 	n.openTally()
-	n.comparer = comparing.New(n.exchange.Rooms().Room)
+	n.comparer = imagediff.New(n.exchange.Rooms().Room)
 	if err := n.openNews(me); err != nil {
 		return nil, err
 	}
@@ -392,7 +392,7 @@ func (n *Node) openNetwork(x *exchange.Exchange) (err error) {
 		LowWater: lowWater(n.cfg.Budget), HighWater: n.cfg.Budget.Peers, Streams: n.cfg.Budget.Connections,
 		Reach: reachOf(n.cfg.Reach), NoRelaying: n.cfg.NoRelaying, PortMapping: n.cfg.PortMapping, EncryptLAN: n.cfg.EncryptLAN,
 		Known: n.knownPeers, Seen: n.rememberPeer,
-		Validator: logs.Records{Check: x.CheckRecord, Compare: x.CompareRecords},
+		Validator: authorlog.Records{Check: x.CheckRecord, Compare: x.CompareRecords},
 	}), n.log)
 	if err != nil {
 		return fmt.Errorf("joining the network: %w", err)

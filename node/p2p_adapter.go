@@ -12,10 +12,10 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/domains"
-	"github.com/dockchains/dockchain/node/internal/early"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/lazypull"
 	"github.com/dockchains/dockchain/p2p"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -93,7 +93,7 @@ func (n *Node) routeSideStream(x *exchange.Exchange) func(from string, c net.Con
 		switch {
 		case err != nil:
 			_ = c.Close()
-		case first[0] == early.StreamMagic:
+		case first[0] == lazypull.StreamMagic:
 			n.lazyPull.ServeStream(p, c)
 		default:
 			x.GiveNeighbour(context.Background(), p, &prefixedConn{c, first})
@@ -163,12 +163,12 @@ func (n *Node) registerHandlers() {
 }
 
 // gossipValidator says the exchange's judgements in the words of the host.
-func gossipValidator(judge func(context.Context, peer.ID, []byte) logs.Judgement) func(context.Context, peer.ID, []byte) p2p.Judgement {
+func gossipValidator(judge func(context.Context, peer.ID, []byte) authorlog.Judgement) func(context.Context, peer.ID, []byte) p2p.Judgement {
 	return func(ctx context.Context, from peer.ID, data []byte) p2p.Judgement {
 		switch judge(ctx, from, data) {
-		case logs.Accept:
+		case authorlog.Accept:
 			return p2p.Accept
-		case logs.Ignore:
+		case authorlog.Ignore:
 			return p2p.Ignore
 		default:
 			return p2p.Reject
@@ -179,9 +179,9 @@ func gossipValidator(judge func(context.Context, peer.ID, []byte) logs.Judgement
 // remoteError says our errors in the words of the direct protocol.
 func remoteError(err error) error {
 	switch {
-	case errors.Is(err, problem.ErrNotFound):
+	case errors.Is(err, errdefs.ErrNotFound):
 		return p2p.ErrNotFound
-	case errors.Is(err, problem.ErrMalformed):
+	case errors.Is(err, errdefs.ErrMalformed):
 		return fmt.Errorf("%w: %w", p2p.ErrBadRequest, err)
 	}
 	return err

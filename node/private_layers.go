@@ -13,8 +13,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/members"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -66,7 +66,7 @@ func (n *Node) checkPrivateLayers(ctx context.Context, root digest.Digest) error
 		}
 		for i, l := range layers {
 			if file.Has(l) && !public[l.Digest] && !public[l.DiffID] {
-				return fmt.Errorf("%w: layer %d, %s, is known here only from %s", problem.ErrFromPrivate, i+1, l.Digest, network)
+				return fmt.Errorf("%w: layer %d, %s, is known here only from %s", errdefs.ErrFromPrivate, i+1, l.Digest, network)
 			}
 		}
 	}

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/members"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/p2p"
 )
 
@@ -110,11 +110,11 @@ func (c Config) checkPrivateOptions() error {
 		{"tracker", len(c.Trackers) > 0}, {"web-seed", len(c.WebSeeds) > 0},
 	} {
 		if door.asked {
-			errs = append(errs, fmt.Errorf("%w: --%s: %w, because it is open to BitTorrent clients, which are no members", problem.ErrBadRequest, door.flag, ErrClosedDoor))
+			errs = append(errs, fmt.Errorf("%w: --%s: %w, because it is open to BitTorrent clients, which are no members", errdefs.ErrBadRequest, door.flag, ErrClosedDoor))
 		}
 	}
 	if c.Guests.Name != "" {
-		errs = append(errs, fmt.Errorf("%w: --guests: %w, because guests are no members", problem.ErrBadRequest, ErrClosedDoor))
+		errs = append(errs, fmt.Errorf("%w: --guests: %w, because guests are no members", errdefs.ErrBadRequest, ErrClosedDoor))
 	}
 	return errors.Join(errs...)
 }
@@ -126,7 +126,7 @@ func (n *Node) markPrivate() error {
 	}
 	is, err := n.store.IsPrivate()
 	if is {
-		return fmt.Errorf("%w: %s belongs to a private network, and its file %s is gone; restore it from a backup", problem.ErrBadInvitation, n.cfg.Home, invitationFile)
+		return fmt.Errorf("%w: %s belongs to a private network, and its file %s is gone; restore it from a backup", errdefs.ErrBadInvitation, n.cfg.Home, invitationFile)
 	}
 	return err
 }

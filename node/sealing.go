@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/sealing"
 )
 
@@ -30,7 +30,7 @@ func (n *Node) openSealing() (err error) {
 	rooms := n.exchange.Rooms()
 	n.sealer, err = sealing.New(rooms.Validator.Room, sealing.Config{
 		Home: n.cfg.Home, KeyFile: filepath.Join(n.cfg.authorDir(), "reader.key"), Journal: n.cfg.journalTrustees(),
-		Sources: logs.SourcesOf(rooms.Puller, n.exchange.Pushed),
+		Sources: authorlog.SourcesOf(rooms.Puller, n.exchange.Pushed),
 	}, n.log)
 	return err
 }

@@ -18,10 +18,10 @@ import (
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/logs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -31,7 +31,7 @@ type backend struct {
 	node *Node
 }
 
-func (b backend) Status(ctx context.Context) (answers.Status, error) {
+func (b backend) Status(ctx context.Context) (views.Status, error) {
 	s, err := b.Exchange.Status(ctx)
 	s.Version, s.Network, s.Home, s.Addresses = b.node.cfg.Version, b.node.cfg.Network, b.node.cfg.Home, b.node.Addresses()
 	if err == nil {
@@ -64,7 +64,7 @@ func (b backend) Status(ctx context.Context) (answers.Status, error) {
 }
 
 // Show adds where a release was built from, and the number of its threads.
-func (b backend) Show(ctx context.Context, target string) (logs.Shown, error) {
+func (b backend) Show(ctx context.Context, target string) (authorlog.Shown, error) {
 	s, err := b.Exchange.Show(ctx, target)
 	if err == nil {
 		b.node.comparer.Describe(ctx, &s)
@@ -79,7 +79,7 @@ func (b backend) Publish(ctx context.Context, req images.PublishRequest, report 
 	if err != nil {
 		return got, err
 	}
-	name, _ := strings.CutPrefix(got.Ref, logs.SelfAuthor+"/")
+	name, _ := strings.CutPrefix(got.Ref, authorlog.SelfAuthor+"/")
 	if err := b.node.registry.Released(name, digest.Digest(got.Digest)); err != nil {
 		b.node.log.Warn("a released image stays deleted in the registry", "ref", got.Ref, "err", err)
 	}
@@ -91,7 +91,7 @@ func (b backend) Publish(ctx context.Context, req images.PublishRequest, report 
 
 // RecoverKeys has this node take another peer id at its next start where copies of its data
 // directory are left behind: as long as they share one, peers hear only one of them.
-func (b backend) RecoverKeys(ctx context.Context, req logs.RecoverRequest) (logs.Recovered, error) {
+func (b backend) RecoverKeys(ctx context.Context, req authorlog.RecoverRequest) (authorlog.Recovered, error) {
 	got, err := b.Exchange.RecoverKeys(ctx, req)
 	if err != nil || !req.Alone {
 		return got, err
@@ -100,7 +100,7 @@ func (b backend) RecoverKeys(ctx context.Context, req logs.RecoverRequest) (logs
 }
 
 // RotateKeys does the same where such a copy is left behind.
-func (b backend) RotateKeys(ctx context.Context) (logs.AuthorStatus, error) {
+func (b backend) RotateKeys(ctx context.Context) (authorlog.AuthorStatus, error) {
 	copied := b.node.host != nil && len(b.node.host.Copies()) > 0
 	got, err := b.Exchange.RotateKeys(ctx)
 	if err != nil || !copied {
@@ -151,7 +151,7 @@ func (n *Node) metrics() http.Handler {
 	counter := func(name, help string, value func() float64) {
 		reg.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{Namespace: "dockchain", Name: name, Help: help}, value))
 	}
-	status := func(f func(answers.Status) float64) func() float64 {
+	status := func(f func(views.Status) float64) func() float64 {
 		return func() float64 {
 			s, err := n.exchange.Status(context.Background())
 			if err != nil {
@@ -161,11 +161,11 @@ func (n *Node) metrics() http.Handler {
 		}
 	}
 	reg.MustRegister(guestMetrics{n.guests}, timestampMetrics{n.stamper})
-	gauge("images", "Images held and seeded.", status(func(s answers.Status) float64 { return float64(s.Images) }))
-	gauge("blob_bytes", "Bytes in the blob store.", status(func(s answers.Status) float64 { return float64(s.Bytes) }))
-	gauge("ledger_authors", "Authors whose logs are known.", status(func(s answers.Status) float64 { return float64(s.Authors) }))
-	gauge("ledger_entries", "Ledger entries known.", status(func(s answers.Status) float64 { return float64(s.Entries) }))
-	gauge("transfers", "Fetches under way.", status(func(s answers.Status) float64 { return float64(len(s.Transfers)) }))
+	gauge("images", "Images held and seeded.", status(func(s views.Status) float64 { return float64(s.Images) }))
+	gauge("blob_bytes", "Bytes in the blob store.", status(func(s views.Status) float64 { return float64(s.Bytes) }))
+	gauge("ledger_authors", "Authors whose logs are known.", status(func(s views.Status) float64 { return float64(s.Authors) }))
+	gauge("ledger_entries", "Ledger entries known.", status(func(s views.Status) float64 { return float64(s.Entries) }))
+	gauge("transfers", "Fetches under way.", status(func(s views.Status) float64 { return float64(len(s.Transfers)) }))
 	counter("upstream_bytes_total", "Bytes from third-party registries.", func() float64 { return float64(n.exchange.UpstreamStats().Bytes) })
 	counter("upstream_stale_total", "Old answers that were used because the registry did not answer.", func() float64 { return float64(n.exchange.UpstreamStats().Stale) })
 	if n.upstream != nil {

@@ -6,8 +6,8 @@ import (
 	"net/netip"
 
 	"github.com/dockchains/dockchain/node/bandwidth"
-	"github.com/dockchains/dockchain/node/internal/early"
 	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/lazypull"
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
@@ -16,7 +16,7 @@ import (
 type bitTorrent interface {
 	images.Swarm
 	bandwidth.Swarm
-	early.Swarm
+	lazypull.Swarm
 
 	Run(ctx context.Context) error
 	Addr() string

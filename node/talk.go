@@ -3,7 +3,7 @@ package node
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/talk"
 )
 
@@ -14,7 +14,7 @@ func (n *Node) openTalk() (err error) {
 }
 
 // Search adds the numbers of threads.
-func (b backend) Search(ctx context.Context, req logs.SearchRequest) ([]logs.Found, int, error) {
+func (b backend) Search(ctx context.Context, req authorlog.SearchRequest) ([]authorlog.Found, int, error) {
 	all, total, err := b.Exchange.Search(ctx, req)
 	for i := range all {
 		b.countTalk(&all[i])
@@ -22,7 +22,7 @@ func (b backend) Search(ctx context.Context, req logs.SearchRequest) ([]logs.Fou
 	return all, total, err
 }
 
-func (b backend) countTalk(f *logs.Found) {
+func (b backend) countTalk(f *authorlog.Found) {
 	if f.Shared == nil {
 		f.Talk = b.node.talk.Count(f.Ref)
 	}

@@ -5,24 +5,24 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dockchains/dockchain/node/internal/dating"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/timestamps"
 )
 
 // DatesConfig says who is asked for dates, and whose count. Its fields say their defaults.
-type DatesConfig = dating.Config
+type DatesConfig = timestamps.Config
 
 // ProveRelease adds the dates of the release.
-func (b backend) ProveRelease(ctx context.Context, target string) (logs.LedgerProof, error) {
+func (b backend) ProveRelease(ctx context.Context, target string) (authorlog.LedgerProof, error) {
 	return b.withDates(ctx, target, b.Exchange.ProveRelease)
 }
 
 // ProveSignatures adds those of all signers.
-func (b backend) ProveSignatures(ctx context.Context, target string) (logs.LedgerProof, error) {
+func (b backend) ProveSignatures(ctx context.Context, target string) (authorlog.LedgerProof, error) {
 	return b.withDates(ctx, target, b.Exchange.ProveSignatures)
 }
 
-func (b backend) withDates(ctx context.Context, target string, prove func(context.Context, string) (logs.LedgerProof, error)) (logs.LedgerProof, error) {
+func (b backend) withDates(ctx context.Context, target string, prove func(context.Context, string) (authorlog.LedgerProof, error)) (authorlog.LedgerProof, error) {
 	p, err := prove(ctx, target)
 	if err == nil {
 		b.Rooms().Dates.AddTo(ctx, &p)
@@ -31,7 +31,7 @@ func (b backend) withDates(ctx context.Context, target string, prove func(contex
 }
 
 // timestampMetrics count the requests for dates.
-type timestampMetrics struct{ stamper *dating.Stamper }
+type timestampMetrics struct{ stamper *timestamps.Stamper }
 
 var timestampRequests = limitDesc("timestamps_total", "Requests for dates, by service and by result: dated, pending or failed.", "service", "result")
 

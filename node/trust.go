@@ -7,8 +7,8 @@ import (
 
 	"github.com/dockchains/dockchain/internal/nameproof"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/problem"
-	"github.com/dockchains/dockchain/node/internal/rules"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 )
 
 // aliasTrusted gives the authors whom the user trusts their names, so that alice/app is hers
@@ -17,7 +17,7 @@ func (n *Node) aliasTrusted(ctx context.Context) (notes []string) {
 	for _, a := range n.exchange.Unnamed() {
 		n.names.CheckSoon(ledger.AuthorID(a.Author))
 		switch err := n.setAlias(ctx, a); {
-		case errors.Is(err, problem.ErrAliasTaken):
+		case errors.Is(err, errdefs.ErrAliasTaken):
 			notes = append(notes, fmt.Sprintf("the images of %s are called %s/… here: %v", a.Name, a.Author, err))
 		case err != nil:
 			n.log.Warn("cannot give a trusted person a name", "name", a.Name, "err", err)
@@ -35,17 +35,17 @@ func (n *Node) syncTrusted(ctx context.Context) {
 }
 
 // Trust gives a person keys, and her author her name. A domain without keys is asked for its author, unless it is an alias.
-func (b backend) Trust(ctx context.Context, req rules.TrustRequest) (rules.TrustStatus, error) {
+func (b backend) Trust(ctx context.Context, req trustpolicy.TrustRequest) (trustpolicy.TrustStatus, error) {
 	if domain, err := nameproof.Parse(req.Name); err == nil && len(req.Keys) == 0 {
 		if nameproof.KindOf(domain) != nameproof.Domain {
-			return rules.TrustStatus{}, fmt.Errorf("%w: a person needs a short name; give one with dockchain alias add NAME %s, and trust NAME", problem.ErrBadRequest, domain)
+			return trustpolicy.TrustStatus{}, fmt.Errorf("%w: a person needs a short name; give one with dockchain alias add NAME %s, and trust NAME", errdefs.ErrBadRequest, domain)
 		}
 		if _, err := b.node.store.Alias(domain); err != nil {
 			author, err := b.node.names.Lookup(ctx, domain)
 			if err != nil {
-				return rules.TrustStatus{}, err
+				return trustpolicy.TrustStatus{}, err
 			}
-			req = rules.TrustRequest{Name: domain, Keys: []string{string(author)}}
+			req = trustpolicy.TrustRequest{Name: domain, Keys: []string{string(author)}}
 		}
 	}
 	s, err := b.Exchange.Trust(ctx, req)
@@ -58,7 +58,7 @@ func (b backend) Trust(ctx context.Context, req rules.TrustRequest) (rules.Trust
 }
 
 // Trusted tells whom the user trusts, and names those whom somebody wrote into the file.
-func (b backend) Trusted(ctx context.Context) (rules.TrustStatus, error) {
+func (b backend) Trusted(ctx context.Context) (trustpolicy.TrustStatus, error) {
 	s, err := b.Exchange.Trusted(ctx)
 	if err == nil {
 		s.Notes = b.node.aliasTrusted(ctx)
@@ -67,6 +67,6 @@ func (b backend) Trusted(ctx context.Context) (rules.TrustStatus, error) {
 }
 
 // UnrequireAs takes a rule with a role away.
-func (b backend) UnrequireAs(ctx context.Context, images, role string) (rules.TrustStatus, error) {
+func (b backend) UnrequireAs(ctx context.Context, images, role string) (trustpolicy.TrustStatus, error) {
 	return b.Rooms().Approver.UnrequireAs(ctx, images, role)
 }

@@ -3,7 +3,7 @@ package reputation
 import (
 	"fmt"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 )
 
 // phrases name an event in the past, for one, for many, and without a number.
@@ -50,7 +50,7 @@ func (h *history) reasons(k Kind, now int64) []string {
 		}
 	}
 	if l := h.latency(); l > 0 {
-		out = append(out, "answers in "+amounts.Duration(l)+" on average")
+		out = append(out, "answers in "+units.Duration(l)+" on average")
 	}
 	return out
 }
@@ -74,7 +74,7 @@ func weightOrByte(e Event) float64 {
 
 func formatAmount(e Event, n int64) string {
 	if e == Verified {
-		return amounts.Bytes(n)
+		return units.Bytes(n)
 	}
 	return fmt.Sprint(n)
 }

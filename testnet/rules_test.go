@@ -16,7 +16,7 @@ var stores = []string{
 	"ledger", "reputation", "reputation/runs", "index", "node/image", "node/blobs", "node/store", "node/kv",
 	"node/upstream", // its references and what registries can answer
 	"node/people",   // whom this user trusts
-	"p2p/swarm/metainfo", "typed", "internal/amounts",
+	"p2p/swarm/metainfo", "typed", "internal/units",
 }
 
 // on is what a room of the exchange may import: stores, and rooms below it.
@@ -33,7 +33,7 @@ func andSwarm(may []string) []string { return append(may, "p2p/swarm") }
 
 // doors adds the rooms of the exchange, whose narrow interfaces and documents the doors use.
 func doors(may ...string) []string {
-	for _, name := range []string{"answers", "domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "early", "news", "claims", "members", "guests", "comparing", "dating", "sealing", "talk", "journalcopies"} {
+	for _, name := range []string{"views", "domains", "errdefs", "peers", "transfers", "authorlog", "images", "mirror", "trustpolicy", "retention", "lazypull", "news", "claims", "members", "guests", "imagediff", "timestamps", "sealing", "talk", "journalcopies"} {
 		may = append(may, "node/internal/"+name)
 	}
 	return may
@@ -45,17 +45,17 @@ var rooms = []room{
 	{"internal/diskspace", 0, "the size and free space of a file system", nil},
 	{"internal/testenv", 0, "the environment of tests; below it throw-away Debian machines with two generations of clients", []string{"internal/diskspace"}},
 	{"ledger", 0, "entries, logs, checkpoints, proofs, the rules of the verdict; below it C2SP notes, witnesses, policies and tiles, fork proofs, dates, sparse Merkle map, set reconciliation, limits and proof of work", []string{"internal/testenv"}},
-	{"internal/grammar", 0, "regular expressions, compiled at their first use", nil},
+	{"internal/lazyregexp", 0, "regular expressions, compiled at their first use", nil},
 	{"internal/statusline", 0, "puts the reason for refusing a HEAD request into the status line", nil},
 	{"internal/tomlfile", 0, "forgiving parser for TOML files that people edit, with line numbers of the keys", nil},
 	{"internal/durable", 0, "replaces whole files so that they survive a power cut", nil},
 	{"internal/passphrase", 0, "normalizes passphrases and other secrets, however they were typed or saved", nil},
-	{"internal/amounts", 0, "writes sizes and times for people", nil},
+	{"internal/units", 0, "writes sizes and times for people", nil},
 	{"internal/gzipat", 0, "reads what a gzip file unpacks to from any place on", nil},
 	{"internal/layerindex", 0, "lists the files in a layer's tar, and writes an EROFS image of that list", nil},
 	{"typed", 0, "forgiving parsers for what people type and save: words, sizes, times, addresses, text files", nil},
 	{"internal/nameproof", 0, "the names that authors can claim, and the files and images that prove them", []string{"ledger", "typed"}},
-	{"reputation", 0, "turns observations of peers into scores; pure, clock injected", []string{"internal/amounts"}},
+	{"reputation", 0, "turns observations of peers into scores; pure, clock injected", []string{"internal/units"}},
 	{"reputation/runs", 0, "how images ran: events, kinds of ends, standing; pure", nil},
 	{"p2p/lan", 0, "which addresses are on the local network", nil},
 	{"p2p/mdns", 0, "multicast DNS that follows the network interfaces", []string{"p2p/lan"}},
@@ -71,7 +71,7 @@ var rooms = []room{
 	{"node/chunks", 0, "cuts layers into chunks that survive small changes, and finds them in old layers; pure", nil},
 	{"node/kv", 0, "the part of the database that other packages see", nil},
 	{"node/internal/login", 0, "answers login requests of registries: passwords and tokens by host", []string{"typed"}},
-	{"node/internal/files", 0, "compares what two lists of layers unpack to; pure", nil},
+	{"node/internal/fsdiff", 0, "compares what two lists of layers unpack to; pure", nil},
 	{"node/internal/clock", 0, "how reliable the clock is, so that nothing is deleted because it jumped", []string{"node/kv"}},
 	{"index", 1, "catalogue and full-text search; can be rebuilt", []string{"ledger", "typed"}},
 	{"node/bandwidth", 1, "the limits that apply now: configuration, schedule, the user's changes", []string{"node/kv", "p2p/swarm", "typed"}}, // its limits and classes
@@ -85,31 +85,31 @@ var rooms = []room{
 
 	{"node/journal", 3, "the journal of containers and images, which witnesses cosign", []string{"ledger", "reputation/runs", "node/kv", "typed"}},
 	{"node/internal/domains", 3, "what all rooms use: stores, network, clock", on()},
-	{"node/internal/problem", 3, "the errors that people can meet, with codes and hints", append(on(), "node/bandwidth", "node/transport")},
-	{"node/internal/peers", 3, "requests to other nodes: wire format, effects on their reputation", andSwarm(on("domains", "problem"))},
-	{"node/internal/transfers", 3, "transfers that several clients wait for; lists of fetches and pulls, and the bytes that registries did not have to send", andSwarm(on("domains", "problem"))},
+	{"node/internal/errdefs", 3, "the errors that people can meet, with codes and hints", append(on(), "node/bandwidth", "node/transport")},
+	{"node/internal/peers", 3, "requests to other nodes: wire format, effects on their reputation", andSwarm(on("domains", "errdefs"))},
+	{"node/internal/transfers", 3, "transfers that several clients wait for; lists of fetches and pulls, and the bytes that registries did not have to send", andSwarm(on("domains", "errdefs"))},
 	{"node/internal/sealed", 3, "formats of sealed documents and journals: age files, trustees' parts, disclosures", []string{"ledger"}},
-	{"node/internal/logs", 3, "logs of all authors: verdict, names, quotas, gossip, forks, witnesses, and signing for this node's author", append(on("domains", "problem", "peers", "transfers"), "internal/nameproof", "node/internal/sealed")},
-	{"node/internal/images", 3, "images on this node: publish, fetch, seed, load, and the documents attached to them", append(andSwarm(on("domains", "problem", "peers", "transfers", "logs")), "node/chunks", "p2p/press", "internal/layerindex", "internal/gzipat", "internal/durable")},
-	{"node/internal/mirror", 3, "images of other registries: tags, neighbours, sites, signatures, sharing", andSwarm(on("domains", "problem", "peers", "transfers", "logs", "images"))},
-	{"node/internal/rules", 3, "whether the user's rules allow an image; the standing of images", on("domains", "problem", "peers", "transfers", "logs", "images", "mirror")},
-	{"node/internal/keeping", 3, "what stays on the disk: pins, garbage collection, background fetches, space lent to others; which followed images Docker gets", on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules")},
-	{"node/internal/early", 3, "lets podman run an image before its layers are here: which layers are mounted, and the pieces that containers wait for", append(on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules"), "p2p/swarm", "internal/gzipat", "internal/layerindex")},
-	{"node/internal/news", 3, "news of the images on this machine: revoked, frozen, newer, moved", append(on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping"), "node/journal")},
-	{"node/internal/claims", 3, "checks the domains and accounts that authors claim, and remembers whom they name", append(on("domains", "problem", "peers", "transfers", "logs", "mirror", "rules"), "internal/nameproof", "p2p/reach")},
-	{"node/internal/members", 3, "private networks: invitations, the list of members, and whose connections and logs are taken", append(on("domains", "problem", "peers", "transfers", "logs"), "p2p")},
-	{"node/internal/papers", 3, "small documents that logs name by digest, on the disk and between nodes", append(on("problem", "peers"), "internal/durable")},
-	{"node/internal/talk", 3, "questions and answers about repositories: who sees which, and private texts", on("domains", "problem", "peers", "logs", "papers")},
-	{"node/internal/answers", 3, "answers that concern several rooms: searches, status, repositories, statistics, events", on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "news", "claims", "members", "talk")},
-	{"node/internal/guests", 3, "the door for people without a node: a registry that can only be read, pages, limits, its certificate", append(on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "answers"), "node/markdown", "internal/nameproof")},
-	{"node/internal/comparing", 3, "compares images, finds their sources, and writes the scripts that build them again", append(on("domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "files"), "node/transport")},
-	{"node/internal/dating", 3, "has timestamp authorities and Bitcoin date this node's log and journal", append(on("domains", "logs", "answers"), "node/journal")},
-	{"node/internal/sealing", 3, "seals, opens and discloses documents and the days of journals", append(on("domains", "problem", "peers", "logs", "papers", "sealed"), "node/journal", "internal/durable")},
-	{"node/internal/roomtest", 3, "stores and authors for the tests of these rooms", on("domains")},
-	{"node/internal/logs/logstest", 3, "the logs of an offline node, for tests of other packages", on("domains", "peers", "transfers", "logs", "roomtest")},
-	{"node/internal/journalcopies", 3, "copies of this machine's journal on other nodes, and of theirs here", append(on("domains", "problem", "peers", "logs", "sealing"), "node/journal")},
+	{"node/internal/authorlog", 3, "logs of all authors: verdict, names, quotas, gossip, forks, witnesses, and signing for this node's author", append(on("domains", "errdefs", "peers", "transfers"), "internal/nameproof", "node/internal/sealed")},
+	{"node/internal/images", 3, "images on this node: publish, fetch, seed, load, and the documents attached to them", append(andSwarm(on("domains", "errdefs", "peers", "transfers", "authorlog")), "node/chunks", "p2p/press", "internal/layerindex", "internal/gzipat", "internal/durable")},
+	{"node/internal/mirror", 3, "images of other registries: tags, neighbours, sites, signatures, sharing", andSwarm(on("domains", "errdefs", "peers", "transfers", "authorlog", "images"))},
+	{"node/internal/trustpolicy", 3, "whether the user's rules allow an image; the standing of images", on("domains", "errdefs", "peers", "transfers", "authorlog", "images", "mirror")},
+	{"node/internal/retention", 3, "what stays on the disk: pins, garbage collection, background fetches, space lent to others; which followed images Docker gets", on("domains", "errdefs", "peers", "transfers", "authorlog", "images", "mirror", "trustpolicy")},
+	{"node/internal/lazypull", 3, "lets podman run an image before its layers are here: which layers are mounted, and the pieces that containers wait for", append(on("domains", "errdefs", "peers", "transfers", "authorlog", "images", "mirror", "trustpolicy"), "p2p/swarm", "internal/gzipat", "internal/layerindex")},
+	{"node/internal/news", 3, "news of the images on this machine: revoked, frozen, newer, moved", append(on("domains", "errdefs", "peers", "transfers", "authorlog", "images", "mirror", "trustpolicy", "retention"), "node/journal")},
+	{"node/internal/claims", 3, "checks the domains and accounts that authors claim, and remembers whom they name", append(on("domains", "errdefs", "peers", "transfers", "authorlog", "mirror", "trustpolicy"), "internal/nameproof", "p2p/reach")},
+	{"node/internal/members", 3, "private networks: invitations, the list of members, and whose connections and logs are taken", append(on("domains", "errdefs", "peers", "transfers", "authorlog"), "p2p")},
+	{"node/internal/attachments", 3, "small documents that logs name by digest, on the disk and between nodes", append(on("errdefs", "peers"), "internal/durable")},
+	{"node/internal/talk", 3, "questions and answers about repositories: who sees which, and private texts", on("domains", "errdefs", "peers", "authorlog", "attachments")},
+	{"node/internal/views", 3, "answers that concern several rooms: searches, status, repositories, statistics, events", on("domains", "errdefs", "peers", "transfers", "authorlog", "images", "mirror", "trustpolicy", "retention", "news", "claims", "members", "talk")},
+	{"node/internal/guests", 3, "the door for people without a node: a registry that can only be read, pages, limits, its certificate", append(on("domains", "errdefs", "peers", "transfers", "authorlog", "images", "mirror", "trustpolicy", "views"), "node/markdown", "internal/nameproof")},
+	{"node/internal/imagediff", 3, "compares images, finds their sources, and writes the scripts that build them again", append(on("domains", "errdefs", "peers", "transfers", "authorlog", "images", "mirror", "trustpolicy", "fsdiff"), "node/transport")},
+	{"node/internal/timestamps", 3, "has timestamp authorities and Bitcoin date this node's log and journal", append(on("domains", "authorlog", "views"), "node/journal")},
+	{"node/internal/sealing", 3, "seals, opens and discloses documents and the days of journals", append(on("domains", "errdefs", "peers", "authorlog", "attachments", "sealed"), "node/journal", "internal/durable")},
+	{"node/internal/nodetest", 3, "stores and authors for the tests of these rooms", on("domains")},
+	{"node/internal/authorlog/authorlogtest", 3, "the logs of an offline node, for tests of other packages", on("domains", "peers", "transfers", "authorlog", "nodetest")},
+	{"node/internal/journalcopies", 3, "copies of this machine's journal on other nodes, and of theirs here", append(on("domains", "errdefs", "peers", "authorlog", "sealing"), "node/journal")},
 	{"node/exchange", 3, "opens these rooms; has the names that released programs use, and gets no new ones", andSwarm(append(on(
-		"domains", "problem", "peers", "transfers", "logs", "images", "mirror", "rules", "keeping", "answers", "journalcopies",
+		"domains", "errdefs", "peers", "transfers", "authorlog", "images", "mirror", "trustpolicy", "retention", "views", "journalcopies",
 	), "node/journal", "node/chunks"))},
 
 	{"node/registry", 4, "OCI `/v2`: pushes, pulls, pushed repositories", doors("node/image", "node/blobs", "node/kv", "node/upstream", "p2p/press", "typed")},

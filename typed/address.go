@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
 const addressHint = "use HOST:PORT, such as 127.0.0.1:5000"
@@ -43,7 +43,7 @@ func Listen(s, usual string) (string, error) {
 }
 
 // schemes begin URLs, also where one slash of them was lost.
-var schemes = grammar.New(`^(?i:(https?|tcp|udp|ws)://?)`)
+var schemes = lazyregexp.New(`^(?i:(https?|tcp|udp|ws)://?)`)
 
 func cutScheme(s string) (scheme, rest string) {
 	m := schemes().FindStringSubmatch(s)
@@ -54,10 +54,10 @@ func cutScheme(s string) (scheme, rest string) {
 }
 
 var (
-	hostNameRegexp = grammar.New(`^[a-z0-9_]([a-z0-9_.-]*[a-z0-9_.])?$`)
-	zonedIPRegexp  = grammar.New(`^[0-9a-f.:]+(%[a-z0-9_.-]+)?$`) // an IP address
-	digitsRegexp   = grammar.New(`^[0-9]+$`)
-	portNameRegexp = grammar.New(`^[a-zA-Z][a-zA-Z0-9-]*$`)
+	hostNameRegexp = lazyregexp.New(`^[a-z0-9_]([a-z0-9_.-]*[a-z0-9_.])?$`)
+	zonedIPRegexp  = lazyregexp.New(`^[0-9a-f.:]+(%[a-z0-9_.-]+)?$`) // an IP address
+	digitsRegexp   = lazyregexp.New(`^[0-9]+$`)
+	portNameRegexp = lazyregexp.New(`^[a-zA-Z][a-zA-Z0-9-]*$`)
 )
 
 // splitHostPort takes an address apart, of which either may be missing; * is each address.
@@ -235,7 +235,7 @@ func ipPart(host string) string {
 	return "/ip6/" + host
 }
 
-var multiaddrRegexp = grammar.New(`^/?(?i:ip4|ip6|dns|dns4|dns6|dnsaddr)/`)
+var multiaddrRegexp = lazyregexp.New(`^/?(?i:ip4|ip6|dns|dns4|dns6|dnsaddr)/`)
 
 // normalizeMultiaddr knows a text that is meant as one, and writes its protocols in lower case. What
 // is an id stays as it is.
@@ -263,7 +263,7 @@ func URL(s string) (string, error) {
 }
 
 // nextURLRegexp is where another URL begins in a list.
-var nextURLRegexp = grammar.New(`[,; ]+[a-zA-Z][a-zA-Z0-9]*://`)
+var nextURLRegexp = lazyregexp.New(`[,; ]+[a-zA-Z][a-zA-Z0-9]*://`)
 
 // URLs is a list of URLs as it was typed into one value. A comma inside a URL ends none.
 func URLs(s string) (all []string) {

@@ -8,14 +8,14 @@ import (
 	"os"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
 // ErrEncrypted: a private key that is of no use without its passphrase.
 var ErrEncrypted = errors.New("the key is encrypted with a passphrase")
 
 // pemBoundaryRegexp are the lines around what PEM encodes. Whoever pastes one loses line ends.
-var pemBoundaryRegexp = grammar.New(`[ \n]*(-----(BEGIN|END) [A-Z0-9 ]+-----)[ \n]*`)
+var pemBoundaryRegexp = lazyregexp.New(`[ \n]*(-----(BEGIN|END) [A-Z0-9 ]+-----)[ \n]*`)
 
 // PEM gives PEM as strict readers want it: also indented as YAML has it, or in one line as
 // variables and JSON have it. A key with a passphrase is ErrEncrypted.

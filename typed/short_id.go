@@ -3,14 +3,14 @@ package typed
 import (
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
 // idLength is how many characters an author id has.
 const idLength = 59
 
 // shortIDRegexp is an id without its middle, or its beginning alone. All begin with bafkrei.
-var shortIDRegexp = grammar.New(`^(bafkrei[a-z2-7]+)(?:(?:…|\.\.\.)([a-z2-7]*))?$`)
+var shortIDRegexp = lazyregexp.New(`^(bafkrei[a-z2-7]+)(?:(?:…|\.\.\.)([a-z2-7]*))?$`)
 
 // ShortID reads an author id that was cut short for people: without its middle, as
 // "bafkreid…wu6y", also with three dots, or its beginning alone. marked tells that something

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
 // sizeUnits are of 1000, and with an i, as in KiB, of 1024.
@@ -17,7 +17,7 @@ var sizeUnits = map[string]float64{
 const sizeHint = "use a number, such as 500kB, 5MB, 1.5GB or 64MiB"
 
 // quantityRegexp is a number and its unit.
-var quantityRegexp = grammar.New(`^\+?([0-9][0-9.,'’_ ]*(?:[eE][+-]?[0-9]{1,3})?|\.[0-9]+) ?([a-zA-Z ]*)$`)
+var quantityRegexp = lazyregexp.New(`^\+?([0-9][0-9.,'’_ ]*(?:[eE][+-]?[0-9]{1,3})?|\.[0-9]+) ?([a-zA-Z ]*)$`)
 
 // Amount reads a number of bytes or things, with or without a unit: "5 MB", "5mb", "1.5GiB",
 // "5M", "5,000,000". kB, MB and GB are of 1000, KiB, MiB and GiB of 1024, whichever letters
@@ -69,12 +69,12 @@ func bounded(s string, n float64) (float64, error) {
 // Numbers as people write them. Where a comma or a point and three digits end one that has a unit,
 // it may be a fraction or thousands: half of the world writes the one so, and half the other.
 var (
-	plainNumberRegexp       = grammar.New(`^([0-9]+\.?[0-9]*|\.[0-9]+)([eE][+-]?[0-9]+)?$`)
-	ambiguousNumberRegexp   = grammar.New(`^([1-9][0-9]{0,2})([.,])([0-9]{3})$`)
-	englishNumberRegexp     = grammar.New(`^[1-9][0-9]{0,2}(,[0-9]{3})+(\.[0-9]+)?$`)
-	continentalNumberRegexp = grammar.New(`^[1-9][0-9]{0,2}((\.[0-9]{3}){2,}|(\.[0-9]{3})+,[0-9]+)$`)
-	spacedNumberRegexp      = grammar.New(`^[1-9][0-9]{0,2}(['’_ ][0-9]{3})+([.,][0-9]+)?$`)
-	decimalCommaRegexp      = grammar.New(`^[0-9]+,[0-9]+$`)
+	plainNumberRegexp       = lazyregexp.New(`^([0-9]+\.?[0-9]*|\.[0-9]+)([eE][+-]?[0-9]+)?$`)
+	ambiguousNumberRegexp   = lazyregexp.New(`^([1-9][0-9]{0,2})([.,])([0-9]{3})$`)
+	englishNumberRegexp     = lazyregexp.New(`^[1-9][0-9]{0,2}(,[0-9]{3})+(\.[0-9]+)?$`)
+	continentalNumberRegexp = lazyregexp.New(`^[1-9][0-9]{0,2}((\.[0-9]{3}){2,}|(\.[0-9]{3})+,[0-9]+)$`)
+	spacedNumberRegexp      = lazyregexp.New(`^[1-9][0-9]{0,2}(['’_ ][0-9]{3})+([.,][0-9]+)?$`)
+	decimalCommaRegexp      = lazyregexp.New(`^[0-9]+,[0-9]+$`)
 )
 
 // parseNumber reads digits with what groups them and begins their fraction. measured: a unit
@@ -138,10 +138,10 @@ func Limit(s string) (int64, error) {
 
 var (
 	// perSecondRegexp ends a rate.
-	perSecondRegexp = grammar.New(`(?i) ?(?:/ ?s(?:ec(?:ond)?)?|per sec(?:ond)?|ps)\.?$`)
-	bitsRegexp      = grammar.New(`(?i)bits?$`)
+	perSecondRegexp = lazyregexp.New(`(?i) ?(?:/ ?s(?:ec(?:ond)?)?|per sec(?:ond)?|ps)\.?$`)
+	bitsRegexp      = lazyregexp.New(`(?i)bits?$`)
 	// maybeBitsRegexp are megabits for some, and megabytes for others.
-	maybeBitsRegexp = grammar.New(`^([^A-Za-z]*?) ?(?:([MGT])b|([kKmMgGtT])bps)$`)
+	maybeBitsRegexp = lazyregexp.New(`^([^A-Za-z]*?) ?(?:([MGT])b|([kKmMgGtT])bps)$`)
 )
 
 // Rate reads bytes a second, as a Limit with or without "/s". Bits are to be spelled out.

@@ -6,18 +6,18 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
 const timeHint = "use a time such as 30m, 1h30m or 2 days"
 
 var (
 	// durationPartRegexp is a number and its unit, in a time.
-	durationPartRegexp = grammar.New(`^(?:,|and )? ?([0-9]+(?:[.,][0-9]+)?|[.,][0-9]+) ?([a-zµμ]*)\.? ?`)
+	durationPartRegexp = lazyregexp.New(`^(?:,|and )? ?([0-9]+(?:[.,][0-9]+)?|[.,][0-9]+) ?([a-zµμ]*)\.? ?`)
 	// stopwatchRegexp is a time as a stopwatch has it.
-	stopwatchRegexp = grammar.New(`^([0-9]+):([0-5][0-9])(?::([0-5][0-9]))?$`)
+	stopwatchRegexp = lazyregexp.New(`^([0-9]+):([0-5][0-9])(?::([0-5][0-9]))?$`)
 	// isoDurationRegexp is one of ISO 8601: P1DT2H30M.
-	isoDurationRegexp = grammar.New(`^P([0-9]+W|[0-9]+D)?(?:T([0-9HMS.,]+))?$`)
+	isoDurationRegexp = lazyregexp.New(`^P([0-9]+W|[0-9]+D)?(?:T([0-9HMS.,]+))?$`)
 )
 
 // timeUnits are units of time, by how they are abbreviated and called.
@@ -97,7 +97,7 @@ func Duration(s string) (time.Duration, error) {
 }
 
 // clockRegexp is a time of day, with or without minutes and with or without am and pm.
-var clockRegexp = grammar.New(`^([0-9]{1,2})(?:([0-9]{2})|[:.h]([0-9]{2})(?::[0-9]{2})?)?h? ?(?:(a|p)\.?m\.?|uhr|o'?clock)?$`)
+var clockRegexp = lazyregexp.New(`^([0-9]{1,2})(?:([0-9]{2})|[:.h]([0-9]{2})(?::[0-9]{2})?)?h? ?(?:(a|p)\.?m\.?|uhr|o'?clock)?$`)
 
 // Clock reads a time of day as minutes from midnight: "08:30", "8:30", "8", "8h30", "8:30 pm".
 // 24:00 is one, too.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -197,7 +197,7 @@ func authorView(a api.AuthorStatus) view {
 		add("vouches", plural(a.Vouches, "trusted author"))
 	}
 	if a.Room > 0 {
-		add("room here", fmt.Sprintf("%s of %s used", amounts.Bytes(a.Used), amounts.Bytes(a.Room)))
+		add("room here", fmt.Sprintf("%s of %s used", units.Bytes(a.Used), units.Bytes(a.Room)))
 	} else {
 		add("room here", "no limit")
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/typed"
@@ -51,7 +51,7 @@ func (o *workOptions) workBits() (int, error) {
 	}
 	bits, ok := node.Quota{}.WorkFor(bytes)
 	if !ok {
-		return 0, fmt.Errorf("--quota %s: %w: at most %s", o.quota, errQuotaUnreachable, amounts.Bytes(node.Quota{}.WithDefaults().Max.Bytes))
+		return 0, fmt.Errorf("--quota %s: %w: at most %s", o.quota, errQuotaUnreachable, units.Bytes(node.Quota{}.WithDefaults().Max.Bytes))
 	}
 	return bits, nil
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/backup"
 )
@@ -87,7 +87,7 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 		return fmt.Errorf("writing a backup: %w", err)
 	}
 	if stdout {
-		g.ui.note("dockchain: wrote %s; nobody can open the backup without the passphrase", amounts.Bytes(size))
+		g.ui.note("dockchain: wrote %s; nobody can open the backup without the passphrase", units.Bytes(size))
 		return nil
 	}
 	return g.ui.print(backupView(backupResult{file, size, s}))
@@ -184,7 +184,7 @@ type backupResult struct {
 }
 
 func backupView(b backupResult) view {
-	v := view{value: b, names: []string{b.File}, rows: append([][]string{{"file", b.File + ", " + amounts.Bytes(b.Size)}}, backupRows(b.Summary)...)}
+	v := view{value: b, names: []string{b.File}, rows: append([][]string{{"file", b.File + ", " + units.Bytes(b.Size)}}, backupRows(b.Summary)...)}
 	v.lines = append(v.lines, "Keep the passphrase: without it nobody opens the file.")
 	return v
 }
@@ -192,7 +192,7 @@ func backupView(b backupResult) view {
 func backupRows(s backup.Summary) [][]string {
 	images := "not in it; dockchain backup --images adds them"
 	if s.Images {
-		images = plural(s.Files, "file") + ", " + amounts.Bytes(s.Total.Bytes)
+		images = plural(s.Files, "file") + ", " + units.Bytes(s.Total.Bytes)
 	}
 	return [][]string{
 		{"keys", "of " + s.Author},

@@ -4,11 +4,11 @@ import (
 	"errors"
 	"os"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
 // complaintRegexp is a comment as people write it about what disappointed them. It is only for a question.
-var complaintRegexp = grammar.New(`(?i)\b(doe?s ?n[o'’]?t|don['’]t|not (start|work|run|safe|trust)\w*|can ?no?['’]?t|won['’]t|broken|crash\w*|fail(s|ed|ing)?|bug(s|gy)?|malware|virus|vulnerab\w+|insecure|unsafe|useless|terrible)\b`)
+var complaintRegexp = lazyregexp.New(`(?i)\b(doe?s ?n[o'’]?t|don['’]t|not (start|work|run|safe|trust)\w*|can ?no?['’]?t|won['’]t|broken|crash\w*|fail(s|ed|ing)?|bug(s|gy)?|malware|virus|vulnerab\w+|insecure|unsafe|useless|terrible)\b`)
 
 // confirmEndorsement asks whoever endorses an image with a comment that reads like a complaint: the signature
 // vouches for the image whatever the comment says. Scripts are told, and go on.

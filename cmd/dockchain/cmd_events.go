@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -74,7 +74,7 @@ func storedEventsView(list []api.KeptEvent) view {
 	v := view{value: list, list: anyList(list), header: []string{"WHEN", "ENDPOINT", "BYTES", "WHY"}, emptyHint: "no notification was rejected or given up"}
 	for _, e := range list {
 		v.names = append(v.names, e.ID)
-		v.rows = append(v.rows, []string{formatTimestamp(e.At), orDash(e.Endpoint), amounts.Bytes(int64(len(e.Event))), e.Reason})
+		v.rows = append(v.rows, []string{formatTimestamp(e.At), orDash(e.Endpoint), units.Bytes(int64(len(e.Event))), e.Reason})
 	}
 	return v
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/transport"
 )
@@ -190,13 +190,13 @@ func wireSizeText(f api.Fetched) string {
 	if f.BytesOnWire == 0 || f.BytesOnWire > f.BytesFromPeers-f.BytesFromPeers/10 {
 		return ""
 	}
-	return " (" + amounts.Bytes(f.BytesOnWire) + " on the wire)"
+	return " (" + units.Bytes(f.BytesOnWire) + " on the wire)"
 }
 
 func fetchedView(u *ui, f api.Fetched) view {
 	lines := []string{
-		fmt.Sprintf("fetched %s  %s  %s", f.Ref, f.Digest, amounts.Bytes(f.Size)),
-		fmt.Sprintf("%s from peers%s, %s were here, in %.1f s", amounts.Bytes(f.BytesFromPeers), wireSizeText(f), amounts.Bytes(f.BytesFromDisk), f.Seconds),
+		fmt.Sprintf("fetched %s  %s  %s", f.Ref, f.Digest, units.Bytes(f.Size)),
+		fmt.Sprintf("%s from peers%s, %s were here, in %.1f s", units.Bytes(f.BytesFromPeers), wireSizeText(f), units.Bytes(f.BytesFromDisk), f.Seconds),
 	}
 	lines = append(lines, transferLines(f.Moved)...)
 	lines = append(lines, reasonLines(f.Verdict)...)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -90,7 +90,7 @@ func (g *global) nodeForFetch(ctx context.Context) (*node.Node, error) {
 	return n, err
 }
 
-var multiaddrPortRegexp = grammar.New(`/(tcp|udp)/[0-9]+`)
+var multiaddrPortRegexp = lazyregexp.New(`/(tcp|udp)/[0-9]+`)
 
 func withFreePorts(cfg node.Config) node.Config {
 	peer := make([]string, len(cfg.Peer))

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -88,13 +88,13 @@ func fetchesView(u *ui, list []api.FetchRecord) view {
 			name = r.Target
 		}
 		if r.Total > 0 {
-			size = amounts.Bytes(r.Total)
+			size = units.Bytes(r.Total)
 		}
 		if r.Rate > 0 {
-			rate = amounts.Bytes(int64(r.Rate)) + "/s"
+			rate = units.Bytes(int64(r.Rate)) + "/s"
 		}
 		v.names = append(v.names, name)
-		v.rows = append(v.rows, []string{u.truncateForPipe(name, 60), r.State, amounts.Bytes(r.Done), size, rate, formatTimestamp(r.Started), r.ID, orDash(r.Why)})
+		v.rows = append(v.rows, []string{u.truncateForPipe(name, 60), r.State, units.Bytes(r.Done), size, rate, formatTimestamp(r.Started), r.ID, orDash(r.Why)})
 	}
 	return v
 }

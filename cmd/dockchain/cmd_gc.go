@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -96,19 +96,19 @@ func collectedView(u *ui, c api.Collected) view {
 			name += "@" + i.Digest
 		}
 		v.names = append(v.names, i.Digest)
-		v.rows = append(v.rows, []string{i.Kind, name, amounts.Bytes(i.Bytes), i.Why})
+		v.rows = append(v.rows, []string{i.Kind, name, units.Bytes(i.Bytes), i.Why})
 	}
 	did, used := "freed", "used"
 	if c.DryRun {
 		did, used = "would free", "used then"
 	}
-	line := fmt.Sprintf("%s %s in %s; %s %s; %s are %s", did, amounts.Bytes(c.Freed), plural(c.Files, "file"), plural(c.Images, "image"), evictionText(u), amounts.Bytes(c.Used), used)
+	line := fmt.Sprintf("%s %s in %s; %s %s; %s are %s", did, units.Bytes(c.Freed), plural(c.Files, "file"), plural(c.Images, "image"), evictionText(u), units.Bytes(c.Used), used)
 	if c.Quota > 0 {
-		line += " of " + amounts.Bytes(c.Quota)
+		line += " of " + units.Bytes(c.Quota)
 	}
 	v.lines = []string{line}
 	if c.Recent > 0 {
-		v.lines = append(v.lines, amounts.Bytes(c.Recent)+u.reword(" of unneeded files are too new to be removed; to remove them too: dockchain gc --grace 0s",
+		v.lines = append(v.lines, units.Bytes(c.Recent)+u.reword(" of unneeded files are too new to be removed; to remove them too: dockchain gc --grace 0s",
 			" more came lately and stay for now, though nothing needs them: dockchain gc --grace 0s removes them"))
 	}
 	return v

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -96,7 +96,7 @@ func localImagesView(u *ui, here api.ImagesHere, quiet bool) view {
 			v.lines = append(v.lines, fmt.Sprintf("revoked: %s: %s", i.Ref, i.Revoked))
 		}
 		v.names = append(v.names, i.Ref)
-		v.rows = append(v.rows, []string{i.Ref, amounts.Bytes(i.Size), kind, holders, formatTimestamp(i.Used), i.Digest})
+		v.rows = append(v.rows, []string{i.Ref, units.Bytes(i.Size), kind, holders, formatTimestamp(i.Used), i.Digest})
 		if partly {
 			row := v.rows[len(v.rows)-1]
 			v.rows[len(v.rows)-1] = slices.Insert(row, len(row)-1, localPlatforms(i))
@@ -104,10 +104,10 @@ func localImagesView(u *ui, here api.ImagesHere, quiet bool) view {
 	}
 	for _, k := range here.Kinds {
 		if k.Images == 0 {
-			v.lines = append(v.lines, k.Kind+": "+amounts.Bytes(k.Bytes))
+			v.lines = append(v.lines, k.Kind+": "+units.Bytes(k.Bytes))
 		}
 	}
-	v.lines = append(v.lines, fmt.Sprintf("%s, %s in all", plural(here.Total, "image"), amounts.Bytes(here.Bytes)))
+	v.lines = append(v.lines, fmt.Sprintf("%s, %s in all", plural(here.Total, "image"), units.Bytes(here.Bytes)))
 	return v
 }
 

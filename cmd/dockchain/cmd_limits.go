@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/typed"
@@ -177,7 +177,7 @@ func limitsView(u *ui, s api.LimitsStatus) view {
 	b := s.Budget
 	v.lines = append(v.lines, fmt.Sprintf(u.reword("connections: %d of %d, at most %d per torrent; libp2p: at most %d peers; memory for requests: %s",
 		"connections: %d of %d, %d at most of a torrent; libp2p: %d peers at most; memory for requests: %s"),
-		s.Connections, b.Connections, b.ConnectionsPerTorrent, b.Peers, amounts.Bytes(b.RequestMemory)))
+		s.Connections, b.Connections, b.ConnectionsPerTorrent, b.Peers, units.Bytes(b.RequestMemory)))
 	return v
 }
 
@@ -214,11 +214,11 @@ func trafficRow(c api.LimitsClass) []string {
 		if n == 0 {
 			return "none"
 		}
-		return amounts.Bytes(n) + "/s"
+		return units.Bytes(n) + "/s"
 	}
-	now := func(rate float64) string { return amounts.Bytes(int64(rate)) + "/s" }
+	now := func(rate float64) string { return units.Bytes(int64(rate)) + "/s" }
 	return []string{
-		c.Name, limit(c.Upload), now(c.UploadRate), amounts.Bytes(c.Uploaded),
-		limit(c.Download), now(c.DownloadRate), amounts.Bytes(c.Downloaded), strconv.Itoa(c.Connections),
+		c.Name, limit(c.Upload), now(c.UploadRate), units.Bytes(c.Uploaded),
+		limit(c.Download), now(c.DownloadRate), units.Bytes(c.Downloaded), strconv.Itoa(c.Connections),
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -86,7 +86,7 @@ func peersView(u *ui, peers []api.PeerStatus) view {
 		if p.LatencyMS > 0 {
 			latency = strconv.FormatFloat(p.LatencyMS, 'f', 1, 64) + " ms"
 			if u.isTTY() {
-				latency = amounts.Duration(time.Duration(p.LatencyMS * float64(time.Millisecond)))
+				latency = units.Duration(time.Duration(p.LatencyMS * float64(time.Millisecond)))
 			}
 		}
 		v.names = append(v.names, p.ID)

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -48,7 +48,7 @@ func followLine(f api.Followed, now time.Time) string {
 		line += ": " + f.Error
 	}
 	if !f.Checked.IsZero() {
-		line += "; last successful check " + amounts.Ago(f.Checked, now)
+		line += "; last successful check " + units.Ago(f.Checked, now)
 	}
 	d := f.Docker
 	if d == nil || d.Why == "" {
@@ -73,7 +73,7 @@ func dockerStateText(d *api.InDocker, now time.Time) string {
 	case d.State == api.LoadWaiting && !d.Next.IsZero():
 		return "due at " + clockTime(d.Next, now)
 	case d.State == api.LoadNoRoom:
-		return "lacks " + amounts.Bytes(d.Missing)
+		return "lacks " + units.Bytes(d.Missing)
 	}
 	return d.State
 }
@@ -110,5 +110,5 @@ func pinRow(p api.Pin) []string {
 	if p.Follows != "" {
 		why = "follows " + p.Follows
 	}
-	return []string{pinName(p), amounts.Bytes(p.Size), here, holders, orDash(p.Digest), why}
+	return []string{pinName(p), units.Bytes(p.Size), here, holders, orDash(p.Digest), why}
 }

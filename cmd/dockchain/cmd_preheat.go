@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -85,7 +85,7 @@ func preheatedView(u *ui, all []api.Preheated) view {
 		v.names = append(v.names, name)
 		size, took := "-", "-"
 		if p.State == api.FetchDone {
-			size, took = amounts.Bytes(p.Size), amounts.Duration(time.Duration(p.Seconds*float64(time.Second)))
+			size, took = units.Bytes(p.Size), units.Duration(time.Duration(p.Seconds*float64(time.Second)))
 		}
 		v.rows = append(v.rows, []string{name, u.truncateForPipe(p.Image, 60), p.State, size, took, orDash(p.Why)})
 	}

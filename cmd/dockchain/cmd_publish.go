@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/typed"
 )
@@ -211,17 +211,17 @@ func publishedView(p api.Published) view {
 		done = "already published"
 	}
 	lines := append([]string{
-		fmt.Sprintf("%s %s  %s  %s, %s", done, p.Ref, p.Digest, plural(p.Layers, "layer"), amounts.Bytes(p.Size)),
+		fmt.Sprintf("%s %s  %s  %s, %s", done, p.Ref, p.Digest, plural(p.Layers, "layer"), units.Bytes(p.Size)),
 		p.Magnet,
 	}, foreignLines(p.Foreign)...)
 	if p.ToUpdate > 0 {
-		lines = append(lines, fmt.Sprintf("update from the last release: %s of %s", amounts.Bytes(p.ToUpdate), amounts.Bytes(p.Size)))
+		lines = append(lines, fmt.Sprintf("update from the last release: %s of %s", units.Bytes(p.ToUpdate), units.Bytes(p.Size)))
 	}
 	if p.Referrers > 0 {
 		lines = append(lines, fmt.Sprintf("with its signatures, SBOMs and attestations: %d", p.Referrers))
 	}
 	if p.Readme != nil {
-		lines = append(lines, "with its README, "+amounts.Bytes(p.Readme.Size))
+		lines = append(lines, "with its README, "+units.Bytes(p.Readme.Size))
 	}
 	return view{value: p, names: []string{p.Ref}, lines: append(lines, guestLines(p.Guests)...)}
 }

@@ -7,7 +7,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/engine"
 )
@@ -51,7 +51,7 @@ func (o *publishOptions) confirmPublish(ctx context.Context, g *global, c *api.C
 	defer tty.Close()
 	what := strings.TrimPrefix(name, "me/")
 	if size := estimateSize(ctx, c, source); size > 0 {
-		what += ", " + amounts.Bytes(size) + ","
+		what += ", " + units.Bytes(size) + ","
 	}
 	if !promptYesNo(tty, sanitize(what)+" becomes public under your name, for good. Publish?") {
 		return errNotPublished

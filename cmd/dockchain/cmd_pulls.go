@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -144,11 +144,11 @@ func pullsView(u *ui, list []api.PullRecord) view {
 	for _, r := range list {
 		took := strconv.FormatFloat(r.Seconds, 'f', 1, 64)
 		if u.isTTY() {
-			took = amounts.Duration(time.Duration(r.Seconds * float64(time.Second)))
+			took = units.Duration(time.Duration(r.Seconds * float64(time.Second)))
 		}
 		v.names = append(v.names, r.Name)
 		v.rows = append(v.rows, []string{
-			formatTimestamp(r.Started), r.Name, r.State, amounts.Bytes(r.FromPeers), amounts.Bytes(r.FromNeighbours), amounts.Bytes(r.FromUpstream), amounts.Bytes(r.FromDisk),
+			formatTimestamp(r.Started), r.Name, r.State, units.Bytes(r.FromPeers), units.Bytes(r.FromNeighbours), units.Bytes(r.FromUpstream), units.Bytes(r.FromDisk),
 			took, u.truncateForPipe(orDash(r.Client), 24), orDash(r.Why),
 		})
 		if site {

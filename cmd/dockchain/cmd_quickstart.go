@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/engine"
 )
@@ -183,7 +183,7 @@ func (q *quickstart) publish(ctx context.Context) (string, error) {
 	}
 	q.pub, q.link = pub, bareLink(pub.Magnet)
 	q.res.Magnet, q.res.Digest, q.res.Author = pub.Magnet, pub.Digest, pub.Author
-	return fmt.Sprintf("published %s  %s  %s, %s", pub.Ref, shortItem(pub.Digest), plural(pub.Layers, "layer"), amounts.Bytes(pub.Size)), nil
+	return fmt.Sprintf("published %s  %s  %s, %s", pub.Ref, shortItem(pub.Digest), plural(pub.Layers, "layer"), units.Bytes(pub.Size)), nil
 }
 
 func (q *quickstart) search(ctx context.Context) (string, error) {
@@ -218,7 +218,7 @@ func (q *quickstart) fetch(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("received %s instead of %s", res.Digest, q.pub.Digest)
 	}
 	q.res.BytesFromPeers = res.BytesFromPeers
-	return fmt.Sprintf("fetched %s from %s in %.1f s", amounts.Bytes(res.BytesFromPeers), plural(len(res.Sources), "peer"), res.Seconds), nil
+	return fmt.Sprintf("fetched %s from %s in %.1f s", units.Bytes(res.BytesFromPeers), plural(len(res.Sources), "peer"), res.Seconds), nil
 }
 
 func (q *quickstart) verify(ctx context.Context) (string, error) {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -120,7 +120,7 @@ func removedView(all []api.RemovedImage) view {
 		if len(r.Names) > 0 {
 			line += ", also called " + strings.Join(r.Names, ", ")
 		}
-		v.lines = append(v.lines, line+"; freed "+amounts.Bytes(r.Freed))
+		v.lines = append(v.lines, line+"; freed "+units.Bytes(r.Freed))
 	}
 	return v
 }

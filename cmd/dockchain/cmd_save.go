@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/archive"
 	"github.com/dockchains/dockchain/node/engine"
 )
@@ -75,7 +75,7 @@ func runSaveStream(cmd *cobra.Command, image string) error {
 }
 
 func savedView(s archive.Saved) view {
-	line := fmt.Sprintf("saved %s in %s  %s", s.Image, s.Archive, amounts.Bytes(s.Size))
+	line := fmt.Sprintf("saved %s in %s  %s", s.Image, s.Archive, units.Bytes(s.Size))
 	if s.Existed {
 		line = fmt.Sprintf("%s already has %s and was not changed", s.Archive, s.Image)
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -155,7 +155,7 @@ func searchView(u *ui, found []api.Found) view {
 			text, age = f.Shared.Summary(u.now()), u.ageInDays(f.Created)
 		}
 		v.rows = append(v.rows, []string{
-			f.Ref, shortItem(f.Digest), amounts.Bytes(f.Size), shorten(orDash(strings.Join(f.Platforms, ",")), 30),
+			f.Ref, shortItem(f.Digest), units.Bytes(f.Size), shorten(orDash(strings.Join(f.Platforms, ",")), 30),
 			age, yesNo(f.Local), text,
 		})
 	}
@@ -193,7 +193,7 @@ func searchTTYLines(u *ui, found []api.Found) []ttyLine {
 
 // searchResultDetails are size and place of an image, and what speaks for or against it.
 func searchResultDetails(f api.Found) string {
-	text := "  " + amounts.Bytes(f.Size)
+	text := "  " + units.Bytes(f.Size)
 	switch {
 	case f.Local:
 		text += "  here"

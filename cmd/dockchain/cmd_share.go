@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/typed"
@@ -207,7 +207,7 @@ func sharedView(all []api.SharedImage) view {
 			done = "already shared"
 		}
 		v.names = append(v.names, s.Name)
-		v.lines = append(v.lines, fmt.Sprintf("%s %s  %s  %s, %s", done, s.Name, s.Digest, platformOf(s), amounts.Bytes(s.Size)), s.Magnet)
+		v.lines = append(v.lines, fmt.Sprintf("%s %s  %s  %s, %s", done, s.Name, s.Digest, platformOf(s), units.Bytes(s.Size)), s.Magnet)
 		v.lines = append(v.lines, foreignLines(s.Foreign)...)
 	}
 	return v
@@ -222,7 +222,7 @@ func sharesView(all []api.SharedImage) view {
 			followed = "yes"
 		}
 		v.names = append(v.names, s.Name)
-		v.rows = append(v.rows, []string{s.Name, platformOf(s), amounts.Bytes(s.Size), s.Since.Format(time.DateOnly), followed, s.Digest})
+		v.rows = append(v.rows, []string{s.Name, platformOf(s), units.Bytes(s.Size), s.Since.Format(time.DateOnly), followed, s.Digest})
 		switch {
 		case s.Failed != "":
 			v.lines = append(v.lines, s.Name+": the tag's new image is not shared: "+s.Failed)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -69,7 +69,7 @@ func shownView(u *ui, s api.Shown) view {
 	add("author", s.Author)
 	add("digest", s.Digest)
 	add("media type", s.MediaType)
-	add("size", amounts.Bytes(s.Size))
+	add("size", units.Bytes(s.Size))
 	add("platforms", strings.Join(s.Platforms, ", "))
 	if s.Shared == nil {
 		add("created", s.Created.UTC().Format(time.RFC3339))
@@ -88,7 +88,7 @@ func shownView(u *ui, s api.Shown) view {
 	}
 	add("revoked", oneLine(s.Revoked))
 	if s.Readme != nil {
-		add("readme", amounts.Bytes(s.Readme.Size)+", shown by --readme")
+		add("readme", units.Bytes(s.Readme.Size)+", shown by --readme")
 	}
 	for _, key := range slices.Sorted(maps.Keys(s.Labels)) {
 		add("label", key+"="+s.Labels[key])
@@ -101,7 +101,7 @@ func shownView(u *ui, s api.Shown) view {
 		if b.Local {
 			here = ", here"
 		}
-		add("file", b.Digest+"  "+amounts.Bytes(b.Size)+here)
+		add("file", b.Digest+"  "+units.Bytes(b.Size)+here)
 	}
 	v.lines = slices.Concat(nameLines(s.Names), transferLines(s.Moved), standingLines(u, s.Standing, s.AuthorStanding), opinionLines(s.Opinions))
 	v.lines = append(v.lines, sharedLines(u, s.Shared)...)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -144,7 +144,7 @@ func repositoryView(d api.RepositoryDetail) view {
 	row("pushes", formatCount(d.Pushes), formatTimestamp(d.FirstPush)+" to "+formatTimestamp(d.LastPush))
 	row("stars", formatCount(d.Stars))
 	row("deletes", formatCount(d.Deletes))
-	row("bytes", amounts.Bytes(d.BytesPulled)+" pulled", amounts.Bytes(d.BytesPushed)+" pushed")
+	row("bytes", units.Bytes(d.BytesPulled)+" pulled", units.Bytes(d.BytesPushed)+" pushed")
 	if !d.Deleted.IsZero() {
 		row("deleted", formatTimestamp(d.Deleted))
 	}

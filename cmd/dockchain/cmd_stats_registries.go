@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -89,8 +89,8 @@ func registriesView(list []api.RegistryFigures, daily bool) view {
 	for _, r := range list {
 		v.names = append(v.names, r.Registry)
 		row := []string{
-			r.Registry, formatCount(r.Pulls), formatCount(r.Asked), amounts.Bytes(r.FromUpstream), amounts.Bytes(r.FromNeighbours),
-			amounts.Bytes(r.FromPeers - r.FromNeighbours), amounts.Bytes(r.FromDisk), amounts.Bytes(r.Saved),
+			r.Registry, formatCount(r.Pulls), formatCount(r.Asked), units.Bytes(r.FromUpstream), units.Bytes(r.FromNeighbours),
+			units.Bytes(r.FromPeers - r.FromNeighbours), units.Bytes(r.FromDisk), units.Bytes(r.Saved),
 		}
 		if daily {
 			row = append([]string{r.Day}, row...)

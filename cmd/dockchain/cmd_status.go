@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -144,7 +144,7 @@ func statusView(u *ui, s api.Status) view {
 		catalogue += ", " + indexProgress(s)
 	}
 	add("catalogue", catalogue)
-	add("held", fmt.Sprintf("%s in %s, %s", plural(s.Images, "image"), plural(s.Blobs, "file"), amounts.Bytes(s.Bytes)))
+	add("held", fmt.Sprintf("%s in %s, %s", plural(s.Images, "image"), plural(s.Blobs, "file"), units.Bytes(s.Bytes)))
 	addRevoked(add, s)
 	addTimestamps(add, s, u.now(), true)
 	addChangedNames(add, s)
@@ -158,18 +158,18 @@ func statusView(u *ui, s api.Status) view {
 	}
 	if l := s.Limits; l != nil {
 		add("of others", fmt.Sprintf("%s of %.0f, %s of %s", plural(int(l.Authors), "author"), l.Limits["total_authors"],
-			amounts.Bytes(l.Bytes), amounts.Bytes(int64(l.Limits["total_bytes"]))))
+			units.Bytes(l.Bytes), units.Bytes(int64(l.Limits["total_bytes"]))))
 		add("over quota", refusalsSummary(l))
 	}
 	if s.Saved > 0 {
-		add("saved", amounts.Bytes(s.Saved)+" on the wire, by compressing")
+		add("saved", units.Bytes(s.Saved)+" on the wire, by compressing")
 	}
 	if s.Found > 0 {
-		add("found", amounts.Bytes(s.Found)+u.reword(" of new layers reused from layers on this disk", " of new layers in those that were here"))
+		add("found", units.Bytes(s.Found)+u.reword(" of new layers reused from layers on this disk", " of new layers in those that were here"))
 	}
 	for _, t := range s.Transfers {
-		add("fetching", fmt.Sprintf("%s  %s of %s, %s/s, %s", shorten(t.Target, 60), amounts.Bytes(t.Done), amounts.Bytes(t.Total),
-			amounts.Bytes(int64(t.Rate)), plural(t.Peers, "peer")))
+		add("fetching", fmt.Sprintf("%s  %s of %s, %s/s, %s", shorten(t.Target, 60), units.Bytes(t.Done), units.Bytes(t.Total),
+			units.Bytes(int64(t.Rate)), plural(t.Peers, "peer")))
 	}
 	return v
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -38,7 +38,7 @@ func membersView(u *ui, all []api.MemberStatus) view {
 			left = append(left, fmt.Sprintf("%d of %d from %s", l.Remaining, l.Limit, l.Registry))
 		}
 		v.rows = append(v.rows, []string{
-			orDash(m.Name), "running for " + u.age(m.Started), formatCount(today.Pulls), amounts.Bytes(today.Saved), amounts.Bytes(m.Bytes),
+			orDash(m.Name), "running for " + u.age(m.Started), formatCount(today.Pulls), units.Bytes(today.Saved), units.Bytes(m.Bytes),
 			orDash(strings.Join(left, ", ")), orDash(m.Version), m.Peer,
 		})
 	}
@@ -76,7 +76,7 @@ func (u *ui) noteRateLimits(ctx context.Context, c *api.Client) {
 func rateLimitText(l api.RateLimit) string {
 	text := fmt.Sprintf("%s allows %d more of %s", l.Registry, l.Remaining, plural(l.Limit, "pull"))
 	if l.Window > 0 {
-		text += " in " + amounts.Duration(time.Duration(l.Window)*time.Second)
+		text += " in " + units.Duration(time.Duration(l.Window)*time.Second)
 	}
 	return text
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -37,7 +37,7 @@ func statusSummaryView(u *ui, s api.Status) view {
 		peers += ", joined by " + way
 	}
 	add("peers", peers)
-	add("images", fmt.Sprintf("%d here, %s; %d known", s.Images, amounts.Bytes(s.Bytes), s.Releases))
+	add("images", fmt.Sprintf("%d here, %s; %d known", s.Images, units.Bytes(s.Bytes), s.Releases))
 	add("disk", diskSummary(u, s))
 	today := "no pulls"
 	if s.Today != nil {
@@ -66,7 +66,7 @@ func statusSummaryView(u *ui, s api.Status) view {
 // diskSummary is what is used of the disk, and what is free.
 func diskSummary(u *ui, s api.Status) string {
 	if s.Storage == nil {
-		return amounts.Bytes(s.Bytes) + " used"
+		return units.Bytes(s.Bytes) + " used"
 	}
 	if s.Storage.Fault != "" {
 		return "cannot write files: " + s.Storage.Fault + "; dockchain doctor shows more"
@@ -75,7 +75,7 @@ func diskSummary(u *ui, s api.Status) string {
 }
 
 func todaySummary(u *ui, t *api.PullFigures) string {
-	return fmt.Sprintf("%s, %d %s, %s saved", plural(int(t.Pulls), "pull"), t.Asked, u.reword("from registries", "asked of registries"), amounts.Bytes(t.Saved))
+	return fmt.Sprintf("%s, %d %s, %s saved", plural(int(t.Pulls), "pull"), t.Asked, u.reword("from registries", "asked of registries"), units.Bytes(t.Saved))
 }
 
 // addUnreachable tells of registries that do not answer.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/vbauerster/mpb/v8/cwriter"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -58,11 +58,11 @@ func activityView(u *ui, a api.Activity) view {
 		v.lines = append(v.lines, fmt.Sprintf("%s %s, %s banned, %s refused", plural(int(l.Unreachable), "dial"), u.reword("failed", "in vain"), plural(int(l.Banned), "peer"), plural(int(l.Refused), "connection")))
 	}
 	for _, t := range a.Transfers {
-		line := "fetching " + shorten(t.Target, 60) + "  " + amounts.Bytes(t.Done)
+		line := "fetching " + shorten(t.Target, 60) + "  " + units.Bytes(t.Done)
 		if t.Total > 0 {
-			line = fmt.Sprintf("%s of %s, %d %%", line, amounts.Bytes(t.Total), t.Done*100/t.Total)
+			line = fmt.Sprintf("%s of %s, %d %%", line, units.Bytes(t.Total), t.Done*100/t.Total)
 		}
-		v.lines = append(v.lines, line+", "+amounts.Bytes(int64(t.Rate))+"/s, "+plural(t.Peers, "peer"))
+		v.lines = append(v.lines, line+", "+units.Bytes(int64(t.Rate))+"/s, "+plural(t.Peers, "peer"))
 		v.names = append(v.names, t.Target)
 	}
 	return v

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/typed"
@@ -188,13 +188,13 @@ func addStorage(add func(name, value string), u *ui, s *api.StorageStatus) {
 		add("disk", "cannot write files: "+s.Fault+"; dockchain doctor shows more")
 	}
 	if s.Lent > 0 {
-		add("lent", amounts.Bytes(s.Lent))
+		add("lent", units.Bytes(s.Lent))
 	}
 	if room := s.Spare; room.Size > 0 || room.Images > 0 {
-		add("share room", fmt.Sprintf("%s of %s, %s", amounts.Bytes(room.Bytes), amounts.Bytes(room.Size), plural(room.Images, "image")))
+		add("share room", fmt.Sprintf("%s of %s, %s", units.Bytes(room.Bytes), units.Bytes(room.Size), plural(room.Images, "image")))
 	}
 	if s.Runs > 0 {
-		gc := fmt.Sprintf("%s, %s removed, %s %s", plural(int(s.Runs), "run"), amounts.Bytes(s.Collected), plural(int(s.Evicted), "image"), evictionText(u))
+		gc := fmt.Sprintf("%s, %s removed, %s %s", plural(int(s.Runs), "run"), units.Bytes(s.Collected), plural(int(s.Evicted), "image"), evictionText(u))
 		if s.Refused > 0 {
 			gc += fmt.Sprintf(", %s %s", u.reword("disk too full", "no room"), plural(int(s.Refused), "time"))
 		}
@@ -217,12 +217,12 @@ func addStorage(add func(name, value string), u *ui, s *api.StorageStatus) {
 
 // diskUsageText is what images use of the disk, and what is free there.
 func diskUsageText(u *ui, s *api.StorageStatus) string {
-	used := amounts.Bytes(s.Used)
+	used := units.Bytes(s.Used)
 	if s.Quota > 0 {
-		used += " of " + amounts.Bytes(s.Quota)
+		used += " of " + units.Bytes(s.Quota)
 	}
 	if s.Free > 0 {
-		used += fmt.Sprintf("; %s free on the disk, %s %s", amounts.Bytes(s.Free), amounts.Bytes(s.KeepFree), u.reword("must stay free", "kept so"))
+		used += fmt.Sprintf("; %s free on the disk, %s %s", units.Bytes(s.Free), units.Bytes(s.KeepFree), u.reword("must stay free", "kept so"))
 	}
 	return used
 }

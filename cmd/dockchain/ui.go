@@ -14,7 +14,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 )
 
 // Formats of -o.
@@ -272,7 +272,7 @@ func (u *ui) age(t time.Time) string {
 	}
 	switch d := u.now().Sub(t); {
 	case u.isTTY():
-		return amounts.Duration(d)
+		return units.Duration(d)
 	case d < time.Minute:
 		return "now"
 	case d < time.Hour:

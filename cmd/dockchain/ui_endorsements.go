@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -53,7 +53,7 @@ func opinionLines(o api.Opinions) []string {
 		}
 		line := fmt.Sprintf("  %s  by %s, entry %d", oneLine(a.PredicateType), a.Name, a.Entry)
 		if a.Content != nil {
-			line += fmt.Sprintf(", in %s (%s)", a.Content.Digest, amounts.Bytes(a.Content.Size))
+			line += fmt.Sprintf(", in %s (%s)", a.Content.Digest, units.Bytes(a.Content.Size))
 		}
 		lines = append(lines, line)
 	}

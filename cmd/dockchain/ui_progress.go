@@ -10,7 +10,7 @@ import (
 	"github.com/vbauerster/mpb/v8"
 	"github.com/vbauerster/mpb/v8/decor"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -225,9 +225,9 @@ func (s *stepTotal) line(next api.Progress) string {
 func progressAmount(p api.Progress) string {
 	switch {
 	case p.Total > 0:
-		return amounts.Bytes(p.Done) + " of " + amounts.Bytes(p.Total)
+		return units.Bytes(p.Done) + " of " + units.Bytes(p.Total)
 	case p.Done > 0:
-		return amounts.Bytes(p.Done)
+		return units.Bytes(p.Done)
 	}
 	return ""
 }
@@ -236,7 +236,7 @@ func progressRate(p api.Progress) string {
 	if p.Rate < 1 {
 		return ""
 	}
-	return amounts.Bytes(int64(p.Rate)) + "/s"
+	return units.Bytes(int64(p.Rate)) + "/s"
 }
 
 func progressSources(p api.Progress) string {

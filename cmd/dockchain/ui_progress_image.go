@@ -11,7 +11,7 @@ import (
 	"github.com/vbauerster/mpb/v8"
 	"github.com/vbauerster/mpb/v8/decor"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -130,7 +130,7 @@ func renderBar(p api.Progress, width int) string {
 
 // formatDoneOfTotal is "116 of 277 MB".
 func formatDoneOfTotal(p api.Progress) string {
-	done, total := amounts.Bytes(p.Done), amounts.Bytes(p.Total)
+	done, total := units.Bytes(p.Done), units.Bytes(p.Total)
 	switch number, unit, _ := strings.Cut(done, " "); {
 	case p.Total <= 0:
 		return done
@@ -146,5 +146,5 @@ func timeLeft(p api.Progress, pace float64) string {
 		return ""
 	}
 	seconds := min(float64(p.Total-p.Done)/pace, 1e8)
-	return amounts.Duration(time.Duration(max(seconds, 1))*time.Second) + " left"
+	return units.Duration(time.Duration(max(seconds, 1))*time.Second) + " left"
 }

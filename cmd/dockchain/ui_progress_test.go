@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -32,7 +32,7 @@ func TestPlainProgress(t *testing.T) {
 	stop()
 	want := []string{"find alice/app:1.0"}
 	for i := range 10 {
-		want = append(want, fmt.Sprintf("fetch sha256:abababababab %d %% %s of 1 MB 2 MB/s 2 peers", i*10, amounts.Bytes(int64(i)*100_000)))
+		want = append(want, fmt.Sprintf("fetch sha256:abababababab %d %% %s of 1 MB 2 MB/s 2 peers", i*10, units.Bytes(int64(i)*100_000)))
 	}
 	want = append(want, "fetch sha256:abababababab 100 % 1 MB of 1 MB", "verify x 0 % 1 B of 1 kB", "verify x 0 % 2 B of 1 kB", "")
 	if d := cmp.Diff(want, strings.Split(out.String(), "\n")); d != "" {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 )
 
 // spinnerDelay is how long a command may be silent at a terminal.
@@ -86,4 +86,4 @@ func (l logWriter) Write(p []byte) (int, error) {
 }
 
 // formatElapsed is a time as one counts along, in whole seconds.
-func formatElapsed(d time.Duration) string { return amounts.Duration(d.Truncate(time.Second)) }
+func formatElapsed(d time.Duration) string { return units.Duration(d.Truncate(time.Second)) }

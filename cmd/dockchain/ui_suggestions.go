@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -139,7 +139,7 @@ type argCountError struct{ want, got string }
 func (e *argCountError) Error() string { return "want " + e.want + ", got " + e.got }
 
 // argCountRegexp is how cobra counts them: "accepts at most 1 arg(s), received 2".
-var argCountRegexp = grammar.New(`^(?:accepts|requires) (.*\d) arg\(s\), (?:only )?received (\d+)$`)
+var argCountRegexp = lazyregexp.New(`^(?:accepts|requires) (.*\d) arg\(s\), (?:only )?received (\d+)$`)
 
 // rewordArgCount says in words what cobra says of the number of arguments.
 func rewordArgCount(err error) error {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 )
 
 // A table at a terminal fits its width: columns leave while it is too wide, the least important
@@ -200,14 +200,14 @@ var (
 // abbreviate writes ids, digests, links, times and sizes of a table for people. Names stay whole.
 func (u *ui) abbreviate(cell string) string {
 	if day, err := time.Parse(time.DateOnly, cell); err == nil {
-		return amounts.Day(day, u.now())
+		return units.Day(day, u.now())
 	}
 	cell = timestampRegexp.ReplaceAllStringFunc(cell, func(text string) string {
 		t, err := time.Parse(time.RFC3339, text)
 		if err != nil {
 			return text
 		}
-		return amounts.Ago(t, u.now())
+		return units.Ago(t, u.now())
 	})
 	cell = zeroTenthsRegexp.ReplaceAllString(unspacedUnitRegexp.ReplaceAllString(cell, "$1$2 $3$4"), "$1 $2") // as nodes write them
 	return linkRegexp.ReplaceAllString(briefDigest(shortIDs(cell)), "$1")

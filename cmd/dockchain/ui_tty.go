@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 )
 
 // ttyLine is a line for somebody who sits at a terminal, in the place of the lines that scripts read.
@@ -139,5 +139,5 @@ func (u *ui) ago(t time.Time) string {
 	if t.IsZero() {
 		return "-"
 	}
-	return amounts.Ago(t, u.now())
+	return units.Ago(t, u.now())
 }

@@ -1,5 +1,5 @@
 // Package mounts is the service that mounts layers for podman: it runs as root, without a network, and follows the plan
-// of a node (package node/internal/early).
+// of a node (package node/internal/lazypull).
 //
 // A layer is an EROFS image of its index, which this package writes itself, with the layer's tar as a second device.
 // Until the tar is whole, that device is a loop device over a FUSE file. Each piece is read from the node's download

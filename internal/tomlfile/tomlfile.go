@@ -13,7 +13,7 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
 // Read gives what a file says, and the lines on which it says so.
@@ -36,8 +36,8 @@ func Read(text string) (map[string]any, Lines, error) {
 }
 
 var (
-	headingRegexp = grammar.New(`^\s*(\[\[?)\s*([^\[\]]+?)\s*\]`)
-	keyRegexp     = grammar.New(`^(\s*["']?([\w.-]+)["']?\s*)[=:]\s*(.*?)\s*$`)
+	headingRegexp = lazyregexp.New(`^\s*(\[\[?)\s*([^\[\]]+?)\s*\]`)
+	keyRegexp     = lazyregexp.New(`^(\s*["']?([\w.-]+)["']?\s*)[=:]\s*(.*?)\s*$`)
 )
 
 // Lines has the line of each key in a file, by its path: "storage.quota", "rule[0].images".

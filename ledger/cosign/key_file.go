@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
 // pemBlockRegexp is PEM that is not OpenPGP's armor, also where its lines are indented, as in a policy in YAML,
 // or are one, as in JSON and in variables.
-var pemBlockRegexp = grammar.New(`(?s)-----BEGIN (?:[A-OQ-Z0-9]|P[A-FH-Z])[A-Z0-9 ]*-----.*?(?:-----END [A-Z0-9 ]+-----|\z)`)
+var pemBlockRegexp = lazyregexp.New(`(?s)-----BEGIN (?:[A-OQ-Z0-9]|P[A-FH-Z])[A-Z0-9 ]*-----.*?(?:-----END [A-Z0-9 ]+-----|\z)`)
 
 // ReadKeys reads the keys of a file, the old one and the new one for example, and gives what else is
 // in it.
@@ -30,7 +30,7 @@ func ReadKeys(b []byte) (keys []*Key, rest []byte, err error) {
 	return keys, pemBlockRegexp().ReplaceAll(b, nil), nil
 }
 
-var pemBoundaryRegexp = grammar.New(`-----[A-Z0-9 ]+-----`)
+var pemBoundaryRegexp = lazyregexp.New(`-----[A-Z0-9 ]+-----`)
 
 // normalizePEM writes a block as strict readers want it.
 func normalizePEM(b []byte) []byte {

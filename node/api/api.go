@@ -36,15 +36,15 @@ import (
 	"context"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/domains"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/logs"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
-	"github.com/dockchains/dockchain/node/internal/rules"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // The wire types are those of the exchange.
@@ -54,58 +54,58 @@ type (
 	FetchRequest    = images.FetchRequest
 	Fetched         = images.Fetched
 	Progress        = transfers.Progress
-	SearchRequest   = logs.SearchRequest
-	Found           = logs.Found
-	Shared          = logs.Shared
-	SaidDigest      = logs.SaidDigest
-	Verified        = rules.Verified
-	Shown           = logs.Shown
-	ShownBlob       = logs.ShownBlob
-	Alias           = logs.Alias
+	SearchRequest   = authorlog.SearchRequest
+	Found           = authorlog.Found
+	Shared          = authorlog.Shared
+	SaidDigest      = authorlog.SaidDigest
+	Verified        = trustpolicy.Verified
+	Shown           = authorlog.Shown
+	ShownBlob       = authorlog.ShownBlob
+	Alias           = authorlog.Alias
 	PeerStatus      = domains.PeerStatus
 	Transfer        = transfers.Transfer
-	Status          = answers.Status
+	Status          = views.Status
 	Copy            = domains.Copy
-	LimitStatus     = logs.LimitStatus
+	LimitStatus     = authorlog.LimitStatus
 	SiteStatus      = mirror.Status
-	Addresses       = answers.Addresses
-	GuestsStatus    = answers.Guests
+	Addresses       = views.Addresses
+	GuestsStatus    = views.Guests
 	ForGuests       = images.ForGuests
-	LogRequest      = logs.LogRequest
-	Log             = logs.Log
-	LogEntry        = logs.LogEntry
-	LedgerProof     = logs.LedgerProof
-	CheckedProof    = logs.CheckedProof
-	ExportedLog     = logs.ExportedLog
-	AuthorStatus    = logs.AuthorStatus
-	RevokeRequest   = logs.RevokeRequest
-	Revoked         = logs.Revoked
-	KeyChange       = logs.KeyChange
-	Said            = logs.Appended
-	Way             = logs.Way
-	EndorseRequest  = logs.EndorseRequest
-	AttestRequest   = logs.AttestRequest
-	AttestedContent = logs.AttestedContent
-	VouchRequest    = logs.VouchRequest
-	TransferRequest = logs.TransferRequest
-	AcceptRequest   = logs.AcceptRequest
-	Opinions        = logs.Opinions
-	Endorsement     = logs.Endorsement
-	Voucher         = logs.Voucher
-	Move            = logs.Move
-	CosignedRequest = logs.CosignedRequest
-	WitnessStatus   = logs.WitnessStatus
-	Cosigned        = logs.Cosigned
-	Sighted         = logs.Sighted
-	SightingWitness = logs.SightingWitness
-	PolicyRequest   = logs.PolicyRequest
-	PolicyStatus    = logs.PolicyStatus
-	PolicyWitness   = logs.PolicyWitness
-	PolicyGroup     = logs.PolicyGroup
+	LogRequest      = authorlog.LogRequest
+	Log             = authorlog.Log
+	LogEntry        = authorlog.LogEntry
+	LedgerProof     = authorlog.LedgerProof
+	CheckedProof    = authorlog.CheckedProof
+	ExportedLog     = authorlog.ExportedLog
+	AuthorStatus    = authorlog.AuthorStatus
+	RevokeRequest   = authorlog.RevokeRequest
+	Revoked         = authorlog.Revoked
+	KeyChange       = authorlog.KeyChange
+	Said            = authorlog.Appended
+	Way             = authorlog.Way
+	EndorseRequest  = authorlog.EndorseRequest
+	AttestRequest   = authorlog.AttestRequest
+	AttestedContent = authorlog.AttestedContent
+	VouchRequest    = authorlog.VouchRequest
+	TransferRequest = authorlog.TransferRequest
+	AcceptRequest   = authorlog.AcceptRequest
+	Opinions        = authorlog.Opinions
+	Endorsement     = authorlog.Endorsement
+	Voucher         = authorlog.Voucher
+	Move            = authorlog.Move
+	CosignedRequest = authorlog.CosignedRequest
+	WitnessStatus   = authorlog.WitnessStatus
+	Cosigned        = authorlog.Cosigned
+	Sighted         = authorlog.Sighted
+	SightingWitness = authorlog.SightingWitness
+	PolicyRequest   = authorlog.PolicyRequest
+	PolicyStatus    = authorlog.PolicyStatus
+	PolicyWitness   = authorlog.PolicyWitness
+	PolicyGroup     = authorlog.PolicyGroup
 	ClockStatus     = peers.ClockStatus
-	RecoverRequest  = logs.RecoverRequest
-	Recovered       = logs.Recovered
-	RejectedError   = problem.RejectedError
+	RecoverRequest  = authorlog.RecoverRequest
+	Recovered       = authorlog.Recovered
+	RejectedError   = errdefs.RejectedError
 	Verdict         = ledger.Verdict
 )
 

@@ -5,14 +5,14 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/dockchains/dockchain/node/internal/keeping"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
 // What a node neither gives nor fetches.
 type (
-	Block        = logs.Block
-	BlockRequest = keeping.BlockRequest
+	Block        = authorlog.Block
+	BlockRequest = retention.BlockRequest
 )
 
 // Blocks takes images, repositories and authors down. A [Client] is one.

@@ -4,13 +4,13 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/claims"
-	"github.com/dockchains/dockchain/node/internal/logs"
 )
 
 // The names that authors claim.
 type (
-	Name         = logs.Name
+	Name         = authorlog.Name
 	ClaimRequest = claims.ClaimRequest
 	Claimed      = claims.Claimed
 	OwnClaim     = claims.OwnClaim

@@ -4,26 +4,26 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/internal/comparing"
+	"github.com/dockchains/dockchain/node/internal/imagediff"
 )
 
 // Comparisons of images, and how to build one again.
 type (
-	DiffRequest    = comparing.DiffRequest
-	Diff           = comparing.Diff
-	PlatformDiff   = comparing.PlatformDiff
-	FileDiff       = comparing.FileDiff
-	Setting        = comparing.Setting
-	RebuildRequest = comparing.RebuildRequest
-	Rebuild        = comparing.Rebuild
+	DiffRequest    = imagediff.DiffRequest
+	Diff           = imagediff.Diff
+	PlatformDiff   = imagediff.PlatformDiff
+	FileDiff       = imagediff.FileDiff
+	Setting        = imagediff.Setting
+	RebuildRequest = imagediff.RebuildRequest
+	Rebuild        = imagediff.Rebuild
 )
 
 // The answers of a [Diff].
 const (
-	Same           = comparing.Same
-	SameFiles      = comparing.SameFiles
-	SameButForLogs = comparing.SameButForLogs
-	Different      = comparing.Different
+	Same           = imagediff.Same
+	SameFiles      = imagediff.SameFiles
+	SameButForLogs = imagediff.SameButForLogs
+	Different      = imagediff.Different
 )
 
 // Comparer compares images. A [Client] is one.

@@ -8,56 +8,56 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/policy"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // Sentinels of the exchange, named again for those who know only the API.
 var (
-	ErrNotFound = problem.ErrNotFound
-	ErrTimeout  = problem.ErrTimeout
-	ErrNotYours = problem.ErrNotYours
+	ErrNotFound = errdefs.ErrNotFound
+	ErrTimeout  = errdefs.ErrTimeout
+	ErrNotYours = errdefs.ErrNotYours
 	// ErrSiteSecret: a site whose members could not know one another.
-	ErrSiteSecret = problem.ErrSiteSecret
+	ErrSiteSecret = errdefs.ErrSiteSecret
 	// ErrNeedsOthers and the sentinels of proposals below: several people sign.
-	ErrNeedsOthers  = problem.ErrNeedsOthers
-	ErrNotGiven     = problem.ErrNotGiven
-	ErrNotOpen      = problem.ErrNotOpen
-	ErrUndecided    = problem.ErrUndecided
-	ErrBadRequest   = problem.ErrBadRequest
-	ErrUnknownHash  = problem.ErrUnknownHash
-	ErrNoAlias      = problem.ErrNoAlias
-	ErrAliasTaken   = problem.ErrAliasTaken
-	ErrUnproven     = problem.ErrUnproven
-	ErrChangedHands = problem.ErrChangedHands
-	ErrNoEngine     = problem.ErrNoEngine
+	ErrNeedsOthers  = errdefs.ErrNeedsOthers
+	ErrNotGiven     = errdefs.ErrNotGiven
+	ErrNotOpen      = errdefs.ErrNotOpen
+	ErrUndecided    = errdefs.ErrUndecided
+	ErrBadRequest   = errdefs.ErrBadRequest
+	ErrUnknownHash  = errdefs.ErrUnknownHash
+	ErrNoAlias      = errdefs.ErrNoAlias
+	ErrAliasTaken   = errdefs.ErrAliasTaken
+	ErrUnproven     = errdefs.ErrUnproven
+	ErrChangedHands = errdefs.ErrChangedHands
+	ErrNoEngine     = errdefs.ErrNoEngine
 	// ErrEngineDenied: there is one, which the user may not use.
-	ErrEngineDenied = problem.ErrEngineDenied
+	ErrEngineDenied = errdefs.ErrEngineDenied
 	// ErrNameTaken: there the name has another image. ErrNotLoaded: it did not take this
 	// one. ErrElsewhere: layers that only their maker gives out are not here.
-	ErrNameTaken = problem.ErrNameTaken
-	ErrNotLoaded = problem.ErrNotLoaded
-	ErrElsewhere = problem.ErrElsewhere
-	ErrOffline   = problem.ErrOffline
-	ErrRejected  = problem.ErrRejected
-	ErrNoSpace   = problem.ErrNoSpace
-	ErrPaused    = problem.ErrPaused
-	ErrDamaged   = problem.ErrDamaged
-	ErrKept      = problem.ErrKept
-	ErrInUse     = problem.ErrInUse
-	ErrBehind    = problem.ErrBehind
-	ErrDiverged  = problem.ErrDiverged
-	ErrCopied    = problem.ErrCopied
-	ErrReplaced  = problem.ErrReplaced
-	ErrRestored  = problem.ErrRestored
-	ErrOwnFrozen = problem.ErrOwnFrozen
+	ErrNameTaken = errdefs.ErrNameTaken
+	ErrNotLoaded = errdefs.ErrNotLoaded
+	ErrElsewhere = errdefs.ErrElsewhere
+	ErrOffline   = errdefs.ErrOffline
+	ErrRejected  = errdefs.ErrRejected
+	ErrNoSpace   = errdefs.ErrNoSpace
+	ErrPaused    = errdefs.ErrPaused
+	ErrDamaged   = errdefs.ErrDamaged
+	ErrKept      = errdefs.ErrKept
+	ErrInUse     = errdefs.ErrInUse
+	ErrBehind    = errdefs.ErrBehind
+	ErrDiverged  = errdefs.ErrDiverged
+	ErrCopied    = errdefs.ErrCopied
+	ErrReplaced  = errdefs.ErrReplaced
+	ErrRestored  = errdefs.ErrRestored
+	ErrOwnFrozen = errdefs.ErrOwnFrozen
 	// ErrUnwitnessed: nobody says how much of the log was signed already.
-	ErrUnwitnessed = problem.ErrUnwitnessed
-	ErrOverQuota   = problem.ErrOverQuota
-	ErrNoPolicy    = problem.ErrNoPolicy
+	ErrUnwitnessed = errdefs.ErrUnwitnessed
+	ErrOverQuota   = errdefs.ErrOverQuota
+	ErrNoPolicy    = errdefs.ErrNoPolicy
 	// ErrUpstream and the two after it: the registry behind a name does not answer.
-	ErrUpstream        = problem.ErrUpstream
-	ErrUpstreamDenied  = problem.ErrUpstreamDenied
-	ErrUpstreamLimited = problem.ErrUpstreamLimited
+	ErrUpstream        = errdefs.ErrUpstream
+	ErrUpstreamDenied  = errdefs.ErrUpstreamDenied
+	ErrUpstreamLimited = errdefs.ErrUpstreamLimited
 )
 
 // Sentinels of the ledger, for what it refuses to say or to prove.
@@ -78,21 +78,21 @@ var (
 // Sentinels of the API itself.
 var (
 	// ErrNotRunning: nothing listens on the node's socket or address.
-	ErrNotRunning = problem.ErrNotRunning
+	ErrNotRunning = errdefs.ErrNotRunning
 	// ErrManyFetches: the node is to fetch as much as it takes on.
-	ErrManyFetches = problem.ErrManyFetches
+	ErrManyFetches = errdefs.ErrManyFetches
 	// ErrUnauthorized: the request carried no token, or a wrong one.
-	ErrUnauthorized = problem.ErrUnauthorized
+	ErrUnauthorized = errdefs.ErrUnauthorized
 	// ErrRefused: a guard turned the request away (Host or Origin).
-	ErrRefused = problem.ErrRefused
+	ErrRefused = errdefs.ErrRefused
 	// ErrNotYourNode: this caller may use the node, and not stop it.
-	ErrNotYourNode = problem.ErrNotYourNode
+	ErrNotYourNode = errdefs.ErrNotYourNode
 	// ErrKeysAsked: this caller gets no backup, which has the node's keys.
-	ErrKeysAsked = problem.ErrKeysAsked
+	ErrKeysAsked = errdefs.ErrKeysAsked
 	// ErrTooLarge: the body was over 1 MiB.
-	ErrTooLarge = problem.ErrTooLarge
+	ErrTooLarge = errdefs.ErrTooLarge
 	// ErrBroken: the node went away in the middle of its answer.
-	ErrBroken = problem.ErrBroken
+	ErrBroken = errdefs.ErrBroken
 )
 
 const codeInternal = "internal"
@@ -100,7 +100,7 @@ const codeInternal = "internal"
 // Advice is what a command makes of an error: its exit code, and the next step where
 // there is one to tell. ok: the error is a known one.
 func Advice(err error) (exit int, hint string, ok bool) {
-	p, ok := problem.Lookup(err)
+	p, ok := errdefs.Lookup(err)
 	var told *Error
 	if errors.As(err, &told) && told.Hint != "" {
 		p.Hint = told.Hint
@@ -121,7 +121,7 @@ type Error struct {
 func (e *Error) Error() string { return e.Message }
 
 func (e *Error) Unwrap() error {
-	for _, p := range problem.Problems() {
+	for _, p := range errdefs.Problems() {
 		if p.Code != e.Code || e.Code == "" {
 			continue
 		}
@@ -137,9 +137,9 @@ func (e *Error) Unwrap() error {
 func wireError(err error) (*Error, int) {
 	e := &Error{Code: codeInternal, Message: err.Error()}
 	status := http.StatusInternalServerError
-	if p, ok := problem.Lookup(err); ok && p.Code != "" {
+	if p, ok := errdefs.Lookup(err); ok && p.Code != "" {
 		e.Code, status = p.Code, p.Status
-		if general, _ := problem.Lookup(p.Err); p.Hint != general.Hint {
+		if general, _ := errdefs.Lookup(p.Err); p.Hint != general.Hint {
 			e.Hint = p.Hint
 		}
 	}

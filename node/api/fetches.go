@@ -6,21 +6,21 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/dockchains/dockchain/node/internal/keeping"
+	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
 // Images that somebody asked for and does not wait for, as the exchange lists them.
 type (
-	FetchRecord = keeping.Record
-	FetchAsked  = keeping.Request
+	FetchRecord = retention.Record
+	FetchAsked  = retention.Request
 )
 
 // States of a FetchRecord.
 const (
-	FetchWaiting = keeping.Waiting
-	FetchRunning = keeping.Running
-	FetchDone    = keeping.Done
-	FetchFailed  = keeping.Failed
+	FetchWaiting = retention.Waiting
+	FetchRunning = retention.Running
+	FetchDone    = retention.Done
+	FetchFailed  = retention.Failed
 )
 
 // Fetches are those of a node. A [Client] is one.

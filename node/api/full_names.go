@@ -6,11 +6,11 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/dockchains/dockchain/node/internal/rules"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 )
 
 // FullName is an image or an author that a short name may mean.
-type FullName = rules.FullName
+type FullName = trustpolicy.FullName
 
 // FullNames finds what people mean by short names. A [Client] is one.
 type FullNames interface {

@@ -7,18 +7,18 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/dockchains/dockchain/node/internal/keeping"
+	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
 // The images that are here, and what else fills the disk.
 type (
-	ImageHere     = keeping.ImageHere
-	ImagesHere    = keeping.ImagesHere
-	ImagesRequest = keeping.ImagesRequest
-	KindHere      = keeping.KindHere
-	RevokedImage  = keeping.RevokedImage
-	RemoveRequest = keeping.RemoveRequest
-	RemovedImage  = keeping.Removed
+	ImageHere     = retention.ImageHere
+	ImagesHere    = retention.ImagesHere
+	ImagesRequest = retention.ImagesRequest
+	KindHere      = retention.KindHere
+	RevokedImage  = retention.RevokedImage
+	RemoveRequest = retention.RemoveRequest
+	RemovedImage  = retention.Removed
 )
 
 // Stock tells of them. A [Client] is one.

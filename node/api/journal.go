@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/journal"
 )
 
@@ -19,17 +19,17 @@ type (
 	JournalWitness = journal.ProvedWitness
 	JournalFault   = journal.Fault
 	JournalBefore  = journal.Predecessor
-	JournalSeen    = logs.JournalSeen
+	JournalSeen    = authorlog.JournalSeen
 	JournalLost    = journal.LostJournal
 )
 
 // What a witness says of a journal.
 const (
-	JournalSame      = logs.JournalSame
-	JournalAhead     = logs.JournalAhead
-	JournalDifferent = logs.JournalDifferent
-	JournalUnseen    = logs.JournalUnseen
-	JournalNoAnswer  = logs.JournalNoAnswer
+	JournalSame      = authorlog.JournalSame
+	JournalAhead     = authorlog.JournalAhead
+	JournalDifferent = authorlog.JournalDifferent
+	JournalUnseen    = authorlog.JournalUnseen
+	JournalNoAnswer  = authorlog.JournalNoAnswer
 )
 
 // ErrBadJournalProof: it proves no entry of a journal.

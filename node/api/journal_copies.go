@@ -6,14 +6,14 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
 	"github.com/dockchains/dockchain/node/internal/journalcopies"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // Copies of journals: parts of Status, and entries of all of them together.
 type (
-	JournalCopiedTo = answers.JournalCopiedTo
-	JournalCopy     = answers.JournalCopy
+	JournalCopiedTo = views.JournalCopiedTo
+	JournalCopy     = views.JournalCopy
 	HostEntry       = journalcopies.HostEntry
 	HostEntries     = journalcopies.HostEntries
 )

@@ -1,6 +1,6 @@
 package api
 
-import "github.com/dockchains/dockchain/node/internal/answers"
+import "github.com/dockchains/dockchain/node/internal/views"
 
 // JournalEndpoint is a part of Status.
-type JournalEndpoint = answers.JournalEndpoint
+type JournalEndpoint = views.JournalEndpoint

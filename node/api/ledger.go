@@ -11,7 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/tiles"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
 // Prefixes of what everybody may ask, without a token.
@@ -23,21 +23,21 @@ const (
 
 // Kinds of proofs.
 const (
-	ProofLatest = logs.ProofLatest
-	ProofEntry  = logs.ProofEntry
+	ProofLatest = authorlog.ProofLatest
+	ProofEntry  = authorlog.ProofEntry
 )
 
 // MaxProof bounds a proof in bytes.
 const MaxProof = ledger.MaxLatest
 
 // MaxProofFile bounds a file with a proof, which may be in UTF-16.
-const MaxProofFile = logs.MaxProofFile
+const MaxProofFile = authorlog.MaxProofFile
 
 // ErrNoProof: a file that is no proof, or only a part of one.
-var ErrNoProof = logs.ErrNoProof
+var ErrNoProof = authorlog.ErrNoProof
 
 // CheckProof tells what a proof proves. It asks no node.
-func CheckProof(proof []byte) (CheckedProof, error) { return logs.CheckProof(proof) }
+func CheckProof(proof []byte) (CheckedProof, error) { return authorlog.CheckProof(proof) }
 
 // isPublic tells paths that need no token. One that means another path than it
 // says is not among them.

@@ -4,34 +4,34 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/internal/keeping"
+	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
 // Followed images that are loaded into Docker.
 type (
-	InDocker    = keeping.InDocker
-	LoadProblem = keeping.LoadProblem
-	Loader      = keeping.Loader
-	LoadJob     = keeping.LoadJob
-	LoadLayer   = keeping.LoadLayer
-	LoadReport  = keeping.LoadReport
-	Loaded      = keeping.Loaded
+	InDocker    = retention.InDocker
+	LoadProblem = retention.LoadProblem
+	Loader      = retention.Loader
+	LoadJob     = retention.LoadJob
+	LoadLayer   = retention.LoadLayer
+	LoadReport  = retention.LoadReport
+	Loaded      = retention.Loaded
 )
 
 // States of an InDocker, and of a LoadReport.
 const (
-	LoadWaiting   = keeping.LoadWaiting
-	LoadUnpacking = keeping.LoadUnpacking
-	LoadDone      = keeping.LoadDone
-	LoadRemoved   = keeping.LoadRemoved
-	LoadRefused   = keeping.LoadRefused
-	LoadNoRoom    = keeping.LoadNoRoom
-	LoadFailed    = keeping.LoadFailed
-	LoadNoEngine  = keeping.LoadNoEngine
+	LoadWaiting   = retention.LoadWaiting
+	LoadUnpacking = retention.LoadUnpacking
+	LoadDone      = retention.LoadDone
+	LoadRemoved   = retention.LoadRemoved
+	LoadRefused   = retention.LoadRefused
+	LoadNoRoom    = retention.LoadNoRoom
+	LoadFailed    = retention.LoadFailed
+	LoadNoEngine  = retention.LoadNoEngine
 )
 
 // LoadReportEvery is how often a loader says that it is still unpacking.
-const LoadReportEvery = keeping.LoadReportInterval
+const LoadReportEvery = retention.LoadReportInterval
 
 // Loads hands out images to load into Docker. A [Client] does it.
 type Loads interface {

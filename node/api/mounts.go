@@ -7,31 +7,31 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/early"
+	"github.com/dockchains/dockchain/node/internal/lazypull"
 )
 
 // Layers that are mounted for podman.
 type (
-	Mount        = early.Mount
-	MountState   = early.MountState
-	MountSource  = early.MountSource
-	MountStatus  = early.MountStatus
-	MountsPlan   = early.MountsPlan
-	MountsReport = early.MountsReport
-	MountsStatus = early.MountsStatus
-	PieceRequest = early.PieceRequest
+	Mount        = lazypull.Mount
+	MountState   = lazypull.MountState
+	MountSource  = lazypull.MountSource
+	MountStatus  = lazypull.MountStatus
+	MountsPlan   = lazypull.MountsPlan
+	MountsReport = lazypull.MountsReport
+	MountsStatus = lazypull.MountsStatus
+	PieceRequest = lazypull.PieceRequest
 )
 
 // States of a mount.
 const (
-	MountEarly    = early.Early
-	MountWhole    = early.Whole
-	MountFailed   = early.Failed
-	MountReleased = early.Released
+	MountEarly    = lazypull.Early
+	MountWhole    = lazypull.Whole
+	MountFailed   = lazypull.Failed
+	MountReleased = lazypull.Released
 )
 
 // LayerID is what podman calls a layer on top of another one; the lowest has none below it.
-func LayerID(parent string, diffID digest.Digest) string { return early.LayerID(parent, diffID) }
+func LayerID(parent string, diffID digest.Digest) string { return lazypull.LayerID(parent, diffID) }
 
 // Mounts tells the service that mounts layers what to do. A [Client] does it.
 type Mounts interface {

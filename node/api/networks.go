@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/members"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -23,15 +23,15 @@ type (
 
 // Errors of private networks.
 var (
-	ErrNotMember      = problem.ErrNotMember
-	ErrReadOnlyMember = problem.ErrReadOnlyMember
-	ErrNotFounder     = problem.ErrNotFounder
-	ErrNoMember       = problem.ErrNoMember
-	ErrMemberExists   = problem.ErrMemberExists
-	ErrNetworkTaken   = problem.ErrNetworkTaken
-	ErrNoNetwork      = problem.ErrNoNetwork
-	ErrBadInvitation  = problem.ErrBadInvitation
-	ErrFromPrivate    = problem.ErrFromPrivate
+	ErrNotMember      = errdefs.ErrNotMember
+	ErrReadOnlyMember = errdefs.ErrReadOnlyMember
+	ErrNotFounder     = errdefs.ErrNotFounder
+	ErrNoMember       = errdefs.ErrNoMember
+	ErrMemberExists   = errdefs.ErrMemberExists
+	ErrNetworkTaken   = errdefs.ErrNetworkTaken
+	ErrNoNetwork      = errdefs.ErrNoNetwork
+	ErrBadInvitation  = errdefs.ErrBadInvitation
+	ErrFromPrivate    = errdefs.ErrFromPrivate
 )
 
 // IsMemberName reports whether a member of a private network can have a name. Networks have such names too.

@@ -4,13 +4,13 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/internal/keeping"
+	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
 // Images that members of a site fetch before anybody pulls them.
 type (
-	PreheatRequest = keeping.PreheatRequest
-	Preheated      = keeping.Preheated
+	PreheatRequest = retention.PreheatRequest
+	Preheated      = retention.Preheated
 )
 
 // Preheating has members of the site fetch images, and returns when they have ended. A [Client] does it.

@@ -8,14 +8,14 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // Repositories are those of the local registry.
 type (
-	Repository         = answers.Repository
-	RepositoryTag      = answers.RepositoryTag
-	RepositorySettings = answers.RepositorySettings
+	Repository         = views.Repository
+	RepositoryTag      = views.RepositoryTag
+	RepositorySettings = views.RepositorySettings
 )
 
 // Shelf is the local registry, as far as the API shows it.

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // router is an http.ServeMux that remembers its patterns.
@@ -52,7 +52,7 @@ type ErrorCode struct {
 // ErrorCodes are all of them, for the manual.
 func ErrorCodes() []ErrorCode {
 	codes := []ErrorCode{{codeInternal, http.StatusInternalServerError, "anything else; the message says what"}}
-	for _, p := range problem.Problems() {
+	for _, p := range errdefs.Problems() {
 		if p.Code != "" && !slices.ContainsFunc(codes, func(c ErrorCode) bool { return c.Code == p.Code }) {
 			codes = append(codes, ErrorCode{p.Code, p.Status, p.Err.Error()})
 		}

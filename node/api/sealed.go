@@ -4,16 +4,16 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/journalcopies"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/internal/sealing"
 	"github.com/dockchains/dockchain/node/journal"
 )
 
 // Documents and journals that only some people can read.
 type (
-	Sealed           = logs.Sealed
+	Sealed           = authorlog.Sealed
 	Trustees         = sealing.Trustees
 	ReaderKeyRequest = sealing.ReaderKeyRequest
 	SealRequest      = sealing.SealRequest
@@ -29,8 +29,8 @@ type (
 
 // Why something cannot be read.
 var (
-	ErrSealed      = problem.ErrSealed
-	ErrNoReaderKey = problem.ErrNoReaderKey
+	ErrSealed      = errdefs.ErrSealed
+	ErrNoReaderKey = errdefs.ErrNoReaderKey
 )
 
 // MaxStretch bounds the proof of a stretch, in bytes.

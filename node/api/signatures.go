@@ -10,28 +10,28 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
 // ProofSignatures is the kind of a proof of who signed an image.
-const ProofSignatures = logs.ProofSignatures
+const ProofSignatures = authorlog.ProofSignatures
 
 // MaxSignaturesFile bounds a file with such a proof in bytes.
-const MaxSignaturesFile = logs.MaxSignaturesFile
+const MaxSignaturesFile = authorlog.MaxSignaturesFile
 
 // What a proof of signatures proves, and by what it is judged.
 type (
-	Checking          = logs.Checking
-	CheckedSignatures = logs.CheckedSignatures
-	CheckedSignature  = logs.CheckedSignature
-	CheckedRule       = logs.CheckedRule
-	CheckedWitness    = logs.CheckedWitness
+	Checking          = authorlog.Checking
+	CheckedSignatures = authorlog.CheckedSignatures
+	CheckedSignature  = authorlog.CheckedSignature
+	CheckedRule       = authorlog.CheckedRule
+	CheckedWitness    = authorlog.CheckedWitness
 )
 
 // CheckSignatures tells who signed an image, by a proof, and what the user's rules say. It
 // asks no node.
 func CheckSignatures(proof []byte, by Checking) (CheckedSignatures, error) {
-	return logs.CheckSignatures(proof, by)
+	return authorlog.CheckSignatures(proof, by)
 }
 
 // signaturesProver is a Backend that proves who signed an image.
@@ -49,7 +49,7 @@ func (c *Client) ProveSignatures(ctx context.Context, target, format string) (Le
 }
 
 // ProofType is the media type of a proof of signatures beside an image, and its artifact type.
-const ProofType = logs.ProofType
+const ProofType = authorlog.ProofType
 
 // AttachedProof is a proof that is stored beside its image.
 type AttachedProof struct {
@@ -79,7 +79,7 @@ func (s *server) attachProof(w http.ResponseWriter, r *http.Request) {
 		if err != nil {
 			return out, err
 		}
-		subject, err := logs.ProvedImage(p)
+		subject, err := authorlog.ProvedImage(p)
 		if err != nil {
 			return out, err
 		}

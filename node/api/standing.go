@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/dockchains/dockchain/node/internal/rules"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -13,13 +13,13 @@ import (
 type (
 	Standing           = runs.Standing
 	RanSaid            = runs.Said
-	Standings          = rules.Standings
-	Counted            = rules.Counted
-	RepositoryStanding = rules.RepositoryStanding
-	JudgementRequest   = rules.JudgementRequest
-	RanReport          = rules.RanReport
-	Reports            = rules.Reports
-	ReportsRequest     = rules.ReportsRequest
+	Standings          = trustpolicy.Standings
+	Counted            = trustpolicy.Counted
+	RepositoryStanding = trustpolicy.RepositoryStanding
+	JudgementRequest   = trustpolicy.JudgementRequest
+	RanReport          = trustpolicy.RanReport
+	Reports            = trustpolicy.Reports
+	ReportsRequest     = trustpolicy.ReportsRequest
 )
 
 // Judgements are whose word on images counts. A [Client] is one.

@@ -11,18 +11,18 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // Wire types of the statistics.
 type (
-	StatsRequest     = answers.StatsRequest
-	StatsPage        = answers.StatsPage
-	RepositoryStats  = answers.RepositoryStats
-	RepositoryDetail = answers.RepositoryDetail
-	StatsDay         = answers.StatsDay
-	StatsTag         = answers.StatsTag
-	StatsActor       = answers.StatsActor
+	StatsRequest     = views.StatsRequest
+	StatsPage        = views.StatsPage
+	RepositoryStats  = views.RepositoryStats
+	RepositoryDetail = views.RepositoryDetail
+	StatsDay         = views.StatsDay
+	StatsTag         = views.StatsTag
+	StatsActor       = views.StatsActor
 )
 
 // Statistics is what registries told of their repositories. A [Client] is one.

@@ -6,24 +6,24 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/dockchains/dockchain/node/internal/keeping"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
 // What is kept on the disk and why, as the exchange has it.
 type (
-	PinRequest     = keeping.PinRequest
-	Pin            = keeping.Pin
-	Pins           = keeping.Pins
-	Followed       = keeping.Followed
-	CollectRequest = keeping.CollectRequest
-	Collected      = keeping.Collected
-	CollectedItem  = keeping.CollectedItem
-	StorageStatus  = keeping.StorageStatus
+	PinRequest     = retention.PinRequest
+	Pin            = retention.Pin
+	Pins           = retention.Pins
+	Followed       = retention.Followed
+	CollectRequest = retention.CollectRequest
+	Collected      = retention.Collected
+	CollectedItem  = retention.CollectedItem
+	StorageStatus  = retention.StorageStatus
 )
 
 // ErrStorageQuota: what is kept leaves no room for more.
-var ErrStorageQuota = problem.ErrStorageQuota
+var ErrStorageQuota = errdefs.ErrStorageQuota
 
 // storageBackend is the part of a Backend that keeps things.
 type storageBackend interface {

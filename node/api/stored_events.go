@@ -7,20 +7,20 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // Wire types of the events that are kept.
 type (
-	KeptEventsRequest = answers.KeptEventsRequest
-	KeptEvent         = answers.KeptEvent
-	KeptEventsPage    = answers.KeptEventsPage
+	KeptEventsRequest = views.KeptEventsRequest
+	KeptEvent         = views.KeptEvent
+	KeptEventsPage    = views.KeptEventsPage
 )
 
 // Kinds of events that are kept.
 const (
-	OddEvents  = answers.OddEvents
-	DeadEvents = answers.DeadEvents
+	OddEvents  = views.OddEvents
+	DeadEvents = views.DeadEvents
 )
 
 // storedEvents answers GET /api/v1/events/{odd|dead}?after=ID&n=LIMIT.

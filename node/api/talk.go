@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/talk"
 	"github.com/dockchains/dockchain/node/markdown"
 )
@@ -24,7 +24,7 @@ type (
 )
 
 // ErrNoQuestions says that a repository or a thread takes no text of yours now.
-var ErrNoQuestions = problem.ErrNoQuestions
+var ErrNoQuestions = errdefs.ErrNoQuestions
 
 // TidyTalk makes a text fit to be sent, or says why it is not. JSON would hide bytes that are not UTF-8.
 func TidyTalk(text string) (string, error) { return talk.NormalizeText(text) }

@@ -8,17 +8,17 @@ import (
 	"net/http"
 	"net/url"
 
-	"github.com/dockchains/dockchain/node/internal/rules"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/node/people"
 )
 
 // Whom this node's user trusts, as the exchange has it.
 type (
-	TrustStatus   = rules.TrustStatus
-	TrustedPerson = rules.TrustedPerson
-	TrustedKey    = rules.TrustedKey
-	TrustRequest  = rules.TrustRequest
-	TrustRule     = rules.TrustRule
+	TrustStatus   = trustpolicy.TrustStatus
+	TrustedPerson = trustpolicy.TrustedPerson
+	TrustedKey    = trustpolicy.TrustedKey
+	TrustRequest  = trustpolicy.TrustRequest
+	TrustRule     = trustpolicy.TrustRule
 )
 
 // Errors of people and rules.

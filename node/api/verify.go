@@ -5,14 +5,14 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/dockchains/dockchain/node/internal/rules"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 )
 
 // The wire types of verify.
 type (
-	VerifyRequest = rules.VerifyRequest
-	Checked       = rules.Checked
-	CheckedAll    = rules.CheckedAll
+	VerifyRequest = trustpolicy.VerifyRequest
+	Checked       = trustpolicy.Checked
+	CheckedAll    = trustpolicy.CheckedAll
 )
 
 // Images verifies images wherever they are. A [Client] is one.

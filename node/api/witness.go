@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
 func (s *server) witness(w http.ResponseWriter, r *http.Request) {
@@ -46,9 +46,9 @@ func (s *server) explainPolicy(w http.ResponseWriter, r *http.Request) {
 
 // What a witness of a PolicyStatus did.
 const (
-	AnswerCosigned = logs.AnswerCosigned
-	AnswerRefused  = logs.AnswerRefused
-	AnswerNone     = logs.AnswerNone
+	AnswerCosigned = authorlog.AnswerCosigned
+	AnswerRefused  = authorlog.AnswerRefused
+	AnswerNone     = authorlog.AnswerNone
 )
 
 // Sighting tells what witnesses have seen of an image's release, or of an

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/durable"
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/ledger/openpgp"
 	"github.com/dockchains/dockchain/node/gpg"
 	"github.com/dockchains/dockchain/node/transport"
@@ -89,7 +89,7 @@ func Save(ctx context.Context, e Saver, s Saving) (Saved, error) {
 }
 
 // keyIDRegexp is the id of a key as people write it, or a fingerprint.
-var keyIDRegexp = grammar.New(`^(?:0[xX])?([0-9a-fA-F]{8,40})!?$`)
+var keyIDRegexp = lazyregexp.New(`^(?:0[xX])?([0-9a-fA-F]{8,40})!?$`)
 
 // sign writes the signature beside a file, named by the last 8 digits of the key.
 func sign(ctx context.Context, file, key string) (string, error) {

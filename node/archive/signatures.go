@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/ledger/openpgp"
 	"github.com/dockchains/dockchain/node/transport"
 )
@@ -117,7 +117,7 @@ func (s *signatures) addNamed(files []string) error {
 
 // imageMarkers are names by which files in an archive of images are known, and not one with
 // archives in it. Layers are called layer.tar or by their digests.
-var imageMarkers = grammar.New(`^(manifest\.json|index\.json|oci-layout|repositories|VERSION|json|layer\.tar|(sha256:)?[0-9a-f]{64}(\.json|\.tar(\.gz)?)?)$`)
+var imageMarkers = lazyregexp.New(`^(manifest\.json|index\.json|oci-layout|repositories|VERSION|json|layer\.tar|(sha256:)?[0-9a-f]{64}(\.json|\.tar(\.gz)?)?)$`)
 
 // maxProbedFiles bounds the files that are looked at to find out what a file is.
 const maxProbedFiles = 1000

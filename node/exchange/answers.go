@@ -1,42 +1,42 @@
 package exchange
 
-import "github.com/dockchains/dockchain/node/internal/answers"
+import "github.com/dockchains/dockchain/node/internal/views"
 
-// From answers.
+// From views.
 type (
-	JournalEndpoint    = answers.JournalEndpoint
-	KeptEventsRequest  = answers.KeptEventsRequest
-	KeptEvent          = answers.KeptEvent
-	KeptEventsPage     = answers.KeptEventsPage
-	RegistryEvent      = answers.RegistryEvent
-	StatsRequest       = answers.StatsRequest
-	StatsPage          = answers.StatsPage
-	RepositoryStats    = answers.RepositoryStats
-	RepositoryDetail   = answers.RepositoryDetail
-	StatsDay           = answers.StatsDay
-	StatsTag           = answers.StatsTag
-	StatsActor         = answers.StatsActor
-	Repository         = answers.Repository
-	RepositoryTag      = answers.RepositoryTag
-	RepositorySettings = answers.RepositorySettings
-	JournalCopiedTo    = answers.JournalCopiedTo
-	JournalCopy        = answers.JournalCopy
-	Status             = answers.Status
-	Addresses          = answers.Addresses
+	JournalEndpoint    = views.JournalEndpoint
+	KeptEventsRequest  = views.KeptEventsRequest
+	KeptEvent          = views.KeptEvent
+	KeptEventsPage     = views.KeptEventsPage
+	RegistryEvent      = views.RegistryEvent
+	StatsRequest       = views.StatsRequest
+	StatsPage          = views.StatsPage
+	RepositoryStats    = views.RepositoryStats
+	RepositoryDetail   = views.RepositoryDetail
+	StatsDay           = views.StatsDay
+	StatsTag           = views.StatsTag
+	StatsActor         = views.StatsActor
+	Repository         = views.Repository
+	RepositoryTag      = views.RepositoryTag
+	RepositorySettings = views.RepositorySettings
+	JournalCopiedTo    = views.JournalCopiedTo
+	JournalCopy        = views.JournalCopy
+	Status             = views.Status
+	Addresses          = views.Addresses
 )
 
-// From answers.
+// From views.
 const (
-	OddEvents    = answers.OddEvents
-	DeadEvents   = answers.DeadEvents
-	ActionPush   = answers.ActionPush
-	ActionPull   = answers.ActionPull
-	ActionMount  = answers.ActionMount
-	ActionDelete = answers.ActionDelete
-	SortPulls    = answers.SortPulls
-	SortPushes   = answers.SortPushes
-	SortStars    = answers.SortStars
-	SortName     = answers.SortName
-	SortLastPull = answers.SortLastPull
-	SortLastPush = answers.SortLastPush
+	OddEvents    = views.OddEvents
+	DeadEvents   = views.DeadEvents
+	ActionPush   = views.ActionPush
+	ActionPull   = views.ActionPull
+	ActionMount  = views.ActionMount
+	ActionDelete = views.ActionDelete
+	SortPulls    = views.SortPulls
+	SortPushes   = views.SortPushes
+	SortStars    = views.SortStars
+	SortName     = views.SortName
+	SortLastPull = views.SortLastPull
+	SortLastPush = views.SortLastPush
 )

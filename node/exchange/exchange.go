@@ -7,7 +7,7 @@
 //	gossip   logs             > ledger.Extend (verifies) > index.Apply
 //
 // Nothing that comes from a peer is believed: a release counts when the verdict says so
-// (package logs), a document when its digest matches, a layer when its pieces and then
+// (package authorlog), a document when its digest matches, a layer when its pieces and then
 // its whole digest do, and an image when the torrents derived from its bytes are those
 // its author signed.
 package exchange
@@ -26,13 +26,13 @@ import (
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/ledger/witness"
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/rules"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 
 	"github.com/dockchains/dockchain/node/internal/domains"
 
-	"github.com/dockchains/dockchain/node/internal/keeping"
+	"github.com/dockchains/dockchain/node/internal/retention"
 
 	"github.com/dockchains/dockchain/node/internal/journalcopies"
 	"github.com/dockchains/dockchain/node/internal/mirror"
@@ -127,7 +127,7 @@ type Outside struct {
 type Exchange struct {
 	Config
 	log           *slog.Logger
-	rooms         *keeping.Room // and all that it stands on
+	rooms         *retention.Room // and all that it stands on
 	journalcopies *journalcopies.Copier
 }
 
@@ -149,7 +149,7 @@ func New(ctx context.Context, cfg Config, log *slog.Logger) (*Exchange, error) {
 
 // Rooms are those that do the work. Package node connects the doors to them, also to those that
 // came after the methods of an Exchange.
-func (x *Exchange) Rooms() *keeping.Room { return x.rooms }
+func (x *Exchange) Rooms() *retention.Room { return x.rooms }
 
 // open opens the rooms, each of which knows those before it.
 func (x *Exchange) open() error {
@@ -161,7 +161,7 @@ func (x *Exchange) open() error {
 	if err != nil {
 		return err
 	}
-	l, err := logs.Open(peers.New(d, x.log), t, logs.Config{Rule: x.Rule, Quota: x.Quota}, x.log)
+	l, err := authorlog.Open(peers.New(d, x.log), t, authorlog.Config{Rule: x.Rule, Quota: x.Quota}, x.log)
 	if err != nil {
 		return err
 	}
@@ -177,7 +177,7 @@ func (x *Exchange) open() error {
 		return err
 	}
 	x.journalcopies = journalcopies.New(d, l.Catalog, x.JournalCopying, x.log)
-	x.rooms, err = keeping.Open(rules.Open(m, x.TrustFile, x.Images, x.log), x.Storage, x.Shelf, x.log)
+	x.rooms, err = retention.Open(trustpolicy.Open(m, x.TrustFile, x.Images, x.log), x.Storage, x.Shelf, x.log)
 	return err
 }
 

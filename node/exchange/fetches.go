@@ -3,26 +3,26 @@ package exchange
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/keeping"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
 // Images that somebody asked for and does not wait for.
 type (
-	FetchRecord = keeping.Record
-	FetchAsked  = keeping.Request
+	FetchRecord = retention.Record
+	FetchAsked  = retention.Request
 )
 
 // States of a FetchRecord.
 const (
-	FetchWaiting = keeping.Waiting
-	FetchRunning = keeping.Running
-	FetchDone    = keeping.Done
-	FetchFailed  = keeping.Failed
+	FetchWaiting = retention.Waiting
+	FetchRunning = retention.Running
+	FetchDone    = retention.Done
+	FetchFailed  = retention.Failed
 )
 
 // ErrManyFetches: there are as many as there may be.
-var ErrManyFetches = problem.ErrManyFetches
+var ErrManyFetches = errdefs.ErrManyFetches
 
 // AskFetch has an image fetched, whoever waits for it, and after a restart too.
 func (x *Exchange) AskFetch(ctx context.Context, req FetchAsked) (FetchRecord, error) {

@@ -6,17 +6,17 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/witness"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 
+	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/roomtest"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // steadyAuthor is the same one in every process that a fuzz target runs in.
-func steadyAuthor(t testing.TB) *roomtest.Author {
+func steadyAuthor(t testing.TB) *nodetest.Author {
 	t.Helper()
-	a := &roomtest.Author{Ledger: ledger.New(ledger.NewMem(), "public"), Key: ledgertest.Key(1)}
+	a := &nodetest.Author{Ledger: ledger.New(ledger.NewMem(), "public"), Key: ledgertest.Key(1)}
 	a.ID = ledgertest.Author(t, a.Ledger, a.Key)
 	return a
 }
@@ -24,14 +24,14 @@ func steadyAuthor(t testing.TB) *roomtest.Author {
 // newListener is an exchange that hears and answers peers, and asks nobody.
 func newListener(t testing.TB) *Exchange {
 	t.Helper()
-	d := roomtest.Domains(t)
+	d := nodetest.Domains(t)
 	w, err := witness.New(witness.Config{Name: "w", Key: d.Me.Key, Logs: witness.Authors(d.Ledger), Store: d.Store.Witness()})
 	if err != nil {
 		t.Fatal(err)
 	}
 	x, err := New(t.Context(), Config{
 		Me: *d.Me, Store: d.Store, Blobs: d.Blobs, Index: d.Index, Ledger: d.Ledger, Reputation: d.Reputation, Witness: w,
-	}, roomtest.DiscardLogger)
+	}, nodetest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +43,7 @@ func newListener(t testing.TB) *Exchange {
 func FuzzGossip(f *testing.F) {
 	x := newListener(f)
 	honest := steadyAuthor(f)
-	older, last := honest.Release(f, "1", roomtest.FakeInfohash), honest.Release(f, "2", roomtest.FakeInfohash)
+	older, last := honest.Release(f, "1", nodetest.FakeInfohash), honest.Release(f, "2", nodetest.FakeInfohash)
 	head, err := honest.Ledger.Head(honest.ID)
 	if err != nil {
 		f.Fatal(err)
@@ -59,7 +59,7 @@ func FuzzGossip(f *testing.F) {
 	f.Add(last.Encode())
 	f.Add([]byte(`{"fork":`))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if x.rooms.Syncer.ValidateGossip(t.Context(), "peer", b) == logs.Accept {
+		if x.rooms.Syncer.ValidateGossip(t.Context(), "peer", b) == authorlog.Accept {
 			p, err := ledger.DecodeProved(b)
 			if err != nil {
 				t.Fatalf("accepted %q: %v", b, err)
@@ -69,7 +69,7 @@ func FuzzGossip(f *testing.F) {
 			}
 			x.rooms.Syncer.Receive(t.Context(), "peer", b)
 		}
-		if x.rooms.Forks.ValidateEvidence(t.Context(), "peer", b) == logs.Accept || x.rooms.Validator.IsFrozen(honest.ID) {
+		if x.rooms.Forks.ValidateEvidence(t.Context(), "peer", b) == authorlog.Accept || x.rooms.Validator.IsFrozen(honest.ID) {
 			t.Errorf("%q convicts somebody", b)
 		}
 	})
@@ -78,17 +78,17 @@ func FuzzGossip(f *testing.F) {
 // A record of the DHT is taken only under the key that its author may write.
 func FuzzRecord(f *testing.F) {
 	a := steadyAuthor(f)
-	p := a.Release(f, "1", roomtest.FakeInfohash)
-	ih, err := metainfo.ParseInfohash(roomtest.FakeInfohash)
+	p := a.Release(f, "1", nodetest.FakeInfohash)
+	ih, err := metainfo.ParseInfohash(nodetest.FakeInfohash)
 	if err != nil {
 		f.Fatal(err)
 	}
 	key := peers.RecordKey(ih, a.ID)
 	f.Add(key, p.Encode())
-	f.Add("/release/"+roomtest.FakeInfohash+"/", p.Encode())
+	f.Add("/release/"+nodetest.FakeInfohash+"/", p.Encode())
 	f.Add("/release//"+string(a.ID), []byte("{}"))
 	f.Fuzz(func(t *testing.T, k string, value []byte) {
-		if (logs.Records{}).Validate(k, value) != nil {
+		if (authorlog.Records{}).Validate(k, value) != nil {
 			return
 		}
 		if got, err := ledger.DecodeProved(value); err != nil || k != key || string(got.Entry) != string(p.Entry) {
@@ -100,7 +100,7 @@ func FuzzRecord(f *testing.F) {
 // Nothing is here, so no question is answered, and none harms.
 func FuzzQuestions(f *testing.F) {
 	x := newListener(f)
-	f.Add([]byte(`{"infohash":"` + roomtest.FakeInfohash + `"}`))
+	f.Add([]byte(`{"infohash":"` + nodetest.FakeInfohash + `"}`))
 	f.Add([]byte(`{"author":"` + string(x.Me.ID) + `","repo":"app","tag":"1"}`))
 	f.Add([]byte(`{"author":"","repo":"","tag":""}`))
 	f.Add([]byte(`{"id":"1","image":"quay.io/org/app:1","ref":"quay.io/org/app:1","age":1000}`))

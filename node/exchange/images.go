@@ -3,13 +3,13 @@ package exchange
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/keeping"
+	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
 // Kinds of what fills the disk besides images.
 const (
-	KindUnfinished = keeping.KindUnfinished
-	KindDatabase   = keeping.KindDatabase
+	KindUnfinished = retention.KindUnfinished
+	KindDatabase   = retention.KindDatabase
 )
 
 // ListImages lists the images that are here, the largest first, and what fills the blob store.

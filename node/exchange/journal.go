@@ -4,23 +4,23 @@ import (
 	"context"
 
 	"github.com/dockchains/dockchain/ledger/witness"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
 // The journal of a node, as its witnesses see it.
 type (
-	Journal       = logs.Journal
-	SignedJournal = logs.SignedJournal
-	JournalSeen   = logs.JournalSeen
+	Journal       = authorlog.Journal
+	SignedJournal = authorlog.SignedJournal
+	JournalSeen   = authorlog.JournalSeen
 )
 
 // What a witness says of a journal.
 const (
-	JournalSame      = logs.JournalSame
-	JournalAhead     = logs.JournalAhead
-	JournalDifferent = logs.JournalDifferent
-	JournalUnseen    = logs.JournalUnseen
-	JournalNoAnswer  = logs.JournalNoAnswer
+	JournalSame      = authorlog.JournalSame
+	JournalAhead     = authorlog.JournalAhead
+	JournalDifferent = authorlog.JournalDifferent
+	JournalUnseen    = authorlog.JournalUnseen
+	JournalNoAnswer  = authorlog.JournalNoAnswer
 )
 
 // KeepJournal has the witnesses of this author's log cosign a journal, until ctx ends.
@@ -34,12 +34,12 @@ func (x *Exchange) CheckJournal(ctx context.Context, j SignedJournal) []JournalS
 }
 
 // KnownJournals asks them which journals of this author they cosigned.
-func (x *Exchange) KnownJournals(ctx context.Context, j logs.JournalQuerySigner) []witness.KnownJournal {
+func (x *Exchange) KnownJournals(ctx context.Context, j authorlog.JournalQuerySigner) []witness.KnownJournal {
 	return x.rooms.Witnesses.KnownJournals(ctx, j)
 }
 
 // JournalCosignedBy is how many entries witnesses have seen, and how many of them have.
-func JournalCosignedBy(seen []JournalSeen) (size uint64, by int) { return logs.CosignedBy(seen) }
+func JournalCosignedBy(seen []JournalSeen) (size uint64, by int) { return authorlog.CosignedBy(seen) }
 
 // HasWitnesses tells whether there are any to ask.
 func (x *Exchange) HasWitnesses() bool { return len(x.rooms.Witnesses.Set.Clients) > 0 }

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/p2p/swarm"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -37,7 +37,7 @@ func (x *Exchange) AppendProposal(ctx context.Context, proposal string) (Said, e
 
 // Attest says something about an image.
 func (x *Exchange) Attest(ctx context.Context, req AttestRequest) (Said, error) {
-	return x.rooms.Signer.Attest(ctx, req, logs.SourcesOf(x.rooms.Puller, x.Pushed))
+	return x.rooms.Signer.Attest(ctx, req, authorlog.SourcesOf(x.rooms.Puller, x.Pushed))
 }
 
 // Author tells who speaks for an author.
@@ -102,7 +102,7 @@ func (x *Exchange) Contradicted(ctx context.Context, origin string, theirs []byt
 
 // Endorse stands by an image.
 func (x *Exchange) Endorse(ctx context.Context, req EndorseRequest) (Said, error) {
-	return x.rooms.Signer.Endorse(ctx, req, logs.SourcesOf(x.rooms.Puller, x.Pushed))
+	return x.rooms.Signer.Endorse(ctx, req, authorlog.SourcesOf(x.rooms.Puller, x.Pushed))
 }
 
 // ExplainPolicy reads a policy and, if that is wanted, asks its witnesses to

@@ -4,14 +4,14 @@ import (
 	"os"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/domains"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/rules"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 
-	"github.com/dockchains/dockchain/node/internal/keeping"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/retention"
 
 	"github.com/dockchains/dockchain/node/internal/mirror"
 
@@ -34,9 +34,9 @@ type (
 	PeerStatus  = domains.PeerStatus
 )
 
-// From problem.
+// From errdefs.
 type (
-	RejectedError = problem.RejectedError
+	RejectedError = errdefs.RejectedError
 )
 
 // From site.
@@ -46,53 +46,53 @@ type (
 	SiteStatus = mirror.Status
 )
 
-// From problem.
+// From errdefs.
 var (
-	ErrBadRequest      = problem.ErrBadRequest
-	ErrBehind          = problem.ErrBehind
-	ErrCopied          = problem.ErrCopied
-	ErrDiverged        = problem.ErrDiverged
-	ErrElsewhere       = problem.ErrElsewhere
-	ErrEngineDenied    = problem.ErrEngineDenied
-	ErrGarbage         = problem.ErrMalformed
-	ErrAliasTaken      = problem.ErrAliasTaken
-	ErrNameTaken       = problem.ErrNameTaken
-	ErrNeedsOthers     = problem.ErrNeedsOthers
-	ErrNoAlias         = problem.ErrNoAlias
-	ErrNoEngine        = problem.ErrNoEngine
-	ErrNoPolicy        = problem.ErrNoPolicy
-	ErrNoSpace         = problem.ErrNoSpace
-	ErrNotFound        = problem.ErrNotFound
-	ErrNotGiven        = problem.ErrNotGiven
-	ErrNotOpen         = problem.ErrNotOpen
-	ErrUndecided       = problem.ErrUndecided
-	ErrNotLoaded       = problem.ErrNotLoaded
-	ErrNotYours        = problem.ErrNotYours
-	ErrSiteSecret      = problem.ErrSiteSecret
-	ErrOffline         = problem.ErrOffline
-	ErrOverQuota       = problem.ErrOverQuota
-	ErrOwnFrozen       = problem.ErrOwnFrozen
-	ErrPaused          = problem.ErrPaused
-	ErrDamaged         = problem.ErrDamaged
-	ErrRejected        = problem.ErrRejected
-	ErrReplaced        = problem.ErrReplaced
-	ErrRestored        = problem.ErrRestored
-	ErrStorageQuota    = problem.ErrStorageQuota
-	ErrTimeout         = problem.ErrTimeout
-	ErrUnknownHash     = problem.ErrUnknownHash
-	ErrUnwitnessed     = problem.ErrUnwitnessed
-	ErrUpstream        = problem.ErrUpstream
-	ErrUpstreamDenied  = problem.ErrUpstreamDenied
-	ErrUpstreamLimited = problem.ErrUpstreamLimited
+	ErrBadRequest      = errdefs.ErrBadRequest
+	ErrBehind          = errdefs.ErrBehind
+	ErrCopied          = errdefs.ErrCopied
+	ErrDiverged        = errdefs.ErrDiverged
+	ErrElsewhere       = errdefs.ErrElsewhere
+	ErrEngineDenied    = errdefs.ErrEngineDenied
+	ErrGarbage         = errdefs.ErrMalformed
+	ErrAliasTaken      = errdefs.ErrAliasTaken
+	ErrNameTaken       = errdefs.ErrNameTaken
+	ErrNeedsOthers     = errdefs.ErrNeedsOthers
+	ErrNoAlias         = errdefs.ErrNoAlias
+	ErrNoEngine        = errdefs.ErrNoEngine
+	ErrNoPolicy        = errdefs.ErrNoPolicy
+	ErrNoSpace         = errdefs.ErrNoSpace
+	ErrNotFound        = errdefs.ErrNotFound
+	ErrNotGiven        = errdefs.ErrNotGiven
+	ErrNotOpen         = errdefs.ErrNotOpen
+	ErrUndecided       = errdefs.ErrUndecided
+	ErrNotLoaded       = errdefs.ErrNotLoaded
+	ErrNotYours        = errdefs.ErrNotYours
+	ErrSiteSecret      = errdefs.ErrSiteSecret
+	ErrOffline         = errdefs.ErrOffline
+	ErrOverQuota       = errdefs.ErrOverQuota
+	ErrOwnFrozen       = errdefs.ErrOwnFrozen
+	ErrPaused          = errdefs.ErrPaused
+	ErrDamaged         = errdefs.ErrDamaged
+	ErrRejected        = errdefs.ErrRejected
+	ErrReplaced        = errdefs.ErrReplaced
+	ErrRestored        = errdefs.ErrRestored
+	ErrStorageQuota    = errdefs.ErrStorageQuota
+	ErrTimeout         = errdefs.ErrTimeout
+	ErrUnknownHash     = errdefs.ErrUnknownHash
+	ErrUnwitnessed     = errdefs.ErrUnwitnessed
+	ErrUpstream        = errdefs.ErrUpstream
+	ErrUpstreamDenied  = errdefs.ErrUpstreamDenied
+	ErrUpstreamLimited = errdefs.ErrUpstreamLimited
 )
 
 // From approval.
 type (
-	TrustStatus   = rules.TrustStatus
-	TrustedPerson = rules.TrustedPerson
-	TrustedKey    = rules.TrustedKey
-	TrustRequest  = rules.TrustRequest
-	TrustRule     = rules.TrustRule
+	TrustStatus   = trustpolicy.TrustStatus
+	TrustedPerson = trustpolicy.TrustedPerson
+	TrustedKey    = trustpolicy.TrustedKey
+	TrustRequest  = trustpolicy.TrustRequest
+	TrustRule     = trustpolicy.TrustRule
 )
 
 // From peers.
@@ -149,118 +149,118 @@ var (
 
 // From catalog.
 type (
-	Alias           = logs.Alias
-	Attestation     = logs.Attestation
-	AttestedContent = logs.AttestedContent
-	Endorsement     = logs.Endorsement
-	Found           = logs.Found
-	Shared          = logs.Shared
-	SaidDigest      = logs.SaidDigest
-	Likeness        = logs.Likeness
-	Move            = logs.Move
-	Opinions        = logs.Opinions
-	Owner           = logs.Owner
-	SearchRequest   = logs.SearchRequest
-	Shown           = logs.Shown
-	ShownBlob       = logs.ShownBlob
-	Voucher         = logs.Voucher
+	Alias           = authorlog.Alias
+	Attestation     = authorlog.Attestation
+	AttestedContent = authorlog.AttestedContent
+	Endorsement     = authorlog.Endorsement
+	Found           = authorlog.Found
+	Shared          = authorlog.Shared
+	SaidDigest      = authorlog.SaidDigest
+	Likeness        = authorlog.Likeness
+	Move            = authorlog.Move
+	Opinions        = authorlog.Opinions
+	Owner           = authorlog.Owner
+	SearchRequest   = authorlog.SearchRequest
+	Shown           = authorlog.Shown
+	ShownBlob       = authorlog.ShownBlob
+	Voucher         = authorlog.Voucher
 )
 
 // From catalog.
 const (
-	OwnerAuthor = logs.OwnerAuthor
-	OwnerMe     = logs.OwnerMe
-	OwnerNone   = logs.OwnerNone
-	SelfAuthor  = logs.SelfAuthor
+	OwnerAuthor = authorlog.OwnerAuthor
+	OwnerMe     = authorlog.OwnerMe
+	OwnerNone   = authorlog.OwnerNone
+	SelfAuthor  = authorlog.SelfAuthor
 )
 
 // From quotas.
 type (
-	LimitStatus    = logs.LimitStatus
-	OverQuotaError = logs.OverQuotaError
+	LimitStatus    = authorlog.LimitStatus
+	OverQuotaError = authorlog.OverQuotaError
 )
 
 // From forks.
 type (
-	Judgement = logs.Judgement
+	Judgement = authorlog.Judgement
 )
 
 // From forks.
 const (
-	Accept = logs.Accept
-	Ignore = logs.Ignore
-	Reject = logs.Reject
+	Accept = authorlog.Accept
+	Ignore = authorlog.Ignore
+	Reject = authorlog.Reject
 )
 
-// From logs.
+// From authorlog.
 type (
-	CheckedProof = logs.CheckedProof
-	ExportedLog  = logs.ExportedLog
-	LedgerProof  = logs.LedgerProof
-	Log          = logs.Log
-	LogEntry     = logs.LogEntry
-	LogRequest   = logs.LogRequest
-	Records      = logs.Records
+	CheckedProof = authorlog.CheckedProof
+	ExportedLog  = authorlog.ExportedLog
+	LedgerProof  = authorlog.LedgerProof
+	Log          = authorlog.Log
+	LogEntry     = authorlog.LogEntry
+	LogRequest   = authorlog.LogRequest
+	Records      = authorlog.Records
 )
 
-// From logs.
+// From authorlog.
 const (
-	MaxProofFile = logs.MaxProofFile
-	ProofEntry   = logs.ProofEntry
-	ProofLatest  = logs.ProofLatest
+	MaxProofFile = authorlog.MaxProofFile
+	ProofEntry   = authorlog.ProofEntry
+	ProofLatest  = authorlog.ProofLatest
 )
 
-// From logs.
+// From authorlog.
 var (
-	ErrForeignRecord = logs.ErrForeignRecord
-	ErrNoProof       = logs.ErrNoProof
+	ErrForeignRecord = authorlog.ErrForeignRecord
+	ErrNoProof       = authorlog.ErrNoProof
 )
 
 // From logsync.
 const (
-	ManyParts = logs.MultiPartSize
+	ManyParts = authorlog.MultiPartSize
 	// KeepEvery is how often what changes all the time is written to the store.
 	KeepEvery = peers.FlushInterval
 )
 
 // From witnesses.
 type (
-	Cosigned        = logs.Cosigned
-	CosignedRequest = logs.CosignedRequest
-	PolicyGroup     = logs.PolicyGroup
-	PolicyRequest   = logs.PolicyRequest
-	PolicyStatus    = logs.PolicyStatus
-	PolicyWitness   = logs.PolicyWitness
-	Sighted         = logs.Sighted
-	SightingWitness = logs.SightingWitness
-	WitnessStatus   = logs.WitnessStatus
+	Cosigned        = authorlog.Cosigned
+	CosignedRequest = authorlog.CosignedRequest
+	PolicyGroup     = authorlog.PolicyGroup
+	PolicyRequest   = authorlog.PolicyRequest
+	PolicyStatus    = authorlog.PolicyStatus
+	PolicyWitness   = authorlog.PolicyWitness
+	Sighted         = authorlog.Sighted
+	SightingWitness = authorlog.SightingWitness
+	WitnessStatus   = authorlog.WitnessStatus
 )
 
 // From witnesses.
 const (
-	AnswerCosigned = logs.AnswerCosigned
-	AnswerNone     = logs.AnswerNone
-	AnswerRefused  = logs.AnswerRefused
-	PeerScheme     = logs.PeerScheme
+	AnswerCosigned = authorlog.AnswerCosigned
+	AnswerNone     = authorlog.AnswerNone
+	AnswerRefused  = authorlog.AnswerRefused
+	PeerScheme     = authorlog.PeerScheme
 )
 
 // From signing.
 type (
-	AcceptRequest   = logs.AcceptRequest
-	AttestRequest   = logs.AttestRequest
-	AuthorStatus    = logs.AuthorStatus
-	EndorseRequest  = logs.EndorseRequest
-	KeyChange       = logs.KeyChange
-	RecoverRequest  = logs.RecoverRequest
-	Recovered       = logs.Recovered
-	RevokeRequest   = logs.RevokeRequest
-	Revoked         = logs.Revoked
-	RevokedKey      = logs.RevokedKey
-	Said            = logs.Appended
-	TransferRequest = logs.TransferRequest
-	Voice           = logs.SigningIdentity
-	VouchRequest    = logs.VouchRequest
-	Way             = logs.Way
+	AcceptRequest   = authorlog.AcceptRequest
+	AttestRequest   = authorlog.AttestRequest
+	AuthorStatus    = authorlog.AuthorStatus
+	EndorseRequest  = authorlog.EndorseRequest
+	KeyChange       = authorlog.KeyChange
+	RecoverRequest  = authorlog.RecoverRequest
+	Recovered       = authorlog.Recovered
+	RevokeRequest   = authorlog.RevokeRequest
+	Revoked         = authorlog.Revoked
+	RevokedKey      = authorlog.RevokedKey
+	Said            = authorlog.Appended
+	TransferRequest = authorlog.TransferRequest
+	Voice           = authorlog.SigningIdentity
+	VouchRequest    = authorlog.VouchRequest
+	Way             = authorlog.Way
 )
 
 // From seeding.
@@ -303,26 +303,26 @@ type (
 
 // From pins.
 type (
-	Followed      = keeping.Followed
-	Pin           = keeping.Pin
-	PinRequest    = keeping.PinRequest
-	Pins          = keeping.Pins
-	StorageConfig = keeping.StorageConfig
+	Followed      = retention.Followed
+	Pin           = retention.Pin
+	PinRequest    = retention.PinRequest
+	Pins          = retention.Pins
+	StorageConfig = retention.StorageConfig
 )
 
 // From retention.
 type (
-	CollectRequest = keeping.CollectRequest
-	Collected      = keeping.Collected
-	CollectedItem  = keeping.CollectedItem
-	ImageHere      = keeping.ImageHere
-	ImagesHere     = keeping.ImagesHere
-	ImagesRequest  = keeping.ImagesRequest
-	KindHere       = keeping.KindHere
-	Shelf          = keeping.Shelf
-	StorageFigures = keeping.StorageFigures
-	StorageStatus  = keeping.StorageStatus
-	Sweep          = keeping.Sweep
+	CollectRequest = retention.CollectRequest
+	Collected      = retention.Collected
+	CollectedItem  = retention.CollectedItem
+	ImageHere      = retention.ImageHere
+	ImagesHere     = retention.ImagesHere
+	ImagesRequest  = retention.ImagesRequest
+	KindHere       = retention.KindHere
+	Shelf          = retention.Shelf
+	StorageFigures = retention.StorageFigures
+	StorageStatus  = retention.StorageStatus
+	Sweep          = retention.Sweep
 )
 
 // Whole gives the file of a content that is here whole, at its present place, so
@@ -336,7 +336,7 @@ func AddWebSeed(torrent []byte, webSeed string) ([]byte, error) {
 
 // CheckProof verifies what ProveRelease made, or any proved entry, without any
 // store.
-func CheckProof(proof []byte) (CheckedProof, error) { return logs.CheckProof(proof) }
+func CheckProof(proof []byte) (CheckedProof, error) { return authorlog.CheckProof(proof) }
 
 // About says in a line what an entry says.
-func About(e *ledger.Entry) string { return logs.DescribeEntry(e) }
+func About(e *ledger.Entry) string { return authorlog.DescribeEntry(e) }

@@ -7,7 +7,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -15,7 +15,7 @@ import (
 // that an accepted image covers. The reader ends with ctx.
 func (x *Exchange) OpenContent(ctx context.Context, name string, d digest.Digest) (transfers.Content, error) {
 	if err := image.CheckDigest(d); err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	if err := x.rooms.Approver.CheckOpen(ctx, name, d); err != nil {
 		return nil, err
@@ -25,7 +25,7 @@ func (x *Exchange) OpenContent(ctx context.Context, name string, d digest.Digest
 	}
 	ref, err := image.ParseRef(name)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	author, err := x.rooms.Catalog.ResolveAuthor(ref.Author)
 	if err != nil {

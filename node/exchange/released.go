@@ -4,12 +4,12 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/rules"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 )
 
 // CountRuns has it count for how images stand what became of them on this user's own machines. It
 // is called before Run.
-func (x *Exchange) CountRuns(j rules.Journal) { x.rooms.Rater.Journal = j }
+func (x *Exchange) CountRuns(j trustpolicy.Journal) { x.rooms.Rater.Journal = j }
 
 // LoadedAs is the digest of the manifest of an image that was loaded into the Docker Engine from
 // here. "": it was not, or is not known any more.

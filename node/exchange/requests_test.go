@@ -6,16 +6,16 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/ledger/reconcile"
-	"github.com/dockchains/dockchain/node/internal/problem"
-	"github.com/dockchains/dockchain/node/internal/roomtest"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
 func FuzzRequests(f *testing.F) {
-	f.Add([]byte(`{"infohash":"` + roomtest.FakeInfohash + `"}`))
+	f.Add([]byte(`{"infohash":"` + nodetest.FakeInfohash + `"}`))
 	f.Add([]byte(`{"author":"x","repo":"app","tag":"1"}`))
 	f.Add(reconcile.New(reconcile.NewIndex()).First())
-	f.Add([]byte(`{"author":"` + string(roomtest.NewAuthor(f).ID) + `","from":1,"to":18446744073709551615}`))
-	if pull, err := (reconcile.Pull{MaxBytes: 1, Wants: []reconcile.Want{{Author: roomtest.NewAuthor(f).ID}}}).Encode(); err == nil {
+	f.Add([]byte(`{"author":"` + string(nodetest.NewAuthor(f).ID) + `","from":1,"to":18446744073709551615}`))
+	if pull, err := (reconcile.Pull{MaxBytes: 1, Wants: []reconcile.Want{{Author: nodetest.NewAuthor(f).ID}}}).Encode(); err == nil {
 		f.Add(pull)
 	}
 	f.Add([]byte(`{"digest":"sha256:../../peer.key"}`))
@@ -47,7 +47,7 @@ func FuzzRequests(f *testing.F) {
 		if got, err := x.rooms.CopyFinder.HandleCopy(t.Context(), "", b); err == nil {
 			t.Errorf("taken for a copy: %q", got)
 		}
-		if got, err := x.rooms.Syncer.HandleReconcile(t.Context(), "", b); err != nil && !errors.Is(err, problem.ErrMalformed) {
+		if got, err := x.rooms.Syncer.HandleReconcile(t.Context(), "", b); err != nil && !errors.Is(err, errdefs.ErrMalformed) {
 			t.Errorf("comparing failed: %v", err)
 		} else if err == nil && len(b) == 15 && !bytes.Equal(got, nothing) {
 			t.Errorf("heads given: %q", got)

@@ -9,8 +9,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/reconcile"
 	"github.com/dockchains/dockchain/node/chunks"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/journalcopies"
-	"github.com/dockchains/dockchain/node/internal/logs"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
 
@@ -38,7 +38,7 @@ func (x *Exchange) Operations() []peers.Operation {
 		{Name: peers.OpSeek, MaxAnswer: mirror.MaxSiteResponse, Answer: x.rooms.Site.HandleSeek},
 		{Name: peers.OpSite, MaxAnswer: mirror.MaxProofResponse, Answer: x.rooms.Site.HandleProof},
 		{Name: peers.OpSigned, MaxAnswer: mirror.MaxSignaturesResponse, Answer: x.rooms.SignatureFinder.HandleSignatures},
-		{Name: peers.OpCopy, MaxAnswer: logs.MaxCopyResponse, Answer: x.rooms.CopyFinder.HandleCopy},
+		{Name: peers.OpCopy, MaxAnswer: authorlog.MaxCopyResponse, Answer: x.rooms.CopyFinder.HandleCopy},
 		{Name: journalcopies.Op, MaxAnswer: journalcopies.MaxResponse, Answer: x.journalcopies.Take},
 		{Name: journalcopies.OpSealed, MaxAnswer: journalcopies.MaxResponse, Answer: x.journalcopies.TakeSealed},
 		{Name: peers.OpReadme, MaxAnswer: ledger.MaxReadme, Answer: x.rooms.Documents.HandleDocument},

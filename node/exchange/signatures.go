@@ -8,34 +8,34 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // ProofSignatures is the kind of a proof of who signed an image.
-const ProofSignatures = logs.ProofSignatures
+const ProofSignatures = authorlog.ProofSignatures
 
 // MaxSignaturesFile bounds a file with such a proof in bytes.
-const MaxSignaturesFile = logs.MaxSignaturesFile
+const MaxSignaturesFile = authorlog.MaxSignaturesFile
 
 // ProofType is the media type of such a proof beside an image, and its artifact type.
-const ProofType = logs.ProofType
+const ProofType = authorlog.ProofType
 
 // What a proof of signatures proves.
 type (
-	Checking          = logs.Checking
-	CheckedSignatures = logs.CheckedSignatures
-	CheckedSignature  = logs.CheckedSignature
-	CheckedRule       = logs.CheckedRule
-	CheckedWitness    = logs.CheckedWitness
+	Checking          = authorlog.Checking
+	CheckedSignatures = authorlog.CheckedSignatures
+	CheckedSignature  = authorlog.CheckedSignature
+	CheckedRule       = authorlog.CheckedRule
+	CheckedWitness    = authorlog.CheckedWitness
 )
 
 // CheckSignatures verifies what ProveSignatures made, and asks the user's rules, without any
-// store and without the network; see [logs.CheckSignatures].
+// store and without the network; see [authorlog.CheckSignatures].
 func CheckSignatures(proof []byte, by Checking) (CheckedSignatures, error) {
-	return logs.CheckSignatures(proof, by)
+	return authorlog.CheckSignatures(proof, by)
 }
 
 // ProveSignatures proves to strangers who signed an image: its release, where it has one, and
@@ -64,13 +64,13 @@ func (x *Exchange) ProveSignatures(ctx context.Context, text string) (LedgerProo
 func (x *Exchange) proveOutside(ctx context.Context, text string) (LedgerProof, error) {
 	ref, err := upstream.ParseRef(text)
 	if err != nil {
-		return LedgerProof{}, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return LedgerProof{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	d := ref.Digest
 	if d == "" {
 		last, ok := x.rooms.Puller.CachedTag(ref)
 		if !ok {
-			return LedgerProof{}, fmt.Errorf("%w: this node does not know yet which image %s is: pull it through this node, or name its digest: %s@sha256:…", problem.ErrNotFound, ref, ref.Repository())
+			return LedgerProof{}, fmt.Errorf("%w: this node does not know yet which image %s is: pull it through this node, or name its digest: %s@sha256:…", errdefs.ErrNotFound, ref, ref.Repository())
 		}
 		d = last.Root.Digest
 	}
@@ -91,4 +91,4 @@ func (x *Exchange) proveSignatures(ctx context.Context, p LedgerProof, repositor
 }
 
 // ProvedImage is the image whose release a proof of signatures has.
-func ProvedImage(p LedgerProof) (image.Descriptor, error) { return logs.ProvedImage(p) }
+func ProvedImage(p LedgerProof) (image.Descriptor, error) { return authorlog.ProvedImage(p) }

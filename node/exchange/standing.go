@@ -3,7 +3,7 @@ package exchange
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/rules"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -15,13 +15,13 @@ type (
 
 // From standing.
 type (
-	Counted            = rules.Counted
-	JudgementRequest   = rules.JudgementRequest
-	RepositoryStanding = rules.RepositoryStanding
-	Standings          = rules.Standings
-	RanReport          = rules.RanReport
-	Reports            = rules.Reports
-	ReportsRequest     = rules.ReportsRequest
+	Counted            = trustpolicy.Counted
+	JudgementRequest   = trustpolicy.JudgementRequest
+	RepositoryStanding = trustpolicy.RepositoryStanding
+	Standings          = trustpolicy.Standings
+	RanReport          = trustpolicy.RanReport
+	Reports            = trustpolicy.Reports
+	ReportsRequest     = trustpolicy.ReportsRequest
 )
 
 // Reports tells what would become public of the images that ran here, and signs nothing.

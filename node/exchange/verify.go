@@ -3,17 +3,17 @@ package exchange
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/rules"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 )
 
 // From verifying.
 type (
-	Verified      = rules.Verified
-	VerifyRequest = rules.VerifyRequest
-	Checked       = rules.Checked
-	CheckedAll    = rules.CheckedAll
-	HashedImage   = rules.Image
-	ImageReader   = rules.Reader
+	Verified      = trustpolicy.Verified
+	VerifyRequest = trustpolicy.VerifyRequest
+	Checked       = trustpolicy.Checked
+	CheckedAll    = trustpolicy.CheckedAll
+	HashedImage   = trustpolicy.Image
+	ImageReader   = trustpolicy.Reader
 )
 
 // Verify asks for the verdict on a release that this node knows, or on an image as publish

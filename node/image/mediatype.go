@@ -6,7 +6,7 @@ import (
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
 // Media types of Docker's schema 2; the OCI ones are in image-spec.
@@ -22,7 +22,7 @@ const maxMediaType = 512
 
 // RFC 6838, section 4.2: type "/" subtype of at most 127 characters each; then
 // parameters as RFC 9110 writes them, such as ";version=0.2" in attestations.
-var mediaTypeRegexp = grammar.New(`^[A-Za-z0-9][A-Za-z0-9!#$&^_.+-]{0,126}/[A-Za-z0-9][A-Za-z0-9!#$&^_.+-]{0,126}` +
+var mediaTypeRegexp = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9!#$&^_.+-]{0,126}/[A-Za-z0-9][A-Za-z0-9!#$&^_.+-]{0,126}` +
 	"( ?; ?([A-Za-z0-9!#$%&'*+.^_`|~-]+=([A-Za-z0-9!#$%&'*+.^_`|~:/-]+|\"[ !#-\\[\\]-~]*\"))?)*$")
 
 func isMediaType(s string) bool { return len(s) <= maxMediaType && mediaTypeRegexp().MatchString(s) }

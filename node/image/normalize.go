@@ -9,19 +9,19 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/typed"
 )
 
 var (
 	// commandRegexp is what stands before a name that was copied with its command line.
-	commandRegexp = grammar.New(`^(?:[$#] ?|sudo )*(?:docker|podman|nerdctl|crictl|dockchain) (?:image )?(?:pull|run|fetch|verify|show) `)
-	schemeRegexp  = grammar.New(`^(?i:https?|docker|oci)://?`)
+	commandRegexp = lazyregexp.New(`^(?:[$#] ?|sudo )*(?:docker|podman|nerdctl|crictl|dockchain) (?:image )?(?:pull|run|fetch|verify|show) `)
+	schemeRegexp  = lazyregexp.New(`^(?i:https?|docker|oci)://?`)
 	// digestHexRegexp are those of a digest, as programs print them: with the algorithm or without,
 	// in capitals, or the first ones alone.
-	digestHexRegexp = grammar.New(`^(?:(sha256|sha512)[:-])?([0-9a-f]{7,128})$`)
+	digestHexRegexp = lazyregexp.New(`^(?:(sha256|sha512)[:-])?([0-9a-f]{7,128})$`)
 	// colonDigestRegexp is a digest where a tag belongs.
-	colonDigestRegexp = grammar.New(`:(?i:(sha256|sha512):)`)
+	colonDigestRegexp = lazyregexp.New(`:(?i:(sha256|sha512):)`)
 )
 
 // registryPages are those on which registries show an image, and the names of these.
@@ -29,12 +29,12 @@ var registryPages = []struct {
 	address func() *regexp.Regexp
 	name    string
 }{
-	{grammar.New(`^(?i:(?:https?://)?hub\.docker\.com)/_/([^/?#]+).*$`), "docker.io/library/$1"},
-	{grammar.New(`^(?i:(?:https?://)?hub\.docker\.com)/(?:r|layers|repository/docker)/([^/?#]+/[^/?#]+).*$`), "docker.io/$1"},
-	{grammar.New(`^(?i:(?:https?://)?quay\.io)/repository/([^/?#]+/[^/?#]+).*$`), "quay.io/$1"},
-	{grammar.New(`^(?i:(?:https?://)?github\.com)/(?:orgs|users)/([^/?#]+)/packages/container/(?:package/)?([^/?#]+).*$`), "ghcr.io/$1/$2"},
-	{grammar.New(`^(?i:(?:https?://)?github\.com)/([^/?#]+)/[^/?#]+/pkgs/container/([^/?#]+).*$`), "ghcr.io/$1/$2"},
-	{grammar.New(`^(?i:(?:https?://)?gallery\.ecr\.aws)/([^/?#]+/[^?#]+?)/?(?:[?#].*)?$`), "public.ecr.aws/$1"},
+	{lazyregexp.New(`^(?i:(?:https?://)?hub\.docker\.com)/_/([^/?#]+).*$`), "docker.io/library/$1"},
+	{lazyregexp.New(`^(?i:(?:https?://)?hub\.docker\.com)/(?:r|layers|repository/docker)/([^/?#]+/[^/?#]+).*$`), "docker.io/$1"},
+	{lazyregexp.New(`^(?i:(?:https?://)?quay\.io)/repository/([^/?#]+/[^/?#]+).*$`), "quay.io/$1"},
+	{lazyregexp.New(`^(?i:(?:https?://)?github\.com)/(?:orgs|users)/([^/?#]+)/packages/container/(?:package/)?([^/?#]+).*$`), "ghcr.io/$1/$2"},
+	{lazyregexp.New(`^(?i:(?:https?://)?github\.com)/([^/?#]+)/[^/?#]+/pkgs/container/([^/?#]+).*$`), "ghcr.io/$1/$2"},
+	{lazyregexp.New(`^(?i:(?:https?://)?gallery\.ecr\.aws)/([^/?#]+/[^?#]+?)/?(?:[?#].*)?$`), "public.ecr.aws/$1"},
 }
 
 // nameFromPageURL writes the address of such a page as the name of its image.

@@ -7,12 +7,12 @@ import (
 
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
 const maxPlatform = 3*32 + 2
 
-var platformRegexp = grammar.New(`^[a-z0-9][a-z0-9_.-]{0,31}$`)
+var platformRegexp = lazyregexp.New(`^[a-z0-9][a-z0-9_.-]{0,31}$`)
 
 // knownArchitectures are the architectures that are known without a system before them, which is Linux then.
 var knownArchitectures = []string{"386", "amd64", "arm", "arm64", "loong64", "mips64le", "ppc64le", "riscv64", "s390x"}

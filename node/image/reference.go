@@ -6,7 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
 // DefaultTag is the tag of a reference that gives neither tag nor digest.
@@ -19,9 +19,9 @@ const (
 
 // One grammar each, anchored; RE2 runs in linear time whatever comes.
 var (
-	authorRegexp = grammar.New(`^[a-z0-9][a-z0-9._-]{0,63}$`)
-	repoRegexp   = grammar.New(`^[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*(/[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*)*$`)
-	tagRegexp    = grammar.New(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
+	authorRegexp = lazyregexp.New(`^[a-z0-9][a-z0-9._-]{0,63}$`)
+	repoRegexp   = lazyregexp.New(`^[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*(/[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*)*$`)
+	tagRegexp    = lazyregexp.New(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
 )
 
 // Ref is a parsed reference. Tag is empty only when Digest is set.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
 // ReferrersTag names the index of what refers to a digest, for clients of registries
@@ -16,7 +16,7 @@ func ReferrersTag(d digest.Digest) string {
 	return alg + "-" + hex[:min(len(hex), 64)]
 }
 
-var attachmentTagRegexp = grammar.New(`^sha(256|512)-[0-9a-f]{64}(\.(sig|att|sbom))?$`)
+var attachmentTagRegexp = lazyregexp.New(`^sha(256|512)-[0-9a-f]{64}(\.(sig|att|sbom))?$`)
 
 // IsBesideTag tells the tags of what refers to an image from those of images: an index of
 // it, and what cosign tags.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // count counts an event.
@@ -16,12 +16,12 @@ func (b *batch) count(it item, key string) error {
 		return err
 	}
 	switch e.Action {
-	case answers.ActionDelete:
+	case views.ActionDelete:
 		return b.countDelete(r, e)
-	case answers.ActionMount:
+	case views.ActionMount:
 		r.Mounts++
 		return nil
-	case answers.ActionPush:
+	case views.ActionPush:
 		return b.countPush(r, e)
 	}
 	return b.countPull(r, it, key)

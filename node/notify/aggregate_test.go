@@ -11,15 +11,15 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
 // What of the requests of clients counts, whatever the order they come in.
 func TestPullsThatCount(t *testing.T) {
 	t.Parallel()
-	pull := answers.ActionPull
+	pull := views.ActionPull
 	other := func(e Event) Event {
 		e.Request.Addr = "192.0.2.2:1000"
 		return e
@@ -105,9 +105,9 @@ func TestPullsThatCount(t *testing.T) {
 func TestPullsOfAnIndexWithReferences(t *testing.T) {
 	t.Parallel()
 	s := open(t, &kv.Mem{}, Config{})
-	index := ev(answers.ActionPull, indexType, "a", "1", "i", 0)
+	index := ev(views.ActionPull, indexType, "a", "1", "i", 0)
 	index.Target.References = []Reference{{Digest: digestOf("m")}}
-	receive(t, s, index, ev(answers.ActionPull, manifestType, "a", "", "m", 1), ev(answers.ActionPull, manifestType, "a", "", "n", 2))
+	receive(t, s, index, ev(views.ActionPull, manifestType, "a", "", "m", 1), ev(views.ActionPull, manifestType, "a", "", "n", 2))
 	if d := detail(t, s, "a"); d.Pulls != 2 {
 		t.Errorf("%d pulls, want 2", d.Pulls)
 	}
@@ -121,8 +121,8 @@ func TestBusyClient(t *testing.T) {
 	for i := range 300 {
 		at := float64(i)
 		receive(t, s,
-			head(ev(answers.ActionPull, indexType, "a", "1", "i", at)), ev(answers.ActionPull, indexType, "a", "", "i", at+.1),
-			ev(answers.ActionPull, manifestType, "a", "", "m", at+.2), ev(answers.ActionPull, manifestType, "a", "", "n", at+.3))
+			head(ev(views.ActionPull, indexType, "a", "1", "i", at)), ev(views.ActionPull, indexType, "a", "", "i", at+.1),
+			ev(views.ActionPull, manifestType, "a", "", "m", at+.2), ev(views.ActionPull, manifestType, "a", "", "n", at+.3))
 	}
 	d := detail(t, s, "a")
 	if d.Pulls != 300 || d.ByTag[0].Pulls != 300 {
@@ -137,7 +137,7 @@ func TestBusyClient(t *testing.T) {
 
 func TestPushesAndDeletes(t *testing.T) {
 	t.Parallel()
-	push, del := answers.ActionPush, answers.ActionDelete
+	push, del := views.ActionPush, views.ActionDelete
 	s := open(t, &kv.Mem{}, Config{})
 	deleted := ev(del, "", "a/b", "2", "", 30)
 	deleted.Target = Target{Repository: "a/b", Tag: "2"}
@@ -148,7 +148,7 @@ func TestPushesAndDeletes(t *testing.T) {
 		ev(push, manifestType, "a/b", "", "k", 2), // of the index
 		ev(push, indexType, "a/b", "1", "i", 3),
 		ev(push, manifestType, "a/b", "2", "m", 10), ev(push, manifestType, "a/b", "3", "n", 20), ev(push, manifestType, "a/b", "4", "n", 21),
-		ev(answers.ActionMount, layerType, "a/b", "", "l", 22),
+		ev(views.ActionMount, layerType, "a/b", "", "l", 22),
 		deleted, byDigest,
 		ev(push, manifestType, "a/b", "4", "n", 50), // again
 	}
@@ -214,21 +214,21 @@ func TestSortingAndPages(t *testing.T) {
 	s := open(t, &kv.Mem{}, Config{})
 	for i, name := range []string{"b", "a", "d", "c/x", "e"} {
 		for n := range i {
-			receive(t, s, ev(answers.ActionPush, manifestType, name, "1", "m", float64(n)))
+			receive(t, s, ev(views.ActionPush, manifestType, name, "1", "m", float64(n)))
 		}
-		receive(t, s, ev(answers.ActionPull, manifestType, name, "1", "m", float64(100-i)))
+		receive(t, s, ev(views.ActionPull, manifestType, name, "1", "m", float64(100-i)))
 	}
 	for _, tt := range []struct {
-		req  answers.StatsRequest
+		req  views.StatsRequest
 		want []string
 	}{
-		{answers.StatsRequest{Sort: "pushes"}, []string{"e", "c/x", "d", "a", "b"}},
-		{answers.StatsRequest{Sort: "pushes", Order: "asc"}, []string{"b", "a", "d", "c/x", "e"}},
-		{answers.StatsRequest{}, []string{"a", "b", "c/x", "d", "e"}}, // all have one pull
-		{answers.StatsRequest{Sort: "name", Order: "desc"}, []string{"e", "d", "c/x", "b", "a"}},
-		{answers.StatsRequest{Sort: "last_pull"}, []string{"b", "a", "d", "c/x", "e"}},
-		{answers.StatsRequest{Sort: "last_push"}, []string{"e", "c/x", "d", "a", "b"}},
-		{answers.StatsRequest{Query: "C/"}, []string{"c/x"}},
+		{views.StatsRequest{Sort: "pushes"}, []string{"e", "c/x", "d", "a", "b"}},
+		{views.StatsRequest{Sort: "pushes", Order: "asc"}, []string{"b", "a", "d", "c/x", "e"}},
+		{views.StatsRequest{}, []string{"a", "b", "c/x", "d", "e"}}, // all have one pull
+		{views.StatsRequest{Sort: "name", Order: "desc"}, []string{"e", "d", "c/x", "b", "a"}},
+		{views.StatsRequest{Sort: "last_pull"}, []string{"b", "a", "d", "c/x", "e"}},
+		{views.StatsRequest{Sort: "last_push"}, []string{"e", "c/x", "d", "a", "b"}},
+		{views.StatsRequest{Query: "C/"}, []string{"c/x"}},
 	} {
 		for _, limit := range []int{1, 2, 5, 1000} {
 			var got []string
@@ -253,12 +253,12 @@ func TestSortingAndPages(t *testing.T) {
 			}
 		}
 	}
-	for _, req := range []answers.StatsRequest{{Sort: "x"}, {Order: "x"}, {Last: "A B"}} {
-		if _, err := s.Repositories(t.Context(), req); !errors.Is(err, problem.ErrBadRequest) {
+	for _, req := range []views.StatsRequest{{Sort: "x"}, {Order: "x"}, {Last: "A B"}} {
+		if _, err := s.Repositories(t.Context(), req); !errors.Is(err, errdefs.ErrBadRequest) {
 			t.Errorf("%+v: %v", req, err)
 		}
 	}
-	if _, err := s.Repository(t.Context(), "nothing"); !errors.Is(err, problem.ErrNotFound) {
+	if _, err := s.Repository(t.Context(), "nothing"); !errors.Is(err, errdefs.ErrNotFound) {
 		t.Errorf("of what is not there: %v", err)
 	}
 }
@@ -274,7 +274,7 @@ func TestStars(t *testing.T) {
 			t.Errorf("%d stars after %v", d.Stars, on)
 		}
 	}
-	if err := s.Star(t.Context(), "A b", true); !errors.Is(err, problem.ErrBadRequest) {
+	if err := s.Star(t.Context(), "A b", true); !errors.Is(err, errdefs.ErrBadRequest) {
 		t.Errorf("a star for no name: %v", err)
 	}
 }

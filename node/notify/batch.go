@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -311,4 +311,4 @@ func (b *batch) evictWindows() error {
 // day is that of an event, in UTC.
 func day(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 
-func isHead(e Event) bool { return e.Action == answers.ActionPull && e.Request.Method == "HEAD" }
+func isHead(e Event) bool { return e.Action == views.ActionPull && e.Request.Method == "HEAD" }

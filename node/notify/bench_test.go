@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -27,7 +27,7 @@ func BenchmarkReceive(b *testing.B) {
 	b.RunParallel(func(pb *testing.PB) {
 		for pb.Next() {
 			i := n.Add(1)
-			e := ev(answers.ActionPull, manifestType, fmt.Sprintf("team%d/app", i%50), "1.0", "m", float64(i))
+			e := ev(views.ActionPull, manifestType, fmt.Sprintf("team%d/app", i%50), "1.0", "m", float64(i))
 			e.Request.Addr = fmt.Sprintf("10.0.%d.%d:99", i/250%250, i%250)
 			body, err := EncodeEnvelope(e)
 			if err == nil {

@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
 // Config is what the records may hold, and who is told. Zero is the default.
@@ -153,7 +153,7 @@ func (c Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-var endpointNameRegexp = grammar.New(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
+var endpointNameRegexp = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
 func (e Endpoint) validate() error {
 	var errs []error

@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -88,10 +88,10 @@ func TestWhatIsSent(t *testing.T) {
 	}})
 	defer running(t, s)()
 	r := pushOf("1.0")
-	layer, pull, del := pushOf(""), pushOf("1.0"), answers.RegistryEvent{Action: answers.ActionDelete, Repository: "me/app", Tag: "1.0", Method: "DELETE", Time: noon}
+	layer, pull, del := pushOf(""), pushOf("1.0"), views.RegistryEvent{Action: views.ActionDelete, Repository: "me/app", Tag: "1.0", Method: "DELETE", Time: noon}
 	layer.MediaType, layer.Digest = layerType, digest.FromString("layer")
-	pull.Action, pull.Method = answers.ActionPull, "GET"
-	for _, e := range []answers.RegistryEvent{r, layer, pull, del} {
+	pull.Action, pull.Method = views.ActionPull, "GET"
+	for _, e := range []views.RegistryEvent{r, layer, pull, del} {
 		s.Observe(t.Context(), e)
 	}
 	await(t, "all to be sent", func() bool { return len(k.distinct()) == 2 && len(full.distinct()) == 4 })

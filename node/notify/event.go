@@ -10,8 +10,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/dockchains/dockchain/internal/grammar"
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // Event is one element of an envelope, with the fields that distribution v2 and
@@ -82,9 +82,9 @@ const (
 // The grammars of the distribution specification; the first component of a
 // repository may be a host with a port, as our own registry names others.
 var (
-	repositoryRegexp = grammar.New(`^(?:[a-z0-9.-]+:[0-9]{1,5}/)?[a-z0-9]+(?:(?:\.|_|__|-+)[a-z0-9]+)*(?:/[a-z0-9]+(?:(?:\.|_|__|-+)[a-z0-9]+)*)*$`)
-	tagRegexp        = grammar.New(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
-	digestRegexp     = grammar.New(`^[a-z0-9]+(?:[+._-][a-z0-9]+)*:[a-zA-Z0-9=_-]+$`)
+	repositoryRegexp = lazyregexp.New(`^(?:[a-z0-9.-]+:[0-9]{1,5}/)?[a-z0-9]+(?:(?:\.|_|__|-+)[a-z0-9]+)*(?:/[a-z0-9]+(?:(?:\.|_|__|-+)[a-z0-9]+)*)*$`)
+	tagRegexp        = lazyregexp.New(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
+	digestRegexp     = lazyregexp.New(`^[a-z0-9]+(?:[+._-][a-z0-9]+)*:[a-zA-Z0-9=_-]+$`)
 )
 
 func checkRepository(name string) error {
@@ -107,7 +107,7 @@ func unmarshalEvent(raw []byte) (Event, error) {
 func (e *Event) check() error {
 	t := &e.Target
 	switch e.Action {
-	case answers.ActionPush, answers.ActionPull, answers.ActionMount, answers.ActionDelete:
+	case views.ActionPush, views.ActionPull, views.ActionMount, views.ActionDelete:
 	default:
 		return fmt.Errorf("action %q is unknown", excerpt(e.Action))
 	}

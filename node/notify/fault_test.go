@@ -14,7 +14,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -71,7 +71,7 @@ var errPower = errors.New("the power is gone")
 
 // history is what a registry sends, an envelope after the other.
 func history() [][]Event {
-	push, pull := answers.ActionPush, answers.ActionPull
+	push, pull := views.ActionPush, views.ActionPull
 	var all [][]Event
 	for i := range 6 {
 		at := float64(i * 5)
@@ -79,7 +79,7 @@ func history() [][]Event {
 			ev(push, layerType, "a/b", "", "l", at), ev(push, manifestType, "a/b", fmt.Sprint(i), "m", at+1),
 			head(ev(pull, manifestType, "a/b", fmt.Sprint(i), "m", at+2)), ev(pull, manifestType, "a/b", "", "m", at+3),
 			ev(pull, indexType, "c", "1", "i", at), ev(pull, manifestType, "c", "", "m", at+1),
-		}, []Event{{ID: nextID(), Timestamp: noon, Action: answers.ActionDelete, Target: Target{Repository: "c", Tag: "1"}}})
+		}, []Event{{ID: nextID(), Timestamp: noon, Action: views.ActionDelete, Target: Target{Repository: "c", Tag: "1"}}})
 	}
 	return all
 }
@@ -258,7 +258,7 @@ func TestFullDisk(t *testing.T) {
 	defer running(t, s)()
 	h := httptest.NewServer(s.Handler(""))
 	defer h.Close()
-	b, err := EncodeEnvelope(ev(answers.ActionPush, manifestType, "a", "1", "m", 0))
+	b, err := EncodeEnvelope(ev(views.ActionPush, manifestType, "a", "1", "m", 0))
 	if err != nil {
 		t.Fatal(err)
 	}

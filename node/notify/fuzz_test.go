@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -88,12 +88,12 @@ func FuzzKept(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, record []byte) {
-		for _, e := range []answers.KeptEvent{readOdd("k", record), readDead("https://example.test/ 1", record)} {
+		for _, e := range []views.KeptEvent{readOdd("k", record), readDead("https://example.test/ 1", record)} {
 			b, err := json.Marshal(e)
 			if err != nil {
 				t.Fatalf("%q: %v", record, err)
 			}
-			var again answers.KeptEvent
+			var again views.KeptEvent
 			if err := json.Unmarshal(b, &again); err != nil {
 				t.Errorf("%q is listed as %s: %v", record, b, err)
 			}

@@ -14,8 +14,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -66,7 +66,7 @@ func ev(action, mediaType, repo, tag, content string, seconds float64) Event {
 		Request: Request{ID: "r", Addr: "192.0.2.1:1000", Host: "h", Method: "GET", UserAgent: "docker/28"},
 		Actor:   Actor{"alice"},
 	}
-	if action == answers.ActionPush {
+	if action == views.ActionPush {
 		e.Request.Method = "PUT"
 	}
 	return e
@@ -88,10 +88,10 @@ func receive(t testing.TB, s *Service, events ...Event) {
 	}
 }
 
-func detail(t testing.TB, s *Service, name string) answers.RepositoryDetail {
+func detail(t testing.TB, s *Service, name string) views.RepositoryDetail {
 	t.Helper()
 	d, err := s.Repository(t.Context(), name)
-	if err != nil && !errors.Is(err, problem.ErrNotFound) {
+	if err != nil && !errors.Is(err, errdefs.ErrNotFound) {
 		t.Fatal(err)
 	}
 	return d
@@ -137,9 +137,9 @@ func await(t testing.TB, what string, ok func() bool) {
 }
 
 // pushOf is what our registry tells of a push of me/app.
-func pushOf(tag string) answers.RegistryEvent {
-	return answers.RegistryEvent{
-		Action: answers.ActionPush, Repository: "me/app", Tag: tag, MediaType: manifestType, Digest: digest.FromString(tag), Size: 10,
+func pushOf(tag string) views.RegistryEvent {
+	return views.RegistryEvent{
+		Action: views.ActionPush, Repository: "me/app", Tag: tag, MediaType: manifestType, Digest: digest.FromString(tag), Size: 10,
 		Method: "PUT", UserAgent: "docker/28", Addr: "192.0.2.1:5", Host: "localhost:5000", RequestID: "r", Time: noon,
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/testenv"
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -135,7 +135,7 @@ func TestKill(t *testing.T) {
 	go func() { // a registry, which sends each event until it is taken
 		defer close(done)
 		for i := 0; ; i++ {
-			e := ev(answers.ActionPush, manifestType, "theirs", fmt.Sprint(i%5), "m", 0)
+			e := ev(views.ActionPush, manifestType, "theirs", fmt.Sprint(i%5), "m", 0)
 			b, err := EncodeEnvelope(e)
 			if err != nil {
 				t.Error(err)

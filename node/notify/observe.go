@@ -7,14 +7,14 @@ import (
 	"net"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // Observe takes in what a client did at our registry. Of a push, a mount and a
 // delete it returns when the event is durable, or when it cannot be written, as
 // on a full disk: the registry goes on, and the event is tried again with the next
 // pulls. Of a pull it returns at once: pulls are written together (pull_buffer.go).
-func (s *Service) Observe(_ context.Context, r answers.RegistryEvent) {
+func (s *Service) Observe(_ context.Context, r views.RegistryEvent) {
 	it := item{event: s.event(r), own: true, received: s.cfg.Now()}
 	s.counts.own.Add(1)
 	if err := it.event.check(); err != nil {
@@ -24,7 +24,7 @@ func (s *Service) Observe(_ context.Context, r answers.RegistryEvent) {
 		}
 		return
 	}
-	if r.Action != answers.ActionPull {
+	if r.Action != views.ActionPull {
 		err := s.commit(&job{items: []item{it}})
 		if err == nil {
 			return
@@ -37,7 +37,7 @@ func (s *Service) Observe(_ context.Context, r answers.RegistryEvent) {
 }
 
 // event is how others are told of what our registry did.
-func (s *Service) event(r answers.RegistryEvent) Event {
+func (s *Service) event(r views.RegistryEvent) Event {
 	e := Event{
 		ID: newID(), Timestamp: r.Time, Action: r.Action,
 		Request: Request{ID: r.RequestID, Addr: r.Addr, Host: r.Host, Method: r.Method, UserAgent: r.UserAgent},
@@ -48,7 +48,7 @@ func (s *Service) event(r answers.RegistryEvent) Event {
 	if e.Timestamp.IsZero() {
 		e.Timestamp = s.cfg.Now()
 	}
-	if r.Action == answers.ActionDelete {
+	if r.Action == views.ActionDelete {
 		return e
 	}
 	t := &e.Target

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // Nobody waits for a pull of our registry to be counted, and there are many: they are
@@ -36,7 +36,7 @@ type pullBuffer struct {
 func newPullBuffer(cfg Config) pullBuffer {
 	g := pullBuffer{wait: flushDelay, threshold: max(min(flushThreshold, cfg.Pulls/2), 1), nonEmpty: make(chan struct{}, 1), flushNow: make(chan struct{}, 1), noRefs: true}
 	for _, ep := range cfg.Endpoints {
-		if !ep.Disabled && !slices.Contains(ep.IgnoredActions, answers.ActionPull) {
+		if !ep.Disabled && !slices.Contains(ep.IgnoredActions, views.ActionPull) {
 			g.wait = notifyDelay
 		}
 		g.noRefs = g.noRefs && !ep.References

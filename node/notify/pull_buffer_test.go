@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -42,7 +42,7 @@ func (t meteredTxn) Delete(key string) error {
 // what it stands for.
 func pullOf(s *Service, client int, at time.Time) {
 	e := pushOf("1")
-	e.Action, e.Method, e.Time, e.Addr = answers.ActionPull, "HEAD", at, fmt.Sprintf("192.0.2.%d:7", client)
+	e.Action, e.Method, e.Time, e.Addr = views.ActionPull, "HEAD", at, fmt.Sprintf("192.0.2.%d:7", client)
 	s.Observe(context.Background(), e)
 	e.Method, e.Tag, e.Time = "GET", "", at.Add(time.Millisecond)
 	s.Observe(context.Background(), e)
@@ -100,11 +100,11 @@ func TestPullsThatWait(t *testing.T) {
 		}
 		pullOf(s, 1, time.Now())
 		time.Sleep(flushDelay + time.Second)
-		if page, err := s.Repositories(t.Context(), answers.StatsRequest{}); err != nil || b.transactions != before+2 || page.Repositories[0].Pulls != 2 {
+		if page, err := s.Repositories(t.Context(), views.StatsRequest{}); err != nil || b.transactions != before+2 || page.Repositories[0].Pulls != 2 {
 			t.Errorf("after a minute: %d transactions, %+v, %v", b.transactions-before, page, err)
 		}
 	})
-	told := []Endpoint{{Name: "x", URL: "http://x"}, {Name: "y", URL: "http://y", IgnoredActions: []string{answers.ActionPull}}}
+	told := []Endpoint{{Name: "x", URL: "http://x"}, {Name: "y", URL: "http://y", IgnoredActions: []string{views.ActionPull}}}
 	if g := newPullBuffer(Config{Endpoints: told, Pulls: 10}); g.wait != notifyDelay {
 		t.Errorf("an endpoint waits for %v", g.wait)
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -21,7 +21,7 @@ func TestWhatIsAnswered(t *testing.T) {
 	t.Parallel()
 	s := open(t, &kv.Mem{}, Config{})
 	h := s.Handler("secret")
-	good, err := EncodeEnvelope(ev(answers.ActionPush, manifestType, "a", "1", "m", 0))
+	good, err := EncodeEnvelope(ev(views.ActionPush, manifestType, "a", "1", "m", 0))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +77,7 @@ func TestWhatIsAnswered(t *testing.T) {
 	if kept != 4 {
 		t.Errorf("%d odd events are kept, want 4", kept)
 	}
-	listed := keptEvents(t, s, answers.OddEvents)
+	listed := keptEvents(t, s, views.OddEvents)
 	if len(listed) != 4 {
 		t.Errorf("%d odd events are listed, want 4", len(listed))
 	}
@@ -97,7 +97,7 @@ func TestConcurrentEvents(t *testing.T) {
 	var wg sync.WaitGroup
 	gate := make(chan struct{}, 64) // connections at once, for the test's own sake
 	for i := range 1000 {
-		e := ev(answers.ActionPush, manifestType, fmt.Sprintf("r%d", i%7), fmt.Sprint(i%3), "m", float64(i))
+		e := ev(views.ActionPush, manifestType, fmt.Sprintf("r%d", i%7), fmt.Sprint(i%3), "m", float64(i))
 		b, err := EncodeEnvelope(e)
 		if err != nil {
 			t.Fatal(err)
@@ -113,7 +113,7 @@ func TestConcurrentEvents(t *testing.T) {
 		}
 	}
 	wg.Wait()
-	page, err := s.Repositories(t.Context(), answers.StatsRequest{})
+	page, err := s.Repositories(t.Context(), views.StatsRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -147,7 +147,7 @@ func TestIDsAreBounded(t *testing.T) {
 	s := open(t, b, Config{IDs: 100, IDAge: time.Hour, Now: func() time.Time { return now }})
 	var first Event
 	for i := range 250 {
-		e := ev(answers.ActionPush, manifestType, "a", "1", "m", 0)
+		e := ev(views.ActionPush, manifestType, "a", "1", "m", 0)
 		if i == 150 {
 			first = e
 		}
@@ -170,7 +170,7 @@ func TestIDsAreBounded(t *testing.T) {
 	}
 	now = now.Add(2 * time.Hour)
 	for range 60 {
-		receive(t, s, ev(answers.ActionPush, manifestType, "a", "1", "m", 0))
+		receive(t, s, ev(views.ActionPush, manifestType, "a", "1", "m", 0))
 	}
 	if n := count(idPrefix); n != 60 {
 		t.Errorf("%d ids after all others are too old, want 60", n)
@@ -184,15 +184,15 @@ func TestHostileEvents(t *testing.T) {
 	s := open(t, b, Config{Actors: 50, Tags: 40, Days: 30, Repositories: 20, Windows: 60, Quarantine: 25})
 	var events []Event
 	for i := range 3000 {
-		e := ev(answers.ActionPull, manifestType, "a", fmt.Sprint("t", i), "m", float64(i)*3600*24)
+		e := ev(views.ActionPull, manifestType, "a", fmt.Sprint("t", i), "m", float64(i)*3600*24)
 		e.Timestamp = noon.Add(-time.Duration(i) * 24 * time.Hour)
 		e.Actor.Name = fmt.Sprintf("actor-%d\x1b[31m%s", i, strings.Repeat("x", 1000))
 		e.Request.UserAgent = strings.Repeat("\u202e", i%7)
 		events = append(events, e)
-		events = append(events, ev(answers.ActionPush, manifestType, fmt.Sprint("repo", i), "1", "m", 0))
+		events = append(events, ev(views.ActionPush, manifestType, fmt.Sprint("repo", i), "1", "m", 0))
 		for _, name := range []string{"", "A", "a//b", "../x", "a b", strings.Repeat("a", 300), "a\x00b", "é"} {
 			if i < 5 {
-				events = append(events, ev(answers.ActionPush, manifestType, name, "1", "m", 0))
+				events = append(events, ev(views.ActionPush, manifestType, name, "1", "m", 0))
 			}
 		}
 	}
@@ -235,7 +235,7 @@ func TestHostileEvents(t *testing.T) {
 // Both content types are one document.
 func TestEncodingsAreOne(t *testing.T) {
 	t.Parallel()
-	e := ev(answers.ActionPush, manifestType, "a", "1", "m", 0)
+	e := ev(views.ActionPush, manifestType, "a", "1", "m", 0)
 	e.Target.References = []Reference{{MediaType: layerType, Digest: digestOf("l"), Size: 5}}
 	b, err := EncodeEnvelope(e)
 	if err != nil {

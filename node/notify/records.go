@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -126,10 +126,10 @@ func (s *changedRecords[T]) flush(tx kv.Txn) error {
 
 // The records of a repository. Names are in the keys.
 type (
-	repoRecord  = answers.RepositoryStats
-	dayRecord   = answers.StatsDay
-	tagRecord   = answers.StatsTag
-	actorRecord = answers.StatsActor
+	repoRecord  = views.RepositoryStats
+	dayRecord   = views.StatsDay
+	tagRecord   = views.StatsTag
+	actorRecord = views.StatsActor
 )
 
 func setIfEarlier(t *time.Time, other time.Time) {

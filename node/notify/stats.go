@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -22,17 +22,17 @@ const (
 )
 
 // Repositories gives a page of the statistics of repositories.
-func (s *Service) Repositories(_ context.Context, req answers.StatsRequest) (answers.StatsPage, error) {
+func (s *Service) Repositories(_ context.Context, req views.StatsRequest) (views.StatsPage, error) {
 	less, err := order(req)
 	if err != nil {
-		return answers.StatsPage{}, err
+		return views.StatsPage{}, err
 	}
 	if req.Limit <= 0 {
 		req.Limit = defaultLimit
 	}
 	req.Limit = min(req.Limit, maxLimit)
 	s.flushForRead()
-	page := answers.StatsPage{Repositories: []answers.RepositoryStats{}}
+	page := views.StatsPage{Repositories: []views.RepositoryStats{}}
 	err = s.bucket.View(func(tx kv.Txn) error {
 		list, err := repositoriesIn(tx, strings.ToLower(req.Query))
 		if err != nil {
@@ -86,11 +86,11 @@ func repositoriesIn(tx kv.Txn, query string) ([]repoRecord, error) {
 func repositoryIn(tx kv.Txn, name string) (repoRecord, error) {
 	var r repoRecord
 	if err := checkRepository(name); err != nil {
-		return r, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return r, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	found, err := load(tx, repoPrefix+name, &r)
 	if err == nil && !found {
-		err = fmt.Errorf("%w: there are no statistics for %s", problem.ErrNotFound, name)
+		err = fmt.Errorf("%w: there are no statistics for %s", errdefs.ErrNotFound, name)
 	}
 	return publicStats(r), err
 }
@@ -104,19 +104,19 @@ func publicStats(r repoRecord) repoRecord {
 }
 
 // order gives the comparison that a request asks for; names settle ties.
-func order(req answers.StatsRequest) (func(x, y repoRecord) int, error) {
+func order(req views.StatsRequest) (func(x, y repoRecord) int, error) {
 	by := map[string]func(x, y repoRecord) int{
-		answers.SortPulls:    func(x, y repoRecord) int { return cmp.Compare(x.Pulls, y.Pulls) },
-		answers.SortPushes:   func(x, y repoRecord) int { return cmp.Compare(x.Pushes, y.Pushes) },
-		answers.SortStars:    func(x, y repoRecord) int { return cmp.Compare(x.Stars, y.Stars) },
-		answers.SortLastPull: func(x, y repoRecord) int { return x.LastPull.Compare(y.LastPull) },
-		answers.SortLastPush: func(x, y repoRecord) int { return x.LastPush.Compare(y.LastPush) },
-		answers.SortName:     func(x, y repoRecord) int { return cmp.Compare(x.Name, y.Name) },
+		views.SortPulls:    func(x, y repoRecord) int { return cmp.Compare(x.Pulls, y.Pulls) },
+		views.SortPushes:   func(x, y repoRecord) int { return cmp.Compare(x.Pushes, y.Pushes) },
+		views.SortStars:    func(x, y repoRecord) int { return cmp.Compare(x.Stars, y.Stars) },
+		views.SortLastPull: func(x, y repoRecord) int { return x.LastPull.Compare(y.LastPull) },
+		views.SortLastPush: func(x, y repoRecord) int { return x.LastPush.Compare(y.LastPush) },
+		views.SortName:     func(x, y repoRecord) int { return cmp.Compare(x.Name, y.Name) },
 	}
-	sort := cmp.Or(req.Sort, answers.SortPulls)
+	sort := cmp.Or(req.Sort, views.SortPulls)
 	compare, ok := by[sort]
 	if !ok {
-		return nil, fmt.Errorf("%w: sort: %q is not one of pulls, pushes, stars, name, last_pull, last_push", problem.ErrBadRequest, sanitizeLine(sort, 64))
+		return nil, fmt.Errorf("%w: sort: %q is not one of pulls, pushes, stars, name, last_pull, last_push", errdefs.ErrBadRequest, sanitizeLine(sort, 64))
 	}
 	sign := -1
 	switch req.Order {
@@ -124,11 +124,11 @@ func order(req answers.StatsRequest) (func(x, y repoRecord) int, error) {
 		sign = 1
 	case "desc":
 	case "":
-		if sort == answers.SortName {
+		if sort == views.SortName {
 			sign = 1
 		}
 	default:
-		return nil, fmt.Errorf("%w: order must be asc or desc", problem.ErrBadRequest)
+		return nil, fmt.Errorf("%w: order must be asc or desc", errdefs.ErrBadRequest)
 	}
 	return func(x, y repoRecord) int {
 		return cmp.Or(sign*compare(x, y), cmp.Compare(x.Name, y.Name))
@@ -136,28 +136,28 @@ func order(req answers.StatsRequest) (func(x, y repoRecord) int, error) {
 }
 
 // Repository gives all that is known of one.
-func (s *Service) Repository(_ context.Context, name string) (answers.RepositoryDetail, error) {
+func (s *Service) Repository(_ context.Context, name string) (views.RepositoryDetail, error) {
 	s.flushForRead()
-	d := answers.RepositoryDetail{History: []answers.StatsDay{}, ByTag: []answers.StatsTag{}, ByActor: []answers.StatsActor{}}
+	d := views.RepositoryDetail{History: []views.StatsDay{}, ByTag: []views.StatsTag{}, ByActor: []views.StatsActor{}}
 	err := s.bucket.View(func(tx kv.Txn) (err error) {
 		if d.RepositoryStats, err = repositoryIn(tx, name); err != nil {
 			return err
 		}
-		d.History = loadPrefix[answers.StatsDay](tx, dayPrefix+repoSubkey(name, ""), d.History)
-		d.ByTag = loadPrefix[answers.StatsTag](tx, tagPrefix+repoSubkey(name, ""), d.ByTag)
-		d.ByActor = loadPrefix[answers.StatsActor](tx, actorPrefix+repoSubkey(name, ""), d.ByActor)
+		d.History = loadPrefix[views.StatsDay](tx, dayPrefix+repoSubkey(name, ""), d.History)
+		d.ByTag = loadPrefix[views.StatsTag](tx, tagPrefix+repoSubkey(name, ""), d.ByTag)
+		d.ByActor = loadPrefix[views.StatsActor](tx, actorPrefix+repoSubkey(name, ""), d.ByActor)
 		return tx.Err()
 	})
-	slices.SortFunc(d.History, func(x, y answers.StatsDay) int { return cmp.Compare(y.Day, x.Day) })
+	slices.SortFunc(d.History, func(x, y views.StatsDay) int { return cmp.Compare(y.Day, x.Day) })
 	for i := range d.ByTag {
 		if t := &d.ByTag[i]; t.LastPush.After(t.Deleted) {
 			t.Deleted = time.Time{}
 		}
 	}
-	slices.SortFunc(d.ByTag, func(x, y answers.StatsTag) int {
+	slices.SortFunc(d.ByTag, func(x, y views.StatsTag) int {
 		return cmp.Or(y.LastPush.Compare(x.LastPush), y.LastPull.Compare(x.LastPull), cmp.Compare(x.Tag, y.Tag))
 	})
-	slices.SortFunc(d.ByActor, func(x, y answers.StatsActor) int {
+	slices.SortFunc(d.ByActor, func(x, y views.StatsActor) int {
 		return cmp.Or(y.Last.Compare(x.Last), cmp.Compare(x.Name, y.Name))
 	})
 	for _, a := range d.ByActor {
@@ -184,7 +184,7 @@ const localUser = "me"
 // Star gives a repository the star of this node's user, or takes it back.
 func (s *Service) Star(_ context.Context, name string, on bool) error {
 	if err := checkRepository(name); err != nil {
-		return fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	return s.bucket.Update(func(tx kv.Txn) error {
 		key := starPrefix + repoSubkey(name, localUser)
@@ -202,7 +202,7 @@ func (s *Service) Star(_ context.Context, name string, on bool) error {
 		}
 		r, err := b.repository(name)
 		if errors.Is(err, errFull) {
-			return fmt.Errorf("%w: %w", problem.ErrOverQuota, err)
+			return fmt.Errorf("%w: %w", errdefs.ErrOverQuota, err)
 		}
 		if err != nil {
 			return err

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -16,15 +16,15 @@ const maxEventsPage = 100
 
 // KeptEvents gives a page of the events that were put aside or given up, the oldest
 // first; those given up by endpoint.
-func (s *Service) KeptEvents(_ context.Context, req answers.KeptEventsRequest) (answers.KeptEventsPage, error) {
-	page := answers.KeptEventsPage{Events: []answers.KeptEvent{}}
+func (s *Service) KeptEvents(_ context.Context, req views.KeptEventsRequest) (views.KeptEventsPage, error) {
+	page := views.KeptEventsPage{Events: []views.KeptEvent{}}
 	prefix, read := quarantinePrefix, readOdd
 	switch req.Kind {
-	case answers.OddEvents:
-	case answers.DeadEvents:
+	case views.OddEvents:
+	case views.DeadEvents:
 		prefix, read = deadPrefix, readDead
 	default:
-		return page, fmt.Errorf("%w: events are %s or %s, not %q", problem.ErrBadRequest, answers.OddEvents, answers.DeadEvents, sanitizeLine(req.Kind, 64))
+		return page, fmt.Errorf("%w: events are %s or %s, not %q", errdefs.ErrBadRequest, views.OddEvents, views.DeadEvents, sanitizeLine(req.Kind, 64))
 	}
 	limit := req.Limit
 	if limit <= 0 || limit > maxEventsPage {
@@ -53,7 +53,7 @@ func (s *Service) KeptEvents(_ context.Context, req answers.KeptEventsRequest) (
 
 // readOdd and readDead read records; a damaged one has no more than its key.
 
-func readOdd(_ string, value []byte) answers.KeptEvent {
+func readOdd(_ string, value []byte) views.KeptEvent {
 	var r oddRecord
 	if err := json.Unmarshal(value, &r); err != nil {
 		return damagedEvent
@@ -62,16 +62,16 @@ func readOdd(_ string, value []byte) answers.KeptEvent {
 	if !json.Valid(raw) { // or cut off
 		raw, _ = json.Marshal(string(r.Raw))
 	}
-	return answers.KeptEvent{At: r.Received, Reason: r.Reason, Event: raw}
+	return views.KeptEvent{At: r.Received, Reason: r.Reason, Event: raw}
 }
 
-func readDead(key string, value []byte) answers.KeptEvent {
+func readDead(key string, value []byte) views.KeptEvent {
 	var l deadLetter
 	if err := json.Unmarshal(value, &l); err != nil {
 		return damagedEvent
 	}
 	endpoint, _, _ := strings.Cut(key, " ")
-	return answers.KeptEvent{At: l.Given, Endpoint: endpoint, Reason: l.Reason, Event: l.Event}
+	return views.KeptEvent{At: l.Given, Endpoint: endpoint, Reason: l.Reason, Event: l.Event}
 }
 
-var damagedEvent = answers.KeptEvent{Reason: "its record is damaged", Event: json.RawMessage("null")}
+var damagedEvent = views.KeptEvent{Reason: "its record is damaged", Event: json.RawMessage("null")}

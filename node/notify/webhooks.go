@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // Registries that are not built on distribution post one notification at a time, each in a
@@ -112,7 +112,7 @@ func webhookEvent(action, repository, tag, digest string) Event {
 		tag, digest = "", tag
 	}
 	e := Event{Action: action, Target: Target{Repository: strings.ToLower(repository), Tag: tag, Digest: digest}}
-	if action != answers.ActionDelete {
+	if action != views.ActionDelete {
 		e.Target.MediaType = "application/vnd.oci.image.manifest.v1+json" // none tells, and blobs are not told of
 	}
 	return e
@@ -141,9 +141,9 @@ type harborData struct {
 
 // harborActions are those of Harbor 2, of its CloudEvents, and of Harbor 1.
 var harborActions = map[string]string{
-	"PUSH_ARTIFACT": answers.ActionPush, "PULL_ARTIFACT": answers.ActionPull, "DELETE_ARTIFACT": answers.ActionDelete,
-	"harbor.artifact.pushed": answers.ActionPush, "harbor.artifact.pulled": answers.ActionPull, "harbor.artifact.deleted": answers.ActionDelete,
-	"pushImage": answers.ActionPush, "pullImage": answers.ActionPull, "deleteImage": answers.ActionDelete,
+	"PUSH_ARTIFACT": views.ActionPush, "PULL_ARTIFACT": views.ActionPull, "DELETE_ARTIFACT": views.ActionDelete,
+	"harbor.artifact.pushed": views.ActionPush, "harbor.artifact.pulled": views.ActionPull, "harbor.artifact.deleted": views.ActionDelete,
+	"pushImage": views.ActionPush, "pullImage": views.ActionPull, "deleteImage": views.ActionDelete,
 }
 
 func (d harborData) events(kind, operator string, at time.Time) ([]Event, error) {
@@ -240,7 +240,7 @@ func readDockerHub(body []byte) ([]Event, error) {
 	if err := json.Unmarshal(body, &n); err != nil {
 		return nil, err
 	}
-	e := webhookEvent(answers.ActionPush, n.Repository.Name, n.Push.Tag, "")
+	e := webhookEvent(views.ActionPush, n.Repository.Name, n.Push.Tag, "")
 	e.Actor.Name, e.Timestamp = n.Push.Pusher, unixTime(n.Push.Time)
 	return []Event{e}, nil
 }
@@ -266,7 +266,7 @@ func readQuay(body []byte) ([]Event, error) {
 	}
 	var events []Event
 	for _, tag := range names {
-		events = append(events, webhookEvent(answers.ActionPush, n.Repository, tag, ""))
+		events = append(events, webhookEvent(views.ActionPush, n.Repository, tag, ""))
 	}
 	return events, nil
 }
@@ -287,7 +287,7 @@ func readECR(body []byte) ([]Event, error) {
 	if err := json.Unmarshal(body, &n); err != nil {
 		return nil, err
 	}
-	action := map[string]string{"PUSH": answers.ActionPush, "PULL": answers.ActionPull, "DELETE": answers.ActionDelete}[n.Detail.Action]
+	action := map[string]string{"PUSH": views.ActionPush, "PULL": views.ActionPull, "DELETE": views.ActionDelete}[n.Detail.Action]
 	switch {
 	case n.Kind != "ECR Image Action" || action == "":
 		return nil, notCounted(n.Kind)
@@ -305,7 +305,7 @@ func readAzure(body []byte) ([]Event, error) {
 	if err := json.Unmarshal(body, &e); err != nil {
 		return nil, err
 	}
-	if e.Action != answers.ActionPush && e.Action != answers.ActionDelete {
+	if e.Action != views.ActionPush && e.Action != views.ActionDelete {
 		return nil, notCounted(e.Action)
 	}
 	return []Event{e}, nil

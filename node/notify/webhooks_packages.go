@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // packagePayload is an image among the packages of GitHub, which tells of its version, or of
@@ -58,7 +58,7 @@ func readPackage(body []byte) ([]Event, error) {
 		return nil, errors.New("it names no package")
 	}
 	action := map[string]string{
-		"published": answers.ActionPush, "updated": answers.ActionPush, "created": answers.ActionPush, "deleted": answers.ActionDelete,
+		"published": views.ActionPush, "updated": views.ActionPush, "created": views.ActionPush, "deleted": views.ActionDelete,
 	}[n.Action]
 	if action == "" {
 		return nil, notCounted(n.Action)

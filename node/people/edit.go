@@ -4,14 +4,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/typed"
 )
 
 // section is a [[person]] or a [[rule]] with what stands above it.
 type section struct{ above, body string }
 
-var headingRegexp = grammar.New(`^\s*\[\[\s*(person|rule)\s*\]\]`)
+var headingRegexp = lazyregexp.New(`^\s*\[\[\s*(person|rule)\s*\]\]`)
 
 // edit changes in a text what t has otherwise, and leaves the rest. ok is false where the
 // text is written in another way than this program does.

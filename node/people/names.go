@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -110,11 +110,11 @@ var namespacePages = []struct {
 	address func() *regexp.Regexp
 	name    string
 }{
-	{grammar.New(`^hub\.docker\.com/(?:u|orgs)/([^/?#]+).*$`), "docker.io/$1/*"},
-	{grammar.New(`^hub\.docker\.com/([a-z0-9]+/)?\*?$`), "docker.io/$1*"},
-	{grammar.New(`^quay\.io/(?:organization|user|repository)/([^/?#]+)(?:[/?#].*)?$`), "quay.io/$1/*"},
-	{grammar.New(`^github\.com/(?:orgs|users)/([^/?#]+)/packages.*$`), "ghcr.io/$1/*"},
-	{grammar.New(`^github\.com/([^/?#]+)/?\?(?:.*&)?tab=packages.*$`), "ghcr.io/$1/*"},
+	{lazyregexp.New(`^hub\.docker\.com/(?:u|orgs)/([^/?#]+).*$`), "docker.io/$1/*"},
+	{lazyregexp.New(`^hub\.docker\.com/([a-z0-9]+/)?\*?$`), "docker.io/$1*"},
+	{lazyregexp.New(`^quay\.io/(?:organization|user|repository)/([^/?#]+)(?:[/?#].*)?$`), "quay.io/$1/*"},
+	{lazyregexp.New(`^github\.com/(?:orgs|users)/([^/?#]+)/packages.*$`), "ghcr.io/$1/*"},
+	{lazyregexp.New(`^github\.com/([^/?#]+)/?\?(?:.*&)?tab=packages.*$`), "ghcr.io/$1/*"},
 }
 
 // webOnlyHosts has hosts that show images, and from which none can be pulled.

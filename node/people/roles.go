@@ -5,12 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/typed"
 )
 
-var roleRegexp = grammar.New(`^([a-z0-9]+([._-]+[a-z0-9]+)*)?$`)
+var roleRegexp = lazyregexp.New(`^([a-z0-9]+([._-]+[a-z0-9]+)*)?$`)
 
 func normalizeRole(text string) (string, error) {
 	role := strings.ToLower(typed.Word(text))

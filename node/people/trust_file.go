@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/ledger"
 )
 
@@ -43,7 +43,7 @@ type owner struct {
 	key    Key
 }
 
-var nameRegexp = grammar.New(`^[a-z0-9][a-z0-9._-]{0,63}$`)
+var nameRegexp = lazyregexp.New(`^[a-z0-9][a-z0-9._-]{0,63}$`)
 
 // CheckName says whether somebody can be called so: as authors are called with dockchain
 // alias, for a name means one author in both.

@@ -11,7 +11,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // maxReplaced bounds the older documents that one takes the place of.
@@ -22,7 +22,7 @@ const maxReplaced = 100
 func (r *Registry) Attach(ctx context.Context, name string, subject image.Descriptor, artifactType string, content []byte) (digest.Digest, error) {
 	repo, err := r.parseRepository(name)
 	if err != nil || repo.owner != ownMine {
-		return "", fmt.Errorf("%w: you cannot attach anything to the images of %s here", problem.ErrNotYours, name)
+		return "", fmt.Errorf("%w: you cannot attach anything to the images of %s here", errdefs.ErrNotYours, name)
 	}
 	defer r.Blobs.Lease()() // until the repositories say what needs them
 	adopted := map[digest.Digest]int64{}

@@ -10,9 +10,9 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/internal/answers"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // getBlob answers the bytes of a blob, or ranges of them.
@@ -58,7 +58,7 @@ func (r *Registry) getBlob(x *requestState) (err error) {
 		}
 	}
 	if x.w.status < http.StatusBadRequest {
-		r.observe(x, event{action: answers.ActionPull, mediaType: "application/octet-stream", digest: d, size: size})
+		r.observe(x, event{action: views.ActionPull, mediaType: "application/octet-stream", digest: d, size: size})
 	}
 	return nil
 }
@@ -141,7 +141,7 @@ func (r *Registry) findBlob(x *requestState, d digest.Digest) (io.ReadSeeker, fu
 	}
 	c, err := r.Exchange.OpenContent(x.req.Context(), repo.name, d)
 	switch {
-	case errors.Is(err, problem.ErrNotFound), errors.Is(err, blobs.ErrNotFound):
+	case errors.Is(err, errdefs.ErrNotFound), errors.Is(err, blobs.ErrNotFound):
 		return nil, nil, noBlob(d.String())
 	case err != nil:
 		return nil, nil, err

@@ -7,7 +7,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -15,9 +15,9 @@ import (
 // about what was pushed.
 type blockChecker interface {
 	// BlockOf finds the block of an author's repository, or of an image, or nil.
-	BlockOf(name string, d digest.Digest) *logs.Block
+	BlockOf(name string, d digest.Digest) *authorlog.Block
 	// BlockOfPart finds that of an image that has a file, or nil.
-	BlockOfPart(d digest.Digest) *logs.Block
+	BlockOfPart(d digest.Digest) *authorlog.Block
 }
 
 // refuseBlocked is the refusal of a pushed manifest or blob, or nil. A part of a blocked image is given if another

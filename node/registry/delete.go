@@ -7,8 +7,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -24,7 +24,7 @@ func (r *Registry) deleteManifest(x *requestState) error {
 		return err
 	}
 	mine := x.repo.owner == ownMine
-	e := event{action: answers.ActionDelete, tag: ref.tag, digest: ref.digest}
+	e := event{action: views.ActionDelete, tag: ref.tag, digest: ref.digest}
 	var ok bool
 	if ref.tag != "" {
 		ok, err = r.repositories.untag(x.repo.name, ref.tag, mine)
@@ -73,7 +73,7 @@ func (r *Registry) Released(name string, d digest.Digest) error {
 	if !ok {
 		return nil
 	}
-	name = logs.SelfAuthor + "/" + name
+	name = authorlog.SelfAuthor + "/" + name
 	return r.repositories.writes.update(func(tx kv.Txn) error {
 		return errors.Join(tx.Delete(tombstoneKey(name, tombstoneTag, tag)), tx.Delete(tombstoneKey(name, tombstoneManifest, d.String())))
 	})
@@ -99,7 +99,7 @@ func (r *Registry) deleteBlob(x *requestState) error {
 		return noBlob(d.String())
 	}
 	setDigest(x.w.Header(), d)
-	r.observe(x, event{action: answers.ActionDelete, digest: d})
+	r.observe(x, event{action: views.ActionDelete, digest: d})
 	writeAccepted(x)
 	return nil
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // refuseEncrypted tells Docker what it would find out late and say badly: it cannot decrypt layers. Other clients can.
@@ -21,5 +21,5 @@ func refuseEncrypted(x *requestState, mediaType string, manifest []byte) error {
 		return nil //nolint:nilerr // that is for the client to find
 	}
 	return fmt.Errorf("%w: this image is encrypted, and Docker cannot decrypt it. With its private key, run: skopeo copy --decryption-key KEY docker://%s/%s:TAG docker-daemon:NAME:TAG",
-		problem.ErrSealed, x.req.Host, x.repo.requested)
+		errdefs.ErrSealed, x.req.Host, x.repo.requested)
 }

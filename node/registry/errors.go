@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/internal/statusline"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -54,8 +54,8 @@ var errorMappings = []struct {
 	status int
 	code   string
 }{
-	{problem.ErrSealed, http.StatusForbidden, "DENIED"},
-	{problem.ErrRejected, http.StatusForbidden, "DENIED"},
+	{errdefs.ErrSealed, http.StatusForbidden, "DENIED"},
+	{errdefs.ErrRejected, http.StatusForbidden, "DENIED"},
 	{blobs.ErrNoUpload, http.StatusNotFound, "BLOB_UPLOAD_UNKNOWN"},
 	{blobs.ErrUploadBusy, http.StatusConflict, "BLOB_UPLOAD_INVALID"},
 	{blobs.ErrTooManyUploads, http.StatusTooManyRequests, "TOOMANYREQUESTS"},
@@ -65,23 +65,23 @@ var errorMappings = []struct {
 	{blobs.ErrNotFound, http.StatusNotFound, "BLOB_UNKNOWN"},
 	// 4xx: clients show what it says, and do not try again and again.
 	{blobs.ErrQuota, http.StatusForbidden, "DENIED"},
-	{problem.ErrStorageQuota, http.StatusForbidden, "DENIED"},
+	{errdefs.ErrStorageQuota, http.StatusForbidden, "DENIED"},
 	{blobs.ErrNoSpace, http.StatusInsufficientStorage, "UNKNOWN"},
-	{problem.ErrNoSpace, http.StatusInsufficientStorage, "UNKNOWN"},
+	{errdefs.ErrNoSpace, http.StatusInsufficientStorage, "UNKNOWN"},
 	{syscall.ENOSPC, http.StatusInsufficientStorage, "UNKNOWN"},
 	{image.ErrTooLarge, http.StatusRequestEntityTooLarge, "SIZE_INVALID"},
 	{image.ErrBadManifest, http.StatusBadRequest, "MANIFEST_INVALID"},
 	{transfers.ErrBusy, http.StatusTooManyRequests, "TOOMANYREQUESTS"},
-	{problem.ErrOverQuota, http.StatusTooManyRequests, "TOOMANYREQUESTS"},
-	{problem.ErrPaused, http.StatusServiceUnavailable, "UNAVAILABLE"},
-	{problem.ErrOffline, http.StatusServiceUnavailable, "UNAVAILABLE"},
-	{problem.ErrNotFound, http.StatusNotFound, "MANIFEST_UNKNOWN"},
-	{problem.ErrUpstreamDenied, http.StatusForbidden, "DENIED"},
-	{problem.ErrUpstreamLimited, http.StatusTooManyRequests, "TOOMANYREQUESTS"},
-	{problem.ErrUpstream, http.StatusBadGateway, "UNKNOWN"},
-	{problem.ErrTimeout, http.StatusNotFound, "MANIFEST_UNKNOWN"},
-	{problem.ErrNoAlias, http.StatusNotFound, "NAME_UNKNOWN"},
-	{problem.ErrBadRequest, http.StatusBadRequest, "NAME_INVALID"},
+	{errdefs.ErrOverQuota, http.StatusTooManyRequests, "TOOMANYREQUESTS"},
+	{errdefs.ErrPaused, http.StatusServiceUnavailable, "UNAVAILABLE"},
+	{errdefs.ErrOffline, http.StatusServiceUnavailable, "UNAVAILABLE"},
+	{errdefs.ErrNotFound, http.StatusNotFound, "MANIFEST_UNKNOWN"},
+	{errdefs.ErrUpstreamDenied, http.StatusForbidden, "DENIED"},
+	{errdefs.ErrUpstreamLimited, http.StatusTooManyRequests, "TOOMANYREQUESTS"},
+	{errdefs.ErrUpstream, http.StatusBadGateway, "UNKNOWN"},
+	{errdefs.ErrTimeout, http.StatusNotFound, "MANIFEST_UNKNOWN"},
+	{errdefs.ErrNoAlias, http.StatusNotFound, "NAME_UNKNOWN"},
+	{errdefs.ErrBadRequest, http.StatusBadRequest, "NAME_INVALID"},
 }
 
 // toRegistryError puts an error into the specification's words, in this one place; nil
@@ -93,7 +93,7 @@ func toRegistryError(err error) *Error {
 	}
 	for _, m := range errorMappings {
 		if errors.Is(err, m.err) {
-			return &Error{Status: m.status, Code: m.code, Message: err.Error(), verdict: m.err == problem.ErrRejected}
+			return &Error{Status: m.status, Code: m.code, Message: err.Error(), verdict: m.err == errdefs.ErrRejected}
 		}
 	}
 	return nil

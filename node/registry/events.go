@@ -7,7 +7,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // event is what a handler knows about what was done.
@@ -32,7 +32,7 @@ func (r *Registry) observe(x *requestState, e event) {
 	if id == "" || len(id) > 128 {
 		id = rand.Text()
 	}
-	r.Observer.Observe(x.req.Context(), answers.RegistryEvent{
+	r.Observer.Observe(x.req.Context(), views.RegistryEvent{
 		Action: e.action, Repository: x.repo.name, Tag: e.tag, FromRepository: e.from,
 		MediaType: e.mediaType, Digest: e.digest, Size: e.size, References: e.references,
 		Method: x.req.Method, UserAgent: x.req.UserAgent(), Addr: x.req.RemoteAddr, Host: x.req.Host,
@@ -44,7 +44,7 @@ func (r *Registry) observe(x *requestState, e event) {
 // with the scheme that the guard of the door found out or the connection has. Where the
 // client's names are those of another registry, they stay so.
 func contentURL(x *requestState, e event) string {
-	if e.digest == "" || e.action == answers.ActionDelete || x.req.Host == "" {
+	if e.digest == "" || e.action == views.ActionDelete || x.req.Host == "" {
 		return ""
 	}
 	u := url.URL{Scheme: x.req.URL.Scheme, Host: x.req.Host}

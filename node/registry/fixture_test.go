@@ -20,11 +20,11 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -50,14 +50,14 @@ func newFakeExchange() *fakeExchange {
 	}
 }
 
-func (f *fakeExchange) OwnerOf(first string) (logs.Owner, error) {
+func (f *fakeExchange) OwnerOf(first string) (authorlog.Owner, error) {
 	switch first {
 	case "me", myID:
-		return logs.OwnerMe, nil
+		return authorlog.OwnerMe, nil
 	case "alice", "bob":
-		return logs.OwnerAuthor, nil
+		return authorlog.OwnerAuthor, nil
 	}
-	return logs.OwnerNone, nil
+	return authorlog.OwnerNone, nil
 }
 
 func (f *fakeExchange) Released(_ context.Context, ref string) (bool, error) {
@@ -77,7 +77,7 @@ func (f *fakeExchange) find(ref string) (image.Descriptor, error) {
 			return d, nil
 		}
 	}
-	return image.Descriptor{}, fmt.Errorf("%w: %s", problem.ErrNotFound, ref)
+	return image.Descriptor{}, fmt.Errorf("%w: %s", errdefs.ErrNotFound, ref)
 }
 
 func (f *fakeExchange) Publish(_ context.Context, req images.PublishRequest, _ func(transfers.Progress)) (images.Published, error) {
@@ -100,7 +100,7 @@ func (f *fakeExchange) Pull(_ context.Context, req transfers.PullRequest) (trans
 	f.pulled = append(f.pulled, ref)
 	f.mu.Unlock()
 	if ref == "alice/forged:1" {
-		return transfers.Pulled{}, &problem.RejectedError{Ref: ref, Verdict: ledger.Verdict{
+		return transfers.Pulled{}, &errdefs.RejectedError{Ref: ref, Verdict: ledger.Verdict{
 			Reasons: []ledger.Reason{{Rule: "signed", Text: "The release is not properly signed."}},
 		}}
 	}
@@ -117,7 +117,7 @@ func (f *fakeExchange) OpenContent(_ context.Context, _ string, d digest.Digest)
 	defer f.mu.Unlock()
 	b, ok := f.content[d]
 	if !ok {
-		return nil, fmt.Errorf("%w: %s", problem.ErrNotFound, d)
+		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
 	return &fakeContent{bytes.NewReader(b), f.coming}, nil
 }
@@ -149,17 +149,17 @@ func (f *fakeExchange) release(img testImage, refs ...string) {
 // recorder is an Observer that keeps events.
 type recorder struct {
 	mu     sync.Mutex
-	events []answers.RegistryEvent
+	events []views.RegistryEvent
 }
 
-func (r *recorder) Observe(_ context.Context, e answers.RegistryEvent) {
+func (r *recorder) Observe(_ context.Context, e views.RegistryEvent) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.events = append(r.events, e)
 }
 
 // take gives the events so far, and forgets them.
-func (r *recorder) take() []answers.RegistryEvent {
+func (r *recorder) take() []views.RegistryEvent {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	events := r.events

@@ -14,7 +14,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/internal/keeping"
+	"github.com/dockchains/dockchain/node/internal/retention"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -58,8 +58,8 @@ func TestDeletingOnAFullDisk(t *testing.T) {
 	if err := f.registry.RemoveRepo(t.Context(), "a/c"); err != nil {
 		t.Errorf("removing a repository: %v", err)
 	}
-	sweep := keeping.Sweep{Before: time.Now().Add(time.Hour), Untagged: true, Stays: func(digest.Digest) bool { return false }}
-	if err := NewKeeper(bucket, f.registry.Blobs).Needs(t.Context(), sweep, func(digest.Digest) {}, func(keeping.CollectedItem) {}); err != nil {
+	sweep := retention.Sweep{Before: time.Now().Add(time.Hour), Untagged: true, Stays: func(digest.Digest) bool { return false }}
+	if err := NewKeeper(bucket, f.registry.Blobs).Needs(t.Context(), sweep, func(digest.Digest) {}, func(retention.CollectedItem) {}); err != nil {
 		t.Errorf("collecting: %v", err)
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/keeping"
+	"github.com/dockchains/dockchain/node/internal/retention"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -40,7 +40,7 @@ const maxUnlink = 500
 // A client that looked for a blob and found it may count on it: that is what
 // blobs.Store.Use is asked for on the way of every request. A push of a manifest and
 // what is taken away here are in order, because both are transactions.
-func (k *Keeper) Needs(ctx context.Context, s keeping.Sweep, need func(digest.Digest), gone func(keeping.CollectedItem)) error {
+func (k *Keeper) Needs(ctx context.Context, s retention.Sweep, need func(digest.Digest), gone func(retention.CollectedItem)) error {
 	repos, err := k.repositoryNames()
 	if err != nil {
 		return fmt.Errorf("reading the shelf: %w", err)
@@ -73,13 +73,13 @@ func (k *Keeper) repositoryNames() (names []string, err error) {
 	return names, err
 }
 
-func (k *Keeper) needsOf(name string, s keeping.Sweep, need func(digest.Digest), gone func(keeping.CollectedItem)) error {
+func (k *Keeper) needsOf(name string, s retention.Sweep, need func(digest.Digest), gone func(retention.CollectedItem)) error {
 	var left map[digest.Digest]bool
 	if s.Untagged {
 		var err error
 		left, err = k.collectUntagged(name, s)
 		for d := range left {
-			gone(keeping.CollectedItem{Kind: "manifest", Name: name, Digest: d.String(), Why: "no tag leads to it"})
+			gone(retention.CollectedItem{Kind: "manifest", Name: name, Digest: d.String(), Why: "no tag leads to it"})
 		}
 		if err != nil {
 			return err
@@ -122,7 +122,7 @@ func (k *Keeper) needsOf(name string, s keeping.Sweep, need func(digest.Digest),
 }
 
 // unlink takes links away that nobody came to rely on meanwhile.
-func (k *Keeper) unlink(name string, ds []digest.Digest, s keeping.Sweep, need func(digest.Digest), gone func(keeping.CollectedItem)) error {
+func (k *Keeper) unlink(name string, ds []digest.Digest, s retention.Sweep, need func(digest.Digest), gone func(retention.CollectedItem)) error {
 	going := ds
 	if !s.DryRun {
 		err := k.repositories.writes.free(func(tx kv.Txn) error {
@@ -151,7 +151,7 @@ func (k *Keeper) unlink(name string, ds []digest.Digest, s keeping.Sweep, need f
 	left := map[digest.Digest]bool{}
 	for _, d := range going {
 		left[d] = true
-		gone(keeping.CollectedItem{Kind: "link", Name: name, Digest: d.String(), Why: "no manifest of the repository needs it"})
+		gone(retention.CollectedItem{Kind: "link", Name: name, Digest: d.String(), Why: "no manifest of the repository needs it"})
 	}
 	for _, d := range ds {
 		if !left[d] {

@@ -11,7 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/internal/keeping"
+	"github.com/dockchains/dockchain/node/internal/retention"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -19,10 +19,10 @@ import (
 // the rest. It gives what went, and what is not linked any more.
 func (f *fixture) collect(before time.Time, dry bool) (gone, unlinked map[digest.Digest]bool) {
 	f.t.Helper()
-	return f.sweep(keeping.Sweep{Before: before, DryRun: dry})
+	return f.sweep(retention.Sweep{Before: before, DryRun: dry})
 }
 
-func (f *fixture) sweep(s keeping.Sweep) (gone, left map[digest.Digest]bool) {
+func (f *fixture) sweep(s retention.Sweep) (gone, left map[digest.Digest]bool) {
 	f.t.Helper()
 	gone, left = map[digest.Digest]bool{}, map[digest.Digest]bool{}
 	needed := map[digest.Digest]bool{}
@@ -31,7 +31,7 @@ func (f *fixture) sweep(s keeping.Sweep) (gone, left map[digest.Digest]bool) {
 	if s.Stays == nil {
 		s.Stays = func(digest.Digest) bool { return false }
 	}
-	err := k.Needs(f.t.Context(), s, func(d digest.Digest) { needed[d] = true }, func(i keeping.CollectedItem) { left[digest.Digest(i.Digest)] = true })
+	err := k.Needs(f.t.Context(), s, func(d digest.Digest) { needed[d] = true }, func(i retention.CollectedItem) { left[digest.Digest(i.Digest)] = true })
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -165,7 +165,7 @@ func TestCollectWhileClientsPush(t *testing.T) {
 			case <-stop:
 				return
 			default:
-				gone, _ := f.sweep(keeping.Sweep{Before: time.Now().Add(-50 * time.Millisecond), Untagged: true})
+				gone, _ := f.sweep(retention.Sweep{Before: time.Now().Add(-50 * time.Millisecond), Untagged: true})
 				went += len(gone)
 			}
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/keeping"
+	"github.com/dockchains/dockchain/node/internal/retention"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -17,7 +17,7 @@ import (
 // moved on: neither by itself nor by an index, nor as what refers to a manifest that
 // stays (a signature, an SBOM). What came or was used lately stays, and what is pinned or
 // released, with all it leads to. It gives what goes.
-func (k *Keeper) collectUntagged(name string, s keeping.Sweep) (map[digest.Digest]bool, error) {
+func (k *Keeper) collectUntagged(name string, s retention.Sweep) (map[digest.Digest]bool, error) {
 	gone := map[digest.Digest]bool{}
 	l := manifestGraph{k: k, name: name, sweep: s, children: map[digest.Digest][]digest.Digest{}}
 	var going []manifestInfo
@@ -59,7 +59,7 @@ func (k *Keeper) collectUntagged(name string, s keeping.Sweep) (map[digest.Diges
 type manifestGraph struct {
 	k        *Keeper
 	name     string
-	sweep    keeping.Sweep
+	sweep    retention.Sweep
 	children map[digest.Digest][]digest.Digest // manifests in indexes, which never change
 }
 

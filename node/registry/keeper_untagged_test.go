@@ -6,7 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/keeping"
+	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
 // What no tag leads to goes when that is asked for, with what only it needs; what is in
@@ -34,12 +34,12 @@ func TestCollectUntagged(t *testing.T) {
 	if _, left := f.collect(later(), false); len(left) != 0 {
 		t.Errorf("%v went unasked", left)
 	}
-	if _, left := f.sweep(keeping.Sweep{Before: time.Now().Add(-time.Hour), Untagged: true}); len(left) != 0 {
+	if _, left := f.sweep(retention.Sweep{Before: time.Now().Add(-time.Hour), Untagged: true}); len(left) != 0 {
 		t.Errorf("%v went within the grace", left)
 	}
 	goes := map[digest.Digest]bool{old.digest: true, before.digest: true, dropped.digest: true, sbomOfOld.digest: true}
 	for _, dry := range []bool{true, false} {
-		gone, left := f.sweep(keeping.Sweep{Before: later(), DryRun: dry, Untagged: true})
+		gone, left := f.sweep(retention.Sweep{Before: later(), DryRun: dry, Untagged: true})
 		for name, i := range map[string]testImage{
 			"old": old, "now": now, "amd64": amd64, "arm64": arm64, "dropped": dropped, "index": index, "index before": before,
 			"sbom": sbom, "sbom of old": sbomOfOld, "signature": signature,
@@ -60,7 +60,7 @@ func TestCollectUntagged(t *testing.T) {
 		}
 	}
 	f.want(f.do("GET", "/v2/team/other/blobs/"+digest.FromString("old").String(), nil), 200)
-	if _, left := f.sweep(keeping.Sweep{Before: later(), Untagged: true}); len(left) != 0 {
+	if _, left := f.sweep(retention.Sweep{Before: later(), Untagged: true}); len(left) != 0 {
 		t.Errorf("then %v went too", left)
 	}
 	f.push("team/app", "latest", old) // it comes back whole
@@ -79,7 +79,7 @@ func TestCollectUntaggedSpares(t *testing.T) {
 	if err := f.registry.Blobs.Delete(damaged.digest); err != nil {
 		t.Fatal(err)
 	}
-	_, left := f.sweep(keeping.Sweep{Before: later(), Untagged: true, Stays: func(d digest.Digest) bool { return d == kept.digest }})
+	_, left := f.sweep(retention.Sweep{Before: later(), Untagged: true, Stays: func(d digest.Digest) bool { return d == kept.digest }})
 	if left[kept.digest] || !left[loose.digest] {
 		t.Errorf("%v went", left)
 	}

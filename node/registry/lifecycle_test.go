@@ -18,9 +18,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // What was deleted of this node's author stays away, though it was released, until
@@ -108,10 +108,10 @@ func TestPublishOnPush(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	on := true
-	if _, err := f.registry.SetRepo(t.Context(), "team/app", answers.RepositorySettings{PublishOnPush: &on}); !errors.Is(err, problem.ErrBadRequest) {
+	if _, err := f.registry.SetRepo(t.Context(), "team/app", views.RepositorySettings{PublishOnPush: &on}); !errors.Is(err, errdefs.ErrBadRequest) {
 		t.Errorf("a local repository publishes: %v", err)
 	}
-	if _, err := f.registry.SetRepo(t.Context(), "me/app", answers.RepositorySettings{PublishOnPush: &on}); err != nil {
+	if _, err := f.registry.SetRepo(t.Context(), "me/app", views.RepositorySettings{PublishOnPush: &on}); err != nil {
 		t.Fatal(err)
 	}
 	f.exchange.refuse = errors.New("no network")
@@ -182,7 +182,7 @@ func TestPublishedWhileStopping(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	on := true
-	if _, err := f.registry.SetRepo(t.Context(), "me/app", answers.RepositorySettings{PublishOnPush: &on}); err != nil {
+	if _, err := f.registry.SetRepo(t.Context(), "me/app", views.RepositorySettings{PublishOnPush: &on}); err != nil {
 		t.Fatal(err)
 	}
 	f.push("me/app", "1", makeImage(t, "layer"))
@@ -220,11 +220,11 @@ func TestRepositories(t *testing.T) {
 	}
 	f.want(f.do("GET", "/v2/a/bc/manifests/1", nil), 200)
 	for _, name := range []string{"a/b", "alice/app"} {
-		if err := f.registry.RemoveRepo(t.Context(), name); !errors.Is(err, problem.ErrNotFound) {
+		if err := f.registry.RemoveRepo(t.Context(), name); !errors.Is(err, errdefs.ErrNotFound) {
 			t.Errorf("removing %s: %v", name, err)
 		}
 	}
-	if _, err := f.registry.Repo(t.Context(), "A"); !errors.Is(err, problem.ErrBadRequest) {
+	if _, err := f.registry.Repo(t.Context(), "A"); !errors.Is(err, errdefs.ErrBadRequest) {
 		t.Errorf("showing a bad name: %v", err)
 	}
 }

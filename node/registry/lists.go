@@ -12,8 +12,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // page is what a client wants of a list.
@@ -58,7 +58,7 @@ type Lists interface {
 	// query says which, and next is that of the next one.
 	UpstreamTags(ctx context.Context, name string, query url.Values) (tags []string, next url.Values, err error)
 	// Aliases are the names that this user gave authors.
-	Aliases(ctx context.Context) ([]logs.Alias, error)
+	Aliases(ctx context.Context) ([]authorlog.Alias, error)
 }
 
 // tagList is the answer about tags. Its list is never null.
@@ -78,7 +78,7 @@ func (r *Registry) listTags(x *requestState) error {
 		return err
 	}
 	tags, err := r.tagsOf(x, p)
-	if errors.Is(err, problem.ErrNotFound) {
+	if errors.Is(err, errdefs.ErrNotFound) {
 		return newError(http.StatusNotFound, "NAME_UNKNOWN", err.Error())
 	}
 	if err != nil {
@@ -113,7 +113,7 @@ func (r *Registry) tagsOf(x *requestState, p page) ([]string, error) {
 	if r.lists != nil && x.repo.owner == ownMine {
 		released = func(after string, limit int) ([]string, error) {
 			tags, err := r.lists.Tags(x.req.Context(), x.repo.name, after, limit)
-			if known && errors.Is(err, problem.ErrNotFound) {
+			if known && errors.Is(err, errdefs.ErrNotFound) {
 				return nil, nil
 			}
 			return tags, err
@@ -130,7 +130,7 @@ func (r *Registry) listUpstream(x *requestState) error {
 	ns := query.Get("ns")
 	query.Del("ns")
 	tags, next, err := r.lists.UpstreamTags(x.req.Context(), x.repo.name, query)
-	if errors.Is(err, problem.ErrNotFound) {
+	if errors.Is(err, errdefs.ErrNotFound) {
 		return newError(http.StatusNotFound, "NAME_UNKNOWN", err.Error())
 	}
 	if err != nil {

@@ -14,22 +14,22 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // listing is an exchange that knows names.
 type listing struct {
 	*fakeExchange
 	tags    map[string][]string // by repository, in order
-	aliases []logs.Alias
+	aliases []authorlog.Alias
 	asked   []string // queries to quay.io
 }
 
 func (l *listing) Tags(_ context.Context, name, after string, limit int) ([]string, error) {
 	tags, ok := l.tags[name]
 	if !ok {
-		return nil, fmt.Errorf("%w: %s", problem.ErrNotFound, name)
+		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, name)
 	}
 	return listOf(tags)(after, limit)
 }
@@ -52,16 +52,16 @@ func (l *listing) UpstreamTags(_ context.Context, name string, query url.Values)
 	l.asked = append(l.asked, name+"?"+query.Encode())
 	switch {
 	case name == "quay.io/org/closed":
-		return nil, nil, problem.ErrUpstreamDenied
+		return nil, nil, errdefs.ErrUpstreamDenied
 	case name != "quay.io/org/app":
-		return nil, nil, problem.ErrNotFound
+		return nil, nil, errdefs.ErrNotFound
 	case query.Has("next_page"):
 		return nil, nil, nil
 	}
 	return []string{"b", "a"}, url.Values{"next_page": {"x=/+"}, "n": {"2"}}, nil
 }
 
-func (l *listing) Aliases(context.Context) ([]logs.Alias, error) { return l.aliases, nil }
+func (l *listing) Aliases(context.Context) ([]authorlog.Alias, error) { return l.aliases, nil }
 
 func listOf(all []string) sortedLister {
 	return func(after string, limit int) ([]string, error) {

@@ -12,8 +12,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/answers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // getManifest answers a document by tag or digest.
@@ -44,7 +44,7 @@ func (r *Registry) getManifest(x *requestState) error {
 		h.Del("Content-Length")
 		return err
 	}
-	r.observe(x, event{action: answers.ActionPull, tag: ref.tag, mediaType: m.MediaType, digest: m.digest, size: m.Size})
+	r.observe(x, event{action: views.ActionPull, tag: ref.tag, mediaType: m.MediaType, digest: m.digest, size: m.Size})
 	return nil
 }
 

@@ -12,8 +12,8 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/answers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // maxTags is how many ?tag= a push may have.
@@ -131,7 +131,7 @@ func (r *Registry) writePushResponse(x *requestState, ref reference, p push) {
 
 // observePush tells of one event for every name that the document got.
 func (r *Registry) observePush(x *requestState, p push) {
-	e := event{action: answers.ActionPush, mediaType: p.document.MediaType, digest: p.digest, size: p.size, references: references(p.document)}
+	e := event{action: views.ActionPush, mediaType: p.document.MediaType, digest: p.digest, size: p.size, references: references(p.document)}
 	if len(p.tags) == 0 {
 		r.observe(x, e)
 	}

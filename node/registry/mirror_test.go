@@ -15,7 +15,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -88,21 +88,21 @@ func doors(f *fixture) map[string]func(path string) string {
 // registry itself at once; whoever asks this node for itself hears what is wrong.
 func TestMirrorSendsClientsOn(t *testing.T) {
 	t.Parallel()
-	revoked := &problem.RejectedError{Verdict: ledger.Verdict{Reasons: []ledger.Reason{{Text: "The author takes it back."}}}}
+	revoked := &errdefs.RejectedError{Verdict: ledger.Verdict{Reasons: []ledger.Reason{{Text: "The author takes it back."}}}}
 	for _, tt := range []struct {
 		err                  error
 		own, manifests, blob int // status by name; as a mirror
 	}{
-		{problem.ErrNotFound, 404, 404, 404},
-		{problem.ErrUpstreamDenied, 403, 404, 404},
-		{problem.ErrUpstreamLimited, 429, 404, 404},
-		{problem.ErrUpstream, 502, 502, 404},
-		{problem.ErrTimeout, 404, 404, 404},
+		{errdefs.ErrNotFound, 404, 404, 404},
+		{errdefs.ErrUpstreamDenied, 403, 404, 404},
+		{errdefs.ErrUpstreamLimited, 429, 404, 404},
+		{errdefs.ErrUpstream, 502, 502, 404},
+		{errdefs.ErrTimeout, 404, 404, 404},
 		{transfers.ErrBusy, 429, 404, 404},
-		{problem.ErrPaused, 503, 404, 404},
-		{problem.ErrOffline, 503, 404, 404},
-		{problem.ErrNoSpace, 507, 404, 404},
-		{problem.ErrStorageQuota, 403, 404, 404},
+		{errdefs.ErrPaused, 503, 404, 404},
+		{errdefs.ErrOffline, 503, 404, 404},
+		{errdefs.ErrNoSpace, 507, 404, 404},
+		{errdefs.ErrStorageQuota, 403, 404, 404},
 		{errors.New("a fault"), 500, 404, 404},
 		{revoked, 403, 403, 403},
 	} {
@@ -148,7 +148,7 @@ func TestBlobBeginsOrIsRefused(t *testing.T) {
 			layer = d
 		}
 	}
-	for _, err := range []error{problem.ErrUpstreamDenied, errHangs} {
+	for _, err := range []error{errdefs.ErrUpstreamDenied, errHangs} {
 		t.Run(err.Error(), func(t *testing.T) {
 			t.Parallel()
 			ex := &troubled{fakeExchange: newFakeExchange(), read: err}
@@ -185,7 +185,7 @@ func TestPartsAtOnceAreCut(t *testing.T) {
 	t.Parallel()
 	content := bytes.Repeat([]byte("part"), 1000)
 	d := digest.FromBytes(content)
-	ex := &troubled{fakeExchange: newFakeExchange(), at: 1000, read: problem.ErrUpstream}
+	ex := &troubled{fakeExchange: newFakeExchange(), at: 1000, read: errdefs.ErrUpstream}
 	ex.content[d] = content
 	f := newFixture(t, func(c *Config) { c.Exchange = ex })
 	url := f.server.URL + "/v2/org/app/blobs/" + d.String() + "?ns=quay.io"

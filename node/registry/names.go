@@ -6,17 +6,17 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
 // One grammar each, anchored; RE2 runs in linear time whatever comes.
 var (
-	nameRegexp   = grammar.New(`^[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*(/[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*)*$`)
-	authorRegexp = grammar.New(`^[a-z0-9][a-z0-9._-]{0,63}$`)
-	hostRegexp   = grammar.New(`^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?|\[[0-9a-f:.]{2,45}\])(:[0-9]{1,5})?$`)
-	tagRegexp    = grammar.New(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
+	nameRegexp   = lazyregexp.New(`^[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*(/[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*)*$`)
+	authorRegexp = lazyregexp.New(`^[a-z0-9][a-z0-9._-]{0,63}$`)
+	hostRegexp   = lazyregexp.New(`^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?|\[[0-9a-f:.]{2,45}\])(:[0-9]{1,5})?$`)
+	tagRegexp    = lazyregexp.New(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
 )
 
 const maxName = 255 // as clients limit it
@@ -64,9 +64,9 @@ func (r *Registry) parseRepository(name string) (repository, error) {
 			return repo, err
 		}
 		switch o {
-		case logs.OwnerMe:
-			repo.owner, repo.name = ownMine, logs.SelfAuthor+"/"+rest
-		case logs.OwnerAuthor:
+		case authorlog.OwnerMe:
+			repo.owner, repo.name = ownMine, authorlog.SelfAuthor+"/"+rest
+		case authorlog.OwnerAuthor:
 			repo.owner = ownAuthor
 		}
 	}

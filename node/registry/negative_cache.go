@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // failedHeadTTL is how long after a HEAD its GET comes.
@@ -38,7 +38,7 @@ func (v *failedHeads) lookup(req *http.Request, now time.Time) error {
 }
 
 func (v *failedHeads) record(req *http.Request, err error, now time.Time) {
-	if req.Method != http.MethodHead || !errors.Is(err, problem.ErrTimeout) {
+	if req.Method != http.MethodHead || !errors.Is(err, errdefs.ErrTimeout) {
 		return
 	}
 	v.mu.Lock()

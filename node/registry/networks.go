@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -48,7 +48,7 @@ func (r *Registry) MayNameNetwork(_ context.Context, name string) error {
 	pushed, err := r.repositories.listAfter(repoKey(name))("", r.Page)
 	for _, rest := range pushed {
 		if rest == "" || rest[0] == '/' {
-			return fmt.Errorf("%w: you pushed %s%s here, which could no longer be pulled", problem.ErrNetworkTaken, name, rest)
+			return fmt.Errorf("%w: you pushed %s%s here, which could no longer be pulled", errdefs.ErrNetworkTaken, name, rest)
 		}
 	}
 	return err

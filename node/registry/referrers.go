@@ -13,8 +13,8 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/mirror"
-	"github.com/dockchains/dockchain/node/internal/problem"
 )
 
 // Referrers are the roads of what refers to images: signatures, SBOMs, attestations.
@@ -105,7 +105,7 @@ func (r *Registry) otherReferrers(x *requestState, subject digest.Digest, filter
 		Name: x.repo.name, Subject: subject, ArtifactType: filter, Client: x.req.UserAgent(), Peek: x.req.Method != http.MethodGet,
 	})
 	switch {
-	case mine && errors.Is(err, problem.ErrNotFound):
+	case mine && errors.Is(err, errdefs.ErrNotFound):
 		return nil, nil
 	case err != nil:
 		return nil, fmt.Errorf("asking for the referrers of %s: %w", subject, err)

@@ -11,10 +11,10 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/logs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -22,7 +22,7 @@ import (
 // listed that were not pushed here.
 type Exchange interface {
 	// OwnerOf tells whose names with this first component are.
-	OwnerOf(first string) (logs.Owner, error)
+	OwnerOf(first string) (authorlog.Owner, error)
 	// Released tells whether this node's ledger has a release of a reference.
 	Released(ctx context.Context, ref string) (bool, error)
 	Publish(ctx context.Context, req images.PublishRequest, report func(transfers.Progress)) (images.Published, error)
@@ -41,7 +41,7 @@ type Counter interface {
 // Observer is told what clients did. Of a push, mount and delete it returns when
 // the event is durable; of a pull at once.
 type Observer interface {
-	Observe(ctx context.Context, e answers.RegistryEvent)
+	Observe(ctx context.Context, e views.RegistryEvent)
 }
 
 // Guests may have what other registries give to anybody.

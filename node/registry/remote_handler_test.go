@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // openHub admits what is at quay.io.
@@ -21,7 +21,7 @@ func (openHub) AdmitGuest(ctx context.Context, name, _ string) (context.Context,
 	if strings.HasPrefix(name, "quay.io/") {
 		return ctx, nil
 	}
-	return ctx, fmt.Errorf("%w: it wants a login", problem.ErrUpstreamDenied)
+	return ctx, fmt.Errorf("%w: it wants a login", errdefs.ErrUpstreamDenied)
 }
 
 // TestServed has all that other machines get, and each method: whatever is not in this table is refused.

@@ -5,14 +5,14 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
 // Repos lists the repositories of this node, by name.
-func (r *Registry) Repos(ctx context.Context) ([]answers.Repository, error) {
-	all := []answers.Repository{}
+func (r *Registry) Repos(ctx context.Context) ([]views.Repository, error) {
+	all := []views.Repository{}
 	err := r.repositories.bucket.View(func(tx kv.Txn) error {
 		for name := range tx.Each("repo/", "") {
 			if err := ctx.Err(); err != nil {
@@ -30,7 +30,7 @@ func (r *Registry) Repos(ctx context.Context) ([]answers.Repository, error) {
 }
 
 // Repo describes one with its tags, or gives problem.ErrNotFound.
-func (r *Registry) Repo(_ context.Context, name string) (repo answers.Repository, err error) {
+func (r *Registry) Repo(_ context.Context, name string) (repo views.Repository, err error) {
 	parsed, err := r.localName(name)
 	if err != nil {
 		return repo, err
@@ -43,13 +43,13 @@ func (r *Registry) Repo(_ context.Context, name string) (repo answers.Repository
 }
 
 // SetRepo changes settings. A repository that is not there yet is made.
-func (r *Registry) SetRepo(ctx context.Context, name string, set answers.RepositorySettings) (answers.Repository, error) {
+func (r *Registry) SetRepo(ctx context.Context, name string, set views.RepositorySettings) (views.Repository, error) {
 	parsed, err := r.localName(name)
 	if err != nil {
-		return answers.Repository{}, err
+		return views.Repository{}, err
 	}
 	if set.PublishOnPush != nil && *set.PublishOnPush && parsed.owner != ownMine {
-		return answers.Repository{}, fmt.Errorf("%w: only repositories under me/ can be published on push: %s", problem.ErrBadRequest, name)
+		return views.Repository{}, fmt.Errorf("%w: only repositories under me/ can be published on push: %s", errdefs.ErrBadRequest, name)
 	}
 	err = r.repositories.writes.update(func(tx kv.Txn) error {
 		rec := repoRecord{Created: r.Now().UTC()}
@@ -62,7 +62,7 @@ func (r *Registry) SetRepo(ctx context.Context, name string, set answers.Reposit
 		return save(tx, repoKey(parsed.name), rec)
 	})
 	if err != nil {
-		return answers.Repository{}, err
+		return views.Repository{}, err
 	}
 	return r.Repo(ctx, name)
 }
@@ -79,7 +79,7 @@ func (r *Registry) RemoveRepo(ctx context.Context, name string) error {
 		return err
 	}
 	if !known {
-		return fmt.Errorf("%w: repository %s", problem.ErrNotFound, name)
+		return fmt.Errorf("%w: repository %s", errdefs.ErrNotFound, name)
 	}
 	return r.repositories.clear(ctx, parsed.name)
 }
@@ -88,24 +88,24 @@ func (r *Registry) RemoveRepo(ctx context.Context, name string) error {
 func (r *Registry) localName(name string) (repository, error) {
 	parsed, err := r.parseRepository(name)
 	if refused := toRegistryError(err); refused != nil {
-		return parsed, fmt.Errorf("%w: %s", problem.ErrBadRequest, refused.Message)
+		return parsed, fmt.Errorf("%w: %s", errdefs.ErrBadRequest, refused.Message)
 	}
 	if err == nil && !parsed.writable() {
-		err = fmt.Errorf("%w: %s is not a repository of this node", problem.ErrNotFound, name)
+		err = fmt.Errorf("%w: %s is not a repository of this node", errdefs.ErrNotFound, name)
 	}
 	return parsed, err
 }
 
-func (s *repoStore) describe(tx kv.Txn, name string, whole bool) (answers.Repository, error) {
+func (s *repoStore) describe(tx kv.Txn, name string, whole bool) (views.Repository, error) {
 	var rec repoRecord
 	ok, err := load(tx, repoKey(name), &rec)
 	if err == nil && !ok {
-		err = fmt.Errorf("%w: repository %s", problem.ErrNotFound, name)
+		err = fmt.Errorf("%w: repository %s", errdefs.ErrNotFound, name)
 	}
 	if err != nil {
-		return answers.Repository{}, err
+		return views.Repository{}, err
 	}
-	repo := answers.Repository{Name: name, Created: rec.Created, PublishOnPush: rec.PublishOnPush}
+	repo := views.Repository{Name: name, Created: rec.Created, PublishOnPush: rec.PublishOnPush}
 	for tag := range tx.Each(tagKey(name, ""), "") {
 		repo.TagCount++
 		if !whole {
@@ -123,7 +123,7 @@ func (s *repoStore) describe(tx kv.Txn, name string, whole bool) (answers.Reposi
 	return repo, tx.Err()
 }
 
-func (s *repoStore) describeTag(tx kv.Txn, name, tag string) (answers.RepositoryTag, error) {
+func (s *repoStore) describeTag(tx kv.Txn, name, tag string) (views.RepositoryTag, error) {
 	var rec tagRecord
 	var m manifestRecord
 	var p pendingRecord
@@ -131,7 +131,7 @@ func (s *repoStore) describeTag(tx kv.Txn, name, tag string) (answers.Repository
 	if err == nil {
 		_, err = load(tx, manifestKey(name, rec.Digest), &m)
 	}
-	t := answers.RepositoryTag{Tag: tag, Digest: rec.Digest.String(), MediaType: m.MediaType, Size: m.Size, Pushed: rec.Time}
+	t := views.RepositoryTag{Tag: tag, Digest: rec.Digest.String(), MediaType: m.MediaType, Size: m.Size, Pushed: rec.Time}
 	if err == nil {
 		t.Waiting, err = load(tx, pendingKey(name, tag), &p)
 		t.Tries, t.Error = p.Tries, p.Error

@@ -11,13 +11,13 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // Searcher is the catalogue, as docker search needs it.
 type Searcher interface {
-	Search(ctx context.Context, req logs.SearchRequest) ([]logs.Found, int, error)
+	Search(ctx context.Context, req authorlog.SearchRequest) ([]authorlog.Found, int, error)
 }
 
 // Bounds of a search.
@@ -86,11 +86,11 @@ func (s *search) search(w http.ResponseWriter, req *http.Request) {
 		return
 	}
 	// Several tags are one repository.
-	found, _, err := s.x.Search(req.Context(), logs.SearchRequest{Query: term, Limit: maxResults})
+	found, _, err := s.x.Search(req.Context(), authorlog.SearchRequest{Query: term, Limit: maxResults})
 	switch {
-	case errors.Is(err, problem.ErrNoAlias), errors.Is(err, problem.ErrNotFound):
+	case errors.Is(err, errdefs.ErrNoAlias), errors.Is(err, errdefs.ErrNotFound):
 		found = nil
-	case errors.Is(err, problem.ErrBadRequest):
+	case errors.Is(err, errdefs.ErrBadRequest):
 		writeSearchResponse(w, http.StatusBadRequest, map[string]string{"error": sanitizeLine(err.Error())})
 		return
 	case err != nil:
@@ -103,7 +103,7 @@ func (s *search) search(w http.ResponseWriter, req *http.Request) {
 }
 
 // repositories are those of the images found, each once, the best first.
-func (s *search) repositories(ctx context.Context, found []logs.Found, n int) []searchResult {
+func (s *search) repositories(ctx context.Context, found []authorlog.Found, n int) []searchResult {
 	results := []searchResult{}
 	seen := map[string]bool{}
 	for _, f := range found {

@@ -16,17 +16,17 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 type fakeCatalogue struct {
-	found []logs.Found
+	found []authorlog.Found
 	err   error
-	asked logs.SearchRequest
+	asked authorlog.SearchRequest
 }
 
-func (f *fakeCatalogue) Search(_ context.Context, req logs.SearchRequest) ([]logs.Found, int, error) {
+func (f *fakeCatalogue) Search(_ context.Context, req authorlog.SearchRequest) ([]authorlog.Found, int, error) {
 	f.asked = req
 	return f.found, len(f.found), f.err
 }
@@ -39,10 +39,10 @@ type searchAnswer struct {
 
 func TestSearch(t *testing.T) {
 	t.Parallel()
-	catalogue := &fakeCatalogue{found: []logs.Found{
+	catalogue := &fakeCatalogue{found: []authorlog.Found{
 		{Ref: "alice/debian:12", Description: "bookworm"}, {Ref: "alice/debian:11", Description: "bullseye"},
 		{Ref: "bafkreix/org/app:1@sha256:ab", Title: "An app"}, {Ref: "me/x:1"},
-		{Ref: "docker.io/library/debian:12", Title: "a stranger's word", Shared: &logs.Shared{People: 3, Since: time.Date(2020, 12, 3, 0, 0, 0, 0, time.UTC)}},
+		{Ref: "docker.io/library/debian:12", Title: "a stranger's word", Shared: &authorlog.Shared{People: 3, Since: time.Date(2020, 12, 3, 0, 0, 0, 0, time.UTC)}},
 	}}
 	stars := func(_ context.Context, name string) int { return len(name) }
 	for _, c := range []struct {
@@ -56,11 +56,11 @@ func TestSearch(t *testing.T) {
 			{Name: "docker.io/library/debian", Description: "shared by 3 people; same digest since 3 December 2020", Stars: 24},
 		}},
 		{"bounded", "q=debian&n=1", nil, 200, []searchResult{{Name: "alice/debian", Description: "bookworm", Stars: 12}}},
-		{"an author that nobody knows", "q=nobody/x", problem.ErrNoAlias, 200, []searchResult{}},
+		{"an author that nobody knows", "q=nobody/x", errdefs.ErrNoAlias, 200, []searchResult{}},
 		{"CVE-2023-2253 an endless page", "q=x&n=1000000000", nil, 400, nil},
 		{"no number", "q=x&n=x", nil, 400, nil},
 		{"too long", "q=" + strings.Repeat("x", maxTerm+1), nil, 400, nil},
-		{"not a query", "q=%22", problem.ErrBadRequest, 400, nil},
+		{"not a query", "q=%22", errdefs.ErrBadRequest, 400, nil},
 		{"broken", "q=x", errors.New("the index is gone"), 500, nil},
 	} {
 		f := &fakeCatalogue{found: catalogue.found, err: c.err}
@@ -99,7 +99,7 @@ func TestSearchPing(t *testing.T) {
 // CVE-2020-26283), however long it is.
 func TestSearchIsHarmlessCVE202246165CVE202026283(t *testing.T) {
 	t.Parallel()
-	f := &fakeCatalogue{found: []logs.Found{{Ref: "a/b:1", Description: "evil\x1b[31m\x07\u009b2J\u202egnp\xff\n<script>" + strings.Repeat("x", 100_000)}}}
+	f := &fakeCatalogue{found: []authorlog.Found{{Ref: "a/b:1", Description: "evil\x1b[31m\x07\u009b2J\u202egnp\xff\n<script>" + strings.Repeat("x", 100_000)}}}
 	w := httptest.NewRecorder()
 	SearchHandler(f, nil, slog.New(slog.DiscardHandler)).ServeHTTP(w, httptest.NewRequest("GET", "/v1/search?q="+url.QueryEscape("\x1b[2J"), nil))
 	var got searchAnswer
@@ -125,7 +125,7 @@ func FuzzSearch(f *testing.F) {
 	f.Fuzz(func(t *testing.T, q, n, ref, text string) {
 		target := fmt.Sprintf("/v1/search?q=%s&n=%s", url.QueryEscape(q), url.QueryEscape(n))
 		w := httptest.NewRecorder()
-		h := SearchHandler(&fakeCatalogue{found: []logs.Found{{Ref: ref, Description: text}}}, nil, slog.New(slog.DiscardHandler))
+		h := SearchHandler(&fakeCatalogue{found: []authorlog.Found{{Ref: ref, Description: text}}}, nil, slog.New(slog.DiscardHandler))
 		h.ServeHTTP(w, httptest.NewRequest("GET", target, nil))
 		if w.Code >= 500 || !json.Valid(w.Body.Bytes()) {
 			t.Errorf("%d %s", w.Code, w.Body)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/statusline"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -20,7 +20,7 @@ func TestRefusedHeadTellsWhy(t *testing.T) {
 	x := &troubled{fakeExchange: newFakeExchange()}
 	f := newFixture(t, func(cfg *Config) { cfg.Exchange = x })
 	reason := ledger.Reason{Rule: "trusted", Text: "ein Schlüssel fehlt\r\nX-Made-Up: 1\r\n\r\n" + strings.Repeat("é", 2*statusline.MaxReason)}
-	x.pull = &problem.RejectedError{Ref: "quay.io/org/app:1", Verdict: ledger.Verdict{Reasons: []ledger.Reason{reason}}}
+	x.pull = &errdefs.RejectedError{Ref: "quay.io/org/app:1", Verdict: ledger.Verdict{Reasons: []ledger.Reason{reason}}}
 	for name, url := range doors(f) {
 		for range 2 { // the connection ends, and the next request has another one
 			res, err := http.Head(url("manifests/1"))
@@ -44,7 +44,7 @@ type counting struct {
 
 func (c *counting) Pull(context.Context, transfers.PullRequest) (transfers.Pulled, error) {
 	c.pulls.Add(1)
-	return transfers.Pulled{}, fmt.Errorf("%w: nobody has it", problem.ErrTimeout)
+	return transfers.Pulled{}, fmt.Errorf("%w: nobody has it", errdefs.ErrTimeout)
 }
 
 // docker sends a HEAD and then a GET: nobody waits twice for what nobody has.

@@ -11,9 +11,9 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // uploadWait is how long a request waits for another that writes to the same
@@ -73,7 +73,7 @@ func (r *Registry) mount(x *requestState, text, from string) (bool, error) {
 	if source == "" || err != nil {
 		return false, err
 	}
-	r.observe(x, event{action: answers.ActionMount, from: source, mediaType: "application/octet-stream", digest: d, size: size})
+	r.observe(x, event{action: views.ActionMount, from: source, mediaType: "application/octet-stream", digest: d, size: size})
 	writeBlobCreated(x, d)
 	return true, nil
 }
@@ -163,7 +163,7 @@ func (r *Registry) finishUpload(x *requestState, id string, from int64, d digest
 	if err := r.repositories.link(x.repo.name, d, size); err != nil {
 		return err
 	}
-	r.observe(x, event{action: answers.ActionPush, mediaType: "application/octet-stream", digest: d, size: size})
+	r.observe(x, event{action: views.ActionPush, mediaType: "application/octet-stream", digest: d, size: size})
 	writeBlobCreated(x, d)
 	return nil
 }
@@ -227,7 +227,7 @@ func (r *Registry) chunkOffset(x *requestState) (int64, error) {
 	return first, nil
 }
 
-var contentRangeRegexp = grammar.New(`^(?:bytes )?([0-9]{1,18})-([0-9]{1,18})(?:/(?:[0-9]{1,18}|\*))?$`)
+var contentRangeRegexp = lazyregexp.New(`^(?:bytes )?([0-9]{1,18})-([0-9]{1,18})(?:/(?:[0-9]{1,18}|\*))?$`)
 
 // parseContentRange reads "0-1023" as the specification has it, and "bytes
 // 0-1023/2048" as HTTP does.

@@ -20,7 +20,7 @@ import (
 //	bandwidth/…  node/bandwidth: limits that were set while the node ran
 //	storage/…    node/exchange: pins, what is followed, when what was used
 //	sharing/…    node/internal/mirror: images of other registries that this node shares
-//	standing/…   node/internal/rules: as whose images things ran here
+//	standing/…   node/internal/trustpolicy: as whose images things ran here
 const (
 	registryPrefix = "registry/"
 	notifyPrefix   = "notify/"

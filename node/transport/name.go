@@ -8,13 +8,13 @@ import (
 	"github.com/distribution/reference"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/node/image"
 )
 
 // refNameRegexp is that of org.opencontainers.image.ref.name
 // (https://github.com/opencontainers/image-spec/blob/v1.1.1/annotations.md).
-var refNameRegexp = grammar.New(`^[A-Za-z0-9]+(([-._:@+]|--)[A-Za-z0-9]+)*(/[A-Za-z0-9]+(([-._:@+]|--)[A-Za-z0-9]+)*)*$`)
+var refNameRegexp = lazyregexp.New(`^[A-Za-z0-9]+(([-._:@+]|--)[A-Za-z0-9]+)*(/[A-Za-z0-9]+(([-._:@+]|--)[A-Za-z0-9]+)*)*$`)
 
 // CheckRefName refuses what skopeo could not name: oci:DIR:NAME.
 func CheckRefName(name string) error {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/node/internal/login"
 )
 
@@ -23,10 +23,10 @@ type endpoint struct {
 }
 
 var (
-	baseRegexp = grammar.New(`^[A-Za-z0-9_~-][A-Za-z0-9._~-]*(/[A-Za-z0-9_~-][A-Za-z0-9._~-]*)*$`)
+	baseRegexp = lazyregexp.New(`^[A-Za-z0-9_~-][A-Za-z0-9._~-]*(/[A-Za-z0-9_~-][A-Za-z0-9._~-]*)*$`)
 	// artifactory is its repository path method
 	// (https://jfrog.com/help/r/jfrog-artifactory-documentation/get-started-with-docker).
-	artifactory = grammar.New(`^((?:[^/]+/)*api/docker/[^/]+)(?:/(.*))?$`)
+	artifactory = lazyregexp.New(`^((?:[^/]+/)*api/docker/[^/]+)(?:/(.*))?$`)
 )
 
 // parseEndpoint reads what is asked in place of a registry: [SCHEME://]HOST[:PORT][/PATH].

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -74,12 +74,12 @@ func checkGuestName(ctx context.Context, p *Patient, s api.Status) []Line {
 
 // GuestsToday says what they have had.
 func GuestsToday(g *api.GuestsStatus) string {
-	pulls, had := "pulls", amounts.Bytes(g.Bytes)
+	pulls, had := "pulls", units.Bytes(g.Bytes)
 	if g.Pulls == 1 {
 		pulls = "pull"
 	}
 	if g.Limit > 0 {
-		limit := amounts.Bytes(g.Limit)
+		limit := units.Bytes(g.Limit)
 		had = strings.TrimSuffix(had, limit[strings.IndexByte(limit, ' '):]) + " of " + limit
 	}
 	return fmt.Sprintf("%d %s today, %s", g.Pulls, pulls, had)

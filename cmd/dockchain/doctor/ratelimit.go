@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 )
 
 // lowRateLimit is the part of its pulls below which a registry's limit is soon used up.
@@ -28,7 +28,7 @@ func checkRateLimits(ctx context.Context, p *Patient) (lines []Line) {
 		}
 		cause := "this address or user pulled a lot"
 		if l.Window > 0 {
-			cause += " in the last " + amounts.Duration(time.Duration(l.Window)*time.Second)
+			cause += " in the last " + units.Duration(time.Duration(l.Window)*time.Second)
 		}
 		lines = append(lines, warn("rate limit", left, cause, "log in, which allows more: docker login; machines with the same --site and --site-secret pull each image once")...)
 	}

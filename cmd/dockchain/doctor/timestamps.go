@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -32,11 +32,11 @@ func OfTimestamps(s api.TimestampService, now time.Time) (text string, isBad boo
 		return s.Service + ": " + s.Problem, true
 	case s.Problem != "":
 		away := now.Sub(s.FailingSince)
-		return fmt.Sprintf("%s has not answered for %s: %s", s.Service, amounts.Duration(max(away, time.Second)), s.Problem), away >= 24*time.Hour
+		return fmt.Sprintf("%s has not answered for %s: %s", s.Service, units.Duration(max(away, time.Second)), s.Problem), away >= 24*time.Hour
 	case s.Dated.IsZero():
 		text = s.Service + ": no stamp yet"
 	default:
-		text = s.Service + ": last stamp " + amounts.Ago(s.Dated, now)
+		text = s.Service + ": last stamp " + units.Ago(s.Dated, now)
 	}
 	if s.Pending > 0 {
 		text += fmt.Sprintf(", %d pending", s.Pending)

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
 // configPathEditor is containerd's config_path as a kind of change: the table where it
@@ -101,7 +101,7 @@ func (o tomlOutline) replaceInLine(s span, with, remark string) []byte {
 }
 
 // replacedRegexp finds the setting in a line that had another one, and that one.
-var replacedRegexp = grammar.New(`^(.*config_path["']?\s*=\s*)("[^"]*"|'[^']*')(.*)` + markerReplaced + `("[^"]*"|'[^']*')$`)
+var replacedRegexp = lazyregexp.New(`^(.*config_path["']?\s*=\s*)("[^"]*"|'[^']*')(.*)` + markerReplaced + `("[^"]*"|'[^']*')$`)
 
 func (c configPathEditor) remove(text, before []byte) ([]byte, error) {
 	left, err := tomlBlock{}.remove(text, before)
@@ -208,7 +208,7 @@ func withValue(doc map[string]any, value any, path ...string) map[string]any {
 
 func formatHeading(table []string) string { return "[" + formatKey(table) + "]\n" }
 
-var bareKeyRegexp = grammar.New(`^[A-Za-z0-9_-]+$`)
+var bareKeyRegexp = lazyregexp.New(`^[A-Za-z0-9_-]+$`)
 
 func formatKey(path []string) string {
 	quoted := slices.Clone(path)

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
 // engineInfo is what a Docker Engine tells of itself (GET /info).
@@ -106,4 +106,4 @@ func programVersion(o Options, program string) string {
 
 // versionRegexp finds the version in "Docker version 29.1.2, build 890dcca" and in "containerd
 // github.com/containerd/containerd/v2 v2.2.1 dea7da592f5d".
-var versionRegexp = grammar.New(`\b[0-9]+\.[0-9]+\.[0-9]+`)
+var versionRegexp = lazyregexp.New(`\b[0-9]+\.[0-9]+\.[0-9]+`)

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"path/filepath"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
 // Standing is a setup that holds.
@@ -20,7 +20,7 @@ type Standing struct {
 }
 
 // nodeAddressRegexp finds the node in what was written.
-var nodeAddressRegexp = grammar.New(`# dockchain setup: begin\n(?s:.*?)"(?:https?://)?([^"/\s]+:[0-9]+)`)
+var nodeAddressRegexp = lazyregexp.New(`# dockchain setup: begin\n(?s:.*?)"(?:https?://)?([^"/\s]+:[0-9]+)`)
 
 // Stands lists the set-ups that records tell of, with the options' root and user.
 func Stands(o Options) []Standing {

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
 // ErrNotHeld: the client goes on to a registry when the node refuses an image, and no
@@ -108,7 +108,7 @@ func (d hostDirs) planStrict(p *Plan, o Options, old record) error {
 const strictHeader = "dockchain-only"
 
 // hostPortDirRegexp is a folder for HOST:PORT, as HOST_PORT_.
-var hostPortDirRegexp = grammar.New(`^(.+)_([0-9]+)_$`)
+var hostPortDirRegexp = lazyregexp.New(`^(.+)_([0-9]+)_$`)
 
 // strictHostsFile is what a hosts.toml says that has no other source. containerd 1.6 passes over
 // one with a server and no host, and asks the registry; so the node is both.

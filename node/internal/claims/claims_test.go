@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/authorlog/authorlogtest"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/logs/logstest"
 	"github.com/dockchains/dockchain/node/internal/mirror"
-	"github.com/dockchains/dockchain/node/internal/roomtest"
-	"github.com/dockchains/dockchain/node/internal/rules"
+	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
@@ -42,22 +42,22 @@ func newWorld(t *testing.T) *world {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = w.web.Close() })
-	d := roomtest.Domains(t)
+	d := nodetest.Domains(t)
 	d.Clock = func() time.Time { return w.now }
-	w.open(rules.Open(&mirror.Room{Room: &images.Room{Room: logstest.Open(t, d)}}, "", nil, roomtest.DiscardLogger))
+	w.open(trustpolicy.Open(&mirror.Room{Room: &images.Room{Room: authorlogtest.Open(t, d)}}, "", nil, nodetest.DiscardLogger))
 	return w
 }
 
-func (w *world) open(r *rules.Room) {
+func (w *world) open(r *trustpolicy.Room) {
 	w.t.Helper()
 	var err error
-	if w.Names, err = Open(r, Config{Check: true, Roots: w.web.Roots(), Dial: w.web.Dial}, Deps{IsRegistry: func(string) bool { return false }}, roomtest.DiscardLogger); err != nil {
+	if w.Names, err = Open(r, Config{Check: true, Roots: w.web.Roots(), Dial: w.web.Dial}, Deps{IsRegistry: func(string) bool { return false }}, nodetest.DiscardLogger); err != nil {
 		w.t.Fatal(err)
 	}
 }
 
 // claims has the log of an author arrive, after more claims; "-" before a name ends one.
-func (w *world) claims(a *roomtest.Author, names ...string) {
+func (w *world) claims(a *nodetest.Author, names ...string) {
 	w.t.Helper()
 	for _, name := range names {
 		name, end := strings.CutPrefix(name, "-")
@@ -69,7 +69,7 @@ func (w *world) claims(a *roomtest.Author, names ...string) {
 			w.t.Fatal(err)
 		}
 	}
-	roomtest.ImportLog(w.t, w.Ledger, a)
+	nodetest.ImportLog(w.t, w.Ledger, a)
 	head, _ := a.Ledger.Head(a.ID)
 	if _, err := w.Catalog.IndexLog(w.t.Context(), a.ID, 0, head.Size); err != nil {
 		w.t.Fatal(err)
@@ -95,7 +95,7 @@ func (w *world) names(author ledger.AuthorID) (all []string) {
 
 // A name is checked within an hour, and then once a week, also after a restart and when the clock was set back.
 func TestWhenNamesAreChecked(t *testing.T) {
-	w, alice := newWorld(t), roomtest.NewAuthor(t)
+	w, alice := newWorld(t), nodetest.NewAuthor(t)
 	w.web.Put("alice.example"+file, string(alice.ID))
 	w.claims(alice, "alice.example")
 	checks := func(when string, want int) {
@@ -119,7 +119,7 @@ func TestWhenNamesAreChecked(t *testing.T) {
 
 // Authors claim a name before they put up its proof.
 func TestProofThatComesLater(t *testing.T) {
-	w, alice := newWorld(t), roomtest.NewAuthor(t)
+	w, alice := newWorld(t), nodetest.NewAuthor(t)
 	w.claims(alice, "alice.example")
 	w.passes(time.Hour, time.Minute)
 	w.web.Put("alice.example"+file, string(alice.ID))
@@ -129,7 +129,7 @@ func TestProofThatComesLater(t *testing.T) {
 }
 
 func TestLastClaimsCount(t *testing.T) {
-	w, alice := newWorld(t), roomtest.NewAuthor(t)
+	w, alice := newWorld(t), nodetest.NewAuthor(t)
 	w.web.Put("", string(alice.ID))
 	var all []string
 	for i := range 11 {
@@ -144,7 +144,7 @@ func TestLastClaimsCount(t *testing.T) {
 
 // Logs that an older program took in have no records here.
 func TestClaimsThatCameUnheard(t *testing.T) {
-	w, alice := newWorld(t), roomtest.NewAuthor(t)
+	w, alice := newWorld(t), nodetest.NewAuthor(t)
 	w.claims(alice, "alice.example")
 	if w.open(w.Room); len(w.claimsOf(alice.ID)) > 0 {
 		t.Fatal("the claim was saved")
@@ -156,7 +156,7 @@ func TestClaimsThatCameUnheard(t *testing.T) {
 
 // Ten thousand authors claim one domain, and as many others below it.
 func TestThreatClaimsAimedAtAHost(t *testing.T) {
-	w, alice := newWorld(t), roomtest.NewAuthor(t)
+	w, alice := newWorld(t), nodetest.NewAuthor(t)
 	for i := range 10_000 {
 		w.replace(ledger.AuthorID(fmt.Sprint("one", i)), []claim{{"victim.example", 1}})
 	}
@@ -184,7 +184,7 @@ func answers(status int, header ...string) http.Handler {
 
 // Each failure names the address, what came of it, and the way out.
 func TestWhatHostsAnswer(t *testing.T) {
-	w, alice := newWorld(t), roomtest.NewAuthor(t)
+	w, alice := newWorld(t), nodetest.NewAuthor(t)
 	id := string(alice.ID)
 	leads := func(to string) http.Handler { return answers(http.StatusFound, "Location", to) }
 	w.web.Put("page.example", "<!doctype html><p>"+id)

@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/rules"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 )
 
 const (
@@ -55,7 +55,7 @@ type Deps struct {
 
 // Names are the claims of all authors. It implements logs.Claims.
 type Names struct {
-	*rules.Room
+	*trustpolicy.Room
 	cfg        Config
 	isRegistry func(host string) bool
 	log        *slog.Logger
@@ -78,7 +78,7 @@ type Names struct {
 }
 
 // Open reads what is remembered, and has the catalogue use it.
-func Open(r *rules.Room, cfg Config, s Deps, log *slog.Logger) (*Names, error) {
+func Open(r *trustpolicy.Room, cfg Config, s Deps, log *slog.Logger) (*Names, error) {
 	if cfg.Pause <= 0 {
 		cfg.Pause = 5 * time.Second
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/nameproof"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -63,7 +63,7 @@ func (n *Names) reload(author ledger.AuthorID) {
 	n.readMu.Lock()
 	defer n.readMu.Unlock()
 	all, err := n.read(author)
-	if err != nil && !problem.IsNotFound(err) {
+	if err != nil && !errdefs.IsNotFound(err) {
 		n.log.Warn("cannot read the names that an author claims", "author", author, "err", err)
 		return
 	}

@@ -9,8 +9,8 @@ import (
 
 	"github.com/dockchains/dockchain/internal/nameproof"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/mirror"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -22,14 +22,14 @@ const (
 	maxNegativeEntries       = 1000
 )
 
-var errDisabled = fmt.Errorf("%w: this node does not check names; start it with --check-names", problem.ErrUnproven)
+var errDisabled = fmt.Errorf("%w: this node does not check names; start it with --check-names", errdefs.ErrUnproven)
 
 // Lookup asks the host of a name now, and finds the author who claims it too. If the name has changed hands, the error
 // says so, and comes with the new owner.
 func (n *Names) Lookup(ctx context.Context, text string) (ledger.AuthorID, error) {
 	text, err := nameproof.Parse(text)
 	if err != nil {
-		return "", fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return "", fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	if !n.cfg.Check {
 		if author, _ := n.resolve(text); author != "" {
@@ -50,7 +50,7 @@ func (n *Names) Lookup(ctx context.Context, text string) (ledger.AuthorID, error
 	case name.isValid(n.Certain()):
 		return name.Owner, nil
 	default:
-		return "", fmt.Errorf("%w: %s", problem.ErrUnproven, name.invalidReason(""))
+		return "", fmt.Errorf("%w: %s", errdefs.ErrUnproven, name.invalidReason(""))
 	}
 }
 
@@ -110,7 +110,7 @@ func (n *Names) WithDomainLookup(ctx context.Context, target string, use func() 
 
 // isNoRegistry reports whether an error is what a host without a registry causes.
 func isNoRegistry(err error) bool {
-	return errors.Is(err, problem.ErrNotFound) || errors.Is(err, problem.ErrUpstream) || errors.Is(err, problem.ErrOtherRegistry)
+	return errors.Is(err, errdefs.ErrNotFound) || errors.Is(err, errdefs.ErrUpstream) || errors.Is(err, errdefs.ErrOtherRegistry)
 }
 
 // lookupUnlessRegistry asks a domain whom it names, and gives the error of Ask. Those who pull at the same time share one

@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/nameproof"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // record is what is kept of a name.
@@ -141,9 +141,9 @@ func (n *nameState) checkOwner(author ledger.AuthorID, now time.Time) error {
 	case n.isValid(now) && (author == "" || author == n.Owner):
 		return nil
 	case author == "" && n.ownerChanged():
-		return fmt.Errorf("%w: %s now names the author %s, and no longer %s", problem.ErrChangedHands, n.text, n.HostAuthor, n.Owner)
+		return fmt.Errorf("%w: %s now names the author %s, and no longer %s", errdefs.ErrChangedHands, n.text, n.HostAuthor, n.Owner)
 	}
-	return fmt.Errorf("%w: %s", problem.ErrUnproven, n.invalidReason(author))
+	return fmt.Errorf("%w: %s", errdefs.ErrUnproven, n.invalidReason(author))
 }
 
 // invalidReason is the same in words, for a name that does not count.

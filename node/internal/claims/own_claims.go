@@ -8,14 +8,14 @@ import (
 
 	"github.com/dockchains/dockchain/internal/nameproof"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // ClaimRequest asks to claim a name for this node's author.
 type ClaimRequest struct {
 	Name string `json:"name"` // a domain, github.com/ACCOUNT or REGISTRY/NAMESPACE
-	logs.Way
+	authorlog.Way
 }
 
 // OwnClaim is a name that this node's author claims.
@@ -33,7 +33,7 @@ type OwnClaim struct {
 
 // Claimed is the entry of a claim, and how the claim stands.
 type Claimed struct {
-	logs.Appended
+	authorlog.Appended
 	Claim *OwnClaim `json:"claim,omitempty"` // left out for a proposal
 	// The node does not check names, so the claim will not come to hold here.
 	Unchecked bool `json:"unchecked,omitempty"`
@@ -76,18 +76,18 @@ func (n *Names) Claim(ctx context.Context, req ClaimRequest) (Claimed, error) {
 }
 
 // EndClaim signs the end of a claim.
-func (n *Names) EndClaim(ctx context.Context, req ClaimRequest) (logs.Appended, error) {
+func (n *Names) EndClaim(ctx context.Context, req ClaimRequest) (authorlog.Appended, error) {
 	_, said, err := n.sign(ctx, req, true)
 	return said, err
 }
 
-func (n *Names) sign(ctx context.Context, req ClaimRequest, end bool) (text string, _ logs.Appended, err error) {
+func (n *Names) sign(ctx context.Context, req ClaimRequest, end bool) (text string, _ authorlog.Appended, err error) {
 	if text, err = nameproof.Parse(req.Name); err != nil {
-		return "", logs.Appended{}, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return "", authorlog.Appended{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	st, err := (&ledger.NameClaim{By: n.Me.ID, Name: text, End: end}).Attest()
 	if err != nil {
-		return "", logs.Appended{}, logs.WrapBadEntry(err)
+		return "", authorlog.Appended{}, authorlog.WrapBadEntry(err)
 	}
 	defer n.save()
 	said, err := n.Signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) {
@@ -97,9 +97,9 @@ func (n *Names) sign(ctx context.Context, req ClaimRequest, end bool) (text stri
 		case i >= 0:
 			return all[i].Entry, !end, nil
 		case end:
-			return 0, false, fmt.Errorf("%w: you do not claim %s", problem.ErrNotFound, text)
+			return 0, false, fmt.Errorf("%w: you do not claim %s", errdefs.ErrNotFound, text)
 		case len(all) >= ledger.MaxClaims:
-			return 0, false, fmt.Errorf("%w: an author can claim %d names; end one first, with --end", problem.ErrBadRequest, ledger.MaxClaims)
+			return 0, false, fmt.Errorf("%w: an author can claim %d names; end one first, with --end", errdefs.ErrBadRequest, ledger.MaxClaims)
 		}
 		return 0, false, nil
 	})

@@ -7,7 +7,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/nameproof"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -52,7 +52,7 @@ func (n *Names) DomainOf(author ledger.AuthorID) string {
 }
 
 // NamesOf implements logs.Claims.
-func (n *Names) NamesOf(author ledger.AuthorID) []logs.Name {
+func (n *Names) NamesOf(author ledger.AuthorID) []authorlog.Name {
 	n.mu.Lock()
 	all := n.validNames(author)
 	n.mu.Unlock()
@@ -68,10 +68,10 @@ func (n *Names) NamesOf(author ledger.AuthorID) []logs.Name {
 }
 
 // validNames are the names of an author that count. The caller holds mu.
-func (n *Names) validNames(author ledger.AuthorID) (all []logs.Name) {
+func (n *Names) validNames(author ledger.AuthorID) (all []authorlog.Name) {
 	for _, c := range n.claims[author] {
 		if name := n.names[c.Name]; name.Owner == author && name.isValid(n.Certain()) {
-			all = append(all, logs.Name{Name: c.Name, Checked: name.Answered, Registry: name.Registry})
+			all = append(all, authorlog.Name{Name: c.Name, Checked: name.Answered, Registry: name.Registry})
 		}
 	}
 	return all

@@ -13,7 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -51,7 +51,7 @@ type release struct {
 // catalogueOf reads what is new in an author's log.
 func (s *VisibleImages) catalogueOf(ctx context.Context, author ledger.AuthorID) (*catalogue, error) {
 	head, err := s.Ledger.Head(author)
-	if problem.IsNotFound(err) {
+	if errdefs.IsNotFound(err) {
 		return &catalogue{}, nil
 	} else if err != nil {
 		return nil, err

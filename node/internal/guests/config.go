@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/internal/nameproof"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/typed"
@@ -53,9 +53,9 @@ const (
 )
 
 var (
-	hostRegexp = grammar.New(`^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$`)
-	nameRegexp = grammar.New(`^[a-z0-9][a-z0-9._:-]*(/[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*)*$`)
-	tagRegexp  = grammar.New(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
+	hostRegexp = lazyregexp.New(`^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$`)
+	nameRegexp = lazyregexp.New(`^[a-z0-9][a-z0-9._:-]*(/[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*)*$`)
+	tagRegexp  = lazyregexp.New(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
 )
 
 // settings are a Config that was checked, with its defaults.

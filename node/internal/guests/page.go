@@ -16,7 +16,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/markdown"
 )
@@ -55,7 +55,7 @@ type row struct{ Name, Tag, About, Age, Link string }
 func (d *Server) rowOf(img Image, link string) row {
 	r := row{Name: img.Name, Tag: img.Tag, About: oneLine(img.About, 160), Link: "/" + link}
 	if !img.Created.IsZero() {
-		r.Age = amounts.Ago(img.Created, d.now())
+		r.Age = units.Ago(img.Created, d.now())
 	}
 	return r
 }
@@ -136,7 +136,7 @@ func (d *Server) describe(img Image, byTag bool) (page, error) {
 		for _, l := range m.Layers {
 			size += l.Size
 		}
-		p.Size, p.Start = amounts.Bytes(size), oneLine(strings.Join(slices.Concat(config.Config.Entrypoint, config.Config.Cmd), " "), 400)
+		p.Size, p.Start = units.Bytes(size), oneLine(strings.Join(slices.Concat(config.Config.Entrypoint, config.Config.Cmd), " "), 400)
 	}
 	return p, nil
 }

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/amounts"
 	"github.com/dockchains/dockchain/internal/statusline"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/internal/units"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // httpError is an answer that docker prints, and that a browser shows.
@@ -27,12 +27,12 @@ func tooManyRequests(wait time.Duration, format string, args ...any) *httpError 
 	return &httpError{http.StatusTooManyRequests, "TOOMANYREQUESTS", fmt.Sprintf(format, args...), wait}
 }
 
-func formatWait(wait time.Duration) string { return amounts.Duration(max(wait, time.Second)) }
+func formatWait(wait time.Duration) string { return units.Duration(max(wait, time.Second)) }
 
 // overBudget says when pulls go on, and who has the image now.
 func (d *Server) overBudget(img Image) *httpError {
 	wait := d.traffic.untilTomorrow()
-	return tooManyRequests(wait, "this node gives guests %s a day, and too little of that is left; it goes on at 00:00 UTC, in %s%s", amounts.Bytes(d.Traffic), formatWait(wait), alternativeHint(img))
+	return tooManyRequests(wait, "this node gives guests %s a day, and too little of that is left; it goes on at 00:00 UTC, in %s%s", units.Bytes(d.Traffic), formatWait(wait), alternativeHint(img))
 }
 
 // alternativeHint ends a refusal with another way to get an image.
@@ -63,7 +63,7 @@ func (d *Server) writeError(q *request, err error) {
 	case errors.As(err, &r):
 	case errors.As(err, &blocked):
 		r = &httpError{status: http.StatusUnavailableForLegalReasons, code: "DENIED", text: blocked.Error()}
-	case errors.Is(err, errHidden), problem.IsNotFound(err):
+	case errors.Is(err, errHidden), errdefs.IsNotFound(err):
 		r = &httpError{status: http.StatusNotFound, code: unknownCode(q.URL.Path), text: "there is no such image here; " + d.url("") + " lists all"}
 	default:
 		r = &httpError{status: http.StatusInternalServerError, code: "UNKNOWN", text: "the node could not answer; its log tells its owner why"}

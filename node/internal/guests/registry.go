@@ -14,8 +14,8 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/answers"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // The parts of the OCI distribution specification that only read.
@@ -43,7 +43,7 @@ func (d *Server) find(q *request) (img Image, file digest.Digest, err error) {
 
 // missingBlobError says of a file of a shown image that it is not on the disk.
 func missingBlobError(q *request, img Image, err error) error {
-	if !problem.IsNotFound(err) {
+	if !errdefs.IsNotFound(err) {
 		return err
 	}
 	text := "this part of the image is not on this node: it has only other platforms, or a file was removed. Its owner can fetch the image again"
@@ -84,14 +84,14 @@ func (d *Server) countPull(q *request, img Image, file digest.Digest) error {
 	}
 	if counts {
 		d.traffic.countPull()
-		d.observe(q, img, answers.RegistryEvent{Tag: tag, MediaType: img.Root.MediaType, Digest: img.Root.Digest, Size: img.Root.Size})
+		d.observe(q, img, views.RegistryEvent{Tag: tag, MediaType: img.Root.MediaType, Digest: img.Root.Digest, Size: img.Root.Size})
 	}
 	return nil
 }
 
 // observe counts for the statistics, without anything that the guest sent.
-func (d *Server) observe(q *request, img Image, e answers.RegistryEvent) {
-	e.Action, e.Repository, e.Actor, e.Method, e.Addr, e.Time = answers.ActionPull, img.Local, "guests", http.MethodGet, q.from.alias, d.now()
+func (d *Server) observe(q *request, img Image, e views.RegistryEvent) {
+	e.Action, e.Repository, e.Actor, e.Method, e.Addr, e.Time = views.ActionPull, img.Local, "guests", http.MethodGet, q.from.alias, d.now()
 	e.URL = d.url("v2/" + img.Name + "/" + strings.TrimSuffix(strings.TrimPrefix(q.URL.Path, "/v2/"+q.name+"/"), q.lastSegment) + e.Digest.String())
 	d.Observe(q.Context(), e)
 }
@@ -126,7 +126,7 @@ func (d *Server) handleBlob(q *request) error {
 		return d.overBudget(img)
 	}
 	if q.w.sent > 0 && q.w.status < http.StatusBadRequest {
-		d.observe(q, img, answers.RegistryEvent{MediaType: "application/octet-stream", Digest: file, Size: q.w.sent})
+		d.observe(q, img, views.RegistryEvent{MediaType: "application/octet-stream", Digest: file, Size: q.w.sent})
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -88,7 +88,7 @@ func (r *releasedRepo) releaseByTag(tag string) (*release, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	t, err := r.Catalog.FollowMoves(logs.Target{Author: r.author, Ref: image.Ref{Repo: r.repo}})
+	t, err := r.Catalog.FollowMoves(authorlog.Target{Author: r.author, Ref: image.Ref{Repo: r.repo}})
 	if err != nil {
 		return nil, err
 	}
@@ -188,7 +188,7 @@ func (r *releasedRepo) visibleImage(ctx context.Context, one *release, byTag boo
 	if !here || hold.Map.Image.Digest != one.root.Digest || !r.isAccepted(ctx, one, byTag) {
 		return Image{}, errHidden
 	}
-	local := logs.SelfAuthor
+	local := authorlog.SelfAuthor
 	if r.author != r.Me.ID {
 		local = r.Catalog.NameOf(r.author)
 	}

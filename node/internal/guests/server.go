@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/answers"
-	"github.com/dockchains/dockchain/node/internal/rules"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
+	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -32,7 +32,7 @@ type Deps struct {
 	// Rate is how many bytes a second guests get together, 0 for no limit, and whether they get no layers now.
 	Rate func() (bytes int64, paused bool)
 	// Observe counts for the statistics.
-	Observe func(context.Context, answers.RegistryEvent)
+	Observe func(context.Context, views.RegistryEvent)
 }
 
 // Server answers guests.
@@ -58,7 +58,7 @@ type Server struct {
 }
 
 // New opens the door. A port that is taken is no error: Run tries again, and Status says so.
-func New(r *rules.Room, cfg Config, around Deps, log *slog.Logger) (*Server, error) {
+func New(r *trustpolicy.Room, cfg Config, around Deps, log *slog.Logger) (*Server, error) {
 	s, err := cfg.parse()
 	if err != nil {
 		return nil, err

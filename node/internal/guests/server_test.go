@@ -21,7 +21,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/answers"
+	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -104,7 +104,7 @@ func openDoor(t testing.TB, cfg Config, size int, kept kv.Bucket) *testDoor {
 		t.Fatal(err)
 	}
 	d := &testDoor{oneImage: newOneImage(t, size), t: t}
-	around := Deps{Rate: func() (int64, bool) { return d.rate.Load(), false }, Observe: func(context.Context, answers.RegistryEvent) {}}
+	around := Deps{Rate: func() (int64, bool) { return d.rate.Load(), false }, Observe: func(context.Context, views.RegistryEvent) {}}
 	if cfg.Htpasswd != "" {
 		around.IsUser = func(_ context.Context, name, password string) bool { return name == "bob" && password == "secret" }
 	}

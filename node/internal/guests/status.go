@@ -4,17 +4,17 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/answers"
 	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // Status says how the door is. Without one it is nil.
-func (d *Server) Status() *answers.Guests {
+func (d *Server) Status() *views.Guests {
 	if d == nil {
 		return nil
 	}
 	today, _ := d.traffic.counts()
-	s := &answers.Guests{Name: d.Name, Pulls: today.Pulls, Bytes: today.Bytes, Limit: max(d.Traffic, 0), BehindProxy: d.plainHTTP}
+	s := &views.Guests{Name: d.Name, Pulls: today.Pulls, Bytes: today.Bytes, Limit: max(d.Traffic, 0), BehindProxy: d.plainHTTP}
 	d.mu.Lock()
 	err := d.listenErr
 	if d.listener != nil {

@@ -12,15 +12,15 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/rules"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/node/people"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
 // VisibleImages are the images on this disk that the owner shows.
 type VisibleImages struct {
-	*rules.Room
+	*trustpolicy.Room
 	patterns []pattern
 
 	mu      sync.Mutex
@@ -35,7 +35,7 @@ func (s *VisibleImages) Repository(ctx context.Context, name string) (Repository
 	if !errors.Is(err, errHidden) {
 		return repo, err
 	}
-	if first == logs.SelfAuthor || first == string(s.Me.ID) {
+	if first == authorlog.SelfAuthor || first == string(s.Me.ID) {
 		return s.releasedRepository(ctx, s.Me.ID, rest, name)
 	}
 	for _, p := range s.patterns {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
 // WithdrawBlocked stops seeding what is blocked. The seeder does so by itself too, but after it has judged all images.
@@ -25,12 +25,12 @@ func (seeder *Seeder) WithdrawBlocked(ctx context.Context) {
 func (publisher *Publisher) checkNotBlocked(repo string, root digest.Digest) error {
 	blocks := publisher.Validator.Blocks
 	if b := cmp.Or(blocks.Of(root.String()), blocks.OfRepository(publisher.Me.ID, repo)); b != nil {
-		return b.Refusal(logs.SelfAuthor + "/" + repo)
+		return b.Refusal(authorlog.SelfAuthor + "/" + repo)
 	}
 	return nil
 }
 
 // blockOf finds the block of an image, or nil.
-func (c NamedImage) blockOf(blocks *logs.Blocks) *logs.Block {
+func (c NamedImage) blockOf(blocks *authorlog.Blocks) *authorlog.Block {
 	return blocks.OfImage(c.Author, c.Release, c.Share)
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/node/image"
 
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/typed"
@@ -78,7 +78,7 @@ func (reader *ContentsReader) Read(ctx context.Context, req ContentsRequest) (Co
 	if err != nil {
 		return Contents{}, err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, contentsTimeout, fmt.Errorf("%w: nobody sent the description of the image", problem.ErrTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, contentsTimeout, fmt.Errorf("%w: nobody sent the description of the image", errdefs.ErrTimeout))
 	defer cancel()
 	docs := &documentGetter{reader: reader, ih: ih, budget: MaxContentsBytes}
 	out := Contents{}
@@ -99,7 +99,7 @@ func choosePlatform(ctx context.Context, root image.Descriptor, platform string,
 	if platform = typed.Word(platform); platform != "" {
 		p, err := image.ParsePlatform(platform)
 		if err != nil {
-			return root, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+			return root, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 		}
 		return image.Select(ctx, root, p, get)
 	}
@@ -192,13 +192,13 @@ func (reader *ContentsReader) releaseRoot(ctx context.Context, rec index.Record)
 // link. It is known here afterwards.
 func (reader *ContentsReader) Discover(ctx context.Context, target string) error {
 	if reader.Net == nil {
-		return problem.ErrOffline
+		return errdefs.ErrOffline
 	}
 	t, err := reader.Catalog.MovedTarget(target)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, discoverTimeout, problem.ErrTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, discoverTimeout, errdefs.ErrTimeout)
 	defer cancel()
 	c, err := reader.Fetcher.Find(ctx, t)
 	if err != nil {
@@ -206,14 +206,14 @@ func (reader *ContentsReader) Discover(ctx context.Context, target string) error
 	}
 	for {
 		for _, p := range reader.Net.Connected() {
-			if _, _, err := reader.find(ctx, target); !problem.IsNotFound(err) {
+			if _, _, err := reader.find(ctx, target); !errdefs.IsNotFound(err) {
 				return err
 			}
 			if err := reader.Fetcher.Syncer.CatchUp(ctx, c.Author, p); err != nil {
 				reader.log.Debug("the log of an image is not brought", "peer", p, "err", err)
 			}
 		}
-		if _, _, err := reader.find(ctx, target); !problem.IsNotFound(err) {
+		if _, _, err := reader.find(ctx, target); !errdefs.IsNotFound(err) {
 			return err
 		}
 		select {

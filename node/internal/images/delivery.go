@@ -12,7 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
@@ -146,7 +146,7 @@ func (d *delivery) run(ctx context.Context) (err error) {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	stall, ctx := transfers.NewStall(ctx, d.fetcher.Transfers.PullConfig.Patience, problem.ErrTimeout)
+	stall, ctx := transfers.NewStall(ctx, d.fetcher.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
 	defer stall.Cancel(nil)
 	t, c := d.preview.release()
 	done := d.fetcher.Transfers.Fetches.Begin(t.Text, d.size)
@@ -162,12 +162,12 @@ func (d *delivery) run(ctx context.Context) (err error) {
 		done.Update(p)
 	})
 	if err != nil {
-		return transfers.StallError(ctx, problem.SpaceError(err))
+		return transfers.StallError(ctx, errdefs.SpaceError(err))
 	}
 	claim := t.Claim(c.proved)
 	claim.Content = &ledger.Content{Digest: got.local.Map.Image.Digest, Infohash: got.infohash.String()}
 	if v := d.fetcher.Witnesses.Verdict(ctx, &claim); !v.Accepted {
-		return &problem.RejectedError{Ref: t.Text, Verdict: v}
+		return &errdefs.RejectedError{Ref: t.Text, Verdict: v}
 	}
 	d.fetcher.Quotas.Touch(c.Author, true)
 	return nil

@@ -13,9 +13,9 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/reputation"
@@ -38,7 +38,7 @@ func (r *Documents) Readme(ctx context.Context, rec index.Record) (Readme, error
 	}
 	name := r.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag)
 	if s == nil {
-		return Readme{}, fmt.Errorf("%w: %s has no README", problem.ErrNotFound, name)
+		return Readme{}, fmt.Errorf("%w: %s has no README", errdefs.ErrNotFound, name)
 	}
 	b, err := r.Get(ctx, *s, rec.Infohash)
 	if err != nil {
@@ -58,12 +58,12 @@ func (r *Documents) LocalReadme(author ledger.AuthorID, image digest.Digest) (st
 }
 
 // ReadmeRef names the README of a release, or is nil.
-func (r *Documents) ReadmeRef(rec index.Record) (*logs.AttestedContent, error) {
+func (r *Documents) ReadmeRef(rec index.Record) (*authorlog.AttestedContent, error) {
 	s, err := r.Of(ReadmeKind, rec.Author, rec.Digest)
 	if s == nil || err != nil {
 		return nil, err
 	}
-	return &logs.AttestedContent{MediaType: s.Document.MediaType, Digest: s.Document.Digest.String(), Size: s.Document.Size}, nil
+	return &authorlog.AttestedContent{MediaType: s.Document.MediaType, Digest: s.Document.Digest.String(), Size: s.Document.Size}, nil
 }
 
 // Get gives a document that is here, or at a peer.
@@ -92,15 +92,15 @@ type documentResult struct {
 	peersQueried int
 }
 
-var errNoHolder = fmt.Errorf("%w: no node that can be reached has it now", problem.ErrNotFound)
+var errNoHolder = fmt.Errorf("%w: no node that can be reached has it now", errdefs.ErrNotFound)
 
 // startFetch has peers asked in the background, and joins whoever waits for it already.
 func (r *Documents) startFetch(s SignedDocument, infohash string) (t *transfers.Task[*documentResult], leave func(), err error) {
 	if r.Net == nil {
-		return nil, nil, problem.ErrOffline
+		return nil, nil, errdefs.ErrOffline
 	}
 	if r.IsPaused() {
-		return nil, nil, problem.ErrPaused
+		return nil, nil, errdefs.ErrPaused
 	}
 	ih, err := metainfo.ParseInfohash(infohash)
 	if err != nil {
@@ -150,7 +150,7 @@ func (r *Documents) requestFrom(ctx context.Context, p peer.ID, s SignedDocument
 	}
 	if int64(len(b)) != s.Document.Size || s.Document.Digest.Algorithm().FromBytes(b) != s.Document.Digest {
 		r.Peers.Penalize(p, reputation.BadPiece)
-		return nil, fmt.Errorf("%w: the bytes are not %s", problem.ErrMalformed, s.Document.Digest)
+		return nil, fmt.Errorf("%w: the bytes are not %s", errdefs.ErrMalformed, s.Document.Digest)
 	}
 	r.Peers.Reward(p, s.Document.Size, time.Since(began))
 	return b, nil
@@ -164,7 +164,7 @@ func (r *Documents) HandleDocument(_ context.Context, _ peer.ID, req []byte) ([]
 	}
 	author, err := ledger.ParseAuthorID(q.Author)
 	if err = errors.Join(err, image.CheckDigest(q.Image), image.CheckDigest(q.Digest)); err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	var b []byte
 	for _, kind := range documentKinds {
@@ -173,7 +173,7 @@ func (r *Documents) HandleDocument(_ context.Context, _ peer.ID, req []byte) ([]
 		}
 	}
 	if err != nil || b == nil || r.Validator.IsFrozen(author) || r.Validator.CheckNotRevoked(author, q.Image) != nil || r.Validator.IsReleaseBlocked(author, q.Image) {
-		return nil, errors.Join(problem.ErrNotFound, err)
+		return nil, errors.Join(errdefs.ErrNotFound, err)
 	}
 	return b, nil
 }

@@ -4,7 +4,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
@@ -24,7 +24,7 @@ const MaxDocument = 1 << 20
 var (
 	ReadmeKind = &DocumentKind{"readme", ledger.ReadmePredicate, "text/markdown", ledger.MaxReadme, peers.OpReadme}
 	// IndexesKind is the list of the indexes of an image's layers: see layer_indexes.go.
-	IndexesKind = &DocumentKind{"indexes", logs.IndexesPredicate, "application/vnd.dockchain.layer-indexes.v1+json", MaxDocument, peers.OpDocument}
+	IndexesKind = &DocumentKind{"indexes", authorlog.IndexesPredicate, "application/vnd.dockchain.layer-indexes.v1+json", MaxDocument, peers.OpDocument}
 
 	documentKinds = []*DocumentKind{ReadmeKind, IndexesKind}
 )

@@ -9,8 +9,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -54,11 +54,11 @@ func (r *Documents) Of(kind *DocumentKind, author ledger.AuthorID, image digest.
 func ValidateReadme(text string) error {
 	switch {
 	case len(text) > ledger.MaxReadme:
-		return fmt.Errorf("%w: the README has %d bytes, the limit is %d", problem.ErrBadRequest, len(text), ledger.MaxReadme)
+		return fmt.Errorf("%w: the README has %d bytes, the limit is %d", errdefs.ErrBadRequest, len(text), ledger.MaxReadme)
 	case !utf8.ValidString(text) || strings.Contains(text, "\x00"):
-		return fmt.Errorf("%w: the README is not text in UTF-8", problem.ErrBadRequest)
+		return fmt.Errorf("%w: the README is not text in UTF-8", errdefs.ErrBadRequest)
 	case strings.TrimSpace(text) == "":
-		return fmt.Errorf("%w: the README is empty", problem.ErrBadRequest)
+		return fmt.Errorf("%w: the README is empty", errdefs.ErrBadRequest)
 	}
 	return nil
 }
@@ -70,7 +70,7 @@ func (r *Documents) Sign(ctx context.Context, kind *DocumentKind, image digest.D
 	if err := r.save(ctx, SignedDocument{Kind: kind, Author: r.Me.ID, Image: image, Document: *st.Content}, document); err != nil {
 		return *st.Content, fmt.Errorf("storing it: %w", err)
 	}
-	_, err := r.Signer.AppendStatement(ctx, st, logs.Way{}, func() (uint64, bool, error) {
+	_, err := r.Signer.AppendStatement(ctx, st, authorlog.Way{}, func() (uint64, bool, error) {
 		last, err := r.Of(kind, r.Me.ID, image)
 		if err != nil || last == nil {
 			return 0, false, err

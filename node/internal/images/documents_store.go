@@ -9,7 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -33,7 +33,7 @@ func (r *Documents) save(ctx context.Context, s SignedDocument, document []byte)
 	if _, err := r.Seeder.PutBytes(ctx, document); err != nil {
 		return err
 	}
-	return problem.SpaceError(r.Store.Storage().Update(func(tx kv.Txn) error {
+	return errdefs.SpaceError(r.Store.Storage().Update(func(tx kv.Txn) error {
 		if s.Author == r.Me.ID {
 			if err := tx.Set(s.Kind.backupKey(s.Image), document); err != nil {
 				return err
@@ -112,7 +112,7 @@ func (r *Documents) load(kind *DocumentKind, author ledger.AuthorID, image, docu
 }
 
 func ignoreMissing(err error) error {
-	if problem.IsNotFound(err) {
+	if errdefs.IsNotFound(err) {
 		return nil
 	}
 	return err
@@ -138,7 +138,7 @@ func (r *Documents) addReferenced(kind *DocumentKind, isKept func(image digest.D
 			d := digest.Digest(bytes.Clone(document))
 			if isKept(digest.Digest(image)) {
 				needs[digest.Digest(image)] = append(needs[digest.Digest(image)], d)
-			} else if _, err := r.Blobs.Stat(d); problem.IsNotFound(err) {
+			} else if _, err := r.Blobs.Stat(d); errdefs.IsNotFound(err) {
 				stale = append(stale, kind.name+"/"+key, kind.backupKey(digest.Digest(image)))
 			}
 		}

@@ -9,10 +9,10 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs/logstest"
+	"github.com/dockchains/dockchain/node/internal/authorlog/authorlogtest"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
-	"github.com/dockchains/dockchain/node/internal/roomtest"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -21,7 +21,7 @@ var anImage = digest.FromString("an image")
 // room is one of an offline node, whose author says things without others being asked.
 func room(t testing.TB) *Documents {
 	t.Helper()
-	r, err := Open(logstest.Open(t, roomtest.Domains(t)), Config{}, roomtest.DiscardLogger)
+	r, err := Open(authorlogtest.Open(t, nodetest.Domains(t)), Config{}, nodetest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,7 +67,7 @@ func TestOf(t *testing.T) {
 	is("one")
 	x.say(t, &ledger.Revoke{Digest: anImage, LastValid: 0})
 	is("")
-	if s, err := x.Of(ReadmeKind, roomtest.NewAuthor(t).ID, anImage); s != nil || err != nil {
+	if s, err := x.Of(ReadmeKind, nodetest.NewAuthor(t).ID, anImage); s != nil || err != nil {
 		t.Errorf("somebody who said nothing says %+v (%v)", s, err)
 	}
 }
@@ -135,7 +135,7 @@ func FuzzAnswer(f *testing.F) {
 		if asked := string(req) == string(peers.Encode(good)); asked != (err == nil) || asked && string(b) != "text" {
 			t.Errorf("%q is answered with %q (%v)", req, b, err)
 		}
-		if err != nil && !problem.IsNotFound(err) && !strings.Contains(err.Error(), problem.ErrMalformed.Error()) {
+		if err != nil && !errdefs.IsNotFound(err) && !strings.Contains(err.Error(), errdefs.ErrMalformed.Error()) {
 			t.Errorf("%q: %v", req, err)
 		}
 	})

@@ -16,8 +16,8 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
@@ -120,7 +120,7 @@ func (d *download) ensureLog(ctx context.Context, c *Candidate) error {
 	defer d.fetcher.Quotas.State.MarkAwaited(c.Author)()
 	for {
 		head, err := d.fetcher.Ledger.Head(c.Author)
-		if err != nil && !problem.IsNotFound(err) {
+		if err != nil && !errdefs.IsNotFound(err) {
 			return err
 		}
 		if head.Size >= c.size {
@@ -130,7 +130,7 @@ func (d *download) ensureLog(ctx context.Context, c *Candidate) error {
 			if err = d.fetcher.Syncer.CatchUp(ctx, c.Author, p); err == nil {
 				break
 			}
-			if errors.Is(err, problem.ErrOverQuota) {
+			if errors.Is(err, errdefs.ErrOverQuota) {
 				return err // which does not change by asking others
 			}
 		}
@@ -276,7 +276,7 @@ func (d *download) fetchDirect(ctx context.Context, want digest.Digest, size int
 		if last = d.fetchDirectFrom(ctx, p, want, size); last == nil {
 			return nil
 		}
-		if errors.Is(last, problem.ErrNoSpace) || errors.Is(last, problem.ErrStorageQuota) {
+		if errors.Is(last, errdefs.ErrNoSpace) || errors.Is(last, errdefs.ErrStorageQuota) {
 			return last
 		}
 		failed[p]++
@@ -298,13 +298,13 @@ func (d *download) fetchDirectFrom(ctx context.Context, p peer.ID, want digest.D
 	}
 	if int64(len(b)) != size || want.Algorithm().FromBytes(b) != want {
 		d.fetcher.Peers.Penalize(p, reputation.BadPiece)
-		return fmt.Errorf("%w: the bytes are not %s", problem.ErrMalformed, want)
+		return fmt.Errorf("%w: the bytes are not %s", errdefs.ErrMalformed, want)
 	}
 	d.fetcher.Peers.Reward(p, size, time.Since(began))
 	d.countPeerBytes(p, size)
 	d.holders.Add(p)
 	d.report(transfers.Progress{Step: "fetch", Item: want.String(), Done: size, Total: size, Peers: 1})
-	return problem.SpaceError(d.fetcher.Blobs.Put(ctx, want, size, bytes.NewReader(b)))
+	return errdefs.SpaceError(d.fetcher.Blobs.Put(ctx, want, size, bytes.NewReader(b)))
 }
 
 // rankedPeers are the known holders, then other connected peers, best reputation
@@ -394,14 +394,14 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, arr *t
 		arr.Restart()
 	}
 	if err != nil {
-		return errors.Join(context.Cause(ctx), problem.SpaceError(err))
+		return errors.Join(context.Cause(ctx), errdefs.SpaceError(err))
 	}
 	d.fetcher.Updater.RecordRate(res.FromPeers, time.Since(began))
 	d.fetcher.Updater.ReusedBytes.Add(min(found, res.Resumed))
 	passing.Keep()
 	if err := d.fetcher.Blobs.AdoptHashed(b.Digest, b.Size, res.Digest); err != nil {
 		arr.Restart()
-		return problem.SpaceError(err)
+		return errdefs.SpaceError(err)
 	}
 	d.mu.Lock()
 	d.fromDisk += res.Resumed

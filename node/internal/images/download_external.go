@@ -15,8 +15,8 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -96,7 +96,7 @@ func (d *download) fetchExternal(ctx context.Context, c *Candidate, report func(
 		if err == nil {
 			err = d.unpack(ctx, c, res, report)
 		}
-		var rejected *problem.RejectedError
+		var rejected *errdefs.RejectedError
 		switch {
 		case err == nil:
 			close(d.external.done)
@@ -105,8 +105,8 @@ func (d *download) fetchExternal(ctx context.Context, c *Candidate, report func(
 			err = d.fetcher.rejectContent(ctx, c, "", fmt.Errorf("its torrent is not an image: %w", err))
 			refuse(err)
 			return
-		case errors.As(err, &rejected), errors.Is(problem.SpaceError(err), problem.ErrNoSpace), errors.Is(err, problem.ErrStorageQuota):
-			refuse(problem.SpaceError(err))
+		case errors.As(err, &rejected), errors.Is(errdefs.SpaceError(err), errdefs.ErrNoSpace), errors.Is(err, errdefs.ErrStorageQuota):
+			refuse(errdefs.SpaceError(err))
 			return
 		}
 		d.fetcher.log.Debug("ordinary clients", "infohash", d.ih, "err", err)

@@ -10,11 +10,11 @@ import (
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/domains"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
-	"github.com/dockchains/dockchain/node/internal/roomtest"
 
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/reputation"
@@ -78,10 +78,10 @@ func TestLearnInfo(t *testing.T) {
 		blamed  bool
 	}{
 		"the last one has it": {ih, map[peer.ID]func(context.Context) ([]byte, error){
-			liar: answer(other, nil), absent: answer(nil, problem.ErrNotFound), good: answer(info, nil),
+			liar: answer(other, nil), absent: answer(nil, errdefs.ErrNotFound), good: answer(info, nil),
 		}, true, true},
 		"garbage":          {ih, map[peer.ID]func(context.Context) ([]byte, error){liar: answer([]byte("x"), nil)}, false, true},
-		"nobody has it":    {ih, map[peer.ID]func(context.Context) ([]byte, error){absent: answer(nil, problem.ErrNotFound)}, false, false},
+		"nobody has it":    {ih, map[peer.ID]func(context.Context) ([]byte, error){absent: answer(nil, errdefs.ErrNotFound)}, false, false},
 		"of another image": {otherIH, map[peer.ID]func(context.Context) ([]byte, error){good: answer(other, nil)}, false, false},
 		"hangs until the end": {ih, map[peer.ID]func(context.Context) ([]byte, error){absent: func(ctx context.Context) ([]byte, error) {
 			<-ctx.Done()
@@ -96,7 +96,7 @@ func TestLearnInfo(t *testing.T) {
 			}
 			net := &scriptedNet{info: c.holders, asked: make(chan peer.ID, 10)}
 			on := &domains.Domains{Net: net, Reputation: reputation.New(reputation.Config{})}
-			x := &Fetcher{Room: &Room{Room: &logs.Room{Domains: on, Peers: peers.New(on, roomtest.DiscardLogger)}}, log: roomtest.DiscardLogger}
+			x := &Fetcher{Room: &Room{Room: &authorlog.Room{Domains: on, Peers: peers.New(on, nodetest.DiscardLogger)}}, log: nodetest.DiscardLogger}
 			d := &download{fetcher: x, ih: c.ih, holders: peers.NewHolders(), hashing: &ImageHashing{Torrent: torrent}}
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()

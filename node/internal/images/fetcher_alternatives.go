@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -32,8 +32,8 @@ var errContentUnavailable = errors.New("no node has the content of this release"
 
 // findAndObtain finds a release of the target whose content can be had, and
 // obtains it.
-func (fetcher *Fetcher) findAndObtain(ctx context.Context, t logs.Target, req approvalRequest, stall *transfers.Stall, report func(transfers.Progress)) (*Candidate, *fetchResult, error) {
-	var refused *problem.RejectedError // what was wrong with one
+func (fetcher *Fetcher) findAndObtain(ctx context.Context, t authorlog.Target, req approvalRequest, stall *transfers.Stall, report func(transfers.Progress)) (*Candidate, *fetchResult, error) {
+	var refused *errdefs.RejectedError // what was wrong with one
 	var liars, absent []ledger.AuthorID
 	overtaken := 0
 	for first := true; ; first = false {
@@ -49,7 +49,7 @@ func (fetcher *Fetcher) findAndObtain(ctx context.Context, t logs.Target, req ap
 		case absent != nil && ctx.Err() == nil:
 			absent = nil // somebody may have it by now
 			continue
-		case refused == nil && errors.Is(err, problem.ErrTimeout) && req.Timeout > defaultTimeout && ctx.Err() == nil:
+		case refused == nil && errors.Is(err, errdefs.ErrTimeout) && req.Timeout > defaultTimeout && ctx.Err() == nil:
 			continue // who gives it longer waits for its author to be heard of
 		case refused != nil:
 			return nil, nil, refused
@@ -62,7 +62,7 @@ func (fetcher *Fetcher) findAndObtain(ctx context.Context, t logs.Target, req ap
 		t.SkipAuthors = slices.Concat(liars, []ledger.AuthorID{c.Author})
 		got, err := fetcher.tryCandidate(ctx, t, c, req, stall, report)
 		switch {
-		case problem.IsSuperseded(err) && overtaken < problem.MaxSupersededRetries:
+		case errdefs.IsSuperseded(err) && overtaken < errdefs.MaxSupersededRetries:
 			overtaken++
 		case !t.IsAnyAuthor() || c.refused:
 			return c, got, err
@@ -77,7 +77,7 @@ func (fetcher *Fetcher) findAndObtain(ctx context.Context, t logs.Target, req ap
 }
 
 // findAlternative is find, but does not look for long when there was one already.
-func (fetcher *Fetcher) findAlternative(ctx context.Context, t logs.Target) (*Candidate, error) {
+func (fetcher *Fetcher) findAlternative(ctx context.Context, t authorlog.Target) (*Candidate, error) {
 	if len(t.SkipAuthors) > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, alternativeTimeout)
@@ -88,14 +88,14 @@ func (fetcher *Fetcher) findAlternative(ctx context.Context, t logs.Target) (*Ca
 
 // hasAlternative says whether there is a release of the target by somebody whom it does not
 // pass over.
-func (fetcher *Fetcher) hasAlternative(ctx context.Context, t logs.Target) bool {
+func (fetcher *Fetcher) hasAlternative(ctx context.Context, t authorlog.Target) bool {
 	_, err := fetcher.findAlternative(ctx, t)
 	return err == nil
 }
 
 // tryCandidate obtains the content of a release, and gives up early where there is another
 // one, by somebody whom t does not pass over.
-func (fetcher *Fetcher) tryCandidate(ctx context.Context, t logs.Target, c *Candidate, req approvalRequest, whole *transfers.Stall, report func(transfers.Progress)) (*fetchResult, error) {
+func (fetcher *Fetcher) tryCandidate(ctx context.Context, t authorlog.Target, c *Candidate, req approvalRequest, whole *transfers.Stall, report func(transfers.Progress)) (*fetchResult, error) {
 	done := fetcher.Transfers.Fetches.Begin(t.Text, c.Release.Size)
 	defer done.End()
 	own, outer := whole, ctx

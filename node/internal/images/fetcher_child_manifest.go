@@ -12,9 +12,9 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -27,7 +27,7 @@ const (
 
 // platformOf finds, for the digest of a manifest that no release names, the image that it is in and
 // the platform for which it is. cause is why no release was found.
-func (fetcher *Fetcher) platformOf(ctx context.Context, t logs.Target, cause error) (in logs.Target, platform string, ok bool) {
+func (fetcher *Fetcher) platformOf(ctx context.Context, t authorlog.Target, cause error) (in authorlog.Target, platform string, ok bool) {
 	if !mayBeChildManifest(t, cause) {
 		return t, "", false
 	}
@@ -53,13 +53,13 @@ func (fetcher *Fetcher) platformOf(ctx context.Context, t logs.Target, cause err
 }
 
 // mayBeChildManifest reports whether a digest that no release has may be that of a manifest in one.
-func mayBeChildManifest(t logs.Target, cause error) bool {
-	return t.Magnet == nil && t.Ref.Digest != "" && t.Shared.Host == "" && (problem.IsNotFound(cause) || errors.Is(cause, problem.ErrTimeout))
+func mayBeChildManifest(t authorlog.Target, cause error) bool {
+	return t.Magnet == nil && t.Ref.Digest != "" && t.Shared.Host == "" && (errdefs.IsNotFound(cause) || errors.Is(cause, errdefs.ErrTimeout))
 }
 
 // pullChildManifest pulls a manifest that no release names, as that of one platform: by the image that it is
 // in. cause is why no release was found.
-func (fetcher *Fetcher) pullChildManifest(ctx context.Context, req transfers.PullRequest, t logs.Target, o *transfers.TrackedPull, cause error) (image.Descriptor, error) {
+func (fetcher *Fetcher) pullChildManifest(ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull, cause error) (image.Descriptor, error) {
 	if !mayBeChildManifest(t, cause) {
 		return image.Descriptor{}, cause
 	}
@@ -81,12 +81,12 @@ func (fetcher *Fetcher) pullChildManifest(ctx context.Context, req transfers.Pul
 	if err := req.Approve(ctx, d); err != nil {
 		return image.Descriptor{}, err
 	}
-	fetcher.recordPullSource(o, logs.RepoName(t), d.Digest)
+	fetcher.recordPullSource(o, authorlog.RepoName(t), d.Digest)
 	return d, nil
 }
 
 // releaseWithBlob finds the release of a repository whose image has a blob.
-func (fetcher *Fetcher) releaseWithBlob(ctx context.Context, t logs.Target) (logs.Target, *Candidate, error) {
+func (fetcher *Fetcher) releaseWithBlob(ctx context.Context, t authorlog.Target) (authorlog.Target, *Candidate, error) {
 	moved, err := fetcher.Catalog.FollowMoves(t)
 	if err != nil {
 		return t, nil, err
@@ -107,7 +107,7 @@ func (fetcher *Fetcher) releaseWithBlob(ctx context.Context, t logs.Target) (log
 		c, err := fetcher.Find(ctx, in)
 		return in, c, err
 	}
-	return t, nil, problem.ErrNotFound
+	return t, nil, errdefs.ErrNotFound
 }
 
 // indexReleases are the releases of a repository that have other manifests in them, the newest first.

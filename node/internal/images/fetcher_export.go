@@ -7,7 +7,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -17,7 +17,7 @@ func (fetcher *Fetcher) CheckDestination(ctx context.Context, req FetchRequest) 
 		return nil
 	}
 	if fetcher.Engine == nil {
-		return fmt.Errorf("nothing was fetched: %w", problem.ErrNoEngine)
+		return fmt.Errorf("nothing was fetched: %w", errdefs.ErrNoEngine)
 	}
 	if e, ok := fetcher.Engine.(PingableEngine); ok {
 		if err := e.Ping(ctx); err != nil {
@@ -50,7 +50,7 @@ func (fetcher *Fetcher) deliver(ctx context.Context, req FetchRequest, c *Candid
 	ref := c.Ref(fetcher.Catalog)
 	if req.Load {
 		if fetcher.Engine == nil {
-			return out, fmt.Errorf("loading %s: %w", ref, problem.ErrNoEngine)
+			return out, fmt.Errorf("loading %s: %w", ref, errdefs.ErrNoEngine)
 		}
 		if out.Loaded, err = fetcher.load(ctx, req, c, root, src, report); err != nil {
 			return out, fmt.Errorf("loading %s: %w", ref, err)
@@ -58,7 +58,7 @@ func (fetcher *Fetcher) deliver(ctx context.Context, req FetchRequest, c *Candid
 	}
 	if req.Export != "" {
 		if err := fetcher.export(ctx, root, src, req, c.ExportName(fetcher.Catalog, req.Target), report); err != nil {
-			return out, fmt.Errorf("exporting %s: %w", ref, problem.SpaceError(err))
+			return out, fmt.Errorf("exporting %s: %w", ref, errdefs.SpaceError(err))
 		}
 		out.Exported = req.Export
 	}
@@ -86,7 +86,7 @@ func (fetcher *Fetcher) export(ctx context.Context, root image.Descriptor, src S
 	transport, path, _ := strings.Cut(req.Export, ":")
 	exp, ok := fetcher.Exporters[transport]
 	if !ok || path == "" {
-		return fmt.Errorf("%w: export to %q: use oci:DIR, docker-archive:FILE or oci-archive:FILE", problem.ErrBadRequest, req.Export)
+		return fmt.Errorf("%w: export to %q: use oci:DIR, docker-archive:FILE or oci-archive:FILE", errdefs.ErrBadRequest, req.Export)
 	}
 	return exp(ctx, root, src, path, name, req.Platform, func(item string, done, total int64) {
 		report(transfers.Progress{Step: "export", Item: item, Done: done, Total: total})

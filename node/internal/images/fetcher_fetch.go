@@ -11,10 +11,10 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm"
@@ -52,7 +52,7 @@ func (fetcher *Fetcher) FetchApproved(ctx context.Context, req FetchRequest, app
 }
 
 // FetchTarget fetches what a request means, as somebody found out.
-func (fetcher *Fetcher) FetchTarget(ctx context.Context, t logs.Target, req FetchRequest, approve Approve, report func(transfers.Progress)) (Fetched, error) {
+func (fetcher *Fetcher) FetchTarget(ctx context.Context, t authorlog.Target, req FetchRequest, approve Approve, report func(transfers.Progress)) (Fetched, error) {
 	start := time.Now()
 	report = transfers.Reporter(report)
 	timeout := req.Timeout
@@ -63,11 +63,11 @@ func (fetcher *Fetcher) FetchTarget(ctx context.Context, t logs.Target, req Fetc
 	if !req.Behind {
 		defer fetcher.Transfers.Priority.Foreground()()
 	}
-	stall, ctx := transfers.NewStall(ctx, timeout, problem.ErrTimeout)
+	stall, ctx := transfers.NewStall(ctx, timeout, errdefs.ErrTimeout)
 	defer stall.Cancel(nil)
 	c, got, err := fetcher.findAndObtain(ctx, t, approvalRequest{req, approve}, stall, report)
 	if err != nil {
-		return Fetched{}, t.WrapNotFound(transfers.StallError(ctx, problem.SpaceError(err)))
+		return Fetched{}, t.WrapNotFound(transfers.StallError(ctx, errdefs.SpaceError(err)))
 	}
 	defer got.export.Abort(ErrExportAborted)
 	if t, err = fetcher.Catalog.FollowMoves(t); err != nil {
@@ -92,7 +92,7 @@ func (fetcher *Fetcher) FetchTarget(ctx context.Context, t logs.Target, req Fetc
 	res.Verdict = fetcher.Witnesses.Verdict(ctx, &claim)
 	res.Verdict.Reasons = append(res.Verdict.Reasons, c.trusted...)
 	if !res.Verdict.Accepted {
-		return res, &problem.RejectedError{Ref: res.Ref, Verdict: res.Verdict}
+		return res, &errdefs.RejectedError{Ref: res.Ref, Verdict: res.Verdict}
 	}
 	stall.Stop() // what follows is local
 	fetcher.Seeder.AddParentIndex(got.infohash, c.Share)
@@ -106,7 +106,7 @@ func (fetcher *Fetcher) FetchTarget(ctx context.Context, t logs.Target, req Fetc
 	handed, begun, err := got.export.Commit()
 	if !begun {
 		handed, err = fetcher.deliver(ctx, req, c, RootOf(got.local.Map), fetcher.Blobs, report)
-		if err = problem.DamageError(err); errors.Is(err, problem.ErrDamaged) {
+		if err = errdefs.DamageError(err); errors.Is(err, errdefs.ErrDamaged) {
 			MarkSuspect(fetcher.Seeder, got.local.Map.Blobs...)
 		}
 	}
@@ -128,7 +128,7 @@ type fetchResult struct {
 
 // ensureContent makes sure that the content of a release is here, checks it against
 // the release, and holds it. Others read it meanwhile; nobody, where s is nil.
-func (fetcher *Fetcher) ensureContent(ctx context.Context, t logs.Target, c *Candidate, pick picker, s *downloadHooks, report func(transfers.Progress)) (got *fetchResult, err error) {
+func (fetcher *Fetcher) ensureContent(ctx context.Context, t authorlog.Target, c *Candidate, pick picker, s *downloadHooks, report func(transfers.Progress)) (got *fetchResult, err error) {
 	ih, err := metainfo.ParseInfohash(c.Release.Infohash)
 	if err != nil {
 		return nil, err
@@ -152,12 +152,12 @@ func (fetcher *Fetcher) ensureContent(ctx context.Context, t logs.Target, c *Can
 
 // download brings something of an image. It ends early where the author takes the release back, or
 // there is no room.
-func (fetcher *Fetcher) download(ctx context.Context, t logs.Target, c *Candidate, ih metainfo.Infohash, report func(transfers.Progress), bring func(context.Context, *download) error) error {
+func (fetcher *Fetcher) download(ctx context.Context, t authorlog.Target, c *Candidate, ih metainfo.Infohash, report func(transfers.Progress), bring func(context.Context, *download) error) error {
 	if fetcher.Net == nil {
-		return problem.ErrOffline
+		return errdefs.ErrOffline
 	}
 	if fetcher.IsPaused() {
-		return problem.ErrPaused
+		return errdefs.ErrPaused
 	}
 	ctx, refuse := context.WithCancelCause(ctx)
 	defer refuse(nil)
@@ -173,8 +173,8 @@ func (fetcher *Fetcher) download(ctx context.Context, t logs.Target, c *Candidat
 	dl.lookups.Go(func() { dl.fetchExternal(dl.ctx, c, report, refuse) })
 	dl.lookups.Go(func() { dl.watchRevocation(dl.ctx, t, c, refuse) })
 	err := bring(ctx, dl)
-	var rejected *problem.RejectedError
-	if cause := context.Cause(ctx); err != nil && (errors.As(cause, &rejected) || errors.Is(cause, problem.ErrNoSpace) || errors.Is(cause, problem.ErrStorageQuota)) {
+	var rejected *errdefs.RejectedError
+	if cause := context.Cause(ctx); err != nil && (errors.As(cause, &rejected) || errors.Is(cause, errdefs.ErrNoSpace) || errors.Is(cause, errdefs.ErrStorageQuota)) {
 		return cause
 	}
 	if err == nil {
@@ -279,5 +279,5 @@ func (fetcher *Fetcher) rejectContent(ctx context.Context, c *Candidate, infohas
 		Content: &ledger.Content{Digest: c.Release.Image.Digest, Infohash: infohash, Err: cause},
 	})
 	v.Accepted = false
-	return &problem.RejectedError{Ref: c.Ref(fetcher.Catalog), Verdict: v}
+	return &errdefs.RejectedError{Ref: c.Ref(fetcher.Catalog), Verdict: v}
 }

@@ -13,10 +13,10 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/reputation"
@@ -55,7 +55,7 @@ const lookupTimeout = 10 * time.Second
 // Find looks for a release of the target: here first, then among peers. What was refused
 // on the way is told when nothing better came. A magnet link is looked for until ctx
 // ends; a name that the whole log of its author does not have is not.
-func (fetcher *Fetcher) Find(ctx context.Context, t logs.Target) (*Candidate, error) {
+func (fetcher *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, error) {
 	c, refused, err := fetcher.findLocal(ctx, t)
 	if c != nil || err != nil {
 		return c, err
@@ -69,7 +69,7 @@ func (fetcher *Fetcher) Find(ctx context.Context, t logs.Target) (*Candidate, er
 	if t.Magnet != nil && fetcher.Net != nil {
 		return fetcher.findAmongPeers(ctx, t, refused)
 	}
-	if refused != nil && (fetcher.Net == nil || logs.LacksWitnesses(refused.Verdict)) {
+	if refused != nil && (fetcher.Net == nil || authorlog.LacksWitnesses(refused.Verdict)) {
 		return nil, refused // whoever could help was asked
 	}
 	if fetcher.Net == nil {
@@ -93,14 +93,14 @@ func (fetcher *Fetcher) Find(ctx context.Context, t logs.Target) (*Candidate, er
 	case whole:
 		return nil, fetcher.Catalog.NotFoundError(t)
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, lookupTimeout, problem.ErrTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, lookupTimeout, errdefs.ErrTimeout)
 	defer cancel()
 	return fetcher.findAmongPeers(ctx, t, refused)
 }
 
 // reuseChunks looks for a release of the target in the logs here, and tells what was
 // refused.
-func (fetcher *Fetcher) findLocal(ctx context.Context, t logs.Target) (c *Candidate, refused *problem.RejectedError, err error) {
+func (fetcher *Fetcher) findLocal(ctx context.Context, t authorlog.Target) (c *Candidate, refused *errdefs.RejectedError, err error) {
 	for again := true; again; {
 		here, err := fetcher.localReleases(ctx, t)
 		if err != nil {
@@ -112,17 +112,17 @@ func (fetcher *Fetcher) findLocal(ctx context.Context, t logs.Target) (c *Candid
 			if err == nil {
 				return c, nil, nil
 			}
-			if r := (*problem.RejectedError)(nil); errors.As(err, &r) && (refused == nil || fetcher.isFinal(t, refused)) {
+			if r := (*errdefs.RejectedError)(nil); errors.As(err, &r) && (refused == nil || fetcher.isFinal(t, refused)) {
 				refused = r
 			}
-			again = again || !logs.SameText(fetcher.Validator.NewestCheckpoint(p), p.Checkpoint) // asking for witnesses brought more of the log
+			again = again || !authorlog.SameText(fetcher.Validator.NewestCheckpoint(p), p.Checkpoint) // asking for witnesses brought more of the log
 		}
 	}
 	return nil, refused, nil
 }
 
 // localReleases are those of the target in this node's ledger, and what shares it.
-func (fetcher *Fetcher) localReleases(ctx context.Context, t logs.Target) ([]*ledger.Proved, error) {
+func (fetcher *Fetcher) localReleases(ctx context.Context, t authorlog.Target) ([]*ledger.Proved, error) {
 	places, err := fetcher.localShares(t)
 	if err != nil {
 		return nil, err
@@ -151,7 +151,7 @@ func (fetcher *Fetcher) localReleases(ctx context.Context, t logs.Target) ([]*le
 
 // evaluate asks for the verdict on a release, as far as it goes without the
 // content.
-func (fetcher *Fetcher) evaluate(ctx context.Context, t logs.Target, p *ledger.Proved) (*Candidate, error) {
+func (fetcher *Fetcher) evaluate(ctx context.Context, t authorlog.Target, p *ledger.Proved) (*Candidate, error) {
 	claim := t.Claim(p)
 	v := fetcher.Witnesses.Verdict(ctx, &claim)
 	p = claim.Proved
@@ -159,14 +159,14 @@ func (fetcher *Fetcher) evaluate(ctx context.Context, t logs.Target, p *ledger.P
 		return nil, context.Cause(ctx) // it says that the check was interrupted
 	}
 	if !v.Accepted {
-		return nil, &problem.RejectedError{Ref: t.Text, Verdict: v}
+		return nil, &errdefs.RejectedError{Ref: t.Text, Verdict: v}
 	}
 	entry, checkpoint, err := p.Verify()
 	if err != nil {
 		return nil, err
 	}
 	if slices.Contains(t.SkipAuthors, entry.Author) {
-		return nil, fmt.Errorf("%w: ignoring what %s released under this link", problem.ErrMalformed, entry.Author)
+		return nil, fmt.Errorf("%w: ignoring what %s released under this link", errdefs.ErrMalformed, entry.Author)
 	}
 	c := &Candidate{NamedImage: NamedImage{Author: entry.Author, Release: entry.Release}, proved: p, size: fetcher.requiredLogSize(entry, checkpoint)}
 	if entry.Share != nil {
@@ -177,16 +177,16 @@ func (fetcher *Fetcher) evaluate(ctx context.Context, t logs.Target, p *ledger.P
 	}
 	r := entry.Release
 	if r == nil || !t.AcceptsAuthor(entry.Author) || t.Shared.Host != "" {
-		return nil, fmt.Errorf("%w: the entry is not a release of %s", problem.ErrMalformed, t.Text)
+		return nil, fmt.Errorf("%w: the entry is not a release of %s", errdefs.ErrMalformed, t.Text)
 	}
 	if t.Magnet == nil && (r.Repo != t.Ref.Repo || (t.Ref.Tag != "" && r.Tag != t.Ref.Tag)) {
-		return nil, fmt.Errorf("%w: the release is of %s:%s, not of %s", problem.ErrMalformed, r.Repo, r.Tag, t.Text)
+		return nil, fmt.Errorf("%w: the release is of %s:%s, not of %s", errdefs.ErrMalformed, r.Repo, r.Tag, t.Text)
 	}
 	return c, nil
 }
 
 // findAmongPeers asks peers until one answers with an acceptable release.
-func (fetcher *Fetcher) findAmongPeers(ctx context.Context, t logs.Target, refused *problem.RejectedError) (*Candidate, error) {
+func (fetcher *Fetcher) findAmongPeers(ctx context.Context, t authorlog.Target, refused *errdefs.RejectedError) (*Candidate, error) {
 	whole := ctx
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -201,7 +201,7 @@ func (fetcher *Fetcher) findAmongPeers(ctx context.Context, t logs.Target, refus
 			found = c
 			cancel()
 		}
-		var r *problem.RejectedError
+		var r *errdefs.RejectedError
 		if errors.As(err, &r) {
 			refused = r
 			if !t.IsAnyAuthor() && fetcher.isFinal(t, r) {
@@ -240,7 +240,7 @@ func (fetcher *Fetcher) findAmongPeers(ctx context.Context, t logs.Target, refus
 		mu.Lock()
 		defer mu.Unlock()
 		return others.Load() == 0 && refused != nil &&
-			(logs.LacksWitnesses(refused.Verdict) || fetcher.isFinal(t, refused)) // witnesses were asked too
+			(authorlog.LacksWitnesses(refused.Verdict) || fetcher.isFinal(t, refused)) // witnesses were asked too
 	})
 	cancel()
 	wg.Wait()
@@ -256,12 +256,12 @@ func (fetcher *Fetcher) findAmongPeers(ctx context.Context, t logs.Target, refus
 	case errors.Is(context.Cause(ctx), context.Canceled):
 		return nil, context.Canceled
 	default:
-		return nil, problem.ErrTimeout
+		return nil, errdefs.ErrTimeout
 	}
 }
 
 // queryDHT reads the record that the link's author put into the DHT.
-func (fetcher *Fetcher) queryDHT(ctx context.Context, t logs.Target) (*Candidate, error) {
+func (fetcher *Fetcher) queryDHT(ctx context.Context, t authorlog.Target) (*Candidate, error) {
 	value, err := fetcher.Net.GetValue(ctx, peers.RecordKey(t.Magnet.Infohash, t.Author))
 	if err != nil {
 		return nil, err
@@ -278,7 +278,7 @@ func (fetcher *Fetcher) queryDHT(ctx context.Context, t logs.Target) (*Candidate
 
 // queryPeer asks one peer for its releases of the target, and brings our copy of
 // their authors' logs up to them, so that growth is checked now and remembered.
-func (fetcher *Fetcher) queryPeer(ctx context.Context, t logs.Target, p peer.ID) (*Candidate, error) {
+func (fetcher *Fetcher) queryPeer(ctx context.Context, t authorlog.Target, p peer.ID) (*Candidate, error) {
 	ask, cancel := context.WithTimeout(ctx, peers.QueryTimeout)
 	defer cancel()
 	op, q := peers.OpReleases, peers.Encode(peers.ReleasesRequest{Infohash: t.Infohash()})
@@ -309,7 +309,7 @@ func (fetcher *Fetcher) queryPeer(ctx context.Context, t logs.Target, p peer.ID)
 }
 
 // evaluateRemote considers a release that a peer told us.
-func (fetcher *Fetcher) evaluateRemote(ctx context.Context, t logs.Target, proved *ledger.Proved, from peer.ID) (*Candidate, error) {
+func (fetcher *Fetcher) evaluateRemote(ctx context.Context, t authorlog.Target, proved *ledger.Proved, from peer.ID) (*Candidate, error) {
 	_, err := fetcher.Forks.Check(ctx, proved)
 	var behind *ledger.Behind
 	if errors.As(err, &behind) {

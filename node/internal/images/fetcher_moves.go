@@ -7,12 +7,12 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
 // followRemoteMoves follows a name to authors whose logs are not here yet.
-func (fetcher *Fetcher) followRemoteMoves(ctx context.Context, t logs.Target) (logs.Target, error) {
-	for range logs.MaxMoves {
+func (fetcher *Fetcher) followRemoteMoves(ctx context.Context, t authorlog.Target) (authorlog.Target, error) {
+	for range authorlog.MaxMoves {
 		var err error
 		if t, err = fetcher.Catalog.FollowMoves(t); err != nil || len(t.Moved) == 0 {
 			return t, err
@@ -38,7 +38,7 @@ var errMoved = errors.New("the repository was transferred to another author")
 // orMoved turns the answer of a peer that knows no release under a name into
 // errMoved, if the author's log, which is brought for that, gives the repository
 // away.
-func (fetcher *Fetcher) orMoved(ctx context.Context, t logs.Target, from peer.ID, err error) error {
+func (fetcher *Fetcher) orMoved(ctx context.Context, t authorlog.Target, from peer.ID, err error) error {
 	if t.Magnet != nil || len(t.Moved) > 0 {
 		return err
 	}
@@ -53,7 +53,7 @@ func (fetcher *Fetcher) orMoved(ctx context.Context, t logs.Target, from peer.ID
 
 // followNewMoves follows a name further than before, where a search brought the log of
 // its author.
-func (fetcher *Fetcher) followNewMoves(ctx context.Context, t logs.Target, err error) (further logs.Target, far bool) {
+func (fetcher *Fetcher) followNewMoves(ctx context.Context, t authorlog.Target, err error) (further authorlog.Target, far bool) {
 	wasMoved := errors.Is(err, errMoved)
 	if t.Magnet != nil || err != nil && !wasMoved {
 		return t, false

@@ -10,8 +10,8 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -27,22 +27,22 @@ func (fetcher *Fetcher) TrackPull(req transfers.PullRequest, repo string) *trans
 
 // PullReleased finds the image of a name for a client of the registry, and begins to
 // fetch it where it is not here.
-func (fetcher *Fetcher) PullReleased(ctx context.Context, req transfers.PullRequest, t logs.Target, o *transfers.TrackedPull) (image.Descriptor, error) {
+func (fetcher *Fetcher) PullReleased(ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull) (image.Descriptor, error) {
 	for overtaken := 0; ; overtaken++ {
 		root, err := fetcher.pullCurrent(ctx, req, t, o)
-		if overtaken == problem.MaxSupersededRetries || !problem.IsSuperseded(err) {
+		if overtaken == errdefs.MaxSupersededRetries || !errdefs.IsSuperseded(err) {
 			return root, err
 		}
 	}
 }
 
 // pullCurrent pulls the release that a name has now. Its layers come when the client asks for them.
-func (fetcher *Fetcher) pullCurrent(ctx context.Context, req transfers.PullRequest, t logs.Target, o *transfers.TrackedPull) (image.Descriptor, error) {
+func (fetcher *Fetcher) pullCurrent(ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull) (image.Descriptor, error) {
 	if d, ok := fetcher.localDocument(ctx, t); ok {
 		if err := req.Approve(ctx, d); err != nil {
 			return image.Descriptor{}, err
 		}
-		fetcher.recordPullSource(o, logs.RepoName(t), d.Digest)
+		fetcher.recordPullSource(o, authorlog.RepoName(t), d.Digest)
 		return d, nil
 	}
 	asked := t
@@ -79,8 +79,8 @@ func (fetcher *Fetcher) pullCurrent(ctx context.Context, req transfers.PullReque
 }
 
 // findToPull finds a release of the target whose verdict is good.
-func (fetcher *Fetcher) findToPull(ctx context.Context, t logs.Target) (*Candidate, logs.Target, error) {
-	stall, ctx := transfers.NewStall(ctx, fetcher.Transfers.PullConfig.Patience, problem.ErrTimeout)
+func (fetcher *Fetcher) findToPull(ctx context.Context, t authorlog.Target) (*Candidate, authorlog.Target, error) {
+	stall, ctx := transfers.NewStall(ctx, fetcher.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
 	defer stall.Cancel(nil)
 	defer fetcher.Transfers.Priority.Foreground()()
 	t, err := fetcher.followRemoteMoves(ctx, t)
@@ -100,7 +100,7 @@ func (fetcher *Fetcher) findToPull(ctx context.Context, t logs.Target) (*Candida
 
 // localRoot gives the root of an image that is held already, if the verdict on its
 // content is good too.
-func (fetcher *Fetcher) localRoot(ctx context.Context, t logs.Target, c *Candidate) (image.Descriptor, bool, error) {
+func (fetcher *Fetcher) localRoot(ctx context.Context, t authorlog.Target, c *Candidate) (image.Descriptor, bool, error) {
 	ih, err := metainfo.ParseInfohash(c.Release.Infohash)
 	if err != nil {
 		return image.Descriptor{}, false, err
@@ -112,7 +112,7 @@ func (fetcher *Fetcher) localRoot(ctx context.Context, t logs.Target, c *Candida
 	claim := t.Claim(c.proved)
 	claim.Content = &ledger.Content{Digest: held.Map.Image.Digest, Infohash: ih.String()}
 	if v := fetcher.Witnesses.Verdict(ctx, &claim); !v.Accepted {
-		return image.Descriptor{}, false, &problem.RejectedError{Ref: t.Text, Verdict: v}
+		return image.Descriptor{}, false, &errdefs.RejectedError{Ref: t.Text, Verdict: v}
 	}
 	fetcher.Quotas.Touch(c.Author, true)
 	return RootOf(held.Map), true, nil
@@ -120,11 +120,11 @@ func (fetcher *Fetcher) localRoot(ctx context.Context, t logs.Target, c *Candida
 
 // localDocument finds a document that is named by its digest inside an image that
 // may be read already, as that of one platform, which no release names.
-func (fetcher *Fetcher) localDocument(ctx context.Context, t logs.Target) (image.Descriptor, bool) {
+func (fetcher *Fetcher) localDocument(ctx context.Context, t authorlog.Target) (image.Descriptor, bool) {
 	if t.Magnet != nil || t.Ref.Digest == "" {
 		return image.Descriptor{}, false
 	}
-	f, err := fetcher.OpenReleased(ctx, logs.RepoName(t), t.Ref.Digest, true)
+	f, err := fetcher.OpenReleased(ctx, authorlog.RepoName(t), t.Ref.Digest, true)
 	if err != nil {
 		return image.Descriptor{}, false
 	}
@@ -180,12 +180,12 @@ func (fetcher *Fetcher) OpenReleased(ctx context.Context, name string, d digest.
 		for _, ih := range fetcher.Seeder.Inventory.WithBlob(d) {
 			fetcher.Seeder.UseLocal(ih)
 		}
-		if c, err := fetcher.Transfers.OpenComplete(d); err == nil || !errors.Is(err, problem.ErrNotFound) {
+		if c, err := fetcher.Transfers.OpenComplete(d); err == nil || !errors.Is(err, errdefs.ErrNotFound) {
 			return c, err
 		}
 	}
 	if !seen {
-		return nil, fmt.Errorf("%w: %s", problem.ErrNotFound, d)
+		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
 	t, release := s.release()
 	if b := release.blockOf(fetcher.Validator.Blocks); b != nil { // since it was looked at
@@ -218,7 +218,7 @@ func (fetcher *Fetcher) openDocument(ctx context.Context, s *preview, d digest.D
 		return nil, err
 	}
 	if !fetcher.Seeder.Validator.MayServe(ctx, ih) {
-		return nil, fmt.Errorf("%w: %s", problem.ErrNotFound, d)
+		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
 	if _, err := fetcher.Blobs.Use(d); err != nil {
 		if _, err := fetcher.preview(ctx, t, c); err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
 // FetchRequest asks to fetch and verify an image.
@@ -79,7 +79,7 @@ type Fetched struct {
 	// SharedBy is the author whose statement led to an image of another registry.
 	SharedBy string           `json:"shared_by,omitempty"`
 	Sources  map[string]int64 `json:"sources,omitempty"` // bytes from each peer, by peer id or host:port
-	Moved    []logs.Move      `json:"moved,omitempty"`   // how the name came to its present author
+	Moved    []authorlog.Move `json:"moved,omitempty"`   // how the name came to its present author
 	// Foreign is the number of layers left out, because their maker allows nobody else to distribute
 	// them.
 	Foreign int `json:"foreign,omitempty"`

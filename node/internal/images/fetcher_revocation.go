@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 )
 
 // What an author takes back is given by nobody any more. To wait for it would take the
@@ -17,13 +17,13 @@ import (
 const authorCheckTimeout = 250 * time.Millisecond
 
 // isFinal reports whether to look further for a release of the target is in vain.
-func (fetcher *Fetcher) isFinal(t logs.Target, refused *problem.RejectedError) bool {
+func (fetcher *Fetcher) isFinal(t authorlog.Target, refused *errdefs.RejectedError) bool {
 	return refused != nil && fetcher.Validator.IsFinal(t.Author, refused.Verdict)
 }
 
 // findRenewed gives the release of a target that its author made after one that was
 // taken back, or says why that one is refused.
-func (fetcher *Fetcher) findRenewed(ctx context.Context, t logs.Target, refused *problem.RejectedError) (*Candidate, error) {
+func (fetcher *Fetcher) findRenewed(ctx context.Context, t authorlog.Target, refused *errdefs.RejectedError) (*Candidate, error) {
 	if t.IsByTag() { // other bytes, which a tag alone may mean
 		ask, cancel := context.WithTimeout(ctx, authorCheckTimeout)
 		defer cancel()
@@ -51,7 +51,7 @@ func (fetcher *Fetcher) findRenewed(ctx context.Context, t logs.Target, refused 
 
 // watchRevocation ends a download when the author of its release turns out to take it back:
 // who fetches by a link may not have heard of the author before.
-func (d *download) watchRevocation(ctx context.Context, t logs.Target, c *Candidate, refuse func(error)) {
+func (d *download) watchRevocation(ctx context.Context, t authorlog.Target, c *Candidate, refuse func(error)) {
 	if !peers.Sleep(ctx, authorCheckTimeout) {
 		return
 	}
@@ -59,7 +59,7 @@ func (d *download) watchRevocation(ctx context.Context, t logs.Target, c *Candid
 	claim.Tagged = false // a newer release of the tag is for the end to find out
 	d.fetcher.Syncer.Watch(ctx, c.Author, func() {
 		if v := d.fetcher.Validator.Verdict(ctx, claim); ctx.Err() == nil && d.fetcher.Validator.IsFinal(c.Author, v) {
-			refuse(&problem.RejectedError{Ref: t.Text, Verdict: v})
+			refuse(&errdefs.RejectedError{Ref: t.Text, Verdict: v})
 		}
 	})
 }

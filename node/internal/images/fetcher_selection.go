@@ -10,7 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/typed"
 )
@@ -26,7 +26,7 @@ func pickPlatform(platform string) (picker, error) {
 	}
 	p, err := image.ParsePlatform(platform)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	return func(ctx context.Context, root image.Descriptor, get image.Getter) (digest.Digest, error) {
 		d, err := image.Select(ctx, root, p, get)

@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -17,7 +17,7 @@ const maxSharers = 16
 
 // localShares are the entries by which a link's image is shared, whom this user trusts first. It
 // comes as a release does, but has the name that it has in its registry, and no author.
-func (fetcher *Fetcher) localShares(t logs.Target) (places []store.EntryAt, err error) {
+func (fetcher *Fetcher) localShares(t authorlog.Target) (places []store.EntryAt, err error) {
 	if t.Magnet == nil || t.Shared.Host != "" {
 		return t.SharedAt[:min(len(t.SharedAt), maxSharers)], nil
 	}
@@ -45,7 +45,7 @@ func (fetcher *Fetcher) fetchParentIndex(ctx context.Context, c *Candidate, repo
 	}
 	if size, err := fetcher.Blobs.Use(index.Digest); err != nil || size != index.Size {
 		if fetcher.Net == nil {
-			return problem.ErrOffline
+			return errdefs.ErrOffline
 		}
 		ih, err := metainfo.ParseInfohash(c.Release.Infohash)
 		if err != nil {

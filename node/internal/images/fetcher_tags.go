@@ -2,7 +2,7 @@ package images
 
 import "context"
 
-// Tags lists the tags of an author's repository as [logs.Catalog.Tags] does, as its
+// Tags lists the tags of an author's repository as [authorlog.Catalog.Tags] does, as its
 // author has them now: a log that is not here is brought, and the others are refreshed.
 func (fetcher *Fetcher) Tags(ctx context.Context, name, after string, limit int) ([]string, error) {
 	author, _, err := fetcher.Catalog.ParseRepo(name)

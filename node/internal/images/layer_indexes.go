@@ -17,8 +17,8 @@ import (
 	"github.com/dockchains/dockchain/internal/layerindex"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
@@ -62,7 +62,7 @@ func DecodeIndexes(b []byte) (all Indexes, err error) {
 		}
 	}
 	if err != nil {
-		return Indexes{}, fmt.Errorf("%w: the list of indexes: %w", problem.ErrMalformed, err)
+		return Indexes{}, fmt.Errorf("%w: the list of indexes: %w", errdefs.ErrMalformed, err)
 	}
 	return all, nil
 }

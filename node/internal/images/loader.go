@@ -12,7 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
@@ -60,7 +60,7 @@ type Exporter func(ctx context.Context, root image.Descriptor, src Source, path,
 // ExportName is what an image is called where it is handed on to, and no author stands
 // before names: me/team/app:1.0 is team/app:1.0. One that was asked for by its digest alone
 // has no name, as after docker pull NAME@DIGEST.
-func ExportName(names *logs.Catalog, target, repo, tag string) string {
+func ExportName(names *authorlog.Catalog, target, repo, tag string) string {
 	if t, err := names.ParseTarget(target); err == nil && t.Magnet == nil && t.Ref.Tag == "" {
 		return ""
 	}
@@ -150,7 +150,7 @@ func (loader *Loader) isRelease(ctx context.Context, repo Repo, name string, dig
 // isShared tells whether an image is known to have been in a repository of another registry.
 func (loader *Loader) isShared(repo Repo, image string) bool {
 	all, _, err := loader.Catalog.Shares.Of(image)
-	return err == nil && slices.ContainsFunc(all, func(s logs.Sharer) bool { return s.Registry == string(repo.Author) && s.Repo == repo.Name })
+	return err == nil && slices.ContainsFunc(all, func(s authorlog.Sharer) bool { return s.Registry == string(repo.Author) && s.Repo == repo.Name })
 }
 
 func (loader *Loader) anyOfRepo(ctx context.Context, repo Repo, places []store.ReleaseAt) bool {

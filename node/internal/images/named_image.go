@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -51,7 +51,7 @@ func (c NamedImage) Repo() Repo {
 }
 
 // Ref is what this user calls it.
-func (c NamedImage) Ref(names *logs.Catalog) string {
+func (c NamedImage) Ref(names *authorlog.Catalog) string {
 	if c.Share != nil {
 		return c.Share.Name()
 	}
@@ -60,7 +60,7 @@ func (c NamedImage) Ref(names *logs.Catalog) string {
 
 // ExportName is what it is called where it is handed on to, after somebody asked for a target.
 // Docker leaves its own registry away.
-func (c NamedImage) ExportName(names *logs.Catalog, target string) string {
+func (c NamedImage) ExportName(names *authorlog.Catalog, target string) string {
 	switch {
 	case c.Share == nil:
 		return ExportName(names, target, c.Release.Repo, c.Release.Tag)

@@ -11,8 +11,8 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/roomtest"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -85,7 +85,7 @@ func TestBranches(t *testing.T) {
 // What is kept of an image that is here in part reads back as it was written, and names content.
 func FuzzKeptParts(f *testing.F) {
 	const d = "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
-	held := store.Held{Infohash: roomtest.FakeInfohash, Root: image.Descriptor{Digest: d}, Map: d}
+	held := store.Held{Infohash: nodetest.FakeInfohash, Root: image.Descriptor{Digest: d}, Map: d}
 	f.Add(peers.Encode(subsetRecord{Held: held, Manifests: []digest.Digest{d}}))
 	f.Add(peers.Encode(subsetRecord{Held: held}))
 	f.Add([]byte("{}"))

@@ -8,9 +8,9 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -41,7 +41,7 @@ func decodeSubset(b []byte) (rec subsetRecord, err error) {
 		return rec, err
 	}
 	if len(rec.Manifests) == 0 || len(rec.Manifests) > image.MaxBlobs {
-		return rec, fmt.Errorf("%w: %d manifests", problem.ErrMalformed, len(rec.Manifests))
+		return rec, fmt.Errorf("%w: %d manifests", errdefs.ErrMalformed, len(rec.Manifests))
 	}
 	for _, d := range append([]digest.Digest{rec.Held.Map, rec.Held.Root.Digest}, rec.Manifests...) {
 		if err := image.CheckDigest(d); err != nil {
@@ -87,7 +87,7 @@ func (hold *LocalImage) hasManifest(manifest digest.Digest) bool {
 }
 
 // FillLocalStatus notes whether an image is here, or which platforms of it are.
-func (seeder *Seeder) FillLocalStatus(ih metainfo.Infohash, f *logs.Found) {
+func (seeder *Seeder) FillLocalStatus(ih metainfo.Infohash, f *authorlog.Found) {
 	hold, ok := seeder.Inventory.Get(ih)
 	if f.Local = ok && hold.Subset == nil; ok && hold.Subset != nil {
 		f.LocalPlatforms = hold.Subset.Platforms
@@ -140,7 +140,7 @@ func (seeder *Seeder) registerPlatform(m image.TorrentMap, mapDigest digest.Dige
 	hold := subsetOf(rec, m, all, manifests)
 	b := peers.Encode(subsetRecord{Held: rec, Manifests: manifests})
 	if err := seeder.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(subsetKey+m.Infohash, b) }); err != nil {
-		return nil, fmt.Errorf("recording a part of the image: %w", problem.SpaceError(err))
+		return nil, fmt.Errorf("recording a part of the image: %w", errdefs.SpaceError(err))
 	}
 	seeder.Inventory.Add(ih, hold)
 	seeder.UseLocal(ih)

@@ -10,8 +10,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -31,7 +31,7 @@ type preview struct {
 	platforms []platformManifest
 
 	mu        sync.Mutex
-	target    logs.Target
+	target    authorlog.Target
 	candidate *Candidate
 	names     map[string]bool // AUTHOR-ID/REPO by which it was asked for
 	requests  int             // how often
@@ -46,7 +46,7 @@ type pendingPull struct {
 }
 
 // release is the one by which the image is brought.
-func (s *preview) release() (logs.Target, *Candidate) {
+func (s *preview) release() (authorlog.Target, *Candidate) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.target, s.candidate
@@ -65,12 +65,12 @@ func (s *preview) renew(by *preview) {
 }
 
 // recordRequest notes the name by which a client asked for the image.
-func (s *preview) recordRequest(t logs.Target) {
+func (s *preview) recordRequest(t authorlog.Target) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.requests++
 	if t.Magnet == nil {
-		s.names[logs.RepoName(t)] = true
+		s.names[authorlog.RepoName(t)] = true
 	}
 }
 
@@ -178,7 +178,7 @@ func (s *preview) has(name string, d digest.Digest) bool {
 type previewTask struct{ result *preview }
 
 // preview waits with others for the documents of a release. Where they are here, nobody is asked.
-func (fetcher *Fetcher) preview(ctx context.Context, t logs.Target, c *Candidate) (*preview, error) {
+func (fetcher *Fetcher) preview(ctx context.Context, t authorlog.Target, c *Candidate) (*preview, error) {
 	if s, err := fetcher.readPreview(ctx, t, c); err == nil {
 		return fetcher.previews.add(s), nil
 	}
@@ -204,9 +204,9 @@ func (fetcher *Fetcher) preview(ctx context.Context, t logs.Target, c *Candidate
 }
 
 // fetchDocuments fetches the documents of a release.
-func (fetcher *Fetcher) fetchDocuments(ctx context.Context, t logs.Target, c *Candidate) (s *preview, err error) {
+func (fetcher *Fetcher) fetchDocuments(ctx context.Context, t authorlog.Target, c *Candidate) (s *preview, err error) {
 	defer fetcher.Blobs.Lease()()
-	stall, ctx := transfers.NewStall(ctx, fetcher.Transfers.PullConfig.Patience, problem.ErrTimeout)
+	stall, ctx := transfers.NewStall(ctx, fetcher.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
 	defer stall.Cancel(nil)
 	stall.PauseWhile(fetcher.IsPaused)
 	ih, err := infohashOf(c.Release)
@@ -227,15 +227,15 @@ func (fetcher *Fetcher) fetchDocuments(ctx context.Context, t logs.Target, c *Ca
 		return err
 	})
 	if err != nil {
-		return nil, transfers.StallError(ctx, problem.SpaceError(err))
+		return nil, transfers.StallError(ctx, errdefs.SpaceError(err))
 	}
 	return s, nil
 }
 
 // readPreview reads an image whose documents are here, with the author's log up to its release.
-func (fetcher *Fetcher) readPreview(ctx context.Context, t logs.Target, c *Candidate) (*preview, error) {
+func (fetcher *Fetcher) readPreview(ctx context.Context, t authorlog.Target, c *Candidate) (*preview, error) {
 	if head, err := fetcher.Ledger.Head(c.Author); err != nil || head.Size < c.size {
-		return nil, errors.Join(err, problem.ErrNotFound)
+		return nil, errors.Join(err, errdefs.ErrNotFound)
 	}
 	m, err := fetcher.Seeder.ReadMap(c.Release.Torrents.Digest)
 	if err != nil {

@@ -6,18 +6,18 @@ import (
 	"fmt"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // AppendProposal adds what enough people signed to this author's log, after the
 // key that is here has signed it too.
-func (publisher *Publisher) AppendProposal(ctx context.Context, proposal string) (logs.Appended, error) {
+func (publisher *Publisher) AppendProposal(ctx context.Context, proposal string) (authorlog.Appended, error) {
 	p, err := ledger.DecodeProposal([]byte(proposal))
 	if err != nil {
-		return logs.Appended{}, logs.WrapBadEntry(err)
+		return authorlog.Appended{}, authorlog.WrapBadEntry(err)
 	}
 	out, proved, err := publisher.appendProposalLocked(ctx, p)
 	if proved == nil || err != nil {
@@ -31,17 +31,17 @@ func (publisher *Publisher) AppendProposal(ctx context.Context, proposal string)
 	return out, publisher.announceRelease(ctx, e, proved)
 }
 
-func (publisher *Publisher) appendProposalLocked(ctx context.Context, p *ledger.Proposal) (logs.Appended, *ledger.Proved, error) {
+func (publisher *Publisher) appendProposalLocked(ctx context.Context, p *ledger.Proposal) (authorlog.Appended, *ledger.Proved, error) {
 	publisher.Signer.AppendMu.Lock()
 	defer publisher.Signer.AppendMu.Unlock()
 	said, err := p.Verify()
 	if err != nil {
-		return logs.Appended{}, nil, logs.WrapBadEntry(err)
+		return authorlog.Appended{}, nil, authorlog.WrapBadEntry(err)
 	}
 	e := said.Entry
-	out := logs.Appended{Type: e.Type, What: logs.DescribeEntry(e), Author: string(e.Author), Entry: e.Index}
+	out := authorlog.Appended{Type: e.Type, What: authorlog.DescribeEntry(e), Author: string(e.Author), Entry: e.Index}
 	if e.Author != publisher.Me.ID {
-		return out, nil, fmt.Errorf("%w: the proposal is of %s", problem.ErrNotYours, e.Author)
+		return out, nil, fmt.Errorf("%w: the proposal is of %s", errdefs.ErrNotYours, e.Author)
 	}
 	if err := publisher.Signer.EnsureReady(ctx); err != nil {
 		return out, nil, err
@@ -57,7 +57,7 @@ func (publisher *Publisher) appendProposalLocked(ctx context.Context, p *ledger.
 	}
 	proved, err := publisher.Ledger.AppendProposal(ctx, p)
 	if err != nil {
-		return out, nil, problem.SpaceError(logs.WrapBadEntry(err))
+		return out, nil, errdefs.SpaceError(authorlog.WrapBadEntry(err))
 	}
 	if said.MustChange > 0 {
 		keys, kerr := publisher.Ledger.Keys(publisher.Me.ID)
@@ -84,7 +84,7 @@ func (publisher *Publisher) announceRelease(ctx context.Context, e *ledger.Entry
 	hold, ok := publisher.Seeder.Inventory.Complete(ih)
 	if !ok {
 		publisher.Signer.Gossip(ctx, p)
-		return fmt.Errorf("%w: the content of %s:%s; publish it again", problem.ErrNotFound, e.Release.Repo, e.Release.Tag)
+		return fmt.Errorf("%w: the content of %s:%s; publish it again", errdefs.ErrNotFound, e.Release.Repo, e.Release.Tag)
 	}
 	publisher.Seeder.Announce(ctx, ih, hold.Map, p)
 	return nil

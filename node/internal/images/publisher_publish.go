@@ -14,8 +14,8 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -45,7 +45,7 @@ func (publisher *Publisher) Publish(ctx context.Context, req PublishRequest, rep
 	brought := newImportedReferrers(&req)
 	root, err := publisher.importImage(ctx, req, report)
 	if err != nil {
-		return Published{}, fmt.Errorf("importing %s: %w", req.Source, problem.SpaceError(err))
+		return Published{}, fmt.Errorf("importing %s: %w", req.Source, errdefs.SpaceError(err))
 	}
 	img, err := image.Walk(ctx, root, publisher.Seeder.ReadDocument)
 	if err != nil {
@@ -67,13 +67,13 @@ func (publisher *Publisher) Publish(ctx context.Context, req PublishRequest, rep
 	}
 	if req.Propose {
 		if err := publisher.RetainProposed(root.Digest, mapDigest); err != nil {
-			return Published{}, problem.SpaceError(err)
+			return Published{}, errdefs.SpaceError(err)
 		}
 		return publisher.proposeRelease(ctx, ref, releaseOf(req, ref, img, d, mapDigest, publisher.Now()))
 	}
 	if indexes != nil { // who hears of the release finds them
 		if _, err := publisher.Documents.Sign(ctx, IndexesKind, root.Digest, ref.Repo+":"+ref.Tag, indexes); err != nil {
-			return Published{}, fmt.Errorf("signing the release: %w", problem.SpaceError(err))
+			return Published{}, fmt.Errorf("signing the release: %w", errdefs.SpaceError(err))
 		}
 	}
 	var announcing sync.WaitGroup
@@ -138,7 +138,7 @@ func (publisher *Publisher) deriveTorrents(ctx context.Context, img *image.Image
 	if err != nil {
 		return nil, "", fmt.Errorf("storing the torrent map: %w", err)
 	}
-	return d, mapDigest, problem.SpaceError(publisher.Seeder.RecordTorrent(d))
+	return d, mapDigest, errdefs.SpaceError(publisher.Seeder.RecordTorrent(d))
 }
 
 // signResult is what the log says now.
@@ -146,7 +146,7 @@ type signResult struct {
 	proved    *ledger.Proved
 	existed   bool
 	referrers int
-	readme    *logs.AttestedContent
+	readme    *authorlog.AttestedContent
 }
 
 // sign releases an image, after what refers to it, and holds it.
@@ -162,7 +162,7 @@ func (publisher *Publisher) sign(ctx context.Context, req PublishRequest, ref im
 		return s, fmt.Errorf("signing the README: %w", err)
 	}
 	if s.proved, s.existed, err = publisher.release(ctx, ref, releaseOf(req, ref, img, d, mapDigest, publisher.Now())); err != nil {
-		return s, fmt.Errorf("signing the release: %w", problem.SpaceError(err))
+		return s, fmt.Errorf("signing the release: %w", errdefs.SpaceError(err))
 	}
 	// Only now: what nobody signed is not seeded. A crash in between is mended by
 	// holdReleased at the next start.
@@ -175,29 +175,29 @@ func (publisher *Publisher) sign(ctx context.Context, req PublishRequest, ref im
 func (publisher *Publisher) ownRef(s string) (image.Ref, error) {
 	name := publisher.Catalog.Normalize(s)
 	if name != "" && !strings.Contains(name, "/") {
-		name = logs.SelfAuthor + "/" + name
+		name = authorlog.SelfAuthor + "/" + name
 	}
 	ref, err := image.ParseRef(name)
 	if err != nil {
-		return ref, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return ref, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	if !strings.Contains(s, ref.Repo) && strings.Contains(strings.ToLower(s), ref.Repo) { // it is signed for ever
-		return ref, fmt.Errorf("%w: %w %.300q: names have lower-case letters only; write %s", problem.ErrBadRequest, image.ErrBadReference, s, ref)
+		return ref, fmt.Errorf("%w: %w %.300q: names have lower-case letters only; write %s", errdefs.ErrBadRequest, image.ErrBadReference, s, ref)
 	}
 	if ref.Digest != "" {
-		return ref, fmt.Errorf("%w: a release is named by a tag, not by a digest: %s", problem.ErrBadRequest, s)
+		return ref, fmt.Errorf("%w: a release is named by a tag, not by a digest: %s", errdefs.ErrBadRequest, s)
 	}
 	author, err := publisher.Catalog.ResolveAuthor(ref.Author)
-	if errors.Is(err, problem.ErrNoAlias) {
-		return ref, fmt.Errorf("%w: %w", err, problem.ErrOwnName)
+	if errors.Is(err, errdefs.ErrNoAlias) {
+		return ref, fmt.Errorf("%w: %w", err, errdefs.ErrOwnName)
 	}
 	if err != nil {
 		return ref, err
 	}
 	if author != publisher.Me.ID {
-		return ref, fmt.Errorf("%w: %s", problem.ErrNotYours, s)
+		return ref, fmt.Errorf("%w: %s", errdefs.ErrNotYours, s)
 	}
-	ref.Author = logs.SelfAuthor
+	ref.Author = authorlog.SelfAuthor
 	return ref, nil
 }
 
@@ -207,7 +207,7 @@ func (publisher *Publisher) importImage(ctx context.Context, req PublishRequest,
 	transport, name := splitSource(req.Source, publisher.Importers)
 	imp, ok := publisher.Importers[transport]
 	if !ok {
-		return image.Descriptor{}, fmt.Errorf("%w: unknown transport %q", problem.ErrBadRequest, transport)
+		return image.Descriptor{}, fmt.Errorf("%w: unknown transport %q", errdefs.ErrBadRequest, transport)
 	}
 	root, err := imp(ctx, name, req, func(item string, done, total int64) {
 		report(transfers.Progress{Step: "import", Item: item, Done: done, Total: total})
@@ -217,7 +217,7 @@ func (publisher *Publisher) importImage(ctx context.Context, req PublishRequest,
 	}
 	p, err := image.ParsePlatform(typed.Word(req.Platform))
 	if err != nil {
-		return root, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return root, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	return image.Select(ctx, root, p, publisher.Seeder.ReadDocument)
 }
@@ -246,8 +246,8 @@ func releaseOf(req PublishRequest, ref image.Ref, img *image.Image, d *DerivedTo
 			MediaType: image.MediaTypeTorrents, Digest: mapDigest, Size: int64(len(d.MapBytes)),
 		},
 		Layers:      img.Layers(),
-		Title:       logs.FirstNonEmpty(req.Title, labelOf(img, "org.opencontainers.image.title")),
-		Description: logs.FirstNonEmpty(req.Description, labelOf(img, "org.opencontainers.image.description")),
+		Title:       authorlog.FirstNonEmpty(req.Title, labelOf(img, "org.opencontainers.image.title")),
+		Description: authorlog.FirstNonEmpty(req.Description, labelOf(img, "org.opencontainers.image.description")),
 		Labels:      map[string]string{},
 		Created:     now.UTC().Truncate(time.Second),
 	}
@@ -265,7 +265,7 @@ func releaseOf(req PublishRequest, ref image.Ref, img *image.Image, d *DerivedTo
 
 // labelOf is an annotation of the image, or a label of its config.
 func labelOf(img *image.Image, key string) string {
-	return logs.FirstNonEmpty(img.Annotations[key], img.Labels[key])
+	return authorlog.FirstNonEmpty(img.Annotations[key], img.Labels[key])
 }
 
 // release appends to this author's log, unless the log's latest word on the tag
@@ -286,7 +286,7 @@ func (publisher *Publisher) release(ctx context.Context, ref image.Ref, r ledger
 			return p, true, nil
 		}
 	}
-	if err != nil && !problem.IsNotFound(err) {
+	if err != nil && !errdefs.IsNotFound(err) {
 		return nil, false, err
 	}
 	if err := publisher.Signer.CheckSingleKey(false); err != nil {

@@ -7,8 +7,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // checkReadme refuses what can be no README before anything is done.
@@ -17,16 +17,16 @@ func checkReadme(req PublishRequest) error {
 		return nil
 	}
 	if req.Propose {
-		return fmt.Errorf("%w: a README cannot be proposed to others yet; propose the release without it", problem.ErrBadRequest)
+		return fmt.Errorf("%w: a README cannot be proposed to others yet; propose the release without it", errdefs.ErrBadRequest)
 	}
 	return ValidateReadme(req.Readme)
 }
 
 // signReadme signs the README of a request, if it has one.
-func (publisher *Publisher) signReadme(ctx context.Context, req PublishRequest, ref image.Ref, root digest.Digest) (*logs.AttestedContent, error) {
+func (publisher *Publisher) signReadme(ctx context.Context, req PublishRequest, ref image.Ref, root digest.Digest) (*authorlog.AttestedContent, error) {
 	if req.Readme == "" {
 		return nil, nil
 	}
 	d, err := publisher.Documents.Sign(ctx, ReadmeKind, root, ref.Repo+":"+ref.Tag, []byte(req.Readme))
-	return &logs.AttestedContent{MediaType: d.MediaType, Digest: d.Digest.String(), Size: d.Size}, err
+	return &authorlog.AttestedContent{MediaType: d.MediaType, Digest: d.Digest.String(), Size: d.Size}, err
 }

@@ -12,7 +12,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -146,7 +146,7 @@ func (publisher *Publisher) releaseOne(ctx context.Context, ref image.Ref, img *
 	}
 	proved, _, err := publisher.release(ctx, ref, releaseOf(PublishRequest{}, ref, img, d, mapDigest, publisher.Now()))
 	if err != nil {
-		return fmt.Errorf("signing the release: %w", problem.SpaceError(err))
+		return fmt.Errorf("signing the release: %w", errdefs.SpaceError(err))
 	}
 	publisher.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
 	announcing.Go(func() { publisher.Seeder.Announce(ctx, d.Infohash, d.Map, proved) })

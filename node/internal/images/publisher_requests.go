@@ -6,7 +6,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
 // Importer reads an image into the blob store and returns its root.
@@ -37,7 +37,7 @@ type PublishRequest struct {
 	// Attach takes from an Importer what the source has beside the image, for each manifest
 	// that something refers to. What it names is in the blob store.
 	Attach func(subject digest.Digest, a Attached) `json:"-"`
-	logs.Way
+	authorlog.Way
 }
 
 // Published is the result of a publish.
@@ -50,9 +50,9 @@ type Published struct {
 	Layers int    `json:"layers"` // number of distinct layers
 	Beside
 	Update
-	Entry   uint64                `json:"entry"`             // index of the release in the author's log
-	Existed bool                  `json:"existed,omitempty"` // the log already said exactly this, and nothing was added
-	Readme  *logs.AttestedContent `json:"readme,omitempty"`  // the README that was signed with it
+	Entry   uint64                     `json:"entry"`             // index of the release in the author's log
+	Existed bool                       `json:"existed,omitempty"` // the log already said exactly this, and nothing was added
+	Readme  *authorlog.AttestedContent `json:"readme,omitempty"`  // the README that was signed with it
 	// Proposal is a proposal for others to sign. The image is announced once it is in the log.
 	Proposal string `json:"proposal,omitempty"`
 	// Guests says how people without a node get it, if the node has a door for them.

@@ -4,7 +4,7 @@ import (
 	"log/slog"
 	"path/filepath"
 
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
 // Config says where images come from and go to.
@@ -22,7 +22,7 @@ type Config struct {
 
 // Room is everything in this package: its parts reach each other through it.
 type Room struct {
-	*logs.Room
+	*authorlog.Room
 	Seeder         *Seeder
 	Updater        *Updater
 	Documents      *Documents
@@ -32,7 +32,7 @@ type Room struct {
 }
 
 // Open takes stock of the images that are here.
-func Open(l *logs.Room, cfg Config, log *slog.Logger) (_ *Room, err error) {
+func Open(l *authorlog.Room, cfg Config, log *slog.Logger) (_ *Room, err error) {
 	r := &Room{Room: l}
 	if r.Seeder, err = NewSeeder(r, cfg.Links, log); err != nil {
 		return nil, err

@@ -6,8 +6,8 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -18,10 +18,10 @@ func (seeder *Seeder) HandleBlob(ctx context.Context, _ peer.ID, req []byte) ([]
 		return nil, err
 	}
 	if err := q.Digest.Validate(); err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	if !seeder.MayServeBlob(ctx, q.Digest) {
-		return nil, problem.ErrNotFound
+		return nil, errdefs.ErrNotFound
 	}
 	return seeder.ReadBlob(q.Digest, peers.MaxDirectBlob)
 }
@@ -34,10 +34,10 @@ func (seeder *Seeder) HandleInfo(ctx context.Context, _ peer.ID, req []byte) ([]
 	}
 	ih, err := metainfo.ParseInfohash(q.Infohash)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	if _, held := seeder.Inventory.Complete(ih); !held || !seeder.Validator.MayServe(ctx, ih) {
-		return nil, problem.ErrNotFound
+		return nil, errdefs.ErrNotFound
 	}
 	t, err := seeder.Store.Torrent(ih.String())
 	if err != nil {

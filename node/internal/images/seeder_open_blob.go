@@ -7,21 +7,21 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // OpenBlob opens a blob that an accepted image covers, for a door that hands it
 // to somebody: what lies here without an accepted release stays here.
 func (seeder *Seeder) OpenBlob(d digest.Digest) (*os.File, error) {
 	if err := d.Validate(); err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	if !seeder.MayServeBlob(context.Background(), d) {
-		return nil, fmt.Errorf("%w: %s", problem.ErrNotFound, d)
+		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
 	f, err := seeder.Blobs.Open(d)
-	if problem.IsNotFound(err) {
-		return nil, fmt.Errorf("%w: %s", problem.ErrNotFound, d)
+	if errdefs.IsNotFound(err) {
+		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
 	return f, err
 }

@@ -20,8 +20,8 @@ import (
 	"github.com/dockchains/dockchain/internal/gzipat"
 	"github.com/dockchains/dockchain/internal/layerindex"
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -91,7 +91,7 @@ func (seeder *Seeder) TarOf(ctx context.Context, layer digest.Digest) (*Tar, err
 	if errors.Is(err, gzipat.ErrUnsupported) {
 		err = fmt.Errorf("%w: %w", layerindex.ErrUnmountable, err)
 	}
-	return t, problem.SpaceError(err)
+	return t, errdefs.SpaceError(err)
 }
 
 func readTar(path string) (*Tar, error) {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -36,7 +36,7 @@ func (seeder *Seeder) MarkRemoved(infohash string) error {
 		return tx.Set(removedKey+infohash, seeder.Now().UTC().AppendFormat(nil, time.RFC3339))
 	})
 	if err != nil {
-		return fmt.Errorf("recording that an image is removed: %w", problem.SpaceError(err))
+		return fmt.Errorf("recording that an image is removed: %w", errdefs.SpaceError(err))
 	}
 	return nil
 }

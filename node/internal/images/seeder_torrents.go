@@ -11,7 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -235,7 +235,7 @@ func (seeder *Seeder) seed(ctx context.Context, hold *LocalImage) error {
 // PutBytes stores a small document and returns its digest.
 func (seeder *Seeder) PutBytes(ctx context.Context, b []byte) (digest.Digest, error) {
 	d := digest.FromBytes(b)
-	return d, problem.SpaceError(seeder.Blobs.Put(ctx, d, int64(len(b)), bytes.NewReader(b)))
+	return d, errdefs.SpaceError(seeder.Blobs.Put(ctx, d, int64(len(b)), bytes.NewReader(b)))
 }
 
 // WantsOf are the blobs of an image, for which there must be room.

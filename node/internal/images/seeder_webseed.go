@@ -10,7 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -26,7 +26,7 @@ func (seeder *Seeder) servableImage(ctx context.Context, name string) (*LocalIma
 	alg, hex, ok := strings.Cut(name, "-")
 	root := digest.Digest(alg + ":" + hex)
 	if !ok || image.CheckDigest(root) != nil {
-		return nil, fmt.Errorf("%w: no image is called %.140q", problem.ErrNotFound, name)
+		return nil, fmt.Errorf("%w: no image is called %.140q", errdefs.ErrNotFound, name)
 	}
 	for _, ih := range seeder.Inventory.WithBlob(root) {
 		hold, held := seeder.Inventory.Complete(ih)
@@ -37,10 +37,10 @@ func (seeder *Seeder) servableImage(ctx context.Context, name string) (*LocalIma
 			return hold, nil
 		}
 		if err := seeder.Validator.Rejection(ctx, ih); err != nil {
-			return nil, fmt.Errorf("%w: this node does not share the image %s: %v", problem.ErrNotFound, root, err)
+			return nil, fmt.Errorf("%w: this node does not share the image %s: %v", errdefs.ErrNotFound, root, err)
 		}
 	}
-	return nil, fmt.Errorf("%w: this node does not share the image %s", problem.ErrNotFound, root)
+	return nil, fmt.Errorf("%w: this node does not share the image %s", errdefs.ErrNotFound, root)
 }
 
 // OpenLayout opens a file of the layout of an image that is seeded: name and path are
@@ -63,11 +63,11 @@ func (seeder *Seeder) OpenLayout(ctx context.Context, name, path string) (Layout
 		}
 		blob, err := seeder.Blobs.Open(f.Digest)
 		if err != nil {
-			return LayoutFile{}, fmt.Errorf("%w: %w", problem.ErrNotFound, err)
+			return LayoutFile{}, fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)
 		}
 		return LayoutFile{blob, f.Digest}, nil
 	}
-	return LayoutFile{}, fmt.Errorf("%w: the image has no file %.200q", problem.ErrNotFound, path)
+	return LayoutFile{}, fmt.Errorf("%w: the image has no file %.200q", errdefs.ErrNotFound, path)
 }
 
 type memoryFile struct{ *bytes.Reader }

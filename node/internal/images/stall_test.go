@@ -7,14 +7,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
 func TestStallEndsWithoutProgress(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s, ctx := transfers.NewStall(t.Context(), time.Minute, problem.ErrTimeout)
+		s, ctx := transfers.NewStall(t.Context(), time.Minute, errdefs.ErrTimeout)
 		defer s.Cancel(nil)
 		for range 5 {
 			time.Sleep(50 * time.Second)
@@ -26,10 +26,10 @@ func TestStallEndsWithoutProgress(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		synctest.Wait()
-		if !errors.Is(context.Cause(ctx), problem.ErrTimeout) {
+		if !errors.Is(context.Cause(ctx), errdefs.ErrTimeout) {
 			t.Errorf("cause %v, want ErrTimeout", context.Cause(ctx))
 		}
-		if err := transfers.StallError(ctx, errors.New("cut")); !errors.Is(err, problem.ErrTimeout) {
+		if err := transfers.StallError(ctx, errors.New("cut")); !errors.Is(err, errdefs.ErrTimeout) {
 			t.Errorf("stall not named: %v", err)
 		}
 	})

@@ -3,7 +3,7 @@ package images
 import (
 	"fmt"
 
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -11,7 +11,7 @@ import (
 func MagnetOf(torrent []byte) (string, error) {
 	m, err := metainfo.MagnetOf(torrent)
 	if err != nil {
-		return "", fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return "", fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	return m.String(), nil
 }

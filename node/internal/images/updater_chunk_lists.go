@@ -12,8 +12,8 @@ import (
 
 	"github.com/dockchains/dockchain/node/chunks"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/p2p/press"
 )
 
@@ -30,15 +30,15 @@ func (u *Updater) HandleChunks(ctx context.Context, _ peer.ID, req []byte) ([]by
 		return nil, err
 	}
 	if err := image.CheckDigest(q.Digest); err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	if !u.Seeder.MayServeBlob(ctx, q.Digest) {
-		return nil, problem.ErrNotFound
+		return nil, errdefs.ErrNotFound
 	}
 	l, err := u.chunkList(ctx, q.Digest)
 	if err != nil {
 		u.log.Debug("the chunks of a layer are not told", "digest", q.Digest, "err", err)
-		return nil, problem.ErrNotFound
+		return nil, errdefs.ErrNotFound
 	}
 	return l.Encode(), nil
 }

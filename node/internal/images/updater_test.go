@@ -19,9 +19,9 @@ import (
 
 	"github.com/dockchains/dockchain/node/chunks"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/authorlog/authorlogtest"
 	"github.com/dockchains/dockchain/node/internal/domains"
-	"github.com/dockchains/dockchain/node/internal/logs/logstest"
-	"github.com/dockchains/dockchain/node/internal/roomtest"
+	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
 // answers is a network in which every peer says the same.
@@ -58,13 +58,13 @@ func layer(t testing.TB, changed int) []byte {
 // newRoom has one layer, which was cut.
 func newRoom(t *testing.T, here []byte, say func() ([]byte, error)) (*Updater, digest.Digest) {
 	t.Helper()
-	d := roomtest.Domains(t)
+	d := nodetest.Domains(t)
 	d.Net = answers{say: say}
-	r, err := Open(logstest.Open(t, d), Config{}, roomtest.DiscardLogger)
+	r, err := Open(authorlogtest.Open(t, d), Config{}, nodetest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
-	x := NewUpdater(r, filepath.Join(t.TempDir(), "chunks"), roomtest.DiscardLogger)
+	x := NewUpdater(r, filepath.Join(t.TempDir(), "chunks"), nodetest.DiscardLogger)
 	of := digest.FromBytes(here)
 	if err := d.Blobs.Put(t.Context(), of, int64(len(here)), bytes.NewReader(here)); err != nil {
 		t.Fatal(err)

@@ -23,10 +23,10 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/witness"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/domains"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/journal"
 	"github.com/dockchains/dockchain/node/journal/copies"
 )
@@ -62,7 +62,7 @@ type response struct {
 type Copier struct {
 	*domains.Domains
 	cfg     Config
-	catalog *logs.Catalog
+	catalog *authorlog.Catalog
 	log     *slog.Logger
 
 	mu      sync.Mutex
@@ -86,7 +86,7 @@ type Config struct {
 }
 
 // New copies nothing yet.
-func New(d *domains.Domains, c *logs.Catalog, cfg Config, log *slog.Logger) *Copier {
+func New(d *domains.Domains, c *authorlog.Catalog, cfg Config, log *slog.Logger) *Copier {
 	for _, text := range cfg.To {
 		if t, err := parseTarget(text); err == nil { // else Bring says so
 			c.ExposeLogTo(t.id)
@@ -107,7 +107,7 @@ func (copier *Copier) Take(ctx context.Context, from peer.ID, b []byte) ([]byte,
 // receive adds entries whose author signed them, and that pass one more check.
 func (copier *Copier) receive(ctx context.Context, from peer.ID, r request, check func(copies.Signed) error) ([]byte, error) {
 	if copier.cfg.Keeper == nil {
-		return nil, problem.ErrNotFound
+		return nil, errdefs.ErrNotFound
 	}
 	signed, part, err := r.part()
 	if err != nil {
@@ -167,7 +167,7 @@ func (copier *Copier) acceptsAuthor(author ledger.AuthorID) (bool, error) {
 // decodeRequest reads what somebody brings for a plain copy.
 func decodeRequest(b []byte) (r request, err error) {
 	if err = peers.DecodeStrict(b, &r); err == nil && r.Sealed != nil {
-		err = fmt.Errorf("%w: sealed entries need their own signature", problem.ErrMalformed)
+		err = fmt.Errorf("%w: sealed entries need their own signature", errdefs.ErrMalformed)
 	}
 	return r, err
 }
@@ -176,20 +176,20 @@ func decodeRequest(b []byte) (r request, err error) {
 func (r request) part() (s copies.Signed, p journal.Part, err error) {
 	n, err := note.Parse([]byte(r.Checkpoint))
 	if err != nil {
-		return s, p, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+		return s, p, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	c, err := ledger.ParseCheckpointText(n.Text)
 	if err != nil {
-		return s, p, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+		return s, p, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	author, number, ok := witness.ParseJournal(c.Origin)
 	if !ok || c.Size > 1<<62 || r.First > c.Size || len(r.Entries) > 0 && r.First+uint64(len(r.Entries)) != c.Size {
-		return s, p, fmt.Errorf("%w: it is not part of a journal", problem.ErrMalformed)
+		return s, p, fmt.Errorf("%w: it is not part of a journal", errdefs.ErrMalformed)
 	}
 	p = journal.Part{First: r.First, Entries: r.Entries, Sealed: r.Sealed}
 	for _, h := range r.Gone {
 		if len(h) != tlog.HashSize {
-			return s, p, fmt.Errorf("%w: a hash of %d bytes", problem.ErrMalformed, len(h))
+			return s, p, fmt.Errorf("%w: a hash of %d bytes", errdefs.ErrMalformed, len(h))
 		}
 		p.Gone = append(p.Gone, tlog.Hash(h))
 	}

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/journal"
 )
 
@@ -59,7 +59,7 @@ func uncoveredSpans(whole Span, covered []Span) (all []Span) {
 
 // Prove proves a stretch of this machine's journal, or of the copies of another's.
 func (copier *Copier) Prove(ctx context.Context, own *journal.Journal, req StretchRequest) (out Stretch, err error) {
-	host, err := copier.catalog.ResolveAuthor(cmp.Or(req.Host, logs.SelfAuthor))
+	host, err := copier.catalog.ResolveAuthor(cmp.Or(req.Host, authorlog.SelfAuthor))
 	if err != nil {
 		return out, err
 	}
@@ -68,10 +68,10 @@ func (copier *Copier) Prove(ctx context.Context, own *journal.Journal, req Stret
 		whole.Until = copier.Now()
 	}
 	if req.Since.IsZero() || !whole.Since.Before(whole.Until) {
-		return out, fmt.Errorf("%w: a stretch must have begun, and end after its beginning", problem.ErrBadRequest)
+		return out, fmt.Errorf("%w: a stretch must have begun, and end after its beginning", errdefs.ErrBadRequest)
 	}
 	if host != copier.Me.ID && len(copier.cfg.Keeper.Held(host)) == 0 {
-		return out, fmt.Errorf("%w: no journal of %s is copied here", problem.ErrNotFound, req.Host)
+		return out, fmt.Errorf("%w: no journal of %s is copied here", errdefs.ErrNotFound, req.Host)
 	}
 	head, err := copier.Ledger.Head(host)
 	if err != nil {
@@ -90,13 +90,13 @@ func (copier *Copier) Prove(ctx context.Context, own *journal.Journal, req Stret
 	out.Proof, out.Missing = string(proof), uncoveredSpans(whole, covered)
 	switch {
 	case errors.Is(err, journal.ErrLongStretch), len(proof) > journal.MaxStretch:
-		return Stretch{}, fmt.Errorf("%w: %w", problem.ErrBadRequest, journal.ErrLongStretch)
+		return Stretch{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, journal.ErrLongStretch)
 	case err == nil && proof == nil:
 		says := []string{"there is no entry of that time"}
 		for _, s := range out.Missing {
 			says = append(says, "nothing is known here of "+s.String())
 		}
-		return Stretch{}, fmt.Errorf("%w: %s", problem.ErrNotFound, strings.Join(says, "; "))
+		return Stretch{}, fmt.Errorf("%w: %s", errdefs.ErrNotFound, strings.Join(says, "; "))
 	}
 	return out, err
 }

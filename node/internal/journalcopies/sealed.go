@@ -13,8 +13,8 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/internal/sealing"
 	"github.com/dockchains/dockchain/node/journal"
 	"github.com/dockchains/dockchain/node/journal/copies"
@@ -64,7 +64,7 @@ func decodeSealed(b []byte) (r request, signed []byte, err error) {
 	signed, body, ok := cutField(b)
 	head, rest, hasHead := cutField(body)
 	if !ok || !hasHead {
-		return r, nil, fmt.Errorf("%w: it is cut short", problem.ErrMalformed)
+		return r, nil, fmt.Errorf("%w: it is cut short", errdefs.ErrMalformed)
 	}
 	if err := peers.DecodeStrict(head, &r); err != nil {
 		return r, nil, err
@@ -80,7 +80,7 @@ func decodeSealed(b []byte) (r request, signed []byte, err error) {
 		c, err = ledger.ParseCheckpointText(n.Text)
 	}
 	if sum := sha256.Sum256(body); err != nil || !ok || (r.Sealed == nil) != (r.Entries == nil) || !bytes.Equal(c.Root[:], sum[:]) {
-		return r, nil, fmt.Errorf("%w: it is not what was signed", problem.ErrMalformed)
+		return r, nil, fmt.Errorf("%w: it is not what was signed", errdefs.ErrMalformed)
 	}
 	return r, signed, nil
 }
@@ -98,7 +98,7 @@ func (copier *Copier) TakeSealed(ctx context.Context, from peer.ID, b []byte) ([
 			_, err = ledger.ParseCheckpoint(signed, journal.SealedOrigin(string(origin)), keys)
 		}
 		if err != nil {
-			return errors.Join(problem.ErrMalformed, err)
+			return errors.Join(errdefs.ErrMalformed, err)
 		}
 		return nil
 	})

@@ -10,8 +10,8 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/journal"
 	"github.com/dockchains/dockchain/node/journal/copies"
 )
@@ -76,7 +76,7 @@ func parseTarget(text string) (*target, error) {
 	}
 	info, err := peer.AddrInfoFromString(text)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %q is neither a peer id nor an address that ends in /p2p/ID", problem.ErrBadRequest, text)
+		return nil, fmt.Errorf("%w: %q is neither a peer id nor an address that ends in /p2p/ID", errdefs.ErrBadRequest, text)
 	}
 	t.id, t.addr = info.ID, text
 	return t, nil
@@ -165,7 +165,7 @@ func (copier *Copier) sendMissing(ctx context.Context, j *journal.Journal, t *ta
 		}
 		before := has
 		if has, err = copier.sendBatch(ctx, j, t, part); err == nil && has <= before {
-			return fmt.Errorf("%w: it accepted nothing", problem.ErrMalformed)
+			return fmt.Errorf("%w: it accepted nothing", errdefs.ErrMalformed)
 		}
 	}
 	if err == nil {
@@ -230,7 +230,7 @@ func decodeResponse(b []byte) (has uint64, err error) {
 	case copies.Shorter:
 		return 0, errShorter
 	}
-	return 0, fmt.Errorf("%w: an unknown reason", problem.ErrMalformed)
+	return 0, fmt.Errorf("%w: an unknown reason", errdefs.ErrMalformed)
 }
 
 // recordResult tells the user of trouble, once.

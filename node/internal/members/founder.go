@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/p2p"
 	"github.com/dockchains/dockchain/typed"
 )
@@ -22,12 +22,12 @@ type InviteRequest struct {
 	// At are up to three addresses by which the newcomer finds the network, as multiaddrs.
 	// Default: this node's.
 	At []string `json:"at,omitempty"`
-	logs.Way
+	authorlog.Way
 }
 
 // Invited is a new member.
 type Invited struct {
-	logs.Appended
+	authorlog.Appended
 	Name string `json:"name"`
 	// Invitation is the line for the newcomer. It is a secret, and the node does not keep it.
 	Invitation string `json:"invitation"`
@@ -37,7 +37,7 @@ type Invited struct {
 // RemoveRequest asks to put a member out.
 type RemoveRequest struct {
 	Name string `json:"name"`
-	logs.Way
+	authorlog.Way
 }
 
 // NormalizeName writes the name of a member or network as it is written.
@@ -45,7 +45,7 @@ func NormalizeName(name string) string { return strings.ToLower(typed.Word(name)
 
 func (m *Members) checkMayEdit() error {
 	if i := m.Invitation(); m.cfg.Me != i.Founder {
-		return fmt.Errorf("%w: the founder of %s is %s", problem.ErrNotFounder, i.Network, m.room.Catalog.NameOf(i.Founder))
+		return fmt.Errorf("%w: the founder of %s is %s", errdefs.ErrNotFounder, i.Network, m.room.Catalog.NameOf(i.Founder))
 	}
 	return nil
 }
@@ -56,14 +56,14 @@ func (m *Members) EnsureFounder(ctx context.Context) error {
 	if m.cfg.Me != i.Founder || len(m.list.Load().members) > 0 || m.left.Load() {
 		return nil
 	}
-	_, err := m.sign(ctx, ledger.Member{Name: i.Member, Key: i.publicKey()}, logs.Way{}, func() error { return nil })
+	_, err := m.sign(ctx, ledger.Member{Name: i.Member, Key: i.publicKey()}, authorlog.Way{}, func() error { return nil })
 	return err
 }
 
-func (m *Members) sign(ctx context.Context, who ledger.Member, way logs.Way, may func() error) (logs.Appended, error) {
+func (m *Members) sign(ctx context.Context, who ledger.Member, way authorlog.Way, may func() error) (authorlog.Appended, error) {
 	st, err := who.Attest(m.cfg.Me)
 	if err != nil {
-		return logs.Appended{}, logs.WrapBadEntry(err)
+		return authorlog.Appended{}, authorlog.WrapBadEntry(err)
 	}
 	return m.room.Signer.AppendStatement(ctx, st, way, func() (uint64, bool, error) { return 0, false, may() })
 }
@@ -78,7 +78,7 @@ func (m *Members) Invite(ctx context.Context, req InviteRequest) (Invited, error
 		return Invited{}, err
 	}
 	if isExpired(i.Until, m.cfg.Now()) {
-		return Invited{}, fmt.Errorf("%w: the invitation would be expired already", problem.ErrBadRequest)
+		return Invited{}, fmt.Errorf("%w: the invitation would be expired already", errdefs.ErrBadRequest)
 	}
 	if i.At, err = m.addressesFor(req.At); err != nil {
 		return Invited{}, err
@@ -88,7 +88,7 @@ func (m *Members) Invite(ctx context.Context, req InviteRequest) (Invited, error
 	}
 	said, err := m.sign(ctx, ledger.Member{Name: i.Member, Key: i.publicKey(), ReadOnly: req.ReadOnly, Until: i.Until}, req.Way, func() error {
 		if has := m.list.Load().current(i.Member); has != nil && has.Until.IsZero() {
-			return fmt.Errorf("%w: %s is a member of %s already", problem.ErrMemberExists, i.Member, i.Network)
+			return fmt.Errorf("%w: %s is a member of %s already", errdefs.ErrMemberExists, i.Member, i.Network)
 		}
 		return nil
 	})
@@ -104,18 +104,18 @@ func (m *Members) addressesFor(asked []string) ([]string, error) {
 		return own[:min(len(own), MaxAddresses)], nil
 	}
 	if len(asked) > MaxAddresses {
-		return nil, fmt.Errorf("%w: an invitation has at most %d addresses", problem.ErrBadRequest, MaxAddresses)
+		return nil, fmt.Errorf("%w: an invitation has at most %d addresses", errdefs.ErrBadRequest, MaxAddresses)
 	}
 	for _, addr := range asked {
 		if p2p.CheckBootstrap(addr) != nil || strings.ContainsAny(addr, "&>|\\ \t\r\n") {
-			return nil, fmt.Errorf("%w: %q is not HOST:PORT or a multiaddr", problem.ErrBadRequest, addr)
+			return nil, fmt.Errorf("%w: %q is not HOST:PORT or a multiaddr", errdefs.ErrBadRequest, addr)
 		}
 	}
 	return asked, nil
 }
 
 // Remove puts out all keys that have a name. Their logs stay as long as they are here now.
-func (m *Members) Remove(ctx context.Context, req RemoveRequest) (said logs.Appended, err error) {
+func (m *Members) Remove(ctx context.Context, req RemoveRequest) (said authorlog.Appended, err error) {
 	if err := m.checkMayEdit(); err != nil {
 		return said, err
 	}
@@ -123,9 +123,9 @@ func (m *Members) Remove(ctx context.Context, req RemoveRequest) (said logs.Appe
 	all := slices.DeleteFunc(slices.Clone(l.members), func(who *member) bool { return who.Name != name || who.Removed })
 	switch {
 	case len(all) == 0:
-		return said, fmt.Errorf("%w: %s has no member %s", problem.ErrNoMember, m.cfg.Called, name)
+		return said, fmt.Errorf("%w: %s has no member %s", errdefs.ErrNoMember, m.cfg.Called, name)
 	case all[0] == l.members[0]:
-		return said, fmt.Errorf("%w: %s founded %s and cannot be removed", problem.ErrBadRequest, name, m.cfg.Called)
+		return said, fmt.Errorf("%w: %s founded %s and cannot be removed", errdefs.ErrBadRequest, name, m.cfg.Called)
 	case req.Propose: // a proposal is one entry: the newest key goes first
 		all = all[len(all)-1:]
 	}

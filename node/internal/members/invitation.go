@@ -13,9 +13,9 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/p2p"
 )
 
@@ -66,10 +66,10 @@ func NewNetwork(network, member string) (Invitation, error) {
 // withNewKey is an invitation to the same network with a new key.
 func (i Invitation) withNewKey(member string, until time.Time) (_ Invitation, err error) {
 	if ledger.CheckMemberName(member) != nil {
-		return Invitation{}, fmt.Errorf("%w: a member's name is at most %d letters and digits, with - or _ between them, and not me or localhost", problem.ErrBadRequest, ledger.MaxMemberName)
+		return Invitation{}, fmt.Errorf("%w: a member's name is at most %d letters and digits, with - or _ between them, and not me or localhost", errdefs.ErrBadRequest, ledger.MaxMemberName)
 	}
 	if member == i.Network {
-		return Invitation{}, fmt.Errorf("%w: a member cannot have the name of the network", problem.ErrBadRequest)
+		return Invitation{}, fmt.Errorf("%w: a member cannot have the name of the network", errdefs.ErrBadRequest)
 	}
 	i.Member, i.Until, i.At = member, until.UTC().Truncate(time.Second), nil
 	_, i.key, err = ed25519.GenerateKey(nil)
@@ -80,9 +80,9 @@ func (i Invitation) withNewKey(member string, until time.Time) (_ Invitation, er
 func CheckName(name string) error {
 	switch {
 	case name == "public" || name == "me" || name == "localhost":
-		return fmt.Errorf("%w: a private network cannot be called %s", problem.ErrBadRequest, name)
+		return fmt.Errorf("%w: a private network cannot be called %s", errdefs.ErrBadRequest, name)
 	case len(name) > MaxName || ledger.CheckMemberName(name) != nil || ledger.CheckNetwork(name) != nil:
-		return fmt.Errorf("%w: a network's name is at most %d lower-case letters and digits, with - or _ between them, and no dot", problem.ErrBadRequest, MaxName)
+		return fmt.Errorf("%w: a network's name is at most %d lower-case letters and digits, with - or _ between them, and no dot", errdefs.ErrBadRequest, MaxName)
 	}
 	return nil
 }
@@ -133,11 +133,11 @@ func checksum(line string) string {
 }
 
 var (
-	startRegexp = grammar.New(`(?i:dockchain):[a-z0-9_-]+\?member=`)
-	endRegexp   = grammar.New(`&sum=[0-9a-f]{8}`)
+	startRegexp = lazyregexp.New(`(?i:dockchain):[a-z0-9_-]+\?member=`)
+	endRegexp   = lazyregexp.New(`&sum=[0-9a-f]{8}`)
 )
 
-func badInvitation(why string) error { return fmt.Errorf("%w: %s", problem.ErrBadInvitation, why) }
+func badInvitation(why string) error { return fmt.Errorf("%w: %s", errdefs.ErrBadInvitation, why) }
 
 // Parse finds the invitation in a text, whatever a mail or a chat has done to its lines. No error quotes the text.
 func Parse(text string) (Invitation, error) {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/crypto"
 
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/p2p"
 )
 
@@ -24,7 +24,7 @@ const probeTimeout = 5 * time.Second
 // says why they never will; met is false where nobody answered.
 func ProbeInvitation(ctx context.Context, i Invitation, more []string, now time.Time) (met bool, err error) {
 	if isExpired(i.Until, now) {
-		return false, fmt.Errorf("%w: %w", problem.ErrNotMember, expiredError(i.Member, i.Network, i.Until))
+		return false, fmt.Errorf("%w: %w", errdefs.ErrNotMember, expiredError(i.Member, i.Network, i.Until))
 	}
 	at := slices.Concat(i.At, more)
 	if len(at) == 0 {
@@ -49,7 +49,7 @@ func ProbeInvitation(ctx context.Context, i Invitation, more []string, now time.
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.refusal != "" {
-		return true, errors.Join(fmt.Errorf("%w: %s", problem.ErrNotMember, t.refusal), err)
+		return true, errors.Join(fmt.Errorf("%w: %s", errdefs.ErrNotMember, t.refusal), err)
 	}
 	return t.connected, err
 }

@@ -8,8 +8,8 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/domains"
-	"github.com/dockchains/dockchain/node/internal/problem"
-	"github.com/dockchains/dockchain/node/internal/roomtest"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
 // A bench is a node that gets logs which no honest node would send.
@@ -17,22 +17,22 @@ type bench struct {
 	*Members
 	t       *testing.T
 	here    *domains.Domains
-	founder *roomtest.Author
+	founder *nodetest.Author
 }
 
 func newBench(t *testing.T) *bench {
 	t.Helper()
-	b := &bench{t: t, here: roomtest.Domains(t), founder: roomtest.NewAuthor(t)}
+	b := &bench{t: t, here: nodetest.Domains(t), founder: nodetest.NewAuthor(t)}
 	i := sample(t)
 	i.Founder = b.founder.ID
 	var err error
-	if b.Members, err = Open(Config{Invitation: i, Me: b.here.Me.ID, Store: b.here.Store, Ledger: b.here.Ledger, Now: time.Now}, roomtest.DiscardLogger); err != nil {
+	if b.Members, err = Open(Config{Invitation: i, Me: b.here.Me.ID, Store: b.here.Store, Ledger: b.here.Ledger, Now: time.Now}, nodetest.DiscardLogger); err != nil {
 		t.Fatal(err)
 	}
 	return b
 }
 
-func (b *bench) says(by *roomtest.Author, st *ledger.Attest, err error) *ledger.Proved {
+func (b *bench) says(by *nodetest.Author, st *ledger.Attest, err error) *ledger.Proved {
 	b.t.Helper()
 	var p *ledger.Proved
 	if err == nil {
@@ -55,7 +55,7 @@ func (b *bench) invite(name string, readOnly bool) (Invitation, *ledger.Proved) 
 	return i, b.says(b.founder, st, err)
 }
 
-func (b *bench) leaves(a *roomtest.Author) [][]byte {
+func (b *bench) leaves(a *nodetest.Author) [][]byte {
 	b.t.Helper()
 	head, err := a.Ledger.Head(a.ID)
 	var all [][]byte
@@ -68,18 +68,18 @@ func (b *bench) leaves(a *roomtest.Author) [][]byte {
 	return all
 }
 
-func (b *bench) hear(a *roomtest.Author) {
+func (b *bench) hear(a *nodetest.Author) {
 	b.t.Helper()
-	roomtest.ImportLog(b.t, b.here.Ledger, a)
+	nodetest.ImportLog(b.t, b.here.Ledger, a)
 	err := b.here.Ledger.EntriesOf(b.t.Context(), a.ID, 0, func(e *ledger.Entry) error { return b.here.Store.NoteAbout(e) })
 	if _, rerr := b.reload(); err != nil || rerr != nil {
 		b.t.Fatal(err, rerr)
 	}
 }
 
-func (b *bench) authorOf(i Invitation) *roomtest.Author {
+func (b *bench) authorOf(i Invitation) *nodetest.Author {
 	b.t.Helper()
-	a := roomtest.NewAuthor(b.t)
+	a := nodetest.NewAuthor(b.t)
 	st, err := ledger.NewMembership(i.Founder, a.ID, i.key, time.Now()).Attest(a.ID)
 	b.says(a, st, err)
 	a.Release(b.t, "1", strings.Repeat("a", 40))
@@ -95,14 +95,14 @@ func TestWhoseLogsAreTakenIn(t *testing.T) {
 	b.hear(b.founder)
 	bob, unlisted := b.authorOf(forBob), sample(t)
 	unlisted.Founder = b.founder.ID
-	want := func(a *roomtest.Author, leaves [][]byte, refusal string) {
+	want := func(a *nodetest.Author, leaves [][]byte, refusal string) {
 		t.Helper()
-		if err := b.CheckAppend(a.ID, 0, leaves); refusal == "" && err != nil || refusal != "" && (!errors.Is(err, problem.ErrNotMember) || !strings.Contains(err.Error(), refusal)) {
+		if err := b.CheckAppend(a.ID, 0, leaves); refusal == "" && err != nil || refusal != "" && (!errors.Is(err, errdefs.ErrNotMember) || !strings.Contains(err.Error(), refusal)) {
 			t.Errorf("%v, want %q", err, refusal)
 		}
 	}
 	want(bob, b.leaves(bob), "")
-	for a, refusal := range map[*roomtest.Author]string{b.authorOf(forCI): "ci may only read", b.authorOf(unlisted): "no member", roomtest.NewAuthor(t): "no member"} {
+	for a, refusal := range map[*nodetest.Author]string{b.authorOf(forCI): "ci may only read", b.authorOf(unlisted): "no member", nodetest.NewAuthor(t): "no member"} {
 		want(a, b.leaves(a), refusal)
 		want(a, append(b.leaves(a)[:1], b.leaves(bob)[1]), refusal)
 	}
@@ -127,7 +127,7 @@ func TestWhoseConnectionsAreTaken(t *testing.T) {
 	b.invite("alice", false)
 	b.hear(b.founder)
 	carol, proved := b.invite("carol", false)
-	eve := roomtest.NewAuthor(t)
+	eve := nodetest.NewAuthor(t)
 	st, err := ledger.Member{Name: "eve", Key: anybody}.Attest(eve.ID)
 	b.says(eve, st, err)
 	forged := b.says(eve, st, err)

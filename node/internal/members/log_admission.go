@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // maxOffered bounds the logs whose memberships are remembered before the logs are here.
@@ -31,7 +31,7 @@ func (m *Members) CheckAppend(author ledger.AuthorID, from uint64, leaves [][]by
 			why = listed.Name + " was removed from " + i.Network
 		}
 	}
-	return fmt.Errorf("%w: the log of %s is not taken in: %s", problem.ErrNotMember, author, why)
+	return fmt.Errorf("%w: the log of %s is not taken in: %s", errdefs.ErrNotMember, author, why)
 }
 
 // recordOffered finds the memberships of a log that comes in parts. Their signatures need nothing else of the log.
@@ -69,10 +69,10 @@ func (m *Members) Membership(ctx context.Context) (ledger.Statement, error) {
 	l := m.list.Load()
 	own := l.member(i.publicKey())
 	if _, why := m.state(); own == nil || isPermanent(why) {
-		return nil, fmt.Errorf("%w: %s", problem.ErrNotMember, why)
+		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotMember, why)
 	}
 	if own.ReadOnly {
-		return nil, fmt.Errorf("%w: %s may only read in %s", problem.ErrReadOnlyMember, own.Name, i.Network)
+		return nil, fmt.Errorf("%w: %s may only read in %s", errdefs.ErrReadOnlyMember, own.Name, i.Network)
 	}
 	if slices.Contains(l.keysOf[me], keyID(i.publicKey())) {
 		return nil, nil

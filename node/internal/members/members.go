@@ -19,7 +19,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -45,7 +45,7 @@ type Members struct {
 	cfg    Config
 	log    *slog.Logger
 	opened time.Time
-	room   *logs.Room
+	room   *authorlog.Room
 	host   Host // nil offline
 	// addresses are those that an invitation names.
 	addresses func() []string
@@ -75,7 +75,7 @@ func Open(cfg Config, log *slog.Logger) (*Members, error) {
 }
 
 // Attach has the logs heed the list. It is called before the node runs.
-func (m *Members) Attach(r *logs.Room, host Host, addresses func() []string) error {
+func (m *Members) Attach(r *authorlog.Room, host Host, addresses func() []string) error {
 	m.room, m.host, m.addresses = r, host, addresses
 	r.Catalog.SetMembers(m)
 	_, err := m.reload() // the index may have caught up meanwhile

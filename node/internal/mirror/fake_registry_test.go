@@ -16,7 +16,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/roomtest"
+	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -130,7 +130,7 @@ func newFinder(t *testing.T, fresh time.Duration) *SignatureFinder {
 	c := upstream.New(upstream.Config{})
 	r := openRoom(t)
 	r.Transfers.PullConfig.Fresh = fresh
-	x := NewSignatureFinder(r, nil, c, roomtest.DiscardLogger)
+	x := NewSignatureFinder(r, nil, c, nodetest.DiscardLogger)
 	t.Cleanup(func() {
 		x.Stop()
 		_ = c.Close() // it has idle connections only

@@ -11,8 +11,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -112,7 +112,7 @@ func (h *HolderFinder) queryLayer(ctx context.Context, p peer.ID, want image.Des
 	}
 	ih, size, err := decodeLayerResponse(b)
 	if err == nil && size != want.Size {
-		err = fmt.Errorf("%w: another size than that of %s", problem.ErrMalformed, want.Digest)
+		err = fmt.Errorf("%w: another size than that of %s", errdefs.ErrMalformed, want.Digest)
 	}
 	if err != nil {
 		h.Peers.Penalize(p, reputation.BrokenPromise)
@@ -127,7 +127,7 @@ func decodeLayerResponse(b []byte) (metainfo.Infohash, int64, error) {
 	}
 	ih, err := metainfo.ParseInfohash(a.Infohash)
 	if err != nil || a.Size <= 0 || ih.String() != a.Infohash {
-		return metainfo.Infohash{}, 0, fmt.Errorf("%w: no torrent of a blob", problem.ErrMalformed)
+		return metainfo.Infohash{}, 0, fmt.Errorf("%w: no torrent of a blob", errdefs.ErrMalformed)
 	}
 	return ih, a.Size, nil
 }
@@ -140,14 +140,14 @@ func (h *HolderFinder) HandleLayer(ctx context.Context, _ peer.ID, req []byte) (
 		return nil, err
 	}
 	if err := image.CheckDigest(q.Digest); err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	if !h.Seeder.MayServeBlob(ctx, q.Digest) || h.Seeder.Inventory.IsPartialRoot(q.Digest) {
-		return nil, problem.ErrNotFound
+		return nil, errdefs.ErrNotFound
 	}
 	t, err := h.Seeder.KnownLayer(q.Digest)
 	if err != nil {
-		return nil, problem.ErrNotFound
+		return nil, errdefs.ErrNotFound
 	}
 	return peers.Encode(layerResponse{Infohash: t.Infohash, Size: t.Size}), nil
 }

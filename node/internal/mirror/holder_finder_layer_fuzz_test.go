@@ -3,13 +3,13 @@ package mirror
 import (
 	"testing"
 
+	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/roomtest"
 )
 
 // What a peer says of a layer's torrent has one spelling, and a size.
 func FuzzLayerAnswer(f *testing.F) {
-	f.Add([]byte(`{"infohash":"` + roomtest.FakeInfohash + `","size":1048576}`))
+	f.Add([]byte(`{"infohash":"` + nodetest.FakeInfohash + `","size":1048576}`))
 	f.Add([]byte(`{"infohash":"","size":-1}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		ih, size, err := decodeLayerResponse(b)

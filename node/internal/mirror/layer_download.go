@@ -13,13 +13,13 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
@@ -120,16 +120,16 @@ func (l *layerDownload) downloadOnce(ctx context.Context) error {
 	}
 	room, err := x.Blobs.Reserve(ctx, []blobs.Want{{Digest: l.desc.Digest, Size: l.desc.Size}})
 	if err != nil {
-		return problem.SpaceError(err)
+		return errdefs.SpaceError(err)
 	}
 	defer room()
 	l.lan.want = x.Site.Want(l.desc, x.checkVisibility(l.ref), l.partial)
 	defer l.lan.want.End()
-	stall, ctx := transfers.NewStall(ctx, x.Transfers.PullConfig.Patience, problem.ErrTimeout)
+	stall, ctx := transfers.NewStall(ctx, x.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
 	defer stall.Cancel(nil)
 	if err := l.download(ctx, stall); err != nil {
 		l.lan.want.Fail()
-		return transfers.StallError(ctx, problem.SpaceError(err))
+		return transfers.StallError(ctx, errdefs.SpaceError(err))
 	}
 	l.partial.MarkComplete()
 	return nil
@@ -184,7 +184,7 @@ func (l *layerDownload) download(ctx context.Context, stall *transfers.Stall) er
 		err = l.fromRegistry(ctx, nil, stall)
 	}
 	if errors.Is(err, blobs.ErrDigestMismatch) {
-		err = fmt.Errorf("%w: %w: %w", problem.ErrUpstream, swarm.ErrWrongContent, errors.Join(err, l.restart(false)))
+		err = fmt.Errorf("%w: %w: %w", errdefs.ErrUpstream, swarm.ErrWrongContent, errors.Join(err, l.restart(false)))
 	}
 	return err
 }
@@ -210,7 +210,7 @@ func (l *layerDownload) retrySwarm(ctx context.Context, stall *transfers.Stall) 
 
 // isUpstreamError reports whether a registry is at fault, and not this node.
 func isUpstreamError(err error) bool {
-	return errors.Is(err, problem.ErrUpstream) || errors.Is(err, problem.ErrUpstreamDenied) || errors.Is(err, problem.ErrUpstreamLimited) || errors.Is(err, problem.ErrNotFound)
+	return errors.Is(err, errdefs.ErrUpstream) || errors.Is(err, errdefs.ErrUpstreamDenied) || errors.Is(err, errdefs.ErrUpstreamLimited) || errors.Is(err, errdefs.ErrNotFound)
 }
 
 // fromSwarm tries to get the blob through its layer torrent. Otherwise it tells what
@@ -275,7 +275,7 @@ func (l *layerDownload) fromSwarm(ctx context.Context, stall *transfers.Stall, b
 			l.setReason("peers sent other content")
 			return nil, err
 		}
-		l.setReason(fmt.Sprintf("the swarm stalled after %s, the registry continues", amounts.Bytes(bytesOf(res.Have))))
+		l.setReason(fmt.Sprintf("the swarm stalled after %s, the registry continues", units.Bytes(bytesOf(res.Have))))
 		return res.Have, err
 	}
 	if err := x.Blobs.AdoptHashed(l.desc.Digest, l.desc.Size, res.Digest); err != nil {

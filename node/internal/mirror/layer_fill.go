@@ -14,8 +14,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm"
@@ -160,7 +160,7 @@ func (l *layerDownload) fill(ctx context.Context, f *os.File, gap swarm.Extent, 
 			return nil
 		}
 		var space error
-		if space = problem.SpaceError(err); errors.Is(space, problem.ErrNoSpace) || ctx.Err() != nil {
+		if space = errdefs.SpaceError(err); errors.Is(space, errdefs.ErrNoSpace) || ctx.Err() != nil {
 			return space
 		}
 		if errors.Is(err, errPrefixMismatch) {
@@ -179,7 +179,7 @@ func (l *layerDownload) fill(ctx context.Context, f *os.File, gap swarm.Extent, 
 			l.setReason(fmt.Sprintf("the registry stopped at byte %d and was asked for the rest", gap.From))
 		} else if tries += attemptCost(err); tries >= upstreamTries || isPermanent(err) {
 			if whole || gap.From == 0 || errors.Is(err, upstream.ErrRateLimited) {
-				return problem.UpstreamError(err)
+				return errdefs.UpstreamError(err)
 			}
 			whole = true
 			l.setReason(fmt.Sprintf("the registry does not continue from byte %d, so it was asked for all of it", gap.From))

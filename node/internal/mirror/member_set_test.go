@@ -14,12 +14,12 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/domains"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
-	"github.com/dockchains/dockchain/node/internal/roomtest"
 )
 
 const aSecret = "correct horse battery staple"
@@ -79,7 +79,7 @@ func TestReadSecret(t *testing.T) {
 		if c.bad == "" && (err != nil || string(got) != aSecret) {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
-		if c.bad != "" && (!errors.Is(err, problem.ErrSiteSecret) || !strings.Contains(err.Error(), c.bad)) {
+		if c.bad != "" && (!errors.Is(err, errdefs.ErrSiteSecret) || !strings.Contains(err.Error(), c.bad)) {
 			t.Errorf("%s: %v, want %q", name, err, c.bad)
 		}
 	}
@@ -98,7 +98,7 @@ func TestReadSecret(t *testing.T) {
 	if same[0] != same[1] {
 		t.Errorf("one secret is %q", same)
 	}
-	if _, err := readSecret(filepath.Join(t.TempDir(), "missing")); !errors.Is(err, os.ErrNotExist) || !errors.Is(err, problem.ErrSiteSecret) {
+	if _, err := readSecret(filepath.Join(t.TempDir(), "missing")); !errors.Is(err, os.ErrNotExist) || !errors.Is(err, errdefs.ErrSiteSecret) {
 		t.Errorf("a missing file: %v", err)
 	}
 }
@@ -214,7 +214,7 @@ func (c *crowd) add(t *testing.T, id peer.ID, name, secret string) *Site {
 	}
 	o := one{c: c, id: id}
 	d := &domains.Domains{Ledger: ledger.New(ledger.NewMem(), "public"), Net: o}
-	s, err := NewSite(&Room{Room: &images.Room{Room: &logs.Room{Domains: d}}}, cfg, roomtest.DiscardLogger)
+	s, err := NewSite(&Room{Room: &images.Room{Room: &authorlog.Room{Domains: d}}}, cfg, nodetest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 )
 
 // proofRequest shows that the asker is a member. Site is the name of the site, "" where the
@@ -30,7 +30,7 @@ func decodeProofRequest(b []byte) (q proofRequest, err error) {
 		return q, err
 	}
 	if len(q.Proof) != sha256.Size || utf8.RuneCountInString(q.Site) > maxName {
-		return q, fmt.Errorf("%w: no proof of a site", problem.ErrMalformed)
+		return q, fmt.Errorf("%w: no proof of a site", errdefs.ErrMalformed)
 	}
 	return q, nil
 }
@@ -40,7 +40,7 @@ func decodeProofResponse(b []byte) (a proofResponse, err error) {
 		return a, err
 	}
 	if len(a.Proof) != 0 && len(a.Proof) != sha256.Size {
-		return a, fmt.Errorf("%w: no proof of a site", problem.ErrMalformed)
+		return a, fmt.Errorf("%w: no proof of a site", errdefs.ErrMalformed)
 	}
 	return a, nil
 }

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm"
@@ -20,7 +20,7 @@ import (
 // isLocalError reports whether a blob cannot be kept here, for lack of room or another trouble
 // of this node, while its registry may well give it.
 func isLocalError(err error) bool {
-	return err != nil && !isUpstreamError(err) && !errors.Is(err, problem.ErrTimeout) && !errors.Is(err, problem.ErrOffline) &&
+	return err != nil && !isUpstreamError(err) && !errors.Is(err, errdefs.ErrTimeout) && !errors.Is(err, errdefs.ErrOffline) &&
 		!errors.Is(err, context.Canceled) && !errors.Is(err, swarm.ErrWrongContent)
 }
 
@@ -107,7 +107,7 @@ func (u *passthroughReader) Seek(offset int64, whence int) (int64, error) {
 		offset += u.desc.Size
 	}
 	if offset < 0 {
-		return 0, fmt.Errorf("%w: seeking before the first byte", problem.ErrBadRequest)
+		return 0, fmt.Errorf("%w: seeking before the first byte", errdefs.ErrBadRequest)
 	}
 	u.off = offset
 	return offset, nil
@@ -137,7 +137,7 @@ func (u *passthroughReader) Read(b []byte) (int, error) {
 		}
 		_ = u.Close() // it is asked for anew
 		if tries >= upstreamTries || u.ctx.Err() != nil || isPermanent(err) {
-			return 0, problem.UpstreamError(err)
+			return 0, errdefs.UpstreamError(err)
 		}
 		if !peers.Sleep(u.ctx, time.Duration(tries)*200*time.Millisecond) {
 			return 0, context.Cause(u.ctx)
@@ -173,7 +173,7 @@ func (u *passthroughReader) account(b []byte) (int, error) {
 		_, _ = u.hash.Write(b[u.hashed-u.off:]) // hashes take all
 		u.hashed = u.off + n
 		if u.hashed == u.desc.Size && fmt.Sprintf("%x", u.hash.Sum(nil)) != u.desc.Digest.Encoded() {
-			return 0, fmt.Errorf("%w: %w", problem.ErrUpstream, swarm.ErrWrongContent)
+			return 0, fmt.Errorf("%w: %w", errdefs.ErrUpstream, swarm.ErrWrongContent)
 		}
 	}
 	u.off += n

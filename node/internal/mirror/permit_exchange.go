@@ -12,8 +12,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -49,17 +49,17 @@ type peerPermit struct {
 
 func decodePermitMessage(b []byte) (q permitMessage, ref upstream.Ref, named []digest.Digest, err error) {
 	if err := json.Unmarshal(b, &q); err != nil {
-		return q, ref, nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+		return q, ref, nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	if err := image.CheckDigest(q.Digest); err != nil || q.Age < 0 || q.Age > int64(MaxLoginValid/time.Millisecond) {
-		return q, ref, nil, fmt.Errorf("%w: no permit", problem.ErrMalformed)
+		return q, ref, nil, fmt.Errorf("%w: no permit", errdefs.ErrMalformed)
 	}
 	if ref, err = upstream.ParseRef(q.Name + "@" + q.Digest.String()); err != nil {
-		return q, ref, nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+		return q, ref, nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	if len(q.Document) > 0 {
 		if q.Digest.Algorithm().FromBytes(q.Document) != q.Digest {
-			return q, ref, nil, fmt.Errorf("%w: a permit for another document", problem.ErrMalformed)
+			return q, ref, nil, fmt.Errorf("%w: a permit for another document", errdefs.ErrMalformed)
 		}
 		named, err = blobsIn(q.Document)
 	}
@@ -70,7 +70,7 @@ func decodePermitMessage(b []byte) (q permitMessage, ref upstream.Ref, named []d
 func blobsIn(b []byte) (all []digest.Digest, err error) {
 	doc, err := image.Parse("", b)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	if doc.Config != nil {
 		all = append(all, doc.Config.Digest)
@@ -110,7 +110,7 @@ func (s *Site) HandlePermit(_ context.Context, from peer.ID, req []byte) ([]byte
 	}
 	left := max(s.cfg.LoginValid, permitResendInterval) - time.Duration(q.Age)*time.Millisecond // a new one counts always
 	if !s.HasSecret() || !s.IsMember(from) || left <= 0 {
-		return nil, problem.ErrNotFound
+		return nil, errdefs.ErrNotFound
 	}
 	if len(q.Document) == 0 {
 		if b, err := s.Seeder.ReadBlob(q.Digest, image.MaxManifest); err == nil {

@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -62,7 +62,7 @@ func (a *availabilityCache) add(d digest.Digest, now time.Time) {
 // Of an index it is the image for this machine: clients on others find that the registry
 // gives blobs.
 func (p *Puller) ensureBlobs(ctx context.Context, ref upstream.Ref, got transfers.Pulled) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, ensureTimeout, problem.ErrTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, ensureTimeout, errdefs.ErrTimeout)
 	defer cancel()
 	name := ref.Name()
 	get := func(ctx context.Context, d image.Descriptor) ([]byte, error) { return p.readUpstream(ctx, name, d) }
@@ -83,7 +83,7 @@ func (p *Puller) ensureBlobs(ctx context.Context, ref upstream.Ref, got transfer
 	}
 	shared := len(p.publicImagesWith(name, root.Digest)) > 0
 	if away && !shared && !p.HasBlob(root) && !p.neighboursHave(ctx, ref, root) {
-		return fmt.Errorf("%w: %s is not here", problem.ErrUpstream, root.Digest)
+		return fmt.Errorf("%w: %s is not here", errdefs.ErrUpstream, root.Digest)
 	}
 	before := p.upstreamStats.bytes.Load()
 	b, err := get(ctx, root)
@@ -99,7 +99,7 @@ func (p *Puller) ensureBlobs(ctx context.Context, ref upstream.Ref, got transfer
 	if !p.HasBlob(*doc.Config) {
 		g.Go(func() error {
 			if away && !shared && !p.neighboursHave(ctx, ref, *doc.Config) {
-				return fmt.Errorf("%w: %s is not here", problem.ErrUpstream, doc.Config.Digest)
+				return fmt.Errorf("%w: %s is not here", errdefs.ErrUpstream, doc.Config.Digest)
 			}
 			_, err := get(ctx, *doc.Config) // it is wanted next
 			return err
@@ -113,7 +113,7 @@ func (p *Puller) ensureBlobs(ctx context.Context, ref upstream.Ref, got transfer
 		}
 	}
 	err = g.Wait()
-	if errors.Is(err, problem.ErrTimeout) && p.upstreamStats.bytes.Load() > before {
+	if errors.Is(err, errdefs.ErrTimeout) && p.upstreamStats.bytes.Load() > before {
 		return nil // others had their turn: registries give blobs
 	}
 	if err != nil {
@@ -147,7 +147,7 @@ func (p *Puller) neighboursHave(ctx context.Context, ref upstream.Ref, d image.D
 func (p *Puller) probeLayer(ctx context.Context, name string, l image.Descriptor, away bool) error {
 	ref, err := upstream.ParseRef(name + "@" + l.Digest.String())
 	if err != nil {
-		return fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	if p.neighboursHave(ctx, ref, l) {
 		return nil
@@ -176,7 +176,7 @@ func (p *Puller) probeLayer(ctx context.Context, name string, l image.Descriptor
 			return nil
 		}
 	}
-	return fmt.Errorf("%s: %w", l.Digest, problem.UpstreamError(err))
+	return fmt.Errorf("%s: %w", l.Digest, errdefs.UpstreamError(err))
 }
 
 // resumeOffset is the one from which the registry would be asked for a layer.

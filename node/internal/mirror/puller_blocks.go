@@ -9,7 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -17,12 +17,12 @@ import (
 
 // BlockOf finds the block that keeps a file from being given under a name, HOST/REPO, or nil. A part of a blocked
 // image is given if another image of that name has it too.
-func (p *Puller) BlockOf(name string, d digest.Digest) *logs.Block {
+func (p *Puller) BlockOf(name string, d digest.Digest) *authorlog.Block {
 	blocks := p.Validator.Blocks
 	if b := cmp.Or(blocks.OfUpstream(name), blocks.Of(d.String())); b != nil {
 		return b
 	}
-	if b := blocks.OfBlob(d); b != nil && b.Kind == logs.BlockedImage && !p.isInUnblockedImage(name, d, 0) {
+	if b := blocks.OfBlob(d); b != nil && b.Kind == authorlog.BlockedImage && !p.isInUnblockedImage(name, d, 0) {
 		return b
 	}
 	return nil
@@ -39,7 +39,7 @@ func (p *Puller) isInUnblockedImage(name string, d digest.Digest, depth int) boo
 			return false
 		}
 		b := p.Validator.Blocks.OfBlob(in)
-		return b == nil || b.Kind != logs.BlockedImage || p.isInUnblockedImage(name, in, depth+1)
+		return b == nil || b.Kind != authorlog.BlockedImage || p.isInUnblockedImage(name, in, depth+1)
 	})
 }
 

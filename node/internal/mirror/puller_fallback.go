@@ -10,7 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -108,7 +108,7 @@ func (p *Puller) fetchDocumentHedged(ctx context.Context, ref upstream.Ref) (d i
 			}()
 		}
 	}
-	return d, nil, fmt.Errorf("%w; and nobody who shares or released it can send it now", problem.UpstreamError(refused))
+	return d, nil, fmt.Errorf("%w; and nobody who shares or released it can send it now", errdefs.UpstreamError(refused))
 }
 
 func describeDocument(d digest.Digest, b []byte) (image.Descriptor, error) {
@@ -125,7 +125,7 @@ func (p *Puller) fromUpstream(ref upstream.Ref, b []byte, err error) error {
 		p.recordAccess(ref, err)
 	}
 	if err != nil {
-		return problem.UpstreamError(err)
+		return errdefs.UpstreamError(err)
 	}
 	p.upstreamStats.bytes.Add(int64(len(b)))
 	p.Transfers.PullList.AddDocumentBytes(ref.Name(), transfers.Sources{Upstream: int64(len(b))})

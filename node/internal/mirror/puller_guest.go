@@ -9,7 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -28,14 +28,14 @@ func (p *Puller) AdmitGuest(ctx context.Context, name, reference string) (contex
 	}
 	ref, err := upstream.ParseRef(text)
 	if err != nil {
-		return ctx, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return ctx, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	if !isTag && p.isKnownPublic(ref.Name(), d) {
 		return ctx, nil
 	}
 	u, ok := p.Upstream.(visibilityUpstream)
 	if !ok {
-		return ctx, problem.ErrOffline
+		return ctx, errdefs.ErrOffline
 	}
 	if !isTag {
 		if with := p.ManifestsWith(ref.Name(), d); len(with) > 0 { // it is a layer
@@ -49,10 +49,10 @@ func (p *Puller) AdmitGuest(ctx context.Context, name, reference string) (contex
 	case err != nil && isTag && !isRefusal(err) && p.wasTagPublic(ref):
 		return withPublicOnly(ctx), nil // the last answer serves while the registry is away
 	case err != nil:
-		return ctx, problem.UpstreamError(err)
+		return ctx, errdefs.UpstreamError(err)
 	}
 	return ctx, fmt.Errorf("%w: %s requires a login for %s, and you may not use the logins of this node (its owner sets --logins-for)",
-		problem.ErrUpstreamDenied, ref.Host, ref)
+		errdefs.ErrUpstreamDenied, ref.Host, ref)
 }
 
 // isKnownPublic reports whether the registry said of an image that is here, or of one around a layer, that
@@ -90,7 +90,7 @@ func (p *Puller) checkPublicOnly(ctx context.Context, name string, d digest.Dige
 	if ctx.Value(publicOnlyKey{}) == nil || p.wasImagePublic(name, d) {
 		return nil
 	}
-	return fmt.Errorf("%w: it is not known whether %s gives this image to anybody; try again in a minute", problem.ErrUpstreamDenied, name)
+	return fmt.Errorf("%w: it is not known whether %s gives this image to anybody; try again in a minute", errdefs.ErrUpstreamDenied, name)
 }
 
 // wasTagPublic reports whether a registry gave anybody the image that a tag stood for, when it last answered.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -21,7 +21,7 @@ const digestLookupTimeout = 20 * time.Second
 // DigestOf asks a registry what a name means now, as a pull does. For a pull an old answer is
 // better than none; but here somebody is about to sign it.
 func (p *Puller) DigestOf(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, digestLookupTimeout, fmt.Errorf("%w: the registry does not answer", problem.ErrUpstream))
+	ctx, cancel := context.WithTimeoutCause(ctx, digestLookupTimeout, fmt.Errorf("%w: the registry does not answer", errdefs.ErrUpstream))
 	defer cancel()
 	if ref.Digest != "" || p.Upstream == nil {
 		got, err := p.pullUpstream(ctx, transfers.PullRequest{Target: ref.String()})
@@ -32,7 +32,7 @@ func (p *Puller) DigestOf(ctx context.Context, ref upstream.Ref) (digest.Digest,
 		return root.Digest, p.Grants.add(p, ref.Name(), root)
 	}
 	last, known := p.CachedTag(ref)
-	if known && errors.Is(err, problem.ErrUpstream) {
+	if known && errors.Is(err, errdefs.ErrUpstream) {
 		err = fmt.Errorf("%w; the last time, it was %s; name the digest to sign that", err, last.Root.Digest)
 	}
 	return "", wrapTimeout(ctx, err)

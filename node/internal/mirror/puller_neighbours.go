@@ -12,7 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
@@ -108,7 +108,7 @@ func (p *Puller) tryNeighbourDocument(ctx context.Context, ref upstream.Ref, wan
 }
 
 func (p *Puller) storeDocument(ctx context.Context, d image.Descriptor, b []byte) error {
-	return problem.SpaceError(p.Blobs.Put(ctx, d.Digest, d.Size, bytes.NewReader(b)))
+	return errdefs.SpaceError(p.Blobs.Put(ctx, d.Digest, d.Size, bytes.NewReader(b)))
 }
 
 // unverifiedKey begins the records of partial downloads that neighbours gave a part of. Clients

@@ -3,7 +3,7 @@ package mirror
 import (
 	"context"
 
-	"github.com/dockchains/dockchain/node/internal/logs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -54,12 +54,12 @@ func (p *Puller) Pull(ctx context.Context, req transfers.PullRequest) (transfers
 	if err != nil {
 		return transfers.Pulled{}, err
 	}
-	o := p.Fetcher.TrackPull(req, logs.RepoName(t))
+	o := p.Fetcher.TrackPull(req, authorlog.RepoName(t))
 	known := p.Transfers.PullList.StartPhase(o, transfers.PhaseResolve)
 	root, err := p.Fetcher.PullReleased(ctx, req, t, o)
 	known()
 	got := transfers.Pulled{Root: root}
-	p.recordResolved(req, logs.RepoName(t), o, got, err)
+	p.recordResolved(req, authorlog.RepoName(t), o, got, err)
 	return got, err
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -40,7 +40,7 @@ func (p *Puller) Referrers(ctx context.Context, req ReferrersRequest) ([]image.D
 	}
 	for overtaken := 0; ; overtaken++ {
 		list, err := p.releasedReferrers(ctx, req)
-		if overtaken == problem.MaxSupersededRetries || !problem.IsSuperseded(err) {
+		if overtaken == errdefs.MaxSupersededRetries || !errdefs.IsSuperseded(err) {
 			return list, err
 		}
 	}
@@ -60,15 +60,15 @@ func (p *Puller) releasedReferrers(ctx context.Context, req ReferrersRequest) ([
 	}
 	got, err := p.Pull(ctx, transfers.PullRequest{Target: target, Client: req.Client, Peek: req.Peek})
 	switch {
-	case problem.IsNotFound(err), errors.Is(err, problem.ErrTimeout), errors.Is(err, problem.ErrOffline):
+	case errdefs.IsNotFound(err), errors.Is(err, errdefs.ErrTimeout), errors.Is(err, errdefs.ErrOffline):
 		if none, err := p.isKnownMissing(ctx, t); none || err != nil {
 			return nil, err
 		}
-		return nil, fmt.Errorf("%w: no node that can be reached knows what refers to %s: %w", problem.ErrNotFound, req.Subject, err)
+		return nil, fmt.Errorf("%w: no node that can be reached knows what refers to %s: %w", errdefs.ErrNotFound, req.Subject, err)
 	case err != nil || !image.IsIndex(got.Root.MediaType):
 		return nil, err
 	}
-	list, err := p.readIndex(ctx, logs.RepoName(t), got.Root, req.Peek)
+	list, err := p.readIndex(ctx, authorlog.RepoName(t), got.Root, req.Peek)
 	if err != nil {
 		return nil, fmt.Errorf("reading what refers to %s: %w", req.Subject, err)
 	}
@@ -76,7 +76,7 @@ func (p *Puller) releasedReferrers(ctx context.Context, req ReferrersRequest) ([
 }
 
 // isKnownMissing reports whether the log of a target's author is here and has no such release.
-func (p *Puller) isKnownMissing(ctx context.Context, t logs.Target) (bool, error) {
+func (p *Puller) isKnownMissing(ctx context.Context, t authorlog.Target) (bool, error) {
 	if _, err := p.Ledger.Head(t.Author); err != nil {
 		return false, nil //nolint:nilerr // it is not here
 	}
@@ -96,7 +96,7 @@ func (p *Puller) readIndex(ctx context.Context, name string, root image.Descript
 		return nil, err
 	}
 	if root.Digest.Algorithm().FromBytes(b) != root.Digest {
-		return nil, fmt.Errorf("%w: %s is damaged", problem.ErrMalformed, root.Digest)
+		return nil, fmt.Errorf("%w: %s is damaged", errdefs.ErrMalformed, root.Digest)
 	}
 	doc, err := image.Parse(root.MediaType, b)
 	if err != nil {
@@ -117,17 +117,17 @@ func filterByArtifactType(list []image.Descriptor, artifactType string) (out []i
 func (p *Puller) upstreamReferrers(ctx context.Context, req ReferrersRequest) ([]image.Descriptor, error) {
 	ref, err := upstream.ParseRef(req.Name + "@" + req.Subject.String())
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	registries, ok := p.Upstream.(referrersLister)
 	if !ok {
-		return nil, fmt.Errorf("%w: this node asks no other registries", problem.ErrNotFound)
+		return nil, fmt.Errorf("%w: this node asks no other registries", errdefs.ErrNotFound)
 	}
 	ctx, cancel := context.WithTimeout(ctx, p.Transfers.PullConfig.Patience)
 	defer cancel()
 	list, err := registries.Referrers(ctx, ref, req.ArtifactType)
 	if err != nil {
-		return nil, problem.UpstreamError(err)
+		return nil, errdefs.UpstreamError(err)
 	}
 	return list, nil
 }

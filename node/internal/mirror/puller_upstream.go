@@ -11,8 +11,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -39,7 +39,7 @@ func (p *Puller) IsThirdParty(name string) bool {
 		return false
 	}
 	owner, _ := p.Catalog.OwnerOf(first)
-	return owner == logs.OwnerNone
+	return owner == authorlog.OwnerNone
 }
 
 // pullUpstream finds out what a name in another registry means. Its documents and
@@ -47,10 +47,10 @@ func (p *Puller) IsThirdParty(name string) bool {
 func (p *Puller) pullUpstream(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error) {
 	ref, err := upstream.ParseRef(req.Target)
 	if err != nil {
-		return transfers.Pulled{}, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return transfers.Pulled{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	if p.Upstream == nil {
-		return transfers.Pulled{}, problem.ErrOffline
+		return transfers.Pulled{}, errdefs.ErrOffline
 	}
 	if err := p.checkBlocked(ref.Name(), ref.Digest); err != nil {
 		return transfers.Pulled{}, err
@@ -91,7 +91,7 @@ func (p *Puller) pullByDigest(ctx context.Context, ref upstream.Ref) (transfers.
 		if err == nil {
 			doc, perr := image.Parse("", b)
 			if perr != nil {
-				return transfers.Pulled{}, fmt.Errorf("%w: %s is not a manifest", problem.ErrNotFound, ref.Digest)
+				return transfers.Pulled{}, fmt.Errorf("%w: %s is not a manifest", errdefs.ErrNotFound, ref.Digest)
 			}
 			return transfers.Pulled{Root: image.Descriptor{MediaType: doc.MediaType, Digest: ref.Digest, Size: int64(len(b))}}, nil
 		}
@@ -117,7 +117,7 @@ func (p *Puller) OpenUpstream(ctx context.Context, name string, d digest.Digest)
 	}
 	want, ok := p.Grants.find(p, name, d)
 	if !ok {
-		return nil, fmt.Errorf("%w: %s was not pulled as part of %s", problem.ErrNotFound, d, name)
+		return nil, fmt.Errorf("%w: %s was not pulled as part of %s", errdefs.ErrNotFound, d, name)
 	}
 	var o *transfers.TrackedPull
 	isDocument := image.IsManifest(want.MediaType) || image.IsIndex(want.MediaType)
@@ -131,16 +131,16 @@ func (p *Puller) OpenUpstream(ctx context.Context, name string, d digest.Digest)
 		return p.Transfers.OpenComplete(d)
 	}
 	if p.Upstream == nil {
-		return nil, problem.ErrOffline
+		return nil, errdefs.ErrOffline
 	}
 	ref, err := upstream.ParseRef(name + "@" + d.String())
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	if isDocument {
 		got, err := p.fetchDocument(ctx, ref)
 		if err == nil && got.Size != want.Size {
-			err = fmt.Errorf("%w: %s has %d bytes, not %d", problem.ErrUpstream, d, got.Size, want.Size)
+			err = fmt.Errorf("%w: %s has %d bytes, not %d", errdefs.ErrUpstream, d, got.Size, want.Size)
 		}
 		if err == nil {
 			err = p.Grants.add(p, name, want)

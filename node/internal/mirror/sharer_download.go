@@ -11,7 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -82,7 +82,7 @@ func (b *imageDownload) downloadBlob(ctx context.Context, d image.Descriptor, ca
 	if _, err := b.sharer.Blobs.Reserve(ctx, []blobs.Want{{Digest: d.Digest, Size: d.Size}}); err != nil {
 		return err
 	}
-	return fmt.Errorf("%w: %s was fetched, but not saved", problem.ErrBroken, d.Digest)
+	return fmt.Errorf("%w: %s was fetched, but not saved", errdefs.ErrBroken, d.Digest)
 }
 
 // awaitBlob waits for all of a blob, and tells how much of it came. It reads only what is not kept.

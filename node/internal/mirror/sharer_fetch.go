@@ -14,10 +14,10 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/logs"
 
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -74,7 +74,7 @@ func (sharer *Sharer) fetchThirdParty(ctx context.Context, req images.FetchReque
 	switch {
 	case err == nil:
 		got, err = sharer.fromSharers(ctx, shared, answers, req, approve, report)
-		if !answers || !errors.Is(err, problem.ErrTimeout) {
+		if !answers || !errors.Is(err, errdefs.ErrTimeout) {
 			return got, true, err
 		}
 	case !answers:
@@ -86,13 +86,13 @@ func (sharer *Sharer) fetchThirdParty(ctx context.Context, req images.FetchReque
 
 // resolve tells which image a name means: the one that the registry says, as long as it answers;
 // else the one on which all agree whom this user trusts. answers tells whether it did.
-func (sharer *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []logs.Sharer, more int) (root digest.Digest, answers bool, err error) {
+func (sharer *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []authorlog.Sharer, more int) (root digest.Digest, answers bool, err error) {
 	if ref.Digest != "" {
 		return ref.Digest, sharer.Puller.Upstream != nil, nil
 	}
-	why := problem.ErrOffline
+	why := errdefs.ErrOffline
 	if sharer.Puller.Upstream != nil {
-		asking, cancel := context.WithTimeoutCause(ctx, sharedTagTimeout, fmt.Errorf("%w: it does not answer", problem.ErrUpstream))
+		asking, cancel := context.WithTimeoutCause(ctx, sharedTagTimeout, fmt.Errorf("%w: it does not answer", errdefs.ErrUpstream))
 		root, why = sharer.Puller.DigestOf(asking, ref)
 		cancel()
 	}
@@ -103,8 +103,8 @@ func (sharer *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []l
 		return "", false, context.Cause(ctx)
 	case len(sharers) == 0:
 		return "", false, fmt.Errorf("%w; and nobody known to this node shares %s", why, ref)
-	case errors.Is(why, problem.ErrNotFound):
-		return "", true, fmt.Errorf("%w; it was %s", why, logs.Choices(ref, sharers, more))
+	case errors.Is(why, errdefs.ErrNotFound):
+		return "", true, fmt.Errorf("%w; it was %s", why, authorlog.Choices(ref, sharers, more))
 	}
 	sharer.log.Debug("registry cannot be asked what a tag is", "ref", ref, "err", why)
 	agreed, trusted := digest.Digest(""), 0
@@ -113,19 +113,19 @@ func (sharer *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []l
 			continue
 		}
 		if trusted++; agreed != "" && agreed != s.Root().Digest {
-			return "", false, fmt.Errorf("%w: its registry does not answer, and the people you trust disagree: %s", problem.ErrUndecided, logs.Choices(ref, sharers, more))
+			return "", false, fmt.Errorf("%w: its registry does not answer, and the people you trust disagree: %s", errdefs.ErrUndecided, authorlog.Choices(ref, sharers, more))
 		}
 		agreed = s.Root().Digest
 	}
 	if trusted == 0 {
-		return "", false, fmt.Errorf("%w: its registry does not answer, and nobody you trust shares it; strangers say that it was %s", problem.ErrUndecided, logs.Choices(ref, sharers, more))
+		return "", false, fmt.Errorf("%w: its registry does not answer, and nobody you trust shares it; strangers say that it was %s", errdefs.ErrUndecided, authorlog.Choices(ref, sharers, more))
 	}
 	return agreed, false, nil
 }
 
 // fromSharers fetches what a tag is as the first of these that comes: whoever shares the smallest
 // may be away. answers tells whether the registry can be asked after them.
-func (sharer *Sharer) fromSharers(ctx context.Context, shared []logs.Target, answers bool, req images.FetchRequest, approve images.Approve, report func(transfers.Progress)) (got images.Fetched, err error) {
+func (sharer *Sharer) fromSharers(ctx context.Context, shared []authorlog.Target, answers bool, req images.FetchRequest, approve images.Approve, report func(transfers.Progress)) (got images.Fetched, err error) {
 	if len(shared) > 1 {
 		soon := req
 		if soon.Timeout == 0 || soon.Timeout > sharerAttemptTimeout {
@@ -133,7 +133,7 @@ func (sharer *Sharer) fromSharers(ctx context.Context, shared []logs.Target, ans
 		}
 		for _, t := range shared {
 			got, err = sharer.Fetcher.FetchTarget(ctx, t, soon, approve, report)
-			if !errors.Is(err, problem.ErrTimeout) {
+			if !errors.Is(err, errdefs.ErrTimeout) {
 				return got, err
 			}
 		}
@@ -145,12 +145,12 @@ func (sharer *Sharer) fromSharers(ctx context.Context, shared []logs.Target, ans
 }
 
 // findShared finds what people share of what a tag is that has a platform, the smallest first.
-func (sharer *Sharer) findShared(ref upstream.Ref, root digest.Digest, platform string) (t []logs.Target, err error) {
+func (sharer *Sharer) findShared(ref upstream.Ref, root digest.Digest, platform string) (t []authorlog.Target, err error) {
 	want := "linux/" + runtime.GOARCH
 	if platform != "" {
 		p, err := image.ParsePlatform(typed.Word(platform))
 		if err != nil {
-			return t, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+			return t, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 		}
 		want = image.FormatPlatform(p)
 	}
@@ -158,7 +158,7 @@ func (sharer *Sharer) findShared(ref upstream.Ref, root digest.Digest, platform 
 	if err != nil {
 		return t, err
 	}
-	all = slices.DeleteFunc(all, func(s logs.Sharer) bool { return s.Registry+"/"+s.Repo != ref.Name() })
+	all = slices.DeleteFunc(all, func(s authorlog.Sharer) bool { return s.Registry+"/"+s.Repo != ref.Name() })
 	var fitting []*ledger.Share
 	var have []string
 	for _, s := range all {
@@ -177,11 +177,11 @@ func (sharer *Sharer) findShared(ref upstream.Ref, root digest.Digest, platform 
 	case len(have) > 0:
 		return t, fmt.Errorf("%w: %s is shared for %s, and not for %s", image.ErrNoPlatform, ref, strings.Join(have, ", "), want)
 	default:
-		return t, fmt.Errorf("%w: nobody known to this node shares %s as %s", problem.ErrNotFound, ref, root)
+		return t, fmt.Errorf("%w: nobody known to this node shares %s as %s", errdefs.ErrNotFound, ref, root)
 	}
 	// Who says it of that very tag is heard before who says it of another one.
-	slices.SortStableFunc(all, func(a, b logs.Sharer) int {
-		return cmp.Or(logs.TrueFirst(a.Trusted, b.Trusted), logs.TrueFirst(a.Tag == ref.Tag, b.Tag == ref.Tag))
+	slices.SortStableFunc(all, func(a, b authorlog.Sharer) int {
+		return cmp.Or(authorlog.TrueFirst(a.Trusted, b.Trusted), authorlog.TrueFirst(a.Tag == ref.Tag, b.Tag == ref.Tag))
 	})
 	slices.SortStableFunc(fitting, func(a, b *ledger.Share) int { return cmp.Compare(a.Size, b.Size) })
 	for _, f := range fitting[:min(len(fitting), maxSharersTried)] {
@@ -189,7 +189,7 @@ func (sharer *Sharer) findShared(ref upstream.Ref, root digest.Digest, platform 
 		if err != nil {
 			return nil, err
 		}
-		one := logs.Target{Text: ref.String(), Magnet: &metainfo.Magnet{Infohash: ih}, Ref: image.Ref{Digest: root}, Shared: ref}
+		one := authorlog.Target{Text: ref.String(), Magnet: &metainfo.Magnet{Infohash: ih}, Ref: image.Ref{Digest: root}, Shared: ref}
 		for _, s := range all {
 			if s.Infohash == f.Infohash {
 				one.SharedAt = append(one.SharedAt, store.EntryAt{Author: s.Author, Index: s.Entry})
@@ -244,7 +244,7 @@ func (sharer *Sharer) fromRegistry(ctx context.Context, ref upstream.Ref, d dige
 		}
 	}
 	if err := b.downloadAll(ctx, img); err != nil {
-		return got, fmt.Errorf("fetching %s: %w", ref, problem.SpaceError(err))
+		return got, fmt.Errorf("fetching %s: %w", ref, errdefs.SpaceError(err))
 	}
 	if rest := got.Size - got.BytesFromDisk; rest > 0 {
 		got.Sources = map[string]int64{ref.Host: rest}

@@ -8,9 +8,9 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 
-	"github.com/dockchains/dockchain/node/internal/roomtest"
+	"github.com/dockchains/dockchain/node/internal/nodetest"
 
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -31,11 +31,11 @@ func (sharer *Sharer) says(t *testing.T, n, day int) ledger.AuthorID {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a := roomtest.NewAuthor(t)
+	a := nodetest.NewAuthor(t)
 	if _, err := a.Ledger.Append(t.Context(), a.ID, []ledger.Key{a.Key}, st); err != nil {
 		t.Fatal(err)
 	}
-	roomtest.ImportLog(t, sharer.Ledger, a)
+	nodetest.ImportLog(t, sharer.Ledger, a)
 	if _, err := sharer.Catalog.IndexLog(t.Context(), a.ID, 0, 2); err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +77,7 @@ func TestDecide(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := x.resolve(t.Context(), ref, sharers, 0); !errors.Is(err, problem.ErrUndecided) {
+	if _, _, err := x.resolve(t.Context(), ref, sharers, 0); !errors.Is(err, errdefs.ErrUndecided) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -87,7 +87,7 @@ func TestRecords(t *testing.T) {
 	t.Parallel()
 	x := alone(t)
 	const name = "docker.io/library/postgres:17"
-	now := seededImage{Infohash: roomtest.FakeInfohash, Root: ledgertest.Release("a", "1", 1).Image.Digest}
+	now := seededImage{Infohash: nodetest.FakeInfohash, Root: ledgertest.Release("a", "1", 1).Image.Digest}
 	if err := x.updateRecord(shareEntry{name: name, platform: "linux/arm64", shareRecord: shareRecord{Current: now, Follow: true}}); err != nil {
 		t.Fatal(err)
 	}

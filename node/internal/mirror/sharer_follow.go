@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -68,13 +68,13 @@ func (sharer *Sharer) pollLocked(ctx context.Context, e shareEntry) error {
 		return err
 	}
 	if sharer.Puller.Upstream == nil {
-		return problem.ErrOffline
+		return errdefs.ErrOffline
 	}
-	asking, cancel := context.WithTimeoutCause(ctx, sharer.Transfers.PullConfig.Patience, problem.ErrUpstream)
+	asking, cancel := context.WithTimeoutCause(ctx, sharer.Transfers.PullConfig.Patience, errdefs.ErrUpstream)
 	d, err := sharer.Puller.Upstream.Head(asking, ref)
 	cancel()
 	if err != nil {
-		return problem.UpstreamError(err)
+		return errdefs.UpstreamError(err)
 	}
 	if said, err := sharer.describe(e); err == nil && said.Digest == d.String() {
 		return nil

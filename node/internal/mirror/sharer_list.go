@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -19,7 +19,7 @@ func (sharer *Sharer) Shares(context.Context) ([]Shared, error) {
 	out := []Shared{}
 	for _, e := range all {
 		s, err := sharer.describe(e)
-		if problem.IsNotFound(err) {
+		if errdefs.IsNotFound(err) {
 			continue // it was never signed, or is taken back
 		}
 		if err != nil {
@@ -38,7 +38,7 @@ func (sharer *Sharer) describe(e shareEntry) (Shared, error) {
 	}
 	for _, at := range places {
 		said, err := sharer.Catalog.Shares.At(at, e.name)
-		if problem.IsNotFound(err) {
+		if errdefs.IsNotFound(err) {
 			continue // by another name, or taken back
 		}
 		if err != nil {
@@ -61,7 +61,7 @@ func (sharer *Sharer) describe(e shareEntry) (Shared, error) {
 		_, out.Given = sharer.Seeder.Inventory.Complete(ih)
 		return out, nil
 	}
-	return Shared{}, fmt.Errorf("%w: your log does not say that you share %s", problem.ErrNotFound, e.name)
+	return Shared{}, fmt.Errorf("%w: your log does not say that you share %s", errdefs.ErrNotFound, e.name)
 }
 
 // Unshare ends that an image is given to others, and that its tag is followed. What was signed
@@ -81,7 +81,7 @@ func (sharer *Sharer) Unshare(ctx context.Context, name string) error {
 		return err
 	}
 	if len(all) == 0 {
-		return fmt.Errorf("%w: you do not share %s", problem.ErrNotFound, ref)
+		return fmt.Errorf("%w: you do not share %s", errdefs.ErrNotFound, ref)
 	}
 	var images []seededImage
 	err = kv.MakeRoom(sharer.Store.Sharing(), func(tx kv.Txn) error {

@@ -10,9 +10,9 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
 
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -37,7 +37,7 @@ func (sharer *Sharer) publish(ctx context.Context, b imageDownload, t taggedImag
 	}
 	mapDigest, err := sharer.Seeder.PutBytes(ctx, d.MapBytes)
 	if err == nil {
-		err = problem.SpaceError(sharer.Seeder.RecordTorrent(d))
+		err = errdefs.SpaceError(sharer.Seeder.RecordTorrent(d))
 	}
 	if err != nil {
 		return out, fmt.Errorf("storing the torrent map: %w", err)
@@ -49,9 +49,9 @@ func (sharer *Sharer) publish(ctx context.Context, b imageDownload, t taggedImag
 		err = sharer.Publisher.RetainProposed(t.root.Digest, mapDigest)
 	}
 	if err != nil {
-		return out, problem.SpaceError(err)
+		return out, errdefs.SpaceError(err)
 	}
-	said, p, err := logs.Share(ctx, sharer.Signer, s, req.Way)
+	said, p, err := authorlog.Share(ctx, sharer.Signer, s, req.Way)
 	if err != nil {
 		return out, fmt.Errorf("signing what %s is: %w", b.ref, err)
 	}
@@ -104,7 +104,7 @@ func (sharer *Sharer) OnSigned(ctx context.Context, index uint64) error {
 	}
 	hold, here := sharer.Seeder.Inventory.Complete(ih)
 	if !here {
-		return fmt.Errorf("%w: the content of %s; share it again", problem.ErrNotFound, s.Name())
+		return fmt.Errorf("%w: the content of %s; share it again", errdefs.ErrNotFound, s.Name())
 	}
 	sharer.Seeder.Announce(ctx, ih, hold.Map, p)
 	return nil
@@ -112,7 +112,7 @@ func (sharer *Sharer) OnSigned(ctx context.Context, index uint64) error {
 
 // statement is what the log will say.
 func (sharer *Sharer) statement(ref upstream.Ref, root image.Descriptor, img *image.Image, d *images.DerivedTorrents, mapDigest digest.Digest) *ledger.Share {
-	label := func(key string) string { return logs.FirstNonEmpty(img.Annotations[key], img.Labels[key]) }
+	label := func(key string) string { return authorlog.FirstNonEmpty(img.Annotations[key], img.Labels[key]) }
 	r := ledger.Release{
 		Repo: ref.Repo, Tag: ref.Tag,
 		Image: ledger.Descriptor{MediaType: img.Root.MediaType, Digest: img.Root.Digest, Size: img.Root.Size},

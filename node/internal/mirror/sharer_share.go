@@ -11,8 +11,8 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/typed"
@@ -27,7 +27,7 @@ type ShareRequest struct {
 	AllPlatforms bool   `json:"all_platforms,omitempty"` // shares all platforms
 	// FromPrivate shares in an open network although a layer is known only from a private one.
 	FromPrivate bool `json:"from_private,omitempty"`
-	logs.Way
+	authorlog.Way
 }
 
 // Shared is an image of another registry that this node shares.
@@ -95,7 +95,7 @@ func (sharer *Sharer) share(ctx context.Context, ref upstream.Ref, req ShareRequ
 		return Shared{}, err
 	}
 	if err := b.downloadAll(ctx, t.img); err != nil {
-		return Shared{}, fmt.Errorf("fetching %s: %w", ref, problem.SpaceError(err))
+		return Shared{}, fmt.Errorf("fetching %s: %w", ref, errdefs.SpaceError(err))
 	}
 	if err := image.CheckLayers(ctx, t.img.Root, sharer.Seeder.ReadDocument); err != nil {
 		return Shared{}, err
@@ -115,9 +115,9 @@ func (sharer *Sharer) parseTag(name string) (upstream.Ref, error) {
 	case err != nil:
 		return ref, err
 	case !ok:
-		return ref, fmt.Errorf("%w: %s is not an image of another registry; to publish your own, use dockchain publish", problem.ErrBadRequest, name)
+		return ref, fmt.Errorf("%w: %s is not an image of another registry; to publish your own, use dockchain publish", errdefs.ErrBadRequest, name)
 	case ref.Tag == "":
-		return ref, fmt.Errorf("%w: share a tag, not a digest: %s", problem.ErrBadRequest, name)
+		return ref, fmt.Errorf("%w: share a tag, not a digest: %s", errdefs.ErrBadRequest, name)
 	}
 	return ref, nil
 }
@@ -125,11 +125,11 @@ func (sharer *Sharer) parseTag(name string) (upstream.Ref, error) {
 // queryTag asks the registry what a tag is, and whether it gives that to anybody.
 func (sharer *Sharer) queryTag(ctx context.Context, ref upstream.Ref) (root image.Descriptor, err error) {
 	if sharer.Net == nil {
-		return root, problem.ErrOffline
+		return root, errdefs.ErrOffline
 	}
 	ref.Digest, err = sharer.Puller.DigestOf(ctx, ref)
-	if errors.Is(err, problem.ErrUpstreamDenied) { // Docker Hub says the same of names that it does not know
-		return root, fmt.Errorf("%w, or does not exist: %v", problem.ErrNotOpen, err) //nolint:errorlint // a login would not help
+	if errors.Is(err, errdefs.ErrUpstreamDenied) { // Docker Hub says the same of names that it does not know
+		return root, fmt.Errorf("%w, or does not exist: %v", errdefs.ErrNotOpen, err) //nolint:errorlint // a login would not help
 	}
 	if err != nil {
 		return root, err
@@ -137,14 +137,14 @@ func (sharer *Sharer) queryTag(ctx context.Context, ref upstream.Ref) (root imag
 	ref.Tag = ""
 	registry, ok := sharer.Puller.Upstream.(visibilitySource)
 	if !ok {
-		return root, problem.ErrOffline
+		return root, errdefs.ErrOffline
 	}
 	open, err := registry.IsOpen(ctx, ref)
 	if err != nil {
-		return root, fmt.Errorf("cannot check whether the image is public: %w", problem.UpstreamError(err))
+		return root, fmt.Errorf("cannot check whether the image is public: %w", errdefs.UpstreamError(err))
 	}
 	if !open {
-		return root, problem.ErrNotOpen
+		return root, errdefs.ErrNotOpen
 	}
 	return sharer.Puller.Document(ctx, ref)
 }
@@ -176,7 +176,7 @@ func (b *imageDownload) selectImage(ctx context.Context, root image.Descriptor, 
 	if req.Platform != "" {
 		var err error
 		if want, err = image.ParsePlatform(typed.Word(req.Platform)); err != nil {
-			return t, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+			return t, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 		}
 	}
 	if !req.AllPlatforms && (image.IsIndex(root.MediaType) || req.Platform != "") {

@@ -8,7 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger/cosign"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -33,7 +33,7 @@ const (
 func (s *SignatureFinder) CosignSignatures(ctx context.Context, repository string, d digest.Digest) ([]cosign.Signature, error) {
 	ref, err := upstream.ParseRef(repository + "@" + d.String())
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	last := s.loadRecord(ref)
 	now := s.Now()
@@ -66,10 +66,10 @@ func (s *SignatureFinder) CosignSignatures(ctx context.Context, repository strin
 func (s *SignatureFinder) searchSignatures(ctx context.Context, ref upstream.Ref, last signatureRecord) (signatureRecord, error) {
 	registry := s.registry
 	if registry == nil {
-		return newSignatureRecord(), problem.ErrOffline
+		return newSignatureRecord(), errdefs.ErrOffline
 	}
 	if s.cooldown.Active(ref.Host, time.Now()) {
-		return newSignatureRecord(), fmt.Errorf("%w: %s did not answer a moment ago", problem.ErrUpstream, ref.Host)
+		return newSignatureRecord(), fmt.Errorf("%w: %s did not answer a moment ago", errdefs.ErrUpstream, ref.Host)
 	}
 	task, leave, err := s.searches.Join(ref.String(),
 		func() *signatureSearch { return newSignatureSearch(s, registry, ref, last) },
@@ -84,7 +84,7 @@ func (s *SignatureFinder) searchSignatures(ctx context.Context, ref upstream.Ref
 			s.cooldown.Set(ref.Host, time.Now().Add(signatureCooldown))
 			found := task.Value.snapshot()
 			s.mergeRecord(ref, last, found)
-			return found, fmt.Errorf("%w: %s does not answer", problem.ErrUpstream, ref.Host)
+			return found, fmt.Errorf("%w: %s does not answer", errdefs.ErrUpstream, ref.Host)
 		}
 		select {
 		case <-task.Done:

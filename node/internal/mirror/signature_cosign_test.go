@@ -19,7 +19,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger/cosign"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 const bundleType = "application/vnd.dev.sigstore.bundle.v0.3+json"
@@ -172,7 +172,7 @@ func TestCosignSignaturesOfSilentRegistry(t *testing.T) {
 	if n := r.times(".sig"); n > 3 {
 		t.Errorf("it is asked %d times", n)
 	}
-	if _, err := x.CosignSignatures(t.Context(), repository, digest.FromString("another")); !errors.Is(err, problem.ErrUpstream) {
+	if _, err := x.CosignSignatures(t.Context(), repository, digest.FromString("another")); !errors.Is(err, errdefs.ErrUpstream) {
 		t.Errorf("of an image that it was never asked about: %v", err)
 	}
 }

@@ -11,8 +11,8 @@ import (
 
 	"github.com/dockchains/dockchain/ledger/cosign"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -83,14 +83,14 @@ func (s *SignatureFinder) queryNeighbours(ctx context.Context, ref upstream.Ref,
 func decodeSignaturesResponse(b []byte, d digest.Digest) ([]cosign.Signature, error) {
 	var a signaturesResponse
 	if len(b) > MaxSignaturesResponse {
-		return nil, fmt.Errorf("%w: %d bytes of signatures", problem.ErrMalformed, len(b))
+		return nil, fmt.Errorf("%w: %d bytes of signatures", errdefs.ErrMalformed, len(b))
 	}
 	if err := peers.DecodeStrict(b, &a); err != nil {
 		return nil, err
 	}
 	for _, one := range a.Signatures {
 		if len(one.Payload) > cosign.MaxPayload || !one.Names(d) {
-			return nil, fmt.Errorf("%w: a signature of something else", problem.ErrMalformed)
+			return nil, fmt.Errorf("%w: a signature of something else", errdefs.ErrMalformed)
 		}
 	}
 	return a.Signatures, nil
@@ -103,7 +103,7 @@ func (s *SignatureFinder) HandleSignatures(_ context.Context, from peer.ID, req 
 		return nil, err
 	}
 	if err := image.CheckDigest(q.Digest); err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	a := signaturesResponse{Signatures: []cosign.Signature{}}
 	if s.site == nil || !s.site.IsNeighbour(from) {

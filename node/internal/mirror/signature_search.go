@@ -15,8 +15,8 @@ import (
 
 	"github.com/dockchains/dockchain/ledger/cosign"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -31,7 +31,7 @@ type Registry interface {
 // maxSignatureBytes bounds the documents of the signatures of one image, in bytes.
 const maxSignatureBytes = 32 << 20
 
-var errSignaturesTooLarge = fmt.Errorf("%w: the signatures of an image have more than %d bytes", problem.ErrUpstream, maxSignatureBytes)
+var errSignaturesTooLarge = fmt.Errorf("%w: the signatures of an image have more than %d bytes", errdefs.ErrUpstream, maxSignatureBytes)
 
 // signatureSearch asks a registry for the signatures of an image, where cosign and others leave them:
 //
@@ -121,7 +121,7 @@ func (s *signatureSearch) recordError(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.err == nil {
-		s.err = problem.UpstreamError(err)
+		s.err = errdefs.UpstreamError(err)
 	}
 }
 

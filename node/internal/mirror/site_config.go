@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/dockchains/dockchain/internal/passphrase"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -78,7 +78,7 @@ func (c Config) Validate() error {
 	case n > maxName || !utf8.ValidString(c.Name) || strings.ContainsFunc(c.Name, unicode.IsControl):
 		return fmt.Errorf("the name has %d characters: use 1 to %d that are readable", n, maxName)
 	case c.Name != "" && c.SecretFile == "" && c.NetworkSecret == "":
-		return fmt.Errorf("%w: %q is only a name, which anybody could use; add --site-secret FILE", problem.ErrSiteSecret, c.Name)
+		return fmt.Errorf("%w: %q is only a name, which anybody could use; add --site-secret FILE", errdefs.ErrSiteSecret, c.Name)
 	case c.Name == "" && c.SecretFile != "":
 		return errors.New("a secret without the name of its site: add --site NAME")
 	case c.LoginValid > MaxLoginValid:
@@ -92,14 +92,14 @@ func (c Config) Validate() error {
 func readSecret(name string) ([]byte, error) {
 	text, err := typed.ReadFile(name, maxSecret)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrSiteSecret, err)
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrSiteSecret, err)
 	}
 	text = []byte(passphrase.Normalize(string(text)))
 	switch n := utf8.RuneCount(text); {
 	case n == 0:
-		return nil, fmt.Errorf("%w: %s is empty", problem.ErrSiteSecret, name)
+		return nil, fmt.Errorf("%w: %s is empty", errdefs.ErrSiteSecret, name)
 	case n < minSecret:
-		return nil, fmt.Errorf("%w: %s has %d characters, which can be guessed; use at least %d", problem.ErrSiteSecret, name, n, minSecret)
+		return nil, fmt.Errorf("%w: %s has %d characters, which can be guessed; use at least %d", errdefs.ErrSiteSecret, name, n, minSecret)
 	}
 	return text, nil
 }

@@ -21,9 +21,9 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/domains"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/logs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -86,10 +86,10 @@ func newVillage(t *testing.T, seed uint64, n, size int) *village {
 		d := &domains.Domains{Net: m, Blobs: store}
 		log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug})).With("me", m.id)
 		m.site = &Site{
-			Room: &Room{Room: &images.Room{Room: &logs.Room{Domains: d, Transfers: &transfers.Transfers{}}}}, Network: m, log: log,
+			Room: &Room{Room: &images.Room{Room: &authorlog.Room{Domains: d, Transfers: &transfers.Transfers{}}}}, Network: m, log: log,
 			wants: map[digest.Digest]*Want{}, uploads: map[digest.Digest]map[peer.ID]int{},
 		}
-		m.site.Validator, m.site.Puller = &logs.Validator{}, &Puller{Room: m.site.Room}
+		m.site.Validator, m.site.Puller = &authorlog.Validator{}, &Puller{Room: m.site.Room}
 		if m.site.members, err = newMemberSet(Config{}, "test"); err != nil {
 			t.Fatal(err)
 		}

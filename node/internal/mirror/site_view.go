@@ -12,8 +12,8 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -56,7 +56,7 @@ type RateLimit struct {
 }
 
 // errNoSite: nobody else can be asked.
-var errNoSite = fmt.Errorf("%w: this node is not running, or is in no site with a secret: dockchain run --site NAME --site-secret FILE", problem.ErrBadRequest)
+var errNoSite = fmt.Errorf("%w: this node is not running, or is in no site with a secret: dockchain run --site NAME --site-secret FILE", errdefs.ErrBadRequest)
 
 // SitePulls lists what clients pulled through the members of the site, the newest first, and who did
 // not answer.
@@ -212,7 +212,7 @@ func (s *Site) HandleView(ctx context.Context, from peer.ID, req []byte) ([]byte
 		return nil, err
 	}
 	if !s.HasSecret() || !s.IsMember(from) {
-		return nil, problem.ErrNotFound
+		return nil, errdefs.ErrNotFound
 	}
 	a := viewResponse{Name: s.localMember().Name}
 	switch q.Kind {

@@ -12,9 +12,9 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
-	"github.com/dockchains/dockchain/node/internal/roomtest"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -22,7 +22,7 @@ import (
 func visited(t *testing.T, s *Site, machine, tag string) {
 	t.Helper()
 	var err error
-	if s.Transfers, err = transfers.New(roomtest.Domains(t), transfers.PullConfig{}, roomtest.DiscardLogger); err != nil {
+	if s.Transfers, err = transfers.New(nodetest.Domains(t), transfers.PullConfig{}, nodetest.DiscardLogger); err != nil {
 		t.Fatal(err)
 	}
 	s.cfg.Machine = machine
@@ -78,10 +78,10 @@ func TestSiteView(t *testing.T) {
 	if len(c.asked["x"]) > 0 {
 		t.Error("a stranger is asked")
 	}
-	if _, err := b.HandleView(t.Context(), "x", peers.Encode(viewRequest{Kind: viewPulls})); !errors.Is(err, problem.ErrNotFound) {
+	if _, err := b.HandleView(t.Context(), "x", peers.Encode(viewRequest{Kind: viewPulls})); !errors.Is(err, errdefs.ErrNotFound) {
 		t.Errorf("a stranger is told: %v", err)
 	}
-	if _, _, err := stranger.SitePulls(t.Context(), transfers.PullsRequest{}); !errors.Is(err, problem.ErrBadRequest) {
+	if _, _, err := stranger.SitePulls(t.Context(), transfers.PullsRequest{}); !errors.Is(err, errdefs.ErrBadRequest) {
 		t.Errorf("a node without a site says %v", err)
 	}
 }
@@ -117,7 +117,7 @@ func TestViewIsChecked(t *testing.T) {
 		`{"registries":[{"registry":"a","pulls":1}]}`:                    {Kind: viewStats, Daily: true},
 		`{"registries":[{"registry":"\u0007","pulls":1}]}`:               {Kind: viewStats},
 	} {
-		if a, err := decodeViewResponse([]byte(said), q); !errors.Is(err, problem.ErrMalformed) {
+		if a, err := decodeViewResponse([]byte(said), q); !errors.Is(err, errdefs.ErrMalformed) {
 			t.Errorf("%.80s is read as %+v, %v", said, a, err)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -54,10 +54,10 @@ type viewResponse struct {
 
 func decodeViewRequest(b []byte) (q viewRequest, err error) {
 	if err := json.Unmarshal(b, &q); err != nil {
-		return q, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+		return q, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	if q.Kind != viewPulls && q.Kind != viewStats && q.Kind != viewStatus || q.Limit < 0 || q.Limit > transfers.MaxPulls {
-		return q, fmt.Errorf("%w: no question of a member", problem.ErrMalformed)
+		return q, fmt.Errorf("%w: no question of a member", errdefs.ErrMalformed)
 	}
 	return q, nil
 }
@@ -66,13 +66,13 @@ func decodeViewRequest(b []byte) (q viewRequest, err error) {
 // length, and its figures can be added up.
 func decodeViewResponse(b []byte, q viewRequest) (a viewResponse, err error) {
 	bad := func(what string) (viewResponse, error) {
-		return viewResponse{}, fmt.Errorf("%w: a member says %s", problem.ErrMalformed, what)
+		return viewResponse{}, fmt.Errorf("%w: a member says %s", errdefs.ErrMalformed, what)
 	}
 	if len(b) > MaxViewResponse {
 		return bad("too much")
 	}
 	if err := json.Unmarshal(b, &a); err != nil {
-		return viewResponse{}, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+		return viewResponse{}, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	a.Name = cleanText(a.Name, maxHostname)
 	switch q.Kind {

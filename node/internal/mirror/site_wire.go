@@ -10,8 +10,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 )
 
 // What a node has of a blob.
@@ -40,7 +40,7 @@ func decodeSeekRequest(b []byte) (seekRequest, error) {
 		return q, err
 	}
 	if err := image.CheckDigest(q.Digest); err != nil || q.Offset < probeOffset {
-		return q, fmt.Errorf("%w: no question for a blob", problem.ErrMalformed)
+		return q, fmt.Errorf("%w: no question for a blob", errdefs.ErrMalformed)
 	}
 	return q, nil
 }
@@ -54,7 +54,7 @@ func decodeSeekResponse(b []byte) (seekResponse, error) {
 	case blobComplete, blobDownloading, blobSeeking, blobAbsent:
 		return a, nil
 	}
-	return a, fmt.Errorf("%w: a state that there is not", problem.ErrMalformed)
+	return a, fmt.Errorf("%w: a state that there is not", errdefs.ErrMalformed)
 }
 
 // downloadRequest begins a stream.
@@ -107,7 +107,7 @@ func readLine(r *bufio.Reader) ([]byte, error) {
 			return line, err
 		}
 	}
-	return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, errLongLine)
+	return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, errLongLine)
 }
 
 func decodeDownloadRequest(line []byte) (downloadRequest, error) {
@@ -116,7 +116,7 @@ func decodeDownloadRequest(line []byte) (downloadRequest, error) {
 		return q, err
 	}
 	if err := image.CheckDigest(q.Digest); err != nil || q.From < 0 {
-		return q, fmt.Errorf("%w: no request for a blob", problem.ErrMalformed)
+		return q, fmt.Errorf("%w: no request for a blob", errdefs.ErrMalformed)
 	}
 	return q, nil
 }
@@ -127,20 +127,20 @@ func decodeDownloadResponse(line []byte) (downloadHeader, error) {
 		return downloadHeader{}, err
 	}
 	if a.Size < 0 || len(a.Redirects) > maxDownloaders {
-		return downloadHeader{}, fmt.Errorf("%w: no answer about a blob", problem.ErrMalformed)
+		return downloadHeader{}, fmt.Errorf("%w: no answer about a blob", errdefs.ErrMalformed)
 	}
 	t := downloadHeader{size: a.Size}
 	for _, s := range a.Redirects {
 		p, err := peer.Decode(s)
 		if err != nil {
-			return downloadHeader{}, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+			return downloadHeader{}, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 		}
 		t.redirects = append(t.redirects, p)
 	}
 	if a.Origin != "" {
 		p, err := peer.Decode(a.Origin)
 		if err != nil {
-			return downloadHeader{}, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+			return downloadHeader{}, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 		}
 		t.origin = p
 	}

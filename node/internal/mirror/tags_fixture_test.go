@@ -15,11 +15,11 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/domains"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
-	"github.com/dockchains/dockchain/node/internal/roomtest"
+	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -140,7 +140,7 @@ func (n *node) Document(ctx context.Context, ref upstream.Ref) (image.Descriptor
 	if ref.Digest == "" {
 		d, err := r.Head(ctx, ref)
 		if err != nil {
-			return image.Descriptor{}, problem.UpstreamError(err)
+			return image.Descriptor{}, errdefs.UpstreamError(err)
 		}
 		ref.Digest = d
 	}
@@ -175,8 +175,8 @@ func world(t testing.TB, n int, r *registry) []*node {
 		}
 		x := &node{net: &directNet{id: peer.ID(fmt.Sprintf("node %d", i)), all: all}}
 		d := &domains.Domains{Net: x.net, Blobs: b}
-		on := &Room{Room: &images.Room{Room: &logs.Room{Domains: d, Transfers: &transfers.Transfers{PullConfig: transfers.PullConfig{}.Filled()}}}}
-		x.Tags = NewTags(on, x, x, r, &kv.Mem{}, roomtest.DiscardLogger)
+		on := &Room{Room: &images.Room{Room: &authorlog.Room{Domains: d, Transfers: &transfers.Transfers{PullConfig: transfers.PullConfig{}.Filled()}}}}
+		x.Tags = NewTags(on, x, x, r, &kv.Mem{}, nodetest.DiscardLogger)
 		x.Trusted = func(string) (*TagRecord, string) { return nil, "" }
 		all[x.net.id] = x
 		nodes = append(nodes, x)

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"net/url"
 
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -19,14 +19,14 @@ type tagLister interface {
 func (ts *Tags) List(ctx context.Context, name string, query url.Values) (tags []string, next url.Values, err error) {
 	ref, err := upstream.ParseRef(name)
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return nil, nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	u, ok := ts.registries.(tagLister)
 	if !ok {
-		return nil, nil, problem.ErrOffline
+		return nil, nil, errdefs.ErrOffline
 	}
 	if tags, next, err = u.Tags(ctx, ref, query); err != nil {
-		return nil, nil, problem.UpstreamError(err)
+		return nil, nil, errdefs.UpstreamError(err)
 	}
 	return tags, next, nil
 }

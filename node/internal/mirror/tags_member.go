@@ -12,8 +12,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -154,7 +154,7 @@ func (ts *Tags) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
 	if !ts.site.IsMember(from) || !ts.isPublic(ctx, ref) {
-		return nil, problem.ErrNotFound
+		return nil, errdefs.ErrNotFound
 	}
 	if _, fresh := ts.fresh(ref); ask && !fresh {
 		ts.queryForMember(ctx, ref)

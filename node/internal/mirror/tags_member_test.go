@@ -6,8 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -58,17 +58,17 @@ func TestOnlyMembers(t *testing.T) {
 		question := peers.Encode(tagRequest{Ref: canonicalTag(app)})
 		told := func() bool {
 			_, err := a.HandleTag(t.Context(), b.net.id, question)
-			if err != nil && !errors.Is(err, problem.ErrNotFound) {
+			if err != nil && !errors.Is(err, errdefs.ErrNotFound) {
 				t.Error(err)
 			}
 			return err == nil
 		}
 		a.strange = true
-		if b.fails(t, app, problem.ErrUpstream); told() {
+		if b.fails(t, app, errdefs.ErrUpstream); told() {
 			t.Error("a stranger is told of a tag")
 		}
 		a.strange, r.closed = false, true
-		if b.fails(t, app, problem.ErrUpstream); told() {
+		if b.fails(t, app, errdefs.ErrUpstream); told() {
 			t.Error("a member is told of a tag that is not for anybody")
 		}
 		if r.closed = false; !told() {

@@ -12,7 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -57,7 +57,7 @@ type querySlot struct {
 // startQuery begins to ask the registry, or joins those who are about to. It goes on when all have left.
 func (ts *Tags) startQuery(ref upstream.Ref) (q *queryTask, leave func(), err error) {
 	if ts.registries == nil {
-		return nil, nil, problem.ErrOffline
+		return nil, nil, errdefs.ErrOffline
 	}
 	ts.queue.mu.Lock()
 	defer ts.queue.mu.Unlock()
@@ -165,7 +165,7 @@ func (ts *Tags) coalesce(ctx context.Context, q *tagQuery) {
 
 // isBusy reports whether a registry that is there may say more if it gets the time.
 func isBusy(ctx context.Context, err error) bool {
-	return err != nil && ctx.Err() == nil && !isRefusal(err) && !upstream.IsAway(err) && !errors.Is(err, problem.ErrNoSpace)
+	return err != nil && ctx.Err() == nil && !isRefusal(err) && !upstream.IsAway(err) && !errors.Is(err, errdefs.ErrNoSpace)
 }
 
 // queryOnce asks by HEAD first, which registries do not count, and for the document only if it is
@@ -175,7 +175,7 @@ func (ts *Tags) queryOnce(ctx context.Context, t *querySlot, q *tagQuery) (err e
 	if q.byTag != t.task {
 		d, err := ts.head(ctx, q)
 		if err != nil {
-			return problem.UpstreamError(err)
+			return errdefs.UpstreamError(err)
 		}
 		if q.hasLast && d == q.last.Root.Digest {
 			q.root = q.last.Root
@@ -223,7 +223,7 @@ func (ts *Tags) recordResult(ctx context.Context, t *querySlot, q *tagQuery, err
 	case errors.Is(ctx.Err(), context.Canceled): // nobody waits, or the node stops
 	case upstream.IsAway(err):
 		if ctx.Err() != nil {
-			err = problem.UpstreamError(fmt.Errorf("%w: %s does not answer", upstream.ErrUnreachable, q.ref.Host))
+			err = errdefs.UpstreamError(fmt.Errorf("%w: %s does not answer", upstream.ErrUnreachable, q.ref.Host))
 		}
 		ts.markUnreachable(q.ref, q.at, err)
 	default:

@@ -10,8 +10,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -58,7 +58,7 @@ func (ts *Tags) cachedWithin(ref upstream.Ref, age time.Duration) (TagRecord, bo
 
 // recentFromRegistry asks the registry, once for all who want to know at the same time.
 func (ts *Tags) recentFromRegistry(ctx context.Context, ref upstream.Ref, age time.Duration) (TagRecord, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, recentTimeout, fmt.Errorf("%w: %s does not answer", problem.ErrUpstream, ref.Host))
+	ctx, cancel := context.WithTimeoutCause(ctx, recentTimeout, fmt.Errorf("%w: %s does not answer", errdefs.ErrUpstream, ref.Host))
 	defer cancel()
 	unlock, err := ts.recent.Lock(ctx, canonicalTag(ref))
 	if err != nil {
@@ -84,7 +84,7 @@ func (ts *Tags) recentFromMember(ctx context.Context, p peer.ID, ref upstream.Re
 		return TagRecord{}, err
 	}
 	if said.Root == nil {
-		return TagRecord{}, problem.UpstreamError(&upstream.RateError{Until: ts.Now().Add(time.Duration(said.RetryAfter) * time.Millisecond)})
+		return TagRecord{}, errdefs.UpstreamError(&upstream.RateError{Until: ts.Now().Add(time.Duration(said.RetryAfter) * time.Millisecond)})
 	}
 	a := TagRecord{Root: *said.Root, Checked: ts.Now().Add(-time.Duration(said.Age) * time.Millisecond).UTC(), FromMember: p.String()}
 	if last, ok := ts.Cached(ref); ok && last.Checked.After(a.Checked) && !last.Checked.After(ts.Now()) {
@@ -102,10 +102,10 @@ func decodeRecentResponse(b []byte) (a recentResponse, err error) {
 		err = image.CheckDescriptor(*a.Root)
 	}
 	if err != nil {
-		return a, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+		return a, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	if a.Age < 0 || a.Age > maxAge.Milliseconds() || a.Root == nil && a.RetryAfter <= 0 {
-		return a, fmt.Errorf("%w: no answer for a tag", problem.ErrMalformed)
+		return a, fmt.Errorf("%w: no answer for a tag", errdefs.ErrMalformed)
 	}
 	a.RetryAfter = min(a.RetryAfter, maxRetryAfter.Milliseconds())
 	return a, nil
@@ -114,10 +114,10 @@ func decodeRecentResponse(b []byte) (a recentResponse, err error) {
 func decodeRecentRequest(b []byte) (ref upstream.Ref, age time.Duration, err error) {
 	var q recentRequest
 	if err := json.Unmarshal(b, &q); err != nil {
-		return ref, 0, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+		return ref, 0, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	if ref, err = upstream.ParseRef(q.Ref); err != nil || ref.Tag == "" || q.Age <= 0 || q.Age > maxAge.Milliseconds() {
-		return ref, 0, fmt.Errorf("%w: no question for a tag", problem.ErrMalformed)
+		return ref, 0, fmt.Errorf("%w: no question for a tag", errdefs.ErrMalformed)
 	}
 	return ref, time.Duration(q.Age) * time.Millisecond, nil
 }
@@ -129,14 +129,14 @@ func (ts *Tags) HandleRecent(ctx context.Context, from peer.ID, req []byte) ([]b
 		return nil, err
 	}
 	if !ts.MayDisclose(ctx, from, ref) {
-		return nil, problem.ErrNotFound
+		return nil, errdefs.ErrNotFound
 	}
 	a, err := ts.recentFromRegistry(ctx, ref, age)
 	if limit, ok := errors.AsType[*upstream.RateError](err); ok && !limit.Busy {
 		return peers.Encode(recentResponse{RetryAfter: max(1, limit.Until.Sub(ts.Now()).Milliseconds())}), nil
 	}
 	if err != nil {
-		return nil, problem.ErrNotFound // the member's own way to the registry may be better
+		return nil, errdefs.ErrNotFound // the member's own way to the registry may be better
 	}
 	ts.site.ShareWithMembers(a.Root.Digest)
 	root := image.Descriptor{MediaType: a.Root.MediaType, Digest: a.Root.Digest, Size: a.Root.Size}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -89,7 +89,7 @@ func (ts *Tags) awaitResponse(ctx context.Context, q *queryTask, within time.Dur
 // isDefinitive reports whether a registry said what counts: also that there is no such image,
 // or that it refuses it. Trouble of this node is none of the registry's.
 func isDefinitive(q *queryTask) bool {
-	return q.IsDone() && (q.Err == nil || isRefusal(q.Err) || errors.Is(q.Err, problem.ErrNoSpace))
+	return q.IsDone() && (q.Err == nil || isRefusal(q.Err) || errors.Is(q.Err, errdefs.ErrNoSpace))
 }
 
 func isRefusal(err error) bool {

@@ -12,7 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -79,7 +79,7 @@ func TestWhatItIsNow(t *testing.T) {
 		}
 		// It is gone, so no older answer serves.
 		r.set(func(r *registry) { r.fails = refuses })
-		x.fails(t, app, problem.ErrUpstream)
+		x.fails(t, app, errdefs.ErrUpstream)
 	})
 }
 
@@ -165,13 +165,13 @@ func TestAway(t *testing.T) {
 			if _, took := x.pull(t, app, "one"); took > 10*time.Second {
 				t.Errorf("%s: the first pull took %v", name, took)
 			}
-			x.fails(t, other, problem.ErrUpstream)
+			x.fails(t, other, errdefs.ErrUpstream)
 			for range 60 {
 				time.Sleep(5 * time.Second)
 				if got, took := x.pull(t, app, "one"); took > recoveryTimeout || got.Stale.IsZero() {
 					t.Fatalf("%s: %v after %v", name, got, took)
 				}
-				if took := x.fails(t, other, problem.ErrUpstream); took > time.Second {
+				if took := x.fails(t, other, errdefs.ErrUpstream); took > time.Second {
 					t.Fatalf("%s: it failed after %v", name, took)
 				}
 			}
@@ -230,7 +230,7 @@ func TestPeople(t *testing.T) {
 		other.Tag = "2.0"
 		r.set(func(r *registry) { r.means, r.fails = "two", refuses })
 		x.pull(t, app, "one")
-		x.fails(t, other, problem.ErrUpstream)
+		x.fails(t, other, errdefs.ErrUpstream)
 		x.pullConfig.TrustPeople = true
 		if got, _ := x.pull(t, app, "one"); len(got.People) > 0 {
 			t.Errorf("what they said before: %+v", got)

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -47,7 +47,7 @@ func (ts *Tags) trustedRecord(tag string) (*TagRecord, string) {
 // withSharersHint adds to the trouble with a registry that cannot be asked who says what the tag was:
 // people can then ask for a digest.
 func (ts *Tags) withSharersHint(ctx context.Context, ref upstream.Ref, err error) error {
-	if err == nil || ctx.Err() != nil || isRefusal(err) || errors.Is(err, problem.ErrNoSpace) || errors.Is(err, problem.ErrNotFound) {
+	if err == nil || ctx.Err() != nil || isRefusal(err) || errors.Is(err, errdefs.ErrNoSpace) || errors.Is(err, errdefs.ErrNotFound) {
 		return err
 	}
 	agreed, said := ts.Trusted(canonicalTag(ref))

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -35,7 +35,7 @@ func decodeTagRequest(b []byte) (ref upstream.Ref, ask bool, err error) {
 	}
 	ref, err = upstream.ParseRef(q.Ref)
 	if err != nil || ref.Tag == "" {
-		return ref, false, fmt.Errorf("%w: no question for a tag", problem.ErrMalformed)
+		return ref, false, fmt.Errorf("%w: no question for a tag", errdefs.ErrMalformed)
 	}
 	return ref, q.Refresh, nil
 }
@@ -47,13 +47,13 @@ func decodeTagResponse(b []byte) (root image.Descriptor, age time.Duration, err 
 		return root, 0, err
 	}
 	if a.Age < 0 || a.Age > maxAge.Milliseconds() {
-		return root, 0, fmt.Errorf("%w: an answer of %d ms ago", problem.ErrMalformed, a.Age)
+		return root, 0, fmt.Errorf("%w: an answer of %d ms ago", errdefs.ErrMalformed, a.Age)
 	}
 	if a.Root == nil {
 		return root, 0, nil
 	}
 	if err := image.CheckDescriptor(*a.Root); err != nil {
-		return root, 0, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+		return root, 0, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	return *a.Root, time.Duration(a.Age) * time.Millisecond, nil
 }

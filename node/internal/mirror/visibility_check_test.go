@@ -10,7 +10,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/roomtest"
+	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
 func newPuller(t *testing.T) *Puller {
@@ -52,7 +52,7 @@ func TestWhatIsShared(t *testing.T) {
 	app, secret := x.holds(t, public, "base", "app"), x.holds(t, private, "base", "secret")
 	shares := func(when string, want ...digest.Digest) {
 		t.Helper()
-		again, err := NewSite(x.Room, Config{}, roomtest.DiscardLogger)
+		again, err := NewSite(x.Room, Config{}, nodetest.DiscardLogger)
 		x.Site.SaveShared()
 		if err == nil {
 			err = again.LoadShared()
@@ -108,7 +108,7 @@ func TestWhatIsInner(t *testing.T) {
 	}
 	gives(false)
 	x.Site.SaveShared()
-	again, err := NewSite(x.Room, Config{}, roomtest.DiscardLogger)
+	again, err := NewSite(x.Room, Config{}, nodetest.DiscardLogger)
 	if err == nil {
 		again.Network = x.Site.Network
 		err = again.LoadShared()

@@ -12,8 +12,8 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/problem"
 )
 
 // authorItem is the most urgent news of an author's repository, nil where there is none.
@@ -66,7 +66,7 @@ type imageStatus struct {
 func (n *News) statusOf(ctx context.Context, repo images.Repo, h *localImage) (s imageStatus, err error) {
 	s.image = h
 	rec, err := n.Catalog.Resolve(ctx, repo.Author, repo.Name, h.tag)
-	if problem.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
+	if errdefs.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
 		s.revokedReason, err = n.revokedReason(ctx, repo, h)
 		return s, err
 	}
@@ -182,7 +182,7 @@ func (n *News) newerItem(ctx context.Context, repo images.Repo, list []*localIma
 			continue
 		}
 		rec, err := n.Catalog.Resolve(ctx, repo.Author, repo.Name, tag)
-		if problem.IsNotFound(err) {
+		if errdefs.IsNotFound(err) {
 			continue
 		}
 		if err != nil {

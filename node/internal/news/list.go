@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/problem"
 )
 
 // News lists what there is, and waits for more where that is wanted.
@@ -100,7 +100,7 @@ func (n *News) ReadNews(_ context.Context, id string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%w: there is no news with the id %.100q", problem.ErrNotFound, id)
+	return fmt.Errorf("%w: there is no news with the id %.100q", errdefs.ErrNotFound, id)
 }
 
 // MuteNews leaves a repository out, or takes it in again.
@@ -110,7 +110,7 @@ func (n *News) MuteNews(ctx context.Context, name string, on bool) error {
 		return err
 	}
 	if !on && !n.state.isMuted(repo) {
-		return fmt.Errorf("%w: %s is not muted", problem.ErrNotFound, n.nameOf(repo))
+		return fmt.Errorf("%w: %s is not muted", errdefs.ErrNotFound, n.nameOf(repo))
 	}
 	if err := n.state.mute(repo, on); err != nil {
 		return err
@@ -142,7 +142,7 @@ func (n *News) parseRepo(name string) (repo images.Repo, err error) {
 	}
 	t, err := n.Catalog.ParseTarget(name)
 	if err == nil && t.Magnet != nil {
-		err = fmt.Errorf("%w: name a repository, such as alice/app", problem.ErrBadRequest)
+		err = fmt.Errorf("%w: name a repository, such as alice/app", errdefs.ErrBadRequest)
 	}
 	return images.Repo{Author: t.Author, Name: t.Ref.Repo}, err
 }

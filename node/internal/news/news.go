@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/keeping"
+	"github.com/dockchains/dockchain/node/internal/retention"
 	"github.com/dockchains/dockchain/node/journal/forward"
 	"github.com/dockchains/dockchain/node/journal/tally"
 )
@@ -60,7 +60,7 @@ type Sources struct {
 
 // News works out what there is. Its methods may be called concurrently.
 type News struct {
-	*keeping.Room
+	*retention.Room
 	cfg     Config
 	Sources // set before Run
 	log     *slog.Logger
@@ -88,7 +88,7 @@ type finding struct {
 }
 
 // New reads what was reported, read and muted. It asks nobody yet.
-func New(r *keeping.Room, cfg Config, src Sources, log *slog.Logger) (*News, error) {
+func New(r *retention.Room, cfg Config, src Sources, log *slog.Logger) (*News, error) {
 	if cfg.From == "" {
 		cfg.From = FromLocal
 	}

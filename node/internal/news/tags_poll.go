@@ -12,8 +12,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -170,10 +170,10 @@ func (n *News) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte,
 	}
 	ref, err := upstream.ParseRef(q.Ref)
 	if err != nil || ref.Tag == "" {
-		return nil, fmt.Errorf("%w: no question for a tag", problem.ErrMalformed)
+		return nil, fmt.Errorf("%w: no question for a tag", errdefs.ErrMalformed)
 	}
 	if n.cfg.From != FromAll || !n.Tags.MayDisclose(ctx, from, ref) {
-		return nil, problem.ErrNotFound
+		return nil, errdefs.ErrNotFound
 	}
 	d, err := n.queryRegistry(ctx, ref)
 	if err != nil {

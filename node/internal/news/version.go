@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
 // version is a tag that people count up: 1.2, v1.2.3-alpine3.19, 2024-01-05, 1.2-rc1.
@@ -29,11 +29,11 @@ var stages = map[string]int{
 }
 
 var (
-	commitRegexp     = grammar.New(`^[0-9a-f]*[a-f][0-9a-f]*$`)
-	dateRegexp       = grammar.New(`^((?:19|20)[0-9]{2})(-?)([01][0-9])(-?)([0-3][0-9])(?:t?[-_.]?([0-2][0-9])[-:]?([0-5][0-9])(?:[-:]?([0-5][0-9]))?z?)?([-_.+].*)?$`)
-	numbersRegexp    = grammar.New(`^([0-9]+(?:\.[0-9]+)*)(.*)$`)
-	prereleaseRegexp = grammar.New(`^([a-z]+)[.]?([0-9]*(?:\.[0-9]+)*)$`)
-	distroRegexp     = grammar.New(`^(alpine|debian|ubuntu|fedora|centos|rocky|alma|photon|ubi|rhel|el|deb|r|rev|ls|build|p|patch|u|post)?([0-9]+(?:\.[0-9]+)*)$`)
+	commitRegexp     = lazyregexp.New(`^[0-9a-f]*[a-f][0-9a-f]*$`)
+	dateRegexp       = lazyregexp.New(`^((?:19|20)[0-9]{2})(-?)([01][0-9])(-?)([0-3][0-9])(?:t?[-_.]?([0-2][0-9])[-:]?([0-5][0-9])(?:[-:]?([0-5][0-9]))?z?)?([-_.+].*)?$`)
+	numbersRegexp    = lazyregexp.New(`^([0-9]+(?:\.[0-9]+)*)(.*)$`)
+	prereleaseRegexp = lazyregexp.New(`^([a-z]+)[.]?([0-9]*(?:\.[0-9]+)*)$`)
+	distroRegexp     = lazyregexp.New(`^(alpine|debian|ubuntu|fedora|centos|rocky|alma|photon|ubi|rhel|el|deb|r|rev|ls|build|p|patch|u|post)?([0-9]+(?:\.[0-9]+)*)$`)
 	noSeries         = []string{"sha", "sha1", "sha256", "git", "commit", "ref", "pr", "mr", "g"}
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // Bounds of asking peers for their time.
@@ -45,7 +45,7 @@ func (t clockBaseline) drift(now time.Time) time.Duration {
 // HandleTime tells what the clock of this node says.
 func (ps *Peers) HandleTime(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	if len(req) != 0 {
-		return nil, fmt.Errorf("%w: a question about the time is empty", problem.ErrMalformed)
+		return nil, fmt.Errorf("%w: a question about the time is empty", errdefs.ErrMalformed)
 	}
 	return strconv.AppendInt(nil, ps.Now().UnixMilli(), 10), nil
 }
@@ -53,11 +53,11 @@ func (ps *Peers) HandleTime(_ context.Context, _ peer.ID, req []byte) ([]byte, e
 // decodeTime reads such an answer.
 func decodeTime(b []byte) (time.Time, error) {
 	if len(b) > 20 {
-		return time.Time{}, fmt.Errorf("%w: a time of %d bytes", problem.ErrMalformed, len(b))
+		return time.Time{}, fmt.Errorf("%w: a time of %d bytes", errdefs.ErrMalformed, len(b))
 	}
 	ms, err := strconv.ParseInt(string(b), 10, 64)
 	if err != nil {
-		return time.Time{}, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+		return time.Time{}, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	return time.UnixMilli(ms), nil
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/domains"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/p2p/swarm"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -108,10 +108,10 @@ func (ps *Peers) Peers(context.Context) ([]domains.PeerStatus, error) {
 // Connect connects to a peer by multiaddr.
 func (ps *Peers) Connect(ctx context.Context, addr string) error {
 	if ps.Net == nil {
-		return problem.ErrOffline
+		return errdefs.ErrOffline
 	}
 	if _, err := peer.AddrInfoFromString(addr); err != nil {
-		return fmt.Errorf("%w: %q is not an address that ends in /p2p/ID: %w", problem.ErrBadRequest, addr, err)
+		return fmt.Errorf("%w: %q is not an address that ends in /p2p/ID: %w", errdefs.ErrBadRequest, addr, err)
 	}
 	if err := ps.Net.Connect(ctx, addr); err != nil {
 		return fmt.Errorf("connecting to %s: %w", addr, err)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -157,10 +157,10 @@ func DecodeStrict(b []byte, v any) error {
 	dec := json.NewDecoder(bytes.NewReader(b))
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(v); err != nil {
-		return fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+		return fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	if !bytes.Equal(Encode(v), b) {
-		return fmt.Errorf("%w: not the one spelling of it", problem.ErrMalformed)
+		return fmt.Errorf("%w: not the one spelling of it", errdefs.ErrMalformed)
 	}
 	return nil
 }
@@ -183,13 +183,13 @@ func DecodeReleases(b []byte) ([]*ledger.Proved, error) {
 		return nil, err
 	}
 	if len(a.Releases) > MaxReleases {
-		return nil, fmt.Errorf("%w: %d releases in one answer", problem.ErrMalformed, len(a.Releases))
+		return nil, fmt.Errorf("%w: %d releases in one answer", errdefs.ErrMalformed, len(a.Releases))
 	}
 	out := make([]*ledger.Proved, 0, len(a.Releases))
 	for _, raw := range a.Releases {
 		p, err := ledger.DecodeProved(raw)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+			return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 		}
 		out = append(out, p)
 	}
@@ -203,16 +203,16 @@ func DecodeFrozen(b []byte, after string) ([]ledger.AuthorID, error) {
 		return nil, err
 	}
 	if len(a.Authors) > MaxFrozen {
-		return nil, fmt.Errorf("%w: %d authors in one answer", problem.ErrMalformed, len(a.Authors))
+		return nil, fmt.Errorf("%w: %d authors in one answer", errdefs.ErrMalformed, len(a.Authors))
 	}
 	out := make([]ledger.AuthorID, len(a.Authors))
 	for i, s := range a.Authors {
 		id, err := ledger.ParseAuthorID(s)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+			return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 		}
 		if s <= after {
-			return nil, fmt.Errorf("%w: authors out of order", problem.ErrMalformed)
+			return nil, fmt.Errorf("%w: authors out of order", errdefs.ErrMalformed)
 		}
 		out[i], after = id, s
 	}

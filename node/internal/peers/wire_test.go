@@ -8,14 +8,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dockchains/dockchain/node/internal/problem"
-	"github.com/dockchains/dockchain/node/internal/roomtest"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
 func TestDecodersRefuse(t *testing.T) {
 	t.Parallel()
-	p := roomtest.NewAuthor(t).Release(t, "1", roomtest.FakeInfohash).Encode()
-	one := roomtest.NewAuthor(t).ID
+	p := nodetest.NewAuthor(t).Release(t, "1", nodetest.FakeInfohash).Encode()
+	one := nodetest.NewAuthor(t).ID
 	many := Encode(ReleasesResponse{Releases: slicesRepeat(json.RawMessage(p), MaxReleases+1)})
 	for _, c := range []struct {
 		name   string
@@ -35,7 +35,7 @@ func TestDecodersRefuse(t *testing.T) {
 		{"frozen: too many", frozenErr, `{"authors":[` + strings.Repeat(`"x",`, MaxFrozen) + `"x"]}`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if err := c.decode([]byte(c.in)); !errors.Is(err, problem.ErrMalformed) {
+			if err := c.decode([]byte(c.in)); !errors.Is(err, errdefs.ErrMalformed) {
 				t.Errorf("got %v, want ErrGarbage", err)
 			}
 		})
@@ -58,8 +58,8 @@ func slicesRepeat[T any](v T, n int) []T {
 }
 
 func FuzzAnswers(f *testing.F) {
-	a := roomtest.NewAuthor(f)
-	f.Add(Encode(ReleasesResponse{Releases: []json.RawMessage{a.Release(f, "1", roomtest.FakeInfohash).Encode()}}))
+	a := nodetest.NewAuthor(f)
+	f.Add(Encode(ReleasesResponse{Releases: []json.RawMessage{a.Release(f, "1", nodetest.FakeInfohash).Encode()}}))
 	f.Add([]byte(`{"releases":null}`))
 	f.Add(Encode(FrozenResponse{Authors: []string{string(a.ID)}}))
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -86,7 +86,7 @@ func FuzzAnswers(f *testing.F) {
 
 // FuzzSpelling wants every question in JSON to be spelled in one way.
 func FuzzSpelling(f *testing.F) {
-	f.Add([]byte(`{"infohash":"` + roomtest.FakeInfohash + `"}`))
+	f.Add([]byte(`{"infohash":"` + nodetest.FakeInfohash + `"}`))
 	f.Add([]byte(`{"author":"x","repo":"a<b","tag":"1"}`))
 	f.Add([]byte(`{"author":"x","from":3,"to":18446744073709551615}`))
 	f.Add([]byte(`{"after":""}`))
@@ -99,7 +99,7 @@ func FuzzSpelling(f *testing.F) {
 			if err == nil && !bytes.Equal(Encode(v), b) {
 				t.Errorf("%T takes %q and spells it %q", v, b, Encode(v))
 			}
-			if err != nil && !errors.Is(err, problem.ErrMalformed) {
+			if err != nil && !errors.Is(err, errdefs.ErrMalformed) {
 				t.Errorf("%T: %v is not ErrGarbage", v, err)
 			}
 		}

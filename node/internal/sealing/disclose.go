@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/sealed"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -23,7 +23,7 @@ type DiscloseRequest struct {
 	Until  time.Time `json:"until,omitzero"`    // default: now
 	To     []string  `json:"to"`                // names or author ids, or "all"
 	DryRun bool      `json:"dry_run,omitempty"` // only say what it would do
-	logs.Way
+	authorlog.Way
 }
 
 // Disclosed is what was disclosed, or would be.
@@ -33,7 +33,7 @@ type Disclosed struct {
 	Since time.Time `json:"since,omitzero"` // of a journal: the whole days
 	Until time.Time `json:"until,omitzero"`
 	// Entries are those of your log. A journal whose trustees changed takes one for each list that you are on.
-	Entries []logs.Appended `json:"entries,omitempty"`
+	Entries []authorlog.Appended `json:"entries,omitempty"`
 }
 
 // Disclose hands over a key if this author has it, and else its part as a trustee.
@@ -76,7 +76,7 @@ func (s *Sealer) audience(ctx context.Context, names []string) (to []ledger.Auth
 	case len(names) == 1 && strings.EqualFold(names[0], "all"):
 		return nil, nil, nil
 	case len(names) == 0 || slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, "all") }):
-		return nil, nil, fmt.Errorf("%w: disclose either to some people, or to all", problem.ErrBadRequest)
+		return nil, nil, fmt.Errorf("%w: disclose either to some people, or to all", errdefs.ErrBadRequest)
 	}
 	if to, err = s.resolveAuthors(names); err != nil {
 		return nil, nil, err

@@ -11,15 +11,15 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/sealed"
 	"github.com/dockchains/dockchain/node/store"
 )
 
 // SealRequest asks to attach a statement to an image that only some people can read.
 type SealRequest struct {
-	logs.AttestRequest
+	authorlog.AttestRequest
 	For []string `json:"for,omitempty"` // its readers, by name or author id; you are one anyway
 	Trustees
 }
@@ -39,7 +39,7 @@ type subject struct {
 }
 
 // Seal signs a sealed document.
-func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none logs.Appended, err error) {
+func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none authorlog.Appended, err error) {
 	readers, err := s.resolveAuthors(req.For)
 	if err != nil {
 		return none, err
@@ -68,7 +68,7 @@ func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none logs.Appended,
 	}
 	box, err := sealed.Encrypt(plain, append(recipients[:len(readers)], own.Recipient().String())...)
 	if err == nil && len(box) > sealed.MaxDocument {
-		err = fmt.Errorf("%w: the sealed document has %d bytes, the limit is %d", problem.ErrBadRequest, len(box), sealed.MaxDocument)
+		err = fmt.Errorf("%w: the sealed document has %d bytes, the limit is %d", errdefs.ErrBadRequest, len(box), sealed.MaxDocument)
 	}
 	if err != nil {
 		return none, err
@@ -90,7 +90,7 @@ func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none logs.Appended,
 
 func (s *Sealer) statementOf(a *ledger.Attest) ([]byte, error) {
 	if a.Content != nil || len(a.Predicate) == 0 || a.Predicate[0] != '{' || !strings.Contains(a.PredicateType, ":") {
-		return nil, fmt.Errorf("%w: a sealed document is a JSON object, and needs a URI as its type", problem.ErrBadRequest)
+		return nil, fmt.Errorf("%w: a sealed document is a JSON object, and needs a URI as its type", errdefs.ErrBadRequest)
 	}
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
@@ -157,12 +157,12 @@ func (s *Sealer) Open(ctx context.Context, req OpenRequest) (Opened, error) {
 
 func (s *Sealer) documentAt(ctx context.Context, at store.EntryAt) (seal, error) {
 	of, err := s.sealAt(at)
-	if problem.IsNotFound(err) {
+	if errdefs.IsNotFound(err) {
 		s.refresh(ctx, at.Author)
 		of, err = s.sealAt(at)
 	}
 	if err == nil && of.IsJournal() {
-		err = fmt.Errorf("%w: that entry seals a journal: use dockchain journal --all, or dockchain disclose --journal", problem.ErrBadRequest)
+		err = fmt.Errorf("%w: that entry seals a journal: use dockchain journal --all, or dockchain disclose --journal", errdefs.ErrBadRequest)
 	}
 	return of, err
 }
@@ -188,7 +188,7 @@ func (s *Sealer) unseal(ctx context.Context, of seal) (key []byte, st statement,
 		return nil, st, err
 	}
 	if isReader {
-		why = fmt.Errorf("%w: it is not for the key in %s", problem.ErrNoReaderKey, s.cfg.KeyFile)
+		why = fmt.Errorf("%w: it is not for the key in %s", errdefs.ErrNoReaderKey, s.cfg.KeyFile)
 		if id, err := s.identity(); err == nil {
 			if key, err := sealed.FileKey(box, id); err == nil {
 				keys = slices.Insert(keys, 0, candidateKey{key, s.Me.ID})
@@ -202,7 +202,7 @@ func (s *Sealer) unseal(ctx context.Context, of seal) (key []byte, st statement,
 			st, err = of.parseStatement(plain)
 			return k.key, st, err
 		}
-		wrong = append(wrong, fmt.Errorf("%w: the key from %s does not open it", problem.ErrSealed, s.Catalog.NameOf(k.from)))
+		wrong = append(wrong, fmt.Errorf("%w: the key from %s does not open it", errdefs.ErrSealed, s.Catalog.NameOf(k.from)))
 	}
 	return nil, st, errors.Join(append(wrong, why)...)
 }
@@ -211,7 +211,7 @@ func (s *Sealer) unseal(ctx context.Context, of seal) (key []byte, st statement,
 func (of seal) parseStatement(plain []byte) (st statement, err error) {
 	about := of.attest.Subject
 	if json.Unmarshal(plain, &st) != nil || st.Author != of.at.Author || len(st.Subject) != 1 || st.Subject[0].Digest[string(about.Algorithm())] != about.Encoded() {
-		return statement{}, fmt.Errorf("%w: the document is by another author, or about another image, than its entry says", problem.ErrSealed)
+		return statement{}, fmt.Errorf("%w: the document is by another author, or about another image, than its entry says", errdefs.ErrSealed)
 	}
 	return st, nil
 }

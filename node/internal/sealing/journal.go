@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/sealed"
 	"github.com/dockchains/dockchain/node/journal"
 	"github.com/dockchains/dockchain/node/store"
@@ -117,7 +117,7 @@ func (s *Sealer) sealJournal(ctx context.Context) (seal, []byte, error) {
 	if err != nil {
 		return seal{}, nil, err
 	}
-	said, err := s.Signer.AppendStatement(ctx, made.Attest("journal", sealed.JournalSubject(s.Me.ID)), logs.Way{}, func() (uint64, bool, error) { return 0, false, nil })
+	said, err := s.Signer.AppendStatement(ctx, made.Attest("journal", sealed.JournalSubject(s.Me.ID)), authorlog.Way{}, func() (uint64, bool, error) { return 0, false, nil })
 	return seal{Seal: made, at: store.EntryAt{Author: s.Me.ID, Index: said.Entry}}, secret, err
 }
 
@@ -157,7 +157,7 @@ func (s *Sealer) openDays(ctx context.Context, author ledger.AuthorID, days []Lo
 func (have secrets) openDay(d LockedDay) ([]byte, error) {
 	var lock dayLock
 	if err := json.Unmarshal(d.Lock, &lock); err != nil {
-		return nil, fmt.Errorf("%w: the lock of that day is damaged", problem.ErrSealed)
+		return nil, fmt.Errorf("%w: the lock of that day is damaged", errdefs.ErrSealed)
 	}
 	keys, why := have.candidateKeys(lock.Lock, dayContext(have.seal.at.Author, d.Day.Day), &d.Day.Day)
 	if have.seal.at.Author == have.sealer.Me.ID {
@@ -168,7 +168,7 @@ func (have secrets) openDay(d LockedDay) ([]byte, error) {
 		if slices.Equal(sealed.Derive(k.key, "check"), lock.Check) {
 			return k.key, nil
 		}
-		why = fmt.Errorf("%w: the key from %s does not open it", problem.ErrSealed, have.sealer.Catalog.NameOf(k.from))
+		why = fmt.Errorf("%w: the key from %s does not open it", errdefs.ErrSealed, have.sealer.Catalog.NameOf(k.from))
 	}
 	return nil, why
 }
@@ -180,7 +180,7 @@ func (s *Sealer) journalDisclosures(ctx context.Context, author ledger.AuthorID,
 	}
 	first, last := journal.DayOf(since), journal.DayOf(until.Add(-1))
 	if !since.Before(until) || last-first >= sealed.MaxDays {
-		return nil, fmt.Errorf("%w: a stretch must have begun, end after its beginning, and have at most %d days", problem.ErrBadRequest, sealed.MaxDays)
+		return nil, fmt.Errorf("%w: a stretch must have begun, end after its beginning, and have at most %d days", errdefs.ErrBadRequest, sealed.MaxDays)
 	}
 	out.Since, out.Until = journal.Day{Day: first}.Begins(), journal.Day{Day: last + 1}.Begins()
 	s.refresh(ctx, author)
@@ -189,7 +189,7 @@ func (s *Sealer) journalDisclosures(ctx context.Context, author ledger.AuthorID,
 		return nil, err
 	}
 	if len(seals) == 0 {
-		return nil, fmt.Errorf("%w: no sealed journal of %s is known here", problem.ErrNotFound, s.Catalog.NameOf(author))
+		return nil, fmt.Errorf("%w: no sealed journal of %s is known here", errdefs.ErrNotFound, s.Catalog.NameOf(author))
 	}
 	for _, of := range seals {
 		d, derive := sealed.Disclosure{Author: author, Entry: of.at.Index, Day: first, Days: last - first + 1, IsPart: author != s.Me.ID}, dayKey
@@ -216,5 +216,5 @@ func (s *Sealer) journalDisclosures(ctx context.Context, author ledger.AuthorID,
 	case err != nil:
 		return nil, err
 	}
-	return nil, fmt.Errorf("%w: you are no trustee of the journal of %s", problem.ErrSealed, s.Catalog.NameOf(author))
+	return nil, fmt.Errorf("%w: you are no trustee of the journal of %s", errdefs.ErrSealed, s.Catalog.NameOf(author))
 }

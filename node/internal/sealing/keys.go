@@ -12,8 +12,8 @@ import (
 
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/sealed"
 )
 
@@ -21,7 +21,7 @@ import (
 type ReaderKeyRequest struct {
 	// Replace makes a new key although your log announces one whose file is lost.
 	Replace bool `json:"replace,omitempty"`
-	logs.Way
+	authorlog.Way
 }
 
 // identity reads this author's key.
@@ -57,24 +57,24 @@ func (s *Sealer) checkOwnKey() error {
 	if id, err := s.identity(); err == nil && id.Recipient().String() == recipient {
 		return nil
 	}
-	return fmt.Errorf("%w: your log announces one, but %s does not have it; restore that file from a backup, or run dockchain author reader-key --replace", problem.ErrNoReaderKey, s.cfg.KeyFile)
+	return fmt.Errorf("%w: your log announces one, but %s does not have it; restore that file from a backup, or run dockchain author reader-key --replace", errdefs.ErrNoReaderKey, s.cfg.KeyFile)
 }
 
 // ReaderKey makes a key unless there is one, and announces it.
-func (s *Sealer) ReaderKey(ctx context.Context, req ReaderKeyRequest) (logs.Appended, error) {
+func (s *Sealer) ReaderKey(ctx context.Context, req ReaderKeyRequest) (authorlog.Appended, error) {
 	s.keyMu.Lock()
 	defer s.keyMu.Unlock()
 	if err := s.checkOwnKey(); err != nil && !req.Replace {
-		return logs.Appended{}, err
+		return authorlog.Appended{}, err
 	}
 	id, err := s.identity()
 	if errors.Is(err, fs.ErrNotExist) {
 		if id, err = age.GenerateX25519Identity(); err == nil {
-			err = problem.SpaceError(durable.Write(s.cfg.KeyFile, []byte(id.String()+"\n"), 0o600))
+			err = errdefs.SpaceError(durable.Write(s.cfg.KeyFile, []byte(id.String()+"\n"), 0o600))
 		}
 	}
 	if err != nil {
-		return logs.Appended{}, err
+		return authorlog.Appended{}, err
 	}
 	own := id.Recipient().String()
 	return s.Signer.AppendStatement(ctx, sealed.KeyAnnouncement(s.Me.ID, own), req.Way, func() (uint64, bool, error) {
@@ -104,7 +104,7 @@ func (s *Sealer) recipients(authors []ledger.AuthorID) (all []string, err error)
 		}
 	}
 	if without != nil {
-		return nil, fmt.Errorf("%w: %s must first run dockchain author reader-key, on a node that is online", problem.ErrNoReaderKey, s.formatNames(without))
+		return nil, fmt.Errorf("%w: %s must first run dockchain author reader-key, on a node that is online", errdefs.ErrNoReaderKey, s.formatNames(without))
 	}
 	return all, nil
 }

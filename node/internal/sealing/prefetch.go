@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/papers"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/attachments"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/sealed"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
@@ -110,7 +110,7 @@ func (s *Sealer) fetchWanted(ctx context.Context) {
 			if err == nil && !of.IsJournal() {
 				_, err = s.ensureFile(ctx, of)
 			}
-			if err != nil && !errors.Is(err, problem.ErrBadRequest) {
+			if err != nil && !errors.Is(err, errdefs.ErrBadRequest) {
 				return nil // later again
 			}
 			return s.Store.Storage().Update(func(tx kv.Txn) error { return tx.Delete(wantedKeyOf(at)) })
@@ -128,8 +128,8 @@ func (s *Sealer) ensureFile(ctx context.Context, of seal) ([]byte, error) {
 		return b, nil
 	}
 	b, err := s.files.Holders(dhtKey(of.Document)).Fetch(ctx, of.Document)
-	if err != nil && errors.Is(here, papers.ErrCorrupt) {
-		return nil, fmt.Errorf("%w: %w, and no node that can be reached has the original", problem.ErrRejected, here)
+	if err != nil && errors.Is(here, attachments.ErrCorrupt) {
+		return nil, fmt.Errorf("%w: %w, and no node that can be reached has the original", errdefs.ErrRejected, here)
 	}
 	if err == nil {
 		_, err = s.files.Put(b)

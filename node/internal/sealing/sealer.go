@@ -16,10 +16,10 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/papers"
+	"github.com/dockchains/dockchain/node/internal/attachments"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/internal/sealed"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/typed"
@@ -29,16 +29,16 @@ import (
 type Config struct {
 	Home    string
 	KeyFile string
-	Sources logs.Sources // of the images that documents are about
-	Journal Trustees     // none: copies are plain
+	Sources authorlog.Sources // of the images that documents are about
+	Journal Trustees          // none: copies are plain
 }
 
 // Sealer is the room.
 type Sealer struct {
-	*logs.Room
+	*authorlog.Room
 	cfg   Config
 	log   *slog.Logger
-	files *papers.Store
+	files *attachments.Store
 	wake  chan struct{}
 
 	keyMu   sync.Mutex // while a reader's key is made
@@ -46,8 +46,8 @@ type Sealer struct {
 }
 
 // New hears of sealed documents from now on.
-func New(r *logs.Room, cfg Config, log *slog.Logger) (*Sealer, error) {
-	shelf, err := papers.Open(r.Peers, papers.Config{Home: cfg.Home, Kind: "sealed", Max: sealed.MaxDocument})
+func New(r *authorlog.Room, cfg Config, log *slog.Logger) (*Sealer, error) {
+	shelf, err := attachments.Open(r.Peers, attachments.Config{Home: cfg.Home, Kind: "sealed", Max: sealed.MaxDocument})
 	if err != nil {
 		return nil, fmt.Errorf("opening the sealed documents: %w", err)
 	}
@@ -69,7 +69,7 @@ type seal struct {
 func (s *Sealer) sealAt(at store.EntryAt) (seal, error) {
 	head, err := s.Ledger.Head(at.Author)
 	if err != nil || at.Index >= head.Size {
-		return seal{}, fmt.Errorf("%w: entry %d of %s is not here", problem.ErrNotFound, at.Index, s.Catalog.NameOf(at.Author))
+		return seal{}, fmt.Errorf("%w: entry %d of %s is not here", errdefs.ErrNotFound, at.Index, s.Catalog.NameOf(at.Author))
 	}
 	e, _, err := s.Catalog.EntryAt(at)
 	if err != nil {
@@ -80,7 +80,7 @@ func (s *Sealer) sealAt(at store.EntryAt) (seal, error) {
 			return seal{found, at, a}, nil
 		}
 	}
-	return seal{}, fmt.Errorf("%w: entry %d of %s is not sealed: %s", problem.ErrBadRequest, at.Index, s.Catalog.NameOf(at.Author), logs.DescribeStatement(e.Statement))
+	return seal{}, fmt.Errorf("%w: entry %d of %s is not sealed: %s", errdefs.ErrBadRequest, at.Index, s.Catalog.NameOf(at.Author), authorlog.DescribeStatement(e.Statement))
 }
 
 // resolveAuthors finds authors by names, which commas or spaces may separate.
@@ -95,7 +95,7 @@ func (s *Sealer) resolveAuthors(names []string) (all []ledger.AuthorID, err erro
 		}
 	}
 	if len(all) > sealed.MaxReaders {
-		return nil, fmt.Errorf("%w: %d people are named, the limit is %d", problem.ErrBadRequest, len(all), sealed.MaxReaders)
+		return nil, fmt.Errorf("%w: %d people are named, the limit is %d", errdefs.ErrBadRequest, len(all), sealed.MaxReaders)
 	}
 	return all, nil
 }

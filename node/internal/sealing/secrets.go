@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/sealed"
 )
 
@@ -15,8 +15,8 @@ import (
 type secrets struct {
 	sealer    *Sealer
 	seal      seal
-	own       []byte            // its part or seed
-	disclosed []logs.Disclosure // with their secrets in the open
+	own       []byte                 // its part or seed
+	disclosed []authorlog.Disclosure // with their secrets in the open
 }
 
 // secretsOf reads what was disclosed to this author. With fresh, it first asks peers for what people have said lately.
@@ -46,7 +46,7 @@ type candidateKey struct {
 }
 
 // secretIn is the one for a day, or with nil for a document. covers says whether the disclosure is about that.
-func secretIn(d logs.Disclosure, day *uint32) (secret []byte, covers bool) {
+func secretIn(d authorlog.Disclosure, day *uint32) (secret []byte, covers bool) {
 	if day == nil {
 		return d.Secret, true
 	}
@@ -113,5 +113,5 @@ func (have secrets) describeMissing(parts [][]byte, wrong map[ledger.AuthorID]bo
 	if bad != nil {
 		says = append(says, "the part from "+s.formatNames(bad)+" is wrong")
 	}
-	return fmt.Errorf("%w: %s", problem.ErrSealed, strings.Join(says, "; "))
+	return fmt.Errorf("%w: %s", errdefs.ErrSealed, strings.Join(says, "; "))
 }

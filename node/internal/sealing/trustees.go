@@ -8,7 +8,7 @@ import (
 	"unicode"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/sealed"
 )
 
@@ -44,7 +44,7 @@ func (s *Sealer) trustees(t Trustees) (all []ledger.AuthorID, need int, err erro
 		return nil, 0, err
 	}
 	if err := t.checkCount(len(all)); err != nil {
-		return nil, 0, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return nil, 0, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	return all, min(cmp.Or(t.Need, len(all)/2+1), len(all)), nil
 }
@@ -76,7 +76,7 @@ func (s *Sealer) ownPart(of seal) ([]byte, error) {
 	}
 	part, err := s.decrypt(of.Trustees[i].Box)
 	if err == nil && !of.Lock.VerifyPart(i, part, of.Context(of.at.Author)) {
-		err = fmt.Errorf("%w: your part in entry %d of %s is wrong, or belongs to something else", problem.ErrSealed, of.at.Index, s.Catalog.NameOf(of.at.Author))
+		err = fmt.Errorf("%w: your part in entry %d of %s is wrong, or belongs to something else", errdefs.ErrSealed, of.at.Index, s.Catalog.NameOf(of.at.Author))
 	}
 	return part, err
 }
@@ -84,11 +84,11 @@ func (s *Sealer) ownPart(of seal) ([]byte, error) {
 func (s *Sealer) decrypt(box []byte) ([]byte, error) {
 	id, err := s.identity()
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", problem.ErrNoReaderKey, err)
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrNoReaderKey, err)
 	}
 	b, err := sealed.Decrypt(box, id)
 	if err != nil {
-		return nil, fmt.Errorf("%w: it is not for the key in %s", problem.ErrNoReaderKey, s.cfg.KeyFile)
+		return nil, fmt.Errorf("%w: it is not for the key in %s", errdefs.ErrNoReaderKey, s.cfg.KeyFile)
 	}
 	return b, nil
 }

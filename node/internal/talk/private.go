@@ -9,7 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // privateTexts are those that wait here, were sent, or have come.
@@ -48,13 +48,13 @@ func (t *Talk) privateThreads(repo string) (all []Thread) {
 // queuePrivate keeps a text until a node of the repository's author has taken it.
 func (t *Talk) queuePrivate(ctx context.Context, doc ledger.TalkText) (Done, error) {
 	if t.isMine(doc.Repo) {
-		return Done{}, fmt.Errorf("%w: the repository is yours", problem.ErrBadRequest)
+		return Done{}, fmt.Errorf("%w: the repository is yours", errdefs.ErrBadRequest)
 	}
 	if _, err := t.cfg.Signer(); err != nil {
 		return Done{}, err
 	}
 	if keys, _ := t.Ledger.Keys(t.Me.ID); keys.Threshold > 1 {
-		return Done{}, fmt.Errorf("%w: several people must sign for your author, so send it as an author of your own", problem.ErrBadRequest)
+		return Done{}, fmt.Errorf("%w: several people must sign for your author, so send it as an author of your own", errdefs.ErrBadRequest)
 	}
 	owner, _ := ownerOf(doc.Repo)
 	doc.At = t.Now().UTC().Truncate(time.Second)
@@ -84,13 +84,13 @@ func (t *Talk) replyToPrivate(d digest.Digest, req ReplyRequest) (Done, error) {
 	case req.Close:
 		return Done{Thread: id, Says: "it is deleted here"}, t.forget(t.private.Remove, d)
 	}
-	return Done{}, fmt.Errorf("%w: a private text has no thread: answer by the means that it names, and delete it with --close", problem.ErrBadRequest)
+	return Done{}, fmt.Errorf("%w: a private text has no thread: answer by the means that it names, and delete it with --close", errdefs.ErrBadRequest)
 }
 
 func (t *Talk) retractPrivate(d digest.Digest) (Done, error) {
 	switch {
 	case !t.flags.has(ownKey + d.String()):
-		return Done{}, fmt.Errorf("%w: you have no text in this thread", problem.ErrNotFound)
+		return Done{}, fmt.Errorf("%w: you have no text in this thread", errdefs.ErrNotFound)
 	case t.flags.has(sentKey + d.String()):
 		return Done{Says: "it is deleted here; it had arrived, and stays with the repository's author"}, t.forget(t.private.Remove, d)
 	}

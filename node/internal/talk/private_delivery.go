@@ -14,8 +14,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 )
 
 // opPrivate brings a private text in two requests. The first finds a node of the repository's author:
@@ -122,7 +122,7 @@ func decodeDelivery(b []byte) (q delivery, doc ledger.TalkText, by *ledger.Prove
 		by, err = ledger.DecodeProved(q.Author)
 	}
 	if err != nil {
-		return q, doc, nil, fmt.Errorf("%w: %w", problem.ErrMalformed, err)
+		return q, doc, nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	return q, doc, by, nil
 }
@@ -135,18 +135,18 @@ func (t *Talk) handlePrivate(_ context.Context, from peer.ID, req []byte) ([]byt
 	case by == nil && t.isMine(q.Repo):
 		return t.signToken("node", q.Nonce, from, t.Net.ID())
 	case by == nil || !t.isMine(doc.Repo):
-		return nil, problem.ErrNotFound
+		return nil, errdefs.ErrNotFound
 	}
 	_, head, err := by.Verify()
 	if err != nil || by.Author() != doc.By || doc.By == t.Me.ID {
-		return nil, problem.ErrMalformed
+		return nil, errdefs.ErrMalformed
 	}
 	keys, err := by.KeysAt(head.Size)
 	if here, herr := t.Ledger.Head(doc.By); herr == nil && here.Size > head.Size {
 		keys, err = t.Ledger.Keys(doc.By)
 	}
 	if err != nil || !isSigned([]byte(q.Signed), t.token(doc.By, "text", digest.FromBytes(q.Text)), keys) {
-		return nil, problem.ErrMalformed
+		return nil, errdefs.ErrMalformed
 	}
 	return nil, t.acceptPrivate(doc, q.Text)
 }
@@ -168,7 +168,7 @@ func (t *Talk) acceptPrivate(doc ledger.TalkText, b []byte) error {
 		}
 	}
 	if t.flags.has(mutedKey+string(doc.By)) || his >= maxPerDay || strangers >= maxUntrusted && !slices.Contains(circle, doc.By) {
-		return problem.ErrNotFound
+		return errdefs.ErrNotFound
 	}
 	defer t.notify()
 	_, err := t.private.Put(b)

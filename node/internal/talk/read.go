@@ -10,7 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/typed"
 )
@@ -235,7 +235,7 @@ type threadMatch struct {
 // find looks among the threads that the user has seen.
 func (t *Talk) find(id string) (f threadMatch, err error) {
 	if id = strings.ToLower(typed.Word(id)); len(id) < 4 {
-		return f, fmt.Errorf("%w: %q is neither a thread nor AUTHOR/REPO", problem.ErrBadRequest, id)
+		return f, fmt.Errorf("%w: %q is neither a thread nor AUTHOR/REPO", errdefs.ErrBadRequest, id)
 	}
 	all, err := t.trackedViews()
 	var ids []string
@@ -257,9 +257,9 @@ func (t *Talk) find(id string) (f threadMatch, err error) {
 	}
 	switch {
 	case err == nil && len(ids) == 0:
-		err = fmt.Errorf("%w: no thread here is called %s; dockchain talk AUTHOR/REPO lists those of a repository", problem.ErrNotFound, id)
+		err = fmt.Errorf("%w: no thread here is called %s; dockchain talk AUTHOR/REPO lists those of a repository", errdefs.ErrNotFound, id)
 	case len(ids) > 1:
-		err = fmt.Errorf("%w: %s can mean %s", problem.ErrBadRequest, id, strings.Join(ids, " or "))
+		err = fmt.Errorf("%w: %s can mean %s", errdefs.ErrBadRequest, id, strings.Join(ids, " or "))
 	}
 	return f, err
 }

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/papers"
+	"github.com/dockchains/dockchain/node/internal/attachments"
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
@@ -54,7 +54,7 @@ func (t *Talk) check(x *message, b []byte) (ledger.TalkText, bool) {
 // document is the text of an entry, if it is here.
 func (t *Talk) document(x *message) (ledger.TalkText, bool) {
 	b, err := t.public.Get(x.Text)
-	if errors.Is(err, papers.ErrCorrupt) {
+	if errors.Is(err, attachments.ErrCorrupt) {
 		_ = t.public.Remove(x.Text) // it is fetched again
 	}
 	if err != nil {
@@ -120,7 +120,7 @@ func (t *Talk) fetch(ctx context.Context, missing []*message) {
 	}
 	var g errgroup.Group
 	g.SetLimit(16)
-	holders := map[string]*papers.Holders{}
+	holders := map[string]*attachments.Holders{}
 	for _, x := range missing {
 		if holders[x.Repo] == nil {
 			holders[x.Repo] = t.public.Holders(keyOf(x.Repo))
@@ -128,7 +128,7 @@ func (t *Talk) fetch(ctx context.Context, missing []*message) {
 		from := holders[x.Repo]
 		g.Go(func() error {
 			if ctx.Err() != nil || t.public.Bytes()+x.Size > maxStoredBytes {
-				return papers.ErrNoHolder
+				return attachments.ErrNoHolder
 			}
 			b, err := from.Fetch(ctx, x.Text)
 			if err != nil {

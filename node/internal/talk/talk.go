@@ -22,10 +22,10 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/papers"
+	"github.com/dockchains/dockchain/node/internal/attachments"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/problem"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -51,10 +51,10 @@ type Config struct {
 
 // Talk is the room.
 type Talk struct {
-	*logs.Room
+	*authorlog.Room
 	cfg                    Config
 	log                    *slog.Logger
-	public, private        *papers.Store
+	public, private        *attachments.Store
 	wakeSync, wakeDelivery chan struct{} // of the loops for public and for private texts
 	flags                  flagStore
 	writeMu                sync.Mutex // from the check of a text's limits until it is in the log
@@ -73,14 +73,14 @@ type Talk struct {
 }
 
 // New hears of talk from now on.
-func New(r *logs.Room, cfg Config, log *slog.Logger) (t *Talk, err error) {
+func New(r *authorlog.Room, cfg Config, log *slog.Logger) (t *Talk, err error) {
 	t = &Talk{
 		Room: r, cfg: cfg, log: log.With("component", "talk"), wakeSync: make(chan struct{}, 1), wakeDelivery: make(chan struct{}, 1), changed: make(chan struct{}), version: 1,
 		boards: map[string]*board{}, headers: map[digest.Digest]header{}, workBits: map[ledger.AuthorID]int{},
 	}
 	gives := func(d digest.Digest) (gives, isOwn bool) { return true, t.flags.has(ownKey + d.String()) }
-	if t.public, err = papers.Open(r.Peers, papers.Config{Home: cfg.Home, Kind: "talk", Max: ledger.MaxTalkDocument, MayServe: gives}); err == nil {
-		t.private, err = papers.Open(r.Peers, papers.Config{Home: cfg.Home, Kind: opPrivate})
+	if t.public, err = attachments.Open(r.Peers, attachments.Config{Home: cfg.Home, Kind: "talk", Max: ledger.MaxTalkDocument, MayServe: gives}); err == nil {
+		t.private, err = attachments.Open(r.Peers, attachments.Config{Home: cfg.Home, Kind: opPrivate})
 	}
 	if err == nil {
 		err = t.flags.load(r.Store.Storage())
@@ -213,7 +213,7 @@ func (n *flagStore) set(there bool, kind string, keys ...string) error {
 		return err
 	})
 	if err != nil {
-		return problem.SpaceError(err)
+		return errdefs.SpaceError(err)
 	}
 	for _, key := range others {
 		if n.keys[kind][key] = true; !there {

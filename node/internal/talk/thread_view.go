@@ -11,7 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -19,7 +19,7 @@ import (
 func (t *Talk) repoOf(ctx context.Context, name string) (repo, version string, err error) {
 	target, err := t.Catalog.ParseTarget(name)
 	if err == nil && target.Magnet != nil {
-		err = fmt.Errorf("%w: name the image as AUTHOR/REPO, as dockchain show does for this link", problem.ErrBadRequest)
+		err = fmt.Errorf("%w: name the image as AUTHOR/REPO, as dockchain show does for this link", errdefs.ErrBadRequest)
 	}
 	if err != nil {
 		return "", "", err
@@ -33,7 +33,7 @@ func (t *Talk) repoOf(ctx context.Context, name string) (repo, version string, e
 		o, err = t.Ledger.Ownership(owner, ref.Repo)
 	}
 	if err == nil && !o.Owned && o.Transferred == "" {
-		err = fmt.Errorf("%w: %s has no repository %s, as far as this node knows", problem.ErrNotFound, t.Catalog.NameOf(owner), ref.Repo)
+		err = fmt.Errorf("%w: %s has no repository %s, as far as this node knows", errdefs.ErrNotFound, t.Catalog.NameOf(owner), ref.Repo)
 	}
 	if version = ref.Digest.String(); version == "" && strings.HasSuffix(strings.TrimSpace(name), ":"+ref.Tag) {
 		version = ref.Tag

@@ -12,8 +12,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/logs"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // SayRequest begins a thread, or changes what is taken here. It has one of text, off, on, elsewhere, mute and unmute.
@@ -29,7 +29,7 @@ type SayRequest struct {
 
 	Mute   string `json:"mute,omitempty"` // an author whose texts are deleted here, and no longer fetched
 	Unmute string `json:"unmute,omitempty"`
-	logs.Way
+	authorlog.Way
 }
 
 // ReplyRequest does something in a thread. It has one of its fields.
@@ -38,19 +38,19 @@ type ReplyRequest struct {
 	Read  bool   `json:"read,omitempty"`  // mark its texts as read
 	Close bool   `json:"close,omitempty"` // as the repository's author; a private one is deleted
 	Hide  bool   `json:"hide,omitempty"`  // the same
-	logs.Way
+	authorlog.Way
 }
 
 // Done says what came of a request.
 type Done struct {
-	Thread string         `json:"thread,omitempty"`
-	Says   string         `json:"says"` // for people
-	Signed *logs.Appended `json:"signed,omitempty"`
+	Thread string              `json:"thread,omitempty"`
+	Says   string              `json:"says"` // for people
+	Signed *authorlog.Appended `json:"signed,omitempty"`
 }
 
 func exactlyOne(fields ...bool) error {
 	if len(slices.DeleteFunc(fields, func(is bool) bool { return !is })) != 1 {
-		return fmt.Errorf("%w: give a text, or one thing to do", problem.ErrBadRequest)
+		return fmt.Errorf("%w: give a text, or one thing to do", errdefs.ErrBadRequest)
 	}
 	return nil
 }
@@ -60,7 +60,7 @@ func NormalizeText(text string) (string, error) {
 	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(strings.TrimPrefix(text, "\ufeff"))
 	text = strings.TrimRight(strings.TrimLeft(text, "\n"), " \t\n")
 	if err := ledger.CheckTalk(text); err != nil {
-		return "", fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+		return "", fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	return text, nil
 }
@@ -84,7 +84,7 @@ func (t *Talk) Say(ctx context.Context, req SayRequest) (Done, error) {
 		return t.signAction(ctx, ledger.Talk{Repo: repo, Act: ledger.TalkOn}, req.Way, "it takes questions here")
 	case req.Elsewhere != "":
 		if err := ledger.CheckTalkURL(req.Elsewhere); err != nil {
-			return Done{}, fmt.Errorf("%w: %w", problem.ErrBadRequest, err)
+			return Done{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 		}
 		return t.signAction(ctx, ledger.Talk{Repo: repo, Act: ledger.TalkElsewhere, URL: req.Elsewhere}, req.Way, "people with questions are sent to "+req.Elsewhere)
 	}
@@ -114,7 +114,7 @@ func (t *Talk) startThread(ctx context.Context, repo, version string, req SayReq
 		if doc.Image = rec.Digest; err != nil && version != "" { // revoked, perhaps: a good reason to ask
 			owner, name := ownerOf(repo)
 			if _, err := t.Ledger.Tagged(owner, name, version); err != nil {
-				return Done{}, fmt.Errorf("%w: %s has no tag %s", problem.ErrNotFound, t.subjectName(repo, ""), version)
+				return Done{}, fmt.Errorf("%w: %s has no tag %s", errdefs.ErrNotFound, t.subjectName(repo, ""), version)
 			}
 		}
 	}
@@ -126,15 +126,15 @@ func (t *Talk) startThread(ctx context.Context, repo, version string, req SayReq
 		return Done{}, err
 	}
 	if s := all[0]; !t.isMine(repo) && s.off {
-		return Done{}, fmt.Errorf("%w: %s takes no questions", problem.ErrNoQuestions, t.subjectName(repo, ""))
+		return Done{}, fmt.Errorf("%w: %s takes no questions", errdefs.ErrNoQuestions, t.subjectName(repo, ""))
 	} else if !t.isMine(repo) && s.redirect != "" {
-		return Done{}, fmt.Errorf("%w: %s takes them at %s", problem.ErrNoQuestions, t.subjectName(repo, ""), s.redirect)
+		return Done{}, fmt.Errorf("%w: %s takes them at %s", errdefs.ErrNoQuestions, t.subjectName(repo, ""), s.redirect)
 	}
 	return t.write(ctx, doc, ledger.Talk{}, req.Way)
 }
 
 // write keeps a text, and signs its entry.
-func (t *Talk) write(ctx context.Context, doc ledger.TalkText, said ledger.Talk, way logs.Way) (Done, error) {
+func (t *Talk) write(ctx context.Context, doc ledger.TalkText, said ledger.Talk, way authorlog.Way) (Done, error) {
 	t.writeMu.Lock()
 	defer t.writeMu.Unlock()
 	b := doc.Encode()
@@ -164,7 +164,7 @@ func (t *Talk) forget(remove func(digest.Digest) error, d digest.Digest) error {
 	return errors.Join(remove(d), t.flags.set(false, ownKey, d.String()), t.flags.set(false, sentKey, d.String()))
 }
 
-func (t *Talk) sign(ctx context.Context, said ledger.Talk, way logs.Way) (logs.Appended, error) {
+func (t *Talk) sign(ctx context.Context, said ledger.Talk, way authorlog.Way) (authorlog.Appended, error) {
 	return t.Signer.AppendStatement(ctx, said.Attest(), way, func() (uint64, bool, error) { return 0, false, nil })
 }
 
@@ -179,15 +179,15 @@ func (t *Talk) checkWrite(said ledger.Talk) error {
 	}
 	today := slices.DeleteFunc(slices.Clone(b.byAuthor[t.Me.ID]), func(x *message) bool { return x.Act != "" || x.At.Unix()/86400 != said.At.Unix()/86400 })
 	if len(today) >= maxPerDay && !t.isMine(said.Repo) {
-		return fmt.Errorf("%w: you can write %d texts a day (UTC) about one repository", problem.ErrNoQuestions, maxPerDay)
+		return fmt.Errorf("%w: you can write %d texts a day (UTC) about one repository", errdefs.ErrNoQuestions, maxPerDay)
 	}
 	return nil
 }
 
 // signAction signs a decision of a repository's author, or a take-back, and deletes what is not shown any more.
-func (t *Talk) signAction(ctx context.Context, said ledger.Talk, way logs.Way, says string) (Done, error) {
+func (t *Talk) signAction(ctx context.Context, said ledger.Talk, way authorlog.Way, says string) (Done, error) {
 	if said.Act != ledger.TalkTakeBack && !t.isMine(said.Repo) {
-		return Done{}, fmt.Errorf("%w: only the author of %s decides that", problem.ErrNotYours, t.subjectName(said.Repo, ""))
+		return Done{}, fmt.Errorf("%w: only the author of %s decides that", errdefs.ErrNotYours, t.subjectName(said.Repo, ""))
 	}
 	said.At = t.Now().UTC().Truncate(time.Second)
 	signed, err := t.sign(ctx, said, way)
@@ -237,7 +237,7 @@ func (t *Talk) Reply(ctx context.Context, id string, req ReplyRequest) (done Don
 func (t *Talk) reply(ctx context.Context, f threadMatch, req ReplyRequest) (_ Done, err error) {
 	isMine := t.isMine(f.repo)
 	if f.thread.closed && !isMine {
-		return Done{}, fmt.Errorf("%w: the repository's author has closed this thread", problem.ErrNoQuestions)
+		return Done{}, fmt.Errorf("%w: the repository's author has closed this thread", errdefs.ErrNoQuestions)
 	}
 	to := cmp.Or(f.named, &f.thread.messages[len(f.thread.messages)-1])
 	if isMine {
@@ -277,13 +277,13 @@ func (t *Talk) lastRead(f threadMatch) (to *message, err error) {
 		}
 	}
 	if to == nil && len(his) > 0 {
-		return nil, fmt.Errorf("%w: its text has not arrived yet, and your answer would publish it unread", problem.ErrNotFound)
+		return nil, fmt.Errorf("%w: its text has not arrived yet, and your answer would publish it unread", errdefs.ErrNotFound)
 	}
 	return to, nil
 }
 
 // TakeBack removes the user's texts in a thread from every node that hears of it.
-func (t *Talk) TakeBack(ctx context.Context, id string, way logs.Way) (Done, error) {
+func (t *Talk) TakeBack(ctx context.Context, id string, way authorlog.Way) (Done, error) {
 	f, err := t.find(id)
 	if err != nil {
 		return Done{}, err
@@ -303,7 +303,7 @@ func (t *Talk) TakeBack(ctx context.Context, id string, way logs.Way) (Done, err
 	}
 	t.mu.Unlock()
 	if texts == nil {
-		return Done{}, fmt.Errorf("%w: you have no text in this thread", problem.ErrNotFound)
+		return Done{}, fmt.Errorf("%w: you have no text in this thread", errdefs.ErrNotFound)
 	}
 	done, err := t.signAction(ctx, said, way, "your texts in this thread are deleted here, and on every node that hears of it")
 	for _, d := range texts {
@@ -317,7 +317,7 @@ func (t *Talk) TakeBack(ctx context.Context, id string, way logs.Way) (Done, err
 func (t *Talk) mute(name string, mutes bool) (Done, error) {
 	author, err := t.Catalog.ResolveAuthor(name)
 	if err == nil && author == t.Me.ID {
-		err = fmt.Errorf("%w: that is you; --take-back removes your texts", problem.ErrBadRequest)
+		err = fmt.Errorf("%w: that is you; --take-back removes your texts", errdefs.ErrBadRequest)
 	}
 	if err == nil {
 		err = t.flags.set(mutes, mutedKey, string(author))

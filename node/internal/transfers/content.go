@@ -10,7 +10,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
@@ -42,8 +42,8 @@ func CompleteFile(c Content) *os.File {
 // OpenComplete opens a blob of the store.
 func (t *Transfers) OpenComplete(d digest.Digest) (Content, error) {
 	f, err := t.Blobs.Open(d)
-	if problem.IsNotFound(err) {
-		return nil, fmt.Errorf("%w: %s", problem.ErrNotFound, d)
+	if errdefs.IsNotFound(err) {
+		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
 	if err != nil {
 		return nil, err
@@ -120,7 +120,7 @@ func (c *partialReader) Seek(offset int64, whence int) (int64, error) {
 		offset += c.blob.size
 	}
 	if offset < 0 {
-		return 0, fmt.Errorf("%w: seeking before the first byte", problem.ErrBadRequest)
+		return 0, fmt.Errorf("%w: seeking before the first byte", errdefs.ErrBadRequest)
 	}
 	c.off = offset
 	return offset, nil

@@ -12,7 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 const (
@@ -283,7 +283,7 @@ func (p *PullList) IsPulling(root digest.Digest) bool {
 func (t *Transfers) Pulls(_ context.Context, req PullsRequest) ([]PullRecord, error) {
 	limit := req.Limit
 	if limit < 0 {
-		return nil, fmt.Errorf("%w: limit must not be negative", problem.ErrBadRequest)
+		return nil, fmt.Errorf("%w: limit must not be negative", errdefs.ErrBadRequest)
 	}
 	if limit == 0 {
 		limit = 20

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/amounts"
+	"github.com/dockchains/dockchain/internal/units"
 )
 
 const (
@@ -49,8 +49,8 @@ func (r *PullRecord) slowReason() (why []string) {
 	if r.Seconds < slowPullSeconds {
 		return nil
 	}
-	took := func(s float64) string { return amounts.Duration(time.Duration(s * float64(time.Second))) }
-	rate := func(n int64, s float64) string { return amounts.Bytes(int64(float64(n)/max(s, 0.001))) + "/s" }
+	took := func(s float64) string { return units.Duration(time.Duration(s * float64(time.Second))) }
+	rate := func(n int64, s float64) string { return units.Bytes(int64(float64(n)/max(s, 0.001))) + "/s" }
 	causes := []cause{
 		{r.Answer, "finding the image took " + took(r.Answer)},
 		{r.Queue, took(r.Queue) + " in a queue"},

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -36,17 +36,17 @@ func (r FiguresRequest) days(now time.Time) (from, to string, err error) {
 	last := now.UTC()
 	if r.To != "" {
 		if last, err = time.Parse(time.DateOnly, r.To); err != nil {
-			return "", "", fmt.Errorf("%w: %.40q is not a day such as 2026-12-21", problem.ErrBadRequest, r.To)
+			return "", "", fmt.Errorf("%w: %.40q is not a day such as 2026-12-21", errdefs.ErrBadRequest, r.To)
 		}
 	}
 	first := last.AddDate(0, 0, 1-defaultDays)
 	if r.From != "" {
 		if first, err = time.Parse(time.DateOnly, r.From); err != nil {
-			return "", "", fmt.Errorf("%w: %.40q is not a day such as 2026-12-21", problem.ErrBadRequest, r.From)
+			return "", "", fmt.Errorf("%w: %.40q is not a day such as 2026-12-21", errdefs.ErrBadRequest, r.From)
 		}
 	}
 	if from, to = dayOf(first), dayOf(last); from > to {
-		return "", "", fmt.Errorf("%w: the first day, %s, is after the last, %s", problem.ErrBadRequest, from, to)
+		return "", "", fmt.Errorf("%w: the first day, %s, is after the last, %s", errdefs.ErrBadRequest, from, to)
 	}
 	return from, to, nil
 }
@@ -64,7 +64,7 @@ func (b *Savings) Savings(_ context.Context, r FiguresRequest) ([]RegistryFigure
 		}
 		sum, there := sums[at]
 		if !there && len(sums) == maxRows {
-			return fmt.Errorf("%w: more than %d rows: ask for fewer days", problem.ErrBadRequest, maxRows)
+			return fmt.Errorf("%w: more than %d rows: ask for fewer days", errdefs.ErrBadRequest, maxRows)
 		}
 		sum.Add(f)
 		sums[at] = sum

@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -155,7 +155,7 @@ func TestOverflow(t *testing.T) {
 // full is a bucket on a full disk.
 type full struct{ kv.Bucket }
 
-func (full) Update(func(kv.Txn) error) error { return problem.ErrNoSpace }
+func (full) Update(func(kv.Txn) error) error { return errdefs.ErrNoSpace }
 
 // What cannot be written is kept, and written later.
 func TestFullDisk(t *testing.T) {
@@ -163,7 +163,7 @@ func TestFullDisk(t *testing.T) {
 	d := newDesk(t)
 	d.Pulled(hub)
 	d.Savings.bucket = full{d.bucket}
-	if err := d.Flush(); !errors.Is(err, problem.ErrNoSpace) {
+	if err := d.Flush(); !errors.Is(err, errdefs.ErrNoSpace) {
 		t.Errorf("on a full disk: %v", err)
 	}
 	d.Pulled(hub)
@@ -176,7 +176,7 @@ func TestFullDisk(t *testing.T) {
 func TestBadRequests(t *testing.T) {
 	t.Parallel()
 	for _, r := range []FiguresRequest{{From: "yesterday"}, {To: "2026-13-01"}, {From: "2026-12-21", To: "2026-12-20"}} {
-		if _, err := newDesk(t).Savings.Savings(t.Context(), r); !errors.Is(err, problem.ErrBadRequest) {
+		if _, err := newDesk(t).Savings.Savings(t.Context(), r); !errors.Is(err, errdefs.ErrBadRequest) {
 			t.Errorf("%+v: %v", r, err)
 		}
 	}

@@ -5,15 +5,15 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // StallError prefers the reason why the context ended to what its end caused.
 func StallError(ctx context.Context, err error) error {
-	var rejected *problem.RejectedError
-	if cause := context.Cause(ctx); cause != nil && errors.Is(cause, problem.ErrTimeout) &&
-		!errors.As(err, &rejected) && !errors.Is(err, problem.ErrTimeout) {
-		return fmt.Errorf("%w: %w", problem.ErrTimeout, err)
+	var rejected *errdefs.RejectedError
+	if cause := context.Cause(ctx); cause != nil && errors.Is(cause, errdefs.ErrTimeout) &&
+		!errors.As(err, &rejected) && !errors.Is(err, errdefs.ErrTimeout) {
+		return fmt.Errorf("%w: %w", errdefs.ErrTimeout, err)
 	}
 	return err
 }

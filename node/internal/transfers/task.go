@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/problem"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // failureTTL is how long the reason of a failure is kept for those who ask for a
@@ -60,7 +60,7 @@ func (ts *Tasks[T]) Join(key string, begin func() T, run func(context.Context, *
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
 	if ts.stopped {
-		return nil, nil, fmt.Errorf("%w: %w", problem.ErrOffline, errStopping)
+		return nil, nil, fmt.Errorf("%w: %w", errdefs.ErrOffline, errStopping)
 	}
 	if t = ts.live[key]; t == nil || t.abandoned || t.IsDone() {
 		if ts.working >= ts.max {

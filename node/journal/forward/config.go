@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/grammar"
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/kv"
 )
@@ -114,7 +114,7 @@ func validate(endpoints []Endpoint, formats ...string) error {
 	return errors.Join(errs...)
 }
 
-var endpointNameRegexp = grammar.New(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
+var endpointNameRegexp = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
 func (e Endpoint) validate(formats []string) error {
 	var errs []error

@@ -1,0 +1,28 @@
+package attachments
+
+import (
+	"testing"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/peers"
+)
+
+// No request gets anything but a paper that is given.
+func FuzzAnswer(f *testing.F) {
+	given := digest.FromString("given")
+	s, err := Open(nil, Config{Home: f.TempDir(), Kind: "k", MayServe: func(d digest.Digest) (bool, bool) { return d == given, false }})
+	for _, text := range []string{"given", "kept back"} {
+		d, perr := s.Put([]byte(text))
+		if err != nil || perr != nil {
+			f.Fatal(err, perr)
+		}
+		f.Add(peers.Encode(request{Digest: d, Insist: true}))
+	}
+	f.Add([]byte(`{"digest":"sha256:../../peer.key"}`))
+	f.Fuzz(func(t *testing.T, req []byte) {
+		if b, err := s.handle(t.Context(), "", req); err == nil && string(b) != "given" {
+			t.Errorf("%s gets %q", req, b)
+		}
+	})
+}

@@ -1,0 +1,207 @@
+package authorlog
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+)
+
+// Lag is the progress of an index that is catching up with the logs. Images that it lacks are found by name
+// and link, but not by a search.
+type Lag struct {
+	Done  uint64 `json:"done"` // entries of Total that it has so far
+	Total uint64 `json:"total"`
+}
+
+// unindexedRange is a log of which the index lacks the entries [from, to).
+type unindexedRange struct {
+	author   ledger.AuthorID
+	from, to uint64
+}
+
+// indexPass is one bringing of the index up to the ledger; there is one at a time.
+type indexPass struct {
+	runMu sync.Mutex // held by who indexes
+
+	mu   sync.Mutex
+	logs []unindexedRange
+	lag  Lag
+	stop context.CancelFunc // ends the one under way
+}
+
+// Lag is zero where the index has all that the ledger has.
+func (c *Catalog) Lag() Lag {
+	c.pass.mu.Lock()
+	defer c.pass.mu.Unlock()
+	return c.pass.lag
+}
+
+// ComputeLag finds out which ledger entries the index lacks, so that a crash between ledger
+// and index, a damaged index and one of another version mend themselves: CatchUp brings
+// them. It tells how many they are.
+func (c *Catalog) ComputeLag(ctx context.Context) (uint64, error) {
+	applied := c.Index.Applied()
+	var logs []unindexedRange
+	var lag Lag
+	var after ledger.AuthorID
+	for {
+		heads, err := c.Ledger.Heads(after, 256)
+		if err != nil {
+			return 0, err
+		}
+		for _, h := range heads {
+			after = h.Author
+			stands, err := c.Ledger.StandingSize(h.Author)
+			if err != nil {
+				return 0, err
+			}
+			if err := c.advertiseHead(h); err != nil {
+				return 0, err
+			}
+			if b := (unindexedRange{h.Author, applied[h.Author], stands}); b.from < b.to {
+				logs = append(logs, b)
+				lag.Total += b.to - b.from
+			}
+		}
+		if len(heads) == 0 || ctx.Err() != nil {
+			break
+		}
+	}
+	c.pass.mu.Lock()
+	defer c.pass.mu.Unlock()
+	c.pass.logs, c.pass.lag = logs, lag
+	return lag.Total, ctx.Err()
+}
+
+// CatchUp folds into the index what Compare found that it lacks, and returns the number of
+// entries read.
+func (c *Catalog) CatchUp(ctx context.Context, report func(transfers.Progress)) (int, error) {
+	c.pass.runMu.Lock()
+	defer c.pass.runMu.Unlock()
+	return c.catchUp(ctx, report)
+}
+
+// RebuildIndex drops the index and folds it anew from the ledger. It returns the number of
+// entries read.
+func (c *Catalog) RebuildIndex(ctx context.Context, report func(transfers.Progress)) (int, error) {
+	c.pass.mu.Lock()
+	if c.pass.stop != nil {
+		c.pass.stop() // what it does is in vain
+	}
+	c.pass.mu.Unlock()
+	c.pass.runMu.Lock()
+	defer c.pass.runMu.Unlock()
+	if err := c.Index.Reset(); err != nil {
+		return 0, fmt.Errorf("emptying the index: %w", err)
+	}
+	if _, err := c.ComputeLag(ctx); err != nil {
+		return 0, err
+	}
+	return c.catchUp(ctx, report)
+}
+
+func (c *Catalog) catchUp(ctx context.Context, report func(transfers.Progress)) (int, error) {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	c.pass.mu.Lock()
+	c.pass.stop = stop
+	logs := c.pass.logs
+	c.pass.mu.Unlock()
+	g := indexBatch{catalog: c}
+	defer g.unlockAll()
+	for _, b := range logs {
+		if err := g.add(ctx, b); err != nil {
+			return g.read, fmt.Errorf("indexing author %s: %w", b.author, err)
+		}
+		if report != nil {
+			report(transfers.Progress{Step: "index", Item: string(b.author), Done: int64(g.read)})
+		}
+	}
+	if err := g.apply(); err != nil {
+		return g.read, err
+	}
+	c.pass.mu.Lock()
+	defer c.pass.mu.Unlock()
+	c.pass.logs, c.pass.lag = nil, Lag{}
+	return g.read, nil
+}
+
+// TryLockLog keeps a log from being indexed until unlock, unless that goes on just now.
+func (c *Catalog) TryLockLog(author ledger.AuthorID) (unlock func(), ok bool) {
+	return c.reindexLock.TryLock(string(author))
+}
+
+// indexBatch has the entries of several short logs indexed together, which costs a fraction
+// of one log after the other. While it has any of a log, nobody changes what stands of it.
+type indexBatch struct {
+	catalog *Catalog
+	entries []*ledger.Entry
+	unlocks []func()
+	lag     uint64 // what the entries are of it
+	read    int
+}
+
+// maxIndexBatch bounds the entries that are applied at once.
+const maxIndexBatch = 1000
+
+func (g *indexBatch) add(ctx context.Context, b unindexedRange) error {
+	unlock, err := g.catalog.reindexLock.Lock(ctx, string(b.author))
+	if err != nil {
+		return err
+	}
+	g.unlocks = append(g.unlocks, unlock)
+	stands, err := g.catalog.Ledger.StandingSize(b.author)
+	if errdefs.IsNotFound(err) {
+		stands, err = 0, nil // it was given up since
+	}
+	if err != nil {
+		return err
+	}
+	for from := b.from; from < min(b.to, stands); {
+		entries, err := g.catalog.readPage(ctx, b.author, from, min(b.to, stands, from+maxIndexBatch))
+		if err != nil {
+			return err
+		}
+		from += uint64(len(entries))
+		g.read += len(entries)
+		g.lag += uint64(len(entries))
+		if g.entries = append(g.entries, entries...); len(g.entries) < maxIndexBatch {
+			continue
+		}
+		if err := g.flush(); err != nil {
+			return err
+		}
+	}
+	if len(g.entries) == 0 {
+		g.unlockAll()
+	}
+	return nil
+}
+
+// flush applies what was gathered, and keeps the logs.
+func (g *indexBatch) flush() error {
+	if err := g.catalog.apply(g.entries); err != nil {
+		return err
+	}
+	g.catalog.pass.mu.Lock()
+	g.catalog.pass.lag.Done += g.lag
+	g.catalog.pass.mu.Unlock()
+	g.entries, g.lag = nil, 0
+	return nil
+}
+
+func (g *indexBatch) apply() error {
+	defer g.unlockAll()
+	return g.flush()
+}
+
+func (g *indexBatch) unlockAll() {
+	for _, unlock := range g.unlocks {
+		unlock()
+	}
+	g.unlocks = nil
+}

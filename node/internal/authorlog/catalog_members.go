@@ -1,0 +1,110 @@
+package authorlog
+
+import (
+	"context"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger"
+)
+
+// MemberList says whose logs belong to a private network, and what their authors are called.
+type MemberList interface {
+	// CheckAppend is nil if an author's log may grow by leaves, which begin at an index. They are not verified yet.
+	CheckAppend(author ledger.AuthorID, from uint64, leaves [][]byte) error
+	// Membership is the statement that this node's author has to sign before any other, or nil. The error says why
+	// nobody would take in its log.
+	Membership(context.Context) (ledger.Statement, error)
+	// AuthorOf finds the author who has a name, or "".
+	AuthorOf(name string) ledger.AuthorID
+	// Names are those of all members' authors. Callers do not change them.
+	Names() map[ledger.AuthorID]string
+	// IsMember reports whether an author belongs to a member who was not removed.
+	IsMember(ledger.AuthorID) bool
+	// Prefix is the network's name on this machine, which may stand before the names of images.
+	Prefix() string
+	// OnEntries hears of entries that were indexed.
+	OnEntries([]*ledger.Entry)
+}
+
+// SetMembers makes the network a private one.
+func (c *Catalog) SetMembers(m MemberList) { c.members.Store(&m) }
+
+// Members are those in use.
+func (c *Catalog) Members() MemberList {
+	if m := c.members.Load(); m != nil {
+		return *m
+	}
+	return openMembership{}
+}
+
+// IsPrivate reports whether the network has members.
+func (c *Catalog) IsPrivate() bool { return c.members.Load() != nil }
+
+type openMembership struct{}
+
+func (openMembership) CheckAppend(ledger.AuthorID, uint64, [][]byte) error  { return nil }
+func (openMembership) Membership(context.Context) (ledger.Statement, error) { return nil, nil }
+func (openMembership) AuthorOf(string) ledger.AuthorID                      { return "" }
+func (openMembership) Names() map[ledger.AuthorID]string                    { return nil }
+func (openMembership) IsMember(ledger.AuthorID) bool                        { return false }
+func (openMembership) Prefix() string                                       { return "" }
+func (openMembership) OnEntries([]*ledger.Entry)                            {}
+
+// OnMembersChanged asks the peers again for logs that were refused, and has members' images found first.
+func (syncer *Syncer) OnMembersChanged() {
+	if err := syncer.Catalog.updateRanking(); err != nil {
+		syncer.log.Warn("search results still follow the earlier list of members", "err", err)
+	}
+	if syncer.Net == nil {
+		return
+	}
+	peers := syncer.Net.Connected()
+	for _, p := range peers[:min(len(peers), memberResyncPeers)] {
+		syncer.enqueue(syncJob{from: p})
+	}
+}
+
+// memberResyncPeers is how many peers are asked at once. The others' turns come as always.
+const memberResyncPeers = 3
+
+// joiningKey marks the context in which the membership itself is signed.
+type joiningKey struct{}
+
+// signMembership puts the membership into this author's log, if that needs one.
+func (signer *Signer) signMembership(ctx context.Context) error {
+	if ctx.Value(joiningKey{}) != nil {
+		return nil
+	}
+	st, err := signer.Catalog.Members().Membership(ctx)
+	if st == nil || err != nil || signer.Validator.IsFrozen(signer.Me.ID) {
+		return err
+	}
+	if err := signer.CheckSingleKey(false); err != nil {
+		return err
+	}
+	p, err := signer.Ledger.Append(context.WithValue(ctx, joiningKey{}, true), signer.Me.ID, []ledger.Key{signer.Me.Key}, st)
+	if err != nil {
+		return err
+	}
+	err = signer.IndexOwn(ctx, p)
+	signer.Gossip(ctx, p)
+	return err
+}
+
+func describeMemberAttest(a *ledger.Attest) string {
+	m, ok := ledger.MemberIn(&ledger.Entry{Author: ledger.AuthorID(a.Name), Statement: a})
+	switch {
+	case !ok:
+		return "belongs to a member of the network"
+	case m.Removed:
+		return "removes the member " + m.Name
+	}
+	says := "invites " + m.Name
+	if m.ReadOnly {
+		says += ", read-only"
+	}
+	if !m.Until.IsZero() {
+		says += ", until " + m.Until.Format(time.DateOnly)
+	}
+	return says
+}

@@ -1,0 +1,103 @@
+package authorlog
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+)
+
+// IsAnyAuthor reports whether the target says nothing of whose release is meant.
+func (t Target) IsAnyAuthor() bool { return t.Magnet != nil && t.Author == "" }
+
+// Move is a step of a repository from one author to another.
+type Move struct {
+	Repo     string `json:"repo"`
+	From     string `json:"from"`     // author
+	To       string `json:"to"`       // author
+	Transfer uint64 `json:"transfer"` // entry in the log of From
+	// Accept is the entry in the log of To. 0: not accepted yet, as far as this node knows, so the
+	// name keeps its old meaning.
+	Accept uint64 `json:"accept,omitempty"`
+}
+
+// MaxMoves bounds the steps that a name is followed.
+const MaxMoves = 16
+
+// ParseRepo parses AUTHOR/REPO.
+func (c *Catalog) ParseRepo(name string) (ledger.AuthorID, string, error) {
+	name = c.Normalize(name)
+	ref, err := image.ParseRef(name)
+	if err != nil {
+		return "", "", fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	if name != ref.Name() {
+		return "", "", fmt.Errorf("%w: a repository is transferred with all its tags; leave out the tag: %s", errdefs.ErrBadRequest, ref.Name())
+	}
+	author, err := c.ResolveAuthor(ref.Author)
+	return author, ref.Repo, err
+}
+
+// moves are the steps that a repository took from this author, the last of which
+// may not be accepted yet.
+func (c *Catalog) moves(author ledger.AuthorID, repo string) ([]Move, error) {
+	var out []Move
+	for at := author; len(out) < MaxMoves; {
+		o, err := c.Ledger.Ownership(at, repo)
+		if err != nil || o.Transferred == "" {
+			return out, err
+		}
+		m := Move{Repo: repo, From: string(at), To: string(o.Transferred), Transfer: o.Index}
+		m.Accept, err = c.Ledger.Accepted(o.Transferred, repo, at, o.Index)
+		if err != nil && !errors.Is(err, ledger.ErrNotFound) {
+			return out, err
+		}
+		if out = append(out, m); m.Accept == 0 {
+			return out, nil
+		}
+		at = o.Transferred
+	}
+	return nil, fmt.Errorf("%w: %s was transferred more than %d times", ledger.ErrTransferred, repo, MaxMoves)
+}
+
+// FollowMoves makes a name one under the author that its repository went to, and
+// remembers the steps. What the authors before released counts where those after
+// released nothing under the tag.
+func (c *Catalog) FollowMoves(t Target) (Target, error) {
+	if t.Magnet != nil {
+		return t, nil
+	}
+	first := t.Author
+	if len(t.owners) > 0 {
+		first = t.owners[len(t.owners)-1]
+	}
+	moves, err := c.moves(first, t.Ref.Repo)
+	if err != nil {
+		return t, err
+	}
+	t.Moved, t.Author, t.owners = moves, first, []ledger.AuthorID{first}
+	for _, m := range moves {
+		if m.Accept > 0 {
+			t.Author = ledger.AuthorID(m.To)
+			t.owners = append([]ledger.AuthorID{t.Author}, t.owners...)
+		}
+	}
+	return t, nil
+}
+
+// MovedTarget parses and follows a target.
+func (c *Catalog) MovedTarget(text string) (Target, error) {
+	t, err := c.ParseTarget(text)
+	if err != nil {
+		return t, err
+	}
+	return c.FollowMoves(t)
+}
+
+// AcceptsAuthor reports whether an author's release may answer the target.
+func (t Target) AcceptsAuthor(author ledger.AuthorID) bool {
+	return t.Author == "" || author == t.Author || slices.Contains(t.owners, author)
+}

@@ -1,0 +1,135 @@
+package authorlog
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/nameproof"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/typed"
+)
+
+// Normalize writes what somebody typed for an image as names are written, see [image.Meant], and
+// without this node's registry before it: "127.0.0.1:5000/me/app" is me/app. Magnet links
+// stay as they are.
+func (c *Catalog) Normalize(text string) string {
+	if metainfo.IsMagnet(text) {
+		return text
+	}
+	name := image.Meant(text)
+	if host, rest, ok := strings.Cut(name, "/"); ok && rest != "" && c.IsRegistry != nil && c.IsRegistry(host) {
+		name = rest
+	}
+	if network, rest, ok := strings.Cut(name, "/"); ok && network != "" && network == c.Members().Prefix() {
+		name = rest
+	}
+	if domain, rest, ok := strings.Cut(name, "/"); ok {
+		if ascii := nameproof.ASCII(domain); ascii != domain {
+			return ascii + "/" + rest
+		}
+	}
+	return name
+}
+
+// normalizeAuthor writes the name or the id of an author as it is written.
+func normalizeAuthor(name string) string {
+	return nameproof.ASCII(strings.ToLower(strings.TrimRight(typed.Word(name), "/")))
+}
+
+// parseName reads AUTHOR/REPO[:TAG][@DIGEST] as it is meant.
+func (c *Catalog) parseName(text string) (t Target, err error) {
+	t.Text = text
+	name, begins, short := image.ShortDigest(c.Normalize(text))
+	if host, _, ok := strings.Cut(name, "/"); ok && strings.ContainsAny(host, ".:") {
+		if owner, err := c.OwnerOf(host); err != nil || owner == OwnerNone {
+			return t, fmt.Errorf("%w: %s: %w", errdefs.ErrNoAlias, host, errdefs.ErrOtherRegistry)
+		}
+	}
+	if t.Ref, err = image.ParseRef(name); err != nil {
+		return t, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	if t.Author, err = c.ResolveAuthor(t.Ref.Author); err != nil || !short {
+		return t, err
+	}
+	if !strings.HasSuffix(name, ":"+t.Ref.Tag) { // the default
+		t.Ref.Tag = ""
+	}
+	t.Ref.Digest, err = c.expandDigest(t, begins)
+	return t, err
+}
+
+// byDigest finds the one image whose digest begins so, as the first released it of those who stand
+// by it.
+func byDigest(x *Catalog, t Target, begins string) (Target, error) {
+	all, err := x.Store.DigestsFrom(begins)
+	switch {
+	case err != nil:
+		return t, err
+	case len(all) == 0:
+		return t, fmt.Errorf("%w: this node knows no release with the digest %s", errdefs.ErrNotFound, begins)
+	case len(all) > 1:
+		return t, fmt.Errorf("%w: several images have digests that begin with %s; add more digits", errdefs.ErrBadRequest, begins)
+	}
+	places, err := x.Store.ReleasesOfDigest(all[0])
+	if err != nil {
+		return t, err
+	}
+	for _, at := range places {
+		e, revoked, err := x.EntryAt(store.EntryAt(at))
+		if err != nil {
+			return t, err
+		}
+		if e.Release == nil || t.Author != "" && revoked != "" {
+			continue
+		}
+		t.Author, t.Ref = at.Author, image.Ref{Author: x.NameOf(at.Author), Repo: e.Release.Repo, Digest: all[0]}
+		if revoked == "" {
+			break
+		}
+	}
+	if t.Author == "" {
+		return t, fmt.Errorf("%w: nobody released %s", errdefs.ErrNotFound, all[0])
+	}
+	return t, nil
+}
+
+// expandDigest finds the one image of the target's repository whose digest begins so.
+func (c *Catalog) expandDigest(t Target, begins string) (digest.Digest, error) {
+	t, err := c.FollowMoves(t)
+	if err != nil {
+		return "", err
+	}
+	all, err := c.Store.DigestsFrom(begins)
+	if err != nil {
+		return "", err
+	}
+	var fit []string
+	for _, d := range all {
+		places, err := c.Store.ReleasesOfDigest(d)
+		if err != nil {
+			return "", err
+		}
+		for _, at := range places {
+			e, _, err := c.EntryAt(store.EntryAt(at))
+			if err != nil {
+				return "", err
+			}
+			if r := e.Release; r != nil && r.Repo == t.Ref.Repo && t.AcceptsAuthor(at.Author) {
+				fit = append(fit, d.String())
+				break
+			}
+		}
+	}
+	switch len(fit) {
+	case 0:
+		return "", fmt.Errorf("%w: this node knows no image of %s whose digest begins with %s; give all 64 digits", errdefs.ErrNotFound, t.Ref.Name(), begins)
+	case 1:
+		return digest.Digest(fit[0]), nil
+	}
+	return "", fmt.Errorf("%w: the short digest %s fits several images of %s: %s", errdefs.ErrBadRequest, begins, t.Ref.Name(), strings.Join(fit, ", "))
+}

@@ -1,0 +1,313 @@
+package authorlog
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/dated"
+	"github.com/dockchains/dockchain/ledger/openpgp"
+	"github.com/dockchains/dockchain/node/people"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+// AttestedContent names a document by its digest.
+type AttestedContent struct {
+	MediaType string `json:"media_type"`
+	Digest    string `json:"digest"`
+	Size      int64  `json:"size"`
+}
+
+// MaxOpinions bounds the endorsements, and the attestations, that are told of an
+// image.
+const MaxOpinions = 100
+
+// Opinions are what others say of an image. Each author and each OpenPGP
+// key endorses once, however often it says so; those whom this user trusts come first, and
+// then those that it named.
+type Opinions struct {
+	Endorsements []Endorsement `json:"endorsements,omitempty"`
+	Attestations []Attestation `json:"attestations,omitempty"`
+	Dated        *Date         `json:"dated,omitempty"` // the earliest date of the release
+}
+
+// Endorsement is an author's signed approval of an image.
+type Endorsement struct {
+	Author  string `json:"author"`
+	Name    string `json:"name"`    // your name for the author
+	Trusted bool   `json:"trusted"` // you gave the author a name
+	Entry   uint64 `json:"entry"`   // entry in the author's log
+	Role    string `json:"role,omitempty"`
+	Comment string `json:"comment,omitempty"`
+	// Person is the person you trust who signs with that author or key, as listed by dockchain trust.
+	Person string `json:"person,omitempty"`
+	// Key is the key of a person who signed with OpenPGP. Author is then the owner of the log that has
+	// the signature.
+	Key string `json:"key,omitempty"`
+}
+
+// Attestation is an in-toto predicate about an image. The log entry has its text.
+type Attestation struct {
+	Author        string `json:"author"`
+	Name          string `json:"name"`
+	Trusted       bool   `json:"trusted"`
+	Entry         uint64 `json:"entry"`
+	PredicateType string `json:"predicate_type"`
+	Size          int    `json:"size,omitempty"` // bytes of the predicate, if the entry contains it
+	// Content is where the predicate is, if the entry does not contain it.
+	Content *AttestedContent `json:"content,omitempty"`
+	Sealed  *Sealed          `json:"sealed,omitempty"` // only some people can read it
+}
+
+// Voucher says that an author vouches for another one until a given time.
+type Voucher struct {
+	Author  string    `json:"author"` // who vouches, or for whom
+	Name    string    `json:"name"`
+	Trusted bool      `json:"trusted"`
+	Entry   uint64    `json:"entry"` // entry in the log of the author who vouches
+	Until   time.Time `json:"until"`
+}
+
+// EntryAt reads an entry, and why it counts for nothing, if it does.
+func (c *Catalog) EntryAt(at store.EntryAt) (e *ledger.Entry, why string, err error) {
+	leaves, err := c.Ledger.Leaves(at.Author, at.Index, at.Index+1)
+	if err != nil {
+		return nil, "", err
+	}
+	if e, err = ledger.DecodeEntry(at.Author, at.Index, leaves[0]); err != nil {
+		return nil, "", err
+	}
+	why, err = c.Ledger.Stands(e)
+	return e, why, err
+}
+
+// OpinionsOf are what others than its publisher say of an image. Whom this user
+// trusts is heard first.
+func (c *Catalog) OpinionsOf(rec index.Record, trusted *people.Trust) (Opinions, error) {
+	var o Opinions
+	if rec.Index > 0 {
+		o.Dated = c.Dates.Earliest(rec.Author, rec.Index)
+	}
+	endorsed := map[string]Endorsement{} // by author or key, the newest of each
+	err := c.eachStatementAbout(string(rec.Digest), trusted, func(e *ledger.Entry, by statementAuthor) {
+		said := Endorsement{Author: string(e.Author), Name: by.name, Trusted: by.named, Entry: e.Index, Person: by.person}
+		switch s := e.Statement.(type) {
+		case *ledger.Endorse:
+			if e.Author != rec.Author {
+				said.Role, said.Comment = s.Role, s.Comment
+				endorsed[said.Author] = said
+			}
+		case *ledger.Attest:
+			if signed, err := ledger.SignatureIn(s); err == nil {
+				if signed.Repository == RepoOf(rec) && c.signedBy(signed, store.EntryAt{Author: e.Author, Index: e.Index}, trusted, &said) && (said.Key != "" || e.Author != rec.Author) {
+					endorsed[FirstNonEmpty(said.Key, said.Author)] = said
+				}
+				return
+			}
+			if s.PredicateType == dated.Predicate {
+				return // it is about a log
+			}
+			if _, ok := s.Readme(); (ok || s.PredicateType == IndexesPredicate) && e.Author == rec.Author {
+				return // it is a part of the release
+			}
+			a := Attestation{Author: said.Author, Name: by.name, Trusted: by.named, Entry: e.Index, PredicateType: s.PredicateType, Size: len(s.Predicate)}
+			if a.Sealed = c.describeSealed(s, store.EntryAt{Author: e.Author, Index: e.Index}); s.Content != nil {
+				a.Content = &AttestedContent{s.Content.MediaType, s.Content.Digest.String(), s.Content.Size}
+			}
+			o.Attestations = append(o.Attestations, a)
+		}
+	})
+	if err != nil {
+		return o, fmt.Errorf("reading what others say about %s: %w", rec.Digest, err)
+	}
+	for _, e := range endorsed {
+		o.Endorsements = append(o.Endorsements, e)
+	}
+	slices.SortFunc(o.Endorsements, func(a, b Endorsement) int {
+		return cmp.Or(TrueFirst(a.Person != "", b.Person != ""), TrueFirst(a.Trusted, b.Trusted), cmp.Compare(a.Author, b.Author), cmp.Compare(a.Key, b.Key))
+	})
+	slices.SortStableFunc(o.Attestations, func(a, b Attestation) int {
+		return cmp.Or(TrueFirst(a.Trusted, b.Trusted), cmp.Compare(a.Author, b.Author), cmp.Compare(a.Entry, b.Entry))
+	})
+	o.Endorsements = o.Endorsements[:min(len(o.Endorsements), MaxOpinions)]
+	o.Attestations = o.Attestations[:min(len(o.Attestations), MaxOpinions)]
+	return o, nil
+}
+
+// RepoOf is the one name of a release's repository; of an image of another registry, which has no
+// author, the name that it has there.
+func RepoOf(rec index.Record) string {
+	if rec.Author == "" {
+		return rec.Repo
+	}
+	return string(rec.Author) + "/" + rec.Repo
+}
+
+// signedBy notes whose signature one on an image is. ok is false where it is not what it says
+// to be, or does not count any more.
+func (c *Catalog) signedBy(s ledger.ImageSignature, at store.EntryAt, trusted *people.Trust, said *Endorsement) (ok bool) {
+	said.Role, said.Comment = s.Role, s.Comment
+	if len(s.OpenPGP) == 0 {
+		return true
+	}
+	found, err := openpgp.ReadSignatures(s.OpenPGP)
+	if err != nil || len(found) != 1 {
+		return false
+	}
+	said.Person, said.Key, said.Trusted = "", "openpgp:"+found[0].Signer(), false
+	k := trusted.Signer(found[0])
+	if k == nil {
+		return true // by its own word
+	}
+	said.Key = "openpgp:" + k.Fingerprint()
+	said.Person, _, _ = trusted.Owner(said.Key)
+	data := openpgp.Over(found...)
+	_, _ = data.Write(s.Text()) // hashes take all
+	fault, _ := k.CheckDated(found[0], data, c.Now(), c.Dates.TimeOf(at))
+	return fault == nil
+}
+
+// TrueFirst sorts that of which something is so before the rest.
+func TrueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
+}
+
+// statementAuthor is an author who says something.
+type statementAuthor struct {
+	name   string // as this user calls the author
+	named  bool   // this user gave it a name
+	person string // of whom this user trusts
+}
+
+// eachStatementAbout calls f with the statements about a subject that count, in the order
+// in which each author made them. However many strangers speak, those that this
+// user named or trusts are heard.
+func (c *Catalog) eachStatementAbout(subject string, trusted *people.Trust, f func(e *ledger.Entry, by statementAuthor)) error {
+	names, err := c.NamedAuthors()
+	if err != nil {
+		return err
+	}
+	places, err := c.entriesAbout(subject, names, trusted)
+	if err != nil {
+		return err
+	}
+	for _, at := range places {
+		e, why, err := c.EntryAt(at)
+		if err != nil {
+			return err
+		}
+		if why != "" {
+			continue
+		}
+		var by statementAuthor
+		by.name, by.named = c.NameIn(names, e.Author)
+		by.person, _, _ = trusted.Owner(string(e.Author))
+		f(e, by)
+	}
+	return nil
+}
+
+func (c *Catalog) entriesAbout(subject string, names map[ledger.AuthorID]string, trusted *people.Trust) ([]store.EntryAt, error) {
+	places, err := c.Store.About(subject, "")
+	if err != nil {
+		return nil, err
+	}
+	heard := slices.Collect(maps.Keys(names))
+	for _, p := range trusted.People {
+		heard = append(heard, p.Authors()...)
+	}
+	slices.Sort(heard)
+	for _, author := range slices.Compact(heard) {
+		own, err := c.Store.About(subject, author)
+		if err != nil {
+			return nil, err
+		}
+		places = slices.DeleteFunc(places, func(at store.EntryAt) bool { return at.Author == author })
+		places = append(places, own...)
+	}
+	for _, p := range trusted.People {
+		for _, k := range p.Keys {
+			if k.OpenPGP == nil {
+				continue
+			}
+			for _, f := range k.OpenPGP.Fingerprints() {
+				n := 0
+				err := c.Store.EachAbout(store.SignedBy(f, digest.Digest(subject)), "", func(at store.EntryAt) bool {
+					if !slices.Contains(places, at) {
+						places = append(places, at)
+					}
+					n++
+					return n < MaxOpinions
+				})
+				if err != nil {
+					return nil, err
+				}
+			}
+		}
+	}
+	return places, nil
+}
+
+// NamedAuthors are this user's own author and those that it gave a name, with the
+// first of their names.
+func (c *Catalog) NamedAuthors() (map[ledger.AuthorID]string, error) {
+	aliases, err := c.Store.Aliases()
+	if err != nil {
+		return nil, err
+	}
+	names := map[ledger.AuthorID]string{c.Me.ID: SelfAuthor}
+	for _, a := range aliases {
+		if _, ok := names[a.Author]; !ok {
+			names[a.Author] = a.Name
+		}
+	}
+	for author := range c.Members().Names() {
+		if name := c.memberName(author); name != "" && names[author] == "" {
+			names[author] = name
+		}
+	}
+	return names, nil
+}
+
+// NameIn is what to call an author, and whether that is a name that this user gave.
+func (c *Catalog) NameIn(names map[ledger.AuthorID]string, author ledger.AuthorID) (name string, trusted bool) {
+	if name, trusted = names[author]; !trusted {
+		name = FirstNonEmpty(c.Claims().DomainOf(author), string(author))
+	}
+	return name, trusted
+}
+
+// VouchersFor are those who speak for an author now.
+func (c *Catalog) VouchersFor(author ledger.AuthorID) ([]Voucher, error) {
+	latest := map[ledger.AuthorID]Voucher{}
+	err := c.eachStatementAbout(string(author), &people.Trust{}, func(e *ledger.Entry, by statementAuthor) {
+		if v, ok := e.Statement.(*ledger.Vouch); ok {
+			latest[e.Author] = Voucher{string(e.Author), by.name, by.named, e.Index, v.Expires}
+		}
+	})
+	if err != nil {
+		return nil, fmt.Errorf("reading who vouches for %s: %w", author, err)
+	}
+	var out []Voucher
+	for _, v := range latest {
+		if v.Until.After(c.Now()) {
+			out = append(out, v)
+		}
+	}
+	slices.SortFunc(out, func(a, b Voucher) int {
+		return cmp.Or(TrueFirst(a.Trusted, b.Trusted), cmp.Compare(a.Author, b.Author))
+	})
+	return out[:min(len(out), MaxOpinions)], nil
+}

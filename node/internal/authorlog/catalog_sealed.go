@@ -1,0 +1,113 @@
+package authorlog
+
+import (
+	"slices"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/sealed"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+// Sealed is what everybody can know of a sealed document. People have your names for them.
+type Sealed struct {
+	Since    time.Time   `json:"since"`           // as its author claims
+	Dated    *Date       `json:"dated,omitempty"` // as others prove
+	For      []string    `json:"for,omitempty"`
+	Trustees []string    `json:"trustees,omitempty"`
+	Need     int         `json:"need,omitempty"` // how many trustees can disclose it together
+	Opened   []Disclosed `json:"opened,omitempty"`
+}
+
+// Disclosed says who opened a sealed document for whom.
+type Disclosed struct {
+	By     string   `json:"by"`
+	Entry  uint64   `json:"entry"`          // in the log of that person
+	To     []string `json:"to,omitempty"`   // empty: everybody
+	IsPart bool     `json:"part,omitempty"` // a trustee's part, not the whole key
+}
+
+// Disclosure is one with its place.
+type Disclosure struct {
+	sealed.Disclosure
+	At store.EntryAt
+}
+
+// maxDisclosers bounds the people whose disclosures of one seal are read, and maxAttests the statements of one.
+const maxDisclosers, maxAttests = 128, 1024
+
+// EachAttest gives the last attestations of one author about a subject, the newest first, until f says false.
+func (c *Catalog) EachAttest(subject digest.Digest, by ledger.AuthorID, f func(a *ledger.Attest, index uint64, stands bool) bool) error {
+	var places []store.EntryAt
+	err := c.Store.EachAbout(string(subject), by, func(at store.EntryAt) bool {
+		places = append(places[max(len(places)+1-maxAttests, 0):], at)
+		return true
+	})
+	if err != nil {
+		return err
+	}
+	for _, at := range slices.Backward(places) {
+		e, why, err := c.EntryAt(at)
+		if err != nil {
+			return err
+		}
+		if a, ok := e.Statement.(*ledger.Attest); ok && a.Subject == subject && !f(a, at.Index, why == "") {
+			break
+		}
+	}
+	return nil
+}
+
+// DisclosuresOf are those of people who can have a seal's key or a part of it. People are all of these.
+func (c *Catalog) DisclosuresOf(at store.EntryAt, s sealed.Seal) (all []Disclosure, people []ledger.AuthorID, err error) {
+	add := func(more ...ledger.AuthorID) {
+		for _, a := range more {
+			if len(people) < maxDisclosers && !slices.Contains(people, a) {
+				people = append(people, a)
+			}
+		}
+	}
+	add(at.Author)
+	add(s.For...)
+	for _, t := range s.Trustees {
+		add(t.Author)
+	}
+	for i := 0; i < len(people) && err == nil; i++ {
+		by, from := people[i], len(all)
+		err = c.EachAttest(sealed.SealSubject(at.Author, at.Index), by, func(a *ledger.Attest, index uint64, _ bool) bool {
+			if d, ok := sealed.ParseDisclosure(a); ok && (!d.IsPart || s.TrusteeIndex(by) >= 0) {
+				all = slices.Insert(all, from, Disclosure{d, store.EntryAt{Author: by, Index: index}})
+				add(d.To...)
+			}
+			return true
+		})
+	}
+	return all, people, err
+}
+
+// NamesOf are what this user calls some authors.
+func (c *Catalog) NamesOf(authors []ledger.AuthorID) (names []string) {
+	for _, a := range authors {
+		names = append(names, c.NameOf(a))
+	}
+	return names
+}
+
+// describeSealed describes a sealed document, or is nil.
+func (c *Catalog) describeSealed(a *ledger.Attest, at store.EntryAt) *Sealed {
+	s, ok := sealed.ParseSeal(a)
+	if !ok {
+		return nil
+	}
+	out := &Sealed{Since: s.At, Dated: c.Dates.Earliest(at.Author, at.Index), For: c.NamesOf(s.For), Need: s.Need}
+	for _, t := range s.Trustees {
+		out.Trustees = append(out.Trustees, c.NameOf(t.Author))
+	}
+	all, _, _ := c.DisclosuresOf(at, s) // those that can be read
+	for _, d := range all[:min(len(all), MaxOpinions)] {
+		out.Opened = append(out.Opened, Disclosed{c.NameOf(d.At.Author), d.At.Index, c.NamesOf(d.To), d.IsPart})
+	}
+	return out
+}

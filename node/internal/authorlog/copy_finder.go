@@ -1,0 +1,222 @@
+package authorlog
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/domains"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/peers"
+)
+
+const (
+	// MaxCopyResponse bounds an answer, in bytes.
+	MaxCopyResponse = 256
+	// copyQueryTimeout bounds the questions that are asked at once, maxCopyQueryPeers the connected peers
+	// among those who are.
+	copyQueryTimeout  = 5 * time.Second
+	maxCopyQueryPeers = 16
+	// copyPollInterval is how often those that were seen are asked again.
+	copyPollInterval = 20 * time.Second
+)
+
+// CopyFinder finds them. It is a domains.Copies.
+type CopyFinder struct {
+	*Room
+	log        *slog.Logger
+	credential atomic.Pointer[copyCredential]
+	grew       chan struct{}
+
+	mu   sync.Mutex
+	seen map[peer.ID]domains.Copy // those with one of their own
+}
+
+// copyCredential is what this node can prove.
+type copyCredential struct {
+	secret [sha256.Size]byte
+	signs  bool
+}
+
+// NewCopyFinder looks for nobody yet.
+func NewCopyFinder(r *Room, log *slog.Logger) *CopyFinder {
+	return &CopyFinder{Room: r, log: log, grew: make(chan struct{}, 1), seen: map[peer.ID]domains.Copy{}}
+}
+
+// SetKey notes with which key this node signs, and whether it does.
+func (f *CopyFinder) SetKey(key ledger.Key, signs bool) {
+	pem, err := key.MarshalPrivate()
+	if err != nil { // there is no key, and no copy of it
+		f.credential.Store(nil)
+		return
+	}
+	f.credential.Store(&copyCredential{sha256.Sum256(append([]byte("dockchain copy\n"), pem...)), signs})
+}
+
+// Copies implements domains.Copies.
+func (f *CopyFinder) Copies() []domains.Copy {
+	var all []domains.Copy
+	if f.SameKeys != nil {
+		all = f.SameKeys.Copies()
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return append(all, slices.SortedFunc(maps.Values(f.seen), func(a, b domains.Copy) int { return a.Seen.Compare(b.Seen) })...)
+}
+
+// SeekCopies implements domains.Copies: it asks the connected peers, and those that were
+// copies before.
+func (f *CopyFinder) SeekCopies(ctx context.Context) []domains.Copy {
+	if f.Net == nil {
+		return nil
+	}
+	var wg sync.WaitGroup
+	if f.SameKeys != nil {
+		wg.Go(func() { f.SameKeys.SeekCopies(ctx) })
+	}
+	connected := f.Net.Connected()
+	f.Query(ctx, append(f.known(), connected[:min(len(connected), maxCopyQueryPeers)]...)...)
+	wg.Wait()
+	return f.Copies()
+}
+
+// Query asks peers whether they are copies.
+func (f *CopyFinder) Query(ctx context.Context, who ...peer.ID) {
+	mine := f.credential.Load()
+	if mine == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, copyQueryTimeout)
+	defer cancel()
+	slices.Sort(who)
+	var wg sync.WaitGroup
+	for _, p := range slices.Compact(who) {
+		if p == f.Net.ID() {
+			continue
+		}
+		wg.Go(func() {
+			var theirs peers.SameKeyProof
+			b, err := f.Net.Request(ctx, p, peers.OpCopy, peers.Encode(f.proofFor(mine, p)))
+			if err == nil {
+				err = peers.DecodeStrict(b, &theirs)
+			}
+			if err != nil { // nearly everybody is somebody else
+				f.forget(p)
+				return
+			}
+			f.verifyPeer(mine, p, theirs)
+		})
+	}
+	wg.Wait()
+}
+
+// HandleCopy tells a copy that this node is one. Others learn nothing.
+func (f *CopyFinder) HandleCopy(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
+	var theirs peers.SameKeyProof
+	if err := peers.DecodeStrict(req, &theirs); err != nil {
+		return nil, err
+	}
+	mine := f.credential.Load()
+	if mine == nil || !f.verifyPeer(mine, from, theirs) {
+		return nil, errdefs.ErrNotFound
+	}
+	return peers.Encode(f.proofFor(mine, from)), nil
+}
+
+func (f *CopyFinder) proofFor(mine *copyCredential, to peer.ID) peers.SameKeyProof {
+	return peers.SameKeyProof{Proof: mine.proof(f.Net.ID(), to), Signs: mine.signs}
+}
+
+func (s *copyCredential) proof(from, to peer.ID) string {
+	m := hmac.New(sha256.New, s.secret[:])
+	fmt.Fprintf(m, "%s %s", from, to)
+	return base64.RawURLEncoding.EncodeToString(m.Sum(nil))
+}
+
+// verifyPeer reports whether a peer proved that it has this node's key.
+func (f *CopyFinder) verifyPeer(mine *copyCredential, from peer.ID, theirs peers.SameKeyProof) bool {
+	if !hmac.Equal([]byte(theirs.Proof), []byte(mine.proof(from, f.Net.ID()))) {
+		f.forget(from)
+		return false
+	}
+	c := domains.Copy{Addr: f.addrOf(from), Peer: from.String(), Signs: theirs.Signs, Seen: time.Now()}
+	f.mu.Lock()
+	_, known := f.seen[from]
+	f.seen[from] = c
+	f.mu.Unlock()
+	if !known {
+		f.log.Warn("another node runs with this node's author: one of them has a copy of the other's data directory", "peer", from, "addr", c.Addr, "signs", c.Signs)
+	}
+	return true
+}
+
+func (f *CopyFinder) forget(p peer.ID) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	delete(f.seen, p)
+}
+
+func (f *CopyFinder) known() []peer.ID {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.Collect(maps.Keys(f.seen))
+}
+
+func (f *CopyFinder) addrOf(p peer.ID) string {
+	for _, info := range f.Net.PeerInfos() {
+		if info.ID == p && len(info.Status.Addrs) > 0 {
+			return info.Status.Addrs[0]
+		}
+	}
+	return "/p2p/" + p.String()
+}
+
+// OnRemoteAppend is told that this author's log grew elsewhere: whoever signed may run now.
+func (f *CopyFinder) OnRemoteAppend() {
+	select {
+	case f.grew <- struct{}{}:
+	default: // somebody looks soon
+	}
+}
+
+// Run looks for who signs elsewhere, until ctx ends.
+func (f *CopyFinder) Run(ctx context.Context) {
+	tick := time.NewTicker(copyPollInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+			if known := f.known(); len(known) > 0 {
+				f.Query(ctx, known...)
+			}
+		case <-f.grew:
+			f.Query(ctx, append(f.Net.Connected(), f.LogProviders(ctx)...)...)
+		}
+	}
+}
+
+// LogProviders are those who announce this author's log, as its own nodes do.
+func (f *CopyFinder) LogProviders(ctx context.Context) []peer.ID {
+	ctx, cancel := context.WithTimeout(ctx, copyQueryTimeout)
+	defer cancel()
+	var ids []peer.ID
+	for info := range f.Net.FindProviders(ctx, peers.LogKey(f.Me.ID), peers.MaxProviders) {
+		if info.ID != f.Net.ID() {
+			ids = append(ids, info.ID)
+		}
+	}
+	return ids
+}

@@ -1,0 +1,141 @@
+package authorlog
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger/dated"
+	"github.com/dockchains/dockchain/ledger/policy"
+	"github.com/dockchains/dockchain/typed"
+)
+
+// Who gives a date.
+const (
+	ByAuthority = "authority"
+	ByBitcoin   = "bitcoin"
+	ByWitnesses = "witnesses"
+)
+
+// Date says that something was said not later than some time. It may have been said long before.
+type Date struct {
+	Before time.Time `json:"before"`
+	Kind   string    `json:"kind"` // authority, bitcoin or witnesses
+	By     string    `json:"by"`   // the authority, the block, or the witnesses
+}
+
+// String says it for people.
+func (d Date) String() string {
+	switch at := d.Before.UTC(); d.Kind {
+	case ByBitcoin:
+		return "said before " + at.Format("2006-01-02 15 UTC") + ", by " + d.By
+	case ByWitnesses:
+		return "said before " + at.Format(time.DateTime) + " UTC, as " + d.By + " saw"
+	default:
+		return "said before " + at.Format(time.DateTime) + " UTC, as " + d.By + " signed"
+	}
+}
+
+// DateOf is that of a stamp that was checked.
+func DateOf(kind dated.Kind, before time.Time, by string) Date {
+	if kind == dated.Bitcoin {
+		return Date{before, ByBitcoin, by}
+	}
+	return Date{before, ByAuthority, by}
+}
+
+// witnessedDate is the median time of a quorum, so that one witness cannot move it; nil: there is no quorum.
+func witnessedDate(s policy.Sighting) *Date {
+	if !s.Quorum || s.Asked == 0 || s.Time.IsZero() {
+		return nil
+	}
+	var names []string
+	for _, w := range s.Seen {
+		names = append(names, w.Witness.Name)
+	}
+	return &Date{s.Time.UTC(), ByWitnesses, strings.Join(names, ", ")}
+}
+
+// source tells apart those of whom each has its own earliest date.
+func (d Date) source() string {
+	if d.Kind == ByAuthority {
+		return d.By
+	}
+	return " " + d.Kind
+}
+
+// earliestOfEach keeps one for each source, the earliest first.
+func earliestOfEach(all []Date) []Date {
+	slices.SortStableFunc(all, func(a, b Date) int { return a.Before.Compare(b.Before) })
+	seen := map[string]bool{}
+	return slices.DeleteFunc(all, func(d Date) bool {
+		had := seen[d.source()]
+		seen[d.source()] = true
+		return had
+	})
+}
+
+// DateTrust says whose dates count. Its zero value has Mozilla's roots and Bitcoin's work.
+type DateTrust = dated.Trust
+
+// OpenDateTrust adds a file of roots in PEM, and one of Bitcoin's headers, 80 bytes each. Either may be "".
+func OpenDateTrust(roots, headers string) (t DateTrust, err error) {
+	if roots != "" {
+		if t.Authorities.Roots, err = loadRoots(roots); err != nil {
+			return t, fmt.Errorf("timestamp-ca: %w", err)
+		}
+	}
+	if headers != "" {
+		if _, err := os.Stat(headers); err != nil {
+			return t, fmt.Errorf("bitcoin-headers: %w", err)
+		}
+		t.Chain.Has = func(header []byte, height uint64) (bool, error) { return hasHeader(headers, header, height) }
+	}
+	return t, nil
+}
+
+// loadRoots also takes one certificate in DER, as authorities often hand theirs out.
+func loadRoots(file string) (*x509.CertPool, error) {
+	b, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := x509.ParseCertificate(b); err == nil {
+		b = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: b})
+	}
+	b, err = typed.PEM(b)
+	if pool := x509.NewCertPool(); err == nil && pool.AppendCertsFromPEM(b) {
+		return pool, nil
+	}
+	return nil, cmp.Or(err, fmt.Errorf("%s has no certificate", file))
+}
+
+// hasHeader looks where a file of all headers has it, and else everywhere. The file is opened each time: it grows.
+func hasHeader(file string, header []byte, height uint64) (bool, error) {
+	f, err := os.Open(file)
+	if err != nil {
+		return false, err
+	}
+	defer f.Close()
+	one := make([]byte, dated.HeaderSize)
+	if _, err := f.ReadAt(one, int64(height%(1<<32))*dated.HeaderSize); err == nil && bytes.Equal(one, header) {
+		return true, nil
+	}
+	for all := bufio.NewReaderSize(f, 1<<20); ; {
+		switch _, err := io.ReadFull(all, one); {
+		case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+			return false, nil
+		case err != nil || bytes.Equal(one, header):
+			return err == nil, err
+		}
+	}
+}

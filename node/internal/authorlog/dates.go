@@ -1,0 +1,361 @@
+package authorlog
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/dated"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+const (
+	// maxDatedLogs bounds the logs whose stamps are remembered; beyond it all are forgotten.
+	maxDatedLogs = 1000
+	// Of the stamps that cover an entry, the first few of each authority are checked, for some authorities.
+	maxStampsPerAuthority, maxAuthorities = 2, 8
+	// stampRecheckInterval is how long a stamp that failed is left alone: the user's headers may grow.
+	stampRecheckInterval = 10 * time.Second
+)
+
+// Dates finds out before which time entries were said: by the stamps in their logs, and by witnesses. A stamp that is wrong
+// or missing is no date, and never an error.
+type Dates struct {
+	*Room
+	log   *slog.Logger
+	trust atomic.Pointer[DateTrust]
+	// StampsEnabled says that this node asks for stamps of its own log. It is set before the node runs.
+	StampsEnabled bool
+
+	mu   sync.Mutex
+	logs map[ledger.AuthorID]*logStamps
+}
+
+// logStamps are those in one log, as far as its head.
+type logStamps struct {
+	// isStale says that the store has noted a stamp since. It does that a moment after the head has moved.
+	isStale atomic.Bool
+
+	mu   sync.Mutex
+	head ledger.Head
+	all  []*stamp // by size, and then by their places
+}
+
+type stamp struct {
+	index, size uint64
+	authority   uint64 // the entry that has its certificates; 0: it is Bitcoin's
+	kind        dated.Kind
+
+	checked time.Time // zero: not yet
+	date    Date
+	err     error
+}
+
+// SetTrust says whose dates count, in the place of the defaults.
+func (d *Dates) SetTrust(t DateTrust) { d.trust.Store(&t) }
+
+// Checker checks stamps as the user wants it.
+func (d *Dates) Checker() DateTrust {
+	if t := d.trust.Load(); t != nil {
+		return *t
+	}
+	return DateTrust{}
+}
+
+// onEntries hears of entries once the store has noted them.
+func (d *Dates) onEntries(entries []*ledger.Entry) {
+	for _, e := range entries {
+		if a, ok := e.Statement.(*ledger.Attest); ok && a.PredicateType == dated.Predicate {
+			d.mu.Lock()
+			if s := d.logs[e.Author]; s != nil {
+				s.isStale.Store(true)
+			}
+			d.mu.Unlock()
+		}
+	}
+}
+
+// withStamps reads what is new in a log, and holds its stamps for do.
+func (d *Dates) withStamps(author ledger.AuthorID, do func(*logStamps)) {
+	head, err := d.Ledger.Head(author)
+	if err != nil {
+		return
+	}
+	d.mu.Lock()
+	if d.logs == nil || len(d.logs) >= maxDatedLogs && d.logs[author] == nil {
+		d.logs = map[ledger.AuthorID]*logStamps{}
+	}
+	if d.logs[author] == nil {
+		d.logs[author] = &logStamps{}
+	}
+	s := d.logs[author]
+	d.mu.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.isStale.Swap(false) || s.head.Root != head.Root {
+		d.update(s, author, head)
+	}
+	do(s)
+}
+
+func (d *Dates) update(s *logStamps, author ledger.AuthorID, head ledger.Head) {
+	if !d.hasPrefix(author, s.head.Size, s.head.Root) {
+		s.all = nil
+	}
+	known := map[uint64]bool{}
+	for _, one := range s.all {
+		known[one.index] = true
+	}
+	var places []uint64
+	err := d.Store.EachAbout(string(dated.Subject(author)), author, func(at store.EntryAt) bool {
+		if !known[at.Index] && at.Index < head.Size {
+			places = append(places, at.Index)
+		}
+		return true
+	})
+	if err != nil {
+		d.log.Warn("cannot read the dates of a log", "author", author, "err", err)
+		return
+	}
+	for _, index := range places {
+		e, read, ok := d.stampAt(author, index)
+		if !ok {
+			continue
+		}
+		one := &stamp{index: index, size: e.Size, kind: read.Kind, authority: e.Certificates}
+		if one.kind == dated.Authority && one.authority == 0 {
+			one.authority = index
+		}
+		s.all = append(s.all, one)
+	}
+	slices.SortFunc(s.all, func(a, b *stamp) int { return slices.Compare([]uint64{a.size, a.index}, []uint64{b.size, b.index}) })
+	s.head = head
+}
+
+// hasPrefix reports whether a log still begins as it did. After a theft its author may give a history up.
+func (d *Dates) hasPrefix(author ledger.AuthorID, size uint64, root tlog.Hash) bool {
+	now, err := d.Ledger.RootAt(author, size)
+	return size > 0 && err == nil && now == root
+}
+
+// stampAt reads the stamp in an entry as it stands there.
+func (d *Dates) stampAt(author ledger.AuthorID, index uint64) (e dated.Entry, s dated.Stamp, ok bool) {
+	leaves, err := d.Ledger.Leaves(author, index, index+1)
+	if err != nil || len(leaves) == 0 {
+		return e, s, false
+	}
+	entry, err := ledger.DecodeEntry(author, index, leaves[0])
+	if err != nil {
+		return e, s, false
+	}
+	if a, isAttest := entry.Statement.(*ledger.Attest); isAttest {
+		e, ok = dated.EntryIn(a)
+	}
+	s, err = dated.DecodeStamp(e.Stamp)
+	return e, s, ok && err == nil && e.Size <= index && e.Certificates < index
+}
+
+// IsStamp reports whether an entry is one.
+func (d *Dates) IsStamp(author ledger.AuthorID, index uint64) bool {
+	_, _, ok := d.stampAt(author, index)
+	return ok
+}
+
+// CertificatesAt are those in the stamp of an entry.
+func (d *Dates) CertificatesAt(author ledger.AuthorID, index uint64) [][]byte {
+	_, s, _ := d.stampAt(author, index)
+	return s.Certificates
+}
+
+// loadStamp is a stamp with its certificates, and the checkpoint that it must be about.
+func (d *Dates) loadStamp(author ledger.AuthorID, one *stamp) (p dated.Proof, err error) {
+	e, s, _ := d.stampAt(author, one.index)
+	if e.Certificates > 0 {
+		s.Certificates = d.CertificatesAt(author, e.Certificates)
+	}
+	p = dated.Proof{Stamp: s, Checkpoint: ledger.Checkpoint{Origin: ledger.Origin(d.Ledger.Network(), author), Size: one.size}}
+	p.Checkpoint.Root, err = d.Ledger.RootAt(author, one.size)
+	return p, err
+}
+
+// check says why a stamp is no date. The caller holds its log.
+func (d *Dates) check(author ledger.AuthorID, one *stamp) error {
+	if one.checked.IsZero() || one.err != nil && time.Since(one.checked) > stampRecheckInterval {
+		var p dated.Proof
+		if p, one.err = d.loadStamp(author, one); one.err == nil {
+			before, by, err := d.Checker().Check(p.Stamp, p.Checkpoint.Text())
+			one.date, one.err = DateOf(one.kind, before, by), err
+		}
+		one.checked = time.Now()
+	}
+	if one.err != nil {
+		return one.err
+	}
+	return dated.CheckClock(one.kind, one.date.Before, d.Now())
+}
+
+// covering are the first stamps that are about an entry, whether they hold or not.
+func (s *logStamps) covering(index uint64) (some []*stamp) {
+	from, _ := slices.BinarySearchFunc(s.all, index, func(one *stamp, index uint64) int { return map[bool]int{true: 1, false: -1}[one.size > index] })
+	taken := map[uint64]int{}
+	for _, one := range s.all[from:] {
+		if n, known := taken[one.authority]; n < maxStampsPerAuthority && (known || len(taken) < maxAuthorities) {
+			taken[one.authority], some = n+1, append(some, one)
+		}
+	}
+	return some
+}
+
+// Earliest is the first date of an entry, or nil.
+func (d *Dates) Earliest(author ledger.AuthorID, index uint64) *Date {
+	if d == nil {
+		return nil
+	}
+	return d.earliest(author, index, d.currentWitnessed(author))
+}
+
+// TimeOf finds, when it is called, the earliest time at which an entry is known to have existed.
+func (d *Dates) TimeOf(at store.EntryAt) func() time.Time {
+	return func() time.Time {
+		if first := d.Earliest(at.Author, at.Index); first != nil {
+			return first.Before
+		}
+		return d.Now()
+	}
+}
+
+func (d *Dates) earliest(author ledger.AuthorID, index uint64, now witnessedRecord) *Date {
+	first := d.witnessed(author, index, now)
+	d.withStamps(author, func(s *logStamps) {
+		for _, one := range s.covering(index) {
+			if d.check(author, one) == nil && (first == nil || one.date.Before.Before(first.Before)) {
+				first = new(one.date)
+			}
+		}
+	})
+	return first
+}
+
+// describe gives entries of one log their dates, and says of stamps among them why they are none.
+func (d *Dates) describe(author ledger.AuthorID, entries []LogEntry) {
+	if d == nil {
+		return
+	}
+	now := d.currentWitnessed(author)
+	for i := range entries {
+		e := &entries[i]
+		e.Dated = d.earliest(author, e.Index, now)
+		e.DatePending = e.Dated == nil && d.StampsEnabled && author == d.Me.ID
+		d.withStamps(author, func(s *logStamps) {
+			at := slices.IndexFunc(s.all, func(one *stamp) bool { return one.index == e.Index })
+			if at < 0 {
+				return
+			}
+			if e.DatePending = false; d.check(author, s.all[at]) == nil {
+				e.About += ": " + s.all[at].date.String()
+			} else {
+				e.About += "; " + d.check(author, s.all[at]).Error()
+			}
+		})
+	}
+}
+
+// prove gives the lines that date an entry in a proof whose checkpoint has some size. It has the stamps of authorities
+// that this node does not know too: the reader may.
+func (d *Dates) prove(ctx context.Context, author ledger.AuthorID, index, size uint64) (lines []string) {
+	d.withStamps(author, func(s *logStamps) {
+		holds := map[uint64]bool{}
+		for _, one := range s.covering(index) {
+			if one.size > size || holds[one.authority] {
+				continue
+			}
+			p, err := d.loadStamp(author, one)
+			if err == nil {
+				p.Growth, err = d.Ledger.ProveConsistency(ctx, author, one.size, size)
+			}
+			if err == nil {
+				holds[one.authority], lines = d.check(author, one) == nil, append(lines, p.Line())
+			}
+		}
+	})
+	return lines
+}
+
+// witnessedKey + AUTHOR/SIZE -> seen, in the bucket store.Storage. Only the newest cosignatures are kept with a log, and the oldest
+// give the best dates.
+const witnessedKey = "seen/"
+
+// witnessedRecord is when witnesses saw the beginning of a log.
+type witnessedRecord struct {
+	Size uint64    `json:"size"`
+	Root tlog.Hash `json:"root"`
+	Date *Date     `json:"date"` // nil: they have not
+}
+
+func (d *Dates) currentWitnessed(author ledger.AuthorID) witnessedRecord {
+	if d.Validator.Rule.Policy == nil {
+		return witnessedRecord{}
+	}
+	s, _ := d.Validator.Observation(author, 1) // else it has no quorum
+	return witnessedRecord{s.Checkpoint.Size, s.Checkpoint.Root, witnessedDate(s)}
+}
+
+func (d *Dates) witnessed(author ledger.AuthorID, index uint64, now witnessedRecord) *Date {
+	if first := d.firstWitnessed(author, index+1); first.Date != nil {
+		return first.Date
+	}
+	if now.Size > index {
+		return now.Date
+	}
+	return nil
+}
+
+// firstWitnessed is the first record of at least some size.
+func (d *Dates) firstWitnessed(author ledger.AuthorID, size uint64) (first witnessedRecord) {
+	if d.Validator.Rule.Policy == nil {
+		return first
+	}
+	_ = d.Store.Storage().View(func(tx kv.Txn) error { // without it, the newest cosignatures count
+		for _, b := range tx.Each(witnessedKey+string(author)+"/", fmt.Sprintf("%020d", size)) {
+			return json.Unmarshal(b, &first)
+		}
+		return nil
+	})
+	if !d.hasPrefix(author, first.Size, first.Root) {
+		return witnessedRecord{}
+	}
+	return first
+}
+
+// RecordWitnessed remembers when witnesses first saw the logs of this node's author and of those whom its user trusts.
+func (d *Dates) RecordWitnessed() {
+	if d.Validator.Rule.Policy == nil {
+		return
+	}
+	for _, author := range append(slices.Collect(maps.Keys(d.Catalog.Shares.trusted())), d.Me.ID) {
+		if head, err := d.Ledger.Head(author); err != nil || d.firstWitnessed(author, head.Size).Date != nil {
+			continue
+		}
+		now := d.currentWitnessed(author)
+		if now.Date == nil || d.firstWitnessed(author, now.Size).Date != nil {
+			continue
+		}
+		b, err := json.Marshal(now)
+		if err == nil {
+			err = d.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(fmt.Sprintf("%s%s/%020d", witnessedKey, author, now.Size), b) })
+		}
+		if err != nil {
+			d.log.Warn("cannot save when witnesses saw a log", "author", author, "err", err)
+		}
+	}
+}

@@ -1,0 +1,96 @@
+package authorlog
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+)
+
+// fairQueue are the catch-ups that wait. Peers take turns, and only some of the
+// workers may be busy with the same one, so that whoever brings much, or answers
+// slowly, holds up nobody else's news.
+type fairQueue struct {
+	maxQueued int // that may wait, for each peer
+	maxActive int // that may be worked on, for each peer
+	maxPeers  int // that may have some waiting
+
+	mu      sync.Mutex
+	waiting map[peer.ID][]syncJob // never empty lists
+	order   []peer.ID             // of those with some waiting, whose turn is next first
+	busy    map[peer.ID]int
+	changed chan struct{} // closed and replaced when there may be something to do
+}
+
+func newFairQueue(perPeer, atOnce, peers int) *fairQueue {
+	return &fairQueue{
+		maxQueued: perPeer, maxActive: atOnce, maxPeers: peers,
+		waiting: map[peer.ID][]syncJob{}, busy: map[peer.ID]int{}, changed: make(chan struct{}),
+	}
+}
+
+// add lets one wait, and reports whether there was room for it.
+func (t *fairQueue) add(c syncJob) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	mine := t.waiting[c.from]
+	if len(mine) >= t.maxQueued || mine == nil && len(t.order) >= t.maxPeers {
+		return false
+	}
+	if mine == nil {
+		t.order = append(t.order, c.from)
+	}
+	t.waiting[c.from] = append(mine, c)
+	t.wake()
+	return true
+}
+
+// take waits for the next one. done is to be called when it is worked off.
+func (t *fairQueue) take(ctx context.Context) (c syncJob, done func(), err error) {
+	for {
+		t.mu.Lock()
+		c, ok := t.next()
+		changed := t.changed
+		t.mu.Unlock()
+		if ok {
+			return c, func() { t.done(c.from) }, nil
+		}
+		select {
+		case <-ctx.Done():
+			return c, nil, ctx.Err()
+		case <-changed:
+		}
+	}
+}
+
+func (t *fairQueue) next() (syncJob, bool) {
+	i := slices.IndexFunc(t.order, func(p peer.ID) bool { return t.busy[p] < t.maxActive })
+	if i < 0 {
+		return syncJob{}, false
+	}
+	p := t.order[i]
+	t.order = slices.Delete(t.order, i, i+1)
+	c := t.waiting[p][0]
+	if rest := t.waiting[p][1:]; len(rest) > 0 {
+		t.waiting[p], t.order = rest, append(t.order, p)
+	} else {
+		delete(t.waiting, p)
+	}
+	t.busy[p]++
+	return c, true
+}
+
+func (t *fairQueue) done(p peer.ID) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.busy[p]--; t.busy[p] == 0 {
+		delete(t.busy, p)
+	}
+	t.wake()
+}
+
+func (t *fairQueue) wake() {
+	close(t.changed)
+	t.changed = make(chan struct{})
+}

@@ -1,0 +1,297 @@
+package authorlog
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"log/slog"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/evidence"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/reputation"
+)
+
+// Forks judges evidence.
+type Forks struct {
+	*Room
+
+	log      *slog.Logger
+	suspects chan suspect // records of the DHT that contradict something
+}
+
+// NewForks makes a room for evidence.
+func NewForks(r *Room, log *slog.Logger) *Forks {
+	return &Forks{Room: r, log: log, suspects: make(chan suspect, maxSuspects)}
+}
+
+// Run looks into what is suspect, until ctx ends.
+func (forks *Forks) Run(ctx context.Context) { forks.convictSuspects(ctx) }
+
+// Judgement is the gossip validator's answer.
+type Judgement int
+
+// Reject blames the peer, Ignore drops without blame, Accept passes on.
+const (
+	Reject Judgement = iota
+	Ignore
+	Accept
+)
+
+const (
+	// maxFrozenPages bounds how many answers one peer may give at a time.
+	maxFrozenPages = 64
+)
+
+// Check is Ledger.Check that remembers the contradictions it meets.
+func (forks *Forks) Check(ctx context.Context, p *ledger.Proved) (*ledger.Entry, error) {
+	entry, err := forks.Ledger.Check(p)
+	if errors.Is(err, ledger.ErrFork) {
+		forks.Convict(ctx, p.Author(), func() (*evidence.Proof, error) { return evidence.FromProved(ctx, forks.Ledger, p) })
+	}
+	return entry, err
+}
+
+// Convict freezes the log of an author who contradicts itself and tells others.
+// That it fails changes nothing about what was refused.
+func (forks *Forks) Convict(ctx context.Context, author ledger.AuthorID, prove func() (*evidence.Proof, error)) {
+	data, err := forks.proveAndFreeze(ctx, prove)
+	if errors.Is(err, errReplaced) || errors.Is(err, errDuplicateEvidence) {
+		return
+	}
+	if err != nil {
+		forks.log.Warn("cannot save a contradiction", "author", author, "err", err)
+		return
+	}
+	forks.PublishEvidence(ctx, data)
+}
+
+func (forks *Forks) proveAndFreeze(ctx context.Context, prove func() (*evidence.Proof, error)) ([]byte, error) {
+	proof, err := prove()
+	if err != nil {
+		return nil, err
+	}
+	fork, err := proof.Verify()
+	if err != nil {
+		return nil, err
+	}
+	data, err := proof.Encode()
+	if err != nil {
+		return nil, err
+	}
+	return data, forks.freeze(ctx, fork, data)
+}
+
+// PublishEvidence passes a proof on to all peers.
+func (forks *Forks) PublishEvidence(ctx context.Context, data []byte) {
+	if forks.Net == nil {
+		return
+	}
+	if err := forks.Net.PublishEvidence(ctx, data); err != nil {
+		forks.log.Debug("evidence is not gossiped", "err", err)
+	}
+}
+
+// errReplaced is a contradiction between histories of which the author's next
+// keys have decided which stands: it convicts nobody.
+var errReplaced = errors.New("the author's next keys have decided between these histories")
+
+// errDuplicateEvidence is a contradiction that says nothing more than what is kept.
+var errDuplicateEvidence = errors.New("as much is known of this author")
+
+// freeze keeps a verified proof against an author whose log is here.
+func (forks *Forks) freeze(ctx context.Context, fork *evidence.Fork, data []byte) error {
+	f := ledger.Fault{Kind: ledger.FaultFork, Common: fork.Stand(), Evidence: data}
+	if fork.Final {
+		f.Kind = ledger.FaultKeys
+	} else if replaced, err := forks.isReplaced(ctx, fork); err != nil {
+		return err
+	} else if replaced || fork.Superseded {
+		return errReplaced
+	}
+	fresh, err := forks.Ledger.Freeze(ctx, fork.Author, f)
+	switch {
+	case errors.Is(err, ledger.ErrSuperseded):
+		return errReplaced
+	case err != nil:
+		return err
+	case !fresh:
+		return errDuplicateEvidence
+	}
+	forks.Validator.Invalidate()
+	forks.Reputation.Observe(peers.AuthorSubject(fork.Author), reputation.BadSignature, 1)
+	forks.log.Warn("log is frozen: its author signed two histories", "author", fork.Author, "stands", f.Common, "final", f.Final())
+	return forks.Catalog.Reindex(ctx, fork.Author)
+}
+
+// isReplaced reports whether the log here decides between the sides of a fork: each
+// that is not of it was given up.
+func (forks *Forks) isReplaced(ctx context.Context, fork *evidence.Fork) (bool, error) {
+	head, err := forks.Ledger.Head(fork.Author)
+	if err != nil {
+		return false, err
+	}
+	changes, err := forks.Ledger.KeyChanges(fork.Author)
+	if err != nil || changes == 0 {
+		return false, err
+	}
+	for _, side := range []evidence.Side{fork.Older, fork.Newer} {
+		if forks.matchesLocalLog(ctx, fork.Author, head, side.Checkpoint) {
+			continue
+		}
+		given, err := forks.Ledger.GivenUp(fork.Author, side.Size, side.Keys)
+		if err != nil || !given {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// matchesLocalLog reports whether a checkpoint is of the log here.
+func (forks *Forks) matchesLocalLog(ctx context.Context, author ledger.AuthorID, head ledger.Head, c ledger.Checkpoint) bool {
+	if c.Size == 0 || c.Size > head.Size {
+		return false
+	}
+	proof, err := forks.Ledger.ProveConsistency(ctx, author, c.Size, head.Size)
+	return err == nil && ledger.CheckConsistency(proof, c, ledger.Checkpoint{Size: head.Size, Root: head.Root}) == nil
+}
+
+// verifyEvidence verifies what is gossiped against an author, and freezes the
+// author's log if it holds. About an author of whom nothing is here it is not
+// passed on: anybody can make authors to convict. known tells that the author was
+// found guilty before.
+func (forks *Forks) verifyEvidence(ctx context.Context, from peer.ID, data []byte) (_ Judgement, known bool) {
+	proof, err := evidence.Decode(data)
+	if err != nil {
+		return forks.verifyStateEvidence(ctx, from, data)
+	}
+	if forks.hasEvidence(proof.Proved.Author(), data) {
+		return Ignore, true // and has been passed on when it was new
+	}
+	fork, err := proof.Verify()
+	if err == nil && fork.Older.Origin != ledger.Origin(forks.Ledger.Network(), fork.Author) {
+		err = ledger.ErrWrongNetwork
+	}
+	if err != nil {
+		forks.log.Debug("evidence refused", "peer", from, "err", err)
+		forks.Peers.Penalize(from, reputation.BadSignature)
+		return Reject, false
+	}
+	if err := forks.freeze(ctx, fork, data); err != nil {
+		forks.log.Debug("evidence is not kept", "author", fork.Author, "err", err)
+		return Ignore, errors.Is(err, errDuplicateEvidence)
+	}
+	return Accept, false
+}
+
+// hasEvidence reports whether this evidence is kept already.
+func (forks *Forks) hasEvidence(author ledger.AuthorID, data []byte) bool {
+	f, err := forks.Ledger.Fault(author)
+	return err == nil && bytes.Equal(f.Evidence, data)
+}
+
+// verifyStateEvidence judges the evidence of a wrong state.
+func (forks *Forks) verifyStateEvidence(ctx context.Context, from peer.ID, data []byte) (_ Judgement, known bool) {
+	p, err := ledger.DecodeProved(data)
+	if err == nil {
+		if forks.Validator.IsFrozen(p.Author()) {
+			return Ignore, true
+		}
+		err = forks.Ledger.Accuse(ctx, p)
+	}
+	var behind *ledger.Behind
+	switch {
+	case err == nil:
+		forks.Validator.Invalidate()
+		forks.Reputation.Observe(peers.AuthorSubject(p.Author()), reputation.BadSignature, 1)
+		forks.log.Warn("log is frozen: its author committed to a wrong state", "author", p.Author())
+		if err := forks.Catalog.Reindex(ctx, p.Author()); err != nil {
+			forks.log.Warn("cannot index a log again", "author", p.Author(), "err", err)
+		}
+		return Accept, false
+	case errors.As(err, &behind) || !errdefs.IsForgery(err):
+		return Ignore, false
+	default:
+		forks.log.Debug("evidence refused", "peer", from, "err", err)
+		forks.Peers.Penalize(from, reputation.BadSignature)
+		return Reject, false
+	}
+}
+
+// HandleEvidence gives what proves that an author broke the rules.
+func (forks *Forks) HandleEvidence(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
+	var q peers.EvidenceRequest
+	if err := peers.DecodeStrict(req, &q); err != nil {
+		return nil, err
+	}
+	author, err := ledger.ParseAuthorID(q.Author)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+	}
+	f, err := forks.Ledger.Fault(author)
+	if errors.Is(err, ledger.ErrNotFound) {
+		return nil, errdefs.ErrNotFound
+	}
+	return f.Evidence, err
+}
+
+// HandleFrozen lists the authors whose logs are frozen here.
+func (forks *Forks) HandleFrozen(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
+	var q peers.FrozenRequest
+	if err := peers.DecodeStrict(req, &q); err != nil {
+		return nil, err
+	}
+	if q.After != "" {
+		if _, err := ledger.ParseAuthorID(q.After); err != nil {
+			return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		}
+	}
+	authors, err := forks.Store.Frozen(ledger.AuthorID(q.After), peers.MaxFrozen)
+	if err != nil {
+		return nil, err
+	}
+	a := peers.FrozenResponse{Authors: make([]string, len(authors))}
+	for i, author := range authors {
+		a.Authors[i] = string(author)
+	}
+	return peers.Encode(a), nil
+}
+
+// SyncEvidence asks a peer for the evidence against authors that are frozen there
+// and not here.
+func (forks *Forks) SyncEvidence(ctx context.Context, from peer.ID) error {
+	after := ""
+	for range maxFrozenPages {
+		b, err := forks.Net.Request(ctx, from, peers.OpFrozen, peers.Encode(peers.FrozenRequest{After: after}))
+		if err != nil {
+			return fmt.Errorf("asking for frozen logs: %w", err)
+		}
+		authors, err := peers.DecodeFrozen(b, after)
+		if err != nil {
+			forks.Peers.Penalize(from, reputation.BrokenPromise)
+			return fmt.Errorf("asking for frozen logs: %w", err)
+		}
+		for _, author := range authors {
+			after = string(author)
+			if _, known := forks.Catalog.headOf(author); !known || forks.Validator.IsFrozen(author) {
+				continue
+			}
+			b, err := forks.Net.Request(ctx, from, peers.OpEvidence, peers.Encode(peers.EvidenceRequest{Author: after}))
+			if err != nil {
+				return fmt.Errorf("asking for evidence: %w", err)
+			}
+			if judged, _ := forks.verifyEvidence(ctx, from, b); judged == Reject {
+				return fmt.Errorf("asking for evidence: %w", errdefs.ErrMalformed)
+			}
+		}
+		if len(authors) < peers.MaxFrozen {
+			return nil
+		}
+	}
+	return nil
+}

@@ -1,0 +1,129 @@
+package authorlog
+
+import (
+	"crypto/rand"
+	"errors"
+	"testing"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/evidence"
+	"github.com/dockchains/dockchain/ledger/quota"
+
+	"github.com/dockchains/dockchain/node/internal/nodetest"
+)
+
+// rotated is an author who rotated once: the log goes on under other keys.
+type rotated struct {
+	t         *testing.T
+	inception ledger.Inception
+	old, next ledger.Key
+	id        ledger.AuthorID
+}
+
+func newRotated(t *testing.T) *rotated {
+	t.Helper()
+	r := &rotated{t: t}
+	for _, k := range []*ledger.Key{&r.old, &r.next} {
+		var err error
+		if *k, err = ledger.GenerateKey(rand.Reader); err != nil {
+			t.Fatal(err)
+		}
+	}
+	r.inception = ledger.Inception{
+		Network: "public", Keys: []ledger.PublicKey{r.old.Public()}, Threshold: 1,
+		Next: []string{r.next.Public().Fingerprint()}, NextThreshold: 1,
+	}
+	return r
+}
+
+// history begins a log of the author with releases of these tags; "rotate" is
+// the rotation.
+func (r *rotated) history(tags ...string) *nodetest.Author {
+	r.t.Helper()
+	a := &nodetest.Author{Ledger: ledger.New(ledger.NewMem(), "public"), Key: r.old}
+	var err error
+	if a.ID, err = a.Ledger.Incept(r.t.Context(), r.inception, r.old); err != nil {
+		r.t.Fatal(err)
+	}
+	r.id = a.ID
+	for _, tag := range tags {
+		if tag != "rotate" {
+			a.Release(r.t, tag, nodetest.FakeInfohash)
+			continue
+		}
+		to := ledger.KeySet{Keys: []ledger.PublicKey{r.next.Public()}, Threshold: 1}
+		if _, err := a.Ledger.Rotate(r.t.Context(), a.ID, []ledger.Key{r.next}, to); err != nil {
+			r.t.Fatal(err)
+		}
+		a.Key = r.next
+	}
+	return a
+}
+
+// against makes evidence of the last entry of one history against another.
+func against(t *testing.T, ours, theirs *nodetest.Author) []byte {
+	t.Helper()
+	head, err := theirs.Ledger.Head(theirs.ID)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, err := theirs.Ledger.Prove(t.Context(), theirs.ID, head.Size-1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	proof, err := evidence.FromProved(t.Context(), ours.Ledger, p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b, err := proof.Encode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b
+}
+
+// newForks judges evidence about the logs of a ledger.
+func newForks(t *testing.T, l *ledger.Ledger, cfg quota.Config) *Forks {
+	t.Helper()
+	d := nodetest.Domains(t)
+	d.Ledger = l
+	return open(t, d, Config{Quota: cfg}).Forks
+}
+
+// Whoever stole keys that were replaced since cannot have the log frozen that
+// goes on under the new ones; who has the keys in use can.
+func TestReplacedKeysConvictNobody(t *testing.T) {
+	t.Parallel()
+	r := newRotated(t)
+	ours := r.history("1", "rotate", "2")
+	x := newForks(t, ours.Ledger, quota.Config{})
+	stolen := against(t, ours, r.history("stolen"))
+	if got := x.ValidateEvidence(t.Context(), "thief", stolen); got != Ignore || x.Validator.IsFrozen(r.id) {
+		t.Errorf("a history under stolen keys that were replaced: judged %v, frozen %v", got, x.Validator.IsFrozen(r.id))
+	}
+	forked := against(t, ours, r.history("1", "rotate", "other"))
+	if got := x.ValidateEvidence(t.Context(), "peer", forked); got != Accept || !x.Validator.IsFrozen(r.id) {
+		t.Errorf("two histories under the keys in use: judged %v, frozen %v", got, x.Validator.IsFrozen(r.id))
+	}
+	if got := x.ValidateEvidence(t.Context(), "peer", forked); got != Ignore {
+		t.Errorf("the same again: judged %v", got)
+	}
+	if _, err := ours.Ledger.Append(t.Context(), r.id, []ledger.Key{r.next}, &ledger.Revoke{Repo: "app", Tag: "1"}); !errors.Is(err, ledger.ErrFrozen) {
+		t.Errorf("signing in a frozen log: %v", err)
+	}
+}
+
+// Evidence about an author of whom nothing is here is kept by nobody.
+func TestEvidenceAboutStrangers(t *testing.T) {
+	t.Parallel()
+	r := newRotated(t)
+	proof := against(t, r.history("1"), r.history("2"))
+	x := newForks(t, ledger.New(ledger.NewMem(), "public"), quota.Config{})
+	if got := x.ValidateEvidence(t.Context(), "peer", proof); got != Ignore || x.Validator.IsFrozen(r.id) {
+		t.Errorf("judged %v, frozen %v", got, x.Validator.IsFrozen(r.id))
+	}
+	x.Ledger = ledger.New(ledger.NewMem(), "other")
+	if got := x.ValidateEvidence(t.Context(), "peer", proof); got != Reject {
+		t.Errorf("of another network: judged %v", got)
+	}
+}

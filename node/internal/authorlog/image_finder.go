@@ -1,0 +1,228 @@
+package authorlog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/upstream"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// Sources know images that nobody released.
+type Sources struct {
+	Registries Registries
+	Local      LocalRegistry // nil: nothing is pushed here
+}
+
+// SourcesOf are other registries and, if it can tell of images, what was pushed here.
+func SourcesOf(r Registries, pushed any) Sources {
+	shelf, _ := pushed.(LocalRegistry) // nil: nothing is pushed here
+	return Sources{Registries: r, Local: shelf}
+}
+
+// Registries are others than this node's.
+type Registries interface {
+	// DigestOf asks the registry what a name means now, or whether it has a digest.
+	DigestOf(ctx context.Context, ref upstream.Ref) (digest.Digest, error)
+	// NamesOf are the names, HOST/REPO, by which an image was pulled.
+	NamesOf(d digest.Digest) ([]string, error)
+}
+
+// LocalRegistry is what was pushed here, by names as "me/app" and "team/app".
+type LocalRegistry interface {
+	// DigestOf is what has a tag, or "".
+	DigestOf(name, tag string) (digest.Digest, error)
+	// NamesOf are the names to which an image was pushed.
+	NamesOf(d digest.Digest) ([]string, error)
+}
+
+// signTarget is an image as it is signed: a digest in one repository.
+type signTarget struct {
+	root      string // an author id, or a registry
+	name      string
+	digest    digest.Digest
+	publisher ledger.AuthorID // who released it; "": nobody
+}
+
+func (i signTarget) repository() string { return i.root + "/" + i.name }
+func (i signTarget) String() string     { return i.repository() + "@" + i.digest.String() }
+
+func releasedImage(rec index.Record) signTarget {
+	return signTarget{string(rec.Author), rec.Repo, rec.Digest, rec.Author}
+}
+
+// imageFinder finds images that are to be signed.
+type imageFinder struct {
+	*Signer
+	sources Sources
+}
+
+// find finds what people mean. One word is an image of Docker Hub, as for docker; this
+// node's registry before it makes it one that was pushed here.
+func (i imageFinder) find(ctx context.Context, text string) (signTarget, error) {
+	if d, ok := image.MeantDigest(text); ok {
+		return i.findByDigest(ctx, d)
+	}
+	if metainfo.IsMagnet(text) {
+		rec, err := i.knownImage(ctx, text)
+		return releasedImage(rec), err
+	}
+	name := i.Catalog.Normalize(text)
+	first, rest, several := strings.Cut(name, "/")
+	owner := OwnerNone
+	if several {
+		var err error
+		if owner, err = i.Catalog.OwnerOf(first); err != nil {
+			return signTarget{}, err
+		}
+	}
+	switch here := name != image.Meant(text); {
+	case owner == OwnerAuthor:
+		rec, err := i.knownImage(ctx, text)
+		return releasedImage(rec), err
+	case owner == OwnerMe:
+		return i.findOwn(ctx, SelfAuthor+"/", rest)
+	case here:
+		return i.findOwn(ctx, "", name)
+	case !several:
+		return upstreamImage(ctx, "docker.io/"+name, i.sources.Registries)
+	case upstream.IsHost(first):
+		return upstreamImage(ctx, name, i.sources.Registries)
+	}
+	img, err := i.findOwn(ctx, "", name)
+	if errdefs.IsNotFound(err) {
+		err = fmt.Errorf("%w: %s, and nothing was pushed here as %s; for Docker Hub's image, write docker.io/%s", errdefs.ErrNoAlias, first, name, name)
+	}
+	return img, err
+}
+
+// upstreamImage asks for an image of another registry. A digest is what it is, so it can be
+// signed while nobody can be asked; but not if the registry has no such image.
+func upstreamImage(ctx context.Context, name string, r Registries) (signTarget, error) {
+	ref, err := upstream.ParseRef(name)
+	if err != nil {
+		return signTarget{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	d, err := r.DigestOf(ctx, ref)
+	if err != nil && (ref.Digest == "" || ctx.Err() != nil || errors.Is(err, errdefs.ErrNotFound)) {
+		return signTarget{}, fmt.Errorf("asking for %s: %w", ref, err)
+	}
+	if ref.Digest != "" {
+		d = ref.Digest
+	}
+	root, repo, _ := strings.Cut(ref.Repository(), "/")
+	return signTarget{root: root, name: repo, digest: d}, nil
+}
+
+// findOwn finds what this author released under a name, or what was pushed here under it,
+// which is signed as what it becomes when it is published.
+func (i imageFinder) findOwn(ctx context.Context, shelf, name string) (signTarget, error) {
+	ref, err := image.ParseRef(SelfAuthor + "/" + name)
+	if err != nil {
+		return signTarget{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	rec, err := i.knownImage(ctx, ref.String())
+	if err != nil && !errdefs.IsNotFound(err) {
+		return signTarget{}, err
+	}
+	released := err == nil
+	there, perr := pushedDigest(i.sources.Local, shelf+ref.Repo, ref)
+	switch {
+	case perr != nil:
+		return signTarget{}, perr
+	case released && (there == "" || there == rec.Digest):
+		return releasedImage(rec), nil
+	case released:
+		return signTarget{}, fmt.Errorf("%w: %s was released as %s, but %s was pushed here; name the one that you mean: me/%s@DIGEST", errdefs.ErrBadRequest, ref, rec.Digest, there, ref.Repo)
+	case there == "":
+		return signTarget{}, err
+	}
+	return signTarget{root: string(i.Me.ID), name: ref.Repo, digest: there}, nil
+}
+
+// pushedDigest is what a reference means on the shelf, or "".
+func pushedDigest(s LocalRegistry, name string, ref image.Ref) (digest.Digest, error) {
+	if s == nil {
+		return "", nil
+	}
+	if ref.Digest == "" {
+		return s.DigestOf(name, ref.Tag)
+	}
+	names, err := s.NamesOf(ref.Digest)
+	for _, n := range names {
+		if strings.TrimPrefix(n, SelfAuthor+"/") == ref.Repo { // signed as this author's, wherever it was pushed
+			return ref.Digest, err
+		}
+	}
+	return "", err
+}
+
+// findByDigest finds the one repository that an image is known to be in.
+func (i imageFinder) findByDigest(ctx context.Context, d digest.Digest) (signTarget, error) {
+	rec, err := i.knownImage(ctx, d.String())
+	if err == nil || !errdefs.IsNotFound(err) {
+		return releasedImage(rec), err
+	}
+	pulled, perr := i.sources.Registries.NamesOf(d)
+	if perr != nil {
+		return signTarget{}, perr
+	}
+	var all []signTarget
+	for _, name := range pulled {
+		if ref, err := upstream.ParseRef(name); err == nil {
+			root, repo, _ := strings.Cut(ref.Repository(), "/")
+			all = append(all, signTarget{root: root, name: repo, digest: d})
+		}
+	}
+	if i.sources.Local != nil {
+		names, err := i.sources.Local.NamesOf(d)
+		if err != nil {
+			return signTarget{}, err
+		}
+		for _, name := range names {
+			all = append(all, signTarget{root: string(i.Me.ID), name: strings.TrimPrefix(name, SelfAuthor+"/"), digest: d})
+		}
+	}
+	switch len(all) {
+	case 0:
+		return signTarget{}, fmt.Errorf("%w: this node does not know in which repository %s is; name it, as in quay.io/org/app@%s", errdefs.ErrNotFound, d, d)
+	case 1:
+		return all[0], nil
+	}
+	return signTarget{}, fmt.Errorf("%w: %s is in several repositories, but a signature covers one: name %s or %s", errdefs.ErrBadRequest, d, all[0], all[1])
+}
+
+// knownImage is the release that a name, a magnet link or a digest means here.
+func (signer *Signer) knownImage(ctx context.Context, text string) (index.Record, error) {
+	if d, ok := image.MeantDigest(text); ok {
+		places, err := signer.Store.ReleasesOfDigest(d)
+		if err != nil {
+			return index.Record{}, err
+		}
+		if len(places) == 0 {
+			return index.Record{}, fmt.Errorf("%w: no author known to this node has released %s", errdefs.ErrNotFound, text)
+		}
+		return signer.Catalog.RecordAt(ctx, places[0])
+	}
+	t, err := signer.Catalog.MovedTarget(text)
+	if err != nil {
+		return index.Record{}, err
+	}
+	records, err := signer.Catalog.LocalRecords(ctx, t)
+	if err != nil {
+		return index.Record{}, err
+	}
+	if len(records) == 0 {
+		return index.Record{}, signer.Catalog.NotFoundError(t)
+	}
+	return records[0], nil
+}

@@ -1,0 +1,368 @@
+package authorlog
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/evidence"
+	"github.com/dockchains/dockchain/ledger/reconcile"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/peers"
+
+	"github.com/dockchains/dockchain/reputation"
+)
+
+// A log that is a little behind is brought up to date by one answer. One that is
+// far behind comes in parts, each of them verified against the newest checkpoint
+// of the peer and kept beyond the head (ledger.Approach): after a cut, a restart
+// or with another peer it goes on from there.
+
+const (
+	// catchUpTimeout bounds one catch-up of one log with one peer.
+	catchUpTimeout = 10 * time.Minute
+	// firstPart is what a log of unknown length is asked for, firstBatchSize a part
+	// of a long one; later ones are as much as batchDivisor of what came without
+	// failure: a cut wastes no more than that share.
+	FirstPartSize  = 64 << 10
+	firstBatchSize = 32 << 10
+	batchDivisor   = 8
+)
+
+// errCheckpointUnavailable says that a peer does not have the log under a checkpoint that
+// somebody else has shown.
+var errCheckpointUnavailable = errors.New("the peer has no such log")
+
+// LogFetch is a log that one peer is asked for.
+type LogFetch struct {
+	Syncer   *Syncer
+	Author   ledger.AuthorID
+	From     peer.ID
+	Head     ledger.Head // when it began; Size 0: unknown author
+	received int         // bytes, since nothing failed
+}
+
+// CatchUp fetches what is missing here of an author's log from a peer, verifies
+// it and folds it into the index. That this node has it already is no error.
+func (syncer *Syncer) CatchUp(ctx context.Context, author ledger.AuthorID, from peer.ID) error {
+	return syncer.catchUp(ctx, author, from, nil)
+}
+
+// catchUp is CatchUp with an answer that has come already, or nil.
+func (syncer *Syncer) catchUp(ctx context.Context, author ledger.AuthorID, from peer.ID, first *prefetchedPart) error {
+	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
+	defer cancel()
+	unlock, err := syncer.Quotas.LogLock.Lock(ctx, string(author))
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	head, err := syncer.Ledger.Head(author)
+	if err != nil && !errdefs.IsNotFound(err) {
+		return err
+	}
+	wasFrozen := syncer.Validator.IsFrozen(author)
+	if head.Size == 0 && first == nil { // who gave an answer already was charged for it
+		if err := syncer.Quotas.AdmitLog(author, from); err != nil {
+			return fmt.Errorf("asking for the log of %s: %w", author, err)
+		}
+	}
+	p := &LogFetch{Syncer: syncer, Author: author, From: from, Head: head}
+	err = p.run(ctx, first)
+	syncer.Quotas.State.RecordRefusal(author, err)
+	if ierr := syncer.indexChanged(context.WithoutCancel(ctx), author, head, wasFrozen); ierr != nil {
+		err = errors.Join(err, fmt.Errorf("indexing the log of %s: %w", author, ierr))
+	}
+	if author == syncer.Me.ID {
+		if now, herr := syncer.Ledger.Head(author); herr == nil && now.Root != head.Root {
+			syncer.CopyFinder.OnRemoteAppend()
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("catching up with the log of %s: %w", author, err)
+	}
+	return nil
+}
+
+// indexChanged folds what is new of a log since it had a head: all of it, if it
+// was replaced, or if other entries stand than before.
+func (syncer *Syncer) indexChanged(ctx context.Context, author ledger.AuthorID, was ledger.Head, wasFrozen bool) error {
+	head, err := syncer.Ledger.Head(author)
+	if was.Size == 0 && !syncer.Validator.IsFrozen(author) || errdefs.IsNotFound(err) || err == nil && head.Root == was.Root && head.Size == was.Size {
+		return syncer.indexGrown(ctx, author, was.Size)
+	}
+	root, rerr := syncer.Ledger.RootAt(author, min(was.Size, head.Size))
+	if err == nil && !wasFrozen && !syncer.Validator.IsFrozen(author) && was.Size <= head.Size && rerr == nil && root == was.Root {
+		return syncer.indexGrown(ctx, author, was.Size)
+	}
+	syncer.Validator.SaveCosignedHead(author)
+	return errors.Join(err, syncer.Catalog.Reindex(ctx, author), syncer.Catalog.advertiseHead(head))
+}
+
+// indexGrown folds what is new of a log since it had a size.
+func (syncer *Syncer) indexGrown(ctx context.Context, author ledger.AuthorID, from uint64) error {
+	head, err := syncer.Ledger.Head(author)
+	if errdefs.IsNotFound(err) {
+		return nil
+	}
+	if err != nil || head.Size <= from {
+		return err
+	}
+	syncer.Validator.SaveCosignedHead(author)
+	n, err := syncer.Catalog.IndexLog(ctx, author, from, head.Size)
+	syncer.log.Debug("log extended", "author", author, "entries", n)
+	if author == syncer.Me.ID {
+		syncer.log.Warn("entries of this author's own log were missing here: it was restored from a backup, or somebody else signs with its key", "from", from, "entries", n)
+	}
+	return err
+}
+
+func (p *LogFetch) run(ctx context.Context, first *prefetchedPart) error {
+	st, err := p.Syncer.Ledger.Staged(p.Author)
+	if err == nil {
+		return p.resume(ctx, st)
+	}
+	if !errors.Is(err, ledger.ErrNotFound) {
+		return err
+	}
+	var part *reconcile.Part
+	if first != nil && first.from == p.Head.Size {
+		part = &first.part
+	} else if part, err = p.RequestPart(ctx, p.Head.Size, 0, FirstPartSize); err != nil {
+		return err
+	}
+	if part.Size == 0 {
+		return fmt.Errorf("%w: the peer has no such log", errdefs.ErrNotFound)
+	}
+	if p.Head.Size+uint64(len(part.Leaves)) >= part.Size {
+		return p.extend(ctx, part)
+	}
+	if len(part.Leaves) == 0 {
+		return p.blamePeer(part.Size)
+	}
+	return p.catchUpLong(ctx, part)
+}
+
+// RequestPart asks for a part of the log.
+func (p *LogFetch) RequestPart(ctx context.Context, from, size uint64, maxBytes int) (*reconcile.Part, error) {
+	parts, err := p.Syncer.RequestParts(ctx, p.From, reconcile.Pull{MaxBytes: maxBytes, Wants: []reconcile.Want{{Author: p.Author, From: from, Size: size}}})
+	if err != nil {
+		return nil, err
+	}
+	return &parts[0], nil
+}
+
+// RequestParts asks a peer for entries of logs.
+func (syncer *Syncer) RequestParts(ctx context.Context, from peer.ID, q reconcile.Pull) ([]reconcile.Part, error) {
+	req, err := q.Encode()
+	if err != nil {
+		return nil, err
+	}
+	b, err := syncer.Peers.Request(ctx, from, peers.OpLog, req)
+	if err != nil {
+		return nil, err
+	}
+	parts, err := reconcile.DecodeParts(b, len(q.Wants))
+	if err != nil {
+		syncer.Peers.Penalize(from, reputation.BrokenPromise)
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+	}
+	return parts, nil
+}
+
+// extend takes the whole of what is missing. The log at the peer may be another
+// one than ours by the same author: then that is proven.
+func (p *LogFetch) extend(ctx context.Context, part *reconcile.Part) error {
+	x, leaves := p.Syncer, part.Leaves
+	if len(leaves) == 0 && (p.Head.Size == 0 || bytes.Equal(part.Checkpoint, p.Head.Checkpoint)) {
+		return nil
+	}
+	inception, err := p.inception(leaves)
+	if err != nil {
+		return err
+	}
+	if err := x.Catalog.Members().CheckAppend(p.Author, p.Head.Size, leaves); err != nil && len(leaves) > 0 {
+		return err
+	}
+	if err := x.Quotas.EnsureSpace(ctx, p.Author, inception, len(leaves), SizeOf(leaves)); err != nil {
+		return err
+	}
+	_, err = x.Ledger.Extend(ctx, p.Author, p.Head.Size, leaves, part.Checkpoint)
+	switch {
+	case err == nil:
+		x.Validator.AdoptCosignatures(ctx, p.Author, part.Checkpoint)
+		return nil
+	case errors.Is(err, ledger.ErrShrunk) && len(leaves) == 0: // the peer is behind
+		return nil
+	case p.Head.Size > 0 && needsFullCompare(err, len(leaves)):
+		return p.compareFork(ctx, err, func() error { return p.diagnoseConflict(ctx, nil) })
+	default:
+		p.assignBlame(ctx, err)
+	}
+	return err
+}
+
+// assignBlame blames whoever is to blame for entries that are not kept.
+func (p *LogFetch) assignBlame(ctx context.Context, err error) {
+	if errors.Is(err, ledger.ErrWrongState) {
+		if f, err := p.Syncer.Ledger.Fault(p.Author); err == nil {
+			p.Syncer.Validator.Invalidate()
+			p.Syncer.Forks.PublishEvidence(ctx, f.Evidence)
+		}
+	} else if errdefs.IsForgery(err) {
+		p.Syncer.Peers.Penalize(p.From, reputation.BadSignature)
+	}
+}
+
+// inception is leaf 0 of the log, which begins with leaves if nothing is here.
+func (p *LogFetch) inception(leaves [][]byte) ([]byte, error) {
+	if p.Head.Size == 0 {
+		if len(leaves) == 0 {
+			return nil, fmt.Errorf("%w: no entries", errdefs.ErrMalformed)
+		}
+		return leaves[0], nil
+	}
+	begin, err := p.Syncer.Ledger.Leaves(p.Author, 0, 1)
+	if err != nil {
+		return nil, err
+	}
+	return begin[0], nil
+}
+
+// requestHead asks for the newest entry of the log.
+func (p *LogFetch) requestHead(ctx context.Context) (*ledger.Proved, error) {
+	b, err := p.Syncer.Peers.Request(ctx, p.From, peers.OpHead, peers.Encode(peers.HeadRequest{Author: string(p.Author)}))
+	if err != nil {
+		return nil, err
+	}
+	proved, err := ledger.DecodeProved(b)
+	if err == nil && proved.Author() != p.Author {
+		err = ledger.ErrWrongAuthor
+	}
+	if err != nil {
+		p.Syncer.Peers.Penalize(p.From, reputation.BrokenPromise)
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+	}
+	return proved, nil
+}
+
+// resume goes on from what is kept beyond the head: to the checkpoint that it
+// was verified against, or to the one that this peer has.
+func (p *LogFetch) resume(ctx context.Context, st ledger.Stage) error {
+	target, err := ledger.DecodeProved(st.Target)
+	if err != nil {
+		return errors.Join(err, p.Syncer.Ledger.Unstage(ctx, p.Author))
+	}
+	a, err := p.Syncer.Ledger.Approach(ctx, target)
+	if err != nil { // it is here by another way, or contradicts what came since
+		if uerr := p.Syncer.Ledger.Unstage(ctx, p.Author); uerr != nil {
+			return errors.Join(err, uerr)
+		}
+		return p.run(ctx, nil)
+	}
+	if err = p.fetchParts(ctx, a, target, nil); errors.Is(err, errCheckpointUnavailable) {
+		return p.catchUpLong(ctx, nil)
+	}
+	return err
+}
+
+// catchUpLong goes towards the newest checkpoint of the peer; part has come already, or
+// is nil.
+func (p *LogFetch) catchUpLong(ctx context.Context, part *reconcile.Part) error {
+	target, err := p.requestHead(ctx)
+	if err != nil {
+		return err
+	}
+	a, err := p.Syncer.Ledger.Approach(ctx, target)
+	switch {
+	case errors.Is(err, ledger.ErrShrunk) && part != nil:
+		return p.blamePeer(part.Size)
+	case errors.Is(err, ledger.ErrShrunk):
+		return nil // the peer is behind
+	case errors.Is(err, ledger.ErrFork), errors.Is(err, ledger.ErrFrozen):
+		return p.compareFork(ctx, err, func() error {
+			p.Syncer.Forks.Convict(ctx, p.Author, func() (*evidence.Proof, error) { return evidence.FromProved(ctx, p.Syncer.Ledger, target) })
+			return nil
+		})
+	case err != nil:
+		p.assignBlame(ctx, err)
+		return err
+	}
+	if part != nil && part.Size != a.Goal().Size {
+		part = nil // it has grown meanwhile
+	}
+	return p.fetchParts(ctx, a, target, part)
+}
+
+// fetchParts fetches one part after the other. part has come already, or is nil.
+func (p *LogFetch) fetchParts(ctx context.Context, a *ledger.Approach, target *ledger.Proved, part *reconcile.Part) error {
+	size := a.Goal().Size
+	for {
+		reached, _, err := p.Syncer.Ledger.Reached(ctx, p.Author)
+		if err != nil {
+			return err
+		}
+		if reached >= size {
+			return fmt.Errorf("%w: %d entries, %d are here", errCheckpointUnavailable, size, reached)
+		}
+		if part == nil {
+			if part, err = p.RequestPart(ctx, reached, size, p.batchSize()); err != nil {
+				return err
+			}
+		}
+		if part.Size == 0 {
+			return errCheckpointUnavailable
+		}
+		if part.Size != size || len(part.Leaves) == 0 {
+			return p.blamePeer(size)
+		}
+		if err := p.ensureSpace(ctx, target.Inception, reached, size, part.Leaves); err != nil {
+			return errors.Join(err, p.Syncer.Ledger.Unstage(ctx, p.Author))
+		}
+		done, err := a.Add(ctx, part.Leaves, part.Growth)
+		if errors.Is(err, ledger.ErrBadRange) || errors.Is(err, ledger.ErrFrozen) {
+			return p.compareFork(ctx, err, func() error { return p.diagnoseConflict(ctx, target) })
+		}
+		if err != nil {
+			p.assignBlame(ctx, err)
+			return err
+		}
+		if done {
+			return nil
+		}
+		p.received += SizeOf(part.Leaves)
+		part = nil
+	}
+}
+
+// blamePeer blames the peer for a log that it claims to have.
+func (p *LogFetch) blamePeer(size uint64) error {
+	p.Syncer.Peers.Penalize(p.From, reputation.BrokenPromise)
+	return fmt.Errorf("%w: no entries of the log of %d", errdefs.ErrMalformed, size)
+}
+
+// batchSize is how much the next part may have.
+func (p *LogFetch) batchSize() int {
+	return min(max(firstBatchSize, p.received/batchDivisor), reconcile.MaxPull)
+}
+
+// ensureSpace wants room for all of the log, and for the part that has come.
+func (p *LogFetch) ensureSpace(ctx context.Context, inception []byte, reached, size uint64, leaves [][]byte) error {
+	if err := p.Syncer.Catalog.Members().CheckAppend(p.Author, reached, leaves); err != nil {
+		return err
+	}
+	st, err := p.Syncer.Ledger.Staged(p.Author)
+	if err != nil && !errors.Is(err, ledger.ErrNotFound) {
+		return err
+	}
+	bytes := int(st.Bytes) + SizeOf(leaves)
+	if reached+uint64(len(leaves)) >= size {
+		return p.Syncer.Quotas.EnsureSpace(ctx, p.Author, inception, int(size-p.Head.Size), bytes)
+	}
+	return p.Syncer.Quotas.Fits(ctx, p.Author, inception, size-p.Head.Size, bytes)
+}

@@ -1,0 +1,114 @@
+package authorlog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/evidence"
+	"github.com/dockchains/dockchain/ledger/reconcile"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/reputation"
+)
+
+// diagnoseConflict finds out why entries of the peer do not go on from those here:
+// it made them up, or the author signed two histories. target is the newest
+// entry of the peer, or nil where that is not known.
+func (p *LogFetch) diagnoseConflict(ctx context.Context, target *ledger.Proved) (err error) {
+	x := p.Syncer
+	if target == nil {
+		if target, err = p.requestHead(ctx); err != nil {
+			return err
+		}
+	}
+	_, err = x.Forks.Check(ctx, target) // which convicts, if it sees a contradiction
+	var behind *ledger.Behind
+	if err != nil && !errors.As(err, &behind) {
+		p.assignBlame(ctx, err)
+		return err
+	}
+	if err == nil {
+		x.Peers.Penalize(p.From, reputation.BadSignature)
+		return fmt.Errorf("%w: entries of no log", errdefs.ErrMalformed)
+	}
+	reached, root, err := x.Ledger.Reached(ctx, p.Author)
+	if err != nil {
+		return err
+	}
+	grown, err := p.requestGrowthProof(ctx, target, reached)
+	if err != nil {
+		return err
+	}
+	switch {
+	case grown.prefix == root:
+		x.Peers.Penalize(p.From, reputation.BadSignature)
+		return fmt.Errorf("%w: entries of no log", errdefs.ErrMalformed)
+	case reached > p.Head.Size:
+		return p.discardStaged(ctx, target)
+	}
+	x.Forks.Convict(ctx, p.Author, func() (*evidence.Proof, error) {
+		return evidence.FromGrowth(ctx, x.Ledger, target, grown.prefix, grown.proof)
+	})
+	return ledger.ErrFork
+}
+
+// discardStaged drops what is kept beyond the head, because the log of the peer is
+// another one, and proves that, if the peer's is the longer of the two.
+func (p *LogFetch) discardStaged(ctx context.Context, theirs *ledger.Proved) error {
+	x := p.Syncer
+	st, err := x.Ledger.Staged(p.Author)
+	if err != nil {
+		return err
+	}
+	if err := x.Ledger.Unstage(ctx, p.Author); err != nil {
+		return err
+	}
+	ours, err := ledger.DecodeProved(st.Target)
+	if err != nil {
+		return err
+	}
+	_, c, err := ours.Verify()
+	if err != nil {
+		return err
+	}
+	grown, err := p.requestGrowthProof(ctx, theirs, c.Size)
+	if err != nil {
+		return err
+	}
+	x.Forks.Convict(ctx, p.Author, func() (*evidence.Proof, error) {
+		return evidence.Between(ours, theirs, grown.prefix, grown.proof)
+	})
+	return ledger.ErrFork
+}
+
+// growthProof is how the peer's log grew from a size.
+type growthProof struct {
+	prefix tlog.Hash
+	proof  []tlog.Hash
+}
+
+// requestGrowthProof asks how the log under a proved entry grew from a size, and verifies
+// the answer.
+func (p *LogFetch) requestGrowthProof(ctx context.Context, target *ledger.Proved, from uint64) (growthProof, error) {
+	_, c, err := target.Verify()
+	if err != nil {
+		return growthProof{}, err
+	}
+	b, err := p.Syncer.Peers.Request(ctx, p.From, peers.OpGrowth, peers.Encode(peers.GrowthRequest{Author: string(p.Author), From: from, To: c.Size}))
+	if err != nil {
+		return growthProof{}, err
+	}
+	prefix, proof, err := reconcile.DecodeGrowth(b)
+	if err == nil {
+		err = ledger.CheckConsistency(proof, ledger.Checkpoint{Size: from, Root: prefix}, c)
+	}
+	if err != nil {
+		p.Syncer.Peers.Penalize(p.From, reputation.BrokenPromise)
+		return growthProof{}, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+	}
+	return growthProof{prefix, proof}, nil
+}

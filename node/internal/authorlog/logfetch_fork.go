@@ -1,0 +1,84 @@
+package authorlog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/evidence"
+	"github.com/dockchains/dockchain/ledger/reconcile"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+)
+
+// maxForkBytes bounds the entries, in bytes, of a log that is read whole to be
+// weighed against the one here: they are held in memory.
+const maxForkBytes = 64 << 20
+
+// errForkTooLarge is a log of more than that.
+var errForkTooLarge = errors.New("the log is too large to be weighed against the one here")
+
+// needsFullCompare says of what came beyond the log here that it takes the whole log
+// of the peer to judge it.
+func needsFullCompare(err error, entries int) bool {
+	return errors.Is(err, ledger.ErrBadRange) || errors.Is(err, ledger.ErrFork) || errors.Is(err, ledger.ErrFrozen) && entries > 0 ||
+		entries == 0 && errors.Is(err, ledger.ErrBadSignature)
+}
+
+// compareFork reads the whole log of a peer, which is not the one here with more behind
+// it, and has the ledger decide which of them stands. Neither: that is proven,
+// with what they have in common. Of a log too large for that, instead is done.
+func (p *LogFetch) compareFork(ctx context.Context, why error, instead func() error) error {
+	leaves, checkpoint, err := p.readAll(ctx)
+	if errors.Is(err, errForkTooLarge) {
+		return errors.Join(why, instead())
+	}
+	if err != nil {
+		return err
+	}
+	if err := p.Syncer.Catalog.Members().CheckAppend(p.Author, 0, leaves); err != nil {
+		return err
+	}
+	if err := p.Syncer.Ledger.Unstage(ctx, p.Author); err != nil {
+		return err
+	}
+	_, err = p.Syncer.Ledger.Extend(ctx, p.Author, 0, leaves, checkpoint)
+	switch {
+	case err == nil, errors.Is(err, ledger.ErrShrunk):
+		return nil
+	case errors.Is(err, ledger.ErrFork):
+		p.Syncer.Forks.Convict(ctx, p.Author, func() (*evidence.Proof, error) {
+			return evidence.FromRange(ctx, p.Syncer.Ledger, p.Author, 0, leaves, checkpoint)
+		})
+	default:
+		p.assignBlame(ctx, err)
+	}
+	return err
+}
+
+// readAll reads the log of the peer from its beginning.
+func (p *LogFetch) readAll(ctx context.Context) (leaves [][]byte, checkpoint []byte, err error) {
+	size, total := 0, uint64(0)
+	for {
+		part, err := p.RequestPart(ctx, uint64(len(leaves)), total, reconcile.MaxPull)
+		if err != nil {
+			return nil, nil, err
+		}
+		if total == 0 {
+			total, checkpoint = part.Size, part.Checkpoint
+		}
+		if part.Size == 0 {
+			return nil, nil, fmt.Errorf("%w: the peer has no such log", errdefs.ErrNotFound)
+		}
+		if part.Size != total || len(part.Leaves) == 0 {
+			return nil, nil, p.blamePeer(total)
+		}
+		leaves = append(leaves, part.Leaves...)
+		if size += SizeOf(part.Leaves); size > maxForkBytes {
+			return nil, nil, errForkTooLarge
+		}
+		if uint64(len(leaves)) >= total {
+			return leaves, checkpoint, nil
+		}
+	}
+}

@@ -1,0 +1,92 @@
+package authorlog
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/dated"
+	"github.com/dockchains/dockchain/ledger/policy"
+)
+
+// maxDatesInProof bounds their bytes, so that the file stays within MaxProofFile.
+const maxDatesInProof = 1 << 20
+
+// AddTo puts the dates of all its entries beside a proof in the program's own format.
+func (d *Dates) AddTo(ctx context.Context, p *LedgerProof) {
+	checked, err := CheckSignatures([]byte(p.Proof), Checking{})
+	if err != nil {
+		return
+	}
+	var lines []string
+	size := 0
+	for _, s := range checked.Signatures {
+		for _, line := range d.prove(ctx, ledger.AuthorID(s.Author), s.Entry, s.Size) {
+			if !slices.Contains(lines, line) && size+len(line) <= maxDatesInProof && len(lines) < dated.MaxProofs {
+				lines, size = append(lines, line), size+len(line)
+			}
+		}
+	}
+	p.Dates = strings.Join(lines, "")
+}
+
+// proofDates are the stamps in its file.
+type proofDates struct {
+	all    []dated.Proof
+	broken int
+}
+
+// parseProofDates finds those in the file of a proof. They stand after its JSON, where earlier releases do not look.
+func parseProofDates(proof []byte) (all []dated.Proof, broken int) {
+	text := toUTF8(proof)
+	if !strings.Contains(text, "dated:") {
+		return nil, 0
+	}
+	var answer LedgerProof
+	if json.Unmarshal(repairProofText(proof), &answer) == nil && answer.Dates != "" { // printed with -o json
+		return dated.ParseProofs(answer.Dates)
+	}
+	return dated.ParseProofs(text[strings.LastIndexByte(text, '}')+1:])
+}
+
+// datesOf are those that a proof has of an entry, and why its other stamps are none.
+func (by Checking) datesOf(index uint64, c ledger.Checkpoint) (all []Date, wrong []string) {
+	if by.dates.broken > 0 {
+		wrong = append(wrong, dated.ErrNotDated.Error()+": a line that begins with dated: is damaged")
+	}
+	checked := 0
+	for _, p := range by.dates.all {
+		if p.Checkpoint.Origin != c.Origin || p.Checkpoint.Size <= index || checked == maxStampsPerAuthority*maxAuthorities {
+			continue
+		}
+		checked++
+		before, who, err := p.Check(c, cmp.Or(by.Dates, &DateTrust{}))
+		if err == nil {
+			err = dated.CheckClock(p.Stamp.Kind, before, by.Now)
+		}
+		if err == nil {
+			all = append(all, DateOf(p.Stamp.Kind, before, who))
+		} else if !slices.Contains(wrong, err.Error()) {
+			wrong = append(wrong, err.Error())
+		}
+	}
+	return earliestOfEach(all), wrong
+}
+
+// provenAt is the earliest time that stamps or a quorum of witnesses give a signature, and else now.
+func (by Checking) provenAt(dates []Date, note []byte) time.Time {
+	times := []time.Time{by.Now}
+	for _, d := range dates {
+		times = append(times, d.Before)
+	}
+	if by.witnesses != nil {
+		if d := witnessedDate(policy.Rule{Policy: by.witnesses, Now: func() time.Time { return by.Now }}.Judge(note)); d != nil {
+			times = append(times, d.Before)
+		}
+	}
+	return slices.MinFunc(times, time.Time.Compare)
+}

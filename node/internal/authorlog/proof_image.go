@@ -1,0 +1,29 @@
+package authorlog
+
+import (
+	"fmt"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+)
+
+// ProofType is the media type of a proof of signatures beside an image, and its artifact type.
+const ProofType = "application/vnd.dockchain.proof.v1+json"
+
+// ProvedImage is the image whose release a proof of signatures has.
+func ProvedImage(p LedgerProof) (image.Descriptor, error) {
+	signed, err := ledger.DecodeSigned([]byte(p.Proof))
+	if err != nil {
+		return image.Descriptor{}, err
+	}
+	all, err := signed.Verify()
+	if err != nil {
+		return image.Descriptor{}, err
+	}
+	r := all[0].Entry.Release
+	if r == nil {
+		return image.Descriptor{}, fmt.Errorf("%w: %s is in another registry, so the proof beside it has to be stored there", errdefs.ErrNotYours, p.Ref)
+	}
+	return image.Descriptor{MediaType: r.Image.MediaType, Digest: r.Image.Digest, Size: r.Image.Size}, nil
+}

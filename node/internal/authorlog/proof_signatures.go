@@ -1,0 +1,331 @@
+package authorlog
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/openpgp"
+	"github.com/dockchains/dockchain/ledger/policy"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/people"
+)
+
+// ProofSignatures is the kind of a [ledger.Signed]: who signed an image.
+const ProofSignatures = "signatures"
+
+// MaxSignaturesFile bounds a file with such a proof in bytes: it may be in UTF-16.
+const MaxSignaturesFile = 2*ledger.MaxSigned + 2
+
+// Checking is by what a proof is judged.
+type Checking struct {
+	Trust  *people.Trust // whom the user trusts, and what images need; nil: nobody, and nothing
+	Policy string        // of witnesses, as C2SP tlog-policy has it; "": none is known
+	Now    time.Time
+	Dates  *DateTrust // whose dates count; nil: the usual ones
+
+	witnesses *policy.Policy
+	dates     *proofDates
+}
+
+// CheckedSignatures is who signed an image, and what the user's rules say of it.
+type CheckedSignatures struct {
+	Kind       string             `json:"kind"`       // signatures, or that of a proof without them
+	Repository string             `json:"repository"` // AUTHOR-ID/REPO, or HOST/REPO
+	Digest     string             `json:"digest"`
+	Release    *CheckedProof      `json:"release,omitempty"`
+	Signatures []CheckedSignature `json:"signatures"`     // those of people whom the user trusts first
+	Rule       *CheckedRule       `json:"rule,omitempty"` // that is for this image
+}
+
+// CheckedSignature is one that a proof has.
+type CheckedSignature struct {
+	Name    string `json:"name"`    // of the person in the user's file, or the key
+	Trusted bool   `json:"trusted"` // the person is in that file
+	Key     string `json:"key"`     // an author id, or openpgp: and a fingerprint
+	// State is good, or why it does not count: revoked, expired, weak, altered, unfit, or
+	// unknown, of an OpenPGP key that is not in the file.
+	State  string `json:"state"`
+	Why    string `json:"why,omitempty"`
+	Role   string `json:"role,omitempty"` // as what it was signed
+	Author string `json:"author"`         // whose log it is in, as are the next three
+	Entry  uint64 `json:"entry"`
+	Type   string `json:"type"`
+	Size   uint64 `json:"size"` // of the log, as of which it is so
+	// Witnesses are those of the user's policy who saw the log like this.
+	Witnesses []CheckedWitness `json:"witnesses,omitempty"`
+	Dates     []Date           `json:"dates,omitempty"`     // the earliest first
+	NotDated  []string         `json:"not_dated,omitempty"` // why stamps in the proof do not count
+}
+
+// CheckedWitness is a witness who saw a log.
+type CheckedWitness struct {
+	Name string    `json:"name"` // in the policy
+	Time time.Time `json:"time"` // as the witness says
+}
+
+// CheckedRule is what a rule of the user says.
+type CheckedRule struct {
+	Images string `json:"images"`
+	OK     bool   `json:"ok"`
+	Text   string `json:"text"` // why, in a sentence
+}
+
+// stateUnknown is the state of a signature by an OpenPGP key that is not here.
+const stateUnknown = "unknown"
+
+// CheckSignatures verifies a proof of who signed an image, as CheckProof does others, and asks
+// the user's rules. Of a proof of a release it is the publisher who signed; what is neither is
+// ErrNoProof. A rule that is not met is an answer, not an error.
+func CheckSignatures(proof []byte, by Checking) (CheckedSignatures, error) {
+	if by.Policy != "" {
+		var err error
+		if by.witnesses, err = policy.Parse([]byte(by.Policy)); err != nil {
+			return CheckedSignatures{}, err
+		}
+	}
+	p, all, err := verifySigned(proof)
+	if err != nil {
+		return CheckedSignatures{}, err
+	}
+	by.dates = &proofDates{}
+	if by.dates.all, by.dates.broken = parseProofDates(proof); p == nil {
+		return by.checkRelease(proof)
+	}
+	out := CheckedSignatures{Kind: ProofSignatures, Repository: p.Repository, Digest: p.Digest.String()}
+	if first := all[0]; first.Entry.Release != nil {
+		release, err := checkedProof(kindOf(first.Latest), first.Entry, first.Checkpoint)
+		if err != nil {
+			return out, err
+		}
+		out.Release = &release
+	}
+	for _, s := range all {
+		one := by.checkSignature(s)
+		one.Witnesses = by.cosigners(s.Note)
+		out.Signatures = append(out.Signatures, one)
+	}
+	if out.Release != nil {
+		out.Release.Dates, out.Release.NotDated = out.Signatures[0].Dates, out.Signatures[0].NotDated
+	}
+	by.applyRule(&out)
+	return out, nil
+}
+
+// verifySigned gives nil for what is no proof of signatures.
+func verifySigned(proof []byte) (*ledger.Signed, []ledger.Signature, error) {
+	if len(proof) > MaxSignaturesFile {
+		return nil, nil, fmt.Errorf("%w: %w: a proof has at most %d bytes", ErrNoProof, ledger.ErrTooLarge, ledger.MaxSigned)
+	}
+	text := bytes.TrimSpace(proof)
+	if isSigned(text) { // most come as they were written
+		if p, all, err := parseSignedProof(text); err == nil {
+			return p, all, nil
+		}
+	}
+	if text = proofText(proof); !isSigned(text) {
+		return nil, nil, nil
+	}
+	return parseSignedProof(text)
+}
+
+func parseSignedProof(text []byte) (*ledger.Signed, []ledger.Signature, error) {
+	p, err := ledger.DecodeSigned(text)
+	if err != nil {
+		return nil, nil, fmt.Errorf("%w: %w", ErrNoProof, err)
+	}
+	all, err := p.Verify()
+	return p, all, err
+}
+
+// releaseIn is what a proof of signatures proves of the release.
+func releaseIn(text []byte) (CheckedProof, error) {
+	_, all, err := parseSignedProof(text)
+	if err != nil {
+		return CheckedProof{}, err
+	}
+	if all[0].Entry.Release == nil {
+		return CheckedProof{}, fmt.Errorf("%w of a release: it proves who signed an image", ErrNoProof)
+	}
+	return checkedProof(kindOf(all[0].Latest), all[0].Entry, all[0].Checkpoint)
+}
+
+func isSigned(text []byte) bool { return bytes.HasPrefix(text, []byte(`{"repository":`)) }
+
+// checkRelease takes the proof of a release for the signature of its publisher.
+func (by Checking) checkRelease(proof []byte) (out CheckedSignatures, err error) {
+	p, err := CheckProof(proof)
+	if err != nil {
+		return out, err
+	}
+	p.Witnesses = by.cosigners(checkpointIn(proof))
+	if root, err := tlog.ParseHash(p.Root); err == nil {
+		p.Dates, p.NotDated = by.datesOf(p.Entry.Index, ledger.Checkpoint{Origin: p.Origin, Size: p.Size, Root: root})
+	}
+	out.Kind, out.Release = p.Kind, &p
+	if p.Digest == "" { // of another entry
+		return out, nil
+	}
+	out.Repository, out.Digest = p.Ref[:max(0, lastColon(p.Ref))], p.Digest
+	one := CheckedSignature{Key: p.Entry.Author, State: people.Good, Author: p.Entry.Author, Entry: p.Entry.Index, Type: p.Entry.Type, Size: p.Size, Witnesses: p.Witnesses, Dates: p.Dates}
+	by.identifyKey(&one)
+	out.Signatures = []CheckedSignature{one}
+	by.applyRule(&out)
+	return out, nil
+}
+
+func lastColon(ref string) int { return bytes.LastIndexByte([]byte(ref), ':') }
+
+func (by Checking) checkSignature(s ledger.Signature) CheckedSignature {
+	e := s.Entry
+	one := CheckedSignature{Key: string(e.Author), State: people.Good, Author: string(e.Author), Entry: e.Index, Type: e.Type, Size: s.Checkpoint.Size, Role: s.Image.Role}
+	if endorsed, ok := e.Statement.(*ledger.Endorse); ok {
+		one.Role = endorsed.Role
+	}
+	one.Dates, one.NotDated = by.datesOf(e.Index, s.Checkpoint)
+	if len(s.Image.OpenPGP) > 0 {
+		by.checkOpenPGP(&one, s.Image, by.provenAt(one.Dates, s.Note))
+	}
+	by.identifyKey(&one)
+	if s.Revoked != "" && one.State == people.Good {
+		one.State, one.Why = openpgp.Revoked, s.Revoked
+	}
+	return one
+}
+
+// identifyKey says whose the key is.
+func (by Checking) identifyKey(one *CheckedSignature) {
+	one.Name = one.Key
+	if by.Trust == nil {
+		return
+	}
+	if person, _, ok := by.Trust.Owner(one.Key); ok {
+		one.Name, one.Trusted = person, true
+	}
+}
+
+// checkOpenPGP checks a signature by the keys in the user's file. Nobody else's can be checked.
+func (by Checking) checkOpenPGP(one *CheckedSignature, signed ledger.ImageSignature, made time.Time) {
+	found, err := openpgp.ReadSignatures(signed.OpenPGP)
+	if err != nil || len(found) != 1 {
+		one.Key, one.State, one.Why = "openpgp:", openpgp.Unfit, "it is not an OpenPGP signature"
+		return
+	}
+	one.Key, one.State, one.Why = "openpgp:"+found[0].Signer(), stateUnknown, "nobody you trust has this key"
+	if by.Trust == nil {
+		return
+	}
+	for _, p := range by.Trust.People {
+		for _, k := range p.Keys {
+			if k.OpenPGP == nil || !found[0].By(k.OpenPGP) {
+				continue
+			}
+			data := openpgp.Over(found...)
+			_, _ = data.Write(signed.Text()) // hashes take all
+			one.Key, one.State, one.Why = k.ID(), people.Good, ""
+			if f, outlived := k.OpenPGP.CheckDated(found[0], data, by.Now, func() time.Time { return made }); f != nil {
+				one.State, one.Why = f.Word, f.Why
+			} else if outlived {
+				one.Why = people.BeforeExpiry
+			}
+			return
+		}
+	}
+	for _, p := range by.Trust.People {
+		if f := p.State(by.Now); f != nil && f.Word == openpgp.Expired {
+			one.Why += "; that of " + p.Name + " has expired: ask for the renewed key"
+			return
+		}
+	}
+}
+
+// cosigners tells which witnesses saw a checkpoint. Cosignatures of others say nothing here.
+func (by Checking) cosigners(note []byte) (all []CheckedWitness) {
+	if by.witnesses == nil {
+		return nil
+	}
+	seen := policy.Rule{Policy: by.witnesses, Now: func() time.Time { return by.Now }}.Judge(note)
+	for _, w := range seen.Seen {
+		all = append(all, CheckedWitness{w.Witness.Name, w.Time.UTC()})
+	}
+	return all
+}
+
+// checkpointIn is the signed note in the proof of an entry that was verified.
+func checkpointIn(proof []byte) []byte {
+	p, err := decodeProof(proofText(proof))
+	if err != nil {
+		return nil // it is one of signatures
+	}
+	switch p := p.(type) {
+	case *ledger.Latest:
+		return p.Last.Checkpoint
+	case *ledger.Proved:
+		return p.Checkpoint
+	}
+	return nil
+}
+
+// Refusal is the verdict against the image, or nil: its publisher took it back, or a rule of
+// the user is not met.
+func (c CheckedSignatures) Refusal() error {
+	var v ledger.Verdict
+	for _, s := range c.Signatures {
+		if s.Type == ledger.TypeRelease && s.State == openpgp.Revoked {
+			v.Reasons = append(v.Reasons, ledger.Reason{Rule: ledger.RuleUnrevoked, Text: "The release is no longer valid: " + s.Why + "."})
+		}
+	}
+	if c.Rule != nil && !c.Rule.OK {
+		v.Reasons = append(v.Reasons, ledger.Reason{Rule: "trusted", Text: c.Rule.Text})
+	}
+	if len(v.Reasons) == 0 {
+		return nil
+	}
+	return &errdefs.RejectedError{Ref: c.Repository + "@" + c.Digest, Verdict: v}
+}
+
+// applyRule has the rule for an image count its signatures.
+func (by Checking) applyRule(out *CheckedSignatures) {
+	rank := func(s CheckedSignature) int {
+		switch {
+		case s.Trusted && s.State == people.Good:
+			return 0
+		case s.Trusted:
+			return 1
+		}
+		return 2
+	}
+	slices.SortStableFunc(out.Signatures, func(a, b CheckedSignature) int { return rank(a) - rank(b) })
+	if by.Trust == nil {
+		return
+	}
+	for _, rule := range by.Trust.RulesFor(out.Repository) {
+		a := by.Trust.Answer(rule, by.ruleSignatures(rule, *out), by.Now)
+		if out.Rule == nil {
+			out.Rule = &CheckedRule{Images: rule.Images, OK: true}
+		}
+		out.Rule.OK, out.Rule.Text = out.Rule.OK && a.Enough(), strings.TrimSpace(out.Rule.Text+" "+a.Text())
+	}
+}
+
+// ruleSignatures are the signatures of a proof as a rule sees them.
+func (by Checking) ruleSignatures(rule people.Rule, proof CheckedSignatures) (all []people.Said) {
+	for _, s := range proof.Signatures {
+		name, _, _ := by.Trust.Owner(s.Key)
+		switch p := by.Trust.Person(name); {
+		case s.State == stateUnknown, s.State == openpgp.Altered: // anybody can put somebody's name on one
+		case rule.As != "" && p != nil && p.Owns(proof.Repository):
+			all = append(all, p.AsPublisher(rule))
+		case s.State == people.Good:
+			all = append(all, people.Said{Key: s.Key, Role: s.Role, Outlived: s.Why == people.BeforeExpiry})
+		default:
+			all = append(all, people.Said{Key: s.Key, Role: s.Role, Fault: &people.Fault{Word: s.State, Why: s.Why}})
+		}
+	}
+	return all
+}

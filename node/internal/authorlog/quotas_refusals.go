@@ -1,0 +1,97 @@
+package authorlog
+
+import (
+	"errors"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/quota"
+)
+
+const (
+	// maxRefused bounds the refused logs that are remembered; one more takes the
+	// place of any other.
+	maxRefused = 16_384
+	// refusalTTL is how long a log is not asked for again whose limit does not
+	// pass by itself.
+	refusalTTL = 10 * time.Minute
+)
+
+// refusedLog is a log that a limit kept out.
+type refusedLog struct {
+	decision quota.Decision
+	until    time.Time // when it may be asked for again
+}
+
+// RecordRefusal remembers why an author's log was not taken, if that is what err
+// says.
+func (l *QuotaState) RecordRefusal(author ledger.AuthorID, err error) {
+	var over *OverQuotaError
+	if !errors.As(err, &over) || over.Rule == quota.PeerAuthors || over.Again { // nothing about the author
+		return
+	}
+	wait := refusalTTL
+	if over.Wait > 0 {
+		wait = min(over.Wait, refusalTTL)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if _, known := l.refused[author]; !known && len(l.refused) >= maxRefused {
+		for other := range l.refused {
+			delete(l.refused, other)
+			break
+		}
+	}
+	l.refused[author] = refusedLog{over.Decision, time.Now().Add(wait)}
+}
+
+// ClearRefusal forgets that a log was refused: what that rested on has changed.
+func (l *QuotaState) ClearRefusal(author ledger.AuthorID) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.refused, author)
+}
+
+// CachedRefusal refuses a log for the reason of the last time, until it may be
+// asked for again.
+func (l *QuotaState) CachedRefusal(author ledger.AuthorID) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if r, ok := l.refused[author]; ok && time.Now().Before(r.until) {
+		return &OverQuotaError{Decision: r.decision, Again: true}
+	}
+	return nil
+}
+
+// Rejection says which limit keeps an author's log out, or nil.
+func (q *Quotas) RefusalReason(author ledger.AuthorID) error {
+	if author == "" {
+		return nil
+	}
+	q.State.mu.Lock()
+	defer q.State.mu.Unlock()
+	if r, ok := q.State.refused[author]; ok {
+		return &OverQuotaError{Decision: r.decision}
+	}
+	return nil
+}
+
+// MarkAwaited says that somebody here waits for an author's log until done is called.
+func (l *QuotaState) MarkAwaited(author ledger.AuthorID) (done func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.awaited[author]++
+	return func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		if l.awaited[author]--; l.awaited[author] == 0 {
+			delete(l.awaited, author)
+		}
+	}
+}
+
+func (l *QuotaState) isAwaited(author ledger.AuthorID) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.awaited[author] > 0
+}

@@ -1,0 +1,36 @@
+package authorlog
+
+import (
+	"github.com/dockchains/dockchain/ledger/quota"
+)
+
+// LimitStatus shows what others may store on this node, what they use, and what was refused since it
+// started.
+type LimitStatus struct {
+	Limits  map[string]float64 `json:"limits"`
+	Authors int64              `json:"authors"` // number of authors whose logs are here, without this node's own
+	Entries int64              `json:"entries"`
+	Bytes   int64              `json:"bytes"`   // of all these logs
+	Largest int64              `json:"largest"` // bytes of the largest log
+	GivenUp uint64             `json:"given_up"`
+	Refused map[string]uint64  `json:"refused"` // number of refusals, by limit
+}
+
+// QuotaStats are for metrics.
+func (q *Quotas) QuotaStats() quota.Stats { return q.State.Stats() }
+
+// Limits tells of the limits and of what they bound.
+func (q *Quotas) Limits() LimitStatus {
+	t := q.State.inventory.Totals()
+	s := LimitStatus{
+		Limits: map[string]float64{}, Refused: map[string]uint64{},
+		Authors: t.Authors, Entries: t.Entries, Bytes: t.Bytes, Largest: t.Largest, GivenUp: q.State.evicted.Load(),
+	}
+	for _, l := range q.State.Config().Limits() {
+		s.Limits[l.Name] = l.Value
+	}
+	for rule, n := range q.State.Stats().Refused {
+		s.Refused[string(rule)] = n
+	}
+	return s
+}

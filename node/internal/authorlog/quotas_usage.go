@@ -1,0 +1,200 @@
+package authorlog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/quota"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+// UsageOf is how much of a log is stored here. It is measured when it is asked for
+// and counted on from there.
+func (q *Quotas) UsageOf(ctx context.Context, author ledger.AuthorID) (quota.Room, error) {
+	head, err := q.Ledger.Head(author)
+	if errors.Is(err, ledger.ErrUnknownAuthor) {
+		return quota.Room{}, nil
+	}
+	if err != nil {
+		return quota.Room{}, err
+	}
+	l, err := q.measure(ctx, author, head.Size)
+	return quota.Room{Entries: l.Entries, Bytes: l.Bytes}, err
+}
+
+// measure counts on what is stored of a log up to a size.
+func (q *Quotas) measure(ctx context.Context, author ledger.AuthorID, size uint64) (quota.Log, error) {
+	l, known := q.State.inventory.Get(string(author))
+	if !known || l.Entries > int64(size) {
+		l = quota.Log{Since: q.Now(), Used: l.Used, Fetched: l.Fetched}
+	}
+	if known && l.Entries == int64(size) {
+		return l, nil
+	}
+	for l.Entries < int64(size) {
+		leaves, err := q.Ledger.Range(ctx, author, uint64(l.Entries), size, 1<<20)
+		if err != nil {
+			return l, err
+		}
+		if l.Entries == 0 {
+			e, err := ledger.DecodeEntry(author, 0, leaves[0])
+			if err != nil {
+				return l, err
+			}
+			l.WorkBits = e.Inception.Work.Bits
+		}
+		l.Entries += int64(len(leaves))
+		l.Bytes += int64(SizeOf(leaves))
+	}
+	q.State.inventory.Set(string(author), l)
+	q.State.markDirty(author)
+	return l, nil
+}
+
+// SizeOf counts the bytes of entries.
+func SizeOf(leaves [][]byte) (n int) {
+	for _, leaf := range leaves {
+		n += len(leaf)
+	}
+	return n
+}
+
+// markDirty notes that the usage of a log is to be stored.
+func (l *QuotaState) markDirty(author ledger.AuthorID) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.dirty[author] = true
+}
+
+// MeasureAll measures all logs of others: those that a crash kept from being
+// counted, for the rest is read from the store.
+func (q *Quotas) MeasureAll(ctx context.Context) error {
+	known, err := q.Store.LoadUsage()
+	if err != nil {
+		return err
+	}
+	var after ledger.AuthorID
+	for {
+		heads, err := q.Ledger.Heads(after, 256)
+		if err != nil || len(heads) == 0 {
+			return err
+		}
+		for _, h := range heads {
+			after = h.Author
+			if h.Author == q.Me.ID {
+				continue
+			}
+			if u, ok := known[h.Author]; ok {
+				q.State.inventory.Set(string(h.Author), quota.Log{
+					Entries: u.Entries, Bytes: u.Bytes, WorkBits: u.WorkBits, Since: u.Since, Used: u.Used, Fetched: u.Fetched,
+				})
+			}
+			if _, err := q.measure(ctx, h.Author, h.Size); err != nil {
+				return fmt.Errorf("measuring the log of %s: %w", h.Author, err)
+			}
+		}
+	}
+}
+
+// OnStored measures logs that grew.
+func (q *Quotas) OnStored(entries []*ledger.Entry) error {
+	var last ledger.AuthorID
+	for _, e := range entries {
+		if e.Author == last || e.Author == q.Me.ID {
+			continue
+		}
+		last = e.Author
+		if _, err := q.UsageOf(context.Background(), last); err != nil {
+			return err
+		}
+		q.State.ClearRefusal(last)
+	}
+	return nil
+}
+
+// Touch notes that somebody here asked for an author's log, or fetched an image.
+func (q *Quotas) Touch(author ledger.AuthorID, fetched bool) {
+	q.State.inventory.Use(string(author), fetched)
+	q.State.markDirty(author)
+}
+
+// FlushUsage writes down what changed since the last time.
+func (q *Quotas) FlushUsage() {
+	q.State.mu.Lock()
+	changed := q.State.dirty
+	q.State.dirty = map[ledger.AuthorID]bool{}
+	q.State.mu.Unlock()
+	all := map[ledger.AuthorID]store.Usage{}
+	for author := range changed {
+		if l, ok := q.State.inventory.Get(string(author)); ok {
+			all[author] = store.Usage{Entries: l.Entries, Bytes: l.Bytes, WorkBits: l.WorkBits, Since: l.Since.UTC(), Used: l.Used.UTC(), Fetched: l.Fetched}
+		}
+	}
+	if err := q.Store.SaveUsage(all); err != nil {
+		q.log.Warn("cannot save the usage", "err", err)
+	}
+}
+
+// reclaim gives up logs for more of an author's, where all of them together are
+// at their bound.
+func (q *Quotas) reclaim(ctx context.Context, a quota.Author, cost quota.Cost) error {
+	giveUp, d := q.State.inventory.Admit(a, q.State.isAwaited(ledger.AuthorID(a.ID)), cost, q.authorPriority,
+		func(author string) bool { return q.Validator.IsFrozen(ledger.AuthorID(author)) })
+	if !d.OK {
+		q.State.Refuse(d)
+		return QuotaRefusal(d)
+	}
+	for _, author := range giveUp {
+		if err := q.evict(ctx, ledger.AuthorID(author)); err != nil {
+			return fmt.Errorf("removing the log of %s: %w", author, err)
+		}
+	}
+	return nil
+}
+
+// authorPriority tells what this node thinks of an author. That an image is held says
+// nothing of whoever released it: anybody can release what others have made.
+func (q *Quotas) authorPriority(author string) quota.Regard {
+	id := ledger.AuthorID(author)
+	r := quota.Regard{Asked: q.State.isAwaited(id)}
+	trusted, err := q.Catalog.Trusts(id)
+	r.Kept = err != nil || trusted
+	if r.Vouches, err = q.VouchesFor(id); err != nil {
+		r.Kept = true
+	}
+	return r
+}
+
+// evict forgets an author's log, unless it is being caught up with or indexed. What is left
+// after a crash in it, the next start puts right: the ledger goes last.
+func (q *Quotas) evict(ctx context.Context, author ledger.AuthorID) error {
+	unlock, ok := q.LogLock.TryLock(string(author))
+	if !ok {
+		return nil
+	}
+	defer unlock()
+	release, ok := q.Catalog.TryLockLog(author)
+	if !ok {
+		return nil
+	}
+	defer release()
+	ctx = context.WithoutCancel(ctx)
+	if err := q.Index.Forget(author); err != nil {
+		return err
+	}
+	if err := q.Ledger.EntriesOf(ctx, author, 0, func(e *ledger.Entry) error { return q.Store.ForgetReleases(e) }); err != nil && !errdefs.IsNotFound(err) {
+		return err
+	}
+	if err := q.Ledger.Forget(ctx, author); err != nil {
+		return err
+	}
+	q.Catalog.Heads.Remove(author)
+	q.Catalog.Claims().OnLogRemoved(author)
+	q.State.inventory.Remove(string(author))
+	q.State.evicted.Add(1)
+	q.log.Debug("log given up for want of room", "author", author)
+	return nil
+}

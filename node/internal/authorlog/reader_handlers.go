@@ -1,0 +1,204 @@
+package authorlog
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/note"
+	"github.com/dockchains/dockchain/ledger/reconcile"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/peers"
+
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// maxShares bounds what is told of those who share one image, and of the names that it has.
+const maxShares = 8
+
+// HandleReleases tells every release this node knows for an infohash, and after these who shares
+// it. Earlier versions pass over shares as over other entries that are no release.
+func (r *Reader) HandleReleases(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
+	var q peers.ReleasesRequest
+	if err := peers.DecodeStrict(req, &q); err != nil {
+		return nil, err
+	}
+	ih, err := metainfo.ParseInfohash(q.Infohash)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+	}
+	releases, err := r.Store.ReleasesOf(ih.String())
+	if err != nil {
+		return nil, err
+	}
+	var places []store.EntryAt
+	for _, at := range releases {
+		places = append(places, store.EntryAt(at))
+	}
+	sharers, err := r.Catalog.Shares.Names(ih.String(), maxShares)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range sharers {
+		places = append(places, store.EntryAt{Author: s.Author, Index: s.Entry})
+	}
+	var a peers.ReleasesResponse
+	size := 0
+	for _, at := range places[:min(len(places), peers.MaxReleases)] {
+		p, err := r.Ledger.Prove(ctx, at.Author, at.Index)
+		if errors.Is(err, ledger.ErrNotFound) {
+			continue // it was of a history that was given up
+		}
+		if err != nil {
+			return nil, err
+		}
+		proved := p.Encode()
+		if size += len(proved) + 1; size > peers.MaxResponse-64 {
+			break // of authors whose keys changed often, fewer fit
+		}
+		a.Releases = append(a.Releases, proved)
+	}
+	if len(a.Releases) == 0 {
+		return nil, errdefs.ErrNotFound
+	}
+	return peers.Encode(a), nil
+}
+
+// HandleRelease tells the latest release under a name.
+func (r *Reader) HandleRelease(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
+	var q peers.ReleaseRequest
+	if err := peers.DecodeStrict(req, &q); err != nil {
+		return nil, err
+	}
+	rec, err := r.Catalog.Resolve(ctx, ledger.AuthorID(q.Author), q.Repo, q.Tag)
+	if errdefs.IsNotFound(err) {
+		return nil, errdefs.ErrNotFound
+	}
+	if err != nil {
+		return nil, err
+	}
+	p, err := r.Ledger.Prove(ctx, rec.Author, rec.Index)
+	if err != nil {
+		return nil, err
+	}
+	return peers.Encode(peers.ReleasesResponse{Releases: []json.RawMessage{p.Encode()}}), nil
+}
+
+// HandleLog gives entries of logs, from where the asker has them on, as many as
+// it wants. Of a log that another one follows there may be none, when there is no
+// room for it any more; the asker asks again.
+func (r *Reader) HandleLog(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
+	q, err := reconcile.DecodePull(req)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+	}
+	var parts []reconcile.Part
+	left, spare := q.MaxBytes, reconcile.MaxPullAnswer-reconcile.MaxPull-2*ledger.MaxLeaf
+	for _, w := range q.Wants {
+		if len(parts) > 0 && (left <= 0 || spare <= note.MaxSize) {
+			break
+		}
+		part, err := r.partOf(ctx, from, w, max(left, 1))
+		if err != nil {
+			return nil, err
+		}
+		size := SizeOf(part.Leaves)
+		if size > left && len(parts) > 0 {
+			break // one entry that is larger than what is left
+		}
+		left -= size
+		spare -= 2*len(part.Leaves) + len(part.Checkpoint) + 32*len(part.Growth) + 64
+		parts = append(parts, part)
+	}
+	return reconcile.EncodeParts(parts)
+}
+
+// maxEntriesPerPart bounds the entries in one part, which may be very short.
+const maxEntriesPerPart = 8192
+
+func (r *Reader) partOf(ctx context.Context, by peer.ID, w reconcile.Want, maxBytes int) (reconcile.Part, error) {
+	if w.Author == r.Me.ID && w.From == 0 && r.Me.Restored.Unsure() {
+		return reconcile.Part{}, nil // who has nothing of it would only say again what is here
+	}
+	head, err := r.Ledger.Head(w.Author)
+	if err == nil && !r.Catalog.isVisibleTo(by, head) {
+		return reconcile.Part{}, nil
+	}
+	if errdefs.IsNotFound(err) || err == nil && (w.Size > head.Size || w.From > head.Size) {
+		if err == nil && w.Size == 0 { // the asker has more; it may want to know what is here
+			return reconcile.Part{Size: head.Size, Checkpoint: head.Checkpoint}, nil
+		}
+		return reconcile.Part{}, nil
+	}
+	if err != nil {
+		return reconcile.Part{}, err
+	}
+	part := reconcile.Part{Size: w.Size}
+	if w.Size == 0 {
+		part.Size, part.Checkpoint = head.Size, head.Checkpoint
+	}
+	if w.From == part.Size {
+		return part, nil
+	}
+	part.Leaves, err = r.Ledger.Range(ctx, w.Author, w.From, min(part.Size, w.From+maxEntriesPerPart), maxBytes)
+	if err != nil {
+		return reconcile.Part{}, err
+	}
+	if to := w.From + uint64(len(part.Leaves)); to < part.Size {
+		part.Growth, err = r.Ledger.ProveConsistency(ctx, w.Author, to, part.Size)
+	}
+	return part, err
+}
+
+// HandleHead gives the newest entry of a log, proven.
+func (r *Reader) HandleHead(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
+	var q peers.HeadRequest
+	if err := peers.DecodeStrict(req, &q); err != nil {
+		return nil, err
+	}
+	author, err := ledger.ParseAuthorID(q.Author)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+	}
+	head, err := r.Ledger.Head(author)
+	if errdefs.IsNotFound(err) || err == nil && !r.Catalog.isVisibleTo(from, head) {
+		return nil, errdefs.ErrNotFound
+	}
+	if err != nil {
+		return nil, err
+	}
+	p, err := r.Ledger.Prove(ctx, author, head.Size-1)
+	if err != nil {
+		return nil, err
+	}
+	return p.Encode(), nil
+}
+
+// HandleGrowth proves how a log grew.
+func (r *Reader) HandleGrowth(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
+	var q peers.GrowthRequest
+	if err := peers.DecodeStrict(req, &q); err != nil {
+		return nil, err
+	}
+	author, err := ledger.ParseAuthorID(q.Author)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+	}
+	growth, err := r.Ledger.ProveConsistency(ctx, author, q.From, q.To)
+	if errdefs.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
+		return nil, errdefs.ErrNotFound
+	}
+	if err != nil {
+		return nil, err
+	}
+	prefix, err := r.Ledger.RootAt(author, q.From)
+	if err != nil {
+		return nil, err
+	}
+	return reconcile.EncodeGrowth(prefix, growth), nil
+}

@@ -1,0 +1,271 @@
+package authorlog
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/note"
+	"github.com/dockchains/dockchain/ledger/quota"
+
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/peers"
+)
+
+// AuthorStatus shows who signs for an author, as far as this node knows the log.
+type AuthorStatus struct {
+	Author string   `json:"author"`
+	Names  []Name   `json:"names,omitempty"` // the domains and accounts that name the author
+	Keys   []string `json:"keys"`            // fingerprints
+	// VerifierKeys are the same keys as C2SP vkeys, with which other tools check the checkpoints of
+	// the log.
+	VerifierKeys  []string `json:"verifier_keys"`
+	Threshold     int      `json:"threshold"`
+	Next          []string `json:"next"` // fingerprints of the next keys; none: the keys can never change
+	NextThreshold int      `json:"next_threshold"`
+	Size          uint64   `json:"size"`    // number of entries in the log
+	Work          int      `json:"work"`    // bits of work in its inception
+	Vouches       int      `json:"vouches"` // number of trusted authors who vouch for it
+	Room          int64    `json:"room"`    // bytes that it may store here; 0: no limit
+	Used          int64    `json:"used"`    // bytes that it stores here
+	Retired       bool     `json:"retired"`
+	Frozen        string   `json:"frozen,omitempty"`
+	Thaws         bool     `json:"thaws,omitempty"` // dockchain author recover can unfreeze it
+	CanSign       bool     `json:"can_sign"`        // the key is on this node
+
+	RevokedKeys []RevokedKey `json:"revoked_keys,omitempty"`
+	Vouchers    []Voucher    `json:"vouchers,omitempty"`    // authors who vouch for this one
+	VouchesFor  []Voucher    `json:"vouches_for,omitempty"` // authors for whom this one vouches
+}
+
+// RevokedKey is a key whose signatures no longer count after an entry.
+type RevokedKey struct {
+	Key       string `json:"key"`        // fingerprint
+	Entry     uint64 `json:"entry"`      // the entry that revokes it
+	LastValid uint64 `json:"last_valid"` // the last entry for which it counts
+}
+
+// Keys of a log's state (package ledger) that say so.
+const (
+	stateRetired    = "retired"
+	stateRevokedKey = "revoked/key/" // + fingerprint
+)
+
+// Author tells who speaks for an author.
+func (signer *Signer) Author(ctx context.Context, name string) (AuthorStatus, error) {
+	author, head, err := signer.Reader.LogOf(name)
+	if err != nil {
+		return AuthorStatus{}, err
+	}
+	keys, err := signer.Ledger.Keys(author)
+	if err != nil {
+		return AuthorStatus{}, err
+	}
+	s := AuthorStatus{
+		Author: string(author), Keys: []string{}, VerifierKeys: []string{}, Threshold: keys.Threshold,
+		Next: append([]string{}, keys.Next...), NextThreshold: keys.NextThreshold, Size: head.Size, Names: signer.Catalog.Claims().NamesOf(author),
+	}
+	for _, k := range keys.Keys {
+		s.Keys = append(s.Keys, k.Fingerprint())
+		vkey := note.Key{Name: ledger.Origin(signer.Ledger.Network(), author), Alg: note.Ed25519, Public: k}
+		s.VerifierKeys = append(s.VerifierKeys, vkey.String())
+	}
+	if err := signer.describeQuota(ctx, author, &s); err != nil {
+		return AuthorStatus{}, err
+	}
+	if s.Retired, err = signer.isRetired(author); err != nil {
+		return AuthorStatus{}, err
+	}
+	if s.Frozen, err = signer.Reader.FrozenReason(author); err != nil {
+		return AuthorStatus{}, err
+	}
+	s.Thaws = s.Frozen != "" && s.Frozen != ledger.FaultKeys
+	if err := signer.addRevocationsAndVouches(ctx, author, &s); err != nil {
+		return AuthorStatus{}, err
+	}
+	if author == signer.Me.ID {
+		s.CanSign = keys.Has(signer.identity.Load().key) && !s.Retired && s.Frozen == "" && !signer.Me.Restored.Unsure()
+	}
+	return s, nil
+}
+
+// addRevocationsAndVouches adds the keys that the author revoked, and who speaks for whom.
+func (signer *Signer) addRevocationsAndVouches(ctx context.Context, author ledger.AuthorID, s *AuthorStatus) (err error) {
+	items, err := signer.Ledger.States(author)
+	if err != nil {
+		return err
+	}
+	for _, it := range items {
+		key, ok := strings.CutPrefix(it.Key, stateRevokedKey)
+		if !ok {
+			continue
+		}
+		var v struct{ Index, LastValid uint64 }
+		if err := json.Unmarshal(it.Value, &v); err != nil {
+			return fmt.Errorf("reading the state of the log: %w", err)
+		}
+		s.RevokedKeys = append(s.RevokedKeys, RevokedKey{key, v.Index, v.LastValid})
+	}
+	if s.Vouchers, err = signer.Catalog.VouchersFor(author); err != nil {
+		return err
+	}
+	s.VouchesFor, err = signer.vouchesBy(ctx, author)
+	return err
+}
+
+func (signer *Signer) isRetired(author ledger.AuthorID) (bool, error) {
+	_, err := signer.Store.Ledgers().State(author, stateRetired)
+	if errors.Is(err, ledger.ErrNotFound) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// RotateKeys makes the next key the one that signs, and commits to a new next one. Where
+// another node runs with a copy of the keys, it does so twice: the copy has the next key,
+// and not the one after it.
+func (signer *Signer) RotateKeys(ctx context.Context) (AuthorStatus, error) {
+	ctx = context.WithValue(ctx, ignoreCopyKey{}, true) // who changes keys decides which one goes on
+	copied := len(signer.CopyFinder.SeekCopies(ctx)) > 0
+	s, err := rotate(ctx, signer)
+	if err == nil && copied {
+		return rotate(ctx, signer)
+	}
+	return s, err
+}
+
+func rotate(ctx context.Context, x *Signer) (AuthorStatus, error) {
+	return x.changeKeys(ctx, true, func(next ledger.Key, to ledger.KeySet) (*ledger.Proved, error) {
+		return x.Ledger.Rotate(ctx, x.Me.ID, []ledger.Key{next}, to)
+	})
+}
+
+// RetireAuthor ends this author's log, for good.
+func (signer *Signer) RetireAuthor(ctx context.Context) (AuthorStatus, error) {
+	return signer.changeKeys(ctx, false, func(next ledger.Key, _ ledger.KeySet) (*ledger.Proved, error) {
+		return signer.Ledger.Retire(ctx, signer.Me.ID, []ledger.Key{next})
+	})
+}
+
+// changeKeys writes a key event that the next key signs. What happens after it
+// is in the log, a crash included, the files follow at the next start.
+func (signer *Signer) changeKeys(ctx context.Context, successor bool, write func(next ledger.Key, to ledger.KeySet) (*ledger.Proved, error)) (AuthorStatus, error) {
+	p, err := signer.changeKeysLocked(ctx, successor, write)
+	if p != nil {
+		signer.Gossip(ctx, p)
+	}
+	if err != nil {
+		return AuthorStatus{}, errdefs.SpaceError(WrapBadEntry(err))
+	}
+	return signer.Author(ctx, SelfAuthor)
+}
+
+// changeKeysLocked gives the key event as soon as it is in the log, even beside
+// an error.
+func (signer *Signer) changeKeysLocked(ctx context.Context, successor bool, write func(next ledger.Key, to ledger.KeySet) (*ledger.Proved, error)) (*ledger.Proved, error) {
+	signer.AppendMu.Lock()
+	defer signer.AppendMu.Unlock()
+	if err := signer.EnsureReady(ctx); err != nil {
+		return nil, err
+	}
+	switch retired, err := signer.isRetired(signer.Me.ID); {
+	case err != nil:
+		return nil, err
+	case retired:
+		return nil, ledger.ErrRetired
+	}
+	if err := signer.CheckSingleKey(true); err != nil {
+		return nil, err
+	}
+	next, err := signer.Me.Files.Next()
+	if err != nil {
+		return nil, fmt.Errorf("reading the next key: %w", err)
+	}
+	to := ledger.KeySet{Keys: []ledger.PublicKey{next.Public()}, Threshold: 1}
+	if successor {
+		upcoming, err := signer.Me.Files.Upcoming()
+		if err != nil {
+			return nil, fmt.Errorf("creating the key after the next: %w", err)
+		}
+		to.Next, to.NextThreshold = []string{upcoming.Public().Fingerprint()}, 1
+	}
+	frozen := signer.Validator.IsFrozen(signer.Me.ID)
+	p, err := write(next, to)
+	if err != nil {
+		return nil, err
+	}
+	signer.Me.Key = next
+	err = signer.Me.Restored.Settle() // who got so far knew the log, or gave up the rest
+	signer.UpdateIdentity()
+	if err != nil {
+		return p, err
+	}
+	keys, err := signer.Ledger.Keys(signer.Me.ID)
+	if err == nil {
+		_, err = signer.Me.Files.Settle(keys)
+	}
+	if frozen {
+		return p, errors.Join(err, signer.Catalog.Reindex(ctx, signer.Me.ID))
+	}
+	return p, errors.Join(err, signer.IndexOwn(ctx, p))
+}
+
+// IndexOwn indexes a new entry of this author. The log has it, so that no end of
+// ctx keeps the index from having it.
+func (signer *Signer) IndexOwn(ctx context.Context, p *ledger.Proved) error {
+	_, err := signer.Catalog.IndexLog(context.WithoutCancel(ctx), signer.Me.ID, p.Index, p.Index+1)
+	return err
+}
+
+// Gossip tells of a new entry that is no release. Who does not hear of it learns
+// it by comparing logs.
+func (signer *Signer) Gossip(ctx context.Context, p *ledger.Proved) {
+	if signer.Net == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), peers.AnnounceWait)
+	defer cancel()
+	if err := signer.Net.Publish(ctx, p.Encode()); err != nil {
+		signer.log.Debug("not announced", "what", "entry", "index", p.Index, "err", err)
+	}
+}
+
+// WrapBadEntry says of what the ledger does not take that the request was bad.
+func WrapBadEntry(err error) error {
+	if errors.Is(err, ledger.ErrBadEntry) {
+		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	return err
+}
+
+// describeQuota tells how much an author may keep here, and why.
+func (signer *Signer) describeQuota(ctx context.Context, author ledger.AuthorID, s *AuthorStatus) error {
+	begin, err := signer.Ledger.Leaves(author, 0, 1)
+	if err != nil {
+		return err
+	}
+	e, err := ledger.DecodeEntry(author, 0, begin[0])
+	if err != nil {
+		return err
+	}
+	s.Work = e.Inception.Work.Bits
+	if s.Vouches, err = signer.Quotas.VouchesFor(author); err != nil {
+		return err
+	}
+	trusted, err := signer.Catalog.Trusts(author)
+	if err != nil {
+		return err
+	}
+	if !trusted {
+		s.Room = signer.Quotas.State.Allowance(quota.Author{WorkBits: s.Work, Vouches: s.Vouches}).Bytes
+	}
+	if author != signer.Me.ID {
+		held, err := signer.Quotas.UsageOf(ctx, author)
+		s.Used = held.Bytes
+		return err
+	}
+	return nil
+}

@@ -1,0 +1,93 @@
+package authorlog
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/dockchains/dockchain/ledger"
+
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+)
+
+// KeyChange asks for a proposal to change the keys of an author. From then on, this node's next key
+// and those of others sign.
+type KeyChange struct {
+	Threshold int      `json:"threshold"`           // how many of the keys must sign
+	Holders   []string `json:"holders,omitempty"`   // of the other keys, as ledger.Holder encodes them
+	VoidFrom  uint64   `json:"void_from,omitempty"` // revokes entries from this one on; 0: none
+}
+
+// ProposeKeys proposes to change the keys, which the new ones have to sign.
+func (signer *Signer) ProposeKeys(ctx context.Context, req KeyChange) (Appended, error) {
+	signer.AppendMu.Lock()
+	defer signer.AppendMu.Unlock()
+	next, err := signer.Me.Files.Next()
+	if err != nil {
+		return Appended{}, fmt.Errorf("reading the next key: %w", err)
+	}
+	upcoming, err := signer.Me.Files.Upcoming()
+	if err != nil {
+		return Appended{}, fmt.Errorf("creating the key after the next: %w", err)
+	}
+	holders, err := parseHolders(req.Holders)
+	if err != nil {
+		return Appended{}, err
+	}
+	set := ledger.KeySet{Keys: []ledger.PublicKey{next.Public()}, Next: []string{upcoming.Public().Fingerprint()}}.With(req.Threshold, holders...)
+	var st ledger.Statement = &ledger.Rotate{KeySet: set}
+	if req.VoidFrom > 0 {
+		st = &ledger.Recover{KeySet: set, VoidFrom: req.VoidFrom}
+	}
+	return signer.Propose(ctx, st, next)
+}
+
+func parseHolders(lines []string) ([]ledger.Holder, error) {
+	var holders []ledger.Holder
+	for _, line := range lines {
+		h, err := ledger.ParseHolder([]byte(line))
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		}
+		holders = append(holders, h)
+	}
+	return holders, nil
+}
+
+// Propose makes a proposal of a statement, signed by a key that is here. The
+// caller holds x.publish.
+func (signer *Signer) Propose(ctx context.Context, st ledger.Statement, key ledger.Key) (Appended, error) {
+	out := Appended{Type: st.Type(), What: DescribeStatement(st), Author: string(signer.Me.ID)}
+	if err := signer.EnsureReady(ctx); err != nil {
+		return out, err
+	}
+	p, err := signer.Ledger.Propose(ctx, signer.Me.ID, st, key)
+	if err != nil {
+		return out, errdefs.SpaceError(WrapBadEntry(err))
+	}
+	said, err := p.Verify()
+	if err != nil {
+		return out, err
+	}
+	out.Entry, out.Proposal = said.Entry.Index, string(p.Encode())
+	return out, nil
+}
+
+// CheckSingleKey wants one key to be enough to speak for this author, or to change its
+// keys; and to speak, that its log goes on.
+func (signer *Signer) CheckSingleKey(change bool) error {
+	if f, err := signer.Ledger.Fault(signer.Me.ID); err == nil && !change && !f.Final() {
+		return fmt.Errorf("%w: its first %d entries stay valid", errdefs.ErrOwnFrozen, f.Common)
+	}
+	keys, err := signer.Ledger.Keys(signer.Me.ID)
+	if err != nil {
+		return err
+	}
+	must := keys.Threshold
+	if change {
+		must = keys.NextThreshold
+	}
+	if must > 1 {
+		return fmt.Errorf("%w: %d keys", errdefs.ErrNeedsOthers, must)
+	}
+	return nil
+}

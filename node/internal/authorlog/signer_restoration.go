@@ -1,0 +1,283 @@
+package authorlog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/witness"
+
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+)
+
+// Data that was restored from a backup signs nothing before it is known how long the log
+// is by now, and all of it is here: who does not know of an entry signs a second history,
+// and who does not know of a change of keys loses the author for good with another one.
+// So say
+//
+//	the quorum of the witnesses, where a policy wants one
+//	three peers that keep the log, where none does: one may be behind, or lie
+//	another node that signs as this author: it has all of the log
+//	the user: nobody else has it
+//
+// An author who never released anything is no exception: the backup may be older than the
+// first release. Peers that do not know the log do not get it from here meanwhile (package
+// logs), nor do witnesses: they would only say again what this node said.
+
+const (
+	minHolders = 3
+	// restoreMinBackoff is the pause after others were asked in vain the first time. Each one after
+	// is twice as long, up to restoreMaxBackoff, as long as no other peer connects.
+	restoreMinBackoff   = 500 * time.Millisecond
+	restoreMaxBackoff   = 30 * time.Second
+	restorePollInterval = 50 * time.Millisecond
+)
+
+// Restoration hears out those who know how long the log is.
+type Restoration struct {
+	signer *Signer
+	copies *CopyFinder
+
+	// Who has said it since the start of the node. Witnesses.Own.Mu guards them.
+	holders   map[peer.ID]bool
+	witnesses map[string]bool // by their names in the policy
+}
+
+// Run asks until enough have answered, or ctx ends, so that the next word need not wait.
+func (r *Restoration) Run(ctx context.Context) {
+	x := r.signer
+	for pause := restoreMinBackoff; x.Me.Restored.Unsure() && ctx.Err() == nil; pause = min(2*pause, restoreMaxBackoff) {
+		met := len(x.Net.Connected())
+		x.AppendMu.Lock()
+		err := x.ensureLogComplete(ctx)
+		x.AppendMu.Unlock()
+		if err != nil {
+			x.log.Debug("restored data signs nothing yet", "err", err)
+		}
+		if r.awaitPeers(ctx, met, pause) {
+			pause = restoreMinBackoff / 2
+		}
+	}
+}
+
+// awaitPeers waits, and reports whether others connected meanwhile.
+func (r *Restoration) awaitPeers(ctx context.Context, met int, pause time.Duration) bool {
+	ctx, cancel := context.WithTimeout(ctx, pause)
+	defer cancel()
+	tick := time.NewTicker(restorePollInterval)
+	defer tick.Stop()
+	for r.signer.Me.Restored.Unsure() {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-tick.C:
+			if len(r.signer.Net.Connected()) != met {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// confirmLogSize wants enough others to have said how long the log is, and takes in what is
+// missing. The caller is about to sign, and holds Own.Mu.
+func (r *Restoration) confirmLogSize(ctx context.Context) error {
+	x := r.signer
+	if !x.Me.Restored.Unsure() {
+		return nil
+	}
+	if x.Net == nil {
+		return fmt.Errorf("%w: only a running node can ask them", errdefs.ErrRestored)
+	}
+	x.awaitKnownPeers(ctx)
+	missing := errors.Join(r.queryHolders(ctx), r.queryWitnesses(ctx), x.reconcileKeys())
+	x.UpdateIdentity() // copies know each other by the key
+	x.findCopies(ctx)
+	r.copies.Query(ctx, r.known()...)
+	if lacks := r.missingResponses(); lacks != "" {
+		x.Me.Restored.Say(lacks)
+		return fmt.Errorf("%w: %s", errdefs.ErrRestored, lacks)
+	}
+	if missing != nil && !x.Validator.IsFrozen(x.Me.ID) {
+		x.Me.Restored.Say(missing.Error())
+		if ctx.Value(ignoreMissingKey{}) != nil && (errors.Is(missing, errdefs.ErrBehind) || errors.Is(missing, errdefs.ErrDiverged)) {
+			return nil // settled when the keys are changed
+		}
+		return missing
+	}
+	if c := x.signingCopy(); c != nil {
+		// It goes on undisturbed, until the user says which one is to.
+		x.Me.Restored.Say("another node signs for your author")
+		if ctx.Value(ignoreCopyKey{}) != nil {
+			return nil
+		}
+		return fmt.Errorf("%w, at %s", errdefs.ErrCopied, c.Where())
+	}
+	return r.done()
+}
+
+func (r *Restoration) done() error {
+	if !r.signer.Me.Restored.Unsure() {
+		return nil
+	}
+	if err := r.signer.Me.Restored.Settle(); err != nil {
+		return err
+	}
+	r.signer.log.Info("the restored data can sign from now on")
+	r.signer.UpdateIdentity()
+	r.signer.Witnesses.Wake()
+	return nil
+}
+
+// NobodyElse takes the user's word for it that nobody has more of this author's log. Where
+// somebody shows more, nothing is signed all the same.
+func (r *Restoration) NobodyElse(ctx context.Context) (AuthorStatus, error) {
+	x := r.signer
+	x.AppendMu.Lock()
+	err := r.trustUser()
+	x.AppendMu.Unlock()
+	if err != nil {
+		return AuthorStatus{}, err
+	}
+	return x.Author(ctx, SelfAuthor)
+}
+
+func (r *Restoration) trustUser() error {
+	if c := r.signer.signingCopy(); c != nil && r.signer.Me.Restored.Unsure() {
+		return fmt.Errorf("%w, at %s", errdefs.ErrCopied, c.Where())
+	}
+	return r.done()
+}
+
+// queryHolders asks peers how long the log is, which they prove with the author's
+// signatures, and fetches what is missing.
+func (r *Restoration) queryHolders(ctx context.Context) error {
+	x := r.signer
+	head, err := x.Ledger.Head(x.Me.ID)
+	if err != nil {
+		return err
+	}
+	asked := append(x.ownLogPeers(), r.copies.LogProviders(ctx)...)
+	slices.Sort(asked)
+	ask, cancel := context.WithTimeout(ctx, ownLogTimeout)
+	defer cancel()
+	var (
+		wg     sync.WaitGroup
+		mu     sync.Mutex
+		others []peer.ID // that have another log than the one here
+	)
+	for _, p := range slices.Compact(asked) {
+		wg.Go(func() {
+			size, err := x.Syncer.ProvenSize(ask, x.Me.ID, p)
+			if err != nil && !errors.Is(err, ledger.ErrFork) && !errors.Is(err, ledger.ErrFrozen) {
+				x.log.Debug("a peer does not say how long this author's log is", "peer", p, "err", err)
+				return
+			}
+			other, _ := x.peerHeadDiffers(ask, p, head)
+			mu.Lock()
+			defer mu.Unlock()
+			r.holders[p] = true
+			if other || size != head.Size {
+				others = append(others, p)
+			}
+		})
+	}
+	wg.Wait()
+	return x.fetchOwnLog(ctx, others)
+}
+
+// queryWitnesses asks those of the policy how much of the log they have cosigned.
+func (r *Restoration) queryWitnesses(ctx context.Context) error {
+	x := r.signer
+	head, err := x.Ledger.Head(x.Me.ID)
+	if err != nil || !x.requiresQuorum() {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, ownLogTimeout)
+	defer cancel()
+	var (
+		wg      sync.WaitGroup
+		mu      sync.Mutex
+		missing error
+	)
+	for _, w := range x.Witnesses.Set.Clients {
+		wg.Go(func() {
+			size, err := w.Seen(ctx, head.Checkpoint)
+			mu.Lock()
+			defer mu.Unlock()
+			switch {
+			case errors.Is(err, witness.ErrFork):
+				missing = errors.Join(missing, fmt.Errorf("%w: %w", errdefs.ErrDiverged, err))
+			case err != nil || size == 0: // one that never saw the log cannot say how long it is
+				x.log.Debug("a witness does not say how long this author's log is", "witness", w.Key().Name, "err", err)
+				return
+			case size > head.Size:
+				missing = errors.Join(missing, fmt.Errorf("%w: %d entries, and this node has %d", errdefs.ErrBehind, size, head.Size))
+			}
+			for _, member := range x.Validator.Rule.Policy.Witnesses {
+				if member.Key.SameKey(w.Key()) {
+					r.witnesses[member.Name] = true
+				}
+			}
+		})
+	}
+	wg.Wait()
+	return missing
+}
+
+// Replaced reports whether the keys of this author were changed elsewhere, to none that is
+// here. Where the next key can still change them, only the signing key was lost.
+func (r *Restoration) Replaced() bool {
+	x := r.signer
+	keys, err := x.Ledger.Keys(x.Me.ID)
+	if err != nil || keys.Threshold > 1 || keys.Has(x.identity.Load().key) {
+		return false
+	}
+	next, err := x.Me.Files.Next()
+	retired, rerr := x.isRetired(x.Me.ID)
+	speaks := err == nil && (keys.Has(next.Public()) || slices.Contains(keys.Next, next.Public().Fingerprint()))
+	return !speaks && rerr == nil && !retired
+}
+
+// orReplaced says first that the keys here are of no use any more: no answer of others
+// helps then, and no signature either.
+func (r *Restoration) orReplaced(err error) error {
+	if err != nil && !errors.Is(err, errdefs.ErrRestored) || r.signer.Validator.IsFrozen(r.signer.Me.ID) || !r.Replaced() {
+		return err
+	}
+	return fmt.Errorf("%w: with the keys here, a %w", errdefs.ErrReplaced, ledger.ErrBadSignature)
+}
+
+func (r *Restoration) known() []peer.ID {
+	var ids []peer.ID
+	for p := range r.holders {
+		ids = append(ids, p)
+	}
+	return ids
+}
+
+// missingResponses says who has not answered yet, "" where enough have.
+func (r *Restoration) missingResponses() string {
+	for _, c := range r.copies.Copies() {
+		if p, err := peer.Decode(c.Peer); err == nil && c.Signs && r.holders[p] {
+			return ""
+		}
+	}
+	if r.signer.requiresQuorum() {
+		quorum, heard, of := r.signer.Validator.Rule.Policy.Reached(r.witnesses)
+		if quorum {
+			return ""
+		}
+		return fmt.Sprintf("%d of %d witnesses have not answered", of-heard, of)
+	}
+	if n := len(r.holders); n < minHolders {
+		return fmt.Sprintf("%d of the %d peers that should have a copy have answered", n, minHolders)
+	}
+	return ""
+}

@@ -1,0 +1,218 @@
+package authorlog
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+// RevokeRequest asks to revoke a release or a key of this author.
+type RevokeRequest struct {
+	Target string `json:"target,omitempty"` // a digest, me/REPO:TAG, or a name with the digest
+	// Key is the fingerprint of a key of this author, or at least its first 8 digits, instead of
+	// Target.
+	Key       string `json:"key,omitempty"`
+	Reason    string `json:"reason,omitempty"`
+	LastValid uint64 `json:"last_valid,omitempty"` // the last entry of the log that is still valid
+	Way
+}
+
+// Revoked is the result of a revocation.
+type Revoked struct {
+	What    string `json:"what"` // the digest, REPO:TAG or "key" and a fingerprint
+	Author  string `json:"author"`
+	Entry   uint64 `json:"entry"`             // of the revocation
+	Existed bool   `json:"existed,omitempty"` // the log already said so
+	// Proposal is for others to sign.
+	Proposal string `json:"proposal,omitempty"`
+}
+
+// Revoke takes back a tag, whose later releases count again, or for good a digest,
+// also one that was endorsed or attested, or what a key signed.
+func (signer *Signer) Revoke(ctx context.Context, req RevokeRequest) (Revoked, error) {
+	st, err := signer.revocation(req)
+	if err != nil {
+		return Revoked{}, err
+	}
+	said, err := signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) {
+		released, err := signer.lastReleased(ctx, st)
+		if err != nil {
+			return 0, false, err
+		}
+		if released <= st.LastValid {
+			return 0, false, fmt.Errorf("%w: nothing about %s comes after entry %d", errdefs.ErrBadRequest, st, st.LastValid)
+		}
+		return signer.isRevoked(st, released)
+	})
+	return Revoked{What: st.String(), Author: said.Author, Entry: said.Entry, Existed: said.Existed, Proposal: said.Proposal}, err
+}
+
+// revocation is the statement that a request asks for.
+func (signer *Signer) revocation(req RevokeRequest) (*ledger.Revoke, error) {
+	st := &ledger.Revoke{Reason: req.Reason, LastValid: req.LastValid}
+	if req.Key != "" {
+		if req.Target != "" {
+			return nil, fmt.Errorf("%w: an image or a key is revoked, not both", errdefs.ErrBadRequest)
+		}
+		var err error
+		if st.Key, err = signer.ownKey(req.Key); err == nil {
+			err = signer.checkKeyRevocable(st.Key)
+		}
+		return st, err
+	}
+	if d, ok := image.MeantDigest(req.Target); ok {
+		st.Digest = d
+		return st, nil
+	}
+	if d, ok := (imageFinder{Signer: signer}).attestedDigest(req.Target); ok {
+		st.Digest = d
+		return st, nil
+	}
+	t, err := signer.Catalog.ParseTarget(req.Target)
+	switch {
+	case err != nil:
+		return nil, err
+	case t.Magnet != nil:
+		return nil, fmt.Errorf("%w: a tag or a digest is revoked, not a magnet link", errdefs.ErrBadRequest)
+	case t.Author != signer.Me.ID:
+		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotYours, req.Target)
+	case t.Ref.Digest != "" && t.Ref.Tag != "":
+		return nil, fmt.Errorf("%w: a tag or a digest is revoked, not both: %s", errdefs.ErrBadRequest, req.Target)
+	case t.Ref.Digest != "":
+		st.Digest = t.Ref.Digest
+	default:
+		st.Repo, st.Tag = t.Ref.Repo, t.Ref.Tag
+	}
+	return st, nil
+}
+
+// attestedDigest is the digest in a name, HOST/REPO@DIGEST or AUTHOR/REPO@DIGEST, if this author said
+// something of that image.
+func (i imageFinder) attestedDigest(name string) (d digest.Digest, ok bool) {
+	_, text, pinned := strings.Cut(name, "@")
+	if d, ok = image.MeantDigest(text); !pinned || !ok {
+		return "", false
+	}
+	said, err := statementsAbout(i.Signer, d)
+	return d, err == nil && len(said) > 0
+}
+
+// ownKey finds the one key that ever spoke for this author whose fingerprint
+// begins like this.
+func (signer *Signer) ownKey(begins string) (string, error) {
+	if len(begins) < 8 {
+		return "", fmt.Errorf("%w: at least 8 digits of the key's fingerprint are needed", errdefs.ErrBadRequest)
+	}
+	found := ""
+	sets, err := signer.Ledger.KeySets(signer.Me.ID)
+	if err != nil {
+		return "", err
+	}
+	for _, set := range sets {
+		for _, k := range set.Keys {
+			f := k.Fingerprint()
+			if strings.HasPrefix(f, begins) && found != "" && found != f {
+				return "", fmt.Errorf("%w: several keys begin with %s", errdefs.ErrBadRequest, begins)
+			}
+			if strings.HasPrefix(f, begins) {
+				found = f
+			}
+		}
+	}
+	if found == "" {
+		return "", fmt.Errorf("%w: no key of yours begins with %s", errdefs.ErrNotFound, begins)
+	}
+	return found, nil
+}
+
+// checkKeyRevocable wants enough keys to be left without one.
+func (signer *Signer) checkKeyRevocable(fingerprint string) error {
+	keys, err := signer.Ledger.Keys(signer.Me.ID)
+	if err != nil {
+		return err
+	}
+	inUse := slices.ContainsFunc(keys.Keys, func(k ledger.PublicKey) bool { return k.Fingerprint() == fingerprint })
+	if inUse && len(keys.Keys) <= keys.Threshold {
+		return fmt.Errorf("%w: too few keys would be left; rotate or recover instead", errdefs.ErrBadRequest)
+	}
+	return nil
+}
+
+// lastReleased is the last entry of this author's log that a revocation is
+// about.
+func (signer *Signer) lastReleased(ctx context.Context, st *ledger.Revoke) (uint64, error) {
+	never := fmt.Errorf("%w: you have not released %s", errdefs.ErrNotFound, st)
+	if st.Key != "" {
+		head, err := signer.Ledger.Head(signer.Me.ID)
+		return head.Size, err // all that it signed so far may stay good
+	}
+	if st.Digest == "" {
+		rec, err := signer.Catalog.Resolve(ctx, signer.Me.ID, st.Repo, st.Tag)
+		if errdefs.IsNotFound(err) {
+			return 0, never
+		}
+		return rec.Index, err
+	}
+	places, err := signer.Store.ReleasesOfDigest(st.Digest)
+	if err != nil {
+		return 0, err
+	}
+	last := uint64(0)
+	for _, at := range places {
+		if at.Author == signer.Me.ID {
+			last = max(last, at.Index)
+		}
+	}
+	said, err := statementsAbout(signer, st.Digest)
+	if err != nil {
+		return 0, err
+	}
+	for _, at := range said {
+		last = max(last, at.Index)
+	}
+	if last == 0 {
+		return 0, never
+	}
+	return last, nil
+}
+
+// statementsAbout is what this author said of a digest besides releasing it: signatures and other
+// statements, and that it shares it.
+func statementsAbout(x *Signer, d digest.Digest) ([]store.EntryAt, error) {
+	said, err := x.Store.About(string(d), x.Me.ID)
+	shared, serr := x.Store.Shares(string(d), x.Me.ID, 1)
+	return append(said, shared...), errors.Join(err, serr)
+}
+
+// isRevoked reports whether the log has such a revocation already, and where.
+func (signer *Signer) isRevoked(st *ledger.Revoke, released uint64) (entry uint64, is bool, err error) {
+	key := "revoked/digest/" + string(st.Digest) // package ledger: State
+	switch {
+	case st.Key != "":
+		key = stateRevokedKey + st.Key
+	case st.Digest == "":
+		key = "revoked/tag/" + st.Repo + ":" + st.Tag
+	}
+	value, err := signer.Store.Ledgers().State(signer.Me.ID, key)
+	if errors.Is(err, ledger.ErrNotFound) {
+		return 0, false, nil
+	}
+	if err != nil {
+		return 0, false, err
+	}
+	var v struct{ Index, LastValid uint64 }
+	if err := json.Unmarshal(value, &v); err != nil {
+		return 0, false, fmt.Errorf("reading the state of the log: %w", err)
+	}
+	return v.Index, v.LastValid <= st.LastValid && (st.Tag == "" || v.Index > released), nil
+}

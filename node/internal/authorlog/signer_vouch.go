@@ -1,0 +1,77 @@
+package authorlog
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger"
+
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+)
+
+// VouchRequest asks to vouch for another author.
+type VouchRequest struct {
+	Author string    `json:"author"` // petname or author id
+	Until  time.Time `json:"until"`  // a time in the past ends a vouch
+	Way
+}
+
+// Vouch speaks for another author until a time, as the last word on it.
+func (signer *Signer) Vouch(ctx context.Context, req VouchRequest) (Appended, error) {
+	author, err := signer.Catalog.ResolveAuthor(req.Author)
+	if err != nil {
+		return Appended{}, err
+	}
+	if author == signer.Me.ID {
+		return Appended{}, fmt.Errorf("%w: you cannot vouch for yourself", errdefs.ErrBadRequest)
+	}
+	st := &ledger.Vouch{For: author, Expires: req.Until.UTC().Truncate(time.Second)}
+	return signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) {
+		vouches, err := signer.vouchesBy(ctx, signer.Me.ID)
+		if err != nil {
+			return 0, false, err
+		}
+		for _, v := range vouches {
+			if v.Author == string(author) && v.Until.Equal(st.Expires) {
+				return v.Entry, true, nil
+			}
+		}
+		return 0, false, nil
+	})
+}
+
+// vouchesBy are for whom an author's log speaks now.
+func (signer *Signer) vouchesBy(ctx context.Context, by ledger.AuthorID) ([]Voucher, error) {
+	names, err := signer.Catalog.NamedAuthors()
+	if err != nil {
+		return nil, err
+	}
+	latest := map[ledger.AuthorID]Voucher{}
+	err = signer.Ledger.EntriesOf(ctx, by, 0, func(e *ledger.Entry) error {
+		s, ok := e.Statement.(*ledger.Vouch)
+		if !ok {
+			return nil
+		}
+		why, err := signer.Ledger.Stands(e)
+		if err != nil || why != "" {
+			return err
+		}
+		name, trusted := signer.Catalog.NameIn(names, s.For)
+		latest[s.For] = Voucher{Author: string(s.For), Name: name, Trusted: trusted, Entry: e.Index, Until: s.Expires}
+		return nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("reading for whom %s vouches: %w", by, err)
+	}
+	var out []Voucher
+	for _, v := range latest {
+		if v.Until.After(signer.Now()) {
+			out = append(out, v)
+		}
+	}
+	slices.SortFunc(out, func(a, b Voucher) int { return cmp.Compare(a.Author, b.Author) })
+	return out[:min(len(out), MaxOpinions)], nil
+}

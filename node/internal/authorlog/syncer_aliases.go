@@ -1,0 +1,107 @@
+package authorlog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+
+	"github.com/dockchains/dockchain/ledger"
+
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/typed"
+)
+
+// SetAlias gives an author a name of this user's own.
+func (syncer *Syncer) SetAlias(ctx context.Context, a Alias) error {
+	a.Name, a.Author = typed.Word(a.Name), strings.ToLower(typed.Word(a.Author))
+	author, err := ledger.ParseAuthorID(a.Author)
+	if err != nil {
+		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	err = syncer.Store.SetAlias(a.Name, author)
+	if errors.Is(err, store.ErrInvalid) || errors.Is(err, store.ErrBadAlias) {
+		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(syncer.Catalog.LoadAliases(), syncer.LoadVouches(ctx, author)); err != nil {
+		return err
+	}
+	syncer.retryRefused(author)
+	return nil
+}
+
+// RemoveAlias forgets a petname.
+func (syncer *Syncer) RemoveAlias(_ context.Context, name string) error {
+	err := syncer.Store.DeleteAlias(typed.Word(name))
+	if errors.Is(err, store.ErrNotFound) {
+		return fmt.Errorf("%w: %s", errdefs.ErrNoAlias, name)
+	}
+	return errors.Join(err, syncer.Catalog.LoadAliases())
+}
+
+// retryRefused asks the peers for a log that a limit kept out and may not any more.
+func (syncer *Syncer) retryRefused(author ledger.AuthorID) {
+	if syncer.Quotas.RefusalReason(author) == nil {
+		return
+	}
+	syncer.Quotas.State.ClearRefusal(author)
+	if syncer.Net == nil {
+		return
+	}
+	if peers := syncer.Net.Connected(); len(peers) > 0 {
+		syncer.enqueue(syncJob{author: author, from: peers[rand.IntN(len(peers))], size: 1})
+	}
+}
+
+// RecordVouches remembers for whom trusted authors vouch.
+func (syncer *Syncer) RecordVouches(entries []*ledger.Entry) error {
+	for _, e := range entries {
+		v, ok := e.Statement.(*ledger.Vouch)
+		if !ok {
+			continue
+		}
+		trusted, err := syncer.Catalog.Trusts(e.Author)
+		if err != nil {
+			return err
+		}
+		if trusted {
+			syncer.Quotas.State.RecordVouch(e.Author, v)
+			syncer.retryRefused(v.For)
+		}
+	}
+	return nil
+}
+
+// LoadVouches reads for whom the trusted authors vouch: all of them, or the one
+// given.
+func (syncer *Syncer) LoadVouches(ctx context.Context, only ledger.AuthorID) error {
+	authors := []ledger.AuthorID{only}
+	if only == "" {
+		aliases, err := syncer.Store.Aliases()
+		if err != nil {
+			return err
+		}
+		authors[0] = syncer.Me.ID
+		for _, a := range aliases {
+			authors = append(authors, a.Author)
+		}
+	}
+	for _, by := range authors {
+		err := syncer.Ledger.EntriesOf(ctx, by, 0, func(e *ledger.Entry) error {
+			if v, ok := e.Statement.(*ledger.Vouch); ok {
+				syncer.Quotas.State.RecordVouch(by, v)
+				syncer.retryRefused(v.For)
+			}
+			return nil
+		})
+		if err != nil && !errdefs.IsNotFound(err) {
+			return fmt.Errorf("reading for whom %s vouches: %w", by, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,54 @@
+package authorlog
+
+import (
+	"testing"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger"
+
+	"github.com/dockchains/dockchain/node/internal/nodetest"
+)
+
+// newSyncer hears of names and vouches, and has nobody to ask.
+func newSyncer(t *testing.T) *Syncer {
+	t.Helper()
+	return open(t, nodetest.Domains(t), Config{}).Syncer
+}
+
+func TestVouchesOfTrustedAuthorsCount(t *testing.T) {
+	t.Parallel()
+	x := newSyncer(t)
+	friend, stranger, idler, late := nodetest.NewAuthor(t), nodetest.NewAuthor(t), nodetest.NewAuthor(t), nodetest.NewAuthor(t)
+	for _, by := range []*nodetest.Author{friend, stranger} {
+		for who, expires := range map[*nodetest.Author]time.Duration{idler: time.Hour, late: -time.Hour} {
+			v := &ledger.Vouch{For: who.ID, Expires: time.Now().Add(expires).UTC().Truncate(time.Second)}
+			if _, err := by.Ledger.Append(t.Context(), by.ID, []ledger.Key{by.Key}, v); err != nil {
+				t.Fatal(err)
+			}
+		}
+		nodetest.ImportLog(t, x.Ledger, by)
+	}
+	want := func(who *nodetest.Author, n int) {
+		t.Helper()
+		if got, err := x.Quotas.VouchesFor(who.ID); err != nil || got != n {
+			t.Errorf("%d vouches count (%v), want %d", got, err, n)
+		}
+	}
+	want(idler, 0)
+	if err := x.SetAlias(t.Context(), Alias{Name: "friend", Author: string(friend.ID)}); err != nil {
+		t.Fatal(err)
+	}
+	want(idler, 1)
+	want(late, 0)
+	p := idler.Release(t, "1", nodetest.FakeInfohash)
+	if err := x.Quotas.EnsureSpace(t.Context(), idler.ID, p.Inception, 2, 1000); err != nil {
+		t.Errorf("an author who is vouched for: %v", err)
+	}
+	if err := x.Quotas.EnsureSpace(t.Context(), late.ID, late.Release(t, "1", nodetest.FakeInfohash).Inception, 2, 1000); err == nil {
+		t.Error("there is room for an author whose vouch ran out")
+	}
+	if err := x.RemoveAlias(t.Context(), "friend"); err != nil {
+		t.Fatal(err)
+	}
+	want(idler, 0)
+}

@@ -1,0 +1,87 @@
+package authorlog
+
+import (
+	"context"
+	"errors"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/ledger"
+
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/reputation"
+)
+
+// ValidateGossip verifies a gossiped entry before it is passed on: its author's
+// signatures, its place in the author's log, and that this log is a
+// continuation of the one this node has seen.
+func (syncer *Syncer) ValidateGossip(ctx context.Context, from peer.ID, data []byte) Judgement {
+	if err := syncer.Quotas.ChargePeer(from, 1, len(data)); err != nil {
+		syncer.log.Debug("entry refused", "peer", from, "err", err)
+		return Ignore
+	}
+	p, err := ledger.DecodeProved(data)
+	if err != nil {
+		syncer.Peers.Penalize(from, reputation.BadSignature)
+		return Reject
+	}
+	entry, err := syncer.Forks.Check(ctx, p)
+	var behind *ledger.Behind
+	switch {
+	case err == nil && syncer.isLatest(entry):
+		return Accept // caught up with already; others may not have
+	case err == nil:
+		return Ignore
+	case errors.As(err, &behind) && !behind.Keys && syncer.Validator.IsFrozen(behind.Author):
+		return Ignore
+	case errors.As(err, &behind):
+		if err := syncer.Quotas.ChargeAuthor(ctx, p); err != nil {
+			syncer.log.Debug("entry refused", "author", behind.Author, "err", err)
+			return Ignore
+		}
+		return Accept
+	case errors.Is(err, ledger.ErrFork), errors.Is(err, ledger.ErrSuperseded):
+		return Ignore // who passed it on may have seen no other history
+	case !errdefs.IsForgery(err):
+		syncer.log.Warn("cannot check an entry", "err", err)
+		return Ignore
+	default:
+		syncer.log.Debug("entry refused", "peer", from, "err", err)
+		syncer.Peers.Penalize(from, reputation.BadSignature)
+		return Reject
+	}
+}
+
+// Receive takes an entry that Judge accepted. The entries before it that are
+// missing here are fetched from the peer that passed it on.
+func (syncer *Syncer) Receive(ctx context.Context, from peer.ID, data []byte) {
+	p, err := ledger.DecodeProved(data)
+	if err != nil {
+		return // Judge had it, and accepts no such thing
+	}
+	author := ledger.AuthorIDOf(p.Inception)
+	c := syncJob{author: author, from: from, size: p.Index + 1}
+	if head, err := syncer.Ledger.Head(author); err == nil {
+		var behind *ledger.Behind
+		e, err := syncer.Ledger.Check(p)
+		if errors.As(err, &behind) && behind.Keys {
+			c.keys = len(p.KeyEvents)
+			if e.Type == ledger.TypeRotate || e.Type == ledger.TypeRecover || e.Type == ledger.TypeRetire {
+				c.keys++
+			}
+		} else if p.Index < head.Size {
+			syncer.Validator.AdoptCosignatures(ctx, author, p.Checkpoint)
+			return
+		}
+	}
+	if len(syncer.Validator.WitnessKeys()) > 0 {
+		c.signed = p.Checkpoint // who passed it on may not have kept its cosignatures
+	}
+	syncer.enqueue(c)
+}
+
+// isLatest reports whether no later entry of its author is known here.
+func (syncer *Syncer) isLatest(e *ledger.Entry) bool {
+	head, err := syncer.Ledger.Head(e.Author)
+	return err == nil && e.Index+1 == head.Size
+}

@@ -1,0 +1,163 @@
+package authorlog
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/note"
+	"github.com/dockchains/dockchain/ledger/witness"
+)
+
+// cosignLoop asks the witnesses of the policy whenever this author's log has
+// grown, and now and then. Publishing does not wait for them. Where too few answer
+// they are asked again, more and more rarely, and as soon as one of them connects.
+func (witnesses *Witnesses) cosignLoop(ctx context.Context) {
+	m := witnesses.Set
+	if len(m.Clients) == 0 {
+		return
+	}
+	for tries := 0; ; {
+		if witnesses.Me.Restored.Unsure() { // they are to say what they saw before
+			select {
+			case <-ctx.Done():
+				return
+			case <-m.grown:
+			}
+			continue
+		}
+		drain(m.reconnected) // who is here by now is asked now
+		done, err := witnesses.cosignHead(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		pause, back := cosignRefreshInterval, m.reconnected
+		if done {
+			if tries > cosignWarnAfter {
+				witnesses.log.Info("checkpoint is cosigned by enough witnesses again")
+			}
+			tries, back = 0, nil
+		} else {
+			pause = cosignBackoff(tries)
+			if tries++; tries == cosignWarnAfter {
+				witnesses.log.Warn("checkpoint is not cosigned by enough witnesses; asking them again", "err", err)
+			} else {
+				witnesses.log.Debug("checkpoint is not cosigned by enough witnesses yet", "err", err)
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-m.grown:
+			tries = 0
+		case <-back:
+			tries = 0
+		case <-m.after(pause):
+		}
+	}
+}
+
+// cosignBackoff is how long to wait after so many rounds that were in vain. It differs
+// from node to node, for a witness that was away has many who wait for it.
+func cosignBackoff(tries int) time.Duration {
+	d := cosignMaxBackoff
+	if tries < 16 {
+		d = min(d, cosignMinBackoff<<tries)
+	}
+	return d - d/8 + rand.N(d/4)
+}
+
+// OnConnect has a witness asked that was away, as soon as it is here.
+func (witnesses *Witnesses) OnConnect(p peer.ID) {
+	if slices.Contains(witnesses.Set.peers, p) {
+		wake(witnesses.Set.reconnected)
+		witnesses.connected.wake()
+	}
+}
+
+func wake(c chan struct{}) {
+	select {
+	case c <- struct{}{}:
+	default: // somebody did already
+	}
+}
+
+func drain(c chan struct{}) {
+	select {
+	case <-c:
+	default:
+	}
+}
+
+// cosignRound is one cosigning of this author's log: who has signed in it is not asked
+// again while others are waited for.
+type cosignRound struct {
+	started time.Time
+	note    note.Note // the head, with what was signed in this round
+}
+
+// currentRound is the round about a head: a new one where the log has grown, or where
+// the last one took so long that who signed first is due again.
+func (m *WitnessSet) currentRound(head ledger.Head, now time.Time) (*cosignRound, error) {
+	n, err := note.Parse(head.Checkpoint)
+	if err != nil {
+		return nil, err
+	}
+	if m.round == nil || m.round.note.Text != n.Text || now.Sub(m.round.started).Abs() >= cosignRefreshInterval {
+		n.Sigs = slices.DeleteFunc(slices.Clone(n.Sigs), func(s note.Sig) bool {
+			return slices.ContainsFunc(m.Clients, func(c *witness.Client) bool { return c.Key().Made(s) })
+		})
+		m.round = &cosignRound{started: now, note: n}
+	}
+	return m.round, nil
+}
+
+// pending are the witnesses that have not signed in a round.
+func (r *cosignRound) pending(all []*witness.Client) []*witness.Client {
+	return slices.DeleteFunc(slices.Clone(all), func(c *witness.Client) bool {
+		return slices.ContainsFunc(r.note.Sigs, c.Key().Made)
+	})
+}
+
+// cosignHead asks once, keeps the cosignatures and gossips them. It reports
+// whether there is nothing more to ask for.
+func (witnesses *Witnesses) cosignHead(ctx context.Context) (done bool, err error) {
+	head, err := witnesses.Ledger.Head(witnesses.Me.ID)
+	if err != nil || witnesses.isCosigned(head.Checkpoint) {
+		return err == nil, err
+	}
+	r, err := witnesses.Set.currentRound(head, witnesses.Now())
+	if err != nil {
+		return false, err
+	}
+	ask, cancel := context.WithTimeout(ctx, cosignTimeout)
+	defer cancel()
+	enough := func(n note.Note) bool { return witnesses.Validator.Rule.Judge(n.Encode()).Quorum }
+	n, failed := witness.Collect(ask, r.note.Encode(), witnesses.proveGrowth(witnesses.Me.ID), r.pending(witnesses.Set.Clients), enough)
+	if errors.Is(failed, witness.ErrAhead) || errors.Is(failed, witness.ErrFork) || errors.Is(failed, witness.ErrInconsistent) {
+		witnesses.log.Warn("a witness has seen a longer log of this author than is here, or a different one: was it restored from a backup?", "err", failed)
+		witnesses.InvalidateOwnLog()
+	}
+	r.note = n
+	signed := n.Encode()
+	fresh, err := witnesses.Ledger.Cosigned(ctx, witnesses.Me.ID, signed, witnesses.Validator.WitnessKeys()...)
+	if errors.Is(err, ledger.ErrConflict) {
+		return false, nil // it has grown meanwhile
+	}
+	if err != nil {
+		return false, err
+	}
+	if fresh {
+		witnesses.Validator.SaveCosignedHead(witnesses.Me.ID)
+		witnesses.gossipLast(ctx, head)
+	}
+	if done = enough(n); done {
+		witnesses.Set.round = nil
+	}
+	return done, failed
+}

@@ -1,0 +1,136 @@
+package authorlog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/policy"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+)
+
+// Sighted is the view that the witnesses of this node's policy have of an image's
+// release, or of an author's log.
+type Sighted struct {
+	Author    string            `json:"author"`
+	Entry     *uint64           `json:"entry,omitempty"` // the release; absent: the request was for the log
+	LogSize   uint64            `json:"log_size"`        // number of entries on this node
+	Size      uint64            `json:"size"`            // number of entries that they cosigned; 0: none
+	Time      *time.Time        `json:"time,omitempty"`  // median time of their cosignatures
+	Policy    bool              `json:"policy"`          // this node has a policy
+	Required  bool              `json:"required"`        // content without these cosignatures is refused
+	Asked     int               `json:"asked"`           // number of witnesses in the quorum that have seen it
+	Of        int               `json:"of"`              // number of witnesses in the quorum
+	Unknown   int               `json:"unknown"`         // cosignatures by other witnesses, which do not count
+	Quorum    bool              `json:"quorum"`          // enough witnesses have seen it, and recently enough
+	Why       string            `json:"why"`             // explanation, in one sentence
+	Witnesses []SightingWitness `json:"witnesses"`       // all witnesses of the policy, in its order
+}
+
+// SightingWitness is a witness of the policy.
+type SightingWitness struct {
+	Name string     `json:"name"`           // its name in the policy
+	Key  string     `json:"key"`            // C2SP vkey
+	Time *time.Time `json:"time,omitempty"` // when it cosigned; absent: it has not
+}
+
+// Observe tells what witnesses have seen of a release or, where the target is
+// the name or the id of an author, of a log. Where that is not enough they are
+// asked now, as for a fetch.
+func (witnesses *Witnesses) Observe(ctx context.Context, text string) (Sighted, error) {
+	author, entry, err := witnesses.resolveSubject(ctx, text)
+	if err != nil {
+		return Sighted{}, err
+	}
+	head, err := witnesses.Ledger.Head(author)
+	if errors.Is(err, ledger.ErrUnknownAuthor) {
+		err = fmt.Errorf("%w: this node does not have the log of %s", errdefs.ErrNotFound, text)
+	}
+	if err != nil {
+		return Sighted{}, err
+	}
+	need := uint64(1)
+	if entry != nil {
+		need = *entry + 1
+	}
+	s, err := witnesses.Validator.Observation(author, need)
+	if err == nil && (s.Wrong != nil || !s.Quorum) && len(witnesses.Set.Clients) > 0 {
+		s, err = witnesses.refreshObservation(ctx, author, need, head.Size-1)
+	}
+	if err != nil {
+		return Sighted{}, err
+	}
+	if head, err = witnesses.Ledger.Head(author); err != nil { // asking may have brought more of it
+		return Sighted{}, err
+	}
+	out := witnesses.describeObservation(s)
+	out.Author, out.Entry, out.LogSize = string(author), entry, head.Size
+	return out, nil
+}
+
+// resolveSubject is the author, and the entry of the release, that a text means.
+func (witnesses *Witnesses) resolveSubject(ctx context.Context, text string) (ledger.AuthorID, *uint64, error) {
+	if !strings.ContainsAny(text, "/:") {
+		author, err := witnesses.Catalog.ResolveAuthor(text)
+		return author, nil, err
+	}
+	t, err := witnesses.Catalog.MovedTarget(text)
+	if err != nil {
+		return "", nil, err
+	}
+	records, err := witnesses.Catalog.LocalRecords(ctx, t)
+	if err != nil {
+		return "", nil, err
+	}
+	if len(records) == 0 {
+		return "", nil, fmt.Errorf("%w: no author known to this node has released %s", errdefs.ErrNotFound, text)
+	}
+	return records[0].Author, &records[0].Index, nil
+}
+
+// refreshObservation is a sighting after the witnesses were asked.
+func (witnesses *Witnesses) refreshObservation(ctx context.Context, author ledger.AuthorID, need, last uint64) (policy.Sighting, error) {
+	unlock, err := witnesses.recentSearches.Lock(ctx, string(author))
+	if err != nil {
+		return policy.Sighting{}, err
+	}
+	defer unlock()
+	p, err := witnesses.Ledger.Prove(ctx, author, last)
+	if err != nil {
+		return policy.Sighting{}, err
+	}
+	if _, err := witnesses.findCosignatures(ctx, p); err != nil {
+		witnesses.log.Debug("not all witnesses cosigned", "author", author, "err", err)
+	}
+	return witnesses.Validator.Observation(author, need)
+}
+
+func (witnesses *Witnesses) describeObservation(s policy.Sighting) Sighted {
+	_, _, why := witnesses.Validator.Rule.Witnessed(s.Signed)
+	out := Sighted{
+		Policy: witnesses.Validator.Rule.Policy != nil, Required: witnesses.Validator.Rule.Required, Asked: s.Asked, Of: s.Of, Unknown: s.Unknown,
+		Quorum: witnesses.Validator.Rule.Policy != nil && s.Quorum && s.Wrong == nil, Why: why, Witnesses: []SightingWitness{},
+	}
+	if len(s.Seen) > 0 {
+		out.Size = s.Checkpoint.Size
+	}
+	if !s.Time.IsZero() {
+		out.Time = &s.Time
+	}
+	if !out.Policy {
+		return out
+	}
+	for _, w := range witnesses.Validator.Rule.Policy.Witnesses {
+		sw := SightingWitness{Name: w.Name, Key: w.Key.String()}
+		for _, c := range s.Seen {
+			if c.Witness.Name == w.Name {
+				sw.Time = &c.Time
+			}
+		}
+		out.Witnesses = append(out.Witnesses, sw)
+	}
+	return out
+}

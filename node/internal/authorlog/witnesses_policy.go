@@ -1,0 +1,135 @@
+package authorlog
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"github.com/dockchains/dockchain/ledger/policy"
+	"github.com/dockchains/dockchain/ledger/witness"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/peers"
+)
+
+// PolicyRequest asks to explain a policy of witnesses.
+type PolicyRequest struct {
+	Text string `json:"text,omitempty"` // the policy; empty: this node's own
+	Ask  bool   `json:"ask,omitempty"`  // also asks its witnesses
+}
+
+// PolicyStatus is a policy of witnesses, explained.
+type PolicyStatus struct {
+	Witnesses []PolicyWitness `json:"witnesses"`
+	Groups    []PolicyGroup   `json:"groups"`
+	Logs      []string        `json:"logs"`   // C2SP vkeys of the logs that it is for; none: any log
+	Quorum    string          `json:"quorum"` // name of a witness or group, or "none"
+}
+
+// PolicyWitness is a witness of a policy.
+type PolicyWitness struct {
+	Name   string `json:"name"`
+	Key    string `json:"key"` // C2SP vkey
+	URL    string `json:"url,omitempty"`
+	Answer string `json:"answer,omitempty"` // one of the Answer constants; absent: it was not asked
+	Why    string `json:"why,omitempty"`    // why it did not cosign
+}
+
+// PolicyGroup is a group of witnesses, of which Threshold members must have seen a log.
+type PolicyGroup struct {
+	Name      string   `json:"name"`
+	Threshold int      `json:"threshold"`
+	Members   []string `json:"members"`
+}
+
+// What a witness did that was asked to cosign this author's log.
+const (
+	AnswerCosigned = "cosigned"
+	AnswerRefused  = "refused" // it is there, and says no
+	AnswerNone     = "none"
+)
+
+// ExplainPolicy reads a policy and, if that is wanted, asks its witnesses to
+// cosign the newest checkpoint of this author's log. What they sign is kept if
+// they are witnesses of this node's own policy.
+func (witnesses *Witnesses) ExplainPolicy(ctx context.Context, req PolicyRequest) (PolicyStatus, error) {
+	p := witnesses.Validator.Rule.Policy
+	if req.Text != "" {
+		var err error
+		if p, err = policy.Parse([]byte(req.Text)); err != nil {
+			return PolicyStatus{}, err
+		}
+	}
+	if p == nil {
+		return PolicyStatus{}, errdefs.ErrNoPolicy
+	}
+	out := PolicyStatus{Witnesses: []PolicyWitness{}, Groups: []PolicyGroup{}, Logs: []string{}, Quorum: p.Quorum}
+	for _, w := range p.Witnesses {
+		out.Witnesses = append(out.Witnesses, PolicyWitness{Name: w.Name, Key: w.Key.String(), URL: w.URL})
+	}
+	for _, g := range p.Groups {
+		out.Groups = append(out.Groups, PolicyGroup{g.Name, g.Threshold, g.Members})
+	}
+	for _, l := range p.Logs {
+		out.Logs = append(out.Logs, l.Key.String())
+	}
+	if !req.Ask {
+		return out, nil
+	}
+	if witnesses.Net == nil {
+		return PolicyStatus{}, errdefs.ErrOffline
+	}
+	return out, witnesses.probeAll(ctx, p, out.Witnesses)
+}
+
+// probeAll asks the witnesses of a policy, and writes down their answers.
+func (witnesses *Witnesses) probeAll(ctx context.Context, p *policy.Policy, answers []PolicyWitness) error {
+	head, err := witnesses.Ledger.Head(witnesses.Me.ID)
+	if err != nil {
+		return err
+	}
+	asking, cancel := context.WithTimeout(ctx, cosignTimeout)
+	defer cancel()
+	slots := make(chan struct{}, peers.MaxParallelQueries)
+	var wg sync.WaitGroup
+	for i, w := range p.Witnesses {
+		if w.URL == "" {
+			continue
+		}
+		wg.Go(func() {
+			slots <- struct{}{}
+			defer func() { <-slots }()
+			answers[i].Answer, answers[i].Why = witnesses.probe(asking, w, head.Checkpoint)
+		})
+	}
+	wg.Wait()
+	return ctx.Err()
+}
+
+func (witnesses *Witnesses) probe(ctx context.Context, w policy.Witness, checkpoint []byte) (answer, why string) {
+	t, err := transportTo(w.URL, witnesses.Net)
+	if err != nil {
+		return AnswerNone, err.Error()
+	}
+	n, err := witness.Collect(ctx, checkpoint, witnesses.proveGrowth(witnesses.Me.ID), []*witness.Client{witness.NewClient(w.Key, t)}, nil)
+	switch {
+	case err == nil:
+		witnesses.Validator.AdoptCosignatures(ctx, witnesses.Me.ID, n.Encode())
+		return AnswerCosigned, ""
+	case isRefusal(err):
+		return AnswerRefused, err.Error()
+	default:
+		return AnswerNone, err.Error()
+	}
+}
+
+// isRefusal tells that a witness answered, and did not cosign.
+func isRefusal(err error) bool {
+	for _, refusal := range []error{
+		witness.ErrAhead, witness.ErrFork, witness.ErrInconsistent, witness.ErrUnknownLog, witness.ErrUntrusted,
+	} {
+		if errors.Is(err, refusal) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,182 @@
+package authorlog
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/note"
+	"github.com/dockchains/dockchain/ledger/witness"
+
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+
+	"github.com/dockchains/dockchain/reputation"
+)
+
+const (
+	// cosignSearchTimeout bounds one search for cosignatures on a log.
+	cosignSearchTimeout = 10 * time.Second
+	// cosignSearchCooldown is when the search for those on the same log may begin again.
+	cosignSearchCooldown = time.Second
+	// maxRecentSearches bounds the logs remembered of which cosignatures were sought.
+	maxRecentSearches = 1024
+)
+
+// Verdict asks for the verdict on a claim. Where all that it lacks is witnesses,
+// the log's holders and the witnesses themselves are asked for cosignatures
+// before it is refused; the proof of the claim gets those that came.
+func (witnesses *Witnesses) Verdict(ctx context.Context, c *ledger.Claim) ledger.Verdict {
+	v := witnesses.Validator.Verdict(ctx, *c)
+	if witnesses.Net == nil || !LacksWitnesses(v) {
+		return v
+	}
+	author := c.Proved.Author()
+	unlock, err := witnesses.recentSearches.Lock(ctx, string(author))
+	if err != nil {
+		return v
+	}
+	defer unlock()
+	if v = witnesses.Validator.Verdict(ctx, *c); !LacksWitnesses(v) || !witnesses.recentSearches.begin(author) {
+		return v
+	}
+	signed, err := witnesses.findCosignatures(ctx, c.Proved)
+	c.Proved = WithSignatures(c.Proved, signed)
+	if v = witnesses.Validator.Verdict(ctx, *c); !LacksWitnesses(v) || !errors.Is(err, witness.ErrAhead) {
+		return v
+	}
+	for i, r := range v.Reasons {
+		if r.Rule == ledger.RuleWitnessed {
+			v.Reasons[i].Text += " A witness has seen a longer log of this author than this node has."
+		}
+	}
+	return v
+}
+
+// findCosignatures asks the witnesses and, at the same time, peers that have the
+// log for cosignatures on it. It returns the checkpoint of the proof, or the newest
+// here if that is larger, with those that came.
+func (witnesses *Witnesses) findCosignatures(ctx context.Context, p *ledger.Proved) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, cosignSearchTimeout)
+	defer cancel()
+	author := p.Author()
+	before := witnesses.Validator.NewestCheckpoint(p)
+	var peers sync.WaitGroup
+	defer peers.Wait()
+	asking, stop := context.WithCancel(ctx)
+	defer stop()
+	peers.Go(func() { witnesses.queryPeerCosignatures(asking, author) })
+	signed, err := witnesses.requestCosignatures(ctx, author, before)
+	if witnesses.Validator.Rule.Judge(signed).Wrong == nil {
+		return signed, nil
+	}
+	peers.Wait()
+	if now := witnesses.Validator.NewestCheckpoint(p); !SameText(now, before) { // a peer had a longer log
+		return witnesses.requestCosignatures(ctx, author, now)
+	}
+	return signed, err
+}
+
+// requestCosignatures asks those of the policy to cosign a checkpoint now, and keeps what
+// they signed.
+func (witnesses *Witnesses) requestCosignatures(ctx context.Context, author ledger.AuthorID, checkpoint []byte) ([]byte, error) {
+	if author == witnesses.Me.ID && witnesses.Me.Restored.Unsure() {
+		return checkpoint, nil // they are to say what they saw before
+	}
+	n, err := witness.Collect(ctx, checkpoint, witnesses.proveGrowth(author), witnesses.Set.Clients, func(n note.Note) bool { return witnesses.Validator.Rule.Judge(n.Encode()).Wrong == nil })
+	if len(n.Sigs) == 0 {
+		return checkpoint, err
+	}
+	signed := n.Encode()
+	witnesses.Validator.AdoptCosignatures(ctx, author, signed)
+	return signed, err
+}
+
+// queryPeerCosignatures asks the peers that may have the log of an author for what
+// they have of it, until its cosignatures are enough.
+func (witnesses *Witnesses) queryPeerCosignatures(ctx context.Context, author ledger.AuthorID) {
+	if author == witnesses.Me.ID {
+		return // nobody knows more of it
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	slots := make(chan struct{}, peers.MaxParallelQueries)
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	asked := map[peer.ID]bool{witnesses.Net.ID(): true}
+	ask := func(p peer.ID) {
+		if asked[p] {
+			return
+		}
+		asked[p] = true
+		select {
+		case slots <- struct{}{}:
+		case <-ctx.Done():
+			return
+		}
+		wg.Go(func() {
+			defer func() { <-slots }()
+			if err := witnesses.queryHead(ctx, author, p); err != nil {
+				witnesses.log.Debug("no cosignatures", "peer", p, "author", author, "err", err)
+			}
+			if s, err := witnesses.Validator.Observation(author, 0); err == nil && s.Wrong == nil {
+				cancel()
+			}
+		})
+	}
+	connected := peers.PeerStrings(witnesses.Net.Connected())
+	for _, s := range witnesses.Reputation.Rank(reputation.Peer, connected)[:min(len(connected), peers.MaxConnectedQueries)] {
+		if p, err := peer.Decode(s); err == nil {
+			ask(p)
+		}
+	}
+	for info := range witnesses.Net.FindProviders(ctx, peers.LogKey(author), peers.MaxProviders) {
+		ask(info.ID)
+	}
+}
+
+// queryHead takes the cosignatures that a peer has on the newest head here, or
+// catches up with it where its log is longer.
+func (witnesses *Witnesses) queryHead(ctx context.Context, author ledger.AuthorID, from peer.ID) error {
+	head, err := witnesses.Ledger.Head(author)
+	if err != nil && !errdefs.IsNotFound(err) {
+		return err
+	}
+	part, err := (&LogFetch{Syncer: witnesses.Syncer, Author: author, From: from, Head: head}).RequestPart(ctx, head.Size, 0, FirstPartSize)
+	if err != nil {
+		return err
+	}
+	if part.Size > head.Size {
+		return witnesses.Syncer.CatchUp(ctx, author, from)
+	}
+	witnesses.Validator.AdoptCosignatures(ctx, author, part.Checkpoint)
+	return nil
+}
+
+// recentSearches remembers of which logs cosignatures were sought a moment ago.
+type recentSearches struct {
+	transfers.KeyedMutex
+
+	mu   sync.Mutex
+	last map[ledger.AuthorID]time.Time
+}
+
+// begin reports whether to seek now, and remembers it.
+func (s *recentSearches) begin(author ledger.AuthorID) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := time.Now()
+	if at, ok := s.last[author]; ok && now.Sub(at) < cosignSearchCooldown {
+		return false
+	}
+	if s.last == nil || len(s.last) >= maxRecentSearches {
+		s.last = map[ledger.AuthorID]time.Time{}
+	}
+	s.last[author] = now
+	return true
+}

@@ -1,0 +1,24 @@
+package errdefs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// UpstreamError says what a registry answered in the words of the roads.
+func UpstreamError(err error) error {
+	switch {
+	case errors.Is(err, upstream.ErrNotFound):
+		return fmt.Errorf("%w: %w", ErrNotFound, err)
+	case errors.Is(err, upstream.ErrDenied):
+		return fmt.Errorf("%w: %w", ErrUpstreamDenied, err)
+	case errors.Is(err, upstream.ErrRateLimited):
+		return fmt.Errorf("%w: %w", ErrUpstreamLimited, err)
+	case errors.Is(err, context.Canceled):
+		return err
+	}
+	return fmt.Errorf("%w: %w", ErrUpstream, err)
+}

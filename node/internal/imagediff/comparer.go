@@ -1,0 +1,188 @@
+package imagediff
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
+	"github.com/dockchains/dockchain/node/transport"
+	"github.com/dockchains/dockchain/node/upstream"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// Comparer compares images.
+type Comparer struct {
+	*trustpolicy.Room
+	slots chan struct{} // each comparison may need a gigabyte
+}
+
+// New makes one.
+func New(r *trustpolicy.Room) *Comparer { return &Comparer{r, make(chan struct{}, 2)} }
+
+// openImage is an image whose files can be read. Those of releases and registries are fetched when they are.
+type openImage struct {
+	root    image.Descriptor
+	open    func(context.Context, digest.Digest) (io.ReadCloser, error)
+	name    string        // AUTHOR-ID/REPO or HOST/REPO; "": it is a file's, or Docker's
+	release *index.Record // nil: it is none that the logs here have
+}
+
+// open opens an image: a release if one is known, and else as publish takes it. The user's rules are not asked, because
+// comparing is how people come to sign.
+func (c *Comparer) open(ctx context.Context, target string, insecure bool, report func(transfers.Progress)) (img openImage, err error) {
+	name, inRegistry := strings.CutPrefix(target, "docker://")
+	isThirdParty := c.Puller.IsThirdParty(name) && c.Net != nil && !insecure
+	switch {
+	case target == "":
+		return img, fmt.Errorf("%w: an image is missing", errdefs.ErrBadRequest)
+	case isThirdParty && (inRegistry || !trustpolicy.IsSource(target) && strings.Contains(name, "@")):
+		return c.openUpstream(ctx, name)
+	case trustpolicy.IsSource(target):
+		return c.openImported(ctx, target, insecure, report)
+	}
+	t, notReleased := c.Catalog.MovedTarget(target)
+	if notReleased == nil {
+		if img, notReleased = c.openRelease(ctx, t); !errdefs.IsNoRelease(notReleased) || t.Magnet != nil {
+			return img, notReleased
+		}
+	}
+	img, err = c.openImported(ctx, target, insecure, report)
+	switch isAbsent := errdefs.IsNoRelease(err) || errors.Is(err, errdefs.ErrNoEngine); {
+	case isAbsent && isThirdParty:
+		return c.openUpstream(ctx, name)
+	case isAbsent && c.Puller.IsThirdParty(name):
+		return c.openImported(ctx, "docker://"+name, insecure, report)
+	case isAbsent && strings.Contains(target, "/"):
+		return img, notReleased
+	}
+	return img, err
+}
+
+func (c *Comparer) openLocalBlob(_ context.Context, d digest.Digest) (io.ReadCloser, error) {
+	return c.Blobs.Open(d)
+}
+
+func (c *Comparer) openImported(ctx context.Context, source string, insecure bool, report func(transfers.Progress)) (openImage, error) {
+	root, err := c.Publisher.Import(ctx, source, insecure, report)
+	return openImage{root: root, open: c.openLocalBlob}, errdefs.SpaceError(err)
+}
+
+func (c *Comparer) openUpstream(ctx context.Context, name string) (openImage, error) {
+	ref, err := upstream.ParseRef(name)
+	if err != nil {
+		return openImage{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	got, err := c.Puller.Pull(ctx, transfers.PullRequest{Target: name, Peek: true})
+	return openImage{root: got.Root, name: ref.Name(), open: func(ctx context.Context, d digest.Digest) (io.ReadCloser, error) {
+		return c.Puller.OpenUpstream(ctx, ref.Name(), d)
+	}}, err
+}
+
+// openRelease also opens one that is revoked, if it is here: people want to know what was in it.
+func (c *Comparer) openRelease(ctx context.Context, t authorlog.Target) (openImage, error) {
+	if img, ok := c.findLocal(ctx, t); ok && img.root.Digest != "" {
+		return img, nil
+	}
+	got, err := c.Puller.Pull(ctx, transfers.PullRequest{Target: t.Text, Peek: true})
+	if err != nil {
+		return openImage{}, err
+	}
+	if t.Magnet == nil {
+		t.Ref.Tag, t.Ref.Digest = "", got.Root.Digest
+	}
+	img, _ := c.findLocal(ctx, t)
+	img.root, img.open = got.Root, func(ctx context.Context, d digest.Digest) (io.ReadCloser, error) {
+		return c.Fetcher.OpenReleased(ctx, authorlog.RepoName(t), d, false)
+	}
+	return img, nil
+}
+
+// findLocal finds a release in the logs that are here. It has a root only if it is on the disk whole.
+func (c *Comparer) findLocal(ctx context.Context, t authorlog.Target) (openImage, bool) {
+	records, err := c.Catalog.LocalRecords(ctx, t)
+	if err != nil || len(records) == 0 {
+		return openImage{}, false
+	}
+	r := records[0]
+	img := openImage{open: c.openLocalBlob, name: string(r.Author) + "/" + r.Repo, release: &r}
+	if infohash, err := metainfo.ParseInfohash(r.Infohash); err == nil {
+		if held, ok := c.Seeder.Inventory.Complete(infohash); ok {
+			img.root = held.Record.Root
+		}
+	}
+	return img, true
+}
+
+// readVerified reads a document of the image, and verifies it.
+func (img openImage) readVerified(ctx context.Context, d image.Descriptor) ([]byte, error) {
+	if err := image.CheckDigest(d.Digest); err != nil {
+		return nil, err
+	}
+	r, err := img.open(ctx, d.Digest)
+	if err != nil {
+		return nil, fmt.Errorf("reading %s: %w", d.Digest, err)
+	}
+	defer r.Close()
+	b, err := io.ReadAll(io.LimitReader(r, image.MaxManifest+1))
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("reading %s: %w", d.Digest, err)
+	case len(b) > image.MaxManifest:
+		return nil, fmt.Errorf("%s: %w", d.Digest, image.ErrTooLarge)
+	case d.Digest.Algorithm().FromBytes(b) != d.Digest:
+		return nil, fmt.Errorf("%w: %s", errdefs.ErrDamaged, d.Digest)
+	}
+	return b, nil
+}
+
+func (img openImage) document(ctx context.Context, d image.Descriptor) (*image.Document, error) {
+	b, err := img.readVerified(ctx, d)
+	if err != nil {
+		return nil, err
+	}
+	return image.Parse("", b)
+}
+
+// openTar opens what a layer unpacks to.
+func (img openImage) openTar(ctx context.Context, d image.Descriptor, report func(transfers.Progress)) (io.ReadCloser, error) {
+	packed, err := img.open(ctx, d.Digest)
+	if err != nil {
+		return nil, err
+	}
+	plain, _, err := transport.Unpacked(&progressReader{packed, transfers.Progress{Step: "compare", Item: d.Digest.String(), Total: d.Size}, report})
+	if err != nil {
+		return nil, errors.Join(err, packed.Close())
+	}
+	return layerReader{bufio.NewReaderSize(plain, 64<<10), func() error { return errors.Join(plain.Close(), packed.Close()) }}, nil
+}
+
+type layerReader struct {
+	io.Reader
+	close func() error
+}
+
+func (u layerReader) Close() error { return u.close() }
+
+type progressReader struct {
+	io.Reader
+	transfers.Progress
+	report func(transfers.Progress)
+}
+
+func (c *progressReader) Read(b []byte) (int, error) {
+	n, err := c.Reader.Read(b)
+	c.Done += int64(n)
+	c.report(c.Progress)
+	return n, err
+}

@@ -1,0 +1,207 @@
+package imagediff
+
+import (
+	"cmp"
+	"context"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+// maxStatements bounds those that are read in one place.
+const maxStatements = 8
+
+// recipeOf takes the first source that exists. If provenance in the image has no source, its arguments still count.
+// Without asking, it reads only what is on the disk.
+func (c *Comparer) recipeOf(ctx context.Context, img openImage, p platform, m manifest, asking bool) recipe {
+	inside := img.provenanceIn(ctx, p.attestations)
+	inside.claimedBy = "BuildKit's provenance in the image"
+	for _, find := range []func() (recipe, string){
+		func() (recipe, string) { return inside, inside.claimedBy },
+		func() (recipe, string) {
+			return c.provenanceInReferrers(ctx, img, asking), "GitHub's attestation beside the image"
+		},
+		func() (recipe, string) { return c.provenanceInLog(img) },
+		func() (recipe, string) {
+			return recipeFromLabels(m.Annotations, m.config.Config.Labels), "a label of the image"
+		},
+		func() (recipe, string) {
+			return recipeFromLabels(cmp.Or(img.release, &noRelease).Labels), "a label of the release"
+		},
+	} {
+		r, says := find()
+		if r.url == "" {
+			continue
+		}
+		if r.claimedBy = says; len(r.args)+len(r.bases) == 0 {
+			inside.url, inside.revision, inside.dir, inside.claimedBy = r.url, r.revision, r.dir, says
+			inside.dockerfile, inside.isHint = cmp.Or(r.dockerfile, inside.dockerfile), r.isHint
+			return inside
+		}
+		return r
+	}
+	return inside
+}
+
+var noRelease index.Record
+
+func recipeFromLabels(places ...map[string]string) (r recipe) {
+	for _, labels := range places {
+		if source := labels["org.opencontainers.image.source"]; source != "" {
+			r.setSource(source, labels["org.opencontainers.image.revision"])
+			break
+		}
+	}
+	return r
+}
+
+// provenanceIn reads the first provenance in the layers of some manifests.
+func (img openImage) provenanceIn(ctx context.Context, manifests []image.Descriptor) recipe {
+	for _, d := range manifests[:min(len(manifests), maxStatements)] {
+		doc, err := img.document(ctx, d)
+		if err != nil {
+			continue // the next place may know
+		}
+		for _, l := range doc.Layers[:min(len(doc.Layers), maxStatements)] {
+			if kind := l.Annotations["in-toto.io/predicate-type"]; l.Size > image.MaxManifest || kind != "" && !strings.HasPrefix(kind, provenanceType) {
+				continue
+			}
+			if b, err := img.readVerified(ctx, l); err == nil {
+				if predicate := parseStatement(b); predicate != nil {
+					return parseProvenance(predicate)
+				}
+			}
+		}
+	}
+	return recipe{}
+}
+
+// provenanceInReferrers reads the Sigstore bundles that refer to the image.
+func (c *Comparer) provenanceInReferrers(ctx context.Context, img openImage, asking bool) recipe {
+	if img.name == "" {
+		return recipe{}
+	}
+	list, err := []image.Descriptor(nil), errdefs.ErrNotFound
+	if asking {
+		list, err = c.Puller.Referrers(ctx, mirror.ReferrersRequest{Name: img.name, Subject: img.root.Digest, Peek: true})
+		img.open = c.openReferrers(img)
+	}
+	if err != nil {
+		list = c.referrersByTag(ctx, img)
+	}
+	return img.provenanceIn(ctx, slices.DeleteFunc(list, func(d image.Descriptor) bool {
+		return !strings.HasPrefix(d.ArtifactType, "application/vnd.dev.sigstore.bundle")
+	}))
+}
+
+// referrersByTag is what refers to an image by the index under its tag: on this disk, or in a registry that has no other list.
+func (c *Comparer) referrersByTag(ctx context.Context, img openImage) []image.Descriptor {
+	name := img.name + ":" + image.ReferrersTag(img.root.Digest)
+	var list openImage
+	if img.release == nil {
+		list, _ = c.openUpstream(ctx, name)
+	} else if t, err := c.Catalog.ParseTarget(name); err == nil {
+		list, _ = c.findLocal(ctx, t)
+	}
+	doc, err := list.document(ctx, list.root)
+	if err != nil {
+		return nil // most images have none
+	}
+	return doc.Manifests
+}
+
+// openReferrers opens the files of what refers to an image.
+func (c *Comparer) openReferrers(img openImage) func(context.Context, digest.Digest) (io.ReadCloser, error) {
+	return func(ctx context.Context, d digest.Digest) (io.ReadCloser, error) {
+		if img.release != nil {
+			return c.Fetcher.OpenReleased(ctx, img.name, d, false)
+		}
+		if _, known := c.Puller.Granted(img.name, d); !known {
+			if _, err := c.Puller.Pull(ctx, transfers.PullRequest{Target: img.name + "@" + d.String(), Peek: true}); err != nil {
+				return nil, err
+			}
+		}
+		return c.Puller.OpenUpstream(ctx, img.name, d)
+	}
+}
+
+// provenanceInLog believes the publisher, and else somebody whom the user trusts: anybody can attest anything.
+func (c *Comparer) provenanceInLog(img openImage) (found recipe, says string) {
+	if img.release == nil {
+		return found, ""
+	}
+	opinions, _ := c.Catalog.OpinionsOf(*img.release, c.Approver.People()) // without them, labels may know
+	for _, a := range opinions.Attestations {
+		isPublisher := a.Author == string(img.release.Author)
+		if !strings.HasPrefix(a.PredicateType, provenanceType) || !isPublisher && (!a.Trusted || found.url != "") {
+			continue
+		}
+		e, _, err := c.Catalog.EntryAt(store.EntryAt{Author: ledger.AuthorID(a.Author), Index: a.Entry})
+		if err != nil {
+			continue
+		}
+		if said, ok := e.Statement.(*ledger.Attest); ok {
+			if r := parseProvenance(said.Predicate); r.url != "" {
+				found, says = r, "an attestation in the log of "+c.Catalog.NameOf(e.Author)
+			}
+		}
+	}
+	return found, says
+}
+
+// Describe adds to a release where it was built from, and which release came before it. It asks nobody.
+func (c *Comparer) Describe(ctx context.Context, s *authorlog.Shown) {
+	t, err := c.Catalog.MovedTarget(s.Ref)
+	if err != nil || s.Shared != nil {
+		return
+	}
+	t.Ref.Digest = digest.Digest(s.Digest)
+	img, ok := c.findLocal(ctx, t)
+	if !ok {
+		return
+	}
+	s.Before = c.previousTag(ctx, *img.release)
+	if img.root.Digest == "" { // some platforms may be here
+		img.root = image.Descriptor{MediaType: s.MediaType, Digest: t.Ref.Digest}
+	}
+	p, m := platform{}, manifest{Document: &image.Document{}}
+	if all, err := img.platforms(ctx); err == nil {
+		p = defaultPlatform(all)
+		if known, err := img.manifest(ctx, p.manifest); err == nil {
+			m = known
+		}
+	}
+	if r := c.recipeOf(ctx, img, p, m, false); r.url != "" && r.validate() == nil {
+		s.BuiltFrom = r.String()
+	}
+}
+
+// maxLookBack bounds the entries that are searched for an earlier release.
+const maxLookBack = 100
+
+// previousTag is the name of the last image before a release that still has a tag in the same repository.
+func (c *Comparer) previousTag(ctx context.Context, r index.Record) string {
+	from := r.Index - min(r.Index, maxLookBack)
+	leaves, err := c.Ledger.Leaves(r.Author, from, r.Index)
+	for i := len(leaves) - 1; i >= 0 && err == nil && ctx.Err() == nil; i-- {
+		e, err := ledger.DecodeEntry(r.Author, from+uint64(i), leaves[i])
+		if err != nil || e.Release == nil || e.Release.Repo != r.Repo || e.Release.Image.Digest == r.Digest || image.IsBesideTag(e.Release.Tag) {
+			continue
+		}
+		if now, err := c.Ledger.Tagged(r.Author, r.Repo, e.Release.Tag); err == nil && now == e.Index {
+			return c.Catalog.RefOf(r.Author, r.Repo, e.Release.Tag)
+		}
+	}
+	return ""
+}

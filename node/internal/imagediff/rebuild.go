@@ -1,0 +1,95 @@
+package imagediff
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/typed"
+)
+
+// RebuildRequest asks how to build an image again.
+type RebuildRequest struct {
+	Target   string `json:"target"`             // as in a DiffRequest
+	Platform string `json:"platform,omitempty"` // "": all that the builder can make at once
+	Insecure bool   `json:"insecure,omitempty"` // allows plain HTTP and unverified TLS for registries
+	With     string `json:"with,omitempty"`     // docker, buildx or buildah; "": docker
+	Source   string `json:"source,omitempty"`   // URL of a git repository, in the place of what the image says
+	Revision string `json:"revision,omitempty"` // a commit in it, likewise
+}
+
+// Rebuild is how to build an image again, and compare the two.
+type Rebuild struct {
+	Source   string `json:"source"`   // URL of a git repository
+	Revision string `json:"revision"` // a commit, or a branch or tag
+	Says     string `json:"says"`     // where this is from
+	Script   string `json:"script"`   // for sh
+}
+
+// Rebuild writes the script, and runs nothing.
+func (c *Comparer) Rebuild(ctx context.Context, req RebuildRequest, report func(transfers.Progress)) (Rebuild, error) {
+	b := build{builder: cmp.Or(strings.ToLower(typed.Word(req.With)), "docker"), image: strings.TrimSpace(req.Target), insecure: req.Insecure}
+	if !slices.Contains([]string{"docker", "buildx", "buildah"}, b.builder) {
+		return Rebuild{}, fmt.Errorf("%w: the builder must be docker, buildx or buildah, not %.40q", errdefs.ErrBadRequest, req.With)
+	}
+	defer c.Blobs.Lease()()
+	img, err := c.open(ctx, b.image, req.Insecure, transfers.Reporter(report))
+	if err != nil {
+		return Rebuild{}, err
+	}
+	all, err := img.platforms(ctx)
+	if err == nil {
+		all, err = filterPlatform(all, req.Platform)
+	}
+	if err != nil {
+		return Rebuild{}, err
+	}
+	p := defaultPlatform(all)
+	m, err := img.manifest(ctx, p.manifest)
+	if err != nil {
+		return Rebuild{}, err
+	}
+	b.recipe = c.recipeOf(ctx, img, p, m, true)
+	if source := typed.Word(req.Source); source != "" {
+		b.setSource(source, "")
+		b.claimedBy, b.isHint = "--source", false
+	}
+	if revision := typed.Word(req.Revision); revision != "" && b.url != "" {
+		b.revision, b.claimedBy = revision, cmp.Or(strings.TrimSuffix(b.claimedBy, "--source"), "--source")+" with --revision"
+	}
+	switch {
+	case ctx.Err() != nil:
+		return Rebuild{}, context.Cause(ctx)
+	case b.url == "":
+		return Rebuild{}, fmt.Errorf("%w: no source is known from provenance in or beside the image, from logs, or from labels; name it with --source URL --revision COMMIT", errdefs.ErrNotFound)
+	case b.revision == "":
+		return Rebuild{}, fmt.Errorf("%w: %s names the source %.200q, but no commit; name it with --revision COMMIT", errdefs.ErrNotFound, b.claimedBy, b.url)
+	}
+	if b.platforms, b.defaultPlatform = namesOf(all), p.name; len(all) == 1 && m.config.OS == "" && p.manifest.Platform == nil { // it names none
+		b.platforms = []string{hostPlatform}
+	}
+	if !m.config.Created.IsZero() {
+		b.created = strconv.FormatInt(max(m.config.Created.Unix(), 0), 10)
+	}
+	b.isDockerFormat, b.name = m.MediaType != ocispec.MediaTypeImageManifest, cmp.Or(img.name, b.image)
+	script, err := b.script()
+	if err != nil {
+		return Rebuild{}, fmt.Errorf("%w: by %s, %w", errdefs.ErrBadRequest, b.claimedBy, err)
+	}
+	return Rebuild{b.url, b.revision, b.claimedBy, script}, nil
+}
+
+const hostPlatform = "linux/" + runtime.GOARCH
+
+// defaultPlatform is the platform of this machine, or the first.
+func defaultPlatform(all []platform) platform {
+	return all[max(0, slices.IndexFunc(all, func(p platform) bool { return p.name == hostPlatform }))]
+}

@@ -1,0 +1,252 @@
+package lazypull
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+const (
+	// headStart is how long the fetch of the rest leaves the link to a container that is about to start.
+	headStart = time.Second
+	// A fetch that failed is tried again after minBackoff, and then after twice as long each time.
+	minBackoff, maxBackoff = time.Second, 30 * time.Second
+	// maxHistory bounds the fetches that stay on the list after their end.
+	maxHistory = 20
+)
+
+// lazyFetch is one platform of an image that containers may read while it is fetched.
+type lazyFetch struct {
+	target  string          // AUTHOR-ID/REPO@MANIFEST
+	digests []digest.Digest // of all its layers, from the lowest on; nil after a restart
+	pending []*pendingLayer
+	order   []byte // in which an earlier start read, as a peer says
+	release func() // of its room on the disk
+	stop    context.CancelFunc
+	read    []pieceRef // so far, guarded by the Starter's mu
+
+	mu    sync.Mutex
+	state Fetch
+	sum   transfers.ProgressSum
+}
+
+// Fetch is an image that podman pulled: how far it is, or why it did not start early.
+type Fetch struct {
+	Image          string
+	Manifest       digest.Digest
+	Done, Total    int64 // bytes
+	Rate           float64
+	Peers          int
+	Started, Ended time.Time
+	Read           bool   // a container reads it already
+	Declined       bool   // it was pulled as usual
+	Why            string // that is so, or the fetch does not get on
+}
+
+func newLazyFetch(of *layer, all []*layer) *lazyFetch {
+	st := &lazyFetch{target: string(of.Author) + "/" + of.Repo + "@" + of.Manifest.String(), release: func() {}}
+	st.state = Fetch{Image: of.Image, Manifest: of.Manifest}
+	for _, l := range all {
+		st.digests, st.state.Total = append(st.digests, l.digest()), st.state.Total+l.blobSize()
+	}
+	return st
+}
+
+// startFetch begins to fetch the layers of a start, unless that goes on already. The caller holds mu.
+func (s *Starter) startFetch(st *lazyFetch) {
+	if s.active[st.state.Manifest] != nil {
+		return
+	}
+	for i, c := range st.pending {
+		if known := s.pending[c.digest]; known != nil {
+			st.pending[i] = known
+			continue
+		}
+		c.end, s.pending[c.digest] = s.Transfers.ReadPriority.MarkMounted(c.blob()), c
+	}
+	ctx, stop := context.WithCancel(s.ctx)
+	st.stop, st.state.Started, s.active[st.state.Manifest] = stop, s.Now().UTC(), st
+	s.spawn(func() { s.prefetch(ctx, st) })
+	s.spawn(func() { s.fetchRest(ctx, st) })
+}
+
+// cancelUnneeded ends what goes on for layers that podman has no more, or has whole. The caller holds mu.
+func (s *Starter) cancelUnneeded() {
+	coming, whole := map[digest.Digest]bool{}, map[digest.Digest]bool{}
+	for _, l := range s.layers {
+		coming[l.digest()], whole[l.digest()] = coming[l.digest()] || l.isPending(), whole[l.digest()] || l.Whole
+	}
+	for d, c := range s.pending {
+		if !coming[d] {
+			c.end()
+			s.downloader.cancel(c)
+			delete(s.pending, d)
+		}
+	}
+	for _, st := range s.active {
+		if !st.hasAny(coming) && !st.hasAll(whole) { // else its fetch is about to hold the image
+			st.stop()
+		}
+	}
+}
+
+func (st *lazyFetch) hasAny(set map[digest.Digest]bool) bool {
+	return slices.ContainsFunc(st.pending, func(c *pendingLayer) bool { return set[c.digest] })
+}
+
+func (st *lazyFetch) hasAll(set map[digest.Digest]bool) bool {
+	return !slices.ContainsFunc(st.pending, func(c *pendingLayer) bool { return !set[c.digest] })
+}
+
+// resume goes on with the starts that a restart cut short.
+func (s *Starter) resume() {
+	s.mu.Lock()
+	byManifest := map[digest.Digest][]*layer{}
+	for _, l := range s.layers {
+		if l.isPending() && s.pending[l.digest()] == nil {
+			same := *l
+			byManifest[l.Manifest] = append(byManifest[l.Manifest], &same)
+		}
+	}
+	s.mu.Unlock()
+	for _, all := range byManifest {
+		st := newLazyFetch(all[0], all)
+		st.digests = nil
+		var wants []blobs.Want
+		for _, l := range all {
+			info, err := s.Seeder.ReadBlob(l.Info, metainfo.MaxInfo)
+			c, badInfo := newPendingLayer(l, info)
+			if err != nil || badInfo != nil { // reads wait for the whole layer
+				s.log.Warn("cannot read the info dict of a mounted layer", "digest", l.Digest, "err", errors.Join(err, badInfo))
+			}
+			st.pending, wants = append(st.pending, c), append(wants, l.requiredBlobs()...)
+		}
+		if release, err := s.Blobs.Reserve(s.ctx, wants); err == nil { // else the fetch says so
+			st.release = release
+		}
+		s.mu.Lock()
+		s.startFetch(st)
+		s.mu.Unlock()
+	}
+}
+
+// fetchRest fetches the image as any other, until it is here or turns out to be wrong.
+func (s *Starter) fetchRest(ctx context.Context, st *lazyFetch) {
+	defer s.finish(st)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	for _, c := range st.pending {
+		watching.Go(func() { s.watch(ctx, c) })
+	}
+	for pause := headStart; peers.Sleep(ctx, pause); pause = min(2*max(pause, minBackoff), maxBackoff) {
+		_, err := s.Fetcher.FetchApproved(ctx, images.FetchRequest{Target: st.target}, nil, st.progress)
+		if ctx.Err() != nil {
+			return
+		}
+		st.update(func(f *Fetch) {
+			if f.Rate, f.Peers, f.Why = 0, 0, ""; err != nil {
+				f.Why = err.Error()
+			}
+		})
+		if err == nil {
+			return
+		}
+		if isPermanent(err) {
+			for _, c := range st.pending {
+				if !s.finishIfComplete(ctx, c) {
+					s.finishLayer(c.digest, err.Error())
+				}
+			}
+			return
+		}
+	}
+}
+
+// isPermanent reports whether an image is not what its author signed, or the author took it back.
+func isPermanent(err error) bool {
+	rejected, ok := errors.AsType[*errdefs.RejectedError](err)
+	return errors.Is(err, ledger.ErrRevoked) || ok && slices.ContainsFunc(rejected.Verdict.Reasons, func(r ledger.Reason) bool {
+		return !r.OK && (r.Rule == ledger.RuleContent || r.Rule == ledger.RuleUnrevoked)
+	})
+}
+
+func (s *Starter) finish(st *lazyFetch) {
+	st.stop()
+	st.release()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.active, st.state.Manifest)
+	f := st.snapshot()
+	for _, c := range st.pending {
+		if _, err := s.Blobs.Stat(c.blob()); err != nil && f.Why == "" {
+			return // podman removed the image, or the node stops
+		}
+	}
+	for _, l := range s.layers {
+		if l.Manifest == f.Manifest && l.Broken != "" {
+			f.Why = l.Broken
+		}
+	}
+	if f.Ended, f.Rate, f.Peers = s.Now().UTC(), 0, 0; f.Why == "" {
+		f.Done = f.Total
+	}
+	s.addHistory(f)
+}
+
+// addHistory keeps a fetch on the list after its end, in the place of an earlier one. The caller holds mu.
+func (s *Starter) addHistory(f Fetch) {
+	all := append(slices.DeleteFunc(s.history, func(old Fetch) bool { return old.Manifest == f.Manifest }), f)
+	s.history = all[max(0, len(all)-maxHistory):]
+}
+
+func (st *lazyFetch) progress(p transfers.Progress) {
+	if p.Step != "fetch" {
+		return
+	}
+	st.update(func(f *Fetch) {
+		st.sum.Add(p)
+		f.Done, f.Rate, f.Peers, f.Why = max(f.Done, min(st.sum.Done, f.Total)), st.sum.Rate, st.sum.Peers, ""
+	})
+}
+
+func (st *lazyFetch) update(change func(*Fetch)) {
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	change(&st.state)
+}
+
+func (st *lazyFetch) snapshot() Fetch {
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	return st.state
+}
+
+// Fetches lists the images that are on their way, and the last ones that ended or did not start early.
+func (s *Starter) Fetches() []Fetch {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	all := slices.DeleteFunc(slices.Clone(s.history), func(f Fetch) bool { return s.active[f.Manifest] != nil })
+	for _, st := range s.active {
+		f, taken := st.snapshot(), int64(0)
+		for _, c := range st.pending {
+			if c.Packed == "" { // else they are no part of what is fetched
+				taken += c.received.Load()
+			}
+		}
+		f.Done = max(f.Done, min(taken, f.Total))
+		all = append(all, f)
+	}
+	return all
+}

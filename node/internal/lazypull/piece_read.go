@@ -1,0 +1,203 @@
+package lazypull
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+const (
+	// maxReadAhead bounds what is fetched ahead of a container that reads a file from end to end, in bytes.
+	maxReadAhead = 8 << 20
+	// shortReadTimeout is how long reads wait after one has waited in vain, until somebody sends again.
+	shortReadTimeout = 2 * time.Second
+)
+
+// pendingLayer is a layer that containers read while it is fetched.
+type pendingLayer struct {
+	Mount            // as it was offered
+	digest, manifest digest.Digest
+	infohash, image  string
+	layout           *metainfo.Layout // nil: it was lost
+	end              func()           // of its standing back
+
+	received atomic.Int64 // bytes, piece by piece
+
+	mu              sync.Mutex
+	holders         []peer.ID
+	lastLookup      time.Time // for more of them
+	lastPiece       int       // the piece that was waited for last
+	sequentialReads int       // how many before it were read in order
+	lastError       string    // why a read failed, until somebody sends again
+}
+
+func newPendingLayer(l *layer, info []byte) (c *pendingLayer, err error) {
+	c = &pendingLayer{Mount: l.Mount, digest: l.digest(), manifest: l.Manifest, infohash: l.Infohash, image: l.Image, lastPiece: -2}
+	if err = metainfo.CheckLayerInfo(info, c.digest.Encoded(), l.Size); err == nil {
+		c.layout, err = metainfo.Parse(info)
+	}
+	return c, err
+}
+
+// PieceRequest names a piece that a container waits for.
+type PieceRequest struct {
+	Digest string `json:"digest"` // of the layer
+	Piece  int    `json:"piece"`
+}
+
+// ReadPiece returns when a verified piece of a mounted layer is in the layer's file.
+func (s *Starter) ReadPiece(ctx context.Context, req PieceRequest) error {
+	d := digest.Digest(req.Digest)
+	s.mu.Lock()
+	c := s.pending[d]
+	s.mu.Unlock()
+	if _, err := s.Blobs.Stat(d); err == nil {
+		return nil
+	}
+	if c == nil || c.layout == nil || req.Piece < 0 || req.Piece >= c.layout.NumPieces() {
+		return fmt.Errorf("%w: no mounted layer has this piece", errdefs.ErrNotFound)
+	}
+	defer s.Transfers.ReadPriority.BeginRead()()
+	w := s.downloader.enqueue(c, req.Piece, true)
+	defer s.downloader.leave(w)
+	ahead, patience := c.recordRead(req.Piece, s.cfg.Patience)
+	for i := req.Piece + 1; i <= req.Piece+ahead && i < c.layout.NumPieces(); i++ {
+		if !s.hasPiece(c, i) {
+			s.downloader.enqueue(c, i, false)
+		}
+	}
+	err := s.awaitPiece(ctx, w, patience)
+	if errors.Is(err, errdefs.ErrTimeout) {
+		s.failRead(c, patience)
+	}
+	return err
+}
+
+// recordRead notes a read that waits. It tells how many pieces to fetch ahead of it, and how long it may wait.
+func (c *pendingLayer) recordRead(piece int, patience time.Duration) (ahead int, _ time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if piece > c.lastPiece && piece <= c.lastPiece+c.sequentialReads+1 {
+		c.sequentialReads = min(2*c.sequentialReads+1, int(maxReadAhead/c.layout.PieceLength))
+	} else {
+		c.sequentialReads = 0
+	}
+	if c.lastPiece = piece; c.lastError != "" {
+		patience = min(patience, shortReadTimeout)
+	}
+	return c.sequentialReads / 2 * 2, patience // two in a row are often chance
+}
+
+// awaitPiece keeps holders at work for a piece, and looks for others while none sends.
+func (s *Starter) awaitPiece(ctx context.Context, w *wantedPiece, patience time.Duration) error {
+	began := time.Now()
+	for {
+		if !s.downloader.connectHolders(w.layer) || time.Since(began) > holdersTimeout {
+			s.refreshHolders(w.layer)
+		}
+		select {
+		case <-w.done:
+			return w.err
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-time.After(200 * time.Millisecond):
+		}
+		if s.hasPiece(w.layer, w.piece) { // by another road
+			return nil
+		}
+		if time.Since(began) > patience && s.downloader.idleTime(w.layer) > patience && !s.hasBlob(w.layer.blob(), w.layer.blobSize()) { // else it is being unpacked
+			return fmt.Errorf("%w: nobody sends a piece of %s", errdefs.ErrTimeout, w.layer.image)
+		}
+	}
+}
+
+// refreshHolders looks for holders in the background, at most once in two seconds.
+func (s *Starter) refreshHolders(c *pendingLayer) {
+	c.mu.Lock()
+	due := time.Since(c.lastLookup) > 2*time.Second
+	if due {
+		c.lastLookup = time.Now()
+	}
+	c.mu.Unlock()
+	if !due {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.spawn(func() {
+		found, _ := s.findHolders(s.ctx, c.infohash, c.manifest, []digest.Digest{c.blob()}, 1)
+		c.addHolders(found)
+		s.downloader.connectHolders(c)
+	})
+}
+
+// failRead says that a container gets an error.
+func (s *Starter) failRead(c *pendingLayer, waited time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.lastError != "" {
+		return
+	}
+	asked := peers.PeerStrings(c.holders)
+	s.log.Error("nobody sends what a container waits for; its reads fail", "image", c.image, "digest", c.digest, "peers", asked, "elapsed", waited)
+	if c.lastError = "no node that has it can be reached"; len(asked) > 0 {
+		c.lastError = "these nodes had it, and send nothing: " + strings.Join(asked, ", ")
+	}
+}
+
+// hasPiece reports whether a piece is here, and right.
+func (s *Starter) hasPiece(c *pendingLayer, piece int) bool {
+	if _, err := s.Blobs.Stat(c.digest); err == nil {
+		return true
+	}
+	_, err := s.readPiece(c, piece)
+	return err == nil
+}
+
+// readPiece gives a piece of the download if that is right.
+func (s *Starter) readPiece(c *pendingLayer, piece int) ([]byte, error) {
+	f, err := os.Open(s.Blobs.Partial(c.digest))
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	off, n := c.layout.Extent(piece)
+	b := make([]byte, n)
+	if _, err = f.ReadAt(b, off); err == nil {
+		_, err = c.layout.Verify(piece, bytes.NewReader(b))
+	}
+	return b, err
+}
+
+// writePiece puts a verified piece into the download. The swarm may write there too: it finds the piece at its next turn.
+func (s *Starter) writePiece(c *pendingLayer, piece int, b []byte) error {
+	s.writeMu.RLock()
+	defer s.writeMu.RUnlock()
+	if _, err := s.Blobs.Stat(c.digest); err == nil {
+		return nil
+	}
+	f, err := os.OpenFile(s.Blobs.Partial(c.digest), os.O_WRONLY|os.O_CREATE, 0o600)
+	if err != nil {
+		return errdefs.SpaceError(err)
+	}
+	off, _ := c.layout.Extent(piece)
+	_, err = f.WriteAt(b, off)
+	c.received.Add(int64(len(b)))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.lastError = ""
+	return errdefs.SpaceError(errors.Join(err, f.Close()))
+}

@@ -1,0 +1,274 @@
+package lazypull
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/units"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+)
+
+const (
+	// prepareTimeout bounds how long podman waits for a manifest because of all this.
+	prepareTimeout = 20 * time.Second
+	// maxLayers bounds the layers that are mounted: each takes two loop devices.
+	maxLayers = 1000
+)
+
+// mountPlan is an image that podman is pulling.
+type mountPlan struct {
+	images.Previewed
+	name     string // AUTHOR-ID/REPO, as it was asked for
+	ref      string // what the user calls it
+	manifest digest.Digest
+	layers   []*layer // from the lowest on
+}
+
+// Prepare mounts the layers of an author's image for podman, which waits for its manifest. Where that is not
+// possible, podman pulls as usual, and the list of fetches says why. The only error is that podman would use a layer
+// which is not verified yet, for an image that may not rely on that.
+func (s *Starter) Prepare(ctx context.Context, name string, manifest image.Descriptor) error {
+	s.mu.Lock()
+	idle := !s.service.isRunning() && len(s.layers) == 0
+	s.mu.Unlock()
+	if idle || !image.IsManifest(manifest.MediaType) || s.Puller.IsThirdParty(name) {
+		return nil
+	}
+	defer s.Blobs.Lease()()
+	p, ok := s.planFor(ctx, name, manifest)
+	if !ok {
+		return nil
+	}
+	unlock, err := s.prepareLocks.Lock(ctx, manifest.Digest.String())
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	within, cancel := context.WithTimeoutCause(ctx, prepareTimeout, errors.New("it took too long to prepare"))
+	defer cancel()
+	mounted, err := s.mount(within, p)
+	if err != nil && ctx.Err() == nil {
+		s.decline(p, err)
+	}
+	return s.awaitVerified(within, p, mounted)
+}
+
+// planFor reads an image; false: it is nothing that podman runs.
+func (s *Starter) planFor(ctx context.Context, name string, manifest image.Descriptor) (*mountPlan, bool) {
+	t, err := s.Catalog.ParseTarget(name + "@" + manifest.Digest.String())
+	if err != nil {
+		return nil, false
+	}
+	name = authorlog.RepoName(t)
+	seen, ok := s.Fetcher.Previewed(ctx, name, manifest.Digest)
+	b, err := s.Seeder.ReadDocument(ctx, manifest)
+	if !ok || err != nil {
+		return nil, false
+	}
+	doc, err := image.Parse(manifest.MediaType, b)
+	if err != nil || doc.Config == nil {
+		return nil, false
+	}
+	var config struct {
+		RootFS struct {
+			DiffIDs []digest.Digest `json:"diff_ids"`
+		} `json:"rootfs"`
+	}
+	if b, err = s.Seeder.ReadDocument(ctx, *doc.Config); err != nil || json.Unmarshal(b, &config) != nil || len(config.RootFS.DiffIDs) != len(doc.Layers) {
+		return nil, false
+	}
+	r := seen.Release
+	p := &mountPlan{Previewed: seen, name: name, ref: s.Catalog.RefOf(seen.Author, r.Repo, r.Tag), manifest: manifest.Digest}
+	parent := ""
+	for i, d := range doc.Layers {
+		diffID := config.RootFS.DiffIDs[i]
+		if image.CheckDigest(diffID) != nil {
+			return nil, false
+		}
+		l := &layer{Infohash: r.Infohash, Manifest: manifest.Digest, Author: seen.Author, Repo: r.Repo, Image: p.ref}
+		l.Mount = Mount{ID: LayerID(parent, diffID), Parent: parent, Digest: d.Digest.String(), Size: d.Size}
+		p.layers, parent = append(p.layers, l), l.ID
+	}
+	return p, len(p.layers) > 0
+}
+
+// mount has as many of the lowest layers mounted as can be, and tells how many these are.
+func (s *Starter) mount(ctx context.Context, p *mountPlan) (int, error) {
+	indexes, err := s.signedIndexes(ctx, p)
+	if err != nil {
+		return 0, err
+	}
+	var all, missing []*layer
+	for _, l := range p.layers {
+		if !l.applySignedIndex(indexes, p.Blobs) {
+			break
+		}
+		all = append(all, l)
+	}
+	if len(all) == 0 {
+		return 0, errors.New("its lowest layer has no index")
+	}
+	if missing, err = s.verifyLocal(ctx, all); err != nil {
+		return 0, err
+	}
+	var st *lazyFetch
+	if len(missing) > 0 {
+		if st, err = s.prepareFetch(ctx, p, missing); err != nil {
+			return 0, err
+		}
+	}
+	if err := s.addMounts(all, st); err != nil {
+		return 0, err
+	}
+	if err := s.awaitMounts(ctx, all); err != nil {
+		return 0, err
+	}
+	return len(all), nil
+}
+
+// applySignedIndex completes a layer with what its author signed, and reports whether it can be mounted.
+func (l *layer) applySignedIndex(indexes images.Indexes, torrents []image.TorrentBlob) bool {
+	index, ok := indexes.Layers[l.digest()]
+	i := slices.IndexFunc(torrents, func(b image.TorrentBlob) bool { return b.Digest == l.digest() && b.Size == l.Size })
+	if !ok || i < 0 {
+		return false
+	}
+	l.Index, l.signedInfohash = index.String(), torrents[i].Infohash
+	if tar, ok := indexes.Tars[l.digest()]; ok {
+		l.Packed, l.PackedSize, l.Digest, l.Size, l.signedInfohash = l.Digest, l.Size, tar.Digest.String(), tar.Size, tar.Infohash
+	}
+	return l.ID == LayerID(l.Parent, l.digest()) // the config names the same tar
+}
+
+func (s *Starter) hasBlob(d digest.Digest, size int64) bool {
+	has, err := s.Blobs.Use(d)
+	return err == nil && has == size
+}
+
+func (s *Starter) signedIndexes(ctx context.Context, p *mountPlan) (images.Indexes, error) {
+	s.mu.Lock()
+	isHere := s.service.isRunning()
+	s.mu.Unlock()
+	if !isHere {
+		return images.Indexes{}, errors.New("the service dockchain-mounts is not running")
+	}
+	signed, err := s.Documents.Of(images.IndexesKind, p.Author, p.Release.Image.Digest)
+	switch {
+	case err != nil:
+		return images.Indexes{}, err
+	case signed == nil && p.Release.Size < images.MinIndexedSize:
+		return images.Indexes{}, fmt.Errorf("it is smaller than %s", units.Bytes(images.MinIndexedSize))
+	case signed == nil:
+		return images.Indexes{}, errors.New("its author signed no index: its layers are neither tars nor gzip files, or an older program published it")
+	}
+	b, err := s.Documents.Get(ctx, *signed, p.Release.Infohash)
+	if err != nil {
+		return images.Indexes{}, fmt.Errorf("getting the list of its indexes: %w", err)
+	}
+	return images.DecodeIndexes(b)
+}
+
+// checkAuthorSuffices says why containers may not read layers of which only the author vouches for the first bytes.
+func (s *Starter) checkAuthorSuffices(p *mountPlan) error {
+	if !s.Approver.AuthorSuffices(p.name, p.Author) {
+		return errors.New("your rules need the signatures of others, which count only for the whole image")
+	}
+	// podman uses a layer for all images that name its digest. So a stranger could get into other images.
+	if names, err := s.Store.NamesOf(p.Author); err != nil || len(names) == 0 && !s.Approver.Trusts(p.Author) {
+		return errors.New("its author is a stranger; dockchain alias add gives them a name")
+	}
+	return nil
+}
+
+// addMounts puts layers into the plan of the service. st fetches those that are missing; nil: none is.
+func (s *Starter) addMounts(all []*layer, st *lazyFetch) (err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if st != nil {
+		defer s.cancelUnneeded()
+		s.startFetch(st)
+	}
+	added := 0
+	for i, l := range all {
+		for _, known := range s.layers {
+			if known.Digest == l.Digest && known.Broken == "" && !known.isSame(l) && (known.isPending() || !l.Whole) {
+				return fmt.Errorf("%s has one of its layers in another form", known.Image)
+			}
+		}
+		if known := s.layers[l.ID]; known == nil {
+			added++
+		} else if known.isPending() {
+			same := *known
+			all[i] = &same
+		}
+		all[i].Offered, all[i].Dir = s.version+1, s.service.dir
+	}
+	if len(s.layers)+added > maxLayers {
+		return fmt.Errorf("%d layers are mounted already", len(s.layers))
+	}
+	return s.put(all...)
+}
+
+// awaitMounts waits until podman can find the layers.
+func (s *Starter) awaitMounts(ctx context.Context, all []*layer) error {
+	var failed error
+	err := s.await(ctx, func() bool {
+		for _, l := range all {
+			said, ok := s.service.mounts[l.ID]
+			if !ok || said.Offered < l.Offered {
+				return false
+			}
+			if said.State == Failed {
+				failed = errors.New(said.Why)
+				break
+			}
+		}
+		return true
+	})
+	return cmp.Or(err, failed)
+}
+
+// awaitVerified holds back a manifest while podman would use layers for it that are not verified, and were not just
+// mounted for it.
+func (s *Starter) awaitVerified(ctx context.Context, p *mountPlan, mounted int) error {
+	mayRely := s.checkAuthorSuffices(p) == nil
+	other := ""
+	err := s.await(ctx, func() bool {
+		return !slices.ContainsFunc(p.layers[mounted:], func(l *layer) bool {
+			for _, known := range s.layers { // podman finds a layer by each of these
+				isFound := known.ID == l.ID || known.blob() == l.blob() || known.digest() == l.blob()
+				if isFound && known.isPending() && !(mayRely && known.Author == p.Author) {
+					other = known.Image
+					return true
+				}
+			}
+			return false
+		})
+	})
+	if err != nil {
+		return fmt.Errorf("%w: it shares a layer with %s, which is not verified yet; try again when dockchain fetches shows that as done", transfers.ErrBusy, other)
+	}
+	return nil
+}
+
+// decline notes why an image is pulled as usual.
+func (s *Starter) decline(p *mountPlan, why error) {
+	s.log.Debug("an image does not start early", "image", p.ref, "err", why)
+	text := strings.TrimPrefix(why.Error(), errdefs.ErrNotFound.Error()+": ")
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := s.Now().UTC()
+	s.addHistory(Fetch{Image: p.ref, Manifest: p.manifest, Started: now, Ended: now, Declined: true, Why: text})
+}

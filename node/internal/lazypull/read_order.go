@@ -1,0 +1,133 @@
+package lazypull
+
+import (
+	"context"
+	"encoding/binary"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/kv"
+)
+
+// An order lists the pieces that a start read, as pairs of varints: the number of the layer in its manifest, from 0,
+// and that of the piece. Nobody signs it: a wrong one only has right pieces come in another order.
+const orderKey = "order/"
+
+const (
+	// maxOrderPieces bounds the pieces in an order, and maxOrderBytes its bytes.
+	maxOrderPieces = 2048
+	maxOrderBytes  = maxOrderPieces * 6
+	// startupWindow is how long after podman's pull a read belongs to the start.
+	startupWindow = 30 * time.Second
+	// maxPrefetchBytes bounds the bytes that are fetched because an order says so.
+	maxPrefetchBytes = 512 << 20
+	// maxOrders bounds those kept.
+	maxOrders = 1000
+)
+
+type pieceRef struct{ layer, piece int }
+
+func encodeOrder(all []pieceRef) (b []byte) {
+	for _, p := range all {
+		b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(p.layer)), uint64(p.piece))
+	}
+	return b
+}
+
+// decodeOrder reads as far as an order makes sense.
+func decodeOrder(b []byte) (all []pieceRef) {
+	for len(all) < maxOrderPieces {
+		layer, n := binary.Uvarint(b)
+		if n <= 0 {
+			break
+		}
+		piece, m := binary.Uvarint(b[n:])
+		if m <= 0 || layer > math.MaxUint16 || piece >= 1<<20 {
+			break
+		}
+		all, b = append(all, pieceRef{int(layer), int(piece)}), b[n+m:]
+	}
+	return all
+}
+
+// orderOf is how a start of an image read here. Nobody hears of an image whose release may not be given.
+func (s *Starter) orderOf(manifest digest.Digest) (order []byte, err error) {
+	s.mu.Lock()
+	isComing := s.active[manifest] != nil
+	s.mu.Unlock()
+	if !isComing && !s.Seeder.MayServeBlob(s.ctx, manifest) {
+		return nil, errdefs.ErrNotFound
+	}
+	err = s.Store.Storage().View(func(tx kv.Txn) error {
+		order, err = tx.Get(orderKey + manifest.String())
+		return err
+	})
+	return order, err
+}
+
+// prefetch fetches the pieces that an earlier start read, before the rest.
+func (s *Starter) prefetch(ctx context.Context, st *lazyFetch) {
+	if own, err := s.orderOf(st.state.Manifest); err == nil {
+		st.order = own
+	}
+	var wants []*wantedPiece
+	left := int64(maxPrefetchBytes)
+	for _, p := range decodeOrder(st.order) {
+		i := slices.IndexFunc(st.pending, func(c *pendingLayer) bool { return p.layer < len(st.digests) && c.digest == st.digests[p.layer] })
+		if i < 0 || left < 0 || st.pending[i].layout == nil || p.piece >= st.pending[i].layout.NumPieces() {
+			continue
+		}
+		if w := s.downloader.enqueue(st.pending[i], p.piece, false); w != nil {
+			wants, left = append(wants, w), left-w.layer.layout.PieceLength
+		}
+	}
+	if len(wants) == 0 {
+		return
+	}
+	defer s.Transfers.ReadPriority.BeginRead()()
+	for _, w := range wants {
+		if s.awaitPiece(ctx, w, responseTimeout) != nil {
+			return
+		}
+	}
+}
+
+// recordReads hears which pieces containers read for the first time. The caller holds mu.
+func (s *Starter) recordReads(all []PieceRequest) {
+	for manifest, st := range s.active {
+		before, isRead := len(st.read), false
+		isStarting := s.Now().Sub(st.snapshot().Started) < startupWindow
+		for _, r := range all {
+			isRead = isRead || slices.ContainsFunc(st.pending, func(c *pendingLayer) bool { return c.digest.String() == r.Digest })
+			p := pieceRef{slices.Index(st.digests, digest.Digest(r.Digest)), r.Piece}
+			if isStarting && p.layer >= 0 && p.piece >= 0 && len(st.read) < maxOrderPieces && !slices.Contains(st.read, p) {
+				st.read = append(st.read, p)
+			}
+		}
+		if isRead {
+			st.update(func(f *Fetch) { f.Read = true })
+		}
+		if len(st.read) > before {
+			s.saveOrder(manifest, encodeOrder(st.read))
+		}
+	}
+}
+
+func (s *Starter) saveOrder(manifest digest.Digest, order []byte) {
+	err := s.Store.Storage().Update(func(tx kv.Txn) error {
+		if others := slices.Collect(kv.Keys(tx, orderKey, "")); len(others) >= maxOrders {
+			if err := tx.Delete(orderKey + others[rand.N(len(others))]); err != nil {
+				return err
+			}
+		}
+		return tx.Set(orderKey+manifest.String(), order)
+	})
+	if err != nil {
+		s.log.Debug("the order of a start is not kept", "err", err)
+	}
+}

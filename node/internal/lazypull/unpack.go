@@ -1,0 +1,131 @@
+package lazypull
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/klauspost/compress/gzip"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/gzipat"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// A layer that is a gzip file is mounted as its tar, of which holders give pieces. The rest comes as the gzip file, so
+// that this node holds the image as any other, and is then unpacked into a blob that only podman needs.
+
+// maxSyncUnpackBytes bounds the gzip files that are unpacked while podman waits for a manifest, in bytes.
+const maxSyncUnpackBytes = 1 << 30
+
+var errTarMismatch = fmt.Errorf("%w: it unpacks to other bytes", errIndexMismatch)
+
+// unpack makes sure that the tar of a layer is here, and that it is what its gzip file unpacks to.
+func (s *Starter) unpack(ctx context.Context, m Mount) error {
+	tar := digest.Digest(m.Digest)
+	unlock, err := s.prepareLocks.Lock(ctx, "tar "+m.Digest)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if _, err := s.Blobs.Use(tar); err == nil { // it may have come with another image
+		made, err := s.server.metadataOf(ctx, s, m.blob())
+		if err == nil && made.tar != tar {
+			err = errTarMismatch
+		}
+		return err
+	}
+	release, err := s.Blobs.Reserve(ctx, m.requiredBlobs())
+	if err != nil {
+		return errdefs.SpaceError(err)
+	}
+	defer release()
+	if err = s.inflate(ctx, m); err == nil {
+		s.writeMu.Lock()
+		err = s.Blobs.Adopt(ctx, tar, m.Size)
+		s.writeMu.Unlock()
+	}
+	if _, isDisk := errors.AsType[*os.PathError](err); err != nil && !isDisk && ctx.Err() == nil && !errors.Is(err, blobs.ErrNoSpace) {
+		return fmt.Errorf("%w: %w", errTarMismatch, err)
+	}
+	return errdefs.SpaceError(err)
+}
+
+// inflate writes into the download of the tar, where containers find their pieces meanwhile.
+func (s *Starter) inflate(ctx context.Context, m Mount) error {
+	f, err := s.Blobs.Open(m.blob())
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	defer context.AfterFunc(ctx, func() { _ = f.Close() })()
+	z, err := gzip.NewReader(bufio.NewReaderSize(f, 256<<10))
+	if err != nil {
+		return err
+	}
+	out, err := os.OpenFile(s.Blobs.Partial(digest.Digest(m.Digest)), os.O_WRONLY|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	n, err := io.Copy(out, io.LimitReader(z, m.Size+1))
+	if err == nil && n != m.Size {
+		err = blobs.ErrSizeMismatch
+	}
+	return errors.Join(err, out.Close())
+}
+
+// tarPieceReader gives pieces of the tar of one gzip file.
+type tarPieceReader struct {
+	layer         digest.Digest
+	file, windows *os.File
+	reader        gzipat.Reader
+	layout        *metainfo.Layout
+}
+
+func (u *tarPieceReader) close() {
+	_, _ = u.file.Close(), u.windows.Close() // they were only read
+	*u = tarPieceReader{}
+}
+
+func (u *tarPieceReader) open(s *Starter, layer digest.Digest) error {
+	u.close()
+	made, err := s.server.metadataOf(s.ctx, s, layer)
+	if err != nil {
+		return err
+	}
+	if u.windows, err = os.Open(s.Seeder.TarFile(layer)); err != nil {
+		s.server.dropMetadata(layer) // the user has deleted it
+		return err
+	}
+	if u.file, err = s.Blobs.Open(layer); err != nil {
+		return err
+	}
+	if u.layout, err = metainfo.Parse(made.info); err == nil {
+		u.layer, u.reader = layer, gzipat.Reader{File: u.file, Windows: u.windows, Checkpoints: made.seekPoints}
+	}
+	return err
+}
+
+func (u *tarPieceReader) piece(s *Starter, layer digest.Digest, piece int) ([]byte, error) {
+	if u.layer != layer {
+		if err := u.open(s, layer); err != nil {
+			return nil, err
+		}
+	}
+	if piece < 0 || piece >= u.layout.NumPieces() {
+		return nil, errdefs.ErrNotFound
+	}
+	off, n := u.layout.Extent(piece)
+	b := make([]byte, n)
+	_, err := u.reader.ReadAt(b, off)
+	if err == nil {
+		_, err = u.layout.Verify(piece, bytes.NewReader(b))
+	}
+	return b, err
+}

@@ -1,0 +1,115 @@
+package lazypull
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/layerindex"
+	"github.com/dockchains/dockchain/internal/units"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/peers"
+)
+
+// verifyLocal compares the layers that are here with what their author signed, and gives the others.
+func (s *Starter) verifyLocal(ctx context.Context, all []*layer) (missing []*layer, err error) {
+	packed := int64(0)
+	for _, l := range all {
+		s.mu.Lock()
+		known := s.layers[l.ID]
+		l.Whole = known != nil && known.Whole && known.isSame(l) && s.hasBlob(l.digest(), l.Size)
+		s.mu.Unlock()
+		switch {
+		case l.Whole:
+		case s.hasBlob(l.blob(), l.blobSize()):
+			packed += l.PackedSize
+		default:
+			missing = append(missing, l)
+		}
+	}
+	if packed > maxSyncUnpackBytes {
+		return nil, fmt.Errorf("more than %s of its gzip files are here already", units.Bytes(maxSyncUnpackBytes))
+	}
+	for _, l := range all {
+		if !l.Whole && !slices.Contains(missing, l) {
+			if err := s.verifyLayer(ctx, l.Mount); err != nil {
+				return nil, err
+			}
+			l.Whole = true
+		}
+	}
+	return missing, nil
+}
+
+func (l *layer) isSame(as *layer) bool { return l.Index == as.Index && l.Packed == as.Packed }
+
+var errIndexMismatch = errors.New("the layer has other files than the index that its author signed")
+
+// verifyLayer has the tar of a layer be here whose blob is, and compares it with its index.
+func (s *Starter) verifyLayer(ctx context.Context, m Mount) (err error) {
+	if m.Packed != "" {
+		err = s.unpack(ctx, m)
+	}
+	var found layerMetadata
+	if err == nil {
+		found, err = s.server.metadataOf(ctx, s, digest.Digest(m.Digest))
+	}
+	if err == nil && (digest.FromBytes(found.index).String() != m.Index || found.tar != "") || errors.Is(err, layerindex.ErrUnmountable) {
+		return errIndexMismatch
+	}
+	return err
+}
+
+// watch notices when a layer has become whole, by whichever road.
+func (s *Starter) watch(ctx context.Context, c *pendingLayer) {
+	for !s.finishIfComplete(ctx, c) && s.isPending(c) && peers.Sleep(ctx, 200*time.Millisecond) {
+	}
+}
+
+func (s *Starter) isPending(c *pendingLayer) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.pending[c.digest] == c
+}
+
+// finishIfComplete compares a layer with its index if it is whole, and reports whether that is done.
+func (s *Starter) finishIfComplete(ctx context.Context, c *pendingLayer) bool {
+	if _, err := s.Blobs.Use(c.blob()); err != nil {
+		return false
+	}
+	err := s.rehash(ctx, c)
+	if err == nil {
+		err = s.verifyLayer(ctx, c.Mount)
+	}
+	switch {
+	case err == nil:
+		s.finishLayer(c.digest, "")
+	case errors.Is(err, errIndexMismatch):
+		s.finishLayer(c.digest, err.Error())
+	default: // as on a full disk
+		s.log.Debug("a mounted layer cannot be compared with its index", "digest", c.digest, "err", err)
+		peers.Sleep(ctx, maxBackoff)
+		return false
+	}
+	return true
+}
+
+// rehash removes a layer unless it has its digest. Pieces that were written beside the swarm are known only by what
+// one author signed, and the swarm may have verified others in their place, for another author's image.
+func (s *Starter) rehash(ctx context.Context, c *pendingLayer) error {
+	s.writeMu.Lock() // the last one is written
+	taken := c.received.Load()
+	s.writeMu.Unlock()
+	if _, err := s.Blobs.Stat(c.digest); err != nil || taken == 0 {
+		return nil // a tar is hashed when it is unpacked
+	}
+	err := s.Blobs.Verify(ctx, c.digest)
+	if errors.Is(err, blobs.ErrDigestMismatch) {
+		return errors.Join(errIndexMismatch, s.Blobs.Delete(c.digest))
+	}
+	return err
+}

@@ -1,0 +1,194 @@
+package lazypull
+
+import (
+	"bufio"
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/klauspost/compress/zstd"
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/layerindex"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+)
+
+// A stream for early starts is one beside the swarm (swarm.OpenBeside) that begins with the byte Greeting. Then the
+// taker asks as often as it likes, and the holder answers in the same order. Numbers are big-endian.
+//
+//	question  KIND(1) SHA-256(32) PIECE(4)
+//	answer    FORM(1) LENGTH(4) BYTES
+//
+// FORM is 0 if the holder does not give that, 1 for plain bytes, 2 for a frame of zstd, and 3 for the peer ID of another
+// taker, who has the piece. Of a layer that is a gzip file, all answers are about its tar. Nothing is believed: the
+// author signs the index, and the info dict by which pieces are verified. The order is a hint.
+const StreamMagic = 'e'
+
+// Kinds of questions. A holder answers others with form 0.
+const (
+	opHas   = 'h' // whether it gives a layer: no bytes
+	opInfo  = 'i' // the layer's info dict
+	opIndex = 'x' // its index
+	opPiece = 'p'
+	// opPieceDirect is not answered with another taker.
+	opPieceDirect = 'P'
+	opOrder       = 'o' // the order in which a start of a manifest read its pieces
+)
+
+const (
+	formNone = iota
+	formPlain
+	formCompressed
+	formReferral
+)
+
+// responseTimeout is how long a holder may send nothing while it owes an answer.
+const responseTimeout = 5 * time.Second
+
+const maxPeerID = 64 // bytes
+
+var errNotAvailable = errors.New("no node that can be reached gives it")
+
+type request struct {
+	kind   byte
+	digest digest.Digest
+	piece  uint32
+}
+
+const requestSize = 1 + sha256.Size + 4
+
+func decodeRequest(b []byte) request {
+	return request{b[0], digest.NewDigestFromBytes(digest.SHA256, b[1:1+sha256.Size]), binary.BigEndian.Uint32(b[1+sha256.Size:])}
+}
+
+// stream is the taker's end. One goroutine uses it.
+type stream struct {
+	conn        net.Conn
+	r           *bufio.Reader
+	idleTimeout time.Duration
+	unwatch     func() bool
+}
+
+// openStream opens a stream to a peer, which ends with ctx.
+func (s *Starter) openStream(ctx context.Context, p peer.ID) (*stream, error) {
+	opening, cancel := context.WithTimeout(ctx, responseTimeout)
+	defer cancel()
+	conn, err := s.swarm.OpenBeside(opening, p.String())
+	if err != nil {
+		return nil, err
+	}
+	c := &stream{conn: conn, idleTimeout: responseTimeout, unwatch: context.AfterFunc(ctx, func() { _ = conn.Close() })}
+	c.r = bufio.NewReaderSize(idleTimeoutReader{c}, 64<<10)
+	if _, err := conn.Write([]byte{StreamMagic}); err != nil {
+		return nil, errors.Join(err, c.Close())
+	}
+	return c, nil
+}
+
+// idleTimeoutReader reads from a holder that may be slow, but not silent.
+type idleTimeoutReader struct{ *stream }
+
+func (c idleTimeoutReader) Read(b []byte) (int, error) {
+	if err := c.conn.SetReadDeadline(time.Now().Add(c.idleTimeout)); err != nil {
+		return 0, err
+	}
+	return c.conn.Read(b)
+}
+
+func (c *stream) Close() error {
+	c.unwatch()
+	return c.conn.Close()
+}
+
+func (c *stream) send(all ...request) error {
+	if len(all) == 0 {
+		return nil
+	}
+	b := make([]byte, 0, len(all)*requestSize)
+	for _, q := range all {
+		var sum [sha256.Size]byte
+		if q.digest.Algorithm() == digest.SHA256 { // nobody gives anything for another one
+			_, _ = hex.Decode(sum[:], []byte(q.digest.Encoded()))
+		}
+		b = binary.BigEndian.AppendUint32(append(append(b, q.kind), sum[:]...), q.piece)
+	}
+	if err := c.conn.SetWriteDeadline(time.Now().Add(c.idleTimeout)); err != nil {
+		return err
+	}
+	_, err := c.conn.Write(b)
+	return err
+}
+
+// receive reads the next one, of at most so many bytes.
+func (c *stream) receive(most int) ([]byte, error) { return readResponse(c.r, most) }
+
+func readResponse(r io.Reader, most int) ([]byte, error) {
+	var head [5]byte
+	if _, err := io.ReadFull(r, head[:]); err != nil {
+		return nil, err
+	}
+	form, n := head[0], int64(binary.BigEndian.Uint32(head[1:]))
+	if form > formReferral || form == formReferral && n > maxPeerID || form != formReferral && n > int64(most) || form == formNone && n > 0 {
+		return nil, fmt.Errorf("%w: an answer of form %d with %d bytes", errdefs.ErrMalformed, form, n)
+	}
+	if form == formNone {
+		return nil, errNotAvailable
+	}
+	b := make([]byte, n)
+	if _, err := io.ReadFull(r, b); err != nil || form == formPlain {
+		return b, err
+	}
+	if form == formReferral {
+		to, err := peer.IDFromBytes(b)
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+		}
+		return nil, referral{to}
+	}
+	var frame zstd.Header
+	if err := frame.Decode(b); err != nil || !frame.HasFCS || frame.FrameContentSize > uint64(most) {
+		return nil, fmt.Errorf("%w: an answer does not unpack to at most %d bytes", errdefs.ErrMalformed, most)
+	}
+	b, err := decompressor().DecodeAll(b, make([]byte, 0, frame.FrameContentSize))
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+	}
+	return b, nil
+}
+
+// appendResponse packs the bytes if that makes them shorter.
+func appendResponse(out, b []byte) []byte {
+	const least = 1 << 10 // frames of fewer bytes do not say their size
+	head := len(out)
+	out = append(out, formCompressed, 0, 0, 0, 0)
+	if len(b) >= least {
+		out = compressor().EncodeAll(b, out)
+	}
+	if n := len(out) - head - 5; n == 0 || n >= len(b) {
+		out = append(slices.Grow(out[:head+5], len(b)), b...)
+		out[head] = formPlain
+	}
+	binary.BigEndian.PutUint32(out[head+1:], uint32(len(out)-head-5))
+	return out
+}
+
+// Both are made at their first use, and their options are valid.
+var (
+	compressor = sync.OnceValue(func() *zstd.Encoder {
+		e, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(2), zstd.WithWindowSize(1<<20), zstd.WithEncoderCRC(false))
+		return e
+	})
+	decompressor = sync.OnceValue(func() *zstd.Decoder {
+		d, _ := zstd.NewReader(nil, zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderMaxMemory(layerindex.MaxSize))
+		return d
+	})
+)

@@ -1,0 +1,65 @@
+package nodetest
+
+import (
+	"io"
+	"log/slog"
+	"testing"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/domains"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/reputation"
+)
+
+// DiscardLogger logs nothing.
+var DiscardLogger = slog.New(slog.DiscardHandler)
+
+// Domains are those of an offline node whose directory goes with the test. Its author
+// has begun a log.
+func Domains(t testing.TB) *domains.Domains {
+	t.Helper()
+	s, err := store.Open(t.TempDir(), DiscardLogger)
+	if err != nil {
+		t.Fatal(err)
+	}
+	i, err := index.Create(t.TempDir(), DiscardLogger)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		for _, c := range []io.Closer{i, s} {
+			if err := c.Close(); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+	b, err := blobs.Open(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	me := NewAuthor(t)
+	d := &domains.Domains{
+		Me: &domains.Author{ID: me.ID, Key: me.Key}, Store: s, Blobs: b, Index: i,
+		Ledger: ledger.New(s.Ledgers(), "public"), Reputation: reputation.New(reputation.Config{}),
+	}
+	ImportLog(t, d.Ledger, me)
+	return d
+}
+
+// ImportLog takes over an author's log as it is.
+func ImportLog(t testing.TB, l *ledger.Ledger, a *Author) {
+	t.Helper()
+	head, err := a.Ledger.Head(a.ID)
+	if err != nil {
+		t.Fatal(err)
+	}
+	leaves, err := a.Ledger.Leaves(a.ID, 0, head.Size)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := l.Extend(t.Context(), a.ID, 0, leaves, head.Checkpoint); err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,61 @@
+package retention
+
+import (
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+)
+
+// WalkBlobs tells each blob that a document refers to, with its size, whether or not it
+// is here, and itself. A document that is not here, or is none, refers to nothing;
+// one that cannot be read is an error, for what it refers to must stay.
+func (k *Pinner) WalkBlobs(root digest.Digest, tell func(d digest.Digest, size int64)) error {
+	seen := map[digest.Digest]bool{}
+	var walk func(d digest.Digest, size int64, depth int) error
+	walk = func(d digest.Digest, size int64, depth int) error {
+		if seen[d] || depth > image.MaxDepth {
+			return nil
+		}
+		seen[d] = true
+		have, err := k.Blobs.Stat(d)
+		if errdefs.IsNotFound(err) {
+			tell(d, size)
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		tell(d, have)
+		if have > image.MaxManifest {
+			return nil
+		}
+		b, err := k.Seeder.ReadBlob(d, image.MaxManifest)
+		if err != nil {
+			return err
+		}
+		doc, err := image.Parse("", b)
+		if err != nil {
+			return nil //nolint:nilerr // a layer or a config
+		}
+		for _, m := range doc.Manifests {
+			if err := walk(m.Digest, m.Size, depth+1); err != nil {
+				return err
+			}
+		}
+		leaf := func(l image.Descriptor) {
+			if !seen[l.Digest] && !image.IsForeign(l.MediaType) {
+				seen[l.Digest] = true
+				tell(l.Digest, l.Size)
+			}
+		}
+		if doc.Config != nil {
+			leaf(*doc.Config)
+		}
+		for _, l := range doc.Layers {
+			leaf(l)
+		}
+		return nil
+	}
+	return walk(root, 0, 0)
+}

@@ -1,0 +1,275 @@
+package retention
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// What nobody needs is collected in steps, each of which a crash may follow; the next
+// collection goes on from there.
+//
+//	1  links of the local registry that no manifest needs go, and where it is asked for
+//	   manifests that no tag leads to (registry.Keeper)
+//	2  images that make room for others: the record first, then they are not seeded
+//	   and announced any more
+//	3  files that nothing needs go (blobs.Store.Collect), with downloads given up
+//	4  torrents of what is not here are forgotten
+//
+// What needs a file is found out before the first one goes. Whoever brings or finds
+// one after that is known to the blob store, which looks before each removal.
+
+// partialGrace is how long a download that nobody goes on with stays.
+const partialGrace = 7 * 24 * time.Hour
+
+// CollectRequest asks to remove what nobody needs.
+type CollectRequest struct {
+	DryRun bool `json:"dry_run,omitempty"` // removes nothing, and lists what would be removed
+	// Grace is how long unneeded files stay, in nanoseconds. Nil: as configured.
+	Grace *time.Duration `json:"grace,omitempty"`
+	// Untagged also removes manifests of the local registry that no tag leads to and that are older
+	// than the grace period. False: as configured.
+	Untagged bool `json:"untagged,omitempty"`
+	// To also removes images that may go, until only this many bytes are used. Nil: as the quota
+	// requires.
+	To *int64 `json:"to,omitempty"`
+}
+
+// Collected is the result of a collection.
+type Collected struct {
+	DryRun  bool            `json:"dry_run,omitempty"`
+	Items   []CollectedItem `json:"items"`
+	Freed   int64           `json:"freed"`   // bytes of files
+	Used    int64           `json:"used"`    // bytes used afterwards
+	Quota   int64           `json:"quota"`   // 0: none
+	Images  int             `json:"images"`  // number of images removed to make room
+	Files   int             `json:"files"`   // number of removed files
+	Recent  int64           `json:"recent"`  // bytes that nothing needs, but that arrived too recently to be removed
+	Seconds float64         `json:"seconds"` // how long it took
+}
+
+// CollectedItem is one thing that was removed. The bytes of an image are those that nothing else
+// needs; its files are listed again with theirs.
+type CollectedItem struct {
+	Kind   string `json:"kind"` // image, file, download, upload, link, manifest
+	Name   string `json:"name,omitempty"`
+	Digest string `json:"digest"`
+	Bytes  int64  `json:"bytes"`
+	Why    string `json:"why"`
+}
+
+// collection is one run.
+type collection struct {
+	collector *Collector
+	req       CollectRequest
+	began     time.Time
+	grace     time.Duration
+	wantBytes int64 // bytes wanted at once; 0: nobody waits
+	res       Collected
+}
+
+// Collect removes what nobody needs, and has images give way where there is more
+// than the quota.
+func (collector *Collector) Collect(ctx context.Context, req CollectRequest, report func(transfers.Progress)) (Collected, error) {
+	c := &collection{collector: collector, req: req, grace: collector.Pinner.State.Cfg.Grace}
+	if req.Grace != nil {
+		if *req.Grace < 0 {
+			return Collected{}, fmt.Errorf("%w: the grace period must not be negative", errdefs.ErrBadRequest)
+		}
+		c.grace = *req.Grace
+	}
+	if req.To != nil && *req.To < 0 {
+		return Collected{}, fmt.Errorf("%w: the number of bytes must not be negative", errdefs.ErrBadRequest)
+	}
+	err := c.runExclusive(ctx, transfers.Reporter(report))
+	return c.res, err
+}
+
+// runExclusive runs when no other does.
+func (c *collection) runExclusive(ctx context.Context, report func(transfers.Progress)) error {
+	st := c.collector.disk
+	done, err := st.lock(ctx)
+	if err != nil {
+		return err
+	}
+	defer done()
+	c.began = time.Now()
+	err = c.run(ctx, report)
+	u := c.collector.Blobs.Usage()
+	c.res.DryRun, c.res.Used, c.res.Quota = c.req.DryRun, u.Used(), u.Quota
+	c.res.Seconds = time.Since(c.began).Seconds()
+	if c.res.Items == nil {
+		c.res.Items = []CollectedItem{}
+	}
+	if c.req.DryRun {
+		c.res.Used = max(c.res.Used-c.res.Freed, 0)
+		return err
+	}
+	st.runs.Add(1)
+	st.collected.Add(c.res.Freed)
+	st.evicted.Add(int64(c.res.Images))
+	st.mu.Lock()
+	st.lastRun = c.collector.Now().UTC()
+	st.mu.Unlock()
+	if c.res.Freed > 0 || err != nil {
+		c.collector.log.Info("removed unneeded files", "images", c.res.Images, "files", c.res.Files, "bytes", c.res.Freed, "elapsed", time.Since(c.began), "err", err)
+	}
+	return err
+}
+
+func (c *collection) add(i CollectedItem) { c.res.Items = append(c.res.Items, i) }
+
+func (c *collection) run(ctx context.Context, report func(transfers.Progress)) error {
+	report(transfers.Progress{Step: "look"})
+	// What is relied on now stays, also when it is no longer by the time the files go.
+	began := c.collector.Blobs.Cutoff(c.began)
+	before := c.collector.Blobs.Cutoff(c.cutoff(c.grace))
+	sweep := Sweep{Before: before, DryRun: c.req.DryRun, Untagged: c.req.Untagged || c.collector.Pinner.State.Cfg.Untagged}
+	s, err := c.collector.buildLiveSet(ctx, sweep, c.add)
+	if err != nil {
+		return err
+	}
+	c.dropStale(s)
+	target, pressed := c.target()
+	if pressed { // what fetches left behind goes before images do
+		before = began
+	}
+	if err := c.evictTo(ctx, s, before, target, pressed); err != nil {
+		return err
+	}
+	needed := s.needed()
+	report(transfers.Progress{Step: "remove"})
+	file := func(kind, why string) func(d digest.Digest, size int64) {
+		return func(d digest.Digest, size int64) {
+			c.res.Files++
+			c.res.Freed += size
+			c.add(CollectedItem{Kind: kind, Digest: d.String(), Bytes: size, Why: why})
+			report(transfers.Progress{Step: "remove", Done: c.res.Freed})
+		}
+	}
+	went := file("file", "nothing needs it")
+	err = c.collector.Blobs.Collect(before, c.req.DryRun, func(d digest.Digest) bool {
+		if size, err := c.collector.Blobs.Stat(d); err == nil && !needed[d] {
+			c.res.Recent += size
+		}
+		return needed[d]
+	}, func(d digest.Digest, size int64) {
+		c.res.Recent -= size
+		went(d, size)
+	})
+	left := c.cutoff(partialGrace)
+	if pressed || c.req.Grace != nil {
+		left = before
+	}
+	err = errors.Join(err, c.collector.Blobs.CollectPartials(left, c.req.DryRun, file("download", "it was abandoned")))
+	if pressed || c.req.Grace != nil { // else they stay for as long as the registry has it
+		upload := file("upload", "it was abandoned")
+		err = errors.Join(err, c.collector.Blobs.CollectUploads(c.uploadCutoff(before), c.req.DryRun, func(_ string, size int64) { upload("", size) }))
+	}
+	if c.req.DryRun {
+		return errdefs.SpaceError(err)
+	}
+	return errdefs.SpaceError(errors.Join(err, c.pruneTorrents(needed), c.collector.Seeder.PruneNames()))
+}
+
+// cutoff is so long before this run. Where nobody said how long, a clock that jumped ahead makes nothing
+// older.
+func (c *collection) cutoff(d time.Duration) time.Time {
+	if c.req.Grace == nil {
+		d += c.collector.Doubt()
+	}
+	return c.began.Add(-d)
+}
+
+// uploadCutoff is since when nothing must have come to an upload that goes. Between two
+// pieces of one nobody writes to it, so that it is let be for a moment where nobody said
+// how long.
+func (c *collection) uploadCutoff(before time.Time) time.Time {
+	if c.req.Grace != nil {
+		return before
+	}
+	return before.Add(-c.collector.Pinner.State.Cfg.Settle)
+}
+
+// target is how many bytes may be used afterwards; pressed tells that it is fewer
+// than are.
+func (c *collection) target() (bytes int64, pressed bool) {
+	u := c.collector.Blobs.Usage()
+	used := u.Used()
+	bytes = used
+	if c.req.To != nil {
+		bytes = min(bytes, *c.req.To)
+	}
+	if u.Quota > 0 && used > u.Quota {
+		bytes = min(bytes, u.Quota-u.Quota/lowWater)
+	}
+	if u.Disk > 0 && u.Free < u.KeepFree {
+		bytes = min(bytes, used-(u.KeepFree-u.Free))
+	}
+	if c.wantBytes > 0 {
+		bytes = min(bytes, used-c.wantBytes-u.Quota/lowWater)
+	}
+	return max(bytes, 0), bytes < used
+}
+
+// dropStale forgets records of images that are not here whole and that nobody
+// pinned: they can be fetched again.
+func (c *collection) dropStale(s *liveSet) {
+	for _, rec := range s.stale {
+		if !c.collector.Blobs.IsIdle(rec.Root.Digest, c.began) {
+			continue // it is just being held
+		}
+		c.add(CollectedItem{Kind: "image", Digest: rec.Root.Digest.String(), Why: "it is incomplete"})
+		if c.req.DryRun {
+			continue
+		}
+		if err := c.collector.Store.DeleteHeld(rec.Infohash); err != nil {
+			c.collector.log.Warn("cannot remove the record of an incomplete image", "digest", rec.Root.Digest, "err", err)
+		} else if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil {
+			c.collector.Seeder.Inventory.SetLost(ih, false)
+		}
+	}
+}
+
+// pruneTorrents forgets the torrents of layers that are not here and of images that
+// are not held, and ends their being seeded and announced.
+func (c *collection) pruneTorrents(needed map[digest.Digest]bool) error {
+	x := c.collector
+	all, err := x.Store.AllTorrents()
+	if err != nil {
+		return err
+	}
+	var going []store.Torrent
+	for _, t := range all {
+		ih, err := metainfo.ParseInfohash(t.Infohash)
+		if err != nil || needed[t.Digest] || !x.Blobs.IsIdle(t.Digest, c.began) {
+			continue
+		}
+		if _, held := x.Seeder.Inventory.Get(ih); held {
+			continue
+		}
+		if _, err := x.Blobs.Stat(t.Digest); err == nil {
+			continue // it is to be collected another time
+		}
+		going = append(going, t)
+		if x.Net != nil && t.Kind == store.LayerTorrent {
+			x.Net.StopProvide(peers.BlobKey(t.Digest))
+		}
+		if x.Seeder.Swarm != nil {
+			x.Seeder.Swarm.Unseed(ih)
+		}
+	}
+	if err := x.Store.DeleteTorrents(going...); err != nil {
+		return fmt.Errorf("forgetting torrents: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,193 @@
+package retention
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/upstream"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/typed"
+)
+
+const (
+	maxReason = 500 // characters
+	// maxParts keeps the record of a block within one transaction.
+	maxParts = 16_000
+)
+
+// BlockRequest takes something down.
+type BlockRequest struct {
+	// Target is an image (a name with a tag, a digest or a magnet link), a repository or an author.
+	Target string `json:"target"`
+	Reason string `json:"reason"` // one line of at most 500 characters, which guests can read
+}
+
+// Blocks lists what is blocked, the newest first.
+func (collector *Collector) Blocks(context.Context) (all []authorlog.Block, _ error) {
+	for _, r := range collector.Validator.Blocks.All() {
+		all = append(all, r.Block)
+	}
+	return all, nil
+}
+
+// Block has the node neither give nor fetch something. When it returns, the swarm has dropped it too.
+func (collector *Collector) Block(ctx context.Context, req BlockRequest) (authorlog.Block, error) {
+	reason := strings.Join(strings.Fields(req.Reason), " ")
+	isHidden := func(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
+	if reason == "" || !utf8.ValidString(reason) || utf8.RuneCountInString(reason) > maxReason || strings.ContainsFunc(reason, isHidden) {
+		return authorlog.Block{}, fmt.Errorf("%w: a block needs a reason, as plain text of at most %d characters", errdefs.ErrBadRequest, maxReason)
+	}
+	r, err := collector.resolveBlock(ctx, typed.Word(req.Target))
+	if err != nil {
+		return authorlog.Block{}, err
+	}
+	r.Reason, r.Since = reason, collector.Now().UTC()
+	if err := collector.Validator.Blocks.Put(r); err != nil {
+		return authorlog.Block{}, fmt.Errorf("saving the block: %w", err)
+	}
+	collector.Seeder.WithdrawBlocked(context.WithoutCancel(ctx))
+	collector.log.Info("blocked", "kind", r.Kind, "id", r.ID)
+	return r.Block, nil
+}
+
+// Unblock ends a block: the one that is listed so, or else the one that Block would make of the target.
+func (collector *Collector) Unblock(ctx context.Context, target string) (authorlog.Block, error) {
+	all := collector.Validator.Blocks.All()
+	target = typed.Word(target)
+	i := slices.IndexFunc(all, func(r authorlog.BlockRecord) bool { return r.Name == target || r.ID == target })
+	if begins, ok := image.BareDigest(target); ok && i < 0 {
+		i = slices.IndexFunc(all, func(r authorlog.BlockRecord) bool {
+			return r.Kind == authorlog.BlockedImage && strings.Contains(r.ID, begins)
+		})
+	}
+	if i < 0 {
+		meant, err := collector.resolveBlock(ctx, target)
+		if err != nil && !errdefs.IsNoRelease(err) {
+			return authorlog.Block{}, err
+		}
+		i = slices.IndexFunc(all, func(r authorlog.BlockRecord) bool {
+			return err == nil && (r.ID == meant.ID || slices.Contains(r.Also, meant.ID))
+		})
+	}
+	if i < 0 {
+		return authorlog.Block{}, fmt.Errorf("%w: there is no block of %.200q", errdefs.ErrNotFound, target)
+	}
+	if err := collector.Validator.Blocks.Delete(all[i].ID); err != nil {
+		return authorlog.Block{}, fmt.Errorf("ending the block: %w", err)
+	}
+	return all[i].Block, nil
+}
+
+// resolveBlock finds what a text means. Without a tag, a name is the whole repository.
+func (collector *Collector) resolveBlock(ctx context.Context, text string) (r authorlog.BlockRecord, err error) {
+	text = strings.TrimSuffix(text, "/*")
+	_, isDigest := image.BareDigest(text)
+	switch last := text[strings.LastIndexByte(text, '/')+1:]; {
+	case text == "":
+		return r, fmt.Errorf("%w: name an image, a repository or an author", errdefs.ErrBadRequest)
+	case isDigest || metainfo.IsMagnet(text) || strings.ContainsAny(last, ":@"):
+		return collector.resolveImageBlock(ctx, text)
+	case last == text:
+		author, err := collector.Catalog.ResolveAuthor(text)
+		r.Block = authorlog.Block{Kind: authorlog.BlockedAuthor, ID: string(author), Name: collector.Catalog.NameOf(author)}
+		return r, err
+	case collector.Puller.IsThirdParty(text):
+		return collector.resolveThirdPartyBlock(text)
+	}
+	t, err := collector.Catalog.MovedTarget(text)
+	if err != nil {
+		return r, err
+	}
+	r.Block = authorlog.Block{Kind: authorlog.BlockedRepository, ID: authorlog.RepoName(t), Name: collector.Catalog.NameOf(t.Author) + "/" + t.Ref.Repo}
+	for _, m := range t.Moved {
+		if m.Accept > 0 {
+			r.Also = append(r.Also, m.From+"/"+t.Ref.Repo)
+		}
+	}
+	return r, nil
+}
+
+func (collector *Collector) resolveThirdPartyBlock(text string) (r authorlog.BlockRecord, err error) {
+	ref, err := upstream.ParseRef(text)
+	if err != nil {
+		return r, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	r.Block = authorlog.Block{Kind: authorlog.BlockedRepository, ID: ref.Repository(), Name: ref.Repository()}
+	all, err := collector.pulledImages()
+	if err != nil {
+		return r, err
+	}
+	var roots []digest.Digest
+	for _, p := range all {
+		if of, err := upstream.ParseRef(p.name); err == nil && of.Repository() == r.ID {
+			roots = append(roots, p.root)
+		}
+	}
+	r.Parts, err = collector.filesOf(roots...)
+	return r, err
+}
+
+func (collector *Collector) resolveImageBlock(ctx context.Context, text string) (r authorlog.BlockRecord, err error) {
+	r.Block = authorlog.Block{Kind: authorlog.BlockedImage, Name: text}
+	if m, err := metainfo.ParseMagnet(text); err == nil {
+		r.ID = m.Infohash.String()
+		r.Name, r.Also = metainfo.Magnet{Infohash: m.Infohash}.String(), []string{r.ID}
+	}
+	root, err := collector.resolveBlockRoot(ctx, text)
+	if root == "" {
+		if r.ID != "" { // a link that nobody here has heard of
+			err = nil
+		}
+		return r, err
+	}
+	r.ID = root.String()
+	r.Parts, err = collector.filesOf(root)
+	return r, err
+}
+
+// resolveBlockRoot finds the digest of an image by what is here. It asks nobody.
+func (collector *Collector) resolveBlockRoot(ctx context.Context, text string) (digest.Digest, error) {
+	if d, ok := image.MeantDigest(text[strings.LastIndexByte(text, '@')+1:]); ok {
+		return d, nil
+	}
+	if t, err := collector.Catalog.MovedTarget(text); err == nil {
+		if records, err := collector.Catalog.LocalRecords(ctx, t); err != nil {
+			return "", err
+		} else if len(records) > 0 {
+			return records[0].Digest, nil
+		}
+	}
+	c, err := collector.find(ctx, text)
+	switch {
+	case err != nil:
+		return "", err
+	case len(c.pulled) > 0: // the whole index, also where one platform of it is shared
+		return c.pulled[0].root, nil
+	case !c.isEmpty():
+		return c.root(), nil
+	}
+	return "", fmt.Errorf("%w: this node does not know which image %.200q is; block its digest, or the repository without a tag", errdefs.ErrNotFound, text)
+}
+
+func (collector *Collector) filesOf(roots ...digest.Digest) ([]digest.Digest, error) {
+	files := map[digest.Digest]bool{}
+	for _, root := range roots {
+		if err := collector.Pinner.WalkBlobs(root, func(d digest.Digest, _ int64) { files[d] = true }); err != nil {
+			return nil, fmt.Errorf("reading %s: %w", root, err)
+		}
+	}
+	if len(files) > maxParts {
+		return nil, fmt.Errorf("%w: it has more than %d files here; remove images with dockchain rm first", errdefs.ErrBadRequest, maxParts)
+	}
+	return slices.Sorted(maps.Keys(files)), nil
+}

@@ -1,0 +1,82 @@
+package retention
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger"
+)
+
+// RevokedImage is an image on this node that its author revoked.
+type RevokedImage struct {
+	Ref    string `json:"ref"`
+	Digest string `json:"digest"`
+	Reason string `json:"reason"` // written as the end of a sentence
+}
+
+// maxRevoked bounds those that are told of.
+const maxRevoked = 100
+
+// revokedCache is kept for a moment where it takes long to make.
+type revokedCache struct {
+	mu      sync.Mutex
+	all     []RevokedImage
+	expires time.Time // until then
+}
+
+// Revoked are the images that are here and that their authors take back, the first of them by name.
+func (collector *Collector) Revoked(ctx context.Context) ([]RevokedImage, error) {
+	l := &collector.disk.revoked
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	began := time.Now()
+	if began.Before(l.expires) {
+		return l.all, nil
+	}
+	all := []RevokedImage{}
+	for _, held := range collector.Seeder.Inventory.All() {
+		ref, why, err := collector.revocationOf(ctx, held.Record.Infohash)
+		if err != nil {
+			return nil, fmt.Errorf("looking for revoked images: %w", err)
+		}
+		if why != "" {
+			all = append(all, RevokedImage{ref, held.Record.Root.Digest.String(), why})
+		}
+	}
+	slices.SortFunc(all, func(a, b RevokedImage) int { return cmp.Compare(a.Ref, b.Ref) })
+	l.all, l.expires = all[:min(len(all), maxRevoked)], time.Now().Add(cacheTTLFactor*time.Since(began))
+	return l.all, nil
+}
+
+// revocationOf is why an author takes back all that it released of an image, and its name there; "" where
+// none does.
+func (collector *Collector) revocationOf(ctx context.Context, infohash string) (ref, why string, err error) {
+	places, err := collector.Store.ReleasesOf(infohash)
+	if err != nil {
+		return "", "", err
+	}
+	stand, refs := map[ledger.AuthorID]bool{}, map[ledger.AuthorID][2]string{}
+	var authors []ledger.AuthorID
+	for _, at := range places {
+		rec, err := collector.Catalog.RecordAt(ctx, at)
+		if err != nil {
+			return "", "", err
+		}
+		if rec.Revoked == "" {
+			stand[at.Author] = true
+			continue
+		}
+		authors = append(authors, at.Author)
+		refs[at.Author] = [2]string{collector.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag), rec.Revoked}
+	}
+	for _, author := range authors {
+		if !stand[author] {
+			return refs[author][0], refs[author][1], nil
+		}
+	}
+	return "", "", nil
+}

@@ -1,0 +1,80 @@
+package retention
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+const (
+	// unpinnedCountsPerRound is how many images that may give way are counted in one round,
+	// once the quota is nearly used up, those first that were unused the longest.
+	unpinnedCountsPerRound = 16
+)
+
+// runReplication looks after pinned images until ctx ends: what was lost of them is
+// fetched again, their holders are counted, and where there are too few it is done
+// more often, they are announced anew and others are asked to hold them too.
+func (collector *Collector) runReplication(ctx context.Context) {
+	cfg := collector.Pinner.State.Cfg
+	tries := map[metainfo.Infohash]int{}
+	next := map[digest.Digest]time.Time{}
+	wait := min(time.Second, cfg.CheckEvery)
+	for {
+		timer := time.NewTimer(wait)
+		select {
+		case <-ctx.Done():
+			timer.Stop()
+			return
+		case <-collector.Pinner.State.Pins.Changed:
+			timer.Stop()
+		case <-timer.C:
+		}
+		collector.Pinner.SyncFollowed(ctx)
+		for _, rec := range collector.Pinner.State.Pins.List() {
+			if ctx.Err() != nil {
+				return
+			}
+			if time.Now().Before(next[rec.Digest]) {
+				continue
+			}
+			every := cfg.CheckEvery
+			if collector.Pinner.MaintainPin(ctx, rec, tries) {
+				every /= ScarceSpeedup
+			}
+			next[rec.Digest] = time.Now().Add(every)
+		}
+		collector.countUnpinned(ctx)
+		wait = max(cfg.CheckEvery/ScarceSpeedup, 10*time.Millisecond)
+	}
+}
+
+// countUnpinned counts the holders of those images that give way first, when that is
+// near.
+func (collector *Collector) countUnpinned(ctx context.Context) {
+	u := collector.Blobs.Usage()
+	if (u.Quota == 0 || u.Used() < u.Quota/10*8) && (u.Free == 0 || u.Free > 2*u.KeepFree) {
+		return
+	}
+	s := newLiveSet()
+	s.brief = true
+	if err := collector.markLocalImages(ctx, s); err != nil {
+		collector.log.Warn("cannot count the holders of images", "err", err)
+		return
+	}
+	s.images = slices.DeleteFunc(s.images, (*storedImage).isProtected)
+	slices.SortFunc(s.images, func(a, b *storedImage) int { return a.lastUsed.Compare(b.lastUsed) })
+	for _, v := range s.images[:min(len(s.images), unpinnedCountsPerRound)] {
+		ih, err := metainfo.ParseInfohash(v.infohash)
+		if err != nil || ctx.Err() != nil {
+			continue
+		}
+		if c, known := collector.Pinner.State.Counts.Get(ih); !known || collector.Now().Sub(c.At) > collector.Pinner.State.Cfg.CheckEvery {
+			collector.Pinner.CountHolders(ctx, ih, v.root)
+		}
+	}
+}

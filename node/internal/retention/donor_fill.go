@@ -1,0 +1,242 @@
+package retention
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/peers"
+
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+const (
+	// countsPerRound is of how many images the holders are counted in one round, and brought how many come.
+	countsPerRound, fetchesPerRound = 32, 4
+	// recountsPerRound is of how many held images the holders are counted again in one, where the room is full.
+	recountsPerRound = 8
+	// busyPollInterval is how often it is looked whether somebody here wants something else.
+	busyPollInterval = time.Second
+	// donorIdleTimeout is how long an image may make no progress.
+	donorIdleTimeout = time.Minute
+	// headroom is how much is left free of what others here may want, as a part of what is used.
+	headroom = 10
+)
+
+// awaitRound waits for the next round, as long as between two counts of holders.
+func (l *Donor) awaitRound(ctx context.Context) bool {
+	return peers.Sleep(ctx, l.Pinner.State.Cfg.CheckEvery)
+}
+
+// prune lets go of what is taken back or refused by now, and of what is more than the room, the
+// images first that the most others hold.
+func (l *Donor) prune(ctx context.Context) {
+	held := l.all()
+	order := slices.SortedFunc(maps.Keys(held), func(a, b metainfo.Infohash) int {
+		i, _ := l.Pinner.State.Counts.Of(a)
+		j, _ := l.Pinner.State.Counts.Of(b)
+		return cmp.Or(cmp.Compare(j, i), cmp.Compare(a.String(), b.String()))
+	})
+	_, used := l.Usage()
+	for _, ih := range order {
+		if ctx.Err() != nil {
+			return
+		}
+		_, here := l.Seeder.Inventory.Complete(ih)
+		if here && used <= l.capacity() && l.Seeder.Validator.MayServe(ctx, ih) && l.isAllowed(ctx, ih) {
+			continue
+		}
+		if ctx.Err() != nil {
+			return
+		}
+		if err := images.Unregister(ctx, l.Seeder, ih); err != nil {
+			l.log.Warn("cannot remove an image held for everybody", "infohash", ih, "err", err)
+			continue
+		}
+		l.Forget(ih)
+		used -= held[ih].Size
+	}
+}
+
+// isAllowed asks the user's rules about an image that is here.
+func (l *Donor) isAllowed(ctx context.Context, ih metainfo.Infohash) bool {
+	sharers, _, err := l.Catalog.Shares.Of(ih.String())
+	if err != nil || len(sharers) == 0 {
+		return false
+	}
+	s := sharers[0]
+	_, err = l.Approver.CheckRelease(s.Name())(ctx, "", s.Registry+"/"+s.Repo, s.Image.Digest, s.Root().Digest)
+	return err == nil || ctx.Err() != nil
+}
+
+// fill brings a few images that few hold.
+func (l *Donor) fill(ctx context.Context) {
+	held, wanted := l.all(), l.candidates(ctx)
+	chosen, as := chooseCandidates(wanted, slices.Collect(maps.Values(held)), l.capacity())
+	if len(chosen) == 0 {
+		l.evictReplicated(ctx, held, wanted)
+	}
+	for i, c := range chosen[:min(len(chosen), fetchesPerRound)] {
+		if !l.awaitIdle(ctx) {
+			return
+		}
+		if !l.fits(c.size) {
+			continue
+		}
+		if err := l.fetchWhileIdle(ctx, c, as[i]); err != nil && ctx.Err() == nil {
+			l.log.Debug("image is not held for everybody", "infohash", c.infohash, "err", err)
+		}
+	}
+}
+
+// evictReplicated lets go of an image that enough others hold by now, where a rarer one has no room. The
+// next round brings that.
+func (l *Donor) evictReplicated(ctx context.Context, held map[metainfo.Infohash]donation, wanted []candidate) {
+	oldest := slices.SortedFunc(maps.Keys(held), func(a, b metainfo.Infohash) int {
+		i, _ := l.Pinner.State.Counts.Get(a)
+		j, _ := l.Pinner.State.Counts.Get(b)
+		return cmp.Or(i.At.Compare(j.At), cmp.Compare(a.String(), b.String()))
+	})
+	for _, ih := range oldest[:min(len(oldest), recountsPerRound)] {
+		without := maps.Clone(held)
+		delete(without, ih)
+		if chosen, _ := chooseCandidates(wanted, slices.Collect(maps.Values(without)), l.capacity()); len(chosen) == 0 {
+			continue
+		}
+		hold, here := l.Seeder.Inventory.Complete(ih)
+		if !here || len(l.Pinner.CountHolders(ctx, ih, hold.Record.Root.Digest).Peers) < enoughHolders || ctx.Err() != nil {
+			continue
+		}
+		if err := images.Unregister(ctx, l.Seeder, ih); err != nil {
+			l.log.Warn("cannot remove an image held for everybody", "infohash", ih, "err", err)
+			continue
+		}
+		l.Forget(ih)
+		return
+	}
+}
+
+// candidates are shared images that are not here, with their holders: of too many those that come
+// first in an order of this node's own, whom this user trusts before all others.
+func (l *Donor) candidates(ctx context.Context) []candidate {
+	var all []candidate
+	err := l.Store.SharedImages(enoughHolders, func(infohash string, by []ledger.AuthorID) {
+		ih, err := metainfo.ParseInfohash(infohash)
+		if err != nil {
+			return
+		}
+		if _, here := l.Seeder.Inventory.Complete(ih); here || l.Seeder.IsRemoved(infohash) {
+			return
+		}
+		place := sha256.Sum256([]byte(infohash + string(l.Net.ID())))
+		c := candidate{infohash: ih, orderKey: place[:]}
+		for _, a := range by {
+			if trusted, err := l.Catalog.Trusts(a); err == nil && trusted {
+				c.trusted = append(c.trusted, a)
+			}
+		}
+		if len(c.trusted) > 0 || len(by) >= minSponsors {
+			all = append(all, c)
+		}
+	})
+	if err != nil {
+		l.log.Warn("cannot read what others share", "err", err)
+	}
+	slices.SortFunc(all, func(a, b candidate) int {
+		return cmp.Or(cmp.Compare(min(len(b.trusted), 1), min(len(a.trusted), 1)), slices.Compare(a.orderKey, b.orderKey))
+	})
+	var out []candidate
+	for _, c := range all {
+		if len(out) == countsPerRound || ctx.Err() != nil {
+			break
+		}
+		if l.describe(ctx, &c) {
+			out = append(out, c)
+		}
+	}
+	return out
+}
+
+// describe finds out who shares an image as far as that stands, and who has it.
+func (l *Donor) describe(ctx context.Context, c *candidate) bool {
+	sharers, _, err := l.Catalog.Shares.Of(c.infohash.String())
+	if err != nil || len(sharers) == 0 {
+		return false
+	}
+	c.trusted, c.untrusted = nil, nil
+	for _, s := range sharers {
+		if s.Trusted {
+			c.trusted = append(c.trusted, s.Author)
+		} else {
+			c.untrusted = append(c.untrusted, s.Author)
+		}
+	}
+	c.size = sharers[0].Size
+	if len(c.trusted) == 0 && len(c.untrusted) < minSponsors || c.size > l.capacity() {
+		return false
+	}
+	n := l.Pinner.CountHolders(ctx, c.infohash, sharers[0].Image.Digest)
+	c.holders = len(n.Peers)
+	for _, p := range l.Net.PeerInfos() {
+		if !slices.Contains(n.Peers, p.ID) {
+			continue
+		}
+		for _, addr := range p.Status.Addrs {
+			if of := subnetOf(addr); of != "" && !slices.Contains(c.subnets, of) {
+				c.subnets = append(c.subnets, of)
+				break
+			}
+		}
+	}
+	return true
+}
+
+// fits reports whether there is room without anything else giving way.
+func (l *Donor) fits(size int64) bool {
+	u := l.Blobs.Usage()
+	free := func(most, used int64) bool { return most-used-most/headroom >= size }
+	return (u.Quota == 0 || free(u.Quota, u.Used())) && (u.Free == 0 || u.Free-u.KeepFree-u.KeepFree/headroom >= size)
+}
+
+// errBusy: somebody here wants something else.
+var errBusy = errors.New("something else is wanted here")
+
+// fetchWhileIdle fetches an image as long as nothing else is fetched or pulled. What came by then stays, and
+// the next round goes on with it. It is noted before, so that what a crash leaves counts as held so.
+func (l *Donor) fetchWhileIdle(ctx context.Context, c candidate, r donation) error {
+	r.At = l.Now().UTC().Truncate(time.Second)
+	if err := l.save(c.infohash, r); err != nil {
+		return err
+	}
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	go func() {
+		for peers.Sleep(ctx, busyPollInterval) {
+			if l.Transfers.IsBusy(1) {
+				stop(errBusy)
+			}
+		}
+	}()
+	target := metainfo.Magnet{Infohash: c.infohash}.String()
+	_, err := l.Sharer.FetchApproved(ctx, images.FetchRequest{Target: target, Timeout: donorIdleTimeout, Behind: true}, l.Approver.CheckRelease(target), nil)
+	if err != nil {
+		l.Forget(c.infohash)
+	}
+	return err
+}
+
+// awaitIdle waits until nothing is fetched or pulled here.
+func (l *Donor) awaitIdle(ctx context.Context) bool {
+	for l.Transfers.IsBusy(0) || l.IsPaused() {
+		if !peers.Sleep(ctx, busyPollInterval) {
+			return false
+		}
+	}
+	return ctx.Err() == nil
+}

@@ -1,0 +1,273 @@
+package retention
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/peers"
+
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+const (
+	// lowWater: when images give way, a part of this many of the quota is left
+	// empty, so that the next fetch does not begin with it again.
+	lowWater = 10
+	// reclaimCooldown is how long it is not tried again to make room where none can be had.
+	reclaimCooldown = 10 * time.Second
+)
+
+// evictReplicated has images go until no more bytes are used than target, those first that
+// are missed least. Where somebody waits for room that cannot be made, none go.
+func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, target int64, pressed bool) error {
+	if !pressed {
+		return nil
+	}
+	p, err := c.newPlan(s, before)
+	if err != nil {
+		return err
+	}
+	victims := p.choose(s.images, c.collector.Pinner.State.Cfg.KeepSeeders, c.collector.Now(), c.evictionCutoff(), target)
+	if c.wantBytes > 0 && p.used > c.collector.Blobs.Usage().Used()-c.wantBytes {
+		return nil
+	}
+	for _, v := range victims {
+		if !c.req.DryRun && !c.collector.evict(ctx, v, c.evictionCutoff()) {
+			continue
+		}
+		c.res.Images++
+		c.add(CollectedItem{Kind: "image", Name: v.name, Digest: v.root.String(), Bytes: p.frees[v], Why: c.evictionReason(v)})
+		s.images = slices.DeleteFunc(s.images, func(u *storedImage) bool { return u == v })
+	}
+	return nil
+}
+
+// evictionCutoff is since when an image must not have been used to give way.
+func (c *collection) evictionCutoff() time.Time {
+	age := max(time.Since(c.collector.Blobs.Oldest()), c.collector.Pinner.State.Cfg.Settle)
+	return c.collector.Certain().Add(-age)
+}
+
+func (c *collection) evictionReason(u *storedImage) string {
+	var parts []string
+	if u.refused {
+		parts = append(parts, "none of its releases is accepted any more")
+	}
+	parts = append(parts, u.reason, "last used "+u.lastUsed.UTC().Format(time.RFC3339))
+	if u.counted {
+		parts = append(parts, fmt.Sprintf("%d others have it", u.holders))
+	}
+	return strings.Join(parts, ", ")
+}
+
+// evictionPlan is what goes if certain images go.
+type evictionPlan struct {
+	sizes    map[digest.Digest]int64 // of the files that are here
+	refCount map[digest.Digest]int   // how many need them
+	used     int64                   // bytes, as far as is decided
+	frees    map[*storedImage]int64
+}
+
+// newPlan counts what is used when what nothing needs is gone.
+func (c *collection) newPlan(s *liveSet, before time.Time) (*evictionPlan, error) {
+	p := &evictionPlan{sizes: map[digest.Digest]int64{}, refCount: map[digest.Digest]int{}, frees: map[*storedImage]int64{}, used: c.collector.Blobs.Usage().Used()}
+	for _, set := range []map[digest.Digest]bool{s.registry, s.loose} {
+		for d := range set {
+			p.refCount[d]++
+		}
+	}
+	for _, u := range s.images {
+		for _, d := range u.files {
+			p.refCount[d]++
+		}
+	}
+	err := c.collector.Blobs.Walk(func(d digest.Digest, size int64) error {
+		p.sizes[d] = size
+		if p.refCount[d] == 0 && c.collector.Blobs.IsIdle(d, before) {
+			p.used -= size
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	err = c.collector.Blobs.CollectPartials(before, true, func(_ digest.Digest, size int64) { p.used -= size })
+	return p, errors.Join(err, c.collector.Blobs.CollectUploads(c.uploadCutoff(before), true, func(_ string, size int64) { p.used -= size }))
+}
+
+// choose picks the images that go: of those that may, and that nobody used since
+// settled, first what is not accepted any more, then what has holders enough, those
+// that were unused the longest and that the most others hold; what has too few
+// holders last.
+func (p *evictionPlan) choose(units []*storedImage, keep int, now, settled time.Time, target int64) []*storedImage {
+	var may []*storedImage
+	for _, u := range units {
+		if !u.isProtected() && u.lastUsed.Before(settled) {
+			may = append(may, u)
+		}
+	}
+	slices.SortStableFunc(may, func(a, b *storedImage) int {
+		return cmp.Or(
+			cmp.Compare(a.evictionClass(keep), b.evictionClass(keep)),
+			cmp.Compare(b.evictionScore(now), a.evictionScore(now)),
+			cmp.Compare(a.root, b.root),
+		)
+	})
+	var out []*storedImage
+	for _, u := range may {
+		if p.used <= target {
+			break
+		}
+		freed := int64(0)
+		for _, d := range u.files {
+			if p.refCount[d]--; p.refCount[d] == 0 {
+				freed += p.sizes[d]
+			}
+		}
+		p.frees[u] = freed
+		p.used -= freed
+		out = append(out, u)
+	}
+	return out
+}
+
+// evictionClass is which images go before others, whatever their age.
+func (u *storedImage) evictionClass(keep int) int {
+	switch {
+	case u.refused, u.reason == donatedImage:
+		return 0
+	case keep > 0 && u.reason != upstreamImage && u.holders < keep:
+		return 2
+	}
+	return 1
+}
+
+// evictionScore grows with the time that an image was not used and with the number of those
+// who have it too. The registry that it came from is one of them.
+func (u *storedImage) evictionScore(now time.Time) float64 {
+	holders := float64(u.holders)
+	if u.reason == upstreamImage {
+		holders++
+	}
+	return math.Max(now.Sub(u.lastUsed).Seconds(), 0) * (1 + holders)
+}
+
+// evict gives an image up, unless somebody used it since settled or pinned it. What
+// a crash in it leaves, the next collection finds.
+func (collector *Collector) evict(ctx context.Context, u *storedImage, settled time.Time) bool {
+	if collector.Pinner.IsPinned(u.root) {
+		return false
+	}
+	var err error
+	if u.infohash == "" {
+		err = collector.evictUpstream(u, settled)
+	} else {
+		err = collector.evictLocal(ctx, u, settled)
+	}
+	if err != nil {
+		if !errors.Is(err, errInUse) {
+			collector.log.Warn("cannot remove an image to make room", "digest", u.root, "err", err)
+		}
+		return false
+	}
+	collector.Seeder.DeleteAccessTime(u.root)
+	return true
+}
+
+var errInUse = errors.New("somebody uses it")
+
+func (collector *Collector) evictLocal(ctx context.Context, u *storedImage, settled time.Time) error {
+	ih, err := metainfo.ParseInfohash(u.infohash)
+	if err != nil {
+		return err
+	}
+	hold, ok := collector.Seeder.Inventory.RemoveIdle(ih, settled)
+	if !ok {
+		return errInUse
+	}
+	if err := collector.Seeder.DeleteRecord(hold); err != nil {
+		collector.Seeder.Inventory.Add(ih, hold) // it is here as before
+		return err
+	}
+	collector.Pinner.ForgetReplica(ih)
+	collector.Donor.Forget(ih)
+	if collector.Net != nil && collector.Seeder.Swarm != nil {
+		collector.Seeder.Unseed(ctx, ih, hold)
+	}
+	return nil
+}
+
+// evictUpstream forgets an image of another registry, and which tags meant it.
+func (collector *Collector) evictUpstream(u *storedImage, settled time.Time) error {
+	if !collector.Seeder.LastAccess(u.root, time.Time{}).Before(settled) {
+		return errInUse
+	}
+	err := kv.MakeRoom(collector.Store.Upstream(), func(tx kv.Txn) error {
+		var keys []string
+		for _, name := range u.names {
+			keys = append(keys, mirror.ImageKey+name+"@"+u.root.String())
+			keys = append(keys, mirror.TagKeysOf(tx, name, u.root)...)
+		}
+		if err := tx.Err(); err != nil {
+			return err
+		}
+		for _, key := range keys {
+			if err := tx.Delete(key); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err == nil {
+		collector.Puller.Grants.Invalidate()
+	}
+	return err
+}
+
+// reclaim makes room for so many more bytes, if it can be made: it is the
+// blobs.MakeRoom of this node.
+func (collector *Collector) reclaim(ctx context.Context, need int64) {
+	st := collector.disk
+	st.mu.Lock()
+	vain := time.Since(st.reclaimFailedAt) < reclaimCooldown && need >= st.reclaimFailedBytes
+	st.mu.Unlock()
+	if vain {
+		st.refused.Add(1)
+		return
+	}
+	c := &collection{collector: collector, grace: collector.Pinner.State.Cfg.Grace, wantBytes: need}
+	if err := c.runExclusive(ctx, func(transfers.Progress) {}); err != nil {
+		collector.log.Warn("cannot make room", "err", err)
+	}
+	if c.res.Freed < need {
+		st.refused.Add(1)
+		st.mu.Lock()
+		st.reclaimFailedAt, st.reclaimFailedBytes = time.Now(), need
+		st.mu.Unlock()
+	}
+}
+
+// runGC collects now and then, until ctx ends.
+func (collector *Collector) runGC(ctx context.Context) {
+	every := collector.Pinner.State.Cfg.Every
+	if every <= 0 {
+		return
+	}
+	for wait := min(every, 5*time.Minute); peers.Sleep(ctx, wait-rand.N(wait/10+1)); wait = every {
+		if _, err := collector.Collect(ctx, CollectRequest{}, nil); err != nil && ctx.Err() == nil {
+			collector.log.Warn("cannot remove unneeded files", "err", err)
+		}
+	}
+}

@@ -1,0 +1,205 @@
+package retention
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+)
+
+// schedule starts what may go on now, and tells when to look again. The caller holds mu.
+func (fetches *Fetches) schedule() time.Duration {
+	_ = fetches.prune(0) // nobody wants room
+	if fetches.runCtx == nil || fetches.runCtx.Err() != nil || fetches.Net == nil {
+		return maxFetchBackoff
+	}
+	now, wait := time.Now(), maxFetchBackoff
+	busy, all := 0, 0
+	var waiting []*fetchEntry
+	for _, e := range fetches.list {
+		switch {
+		case e.isWaiting():
+			waiting = append(waiting, e)
+		case e.stop == nil:
+		case now.Sub(e.lastProgress) < stallThreshold:
+			all, busy = all+1, busy+1
+			wait = min(wait, stallThreshold-now.Sub(e.lastProgress))
+		default:
+			all++
+			if e.State == Running && !fetches.IsPaused() {
+				e.State, e.Why = Waiting, "nobody is sending it now; it continues as soon as somebody does"
+				e.Rate, e.Peers = 0, 0
+			}
+		}
+	}
+	if len(waiting) > 0 && fetches.IsPaused() {
+		return min(wait, pausePollInterval)
+	}
+	slices.SortStableFunc(waiting, func(a, b *fetchEntry) int { // what was never tried comes first
+		return cmp.Or(cmp.Compare(a.priority(), b.priority()), a.due.Compare(b.due))
+	})
+	for _, e := range waiting {
+		if e.due.After(now) {
+			wait = min(wait, e.due.Sub(now))
+			continue
+		}
+		if busy >= maxActiveFetches || all >= maxRunningFetches || !e.lastAttempt.IsZero() && all >= maxActiveFetches {
+			break // the end of another one begins it
+		}
+		all, busy = all+1, busy+1
+		fetches.start(e, now)
+	}
+	return max(wait, 10*time.Millisecond)
+}
+
+// priority is 0 for what was not tried yet.
+func (e *fetchEntry) priority() int {
+	if e.lastAttempt.IsZero() {
+		return 0
+	}
+	return 1
+}
+
+// start begins an attempt. The caller holds mu.
+func (fetches *Fetches) start(e *fetchEntry, now time.Time) {
+	ctx, stop := context.WithCancel(fetches.runCtx)
+	e.stop, e.lastProgress, e.sum = stop, now, transfers.ProgressSum{}
+	if e.lastAttempt.IsZero() { // else it waits until something comes
+		e.State = Running
+	}
+	fetches.wg.Go(func() {
+		defer stop()
+		got, err := fetches.Sharer.FetchApproved(ctx, images.FetchRequest{Target: e.Target}, fetches.Approver.CheckRelease(e.Target), func(p transfers.Progress) { fetches.progress(e, p) })
+		fetches.mu.Lock()
+		defer fetches.mu.Unlock()
+		fetches.finishAttempt(e, got, err, ctx.Err() != nil)
+		fetches.schedule()
+		fetches.wakeUp()
+	})
+}
+
+// setRelease notes which release a fetch brings. The caller holds mu.
+func (fetches *Fetches) setRelease(e *fetchEntry, f *transfers.Found) {
+	if e.Digest == f.Digest.String() && e.Ref == f.Ref || !slices.Contains(fetches.list, e) {
+		return
+	}
+	if e.Digest != f.Digest.String() {
+		e.Done = 0 // the tag has another image by now
+	}
+	e.Ref, e.Digest, e.Total = f.Ref, f.Digest.String(), f.Size
+	if err := fetches.save(e); err != nil {
+		fetches.log.Debug("what a fetch brings is not noted", "err", err)
+	}
+}
+
+// progress notes how far a fetch is, which never goes back: what came stays here.
+func (fetches *Fetches) progress(e *fetchEntry, p transfers.Progress) {
+	fetches.mu.Lock()
+	defer fetches.mu.Unlock()
+	if p.Found != nil {
+		fetches.setRelease(e, p.Found)
+	}
+	if p.Step != "fetch" {
+		if p.Done > 0 {
+			e.lastProgress = time.Now() // it is at its end
+		}
+		return
+	}
+	e.sum.Add(p)
+	done := min(e.sum.Done, e.Total)
+	if done > e.Done || p.Moved.After(e.lastProgress) {
+		e.Done = max(e.Done, done)
+		e.lastProgress = time.Now()
+		e.State, e.Why, e.Code = Running, "", ""
+	}
+	if e.State == Running {
+		e.Rate, e.Peers = e.sum.Rate, e.sum.Peers
+	}
+}
+
+// finishAttempt notes what became of an attempt. The caller holds mu.
+func (fetches *Fetches) finishAttempt(e *fetchEntry, got images.Fetched, err error, stopped bool) {
+	e.stop, e.Rate, e.Peers = nil, 0, 0
+	e.lastAttempt = time.Now()
+	if !slices.Contains(fetches.list, e) {
+		return // somebody took it off
+	}
+	switch {
+	case err == nil:
+		e.State, e.Why, e.Code, e.Ended = Done, "", "", fetches.Now().UTC()
+		e.Ref, e.Digest, e.Total, e.Done = got.Ref, got.Digest, got.Size, got.Size
+	case stopped: // the node stops
+	case fetches.isTransient(err):
+		e.State = Waiting
+		e.Why, e.Code = explain(err)
+		e.backoff = min(max(2*e.backoff, minFetchBackoff), maxFetchBackoff)
+		if isNoSpace(err) {
+			e.backoff = min(e.backoff, maxNoSpaceBackoff)
+		}
+		e.due = e.lastAttempt.Add(e.backoff)
+		return
+	default:
+		fetches.fail(e, err)
+	}
+	if err := fetches.save(e); err != nil {
+		fetches.log.Warn("cannot save that a fetch ended; it will be tried again after a restart", "err", err)
+	}
+}
+
+func (fetches *Fetches) fail(e *fetchEntry, err error) {
+	e.State, e.Ended = Failed, fetches.Now().UTC()
+	e.Why, e.Code = explain(err)
+	var rejected *errdefs.RejectedError
+	if errors.As(err, &rejected) {
+		e.Verdict = &rejected.Verdict
+	}
+}
+
+// isTransient reports whether what an attempt ended with may be over by itself.
+func (fetches *Fetches) isTransient(err error) bool {
+	alone := len(fetches.Net.Connected()) == 0
+	var rejected *errdefs.RejectedError
+	if errors.As(err, &rejected) { // by a wrong clock, cosignatures are too old or in the future
+		return (alone || fetches.Doubts != nil && fetches.Doubts.IsOff()) && authorlog.LacksWitnesses(rejected.Verdict)
+	}
+	if isNoSpace(err) {
+		return true
+	}
+	if errors.Is(err, errdefs.ErrNotFound) {
+		return alone // others may know more
+	}
+	for _, final := range []error{
+		errdefs.ErrBadRequest, errdefs.ErrNoAlias, errdefs.ErrUnknownHash, errdefs.ErrUpstreamDenied,
+		ledger.ErrRevoked, ledger.ErrRetired, ledger.ErrFrozen, ledger.ErrTransferred, ledger.ErrWrongState, ledger.ErrBadSignature,
+	} {
+		if errors.Is(err, final) {
+			return false
+		}
+	}
+	return true
+}
+
+// maxNoSpaceBackoff bounds the pauses of a fetch for which there is no room: somebody may make some any time.
+const maxNoSpaceBackoff = time.Minute
+
+func isNoSpace(err error) bool {
+	return errors.Is(err, errdefs.ErrNoSpace) || errors.Is(err, errdefs.ErrStorageQuota)
+}
+
+// explain is what people and programs are told of an error.
+func explain(err error) (why, code string) {
+	code = "internal"
+	if p, ok := errdefs.Lookup(err); ok && p.Code != "" {
+		code = p.Code
+	}
+	why = err.Error()
+	return strings.ToValidUTF8(why[:min(len(why), maxErrorText)], ""), code
+}

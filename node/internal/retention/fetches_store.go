@@ -1,0 +1,68 @@
+package retention
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/dockchains/dockchain/node/kv"
+)
+
+// fetchKey begins the records of the list in the bucket store.Storage.
+const fetchKey = "fetching/"
+
+// storedFetch is a record of the list as it is written down.
+type storedFetch struct {
+	Record
+	Order uint64 `json:"order"`
+}
+
+func decodeStoredFetch(b []byte) (k storedFetch, err error) {
+	if err := json.Unmarshal(b, &k); err != nil {
+		return k, err
+	}
+	if k.ID == "" || k.Target == "" || len(k.Target) > maxTarget || k.Done < 0 || k.Total < 0 {
+		return k, errors.New("a fetch of nothing")
+	}
+	if !slices.Contains([]string{Waiting, Running, Done, Failed}, k.State) {
+		return k, errors.New("a fetch in no state")
+	}
+	return k, nil
+}
+
+// load reads the list. What had not ended begins anew.
+func (fetches *Fetches) load() error {
+	return fetches.Store.Storage().View(func(tx kv.Txn) error {
+		for _, b := range tx.Each(fetchKey, "") {
+			k, err := decodeStoredFetch(b)
+			if err != nil {
+				fetches.log.Warn("cannot read a saved fetch", "err", err)
+				continue
+			}
+			e := &fetchEntry{Record: k.Record, order: k.Order, due: time.Now()}
+			e.key, _ = fetches.keyOf(e.Target) // a name that nobody has any more fails later
+			if !e.ended() {
+				e.State, e.Why, e.Code, e.Rate, e.Peers = Waiting, "", "", 0, 0
+			}
+			fetches.list = append(fetches.list, e)
+			fetches.next = max(fetches.next, k.Order+1)
+		}
+		slices.SortFunc(fetches.list, func(a, b *fetchEntry) int { return cmp.Compare(a.order, b.order) })
+		return tx.Err()
+	})
+}
+
+// save writes a fetch down.
+func (fetches *Fetches) save(e *fetchEntry) error {
+	b, err := json.Marshal(storedFetch{e.Record, e.order})
+	if err != nil {
+		return err
+	}
+	return fetches.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(fetchKey+e.ID, b) })
+}
+
+func (fetches *Fetches) deleteStored(e *fetchEntry) error {
+	return kv.MakeRoom(fetches.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(fetchKey + e.ID) })
+}

@@ -1,0 +1,336 @@
+package retention
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// Kinds of what fills the disk. The first six are of images.
+const (
+	KindPublished  = "published"  // by this node's author
+	KindPinned     = "pinned"     // also if it is of another kind
+	KindFetched    = "fetched"    // by the user
+	KindLent       = "lent"       // kept for others
+	KindSpare      = "spare"      // shared by others, and held for everybody while there is room
+	KindRegistry   = "registry"   // pulled from another registry
+	KindPushed     = "pushed"     // to the local registry, and nowhere else
+	KindUnfinished = "unfinished" // on its way here
+	KindUnneeded   = "unneeded"   // nothing needs it, and it goes by itself
+	KindDatabase   = "database"   // records, logs and the index
+)
+
+// imageKinds are in the order in which files count that several images share.
+func imageKinds() []string {
+	return []string{KindPublished, KindPinned, KindFetched, KindLent, KindRegistry, KindSpare}
+}
+
+const (
+	defaultPageSize, maxPageSize = 100, 1000
+	// cacheTTLFactor has a list that takes long to make serve for that many times as long.
+	cacheTTLFactor = 4
+)
+
+// ImagesRequest asks for a part of the images that are here.
+type ImagesRequest struct {
+	Kind          string // "": all
+	Limit, Offset int    // Limit 0: 100, at most 1000
+}
+
+// ImageHere is an image on this node.
+type ImageHere struct {
+	Ref       string    `json:"ref"`              // its first name, or its digest
+	Signer    string    `json:"signer,omitempty"` // signer of the release in Ref, as in a search
+	Names     []string  `json:"names,omitempty"`  // its other names, also in other registries
+	Digest    string    `json:"digest"`
+	Magnet    string    `json:"magnet,omitempty"`
+	Size      int64     `json:"size"` // bytes, including files that it shares with other images
+	Kind      string    `json:"kind"`
+	Pinned    bool      `json:"pinned,omitempty"`
+	Used      time.Time `json:"used"`                // when it was last used
+	Holders   *int      `json:"holders,omitempty"`   // number of other nodes that have it; nil: not counted
+	Platforms []string  `json:"platforms,omitempty"` // the platforms on this node, os/arch[/variant]
+	Partial   bool      `json:"partial,omitempty"`   // the image has other platforms too
+	Revoked   string    `json:"revoked,omitempty"`   // why its author revoked it
+}
+
+// KindHere is how much of one kind there is. Files that several images share count once.
+type KindHere struct {
+	Kind   string `json:"kind"`
+	Images int    `json:"images"`
+	Bytes  int64  `json:"bytes"`
+}
+
+// ImagesHere are the largest images, and the sums of all.
+type ImagesHere struct {
+	Total  int         `json:"total"` // number of images of the requested kind
+	Bytes  int64       `json:"bytes"` // bytes of these images; without a kind, of the whole data directory
+	Kinds  []KindHere  `json:"kinds"`
+	Images []ImageHere `json:"images"`
+}
+
+// Add counts what the files of images do not have.
+func (h *ImagesHere) Add(kind string, bytes int64) {
+	if bytes <= 0 {
+		return
+	}
+	h.Bytes += bytes
+	i := slices.IndexFunc(h.Kinds, func(k KindHere) bool { return k.Kind == kind })
+	if i < 0 {
+		h.Kinds = append(h.Kinds, KindHere{Kind: kind})
+		i = len(h.Kinds) - 1
+	}
+	h.Kinds[i].Bytes += bytes
+}
+
+// inventory is the images that are here, the largest first, and the sums of their kinds.
+type inventory struct {
+	images []*storedImage
+	sums   ImagesHere
+}
+
+// inventoryCache is kept for a moment where it takes long to make.
+type inventoryCache struct {
+	mu      sync.Mutex
+	value   *inventory
+	expires time.Time // until then
+}
+
+// invalidate has it made anew.
+func (l *inventoryCache) invalidate() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.value = nil
+}
+
+func (collector *Collector) inventory(ctx context.Context) (*inventory, error) {
+	l := &collector.disk.listed
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	began := time.Now()
+	if l.value != nil && began.Before(l.expires) {
+		return l.value, nil
+	}
+	inv, err := collector.newInventory(ctx)
+	if err != nil {
+		return nil, err
+	}
+	l.value, l.expires = inv, time.Now().Add(cacheTTLFactor*time.Since(began))
+	return inv, nil
+}
+
+// newInventory takes stock without telling anybody that something is used.
+func (collector *Collector) newInventory(ctx context.Context) (*inventory, error) {
+	s := newLiveSet()
+	s.brief = true
+	if err := collector.markLive(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {}); err != nil {
+		return nil, err
+	}
+	inv := &inventory{images: mergeDuplicates(s.images)}
+	slices.SortFunc(inv.images, func(a, b *storedImage) int { return cmp.Or(cmp.Compare(b.size, a.size), cmp.Compare(a.root, b.root)) })
+	images := map[string]int{}
+	for _, u := range inv.images {
+		images[u.kind()]++
+	}
+	of, bytes := s.kinds(inv.images), map[string]int64{}
+	err := collector.Blobs.Walk(func(d digest.Digest, size int64) error {
+		kind := of[d]
+		if kind == "" {
+			if kind = KindUnfinished; collector.Blobs.IsIdle(d, time.Now()) {
+				kind = KindUnneeded
+			}
+		}
+		bytes[kind] += size
+		return nil
+	})
+	for _, kind := range append(imageKinds(), KindPushed, KindUnfinished, KindUnneeded) {
+		if images[kind] > 0 || bytes[kind] > 0 {
+			inv.sums.Kinds = append(inv.sums.Kinds, KindHere{kind, images[kind], bytes[kind]})
+			inv.sums.Bytes += bytes[kind]
+		}
+	}
+	return inv, err
+}
+
+// kinds tells for each file that something needs with which kind it counts.
+func (s *liveSet) kinds(images []*storedImage) map[digest.Digest]string {
+	of := map[digest.Digest]string{}
+	claim := func(kind string, d digest.Digest) {
+		if of[d] == "" {
+			of[d] = kind
+		}
+	}
+	for _, kind := range imageKinds() {
+		for _, u := range images {
+			if u.kind() == kind {
+				for _, d := range u.files {
+					claim(kind, d)
+				}
+			}
+		}
+	}
+	for d := range s.registry {
+		claim(KindPushed, d)
+	}
+	for d := range s.loose {
+		claim(KindPinned, d)
+	}
+	return of
+}
+
+// mergeDuplicates has each image once, also one that was released and pulled from a registry.
+func mergeDuplicates(units []*storedImage) (out []*storedImage) {
+	byRoot := map[digest.Digest]*storedImage{}
+	for _, u := range units {
+		first := byRoot[u.root]
+		if first == nil {
+			byRoot[u.root] = u
+			out = append(out, u)
+			continue
+		}
+		if first.infohash == "" {
+			first.infohash, first.reason, first.holderInfo, first.part = u.infohash, u.reason, u.holderInfo, u.part
+		}
+		first.names = append(first.names, u.names...)
+		first.files = append(first.files, u.files...)
+		if u.lastUsed.After(first.lastUsed) {
+			first.lastUsed = u.lastUsed
+		}
+	}
+	return out
+}
+
+func (u *storedImage) kind() string {
+	switch u.reason {
+	case ownImage:
+		return KindPublished
+	case pinnedImage:
+		return KindPinned
+	case replicaImage:
+		return KindLent
+	case donatedImage:
+		return KindSpare
+	case upstreamImage:
+		return KindRegistry
+	}
+	return KindFetched
+}
+
+// Images lists the images that are here, the largest first, and what else the blob store has.
+func (collector *Collector) Images(ctx context.Context, req ImagesRequest) (ImagesHere, error) {
+	if req.Kind != "" && !slices.Contains(imageKinds(), req.Kind) {
+		return ImagesHere{}, fmt.Errorf("%w: the kind of an image must be one of %s, not %.100q", errdefs.ErrBadRequest, strings.Join(imageKinds(), ", "), req.Kind)
+	}
+	if req.Limit < 0 || req.Offset < 0 {
+		return ImagesHere{}, fmt.Errorf("%w: limit and offset must not be negative", errdefs.ErrBadRequest)
+	}
+	inv, err := collector.inventory(ctx)
+	if err != nil {
+		return ImagesHere{}, fmt.Errorf("listing the images: %w", err)
+	}
+	out := inv.sums
+	out.Kinds, out.Images = slices.Clone(out.Kinds), []ImageHere{}
+	page := inv.images
+	if req.Kind != "" {
+		page = slices.DeleteFunc(slices.Clone(page), func(u *storedImage) bool { return u.kind() != req.Kind })
+	}
+	out.Total = len(page)
+	page = page[min(req.Offset, len(page)):]
+	for _, u := range page[:min(cmp.Or(req.Limit, defaultPageSize), maxPageSize, len(page))] {
+		out.Images = append(out.Images, collector.describeImage(ctx, u))
+	}
+	return out, ctx.Err()
+}
+
+// describeImage tells of one image what is only looked up for those that are shown.
+func (collector *Collector) describeImage(ctx context.Context, u *storedImage) ImageHere {
+	i := ImageHere{Digest: u.root.String(), Size: u.size, Kind: u.kind(), Pinned: collector.Pinner.IsPinned(u.root), Used: u.lastUsed.UTC()}
+	if u.counted {
+		i.Holders = &u.holders
+	}
+	signed := u.size // of all platforms
+	if u.part != nil {
+		i.Platforms, i.Partial, signed = u.part.Platforms, true, u.part.FullMap.Size
+	}
+	var names []string
+	if ih, err := metainfo.ParseInfohash(u.infohash); err == nil {
+		_, i.Revoked, _ = collector.revocationOf(ctx, u.infohash)                           // likewise
+		for n, rec := range collector.sortOwnFirst(collector.releasesOf(ctx, u.infohash)) { // without them it has its digest for a name
+			if names = append(names, collector.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag)); n == 0 {
+				i.Magnet = collector.Seeder.LinkTo(ih, rec.Author, rec.Repo+":"+rec.Tag, signed).String()
+				i.Signer, _ = collector.Approver.SignerOf(rec.Author)
+			}
+			if !i.Partial {
+				i.Platforms = rec.Platforms
+			}
+		}
+		if i.Magnet == "" {
+			i.Magnet = collector.Seeder.LinkTo(ih, "", "", signed).String()
+		}
+	}
+	if len(names) == 0 && u.infohash != "" {
+		sharers, _, _ := authorlog.Shares{Catalog: collector.Catalog}.Of(u.infohash) // likewise
+		for _, s := range sharers {
+			names = append(names, s.Name())
+		}
+	}
+	names = append(names, collector.upstreamNames(u)...)
+	slices.Sort(names[min(1, len(names)):])
+	names = slices.Compact(names)
+	if i.Ref = i.Digest; len(names) > 0 {
+		i.Ref, i.Names = names[0], names[1:]
+	}
+	return i
+}
+
+// sortOwnFirst puts releases first whose names the user chose or asked for, and of these the user's own. Earlier
+// releases of this program did not record such names.
+func (collector *Collector) sortOwnFirst(all []index.Record) []index.Record {
+	rank := func(r index.Record) (rank int) {
+		if collector.Seeder.LookupName(string(r.Author)+"/"+r.Repo+":"+r.Tag) != r.Infohash {
+			rank += 2
+		}
+		if r.Author != collector.Me.ID {
+			rank++
+		}
+		return rank
+	}
+	slices.SortStableFunc(all, func(a, b index.Record) int { return cmp.Compare(rank(a), rank(b)) })
+	return all
+}
+
+// upstreamNames are those by which an image was pulled from other registries.
+func (collector *Collector) upstreamNames(u *storedImage) (names []string) {
+	if len(u.names) == 0 {
+		return nil
+	}
+	err := collector.Store.Upstream().View(func(tx kv.Txn) error {
+		for _, name := range u.names {
+			keys := mirror.TagKeysOf(tx, name, u.root)
+			for _, key := range keys {
+				names = append(names, strings.TrimPrefix(key, mirror.TagKey))
+			}
+			if len(keys) == 0 {
+				names = append(names, name+"@"+u.root.String())
+			}
+		}
+		return tx.Err()
+	})
+	if err != nil {
+		collector.log.Debug("names of an image do not read", "digest", u.root, "err", err)
+	}
+	return names
+}

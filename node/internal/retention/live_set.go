@@ -1,0 +1,337 @@
+package retention
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// Why an image stays. What has no such reason may make room for others.
+const (
+	ownImage      = "released by this node"
+	pinnedImage   = "pinned"
+	sharedImage   = "shared by this node"
+	fetchedImage  = "fetched"
+	upstreamImage = "from another registry"
+	replicaImage  = "kept for others"
+	donatedImage  = "held for everybody in --share-room"
+)
+
+// storedImage is an image that is here, with its files.
+type storedImage struct {
+	root     digest.Digest
+	infohash string   // "" for one of another registry that nobody released
+	names    []string // under which it was pulled from another registry
+	name     string   // for people
+	size     int64
+	files    []digest.Digest
+	reason   string
+	lastUsed time.Time              // last
+	refused  bool                   // none of its releases is accepted any more
+	part     *images.PlatformSubset // nil: all of it is here
+	holderInfo
+}
+
+// holderInfo are the nodes that are known to have an image too.
+type holderInfo struct {
+	holders int
+	counted bool
+}
+
+// isProtected reports whether the quota has no say in it.
+func (u *storedImage) isProtected() bool {
+	return u.reason == ownImage && !u.refused || u.reason == pinnedImage || u.reason == sharedImage
+}
+
+// liveSet is what is needed, and by what.
+type liveSet struct {
+	registry map[digest.Digest]bool // by the local registry
+	loose    map[digest.Digest]bool // by pins that are no units, and by proposals
+	mounted  []digest.Digest        // those of loose that podman has from here
+	images   []*storedImage
+	stale    []store.Held // records of images that are not here whole
+	brief    bool         // nobody asks for names, and whether images are still accepted
+}
+
+func newLiveSet() *liveSet {
+	return &liveSet{registry: map[digest.Digest]bool{}, loose: map[digest.Digest]bool{}}
+}
+
+// needed is everything.
+func (s *liveSet) needed() map[digest.Digest]bool {
+	all := map[digest.Digest]bool{}
+	for _, set := range []map[digest.Digest]bool{s.registry, s.loose} {
+		for d := range set {
+			all[d] = true
+		}
+	}
+	for _, u := range s.images {
+		for _, d := range u.files {
+			all[d] = true
+		}
+	}
+	return all
+}
+
+// protected tells of images that the quota has no say in, whatever else they are.
+func (s *liveSet) protected() func(root digest.Digest) bool {
+	roots := map[digest.Digest]bool{}
+	for _, u := range s.images {
+		roots[u.root] = roots[u.root] || u.isProtected()
+	}
+	return func(root digest.Digest) bool { return roots[root] || s.loose[root] }
+}
+
+// buildLiveSet finds out what is needed. Whoever brings something meanwhile is known to
+// the blob store.
+func (collector *Collector) buildLiveSet(ctx context.Context, sweep Sweep, gone func(CollectedItem)) (*liveSet, error) {
+	collector.Puller.TouchServed()
+	s := newLiveSet()
+	return s, collector.markLive(ctx, s, sweep, gone)
+}
+
+func (collector *Collector) markLive(ctx context.Context, s *liveSet, sweep Sweep, gone func(CollectedItem)) error {
+	if err := collector.markLocalImages(ctx, s); err != nil {
+		return fmt.Errorf("reading the images held: %w", err)
+	}
+	if err := collector.markUpstreamImages(s); err != nil {
+		return fmt.Errorf("reading the images of other registries: %w", err)
+	}
+	if err := collector.markLoose(s); err != nil {
+		return fmt.Errorf("reading pins: %w", err)
+	}
+	if err := collector.markAttachments(s); err != nil {
+		return fmt.Errorf("reading which READMEs there are: %w", err)
+	}
+	sweep.Stays = s.protected()
+	if collector.LocalRegistry != nil {
+		if err := collector.LocalRegistry.Needs(ctx, sweep, func(d digest.Digest) { s.registry[d] = true }, gone); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// markLocalImages are the images that are held, and the records of those that are not
+// whole.
+func (collector *Collector) markLocalImages(ctx context.Context, s *liveSet) error {
+	records, err := collector.Store.AllHeld()
+	if err != nil {
+		return err
+	}
+	for _, rec := range records {
+		ih, err := metainfo.ParseInfohash(rec.Infohash)
+		if err != nil {
+			return err
+		}
+		hold, ok := collector.Seeder.Inventory.Complete(ih)
+		if ok {
+			err = collector.markLocalImage(ctx, s, ih, hold)
+		} else {
+			err = collector.markPartial(ctx, s, rec, ih)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	for _, hold := range collector.Seeder.Inventory.Partial() {
+		ih, err := metainfo.ParseInfohash(hold.Record.Infohash)
+		if err == nil {
+			err = collector.markLocalImage(ctx, s, ih, hold)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+// markLocalImage is for an image that is held, with as much of it as is here.
+func (collector *Collector) markLocalImage(ctx context.Context, s *liveSet, ih metainfo.Infohash, hold *images.LocalImage) (err error) {
+	rec := hold.Record
+	u := &storedImage{
+		root: rec.Root.Digest, infohash: rec.Infohash, size: hold.Map.Size, files: []digest.Digest{rec.Map},
+		lastUsed: collector.Seeder.Inventory.LastUse(ih), part: hold.Subset,
+	}
+	for _, b := range hold.Map.Blobs {
+		u.files = append(u.files, b.Digest)
+	}
+	u.files = append(u.files, collector.Seeder.Inventory.ParentIndexes(ih)...)
+	if u.reason, err = collector.retentionReason(ih, rec.Root.Digest); err != nil {
+		return err
+	}
+	u.holders, u.counted = collector.Pinner.State.Counts.Of(ih)
+	if !s.brief {
+		u.name = collector.imageName(ctx, ih, rec.Root.Digest)
+		u.refused = (!u.isProtected() || u.reason == ownImage && collector.isRevoked(ctx, ih)) && !collector.Validator.MayServe(ctx, ih)
+	}
+	s.images = append(s.images, u)
+	return nil
+}
+
+// markPartial is for an image that is not here whole. What is left of one that would stay is needed:
+// nobody else may have it.
+func (collector *Collector) markPartial(ctx context.Context, s *liveSet, rec store.Held, ih metainfo.Infohash) error {
+	why, err := collector.retentionReason(ih, rec.Root.Digest)
+	if err != nil {
+		return err
+	}
+	u := storedImage{reason: why, refused: why == ownImage && collector.isRevoked(ctx, ih)}
+	if !u.isProtected() {
+		s.stale = append(s.stale, rec)
+		return nil
+	}
+	if m, err := collector.Seeder.ReadMap(rec.Map); err == nil {
+		s.loose[rec.Map] = true
+		for _, b := range m.Blobs {
+			s.loose[b.Digest] = true
+		}
+	}
+	return nil
+}
+
+func (collector *Collector) retentionReason(ih metainfo.Infohash, root digest.Digest) (string, error) {
+	if collector.Pinner.IsPinned(root) {
+		return pinnedImage, nil
+	}
+	places, err := collector.Store.ReleasesOf(ih.String())
+	if err != nil {
+		return "", err
+	}
+	if slices.ContainsFunc(places, func(at store.ReleaseAt) bool { return at.Author == collector.Me.ID }) {
+		return ownImage, nil
+	}
+	if collector.Sharer.IsShared(ih.String()) {
+		return sharedImage, nil
+	}
+	if collector.Donor.Has(ih) {
+		return donatedImage, nil
+	}
+	if collector.Pinner.IsReplica(ih) {
+		return replicaImage, nil
+	}
+	return fetchedImage, nil
+}
+
+// isRevoked reports whether the newest release of an image was revoked. What is refused
+// for another reason, as for want of witnesses, may be accepted later.
+func (collector *Collector) isRevoked(ctx context.Context, ih metainfo.Infohash) bool {
+	var e *errdefs.RejectedError
+	return errors.As(collector.Validator.Rejection(ctx, ih), &e) && slices.ContainsFunc(e.Verdict.Reasons, func(r ledger.Reason) bool {
+		return r.Rule == ledger.RuleUnrevoked && !r.OK
+	})
+}
+
+// imageName is what a person would call an image.
+func (collector *Collector) imageName(ctx context.Context, ih metainfo.Infohash, root digest.Digest) string {
+	places, err := collector.Store.ReleasesOf(ih.String())
+	if err == nil && len(places) > 0 {
+		if rec, err := collector.Catalog.RecordAt(ctx, places[0]); err == nil {
+			return collector.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag)
+		}
+	}
+	if all, _, err := collector.Catalog.Shares.Of(ih.String()); err == nil && len(all) > 0 {
+		return all[0].Name()
+	}
+	return root.String()
+}
+
+// markUpstreamImages are the images that were pulled from other registries.
+func (collector *Collector) markUpstreamImages(s *liveSet) error {
+	byRoot := map[digest.Digest]*storedImage{}
+	err := collector.Store.Upstream().View(func(tx kv.Txn) error {
+		for key, b := range tx.Each(mirror.ImageKey, "") {
+			a, err := mirror.DecodeTagRecord(b)
+			if err != nil {
+				continue // nothing can be read by it either
+			}
+			name, _, _ := strings.Cut(key, "@")
+			u := byRoot[a.Root.Digest]
+			if u == nil {
+				u = &storedImage{root: a.Root.Digest, name: name + "@" + a.Root.Digest.String(), reason: upstreamImage, lastUsed: collector.Seeder.LastAccess(a.Root.Digest, a.Checked)}
+				byRoot[a.Root.Digest] = u
+			}
+			u.names = append(u.names, name)
+		}
+		return tx.Err()
+	})
+	if err != nil {
+		return err
+	}
+	for _, u := range byRoot {
+		if collector.Pinner.IsPinned(u.root) {
+			u.reason = pinnedImage
+		}
+		err := collector.Pinner.WalkBlobs(u.root, func(d digest.Digest, size int64) {
+			u.files = append(u.files, d)
+			u.size += size
+		})
+		if err != nil {
+			return err
+		}
+		s.images = append(s.images, u)
+	}
+	return nil
+}
+
+// markLoose are what pins need that are no units, proposals, and the layers that podman has from here.
+func (collector *Collector) markLoose(s *liveSet) error {
+	roots := map[digest.Digest]bool{}
+	for _, p := range collector.Pinner.State.Pins.List() {
+		roots[p.Digest] = true
+	}
+	proposed, err := collector.Publisher.Proposed()
+	if err != nil {
+		return err
+	}
+	for _, p := range proposed {
+		roots[p.Root] = true
+		s.loose[p.Map] = true
+	}
+	if s.mounted, err = collector.Seeder.MountedBlobs(); err != nil {
+		return err
+	}
+	for _, d := range s.mounted {
+		s.loose[d] = true
+	}
+	for root := range roots {
+		if err := collector.Pinner.WalkBlobs(root, func(d digest.Digest, _ int64) { s.loose[d] = true }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// markAttachments are the READMEs and other documents of the images that are here: they go when these do.
+func (collector *Collector) markAttachments(s *liveSet) error {
+	units := map[digest.Digest][]*storedImage{}
+	for _, u := range s.images {
+		units[u.root] = append(units[u.root], u)
+	}
+	needs, err := collector.Documents.Referenced(func(image digest.Digest) bool { return units[image] != nil || s.loose[image] })
+	for image, documents := range needs {
+		for _, u := range units[image] {
+			u.files = append(u.files, documents...)
+		}
+		for _, d := range documents {
+			if units[image] == nil {
+				s.loose[d] = true
+			}
+		}
+	}
+	return err
+}

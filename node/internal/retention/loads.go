@@ -1,0 +1,261 @@
+package retention
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/kv"
+)
+
+// loadKey + the key of something followed -> loadRecord. It is apart from the follow's own record, which
+// earlier releases read strictly. The queue is derived from both, so it survives a restart.
+const loadKey = "load/"
+
+const (
+	// minLoadInterval is the least time between two loads of one image.
+	minLoadInterval = 15 * time.Minute
+	// A load that failed starts again after minLoadBackoff, and then after twice as long each time.
+	minLoadBackoff, maxLoadBackoff = time.Minute, time.Hour
+	// maxReplaced bounds the old images of one name that wait for their containers to go.
+	maxReplaced = 50
+)
+
+// States of an [InDocker], and of a [LoadReport].
+const (
+	LoadWaiting   = "waiting"
+	LoadUnpacking = "unpacking"
+	LoadDone      = "loaded"
+	LoadRemoved   = "removed"
+	LoadRefused   = "refused"
+	LoadNoRoom    = "no room"
+	LoadFailed    = "failed"
+	LoadNoEngine  = "no engine"
+)
+
+// InDocker is how far the newest release of a followed image is in Docker.
+type InDocker struct {
+	// State is waiting, unpacking, loaded, removed (by the user, from Docker), refused (by the user's rules),
+	// no room, or failed.
+	State   string    `json:"state"`
+	Name    string    `json:"name,omitempty"`    // in Docker, of the release that was loaded last
+	Digest  string    `json:"digest,omitempty"`  // of that release
+	Since   time.Time `json:"since,omitzero"`    // when it was loaded
+	Next    time.Time `json:"next,omitzero"`     // when the newest release is loaded, or tried again
+	Why     string    `json:"why,omitempty"`     // why it is not loaded
+	Missing int64     `json:"missing,omitempty"` // bytes that Docker's disk lacks
+}
+
+// LoadProblem is why no image can be loaded into Docker.
+type LoadProblem struct {
+	Why string `json:"why"`
+	Fix string `json:"fix"` // a command, or what to do
+}
+
+// Loaded is an image that a loader put into Docker.
+type Loaded struct {
+	Name string `json:"name"` // localhost:5000/alice/app:1.0
+	ID   string `json:"id"`   // Docker's
+}
+
+// loadRecord is what became of the loads of something followed.
+type loadRecord struct {
+	Loaded   Loaded        `json:"loaded,omitzero"`
+	Digest   digest.Digest `json:"digest,omitempty"`
+	At       time.Time     `json:"at,omitzero"`
+	Ours     bool          `json:"ours,omitempty"`     // Docker did not have it before
+	Replaced []Loaded      `json:"replaced,omitempty"` // ours, and still in Docker
+	Forced   bool          `json:"again,omitempty"`    // the user asked for it: it waits for no pause
+	Failure  loadFailure   `json:"setback,omitzero"`
+
+	removed bool // from Docker, as the loader saw last
+}
+
+// loadFailure is why a release was not loaded.
+type loadFailure struct {
+	Digest  digest.Digest `json:"digest"`
+	State   string        `json:"state"`
+	Reason  string        `json:"why"`
+	Missing int64         `json:"missing,omitempty"`
+	At      time.Time     `json:"at"`
+	Backoff time.Duration `json:"pause"`
+}
+
+func decodeLoad(b []byte) (r loadRecord, err error) {
+	if err = json.Unmarshal(b, &r); err == nil && (r.Failure.Backoff < 0 || len(r.Replaced) > maxReplaced) {
+		err = errors.New("a load beyond its limits")
+	}
+	return r, err
+}
+
+// needsLoad reports whether a release is yet to be loaded.
+func (r loadRecord) needsLoad(newest digest.Digest) bool {
+	return newest != "" && (r.Forced || newest != r.Digest)
+}
+
+// nextAttempt is when a release may be loaded; zero: now.
+func (r loadRecord) nextAttempt(newest digest.Digest, now time.Time) time.Time {
+	began, pause := r.At, minLoadInterval
+	if r.Failure.Digest == newest {
+		began, pause = r.Failure.At, r.Failure.Backoff
+	} else if r.Forced {
+		return time.Time{}
+	}
+	if hasElapsed(began, pause, now) {
+		return time.Time{}
+	}
+	return began.Add(pause)
+}
+
+// Loads decides which followed images Docker gets, and when. A loader does the work: it has access to Docker,
+// which the node may lack. It asks with [Loads.NextLoad], and answers with [Loads.ReportLoad].
+type Loads struct {
+	*Room
+
+	log        *slog.Logger
+	dispatchMu sync.Mutex // one loader at a time gets a job
+
+	mu             sync.Mutex
+	records        map[string]loadRecord // by the key of what is followed
+	changed        chan struct{}         // closed when any of the following has
+	job            *runningJob           // nil: none
+	waitingLoaders int                   // loaders that wait for a job
+	loaderSeen     time.Time             // when a loader was here last
+	probeWanted    bool                  // somebody wants to know whether Docker answers
+	lastProbe      time.Time             // when the last job began that has ended
+	problem        *LoadProblem          // nil: Docker answered
+}
+
+// NewLoads reads what was loaded.
+func NewLoads(r *Room, log *slog.Logger) (*Loads, error) {
+	l := &Loads{Room: r, log: log, records: map[string]loadRecord{}, changed: make(chan struct{})}
+	err := r.Store.Storage().View(func(tx kv.Txn) error {
+		for key, b := range tx.Each(loadKey, "") {
+			rec, err := decodeLoad(b)
+			if err != nil {
+				log.Warn("cannot read what was loaded into Docker; it is loaded again", "name", key, "err", err)
+				rec = loadRecord{}
+			}
+			if _, followed := r.Pinner.State.Pins.followed(key); followed { // an earlier release may have ended that
+				l.records[key] = rec
+			}
+		}
+		return tx.Err()
+	})
+	if err != nil {
+		return nil, fmt.Errorf("reading what was loaded into Docker: %w", err)
+	}
+	return l, nil
+}
+
+// enable has the newest release of something followed loaded now, and each later one.
+func (l *Loads) enable(key string) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	rec := l.records[key]
+	rec.Forced, rec.Failure = true, loadFailure{}
+	return l.put(key, rec)
+}
+
+// put saves a record. The caller holds mu.
+func (l *Loads) put(key string, rec loadRecord) error {
+	if err := l.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(loadKey+key, peers.Encode(rec)) }); err != nil {
+		return fmt.Errorf("saving what is loaded into Docker: %w", errdefs.SpaceError(err))
+	}
+	l.records[key] = rec
+	l.notifyLocked()
+	return nil
+}
+
+// forget ends the loads of what is not followed any more. Its record went with the follow's, and its images stay
+// in Docker.
+func (l *Loads) forget(key string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.records, key)
+	if l.job != nil && l.job.key == key {
+		l.job = nil // the loader stops at its next report
+	}
+	l.notifyLocked()
+}
+
+// notify has the queue looked at again.
+func (l *Loads) notify() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.notifyLocked()
+}
+
+// notifyLocked does the same. The caller holds mu.
+func (l *Loads) notifyLocked() {
+	close(l.changed)
+	l.changed = make(chan struct{})
+}
+
+// describe is nil for what is not loaded into Docker.
+func (l *Loads) describe(key string, newest digest.Digest) *InDocker {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.abandonJob()
+	rec, ok := l.records[key]
+	if !ok {
+		return nil
+	}
+	d := &InDocker{State: LoadWaiting, Name: rec.Loaded.Name, Digest: rec.Digest.String(), Since: rec.At}
+	switch {
+	case l.job != nil && l.job.key == key && l.job.began:
+		d.State = LoadUnpacking
+	case rec.needsLoad(newest):
+		d.Next = rec.nextAttempt(newest, l.Now())
+		if s := rec.Failure; s.Digest == newest {
+			d.State, d.Why, d.Missing = s.State, s.Reason, s.Missing
+		}
+	case rec.removed:
+		d.State = LoadRemoved
+	case rec.Digest != "":
+		d.State = LoadDone
+	}
+	return d
+}
+
+// engineProbeTimeout is how long a loader may take to say whether Docker answers.
+const engineProbeTimeout = 8 * time.Second
+
+// probeEngine has the loader find out now whether Docker answers, and which images it still has. It is nil if all is
+// well, or nothing is to be loaded.
+func (l *Loads) probeEngine(ctx context.Context) *LoadProblem {
+	asked := time.Now()
+	ctx, cancel := context.WithTimeout(ctx, engineProbeTimeout)
+	defer cancel()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.records) == 0 || l.Net == nil {
+		return nil
+	}
+	l.probeWanted = true
+	l.notifyLocked()
+	for !l.lastProbe.After(asked) && (l.job == nil || !l.job.began) && ctx.Err() == nil {
+		if l.waitingLoaders == 0 && l.job == nil && time.Since(asked) > loaderReconnectTimeout {
+			break
+		}
+		changed := l.changed
+		l.mu.Unlock()
+		select {
+		case <-changed:
+		case <-time.After(loaderReconnectTimeout / 4):
+		}
+		l.mu.Lock()
+	}
+	if l.waitingLoaders == 0 && l.job == nil && l.loaderSeen.Before(asked) {
+		return &LoadProblem{Why: "this node has no access to Docker, and its loader is not running", Fix: "sudo systemctl enable --now dockchain-load"}
+	}
+	return l.problem
+}

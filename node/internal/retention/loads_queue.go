@@ -1,0 +1,321 @@
+package retention
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/units"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+const (
+	// LoadReportInterval is how often a loader says that it is still unpacking.
+	LoadReportInterval = 2 * time.Second
+	// loaderHeartbeatTimeout is how long it may say nothing before its load counts as failed.
+	loaderHeartbeatTimeout = 30 * time.Second
+	// loaderReconnectTimeout is how soon a loader that runs asks for its next job, also after the node restarted.
+	loaderReconnectTimeout = 2 * time.Second
+	// jobPollTimeout is how long a loader waits for a job before it asks again.
+	jobPollTimeout = 25 * time.Second
+	// engineRetryInterval is how soon a Docker that did not answer is tried again, while an image waits for it.
+	engineRetryInterval = 5 * time.Second
+)
+
+// Loader is a program that asks for images to load into Docker.
+type Loader struct {
+	// Registry is the host:port under which Docker reaches the node's registry.
+	Registry string `json:"registry"`
+}
+
+// LoadJob is the next task of a loader. Without a name, it only looks whether Docker answers.
+type LoadJob struct {
+	ID       string      `json:"id"`                 // "": there is nothing to do; ask again
+	Name     string      `json:"name,omitempty"`     // the image to pull: localhost:5000/alice/app:1.0
+	Digest   string      `json:"digest,omitempty"`   // what that name is now
+	Password string      `json:"password,omitempty"` // for the node's registry, if that has users
+	Layers   []LoadLayer `json:"layers,omitempty"`   // from the lowest on; none: the size is unknown
+	Remove   []Loaded    `json:"remove,omitempty"`   // old releases to remove afterwards, unless something uses them
+	Check    []Loaded    `json:"check,omitempty"`    // images that Docker should still have
+}
+
+// LoadReport is how far a loader is with a job.
+type LoadReport struct {
+	ID      string   `json:"id"`                // of the job
+	State   string   `json:"state"`             // unpacking; or, at the end, loaded, no room, failed or no engine
+	Image   string   `json:"image,omitempty"`   // Docker's id of the image
+	Digest  string   `json:"digest,omitempty"`  // the digest that Docker pulled
+	Had     bool     `json:"had,omitempty"`     // Docker had the image before
+	Gone    []Loaded `json:"gone,omitempty"`    // those of the job's remove and check that Docker no longer has
+	Missing int64    `json:"missing,omitempty"` // bytes that Docker's disk lacks
+	Why     string   `json:"why,omitempty"`
+	Fix     string   `json:"fix,omitempty"` // a command that makes Docker answer
+}
+
+type runningJob struct {
+	LoadJob
+	key                  string // of what is followed; "": it only looks
+	assigned, lastReport time.Time
+	began                bool // Docker answered, and pulls
+}
+
+// NextLoad waits for a job. After some seconds without one, it gives an empty job.
+func (l *Loads) NextLoad(ctx context.Context, by Loader) (LoadJob, error) {
+	if l.IsRegistry == nil || !l.IsRegistry(by.Registry) {
+		return LoadJob{}, l.checkRegistry(by)
+	}
+	defer l.addWaiter()()
+	ctx, cancel := context.WithTimeout(ctx, jobPollTimeout)
+	defer cancel()
+	for {
+		l.mu.Lock()
+		changed := l.changed
+		l.mu.Unlock()
+		job, waits := l.nextJob(ctx, by)
+		if job.ID != "" {
+			return job, nil
+		}
+		var again <-chan time.Time
+		if waits {
+			again = time.After(time.Second)
+		}
+		select {
+		case <-changed:
+		case <-again:
+		case <-ctx.Done():
+			return LoadJob{}, nil
+		}
+	}
+}
+
+func (l *Loads) checkRegistry(by Loader) error {
+	p := &LoadProblem{Why: "this node has no registry from which Docker could pull", Fix: "dockchain run --registry 127.0.0.1:5000"}
+	if by.Registry != "" {
+		p = &LoadProblem{
+			Why: fmt.Sprintf("the loader pulls from %.100s, which is not this node's registry", by.Registry),
+			Fix: "give dockchain loader the same --registry as the node",
+		}
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.problem, l.loaderSeen, l.lastProbe = p, time.Now(), time.Now()
+	return fmt.Errorf("%w: %s", errdefs.ErrBadRequest, p.Why)
+}
+
+// addWaiter counts a loader that waits.
+func (l *Loads) addWaiter() (done func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.waitingLoaders++
+	return func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.waitingLoaders, l.loaderSeen = l.waitingLoaders-1, time.Now()
+	}
+}
+
+// nextJob begins the next job. waits says that one may become due as time passes.
+func (l *Loads) nextJob(ctx context.Context, by Loader) (job LoadJob, waits bool) {
+	l.dispatchMu.Lock()
+	defer l.dispatchMu.Unlock()
+	due, waits := l.due()
+	for _, key := range due {
+		job, err := l.prepare(ctx, by, key)
+		if ctx.Err() != nil {
+			return LoadJob{}, true
+		}
+		if err != nil {
+			l.refuse(key, digest.Digest(job.Digest), err)
+		} else if job.Name != "" {
+			return l.startJob(key, job), true
+		}
+	}
+	return l.startJob("", LoadJob{}), waits
+}
+
+// due lists what may be loaded now, the one first that has waited longest.
+func (l *Loads) due() (keys []string, waits bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.abandonJob()
+	now := l.Now()
+	for _, key := range slices.Sorted(maps.Keys(l.records)) {
+		f, _ := l.Pinner.State.Pins.followed(key)
+		if rec := l.records[key]; rec.needsLoad(f.Digest) && l.Pinner.IsPinned(f.Digest) {
+			if waits = true; rec.nextAttempt(f.Digest, now).IsZero() {
+				keys = append(keys, key)
+			}
+		}
+	}
+	if l.job != nil || l.problem != nil && time.Since(l.lastProbe) < engineRetryInterval || l.Transfers.PullList.HasActiveClients() {
+		return nil, waits || l.job != nil
+	}
+	slices.SortStableFunc(keys, func(a, b string) int { return l.records[a].At.Compare(l.records[b].At) })
+	return keys, waits
+}
+
+// prepare names the newest release, if the user's rules allow it. The name is empty while a newer one is coming.
+func (l *Loads) prepare(ctx context.Context, by Loader, key string) (job LoadJob, err error) {
+	f, _ := l.Pinner.State.Pins.followed(key)
+	job.Digest = f.Digest.String()
+	name, author, repo := key, ledger.AuthorID(""), ""
+	if isThirdPartyKey(key) {
+		ref, err := upstream.ParseRef(key)
+		if err != nil {
+			return job, err
+		}
+		repo = ref.Name()
+	} else {
+		r, err := l.Pinner.newestRelease(ctx, key)
+		if err != nil || r.Digest != f.Digest {
+			return job, err
+		}
+		name, author, repo = l.Catalog.RefOf(r.Author, r.Repo, r.Tag), r.Author, r.Repo
+	}
+	if _, err := l.Approver.CheckRelease(name)(ctx, author, repo, f.Digest); err != nil {
+		return job, err
+	}
+	job.Name = by.Registry + "/" + name
+	if job.Layers, err = l.layersOf(ctx, f.Digest); err != nil {
+		l.log.Debug("the unpacked size of an image is not known", "name", name, "err", err)
+	}
+	return job, nil
+}
+
+// refuse notes that a release may not be loaded. Signatures can still come, so it is looked at again.
+func (l *Loads) refuse(key string, d digest.Digest, why error) {
+	s := loadFailure{Digest: d, State: LoadRefused, Backoff: minLoadBackoff}
+	s.Reason, _ = explain(why)
+	if isThirdPartyKey(key) {
+		s.Backoff = l.Pinner.State.Cfg.FollowEvery // its registry is asked for them
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.recordFailure(key, s)
+}
+
+// startJob hands out a job. Without a key, it does so only if somebody wants Docker looked at.
+func (l *Loads) startJob(key string, job LoadJob) LoadJob {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	rec, wanted := l.records[key]
+	if l.job != nil || !wanted && (key != "" || !l.probeWanted) {
+		return LoadJob{}
+	}
+	job.ID, job.Remove = rand.Text(), slices.Clone(rec.Replaced)
+	if rec.Ours {
+		job.Remove = append(job.Remove, rec.Loaded)
+	}
+	for other, r := range l.records {
+		if other != key && r.Digest != "" {
+			job.Check = append(job.Check, r.Loaded)
+			job.Remove = slices.DeleteFunc(job.Remove, func(old Loaded) bool { return old.ID == r.Loaded.ID })
+		}
+	}
+	l.job, l.probeWanted = &runningJob{LoadJob: job, key: key, assigned: time.Now(), lastReport: time.Now()}, false
+	return job
+}
+
+// abandonJob ends a job whose loader has gone. The caller holds mu.
+func (l *Loads) abandonJob() {
+	if job := l.job; job != nil && time.Since(job.lastReport) > loaderHeartbeatTimeout {
+		l.job = nil
+		l.scheduleRetry(job, "the loader stopped")
+	}
+}
+
+// ReportLoad hears how far a job is. It fails with ErrNotFound if nobody wants the job any more.
+func (l *Loads) ReportLoad(_ context.Context, r LoadReport) error {
+	if !slices.Contains([]string{LoadUnpacking, LoadDone, LoadNoRoom, LoadFailed, LoadNoEngine}, r.State) {
+		return fmt.Errorf("%w: a load has no state %.40q", errdefs.ErrBadRequest, r.State)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	job := l.job
+	if job == nil || job.ID != r.ID {
+		return fmt.Errorf("%w: no such load is running", errdefs.ErrNotFound)
+	}
+	defer l.notifyLocked()
+	job.lastReport, l.loaderSeen, l.problem = time.Now(), time.Now(), nil
+	if r.State == LoadUnpacking {
+		job.began = true
+		return nil
+	}
+	l.job, l.lastProbe = nil, job.assigned
+	why := strings.ToValidUTF8(r.Why[:min(len(r.Why), maxErrorText)], "")
+	switch r.State {
+	case LoadNoEngine:
+		l.problem = &LoadProblem{Why: why, Fix: r.Fix}
+	case LoadFailed:
+		l.scheduleRetry(job, why)
+	case LoadNoRoom:
+		why = "Docker's disk needs " + units.Bytes(r.Missing) + " more"
+		l.recordFailure(job.key, loadFailure{Digest: digest.Digest(job.Digest), State: LoadNoRoom, Reason: why, Missing: r.Missing, Backoff: minLoadBackoff})
+	default:
+		return l.recordLoaded(job, r)
+	}
+	return nil
+}
+
+// scheduleRetry has a load start again, each time after a longer pause. The caller holds mu.
+func (l *Loads) scheduleRetry(job *runningJob, why string) {
+	s := loadFailure{Digest: digest.Digest(job.Digest), State: LoadFailed, Reason: why, Backoff: minLoadBackoff}
+	if last := l.records[job.key].Failure; last.Digest == s.Digest && last.State == LoadFailed {
+		s.Backoff = min(2*last.Backoff, maxLoadBackoff)
+	}
+	l.recordFailure(job.key, s)
+}
+
+// recordFailure notes why a release was not loaded. The caller holds mu.
+func (l *Loads) recordFailure(key string, s loadFailure) {
+	rec, ok := l.records[key]
+	if !ok {
+		return
+	}
+	if rec.Failure.Digest != s.Digest || rec.Failure.State != s.State {
+		l.log.Warn("cannot load a followed image into Docker", "name", key, "state", s.State, "err", s.Reason)
+	}
+	s.At = l.Now().UTC()
+	rec.Failure = s
+	l.records[key] = rec // the pause holds even if the disk is full
+	if err := l.put(key, rec); err != nil {
+		l.log.Warn("cannot save why an image was not loaded", "name", key, "err", err)
+	}
+}
+
+// recordLoaded notes what Docker has now. The caller holds mu.
+func (l *Loads) recordLoaded(job *runningJob, r LoadReport) error {
+	for key, rec := range l.records {
+		if slices.Contains(job.Check, rec.Loaded) {
+			rec.removed = slices.Contains(r.Gone, rec.Loaded)
+			l.records[key] = rec
+		}
+	}
+	before, ok := l.records[job.key]
+	if !ok {
+		return nil
+	}
+	ours := slices.Clone(before.Replaced)
+	if before.Ours {
+		ours = append(ours, before.Loaded)
+	}
+	isNew := func(old Loaded) bool { return old.ID == r.Image }
+	rec := loadRecord{
+		Loaded: Loaded{job.Name, r.Image}, Digest: digest.Digest(cmp.Or(r.Digest, job.Digest)), At: l.Now().UTC(),
+		Ours: !r.Had || slices.ContainsFunc(ours, isNew),
+	}
+	ours = slices.DeleteFunc(ours, func(old Loaded) bool { return isNew(old) || slices.Contains(r.Gone, old) })
+	rec.Replaced = ours[max(0, len(ours)-maxReplaced):]
+	l.log.Info("a followed image was loaded into Docker", "name", job.Name, "digest", rec.Digest, "elapsed", time.Since(job.assigned))
+	l.records[job.key] = rec // it is not loaded again even if the disk is full
+	return l.put(job.key, rec)
+}

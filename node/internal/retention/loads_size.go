@@ -1,0 +1,88 @@
+package retention
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"io"
+	"runtime"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+)
+
+// LoadLayer is a layer of an image that is to be loaded.
+type LoadLayer struct {
+	DiffID   string `json:"diff_id"`
+	Size     int64  `json:"size"`     // bytes of the file that Docker pulls
+	Unpacked int64  `json:"unpacked"` // bytes of its tar; an estimate if the file does not say
+}
+
+// defaultUnpackRatio is about how much larger a layer becomes when it is unpacked.
+const defaultUnpackRatio = 3
+
+// layersOf lists the layers of an image for this machine.
+func (l *Loads) layersOf(ctx context.Context, root digest.Digest) ([]LoadLayer, error) {
+	manifest, err := l.Pinner.manifestFor(ctx, root, "linux/"+runtime.GOARCH)
+	if err != nil {
+		return nil, err
+	}
+	b, err := l.Seeder.ReadBlob(manifest, image.MaxManifest)
+	if err != nil {
+		return nil, err
+	}
+	doc, err := image.Parse("", b)
+	if err != nil || doc.Config == nil {
+		return nil, err
+	}
+	if b, err = l.Seeder.ReadBlob(doc.Config.Digest, image.MaxManifest); err != nil {
+		return nil, err
+	}
+	var config struct {
+		RootFS struct {
+			DiffIDs []string `json:"diff_ids"`
+		} `json:"rootfs"`
+	}
+	if err := json.Unmarshal(b, &config); err != nil {
+		return nil, fmt.Errorf("reading the configuration of the image: %w", err)
+	}
+	if len(config.RootFS.DiffIDs) != len(doc.Layers) {
+		return nil, nil // Docker will say what is wrong with it
+	}
+	all := make([]LoadLayer, len(doc.Layers))
+	for i, d := range doc.Layers {
+		f, err := l.Blobs.Open(d.Digest)
+		if err != nil {
+			return nil, err
+		}
+		all[i] = LoadLayer{config.RootFS.DiffIDs[i], d.Size, unpackedSize(f, d.Size)}
+		_ = f.Close() // it was only read
+	}
+	return all, nil
+}
+
+// unpackedSize tells the size of a layer's tar without inflating it, which would cost as much as the load. A gzip
+// file ends with that size modulo 4 GiB (RFC 1952), but in a file of several members only for the last one.
+func unpackedSize(f io.ReaderAt, size int64) int64 {
+	var head, tail [4]byte
+	if _, err := f.ReadAt(head[:], 0); err != nil {
+		return size
+	}
+	if bytes.Equal(head[:], []byte{0x28, 0xb5, 0x2f, 0xfd}) { // zstd
+		return defaultUnpackRatio * size
+	}
+	if _, err := f.ReadAt(tail[:], size-4); err != nil || !bytes.HasPrefix(head[:], []byte{0x1f, 0x8b}) {
+		return size
+	}
+	n, least := int64(binary.LittleEndian.Uint32(tail[:])), size-size/100-100
+	for n < least && defaultUnpackRatio*size >= 1<<32 {
+		n += 1 << 32
+	}
+	if n < least {
+		return defaultUnpackRatio * size
+	}
+	return n
+}

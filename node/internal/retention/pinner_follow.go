@@ -1,0 +1,385 @@
+package retention
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/kv"
+)
+
+// followRecord is a repository, or one tag of it, whose newest release is kept
+// pinned. Its key is AUTHOR-ID/REPO[:TAG], or HOST/REPO:TAG for a tag of another registry.
+type followRecord struct {
+	Added  time.Time     `json:"added"`
+	Digest digest.Digest `json:"digest,omitempty"` // that is pinned
+
+	// Only tags of other registries have these.
+	Checked    time.Time     `json:"checked,omitzero"`  // the last answer of the registry
+	Asked      time.Time     `json:"asked,omitzero"`    // from when the next question counts
+	RetryAfter time.Duration `json:"limited,omitempty"` // how long the registry wants to be left alone from then on
+	Failed     string        `json:"failed,omitempty"`  // why the newest is not pinned
+
+	failed    string // the same for an author's
+	platforms platforms
+}
+
+func decodeFollow(b []byte) (f followRecord, err error) {
+	if err := peers.DecodeStrict(b, &f); err != nil {
+		return f, err
+	}
+	if f.Digest != "" {
+		err = image.CheckDigest(f.Digest)
+	}
+	return f, err
+}
+
+// parseFollow parses AUTHOR/REPO[:TAG] or HOST/REPO[:TAG].
+func (k *Pinner) parseFollow(name string) (key string, err error) {
+	if name = k.normalizeName(name); k.Puller.IsThirdParty(name) {
+		return parseFollowedTag(name)
+	}
+	ref, err := image.ParseRef(name)
+	if err != nil {
+		return "", fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	if ref.Digest != "" {
+		return "", fmt.Errorf("%w: to follow a repository, give its name without a digest", errdefs.ErrBadRequest)
+	}
+	author, err := k.Catalog.ResolveAuthor(ref.Author)
+	if err != nil {
+		return "", err
+	}
+	key = string(author) + "/" + ref.Repo
+	if name != ref.Name() {
+		key += ":" + ref.Tag
+	}
+	return key, nil
+}
+
+// followName is what this user would call it.
+func (k *Pinner) followName(key string) string {
+	if isThirdPartyKey(key) {
+		return key
+	}
+	author, rest, _ := strings.Cut(key, "/")
+	return k.Catalog.NameOf(ledger.AuthorID(author)) + "/" + rest
+}
+
+// isFollowed reports whether a name is followed.
+func (k *Pinner) isFollowed(name string) (key string, ok bool) {
+	key, err := k.parseFollow(name)
+	if err != nil {
+		return "", false
+	}
+	_, ok = k.State.Pins.followed(key)
+	return key, ok
+}
+
+// pinFollowed begins to follow a repository or a tag, and pins its newest release if there is
+// one already.
+func (k *Pinner) pinFollowed(ctx context.Context, req PinRequest, report func(transfers.Progress)) (Pin, error) {
+	key, err := k.parseFollow(req.Target)
+	if err != nil {
+		return Pin{}, err
+	}
+	pin := k.pinFollowedRepo
+	if host, _, _ := strings.Cut(key, "/"); isThirdPartyKey(key) {
+		if req.Load && strings.Contains(host, ":") {
+			return Pin{}, fmt.Errorf("%w: Docker cannot pull this image through a node, because its registry has a port in its name; follow it without loading it", errdefs.ErrBadRequest)
+		}
+		pin = k.pinFollowedTag
+	}
+	rec, err := pin(ctx, key, req, report)
+	if err != nil {
+		return Pin{}, err
+	}
+	p := Pin{Follows: k.followName(key)}
+	if rec.Digest != "" {
+		p = k.describePin(rec)
+	}
+	if req.Load {
+		if err := k.Loads.enable(key); err != nil {
+			return p, err
+		}
+		p.Loader = k.Loads.probeEngine(ctx)
+	}
+	p.Docker = k.Loads.describe(key, rec.Digest)
+	return p, nil
+}
+
+// pinFollowedRepo is for an author's repository. The record is empty while that has no release to pin.
+func (k *Pinner) pinFollowedRepo(ctx context.Context, key string, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+	author, _, _ := strings.Cut(key, "/")
+	if _, err := k.Ledger.Head(ledger.AuthorID(author)); errors.Is(err, ledger.ErrUnknownAuthor) {
+		k.Syncer.FetchLog(ctx, ledger.AuthorID(author))
+	}
+	if err := k.checkReleased(ctx, key, req.Target); err != nil {
+		return pinRecord{}, err
+	}
+	if unlock, ok := k.State.Pins.fetchLocks.TryLock(key); ok {
+		defer k.State.Pins.wake()
+		defer unlock()
+	}
+	wanted, err := parsePlatforms(req.Platform)
+	if err == nil {
+		err = k.follow(key, wanted)
+	}
+	if err == nil && req.Load { // also if this first fetch breaks off
+		err = k.Loads.enable(key)
+	}
+	if err != nil {
+		return pinRecord{}, err
+	}
+	rec, err := k.pinNewest(ctx, key, req, true, report)
+	if errors.Is(err, errdefs.ErrNotFound) { // it is pinned when there is one
+		return pinRecord{}, nil
+	}
+	return rec, err
+}
+
+// checkReleased refuses a name under which its author never released anything: it is
+// mistyped more often than it is early.
+func (k *Pinner) checkReleased(ctx context.Context, key, typed string) error {
+	author, rest, _ := strings.Cut(key, "/")
+	repo, tag, tagged := strings.Cut(rest, ":")
+	is := func() (bool, error) { // by the log: the index may not have read it yet
+		if tagged {
+			_, err := k.Ledger.Tagged(ledger.AuthorID(author), repo, tag)
+			if errdefs.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
+				return false, nil
+			}
+			return err == nil, err
+		}
+		tags, err := k.Ledger.Tags(ledger.AuthorID(author), repo, "", 1)
+		return len(tags) > 0, err
+	}
+	known, err := is()
+	if known || err != nil {
+		return err
+	}
+	if _, err := k.Syncer.Refresh(ctx, ledger.AuthorID(author)); err != nil {
+		return err
+	}
+	if known, err = is(); known || err != nil {
+		return err
+	}
+	t, err := k.Catalog.MovedTarget(typed)
+	if err != nil {
+		return err
+	}
+	return k.Catalog.NotFoundError(t)
+}
+
+// follow begins to follow something, or adds platforms to it.
+func (k *Pinner) follow(key string, wanted platforms) error {
+	p := &k.State.Pins
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	f, known := p.follows[key]
+	switch {
+	case known:
+		f.platforms = f.platforms.with(wanted)
+	case len(p.follows) >= maxPins:
+		return fmt.Errorf("%w: at most %d repositories can be followed", errdefs.ErrBadRequest, maxPins)
+	default:
+		f = followRecord{Added: k.Now().UTC().Truncate(time.Second), platforms: wanted}
+	}
+	return k.putFollow(key, f)
+}
+
+var errNotFollowed = fmt.Errorf("%w: it is not followed", errdefs.ErrNotFound)
+
+// updateFollow changes what is still followed.
+func (k *Pinner) updateFollow(key string, change func(*followRecord)) error {
+	p := &k.State.Pins
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	f, known := p.follows[key]
+	if !known {
+		return errNotFollowed
+	}
+	change(&f)
+	p.follows[key] = f // a registry is not asked again at once because the disk is full
+	return k.putFollow(key, f)
+}
+
+// putFollow saves a record. The caller holds the lock of the pins.
+func (k *Pinner) putFollow(key string, f followRecord) error {
+	err := k.Store.Storage().Update(func(tx kv.Txn) error {
+		return errors.Join(tx.Set(followStoreKey(key), peers.Encode(f)), f.platforms.write(tx, followStoreKey(key)))
+	})
+	if err != nil {
+		return fmt.Errorf("saving which repositories are followed: %w", errdefs.SpaceError(err))
+	}
+	k.State.Pins.follows[key] = f
+	return nil
+}
+
+func (k *Pinner) unfollow(key string) error {
+	k.Loads.forget(key)
+	p := &k.State.Pins
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	err := kv.MakeRoom(k.Store.Storage(), func(tx kv.Txn) error {
+		return errors.Join(tx.Delete(followStoreKey(key)), tx.Delete(loadKey+key), platforms(nil).write(tx, followStoreKey(key)))
+	})
+	if err != nil {
+		return fmt.Errorf("removing a followed repository: %w", errdefs.SpaceError(err))
+	}
+	delete(p.follows, key)
+	return nil
+}
+
+// newestRelease is the release of a repository, or of one tag of it, that its author made
+// last and did not take back. A signature that came later is no newer image.
+func (k *Pinner) newestRelease(ctx context.Context, key string) (index.Record, error) {
+	author, rest, _ := strings.Cut(key, "/")
+	repo, tag, tagged := strings.Cut(rest, ":")
+	r, err := k.Catalog.Newest(ctx, ledger.AuthorID(author), repo, func(t string) bool {
+		return t == tag || !tagged && !image.IsBesideTag(t)
+	})
+	if errdefs.IsNotFound(err) {
+		return r, fmt.Errorf("%w: a release of %s", errdefs.ErrNotFound, k.followName(key))
+	}
+	return r, err
+}
+
+// pinNewest pins the newest release of what is followed, and then takes the pin of
+// the one before back. A release that the user removed comes back only if he asked just now.
+func (k *Pinner) pinNewest(ctx context.Context, key string, req PinRequest, asked bool, report func(transfers.Progress)) (rec pinRecord, err error) {
+	defer func() {
+		p := &k.State.Pins
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		if f, ok := p.follows[key]; ok {
+			if f.failed = ""; err != nil {
+				f.failed = err.Error()
+			}
+			p.follows[key] = f
+		}
+	}()
+	r, err := k.newestRelease(ctx, key)
+	if err != nil {
+		return rec, err
+	}
+	have, known := k.State.Pins.pin(r.Digest)
+	f, followed := k.State.Pins.followed(key)
+	if !followed {
+		return rec, fmt.Errorf("%w: %s is not followed", errdefs.ErrNotFound, k.followName(key))
+	}
+	if known && f.Digest == r.Digest && have.platforms.cover(f.platforms) {
+		return have, nil
+	}
+	if !asked && k.Seeder.IsRemoved(r.Infohash) { // after the look at its pin, which a removal takes later
+		return rec, nil
+	}
+	release := k.Blobs.Lease()
+	defer release()
+	target := pinRecord{Infohash: r.Infohash, Author: r.Author, Name: r.Repo + ":" + r.Tag, Size: r.Size}.target()
+	for _, platform := range f.platforms.each() {
+		rec, err = k.findPin(ctx, PinRequest{Target: target, NoFetch: req.NoFetch, Timeout: req.Timeout, Platform: platform}, report)
+		if err != nil {
+			return rec, err
+		}
+	}
+	rec.platforms = f.platforms
+	return k.movePin(key, rec)
+}
+
+// movePin pins a new image of what is followed, and then takes the pin of the one before back.
+func (k *Pinner) movePin(key string, rec pinRecord) (pinRecord, error) {
+	rec.Follows = key
+	rec, err := k.putPin(rec)
+	if err != nil {
+		return rec, err
+	}
+	if rec.Infohash != "" && k.Seeder.IsRemoved(rec.Infohash) { // since it came
+		return rec, errors.Join(fmt.Errorf("%w: it was removed", errdefs.ErrNotFound), k.dropPin(rec.Digest))
+	}
+	err = k.updateFollow(key, func(f *followRecord) { f.Digest = rec.Digest })
+	if errors.Is(err, errNotFollowed) { // since it began to come
+		return rec, errors.Join(err, k.dropFollowPins(key, ""))
+	}
+	if err == nil {
+		err = k.dropFollowPins(key, rec.Digest)
+	}
+	k.State.Pins.wake()
+	k.Loads.notify()
+	return rec, err
+}
+
+// dropFollowPins takes back the pins that something followed has, but for one. An image that is the newest under another
+// followed name too stays pinned for that.
+func (k *Pinner) dropFollowPins(key string, but digest.Digest) error {
+	follows := k.State.Pins.allFollowed()
+	for _, old := range k.State.Pins.List() {
+		if old.Follows != key || old.Digest == but {
+			continue
+		}
+		for other, f := range follows {
+			if other != key && f.Digest == old.Digest {
+				old.Follows = other
+			}
+		}
+		var err error
+		if old.Follows == key {
+			err = k.dropPin(old.Digest)
+		} else {
+			_, err = k.putPin(old)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// OnEntries has what is followed looked at when its author released something.
+func (k *Pinner) OnEntries(entries []*ledger.Entry) {
+	p := &k.State.Pins
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, e := range entries {
+		if e.Release == nil {
+			continue
+		}
+		name := string(e.Author) + "/" + e.Release.Repo
+		_, repo := p.follows[name]
+		_, tag := p.follows[name+":"+e.Release.Tag]
+		if repo || tag {
+			p.wake()
+			return
+		}
+	}
+}
+
+// SyncFollowed brings the newest releases of what is followed.
+func (k *Pinner) SyncFollowed(ctx context.Context) {
+	for key := range k.State.Pins.allFollowed() {
+		if isThirdPartyKey(key) {
+			continue // pollTags asks their registries
+		}
+		if ctx.Err() != nil {
+			return
+		}
+		unlock, ok := k.State.Pins.fetchLocks.TryLock(key)
+		if !ok {
+			continue // the user's request does it. A second fetch might end after he has removed the image
+		}
+		_, err := k.pinNewest(ctx, key, PinRequest{}, false, nil)
+		if unlock(); err != nil && !errors.Is(err, errdefs.ErrNotFound) {
+			k.log.Warn("cannot pin the newest release of a followed repository", "name", key, "err", err)
+		}
+	}
+}

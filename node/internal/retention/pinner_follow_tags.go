@@ -1,0 +1,244 @@
+package retention
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// followTagKey begins the records of followed tags of other registries. They are apart from those of authors,
+// which earlier releases read strictly.
+const followTagKey = "followtag/"
+
+// isThirdPartyKey reports whether the key of something followed is a tag of another registry, HOST/REPO:TAG.
+func isThirdPartyKey(key string) bool {
+	host, _, _ := strings.Cut(key, "/")
+	return upstream.IsHost(host)
+}
+
+// followStoreKey is the key of its record.
+func followStoreKey(key string) string {
+	if isThirdPartyKey(key) {
+		return followTagKey + key
+	}
+	return followKey + key
+}
+
+// parseFollowedTag gives the one key of a tag, however it was written.
+func parseFollowedTag(name string) (key string, err error) {
+	ref, err := upstream.ParseRef(name)
+	if err != nil {
+		return "", fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	if ref.Digest != "" {
+		return "", fmt.Errorf("%w: to follow a tag, give its name without a digest", errdefs.ErrBadRequest)
+	}
+	return ref.Repository() + ":" + cmp.Or(ref.Tag, image.DefaultTag), nil
+}
+
+// pinFollowedTag begins to follow a tag, and pins what it is now. A tag that nobody has ever seen is refused.
+func (k *Pinner) pinFollowedTag(ctx context.Context, key string, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+	ref, err := upstream.ParseRef(key)
+	if err != nil {
+		return pinRecord{}, err
+	}
+	wanted, err := parsePlatforms(cmp.Or(req.Platform, "linux/"+runtime.GOARCH))
+	if err != nil {
+		return pinRecord{}, err
+	}
+	now, err := mirror.TagRecord{}, error(errdefs.ErrOffline)
+	if !req.NoFetch {
+		now, err = k.Tags.Recent(ctx, ref, 0)
+	}
+	if err != nil {
+		last, known := k.Tags.Cached(ref)
+		if !known && req.NoFetch {
+			return pinRecord{}, fmt.Errorf("%w: %s was not pulled", errdefs.ErrNotFound, key)
+		}
+		if !known || errors.Is(err, errdefs.ErrNotFound) || errors.Is(err, errdefs.ErrUpstreamDenied) {
+			return pinRecord{}, err
+		}
+		now = last
+	}
+	if f, ok := k.State.Pins.followed(key); ok {
+		wanted = wanted.with(f.platforms)
+	}
+	defer k.Blobs.Lease()()
+	rec, err := k.fetchTag(ctx, ref, now.Root, wanted, req.NoFetch, report)
+	if err != nil {
+		return rec, err
+	}
+	if err := k.follow(key, wanted); err != nil {
+		return rec, err
+	}
+	if rec, err = k.movePin(key, rec); err != nil {
+		return rec, err
+	}
+	return rec, k.recordCheck(key, now.Checked, nil)
+}
+
+// fetchTag brings some platforms of what a tag is, from neighbours first.
+func (k *Pinner) fetchTag(ctx context.Context, ref upstream.Ref, root image.Descriptor, wanted platforms, noFetch bool, report func(transfers.Progress)) (pinRecord, error) {
+	rec := pinRecord{Digest: root.Digest, Name: ref.String(), Added: k.Now().UTC().Truncate(time.Second)}
+	if image.IsIndex(root.MediaType) {
+		rec.platforms = wanted
+	}
+	for _, platform := range rec.platforms.each() {
+		if noFetch {
+			break
+		}
+		if err := k.Sharer.Download(ctx, ref, root.Digest, platform, report); err != nil {
+			return rec, err
+		}
+	}
+	var whole bool
+	if rec.Size, whole = k.measure(ctx, rec); !whole {
+		return rec, fmt.Errorf("%w: %s is incomplete here", errdefs.ErrNotFound, ref)
+	}
+	return rec, nil
+}
+
+// measure tells the size of what is pinned of an image that nobody released, and whether all of that is here.
+func (k *Pinner) measure(ctx context.Context, rec pinRecord) (size int64, whole bool) {
+	whole = true
+	seen := map[digest.Digest]bool{}
+	for _, platform := range rec.platforms.each() {
+		root, err := rec.Digest, error(nil)
+		if platform != "" {
+			root, err = k.manifestFor(ctx, rec.Digest, platform)
+		}
+		if err == nil {
+			err = k.WalkBlobs(root, func(d digest.Digest, n int64) {
+				if _, err := k.Blobs.Stat(d); err != nil {
+					whole = false
+				}
+				if !seen[d] {
+					seen[d], size = true, size+n
+				}
+			})
+		}
+		whole = whole && err == nil
+	}
+	return size, whole
+}
+
+// manifestFor finds the manifest of a platform among the documents that are here.
+func (k *Pinner) manifestFor(ctx context.Context, root digest.Digest, platform string) (digest.Digest, error) {
+	read := func(_ context.Context, d image.Descriptor) ([]byte, error) {
+		return k.Seeder.ReadBlob(d.Digest, image.MaxManifest)
+	}
+	b, err := read(ctx, image.Descriptor{Digest: root})
+	if err != nil {
+		return "", err
+	}
+	doc, err := image.Parse("", b)
+	if err != nil || !image.IsIndex(doc.MediaType) {
+		return root, err
+	}
+	p, err := image.ParsePlatform(platform)
+	if err != nil {
+		return "", err
+	}
+	m, err := image.Select(ctx, image.Descriptor{MediaType: doc.MediaType, Digest: root, Size: int64(len(b))}, p, read)
+	return m.Digest, err
+}
+
+// pollTags asks for followed tags when it is time, until ctx ends.
+func (k *Pinner) pollTags(ctx context.Context) {
+	every := k.State.Cfg.FollowEvery
+	for peers.Sleep(ctx, min(every/4, time.Second)) {
+		for _, key := range k.State.Pins.tagsDue(k.Now(), every) {
+			if ctx.Err() != nil || k.IsPaused() {
+				break
+			}
+			checked, err := k.checkTag(transfers.WithBackground(ctx), key)
+			if ctx.Err() != nil {
+				return
+			}
+			if err != nil {
+				k.log.Warn("cannot pin the newest image of a followed tag", "name", key, "err", err)
+			}
+			if err := k.recordCheck(key, checked, err); err != nil && !errors.Is(err, errNotFollowed) {
+				k.log.Warn("cannot save that a followed tag was checked", "name", key, "err", err)
+			}
+		}
+	}
+}
+
+// tagsDue lists the followed tags that are to be asked for now.
+func (p *pinList) tagsDue(now time.Time, every time.Duration) (keys []string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for key, f := range p.follows {
+		if isThirdPartyKey(key) && hasElapsed(f.Asked, max(every, f.RetryAfter), now) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// hasElapsed reports whether a pause has passed. After a clock was set back, it has.
+func hasElapsed(began time.Time, pause time.Duration, now time.Time) bool {
+	since := now.Sub(began)
+	return since >= pause || since < -time.Minute
+}
+
+// checkTag pins what a tag is now, and tells when the registry said that.
+func (k *Pinner) checkTag(ctx context.Context, key string) (checked time.Time, err error) {
+	ref, err := upstream.ParseRef(key)
+	if err != nil {
+		return checked, err
+	}
+	now, err := k.Tags.Recent(ctx, ref, k.State.Cfg.FollowEvery*9/10)
+	if err != nil {
+		return checked, err
+	}
+	f, followed := k.State.Pins.followed(key)
+	if !followed {
+		return now.Checked, nil
+	}
+	if f.Digest == now.Root.Digest {
+		rec, pinned := k.State.Pins.pin(f.Digest)
+		if _, whole := k.measure(ctx, rec); whole || !pinned { // one that the user removed stays so
+			return now.Checked, nil
+		}
+	}
+	defer k.Blobs.Lease()()
+	rec, err := k.fetchTag(ctx, ref, now.Root, f.platforms, false, nil)
+	if err == nil {
+		_, err = k.movePin(key, rec)
+	}
+	return now.Checked, err
+}
+
+// recordCheck saves how a check ended. The next one counts from the registry's answer, whoever had it: so all
+// members of a site ask at the same time, and one request serves them.
+func (k *Pinner) recordCheck(key string, checked time.Time, failed error) error {
+	return k.updateFollow(key, func(f *followRecord) {
+		f.Asked, f.RetryAfter, f.Failed = checked, 0, ""
+		if !checked.IsZero() {
+			f.Checked = checked
+		}
+		if failed == nil {
+			return
+		}
+		f.Asked = k.Now().UTC()
+		f.Failed, _ = explain(failed)
+		if limit, ok := errors.AsType[*upstream.RateError](failed); ok {
+			f.RetryAfter = limit.Until.Sub(f.Asked)
+		}
+	})
+}

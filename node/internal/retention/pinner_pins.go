@@ -1,0 +1,391 @@
+package retention
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/upstream"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// maxPins bounds the pins of a node, and what it follows.
+const maxPins = 10_000
+
+// PinRequest asks to keep an image, regardless of the quota.
+type PinRequest struct {
+	// Target is a magnet link, a reference, or the digest of an image that is here.
+	Target string `json:"target"`
+	// Follow keeps the newest release of a repository pinned, "alice/app", or of one of its tags,
+	// "alice/app:1", or the image that a tag of another registry is, "quay.io/org/app:1".
+	Follow bool `json:"follow,omitempty"`
+	// Load has Docker pull each new release of what is followed.
+	Load    bool          `json:"load,omitempty"`
+	NoFetch bool          `json:"no_fetch,omitempty"` // pins the image only if all of it is on this node
+	Timeout time.Duration `json:"timeout,omitempty"`  // as in a FetchRequest
+	// Platform pins only this platform of an author's image, os/arch[/variant]. "": all of them. Pins
+	// of several platforms add up.
+	Platform string `json:"platform,omitempty"`
+}
+
+// Pin is a pinned image.
+type Pin struct {
+	Digest   string    `json:"digest"` // digest of its root document
+	Ref      string    `json:"ref,omitempty"`
+	Infohash string    `json:"infohash,omitempty"` // "" if nobody released it
+	Magnet   string    `json:"magnet,omitempty"`
+	Size     int64     `json:"size"`
+	Added    time.Time `json:"added"`
+	Follows  string    `json:"follows,omitempty"` // the followed name because of which it is pinned
+	Whole    bool      `json:"whole"`             // everything that is pinned of it is on this node
+	// Platforms are the pinned platforms, if not all of them are: "linux/amd64,linux/arm64".
+	Platforms string `json:"platforms,omitempty"`
+	// Holders is the number of nodes that had it at the last count, with this one; nil: not counted.
+	Holders *int      `json:"holders,omitempty"`
+	Counted time.Time `json:"counted,omitzero"`
+	// Docker says whether Docker has it, if it is followed and loaded.
+	Docker *InDocker `json:"docker,omitempty"`
+	// Loader is why it cannot be loaded, in the answer to a request that asked for that.
+	Loader *LoadProblem `json:"loader,omitempty"`
+}
+
+// Followed is a repository whose newest release is kept pinned.
+type Followed struct {
+	Name   string    `json:"name"` // AUTHOR/REPO[:TAG] or HOST/REPO:TAG
+	Added  time.Time `json:"added"`
+	Digest string    `json:"digest,omitempty"` // the image that is pinned for it
+	Error  string    `json:"error,omitempty"`  // why the newest release is not pinned
+	// Checked is when its registry last said what the tag is, if it is in another registry.
+	Checked time.Time `json:"checked,omitzero"`
+	Docker  *InDocker `json:"docker,omitempty"` // if its releases are loaded into Docker
+}
+
+// Pins is everything that is pinned or followed.
+type Pins struct {
+	Pins    []Pin      `json:"pins"`
+	Follows []Followed `json:"follows"`
+	// Loader is why followed images cannot be loaded into Docker now.
+	Loader *LoadProblem `json:"loader,omitempty"`
+}
+
+// Pin keeps an image, which is fetched if it is not here. It is durable when Pin
+// returns.
+func (k *Pinner) Pin(ctx context.Context, req PinRequest, report func(transfers.Progress)) (Pin, error) {
+	if req.Follow {
+		return k.pinFollowed(ctx, req, report)
+	}
+	if req.Load {
+		return Pin{}, fmt.Errorf("%w: only followed images are loaded; to load an image once, fetch it", errdefs.ErrBadRequest)
+	}
+	release := k.Blobs.Lease() // so that it does not go between its coming and its pin
+	defer release()
+	rec, err := k.findPin(ctx, req, report)
+	if err == nil {
+		rec, err = k.putPin(rec)
+	}
+	if err != nil {
+		return Pin{}, err
+	}
+	k.State.Pins.wake()
+	return k.describePin(rec), nil
+}
+
+// findPin finds what is to be pinned, and brings it.
+func (k *Pinner) findPin(ctx context.Context, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+	rec := pinRecord{Added: k.Now().UTC().Truncate(time.Second)}
+	wanted, err := parsePlatforms(req.Platform)
+	if err != nil {
+		return rec, err
+	}
+	rec.platforms = wanted
+	if d, ok := image.MeantDigest(req.Target); ok {
+		return k.pinDigest(ctx, rec, d, req, report)
+	}
+	req.Target = k.normalizeName(req.Target)
+	if k.Puller.IsThirdParty(req.Target) {
+		if wanted != nil {
+			return rec, errOnlyAuthors
+		}
+		return k.pinThirdParty(ctx, rec, req, report)
+	}
+	t, err := k.Catalog.ParseTarget(req.Target)
+	if err != nil {
+		return rec, err
+	}
+	if req.NoFetch {
+		return k.pinLocal(ctx, rec, t)
+	}
+	return k.pinFetched(ctx, rec, req, report)
+}
+
+// pinFetched fetches what is to be pinned.
+func (k *Pinner) pinFetched(ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+	got, err := k.Sharer.FetchApproved(ctx, images.FetchRequest{Target: req.Target, Timeout: req.Timeout, Platform: req.Platform}, nil, report)
+	if err != nil {
+		return rec, err
+	}
+	m, err := metainfo.ParseMagnet(got.Magnet)
+	if err != nil {
+		return rec, err
+	}
+	rec.Digest, rec.Infohash, rec.Author = digest.Digest(got.Digest), m.Infohash.String(), ledger.AuthorID(got.Author)
+	rec.Name, rec.Size = m.Name, got.Size
+	rec.platforms, err = parsePlatforms(got.Platform)
+	return rec, err
+}
+
+// pinLocal finds a release that is held.
+func (k *Pinner) pinLocal(ctx context.Context, rec pinRecord, t authorlog.Target) (pinRecord, error) {
+	t, err := k.Catalog.FollowMoves(t)
+	if err != nil {
+		return rec, err
+	}
+	records, err := k.Catalog.LocalRecords(ctx, t)
+	if err != nil {
+		return rec, err
+	}
+	for _, r := range records {
+		ih, err := metainfo.ParseInfohash(r.Infohash)
+		if err != nil {
+			return rec, err
+		}
+		k.Seeder.UseLocal(ih)
+		if hold, ok := k.Seeder.Inventory.Get(ih); ok && k.hasPlatforms(ctx, ih, rec.platforms) {
+			rec.Digest, rec.Infohash, rec.Author, rec.Name, rec.Size = r.Digest, r.Infohash, r.Author, r.Repo+":"+r.Tag, hold.Map.Size
+			return rec, nil
+		}
+	}
+	return rec, fmt.Errorf("%w: %s is incomplete here", errdefs.ErrNotFound, t.Text)
+}
+
+// pinDigest pins what is here under a digest: an image that is held, one that was
+// pushed or pulled from another registry, or else one that somebody released.
+func (k *Pinner) pinDigest(ctx context.Context, rec pinRecord, d digest.Digest, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+	places, err := k.Store.ReleasesOfDigest(d)
+	if err != nil {
+		return rec, err
+	}
+	for _, at := range places {
+		r, err := k.Catalog.RecordAt(ctx, at)
+		if err != nil {
+			return rec, err
+		}
+		target := pinRecord{Infohash: r.Infohash, Author: r.Author, Name: r.Repo + ":" + r.Tag, Size: r.Size}.target()
+		if got, err := k.findPin(ctx, PinRequest{Target: target, NoFetch: req.NoFetch, Timeout: req.Timeout, Platform: req.Platform}, report); err == nil {
+			return got, nil
+		}
+	}
+	if rec.platforms != nil {
+		return rec, errOnlyAuthors
+	}
+	if _, err := k.Blobs.Use(d); err != nil {
+		return rec, fmt.Errorf("%w: %s is not here, and no known author has released it", errdefs.ErrNotFound, d)
+	}
+	b, err := k.Seeder.ReadBlob(d, image.MaxManifest)
+	if err != nil {
+		return rec, err
+	}
+	if _, err := image.Parse("", b); err != nil {
+		return rec, fmt.Errorf("%w: %s is not an image: %w", errdefs.ErrBadRequest, d, err)
+	}
+	rec.Digest = d
+	if k.isUpstreamRoot(d) {
+		return rec, k.measurePin(&rec)
+	}
+	missing := digest.Digest("")
+	err = k.WalkBlobs(d, func(of digest.Digest, size int64) {
+		rec.Size += size
+		if _, err := k.Blobs.Use(of); err != nil {
+			missing = of
+		}
+	})
+	if err == nil && missing != "" {
+		err = fmt.Errorf("%w: %s, which %s needs, is not here", errdefs.ErrNotFound, missing, d)
+	}
+	return rec, err
+}
+
+// pinUpstream pins an image of another registry: what clients pulled of it, and pull
+// from now on, as only they know which platforms they want.
+func (k *Pinner) pinUpstream(ctx context.Context, rec pinRecord, req PinRequest) (pinRecord, error) {
+	ref, err := upstream.ParseRef(req.Target)
+	if err != nil {
+		return rec, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	if last, ok := k.Puller.CachedTag(ref); ok && k.Puller.HasBlob(last.Root) && req.NoFetch {
+		rec.Digest = last.Root.Digest
+		return rec, k.measurePin(&rec)
+	}
+	if req.NoFetch {
+		return rec, fmt.Errorf("%w: %s was not pulled", errdefs.ErrNotFound, req.Target)
+	}
+	got, err := k.Puller.Pull(ctx, transfers.PullRequest{Target: req.Target, Client: transfers.SelfClient, Peek: true})
+	if err != nil {
+		return rec, err
+	}
+	rec.Digest = got.Root.Digest
+	return rec, k.measurePin(&rec)
+}
+
+// measurePin finds out how large an image is.
+func (k *Pinner) measurePin(rec *pinRecord) error {
+	return k.WalkBlobs(rec.Digest, func(_ digest.Digest, size int64) { rec.Size += size })
+}
+
+// isUpstreamRoot reports whether an image was pulled from another registry.
+func (k *Pinner) isUpstreamRoot(d digest.Digest) bool {
+	found := false
+	err := k.Store.Upstream().View(func(tx kv.Txn) error {
+		for key := range tx.Each(mirror.ImageKey, "") {
+			if strings.HasSuffix(key, "@"+d.String()) {
+				found = true
+				break
+			}
+		}
+		return tx.Err()
+	})
+	return found && err == nil
+}
+
+// Unpin takes a pin back, or stops following. The image stays until its room is
+// needed.
+func (k *Pinner) Unpin(_ context.Context, target string) error {
+	match, err := k.pinMatcher(target)
+	if err != nil {
+		return err
+	}
+	key, isFollow := k.isFollowed(target)
+	if isFollow {
+		if err := k.unfollow(key); err != nil {
+			return err
+		}
+		if err := k.dropFollowPins(key, ""); err != nil {
+			return err
+		}
+	}
+	n := 0
+	for _, rec := range k.State.Pins.List() {
+		if match(rec) && (!isFollow || rec.Follows == "") {
+			if err := k.dropPin(rec.Digest); err != nil {
+				return err
+			}
+			n++
+		}
+	}
+	if n == 0 && !isFollow {
+		return fmt.Errorf("%w: %s is not pinned", errdefs.ErrNotFound, target)
+	}
+	return nil
+}
+
+// pinMatcher tells the pins that a person means: by digest, link or name.
+func (k *Pinner) pinMatcher(target string) (func(pinRecord) bool, error) {
+	if d, ok := image.MeantDigest(target); ok {
+		return func(p pinRecord) bool { return p.Digest == d }, nil
+	}
+	target = k.normalizeName(target)
+	if k.Puller.IsThirdParty(target) {
+		ref, err := upstream.ParseRef(target)
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		}
+		last, ok := k.Puller.CachedTag(ref)
+		shared, _, _ := k.Catalog.Shares.ParseUpstreamRef(target) // it parses
+		return func(p pinRecord) bool {
+			return ok && p.Digest == last.Root.Digest || p.Digest == ref.Digest || p.Author == "" && p.Name == shared.String()
+		}, nil
+	}
+	t, err := k.Catalog.ParseTarget(target)
+	if err != nil {
+		return nil, err
+	}
+	return func(p pinRecord) bool {
+		if t.Magnet != nil {
+			return p.Infohash == t.Infohash()
+		}
+		if t.Ref.Digest != "" && t.Ref.Digest != p.Digest {
+			return false
+		}
+		return p.Author == t.Author && (p.Name == t.Ref.Repo+":"+t.Ref.Tag || t.Ref.Tag == "" && strings.HasPrefix(p.Name, t.Ref.Repo+":"))
+	}, nil
+}
+
+// Pins lists the pins, the oldest first.
+func (k *Pinner) Pins(ctx context.Context) (Pins, error) {
+	all := Pins{Pins: []Pin{}, Follows: []Followed{}, Loader: k.Loads.probeEngine(ctx)}
+	follows, inDocker := k.State.Pins.allFollowed(), map[digest.Digest]*InDocker{}
+	for _, key := range slices.Sorted(maps.Keys(follows)) {
+		f := follows[key]
+		d := k.Loads.describe(key, f.Digest)
+		if d != nil {
+			inDocker[f.Digest] = d
+		}
+		all.Follows = append(all.Follows, Followed{
+			Name: k.followName(key), Added: f.Added, Digest: f.Digest.String(), Error: cmp.Or(f.failed, f.Failed), Checked: f.Checked, Docker: d,
+		})
+	}
+	for _, rec := range k.State.Pins.List() {
+		p := k.describePin(rec)
+		p.Docker = inDocker[rec.Digest]
+		all.Pins = append(all.Pins, p)
+	}
+	return all, nil
+}
+
+func (k *Pinner) describePin(rec pinRecord) Pin {
+	p := Pin{Digest: rec.Digest.String(), Infohash: rec.Infohash, Size: rec.Size, Added: rec.Added, Platforms: rec.platforms.String()}
+	if rec.Follows != "" {
+		p.Follows = k.followName(rec.Follows)
+	}
+	ih, err := metainfo.ParseInfohash(rec.Infohash)
+	if err != nil {
+		p.Ref = rec.Name
+		_, p.Whole = k.measure(context.Background(), rec)
+		return p
+	}
+	if repo, tag, ok := strings.Cut(rec.Name, ":"); rec.Author == "" {
+		p.Ref = rec.Name // in another registry
+	} else if ok {
+		p.Ref = k.Catalog.RefOf(rec.Author, repo, tag)
+	}
+	p.Whole = k.hasPlatforms(context.Background(), ih, rec.platforms)
+	size := rec.Size
+	if rec.platforms != nil {
+		size = 0 // of all of it, which is not known here
+	}
+	p.Magnet = k.Seeder.LinkTo(ih, rec.Author, rec.Name, size).String()
+	c, known := k.State.Counts.Get(ih)
+	if known {
+		n := c.others
+		if _, whole := k.Seeder.Inventory.Complete(ih); whole {
+			n++
+		}
+		p.Holders, p.Counted = &n, c.At
+	}
+	return p
+}
+
+// PinStats counts pins, and those with too few holders.
+func (k *Pinner) PinStats() (pinned, scarce int) {
+	for _, rec := range k.State.Pins.List() {
+		pinned++
+		if k.isUnderReplicated(rec) {
+			scarce++
+		}
+	}
+	return pinned, scarce
+}

@@ -1,0 +1,101 @@
+package retention
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/upstream"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// normalizeName writes what somebody typed for an image as names are written: postgres:17 is
+// docker.io/library/postgres:17 where people share that.
+func (k *Pinner) normalizeName(target string) string {
+	name := k.Catalog.Normalize(target)
+	if !k.Puller.IsThirdParty(name) {
+		if ref, sharers := k.sharedAs(target); len(sharers) > 0 {
+			return ref.String()
+		}
+	}
+	return name
+}
+
+// sharedAs reads a name as that of an image of another registry which people share; none do, where
+// there are no sharers.
+func (k *Pinner) sharedAs(name string) (ref upstream.Ref, sharers []authorlog.Sharer) {
+	ref, ok, err := k.Catalog.Shares.ParseUpstreamRef(name)
+	if err != nil || !ok {
+		return ref, nil
+	}
+	sharers, _, err = k.Catalog.Shares.Of(cmp.Or(string(ref.Digest), ref.String()))
+	if err != nil {
+		k.log.Debug("who shares an image is not known", "ref", ref, "err", err)
+	}
+	return ref, sharers
+}
+
+// pinThirdParty pins an image of another registry: as people share it where that is the same, or the
+// registry does not tell what it is.
+func (k *Pinner) pinThirdParty(ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+	got, err := k.pinUpstream(ctx, rec, req)
+	if err == nil {
+		ref, sharers := k.sharedAs(req.Target)
+		if here, ok := k.findLocalShared(rec, ref, sharers); ok && here.Digest == got.Digest {
+			return here, nil
+		}
+		return got, nil
+	}
+	if ctx.Err() != nil {
+		return got, err
+	}
+	if shared, ok, serr := k.pinShared(ctx, rec, req, report); ok {
+		return shared, serr
+	}
+	return got, err
+}
+
+// pinShared pins an image of another registry as people share it: what is here or else, unless
+// only that is wanted, what a fetch by its name brings.
+func (k *Pinner) pinShared(ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress)) (_ pinRecord, ok bool, err error) {
+	ref, sharers := k.sharedAs(req.Target)
+	if len(sharers) == 0 {
+		return rec, false, nil
+	}
+	if here, ok := k.findLocalShared(rec, ref, sharers); ok || req.NoFetch {
+		return here, ok, nil
+	}
+	rec, err = k.pinFetched(ctx, rec, PinRequest{Target: ref.String(), Timeout: req.Timeout}, report)
+	return rec, true, err
+}
+
+// findLocalShared finds what is here of an image that people share. Whom this user trusts comes first,
+// and is heard alone. It is none where they say different things.
+func (k *Pinner) findLocalShared(rec pinRecord, ref upstream.Ref, sharers []authorlog.Sharer) (here pinRecord, ok bool) {
+	var root digest.Digest
+	for _, s := range sharers {
+		if s.Trusted != sharers[0].Trusted {
+			break
+		}
+		ih, err := metainfo.ParseInfohash(s.Infohash)
+		if err != nil || s.Registry+"/"+s.Repo != ref.Name() {
+			continue
+		}
+		hold, held := k.Seeder.Inventory.Use(ih, k.Now())
+		if !held && !s.Trusted {
+			continue // a stranger's word on what is not here
+		}
+		if root != "" && root != s.Root().Digest {
+			return rec, false
+		}
+		root = s.Root().Digest
+		if held && !ok {
+			here, ok = rec, true
+			here.Digest, here.Infohash, here.Name, here.Size = s.Image.Digest, s.Infohash, s.Name(), hold.Map.Size
+		}
+	}
+	return here, ok
+}

@@ -1,0 +1,184 @@
+package retention
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// pinRecord is what is kept of a pin.
+type pinRecord struct {
+	Digest   digest.Digest   `json:"digest"`
+	Infohash string          `json:"infohash,omitempty"`
+	Author   ledger.AuthorID `json:"author,omitempty"`
+	Name     string          `json:"name,omitempty"` // REPO:TAG
+	Size     int64           `json:"size"`
+	Added    time.Time       `json:"added"`
+	Follows  string          `json:"follows,omitempty"` // key of a followRecord
+
+	platforms platforms
+}
+
+func decodePin(b []byte) (p pinRecord, err error) {
+	if err := peers.DecodeStrict(b, &p); err != nil {
+		return p, err
+	}
+	if p.Infohash != "" {
+		_, err = metainfo.ParseInfohash(p.Infohash)
+	}
+	return p, errors.Join(err, image.CheckDigest(p.Digest))
+}
+
+// target is what a pin is fetched by.
+func (p pinRecord) target() string {
+	ih, err := metainfo.ParseInfohash(p.Infohash)
+	if err != nil {
+		return ""
+	}
+	m := metainfo.Magnet{Infohash: ih, Name: p.Name, Size: p.Size, Author: string(p.Author)}
+	if len(p.platforms) > 0 {
+		m.Size = 0 // of all platforms, which is not known here
+	}
+	return m.String()
+}
+
+// pinList are those in force, as records of the bucket store.Storage.
+type pinList struct {
+	fetchLocks transfers.KeyedMutex // by what is followed, while its newest release is fetched
+
+	mu      sync.Mutex
+	byRoot  map[digest.Digest]pinRecord
+	follows map[string]followRecord // by AUTHOR-ID/REPO[:TAG] or HOST/REPO:TAG
+	Changed chan struct{}           // somebody should look after them
+}
+
+// List is all that is pinned.
+func (p *pinList) List() []pinRecord {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.SortedFunc(maps.Values(p.byRoot), func(a, b pinRecord) int { return a.Added.Compare(b.Added) })
+}
+
+func (p *pinList) pin(root digest.Digest) (pinRecord, bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	rec, ok := p.byRoot[root]
+	return rec, ok
+}
+
+func (p *pinList) followed(key string) (followRecord, bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	f, ok := p.follows[key]
+	return f, ok
+}
+
+// allFollowed is a copy of what is followed.
+func (p *pinList) allFollowed() map[string]followRecord {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return maps.Clone(p.follows)
+}
+
+func (p *pinList) wake() {
+	select {
+	case p.Changed <- struct{}{}:
+	default: // it will be
+	}
+}
+
+// IsPinned reports whether an image is pinned, by its root.
+func (k *Pinner) IsPinned(root digest.Digest) bool {
+	_, ok := k.State.Pins.pin(root)
+	return ok
+}
+
+func (k *Pinner) loadPins() error {
+	p := &k.State.Pins
+	p.byRoot, p.follows = map[digest.Digest]pinRecord{}, map[string]followRecord{}
+	err := k.Store.Storage().View(func(tx kv.Txn) error {
+		for key, b := range tx.Each(pinKey, "") {
+			rec, err := decodePin(b)
+			if err != nil {
+				return fmt.Errorf("%s%s: %w", pinKey, key, err)
+			}
+			rec.platforms = readPlatforms(tx, pinKey+key)
+			p.byRoot[rec.Digest] = rec
+		}
+		for _, prefix := range []string{followKey, followTagKey} {
+			for key, b := range tx.Each(prefix, "") {
+				rec, err := decodeFollow(b)
+				if err != nil {
+					return fmt.Errorf("%s%s: %w", prefix, key, err)
+				}
+				rec.platforms = readPlatforms(tx, prefix+key)
+				p.follows[key] = rec
+			}
+		}
+		return tx.Err()
+	})
+	if err != nil {
+		return fmt.Errorf("reading pins: %w", err)
+	}
+	return nil
+}
+
+// putPin keeps a pin, together with what was pinned of the image before.
+func (k *Pinner) putPin(rec pinRecord) (pinRecord, error) {
+	p := &k.State.Pins
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if old, known := p.byRoot[rec.Digest]; known {
+		rec.Added = old.Added
+		if rec.platforms != nil && old.platforms == nil {
+			rec.Size = old.Size // all of it stays pinned
+		}
+		rec.platforms = rec.platforms.with(old.platforms)
+		if rec.Follows != "" && old.Follows == "" {
+			rec.Follows = "" // somebody wants it by itself too
+		}
+	} else if len(p.byRoot) >= maxPins {
+		return rec, fmt.Errorf("%w: at most %d images can be pinned", errdefs.ErrBadRequest, maxPins)
+	}
+	err := k.Store.Storage().Update(func(tx kv.Txn) error {
+		key := pinKey + rec.Digest.String()
+		return errors.Join(tx.Set(key, peers.Encode(rec)), rec.platforms.write(tx, key))
+	})
+	if err != nil {
+		return rec, fmt.Errorf("saving the pin: %w", errdefs.SpaceError(err))
+	}
+	p.byRoot[rec.Digest] = rec
+	return rec, nil
+}
+
+func (k *Pinner) dropPin(root digest.Digest) error {
+	p := &k.State.Pins
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	rec := p.byRoot[root]
+	err := kv.MakeRoom(k.Store.Storage(), func(tx kv.Txn) error {
+		key := pinKey + root.String()
+		return errors.Join(tx.Delete(key), platforms(nil).write(tx, key))
+	})
+	if err != nil {
+		return fmt.Errorf("removing the pin: %w", errdefs.SpaceError(err))
+	}
+	delete(p.byRoot, root)
+	if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil && k.Seeder.Swarm != nil {
+		k.Seeder.Swarm.Keep(ih, false)
+	}
+	return nil
+}

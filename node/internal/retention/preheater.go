@@ -1,0 +1,183 @@
+package retention
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+)
+
+const (
+	// maxParallelPreheats is how many images come at a time, and maxPreheats bounds those that wait too.
+	maxParallelPreheats = 3
+	maxPreheats         = 256
+	// preheatIdleTimeout is how long a fetch goes on for somebody who does not ask after it any more.
+	preheatIdleTimeout = time.Minute
+)
+
+// Preheater has members of the site fetch images before anybody pulls them, and this node for them.
+type Preheater struct {
+	*Room
+
+	log   *slog.Logger
+	tasks *transfers.Tasks[*preheatTask]
+	slots chan struct{}
+
+	mu      sync.Mutex
+	waiters map[string]*preheatWaiter // by what was asked
+}
+
+// NewPreheater fetches nothing yet.
+func NewPreheater(r *Room, log *slog.Logger) *Preheater {
+	return &Preheater{Room: r, log: log, tasks: transfers.NewTasks[*preheatTask](maxPreheats, time.Second), slots: make(chan struct{}, maxParallelPreheats), waiters: map[string]*preheatWaiter{}}
+}
+
+// Stop ends what is fetched for members. They ask for it anew.
+func (h *Preheater) Stop() { h.tasks.StopAll() }
+
+// preheatTask is an image that comes for members, once however many ask.
+type preheatTask struct {
+	began time.Time
+
+	mu      sync.Mutex
+	running bool
+	sum     transfers.ProgressSum
+	done    int64
+	total   int64
+	result  images.Fetched
+	took    time.Duration
+}
+
+// preheatWaiter is one as one command asked for it.
+type preheatWaiter struct {
+	task  *transfers.Task[*preheatTask]
+	leave func()
+	idle  *time.Timer
+}
+
+// HandlePreheat fetches an image for a member of the site, and tells how far it is.
+func (h *Preheater) HandlePreheat(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
+	q, err := decodePreheatQuery(req)
+	if err != nil {
+		return nil, err
+	}
+	if !h.Site.HasSecret() || !h.Site.IsMember(from) {
+		return nil, errdefs.ErrNotFound
+	}
+	if !h.Site.AcceptsPreheats() {
+		return peers.Encode(preheatResponse{State: Failed, Code: "refused", Why: "it fetches nothing for others (--accept-preheat=false)"}), nil
+	}
+	return peers.Encode(h.startOrPoll(from.String(), q)), nil
+}
+
+// startOrPoll begins to fetch what somebody asks for the first time, and tells how far it is.
+func (h *Preheater) startOrPoll(by string, q preheatQuery) preheatResponse {
+	what := q.Image + " " + q.Platform
+	if q.Load {
+		what += " loaded"
+	}
+	key := by + " " + q.ID + " " + what
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	a := h.waiters[key]
+	if q.Stop {
+		if a != nil {
+			h.removeWaiter(key, a)
+		}
+		return preheatResponse{State: Failed, Why: "stopped"}
+	}
+	if a == nil {
+		task, leave, err := h.tasks.Join(what, func() *preheatTask { return &preheatTask{began: time.Now()} },
+			func(ctx context.Context, t *transfers.Task[*preheatTask]) error { return h.fetch(ctx, q, t.Value) })
+		if errors.Is(err, transfers.ErrBusy) {
+			return preheatResponse{State: Waiting}
+		}
+		if err != nil {
+			return failedPreheat(err)
+		}
+		a = &preheatWaiter{task: task, leave: leave}
+		a.idle = time.AfterFunc(preheatIdleTimeout, func() {
+			h.mu.Lock()
+			defer h.mu.Unlock()
+			h.removeWaiter(key, a)
+		})
+		h.waiters[key] = a
+	}
+	a.idle.Reset(preheatIdleTimeout)
+	return a.task.Value.response(a.task)
+}
+
+// removeWaiter ends that somebody asks. The caller holds mu.
+func (h *Preheater) removeWaiter(key string, a *preheatWaiter) {
+	if h.waiters[key] == a {
+		a.idle.Stop()
+		a.leave()
+		delete(h.waiters, key)
+	}
+}
+
+func failedPreheat(err error) preheatResponse {
+	a := preheatResponse{State: Failed}
+	a.Why, a.Code = explain(err)
+	return a
+}
+
+// fetch fetches an image when it is its turn, as far as the user's rules and the quota allow it.
+func (h *Preheater) fetch(ctx context.Context, q preheatQuery, of *preheatTask) error {
+	select {
+	case h.slots <- struct{}{}:
+		defer func() { <-h.slots }()
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	of.update(func() { of.running = true })
+	req := images.FetchRequest{Target: q.Image, Platform: q.Platform, Load: q.Load}
+	got, err := h.Sharer.FetchApproved(transfers.WithBackground(ctx), req, h.Approver.CheckRelease(q.Image), of.progress)
+	of.update(func() { of.result, of.took = got, time.Since(of.began) })
+	return err
+}
+
+func (of *preheatTask) update(f func()) {
+	of.mu.Lock()
+	defer of.mu.Unlock()
+	f()
+}
+
+func (of *preheatTask) progress(p transfers.Progress) {
+	of.mu.Lock()
+	defer of.mu.Unlock()
+	if p.Found != nil {
+		of.total = p.Found.Size
+	}
+	switch p.Step {
+	case "fetch":
+		of.sum.Add(p)
+		of.done = max(of.done, min(of.sum.Done, of.total))
+	case "import":
+		of.done, of.total = max(of.done, p.Done), max(of.total, p.Total)
+	}
+}
+
+func (of *preheatTask) response(t *transfers.Task[*preheatTask]) preheatResponse {
+	of.mu.Lock()
+	defer of.mu.Unlock()
+	switch {
+	case !t.IsDone() && !of.running:
+		return preheatResponse{State: Waiting}
+	case !t.IsDone():
+		return preheatResponse{State: Running, Done: of.done, Total: of.total}
+	case transfers.IsStopping(t.Err):
+		return preheatResponse{State: Waiting} // until it is back
+	case t.Err != nil:
+		return failedPreheat(t.Err)
+	}
+	return preheatResponse{State: Done, Done: of.result.Size, Total: of.result.Size, Digest: of.result.Digest, Took: of.took.Seconds()}
+}

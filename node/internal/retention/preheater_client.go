@@ -1,0 +1,173 @@
+package retention
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/typed"
+)
+
+const (
+	// preheatPollInterval is how often members are asked how far they are, and preheatTimeout how long one may take
+	// to say it.
+	preheatPollInterval = 500 * time.Millisecond
+	preheatTimeout      = 5 * time.Second
+	// memberIdleTimeout is how long a member may say nothing.
+	memberIdleTimeout = 15 * time.Second
+	// maxPreheated bounds the images of one request.
+	maxPreheated = 100
+)
+
+// PreheatRequest has members of the site fetch images before anybody pulls them.
+type PreheatRequest struct {
+	// Images are names as for a fetch.
+	Images []string `json:"images"`
+	// Site asks all members of the site, this node included.
+	Site bool `json:"site,omitempty"`
+	// Members are the ones to ask otherwise: names of machines, or peer IDs.
+	Members []string `json:"members,omitempty"`
+	// Platform is the only platform to fetch, os/arch[/variant]. Default: that of each member.
+	Platform string `json:"platform,omitempty"`
+	// Load also loads the images into Docker.
+	Load bool `json:"load,omitempty"`
+}
+
+// Preheated is what became of one image on one member.
+type Preheated struct {
+	mirror.Member
+	Image   string  `json:"image"`
+	State   string  `json:"state"`            // done, failed
+	Digest  string  `json:"digest,omitempty"` // of the image for the member's platform
+	Size    int64   `json:"size"`             // bytes
+	Seconds float64 `json:"seconds"`
+	Code    string  `json:"code,omitempty"` // of the error
+	Why     string  `json:"why,omitempty"`
+}
+
+// Preheat returns when each member has the images, or cannot get them.
+func (h *Preheater) Preheat(ctx context.Context, req PreheatRequest, report func(transfers.Progress)) ([]Preheated, error) {
+	if len(req.Images) == 0 || len(req.Images) > maxPreheated {
+		return nil, fmt.Errorf("%w: name 1 to %d images", errdefs.ErrBadRequest, maxPreheated)
+	}
+	if req.Site == (len(req.Members) > 0) {
+		return nil, fmt.Errorf("%w: choose all members of the site, or name some of them", errdefs.ErrBadRequest)
+	}
+	all, err := h.Site.SiteMembers(ctx)
+	if err != nil {
+		return nil, err
+	}
+	chosen, err := chooseMembers(all, req.Members)
+	if err != nil {
+		return nil, err
+	}
+	named := map[string]int{}
+	for _, m := range all {
+		named[m.Name]++
+	}
+	id := rand.Text()
+	out := make([]Preheated, 0, len(chosen)*len(req.Images))
+	for _, image := range req.Images {
+		for _, m := range chosen {
+			p := Preheated{Member: m.Member, Image: image}
+			if named[p.Name] > 1 && p.Name != "" {
+				p.Name += "/" + p.Peer[max(0, len(p.Peer)-6):]
+			}
+			out = append(out, p)
+		}
+	}
+	var wg sync.WaitGroup
+	for i := range out {
+		p := &out[i]
+		wg.Go(func() {
+			item := cmp.Or(p.Name, p.Peer)
+			if len(req.Images) > 1 {
+				item += " " + p.Image
+			}
+			h.preheatMember(ctx, p, preheatQuery{ID: id, Image: p.Image, Platform: req.Platform, Load: req.Load}, func(a preheatResponse) {
+				report(transfers.Progress{Step: "fetch", Item: item, Done: a.Done, Total: a.Total})
+			})
+		})
+	}
+	wg.Wait()
+	return out, context.Cause(ctx)
+}
+
+// chooseMembers finds members by the names of their machines, or their peer IDs. Without names, all.
+func chooseMembers(all []mirror.MemberStatus, names []string) (chosen []mirror.MemberStatus, err error) {
+	if len(names) == 0 {
+		return all, nil
+	}
+	for _, name := range names {
+		name = typed.Word(name)
+		found := slices.DeleteFunc(slices.Clone(all), func(m mirror.MemberStatus) bool { return !strings.EqualFold(m.Name, name) && m.Peer != name })
+		switch {
+		case len(found) == 0:
+			return nil, fmt.Errorf("%w: no member of the site is called %q; dockchain status --site lists them", errdefs.ErrBadRequest, name)
+		case len(found) > 1:
+			return nil, fmt.Errorf("%w: %d members are called %q; use the peer ID of one, which dockchain status --site shows", errdefs.ErrBadRequest, len(found), name)
+		case !slices.ContainsFunc(chosen, func(m mirror.MemberStatus) bool { return m.Peer == found[0].Peer }):
+			chosen = append(chosen, found[0])
+		}
+	}
+	return chosen, nil
+}
+
+// preheatMember has a member fetch an image, and asks after it until it has ended.
+func (h *Preheater) preheatMember(ctx context.Context, p *Preheated, q preheatQuery, report func(preheatResponse)) {
+	heard := time.Now()
+	for {
+		a, err := h.query(ctx, p.Peer, q)
+		switch {
+		case ctx.Err() != nil:
+			stop, cancel := context.WithTimeout(context.WithoutCancel(ctx), preheatPollInterval)
+			defer cancel()
+			q.Stop = true
+			_, _ = h.query(stop, p.Peer, q) // else it ends by itself
+			p.State, p.Why = Failed, "stopped"
+			return
+		case err != nil && time.Since(heard) > memberIdleTimeout:
+			p.State, p.Code, p.Why = Failed, "not_found", "it does not answer, or its program is too old for this"
+			return
+		case err != nil:
+			h.log.Debug("a member does not tell how far it is", "peer", p.Peer, "image", q.Image, "err", err)
+		default:
+			heard = time.Now()
+			report(a)
+			if a.State == Done || a.State == Failed {
+				p.State, p.Digest, p.Size, p.Seconds, p.Code, p.Why = a.State, a.Digest, a.Total, a.Took, a.Code, a.Why
+				return
+			}
+		}
+		peers.Sleep(ctx, preheatPollInterval)
+	}
+}
+
+// query asks a member, or this node itself.
+func (h *Preheater) query(ctx context.Context, member string, q preheatQuery) (preheatResponse, error) {
+	if member == h.Net.ID().String() {
+		return h.startOrPoll(member, q), nil
+	}
+	id, err := peer.Decode(member)
+	if err != nil {
+		return preheatResponse{}, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, preheatTimeout)
+	defer cancel()
+	b, err := h.Site.QueryMember(ctx, id, peers.OpPreheat, peers.Encode(q))
+	if err != nil {
+		return preheatResponse{}, err
+	}
+	return decodePreheatResponse(b)
+}

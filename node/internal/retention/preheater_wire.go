@@ -1,0 +1,72 @@
+package retention
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+)
+
+const (
+	// MaxPreheatResponse bounds the answers to direct requests, in bytes.
+	MaxPreheatResponse = 16 << 10
+	// maxPreheatText bounds a text in one.
+	maxPreheatText = 1000
+)
+
+// preheatQuery has a member fetch an image, and tell how far it is. Whoever hears of the id for the first
+// time begins. Members of several releases understand each other: fields that one of them does not know are
+// passed over.
+type preheatQuery struct {
+	ID       string `json:"id"`    // of the command
+	Image    string `json:"image"` // as FetchRequest.Target
+	Platform string `json:"platform,omitempty"`
+	Load     bool   `json:"load,omitempty"`
+	Stop     bool   `json:"stop,omitempty"` // the command was stopped
+}
+
+type preheatResponse struct {
+	State  string  `json:"state"` // as in Record
+	Done   int64   `json:"done"`  // bytes
+	Total  int64   `json:"total"`
+	Digest string  `json:"digest,omitempty"`
+	Took   float64 `json:"seconds,omitempty"`
+	Code   string  `json:"code,omitempty"`
+	Why    string  `json:"why,omitempty"`
+}
+
+func decodePreheatQuery(b []byte) (q preheatQuery, err error) {
+	if err := json.Unmarshal(b, &q); err != nil {
+		return q, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+	}
+	if q.ID == "" || len(q.ID) > 64 || q.Image == "" || len(q.Image) > maxTarget || len(q.Platform) > 100 {
+		return q, fmt.Errorf("%w: nothing to fetch", errdefs.ErrMalformed)
+	}
+	return q, nil
+}
+
+func decodePreheatResponse(b []byte) (a preheatResponse, err error) {
+	if err := json.Unmarshal(b, &a); err != nil {
+		return a, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
+	}
+	if !slices.Contains([]string{Waiting, Running, Done, Failed}, a.State) || a.Done < 0 || a.Total < 0 || !(a.Took >= 0) ||
+		a.Digest != "" && image.CheckDigest(digest.Digest(a.Digest)) != nil {
+		return a, fmt.Errorf("%w: a member says what makes no sense", errdefs.ErrMalformed)
+	}
+	for _, s := range []*string{&a.Code, &a.Why} {
+		*s = strings.Map(func(r rune) rune {
+			if !unicode.IsPrint(r) {
+				return -1
+			}
+			return r
+		}, strings.ToValidUTF8(*s, ""))
+		*s = strings.ToValidUTF8((*s)[:min(len(*s), maxPreheatText)], "")
+	}
+	return a, nil
+}

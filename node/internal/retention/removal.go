@@ -1,0 +1,236 @@
+package retention
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// RemoveRequest asks for an image to go from this disk.
+type RemoveRequest struct {
+	Image string // a name, digest or magnet link
+	// Yes removes it although the user published, shares or pinned it.
+	Yes bool
+}
+
+// Removed is the result of a removal.
+type Removed struct {
+	Ref    string   `json:"ref"`             // its name, or its digest
+	Names  []string `json:"names,omitempty"` // other names that were removed with it
+	Digest string   `json:"digest"`          // digest of its root document
+	Freed  int64    `json:"freed"`           // bytes of files that nothing else needs
+	Left   []string `json:"left,omitempty"`  // names that the image still has on this node
+	Notes  []string `json:"notes,omitempty"` // surprising consequences, in sentences
+}
+
+// Remove has an image go from this disk, and ends that it is given to others. Files that something
+// else needs stay. After a crash in the middle, the same request or a collection does the rest.
+func (collector *Collector) Remove(ctx context.Context, req RemoveRequest) (Removed, error) {
+	if req.Image == "" {
+		return Removed{}, fmt.Errorf("%w: no image is named", errdefs.ErrBadRequest)
+	}
+	done, err := collector.disk.lock(ctx)
+	if err != nil {
+		return Removed{}, err
+	}
+	defer done()
+	c, err := collector.selectImage(ctx, req.Image)
+	if err == nil && c.isEmpty() {
+		err = collector.notFoundError(ctx, req.Image)
+	}
+	if err != nil {
+		return Removed{}, err
+	}
+	r, err := collector.newRemoval(ctx, c)
+	if err != nil {
+		return Removed{}, err
+	}
+	if why := r.keepReason(); why != "" && !req.Yes {
+		return Removed{}, fmt.Errorf("%w: %s", errdefs.ErrKept, why)
+	}
+	out, err := r.run(context.WithoutCancel(ctx)) // half of it helps nobody
+	collector.disk.listed.invalidate()
+	collector.log.Info("image removed", "digest", r.digest, "freed", out.Freed, "err", err)
+	return out, errdefs.SpaceError(err)
+}
+
+// run does it. What is the user's goes first, so that nothing brings the image back meanwhile.
+func (r *removal) run(ctx context.Context) (out Removed, err error) {
+	before := r.Blobs.Cutoff(time.Now())
+	had, err := r.buildLiveSet(ctx)
+	if err != nil {
+		return out, err
+	}
+	for _, step := range []func(context.Context) error{r.unshare, r.recordRemoved, r.unpin, r.stopSeeding, r.unpin, r.untag} {
+		if err := step(ctx); err != nil {
+			return out, err
+		}
+	}
+	has, err := r.buildLiveSet(ctx)
+	if err != nil {
+		return out, err
+	}
+	out = r.describe(has)
+	isMounted := func(d digest.Digest) bool { return slices.Contains(has.mounted, d) }
+	if slices.ContainsFunc(had.images, func(u *storedImage) bool { return u.root == r.digest && slices.ContainsFunc(u.files, isMounted) }) {
+		out.Notes = append(out.Notes, "Its layers stay, because images of podman use them. They are collected after podman rmi.")
+	}
+	freed, later, err := r.free(before, had.needed(), has.needed())
+	if out.Freed = freed; later > 0 {
+		out.Notes = append(out.Notes, "A transfer may still need some of its files. They are removed automatically.")
+	}
+	return out, err
+}
+
+// buildLiveSet is what is needed now.
+func (r *removal) buildLiveSet(ctx context.Context) (*liveSet, error) {
+	s := newLiveSet()
+	s.brief = true
+	return s, r.markLive(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {})
+}
+
+func (r *removal) unshare(ctx context.Context) error {
+	for _, name := range compacted(r.shared) {
+		if err := r.Sharer.Unshare(ctx, name); err != nil && !errors.Is(err, errdefs.ErrNotFound) {
+			return err
+		}
+	}
+	return nil
+}
+
+// recordRemoved comes before unpin: what follows a repository, and misses its pin, must find the reason.
+func (r *removal) recordRemoved(context.Context) error {
+	for _, rec := range r.removed {
+		if err := r.Seeder.MarkRemoved(rec.Infohash); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// unpin is done twice: a followed repository may just be pinning it.
+func (r *removal) unpin(context.Context) error {
+	r.findPins()
+	for _, root := range r.pinned {
+		if err := r.Pinner.dropPin(root); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// stopSeeding ends that the image is held and given.
+func (r *removal) stopSeeding(ctx context.Context) error {
+	for _, rec := range r.removed {
+		ih, err := metainfo.ParseInfohash(rec.Infohash)
+		if err == nil {
+			err = images.Unregister(ctx, r.Seeder, ih)
+		}
+		if err == nil {
+			err = r.Store.DeleteHeld(rec.Infohash) // of one that is not here whole, too
+		}
+		if err != nil {
+			return err
+		}
+		r.Pinner.ForgetReplica(ih)
+		r.Donor.Forget(ih)
+	}
+	for _, root := range r.removedRoots() {
+		r.Seeder.DeleteAccessTime(root)
+	}
+	return r.Seeder.RemoveNames(r.seederNames...)
+}
+
+// untag forgets tags of other registries, so that the next pull asks these, and the images that have
+// no other there.
+func (r *removal) untag(context.Context) error {
+	if len(r.pulled) == 0 {
+		return nil
+	}
+	err := kv.MakeRoom(r.Store.Upstream(), func(tx kv.Txn) error {
+		var errs []error
+		for _, p := range slices.Concat(r.pulled, r.children) {
+			for _, tag := range p.tags {
+				errs = append(errs, tx.Delete(mirror.TagKey+tag))
+			}
+			if len(p.otherTags) == 0 {
+				errs = append(errs, tx.Delete(mirror.ImageKey+p.name+"@"+p.root.String()))
+			}
+		}
+		return errors.Join(errs...)
+	})
+	if err != nil {
+		return fmt.Errorf("forgetting an image of another registry: %w", err)
+	}
+	r.Puller.Grants.Invalidate()
+	return nil
+}
+
+// free removes the files that were needed before and are not any more. What somebody relies on since
+// then goes later.
+func (r *removal) free(before time.Time, had, has map[digest.Digest]bool) (freed, later int64, err error) {
+	err = r.Blobs.Collect(before, false, func(d digest.Digest) bool {
+		if !had[d] || has[d] {
+			return true
+		}
+		size, _ := r.Blobs.Stat(d) // of one that is gone, 0
+		later += size
+		return false
+	}, func(_ digest.Digest, size int64) {
+		freed += size
+		later -= size
+	})
+	c := &collection{collector: r.Collector, began: time.Now()}
+	return freed, later, errors.Join(err, c.pruneTorrents(has))
+}
+
+// describe tells what went, and what did not.
+func (r *removal) describe(has *liveSet) Removed {
+	out := Removed{Ref: r.names[0], Digest: r.digest.String(), Left: r.otherNames}
+	if slices.Contains(r.names, r.name) {
+		out.Ref = r.name
+	}
+	out.Names = slices.DeleteFunc(compacted(r.names), func(name string) bool { return name == out.Ref })
+	if has.registry[r.digest] && len(r.otherNames) == 0 {
+		out.Notes = append(out.Notes, "Its files stay, because it was also pushed to the local registry. dockchain repo rm REPOSITORY removes that.")
+	}
+	for _, name := range compacted(r.followed) {
+		out.Notes = append(out.Notes, "You follow "+name+", so the node fetches its next release. To stop that: dockchain unpin "+name)
+	}
+	return out
+}
+
+// namesOf are the names of an image that is held, as images has them.
+func (collector *Collector) namesOf(ctx context.Context, rec store.Held) (names []string) {
+	for _, rel := range collector.releasesOf(ctx, rec.Infohash) {
+		names = append(names, collector.Catalog.RefOf(rel.Author, rel.Repo, rel.Tag))
+	}
+	if len(names) > 0 {
+		return names
+	}
+	sharers, _, _ := collector.Catalog.Shares.Of(rec.Infohash) // without them its digest is its name
+	for _, s := range sharers {
+		names = append(names, s.Name())
+	}
+	if len(names) == 0 {
+		names = append(names, rec.Root.Digest.String())
+	}
+	return names
+}
+
+func compacted(names []string) []string {
+	names = slices.Clone(names)
+	slices.Sort(names)
+	return slices.Compact(names)
+}

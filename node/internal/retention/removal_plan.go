@@ -1,0 +1,188 @@
+package retention
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+// removal is an image that goes, or loses a name, and what it is to the user.
+type removal struct {
+	*Collector
+	selection
+	digest      digest.Digest
+	removed     []store.Held  // of those chosen, that have no other name
+	children    []pulledImage // platforms that clients asked for by digest, of what goes
+	names       []string      // that go
+	seederNames []string      // of these, as images.Seeder remembers them
+	otherNames  []string      // of the same image, that stay
+
+	published, shared, followed []string
+	pinned                      []digest.Digest
+}
+
+func (collector *Collector) newRemoval(ctx context.Context, c selection) (*removal, error) {
+	r := &removal{Collector: collector, selection: c, digest: c.root()}
+	for _, rec := range c.local {
+		if err := r.inspect(ctx, rec); err != nil {
+			return nil, err
+		}
+	}
+	for _, p := range c.pulled {
+		r.names = append(r.names, p.names()...)
+	}
+	if err := r.findOtherNames(ctx); err != nil {
+		return nil, err
+	}
+	for _, root := range r.removedRoots() {
+		if collector.Transfers.PullList.IsPulling(root) {
+			return nil, fmt.Errorf("%w: a client is pulling it", errdefs.ErrInUse)
+		}
+	}
+	r.findPins()
+	return r, nil
+}
+
+// inspect finds out whether an image that is held goes, and what of it is the user's.
+func (r *removal) inspect(ctx context.Context, rec store.Held) error {
+	noted, err := r.Seeder.NamesOf(rec.Infohash)
+	if err != nil {
+		return err
+	}
+	shared, err := r.Sharer.SharedAs(rec.Infohash)
+	if err != nil {
+		return err
+	}
+	if r.matches != nil {
+		if others := slices.DeleteFunc(slices.Clone(noted), r.matches); len(others) > 0 {
+			return r.dropName(slices.DeleteFunc(noted, func(name string) bool { return !r.matches(name) }), others, shared)
+		}
+	}
+	r.removed, r.seederNames, r.shared = append(r.removed, rec), append(r.seederNames, noted...), append(r.shared, shared...)
+	r.names = append(r.names, r.namesOf(ctx, rec)...)
+	for _, rel := range r.releasesOf(ctx, rec.Infohash) {
+		if rel.Author == r.Me.ID && rel.Revoked == "" {
+			r.published = append(r.published, r.Catalog.RefOf(rel.Author, rel.Repo, rel.Tag))
+		}
+	}
+	return nil
+}
+
+// dropName has an image that is held lose the name that was given, and keep others. One that it has in
+// the logs alone is not to lose.
+func (r *removal) dropName(noted, others, shared []string) error {
+	for _, name := range others {
+		r.otherNames = append(r.otherNames, r.displayName(name))
+	}
+	if len(noted) == 0 && len(r.pulled) == 0 {
+		return fmt.Errorf("%w: it is here only as %s", errdefs.ErrNotFound, strings.Join(compacted(r.otherNames), ", "))
+	}
+	if len(noted) > 0 {
+		r.names, r.seederNames = append(r.names, r.name), append(r.seederNames, noted...)
+	}
+	if slices.Contains(shared, r.name) {
+		r.shared = append(r.shared, r.name)
+	}
+	return nil
+}
+
+// displayName writes a name that images.Seeder remembers as this user would.
+func (collector *Collector) displayName(noted string) string {
+	first, rest, _ := strings.Cut(noted, "/")
+	if author, err := ledger.ParseAuthorID(first); err == nil {
+		repo, tag, _ := strings.Cut(rest, ":")
+		return collector.Catalog.RefOf(author, repo, tag)
+	}
+	return noted
+}
+
+// findOtherNames finds the names that the image has here besides, in other registries and by other people.
+func (r *removal) findOtherNames(ctx context.Context) error {
+	all, err := r.pulledImages()
+	if err != nil {
+		return err
+	}
+	for _, p := range r.pulled {
+		if len(p.otherTags) == 0 {
+			parts, err := r.childManifests(p, all)
+			if err != nil {
+				return err
+			}
+			r.children = append(r.children, parts...)
+		}
+	}
+	for _, p := range all {
+		i := slices.IndexFunc(r.pulled, func(q pulledImage) bool { return q.name == p.name && q.root == p.root })
+		switch {
+		case i >= 0:
+			r.otherNames = append(r.otherNames, r.pulled[i].otherTags...)
+		case p.root == r.digest || slices.ContainsFunc(r.pulled, func(q pulledImage) bool { return q.root == p.root }):
+			r.otherNames = append(r.otherNames, p.withAllTags().names()...)
+		}
+	}
+	held, err := r.filterLocal(func(rec store.Held) bool {
+		return rec.Root.Digest == r.digest && !slices.ContainsFunc(r.local, func(h store.Held) bool { return h.Infohash == rec.Infohash })
+	})
+	for _, rec := range held {
+		r.otherNames = append(r.otherNames, r.namesOf(ctx, rec)...)
+	}
+	r.otherNames = compacted(r.otherNames)
+	return err
+}
+
+// removedRoots are the images that are here no more afterwards, whatever they were called.
+func (r *removal) removedRoots() (roots []digest.Digest) {
+	if len(r.otherNames) > 0 {
+		return nil
+	}
+	for _, rec := range r.removed {
+		roots = append(roots, rec.Root.Digest)
+	}
+	for _, p := range r.pulled {
+		if !slices.Contains(roots, p.root) {
+			roots = append(roots, p.root)
+		}
+	}
+	return roots
+}
+
+// findPins finds the pins that would bring it again.
+func (r *removal) findPins() {
+	going := r.removedRoots()
+	r.pinned = nil
+	for _, rec := range r.Pinner.State.Pins.List() {
+		if !slices.Contains(going, rec.Digest) && !slices.ContainsFunc(r.removed, func(h store.Held) bool { return h.Infohash == rec.Infohash }) {
+			continue
+		}
+		r.pinned = append(r.pinned, rec.Digest)
+		if rec.Follows != "" {
+			r.followed = append(r.followed, r.Pinner.followName(rec.Follows))
+		}
+	}
+}
+
+// keepReason says why the user may want to keep it, as the end of a sentence; "" if nothing speaks for it.
+func (r *removal) keepReason() string {
+	var parts []string
+	if len(r.published) > 0 {
+		parts = append(parts, "you published it as "+strings.Join(compacted(r.published), ", "))
+	}
+	if len(r.shared) > 0 {
+		parts = append(parts, "you share it as "+strings.Join(compacted(r.shared), ", "))
+	}
+	lost := ""
+	if len(parts) > 0 && len(r.removed) > 0 {
+		lost = "; if you remove it, others can no longer get it from this node, and if no other node has it, it is lost"
+	}
+	if len(r.pinned) > 0 {
+		parts = append(parts, "you pinned it")
+	}
+	return strings.Join(parts, ", and ") + lost
+}

@@ -1,0 +1,338 @@
+package retention
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/upstream"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// A person names an image as images lists it. Names work as in Docker: one that the user gave or
+// asked for goes by itself, and the image goes with the last. What else logs call it does not count.
+
+// selection is what a name, digest or link means on this disk.
+type selection struct {
+	name    string                 // as images has it; "" where a digest or link was given
+	matches func(name string) bool // tells that name among those that images.Seeder remembers
+	local   []store.Held
+	pulled  []pulledImage
+}
+
+func (c selection) isEmpty() bool { return len(c.local)+len(c.pulled) == 0 }
+
+// root is the first document of the image; of an index that was pulled and of one platform of it that
+// is shared, that of the second.
+func (c selection) root() digest.Digest {
+	if len(c.local) > 0 {
+		return c.local[0].Root.Digest
+	}
+	return c.pulled[0].root
+}
+
+// pulledImage is an image under the name of a repository in another registry.
+type pulledImage struct {
+	name      string // HOST/REPO
+	root      digest.Digest
+	tags      []string // HOST/REPO:TAG, that mean it and are chosen
+	otherTags []string // and that are not
+}
+
+// names are those that are chosen.
+func (p pulledImage) names() []string {
+	if len(p.tags)+len(p.otherTags) == 0 {
+		return []string{p.name + "@" + p.root.String()}
+	}
+	return p.tags
+}
+
+// withAllTags has all of its tags chosen.
+func (p pulledImage) withAllTags() pulledImage {
+	p.tags, p.otherTags = slices.Concat(p.tags, p.otherTags), nil
+	return p
+}
+
+// selectImage finds the image on this disk that somebody means. One platform of an index that was pulled
+// does not go by itself, although clients ask for it by its digest: the index would lack it.
+func (collector *Collector) selectImage(ctx context.Context, text string) (selection, error) {
+	c, err := collector.find(ctx, text)
+	if err != nil || len(c.pulled) == 0 {
+		return c, err
+	}
+	all, err := collector.pulledImages()
+	for _, p := range all {
+		if err == nil && !slices.ContainsFunc(c.pulled, func(q pulledImage) bool { return q.name == p.name && q.root == p.root }) {
+			var parts []pulledImage
+			parts, err = collector.childManifests(p, c.pulled)
+			c.pulled = slices.DeleteFunc(c.pulled, func(q pulledImage) bool {
+				return slices.ContainsFunc(parts, func(part pulledImage) bool { return part.root == q.root })
+			})
+		}
+	}
+	return c, err
+}
+
+// childManifests are those images without a tag that belong to another one of their repository.
+func (collector *Collector) childManifests(whole pulledImage, all []pulledImage) (parts []pulledImage, err error) {
+	below := map[digest.Digest]bool{}
+	for _, p := range all {
+		if p.name != whole.name || p.root == whole.root || len(p.tags)+len(p.otherTags) > 0 {
+			continue
+		}
+		if len(below) == 0 {
+			if err := collector.Pinner.WalkBlobs(whole.root, func(d digest.Digest, _ int64) { below[d] = true }); err != nil {
+				return nil, err
+			}
+		}
+		if below[p.root] {
+			parts = append(parts, p)
+		}
+	}
+	return parts, nil
+}
+
+func (collector *Collector) find(ctx context.Context, text string) (c selection, err error) {
+	if begins, ok := image.BareDigest(text); ok {
+		return collector.byDigest(begins)
+	}
+	if metainfo.IsMagnet(text) {
+		m, err := metainfo.ParseMagnet(text)
+		if err != nil {
+			return c, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+		}
+		c.local, err = collector.filterLocal(func(rec store.Held) bool { return rec.Infohash == m.Infohash.String() })
+		return c, err
+	}
+	ref, outside, refErr := collector.Catalog.Shares.ParseUpstreamRef(text)
+	if outside && refErr == nil {
+		if c, err = collector.byThirdPartyName(ref); err != nil || !c.isEmpty() {
+			return c, err
+		}
+	}
+	t, err := collector.Catalog.MovedTarget(text)
+	if err != nil {
+		if outside && refErr == nil { // as postgres:17, which is no author's
+			return c, nil
+		}
+		return c, err
+	}
+	if t.Ref.Digest == "" {
+		c.name = collector.Catalog.RefOf(t.Author, t.Ref.Repo, t.Ref.Tag)
+		c.matches = func(name string) bool {
+			author, rest, _ := strings.Cut(name, "/")
+			return t.AcceptsAuthor(ledger.AuthorID(author)) && rest == t.Ref.Repo+":"+t.Ref.Tag
+		}
+	}
+	c.local, err = collector.byRelease(ctx, t)
+	return c, err
+}
+
+// byDigest finds the one image whose digest begins so, under all of its names.
+func (collector *Collector) byDigest(begins string) (c selection, err error) {
+	is := func(d digest.Digest) bool { return strings.HasPrefix(d.String(), begins) }
+	if c.local, err = collector.filterLocal(func(rec store.Held) bool { return is(rec.Root.Digest) }); err != nil {
+		return c, err
+	}
+	all, err := collector.pulledImages()
+	if err != nil {
+		return c, err
+	}
+	roots := map[digest.Digest]bool{}
+	for _, rec := range c.local {
+		roots[rec.Root.Digest] = true
+	}
+	for _, p := range all {
+		if is(p.root) {
+			c.pulled, roots[p.root] = append(c.pulled, p.withAllTags()), true
+		}
+	}
+	if len(roots) > 1 {
+		return c, fmt.Errorf("%w: several images have digests that begin with %s; add more digits", errdefs.ErrBadRequest, begins)
+	}
+	return c, nil
+}
+
+func (collector *Collector) filterLocal(is func(store.Held) bool) ([]store.Held, error) {
+	all, err := collector.Store.AllHeld()
+	for _, hold := range collector.Seeder.Inventory.Partial() {
+		all = append(all, hold.Record)
+	}
+	return slices.DeleteFunc(all, func(rec store.Held) bool { return !is(rec) }), err
+}
+
+// pulledImages are all of other registries, with no tag chosen.
+func (collector *Collector) pulledImages() (all []pulledImage, err error) {
+	err = collector.Store.Upstream().View(func(tx kv.Txn) error {
+		for key, b := range tx.Each(mirror.ImageKey, "") {
+			if a, err := mirror.DecodeTagRecord(b); err == nil { // else nothing can be read by it either
+				name, _, _ := strings.Cut(key, "@")
+				all = append(all, pulledImage{name: name, root: a.Root.Digest})
+			}
+		}
+		for i, p := range all {
+			for _, key := range mirror.TagKeysOf(tx, p.name, p.root) {
+				all[i].otherTags = append(all[i].otherTags, strings.TrimPrefix(key, mirror.TagKey))
+			}
+		}
+		return tx.Err()
+	})
+	return all, err
+}
+
+// byThirdPartyName finds what was pulled from another registry by a name, and what others share by it.
+func (collector *Collector) byThirdPartyName(ref upstream.Ref) (c selection, err error) {
+	all, err := collector.pulledImages()
+	if err != nil {
+		return c, err
+	}
+	if c.name = ref.String(); ref.Tag+string(ref.Digest) == "" {
+		c.name += ":" + image.DefaultTag
+	}
+	c.matches = func(name string) bool { return name == c.name }
+	for _, p := range all {
+		of, err := upstream.ParseRef(p.name)
+		if err != nil || of.Repository() != ref.Repository() || ref.Digest != "" && ref.Digest != p.root {
+			continue
+		}
+		for _, tag := range p.otherTags {
+			if ref.Digest != "" || hasTag(tag, ref.Tag) {
+				p.tags = append(p.tags, tag)
+			}
+		}
+		if len(p.tags) > 0 || ref.Digest != "" {
+			p.otherTags = slices.DeleteFunc(p.otherTags, func(tag string) bool { return slices.Contains(p.tags, tag) })
+			c.pulled = append(c.pulled, p)
+		}
+	}
+	if c.local, err = collector.localByName(c.name); len(c.local) == 0 && err == nil {
+		c.local, err = collector.filterLocal(func(rec store.Held) bool { return collector.isSharedAs(rec, ref) })
+	}
+	c.local = newest(c.local)
+	return c, err
+}
+
+// hasTag reports whether HOST/REPO:TAG has a tag; "" is the default one.
+func hasTag(name, tag string) bool {
+	ref, err := upstream.ParseRef(name)
+	return err == nil && ref.Tag == authorlog.FirstNonEmpty(tag, image.DefaultTag)
+}
+
+// isSharedAs reports whether an image that nobody released is shared by a name.
+func (collector *Collector) isSharedAs(rec store.Held, ref upstream.Ref) bool {
+	if places, err := collector.Store.ReleasesOf(rec.Infohash); err != nil || len(places) > 0 {
+		return false
+	}
+	sharers, _, err := collector.Catalog.Shares.Of(rec.Infohash)
+	return err == nil && slices.ContainsFunc(sharers, func(s authorlog.Sharer) bool {
+		if s.Registry+"/"+s.Repo != ref.Name() {
+			return false
+		}
+		if ref.Digest != "" {
+			return ref.Digest == s.Root().Digest || ref.Digest == s.Image.Digest
+		}
+		return s.Tag == authorlog.FirstNonEmpty(ref.Tag, image.DefaultTag)
+	})
+}
+
+// localByName finds the image that the user has by a name.
+func (collector *Collector) localByName(name string) ([]store.Held, error) {
+	infohash := collector.Seeder.LookupName(name)
+	return collector.filterLocal(func(rec store.Held) bool { return rec.Infohash == infohash })
+}
+
+// byRelease finds the image that the user has by a name; where that is not known, the one that has it
+// now, or else the newest here that had it.
+func (collector *Collector) byRelease(ctx context.Context, t authorlog.Target) ([]store.Held, error) {
+	if t.Ref.Digest == "" {
+		if mine, err := collector.localByName(authorlog.RepoName(t) + ":" + t.Ref.Tag); err != nil || len(mine) > 0 {
+			return mine, err
+		}
+	}
+	records, err := collector.Catalog.LocalRecords(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	now, err := collector.filterLocal(func(rec store.Held) bool {
+		return slices.ContainsFunc(records, func(r index.Record) bool { return r.Infohash == rec.Infohash })
+	})
+	if err != nil || len(now) > 0 {
+		return newest(now), err
+	}
+	before, err := collector.filterLocal(func(rec store.Held) bool {
+		return slices.ContainsFunc(collector.releasesOf(ctx, rec.Infohash), func(r index.Record) bool {
+			return t.AcceptsAuthor(r.Author) && r.Repo == t.Ref.Repo && r.Tag == t.Ref.Tag && t.Ref.Digest == ""
+		})
+	})
+	return newest(before), err
+}
+
+// newest is the image that came last.
+func newest(all []store.Held) []store.Held {
+	if len(all) < 2 {
+		return all
+	}
+	return []store.Held{slices.MaxFunc(all, func(a, b store.Held) int { return a.Added.Compare(b.Added) })}
+}
+
+// releasesOf are all of an image that read.
+func (collector *Collector) releasesOf(ctx context.Context, infohash string) (all []index.Record) {
+	places, err := collector.Store.ReleasesOf(infohash)
+	if err != nil {
+		collector.log.Debug("releases of an image are not read", "infohash", infohash, "err", err)
+	}
+	for _, at := range places {
+		if r, err := collector.Catalog.RecordAt(ctx, at); err == nil {
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
+// notFoundError tells why there is nothing to remove.
+func (collector *Collector) notFoundError(ctx context.Context, text string) error {
+	if key, err := collector.Fetches.keyOf(text); err == nil && collector.Fetches.hasPending(key) {
+		return fmt.Errorf("%w: it is being fetched", errdefs.ErrInUse)
+	}
+	if d, ok := image.MeantDigest(text[strings.LastIndex(text, "@")+1:]); ok {
+		whole, err := collector.parentImageName(ctx, d)
+		if err != nil {
+			return err
+		}
+		if whole != "" {
+			return fmt.Errorf("%w: it is part of %s; remove that image", errdefs.ErrNotFound, whole)
+		}
+	}
+	return fmt.Errorf("%w: no such image is on this disk", errdefs.ErrNotFound)
+}
+
+// parentImageName names the image that a manifest or another file belongs to; "" if none does.
+func (collector *Collector) parentImageName(ctx context.Context, d digest.Digest) (name string, err error) {
+	for _, ih := range collector.Seeder.Inventory.WithBlob(d) {
+		if hold, ok := collector.Seeder.Inventory.Get(ih); ok {
+			return collector.namesOf(ctx, hold.Record)[0], nil
+		}
+	}
+	all, err := collector.pulledImages()
+	for _, p := range all {
+		if err == nil && name == "" && p.root != d {
+			err = collector.Pinner.WalkBlobs(p.root, func(part digest.Digest, _ int64) {
+				if part == d {
+					name = p.withAllTags().names()[0]
+				}
+			})
+		}
+	}
+	return name, err
+}

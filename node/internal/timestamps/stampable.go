@@ -1,0 +1,87 @@
+package timestamps
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/dated"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/journal"
+)
+
+// stampable is this node's log, or its journal.
+type stampable interface {
+	name() string
+	// latest is its checkpoint, and its size without the stamps at its end; 0: there is nothing to date.
+	latest() (c ledger.Checkpoint, said uint64)
+	hasPrefix(ledger.Checkpoint) bool
+	// saveStamp stores a stamp for good. It is told where the last one had its certificates, and tells that of this one.
+	saveStamp(ctx context.Context, of ledger.Checkpoint, s dated.Stamp, certificates uint64) (uint64, error)
+}
+
+type ownLog struct {
+	*authorlog.Room
+	size, contentSize uint64 // at the last look
+}
+
+func (*ownLog) name() string { return "log" }
+
+func (l *ownLog) origin() string { return ledger.Origin(l.Ledger.Network(), l.Me.ID) }
+
+func (l *ownLog) latest() (ledger.Checkpoint, uint64) {
+	head, err := l.Ledger.Head(l.Me.ID)
+	if err != nil {
+		return ledger.Checkpoint{}, 0
+	}
+	if head.Size != l.size {
+		for l.size, l.contentSize = head.Size, head.Size; l.contentSize > 1 && l.Dates.IsStamp(l.Me.ID, l.contentSize-1); {
+			l.contentSize--
+		}
+	}
+	if l.contentSize == 1 { // only its keys
+		return ledger.Checkpoint{}, 0
+	}
+	return ledger.Checkpoint{Origin: l.origin(), Size: head.Size, Root: head.Root}, l.contentSize
+}
+
+func (l *ownLog) hasPrefix(c ledger.Checkpoint) bool {
+	root, err := l.Ledger.RootAt(l.Me.ID, c.Size)
+	return err == nil && root == c.Root && c.Origin == l.origin()
+}
+
+func (l *ownLog) saveStamp(ctx context.Context, of ledger.Checkpoint, s dated.Stamp, certificates uint64) (uint64, error) {
+	e := dated.Entry{Size: of.Size}
+	if len(s.Certificates) > 0 && slices.EqualFunc(s.Certificates, l.Dates.CertificatesAt(l.Me.ID, certificates), bytes.Equal) {
+		s.Certificates, e.Certificates = nil, certificates
+	}
+	e.Stamp = s.Encode()
+	out, err := l.Signer.AppendStatement(ctx, e.Attest(l.Me.ID), authorlog.SignOptions{}, func() (uint64, bool, error) { return 0, false, nil })
+	switch {
+	case err != nil:
+		return certificates, fmt.Errorf("adding its stamp to your log: %w", err)
+	case len(s.Certificates) > 0:
+		return out.Entry, nil
+	}
+	return certificates, nil
+}
+
+type ownJournal struct{ *journal.Journal }
+
+func (ownJournal) name() string { return "journal" }
+
+func (j ownJournal) latest() (ledger.Checkpoint, uint64) {
+	c, _ := j.Unsigned(j.Size()) // else it has no size
+	return c, c.Size
+}
+
+func (j ownJournal) hasPrefix(c ledger.Checkpoint) bool {
+	now, err := j.Unsigned(c.Size)
+	return err == nil && now == c
+}
+
+func (j ownJournal) saveStamp(_ context.Context, of ledger.Checkpoint, s dated.Stamp, _ uint64) (uint64, error) {
+	return 0, j.AddDate(of, s)
+}

@@ -1,0 +1,35 @@
+package timestamps
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/dockchains/dockchain/node/internal/views"
+)
+
+// Status says how each service does.
+func (d *Stamper) Status() (all []views.TimestampService) {
+	for pair := range slices.Chunk(d.jobs, 2) { // of the log, and of the journal
+		s := views.TimestampService{Service: redactURL(pair[0].service)}
+		for _, j := range pair {
+			r := j.snapshot.Load()
+			if r.Dated.After(s.Dated) {
+				s.Dated = r.Dated
+			}
+			if s.Pending += len(r.Pending); s.Problem == "" {
+				s.Problem, s.FailingSince = r.Problem, r.FailingSince
+			}
+		}
+		s.Problem = cmp.Or(d.disabledReason(), s.Problem)
+		all = append(all, s)
+	}
+	return all
+}
+
+// Results counts the requests since the start.
+func (d *Stamper) Results() map[Result]int64 {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return maps.Clone(d.results)
+}

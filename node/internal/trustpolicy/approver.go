@@ -1,0 +1,78 @@
+package trustpolicy
+
+import (
+	"context"
+	"log/slog"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/cosign"
+	"github.com/dockchains/dockchain/node/image"
+)
+
+// RuleTrusted is the name of the user's own rules in a verdict.
+const RuleTrusted = "trusted"
+
+// ThirdPartyImages is what is known of images of other registries.
+type ThirdPartyImages interface {
+	// IsThirdParty tells whether a name is one in another registry.
+	IsThirdParty(name string) bool
+	// Granted describes a blob of an image that was pulled by a name.
+	Granted(name string, d digest.Digest) (image.Descriptor, bool)
+	// IndexesWith are the images that were pulled by a name, HOST/REPO, and have a
+	// manifest in them.
+	IndexesWith(name string, d digest.Digest) []digest.Digest
+	// ManifestsWith are those that were pulled by a name, and have a config or layer.
+	ManifestsWith(name string, d digest.Digest) []image.Descriptor
+}
+
+// Signatures finds out who signed images of other registries.
+type Signatures interface {
+	// CosignSignatures are those that the registry has of an image. An error says that
+	// it cannot be found out.
+	CosignSignatures(ctx context.Context, name string, d digest.Digest) ([]cosign.Signature, error)
+}
+
+// Approver asks the rules. Its zero file asks for nothing.
+type Approver struct {
+	*Room
+	ThirdParty ThirdPartyImages
+	Signatures Signatures
+
+	log       *slog.Logger
+	file      *policyFile
+	decisions decisionCache
+	syncs     *logSyncs
+	forged    forgeryCache
+	parents   parentIndexes
+	approved  approvedBlobs
+}
+
+// NewApprover reads the file of people and rules; path is "" where there is none. A file that cannot
+// be read is no error here, but see [Approver.Broken].
+func NewApprover(r *Room, outside ThirdPartyImages, signatures Signatures, path string, log *slog.Logger) *Approver {
+	x := &Approver{Room: r, ThirdParty: outside, Signatures: signatures, log: log, syncs: newLogSyncs()}
+	x.file = &policyFile{path: path, log: log, normalize: x.normalizePolicy}
+	return x
+}
+
+// PolicyError is why the file of people and rules cannot be used, or nil. Nothing that a rule
+// might refuse is given before it was read once.
+func (approver *Approver) PolicyError() error {
+	_, _, err := approver.file.read()
+	return err
+}
+
+// OnEntries is told of new entries: they may be signatures that were missing, or take some
+// back.
+func (approver *Approver) OnEntries(entries []*ledger.Entry) {
+	for _, e := range entries {
+		switch e.Statement.(type) {
+		case *ledger.Vouch, *ledger.Transfer, *ledger.Accept:
+		default:
+			approver.decisions.invalidate()
+			return
+		}
+	}
+}

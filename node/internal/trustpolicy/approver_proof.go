@@ -1,0 +1,138 @@
+package trustpolicy
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/people"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+const (
+	// maxUntrustedEntries bounds the entries by strangers that are looked at for a proof.
+	maxUntrustedEntries = 4096
+	// maxEntriesPerLog bounds those of one log.
+	maxEntriesPerLog = 16
+	// maxRoles bounds those of one key.
+	maxRoles = 8
+)
+
+// ProveSigned proves who signed an image in one repository, as far as it is known here:
+// release is that by its publisher, or nil. Where there is no room for all, the people whom
+// the user trusts come first, and then authors who have a name here.
+func (approver *Approver) ProveSigned(ctx context.Context, repository string, d digest.Digest, release *store.EntryAt) (*ledger.Signed, error) {
+	found := &entrySet{byAuthor: map[ledger.AuthorID][]uint64{}}
+	if release != nil {
+		found.add(*release)
+	}
+	trust, _, err := approver.file.read()
+	if trust == nil {
+		return nil, err
+	}
+	u := Use{Repositories: []string{repository}, Digest: d}
+	for _, p := range trust.People {
+		for _, k := range p.Keys {
+			if err := approver.addKeyEntries(ctx, k, u, found); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if err := approver.addOtherEntries(ctx, u, found); err != nil {
+		return nil, err
+	}
+	var logs []*ledger.SignedLog
+	for _, author := range found.authors {
+		log, err := approver.Ledger.ProveSigned(ctx, author, d, found.byAuthor[author]...)
+		switch {
+		case ctx.Err() != nil:
+			return nil, context.Cause(ctx)
+		case err != nil: // a frozen log proves nothing
+			approver.log.Warn("what an author signed cannot be proven", "author", author, "err", err)
+			continue
+		}
+		logs = append(logs, log)
+	}
+	if len(logs) == 0 {
+		return nil, fmt.Errorf("%w: this node knows nobody who signed %s@%s", errdefs.ErrNotFound, repository, d)
+	}
+	p, n := ledger.NewSigned(repository, d, logs...)
+	if n < len(logs) {
+		approver.log.Warn("the proof of an image has no room for all signatures", "digest", d, "logs", len(logs), "in_it", n)
+	}
+	return p, nil
+}
+
+// entrySet are the entries that sign an image, the first log first.
+type entrySet struct {
+	authors  []ledger.AuthorID
+	byAuthor map[ledger.AuthorID][]uint64
+}
+
+func (p *entrySet) add(at store.EntryAt) {
+	if len(p.byAuthor[at.Author]) == 0 {
+		p.authors = append(p.authors, at.Author)
+	}
+	if !slices.Contains(p.byAuthor[at.Author], at.Index) {
+		p.byAuthor[at.Author] = append(p.byAuthor[at.Author], at.Index)
+	}
+}
+
+// addKeyEntries adds for each role the signature of a key that counts, or else the last one that does not, for people to see why.
+func (approver *Approver) addKeyEntries(ctx context.Context, k people.Key, u Use, found *entrySet) error {
+	if k.Cosign != nil {
+		return nil // no log has these
+	}
+	last, counts := map[string]store.EntryAt{}, map[string]bool{}
+	for _, subject := range subjectsOf(k, u.digests()) {
+		err := approver.Store.EachAbout(subject, k.Author, func(at store.EntryAt) bool {
+			if s, ok := approver.signature(k, at, u); ok && !counts[s.Role] {
+				last[s.Role], counts[s.Role] = at, s.Fault == nil
+			}
+			return len(last) < maxRoles && ctx.Err() == nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	for _, role := range slices.Sorted(maps.Keys(last)) {
+		found.add(last[role])
+	}
+	return ctx.Err()
+}
+
+// addOtherEntries adds what this user, authors with a name here, and strangers signed.
+func (approver *Approver) addOtherEntries(ctx context.Context, u Use, found *entrySet) error {
+	named, err := approver.Catalog.NamedAuthors()
+	if err != nil {
+		return err
+	}
+	for author := range named {
+		if err := approver.addKeyEntries(ctx, people.Key{Author: author}, u, found); err != nil {
+			return err
+		}
+	}
+	looked, of := 0, map[ledger.AuthorID]int{}
+	err = approver.Store.EachAbout(string(u.Digest), "", func(at store.EntryAt) bool {
+		if of[at.Author]++; of[at.Author] > maxEntriesPerLog {
+			return true
+		}
+		looked++
+		if e, why, err := approver.Catalog.EntryAt(at); err == nil && why == "" {
+			signed, err := ledger.SignatureOf(e)
+			if err == nil && signed.Repository == u.Repositories[0] && e.Release == nil {
+				found.add(at)
+			}
+		}
+		return looked < maxUntrustedEntries && len(found.authors) < ledger.MaxSignedSignatures && ctx.Err() == nil
+	})
+	if err != nil {
+		return err
+	}
+	return ctx.Err()
+}

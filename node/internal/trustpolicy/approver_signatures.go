@@ -1,0 +1,225 @@
+package trustpolicy
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/cosign"
+	"github.com/dockchains/dockchain/ledger/openpgp"
+	"github.com/dockchains/dockchain/node/people"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+// localSignatures are the signatures here on an image by the people of a rule.
+func (approver *Approver) localSignatures(ctx context.Context, trust *people.Trust, r people.Rule, u Use) (all []people.Said) {
+	u.role = r.As
+	for _, p := range trust.PeopleOf(r) {
+		if r.As != "" && approver.isPublisher(ctx, p, u) {
+			all = append(all, p.AsPublisher(r))
+			continue
+		}
+		for _, k := range p.Keys {
+			if ctx.Err() != nil {
+				return all
+			}
+			all = slices.Concat(all, approver.signaturesBy(p, k, u), approver.namespaceSignature(ctx, k, u))
+		}
+	}
+	return all
+}
+
+// isPublisher reports whether an image is a person's own: by its release, its repository, or its namespace in a registry.
+func (approver *Approver) isPublisher(ctx context.Context, p people.Person, u Use) bool {
+	return slices.Contains(p.Authors(), u.Publisher) || slices.ContainsFunc(u.Repositories, func(repository string) bool {
+		owner, _ := approver.Catalog.Claims().NamespaceOf(ctx, repository, false)
+		return p.Owns(repository) || slices.Contains(p.Authors(), owner)
+	})
+}
+
+// signaturesBy stops at the first signature of a person's key that counts.
+func (approver *Approver) signaturesBy(p people.Person, k people.Key, u Use) (all []people.Said) {
+	if k.Author != "" && k.Author == u.Publisher {
+		return []people.Said{{Key: k.ID()}}
+	}
+	if k.Cosign != nil {
+		return nil // these are at registries
+	}
+	logs := []ledger.AuthorID{k.Author}
+	if k.OpenPGP != nil {
+		logs = append(p.Authors(), "") // her own first: then it costs nothing what strangers wrote
+	}
+	for _, log := range logs {
+		for _, subject := range subjectsOf(k, u.digests()) {
+			found := approver.signaturesInLog(log, subject, p, k, u)
+			if n := len(found); n > 0 && found[n-1].Fault == nil {
+				return found[n-1:]
+			}
+			all = append(all, found...)
+		}
+	}
+	return all
+}
+
+// signaturesInLog reads what one log, or with "" all, have of a key on a subject, up to the first
+// signature that counts.
+func (approver *Approver) signaturesInLog(log ledger.AuthorID, subject string, p people.Person, k people.Key, u Use) (all []people.Said) {
+	err := approver.Store.EachAbout(subject, log, func(at store.EntryAt) bool {
+		s, ok := approver.signature(k, at, u)
+		if ok && s.Fault == nil && k.OpenPGP != nil {
+			s.Fault = approver.hasRevoked(p, at, u)
+		}
+		if ok {
+			all = append(all, s)
+		}
+		return !ok || s.Fault != nil
+	})
+	if err != nil {
+		approver.log.Warn("cannot read signatures", "err", err)
+	}
+	return all
+}
+
+// subjectsOf are those under which the store finds what a key signed.
+func subjectsOf(k people.Key, digests []digest.Digest) (subjects []string) {
+	for _, d := range digests {
+		if k.OpenPGP == nil {
+			subjects = append(subjects, string(d))
+			continue
+		}
+		for _, f := range k.OpenPGP.Fingerprints() {
+			subjects = append(subjects, store.SignedBy(f, d), store.SignedBy(f[max(0, len(f)-16):], d))
+		}
+	}
+	return subjects
+}
+
+// signature reads an entry as a signature by a key on the image. ok is false where it is none.
+func (approver *Approver) signature(k people.Key, at store.EntryAt, u Use) (s people.Said, ok bool) {
+	s.Key = k.ID()
+	if k.OpenPGP != nil && approver.forged.has(forgery{at, s.Key}) {
+		return s, false
+	}
+	e, why, err := approver.Catalog.EntryAt(at)
+	if err != nil {
+		return s, false
+	}
+	switch said := e.Statement.(type) {
+	case *ledger.Endorse:
+		s.Role = said.Role
+		ok = k.Author != "" && slices.Contains(u.Repositories, string(said.Author)+"/"+said.Repo)
+	case *ledger.Attest:
+		signed, err := ledger.SignatureIn(said)
+		s.Role = signed.Role
+		if ok = err == nil && slices.Contains(u.Repositories, signed.Repository) && (len(signed.OpenPGP) > 0) == (k.OpenPGP != nil); ok && k.OpenPGP != nil {
+			if s.Fault, s.Outlived = approver.verifyOpenPGP(k, signed, at); s.Fault != nil && s.Fault.Word == openpgp.Altered {
+				approver.forged.add(forgery{at, s.Key}) // by a stranger
+				return s, false
+			}
+		}
+	}
+	if why != "" && s.Fault == nil {
+		s.Fault = &people.Fault{Word: openpgp.Revoked, Why: why}
+	}
+	return s, ok && (u.role == "" || s.Role == u.role)
+}
+
+// hasRevoked tells whether a person took an image back in a log of her own, where somebody else
+// has her OpenPGP signature on it in theirs.
+func (approver *Approver) hasRevoked(p people.Person, at store.EntryAt, u Use) *people.Fault {
+	own := p.Authors()
+	if slices.Contains(own, at.Author) {
+		return nil
+	}
+	for _, author := range own {
+		head, err := approver.Ledger.Head(author)
+		if err != nil {
+			continue // it was never read
+		}
+		for _, d := range u.digests() {
+			next := &ledger.Entry{Author: author, Index: head.Size, Statement: &ledger.Attest{Subject: d}}
+			if why, err := approver.Ledger.Stands(next); err == nil && why != "" {
+				return &people.Fault{Word: openpgp.Revoked, Why: why}
+			}
+		}
+	}
+	return nil
+}
+
+// verifyOpenPGP checks an OpenPGP signature on an image. Whose log it is in matters only for its date.
+func (approver *Approver) verifyOpenPGP(k people.Key, signed ledger.ImageSignature, at store.EntryAt) (_ *people.Fault, outlived bool) {
+	found, err := openpgp.ReadSignatures(signed.OpenPGP)
+	if err != nil || len(found) != 1 {
+		return &people.Fault{Word: openpgp.Altered}, false
+	}
+	data := openpgp.Over(found...)
+	_, _ = data.Write(signed.Text()) // hashes take all
+	f, outlived := k.OpenPGP.CheckDated(found[0], data, approver.Now(), approver.Dates.TimeOf(at))
+	if f != nil {
+		return &people.Fault{Word: f.Word, Why: f.Why}, false
+	}
+	return nil, outlived
+}
+
+// cosignSignatures are the signatures of cosign that the registry of an image has. An error says
+// that they could not be read.
+func (approver *Approver) cosignSignatures(ctx context.Context, trust *people.Trust, r people.Rule, u Use) (all []people.Said, err error) {
+	var keys []people.Key
+	for _, p := range trust.PeopleOf(r) {
+		keys = append(keys, p.Keys...)
+	}
+	keys = slices.DeleteFunc(keys, func(k people.Key) bool { return k.Cosign == nil })
+	if u.Outside == "" || len(keys) == 0 {
+		return nil, nil
+	}
+	for _, d := range u.digests() {
+		found, cerr := approver.Signatures.CosignSignatures(ctx, u.Repositories[0], d)
+		if cerr != nil {
+			err = cerr // there may be others than those that were found
+		}
+		for _, s := range found {
+			for _, k := range keys {
+				switch cerr := s.Check(k.Cosign, u.Repositories[0], d); {
+				case cerr == nil:
+					all = append(all, people.Said{Key: k.ID()})
+				case !errors.Is(cerr, cosign.ErrNotByKey):
+					all = append(all, people.Said{Key: k.ID(), Fault: &people.Fault{Word: openpgp.Unfit, Why: cerr.Error()}})
+				}
+			}
+		}
+	}
+	return all, err
+}
+
+// forgery is an entry with an OpenPGP signature that a key did not make.
+type forgery struct {
+	at  store.EntryAt
+	key string
+}
+
+// forgeryCache are remembered, for anybody may write a thousand of them: each is checked once.
+type forgeryCache struct {
+	mu    sync.Mutex
+	known map[forgery]bool
+}
+
+const maxForgeries = 100_000
+
+func (f *forgeryCache) has(one forgery) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.known[one]
+}
+
+func (f *forgeryCache) add(one forgery) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.known == nil || len(f.known) >= maxForgeries {
+		f.known = map[forgery]bool{}
+	}
+	f.known[one] = true
+}

@@ -1,0 +1,190 @@
+package trustpolicy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/openpgp"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/people"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// RuleRegistry is the name of the reason that compares an image of another registry with the release of the author
+// whom its namespace names.
+const RuleRegistry = "registry"
+
+// namespaceSignature is an author's release as a signature on the same image in a namespace that names the author.
+func (approver *Approver) namespaceSignature(ctx context.Context, k people.Key, u Use) (all []people.Said) {
+	if k.Author == "" || u.Outside == "" {
+		return nil
+	}
+	author, repo := approver.Catalog.Claims().NamespaceOf(ctx, u.Repositories[0], false)
+	if author != k.Author {
+		return nil
+	}
+	for _, d := range u.digests() {
+		records, err := approver.releasesBy(ctx, author, repo, d)
+		if err != nil {
+			approver.log.Warn("cannot read releases", "author", author, "err", err)
+		}
+		for _, rec := range records {
+			if rec.Revoked == "" {
+				return []people.Said{{Key: k.ID()}}
+			}
+			all = []people.Said{{Key: k.ID(), Fault: &people.Fault{Word: openpgp.Revoked, Why: rec.Revoked}}}
+		}
+	}
+	return all
+}
+
+// checkNamespace asks whom the namespace of an image names, if one of some people has released that image.
+func (approver *Approver) checkNamespace(ctx context.Context, all []people.Person, u Use) {
+	if u.Outside == "" {
+		return
+	}
+	for _, p := range all {
+		for _, author := range p.Authors() {
+			for _, d := range u.digests() {
+				if places, _ := approver.Store.ReleasesOfDigestBy(d, author); len(places) > 0 { // namespaceSignature logs errors
+					approver.Catalog.Claims().NamespaceOf(ctx, u.Repositories[0], true)
+					return
+				}
+			}
+		}
+	}
+}
+
+// releasesBy are those of a digest in an author's repository, the latest first, however many strangers released it too.
+func (approver *Approver) releasesBy(ctx context.Context, author ledger.AuthorID, repo string, d digest.Digest) (all []index.Record, err error) {
+	places, err := approver.Store.ReleasesOfDigestBy(d, author)
+	if err != nil || len(places) == 0 {
+		return nil, err
+	}
+	stands, err := approver.Ledger.StandingSize(author)
+	if err != nil {
+		return nil, err
+	}
+	for _, at := range slices.DeleteFunc(places, func(at store.ReleaseAt) bool { return at.Index >= stands }) {
+		rec, err := approver.Catalog.RecordAt(ctx, at)
+		if err != nil {
+			return nil, err
+		}
+		if rec.Repo == repo && rec.Digest == d {
+			all = append(all, rec)
+		}
+	}
+	return all, nil
+}
+
+// withNamespace adds to an answer whether a registry has what the author released whom its namespace names. img is the
+// image that was read, if any.
+func (verifier *Verifier) withNamespace(ctx context.Context, target string, img *Image, v Verified, err error) (Verified, error) {
+	ref, ok, _ := verifier.Catalog.Shares.ParseUpstreamRef(strings.TrimPrefix(target, "docker://"))
+	if !ok || err != nil && !errdefs.IsNoRelease(err) || verifier.Puller.Upstream == nil {
+		return v, err
+	}
+	author, repo := verifier.Catalog.Claims().NamespaceOf(ctx, ref.Repository(), true)
+	if author == "" {
+		return v, err
+	}
+	c, failed := verifier.compare(ctx, ref, author, repo)
+	switch {
+	case failed != nil && err != nil:
+		return v, failed
+	case failed != nil:
+		verifier.log.Debug("an image is not compared with its release", "ref", ref, "err", failed)
+		return v, nil
+	case err == nil:
+		v.add(c.reason)
+		return v, nil
+	case img != nil && c.reason.OK && !intersects(img.Configs, c.configs):
+		return v, fmt.Errorf("%w. %s The image here is another one", err, c.reason.Text)
+	}
+	return verifier.namespaceVerdict(ctx, ref, c, img != nil)
+}
+
+// comparison is an image of a registry beside a release.
+type comparison struct {
+	root    digest.Digest
+	configs []digest.Digest // of root, as far as they were needed
+	release index.Record
+	reason  ledger.Reason
+}
+
+// compare asks the registry. docker push and publish give one image two digests, so configs are compared too.
+func (verifier *Verifier) compare(ctx context.Context, ref upstream.Ref, author ledger.AuthorID, repo string) (c comparison, err error) {
+	if c.root, err = verifier.Puller.DigestOf(ctx, ref); err != nil {
+		return c, fmt.Errorf("asking for %s: %w", ref, err)
+	}
+	if c.release, err = verifier.namespaceRelease(ctx, ref, author, repo, c.root); err != nil {
+		return c, err
+	}
+	c.configs, _ = verifier.configs(ctx, c.root, func(ctx context.Context, d digest.Digest) ([]byte, error) { // else the digest decides
+		if _, err := verifier.Puller.DigestOf(ctx, upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: d}); err != nil {
+			return nil, err
+		}
+		return verifier.localDocument(ctx, d)
+	})
+	name := verifier.Catalog.RefOf(author, c.release.Repo, c.release.Tag)
+	c.reason = ledger.Reason{Rule: RuleRegistry, OK: true, Text: fmt.Sprintf("The registry %s has what was released as %s.", ref.Host, name)}
+	if c.root == c.release.Digest {
+		return c, nil
+	}
+	released, err := verifier.releaseConfigs(ctx, c.release)
+	switch {
+	case len(c.configs) > 0 && !slices.ContainsFunc(c.configs, func(d digest.Digest) bool { return !slices.Contains(released, d) }):
+		c.reason.Text = fmt.Sprintf("The registry %s has the image that was released as %s, packed in another way: as %s, which the release does not sign.", ref.Host, name, c.root)
+	case err != nil:
+		c.reason.OK, c.reason.Text = false, fmt.Sprintf("The registry %s has %s, but %s was released as %s; nobody sent that release to compare their contents.", ref.Host, c.root, name, c.release.Digest)
+	default:
+		c.reason.OK, c.reason.Text = false, fmt.Sprintf("The registry %s has something else: %s, but %s was released as %s.", ref.Host, c.root, name, c.release.Digest)
+	}
+	return c, nil
+}
+
+// namespaceRelease finds the release of the tag, or else one of the digest.
+func (verifier *Verifier) namespaceRelease(ctx context.Context, ref upstream.Ref, author ledger.AuthorID, repo string, root digest.Digest) (index.Record, error) {
+	if ref.Tag != "" {
+		if rec, err := verifier.Catalog.Resolve(ctx, author, repo, ref.Tag); !errdefs.IsNotFound(err) && !errors.Is(err, ledger.ErrNotFound) {
+			return rec, err
+		}
+	}
+	all, err := verifier.Approver.releasesBy(ctx, author, repo, root)
+	if err != nil {
+		return index.Record{}, err
+	}
+	if len(all) == 0 {
+		return index.Record{}, fmt.Errorf("%w: the namespace of %s names the author %s, who has not released it", errdefs.ErrNotFound, ref, verifier.Catalog.NameOf(author))
+	}
+	return all[0], nil
+}
+
+// namespaceVerdict is the verdict on the release, and by the rules for the name in the registry.
+func (verifier *Verifier) namespaceVerdict(ctx context.Context, ref upstream.Ref, c comparison, local bool) (Verified, error) {
+	t, err := verifier.Catalog.MovedTarget(c.release.Ref())
+	if err != nil {
+		return Verified{}, err
+	}
+	v := verifier.describe(t, c.release)
+	v.Ref, v.Digest, v.Local = ref.String(), c.root.String(), local
+	p, err := verifier.Ledger.Prove(ctx, c.release.Author, c.release.Index)
+	if err != nil {
+		return v, err
+	}
+	v.Verdict = verifier.Witnesses.Verdict(ctx, &ledger.Claim{Proved: p})
+	v.add(c.reason)
+	why, said, err := verifier.Approver.CheckLocal(ctx, ref.Name(), []digest.Digest{c.root})
+	if said {
+		v.add(why)
+	}
+	return v, err
+}

@@ -1,0 +1,271 @@
+package trustpolicy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/people"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/typed"
+)
+
+// TrustStatus are the people you trust, and the signatures that images need.
+type TrustStatus struct {
+	People []TrustedPerson `json:"people"`
+	Rules  []TrustRule     `json:"rules"`
+	File   string          `json:"file"` // path of the file with all of this
+	// Problem is why the file cannot be used as it is now; the last good version applies.
+	Problem string   `json:"problem,omitempty"`
+	Notes   []string `json:"notes,omitempty"` // what people should know after a change
+}
+
+// TrustedPerson is a person with all of their keys.
+type TrustedPerson struct {
+	Name string       `json:"name"`
+	Keys []TrustedKey `json:"keys"`
+}
+
+// TrustedKey is an author id, or a key of OpenPGP or cosign.
+type TrustedKey struct {
+	ID    string   `json:"id"`              // an author id, openpgp:FINGERPRINT or cosign:SHA256
+	Names []string `json:"names,omitempty"` // the names in an OpenPGP key
+	// Fault is why its signatures do not count, for example because it expired or was revoked.
+	Fault string `json:"fault,omitempty"`
+}
+
+// TrustRule says how many signatures images need.
+type TrustRule struct {
+	Images     string   `json:"images"`       // a name, or the beginning of names, with /* at its end
+	Signatures int      `json:"signatures"`   // 0: none are needed
+	Of         []string `json:"of,omitempty"` // people whose signatures count; empty: everybody in the file
+	As         string   `json:"as,omitempty"` // only signatures with this role count, and not the publisher's
+}
+
+// TrustRequest adds keys to a person.
+type TrustRequest struct {
+	Name string `json:"name"`
+	// Keys are author ids, your names for authors, or public keys of OpenPGP or cosign as text. None:
+	// the author who has this name.
+	Keys []string `json:"keys,omitempty"`
+}
+
+// Trusted tells whom this node's user trusts.
+func (approver *Approver) Trusted(context.Context) (TrustStatus, error) {
+	trust, _, err := approver.file.read()
+	if trust == nil {
+		return TrustStatus{}, err
+	}
+	s := approver.status(trust)
+	if err != nil {
+		s.Problem = err.Error()
+	}
+	return s, nil
+}
+
+// PolicyText is the file that counts.
+func (approver *Approver) PolicyText(context.Context) ([]byte, error) {
+	if trust, _, err := approver.file.read(); trust == nil {
+		return nil, err
+	}
+	approver.file.mu.Lock()
+	defer approver.file.mu.Unlock()
+	if approver.file.text == nil {
+		return approver.file.trust.Write(nil) // there is no file yet
+	}
+	return approver.file.text, nil
+}
+
+func (approver *Approver) status(t *people.Trust) TrustStatus {
+	s := TrustStatus{People: []TrustedPerson{}, Rules: []TrustRule{}, File: approver.file.path}
+	for _, p := range t.People {
+		out := TrustedPerson{Name: p.Name}
+		for _, k := range p.Keys {
+			key := TrustedKey{ID: k.ID()}
+			if k.OpenPGP != nil {
+				key.Names = k.OpenPGP.Names()
+			}
+			if f := k.State(approver.Now()); f != nil {
+				key.Fault = f.String()
+			}
+			out.Keys = append(out.Keys, key)
+		}
+		s.People = append(s.People, out)
+	}
+	for _, r := range t.Rules {
+		s.Rules = append(s.Rules, TrustRule{r.Images, r.Signatures, r.Of, r.As})
+	}
+	return s
+}
+
+// Trust gives a person keys, beside those that she has.
+func (approver *Approver) Trust(_ context.Context, req TrustRequest) (TrustStatus, error) {
+	name := strings.ToLower(typed.Word(req.Name))
+	if err := people.CheckName(name); err != nil {
+		return TrustStatus{}, err
+	}
+	if len(req.Keys) == 0 {
+		req.Keys = []string{name}
+	}
+	var keys []people.Key
+	for _, text := range req.Keys {
+		if people.CheckName(typed.Word(text)) == nil {
+			id, err := approver.Catalog.ResolveAuthor(text)
+			if err != nil {
+				return TrustStatus{}, err
+			}
+			text = string(id)
+		}
+		more, err := people.ReadKeys([]byte(text))
+		if err != nil {
+			return TrustStatus{}, err
+		}
+		keys = append(keys, more...)
+	}
+	return approver.updatePolicy(func(t *people.Trust) error { t.Add(name, keys...); return nil })
+}
+
+// updatePolicy changes the file, and tells what there is then.
+func (approver *Approver) updatePolicy(change func(*people.Trust) error) (TrustStatus, error) {
+	t, err := approver.file.update(change)
+	if err != nil {
+		return TrustStatus{}, err
+	}
+	return approver.status(t), nil
+}
+
+// Distrust forgets a person, or some keys of hers, by their ids.
+func (approver *Approver) Distrust(_ context.Context, name string, keys ...string) (TrustStatus, error) {
+	return approver.updatePolicy(func(t *people.Trust) error { return t.Remove(strings.ToLower(typed.Word(name)), keys...) })
+}
+
+// Require has images need signatures from now on.
+func (approver *Approver) Require(_ context.Context, r TrustRule) (TrustStatus, error) {
+	images, err := approver.portablePattern(r.Images)
+	if err != nil {
+		return TrustStatus{}, err
+	}
+	notes := []string{"the rule covers " + people.Covers(images)}
+	s, err := approver.updatePolicy(func(t *people.Trust) error {
+		for _, name := range r.Of {
+			if t.Person(name) == nil {
+				notes = append(notes, fmt.Sprintf("this node has no key of %s yet: dockchain trust add %s KEY", name, name))
+			}
+		}
+		return t.Require(people.Rule{Images: images, Signatures: r.Signatures, Of: r.Of, As: r.As}, approver.Now())
+	})
+	s.Notes = notes
+	return s, err
+}
+
+// Unrequire takes the rule for some images away.
+func (approver *Approver) Unrequire(ctx context.Context, images string) (TrustStatus, error) {
+	return approver.UnrequireAs(ctx, images, "")
+}
+
+// UnrequireAs does so for the rule that asks for a role.
+func (approver *Approver) UnrequireAs(_ context.Context, images, role string) (TrustStatus, error) {
+	images, err := approver.portablePattern(images)
+	if err != nil {
+		return TrustStatus{}, err
+	}
+	return approver.updatePolicy(func(t *people.Trust) error { return t.ForgetAs(images, role) })
+}
+
+// portablePattern writes what a rule is for as it means the same on other machines: without this
+// node's own address, and with the id of an author whom only this node calls so.
+func (approver *Approver) portablePattern(images string) (string, error) {
+	images = approver.withoutHost(images)
+	first, rest, more := strings.Cut(images, "/")
+	trust, _, err := approver.file.read()
+	if trust == nil {
+		return "", err
+	}
+	if p := trust.Person(first); !more || p != nil && len(p.Authors()) > 0 {
+		return images, nil
+	}
+	id, err := approver.Catalog.ResolveAuthor(first)
+	if errors.Is(err, errdefs.ErrNoAlias) {
+		return images, nil
+	}
+	return string(id) + "/" + rest, err
+}
+
+// withoutHost takes this node's own registry off what a rule is for. What is left may be "*", all
+// that this node gives.
+func (approver *Approver) withoutHost(images string) string {
+	images = image.Meant(images)
+	first, rest, more := strings.Cut(images, "/")
+	switch {
+	case approver.IsRegistry == nil || !more || !approver.IsRegistry(first):
+		return images
+	case rest == "":
+		return "*"
+	}
+	return approver.withoutHost(rest)
+}
+
+// normalizePolicy reads a file as it is meant at this node, or refuses it.
+func (approver *Approver) normalizePolicy(t *people.Trust) (*people.Trust, error) {
+	if err := approver.checkNames(t); err != nil {
+		return nil, err
+	}
+	if !slices.ContainsFunc(t.Rules, func(r people.Rule) bool { return approver.withoutHost(r.Images) != r.Images }) {
+		return t, nil
+	}
+	return t.Change(func(t *people.Trust) error {
+		for i := range t.Rules {
+			t.Rules[i].Images = approver.withoutHost(t.Rules[i].Images)
+		}
+		return nil
+	})
+}
+
+// checkNames refuses a file in which a name means another author than dockchain alias says.
+func (approver *Approver) checkNames(t *people.Trust) error {
+	for _, p := range t.People {
+		id, err := approver.Store.Alias(p.Name)
+		if errors.Is(err, store.ErrNotFound) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		if all := p.Authors(); len(all) > 0 && !slices.Contains(all, id) {
+			return fmt.Errorf("%w: %s is %s in the file, but %s in dockchain alias; to remove that name, run dockchain alias rm %s", errdefs.ErrAliasTaken, p.Name, all[0], id, p.Name)
+		}
+	}
+	return nil
+}
+
+// CheckAlias refuses a name for an author that is somebody else's whom the user trusts.
+func (approver *Approver) CheckAlias(name string, author ledger.AuthorID) error {
+	trust, _, _ := approver.file.read()
+	if trust == nil {
+		return nil
+	}
+	if p := trust.Person(typed.Word(name)); p != nil && len(p.Authors()) > 0 && !slices.Contains(p.Authors(), author) {
+		return fmt.Errorf("%w: %s is %s in dockchain trust", errdefs.ErrAliasTaken, name, p.Authors()[0])
+	}
+	return nil
+}
+
+// Unnamed are the authors among the people who have no name here yet.
+func (approver *Approver) Unnamed() (all []authorlog.Alias) {
+	trust, _, _ := approver.file.read()
+	if trust == nil {
+		return nil
+	}
+	for _, p := range trust.People {
+		if _, err := approver.Store.Alias(p.Name); errors.Is(err, store.ErrNotFound) && len(p.Authors()) > 0 && p.Authors()[0] != approver.Me.ID {
+			all = append(all, authorlog.Alias{Name: p.Name, Author: string(p.Authors()[0])})
+		}
+	}
+	return all
+}

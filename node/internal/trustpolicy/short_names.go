@@ -1,0 +1,162 @@
+package trustpolicy
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/upstream"
+	"github.com/dockchains/dockchain/reputation/runs"
+	"github.com/dockchains/dockchain/typed"
+)
+
+// FullName is an image or an author that a short name may mean.
+type FullName struct {
+	// Name is the image as search lists it, or the author's id.
+	Name     string         `json:"name"`
+	Author   string         `json:"author"`             // "" for an image of Docker Hub
+	Known    bool           `json:"known"`              // the author is you, has a name here, or is trusted
+	Standing *runs.Standing `json:"standing,omitempty"` // of the image
+}
+
+// registryTimeout is how long a person waits for a registry that may have the image, too.
+const registryTimeout = 8 * time.Second
+
+// maxFullNames bounds how many are told of one short name.
+const maxFullNames = 20
+
+// FullImages gives the images that a short name may mean: "hello:1", or "bafkreid…wu6y/hello:1".
+// It gives none for any other name, and none where the name is that of a Docker Hub image which
+// somebody shares. With look, Docker Hub is asked for an image that authors have as well, and
+// that comes in place of theirs: else anybody could take debian:12 away from those who fetch it.
+//
+// Anybody can make an id that looks like another one when it is short. So only people may use
+// short names, at a terminal or the page, and choose where there are several.
+func (judge *Rater) FullImages(ctx context.Context, text string, look bool) ([]FullName, error) {
+	name := judge.Catalog.Normalize(text)
+	if name != image.Meant(text) { // it was named with this node's registry
+		return nil, nil
+	}
+	author, rest, several := strings.Cut(name, "/")
+	if !several {
+		return judge.releasedAs(ctx, name, look)
+	}
+	ids, err := judge.authorsLike(author)
+	names := make([]FullName, 0, len(ids))
+	for _, id := range ids {
+		full, err := judge.fullName(id, judge.Catalog.NameOf(id)+"/"+rest)
+		if err != nil {
+			return nil, err
+		}
+		repo, _, _ := strings.Cut(strings.ReplaceAll(rest, "@", ":"), ":")
+		full.Standing, _ = judge.Of(id, repo)
+		names = append(names, full)
+	}
+	return names, err
+}
+
+// FullAuthors gives the authors that a short id may mean, and none for any other name.
+func (judge *Rater) FullAuthors(_ context.Context, text string) ([]FullName, error) {
+	ids, err := judge.authorsLike(strings.TrimRight(typed.Word(text), "/"))
+	names := make([]FullName, 0, len(ids))
+	for _, id := range ids {
+		full, err := judge.fullName(id, string(id))
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, full)
+	}
+	return names, err
+}
+
+func (judge *Rater) fullName(author ledger.AuthorID, name string) (FullName, error) {
+	known, err := judge.Catalog.Trusts(author)
+	return FullName{Name: name, Author: string(author), Known: known}, err
+}
+
+// releasedAs finds the releases that have a name without its author.
+func (judge *Rater) releasedAs(ctx context.Context, name string, look bool) ([]FullName, error) {
+	ref, err := image.ParseRef(authorlog.SelfAuthor + "/" + name)
+	if _, is := image.BareDigest(name); is || err != nil {
+		return nil, nil //nolint:nilerr // a digest, a link, or what others tell is wrong
+	}
+	hub, _, err := judge.Catalog.Shares.ParseUpstreamRef(name)
+	if err != nil {
+		return nil, err
+	}
+	if sharers, _, err := judge.Catalog.Shares.Of(hub.String()); err != nil || len(sharers) > 0 {
+		return nil, err
+	}
+	hits, _, err := judge.Index.Search(ctx, index.Query{Repo: ref.Repo, Tag: ref.Tag, Digest: string(ref.Digest), Limit: maxFullNames})
+	if err != nil {
+		return nil, err
+	}
+	var names []FullName
+	for _, h := range hits {
+		if h.Author == "" { // somebody shares it as another registry's
+			continue
+		}
+		ref.Author = judge.Catalog.NameOf(h.Author)
+		full, err := judge.fullName(h.Author, ref.String())
+		if err != nil {
+			return nil, err
+		}
+		full.Standing, _ = judge.Of(h.Author, ref.Repo)
+		names = append(names, full)
+	}
+	if look && len(names) > 0 && judge.isAtRegistry(ctx, hub) {
+		return []FullName{{Name: hub.String(), Known: true}}, nil
+	}
+	return names, nil
+}
+
+// isAtRegistry tells whether a registry has an image, or had it the last time.
+func (judge *Rater) isAtRegistry(ctx context.Context, ref upstream.Ref) bool {
+	if _, known := judge.Puller.CachedTag(ref); known {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(ctx, registryTimeout)
+	defer cancel()
+	_, err := judge.Puller.DigestOf(ctx, ref)
+	return err == nil
+}
+
+// authorsLike finds the authors known here who have a short id. There are none where it is a
+// name that this user gave to somebody.
+func (judge *Rater) authorsLike(short string) (ids []ledger.AuthorID, err error) {
+	begins, ends, marked, ok := typed.ShortID(short)
+	if !ok {
+		return nil, nil
+	}
+	if owner, err := judge.Catalog.OwnerOf(short); err != nil || owner != authorlog.OwnerNone {
+		return nil, err
+	}
+	for after := ledger.AuthorID(begins); len(ids) < maxFullNames; {
+		heads, err := judge.Ledger.Heads(after, 256)
+		if err != nil {
+			return nil, err
+		}
+		for _, h := range heads {
+			if !strings.HasPrefix(string(h.Author), begins) {
+				heads = nil
+				break
+			}
+			if after = h.Author; strings.HasSuffix(string(after), ends) {
+				ids = append(ids, after)
+			}
+		}
+		if len(heads) == 0 {
+			break
+		}
+	}
+	if len(ids) == 0 && marked {
+		return nil, fmt.Errorf("%w: this node knows no author with an id like %s", errdefs.ErrNoAlias, short)
+	}
+	return ids[:min(len(ids), maxFullNames)], nil
+}

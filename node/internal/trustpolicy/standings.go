@@ -1,0 +1,226 @@
+package trustpolicy
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/people"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/reputation/runs"
+)
+
+// Journal knows what ran on this user's own machines.
+type Journal interface {
+	// OwnDays are the days on which an image ran, by the digest of its manifest or index.
+	OwnDays(image digest.Digest) runs.Days
+	// Ran are the days of all images that ran from a time on, and before another.
+	Ran(from, to time.Time) map[digest.Digest]runs.Days
+	// Names are the references by which containers were made last of an image.
+	Names(image digest.Digest) []string
+}
+
+// Rater knows how images stand.
+type Rater struct {
+	*Room
+	// People are those whom this user trusts.
+	People func() *people.Trust
+	// Journal is set before Run; nil: nothing is known of what ran here.
+	Journal Journal
+
+	log       *slog.Logger
+	events    standingEvents
+	announced map[string]bool // what the DHT has; of meet alone
+	followed  watchedAuthors
+	reportMu  sync.Mutex // one round of reports at a time
+	scoreMu   sync.Mutex // one weighing at a time
+	byAuthor  map[ledger.AuthorID]*statements
+	scores    atomic.Pointer[scoreTable]
+}
+
+// standingEvents wake those who wait for them.
+type standingEvents struct {
+	changed      chan struct{} // somebody who counts said something
+	ownStatement chan struct{} // this author did
+	newAuthor    chan struct{} // somebody counts of whom nothing was read
+	requested    chan metainfo.Infohash
+}
+
+// NewRater has equal answers of searches come in an order of this node's own.
+func NewRater(r *Room, log *slog.Logger) *Rater {
+	x := &Rater{
+		Room: r, People: r.Approver.People, log: log,
+		events: standingEvents{make(chan struct{}, 1), make(chan struct{}, 1), make(chan struct{}, 1), make(chan metainfo.Infohash, 16)}, announced: map[string]bool{},
+		followed: watchedAuthors{dirty: map[ledger.AuthorID]bool{}, remote: map[ledger.AuthorID][]*ledger.Entry{}, awaited: map[string]bool{}}, byAuthor: map[ledger.AuthorID]*statements{},
+	}
+	x.scores.Store(&scoreTable{})
+	secret, err := x.tieBreakSecret()
+	if err != nil { // as on a full disk
+		log.Warn("cannot read standings; equal search results are sorted by name", "err", err)
+		return x
+	}
+	r.Index.Shuffle(secret)
+	return x
+}
+
+// tieBreakSecret is the secret by which equal answers are ordered, made at the first start.
+func (judge *Rater) tieBreakSecret() (secret []byte, err error) {
+	err = judge.Store.Standing().View(func(txn kv.Txn) error {
+		secret, err = txn.Get("order")
+		return err
+	})
+	if !errors.Is(err, kv.ErrNotFound) {
+		return secret, err
+	}
+	err = judge.Store.Standing().Update(func(txn kv.Txn) error {
+		secret = make([]byte, 32)
+		_, _ = rand.Read(secret) // it never fails
+		return txn.Set("order", secret)
+	})
+	return secret, err
+}
+
+const (
+	// trustPollInterval is how often it is looked whether the user trusts others than before.
+	trustPollInterval = 5 * time.Second
+	// rescoreInterval is how often all is weighed anew: reports grow old, and judgements end.
+	rescoreInterval = time.Hour
+	// rescoreDebounce is how long others may go on to speak before all is weighed.
+	rescoreDebounce = 200 * time.Millisecond
+)
+
+// Run keeps the index up to how images stand, until ctx ends.
+func (judge *Rater) Run(ctx context.Context) {
+	look := time.NewTicker(trustPollInterval)
+	defer look.Stop()
+	if judge.Net != nil {
+		var wg sync.WaitGroup
+		defer wg.Wait()
+		wg.Go(func() { judge.runDiscovery(ctx) })
+		wg.Go(func() { judge.runReports(ctx) })
+	}
+	for unread := 0; ctx.Err() == nil; {
+		if err := judge.Rescore(); err != nil && ctx.Err() == nil {
+			judge.log.Warn("search results still follow the old standing of images", "err", err)
+		}
+		n := len(judge.unsyncedAuthors())
+		if n > unread {
+			signal(judge.events.newAuthor)
+		}
+		unread = n
+		for weighed, again := time.Now(), false; !again; {
+			select {
+			case <-ctx.Done():
+				return
+			case <-judge.events.changed:
+				again = true
+			case <-look.C:
+				again = time.Since(weighed) >= rescoreInterval || !judge.scores.Load().matches(judge.People())
+			}
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(rescoreDebounce):
+		}
+	}
+}
+
+// watchedAuthors are the authors whose word changes how something stands.
+type watchedAuthors struct {
+	mu    sync.Mutex
+	dirty map[ledger.AuthorID]bool // true: what they say is to be read again
+	stale bool                     // one of them is
+	// remote are entries of authors whose logs are not here.
+	remote map[ledger.AuthorID][]*ledger.Entry
+	// awaited are images that ran here and that nobody shares yet, as HOST/REPO@DIGEST.
+	awaited map[string]bool
+}
+
+// OnEntries is told of new entries.
+func (judge *Rater) OnEntries(entries []*ledger.Entry) {
+	judge.followed.mu.Lock()
+	defer judge.followed.mu.Unlock()
+	for _, e := range entries {
+		if e.Share != nil && judge.followed.isAwaited(e.Share) {
+			judge.followed.stale = true
+			signal(judge.events.changed)
+		}
+		if _, ok := judge.followed.dirty[e.Author]; !ok || e.Release != nil || e.Share != nil {
+			continue
+		}
+		judge.followed.dirty[e.Author], judge.followed.stale = true, true
+		signal(judge.events.changed)
+		if e.Author == judge.Me.ID {
+			signal(judge.events.ownStatement)
+		}
+	}
+}
+
+func signal(c chan struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
+// begin heeds an author from now on, and tells whether what it says has to be read again.
+func (h *watchedAuthors) begin(author ledger.AuthorID) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	stale, known := h.dirty[author]
+	h.dirty[author] = false
+	return stale || !known
+}
+
+// watch has it noticed when an author says something.
+func (h *watchedAuthors) watch(author ledger.AuthorID) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if _, known := h.dirty[author]; !known {
+		h.dirty[author] = true
+	}
+}
+
+// isFresh tells whether nothing was said since all was weighed.
+func (h *watchedAuthors) isFresh() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return !h.stale
+}
+
+func (h *watchedAuthors) setStale(stale bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.stale = stale
+}
+
+// Of is how a repository stands, as it was weighed last, and how all of its author's do; nil where
+// nobody who counts says anything.
+func (judge *Rater) Of(author ledger.AuthorID, repo string) (image, all *runs.Standing) {
+	t := judge.scores.Load()
+	return t.repos[index.Repo{Author: author, Name: repo}], t.authors[author]
+}
+
+// RescoreIfStale weighs anew where people said something since, or others are trusted.
+func (judge *Rater) RescoreIfStale() error {
+	if judge.followed.isFresh() && judge.scores.Load().matches(judge.People()) {
+		return nil
+	}
+	return judge.Rescore()
+}
+
+// Circle are the authors whose word counts, in order: the user, the people whom he trusts, and those whose judgement they recommend.
+func (judge *Rater) Circle() []ledger.AuthorID {
+	_ = judge.RescoreIfStale() // else the last ones count, and Run says why
+	return judge.scores.Load().circle
+}

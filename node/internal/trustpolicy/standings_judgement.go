@@ -1,0 +1,167 @@
+package trustpolicy
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/reputation/runs"
+)
+
+// JudgementRequest asks to trust another author's judgement of images.
+type JudgementRequest struct {
+	Author string    `json:"author"` // petname or author id
+	Until  time.Time `json:"until"`  // a time in the past ends this
+	authorlog.Way
+}
+
+// TrustJudgement says in this author's log that another one judges images well, as the last word on it.
+func (judge *Rater) TrustJudgement(ctx context.Context, req JudgementRequest) (authorlog.Appended, error) {
+	author, err := judge.Catalog.ResolveAuthor(req.Author)
+	if errors.Is(err, errdefs.ErrNoAlias) {
+		if p := judge.People().Person(req.Author); p != nil && len(p.Authors()) > 0 {
+			author, err = p.Authors()[0], nil
+		}
+	}
+	if err != nil {
+		return authorlog.Appended{}, err
+	}
+	if author == judge.Me.ID {
+		return authorlog.Appended{}, fmt.Errorf("%w: you cannot vouch for your own judgement", errdefs.ErrBadRequest)
+	}
+	j := ledger.Judgement{Of: author, Until: req.Until.UTC().Truncate(time.Second)}
+	st, err := j.Attest()
+	if err != nil {
+		return authorlog.Appended{}, authorlog.WrapBadEntry(err)
+	}
+	return judge.Signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) { return judge.isLatestJudgement(st) })
+}
+
+// isLatestJudgement tells whether this author's last word on somebody's judgement is a statement.
+func (judge *Rater) isLatestJudgement(st *ledger.Attest) (entry uint64, is bool, err error) {
+	err = judge.eachOwnStatement(func(at uint64, a *ledger.Attest) bool {
+		if a.PredicateType != st.PredicateType || a.Subject != st.Subject {
+			return true
+		}
+		entry, is = at, bytes.Equal(a.Predicate, st.Predicate)
+		return false
+	})
+	return entry, is, err
+}
+
+// eachOwnStatement gives what this author attests of images and people that still counts, the newest first,
+// until f returns false.
+func (judge *Rater) eachOwnStatement(f func(at uint64, a *ledger.Attest) bool) error {
+	var places []store.EntryAt
+	if err := judge.Store.EachAbout(store.Judged, judge.Me.ID, func(at store.EntryAt) bool {
+		places = append(places, at)
+		return true
+	}); err != nil {
+		return err
+	}
+	for _, at := range slices.Backward(places) {
+		e, why, err := judge.Catalog.EntryAt(at)
+		if err != nil {
+			return err
+		}
+		if a, ok := e.Statement.(*ledger.Attest); ok && why == "" && !f(at.Index, a) {
+			return nil
+		}
+	}
+	return nil
+}
+
+// Standings are the people whose judgement counts for you, and the standing of an author's images, or
+// of a repository in another registry.
+type Standings struct {
+	People []Counted      `json:"people"`           // those who count most come first
+	Author *runs.Standing `json:"author,omitempty"` // standing of everything by the requested author
+	// Repositories are the author's repositories, best first, or the requested one in another
+	// registry.
+	Repositories []RepositoryStanding `json:"repositories,omitempty"`
+}
+
+// Counted is a person whose judgement counts.
+type Counted struct {
+	Who       string   `json:"who"`    // your name for them
+	Weight    float64  `json:"weight"` // from 0 to 1
+	VouchedBy []string `json:"vouched_by,omitempty"`
+	Authors   []string `json:"authors"`          // ids of the authors by which they sign; none: they have no author
+	Unread    bool     `json:"unread,omitempty"` // nothing that they signed is here yet
+}
+
+// RepositoryStanding is the standing of a repository: an author's, or HOST/REPO.
+type RepositoryStanding struct {
+	Ref string `json:"ref"` // without a tag
+	runs.Standing
+}
+
+// Standings tells who counts and, with an author's name, how that one's images stand, or with
+// HOST/REPO, how those do.
+func (judge *Rater) Standings(_ context.Context, of string) (Standings, error) {
+	if err := judge.RescoreIfStale(); err != nil {
+		return Standings{}, err
+	}
+	t := judge.scores.Load()
+	s := Standings{People: t.people}
+	if of == "" {
+		return s, nil
+	}
+	author, err := judge.Catalog.ResolveAuthor(of)
+	if err != nil {
+		ref, ok, merr := judge.Catalog.Shares.ParseUpstreamRef(of)
+		stands := t.repos[index.Repo{Name: ref.Name()}]
+		if merr != nil || !ok || stands == nil && !strings.Contains(of, "/") { // one word is rather an author's name
+			return s, err
+		}
+		if stands != nil {
+			s.Repositories = []RepositoryStanding{{ref.Name(), *stands}}
+		}
+		return s, nil
+	}
+	s.Author = t.authors[author]
+	for repo, stands := range t.repos {
+		if repo.Author == author {
+			s.Repositories = append(s.Repositories, RepositoryStanding{judge.Catalog.NameOf(author) + "/" + repo.Name, *stands})
+		}
+	}
+	slices.SortFunc(s.Repositories, func(a, b RepositoryStanding) int {
+		return cmp.Or(cmp.Compare(b.Score, a.Score), cmp.Compare(a.Ref, b.Ref))
+	})
+	return s, nil
+}
+
+// countedPeople lists who counts.
+func (w *scoring) countedPeople() []Counted {
+	all := []Counted{}
+	for who, weight := range w.circle.weightsFor("") {
+		c := Counted{Who: who, Weight: weight, Unread: true}
+		if id, err := ledger.ParseAuthorID(who); err == nil {
+			c.Who, c.VouchedBy = w.standings.Catalog.NameOf(id), w.circle.vouchersOf(who, "")
+		}
+		for _, a := range w.circle.authors[who] {
+			c.Authors = append(c.Authors, string(a))
+			if _, err := w.standings.Ledger.Head(a); err == nil {
+				c.Unread = false
+			}
+		}
+		all = append(all, c)
+	}
+	for _, p := range w.trusted.People {
+		if len(p.Authors()) == 0 { // an OpenPGP key signs images, and has no log to say in how they ran
+			all = append(all, Counted{Who: p.Name, Authors: []string{}})
+		}
+	}
+	slices.SortFunc(all, func(a, b Counted) int { return cmp.Or(cmp.Compare(b.Weight, a.Weight), cmp.Compare(a.Who, b.Who)) })
+	return all
+}

@@ -1,0 +1,234 @@
+package trustpolicy
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/reputation/runs"
+)
+
+// MaxReports bounds the images on which this author reports in four weeks: those that ran on the
+// most days.
+const MaxReports = 50
+
+// reportCheckInterval is how often it is looked whether four weeks are over.
+const reportCheckInterval = time.Hour
+
+// RanReport is everything that becomes public about one image.
+type RanReport struct {
+	Author  string    `json:"author"`  // author of the release; "" for a shared image of another registry
+	Repo    string    `json:"repo"`    // HOST/REPO if there is no author
+	Release uint64    `json:"release"` // entry in that author's log
+	Digest  string    `json:"digest"`
+	From    time.Time `json:"from"`            // the first day of four weeks
+	Days    int       `json:"days"`            // approximate number of days on which it ran
+	Bad     int       `json:"bad"`             // number of those days on which it ended badly
+	Entry   uint64    `json:"entry,omitempty"` // entry in this author's log, once it is signed
+}
+
+// Reports are the statements that this author publishes about the images that ran here.
+type Reports struct {
+	On      bool        `json:"on"`      // new reports are published every four weeks
+	Next    time.Time   `json:"next"`    // end of the current four weeks
+	Reports []RanReport `json:"reports"` // those of the last four complete weeks
+}
+
+// ReportsRequest has reports signed every four weeks, or no more.
+type ReportsRequest struct {
+	On bool `json:"on"`
+}
+
+// reportState is the record "share" of the bucket.
+type reportState struct {
+	On         bool      `json:"on"`
+	LastPeriod time.Time `json:"told,omitzero"` // the four weeks on which all is signed begin here
+}
+
+func (judge *Rater) loadReportState() (s reportState, err error) {
+	err = judge.Store.Standing().View(func(txn kv.Txn) error {
+		b, err := txn.Get("share")
+		if err != nil {
+			return ignore(err, kv.ErrNotFound)
+		}
+		return json.Unmarshal(b, &s)
+	})
+	return s, err
+}
+
+func (judge *Rater) saveReportState(s reportState) error {
+	b, err := json.Marshal(s)
+	if err != nil {
+		return err
+	}
+	return judge.Store.Standing().Update(func(txn kv.Txn) error { return txn.Set("share", b) })
+}
+
+// Reports tells what would become public now, and signs nothing.
+func (judge *Rater) Reports(context.Context) (Reports, error) {
+	s, err := judge.loadReportState()
+	if err != nil {
+		return Reports{}, err
+	}
+	all, err := judge.reports()
+	r := Reports{On: s.On, Next: ledger.ReportFrom(judge.Now()).AddDate(0, 0, ledger.ReportDays), Reports: []RanReport{}}
+	for _, one := range all {
+		r.Reports = append(r.Reports, toRanReport(one))
+	}
+	return r, err
+}
+
+func toRanReport(r *ledger.Report) RanReport {
+	return RanReport{Author: string(r.Author), Repo: r.Repo, Release: r.Release, Digest: r.Digest.String(), From: r.From, Days: r.Days, Bad: r.Bad}
+}
+
+// ShareReports begins to sign reports, with those of the last four weeks, or ends it.
+func (judge *Rater) ShareReports(ctx context.Context, req ReportsRequest) (Reports, error) {
+	if !req.On {
+		if err := judge.saveReportState(reportState{}); err != nil {
+			return Reports{}, err
+		}
+		return judge.Reports(ctx)
+	}
+	if err := judge.Signer.CheckSingleKey(false); err != nil {
+		return Reports{}, err
+	}
+	if judge.Journal == nil {
+		return Reports{}, fmt.Errorf("%w: this node keeps no journal of containers", errdefs.ErrNotFound)
+	}
+	if err := judge.saveReportState(reportState{On: true}); err != nil {
+		return Reports{}, err
+	}
+	signed, err := judge.publishReports(ctx)
+	if err != nil {
+		return Reports{}, err
+	}
+	r, err := judge.Reports(ctx)
+	r.Reports = signed
+	return r, err
+}
+
+// publishReports signs what is due.
+func (judge *Rater) publishReports(ctx context.Context) ([]RanReport, error) {
+	judge.reportMu.Lock()
+	defer judge.reportMu.Unlock()
+	s, err := judge.loadReportState()
+	last := lastPeriodStart(judge.Now())
+	if err != nil || !s.On || !s.LastPeriod.Before(last) {
+		return []RanReport{}, err
+	}
+	all, err := judge.reports()
+	if err != nil {
+		return nil, err
+	}
+	signed := []RanReport{}
+	for _, r := range all {
+		st, err := r.Attest()
+		if err != nil {
+			return signed, err
+		}
+		out, err := judge.Signer.AppendStatement(ctx, st, authorlog.Way{}, func() (uint64, bool, error) { return judge.findDuplicate(st) })
+		if err != nil {
+			return signed, fmt.Errorf("reporting on %s: %w", r.Repository(), err)
+		}
+		one := toRanReport(r)
+		one.Entry = out.Entry
+		signed = append(signed, one)
+	}
+	return signed, judge.saveReportState(reportState{On: true, LastPeriod: last})
+}
+
+// runReports signs every four weeks, until ctx ends.
+func (judge *Rater) runReports(ctx context.Context) {
+	for ctx.Err() == nil {
+		if signed, err := judge.publishReports(ctx); err != nil && ctx.Err() == nil {
+			judge.log.Warn("cannot report what ran here; trying again", "err", err)
+		} else if len(signed) > 0 {
+			judge.log.Info("published a report of what ran here in four weeks", "images", len(signed))
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(reportCheckInterval):
+		}
+	}
+}
+
+// findDuplicate tells where this author says the same already.
+func (judge *Rater) findDuplicate(st *ledger.Attest) (entry uint64, is bool, err error) {
+	err = judge.eachOwnStatement(func(at uint64, a *ledger.Attest) bool {
+		if a.PredicateType == st.PredicateType && a.Subject == st.Subject && bytes.Equal(a.Predicate, st.Predicate) {
+			entry, is = at, true
+		}
+		return !is
+	})
+	return entry, is, err
+}
+
+// lastPeriodStart is the first day of the last four weeks that are over.
+func lastPeriodStart(now time.Time) time.Time {
+	return ledger.ReportFrom(now).AddDate(0, 0, -ledger.ReportDays)
+}
+
+// reports are on the images that ran here in the last four weeks that are over, and that others
+// released or somebody shares; nothing else is known to everybody.
+func (judge *Rater) reports() (all []*ledger.Report, err error) {
+	if judge.Journal == nil {
+		return nil, nil
+	}
+	from := lastPeriodStart(judge.Now())
+	for image, days := range judge.Journal.Ran(from, from.AddDate(0, 0, ledger.ReportDays)) {
+		r, err := judge.report(image, days, from)
+		if err != nil {
+			return nil, err
+		}
+		if r != nil {
+			all = append(all, r)
+		}
+	}
+	slices.SortFunc(all, func(a, b *ledger.Report) int {
+		return cmp.Or(cmp.Compare(b.Days, a.Days), cmp.Compare(b.Bad, a.Bad), cmp.Compare(a.Digest, b.Digest))
+	})
+	return all[:min(len(all), MaxReports)], nil
+}
+
+func (judge *Rater) report(image digest.Digest, days runs.Days, from time.Time) (*ledger.Report, error) {
+	repo, release, err := judge.ranAs(image)
+	if err != nil || repo.Name == "" || repo.Author != "" && release == 0 || days.Clean+days.Bad == 0 {
+		return nil, err
+	}
+	if by, err := judge.releasers(image); err != nil || repo.Author == judge.Me.ID || repo.Author == "" && slices.Contains(by, judge.Me.ID) {
+		return nil, err // this author's own
+	}
+	r := &ledger.Report{Author: repo.Author, Repo: repo.Name, Release: release, Digest: image, From: from, Days: roundDays(days.Clean + days.Bad), Bad: roundDays(days.Bad)}
+	if _, err := r.Attest(); errors.Is(err, ledger.ErrBadEntry) {
+		return nil, nil // as of a journal that counted more days than there were
+	}
+	return r, nil
+}
+
+// roundDays tells of days no more than whether they were a few, or how many weeks.
+func roundDays(days int) int {
+	if days <= 0 {
+		return 0
+	}
+	best := 1
+	for _, n := range []int{3, 7, 14, 21, ledger.ReportDays} {
+		if abs(n-days) < abs(best-days) {
+			best = n
+		}
+	}
+	return best
+}
+
+func abs(n int) int { return max(n, -n) }

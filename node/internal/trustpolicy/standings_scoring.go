@@ -1,0 +1,370 @@
+package trustpolicy
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/people"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/reputation/runs"
+)
+
+// selfName is what this user is called.
+const selfName = authorlog.SelfAuthor
+
+// reportTTL is how long a report counts.
+const reportTTL = 13 * ledger.ReportDays * 24 * time.Hour
+
+// scoreTable is how all images stand of which somebody says something who counts.
+type scoreTable struct {
+	fingerprint string // whom the user trusted
+	people      []Counted
+	circle      []ledger.AuthorID // all authors whose word counts, in order
+	repos       map[index.Repo]*runs.Standing
+	authors     map[ledger.AuthorID]*runs.Standing
+}
+
+// matches tells whether the user trusts the same people as then.
+func (t *scoreTable) matches(trusted *people.Trust) bool {
+	return t.fingerprint == trustFingerprint(trusted)
+}
+
+func trustFingerprint(trusted *people.Trust) string {
+	var b strings.Builder
+	for _, p := range trusted.People {
+		fmt.Fprintln(&b, p.Name, p.Authors())
+	}
+	return b.String() + "."
+}
+
+// Rescore weighs what people say now, and has the index rank by it.
+func (judge *Rater) Rescore() (err error) {
+	judge.scoreMu.Lock()
+	defer judge.scoreMu.Unlock()
+	judge.followed.setStale(false)
+	defer func() {
+		if err != nil {
+			judge.followed.setStale(true)
+		}
+	}()
+	trusted := judge.People()
+	c, err := judge.buildCircle(trusted)
+	if err != nil {
+		return fmt.Errorf("reading whose word counts: %w", err)
+	}
+	w := &scoring{standings: judge, circle: c, trusted: trusted, voices: map[index.Repo]map[string]*runs.Voice{}, ownerships: map[index.Repo]ownership{}}
+	if err := w.readAll(); err != nil {
+		return fmt.Errorf("reading what people say about images: %w", err)
+	}
+	t := w.table()
+	t.fingerprint, t.people = trustFingerprint(trusted), w.countedPeople()
+	t.circle = slices.Sorted(maps.Keys(c.owner))
+	judge.scores.Store(t)
+	ranks := make(map[index.Repo]int, len(t.repos))
+	for repo, s := range t.repos {
+		ranks[repo] = s.Score
+	}
+	return judge.Index.Stand(ranks)
+}
+
+// scoring is one of them.
+type scoring struct {
+	standings  *Rater
+	circle     *trustCircle
+	trusted    *people.Trust
+	voices     map[index.Repo]map[string]*runs.Voice
+	ownerships map[index.Repo]ownership
+}
+
+// ownership is whether an author has a repository, and since when.
+type ownership struct {
+	valid bool
+	since uint64 // entry by which it came back from another author; what was before does not count
+}
+
+func (w *scoring) ownershipOf(repo index.Repo) (ownership, error) {
+	if c, ok := w.ownerships[repo]; ok {
+		return c, nil
+	}
+	if repo.Author == "" {
+		return ownership{valid: true}, nil // nobody's: no log can give it away
+	}
+	w.standings.followed.watch(repo.Author) // it may give the repository away
+	o, err := w.standings.Ledger.Ownership(repo.Author, repo.Name)
+	if err != nil {
+		return ownership{}, err
+	}
+	c := ownership{valid: o.Transferred == "" && !w.standings.Validator.IsFrozen(repo.Author)}
+	if o.Accepted != "" {
+		c.since = o.Index
+	}
+	w.ownerships[repo] = c
+	return c, nil
+}
+
+func (w *scoring) opinion(repo index.Repo, who string) *runs.Voice {
+	if w.voices[repo] == nil {
+		w.voices[repo] = map[string]*runs.Voice{}
+	}
+	if w.voices[repo][who] == nil {
+		w.voices[repo][who] = &runs.Voice{}
+	}
+	return w.voices[repo][who]
+}
+
+func (w *scoring) readAll() error {
+	for who, authors := range w.circle.authors {
+		for _, author := range authors {
+			s, err := w.standings.statementsOf(author)
+			if err == nil {
+				err = w.read(who, author, s)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return w.readJournal()
+}
+
+// read takes what somebody says of the images of others.
+func (w *scoring) read(who string, author ledger.AuthorID, s *statements) error {
+	oldest, now := ledger.ReportFrom(w.standings.Now().Add(-reportTTL)), w.standings.Now()
+	for _, r := range s.ran {
+		repo := index.Repo{Author: r.Author, Name: r.Repo}
+		if w.circle.owner[r.Author] == who || r.From.Before(oldest) || r.From.After(now) || author == w.standings.Me.ID && w.standings.Journal != nil {
+			continue // of one's own image, too old, or known better
+		}
+		c, err := w.ownershipFor(who, repo, r.Digest)
+		if err != nil {
+			return err
+		}
+		if c.valid && (r.Release > c.since || repo.Author == "") {
+			v := w.opinion(repo, who)
+			v.Days = v.Days.Add(runs.Days{Clean: r.Days - r.Bad, Bad: r.Bad})
+		}
+	}
+	for _, e := range s.endorsed {
+		if w.circle.owner[e.repo.Author] == who {
+			continue
+		}
+		if by, _, _ := w.trusted.Owner(e.by); e.by != "" && by != who {
+			continue // somebody else's signature, of which this author only tells
+		}
+		c, err := w.ownershipFor(who, e.repo, e.image)
+		if err != nil {
+			return err
+		}
+		released, err := w.releasedSince(e.repo, e.image, c.since)
+		if err != nil {
+			return err
+		}
+		if c.valid && released {
+			w.opinion(e.repo, who).Endorsed = true
+		}
+	}
+	return nil
+}
+
+// ownershipFor is the claim to a repository for somebody's word on one of its images, which counts for
+// nothing in another registry if the image is her own.
+func (w *scoring) ownershipFor(who string, repo index.Repo, image digest.Digest) (ownership, error) {
+	if repo.Author == "" {
+		own, err := w.isOwn(who, image)
+		return ownership{valid: !own}, err
+	}
+	return w.ownershipOf(repo)
+}
+
+// releasedSince tells whether an author released an image after an entry; 0: it does not matter.
+func (w *scoring) releasedSince(repo index.Repo, image digest.Digest, since uint64) (bool, error) {
+	if since == 0 {
+		return true, nil
+	}
+	places, err := w.standings.Store.ReleasesOfDigest(image)
+	return slices.ContainsFunc(places, func(at store.ReleaseAt) bool { return at.Author == repo.Author && at.Index > since }), err
+}
+
+// readJournal takes what became of images on this user's own machines: her own ones too.
+func (w *scoring) readJournal() error {
+	if w.standings.Journal == nil {
+		return nil
+	}
+	for image := range w.standings.Journal.Ran(time.Time{}, w.standings.Now().AddDate(0, 0, 1)) {
+		repo, _, err := w.standings.ranAs(image)
+		if err != nil {
+			return err
+		}
+		c := ownership{}
+		if repo.Name != "" {
+			if c, err = w.ownershipOf(repo); err != nil {
+				return err
+			}
+		}
+		if c.valid {
+			v := w.opinion(repo, selfName)
+			v.Days = v.Days.Add(w.standings.Journal.OwnDays(image))
+		}
+	}
+	return nil
+}
+
+// ranAs finds as whose image something ran here, and the entry of its last release there. What ran
+// by its name in another registry, and is shared as that, is of there. Others can release the same
+// bytes: whom this user trusts goes first, and else whoever was the only one when that was asked
+// first. None: nobody can say.
+func (judge *Rater) ranAs(image digest.Digest) (repo index.Repo, release uint64, err error) {
+	if repo, err = judge.ranAsThirdParty(image); err != nil || repo.Name != "" {
+		return repo, 0, err
+	}
+	places, err := judge.Store.ReleasesOfDigest(image)
+	if err != nil || len(places) == 0 {
+		return repo, 0, err
+	}
+	all := map[index.Repo]uint64{}
+	for _, at := range places {
+		e, why, err := judge.Catalog.EntryAt(store.EntryAt(at))
+		if err != nil || why != "" || e.Release == nil {
+			continue // of a history that was given up, or taken back
+		}
+		r := index.Repo{Author: at.Author, Name: e.Release.Repo}
+		all[r] = max(all[r], at.Index)
+	}
+	var ofFriends []index.Repo
+	for r := range all {
+		if trusted, err := judge.Catalog.Trusts(r.Author); err == nil && trusted {
+			ofFriends = append(ofFriends, r)
+		}
+	}
+	if len(ofFriends) > 0 {
+		repo = slices.MinFunc(ofFriends, func(a, b index.Repo) int {
+			return cmp.Or(cmp.Compare(a.Author, b.Author), cmp.Compare(a.Name, b.Name))
+		})
+		return repo, all[repo], nil
+	}
+	key := "ran/" + string(image)
+	was, err := judge.loadAttribution(key)
+	author, name, _ := strings.Cut(was, "/")
+	repo = index.Repo{Author: ledger.AuthorID(author), Name: name}
+	if !errors.Is(err, kv.ErrNotFound) || len(all) != 1 {
+		return repo, all[repo], ignore(err, kv.ErrNotFound)
+	}
+	for r := range all {
+		repo = r
+	}
+	judge.saveAttribution(key, string(repo.Author)+"/"+repo.Name)
+	return repo, all[repo], nil
+}
+
+// loadAttribution is as whose image something ran, or kv.ErrNotFound.
+func (judge *Rater) loadAttribution(key string) (value string, err error) {
+	err = judge.Store.Standing().View(func(txn kv.Txn) error {
+		b, err := txn.Get(key)
+		value = string(b)
+		return err
+	})
+	return value, err
+}
+
+func (judge *Rater) saveAttribution(key, value string) {
+	if err := judge.Store.Standing().Update(func(txn kv.Txn) error { return txn.Set(key, []byte(value)) }); err != nil {
+		judge.log.Debug("as whose image something ran is not noted", "key", key, "err", err) // as on a full disk
+	}
+}
+
+func ignore(err, known error) error {
+	if errors.Is(err, known) {
+		return nil
+	}
+	return err
+}
+
+// table sums up.
+func (w *scoring) table() *scoreTable {
+	t := &scoreTable{repos: map[index.Repo]*runs.Standing{}, authors: map[ledger.AuthorID]*runs.Standing{}}
+	whole := map[ledger.AuthorID]map[string]*runs.Voice{}
+	for repo, voices := range w.voices {
+		if s := w.sum(repo.Author, voices); s.People > 0 {
+			t.repos[repo] = s
+		}
+		if repo.Author == "" {
+			continue // registries have no author whose images are one thing
+		}
+		if whole[repo.Author] == nil {
+			whole[repo.Author] = map[string]*runs.Voice{}
+		}
+		for who, v := range voices {
+			all := whole[repo.Author][who]
+			if all == nil {
+				all = &runs.Voice{}
+				whole[repo.Author][who] = all
+			}
+			all.Days, all.Endorsed = all.Days.Add(v.Days), all.Endorsed || v.Endorsed
+		}
+	}
+	for author, voices := range whole {
+		if s := w.sum(author, voices); s.People > 0 {
+			t.authors[author] = s
+		}
+	}
+	return t
+}
+
+// sum is how something of an author stands by what people say of it.
+func (w *scoring) sum(author ledger.AuthorID, voices map[string]*runs.Voice) *runs.Standing {
+	publisher := w.circle.owner[author]
+	weights := w.circle.weightsFor(publisher)
+	s := &runs.Standing{}
+	var all []runs.Voice
+	for _, who := range slices.Sorted(maps.Keys(voices)) { // in order, for sums of fractions differ by it
+		v := *voices[who]
+		if v.Weight = weights[who]; v.Weight == 0 {
+			continue
+		}
+		all = append(all, v)
+		said := runs.Said{Who: who, Weight: v.Weight, Days: v.Days, Endorsed: v.Endorsed}
+		if id, err := ledger.ParseAuthorID(who); err == nil {
+			said.Who, said.VouchedBy = w.standings.Catalog.NameOf(id), w.circle.vouchersOf(who, publisher)
+		}
+		s.Said = append(s.Said, said)
+	}
+	slices.SortStableFunc(s.Said, func(a, b runs.Said) int { return cmp.Compare(b.Weight, a.Weight) })
+	s.Score, s.People = runs.Score(all...), len(all)
+	return s
+}
+
+// weightsFor is how much everybody counts for an image of somebody, whose own vouches do not: those
+// are words on her own images by another mouth.
+func (c *trustCircle) weightsFor(publisher string) map[string]float64 {
+	if !slices.Contains(c.named, publisher) {
+		publisher = ""
+	}
+	if w, ok := c.weights[publisher]; ok {
+		return w
+	}
+	vouches := maps.Clone(c.vouches)
+	delete(vouches, publisher)
+	c.weights[publisher] = runs.Weights(c.named, vouches)
+	return c.weights[publisher]
+}
+
+// vouchersOf are those who vouch for somebody's judgement.
+func (c *trustCircle) vouchersOf(who, publisher string) (all []string) {
+	for _, by := range c.named {
+		if by != publisher && slices.Contains(c.vouches[by], who) {
+			all = append(all, by)
+		}
+	}
+	return all
+}

@@ -1,0 +1,196 @@
+package trustpolicy
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/openpgp"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/people"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+const (
+	// maxStatements bounds what is heeded of one author: the newest.
+	maxStatements = 4096
+	// maxVouched bounds for how many an author vouches who are heeded: the newest.
+	maxVouched = 100
+)
+
+// statements are what an author says that counts.
+type statements struct {
+	ran      []*ledger.Report
+	endorsed []endorsement
+	vouches  []*ledger.Judgement
+}
+
+type endorsement struct {
+	repo  index.Repo
+	image digest.Digest
+	by    string // the OpenPGP key that signed, if one did: "openpgp:" and its fingerprint
+}
+
+// statementsOf reads what an author says, unless that is known.
+func (judge *Rater) statementsOf(author ledger.AuthorID) (*statements, error) {
+	if stale := judge.followed.begin(author); !stale && judge.byAuthor[author] != nil {
+		return judge.byAuthor[author], nil
+	}
+	s := &statements{}
+	judge.byAuthor[author] = s
+	if judge.Validator.IsFrozen(author) { // of two histories neither counts
+		return s, nil
+	}
+	if _, err := judge.Ledger.Head(author); err != nil {
+		for _, e := range judge.followed.remoteEntries(author) {
+			s.add(e.Statement)
+		}
+		s.keepLatest()
+		return s, nil
+	}
+	var places []store.EntryAt
+	if err := judge.Store.EachAbout(store.Judged, author, func(at store.EntryAt) bool {
+		places = append(places, at)
+		return true
+	}); err != nil {
+		delete(judge.byAuthor, author)
+		return nil, err
+	}
+	for _, at := range places[max(len(places)-maxStatements, 0):] {
+		e, why, err := judge.Catalog.EntryAt(at)
+		if errdefs.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) || err == nil && why != "" {
+			continue // it was of a history that was given up, or is taken back
+		}
+		if err != nil {
+			delete(judge.byAuthor, author)
+			return nil, fmt.Errorf("reading entry %d of %s: %w", at.Index, author, err)
+		}
+		s.add(e.Statement)
+	}
+	s.keepLatest()
+	return s, nil
+}
+
+// add takes a statement; later ones come later.
+func (s *statements) add(st ledger.Statement) {
+	switch st := st.(type) {
+	case *ledger.Endorse:
+		s.endorsed = append(s.endorsed, endorsement{repo: index.Repo{Author: st.Author, Name: st.Repo}, image: st.Digest})
+	case *ledger.Attest:
+		if r, err := ledger.ReportIn(st); err == nil {
+			s.ran = append(s.ran, r)
+		} else if j, err := ledger.JudgementIn(st); err == nil {
+			s.vouches = append(s.vouches, j)
+		} else if signed, err := ledger.SignatureIn(st); err == nil {
+			s.addSignature(signed)
+		}
+	}
+}
+
+// addSignature takes a signature on an image, which may be by an OpenPGP key.
+func (s *statements) addSignature(signed ledger.ImageSignature) {
+	e := endorsement{repo: index.Repo{Name: signed.Repository}, image: signed.Digest} // in another registry
+	author, repo, _ := strings.Cut(signed.Repository, "/")
+	if id, err := ledger.ParseAuthorID(author); err == nil {
+		e.repo = index.Repo{Author: id, Name: repo}
+	}
+	if len(signed.OpenPGP) > 0 {
+		found, err := openpgp.ReadSignatures(signed.OpenPGP)
+		if err != nil || len(found) != 1 {
+			return
+		}
+		e.by = "openpgp:" + found[0].Signer()
+	}
+	s.endorsed = append(s.endorsed, e)
+}
+
+// keepLatest leaves the last word on each thing.
+func (s *statements) keepLatest() {
+	s.ran = lastByKey(s.ran, func(r *ledger.Report) string {
+		return fmt.Sprint(r.Repository(), "@", r.Digest, " ", r.From.Unix())
+	})
+	s.vouches = lastByKey(s.vouches, func(j *ledger.Judgement) string { return string(j.Of) })
+}
+
+// lastByKey keeps the last of those with one key.
+func lastByKey[T any](all []T, key func(T) string) []T {
+	seen := map[string]bool{}
+	out := make([]T, 0, len(all))
+	for _, one := range slices.Backward(all) {
+		if k := key(one); !seen[k] {
+			seen[k] = true
+			out = append(out, one)
+		}
+	}
+	return out // the newest first
+}
+
+// vouched are those for whose judgement the author vouches now.
+func (s *statements) vouched(now time.Time) (all []ledger.AuthorID) {
+	for _, j := range s.vouches {
+		if j.Until.After(now) && len(all) < maxVouched {
+			all = append(all, j.Of)
+		}
+	}
+	return all
+}
+
+// trustCircle is who counts for this user, by what she calls them: herself and the people whom she
+// trusts by their names, and those for whom these vouch by their author ids.
+type trustCircle struct {
+	named   []string
+	authors map[string][]ledger.AuthorID // by which each of them speaks
+	owner   map[ledger.AuthorID]string
+	vouches map[string][]string
+	weights map[string]map[string]float64 // by whose vouches are left out
+}
+
+func (judge *Rater) buildCircle(trusted *people.Trust) (*trustCircle, error) {
+	c := &trustCircle{authors: map[string][]ledger.AuthorID{}, owner: map[ledger.AuthorID]string{}, vouches: map[string][]string{}, weights: map[string]map[string]float64{}}
+	add := func(who string, authors ...ledger.AuthorID) {
+		for _, a := range authors {
+			if _, taken := c.owner[a]; !taken {
+				c.owner[a] = who
+				c.authors[who] = append(c.authors[who], a)
+			}
+		}
+	}
+	add(selfName, judge.Me.ID)
+	for _, p := range trusted.People {
+		who := p.Name
+		if slices.Contains(p.Authors(), judge.Me.ID) {
+			who = selfName // the file names this user too
+		}
+		add(who, p.Authors()...)
+	}
+	for who := range c.authors {
+		c.named = append(c.named, who)
+	}
+	slices.Sort(c.named)
+	for _, who := range c.named {
+		for _, a := range c.authors[who] {
+			s, err := judge.statementsOf(a)
+			if err != nil {
+				return nil, err
+			}
+			for _, other := range s.vouched(judge.Now()) {
+				c.vouches[who] = append(c.vouches[who], cmp.Or(c.owner[other], string(other)))
+			}
+		}
+	}
+	for _, vouched := range c.vouches {
+		for _, who := range vouched {
+			if id, err := ledger.ParseAuthorID(who); err == nil {
+				add(who, id)
+			}
+		}
+	}
+	return c, nil
+}

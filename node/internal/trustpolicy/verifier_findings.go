@@ -1,0 +1,311 @@
+package trustpolicy
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+// States of an image. Of the names that it has, the worst counts.
+const (
+	// Unknown: no known author has released or signed it whom this user trusts.
+	Unknown = "unknown"
+	// Trusted: it is accepted, and a rule or somebody trusted stands behind it.
+	Trusted = "trusted"
+	// Unread: its bytes could not be read.
+	Unread = "unread"
+	// Refused: it was taken back, or a rule is not met.
+	Refused = "refused"
+	// Altered: its bytes are not what its config and manifest say, or not what its name
+	// was released as.
+	Altered = "altered"
+)
+
+// statesBySeverity are in the order of what is worse.
+var statesBySeverity = []string{Unknown, Trusted, Unread, Refused, Altered}
+
+const nobody = "no known author has released or signed it"
+
+// finding is what was found out about an image, under one name or all.
+type finding struct {
+	state  string
+	reason string
+	Verified
+}
+
+func (f finding) worse(than finding) bool {
+	if f.state == than.state {
+		return than.Ref == "" && f.Ref != ""
+	}
+	return slices.Index(statesBySeverity, f.state) > slices.Index(statesBySeverity, than.state)
+}
+
+// alteredFinding is a finding whose verdict is against the image, for its bytes.
+func alteredFinding(name, why string) finding {
+	f := finding{state: Altered, reason: why}
+	f.Ref = name
+	f.Verdict.Reasons = []ledger.Reason{{Rule: ledger.RuleContent, Text: sentence(why)}}
+	return f
+}
+
+func sentence(s string) string {
+	if s == "" {
+		return s
+	}
+	return strings.ToUpper(s[:1]) + strings.TrimSuffix(s[1:], ".") + "."
+}
+
+// evaluate finds out by what releases and signatures an image is known, and what they say.
+func (verifier *Verifier) evaluate(ctx context.Context, img Image) (finding, error) {
+	name := img.displayName()
+	switch {
+	case img.Altered != nil:
+		return alteredFinding(name, "its bytes do not match its manifest and config: "+img.Altered.Error()), nil
+	case img.Unread != nil:
+		return finding{state: Unread, reason: img.Unread.Error(), Verified: Verified{Ref: name}}, nil
+	}
+	same := verifier.equivalentDigests(ctx, img)
+	out := finding{state: Unknown, reason: nobody}
+	for _, name := range img.Names {
+		f, err := verifier.checkName(ctx, img, name, same)
+		if err != nil {
+			return f, fmt.Errorf("verifying %s: %w", name, err)
+		}
+		if f.worse(out) {
+			out = f
+		}
+	}
+	if out.state == Unknown && out.Author == "" {
+		f, err := verifier.findTrustedRelease(ctx, same)
+		if err != nil || f.worse(out) {
+			out = f
+		}
+		return out, err
+	}
+	return out, nil
+}
+
+// displayName is one name for an image.
+func (img Image) displayName() string {
+	switch {
+	case len(img.Names) > 0:
+		return img.Names[0]
+	case img.ID != "":
+		return img.ID.String()
+	}
+	return img.Root.String()
+}
+
+func (verifier *Verifier) checkName(ctx context.Context, img Image, name string, same []digest.Digest) (finding, error) {
+	p, ok := verifier.parseLocation(name, func(name string) (imageLocation, bool) {
+		repo, id, ok := images.Loaded(verifier.Domains, name)
+		if !ok || img.ID == "" { // names in archives are of other machines
+			return imageLocation{}, false
+		}
+		_, tag, _ := strings.Cut(name[strings.LastIndexByte(name, '/')+1:], ":")
+		return imageLocation{author: repo.Author, repo: repo.Name, tag: tag, isOrigin: id == img.ID}, true
+	})
+	switch {
+	case !ok:
+		return finding{state: Unknown, reason: name + " was pushed here, but not published"}, nil
+	case p.author == "":
+		return verifier.checkRegistryName(ctx, img, name, p.full, same)
+	}
+	return verifier.checkAuthorName(ctx, img, name, p, same)
+}
+
+// checkRegistryName asks the rules for the name that an image has in another registry.
+func (verifier *Verifier) checkRegistryName(ctx context.Context, img Image, name, full string, same []digest.Digest) (finding, error) {
+	f := finding{state: Unknown, reason: nobody}
+	why, ok, err := verifier.Approver.CheckLocal(ctx, full, same)
+	if err != nil || !ok {
+		return f, err
+	}
+	f.Ref, f.Digest, f.Local = name, img.Root.String(), true
+	f.Verdict = ledger.Verdict{Accepted: true, Reasons: []ledger.Reason{{
+		Rule: ledger.RuleContent, OK: true, Text: "Its bytes match its config and manifest.",
+	}}}
+	f.add(why)
+	f.state, f.reason = Trusted, why.Text
+	if !why.OK {
+		f.state = Refused
+	}
+	return f, err
+}
+
+// checkAuthorName compares an image with what an author released under its name.
+func (verifier *Verifier) checkAuthorName(ctx context.Context, img Image, name string, p imageLocation, same []digest.Digest) (finding, error) {
+	unknown := finding{state: Unknown, reason: fmt.Sprintf("%s is not known to have released it", verifier.Catalog.NameOf(p.author))}
+	rec, found, err := verifier.releaseOf(ctx, p, same)
+	if err != nil {
+		return unknown, err
+	}
+	var now []index.Record
+	if p.tag != "" && (!found || rec.Tag != p.tag) {
+		t, err := verifier.Catalog.MovedTarget(p.target() + ":" + p.tag)
+		if err != nil {
+			return unknown, err
+		}
+		if now, err = verifier.Catalog.LocalRecords(ctx, t); err != nil {
+			return unknown, err
+		}
+	}
+	switch {
+	case found && len(now) == 0:
+		return verifier.checkRelease(ctx, rec, same)
+	case found:
+		return alteredFinding(name, fmt.Sprintf("%s was released as another image: these are the bytes of %s", verifier.Catalog.RefOf(rec.Author, rec.Repo, p.tag), verifier.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag))), nil
+	case !p.viaOwnRegistry && !p.isOrigin && (len(now) == 0 || img.isFrom(name)):
+		return verifier.checkRegistryName(ctx, img, name, qualifyName(name), same)
+	case len(now) == 0:
+		return unknown, nil
+	}
+	configs, err := verifier.releaseConfigs(ctx, now[0])
+	switch {
+	case ctx.Err() != nil:
+		return unknown, context.Cause(ctx)
+	case err != nil:
+		unknown.reason = fmt.Sprintf("it could not be compared with %s: %v", verifier.Catalog.RefOf(now[0].Author, now[0].Repo, now[0].Tag), err)
+		return unknown, nil
+	case intersects(configs, img.Configs):
+		return verifier.checkRelease(ctx, now[0], append(same, now[0].Digest))
+	case p.isOrigin:
+		unknown.reason = fmt.Sprintf("it came from %s, but it is no longer known which release it was", verifier.Catalog.RefOf(p.author, p.repo, p.tag))
+		return unknown, nil
+	}
+	return alteredFinding(name, fmt.Sprintf("%s was released as other bytes", verifier.Catalog.RefOf(now[0].Author, now[0].Repo, now[0].Tag))), nil
+}
+
+// isFrom tells whether Docker pulled the image by a name, or pushed it there.
+func (img Image) isFrom(name string) bool {
+	repo := name[:strings.LastIndexByte(name, ':')+1]
+	return slices.ContainsFunc(img.Origins, func(origin string) bool {
+		of, _, _ := strings.Cut(origin, "@")
+		return of+":" == repo
+	})
+}
+
+// releaseOf finds the release of a place that has one of the digests, best under its tag.
+func (verifier *Verifier) releaseOf(ctx context.Context, p imageLocation, same []digest.Digest) (rec index.Record, found bool, err error) {
+	for _, d := range same {
+		t, err := verifier.Catalog.MovedTarget(p.target() + "@" + d.String())
+		if err != nil {
+			return rec, false, err
+		}
+		records, err := verifier.Catalog.LocalRecords(ctx, t)
+		if err != nil {
+			return rec, false, err
+		}
+		for _, r := range records {
+			better := !found || rec.Tag != p.tag && r.Tag == p.tag || rec.Revoked != "" && r.Revoked == "" && (r.Tag == p.tag || rec.Tag != p.tag)
+			if better {
+				rec, found = r, true
+			}
+		}
+	}
+	return rec, found, nil
+}
+
+// checkRelease gives the verdict on an image that is one that was released.
+func (verifier *Verifier) checkRelease(ctx context.Context, rec index.Record, same []digest.Digest) (finding, error) {
+	f := finding{}
+	t, err := verifier.Catalog.MovedTarget(rec.Ref())
+	if err != nil {
+		return f, err
+	}
+	f.Verified = verifier.describe(t, rec)
+	f.Local = true
+	p, err := verifier.Ledger.Prove(ctx, rec.Author, rec.Index)
+	if err != nil {
+		return f, err
+	}
+	f.Verdict = verifier.Witnesses.Verdict(ctx, &ledger.Claim{Proved: p, Content: &ledger.Content{Digest: rec.Digest}})
+	why, said, err := verifier.Approver.CheckLocal(ctx, string(rec.Author)+"/"+rec.Repo, same)
+	if err != nil {
+		return f, err
+	}
+	if said {
+		f.add(why)
+	}
+	name := verifier.Catalog.NameOf(rec.Author)
+	switch {
+	case !f.Verdict.Accepted:
+		f.state, f.reason = Refused, failedReasons(f.Verdict)
+	case rec.Author == verifier.Me.ID:
+		f.state, f.reason = Trusted, "you released it"
+	case said:
+		f.state, f.reason = Trusted, why.Text
+	default:
+		f.state, f.reason = Unknown, fmt.Sprintf("released by %s, whom you do not trust", name)
+	}
+	f.Opinions, err = verifier.Catalog.OpinionsOf(rec, verifier.Approver.People())
+	return f, err
+}
+
+// failedReasons are the reasons against an image.
+func failedReasons(v ledger.Verdict) string {
+	var all []string
+	for _, r := range v.Reasons {
+		if !r.OK {
+			all = append(all, r.Text)
+		}
+	}
+	return strings.Join(all, " ")
+}
+
+// findTrustedRelease finds a release of an image under any name: by this user, or by somebody trusted.
+// What strangers released says nothing for it, and their taking it back nothing against it.
+func (verifier *Verifier) findTrustedRelease(ctx context.Context, same []digest.Digest) (finding, error) {
+	out := finding{state: Unknown, reason: nobody}
+	var stranger *store.ReleaseAt
+	for _, d := range same {
+		places, err := verifier.Store.ReleasesOfDigest(d)
+		if err != nil {
+			return out, err
+		}
+		for _, at := range places {
+			if !verifier.Approver.Trusts(at.Author) {
+				if stranger == nil {
+					stranger = &at
+				}
+				continue
+			}
+			rec, err := verifier.Catalog.RecordAt(ctx, at)
+			if err != nil {
+				return out, err
+			}
+			f, err := verifier.checkRelease(ctx, rec, same)
+			if err != nil || f.state == Trusted {
+				return f, err
+			}
+			if f.worse(out) {
+				out = f
+			}
+		}
+	}
+	if out.Ref != "" || stranger == nil {
+		return out, nil
+	}
+	rec, err := verifier.Catalog.RecordAt(ctx, *stranger)
+	if err != nil || rec.Revoked != "" {
+		return out, err
+	}
+	f, err := verifier.checkRelease(ctx, rec, same)
+	if f.state == Refused && !isRefusedByRule(f.Verdict) {
+		return out, err
+	}
+	return f, err
+}
+
+func isRefusedByRule(v ledger.Verdict) bool {
+	return slices.ContainsFunc(v.Reasons, func(r ledger.Reason) bool { return r.Rule == RuleTrusted && !r.OK })
+}

@@ -1,0 +1,162 @@
+package trustpolicy
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// VerifyRequest asks to verify one image.
+type VerifyRequest struct {
+	Target   string `json:"target"`             // a release by its name or link, or an image as in a PublishRequest
+	Insecure bool   `json:"insecure,omitempty"` // allows plain HTTP and unverified TLS for a docker:// target
+	// Quick trusts that the bytes of a release on this node are still those that were checked when
+	// they arrived, and does not hash them again.
+	Quick bool `json:"quick,omitempty"`
+}
+
+// VerifyImage tells whether an image may be used. A name is a release's if one is known, and else
+// an image's that the Docker Engine has. Whoever shares an image of another registry neither
+// signed nor released it.
+func (verifier *Verifier) VerifyImage(ctx context.Context, req VerifyRequest, report func(transfers.Progress)) (Verified, error) {
+	v, img, err := verifier.verify(ctx, req, report)
+	if !req.Quick && ctx.Err() == nil {
+		v, err = verifier.withNamespace(ctx, req.Target, img, v, err)
+	}
+	if v.Author != "" || ctx.Err() != nil || IsSource(req.Target) {
+		return v, err
+	}
+	var same []digest.Digest
+	if img != nil && err != nil {
+		same = verifier.equivalentDigests(ctx, *img)
+	}
+	return verifier.withSharers(ctx, req.Target, same, v, err)
+}
+
+// verify also gives the image, if one was read.
+func (verifier *Verifier) verify(ctx context.Context, req VerifyRequest, report func(transfers.Progress)) (v Verified, _ *Image, err error) {
+	report = transfers.Reporter(report)
+	var unreleased error
+	if !IsSource(req.Target) {
+		v, err := verifier.VerifyRelease(ctx, req, report)
+		if err == nil || verifier.Reader == nil || metainfo.IsMagnet(req.Target) || ctx.Err() != nil || !errdefs.IsNoRelease(err) {
+			return v, nil, err
+		}
+		unreleased = err
+	}
+	if verifier.Reader == nil {
+		return Verified{}, nil, errdefs.ErrOffline
+	}
+	img, err := verifier.Reader.Read(ctx, req.Target, req.Insecure, func(item string, done, total int64) {
+		report(transfers.Progress{Step: "verify", Item: item, Done: done, Total: total})
+	})
+	d, isDigest := image.MeantDigest(req.Target)
+	switch {
+	case err != nil && isDigest && (errdefs.IsNotFound(err) || errors.Is(err, errdefs.ErrNoEngine)):
+		img = Image{Root: d} // of a release whose bytes are somewhere else
+	case err != nil && unreleased != nil && (!errors.Is(unreleased, errdefs.ErrBadRequest) || strings.Contains(req.Target, "/")):
+		return Verified{}, nil, unreleased
+	case err != nil:
+		return Verified{}, nil, err
+	case img.Unread != nil:
+		return Verified{}, nil, img.Unread
+	}
+	f, err := verifier.evaluate(ctx, img)
+	if err != nil {
+		return Verified{}, nil, err
+	}
+	if len(f.Verdict.Reasons) == 0 {
+		return Verified{}, &img, fmt.Errorf("%w: %s: %s", errdefs.ErrNotFound, img.displayName(), f.reason)
+	}
+	if img.ID == "" && len(img.Configs) == 0 {
+		f.Local = false
+	}
+	return f.Verified, &img, nil
+}
+
+// IsSource tells whether a target says itself where the image is.
+func IsSource(target string) bool {
+	kind, _, ok := strings.Cut(target, ":")
+	switch kind {
+	case "docker-daemon", "oci", "docker-archive", "oci-archive", "docker", "blobs":
+		return ok && !isTag(target)
+	}
+	return false
+}
+
+// isTag knows docker:24 and oci:latest for what they are: an image of that name.
+func isTag(target string) bool {
+	kind, rest, _ := strings.Cut(target, ":")
+	return kind == "docker" && !strings.HasPrefix(rest, "//")
+}
+
+// Checked is an image in the Docker Engine, with what this node knows about it.
+type Checked struct {
+	ID     digest.Digest `json:"id"`
+	Names  []string      `json:"names"` // as shown by docker images; none: the image is dangling
+	State  string        `json:"state"` // trusted, refused, unknown, altered or unread
+	Why    string        `json:"why"`
+	Ref    string        `json:"ref,omitempty"`    // the release that it is, if it is one
+	Author string        `json:"author,omitempty"` // author of that release
+}
+
+// CheckedAll are all images in a Docker Engine.
+type CheckedAll struct {
+	Images []Checked `json:"images"`
+}
+
+// maxParallelVerifies is how many images are judged while others are hashed.
+const maxParallelVerifies = 8
+
+// VerifyAll tells of all images that the Docker Engine has.
+func (verifier *Verifier) VerifyAll(ctx context.Context, report func(transfers.Progress)) (CheckedAll, error) {
+	report = transfers.Reporter(report)
+	if verifier.Reader == nil {
+		return CheckedAll{}, errdefs.ErrOffline
+	}
+	var wg sync.WaitGroup
+	var mu sync.Mutex
+	slots := make(chan struct{}, maxParallelVerifies)
+	all := CheckedAll{Images: []Checked{}}
+	err := verifier.Reader.ReadEngine(ctx, func(done, total int64) {
+		report(transfers.Progress{Step: "verify", Item: "images", Done: done, Total: total})
+	}, func(img Image) {
+		slots <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-slots }()
+			f, err := verifier.evaluate(ctx, img)
+			if err != nil {
+				f.state, f.reason = Unread, err.Error()
+			}
+			one := Checked{ID: img.ID, Names: img.Names, State: f.state, Why: f.reason, Author: f.Author}
+			if f.Author != "" {
+				one.Ref = f.Ref
+			}
+			if one.Names == nil {
+				one.Names = []string{}
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			all.Images = append(all.Images, one)
+		})
+	})
+	wg.Wait()
+	slices.SortFunc(all.Images, func(a, b Checked) int {
+		return cmp.Or(slices.Index(statesBySeverity, b.State)-slices.Index(statesBySeverity, a.State), slices.Compare(a.Names, b.Names), cmp.Compare(a.ID, b.ID))
+	})
+	if err == nil {
+		err = context.Cause(ctx)
+	}
+	return all, err
+}

@@ -1,0 +1,139 @@
+package trustpolicy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// Verified is the answer to "may this content be accepted here?".
+type Verified struct {
+	Ref    string           `json:"ref"`
+	Digest string           `json:"digest,omitempty"`
+	Author string           `json:"author,omitempty"`
+	Names  []authorlog.Name `json:"names,omitempty"` // the domains and accounts that name the author
+	Magnet string           `json:"magnet,omitempty"`
+	Local  bool             `json:"local"` // the bytes are on this node, and were hashed again
+	// Foreign is the number of layers that no node has, because their maker allows nobody else to
+	// distribute them. They are not checked. 0 if the image is not on this node.
+	Foreign int              `json:"foreign,omitempty"`
+	Verdict ledger.Verdict   `json:"verdict"`
+	Moved   []authorlog.Move `json:"moved,omitempty"` // how the name came to its present author
+	// Shared describes an image of another registry, and who shares it. It does not affect the
+	// verdict.
+	Shared *authorlog.Shared `json:"shared,omitempty"`
+	authorlog.Opinions
+}
+
+// VerifyRelease asks for the verdict on a release that this node knows. Where its
+// content is here, every byte is hashed again, unless it is to be quick. A verdict
+// against it is an answer, not an error.
+func (verifier *Verifier) VerifyRelease(ctx context.Context, req VerifyRequest, report func(transfers.Progress)) (Verified, error) {
+	t, err := verifier.Catalog.MovedTarget(req.Target)
+	if err != nil {
+		return Verified{}, err
+	}
+	records, err := verifier.Catalog.LocalRecords(ctx, t)
+	if err != nil {
+		return Verified{}, err
+	}
+	if len(records) == 0 {
+		if err := verifier.Quotas.RefusalReason(t.Author); err != nil {
+			return Verified{}, err
+		}
+		return Verified{}, verifier.Catalog.NotFoundError(t)
+	}
+	var out Verified
+	for _, rec := range records {
+		if out, err = verifier.verifyRecord(ctx, t, rec, req.Quick, report); err != nil || out.Verdict.Accepted {
+			break
+		}
+	}
+	return out, err
+}
+
+func (verifier *Verifier) verifyRecord(ctx context.Context, t authorlog.Target, rec index.Record, quick bool, report func(transfers.Progress)) (Verified, error) {
+	verifier.Quotas.Touch(rec.Author, false)
+	ih, err := metainfo.ParseInfohash(rec.Infohash)
+	if err != nil {
+		return verifier.describe(t, rec), err
+	}
+	verifier.Seeder.FindHolders(ctx, ih)
+	v := verifier.describe(t, rec)
+	p, err := verifier.Ledger.Prove(ctx, rec.Author, rec.Index)
+	if err != nil {
+		return v, err
+	}
+	claim := t.Claim(p)
+	if hold, ok := verifier.Seeder.Inventory.Get(ih); ok && quick {
+		claim.Content = &ledger.Content{Digest: hold.Map.Image.Digest, Infohash: ih.String()}
+	} else if ok {
+		claim.Content = verifier.hashContent(ctx, hold, rec.Digest, report)
+		if ctx.Err() != nil {
+			return v, context.Cause(ctx)
+		}
+		if claim.Content.Err == nil {
+			if v.Foreign, err = verifier.Seeder.CountForeignLayers(ctx, hold.Map); err != nil {
+				return v, err
+			}
+		}
+	}
+	v.Verdict = verifier.Witnesses.Verdict(ctx, &claim)
+	why, err := verifier.Approver.CheckRelease(t.Text)(ctx, rec.Author, rec.Repo, rec.Digest)
+	if why != nil {
+		v.add(*why)
+	} else if err != nil {
+		return v, err
+	}
+	v.Opinions, err = verifier.Catalog.OpinionsOf(rec, verifier.Approver.People())
+	return v, err
+}
+
+// describe tells of a release what needs no proof.
+func (verifier *Verifier) describe(t authorlog.Target, rec index.Record) Verified {
+	v := Verified{Ref: verifier.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag), Digest: rec.Digest.String(), Author: string(rec.Author), Moved: t.Moved}
+	v.Names = verifier.Catalog.Claims().NamesOf(rec.Author)
+	if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil {
+		_, v.Local = verifier.Seeder.Inventory.Complete(ih)
+		v.Magnet = verifier.Seeder.LinkTo(ih, rec.Author, rec.Repo+":"+rec.Tag, rec.Size).String()
+	}
+	return v
+}
+
+// add has a reason count for the verdict.
+func (v *Verified) add(why ledger.Reason) {
+	v.Verdict.Reasons = append(v.Verdict.Reasons, why)
+	v.Verdict.Accepted = v.Verdict.Accepted && why.OK
+}
+
+// hashContent hashes every blob of a held image again, and derives its torrent if all of it is here.
+func (verifier *Verifier) hashContent(ctx context.Context, hold *images.LocalImage, root digest.Digest, report func(transfers.Progress)) *ledger.Content {
+	done := int64(0)
+	for i, b := range hold.Map.Blobs {
+		if err := verifier.Blobs.Verify(ctx, b.Digest); err != nil {
+			images.MarkSuspect(verifier.Seeder, hold.Map.Blobs[i:]...)
+			return &ledger.Content{Digest: root, Err: fmt.Errorf("blob %s: %w", b.Digest, err)}
+		}
+		done += b.Size
+		report(transfers.Progress{Step: "verify", Item: root.String(), Done: done, Total: hold.Map.Size})
+	}
+	if hold.Subset != nil && hold.Map.Image.Digest == root {
+		return &ledger.Content{Digest: root, Infohash: hold.Record.Infohash}
+	}
+	files := verifier.Seeder.ImageSources(hold.Map)
+	_, ih, err := metainfo.BuildImage(ctx, image.LayoutName(root), files, nil)
+	if err == nil && hold.Map.Image.Digest != root {
+		err = errors.New("another image is stored under this infohash")
+	}
+	return &ledger.Content{Digest: hold.Map.Image.Digest, Infohash: ih.String(), Err: err}
+}

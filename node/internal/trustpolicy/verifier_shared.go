@@ -1,0 +1,74 @@
+package trustpolicy
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// withSharers adds to an answer who shares the image, which is neither a signature nor a
+// release. Nobody's sharing makes an image known that is not.
+func (verifier *Verifier) withSharers(ctx context.Context, target string, same []digest.Digest, v Verified, err error) (Verified, error) {
+	if err != nil && !errdefs.IsNoRelease(err) {
+		return v, err
+	}
+	name, k, unknown := verifier.Catalog.Shares.Lookup(ctx, verifier.Approver.People(), target)
+	if unknown != nil {
+		return v, err
+	}
+	if v.Shared = k.View(name, verifier.Seeder.LinkTo); err == nil {
+		return v, nil
+	}
+	if signed, ok := verifier.checkSignatures(ctx, name, k); ok {
+		signed.Shared = v.Shared
+		return signed, nil
+	}
+	return Verified{}, fmt.Errorf("%w: %s; %s, which says only what the tag was", errdefs.ErrNotFound, nobody, countSharers(v.Shared, same))
+}
+
+// checkSignatures tells what signatures and the user's rules say of an image that is shared, and need not be
+// here. ok is false where they say nothing.
+func (verifier *Verifier) checkSignatures(ctx context.Context, name string, k *authorlog.KnownImage) (v Verified, ok bool) {
+	ref, err := upstream.ParseRef(name)
+	if err != nil || len(k.Said) == 0 {
+		return v, false
+	}
+	d := k.Said[0].Digest
+	why, ok, err := verifier.Approver.CheckLocal(ctx, ref.Name(), []digest.Digest{d})
+	if err != nil || !ok {
+		return v, false
+	}
+	f := finding{}
+	f.Ref, f.Digest = name, d.String()
+	f.Verdict.Accepted = true
+	f.add(why)
+	if f.Opinions, err = verifier.Catalog.OpinionsOf(index.Record{Digest: d, Repo: ref.Repository()}, verifier.Approver.People()); err != nil {
+		verifier.log.Warn("cannot read what others say about an image", "digest", d, "err", err)
+	}
+	return f.Verified, true
+}
+
+// countSharers counts those who share an image, and those of them who mean the one that is here.
+func countSharers(s *authorlog.Shared, same []digest.Digest) string {
+	text := fmt.Sprintf("%d people share it", s.People)
+	if s.People == 1 {
+		text = "one author shares it"
+	}
+	if len(same) == 0 {
+		return text
+	}
+	meant := 0
+	for _, d := range s.Digests {
+		if slices.Contains(same, digest.Digest(d.Digest)) {
+			meant += d.People
+		}
+	}
+	return fmt.Sprintf("%s, %d of them as it is here", text, meant)
+}

@@ -1,0 +1,129 @@
+package views
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/retention"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/typed"
+)
+
+// Images searches and describes the images that this node knows of.
+type Images struct{ *retention.Room }
+
+// Search asks the catalogue; it never waits for the network.
+func (x Images) Search(ctx context.Context, req authorlog.SearchRequest) ([]authorlog.Found, int, error) {
+	q, err := parseQuery(req.Query)
+	if err != nil {
+		return nil, 0, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	q.Offset, q.Limit = max(req.Offset, 0), authorlog.DefaultResults
+	if req.Limit > 0 {
+		q.Limit = min(req.Limit, authorlog.MaxResults)
+	}
+	if req.Platform != "" {
+		q.Platform = req.Platform
+	}
+	q.Platform = normalizePlatform(q.Platform)
+	if name := authorlog.FirstNonEmpty(req.Author, q.Author); name != "" {
+		author, err := x.Catalog.ResolveAuthor(name)
+		if err != nil {
+			return nil, 0, err
+		}
+		q.Author = string(author)
+	}
+	if err := x.addLocalFilters(ctx, &q, req); err != nil {
+		return nil, 0, err
+	}
+	hits, total, err := x.Index.Search(ctx, q)
+	if errors.Is(err, index.ErrBadQuery) {
+		return nil, 0, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	if err != nil {
+		return nil, 0, err
+	}
+	if total == 0 {
+		if err := x.Quotas.RefusalReason(ledger.AuthorID(q.Author)); err != nil {
+			return nil, 0, err
+		}
+	}
+	shared, err := x.sharedAmong(ctx, hits)
+	if err != nil {
+		return nil, 0, err
+	}
+	found := make([]authorlog.Found, 0, len(hits))
+	for _, h := range hits {
+		var f authorlog.Found
+		if h.Author != "" {
+			f = x.releaseResult(h.Record)
+			f.Unwitnessed, err = x.Validator.UnwitnessedReason(h.Record.Author, h.Record.Index)
+		} else if k := shared[h.Ref()]; k != nil && k.HasPlatform(q.Platform) {
+			f = x.sharedResult(h.Ref(), k)
+		} else {
+			total-- // it was taken back meanwhile, or is for other machines
+			continue
+		}
+		if err != nil {
+			return nil, 0, err
+		}
+		f.Score, f.Standing = h.Score, x.standingOf(h.Record)
+		found = append(found, f)
+	}
+	return found, total, nil
+}
+
+// normalizePlatform writes a platform as the catalogue has it. Without a variant it is any of them.
+func normalizePlatform(s string) string {
+	p, err := image.ParsePlatform(typed.Word(s))
+	if err != nil {
+		return s
+	}
+	if strings.Count(s, "/") < 2 {
+		p.Variant = ""
+	}
+	return image.FormatPlatform(p)
+}
+
+// parseQuery reads a query, which may be a magnet link as it was pasted.
+func parseQuery(text string) (index.Query, error) {
+	q, err := index.Parse(text)
+	if err == nil && q.Infohash != "" || !metainfo.IsMagnet(text) {
+		return q, err
+	}
+	m, err := metainfo.ParseMagnet(text)
+	return index.Query{Infohash: m.Infohash.String()}, err
+}
+
+// releaseResult writes a record of the catalogue as this user sees it.
+func (x Images) releaseResult(r index.Record) authorlog.Found {
+	f := authorlog.Found{
+		Ref: x.Catalog.RefOf(r.Author, r.Repo, r.Tag), Digest: r.Digest.String(), Author: string(r.Author),
+		Title: r.Title, Description: r.Description, Labels: r.Labels, Platforms: r.Platforms,
+		Size: r.Size, Created: r.Created, Names: x.Catalog.Claims().NamesOf(r.Author),
+	}
+	f.Signer, f.SignerName = x.Approver.SignerOf(r.Author)
+	if ih, err := metainfo.ParseInfohash(r.Infohash); err == nil {
+		x.Seeder.FillLocalStatus(ih, &f)
+		f.Magnet = x.Seeder.LinkTo(ih, r.Author, r.Repo+":"+r.Tag, r.Size).String()
+	}
+	return f
+}
+
+// sharedAmong tells who shares those of some answers that are images of other registries.
+func (x Images) sharedAmong(ctx context.Context, hits []index.Hit) (map[string]*authorlog.KnownImage, error) {
+	var names []string
+	for _, h := range hits {
+		if h.Author == "" {
+			names = append(names, h.Ref())
+		}
+	}
+	return x.Catalog.Shares.Known(ctx, x.Approver.People(), names...)
+}

@@ -1,0 +1,156 @@
+package views
+
+import (
+	"context"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/upstream"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/reputation/runs"
+)
+
+// maxShown bounds the holders, and the tags, that are told of an image.
+const maxShown = 100
+
+// siblingTags are the tags of a release's repository; none where its name moved on.
+func (x Images) siblingTags(rec index.Record) ([]string, error) {
+	t, err := x.Catalog.MovedTarget(rec.Ref())
+	if err != nil {
+		return nil, err
+	}
+	tags, err := x.Catalog.Tags(t, "", maxShown)
+	if errdefs.IsNotFound(err) {
+		return nil, nil
+	}
+	return tags, err
+}
+
+// Show describes one image whole, from what this node knows.
+func (x Images) Show(ctx context.Context, text string) (authorlog.Shown, error) {
+	rec, moved, err := x.Release(ctx, text)
+	if errdefs.IsNoRelease(err) {
+		if name, k, serr := x.Catalog.Shares.Lookup(ctx, x.Approver.People(), text); serr == nil {
+			return x.showShared(ctx, name, k)
+		}
+	}
+	if err != nil {
+		return authorlog.Shown{}, err
+	}
+	ih, err := metainfo.ParseInfohash(rec.Infohash)
+	if err != nil {
+		return authorlog.Shown{}, err
+	}
+	x.Seeder.FindHolders(ctx, ih)
+	s := authorlog.Shown{Found: x.releaseResult(rec), MediaType: rec.MediaType, Entry: rec.Index, Revoked: rec.Revoked, Moved: moved, Holders: x.Seeder.HoldersOf(ih, maxShown)}
+	head, err := x.Ledger.Head(rec.Author)
+	if err != nil {
+		return authorlog.Shown{}, err
+	}
+	s.LogSize = head.Size
+	if s.Tags, err = x.siblingTags(rec); err != nil {
+		return authorlog.Shown{}, err
+	}
+	if s.Opinions, err = x.Catalog.OpinionsOf(rec, x.Approver.People()); err != nil {
+		return authorlog.Shown{}, err
+	}
+	if err := x.showStanding(&s, rec); err != nil {
+		return authorlog.Shown{}, err
+	}
+	if s.Unwitnessed, err = x.Validator.UnwitnessedReason(rec.Author, rec.Index); err != nil {
+		return authorlog.Shown{}, err
+	}
+	if s.Readme, err = x.Documents.ReadmeRef(rec); err != nil {
+		return authorlog.Shown{}, err
+	}
+	if hold, ok := x.Seeder.Inventory.Get(ih); ok {
+		for _, b := range hold.SignedMap().Blobs {
+			s.Blobs = append(s.Blobs, x.Catalog.DescribeBlob(b.Digest, b.Size, b.Infohash))
+		}
+	}
+	return s, nil
+}
+
+// Release finds the release that a target is, in the ledger that is here.
+func (x Images) Release(ctx context.Context, text string) (rec index.Record, moved []authorlog.Move, err error) {
+	t, err := x.Catalog.MovedTarget(text)
+	if err != nil {
+		return rec, nil, err
+	}
+	records, err := x.Catalog.LocalRecords(ctx, t)
+	if err != nil {
+		return rec, nil, err
+	}
+	if len(records) == 0 {
+		if err := x.Quotas.RefusalReason(t.Author); err != nil {
+			return rec, nil, err
+		}
+		return rec, nil, x.Catalog.NotFoundError(t)
+	}
+	x.Quotas.Touch(records[0].Author, false)
+	return records[0], t.Moved, nil
+}
+
+// sharedResult writes an image of another registry as this user sees it.
+func (x Images) sharedResult(name string, k *authorlog.KnownImage) authorlog.Found {
+	f := authorlog.Found{Ref: name, Title: k.Title, Description: k.Description, Created: k.Since, Shared: k.View(name, x.Seeder.LinkTo)}
+	if len(k.Said) == 0 {
+		return f
+	}
+	f.Digest, f.Magnet, f.Size, f.Platforms = f.Shared.Digests[0].Digest, f.Shared.Digests[0].Magnet, k.Said[0].Size, k.Said[0].Platforms
+	if ih, err := metainfo.ParseInfohash(k.Said[0].Infohash); err == nil {
+		x.Seeder.FillLocalStatus(ih, &f)
+	}
+	return f
+}
+
+// showShared describes an image of another registry whole.
+func (x Images) showShared(ctx context.Context, name string, k *authorlog.KnownImage) (s authorlog.Shown, err error) {
+	s.Found = x.sharedResult(name, k)
+	if len(k.Said) == 0 {
+		return s, nil
+	}
+	ih, err := metainfo.ParseInfohash(k.Said[0].Infohash)
+	if err != nil {
+		return s, err
+	}
+	x.Seeder.FindHolders(ctx, ih)
+	s.Holders = x.Seeder.HoldersOf(ih, maxShown)
+	if hold, ok := x.Seeder.Inventory.Get(ih); ok {
+		s.MediaType = hold.Map.Image.MediaType
+		for _, b := range hold.SignedMap().Blobs {
+			s.Blobs = append(s.Blobs, x.Catalog.DescribeBlob(b.Digest, b.Size, b.Infohash))
+		}
+	}
+	ref, err := upstream.ParseRef(name)
+	if err != nil {
+		return s, err
+	}
+	rec := index.Record{Digest: k.Said[0].Digest, Infohash: k.Said[0].Infohash, Repo: ref.Repository()}
+	if s.Opinions, err = x.Catalog.OpinionsOf(rec, x.Approver.People()); err != nil {
+		return s, err
+	}
+	return s, x.showStanding(&s, rec)
+}
+
+// standingOf is how an image stands, without who says so.
+func (x Images) standingOf(r index.Record) *runs.Standing {
+	s, _ := x.Rater.Of(r.Author, r.Repo)
+	if s == nil {
+		return nil
+	}
+	return &runs.Standing{Score: s.Score, People: s.People}
+}
+
+// showStanding tells how an image stands, and its author, with each person's part.
+func (x Images) showStanding(s *authorlog.Shown, r index.Record) error {
+	if ih, err := metainfo.ParseInfohash(r.Infohash); err == nil {
+		x.Rater.RequestOpinions(ih)
+	}
+	if err := x.Rater.RescoreIfStale(); err != nil {
+		return err
+	}
+	s.Standing, s.AuthorStanding = x.Rater.Of(r.Author, r.Repo)
+	return nil
+}

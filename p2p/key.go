@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 
 	"github.com/libp2p/go-libp2p/core/crypto"
+
+	"github.com/dockchains/dockchain/internal/durable"
 )
 
 const maxKeyFile = 4096
@@ -93,13 +95,5 @@ func createKey(path string) (err error) {
 	if err := os.Link(f.Name(), path); err != nil { // unlike a rename it never replaces
 		return err
 	}
-	return syncDir(filepath.Dir(path))
-}
-
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
+	return durable.SyncDir(filepath.Dir(path))
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/backup"
@@ -169,11 +170,7 @@ func writeAtomic(file string, force bool, write func(io.Writer) error) error {
 	if err != nil {
 		return errors.Join(err, os.Remove(f.Name()))
 	}
-	dir, err := os.Open(filepath.Dir(file))
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
+	return durable.SyncDir(filepath.Dir(file))
 }
 
 // backupResult is what -o json prints.

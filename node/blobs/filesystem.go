@@ -6,6 +6,8 @@ import (
 	"io"
 	"io/fs"
 	"os"
+
+	"github.com/dockchains/dockchain/internal/durable"
 )
 
 // fileSystem is every change the store makes to the disk. Tests put one in its
@@ -92,14 +94,7 @@ func (osFileSystem) Extend(path string, size int64) (file, error) {
 
 func (osFileSystem) Rename(from, to string) error { return os.Rename(from, to) }
 func (osFileSystem) Remove(path string) error     { return os.Remove(path) }
-
-func (osFileSystem) SyncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
-}
+func (osFileSystem) SyncDir(dir string) error     { return durable.SyncDir(dir) }
 
 // makeDir makes a directory that survives a loss of power.
 func makeDir(fsys fileSystem, parent, dir string) error {

@@ -8,6 +8,8 @@ import (
 	"os"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/diskspace"
 )
 
 // Limits bound what the files of a store may take.
@@ -57,10 +59,17 @@ func (u Usage) Used() int64 { return u.Bytes + u.Staged }
 
 // Usage tells how much is taken, and how much there is.
 func (s *Store) Usage() Usage {
-	free, disk, _ := diskRoom(s.dir)
+	space, _ := diskspace.Of(s.dir) // zero if unknown
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return Usage{Blobs: s.blobs, Bytes: s.bytes, Staged: s.stagedBytes(), Limits: s.limits, Free: free, Disk: disk}
+	return Usage{
+		Blobs:  s.blobs,
+		Bytes:  s.bytes,
+		Staged: s.stagedBytes(),
+		Limits: s.limits,
+		Free:   int64(space.Free),
+		Disk:   int64(space.Size),
+	}
 }
 
 // stagedBytes is what is no blob yet. The caller holds mu.
@@ -215,8 +224,9 @@ func (s *Store) checkSpace(more, disk int64) error {
 		}
 	}
 	if s.limits.KeepFree > 0 && disk > 0 {
-		free, _, known := diskRoom(s.dir)
-		if over := disk + s.limits.KeepFree - free; known && over > 0 {
+		space, err := diskspace.Of(s.dir)
+		free := int64(space.Free)
+		if over := disk + s.limits.KeepFree - free; err == nil && over > 0 {
 			return &fullError{fmt.Errorf("%w: %d more bytes are needed; %d are free, and %d of them must stay free", ErrNoSpace, disk, free, s.limits.KeepFree), over}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -195,7 +196,7 @@ func (j *Journal) activeSegment() (*segment, error) {
 	if err := j.openFile(next.first); err != nil {
 		return nil, err
 	}
-	if err := syncDir(j.dir()); err != nil {
+	if err := durable.SyncDir(j.dir()); err != nil {
 		return nil, err
 	}
 	j.mu.Lock()

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
@@ -64,7 +65,7 @@ func (j *Journal) create() ([]record, error) {
 	j.mu.Unlock()
 	err = os.MkdirAll(dir, 0o700)
 	if err == nil {
-		err = errors.Join(syncDir(j.cfg.Dir), syncDir(filepath.Dir(j.cfg.Dir)))
+		err = errors.Join(durable.SyncDir(j.cfg.Dir), durable.SyncDir(filepath.Dir(j.cfg.Dir)))
 	}
 	if err == nil {
 		err = marker{Number: number, Restored: j.cfg.Restored, Former: former}.write(j.cfg.Notes)

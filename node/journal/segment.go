@@ -15,6 +15,8 @@ import (
 	"strings"
 
 	"golang.org/x/mod/sumdb/tlog"
+
+	"github.com/dockchains/dockchain/internal/durable"
 )
 
 const (
@@ -250,7 +252,7 @@ func writeSynced(path string, b []byte) error {
 	if err != nil {
 		return errors.Join(err, removeIfExists(f.Name()))
 	}
-	return syncDir(filepath.Dir(path))
+	return durable.SyncDir(filepath.Dir(path))
 }
 
 func removeIfExists(path string) error {
@@ -258,12 +260,4 @@ func removeIfExists(path string) error {
 		return err
 	}
 	return nil
-}
-
-func syncDir(path string) error {
-	dir, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
 }

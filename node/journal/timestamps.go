@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/dated"
 	"github.com/dockchains/dockchain/reputation/runs"
@@ -59,7 +60,7 @@ func (j *Journal) AddDate(of ledger.Checkpoint, s dated.Stamp) error {
 		return fmt.Errorf("saving a date of the journal: %w", err)
 	}
 	_, err = f.WriteString("\n" + dated.Proof{Checkpoint: of, Stamp: s}.Line())
-	if err = errors.Join(err, f.Sync(), f.Close(), syncDir(j.dir())); err != nil {
+	if err = errors.Join(err, f.Sync(), f.Close(), durable.SyncDir(j.dir())); err != nil {
 		return fmt.Errorf("saving a date of the journal: %w", err)
 	}
 	return nil

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 
 	"github.com/dgraph-io/badger/v4"
+
+	"github.com/dockchains/dockchain/internal/durable"
 )
 
 // schema is the format that a program writes, and how data gets there from older ones.
@@ -130,7 +132,7 @@ func (s *Store) backupDB(format int) error {
 		err = os.Rename(part, to)
 	}
 	if err == nil {
-		err = syncDir(filepath.Dir(to))
+		err = durable.SyncDir(filepath.Dir(to))
 	}
 	if err != nil {
 		return errors.Join(err, os.RemoveAll(part))
@@ -162,7 +164,7 @@ func copyDatabase(from, to string) error {
 	if err := os.WriteFile(filepath.Join(to, rollbackMarkerFile), nil, 0o600); err != nil {
 		return err
 	}
-	return errors.Join(syncDir(filepath.Join(to, "records")), syncDir(to))
+	return errors.Join(durable.SyncDir(filepath.Join(to, "records")), durable.SyncDir(to))
 }
 
 func copyFile(from, to string) error {

@@ -10,6 +10,8 @@ import (
 	"syscall"
 
 	"github.com/dgraph-io/badger/v4"
+
+	"github.com/dockchains/dockchain/internal/diskspace"
 )
 
 // A diskReserve keeps room for what makes room. On a full one nothing can be deleted without
@@ -41,12 +43,18 @@ const (
 func (d *diskReserve) path() string    { return filepath.Join(d.dir, "reserve") }
 func (d *diskReserve) records() string { return filepath.Join(d.dir, "records") }
 
+// freeBytes returns the free space of the file system, and whether it could be determined.
+func (d *diskReserve) freeBytes() (free int64, known bool) {
+	space, err := diskspace.Of(d.dir)
+	return int64(space.Free), err == nil
+}
+
 // checkSpace is an ENOSPC when the disk is as good as full, for all but what makes room.
 func (d *diskReserve) checkSpace() error { return d.checkSpaceFor(0) }
 
 // checkSpaceFor is room for a write of many bytes.
 func (d *diskReserve) checkSpaceFor(size int64) error {
-	free, _, known := diskRoom(d.dir)
+	free, known := d.freeBytes()
 	if !known || free >= ampleFreeBytes+size {
 		return nil // where it is not known the write will tell
 	}
@@ -100,13 +108,13 @@ func (d *diskReserve) tableBytes() (bytes int64) {
 // release makes the reserve smaller until so many bytes are free, if that will do, and an
 // ENOSPC if it will not.
 func (d *diskReserve) release(need int64) error {
-	free, _, known := diskRoom(d.dir)
+	free, known := d.freeBytes()
 	if kept := d.size(); known && free < need && kept > 0 {
 		const block = 64 << 10 // nothing less is given back
 		if err := os.Truncate(d.path(), max(kept-(need-free)-block, 0)); err != nil {
 			return fmt.Errorf("giving up reserved room: %w", err)
 		}
-		free, _, _ = diskRoom(d.dir)
+		free, _ = d.freeBytes()
 	}
 	if known && free < need {
 		return fmt.Errorf("%d bytes are free, but %d are needed: %w", free, need, syscall.ENOSPC)
@@ -126,7 +134,7 @@ func (d *diskReserve) releaseForOpen() error {
 // isTight tells whether there may be no room for making tables out of others, which takes
 // as much as they have.
 func (d *diskReserve) isTight() bool {
-	free, _, known := diskRoom(d.dir)
+	free, known := d.freeBytes()
 	unmoved, _ := d.unflushed()
 	return known && free < minFreeBytes+2*unmoved+d.tableBytes()
 }
@@ -134,7 +142,7 @@ func (d *diskReserve) isTight() bool {
 // releaseForClose gives up what closing takes: what is in the logs is moved to tables, and these are
 // merged with others.
 func (d *diskReserve) releaseForClose() error {
-	free, _, known := diskRoom(d.dir)
+	free, known := d.freeBytes()
 	if !known || free >= ampleFreeBytes {
 		return nil
 	}
@@ -170,9 +178,9 @@ func (d *diskReserve) preallocManifest() {
 
 // grow is refill for who holds mu.
 func (d *diskReserve) grow() error {
-	_, all, known := diskRoom(d.dir)
-	kept, want := d.size(), min(all/16, maxReserve)
-	if !known || kept >= want {
+	space, err := diskspace.Of(d.dir)
+	kept, want := d.size(), min(int64(space.Size)/16, maxReserve)
+	if err != nil || kept >= want {
 		return nil
 	}
 	f, err := os.OpenFile(d.path(), os.O_RDWR|os.O_CREATE, 0o600)
@@ -199,7 +207,7 @@ func (d *diskReserve) grow() error {
 // apart, has room, if need be that of the reserve, until end is called. In between no
 // other write is lent any.
 func (d *diskReserve) ensureSpace(records, values int64) (end func(), err error) {
-	free, _, known := diskRoom(d.dir)
+	free, known := d.freeBytes()
 	if !known || free >= ampleFreeBytes {
 		return func() {}, nil
 	}

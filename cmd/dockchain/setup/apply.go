@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"syscall"
+
+	"github.com/dockchains/dockchain/internal/durable"
 )
 
 // Apply does what is planned, or nothing: the clients' own programs look at the files
@@ -114,7 +116,7 @@ func writeAtomic(path string, content []byte, like string) (err error) {
 	if err := os.Rename(f.Name(), path); err != nil {
 		return err
 	}
-	return syncDir(filepath.Dir(path))
+	return durable.SyncDir(filepath.Dir(path))
 }
 
 // resolveSymlink is where a link leads, though nothing may be there yet.
@@ -146,12 +148,4 @@ func copyModeAndOwner(f *os.File, path string) error {
 		}
 	}
 	return f.Chmod(info.Mode().Perm())
-}
-
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
 }

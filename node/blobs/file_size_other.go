@@ -1,9 +1,8 @@
 //go:build !linux && !darwin
 
-package store
+package blobs
 
 import "io/fs"
 
-func diskRoom(string) (free, all int64, known bool) { return 0, 0, false }
-
+// onDisk returns the size of a file. Holes cannot be detected on this system.
 func onDisk(info fs.FileInfo) int64 { return info.Size() }

@@ -2,12 +2,13 @@ package p2p
 
 import (
 	"context"
-	"math/rand/v2"
 	"sync"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/internal/retry"
 )
 
 const (
@@ -28,8 +29,8 @@ type backoff struct {
 // failed doubles the delay, up to a limit, and shortens it by up to a quarter
 // at random, so that nodes which lost the same peer do not return in step.
 func (b *backoff) failed(now time.Time) {
-	b.delay = min(max(2*b.delay, minBackoff), maxBackoff)
-	b.next = now.Add(b.delay - rand.N(b.delay/4))
+	b.delay = retry.Backoff{Min: minBackoff, Max: maxBackoff}.Next(b.delay)
+	b.next = now.Add(retry.Jitter(b.delay, 0.75, 1))
 }
 
 // bootstrap dials the configured and the known peers while the node has few.

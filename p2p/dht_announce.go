@@ -4,12 +4,13 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/multiformats/go-multihash"
+
+	"github.com/dockchains/dockchain/internal/retry"
 )
 
 const (
@@ -166,10 +167,10 @@ func (p *announcements) done(a *announcement, err error, now time.Time, table in
 	a.busy, a.tableSize = false, table
 	if err == nil {
 		a.fails = 0
-		a.next = now.Add(every - rand.N(every/10+1))
+		a.next = now.Add(retry.Jitter(every, 0.9, 1))
 		return
 	}
-	a.next = now.Add(min(minAnnounceRetry<<min(a.fails, 10), maxAnnounceRetry))
+	a.next = now.Add(retry.Backoff{Min: minAnnounceRetry, Max: maxAnnounceRetry}.Delay(a.fails))
 	a.fails++
 }
 

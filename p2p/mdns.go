@@ -15,6 +15,7 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 	manet "github.com/multiformats/go-multiaddr/net"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/p2p/mdns"
 )
 
@@ -42,10 +43,7 @@ func (h *Host) discover(ctx context.Context) error {
 			return ctx.Err()
 		}
 		h.log.Warn("cannot find nodes on the local network", "err", err)
-		select {
-		case <-ctx.Done():
-		case <-time.After(time.Minute):
-		}
+		retry.Sleep(ctx, time.Minute)
 	}
 }
 
@@ -167,10 +165,8 @@ func (n *neighbours) connect(ctx context.Context, info peer.AddrInfo) error {
 		return nil
 	}
 	if n.host.ID() > info.ID {
-		select {
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, tieBreakDelay) {
 			return ctx.Err()
-		case <-time.After(tieBreakDelay):
 		}
 	}
 	return n.host.connectBy(ctx, info, ByNeighbour)

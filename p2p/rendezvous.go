@@ -10,6 +10,8 @@ import (
 
 	ma "github.com/multiformats/go-multiaddr"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/dockchains/dockchain/internal/retry"
 )
 
 // Bounds of looking for members among strangers' addresses. What is found there may lead to
@@ -83,7 +85,7 @@ type lookupBackoff struct {
 }
 
 func (p *lookupBackoff) increase(now time.Time) {
-	p.delay = min(max(2*p.delay, minLookupInterval), maxLookupInterval)
+	p.delay = retry.Backoff{Min: minLookupInterval, Max: maxLookupInterval}.Next(p.delay)
 	p.next = now.Add(p.delay)
 }
 
@@ -229,10 +231,8 @@ func (s *memberFinder) announce(ctx context.Context) error {
 				wait = rendezvousInterval
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, wait) {
 			return ctx.Err()
-		case <-time.After(wait):
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -125,10 +126,8 @@ func (g *global) withDataOf(ctx context.Context, network string, work int, do fu
 		if !errors.Is(err, node.ErrLocked) || time.Now().After(deadline) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, 50*time.Millisecond) {
 			return ctx.Err()
-		case <-time.After(50 * time.Millisecond):
 		}
 	}
 }
@@ -146,10 +145,8 @@ func (g *global) newNode(ctx context.Context, cfg node.Config, log *slog.Logger)
 		if answers := g.withNode(ctx, func(*api.Client) error { return nil }) == nil; answers {
 			return nil, err
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, 50*time.Millisecond) {
 			return nil, err
-		case <-time.After(50 * time.Millisecond):
 		}
 	}
 }

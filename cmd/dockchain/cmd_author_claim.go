@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/internal/nameproof"
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -99,11 +100,9 @@ func runClaim(ctx context.Context, g *global, o claimOptions, name string) error
 			told = res.Claim.Problem
 			g.ui.note("waiting: %s", told)
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, claimPollInterval) {
 			g.ui.note("the claim stays, and a running node keeps checking it; to see how it stands: dockchain author claim")
 			return ctx.Err()
-		case <-time.After(claimPollInterval):
 		}
 		if res, err = recheckClaim(ctx, g, req); err != nil {
 			return err

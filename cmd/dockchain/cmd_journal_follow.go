@@ -6,6 +6,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -65,10 +66,8 @@ func (g *global) retryAfterRestart(ctx context.Context, c *api.Client, ask func(
 				unnoticed = true
 				break
 			}
-			select {
-			case <-ctx.Done():
+			if !retry.Sleep(ctx, reconnectInterval) {
 				return err
-			case <-time.After(reconnectInterval):
 			}
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -50,10 +51,8 @@ func peersAtStart(ctx context.Context, socket string) string {
 		if s, err := c.Status(ctx); err == nil && s.Peers > 0 {
 			return plural(s.Peers, "peer")
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, 100*time.Millisecond) {
 			return "no peers yet"
-		case <-time.After(100 * time.Millisecond):
 		}
 	}
 }

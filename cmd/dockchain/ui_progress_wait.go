@@ -8,6 +8,7 @@ import (
 	"github.com/vbauerster/mpb/v8"
 	"github.com/vbauerster/mpb/v8/decor"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -71,10 +72,8 @@ func peerSearchMessage(ctx context.Context, c *api.Client, target string, timeou
 			if s, err := c.Status(ctx); err == nil {
 				peers.Store(int64(s.Peers))
 			}
-			select {
-			case <-ctx.Done():
+			if !retry.Sleep(ctx, 2*time.Second) {
 				return
-			case <-time.After(2 * time.Second):
 			}
 		}
 	}()

@@ -15,6 +15,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/engine"
 )
@@ -63,10 +64,7 @@ func Run(ctx context.Context, node api.Loads, cfg Config, log *slog.Logger) {
 			log.Warn("cannot ask the node which images to load", "err", err)
 		}
 		lastErr = err.Error()
-		select {
-		case <-ctx.Done():
-		case <-time.After(retryInterval):
-		}
+		retry.Sleep(ctx, retryInterval)
 	}
 }
 

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/retry"
 )
 
 // awaitFirstByte waits for the first byte that is asked for: until it is here, the answer can
@@ -156,10 +158,7 @@ func (p *rangeReaders) wait(who readerKey, from int64) (leave func(ctx context.C
 	p.waiting[who] = append(p.waiting[who], from)
 	return func(ctx context.Context, err error) {
 		if err != nil {
-			select {
-			case <-time.After(time.Duration(p.countUpTo(who, from)) * abortSpacing):
-			case <-ctx.Done():
-			}
+			retry.Sleep(ctx, time.Duration(p.countUpTo(who, from))*abortSpacing)
 		}
 		p.mu.Lock()
 		defer p.mu.Unlock()

@@ -3,12 +3,12 @@ package registry
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"strings"
 	"time"
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/kv"
 )
@@ -101,13 +101,9 @@ func (r *Registry) publish(ctx context.Context, p pendingPublish) error {
 	return r.Referrers.PublishReferrers(ctx, name, digest.Digest(subject))
 }
 
-// backoff is exponential, with a quarter of jitter.
+// backoff returns the delay after the given number of failed attempts to publish.
 func backoff(tries int) time.Duration {
-	pause := maxBackoff
-	if tries < 20 {
-		pause = min(minBackoff<<(tries-1), maxBackoff)
-	}
-	return pause - rand.N(pause/4+1)
+	return retry.Jitter(retry.Backoff{Min: minBackoff, Max: maxBackoff}.Delay(tries-1), 0.75, 1)
 }
 
 // clip bounds what is kept of an error.

@@ -8,6 +8,8 @@ import (
 	"os"
 	"syscall"
 	"time"
+
+	"github.com/dockchains/dockchain/internal/retry"
 )
 
 // lockRetryInterval is the pause between two tries.
@@ -31,10 +33,8 @@ func lockLayout(ctx context.Context, r *os.Root) (unlock func() error, err error
 				return dir.Close()
 			}, nil
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, lockRetryInterval) {
 			return nil, errors.Join(context.Cause(ctx), dir.Close())
-		case <-time.After(lockRetryInterval):
 		}
 	}
 }

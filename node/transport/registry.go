@@ -16,6 +16,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -167,9 +168,7 @@ func (r *remoteRepo) retryRateLimited(ctx context.Context, ask func() error) err
 		if !errors.As(err, &later) || later.Until.After(deadline) {
 			return err
 		}
-		select {
-		case <-time.After(time.Until(later.Until)):
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, time.Until(later.Until)) {
 			return errors.Join(context.Cause(ctx), err)
 		}
 	}

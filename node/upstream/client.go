@@ -35,6 +35,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/time/rate"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/p2p/reach"
@@ -108,7 +109,7 @@ type Client struct {
 	anonymous bool
 	// distance is that of addresses, and pause waits; tests have others.
 	distance func(netip.AddrPort) reach.Distance
-	pause    func(context.Context, time.Duration) error
+	pause    func(context.Context, time.Duration) bool
 }
 
 // sharedState is what clients share that ask for one node.
@@ -142,7 +143,7 @@ func New(cfg Config) *Client {
 	if cfg.CertDirs == nil {
 		cfg.CertDirs = certDirs()
 	}
-	c := &Client{cfg: cfg, sharedState: &sharedState{slots: make(chan struct{}, cfg.InAll)}, hosts: map[endpoint]*hostClient{}, distance: distanceOf, pause: pause}
+	c := &Client{cfg: cfg, sharedState: &sharedState{slots: make(chan struct{}, cfg.InAll)}, hosts: map[endpoint]*hostClient{}, distance: distanceOf, pause: retry.Sleep}
 	if cfg.BytesPerSecond > 0 {
 		c.limit = rate.NewLimiter(rate.Limit(cfg.BytesPerSecond), int(max(cfg.BytesPerSecond/4, 64<<10)))
 	}
@@ -150,17 +151,6 @@ func New(cfg Config) *Client {
 }
 
 func distanceOf(ap netip.AddrPort) reach.Distance { return reach.Of(ap.Addr()) }
-
-func pause(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-}
 
 // Insecurely is a client to which one more registry, host[:port], is insecure, and which
 // reads anonymously if it is to. They share their counters and limits; each is closed by

@@ -55,7 +55,7 @@ func newClient(t *testing.T, cfg Config) *Client {
 		cfg.CertDirs = []string{}
 	}
 	c := New(cfg)
-	c.pause = func(ctx context.Context, _ time.Duration) error { return ctx.Err() }
+	c.pause = func(ctx context.Context, _ time.Duration) bool { return ctx.Err() == nil }
 	t.Cleanup(func() { _ = c.Close() })
 	return c
 }

@@ -1,6 +1,7 @@
 package upstream
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"slices"
@@ -151,9 +152,9 @@ func (v *request) awaitRateLimit(deadline time.Time) error {
 			return &x.RateError
 		}
 		done := markQueued(v.ctx)
-		err := s.c.pause(v.ctx, x.Until.Sub(now))
-		if done(); err != nil {
-			return err
+		waited := s.c.pause(v.ctx, x.Until.Sub(now))
+		if done(); !waited {
+			return context.Cause(v.ctx)
 		}
 	}
 }

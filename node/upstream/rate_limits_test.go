@@ -31,11 +31,11 @@ func (c *clock) Now() time.Time {
 	return c.now
 }
 
-func (c *clock) pass(_ context.Context, d time.Duration) error {
+func (c *clock) pass(_ context.Context, d time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.now = c.now.Add(d)
-	return nil
+	return true
 }
 
 // What is limited waits, and what is not goes on.

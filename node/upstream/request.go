@@ -123,8 +123,8 @@ func (v *request) doWithRetry() (*http.Response, error) {
 			return res, err
 		}
 		discard(res)
-		if err := v.c.pause(v.ctx, time.Duration(tries*tries)*200*time.Millisecond); err != nil {
-			return nil, err
+		if !v.c.pause(v.ctx, time.Duration(tries*tries)*200*time.Millisecond) {
+			return nil, context.Cause(v.ctx)
 		}
 	}
 }

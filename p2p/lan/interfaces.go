@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/dockchains/dockchain/internal/retry"
 )
 
 const (
@@ -120,10 +122,8 @@ func Watch(ctx context.Context, changed func([]Interface)) {
 			continue
 		case <-events:
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, debounceDelay) {
 			return
-		case <-time.After(debounceDelay):
 		}
 	}
 }

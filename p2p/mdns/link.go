@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/p2p/lan"
 )
 
@@ -108,7 +109,7 @@ func (l *link) scheduleQuery(crowded bool, now time.Time) {
 		most = crowdedQueryInterval
 	}
 	l.queryInterval = min(queryBackoffFactor*l.queryInterval, most)
-	l.nextQuery = now.Add(l.queryInterval + rand.N(l.queryInterval/4))
+	l.nextQuery = now.Add(retry.Jitter(l.queryInterval, 1, 1.25))
 }
 
 // wait is how long nothing is to be said.

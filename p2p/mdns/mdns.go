@@ -24,6 +24,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/p2p/lan"
 )
 
@@ -119,10 +120,8 @@ func (s *responder) listen(ctx context.Context, from *lan.Group) {
 		}
 		if err != nil {
 			s.log.Debug("multicast dns", "err", err)
-			select {
-			case <-ctx.Done():
+			if !retry.Sleep(ctx, time.Second) {
 				return
-			case <-time.After(time.Second):
 			}
 			continue
 		}

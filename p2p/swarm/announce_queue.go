@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/dockchains/dockchain/internal/retry"
 )
 
 // errNoResponse is that nobody answers there, whichever torrent it is about.
@@ -181,11 +183,11 @@ func (t *announceQueue) done(ih Infohash, gone bool, a announceResult, err error
 	case silent && now.Sub(t.lastResponse) > reachableTTL:
 		one.next = now
 		if !t.until.After(now) { // else others that were under way said so
-			t.backoff = min(max(2*t.backoff, minAnnounceBackoff), maxAnnounceBackoff)
+			t.backoff = retry.Backoff{Min: minAnnounceBackoff, Max: maxAnnounceBackoff}.Next(t.backoff)
 			t.until = now.Add(t.backoff)
 		}
 	default:
-		one.retry = min(max(2*one.retry, minAnnounceBackoff), maxAnnounceRetry)
+		one.retry = retry.Backoff{Min: minAnnounceBackoff, Max: maxAnnounceRetry}.Next(one.retry)
 		one.next = now.Add(one.retry)
 	}
 	if !one.removed {

@@ -12,6 +12,8 @@ import (
 	"github.com/anacrolix/dht/v2"
 	"github.com/anacrolix/torrent"
 	"golang.org/x/time/rate"
+
+	"github.com/dockchains/dockchain/internal/retry"
 )
 
 const (
@@ -77,9 +79,7 @@ func (m *mainline) maintain(ctx context.Context) error {
 	}()
 	wait := time.Minute
 	for ctx.Err() == nil {
-		select {
-		case <-ctx.Done():
-		case <-time.After(wait):
+		if retry.Sleep(ctx, wait) {
 			wait = saveNodesInterval
 		}
 		if err := m.bootstrap.save(m.server); err != nil {
@@ -185,20 +185,15 @@ func (m *mainline) begin(ctx context.Context, ih Infohash, opts []dht.AnnounceOp
 	}
 }
 
-// search makes the peers known to a fetch that the DHT knows of its torrent, and
-// this node to the DHT, until the context ends.
+// search announces this node for f's torrent and adds the peers that the DHT returns to f, until ctx is done.
 func (m *mainline) search(ctx context.Context, f *fetch) {
-	again := dhtRetry // nobody answers at first, on a node just started
-	for ctx.Err() == nil {
+	backoff := retry.Backoff{Min: dhtRetry, Max: announceTimeout} // a node that just started gets no answers at first
+	for n := 0; ctx.Err() == nil; n++ {
 		if err := m.lookup(ctx, f.job.Infohash, m.port(), f.peers.addDiscovered); err != nil {
 			m.s.log.Debug("asking mainline DHT", "err", err)
 		}
 		f.wakeWatchdog()
-		select {
-		case <-time.After(again):
-			again = min(2*again, announceTimeout)
-		case <-ctx.Done():
-		}
+		retry.Sleep(ctx, backoff.Delay(n))
 	}
 }
 

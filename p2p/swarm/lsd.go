@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/p2p/lan"
 )
 
@@ -258,7 +259,7 @@ func (l *lsd) listen(g *lan.Group) {
 		}
 		if err != nil {
 			l.s.log.Debug("local service discovery", "err", err)
-			if !sleep(l.s.ctx, time.Second) {
+			if !retry.Sleep(l.s.ctx, time.Second) {
 				return
 			}
 			continue

@@ -9,6 +9,7 @@ import (
 
 	"github.com/anacrolix/torrent"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -407,7 +408,7 @@ func (c *peerSet) due(now time.Time) []torrent.PeerInfo {
 			continue
 		}
 		ct.nextDial = now.Add(ct.backoff)
-		ct.backoff = min(2*ct.backoff, ct.maxBackoff())
+		ct.backoff = retry.Backoff{Min: minRedialDelay, Max: ct.maxBackoff()}.Next(ct.backoff)
 		out = append(out, torrent.PeerInfo{Addr: ct.addr, Source: torrent.PeerSourceDirect, Trusted: true})
 	}
 	return out

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/anacrolix/torrent"
+
+	"github.com/dockchains/dockchain/internal/retry"
 )
 
 // silent are the peers of ours that hold what is missing and send none of it.
@@ -156,7 +158,7 @@ func (c *peerSet) rotate(now time.Time) {
 	var conns []*torrent.PeerConn
 	for _, ct := range c.byName {
 		// Twice as long each turn: it may be slow, not silent.
-		turn := min(patience<<min(ct.failedIsolations, 8), maxIsolationTimeout)
+		turn := retry.Backoff{Min: patience, Max: maxIsolationTimeout}.Delay(ct.failedIsolations)
 		if !ct.isNode {
 			turn = max(turn, min(clientInfoIdleTimeout, c.f.s.cfg.Stall))
 		}

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/anacrolix/torrent/tracker"
+
+	"github.com/dockchains/dockchain/internal/retry"
 )
 
 const (
@@ -30,7 +32,7 @@ func (p *trackerPacer) next(interval time.Duration, err error) time.Duration {
 		p.retry = 0
 		return max(interval, trackerInterval)
 	}
-	p.retry = min(max(2*p.retry, trackerRetry), maxTrackerRetry)
+	p.retry = retry.Backoff{Min: trackerRetry, Max: maxTrackerRetry}.Next(p.retry)
 	return p.retry
 }
 
@@ -53,10 +55,8 @@ func (f *fetch) pollTracker(ctx context.Context, announceURL string, linked bool
 			log.Debug("asked a tracker", "peers", len(res.Peers))
 			f.addTrackerPeers(res.Peers)
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, pacer.next(time.Duration(res.Interval)*time.Second, err)) {
 			return
-		case <-time.After(pacer.next(time.Duration(res.Interval)*time.Second, err)):
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/anacrolix/torrent"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/p2p/swarm/superseed"
 )
@@ -24,12 +25,13 @@ const (
 	webRangeSize = 4 << 20
 	// maxWebFailures is how often in a row a web seed may fail without giving a piece.
 	maxWebFailures = 5
-	// webRetry is the pause after the first failure, twice as long after each more.
-	webRetry = time.Second
 	// webStale is how long nothing may have verified before web seeds take up
 	// pieces that peers have begun.
 	webStale = 2 * time.Second
 )
+
+// webBackoff spaces the requests to a web seed that fails.
+var webBackoff = retry.Backoff{Min: time.Second, Max: 5 * time.Minute}
 
 // errWebGone: a web seed does not have the content, or not in a way that can be
 // asked for by ranges.
@@ -94,7 +96,7 @@ func (w *webSeed) run(ctx context.Context) error {
 			first, n = w.claim()
 		}
 		if n == 0 {
-			if !sleep(ctx, watchdogInterval) {
+			if !retry.Sleep(ctx, watchdogInterval) {
 				return nil
 			}
 			continue
@@ -114,18 +116,9 @@ func (w *webSeed) run(ctx context.Context) error {
 			return err
 		case errors.Is(err, errWebGone), errors.Is(err, errAddrNotAllowed), failures >= maxWebFailures:
 			return err
-		case !sleep(ctx, webRetry<<(failures-1)):
+		case !retry.Sleep(ctx, webBackoff.Delay(failures-1)):
 			return nil
 		}
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }
 

@@ -18,7 +18,7 @@ func (f *fetch) fetchWebInfo(ctx context.Context, base string) {
 	if !strings.HasSuffix(base, "/") { // what has no info dict yet is an image: a directory
 		base += "/"
 	}
-	for pause := webRetry; ; pause = min(2*pause, maxTrackerRetry) {
+	for n := 0; ; n++ {
 		info, err := f.s.webInfo(ctx, webURL(base, f.job.Name+".torrent", nil))
 		if err == nil && InfohashOf(info) != f.job.Infohash {
 			err = fmt.Errorf("%w: it has infohash %s", ErrBadInfo, InfohashOf(info))
@@ -38,7 +38,7 @@ func (f *fetch) fetchWebInfo(ctx context.Context, base string) {
 			return
 		case <-ctx.Done():
 			return
-		case <-time.After(pause):
+		case <-time.After(webBackoff.Delay(n)):
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -31,9 +32,7 @@ func (r *rig) idle(ctx context.Context, s series) error {
 		}
 		defer n.remove()
 		join = []string{"--bootstrap", n.addresses.Peer[0]}
-		select {
-		case <-time.After(idleDuration):
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, idleDuration) {
 			return ctx.Err()
 		}
 		rss, err := n.statusBytes("VmRSS")

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/p2p/swarm"
 	"github.com/dockchains/dockchain/testnet/netns"
 )
@@ -162,10 +163,8 @@ func (h *joinLab) alone(ctx context.Context, s series) error {
 		return err
 	}
 	defer n.remove()
-	select {
-	case <-ctx.Done():
+	if !retry.Sleep(ctx, noPeersDuration) {
 		return ctx.Err()
-	case <-time.After(noPeersDuration):
 	}
 	s.add("join/alone", float64(place.Sent())/noPeersDuration.Seconds())
 	h.r.logf("alone, a node sent %.0f bytes a second", s["join/alone"][0])

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/journal"
@@ -208,7 +209,7 @@ func countImages(ctx context.Context, dir string, images int, s series) (err err
 		_, total := t.Top(tally.Request{Limit: 20})
 		took := milliseconds(time.Since(began))
 		if total < images {
-			if pause(ctx, 10*time.Millisecond); ctx.Err() != nil {
+			if !retry.Sleep(ctx, 10*time.Millisecond) {
 				return ctx.Err()
 			}
 			continue

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/engine/watch"
 	"github.com/dockchains/dockchain/node/exchange"
@@ -60,7 +61,7 @@ func burst(ctx context.Context, dir string, s series) (err error) {
 	done := make(chan struct{})
 	go func() { defer close(done); w.Run(watching) }()
 	defer func() { stop(); <-done }()
-	for end := time.Now().Add(time.Minute); w.Stats().Kept < burstEvents && w.Stats().Gaps == 0; pause(ctx, 5*time.Millisecond) {
+	for end := time.Now().Add(time.Minute); w.Stats().Kept < burstEvents && w.Stats().Gaps == 0; retry.Sleep(ctx, 5*time.Millisecond) {
 		if ctx.Err() != nil || time.Now().After(end) {
 			return errors.Join(ctx.Err(), fmt.Errorf("%d of %d events were kept", w.Stats().Kept, burstEvents))
 		}
@@ -117,7 +118,7 @@ func cosignJournal(ctx context.Context, dir string) (series, error) {
 				t.Fatal(err)
 			}
 			for !seen() {
-				if pause(ctx, journalPoll); ctx.Err() != nil || time.Since(began) > testnet.Patience {
+				if !retry.Sleep(ctx, journalPoll) || time.Since(began) > testnet.Patience {
 					t.Fatalf("event %d is not cosigned after %s", n, time.Since(began))
 				}
 			}

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/store"
@@ -95,9 +96,9 @@ func throughput(ctx context.Context, writers int, warm, measured time.Duration, 
 			}
 		})
 	}
-	pause(ctx, warm)
+	retry.Sleep(ctx, warm)
 	before, start := done.Load(), time.Now()
-	pause(ctx, measured)
+	retry.Sleep(ctx, measured)
 	n, took := done.Load()-before, time.Since(start)
 	stop.Store(true)
 	wg.Wait()
@@ -105,14 +106,6 @@ func throughput(ctx context.Context, writers int, warm, measured time.Duration, 
 		return 0, fmt.Errorf("writing: %w", err)
 	}
 	return float64(n) / took.Seconds(), nil
-}
-
-// pause lasts d, or until ctx ends.
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }
 
 // leafSize is the size of an entry as it is appended here.

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -87,9 +88,7 @@ func (r *rig) manyIdle(ctx context.Context, n *nodeProcess, magnet string, s ser
 		if err != nil {
 			return err
 		}
-		select {
-		case <-time.After(manyIdle):
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, manyIdle) {
 			return ctx.Err()
 		}
 		after, err := n.cpu()

@@ -12,6 +12,8 @@ import (
 
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
+
+	"github.com/dockchains/dockchain/internal/retry"
 )
 
 // pageOpenDuration is how long the page is open each time that it is counted what that costs the node, and
@@ -114,9 +116,7 @@ func (n *nodeProcess) takes(ctx context.Context, while time.Duration) (float64, 
 	if err != nil {
 		return 0, err
 	}
-	select {
-	case <-time.After(while):
-	case <-ctx.Done():
+	if !retry.Sleep(ctx, while) {
 		return 0, ctx.Err()
 	}
 	after, err := n.cpu()

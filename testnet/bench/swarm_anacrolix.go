@@ -18,6 +18,8 @@ import (
 	"github.com/anacrolix/torrent"
 	"github.com/anacrolix/torrent/metainfo"
 	pacing "golang.org/x/time/rate"
+
+	"github.com/dockchains/dockchain/internal/retry"
 )
 
 // stockBurst is what a limited client may send at once; it must not be below the
@@ -234,9 +236,7 @@ func (r *rig) stockSwarm(ctx context.Context, f *topology, img imageDir) (res sw
 		}
 	}
 	if shake != nil {
-		select {
-		case <-time.After(time.Duration(f.ideal() / 3 * float64(time.Second))):
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, time.Duration(f.ideal()/3*float64(time.Second))) {
 			return res, ctx.Err()
 		}
 		if err := shake(); err != nil {

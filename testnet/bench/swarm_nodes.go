@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -220,9 +221,7 @@ func (p *nodeGroup) fetchAll(ctx context.Context, magnet string, size int64) (la
 // injectChurn waits for a third of the ideal time, kills nodes and starts others in
 // their place, and stops one more for good.
 func (p *nodeGroup) injectChurn(ctx, doomed context.Context, magnet string, steady, killed int) error {
-	select {
-	case <-time.After(time.Duration(p.f.ideal() / 3 * float64(time.Second))):
-	case <-ctx.Done():
+	if !retry.Sleep(ctx, time.Duration(p.f.ideal()/3*float64(time.Second))) {
 		return ctx.Err()
 	}
 	for i := steady; i < steady+killed; i++ {

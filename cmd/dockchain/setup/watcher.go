@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/dockchains/dockchain/internal/retry"
 )
 
 // watchState is whether somebody stays to change what is written, and what the node does.
@@ -77,10 +79,7 @@ func (w *Watcher) Run(ctx context.Context) error {
 				is, looked, able = now, time.Now(), able || now == nodeUp
 			}
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(pause):
-		}
+		retry.Sleep(ctx, pause)
 	}
 	if w.Strict || is == notWatched {
 		return nil

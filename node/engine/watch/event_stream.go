@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -29,9 +30,10 @@ type eventStream struct {
 	last int64 // time of the last event that was read; 0: none yet
 }
 
-// run listens, again and again.
+// run streams events until ctx is done, and reconnects with backoff.
 func (r *eventStream) run(ctx context.Context) {
-	pause, warned := r.cfg.Pause, false
+	backoff := retry.Backoff{Min: r.cfg.Pause, Max: max(maxBackoff, r.cfg.Pause)}
+	pause, warned := backoff.Min, false
 	for {
 		began := time.Now()
 		err := r.connect(ctx)
@@ -46,14 +48,12 @@ func (r *eventStream) run(ctx context.Context) {
 			warned = true
 		}
 		if time.Since(began) > time.Minute {
-			pause = r.cfg.Pause
+			pause = backoff.Min
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, pause) {
 			return
-		case <-time.After(pause):
-			pause = min(2*pause, max(maxBackoff, r.cfg.Pause))
 		}
+		pause = backoff.Next(pause)
 	}
 }
 

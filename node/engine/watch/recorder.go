@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -51,7 +52,8 @@ func newRecorder(w *Watcher) *recorder {
 // replay takes in what the journal has, and says when the last event of it was that an Engine
 // remembers too; 0: there is none. It is not ok when ctx has ended.
 func (k *recorder) replay(ctx context.Context) (last int64, ok bool) {
-	for pause := k.cfg.Pause; ; pause = min(2*pause, maxBackoff) {
+	backoff := retry.Backoff{Min: k.cfg.Pause, Max: maxBackoff}
+	for pause := backoff.Min; ; pause = backoff.Next(pause) {
 		from := k.journal.Size()
 		from -= min(from, maxReplayed)
 		err := k.journal.Read(ctx, from, func(_ uint64, e runs.Event) error {
@@ -68,7 +70,7 @@ func (k *recorder) replay(ctx context.Context) (last int64, ok bool) {
 			return last, true
 		}
 		k.warnOnce("cannot read the journal", err)
-		if !sleep(ctx, pause) {
+		if !retry.Sleep(ctx, pause) {
 			return 0, false
 		}
 	}
@@ -84,15 +86,6 @@ func (k *recorder) warnOnce(message string, err error) {
 		k.log.Warn(message+"; trying again", "err", err)
 	}
 	k.warned = true
-}
-
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
 }
 
 // run keeps what is read until ctx ends, and then what was read by then, if that is soon done.
@@ -170,16 +163,17 @@ func (k *recorder) emit(e runs.Event) {
 // write puts what has come together into the journal, as soon as that takes it. When ctx ends
 // before, it reports false, and nothing later may be written: the next watcher asks for all of it.
 func (k *recorder) write(ctx context.Context) bool {
-	pause, size := k.cfg.Pause, k.journal.Size()
+	backoff := retry.Backoff{Min: k.cfg.Pause, Max: maxWriteBackoff}
+	pause, size := backoff.Min, k.journal.Size()
 	for len(k.out) > 0 {
 		// To end it halfway would leave open whether the journal has them.
 		err := k.journal.Append(context.WithoutCancel(ctx), k.out)
 		if err != nil {
 			k.warnOnce("cannot save what containers do", err)
-			if !sleep(ctx, pause) {
+			if !retry.Sleep(ctx, pause) {
 				return false
 			}
-			pause = min(2*pause, maxWriteBackoff)
+			pause = backoff.Next(pause)
 			k.dropRecorded(ctx, size)
 			continue
 		}

@@ -11,6 +11,7 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
@@ -55,9 +56,9 @@ type memberFinder struct {
 	dial              func(context.Context, ma.Multiaddr) error
 
 	mu     sync.Mutex
-	probes []time.Time                  // guarded by mu; within probeWindow, oldest first
-	failed map[netip.AddrPort]time.Time // guarded by mu; within probeCooldown
-	missed map[netip.AddrPort]int       // guarded by mu
+	probes []time.Time                     // guarded by mu; within probeWindow, oldest first
+	failed map[netip.AddrPort]time.Time    // guarded by mu; within probeCooldown
+	missed *cache.LRU[netip.AddrPort, int] // guarded by mu
 }
 
 // findMembers looks for members where Config.Find does, and announces this node there.
@@ -70,6 +71,7 @@ func (h *Host) findMembers(ctx context.Context) error {
 		port: h.publicPort, members: h.memberCount, knowsPeers: h.knowsPeers, lost: h.presence.lost.wait, isSelfOrConnected: h.isSelfOrConnected,
 		dial:   func(ctx context.Context, a ma.Multiaddr) error { return h.dialMember(ctx, a, ByBitTorrent) },
 		failed: map[netip.AddrPort]time.Time{},
+		missed: cache.New[netip.AddrPort, int](maxProbes),
 	}
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return s.run(ctx) })
@@ -181,10 +183,10 @@ func (s *memberFinder) probe(ctx context.Context, at netip.AddrPort) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if _, is := errors.AsType[*peerDialError](err); is { // it may be busy, or a NAT still has the connection that asked
-		if s.missed == nil || len(s.missed) >= maxProbes {
-			s.missed = map[netip.AddrPort]int{}
-		}
-		if s.missed[at]++; s.missed[at] < maxMisses {
+		misses, _ := s.missed.Get(at)
+		misses++
+		s.missed.Set(at, misses)
+		if misses < maxMisses {
 			return
 		}
 	}

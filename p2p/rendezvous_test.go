@@ -15,6 +15,8 @@ import (
 
 	ma "github.com/multiformats/go-multiaddr"
 	manet "github.com/multiformats/go-multiaddr/net"
+
+	"github.com/dockchains/dockchain/internal/cache"
 )
 
 func TestRendezvous(t *testing.T) {
@@ -70,7 +72,8 @@ func (w *world) seeker(port uint16, answer func() []netip.AddrPort, visit func(c
 	w.left, w.told, w.visited = newSignal(), map[Rendezvous]int{}, map[netip.AddrPort]time.Time{}
 	return &memberFinder{
 		network: "test", log: slog.New(slog.DiscardHandler), failed: map[netip.AddrPort]time.Time{},
-		port: func() uint16 { return port }, members: func() int { return int(w.members.Load()) }, lost: w.left.wait,
+		missed: cache.New[netip.AddrPort, int](maxProbes),
+		port:   func() uint16 { return port }, members: func() int { return int(w.members.Load()) }, lost: w.left.wait,
 		knowsPeers:        func() bool { return !w.fresh },
 		isSelfOrConnected: func(at netip.AddrPort) bool { return at == netip.MustParseAddrPort("11.9.9.9:4747") },
 		find: func(_ context.Context, at Rendezvous, port uint16, heard func(netip.AddrPort)) error {

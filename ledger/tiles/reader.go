@@ -6,10 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"sync"
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
 )
@@ -21,8 +21,7 @@ type Reader struct {
 	checkpoint ledger.Checkpoint
 	signed     []byte
 
-	mu    sync.Mutex
-	tiles map[tlog.Tile][]byte // verified ones
+	tiles *cache.LRU[tlog.Tile, []byte] // verified tiles
 }
 
 // maxTiles bounds the tiles that a reader keeps, 8 KiB each.
@@ -43,7 +42,7 @@ func OpenAt(f Fetcher, signed []byte, verify Verify) (*Reader, error) {
 	if err != nil {
 		return nil, fmt.Errorf("opening log: %w", err)
 	}
-	return &Reader{fetcher: f, checkpoint: c, signed: signed, tiles: map[tlog.Tile][]byte{}}, nil
+	return &Reader{fetcher: f, checkpoint: c, signed: signed, tiles: cache.New[tlog.Tile, []byte](maxTiles)}, nil
 }
 
 // Checkpoint returns what everything is verified against, and its note.
@@ -186,25 +185,14 @@ func (t *tileReader) ReadTiles(tiles []tlog.Tile) ([][]byte, error) {
 
 // SaveTiles implements tlog.TileReader: these are verified.
 func (t *tileReader) SaveTiles(tiles []tlog.Tile, data [][]byte) {
-	t.r.mu.Lock()
-	defer t.r.mu.Unlock()
 	for i, tile := range tiles {
-		if _, known := t.r.tiles[tile]; !known && len(t.r.tiles) >= maxTiles {
-			for evicted := range t.r.tiles {
-				delete(t.r.tiles, evicted)
-				break
-			}
-		}
-		t.r.tiles[tile] = data[i]
+		t.r.tiles.Set(tile, data[i])
 	}
 }
 
 // tile returns a verified tile, or fetches it.
 func (r *Reader) tile(ctx context.Context, tile tlog.Tile) ([]byte, error) {
-	r.mu.Lock()
-	known, ok := r.tiles[tile]
-	r.mu.Unlock()
-	if ok {
+	if known, ok := r.tiles.Get(tile); ok {
 		return known, nil
 	}
 	p := Path{Level: tile.L, N: uint64(tile.N), Width: tile.W}

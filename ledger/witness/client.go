@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"sync"
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
 )
@@ -26,17 +26,15 @@ type Client struct {
 	transport Transport
 	key       note.Key
 
-	mu    sync.Mutex
-	sizes map[string]uint64 // by origin: what the witness cosigned last, as far as known
+	sizes *cache.LRU[string, uint64] // the size that the witness last cosigned, by origin
 }
 
-// maxSizes bounds the logs whose size a client remembers. To have forgotten one
-// costs a round trip.
+// maxSizes bounds the number of log sizes that a Client caches. A miss costs a round trip.
 const maxSizes = 1 << 14
 
 // NewClient returns a client for the witness with this key.
 func NewClient(key note.Key, t Transport) *Client {
-	return &Client{transport: t, key: key, sizes: map[string]uint64{}}
+	return &Client{transport: t, key: key, sizes: cache.New[string, uint64](maxSizes)}
 }
 
 // Key verifies what the witness signs.
@@ -115,7 +113,8 @@ func readCheckpoint(signed []byte) (note.Note, ledger.Checkpoint, error) {
 }
 
 func (c *Client) cosign(ctx context.Context, n note.Note, head ledger.Checkpoint, checkpoint []byte, prove Prover) (note.Sig, error) {
-	old := min(c.size(head.Origin), head.Size)
+	old, _ := c.sizes.Get(head.Origin)
+	old = min(old, head.Size)
 	for range maxTries {
 		r := Request{Old: old, Checkpoint: checkpoint}
 		if old > 0 && old < head.Size {
@@ -133,7 +132,7 @@ func (c *Client) cosign(ctx context.Context, n note.Note, head ledger.Checkpoint
 		case http.StatusOK:
 			sig, err := c.pick(n, a.Body)
 			if err == nil {
-				c.setSize(head.Origin, head.Size)
+				c.sizes.Set(head.Origin, head.Size)
 			}
 			return sig, err
 		case http.StatusConflict:
@@ -166,7 +165,7 @@ func (c *Client) conflict(a Answer, sent uint64, head ledger.Checkpoint) (uint64
 	case size == sent:
 		return 0, fmt.Errorf("%w: a conflict with the size that it has", ErrBadAnswer)
 	}
-	c.setSize(head.Origin, size)
+	c.sizes.Set(head.Origin, size)
 	return size, nil
 }
 
@@ -182,24 +181,6 @@ func (c *Client) pick(n note.Note, lines []byte) (note.Sig, error) {
 		return note.Sig{}, errors.Join(ErrBadAnswer, err)
 	}
 	return sig, nil
-}
-
-func (c *Client) size(origin string) uint64 {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.sizes[origin]
-}
-
-func (c *Client) setSize(origin string, size uint64) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if _, known := c.sizes[origin]; !known && len(c.sizes) >= maxSizes {
-		for forgotten := range c.sizes {
-			delete(c.sizes, forgotten)
-			break
-		}
-	}
-	c.sizes[origin] = size
 }
 
 // Collect asks all witnesses at once and returns the checkpoint with their

@@ -88,7 +88,7 @@ func Handler(b Backend, o Options) http.Handler {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	s := &server{backend: b, Options: o, flushInterval: 100 * time.Millisecond}
+	s := &server{backend: b, Options: o, flushInterval: 100 * time.Millisecond, codes: newPageCodes()}
 	return s.routes()
 }
 
@@ -97,7 +97,7 @@ type server struct {
 	backend       Backend
 	flushInterval time.Duration
 	engines       clientEngines
-	codes         pageCodes
+	codes         *pageCodes
 	exitWaiters   exitWaiters
 }
 

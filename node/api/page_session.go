@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/internal/images"
 )
 
@@ -77,10 +78,14 @@ type (
 	}
 )
 
-// pageCodes are those that were given out in the last minute.
+// pageCodes holds the most recent one-time login codes of the page.
 type pageCodes struct {
-	mu     sync.Mutex
-	byCode map[string]*pageCodeState
+	mu     sync.Mutex // serializes redeem, so that a code works once
+	byCode *cache.LRU[string, *pageCodeState]
+}
+
+func newPageCodes() *pageCodes {
+	return &pageCodes{byCode: cache.New[string, *pageCodeState](maxCodes)}
 }
 
 type pageCodeState struct {
@@ -88,35 +93,19 @@ type pageCodeState struct {
 	used  chan struct{}
 }
 
-// add makes a code. Old ones go, and the oldest where there are many.
+// add returns a new code and its expiry. Beyond maxCodes, the oldest code stops working.
 func (c *pageCodes) add(now time.Time) (string, time.Time) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	oldest := ""
-	for code, s := range c.byCode {
-		if now.After(s.until) {
-			delete(c.byCode, code)
-		} else if oldest == "" || s.until.Before(c.byCode[oldest].until) {
-			oldest = code
-		}
-	}
-	if len(c.byCode) >= maxCodes {
-		delete(c.byCode, oldest)
-	}
-	if c.byCode == nil {
-		c.byCode = map[string]*pageCodeState{}
-	}
-	code := rand.Text()
-	c.byCode[code] = &pageCodeState{now.Add(codeTTL), make(chan struct{})}
-	return code, c.byCode[code].until
+	code, until := rand.Text(), now.Add(codeTTL)
+	c.byCode.Set(code, &pageCodeState{until, make(chan struct{})})
+	return code, until
 }
 
 // redeem reports whether a code is good, once.
 func (c *pageCodes) redeem(code string, now time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s := c.byCode[code]
-	if s == nil || now.After(s.until) {
+	s, ok := c.byCode.Peek(code)
+	if !ok || now.After(s.until) {
 		return false
 	}
 	select {
@@ -130,10 +119,8 @@ func (c *pageCodes) redeem(code string, now time.Time) bool {
 
 // await waits for a code to be used, as long as it is good.
 func (c *pageCodes) await(ctx context.Context, code string) bool {
-	c.mu.Lock()
-	s := c.byCode[code]
-	c.mu.Unlock()
-	if s == nil {
+	s, ok := c.byCode.Peek(code)
+	if !ok {
 		return false
 	}
 	ctx, cancel := context.WithDeadline(ctx, s.until)

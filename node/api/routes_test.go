@@ -25,7 +25,7 @@ func TestRoutesAreTold(t *testing.T) {
 		}
 	}
 	found := http.NotFoundHandler()
-	s := &server{backend: &fake{}, Options: Options{
+	s := &server{backend: &fake{}, codes: newPageCodes(), Options: Options{
 		Journal:    &Client{},
 		Loads:      &Client{},
 		Mounts:     &Client{},

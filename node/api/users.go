@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -45,18 +46,25 @@ const (
 type Users struct {
 	file  string
 	slots chan struct{} // bcrypt is slow on purpose: so many at once
-	key   []byte        // of remembered
+	key   []byte        // for the HMAC in authCache
+
+	// authCache maps the HMAC of a verified name, hash and password to its expiry.
+	authCache *cache.LRU[[sha256.Size]byte, time.Time]
 
 	mu        sync.Mutex
 	hashes    map[string][]byte
 	dummyHash []byte // see dummyHashLike
 	modTime   time.Time
-	authCache map[[sha256.Size]byte]time.Time // HMAC of name, hash and password; until when
 }
 
 // LoadUsers reads a file of users.
 func LoadUsers(file string) (*Users, error) {
-	u := &Users{file: file, slots: make(chan struct{}, 4), key: make([]byte, 32), authCache: map[[sha256.Size]byte]time.Time{}}
+	u := &Users{
+		file:      file,
+		slots:     make(chan struct{}, 4),
+		key:       make([]byte, 32),
+		authCache: cache.New[[sha256.Size]byte, time.Time](maxAuthCache),
+	}
 	if _, err := rand.Read(u.key); err != nil {
 		return nil, err
 	}
@@ -148,7 +156,7 @@ func (u *Users) check(ctx context.Context, name, password string) bool {
 		hash = u.dummyHash
 	}
 	mark := u.cacheKey(name, hash, password)
-	until, ok := u.authCache[mark]
+	until, ok := u.authCache.Get(mark)
 	u.mu.Unlock()
 	if known && ok && time.Now().Before(until) {
 		return true
@@ -165,12 +173,7 @@ func (u *Users) check(ctx context.Context, name, password string) bool {
 	if bcrypt.CompareHashAndPassword(hash, []byte(password)) != nil || !known {
 		return false
 	}
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	if len(u.authCache) >= maxAuthCache {
-		clear(u.authCache)
-	}
-	u.authCache[mark] = time.Now().Add(authCacheTTL)
+	u.authCache.Set(mark, time.Now().Add(authCacheTTL))
 	return true
 }
 

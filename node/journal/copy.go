@@ -79,6 +79,7 @@ func OpenCopy(dir string, number uint64, limits Limits, certain func() time.Time
 			Dir: dir, Limits: limits, Now: certain, Certain: certain, Log: log, Notes: &kv.Mem{}, MaySign: func() error { return nil },
 		},
 		number: number, writer: make(chan struct{}, 1), grown: make(chan struct{}), locks: map[Day][]byte{},
+		subtrees: newSubtreeCache(),
 	}
 	c := &Copy{j}
 	if _, err := os.Stat(j.dir()); errors.Is(err, fs.ErrNotExist) {

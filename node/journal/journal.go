@@ -87,7 +87,7 @@ type Journal struct {
 	gaps         int64          // since it was opened
 	closed       bool           // under writer
 
-	subtrees     subtreeCache
+	subtrees     *subtreeCache
 	names        renameIndex
 	predecessors predecessorState // under mu
 	cosigned     cosignState      // by witnesses
@@ -108,7 +108,7 @@ func Open(cfg Config) (*Journal, error) {
 	if cfg.Certain == nil {
 		cfg.Certain = cfg.Now
 	}
-	j := &Journal{cfg: cfg, writer: make(chan struct{}, 1), grown: make(chan struct{})}
+	j := &Journal{cfg: cfg, writer: make(chan struct{}, 1), grown: make(chan struct{}), subtrees: newSubtreeCache()}
 	note, err := readMarker(cfg.Notes)
 	if err != nil {
 		return nil, fmt.Errorf("opening the journal: %w", err)
@@ -234,7 +234,15 @@ func (j *Journal) setPrunedHashes() {
 func (j *Journal) view() *view {
 	j.mu.RLock()
 	defer j.mu.RUnlock()
-	return &view{dir: j.dir(), segments: slices.Clone(j.segments), removed: j.removed.Before, prunedHashes: j.prunedHashes, size: j.size(), subtrees: &j.subtrees, ciphers: j.ciphers}
+	return &view{
+		dir:          j.dir(),
+		segments:     slices.Clone(j.segments),
+		removed:      j.removed.Before,
+		prunedHashes: j.prunedHashes,
+		size:         j.size(),
+		subtrees:     j.subtrees,
+		ciphers:      j.ciphers,
+	}
 }
 
 func (j *Journal) size() uint64 {

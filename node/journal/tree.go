@@ -8,10 +8,10 @@ import (
 	"math/bits"
 	"path/filepath"
 	"slices"
-	"sync"
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -97,31 +97,13 @@ type view struct {
 	ciphers      ciphers
 }
 
-// subtreeCache remembers hashes of many blocks, which never change.
-type subtreeCache struct {
-	mu     sync.Mutex
-	hashes map[treePos]tlog.Hash
-}
+// subtreeCache caches the hashes of subtrees that span several blocks. They never change.
+type subtreeCache = cache.LRU[treePos, tlog.Hash]
 
-// maxSubtrees is more than a journal of the usual size has. To have forgotten them costs
-// milliseconds.
+func newSubtreeCache() *subtreeCache { return cache.New[treePos, tlog.Hash](maxSubtrees) }
+
+// maxSubtrees exceeds the number of subtrees in a typical journal. Computing them again takes milliseconds.
 const maxSubtrees = 1 << 16
-
-func (s *subtreeCache) get(p treePos) (tlog.Hash, bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	h, ok := s.hashes[p]
-	return h, ok
-}
-
-func (s *subtreeCache) put(p treePos, h tlog.Hash) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.hashes == nil || len(s.hashes) >= maxSubtrees {
-		s.hashes = map[treePos]tlog.Hash{}
-	}
-	s.hashes[p] = h
-}
 
 // segmentOf is the one that has an entry, nil if none has.
 func (v *view) segmentOf(n uint64) *segment {
@@ -168,7 +150,7 @@ func (v *view) hash(p treePos) (tlog.Hash, error) {
 
 // subtree is the hash of several blocks.
 func (v *view) subtree(p treePos) (tlog.Hash, error) {
-	if h, ok := v.subtrees.get(p); ok {
+	if h, ok := v.subtrees.Get(p); ok {
 		return h, nil
 	}
 	left, err := v.hash(treePos{p.Level - 1, 2 * p.N})
@@ -180,7 +162,7 @@ func (v *view) subtree(p treePos) (tlog.Hash, error) {
 		return right, err
 	}
 	h := tlog.NodeHash(left, right)
-	v.subtrees.put(p, h)
+	v.subtrees.Set(p, h)
 	return h, nil
 }
 

@@ -18,6 +18,7 @@ import (
 
 	"github.com/klauspost/compress/flate"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/p2p/press"
 )
 
@@ -125,8 +126,11 @@ type encoder struct {
 	saved   atomic.Int64 // bytes that blobs were shorter by
 	active  atomic.Int32 // answers that may be compressed
 
-	mu    sync.Mutex
-	links map[netip.Addr]linkSpeed
+	links *cache.LRU[netip.Addr, linkSpeed]
+}
+
+func newEncoder(codings []*coding) *encoder {
+	return &encoder{codings: codings, links: cache.New[netip.Addr, linkSpeed](maxHosts)}
 }
 
 // linkSpeed is how quick the link to a client was at the end of the last answer.
@@ -207,19 +211,8 @@ func isLocalAddr(a netip.Addr) bool {
 }
 
 func (e *encoder) linkTo(a netip.Addr, now time.Time) (link linkSpeed, known bool) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	link, known = e.links[a]
+	link, known = e.links.Get(a)
 	return link, known && now.Sub(link.at).Abs() < fastLinkTTL
-}
-
-func (e *encoder) recordLink(a netip.Addr, link linkSpeed) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if e.links == nil || len(e.links) >= maxHosts {
-		e.links = map[netip.Addr]linkSpeed{}
-	}
-	e.links[a] = link
 }
 
 // buffers are for a block, and for what becomes of it.
@@ -284,7 +277,7 @@ func (r *Registry) sendEncoded(x *requestState, f *os.File, size int64, c *codin
 		out = out[:0]
 	}
 	if a.link.Known {
-		r.encoder.recordLink(client, linkSpeed{a.link.Quick, r.Now()})
+		r.encoder.links.Set(client, linkSpeed{a.link.Quick, r.Now()})
 	}
 	return nil
 }

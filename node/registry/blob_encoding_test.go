@@ -114,7 +114,7 @@ func TestEncoded(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			d := digest.FromBytes(test.b)
-			f.registry.encoder.recordLink(clientOf(&http.Request{RemoteAddr: far}), linkSpeed{}) // loopback is quick
+			f.registry.encoder.links.Set(clientOf(&http.Request{RemoteAddr: far}), linkSpeed{}) // loopback is quick
 			saved := f.registry.Saved()
 			head := f.do("HEAD", "/v2/team/app/blobs/"+d.String(), nil, test.header...)
 			got := f.do("GET", "/v2/team/app/blobs/"+d.String(), nil, test.header...)
@@ -171,11 +171,11 @@ func TestEncodedLink(t *testing.T) {
 		return f.do("GET", "/v2/team/app/blobs/"+d.String(), nil, "Accept-Encoding", "gzip").header.Get("Content-Encoding")
 	}
 	client := clientOf(&http.Request{RemoteAddr: far})
-	f.registry.encoder.recordLink(client, linkSpeed{true, time.Now()})
+	f.registry.encoder.links.Set(client, linkSpeed{true, time.Now()})
 	if got := encoding(); got != "" {
 		t.Errorf("over a quick link it comes as %q", got)
 	}
-	f.registry.encoder.recordLink(client, linkSpeed{true, time.Now().Add(-fastLinkTTL)})
+	f.registry.encoder.links.Set(client, linkSpeed{true, time.Now().Add(-fastLinkTTL)})
 	if got := encoding(); got != "gzip" {
 		t.Errorf("later it comes as %q", got)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
@@ -75,9 +76,17 @@ func rangeStart(header string, size int64) int64 {
 // was cut before (core/remotes/docker/fetcher.go, httpreadseeker.go).
 type rangeReaders struct {
 	mu      sync.Mutex
-	last    map[readerKey]time.Time // when a good answer began, if none was cut since
-	aborted map[readerKey]time.Time // when one was cut
-	waiting map[readerKey][]int64   // the first bytes of those that did not begin yet
+	last    *cache.LRU[readerKey, time.Time] // when a good answer began, if none was cut since
+	aborted *cache.LRU[readerKey, time.Time] // when one was cut
+	waiting map[readerKey][]int64            // the first bytes of those that did not begin yet
+}
+
+func newRangeReaders() *rangeReaders {
+	return &rangeReaders{
+		last:    cache.New[readerKey, time.Time](maxReaders),
+		aborted: cache.New[readerKey, time.Time](maxReaders),
+		waiting: map[readerKey][]int64{},
+	}
 }
 
 // readerKey is a client of a blob.
@@ -104,7 +113,7 @@ func readerKeyOf(remote string, d digest.Digest) readerKey {
 func (p *rangeReaders) isReading(who readerKey, now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	at, ok := p.last[who]
+	at, ok := p.last.Peek(who)
 	return ok && now.Sub(at) < rangeReaderTTL
 }
 
@@ -135,13 +144,7 @@ func (p *rangeReaders) begin(ctx context.Context, who readerKey, c io.ReadSeeker
 func (p *rangeReaders) recordStart(who readerKey, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.last) >= maxReaders {
-		clear(p.last)
-	}
-	if p.last == nil {
-		p.last = map[readerKey]time.Time{}
-	}
-	p.last[who] = now
+	p.last.Set(who, now)
 }
 
 // abortSpacing is how long after a part the next one is cut.
@@ -152,9 +155,6 @@ const abortSpacing = 200 * time.Millisecond
 func (p *rangeReaders) wait(who readerKey, from int64) (leave func(ctx context.Context, err error)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.waiting == nil {
-		p.waiting = map[readerKey][]int64{}
-	}
 	p.waiting[who] = append(p.waiting[who], from)
 	return func(ctx context.Context, err error) {
 		if err != nil {
@@ -184,16 +184,13 @@ func (p *rangeReaders) countUpTo(who readerKey, from int64) (n int) {
 func (p *rangeReaders) recordAbort(who readerKey, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	delete(p.last, who)
-	if p.aborted == nil || len(p.aborted) >= maxReaders {
-		p.aborted = map[readerKey]time.Time{}
-	}
-	p.aborted[who] = now
+	p.last.Delete(who)
+	p.aborted.Set(who, now)
 }
 
 func (p *rangeReaders) wasAborted(who readerKey, now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	at, ok := p.aborted[who]
+	at, ok := p.aborted.Peek(who)
 	return ok && now.Sub(at) < rangeReaderTTL
 }

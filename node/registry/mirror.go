@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/dockchains/dockchain/internal/cache"
 )
 
 // isMirrorClient tells whether a client has this node as a mirror, and goes on to the registry
@@ -57,11 +59,18 @@ var errSlow = newError(http.StatusGatewayTimeout, "UNKNOWN", "the registry did n
 // errBroken sends a client on that got a part of a blob and was cut.
 var errBroken = newError(http.StatusBadGateway, "UNKNOWN", "the registry broke off the transfer a moment ago")
 
-// slowHosts are the registries that gave this node nothing in time of late.
+// slowHosts tracks registries that timed out recently.
 type slowHosts struct {
 	mu           sync.Mutex
-	stalledSince map[string]time.Time // since when
-	lastByte     map[string]time.Time // the last byte
+	stalledSince *cache.LRU[string, time.Time] // time of the last timeout
+	lastByte     *cache.LRU[string, time.Time] // time of the last byte received
+}
+
+func newSlowHosts() *slowHosts {
+	return &slowHosts{
+		stalledSince: cache.New[string, time.Time](maxHosts),
+		lastByte:     cache.New[string, time.Time](maxHosts),
+	}
 }
 
 const (
@@ -73,7 +82,7 @@ const (
 func (s *slowHosts) isSlow(host string, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	at, ok := s.stalledSince[host]
+	at, ok := s.stalledSince.Peek(host)
 	return ok && now.Sub(at) < slowHostTTL
 }
 
@@ -81,23 +90,16 @@ func (s *slowHosts) isSlow(host string, now time.Time) bool {
 func (s *slowHosts) recordTimeout(host string, now time.Time, waited time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if at, ok := s.lastByte[host]; !ok || now.Sub(at) > waited {
-		recordHostTime(&s.stalledSince, host, now)
+	if at, ok := s.lastByte.Peek(host); !ok || now.Sub(at) > waited {
+		s.stalledSince.Set(host, now)
 	}
 }
 
 func (s *slowHosts) recordProgress(host string, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.stalledSince, host)
-	recordHostTime(&s.lastByte, host, now)
-}
-
-func recordHostTime(m *map[string]time.Time, host string, now time.Time) {
-	if *m == nil || len(*m) >= maxHosts {
-		*m = map[string]time.Time{}
-	}
-	(*m)[host] = now
+	s.stalledSince.Delete(host)
+	s.lastByte.Set(host, now)
 }
 
 // idleTimer is how long the client of a mirror waits for the next byte, before it is sent

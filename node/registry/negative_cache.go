@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
@@ -16,7 +17,11 @@ const failedHeadTTL = 5 * time.Second
 // GET after each, which need not wait as long again. A person who tries again is a new HEAD.
 type failedHeads struct {
 	mu   sync.Mutex
-	last map[string]failedHead // by what was asked for, and by whom
+	last *cache.LRU[string, failedHead] // by user agent and URI
+}
+
+func newFailedHeads() *failedHeads {
+	return &failedHeads{last: cache.New[string, failedHead](maxHosts)}
 }
 
 type failedHead struct {
@@ -29,8 +34,8 @@ func (v *failedHeads) lookup(req *http.Request, now time.Time) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	key := req.UserAgent() + " " + req.URL.RequestURI()
-	was, ok := v.last[key]
-	delete(v.last, key)
+	was, ok := v.last.Peek(key)
+	v.last.Delete(key)
 	if !ok || req.Method != http.MethodGet || now.Sub(was.at).Abs() > failedHeadTTL {
 		return nil
 	}
@@ -43,8 +48,5 @@ func (v *failedHeads) record(req *http.Request, err error, now time.Time) {
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.last == nil || len(v.last) >= maxHosts {
-		v.last = map[string]failedHead{}
-	}
-	v.last[req.UserAgent()+" "+req.URL.RequestURI()] = failedHead{now, err}
+	v.last.Set(req.UserAgent()+" "+req.URL.RequestURI(), failedHead{now, err})
 }

@@ -135,10 +135,10 @@ type Registry struct {
 	requests     chan struct{}       // a token each while it is served
 	documents    *semaphore.Weighted // bytes of manifests in memory
 	queued       chan struct{}       // something is to be published
-	rangeReaders rangeReaders        // who reads blobs in parts
-	slowHosts    slowHosts           // registries
-	failedHeads  failedHeads         // HEADs for what nobody has
-	encoder      encoder
+	rangeReaders *rangeReaders
+	slowHosts    *slowHosts
+	failedHeads  *failedHeads
+	encoder      *encoder
 }
 
 // New takes over the repositories and the uploads under way.
@@ -155,9 +155,19 @@ func New(cfg Config) (*Registry, error) {
 	lists, _ := cfg.Exchange.(Lists)
 	counter, _ := cfg.Exchange.(Counter)
 	return &Registry{
-		Config: cfg, lists: lists, counter: counter, log: cfg.Log.With("component", "registry"), repositories: newRepoStore(cfg.Bucket, cfg.Now), uploads: uploads,
-		requests: make(chan struct{}, cfg.Requests), documents: semaphore.NewWeighted(cfg.Manifests),
-		queued: make(chan struct{}, 1), encoder: encoder{codings: codings},
+		Config:       cfg,
+		lists:        lists,
+		counter:      counter,
+		log:          cfg.Log.With("component", "registry"),
+		repositories: newRepoStore(cfg.Bucket, cfg.Now),
+		uploads:      uploads,
+		requests:     make(chan struct{}, cfg.Requests),
+		documents:    semaphore.NewWeighted(cfg.Manifests),
+		queued:       make(chan struct{}, 1),
+		rangeReaders: newRangeReaders(),
+		slowHosts:    newSlowHosts(),
+		failedHeads:  newFailedHeads(),
+		encoder:      newEncoder(codings),
 	}, nil
 }
 

@@ -48,7 +48,7 @@ type commit struct {
 }
 
 func newCommitter(s *Store) *committer {
-	c := &committer{store: s}
+	c := &committer{store: s, sizes: newSizeCache()}
 	c.idle.L = &c.mu
 	return c
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/dockchains/dockchain/internal/cache"
 )
 
 // Allowance is how many pulls a registry still grants. Docker Hub says so with each manifest
@@ -27,7 +29,7 @@ type Allowance struct {
 // allowances are those of registries, with this node's logins and without.
 type allowances struct {
 	mu    sync.Mutex
-	byKey map[allowanceKey]Allowance
+	byKey *cache.LRU[allowanceKey, Allowance]
 }
 
 type allowanceKey struct {
@@ -43,9 +45,9 @@ func (a *allowances) record(by allowanceKey, res *http.Response, err error, now 
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if errors.Is(err, ErrRateLimited) {
-		if was, ok := a.byKey[by]; ok {
+		if was, ok := a.byKey.Get(by); ok {
 			was.Remaining, was.Checked = 0, now
-			a.byKey[by] = was
+			a.byKey.Set(by, was)
 		}
 		return
 	}
@@ -57,10 +59,7 @@ func (a *allowances) record(by allowanceKey, res *http.Response, err error, now 
 	if !ok || !known {
 		return
 	}
-	if a.byKey == nil || len(a.byKey) >= maxAllowances {
-		a.byKey = map[allowanceKey]Allowance{}
-	}
-	a.byKey[by] = Allowance{by.registry, limit, left, window, now}
+	a.byKey.Set(by, Allowance{by.registry, limit, left, window, now})
 }
 
 // parseRateHeader reads "76;w=21600".
@@ -86,7 +85,7 @@ func (c *Client) Allowances() []Allowance {
 	c.allowances.mu.Lock()
 	defer c.allowances.mu.Unlock()
 	least := map[string]Allowance{}
-	for by, a := range c.allowances.byKey {
+	for by, a := range c.allowances.byKey.All() {
 		if age := now.Sub(a.Checked); a.Window > 0 && age > a.Window || age > 24*time.Hour {
 			continue
 		}

@@ -22,7 +22,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"net/http"
 	"net/netip"
 	"slices"
@@ -35,6 +34,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/time/rate"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/login"
@@ -102,9 +102,9 @@ type Client struct {
 	*sharedState
 
 	mu           sync.Mutex
-	hosts        map[endpoint]*hostClient
+	hosts        *cache.LRU[endpoint, *hostClient]
 	visibility   visibilityCache
-	privateAddrs map[string]privateAddrResult // by host
+	privateAddrs *cache.LRU[string, privateAddrResult] // by host
 	// anonymous shows no certificates of this node's.
 	anonymous bool
 	// distance is that of addresses, and pause waits; tests have others.
@@ -143,11 +143,34 @@ func New(cfg Config) *Client {
 	if cfg.CertDirs == nil {
 		cfg.CertDirs = certDirs()
 	}
-	c := &Client{cfg: cfg, sharedState: &sharedState{slots: make(chan struct{}, cfg.InAll)}, hosts: map[endpoint]*hostClient{}, distance: distanceOf, pause: retry.Sleep}
+	c := newSharingClient(cfg, &sharedState{
+		slots:      make(chan struct{}, cfg.InAll),
+		allowances: allowances{byKey: cache.New[allowanceKey, Allowance](maxAllowances)},
+	})
 	if cfg.BytesPerSecond > 0 {
 		c.limit = rate.NewLimiter(rate.Limit(cfg.BytesPerSecond), int(max(cfg.BytesPerSecond/4, 64<<10)))
 	}
 	return c
+}
+
+// newSharingClient returns a Client with empty caches that uses the counters and limits in shared.
+func newSharingClient(cfg Config, shared *sharedState) *Client {
+	return &Client{
+		cfg:          cfg,
+		sharedState:  shared,
+		hosts:        cache.New[endpoint, *hostClient](maxHosts),
+		visibility:   visibilityCache{entries: cache.New[string, visibilityEntry](maxVisibilityEntries)},
+		privateAddrs: cache.New[string, privateAddrResult](maxHosts),
+		distance:     distanceOf,
+		pause:        retry.Sleep,
+	}
+}
+
+// withConfig returns a Client with another configuration that shares c's counters and limits.
+func (c *Client) withConfig(cfg Config) *Client {
+	other := newSharingClient(cfg, c.sharedState)
+	other.distance, other.pause = c.distance, c.pause
+	return other
 }
 
 func distanceOf(ap netip.AddrPort) reach.Distance { return reach.Of(ap.Addr()) }
@@ -161,7 +184,7 @@ func (c *Client) Insecurely(host string, anonymously bool) *Client {
 		cfg.Logins, cfg.Credentials = nil, nil
 	}
 	cfg.Insecure = append(slices.Clip(cfg.Insecure), host)
-	return &Client{cfg: cfg, sharedState: c.sharedState, hosts: map[endpoint]*hostClient{}, distance: c.distance, pause: c.pause}
+	return c.withConfig(cfg)
 }
 
 // Stats gives the counters.
@@ -174,36 +197,34 @@ func (c *Client) Close() error {
 	c.visibility.close()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, s := range c.hosts {
+	for _, s := range c.hosts.All() {
 		s.close()
 	}
 	return nil
 }
 
-// hostClient is one registry.
+// hostClient returns the client for the registry at p, creating it if needed.
 func (c *Client) hostClient(p endpoint) *hostClient {
 	p.base, p.prefix = "", ""
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s := c.hosts[p]
-	if s == nil {
-		if len(c.hosts) >= maxHosts {
-			for other := range c.hosts {
-				delete(c.hosts, other) // any: it is only made anew
-				break
-			}
-		}
+	s, ok := c.hosts.Get(p)
+	if !ok {
 		s = newHostClient(c, p.scheme, p.host)
-		c.hosts[p] = s
+		c.hosts.Set(p, s)
 	}
 	return s
 }
 
-// drop has a registry looked at anew.
+// drop removes s from the cache, so that the next request probes its registry again.
 func (c *Client) drop(s *hostClient) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	maps.DeleteFunc(c.hosts, func(_ endpoint, other *hostClient) bool { return other == s })
+	for p, other := range c.hosts.All() {
+		if other == s {
+			c.hosts.Delete(p)
+		}
+	}
 }
 
 var acceptedTypes = []string{

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/internal/login"
 	"github.com/dockchains/dockchain/p2p/reach"
 )
@@ -37,7 +38,13 @@ type hostClient struct {
 }
 
 func newHostClient(c *Client, scheme, host string) *hostClient {
-	s := &hostClient{c: c, scheme: scheme, host: host, transfers: make(chan struct{}, c.cfg.PerHost)}
+	s := &hostClient{
+		c:         c,
+		scheme:    scheme,
+		host:      host,
+		transfers: make(chan struct{}, c.cfg.PerHost),
+		limits:    rateLimits{byKey: cache.New[limitKey, rateLimit](maxLimits)},
+	}
 	s.keys = c.credentials(host, scheme == "http")
 	own, others, err := tlsConfigs(c.cfg.CertDirs, host)
 	s.certErr = err

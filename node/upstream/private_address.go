@@ -31,19 +31,12 @@ func (c *Client) IsInner(ctx context.Context, ref Ref) bool {
 		return true
 	}
 	host, now := bareHost(p.host), c.cfg.Now()
-	c.mu.Lock()
-	known, ok := c.privateAddrs[host]
-	c.mu.Unlock()
+	known, ok := c.privateAddrs.Get(host)
 	if ok && now.Before(known.until) {
 		return known.private
 	}
 	a := privateAddrResult{isPrivateHost(ctx, host), now.Add(privateAddrTTL)}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.privateAddrs == nil || len(c.privateAddrs) >= maxHosts {
-		c.privateAddrs = map[string]privateAddrResult{}
-	}
-	c.privateAddrs[host] = a
+	c.privateAddrs.Set(host, a)
 	return a.private
 }
 

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/internal/login"
 )
 
@@ -41,10 +42,10 @@ func (e *RateError) Unwrap() error {
 // neither HEAD nor layers; others limit a repository.
 type limitKey struct{ kind, repo string }
 
-// rateLimits are what a registry does not want to be asked.
+// rateLimits holds the rate limits that a registry has imposed.
 type rateLimits struct {
 	mu    sync.Mutex
-	byKey map[limitKey]rateLimit
+	byKey *cache.LRU[limitKey, rateLimit]
 }
 
 type rateLimit struct {
@@ -58,10 +59,7 @@ const maxLimits = 1000
 func (l *rateLimits) record(about limitKey, x rateLimit) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.byKey == nil || len(l.byKey) >= maxLimits {
-		l.byKey = map[limitKey]rateLimit{}
-	}
-	l.byKey[about] = x
+	l.byKey.Set(about, x)
 }
 
 // find gives the limit that holds for a subject. Where two repositories are limited,
@@ -71,10 +69,10 @@ func (l *rateLimits) find(about limitKey, now time.Time) (rateLimit, bool) {
 	defer l.mu.Unlock()
 	var first rateLimit
 	n := 0
-	for s, x := range l.byKey {
+	for s, x := range l.byKey.All() {
 		switch {
 		case !now.Before(x.Until):
-			delete(l.byKey, s)
+			l.byKey.Delete(s)
 		case s == about:
 			return x, true
 		case s.kind == about.kind:
@@ -90,9 +88,9 @@ func (l *rateLimits) find(about limitKey, now time.Time) (rateLimit, bool) {
 func (l *rateLimits) clear(about limitKey) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for s := range l.byKey {
+	for s := range l.byKey.All() {
 		if s.kind == about.kind {
-			delete(l.byKey, s)
+			l.byKey.Delete(s)
 		}
 	}
 }

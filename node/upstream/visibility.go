@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/internal/login"
 )
 
@@ -33,9 +34,10 @@ func Anonymously(ctx context.Context) context.Context {
 // visibilityCache is what registries give to anybody, as far as they were asked. Passwords are shown
 // for public images too, so that only who asks without one can tell.
 type visibilityCache struct {
+	entries *cache.LRU[string, visibilityEntry]
+
 	mu        sync.Mutex
 	anonymous *Client // has no logins; nil: nobody was asked yet
-	entries   map[string]visibilityEntry
 }
 
 type visibilityEntry struct {
@@ -67,7 +69,7 @@ func (c *Client) IsOpen(ctx context.Context, ref Ref) (bool, error) {
 	case err != nil && !errors.Is(err, ErrDenied):
 		a.err, a.until = fmt.Errorf("asking without a login: %w", err), now.Add(unknownVisibilityTTL)
 	}
-	c.visibility.record(about, a)
+	c.visibility.entries.Set(about, a)
 	return a.public, a.err
 }
 
@@ -113,7 +115,9 @@ func (c *Client) anonymousClient() *Client {
 	if c.visibility.anonymous == nil {
 		cfg := c.cfg
 		cfg.Logins, cfg.Credentials = nil, nil
-		c.visibility.anonymous = &Client{cfg: cfg, sharedState: c.sharedState, anonymous: true, hosts: map[endpoint]*hostClient{}, distance: c.distance, pause: c.pause}
+		client := c.withConfig(cfg)
+		client.anonymous = true
+		c.visibility.anonymous = client
 	}
 	return c.visibility.anonymous
 }
@@ -127,17 +131,6 @@ func (o *visibilityCache) close() {
 }
 
 func (o *visibilityCache) find(about string, now time.Time) (visibilityEntry, bool) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	a, ok := o.entries[about]
+	a, ok := o.entries.Get(about)
 	return a, ok && now.Before(a.until)
-}
-
-func (o *visibilityCache) record(about string, a visibilityEntry) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.entries == nil || len(o.entries) >= maxVisibilityEntries {
-		o.entries = map[string]visibilityEntry{}
-	}
-	o.entries[about] = a
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/dockchains/dockchain/internal/cache"
 )
 
 // A node asks a peer that is new to it for one piece, on whichever torrent, and for more when
@@ -16,7 +18,7 @@ const (
 	// probationTimeout is how long a new peer that owes nothing waits for others to send the
 	// rest of a piece before it is asked for another one.
 	probationTimeout = time.Second
-	// maxStandings bounds the peers that are remembered, of each kind.
+	// maxTrusted bounds the number of proven peers, of bans and of accounts.
 	maxTrusted = 10_000
 )
 
@@ -67,9 +69,9 @@ type peerTrust struct {
 	hasher *batchHasher
 
 	mu         sync.Mutex
-	proven     map[string]bool         // sent something right
-	accounts   map[string]*peerAccount // of each peer
-	banned     map[string]time.Time    // until then
+	proven     *cache.LRU[string, struct{}]  // peers that sent valid data
+	accounts   map[string]*peerAccount       // of each peer
+	banned     *cache.LRU[string, time.Time] // expiry; read with Peek, so that the oldest ban is evicted first
 	probations map[string]*probation
 }
 
@@ -82,17 +84,12 @@ type probation struct {
 }
 
 func newPeerTrust(h *batchHasher) *peerTrust {
-	return &peerTrust{hasher: h, proven: map[string]bool{}, accounts: map[string]*peerAccount{}, banned: map[string]time.Time{}, probations: map[string]*probation{}}
-}
-
-// evictOldest forgets some entry of a map that is full.
-func evictOne[V any](m map[string]V) {
-	if len(m) < maxTrusted {
-		return
-	}
-	for peer := range m {
-		delete(m, peer)
-		break
+	return &peerTrust{
+		hasher:     h,
+		proven:     cache.New[string, struct{}](maxTrusted),
+		accounts:   map[string]*peerAccount{},
+		banned:     cache.New[string, time.Time](maxTrusted),
+		probations: map[string]*probation{},
 	}
 }
 
@@ -102,10 +99,10 @@ func (s *peerTrust) allow(a requester, piece uint32) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	peer := a.peerKey()
-	if s.proven[peer] {
+	if _, ok := s.proven.Get(peer); ok {
 		return true
 	}
-	if _, banned := s.banned[peer]; banned || a.isClosed() {
+	if _, banned := s.banned.Peek(peer); banned || a.isClosed() {
 		return false
 	}
 	t := s.probations[peer]
@@ -143,11 +140,10 @@ func (t *probation) resume() {
 func (s *peerTrust) markProven(peer string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.proven[peer] {
+	if _, ok := s.proven.Get(peer); ok {
 		return false
 	}
-	evictOne(s.proven)
-	s.proven[peer] = true
+	s.proven.Set(peer, struct{}{})
 	if t := s.probations[peer]; t != nil {
 		delete(s.probations, peer)
 		t.resume()
@@ -158,14 +154,15 @@ func (s *peerTrust) markProven(peer string) bool {
 func (s *peerTrust) isProven(peer string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.proven[peer]
+	_, ok := s.proven.Get(peer)
+	return ok
 }
 
 // resetProven has a peer prove itself once more.
 func (s *peerTrust) resetProven(peer string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.proven, peer)
+	s.proven.Delete(peer)
 	if a := s.accounts[peer]; a != nil {
 		a.resetCredit()
 	}
@@ -178,17 +175,16 @@ func (s *peerTrust) ban(peer string, now time.Time) {
 	if !validPeer(peer) {
 		return // an address, which others may have next
 	}
-	delete(s.proven, peer)
-	evictOne(s.banned)
-	s.banned[peer] = now.Add(banTTL)
+	s.proven.Delete(peer)
+	s.banned.Set(peer, now.Add(banTTL))
 }
 
 func (s *peerTrust) isBanned(peer string, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	until, banned := s.banned[peer]
+	until, banned := s.banned.Peek(peer)
 	if banned && now.After(until) {
-		delete(s.banned, peer)
+		s.banned.Delete(peer)
 		return false
 	}
 	return banned
@@ -234,7 +230,7 @@ func (s *peerTrust) onReject(a requester, piece uint32) {
 func (s *peerTrust) onSuspect(peer string, piece int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if t := s.probations[peer]; t != nil && t.conn != nil && int(t.piece) == piece && len(s.proven) == 0 {
+	if t := s.probations[peer]; t != nil && t.conn != nil && int(t.piece) == piece && s.proven.Len() == 0 {
 		t.restart()
 	}
 }

@@ -1,8 +1,7 @@
 package watch
 
 import (
-	"slices"
-
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -48,39 +47,26 @@ func (c *container) learnLabels(s *engineEvent) {
 // hasLabel reports whether a label overwrites an attribute, or may do so.
 func (c *container) hasLabel(a attributes) bool { return c.knownLabels&a != a || c.labels&a != 0 }
 
-// containerCache are those that are remembered, by id.
+// containerCache holds the state of the most recently seen containers.
 type containerCache struct {
-	byID  map[string]*container
-	count int64
+	byID  *cache.LRU[string, *container]
+	count int64 // calls of get
 }
 
-// get is what is known of a container, which is remembered from now on.
+func newContainerCache() containerCache {
+	return containerCache{byID: cache.New[string, *container](maxContainers)}
+}
+
+// get returns the state of a container, adding it if it is new, and marks it as seen.
 func (cs *containerCache) get(id string) *container {
 	cs.count++
-	c := cs.byID[id]
-	if c == nil {
-		if len(cs.byID) >= maxContainers {
-			cs.evict()
-		}
+	c, ok := cs.byID.Get(id)
+	if !ok {
 		c = &container{}
-		cs.byID[id] = c
+		cs.byID.Set(id, c)
 	}
 	c.lastSeen = cs.count
 	return c
-}
-
-// evict makes room: half of them were not heard of for longer than the others.
-func (cs *containerCache) evict() {
-	order := make([]int64, 0, len(cs.byID))
-	for _, c := range cs.byID {
-		order = append(order, c.lastSeen)
-	}
-	slices.Sort(order)
-	for id, c := range cs.byID {
-		if c.lastSeen <= order[len(order)/2] {
-			delete(cs.byID, id)
-		}
-	}
 }
 
 // apply takes in what is in the journal.
@@ -89,7 +75,7 @@ func (cs *containerCache) apply(e *runs.Event) {
 		return
 	}
 	if e.Action == runs.Found && e.Why == gone {
-		delete(cs.byID, e.ID)
+		cs.byID.Delete(e.ID)
 		return
 	}
 	c := cs.get(e.ID)

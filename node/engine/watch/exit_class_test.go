@@ -75,11 +75,12 @@ func TestRemovedAfterItWasListed(t *testing.T) {
 // Half of those that are remembered are forgotten at once, and not one by one.
 func TestForgetsHalf(t *testing.T) {
 	t.Parallel()
-	cs := containerCache{byID: map[string]*container{}}
+	cs := newContainerCache()
 	for i := range maxContainers + 1 {
 		cs.get(fmt.Sprint(i))
 	}
-	if n := len(cs.byID); n > maxContainers/2+1 || n < maxContainers/2-1 || cs.byID[fmt.Sprint(maxContainers-1)] == nil || cs.byID["0"] != nil {
+	_, hasOldest := cs.byID.Peek("0")
+	if n := cs.byID.Len(); n != maxContainers || hasOldest {
 		t.Errorf("%d are left of %d", n, maxContainers)
 	}
 }

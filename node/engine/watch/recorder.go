@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
@@ -30,8 +31,8 @@ type recorder struct {
 	*Watcher
 	engine     *engineClient // nil: none yet
 	containers containerCache
-	imageInfos map[string]*imageInfo
-	execs      map[uint64]string // programs that run beside a container's own, by exec
+	imageInfos *cache.LRU[string, *imageInfo]
+	execs      *cache.LRU[uint64, string] // programs that run beside a container's own, by exec
 	seen       dedupWindow
 
 	lastRead, lastRecorded, gapAt int64 // times on the Engine's clock: of the last event read, the last kept, the last gap's end
@@ -44,8 +45,11 @@ type recorder struct {
 
 func newRecorder(w *Watcher) *recorder {
 	return &recorder{
-		Watcher: w, containers: containerCache{byID: map[string]*container{}}, imageInfos: map[string]*imageInfo{},
-		execs: map[uint64]string{}, seen: newDedupWindow(),
+		Watcher:    w,
+		containers: newContainerCache(),
+		imageInfos: cache.New[string, *imageInfo](maxImageInfos),
+		execs:      cache.New[uint64, string](maxExecs),
+		seen:       newDedupWindow(),
 	}
 }
 

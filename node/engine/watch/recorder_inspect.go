@@ -107,7 +107,7 @@ func (k *recorder) inspect(ctx context.Context, ids []string) {
 
 // imageInfo tells of an image, by the Engine's id or a name; nil: it does not say.
 func (k *recorder) imageInfo(ctx context.Context, name string) *imageInfo {
-	if p, ok := k.imageInfos[name]; ok || k.engine == nil || k.slow || name == "" {
+	if p, ok := k.imageInfos.Get(name); ok || k.engine == nil || k.slow || name == "" {
 		return p
 	}
 	ctx, cancel := context.WithTimeout(ctx, k.cfg.Patience)
@@ -118,9 +118,6 @@ func (k *recorder) imageInfo(ctx context.Context, name string) *imageInfo {
 		k.slow = true
 		return nil
 	}
-	if len(k.imageInfos) >= maxImageInfos {
-		clear(k.imageInfos)
-	}
-	k.imageInfos[name] = p
+	k.imageInfos.Set(name, p)
 	return p
 }

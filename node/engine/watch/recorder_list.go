@@ -51,7 +51,7 @@ func (k *recorder) reconcile(ctx context.Context, l *listing) {
 	for _, c := range l.containers {
 		there[c.id] = true
 		c.status = statusOf(c.status)
-		if known := k.containers.byID[c.id]; known == nil || known.lastSeen <= l.count && known.status != c.status {
+		if known, ok := k.containers.byID.Peek(c.id); !ok || known.lastSeen <= l.count && known.status != c.status {
 			changed = append(changed, c)
 		}
 	}
@@ -59,12 +59,12 @@ func (k *recorder) reconcile(ctx context.Context, l *listing) {
 	if read := time.Unix(0, k.lastRead).UTC(); read.After(at) {
 		at = read
 	}
-	for id, c := range k.containers.byID {
+	for id, c := range k.containers.byID.All() {
 		if there[id] || c.lastSeen > l.count {
 			continue
 		}
 		if c.status == "" || c.status == gone {
-			delete(k.containers.byID, id)
+			k.containers.byID.Delete(id)
 			continue
 		}
 		k.emit(runs.Event{At: at, Kind: runs.Watch, Action: runs.Found, ID: id, Name: c.name, Image: c.imageName, Config: c.config, Digest: c.digest, Privileged: c.privileged, Why: gone})

@@ -68,12 +68,12 @@ func (k *recorder) container(ctx context.Context, s *engineEvent) {
 		e.Program = s.program
 		k.trackExec(c, s)
 	case runs.ExecDie:
-		program, ok := k.execs[s.attrs.exec]
+		program, ok := k.execs.Get(s.attrs.exec)
 		if !ok || c.hasLabel(execAttribute) {
 			k.stats.passed.Add(1)
 			return
 		}
-		delete(k.execs, s.attrs.exec)
+		k.execs.Delete(s.attrs.exec)
 		e.Program = program
 		if n, ok := s.attrs.exitCode(); ok && !c.hasLabel(exitAttribute) {
 			e.Exit = &n
@@ -82,15 +82,13 @@ func (k *recorder) container(ctx context.Context, s *engineEvent) {
 	k.emit(e)
 }
 
-// trackExec remembers a program that runs beside a container's own, until it ends.
+// trackExec remembers the program of an exec until it ends. The Engine reports no end for the execs of a killed
+// container, so those stay until they are evicted.
 func (k *recorder) trackExec(c *container, s *engineEvent) {
 	if s.attrs.exec == 0 || c.hasLabel(execAttribute) {
 		return
 	}
-	if len(k.execs) >= maxExecs { // many have no end that is told: those in containers that are killed
-		clear(k.execs)
-	}
-	k.execs[s.attrs.exec] = s.program
+	k.execs.Set(s.attrs.exec, s.program)
 }
 
 // exitInfo is how a container ended: as an inspection says, else as the event says, where no label
@@ -129,7 +127,7 @@ func (k *recorder) describe(ctx context.Context, c *container, e *runs.Event) {
 }
 
 func (k *recorder) image(ctx context.Context, s *engineEvent) {
-	clear(k.imageInfos) // their names and digests may be others now
+	k.imageInfos.Clear() // their names and digests may be others now
 	e := runs.Event{At: s.time(), Kind: runs.Image, Action: imageActions[s.action], ID: s.id, Name: s.name}
 	switch e.Action {
 	case runs.Pull, runs.Push:

@@ -100,10 +100,7 @@ func (t *Tally) image(e runs.Event) *image {
 	}
 	if e.Image != "" {
 		i.name = e.Image
-		if len(t.byName) >= maxImages { // one image can have any number of names
-			clear(t.byName)
-		}
-		t.byName[e.Image] = i
+		t.byName.Set(e.Image, i)
 	}
 	digest := e.Digest
 	if digest == "" && i.digest == "" && t.Known != nil && e.Config != "" {
@@ -139,7 +136,11 @@ func (t *Tally) evictOldest() {
 		delete(t.images, key)
 	}
 	t.list = slices.DeleteFunc(t.list, func(i *image) bool { return t.images[i.id] != i })
-	maps.DeleteFunc(t.byName, func(_ string, i *image) bool { return t.images[i.id] != i })
+	for name, i := range t.byName.All() {
+		if t.images[i.id] != i {
+			t.byName.Delete(name)
+		}
+	}
 	for digest, of := range t.byRoot {
 		maps.DeleteFunc(of, func(i *image, _ bool) bool { return t.images[i.id] != i })
 		if len(of) == 0 {

@@ -21,7 +21,7 @@ func (t *Tally) find(e runs.Event) *image {
 			}
 		}
 	}
-	i := t.byName[e.Image]
+	i, _ := t.byName.Peek(e.Image)
 	if i != nil && (e.Config == "" && e.Digest == "" || i.hasOnlyName()) {
 		return i
 	}
@@ -46,13 +46,14 @@ func (t *Tally) rename(i *image, key string) {
 // alone. The caller holds t.mu, or nobody else knows t.
 func (t *Tally) mergeDuplicates() {
 	for _, i := range t.list {
-		if last := t.byName[i.name]; i.name != "" && (last == nil || last.hasOnlyName() || !i.hasOnlyName() && i.last > last.last) {
-			t.byName[i.name] = i
+		last, _ := t.byName.Peek(i.name)
+		if i.name != "" && (last == nil || last.hasOnlyName() || !i.hasOnlyName() && i.last > last.last) {
+			t.byName.Set(i.name, i)
 		}
 	}
 	kept := t.list[:0]
 	for _, i := range t.list {
-		same := t.byName[i.name]
+		same, _ := t.byName.Peek(i.name)
 		if !i.hasOnlyName() || same == nil || same == i {
 			kept = append(kept, i)
 			continue

@@ -17,6 +17,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -55,7 +56,8 @@ type Tally struct {
 	list    []*image            // the same, as they lie in memory: to go through them so takes a quarter of the time
 	running map[string]*running // by container
 	byRoot  map[string]map[*image]bool
-	byName  map[string]*image // of which containers were made last by a name
+	// byName holds the image that last ran under each name. One image can have any number of names.
+	byName *cache.LRU[string, *image]
 }
 
 // running is a container that runs.
@@ -80,7 +82,7 @@ func Open(j Journal, file string, now func() time.Time, log *slog.Logger) *Tally
 func (t *Tally) reset() {
 	t.number, t.next, t.today, t.last = 0, 0, dayOf(t.now()), 0
 	t.images, t.list, t.running = map[string]*image{}, nil, map[string]*running{}
-	t.byRoot, t.byName = map[string]map[*image]bool{}, map[string]*image{}
+	t.byRoot, t.byName = map[string]map[*image]bool{}, cache.New[string, *image](maxImages)
 }
 
 // Run follows the journal until ctx ends.

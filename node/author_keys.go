@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/domains"
+	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -40,9 +40,9 @@ const (
 // is kept from then on: keys change, and it does not. A crash in between loses
 // nothing: the inception is a function of network, keys and work. An author that is
 // made gets work of so many bits; 0 for none.
-func openAuthor(ctx context.Context, dir, network string, bits int, l *ledger.Ledger) (domains.Author, error) {
+func openAuthor(ctx context.Context, dir, network string, bits int, l *ledger.Ledger) (identity.Author, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return domains.Author{}, err
+		return identity.Author{}, err
 	}
 	f := authorFiles{dir}
 	id, err := f.id()
@@ -52,23 +52,23 @@ func openAuthor(ctx context.Context, dir, network string, bits int, l *ledger.Le
 		err = f.reinitLog(ctx, id, network, l)
 	}
 	if err != nil {
-		return domains.Author{}, err
+		return identity.Author{}, err
 	}
 	keys, err := l.Keys(id)
 	if err != nil {
-		return domains.Author{}, err
+		return identity.Author{}, err
 	}
 	key, err := f.Settle(keys)
 	if err != nil {
-		return domains.Author{}, fmt.Errorf("putting keys in their places: %w", err)
+		return identity.Author{}, fmt.Errorf("putting keys in their places: %w", err)
 	}
-	a := domains.Author{ID: id, Key: key, Files: f}
+	a := identity.Author{ID: id, Key: key, Files: f}
 	restored, err := f.isRestored()
 	if err != nil {
-		return domains.Author{}, fmt.Errorf("checking whether the author was restored: %w", err)
+		return identity.Author{}, fmt.Errorf("checking whether the author was restored: %w", err)
 	}
 	if restored {
-		a.Restored = domains.NewRestored(f.clearRestoredMark)
+		a.Restored = identity.NewRestored(f.clearRestoredMark)
 	}
 	_, err = os.Stat(f.path(restartedFile))
 	a.Again = err == nil
@@ -221,7 +221,7 @@ func (f authorFiles) readWork() (w ledger.Work, found bool, err error) {
 	return w, true, nil
 }
 
-// Next implements domains.AuthorFiles.
+// Next implements identity.AuthorFiles.
 func (f authorFiles) Next() (ledger.Key, error) {
 	key, found, err := loadKey(f.path(nextKeyFile))
 	if err == nil && !found {
@@ -230,10 +230,10 @@ func (f authorFiles) Next() (ledger.Key, error) {
 	return key, err
 }
 
-// Upcoming implements domains.AuthorFiles.
+// Upcoming implements identity.AuthorFiles.
 func (f authorFiles) Upcoming() (ledger.Key, error) { return loadOrCreateKey(f.path(upcomingKeyFile)) }
 
-// Settle implements domains.AuthorFiles. A signing key that is lost, or that
+// Settle implements identity.AuthorFiles. A signing key that is lost, or that
 // the log knows nothing of, is no error: fetching needs none, and the next key
 // can replace it.
 func (f authorFiles) Settle(keys ledger.KeyState) (ledger.Key, error) {

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/domains"
+	"github.com/dockchains/dockchain/node/internal/identity"
 )
 
 // authorHome is a directory of an author over a log that outlives openings.
@@ -22,7 +22,7 @@ func newAuthorHome(t *testing.T) authorHome {
 	return authorHome{filepath.Join(t.TempDir(), "author"), ledger.New(ledger.NewMem(), "test")}
 }
 
-func (h authorHome) open(t *testing.T) domains.Author {
+func (h authorHome) open(t *testing.T) identity.Author {
 	t.Helper()
 	a, err := openAuthor(t.Context(), h.dir, "test", testBits, h.log)
 	if err != nil {
@@ -32,7 +32,7 @@ func (h authorHome) open(t *testing.T) domains.Author {
 }
 
 // signs demands that the author's key speaks for it.
-func (h authorHome) signs(t *testing.T, a domains.Author) {
+func (h authorHome) signs(t *testing.T, a identity.Author) {
 	t.Helper()
 	_, err := h.log.Append(t.Context(), a.ID, []ledger.Key{a.Key}, &ledger.Revoke{Repo: "a", Tag: "1"})
 	if err != nil {
@@ -42,7 +42,7 @@ func (h authorHome) signs(t *testing.T, a domains.Author) {
 
 // rotate takes some of the steps of a rotation, and gives the key that signs
 // after it.
-func (h authorHome) rotate(t *testing.T, a domains.Author, steps int) ledger.Key {
+func (h authorHome) rotate(t *testing.T, a identity.Author, steps int) ledger.Key {
 	t.Helper()
 	f := authorFiles{h.dir}
 	next, err := f.Next()
@@ -242,7 +242,7 @@ const testBits = 8
 func TestWorkIsDoneOnce(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	open := func(l *ledger.Ledger, bits int) domains.Author {
+	open := func(l *ledger.Ledger, bits int) identity.Author {
 		t.Helper()
 		a, err := openAuthor(t.Context(), dir, "test", bits, l)
 		if err != nil {

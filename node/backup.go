@@ -34,5 +34,5 @@ func (n *Node) shareLog(ctx context.Context, files authorFiles) error {
 			return err
 		}
 	}
-	return n.exchange.Rooms().Signer.ExposeLog(ctx)
+	return n.services.Signer.ExposeLog(ctx)
 }

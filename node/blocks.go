@@ -13,12 +13,12 @@ import (
 
 // BlockOf finds the block of an author's repository, or of an image.
 func (x pullsByDomain) BlockOf(name string, d digest.Digest) *authorlog.Block {
-	return cmp.Or(x.Rooms().Validator.Blocks.Of(d.String()), x.blockOfName(name))
+	return cmp.Or(x.services.Validator.Blocks.Of(d.String()), x.blockOfName(name))
 }
 
 // BlockOfPart finds the block of an image that has a file.
 func (x pullsByDomain) BlockOfPart(d digest.Digest) *authorlog.Block {
-	if b := x.Rooms().Validator.Blocks.OfBlob(d); b != nil && b.Kind == authorlog.BlockedImage {
+	if b := x.services.Validator.Blocks.OfBlob(d); b != nil && b.Kind == authorlog.BlockedImage {
 		return b
 	}
 	return nil
@@ -26,15 +26,15 @@ func (x pullsByDomain) BlockOfPart(d digest.Digest) *authorlog.Block {
 
 // blockOfName finds the block of AUTHOR/REPO, which a tag or digest may follow.
 func (x pullsByDomain) blockOfName(name string) *authorlog.Block {
-	rooms := x.Rooms()
-	if rooms.Validator.Blocks.IsEmpty() || !strings.Contains(name, "/") {
+	svc := x.services
+	if svc.Validator.Blocks.IsEmpty() || !strings.Contains(name, "/") {
 		return nil
 	}
-	t, err := rooms.Catalog.ParseTarget(name)
+	t, err := svc.Catalog.ParseTarget(name)
 	if err != nil {
 		return nil
 	}
-	return cmp.Or(rooms.Validator.Blocks.OfRepository(t.Author, t.Ref.Repo), rooms.Validator.Blocks.Of(t.Ref.Digest.String()))
+	return cmp.Or(svc.Validator.Blocks.OfRepository(t.Author, t.Ref.Repo), svc.Validator.Blocks.Of(t.Ref.Digest.String()))
 }
 
 // OpenContent gives nothing by a blocked name, also where another image has the same file.

@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/retention"
+	"github.com/dockchains/dockchain/node/internal/services"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/typed"
 )
@@ -23,18 +24,10 @@ import (
 // NamesConfig says whether the names that authors claim are checked. Its fields say their defaults.
 type NamesConfig = claims.Config
 
-func (n *Node) openClaims() (err error) {
-	around := claims.Deps{LocalLinks: n.cfg.LocalLinks, UserAgent: "dockchain/" + n.cfg.Version, IsRegistry: n.upstream.IsNamed}
-	if n.names, err = claims.Open(n.exchange.Rooms().Room, n.cfg.Names, around, n.log); err == nil {
-		n.onClose(n.names.Close)
-	}
-	return err
-}
-
 // pullsByDomain is the exchange as the registry has it.
 type pullsByDomain struct {
 	*exchange.Exchange
-	names *claims.Names
+	services *services.Services
 }
 
 // Pull asks a domain without a registry whom it names.
@@ -42,7 +35,7 @@ func (x pullsByDomain) Pull(ctx context.Context, req transfers.PullRequest) (got
 	if b := x.blockOfName(req.Target); b != nil {
 		return got, b.Refusal(req.Target)
 	}
-	err = x.names.WithDomainLookup(ctx, req.Target, func() error {
+	err = x.services.Names.WithDomainLookup(ctx, req.Target, func() error {
 		got, err = x.Exchange.Pull(ctx, req)
 		return err
 	})
@@ -51,7 +44,7 @@ func (x pullsByDomain) Pull(ctx context.Context, req transfers.PullRequest) (got
 
 // Fetch does the same.
 func (b backend) Fetch(ctx context.Context, req images.FetchRequest, report func(transfers.Progress)) (got images.Fetched, err error) {
-	err = b.node.names.WithDomainLookup(ctx, req.Target, func() error {
+	err = b.node.services.Names.WithDomainLookup(ctx, req.Target, func() error {
 		got, err = b.Exchange.Fetch(ctx, req, report)
 		return err
 	})
@@ -60,7 +53,7 @@ func (b backend) Fetch(ctx context.Context, req images.FetchRequest, report func
 
 // Pin does the same.
 func (b backend) Pin(ctx context.Context, req retention.PinRequest, report func(transfers.Progress)) (got retention.Pin, err error) {
-	err = b.node.names.WithDomainLookup(ctx, req.Target, func() error {
+	err = b.node.services.Names.WithDomainLookup(ctx, req.Target, func() error {
 		got, err = b.Exchange.Pin(ctx, req, report)
 		return err
 	})
@@ -78,7 +71,7 @@ func (b backend) SetAlias(ctx context.Context, a authorlog.Alias) error {
 		}
 	}
 	if strings.Contains(a.Author, ".") {
-		author, err := b.node.names.Lookup(ctx, a.Author)
+		author, err := b.node.services.Names.Lookup(ctx, a.Author)
 		if err != nil && !errors.Is(err, errdefs.ErrChangedHands) { // else this is the user's decision
 			return err
 		}
@@ -88,8 +81,8 @@ func (b backend) SetAlias(ctx context.Context, a authorlog.Alias) error {
 		return err
 	}
 	author := ledger.AuthorID(strings.ToLower(typed.Word(a.Author)))
-	b.node.names.SetOwner(claimed, author)
-	b.node.names.CheckSoon(author)
+	b.node.services.Names.SetOwner(claimed, author)
+	b.node.services.Names.CheckSoon(author)
 	return nil
 }
 
@@ -97,7 +90,7 @@ func (n *Node) setAlias(ctx context.Context, a authorlog.Alias) error {
 	if name := typed.Word(a.Name); n.secondaries.find(name) != nil || name != "" && name == n.prefix() {
 		return fmt.Errorf("%w: %s is one of this node's networks; choose another name", errdefs.ErrBadRequest, name)
 	}
-	if !n.names.HasNoRegistry(a.Name) {
+	if !n.services.Names.HasNoRegistry(a.Name) {
 		if err := n.registry.MayName(ctx, a); err != nil {
 			return err
 		}
@@ -109,7 +102,7 @@ func (n *Node) setAlias(ctx context.Context, a authorlog.Alias) error {
 // RemoveAlias also forgets whom a name meant that no longer counts.
 func (b backend) RemoveAlias(ctx context.Context, name string) error {
 	err := b.Exchange.RemoveAlias(ctx, name)
-	if errors.Is(err, errdefs.ErrNoAlias) && b.node.names.Forget(name) {
+	if errors.Is(err, errdefs.ErrNoAlias) && b.node.services.Names.Forget(name) {
 		return nil
 	}
 	return err

@@ -6,7 +6,6 @@ import (
 	"os"
 	"time"
 
-	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/node/internal/clock"
 )
 
@@ -40,16 +39,6 @@ func lastWritten(dir string) (last time.Time) {
 		}
 	}
 	return last
-}
-
-// attachClock has the exchange know how far the clock can be relied on, before anybody asks it anything.
-func (n *Node) attachClock(join func(*exchange.Exchange) (exchange.Outside, error)) func(*exchange.Exchange) (exchange.Outside, error) {
-	return func(x *exchange.Exchange) (exchange.Outside, error) {
-		if n.clock != nil {
-			x.Rooms().Doubts = n.clock
-		}
-		return join(x)
-	}
 }
 
 // medianPeerTime is what the clocks of connected peers say, in the middle.

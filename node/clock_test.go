@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// A node that starts with another clock than it ended with has doubts, and so have its rooms.
+// A node that starts with another clock than it ended with has doubts, and so have its svc.
 func TestClockAtTheNextStart(t *testing.T) {
 	t.Parallel()
 	cfg := Config{Home: t.TempDir(), Network: "test"}
@@ -42,7 +42,7 @@ func TestClockAtTheNextStart(t *testing.T) {
 	}
 	n := open()
 	defer n.Close()
-	if d := n.exchange.Rooms().Doubt(); d < 700*24*time.Hour || time.Since(n.safeNow()) < 700*24*time.Hour {
+	if d := n.services.Deps.Clock.Skew(); d < 700*24*time.Hour || time.Since(n.safeNow()) < 700*24*time.Hour {
 		t.Errorf("%v are in doubt", d)
 	}
 }

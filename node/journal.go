@@ -7,13 +7,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/domains"
 	"github.com/dockchains/dockchain/node/journal"
 )
 
@@ -22,47 +18,33 @@ type JournalConfig = journal.Limits
 
 // openJournal opens the journal of what happens on this machine, which has no files until
 // something does.
-func (n *Node) openJournal(me domains.Author) (err error) {
-	key := journalKey{n.ledger, me.ID, authorFiles{n.cfg.authorDir()}}
+func (n *Node) openJournal() (err error) {
+	key := journalKey{n.ledger, n.me.ID, authorFiles{n.cfg.authorDir()}}
 	n.journalKey = key
 	restored, err := key.files.restoredAt()
 	if err != nil {
 		return fmt.Errorf("checking whether the author was restored: %w", err)
 	}
 	n.journal, err = journal.Open(journal.Config{
-		Dir: filepath.Join(n.cfg.Home, "journal"), Origin: ledger.Origin(n.cfg.Network, me.ID), Limits: n.cfg.Journal,
+		Dir: filepath.Join(n.cfg.Home, "journal"), Origin: ledger.Origin(n.cfg.Network, n.me.ID), Limits: n.cfg.Journal,
 		MaySign: key.maySign, Signer: key.current, Notes: n.store.Storage(), Restored: restored, Now: n.cfg.Now, Certain: n.safeNow, Log: n.log.With("component", "journal"),
 	})
 	if err != nil {
 		return err
 	}
 	n.onClose(n.journal.Close)
+	n.openWatcher()
+	n.openTally()
 	return nil
 }
 
-// runJournal fills the journal, and has all those at work who read it.
-func (n *Node) runJournal(ctx context.Context) error {
-	g, ctx := errgroup.WithContext(ctx)
-	if n.watcher != nil {
-		g.Go(func() error { n.watcher.Run(ctx); return nil })
-	}
-	g.Go(func() error { n.maintainJournal(ctx); return nil })
-	g.Go(func() error { n.tally.Run(ctx); return nil })
-	g.Go(func() error { return n.forwarding.Run(ctx) })
-	g.Go(func() error { n.news.Run(ctx); return nil })
-	g.Go(func() error { return n.copyJournals(ctx) })
-	return g.Wait()
-}
-
-// maintainJournal has witnesses cosign it, and removes what is old.
-func (n *Node) maintainJournal(ctx context.Context) {
-	var wg sync.WaitGroup
-	defer wg.Wait()
-	wg.Go(func() { n.exchange.KeepJournal(ctx, n.journal) })
-	for daily := time.NewTicker(24 * time.Hour); ; {
+// pruneJournal removes expired entries once a day, until ctx ends.
+func (n *Node) pruneJournal(ctx context.Context) {
+	daily := time.NewTicker(24 * time.Hour)
+	defer daily.Stop()
+	for {
 		select {
 		case <-ctx.Done():
-			daily.Stop()
 			return
 		case <-daily.C:
 			if err := n.journal.Tidy(); err != nil {

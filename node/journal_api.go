@@ -74,8 +74,8 @@ func (d journalAPI) VerifyJournal(ctx context.Context) (c api.JournalCheck, err 
 	if c.Entries, c.Faults, err = j.Verify(ctx); err != nil {
 		return c, err
 	}
-	rooms := d.n.exchange.Rooms()
-	dates, err := j.Dates(ctx, rooms.Dates.Checker(), rooms.Now())
+	svc := d.n.services
+	dates, err := j.Dates(ctx, svc.Dates.Checker(), d.n.now())
 	if err != nil && len(c.Faults) == 0 { // else they say why entries cannot be read
 		return c, err
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -27,7 +26,7 @@ func (n *Node) openJournalCopies() (journalcopies.Config, error) {
 	n.onClose(keeper.Close)
 	return journalcopies.Config{
 		Keeper: keeper, Of: n.cfg.JournalCopiesOf, To: n.cfg.JournalCopy, IsOld: func(err error) bool { return errors.Is(err, p2p.ErrUnknownOp) },
-		Sealer: func() journalcopies.Sealer { return n.sealer }, Seals: len(n.cfg.JournalTrustees) > 0,
+		Sealer: func() journalcopies.Sealer { return n.services.Sealer }, Seals: len(n.cfg.JournalTrustees) > 0,
 	}, nil
 }
 
@@ -39,14 +38,6 @@ func (c Config) validateJournalCopies() error {
 		}
 	}
 	return errors.Join(errs...)
-}
-
-// copyJournals brings this machine's journal to others, and listens for those who bring theirs.
-func (n *Node) copyJournals(ctx context.Context) error {
-	var wg sync.WaitGroup
-	defer wg.Wait()
-	wg.Go(func() { n.exchange.JournalCopying.Keeper.Run(ctx) })
-	return n.exchange.CopyJournal(ctx, n.journal, n.cfg.JournalCopy)
 }
 
 // AllJournals implements api.AllJournals.

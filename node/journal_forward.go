@@ -7,7 +7,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/domains"
 	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/journal/forward"
 )
@@ -16,14 +15,17 @@ import (
 type JournalEndpoint = forward.Endpoint
 
 // openForwarding finds how far the endpoints of the journal are.
-func (n *Node) openForwarding(me domains.Author) (err error) {
+func (n *Node) openForwarding() (err error) {
+	if !n.online {
+		return nil
+	}
 	host, err := os.Hostname()
 	if err != nil {
 		n.log.Debug("this machine has no name", "err", err)
 	}
-	key := journalKey{ledger: n.ledger, author: me.ID, files: authorFiles{n.cfg.authorDir()}}
+	key := journalKey{ledger: n.ledger, author: n.me.ID, files: authorFiles{n.cfg.authorDir()}}
 	n.forwarding, err = forward.New(forward.Config{
-		Journal: n.journal, Endpoints: n.cfg.JournalEndpoints, Source: ledger.Origin(n.cfg.Network, me.ID), Host: host, Version: n.cfg.Version,
+		Journal: n.journal, Endpoints: n.cfg.JournalEndpoints, Source: ledger.Origin(n.cfg.Network, n.me.ID), Host: host, Version: n.cfg.Version,
 		Signer: key.current, Places: n.store.Storage(), Now: n.cfg.Now, Log: n.log,
 	})
 	return err

@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/claims"
 	"github.com/dockchains/dockchain/node/internal/lazypull"
 	"github.com/dockchains/dockchain/node/internal/retention"
@@ -23,12 +24,13 @@ type allFetches struct {
 	*backgroundFetches
 	starter *lazypull.Starter
 	names   *claims.Names
+	catalog *authorlog.Catalog
 }
 
 // AskFetch implements api.Fetches.
 func (all allFetches) AskFetch(ctx context.Context, req retention.Request) (retention.Record, error) {
 	_ = all.names.WithDomainLookup(ctx, req.Target, func() error { // the record says what is wrong with it
-		_, err := all.names.Catalog.ParseTarget(req.Target)
+		_, err := all.catalog.ParseTarget(req.Target)
 		return err
 	})
 	return all.backgroundFetches.AskFetch(ctx, req)

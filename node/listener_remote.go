@@ -10,10 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/sync/errgroup"
-
-	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/services"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/reach"
 )
@@ -163,23 +161,22 @@ func servedAddr(addr string, hasTLS bool) (where string, keeps bool) {
 	return ":" + port, true
 }
 
-// serveRemote answers machines without a node.
-func (n *Node) serveRemote(ctx context.Context, g *errgroup.Group) {
+// remoteTasks returns the servers for machines without a node.
+func (n *Node) remoteTasks() (tasks []services.Task) {
 	if len(n.remoteListeners) == 0 {
-		return
+		return nil
 	}
 	all, err := n.cfg.servedRanges()
 	if err != nil {
-		g.Go(func() error { return err }) // Validate saw it before
-		return
+		return []services.Task{func(context.Context) error { return err }} // Validate has checked the ranges
 	}
-	door := &rangeFilter{ranges: all, containers: containerNetworks, log: n.log}
-	others := remoteClients{all, n.upstream, n.exchange.Rooms().Puller.AdmitGuest}
+	filter := &rangeFilter{ranges: all, containers: containerNetworks, log: n.log}
+	others := remoteClients{all, n.upstream, n.services.Puller.AdmitGuest}
 	n.log.Info("serving public images to other machines", "ranges", strings.Join(n.cfg.Serve, ","), "registry", n.cfg.Registry, "mirror", n.cfg.Mirror)
 	for _, s := range n.remoteListeners {
-		g.Go(func() error { return s.run(ctx) })
-		g.Go(func() error { return api.Serve(ctx, s.remote, door.guard(n.registry.Served(s.host, others))) })
+		tasks = append(tasks, s.run, serveHTTP(s.remote, filter.guard(n.registry.Served(s.host, others))))
 	}
+	return tasks
 }
 
 // remoteClients are the clients on machines without a node: nobody's login is for them, and no registry that

@@ -25,7 +25,7 @@ func (l loadsAPI) NextLoad(ctx context.Context, by api.Loader) (api.LoadJob, err
 }
 
 func (n *Node) loads() api.Loads {
-	return loadsAPI{n.exchange.Rooms().Loads, &cmp.Or(n.primary, n).registryGuard}
+	return loadsAPI{n.services.Loads, &cmp.Or(n.primary, n).registryGuard}
 }
 
 // runLoader has Docker pull followed images, until ctx ends.

@@ -231,7 +231,7 @@ const rejoinTimeout = 5 * time.Second
 
 // rejoin has a node go on with another invitation to its network, or come back after it left.
 func (n *Node) rejoin(ctx context.Context, i members.Invitation) error {
-	if was := n.members.Invitation(); n.exchange.Rooms().Reader.Me.ID == was.Founder && !was.IsSameKey(i) && n.networkStatus().State != members.StateLeft {
+	if was := n.members.Invitation(); n.me.ID == was.Founder && !was.IsSameKey(i) && n.networkStatus().State != members.StateLeft {
 		return fmt.Errorf("%w: this node founded %s; the invitation is for the node of %s", errdefs.ErrBadRequest, n.prefix(), i.Member)
 	}
 	if err := writePrivate(n.cfg.Home, i, n.prefix()); err != nil {
@@ -289,7 +289,7 @@ func (n *Node) removeImages(ctx context.Context) error {
 	var digests []string
 	err := n.eachImage(ctx, func(img api.ImageHere) { digests = append(digests, img.Digest) })
 	for _, d := range digests {
-		if _, failed := n.exchange.Rooms().Collector.Remove(ctx, api.RemoveRequest{Image: d, Yes: true}); !errdefs.IsNotFound(failed) {
+		if _, failed := n.services.Collector.Remove(ctx, api.RemoveRequest{Image: d, Yes: true}); !errdefs.IsNotFound(failed) {
 			err = errors.Join(err, failed)
 		}
 	}

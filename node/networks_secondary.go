@@ -84,7 +84,10 @@ func (n *Node) openSecondaries() error {
 			}
 		}
 	}
-	return err
+	if err != nil {
+		return fmt.Errorf("reading the further networks: %w", err)
+	}
+	return nil
 }
 
 func (f *secondaries) names() []string {

@@ -2,38 +2,16 @@ package node
 
 import (
 	"context"
-	"os"
 
 	"github.com/opencontainers/go-digest"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/engine"
-	"github.com/dockchains/dockchain/node/internal/domains"
 	"github.com/dockchains/dockchain/node/internal/news"
-	"github.com/dockchains/dockchain/node/journal/forward"
 )
 
 // NewsConfig says what there is news of, and who is told. Its fields say their defaults.
 type NewsConfig = news.Config
-
-// openNews opens what tells of the images on this machine.
-func (n *Node) openNews(me domains.Author) (err error) {
-	host, err := os.Hostname()
-	if err != nil {
-		n.log.Debug("this machine has no name", "err", err)
-	}
-	n.news, err = news.New(n.exchange.Rooms(), n.cfg.News, news.Sources{
-		Containers: n.tally.Running, Grown: n.journal.Grown, Docker: (&dockerImages{find: n.cfg.FindDocker}).list,
-		Sending: forward.Config{
-			Source: ledger.Origin(n.cfg.Network, me.ID), Host: host, Version: n.cfg.Version, Signer: n.journalKey.current, Now: n.cfg.Now, Log: n.log,
-		},
-	}, n.log)
-	if err == nil && n.host != nil {
-		n.host.Handle(news.Op, news.MaxResponse, n.news.HandleTag)
-	}
-	return err
-}
 
 // dockerImages lists the images of the local Docker. It is asked once for each whether it came from a
 // registry.

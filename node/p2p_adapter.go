@@ -6,16 +6,16 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"slices"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
-	"github.com/dockchains/dockchain/node/internal/domains"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/lazypull"
+	"github.com/dockchains/dockchain/node/internal/news"
+	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/p2p"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -43,11 +43,11 @@ func (n networkAdapter) Connected() []peer.ID {
 	return out
 }
 
-func (n networkAdapter) PeerInfos() []domains.PeerInfo {
-	peers := n.Host.Peers()
-	out := make([]domains.PeerInfo, len(peers))
-	for i, p := range peers {
-		out[i] = domains.PeerInfo{ID: p.ID, Status: domains.PeerStatus{
+func (n networkAdapter) PeerInfos() []peers.PeerInfo {
+	connected := n.Host.Peers()
+	out := make([]peers.PeerInfo, len(connected))
+	for i, p := range connected {
+		out[i] = peers.PeerInfo{ID: p.ID, Status: peers.PeerStatus{
 			ID: p.ID.String(), Addrs: p.Addrs, Connected: true,
 			Direction: p.Direction, Road: string(p.Road), Near: p.Near, Punched: p.Punched,
 			LatencyMS: float64(p.Latency.Microseconds()) / 1000, Agent: p.Agent,
@@ -80,24 +80,22 @@ func (a neighbourAdapter) OpenStream(ctx context.Context, p peer.ID) (net.Conn, 
 }
 
 // routeSideStream hands a stream that is about no torrent to whom its first byte says.
-func (n *Node) routeSideStream(x *exchange.Exchange) func(from string, c net.Conn) {
-	return func(from string, c net.Conn) {
-		p, err := peer.Decode(from)
-		first := make([]byte, 1)
-		if err == nil {
-			err = c.SetReadDeadline(time.Now().Add(firstByteTimeout))
-		}
-		if err == nil {
-			_, err = io.ReadFull(c, first)
-		}
-		switch {
-		case err != nil:
-			_ = c.Close()
-		case first[0] == lazypull.StreamMagic:
-			n.lazyPull.ServeStream(p, c)
-		default:
-			x.GiveNeighbour(context.Background(), p, &prefixedConn{c, first})
-		}
+func (n *Node) routeSideStream(from string, c net.Conn) {
+	p, err := peer.Decode(from)
+	first := make([]byte, 1)
+	if err == nil {
+		err = c.SetReadDeadline(time.Now().Add(firstByteTimeout))
+	}
+	if err == nil {
+		_, err = io.ReadFull(c, first)
+	}
+	switch {
+	case err != nil:
+		_ = c.Close()
+	case first[0] == lazypull.StreamMagic:
+		n.services.Starter.ServeStream(p, c)
+	default:
+		n.exchange.GiveNeighbour(context.Background(), p, &prefixedConn{c, first})
 	}
 }
 
@@ -122,16 +120,16 @@ func (u *prefixedConn) Read(b []byte) (int, error) {
 // copiesAdapter are the nodes with this node's key as the exchange sees them.
 type copiesAdapter struct{ host *p2p.Host }
 
-func (c copiesAdapter) Copies() []domains.Copy { return copiesOf(c.host.Copies()) }
+func (c copiesAdapter) Copies() []identity.Copy { return copiesOf(c.host.Copies()) }
 
-func (c copiesAdapter) SeekCopies(ctx context.Context) []domains.Copy {
+func (c copiesAdapter) SeekCopies(ctx context.Context) []identity.Copy {
 	return copiesOf(c.host.SeekCopies(ctx))
 }
 
-func copiesOf(seen []p2p.Copy) []domains.Copy {
-	out := make([]domains.Copy, len(seen))
+func copiesOf(seen []p2p.Copy) []identity.Copy {
+	out := make([]identity.Copy, len(seen))
 	for i, c := range seen {
-		out[i] = domains.Copy{Addr: c.Addr, Signs: c.Speaks, Decided: c.Above, Seen: c.Seen}
+		out[i] = identity.Copy{Addr: c.Addr, Signs: c.Speaks, Decided: c.Above, Seen: c.Seen}
 		if !c.Near {
 			out[i].SeenBy = c.By.String()
 		}
@@ -143,13 +141,15 @@ func copiesOf(seen []p2p.Copy) []domains.Copy {
 // exchange, raw streams to the swarm.
 func (n *Node) registerHandlers() {
 	x := n.exchange
+	n.records.open(n.services.Forks)
+	n.host.Handle(news.Op, news.MaxResponse, n.services.News.HandleTag)
 	n.host.SetGossip(gossipValidator(x.Judge), x.Receive)
 	n.host.SetEvidence(gossipValidator(x.JudgeEvidence), nil)
 	n.host.SetScore(x.PeerScore)
 	n.host.OnConnect(x.Connected)
 	n.host.OnDisconnect(x.Disconnected)
 	n.host.SetClaim(func() p2p.Claim { return p2p.Claim(x.Voice()) })
-	for _, op := range slices.Concat(x.Operations(), x.Rooms().Operations(), n.sealer.Operations(), n.talk.Operations()) {
+	for _, op := range n.services.Operations() {
 		n.host.Handle(op.Name, op.MaxAnswer, func(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 			if err := n.checkNotPaused(op.Name); err != nil {
 				return nil, err

@@ -132,36 +132,22 @@ func (n *Node) markPrivate() error {
 }
 
 // openMembers reads the list of members, before any peer can come.
-func (n *Node) openMembers(me ledger.AuthorID) (err error) {
+func (n *Node) openMembers() (err error) {
 	p := n.private
 	if p == nil {
 		return nil
 	}
 	if p.Founder == placeholderFounder() {
-		p.Founder = me
+		p.Founder = n.me.ID
 		if err := writePrivate(n.cfg.Home, p.Invitation, p.localName); err != nil {
 			return err
 		}
 	}
-	cfg := members.Config{Invitation: p.Invitation, Me: me, Called: p.localName, Left: p.left, Store: n.store, Ledger: n.ledger, Now: n.safeNow}
+	cfg := members.Config{Invitation: p.Invitation, Me: n.me.ID, Called: p.localName, Left: p.left, Store: n.store, Ledger: n.ledger, Now: n.safeNow}
 	if n.members, err = members.Open(cfg, n.log); err != nil {
 		return fmt.Errorf("reading the list of members: %w", err)
 	}
 	return nil
-}
-
-// useMembers has the logs heed that list.
-func (n *Node) useMembers() error {
-	if n.members == nil {
-		return nil
-	}
-	var host members.Host
-	addresses := func() []string { return readHints(n.cfg.linksFile()).Nodes }
-	if n.host != nil {
-		host, addresses = n.host, func() []string { return n.host.Hints(members.MaxAddresses) }
-		n.warnOfWitnesses()
-	}
-	return n.members.Attach(n.exchange.Rooms().Reader.Room, host, addresses)
 }
 
 func (n *Node) warnOfWitnesses() {

@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/sealing"
 )
 
@@ -26,16 +24,7 @@ func (c Config) validateTrustees() error {
 	return nil
 }
 
-func (n *Node) openSealing() (err error) {
-	rooms := n.exchange.Rooms()
-	n.sealer, err = sealing.New(rooms.Validator.Room, sealing.Config{
-		Home: n.cfg.Home, KeyFile: filepath.Join(n.cfg.authorDir(), "reader.key"), Journal: n.cfg.journalTrustees(),
-		Sources: authorlog.SourcesOf(rooms.Puller, n.exchange.Pushed),
-	}, n.log)
-	return err
-}
-
 // ProveStretch implements api.Stretches.
 func (d journalAPI) ProveStretch(ctx context.Context, req api.StretchRequest) (api.Stretch, error) {
-	return d.n.exchange.JournalCopier().Prove(ctx, d.n.journal, req)
+	return d.n.services.Copier.Prove(ctx, d.n.journal, req)
 }

@@ -35,21 +35,21 @@ func (b backend) Status(ctx context.Context) (views.Status, error) {
 	s, err := b.Exchange.Status(ctx)
 	s.Version, s.Network, s.Home, s.Addresses = b.node.cfg.Version, b.node.cfg.Network, b.node.cfg.Home, b.node.Addresses()
 	if err == nil {
-		s.Revoked, err = b.Rooms().Collector.Revoked(ctx)
+		s.Revoked, err = b.node.services.Collector.Revoked(ctx)
 	}
 	if s.FurtherNetworks = b.node.secondaries.names(); b.node.members != nil {
 		private := b.node.networkStatus()
 		s.Private = &private
 	}
-	s.Timestamps, s.MissingKeys = b.node.stamper.Status(), b.node.sealer.Problems()
+	s.Timestamps, s.MissingKeys = b.node.services.Stamper.Status(), b.node.services.Sealer.Problems()
 	s.RateLimits = b.node.rateLimits()
 	if err == nil {
-		s.News, err = b.node.news.Counts(ctx)
+		s.News, err = b.node.services.News.Counts(ctx)
 	}
 	if err == nil {
-		s.Talk, err = b.node.talk.Unread()
+		s.Talk, err = b.node.services.Talk.Unread()
 	}
-	s.ChangedNames, s.Guests = b.node.names.Changed(), b.node.guests.Status()
+	s.ChangedNames, s.Guests = b.node.services.Names.Changed(), b.node.services.Guests.Status()
 	s.JournalEndpoints = b.node.journalEndpoints()
 	s.JournalCopiedTo, s.JournalCopies = b.JournalsCopied(b.node.journal.Size())
 	if s.Storage != nil {
@@ -67,7 +67,7 @@ func (b backend) Status(ctx context.Context) (views.Status, error) {
 func (b backend) Show(ctx context.Context, target string) (authorlog.Shown, error) {
 	s, err := b.Exchange.Show(ctx, target)
 	if err == nil {
-		b.node.comparer.Describe(ctx, &s)
+		b.node.services.Comparer.Describe(ctx, &s)
 		b.countTalk(&s.Found)
 	}
 	return s, err
@@ -84,7 +84,7 @@ func (b backend) Publish(ctx context.Context, req images.PublishRequest, report 
 		b.node.log.Warn("a released image stays deleted in the registry", "ref", got.Ref, "err", err)
 	}
 	if repo, tag, ok := strings.Cut(name, ":"); ok && got.Proposal == "" {
-		got.Guests = b.node.guests.Links(repo, tag)
+		got.Guests = b.node.services.Guests.Links(repo, tag)
 	}
 	return got, nil
 }
@@ -160,7 +160,7 @@ func (n *Node) metrics() http.Handler {
 			return f(s)
 		}
 	}
-	reg.MustRegister(guestMetrics{n.guests}, timestampMetrics{n.stamper})
+	reg.MustRegister(guestMetrics{n.services.Guests}, timestampMetrics{n.services.Stamper})
 	gauge("images", "Images held and seeded.", status(func(s views.Status) float64 { return float64(s.Images) }))
 	gauge("blob_bytes", "Bytes in the blob store.", status(func(s views.Status) float64 { return float64(s.Bytes) }))
 	gauge("ledger_authors", "Authors whose logs are known.", status(func(s views.Status) float64 { return float64(s.Authors) }))
@@ -180,9 +180,9 @@ func (n *Node) metrics() http.Handler {
 		reg.MustRegister(watchMetrics{n.watcher.Stats})
 	}
 	reg.MustRegister(storageMetrics{n.exchange.StorageFigures})
-	rooms := n.exchange.Rooms()
-	reg.MustRegister(pullMetrics{n.cfg.Version, rooms.Transfers.PullList.Outcomes, n.rateLimits, rooms.Tags.Unreachable})
-	reg.MustRegister(newsMetrics{n.news}, mountMetrics{n.lazyPull}, claimMetrics{n.names})
+	svc := n.services
+	reg.MustRegister(pullMetrics{n.cfg.Version, svc.Transfers.PullList.Outcomes, n.rateLimits, svc.Tags.Unreachable})
+	reg.MustRegister(newsMetrics{n.services.News}, mountMetrics{n.services.Starter}, claimMetrics{n.services.Names})
 	reg.MustRegister(savingsMetrics{n.exchange.SavingsSince})
 	n.registerForwardMetrics(reg)
 	if n.host == nil {

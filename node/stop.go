@@ -1,9 +1,6 @@
 package node
 
-import (
-	"context"
-	"errors"
-)
+import "context"
 
 // stopSignal ends when somebody stops the node by its API.
 type stopSignal struct {
@@ -22,17 +19,4 @@ func (s stopSignal) stopper(online bool) func() {
 		return nil
 	}
 	return s.trigger
-}
-
-// Run serves until ctx ends, an essential part fails or somebody stops the node by its API,
-// which is no error.
-func (n *Node) Run(ctx context.Context) error {
-	serving, end := context.WithCancel(ctx)
-	defer end()
-	defer context.AfterFunc(n.stopSignal, end)()
-	err := n.serve(serving)
-	if n.stopSignal.Err() != nil && ctx.Err() == nil && errors.Is(err, context.Canceled) {
-		return nil
-	}
-	return err
 }

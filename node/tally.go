@@ -6,15 +6,9 @@ import (
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/journal/tally"
 )
-
-// openTally opens what the journal says of images.
-func (n *Node) openTally() {
-	n.tally = tally.Open(n.journal, filepath.Join(n.cfg.Home, "tally"), n.safeNow, n.log.With("component", "journal"))
-	n.tally.Known = n.exchange.LoadedAs
-	n.exchange.CountRuns(n.tally)
-}
 
 // topImages tells how images did here, and by which releases others know them.
 type topImages struct {
@@ -29,4 +23,13 @@ func (t topImages) Top(_ context.Context, req api.TopRequest) (api.TopImages, er
 		images[i].Release = t.exchange.ReleasedAs(images[i].Digest)
 	}
 	return api.TopImages{Images: images, Total: total}, nil
+}
+
+// openTally opens the per-image statistics of the journal.
+func (n *Node) openTally() {
+	manifestOf := func(name, config string) string {
+		return images.LoadedManifest(n.store.Storage(), n.index, name, config)
+	}
+	file := filepath.Join(n.cfg.Home, "tally")
+	n.tally = tally.OpenKnown(n.journal, file, manifestOf, n.safeNow, n.log.With("component", "journal"))
 }

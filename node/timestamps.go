@@ -25,7 +25,7 @@ func (b backend) ProveSignatures(ctx context.Context, target string) (authorlog.
 func (b backend) withDates(ctx context.Context, target string, prove func(context.Context, string) (authorlog.LedgerProof, error)) (authorlog.LedgerProof, error) {
 	p, err := prove(ctx, target)
 	if err == nil {
-		b.Rooms().Dates.AddTo(ctx, &p)
+		b.node.services.Dates.AddTo(ctx, &p)
 	}
 	return p, err
 }

@@ -15,7 +15,7 @@ import (
 // here too, and tells which names mean something else already.
 func (n *Node) aliasTrusted(ctx context.Context) (notes []string) {
 	for _, a := range n.exchange.Unnamed() {
-		n.names.CheckSoon(ledger.AuthorID(a.Author))
+		n.services.Names.CheckSoon(ledger.AuthorID(a.Author))
 		switch err := n.setAlias(ctx, a); {
 		case errors.Is(err, errdefs.ErrAliasTaken):
 			notes = append(notes, fmt.Sprintf("the images of %s are called %s/… here: %v", a.Name, a.Author, err))
@@ -41,7 +41,7 @@ func (b backend) Trust(ctx context.Context, req trustpolicy.TrustRequest) (trust
 			return trustpolicy.TrustStatus{}, fmt.Errorf("%w: a person needs a short name; give one with dockchain alias add NAME %s, and trust NAME", errdefs.ErrBadRequest, domain)
 		}
 		if _, err := b.node.store.Alias(domain); err != nil {
-			author, err := b.node.names.Lookup(ctx, domain)
+			author, err := b.node.services.Names.Lookup(ctx, domain)
 			if err != nil {
 				return trustpolicy.TrustStatus{}, err
 			}
@@ -68,5 +68,5 @@ func (b backend) Trusted(ctx context.Context) (trustpolicy.TrustStatus, error) {
 
 // UnrequireAs takes a rule with a role away.
 func (b backend) UnrequireAs(ctx context.Context, images, role string) (trustpolicy.TrustStatus, error) {
-	return b.Rooms().Approver.UnrequireAs(ctx, images, role)
+	return b.node.services.Approver.UnrequireAs(ctx, images, role)
 }

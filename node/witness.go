@@ -9,28 +9,29 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/ledger/witness"
-	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/typed"
 )
 
 // openWitness makes this node a witness of the logs that it has, with a key that
 // is made at the first call and signs nothing else.
-func (n *Node) openWitness(x *exchange.Exchange) (exchange.Outside, error) {
+func (n *Node) openWitness() error {
 	key, err := loadOrCreateKey(n.cfg.witnessKey())
 	if err != nil {
-		return exchange.Outside{}, fmt.Errorf("opening this node's witness: %w", err)
+		return fmt.Errorf("opening this node's witness: %w", err)
 	}
 	n.witness, err = witness.New(witness.Config{
 		Name: n.cfg.Network + "/w/" + key.Public().Fingerprint()[:16],
 		Key:  key, Logs: witness.BoundJournals(witness.Authors(n.ledger), n.store.Witness()), Store: n.store.Witness(),
-		Now:     n.safeNow, // what it signed in the future once, it would have to sign so until then
-		Fork:    func(origin string, _, theirs []byte) { x.Contradicted(context.Background(), origin, theirs) },
+		Now: n.safeNow, // what it signed in the future once, it would have to sign so until then
+		Fork: func(origin string, _, theirs []byte) {
+			n.services.Witnesses.OnContradiction(context.Background(), origin, theirs)
+		},
 		GivenUp: n.isHistoryAbandoned,
 	})
 	if err != nil {
-		return exchange.Outside{}, fmt.Errorf("opening this node's witness: %w", err)
+		return fmt.Errorf("opening this node's witness: %w", err)
 	}
-	return exchange.Outside{Witness: n.witness}, nil
+	return nil
 }
 
 // isHistoryAbandoned tells whether the author of what was cosigned has decided for another

@@ -19,7 +19,7 @@ func TestSilentAuthorsLeaveNothing(t *testing.T) {
 	runner := net.Add(stays)
 	stays.AwaitPeer(runner.ID())
 	id := runner.Exchange().Me.ID
-	brings := func() bool { return stays.Exchange().Rooms().Syncer.FetchLog(t.Context(), id) }
+	brings := func() bool { return fixture.Services(stays.Exchange()).Logsync.FetchLog(t.Context(), id) }
 	if brings() {
 		t.Error("the log of an author who signed nothing is given")
 	}

@@ -28,7 +28,7 @@ func TestSiteFollowsTag(t *testing.T) {
 	first := testnet.Image{Seed: 701, Layers: []int64{1000}, Platforms: []string{"linux/amd64", "linux/arm64"}}.Lay(t)
 	o.Push(first, "1")
 	for _, n := range net.Nodes() {
-		testnet.Await(t, n.String()+" to meet the others", func() bool { return len(n.Exchange().Rooms().Site.Members()) == 2 })
+		testnet.Await(t, n.String()+" to meet the others", func() bool { return len(fixture.Services(n.Exchange()).Site.Members()) == 2 })
 		p, err := n.Exchange().Pin(t.Context(), api.PinRequest{Target: name, Follow: true, Platform: "linux/arm64"}, nil)
 		if err != nil || !p.Whole || p.Platforms != "linux/arm64" || p.Ref != name || p.Digest != first.Root.Digest.String() {
 			t.Fatalf("%s pins %+v, %v", n, p, err)

@@ -29,7 +29,7 @@ func newPreheatLab(t *testing.T, machines int, change func(i int, cfg *node.Conf
 		all[i] = fixture.NewPuller(t, n)
 	}
 	for _, p := range all {
-		testnet.Await(t, "the members of a site", func() bool { return p.Node.Exchange().Rooms().Site.Status().Members == machines-1 })
+		testnet.Await(t, "the members of a site", func() bool { return fixture.Services(p.Node.Exchange()).Site.Status().Members == machines-1 })
 	}
 	return o, all
 }

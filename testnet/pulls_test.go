@@ -164,7 +164,7 @@ func TestSiteShowsPulls(t *testing.T) {
 	for _, n := range net.Nodes() {
 		fixture.NewPuller(t, n).Get(o.Host+"/org/app/manifests/1.0", 1<<20)
 	}
-	site := net.Node(0).Exchange().Rooms().Site
+	site := fixture.Services(net.Node(0).Exchange()).Site
 	testnet.AwaitNil(t, "the pulls of both members", func() error {
 		list, silent, err := site.SitePulls(t.Context(), exchange.PullsRequest{})
 		if err != nil || len(list) != 2 || len(silent) != 0 || list[0].Member == list[1].Member {

@@ -64,7 +64,7 @@ func newTeam(t *testing.T, users ...string) *team {
 // await waits until all members know each other.
 func (m *team) await() {
 	for _, p := range m.members {
-		testnet.Await(m.T, "the members of a site", func() bool { return p.Node.Exchange().Rooms().Site.Status().Members == len(m.members)-1 })
+		testnet.Await(m.T, "the members of a site", func() bool { return fixture.Services(p.Node.Exchange()).Site.Status().Members == len(m.members)-1 })
 	}
 }
 
@@ -150,7 +150,7 @@ func TestSiteSharesBehindLogins(t *testing.T) {
 		}
 	}
 	layer := fixture.LargestBlob(first)
-	if m.members[stranger].Node.Exchange().Rooms().Site.NeighbourHas(t.Context(), layer) {
+	if fixture.Services(m.members[stranger].Node.Exchange()).Site.NeighbourHas(t.Context(), layer) {
 		t.Error("members tell one without a login that they have a layer")
 	}
 	for _, op := range []string{"blob", "layer", "chunks"} { // as for what everybody may have

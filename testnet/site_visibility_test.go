@@ -90,7 +90,7 @@ func TestSiteKeepsWhatIsOnlyNamed(t *testing.T) {
 	if got, err := a.Try(other.Host + "/org/app@" + secret.Root.Digest.String()); err == nil {
 		t.Errorf("another registry has it: %v", got)
 	}
-	if a.Node.Exchange().Rooms().Site.IsShared(secret.Root.Digest) {
+	if fixture.Services(a.Node.Exchange()).Site.IsShared(secret.Root.Digest) {
 		t.Error("neighbours get an image behind a login because another registry was asked for it")
 	}
 }

@@ -37,8 +37,8 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
-	"github.com/dockchains/dockchain/node/internal/domains"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -62,10 +62,10 @@ type (
 	Shown           = authorlog.Shown
 	ShownBlob       = authorlog.ShownBlob
 	Alias           = authorlog.Alias
-	PeerStatus      = domains.PeerStatus
+	PeerStatus      = peers.PeerStatus
 	Transfer        = transfers.Transfer
 	Status          = views.Status
-	Copy            = domains.Copy
+	Copy            = identity.Copy
 	LimitStatus     = authorlog.LimitStatus
 	SiteStatus      = mirror.Status
 	Addresses       = views.Addresses

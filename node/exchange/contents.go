@@ -14,10 +14,10 @@ type (
 
 // Contents tells what an image is made of, which need not be here.
 func (x *Exchange) Contents(ctx context.Context, req ContentsRequest) (Contents, error) {
-	return x.rooms.ContentsReader.Read(ctx, req)
+	return x.services().ContentsReader.Read(ctx, req)
 }
 
 // Look asks others for an image that this node has not heard of.
 func (x *Exchange) Look(ctx context.Context, target string) error {
-	return x.rooms.ContentsReader.Discover(ctx, target)
+	return x.services().ContentsReader.Discover(ctx, target)
 }

@@ -26,15 +26,15 @@ var ErrManyFetches = errdefs.ErrManyFetches
 
 // AskFetch has an image fetched, whoever waits for it, and after a restart too.
 func (x *Exchange) AskFetch(ctx context.Context, req FetchAsked) (FetchRecord, error) {
-	return x.rooms.Fetches.AskFetch(ctx, req)
+	return x.services().Fetches.AskFetch(ctx, req)
 }
 
 // Fetches lists these, the newest first.
 func (x *Exchange) Fetches(ctx context.Context) ([]FetchRecord, error) {
-	return x.rooms.Fetches.Fetches(ctx)
+	return x.services().Fetches.Fetches(ctx)
 }
 
 // StopFetch ends one, by its id or target, and takes it off the list.
 func (x *Exchange) StopFetch(ctx context.Context, which string) error {
-	return x.rooms.Fetches.StopFetch(ctx, which)
+	return x.services().Fetches.StopFetch(ctx, which)
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/witness"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
-
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -24,7 +23,7 @@ func steadyAuthor(t testing.TB) *nodetest.Author {
 // newListener is an exchange that hears and answers peers, and asks nobody.
 func newListener(t testing.TB) *Exchange {
 	t.Helper()
-	d := nodetest.Domains(t)
+	d := nodetest.OpenStores(t)
 	w, err := witness.New(witness.Config{Name: "w", Key: d.Me.Key, Logs: witness.Authors(d.Ledger), Store: d.Store.Witness()})
 	if err != nil {
 		t.Fatal(err)
@@ -59,7 +58,7 @@ func FuzzGossip(f *testing.F) {
 	f.Add(last.Encode())
 	f.Add([]byte(`{"fork":`))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if x.rooms.Syncer.ValidateGossip(t.Context(), "peer", b) == authorlog.Accept {
+		if x.services().Syncer.ValidateGossip(t.Context(), "peer", b) == authorlog.Accept {
 			p, err := ledger.DecodeProved(b)
 			if err != nil {
 				t.Fatalf("accepted %q: %v", b, err)
@@ -67,9 +66,9 @@ func FuzzGossip(f *testing.F) {
 			if _, _, err := p.Verify(); err != nil {
 				t.Errorf("accepted %q: %v", b, err)
 			}
-			x.rooms.Syncer.Receive(t.Context(), "peer", b)
+			x.services().Syncer.Receive(t.Context(), "peer", b)
 		}
-		if x.rooms.Forks.ValidateEvidence(t.Context(), "peer", b) == authorlog.Accept || x.rooms.Validator.IsFrozen(honest.ID) {
+		if x.services().Forks.ValidateEvidence(t.Context(), "peer", b) == authorlog.Accept || x.services().Validator.IsFrozen(honest.ID) {
 			t.Errorf("%q convicts somebody", b)
 		}
 	})
@@ -107,30 +106,30 @@ func FuzzQuestions(f *testing.F) {
 	f.Add([]byte(`{"after":"` + string(x.Me.ID) + `"}`))
 	f.Add([]byte("old 0\n\npublic/l/" + string(x.Me.ID) + "\n1\nCsUYapGGPo4dkMgIAUqom/Xajj7h2fB2MPA3j2jxq2I=\n\n— a AAAAAAEC\n"))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if got, err := x.rooms.Reader.HandleReleases(t.Context(), "peer", b); err == nil {
+		if got, err := x.services().Reader.HandleReleases(t.Context(), "peer", b); err == nil {
 			t.Errorf("releases given: %q", got)
 		}
-		if got, err := x.rooms.Reader.HandleRelease(t.Context(), "peer", b); err == nil {
+		if got, err := x.services().Reader.HandleRelease(t.Context(), "peer", b); err == nil {
 			t.Errorf("release given: %q", got)
 		}
-		if got, err := x.rooms.HolderFinder.HandleLayer(t.Context(), "peer", b); err == nil {
+		if got, err := x.services().HolderFinder.HandleLayer(t.Context(), "peer", b); err == nil {
 			t.Errorf("torrent given: %q", got)
 		}
-		if got, err := x.rooms.Updater.HandleChunks(t.Context(), "peer", b); err == nil {
+		if got, err := x.services().Updater.HandleChunks(t.Context(), "peer", b); err == nil {
 			t.Errorf("chunks given: %q", got)
 		}
-		if got, err := x.rooms.Pinner.HandleKeep(t.Context(), "peer", b); err == nil {
+		if got, err := x.services().Pinner.HandleKeep(t.Context(), "peer", b); err == nil {
 			t.Errorf("%q is answered with %q, and nothing is lent", b, got)
 		}
-		for _, op := range x.rooms.Operations() {
+		for _, op := range x.services().Operations() {
 			if got, err := op.Answer(t.Context(), "peer", b); err == nil {
 				t.Errorf("%s: a stranger gets %q, as if it were a member of the site", op.Name, got)
 			}
 		}
-		if got, err := x.rooms.Forks.HandleFrozen(t.Context(), "peer", b); err == nil && string(got) != string(peers.Encode(peers.FrozenResponse{Authors: []string{}})) {
+		if got, err := x.services().Forks.HandleFrozen(t.Context(), "peer", b); err == nil && string(got) != string(peers.Encode(peers.FrozenResponse{Authors: []string{}})) {
 			t.Errorf("frozen logs given: %q", got)
 		}
-		got, err := x.rooms.Witnesses.HandleCosign(t.Context(), "peer", b)
+		got, err := x.services().Witnesses.HandleCosign(t.Context(), "peer", b)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,5 +14,5 @@ const (
 
 // ListImages lists the images that are here, the largest first, and what fills the blob store.
 func (x *Exchange) ListImages(ctx context.Context, req ImagesRequest) (ImagesHere, error) {
-	return x.rooms.Collector.Images(ctx, req)
+	return x.services().Collector.Images(ctx, req)
 }

@@ -25,21 +25,21 @@ const (
 
 // KeepJournal has the witnesses of this author's log cosign a journal, until ctx ends.
 func (x *Exchange) KeepJournal(ctx context.Context, j Journal) {
-	x.rooms.Witnesses.RunJournalCosigning(ctx, j)
+	x.services().Witnesses.RunJournalCosigning(ctx, j)
 }
 
 // CheckJournal asks them what they saw of it.
 func (x *Exchange) CheckJournal(ctx context.Context, j SignedJournal) []JournalSeen {
-	return x.rooms.Witnesses.CheckJournal(ctx, j)
+	return x.services().Witnesses.CheckJournal(ctx, j)
 }
 
 // KnownJournals asks them which journals of this author they cosigned.
 func (x *Exchange) KnownJournals(ctx context.Context, j authorlog.JournalQuerySigner) []witness.KnownJournal {
-	return x.rooms.Witnesses.KnownJournals(ctx, j)
+	return x.services().Witnesses.KnownJournals(ctx, j)
 }
 
 // JournalCosignedBy is how many entries witnesses have seen, and how many of them have.
 func JournalCosignedBy(seen []JournalSeen) (size uint64, by int) { return authorlog.CosignedBy(seen) }
 
 // HasWitnesses tells whether there are any to ask.
-func (x *Exchange) HasWitnesses() bool { return len(x.rooms.Witnesses.Set.Clients) > 0 }
+func (x *Exchange) HasWitnesses() bool { return len(x.services().Witnesses.Set.Clients) > 0 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/dockchains/dockchain/node/exchange/internal/compat"
 	"github.com/dockchains/dockchain/node/internal/journalcopies"
 	"github.com/dockchains/dockchain/node/journal"
 	"github.com/dockchains/dockchain/node/journal/copies"
@@ -15,18 +16,18 @@ type JournalCopying = journalcopies.Config
 // CheckJournalPeer wants a peer id, or a multiaddr that ends in one.
 func CheckJournalPeer(text string) error { return journalcopies.CheckPeer(text) }
 
-// JournalCopier is the room, for the node.
-func (x *Exchange) JournalCopier() *journalcopies.Copier { return x.journalcopies }
+// JournalCopier returns the service that replicates journals between nodes.
+func (x *Exchange) JournalCopier() *compat.Copier { return compat.NewCopier(x.services()) }
 
 // CopyJournal has other nodes keep a copy of a journal, until ctx ends.
 func (x *Exchange) CopyJournal(ctx context.Context, j *journal.Journal, to []string) error {
-	return x.journalcopies.Bring(ctx, j, to)
+	return x.services().Copier.Bring(ctx, j, to)
 }
 
 // JournalsCopied tells who keeps a copy of a journal of so many entries, and of whom this node
 // keeps one.
 func (x *Exchange) JournalsCopied(size uint64) (to []JournalCopiedTo, here []JournalCopy) {
-	for _, t := range x.journalcopies.Targets(size) {
+	for _, t := range x.services().Copier.Targets(size) {
 		to = append(to, JournalCopiedTo(t))
 	}
 	if x.JournalCopying.Keeper == nil {
@@ -34,7 +35,7 @@ func (x *Exchange) JournalsCopied(size uint64) (to []JournalCopiedTo, here []Jou
 	}
 	for _, s := range x.JournalCopying.Keeper.List() {
 		c := JournalCopy{
-			Author: string(s.Author), Name: x.rooms.Catalog.NameOf(s.Author), Entries: s.Entries, Heard: s.Heard, Silent: s.Silent, Wrong: s.Wrong, Missed: s.Missed,
+			Author: string(s.Author), Name: x.services().Catalog.NameOf(s.Author), Entries: s.Entries, Heard: s.Heard, Silent: s.Silent, Wrong: s.Wrong, Missed: s.Missed,
 		}
 		if s.Wrong != "" {
 			c.Since = &s.Since
@@ -53,5 +54,5 @@ type (
 // AllJournals gives the last entries of this node's journal and of those that are copied here, by
 // time, or those behind where a request before ended; then it waits for one.
 func (x *Exchange) AllJournals(ctx context.Context, own *journal.Journal, f journal.Filter, from copies.Ends, limit int, wait time.Duration) (HostEntries, error) {
-	return x.journalcopies.All(ctx, own, f, from, limit, wait)
+	return x.services().Copier.All(ctx, own, f, from, limit, wait)
 }

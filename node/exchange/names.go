@@ -5,33 +5,29 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
-	"github.com/dockchains/dockchain/node/internal/domains"
-	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/trustpolicy"
-
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/retention"
-
-	"github.com/dockchains/dockchain/node/internal/mirror"
-
 	"github.com/dockchains/dockchain/node/internal/transfers"
-
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // NewRestored is for an author whose keys are marked as restored.
-var NewRestored = domains.NewRestored
+var NewRestored = identity.NewRestored
 
 // From domains.
 type (
-	Author      = domains.Author
-	AuthorFiles = domains.AuthorFiles
-	Copies      = domains.Copies
-	Copy        = domains.Copy
-	Network     = domains.Network
-	PeerInfo    = domains.PeerInfo
-	PeerStatus  = domains.PeerStatus
+	Author      = identity.Author
+	AuthorFiles = identity.AuthorFiles
+	Copies      = identity.Copies
+	Copy        = identity.Copy
+	Network     = peers.Network
+	PeerInfo    = peers.PeerInfo
+	PeerStatus  = peers.PeerStatus
 )
 
 // From errdefs.

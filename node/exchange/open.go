@@ -17,19 +17,19 @@ func (x *Exchange) OpenContent(ctx context.Context, name string, d digest.Digest
 	if err := image.CheckDigest(d); err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	if err := x.rooms.Approver.CheckOpen(ctx, name, d); err != nil {
+	if err := x.services().Approver.CheckOpen(ctx, name, d); err != nil {
 		return nil, err
 	}
-	if x.rooms.Puller.IsThirdParty(name) {
-		return x.rooms.Puller.OpenUpstream(ctx, name, d)
+	if x.services().Puller.IsThirdParty(name) {
+		return x.services().Puller.OpenUpstream(ctx, name, d)
 	}
 	ref, err := image.ParseRef(name)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	author, err := x.rooms.Catalog.ResolveAuthor(ref.Author)
+	author, err := x.services().Catalog.ResolveAuthor(ref.Author)
 	if err != nil {
 		return nil, err
 	}
-	return x.rooms.Fetcher.OpenReleased(ctx, string(author)+"/"+ref.Repo, d, false)
+	return x.services().Fetcher.OpenReleased(ctx, string(author)+"/"+ref.Repo, d, false)
 }

@@ -11,9 +11,9 @@ type Readme = images.Readme
 
 // Readme gives the README of an image, which need not be here.
 func (x *Exchange) Readme(ctx context.Context, target string) (Readme, error) {
-	rec, _, err := x.images().Release(ctx, target)
+	rec, _, err := x.services().Images.Release(ctx, target)
 	if err != nil {
 		return Readme{}, err
 	}
-	return x.rooms.Documents.Readme(ctx, rec)
+	return x.services().Documents.Readme(ctx, rec)
 }

@@ -9,12 +9,12 @@ import (
 
 // CountRuns has it count for how images stand what became of them on this user's own machines. It
 // is called before Run.
-func (x *Exchange) CountRuns(j trustpolicy.Journal) { x.rooms.Rater.Journal = j }
+func (x *Exchange) CountRuns(j trustpolicy.Journal) { x.services().Rater.SetJournal(j) }
 
 // LoadedAs is the digest of the manifest of an image that was loaded into the Docker Engine from
 // here. "": it was not, or is not known any more.
 func (x *Exchange) LoadedAs(name, config string) string {
-	return images.LoadedManifest(x.rooms.Catalog.Domains, name, config)
+	return images.LoadedManifest(x.Store.Storage(), x.Index, name, config)
 }
 
 // ReleasedAs is the name of an image by its digest, where this user's author or one whom she trusts
@@ -26,14 +26,14 @@ func (x *Exchange) ReleasedAs(root string) string {
 	}
 	releases, err := x.Index.ByDigest(d)
 	if err != nil {
-		x.log.Debug("who released an image is not known", "digest", d, "err", err)
+		x.services().Log.Debug("who released an image is not known", "digest", d, "err", err)
 	}
 	name := ""
 	for _, r := range releases {
-		if trusted, err := x.rooms.Catalog.Trusts(r.Author); err != nil || !trusted && r.Author != x.Me.ID || r.Revoked != "" {
+		if trusted, err := x.services().Catalog.Trusts(r.Author); err != nil || !trusted && r.Author != x.Me.ID || r.Revoked != "" {
 			continue
 		}
-		if as := x.rooms.Catalog.RefOf(r.Author, r.Repo, r.Tag); name == "" || r.Author == x.Me.ID {
+		if as := x.services().Catalog.RefOf(r.Author, r.Repo, r.Tag); name == "" || r.Author == x.Me.ID {
 			name = as
 		}
 	}

@@ -20,34 +20,34 @@ func FuzzRequests(f *testing.F) {
 	}
 	f.Add([]byte(`{"digest":"sha256:../../peer.key"}`))
 	x := newListener(f)
-	nothing, err := x.rooms.Catalog.Heads.Respond(reconcile.New(x.rooms.Catalog.Heads).First())
+	nothing, err := x.services().Catalog.Heads.Respond(reconcile.New(x.services().Catalog.Heads).First())
 	if err != nil {
 		f.Fatal(err)
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
 		// Nothing is held, so nothing may be given but that nothing differs.
-		if got, err := x.rooms.Reader.HandleLog(t.Context(), "", b); err == nil && len(bytes.Trim(got[1:], "\x00")) > 0 {
+		if got, err := x.services().Reader.HandleLog(t.Context(), "", b); err == nil && len(bytes.Trim(got[1:], "\x00")) > 0 {
 			t.Errorf("log given: %q", got)
 		}
-		if got, err := x.rooms.Reader.HandleHead(t.Context(), "", b); err == nil {
+		if got, err := x.services().Reader.HandleHead(t.Context(), "", b); err == nil {
 			t.Errorf("head given: %q", got)
 		}
-		if got, err := x.rooms.Reader.HandleGrowth(t.Context(), "", b); err == nil {
+		if got, err := x.services().Reader.HandleGrowth(t.Context(), "", b); err == nil {
 			t.Errorf("growth given: %q", got)
 		}
-		if got, err := x.rooms.Forks.HandleEvidence(t.Context(), "", b); err == nil {
+		if got, err := x.services().Forks.HandleEvidence(t.Context(), "", b); err == nil {
 			t.Errorf("evidence given: %q", got)
 		}
-		if got, err := x.rooms.Seeder.HandleInfo(t.Context(), "", b); err == nil {
+		if got, err := x.services().Seeder.HandleInfo(t.Context(), "", b); err == nil {
 			t.Errorf("info dictionary given: %q", got)
 		}
-		if got, err := x.rooms.Seeder.HandleBlob(t.Context(), "", b); err == nil {
+		if got, err := x.services().Seeder.HandleBlob(t.Context(), "", b); err == nil {
 			t.Errorf("blob given: %q", got)
 		}
-		if got, err := x.rooms.CopyFinder.HandleCopy(t.Context(), "", b); err == nil {
+		if got, err := x.services().CopyFinder.HandleCopy(t.Context(), "", b); err == nil {
 			t.Errorf("taken for a copy: %q", got)
 		}
-		if got, err := x.rooms.Syncer.HandleReconcile(t.Context(), "", b); err != nil && !errors.Is(err, errdefs.ErrMalformed) {
+		if got, err := x.services().Syncer.HandleReconcile(t.Context(), "", b); err != nil && !errors.Is(err, errdefs.ErrMalformed) {
 			t.Errorf("comparing failed: %v", err)
 		} else if err == nil && len(b) == 15 && !bytes.Equal(got, nothing) {
 			t.Errorf("heads given: %q", got)

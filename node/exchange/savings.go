@@ -15,25 +15,27 @@ type (
 
 // Savings lists the figures of pulls by registry, and by day where that is wanted.
 func (x *Exchange) Savings(ctx context.Context, req FiguresRequest) ([]RegistryFigures, error) {
-	return x.rooms.Transfers.Savings.Savings(ctx, req)
+	return x.services().Transfers.Savings.Savings(ctx, req)
 }
 
 // SavingsSince are those since the start by registry, of which there are not many, for metrics.
-func (x *Exchange) SavingsSince() map[string]PullFigures { return x.rooms.Transfers.Savings.Totals() }
+func (x *Exchange) SavingsSince() map[string]PullFigures {
+	return x.services().Transfers.Savings.Totals()
+}
 
 // Gives is told by what name a client gets something that was not pushed here, and whether it
 // had not to be waited for. What it gives counts the bytes as they go.
 func (x *Exchange) Gives(name string, here bool) (count func(n int64)) {
 	registry := transfers.ReleasedLabel
-	if x.rooms.Puller.IsThirdParty(name) {
+	if x.services().Puller.IsThirdParty(name) {
 		registry = transfers.RegistryOf(name)
 	}
-	return func(n int64) { x.rooms.Transfers.Savings.AddServed(registry, n, here) }
+	return func(n int64) { x.services().Transfers.Savings.AddServed(registry, n, here) }
 }
 
 // today are the figures of this day, nil where nobody pulled anything.
 func (x *Exchange) today() (*PullFigures, error) {
-	f, err := x.rooms.Transfers.Savings.Today()
+	f, err := x.services().Transfers.Savings.Today()
 	if err != nil || f.Pulls == 0 {
 		return nil, err
 	}

@@ -15,15 +15,15 @@ type (
 // Share gives an image of another registry to everybody, and says in this author's log what its
 // tag is today.
 func (x *Exchange) Share(ctx context.Context, req ShareRequest, report func(Progress)) (SharedImage, error) {
-	return x.rooms.Sharer.Share(ctx, req, report)
+	return x.services().Sharer.Share(ctx, req, report)
 }
 
 // Shares lists what this node shares.
 func (x *Exchange) Shares(ctx context.Context) ([]SharedImage, error) {
-	return x.rooms.Sharer.Shares(ctx)
+	return x.services().Sharer.Shares(ctx)
 }
 
 // Unshare ends that an image is given to others. What was signed stays.
 func (x *Exchange) Unshare(ctx context.Context, name string) error {
-	return x.rooms.Sharer.Unshare(ctx, name)
+	return x.services().Sharer.Unshare(ctx, name)
 }

@@ -42,15 +42,15 @@ func CheckSignatures(proof []byte, by Checking) (CheckedSignatures, error) {
 // all signatures that are known here. Of another registry it is a digest, or a tag that was
 // pulled here.
 func (x *Exchange) ProveSignatures(ctx context.Context, text string) (LedgerProof, error) {
-	if x.rooms.Puller.IsThirdParty(text) {
+	if x.services().Puller.IsThirdParty(text) {
 		return x.proveOutside(ctx, text)
 	}
-	p, err := x.rooms.Reader.ProveRelease(ctx, text)
+	p, err := x.services().Reader.ProveRelease(ctx, text)
 	if err != nil {
 		return p, err
 	}
 	at := store.EntryAt{Author: ledger.AuthorID(p.Author), Index: p.Entry}
-	e, _, err := x.rooms.Catalog.EntryAt(at)
+	e, _, err := x.services().Catalog.EntryAt(at)
 	if err != nil {
 		return p, err
 	}
@@ -68,7 +68,7 @@ func (x *Exchange) proveOutside(ctx context.Context, text string) (LedgerProof, 
 	}
 	d := ref.Digest
 	if d == "" {
-		last, ok := x.rooms.Puller.CachedTag(ref)
+		last, ok := x.services().Puller.CachedTag(ref)
 		if !ok {
 			return LedgerProof{}, fmt.Errorf("%w: this node does not know yet which image %s is: pull it through this node, or name its digest: %s@sha256:…", errdefs.ErrNotFound, ref, ref.Repository())
 		}
@@ -79,7 +79,7 @@ func (x *Exchange) proveOutside(ctx context.Context, text string) (LedgerProof, 
 }
 
 func (x *Exchange) proveSignatures(ctx context.Context, p LedgerProof, repository string, d digest.Digest, release *store.EntryAt) (LedgerProof, error) {
-	signed, err := x.rooms.Approver.ProveSigned(ctx, repository, d, release)
+	signed, err := x.services().Approver.ProveSigned(ctx, repository, d, release)
 	if err != nil {
 		return p, err
 	}

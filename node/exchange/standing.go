@@ -26,21 +26,21 @@ type (
 
 // Reports tells what would become public of the images that ran here, and signs nothing.
 func (x *Exchange) Reports(ctx context.Context) (Reports, error) {
-	return x.rooms.Rater.Reports(ctx)
+	return x.services().Rater.Reports(ctx)
 }
 
 // ShareReports has this author tell everybody, every four weeks, what ran here, or no more.
 func (x *Exchange) ShareReports(ctx context.Context, req ReportsRequest) (Reports, error) {
-	return x.rooms.Rater.ShareReports(ctx, req)
+	return x.services().Rater.ShareReports(ctx, req)
 }
 
 // TrustJudgement says that another author judges images well.
 func (x *Exchange) TrustJudgement(ctx context.Context, req JudgementRequest) (Said, error) {
-	return x.rooms.Rater.TrustJudgement(ctx, req)
+	return x.services().Rater.TrustJudgement(ctx, req)
 }
 
 // Standings tells whose word on images counts here and, with an author's name, how that one's
 // images stand.
 func (x *Exchange) Standings(ctx context.Context, author string) (Standings, error) {
-	return x.rooms.Rater.Standings(ctx, author)
+	return x.services().Rater.Standings(ctx, author)
 }

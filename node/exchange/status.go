@@ -10,8 +10,8 @@ import (
 // to fill in.
 func (x *Exchange) Status(ctx context.Context) (Status, error) {
 	s := Status{
-		Author: string(x.Me.ID), Images: len(x.rooms.Seeder.Inventory.All()),
-		Transfers: x.rooms.Transfers.Fetches.List(), Started: x.rooms.Peers.Started,
+		Author: string(x.Me.ID), Images: len(x.services().Seeder.Inventory.All()),
+		Transfers: x.services().Transfers.Fetches.List(), Started: x.services().Peers.Started,
 	}
 	const page = 1024
 	var after ledger.AuthorID
@@ -33,30 +33,30 @@ func (x *Exchange) Status(ctx context.Context) (Status, error) {
 	if s.Releases, err = x.Index.Len(); err != nil {
 		return s, err
 	}
-	if lag := x.rooms.Catalog.Lag(); lag.Total > 0 {
+	if lag := x.services().Catalog.Lag(); lag.Total > 0 {
 		s.Indexing = &lag
 	}
 	u := x.Blobs.Usage()
 	s.Blobs, s.Bytes = int(u.Blobs), u.Bytes
-	if s.Storage, err = x.rooms.Collector.StorageStatus(ctx); err != nil {
+	if s.Storage, err = x.services().Collector.StorageStatus(ctx); err != nil {
 		return s, err
 	}
 	if s.Today, err = x.today(); err != nil {
 		return s, err
 	}
-	if s.Frozen, err = x.rooms.Reader.FrozenReason(x.Me.ID); err != nil {
+	if s.Frozen, err = x.services().Reader.FrozenReason(x.Me.ID); err != nil {
 		return s, err
 	}
 	s.Thaws = s.Frozen != "" && s.Frozen != ledger.FaultKeys
-	s.Copies, s.Restored, s.Replaced = x.rooms.CopyFinder.Copies(), x.Me.Restored.Lacks(), x.rooms.Signer.Restoration.Replaced()
+	s.Copies, s.Restored, s.Replaced = x.services().CopyFinder.Copies(), x.Me.Restored.Lacks(), x.services().Signer.Restoration.Replaced()
 	if x.Net != nil {
 		s.Peer = x.Net.ID().String()
 		s.Peers = len(x.Net.Connected())
-		l := x.rooms.Quotas.Limits()
+		l := x.services().Quotas.Limits()
 		s.Limits = &l
-		around := x.rooms.Site.Status()
+		around := x.services().Site.Status()
 		s.Site = &around
-		s.RegistriesAway = x.rooms.Tags.Unreachable()
+		s.RegistriesAway = x.services().Tags.Unreachable()
 	}
 	return s, err
 }

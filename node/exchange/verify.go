@@ -20,15 +20,15 @@ type (
 // takes it. Every byte that is here is hashed. A verdict against it is an answer, not an
 // error.
 func (x *Exchange) Verify(ctx context.Context, text string, report func(Progress)) (Verified, error) {
-	return x.rooms.Verifier.VerifyImage(ctx, VerifyRequest{Target: text}, report)
+	return x.services().Verifier.VerifyImage(ctx, VerifyRequest{Target: text}, report)
 }
 
 // VerifyImage is Verify with more to say.
 func (x *Exchange) VerifyImage(ctx context.Context, req VerifyRequest, report func(Progress)) (Verified, error) {
-	return x.rooms.Verifier.VerifyImage(ctx, req, report)
+	return x.services().Verifier.VerifyImage(ctx, req, report)
 }
 
 // VerifyAll tells of each image that the Docker Engine has whether it may be used.
 func (x *Exchange) VerifyAll(ctx context.Context, report func(Progress)) (CheckedAll, error) {
-	return x.rooms.Verifier.VerifyAll(ctx, report)
+	return x.services().Verifier.VerifyAll(ctx, report)
 }

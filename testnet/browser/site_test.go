@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
 // On request, Activity is about all members of the site, and names who does not answer.
@@ -27,7 +28,7 @@ func TestActivityOfSite(t *testing.T) {
 	reader, other := net.Node(0), net.Node(1)
 	publish(t, reader, exchange.PublishRequest{As: "me/app:1"}, testnet.Image{Seed: 240, Layers: []int64{5000}})
 	pulled(t, other, string(reader.Exchange().Me.ID)+"/app", "1")
-	testnet.Await(t, "the members to meet", func() bool { return reader.Exchange().Rooms().Site.Status().Members == 1 })
+	testnet.Await(t, "the members to meet", func() bool { return fixture.Services(reader.Exchange()).Site.Status().Members == 1 })
 	b := open(t, browser(t, desk), desk, link(t, reader))
 	b.press("Activity")
 	b.says("No client has pulled anything yet.")

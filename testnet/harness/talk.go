@@ -24,8 +24,9 @@ func MakeUp(ctx context.Context, x *exchange.Exchange) (m MadeUp, err error) {
 	if m.key, err = ledger.GenerateKey(rand.Reader); err != nil {
 		return m, err
 	}
-	l := x.Rooms().Ledger
+	l := x.Ledger
 	if m.ID, err = l.Incept(ctx, ledger.Inception{Network: l.Network(), Keys: []ledger.PublicKey{m.key.Public()}, Threshold: 1}, m.key); err == nil {
+		//lint:ignore SA1019 testnet cannot import node/internal
 		_, err = x.Rooms().Catalog.IndexLog(ctx, m.ID, 0, 1)
 	}
 	return m, err
@@ -34,8 +35,9 @@ func MakeUp(ctx context.Context, x *exchange.Exchange) (m MadeUp, err error) {
 // Talks signs an entry that names a document, whatever that is.
 func (m MadeUp) Talks(ctx context.Context, said ledger.Talk, document []byte) error {
 	said.At, said.Text, said.Size = time.Now().UTC().Truncate(time.Second), digest.FromBytes(document), int64(len(document))
-	p, err := m.x.Rooms().Ledger.Append(ctx, m.ID, []ledger.Key{m.key}, said.Attest())
+	p, err := m.x.Ledger.Append(ctx, m.ID, []ledger.Key{m.key}, said.Attest())
 	if err == nil {
+		//lint:ignore SA1019 testnet cannot import node/internal
 		_, err = m.x.Rooms().Catalog.IndexLog(ctx, m.ID, p.Index, p.Index+1)
 	}
 	return err

@@ -45,7 +45,7 @@ func (s *Store) Holders(key []byte) *Holders { return &Holders{store: s, key: ke
 
 // Announce says in the DHT that this node holds what a key stands for, until it stops.
 func (s *Store) Announce(ctx context.Context, key []byte) {
-	if net := s.peers.Net; net != nil {
+	if net := s.deps.Net; net != nil {
 		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 		defer cancel()
 		_ = net.Provide(ctx, key) // it is tried again by itself
@@ -56,7 +56,7 @@ func (h *Holders) lookup(ctx context.Context) []peer.ID {
 	h.lookupOnce.Do(func() {
 		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 		defer cancel()
-		for info := range h.store.peers.Net.FindProviders(ctx, h.key, maxHolders) {
+		for info := range h.store.deps.Net.FindProviders(ctx, h.key, maxHolders) {
 			h.found = append(h.found, info.ID)
 		}
 	})
@@ -71,11 +71,10 @@ func shuffled(all []peer.ID, most int) []peer.ID {
 
 // Fetch gets a paper from a peer, and does not keep it.
 func (h *Holders) Fetch(ctx context.Context, d digest.Digest) ([]byte, error) {
-	ps := h.store.peers
-	if ps.Net == nil {
+	if h.store.deps.Net == nil {
 		return nil, errdefs.ErrOffline
 	}
-	if ps.IsPaused() {
+	if h.store.deps.Pause.Active() {
 		return nil, errdefs.ErrPaused
 	}
 	h.mu.Lock()
@@ -86,7 +85,7 @@ func (h *Holders) Fetch(ctx context.Context, d digest.Digest) ([]byte, error) {
 			return b, nil
 		}
 	}
-	near := shuffled(ps.Net.Connected(), maxConnected)
+	near := shuffled(h.store.deps.Net.Connected(), maxConnected)
 	if b := h.requestHedged(ctx, near, request{Digest: d}); b != nil {
 		return b, nil
 	}
@@ -129,12 +128,12 @@ func (h *Holders) requestHedged(ctx context.Context, all []peer.ID, q request) [
 func (h *Holders) requestFrom(ctx context.Context, p peer.ID, q request) []byte {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	b, err := h.store.peers.Net.Request(ctx, p, h.store.cfg.Kind, peers.Encode(q))
+	b, err := h.store.deps.Net.Request(ctx, p, h.store.cfg.Kind, peers.Encode(q))
 	if err != nil {
 		return nil
 	}
 	if digest.FromBytes(b) != q.Digest {
-		h.store.peers.Penalize(p, reputation.BadPiece)
+		h.store.deps.Peers.Penalize(p, reputation.BadPiece)
 		return nil
 	}
 	h.mu.Lock()

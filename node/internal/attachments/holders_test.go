@@ -12,7 +12,6 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/domains"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
@@ -20,7 +19,7 @@ import (
 // crowd is a network of a real shelf, the writer's, and readers who hold the paper once they have it. Each is connected to the writer
 // and nobody else, which is the worst case for her.
 type crowd struct {
-	domains.Network
+	peers.Network
 	writer  *Store
 	paper   []byte
 	lookups atomic.Uint64 // seeds the order of providers
@@ -61,14 +60,14 @@ func (c *crowd) Request(ctx context.Context, to peer.ID, _ string, req []byte) (
 func TestReadersPassItOn(t *testing.T) {
 	c := &crowd{paper: []byte(strings.Repeat("an answer ", 100)), holders: []peer.ID{"writer"}}
 	var err error
-	if c.writer, err = Open(nil, Config{Home: t.TempDir(), Kind: "k", MayServe: func(digest.Digest) (bool, bool) { return true, true }}); err != nil {
+	if c.writer, err = Open(Config{Home: t.TempDir(), Kind: "k", MayServe: func(digest.Digest) (bool, bool) { return true, true }}, Deps{}); err != nil {
 		t.Fatal(err)
 	}
 	d, err := c.writer.Put(c.paper)
 	if err != nil {
 		t.Fatal(err)
 	}
-	reader, ofTen := &Store{peers: &peers.Peers{Domains: &domains.Domains{Net: c}}}, 0
+	reader, ofTen := &Store{deps: Deps{Net: c}}, 0
 	for i := 1; i <= 1001; i++ {
 		if c.away = i == 1001; c.away {
 			if t.Logf("10 readers cost %d bytes, and 1,000 cost %d", ofTen, c.cost); 2*c.cost > 3*ofTen {

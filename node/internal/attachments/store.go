@@ -40,10 +40,17 @@ type Config struct {
 	MayServe func(d digest.Digest) (gives, isOwn bool)
 }
 
+// Deps are the dependencies of [Store].
+type Deps struct {
+	Net   peers.Network // nil offline
+	Pause peers.Pause
+	Peers *peers.Peers
+}
+
 // Store has the papers of one kind.
 type Store struct {
-	cfg   Config
-	peers *peers.Peers
+	cfg  Config
+	deps Deps
 
 	mu     sync.Mutex
 	sizes  map[digest.Digest]int64
@@ -52,8 +59,8 @@ type Store struct {
 }
 
 // Open takes stock.
-func Open(p *peers.Peers, cfg Config) (*Store, error) {
-	s := &Store{cfg: cfg, peers: p, sizes: map[digest.Digest]int64{}, served: map[digest.Digest]int{}}
+func Open(cfg Config, deps Deps) (*Store, error) {
+	s := &Store{cfg: cfg, deps: deps, sizes: map[digest.Digest]int64{}, served: map[digest.Digest]int{}}
 	files, err := os.ReadDir(s.dir())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err

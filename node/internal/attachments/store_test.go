@@ -11,7 +11,7 @@ import (
 // No request gets anything but a paper that is given.
 func FuzzAnswer(f *testing.F) {
 	given := digest.FromString("given")
-	s, err := Open(nil, Config{Home: f.TempDir(), Kind: "k", MayServe: func(d digest.Digest) (bool, bool) { return d == given, false }})
+	s, err := Open(Config{Home: f.TempDir(), Kind: "k", MayServe: func(d digest.Digest) (bool, bool) { return d == given, false }}, Deps{})
 	for _, text := range []string{"given", "kept back"} {
 		d, perr := s.Put([]byte(text))
 		if err != nil || perr != nil {

@@ -238,12 +238,12 @@ func (j *Validator) IsReleaseBlocked(author ledger.AuthorID, image digest.Digest
 	if j.Blocks.IsEmpty() {
 		return false
 	}
-	places, err := j.Store.ReleasesOfDigest(image)
+	places, err := j.deps.Store.ReleasesOfDigest(image)
 	return err != nil || slices.ContainsFunc(places, func(at store.ReleaseAt) bool { return at.Author == author && j.isBlocked(store.EntryAt(at)) })
 }
 
 func (j *Validator) isBlocked(at store.EntryAt) bool {
-	leaves, err := j.Ledger.Leaves(at.Author, at.Index, at.Index+1)
+	leaves, err := j.deps.Ledger.Leaves(at.Author, at.Index, at.Index+1)
 	if err != nil {
 		return true
 	}

@@ -2,18 +2,39 @@ package authorlog
 
 import (
 	"log/slog"
+	"maps"
 	"slices"
 	"sync/atomic"
 
+	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/reconcile"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/store"
 )
+
+// CatalogDeps are the dependencies of [Catalog].
+type CatalogDeps struct {
+	Me        *identity.Author
+	Store     *store.Store
+	Blobs     *blobs.Store
+	Ledger    *ledger.Ledger
+	Index     *index.Index
+	Clock     clock.Source
+	Validator *Validator
+	Dates     *Dates
+	// Members is nil in an open network.
+	Members MemberList
+	// IsRegistry reports whether a host or host:port names this node's registry. It may be nil.
+	IsRegistry func(host string) bool
+}
 
 // Catalog is what this node knows of all authors' releases.
 type Catalog struct {
-	*Room
-
+	deps CatalogDeps
 	// Shares are the images of other registries that somebody shares.
 	Shares Shares
 
@@ -24,16 +45,21 @@ type Catalog struct {
 	subscribers     []func([]*ledger.Entry) error
 	lateSubscribers atomic.Pointer[[]func([]*ledger.Entry)]
 	claims          atomic.Pointer[Claims]
-	members         atomic.Pointer[MemberList]
 	pass            indexPass
 	audience        logAudience
 }
 
 // NewCatalog reads whom this node's user gave a name. The entries that the index lacks are
 // for Compare and CatchUp.
-func NewCatalog(r *Room, log *slog.Logger) (*Catalog, error) {
-	x := &Catalog{Room: r, log: log, Heads: reconcile.NewIndex(), audience: logAudience{all: r.Me.Given}}
+func NewCatalog(deps CatalogDeps, log *slog.Logger) (*Catalog, error) {
+	x := &Catalog{
+		deps:     deps,
+		log:      log,
+		Heads:    reconcile.NewIndex(),
+		audience: logAudience{all: deps.Me.Given},
+	}
 	x.Shares = Shares{x}
+	x.Subscribe(deps.Dates.onEntries)
 	return x, x.LoadAliases()
 }
 
@@ -48,4 +74,9 @@ func (c *Catalog) Subscribe(hear func([]*ledger.Entry)) {
 		all = slices.Concat(*before, all)
 	}
 	c.lateSubscribers.Store(&all)
+}
+
+// TrustedAuthors returns this node's author and those that the user has named or trusts, in no particular order.
+func (c *Catalog) TrustedAuthors() []ledger.AuthorID {
+	return slices.Collect(maps.Keys(c.Shares.trusted()))
 }

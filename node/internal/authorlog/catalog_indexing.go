@@ -27,7 +27,7 @@ func (c *Catalog) IndexLog(ctx context.Context, author ledger.AuthorID, from, to
 
 // readPage reads some of the entries [from, to) of a log, at least one.
 func (c *Catalog) readPage(ctx context.Context, author ledger.AuthorID, from, to uint64) ([]*ledger.Entry, error) {
-	leaves, err := c.Ledger.Range(ctx, author, from, to, 1<<20)
+	leaves, err := c.deps.Ledger.Range(ctx, author, from, to, 1<<20)
 	if err != nil {
 		return nil, err
 	}
@@ -46,12 +46,12 @@ func (c *Catalog) readPage(ctx context.Context, author ledger.AuthorID, from, to
 // apply folds verified entries into the catalogue. The store's notes come first:
 // what the index has applied is asked of it after a crash.
 func (c *Catalog) apply(entries []*ledger.Entry) error {
-	if err := errors.Join(c.Store.NoteReleases(entries...), c.Store.NoteAbout(entries...)); err != nil {
+	if err := errors.Join(c.deps.Store.NoteReleases(entries...), c.deps.Store.NoteAbout(entries...)); err != nil {
 		return err
 	}
 	c.Claims().OnEntries(entries)
 	c.Members().OnEntries(entries)
-	if err := c.Index.Apply(c.Ledger, entries...); err != nil {
+	if err := c.deps.Index.Apply(c.deps.Ledger, entries...); err != nil {
 		return err
 	}
 	var errs []error
@@ -69,12 +69,12 @@ func (c *Catalog) apply(entries []*ledger.Entry) error {
 // ResetRewrittenLogs has the logs folded anew that did not only grow: the index may
 // not have heard of it before the node stopped.
 func (c *Catalog) ResetRewrittenLogs() error {
-	authors, err := c.Store.Refolded()
+	authors, err := c.deps.Store.Refolded()
 	if err != nil {
 		return err
 	}
 	for _, author := range authors {
-		if err := c.Index.Forget(author); err != nil {
+		if err := c.deps.Index.Forget(author); err != nil {
 			return err
 		}
 	}
@@ -88,14 +88,14 @@ func (c *Catalog) Reindex(ctx context.Context, author ledger.AuthorID) error {
 		return err
 	}
 	defer unlock()
-	stands, err := c.Ledger.StandingSize(author)
+	stands, err := c.deps.Ledger.StandingSize(author)
 	if err != nil {
 		return err
 	}
-	if err := c.Index.Forget(author); err != nil {
+	if err := c.deps.Index.Forget(author); err != nil {
 		return err
 	}
 	_, err = c.IndexLog(context.WithoutCancel(ctx), author, 0, stands)
-	c.Validator.Invalidate()
+	c.deps.Validator.Invalidate()
 	return err
 }

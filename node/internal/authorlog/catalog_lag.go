@@ -44,18 +44,18 @@ func (c *Catalog) Lag() Lag {
 // and index, a damaged index and one of another version mend themselves: CatchUp brings
 // them. It tells how many they are.
 func (c *Catalog) ComputeLag(ctx context.Context) (uint64, error) {
-	applied := c.Index.Applied()
+	applied := c.deps.Index.Applied()
 	var logs []unindexedRange
 	var lag Lag
 	var after ledger.AuthorID
 	for {
-		heads, err := c.Ledger.Heads(after, 256)
+		heads, err := c.deps.Ledger.Heads(after, 256)
 		if err != nil {
 			return 0, err
 		}
 		for _, h := range heads {
 			after = h.Author
-			stands, err := c.Ledger.StandingSize(h.Author)
+			stands, err := c.deps.Ledger.StandingSize(h.Author)
 			if err != nil {
 				return 0, err
 			}
@@ -95,7 +95,7 @@ func (c *Catalog) RebuildIndex(ctx context.Context, report func(transfers.Progre
 	c.pass.mu.Unlock()
 	c.pass.runMu.Lock()
 	defer c.pass.runMu.Unlock()
-	if err := c.Index.Reset(); err != nil {
+	if err := c.deps.Index.Reset(); err != nil {
 		return 0, fmt.Errorf("emptying the index: %w", err)
 	}
 	if _, err := c.ComputeLag(ctx); err != nil {
@@ -154,7 +154,7 @@ func (g *indexBatch) add(ctx context.Context, b unindexedRange) error {
 		return err
 	}
 	g.unlocks = append(g.unlocks, unlock)
-	stands, err := g.catalog.Ledger.StandingSize(b.author)
+	stands, err := g.catalog.deps.Ledger.StandingSize(b.author)
 	if errdefs.IsNotFound(err) {
 		stands, err = 0, nil // it was given up since
 	}

@@ -17,8 +17,8 @@ import (
 // and whose index has none.
 func ofMany(t testing.TB, n int) *Catalog {
 	t.Helper()
-	d := nodetest.Domains(t)
-	x := open(t, d, Config{}).Catalog
+	d := nodetest.OpenStores(t)
+	x := open(t, d, fixtureConfig{}).Catalog
 	for i := range n {
 		ledgertest.Append(t, d.Ledger, d.Me.ID, d.Me.Key, "app", fmt.Sprintf("1.%d", i), i)
 	}
@@ -43,11 +43,11 @@ func TestWithoutIndex(t *testing.T) {
 	if err != nil || len(records) != 1 || records[0].Tag != "1.7" {
 		t.Fatalf("1.7 is %v, %v", records, err)
 	}
-	newest, err := x.Newest(t.Context(), x.Me.ID, "app", func(tag string) bool { return !strings.HasSuffix(tag, "9") })
+	newest, err := x.Newest(t.Context(), x.deps.Me.ID, "app", func(tag string) bool { return !strings.HasSuffix(tag, "9") })
 	if err != nil || newest.Tag != "1.28" {
 		t.Errorf("the newest is %s, %v", newest.Tag, err)
 	}
-	if _, err := x.Resolve(t.Context(), x.Me.ID, "app", "2.0"); !errdefs.IsNotFound(err) {
+	if _, err := x.Resolve(t.Context(), x.deps.Me.ID, "app", "2.0"); !errdefs.IsNotFound(err) {
 		t.Errorf("2.0: %v", err)
 	}
 	for range 2 { // the second time there is nothing to do
@@ -55,7 +55,7 @@ func TestWithoutIndex(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, total, err := x.Index.Search(t.Context(), index.Query{Text: "app"}); err != nil || total != n || x.Lag() != (Lag{}) {
+	if _, total, err := x.deps.Index.Search(t.Context(), index.Query{Text: "app"}); err != nil || total != n || x.Lag() != (Lag{}) {
 		t.Errorf("found %d, %v; still %+v", total, err, x.Lag())
 	}
 }
@@ -64,10 +64,10 @@ func TestWithoutIndex(t *testing.T) {
 func TestNewestCounts(t *testing.T) {
 	t.Parallel()
 	x := ofMany(t, 3)
-	if _, err := x.Ledger.Append(t.Context(), x.Me.ID, []ledger.Key{x.Me.Key}, &ledger.Revoke{Repo: "app", Tag: "1.2", LastValid: 1, Reason: "broken"}); err != nil {
+	if _, err := x.deps.Ledger.Append(t.Context(), x.deps.Me.ID, []ledger.Key{x.deps.Me.Key}, &ledger.Revoke{Repo: "app", Tag: "1.2", LastValid: 1, Reason: "broken"}); err != nil {
 		t.Fatal(err)
 	}
-	newest, err := x.Newest(t.Context(), x.Me.ID, "app", func(string) bool { return true })
+	newest, err := x.Newest(t.Context(), x.deps.Me.ID, "app", func(string) bool { return true })
 	if err != nil || newest.Tag != "1.1" {
 		t.Errorf("the newest is %s, %v", newest.Tag, err)
 	}
@@ -93,7 +93,7 @@ func TestRebuildTakesOver(t *testing.T) {
 	if err := <-done; err != nil || n != 11 {
 		t.Fatalf("read %d, %v", n, err)
 	}
-	if got, err := x.Index.Len(); err != nil || got != 10 {
+	if got, err := x.deps.Index.Len(); err != nil || got != 10 {
 		t.Errorf("%d are in the index, %v", got, err)
 	}
 }

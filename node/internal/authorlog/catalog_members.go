@@ -26,19 +26,16 @@ type MemberList interface {
 	OnEntries([]*ledger.Entry)
 }
 
-// SetMembers makes the network a private one.
-func (c *Catalog) SetMembers(m MemberList) { c.members.Store(&m) }
-
 // Members are those in use.
 func (c *Catalog) Members() MemberList {
-	if m := c.members.Load(); m != nil {
-		return *m
+	if c.deps.Members != nil {
+		return c.deps.Members
 	}
 	return openMembership{}
 }
 
 // IsPrivate reports whether the network has members.
-func (c *Catalog) IsPrivate() bool { return c.members.Load() != nil }
+func (c *Catalog) IsPrivate() bool { return c.deps.Members != nil }
 
 type openMembership struct{}
 
@@ -52,13 +49,13 @@ func (openMembership) OnEntries([]*ledger.Entry)                            {}
 
 // OnMembersChanged asks the peers again for logs that were refused, and has members' images found first.
 func (syncer *Syncer) OnMembersChanged() {
-	if err := syncer.Catalog.updateRanking(); err != nil {
+	if err := syncer.deps.Catalog.updateRanking(); err != nil {
 		syncer.log.Warn("search results still follow the earlier list of members", "err", err)
 	}
-	if syncer.Net == nil {
+	if syncer.deps.Net == nil {
 		return
 	}
-	peers := syncer.Net.Connected()
+	peers := syncer.deps.Net.Connected()
 	for _, p := range peers[:min(len(peers), memberResyncPeers)] {
 		syncer.enqueue(syncJob{from: p})
 	}
@@ -75,14 +72,14 @@ func (signer *Signer) signMembership(ctx context.Context) error {
 	if ctx.Value(joiningKey{}) != nil {
 		return nil
 	}
-	st, err := signer.Catalog.Members().Membership(ctx)
-	if st == nil || err != nil || signer.Validator.IsFrozen(signer.Me.ID) {
+	st, err := signer.deps.Catalog.Members().Membership(ctx)
+	if st == nil || err != nil || signer.deps.Validator.IsFrozen(signer.deps.Me.ID) {
 		return err
 	}
 	if err := signer.CheckSingleKey(false); err != nil {
 		return err
 	}
-	p, err := signer.Ledger.Append(context.WithValue(ctx, joiningKey{}, true), signer.Me.ID, []ledger.Key{signer.Me.Key}, st)
+	p, err := signer.deps.Ledger.Append(context.WithValue(ctx, joiningKey{}, true), signer.deps.Me.ID, []ledger.Key{signer.deps.Me.Key}, st)
 	if err != nil {
 		return err
 	}

@@ -46,12 +46,12 @@ func (c *Catalog) ParseRepo(name string) (ledger.AuthorID, string, error) {
 func (c *Catalog) moves(author ledger.AuthorID, repo string) ([]Move, error) {
 	var out []Move
 	for at := author; len(out) < MaxMoves; {
-		o, err := c.Ledger.Ownership(at, repo)
+		o, err := c.deps.Ledger.Ownership(at, repo)
 		if err != nil || o.Transferred == "" {
 			return out, err
 		}
 		m := Move{Repo: repo, From: string(at), To: string(o.Transferred), Transfer: o.Index}
-		m.Accept, err = c.Ledger.Accepted(o.Transferred, repo, at, o.Index)
+		m.Accept, err = c.deps.Ledger.Accepted(o.Transferred, repo, at, o.Index)
 		if err != nil && !errors.Is(err, ledger.ErrNotFound) {
 			return out, err
 		}

@@ -40,13 +40,13 @@ func (c *Catalog) updateRanking() error {
 	if !learned {
 		return nil
 	}
-	return c.Index.Prefer(slices.Collect(maps.Keys(c.Shares.trusted())))
+	return c.deps.Index.Prefer(slices.Collect(maps.Keys(c.Shares.trusted())))
 }
 
 // Trusts reports whether an author is this node's own, or its user gave it a name or trusts
 // who speaks by it, or it is a member's.
 func (c *Catalog) Trusts(author ledger.AuthorID) (bool, error) {
-	if author == c.Me.ID || c.Members().IsMember(author) {
+	if author == c.deps.Me.ID || c.Members().IsMember(author) {
 		return true, nil
 	}
 	c.named.mu.Lock()
@@ -66,7 +66,7 @@ func (c *Catalog) IsNamed(author ledger.AuthorID) bool {
 
 // LoadAliases reads whom this node's user gave a name.
 func (c *Catalog) LoadAliases() error {
-	aliases, err := c.Store.Aliases()
+	aliases, err := c.deps.Store.Aliases()
 	if err != nil {
 		return err
 	}
@@ -110,7 +110,7 @@ func (c *Catalog) OwnerOf(first string) (Owner, error) {
 		return OwnerNone, nil
 	case err != nil:
 		return OwnerNone, err
-	case id == c.Me.ID:
+	case id == c.deps.Me.ID:
 		return OwnerMe, nil
 	}
 	return OwnerAuthor, nil
@@ -118,7 +118,7 @@ func (c *Catalog) OwnerOf(first string) (Owner, error) {
 
 // aliasOrMember finds the author whom this user gave a name, or else the member who has it.
 func (c *Catalog) aliasOrMember(name string) (ledger.AuthorID, error) {
-	id, err := c.Store.Alias(name)
+	id, err := c.deps.Store.Alias(name)
 	if member := c.Members().AuthorOf(name); member != "" && errors.Is(err, store.ErrNotFound) {
 		return member, nil
 	}

@@ -22,7 +22,7 @@ func (c *Catalog) Normalize(text string) string {
 		return text
 	}
 	name := image.Meant(text)
-	if host, rest, ok := strings.Cut(name, "/"); ok && rest != "" && c.IsRegistry != nil && c.IsRegistry(host) {
+	if host, rest, ok := strings.Cut(name, "/"); ok && rest != "" && c.deps.IsRegistry != nil && c.deps.IsRegistry(host) {
 		name = rest
 	}
 	if network, rest, ok := strings.Cut(name, "/"); ok && network != "" && network == c.Members().Prefix() {
@@ -66,7 +66,7 @@ func (c *Catalog) parseName(text string) (t Target, err error) {
 // byDigest finds the one image whose digest begins so, as the first released it of those who stand
 // by it.
 func byDigest(x *Catalog, t Target, begins string) (Target, error) {
-	all, err := x.Store.DigestsFrom(begins)
+	all, err := x.deps.Store.DigestsFrom(begins)
 	switch {
 	case err != nil:
 		return t, err
@@ -75,7 +75,7 @@ func byDigest(x *Catalog, t Target, begins string) (Target, error) {
 	case len(all) > 1:
 		return t, fmt.Errorf("%w: several images have digests that begin with %s; add more digits", errdefs.ErrBadRequest, begins)
 	}
-	places, err := x.Store.ReleasesOfDigest(all[0])
+	places, err := x.deps.Store.ReleasesOfDigest(all[0])
 	if err != nil {
 		return t, err
 	}
@@ -104,13 +104,13 @@ func (c *Catalog) expandDigest(t Target, begins string) (digest.Digest, error) {
 	if err != nil {
 		return "", err
 	}
-	all, err := c.Store.DigestsFrom(begins)
+	all, err := c.deps.Store.DigestsFrom(begins)
 	if err != nil {
 		return "", err
 	}
 	var fit []string
 	for _, d := range all {
-		places, err := c.Store.ReleasesOfDigest(d)
+		places, err := c.deps.Store.ReleasesOfDigest(d)
 		if err != nil {
 			return "", err
 		}

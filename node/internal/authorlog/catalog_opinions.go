@@ -76,14 +76,14 @@ type Voucher struct {
 
 // EntryAt reads an entry, and why it counts for nothing, if it does.
 func (c *Catalog) EntryAt(at store.EntryAt) (e *ledger.Entry, why string, err error) {
-	leaves, err := c.Ledger.Leaves(at.Author, at.Index, at.Index+1)
+	leaves, err := c.deps.Ledger.Leaves(at.Author, at.Index, at.Index+1)
 	if err != nil {
 		return nil, "", err
 	}
 	if e, err = ledger.DecodeEntry(at.Author, at.Index, leaves[0]); err != nil {
 		return nil, "", err
 	}
-	why, err = c.Ledger.Stands(e)
+	why, err = c.deps.Ledger.Stands(e)
 	return e, why, err
 }
 
@@ -92,7 +92,7 @@ func (c *Catalog) EntryAt(at store.EntryAt) (e *ledger.Entry, why string, err er
 func (c *Catalog) OpinionsOf(rec index.Record, trusted *people.Trust) (Opinions, error) {
 	var o Opinions
 	if rec.Index > 0 {
-		o.Dated = c.Dates.Earliest(rec.Author, rec.Index)
+		o.Dated = c.deps.Dates.Earliest(rec.Author, rec.Index)
 	}
 	endorsed := map[string]Endorsement{} // by author or key, the newest of each
 	err := c.eachStatementAbout(string(rec.Digest), trusted, func(e *ledger.Entry, by statementAuthor) {
@@ -169,7 +169,7 @@ func (c *Catalog) signedBy(s ledger.ImageSignature, at store.EntryAt, trusted *p
 	said.Person, _, _ = trusted.Owner(said.Key)
 	data := openpgp.Over(found...)
 	_, _ = data.Write(s.Text()) // hashes take all
-	fault, _ := k.CheckDated(found[0], data, c.Now(), c.Dates.TimeOf(at))
+	fault, _ := k.CheckDated(found[0], data, c.deps.Clock.Now(), c.deps.Dates.TimeOf(at))
 	return fault == nil
 }
 
@@ -220,7 +220,7 @@ func (c *Catalog) eachStatementAbout(subject string, trusted *people.Trust, f fu
 }
 
 func (c *Catalog) entriesAbout(subject string, names map[ledger.AuthorID]string, trusted *people.Trust) ([]store.EntryAt, error) {
-	places, err := c.Store.About(subject, "")
+	places, err := c.deps.Store.About(subject, "")
 	if err != nil {
 		return nil, err
 	}
@@ -230,7 +230,7 @@ func (c *Catalog) entriesAbout(subject string, names map[ledger.AuthorID]string,
 	}
 	slices.Sort(heard)
 	for _, author := range slices.Compact(heard) {
-		own, err := c.Store.About(subject, author)
+		own, err := c.deps.Store.About(subject, author)
 		if err != nil {
 			return nil, err
 		}
@@ -244,7 +244,7 @@ func (c *Catalog) entriesAbout(subject string, names map[ledger.AuthorID]string,
 			}
 			for _, f := range k.OpenPGP.Fingerprints() {
 				n := 0
-				err := c.Store.EachAbout(store.SignedBy(f, digest.Digest(subject)), "", func(at store.EntryAt) bool {
+				err := c.deps.Store.EachAbout(store.SignedBy(f, digest.Digest(subject)), "", func(at store.EntryAt) bool {
 					if !slices.Contains(places, at) {
 						places = append(places, at)
 					}
@@ -263,11 +263,11 @@ func (c *Catalog) entriesAbout(subject string, names map[ledger.AuthorID]string,
 // NamedAuthors are this user's own author and those that it gave a name, with the
 // first of their names.
 func (c *Catalog) NamedAuthors() (map[ledger.AuthorID]string, error) {
-	aliases, err := c.Store.Aliases()
+	aliases, err := c.deps.Store.Aliases()
 	if err != nil {
 		return nil, err
 	}
-	names := map[ledger.AuthorID]string{c.Me.ID: SelfAuthor}
+	names := map[ledger.AuthorID]string{c.deps.Me.ID: SelfAuthor}
 	for _, a := range aliases {
 		if _, ok := names[a.Author]; !ok {
 			names[a.Author] = a.Name
@@ -302,7 +302,7 @@ func (c *Catalog) VouchersFor(author ledger.AuthorID) ([]Voucher, error) {
 	}
 	var out []Voucher
 	for _, v := range latest {
-		if v.Until.After(c.Now()) {
+		if v.Until.After(c.deps.Clock.Now()) {
 			out = append(out, v)
 		}
 	}

@@ -48,9 +48,9 @@ func (c *Catalog) recordsOf(ctx context.Context, t Target) ([]index.Record, erro
 	var places []store.ReleaseAt
 	var err error
 	if t.Magnet != nil {
-		places, err = c.Store.ReleasesOf(t.Infohash())
+		places, err = c.deps.Store.ReleasesOf(t.Infohash())
 	} else {
-		places, err = c.Store.ReleasesOfDigest(t.Ref.Digest)
+		places, err = c.deps.Store.ReleasesOfDigest(t.Ref.Digest)
 	}
 	if err != nil {
 		return nil, err
@@ -71,9 +71,9 @@ func (c *Catalog) recordsOf(ctx context.Context, t Target) ([]index.Record, erro
 // Resolve gives what author/repo:tag stands for, or ErrNotFound. The ledger is asked, which
 // knows a release before the index has it; what was taken back comes with the reason.
 func (c *Catalog) Resolve(ctx context.Context, author ledger.AuthorID, repo, tag string) (index.Record, error) {
-	at, err := c.Ledger.Tagged(author, repo, tag)
+	at, err := c.deps.Ledger.Tagged(author, repo, tag)
 	if errors.Is(err, ledger.ErrNotFound) {
-		return c.Index.Resolve(author, repo, tag) // of a tag whose last release does not count
+		return c.deps.Index.Resolve(author, repo, tag) // of a tag whose last release does not count
 	}
 	if err != nil {
 		return index.Record{}, err
@@ -84,7 +84,7 @@ func (c *Catalog) Resolve(ctx context.Context, author ledger.AuthorID, repo, tag
 // Newest gives the release that an author made last of a repository and did not take back,
 // among the tags that wanted takes, or ErrNotFound.
 func (c *Catalog) Newest(ctx context.Context, author ledger.AuthorID, repo string, wanted func(tag string) bool) (index.Record, error) {
-	at, err := c.Ledger.Newest(author, repo, wanted)
+	at, err := c.deps.Ledger.Newest(author, repo, wanted)
 	if err != nil {
 		return index.Record{}, errdefs.WrapNotFound(err)
 	}
@@ -101,7 +101,7 @@ func (c *Catalog) matchesTarget(r index.Record, t Target) bool {
 
 // RecordAt reads a release out of the ledger as the catalogue would have it.
 func (c *Catalog) RecordAt(ctx context.Context, at store.ReleaseAt) (index.Record, error) {
-	leaves, err := c.Ledger.Range(ctx, at.Author, at.Index, at.Index+1, peers.MaxPage)
+	leaves, err := c.deps.Ledger.Range(ctx, at.Author, at.Index, at.Index+1, peers.MaxPage)
 	if err != nil {
 		return index.Record{}, err
 	}
@@ -110,20 +110,20 @@ func (c *Catalog) RecordAt(ctx context.Context, at store.ReleaseAt) (index.Recor
 		return index.Record{}, err
 	}
 	rec := index.RecordOf(e)
-	standing, err := c.Ledger.Standing(e)
+	standing, err := c.deps.Ledger.Standing(e)
 	rec.Revoked = standing.Revoked
 	return rec, err
 }
 
 // DescribeBlob describes a blob of an image, and says whether it is here.
 func (c *Catalog) DescribeBlob(d digest.Digest, size int64, infohash string) ShownBlob {
-	_, err := c.Blobs.Stat(d)
+	_, err := c.deps.Blobs.Stat(d)
 	return ShownBlob{Digest: d.String(), Size: size, Infohash: infohash, Local: err == nil}
 }
 
 // Aliases lists this user's petnames.
 func (c *Catalog) Aliases(context.Context) ([]Alias, error) {
-	all, err := c.Store.Aliases()
+	all, err := c.deps.Store.Aliases()
 	if err != nil {
 		return nil, err
 	}

@@ -41,7 +41,7 @@ const maxDisclosers, maxAttests = 128, 1024
 // EachAttest gives the last attestations of one author about a subject, the newest first, until f says false.
 func (c *Catalog) EachAttest(subject digest.Digest, by ledger.AuthorID, f func(a *ledger.Attest, index uint64, stands bool) bool) error {
 	var places []store.EntryAt
-	err := c.Store.EachAbout(string(subject), by, func(at store.EntryAt) bool {
+	err := c.deps.Store.EachAbout(string(subject), by, func(at store.EntryAt) bool {
 		places = append(places[max(len(places)+1-maxAttests, 0):], at)
 		return true
 	})
@@ -101,7 +101,7 @@ func (c *Catalog) describeSealed(a *ledger.Attest, at store.EntryAt) *Sealed {
 	if !ok {
 		return nil
 	}
-	out := &Sealed{Since: s.At, Dated: c.Dates.Earliest(at.Author, at.Index), For: c.NamesOf(s.For), Need: s.Need}
+	out := &Sealed{Since: s.At, Dated: c.deps.Dates.Earliest(at.Author, at.Index), For: c.NamesOf(s.For), Need: s.Need}
 	for _, t := range s.Trustees {
 		out.Trustees = append(out.Trustees, c.NameOf(t.Author))
 	}

@@ -27,7 +27,7 @@ func (c *Catalog) Tags(t Target, after string, limit int) ([]string, error) {
 		return tags, err
 	}
 	for _, owner := range t.owners {
-		if o, err := c.Ledger.Ownership(owner, t.Ref.Repo); err != nil || o != (ledger.Ownership{}) {
+		if o, err := c.deps.Ledger.Ownership(owner, t.Ref.Repo); err != nil || o != (ledger.Ownership{}) {
 			return tags, err
 		}
 	}
@@ -38,7 +38,7 @@ func (c *Catalog) Tags(t Target, after string, limit int) ([]string, error) {
 func (c *Catalog) TagsOf(name string, d digest.Digest) (tags []string, err error) {
 	t, err := c.MovedTarget(name)
 	for _, owner := range t.owners {
-		also, terr := c.Ledger.TagsOf(owner, t.Ref.Repo, d)
+		also, terr := c.deps.Ledger.TagsOf(owner, t.Ref.Repo, d)
 		tags, err = append(tags, also...), errors.Join(err, terr)
 	}
 	return tags, err
@@ -67,7 +67,7 @@ func (c *Catalog) tagsOf(t Target, after string, limit int) ([]string, error) {
 // last, or empty where there are no more.
 func (c *Catalog) tagsAfter(t Target, after string, limit int) (all []ledger.Tag, upTo string, err error) {
 	for _, owner := range t.owners {
-		tags, err := c.Ledger.Tags(owner, t.Ref.Repo, after, limit)
+		tags, err := c.deps.Ledger.Tags(owner, t.Ref.Repo, after, limit)
 		if err != nil {
 			return nil, "", err
 		}
@@ -111,7 +111,7 @@ func (c *Catalog) NotFoundError(t Target) error {
 	if len(tags) > 0 {
 		return fmt.Errorf("%w: %s has no tag %s, but %s", errdefs.ErrNotFound, repo, t.Ref.Tag, strings.Join(similarNames(t.Ref.Tag, tags), ", "))
 	}
-	repos, err := c.Ledger.Repos(t.Author, "", maxSuggestionCandidates)
+	repos, err := c.deps.Ledger.Repos(t.Author, "", maxSuggestionCandidates)
 	if err != nil {
 		return err
 	}
@@ -152,7 +152,7 @@ func (c *Catalog) OwnRepositories(after string, limit int) ([]string, error) {
 	if !isMine {
 		repo = ""
 	}
-	repos, err := c.Ledger.Repos(c.Me.ID, repo, limit)
+	repos, err := c.deps.Ledger.Repos(c.deps.Me.ID, repo, limit)
 	for i, r := range repos {
 		repos[i] = mine + r
 	}

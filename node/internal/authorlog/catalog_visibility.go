@@ -2,7 +2,6 @@ package authorlog
 
 import (
 	"context"
-	"slices"
 	"sync"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -43,7 +42,7 @@ func (c *Catalog) ExposeLog() error {
 	c.audience.mu.Lock()
 	c.audience.all = true
 	c.audience.mu.Unlock()
-	head, err := c.Ledger.Head(c.Me.ID)
+	head, err := c.deps.Ledger.Head(c.deps.Me.ID)
 	if errdefs.IsNotFound(err) {
 		return nil
 	}
@@ -55,15 +54,15 @@ func (c *Catalog) ExposeLog() error {
 
 // ExposeLog has everybody get the log of this node's author now, though it may say nothing yet.
 func (signer *Signer) ExposeLog(ctx context.Context) error {
-	head, err := signer.Ledger.Head(signer.Me.ID)
-	if err != nil || !signer.Catalog.isWithheld(head) {
+	head, err := signer.deps.Ledger.Head(signer.deps.Me.ID)
+	if err != nil || !signer.deps.Catalog.isWithheld(head) {
 		return err
 	}
-	if err := signer.Catalog.ExposeLog(); err != nil {
+	if err := signer.deps.Catalog.ExposeLog(); err != nil {
 		return err
 	}
-	if signer.Net != nil {
-		signer.Witnesses.gossipLast(ctx, head)
+	if signer.deps.Net != nil {
+		signer.deps.Witnesses.gossipLast(ctx, head)
 	}
 	return nil
 }
@@ -71,7 +70,7 @@ func (signer *Signer) ExposeLog(ctx context.Context) error {
 // isWithheld reports whether a log is that of this node's author, and says nothing that others are to
 // hear.
 func (c *Catalog) isWithheld(head ledger.Head) bool {
-	if head.Author != c.Me.ID || head.Size > 1 {
+	if head.Author != c.deps.Me.ID || head.Size > 1 {
 		return false
 	}
 	c.audience.mu.Lock()
@@ -81,7 +80,7 @@ func (c *Catalog) isWithheld(head ledger.Head) bool {
 
 // isVisibleTo reports whether a peer gets a log that is here.
 func (c *Catalog) isVisibleTo(p peer.ID, head ledger.Head) bool {
-	if !c.isWithheld(head) || slices.Contains(c.Witnesses.Set.peers, p) {
+	if !c.isWithheld(head) {
 		return true
 	}
 	c.audience.mu.Lock()
@@ -99,9 +98,9 @@ func (c *Catalog) advertiseHead(h ledger.Head) error {
 
 // headOf is the head of a log that is here, also where others do not hear of it.
 func (c *Catalog) headOf(author ledger.AuthorID) (reconcile.Head, bool) {
-	if h, ok := c.Heads.Get(author); ok || author != c.Me.ID {
+	if h, ok := c.Heads.Get(author); ok || author != c.deps.Me.ID {
 		return h, ok
 	}
-	h, err := c.Ledger.Head(author)
+	h, err := c.deps.Ledger.Head(author)
 	return reconcile.Head{Author: h.Author, Size: h.Size, Root: h.Root}, err == nil
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/domains"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
@@ -32,15 +32,22 @@ const (
 	copyPollInterval = 20 * time.Second
 )
 
-// CopyFinder finds them. It is a domains.Copies.
+// CopyFinderDeps are the dependencies of [CopyFinder].
+type CopyFinderDeps struct {
+	Me     *identity.Author
+	Net    peers.Network   // nil offline
+	Copies identity.Copies // nil offline
+}
+
+// CopyFinder finds them. It is a identity.Copies.
 type CopyFinder struct {
-	*Room
+	deps       CopyFinderDeps
 	log        *slog.Logger
 	credential atomic.Pointer[copyCredential]
 	grew       chan struct{}
 
 	mu   sync.Mutex
-	seen map[peer.ID]domains.Copy // those with one of their own
+	seen map[peer.ID]identity.Copy // those with one of their own
 }
 
 // copyCredential is what this node can prove.
@@ -50,8 +57,13 @@ type copyCredential struct {
 }
 
 // NewCopyFinder looks for nobody yet.
-func NewCopyFinder(r *Room, log *slog.Logger) *CopyFinder {
-	return &CopyFinder{Room: r, log: log, grew: make(chan struct{}, 1), seen: map[peer.ID]domains.Copy{}}
+func NewCopyFinder(deps CopyFinderDeps, log *slog.Logger) *CopyFinder {
+	return &CopyFinder{
+		deps: deps,
+		log:  log,
+		grew: make(chan struct{}, 1),
+		seen: map[peer.ID]identity.Copy{},
+	}
 }
 
 // SetKey notes with which key this node signs, and whether it does.
@@ -64,28 +76,28 @@ func (f *CopyFinder) SetKey(key ledger.Key, signs bool) {
 	f.credential.Store(&copyCredential{sha256.Sum256(append([]byte("dockchain copy\n"), pem...)), signs})
 }
 
-// Copies implements domains.Copies.
-func (f *CopyFinder) Copies() []domains.Copy {
-	var all []domains.Copy
-	if f.SameKeys != nil {
-		all = f.SameKeys.Copies()
+// Copies implements identity.Copies.
+func (f *CopyFinder) Copies() []identity.Copy {
+	var all []identity.Copy
+	if f.deps.Copies != nil {
+		all = f.deps.Copies.Copies()
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return append(all, slices.SortedFunc(maps.Values(f.seen), func(a, b domains.Copy) int { return a.Seen.Compare(b.Seen) })...)
+	return append(all, slices.SortedFunc(maps.Values(f.seen), func(a, b identity.Copy) int { return a.Seen.Compare(b.Seen) })...)
 }
 
-// SeekCopies implements domains.Copies: it asks the connected peers, and those that were
+// SeekCopies implements identity.Copies: it asks the connected peers, and those that were
 // copies before.
-func (f *CopyFinder) SeekCopies(ctx context.Context) []domains.Copy {
-	if f.Net == nil {
+func (f *CopyFinder) SeekCopies(ctx context.Context) []identity.Copy {
+	if f.deps.Net == nil {
 		return nil
 	}
 	var wg sync.WaitGroup
-	if f.SameKeys != nil {
-		wg.Go(func() { f.SameKeys.SeekCopies(ctx) })
+	if f.deps.Copies != nil {
+		wg.Go(func() { f.deps.Copies.SeekCopies(ctx) })
 	}
-	connected := f.Net.Connected()
+	connected := f.deps.Net.Connected()
 	f.Query(ctx, append(f.known(), connected[:min(len(connected), maxCopyQueryPeers)]...)...)
 	wg.Wait()
 	return f.Copies()
@@ -102,12 +114,12 @@ func (f *CopyFinder) Query(ctx context.Context, who ...peer.ID) {
 	slices.Sort(who)
 	var wg sync.WaitGroup
 	for _, p := range slices.Compact(who) {
-		if p == f.Net.ID() {
+		if p == f.deps.Net.ID() {
 			continue
 		}
 		wg.Go(func() {
 			var theirs peers.SameKeyProof
-			b, err := f.Net.Request(ctx, p, peers.OpCopy, peers.Encode(f.proofFor(mine, p)))
+			b, err := f.deps.Net.Request(ctx, p, peers.OpCopy, peers.Encode(f.proofFor(mine, p)))
 			if err == nil {
 				err = peers.DecodeStrict(b, &theirs)
 			}
@@ -135,7 +147,7 @@ func (f *CopyFinder) HandleCopy(_ context.Context, from peer.ID, req []byte) ([]
 }
 
 func (f *CopyFinder) proofFor(mine *copyCredential, to peer.ID) peers.SameKeyProof {
-	return peers.SameKeyProof{Proof: mine.proof(f.Net.ID(), to), Signs: mine.signs}
+	return peers.SameKeyProof{Proof: mine.proof(f.deps.Net.ID(), to), Signs: mine.signs}
 }
 
 func (s *copyCredential) proof(from, to peer.ID) string {
@@ -146,11 +158,11 @@ func (s *copyCredential) proof(from, to peer.ID) string {
 
 // verifyPeer reports whether a peer proved that it has this node's key.
 func (f *CopyFinder) verifyPeer(mine *copyCredential, from peer.ID, theirs peers.SameKeyProof) bool {
-	if !hmac.Equal([]byte(theirs.Proof), []byte(mine.proof(from, f.Net.ID()))) {
+	if !hmac.Equal([]byte(theirs.Proof), []byte(mine.proof(from, f.deps.Net.ID()))) {
 		f.forget(from)
 		return false
 	}
-	c := domains.Copy{Addr: f.addrOf(from), Peer: from.String(), Signs: theirs.Signs, Seen: time.Now()}
+	c := identity.Copy{Addr: f.addrOf(from), Peer: from.String(), Signs: theirs.Signs, Seen: time.Now()}
 	f.mu.Lock()
 	_, known := f.seen[from]
 	f.seen[from] = c
@@ -174,7 +186,7 @@ func (f *CopyFinder) known() []peer.ID {
 }
 
 func (f *CopyFinder) addrOf(p peer.ID) string {
-	for _, info := range f.Net.PeerInfos() {
+	for _, info := range f.deps.Net.PeerInfos() {
 		if info.ID == p && len(info.Status.Addrs) > 0 {
 			return info.Status.Addrs[0]
 		}
@@ -203,7 +215,7 @@ func (f *CopyFinder) Run(ctx context.Context) {
 				f.Query(ctx, known...)
 			}
 		case <-f.grew:
-			f.Query(ctx, append(f.Net.Connected(), f.LogProviders(ctx)...)...)
+			f.Query(ctx, append(f.deps.Net.Connected(), f.LogProviders(ctx)...)...)
 		}
 	}
 }
@@ -213,8 +225,8 @@ func (f *CopyFinder) LogProviders(ctx context.Context) []peer.ID {
 	ctx, cancel := context.WithTimeout(ctx, copyQueryTimeout)
 	defer cancel()
 	var ids []peer.ID
-	for info := range f.Net.FindProviders(ctx, peers.LogKey(f.Me.ID), peers.MaxProviders) {
-		if info.ID != f.Net.ID() {
+	for info := range f.deps.Net.FindProviders(ctx, peers.LogKey(f.deps.Me.ID), peers.MaxProviders) {
+		if info.ID != f.deps.Net.ID() {
 			ids = append(ids, info.ID)
 		}
 	}

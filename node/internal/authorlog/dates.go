@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
-	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -15,6 +14,8 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/dated"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -28,14 +29,29 @@ const (
 	stampRecheckInterval = 10 * time.Second
 )
 
+// DatesConfig configures [Dates].
+type DatesConfig struct {
+	// Trust lists the authorities and Bitcoin headers that count. Nil means the defaults.
+	Trust *DateTrust
+	// StampsEnabled is set if this node requests timestamps for its own log.
+	StampsEnabled bool
+}
+
+// DatesDeps are the dependencies of [Dates].
+type DatesDeps struct {
+	Me        *identity.Author
+	Store     *store.Store
+	Ledger    *ledger.Ledger
+	Clock     clock.Source
+	Validator *Validator
+}
+
 // Dates finds out before which time entries were said: by the stamps in their logs, and by witnesses. A stamp that is wrong
 // or missing is no date, and never an error.
 type Dates struct {
-	*Room
-	log   *slog.Logger
-	trust atomic.Pointer[DateTrust]
-	// StampsEnabled says that this node asks for stamps of its own log. It is set before the node runs.
-	StampsEnabled bool
+	deps DatesDeps
+	log  *slog.Logger
+	cfg  DatesConfig
 
 	mu   sync.Mutex
 	logs map[ledger.AuthorID]*logStamps
@@ -61,12 +77,14 @@ type stamp struct {
 	err     error
 }
 
-// SetTrust says whose dates count, in the place of the defaults.
-func (d *Dates) SetTrust(t DateTrust) { d.trust.Store(&t) }
+// NewDates returns a Dates. It reads the timestamps of a log when they are first needed.
+func NewDates(cfg DatesConfig, deps DatesDeps, log *slog.Logger) *Dates {
+	return &Dates{cfg: cfg, deps: deps, log: log}
+}
 
 // Checker checks stamps as the user wants it.
 func (d *Dates) Checker() DateTrust {
-	if t := d.trust.Load(); t != nil {
+	if t := d.cfg.Trust; t != nil {
 		return *t
 	}
 	return DateTrust{}
@@ -87,7 +105,7 @@ func (d *Dates) onEntries(entries []*ledger.Entry) {
 
 // withStamps reads what is new in a log, and holds its stamps for do.
 func (d *Dates) withStamps(author ledger.AuthorID, do func(*logStamps)) {
-	head, err := d.Ledger.Head(author)
+	head, err := d.deps.Ledger.Head(author)
 	if err != nil {
 		return
 	}
@@ -117,7 +135,7 @@ func (d *Dates) update(s *logStamps, author ledger.AuthorID, head ledger.Head) {
 		known[one.index] = true
 	}
 	var places []uint64
-	err := d.Store.EachAbout(string(dated.Subject(author)), author, func(at store.EntryAt) bool {
+	err := d.deps.Store.EachAbout(string(dated.Subject(author)), author, func(at store.EntryAt) bool {
 		if !known[at.Index] && at.Index < head.Size {
 			places = append(places, at.Index)
 		}
@@ -144,13 +162,13 @@ func (d *Dates) update(s *logStamps, author ledger.AuthorID, head ledger.Head) {
 
 // hasPrefix reports whether a log still begins as it did. After a theft its author may give a history up.
 func (d *Dates) hasPrefix(author ledger.AuthorID, size uint64, root tlog.Hash) bool {
-	now, err := d.Ledger.RootAt(author, size)
+	now, err := d.deps.Ledger.RootAt(author, size)
 	return size > 0 && err == nil && now == root
 }
 
 // stampAt reads the stamp in an entry as it stands there.
 func (d *Dates) stampAt(author ledger.AuthorID, index uint64) (e dated.Entry, s dated.Stamp, ok bool) {
-	leaves, err := d.Ledger.Leaves(author, index, index+1)
+	leaves, err := d.deps.Ledger.Leaves(author, index, index+1)
 	if err != nil || len(leaves) == 0 {
 		return e, s, false
 	}
@@ -183,8 +201,8 @@ func (d *Dates) loadStamp(author ledger.AuthorID, one *stamp) (p dated.Proof, er
 	if e.Certificates > 0 {
 		s.Certificates = d.CertificatesAt(author, e.Certificates)
 	}
-	p = dated.Proof{Stamp: s, Checkpoint: ledger.Checkpoint{Origin: ledger.Origin(d.Ledger.Network(), author), Size: one.size}}
-	p.Checkpoint.Root, err = d.Ledger.RootAt(author, one.size)
+	p = dated.Proof{Stamp: s, Checkpoint: ledger.Checkpoint{Origin: ledger.Origin(d.deps.Ledger.Network(), author), Size: one.size}}
+	p.Checkpoint.Root, err = d.deps.Ledger.RootAt(author, one.size)
 	return p, err
 }
 
@@ -201,7 +219,7 @@ func (d *Dates) check(author ledger.AuthorID, one *stamp) error {
 	if one.err != nil {
 		return one.err
 	}
-	return dated.CheckClock(one.kind, one.date.Before, d.Now())
+	return dated.CheckClock(one.kind, one.date.Before, d.deps.Clock.Now())
 }
 
 // covering are the first stamps that are about an entry, whether they hold or not.
@@ -230,7 +248,7 @@ func (d *Dates) TimeOf(at store.EntryAt) func() time.Time {
 		if first := d.Earliest(at.Author, at.Index); first != nil {
 			return first.Before
 		}
-		return d.Now()
+		return d.deps.Clock.Now()
 	}
 }
 
@@ -255,7 +273,7 @@ func (d *Dates) describe(author ledger.AuthorID, entries []LogEntry) {
 	for i := range entries {
 		e := &entries[i]
 		e.Dated = d.earliest(author, e.Index, now)
-		e.DatePending = e.Dated == nil && d.StampsEnabled && author == d.Me.ID
+		e.DatePending = e.Dated == nil && d.cfg.StampsEnabled && author == d.deps.Me.ID
 		d.withStamps(author, func(s *logStamps) {
 			at := slices.IndexFunc(s.all, func(one *stamp) bool { return one.index == e.Index })
 			if at < 0 {
@@ -281,7 +299,7 @@ func (d *Dates) prove(ctx context.Context, author ledger.AuthorID, index, size u
 			}
 			p, err := d.loadStamp(author, one)
 			if err == nil {
-				p.Growth, err = d.Ledger.ProveConsistency(ctx, author, one.size, size)
+				p.Growth, err = d.deps.Ledger.ProveConsistency(ctx, author, one.size, size)
 			}
 			if err == nil {
 				holds[one.authority], lines = d.check(author, one) == nil, append(lines, p.Line())
@@ -303,10 +321,10 @@ type witnessedRecord struct {
 }
 
 func (d *Dates) currentWitnessed(author ledger.AuthorID) witnessedRecord {
-	if d.Validator.Rule.Policy == nil {
+	if d.deps.Validator.Rule.Policy == nil {
 		return witnessedRecord{}
 	}
-	s, _ := d.Validator.Observation(author, 1) // else it has no quorum
+	s, _ := d.deps.Validator.Observation(author, 1) // else it has no quorum
 	return witnessedRecord{s.Checkpoint.Size, s.Checkpoint.Root, witnessedDate(s)}
 }
 
@@ -322,10 +340,10 @@ func (d *Dates) witnessed(author ledger.AuthorID, index uint64, now witnessedRec
 
 // firstWitnessed is the first record of at least some size.
 func (d *Dates) firstWitnessed(author ledger.AuthorID, size uint64) (first witnessedRecord) {
-	if d.Validator.Rule.Policy == nil {
+	if d.deps.Validator.Rule.Policy == nil {
 		return first
 	}
-	_ = d.Store.Storage().View(func(tx kv.Txn) error { // without it, the newest cosignatures count
+	_ = d.deps.Store.Storage().View(func(tx kv.Txn) error { // without it, the newest cosignatures count
 		for _, b := range tx.Each(witnessedKey+string(author)+"/", fmt.Sprintf("%020d", size)) {
 			return json.Unmarshal(b, &first)
 		}
@@ -337,13 +355,13 @@ func (d *Dates) firstWitnessed(author ledger.AuthorID, size uint64) (first witne
 	return first
 }
 
-// RecordWitnessed remembers when witnesses first saw the logs of this node's author and of those whom its user trusts.
-func (d *Dates) RecordWitnessed() {
-	if d.Validator.Rule.Policy == nil {
+// RecordWitnessed saves when witnesses first cosigned the current logs of authors.
+func (d *Dates) RecordWitnessed(authors []ledger.AuthorID) {
+	if d.deps.Validator.Rule.Policy == nil {
 		return
 	}
-	for _, author := range append(slices.Collect(maps.Keys(d.Catalog.Shares.trusted())), d.Me.ID) {
-		if head, err := d.Ledger.Head(author); err != nil || d.firstWitnessed(author, head.Size).Date != nil {
+	for _, author := range authors {
+		if head, err := d.deps.Ledger.Head(author); err != nil || d.firstWitnessed(author, head.Size).Date != nil {
 			continue
 		}
 		now := d.currentWitnessed(author)
@@ -352,7 +370,7 @@ func (d *Dates) RecordWitnessed() {
 		}
 		b, err := json.Marshal(now)
 		if err == nil {
-			err = d.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(fmt.Sprintf("%s%s/%020d", witnessedKey, author, now.Size), b) })
+			err = d.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(fmt.Sprintf("%s%s/%020d", witnessedKey, author, now.Size), b) })
 		}
 		if err != nil {
 			d.log.Warn("cannot save when witnesses saw a log", "author", author, "err", err)

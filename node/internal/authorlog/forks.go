@@ -5,29 +5,40 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 
 	"github.com/libp2p/go-libp2p/core/peer"
-
-	"log/slog"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/evidence"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/reputation"
 )
 
+// ForksDeps are the dependencies of [Forks].
+type ForksDeps struct {
+	Store      *store.Store
+	Ledger     *ledger.Ledger
+	Reputation *reputation.Book
+	Net        peers.Network // nil offline
+	Peers      *peers.Peers
+	Validator  *Validator
+	Catalog    *Catalog
+	Quotas     *Quotas
+}
+
 // Forks judges evidence.
 type Forks struct {
-	*Room
-
+	deps     ForksDeps
 	log      *slog.Logger
 	suspects chan suspect // records of the DHT that contradict something
 }
 
 // NewForks makes a room for evidence.
-func NewForks(r *Room, log *slog.Logger) *Forks {
-	return &Forks{Room: r, log: log, suspects: make(chan suspect, maxSuspects)}
+func NewForks(deps ForksDeps, log *slog.Logger) *Forks {
+	return &Forks{deps: deps, log: log, suspects: make(chan suspect, maxSuspects)}
 }
 
 // Run looks into what is suspect, until ctx ends.
@@ -50,9 +61,9 @@ const (
 
 // Check is Ledger.Check that remembers the contradictions it meets.
 func (forks *Forks) Check(ctx context.Context, p *ledger.Proved) (*ledger.Entry, error) {
-	entry, err := forks.Ledger.Check(p)
+	entry, err := forks.deps.Ledger.Check(p)
 	if errors.Is(err, ledger.ErrFork) {
-		forks.Convict(ctx, p.Author(), func() (*evidence.Proof, error) { return evidence.FromProved(ctx, forks.Ledger, p) })
+		forks.Convict(ctx, p.Author(), func() (*evidence.Proof, error) { return evidence.FromProved(ctx, forks.deps.Ledger, p) })
 	}
 	return entry, err
 }
@@ -89,10 +100,10 @@ func (forks *Forks) proveAndFreeze(ctx context.Context, prove func() (*evidence.
 
 // PublishEvidence passes a proof on to all peers.
 func (forks *Forks) PublishEvidence(ctx context.Context, data []byte) {
-	if forks.Net == nil {
+	if forks.deps.Net == nil {
 		return
 	}
-	if err := forks.Net.PublishEvidence(ctx, data); err != nil {
+	if err := forks.deps.Net.PublishEvidence(ctx, data); err != nil {
 		forks.log.Debug("evidence is not gossiped", "err", err)
 	}
 }
@@ -114,7 +125,7 @@ func (forks *Forks) freeze(ctx context.Context, fork *evidence.Fork, data []byte
 	} else if replaced || fork.Superseded {
 		return errReplaced
 	}
-	fresh, err := forks.Ledger.Freeze(ctx, fork.Author, f)
+	fresh, err := forks.deps.Ledger.Freeze(ctx, fork.Author, f)
 	switch {
 	case errors.Is(err, ledger.ErrSuperseded):
 		return errReplaced
@@ -123,20 +134,20 @@ func (forks *Forks) freeze(ctx context.Context, fork *evidence.Fork, data []byte
 	case !fresh:
 		return errDuplicateEvidence
 	}
-	forks.Validator.Invalidate()
-	forks.Reputation.Observe(peers.AuthorSubject(fork.Author), reputation.BadSignature, 1)
+	forks.deps.Validator.Invalidate()
+	forks.deps.Reputation.Observe(peers.AuthorSubject(fork.Author), reputation.BadSignature, 1)
 	forks.log.Warn("log is frozen: its author signed two histories", "author", fork.Author, "stands", f.Common, "final", f.Final())
-	return forks.Catalog.Reindex(ctx, fork.Author)
+	return forks.deps.Catalog.Reindex(ctx, fork.Author)
 }
 
 // isReplaced reports whether the log here decides between the sides of a fork: each
 // that is not of it was given up.
 func (forks *Forks) isReplaced(ctx context.Context, fork *evidence.Fork) (bool, error) {
-	head, err := forks.Ledger.Head(fork.Author)
+	head, err := forks.deps.Ledger.Head(fork.Author)
 	if err != nil {
 		return false, err
 	}
-	changes, err := forks.Ledger.KeyChanges(fork.Author)
+	changes, err := forks.deps.Ledger.KeyChanges(fork.Author)
 	if err != nil || changes == 0 {
 		return false, err
 	}
@@ -144,7 +155,7 @@ func (forks *Forks) isReplaced(ctx context.Context, fork *evidence.Fork) (bool, 
 		if forks.matchesLocalLog(ctx, fork.Author, head, side.Checkpoint) {
 			continue
 		}
-		given, err := forks.Ledger.GivenUp(fork.Author, side.Size, side.Keys)
+		given, err := forks.deps.Ledger.GivenUp(fork.Author, side.Size, side.Keys)
 		if err != nil || !given {
 			return false, err
 		}
@@ -157,7 +168,7 @@ func (forks *Forks) matchesLocalLog(ctx context.Context, author ledger.AuthorID,
 	if c.Size == 0 || c.Size > head.Size {
 		return false
 	}
-	proof, err := forks.Ledger.ProveConsistency(ctx, author, c.Size, head.Size)
+	proof, err := forks.deps.Ledger.ProveConsistency(ctx, author, c.Size, head.Size)
 	return err == nil && ledger.CheckConsistency(proof, c, ledger.Checkpoint{Size: head.Size, Root: head.Root}) == nil
 }
 
@@ -174,12 +185,12 @@ func (forks *Forks) verifyEvidence(ctx context.Context, from peer.ID, data []byt
 		return Ignore, true // and has been passed on when it was new
 	}
 	fork, err := proof.Verify()
-	if err == nil && fork.Older.Origin != ledger.Origin(forks.Ledger.Network(), fork.Author) {
+	if err == nil && fork.Older.Origin != ledger.Origin(forks.deps.Ledger.Network(), fork.Author) {
 		err = ledger.ErrWrongNetwork
 	}
 	if err != nil {
 		forks.log.Debug("evidence refused", "peer", from, "err", err)
-		forks.Peers.Penalize(from, reputation.BadSignature)
+		forks.deps.Peers.Penalize(from, reputation.BadSignature)
 		return Reject, false
 	}
 	if err := forks.freeze(ctx, fork, data); err != nil {
@@ -191,7 +202,7 @@ func (forks *Forks) verifyEvidence(ctx context.Context, from peer.ID, data []byt
 
 // hasEvidence reports whether this evidence is kept already.
 func (forks *Forks) hasEvidence(author ledger.AuthorID, data []byte) bool {
-	f, err := forks.Ledger.Fault(author)
+	f, err := forks.deps.Ledger.Fault(author)
 	return err == nil && bytes.Equal(f.Evidence, data)
 }
 
@@ -199,18 +210,18 @@ func (forks *Forks) hasEvidence(author ledger.AuthorID, data []byte) bool {
 func (forks *Forks) verifyStateEvidence(ctx context.Context, from peer.ID, data []byte) (_ Judgement, known bool) {
 	p, err := ledger.DecodeProved(data)
 	if err == nil {
-		if forks.Validator.IsFrozen(p.Author()) {
+		if forks.deps.Validator.IsFrozen(p.Author()) {
 			return Ignore, true
 		}
-		err = forks.Ledger.Accuse(ctx, p)
+		err = forks.deps.Ledger.Accuse(ctx, p)
 	}
 	var behind *ledger.Behind
 	switch {
 	case err == nil:
-		forks.Validator.Invalidate()
-		forks.Reputation.Observe(peers.AuthorSubject(p.Author()), reputation.BadSignature, 1)
+		forks.deps.Validator.Invalidate()
+		forks.deps.Reputation.Observe(peers.AuthorSubject(p.Author()), reputation.BadSignature, 1)
 		forks.log.Warn("log is frozen: its author committed to a wrong state", "author", p.Author())
-		if err := forks.Catalog.Reindex(ctx, p.Author()); err != nil {
+		if err := forks.deps.Catalog.Reindex(ctx, p.Author()); err != nil {
 			forks.log.Warn("cannot index a log again", "author", p.Author(), "err", err)
 		}
 		return Accept, false
@@ -218,7 +229,7 @@ func (forks *Forks) verifyStateEvidence(ctx context.Context, from peer.ID, data 
 		return Ignore, false
 	default:
 		forks.log.Debug("evidence refused", "peer", from, "err", err)
-		forks.Peers.Penalize(from, reputation.BadSignature)
+		forks.deps.Peers.Penalize(from, reputation.BadSignature)
 		return Reject, false
 	}
 }
@@ -233,7 +244,7 @@ func (forks *Forks) HandleEvidence(_ context.Context, _ peer.ID, req []byte) ([]
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	f, err := forks.Ledger.Fault(author)
+	f, err := forks.deps.Ledger.Fault(author)
 	if errors.Is(err, ledger.ErrNotFound) {
 		return nil, errdefs.ErrNotFound
 	}
@@ -251,7 +262,7 @@ func (forks *Forks) HandleFrozen(_ context.Context, _ peer.ID, req []byte) ([]by
 			return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 		}
 	}
-	authors, err := forks.Store.Frozen(ledger.AuthorID(q.After), peers.MaxFrozen)
+	authors, err := forks.deps.Store.Frozen(ledger.AuthorID(q.After), peers.MaxFrozen)
 	if err != nil {
 		return nil, err
 	}
@@ -267,21 +278,21 @@ func (forks *Forks) HandleFrozen(_ context.Context, _ peer.ID, req []byte) ([]by
 func (forks *Forks) SyncEvidence(ctx context.Context, from peer.ID) error {
 	after := ""
 	for range maxFrozenPages {
-		b, err := forks.Net.Request(ctx, from, peers.OpFrozen, peers.Encode(peers.FrozenRequest{After: after}))
+		b, err := forks.deps.Net.Request(ctx, from, peers.OpFrozen, peers.Encode(peers.FrozenRequest{After: after}))
 		if err != nil {
 			return fmt.Errorf("asking for frozen logs: %w", err)
 		}
 		authors, err := peers.DecodeFrozen(b, after)
 		if err != nil {
-			forks.Peers.Penalize(from, reputation.BrokenPromise)
+			forks.deps.Peers.Penalize(from, reputation.BrokenPromise)
 			return fmt.Errorf("asking for frozen logs: %w", err)
 		}
 		for _, author := range authors {
 			after = string(author)
-			if _, known := forks.Catalog.headOf(author); !known || forks.Validator.IsFrozen(author) {
+			if _, known := forks.deps.Catalog.headOf(author); !known || forks.deps.Validator.IsFrozen(author) {
 				continue
 			}
-			b, err := forks.Net.Request(ctx, from, peers.OpEvidence, peers.Encode(peers.EvidenceRequest{Author: after}))
+			b, err := forks.deps.Net.Request(ctx, from, peers.OpEvidence, peers.Encode(peers.EvidenceRequest{Author: after}))
 			if err != nil {
 				return fmt.Errorf("asking for evidence: %w", err)
 			}

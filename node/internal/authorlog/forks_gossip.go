@@ -12,13 +12,13 @@ import (
 // not heard for a while; what it may have had to say is learnt when logs are
 // compared, for then this node asks.
 func (forks *Forks) ValidateEvidence(ctx context.Context, from peer.ID, data []byte) Judgement {
-	if err := QuotaRefusal(forks.Quotas.State.Accuse(from.String())); err != nil {
+	if err := QuotaRefusal(forks.deps.Quotas.State.Accuse(from.String())); err != nil {
 		forks.log.Debug("evidence is not looked at", "peer", from, "err", err)
 		return Ignore
 	}
 	judgement, known := forks.verifyEvidence(ctx, from, data)
 	if judgement == Accept || known {
-		forks.Quotas.State.Proven(from.String())
+		forks.deps.Quotas.State.Proven(from.String())
 	}
 	return judgement
 }

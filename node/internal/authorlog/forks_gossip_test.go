@@ -18,11 +18,11 @@ func TestUselessEvidenceCosts(t *testing.T) {
 			t.Errorf("made up %d: judged %v, want %v", i, got, want)
 		}
 	}
-	if n := x.Quotas.State.Stats().Refused[quota.PeerEvidence]; n != 2 {
+	if n := x.deps.Quotas.State.Stats().Refused[quota.PeerEvidence]; n != 2 {
 		t.Errorf("%d pieces were not looked at, want 2", n)
 	}
-	if x.Peers.PeerScore("liar") >= x.Peers.PeerScore("other") {
-		t.Errorf("the liar's score is %v", x.Peers.PeerScore("liar"))
+	if x.deps.Peers.PeerScore("liar") >= x.deps.Peers.PeerScore("other") {
+		t.Errorf("the liar's score is %v", x.deps.Peers.PeerScore("liar"))
 	}
 	proof := against(t, r.history("1"), r.history("2"))
 	if got := x.ValidateEvidence(t.Context(), "honest", proof); got != Accept {
@@ -31,7 +31,7 @@ func TestUselessEvidenceCosts(t *testing.T) {
 	for range 5 { // known by now
 		x.ValidateEvidence(t.Context(), "honest", proof)
 	}
-	if d := x.Quotas.State.Accuse("honest"); !d.OK {
+	if d := x.deps.Quotas.State.Accuse("honest"); !d.OK {
 		t.Errorf("good evidence was charged: %+v", d)
 	}
 }

@@ -27,7 +27,7 @@ type suspect struct {
 // CheckRecord verifies a record, and that it agrees with what is known here of its
 // author's log. That it is longer than that is no contradiction.
 func (forks *Forks) CheckRecord(p *ledger.Proved) (*ledger.Entry, error) {
-	e, err := forks.Ledger.Check(p)
+	e, err := forks.deps.Ledger.Check(p)
 	var behind *ledger.Behind
 	if errors.As(err, &behind) {
 		return e, nil

@@ -8,7 +8,6 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/evidence"
 	"github.com/dockchains/dockchain/ledger/quota"
-
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
@@ -85,9 +84,9 @@ func against(t *testing.T, ours, theirs *nodetest.Author) []byte {
 // newForks judges evidence about the logs of a ledger.
 func newForks(t *testing.T, l *ledger.Ledger, cfg quota.Config) *Forks {
 	t.Helper()
-	d := nodetest.Domains(t)
+	d := nodetest.OpenStores(t)
 	d.Ledger = l
-	return open(t, d, Config{Quota: cfg}).Forks
+	return open(t, d, fixtureConfig{Quota: cfg}).Forks
 }
 
 // Whoever stole keys that were replaced since cannot have the log frozen that
@@ -98,12 +97,12 @@ func TestReplacedKeysConvictNobody(t *testing.T) {
 	ours := r.history("1", "rotate", "2")
 	x := newForks(t, ours.Ledger, quota.Config{})
 	stolen := against(t, ours, r.history("stolen"))
-	if got := x.ValidateEvidence(t.Context(), "thief", stolen); got != Ignore || x.Validator.IsFrozen(r.id) {
-		t.Errorf("a history under stolen keys that were replaced: judged %v, frozen %v", got, x.Validator.IsFrozen(r.id))
+	if got := x.ValidateEvidence(t.Context(), "thief", stolen); got != Ignore || x.deps.Validator.IsFrozen(r.id) {
+		t.Errorf("a history under stolen keys that were replaced: judged %v, frozen %v", got, x.deps.Validator.IsFrozen(r.id))
 	}
 	forked := against(t, ours, r.history("1", "rotate", "other"))
-	if got := x.ValidateEvidence(t.Context(), "peer", forked); got != Accept || !x.Validator.IsFrozen(r.id) {
-		t.Errorf("two histories under the keys in use: judged %v, frozen %v", got, x.Validator.IsFrozen(r.id))
+	if got := x.ValidateEvidence(t.Context(), "peer", forked); got != Accept || !x.deps.Validator.IsFrozen(r.id) {
+		t.Errorf("two histories under the keys in use: judged %v, frozen %v", got, x.deps.Validator.IsFrozen(r.id))
 	}
 	if got := x.ValidateEvidence(t.Context(), "peer", forked); got != Ignore {
 		t.Errorf("the same again: judged %v", got)
@@ -119,10 +118,10 @@ func TestEvidenceAboutStrangers(t *testing.T) {
 	r := newRotated(t)
 	proof := against(t, r.history("1"), r.history("2"))
 	x := newForks(t, ledger.New(ledger.NewMem(), "public"), quota.Config{})
-	if got := x.ValidateEvidence(t.Context(), "peer", proof); got != Ignore || x.Validator.IsFrozen(r.id) {
-		t.Errorf("judged %v, frozen %v", got, x.Validator.IsFrozen(r.id))
+	if got := x.ValidateEvidence(t.Context(), "peer", proof); got != Ignore || x.deps.Validator.IsFrozen(r.id) {
+		t.Errorf("judged %v, frozen %v", got, x.deps.Validator.IsFrozen(r.id))
 	}
-	x.Ledger = ledger.New(ledger.NewMem(), "other")
+	x.deps.Ledger = ledger.New(ledger.NewMem(), "other")
 	if got := x.ValidateEvidence(t.Context(), "peer", proof); got != Reject {
 		t.Errorf("of another network: judged %v", got)
 	}

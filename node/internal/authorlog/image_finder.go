@@ -11,7 +11,6 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
-
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -76,12 +75,12 @@ func (i imageFinder) find(ctx context.Context, text string) (signTarget, error) 
 		rec, err := i.knownImage(ctx, text)
 		return releasedImage(rec), err
 	}
-	name := i.Catalog.Normalize(text)
+	name := i.deps.Catalog.Normalize(text)
 	first, rest, several := strings.Cut(name, "/")
 	owner := OwnerNone
 	if several {
 		var err error
-		if owner, err = i.Catalog.OwnerOf(first); err != nil {
+		if owner, err = i.deps.Catalog.OwnerOf(first); err != nil {
 			return signTarget{}, err
 		}
 	}
@@ -146,7 +145,7 @@ func (i imageFinder) findOwn(ctx context.Context, shelf, name string) (signTarge
 	case there == "":
 		return signTarget{}, err
 	}
-	return signTarget{root: string(i.Me.ID), name: ref.Repo, digest: there}, nil
+	return signTarget{root: string(i.deps.Me.ID), name: ref.Repo, digest: there}, nil
 }
 
 // pushedDigest is what a reference means on the shelf, or "".
@@ -189,7 +188,7 @@ func (i imageFinder) findByDigest(ctx context.Context, d digest.Digest) (signTar
 			return signTarget{}, err
 		}
 		for _, name := range names {
-			all = append(all, signTarget{root: string(i.Me.ID), name: strings.TrimPrefix(name, SelfAuthor+"/"), digest: d})
+			all = append(all, signTarget{root: string(i.deps.Me.ID), name: strings.TrimPrefix(name, SelfAuthor+"/"), digest: d})
 		}
 	}
 	switch len(all) {
@@ -204,25 +203,25 @@ func (i imageFinder) findByDigest(ctx context.Context, d digest.Digest) (signTar
 // knownImage is the release that a name, a magnet link or a digest means here.
 func (signer *Signer) knownImage(ctx context.Context, text string) (index.Record, error) {
 	if d, ok := image.MeantDigest(text); ok {
-		places, err := signer.Store.ReleasesOfDigest(d)
+		places, err := signer.deps.Store.ReleasesOfDigest(d)
 		if err != nil {
 			return index.Record{}, err
 		}
 		if len(places) == 0 {
 			return index.Record{}, fmt.Errorf("%w: no author known to this node has released %s", errdefs.ErrNotFound, text)
 		}
-		return signer.Catalog.RecordAt(ctx, places[0])
+		return signer.deps.Catalog.RecordAt(ctx, places[0])
 	}
-	t, err := signer.Catalog.MovedTarget(text)
+	t, err := signer.deps.Catalog.MovedTarget(text)
 	if err != nil {
 		return index.Record{}, err
 	}
-	records, err := signer.Catalog.LocalRecords(ctx, t)
+	records, err := signer.deps.Catalog.LocalRecords(ctx, t)
 	if err != nil {
 		return index.Record{}, err
 	}
 	if len(records) == 0 {
-		return index.Record{}, signer.Catalog.NotFoundError(t)
+		return index.Record{}, signer.deps.Catalog.NotFoundError(t)
 	}
 	return records[0], nil
 }

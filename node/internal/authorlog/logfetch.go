@@ -14,7 +14,6 @@ import (
 	"github.com/dockchains/dockchain/ledger/reconcile"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-
 	"github.com/dockchains/dockchain/reputation"
 )
 
@@ -57,30 +56,30 @@ func (syncer *Syncer) CatchUp(ctx context.Context, author ledger.AuthorID, from 
 func (syncer *Syncer) catchUp(ctx context.Context, author ledger.AuthorID, from peer.ID, first *prefetchedPart) error {
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
-	unlock, err := syncer.Quotas.LogLock.Lock(ctx, string(author))
+	unlock, err := syncer.deps.Quotas.LogLock.Lock(ctx, string(author))
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	head, err := syncer.Ledger.Head(author)
+	head, err := syncer.deps.Ledger.Head(author)
 	if err != nil && !errdefs.IsNotFound(err) {
 		return err
 	}
-	wasFrozen := syncer.Validator.IsFrozen(author)
+	wasFrozen := syncer.deps.Validator.IsFrozen(author)
 	if head.Size == 0 && first == nil { // who gave an answer already was charged for it
-		if err := syncer.Quotas.AdmitLog(author, from); err != nil {
+		if err := syncer.deps.Quotas.AdmitLog(author, from); err != nil {
 			return fmt.Errorf("asking for the log of %s: %w", author, err)
 		}
 	}
 	p := &LogFetch{Syncer: syncer, Author: author, From: from, Head: head}
 	err = p.run(ctx, first)
-	syncer.Quotas.State.RecordRefusal(author, err)
+	syncer.deps.Quotas.State.RecordRefusal(author, err)
 	if ierr := syncer.indexChanged(context.WithoutCancel(ctx), author, head, wasFrozen); ierr != nil {
 		err = errors.Join(err, fmt.Errorf("indexing the log of %s: %w", author, ierr))
 	}
-	if author == syncer.Me.ID {
-		if now, herr := syncer.Ledger.Head(author); herr == nil && now.Root != head.Root {
-			syncer.CopyFinder.OnRemoteAppend()
+	if author == syncer.deps.Me.ID {
+		if now, herr := syncer.deps.Ledger.Head(author); herr == nil && now.Root != head.Root {
+			syncer.deps.CopyFinder.OnRemoteAppend()
 		}
 	}
 	if err != nil {
@@ -92,38 +91,38 @@ func (syncer *Syncer) catchUp(ctx context.Context, author ledger.AuthorID, from 
 // indexChanged folds what is new of a log since it had a head: all of it, if it
 // was replaced, or if other entries stand than before.
 func (syncer *Syncer) indexChanged(ctx context.Context, author ledger.AuthorID, was ledger.Head, wasFrozen bool) error {
-	head, err := syncer.Ledger.Head(author)
-	if was.Size == 0 && !syncer.Validator.IsFrozen(author) || errdefs.IsNotFound(err) || err == nil && head.Root == was.Root && head.Size == was.Size {
+	head, err := syncer.deps.Ledger.Head(author)
+	if was.Size == 0 && !syncer.deps.Validator.IsFrozen(author) || errdefs.IsNotFound(err) || err == nil && head.Root == was.Root && head.Size == was.Size {
 		return syncer.indexGrown(ctx, author, was.Size)
 	}
-	root, rerr := syncer.Ledger.RootAt(author, min(was.Size, head.Size))
-	if err == nil && !wasFrozen && !syncer.Validator.IsFrozen(author) && was.Size <= head.Size && rerr == nil && root == was.Root {
+	root, rerr := syncer.deps.Ledger.RootAt(author, min(was.Size, head.Size))
+	if err == nil && !wasFrozen && !syncer.deps.Validator.IsFrozen(author) && was.Size <= head.Size && rerr == nil && root == was.Root {
 		return syncer.indexGrown(ctx, author, was.Size)
 	}
-	syncer.Validator.SaveCosignedHead(author)
-	return errors.Join(err, syncer.Catalog.Reindex(ctx, author), syncer.Catalog.advertiseHead(head))
+	syncer.deps.Validator.SaveCosignedHead(author)
+	return errors.Join(err, syncer.deps.Catalog.Reindex(ctx, author), syncer.deps.Catalog.advertiseHead(head))
 }
 
 // indexGrown folds what is new of a log since it had a size.
 func (syncer *Syncer) indexGrown(ctx context.Context, author ledger.AuthorID, from uint64) error {
-	head, err := syncer.Ledger.Head(author)
+	head, err := syncer.deps.Ledger.Head(author)
 	if errdefs.IsNotFound(err) {
 		return nil
 	}
 	if err != nil || head.Size <= from {
 		return err
 	}
-	syncer.Validator.SaveCosignedHead(author)
-	n, err := syncer.Catalog.IndexLog(ctx, author, from, head.Size)
+	syncer.deps.Validator.SaveCosignedHead(author)
+	n, err := syncer.deps.Catalog.IndexLog(ctx, author, from, head.Size)
 	syncer.log.Debug("log extended", "author", author, "entries", n)
-	if author == syncer.Me.ID {
+	if author == syncer.deps.Me.ID {
 		syncer.log.Warn("entries of this author's own log were missing here: it was restored from a backup, or somebody else signs with its key", "from", from, "entries", n)
 	}
 	return err
 }
 
 func (p *LogFetch) run(ctx context.Context, first *prefetchedPart) error {
-	st, err := p.Syncer.Ledger.Staged(p.Author)
+	st, err := p.Syncer.deps.Ledger.Staged(p.Author)
 	if err == nil {
 		return p.resume(ctx, st)
 	}
@@ -163,13 +162,13 @@ func (syncer *Syncer) RequestParts(ctx context.Context, from peer.ID, q reconcil
 	if err != nil {
 		return nil, err
 	}
-	b, err := syncer.Peers.Request(ctx, from, peers.OpLog, req)
+	b, err := syncer.deps.Peers.Request(ctx, from, peers.OpLog, req)
 	if err != nil {
 		return nil, err
 	}
 	parts, err := reconcile.DecodeParts(b, len(q.Wants))
 	if err != nil {
-		syncer.Peers.Penalize(from, reputation.BrokenPromise)
+		syncer.deps.Peers.Penalize(from, reputation.BrokenPromise)
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	return parts, nil
@@ -186,16 +185,16 @@ func (p *LogFetch) extend(ctx context.Context, part *reconcile.Part) error {
 	if err != nil {
 		return err
 	}
-	if err := x.Catalog.Members().CheckAppend(p.Author, p.Head.Size, leaves); err != nil && len(leaves) > 0 {
+	if err := x.deps.Catalog.Members().CheckAppend(p.Author, p.Head.Size, leaves); err != nil && len(leaves) > 0 {
 		return err
 	}
-	if err := x.Quotas.EnsureSpace(ctx, p.Author, inception, len(leaves), SizeOf(leaves)); err != nil {
+	if err := x.deps.Quotas.EnsureSpace(ctx, p.Author, inception, len(leaves), SizeOf(leaves)); err != nil {
 		return err
 	}
-	_, err = x.Ledger.Extend(ctx, p.Author, p.Head.Size, leaves, part.Checkpoint)
+	_, err = x.deps.Ledger.Extend(ctx, p.Author, p.Head.Size, leaves, part.Checkpoint)
 	switch {
 	case err == nil:
-		x.Validator.AdoptCosignatures(ctx, p.Author, part.Checkpoint)
+		x.deps.Validator.AdoptCosignatures(ctx, p.Author, part.Checkpoint)
 		return nil
 	case errors.Is(err, ledger.ErrShrunk) && len(leaves) == 0: // the peer is behind
 		return nil
@@ -210,12 +209,12 @@ func (p *LogFetch) extend(ctx context.Context, part *reconcile.Part) error {
 // assignBlame blames whoever is to blame for entries that are not kept.
 func (p *LogFetch) assignBlame(ctx context.Context, err error) {
 	if errors.Is(err, ledger.ErrWrongState) {
-		if f, err := p.Syncer.Ledger.Fault(p.Author); err == nil {
-			p.Syncer.Validator.Invalidate()
-			p.Syncer.Forks.PublishEvidence(ctx, f.Evidence)
+		if f, err := p.Syncer.deps.Ledger.Fault(p.Author); err == nil {
+			p.Syncer.deps.Validator.Invalidate()
+			p.Syncer.deps.Forks.PublishEvidence(ctx, f.Evidence)
 		}
 	} else if errdefs.IsForgery(err) {
-		p.Syncer.Peers.Penalize(p.From, reputation.BadSignature)
+		p.Syncer.deps.Peers.Penalize(p.From, reputation.BadSignature)
 	}
 }
 
@@ -227,7 +226,7 @@ func (p *LogFetch) inception(leaves [][]byte) ([]byte, error) {
 		}
 		return leaves[0], nil
 	}
-	begin, err := p.Syncer.Ledger.Leaves(p.Author, 0, 1)
+	begin, err := p.Syncer.deps.Ledger.Leaves(p.Author, 0, 1)
 	if err != nil {
 		return nil, err
 	}
@@ -236,7 +235,7 @@ func (p *LogFetch) inception(leaves [][]byte) ([]byte, error) {
 
 // requestHead asks for the newest entry of the log.
 func (p *LogFetch) requestHead(ctx context.Context) (*ledger.Proved, error) {
-	b, err := p.Syncer.Peers.Request(ctx, p.From, peers.OpHead, peers.Encode(peers.HeadRequest{Author: string(p.Author)}))
+	b, err := p.Syncer.deps.Peers.Request(ctx, p.From, peers.OpHead, peers.Encode(peers.HeadRequest{Author: string(p.Author)}))
 	if err != nil {
 		return nil, err
 	}
@@ -245,7 +244,7 @@ func (p *LogFetch) requestHead(ctx context.Context) (*ledger.Proved, error) {
 		err = ledger.ErrWrongAuthor
 	}
 	if err != nil {
-		p.Syncer.Peers.Penalize(p.From, reputation.BrokenPromise)
+		p.Syncer.deps.Peers.Penalize(p.From, reputation.BrokenPromise)
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	return proved, nil
@@ -256,11 +255,11 @@ func (p *LogFetch) requestHead(ctx context.Context) (*ledger.Proved, error) {
 func (p *LogFetch) resume(ctx context.Context, st ledger.Stage) error {
 	target, err := ledger.DecodeProved(st.Target)
 	if err != nil {
-		return errors.Join(err, p.Syncer.Ledger.Unstage(ctx, p.Author))
+		return errors.Join(err, p.Syncer.deps.Ledger.Unstage(ctx, p.Author))
 	}
-	a, err := p.Syncer.Ledger.Approach(ctx, target)
+	a, err := p.Syncer.deps.Ledger.Approach(ctx, target)
 	if err != nil { // it is here by another way, or contradicts what came since
-		if uerr := p.Syncer.Ledger.Unstage(ctx, p.Author); uerr != nil {
+		if uerr := p.Syncer.deps.Ledger.Unstage(ctx, p.Author); uerr != nil {
 			return errors.Join(err, uerr)
 		}
 		return p.run(ctx, nil)
@@ -278,7 +277,7 @@ func (p *LogFetch) catchUpLong(ctx context.Context, part *reconcile.Part) error 
 	if err != nil {
 		return err
 	}
-	a, err := p.Syncer.Ledger.Approach(ctx, target)
+	a, err := p.Syncer.deps.Ledger.Approach(ctx, target)
 	switch {
 	case errors.Is(err, ledger.ErrShrunk) && part != nil:
 		return p.blamePeer(part.Size)
@@ -286,7 +285,7 @@ func (p *LogFetch) catchUpLong(ctx context.Context, part *reconcile.Part) error 
 		return nil // the peer is behind
 	case errors.Is(err, ledger.ErrFork), errors.Is(err, ledger.ErrFrozen):
 		return p.compareFork(ctx, err, func() error {
-			p.Syncer.Forks.Convict(ctx, p.Author, func() (*evidence.Proof, error) { return evidence.FromProved(ctx, p.Syncer.Ledger, target) })
+			p.Syncer.deps.Forks.Convict(ctx, p.Author, func() (*evidence.Proof, error) { return evidence.FromProved(ctx, p.Syncer.deps.Ledger, target) })
 			return nil
 		})
 	case err != nil:
@@ -303,7 +302,7 @@ func (p *LogFetch) catchUpLong(ctx context.Context, part *reconcile.Part) error 
 func (p *LogFetch) fetchParts(ctx context.Context, a *ledger.Approach, target *ledger.Proved, part *reconcile.Part) error {
 	size := a.Goal().Size
 	for {
-		reached, _, err := p.Syncer.Ledger.Reached(ctx, p.Author)
+		reached, _, err := p.Syncer.deps.Ledger.Reached(ctx, p.Author)
 		if err != nil {
 			return err
 		}
@@ -322,7 +321,7 @@ func (p *LogFetch) fetchParts(ctx context.Context, a *ledger.Approach, target *l
 			return p.blamePeer(size)
 		}
 		if err := p.ensureSpace(ctx, target.Inception, reached, size, part.Leaves); err != nil {
-			return errors.Join(err, p.Syncer.Ledger.Unstage(ctx, p.Author))
+			return errors.Join(err, p.Syncer.deps.Ledger.Unstage(ctx, p.Author))
 		}
 		done, err := a.Add(ctx, part.Leaves, part.Growth)
 		if errors.Is(err, ledger.ErrBadRange) || errors.Is(err, ledger.ErrFrozen) {
@@ -342,7 +341,7 @@ func (p *LogFetch) fetchParts(ctx context.Context, a *ledger.Approach, target *l
 
 // blamePeer blames the peer for a log that it claims to have.
 func (p *LogFetch) blamePeer(size uint64) error {
-	p.Syncer.Peers.Penalize(p.From, reputation.BrokenPromise)
+	p.Syncer.deps.Peers.Penalize(p.From, reputation.BrokenPromise)
 	return fmt.Errorf("%w: no entries of the log of %d", errdefs.ErrMalformed, size)
 }
 
@@ -353,16 +352,16 @@ func (p *LogFetch) batchSize() int {
 
 // ensureSpace wants room for all of the log, and for the part that has come.
 func (p *LogFetch) ensureSpace(ctx context.Context, inception []byte, reached, size uint64, leaves [][]byte) error {
-	if err := p.Syncer.Catalog.Members().CheckAppend(p.Author, reached, leaves); err != nil {
+	if err := p.Syncer.deps.Catalog.Members().CheckAppend(p.Author, reached, leaves); err != nil {
 		return err
 	}
-	st, err := p.Syncer.Ledger.Staged(p.Author)
+	st, err := p.Syncer.deps.Ledger.Staged(p.Author)
 	if err != nil && !errors.Is(err, ledger.ErrNotFound) {
 		return err
 	}
 	bytes := int(st.Bytes) + SizeOf(leaves)
 	if reached+uint64(len(leaves)) >= size {
-		return p.Syncer.Quotas.EnsureSpace(ctx, p.Author, inception, int(size-p.Head.Size), bytes)
+		return p.Syncer.deps.Quotas.EnsureSpace(ctx, p.Author, inception, int(size-p.Head.Size), bytes)
 	}
-	return p.Syncer.Quotas.Fits(ctx, p.Author, inception, size-p.Head.Size, bytes)
+	return p.Syncer.deps.Quotas.Fits(ctx, p.Author, inception, size-p.Head.Size, bytes)
 }

@@ -25,17 +25,17 @@ func (p *LogFetch) diagnoseConflict(ctx context.Context, target *ledger.Proved) 
 			return err
 		}
 	}
-	_, err = x.Forks.Check(ctx, target) // which convicts, if it sees a contradiction
+	_, err = x.deps.Forks.Check(ctx, target) // which convicts, if it sees a contradiction
 	var behind *ledger.Behind
 	if err != nil && !errors.As(err, &behind) {
 		p.assignBlame(ctx, err)
 		return err
 	}
 	if err == nil {
-		x.Peers.Penalize(p.From, reputation.BadSignature)
+		x.deps.Peers.Penalize(p.From, reputation.BadSignature)
 		return fmt.Errorf("%w: entries of no log", errdefs.ErrMalformed)
 	}
-	reached, root, err := x.Ledger.Reached(ctx, p.Author)
+	reached, root, err := x.deps.Ledger.Reached(ctx, p.Author)
 	if err != nil {
 		return err
 	}
@@ -45,13 +45,13 @@ func (p *LogFetch) diagnoseConflict(ctx context.Context, target *ledger.Proved) 
 	}
 	switch {
 	case grown.prefix == root:
-		x.Peers.Penalize(p.From, reputation.BadSignature)
+		x.deps.Peers.Penalize(p.From, reputation.BadSignature)
 		return fmt.Errorf("%w: entries of no log", errdefs.ErrMalformed)
 	case reached > p.Head.Size:
 		return p.discardStaged(ctx, target)
 	}
-	x.Forks.Convict(ctx, p.Author, func() (*evidence.Proof, error) {
-		return evidence.FromGrowth(ctx, x.Ledger, target, grown.prefix, grown.proof)
+	x.deps.Forks.Convict(ctx, p.Author, func() (*evidence.Proof, error) {
+		return evidence.FromGrowth(ctx, x.deps.Ledger, target, grown.prefix, grown.proof)
 	})
 	return ledger.ErrFork
 }
@@ -60,11 +60,11 @@ func (p *LogFetch) diagnoseConflict(ctx context.Context, target *ledger.Proved) 
 // another one, and proves that, if the peer's is the longer of the two.
 func (p *LogFetch) discardStaged(ctx context.Context, theirs *ledger.Proved) error {
 	x := p.Syncer
-	st, err := x.Ledger.Staged(p.Author)
+	st, err := x.deps.Ledger.Staged(p.Author)
 	if err != nil {
 		return err
 	}
-	if err := x.Ledger.Unstage(ctx, p.Author); err != nil {
+	if err := x.deps.Ledger.Unstage(ctx, p.Author); err != nil {
 		return err
 	}
 	ours, err := ledger.DecodeProved(st.Target)
@@ -79,7 +79,7 @@ func (p *LogFetch) discardStaged(ctx context.Context, theirs *ledger.Proved) err
 	if err != nil {
 		return err
 	}
-	x.Forks.Convict(ctx, p.Author, func() (*evidence.Proof, error) {
+	x.deps.Forks.Convict(ctx, p.Author, func() (*evidence.Proof, error) {
 		return evidence.Between(ours, theirs, grown.prefix, grown.proof)
 	})
 	return ledger.ErrFork
@@ -98,7 +98,7 @@ func (p *LogFetch) requestGrowthProof(ctx context.Context, target *ledger.Proved
 	if err != nil {
 		return growthProof{}, err
 	}
-	b, err := p.Syncer.Peers.Request(ctx, p.From, peers.OpGrowth, peers.Encode(peers.GrowthRequest{Author: string(p.Author), From: from, To: c.Size}))
+	b, err := p.Syncer.deps.Peers.Request(ctx, p.From, peers.OpGrowth, peers.Encode(peers.GrowthRequest{Author: string(p.Author), From: from, To: c.Size}))
 	if err != nil {
 		return growthProof{}, err
 	}
@@ -107,7 +107,7 @@ func (p *LogFetch) requestGrowthProof(ctx context.Context, target *ledger.Proved
 		err = ledger.CheckConsistency(proof, ledger.Checkpoint{Size: from, Root: prefix}, c)
 	}
 	if err != nil {
-		p.Syncer.Peers.Penalize(p.From, reputation.BrokenPromise)
+		p.Syncer.deps.Peers.Penalize(p.From, reputation.BrokenPromise)
 		return growthProof{}, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	return growthProof{prefix, proof}, nil

@@ -36,19 +36,19 @@ func (p *LogFetch) compareFork(ctx context.Context, why error, instead func() er
 	if err != nil {
 		return err
 	}
-	if err := p.Syncer.Catalog.Members().CheckAppend(p.Author, 0, leaves); err != nil {
+	if err := p.Syncer.deps.Catalog.Members().CheckAppend(p.Author, 0, leaves); err != nil {
 		return err
 	}
-	if err := p.Syncer.Ledger.Unstage(ctx, p.Author); err != nil {
+	if err := p.Syncer.deps.Ledger.Unstage(ctx, p.Author); err != nil {
 		return err
 	}
-	_, err = p.Syncer.Ledger.Extend(ctx, p.Author, 0, leaves, checkpoint)
+	_, err = p.Syncer.deps.Ledger.Extend(ctx, p.Author, 0, leaves, checkpoint)
 	switch {
 	case err == nil, errors.Is(err, ledger.ErrShrunk):
 		return nil
 	case errors.Is(err, ledger.ErrFork):
-		p.Syncer.Forks.Convict(ctx, p.Author, func() (*evidence.Proof, error) {
-			return evidence.FromRange(ctx, p.Syncer.Ledger, p.Author, 0, leaves, checkpoint)
+		p.Syncer.deps.Forks.Convict(ctx, p.Author, func() (*evidence.Proof, error) {
+			return evidence.FromRange(ctx, p.Syncer.deps.Ledger, p.Author, 0, leaves, checkpoint)
 		})
 	default:
 		p.assignBlame(ctx, err)

@@ -3,25 +3,39 @@ package authorlog
 import (
 	"log/slog"
 
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/quota"
-
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/store"
 )
+
+// QuotasDeps are the dependencies of [Quotas].
+type QuotasDeps struct {
+	Me        *identity.Author
+	Store     *store.Store
+	Ledger    *ledger.Ledger
+	Index     *index.Index
+	Clock     clock.Source
+	Validator *Validator
+	Catalog   *Catalog
+}
 
 // Quotas decides how much of others is taken in.
 type Quotas struct {
-	*Room
-
+	deps    QuotasDeps
 	log     *slog.Logger
 	State   *QuotaState
 	LogLock transfers.KeyedMutex // one catch-up of an author at a time
 }
 
 // NewQuotas checks the limits.
-func NewQuotas(r *Room, cfg quota.Config, log *slog.Logger) (*Quotas, error) {
+func NewQuotas(cfg quota.Config, deps QuotasDeps, log *slog.Logger) (*Quotas, error) {
 	b, err := newQuotaState(cfg)
 	if err != nil {
 		return nil, err
 	}
-	return &Quotas{Room: r, log: log, State: b}, nil
+	return &Quotas{deps: deps, log: log, State: b}, nil
 }

@@ -118,8 +118,8 @@ func (q *Quotas) EnsureSpace(ctx context.Context, author ledger.AuthorID, incept
 // AdmitLog charges a peer for a log that is new here, unless somebody waits for
 // it, and refuses one again that was refused a short while ago.
 func (q *Quotas) AdmitLog(author ledger.AuthorID, from peer.ID) error {
-	trusted, err := q.Catalog.Trusts(author)
-	if err != nil || trusted || q.Catalog.IsPrivate() || q.State.isAwaited(author) {
+	trusted, err := q.deps.Catalog.Trusts(author)
+	if err != nil || trusted || q.deps.Catalog.IsPrivate() || q.State.isAwaited(author) {
 		return err
 	}
 	if err := q.State.CachedRefusal(author); err != nil {
@@ -131,8 +131,8 @@ func (q *Quotas) AdmitLog(author ledger.AuthorID, from peer.ID) error {
 // quotaOf is what decisions on an author rest on; inception is leaf 0 of its log.
 func (q *Quotas) quotaOf(ctx context.Context, author ledger.AuthorID, inception []byte) (quota.Author, error) {
 	a := quota.Author{ID: string(author)}
-	trusted, err := q.Catalog.Trusts(author)
-	if a.Exempt = trusted || q.Catalog.IsPrivate(); err != nil || a.Exempt {
+	trusted, err := q.deps.Catalog.Trusts(author)
+	if a.Exempt = trusted || q.deps.Catalog.IsPrivate(); err != nil || a.Exempt {
 		return a, err
 	}
 	e, err := ledger.DecodeEntry(author, 0, inception) // which checks the work

@@ -4,14 +4,13 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/ledger/quota"
-
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
 // newLimited decides on room with a new node's stores.
 func newLimited(t *testing.T, cfg quota.Config) *Quotas {
 	t.Helper()
-	return open(t, nodetest.Domains(t), Config{Quota: cfg}).Quotas
+	return open(t, nodetest.OpenStores(t), fixtureConfig{Quota: cfg}).Quotas
 }
 
 func TestHeldIsCountedOn(t *testing.T) {
@@ -20,7 +19,7 @@ func TestHeldIsCountedOn(t *testing.T) {
 	a := nodetest.NewAuthor(t)
 	for range 3 {
 		a.Release(t, "1", nodetest.FakeInfohash)
-		nodetest.ImportLog(t, x.Ledger, a)
+		nodetest.ImportLog(t, x.deps.Ledger, a)
 		head, err := a.Ledger.Head(a.ID)
 		if err != nil {
 			t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 // UsageOf is how much of a log is stored here. It is measured when it is asked for
 // and counted on from there.
 func (q *Quotas) UsageOf(ctx context.Context, author ledger.AuthorID) (quota.Room, error) {
-	head, err := q.Ledger.Head(author)
+	head, err := q.deps.Ledger.Head(author)
 	if errors.Is(err, ledger.ErrUnknownAuthor) {
 		return quota.Room{}, nil
 	}
@@ -29,13 +29,13 @@ func (q *Quotas) UsageOf(ctx context.Context, author ledger.AuthorID) (quota.Roo
 func (q *Quotas) measure(ctx context.Context, author ledger.AuthorID, size uint64) (quota.Log, error) {
 	l, known := q.State.inventory.Get(string(author))
 	if !known || l.Entries > int64(size) {
-		l = quota.Log{Since: q.Now(), Used: l.Used, Fetched: l.Fetched}
+		l = quota.Log{Since: q.deps.Clock.Now(), Used: l.Used, Fetched: l.Fetched}
 	}
 	if known && l.Entries == int64(size) {
 		return l, nil
 	}
 	for l.Entries < int64(size) {
-		leaves, err := q.Ledger.Range(ctx, author, uint64(l.Entries), size, 1<<20)
+		leaves, err := q.deps.Ledger.Range(ctx, author, uint64(l.Entries), size, 1<<20)
 		if err != nil {
 			return l, err
 		}
@@ -72,19 +72,19 @@ func (l *QuotaState) markDirty(author ledger.AuthorID) {
 // MeasureAll measures all logs of others: those that a crash kept from being
 // counted, for the rest is read from the store.
 func (q *Quotas) MeasureAll(ctx context.Context) error {
-	known, err := q.Store.LoadUsage()
+	known, err := q.deps.Store.LoadUsage()
 	if err != nil {
 		return err
 	}
 	var after ledger.AuthorID
 	for {
-		heads, err := q.Ledger.Heads(after, 256)
+		heads, err := q.deps.Ledger.Heads(after, 256)
 		if err != nil || len(heads) == 0 {
 			return err
 		}
 		for _, h := range heads {
 			after = h.Author
-			if h.Author == q.Me.ID {
+			if h.Author == q.deps.Me.ID {
 				continue
 			}
 			if u, ok := known[h.Author]; ok {
@@ -103,7 +103,7 @@ func (q *Quotas) MeasureAll(ctx context.Context) error {
 func (q *Quotas) OnStored(entries []*ledger.Entry) error {
 	var last ledger.AuthorID
 	for _, e := range entries {
-		if e.Author == last || e.Author == q.Me.ID {
+		if e.Author == last || e.Author == q.deps.Me.ID {
 			continue
 		}
 		last = e.Author
@@ -133,7 +133,7 @@ func (q *Quotas) FlushUsage() {
 			all[author] = store.Usage{Entries: l.Entries, Bytes: l.Bytes, WorkBits: l.WorkBits, Since: l.Since.UTC(), Used: l.Used.UTC(), Fetched: l.Fetched}
 		}
 	}
-	if err := q.Store.SaveUsage(all); err != nil {
+	if err := q.deps.Store.SaveUsage(all); err != nil {
 		q.log.Warn("cannot save the usage", "err", err)
 	}
 }
@@ -142,7 +142,7 @@ func (q *Quotas) FlushUsage() {
 // at their bound.
 func (q *Quotas) reclaim(ctx context.Context, a quota.Author, cost quota.Cost) error {
 	giveUp, d := q.State.inventory.Admit(a, q.State.isAwaited(ledger.AuthorID(a.ID)), cost, q.authorPriority,
-		func(author string) bool { return q.Validator.IsFrozen(ledger.AuthorID(author)) })
+		func(author string) bool { return q.deps.Validator.IsFrozen(ledger.AuthorID(author)) })
 	if !d.OK {
 		q.State.Refuse(d)
 		return QuotaRefusal(d)
@@ -160,7 +160,7 @@ func (q *Quotas) reclaim(ctx context.Context, a quota.Author, cost quota.Cost) e
 func (q *Quotas) authorPriority(author string) quota.Regard {
 	id := ledger.AuthorID(author)
 	r := quota.Regard{Asked: q.State.isAwaited(id)}
-	trusted, err := q.Catalog.Trusts(id)
+	trusted, err := q.deps.Catalog.Trusts(id)
 	r.Kept = err != nil || trusted
 	if r.Vouches, err = q.VouchesFor(id); err != nil {
 		r.Kept = true
@@ -176,23 +176,23 @@ func (q *Quotas) evict(ctx context.Context, author ledger.AuthorID) error {
 		return nil
 	}
 	defer unlock()
-	release, ok := q.Catalog.TryLockLog(author)
+	release, ok := q.deps.Catalog.TryLockLog(author)
 	if !ok {
 		return nil
 	}
 	defer release()
 	ctx = context.WithoutCancel(ctx)
-	if err := q.Index.Forget(author); err != nil {
+	if err := q.deps.Index.Forget(author); err != nil {
 		return err
 	}
-	if err := q.Ledger.EntriesOf(ctx, author, 0, func(e *ledger.Entry) error { return q.Store.ForgetReleases(e) }); err != nil && !errdefs.IsNotFound(err) {
+	if err := q.deps.Ledger.EntriesOf(ctx, author, 0, func(e *ledger.Entry) error { return q.deps.Store.ForgetReleases(e) }); err != nil && !errdefs.IsNotFound(err) {
 		return err
 	}
-	if err := q.Ledger.Forget(ctx, author); err != nil {
+	if err := q.deps.Ledger.Forget(ctx, author); err != nil {
 		return err
 	}
-	q.Catalog.Heads.Remove(author)
-	q.Catalog.Claims().OnLogRemoved(author)
+	q.deps.Catalog.Heads.Remove(author)
+	q.deps.Catalog.Claims().OnLogRemoved(author)
 	q.State.inventory.Remove(string(author))
 	q.State.evicted.Add(1)
 	q.log.Debug("log given up for want of room", "author", author)

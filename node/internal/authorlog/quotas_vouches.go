@@ -17,11 +17,11 @@ func (q *Quotas) VouchesFor(author ledger.AuthorID) (n int, err error) {
 	vouches := maps.Clone(q.State.vouches[author])
 	q.State.mu.Unlock()
 	for by, expires := range vouches {
-		trusted, err := q.Catalog.Trusts(by) // a name may have been taken back since
+		trusted, err := q.deps.Catalog.Trusts(by) // a name may have been taken back since
 		if err != nil {
 			return n, err
 		}
-		if trusted && expires.After(q.Now()) {
+		if trusted && expires.After(q.deps.Clock.Now()) {
 			n++
 		}
 	}

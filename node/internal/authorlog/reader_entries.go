@@ -98,7 +98,7 @@ func (r *Reader) Log(ctx context.Context, req LogRequest) (Log, error) {
 			return Log{}, err
 		}
 		out, err := r.entriesOf(ctx, author, head, req)
-		r.Dates.describe(author, out.Entries)
+		r.deps.Dates.describe(author, out.Entries)
 		if replaced, rerr := r.wasReplaced(author, head); !replaced {
 			return out, errors.Join(err, rerr)
 		}
@@ -108,14 +108,14 @@ func (r *Reader) Log(ctx context.Context, req LogRequest) (Log, error) {
 // wasReplaced says whether a log, since it had a head, was replaced by one that does
 // not begin with it, as a recovery does.
 func (r *Reader) wasReplaced(author ledger.AuthorID, head ledger.Head) (bool, error) {
-	now, err := r.Ledger.Head(author)
+	now, err := r.deps.Ledger.Head(author)
 	if err != nil || now.Size == head.Size {
 		return err == nil && now.Root != head.Root, err
 	}
 	if now.Size < head.Size {
 		return true, nil
 	}
-	root, err := r.Ledger.RootAt(author, head.Size)
+	root, err := r.deps.Ledger.RootAt(author, head.Size)
 	return err == nil && root != head.Root, err
 }
 
@@ -134,7 +134,7 @@ func (r *Reader) entriesOf(ctx context.Context, author ledger.AuthorID, head led
 	}
 	to := min(head.Size, from+limit)
 	for from < to {
-		leaves, err := r.Ledger.Range(ctx, author, from, to, peers.MaxPage)
+		leaves, err := r.deps.Ledger.Range(ctx, author, from, to, peers.MaxPage)
 		if err != nil {
 			return Log{}, err
 		}
@@ -164,7 +164,7 @@ func (r *Reader) LogEntry(ctx context.Context, name string, index uint64) (LogEn
 	if index >= head.Size {
 		return LogEntry{}, fmt.Errorf("%w: the log of %s has %d entries here, the last is %d", errdefs.ErrNotFound, name, head.Size, head.Size-1)
 	}
-	leaves, err := r.Ledger.Leaves(author, index, index+1)
+	leaves, err := r.deps.Ledger.Leaves(author, index, index+1)
 	if err != nil {
 		return LogEntry{}, err
 	}
@@ -178,12 +178,12 @@ func (r *Reader) LogEntry(ctx context.Context, name string, index uint64) (LogEn
 // ProveRelease proves a release to strangers: of a name with a tag that it is
 // the latest, of a magnet link or a name with a digest that it is in the log.
 func (r *Reader) ProveRelease(ctx context.Context, text string) (LedgerProof, error) {
-	t, err := r.Catalog.MovedTarget(text)
+	t, err := r.deps.Catalog.MovedTarget(text)
 	if err != nil {
 		return LedgerProof{}, err
 	}
 	if t.Magnet == nil && t.Ref.Digest == "" {
-		p, err := r.Ledger.ProveLatest(ctx, t.Author, t.Ref.Repo, t.Ref.Tag)
+		p, err := r.deps.Ledger.ProveLatest(ctx, t.Author, t.Ref.Repo, t.Ref.Tag)
 		if err == nil {
 			e, _, err := p.Verify()
 			if err != nil {
@@ -193,21 +193,21 @@ func (r *Reader) ProveRelease(ctx context.Context, text string) (LedgerProof, er
 		}
 		if err = errdefs.WrapNotFound(err); len(t.Moved) == 0 || !errors.Is(err, errdefs.ErrNotFound) && !errors.Is(err, ledger.ErrTransferred) {
 			if errors.Is(err, errdefs.ErrNotFound) {
-				err = r.Catalog.NotFoundError(t)
+				err = r.deps.Catalog.NotFoundError(t)
 			}
 			return LedgerProof{}, err
 		}
 		// Who gave the repository away released it: that it is in that log can be proven, but
 		// not that it is the latest word.
 	}
-	records, err := r.Catalog.LocalRecords(ctx, t)
+	records, err := r.deps.Catalog.LocalRecords(ctx, t)
 	if err != nil {
 		return LedgerProof{}, err
 	}
 	if len(records) == 0 {
-		return LedgerProof{}, r.Catalog.NotFoundError(t)
+		return LedgerProof{}, r.deps.Catalog.NotFoundError(t)
 	}
-	p, err := r.Ledger.Prove(ctx, records[0].Author, records[0].Index)
+	p, err := r.deps.Ledger.Prove(ctx, records[0].Author, records[0].Index)
 	if err != nil {
 		return LedgerProof{}, errdefs.WrapNotFound(err)
 	}
@@ -220,7 +220,7 @@ func (r *Reader) ProveRelease(ctx context.Context, text string) (LedgerProof, er
 
 func (r *Reader) proofOf(e *ledger.Entry, kind string, proof []byte) LedgerProof {
 	return LedgerProof{
-		Ref: r.Catalog.RefOf(e.Author, e.Release.Repo, e.Release.Tag), Author: string(e.Author), Entry: e.Index,
+		Ref: r.deps.Catalog.RefOf(e.Author, e.Release.Repo, e.Release.Tag), Author: string(e.Author), Entry: e.Index,
 		Kind: kind, Proof: string(proof),
 	}
 }
@@ -247,7 +247,7 @@ func (r *Reader) ExportLog(ctx context.Context, name, dir string) (ExportedLog, 
 	if !filepath.IsAbs(dir) {
 		return ExportedLog{}, fmt.Errorf("%w: %q is not an absolute path", errdefs.ErrBadRequest, dir)
 	}
-	if err := tiles.Export(ctx, tiles.Of(snapshot{r.Ledger, head}, author), dir); err != nil {
+	if err := tiles.Export(ctx, tiles.Of(snapshot{r.deps.Ledger, head}, author), dir); err != nil {
 		return ExportedLog{}, errdefs.SpaceError(err)
 	}
 	return ExportedLog{Author: string(author), Dir: dir, Size: head.Size}, nil
@@ -264,13 +264,13 @@ func (s snapshot) Head(ledger.AuthorID) (ledger.Head, error) { return s.head, ni
 
 // LogOf finds the log of an author by name, or says which limit keeps it out.
 func (r *Reader) LogOf(name string) (ledger.AuthorID, ledger.Head, error) {
-	author, err := r.Catalog.ResolveAuthor(name)
+	author, err := r.deps.Catalog.ResolveAuthor(name)
 	if err != nil {
 		return "", ledger.Head{}, err
 	}
-	head, err := r.Ledger.Head(author)
+	head, err := r.deps.Ledger.Head(author)
 	if errors.Is(err, ledger.ErrUnknownAuthor) {
-		if why := r.Quotas.RefusalReason(author); why != nil {
+		if why := r.deps.Quotas.RefusalReason(author); why != nil {
 			return author, head, why
 		}
 	}
@@ -279,7 +279,7 @@ func (r *Reader) LogOf(name string) (ledger.AuthorID, ledger.Head, error) {
 
 // FrozenReason says why a log is frozen, or "".
 func (r *Reader) FrozenReason(author ledger.AuthorID) (string, error) {
-	fault, err := r.Ledger.Fault(author)
+	fault, err := r.deps.Ledger.Fault(author)
 	if errors.Is(err, ledger.ErrNotFound) {
 		return "", nil
 	}

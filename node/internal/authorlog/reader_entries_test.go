@@ -13,8 +13,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-
-	"github.com/dockchains/dockchain/node/internal/domains"
+	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
@@ -139,10 +138,8 @@ func TestLogIsReplacedMeanwhile(t *testing.T) {
 			t.Parallel()
 			mem := ledger.NewMem()
 			nodetest.ImportLog(t, ledger.New(mem, "public"), a)
-			d := &domains.Domains{Me: &domains.Author{}, Ledger: ledger.New(&outdated{Store: mem, before: before}, "public")}
-			r := &Room{Domains: d}
-			r.Catalog = &Catalog{Room: r}
-			x := &Reader{Room: r}
+			me, l := &identity.Author{}, ledger.New(&outdated{Store: mem, before: before}, "public")
+			x := &Reader{deps: ReaderDeps{Me: me, Ledger: l, Catalog: &Catalog{deps: CatalogDeps{Me: me, Ledger: l}}}}
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 			got, err := x.Log(ctx, LogRequest{Author: string(a.ID)})

@@ -13,7 +13,6 @@ import (
 	"github.com/dockchains/dockchain/ledger/reconcile"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -32,7 +31,7 @@ func (r *Reader) HandleReleases(ctx context.Context, _ peer.ID, req []byte) ([]b
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	releases, err := r.Store.ReleasesOf(ih.String())
+	releases, err := r.deps.Store.ReleasesOf(ih.String())
 	if err != nil {
 		return nil, err
 	}
@@ -40,7 +39,7 @@ func (r *Reader) HandleReleases(ctx context.Context, _ peer.ID, req []byte) ([]b
 	for _, at := range releases {
 		places = append(places, store.EntryAt(at))
 	}
-	sharers, err := r.Catalog.Shares.Names(ih.String(), maxShares)
+	sharers, err := r.deps.Catalog.Shares.Names(ih.String(), maxShares)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +49,7 @@ func (r *Reader) HandleReleases(ctx context.Context, _ peer.ID, req []byte) ([]b
 	var a peers.ReleasesResponse
 	size := 0
 	for _, at := range places[:min(len(places), peers.MaxReleases)] {
-		p, err := r.Ledger.Prove(ctx, at.Author, at.Index)
+		p, err := r.deps.Ledger.Prove(ctx, at.Author, at.Index)
 		if errors.Is(err, ledger.ErrNotFound) {
 			continue // it was of a history that was given up
 		}
@@ -75,14 +74,14 @@ func (r *Reader) HandleRelease(ctx context.Context, _ peer.ID, req []byte) ([]by
 	if err := peers.DecodeStrict(req, &q); err != nil {
 		return nil, err
 	}
-	rec, err := r.Catalog.Resolve(ctx, ledger.AuthorID(q.Author), q.Repo, q.Tag)
+	rec, err := r.deps.Catalog.Resolve(ctx, ledger.AuthorID(q.Author), q.Repo, q.Tag)
 	if errdefs.IsNotFound(err) {
 		return nil, errdefs.ErrNotFound
 	}
 	if err != nil {
 		return nil, err
 	}
-	p, err := r.Ledger.Prove(ctx, rec.Author, rec.Index)
+	p, err := r.deps.Ledger.Prove(ctx, rec.Author, rec.Index)
 	if err != nil {
 		return nil, err
 	}
@@ -122,11 +121,11 @@ func (r *Reader) HandleLog(ctx context.Context, from peer.ID, req []byte) ([]byt
 const maxEntriesPerPart = 8192
 
 func (r *Reader) partOf(ctx context.Context, by peer.ID, w reconcile.Want, maxBytes int) (reconcile.Part, error) {
-	if w.Author == r.Me.ID && w.From == 0 && r.Me.Restored.Unsure() {
+	if w.Author == r.deps.Me.ID && w.From == 0 && r.deps.Me.Restored.Unsure() {
 		return reconcile.Part{}, nil // who has nothing of it would only say again what is here
 	}
-	head, err := r.Ledger.Head(w.Author)
-	if err == nil && !r.Catalog.isVisibleTo(by, head) {
+	head, err := r.deps.Ledger.Head(w.Author)
+	if err == nil && !r.deps.Catalog.isVisibleTo(by, head) {
 		return reconcile.Part{}, nil
 	}
 	if errdefs.IsNotFound(err) || err == nil && (w.Size > head.Size || w.From > head.Size) {
@@ -145,12 +144,12 @@ func (r *Reader) partOf(ctx context.Context, by peer.ID, w reconcile.Want, maxBy
 	if w.From == part.Size {
 		return part, nil
 	}
-	part.Leaves, err = r.Ledger.Range(ctx, w.Author, w.From, min(part.Size, w.From+maxEntriesPerPart), maxBytes)
+	part.Leaves, err = r.deps.Ledger.Range(ctx, w.Author, w.From, min(part.Size, w.From+maxEntriesPerPart), maxBytes)
 	if err != nil {
 		return reconcile.Part{}, err
 	}
 	if to := w.From + uint64(len(part.Leaves)); to < part.Size {
-		part.Growth, err = r.Ledger.ProveConsistency(ctx, w.Author, to, part.Size)
+		part.Growth, err = r.deps.Ledger.ProveConsistency(ctx, w.Author, to, part.Size)
 	}
 	return part, err
 }
@@ -165,14 +164,14 @@ func (r *Reader) HandleHead(ctx context.Context, from peer.ID, req []byte) ([]by
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	head, err := r.Ledger.Head(author)
-	if errdefs.IsNotFound(err) || err == nil && !r.Catalog.isVisibleTo(from, head) {
+	head, err := r.deps.Ledger.Head(author)
+	if errdefs.IsNotFound(err) || err == nil && !r.deps.Catalog.isVisibleTo(from, head) {
 		return nil, errdefs.ErrNotFound
 	}
 	if err != nil {
 		return nil, err
 	}
-	p, err := r.Ledger.Prove(ctx, author, head.Size-1)
+	p, err := r.deps.Ledger.Prove(ctx, author, head.Size-1)
 	if err != nil {
 		return nil, err
 	}
@@ -189,14 +188,14 @@ func (r *Reader) HandleGrowth(ctx context.Context, _ peer.ID, req []byte) ([]byt
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	growth, err := r.Ledger.ProveConsistency(ctx, author, q.From, q.To)
+	growth, err := r.deps.Ledger.ProveConsistency(ctx, author, q.From, q.To)
 	if errdefs.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
 		return nil, errdefs.ErrNotFound
 	}
 	if err != nil {
 		return nil, err
 	}
-	prefix, err := r.Ledger.RootAt(author, q.From)
+	prefix, err := r.deps.Ledger.RootAt(author, q.From)
 	if err != nil {
 		return nil, err
 	}

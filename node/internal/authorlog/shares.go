@@ -58,7 +58,7 @@ func (shares Shares) Of(image string) (all []Sharer, more int, err error) {
 	}
 	trusted := shares.trusted()
 	for author := range trusted {
-		places, err := shares.Store.Shares(image, author, maxShareLookback)
+		places, err := shares.deps.Store.Shares(image, author, maxShareLookback)
 		if err != nil {
 			return nil, 0, err
 		}
@@ -68,7 +68,7 @@ func (shares Shares) Of(image string) (all []Sharer, more int, err error) {
 	for i := range all {
 		all[i].Trusted = true
 	}
-	places, err := shares.Store.Shares(image, "", maxShareLookback)
+	places, err := shares.deps.Store.Shares(image, "", maxShareLookback)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -90,7 +90,7 @@ func (shares Shares) trusted() map[ledger.AuthorID]bool {
 	if all == nil {
 		all = map[ledger.AuthorID]bool{}
 	}
-	all[shares.Me.ID] = true
+	all[shares.deps.Me.ID] = true
 	for author := range shares.Members().Names() {
 		if shares.Members().IsMember(author) {
 			all[author] = true
@@ -133,7 +133,7 @@ func (shares Shares) sharers(places []store.EntryAt, image string, names map[led
 func (shares Shares) Torrents(repo string, image digest.Digest, most int) (all []string, err error) {
 	var places []store.EntryAt
 	for _, author := range append(slices.Sorted(maps.Keys(shares.trusted())), "") {
-		more, err := shares.Store.Shares(string(image), author, maxShareLookback)
+		more, err := shares.deps.Store.Shares(string(image), author, maxShareLookback)
 		if err != nil {
 			return nil, err
 		}
@@ -165,7 +165,7 @@ func (shares Shares) At(at store.EntryAt, image string) (*ledger.Entry, error) {
 	if e.Share == nil || !isSubject(e.Share, image) {
 		return nil, fmt.Errorf("%w: entry %d of %s does not share %s", errdefs.ErrNotFound, at.Index, at.Author, image)
 	}
-	s, err := shares.Ledger.Standing(e)
+	s, err := shares.deps.Ledger.Standing(e)
 	if err == nil && s.Revoked != "" {
 		err = fmt.Errorf("%w: %s", errdefs.ErrNotFound, s.Revoked)
 	}

@@ -33,7 +33,7 @@ func (shares Shares) Consensus(tag upstream.Ref) (agreed *TagConsensus, said str
 	shares.named.mu.Unlock()
 	a := TagConsensus{}
 	for _, s := range all {
-		if s.Author == shares.Me.ID || !slices.Contains(people, s.Author) || shares.Validator.IsFrozen(s.Author) {
+		if s.Author == shares.deps.Me.ID || !slices.Contains(people, s.Author) || shares.deps.Validator.IsFrozen(s.Author) {
 			continue
 		}
 		if len(a.Who) > 0 && s.Root().Digest != a.Root.Digest {

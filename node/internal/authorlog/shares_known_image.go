@@ -60,7 +60,7 @@ func (shares Shares) Known(ctx context.Context, trust *people.Trust, names ...st
 		return nil, err
 	}
 	by := authorNamer{shares.Catalog, called, trust}
-	all, err := shares.Index.Known(ctx, MaxSharedDigests, names...)
+	all, err := shares.deps.Index.Known(ctx, MaxSharedDigests, names...)
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +116,7 @@ const popularityFactor = 5
 
 // lookalike finds the best known repository that one is taken for, if that is better known.
 func (shares Shares) lookalike(ctx context.Context, by authorNamer, repo string) (*Likeness, error) {
-	all, err := shares.Index.Alike(ctx, repo)
+	all, err := shares.deps.Index.Alike(ctx, repo)
 	if err != nil || len(all) == 0 {
 		return nil, err
 	}

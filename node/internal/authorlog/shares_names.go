@@ -19,7 +19,7 @@ func (shares Shares) Names(image string, most int) ([]Sharer, error) {
 	}
 	all = all[:min(len(all), most)]
 	for _, s := range slices.Clone(all) {
-		places, err := shares.Store.Shares(image, s.Author, maxSharesPerAuthor)
+		places, err := shares.deps.Store.Shares(image, s.Author, maxSharesPerAuthor)
 		if err != nil {
 			return nil, err
 		}

@@ -36,8 +36,8 @@ func say(t testing.TB, a *nodetest.Author, s *ledger.Share) {
 // keep takes over what an author has said.
 func keep(t testing.TB, x *Catalog, a *nodetest.Author) {
 	t.Helper()
-	nodetest.ImportLog(t, x.Ledger, a)
-	head, err := x.Ledger.Head(a.ID)
+	nodetest.ImportLog(t, x.deps.Ledger, a)
+	head, err := x.deps.Ledger.Head(a.ID)
 	if err == nil {
 		_, err = x.IndexLog(t.Context(), a.ID, 0, head.Size)
 	}
@@ -93,8 +93,8 @@ func TestSharesOf(t *testing.T) {
 func TestSharesMeant(t *testing.T) {
 	t.Parallel()
 	x := ofMany(t, 0)
-	x.IsRegistry = func(host string) bool { return host == "localhost:5000" }
-	if err := x.Store.SetAlias("bitnami", nodetest.NewAuthor(t).ID); err != nil {
+	x.deps.IsRegistry = func(host string) bool { return host == "localhost:5000" }
+	if err := x.deps.Store.SetAlias("bitnami", nodetest.NewAuthor(t).ID); err != nil {
 		t.Fatal(err)
 	}
 	d := ledgertest.Release("library/postgres", "17", 1).Image.Digest
@@ -113,7 +113,7 @@ func TestSharesMeant(t *testing.T) {
 		"me/app":                           "none",
 		"localhost:5000/postgres:17":       "none",
 		"magnet:?xt=urn:btih:" + nodetest.FakeInfohash: "none",
-		string(x.Me.ID) + "/app:1.0":                   "none",
+		string(x.deps.Me.ID) + "/app:1.0":              "none",
 	}
 	for text := range want {
 		ref, ok, err := x.Shares.ParseUpstreamRef(text)

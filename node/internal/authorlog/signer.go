@@ -6,25 +6,64 @@ import (
 	"sync/atomic"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/reputation"
 )
+
+// SignerDeps are the dependencies of [Signer].
+type SignerDeps struct {
+	Me         *identity.Author
+	Store      *store.Store
+	Ledger     *ledger.Ledger
+	Reputation *reputation.Book
+	Clock      clock.Source
+	Net        peers.Network // nil offline
+	Validator  *Validator
+	Catalog    *Catalog
+	Quotas     *Quotas
+	Reader     *Reader
+	CopyFinder *CopyFinder
+	Syncer     *Syncer
+	Witnesses  *Witnesses
+}
 
 // Signer signs for "me".
 type Signer struct {
-	*Room
-
+	deps        SignerDeps
 	Restoration *Restoration
 	log         *slog.Logger
 	AppendMu    sync.Mutex // one entry at a time: sequence numbers are in order
 	identity    atomic.Pointer[currentIdentity]
+	onKeyChange []func(ledger.Key) // guarded by AppendMu
 	quickChecks quickChecks
 }
 
 // NewSigner has the ledger ask, before it appends to this author's log, whether that is
 // whole.
-func NewSigner(r *Room, log *slog.Logger) *Signer {
-	x := &Signer{Room: r, log: log}
-	x.Restoration = &Restoration{signer: x, copies: r.CopyFinder, holders: map[peer.ID]bool{}, witnesses: map[string]bool{}}
+func NewSigner(deps SignerDeps, log *slog.Logger) *Signer {
+	x := &Signer{deps: deps, log: log}
+	x.Restoration = &Restoration{signer: x, copies: deps.CopyFinder, holders: map[peer.ID]bool{}, witnesses: map[string]bool{}}
 	x.UpdateIdentity()
-	r.Ledger.Guard(r.Me.ID, x.EnsureReady)
+	deps.Ledger.Guard(deps.Me.ID, x.EnsureReady)
 	return x
+}
+
+// SetKey replaces the signing key after a rotation. The caller holds AppendMu.
+func (signer *Signer) SetKey(key ledger.Key) {
+	signer.deps.Me.Key = key
+	for _, notify := range signer.onKeyChange {
+		notify(key)
+	}
+}
+
+// OnKeyChange subscribes f to new signing keys. It is called with AppendMu held.
+func (signer *Signer) OnKeyChange(f func(ledger.Key)) {
+	signer.AppendMu.Lock()
+	defer signer.AppendMu.Unlock()
+	signer.onKeyChange = append(signer.onKeyChange, f)
 }

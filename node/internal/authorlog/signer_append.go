@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/dockchains/dockchain/ledger"
-
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
@@ -42,7 +41,7 @@ func (signer *Signer) AppendStatement(ctx context.Context, st ledger.Statement, 
 func (signer *Signer) appendLocked(ctx context.Context, st ledger.Statement, opts SignOptions, said func() (uint64, bool, error)) (Appended, *ledger.Proved, error) {
 	signer.AppendMu.Lock()
 	defer signer.AppendMu.Unlock()
-	out := Appended{Type: st.Type(), What: DescribeStatement(st), Author: string(signer.Me.ID)}
+	out := Appended{Type: st.Type(), What: DescribeStatement(st), Author: string(signer.deps.Me.ID)}
 	err := signer.EnsureReady(ctx)
 	if err != nil {
 		return out, nil, err
@@ -51,13 +50,13 @@ func (signer *Signer) appendLocked(ctx context.Context, st ledger.Statement, opt
 		return out, nil, err
 	}
 	if opts.Propose {
-		out, err := signer.Propose(ctx, st, signer.Me.Key)
+		out, err := signer.Propose(ctx, st, signer.deps.Me.Key)
 		return out, nil, err
 	}
 	if err := signer.CheckSingleKey(false); err != nil {
 		return out, nil, err
 	}
-	p, err := signer.Ledger.Append(ctx, signer.Me.ID, []ledger.Key{signer.Me.Key}, st)
+	p, err := signer.deps.Ledger.Append(ctx, signer.deps.Me.ID, []ledger.Key{signer.deps.Me.Key}, st)
 	if err != nil {
 		return out, nil, errdefs.SpaceError(WrapBadEntry(err))
 	}

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/domains"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/identity"
 )
 
 // ignoreCopyKey is in the context of who says that this node is the one to go on.
@@ -30,21 +30,21 @@ func (signer *Signer) Identity() SigningIdentity { return signer.identity.Load()
 
 // UpdateIdentity notes with which key the next word is signed. The caller is about to sign.
 func (signer *Signer) UpdateIdentity() {
-	v := currentIdentity{SigningIdentity{Who: string(signer.Me.ID)}, signer.Me.Key.Public()}
-	keys, err := signer.Ledger.Keys(signer.Me.ID)
-	if err == nil && keys.Has(v.key) && !signer.Me.Restored.Unsure() {
-		changes, _ := signer.Ledger.KeyChanges(signer.Me.ID)
+	v := currentIdentity{SigningIdentity{Who: string(signer.deps.Me.ID)}, signer.deps.Me.Key.Public()}
+	keys, err := signer.deps.Ledger.Keys(signer.deps.Me.ID)
+	if err == nil && keys.Has(v.key) && !signer.deps.Me.Restored.Unsure() {
+		changes, _ := signer.deps.Ledger.KeyChanges(signer.deps.Me.ID)
 		v.Rank = uint32(changes) + 1
 	}
 	signer.identity.Store(&v)
-	signer.CopyFinder.SetKey(signer.Me.Key, v.Rank > 0)
+	signer.deps.CopyFinder.SetKey(signer.deps.Me.Key, v.Rank > 0)
 }
 
 // findCopies asks who else runs with this node's keys.
 func (signer *Signer) findCopies(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, ownLogTimeout)
 	defer cancel()
-	signer.CopyFinder.SeekCopies(ctx)
+	signer.deps.CopyFinder.SeekCopies(ctx)
 }
 
 // checkSoleSigner wants no other node to sign as this author. left reports that there was one, and
@@ -65,8 +65,8 @@ func (signer *Signer) checkSoleSigner(ctx context.Context) (left bool, err error
 	return false, nil
 }
 
-func (signer *Signer) signingCopy() *domains.Copy {
-	for _, c := range signer.CopyFinder.Copies() {
+func (signer *Signer) signingCopy() *identity.Copy {
+	for _, c := range signer.deps.CopyFinder.Copies() {
 		if c.Signs {
 			return &c
 		}

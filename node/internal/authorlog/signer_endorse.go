@@ -8,7 +8,6 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/openpgp"
-
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
@@ -41,7 +40,7 @@ func (signer *Signer) Endorse(ctx context.Context, req EndorseRequest, in Source
 	if err := find.checkSignable(img); err != nil {
 		return Appended{}, err
 	}
-	if !req.Ask && req.OpenPGP == "" && img.publisher != "" && img.publisher != signer.Me.ID {
+	if !req.Ask && req.OpenPGP == "" && img.publisher != "" && img.publisher != signer.deps.Me.ID {
 		return find.endorse(ctx, img, req)
 	}
 	s := ledger.ImageSignature{Repository: img.repository(), Digest: img.digest, Role: req.Role, Comment: req.Comment}
@@ -55,7 +54,7 @@ func (signer *Signer) Endorse(ctx context.Context, req EndorseRequest, in Source
 		return Appended{}, WrapBadEntry(err)
 	}
 	if req.Ask {
-		return Appended{Type: st.Type(), What: DescribeStatement(st), Author: string(signer.Me.ID), Image: img.String(), Text: string(s.Text())}, nil
+		return Appended{Type: st.Type(), What: DescribeStatement(st), Author: string(signer.deps.Me.ID), Image: img.String(), Text: string(s.Text())}, nil
 	}
 	out, err := signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) {
 		return signer.findStatement(string(s.Digest), func(other ledger.Statement) bool { return isSameSignature(other, s) })
@@ -79,7 +78,7 @@ func (i imageFinder) endorse(ctx context.Context, img signTarget, req EndorseReq
 // checkSignable wants an image that nobody took back, neither its publisher nor this author.
 func (i imageFinder) checkSignable(img signTarget) error {
 	if img.publisher != "" {
-		if err := i.Validator.CheckNotRevoked(img.publisher, img.digest); err != nil {
+		if err := i.deps.Validator.CheckNotRevoked(img.publisher, img.digest); err != nil {
 			return err
 		}
 	}
@@ -130,12 +129,12 @@ func signerOf(s ledger.ImageSignature) string {
 // findStatement finds the newest statement of this author about a subject that is
 // the same and still counts.
 func (signer *Signer) findStatement(subject string, same func(ledger.Statement) bool) (entry uint64, is bool, err error) {
-	places, err := signer.Store.About(subject, signer.Me.ID)
+	places, err := signer.deps.Store.About(subject, signer.deps.Me.ID)
 	if err != nil {
 		return 0, false, err
 	}
 	for _, at := range places {
-		e, why, err := signer.Catalog.EntryAt(at)
+		e, why, err := signer.deps.Catalog.EntryAt(at)
 		if err != nil {
 			return 0, false, err
 		}

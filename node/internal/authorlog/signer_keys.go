@@ -10,7 +10,6 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/quota"
-
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
@@ -56,21 +55,21 @@ const (
 
 // Author tells who speaks for an author.
 func (signer *Signer) Author(ctx context.Context, name string) (AuthorStatus, error) {
-	author, head, err := signer.Reader.LogOf(name)
+	author, head, err := signer.deps.Reader.LogOf(name)
 	if err != nil {
 		return AuthorStatus{}, err
 	}
-	keys, err := signer.Ledger.Keys(author)
+	keys, err := signer.deps.Ledger.Keys(author)
 	if err != nil {
 		return AuthorStatus{}, err
 	}
 	s := AuthorStatus{
 		Author: string(author), Keys: []string{}, VerifierKeys: []string{}, Threshold: keys.Threshold,
-		Next: append([]string{}, keys.Next...), NextThreshold: keys.NextThreshold, Size: head.Size, Names: signer.Catalog.Claims().NamesOf(author),
+		Next: append([]string{}, keys.Next...), NextThreshold: keys.NextThreshold, Size: head.Size, Names: signer.deps.Catalog.Claims().NamesOf(author),
 	}
 	for _, k := range keys.Keys {
 		s.Keys = append(s.Keys, k.Fingerprint())
-		vkey := note.Key{Name: ledger.Origin(signer.Ledger.Network(), author), Alg: note.Ed25519, Public: k}
+		vkey := note.Key{Name: ledger.Origin(signer.deps.Ledger.Network(), author), Alg: note.Ed25519, Public: k}
 		s.VerifierKeys = append(s.VerifierKeys, vkey.String())
 	}
 	if err := signer.describeQuota(ctx, author, &s); err != nil {
@@ -79,22 +78,22 @@ func (signer *Signer) Author(ctx context.Context, name string) (AuthorStatus, er
 	if s.Retired, err = signer.isRetired(author); err != nil {
 		return AuthorStatus{}, err
 	}
-	if s.Frozen, err = signer.Reader.FrozenReason(author); err != nil {
+	if s.Frozen, err = signer.deps.Reader.FrozenReason(author); err != nil {
 		return AuthorStatus{}, err
 	}
 	s.Thaws = s.Frozen != "" && s.Frozen != ledger.FaultKeys
 	if err := signer.addRevocationsAndVouches(ctx, author, &s); err != nil {
 		return AuthorStatus{}, err
 	}
-	if author == signer.Me.ID {
-		s.CanSign = keys.Has(signer.identity.Load().key) && !s.Retired && s.Frozen == "" && !signer.Me.Restored.Unsure()
+	if author == signer.deps.Me.ID {
+		s.CanSign = keys.Has(signer.identity.Load().key) && !s.Retired && s.Frozen == "" && !signer.deps.Me.Restored.Unsure()
 	}
 	return s, nil
 }
 
 // addRevocationsAndVouches adds the keys that the author revoked, and who speaks for whom.
 func (signer *Signer) addRevocationsAndVouches(ctx context.Context, author ledger.AuthorID, s *AuthorStatus) (err error) {
-	items, err := signer.Ledger.States(author)
+	items, err := signer.deps.Ledger.States(author)
 	if err != nil {
 		return err
 	}
@@ -109,7 +108,7 @@ func (signer *Signer) addRevocationsAndVouches(ctx context.Context, author ledge
 		}
 		s.RevokedKeys = append(s.RevokedKeys, RevokedKey{key, v.Index, v.LastValid})
 	}
-	if s.Vouchers, err = signer.Catalog.VouchersFor(author); err != nil {
+	if s.Vouchers, err = signer.deps.Catalog.VouchersFor(author); err != nil {
 		return err
 	}
 	s.VouchesFor, err = signer.vouchesBy(ctx, author)
@@ -117,7 +116,7 @@ func (signer *Signer) addRevocationsAndVouches(ctx context.Context, author ledge
 }
 
 func (signer *Signer) isRetired(author ledger.AuthorID) (bool, error) {
-	_, err := signer.Store.Ledgers().State(author, stateRetired)
+	_, err := signer.deps.Store.Ledgers().State(author, stateRetired)
 	if errors.Is(err, ledger.ErrNotFound) {
 		return false, nil
 	}
@@ -129,7 +128,7 @@ func (signer *Signer) isRetired(author ledger.AuthorID) (bool, error) {
 // and not the one after it.
 func (signer *Signer) RotateKeys(ctx context.Context) (AuthorStatus, error) {
 	ctx = context.WithValue(ctx, ignoreCopyKey{}, true) // who changes keys decides which one goes on
-	copied := len(signer.CopyFinder.SeekCopies(ctx)) > 0
+	copied := len(signer.deps.CopyFinder.SeekCopies(ctx)) > 0
 	s, err := rotate(ctx, signer)
 	if err == nil && copied {
 		return rotate(ctx, signer)
@@ -139,14 +138,14 @@ func (signer *Signer) RotateKeys(ctx context.Context) (AuthorStatus, error) {
 
 func rotate(ctx context.Context, x *Signer) (AuthorStatus, error) {
 	return x.changeKeys(ctx, true, func(next ledger.Key, to ledger.KeySet) (*ledger.Proved, error) {
-		return x.Ledger.Rotate(ctx, x.Me.ID, []ledger.Key{next}, to)
+		return x.deps.Ledger.Rotate(ctx, x.deps.Me.ID, []ledger.Key{next}, to)
 	})
 }
 
 // RetireAuthor ends this author's log, for good.
 func (signer *Signer) RetireAuthor(ctx context.Context) (AuthorStatus, error) {
 	return signer.changeKeys(ctx, false, func(next ledger.Key, _ ledger.KeySet) (*ledger.Proved, error) {
-		return signer.Ledger.Retire(ctx, signer.Me.ID, []ledger.Key{next})
+		return signer.deps.Ledger.Retire(ctx, signer.deps.Me.ID, []ledger.Key{next})
 	})
 }
 
@@ -171,7 +170,7 @@ func (signer *Signer) changeKeysLocked(ctx context.Context, successor bool, writ
 	if err := signer.EnsureReady(ctx); err != nil {
 		return nil, err
 	}
-	switch retired, err := signer.isRetired(signer.Me.ID); {
+	switch retired, err := signer.isRetired(signer.deps.Me.ID); {
 	case err != nil:
 		return nil, err
 	case retired:
@@ -180,35 +179,35 @@ func (signer *Signer) changeKeysLocked(ctx context.Context, successor bool, writ
 	if err := signer.CheckSingleKey(true); err != nil {
 		return nil, err
 	}
-	next, err := signer.Me.Files.Next()
+	next, err := signer.deps.Me.Files.Next()
 	if err != nil {
 		return nil, fmt.Errorf("reading the next key: %w", err)
 	}
 	to := ledger.KeySet{Keys: []ledger.PublicKey{next.Public()}, Threshold: 1}
 	if successor {
-		upcoming, err := signer.Me.Files.Upcoming()
+		upcoming, err := signer.deps.Me.Files.Upcoming()
 		if err != nil {
 			return nil, fmt.Errorf("creating the key after the next: %w", err)
 		}
 		to.Next, to.NextThreshold = []string{upcoming.Public().Fingerprint()}, 1
 	}
-	frozen := signer.Validator.IsFrozen(signer.Me.ID)
+	frozen := signer.deps.Validator.IsFrozen(signer.deps.Me.ID)
 	p, err := write(next, to)
 	if err != nil {
 		return nil, err
 	}
-	signer.Me.Key = next
-	err = signer.Me.Restored.Settle() // who got so far knew the log, or gave up the rest
+	signer.SetKey(next)
+	err = signer.deps.Me.Restored.Settle() // who got so far knew the log, or gave up the rest
 	signer.UpdateIdentity()
 	if err != nil {
 		return p, err
 	}
-	keys, err := signer.Ledger.Keys(signer.Me.ID)
+	keys, err := signer.deps.Ledger.Keys(signer.deps.Me.ID)
 	if err == nil {
-		_, err = signer.Me.Files.Settle(keys)
+		_, err = signer.deps.Me.Files.Settle(keys)
 	}
 	if frozen {
-		return p, errors.Join(err, signer.Catalog.Reindex(ctx, signer.Me.ID))
+		return p, errors.Join(err, signer.deps.Catalog.Reindex(ctx, signer.deps.Me.ID))
 	}
 	return p, errors.Join(err, signer.IndexOwn(ctx, p))
 }
@@ -216,19 +215,19 @@ func (signer *Signer) changeKeysLocked(ctx context.Context, successor bool, writ
 // IndexOwn indexes a new entry of this author. The log has it, so that no end of
 // ctx keeps the index from having it.
 func (signer *Signer) IndexOwn(ctx context.Context, p *ledger.Proved) error {
-	_, err := signer.Catalog.IndexLog(context.WithoutCancel(ctx), signer.Me.ID, p.Index, p.Index+1)
+	_, err := signer.deps.Catalog.IndexLog(context.WithoutCancel(ctx), signer.deps.Me.ID, p.Index, p.Index+1)
 	return err
 }
 
 // Gossip tells of a new entry that is no release. Who does not hear of it learns
 // it by comparing logs.
 func (signer *Signer) Gossip(ctx context.Context, p *ledger.Proved) {
-	if signer.Net == nil {
+	if signer.deps.Net == nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), peers.AnnounceWait)
 	defer cancel()
-	if err := signer.Net.Publish(ctx, p.Encode()); err != nil {
+	if err := signer.deps.Net.Publish(ctx, p.Encode()); err != nil {
 		signer.log.Debug("not announced", "what", "entry", "index", p.Index, "err", err)
 	}
 }
@@ -243,7 +242,7 @@ func WrapBadEntry(err error) error {
 
 // describeQuota tells how much an author may keep here, and why.
 func (signer *Signer) describeQuota(ctx context.Context, author ledger.AuthorID, s *AuthorStatus) error {
-	begin, err := signer.Ledger.Leaves(author, 0, 1)
+	begin, err := signer.deps.Ledger.Leaves(author, 0, 1)
 	if err != nil {
 		return err
 	}
@@ -252,18 +251,18 @@ func (signer *Signer) describeQuota(ctx context.Context, author ledger.AuthorID,
 		return err
 	}
 	s.Work = e.Inception.Work.Bits
-	if s.Vouches, err = signer.Quotas.VouchesFor(author); err != nil {
+	if s.Vouches, err = signer.deps.Quotas.VouchesFor(author); err != nil {
 		return err
 	}
-	trusted, err := signer.Catalog.Trusts(author)
+	trusted, err := signer.deps.Catalog.Trusts(author)
 	if err != nil {
 		return err
 	}
 	if !trusted {
-		s.Room = signer.Quotas.State.Allowance(quota.Author{WorkBits: s.Work, Vouches: s.Vouches}).Bytes
+		s.Room = signer.deps.Quotas.State.Allowance(quota.Author{WorkBits: s.Work, Vouches: s.Vouches}).Bytes
 	}
-	if author != signer.Me.ID {
-		held, err := signer.Quotas.UsageOf(ctx, author)
+	if author != signer.deps.Me.ID {
+		held, err := signer.deps.Quotas.UsageOf(ctx, author)
 		s.Used = held.Bytes
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/dockchains/dockchain/ledger"
-
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
@@ -21,11 +20,11 @@ type KeyChange struct {
 func (signer *Signer) ProposeKeys(ctx context.Context, req KeyChange) (Appended, error) {
 	signer.AppendMu.Lock()
 	defer signer.AppendMu.Unlock()
-	next, err := signer.Me.Files.Next()
+	next, err := signer.deps.Me.Files.Next()
 	if err != nil {
 		return Appended{}, fmt.Errorf("reading the next key: %w", err)
 	}
-	upcoming, err := signer.Me.Files.Upcoming()
+	upcoming, err := signer.deps.Me.Files.Upcoming()
 	if err != nil {
 		return Appended{}, fmt.Errorf("creating the key after the next: %w", err)
 	}
@@ -56,11 +55,11 @@ func parseHolders(lines []string) ([]ledger.Holder, error) {
 // Propose makes a proposal of a statement, signed by a key that is here. The
 // caller holds x.publish.
 func (signer *Signer) Propose(ctx context.Context, st ledger.Statement, key ledger.Key) (Appended, error) {
-	out := Appended{Type: st.Type(), What: DescribeStatement(st), Author: string(signer.Me.ID)}
+	out := Appended{Type: st.Type(), What: DescribeStatement(st), Author: string(signer.deps.Me.ID)}
 	if err := signer.EnsureReady(ctx); err != nil {
 		return out, err
 	}
-	p, err := signer.Ledger.Propose(ctx, signer.Me.ID, st, key)
+	p, err := signer.deps.Ledger.Propose(ctx, signer.deps.Me.ID, st, key)
 	if err != nil {
 		return out, errdefs.SpaceError(WrapBadEntry(err))
 	}
@@ -75,10 +74,10 @@ func (signer *Signer) Propose(ctx context.Context, st ledger.Statement, key ledg
 // CheckSingleKey wants one key to be enough to speak for this author, or to change its
 // keys; and to speak, that its log goes on.
 func (signer *Signer) CheckSingleKey(change bool) error {
-	if f, err := signer.Ledger.Fault(signer.Me.ID); err == nil && !change && !f.Final() {
+	if f, err := signer.deps.Ledger.Fault(signer.deps.Me.ID); err == nil && !change && !f.Final() {
 		return fmt.Errorf("%w: its first %d entries stay valid", errdefs.ErrOwnFrozen, f.Common)
 	}
-	keys, err := signer.Ledger.Keys(signer.Me.ID)
+	keys, err := signer.deps.Ledger.Keys(signer.deps.Me.ID)
 	if err != nil {
 		return err
 	}

@@ -71,10 +71,10 @@ type quickResponse struct {
 // quickCheck takes in what peers have more of this author's log. Who is late is heard all the
 // same: then the next word waits until all were asked.
 func (signer *Signer) quickCheck(ctx context.Context) error {
-	if signer.Net == nil || !signer.quickChecks.begin() {
+	if signer.deps.Net == nil || !signer.quickChecks.begin() {
 		return nil
 	}
-	head, err := signer.Ledger.Head(signer.Me.ID)
+	head, err := signer.deps.Ledger.Head(signer.deps.Me.ID)
 	if err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func (signer *Signer) firstDifferingPeers(ctx context.Context, asked []peer.ID, 
 			}
 			answers <- quickResponse{p, other, any}
 			if other {
-				signer.Witnesses.InvalidateOwnLog() // waits for the word that is being asked about
+				signer.deps.Witnesses.InvalidateOwnLog() // waits for the word that is being asked about
 			}
 		}()
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/dockchains/dockchain/ledger"
-
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
@@ -50,7 +49,7 @@ func (signer *Signer) RecoverKeys(ctx context.Context, req RecoverRequest) (Reco
 		if out.Dropped, err = signer.entriesFrom(ctx, out.VoidFrom); err != nil {
 			return nil, err
 		}
-		return signer.Ledger.Recover(ctx, signer.Me.ID, []ledger.Key{next}, to, out.VoidFrom)
+		return signer.deps.Ledger.Recover(ctx, signer.deps.Me.ID, []ledger.Key{next}, to, out.VoidFrom)
 	})
 	if err == nil && req.Alone {
 		out.AuthorStatus, err = rotate(ctx, signer)
@@ -63,11 +62,11 @@ func (signer *Signer) RecoverKeys(ctx context.Context, req RecoverRequest) (Reco
 
 // voidFrom is the first entry to take back.
 func (signer *Signer) voidFrom(req RecoverRequest) (uint64, error) {
-	head, err := signer.Ledger.Head(signer.Me.ID)
+	head, err := signer.deps.Ledger.Head(signer.deps.Me.ID)
 	if err != nil {
 		return 0, err
 	}
-	fault, err := signer.Ledger.Fault(signer.Me.ID)
+	fault, err := signer.deps.Ledger.Fault(signer.deps.Me.ID)
 	switch {
 	case err != nil && !errors.Is(err, ledger.ErrNotFound):
 		return 0, err
@@ -84,7 +83,7 @@ func (signer *Signer) voidFrom(req RecoverRequest) (uint64, error) {
 // entriesFrom lists the entries of this author's log from an index on.
 func (signer *Signer) entriesFrom(ctx context.Context, from uint64) ([]LogEntry, error) {
 	dropped := []LogEntry{}
-	err := signer.Ledger.EntriesOf(ctx, signer.Me.ID, from, func(e *ledger.Entry) error {
+	err := signer.deps.Ledger.EntriesOf(ctx, signer.deps.Me.ID, from, func(e *ledger.Entry) error {
 		if len(dropped) == maxDropped {
 			return nil
 		}

@@ -12,7 +12,6 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/witness"
-
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
@@ -52,8 +51,8 @@ type Restoration struct {
 // Run asks until enough have answered, or ctx ends, so that the next word need not wait.
 func (r *Restoration) Run(ctx context.Context) {
 	x := r.signer
-	for pause := restoreMinBackoff; x.Me.Restored.Unsure() && ctx.Err() == nil; pause = min(2*pause, restoreMaxBackoff) {
-		met := len(x.Net.Connected())
+	for pause := restoreMinBackoff; x.deps.Me.Restored.Unsure() && ctx.Err() == nil; pause = min(2*pause, restoreMaxBackoff) {
+		met := len(x.deps.Net.Connected())
 		x.AppendMu.Lock()
 		err := x.ensureLogComplete(ctx)
 		x.AppendMu.Unlock()
@@ -72,12 +71,12 @@ func (r *Restoration) awaitPeers(ctx context.Context, met int, pause time.Durati
 	defer cancel()
 	tick := time.NewTicker(restorePollInterval)
 	defer tick.Stop()
-	for r.signer.Me.Restored.Unsure() {
+	for r.signer.deps.Me.Restored.Unsure() {
 		select {
 		case <-ctx.Done():
 			return false
 		case <-tick.C:
-			if len(r.signer.Net.Connected()) != met {
+			if len(r.signer.deps.Net.Connected()) != met {
 				return true
 			}
 		}
@@ -89,10 +88,10 @@ func (r *Restoration) awaitPeers(ctx context.Context, met int, pause time.Durati
 // missing. The caller is about to sign, and holds Own.Mu.
 func (r *Restoration) confirmLogSize(ctx context.Context) error {
 	x := r.signer
-	if !x.Me.Restored.Unsure() {
+	if !x.deps.Me.Restored.Unsure() {
 		return nil
 	}
-	if x.Net == nil {
+	if x.deps.Net == nil {
 		return fmt.Errorf("%w: only a running node can ask them", errdefs.ErrRestored)
 	}
 	x.awaitKnownPeers(ctx)
@@ -101,11 +100,11 @@ func (r *Restoration) confirmLogSize(ctx context.Context) error {
 	x.findCopies(ctx)
 	r.copies.Query(ctx, r.known()...)
 	if lacks := r.missingResponses(); lacks != "" {
-		x.Me.Restored.Say(lacks)
+		x.deps.Me.Restored.Say(lacks)
 		return fmt.Errorf("%w: %s", errdefs.ErrRestored, lacks)
 	}
-	if missing != nil && !x.Validator.IsFrozen(x.Me.ID) {
-		x.Me.Restored.Say(missing.Error())
+	if missing != nil && !x.deps.Validator.IsFrozen(x.deps.Me.ID) {
+		x.deps.Me.Restored.Say(missing.Error())
 		if ctx.Value(ignoreMissingKey{}) != nil && (errors.Is(missing, errdefs.ErrBehind) || errors.Is(missing, errdefs.ErrDiverged)) {
 			return nil // settled when the keys are changed
 		}
@@ -113,7 +112,7 @@ func (r *Restoration) confirmLogSize(ctx context.Context) error {
 	}
 	if c := x.signingCopy(); c != nil {
 		// It goes on undisturbed, until the user says which one is to.
-		x.Me.Restored.Say("another node signs for your author")
+		x.deps.Me.Restored.Say("another node signs for your author")
 		if ctx.Value(ignoreCopyKey{}) != nil {
 			return nil
 		}
@@ -123,15 +122,15 @@ func (r *Restoration) confirmLogSize(ctx context.Context) error {
 }
 
 func (r *Restoration) done() error {
-	if !r.signer.Me.Restored.Unsure() {
+	if !r.signer.deps.Me.Restored.Unsure() {
 		return nil
 	}
-	if err := r.signer.Me.Restored.Settle(); err != nil {
+	if err := r.signer.deps.Me.Restored.Settle(); err != nil {
 		return err
 	}
 	r.signer.log.Info("the restored data can sign from now on")
 	r.signer.UpdateIdentity()
-	r.signer.Witnesses.Wake()
+	r.signer.deps.Witnesses.Wake()
 	return nil
 }
 
@@ -149,7 +148,7 @@ func (r *Restoration) NobodyElse(ctx context.Context) (AuthorStatus, error) {
 }
 
 func (r *Restoration) trustUser() error {
-	if c := r.signer.signingCopy(); c != nil && r.signer.Me.Restored.Unsure() {
+	if c := r.signer.signingCopy(); c != nil && r.signer.deps.Me.Restored.Unsure() {
 		return fmt.Errorf("%w, at %s", errdefs.ErrCopied, c.Where())
 	}
 	return r.done()
@@ -159,7 +158,7 @@ func (r *Restoration) trustUser() error {
 // signatures, and fetches what is missing.
 func (r *Restoration) queryHolders(ctx context.Context) error {
 	x := r.signer
-	head, err := x.Ledger.Head(x.Me.ID)
+	head, err := x.deps.Ledger.Head(x.deps.Me.ID)
 	if err != nil {
 		return err
 	}
@@ -174,7 +173,7 @@ func (r *Restoration) queryHolders(ctx context.Context) error {
 	)
 	for _, p := range slices.Compact(asked) {
 		wg.Go(func() {
-			size, err := x.Syncer.ProvenSize(ask, x.Me.ID, p)
+			size, err := x.deps.Syncer.ProvenSize(ask, x.deps.Me.ID, p)
 			if err != nil && !errors.Is(err, ledger.ErrFork) && !errors.Is(err, ledger.ErrFrozen) {
 				x.log.Debug("a peer does not say how long this author's log is", "peer", p, "err", err)
 				return
@@ -195,7 +194,7 @@ func (r *Restoration) queryHolders(ctx context.Context) error {
 // queryWitnesses asks those of the policy how much of the log they have cosigned.
 func (r *Restoration) queryWitnesses(ctx context.Context) error {
 	x := r.signer
-	head, err := x.Ledger.Head(x.Me.ID)
+	head, err := x.deps.Ledger.Head(x.deps.Me.ID)
 	if err != nil || !x.requiresQuorum() {
 		return err
 	}
@@ -206,7 +205,7 @@ func (r *Restoration) queryWitnesses(ctx context.Context) error {
 		mu      sync.Mutex
 		missing error
 	)
-	for _, w := range x.Witnesses.Set.Clients {
+	for _, w := range x.deps.Witnesses.Set.Clients {
 		wg.Go(func() {
 			size, err := w.Seen(ctx, head.Checkpoint)
 			mu.Lock()
@@ -220,7 +219,7 @@ func (r *Restoration) queryWitnesses(ctx context.Context) error {
 			case size > head.Size:
 				missing = errors.Join(missing, fmt.Errorf("%w: %d entries, and this node has %d", errdefs.ErrBehind, size, head.Size))
 			}
-			for _, member := range x.Validator.Rule.Policy.Witnesses {
+			for _, member := range x.deps.Validator.Rule.Policy.Witnesses {
 				if member.Key.SameKey(w.Key()) {
 					r.witnesses[member.Name] = true
 				}
@@ -235,12 +234,12 @@ func (r *Restoration) queryWitnesses(ctx context.Context) error {
 // here. Where the next key can still change them, only the signing key was lost.
 func (r *Restoration) Replaced() bool {
 	x := r.signer
-	keys, err := x.Ledger.Keys(x.Me.ID)
+	keys, err := x.deps.Ledger.Keys(x.deps.Me.ID)
 	if err != nil || keys.Threshold > 1 || keys.Has(x.identity.Load().key) {
 		return false
 	}
-	next, err := x.Me.Files.Next()
-	retired, rerr := x.isRetired(x.Me.ID)
+	next, err := x.deps.Me.Files.Next()
+	retired, rerr := x.isRetired(x.deps.Me.ID)
 	speaks := err == nil && (keys.Has(next.Public()) || slices.Contains(keys.Next, next.Public().Fingerprint()))
 	return !speaks && rerr == nil && !retired
 }
@@ -248,7 +247,7 @@ func (r *Restoration) Replaced() bool {
 // orReplaced says first that the keys here are of no use any more: no answer of others
 // helps then, and no signature either.
 func (r *Restoration) orReplaced(err error) error {
-	if err != nil && !errors.Is(err, errdefs.ErrRestored) || r.signer.Validator.IsFrozen(r.signer.Me.ID) || !r.Replaced() {
+	if err != nil && !errors.Is(err, errdefs.ErrRestored) || r.signer.deps.Validator.IsFrozen(r.signer.deps.Me.ID) || !r.Replaced() {
 		return err
 	}
 	return fmt.Errorf("%w: with the keys here, a %w", errdefs.ErrReplaced, ledger.ErrBadSignature)
@@ -270,7 +269,7 @@ func (r *Restoration) missingResponses() string {
 		}
 	}
 	if r.signer.requiresQuorum() {
-		quorum, heard, of := r.signer.Validator.Rule.Policy.Reached(r.witnesses)
+		quorum, heard, of := r.signer.deps.Validator.Rule.Policy.Reached(r.witnesses)
 		if quorum {
 			return ""
 		}

@@ -78,13 +78,13 @@ func (signer *Signer) revocation(req RevokeRequest) (*ledger.Revoke, error) {
 		st.Digest = d
 		return st, nil
 	}
-	t, err := signer.Catalog.ParseTarget(req.Target)
+	t, err := signer.deps.Catalog.ParseTarget(req.Target)
 	switch {
 	case err != nil:
 		return nil, err
 	case t.Magnet != nil:
 		return nil, fmt.Errorf("%w: a tag or a digest is revoked, not a magnet link", errdefs.ErrBadRequest)
-	case t.Author != signer.Me.ID:
+	case t.Author != signer.deps.Me.ID:
 		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotYours, req.Target)
 	case t.Ref.Digest != "" && t.Ref.Tag != "":
 		return nil, fmt.Errorf("%w: a tag or a digest is revoked, not both: %s", errdefs.ErrBadRequest, req.Target)
@@ -114,7 +114,7 @@ func (signer *Signer) ownKey(begins string) (string, error) {
 		return "", fmt.Errorf("%w: at least 8 digits of the key's fingerprint are needed", errdefs.ErrBadRequest)
 	}
 	found := ""
-	sets, err := signer.Ledger.KeySets(signer.Me.ID)
+	sets, err := signer.deps.Ledger.KeySets(signer.deps.Me.ID)
 	if err != nil {
 		return "", err
 	}
@@ -137,7 +137,7 @@ func (signer *Signer) ownKey(begins string) (string, error) {
 
 // checkKeyRevocable wants enough keys to be left without one.
 func (signer *Signer) checkKeyRevocable(fingerprint string) error {
-	keys, err := signer.Ledger.Keys(signer.Me.ID)
+	keys, err := signer.deps.Ledger.Keys(signer.deps.Me.ID)
 	if err != nil {
 		return err
 	}
@@ -153,23 +153,23 @@ func (signer *Signer) checkKeyRevocable(fingerprint string) error {
 func (signer *Signer) lastReleased(ctx context.Context, st *ledger.Revoke) (uint64, error) {
 	never := fmt.Errorf("%w: you have not released %s", errdefs.ErrNotFound, st)
 	if st.Key != "" {
-		head, err := signer.Ledger.Head(signer.Me.ID)
+		head, err := signer.deps.Ledger.Head(signer.deps.Me.ID)
 		return head.Size, err // all that it signed so far may stay good
 	}
 	if st.Digest == "" {
-		rec, err := signer.Catalog.Resolve(ctx, signer.Me.ID, st.Repo, st.Tag)
+		rec, err := signer.deps.Catalog.Resolve(ctx, signer.deps.Me.ID, st.Repo, st.Tag)
 		if errdefs.IsNotFound(err) {
 			return 0, never
 		}
 		return rec.Index, err
 	}
-	places, err := signer.Store.ReleasesOfDigest(st.Digest)
+	places, err := signer.deps.Store.ReleasesOfDigest(st.Digest)
 	if err != nil {
 		return 0, err
 	}
 	last := uint64(0)
 	for _, at := range places {
-		if at.Author == signer.Me.ID {
+		if at.Author == signer.deps.Me.ID {
 			last = max(last, at.Index)
 		}
 	}
@@ -189,8 +189,8 @@ func (signer *Signer) lastReleased(ctx context.Context, st *ledger.Revoke) (uint
 // statementsAbout is what this author said of a digest besides releasing it: signatures and other
 // statements, and that it shares it.
 func statementsAbout(x *Signer, d digest.Digest) ([]store.EntryAt, error) {
-	said, err := x.Store.About(string(d), x.Me.ID)
-	shared, serr := x.Store.Shares(string(d), x.Me.ID, 1)
+	said, err := x.deps.Store.About(string(d), x.deps.Me.ID)
+	shared, serr := x.deps.Store.Shares(string(d), x.deps.Me.ID, 1)
 	return append(said, shared...), errors.Join(err, serr)
 }
 
@@ -203,7 +203,7 @@ func (signer *Signer) isRevoked(st *ledger.Revoke, released uint64) (entry uint6
 	case st.Digest == "":
 		key = "revoked/tag/" + st.Repo + ":" + st.Tag
 	}
-	value, err := signer.Store.Ledgers().State(signer.Me.ID, key)
+	value, err := signer.deps.Store.Ledgers().State(signer.deps.Me.ID, key)
 	if errors.Is(err, ledger.ErrNotFound) {
 		return 0, false, nil
 	}

@@ -35,7 +35,7 @@ func Share(ctx context.Context, x *Signer, s *ledger.Share, opts SignOptions) (A
 		x.log.Warn("what was shared is not in the index", "entry", p.Index, "err", err)
 	}
 	if out.Existed {
-		p, err = x.Ledger.Prove(ctx, x.Me.ID, out.Entry)
+		p, err = x.deps.Ledger.Prove(ctx, x.deps.Me.ID, out.Entry)
 		return out, p, err
 	}
 	return out, p, nil
@@ -43,13 +43,13 @@ func Share(ctx context.Context, x *Signer, s *ledger.Share, opts SignOptions) (A
 
 // shareOfTag finds where this author says the same of a tag.
 func shareOfTag(x *Signer, s *ledger.Share, st *ledger.Attest) (entry uint64, is bool, err error) {
-	places, err := x.Store.Shares(s.Name(), x.Me.ID, maxPriorShares)
+	places, err := x.deps.Store.Shares(s.Name(), x.deps.Me.ID, maxPriorShares)
 	if err != nil {
 		return 0, false, err
 	}
 	stayed := true // the tag was the same since
 	for _, at := range places {
-		e, err := x.Catalog.Shares.At(at, s.Name())
+		e, err := x.deps.Catalog.Shares.At(at, s.Name())
 		if errdefs.IsNotFound(err) {
 			continue // it was taken back
 		}

@@ -59,8 +59,8 @@ func (signer *Signer) EnsureReady(ctx context.Context) error {
 // ensureLogComplete wants the log of this author to be whole, and nobody else to sign with its key. It asks thoroughly once
 // after a start and when there is doubt, and else briefly.
 func (signer *Signer) ensureLogComplete(ctx context.Context) (err error) {
-	signer.Witnesses.Own.Mu.Lock()
-	defer signer.Witnesses.Own.Mu.Unlock()
+	signer.deps.Witnesses.Own.Mu.Lock()
+	defer signer.deps.Witnesses.Own.Mu.Unlock()
 	defer func() {
 		signer.UpdateIdentity()
 		err = signer.Restoration.orReplaced(err)
@@ -68,7 +68,7 @@ func (signer *Signer) ensureLogComplete(ctx context.Context) (err error) {
 	if err := signer.Restoration.confirmLogSize(ctx); err != nil {
 		return err
 	}
-	if signer.Witnesses.Own.Complete {
+	if signer.deps.Witnesses.Own.Complete {
 		left, err := signer.checkSoleSigner(ctx)
 		if err != nil {
 			return err
@@ -76,7 +76,7 @@ func (signer *Signer) ensureLogComplete(ctx context.Context) (err error) {
 		if !left {
 			return signer.quickCheck(ctx)
 		}
-		signer.Witnesses.Own.Complete = false // what the other one signed is to be taken in
+		signer.deps.Witnesses.Own.Complete = false // what the other one signed is to be taken in
 	}
 	if err := signer.syncOwnLog(ctx); err != nil {
 		if ctx.Value(ignoreMissingKey{}) == nil || !errors.Is(err, errdefs.ErrBehind) && !errors.Is(err, errdefs.ErrDiverged) {
@@ -85,12 +85,12 @@ func (signer *Signer) ensureLogComplete(ctx context.Context) (err error) {
 		signer.log.Warn("signing without entries that others have seen of this author's log", "err", err)
 		return nil
 	}
-	signer.Witnesses.Own.Complete = true
+	signer.deps.Witnesses.Own.Complete = true
 	return nil
 }
 
 func (signer *Signer) syncOwnLog(ctx context.Context) error {
-	if signer.Net == nil {
+	if signer.deps.Net == nil {
 		if signer.requiresQuorum() {
 			return fmt.Errorf("%w: only a running node can ask them", errdefs.ErrUnwitnessed)
 		}
@@ -110,7 +110,7 @@ func (signer *Signer) syncOwnLog(ctx context.Context) error {
 	if err := errors.Join(behind, signer.reconcileKeys()); err != nil {
 		return err
 	}
-	if signer.Validator.IsFrozen(signer.Me.ID) {
+	if signer.deps.Validator.IsFrozen(signer.deps.Me.ID) {
 		return nil // the ledger refuses, and says why
 	}
 	return signer.checkWitnessedSize(ctx)
@@ -118,15 +118,15 @@ func (signer *Signer) syncOwnLog(ctx context.Context) error {
 
 // requiresQuorum reports whether this author's policy wants cosignatures.
 func (signer *Signer) requiresQuorum() bool {
-	return signer.Validator.Rule.Policy != nil && signer.Validator.Rule.Policy.Quorum != "none" && len(signer.Validator.Rule.Policy.Witnesses) > 0
+	return signer.deps.Validator.Rule.Policy != nil && signer.deps.Validator.Rule.Policy.Quorum != "none" && len(signer.deps.Validator.Rule.Policy.Witnesses) > 0
 }
 
 // fetchRest wants somebody to be asked for the rest of a log that was lost here and begun
 // again: a node with a new database knows no peer yet, and its first word would begin a
 // second history.
 func (signer *Signer) fetchRest(ctx context.Context) error {
-	head, err := signer.Ledger.Head(signer.Me.ID)
-	if err != nil || !signer.Me.Again || head.Size > 1 || signer.Syncer.FetchRest(ctx, signer.Me.ID) {
+	head, err := signer.deps.Ledger.Head(signer.deps.Me.ID)
+	if err != nil || !signer.deps.Me.Again || head.Size > 1 || signer.deps.Syncer.FetchRest(ctx, signer.deps.Me.ID) {
 		return err
 	}
 	return fmt.Errorf("%w: the data directory was lost, and no node that may have the rest of the log answers", errdefs.ErrBehind)
@@ -135,7 +135,7 @@ func (signer *Signer) fetchRest(ctx context.Context) error {
 // awaitKnownPeers waits a moment for a node that was just started to find one of
 // the peers that it had.
 func (signer *Signer) awaitKnownPeers(ctx context.Context) {
-	known, err := signer.Store.Peers()
+	known, err := signer.deps.Store.Peers()
 	if err != nil || len(known) == 0 {
 		return
 	}
@@ -143,7 +143,7 @@ func (signer *Signer) awaitKnownPeers(ctx context.Context) {
 	defer cancel()
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
-	for len(signer.Net.Connected()) == 0 {
+	for len(signer.deps.Net.Connected()) == 0 {
 		select {
 		case <-ctx.Done():
 			return
@@ -155,7 +155,7 @@ func (signer *Signer) awaitKnownPeers(ctx context.Context) {
 // syncFromPeers fetches from peers what they have of this author's log and is
 // missing here. A peer who has made it up is blamed for it and changes nothing.
 func (signer *Signer) syncFromPeers(ctx context.Context) error {
-	head, err := signer.Ledger.Head(signer.Me.ID)
+	head, err := signer.deps.Ledger.Head(signer.deps.Me.ID)
 	if err != nil {
 		return err
 	}
@@ -183,7 +183,7 @@ func (signer *Signer) syncFromPeers(ctx context.Context) error {
 // ownLogPeers are those that are asked for this author's log.
 func (signer *Signer) ownLogPeers() []peer.ID {
 	var out []peer.ID
-	ranked := signer.Reputation.Rank(reputation.Peer, peers.PeerStrings(signer.Net.Connected()))
+	ranked := signer.deps.Reputation.Rank(reputation.Peer, peers.PeerStrings(signer.deps.Net.Connected()))
 	for _, s := range ranked[:min(len(ranked), maxOwnLogPeers)] {
 		if p, err := peer.Decode(s); err == nil {
 			out = append(out, p)
@@ -199,19 +199,19 @@ func (signer *Signer) fetchOwnLog(ctx context.Context, from []peer.ID) error {
 	known := uint64(0)
 	for _, p := range from {
 		ask, cancel := context.WithTimeout(ctx, ownLogTimeout)
-		size, err := signer.Syncer.ProvenSize(ask, signer.Me.ID, p)
+		size, err := signer.deps.Syncer.ProvenSize(ask, signer.deps.Me.ID, p)
 		cancel()
 		if err == nil {
 			known = max(known, size)
-			err = signer.Syncer.CatchUp(ctx, signer.Me.ID, p)
+			err = signer.deps.Syncer.CatchUp(ctx, signer.deps.Me.ID, p)
 		}
 		if err != nil {
 			signer.quickChecks.markSlow(p)
-			signer.log.Debug("not caught up", "peer", p, "author", signer.Me.ID, "err", err)
+			signer.log.Debug("not caught up", "peer", p, "author", signer.deps.Me.ID, "err", err)
 		}
 	}
-	head, err := signer.Ledger.Head(signer.Me.ID)
-	if err != nil || head.Size >= known || signer.Validator.IsFrozen(signer.Me.ID) {
+	head, err := signer.deps.Ledger.Head(signer.deps.Me.ID)
+	if err != nil || head.Size >= known || signer.deps.Validator.IsFrozen(signer.deps.Me.ID) {
 		return err
 	}
 	return fmt.Errorf("%w: %d entries, and this node has %d", errdefs.ErrBehind, known, head.Size)
@@ -220,7 +220,7 @@ func (signer *Signer) fetchOwnLog(ctx context.Context, from []peer.ID) error {
 // peerHeadDiffers reports whether a peer says that it has another log of this author
 // than the one here or its beginning, and whether it has any.
 func (signer *Signer) peerHeadDiffers(ctx context.Context, p peer.ID, head ledger.Head) (other, any bool) {
-	parts, err := signer.Syncer.RequestParts(ctx, p, reconcile.Pull{MaxBytes: 1, Wants: []reconcile.Want{{Author: signer.Me.ID, From: head.Size}}})
+	parts, err := signer.deps.Syncer.RequestParts(ctx, p, reconcile.Pull{MaxBytes: 1, Wants: []reconcile.Want{{Author: signer.deps.Me.ID, From: head.Size}}})
 	if err != nil {
 		return false, false
 	}
@@ -240,13 +240,13 @@ func noteText(signed []byte) string {
 // reconcileKeys puts the keys in their places, in case that what was caught up with
 // changes them. The caller is about to sign.
 func (signer *Signer) reconcileKeys() error {
-	keys, err := signer.Ledger.Keys(signer.Me.ID)
-	if err != nil || signer.Me.Files == nil || keys.Has(signer.Me.Key.Public()) {
+	keys, err := signer.deps.Ledger.Keys(signer.deps.Me.ID)
+	if err != nil || signer.deps.Me.Files == nil || keys.Has(signer.deps.Me.Key.Public()) {
 		return err
 	}
-	key, err := signer.Me.Files.Settle(keys)
+	key, err := signer.deps.Me.Files.Settle(keys)
 	if err == nil {
-		signer.Me.Key = key
+		signer.SetKey(key)
 	}
 	return err
 }
@@ -254,30 +254,30 @@ func (signer *Signer) reconcileKeys() error {
 // checkWitnessedSize asks all witnesses of the policy for the size of this
 // author's log that they have seen, by having the newest checkpoint cosigned.
 func (signer *Signer) checkWitnessedSize(ctx context.Context) error {
-	if len(signer.Witnesses.Set.Clients) == 0 {
+	if len(signer.deps.Witnesses.Set.Clients) == 0 {
 		if signer.requiresQuorum() {
 			return fmt.Errorf("%w: the policy has no addresses for them", errdefs.ErrUnwitnessed)
 		}
 		return nil
 	}
-	head, err := signer.Ledger.Head(signer.Me.ID)
+	head, err := signer.deps.Ledger.Head(signer.deps.Me.ID)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, ownLogTimeout)
 	defer cancel()
-	answers := make(chan error, len(signer.Witnesses.Set.Clients))
-	for _, w := range signer.Witnesses.Set.Clients {
+	answers := make(chan error, len(signer.deps.Witnesses.Set.Clients))
+	for _, w := range signer.deps.Witnesses.Set.Clients {
 		go func() {
 			_, err := w.Cosign(ctx, head.Checkpoint, func(ctx context.Context, older, newer uint64) ([]tlog.Hash, error) {
-				return signer.Ledger.ProveConsistency(ctx, signer.Me.ID, older, newer)
+				return signer.deps.Ledger.ProveConsistency(ctx, signer.deps.Me.ID, older, newer)
 			})
 			answers <- err
 		}()
 	}
 	answered := false
 	var forbids, failed error
-	for range signer.Witnesses.Set.Clients {
+	for range signer.deps.Witnesses.Set.Clients {
 		err := <-answers
 		switch {
 		case errors.Is(err, witness.ErrAhead):

@@ -24,22 +24,22 @@ type AcceptRequest struct {
 
 // Transfer gives a repository to another author, who has to accept it.
 func (signer *Signer) Transfer(ctx context.Context, req TransferRequest) (Appended, error) {
-	author, repo, err := signer.Catalog.ParseRepo(req.Name)
+	author, repo, err := signer.deps.Catalog.ParseRepo(req.Name)
 	if err != nil {
 		return Appended{}, err
 	}
-	if author != signer.Me.ID {
+	if author != signer.deps.Me.ID {
 		return Appended{}, fmt.Errorf("%w: %s", errdefs.ErrNotYours, req.Name)
 	}
-	to, err := signer.Catalog.ResolveAuthor(req.To)
+	to, err := signer.deps.Catalog.ResolveAuthor(req.To)
 	if err != nil {
 		return Appended{}, err
 	}
-	if to == signer.Me.ID {
+	if to == signer.deps.Me.ID {
 		return Appended{}, fmt.Errorf("%w: %s is yours already", errdefs.ErrBadRequest, req.Name)
 	}
 	return signer.AppendStatement(ctx, &ledger.Transfer{Repo: repo, To: to}, req.Way, func() (uint64, bool, error) {
-		o, err := signer.Ledger.Ownership(signer.Me.ID, repo)
+		o, err := signer.deps.Ledger.Ownership(signer.deps.Me.ID, repo)
 		if err == nil && !o.Owned && o.Transferred == "" {
 			err = fmt.Errorf("%w: you have released nothing as %s", errdefs.ErrNotFound, req.Name)
 		}
@@ -49,22 +49,22 @@ func (signer *Signer) Transfer(ctx context.Context, req TransferRequest) (Append
 
 // AcceptRepository takes over what another author's log gives to this one.
 func (signer *Signer) AcceptRepository(ctx context.Context, req AcceptRequest) (Appended, error) {
-	from, repo, err := signer.Catalog.ParseRepo(req.Name)
+	from, repo, err := signer.deps.Catalog.ParseRepo(req.Name)
 	if err != nil {
 		return Appended{}, err
 	}
-	if _, err := signer.Ledger.Head(from); errors.Is(err, ledger.ErrUnknownAuthor) {
-		signer.Syncer.FetchLog(ctx, from)
+	if _, err := signer.deps.Ledger.Head(from); errors.Is(err, ledger.ErrUnknownAuthor) {
+		signer.deps.Syncer.FetchLog(ctx, from)
 	}
-	given, err := signer.Ledger.Ownership(from, repo)
+	given, err := signer.deps.Ledger.Ownership(from, repo)
 	if err != nil {
 		return Appended{}, err
 	}
-	if given.Transferred != signer.Me.ID {
+	if given.Transferred != signer.deps.Me.ID {
 		return Appended{}, fmt.Errorf("%w: %s", errdefs.ErrNotGiven, req.Name)
 	}
 	return signer.AppendStatement(ctx, &ledger.Accept{Repo: repo, From: from, Transfer: given.Index}, req.Way, func() (uint64, bool, error) {
-		entry, err := signer.Ledger.Accepted(signer.Me.ID, repo, from, given.Index)
+		entry, err := signer.deps.Ledger.Accepted(signer.deps.Me.ID, repo, from, given.Index)
 		if errors.Is(err, ledger.ErrNotFound) {
 			return 0, false, nil
 		}

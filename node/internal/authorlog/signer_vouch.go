@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
@@ -21,16 +20,16 @@ type VouchRequest struct {
 
 // Vouch speaks for another author until a time, as the last word on it.
 func (signer *Signer) Vouch(ctx context.Context, req VouchRequest) (Appended, error) {
-	author, err := signer.Catalog.ResolveAuthor(req.Author)
+	author, err := signer.deps.Catalog.ResolveAuthor(req.Author)
 	if err != nil {
 		return Appended{}, err
 	}
-	if author == signer.Me.ID {
+	if author == signer.deps.Me.ID {
 		return Appended{}, fmt.Errorf("%w: you cannot vouch for yourself", errdefs.ErrBadRequest)
 	}
 	st := &ledger.Vouch{For: author, Expires: req.Until.UTC().Truncate(time.Second)}
 	return signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) {
-		vouches, err := signer.vouchesBy(ctx, signer.Me.ID)
+		vouches, err := signer.vouchesBy(ctx, signer.deps.Me.ID)
 		if err != nil {
 			return 0, false, err
 		}
@@ -45,21 +44,21 @@ func (signer *Signer) Vouch(ctx context.Context, req VouchRequest) (Appended, er
 
 // vouchesBy are for whom an author's log speaks now.
 func (signer *Signer) vouchesBy(ctx context.Context, by ledger.AuthorID) ([]Voucher, error) {
-	names, err := signer.Catalog.NamedAuthors()
+	names, err := signer.deps.Catalog.NamedAuthors()
 	if err != nil {
 		return nil, err
 	}
 	latest := map[ledger.AuthorID]Voucher{}
-	err = signer.Ledger.EntriesOf(ctx, by, 0, func(e *ledger.Entry) error {
+	err = signer.deps.Ledger.EntriesOf(ctx, by, 0, func(e *ledger.Entry) error {
 		s, ok := e.Statement.(*ledger.Vouch)
 		if !ok {
 			return nil
 		}
-		why, err := signer.Ledger.Stands(e)
+		why, err := signer.deps.Ledger.Stands(e)
 		if err != nil || why != "" {
 			return err
 		}
-		name, trusted := signer.Catalog.NameIn(names, s.For)
+		name, trusted := signer.deps.Catalog.NameIn(names, s.For)
 		latest[s.For] = Voucher{Author: string(s.For), Name: name, Trusted: trusted, Entry: e.Index, Until: s.Expires}
 		return nil
 	})
@@ -68,7 +67,7 @@ func (signer *Signer) vouchesBy(ctx context.Context, by ledger.AuthorID) ([]Vouc
 	}
 	var out []Voucher
 	for _, v := range latest {
-		if v.Until.After(signer.Now()) {
+		if v.Until.After(signer.deps.Clock.Now()) {
 			out = append(out, v)
 		}
 	}

@@ -5,12 +5,34 @@ import (
 	"log/slog"
 	"sync"
 	"sync/atomic"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/reputation"
 )
+
+// SyncerDeps are the dependencies of [Syncer].
+type SyncerDeps struct {
+	Me         *identity.Author
+	Store      *store.Store
+	Ledger     *ledger.Ledger
+	Reputation *reputation.Book
+	Net        peers.Network // nil offline
+	Peers      *peers.Peers
+	Transfers  *transfers.Transfers
+	Validator  *Validator
+	Catalog    *Catalog
+	Quotas     *Quotas
+	Forks      *Forks
+	CopyFinder *CopyFinder
+}
 
 // Syncer brings logs here.
 type Syncer struct {
-	*Room
-
+	deps      SyncerDeps
 	log       *slog.Logger
 	catchUps  *fairQueue   // single logs
 	compares  *fairQueue   // all logs of a peer
@@ -20,9 +42,10 @@ type Syncer struct {
 }
 
 // NewSyncer has nothing to catch up with yet.
-func NewSyncer(r *Room, log *slog.Logger) *Syncer {
+func NewSyncer(deps SyncerDeps, log *slog.Logger) *Syncer {
 	return &Syncer{
-		Room: r, log: log,
+		deps:     deps,
+		log:      log,
 		catchUps: newFairQueue(catchUpsPerPeer, catchUpWorkers/2, maxSources),
 		compares: newFairQueue(comparesPerPeer, 1, maxSources),
 	}

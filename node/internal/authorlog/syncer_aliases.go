@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/ledger"
-
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/typed"
@@ -21,14 +20,14 @@ func (syncer *Syncer) SetAlias(ctx context.Context, a Alias) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	err = syncer.Store.SetAlias(a.Name, author)
+	err = syncer.deps.Store.SetAlias(a.Name, author)
 	if errors.Is(err, store.ErrInvalid) || errors.Is(err, store.ErrBadAlias) {
 		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(syncer.Catalog.LoadAliases(), syncer.LoadVouches(ctx, author)); err != nil {
+	if err := errors.Join(syncer.deps.Catalog.LoadAliases(), syncer.LoadVouches(ctx, author)); err != nil {
 		return err
 	}
 	syncer.retryRefused(author)
@@ -37,23 +36,23 @@ func (syncer *Syncer) SetAlias(ctx context.Context, a Alias) error {
 
 // RemoveAlias forgets a petname.
 func (syncer *Syncer) RemoveAlias(_ context.Context, name string) error {
-	err := syncer.Store.DeleteAlias(typed.Word(name))
+	err := syncer.deps.Store.DeleteAlias(typed.Word(name))
 	if errors.Is(err, store.ErrNotFound) {
 		return fmt.Errorf("%w: %s", errdefs.ErrNoAlias, name)
 	}
-	return errors.Join(err, syncer.Catalog.LoadAliases())
+	return errors.Join(err, syncer.deps.Catalog.LoadAliases())
 }
 
 // retryRefused asks the peers for a log that a limit kept out and may not any more.
 func (syncer *Syncer) retryRefused(author ledger.AuthorID) {
-	if syncer.Quotas.RefusalReason(author) == nil {
+	if syncer.deps.Quotas.RefusalReason(author) == nil {
 		return
 	}
-	syncer.Quotas.State.ClearRefusal(author)
-	if syncer.Net == nil {
+	syncer.deps.Quotas.State.ClearRefusal(author)
+	if syncer.deps.Net == nil {
 		return
 	}
-	if peers := syncer.Net.Connected(); len(peers) > 0 {
+	if peers := syncer.deps.Net.Connected(); len(peers) > 0 {
 		syncer.enqueue(syncJob{author: author, from: peers[rand.IntN(len(peers))], size: 1})
 	}
 }
@@ -65,12 +64,12 @@ func (syncer *Syncer) RecordVouches(entries []*ledger.Entry) error {
 		if !ok {
 			continue
 		}
-		trusted, err := syncer.Catalog.Trusts(e.Author)
+		trusted, err := syncer.deps.Catalog.Trusts(e.Author)
 		if err != nil {
 			return err
 		}
 		if trusted {
-			syncer.Quotas.State.RecordVouch(e.Author, v)
+			syncer.deps.Quotas.State.RecordVouch(e.Author, v)
 			syncer.retryRefused(v.For)
 		}
 	}
@@ -82,19 +81,19 @@ func (syncer *Syncer) RecordVouches(entries []*ledger.Entry) error {
 func (syncer *Syncer) LoadVouches(ctx context.Context, only ledger.AuthorID) error {
 	authors := []ledger.AuthorID{only}
 	if only == "" {
-		aliases, err := syncer.Store.Aliases()
+		aliases, err := syncer.deps.Store.Aliases()
 		if err != nil {
 			return err
 		}
-		authors[0] = syncer.Me.ID
+		authors[0] = syncer.deps.Me.ID
 		for _, a := range aliases {
 			authors = append(authors, a.Author)
 		}
 	}
 	for _, by := range authors {
-		err := syncer.Ledger.EntriesOf(ctx, by, 0, func(e *ledger.Entry) error {
+		err := syncer.deps.Ledger.EntriesOf(ctx, by, 0, func(e *ledger.Entry) error {
 			if v, ok := e.Statement.(*ledger.Vouch); ok {
-				syncer.Quotas.State.RecordVouch(by, v)
+				syncer.deps.Quotas.State.RecordVouch(by, v)
 				syncer.retryRefused(v.For)
 			}
 			return nil

@@ -5,14 +5,13 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
 // newSyncer hears of names and vouches, and has nobody to ask.
 func newSyncer(t *testing.T) *Syncer {
 	t.Helper()
-	return open(t, nodetest.Domains(t), Config{}).Syncer
+	return open(t, nodetest.OpenStores(t), fixtureConfig{}).Syncer
 }
 
 func TestVouchesOfTrustedAuthorsCount(t *testing.T) {
@@ -26,11 +25,11 @@ func TestVouchesOfTrustedAuthorsCount(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		nodetest.ImportLog(t, x.Ledger, by)
+		nodetest.ImportLog(t, x.deps.Ledger, by)
 	}
 	want := func(who *nodetest.Author, n int) {
 		t.Helper()
-		if got, err := x.Quotas.VouchesFor(who.ID); err != nil || got != n {
+		if got, err := x.deps.Quotas.VouchesFor(who.ID); err != nil || got != n {
 			t.Errorf("%d vouches count (%v), want %d", got, err, n)
 		}
 	}
@@ -41,10 +40,10 @@ func TestVouchesOfTrustedAuthorsCount(t *testing.T) {
 	want(idler, 1)
 	want(late, 0)
 	p := idler.Release(t, "1", nodetest.FakeInfohash)
-	if err := x.Quotas.EnsureSpace(t.Context(), idler.ID, p.Inception, 2, 1000); err != nil {
+	if err := x.deps.Quotas.EnsureSpace(t.Context(), idler.ID, p.Inception, 2, 1000); err != nil {
 		t.Errorf("an author who is vouched for: %v", err)
 	}
-	if err := x.Quotas.EnsureSpace(t.Context(), late.ID, late.Release(t, "1", nodetest.FakeInfohash).Inception, 2, 1000); err == nil {
+	if err := x.deps.Quotas.EnsureSpace(t.Context(), late.ID, late.Release(t, "1", nodetest.FakeInfohash).Inception, 2, 1000); err == nil {
 		t.Error("there is room for an author whose vouch ran out")
 	}
 	if err := x.RemoveAlias(t.Context(), "friend"); err != nil {

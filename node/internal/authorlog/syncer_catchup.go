@@ -95,10 +95,10 @@ func (syncer *Syncer) process(ctx context.Context, c syncJob) {
 		err = syncer.compare(ctx, from)
 	} else {
 		before := syncer.localSize(ctx, c.author)
-		if head, herr := syncer.Ledger.Head(c.author); herr != nil || head.Size < c.size {
+		if head, herr := syncer.deps.Ledger.Head(c.author); herr != nil || head.Size < c.size {
 			err = syncer.CatchUp(ctx, c.author, from)
 		}
-		syncer.Validator.AdoptCosignatures(ctx, c.author, c.signed)
+		syncer.deps.Validator.AdoptCosignatures(ctx, c.author, c.signed)
 		if syncer.localSize(ctx, c.author) > before {
 			c.tries = 0
 		}
@@ -113,7 +113,7 @@ func (syncer *Syncer) process(ctx context.Context, c syncJob) {
 
 // localSize is how far a log reaches here, 0 when that cannot be told.
 func (syncer *Syncer) localSize(ctx context.Context, author ledger.AuthorID) uint64 {
-	size, _, err := syncer.Ledger.Reached(ctx, author)
+	size, _, err := syncer.deps.Ledger.Reached(ctx, author)
 	if err != nil {
 		return 0
 	}
@@ -123,7 +123,7 @@ func (syncer *Syncer) localSize(ctx context.Context, author ledger.AuthorID) uin
 // resumeLater goes on, soon and with whoever there is, with a log of which only
 // some could be had.
 func (syncer *Syncer) resumeLater(author ledger.AuthorID, from peer.ID) bool {
-	st, err := syncer.Ledger.Staged(author)
+	st, err := syncer.deps.Ledger.Staged(author)
 	if err == nil {
 		syncer.enqueueAfter(syncJob{author: author, from: from, size: st.Size + 1}, firstRetryDelay)
 	}
@@ -136,7 +136,7 @@ func (syncer *Syncer) pickPeer(c syncJob) peer.ID {
 	if c.tries%2 == 0 {
 		return c.from
 	}
-	ranked := syncer.Reputation.Rank(reputation.Peer, peers.PeerStrings(syncer.Net.Connected()))
+	ranked := syncer.deps.Reputation.Rank(reputation.Peer, peers.PeerStrings(syncer.deps.Net.Connected()))
 	if len(ranked) == 0 {
 		return c.from
 	}
@@ -150,12 +150,12 @@ func (syncer *Syncer) pickPeer(c syncJob) peer.ID {
 // retryLater asks again for a log that is still shorter here than it is known to
 // be. Whoever passes news on may not have caught up with it yet.
 func (syncer *Syncer) retryLater(c syncJob) {
-	head, err := syncer.Ledger.Head(c.author)
+	head, err := syncer.deps.Ledger.Head(c.author)
 	if err != nil && !errdefs.IsNotFound(err) {
 		return
 	}
-	if changes, err := syncer.Ledger.KeyChanges(c.author); c.keys == 0 || err != nil || changes >= c.keys {
-		if head.Size >= c.size || syncer.Validator.IsFrozen(c.author) {
+	if changes, err := syncer.deps.Ledger.KeyChanges(c.author); c.keys == 0 || err != nil || changes >= c.keys {
+		if head.Size >= c.size || syncer.deps.Validator.IsFrozen(c.author) {
 			return
 		}
 	}
@@ -187,7 +187,7 @@ func (syncer *Syncer) compareLoop(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			if peers := syncer.Net.Connected(); len(peers) > 0 {
+			if peers := syncer.deps.Net.Connected(); len(peers) > 0 {
 				syncer.enqueue(syncJob{from: peers[rand.IntN(len(peers))]})
 			}
 		}
@@ -207,7 +207,7 @@ func (syncer *Syncer) FetchRest(ctx context.Context, author ledger.AuthorID) boo
 	ctx, cancel := context.WithTimeout(ctx, fetchLogTimeout)
 	defer cancel()
 	var answered atomic.Bool
-	syncer.Peers.EachPeer(ctx, peers.LogKey(author), func(p peer.ID) {
+	syncer.deps.Peers.EachPeer(ctx, peers.LogKey(author), func(p peer.ID) {
 		if err := syncer.CatchUp(ctx, author, p); err != nil && !errdefs.IsNotFound(err) {
 			syncer.log.Debug("log not brought", "author", author, "peer", p, "err", err)
 			return
@@ -219,19 +219,19 @@ func (syncer *Syncer) FetchRest(ctx context.Context, author ledger.AuthorID) boo
 
 // FetchLog asks peers for a log that is not here, and reports whether it is now.
 func (syncer *Syncer) FetchLog(ctx context.Context, author ledger.AuthorID) bool {
-	if syncer.Net == nil {
+	if syncer.deps.Net == nil {
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, fetchLogTimeout)
 	defer cancel()
-	syncer.Peers.EachPeer(ctx, peers.LogKey(author), func(p peer.ID) {
+	syncer.deps.Peers.EachPeer(ctx, peers.LogKey(author), func(p peer.ID) {
 		if err := syncer.CatchUp(ctx, author, p); err != nil {
 			syncer.log.Debug("log not brought", "author", author, "peer", p, "err", err)
 		}
-		if _, err := syncer.Ledger.Head(author); err == nil {
+		if _, err := syncer.deps.Ledger.Head(author); err == nil {
 			cancel()
 		}
 	}, nil)
-	_, err := syncer.Ledger.Head(author)
+	_, err := syncer.deps.Ledger.Head(author)
 	return err == nil
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger"
-
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -16,26 +15,26 @@ import (
 // signatures, its place in the author's log, and that this log is a
 // continuation of the one this node has seen.
 func (syncer *Syncer) ValidateGossip(ctx context.Context, from peer.ID, data []byte) Judgement {
-	if err := syncer.Quotas.ChargePeer(from, 1, len(data)); err != nil {
+	if err := syncer.deps.Quotas.ChargePeer(from, 1, len(data)); err != nil {
 		syncer.log.Debug("entry refused", "peer", from, "err", err)
 		return Ignore
 	}
 	p, err := ledger.DecodeProved(data)
 	if err != nil {
-		syncer.Peers.Penalize(from, reputation.BadSignature)
+		syncer.deps.Peers.Penalize(from, reputation.BadSignature)
 		return Reject
 	}
-	entry, err := syncer.Forks.Check(ctx, p)
+	entry, err := syncer.deps.Forks.Check(ctx, p)
 	var behind *ledger.Behind
 	switch {
 	case err == nil && syncer.isLatest(entry):
 		return Accept // caught up with already; others may not have
 	case err == nil:
 		return Ignore
-	case errors.As(err, &behind) && !behind.Keys && syncer.Validator.IsFrozen(behind.Author):
+	case errors.As(err, &behind) && !behind.Keys && syncer.deps.Validator.IsFrozen(behind.Author):
 		return Ignore
 	case errors.As(err, &behind):
-		if err := syncer.Quotas.ChargeAuthor(ctx, p); err != nil {
+		if err := syncer.deps.Quotas.ChargeAuthor(ctx, p); err != nil {
 			syncer.log.Debug("entry refused", "author", behind.Author, "err", err)
 			return Ignore
 		}
@@ -47,7 +46,7 @@ func (syncer *Syncer) ValidateGossip(ctx context.Context, from peer.ID, data []b
 		return Ignore
 	default:
 		syncer.log.Debug("entry refused", "peer", from, "err", err)
-		syncer.Peers.Penalize(from, reputation.BadSignature)
+		syncer.deps.Peers.Penalize(from, reputation.BadSignature)
 		return Reject
 	}
 }
@@ -61,20 +60,20 @@ func (syncer *Syncer) Receive(ctx context.Context, from peer.ID, data []byte) {
 	}
 	author := ledger.AuthorIDOf(p.Inception)
 	c := syncJob{author: author, from: from, size: p.Index + 1}
-	if head, err := syncer.Ledger.Head(author); err == nil {
+	if head, err := syncer.deps.Ledger.Head(author); err == nil {
 		var behind *ledger.Behind
-		e, err := syncer.Ledger.Check(p)
+		e, err := syncer.deps.Ledger.Check(p)
 		if errors.As(err, &behind) && behind.Keys {
 			c.keys = len(p.KeyEvents)
 			if e.Type == ledger.TypeRotate || e.Type == ledger.TypeRecover || e.Type == ledger.TypeRetire {
 				c.keys++
 			}
 		} else if p.Index < head.Size {
-			syncer.Validator.AdoptCosignatures(ctx, author, p.Checkpoint)
+			syncer.deps.Validator.AdoptCosignatures(ctx, author, p.Checkpoint)
 			return
 		}
 	}
-	if len(syncer.Validator.WitnessKeys()) > 0 {
+	if len(syncer.deps.Validator.WitnessKeys()) > 0 {
 		c.signed = p.Checkpoint // who passed it on may not have kept its cosignatures
 	}
 	syncer.enqueue(c)
@@ -82,6 +81,6 @@ func (syncer *Syncer) Receive(ctx context.Context, from peer.ID, data []byte) {
 
 // isLatest reports whether no later entry of its author is known here.
 func (syncer *Syncer) isLatest(e *ledger.Entry) bool {
-	head, err := syncer.Ledger.Head(e.Author)
+	head, err := syncer.deps.Ledger.Head(e.Author)
 	return err == nil && e.Index+1 == head.Size
 }

@@ -35,11 +35,11 @@ func (syncer *Syncer) UpdateHeads(entries []*ledger.Entry) error {
 			continue
 		}
 		last = e.Author
-		h, err := syncer.Ledger.Head(last)
+		h, err := syncer.deps.Ledger.Head(last)
 		if err != nil {
 			return err
 		}
-		if err := syncer.Catalog.advertiseHead(h); err != nil {
+		if err := syncer.deps.Catalog.advertiseHead(h); err != nil {
 			return err
 		}
 	}
@@ -49,10 +49,10 @@ func (syncer *Syncer) UpdateHeads(entries []*ledger.Entry) error {
 // HandleReconcile tells which heads here differ from the asker's.
 func (syncer *Syncer) HandleReconcile(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
 	var also []reconcile.Head
-	if own, err := syncer.Ledger.Head(syncer.Me.ID); err == nil && syncer.Catalog.isWithheld(own) && syncer.Catalog.isVisibleTo(from, own) {
+	if own, err := syncer.deps.Ledger.Head(syncer.deps.Me.ID); err == nil && syncer.deps.Catalog.isWithheld(own) && syncer.deps.Catalog.isVisibleTo(from, own) {
 		also = append(also, reconcile.Head{Author: own.Author, Size: own.Size, Root: own.Root})
 	}
-	b, err := syncer.Catalog.Heads.RespondWith(req, also...)
+	b, err := syncer.deps.Catalog.Heads.RespondWith(req, also...)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
@@ -67,22 +67,22 @@ func (syncer *Syncer) compare(ctx context.Context, from peer.ID) error {
 	if err := syncer.compareHeads(ctx, from); err != nil {
 		return err
 	}
-	return syncer.Forks.SyncEvidence(ctx, from)
+	return syncer.deps.Forks.SyncEvidence(ctx, from)
 }
 
 func (syncer *Syncer) compareHeads(ctx context.Context, from peer.ID) error {
-	s := reconcile.New(syncer.Catalog.Heads)
+	s := reconcile.New(syncer.deps.Catalog.Heads)
 	failures := 0
-	syncer.Transfers.Priority.Yield(ctx)
+	syncer.deps.Transfers.Priority.Yield(ctx)
 	for req, done := s.First(), false; !done; {
-		answer, err := syncer.Net.Request(ctx, from, peers.OpReconcile, req)
+		answer, err := syncer.deps.Net.Request(ctx, from, peers.OpReconcile, req)
 		if err != nil {
 			return fmt.Errorf("comparing logs: %w", err)
 		}
 		var theirs []reconcile.Head
 		req, theirs, done, err = s.Next(answer)
 		if errors.Is(err, reconcile.ErrBadAnswer) {
-			syncer.Peers.Penalize(from, reputation.BrokenPromise)
+			syncer.deps.Peers.Penalize(from, reputation.BrokenPromise)
 		}
 		if err != nil && len(theirs) == 0 {
 			return fmt.Errorf("comparing logs: %w", err)
@@ -113,7 +113,7 @@ func (syncer *Syncer) syncHeads(ctx context.Context, from peer.ID, heads []recon
 	for len(heads) > 0 {
 		q := reconcile.Pull{MaxBytes: MultiPartSize}
 		for _, h := range heads[:min(len(heads), reconcile.MaxWants)] {
-			mine, _ := syncer.Catalog.headOf(h.Author)
+			mine, _ := syncer.deps.Catalog.headOf(h.Author)
 			q.Wants = append(q.Wants, reconcile.Want{Author: h.Author, From: mine.Size})
 		}
 		parts, err := syncer.RequestParts(ctx, from, q)
@@ -121,7 +121,7 @@ func (syncer *Syncer) syncHeads(ctx context.Context, from peer.ID, heads []recon
 			return err
 		}
 		for i, part := range parts {
-			syncer.Transfers.Priority.Yield(ctx)
+			syncer.deps.Transfers.Priority.Yield(ctx)
 			author := q.Wants[i].Author
 			err := syncer.catchUp(ctx, author, from, &prefetchedPart{q.Wants[i].From, part})
 			if err == nil {
@@ -151,18 +151,18 @@ func (syncer *Syncer) syncHeads(ctx context.Context, from peer.ID, heads []recon
 
 // admitLog charges the peer for a log that is new here.
 func (syncer *Syncer) admitLog(h reconcile.Head, from peer.ID) error {
-	if _, known := syncer.Catalog.headOf(h.Author); known {
+	if _, known := syncer.deps.Catalog.headOf(h.Author); known {
 		return nil
 	}
-	return syncer.Quotas.AdmitLog(h.Author, from)
+	return syncer.deps.Quotas.AdmitLog(h.Author, from)
 }
 
 // needsSync reports whether a head that a peer told has something for us: more
 // entries, or others in the same number.
 func (syncer *Syncer) needsSync(h reconcile.Head) bool {
-	mine, known := syncer.Catalog.headOf(h.Author)
+	mine, known := syncer.deps.Catalog.headOf(h.Author)
 	switch {
-	case syncer.Quotas.State.CachedRefusal(h.Author) != nil:
+	case syncer.deps.Quotas.State.CachedRefusal(h.Author) != nil:
 		return false
 	case !known:
 		return true
@@ -171,7 +171,7 @@ func (syncer *Syncer) needsSync(h reconcile.Head) bool {
 	case h.Size > mine.Size:
 		return true
 	}
-	root, err := syncer.Ledger.RootAt(h.Author, h.Size)
+	root, err := syncer.deps.Ledger.RootAt(h.Author, h.Size)
 	return err == nil && root != h.Root
 }
 

@@ -65,11 +65,11 @@ func (f *refreshCache) set(author ledger.AuthorID, a refreshState) {
 // be known within a short time. It reports whether the log here is all that there is
 // known to be; one that is not here is not.
 func (syncer *Syncer) Refresh(ctx context.Context, author ledger.AuthorID) (whole bool, err error) {
-	head, err := syncer.Ledger.Head(author)
+	head, err := syncer.deps.Ledger.Head(author)
 	if errdefs.IsNotFound(err) {
-		return author == syncer.Me.ID, nil
+		return author == syncer.deps.Me.ID, nil
 	}
-	if err != nil || author == syncer.Me.ID || syncer.Net == nil {
+	if err != nil || author == syncer.deps.Me.ID || syncer.deps.Net == nil {
 		return err == nil, err
 	}
 	was, now := syncer.refreshes.get(author), time.Now()
@@ -79,13 +79,13 @@ func (syncer *Syncer) Refresh(ctx context.Context, author ledger.AuthorID) (whol
 		if ctx.Err() != nil {
 			return false, context.Cause(ctx)
 		}
-		if head, err = syncer.Ledger.Head(author); err != nil || r.newest >= head.Size && !syncer.Validator.IsFrozen(author) {
+		if head, err = syncer.deps.Ledger.Head(author); err != nil || r.newest >= head.Size && !syncer.deps.Validator.IsFrozen(author) {
 			return false, err
 		}
 		got.at = now
 		syncer.refreshes.set(author, got)
 	}
-	_, err = syncer.Ledger.Staged(author)
+	_, err = syncer.deps.Ledger.Staged(author)
 	if errors.Is(err, ledger.ErrNotFound) {
 		return true, nil
 	}
@@ -100,13 +100,13 @@ func (syncer *Syncer) ProvenSize(ctx context.Context, author ledger.AuthorID, fr
 	if err != nil {
 		return 0, err
 	}
-	_, err = syncer.Forks.Check(ctx, newest)
+	_, err = syncer.deps.Forks.Check(ctx, newest)
 	var behind *ledger.Behind
 	if errors.As(err, &behind) {
 		return behind.Want, nil
 	}
 	if errdefs.IsForgery(err) {
-		syncer.Peers.Penalize(from, reputation.BadSignature)
+		syncer.deps.Peers.Penalize(from, reputation.BadSignature)
 	}
 	return newest.Index + 1, err
 }
@@ -131,8 +131,8 @@ func (r *refresh) run(ctx context.Context, was refreshState) refreshState {
 			return refreshState{authorNodes: r.authorNodes}
 		}
 	}
-	connected := peers.PeerStrings(r.syncer.Net.Connected())
-	connected = r.syncer.Reputation.Rank(reputation.Peer, connected)[:min(len(connected), peers.MaxConnectedQueries)]
+	connected := peers.PeerStrings(r.syncer.deps.Net.Connected())
+	connected = r.syncer.deps.Reputation.Rank(reputation.Peer, connected)[:min(len(connected), peers.MaxConnectedQueries)]
 	if time.Since(was.unreachableAt) < unreachableTTL {
 		r.queryPeers(ctx, connectedPeerTimeout, staticPeers(nil), connected)
 		return refreshState{unreachableAt: was.unreachableAt}
@@ -156,8 +156,8 @@ func (r *refresh) providers(ctx context.Context) iter.Seq[peer.ID] {
 	return func(yield func(peer.ID) bool) {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		for info := range r.syncer.Net.FindProviders(ctx, peers.LogKey(r.author), peers.MaxParallelQueries) {
-			if info.ID != r.syncer.Net.ID() && !yield(info.ID) {
+		for info := range r.syncer.deps.Net.FindProviders(ctx, peers.LogKey(r.author), peers.MaxParallelQueries) {
+			if info.ID != r.syncer.deps.Net.ID() && !yield(info.ID) {
 				return
 			}
 		}
@@ -204,11 +204,11 @@ func (r *refresh) queryPeer(ctx, asking context.Context, p peer.ID) bool {
 		return true
 	}
 	if _, _, err := newest.Verify(); err != nil {
-		r.syncer.Peers.Penalize(p, reputation.BadSignature)
+		r.syncer.deps.Peers.Penalize(p, reputation.BadSignature)
 		return false
 	}
 	err = r.syncer.CatchUp(ctx, r.author, p)
-	if head, herr := r.syncer.Ledger.Head(r.author); herr == nil && newest.Index < head.Size {
+	if head, herr := r.syncer.deps.Ledger.Head(r.author); herr == nil && newest.Index < head.Size {
 		return true
 	}
 	r.syncer.log.Debug("log not refreshed", "author", r.author, "peer", p, "err", err)
@@ -222,13 +222,13 @@ func (r *refresh) queryPeer(ctx, asking context.Context, p peer.ID) bool {
 // Watch brings a log up to what its author says now, and calls grown then and whenever there
 // is more of it, until ctx ends.
 func (syncer *Syncer) Watch(ctx context.Context, author ledger.AuthorID, grown func()) {
-	if _, err := syncer.Ledger.Head(author); errdefs.IsNotFound(err) {
+	if _, err := syncer.deps.Ledger.Head(author); errdefs.IsNotFound(err) {
 		syncer.FetchLog(ctx, author)
 	} else if _, err := syncer.Refresh(ctx, author); err != nil {
 		syncer.log.Debug("what an author says by now is not known", "author", author, "err", err)
 	}
 	for size := uint64(0); ctx.Err() == nil; peers.Sleep(ctx, peers.LookupInterval) {
-		if head, err := syncer.Ledger.Head(author); err == nil && head.Size != size {
+		if head, err := syncer.deps.Ledger.Head(author); err == nil && head.Size != size {
 			size = head.Size
 			grown()
 		}

@@ -72,7 +72,7 @@ func (c *Catalog) ParseTarget(s string) (Target, error) {
 		if err != nil {
 			return t, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 		}
-		if m.Network != "" && (m.Network != c.Ledger.Network() || !c.IsPrivate()) {
+		if m.Network != "" && (m.Network != c.deps.Ledger.Network() || !c.IsPrivate()) {
 			return t, fmt.Errorf("%w: the link belongs to the private network %s, which only its members can reach", errdefs.ErrNoNetwork, m.Network)
 		}
 		if c.IsPrivate() { // asking them would tell the infohash
@@ -97,7 +97,7 @@ func (c *Catalog) ParseTarget(s string) (Target, error) {
 func (c *Catalog) ResolveAuthor(name string) (ledger.AuthorID, error) {
 	name = normalizeAuthor(name)
 	if name == SelfAuthor {
-		return c.Me.ID, nil
+		return c.deps.Me.ID, nil
 	}
 	if id, err := ledger.ParseAuthorID(name); err == nil {
 		return id, nil
@@ -120,10 +120,10 @@ func (c *Catalog) RefOf(author ledger.AuthorID, repo, tag string) string {
 
 // NameOf is what this user calls an author.
 func (c *Catalog) NameOf(author ledger.AuthorID) string {
-	if author == c.Me.ID {
+	if author == c.deps.Me.ID {
 		return SelfAuthor
 	}
-	if names, err := c.Store.NamesOf(author); err == nil && len(names) > 0 {
+	if names, err := c.deps.Store.NamesOf(author); err == nil && len(names) > 0 {
 		return names[0]
 	}
 	return FirstNonEmpty(c.memberName(author), c.Claims().DomainOf(author), string(author))

@@ -3,14 +3,25 @@ package authorlog
 import (
 	"log/slog"
 
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/policy"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/store"
 )
+
+// ValidatorDeps are the dependencies of [Validator].
+type ValidatorDeps struct {
+	Me     *identity.Author
+	Store  *store.Store
+	Ledger *ledger.Ledger
+	Clock  clock.Source
+}
 
 // Validator gives the verdict.
 type Validator struct {
-	*Room
-
-	log *slog.Logger
+	deps ValidatorDeps
+	log  *slog.Logger
 	// Rule says whose cosignatures are kept, and whether content without them is
 	// refused. The Ledger was told to require it.
 	Rule     policy.Rule
@@ -18,7 +29,11 @@ type Validator struct {
 	Blocks   *Blocks // nil: there are none
 }
 
-// NewValidator makes a judge who has heard of nothing yet.
-func NewValidator(r *Room, rule policy.Rule, log *slog.Logger) *Validator {
-	return &Validator{Room: r, log: log, Rule: rule, Verdicts: NewVerdictCache()}
+// NewValidator returns a Validator with the blocks saved in deps.Store.
+func NewValidator(rule policy.Rule, deps ValidatorDeps, log *slog.Logger) (_ *Validator, err error) {
+	v := &Validator{deps: deps, log: log, Rule: rule, Verdicts: NewVerdictCache()}
+	if v.Blocks, err = openBlocks(deps.Store.Storage(), v.Invalidate); err != nil {
+		return nil, err
+	}
+	return v, nil
 }

@@ -16,7 +16,7 @@ import (
 
 // IsFrozen reports whether an author is proven to have broken the rules.
 func (j *Validator) IsFrozen(author ledger.AuthorID) bool {
-	_, err := j.Ledger.Fault(author)
+	_, err := j.deps.Ledger.Fault(author)
 	return err == nil
 }
 
@@ -25,7 +25,7 @@ func (j *Validator) Verdict(ctx context.Context, c ledger.Claim) ledger.Verdict 
 	if c.Proved != nil {
 		c.Cosigned = j.cosigned(c.Proved.Author())
 	}
-	return j.Blocks.addToVerdict(j.Ledger.Verdict(ctx, c), c)
+	return j.Blocks.addToVerdict(j.deps.Ledger.Verdict(ctx, c), c)
 }
 
 // LacksWitnesses tells that a verdict would be another one with more witnesses.
@@ -54,7 +54,7 @@ func (j *Validator) IsFinal(author ledger.AuthorID, v ledger.Verdict) bool {
 // CheckNotRevoked gives ledger.ErrRevoked, with the reason, for an image of which its author
 // takes every release back.
 func (j *Validator) CheckNotRevoked(author ledger.AuthorID, image digest.Digest) error {
-	places, err := j.Store.ReleasesOfDigest(image)
+	places, err := j.deps.Store.ReleasesOfDigest(image)
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (j *Validator) CheckNotRevoked(author ledger.AuthorID, image digest.Digest)
 		if at.Author != author {
 			continue
 		}
-		leaves, err := j.Ledger.Leaves(at.Author, at.Index, at.Index+1)
+		leaves, err := j.deps.Ledger.Leaves(at.Author, at.Index, at.Index+1)
 		if err != nil {
 			return err
 		}
@@ -71,7 +71,7 @@ func (j *Validator) CheckNotRevoked(author ledger.AuthorID, image digest.Digest)
 		if err != nil {
 			return err
 		}
-		s, err := j.Ledger.Standing(e)
+		s, err := j.deps.Ledger.Standing(e)
 		if err != nil || s.Revoked == "" {
 			return err
 		}
@@ -86,7 +86,7 @@ func (j *Validator) CheckNotRevoked(author ledger.AuthorID, image digest.Digest)
 // cosigned is the checkpoint of a log that its quorum cosigned last, as far as
 // this node was told; none, if there is none.
 func (j *Validator) cosigned(author ledger.AuthorID) [][]byte {
-	signed, err := j.Store.Cosigned(author)
+	signed, err := j.deps.Store.Cosigned(author)
 	switch {
 	case errors.Is(err, store.ErrNotFound):
 		return nil
@@ -103,10 +103,10 @@ func (j *Validator) SaveCosignedHead(author ledger.AuthorID) {
 	if j.Rule.Policy == nil {
 		return
 	}
-	head, err := j.Ledger.Head(author)
+	head, err := j.deps.Ledger.Head(author)
 	if err == nil {
 		if s := j.Rule.Judge(head.Checkpoint); s.Quorum && s.Asked > 0 {
-			err = j.Store.PutCosigned(author, s.Signed)
+			err = j.deps.Store.PutCosigned(author, s.Signed)
 			if j.Rule.Required {
 				j.InvalidateAuthor(author)
 			}
@@ -119,7 +119,7 @@ func (j *Validator) SaveCosignedHead(author ledger.AuthorID) {
 
 // Observation is what witnesses have seen of a log that has at least size entries.
 func (j *Validator) Observation(author ledger.AuthorID, size uint64) (policy.Sighting, error) {
-	head, err := j.Ledger.Head(author)
+	head, err := j.deps.Ledger.Head(author)
 	if err != nil {
 		return policy.Sighting{}, err
 	}
@@ -137,7 +137,7 @@ func (j *Validator) Observation(author ledger.AuthorID, size uint64) (policy.Sig
 // NewestCheckpoint is the larger of two checkpoints of a log: that of a proof, and the
 // newest here.
 func (j *Validator) NewestCheckpoint(p *ledger.Proved) []byte {
-	head, err := j.Ledger.Head(p.Author())
+	head, err := j.deps.Ledger.Head(p.Author())
 	if err != nil {
 		return p.Checkpoint
 	}
@@ -189,7 +189,7 @@ func (j *Validator) AdoptCosignatures(ctx context.Context, author ledger.AuthorI
 	if len(j.WitnessKeys()) == 0 || len(signed) == 0 {
 		return
 	}
-	fresh, err := j.Ledger.Cosigned(ctx, author, signed, j.WitnessKeys()...)
+	fresh, err := j.deps.Ledger.Cosigned(ctx, author, signed, j.WitnessKeys()...)
 	if fresh {
 		j.SaveCosignedHead(author)
 	}

@@ -92,7 +92,7 @@ func (v *VerdictCache) notify() {
 // it.
 func (j *Validator) MayServe(ctx context.Context, ih metainfo.Infohash) bool {
 	old, known, epoch := j.Verdicts.get(ih)
-	if known && (j.Rule.MaxAge == 0 || j.Now().Sub(old.at).Abs() < verdictTTL) {
+	if known && (j.Rule.MaxAge == 0 || j.deps.Clock.Now().Sub(old.at).Abs() < verdictTTL) {
 		return old.ok
 	}
 	v, err := j.computeVerdict(ctx, ih)
@@ -108,12 +108,12 @@ func (j *Validator) MayServe(ctx context.Context, ih metainfo.Infohash) bool {
 // shares it, this node's own first.
 func (j *Validator) authorizingEntries(ih metainfo.Infohash) ([]store.EntryAt, error) {
 	var all []store.EntryAt
-	releases, err := j.Store.ReleasesOf(ih.String())
+	releases, err := j.deps.Store.ReleasesOf(ih.String())
 	for _, at := range releases {
 		all = append(all, store.EntryAt(at))
 	}
-	for _, author := range []ledger.AuthorID{j.Me.ID, ""} {
-		shares, serr := j.Store.Shares(ih.String(), author, 1)
+	for _, author := range []ledger.AuthorID{j.deps.Me.ID, ""} {
+		shares, serr := j.deps.Store.Shares(ih.String(), author, 1)
 		all, err = append(all, shares...), errors.Join(err, serr)
 	}
 	return all, err
@@ -127,7 +127,7 @@ func (j *Validator) Rejection(ctx context.Context, ih metainfo.Infohash) error {
 		return err
 	}
 	last := places[len(places)-1]
-	p, err := j.Ledger.Prove(ctx, last.Author, last.Index)
+	p, err := j.deps.Ledger.Prove(ctx, last.Author, last.Index)
 	if err != nil {
 		return err
 	}
@@ -141,13 +141,13 @@ func (j *Validator) Rejection(ctx context.Context, ih metainfo.Infohash) error {
 // computeVerdict asks for the verdict on the releases of an image, and on what shares it, until
 // one is accepted.
 func (j *Validator) computeVerdict(ctx context.Context, ih metainfo.Infohash) (cachedVerdict, error) {
-	v := cachedVerdict{at: j.Now()}
+	v := cachedVerdict{at: j.deps.Clock.Now()}
 	places, err := j.authorizingEntries(ih)
 	if err != nil {
 		return v, err
 	}
 	for _, at := range places {
-		p, err := j.Ledger.Prove(ctx, at.Author, at.Index)
+		p, err := j.deps.Ledger.Prove(ctx, at.Author, at.Index)
 		if errors.Is(err, ledger.ErrNotFound) {
 			continue // it was of a history that was given up
 		}

@@ -3,6 +3,7 @@ package authorlog
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"net/url"
 	"slices"
 	"strings"
@@ -11,45 +12,58 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"golang.org/x/mod/sumdb/tlog"
 
-	"log/slog"
-
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/evidence"
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/ledger/witness"
-	"github.com/dockchains/dockchain/node/internal/domains"
+	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/reputation"
 )
+
+// WitnessesDeps are the dependencies of [Witnesses].
+type WitnessesDeps struct {
+	Me         *identity.Author
+	Store      *store.Store
+	Ledger     *ledger.Ledger
+	Reputation *reputation.Book
+	Clock      clock.Source
+	Net        peers.Network    // nil offline
+	Witness    *witness.Witness // nil if this node is no witness
+	Validator  *Validator
+	Catalog    *Catalog
+	Forks      *Forks
+	Syncer     *Syncer
+}
 
 // Witnesses asks those of the policy.
 type Witnesses struct {
-	*Room
-
+	deps           WitnessesDeps
 	log            *slog.Logger
-	Witness        *witness.Witness // this node as one; may be nil
 	Set            *WitnessSet
 	Own            OwnLog
 	recentSearches recentSearches
 	connected      connectedWitnesses // for the journal
 }
 
-// NewWitnesses asks nobody before Join.
-func NewWitnesses(r *Room, log *slog.Logger) *Witnesses {
-	return &Witnesses{Room: r, log: log, Set: newWitnessSet()}
-}
-
-// Join reads the addresses of the witnesses, now that there is a network to reach them by.
-// A nil self: this node is not a witness.
-func (witnesses *Witnesses) Join(self *witness.Witness) error {
-	witnesses.Witness = self
-	if err := witnesses.Set.configure(witnesses.Validator.Rule.Policy, witnesses.Net); err != nil {
-		return err
+// NewWitnesses returns a client for the witnesses in the validator's policy, and lets them read this node's log.
+func NewWitnesses(deps WitnessesDeps, log *slog.Logger) (*Witnesses, error) {
+	set := newWitnessSet()
+	if err := set.configure(deps.Validator.Rule.Policy, deps.Net); err != nil {
+		return nil, err
 	}
-	if len(witnesses.Set.peers) < len(witnesses.Set.Clients) { // any peer may be one that is asked over HTTP
-		return witnesses.Catalog.ExposeLog()
+	for _, p := range set.peers {
+		deps.Catalog.ExposeLogTo(p)
 	}
-	return nil
+	if len(set.peers) < len(set.Clients) { // a witness with an HTTP address may be any peer
+		if err := deps.Catalog.ExposeLog(); err != nil {
+			return nil, err
+		}
+	}
+	return &Witnesses{deps: deps, log: log, Set: set}, nil
 }
 
 // Run has this author's log cosigned, until ctx ends.
@@ -89,7 +103,7 @@ func newWitnessSet() *WitnessSet {
 }
 
 // configure reads where the witnesses of a policy are. A nil policy has none.
-func (w *WitnessSet) configure(p *policy.Policy, net domains.Network) error {
+func (w *WitnessSet) configure(p *policy.Policy, net peers.Network) error {
 	if p == nil || net == nil {
 		return nil
 	}
@@ -109,7 +123,7 @@ func (w *WitnessSet) configure(p *policy.Policy, net domains.Network) error {
 	return nil
 }
 
-func transportTo(address string, net domains.Network) (witness.Transport, error) {
+func transportTo(address string, net peers.Network) (witness.Transport, error) {
 	if id, ok := strings.CutPrefix(address, PeerScheme); ok {
 		p, err := peer.Decode(id)
 		return peerWitness{net, p}, err
@@ -123,7 +137,7 @@ func transportTo(address string, net domains.Network) (witness.Transport, error)
 
 // peerWitness asks a peer over the direct protocol.
 type peerWitness struct {
-	net  domains.Network
+	net  peers.Network
 	peer peer.ID
 }
 
@@ -138,10 +152,10 @@ func (w peerWitness) AddCheckpoint(ctx context.Context, body []byte) (witness.An
 
 // HandleCosign cosigns a checkpoint, where this node is a witness.
 func (witnesses *Witnesses) HandleCosign(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
-	if witnesses.Witness == nil {
+	if witnesses.deps.Witness == nil {
 		return nil, errdefs.ErrNotFound
 	}
-	a, err := witnesses.Witness.Serve(ctx, req)
+	a, err := witnesses.deps.Witness.Serve(ctx, req)
 	if err != nil {
 		witnesses.log.Debug("checkpoint is not cosigned", "peer", from, "err", err)
 	}
@@ -156,14 +170,14 @@ func (witnesses *Witnesses) OnContradiction(ctx context.Context, origin string, 
 	if err != nil {
 		return // witness.Authors lets no other origin through
 	}
-	witnesses.Forks.Convict(ctx, author, func() (*evidence.Proof, error) {
-		return evidence.FromCheckpoint(ctx, witnesses.Ledger, author, theirs)
+	witnesses.deps.Forks.Convict(ctx, author, func() (*evidence.Proof, error) {
+		return evidence.FromCheckpoint(ctx, witnesses.deps.Ledger, author, theirs)
 	})
 }
 
 // OnEntries has the witnesses asked, if the entries are this author's.
 func (witnesses *Witnesses) OnEntries(entries []*ledger.Entry) {
-	if !slices.ContainsFunc(entries, func(e *ledger.Entry) bool { return e.Author == witnesses.Me.ID }) {
+	if !slices.ContainsFunc(entries, func(e *ledger.Entry) bool { return e.Author == witnesses.deps.Me.ID }) {
 		return
 	}
 	wake(witnesses.Set.grown)
@@ -171,26 +185,26 @@ func (witnesses *Witnesses) OnEntries(entries []*ledger.Entry) {
 
 func (witnesses *Witnesses) proveGrowth(author ledger.AuthorID) witness.Prover {
 	return func(ctx context.Context, older, newer uint64) ([]tlog.Hash, error) {
-		return witnesses.Ledger.ProveConsistency(ctx, author, older, newer)
+		return witnesses.deps.Ledger.ProveConsistency(ctx, author, older, newer)
 	}
 }
 
 // isCosigned reports whether the quorum has signed a checkpoint, and not long ago:
 // nor in a future that the clock here knows nothing of.
 func (witnesses *Witnesses) isCosigned(signed []byte) bool {
-	s := witnesses.Validator.Rule.Judge(signed)
-	age := witnesses.Now().Sub(s.Time)
+	s := witnesses.deps.Validator.Rule.Judge(signed)
+	age := witnesses.deps.Clock.Now().Sub(s.Time)
 	return s.Quorum && (s.Of == 0 || age < cosignRefreshInterval && age > -policy.MaxAhead)
 }
 
 // gossipLast tells others of the cosignatures on a head.
 func (witnesses *Witnesses) gossipLast(ctx context.Context, head ledger.Head) {
-	if witnesses.Catalog.isWithheld(head) {
+	if witnesses.deps.Catalog.isWithheld(head) {
 		return
 	}
-	p, err := witnesses.Ledger.Prove(ctx, head.Author, head.Size-1)
+	p, err := witnesses.deps.Ledger.Prove(ctx, head.Author, head.Size-1)
 	if err == nil {
-		err = witnesses.Net.Publish(ctx, p.Encode())
+		err = witnesses.deps.Net.Publish(ctx, p.Encode())
 	}
 	if err != nil {
 		witnesses.log.Debug("not announced", "what", "cosignatures", "err", err)

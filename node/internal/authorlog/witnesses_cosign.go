@@ -23,7 +23,7 @@ func (witnesses *Witnesses) cosignLoop(ctx context.Context) {
 		return
 	}
 	for tries := 0; ; {
-		if witnesses.Me.Restored.Unsure() { // they are to say what they saw before
+		if witnesses.deps.Me.Restored.Unsure() { // they are to say what they saw before
 			select {
 			case <-ctx.Done():
 				return
@@ -127,25 +127,25 @@ func (r *cosignRound) pending(all []*witness.Client) []*witness.Client {
 // cosignHead asks once, keeps the cosignatures and gossips them. It reports
 // whether there is nothing more to ask for.
 func (witnesses *Witnesses) cosignHead(ctx context.Context) (done bool, err error) {
-	head, err := witnesses.Ledger.Head(witnesses.Me.ID)
+	head, err := witnesses.deps.Ledger.Head(witnesses.deps.Me.ID)
 	if err != nil || witnesses.isCosigned(head.Checkpoint) {
 		return err == nil, err
 	}
-	r, err := witnesses.Set.currentRound(head, witnesses.Now())
+	r, err := witnesses.Set.currentRound(head, witnesses.deps.Clock.Now())
 	if err != nil {
 		return false, err
 	}
 	ask, cancel := context.WithTimeout(ctx, cosignTimeout)
 	defer cancel()
-	enough := func(n note.Note) bool { return witnesses.Validator.Rule.Judge(n.Encode()).Quorum }
-	n, failed := witness.Collect(ask, r.note.Encode(), witnesses.proveGrowth(witnesses.Me.ID), r.pending(witnesses.Set.Clients), enough)
+	enough := func(n note.Note) bool { return witnesses.deps.Validator.Rule.Judge(n.Encode()).Quorum }
+	n, failed := witness.Collect(ask, r.note.Encode(), witnesses.proveGrowth(witnesses.deps.Me.ID), r.pending(witnesses.Set.Clients), enough)
 	if errors.Is(failed, witness.ErrAhead) || errors.Is(failed, witness.ErrFork) || errors.Is(failed, witness.ErrInconsistent) {
 		witnesses.log.Warn("a witness has seen a longer log of this author than is here, or a different one: was it restored from a backup?", "err", failed)
 		witnesses.InvalidateOwnLog()
 	}
 	r.note = n
 	signed := n.Encode()
-	fresh, err := witnesses.Ledger.Cosigned(ctx, witnesses.Me.ID, signed, witnesses.Validator.WitnessKeys()...)
+	fresh, err := witnesses.deps.Ledger.Cosigned(ctx, witnesses.deps.Me.ID, signed, witnesses.deps.Validator.WitnessKeys()...)
 	if errors.Is(err, ledger.ErrConflict) {
 		return false, nil // it has grown meanwhile
 	}
@@ -153,7 +153,7 @@ func (witnesses *Witnesses) cosignHead(ctx context.Context) (done bool, err erro
 		return false, err
 	}
 	if fresh {
-		witnesses.Validator.SaveCosignedHead(witnesses.Me.ID)
+		witnesses.deps.Validator.SaveCosignedHead(witnesses.deps.Me.ID)
 		witnesses.gossipLast(ctx, head)
 	}
 	if done = enough(n); done {

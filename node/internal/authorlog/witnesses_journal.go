@@ -139,7 +139,7 @@ func (w *journalWitness) wait(ctx context.Context, before <-chan struct{}, d tim
 
 // requestCosignature has the newest checkpoint cosigned.
 func (w *journalWitness) requestCosignature(ctx context.Context) error {
-	if w.witnesses.Me.Restored.Unsure() {
+	if w.witnesses.deps.Me.Restored.Unsure() {
 		return errNotYet // its keys may have been changed
 	}
 	ctx, cancel := context.WithTimeout(ctx, cosignTimeout)
@@ -156,9 +156,8 @@ func (w *journalWitness) requestCosignature(ctx context.Context) error {
 		return err
 	}
 	w.cosigned = size
-	if at, _ := note.Time(sig); w.witnesses.Doubts != nil {
-		w.witnesses.Doubts.Heard(time.Unix(at, 0))
-	}
+	at, _ := note.Time(sig)
+	w.witnesses.deps.Clock.Observe(time.Unix(at, 0))
 	if err := w.journal.Note(w.client.Key(), signed, sig); err != nil || w.listed {
 		return err
 	}

@@ -58,7 +58,7 @@ func (witnesses *Witnesses) CheckJournal(ctx context.Context, j SignedJournal) [
 }
 
 func (witnesses *Witnesses) nameOf(c *witness.Client) string {
-	for _, w := range witnesses.Validator.Rule.Policy.Witnesses {
+	for _, w := range witnesses.deps.Validator.Rule.Policy.Witnesses {
 		if w.Key == c.Key() {
 			return w.Name
 		}

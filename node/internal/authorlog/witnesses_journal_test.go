@@ -88,7 +88,7 @@ func TestJournalOfOldWitness(t *testing.T) {
 	c.OnConnect("somebody else")
 	c.OnConnect(witnessPeer(t))
 	<-woken
-	j := &oneEntry{witness.JournalOrigin(ledger.Origin(c.Ledger.Network(), c.Me.ID), 7), make(chan uint64, 10)}
+	j := &oneEntry{witness.JournalOrigin(ledger.Origin(c.deps.Ledger.Network(), c.deps.Me.ID), 7), make(chan uint64, 10)}
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() {

@@ -45,7 +45,7 @@ func (witnesses *Witnesses) Observe(ctx context.Context, text string) (Sighted, 
 	if err != nil {
 		return Sighted{}, err
 	}
-	head, err := witnesses.Ledger.Head(author)
+	head, err := witnesses.deps.Ledger.Head(author)
 	if errors.Is(err, ledger.ErrUnknownAuthor) {
 		err = fmt.Errorf("%w: this node does not have the log of %s", errdefs.ErrNotFound, text)
 	}
@@ -56,14 +56,14 @@ func (witnesses *Witnesses) Observe(ctx context.Context, text string) (Sighted, 
 	if entry != nil {
 		need = *entry + 1
 	}
-	s, err := witnesses.Validator.Observation(author, need)
+	s, err := witnesses.deps.Validator.Observation(author, need)
 	if err == nil && (s.Wrong != nil || !s.Quorum) && len(witnesses.Set.Clients) > 0 {
 		s, err = witnesses.refreshObservation(ctx, author, need, head.Size-1)
 	}
 	if err != nil {
 		return Sighted{}, err
 	}
-	if head, err = witnesses.Ledger.Head(author); err != nil { // asking may have brought more of it
+	if head, err = witnesses.deps.Ledger.Head(author); err != nil { // asking may have brought more of it
 		return Sighted{}, err
 	}
 	out := witnesses.describeObservation(s)
@@ -74,14 +74,14 @@ func (witnesses *Witnesses) Observe(ctx context.Context, text string) (Sighted, 
 // resolveSubject is the author, and the entry of the release, that a text means.
 func (witnesses *Witnesses) resolveSubject(ctx context.Context, text string) (ledger.AuthorID, *uint64, error) {
 	if !strings.ContainsAny(text, "/:") {
-		author, err := witnesses.Catalog.ResolveAuthor(text)
+		author, err := witnesses.deps.Catalog.ResolveAuthor(text)
 		return author, nil, err
 	}
-	t, err := witnesses.Catalog.MovedTarget(text)
+	t, err := witnesses.deps.Catalog.MovedTarget(text)
 	if err != nil {
 		return "", nil, err
 	}
-	records, err := witnesses.Catalog.LocalRecords(ctx, t)
+	records, err := witnesses.deps.Catalog.LocalRecords(ctx, t)
 	if err != nil {
 		return "", nil, err
 	}
@@ -98,21 +98,21 @@ func (witnesses *Witnesses) refreshObservation(ctx context.Context, author ledge
 		return policy.Sighting{}, err
 	}
 	defer unlock()
-	p, err := witnesses.Ledger.Prove(ctx, author, last)
+	p, err := witnesses.deps.Ledger.Prove(ctx, author, last)
 	if err != nil {
 		return policy.Sighting{}, err
 	}
 	if _, err := witnesses.findCosignatures(ctx, p); err != nil {
 		witnesses.log.Debug("not all witnesses cosigned", "author", author, "err", err)
 	}
-	return witnesses.Validator.Observation(author, need)
+	return witnesses.deps.Validator.Observation(author, need)
 }
 
 func (witnesses *Witnesses) describeObservation(s policy.Sighting) Sighted {
-	_, _, why := witnesses.Validator.Rule.Witnessed(s.Signed)
+	_, _, why := witnesses.deps.Validator.Rule.Witnessed(s.Signed)
 	out := Sighted{
-		Policy: witnesses.Validator.Rule.Policy != nil, Required: witnesses.Validator.Rule.Required, Asked: s.Asked, Of: s.Of, Unknown: s.Unknown,
-		Quorum: witnesses.Validator.Rule.Policy != nil && s.Quorum && s.Wrong == nil, Why: why, Witnesses: []SightingWitness{},
+		Policy: witnesses.deps.Validator.Rule.Policy != nil, Required: witnesses.deps.Validator.Rule.Required, Asked: s.Asked, Of: s.Of, Unknown: s.Unknown,
+		Quorum: witnesses.deps.Validator.Rule.Policy != nil && s.Quorum && s.Wrong == nil, Why: why, Witnesses: []SightingWitness{},
 	}
 	if len(s.Seen) > 0 {
 		out.Size = s.Checkpoint.Size
@@ -123,7 +123,7 @@ func (witnesses *Witnesses) describeObservation(s policy.Sighting) Sighted {
 	if !out.Policy {
 		return out
 	}
-	for _, w := range witnesses.Validator.Rule.Policy.Witnesses {
+	for _, w := range witnesses.deps.Validator.Rule.Policy.Witnesses {
 		sw := SightingWitness{Name: w.Name, Key: w.Key.String()}
 		for _, c := range s.Seen {
 			if c.Witness.Name == w.Name {

@@ -52,7 +52,7 @@ const (
 // cosign the newest checkpoint of this author's log. What they sign is kept if
 // they are witnesses of this node's own policy.
 func (witnesses *Witnesses) ExplainPolicy(ctx context.Context, req PolicyRequest) (PolicyStatus, error) {
-	p := witnesses.Validator.Rule.Policy
+	p := witnesses.deps.Validator.Rule.Policy
 	if req.Text != "" {
 		var err error
 		if p, err = policy.Parse([]byte(req.Text)); err != nil {
@@ -75,7 +75,7 @@ func (witnesses *Witnesses) ExplainPolicy(ctx context.Context, req PolicyRequest
 	if !req.Ask {
 		return out, nil
 	}
-	if witnesses.Net == nil {
+	if witnesses.deps.Net == nil {
 		return PolicyStatus{}, errdefs.ErrOffline
 	}
 	return out, witnesses.probeAll(ctx, p, out.Witnesses)
@@ -83,7 +83,7 @@ func (witnesses *Witnesses) ExplainPolicy(ctx context.Context, req PolicyRequest
 
 // probeAll asks the witnesses of a policy, and writes down their answers.
 func (witnesses *Witnesses) probeAll(ctx context.Context, p *policy.Policy, answers []PolicyWitness) error {
-	head, err := witnesses.Ledger.Head(witnesses.Me.ID)
+	head, err := witnesses.deps.Ledger.Head(witnesses.deps.Me.ID)
 	if err != nil {
 		return err
 	}
@@ -106,14 +106,14 @@ func (witnesses *Witnesses) probeAll(ctx context.Context, p *policy.Policy, answ
 }
 
 func (witnesses *Witnesses) probe(ctx context.Context, w policy.Witness, checkpoint []byte) (answer, why string) {
-	t, err := transportTo(w.URL, witnesses.Net)
+	t, err := transportTo(w.URL, witnesses.deps.Net)
 	if err != nil {
 		return AnswerNone, err.Error()
 	}
-	n, err := witness.Collect(ctx, checkpoint, witnesses.proveGrowth(witnesses.Me.ID), []*witness.Client{witness.NewClient(w.Key, t)}, nil)
+	n, err := witness.Collect(ctx, checkpoint, witnesses.proveGrowth(witnesses.deps.Me.ID), []*witness.Client{witness.NewClient(w.Key, t)}, nil)
 	switch {
 	case err == nil:
-		witnesses.Validator.AdoptCosignatures(ctx, witnesses.Me.ID, n.Encode())
+		witnesses.deps.Validator.AdoptCosignatures(ctx, witnesses.deps.Me.ID, n.Encode())
 		return AnswerCosigned, ""
 	case isRefusal(err):
 		return AnswerRefused, err.Error()

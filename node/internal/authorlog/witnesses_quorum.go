@@ -11,11 +11,9 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/witness"
-
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
-
 	"github.com/dockchains/dockchain/reputation"
 )
 
@@ -32,8 +30,8 @@ const (
 // the log's holders and the witnesses themselves are asked for cosignatures
 // before it is refused; the proof of the claim gets those that came.
 func (witnesses *Witnesses) Verdict(ctx context.Context, c *ledger.Claim) ledger.Verdict {
-	v := witnesses.Validator.Verdict(ctx, *c)
-	if witnesses.Net == nil || !LacksWitnesses(v) {
+	v := witnesses.deps.Validator.Verdict(ctx, *c)
+	if witnesses.deps.Net == nil || !LacksWitnesses(v) {
 		return v
 	}
 	author := c.Proved.Author()
@@ -42,12 +40,12 @@ func (witnesses *Witnesses) Verdict(ctx context.Context, c *ledger.Claim) ledger
 		return v
 	}
 	defer unlock()
-	if v = witnesses.Validator.Verdict(ctx, *c); !LacksWitnesses(v) || !witnesses.recentSearches.begin(author) {
+	if v = witnesses.deps.Validator.Verdict(ctx, *c); !LacksWitnesses(v) || !witnesses.recentSearches.begin(author) {
 		return v
 	}
 	signed, err := witnesses.findCosignatures(ctx, c.Proved)
 	c.Proved = WithSignatures(c.Proved, signed)
-	if v = witnesses.Validator.Verdict(ctx, *c); !LacksWitnesses(v) || !errors.Is(err, witness.ErrAhead) {
+	if v = witnesses.deps.Validator.Verdict(ctx, *c); !LacksWitnesses(v) || !errors.Is(err, witness.ErrAhead) {
 		return v
 	}
 	for i, r := range v.Reasons {
@@ -65,18 +63,18 @@ func (witnesses *Witnesses) findCosignatures(ctx context.Context, p *ledger.Prov
 	ctx, cancel := context.WithTimeout(ctx, cosignSearchTimeout)
 	defer cancel()
 	author := p.Author()
-	before := witnesses.Validator.NewestCheckpoint(p)
+	before := witnesses.deps.Validator.NewestCheckpoint(p)
 	var peers sync.WaitGroup
 	defer peers.Wait()
 	asking, stop := context.WithCancel(ctx)
 	defer stop()
 	peers.Go(func() { witnesses.queryPeerCosignatures(asking, author) })
 	signed, err := witnesses.requestCosignatures(ctx, author, before)
-	if witnesses.Validator.Rule.Judge(signed).Wrong == nil {
+	if witnesses.deps.Validator.Rule.Judge(signed).Wrong == nil {
 		return signed, nil
 	}
 	peers.Wait()
-	if now := witnesses.Validator.NewestCheckpoint(p); !SameText(now, before) { // a peer had a longer log
+	if now := witnesses.deps.Validator.NewestCheckpoint(p); !SameText(now, before) { // a peer had a longer log
 		return witnesses.requestCosignatures(ctx, author, now)
 	}
 	return signed, err
@@ -85,22 +83,22 @@ func (witnesses *Witnesses) findCosignatures(ctx context.Context, p *ledger.Prov
 // requestCosignatures asks those of the policy to cosign a checkpoint now, and keeps what
 // they signed.
 func (witnesses *Witnesses) requestCosignatures(ctx context.Context, author ledger.AuthorID, checkpoint []byte) ([]byte, error) {
-	if author == witnesses.Me.ID && witnesses.Me.Restored.Unsure() {
+	if author == witnesses.deps.Me.ID && witnesses.deps.Me.Restored.Unsure() {
 		return checkpoint, nil // they are to say what they saw before
 	}
-	n, err := witness.Collect(ctx, checkpoint, witnesses.proveGrowth(author), witnesses.Set.Clients, func(n note.Note) bool { return witnesses.Validator.Rule.Judge(n.Encode()).Wrong == nil })
+	n, err := witness.Collect(ctx, checkpoint, witnesses.proveGrowth(author), witnesses.Set.Clients, func(n note.Note) bool { return witnesses.deps.Validator.Rule.Judge(n.Encode()).Wrong == nil })
 	if len(n.Sigs) == 0 {
 		return checkpoint, err
 	}
 	signed := n.Encode()
-	witnesses.Validator.AdoptCosignatures(ctx, author, signed)
+	witnesses.deps.Validator.AdoptCosignatures(ctx, author, signed)
 	return signed, err
 }
 
 // queryPeerCosignatures asks the peers that may have the log of an author for what
 // they have of it, until its cosignatures are enough.
 func (witnesses *Witnesses) queryPeerCosignatures(ctx context.Context, author ledger.AuthorID) {
-	if author == witnesses.Me.ID {
+	if author == witnesses.deps.Me.ID {
 		return // nobody knows more of it
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -108,7 +106,7 @@ func (witnesses *Witnesses) queryPeerCosignatures(ctx context.Context, author le
 	slots := make(chan struct{}, peers.MaxParallelQueries)
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	asked := map[peer.ID]bool{witnesses.Net.ID(): true}
+	asked := map[peer.ID]bool{witnesses.deps.Net.ID(): true}
 	ask := func(p peer.ID) {
 		if asked[p] {
 			return
@@ -124,18 +122,18 @@ func (witnesses *Witnesses) queryPeerCosignatures(ctx context.Context, author le
 			if err := witnesses.queryHead(ctx, author, p); err != nil {
 				witnesses.log.Debug("no cosignatures", "peer", p, "author", author, "err", err)
 			}
-			if s, err := witnesses.Validator.Observation(author, 0); err == nil && s.Wrong == nil {
+			if s, err := witnesses.deps.Validator.Observation(author, 0); err == nil && s.Wrong == nil {
 				cancel()
 			}
 		})
 	}
-	connected := peers.PeerStrings(witnesses.Net.Connected())
-	for _, s := range witnesses.Reputation.Rank(reputation.Peer, connected)[:min(len(connected), peers.MaxConnectedQueries)] {
+	connected := peers.PeerStrings(witnesses.deps.Net.Connected())
+	for _, s := range witnesses.deps.Reputation.Rank(reputation.Peer, connected)[:min(len(connected), peers.MaxConnectedQueries)] {
 		if p, err := peer.Decode(s); err == nil {
 			ask(p)
 		}
 	}
-	for info := range witnesses.Net.FindProviders(ctx, peers.LogKey(author), peers.MaxProviders) {
+	for info := range witnesses.deps.Net.FindProviders(ctx, peers.LogKey(author), peers.MaxProviders) {
 		ask(info.ID)
 	}
 }
@@ -143,18 +141,18 @@ func (witnesses *Witnesses) queryPeerCosignatures(ctx context.Context, author le
 // queryHead takes the cosignatures that a peer has on the newest head here, or
 // catches up with it where its log is longer.
 func (witnesses *Witnesses) queryHead(ctx context.Context, author ledger.AuthorID, from peer.ID) error {
-	head, err := witnesses.Ledger.Head(author)
+	head, err := witnesses.deps.Ledger.Head(author)
 	if err != nil && !errdefs.IsNotFound(err) {
 		return err
 	}
-	part, err := (&LogFetch{Syncer: witnesses.Syncer, Author: author, From: from, Head: head}).RequestPart(ctx, head.Size, 0, FirstPartSize)
+	part, err := (&LogFetch{Syncer: witnesses.deps.Syncer, Author: author, From: from, Head: head}).RequestPart(ctx, head.Size, 0, FirstPartSize)
 	if err != nil {
 		return err
 	}
 	if part.Size > head.Size {
-		return witnesses.Syncer.CatchUp(ctx, author, from)
+		return witnesses.deps.Syncer.CatchUp(ctx, author, from)
 	}
-	witnesses.Validator.AdoptCosignatures(ctx, author, part.Checkpoint)
+	witnesses.deps.Validator.AdoptCosignatures(ctx, author, part.Checkpoint)
 	return nil
 }
 

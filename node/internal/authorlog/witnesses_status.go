@@ -44,21 +44,21 @@ type Cosigned struct {
 // it cosigned.
 func (witnesses *Witnesses) WitnessStatus(ctx context.Context, req CosignedRequest) (WitnessStatus, error) {
 	s := WitnessStatus{Cosigned: []Cosigned{}}
-	if witnesses.Witness == nil {
+	if witnesses.deps.Witness == nil {
 		return s, fmt.Errorf("%w: this node is not a witness", errdefs.ErrNotFound)
 	}
 	limit := defaultCosigned
 	if req.Limit > 0 {
 		limit = min(req.Limit, maxCosigned)
 	}
-	s.Key = witnesses.Witness.Key().String()
-	if witnesses.Net != nil {
-		s.Address = PeerScheme + witnesses.Net.ID().String()
+	s.Key = witnesses.deps.Witness.Key().String()
+	if witnesses.deps.Net != nil {
+		s.Address = PeerScheme + witnesses.deps.Net.ID().String()
 	}
-	if witnesses.Validator.Rule.Policy != nil {
-		s.Policy = string(witnesses.Validator.Rule.Policy.Encode())
+	if witnesses.deps.Validator.Rule.Policy != nil {
+		s.Policy = string(witnesses.deps.Validator.Rule.Policy.Encode())
 	}
-	records, err := witnesses.Store.Witness().Records(ctx, req.After, limit)
+	records, err := witnesses.deps.Store.Witness().Records(ctx, req.After, limit)
 	for _, r := range records {
 		s.Cosigned = append(s.Cosigned, Cosigned{
 			Origin: r.Origin, Author: witnesses.authorOf(r.Origin), Size: r.Record.Size, Root: base64.StdEncoding.EncodeToString(r.Record.Root[:]),
@@ -76,5 +76,5 @@ func (witnesses *Witnesses) authorOf(origin string) string {
 	if err != nil {
 		return ""
 	}
-	return witnesses.Catalog.NameOf(author)
+	return witnesses.deps.Catalog.NameOf(author)
 }

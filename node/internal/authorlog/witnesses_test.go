@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/ledger/witness"
-	"github.com/dockchains/dockchain/node/internal/domains"
+	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -21,7 +21,7 @@ import (
 
 // witnessNet is a network of one witness.
 type witnessNet struct {
-	domains.Network
+	peers.Network
 	witness   *witness.Witness
 	away      atomic.Bool
 	asked     atomic.Int32
@@ -66,7 +66,7 @@ type rest struct {
 func newCosigned(t *testing.T, ahead time.Duration) *cosignedLog {
 	t.Helper()
 	c := &cosignedLog{now: time.Unix(1_795_190_400, 0), pauses: make(chan rest)}
-	d := nodetest.Domains(t)
+	d := nodetest.OpenStores(t)
 	d.Me.Key = ledgertest.Key(1)
 	d.Me.ID = ledgertest.Author(t, d.Ledger, d.Me.Key)
 	d.Me.Given = true // others hear of its cosignatures
@@ -80,11 +80,8 @@ func newCosigned(t *testing.T, ahead time.Duration) *cosignedLog {
 		t.Fatal(err)
 	}
 	c.net = &witnessNet{witness: w}
-	d.Net, d.Clock = c.net, func() time.Time { return c.now.Add(ahead) }
-	c.Witnesses = open(t, d, Config{Rule: policy.Rule{Policy: p, Now: d.Clock}}).Witnesses
-	if err := c.Join(nil); err != nil {
-		t.Fatal(err)
-	}
+	now := func() time.Time { return c.now.Add(ahead) }
+	c.Witnesses = open(t, d, fixtureConfig{Rule: policy.Rule{Policy: p, Now: now}, Net: c.net, Clock: clock.Source{Time: now}}).Witnesses
 	d.Ledger.Guard(d.Me.ID, func(context.Context) error { return nil }) // others are not asked first
 	c.Set.after = func(d time.Duration) <-chan time.Time {
 		end := make(chan time.Time)
@@ -132,7 +129,7 @@ func (c *cosignedLog) pausing(t *testing.T, asked int32) rest {
 	if a, told := c.net.asked.Load(), c.net.published.Load(); a != asked || told != asked {
 		t.Errorf("asked %d times, told others %d times, want %d", a, told, asked)
 	}
-	if s, err := c.Validator.Observation(c.Me.ID, 1); err != nil || !s.Quorum || !s.Time.Equal(c.now) {
+	if s, err := c.deps.Validator.Observation(c.deps.Me.ID, 1); err != nil || !s.Quorum || !s.Time.Equal(c.now) {
 		t.Errorf("cosigned at %v, %v, want %v", s.Time, err, c.now)
 	}
 	return p
@@ -153,7 +150,7 @@ func TestCosignedAgain(t *testing.T) {
 		c.pass(c.pausing(t, asked+1))
 	}
 	c.pausing(t, 6)
-	p := ledgertest.Append(t, c.Ledger, c.Me.ID, c.Me.Key, "app", "1", 1)
+	p := ledgertest.Append(t, c.deps.Ledger, c.deps.Me.ID, c.deps.Me.Key, "app", "1", 1)
 	e, _, err := p.Verify()
 	if err != nil {
 		t.Fatal(err)
@@ -213,7 +210,7 @@ func TestWitnessComesBack(t *testing.T) {
 			if p = <-c.pauses; p.d != cosignRefreshInterval {
 				t.Errorf("not cosigned: a pause of %v", p.d)
 			}
-			if s, err := c.Validator.Observation(c.Me.ID, 1); err != nil || !s.Time.Equal(c.now.Truncate(time.Second)) {
+			if s, err := c.deps.Validator.Observation(c.deps.Me.ID, 1); err != nil || !s.Time.Equal(c.now.Truncate(time.Second)) {
 				t.Errorf("cosigned at %v, %v, want %v", s.Time, err, c.now)
 			}
 		})

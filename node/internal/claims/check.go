@@ -63,7 +63,7 @@ func (n *Names) nextDue() string {
 	known := n.known()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	now := n.Now()
+	now := n.deps.Clock.Now()
 	if wait := n.next.Sub(now); wait > 0 && wait <= firstCheckWindow { // else the clock was set back
 		return ""
 	}
@@ -108,7 +108,7 @@ func (n *Names) check(ctx context.Context, text string) {
 	defer unlock()
 	n.mu.Lock()
 	was := n.names[text]
-	isFresh := was != nil && n.Now().Sub(was.Checked).Abs() < resultTTL && was.due.After(n.Now())
+	isFresh := was != nil && n.deps.Clock.Now().Sub(was.Checked).Abs() < resultTTL && was.due.After(n.deps.Clock.Now())
 	n.mu.Unlock()
 	if isFresh {
 		return
@@ -120,12 +120,12 @@ func (n *Names) check(ctx context.Context, text string) {
 	defer n.save()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	name, now := n.getOrAdd(text), n.Now().UTC()
+	name, now := n.getOrAdd(text), n.deps.Clock.Now().UTC()
 	before := name.HostAuthor
-	if name.applyResult(a, now); name.HostAuthor == n.Me.ID && name.isConfirmed() {
+	if name.applyResult(a, now); name.HostAuthor == n.deps.Me.ID && name.isConfirmed() {
 		name.Owner = name.HostAuthor // the user has taken it over
 	}
-	name.schedule(now, name.claimants[n.Me.ID])
+	name.schedule(now, name.claimants[n.deps.Me.ID])
 	n.updateNextDue(name)
 	n.dirty[nameKey+text], n.knownCache = true, nil
 	result := resultNobody

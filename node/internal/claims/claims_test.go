@@ -13,8 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/authorlog/authorlogtest"
-	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/testnet/netns"
@@ -42,16 +41,26 @@ func newWorld(t *testing.T) *world {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = w.web.Close() })
-	d := nodetest.Domains(t)
-	d.Clock = func() time.Time { return w.now }
-	w.open(trustpolicy.Open(&mirror.Room{Room: &images.Room{Room: authorlogtest.Open(t, d)}}, "", nil, nodetest.DiscardLogger))
+	now := clock.Source{Time: func() time.Time { return w.now }}
+	logs := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{Clock: now})
+	approver := trustpolicy.NewApprover("", trustpolicy.ApproverDeps{Me: logs.Me, Catalog: logs.Catalog}, nodetest.DiscardLogger)
+	w.open(Deps{
+		Me:       logs.Me,
+		Store:    logs.Store,
+		Ledger:   logs.Ledger,
+		Clock:    now,
+		Catalog:  logs.Catalog,
+		Syncer:   logs.Syncer,
+		Signer:   logs.Signer,
+		Approver: approver,
+	})
 	return w
 }
 
-func (w *world) open(r *trustpolicy.Room) {
+func (w *world) open(deps Deps) {
 	w.t.Helper()
 	var err error
-	if w.Names, err = Open(r, Config{Check: true, Roots: w.web.Roots(), Dial: w.web.Dial}, Deps{IsRegistry: func(string) bool { return false }}, nodetest.DiscardLogger); err != nil {
+	if w.Names, err = Open(Config{Check: true, Roots: w.web.Roots(), Dial: w.web.Dial}, Environment{IsRegistry: func(string) bool { return false }}, deps, nodetest.DiscardLogger); err != nil {
 		w.t.Fatal(err)
 	}
 }
@@ -69,9 +78,9 @@ func (w *world) claims(a *nodetest.Author, names ...string) {
 			w.t.Fatal(err)
 		}
 	}
-	nodetest.ImportLog(w.t, w.Ledger, a)
+	nodetest.ImportLog(w.t, w.deps.Ledger, a)
 	head, _ := a.Ledger.Head(a.ID)
-	if _, err := w.Catalog.IndexLog(w.t.Context(), a.ID, 0, head.Size); err != nil {
+	if _, err := w.deps.Catalog.IndexLog(w.t.Context(), a.ID, 0, head.Size); err != nil {
 		w.t.Fatal(err)
 	}
 }
@@ -107,7 +116,7 @@ func TestWhenNamesAreChecked(t *testing.T) {
 	checks("at once", 0)
 	w.passes(time.Hour, 5*time.Second)
 	checks("after an hour", 1)
-	w.open(w.Room)
+	w.open(w.deps)
 	w.passes(6*day, time.Minute)
 	checks("after a restart and six days", 1)
 	w.passes(day+time.Minute, time.Minute)
@@ -146,7 +155,7 @@ func TestLastClaimsCount(t *testing.T) {
 func TestClaimsThatCameUnheard(t *testing.T) {
 	w, alice := newWorld(t), nodetest.NewAuthor(t)
 	w.claims(alice, "alice.example")
-	if w.open(w.Room); len(w.claimsOf(alice.ID)) > 0 {
+	if w.open(w.deps); len(w.claimsOf(alice.ID)) > 0 {
 		t.Fatal("the claim was saved")
 	}
 	if err := w.reloadAll(t.Context()); err != nil || len(w.claimsOf(alice.ID)) != 1 {
@@ -245,7 +254,7 @@ func TestWhichAddressesAreAsked(t *testing.T) {
 		"11.0.0.1": {true, true}, "127.0.0.1": {false, true}, "10.1.2.3": {false, true}, "::ffff:192.168.0.1": {false, true}, "fe80::1": {}, "0.0.0.0": {},
 	} {
 		for i, local := range []bool{false, true} {
-			h := &hostClient{Deps: Deps{LocalLinks: local}}
+			h := &hostClient{Environment: Environment{LocalLinks: local}}
 			if err := h.checkAddr(netip.MustParseAddr(text)); errors.Is(err, errPrivateAddress) == want[i] {
 				t.Errorf("%s, local links %v: %v", text, local, err)
 			}

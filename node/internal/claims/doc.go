@@ -19,8 +19,13 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
+	"github.com/dockchains/dockchain/node/store"
 )
 
 const (
@@ -45,17 +50,30 @@ type Config struct {
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// Deps are what the node knows.
-type Deps struct {
+// Environment are what the node knows.
+type Environment struct {
 	LocalLinks bool
 	UserAgent  string
 	// IsRegistry reports whether a host is a registry by the node's settings.
 	IsRegistry func(host string) bool
 }
 
+// Deps are the dependencies of [Names].
+type Deps struct {
+	Me       *identity.Author
+	Store    *store.Store
+	Ledger   *ledger.Ledger
+	Clock    clock.Source
+	Net      peers.Network // nil offline
+	Catalog  *authorlog.Catalog
+	Syncer   *authorlog.Syncer
+	Signer   *authorlog.Signer
+	Approver *trustpolicy.Approver
+}
+
 // Names are the claims of all authors. It implements logs.Claims.
 type Names struct {
-	*trustpolicy.Room
+	deps       Deps
 	cfg        Config
 	isRegistry func(host string) bool
 	log        *slog.Logger
@@ -78,20 +96,28 @@ type Names struct {
 }
 
 // Open reads what is remembered, and has the catalogue use it.
-func Open(r *trustpolicy.Room, cfg Config, s Deps, log *slog.Logger) (*Names, error) {
+func Open(cfg Config, s Environment, deps Deps, log *slog.Logger) (*Names, error) {
 	if cfg.Pause <= 0 {
 		cfg.Pause = 5 * time.Second
 	}
-	cfg.Check = cfg.Check || cfg.CheckIfPublic && r.Ledger.Network() == "public"
+	cfg.Check = cfg.Check || cfg.CheckIfPublic && deps.Ledger.Network() == "public"
 	n := &Names{
-		Room: r, cfg: cfg, isRegistry: s.IsRegistry, log: log.With("component", "claims"), hosts: newHostClient(cfg, s),
-		claims: map[ledger.AuthorID][]claim{}, names: map[string]*nameState{}, dirty: map[string]bool{},
-		cooldown: map[string]time.Time{}, negative: map[string]time.Time{}, results: map[string]uint64{},
+		deps:       deps,
+		cfg:        cfg,
+		isRegistry: s.IsRegistry,
+		log:        log.With("component", "claims"),
+		hosts:      newHostClient(cfg, s),
+		claims:     map[ledger.AuthorID][]claim{},
+		names:      map[string]*nameState{},
+		dirty:      map[string]bool{},
+		cooldown:   map[string]time.Time{},
+		negative:   map[string]time.Time{},
+		results:    map[string]uint64{},
 	}
 	if err := n.load(); err != nil {
 		return nil, err
 	}
-	r.Catalog.SetClaims(n)
+	deps.Catalog.SetClaims(n)
 	return n, nil
 }
 

@@ -35,13 +35,13 @@ type checkResult struct {
 
 // hostClient asks them, anonymously. Strangers choose the names, so it goes only to public addresses.
 type hostClient struct {
-	Deps
+	Environment
 	direct, proxied *http.Transport
 	registries      *upstream.Client
 }
 
-func newHostClient(cfg Config, s Deps) *hostClient {
-	h := &hostClient{Deps: s}
+func newHostClient(cfg Config, s Environment) *hostClient {
+	h := &hostClient{Environment: s}
 	h.proxied = &http.Transport{
 		Proxy: http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{RootCAs: cfg.Roots}, DisableKeepAlives: true, MaxResponseHeaderBytes: 64 << 10,
 	}

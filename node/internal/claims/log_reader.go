@@ -76,20 +76,20 @@ func (n *Names) reload(author ledger.AuthorID) {
 
 func (n *Names) read(author ledger.AuthorID) (all []claim, err error) {
 	var places []store.EntryAt
-	if err := n.Store.EachAbout(string(author.Inception()), author, func(at store.EntryAt) bool {
+	if err := n.deps.Store.EachAbout(string(author.Inception()), author, func(at store.EntryAt) bool {
 		places = append(places, at)
 		return true
 	}); err != nil || len(places) == 0 {
 		return nil, err
 	}
-	stands, err := n.Ledger.StandingSize(author)
+	stands, err := n.deps.Ledger.StandingSize(author)
 	if err != nil {
 		return nil, err
 	}
 	places = slices.DeleteFunc(places, func(at store.EntryAt) bool { return at.Index >= stands })
 	seen := map[string]bool{}
 	for _, at := range slices.Backward(places[max(0, len(places)-maxRead):]) {
-		e, void, err := n.Catalog.EntryAt(at)
+		e, void, err := n.deps.Catalog.EntryAt(at)
 		if err != nil {
 			return nil, err
 		}
@@ -114,7 +114,7 @@ func (n *Names) read(author ledger.AuthorID) (all []claim, err error) {
 
 // replace makes these the claims of an author. The caller holds mu.
 func (n *Names) replace(author ledger.AuthorID, all []claim) {
-	now, before := n.Now(), n.claims[author]
+	now, before := n.deps.Clock.Now(), n.claims[author]
 	for _, c := range before {
 		delete(n.names[c.Name].claimants, author)
 	}
@@ -152,7 +152,7 @@ func (n *Names) reloadAll(ctx context.Context) error {
 	}
 	n.mu.Unlock()
 	for after := ledger.AuthorID(""); ctx.Err() == nil; {
-		heads, err := n.Ledger.Heads(after, 256)
+		heads, err := n.deps.Ledger.Heads(after, 256)
 		if err != nil {
 			return err
 		}

@@ -46,8 +46,8 @@ func (n *Names) Lookup(ctx context.Context, text string) (ledger.AuthorID, error
 	}
 	switch name := n.snapshot(text); {
 	case name.ownerChanged() && name.isConfirmed():
-		return name.HostAuthor, name.checkOwner("", n.Certain())
-	case name.isValid(n.Certain()):
+		return name.HostAuthor, name.checkOwner("", n.deps.Clock.SafeNow())
+	case name.isValid(n.deps.Clock.SafeNow()):
 		return name.Owner, nil
 	default:
 		return "", fmt.Errorf("%w: %s", errdefs.ErrUnproven, name.invalidReason(""))
@@ -67,14 +67,14 @@ func (n *Names) snapshot(text string) nameState {
 
 // syncLog asks peers for an author's log, or for what is new in it.
 func (n *Names) syncLog(ctx context.Context, author ledger.AuthorID) {
-	if n.Net == nil || author == n.Me.ID {
+	if n.deps.Net == nil || author == n.deps.Me.ID {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, logSyncTimeout)
 	defer cancel()
-	if _, err := n.Ledger.Head(author); err != nil {
-		n.Syncer.FetchLog(ctx, author)
-	} else if _, err := n.Syncer.Refresh(ctx, author); err != nil {
+	if _, err := n.deps.Ledger.Head(author); err != nil {
+		n.deps.Syncer.FetchLog(ctx, author)
+	} else if _, err := n.deps.Syncer.Refresh(ctx, author); err != nil {
 		n.log.Debug("log not refreshed", "author", author, "err", err)
 	}
 }
@@ -82,7 +82,7 @@ func (n *Names) syncLog(ctx context.Context, author ledger.AuthorID) {
 // WithDomainLookup runs use, which fetches or pulls an image by a name. If that begins with a domain which has no registry, and
 // names nobody so far, the domain is asked at once: before use if somebody claims it, else after use has failed.
 func (n *Names) WithDomainLookup(ctx context.Context, target string, use func() error) error {
-	domain, _, several := strings.Cut(n.Catalog.Normalize(target), "/")
+	domain, _, several := strings.Cut(n.deps.Catalog.Normalize(target), "/")
 	if !n.cfg.Check || !several || !strings.Contains(domain, ".") {
 		return use()
 	}
@@ -116,7 +116,7 @@ func isNoRegistry(err error) bool {
 // lookupUnlessRegistry asks a domain whom it names, and gives the error of Ask. Those who pull at the same time share one
 // answer.
 func (n *Names) lookupUnlessRegistry(ctx context.Context, domain string) (asked bool, _ error) {
-	if _, err := n.Store.Alias(domain); err == nil || !nameproof.IsCanonical(domain) || n.isKnownRegistry(domain) {
+	if _, err := n.deps.Store.Alias(domain); err == nil || !nameproof.IsCanonical(domain) || n.isKnownRegistry(domain) {
 		return false, nil
 	}
 	unlock, err := n.checkLocks.Lock(ctx, "for "+domain)
@@ -126,7 +126,7 @@ func (n *Names) lookupUnlessRegistry(ctx context.Context, domain string) (asked 
 	defer unlock()
 	if !n.allowLookup(domain) {
 		name := n.snapshot(domain)
-		return n.Now().Sub(name.Checked).Abs() < negativeTTL+requestTimeout, name.checkOwner("", n.Certain())
+		return n.deps.Clock.Now().Sub(name.Checked).Abs() < negativeTTL+requestTimeout, name.checkOwner("", n.deps.Clock.SafeNow())
 	}
 	if has, err := n.hosts.hasRegistry(ctx, domain, ""); has || err != nil {
 		if has {
@@ -144,7 +144,7 @@ func (n *Names) isKnownRegistry(domain string) (is bool) {
 	if name.Registry || n.isRegistry(domain) {
 		return true
 	}
-	_ = n.Store.Upstream().View(func(tx kv.Txn) error { // else the host is asked
+	_ = n.deps.Store.Upstream().View(func(tx kv.Txn) error { // else the host is asked
 		for range kv.Keys(tx, mirror.ImageKey+domain+"/", "") {
 			is = true
 			break
@@ -157,7 +157,7 @@ func (n *Names) isKnownRegistry(domain string) (is bool) {
 // allowLookup reports whether a pull may cause a question about a name, and notes that it does.
 func (n *Names) allowLookup(text string) bool {
 	n.mu.Lock()
-	wait := n.negative[text].Sub(n.Now())
+	wait := n.negative[text].Sub(n.deps.Clock.Now())
 	n.mu.Unlock()
 	if wait > 0 && wait <= registryTTL {
 		return false
@@ -172,7 +172,7 @@ func (n *Names) suppressLookups(text string, d time.Duration) {
 	if len(n.negative) >= maxNegativeEntries {
 		clear(n.negative)
 	}
-	n.negative[text] = n.Now().Add(d)
+	n.negative[text] = n.deps.Clock.Now().Add(d)
 }
 
 // CheckSoon has the claims of an author checked next, unless they count.
@@ -181,7 +181,7 @@ func (n *Names) CheckSoon(author ledger.AuthorID) {
 	defer n.mu.Unlock()
 	for _, c := range n.claims[author] {
 		if name := n.names[c.Name]; name.Checked.IsZero() {
-			name.due = n.Now()
+			name.due = n.deps.Clock.Now()
 			n.updateNextDue(name)
 		}
 	}

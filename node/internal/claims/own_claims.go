@@ -44,11 +44,11 @@ func (n *Names) Claims(context.Context) ([]OwnClaim, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	all := []OwnClaim{}
-	for _, c := range n.claims[n.Me.ID] {
+	for _, c := range n.claims[n.deps.Me.ID] {
 		name := n.names[c.Name]
 		own := OwnClaim{Name: c.Name, Kind: nameproof.KindOf(c.Name), Entry: c.Entry, Proof: nameproof.Location(c.Name), Checked: name.Checked, Problem: name.Problem, Registry: name.Registry}
-		if own.Holds = name.checkOwner(n.Me.ID, n.Certain()) == nil; !own.Holds {
-			own.Problem = name.invalidReason(n.Me.ID)
+		if own.Holds = name.checkOwner(n.deps.Me.ID, n.deps.Clock.SafeNow()) == nil; !own.Holds {
+			own.Problem = name.invalidReason(n.deps.Me.ID)
 		}
 		if !own.Holds && !n.cfg.Check {
 			own.Problem = "this node does not check names; start it with --check-names"
@@ -85,14 +85,14 @@ func (n *Names) sign(ctx context.Context, req ClaimRequest, end bool) (text stri
 	if text, err = nameproof.Parse(req.Name); err != nil {
 		return "", authorlog.Appended{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	st, err := (&ledger.NameClaim{By: n.Me.ID, Name: text, End: end}).Attest()
+	st, err := (&ledger.NameClaim{By: n.deps.Me.ID, Name: text, End: end}).Attest()
 	if err != nil {
 		return "", authorlog.Appended{}, authorlog.WrapBadEntry(err)
 	}
 	defer n.save()
-	said, err := n.Signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) {
-		n.reload(n.Me.ID)
-		all := n.claimsOf(n.Me.ID)
+	said, err := n.deps.Signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) {
+		n.reload(n.deps.Me.ID)
+		all := n.claimsOf(n.deps.Me.ID)
 		switch i := slices.IndexFunc(all, func(c claim) bool { return c.Name == text }); {
 		case i >= 0:
 			return all[i].Entry, !end, nil

@@ -38,7 +38,7 @@ func (n *Names) Changed() (all []ChangedName) {
 			continue
 		}
 		if !name.Used && !known.authors[name.Owner] {
-			if rank[name.text] = 1; n.Certain().Sub(name.Since) > ownerChangeTTL {
+			if rank[name.text] = 1; n.deps.Clock.SafeNow().Sub(name.Since) > ownerChangeTTL {
 				continue
 			}
 		}
@@ -70,7 +70,7 @@ func (n *Names) SetOwner(text string, author ledger.AuthorID) {
 // Forget drops whom a name has meant, if it no longer counts, and reports whether there was such a name.
 func (n *Names) Forget(text string) (was bool) {
 	n.update(text, func(name *nameState) {
-		if was = name.Owner != "" && !name.isValid(n.Certain()); was {
+		if was = name.Owner != "" && !name.isValid(n.deps.Clock.SafeNow()); was {
 			name.Owner, name.Used, name.Declined = "", false, ""
 			name.assignOwner()
 		}

@@ -20,12 +20,12 @@ func (n *Names) AuthorOf(domain string) (ledger.AuthorID, error) {
 	if !namesImages {
 		return "", nil
 	}
-	if p := n.Approver.People().Person(domain); p != nil && len(p.Authors()) > 0 {
+	if p := n.deps.Approver.People().Person(domain); p != nil && len(p.Authors()) > 0 {
 		return p.Authors()[0], nil
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	now := n.Certain()
+	now := n.deps.Clock.SafeNow()
 	switch {
 	case name.isValid(now):
 		if !name.Used {
@@ -70,7 +70,7 @@ func (n *Names) NamesOf(author ledger.AuthorID) []authorlog.Name {
 // validNames are the names of an author that count. The caller holds mu.
 func (n *Names) validNames(author ledger.AuthorID) (all []authorlog.Name) {
 	for _, c := range n.claims[author] {
-		if name := n.names[c.Name]; name.Owner == author && name.isValid(n.Certain()) {
+		if name := n.names[c.Name]; name.Owner == author && name.isValid(n.deps.Clock.SafeNow()) {
 			all = append(all, authorlog.Name{Name: c.Name, Checked: name.Answered, Registry: name.Registry})
 		}
 	}
@@ -101,7 +101,7 @@ func (n *Names) resolve(text string) (author ledger.AuthorID, claimed bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	name := n.names[text]
-	if name != nil && name.isValid(n.Certain()) {
+	if name != nil && name.isValid(n.deps.Clock.SafeNow()) {
 		author = name.Owner
 	}
 	return author, name != nil && len(name.claimants) > 0
@@ -132,13 +132,13 @@ func (n *Names) known() *knownNames {
 	if f != nil {
 		return f
 	}
-	f = &knownNames{map[ledger.AuthorID]bool{n.Me.ID: true}, map[string]ledger.AuthorID{}, map[string]bool{}, map[string]string{}}
-	for _, p := range n.Approver.People().People {
+	f = &knownNames{map[ledger.AuthorID]bool{n.deps.Me.ID: true}, map[string]ledger.AuthorID{}, map[string]bool{}, map[string]string{}}
+	for _, p := range n.deps.Approver.People().People {
 		for _, author := range slices.Backward(p.Authors()) {
 			f.authors[author], f.aliases[p.Name] = true, author
 		}
 	}
-	aliases, err := n.Store.Aliases()
+	aliases, err := n.deps.Store.Aliases()
 	for _, a := range aliases {
 		f.authors[a.Author], f.aliases[a.Name] = true, a.Author
 	}

@@ -22,8 +22,8 @@ const (
 
 // load leaves out records that do not parse: logs and hosts have it all.
 func (n *Names) load() error {
-	now := n.Now()
-	err := n.Store.Storage().View(func(tx kv.Txn) error {
+	now := n.deps.Clock.Now()
+	err := n.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for text, b := range tx.Each(nameKey, "") {
 			var r record
 			if json.Unmarshal(b, &r) == nil {
@@ -46,7 +46,7 @@ func (n *Names) load() error {
 		return fmt.Errorf("reading the names that authors claim: %w", err)
 	}
 	for _, name := range n.names {
-		name.schedule(now, name.claimants[n.Me.ID])
+		name.schedule(now, name.claimants[n.deps.Me.ID])
 	}
 	return nil
 }
@@ -63,7 +63,7 @@ func (n *Names) save() {
 	clear(n.dirty)
 	n.mu.Unlock()
 	for keys := range slices.Chunk(slices.Collect(maps.Keys(values)), saveBatchSize) {
-		err := n.Store.Storage().Update(func(tx kv.Txn) (err error) {
+		err := n.deps.Store.Storage().Update(func(tx kv.Txn) (err error) {
 			for _, key := range keys {
 				if err = tx.Delete(key); err == nil && values[key] != nil {
 					err = tx.Set(key, values[key])
@@ -99,7 +99,7 @@ func (n *Names) valueOf(key string) []byte {
 
 // prune forgets names that nobody claims, and that nobody would miss. The caller holds mu.
 func (n *Names) prune() {
-	now := n.Certain()
+	now := n.deps.Clock.SafeNow()
 	for text, name := range n.names {
 		keep := day // the claim may be on its way
 		if name.Owner != "" {

@@ -50,7 +50,7 @@ type release struct {
 
 // catalogueOf reads what is new in an author's log.
 func (s *VisibleImages) catalogueOf(ctx context.Context, author ledger.AuthorID) (*catalogue, error) {
-	head, err := s.Ledger.Head(author)
+	head, err := s.deps.Ledger.Head(author)
 	if errdefs.IsNotFound(err) {
 		return &catalogue{}, nil
 	} else if err != nil {
@@ -69,7 +69,7 @@ func (s *VisibleImages) catalogueOf(ctx context.Context, author ledger.AuthorID)
 	if isCurrent {
 		return c, nil
 	}
-	return c, c.update(context.WithoutCancel(ctx), s.Ledger, author) // the next guest needs it too
+	return c, c.update(context.WithoutCancel(ctx), s.deps.Ledger, author) // the next guest needs it too
 }
 
 func (c *catalogue) update(ctx context.Context, l *ledger.Ledger, author ledger.AuthorID) error {

@@ -36,7 +36,7 @@ func (s *VisibleImages) pulledRepos() (map[string]*pulledRepo, error) {
 	if began.Before(s.pulled.expires) {
 		return s.pulled.repos, nil
 	}
-	all, err := s.Puller.PublicImages(s.showsPulled)
+	all, err := s.deps.Puller.PublicImages(s.showsPulled)
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +53,7 @@ func (s *VisibleImages) pulledRepos() (map[string]*pulledRepo, error) {
 }
 
 func (s *VisibleImages) pulledRepository(name string) (Repository, error) {
-	if b := s.Validator.Blocks.Of(name); b != nil {
+	if b := s.deps.Blocks.Of(name); b != nil {
 		return nil, &blockedError{b.Reason}
 	}
 	repos, err := s.pulledRepos()
@@ -99,7 +99,7 @@ func (p *pulledRepo) listFiles() map[digest.Digest][]mirror.PublicImage {
 
 func (p *pulledRepo) visibleImage(img mirror.PublicImage, file digest.Digest) (Image, error) {
 	for _, d := range []digest.Digest{img.Root.Digest, file} {
-		if b := p.Puller.BlockOf(img.Name, d); b != nil {
+		if b := p.deps.Grants.BlockOf(img.Name, d); b != nil {
 			return Image{}, &blockedError{b.Reason}
 		}
 	}

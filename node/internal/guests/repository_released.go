@@ -82,18 +82,18 @@ func (r *releasedRepo) ByTag(ctx context.Context, tag string) (Image, error) {
 }
 
 func (r *releasedRepo) releaseByTag(tag string) (*release, error) {
-	index, err := r.Ledger.Tagged(r.author, r.repo, tag)
+	index, err := r.deps.Ledger.Tagged(r.author, r.repo, tag)
 	if errors.Is(err, ledger.ErrNotFound) {
 		return nil, errHidden
 	} else if err != nil {
 		return nil, err
 	}
-	t, err := r.Catalog.FollowMoves(authorlog.Target{Author: r.author, Ref: image.Ref{Repo: r.repo}})
+	t, err := r.deps.Catalog.FollowMoves(authorlog.Target{Author: r.author, Ref: image.Ref{Repo: r.repo}})
 	if err != nil {
 		return nil, err
 	}
 	for _, m := range t.Moved { // a later owner may have given the tag to another image
-		if _, err := r.Ledger.Tagged(ledger.AuthorID(m.To), r.repo, tag); err == nil && m.Accept > 0 && t.Author != r.author {
+		if _, err := r.deps.Ledger.Tagged(ledger.AuthorID(m.To), r.repo, tag); err == nil && m.Accept > 0 && t.Author != r.author {
 			return nil, errHidden
 		}
 	}
@@ -107,10 +107,10 @@ func (r *releasedRepo) releaseByTag(tag string) (*release, error) {
 
 // ByBlob implements Repository.
 func (r *releasedRepo) ByBlob(ctx context.Context, d digest.Digest) (Image, error) {
-	if b := r.Validator.Blocks.OfRepository(r.author, r.repo); b != nil {
+	if b := r.deps.Blocks.OfRepository(r.author, r.repo); b != nil {
 		return Image{}, &blockedError{b.Reason}
 	}
-	held := r.Seeder.Inventory.WithBlob(d)
+	held := r.deps.Seeder.Inventory.WithBlob(d)
 	r.catalogue.mu.RLock()
 	var with []*release
 	for _, infohash := range held {
@@ -121,7 +121,7 @@ func (r *releasedRepo) ByBlob(ctx context.Context, d digest.Digest) (Image, erro
 	why := errHidden
 	for _, one := range slices.Backward(with) {
 		img, err := r.visibleImage(ctx, one, false)
-		if b := r.Validator.Blocks.Of(d.String()); err == nil && b != nil { // one platform of it
+		if b := r.deps.Blocks.Of(d.String()); err == nil && b != nil { // one platform of it
 			return Image{}, &blockedError{b.Reason}
 		} else if err == nil {
 			return img, nil
@@ -153,7 +153,7 @@ func (r *releasedRepo) Tags(ctx context.Context, after string, n int) (tags []st
 
 // Newest implements Repository.
 func (r *releasedRepo) Newest(ctx context.Context, n int) (found []Image, why error) {
-	if b := r.Validator.Blocks.OfRepository(r.author, r.repo); b != nil {
+	if b := r.deps.Blocks.OfRepository(r.author, r.repo); b != nil {
 		return nil, &blockedError{b.Reason}
 	}
 	why = errHidden
@@ -161,7 +161,7 @@ func (r *releasedRepo) Newest(ctx context.Context, n int) (found []Image, why er
 		if len(found) == n || ctx.Err() != nil {
 			break
 		}
-		if _, here := r.Seeder.Inventory.Get(one.infohash); !here && r.Validator.Blocks.Of(one.root.Digest.String()) == nil || image.IsBesideTag(one.tag) {
+		if _, here := r.deps.Seeder.Inventory.Get(one.infohash); !here && r.deps.Blocks.Of(one.root.Digest.String()) == nil || image.IsBesideTag(one.tag) {
 			continue
 		}
 		if now, _ := r.releaseByTag(one.tag); now != one {
@@ -181,19 +181,19 @@ func (r *releasedRepo) Newest(ctx context.Context, n int) (found []Image, why er
 
 // visibleImage is the image of a release that is accepted, and on this disk.
 func (r *releasedRepo) visibleImage(ctx context.Context, one *release, byTag bool) (Image, error) {
-	if b := r.Validator.Blocks.Of(one.root.Digest.String(), one.infohash.String(), string(r.author)+"/"+r.repo, string(r.author)); b != nil {
+	if b := r.deps.Blocks.Of(one.root.Digest.String(), one.infohash.String(), string(r.author)+"/"+r.repo, string(r.author)); b != nil {
 		return Image{}, &blockedError{b.Reason}
 	}
-	hold, here := r.Seeder.Inventory.Get(one.infohash)
+	hold, here := r.deps.Seeder.Inventory.Get(one.infohash)
 	if !here || hold.Map.Image.Digest != one.root.Digest || !r.isAccepted(ctx, one, byTag) {
 		return Image{}, errHidden
 	}
 	local := authorlog.SelfAuthor
-	if r.author != r.Me.ID {
-		local = r.Catalog.NameOf(r.author)
+	if r.author != r.deps.Me.ID {
+		local = r.deps.Catalog.NameOf(r.author)
 	}
 	return Image{
-		Name: r.name, Repo: r.repo, Tag: one.tag, Root: one.root, About: one.about, Created: one.created, Author: r.author, IsOwn: r.author == r.Me.ID, Local: local + "/" + r.repo,
+		Name: r.name, Repo: r.repo, Tag: one.tag, Root: one.root, About: one.about, Created: one.created, Author: r.author, IsOwn: r.author == r.deps.Me.ID, Local: local + "/" + r.repo,
 		Magnet: metainfo.Magnet{Infohash: one.infohash, Name: r.repo + ":" + one.tag, Size: one.size, Author: string(r.author)}.String(),
 	}, nil
 }
@@ -210,15 +210,15 @@ const verdictTTL = time.Minute
 func (r *releasedRepo) isAccepted(ctx context.Context, one *release, byTag bool) bool {
 	one.mu.Lock()
 	defer one.mu.Unlock()
-	epoch := r.Validator.Verdicts.Epoch()
+	epoch := r.deps.Validator.Verdicts.Epoch()
 	if v, known := one.verdicts[byTag]; known && v.epoch == epoch && time.Since(v.at) < verdictTTL {
 		return v.accepted
 	}
-	p, err := r.Ledger.Prove(ctx, r.author, one.index)
+	p, err := r.deps.Ledger.Prove(ctx, r.author, one.index)
 	if err != nil {
 		return false
 	}
-	accepted := r.Validator.Verdict(ctx, ledger.Claim{Proved: p, Infohash: one.infohash.String(), Digest: one.root.Digest, Tagged: byTag}).Accepted
+	accepted := r.deps.Validator.Verdict(ctx, ledger.Claim{Proved: p, Infohash: one.infohash.String(), Digest: one.root.Digest, Tagged: byTag}).Accepted
 	if one.verdicts == nil {
 		one.verdicts = map[bool]cachedVerdict{}
 	}

@@ -17,13 +17,12 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/node/internal/views"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// Deps is what the door needs of the node beside its images.
-type Deps struct {
+// Environment is what the door needs of the node beside its images.
+type Environment struct {
 	// Dir keeps the account at the authority and its certificates.
 	Dir string
 	// Certificate is that of Config.Cert, and IsUser checks a login of Config.Htpasswd. Without these they are nil.
@@ -38,7 +37,7 @@ type Deps struct {
 // Server answers guests.
 type Server struct {
 	settings
-	Deps
+	Environment
 	images Images
 	author ledger.AuthorID
 	now    func() time.Time
@@ -58,18 +57,18 @@ type Server struct {
 }
 
 // New opens the door. A port that is taken is no error: Run tries again, and Status says so.
-func New(r *trustpolicy.Room, cfg Config, around Deps, log *slog.Logger) (*Server, error) {
+func New(cfg Config, around Environment, deps Deps, log *slog.Logger) (*Server, error) {
 	s, err := cfg.parse()
 	if err != nil {
 		return nil, err
 	}
-	shown := &VisibleImages{Room: r, patterns: s.show, authors: map[ledger.AuthorID]*catalogue{}}
-	return newDoor(s, around, shown, r.Me.ID, r.Store.Storage(), r.Now, log), nil
+	shown := &VisibleImages{deps: deps, patterns: s.show, authors: map[ledger.AuthorID]*catalogue{}}
+	return newDoor(s, around, shown, deps.Me.ID, deps.Store.Storage(), deps.Clock.Now, log), nil
 }
 
-func newDoor(s settings, around Deps, images Images, author ledger.AuthorID, kept kv.Bucket, now func() time.Time, log *slog.Logger) *Server {
+func newDoor(s settings, around Environment, images Images, author ledger.AuthorID, kept kv.Bucket, now func() time.Time, log *slog.Logger) *Server {
 	d := &Server{
-		settings: s, Deps: around, images: images, author: author, now: now, log: log.With("component", "guests"),
+		settings: s, Environment: around, images: images, author: author, now: now, log: log.With("component", "guests"),
 		visitors: newVisitors(s.Pulls), slots: make(chan struct{}, maxRequests),
 	}
 	d.traffic = newTraffic(s.Traffic, kept, now, d.log)

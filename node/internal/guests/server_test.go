@@ -104,7 +104,7 @@ func openDoor(t testing.TB, cfg Config, size int, kept kv.Bucket) *testDoor {
 		t.Fatal(err)
 	}
 	d := &testDoor{oneImage: newOneImage(t, size), t: t}
-	around := Deps{Rate: func() (int64, bool) { return d.rate.Load(), false }, Observe: func(context.Context, views.RegistryEvent) {}}
+	around := Environment{Rate: func() (int64, bool) { return d.rate.Load(), false }, Observe: func(context.Context, views.RegistryEvent) {}}
 	if cfg.Htpasswd != "" {
 		around.IsUser = func(_ context.Context, name, password string) bool { return name == "bob" && password == "secret" }
 	}

@@ -12,15 +12,36 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
-	"github.com/dockchains/dockchain/node/internal/trustpolicy"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/people"
+	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
+// Deps are the dependencies of [VisibleImages].
+type Deps struct {
+	Me        *identity.Author
+	Store     *store.Store
+	Blobs     *blobs.Store
+	Ledger    *ledger.Ledger
+	Clock     clock.Source
+	Validator *authorlog.Validator
+	Blocks    *authorlog.Blocks
+	Catalog   *authorlog.Catalog
+	Seeder    *images.Seeder
+	Documents *images.Documents
+	Grants    *mirror.Grants
+	Puller    *mirror.Puller
+}
+
 // VisibleImages are the images on this disk that the owner shows.
 type VisibleImages struct {
-	*trustpolicy.Room
+	deps     Deps
 	patterns []pattern
 
 	mu      sync.Mutex
@@ -31,12 +52,12 @@ type VisibleImages struct {
 // Repository implements Images. The owner's repositories come first: she may have one that is called bob/app.
 func (s *VisibleImages) Repository(ctx context.Context, name string) (Repository, error) {
 	first, rest, _ := strings.Cut(name, "/")
-	repo, err := s.releasedRepository(ctx, s.Me.ID, name, name)
+	repo, err := s.releasedRepository(ctx, s.deps.Me.ID, name, name)
 	if !errors.Is(err, errHidden) {
 		return repo, err
 	}
-	if first == authorlog.SelfAuthor || first == string(s.Me.ID) {
-		return s.releasedRepository(ctx, s.Me.ID, rest, name)
+	if first == authorlog.SelfAuthor || first == string(s.deps.Me.ID) {
+		return s.releasedRepository(ctx, s.deps.Me.ID, rest, name)
 	}
 	for _, p := range s.patterns {
 		if author := s.authorOf(p); author != "" && (first == p.first || first == string(author)) && p.matches(rest) {
@@ -51,25 +72,25 @@ func (s *VisibleImages) Repository(ctx context.Context, name string) (Repository
 
 // authorOf finds whom a pattern names now; "" for a registry, or a name that means nobody.
 func (s *VisibleImages) authorOf(p pattern) ledger.AuthorID {
-	author, _ := s.Catalog.ResolveAuthor(p.first)
+	author, _ := s.deps.Catalog.ResolveAuthor(p.first)
 	return author
 }
 
 func (s *VisibleImages) showsPulled(name string) bool {
 	host, repo, _ := strings.Cut(name, "/")
-	return slices.ContainsFunc(s.patterns, func(p pattern) bool { return p.first == host && p.matches(repo) }) && s.Puller.IsThirdParty(name)
+	return slices.ContainsFunc(s.patterns, func(p pattern) bool { return p.first == host && p.matches(repo) }) && s.deps.Puller.IsThirdParty(name)
 }
 
 // List implements Images.
 func (s *VisibleImages) List(ctx context.Context, words []string, after string, n int) ([]Image, error) {
-	all, err := s.listReleased(ctx, s.Me.ID, "", pattern{isPrefix: true}, words, after, n)
+	all, err := s.listReleased(ctx, s.deps.Me.ID, "", pattern{isPrefix: true}, words, after, n)
 	if err != nil {
 		return nil, err
 	}
 	for _, p := range s.patterns {
 		var more []Image
 		switch author := s.authorOf(p); author {
-		case s.Me.ID:
+		case s.deps.Me.ID:
 		case "":
 			more, err = s.listPulled(ctx, p, words, after, n)
 		default:
@@ -91,7 +112,7 @@ func matchesAllWords(words []string, name, about string) bool {
 }
 
 // Open implements Images.
-func (s *VisibleImages) Open(d digest.Digest) (*os.File, error) { return s.Blobs.Open(d) }
+func (s *VisibleImages) Open(d digest.Digest) (*os.File, error) { return s.deps.Blobs.Open(d) }
 
 // maxSigners bounds those on a page.
 const maxSigners = 20
@@ -101,14 +122,14 @@ func (s *VisibleImages) About(img Image) (a About, err error) {
 	if img.Author == "" {
 		return a, nil
 	}
-	if a.Readme, err = s.Documents.LocalReadme(img.Author, img.Root.Digest); err != nil {
+	if a.Readme, err = s.deps.Documents.LocalReadme(img.Author, img.Root.Digest); err != nil {
 		return a, err
 	}
 	a.Signers = []Signer{s.signer(img.Author, "publisher")}
-	opinions, err := s.Catalog.OpinionsOf(index.Record{Author: img.Author, Repo: img.Repo, Digest: img.Root.Digest}, &people.Trust{})
+	opinions, err := s.deps.Catalog.OpinionsOf(index.Record{Author: img.Author, Repo: img.Repo, Digest: img.Root.Digest}, &people.Trust{})
 	for _, e := range opinions.Endorsements {
 		author := ledger.AuthorID(e.Author)
-		if trusted, _ := s.Catalog.Trusts(author); trusted && e.Key == "" && len(a.Signers) < maxSigners {
+		if trusted, _ := s.deps.Catalog.Trusts(author); trusted && e.Key == "" && len(a.Signers) < maxSigners {
 			a.Signers = append(a.Signers, s.signer(author, e.Role))
 		}
 	}
@@ -117,7 +138,7 @@ func (s *VisibleImages) About(img Image) (a About, err error) {
 
 func (s *VisibleImages) signer(author ledger.AuthorID, role string) Signer {
 	signer := Signer{ID: string(author), Role: role}
-	for _, n := range s.Catalog.Claims().NamesOf(author) {
+	for _, n := range s.deps.Catalog.Claims().NamesOf(author) {
 		signer.Names = append(signer.Names, n.Name)
 	}
 	return signer

@@ -11,9 +11,14 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/node/transport"
@@ -21,14 +26,28 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
+// Deps are the dependencies of [Comparer].
+type Deps struct {
+	Blobs     *blobs.Store
+	Ledger    *ledger.Ledger
+	Net       peers.Network // nil offline
+	Catalog   *authorlog.Catalog
+	Seeder    *images.Seeder
+	Fetcher   *images.Fetcher
+	Publisher *images.Publisher
+	Grants    *mirror.Grants
+	Puller    *mirror.Puller
+	Approver  *trustpolicy.Approver
+}
+
 // Comparer compares images.
 type Comparer struct {
-	*trustpolicy.Room
+	deps  Deps
 	slots chan struct{} // each comparison may need a gigabyte
 }
 
 // New makes one.
-func New(r *trustpolicy.Room) *Comparer { return &Comparer{r, make(chan struct{}, 2)} }
+func New(deps Deps) *Comparer { return &Comparer{deps, make(chan struct{}, 2)} }
 
 // openImage is an image whose files can be read. Those of releases and registries are fetched when they are.
 type openImage struct {
@@ -42,7 +61,7 @@ type openImage struct {
 // comparing is how people come to sign.
 func (c *Comparer) open(ctx context.Context, target string, insecure bool, report func(transfers.Progress)) (img openImage, err error) {
 	name, inRegistry := strings.CutPrefix(target, "docker://")
-	isThirdParty := c.Puller.IsThirdParty(name) && c.Net != nil && !insecure
+	isThirdParty := c.deps.Puller.IsThirdParty(name) && c.deps.Net != nil && !insecure
 	switch {
 	case target == "":
 		return img, fmt.Errorf("%w: an image is missing", errdefs.ErrBadRequest)
@@ -51,7 +70,7 @@ func (c *Comparer) open(ctx context.Context, target string, insecure bool, repor
 	case trustpolicy.IsSource(target):
 		return c.openImported(ctx, target, insecure, report)
 	}
-	t, notReleased := c.Catalog.MovedTarget(target)
+	t, notReleased := c.deps.Catalog.MovedTarget(target)
 	if notReleased == nil {
 		if img, notReleased = c.openRelease(ctx, t); !errdefs.IsNoRelease(notReleased) || t.Magnet != nil {
 			return img, notReleased
@@ -61,7 +80,7 @@ func (c *Comparer) open(ctx context.Context, target string, insecure bool, repor
 	switch isAbsent := errdefs.IsNoRelease(err) || errors.Is(err, errdefs.ErrNoEngine); {
 	case isAbsent && isThirdParty:
 		return c.openUpstream(ctx, name)
-	case isAbsent && c.Puller.IsThirdParty(name):
+	case isAbsent && c.deps.Puller.IsThirdParty(name):
 		return c.openImported(ctx, "docker://"+name, insecure, report)
 	case isAbsent && strings.Contains(target, "/"):
 		return img, notReleased
@@ -70,11 +89,11 @@ func (c *Comparer) open(ctx context.Context, target string, insecure bool, repor
 }
 
 func (c *Comparer) openLocalBlob(_ context.Context, d digest.Digest) (io.ReadCloser, error) {
-	return c.Blobs.Open(d)
+	return c.deps.Blobs.Open(d)
 }
 
 func (c *Comparer) openImported(ctx context.Context, source string, insecure bool, report func(transfers.Progress)) (openImage, error) {
-	root, err := c.Publisher.Import(ctx, source, insecure, report)
+	root, err := c.deps.Publisher.Import(ctx, source, insecure, report)
 	return openImage{root: root, open: c.openLocalBlob}, errdefs.SpaceError(err)
 }
 
@@ -83,9 +102,9 @@ func (c *Comparer) openUpstream(ctx context.Context, name string) (openImage, er
 	if err != nil {
 		return openImage{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	got, err := c.Puller.Pull(ctx, transfers.PullRequest{Target: name, Peek: true})
+	got, err := c.deps.Puller.Pull(ctx, transfers.PullRequest{Target: name, Peek: true})
 	return openImage{root: got.Root, name: ref.Name(), open: func(ctx context.Context, d digest.Digest) (io.ReadCloser, error) {
-		return c.Puller.OpenUpstream(ctx, ref.Name(), d)
+		return c.deps.Puller.OpenUpstream(ctx, ref.Name(), d)
 	}}, err
 }
 
@@ -94,7 +113,7 @@ func (c *Comparer) openRelease(ctx context.Context, t authorlog.Target) (openIma
 	if img, ok := c.findLocal(ctx, t); ok && img.root.Digest != "" {
 		return img, nil
 	}
-	got, err := c.Puller.Pull(ctx, transfers.PullRequest{Target: t.Text, Peek: true})
+	got, err := c.deps.Puller.Pull(ctx, transfers.PullRequest{Target: t.Text, Peek: true})
 	if err != nil {
 		return openImage{}, err
 	}
@@ -103,21 +122,21 @@ func (c *Comparer) openRelease(ctx context.Context, t authorlog.Target) (openIma
 	}
 	img, _ := c.findLocal(ctx, t)
 	img.root, img.open = got.Root, func(ctx context.Context, d digest.Digest) (io.ReadCloser, error) {
-		return c.Fetcher.OpenReleased(ctx, authorlog.RepoName(t), d, false)
+		return c.deps.Fetcher.OpenReleased(ctx, authorlog.RepoName(t), d, false)
 	}
 	return img, nil
 }
 
 // findLocal finds a release in the logs that are here. It has a root only if it is on the disk whole.
 func (c *Comparer) findLocal(ctx context.Context, t authorlog.Target) (openImage, bool) {
-	records, err := c.Catalog.LocalRecords(ctx, t)
+	records, err := c.deps.Catalog.LocalRecords(ctx, t)
 	if err != nil || len(records) == 0 {
 		return openImage{}, false
 	}
 	r := records[0]
 	img := openImage{open: c.openLocalBlob, name: string(r.Author) + "/" + r.Repo, release: &r}
 	if infohash, err := metainfo.ParseInfohash(r.Infohash); err == nil {
-		if held, ok := c.Seeder.Inventory.Complete(infohash); ok {
+		if held, ok := c.deps.Seeder.Inventory.Complete(infohash); ok {
 			img.root = held.Record.Root
 		}
 	}

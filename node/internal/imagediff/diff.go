@@ -65,7 +65,7 @@ type PlatformDiff struct {
 // Diff compares two images.
 func (c *Comparer) Diff(ctx context.Context, req DiffRequest, report func(transfers.Progress)) (Diff, error) {
 	report = transfers.Reporter(report)
-	defer c.Blobs.Lease()() // what is imported stays until the end
+	defer c.deps.Blobs.Lease()() // what is imported stays until the end
 	var sides [2]openImage
 	var all, chosen [2][]platform
 	for i, target := range []string{req.From, req.To} {

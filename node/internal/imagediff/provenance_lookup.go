@@ -94,7 +94,7 @@ func (c *Comparer) provenanceInReferrers(ctx context.Context, img openImage, ask
 	}
 	list, err := []image.Descriptor(nil), errdefs.ErrNotFound
 	if asking {
-		list, err = c.Puller.Referrers(ctx, mirror.ReferrersRequest{Name: img.name, Subject: img.root.Digest, Peek: true})
+		list, err = c.deps.Puller.Referrers(ctx, mirror.ReferrersRequest{Name: img.name, Subject: img.root.Digest, Peek: true})
 		img.open = c.openReferrers(img)
 	}
 	if err != nil {
@@ -111,7 +111,7 @@ func (c *Comparer) referrersByTag(ctx context.Context, img openImage) []image.De
 	var list openImage
 	if img.release == nil {
 		list, _ = c.openUpstream(ctx, name)
-	} else if t, err := c.Catalog.ParseTarget(name); err == nil {
+	} else if t, err := c.deps.Catalog.ParseTarget(name); err == nil {
 		list, _ = c.findLocal(ctx, t)
 	}
 	doc, err := list.document(ctx, list.root)
@@ -125,14 +125,14 @@ func (c *Comparer) referrersByTag(ctx context.Context, img openImage) []image.De
 func (c *Comparer) openReferrers(img openImage) func(context.Context, digest.Digest) (io.ReadCloser, error) {
 	return func(ctx context.Context, d digest.Digest) (io.ReadCloser, error) {
 		if img.release != nil {
-			return c.Fetcher.OpenReleased(ctx, img.name, d, false)
+			return c.deps.Fetcher.OpenReleased(ctx, img.name, d, false)
 		}
-		if _, known := c.Puller.Granted(img.name, d); !known {
-			if _, err := c.Puller.Pull(ctx, transfers.PullRequest{Target: img.name + "@" + d.String(), Peek: true}); err != nil {
+		if _, known := c.deps.Grants.Granted(img.name, d); !known {
+			if _, err := c.deps.Puller.Pull(ctx, transfers.PullRequest{Target: img.name + "@" + d.String(), Peek: true}); err != nil {
 				return nil, err
 			}
 		}
-		return c.Puller.OpenUpstream(ctx, img.name, d)
+		return c.deps.Puller.OpenUpstream(ctx, img.name, d)
 	}
 }
 
@@ -141,19 +141,19 @@ func (c *Comparer) provenanceInLog(img openImage) (found recipe, says string) {
 	if img.release == nil {
 		return found, ""
 	}
-	opinions, _ := c.Catalog.OpinionsOf(*img.release, c.Approver.People()) // without them, labels may know
+	opinions, _ := c.deps.Catalog.OpinionsOf(*img.release, c.deps.Approver.People()) // without them, labels may know
 	for _, a := range opinions.Attestations {
 		isPublisher := a.Author == string(img.release.Author)
 		if !strings.HasPrefix(a.PredicateType, provenanceType) || !isPublisher && (!a.Trusted || found.url != "") {
 			continue
 		}
-		e, _, err := c.Catalog.EntryAt(store.EntryAt{Author: ledger.AuthorID(a.Author), Index: a.Entry})
+		e, _, err := c.deps.Catalog.EntryAt(store.EntryAt{Author: ledger.AuthorID(a.Author), Index: a.Entry})
 		if err != nil {
 			continue
 		}
 		if said, ok := e.Statement.(*ledger.Attest); ok {
 			if r := parseProvenance(said.Predicate); r.url != "" {
-				found, says = r, "an attestation in the log of "+c.Catalog.NameOf(e.Author)
+				found, says = r, "an attestation in the log of "+c.deps.Catalog.NameOf(e.Author)
 			}
 		}
 	}
@@ -162,7 +162,7 @@ func (c *Comparer) provenanceInLog(img openImage) (found recipe, says string) {
 
 // Describe adds to a release where it was built from, and which release came before it. It asks nobody.
 func (c *Comparer) Describe(ctx context.Context, s *authorlog.Shown) {
-	t, err := c.Catalog.MovedTarget(s.Ref)
+	t, err := c.deps.Catalog.MovedTarget(s.Ref)
 	if err != nil || s.Shared != nil {
 		return
 	}
@@ -193,14 +193,14 @@ const maxLookBack = 100
 // previousTag is the name of the last image before a release that still has a tag in the same repository.
 func (c *Comparer) previousTag(ctx context.Context, r index.Record) string {
 	from := r.Index - min(r.Index, maxLookBack)
-	leaves, err := c.Ledger.Leaves(r.Author, from, r.Index)
+	leaves, err := c.deps.Ledger.Leaves(r.Author, from, r.Index)
 	for i := len(leaves) - 1; i >= 0 && err == nil && ctx.Err() == nil; i-- {
 		e, err := ledger.DecodeEntry(r.Author, from+uint64(i), leaves[i])
 		if err != nil || e.Release == nil || e.Release.Repo != r.Repo || e.Release.Image.Digest == r.Digest || image.IsBesideTag(e.Release.Tag) {
 			continue
 		}
-		if now, err := c.Ledger.Tagged(r.Author, r.Repo, e.Release.Tag); err == nil && now == e.Index {
-			return c.Catalog.RefOf(r.Author, r.Repo, e.Release.Tag)
+		if now, err := c.deps.Ledger.Tagged(r.Author, r.Repo, e.Release.Tag); err == nil && now == e.Index {
+			return c.deps.Catalog.RefOf(r.Author, r.Repo, e.Release.Tag)
 		}
 	}
 	return ""

@@ -40,7 +40,7 @@ func (c *Comparer) Rebuild(ctx context.Context, req RebuildRequest, report func(
 	if !slices.Contains([]string{"docker", "buildx", "buildah"}, b.builder) {
 		return Rebuild{}, fmt.Errorf("%w: the builder must be docker, buildx or buildah, not %.40q", errdefs.ErrBadRequest, req.With)
 	}
-	defer c.Blobs.Lease()()
+	defer c.deps.Blobs.Lease()()
 	img, err := c.open(ctx, b.image, req.Insecure, transfers.Reporter(report))
 	if err != nil {
 		return Rebuild{}, err

@@ -12,9 +12,9 @@ import (
 // FetchBlob fetches a layer torrent into the partial download of d, which is synced
 // meanwhile.
 func FetchBlob(ctx context.Context, x *Seeder, d digest.Digest, job swarm.Job) (swarm.Result, error) {
-	ahead := x.Blobs.Ahead(d)
+	ahead := x.deps.Blobs.Ahead(d)
 	job.Reached = ahead.Reached
-	res, err := x.Swarm.Fetch(ctx, job)
+	res, err := x.deps.Swarm.Fetch(ctx, job)
 	if lost := ahead.End(); lost != nil {
 		return swarm.Result{}, errors.Join(err, lost)
 	}

@@ -11,11 +11,11 @@ import (
 
 // WithdrawBlocked stops seeding what is blocked. The seeder does so by itself too, but after it has judged all images.
 func (seeder *Seeder) WithdrawBlocked(ctx context.Context) {
-	if seeder.Swarm == nil || seeder.Net == nil {
+	if seeder.deps.Swarm == nil || seeder.deps.Net == nil {
 		return
 	}
 	for _, hold := range seeder.Inventory.All() {
-		if seeder.Validator.HasBlockedEntry(hold.Record.Infohash) {
+		if seeder.deps.Validator.HasBlockedEntry(hold.Record.Infohash) {
 			seeder.review(ctx, hold)
 		}
 	}
@@ -23,8 +23,8 @@ func (seeder *Seeder) WithdrawBlocked(ctx context.Context) {
 
 // checkNotBlocked is the refusal of an image that is about to be released here, or nil.
 func (publisher *Publisher) checkNotBlocked(repo string, root digest.Digest) error {
-	blocks := publisher.Validator.Blocks
-	if b := cmp.Or(blocks.Of(root.String()), blocks.OfRepository(publisher.Me.ID, repo)); b != nil {
+	blocks := publisher.deps.Blocks
+	if b := cmp.Or(blocks.Of(root.String()), blocks.OfRepository(publisher.deps.Me.ID, repo)); b != nil {
 		return b.Refusal(authorlog.SelfAuthor + "/" + repo)
 	}
 	return nil

@@ -20,7 +20,9 @@ const documentPeerTimeout = 1500 * time.Millisecond
 // documentGetter are those of one image: of those that are not here, no more than so many bytes
 // are fetched. They stay in memory for as long as they are read.
 type documentGetter struct {
-	reader   *ContentsReader
+	seeder   *Seeder
+	peers    *peers.Peers
+	net      peers.Network // nil offline
 	ih       metainfo.Infohash
 	budget   int64
 	fetched  image.Documents
@@ -32,7 +34,7 @@ func (d *documentGetter) get(ctx context.Context, want image.Descriptor) ([]byte
 	if b, err := d.fetched.Get(ctx, want); err == nil {
 		return b, nil
 	}
-	if b, err := d.reader.Seeder.ReadBlob(want.Digest, image.MaxManifest); err == nil {
+	if b, err := d.seeder.ReadBlob(want.Digest, image.MaxManifest); err == nil {
 		return b, nil
 	}
 	if want.Size > d.budget {
@@ -52,12 +54,11 @@ func (d *documentGetter) get(ctx context.Context, want image.Descriptor) ([]byte
 
 // request has whoever holds the image give a document. Who gave the last one is asked first.
 func (d *documentGetter) request(ctx context.Context, want image.Descriptor) ([]byte, error) {
-	x := d.reader
-	if x.Net == nil {
+	if d.net == nil {
 		return nil, fmt.Errorf("reading %s: %w", want.Digest, image.ErrNotFound)
 	}
 	if d.lastPeer != "" {
-		if b, ok := x.requestFrom(ctx, d.lastPeer, want); ok {
+		if b, ok := d.requestFrom(ctx, d.lastPeer, want); ok {
 			return b, nil
 		}
 	}
@@ -66,8 +67,8 @@ func (d *documentGetter) request(ctx context.Context, want image.Descriptor) ([]
 	defer found()
 	var mu sync.Mutex
 	var got []byte
-	x.Peers.EachPeer(ctx, peers.InfohashKey(d.ih), func(p peer.ID) {
-		b, ok := x.requestFrom(ctx, p, want)
+	d.peers.EachPeer(ctx, peers.InfohashKey(d.ih), func(p peer.ID) {
+		b, ok := d.requestFrom(ctx, p, want)
 		if !ok {
 			return
 		}
@@ -83,15 +84,15 @@ func (d *documentGetter) request(ctx context.Context, want image.Descriptor) ([]
 }
 
 // requestFrom asks one peer. ok is false where it does not have the document, or gave another one.
-func (reader *ContentsReader) requestFrom(ctx context.Context, p peer.ID, want image.Descriptor) (b []byte, ok bool) {
+func (d *documentGetter) requestFrom(ctx context.Context, p peer.ID, want image.Descriptor) (b []byte, ok bool) {
 	ctx, cancel := context.WithTimeout(ctx, documentPeerTimeout)
 	defer cancel()
-	b, err := reader.Net.Request(ctx, p, peers.OpBlob, peers.Encode(peers.BlobRequest{Digest: want.Digest}))
+	b, err := d.net.Request(ctx, p, peers.OpBlob, peers.Encode(peers.BlobRequest{Digest: want.Digest}))
 	if err != nil {
 		return nil, false
 	}
 	if int64(len(b)) != want.Size || want.Digest.Algorithm().FromBytes(b) != want.Digest {
-		reader.Peers.Penalize(p, reputation.BrokenPromise)
+		d.peers.Penalize(p, reputation.BrokenPromise)
 		return nil, false
 	}
 	return b, true

@@ -11,11 +11,12 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/typed"
 )
@@ -30,15 +31,27 @@ const (
 	discoverTimeout = 10 * time.Second
 )
 
+// ContentsReaderDeps are the dependencies of [ContentsReader].
+type ContentsReaderDeps struct {
+	Blobs   *blobs.Store
+	Ledger  *ledger.Ledger
+	Net     peers.Network // nil offline
+	Peers   *peers.Peers
+	Catalog *authorlog.Catalog
+	Syncer  *authorlog.Syncer
+	Seeder  *Seeder
+	Fetcher *Fetcher
+}
+
 // ContentsReader reads what images are made of.
 type ContentsReader struct {
-	*Room
-	log *slog.Logger
+	deps ContentsReaderDeps
+	log  *slog.Logger
 }
 
 // NewContentsReader makes a Reader.
-func NewContentsReader(r *Room, log *slog.Logger) *ContentsReader {
-	return &ContentsReader{r, log}
+func NewContentsReader(deps ContentsReaderDeps, log *slog.Logger) *ContentsReader {
+	return &ContentsReader{deps, log}
 }
 
 // ContentsRequest names an image, and the platform where it has several: "" is this machine's, or
@@ -80,7 +93,10 @@ func (reader *ContentsReader) Read(ctx context.Context, req ContentsRequest) (Co
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, contentsTimeout, fmt.Errorf("%w: nobody sent the description of the image", errdefs.ErrTimeout))
 	defer cancel()
-	docs := &documentGetter{reader: reader, ih: ih, budget: MaxContentsBytes}
+	docs := &documentGetter{
+		seeder: reader.deps.Seeder, peers: reader.deps.Peers, net: reader.deps.Net,
+		ih: ih, budget: MaxContentsBytes,
+	}
 	out := Contents{}
 	if image.IsIndex(root.MediaType) {
 		if out.Platforms, err = docs.platforms(ctx, root); err != nil {
@@ -122,7 +138,7 @@ func (reader *ContentsReader) describe(ctx context.Context, out *Contents, m ima
 	}
 	out.Digest, out.Layers = m.Digest.String(), make([]Layer, len(doc.Layers))
 	for i, l := range doc.Layers {
-		_, err := reader.Blobs.Stat(l.Digest)
+		_, err := reader.deps.Blobs.Stat(l.Digest)
 		out.Layers[i] = Layer{Digest: l.Digest.String(), Size: l.Size, Local: err == nil}
 		out.Size += l.Size
 	}
@@ -143,11 +159,11 @@ func (reader *ContentsReader) describe(ctx context.Context, out *Contents, m ima
 // find gives the first document of an image, and its infohash, as the logs here have them: that
 // of a release, or, by its link, of what somebody shares.
 func (reader *ContentsReader) find(ctx context.Context, target string) (root image.Descriptor, ih metainfo.Infohash, err error) {
-	t, err := reader.Catalog.MovedTarget(target)
+	t, err := reader.deps.Catalog.MovedTarget(target)
 	if err != nil {
 		return root, ih, err
 	}
-	records, err := reader.Catalog.LocalRecords(ctx, t)
+	records, err := reader.deps.Catalog.LocalRecords(ctx, t)
 	if err != nil {
 		return root, ih, err
 	}
@@ -159,7 +175,7 @@ func (reader *ContentsReader) find(ctx context.Context, target string) (root ima
 		return root, ih, err
 	}
 	if t.Magnet != nil {
-		sharers, _, err := reader.Catalog.Shares.Of(t.Infohash())
+		sharers, _, err := reader.deps.Catalog.Shares.Of(t.Infohash())
 		if err != nil {
 			return root, ih, err
 		}
@@ -168,12 +184,12 @@ func (reader *ContentsReader) find(ctx context.Context, target string) (root ima
 			return image.Descriptor{MediaType: d.MediaType, Digest: d.Digest, Size: d.Size}, t.Magnet.Infohash, nil
 		}
 	}
-	return root, ih, reader.Catalog.NotFoundError(t)
+	return root, ih, reader.deps.Catalog.NotFoundError(t)
 }
 
 // releaseRoot names the document of a release, whose log alone tells its size.
 func (reader *ContentsReader) releaseRoot(ctx context.Context, rec index.Record) (image.Descriptor, error) {
-	p, err := reader.Ledger.Prove(ctx, rec.Author, rec.Index)
+	p, err := reader.deps.Ledger.Prove(ctx, rec.Author, rec.Index)
 	if err != nil {
 		return image.Descriptor{}, err
 	}
@@ -191,25 +207,25 @@ func (reader *ContentsReader) releaseRoot(ctx context.Context, rec index.Record)
 // Discover asks others for an image that this node has not heard of, as when somebody pastes a
 // link. It is known here afterwards.
 func (reader *ContentsReader) Discover(ctx context.Context, target string) error {
-	if reader.Net == nil {
+	if reader.deps.Net == nil {
 		return errdefs.ErrOffline
 	}
-	t, err := reader.Catalog.MovedTarget(target)
+	t, err := reader.deps.Catalog.MovedTarget(target)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, discoverTimeout, errdefs.ErrTimeout)
 	defer cancel()
-	c, err := reader.Fetcher.Find(ctx, t)
+	c, err := reader.deps.Fetcher.Find(ctx, t)
 	if err != nil {
 		return t.WrapNotFound(err)
 	}
 	for {
-		for _, p := range reader.Net.Connected() {
+		for _, p := range reader.deps.Net.Connected() {
 			if _, _, err := reader.find(ctx, target); !errdefs.IsNotFound(err) {
 				return err
 			}
-			if err := reader.Fetcher.Syncer.CatchUp(ctx, c.Author, p); err != nil {
+			if err := reader.deps.Syncer.CatchUp(ctx, c.Author, p); err != nil {
 				reader.log.Debug("the log of an image is not brought", "peer", p, "err", err)
 			}
 		}

@@ -13,7 +13,6 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -99,9 +98,9 @@ func (d *delivery) addPull(o *transfers.TrackedPull) {
 	}
 	joins := len(d.pulls) > 0
 	if d.pulls = append(d.pulls, o); !joins {
-		d.stopTimer = d.fetcher.Transfers.PullList.StartPhase(o, transfers.PhasePeers)
+		d.stopTimer = d.fetcher.deps.Transfers.PullList.StartPhase(o, transfers.PhasePeers)
 	}
-	d.fetcher.Transfers.PullList.Update(o, func(o *transfers.TrackedPull) {
+	d.fetcher.deps.Transfers.PullList.Update(o, func(o *transfers.TrackedPull) {
 		o.Active++
 		if joins {
 			o.AddReason("it joined another transfer, which counts the bytes")
@@ -123,9 +122,9 @@ func (d *delivery) finishPulls(err error) {
 	}
 	for i, o := range d.pulls {
 		if i == 0 {
-			d.fetcher.Transfers.PullList.AddBytes(o, transfers.Sources{Peers: fromPeers})
+			d.fetcher.deps.Transfers.PullList.AddBytes(o, transfers.Sources{Peers: fromPeers})
 		}
-		d.fetcher.Transfers.PullList.Update(o, func(o *transfers.TrackedPull) {
+		d.fetcher.deps.Transfers.PullList.Update(o, func(o *transfers.TrackedPull) {
 			o.Active = max(o.Active-1, 0)
 			if i == 0 {
 				o.FromDisk += fromDisk
@@ -146,13 +145,13 @@ func (d *delivery) run(ctx context.Context) (err error) {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	stall, ctx := transfers.NewStall(ctx, d.fetcher.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
+	stall, ctx := transfers.NewStall(ctx, d.fetcher.deps.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
 	defer stall.Cancel(nil)
 	t, c := d.preview.release()
-	done := d.fetcher.Transfers.Fetches.Begin(t.Text, d.size)
+	done := d.fetcher.deps.Transfers.Fetches.Begin(t.Text, d.size)
 	defer done.End()
 	grown := transfers.OnAdvance(stall.Progressed)
-	stall.PauseWhile(d.fetcher.IsPaused)
+	stall.PauseWhile(d.fetcher.deps.Pause.Active)
 	var pick picker
 	if d.manifest != "" {
 		pick = pickManifest(d.manifest)
@@ -166,10 +165,10 @@ func (d *delivery) run(ctx context.Context) (err error) {
 	}
 	claim := t.Claim(c.proved)
 	claim.Content = &ledger.Content{Digest: got.local.Map.Image.Digest, Infohash: got.infohash.String()}
-	if v := d.fetcher.Witnesses.Verdict(ctx, &claim); !v.Accepted {
+	if v := d.fetcher.deps.Witnesses.Verdict(ctx, &claim); !v.Accepted {
 		return &errdefs.RejectedError{Ref: t.Text, Verdict: v}
 	}
-	d.fetcher.Quotas.Touch(c.Author, true)
+	d.fetcher.deps.Quotas.Touch(c.Author, true)
 	return nil
 }
 
@@ -219,7 +218,7 @@ func (d *download) fetchDocuments(ctx context.Context, c *Candidate, m image.Tor
 		if err := d.fetchBlob(ctx, b); err != nil {
 			return nil, &fetchError{want.Digest, err}
 		}
-		return d.fetcher.Seeder.ReadDocument(ctx, want)
+		return d.fetcher.deps.Seeder.ReadDocument(ctx, want)
 	}
 	img, err := image.Walk(ctx, RootOf(m), get)
 	var fetching *fetchError

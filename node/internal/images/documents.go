@@ -4,7 +4,12 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/store"
 )
 
 const (
@@ -16,17 +21,30 @@ const (
 	maxDocumentFetches = 64
 )
 
+// DocumentsDeps are the dependencies of [Documents].
+type DocumentsDeps struct {
+	Me        *identity.Author
+	Store     *store.Store
+	Blobs     *blobs.Store
+	Net       peers.Network // nil offline
+	Pause     peers.Pause
+	Peers     *peers.Peers
+	Validator *authorlog.Validator
+	Catalog   *authorlog.Catalog
+	Signer    *authorlog.Signer
+	Seeder    *Seeder
+}
+
 // Documents signs, keeps, finds and gives the documents that authors sign about their images.
 type Documents struct {
-	*Room
-
+	deps       DocumentsDeps
 	log        *slog.Logger
 	fetchTasks *transfers.Tasks[*documentResult]
 }
 
 // NewDocuments makes the room.
-func NewDocuments(r *Room, log *slog.Logger) *Documents {
-	return &Documents{Room: r, log: log, fetchTasks: transfers.NewTasks[*documentResult](maxDocumentFetches, documentFetchTimeout)}
+func NewDocuments(deps DocumentsDeps, log *slog.Logger) *Documents {
+	return &Documents{deps: deps, log: log, fetchTasks: transfers.NewTasks[*documentResult](maxDocumentFetches, documentFetchTimeout)}
 }
 
 // Stop ends what is asked for.

@@ -36,7 +36,7 @@ func (r *Documents) Readme(ctx context.Context, rec index.Record) (Readme, error
 	if err != nil {
 		return Readme{}, fmt.Errorf("looking up the README: %w", err)
 	}
-	name := r.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag)
+	name := r.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag)
 	if s == nil {
 		return Readme{}, fmt.Errorf("%w: %s has no README", errdefs.ErrNotFound, name)
 	}
@@ -96,10 +96,10 @@ var errNoHolder = fmt.Errorf("%w: no node that can be reached has it now", errde
 
 // startFetch has peers asked in the background, and joins whoever waits for it already.
 func (r *Documents) startFetch(s SignedDocument, infohash string) (t *transfers.Task[*documentResult], leave func(), err error) {
-	if r.Net == nil {
+	if r.deps.Net == nil {
 		return nil, nil, errdefs.ErrOffline
 	}
-	if r.IsPaused() {
+	if r.deps.Pause.Active() {
 		return nil, nil, errdefs.ErrPaused
 	}
 	ih, err := metainfo.ParseInfohash(infohash)
@@ -111,7 +111,7 @@ func (r *Documents) startFetch(s SignedDocument, infohash string) (t *transfers.
 		ctx, cancel := context.WithTimeout(ctx, documentFetchTimeout)
 		defer cancel()
 		a := t.Value
-		r.Peers.EachPeer(ctx, peers.InfohashKey(ih), func(p peer.ID) {
+		r.deps.Peers.EachPeer(ctx, peers.InfohashKey(ih), func(p peer.ID) {
 			b, err := r.requestFrom(ctx, p, s)
 			a.mu.Lock()
 			defer a.mu.Unlock()
@@ -144,15 +144,15 @@ type ReadmeRequest struct {
 
 func (r *Documents) requestFrom(ctx context.Context, p peer.ID, s SignedDocument) ([]byte, error) {
 	began := time.Now()
-	b, err := r.Net.Request(ctx, p, s.Kind.op, peers.Encode(ReadmeRequest{Image: s.Image, Author: string(s.Author), Digest: s.Document.Digest}))
+	b, err := r.deps.Net.Request(ctx, p, s.Kind.op, peers.Encode(ReadmeRequest{Image: s.Image, Author: string(s.Author), Digest: s.Document.Digest}))
 	if err != nil {
 		return nil, err
 	}
 	if int64(len(b)) != s.Document.Size || s.Document.Digest.Algorithm().FromBytes(b) != s.Document.Digest {
-		r.Peers.Penalize(p, reputation.BadPiece)
+		r.deps.Peers.Penalize(p, reputation.BadPiece)
 		return nil, fmt.Errorf("%w: the bytes are not %s", errdefs.ErrMalformed, s.Document.Digest)
 	}
-	r.Peers.Reward(p, s.Document.Size, time.Since(began))
+	r.deps.Peers.Reward(p, s.Document.Size, time.Since(began))
 	return b, nil
 }
 
@@ -172,7 +172,7 @@ func (r *Documents) HandleDocument(_ context.Context, _ peer.ID, req []byte) ([]
 			b, err = r.load(kind, author, q.Image, q.Digest)
 		}
 	}
-	if err != nil || b == nil || r.Validator.IsFrozen(author) || r.Validator.CheckNotRevoked(author, q.Image) != nil || r.Validator.IsReleaseBlocked(author, q.Image) {
+	if err != nil || b == nil || r.deps.Validator.IsFrozen(author) || r.deps.Validator.CheckNotRevoked(author, q.Image) != nil || r.deps.Validator.IsReleaseBlocked(author, q.Image) {
 		return nil, errors.Join(errdefs.ErrNotFound, err)
 	}
 	return b, nil

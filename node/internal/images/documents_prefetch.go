@@ -49,10 +49,10 @@ func (r *Documents) prefetch(s SignedDocument, infohash string) (wait func()) {
 func (r *Documents) OnEntries(entries []*ledger.Entry) {
 	for _, e := range entries {
 		s := signedDocumentOf(e)
-		if s == nil || e.Author == r.Me.ID || r.Net == nil {
+		if s == nil || e.Author == r.deps.Me.ID || r.deps.Net == nil {
 			continue
 		}
-		releases, err := r.Store.ReleasesOfDigest(s.Image)
+		releases, err := r.deps.Store.ReleasesOfDigest(s.Image)
 		if err != nil {
 			r.log.Warn("cannot check whether a document belongs to an image here", "image", s.Image, "err", err)
 			continue
@@ -71,8 +71,8 @@ func (r *Documents) OnEntries(entries []*ledger.Entry) {
 
 // localImage finds an image that is held here.
 func (r *Documents) localImage(image digest.Digest) (infohash string, held bool) {
-	for _, ih := range r.Seeder.Inventory.WithBlob(image) {
-		if hold, ok := r.Seeder.Inventory.Get(ih); ok && hold.Map.Image.Digest == image {
+	for _, ih := range r.deps.Seeder.Inventory.WithBlob(image) {
+		if hold, ok := r.deps.Seeder.Inventory.Get(ih); ok && hold.Map.Image.Digest == image {
 			return ih.String(), true
 		}
 	}

@@ -29,7 +29,7 @@ const maxStatementLookback = 256
 // Of is the document of a kind about an image that an author released, or nil.
 func (r *Documents) Of(kind *DocumentKind, author ledger.AuthorID, image digest.Digest) (*SignedDocument, error) {
 	var places []store.EntryAt // the newest last
-	err := r.Store.EachAbout(string(image), author, func(at store.EntryAt) bool {
+	err := r.deps.Store.EachAbout(string(image), author, func(at store.EntryAt) bool {
 		if places = append(places, at); len(places) >= 2*maxStatementLookback {
 			places = append(places[:0], places[maxStatementLookback:]...)
 		}
@@ -39,7 +39,7 @@ func (r *Documents) Of(kind *DocumentKind, author ledger.AuthorID, image digest.
 		return nil, err
 	}
 	for i := len(places) - 1; i >= 0; i-- {
-		e, why, err := r.Catalog.EntryAt(places[i])
+		e, why, err := r.deps.Catalog.EntryAt(places[i])
 		if err != nil {
 			return nil, err
 		}
@@ -67,11 +67,11 @@ func ValidateReadme(text string) error {
 // The image is named for people.
 func (r *Documents) Sign(ctx context.Context, kind *DocumentKind, image digest.Digest, name string, document []byte) (ledger.Descriptor, error) {
 	st := kind.statement(image, name, document)
-	if err := r.save(ctx, SignedDocument{Kind: kind, Author: r.Me.ID, Image: image, Document: *st.Content}, document); err != nil {
+	if err := r.save(ctx, SignedDocument{Kind: kind, Author: r.deps.Me.ID, Image: image, Document: *st.Content}, document); err != nil {
 		return *st.Content, fmt.Errorf("storing it: %w", err)
 	}
-	_, err := r.Signer.AppendStatement(ctx, st, authorlog.Way{}, func() (uint64, bool, error) {
-		last, err := r.Of(kind, r.Me.ID, image)
+	_, err := r.deps.Signer.AppendStatement(ctx, st, authorlog.Way{}, func() (uint64, bool, error) {
+		last, err := r.Of(kind, r.deps.Me.ID, image)
 		if err != nil || last == nil {
 			return 0, false, err
 		}

@@ -29,12 +29,12 @@ func (k *DocumentKind) backupKey(image digest.Digest) string {
 
 // save stores a document, and notes what it is.
 func (r *Documents) save(ctx context.Context, s SignedDocument, document []byte) error {
-	defer r.Blobs.Lease()()
-	if _, err := r.Seeder.PutBytes(ctx, document); err != nil {
+	defer r.deps.Blobs.Lease()()
+	if _, err := r.deps.Seeder.PutBytes(ctx, document); err != nil {
 		return err
 	}
-	return errdefs.SpaceError(r.Store.Storage().Update(func(tx kv.Txn) error {
-		if s.Author == r.Me.ID {
+	return errdefs.SpaceError(r.deps.Store.Storage().Update(func(tx kv.Txn) error {
+		if s.Author == r.deps.Me.ID {
 			if err := tx.Set(s.Kind.backupKey(s.Image), document); err != nil {
 				return err
 			}
@@ -45,10 +45,10 @@ func (r *Documents) save(ctx context.Context, s SignedDocument, document []byte)
 
 // restore brings a document back from its copy; nil: there is none.
 func (r *Documents) restore(kind *DocumentKind, author ledger.AuthorID, image, document digest.Digest) (text []byte, err error) {
-	if author != r.Me.ID {
+	if author != r.deps.Me.ID {
 		return nil, nil
 	}
-	err = r.Store.Storage().View(func(tx kv.Txn) (err error) {
+	err = r.deps.Store.Storage().View(func(tx kv.Txn) (err error) {
 		text, err = tx.Get(kind.backupKey(image))
 		return err
 	})
@@ -58,7 +58,7 @@ func (r *Documents) restore(kind *DocumentKind, author ledger.AuthorID, image, d
 	if err != nil {
 		return nil, err
 	}
-	if _, err := r.Seeder.PutBytes(context.Background(), text); err != nil {
+	if _, err := r.deps.Seeder.PutBytes(context.Background(), text); err != nil {
 		r.log.Warn("cannot restore the file of a document; using the copy", "image", image, "err", err)
 	}
 	return text, nil
@@ -67,23 +67,23 @@ func (r *Documents) restore(kind *DocumentKind, author ledger.AuthorID, image, d
 // backUpOwn makes the copies that an earlier release did not make.
 func (r *Documents) backUpOwn(kind *DocumentKind, needs map[digest.Digest][]digest.Digest) error {
 	missing := map[string][]byte{}
-	err := r.Store.Storage().View(func(tx kv.Txn) error {
+	err := r.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for image := range needs {
-			document, err := tx.Get(kind.recordKey(r.Me.ID, image))
+			document, err := tx.Get(kind.recordKey(r.deps.Me.ID, image))
 			if err != nil {
 				continue // it is another author's
 			}
 			if _, err := tx.Get(kind.backupKey(image)); !errors.Is(err, kv.ErrNotFound) {
 				continue
 			}
-			if b, err := r.Seeder.ReadBlob(digest.Digest(document), kind.limit); err == nil {
+			if b, err := r.deps.Seeder.ReadBlob(digest.Digest(document), kind.limit); err == nil {
 				missing[kind.backupKey(image)] = b
 			}
 		}
 		return tx.Err()
 	})
 	for key, text := range missing { // one by one: a transaction has its limits
-		err = errors.Join(err, r.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(key, text) }))
+		err = errors.Join(err, r.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(key, text) }))
 	}
 	return err
 }
@@ -91,7 +91,7 @@ func (r *Documents) backUpOwn(kind *DocumentKind, needs map[digest.Digest][]dige
 // load is a document that was kept, or nil.
 func (r *Documents) load(kind *DocumentKind, author ledger.AuthorID, image, document digest.Digest) ([]byte, error) {
 	var noted []byte
-	err := r.Store.Storage().View(func(tx kv.Txn) (err error) {
+	err := r.deps.Store.Storage().View(func(tx kv.Txn) (err error) {
 		noted, err = tx.Get(kind.recordKey(author, image))
 		return err
 	})
@@ -101,13 +101,13 @@ func (r *Documents) load(kind *DocumentKind, author ledger.AuthorID, image, docu
 	if err != nil {
 		return nil, err
 	}
-	if _, err := r.Blobs.Use(document); err != nil {
+	if _, err := r.deps.Blobs.Use(document); err != nil {
 		if err := ignoreMissing(err); err != nil {
 			return nil, err
 		}
 		return r.restore(kind, author, image, document)
 	}
-	b, err := r.Seeder.ReadBlob(document, kind.limit)
+	b, err := r.deps.Seeder.ReadBlob(document, kind.limit)
 	return b, ignoreMissing(err)
 }
 
@@ -132,13 +132,13 @@ func (r *Documents) Referenced(isKept func(image digest.Digest) bool) (map[diges
 
 func (r *Documents) addReferenced(kind *DocumentKind, isKept func(image digest.Digest) bool, needs map[digest.Digest][]digest.Digest) error {
 	var stale []string
-	err := r.Store.Storage().View(func(tx kv.Txn) error {
+	err := r.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for key, document := range tx.Each(kind.name+"/", "") {
 			image, _, _ := strings.Cut(key, "/")
 			d := digest.Digest(bytes.Clone(document))
 			if isKept(digest.Digest(image)) {
 				needs[digest.Digest(image)] = append(needs[digest.Digest(image)], d)
-			} else if _, err := r.Blobs.Stat(d); errdefs.IsNotFound(err) {
+			} else if _, err := r.deps.Blobs.Stat(d); errdefs.IsNotFound(err) {
 				stale = append(stale, kind.name+"/"+key, kind.backupKey(digest.Digest(image)))
 			}
 		}
@@ -152,7 +152,7 @@ func (r *Documents) addReferenced(kind *DocumentKind, isKept func(image digest.D
 	if err != nil || len(stale) == 0 {
 		return err
 	}
-	return kv.MakeRoom(r.Store.Storage(), func(tx kv.Txn) error {
+	return kv.MakeRoom(r.deps.Store.Storage(), func(tx kv.Txn) error {
 		for _, key := range stale {
 			if err := tx.Delete(key); err != nil {
 				return err

@@ -18,19 +18,45 @@ import (
 
 var anImage = digest.FromString("an image")
 
-// room is one of an offline node, whose author says things without others being asked.
-func room(t testing.TB) *Documents {
+type testDocuments struct {
+	*Documents
+	ledger *ledger.Ledger
+}
+
+func newTestSeeder(t testing.TB, l *authorlogtest.Logs) *Seeder {
 	t.Helper()
-	r, err := Open(authorlogtest.Open(t, nodetest.Domains(t)), Config{}, nodetest.DiscardLogger)
+	s, err := NewSeeder(SeederConfig{}, SeederDeps{
+		Me:        l.Me,
+		Store:     l.Store,
+		Blobs:     l.Blobs,
+		Ledger:    l.Ledger,
+		Validator: l.Validator,
+		Catalog:   l.Catalog,
+	}, nodetest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return r.Documents
+	return s
 }
 
-func (r *Documents) say(t testing.TB, st ledger.Statement) {
+func newTestDocuments(t testing.TB) testDocuments {
 	t.Helper()
-	p, err := r.Ledger.Append(t.Context(), r.Me.ID, []ledger.Key{r.Me.Key}, st)
+	l := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{})
+	return testDocuments{NewDocuments(DocumentsDeps{
+		Me:        l.Me,
+		Store:     l.Store,
+		Blobs:     l.Blobs,
+		Peers:     l.Peers,
+		Validator: l.Validator,
+		Catalog:   l.Catalog,
+		Signer:    l.Signer,
+		Seeder:    newTestSeeder(t, l),
+	}, nodetest.DiscardLogger), l.Ledger}
+}
+
+func (r testDocuments) say(t testing.TB, st ledger.Statement) {
+	t.Helper()
+	p, err := r.ledger.Append(t.Context(), r.deps.Me.ID, []ledger.Key{r.deps.Me.Key}, st)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -38,7 +64,7 @@ func (r *Documents) say(t testing.TB, st ledger.Statement) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := r.Store.NoteAbout(e); err != nil {
+	if err := r.deps.Store.NoteAbout(e); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -46,10 +72,10 @@ func (r *Documents) say(t testing.TB, st ledger.Statement) {
 // The last README that stands counts, however much else is said of the image.
 func TestOf(t *testing.T) {
 	t.Parallel()
-	x := room(t)
+	x := newTestDocuments(t)
 	is := func(want string) {
 		t.Helper()
-		s, err := x.Of(ReadmeKind, x.Me.ID, anImage)
+		s, err := x.Of(ReadmeKind, x.deps.Me.ID, anImage)
 		if err != nil || (s == nil) != (want == "") || s != nil && s.Document.Digest != digest.FromString(want) {
 			t.Fatalf("the README is %+v (%v), want %q", s, err, want)
 		}
@@ -86,8 +112,8 @@ func TestCheck(t *testing.T) {
 // A README is needed as long as its image is, and forgotten when it is gone.
 func TestNeeds(t *testing.T) {
 	t.Parallel()
-	x := room(t)
-	said := SignedDocument{Kind: ReadmeKind, Author: x.Me.ID, Image: anImage, Document: *ledger.NewReadme(anImage, "app:1", []byte("text")).Content}
+	x := newTestDocuments(t)
+	said := SignedDocument{Kind: ReadmeKind, Author: x.deps.Me.ID, Image: anImage, Document: *ledger.NewReadme(anImage, "app:1", []byte("text")).Content}
 	if err := x.save(t.Context(), said, []byte("text")); err != nil {
 		t.Fatal(err)
 	}
@@ -107,7 +133,7 @@ func TestNeeds(t *testing.T) {
 	if b, err := x.load(ReadmeKind, said.Author, anImage, said.Document.Digest); string(b) != "text" || err != nil {
 		t.Errorf("it is forgotten before it is gone: %q (%v)", b, err)
 	}
-	if err := x.Blobs.Delete(said.Document.Digest); err != nil {
+	if err := x.deps.Blobs.Delete(said.Document.Digest); err != nil {
 		t.Fatal(err)
 	}
 	if needs(false); needs(true) != nil {
@@ -117,18 +143,18 @@ func TestNeeds(t *testing.T) {
 
 // Peers get READMEs, and nothing else that is here.
 func FuzzAnswer(f *testing.F) {
-	x := room(f)
+	x := newTestDocuments(f)
 	document := *ledger.NewReadme(anImage, "app:1", []byte("text")).Content
-	if err := x.save(f.Context(), SignedDocument{Kind: ReadmeKind, Author: x.Me.ID, Image: anImage, Document: document}, []byte("text")); err != nil {
+	if err := x.save(f.Context(), SignedDocument{Kind: ReadmeKind, Author: x.deps.Me.ID, Image: anImage, Document: document}, []byte("text")); err != nil {
 		f.Fatal(err)
 	}
-	private, err := x.Seeder.PutBytes(f.Context(), []byte("private"))
+	private, err := x.deps.Seeder.PutBytes(f.Context(), []byte("private"))
 	if err != nil {
 		f.Fatal(err)
 	}
-	good := ReadmeRequest{Image: anImage, Author: string(x.Me.ID), Digest: document.Digest}
+	good := ReadmeRequest{Image: anImage, Author: string(x.deps.Me.ID), Digest: document.Digest}
 	f.Add(peers.Encode(good))
-	f.Add(peers.Encode(ReadmeRequest{Image: anImage, Author: string(x.Me.ID), Digest: private}))
+	f.Add(peers.Encode(ReadmeRequest{Image: anImage, Author: string(x.deps.Me.ID), Digest: private}))
 	f.Add([]byte(`{"image":"sha256:../../x","author":"","digest":""}`))
 	f.Fuzz(func(t *testing.T, req []byte) {
 		b, err := x.HandleDocument(t.Context(), "", req)
@@ -145,10 +171,10 @@ func FuzzAnswer(f *testing.F) {
 // back, also where an earlier release kept it.
 func TestOwnReadmeComesBack(t *testing.T) {
 	t.Parallel()
-	x := room(t)
+	x := newTestDocuments(t)
 	const text = "# App\n"
 	st := ledger.NewReadme(anImage, "app:1", []byte(text))
-	s := SignedDocument{Kind: ReadmeKind, Author: x.Me.ID, Image: anImage, Document: *st.Content}
+	s := SignedDocument{Kind: ReadmeKind, Author: x.deps.Me.ID, Image: anImage, Document: *st.Content}
 	if err := x.save(t.Context(), s, []byte(text)); err != nil {
 		t.Fatal(err)
 	}
@@ -160,13 +186,13 @@ func TestOwnReadmeComesBack(t *testing.T) {
 	}
 	remove := func() {
 		t.Helper()
-		if err := os.Remove(x.Blobs.Path(s.Document.Digest)); err != nil {
+		if err := os.Remove(x.deps.Blobs.Path(s.Document.Digest)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	remove()
 	read("without its file")
-	if err := x.Store.Storage().Update(func(tx kv.Txn) error { return tx.Delete(ReadmeKind.backupKey(anImage)) }); err != nil {
+	if err := x.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Delete(ReadmeKind.backupKey(anImage)) }); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := x.Referenced(func(digest.Digest) bool { return true }); err != nil {

@@ -15,10 +15,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/node/image"
-
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm"
@@ -70,8 +68,8 @@ func (d *download) close() {
 // findHolders finds holders until the download ends, ever more seldom.
 func (d *download) findHolders(ctx context.Context) {
 	for pause := peers.LookupInterval; ctx.Err() == nil; pause = min(2*pause, 15*time.Second) {
-		for info := range d.fetcher.Net.FindProviders(ctx, peers.InfohashKey(d.ih), peers.MaxProviders) {
-			if info.ID != d.fetcher.Net.ID() {
+		for info := range d.fetcher.deps.Net.FindProviders(ctx, peers.InfohashKey(d.ih), peers.MaxProviders) {
+			if info.ID != d.fetcher.deps.Net.ID() {
 				d.holders.Add(info.ID)
 			}
 		}
@@ -92,7 +90,7 @@ func (d *download) fetchTorrentMap(ctx context.Context, c *Candidate) (image.Tor
 	if err := d.fetchDirect(ctx, want.Digest, want.Size); err != nil {
 		return image.TorrentMap{}, "", err
 	}
-	m, err := d.fetcher.Seeder.ReadMap(want.Digest)
+	m, err := d.fetcher.deps.Seeder.ReadMap(want.Digest)
 	if err == nil && (m.Infohash != c.Release.Infohash || m.Image.Digest != c.Release.Image.Digest || m.Size != c.Release.Size) {
 		err = errors.New("it belongs to another image than the release")
 	}
@@ -117,24 +115,24 @@ func (d *download) fetchMetadata(ctx context.Context, c *Candidate) (image.Torre
 // ensureLog makes sure that the author's log is here up to the release, so that this
 // node can vouch for it to others and notices when the log changes.
 func (d *download) ensureLog(ctx context.Context, c *Candidate) error {
-	defer d.fetcher.Quotas.State.MarkAwaited(c.Author)()
+	defer d.fetcher.deps.Quotas.State.MarkAwaited(c.Author)()
 	for {
-		head, err := d.fetcher.Ledger.Head(c.Author)
+		head, err := d.fetcher.deps.Ledger.Head(c.Author)
 		if err != nil && !errdefs.IsNotFound(err) {
 			return err
 		}
 		if head.Size >= c.size {
 			return nil
 		}
-		for _, p := range d.rankedPeers(d.fetcher.Net.Connected(), nil) {
-			if err = d.fetcher.Syncer.CatchUp(ctx, c.Author, p); err == nil {
+		for _, p := range d.rankedPeers(d.fetcher.deps.Net.Connected(), nil) {
+			if err = d.fetcher.deps.Syncer.CatchUp(ctx, c.Author, p); err == nil {
 				break
 			}
 			if errors.Is(err, errdefs.ErrOverQuota) {
 				return err // which does not change by asking others
 			}
 		}
-		if head, herr := d.fetcher.Ledger.Head(c.Author); herr == nil && head.Size >= c.size {
+		if head, herr := d.fetcher.deps.Ledger.Head(c.Author); herr == nil && head.Size >= c.size {
 			return nil
 		}
 		select {
@@ -196,23 +194,23 @@ func (d *download) fetchNamedBlob(ctx context.Context, b image.TorrentBlob) erro
 // fetchBlob gets one blob, unless it is here: directly where it is small, else
 // through its layer torrent.
 func (d *download) fetchBlob(ctx context.Context, b image.TorrentBlob) error {
-	other := d.fetcher.Transfers.PartialBlobs.Acquire(b.Digest, b.Size)
+	other := d.fetcher.deps.Transfers.PartialBlobs.Acquire(b.Digest, b.Size)
 	unlock, err := d.lockBlob(ctx, b, other)
-	d.fetcher.Transfers.PartialBlobs.Release(other)
+	d.fetcher.deps.Transfers.PartialBlobs.Release(other)
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	arr := d.fetcher.Transfers.PartialBlobs.Acquire(b.Digest, b.Size)
-	defer d.fetcher.Transfers.PartialBlobs.Release(arr)
-	if size, err := d.fetcher.Blobs.Use(b.Digest); err == nil && size == b.Size {
+	arr := d.fetcher.deps.Transfers.PartialBlobs.Acquire(b.Digest, b.Size)
+	defer d.fetcher.deps.Transfers.PartialBlobs.Release(arr)
+	if size, err := d.fetcher.deps.Blobs.Use(b.Digest); err == nil && size == b.Size {
 		d.countLocal(b)
 		arr.MarkComplete()
 		return nil
 	}
 	switch {
 	case b.Size == 0:
-		err = d.fetcher.Blobs.Put(ctx, b.Digest, 0, bytes.NewReader(nil))
+		err = d.fetcher.deps.Blobs.Put(ctx, b.Digest, 0, bytes.NewReader(nil))
 	case b.Size <= peers.MaxDirectLayer:
 		err = d.fetchDirect(ctx, b.Digest, b.Size)
 	default:
@@ -243,14 +241,14 @@ func (d *download) fetchDirect(ctx context.Context, want digest.Digest, size int
 	var last error
 	feed, cancel := d.holders.Subscribe()
 	defer cancel()
-	connected := d.fetcher.Net.Connected()
+	connected := d.fetcher.deps.Net.Connected()
 	failed := map[peer.ID]int{}
 	came := d.external.done
 	for {
 		if d.hasBlob(want, size) {
 			return nil
 		}
-		for d.fetcher.IsPaused() {
+		for d.fetcher.deps.Pause.Active() {
 			if !peers.Sleep(ctx, peers.LookupInterval) {
 				return context.Cause(ctx)
 			}
@@ -266,7 +264,7 @@ func (d *download) fetchDirect(ctx context.Context, want digest.Digest, size int
 				came = nil
 				continue
 			case <-time.After(peers.LookupInterval):
-				connected = d.fetcher.Net.Connected()
+				connected = d.fetcher.deps.Net.Connected()
 				clear(failed)
 				continue
 			case <-ctx.Done():
@@ -284,7 +282,7 @@ func (d *download) fetchDirect(ctx context.Context, want digest.Digest, size int
 }
 
 func (d *download) hasBlob(want digest.Digest, size int64) bool {
-	got, err := d.fetcher.Blobs.Use(want)
+	got, err := d.fetcher.deps.Blobs.Use(want)
 	return err == nil && got == size
 }
 
@@ -292,28 +290,28 @@ func (d *download) fetchDirectFrom(ctx context.Context, p peer.ID, want digest.D
 	ask, cancel := context.WithTimeout(ctx, peers.QueryTimeout)
 	defer cancel()
 	began := time.Now()
-	b, err := d.fetcher.Net.Request(ask, p, peers.OpBlob, peers.Encode(peers.BlobRequest{Digest: want}))
+	b, err := d.fetcher.deps.Net.Request(ask, p, peers.OpBlob, peers.Encode(peers.BlobRequest{Digest: want}))
 	if err != nil {
 		return err
 	}
 	if int64(len(b)) != size || want.Algorithm().FromBytes(b) != want {
-		d.fetcher.Peers.Penalize(p, reputation.BadPiece)
+		d.fetcher.deps.Peers.Penalize(p, reputation.BadPiece)
 		return fmt.Errorf("%w: the bytes are not %s", errdefs.ErrMalformed, want)
 	}
-	d.fetcher.Peers.Reward(p, size, time.Since(began))
+	d.fetcher.deps.Peers.Reward(p, size, time.Since(began))
 	d.countPeerBytes(p, size)
 	d.holders.Add(p)
 	d.report(transfers.Progress{Step: "fetch", Item: want.String(), Done: size, Total: size, Peers: 1})
-	return errdefs.SpaceError(d.fetcher.Blobs.Put(ctx, want, size, bytes.NewReader(b)))
+	return errdefs.SpaceError(d.fetcher.deps.Blobs.Put(ctx, want, size, bytes.NewReader(b)))
 }
 
 // rankedPeers are the known holders, then other connected peers, best reputation
 // first, without those that failed.
 func (d *download) rankedPeers(connected []peer.ID, failed map[peer.ID]int) []peer.ID {
 	var out []peer.ID
-	seen := map[peer.ID]bool{d.fetcher.Net.ID(): true}
+	seen := map[peer.ID]bool{d.fetcher.deps.Net.ID(): true}
 	for _, group := range [][]peer.ID{d.holders.List(), connected} {
-		for _, s := range d.fetcher.Reputation.Rank(reputation.Peer, peers.PeerStrings(group)) {
+		for _, s := range d.fetcher.deps.Reputation.Rank(reputation.Peer, peers.PeerStrings(group)) {
 			p, err := peer.Decode(s)
 			if err == nil && !seen[p] && failed[p] == 0 {
 				seen[p] = true
@@ -345,8 +343,8 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, arr *t
 		defer looking.Wait()
 		defer stop()
 		looking.Go(func() {
-			for info := range d.fetcher.Net.FindProviders(look, peers.BlobKey(b.Digest), peers.MaxProviders) {
-				if info.ID != d.fetcher.Net.ID() {
+			for info := range d.fetcher.deps.Net.FindProviders(look, peers.BlobKey(b.Digest), peers.MaxProviders) {
+				if info.ID != d.fetcher.deps.Net.ID() {
 					d.holders.Add(info.ID)
 				}
 			}
@@ -361,9 +359,9 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, arr *t
 	}
 	job := swarm.Job{
 		Infohash: ih, Name: b.Digest.Encoded(), Size: b.Size,
-		Partial:   d.fetcher.Blobs.Partial(b.Digest),
+		Partial:   d.fetcher.deps.Blobs.Partial(b.Digest),
 		Missing:   missing,
-		Peers:     d.fetcher.Reputation.Rank(reputation.Peer, peers.PeerStrings(d.holders.List())),
+		Peers:     d.fetcher.deps.Reputation.Rank(reputation.Peer, peers.PeerStrings(d.holders.List())),
 		MorePeers: more,
 		Patience:  nodeIdleTimeout,
 		LeastRate: minRate,
@@ -374,7 +372,7 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, arr *t
 			d.report(now)
 		},
 	}
-	if t, err := d.fetcher.Store.Torrent(b.Infohash); err == nil {
+	if t, err := d.fetcher.deps.Store.Torrent(b.Infohash); err == nil {
 		job.Info = t.Info
 	}
 	alone, stopWaiting := d.external.cancelOnDone(ctx)
@@ -383,8 +381,8 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, arr *t
 	for isStalled(err) && peers.Sleep(alone, peers.LookupInterval) {
 		// Nobody of ours delivers: let those help whom only ordinary clients reach,
 		// whose requests are shorter and slower.
-		job.Addrs, job.Public, job.Missing = d.external.link.Peers, !d.fetcher.Catalog.IsPrivate(), nil
-		job.Peers = d.fetcher.Reputation.Rank(reputation.Peer, peers.PeerStrings(d.holders.List()))
+		job.Addrs, job.Public, job.Missing = d.external.link.Peers, !d.fetcher.deps.Catalog.IsPrivate(), nil
+		job.Peers = d.fetcher.deps.Reputation.Rank(reputation.Peer, peers.PeerStrings(d.holders.List()))
 		res, err = d.fetchPreemptible(alone, b, job, content)
 	}
 	if err != nil && d.hasBlob(b.Digest, b.Size) {
@@ -396,10 +394,10 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, arr *t
 	if err != nil {
 		return errors.Join(context.Cause(ctx), errdefs.SpaceError(err))
 	}
-	d.fetcher.Updater.RecordRate(res.FromPeers, time.Since(began))
-	d.fetcher.Updater.ReusedBytes.Add(min(found, res.Resumed))
+	d.fetcher.deps.Updater.RecordRate(res.FromPeers, time.Since(began))
+	d.fetcher.deps.Updater.ReusedBytes.Add(min(found, res.Resumed))
 	passing.Keep()
-	if err := d.fetcher.Blobs.AdoptHashed(b.Digest, b.Size, res.Digest); err != nil {
+	if err := d.fetcher.deps.Blobs.AdoptHashed(b.Digest, b.Size, res.Digest); err != nil {
 		arr.Restart()
 		return errdefs.SpaceError(err)
 	}
@@ -410,7 +408,7 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, arr *t
 	for p, n := range res.FromPeers {
 		d.countBytes(p, n)
 	}
-	return d.fetcher.Store.PutTorrent(store.Torrent{
+	return d.fetcher.deps.Store.PutTorrent(store.Torrent{
 		Infohash: b.Infohash, Kind: store.LayerTorrent, Digest: b.Digest, Size: b.Size, Info: res.Info,
 	})
 }

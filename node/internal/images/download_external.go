@@ -74,16 +74,16 @@ func (d *download) flatKey() digest.Digest {
 }
 
 // partialPath is where those bytes are while they arrive.
-func (d *download) partialPath() string { return d.fetcher.Blobs.Partial(d.flatKey()) }
+func (d *download) partialPath() string { return d.fetcher.deps.Blobs.Partial(d.flatKey()) }
 
 // fetchExternal fetches the image by its image torrent when nodes are quiet. Only that
 // the content is not what was signed ends the download.
 func (d *download) fetchExternal(ctx context.Context, c *Candidate, report func(transfers.Progress), refuse func(error)) {
-	if d.fetcher.Catalog.IsPrivate() || !d.awaitIdle(ctx) {
+	if d.fetcher.deps.Catalog.IsPrivate() || !d.awaitIdle(ctx) {
 		return
 	}
 	// The bytes are there twice while they are put into the store.
-	room, err := d.fetcher.Blobs.Reserve(ctx, []blobs.Want{{Digest: d.flatKey(), Size: 2 * c.Release.Size}})
+	room, err := d.fetcher.deps.Blobs.Reserve(ctx, []blobs.Want{{Digest: d.flatKey(), Size: 2 * c.Release.Size}})
 	if err != nil {
 		d.fetcher.log.Info("no node has the image, and there is no room to fetch it from ordinary BitTorrent clients", "infohash", d.ih, "err", err)
 		return
@@ -120,13 +120,13 @@ func (d *download) fetchExternal(ctx context.Context, c *Candidate, report func(
 func (d *download) awaitIdle(ctx context.Context) bool {
 	for peers.Sleep(ctx, peers.LookupInterval) {
 		limit := externalFallbackDelay
-		connected := d.fetcher.Net.Connected()
+		connected := d.fetcher.deps.Net.Connected()
 		for _, p := range d.holders.List() {
 			if slices.Contains(connected, p) {
 				limit = nodeIdleTimeout
 			}
 		}
-		if d.external.idle.Elapsed(d.fetcher.IsPaused()) > limit {
+		if d.external.idle.Elapsed(d.fetcher.deps.Pause.Active()) > limit {
 			return true
 		}
 	}
@@ -137,13 +137,13 @@ func (d *download) awaitIdle(ctx context.Context) bool {
 // until ctx ends.
 func (d *download) connectFetchers(ctx context.Context, met *peers.Holders) {
 	key := peers.FetchersKey(d.ih)
-	defer d.fetcher.Net.StopProvide(key)
-	if err := d.fetcher.Net.Provide(ctx, key); err != nil {
+	defer d.fetcher.deps.Net.StopProvide(key)
+	if err := d.fetcher.deps.Net.Provide(ctx, key); err != nil {
 		d.fetcher.log.Debug("not announced", "what", "fetcher", "infohash", d.ih, "err", err)
 	}
 	for again := peers.LookupInterval; ; again = min(2*again, maxFetcherLookupInterval) {
-		for info := range d.fetcher.Net.FindProviders(ctx, key, peers.MaxProviders) {
-			if info.ID != d.fetcher.Net.ID() {
+		for info := range d.fetcher.deps.Net.FindProviders(ctx, key, peers.MaxProviders) {
+			if info.ID != d.fetcher.deps.Net.ID() {
 				met.Add(info.ID)
 			}
 		}
@@ -172,10 +172,10 @@ func (d *download) fetchImageTorrent(ctx context.Context, c *Candidate, report f
 			report(transfers.Progress{Step: "fetch", Item: root.String(), Done: p.Done, Total: p.Total, Rate: p.Rate, Peers: p.Peers, Moved: p.Moved})
 		},
 	}
-	if t, err := d.fetcher.Store.Torrent(d.ih.String()); err == nil {
+	if t, err := d.fetcher.deps.Store.Torrent(d.ih.String()); err == nil {
 		job.Info = t.Info
 	}
-	res, err := d.fetcher.Seeder.Swarm.Fetch(ctx, job)
+	res, err := d.fetcher.deps.Swarm.Fetch(ctx, job)
 	for p, n := range res.FromPeers {
 		d.countBytes(p, n)
 	}
@@ -202,7 +202,7 @@ func (d *download) prefill(ctx context.Context, info []byte) error {
 }
 
 func (d *download) copyLocal(ctx context.Context, to *os.File, file layoutFile) error {
-	b, err := d.fetcher.Blobs.Open(file.digest)
+	b, err := d.fetcher.deps.Blobs.Open(file.digest)
 	if err != nil {
 		return nil // it is to be fetched
 	}
@@ -260,7 +260,7 @@ func (d *download) unpack(ctx context.Context, c *Candidate, res swarm.Result, r
 	}
 	defer f.Close()
 	for _, file := range files {
-		err := d.fetcher.Blobs.Put(ctx, file.digest, file.Size, io.NewSectionReader(f, file.Offset, file.Size))
+		err := d.fetcher.deps.Blobs.Put(ctx, file.digest, file.Size, io.NewSectionReader(f, file.Offset, file.Size))
 		if errors.Is(err, blobs.ErrDigestMismatch) {
 			return d.fetcher.rejectContent(ctx, c, "", err)
 		}
@@ -282,34 +282,34 @@ func (d *download) unpack(ctx context.Context, c *Candidate, res swarm.Result, r
 
 // deriveMap makes the torrent map of an image whose blobs are here.
 func (d *download) deriveMap(ctx context.Context, c *Candidate, info []byte) error {
-	img, err := image.Walk(ctx, c.root(), d.fetcher.Seeder.ReadDocument)
+	img, err := image.Walk(ctx, c.root(), d.fetcher.deps.Seeder.ReadDocument)
 	if err != nil {
 		return d.fetcher.rejectContent(ctx, c, "", fmt.Errorf("the image cannot be read: %w", err))
 	}
-	hasher, err := metainfo.NewImageHasher(image.LayoutName(c.root().Digest), d.fetcher.Seeder.LayoutSources(img))
+	hasher, err := metainfo.NewImageHasher(image.LayoutName(c.root().Digest), d.fetcher.deps.Seeder.LayoutSources(img))
 	if err == nil {
 		err = hasher.Believe(info)
 	}
 	if err != nil {
 		return d.fetcher.rejectContent(ctx, c, "", fmt.Errorf("its torrent is not that of the image: %w", err))
 	}
-	got, err := d.fetcher.Seeder.DeriveTorrents(ctx, img, hasher, nil)
+	got, err := d.fetcher.deps.Seeder.DeriveTorrents(ctx, img, hasher, nil)
 	if err != nil {
 		return err
 	}
 	if want := c.Release.Torrents; digest.FromBytes(got.MapBytes) != want.Digest {
 		return d.fetcher.rejectContent(ctx, c, "", errors.New("its bytes do not match the torrents of the release"))
 	}
-	if err := d.fetcher.Seeder.RecordTorrent(got); err != nil {
+	if err := d.fetcher.deps.Seeder.RecordTorrent(got); err != nil {
 		return err
 	}
-	_, err = d.fetcher.Seeder.PutBytes(ctx, got.MapBytes)
+	_, err = d.fetcher.deps.Seeder.PutBytes(ctx, got.MapBytes)
 	return err
 }
 
 // loadStoredInfo takes the info dict of the image torrent from the store, if it is there.
 func (d *download) loadStoredInfo() {
-	if t, err := d.fetcher.Store.Torrent(d.ih.String()); err == nil {
+	if t, err := d.fetcher.deps.Store.Torrent(d.ih.String()); err == nil {
 		if err := d.hashing.Torrent.Believe(t.Info); err != nil {
 			d.fetcher.log.Debug("image torrent in the store", "infohash", d.ih, "err", err)
 		}

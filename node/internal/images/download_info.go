@@ -19,7 +19,7 @@ func (d *download) fetchInfo(ctx context.Context) {
 	for {
 		for _, p := range d.rankedPeers(nil, asked) {
 			asked[p]++
-			info, err := d.fetcher.Peers.RequestInfo(ctx, p, d.ih)
+			info, err := d.fetcher.deps.Peers.RequestInfo(ctx, p, d.ih)
 			if err == nil {
 				err = d.hashing.Torrent.Believe(info)
 			}

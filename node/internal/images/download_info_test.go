@@ -10,19 +10,16 @@ import (
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/internal/authorlog"
-	"github.com/dockchains/dockchain/node/internal/domains"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/peers"
-
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/reputation"
 )
 
 // scriptedNet answers requests for info dicts, and nothing else.
 type scriptedNet struct {
-	domains.Network
+	peers.Network
 	info  map[peer.ID]func(ctx context.Context) ([]byte, error)
 	asked chan peer.ID
 }
@@ -95,8 +92,8 @@ func TestLearnInfo(t *testing.T) {
 				t.Fatal(err)
 			}
 			net := &scriptedNet{info: c.holders, asked: make(chan peer.ID, 10)}
-			on := &domains.Domains{Net: net, Reputation: reputation.New(reputation.Config{})}
-			x := &Fetcher{Room: &Room{Room: &authorlog.Room{Domains: on, Peers: peers.New(on, nodetest.DiscardLogger)}}, log: nodetest.DiscardLogger}
+			on := peers.Deps{Net: net, Reputation: reputation.New(reputation.Config{})}
+			x := &Fetcher{deps: FetcherDeps{Net: net, Reputation: on.Reputation, Peers: peers.New(on, nodetest.DiscardLogger)}, log: nodetest.DiscardLogger}
 			d := &download{fetcher: x, ih: c.ih, holders: peers.NewHolders(), hashing: &ImageHashing{Torrent: torrent}}
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
@@ -121,7 +118,7 @@ func TestLearnInfo(t *testing.T) {
 			if _, _, err := torrent.Finish(t.Context(), nil); (err == nil) != c.learned {
 				t.Errorf("finishing without the files' bytes: %v", err)
 			}
-			if blamed := x.Reputation.Score(peers.PeerSubject(liar)) < x.Reputation.Score(peers.PeerSubject(good)); blamed != c.blamed {
+			if blamed := x.deps.Reputation.Score(peers.PeerSubject(liar)) < x.deps.Reputation.Score(peers.PeerSubject(good)); blamed != c.blamed {
 				t.Errorf("the liar is blamed: %v, want %v", blamed, c.blamed)
 			}
 		})

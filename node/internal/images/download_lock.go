@@ -15,7 +15,7 @@ import (
 func (d *download) lockBlob(ctx context.Context, b image.TorrentBlob, arr *transfers.PartialBlob) (unlock func(), err error) {
 	for {
 		waiting, cancel := context.WithTimeout(ctx, time.Second)
-		unlock, err := d.fetcher.Transfers.BlobLock.Lock(waiting, b.Digest.String())
+		unlock, err := d.fetcher.deps.Transfers.BlobLock.Lock(waiting, b.Digest.String())
 		cancel()
 		if err == nil || ctx.Err() != nil {
 			return unlock, err
@@ -31,9 +31,9 @@ func (d *download) fetchPreemptible(ctx context.Context, b image.TorrentBlob, jo
 	all := swarm.Result{FromPeers: map[string]int64{}}
 	var done, came int64
 	for {
-		turn, end := d.fetcher.Transfers.ReadPriority.Acquire(ctx, b.Digest, func() { job.Progress(swarm.Progress{Done: done, Moved: time.Now()}) })
+		turn, end := d.fetcher.deps.Transfers.ReadPriority.Acquire(ctx, b.Digest, func() { job.Progress(swarm.Progress{Done: done, Moved: time.Now()}) })
 		job.Content = content()
-		res, err := FetchBlob(turn, d.fetcher.Seeder, b.Digest, job)
+		res, err := FetchBlob(turn, d.fetcher.deps.Seeder, b.Digest, job)
 		end()
 		for p, n := range res.FromPeers {
 			all.FromPeers[p] += n

@@ -3,28 +3,58 @@ package images
 import (
 	"log/slog"
 
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/reputation"
 )
+
+// FetcherDeps are the dependencies of [Fetcher].
+type FetcherDeps struct {
+	Me         *identity.Author
+	Store      *store.Store
+	Blobs      *blobs.Store
+	Ledger     *ledger.Ledger
+	Reputation *reputation.Book
+	Net        peers.Network // nil offline
+	Swarm      Swarm         // nil offline
+	Pause      peers.Pause
+	Engine     Engine              // nil without a Docker Engine
+	Exporters  map[string]Exporter // by transport name
+	Peers      *peers.Peers
+	Transfers  *transfers.Transfers
+	Validator  *authorlog.Validator
+	Blocks     *authorlog.Blocks
+	Catalog    *authorlog.Catalog
+	Quotas     *authorlog.Quotas
+	Forks      *authorlog.Forks
+	Syncer     *authorlog.Syncer
+	Witnesses  *authorlog.Witnesses
+	Seeder     *Seeder
+	Updater    *Updater
+	Documents  *Documents
+}
 
 // Fetcher fetches images.
 type Fetcher struct {
-	*Room
-
-	log *slog.Logger
-	// Exporters write images out, by transport name: "oci", "docker-archive".
-	Exporters    map[string]Exporter
-	Engine       Engine // nil: no Docker Engine here
+	deps         FetcherDeps
+	log          *slog.Logger
 	deliveries   *transfers.Tasks[*delivery]
 	previewTasks *transfers.Tasks[*previewTask]
 	previews     previews
 }
 
 // NewFetcher makes room for fetches.
-func NewFetcher(r *Room, exporters map[string]Exporter, engine Engine, log *slog.Logger) *Fetcher {
+func NewFetcher(deps FetcherDeps, log *slog.Logger) *Fetcher {
 	return &Fetcher{
-		Room: r, log: log, Exporters: exporters, Engine: engine,
-		deliveries:   transfers.NewTasks[*delivery](maxDeliveries, r.Transfers.PullConfig.Linger),
-		previewTasks: transfers.NewTasks[*previewTask](maxDeliveries, r.Transfers.PullConfig.Linger),
+		deps:         deps,
+		log:          log,
+		deliveries:   transfers.NewTasks[*delivery](maxDeliveries, deps.Transfers.PullConfig.Linger),
+		previewTasks: transfers.NewTasks[*previewTask](maxDeliveries, deps.Transfers.PullConfig.Linger),
 	}
 }
 

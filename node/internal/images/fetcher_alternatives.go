@@ -96,7 +96,7 @@ func (fetcher *Fetcher) hasAlternative(ctx context.Context, t authorlog.Target) 
 // tryCandidate obtains the content of a release, and gives up early where there is another
 // one, by somebody whom t does not pass over.
 func (fetcher *Fetcher) tryCandidate(ctx context.Context, t authorlog.Target, c *Candidate, req approvalRequest, whole *transfers.Stall, report func(transfers.Progress)) (*fetchResult, error) {
-	done := fetcher.Transfers.Fetches.Begin(t.Text, c.Release.Size)
+	done := fetcher.deps.Transfers.Fetches.Begin(t.Text, c.Release.Size)
 	defer done.End()
 	own, outer := whole, ctx
 	var moves atomic.Int64
@@ -105,10 +105,10 @@ func (fetcher *Fetcher) tryCandidate(ctx context.Context, t authorlog.Target, c 
 		defer own.Cancel(nil)
 		own.PauseWhile(func() bool {
 			before := moves.Load()
-			return fetcher.IsPaused() || !fetcher.hasAlternative(ctx, t) || moves.Load() > before
+			return fetcher.deps.Pause.Active() || !fetcher.hasAlternative(ctx, t) || moves.Load() > before
 		})
 	}
-	whole.PauseWhile(fetcher.IsPaused)
+	whole.PauseWhile(fetcher.deps.Pause.Active)
 	defer whole.PauseWhile(nil)
 	grown := transfers.OnAdvance(func() {
 		moves.Add(1)
@@ -133,7 +133,7 @@ func (fetcher *Fetcher) tryCandidate(ctx context.Context, t authorlog.Target, c 
 	if err != nil {
 		return nil, orAbsent(err)
 	}
-	report(transfers.Progress{Step: "find", Item: t.Text, Found: &transfers.Found{Ref: c.Ref(fetcher.Catalog), Digest: c.Release.Image.Digest, Size: c.Release.Size}})
+	report(transfers.Progress{Step: "find", Item: t.Text, Found: &transfers.Found{Ref: c.Ref(fetcher.deps.Catalog), Digest: c.Release.Image.Digest, Size: c.Release.Size}})
 	pick, err := pickPlatform(req.Platform)
 	if err != nil {
 		return nil, err

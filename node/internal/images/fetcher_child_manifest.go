@@ -48,7 +48,7 @@ func (fetcher *Fetcher) platformOf(ctx context.Context, t authorlog.Target, caus
 	if err != nil {
 		return t, "", false
 	}
-	d, err := pick(ctx, c.root(), fetcher.Seeder.ReadDocument)
+	d, err := pick(ctx, c.root(), fetcher.deps.Seeder.ReadDocument)
 	return in, s.platforms[i].platforms[0], err == nil && d == t.Ref.Digest
 }
 
@@ -87,7 +87,7 @@ func (fetcher *Fetcher) pullChildManifest(ctx context.Context, req transfers.Pul
 
 // releaseWithBlob finds the release of a repository whose image has a blob.
 func (fetcher *Fetcher) releaseWithBlob(ctx context.Context, t authorlog.Target) (authorlog.Target, *Candidate, error) {
-	moved, err := fetcher.Catalog.FollowMoves(t)
+	moved, err := fetcher.deps.Catalog.FollowMoves(t)
 	if err != nil {
 		return t, nil, err
 	}
@@ -100,7 +100,7 @@ func (fetcher *Fetcher) releaseWithBlob(ctx context.Context, t authorlog.Target)
 		if r == nil {
 			continue
 		}
-		in, err := fetcher.Catalog.ParseTarget(string(author) + "/" + r.Repo + "@" + r.Image.Digest.String())
+		in, err := fetcher.deps.Catalog.ParseTarget(string(author) + "/" + r.Repo + "@" + r.Image.Digest.String())
 		if err != nil {
 			return t, nil, err
 		}
@@ -113,7 +113,7 @@ func (fetcher *Fetcher) releaseWithBlob(ctx context.Context, t authorlog.Target)
 // indexReleases are the releases of a repository that have other manifests in them, the newest first.
 func (fetcher *Fetcher) indexReleases(ctx context.Context, author ledger.AuthorID, repo string) ([]*ledger.Release, error) {
 	var all []*ledger.Release
-	err := fetcher.Ledger.EntriesOf(ctx, author, 0, func(e *ledger.Entry) error {
+	err := fetcher.deps.Ledger.EntriesOf(ctx, author, 0, func(e *ledger.Entry) error {
 		if r := e.Release; r != nil && r.Repo == repo && image.IsIndex(r.Image.MediaType) {
 			all = slices.DeleteFunc(all, func(old *ledger.Release) bool { return old.Infohash == r.Infohash })
 			all = append(all, r)
@@ -127,7 +127,7 @@ func (fetcher *Fetcher) indexReleases(ctx context.Context, author ledger.AuthorI
 
 // firstWithBlob finds one of some releases whose image has a blob; nil: none is known to.
 func (fetcher *Fetcher) firstWithBlob(ctx context.Context, all []*ledger.Release, d digest.Digest) (found *ledger.Release) {
-	ctx, cancel := context.WithTimeout(ctx, fetcher.Transfers.PullConfig.Patience)
+	ctx, cancel := context.WithTimeout(ctx, fetcher.deps.Transfers.PullConfig.Patience)
 	defer cancel()
 	var mu sync.Mutex
 	var g errgroup.Group
@@ -153,7 +153,7 @@ func (fetcher *Fetcher) firstWithBlob(ctx context.Context, all []*ledger.Release
 
 // torrentMap gets the list of an image's blobs, from peers if need be. It stays for a while.
 func (fetcher *Fetcher) torrentMap(ctx context.Context, r *ledger.Release) (m image.TorrentMap, err error) {
-	if m, err = fetcher.Seeder.ReadMap(r.Torrents.Digest); err == nil || fetcher.Net == nil {
+	if m, err = fetcher.deps.Seeder.ReadMap(r.Torrents.Digest); err == nil || fetcher.deps.Net == nil {
 		return m, err
 	}
 	ih, err := infohashOf(r)
@@ -162,13 +162,16 @@ func (fetcher *Fetcher) torrentMap(ctx context.Context, r *ledger.Release) (m im
 	}
 	ctx, cancel := context.WithTimeout(ctx, torrentMapTimeout)
 	defer cancel()
-	from := &documentGetter{reader: fetcher.ContentsReader, ih: ih, budget: image.MaxManifest}
+	from := &documentGetter{
+		seeder: fetcher.deps.Seeder, peers: fetcher.deps.Peers, net: fetcher.deps.Net,
+		ih: ih, budget: image.MaxManifest,
+	}
 	b, err := from.get(ctx, image.Descriptor{Digest: r.Torrents.Digest, Size: r.Torrents.Size})
 	if err != nil {
 		return m, err
 	}
 	if m, err = image.ParseTorrentMap(b); err == nil {
-		_, err = fetcher.Seeder.PutBytes(ctx, b)
+		_, err = fetcher.deps.Seeder.PutBytes(ctx, b)
 	}
 	return m, err
 }

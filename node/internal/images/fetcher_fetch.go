@@ -12,10 +12,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
-
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -36,7 +34,7 @@ func (fetcher *Fetcher) Fetch(ctx context.Context, req FetchRequest, report func
 
 // FetchApproved does so if the release may be used.
 func (fetcher *Fetcher) FetchApproved(ctx context.Context, req FetchRequest, approve Approve, report func(transfers.Progress)) (Fetched, error) {
-	t, err := fetcher.Catalog.ParseTarget(req.Target)
+	t, err := fetcher.deps.Catalog.ParseTarget(req.Target)
 	if err == nil {
 		t, err = fetcher.followRemoteMoves(ctx, t)
 	}
@@ -59,9 +57,9 @@ func (fetcher *Fetcher) FetchTarget(ctx context.Context, t authorlog.Target, req
 	if timeout <= 0 {
 		timeout = defaultTimeout
 	}
-	defer fetcher.Blobs.Lease()()
+	defer fetcher.deps.Blobs.Lease()()
 	if !req.Behind {
-		defer fetcher.Transfers.Priority.Foreground()()
+		defer fetcher.deps.Transfers.Priority.Foreground()()
 	}
 	stall, ctx := transfers.NewStall(ctx, timeout, errdefs.ErrTimeout)
 	defer stall.Cancel(nil)
@@ -70,15 +68,15 @@ func (fetcher *Fetcher) FetchTarget(ctx context.Context, t authorlog.Target, req
 		return Fetched{}, t.WrapNotFound(transfers.StallError(ctx, errdefs.SpaceError(err)))
 	}
 	defer got.export.Abort(ErrExportAborted)
-	if t, err = fetcher.Catalog.FollowMoves(t); err != nil {
+	if t, err = fetcher.deps.Catalog.FollowMoves(t); err != nil {
 		return Fetched{}, err
 	}
 	res := Fetched{
-		Ref:            c.Ref(fetcher.Catalog),
+		Ref:            c.Ref(fetcher.deps.Catalog),
 		Digest:         c.Release.Image.Digest.String(),
 		Author:         string(c.Publisher()),
 		SharedBy:       c.Sharer(),
-		Magnet:         fetcher.Seeder.LinkTo(got.infohash, c.Publisher(), c.Name(), c.Release.Size).String(),
+		Magnet:         fetcher.deps.Seeder.LinkTo(got.infohash, c.Publisher(), c.Name(), c.Release.Size).String(),
 		Size:           got.local.Map.Size,
 		Platform:       typed.Word(req.Platform),
 		BytesFromPeers: got.fromPeers,
@@ -89,25 +87,25 @@ func (fetcher *Fetcher) FetchTarget(ctx context.Context, t authorlog.Target, req
 	}
 	claim := t.Claim(c.proved)
 	claim.Content = &ledger.Content{Digest: got.local.Map.Image.Digest, Infohash: got.infohash.String()}
-	res.Verdict = fetcher.Witnesses.Verdict(ctx, &claim)
+	res.Verdict = fetcher.deps.Witnesses.Verdict(ctx, &claim)
 	res.Verdict.Reasons = append(res.Verdict.Reasons, c.trusted...)
 	if !res.Verdict.Accepted {
 		return res, &errdefs.RejectedError{Ref: res.Ref, Verdict: res.Verdict}
 	}
 	stall.Stop() // what follows is local
-	fetcher.Seeder.AddParentIndex(got.infohash, c.Share)
-	fetcher.Quotas.Touch(c.Author, true)
+	fetcher.deps.Seeder.AddParentIndex(got.infohash, c.Share)
+	fetcher.deps.Quotas.Touch(c.Author, true)
 	if !req.Behind {
-		fetcher.Seeder.RecordName(c.NamedImage)
+		fetcher.deps.Seeder.RecordName(c.NamedImage)
 	}
-	if res.Foreign, err = fetcher.Seeder.CountForeignLayers(ctx, got.local.Map); err != nil {
+	if res.Foreign, err = fetcher.deps.Seeder.CountForeignLayers(ctx, got.local.Map); err != nil {
 		return res, err
 	}
 	handed, begun, err := got.export.Commit()
 	if !begun {
-		handed, err = fetcher.deliver(ctx, req, c, RootOf(got.local.Map), fetcher.Blobs, report)
+		handed, err = fetcher.deliver(ctx, req, c, RootOf(got.local.Map), fetcher.deps.Blobs, report)
 		if err = errdefs.DamageError(err); errors.Is(err, errdefs.ErrDamaged) {
-			MarkSuspect(fetcher.Seeder, got.local.Map.Blobs...)
+			MarkSuspect(fetcher.deps.Seeder, got.local.Map.Blobs...)
 		}
 	}
 	res.Loaded, res.Exported = handed.Loaded, handed.Exported
@@ -133,11 +131,11 @@ func (fetcher *Fetcher) ensureContent(ctx context.Context, t authorlog.Target, c
 	if err != nil {
 		return nil, err
 	}
-	defer fetcher.Blobs.Lease()() // what comes or is found here stays until it is held
-	if held, ok := UseIntact(ctx, fetcher.Seeder, ih); ok && held.Map.Image.Digest == c.Release.Image.Digest {
+	defer fetcher.deps.Blobs.Lease()() // what comes or is found here stays until it is held
+	if held, ok := UseIntact(ctx, fetcher.deps.Seeder, ih); ok && held.Map.Image.Digest == c.Release.Image.Digest {
 		return &fetchResult{local: held, infohash: ih, fromDisk: held.Map.Size}, nil
 	}
-	if fetcher.Seeder.Inventory.isLost(ih) {
+	if fetcher.deps.Seeder.Inventory.isLost(ih) {
 		pick = nil
 	}
 	if held, ok := fetcher.selectLocal(ctx, c, ih, pick); ok {
@@ -153,10 +151,10 @@ func (fetcher *Fetcher) ensureContent(ctx context.Context, t authorlog.Target, c
 // download brings something of an image. It ends early where the author takes the release back, or
 // there is no room.
 func (fetcher *Fetcher) download(ctx context.Context, t authorlog.Target, c *Candidate, ih metainfo.Infohash, report func(transfers.Progress), bring func(context.Context, *download) error) error {
-	if fetcher.Net == nil {
+	if fetcher.deps.Net == nil {
 		return errdefs.ErrOffline
 	}
-	if fetcher.IsPaused() {
+	if fetcher.deps.Pause.Active() {
 		return errdefs.ErrPaused
 	}
 	ctx, refuse := context.WithCancelCause(ctx)
@@ -179,7 +177,7 @@ func (fetcher *Fetcher) download(ctx context.Context, t authorlog.Target, c *Can
 	}
 	if err == nil {
 		dl.close()
-		if err := fetcher.Blobs.DropPartial(dl.flatKey()); err != nil {
+		if err := fetcher.deps.Blobs.DropPartial(dl.flatKey()); err != nil {
 			fetcher.log.Warn("cannot remove what came of the image torrent", "err", err)
 		}
 	}
@@ -192,8 +190,8 @@ func (fetcher *Fetcher) downloadContent(ctx context.Context, dl *download, c *Ca
 	if err != nil {
 		return nil, err
 	}
-	readme := fetcher.Documents.Prefetch(c.Author, c.Release.Image.Digest, c.Release.Infohash)
-	if dl.hashing, err = fetcher.Seeder.NewImageHashing(c.root(), m); err != nil {
+	readme := fetcher.deps.Documents.Prefetch(c.Author, c.Release.Image.Digest, c.Release.Infohash)
+	if dl.hashing, err = fetcher.deps.Seeder.NewImageHashing(c.root(), m); err != nil {
 		return nil, fetcher.rejectContent(ctx, c, "", fmt.Errorf("its torrent map does not describe an image: %w", err))
 	}
 	dl.lookups.Go(func() { dl.fetchInfo(dl.ctx) })
@@ -207,7 +205,7 @@ func (fetcher *Fetcher) downloadContent(ctx context.Context, dl *download, c *Ca
 		}
 	}
 	want := picked.filter(m)
-	room, err := fetcher.Blobs.Reserve(ctx, WantsOf(want))
+	room, err := fetcher.deps.Blobs.Reserve(ctx, WantsOf(want))
 	if err != nil {
 		return nil, err
 	}
@@ -236,9 +234,9 @@ func (fetcher *Fetcher) downloadContent(ctx context.Context, dl *download, c *Ca
 	}
 	readme()
 	fromPeers, sources := dl.sources()
-	fetcher.Reputation.Observe(peers.AuthorSubject(c.Author), reputation.Verified, max(fromPeers, 1))
+	fetcher.deps.Reputation.Observe(peers.AuthorSubject(c.Author), reputation.Verified, max(fromPeers, 1))
 	select {
-	case fetcher.Seeder.AnnounceQueue <- held:
+	case fetcher.deps.Seeder.AnnounceQueue <- held:
 	default: // announced at the next start
 	}
 	return &fetchResult{local: held, infohash: dl.ih, fromPeers: fromPeers, onWire: dl.wireBytes(fromPeers), fromDisk: dl.resumedBytes(), sources: sources}, nil
@@ -249,14 +247,14 @@ func (fetcher *Fetcher) downloadContent(ctx context.Context, dl *download, c *Ca
 // by while it was fetched, and had its digest, is not read again, and nothing is
 // where the info dict of the image torrent was learned.
 func (fetcher *Fetcher) verifyContent(ctx context.Context, c *Candidate, m image.TorrentMap, hashed *ImageHashing, mapDigest digest.Digest, report func(transfers.Progress)) (*LocalImage, error) {
-	img, err := image.Walk(ctx, c.root(), fetcher.Seeder.ReadDocument)
+	img, err := image.Walk(ctx, c.root(), fetcher.deps.Seeder.ReadDocument)
 	if err != nil {
 		return nil, fetcher.rejectContent(ctx, c, "", fmt.Errorf("the image cannot be read: %w", err))
 	}
 	if !SameBlobs(img, m) {
 		return nil, fetcher.rejectContent(ctx, c, "", ErrMapMismatch)
 	}
-	d, err := fetcher.Seeder.DeriveTorrents(ctx, img, hashed.Torrent, func(done, total int64) {
+	d, err := fetcher.deps.Seeder.DeriveTorrents(ctx, img, hashed.Torrent, func(done, total int64) {
 		report(transfers.Progress{Step: "verify", Item: img.Root.Digest.String(), Done: done, Total: total})
 	})
 	if err != nil {
@@ -265,19 +263,19 @@ func (fetcher *Fetcher) verifyContent(ctx context.Context, c *Candidate, m image
 	if !bytes.Equal(d.MapBytes, m.Encode()) {
 		return nil, fetcher.rejectContent(ctx, c, d.Infohash.String(), errors.New("its bytes do not match the torrents of the release"))
 	}
-	if err := fetcher.Seeder.RecordTorrent(d); err != nil {
+	if err := fetcher.deps.Seeder.RecordTorrent(d); err != nil {
 		return nil, err
 	}
-	return fetcher.Seeder.Register(ctx, d.Map, mapDigest)
+	return fetcher.deps.Seeder.Register(ctx, d.Map, mapDigest)
 }
 
 // rejectContent is the verdict against content that is not what was signed.
 func (fetcher *Fetcher) rejectContent(ctx context.Context, c *Candidate, infohash string, cause error) error {
-	fetcher.Reputation.Observe(peers.AuthorSubject(c.Author), reputation.BrokenPromise, 1)
-	v := fetcher.Validator.Verdict(ctx, ledger.Claim{
+	fetcher.deps.Reputation.Observe(peers.AuthorSubject(c.Author), reputation.BrokenPromise, 1)
+	v := fetcher.deps.Validator.Verdict(ctx, ledger.Claim{
 		Proved: c.proved, Infohash: c.Release.Infohash,
 		Content: &ledger.Content{Digest: c.Release.Image.Digest, Infohash: infohash, Err: cause},
 	})
 	v.Accepted = false
-	return &errdefs.RejectedError{Ref: c.Ref(fetcher.Catalog), Verdict: v}
+	return &errdefs.RejectedError{Ref: c.Ref(fetcher.deps.Catalog), Verdict: v}
 }

@@ -14,10 +14,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
-
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
-
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -43,7 +41,7 @@ func (c *Candidate) root() image.Descriptor {
 // or, where witnesses are required, all that they may have seen, so that what the
 // author said since is known.
 func (fetcher *Fetcher) requiredLogSize(e *ledger.Entry, c ledger.Checkpoint) uint64 {
-	if fetcher.Validator.Rule.Required {
+	if fetcher.deps.Validator.Rule.Required {
 		return c.Size
 	}
 	return e.Index + 1
@@ -61,25 +59,25 @@ func (fetcher *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidat
 		return c, err
 	}
 	if !t.IsAnyAuthor() && fetcher.isFinal(t, refused) {
-		if fetcher.Net == nil || !t.IsByTag() {
+		if fetcher.deps.Net == nil || !t.IsByTag() {
 			return nil, refused
 		}
 		return fetcher.findRenewed(ctx, t, refused)
 	}
-	if t.Magnet != nil && fetcher.Net != nil {
+	if t.Magnet != nil && fetcher.deps.Net != nil {
 		return fetcher.findAmongPeers(ctx, t, refused)
 	}
-	if refused != nil && (fetcher.Net == nil || authorlog.LacksWitnesses(refused.Verdict)) {
+	if refused != nil && (fetcher.deps.Net == nil || authorlog.LacksWitnesses(refused.Verdict)) {
 		return nil, refused // whoever could help was asked
 	}
-	if fetcher.Net == nil {
-		return nil, fetcher.Catalog.NotFoundError(t)
+	if fetcher.deps.Net == nil {
+		return nil, fetcher.deps.Catalog.NotFoundError(t)
 	}
-	whole, err := fetcher.Syncer.Refresh(ctx, t.Author)
+	whole, err := fetcher.deps.Syncer.Refresh(ctx, t.Author)
 	if err != nil {
 		return nil, err
 	}
-	if next, err := fetcher.Catalog.FollowMoves(t); err != nil {
+	if next, err := fetcher.deps.Catalog.FollowMoves(t); err != nil {
 		return nil, err
 	} else if next.Author != t.Author {
 		return nil, errMoved
@@ -91,7 +89,7 @@ func (fetcher *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidat
 	case whole && refused != nil:
 		return nil, refused
 	case whole:
-		return nil, fetcher.Catalog.NotFoundError(t)
+		return nil, fetcher.deps.Catalog.NotFoundError(t)
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, lookupTimeout, errdefs.ErrTimeout)
 	defer cancel()
@@ -115,7 +113,7 @@ func (fetcher *Fetcher) findLocal(ctx context.Context, t authorlog.Target) (c *C
 			if r := (*errdefs.RejectedError)(nil); errors.As(err, &r) && (refused == nil || fetcher.isFinal(t, refused)) {
 				refused = r
 			}
-			again = again || !authorlog.SameText(fetcher.Validator.NewestCheckpoint(p), p.Checkpoint) // asking for witnesses brought more of the log
+			again = again || !authorlog.SameText(fetcher.deps.Validator.NewestCheckpoint(p), p.Checkpoint) // asking for witnesses brought more of the log
 		}
 	}
 	return nil, refused, nil
@@ -128,7 +126,7 @@ func (fetcher *Fetcher) localReleases(ctx context.Context, t authorlog.Target) (
 		return nil, err
 	}
 	if t.Shared.Host == "" {
-		records, err := fetcher.Catalog.LocalRecords(ctx, t)
+		records, err := fetcher.deps.Catalog.LocalRecords(ctx, t)
 		if err != nil {
 			return nil, err
 		}
@@ -140,7 +138,7 @@ func (fetcher *Fetcher) localReleases(ctx context.Context, t authorlog.Target) (
 	}
 	var out []*ledger.Proved
 	for _, at := range places {
-		p, err := fetcher.Ledger.Prove(ctx, at.Author, at.Index)
+		p, err := fetcher.deps.Ledger.Prove(ctx, at.Author, at.Index)
 		if err != nil {
 			return nil, err
 		}
@@ -153,7 +151,7 @@ func (fetcher *Fetcher) localReleases(ctx context.Context, t authorlog.Target) (
 // content.
 func (fetcher *Fetcher) evaluate(ctx context.Context, t authorlog.Target, p *ledger.Proved) (*Candidate, error) {
 	claim := t.Claim(p)
-	v := fetcher.Witnesses.Verdict(ctx, &claim)
+	v := fetcher.deps.Witnesses.Verdict(ctx, &claim)
 	p = claim.Proved
 	if !v.Accepted && ctx.Err() != nil {
 		return nil, context.Cause(ctx) // it says that the check was interrupted
@@ -228,7 +226,7 @@ func (fetcher *Fetcher) findAmongPeers(ctx context.Context, t authorlog.Target, 
 			others.Add(1)
 			wg.Go(func() {
 				defer others.Add(-1)
-				if err := fetcher.Net.Connect(ctx, addrs...); err != nil {
+				if err := fetcher.deps.Net.Connect(ctx, addrs...); err != nil {
 					fetcher.log.Debug("peer in the link does not answer", "peer", id, "err", err)
 					return
 				}
@@ -236,7 +234,7 @@ func (fetcher *Fetcher) findAmongPeers(ctx context.Context, t authorlog.Target, 
 			})
 		}
 	}
-	fetcher.Peers.EachPeer(ctx, key, func(p peer.ID) { take(fetcher.queryPeer(ctx, t, p)) }, func() bool {
+	fetcher.deps.Peers.EachPeer(ctx, key, func(p peer.ID) { take(fetcher.queryPeer(ctx, t, p)) }, func() bool {
 		mu.Lock()
 		defer mu.Unlock()
 		return others.Load() == 0 && refused != nil &&
@@ -262,7 +260,7 @@ func (fetcher *Fetcher) findAmongPeers(ctx context.Context, t authorlog.Target, 
 
 // queryDHT reads the record that the link's author put into the DHT.
 func (fetcher *Fetcher) queryDHT(ctx context.Context, t authorlog.Target) (*Candidate, error) {
-	value, err := fetcher.Net.GetValue(ctx, peers.RecordKey(t.Magnet.Infohash, t.Author))
+	value, err := fetcher.deps.Net.GetValue(ctx, peers.RecordKey(t.Magnet.Infohash, t.Author))
 	if err != nil {
 		return nil, err
 	}
@@ -270,7 +268,7 @@ func (fetcher *Fetcher) queryDHT(ctx context.Context, t authorlog.Target) (*Cand
 	if err != nil {
 		return nil, err
 	}
-	if _, err := fetcher.Forks.Check(ctx, p); err != nil {
+	if _, err := fetcher.deps.Forks.Check(ctx, p); err != nil {
 		fetcher.log.Debug("record could not be checked", "err", err)
 	}
 	return fetcher.evaluate(ctx, t, p)
@@ -285,16 +283,16 @@ func (fetcher *Fetcher) queryPeer(ctx context.Context, t authorlog.Target, p pee
 	if t.Magnet == nil {
 		op, q = peers.OpRelease, peers.Encode(peers.ReleaseRequest{Author: string(t.Author), Repo: t.Ref.Repo, Tag: t.Ref.Tag})
 	}
-	b, err := fetcher.Net.Request(ask, p, op, q)
+	b, err := fetcher.deps.Net.Request(ask, p, op, q)
 	if err != nil {
 		return nil, fetcher.orMoved(ctx, t, p, err)
 	}
 	releases, err := peers.DecodeReleases(b)
 	if err != nil {
-		fetcher.Peers.Penalize(p, reputation.BrokenPromise)
+		fetcher.deps.Peers.Penalize(p, reputation.BrokenPromise)
 		return nil, err
 	}
-	if err := fetcher.Quotas.ChargePeer(p, len(releases), len(b)); err != nil {
+	if err := fetcher.deps.Quotas.ChargePeer(p, len(releases), len(b)); err != nil {
 		return nil, err
 	}
 	var last error
@@ -310,15 +308,15 @@ func (fetcher *Fetcher) queryPeer(ctx context.Context, t authorlog.Target, p pee
 
 // evaluateRemote considers a release that a peer told us.
 func (fetcher *Fetcher) evaluateRemote(ctx context.Context, t authorlog.Target, proved *ledger.Proved, from peer.ID) (*Candidate, error) {
-	_, err := fetcher.Forks.Check(ctx, proved)
+	_, err := fetcher.deps.Forks.Check(ctx, proved)
 	var behind *ledger.Behind
 	if errors.As(err, &behind) {
-		defer fetcher.Quotas.State.MarkAwaited(behind.Author)()
-		if err := fetcher.Syncer.CatchUp(ctx, ledger.AuthorIDOf(proved.Inception), from); err != nil {
+		defer fetcher.deps.Quotas.State.MarkAwaited(behind.Author)()
+		if err := fetcher.deps.Syncer.CatchUp(ctx, ledger.AuthorIDOf(proved.Inception), from); err != nil {
 			fetcher.log.Debug("release without its log", "peer", from, "err", err)
 		}
 	} else if err != nil && !errors.Is(err, ledger.ErrFork) && !errors.Is(err, ledger.ErrSuperseded) {
-		fetcher.Peers.Penalize(from, reputation.BadSignature)
+		fetcher.deps.Peers.Penalize(from, reputation.BadSignature)
 	}
 	return fetcher.evaluate(ctx, t, proved)
 }

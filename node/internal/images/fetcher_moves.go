@@ -14,17 +14,17 @@ import (
 func (fetcher *Fetcher) followRemoteMoves(ctx context.Context, t authorlog.Target) (authorlog.Target, error) {
 	for range authorlog.MaxMoves {
 		var err error
-		if t, err = fetcher.Catalog.FollowMoves(t); err != nil || len(t.Moved) == 0 {
+		if t, err = fetcher.deps.Catalog.FollowMoves(t); err != nil || len(t.Moved) == 0 {
 			return t, err
 		}
 		last := t.Moved[len(t.Moved)-1]
 		if last.Accept > 0 {
 			return t, nil
 		}
-		if _, err := fetcher.Ledger.Head(ledger.AuthorID(last.To)); !errors.Is(err, ledger.ErrUnknownAuthor) || fetcher.Net == nil {
+		if _, err := fetcher.deps.Ledger.Head(ledger.AuthorID(last.To)); !errors.Is(err, ledger.ErrUnknownAuthor) || fetcher.deps.Net == nil {
 			return t, nil
 		}
-		if !fetcher.Syncer.FetchLog(ctx, ledger.AuthorID(last.To)) {
+		if !fetcher.deps.Syncer.FetchLog(ctx, ledger.AuthorID(last.To)) {
 			return t, nil
 		}
 	}
@@ -42,10 +42,10 @@ func (fetcher *Fetcher) orMoved(ctx context.Context, t authorlog.Target, from pe
 	if t.Magnet != nil || len(t.Moved) > 0 {
 		return err
 	}
-	if _, unknown := fetcher.Ledger.Head(t.Author); !errors.Is(unknown, ledger.ErrUnknownAuthor) || fetcher.Syncer.CatchUp(ctx, t.Author, from) != nil {
+	if _, unknown := fetcher.deps.Ledger.Head(t.Author); !errors.Is(unknown, ledger.ErrUnknownAuthor) || fetcher.deps.Syncer.CatchUp(ctx, t.Author, from) != nil {
 		return err
 	}
-	if next, followed := fetcher.Catalog.FollowMoves(t); followed == nil && len(next.Moved) > 0 {
+	if next, followed := fetcher.deps.Catalog.FollowMoves(t); followed == nil && len(next.Moved) > 0 {
 		return errors.Join(errMoved, err)
 	}
 	return err

@@ -12,7 +12,6 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -22,7 +21,7 @@ func (fetcher *Fetcher) TrackPull(req transfers.PullRequest, repo string) *trans
 	if req.Peek {
 		return nil
 	}
-	return fetcher.Transfers.PullList.Begin(req, repo)
+	return fetcher.deps.Transfers.PullList.Begin(req, repo)
 }
 
 // PullReleased finds the image of a name for a client of the registry, and begins to
@@ -51,13 +50,13 @@ func (fetcher *Fetcher) pullCurrent(ctx context.Context, req transfers.PullReque
 		return fetcher.pullChildManifest(ctx, req, asked, o, err)
 	}
 	if t.IsByTag() { // clients look for a tag, and then take what it means by its digest
-		defer fetcher.Seeder.RecordName(c.NamedImage)
+		defer fetcher.deps.Seeder.RecordName(c.NamedImage)
 	}
 	if root, held, err := fetcher.localRoot(ctx, t, c); held || err != nil {
 		if err == nil {
 			err = req.Approve(ctx, root)
 		}
-		fetcher.Transfers.PullList.Update(o, func(o *transfers.TrackedPull) {
+		fetcher.deps.Transfers.PullList.Update(o, func(o *transfers.TrackedPull) {
 			if held && o.FromDisk+o.FromPeers == 0 {
 				o.FromDisk = c.Release.Size
 				o.AddReason("it was already here")
@@ -80,9 +79,9 @@ func (fetcher *Fetcher) pullCurrent(ctx context.Context, req transfers.PullReque
 
 // findToPull finds a release of the target whose verdict is good.
 func (fetcher *Fetcher) findToPull(ctx context.Context, t authorlog.Target) (*Candidate, authorlog.Target, error) {
-	stall, ctx := transfers.NewStall(ctx, fetcher.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
+	stall, ctx := transfers.NewStall(ctx, fetcher.deps.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
 	defer stall.Cancel(nil)
-	defer fetcher.Transfers.Priority.Foreground()()
+	defer fetcher.deps.Transfers.Priority.Foreground()()
 	t, err := fetcher.followRemoteMoves(ctx, t)
 	for err == nil {
 		var c *Candidate
@@ -105,16 +104,16 @@ func (fetcher *Fetcher) localRoot(ctx context.Context, t authorlog.Target, c *Ca
 	if err != nil {
 		return image.Descriptor{}, false, err
 	}
-	held, ok := UseIntact(ctx, fetcher.Seeder, ih)
+	held, ok := UseIntact(ctx, fetcher.deps.Seeder, ih)
 	if !ok || held.Map.Image.Digest != c.Release.Image.Digest {
 		return image.Descriptor{}, false, nil
 	}
 	claim := t.Claim(c.proved)
 	claim.Content = &ledger.Content{Digest: held.Map.Image.Digest, Infohash: ih.String()}
-	if v := fetcher.Witnesses.Verdict(ctx, &claim); !v.Accepted {
+	if v := fetcher.deps.Witnesses.Verdict(ctx, &claim); !v.Accepted {
 		return image.Descriptor{}, false, &errdefs.RejectedError{Ref: t.Text, Verdict: v}
 	}
-	fetcher.Quotas.Touch(c.Author, true)
+	fetcher.deps.Quotas.Touch(c.Author, true)
 	return RootOf(held.Map), true, nil
 }
 
@@ -149,9 +148,9 @@ func (fetcher *Fetcher) recordPullSource(o *transfers.TrackedPull, name string, 
 	if o == nil {
 		return
 	}
-	for _, ih := range fetcher.Seeder.Inventory.WithBlob(d) {
-		if hold, ok := fetcher.Seeder.Inventory.Get(ih); ok && hold.hasManifest(d) {
-			fetcher.Transfers.PullList.Update(o, func(o *transfers.TrackedPull) {
+	for _, ih := range fetcher.deps.Seeder.Inventory.WithBlob(d) {
+		if hold, ok := fetcher.deps.Seeder.Inventory.Get(ih); ok && hold.hasManifest(d) {
+			fetcher.deps.Transfers.PullList.Update(o, func(o *transfers.TrackedPull) {
 				if o.FromDisk+o.FromPeers == 0 {
 					o.FromDisk = hold.Map.Size
 					o.AddReason("it was already here")
@@ -174,13 +173,13 @@ func (fetcher *Fetcher) OpenReleased(ctx context.Context, name string, d digest.
 		s.recordRead(d)
 	}
 	if !peek {
-		fetcher.Transfers.PullList.BeginRead(ctx, name, d)
+		fetcher.deps.Transfers.PullList.BeginRead(ctx, name, d)
 	}
-	if fetcher.Seeder.MayServeBlob(ctx, d) {
-		for _, ih := range fetcher.Seeder.Inventory.WithBlob(d) {
-			fetcher.Seeder.UseLocal(ih)
+	if fetcher.deps.Seeder.MayServeBlob(ctx, d) {
+		for _, ih := range fetcher.deps.Seeder.Inventory.WithBlob(d) {
+			fetcher.deps.Seeder.UseLocal(ih)
 		}
-		if c, err := fetcher.Transfers.OpenComplete(d); err == nil || !errors.Is(err, errdefs.ErrNotFound) {
+		if c, err := fetcher.deps.Transfers.OpenComplete(d); err == nil || !errors.Is(err, errdefs.ErrNotFound) {
 			return c, err
 		}
 	}
@@ -188,7 +187,7 @@ func (fetcher *Fetcher) OpenReleased(ctx context.Context, name string, d digest.
 		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
 	t, release := s.release()
-	if b := release.blockOf(fetcher.Validator.Blocks); b != nil { // since it was looked at
+	if b := release.blockOf(fetcher.deps.Blocks); b != nil { // since it was looked at
 		return nil, b.Refusal(t.Text)
 	}
 	if _, ok := s.documents[d]; ok {
@@ -202,7 +201,7 @@ func (fetcher *Fetcher) OpenReleased(ctx context.Context, name string, d digest.
 		leave()
 		return nil, e.Err
 	}
-	c := fetcher.Transfers.OpenPartial(ctx, d, e.Value.blobs[d].Size, e.Done, func() error { return e.Err }, leave)
+	c := fetcher.deps.Transfers.OpenPartial(ctx, d, e.Value.blobs[d].Size, e.Done, func() error { return e.Err }, leave)
 	if !peek {
 		c.OnFirstRead(func() { e.Value.prioritize(d) })
 	}
@@ -217,13 +216,13 @@ func (fetcher *Fetcher) openDocument(ctx context.Context, s *preview, d digest.D
 	if err != nil {
 		return nil, err
 	}
-	if !fetcher.Seeder.Validator.MayServe(ctx, ih) {
+	if !fetcher.deps.Validator.MayServe(ctx, ih) {
 		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
-	if _, err := fetcher.Blobs.Use(d); err != nil {
+	if _, err := fetcher.deps.Blobs.Use(d); err != nil {
 		if _, err := fetcher.preview(ctx, t, c); err != nil {
 			return nil, err
 		}
 	}
-	return fetcher.Transfers.OpenComplete(d)
+	return fetcher.deps.Transfers.OpenComplete(d)
 }

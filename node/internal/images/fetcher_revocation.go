@@ -18,7 +18,7 @@ const authorCheckTimeout = 250 * time.Millisecond
 
 // isFinal reports whether to look further for a release of the target is in vain.
 func (fetcher *Fetcher) isFinal(t authorlog.Target, refused *errdefs.RejectedError) bool {
-	return refused != nil && fetcher.Validator.IsFinal(t.Author, refused.Verdict)
+	return refused != nil && fetcher.deps.Validator.IsFinal(t.Author, refused.Verdict)
 }
 
 // findRenewed gives the release of a target that its author made after one that was
@@ -27,14 +27,14 @@ func (fetcher *Fetcher) findRenewed(ctx context.Context, t authorlog.Target, ref
 	if t.IsByTag() { // other bytes, which a tag alone may mean
 		ask, cancel := context.WithTimeout(ctx, authorCheckTimeout)
 		defer cancel()
-		if _, err := fetcher.Syncer.Refresh(ask, t.Author); err != nil && ask.Err() == nil {
+		if _, err := fetcher.deps.Syncer.Refresh(ask, t.Author); err != nil && ask.Err() == nil {
 			return nil, err
 		}
 	}
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	if next, err := fetcher.Catalog.FollowMoves(t); err != nil {
+	if next, err := fetcher.deps.Catalog.FollowMoves(t); err != nil {
 		return nil, err
 	} else if next.Author != t.Author {
 		return nil, errMoved
@@ -57,8 +57,8 @@ func (d *download) watchRevocation(ctx context.Context, t authorlog.Target, c *C
 	}
 	claim := t.Claim(c.proved)
 	claim.Tagged = false // a newer release of the tag is for the end to find out
-	d.fetcher.Syncer.Watch(ctx, c.Author, func() {
-		if v := d.fetcher.Validator.Verdict(ctx, claim); ctx.Err() == nil && d.fetcher.Validator.IsFinal(c.Author, v) {
+	d.fetcher.deps.Syncer.Watch(ctx, c.Author, func() {
+		if v := d.fetcher.deps.Validator.Verdict(ctx, claim); ctx.Err() == nil && d.fetcher.deps.Validator.IsFinal(c.Author, v) {
 			refuse(&errdefs.RejectedError{Ref: t.Text, Verdict: v})
 		}
 	})

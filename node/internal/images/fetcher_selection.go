@@ -57,11 +57,11 @@ func (fetcher *Fetcher) selectPlatform(ctx context.Context, c *Candidate, m imag
 	if pick == nil {
 		return nil, nil
 	}
-	d, err := pick(ctx, c.root(), fetcher.Seeder.ReadDocument)
+	d, err := pick(ctx, c.root(), fetcher.deps.Seeder.ReadDocument)
 	if err != nil {
 		return nil, err
 	}
-	all, err := platformManifests(ctx, c.root(), fetcher.Seeder.ReadDocument)
+	all, err := platformManifests(ctx, c.root(), fetcher.deps.Seeder.ReadDocument)
 	if err != nil {
 		return nil, err
 	}
@@ -74,25 +74,25 @@ func (fetcher *Fetcher) selectPlatform(ctx context.Context, c *Candidate, m imag
 
 // selectLocal finds what is picked of an image that is held in part.
 func (fetcher *Fetcher) selectLocal(ctx context.Context, c *Candidate, ih metainfo.Infohash, pick picker) (*LocalImage, bool) {
-	if hold, ok := fetcher.Seeder.Inventory.Get(ih); pick == nil || !ok || hold.Map.Image.Digest != c.Release.Image.Digest {
+	if hold, ok := fetcher.deps.Seeder.Inventory.Get(ih); pick == nil || !ok || hold.Map.Image.Digest != c.Release.Image.Digest {
 		return nil, false
 	}
-	d, err := pick(ctx, c.root(), fetcher.Seeder.ReadDocument)
+	d, err := pick(ctx, c.root(), fetcher.deps.Seeder.ReadDocument)
 	if err != nil {
 		return nil, false
 	}
-	return fetcher.Seeder.localSubset(ctx, ih, d)
+	return fetcher.deps.Seeder.localSubset(ctx, ih, d)
 }
 
 // registerSelection holds what was picked, now that it is here. Each document and layer has the digest by
 // which the signed one names it; that others get the layers by the torrents in the map is checked
 // here. It is nil where all of the image is here by now, to be held as a whole.
 func (fetcher *Fetcher) registerSelection(ctx context.Context, c *Candidate, m image.TorrentMap, mapDigest digest.Digest, p *selection) (*LocalImage, error) {
-	if p == nil || fetcher.Seeder.checkBlobsExist(m.Blobs) == nil {
+	if p == nil || fetcher.deps.Seeder.checkBlobsExist(m.Blobs) == nil {
 		return nil, nil
 	}
 	for _, b := range p.filter(m).Blobs {
-		ih, err := fetcher.Seeder.layerTorrent(ctx, b.Digest, b.Size)
+		ih, err := fetcher.deps.Seeder.layerTorrent(ctx, b.Digest, b.Size)
 		if err != nil {
 			return nil, fmt.Errorf("verifying %s: %w", b.Digest, err)
 		}
@@ -100,7 +100,7 @@ func (fetcher *Fetcher) registerSelection(ctx context.Context, c *Candidate, m i
 			return nil, fetcher.rejectContent(ctx, c, "", errors.New("its bytes do not match the torrents of the release"))
 		}
 	}
-	return fetcher.Seeder.registerPlatform(m, mapDigest, p.platforms, p.manifest)
+	return fetcher.deps.Seeder.registerPlatform(m, mapDigest, p.platforms, p.manifest)
 }
 
 func infohashOf(r *ledger.Release) (metainfo.Infohash, error) {

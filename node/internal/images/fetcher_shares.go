@@ -21,7 +21,7 @@ func (fetcher *Fetcher) localShares(t authorlog.Target) (places []store.EntryAt,
 	if t.Magnet == nil || t.Shared.Host != "" {
 		return t.SharedAt[:min(len(t.SharedAt), maxSharers)], nil
 	}
-	all, err := fetcher.Catalog.Shares.Names(t.Infohash(), maxSharers)
+	all, err := fetcher.deps.Catalog.Shares.Names(t.Infohash(), maxSharers)
 	for _, s := range all {
 		if _, ok := t.MatchShare(*s.Share, s.Author); ok {
 			places = append(places, store.EntryAt{Author: s.Author, Index: s.Entry})
@@ -43,8 +43,8 @@ func (fetcher *Fetcher) fetchParentIndex(ctx context.Context, c *Candidate, repo
 	if index.Size > peers.MaxDirectBlob {
 		return refuse(fmt.Errorf("%d bytes are more than an index has", index.Size))
 	}
-	if size, err := fetcher.Blobs.Use(index.Digest); err != nil || size != index.Size {
-		if fetcher.Net == nil {
+	if size, err := fetcher.deps.Blobs.Use(index.Digest); err != nil || size != index.Size {
+		if fetcher.deps.Net == nil {
 			return errdefs.ErrOffline
 		}
 		ih, err := metainfo.ParseInfohash(c.Release.Infohash)
@@ -57,7 +57,7 @@ func (fetcher *Fetcher) fetchParentIndex(ctx context.Context, c *Candidate, repo
 			return fmt.Errorf("fetching what the tag was: %w", err)
 		}
 	}
-	if err := fetcher.Seeder.CheckIndexContains(index.Digest, c.Release.Image.Digest); err != nil {
+	if err := fetcher.deps.Seeder.CheckIndexContains(index.Digest, c.Release.Image.Digest); err != nil {
 		return refuse(err)
 	}
 	return nil

@@ -18,7 +18,7 @@ import (
 
 // UseLocal finds a held image for who uses it.
 func (seeder *Seeder) UseLocal(ih metainfo.Infohash) (*LocalImage, bool) {
-	held, ok := seeder.Inventory.Use(ih, seeder.Now())
+	held, ok := seeder.Inventory.Use(ih, seeder.deps.Clock.Now())
 	if part, here := seeder.Inventory.Get(ih); here {
 		seeder.Touch(part.Map.Image.Digest)
 	}
@@ -299,7 +299,7 @@ func (h *Inventory) Partial() []*LocalImage {
 // whose torrent map or blobs are gone is passed over with a warning: the image
 // can be fetched again.
 func (seeder *Seeder) loadInventory() error {
-	records, err := seeder.Store.AllHeld()
+	records, err := seeder.deps.Store.AllHeld()
 	if err != nil {
 		return err
 	}
@@ -324,7 +324,7 @@ func (seeder *Seeder) loadInventory() error {
 // RestoreOwnReleases holds the images of this node's own releases that are here but
 // not held: a crash came between the signing and the holding.
 func (seeder *Seeder) RestoreOwnReleases(ctx context.Context) error {
-	return seeder.Ledger.EntriesOf(ctx, seeder.Me.ID, 0, func(e *ledger.Entry) error {
+	return seeder.deps.Ledger.EntriesOf(ctx, seeder.deps.Me.ID, 0, func(e *ledger.Entry) error {
 		if e.Release != nil {
 			RestoreOwn(ctx, seeder, e.Release)
 		}
@@ -362,7 +362,7 @@ func Unregister(ctx context.Context, x *Seeder, ih metainfo.Infohash) error {
 		return fmt.Errorf("removing the record of an image: %w", err)
 	}
 	x.Inventory.Remove(ih)
-	if x.Net != nil && x.Swarm != nil {
+	if x.deps.Net != nil && x.deps.Swarm != nil {
 		x.Unseed(ctx, ih, hold)
 	}
 	return nil
@@ -385,7 +385,7 @@ func (seeder *Seeder) ReadLocalImage(rec store.Held) (*LocalImage, metainfo.Info
 // checkBlobsExist is an error unless all of these blobs are here.
 func (seeder *Seeder) checkBlobsExist(blobs []image.TorrentBlob) error {
 	for _, b := range blobs {
-		size, err := seeder.Blobs.Stat(b.Digest)
+		size, err := seeder.deps.Blobs.Stat(b.Digest)
 		if err != nil {
 			return fmt.Errorf("looking for blob %s: %w", b.Digest, err)
 		}

@@ -69,7 +69,7 @@ func DecodeIndexes(b []byte) (all Indexes, err error) {
 
 // IndexOf makes the index of a layer that is here.
 func (seeder *Seeder) IndexOf(ctx context.Context, layer digest.Digest) ([]byte, error) {
-	f, err := seeder.Blobs.Open(layer)
+	f, err := seeder.deps.Blobs.Open(layer)
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +108,7 @@ func (publisher *Publisher) startIndexing(ctx context.Context, img *image.Image)
 				continue
 			}
 			g.Go(func() error {
-				index, tar, err := publisher.Seeder.indexLayer(ctx, b.Digest)
+				index, tar, err := publisher.deps.Seeder.indexLayer(ctx, b.Digest)
 				if err != nil {
 					publisher.log.Debug("a layer gets no index", "digest", b.Digest, "err", err)
 					return nil
@@ -151,14 +151,14 @@ func (fetcher *Fetcher) Previewed(ctx context.Context, name string, manifest dig
 		_, c := s.release()
 		return Previewed{c.Author, c.Release, s.torrents.Blobs, c.holders}, c.Share == nil
 	}
-	for _, ih := range fetcher.Seeder.Inventory.WithBlob(manifest) {
-		hold, ok := fetcher.Seeder.Inventory.Get(ih)
-		places, err := fetcher.Store.ReleasesOf(ih.String())
+	for _, ih := range fetcher.deps.Seeder.Inventory.WithBlob(manifest) {
+		hold, ok := fetcher.deps.Seeder.Inventory.Get(ih)
+		places, err := fetcher.deps.Store.ReleasesOf(ih.String())
 		if !ok || err != nil {
 			continue
 		}
 		for _, at := range places {
-			e, revoked, err := fetcher.Catalog.EntryAt(store.EntryAt(at))
+			e, revoked, err := fetcher.deps.Catalog.EntryAt(store.EntryAt(at))
 			if err == nil && revoked == "" && e.Release != nil && string(at.Author)+"/"+e.Release.Repo == name {
 				return Previewed{Author: at.Author, Release: e.Release, Blobs: hold.Map.Blobs}, ctx.Err() == nil
 			}
@@ -174,7 +174,7 @@ const MountedKey = "mounted/"
 
 // MountedBlobs lists the files of these layers. They stay on the disk, whatever becomes of their images.
 func (seeder *Seeder) MountedBlobs() (all []digest.Digest, err error) {
-	err = seeder.Store.Storage().View(func(tx kv.Txn) error {
+	err = seeder.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(MountedKey, "") {
 			all = append(all, digest.Digest(path.Dir(key)))
 			var coming struct{ Index, Info digest.Digest }

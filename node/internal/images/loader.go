@@ -13,7 +13,6 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
-
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -75,11 +74,18 @@ type Repo struct {
 
 func (r Repo) String() string { return string(r.Author) + "/" + r.Name }
 
+// LoaderDeps are the dependencies of [Loader].
+type LoaderDeps struct {
+	Store   *store.Store
+	Engine  Engine // nil without a Docker Engine
+	Catalog *authorlog.Catalog
+	Seeder  *Seeder
+}
+
 // Loader loads images.
 type Loader struct {
-	*Room
-	Engine Engine
-	Log    *slog.Logger
+	deps LoaderDeps
+	Log  *slog.Logger
 }
 
 // Load puts an image into the Docker Engine and tells its name there, or its id where it
@@ -89,9 +95,9 @@ func (loader *Loader) Load(ctx context.Context, repo Repo, chosen bool, root ima
 	if !chosen {
 		l.Yields = func(digests []digest.Digest) bool { return loader.isRelease(ctx, repo, l.Name, digests) }
 	}
-	careful, ok := loader.Engine.(GuardedEngine)
+	careful, ok := loader.deps.Engine.(GuardedEngine)
 	if !ok {
-		return l.Name, loader.Engine.Load(ctx, root, src, l.Name, l.Platform, l.Progress)
+		return l.Name, loader.deps.Engine.Load(ctx, root, src, l.Name, l.Platform, l.Progress)
 	}
 	id, err := careful.LoadAs(ctx, root, src, l)
 	if err != nil || l.Name == "" {
@@ -113,7 +119,7 @@ const loadedKey = "loaded/"
 const loadedRootKey = "loaded-root/"
 
 func (loader *Loader) recordLoaded(repo Repo, name, id string, root digest.Digest) error {
-	return loader.Store.Storage().Update(func(tx kv.Txn) error {
+	return loader.deps.Store.Storage().Update(func(tx kv.Txn) error {
 		return errors.Join(tx.Set(loadedKey+name, []byte(id+" "+repo.String())), tx.Set(loadedRootKey+name, []byte(id+" "+root.String())))
 	})
 }
@@ -122,7 +128,7 @@ func (loader *Loader) recordLoaded(repo Repo, name, id string, root digest.Diges
 // a release of a repository.
 func (loader *Loader) isRelease(ctx context.Context, repo Repo, name string, digests []digest.Digest) bool {
 	var noted string
-	err := loader.Store.Storage().View(func(tx kv.Txn) error {
+	err := loader.deps.Store.Storage().View(func(tx kv.Txn) error {
 		b, err := tx.Get(loadedKey + name)
 		noted = string(b)
 		return err
@@ -134,12 +140,12 @@ func (loader *Loader) isRelease(ctx context.Context, repo Repo, name string, dig
 		if loader.isShared(repo, string(d)) {
 			return true
 		}
-		at, err := loader.Store.ReleasesOfDigest(d)
+		at, err := loader.deps.Store.ReleasesOfDigest(d)
 		if err == nil && loader.anyOfRepo(ctx, repo, at) {
 			return true
 		}
-		for _, ih := range loader.Seeder.Inventory.WithBlob(d) {
-			if at, err := loader.Store.ReleasesOf(ih.String()); err == nil && loader.anyOfRepo(ctx, repo, at) || loader.isShared(repo, ih.String()) {
+		for _, ih := range loader.deps.Seeder.Inventory.WithBlob(d) {
+			if at, err := loader.deps.Store.ReleasesOf(ih.String()); err == nil && loader.anyOfRepo(ctx, repo, at) || loader.isShared(repo, ih.String()) {
 				return true
 			}
 		}
@@ -149,7 +155,7 @@ func (loader *Loader) isRelease(ctx context.Context, repo Repo, name string, dig
 
 // isShared tells whether an image is known to have been in a repository of another registry.
 func (loader *Loader) isShared(repo Repo, image string) bool {
-	all, _, err := loader.Catalog.Shares.Of(image)
+	all, _, err := loader.deps.Catalog.Shares.Of(image)
 	return err == nil && slices.ContainsFunc(all, func(s authorlog.Sharer) bool { return s.Registry == string(repo.Author) && s.Repo == repo.Name })
 }
 
@@ -158,7 +164,7 @@ func (loader *Loader) anyOfRepo(ctx context.Context, repo Repo, places []store.R
 		if at.Author != repo.Author {
 			return false
 		}
-		rec, err := loader.Catalog.RecordAt(ctx, at)
+		rec, err := loader.deps.Catalog.RecordAt(ctx, at)
 		return err == nil && rec.Repo == repo.Name
 	})
 }

@@ -5,15 +5,15 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/domains"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
 // Loaded tells which author's image was loaded into the Docker Engine under a name, and its id there.
 // The name may have gone to another image since.
-func Loaded(d *domains.Domains, name string) (repo Repo, id digest.Digest, ok bool) {
-	err := d.Store.Storage().View(func(tx kv.Txn) error {
+func Loaded(records kv.Bucket, name string) (repo Repo, id digest.Digest, ok bool) {
+	err := records.View(func(tx kv.Txn) error {
 		noted, err := tx.Get(loadedKey + name)
 		if err != nil {
 			return err
@@ -31,8 +31,8 @@ func Loaded(d *domains.Domains, name string) (repo Repo, id digest.Digest, ok bo
 
 // LoadedManifest is the digest of the manifest or index of an image that was loaded, by its name in the
 // Docker Engine and the digest of its configuration. "": it was not, or is not known any more.
-func LoadedManifest(d *domains.Domains, name, config string) (root string) {
-	err := d.Store.Storage().View(func(tx kv.Txn) error {
+func LoadedManifest(records kv.Bucket, releases *index.Index, name, config string) (root string) {
+	err := records.View(func(tx kv.Txn) error {
 		noted, err := tx.Get(loadedRootKey + name)
 		if id, of, _ := strings.Cut(string(noted), " "); err == nil && id == config {
 			root = of
@@ -42,12 +42,12 @@ func LoadedManifest(d *domains.Domains, name, config string) (root string) {
 	if err == nil && root != "" {
 		return root
 	}
-	repo, id, ok := Loaded(d, name) // by a release that did not note it
+	repo, id, ok := Loaded(records, name) // by a release that did not note it
 	if !ok || string(id) != config {
 		return ""
 	}
 	_, tag, _ := strings.Cut(name[strings.LastIndexByte(name, '/')+1:], ":")
-	r, err := d.Index.Resolve(repo.Author, repo.Name, tag)
+	r, err := releases.Resolve(repo.Author, repo.Name, tag)
 	if err != nil {
 		return ""
 	}

@@ -136,10 +136,10 @@ func (seeder *Seeder) registerPlatform(m image.TorrentMap, mapDigest digest.Dige
 		}
 		manifests = append(manifests, old.Subset.manifests...)
 	}
-	rec := store.Held{Infohash: m.Infohash, Root: RootOf(m), Map: mapDigest, Size: m.Size, Added: seeder.Now().UTC()}
+	rec := store.Held{Infohash: m.Infohash, Root: RootOf(m), Map: mapDigest, Size: m.Size, Added: seeder.deps.Clock.Now().UTC()}
 	hold := subsetOf(rec, m, all, manifests)
 	b := peers.Encode(subsetRecord{Held: rec, Manifests: manifests})
-	if err := seeder.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(subsetKey+m.Infohash, b) }); err != nil {
+	if err := seeder.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(subsetKey+m.Infohash, b) }); err != nil {
 		return nil, fmt.Errorf("recording a part of the image: %w", errdefs.SpaceError(err))
 	}
 	seeder.Inventory.Add(ih, hold)
@@ -169,7 +169,7 @@ func (seeder *Seeder) localSubset(ctx context.Context, ih metainfo.Infohash, man
 // are passed over: they can be fetched again.
 func (seeder *Seeder) loadSubsets() error {
 	var stale []string
-	err := seeder.Store.Storage().View(func(tx kv.Txn) error {
+	err := seeder.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(subsetKey, "") {
 			if err := seeder.loadSubset(b); err != nil {
 				seeder.log.Warn("files are missing from an image that is partly here", "infohash", key, "err", err)
@@ -181,7 +181,7 @@ func (seeder *Seeder) loadSubsets() error {
 	if err != nil {
 		return err
 	}
-	return deleteKeys(seeder.Store.Storage(), stale)
+	return deleteKeys(seeder.deps.Store.Storage(), stale)
 }
 
 func (seeder *Seeder) loadSubset(b []byte) error {
@@ -229,7 +229,7 @@ func (seeder *Seeder) readSubset(rec subsetRecord) (*LocalImage, error) {
 // DeleteRecord removes the record of an image that was held.
 func (seeder *Seeder) DeleteRecord(hold *LocalImage) error {
 	if hold.Subset == nil {
-		return seeder.Store.DeleteHeld(hold.Record.Infohash)
+		return seeder.deps.Store.DeleteHeld(hold.Record.Infohash)
 	}
-	return deleteKeys(seeder.Store.Storage(), []string{subsetKey + hold.Record.Infohash})
+	return deleteKeys(seeder.deps.Store.Storage(), []string{subsetKey + hold.Record.Infohash})
 }

@@ -205,10 +205,10 @@ func (fetcher *Fetcher) preview(ctx context.Context, t authorlog.Target, c *Cand
 
 // fetchDocuments fetches the documents of a release.
 func (fetcher *Fetcher) fetchDocuments(ctx context.Context, t authorlog.Target, c *Candidate) (s *preview, err error) {
-	defer fetcher.Blobs.Lease()()
-	stall, ctx := transfers.NewStall(ctx, fetcher.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
+	defer fetcher.deps.Blobs.Lease()()
+	stall, ctx := transfers.NewStall(ctx, fetcher.deps.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
 	defer stall.Cancel(nil)
-	stall.PauseWhile(fetcher.IsPaused)
+	stall.PauseWhile(fetcher.deps.Pause.Active)
 	ih, err := infohashOf(c.Release)
 	if err != nil {
 		return nil, err
@@ -234,14 +234,14 @@ func (fetcher *Fetcher) fetchDocuments(ctx context.Context, t authorlog.Target, 
 
 // readPreview reads an image whose documents are here, with the author's log up to its release.
 func (fetcher *Fetcher) readPreview(ctx context.Context, t authorlog.Target, c *Candidate) (*preview, error) {
-	if head, err := fetcher.Ledger.Head(c.Author); err != nil || head.Size < c.size {
+	if head, err := fetcher.deps.Ledger.Head(c.Author); err != nil || head.Size < c.size {
 		return nil, errors.Join(err, errdefs.ErrNotFound)
 	}
-	m, err := fetcher.Seeder.ReadMap(c.Release.Torrents.Digest)
+	m, err := fetcher.deps.Seeder.ReadMap(c.Release.Torrents.Digest)
 	if err != nil {
 		return nil, err
 	}
-	img, err := image.Walk(ctx, c.root(), fetcher.Seeder.ReadDocument)
+	img, err := image.Walk(ctx, c.root(), fetcher.deps.Seeder.ReadDocument)
 	if err != nil {
 		return nil, err
 	}
@@ -256,11 +256,11 @@ func (fetcher *Fetcher) readPreview(ctx context.Context, t authorlog.Target, c *
 		if b.Role == image.RoleLayer {
 			continue
 		}
-		if _, err := fetcher.Blobs.Use(b.Digest); err != nil {
+		if _, err := fetcher.deps.Blobs.Use(b.Digest); err != nil {
 			return nil, err
 		}
 		s.documents[b.Digest] = b.Size
 	}
-	s.platforms, err = platformManifests(ctx, c.root(), fetcher.Seeder.ReadDocument)
+	s.platforms, err = platformManifests(ctx, c.root(), fetcher.deps.Seeder.ReadDocument)
 	return s, err
 }

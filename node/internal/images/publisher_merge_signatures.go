@@ -68,7 +68,7 @@ type signatureManifest struct {
 }
 
 func (publisher *Publisher) readSignatureManifest(d image.Descriptor) (m signatureManifest, err error) {
-	b, err := publisher.Seeder.ReadBlob(d.Digest, image.MaxManifest)
+	b, err := publisher.deps.Seeder.ReadBlob(d.Digest, image.MaxManifest)
 	if err != nil {
 		return m, err
 	}
@@ -78,7 +78,7 @@ func (publisher *Publisher) readSignatureManifest(d image.Descriptor) (m signatu
 	if err := json.Unmarshal(b, &m.Manifest); err != nil {
 		return m, err
 	}
-	if b, err = publisher.Seeder.ReadBlob(m.Config.Digest, image.MaxManifest); err != nil {
+	if b, err = publisher.deps.Seeder.ReadBlob(m.Config.Digest, image.MaxManifest); err != nil {
 		return m, err
 	}
 	if err := json.Unmarshal(b, &m.config); err != nil {
@@ -104,6 +104,6 @@ func (publisher *Publisher) putJSON(ctx context.Context, mediaType string, v any
 	if err != nil {
 		return image.Descriptor{}, err
 	}
-	d, err := publisher.Seeder.PutBytes(ctx, b)
+	d, err := publisher.deps.Seeder.PutBytes(ctx, b)
 	return image.Descriptor{MediaType: mediaType, Digest: d, Size: int64(len(b))}, err
 }

@@ -34,8 +34,8 @@ func DecodeProposed(b []byte) (p ProposedRelease, err error) {
 
 // RetainProposed keeps the content of a release, or of an image to share, until it is signed.
 func (publisher *Publisher) RetainProposed(root, torrents digest.Digest) error {
-	return publisher.Store.Storage().Update(func(tx kv.Txn) error {
-		return tx.Set(proposedKey+root.String(), peers.Encode(ProposedRelease{Root: root, Map: torrents, At: publisher.Now().UTC()}))
+	return publisher.deps.Store.Storage().Update(func(tx kv.Txn) error {
+		return tx.Set(proposedKey+root.String(), peers.Encode(ProposedRelease{Root: root, Map: torrents, At: publisher.deps.Clock.Now().UTC()}))
 	})
 }
 
@@ -43,9 +43,9 @@ func (publisher *Publisher) RetainProposed(root, torrents digest.Digest) error {
 // are forgotten.
 func (publisher *Publisher) Proposed() (all []ProposedRelease, err error) {
 	var old []string
-	err = publisher.Store.Storage().View(func(tx kv.Txn) error {
+	err = publisher.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(proposedKey, "") {
-			if p, err := DecodeProposed(b); err == nil && publisher.Certain().Sub(p.At) < proposalTTL {
+			if p, err := DecodeProposed(b); err == nil && publisher.deps.Clock.SafeNow().Sub(p.At) < proposalTTL {
 				all = append(all, p)
 			} else {
 				old = append(old, proposedKey+key)
@@ -56,7 +56,7 @@ func (publisher *Publisher) Proposed() (all []ProposedRelease, err error) {
 	if err != nil || len(old) == 0 {
 		return all, err
 	}
-	return all, publisher.Store.Storage().Update(func(tx kv.Txn) error {
+	return all, publisher.deps.Store.Storage().Update(func(tx kv.Txn) error {
 		var errs []error
 		for _, key := range old {
 			errs = append(errs, tx.Delete(key))

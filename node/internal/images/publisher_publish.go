@@ -16,7 +16,6 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/typed"
@@ -36,25 +35,25 @@ func (publisher *Publisher) Publish(ctx context.Context, req PublishRequest, rep
 	if err := checkReadme(req); err != nil {
 		return Published{}, err
 	}
-	if publisher.Me.Restored.Unsure() { // else it is asked when the release is signed
+	if publisher.deps.Me.Restored.Unsure() { // else it is asked when the release is signed
 		if err := publisher.checkCanSign(ctx); err != nil {
 			return Published{}, fmt.Errorf("signing the release: nothing was read yet: %w", err)
 		}
 	}
-	defer publisher.Blobs.Lease()() // what comes stays until it is held
+	defer publisher.deps.Blobs.Lease()() // what comes stays until it is held
 	brought := newImportedReferrers(&req)
 	root, err := publisher.importImage(ctx, req, report)
 	if err != nil {
 		return Published{}, fmt.Errorf("importing %s: %w", req.Source, errdefs.SpaceError(err))
 	}
-	img, err := image.Walk(ctx, root, publisher.Seeder.ReadDocument)
+	img, err := image.Walk(ctx, root, publisher.deps.Seeder.ReadDocument)
 	if err != nil {
 		return Published{}, fmt.Errorf("reading the image: %w", err)
 	}
-	if err := image.CheckLayers(ctx, root, publisher.Seeder.ReadDocument); err != nil {
+	if err := image.CheckLayers(ctx, root, publisher.deps.Seeder.ReadDocument); err != nil {
 		return Published{}, err
 	}
-	if err := cmp.Or(publisher.checkNotBlocked(ref.Repo, root.Digest), publisher.Seeder.CheckLeak(ctx, root.Digest, req.FromPrivate)); err != nil {
+	if err := cmp.Or(publisher.checkNotBlocked(ref.Repo, root.Digest), publisher.deps.Seeder.CheckLeak(ctx, root.Digest, req.FromPrivate)); err != nil {
 		return Published{}, err
 	}
 	toUpdate, stop := publisher.startCostEstimate(ctx, ref, img)
@@ -69,10 +68,10 @@ func (publisher *Publisher) Publish(ctx context.Context, req PublishRequest, rep
 		if err := publisher.RetainProposed(root.Digest, mapDigest); err != nil {
 			return Published{}, errdefs.SpaceError(err)
 		}
-		return publisher.proposeRelease(ctx, ref, releaseOf(req, ref, img, d, mapDigest, publisher.Now()))
+		return publisher.proposeRelease(ctx, ref, releaseOf(req, ref, img, d, mapDigest, publisher.deps.Clock.Now()))
 	}
 	if indexes != nil { // who hears of the release finds them
-		if _, err := publisher.Documents.Sign(ctx, IndexesKind, root.Digest, ref.Repo+":"+ref.Tag, indexes); err != nil {
+		if _, err := publisher.deps.Documents.Sign(ctx, IndexesKind, root.Digest, ref.Repo+":"+ref.Tag, indexes); err != nil {
 			return Published{}, fmt.Errorf("signing the release: %w", errdefs.SpaceError(err))
 		}
 	}
@@ -83,12 +82,12 @@ func (publisher *Publisher) Publish(ctx context.Context, req PublishRequest, rep
 		return Published{}, err
 	}
 	report(transfers.Progress{Step: "announce", Item: d.Infohash.String()})
-	publisher.Seeder.Announce(ctx, d.Infohash, d.Map, said.proved)
+	publisher.deps.Seeder.Announce(ctx, d.Infohash, d.Map, said.proved)
 	return Published{
 		Ref:    ref.String(),
 		Digest: root.Digest.String(),
-		Author: string(publisher.Me.ID),
-		Magnet: publisher.Seeder.LinkTo(d.Infohash, publisher.Me.ID, ref.Repo+":"+ref.Tag, d.Map.Size).String(),
+		Author: string(publisher.deps.Me.ID),
+		Magnet: publisher.deps.Seeder.LinkTo(d.Infohash, publisher.deps.Me.ID, ref.Repo+":"+ref.Tag, d.Map.Size).String(),
 		Size:   d.Map.Size,
 		Layers: img.Layers(),
 		Beside: Beside{Foreign: len(img.Foreign), Referrers: said.referrers},
@@ -99,20 +98,20 @@ func (publisher *Publisher) Publish(ctx context.Context, req PublishRequest, rep
 
 // checkCanSign wants restored data to be as long as the author's log is by now.
 func (publisher *Publisher) checkCanSign(ctx context.Context) error {
-	publisher.Signer.AppendMu.Lock()
-	defer publisher.Signer.AppendMu.Unlock()
-	return publisher.Signer.EnsureReady(ctx)
+	publisher.deps.Signer.AppendMu.Lock()
+	defer publisher.deps.Signer.AppendMu.Unlock()
+	return publisher.deps.Signer.EnsureReady(ctx)
 }
 
 // startCostEstimate finds out what an update to an image costs, while that is hashed, signed and announced.
 // Who wants to be told then waits a quarter as long again, or a second.
 func (publisher *Publisher) startCostEstimate(ctx context.Context, ref image.Ref, img *image.Image) (told func() int64, stop func()) {
-	began, before := time.Now(), publisher.Now()
+	began, before := time.Now(), publisher.deps.Clock.Now()
 	ctx, cancel := context.WithCancel(ctx)
 	n, done := int64(0), make(chan struct{})
 	go func() {
 		defer close(done)
-		n = publisher.Updater.Cost(ctx, publisher.Me.ID, ref.Repo, ref.Tag, img, before)
+		n = publisher.deps.Updater.Cost(ctx, publisher.deps.Me.ID, ref.Repo, ref.Tag, img, before)
 	}()
 	stop = func() {
 		cancel()
@@ -128,17 +127,17 @@ func (publisher *Publisher) startCostEstimate(ctx context.Context, ref image.Ref
 
 // deriveTorrents makes and records the torrents of an image, and gives the digest of their map.
 func (publisher *Publisher) deriveTorrents(ctx context.Context, img *image.Image, report func(transfers.Progress)) (*DerivedTorrents, digest.Digest, error) {
-	d, err := publisher.Seeder.DeriveTorrents(ctx, img, nil, func(done, total int64) {
+	d, err := publisher.deps.Seeder.DeriveTorrents(ctx, img, nil, func(done, total int64) {
 		report(transfers.Progress{Step: "hash", Item: img.Root.Digest.String(), Done: done, Total: total})
 	})
 	if err != nil {
 		return nil, "", fmt.Errorf("deriving torrents: %w", err)
 	}
-	mapDigest, err := publisher.Seeder.PutBytes(ctx, d.MapBytes)
+	mapDigest, err := publisher.deps.Seeder.PutBytes(ctx, d.MapBytes)
 	if err != nil {
 		return nil, "", fmt.Errorf("storing the torrent map: %w", err)
 	}
-	return d, mapDigest, errdefs.SpaceError(publisher.Seeder.RecordTorrent(d))
+	return d, mapDigest, errdefs.SpaceError(publisher.deps.Seeder.RecordTorrent(d))
 }
 
 // signResult is what the log says now.
@@ -153,7 +152,7 @@ type signResult struct {
 func (publisher *Publisher) sign(ctx context.Context, req PublishRequest, ref image.Ref, img *image.Image, d *DerivedTorrents, mapDigest digest.Digest, brought *importedReferrers, announcing *sync.WaitGroup) (s signResult, err error) {
 	publisher.referrersMu.Lock()
 	defer publisher.referrersMu.Unlock()
-	if publisher.Pushed != nil {
+	if publisher.deps.Pushed != nil {
 		if s.referrers, err = publisher.releaseAttached(ctx, ref, referrerSources{req.Pushed, brought}, documentsOf(img), announcing); err != nil {
 			return s, err
 		}
@@ -161,19 +160,19 @@ func (publisher *Publisher) sign(ctx context.Context, req PublishRequest, ref im
 	if s.readme, err = publisher.signReadme(ctx, req, ref, img.Root.Digest); err != nil { // who hears of the release finds it
 		return s, fmt.Errorf("signing the README: %w", err)
 	}
-	if s.proved, s.existed, err = publisher.release(ctx, ref, releaseOf(req, ref, img, d, mapDigest, publisher.Now())); err != nil {
+	if s.proved, s.existed, err = publisher.release(ctx, ref, releaseOf(req, ref, img, d, mapDigest, publisher.deps.Clock.Now())); err != nil {
 		return s, fmt.Errorf("signing the release: %w", errdefs.SpaceError(err))
 	}
 	// Only now: what nobody signed is not seeded. A crash in between is mended by
 	// holdReleased at the next start.
-	publisher.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
-	publisher.Seeder.RecordName(NamedImage{Author: publisher.Me.ID, Release: &ledger.Release{Repo: ref.Repo, Tag: ref.Tag, Infohash: d.Infohash.String()}})
+	publisher.deps.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
+	publisher.deps.Seeder.RecordName(NamedImage{Author: publisher.deps.Me.ID, Release: &ledger.Release{Repo: ref.Repo, Tag: ref.Tag, Infohash: d.Infohash.String()}})
 	return s, nil
 }
 
 // ownRef parses a name under "me", or under this author's own id. Without either it is under "me".
 func (publisher *Publisher) ownRef(s string) (image.Ref, error) {
-	name := publisher.Catalog.Normalize(s)
+	name := publisher.deps.Catalog.Normalize(s)
 	if name != "" && !strings.Contains(name, "/") {
 		name = authorlog.SelfAuthor + "/" + name
 	}
@@ -187,14 +186,14 @@ func (publisher *Publisher) ownRef(s string) (image.Ref, error) {
 	if ref.Digest != "" {
 		return ref, fmt.Errorf("%w: a release is named by a tag, not by a digest: %s", errdefs.ErrBadRequest, s)
 	}
-	author, err := publisher.Catalog.ResolveAuthor(ref.Author)
+	author, err := publisher.deps.Catalog.ResolveAuthor(ref.Author)
 	if errors.Is(err, errdefs.ErrNoAlias) {
 		return ref, fmt.Errorf("%w: %w", err, errdefs.ErrOwnName)
 	}
 	if err != nil {
 		return ref, err
 	}
-	if author != publisher.Me.ID {
+	if author != publisher.deps.Me.ID {
 		return ref, fmt.Errorf("%w: %s", errdefs.ErrNotYours, s)
 	}
 	ref.Author = authorlog.SelfAuthor
@@ -204,8 +203,8 @@ func (publisher *Publisher) ownRef(s string) (image.Ref, error) {
 // importImage brings the image into the blob store and picks the platform that
 // was asked for.
 func (publisher *Publisher) importImage(ctx context.Context, req PublishRequest, report func(transfers.Progress)) (image.Descriptor, error) {
-	transport, name := splitSource(req.Source, publisher.Importers)
-	imp, ok := publisher.Importers[transport]
+	transport, name := splitSource(req.Source, publisher.deps.Importers)
+	imp, ok := publisher.deps.Importers[transport]
 	if !ok {
 		return image.Descriptor{}, fmt.Errorf("%w: unknown transport %q", errdefs.ErrBadRequest, transport)
 	}
@@ -219,7 +218,7 @@ func (publisher *Publisher) importImage(ctx context.Context, req PublishRequest,
 	if err != nil {
 		return root, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	return image.Select(ctx, root, p, publisher.Seeder.ReadDocument)
+	return image.Select(ctx, root, p, publisher.deps.Seeder.ReadDocument)
 }
 
 // splitSource splits "transport:name"; a source without a known transport is the
@@ -271,14 +270,14 @@ func labelOf(img *image.Image, key string) string {
 // release appends to this author's log, unless the log's latest word on the tag
 // is the same already, and was not taken back.
 func (publisher *Publisher) release(ctx context.Context, ref image.Ref, r ledger.Release) (p *ledger.Proved, existed bool, err error) {
-	publisher.Signer.AppendMu.Lock()
-	defer publisher.Signer.AppendMu.Unlock()
-	if err := publisher.Signer.EnsureReady(ctx); err != nil {
+	publisher.deps.Signer.AppendMu.Lock()
+	defer publisher.deps.Signer.AppendMu.Unlock()
+	if err := publisher.deps.Signer.EnsureReady(ctx); err != nil {
 		return nil, false, err
 	}
-	rec, err := publisher.Catalog.Resolve(ctx, publisher.Me.ID, ref.Repo, ref.Tag)
+	rec, err := publisher.deps.Catalog.Resolve(ctx, publisher.deps.Me.ID, ref.Repo, ref.Tag)
 	if err == nil && rec.Revoked == "" && rec.Digest == r.Image.Digest {
-		p, err := publisher.Ledger.Prove(ctx, publisher.Me.ID, rec.Index)
+		p, err := publisher.deps.Ledger.Prove(ctx, publisher.deps.Me.ID, rec.Index)
 		if err != nil {
 			return nil, false, err
 		}
@@ -289,17 +288,17 @@ func (publisher *Publisher) release(ctx context.Context, ref image.Ref, r ledger
 	if err != nil && !errdefs.IsNotFound(err) {
 		return nil, false, err
 	}
-	if err := publisher.Signer.CheckSingleKey(false); err != nil {
+	if err := publisher.deps.Signer.CheckSingleKey(false); err != nil {
 		return nil, false, err
 	}
-	p, err = publisher.Ledger.AppendRelease(ctx, publisher.Me.ID, publisher.Me.Key, r)
+	p, err = publisher.deps.Ledger.AppendRelease(ctx, publisher.deps.Me.ID, publisher.deps.Me.Key, r)
 	if err != nil {
 		return nil, false, err
 	}
 	// It is signed now. What the index lacks is read again at the next start.
-	head, err := publisher.Ledger.Head(publisher.Me.ID)
+	head, err := publisher.deps.Ledger.Head(publisher.deps.Me.ID)
 	if err == nil {
-		_, err = publisher.Catalog.IndexLog(context.WithoutCancel(ctx), publisher.Me.ID, p.Index, head.Size)
+		_, err = publisher.deps.Catalog.IndexLog(context.WithoutCancel(ctx), publisher.deps.Me.ID, p.Index, head.Size)
 	}
 	if err != nil {
 		publisher.log.Warn("your release is missing from the search index", "entry", p.Index, "err", err)
@@ -316,15 +315,15 @@ func sameRelease(a, b ledger.Release) bool {
 // proposeRelease leaves the signing to several people. Nothing is held or
 // announced before they have.
 func (publisher *Publisher) proposeRelease(ctx context.Context, ref image.Ref, r ledger.Release) (Published, error) {
-	publisher.Signer.AppendMu.Lock()
-	defer publisher.Signer.AppendMu.Unlock()
-	said, err := publisher.Signer.Propose(ctx, &r, publisher.Me.Key)
+	publisher.deps.Signer.AppendMu.Lock()
+	defer publisher.deps.Signer.AppendMu.Unlock()
+	said, err := publisher.deps.Signer.Propose(ctx, &r, publisher.deps.Me.Key)
 	if err != nil {
 		return Published{}, fmt.Errorf("proposing the release: %w", err)
 	}
 	ih, err := metainfo.ParseInfohash(r.Infohash)
 	return Published{
 		Ref: ref.String(), Digest: r.Image.Digest.String(), Author: said.Author, Entry: said.Entry, Size: r.Size, Layers: r.Layers,
-		Magnet: publisher.Seeder.LinkTo(ih, publisher.Me.ID, ref.Repo+":"+ref.Tag, r.Size).String(), Proposal: said.Proposal,
+		Magnet: publisher.deps.Seeder.LinkTo(ih, publisher.deps.Me.ID, ref.Repo+":"+ref.Tag, r.Size).String(), Proposal: said.Proposal,
 	}, err
 }

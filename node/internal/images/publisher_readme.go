@@ -27,6 +27,6 @@ func (publisher *Publisher) signReadme(ctx context.Context, req PublishRequest, 
 	if req.Readme == "" {
 		return nil, nil
 	}
-	d, err := publisher.Documents.Sign(ctx, ReadmeKind, root, ref.Repo+":"+ref.Tag, []byte(req.Readme))
+	d, err := publisher.deps.Documents.Sign(ctx, ReadmeKind, root, ref.Repo+":"+ref.Tag, []byte(req.Readme))
 	return &authorlog.AttestedContent{MediaType: d.MediaType, Digest: d.Digest.String(), Size: d.Size}, err
 }

@@ -51,7 +51,7 @@ func (publisher *Publisher) collectReferrers(ctx context.Context, ref image.Ref,
 	}
 	found := []Attached{others.imported.attached(subject)}
 	for _, name := range names {
-		a, err := publisher.Pushed.Attached(name, subject)
+		a, err := publisher.deps.Pushed.Attached(name, subject)
 		if err != nil {
 			return all, err
 		}

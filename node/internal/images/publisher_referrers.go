@@ -72,10 +72,10 @@ type attachment struct {
 // the image.
 func (publisher *Publisher) PublishReferrers(ctx context.Context, name string, subject digest.Digest) error {
 	ref, err := publisher.ownRef(name + ":" + image.ReferrersTag(subject))
-	if err != nil || publisher.Pushed == nil {
+	if err != nil || publisher.deps.Pushed == nil {
 		return err
 	}
-	defer publisher.Blobs.Lease()()
+	defer publisher.deps.Blobs.Lease()()
 	var announcing sync.WaitGroup
 	defer announcing.Wait()
 	publisher.referrersMu.Lock()
@@ -89,12 +89,12 @@ func (publisher *Publisher) PublishReferrers(ctx context.Context, name string, s
 
 // isManifestReleased reports whether a manifest is in an image that was released in a repository.
 func (publisher *Publisher) isManifestReleased(ctx context.Context, ref image.Ref, d digest.Digest) (bool, error) {
-	for _, ih := range publisher.Seeder.Inventory.WithBlob(d) {
-		hold, ok := publisher.Seeder.Inventory.Complete(ih)
+	for _, ih := range publisher.deps.Seeder.Inventory.WithBlob(d) {
+		hold, ok := publisher.deps.Seeder.Inventory.Complete(ih)
 		if !ok {
 			continue
 		}
-		released, err := publisher.Catalog.IsReleased(ctx, ref.Name()+"@"+hold.Map.Image.Digest.String())
+		released, err := publisher.deps.Catalog.IsReleased(ctx, ref.Name()+"@"+hold.Map.Image.Digest.String())
 		if released || err != nil {
 			return released, err
 		}
@@ -144,12 +144,12 @@ func (publisher *Publisher) releaseOne(ctx context.Context, ref image.Ref, img *
 	if err != nil {
 		return err
 	}
-	proved, _, err := publisher.release(ctx, ref, releaseOf(PublishRequest{}, ref, img, d, mapDigest, publisher.Now()))
+	proved, _, err := publisher.release(ctx, ref, releaseOf(PublishRequest{}, ref, img, d, mapDigest, publisher.deps.Clock.Now()))
 	if err != nil {
 		return fmt.Errorf("signing the release: %w", errdefs.SpaceError(err))
 	}
-	publisher.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
-	announcing.Go(func() { publisher.Seeder.Announce(ctx, d.Infohash, d.Map, proved) })
+	publisher.deps.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
+	announcing.Go(func() { publisher.deps.Seeder.Announce(ctx, d.Infohash, d.Map, proved) })
 	return nil
 }
 
@@ -161,7 +161,7 @@ func (publisher *Publisher) attachedTo(ctx context.Context, ref image.Ref, other
 	}
 	var all []attachment
 	for _, t := range pushed.Tags {
-		img, err := image.Walk(ctx, t.Root, publisher.Seeder.ReadDocument)
+		img, err := image.Walk(ctx, t.Root, publisher.deps.Seeder.ReadDocument)
 		if err != nil {
 			publisher.log.Warn("something pushed beside an image was not published with it", "tag", t.Tag, "err", err)
 			continue
@@ -175,7 +175,7 @@ func (publisher *Publisher) attachedTo(ctx context.Context, ref image.Ref, other
 	if err != nil || l.Root.Digest == "" {
 		return all, err
 	}
-	if l.img, err = image.Walk(ctx, l.Root, publisher.Seeder.ReadDocument); err != nil {
+	if l.img, err = image.Walk(ctx, l.Root, publisher.deps.Seeder.ReadDocument); err != nil {
 		return nil, err
 	}
 	return append(all, l), nil
@@ -194,8 +194,8 @@ func documentsOf(img *image.Image) (all []digest.Digest) {
 // isReleased reports whether this author's latest word on a tag is that image, which is
 // held here.
 func (publisher *Publisher) isReleased(ctx context.Context, repo string, t Tagged) bool {
-	rec, err := publisher.Catalog.Resolve(ctx, publisher.Me.ID, repo, t.Tag)
-	return err == nil && rec.Revoked == "" && rec.Digest == t.Root.Digest && len(publisher.Seeder.Inventory.WithBlob(rec.Digest)) > 0
+	rec, err := publisher.deps.Catalog.Resolve(ctx, publisher.deps.Me.ID, repo, t.Tag)
+	return err == nil && rec.Revoked == "" && rec.Digest == t.Root.Digest && len(publisher.deps.Seeder.Inventory.WithBlob(rec.Digest)) > 0
 }
 
 // buildReferrersIndex gives the index of what refers to a manifest: what an earlier one has and was not
@@ -204,7 +204,7 @@ func (publisher *Publisher) isReleased(ctx context.Context, repo string, t Tagge
 func (publisher *Publisher) buildReferrersIndex(ctx context.Context, ref image.Ref, subject digest.Digest, pushed []image.Descriptor) (attachment, error) {
 	l := attachment{Tagged: Tagged{Tag: image.ReferrersTag(subject)}}
 	last, had := publisher.lastReferrersIndex(ctx, ref.Repo, l.Tag)
-	all, err := publisher.Pushed.Left(ref.Name(), had)
+	all, err := publisher.deps.Pushed.Left(ref.Name(), had)
 	if err != nil {
 		return l, err
 	}
@@ -212,7 +212,7 @@ func (publisher *Publisher) buildReferrersIndex(ctx context.Context, ref image.R
 		if slices.ContainsFunc(all, func(b image.Descriptor) bool { return b.Digest == d.Digest }) {
 			continue
 		}
-		if _, err := image.Walk(ctx, d, publisher.Seeder.ReadDocument); ctx.Err() != nil {
+		if _, err := image.Walk(ctx, d, publisher.deps.Seeder.ReadDocument); ctx.Err() != nil {
 			return l, context.Cause(ctx)
 		} else if err != nil {
 			publisher.log.Warn("a referrer of an image was not published with it", "digest", d.Digest, "subject", subject, "err", err)
@@ -225,7 +225,7 @@ func (publisher *Publisher) buildReferrersIndex(ctx context.Context, ref image.R
 		all = newest
 	}
 	l.referrers = len(all)
-	if sameList(all, had) && (last.Digest == "" || len(publisher.Seeder.Inventory.WithBlob(last.Digest)) > 0) {
+	if sameList(all, had) && (last.Digest == "" || len(publisher.deps.Seeder.Inventory.WithBlob(last.Digest)) > 0) {
 		l.Root, l.existed = last, true
 		return l, nil
 	}
@@ -235,18 +235,18 @@ func (publisher *Publisher) buildReferrersIndex(ctx context.Context, ref image.R
 	if err != nil {
 		return l, err
 	}
-	d, err := publisher.Seeder.PutBytes(ctx, b)
+	d, err := publisher.deps.Seeder.PutBytes(ctx, b)
 	l.Root = image.Descriptor{MediaType: ocispec.MediaTypeImageIndex, Digest: d, Size: int64(len(b))}
 	return l, err
 }
 
 // lastReferrersIndex is the index that was released last, and what it has.
 func (publisher *Publisher) lastReferrersIndex(ctx context.Context, repo, tag string) (image.Descriptor, []image.Descriptor) {
-	rec, err := publisher.Catalog.Resolve(ctx, publisher.Me.ID, repo, tag)
+	rec, err := publisher.deps.Catalog.Resolve(ctx, publisher.deps.Me.ID, repo, tag)
 	if err != nil || rec.Revoked != "" || !image.IsIndex(rec.MediaType) {
 		return image.Descriptor{}, nil
 	}
-	b, err := publisher.Seeder.ReadBlob(rec.Digest, image.MaxManifest)
+	b, err := publisher.deps.Seeder.ReadBlob(rec.Digest, image.MaxManifest)
 	if err != nil {
 		publisher.log.Warn("the last list of an image's referrers is missing", "tag", tag, "err", err)
 		return image.Descriptor{}, nil

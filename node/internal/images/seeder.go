@@ -4,20 +4,49 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"path/filepath"
 	"sync"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/store"
 )
+
+// SeederConfig configures a [Seeder].
+type SeederConfig struct {
+	// Links has the addresses that go into magnet links.
+	Links Links
+	// CacheDir is the directory for unpacked layers, which can be recreated. If it is empty, none are kept.
+	CacheDir string
+}
+
+// SeederDeps are the dependencies of [Seeder].
+type SeederDeps struct {
+	Me        *identity.Author
+	Store     *store.Store
+	Blobs     *blobs.Store
+	Ledger    *ledger.Ledger
+	Clock     clock.Source
+	Net       peers.Network // nil offline
+	Swarm     Swarm         // nil offline
+	Pause     peers.Pause
+	Validator *authorlog.Validator
+	Catalog   *authorlog.Catalog
+	// LeakCheck refuses an image with a layer from a private network. It may be nil.
+	LeakCheck func(ctx context.Context, root digest.Digest) error
+}
 
 // Seeder gives the images that are held.
 type Seeder struct {
-	*Room
-	// LeakCheck refuses an image that has a layer of a private network; nil: none has. It is set before the node runs.
-	LeakCheck func(ctx context.Context, root digest.Digest) error
-
+	deps          SeederDeps
 	log           *slog.Logger
 	Links         Links // for magnet links
-	Swarm         Swarm // nil offline
 	Inventory     *Inventory
 	AnnounceQueue chan *LocalImage // fetched images to be announced
 	hashes        hashCache
@@ -48,9 +77,19 @@ type Links struct {
 const maxAnnounceQueue = 1024
 
 // NewSeeder takes stock of the images held.
-func NewSeeder(r *Room, links Links, log *slog.Logger) (*Seeder, error) {
-	x := &Seeder{Room: r, log: log, Links: links, Inventory: newInventory(), AnnounceQueue: make(chan *LocalImage, maxAnnounceQueue), hashes: hashCache{maxBytes: maxHashCacheBytes}}
-	r.Blobs.HashBy(&x.hashes)
+func NewSeeder(cfg SeederConfig, deps SeederDeps, log *slog.Logger) (*Seeder, error) {
+	x := &Seeder{
+		deps:          deps,
+		log:           log,
+		Links:         cfg.Links,
+		Inventory:     newInventory(),
+		AnnounceQueue: make(chan *LocalImage, maxAnnounceQueue),
+		hashes:        hashCache{maxBytes: maxHashCacheBytes},
+	}
+	if cfg.CacheDir != "" {
+		x.tars.dir = filepath.Join(cfg.CacheDir, "tars")
+	}
+	deps.Blobs.HashBy(&x.hashes)
 	if err := x.loadInventory(); err != nil {
 		return nil, fmt.Errorf("taking stock of images: %w", err)
 	}
@@ -68,8 +107,8 @@ func (seeder *Seeder) Run(ctx context.Context) {
 
 // CheckLeak asks LeakCheck, unless the user said that the image may leave.
 func (seeder *Seeder) CheckLeak(ctx context.Context, root digest.Digest, mayLeave bool) error {
-	if mayLeave || seeder.LeakCheck == nil {
+	if mayLeave || seeder.deps.LeakCheck == nil {
 		return nil
 	}
-	return seeder.LeakCheck(ctx, root)
+	return seeder.deps.LeakCheck(ctx, root)
 }

@@ -26,7 +26,7 @@ func (seeder *Seeder) Touch(root digest.Digest) {
 	if seeder.accessTimes.at == nil {
 		seeder.accessTimes.at = map[digest.Digest]time.Time{}
 	}
-	seeder.accessTimes.at[root] = seeder.Now()
+	seeder.accessTimes.at[root] = seeder.deps.Clock.Now()
 }
 
 // LastAccess is when an image was used last; otherwise, if nobody used it since.
@@ -37,7 +37,7 @@ func (seeder *Seeder) LastAccess(root digest.Digest, otherwise time.Time) time.T
 	if ok {
 		return at
 	}
-	err := seeder.Store.Storage().View(func(tx kv.Txn) error {
+	err := seeder.deps.Store.Storage().View(func(tx kv.Txn) error {
 		b, err := tx.Get(usedKey + root.String())
 		if err == nil {
 			at, err = DecodeUsed(b)
@@ -62,7 +62,7 @@ func (seeder *Seeder) FlushAccessTimes() {
 	if len(all) == 0 {
 		return
 	}
-	err := seeder.Store.Storage().Update(func(tx kv.Txn) error {
+	err := seeder.deps.Store.Storage().Update(func(tx kv.Txn) error {
 		for root, at := range all {
 			if err := tx.Set(usedKey+root.String(), at.UTC().AppendFormat(nil, time.RFC3339)); err != nil {
 				return err
@@ -89,7 +89,7 @@ func (seeder *Seeder) DeleteAccessTime(root digest.Digest) {
 	seeder.accessTimes.mu.Lock()
 	delete(seeder.accessTimes.at, root)
 	seeder.accessTimes.mu.Unlock()
-	if err := kv.MakeRoom(seeder.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(usedKey + root.String()) }); err != nil {
+	if err := kv.MakeRoom(seeder.deps.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(usedKey + root.String()) }); err != nil {
 		seeder.log.Warn("cannot remove the record of a removed image", "digest", root, "err", err)
 	}
 }

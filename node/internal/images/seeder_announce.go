@@ -24,7 +24,7 @@ const (
 // DHT for those who come later. Each part may fail without harm; p2p repeats
 // provider records on its own, and Run repeats all of it at the next start.
 func (seeder *Seeder) Announce(ctx context.Context, ih metainfo.Infohash, m image.TorrentMap, p *ledger.Proved) {
-	if seeder.Net == nil {
+	if seeder.deps.Net == nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, peers.AnnounceWait)
@@ -40,17 +40,17 @@ func (seeder *Seeder) Announce(ctx context.Context, ih metainfo.Infohash, m imag
 		})
 	}
 	if p != nil {
-		try("gossip", func() error { return seeder.Net.Publish(ctx, p.Encode()) })
+		try("gossip", func() error { return seeder.deps.Net.Publish(ctx, p.Encode()) })
 	}
-	try("holder", func() error { return seeder.Net.Provide(ctx, peers.InfohashKey(ih)) })
+	try("holder", func() error { return seeder.deps.Net.Provide(ctx, peers.InfohashKey(ih)) })
 	if p != nil {
 		if isRelease(p) {
 			try("record", func() error { return seeder.putRecord(ctx, ih, p) })
 		}
-		try("log", func() error { return seeder.Net.Provide(ctx, peers.LogKey(ledger.AuthorIDOf(p.Inception))) })
+		try("log", func() error { return seeder.deps.Net.Provide(ctx, peers.LogKey(ledger.AuthorIDOf(p.Inception))) })
 	}
 	for _, key := range blobKeys(m) {
-		try("blob", func() error { return seeder.Net.Provide(ctx, key) })
+		try("blob", func() error { return seeder.deps.Net.Provide(ctx, key) })
 	}
 	_ = g.Wait() // every part reports itself
 }
@@ -80,7 +80,7 @@ type batchProvider interface {
 // provide has the DHT told of a held image, with others where the network does that: there
 // may be ten thousand.
 func (seeder *Seeder) provide(ctx context.Context, ih metainfo.Infohash, m image.TorrentMap) {
-	many, ok := seeder.Net.(batchProvider)
+	many, ok := seeder.deps.Net.(batchProvider)
 	if !ok {
 		seeder.Announce(ctx, ih, m, nil)
 		return
@@ -103,11 +103,11 @@ func (seeder *Seeder) putRecord(ctx context.Context, ih metainfo.Infohash, p *le
 		seeder.dhtRecords.keys = append(seeder.dhtRecords.keys, key)
 	}
 	if len(seeder.dhtRecords.keys) > maxDHTRecords {
-		seeder.Net.StopValue(seeder.dhtRecords.keys[0])
+		seeder.deps.Net.StopValue(seeder.dhtRecords.keys[0])
 		seeder.dhtRecords.keys = seeder.dhtRecords.keys[1:]
 	}
 	seeder.dhtRecords.Unlock()
-	return seeder.Net.PutValue(ctx, key, p.Encode())
+	return seeder.deps.Net.PutValue(ctx, key, p.Encode())
 }
 
 // announceAll seeds and announces, at the start, what is held from before.
@@ -123,7 +123,7 @@ func (seeder *Seeder) announceAll(ctx context.Context) {
 		}
 		// Noted first: the verdict may change while it is asked for.
 		seeder.Inventory.setWithdrawn(ih, true)
-		if !seeder.Validator.MayServe(ctx, ih) {
+		if !seeder.deps.Validator.MayServe(ctx, ih) {
 			seeder.log.Info("an image is not seeded, because none of its releases is accepted", "infohash", ih)
 			continue
 		}
@@ -186,22 +186,22 @@ func (seeder *Seeder) announceLoop(ctx context.Context) {
 // OwnRelease is this author's release of an image, or else what it says where it shares that;
 // nil where there is neither.
 func (seeder *Seeder) OwnRelease(ctx context.Context, ih metainfo.Infohash) *ledger.Proved {
-	places, err := seeder.Store.ReleasesOf(ih.String())
+	places, err := seeder.deps.Store.ReleasesOf(ih.String())
 	if err != nil {
 		return nil
 	}
 	for _, at := range places {
-		if at.Author == seeder.Me.ID {
-			if p, err := seeder.Ledger.Prove(ctx, at.Author, at.Index); err == nil {
+		if at.Author == seeder.deps.Me.ID {
+			if p, err := seeder.deps.Ledger.Prove(ctx, at.Author, at.Index); err == nil {
 				return p
 			}
 		}
 	}
-	shares, err := seeder.Store.Shares(ih.String(), seeder.Me.ID, 1)
+	shares, err := seeder.deps.Store.Shares(ih.String(), seeder.deps.Me.ID, 1)
 	if err != nil || len(shares) == 0 {
 		return nil
 	}
-	p, err := seeder.Ledger.Prove(ctx, shares[0].Author, shares[0].Index)
+	p, err := seeder.deps.Ledger.Prove(ctx, shares[0].Author, shares[0].Index)
 	if err != nil {
 		return nil
 	}

@@ -36,10 +36,10 @@ func (seeder *Seeder) HandleInfo(ctx context.Context, _ peer.ID, req []byte) ([]
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	if _, held := seeder.Inventory.Complete(ih); !held || !seeder.Validator.MayServe(ctx, ih) {
+	if _, held := seeder.Inventory.Complete(ih); !held || !seeder.deps.Validator.MayServe(ctx, ih) {
 		return nil, errdefs.ErrNotFound
 	}
-	t, err := seeder.Store.Torrent(ih.String())
+	t, err := seeder.deps.Store.Torrent(ih.String())
 	if err != nil {
 		return nil, err
 	}
@@ -49,19 +49,19 @@ func (seeder *Seeder) HandleInfo(ctx context.Context, _ peer.ID, req []byte) ([]
 // ResolveTorrent finds the torrent a stream asks for: its info dictionary and
 // where its bytes are. Only what an accepted release covers is found.
 func (seeder *Seeder) ResolveTorrent(ih metainfo.Infohash) (info []byte, files []metainfo.Source, ok bool) {
-	t, err := seeder.Store.Torrent(ih.String())
+	t, err := seeder.deps.Store.Torrent(ih.String())
 	if err != nil {
 		return nil, nil, false
 	}
 	ctx := context.Background()
 	if d, isLayer := seeder.Inventory.LayerBlob(ih); isLayer && seeder.MayServeBlob(ctx, d) {
-		size, err := seeder.Blobs.Stat(d)
+		size, err := seeder.deps.Blobs.Stat(d)
 		if err != nil {
 			return nil, nil, false
 		}
 		return t.Info, []metainfo.Source{seeder.blobSource(nil, d, size)}, true
 	}
-	if hold, isImage := seeder.Inventory.Complete(ih); isImage && seeder.Validator.MayServe(ctx, ih) {
+	if hold, isImage := seeder.Inventory.Complete(ih); isImage && seeder.deps.Validator.MayServe(ctx, ih) {
 		return t.Info, seeder.ImageSources(hold.Map), true
 	}
 	return nil, nil, false

@@ -39,7 +39,7 @@ type holderLister interface {
 
 // HoldersOf are addresses of up to max other nodes that are known to have an image.
 func (seeder *Seeder) HoldersOf(ih metainfo.Infohash, max int) []string {
-	if net, ok := seeder.Net.(holderLister); ok {
+	if net, ok := seeder.deps.Net.(holderLister); ok {
 		return net.Holders(peers.InfohashKey(ih), max)
 	}
 	return nil
@@ -47,12 +47,12 @@ func (seeder *Seeder) HoldersOf(ih metainfo.Infohash, max int) []string {
 
 // FindHolders asks the network for a moment who has an image, where nobody is known to.
 func (seeder *Seeder) FindHolders(ctx context.Context, ih metainfo.Infohash) {
-	if _, here := seeder.Inventory.Complete(ih); here || seeder.Net == nil || len(seeder.Net.Connected()) == 0 || len(seeder.HoldersOf(ih, 1)) > 0 {
+	if _, here := seeder.Inventory.Complete(ih); here || seeder.deps.Net == nil || len(seeder.deps.Net.Connected()) == 0 || len(seeder.HoldersOf(ih, 1)) > 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, findHoldersTimeout)
 	defer cancel()
-	for range seeder.Net.FindProviders(ctx, peers.InfohashKey(ih), 1) { // the network remembers them
+	for range seeder.deps.Net.FindProviders(ctx, peers.InfohashKey(ih), 1) { // the network remembers them
 	}
 }
 
@@ -61,8 +61,8 @@ func (seeder *Seeder) FindHolders(ctx context.Context, ih metainfo.Infohash) {
 // of what it does not have.
 func (seeder *Seeder) LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet {
 	m := metainfo.Magnet{Infohash: ih, Name: name, Size: size, Author: string(author), Trackers: seeder.Links.Trackers}
-	if seeder.Catalog.IsPrivate() {
-		m.Network = seeder.Ledger.Network()
+	if seeder.deps.Catalog.IsPrivate() {
+		m.Network = seeder.deps.Ledger.Network()
 	}
 	if seeder.Links.Peers != nil {
 		m.Addrs, m.Peers = seeder.Links.Peers()

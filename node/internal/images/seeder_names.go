@@ -21,14 +21,14 @@ func (seeder *Seeder) RecordName(c NamedImage) {
 	if c.Release.Tag == "" || seeder.LookupName(c.recordKey()) == infohash {
 		return
 	}
-	if err := seeder.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(key, []byte(infohash)) }); err != nil {
+	if err := seeder.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(key, []byte(infohash)) }); err != nil {
 		seeder.log.Warn("cannot save the name of an image", "infohash", infohash, "err", err)
 	}
 }
 
 // LookupName is the image that has a name here, by its infohash; "" if none has.
 func (seeder *Seeder) LookupName(name string) (infohash string) {
-	err := seeder.Store.Storage().View(func(tx kv.Txn) error {
+	err := seeder.deps.Store.Storage().View(func(tx kv.Txn) error {
 		b, err := tx.Get(nameKey + name)
 		infohash = string(b)
 		return err
@@ -47,7 +47,7 @@ func (seeder *Seeder) NamesOf(infohash string) (names []string, err error) {
 // AllNames are the images that have names here, by infohash.
 func (seeder *Seeder) AllNames() (infohashes map[string]string, err error) {
 	infohashes = map[string]string{}
-	err = seeder.Store.Storage().View(func(tx kv.Txn) error {
+	err = seeder.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for name, infohash := range tx.Each(nameKey, "") {
 			infohashes[name] = string(infohash)
 		}
@@ -57,7 +57,7 @@ func (seeder *Seeder) AllNames() (infohashes map[string]string, err error) {
 }
 
 func (seeder *Seeder) names(is func(infohash string) bool) (names []string, err error) {
-	err = seeder.Store.Storage().View(func(tx kv.Txn) error {
+	err = seeder.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for name, infohash := range tx.Each(nameKey, "") {
 			if is(string(infohash)) {
 				names = append(names, name)
@@ -71,7 +71,7 @@ func (seeder *Seeder) names(is func(infohash string) bool) (names []string, err 
 // RemoveNames takes names away from the images that have them.
 func (seeder *Seeder) RemoveNames(names ...string) error {
 	for some := range slices.Chunk(names, 1000) { // a transaction has its limits
-		err := kv.MakeRoom(seeder.Store.Storage(), func(tx kv.Txn) error {
+		err := kv.MakeRoom(seeder.deps.Store.Storage(), func(tx kv.Txn) error {
 			var errs []error
 			for _, name := range some {
 				errs = append(errs, tx.Delete(nameKey+name))

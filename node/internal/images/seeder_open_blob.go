@@ -19,7 +19,7 @@ func (seeder *Seeder) OpenBlob(d digest.Digest) (*os.File, error) {
 	if !seeder.MayServeBlob(context.Background(), d) {
 		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
-	f, err := seeder.Blobs.Open(d)
+	f, err := seeder.deps.Blobs.Open(d)
 	if errdefs.IsNotFound(err) {
 		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}

@@ -23,7 +23,7 @@ func (seeder *Seeder) AddParentIndex(ih metainfo.Infohash, s *ledger.Share) {
 		return
 	}
 	key := parentIndexKey + ih.String() + "/" + s.Index.Digest.String()
-	if err := seeder.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(key, nil) }); err != nil {
+	if err := seeder.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(key, nil) }); err != nil {
 		seeder.log.Warn("cannot save what a tag was; the node will not share it after a restart", "infohash", ih, "err", err)
 	}
 }
@@ -44,7 +44,7 @@ func (seeder *Seeder) CheckIndexContains(index, d digest.Digest) error {
 // loadParentIndexes reads back which there are, and forgets those of images that are not held any more.
 func loadParentIndexes(x *Seeder) error {
 	var stale []string
-	err := x.Store.Storage().View(func(tx kv.Txn) error {
+	err := x.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for key := range tx.Each(parentIndexKey, "") {
 			of, d, _ := strings.Cut(key, "/")
 			ih, err := metainfo.ParseInfohash(of)
@@ -61,7 +61,7 @@ func loadParentIndexes(x *Seeder) error {
 	if err != nil {
 		return err
 	}
-	return deleteKeys(x.Store.Storage(), stale)
+	return deleteKeys(x.deps.Store.Storage(), stale)
 }
 
 // deleteKeys deletes records also where the disk is full.

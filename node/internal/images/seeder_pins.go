@@ -14,7 +14,7 @@ const PinKey = "pin/"
 // IsPinned reports whether the user pinned an image, by its root. One whose pin cannot be read
 // counts as pinned.
 func (seeder *Seeder) IsPinned(root digest.Digest) bool {
-	err := seeder.Store.Storage().View(func(tx kv.Txn) error {
+	err := seeder.deps.Store.Storage().View(func(tx kv.Txn) error {
 		_, err := tx.Get(PinKey + root.String())
 		return err
 	})

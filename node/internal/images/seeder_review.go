@@ -18,7 +18,7 @@ import (
 // MayServeBlob reports whether a held image that may be given has the blob.
 func (seeder *Seeder) MayServeBlob(ctx context.Context, d digest.Digest) bool {
 	for _, ih := range seeder.Inventory.WithBlob(d) {
-		if seeder.Validator.MayServe(ctx, ih) {
+		if seeder.deps.Validator.MayServe(ctx, ih) {
 			return true
 		}
 	}
@@ -41,7 +41,7 @@ func (seeder *Seeder) OnEntries(entries []*ledger.Entry) {
 				continue
 			}
 		}
-		seeder.Validator.Invalidate()
+		seeder.deps.Validator.Invalidate()
 		return
 	}
 }
@@ -62,8 +62,8 @@ const minReviewInterval = time.Minute
 // begins again with what may.
 func (seeder *Seeder) reviewLoop(ctx context.Context) {
 	var old <-chan time.Time // cosignatures may be
-	if seeder.Validator.Rule.Required && seeder.Validator.Rule.MaxAge > 0 {
-		t := time.NewTicker(max(minReviewInterval, seeder.Validator.Rule.MaxAge/16))
+	if seeder.deps.Validator.Rule.Required && seeder.deps.Validator.Rule.MaxAge > 0 {
+		t := time.NewTicker(max(minReviewInterval, seeder.deps.Validator.Rule.MaxAge/16))
 		defer t.Stop()
 		old = t.C
 	}
@@ -72,8 +72,8 @@ func (seeder *Seeder) reviewLoop(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-old:
-			seeder.Validator.Verdicts.Invalidate()
-		case <-seeder.Validator.Verdicts.Changed:
+			seeder.deps.Validator.Verdicts.Invalidate()
+		case <-seeder.deps.Validator.Verdicts.Changed:
 		}
 		for _, hold := range seeder.Inventory.All() {
 			if ctx.Err() != nil {
@@ -91,7 +91,7 @@ func (seeder *Seeder) review(ctx context.Context, hold *LocalImage) {
 	if err != nil {
 		return // loadInventory parsed it
 	}
-	may := seeder.Validator.MayServe(ctx, ih)
+	may := seeder.deps.Validator.MayServe(ctx, ih)
 	if ctx.Err() != nil || !seeder.Inventory.setWithdrawn(ih, !may) {
 		return
 	}
@@ -119,16 +119,16 @@ func (seeder *Seeder) startServing(ctx context.Context, ih metainfo.Infohash, ho
 
 // Unseed undoes seed and announce, but for layers that another image covers.
 func (seeder *Seeder) Unseed(ctx context.Context, ih metainfo.Infohash, hold *LocalImage) {
-	seeder.Swarm.Unseed(ih)
-	seeder.Net.StopProvide(peers.InfohashKey(ih))
-	seeder.Net.StopValue(peers.RecordKey(ih, seeder.Me.ID))
+	seeder.deps.Swarm.Unseed(ih)
+	seeder.deps.Net.StopProvide(peers.InfohashKey(ih))
+	seeder.deps.Net.StopValue(peers.RecordKey(ih, seeder.deps.Me.ID))
 	for _, b := range hold.Map.Blobs {
 		if seeder.MayServeBlob(ctx, b.Digest) {
 			continue
 		}
-		seeder.Net.StopProvide(peers.BlobKey(b.Digest))
+		seeder.deps.Net.StopProvide(peers.BlobKey(b.Digest))
 		if lih, err := metainfo.ParseInfohash(b.Infohash); err == nil {
-			seeder.Swarm.Unseed(lih)
+			seeder.deps.Swarm.Unseed(lih)
 		}
 	}
 }

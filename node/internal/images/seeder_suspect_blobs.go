@@ -59,7 +59,7 @@ func (s *suspectBlobs) remove(d digest.Digest) {
 // where that is possible now.
 func UseIntact(ctx context.Context, x *Seeder, ih metainfo.Infohash) (*LocalImage, bool) {
 	held, ok := x.UseLocal(ih)
-	if ok && x.Net != nil && !x.IsPaused() && !IsIntact(ctx, x, ih, held) {
+	if ok && x.deps.Net != nil && !x.deps.Pause.Active() && !IsIntact(ctx, x, ih, held) {
 		return nil, false
 	}
 	return held, ok
@@ -76,7 +76,7 @@ func IsIntact(ctx context.Context, x *Seeder, ih metainfo.Infohash, hold *LocalI
 	x.log.Warn("part of an image is missing on the disk", "infohash", ih, "err", err)
 	x.Inventory.Remove(ih)
 	x.Inventory.SetLost(ih, true)
-	if x.Net != nil && x.Swarm != nil {
+	if x.deps.Net != nil && x.deps.Swarm != nil {
 		x.Unseed(ctx, ih, hold)
 	}
 	return false
@@ -85,7 +85,7 @@ func IsIntact(ctx context.Context, x *Seeder, ih metainfo.Infohash, hold *LocalI
 // verifySuspects hashes those of some blobs that may be damaged.
 func (seeder *Seeder) verifySuspects(ctx context.Context, all []image.TorrentBlob) {
 	for _, d := range seeder.suspects.among(all) {
-		err := seeder.Blobs.Verify(ctx, d)
+		err := seeder.deps.Blobs.Verify(ctx, d)
 		if errors.Is(err, blobs.ErrDigestMismatch) {
 			err = demoteToPartial(seeder, d)
 		}
@@ -101,13 +101,13 @@ func (seeder *Seeder) verifySuspects(ctx context.Context, all []image.TorrentBlo
 // demoteToPartial makes a partial download of a damaged blob: what is right of it does not come again.
 func demoteToPartial(x *Seeder, d digest.Digest) error {
 	x.log.Warn("a damaged blob was set aside and will be fetched again", "digest", d)
-	part := x.Blobs.Partial(d)
-	err := os.Link(x.Blobs.Path(d), part)
+	part := x.deps.Blobs.Partial(d)
+	err := os.Link(x.deps.Blobs.Path(d), part)
 	if err == nil {
 		err = os.Chmod(part, 0o600)
 	}
 	if err != nil && !errors.Is(err, fs.ErrExist) {
 		x.log.Debug("all of it is fetched again", "digest", d, "err", err)
 	}
-	return x.Blobs.Delete(d)
+	return x.deps.Blobs.Delete(d)
 }

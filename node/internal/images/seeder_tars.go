@@ -52,7 +52,7 @@ func (seeder *Seeder) TarFile(layer digest.Digest) string {
 
 // IsGzip reports whether a layer is here, and a gzip file.
 func (seeder *Seeder) IsGzip(layer digest.Digest) bool {
-	f, err := seeder.Blobs.Open(layer)
+	f, err := seeder.deps.Blobs.Open(layer)
 	if err != nil {
 		return false
 	}
@@ -70,7 +70,7 @@ func (seeder *Seeder) TarOf(ctx context.Context, layer digest.Digest) (*Tar, err
 	if t, err := readTar(seeder.TarFile(layer)); err == nil {
 		return t, nil
 	}
-	f, err := seeder.Blobs.Open(layer)
+	f, err := seeder.deps.Blobs.Open(layer)
 	if err != nil {
 		return nil, err
 	}
@@ -176,7 +176,7 @@ func (seeder *Seeder) PruneTars() {
 	all, _ := os.ReadDir(seeder.tars.dir) // there may be none
 	for _, e := range all {
 		if d := digest.NewDigestFromEncoded(digest.SHA256, e.Name()); d.Validate() == nil {
-			if _, err := seeder.Blobs.Stat(d); errors.Is(err, blobs.ErrNotFound) {
+			if _, err := seeder.deps.Blobs.Stat(d); errors.Is(err, blobs.ErrNotFound) {
 				_ = os.Remove(seeder.TarFile(d)) // it is tried again
 			}
 		}

@@ -18,7 +18,7 @@ const maxRemoved = 10_000
 
 // MarkRemoved remembers that the user removed an image.
 func (seeder *Seeder) MarkRemoved(infohash string) error {
-	err := kv.MakeRoom(seeder.Store.Storage(), func(tx kv.Txn) error {
+	err := kv.MakeRoom(seeder.deps.Store.Storage(), func(tx kv.Txn) error {
 		n, oldest, first := 0, "", ""
 		for key, at := range tx.Each(removedKey, "") {
 			if n++; oldest == "" || string(at) < first {
@@ -33,7 +33,7 @@ func (seeder *Seeder) MarkRemoved(infohash string) error {
 				return err
 			}
 		}
-		return tx.Set(removedKey+infohash, seeder.Now().UTC().AppendFormat(nil, time.RFC3339))
+		return tx.Set(removedKey+infohash, seeder.deps.Clock.Now().UTC().AppendFormat(nil, time.RFC3339))
 	})
 	if err != nil {
 		return fmt.Errorf("recording that an image is removed: %w", errdefs.SpaceError(err))
@@ -43,7 +43,7 @@ func (seeder *Seeder) MarkRemoved(infohash string) error {
 
 // IsRemoved reports whether the user removed an image, and did not ask for it since.
 func (seeder *Seeder) IsRemoved(infohash string) bool {
-	err := seeder.Store.Storage().View(func(tx kv.Txn) error {
+	err := seeder.deps.Store.Storage().View(func(tx kv.Txn) error {
 		_, err := tx.Get(removedKey + infohash)
 		return err
 	})
@@ -55,7 +55,7 @@ func (seeder *Seeder) clearRemoved(infohash string) {
 	if !seeder.IsRemoved(infohash) {
 		return
 	}
-	err := kv.MakeRoom(seeder.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(removedKey + infohash) })
+	err := kv.MakeRoom(seeder.deps.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(removedKey + infohash) })
 	if err != nil {
 		seeder.log.Warn("an image that came back still counts as removed", "infohash", infohash, "err", err)
 	}

@@ -19,7 +19,7 @@ import (
 // ReadBlob reads a small blob into memory, and checks it: what is on a disk for
 // years is not always what was written.
 func (seeder *Seeder) ReadBlob(d digest.Digest, limit int64) ([]byte, error) {
-	f, err := seeder.Blobs.Open(d)
+	f, err := seeder.deps.Blobs.Open(d)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func (seeder *Seeder) ReadDocument(_ context.Context, d image.Descriptor) ([]byt
 // blobSource is a file of a torrent that is a blob.
 func (seeder *Seeder) blobSource(path []string, d digest.Digest, size int64) metainfo.Source {
 	return metainfo.Source{Path: path, Size: size, Open: func() (io.ReaderAt, io.Closer, error) {
-		f, err := seeder.Blobs.Open(d)
+		f, err := seeder.deps.Blobs.Open(d)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -140,7 +140,7 @@ func (seeder *Seeder) DeriveTorrents(ctx context.Context, img *image.Image, hash
 // KnownLayer is the torrent of a blob, if it was derived before. One that has another
 // form than now is not known: it is of an earlier version.
 func (seeder *Seeder) KnownLayer(d digest.Digest) (store.Torrent, error) {
-	t, err := seeder.Store.TorrentOf(store.LayerTorrent, d)
+	t, err := seeder.deps.Store.TorrentOf(store.LayerTorrent, d)
 	if err == nil {
 		err = metainfo.CheckLayerInfo(t.Info, d.Encoded(), t.Size)
 	}
@@ -156,7 +156,7 @@ func (seeder *Seeder) layerTorrent(ctx context.Context, d digest.Digest, size in
 	if t, err := seeder.KnownLayer(d); err == nil {
 		return t.Infohash, nil
 	}
-	f, err := seeder.Blobs.Open(d)
+	f, err := seeder.deps.Blobs.Open(d)
 	if err != nil {
 		return "", err
 	}
@@ -165,13 +165,13 @@ func (seeder *Seeder) layerTorrent(ctx context.Context, d digest.Digest, size in
 	if err != nil {
 		return "", err
 	}
-	return ih.String(), seeder.Store.PutTorrent(store.Torrent{Infohash: ih.String(), Kind: store.LayerTorrent, Digest: d, Size: size, Info: info})
+	return ih.String(), seeder.deps.Store.PutTorrent(store.Torrent{Infohash: ih.String(), Kind: store.LayerTorrent, Digest: d, Size: size, Info: info})
 }
 
 // RecordTorrent keeps the image torrent, which says nothing yet about whether
 // the image is accepted.
 func (seeder *Seeder) RecordTorrent(d *DerivedTorrents) error {
-	err := seeder.Store.PutTorrent(store.Torrent{
+	err := seeder.deps.Store.PutTorrent(store.Torrent{
 		Infohash: d.Infohash.String(), Kind: store.ImageTorrent,
 		Digest: d.Map.Image.Digest, Size: d.Map.Size, Info: d.Info,
 	})
@@ -186,7 +186,7 @@ func (seeder *Seeder) RecordTorrent(d *DerivedTorrents) error {
 // together with a holding says so.
 func (seeder *Seeder) Register(ctx context.Context, m image.TorrentMap, mapDigest digest.Digest) (*LocalImage, error) {
 	hold := &LocalImage{Map: m, Record: store.Held{
-		Infohash: m.Infohash, Root: RootOf(m), Map: mapDigest, Size: m.Size, Added: seeder.Now().UTC(),
+		Infohash: m.Infohash, Root: RootOf(m), Map: mapDigest, Size: m.Size, Added: seeder.deps.Clock.Now().UTC(),
 	}}
 	ih, err := metainfo.ParseInfohash(m.Infohash)
 	if err != nil {
@@ -195,12 +195,12 @@ func (seeder *Seeder) Register(ctx context.Context, m image.TorrentMap, mapDiges
 	part, partly := seeder.Inventory.Get(ih)
 	seeder.Inventory.Add(ih, hold)
 	seeder.UseLocal(ih)
-	if seeder.Swarm != nil {
+	if seeder.deps.Swarm != nil {
 		if err := seeder.seed(ctx, hold); err != nil {
 			seeder.log.Warn("cannot seed an image", "infohash", ih, "err", err)
 		}
 	}
-	if err := seeder.Store.PutHeld(hold.Record); err != nil {
+	if err := seeder.deps.Store.PutHeld(hold.Record); err != nil {
 		return hold, fmt.Errorf("recording the image: %w", err)
 	}
 	if partly && part.Subset != nil {
@@ -225,17 +225,17 @@ func (seeder *Seeder) seed(ctx context.Context, hold *LocalImage) error {
 	if hold.Subset != nil {
 		return nil // only nodes ask for single layers
 	}
-	t, err := seeder.Store.Torrent(hold.Record.Infohash)
+	t, err := seeder.deps.Store.Torrent(hold.Record.Infohash)
 	if err != nil {
 		return err
 	}
-	return seeder.Swarm.Seed(ctx, t.Info, seeder.ImageSources(hold.Map))
+	return seeder.deps.Swarm.Seed(ctx, t.Info, seeder.ImageSources(hold.Map))
 }
 
 // PutBytes stores a small document and returns its digest.
 func (seeder *Seeder) PutBytes(ctx context.Context, b []byte) (digest.Digest, error) {
 	d := digest.FromBytes(b)
-	return d, errdefs.SpaceError(seeder.Blobs.Put(ctx, d, int64(len(b)), bytes.NewReader(b)))
+	return d, errdefs.SpaceError(seeder.deps.Blobs.Put(ctx, d, int64(len(b)), bytes.NewReader(b)))
 }
 
 // WantsOf are the blobs of an image, for which there must be room.

@@ -8,7 +8,6 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -18,8 +17,8 @@ import (
 // states of its hash, gets a new one, once.
 func TestEarlierTorrents(t *testing.T) {
 	t.Parallel()
-	d := nodetest.Domains(t)
-	x := &Seeder{Room: &Room{Room: &authorlog.Room{Domains: d}}}
+	d := nodetest.OpenStores(t)
+	x := &Seeder{deps: SeederDeps{Store: d.Store, Blobs: d.Blobs}}
 	data := []byte("a layer")
 	layer := digest.FromBytes(data)
 	if err := d.Blobs.Put(t.Context(), layer, int64(len(data)), bytes.NewReader(data)); err != nil {

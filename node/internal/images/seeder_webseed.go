@@ -33,10 +33,10 @@ func (seeder *Seeder) servableImage(ctx context.Context, name string) (*LocalIma
 		if !held || hold.Map.Image.Digest != root {
 			continue
 		}
-		if seeder.Validator.MayServe(ctx, ih) {
+		if seeder.deps.Validator.MayServe(ctx, ih) {
 			return hold, nil
 		}
-		if err := seeder.Validator.Rejection(ctx, ih); err != nil {
+		if err := seeder.deps.Validator.Rejection(ctx, ih); err != nil {
 			return nil, fmt.Errorf("%w: this node does not share the image %s: %v", errdefs.ErrNotFound, root, err)
 		}
 	}
@@ -61,7 +61,7 @@ func (seeder *Seeder) OpenLayout(ctx context.Context, name, path string) (Layout
 		if f.Digest == "" {
 			return LayoutFile{ReadSeekCloser: memoryFile{bytes.NewReader(f.Data)}}, nil
 		}
-		blob, err := seeder.Blobs.Open(f.Digest)
+		blob, err := seeder.deps.Blobs.Open(f.Digest)
 		if err != nil {
 			return LayoutFile{}, fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)
 		}
@@ -80,7 +80,7 @@ func (seeder *Seeder) TorrentFile(ctx context.Context, name string) ([]byte, err
 	if err != nil {
 		return nil, err
 	}
-	t, err := seeder.Store.Torrent(hold.Record.Infohash)
+	t, err := seeder.deps.Store.Torrent(hold.Record.Infohash)
 	if err != nil {
 		return nil, err
 	}

@@ -9,9 +9,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/domains"
-
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -25,7 +24,7 @@ var ErrExportAborted = errors.New("the fetch ended before the image was accepted
 //
 // It is the Source of what it hands on, and a transport.Arriving.
 type StreamingExport struct {
-	domains   *domains.Domains
+	store     *blobs.Store
 	transfers *transfers.Transfers
 
 	ctx       context.Context
@@ -58,9 +57,9 @@ type exportOutcome struct {
 }
 
 // NewStreamingExport is for an image of which the documents are not here yet; begin hands it on.
-func NewStreamingExport(ctx context.Context, d *domains.Domains, t *transfers.Transfers, begin func(ctx context.Context, root image.Descriptor, src Source) (ExportResult, error)) *StreamingExport {
+func NewStreamingExport(ctx context.Context, store *blobs.Store, t *transfers.Transfers, begin func(ctx context.Context, root image.Descriptor, src Source) (ExportResult, error)) *StreamingExport {
 	h := &StreamingExport{
-		domains: d, transfers: t, wants: make(chan digest.Digest, 64), export: begin,
+		store: store, transfers: t, wants: make(chan digest.Digest, 64), export: begin,
 		fetchDone: make(chan struct{}), exportVerdict: exportVerdict{accepted: make(chan struct{})}, exportOutcome: exportOutcome{done: make(chan struct{})},
 	}
 	h.ctx, h.stop = context.WithCancelCause(ctx)
@@ -118,10 +117,10 @@ func (h *StreamingExport) Commit() (out ExportResult, ok bool, err error) {
 }
 
 // Open opens a blob that is here whole.
-func (h *StreamingExport) Open(d digest.Digest) (*os.File, error) { return h.domains.Blobs.Open(d) }
+func (h *StreamingExport) Open(d digest.Digest) (*os.File, error) { return h.store.Open(d) }
 
 // Stat tells the size of a blob that is here whole.
-func (h *StreamingExport) Stat(d digest.Digest) (int64, error) { return h.domains.Blobs.Stat(d) }
+func (h *StreamingExport) Stat(d digest.Digest) (int64, error) { return h.store.Stat(d) }
 
 // Arrive opens a blob of the image, to be read while it arrives.
 func (h *StreamingExport) Arrive(d digest.Digest) (io.ReadCloser, error) {

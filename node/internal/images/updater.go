@@ -7,13 +7,28 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/chunks"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/reputation"
 )
+
+// UpdaterDeps are the dependencies of [Updater].
+type UpdaterDeps struct {
+	Store      *store.Store
+	Blobs      *blobs.Store
+	Ledger     *ledger.Ledger
+	Reputation *reputation.Book
+	Net        peers.Network // nil offline
+	Pause      peers.Pause
+	Seeder     *Seeder
+}
 
 // Updater finds what is here of layers that are to come.
 type Updater struct {
-	*Room
-
+	deps       UpdaterDeps
 	log        *slog.Logger
 	lists      chunkListStore
 	chunkSlot  chan struct{}      // one layer is cut at a time
@@ -31,9 +46,13 @@ type Updater struct {
 
 // NewUpdater keeps lists of chunks in a directory, which it makes when there is the first one; "": it
 // makes each list again whenever it is needed.
-func NewUpdater(r *Room, dir string, log *slog.Logger) *Updater {
+func NewUpdater(dir string, deps UpdaterDeps, log *slog.Logger) *Updater {
 	return &Updater{
-		Room: r, log: log, lists: chunkListStore{dir: dir, maxBytes: maxChunkListBytes},
-		chunkSlot: make(chan struct{}, 1), chunkQueue: make(chan digest.Digest, maxChunkQueue), sketches: map[digest.Digest]chunks.Sketch{},
+		deps:       deps,
+		log:        log,
+		lists:      chunkListStore{dir: dir, maxBytes: maxChunkListBytes},
+		chunkSlot:  make(chan struct{}, 1),
+		chunkQueue: make(chan digest.Digest, maxChunkQueue),
+		sketches:   map[digest.Digest]chunks.Sketch{},
 	}
 }

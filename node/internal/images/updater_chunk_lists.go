@@ -32,7 +32,7 @@ func (u *Updater) HandleChunks(ctx context.Context, _ peer.ID, req []byte) ([]by
 	if err := image.CheckDigest(q.Digest); err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	if !u.Seeder.MayServeBlob(ctx, q.Digest) {
+	if !u.deps.Seeder.MayServeBlob(ctx, q.Digest) {
 		return nil, errdefs.ErrNotFound
 	}
 	l, err := u.chunkList(ctx, q.Digest)
@@ -45,14 +45,14 @@ func (u *Updater) HandleChunks(ctx context.Context, _ peer.ID, req []byte) ([]by
 
 // chunkList has the chunks of a layer that is here, which it cuts where nobody did.
 func (u *Updater) chunkList(ctx context.Context, d digest.Digest) (chunks.List, error) {
-	size, err := u.Blobs.Stat(d)
+	size, err := u.deps.Blobs.Stat(d)
 	if err != nil {
 		return nil, err
 	}
 	if l, ok := u.cachedList(d, size); ok {
 		return l, nil
 	}
-	f, err := u.Blobs.Open(d)
+	f, err := u.deps.Blobs.Open(d)
 	if err != nil {
 		return nil, err
 	}

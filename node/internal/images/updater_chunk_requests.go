@@ -51,14 +51,14 @@ func (u *Updater) requestChunks(ctx context.Context, b image.TorrentBlob, holder
 
 // requestFrom asks one holder. That it does not know the question is no fault: released nodes do not.
 func (u *Updater) requestChunksFrom(ctx context.Context, p peer.ID, b image.TorrentBlob) chunks.List {
-	answer, err := u.Net.Request(ctx, p, peers.OpChunks, peers.Encode(peers.BlobRequest{Digest: b.Digest}))
+	answer, err := u.deps.Net.Request(ctx, p, peers.OpChunks, peers.Encode(peers.BlobRequest{Digest: b.Digest}))
 	if err != nil {
 		return nil
 	}
 	l, err := chunks.Decode(answer, b.Size)
 	if err != nil {
 		u.log.Debug("a peer gives a wrong list of chunks", "peer", p, "digest", b.Digest, "err", err)
-		u.Reputation.Observe(peers.PeerSubject(p), reputation.BrokenPromise, 1)
+		u.deps.Reputation.Observe(peers.PeerSubject(p), reputation.BrokenPromise, 1)
 		return nil
 	}
 	return l

@@ -39,10 +39,10 @@ type WantedLayer struct {
 // of it has been verified.
 func (u *Updater) Fill(ctx context.Context, l WantedLayer) (n int64, missing []chunks.Run) {
 	began := time.Now()
-	if l.Blob.Size < minChunkedLayerSize || len(l.Holders) == 0 || u.IsPaused() || u.rates.hasFasterPeer(l.Holders) {
+	if l.Blob.Size < minChunkedLayerSize || len(l.Holders) == 0 || u.deps.Pause.Active() || u.rates.hasFasterPeer(l.Holders) {
 		return 0, nil
 	}
-	path := u.Blobs.Partial(l.Blob.Digest)
+	path := u.deps.Blobs.Partial(l.Blob.Digest)
 	if path == "" {
 		return 0, nil
 	}
@@ -130,14 +130,14 @@ func (f *layerFiller) copyFromLayers(ctx context.Context, layers []digest.Digest
 
 // chunkList has the chunks of an old layer; nil: there are none, or it is not worth while to cut it.
 func (f *layerFiller) chunkList(ctx context.Context, d digest.Digest) chunks.List {
-	size, err := f.updater.Blobs.Stat(d)
+	size, err := f.updater.deps.Blobs.Stat(d)
 	if err != nil {
 		return nil
 	}
 	if l, ok := f.updater.cachedList(d, size); ok {
 		return l
 	}
-	old, err := f.updater.Blobs.Open(d)
+	old, err := f.updater.deps.Blobs.Open(d)
 	if err != nil {
 		return nil
 	}
@@ -159,7 +159,7 @@ func (f *layerFiller) copyChunks(ctx context.Context, d digest.Digest, all []chu
 	if len(all) == 0 {
 		return nil
 	}
-	old, err := f.updater.Blobs.Open(d) // open, it stays readable when it is collected
+	old, err := f.updater.deps.Blobs.Open(d) // open, it stays readable when it is collected
 	if err != nil {
 		for _, c := range all {
 			f.wanted.Lacks(c)
@@ -186,7 +186,7 @@ func (f *layerFiller) copyChunks(ctx context.Context, d digest.Digest, all []chu
 	if damaged > 0 {
 		f.updater.log.Warn("a layer on the disk is damaged", "digest", d, "chunks", damaged)
 		f.updater.lists.drop(d)
-		MarkSuspect(f.updater.Seeder, image.TorrentBlob{Digest: d})
+		MarkSuspect(f.updater.deps.Seeder, image.TorrentBlob{Digest: d})
 	}
 	return nil
 }

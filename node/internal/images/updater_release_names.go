@@ -38,7 +38,7 @@ func (u *Updater) releasedIn(ctx context.Context, author ledger.AuthorID, repo s
 	if u.updateNames(ctx, author) != nil {
 		return nil
 	}
-	for _, hold := range u.Seeder.Inventory.All() {
+	for _, hold := range u.deps.Seeder.Inventory.All() {
 		names, ok := known.byInfohash[hold.Record.Infohash]
 		if !ok {
 			var err error
@@ -66,7 +66,7 @@ func (u *Updater) releasedIn(ctx context.Context, author ledger.AuthorID, repo s
 // updateNames takes in what a log has got since the last time.
 func (u *Updater) updateNames(ctx context.Context, author ledger.AuthorID) error {
 	k := &u.names
-	head, err := u.Ledger.Head(author)
+	head, err := u.deps.Ledger.Head(author)
 	if err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ func (u *Updater) updateNames(ctx context.Context, author ledger.AuthorID) error
 		k.author, k.size, k.byInfohash = author, head.Size, map[string][]releaseName{}
 		return nil
 	}
-	return u.Ledger.EntriesOf(ctx, author, k.size, func(e *ledger.Entry) error {
+	return u.deps.Ledger.EntriesOf(ctx, author, k.size, func(e *ledger.Entry) error {
 		if r := e.Release; r != nil {
 			names, err := u.namesOf(ctx, r.Infohash, author)
 			if err != nil {
@@ -89,7 +89,7 @@ func (u *Updater) updateNames(ctx context.Context, author ledger.AuthorID) error
 
 // namesOf are those under which an author released an image.
 func (u *Updater) namesOf(ctx context.Context, infohash string, author ledger.AuthorID) (names []releaseName, err error) {
-	places, err := u.Store.ReleasesOf(infohash)
+	places, err := u.deps.Store.ReleasesOf(infohash)
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +98,7 @@ func (u *Updater) namesOf(ctx context.Context, infohash string, author ledger.Au
 		if at.Author != author {
 			continue
 		}
-		err := u.Ledger.EntriesOf(ctx, author, at.Index, func(e *ledger.Entry) error {
+		err := u.deps.Ledger.EntriesOf(ctx, author, at.Index, func(e *ledger.Entry) error {
 			if e.Release != nil {
 				names = append(names, releaseName{e.Release.Repo, e.Release.Tag})
 			}

@@ -39,7 +39,7 @@ func (u *Updater) repoLayers(ctx context.Context, author ledger.AuthorID, repo s
 }
 
 func (u *Updater) isUncompressed(d digest.Digest) bool {
-	f, err := u.Blobs.Open(d)
+	f, err := u.deps.Blobs.Open(d)
 	if err != nil {
 		return false
 	}
@@ -69,7 +69,7 @@ func (u *Updater) similarLayers(wanted chunks.Sketch) (layers []digest.Digest) {
 func (u *Updater) loadSketches() {
 	u.sketchesOnce.Do(func() {
 		for _, d := range u.lists.layers() {
-			if size, err := u.Blobs.Stat(d); err != nil {
+			if size, err := u.deps.Blobs.Stat(d); err != nil {
 				u.lists.drop(d) // the layer is gone
 			} else if l, ok := u.cachedList(d, size); ok {
 				u.addSketch(d, l.Sketch())

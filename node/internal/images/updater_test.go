@@ -20,13 +20,13 @@ import (
 	"github.com/dockchains/dockchain/node/chunks"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog/authorlogtest"
-	"github.com/dockchains/dockchain/node/internal/domains"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
 // answers is a network in which every peer says the same.
 type answers struct {
-	domains.Network
+	peers.Network
 	say func() ([]byte, error)
 }
 
@@ -55,18 +55,20 @@ func layer(t testing.TB, changed int) []byte {
 	return b.Bytes()
 }
 
-// newRoom has one layer, which was cut.
-func newRoom(t *testing.T, here []byte, say func() ([]byte, error)) (*Updater, digest.Digest) {
+// newTestUpdater has one layer, which was cut.
+func newTestUpdater(t *testing.T, here []byte, say func() ([]byte, error)) (*Updater, digest.Digest) {
 	t.Helper()
-	d := nodetest.Domains(t)
-	d.Net = answers{say: say}
-	r, err := Open(authorlogtest.Open(t, d), Config{}, nodetest.DiscardLogger)
-	if err != nil {
-		t.Fatal(err)
-	}
-	x := NewUpdater(r, filepath.Join(t.TempDir(), "chunks"), nodetest.DiscardLogger)
+	l := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{})
+	x := NewUpdater(filepath.Join(t.TempDir(), "chunks"), UpdaterDeps{
+		Store:      l.Store,
+		Blobs:      l.Blobs,
+		Ledger:     l.Ledger,
+		Reputation: l.Reputation,
+		Net:        answers{say: say},
+		Seeder:     newTestSeeder(t, l),
+	}, nodetest.DiscardLogger)
 	of := digest.FromBytes(here)
-	if err := d.Blobs.Put(t.Context(), of, int64(len(here)), bytes.NewReader(here)); err != nil {
+	if err := l.Blobs.Put(t.Context(), of, int64(len(here)), bytes.NewReader(here)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := x.chunkList(t.Context(), of); err != nil && !errors.Is(err, errCompressed) {
@@ -91,7 +93,7 @@ func wanted(b []byte) WantedLayer {
 // differs is how many bytes of the partial download are not those of the layer.
 func differs(t *testing.T, x *Updater, b []byte) (n int64) {
 	t.Helper()
-	got, err := os.ReadFile(x.Blobs.Partial(digest.FromBytes(b)))
+	got, err := os.ReadFile(x.deps.Blobs.Partial(digest.FromBytes(b)))
 	if err != nil || len(got) != len(b) {
 		t.Fatalf("the partial download has %d of %d bytes: %v", len(got), len(b), err)
 	}
@@ -106,7 +108,7 @@ func differs(t *testing.T, x *Updater, b []byte) (n int64) {
 func TestFill(t *testing.T) {
 	t.Parallel()
 	next := layer(t, 40)
-	x, _ := newRoom(t, layer(t, 10), func() ([]byte, error) { return listOf(t, next), nil })
+	x, _ := newTestUpdater(t, layer(t, 10), func() ([]byte, error) { return listOf(t, next), nil })
 	n, missing := x.Fill(t.Context(), wanted(next))
 	for _, m := range missing {
 		n += m.To - m.From
@@ -121,7 +123,7 @@ func TestFill(t *testing.T) {
 		t.Errorf("%d of %d bytes were copied, and %d are others", n, len(next), differs(t, x, next))
 	}
 	// A download that was cut short keeps what it has, though pieces lack something.
-	f, err := os.OpenFile(x.Blobs.Partial(digest.FromBytes(next)), os.O_WRONLY, 0)
+	f, err := os.OpenFile(x.deps.Blobs.Partial(digest.FromBytes(next)), os.O_WRONLY, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -141,11 +143,11 @@ func TestFill(t *testing.T) {
 func TestFillFromDamaged(t *testing.T) {
 	t.Parallel()
 	next := layer(t, 40)
-	x, old := newRoom(t, layer(t, 10), func() ([]byte, error) { return listOf(t, next), nil })
-	if err := os.Chmod(x.Blobs.Path(old), 0o600); err != nil {
+	x, old := newTestUpdater(t, layer(t, 10), func() ([]byte, error) { return listOf(t, next), nil })
+	if err := os.Chmod(x.deps.Blobs.Path(old), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	f, err := os.OpenFile(x.Blobs.Path(old), os.O_WRONLY, 0)
+	f, err := os.OpenFile(x.deps.Blobs.Path(old), os.O_WRONLY, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -166,10 +168,10 @@ func TestFillFromDamaged(t *testing.T) {
 func TestFillFromChanged(t *testing.T) {
 	t.Parallel()
 	next := layer(t, 40)
-	x, old := newRoom(t, layer(t, 10), func() ([]byte, error) { return listOf(t, next), nil })
+	x, old := newTestUpdater(t, layer(t, 10), func() ([]byte, error) { return listOf(t, next), nil })
 	b := layer(t, 10)
 	copy(b[1<<20:], make([]byte, 100))
-	if err := errors.Join(os.Remove(x.Blobs.Path(old)), os.WriteFile(x.Blobs.Path(old), b, 0o600)); err != nil {
+	if err := errors.Join(os.Remove(x.deps.Blobs.Path(old)), os.WriteFile(x.deps.Blobs.Path(old), b, 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	n, _ := x.Fill(t.Context(), wanted(next))
@@ -195,11 +197,11 @@ func TestWrongLists(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			x, _ := newRoom(t, layer(t, 10), say)
+			x, _ := newTestUpdater(t, layer(t, 10), say)
 			if n, _ := x.Fill(t.Context(), wanted(next)); n != 0 {
 				t.Errorf("%d bytes were copied", n)
 			}
-			if _, err := os.Stat(x.Blobs.Partial(digest.FromBytes(next))); err == nil {
+			if _, err := os.Stat(x.deps.Blobs.Partial(digest.FromBytes(next))); err == nil {
 				t.Error("there is a partial download")
 			}
 		})
@@ -212,7 +214,7 @@ func TestSilentHolder(t *testing.T) {
 	next := layer(t, 40)
 	first := make(chan struct{}, 1)
 	first <- struct{}{}
-	x, _ := newRoom(t, layer(t, 10), func() ([]byte, error) {
+	x, _ := newTestUpdater(t, layer(t, 10), func() ([]byte, error) {
 		select {
 		case <-first:
 			<-t.Context().Done()
@@ -235,7 +237,7 @@ func TestCompressedLayers(t *testing.T) {
 	if err := errors.Join(err, w.Close()); err != nil {
 		t.Fatal(err)
 	}
-	x, _ := newRoom(t, b.Bytes(), func() ([]byte, error) {
+	x, _ := newTestUpdater(t, b.Bytes(), func() ([]byte, error) {
 		t.Error("somebody is asked")
 		return nil, errors.New("nothing")
 	})
@@ -248,7 +250,7 @@ func TestCompressedLayers(t *testing.T) {
 func TestQuickNeighbour(t *testing.T) {
 	t.Parallel()
 	next := layer(t, 40)
-	x, _ := newRoom(t, layer(t, 10), func() ([]byte, error) { return listOf(t, next), nil })
+	x, _ := newTestUpdater(t, layer(t, 10), func() ([]byte, error) { return listOf(t, next), nil })
 	x.RecordRate(map[string]int64{peer.ID("two").String(): 1 << 30}, time.Second)
 	if n, _ := x.Fill(t.Context(), wanted(next)); n != 0 {
 		t.Errorf("%d bytes were copied", n)
@@ -285,10 +287,10 @@ func TestShelf(t *testing.T) {
 // Who asked for a list in vain, as the disk is slow, finds it when asking again.
 func TestListIsMadeLater(t *testing.T) {
 	t.Parallel()
-	x, _ := newRoom(t, layer(t, 10), nil)
+	x, _ := newTestUpdater(t, layer(t, 10), nil)
 	next := layer(t, 11)
 	d := digest.FromBytes(next)
-	if err := x.Blobs.Put(t.Context(), d, int64(len(next)), bytes.NewReader(next)); err != nil {
+	if err := x.deps.Blobs.Put(t.Context(), d, int64(len(next)), bytes.NewReader(next)); err != nil {
 		t.Fatal(err)
 	}
 	gone, cancel := context.WithCancel(t.Context())

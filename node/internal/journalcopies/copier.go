@@ -24,8 +24,9 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/witness"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
-	"github.com/dockchains/dockchain/node/internal/domains"
+	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/journal"
 	"github.com/dockchains/dockchain/node/journal/copies"
@@ -58,12 +59,21 @@ type response struct {
 	Wrong string `json:"wrong,omitempty"`
 }
 
+// Deps are the dependencies of [Copier].
+type Deps struct {
+	Me      *identity.Author
+	Ledger  *ledger.Ledger
+	Clock   clock.Source
+	Net     peers.Network // nil offline
+	Catalog *authorlog.Catalog
+	Syncer  *authorlog.Syncer
+}
+
 // Copier brings the journal of this machine to others, and takes in theirs.
 type Copier struct {
-	*domains.Domains
-	cfg     Config
-	catalog *authorlog.Catalog
-	log     *slog.Logger
+	deps Deps
+	cfg  Config
+	log  *slog.Logger
 
 	mu      sync.Mutex
 	targets []*target
@@ -86,13 +96,13 @@ type Config struct {
 }
 
 // New copies nothing yet.
-func New(d *domains.Domains, c *authorlog.Catalog, cfg Config, log *slog.Logger) *Copier {
+func New(cfg Config, deps Deps, log *slog.Logger) *Copier {
 	for _, text := range cfg.To {
 		if t, err := parseTarget(text); err == nil { // else Bring says so
-			c.ExposeLogTo(t.id)
+			deps.Catalog.ExposeLogTo(t.id)
 		}
 	}
-	return &Copier{Domains: d, cfg: cfg, catalog: c, log: log}
+	return &Copier{deps: deps, cfg: cfg, log: log}
 }
 
 // Take takes in what a peer brings of its journal.
@@ -116,7 +126,7 @@ func (copier *Copier) receive(ctx context.Context, from peer.ID, r request, chec
 	var a response
 	a.Wrong, err = copier.refusalReason(ctx, signed)
 	if a.Wrong == reasonUnknownAuthor {
-		copier.catalog.Syncer.Enqueue(signed.Author, from)
+		copier.deps.Syncer.Enqueue(signed.Author, from)
 	}
 	if err == nil && a.Wrong == "" {
 		if err := check(signed); err != nil {
@@ -144,7 +154,7 @@ func (copier *Copier) refusalReason(ctx context.Context, s copies.Signed) (strin
 	if err != nil {
 		return "", err
 	}
-	err = witness.Authors(copier.Ledger).Verify(ctx, c, n)
+	err = witness.Authors(copier.deps.Ledger).Verify(ctx, c, n)
 	switch {
 	case errors.Is(err, witness.ErrUnknownLog), errors.Is(err, witness.ErrUntrusted): // or keys changed, and that is not known here yet
 		return reasonUnknownAuthor, nil
@@ -155,11 +165,11 @@ func (copier *Copier) refusalReason(ctx context.Context, s copies.Signed) (strin
 }
 
 func (copier *Copier) acceptsAuthor(author ledger.AuthorID) (bool, error) {
-	if trusted, err := copier.catalog.Trusts(author); err != nil || trusted {
+	if trusted, err := copier.deps.Catalog.Trusts(author); err != nil || trusted {
 		return trusted, err
 	}
 	return slices.ContainsFunc(copier.cfg.Of, func(name string) bool {
-		id, err := copier.catalog.ResolveAuthor(name)
+		id, err := copier.deps.Catalog.ResolveAuthor(name)
 		return err == nil && id == author
 	}), nil
 }

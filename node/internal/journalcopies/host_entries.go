@@ -31,7 +31,7 @@ func (copier *Copier) All(ctx context.Context, own *journal.Journal, f journal.F
 	end := time.NewTimer(wait)
 	defer end.Stop()
 	for {
-		grown, all := own.Grown(), []copies.Machine{{Author: copier.Me.ID, Journal: own}}
+		grown, all := own.Grown(), []copies.Machine{{Author: copier.deps.Me.ID, Journal: own}}
 		var brought <-chan struct{}
 		var sealed []SealedEntries
 		if k := copier.cfg.Keeper; k != nil {
@@ -64,7 +64,7 @@ func (copier *Copier) All(ctx context.Context, own *journal.Journal, f journal.F
 func (copier *Copier) hostEntries(list []copies.Entry) []HostEntry {
 	out := make([]HostEntry, len(list))
 	for i, e := range list {
-		out[i] = HostEntry{Host: copier.catalog.NameOf(e.Author), Author: string(e.Author), Entry: e.Entry}
+		out[i] = HostEntry{Host: copier.deps.Catalog.NameOf(e.Author), Author: string(e.Author), Entry: e.Entry}
 	}
 	return out
 }

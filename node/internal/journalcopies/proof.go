@@ -59,30 +59,30 @@ func uncoveredSpans(whole Span, covered []Span) (all []Span) {
 
 // Prove proves a stretch of this machine's journal, or of the copies of another's.
 func (copier *Copier) Prove(ctx context.Context, own *journal.Journal, req StretchRequest) (out Stretch, err error) {
-	host, err := copier.catalog.ResolveAuthor(cmp.Or(req.Host, authorlog.SelfAuthor))
+	host, err := copier.deps.Catalog.ResolveAuthor(cmp.Or(req.Host, authorlog.SelfAuthor))
 	if err != nil {
 		return out, err
 	}
 	whole := Span{req.Since, req.Until}
-	if whole.Until.IsZero() || whole.Until.After(copier.Now()) {
-		whole.Until = copier.Now()
+	if whole.Until.IsZero() || whole.Until.After(copier.deps.Clock.Now()) {
+		whole.Until = copier.deps.Clock.Now()
 	}
 	if req.Since.IsZero() || !whole.Since.Before(whole.Until) {
 		return out, fmt.Errorf("%w: a stretch must have begun, and end after its beginning", errdefs.ErrBadRequest)
 	}
-	if host != copier.Me.ID && len(copier.cfg.Keeper.Held(host)) == 0 {
+	if host != copier.deps.Me.ID && len(copier.cfg.Keeper.Held(host)) == 0 {
 		return out, fmt.Errorf("%w: no journal of %s is copied here", errdefs.ErrNotFound, req.Host)
 	}
-	head, err := copier.Ledger.Head(host)
+	head, err := copier.deps.Ledger.Head(host)
 	if err != nil {
 		return out, err
 	}
-	author, err := copier.Ledger.Prove(ctx, host, head.Size-1)
+	author, err := copier.deps.Ledger.Prove(ctx, host, head.Size-1)
 	if err != nil {
 		return out, err
 	}
 	proof, covered, err := copier.proveCopies(ctx, author, req, &out)
-	if begins := own.Begins(); host == copier.Me.ID && err == nil && !begins.IsZero() {
+	if begins := own.Begins(); host == copier.deps.Me.ID && err == nil && !begins.IsZero() {
 		var line []byte
 		line, err = own.ProveStretch(ctx, req.Since, req.Until, author)
 		proof, covered = append(proof, line...), append(covered, Span{begins, whole.Until})

@@ -92,7 +92,7 @@ func (copier *Copier) TakeSealed(ctx context.Context, from peer.ID, b []byte) ([
 		return nil, err
 	}
 	return copier.receive(ctx, from, r, func(s copies.Signed) error {
-		keys, err := copier.Ledger.Keys(s.Author)
+		keys, err := copier.deps.Ledger.Keys(s.Author)
 		if err == nil {
 			origin, _, _ := bytes.Cut(s.Checkpoint, []byte("\n"))
 			_, err = ledger.ParseCheckpoint(signed, journal.SealedOrigin(string(origin)), keys)
@@ -142,7 +142,7 @@ func (copier *Copier) unlockAll(ctx context.Context, f journal.Filter, count boo
 		if err != nil {
 			return nil, err
 		}
-		one := SealedEntries{Host: copier.catalog.NameOf(h.Author)}
+		one := SealedEntries{Host: copier.deps.Catalog.NameOf(h.Author)}
 		for _, d := range h.Locked() {
 			if counts[d.Day] == 0 {
 				continue

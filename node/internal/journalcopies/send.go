@@ -147,8 +147,8 @@ func (copier *Copier) sendMissing(ctx context.Context, j *journal.Journal, t *ta
 	if number == 0 {
 		return nil
 	}
-	if t.addr != "" && !slices.Contains(copier.Net.Connected(), t.id) {
-		if err := copier.Net.Connect(ctx, t.addr); err != nil {
+	if t.addr != "" && !slices.Contains(copier.deps.Net.Connected(), t.id) {
+		if err := copier.deps.Net.Connect(ctx, t.addr); err != nil {
 			return err
 		}
 	}
@@ -198,7 +198,7 @@ func (copier *Copier) sendBatch(ctx context.Context, j *journal.Journal, t *targ
 		b = peers.Encode(r)
 	}
 	if err == nil {
-		b, err = copier.Net.Request(ctx, t.id, op, b)
+		b, err = copier.deps.Net.Request(ctx, t.id, op, b)
 	}
 	if err != nil {
 		if copier.cfg.IsOld != nil && copier.cfg.IsOld(err) {
@@ -208,7 +208,7 @@ func (copier *Copier) sendBatch(ctx context.Context, j *journal.Journal, t *targ
 	}
 	has, err = decodeResponse(b)
 	if errors.Is(err, errUntrusted) {
-		err = fmt.Errorf("%w: to make it keep one, run dockchain alias add NAME %s there", err, copier.Me.ID)
+		err = fmt.Errorf("%w: to make it keep one, run dockchain alias add NAME %s there", err, copier.deps.Me.ID)
 	}
 	return has, err
 }

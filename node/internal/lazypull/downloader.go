@@ -197,8 +197,8 @@ func (t *downloader) runPeer(p peer.ID) {
 	isLiar := errors.Is(err, errdefs.ErrMalformed)
 	if isLiar {
 		t.s.log.Info("peer sent wrong bytes", "peer", p)
-		t.s.Peers.Penalize(p, reputation.BadPiece)
-		t.s.swarm.Ban(p.String())
+		t.s.deps.Peers.Penalize(p, reputation.BadPiece)
+		t.s.deps.Swarm.Ban(p.String())
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -284,7 +284,7 @@ func (t *downloader) receive(p peer.ID, c *stream, w *wantedPiece) error {
 	if _, err := w.layer.layout.Verify(w.piece, bytes.NewReader(b)); err != nil || int64(len(b)) != n {
 		return fmt.Errorf("%w: piece %d of %s is wrong", errdefs.ErrMalformed, w.piece, w.layer.digest)
 	}
-	t.s.Peers.Reward(p, n, time.Since(began))
+	t.s.deps.Peers.Reward(p, n, time.Since(began))
 	err = t.s.writePiece(w.layer, w.piece, b)
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -31,7 +31,7 @@ func (s *Starter) prepareFetch(ctx context.Context, p *mountPlan, missing []*lay
 	if err := s.checkAuthorSuffices(p); err != nil {
 		return nil, err
 	}
-	if s.IsPaused() {
+	if s.deps.Pause.Active() {
 		return nil, errdefs.ErrPaused
 	}
 	s.mu.Lock()
@@ -63,7 +63,7 @@ func (s *Starter) prepareFetch(ctx context.Context, p *mountPlan, missing []*lay
 		wants = append(wants, l.requiredBlobs()...)
 	}
 	var err error
-	if st.release, err = s.Blobs.Reserve(ctx, wants); err != nil {
+	if st.release, err = s.deps.Blobs.Reserve(ctx, wants); err != nil {
 		return nil, errdefs.SpaceError(err)
 	}
 	return st, nil
@@ -79,7 +79,7 @@ func (s *Starter) findHolders(ctx context.Context, infohash string, manifest dig
 	ctx, cancel := context.WithTimeout(ctx, holdersTimeout)
 	defer cancel()
 	var mu sync.Mutex
-	s.Peers.EachPeer(ctx, peers.InfohashKey(ih), func(p peer.ID) {
+	s.deps.Peers.EachPeer(ctx, peers.InfohashKey(ih), func(p peer.ID) {
 		began := time.Now()
 		has, said := s.probe(ctx, p, manifest, layers)
 		mu.Lock()
@@ -130,7 +130,7 @@ func (s *Starter) fetchMetadata(ctx context.Context, l *layer, holders []peer.ID
 		if err == nil && (metainfo.InfohashOf(info).String() != l.signedInfohash || digest.FromBytes(index).String() != l.Index) {
 			err = errIndexMismatch // the author may be the liar, so the holder is not blamed
 			if metainfo.InfohashOf(info).String() != l.signedInfohash && l.Packed == "" {
-				s.Peers.Penalize(holder, reputation.BadPiece)
+				s.deps.Peers.Penalize(holder, reputation.BadPiece)
 			}
 		}
 		if err == nil {
@@ -143,10 +143,10 @@ func (s *Starter) fetchMetadata(ctx context.Context, l *layer, holders []peer.ID
 	if _, err := layerindex.Parse(index, l.Size); err != nil {
 		return nil, err
 	}
-	if l.Info, err = s.Seeder.PutBytes(ctx, info); err != nil {
+	if l.Info, err = s.deps.Seeder.PutBytes(ctx, info); err != nil {
 		return nil, err
 	}
-	if _, err := s.Seeder.PutBytes(ctx, index); err != nil {
+	if _, err := s.deps.Seeder.PutBytes(ctx, index); err != nil {
 		return nil, err
 	}
 	return newPendingLayer(l, info)

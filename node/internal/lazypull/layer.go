@@ -91,7 +91,7 @@ func decodeLayer(b []byte) (*layer, error) {
 }
 
 func (s *Starter) load() error {
-	err := s.Store.Storage().View(func(tx kv.Txn) error {
+	err := s.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(images.MountedKey, "") {
 			l, err := decodeLayer(b)
 			if err != nil {
@@ -110,7 +110,7 @@ func (s *Starter) load() error {
 
 // put saves layers, and tells the service. The caller holds mu.
 func (s *Starter) put(all ...*layer) error {
-	err := s.Store.Storage().Update(func(tx kv.Txn) error {
+	err := s.deps.Store.Storage().Update(func(tx kv.Txn) error {
 		for _, l := range all {
 			if err := tx.Set(l.key(), peers.Encode(l)); err != nil {
 				return err
@@ -137,7 +137,7 @@ func (s *Starter) replan() {
 
 // drop forgets a layer that podman no longer has. The caller holds mu.
 func (s *Starter) drop(l *layer) {
-	if err := kv.MakeRoom(s.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(l.key()) }); err != nil {
+	if err := kv.MakeRoom(s.deps.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(l.key()) }); err != nil {
 		s.log.Warn("cannot save that podman no longer uses a layer", "digest", l.Digest, "err", err)
 		return
 	}

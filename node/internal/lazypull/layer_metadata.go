@@ -29,7 +29,7 @@ func (g *pieceServer) metadataOf(ctx context.Context, s *Starter, d digest.Diges
 	if m, ok := g.cachedMetadata(d); ok {
 		return m, m.err
 	}
-	isGzip := s.Seeder.IsGzip(d)
+	isGzip := s.deps.Seeder.IsGzip(d)
 	unlock, err := g.buildLocks.Lock(ctx, strconv.FormatBool(isGzip)) // those take long
 	if err != nil {
 		return layerMetadata{}, err
@@ -40,8 +40,8 @@ func (g *pieceServer) metadataOf(ctx context.Context, s *Starter, d digest.Diges
 		return m, m.err
 	}
 	if m.layer = d; !isGzip {
-		m.index, m.err = s.Seeder.IndexOf(ctx, d)
-	} else if t, err := s.Seeder.TarOf(ctx, d); err == nil {
+		m.index, m.err = s.deps.Seeder.IndexOf(ctx, d)
+	} else if t, err := s.deps.Seeder.TarOf(ctx, d); err == nil {
 		m.index, m.tar, m.info, m.seekPoints = t.Index, t.Digest, t.Info, t.Places
 	} else {
 		m.err = err

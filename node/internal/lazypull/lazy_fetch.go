@@ -74,10 +74,10 @@ func (s *Starter) startFetch(st *lazyFetch) {
 			st.pending[i] = known
 			continue
 		}
-		c.end, s.pending[c.digest] = s.Transfers.ReadPriority.MarkMounted(c.blob()), c
+		c.end, s.pending[c.digest] = s.deps.Transfers.ReadPriority.MarkMounted(c.blob()), c
 	}
 	ctx, stop := context.WithCancel(s.ctx)
-	st.stop, st.state.Started, s.active[st.state.Manifest] = stop, s.Now().UTC(), st
+	st.stop, st.state.Started, s.active[st.state.Manifest] = stop, s.deps.Clock.Now().UTC(), st
 	s.spawn(func() { s.prefetch(ctx, st) })
 	s.spawn(func() { s.fetchRest(ctx, st) })
 }
@@ -126,14 +126,14 @@ func (s *Starter) resume() {
 		st.digests = nil
 		var wants []blobs.Want
 		for _, l := range all {
-			info, err := s.Seeder.ReadBlob(l.Info, metainfo.MaxInfo)
+			info, err := s.deps.Seeder.ReadBlob(l.Info, metainfo.MaxInfo)
 			c, badInfo := newPendingLayer(l, info)
 			if err != nil || badInfo != nil { // reads wait for the whole layer
 				s.log.Warn("cannot read the info dict of a mounted layer", "digest", l.Digest, "err", errors.Join(err, badInfo))
 			}
 			st.pending, wants = append(st.pending, c), append(wants, l.requiredBlobs()...)
 		}
-		if release, err := s.Blobs.Reserve(s.ctx, wants); err == nil { // else the fetch says so
+		if release, err := s.deps.Blobs.Reserve(s.ctx, wants); err == nil { // else the fetch says so
 			st.release = release
 		}
 		s.mu.Lock()
@@ -151,7 +151,7 @@ func (s *Starter) fetchRest(ctx context.Context, st *lazyFetch) {
 		watching.Go(func() { s.watch(ctx, c) })
 	}
 	for pause := headStart; peers.Sleep(ctx, pause); pause = min(2*max(pause, minBackoff), maxBackoff) {
-		_, err := s.Fetcher.FetchApproved(ctx, images.FetchRequest{Target: st.target}, nil, st.progress)
+		_, err := s.deps.Fetcher.FetchApproved(ctx, images.FetchRequest{Target: st.target}, nil, st.progress)
 		if ctx.Err() != nil {
 			return
 		}
@@ -190,7 +190,7 @@ func (s *Starter) finish(st *lazyFetch) {
 	delete(s.active, st.state.Manifest)
 	f := st.snapshot()
 	for _, c := range st.pending {
-		if _, err := s.Blobs.Stat(c.blob()); err != nil && f.Why == "" {
+		if _, err := s.deps.Blobs.Stat(c.blob()); err != nil && f.Why == "" {
 			return // podman removed the image, or the node stops
 		}
 	}
@@ -199,7 +199,7 @@ func (s *Starter) finish(st *lazyFetch) {
 			f.Why = l.Broken
 		}
 	}
-	if f.Ended, f.Rate, f.Peers = s.Now().UTC(), 0, 0; f.Why == "" {
+	if f.Ended, f.Rate, f.Peers = s.deps.Clock.Now().UTC(), 0, 0; f.Why == "" {
 		f.Done = f.Total
 	}
 	s.addHistory(f)

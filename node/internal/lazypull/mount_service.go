@@ -122,16 +122,16 @@ func (s *Starter) MountSource(ctx context.Context, id string) (src MountSource, 
 	if !ok || l.Broken != "" {
 		return src, fmt.Errorf("%w: no such layer is to be mounted", errdefs.ErrNotFound)
 	}
-	src.File, src.Partial = s.Blobs.Path(l.digest()), s.Blobs.Partial(l.digest())
+	src.File, src.Partial = s.deps.Blobs.Path(l.digest()), s.deps.Blobs.Partial(l.digest())
 	if l.Whole {
 		found, err := s.server.metadataOf(ctx, s, l.digest())
 		src.Index = found.index
 		return src, err
 	}
-	if src.Index, err = s.Seeder.ReadBlob(digest.Digest(l.Index), layerindex.MaxSize); err != nil {
+	if src.Index, err = s.deps.Seeder.ReadBlob(digest.Digest(l.Index), layerindex.MaxSize); err != nil {
 		return src, err
 	}
-	src.Info, err = s.Seeder.ReadBlob(l.Info, metainfo.MaxInfo)
+	src.Info, err = s.deps.Seeder.ReadBlob(l.Info, metainfo.MaxInfo)
 	return src, err
 }
 

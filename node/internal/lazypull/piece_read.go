@@ -64,13 +64,13 @@ func (s *Starter) ReadPiece(ctx context.Context, req PieceRequest) error {
 	s.mu.Lock()
 	c := s.pending[d]
 	s.mu.Unlock()
-	if _, err := s.Blobs.Stat(d); err == nil {
+	if _, err := s.deps.Blobs.Stat(d); err == nil {
 		return nil
 	}
 	if c == nil || c.layout == nil || req.Piece < 0 || req.Piece >= c.layout.NumPieces() {
 		return fmt.Errorf("%w: no mounted layer has this piece", errdefs.ErrNotFound)
 	}
-	defer s.Transfers.ReadPriority.BeginRead()()
+	defer s.deps.Transfers.ReadPriority.BeginRead()()
 	w := s.downloader.enqueue(c, req.Piece, true)
 	defer s.downloader.leave(w)
 	ahead, patience := c.recordRead(req.Piece, s.cfg.Patience)
@@ -160,7 +160,7 @@ func (s *Starter) failRead(c *pendingLayer, waited time.Duration) {
 
 // hasPiece reports whether a piece is here, and right.
 func (s *Starter) hasPiece(c *pendingLayer, piece int) bool {
-	if _, err := s.Blobs.Stat(c.digest); err == nil {
+	if _, err := s.deps.Blobs.Stat(c.digest); err == nil {
 		return true
 	}
 	_, err := s.readPiece(c, piece)
@@ -169,7 +169,7 @@ func (s *Starter) hasPiece(c *pendingLayer, piece int) bool {
 
 // readPiece gives a piece of the download if that is right.
 func (s *Starter) readPiece(c *pendingLayer, piece int) ([]byte, error) {
-	f, err := os.Open(s.Blobs.Partial(c.digest))
+	f, err := os.Open(s.deps.Blobs.Partial(c.digest))
 	if err != nil {
 		return nil, err
 	}
@@ -186,10 +186,10 @@ func (s *Starter) readPiece(c *pendingLayer, piece int) ([]byte, error) {
 func (s *Starter) writePiece(c *pendingLayer, piece int, b []byte) error {
 	s.writeMu.RLock()
 	defer s.writeMu.RUnlock()
-	if _, err := s.Blobs.Stat(c.digest); err == nil {
+	if _, err := s.deps.Blobs.Stat(c.digest); err == nil {
 		return nil
 	}
-	f, err := os.OpenFile(s.Blobs.Partial(c.digest), os.O_WRONLY|os.O_CREATE, 0o600)
+	f, err := os.OpenFile(s.deps.Blobs.Partial(c.digest), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return errdefs.SpaceError(err)
 	}

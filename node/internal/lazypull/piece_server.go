@@ -95,15 +95,15 @@ func (g *serverStream) reply(q request) ([]byte, error) {
 	switch {
 	case q.kind == opOrder:
 		return g.orderOf(q.digest)
-	case g.IsPaused():
+	case g.deps.Pause.Active():
 		return nil, errdefs.ErrPaused
-	case !g.Seeder.MayServeBlob(g.ctx, q.digest):
+	case !g.deps.Seeder.MayServeBlob(g.ctx, q.digest):
 		if isPiece {
 			return g.relayPiece(q.digest, int(q.piece))
 		}
 		return nil, errdefs.ErrNotFound
 	}
-	size, err := g.Blobs.Stat(q.digest)
+	size, err := g.deps.Blobs.Stat(q.digest)
 	if err != nil || q.kind == opHas {
 		return nil, err
 	}
@@ -112,7 +112,7 @@ func (g *serverStream) reply(q request) ([]byte, error) {
 			return nil, referral{other}
 		}
 	}
-	switch isGzip := g.Seeder.IsGzip(q.digest); {
+	switch isGzip := g.deps.Seeder.IsGzip(q.digest); {
 	case q.kind == opIndex:
 		found, err := g.server.metadataOf(g.ctx, g.Starter, q.digest)
 		return found.index, err
@@ -120,7 +120,7 @@ func (g *serverStream) reply(q request) ([]byte, error) {
 		found, err := g.server.metadataOf(g.ctx, g.Starter, q.digest)
 		return found.info, err
 	case q.kind == opInfo:
-		t, err := g.Seeder.KnownLayer(q.digest)
+		t, err := g.deps.Seeder.KnownLayer(q.digest)
 		return t.Info, err
 	case isPiece && isGzip:
 		return g.tar.piece(g.Starter, q.digest, int(q.piece))
@@ -136,7 +136,7 @@ func (g *serverStream) piece(q request, size int64) ([]byte, error) {
 	if off >= size {
 		return nil, errdefs.ErrNotFound
 	}
-	f, err := g.Blobs.Open(q.digest)
+	f, err := g.deps.Blobs.Open(q.digest)
 	if err != nil {
 		return nil, err
 	}

@@ -43,10 +43,10 @@ func (s *Starter) Prepare(ctx context.Context, name string, manifest image.Descr
 	s.mu.Lock()
 	idle := !s.service.isRunning() && len(s.layers) == 0
 	s.mu.Unlock()
-	if idle || !image.IsManifest(manifest.MediaType) || s.Puller.IsThirdParty(name) {
+	if idle || !image.IsManifest(manifest.MediaType) || s.deps.Puller.IsThirdParty(name) {
 		return nil
 	}
-	defer s.Blobs.Lease()()
+	defer s.deps.Blobs.Lease()()
 	p, ok := s.planFor(ctx, name, manifest)
 	if !ok {
 		return nil
@@ -67,13 +67,13 @@ func (s *Starter) Prepare(ctx context.Context, name string, manifest image.Descr
 
 // planFor reads an image; false: it is nothing that podman runs.
 func (s *Starter) planFor(ctx context.Context, name string, manifest image.Descriptor) (*mountPlan, bool) {
-	t, err := s.Catalog.ParseTarget(name + "@" + manifest.Digest.String())
+	t, err := s.deps.Catalog.ParseTarget(name + "@" + manifest.Digest.String())
 	if err != nil {
 		return nil, false
 	}
 	name = authorlog.RepoName(t)
-	seen, ok := s.Fetcher.Previewed(ctx, name, manifest.Digest)
-	b, err := s.Seeder.ReadDocument(ctx, manifest)
+	seen, ok := s.deps.Fetcher.Previewed(ctx, name, manifest.Digest)
+	b, err := s.deps.Seeder.ReadDocument(ctx, manifest)
 	if !ok || err != nil {
 		return nil, false
 	}
@@ -86,11 +86,11 @@ func (s *Starter) planFor(ctx context.Context, name string, manifest image.Descr
 			DiffIDs []digest.Digest `json:"diff_ids"`
 		} `json:"rootfs"`
 	}
-	if b, err = s.Seeder.ReadDocument(ctx, *doc.Config); err != nil || json.Unmarshal(b, &config) != nil || len(config.RootFS.DiffIDs) != len(doc.Layers) {
+	if b, err = s.deps.Seeder.ReadDocument(ctx, *doc.Config); err != nil || json.Unmarshal(b, &config) != nil || len(config.RootFS.DiffIDs) != len(doc.Layers) {
 		return nil, false
 	}
 	r := seen.Release
-	p := &mountPlan{Previewed: seen, name: name, ref: s.Catalog.RefOf(seen.Author, r.Repo, r.Tag), manifest: manifest.Digest}
+	p := &mountPlan{Previewed: seen, name: name, ref: s.deps.Catalog.RefOf(seen.Author, r.Repo, r.Tag), manifest: manifest.Digest}
 	parent := ""
 	for i, d := range doc.Layers {
 		diffID := config.RootFS.DiffIDs[i]
@@ -153,7 +153,7 @@ func (l *layer) applySignedIndex(indexes images.Indexes, torrents []image.Torren
 }
 
 func (s *Starter) hasBlob(d digest.Digest, size int64) bool {
-	has, err := s.Blobs.Use(d)
+	has, err := s.deps.Blobs.Use(d)
 	return err == nil && has == size
 }
 
@@ -164,7 +164,7 @@ func (s *Starter) signedIndexes(ctx context.Context, p *mountPlan) (images.Index
 	if !isHere {
 		return images.Indexes{}, errors.New("the service dockchain-mounts is not running")
 	}
-	signed, err := s.Documents.Of(images.IndexesKind, p.Author, p.Release.Image.Digest)
+	signed, err := s.deps.Documents.Of(images.IndexesKind, p.Author, p.Release.Image.Digest)
 	switch {
 	case err != nil:
 		return images.Indexes{}, err
@@ -173,7 +173,7 @@ func (s *Starter) signedIndexes(ctx context.Context, p *mountPlan) (images.Index
 	case signed == nil:
 		return images.Indexes{}, errors.New("its author signed no index: its layers are neither tars nor gzip files, or an older program published it")
 	}
-	b, err := s.Documents.Get(ctx, *signed, p.Release.Infohash)
+	b, err := s.deps.Documents.Get(ctx, *signed, p.Release.Infohash)
 	if err != nil {
 		return images.Indexes{}, fmt.Errorf("getting the list of its indexes: %w", err)
 	}
@@ -182,11 +182,11 @@ func (s *Starter) signedIndexes(ctx context.Context, p *mountPlan) (images.Index
 
 // checkAuthorSuffices says why containers may not read layers of which only the author vouches for the first bytes.
 func (s *Starter) checkAuthorSuffices(p *mountPlan) error {
-	if !s.Approver.AuthorSuffices(p.name, p.Author) {
+	if !s.deps.Approver.AuthorSuffices(p.name, p.Author) {
 		return errors.New("your rules need the signatures of others, which count only for the whole image")
 	}
 	// podman uses a layer for all images that name its digest. So a stranger could get into other images.
-	if names, err := s.Store.NamesOf(p.Author); err != nil || len(names) == 0 && !s.Approver.Trusts(p.Author) {
+	if names, err := s.deps.Store.NamesOf(p.Author); err != nil || len(names) == 0 && !s.deps.Approver.Trusts(p.Author) {
 		return errors.New("its author is a stranger; dockchain alias add gives them a name")
 	}
 	return nil
@@ -269,6 +269,6 @@ func (s *Starter) decline(p *mountPlan, why error) {
 	text := strings.TrimPrefix(why.Error(), errdefs.ErrNotFound.Error()+": ")
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	now := s.Now().UTC()
+	now := s.deps.Clock.Now().UTC()
 	s.addHistory(Fetch{Image: p.ref, Manifest: p.manifest, Started: now, Ended: now, Declined: true, Why: text})
 }

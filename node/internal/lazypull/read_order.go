@@ -60,10 +60,10 @@ func (s *Starter) orderOf(manifest digest.Digest) (order []byte, err error) {
 	s.mu.Lock()
 	isComing := s.active[manifest] != nil
 	s.mu.Unlock()
-	if !isComing && !s.Seeder.MayServeBlob(s.ctx, manifest) {
+	if !isComing && !s.deps.Seeder.MayServeBlob(s.ctx, manifest) {
 		return nil, errdefs.ErrNotFound
 	}
-	err = s.Store.Storage().View(func(tx kv.Txn) error {
+	err = s.deps.Store.Storage().View(func(tx kv.Txn) error {
 		order, err = tx.Get(orderKey + manifest.String())
 		return err
 	})
@@ -89,7 +89,7 @@ func (s *Starter) prefetch(ctx context.Context, st *lazyFetch) {
 	if len(wants) == 0 {
 		return
 	}
-	defer s.Transfers.ReadPriority.BeginRead()()
+	defer s.deps.Transfers.ReadPriority.BeginRead()()
 	for _, w := range wants {
 		if s.awaitPiece(ctx, w, responseTimeout) != nil {
 			return
@@ -101,7 +101,7 @@ func (s *Starter) prefetch(ctx context.Context, st *lazyFetch) {
 func (s *Starter) recordReads(all []PieceRequest) {
 	for manifest, st := range s.active {
 		before, isRead := len(st.read), false
-		isStarting := s.Now().Sub(st.snapshot().Started) < startupWindow
+		isStarting := s.deps.Clock.Now().Sub(st.snapshot().Started) < startupWindow
 		for _, r := range all {
 			isRead = isRead || slices.ContainsFunc(st.pending, func(c *pendingLayer) bool { return c.digest.String() == r.Digest })
 			p := pieceRef{slices.Index(st.digests, digest.Digest(r.Digest)), r.Piece}
@@ -119,7 +119,7 @@ func (s *Starter) recordReads(all []PieceRequest) {
 }
 
 func (s *Starter) saveOrder(manifest digest.Digest, order []byte) {
-	err := s.Store.Storage().Update(func(tx kv.Txn) error {
+	err := s.deps.Store.Storage().Update(func(tx kv.Txn) error {
 		if others := slices.Collect(kv.Keys(tx, orderKey, "")); len(others) >= maxOrders {
 			if err := tx.Delete(orderKey + others[rand.N(len(others))]); err != nil {
 				return err

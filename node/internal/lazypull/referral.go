@@ -98,7 +98,7 @@ func (t *downloader) followReferral(holder peer.ID, w *wantedPiece, to peer.ID) 
 	follows := !w.noReferral
 	t.wake()
 	t.mu.Unlock()
-	time.AfterFunc(busyHolderDelay, t.s.Transfers.ReadPriority.BeginRead())
+	time.AfterFunc(busyHolderDelay, t.s.deps.Transfers.ReadPriority.BeginRead())
 	if follows {
 		t.connect(to)
 	}

@@ -10,8 +10,15 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
+	"github.com/dockchains/dockchain/node/store"
 )
 
 // Config says when images start early. The zero value is the default.
@@ -28,12 +35,27 @@ type Swarm interface {
 	Ban(peer string)
 }
 
+// Deps are the dependencies of [Starter].
+type Deps struct {
+	Store     *store.Store
+	Blobs     *blobs.Store
+	Clock     clock.Source
+	Swarm     Swarm // nil offline
+	Pause     peers.Pause
+	Peers     *peers.Peers
+	Transfers *transfers.Transfers
+	Catalog   *authorlog.Catalog
+	Seeder    *images.Seeder
+	Documents *images.Documents
+	Fetcher   *images.Fetcher
+	Puller    *mirror.Puller
+	Approver  *trustpolicy.Approver
+}
+
 // Starter mounts layers for podman, and brings the pieces that containers wait for.
 type Starter struct {
-	*trustpolicy.Room
-
+	deps         Deps
 	cfg          Config
-	swarm        Swarm // nil offline, where nobody is asked
 	log          *slog.Logger
 	ctx          context.Context // of all that it begins
 	stop         context.CancelFunc
@@ -54,11 +76,17 @@ type Starter struct {
 }
 
 // New reads which layers are mounted. It fetches nothing before Run.
-func New(r *trustpolicy.Room, sw Swarm, cfg Config, log *slog.Logger) (*Starter, error) {
+func New(cfg Config, deps Deps, log *slog.Logger) (*Starter, error) {
 	cfg.Holders, cfg.Patience = cmp.Or(cfg.Holders, 2), cmp.Or(cfg.Patience, time.Minute)
 	s := &Starter{
-		Room: r, swarm: sw, cfg: cfg, log: log.With("component", "early"), changed: make(chan struct{}), version: uint64(time.Now().UnixMilli()),
-		layers: map[string]*layer{}, pending: map[digest.Digest]*pendingLayer{}, active: map[digest.Digest]*lazyFetch{},
+		deps:    deps,
+		cfg:     cfg,
+		log:     log.With("component", "early"),
+		changed: make(chan struct{}),
+		version: uint64(time.Now().UnixMilli()),
+		layers:  map[string]*layer{},
+		pending: map[digest.Digest]*pendingLayer{},
+		active:  map[digest.Digest]*lazyFetch{},
 	}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.downloader = newDownloader(s)
@@ -70,7 +98,7 @@ func (s *Starter) Run(ctx context.Context) {
 	s.resume()
 	for tidy := time.NewTicker(time.Minute); ctx.Err() == nil; {
 		s.pruneRemoved()
-		s.Seeder.PruneTars()
+		s.deps.Seeder.PruneTars()
 		select {
 		case <-ctx.Done():
 			tidy.Stop()

@@ -34,21 +34,21 @@ func (s *Starter) unpack(ctx context.Context, m Mount) error {
 		return err
 	}
 	defer unlock()
-	if _, err := s.Blobs.Use(tar); err == nil { // it may have come with another image
+	if _, err := s.deps.Blobs.Use(tar); err == nil { // it may have come with another image
 		made, err := s.server.metadataOf(ctx, s, m.blob())
 		if err == nil && made.tar != tar {
 			err = errTarMismatch
 		}
 		return err
 	}
-	release, err := s.Blobs.Reserve(ctx, m.requiredBlobs())
+	release, err := s.deps.Blobs.Reserve(ctx, m.requiredBlobs())
 	if err != nil {
 		return errdefs.SpaceError(err)
 	}
 	defer release()
 	if err = s.inflate(ctx, m); err == nil {
 		s.writeMu.Lock()
-		err = s.Blobs.Adopt(ctx, tar, m.Size)
+		err = s.deps.Blobs.Adopt(ctx, tar, m.Size)
 		s.writeMu.Unlock()
 	}
 	if _, isDisk := errors.AsType[*os.PathError](err); err != nil && !isDisk && ctx.Err() == nil && !errors.Is(err, blobs.ErrNoSpace) {
@@ -59,7 +59,7 @@ func (s *Starter) unpack(ctx context.Context, m Mount) error {
 
 // inflate writes into the download of the tar, where containers find their pieces meanwhile.
 func (s *Starter) inflate(ctx context.Context, m Mount) error {
-	f, err := s.Blobs.Open(m.blob())
+	f, err := s.deps.Blobs.Open(m.blob())
 	if err != nil {
 		return err
 	}
@@ -69,7 +69,7 @@ func (s *Starter) inflate(ctx context.Context, m Mount) error {
 	if err != nil {
 		return err
 	}
-	out, err := os.OpenFile(s.Blobs.Partial(digest.Digest(m.Digest)), os.O_WRONLY|os.O_CREATE, 0o600)
+	out, err := os.OpenFile(s.deps.Blobs.Partial(digest.Digest(m.Digest)), os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}
@@ -99,11 +99,11 @@ func (u *tarPieceReader) open(s *Starter, layer digest.Digest) error {
 	if err != nil {
 		return err
 	}
-	if u.windows, err = os.Open(s.Seeder.TarFile(layer)); err != nil {
+	if u.windows, err = os.Open(s.deps.Seeder.TarFile(layer)); err != nil {
 		s.server.dropMetadata(layer) // the user has deleted it
 		return err
 	}
-	if u.file, err = s.Blobs.Open(layer); err != nil {
+	if u.file, err = s.deps.Blobs.Open(layer); err != nil {
 		return err
 	}
 	if u.layout, err = metainfo.Parse(made.info); err == nil {

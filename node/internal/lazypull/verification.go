@@ -78,7 +78,7 @@ func (s *Starter) isPending(c *pendingLayer) bool {
 
 // finishIfComplete compares a layer with its index if it is whole, and reports whether that is done.
 func (s *Starter) finishIfComplete(ctx context.Context, c *pendingLayer) bool {
-	if _, err := s.Blobs.Use(c.blob()); err != nil {
+	if _, err := s.deps.Blobs.Use(c.blob()); err != nil {
 		return false
 	}
 	err := s.rehash(ctx, c)
@@ -104,12 +104,12 @@ func (s *Starter) rehash(ctx context.Context, c *pendingLayer) error {
 	s.writeMu.Lock() // the last one is written
 	taken := c.received.Load()
 	s.writeMu.Unlock()
-	if _, err := s.Blobs.Stat(c.digest); err != nil || taken == 0 {
+	if _, err := s.deps.Blobs.Stat(c.digest); err != nil || taken == 0 {
 		return nil // a tar is hashed when it is unpacked
 	}
-	err := s.Blobs.Verify(ctx, c.digest)
+	err := s.deps.Blobs.Verify(ctx, c.digest)
 	if errors.Is(err, blobs.ErrDigestMismatch) {
-		return errors.Join(errIndexMismatch, s.Blobs.Delete(c.digest))
+		return errors.Join(errIndexMismatch, s.deps.Blobs.Delete(c.digest))
 	}
 	return err
 }

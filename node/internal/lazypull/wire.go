@@ -82,7 +82,7 @@ type stream struct {
 func (s *Starter) openStream(ctx context.Context, p peer.ID) (*stream, error) {
 	opening, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
-	conn, err := s.swarm.OpenBeside(opening, p.String())
+	conn, err := s.deps.Swarm.OpenBeside(opening, p.String())
 	if err != nil {
 		return nil, err
 	}

@@ -45,7 +45,7 @@ func NormalizeName(name string) string { return strings.ToLower(typed.Word(name)
 
 func (m *Members) checkMayEdit() error {
 	if i := m.Invitation(); m.cfg.Me != i.Founder {
-		return fmt.Errorf("%w: the founder of %s is %s", errdefs.ErrNotFounder, i.Network, m.room.Catalog.NameOf(i.Founder))
+		return fmt.Errorf("%w: the founder of %s is %s", errdefs.ErrNotFounder, i.Network, m.deps.Catalog.NameOf(i.Founder))
 	}
 	return nil
 }
@@ -65,7 +65,7 @@ func (m *Members) sign(ctx context.Context, who ledger.Member, way authorlog.Way
 	if err != nil {
 		return authorlog.Appended{}, authorlog.WrapBadEntry(err)
 	}
-	return m.room.Signer.AppendStatement(ctx, st, way, func() (uint64, bool, error) { return 0, false, may() })
+	return m.deps.Signer.AppendStatement(ctx, st, way, func() (uint64, bool, error) { return 0, false, may() })
 }
 
 // Invite lists a new key.

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/domains"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
@@ -16,13 +15,13 @@ import (
 type bench struct {
 	*Members
 	t       *testing.T
-	here    *domains.Domains
+	here    *nodetest.Stores
 	founder *nodetest.Author
 }
 
 func newBench(t *testing.T) *bench {
 	t.Helper()
-	b := &bench{t: t, here: nodetest.Domains(t), founder: nodetest.NewAuthor(t)}
+	b := &bench{t: t, here: nodetest.OpenStores(t), founder: nodetest.NewAuthor(t)}
 	i := sample(t)
 	i.Founder = b.founder.ID
 	var err error

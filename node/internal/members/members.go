@@ -40,12 +40,19 @@ type Host interface {
 	MembersChanged()
 }
 
+// Deps are the dependencies of [Members].
+type Deps struct {
+	Catalog *authorlog.Catalog
+	Syncer  *authorlog.Syncer
+	Signer  *authorlog.Signer
+}
+
 // Members is one private network as one node knows it. It implements p2p.Members and logs.MemberList.
 type Members struct {
 	cfg    Config
 	log    *slog.Logger
 	opened time.Time
-	room   *authorlog.Room
+	deps   Deps
 	host   Host // nil offline
 	// addresses are those that an invitation names.
 	addresses func() []string
@@ -75,11 +82,10 @@ func Open(cfg Config, log *slog.Logger) (*Members, error) {
 }
 
 // Attach has the logs heed the list. It is called before the node runs.
-func (m *Members) Attach(r *authorlog.Room, host Host, addresses func() []string) error {
-	m.room, m.host, m.addresses = r, host, addresses
-	r.Catalog.SetMembers(m)
+func (m *Members) Attach(deps Deps, host Host, addresses func() []string) error {
+	m.deps, m.host, m.addresses = deps, host, addresses
 	_, err := m.reload() // the index may have caught up meanwhile
-	r.Syncer.OnMembersChanged()
+	deps.Syncer.OnMembersChanged()
 	return err
 }
 
@@ -159,7 +165,7 @@ func (m *Members) OnEntries(entries []*ledger.Entry) {
 	if m.host != nil {
 		m.host.MembersChanged()
 	}
-	m.room.Syncer.OnMembersChanged()
+	m.deps.Syncer.OnMembersChanged()
 }
 
 // namesTimeout is how long after its start a node may still lack the logs that say whose a name is.

@@ -128,9 +128,9 @@ func (r *otherRegistry) setSilent(silent chan struct{}) {
 // newFinder asks registries anew after fresh.
 func newFinder(t *testing.T, fresh time.Duration) *SignatureFinder {
 	c := upstream.New(upstream.Config{})
-	r := openRoom(t)
+	r := newFixture(t)
 	r.Transfers.PullConfig.Fresh = fresh
-	x := NewSignatureFinder(r, nil, c, nodetest.DiscardLogger)
+	x := NewSignatureFinder(SignatureFinderDeps{Store: r.Store, Transfers: r.Transfers, Registry: c}, nodetest.DiscardLogger)
 	t.Cleanup(func() {
 		x.Stop()
 		_ = c.Close() // it has idle connections only

@@ -31,14 +31,14 @@ func (h *HolderFinder) Images(roots ...digest.Digest) (images []metainfo.Infohas
 		}
 	}
 	for _, root := range roots {
-		releases, err := h.Index.ByDigest(root)
+		releases, err := h.deps.Index.ByDigest(root)
 		if err != nil {
 			h.log.Debug("who released an image is not known", "digest", root, "err", err)
 		}
 		for _, r := range releases {
 			add(r.Infohash)
 		}
-		sharers, _, err := h.Catalog.Shares.Of(string(root))
+		sharers, _, err := h.deps.Catalog.Shares.Of(string(root))
 		if err != nil {
 			h.log.Debug("who shares an image is not known", "digest", root, "err", err)
 		}
@@ -52,7 +52,7 @@ func (h *HolderFinder) Images(roots ...digest.Digest) (images []metainfo.Infohas
 // Blob gets a document or another small blob whole, from anybody who has one of the images that it
 // is in.
 func (h *HolderFinder) Blob(ctx context.Context, d digest.Digest, images []metainfo.Infohash) ([]byte, error) {
-	if h.Net == nil || h.IsPaused() {
+	if h.deps.Net == nil || h.deps.Pause.Active() {
 		return nil, ErrNoHolders
 	}
 	ctx, cancel := context.WithTimeout(ctx, holderSearchTimeout)
@@ -71,15 +71,15 @@ func (h *HolderFinder) Blob(ctx context.Context, d digest.Digest, images []metai
 		began := time.Now()
 		asking, leave := context.WithTimeout(ctx, holderResponseTimeout)
 		defer leave()
-		b, err := h.Net.Request(asking, p, peers.OpBlob, peers.Encode(peers.BlobRequest{Digest: d}))
+		b, err := h.deps.Net.Request(asking, p, peers.OpBlob, peers.Encode(peers.BlobRequest{Digest: d}))
 		if err != nil {
 			return
 		}
 		if d.Algorithm().FromBytes(b) != d {
-			h.Peers.Penalize(p, reputation.BadPiece)
+			h.deps.Peers.Penalize(p, reputation.BadPiece)
 			return
 		}
-		h.Peers.Reward(p, int64(len(b)), time.Since(began))
+		h.deps.Peers.Reward(p, int64(len(b)), time.Since(began))
 		mu.Lock()
 		defer mu.Unlock()
 		got = b
@@ -87,7 +87,7 @@ func (h *HolderFinder) Blob(ctx context.Context, d digest.Digest, images []metai
 	}
 	var wg sync.WaitGroup
 	for _, ih := range images {
-		wg.Go(func() { h.Peers.EachPeer(ctx, peers.InfohashKey(ih), ask, func() bool { return true }) })
+		wg.Go(func() { h.deps.Peers.EachPeer(ctx, peers.InfohashKey(ih), ask, func() bool { return true }) })
 	}
 	wg.Wait()
 	if got == nil {

@@ -30,7 +30,7 @@ type LayerTorrent struct {
 // say anything is not waited for when others have it.
 func (h *HolderFinder) Layer(ctx context.Context, want image.Descriptor, budget time.Duration, wrong []metainfo.Infohash) (LayerTorrent, error) {
 	var f LayerTorrent
-	if t, err := h.Seeder.KnownLayer(want.Digest); err == nil && t.Size == want.Size {
+	if t, err := h.deps.Seeder.KnownLayer(want.Digest); err == nil && t.Size == want.Size {
 		if ih, err := metainfo.ParseInfohash(t.Infohash); err == nil {
 			f = LayerTorrent{Infohash: ih, Info: t.Info, Trusted: true}
 		}
@@ -41,7 +41,7 @@ func (h *HolderFinder) Layer(ctx context.Context, want image.Descriptor, budget 
 	var asking sync.WaitGroup
 	asked := 0
 	ask := func(p peer.ID) {
-		if p == h.Net.ID() || asked >= peers.MaxConnectedQueries {
+		if p == h.deps.Net.ID() || asked >= peers.MaxConnectedQueries {
 			return
 		}
 		asked++
@@ -59,10 +59,10 @@ func (h *HolderFinder) Layer(ctx context.Context, want image.Descriptor, budget 
 	looked := make(chan struct{})
 	go func() {
 		defer close(looked)
-		for _, p := range h.Net.Connected() {
+		for _, p := range h.deps.Net.Connected() {
 			ask(p)
 		}
-		for info := range h.Net.FindProviders(ctx, peers.BlobKey(want.Digest), peers.MaxProviders) {
+		for info := range h.deps.Net.FindProviders(ctx, peers.BlobKey(want.Digest), peers.MaxProviders) {
 			ask(info.ID)
 		}
 		asking.Wait()
@@ -73,7 +73,7 @@ func (h *HolderFinder) Layer(ctx context.Context, want image.Descriptor, budget 
 		select {
 		case a := <-answers:
 			if enough == nil {
-				enough = time.After(h.Transfers.PullConfig.SwarmBudget)
+				enough = time.After(h.deps.Transfers.PullConfig.SwarmBudget)
 			}
 			switch {
 			case len(f.Peers) == 0 && !f.Trusted:
@@ -106,7 +106,7 @@ func (f LayerTorrent) requirePeers() error {
 
 // queryLayer asks a peer for the torrent of a blob.
 func (h *HolderFinder) queryLayer(ctx context.Context, p peer.ID, want image.Descriptor) (metainfo.Infohash, error) {
-	b, err := h.Net.Request(ctx, p, peers.OpLayer, peers.Encode(LayerRequest{Digest: want.Digest}))
+	b, err := h.deps.Net.Request(ctx, p, peers.OpLayer, peers.Encode(LayerRequest{Digest: want.Digest}))
 	if err != nil {
 		return metainfo.Infohash{}, err
 	}
@@ -115,7 +115,7 @@ func (h *HolderFinder) queryLayer(ctx context.Context, p peer.ID, want image.Des
 		err = fmt.Errorf("%w: another size than that of %s", errdefs.ErrMalformed, want.Digest)
 	}
 	if err != nil {
-		h.Peers.Penalize(p, reputation.BrokenPromise)
+		h.deps.Peers.Penalize(p, reputation.BrokenPromise)
 	}
 	return ih, err
 }
@@ -142,10 +142,10 @@ func (h *HolderFinder) HandleLayer(ctx context.Context, _ peer.ID, req []byte) (
 	if err := image.CheckDigest(q.Digest); err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	if !h.Seeder.MayServeBlob(ctx, q.Digest) || h.Seeder.Inventory.IsPartialRoot(q.Digest) {
+	if !h.deps.Seeder.MayServeBlob(ctx, q.Digest) || h.deps.Seeder.Inventory.IsPartialRoot(q.Digest) {
 		return nil, errdefs.ErrNotFound
 	}
-	t, err := h.Seeder.KnownLayer(q.Digest)
+	t, err := h.deps.Seeder.KnownLayer(q.Digest)
 	if err != nil {
 		return nil, errdefs.ErrNotFound
 	}

@@ -16,11 +16,9 @@ import (
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/peers"
-
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -86,8 +84,8 @@ type sourceReason struct {
 func (l *layerDownload) run(ctx context.Context) (err error) {
 	x := l.puller
 	name := l.ref.Name()
-	if l.load = x.Transfers.PullList.UntrackedTransfer(name); !l.background.Load() {
-		l.load = x.Transfers.PullList.BeginTransfer(name, l.pull)
+	if l.load = x.deps.Transfers.PullList.UntrackedTransfer(name); !l.background.Load() {
+		l.load = x.deps.Transfers.PullList.BeginTransfer(name, l.pull)
 	}
 	defer func() {
 		failed := err
@@ -107,25 +105,25 @@ func (l *layerDownload) run(ctx context.Context) (err error) {
 // downloadOnce brings the blob, unless somebody else did.
 func (l *layerDownload) downloadOnce(ctx context.Context) error {
 	x := l.puller
-	unlock, err := x.Transfers.BlobLock.Lock(ctx, l.desc.Digest.String())
+	unlock, err := x.deps.Transfers.BlobLock.Lock(ctx, l.desc.Digest.String())
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	l.partial = x.Transfers.PartialBlobs.Acquire(l.desc.Digest, l.desc.Size)
-	defer x.Transfers.PartialBlobs.Release(l.partial)
+	l.partial = x.deps.Transfers.PartialBlobs.Acquire(l.desc.Digest, l.desc.Size)
+	defer x.deps.Transfers.PartialBlobs.Release(l.partial)
 	if x.HasBlob(l.desc) {
 		l.partial.MarkComplete()
 		return nil
 	}
-	room, err := x.Blobs.Reserve(ctx, []blobs.Want{{Digest: l.desc.Digest, Size: l.desc.Size}})
+	room, err := x.deps.Blobs.Reserve(ctx, []blobs.Want{{Digest: l.desc.Digest, Size: l.desc.Size}})
 	if err != nil {
 		return errdefs.SpaceError(err)
 	}
 	defer room()
-	l.lan.want = x.Site.Want(l.desc, x.checkVisibility(l.ref), l.partial)
+	l.lan.want = x.deps.Site.Want(l.desc, x.checkVisibility(l.ref), l.partial)
 	defer l.lan.want.End()
-	stall, ctx := transfers.NewStall(ctx, x.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
+	stall, ctx := transfers.NewStall(ctx, x.deps.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
 	defer stall.Cancel(nil)
 	if err := l.download(ctx, stall); err != nil {
 		l.lan.want.Fail()
@@ -150,9 +148,9 @@ func (l *sourceReason) setReason(why string) {
 // download gets the blob into the store.
 func (l *layerDownload) download(ctx context.Context, stall *transfers.Stall) error {
 	if l.desc.Size == 0 {
-		return l.puller.Blobs.Put(ctx, l.desc.Digest, 0, bytes.NewReader(nil))
+		return l.puller.deps.Blobs.Put(ctx, l.desc.Digest, 0, bytes.NewReader(nil))
 	}
-	away, budget := l.puller.isUnreachable(l.ref), l.puller.Transfers.PullConfig.SwarmBudget
+	away, budget := l.puller.isUnreachable(l.ref), l.puller.deps.Transfers.PullConfig.SwarmBudget
 	if away {
 		budget = fallbackBudget
 	}
@@ -218,10 +216,10 @@ func isUpstreamError(err error) bool {
 // them.
 func (l *layerDownload) fromSwarm(ctx context.Context, stall *transfers.Stall, budget time.Duration, alone bool) ([]swarm.Extent, error) {
 	x := l.puller
-	if x.Seeder.Swarm == nil || x.Net == nil {
+	if x.deps.Swarm == nil || x.deps.Net == nil {
 		return nil, ErrNoHolders
 	}
-	if x.IsPaused() {
+	if x.deps.Pause.Active() {
 		l.setReason("traffic with peers is paused")
 		return nil, ErrNoHolders
 	}
@@ -238,7 +236,7 @@ func (l *layerDownload) fromSwarm(ctx context.Context, stall *transfers.Stall, b
 	if small {
 		return nil, l.fromHolders(ctx, swarms)
 	}
-	found, err := x.HolderFinder.Layer(ctx, l.desc, budget, l.badTorrents)
+	found, err := x.deps.HolderFinder.Layer(ctx, l.desc, budget, l.badTorrents)
 	if err != nil {
 		l.setReason(ErrNoHolders.Error())
 		return nil, err
@@ -246,8 +244,8 @@ func (l *layerDownload) fromSwarm(ctx context.Context, stall *transfers.Stall, b
 	grown := transfers.OnAdvance(stall.Progressed)
 	job := swarm.Job{
 		Infohash: found.Infohash, Info: found.Info, Name: l.desc.Digest.Encoded(), Size: l.desc.Size,
-		Partial: x.Blobs.Partial(l.desc.Digest), Peers: peers.PeerStrings(found.Peers),
-		Patience: x.Transfers.PullConfig.SwarmPatience, TakeOnly: true, Near: l.partial.ReadOffset,
+		Partial: x.deps.Blobs.Partial(l.desc.Digest), Peers: peers.PeerStrings(found.Peers),
+		Patience: x.deps.Transfers.PullConfig.SwarmPatience, TakeOnly: true, Near: l.partial.ReadOffset,
 		Progress: func(p swarm.Progress) {
 			grown(transfers.Progress{Step: "fetch", Done: p.Done})
 		},
@@ -255,9 +253,9 @@ func (l *layerDownload) fromSwarm(ctx context.Context, stall *transfers.Stall, b
 	if found.Trusted {
 		job.Content = l.partial.VerifiedWriter() // else nobody vouches for the pieces before the digest does
 	}
-	stall.PauseWhile(x.IsPaused)
+	stall.PauseWhile(x.deps.Pause.Active)
 	sent := l.load.StartPhase(transfers.PhasePeers)
-	res, err := images.FetchBlob(ctx, x.Seeder, l.desc.Digest, job)
+	res, err := images.FetchBlob(ctx, x.deps.Seeder, l.desc.Digest, job)
 	sent()
 	stall.PauseWhile(nil)
 	for _, n := range res.FromPeers {
@@ -267,7 +265,7 @@ func (l *layerDownload) fromSwarm(ctx context.Context, stall *transfers.Stall, b
 		if errors.Is(err, swarm.ErrWrongContent) {
 			for p := range res.FromPeers {
 				if id, derr := peer.Decode(p); derr == nil {
-					x.Peers.Penalize(id, reputation.BadPiece)
+					x.deps.Peers.Penalize(id, reputation.BadPiece)
 				}
 			}
 			l.badTorrents = append(l.badTorrents, found.Infohash)
@@ -278,13 +276,13 @@ func (l *layerDownload) fromSwarm(ctx context.Context, stall *transfers.Stall, b
 		l.setReason(fmt.Sprintf("the swarm stalled after %s, the registry continues", units.Bytes(bytesOf(res.Have))))
 		return res.Have, err
 	}
-	if err := x.Blobs.AdoptHashed(l.desc.Digest, l.desc.Size, res.Digest); err != nil {
+	if err := x.deps.Blobs.AdoptHashed(l.desc.Digest, l.desc.Size, res.Digest); err != nil {
 		return nil, err
 	}
-	if !x.Seeder.MayServeBlob(ctx, l.desc.Digest) {
-		x.Seeder.Swarm.Unseed(found.Infohash)
+	if !x.deps.Seeder.MayServeBlob(ctx, l.desc.Digest) {
+		x.deps.Swarm.Unseed(found.Infohash)
 	}
-	return nil, x.Store.PutTorrent(store.Torrent{
+	return nil, x.deps.Store.PutTorrent(store.Torrent{
 		Infohash: found.Infohash.String(), Kind: store.LayerTorrent, Digest: l.desc.Digest, Size: l.desc.Size, Info: res.Info,
 	})
 }
@@ -299,22 +297,22 @@ func bytesOf(have []swarm.Extent) (n int64) {
 // holdIfReleased holds the images of a name that are here whole by now and that
 // somebody released, so that they are given to others too.
 func (p *Puller) holdIfReleased(ctx context.Context, name string, d digest.Digest) {
-	if p.Net == nil {
+	if p.deps.Net == nil {
 		return
 	}
-	for _, root := range p.imagesOf(name) {
-		records, err := p.Index.ByDigest(root.Digest)
+	for _, root := range p.deps.Grants.imagesOf(name) {
+		records, err := p.deps.Index.ByDigest(root.Digest)
 		if err != nil || len(records) == 0 {
 			continue
 		}
-		img, err := image.Walk(ctx, root, p.Seeder.ReadDocument)
+		img, err := image.Walk(ctx, root, p.deps.Seeder.ReadDocument)
 		if err != nil || !covers(img, d) || !p.isComplete(img) {
 			continue
 		}
 		for _, rec := range records {
 			target := string(rec.Author) + "/" + rec.Repo + "@" + root.Digest.String()
 			p.log.Debug("a pulled image was released", "digest", root.Digest, "author", rec.Author)
-			if _, err := p.Fetcher.Fetch(ctx, images.FetchRequest{Target: target, Behind: true}, nil); err == nil {
+			if _, err := p.deps.Fetcher.Fetch(ctx, images.FetchRequest{Target: target, Behind: true}, nil); err == nil {
 				break
 			}
 		}

@@ -28,7 +28,7 @@ import (
 // fromRegistry gets what is missing from the registry, by ranges, each from the byte
 // where the one before stopped.
 func (l *layerDownload) fromRegistry(ctx context.Context, have []swarm.Extent, stall *transfers.Stall) error {
-	f, err := os.OpenFile(l.puller.Blobs.Partial(l.desc.Digest), os.O_RDWR|os.O_CREATE, 0o600)
+	f, err := os.OpenFile(l.puller.deps.Blobs.Partial(l.desc.Digest), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return fmt.Errorf("opening partial download: %w", err)
 	}
@@ -37,7 +37,7 @@ func (l *layerDownload) fromRegistry(ctx context.Context, have []swarm.Extent, s
 	if len(have) > 0 {
 		err = f.Truncate(l.desc.Size)
 	} else {
-		also = &sequentialWriter{l: l, digester: l.desc.Digest.Algorithm().Digester(), ahead: l.puller.Blobs.Ahead(l.desc.Digest)}
+		also = &sequentialWriter{l: l, digester: l.desc.Digest.Algorithm().Digester(), ahead: l.puller.deps.Blobs.Ahead(l.desc.Digest)}
 		l.lan.unverified = l.puller.isUnverified(l.desc.Digest)
 		l.resumedBytes, err = l.resume(ctx, f, also, stall)
 		missing = []swarm.Extent{{From: l.resumedBytes, To: l.desc.Size}}
@@ -53,10 +53,10 @@ func (l *layerDownload) fromRegistry(ctx context.Context, have []swarm.Extent, s
 	}
 	if len(have) == 0 {
 		if err = also.compare(); err == nil { // else what clients saw of the file stays
-			err = l.puller.Blobs.AdoptHashed(l.desc.Digest, l.desc.Size, l.desc.Digest)
+			err = l.puller.deps.Blobs.AdoptHashed(l.desc.Digest, l.desc.Size, l.desc.Digest)
 		}
 	} else {
-		err = l.puller.Blobs.Adopt(ctx, l.desc.Digest, l.desc.Size)
+		err = l.puller.deps.Blobs.Adopt(ctx, l.desc.Digest, l.desc.Size)
 	}
 	if err == nil {
 		l.lan.want.OnVerified()
@@ -216,7 +216,7 @@ func (l *layerDownload) fillOnce(ctx context.Context, f *os.File, gap swarm.Exte
 		return 0, err
 	}
 	defer body.Close()
-	patience := l.puller.Transfers.PullConfig.Patience / 2 // so that the rest can be asked for before all is given up
+	patience := l.puller.deps.Transfers.PullConfig.Patience / 2 // so that the rest can be asked for before all is given up
 	silence := time.AfterFunc(patience, func() { leave(errRegistryStalled) })
 	defer silence.Stop()
 	sending, last := transfers.PhaseRegistry, time.Now()
@@ -243,7 +243,7 @@ func (l *layerDownload) fillOnce(ctx context.Context, f *os.File, gap swarm.Exte
 const backgroundReadDelay = 50 * time.Millisecond
 
 func (l *layerDownload) yieldToClients() {
-	if l.background.Load() && l.puller.Transfers.PullList.HasActiveClients() {
+	if l.background.Load() && l.puller.deps.Transfers.PullList.HasActiveClients() {
 		time.Sleep(backgroundReadDelay)
 	}
 }
@@ -318,7 +318,7 @@ func (l *layerDownload) open(ctx context.Context, gap swarm.Extent, inOrder, who
 		from = 0
 	}
 	queued := func() func() { return l.load.StartPhase(transfers.PhaseQueue) }
-	body, err = l.puller.Upstream.Blob(upstream.WithQueue(ctx, queued), l.ref, l.desc.Digest, from, gap.To)
+	body, err = l.puller.deps.Upstream.Blob(upstream.WithQueue(ctx, queued), l.ref, l.desc.Digest, from, gap.To)
 	return body, "", from, err
 }
 

@@ -109,7 +109,7 @@ func (p *prefixVerifier) poll(ctx context.Context) error {
 func (p *prefixVerifier) verifyRange(ctx context.Context, from, to int64) error {
 	ctx, cancel := context.WithTimeout(ctx, prefixTimeout)
 	defer cancel()
-	body, err := p.l.puller.Upstream.Blob(ctx, p.l.ref, p.l.desc.Digest, from, to)
+	body, err := p.l.puller.deps.Upstream.Blob(ctx, p.l.ref, p.l.desc.Digest, from, to)
 	if err != nil {
 		return err
 	}
@@ -151,7 +151,7 @@ func (l *layerDownload) compare(f *os.File, theirs []byte, at int64, p rangeCopy
 // restart gives up what came of the layer, but may keep what clients have seen, so that they
 // read on. The file is another one: neighbours may still read the old one.
 func (l *layerDownload) restart(keep bool) error {
-	path := l.puller.Blobs.Partial(l.desc.Digest)
+	path := l.puller.deps.Blobs.Partial(l.desc.Digest)
 	shown, _, _ := l.partial.State()
 	old, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {

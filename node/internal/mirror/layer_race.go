@@ -42,10 +42,10 @@ func (l *layerDownload) race(ctx context.Context, f *os.File, gap swarm.Extent, 
 	l.lan.slow = nil
 	gap.To = min(gap.From+raceSize, gap.To)
 	within := time.Duration(float64(gap.To-gap.From) / float64(slow.Rate()) / 2 * float64(time.Second))
-	ctx, cancel := context.WithTimeout(ctx, min(within, l.puller.Transfers.PullConfig.Patience/4))
+	ctx, cancel := context.WithTimeout(ctx, min(within, l.puller.deps.Transfers.PullConfig.Patience/4))
 	defer cancel()
 	n := int64(0)
-	body, err := l.puller.Upstream.Blob(ctx, l.ref, l.desc.Digest, gap.From, gap.To)
+	body, err := l.puller.deps.Upstream.Blob(ctx, l.ref, l.desc.Digest, gap.From, gap.To)
 	if err == nil {
 		n, _ = l.copyRange(f, body, rangeCopy{gap: gap, from: gap.From, tee: also, onProgress: stall.Progressed}) // what is wrong shows in n
 		_ = body.Close()                                                                                          // it was only read

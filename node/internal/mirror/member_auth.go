@@ -21,7 +21,7 @@ var errNotMember = errors.New("it is not a member of the site")
 // Connected shows to a peer that may be a member that this node is one. Others are told
 // nothing.
 func (s *Site) Connected(p peer.ID) {
-	if s.members.site == "" || s.Network == nil || !s.mayLearnSiteName(p) && !s.members.isKnown(p) {
+	if s.members.site == "" || s.deps.SiteNetwork == nil || !s.mayLearnSiteName(p) && !s.members.isKnown(p) {
 		return
 	}
 	select {
@@ -32,7 +32,7 @@ func (s *Site) Connected(p peer.ID) {
 
 // Run keeps the members of the site together, until ctx ends.
 func (s *Site) Run(ctx context.Context) {
-	if s.members.site == "" || s.Network == nil {
+	if s.members.site == "" || s.deps.SiteNetwork == nil {
 		return
 	}
 	var wg sync.WaitGroup
@@ -56,7 +56,7 @@ func (s *Site) handshakeWithRetry(ctx context.Context, p peer.ID) {
 			return
 		}
 		s.log.Debug("a peer does not say whether it is of this site", "peer", p, "err", err)
-		if !peers.Sleep(ctx, pause) || !slices.Contains(s.Net.Connected(), p) {
+		if !peers.Sleep(ctx, pause) || !slices.Contains(s.deps.Net.Connected(), p) {
 			return
 		}
 	}
@@ -64,25 +64,27 @@ func (s *Site) handshakeWithRetry(ctx context.Context, p peer.ID) {
 
 // Disconnected ends the membership of a peer, until it proves it again.
 func (s *Site) Disconnected(p peer.ID) {
-	if s.Network != nil {
-		s.members.remove(p, s.Network.Card)
+	if s.deps.SiteNetwork != nil {
+		s.members.remove(p, s.deps.SiteNetwork.Card)
 		s.private.removePeer(p)
 	}
 }
 
 // mayLearnSiteName tells who learns the name of the site, to be told when the secrets differ.
-func (s *Site) mayLearnSiteName(p peer.ID) bool { return s.Network.IsNear(p) || s.Network.IsNamed(p) }
+func (s *Site) mayLearnSiteName(p peer.ID) bool {
+	return s.deps.SiteNetwork.IsNear(p) || s.deps.SiteNetwork.IsNamed(p)
+}
 
 // handshake shows to a peer that this node is a member, and has it show the same.
 func (s *Site) handshake(ctx context.Context, p peer.ID) error {
 	ctx, cancel := context.WithTimeout(ctx, memberProofTimeout)
 	defer cancel()
 	m := s.members
-	q := proofRequest{Proof: m.key.proof(s.Net.ID(), p)}
+	q := proofRequest{Proof: m.key.proof(s.deps.Net.ID(), p)}
 	if s.mayLearnSiteName(p) {
 		q.Site = m.site
 	}
-	b, err := s.Net.Request(ctx, p, peers.OpSite, peers.Encode(q))
+	b, err := s.deps.Net.Request(ctx, p, peers.OpSite, peers.Encode(q))
 	if err != nil {
 		return err
 	}
@@ -90,10 +92,10 @@ func (s *Site) handshake(ctx context.Context, p peer.ID) error {
 	if err != nil {
 		return err
 	}
-	if !m.key.verify(a.Proof, p, s.Net.ID()) {
+	if !m.key.verify(a.Proof, p, s.deps.Net.ID()) {
 		return errNotMember
 	}
 	m.add(p)
-	s.Network.Favour(p)
+	s.deps.SiteNetwork.Favour(p)
 	return nil
 }

@@ -55,11 +55,11 @@ func (v peerBackoff) next(err error, wasMember bool) peerBackoff {
 // runDiscovery looks for members until ctx ends, often while this node is alone.
 func (s *Site) runDiscovery(ctx context.Context) {
 	go func() {
-		if err := s.Net.Provide(ctx, s.members.key.dhtKey[:]); err != nil {
+		if err := s.deps.Net.Provide(ctx, s.members.key.dhtKey[:]); err != nil {
 			s.log.Debug("other members cannot find this node yet", "err", err)
 		}
 	}()
-	defer s.Net.StopProvide(s.members.key.dhtKey[:])
+	defer s.deps.Net.StopProvide(s.members.key.dhtKey[:])
 	later := map[peer.ID]peerBackoff{}
 	for wait := minDiscoveryInterval; ; wait = min(2*wait, maxDiscoveryInterval) {
 		timer := time.NewTimer(wait/2 + rand.N(wait/2)) // or all would look at once
@@ -84,7 +84,7 @@ func (s *Site) discoverOnce(ctx context.Context, later map[peer.ID]peerBackoff) 
 	defer cancel()
 	found := s.lostMembers()
 	if s.members.count() < targetMembers {
-		for info := range s.Net.FindProviders(ctx, s.members.key.dhtKey[:], maxDiscovered) {
+		for info := range s.deps.Net.FindProviders(ctx, s.members.key.dhtKey[:], maxDiscovered) {
 			found = append(found, info.ID)
 		}
 	}
@@ -130,7 +130,7 @@ func (s *Site) lostMembers() (out []peer.ID) {
 		if len(out) == maxRedials {
 			break
 		}
-		if err := s.Network.Meet(p, card); err != nil {
+		if err := s.deps.SiteNetwork.Meet(p, card); err != nil {
 			s.log.Debug("it is not known any more where a member was", "peer", p, "err", err)
 		}
 		out = append(out, p)

@@ -43,7 +43,7 @@ func TestFindMembers(t *testing.T) {
 			if n := s.members.count(); n < targetMembers {
 				t.Errorf("node %d knows %d members", i, n)
 			}
-			most = max(most, len(c.asked[s.Net.ID()]))
+			most = max(most, len(c.asked[s.deps.Net.ID()]))
 		}
 		if most > 150 {
 			t.Errorf("one is asked %d times", most)
@@ -74,8 +74,8 @@ func TestHalvesFindTogether(t *testing.T) {
 		c.mu.Unlock()
 		for _, a := range sites {
 			for _, b := range sites {
-				if apart(a.Net.ID(), b.Net.ID()) {
-					a.Disconnected(b.Net.ID())
+				if apart(a.deps.Net.ID(), b.deps.Net.ID()) {
+					a.Disconnected(b.deps.Net.ID())
 				}
 			}
 		}

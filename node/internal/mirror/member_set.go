@@ -153,10 +153,10 @@ func (s *Site) HandleProof(_ context.Context, from peer.ID, req []byte) ([]byte,
 	a := proofResponse{Proof: []byte{}}
 	m := s.members
 	switch {
-	case m.key.verify(q.Proof, from, s.Net.ID()):
+	case m.key.verify(q.Proof, from, s.deps.Net.ID()):
 		m.add(from)
-		s.Network.Favour(from)
-		a.Proof = m.key.proof(s.Net.ID(), from)
+		s.deps.SiteNetwork.Favour(from)
+		a.Proof = m.key.proof(s.deps.Net.ID(), from)
 	case m.site != "" && q.Site == m.site && m.recordMismatch(from):
 		s.log.Warn("another node claims to be in this site, but has another secret", "peer", from, "site", m.site)
 	}

@@ -14,10 +14,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/authorlog"
-	"github.com/dockchains/dockchain/node/internal/domains"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
@@ -127,7 +124,7 @@ func newCrowd() *crowd {
 
 // one is how a member of the crowd sees it.
 type one struct {
-	domains.Network
+	peers.Network
 	SiteNetwork
 	c  *crowd
 	id peer.ID
@@ -213,12 +210,12 @@ func (c *crowd) add(t *testing.T, id peer.ID, name, secret string) *Site {
 		}
 	}
 	o := one{c: c, id: id}
-	d := &domains.Domains{Ledger: ledger.New(ledger.NewMem(), "public"), Net: o}
-	s, err := NewSite(&Room{Room: &images.Room{Room: &authorlog.Room{Domains: d}}}, cfg, nodetest.DiscardLogger)
+	d := SiteDeps{Ledger: ledger.New(ledger.NewMem(), "public"), Net: o}
+	s, err := NewSite(cfg, d, nodetest.DiscardLogger)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Network = o
+	s.deps.SiteNetwork = o
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.sites[id] = s
@@ -260,10 +257,10 @@ func TestStrangers(t *testing.T) {
 		if err := s.handshake(t.Context(), "a"); !errors.Is(err, errNotMember) {
 			t.Errorf("%s: %v", name, err)
 		}
-		if a.IsMember(s.Net.ID()) || s.IsMember("a") {
+		if a.IsMember(s.deps.Net.ID()) || s.IsMember("a") {
 			t.Errorf("%s: a member", name)
 		}
-		if err := a.handshake(t.Context(), s.Net.ID()); !errors.Is(err, errNotMember) {
+		if err := a.handshake(t.Context(), s.deps.Net.ID()); !errors.Is(err, errNotMember) {
 			t.Errorf("%s is asked: %v", name, err)
 		}
 	}
@@ -288,7 +285,7 @@ func TestSecretsDiffer(t *testing.T) {
 	c.near["a"], c.near["b"] = true, true
 	for _, s := range []*Site{a, b} {
 		for other := range c.sites {
-			if other != s.Net.ID() {
+			if other != s.deps.Net.ID() {
 				_ = s.handshake(t.Context(), other)
 			}
 		}

@@ -153,9 +153,9 @@ func (u *passthroughReader) readOnce(b []byte) (int, error) {
 		_ = u.Close()
 	}
 	if u.body == nil {
-		list := u.puller.Transfers.PullList
+		list := u.puller.deps.Transfers.PullList
 		queued := func() func() { return list.StartPhase(u.pull, transfers.PhaseQueue) }
-		body, err := u.puller.Upstream.Blob(upstream.WithQueue(u.ctx, queued), u.ref, u.desc.Digest, u.off, u.desc.Size)
+		body, err := u.puller.deps.Upstream.Blob(upstream.WithQueue(u.ctx, queued), u.ref, u.desc.Digest, u.off, u.desc.Size)
 		if err != nil {
 			return 0, err
 		}
@@ -180,9 +180,9 @@ func (u *passthroughReader) account(b []byte) (int, error) {
 	u.bodyOffset = u.off
 	u.puller.upstreamStats.bytes.Add(n)
 	if s := (transfers.Sources{Upstream: n}); u.pull != nil {
-		u.puller.Transfers.PullList.AddBytes(u.pull, s)
+		u.puller.deps.Transfers.PullList.AddBytes(u.pull, s)
 	} else {
-		u.puller.Transfers.PullList.AddDocumentBytes(u.ref.Name(), s)
+		u.puller.deps.Transfers.PullList.AddDocumentBytes(u.ref.Name(), s)
 	}
 	return int(n), nil
 }

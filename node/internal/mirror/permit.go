@@ -58,7 +58,7 @@ func (p *Puller) loginVisibility(ref upstream.Ref) *Visibility {
 	o := NewVisibility()
 	o.host = hostOf(ref)
 	o.authorize = func(ctx context.Context, q blobAccess) bool {
-		members := p.Site.Members()
+		members := p.deps.Site.Members()
 		if len(members) == 0 {
 			return o.MayQuery()
 		}
@@ -76,8 +76,8 @@ func (p *Puller) loginVisibility(ref upstream.Ref) *Visibility {
 
 // needsLogin reports whether this node has a login for a registry, and is in a site that may share what it gives.
 func (p *Puller) needsLogin(ref upstream.Ref) bool {
-	u, ok := p.Upstream.(visibilityUpstream)
-	return ok && p.Site.HasSecret() && u.HasLogin(ref)
+	u, ok := p.deps.Upstream.(visibilityUpstream)
+	return ok && p.deps.Site.HasSecret() && u.HasLogin(ref)
 }
 
 // presentPermit has members know that this node may have a blob, if its registry says so.
@@ -94,10 +94,10 @@ func (p *Puller) presentPermit(ctx context.Context, ref upstream.Ref, q blobAcce
 		return false
 	}
 	shown := permitMessage{Name: ref.Name(), Digest: got.root, Age: p.permitAge(got).Milliseconds()}
-	if doc, err := p.Seeder.ReadBlob(got.root, maxPermitDocument); err == nil { // else members may have it
+	if doc, err := p.deps.Seeder.ReadBlob(got.root, maxPermitDocument); err == nil { // else members may have it
 		shown.Document = doc
 	}
-	p.Site.sendPermit(ctx, shown, members)
+	p.deps.Site.sendPermit(ctx, shown, members)
 	return true
 }
 
@@ -120,7 +120,7 @@ func (p *Puller) permitFor(ctx context.Context, ref upstream.Ref, q blobAccess) 
 		err := p.checkDocumentAccess(ctx, ref)
 		switch {
 		case err == nil:
-			a.at = p.Now()
+			a.at = p.deps.Clock.Now()
 			return a, p.savePermit(ref, a)
 		case errors.Is(err, upstream.ErrNotFound): // another tag may have the same layer
 			err = p.revokePermit(ref, a.root)
@@ -133,7 +133,7 @@ func (p *Puller) permitFor(ctx context.Context, ref upstream.Ref, q blobAccess) 
 			return permit{}, err
 		}
 	}
-	if away && p.permitAge(around[0]) < p.Site.cfg.LoginValid {
+	if away && p.permitAge(around[0]) < p.deps.Site.cfg.LoginValid {
 		return around[0], nil
 	}
 	return permit{}, errNoPermit
@@ -145,7 +145,7 @@ func (p *Puller) candidatePermits(ref upstream.Ref, q blobAccess) (all []permit)
 	kept := p.storedPermits(ref)
 	add := func(root digest.Digest) {
 		a := permit{root, kept[root]}
-		for _, index := range p.IndexesWith(ref.Name(), root) {
+		for _, index := range p.deps.Grants.IndexesWith(ref.Name(), root) {
 			if at := kept[index]; at.After(a.at) {
 				a.at = at
 			}
@@ -156,7 +156,7 @@ func (p *Puller) candidatePermits(ref upstream.Ref, q blobAccess) (all []permit)
 		add(q.blob.Digest)
 		return all
 	}
-	for _, m := range p.ManifestsWith(ref.Name(), q.blob.Digest) {
+	for _, m := range p.deps.Grants.ManifestsWith(ref.Name(), q.blob.Digest) {
 		add(m.Digest)
 	}
 	slices.SortStableFunc(all, func(a, b permit) int { return b.at.Compare(a.at) })
@@ -165,7 +165,7 @@ func (p *Puller) candidatePermits(ref upstream.Ref, q blobAccess) (all []permit)
 
 // permitAge is how old a permit is. One from the future is none: the clock went back.
 func (p *Puller) permitAge(a permit) time.Duration {
-	age := p.Now().Sub(a.at)
+	age := p.deps.Clock.Now().Sub(a.at)
 	if age < -time.Minute {
 		return 1 << 62
 	}
@@ -176,9 +176,9 @@ func (p *Puller) permitAge(a permit) time.Duration {
 func (p *Puller) checkDocumentAccess(ctx context.Context, ref upstream.Ref) error {
 	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), permitTimeout)
 	defer cancel()
-	d, err := p.Upstream.Head(ctx, ref)
+	d, err := p.deps.Upstream.Head(ctx, ref)
 	if err == nil && d == "" { // it says nothing, also where it refuses
-		_, _, err = p.Upstream.Manifest(ctx, ref)
+		_, _, err = p.deps.Upstream.Manifest(ctx, ref)
 	}
 	return err
 }
@@ -194,7 +194,7 @@ func (p *Puller) checkLayerAccess(ctx context.Context, ref upstream.Ref, blob im
 	}
 	asking, cancel := context.WithTimeout(ctx, byteProbeTimeout)
 	defer cancel()
-	body, err := p.Upstream.Blob(asking, ref, blob.Digest, 0, 1)
+	body, err := p.deps.Upstream.Blob(asking, ref, blob.Digest, 0, 1)
 	if isRefusal(err) {
 		return err
 	}

@@ -93,7 +93,7 @@ func (s *Site) sendPermit(ctx context.Context, a permitMessage, members []peer.I
 			continue
 		}
 		wg.Go(func() {
-			if _, err := s.Net.Request(ctx, p, peers.OpPermit, question); err != nil {
+			if _, err := s.deps.Net.Request(ctx, p, peers.OpPermit, question); err != nil {
 				s.private.unmarkSent(p, key)
 				s.log.Debug("a member does not hear of a permit", "peer", p, "name", a.Name, "err", err)
 			}
@@ -113,7 +113,7 @@ func (s *Site) HandlePermit(_ context.Context, from peer.ID, req []byte) ([]byte
 		return nil, errdefs.ErrNotFound
 	}
 	if len(q.Document) == 0 {
-		if b, err := s.Seeder.ReadBlob(q.Digest, image.MaxManifest); err == nil {
+		if b, err := s.deps.Seeder.ReadBlob(q.Digest, image.MaxManifest); err == nil {
 			named, _ = blobsIn(b) // what is none names nothing
 		}
 	}

@@ -15,7 +15,7 @@ import (
 // storedPermits are those of a repository, by document.
 func (p *Puller) storedPermits(ref upstream.Ref) map[digest.Digest]time.Time {
 	all := map[digest.Digest]time.Time{}
-	err := p.Store.Upstream().View(func(tx kv.Txn) error {
+	err := p.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		for d, b := range tx.Each(permitPrefix(ref), "") {
 			if at, err := decodePermit(b); err == nil {
 				all[digest.Digest(d)] = at
@@ -43,7 +43,7 @@ func (p *Puller) recordAccess(ref upstream.Ref, said error) {
 	var err error
 	switch {
 	case said == nil:
-		err = p.savePermit(ref, permit{ref.Digest, p.Now()})
+		err = p.savePermit(ref, permit{ref.Digest, p.deps.Clock.Now()})
 	case errors.Is(said, upstream.ErrNotFound):
 		err = p.revokePermit(ref, ref.Digest)
 	case isRefusal(said):
@@ -55,7 +55,7 @@ func (p *Puller) recordAccess(ref upstream.Ref, said error) {
 }
 
 func (p *Puller) savePermit(ref upstream.Ref, a permit) error {
-	if err := p.Store.Upstream().Update(func(tx kv.Txn) error { return setPermit(tx, ref, a) }); err != nil {
+	if err := p.deps.Store.Upstream().Update(func(tx kv.Txn) error { return setPermit(tx, ref, a) }); err != nil {
 		return fmt.Errorf("saving what a registry gave: %w", err)
 	}
 	return nil
@@ -63,7 +63,7 @@ func (p *Puller) savePermit(ref upstream.Ref, a permit) error {
 
 // revokePermit forgets a permit that a registry took back, or with "" all of a repository.
 func (p *Puller) revokePermit(ref upstream.Ref, root digest.Digest) error {
-	return p.Store.Upstream().Update(func(tx kv.Txn) error { return dropPermits(tx, ref, root) })
+	return p.deps.Store.Upstream().Update(func(tx kv.Txn) error { return dropPermits(tx, ref, root) })
 }
 
 func dropPermits(tx kv.Txn, ref upstream.Ref, root digest.Digest) error {
@@ -81,10 +81,10 @@ func dropPermits(tx kv.Txn, ref upstream.Ref, root digest.Digest) error {
 
 // prunePermits forgets those that count no more.
 func (p *Puller) prunePermits() {
-	err := p.Store.Upstream().Update(func(tx kv.Txn) error {
+	err := p.deps.Store.Upstream().Update(func(tx kv.Txn) error {
 		var gone []string
 		for key, b := range tx.Each(permitKey, "") {
-			if at, err := decodePermit(b); err != nil || p.Now().Sub(at).Abs() > p.Site.cfg.LoginValid {
+			if at, err := decodePermit(b); err != nil || p.deps.Clock.Now().Sub(at).Abs() > p.deps.Site.cfg.LoginValid {
 				gone = append(gone, permitKey+key)
 			}
 		}

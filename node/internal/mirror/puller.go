@@ -3,16 +3,45 @@ package mirror
 import (
 	"log/slog"
 
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/store"
 )
+
+// PullerDeps are the dependencies of [Puller].
+type PullerDeps struct {
+	Me           *identity.Author
+	Store        *store.Store
+	Blobs        *blobs.Store
+	Ledger       *ledger.Ledger
+	Index        *index.Index
+	Clock        clock.Source
+	Net          peers.Network // nil offline
+	Swarm        images.Swarm  // nil offline
+	Pause        peers.Pause
+	Upstream     Upstream // nil if other registries are not used
+	Peers        *peers.Peers
+	Transfers    *transfers.Transfers
+	Catalog      *authorlog.Catalog
+	Seeder       *images.Seeder
+	Fetcher      *images.Fetcher
+	Grants       *Grants
+	Site         *Site
+	HolderFinder *HolderFinder
+}
 
 // Puller answers pulls of clients of the registry.
 type Puller struct {
-	*Room
-
+	deps             PullerDeps
+	tags             *Tags
 	log              *slog.Logger
-	Upstream         Upstream // nil: names in other registries are not resolved
-	Grants           Grants
 	layers           *transfers.Tasks[*layerDownload]
 	slowHosts        transfers.Cooldown // registries that gave less than slow neighbours
 	stalledHosts     transfers.Cooldown // registries that gave nothing where others did
@@ -25,14 +54,29 @@ type Puller struct {
 }
 
 // NewPuller asks no registry yet.
-func NewPuller(r *Room, upstream Upstream, log *slog.Logger) *Puller {
-	return &Puller{
-		Room: r, log: log, Upstream: upstream,
-		layers: transfers.NewTasks[*layerDownload](maxLayers, r.Transfers.PullConfig.Linger),
-
+func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
+	p := &Puller{
+		deps:             deps,
+		log:              log,
+		layers:           transfers.NewTasks[*layerDownload](maxLayers, deps.Transfers.PullConfig.Linger),
 		visibilityChecks: transfers.NewTasks[*Visibility](maxVisibilityChecks, visibilityCheckTimeout),
 	}
+	p.tags = newTags(TagsDeps{
+		Blobs:      deps.Blobs,
+		Clock:      deps.Clock,
+		Net:        deps.Net,
+		Transfers:  deps.Transfers,
+		Catalog:    deps.Catalog,
+		Site:       deps.Site,
+		Documents:  p,
+		Registries: deps.Upstream,
+		Records:    deps.Store.Upstream(),
+	}, log)
+	return p
 }
+
+// Tags returns the Puller's tag resolver.
+func (p *Puller) Tags() *Tags { return p.tags }
 
 // Stop ends what comes from registries.
 func (p *Puller) Stop() {

@@ -78,7 +78,7 @@ func (p *Puller) ensureBlobs(ctx context.Context, ref upstream.Ref, got transfer
 		root = sub
 	}
 	away := !got.Stale.IsZero() || p.isUnreachable(ref)
-	if ref.Digest != "" && p.available.has(root.Digest, p.Now()) {
+	if ref.Digest != "" && p.available.has(root.Digest, p.deps.Clock.Now()) {
 		return nil
 	}
 	shared := len(p.publicImagesWith(name, root.Digest)) > 0
@@ -119,7 +119,7 @@ func (p *Puller) ensureBlobs(ctx context.Context, ref upstream.Ref, got transfer
 	if err != nil {
 		return fmt.Errorf("looking for its layers: %w", err)
 	}
-	p.available.add(root.Digest, p.Now())
+	p.available.add(root.Digest, p.deps.Clock.Now())
 	return nil
 }
 
@@ -139,7 +139,7 @@ func (p *Puller) readUpstream(ctx context.Context, name string, d image.Descript
 // neighboursHave reports whether neighbours give what a registry gives to anybody.
 func (p *Puller) neighboursHave(ctx context.Context, ref upstream.Ref, d image.Descriptor) bool {
 	isDocument := image.IsManifest(d.MediaType) || image.IsIndex(d.MediaType)
-	return p.checkVisibility(ref).mayQueryBlob(ctx, blobAccess{d, isDocument, false}) && p.Site.NeighbourHas(ctx, d.Digest)
+	return p.checkVisibility(ref).mayQueryBlob(ctx, blobAccess{d, isDocument, false}) && p.deps.Site.NeighbourHas(ctx, d.Digest)
 }
 
 // probeLayer asks neighbours for a layer, then the registry for a byte of it, and where it
@@ -156,23 +156,23 @@ func (p *Puller) probeLayer(ctx context.Context, name string, l image.Descriptor
 	if !away {
 		var body io.ReadCloser
 		next := p.resumeOffset(l)
-		if body, err = p.Upstream.Blob(ctx, ref, l.Digest, next, next+1); err == nil {
+		if body, err = p.deps.Upstream.Blob(ctx, ref, l.Digest, next, next+1); err == nil {
 			return body.Close()
 		}
 	}
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if p.Net != nil && p.Seeder.Swarm != nil && !p.IsPaused() && len(p.publicImagesWith(name, l.Digest)) > 0 {
+	if p.deps.Net != nil && p.deps.Swarm != nil && !p.deps.Pause.Active() && len(p.publicImagesWith(name, l.Digest)) > 0 {
 		if l.Size < images.MinProvidedBlobSize {
 			_, err := p.readUpstream(ctx, name, l) // which is no more than to look for it
 			return err
 		}
-		budget := p.Transfers.PullConfig.SwarmBudget
+		budget := p.deps.Transfers.PullConfig.SwarmBudget
 		if away {
 			budget = fallbackBudget
 		}
-		if _, serr := p.HolderFinder.Layer(ctx, l, budget, nil); serr == nil {
+		if _, serr := p.deps.HolderFinder.Layer(ctx, l, budget, nil); serr == nil {
 			return nil
 		}
 	}
@@ -181,7 +181,7 @@ func (p *Puller) probeLayer(ctx context.Context, name string, l image.Descriptor
 
 // resumeOffset is the one from which the registry would be asked for a layer.
 func (p *Puller) resumeOffset(l image.Descriptor) int64 {
-	info, err := os.Stat(p.Blobs.Partial(l.Digest))
+	info, err := os.Stat(p.deps.Blobs.Partial(l.Digest))
 	if err != nil || info.Size() >= l.Size {
 		return 0
 	}

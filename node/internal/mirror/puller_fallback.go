@@ -23,19 +23,19 @@ const registryCooldown = 30 * time.Second
 // was pulled by a name. Only of these others than neighbours are asked for it: what one pulls is
 // nobody's business.
 func (p *Puller) publicImagesWith(name string, d digest.Digest) []metainfo.Infohash {
-	roots := append([]digest.Digest{d}, p.IndexesWith(name, d)...)
-	for _, m := range p.ManifestsWith(name, d) {
-		roots = append(append(roots, m.Digest), p.IndexesWith(name, m.Digest)...)
+	roots := append([]digest.Digest{d}, p.deps.Grants.IndexesWith(name, d)...)
+	for _, m := range p.deps.Grants.ManifestsWith(name, d) {
+		roots = append(append(roots, m.Digest), p.deps.Grants.IndexesWith(name, m.Digest)...)
 	}
 	slices.Sort(roots[1:])
-	return p.HolderFinder.Images(slices.Compact(roots)...)
+	return p.deps.HolderFinder.Images(slices.Compact(roots)...)
 }
 
 // fromHolders gets a small blob from those who have a public image that it is in.
 func (p *Puller) fromHolders(ctx context.Context, name string, d digest.Digest, images []metainfo.Infohash) ([]byte, error) {
-	b, err := p.HolderFinder.Blob(ctx, d, images)
+	b, err := p.deps.HolderFinder.Blob(ctx, d, images)
 	if err == nil {
-		p.Transfers.PullList.AddDocumentBytes(name, transfers.Sources{Peers: int64(len(b))})
+		p.deps.Transfers.PullList.AddDocumentBytes(name, transfers.Sources{Peers: int64(len(b))})
 	}
 	return b, err
 }
@@ -45,18 +45,18 @@ const hedgeDelay = time.Second
 
 // blobAbsent reports whether a registry is known not to answer.
 func (p *Puller) isUnreachable(ref upstream.Ref) bool {
-	return p.Room.Tags.IsUnreachable(ref) || p.stalledHosts.Active(ref.Host, time.Now())
+	return p.tags.IsUnreachable(ref) || p.stalledHosts.Active(ref.Host, time.Now())
 }
 
 // fetchDocumentHedged asks the registry for a document, and where it does not answer soon or does not give it,
 // those who have a public image that it is in. What comes first counts: it has its digest.
 func (p *Puller) fetchDocumentHedged(ctx context.Context, ref upstream.Ref) (d image.Descriptor, b []byte, err error) {
 	var images []metainfo.Infohash
-	if ref.Digest != "" && p.Net != nil {
+	if ref.Digest != "" && p.deps.Net != nil {
 		images = p.publicImagesWith(ref.Name(), ref.Digest)
 	}
 	if len(images) == 0 {
-		d, b, err = p.Upstream.Manifest(ctx, ref)
+		d, b, err = p.deps.Upstream.Manifest(ctx, ref)
 		return d, b, p.fromUpstream(ref, b, err)
 	}
 	type answer struct {
@@ -69,7 +69,7 @@ func (p *Puller) fetchDocumentHedged(ctx context.Context, ref upstream.Ref) (d i
 	defer cancel()
 	answers := make(chan answer, 2)
 	go func() {
-		d, b, err := p.Upstream.Manifest(ctx, ref)
+		d, b, err := p.deps.Upstream.Manifest(ctx, ref)
 		answers <- answer{d: d, b: b, err: err}
 	}()
 	soon := time.NewTimer(hedgeDelay)
@@ -128,7 +128,7 @@ func (p *Puller) fromUpstream(ref upstream.Ref, b []byte, err error) error {
 		return errdefs.UpstreamError(err)
 	}
 	p.upstreamStats.bytes.Add(int64(len(b)))
-	p.Transfers.PullList.AddDocumentBytes(ref.Name(), transfers.Sources{Upstream: int64(len(b))})
+	p.deps.Transfers.PullList.AddDocumentBytes(ref.Name(), transfers.Sources{Upstream: int64(len(b))})
 	return nil
 }
 
@@ -138,5 +138,5 @@ func (l *layerDownload) fromHolders(ctx context.Context, images []metainfo.Infoh
 	if err != nil {
 		return err
 	}
-	return l.puller.Blobs.Put(ctx, l.desc.Digest, l.desc.Size, bytes.NewReader(b))
+	return l.puller.deps.Blobs.Put(ctx, l.desc.Digest, l.desc.Size, bytes.NewReader(b))
 }

@@ -33,12 +33,12 @@ func (p *Puller) AdmitGuest(ctx context.Context, name, reference string) (contex
 	if !isTag && p.isKnownPublic(ref.Name(), d) {
 		return ctx, nil
 	}
-	u, ok := p.Upstream.(visibilityUpstream)
+	u, ok := p.deps.Upstream.(visibilityUpstream)
 	if !ok {
 		return ctx, errdefs.ErrOffline
 	}
 	if !isTag {
-		if with := p.ManifestsWith(ref.Name(), d); len(with) > 0 { // it is a layer
+		if with := p.deps.Grants.ManifestsWith(ref.Name(), d); len(with) > 0 { // it is a layer
 			ref.Digest = with[0].Digest
 		}
 	}
@@ -59,8 +59,8 @@ func (p *Puller) AdmitGuest(ctx context.Context, name, reference string) (contex
 // anybody may have it.
 func (p *Puller) isKnownPublic(name string, d digest.Digest) bool {
 	open := false
-	err := p.Store.Upstream().View(func(tx kv.Txn) error {
-		for _, root := range append(p.ManifestsWith(name, d), image.Descriptor{Digest: d}) {
+	err := p.deps.Store.Upstream().View(func(tx kv.Txn) error {
+		for _, root := range append(p.deps.Grants.ManifestsWith(name, d), image.Descriptor{Digest: d}) {
 			b, err := tx.Get(ImageKey + name + "@" + root.Digest.String())
 			if errors.Is(err, kv.ErrNotFound) {
 				continue
@@ -95,14 +95,14 @@ func (p *Puller) checkPublicOnly(ctx context.Context, name string, d digest.Dige
 
 // wasTagPublic reports whether a registry gave anybody the image that a tag stood for, when it last answered.
 func (p *Puller) wasTagPublic(ref upstream.Ref) bool {
-	last, ok := p.Room.Tags.Cached(ref)
+	last, ok := p.tags.Cached(ref)
 	return ok && p.wasImagePublic(ref.Name(), last.Root.Digest)
 }
 
 // wasImagePublic reports whether a registry gave an image that was pulled here to anybody.
 func (p *Puller) wasImagePublic(name string, d digest.Digest) bool {
 	b := []byte{}
-	err := p.Store.Upstream().View(func(tx kv.Txn) (err error) {
+	err := p.deps.Store.Upstream().View(func(tx kv.Txn) (err error) {
 		b, err = tx.Get(ImageKey + name + "@" + d.String())
 		return err
 	})

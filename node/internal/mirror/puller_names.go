@@ -23,13 +23,13 @@ const digestLookupTimeout = 20 * time.Second
 func (p *Puller) DigestOf(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, digestLookupTimeout, fmt.Errorf("%w: the registry does not answer", errdefs.ErrUpstream))
 	defer cancel()
-	if ref.Digest != "" || p.Upstream == nil {
+	if ref.Digest != "" || p.deps.Upstream == nil {
 		got, err := p.pullUpstream(ctx, transfers.PullRequest{Target: ref.String()})
 		return got.Root.Digest, wrapTimeout(ctx, err)
 	}
-	root, err := p.Room.Tags.ResolveUpstream(ctx, ref)
+	root, err := p.tags.ResolveUpstream(ctx, ref)
 	if err == nil {
-		return root.Digest, p.Grants.add(p, ref.Name(), root)
+		return root.Digest, p.deps.Grants.add(ref.Name(), root)
 	}
 	last, known := p.CachedTag(ref)
 	if known && errors.Is(err, errdefs.ErrUpstream) {
@@ -48,7 +48,7 @@ func wrapTimeout(ctx context.Context, err error) error {
 
 // NamesOf are the names, HOST/REPO, by which an image was pulled.
 func (p *Puller) NamesOf(d digest.Digest) (names []string, err error) {
-	err = p.Store.Upstream().View(func(tx kv.Txn) error {
+	err = p.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		for key := range tx.Each(ImageKey, "") {
 			if name, ok := strings.CutSuffix(key, "@"+d.String()); ok {
 				names = append(names, name)

@@ -13,7 +13,6 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -51,12 +50,12 @@ func (p *Puller) fetchDocument(ctx context.Context, ref upstream.Ref) (image.Des
 	if ref.Digest == "" {
 		return p.downloadDocument(ctx, ref)
 	}
-	_, before := p.Blobs.Stat(ref.Digest)
-	unlock, err := p.Transfers.BlobLock.Lock(ctx, ref.Digest.String())
+	_, before := p.deps.Blobs.Stat(ref.Digest)
+	unlock, err := p.deps.Transfers.BlobLock.Lock(ctx, ref.Digest.String())
 	if err != nil {
 		return image.Descriptor{}, err
 	}
-	if _, now := p.Blobs.Stat(ref.Digest); before != nil && now == nil { // it came meanwhile
+	if _, now := p.deps.Blobs.Stat(ref.Digest); before != nil && now == nil { // it came meanwhile
 		unlock()
 		return p.Document(ctx, ref)
 	}
@@ -68,7 +67,7 @@ func (p *Puller) fetchDocument(ctx context.Context, ref upstream.Ref) (image.Des
 // or from whoever has it of what somebody shares or released.
 func (p *Puller) downloadDocument(ctx context.Context, ref upstream.Ref) (image.Descriptor, error) {
 	if ref.Digest != "" {
-		want := p.Site.Want(image.Descriptor{Digest: ref.Digest}, p.checkVisibility(ref), nil)
+		want := p.deps.Site.Want(image.Descriptor{Digest: ref.Digest}, p.checkVisibility(ref), nil)
 		defer want.End()
 		if d, ok, err := p.tryNeighbourDocument(ctx, ref, want); ok {
 			return d, err
@@ -90,7 +89,7 @@ func (p *Puller) downloadDocument(ctx context.Context, ref upstream.Ref) (image.
 		return image.Descriptor{}, err
 	}
 	ref.Tag, ref.Digest = "", d.Digest
-	defer p.Site.Want(d, p.checkVisibility(ref), nil).End()
+	defer p.deps.Site.Want(d, p.checkVisibility(ref), nil).End()
 	return d, p.storeDocument(ctx, d, b)
 }
 
@@ -103,12 +102,12 @@ func (p *Puller) tryNeighbourDocument(ctx context.Context, ref upstream.Ref, wan
 	if d, err = describeDocument(ref.Digest, b); err != nil {
 		return d, false, nil //nolint:nilerr // the registry may have one
 	}
-	p.Transfers.PullList.AddDocumentBytes(ref.Name(), transfers.Sources{Neighbours: d.Size})
+	p.deps.Transfers.PullList.AddDocumentBytes(ref.Name(), transfers.Sources{Neighbours: d.Size})
 	return d, true, p.storeDocument(ctx, d, b)
 }
 
 func (p *Puller) storeDocument(ctx context.Context, d image.Descriptor, b []byte) error {
-	return errdefs.SpaceError(p.Blobs.Put(ctx, d.Digest, d.Size, bytes.NewReader(b)))
+	return errdefs.SpaceError(p.deps.Blobs.Put(ctx, d.Digest, d.Size, bytes.NewReader(b)))
 }
 
 // unverifiedKey begins the records of partial downloads that neighbours gave a part of. Clients
@@ -116,7 +115,7 @@ func (p *Puller) storeDocument(ctx context.Context, d image.Descriptor, b []byte
 const unverifiedKey = "unproven/"
 
 func (p *Puller) isUnverified(d digest.Digest) bool {
-	err := p.Store.Upstream().View(func(tx kv.Txn) error {
+	err := p.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		_, err := tx.Get(unverifiedKey + d.String())
 		return err
 	})
@@ -124,7 +123,7 @@ func (p *Puller) isUnverified(d digest.Digest) bool {
 }
 
 func (p *Puller) setUnverified(d digest.Digest, is bool) error {
-	err := p.Store.Upstream().Update(func(tx kv.Txn) error {
+	err := p.deps.Store.Upstream().Update(func(tx kv.Txn) error {
 		if is {
 			return tx.Set(unverifiedKey+d.String(), nil)
 		}

@@ -24,7 +24,7 @@ type PublicImage struct {
 
 // PublicImages lists those of some repositories, each of their tags once, the newest first. It asks nobody.
 func (p *Puller) PublicImages(wanted func(repository string) bool) (all []PublicImage, err error) {
-	err = p.Store.Upstream().View(func(tx kv.Txn) error {
+	err = p.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		var name, repository string
 		var tags map[digest.Digest][]PublicImage
 		for key := range kv.Keys(tx, ImageKey, "") {

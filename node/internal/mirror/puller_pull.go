@@ -25,14 +25,14 @@ func (p *Puller) Pull(ctx context.Context, req transfers.PullRequest) (transfers
 		if err != nil {
 			name = req.Target
 		}
-		o := p.Fetcher.TrackPull(req, name)
-		known := p.Transfers.PullList.StartPhase(o, transfers.PhaseResolve)
+		o := p.deps.Fetcher.TrackPull(req, name)
+		known := p.deps.Transfers.PullList.StartPhase(o, transfers.PhaseResolve)
 		got, err := p.pullUpstream(ctx, req)
 		if err == nil {
 			err = p.checkPublicOnly(ctx, name, got.Root.Digest)
 		}
 		if err == nil {
-			err = p.checkBlocked(name, got.Root.Digest)
+			err = p.deps.Grants.checkBlocked(name, got.Root.Digest)
 		}
 		if err == nil {
 			err = req.Approve(ctx, got.Root)
@@ -45,18 +45,18 @@ func (p *Puller) Pull(ctx context.Context, req transfers.PullRequest) (transfers
 			p.probeVisibility(name, p.localBlobsOf(got.Root)...)
 		}
 		if err == nil {
-			o = p.Transfers.PullList.RestartIfChanged(o, req, name, got)
+			o = p.deps.Transfers.PullList.RestartIfChanged(o, req, name, got)
 		}
 		p.recordResolved(req, name, o, got, err)
 		return got, err
 	}
-	t, err := p.Catalog.ParseTarget(req.Target)
+	t, err := p.deps.Catalog.ParseTarget(req.Target)
 	if err != nil {
 		return transfers.Pulled{}, err
 	}
-	o := p.Fetcher.TrackPull(req, authorlog.RepoName(t))
-	known := p.Transfers.PullList.StartPhase(o, transfers.PhaseResolve)
-	root, err := p.Fetcher.PullReleased(ctx, req, t, o)
+	o := p.deps.Fetcher.TrackPull(req, authorlog.RepoName(t))
+	known := p.deps.Transfers.PullList.StartPhase(o, transfers.PhaseResolve)
+	root, err := p.deps.Fetcher.PullReleased(ctx, req, t, o)
 	known()
 	got := transfers.Pulled{Root: root}
 	p.recordResolved(req, authorlog.RepoName(t), o, got, err)
@@ -66,7 +66,7 @@ func (p *Puller) Pull(ctx context.Context, req transfers.PullRequest) (transfers
 // recordResolved has the list of pulls know what a client was told of a name.
 func (p *Puller) recordResolved(req transfers.PullRequest, name string, o *transfers.TrackedPull, got transfers.Pulled, err error) {
 	if req.Peek && err == nil {
-		p.Transfers.PullList.RecordTagLookup(req, name, got.Root.Digest)
+		p.deps.Transfers.PullList.RecordTagLookup(req, name, got.Root.Digest)
 	}
-	p.Transfers.PullList.SetResolved(o, got, err)
+	p.deps.Transfers.PullList.SetResolved(o, got, err)
 }

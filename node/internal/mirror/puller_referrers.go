@@ -49,11 +49,11 @@ func (p *Puller) Referrers(ctx context.Context, req ReferrersRequest) ([]image.D
 // releasedReferrers are those of the list that the author has now.
 func (p *Puller) releasedReferrers(ctx context.Context, req ReferrersRequest) ([]image.Descriptor, error) {
 	target := req.Name + ":" + image.ReferrersTag(req.Subject)
-	t, err := p.Catalog.ParseTarget(target)
+	t, err := p.deps.Catalog.ParseTarget(target)
 	if err != nil {
 		return nil, err
 	}
-	if t.Author == p.Me.ID {
+	if t.Author == p.deps.Me.ID {
 		if none, err := p.isKnownMissing(ctx, t); none || err != nil {
 			return nil, err
 		}
@@ -77,16 +77,16 @@ func (p *Puller) releasedReferrers(ctx context.Context, req ReferrersRequest) ([
 
 // isKnownMissing reports whether the log of a target's author is here and has no such release.
 func (p *Puller) isKnownMissing(ctx context.Context, t authorlog.Target) (bool, error) {
-	if _, err := p.Ledger.Head(t.Author); err != nil {
+	if _, err := p.deps.Ledger.Head(t.Author); err != nil {
 		return false, nil //nolint:nilerr // it is not here
 	}
-	released, err := p.Catalog.IsReleased(ctx, t.Text)
+	released, err := p.deps.Catalog.IsReleased(ctx, t.Text)
 	return !released, err
 }
 
 // readIndex reads the manifests that an index of a release lists.
 func (p *Puller) readIndex(ctx context.Context, name string, root image.Descriptor, peek bool) ([]image.Descriptor, error) {
-	c, err := p.Fetcher.OpenReleased(ctx, name, root.Digest, peek)
+	c, err := p.deps.Fetcher.OpenReleased(ctx, name, root.Digest, peek)
 	if err != nil {
 		return nil, err
 	}
@@ -119,11 +119,11 @@ func (p *Puller) upstreamReferrers(ctx context.Context, req ReferrersRequest) ([
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	registries, ok := p.Upstream.(referrersLister)
+	registries, ok := p.deps.Upstream.(referrersLister)
 	if !ok {
 		return nil, fmt.Errorf("%w: this node asks no other registries", errdefs.ErrNotFound)
 	}
-	ctx, cancel := context.WithTimeout(ctx, p.Transfers.PullConfig.Patience)
+	ctx, cancel := context.WithTimeout(ctx, p.deps.Transfers.PullConfig.Patience)
 	defer cancel()
 	list, err := registries.Referrers(ctx, ref, req.ArtifactType)
 	if err != nil {

@@ -4,21 +4,47 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
+// SharerDeps are the dependencies of [Sharer].
+type SharerDeps struct {
+	Me        *identity.Author
+	Store     *store.Store
+	Blobs     *blobs.Store
+	Ledger    *ledger.Ledger
+	Clock     clock.Source
+	Net       peers.Network // nil offline
+	Upstream  Upstream      // nil if other registries are not used
+	Transfers *transfers.Transfers
+	Catalog   *authorlog.Catalog
+	Signer    *authorlog.Signer
+	Seeder    *images.Seeder
+	Fetcher   *images.Fetcher
+	Publisher *images.Publisher
+	Grants    *Grants
+	Puller    *Puller
+}
+
 // Sharer shares images.
 type Sharer struct {
-	*Room
-
+	deps      SharerDeps
 	log       *slog.Logger
 	nameLocks transfers.KeyedMutex // by name
 }
 
 // NewSharer shares nothing yet that was not shared before.
-func NewSharer(r *Room, log *slog.Logger) *Sharer {
-	return &Sharer{Room: r, log: log}
+func NewSharer(deps SharerDeps, log *slog.Logger) *Sharer {
+	return &Sharer{deps: deps, log: log}
 }
 
 // visibilitySource is a registry client that knows what anybody gets.

@@ -29,7 +29,7 @@ type imageDownload struct {
 
 // read is the image.Getter.
 func (b *imageDownload) read(ctx context.Context, d image.Descriptor) ([]byte, error) {
-	c, err := b.sharer.Puller.OpenUpstream(ctx, b.ref.Name(), d.Digest)
+	c, err := b.sharer.deps.Puller.OpenUpstream(ctx, b.ref.Name(), d.Digest)
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func (b *imageDownload) downloadAll(ctx context.Context, img *image.Image) error
 	for i, blob := range img.Blobs {
 		wants[i] = blobs.Want{Digest: blob.Digest, Size: blob.Size}
 	}
-	room, err := b.sharer.Blobs.Reserve(ctx, wants)
+	room, err := b.sharer.deps.Blobs.Reserve(ctx, wants)
 	if err != nil {
 		return err
 	}
@@ -64,11 +64,11 @@ func (b *imageDownload) downloadAll(ctx context.Context, img *image.Image) error
 
 // downloadBlob brings a blob, and tells how many bytes of it came.
 func (b *imageDownload) downloadBlob(ctx context.Context, d image.Descriptor, came func(int64)) error {
-	if b.sharer.Puller.HasBlob(d) {
+	if b.sharer.deps.Puller.HasBlob(d) {
 		came(d.Size)
 		return nil
 	}
-	c, err := b.sharer.Puller.OpenUpstream(ctx, b.ref.Name(), d.Digest)
+	c, err := b.sharer.deps.Puller.OpenUpstream(ctx, b.ref.Name(), d.Digest)
 	if err != nil {
 		return fmt.Errorf("%s: %w", d.Digest, err)
 	}
@@ -76,10 +76,10 @@ func (b *imageDownload) downloadBlob(ctx context.Context, d image.Descriptor, ca
 	if err := awaitBlob(c, came); err != nil {
 		return fmt.Errorf("%s: %w", d.Digest, err)
 	}
-	if b.sharer.Puller.HasBlob(d) {
+	if b.sharer.deps.Puller.HasBlob(d) {
 		return nil
 	}
-	if _, err := b.sharer.Blobs.Reserve(ctx, []blobs.Want{{Digest: d.Digest, Size: d.Size}}); err != nil {
+	if _, err := b.sharer.deps.Blobs.Reserve(ctx, []blobs.Want{{Digest: d.Digest, Size: d.Size}}); err != nil {
 		return err
 	}
 	return fmt.Errorf("%w: %s was fetched, but not saved", errdefs.ErrBroken, d.Digest)

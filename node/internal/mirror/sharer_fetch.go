@@ -15,9 +15,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
-	"github.com/dockchains/dockchain/node/internal/images"
-
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -45,7 +44,7 @@ func (sharer *Sharer) FetchApproved(ctx context.Context, req images.FetchRequest
 	if got, ok, err := sharer.fetchThirdParty(ctx, req, approve, report); ok {
 		return got, err
 	}
-	return sharer.Fetcher.FetchApproved(ctx, req, approve, report)
+	return sharer.deps.Fetcher.FetchApproved(ctx, req, approve, report)
 }
 
 // fetchThirdParty fetches an image by its name in another registry, from whoever shares it. What that
@@ -53,15 +52,15 @@ func (sharer *Sharer) FetchApproved(ctx context.Context, req images.FetchRequest
 // comes from the registry, and is not given to others. ok is false where the name is none of
 // those.
 func (sharer *Sharer) fetchThirdParty(ctx context.Context, req images.FetchRequest, approve images.Approve, report func(transfers.Progress)) (got images.Fetched, ok bool, err error) {
-	ref, ok, err := sharer.Catalog.Shares.ParseUpstreamRef(req.Target)
-	if err != nil || !ok || sharer.Net == nil {
+	ref, ok, err := sharer.deps.Catalog.Shares.ParseUpstreamRef(req.Target)
+	if err != nil || !ok || sharer.deps.Net == nil {
 		return got, false, nil //nolint:nilerr // what is wrong with it, others tell
 	}
-	sharers, more, err := sharer.Catalog.Shares.Of(cmp.Or(string(ref.Digest), ref.String()))
+	sharers, more, err := sharer.deps.Catalog.Shares.Of(cmp.Or(string(ref.Digest), ref.String()))
 	if err != nil {
 		return got, true, err
 	}
-	if first, _, _ := strings.Cut(sharer.Catalog.Normalize(req.Target), "/"); len(sharers) == 0 && !upstream.IsHost(first) {
+	if first, _, _ := strings.Cut(sharer.deps.Catalog.Normalize(req.Target), "/"); len(sharers) == 0 && !upstream.IsHost(first) {
 		return got, false, nil // it may be an author's, whom nobody knows here
 	}
 	report = transfers.Reporter(report)
@@ -88,12 +87,12 @@ func (sharer *Sharer) fetchThirdParty(ctx context.Context, req images.FetchReque
 // else the one on which all agree whom this user trusts. answers tells whether it did.
 func (sharer *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []authorlog.Sharer, more int) (root digest.Digest, answers bool, err error) {
 	if ref.Digest != "" {
-		return ref.Digest, sharer.Puller.Upstream != nil, nil
+		return ref.Digest, sharer.deps.Upstream != nil, nil
 	}
 	why := errdefs.ErrOffline
-	if sharer.Puller.Upstream != nil {
+	if sharer.deps.Upstream != nil {
 		asking, cancel := context.WithTimeoutCause(ctx, sharedTagTimeout, fmt.Errorf("%w: it does not answer", errdefs.ErrUpstream))
-		root, why = sharer.Puller.DigestOf(asking, ref)
+		root, why = sharer.deps.Puller.DigestOf(asking, ref)
 		cancel()
 	}
 	switch {
@@ -132,7 +131,7 @@ func (sharer *Sharer) fromSharers(ctx context.Context, shared []authorlog.Target
 			soon.Timeout = sharerAttemptTimeout
 		}
 		for _, t := range shared {
-			got, err = sharer.Fetcher.FetchTarget(ctx, t, soon, approve, report)
+			got, err = sharer.deps.Fetcher.FetchTarget(ctx, t, soon, approve, report)
 			if !errors.Is(err, errdefs.ErrTimeout) {
 				return got, err
 			}
@@ -141,7 +140,7 @@ func (sharer *Sharer) fromSharers(ctx context.Context, shared []authorlog.Target
 			return got, err
 		}
 	}
-	return sharer.Fetcher.FetchTarget(ctx, shared[0], req, approve, report)
+	return sharer.deps.Fetcher.FetchTarget(ctx, shared[0], req, approve, report)
 }
 
 // findShared finds what people share of what a tag is that has a platform, the smallest first.
@@ -154,7 +153,7 @@ func (sharer *Sharer) findShared(ref upstream.Ref, root digest.Digest, platform 
 		}
 		want = image.FormatPlatform(p)
 	}
-	all, err := sharer.Catalog.Shares.Names(string(root), maxTagStatements)
+	all, err := sharer.deps.Catalog.Shares.Names(string(root), maxTagStatements)
 	if err != nil {
 		return t, err
 	}
@@ -210,13 +209,13 @@ func (sharer *Sharer) Download(ctx context.Context, ref upstream.Ref, d digest.D
 // fromRegistry brings what nobody shares, as for a client that pulls it, and hands it on.
 func (sharer *Sharer) fromRegistry(ctx context.Context, ref upstream.Ref, d digest.Digest, req images.FetchRequest, approve images.Approve, report func(transfers.Progress)) (got images.Fetched, err error) {
 	start := time.Now()
-	defer sharer.Blobs.Lease()()
+	defer sharer.deps.Blobs.Lease()()
 	at := ref
 	at.Tag, at.Digest = "", d
-	if _, err := sharer.Puller.Pull(ctx, transfers.PullRequest{Target: at.String(), Client: transfers.SelfClient, Peek: true}); err != nil {
+	if _, err := sharer.deps.Puller.Pull(ctx, transfers.PullRequest{Target: at.String(), Client: transfers.SelfClient, Peek: true}); err != nil {
 		return got, err
 	}
-	root, err := sharer.Puller.Document(ctx, at)
+	root, err := sharer.deps.Puller.Document(ctx, at)
 	if err != nil {
 		return got, err
 	}
@@ -239,7 +238,7 @@ func (sharer *Sharer) fromRegistry(ctx context.Context, ref upstream.Ref, d dige
 		}
 	}
 	for _, blob := range img.Blobs {
-		if sharer.Puller.HasBlob(blob.Descriptor) {
+		if sharer.deps.Puller.HasBlob(blob.Descriptor) {
 			got.BytesFromDisk += blob.Size
 		}
 	}
@@ -250,7 +249,7 @@ func (sharer *Sharer) fromRegistry(ctx context.Context, ref upstream.Ref, d dige
 		got.Sources = map[string]int64{ref.Host: rest}
 	}
 	s := &ledger.Share{Registry: ref.Host, Release: ledger.Release{Repo: ref.Repo, Tag: ref.Tag}}
-	handed, err := images.ExportLocal(ctx, sharer.Room.Fetcher, req, images.NamedImage{Release: &s.Release, Share: s, ByName: true}, img.Root, report)
+	handed, err := images.ExportLocal(ctx, sharer.deps.Fetcher, req, images.NamedImage{Release: &s.Release, Share: s, ByName: true}, img.Root, report)
 	got.Loaded, got.Exported, got.Seconds = handed.Loaded, handed.Exported, time.Since(start).Seconds()
 	return got, err
 }

@@ -9,9 +9,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-
 	"github.com/dockchains/dockchain/node/internal/nodetest"
-
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -19,7 +17,7 @@ import (
 // alone is a room that can ask no registry.
 func alone(t *testing.T) *Sharer {
 	t.Helper()
-	return openRoom(t).Sharer
+	return newFixture(t).Sharer
 }
 
 // says has a new author share the n-th postgres:17, since a day.
@@ -35,8 +33,8 @@ func (sharer *Sharer) says(t *testing.T, n, day int) ledger.AuthorID {
 	if _, err := a.Ledger.Append(t.Context(), a.ID, []ledger.Key{a.Key}, st); err != nil {
 		t.Fatal(err)
 	}
-	nodetest.ImportLog(t, sharer.Ledger, a)
-	if _, err := sharer.Catalog.IndexLog(t.Context(), a.ID, 0, 2); err != nil {
+	nodetest.ImportLog(t, sharer.deps.Ledger, a)
+	if _, err := sharer.deps.Catalog.IndexLog(t.Context(), a.ID, 0, 2); err != nil {
 		t.Fatal(err)
 	}
 	return a.ID
@@ -50,7 +48,7 @@ func TestDecide(t *testing.T) {
 	one, two := ledgertest.Release("library/postgres", "17", 1).Image.Digest, ledgertest.Release("library/postgres", "17", 2).Image.Digest
 	decide := func(when, want string, says ...string) {
 		t.Helper()
-		sharers, more, err := x.Catalog.Shares.Of(ref.String())
+		sharers, more, err := x.deps.Catalog.Shares.Of(ref.String())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -69,11 +67,11 @@ func TestDecide(t *testing.T) {
 	x.says(t, 2, 1)
 	alice, bob := x.says(t, 1, 9), x.says(t, 2, 8)
 	decide("strangers", "", "nobody you trust", "postgres@"+string(two)+" (3 people, since 1 December 2026)", "postgres@"+string(one)+" (1 person, since 9 December 2026)")
-	x.Catalog.SetTrustedAuthors([]ledger.AuthorID{alice})
+	x.deps.Catalog.SetTrustedAuthors([]ledger.AuthorID{alice})
 	decide("alice is trusted", string(one))
-	x.Catalog.SetTrustedAuthors([]ledger.AuthorID{alice, bob})
+	x.deps.Catalog.SetTrustedAuthors([]ledger.AuthorID{alice, bob})
 	decide("they disagree", "", "disagree")
-	sharers, _, err := x.Catalog.Shares.Of(ref.String())
+	sharers, _, err := x.deps.Catalog.Shares.Of(ref.String())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -98,7 +96,7 @@ func TestRecords(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := x.Store.Sharing().Update(func(tx kv.Txn) error { return tx.Set(name+" *", []byte(`{"now":{"infohash":"x"}}`)) }); err != nil {
+	if err := x.deps.Store.Sharing().Update(func(tx kv.Txn) error { return tx.Set(name+" *", []byte(`{"now":{"infohash":"x"}}`)) }); err != nil {
 		t.Fatal(err)
 	}
 	all, err := x.records(name)

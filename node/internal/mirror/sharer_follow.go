@@ -17,7 +17,7 @@ const scansPerInterval = 12
 // Run shares, until ctx ends, what followed tags become, and ends that what they were is given
 // when its time is over. It looks soon after the start, and not at the same moment as others.
 func (sharer *Sharer) Run(ctx context.Context) {
-	every := sharer.Transfers.PullConfig.Follow
+	every := sharer.deps.Transfers.PullConfig.Follow
 	for peers.Sleep(ctx, every/scansPerInterval/2+rand.N(every/scansPerInterval+1)) {
 		all, err := sharer.records("")
 		if err != nil {
@@ -27,7 +27,7 @@ func (sharer *Sharer) Run(ctx context.Context) {
 			if err := sharer.expireOld(ctx, e); err != nil {
 				sharer.log.Warn("cannot stop sharing what a tag was", "name", e.name, "err", err)
 			}
-			if e.Follow && sharer.Now().Sub(e.Checked).Abs() >= every-every/scansPerInterval && ctx.Err() == nil {
+			if e.Follow && sharer.deps.Clock.Now().Sub(e.Checked).Abs() >= every-every/scansPerInterval && ctx.Err() == nil {
 				sharer.poll(ctx, e)
 			}
 		}
@@ -51,7 +51,7 @@ func (sharer *Sharer) poll(ctx context.Context, e shareEntry) {
 	if now, _, ferr := sharer.find(e.name, e.platform); ferr == nil {
 		e = now
 	}
-	e.Checked, e.Failed = sharer.Now().UTC(), ""
+	e.Checked, e.Failed = sharer.deps.Clock.Now().UTC(), ""
 	if err != nil {
 		e.Failed = err.Error()
 		sharer.log.Warn("cannot share what a tag has become", "name", e.name, "err", err)
@@ -67,11 +67,11 @@ func (sharer *Sharer) pollLocked(ctx context.Context, e shareEntry) error {
 	if err != nil {
 		return err
 	}
-	if sharer.Puller.Upstream == nil {
+	if sharer.deps.Upstream == nil {
 		return errdefs.ErrOffline
 	}
-	asking, cancel := context.WithTimeoutCause(ctx, sharer.Transfers.PullConfig.Patience, errdefs.ErrUpstream)
-	d, err := sharer.Puller.Upstream.Head(asking, ref)
+	asking, cancel := context.WithTimeoutCause(ctx, sharer.deps.Transfers.PullConfig.Patience, errdefs.ErrUpstream)
+	d, err := sharer.deps.Upstream.Head(asking, ref)
 	cancel()
 	if err != nil {
 		return errdefs.UpstreamError(err)
@@ -89,7 +89,7 @@ func (sharer *Sharer) pollLocked(ctx context.Context, e shareEntry) error {
 
 // expireOld lets go of what a tag was long ago.
 func (sharer *Sharer) expireOld(ctx context.Context, e shareEntry) error {
-	now := sharer.Now()
+	now := sharer.deps.Clock.Now()
 	isOver := func(g seededImage) bool { return now.After(g.Until) }
 	if !slices.ContainsFunc(e.Previous, isOver) {
 		return nil

@@ -32,12 +32,12 @@ func (sharer *Sharer) Shares(context.Context) ([]Shared, error) {
 
 // describe tells what the log says of a record.
 func (sharer *Sharer) describe(e shareEntry) (Shared, error) {
-	places, err := sharer.Store.Shares(e.Current.Infohash, sharer.Me.ID, 16)
+	places, err := sharer.deps.Store.Shares(e.Current.Infohash, sharer.deps.Me.ID, 16)
 	if err != nil {
 		return Shared{}, err
 	}
 	for _, at := range places {
-		said, err := sharer.Catalog.Shares.At(at, e.name)
+		said, err := sharer.deps.Catalog.Shares.At(at, e.name)
 		if errdefs.IsNotFound(err) {
 			continue // by another name, or taken back
 		}
@@ -50,7 +50,7 @@ func (sharer *Sharer) describe(e shareEntry) (Shared, error) {
 		}
 		out := Shared{
 			Name: e.name, Digest: said.Share.Root().Digest.String(), Since: said.Share.Created, Size: said.Share.Size, Entry: at.Index, Follow: e.Follow,
-			Magnet: sharer.Seeder.LinkTo(ih, "", e.name, said.Share.Size).String(),
+			Magnet: sharer.deps.Seeder.LinkTo(ih, "", e.name, said.Share.Size).String(),
 			State:  State{Checked: e.Checked, Failed: e.Failed},
 		}
 		if out.Platform = e.platform; e.platform == allPlatforms {
@@ -58,7 +58,7 @@ func (sharer *Sharer) describe(e shareEntry) (Shared, error) {
 				out.Platform = said.Share.Platforms[0]
 			}
 		}
-		_, out.Given = sharer.Seeder.Inventory.Complete(ih)
+		_, out.Given = sharer.deps.Seeder.Inventory.Complete(ih)
 		return out, nil
 	}
 	return Shared{}, fmt.Errorf("%w: your log does not say that you share %s", errdefs.ErrNotFound, e.name)
@@ -84,7 +84,7 @@ func (sharer *Sharer) Unshare(ctx context.Context, name string) error {
 		return fmt.Errorf("%w: you do not share %s", errdefs.ErrNotFound, ref)
 	}
 	var images []seededImage
-	err = kv.MakeRoom(sharer.Store.Sharing(), func(tx kv.Txn) error {
+	err = kv.MakeRoom(sharer.deps.Store.Sharing(), func(tx kv.Txn) error {
 		var errs []error
 		for _, e := range all {
 			images = append(append(images, e.Current), e.Previous...)

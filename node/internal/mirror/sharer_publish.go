@@ -13,7 +13,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
-
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -29,15 +28,15 @@ type taggedImage struct {
 // publish signs what the tag is, and holds and announces the image; or proposes to sign that, and
 // keeps the image until it is signed.
 func (sharer *Sharer) publish(ctx context.Context, b imageDownload, t taggedImage, req ShareRequest) (out Shared, err error) {
-	d, err := sharer.Seeder.DeriveTorrents(ctx, t.img, nil, func(done, total int64) {
+	d, err := sharer.deps.Seeder.DeriveTorrents(ctx, t.img, nil, func(done, total int64) {
 		b.report(transfers.Progress{Step: "hash", Item: t.img.Root.Digest.String(), Done: done, Total: total})
 	})
 	if err != nil {
 		return out, fmt.Errorf("deriving torrents: %w", err)
 	}
-	mapDigest, err := sharer.Seeder.PutBytes(ctx, d.MapBytes)
+	mapDigest, err := sharer.deps.Seeder.PutBytes(ctx, d.MapBytes)
 	if err == nil {
-		err = errdefs.SpaceError(sharer.Seeder.RecordTorrent(d))
+		err = errdefs.SpaceError(sharer.deps.Seeder.RecordTorrent(d))
 	}
 	if err != nil {
 		return out, fmt.Errorf("storing the torrent map: %w", err)
@@ -46,26 +45,26 @@ func (sharer *Sharer) publish(ctx context.Context, b imageDownload, t taggedImag
 	// Before it is signed: what a crash leaves is held at the next start, if it was signed.
 	err = sharer.updateRecord(shareEntry{name: s.Name(), platform: t.platform, shareRecord: shareRecord{Follow: req.Follow, Current: seededImage{Infohash: s.Infohash, Root: t.root.Digest}}})
 	if err == nil && req.Propose {
-		err = sharer.Publisher.RetainProposed(t.root.Digest, mapDigest)
+		err = sharer.deps.Publisher.RetainProposed(t.root.Digest, mapDigest)
 	}
 	if err != nil {
 		return out, errdefs.SpaceError(err)
 	}
-	said, p, err := authorlog.Share(ctx, sharer.Signer, s, req.Way)
+	said, p, err := authorlog.Share(ctx, sharer.deps.Signer, s, req.Way)
 	if err != nil {
 		return out, fmt.Errorf("signing what %s is: %w", b.ref, err)
 	}
 	if said.Proposal != "" {
 		return Shared{
 			Name: s.Name(), Digest: t.root.Digest.String(), Since: s.Created, Size: s.Size, Entry: said.Entry, Came: Came{Proposal: said.Proposal},
-			Magnet: sharer.Seeder.LinkTo(d.Infohash, "", s.Name(), s.Size).String(), Follow: req.Follow,
+			Magnet: sharer.deps.Seeder.LinkTo(d.Infohash, "", s.Name(), s.Size).String(), Follow: req.Follow,
 		}, nil
 	}
-	sharer.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
-	sharer.Seeder.RecordName(images.NamedImage{Author: sharer.Me.ID, Release: &s.Release, Share: s})
-	sharer.Seeder.AddParentIndex(d.Infohash, s)
+	sharer.deps.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
+	sharer.deps.Seeder.RecordName(images.NamedImage{Author: sharer.deps.Me.ID, Release: &s.Release, Share: s})
+	sharer.deps.Seeder.AddParentIndex(d.Infohash, s)
 	b.report(transfers.Progress{Step: "announce", Item: s.Infohash})
-	sharer.Seeder.Announce(ctx, d.Infohash, d.Map, p)
+	sharer.deps.Seeder.Announce(ctx, d.Infohash, d.Map, p)
 	e, _, err := sharer.find(s.Name(), t.platform)
 	if err != nil {
 		return out, err
@@ -79,7 +78,7 @@ func (sharer *Sharer) publish(ctx context.Context, b imageDownload, t taggedImag
 // OnSigned gives an image whose sharing others had to sign, now that they have. It is told of each
 // entry that was proposed.
 func (sharer *Sharer) OnSigned(ctx context.Context, index uint64) error {
-	p, err := sharer.Ledger.Prove(ctx, sharer.Me.ID, index)
+	p, err := sharer.deps.Ledger.Prove(ctx, sharer.deps.Me.ID, index)
 	if err != nil {
 		return err
 	}
@@ -102,11 +101,11 @@ func (sharer *Sharer) OnSigned(ctx context.Context, index uint64) error {
 	if err != nil {
 		return err
 	}
-	hold, here := sharer.Seeder.Inventory.Complete(ih)
+	hold, here := sharer.deps.Seeder.Inventory.Complete(ih)
 	if !here {
 		return fmt.Errorf("%w: the content of %s; share it again", errdefs.ErrNotFound, s.Name())
 	}
-	sharer.Seeder.Announce(ctx, ih, hold.Map, p)
+	sharer.deps.Seeder.Announce(ctx, ih, hold.Map, p)
 	return nil
 }
 
@@ -122,7 +121,7 @@ func (sharer *Sharer) statement(ref upstream.Ref, root image.Descriptor, img *im
 		Title:       label("org.opencontainers.image.title"),
 		Description: label("org.opencontainers.image.description"),
 		Labels:      maps.Clone(img.Labels),
-		Created:     sharer.Now().UTC().Truncate(24 * time.Hour),
+		Created:     sharer.deps.Clock.Now().UTC().Truncate(24 * time.Hour),
 	}
 	for _, p := range img.Platforms {
 		r.Platforms = append(r.Platforms, image.FormatPlatform(p))

@@ -65,7 +65,7 @@ func (sharer *Sharer) records(name string) (all []shareEntry, err error) {
 	if name != "" {
 		prefix = name + " "
 	}
-	err = sharer.Store.Sharing().View(func(tx kv.Txn) error {
+	err = sharer.deps.Store.Sharing().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(prefix, "") {
 			r, err := decodeShareRecord(b)
 			if err != nil {
@@ -85,7 +85,7 @@ func (sharer *Sharer) put(e shareEntry) error {
 	if err != nil {
 		return err
 	}
-	if err := sharer.Store.Sharing().Update(func(tx kv.Txn) error { return tx.Set(e.key(), b) }); err != nil {
+	if err := sharer.deps.Store.Sharing().Update(func(tx kv.Txn) error { return tx.Set(e.key(), b) }); err != nil {
 		return fmt.Errorf("saving what you share: %w", err)
 	}
 	return nil
@@ -93,7 +93,7 @@ func (sharer *Sharer) put(e shareEntry) error {
 
 func (sharer *Sharer) find(name, platform string) (shareEntry, bool, error) {
 	e := shareEntry{name: name, platform: platform}
-	err := sharer.Store.Sharing().View(func(tx kv.Txn) error {
+	err := sharer.deps.Store.Sharing().View(func(tx kv.Txn) error {
 		b, err := tx.Get(e.key())
 		if err == nil {
 			e.shareRecord, err = decodeShareRecord(b)
@@ -141,17 +141,17 @@ func (sharer *Sharer) stopSeeding(ctx context.Context, list []seededImage) error
 		if err != nil {
 			return err
 		}
-		releases, err := sharer.Store.ReleasesOf(g.Infohash)
+		releases, err := sharer.deps.Store.ReleasesOf(g.Infohash)
 		if err != nil {
 			return err
 		}
 		for _, at := range releases {
-			kept[g.Infohash] = kept[g.Infohash] || at.Author == sharer.Me.ID
+			kept[g.Infohash] = kept[g.Infohash] || at.Author == sharer.deps.Me.ID
 		}
-		if hold, here := sharer.Seeder.Inventory.Complete(ih); here && (sharer.Seeder.IsPinned(g.Root) || sharer.Seeder.IsPinned(hold.Record.Root.Digest)) || kept[g.Infohash] {
+		if hold, here := sharer.deps.Seeder.Inventory.Complete(ih); here && (sharer.deps.Seeder.IsPinned(g.Root) || sharer.deps.Seeder.IsPinned(hold.Record.Root.Digest)) || kept[g.Infohash] {
 			continue
 		}
-		if err := images.Unregister(ctx, sharer.Seeder, ih); err != nil {
+		if err := images.Unregister(ctx, sharer.deps.Seeder, ih); err != nil {
 			return err
 		}
 	}
@@ -167,21 +167,21 @@ func (sharer *Sharer) HoldShared(ctx context.Context) error {
 	}
 	for _, e := range all {
 		for _, g := range append(e.Previous, e.Current) {
-			places, err := sharer.Store.Shares(g.Infohash, sharer.Me.ID, 1)
+			places, err := sharer.deps.Store.Shares(g.Infohash, sharer.deps.Me.ID, 1)
 			if err != nil {
 				return err
 			}
 			if len(places) == 0 {
 				continue // the next look at the tag signs it, or whoever shares it again
 			}
-			said, err := sharer.Catalog.Shares.At(places[0], g.Infohash)
+			said, err := sharer.deps.Catalog.Shares.At(places[0], g.Infohash)
 			if err != nil {
 				sharer.log.Debug("what is shared was taken back", "name", e.name, "err", err)
 				continue
 			}
-			images.RestoreOwn(ctx, sharer.Seeder, &said.Share.Release)
+			images.RestoreOwn(ctx, sharer.deps.Seeder, &said.Share.Release)
 			if ih, err := metainfo.ParseInfohash(g.Infohash); err == nil {
-				sharer.Seeder.AddParentIndex(ih, said.Share)
+				sharer.deps.Seeder.AddParentIndex(ih, said.Share)
 			}
 		}
 	}

@@ -80,13 +80,13 @@ func (sharer *Sharer) Share(ctx context.Context, req ShareRequest, report func(t
 
 // share does so while nobody else changes what is shared under the name.
 func (sharer *Sharer) share(ctx context.Context, ref upstream.Ref, req ShareRequest, report func(transfers.Progress)) (Shared, error) {
-	defer sharer.Blobs.Lease()() // what comes stays until it is held
+	defer sharer.deps.Blobs.Lease()() // what comes stays until it is held
 	report(transfers.Progress{Step: "find", Item: ref.String()})
 	root, err := sharer.queryTag(ctx, ref)
 	if err != nil {
 		return Shared{}, fmt.Errorf("asking for %s: %w", ref, err)
 	}
-	if err := sharer.Puller.checkBlocked(ref.Name(), root.Digest); err != nil {
+	if err := sharer.deps.Grants.checkBlocked(ref.Name(), root.Digest); err != nil {
 		return Shared{}, err
 	}
 	b := imageDownload{sharer: sharer, ref: ref, report: report}
@@ -97,12 +97,12 @@ func (sharer *Sharer) share(ctx context.Context, ref upstream.Ref, req ShareRequ
 	if err := b.downloadAll(ctx, t.img); err != nil {
 		return Shared{}, fmt.Errorf("fetching %s: %w", ref, errdefs.SpaceError(err))
 	}
-	if err := image.CheckLayers(ctx, t.img.Root, sharer.Seeder.ReadDocument); err != nil {
+	if err := image.CheckLayers(ctx, t.img.Root, sharer.deps.Seeder.ReadDocument); err != nil {
 		return Shared{}, err
 	}
-	u, ok := sharer.Puller.Upstream.(visibilityUpstream)
+	u, ok := sharer.deps.Upstream.(visibilityUpstream)
 	isWorldwide := ok && !u.IsInner(ctx, ref) // so its layers are known from there
-	if err := sharer.Seeder.CheckLeak(ctx, t.img.Root.Digest, req.FromPrivate || isWorldwide); err != nil {
+	if err := sharer.deps.Seeder.CheckLeak(ctx, t.img.Root.Digest, req.FromPrivate || isWorldwide); err != nil {
 		return Shared{}, err
 	}
 	return sharer.publish(ctx, b, t, req)
@@ -110,7 +110,7 @@ func (sharer *Sharer) share(ctx context.Context, ref upstream.Ref, req ShareRequ
 
 // parseTag reads the name of a tag in another registry.
 func (sharer *Sharer) parseTag(name string) (upstream.Ref, error) {
-	ref, ok, err := sharer.Catalog.Shares.ParseUpstreamRef(name)
+	ref, ok, err := sharer.deps.Catalog.Shares.ParseUpstreamRef(name)
 	switch {
 	case err != nil:
 		return ref, err
@@ -124,10 +124,10 @@ func (sharer *Sharer) parseTag(name string) (upstream.Ref, error) {
 
 // queryTag asks the registry what a tag is, and whether it gives that to anybody.
 func (sharer *Sharer) queryTag(ctx context.Context, ref upstream.Ref) (root image.Descriptor, err error) {
-	if sharer.Net == nil {
+	if sharer.deps.Net == nil {
 		return root, errdefs.ErrOffline
 	}
-	ref.Digest, err = sharer.Puller.DigestOf(ctx, ref)
+	ref.Digest, err = sharer.deps.Puller.DigestOf(ctx, ref)
 	if errors.Is(err, errdefs.ErrUpstreamDenied) { // Docker Hub says the same of names that it does not know
 		return root, fmt.Errorf("%w, or does not exist: %v", errdefs.ErrNotOpen, err) //nolint:errorlint // a login would not help
 	}
@@ -135,7 +135,7 @@ func (sharer *Sharer) queryTag(ctx context.Context, ref upstream.Ref) (root imag
 		return root, err
 	}
 	ref.Tag = ""
-	registry, ok := sharer.Puller.Upstream.(visibilitySource)
+	registry, ok := sharer.deps.Upstream.(visibilitySource)
 	if !ok {
 		return root, errdefs.ErrOffline
 	}
@@ -146,12 +146,12 @@ func (sharer *Sharer) queryTag(ctx context.Context, ref upstream.Ref) (root imag
 	if !open {
 		return root, errdefs.ErrNotOpen
 	}
-	return sharer.Puller.Document(ctx, ref)
+	return sharer.deps.Puller.Document(ctx, ref)
 }
 
 // updateRecord replaces the record of a name. What the tag was before is given for a while yet.
 func (sharer *Sharer) updateRecord(e shareEntry) error {
-	now := sharer.Now().UTC()
+	now := sharer.deps.Clock.Now().UTC()
 	old, known, err := sharer.find(e.name, e.platform)
 	if err != nil {
 		return err
@@ -185,7 +185,7 @@ func (b *imageDownload) selectImage(ctx context.Context, root image.Descriptor, 
 		if one, err = image.Select(ctx, root, want, b.read); err != nil {
 			return t, err
 		}
-		if one.Digest != root.Digest && b.sharer.Seeder.CheckIndexContains(root.Digest, one.Digest) != nil { // it is in an index in the index
+		if one.Digest != root.Digest && b.sharer.deps.Seeder.CheckIndexContains(root.Digest, one.Digest) != nil { // it is in an index in the index
 			one, t.platform = root, allPlatforms
 		}
 	}

@@ -62,7 +62,7 @@ func (a signatureRecord) all() []cosign.Signature {
 // loadRecord is what the registry said last; what does not read is asked for again.
 func (s *SignatureFinder) loadRecord(ref upstream.Ref) signatureRecord {
 	a := newSignatureRecord()
-	err := s.Store.Upstream().View(func(tx kv.Txn) error {
+	err := s.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		b, err := tx.Get(signatureKey + ref.String())
 		if err == nil {
 			a, err = decodeSignatureRecord(b)
@@ -123,7 +123,7 @@ func (s *SignatureFinder) putRecord(ref upstream.Ref, a signatureRecord) error {
 	if b.Len() > maxSignatureRecordSize {
 		return fmt.Errorf("%w: %d bytes", image.ErrTooLarge, b.Len())
 	}
-	return s.Store.Upstream().Update(func(tx kv.Txn) error {
+	return s.deps.Store.Upstream().Update(func(tx kv.Txn) error {
 		if _, err := tx.Get(signatureKey + ref.String()); errors.Is(err, kv.ErrNotFound) {
 			if err := evictSignatureRecords(tx); err != nil {
 				return err

@@ -36,7 +36,7 @@ func (s *SignatureFinder) CosignSignatures(ctx context.Context, repository strin
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	last := s.loadRecord(ref)
-	now := s.Now()
+	now := s.deps.Clock.Now()
 	if age := now.Sub(last.Checked); age >= 0 && (age < s.pullConfig.Fresh || age < signatureTTL && len(last.ByManifest) > 0) {
 		return last.all(), nil
 	}
@@ -64,7 +64,7 @@ func (s *SignatureFinder) CosignSignatures(ctx context.Context, repository strin
 // searchSignatures asks the registry, once for all who want to know, and gives what was found
 // when it falls silent.
 func (s *SignatureFinder) searchSignatures(ctx context.Context, ref upstream.Ref, last signatureRecord) (signatureRecord, error) {
-	registry := s.registry
+	registry := s.deps.Registry
 	if registry == nil {
 		return newSignatureRecord(), errdefs.ErrOffline
 	}

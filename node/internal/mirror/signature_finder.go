@@ -7,7 +7,9 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/store"
 )
 
 // Neighbours give each other what registries give to anybody.
@@ -17,22 +19,33 @@ type Neighbours interface {
 	Broadcast(ctx context.Context, op string, question []byte) [][]byte
 }
 
+// SignatureFinderDeps are the dependencies of [SignatureFinder].
+type SignatureFinderDeps struct {
+	Store     *store.Store
+	Clock     clock.Source
+	Registry  Registry // nil if other registries are not used
+	Transfers *transfers.Transfers
+	Site      Neighbours
+}
+
 // SignatureFinder asks registries, and remembers what they said.
 type SignatureFinder struct {
-	*Room
-
+	deps       SignatureFinderDeps
 	log        *slog.Logger
 	pullConfig transfers.PullConfig
-	registry   Registry // nil: none is asked
 	searches   *transfers.Tasks[*signatureSearch]
 	cooldown   transfers.Cooldown
 	stale      atomic.Int64
-	site       Neighbours
 }
 
 // NewSignatureFinder asks nobody yet.
-func NewSignatureFinder(r *Room, site Neighbours, registry Registry, log *slog.Logger) *SignatureFinder {
-	return &SignatureFinder{Room: r, log: log, pullConfig: r.Transfers.PullConfig, registry: registry, site: site, searches: transfers.NewTasks[*signatureSearch](maxSearches, r.Transfers.PullConfig.Linger)}
+func NewSignatureFinder(deps SignatureFinderDeps, log *slog.Logger) *SignatureFinder {
+	return &SignatureFinder{
+		deps:       deps,
+		log:        log,
+		pullConfig: deps.Transfers.PullConfig,
+		searches:   transfers.NewTasks[*signatureSearch](maxSearches, deps.Transfers.PullConfig.Linger),
+	}
 }
 
 // StaleCount counts the answers that were old, because a registry could not be asked.

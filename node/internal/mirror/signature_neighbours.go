@@ -51,11 +51,11 @@ func isPublic(ctx context.Context, r Registry, ref upstream.Ref) bool {
 // queryNeighbours adds the signatures that neighbours know of, for a registry that is away. They
 // prove themselves; that somebody knows of none means nothing.
 func (s *SignatureFinder) queryNeighbours(ctx context.Context, ref upstream.Ref, last, found signatureRecord) {
-	if s.site == nil {
+	if s.deps.Site == nil {
 		return
 	}
 	heard, size := newSignatureRecord(), 0
-	for _, b := range s.site.Broadcast(ctx, peers.OpSigned, peers.Encode(signaturesRequest{Digest: ref.Digest})) {
+	for _, b := range s.deps.Site.Broadcast(ctx, peers.OpSigned, peers.Encode(signaturesRequest{Digest: ref.Digest})) {
 		all, err := decodeSignaturesResponse(b, ref.Digest)
 		if err != nil {
 			s.log.Debug("neighbour does not tell who signed an image", "ref", ref, "err", err)
@@ -106,7 +106,7 @@ func (s *SignatureFinder) HandleSignatures(_ context.Context, from peer.ID, req 
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	a := signaturesResponse{Signatures: []cosign.Signature{}}
-	if s.site == nil || !s.site.IsNeighbour(from) {
+	if s.deps.Site == nil || !s.deps.Site.IsNeighbour(from) {
 		return peers.Encode(a), nil
 	}
 	known, err := s.publicSignatures(q.Digest)
@@ -126,7 +126,7 @@ func (s *SignatureFinder) HandleSignatures(_ context.Context, from peer.ID, req 
 // publicSignatures is what open repositories say of an image, whatever it is called there.
 func (s *SignatureFinder) publicSignatures(d digest.Digest) (signatureRecord, error) {
 	all := newSignatureRecord()
-	err := s.Store.Upstream().View(func(tx kv.Txn) error {
+	err := s.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		for key := range kv.Keys(tx, signatureKey, "") {
 			if !strings.HasSuffix(key, "@"+d.String()) {
 				continue

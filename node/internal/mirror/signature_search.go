@@ -83,7 +83,7 @@ func (s *signatureSearch) run(ctx context.Context) error {
 		}
 		cancel(fmt.Errorf("%w: it does not answer", upstream.ErrUnreachable))
 	}()
-	at := s.finder.Now().UTC()
+	at := s.finder.deps.Clock.Now().UTC()
 	open := make(chan bool, 1)
 	go func() { open <- isPublic(ctx, s.registry, s.ref) }()
 	s.wg.Go(func() { s.readLegacyTag(ctx) })

@@ -9,6 +9,13 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/store"
 )
 
 // SiteNetwork is what the network tells of neighbours.
@@ -30,15 +37,26 @@ type SiteNetwork interface {
 // sameHostChecker is what an Around also tells where it knows which peers run on this machine.
 type sameHostChecker interface{ IsHere(p peer.ID) bool }
 
+// SiteDeps are the dependencies of [Site].
+type SiteDeps struct {
+	Store       *store.Store
+	Blobs       *blobs.Store
+	Ledger      *ledger.Ledger
+	Net         peers.Network // nil offline
+	SiteNetwork SiteNetwork   // nil offline
+	Pause       peers.Pause
+	Transfers   *transfers.Transfers
+	Seeder      *images.Seeder
+	Grants      *Grants
+	// LocalStatus describes this node to other members. It may be nil.
+	LocalStatus func(context.Context) MemberStatus
+}
+
 // Site is this node among its neighbours.
 type Site struct {
-	*Room
-
-	cfg     Config
-	log     *slog.Logger
-	Network SiteNetwork // nil: there is no network
-	// LocalStatus describes this node to members. Nil: it says nothing of itself.
-	LocalStatus func(context.Context) MemberStatus
+	deps SiteDeps
+	cfg  Config
+	log  *slog.Logger
 
 	shared  sharedBlobs
 	private privateBlobs
@@ -51,26 +69,32 @@ type Site struct {
 }
 
 // NewSite reads the secret of the site, and asks nobody yet.
-func NewSite(r *Room, cfg Config, log *slog.Logger) (_ *Site, err error) {
-	s := &Site{Room: r, cfg: cfg.normalized(), log: log, wants: map[digest.Digest]*Want{}, uploads: map[digest.Digest]map[peer.ID]int{}}
-	s.members, err = newMemberSet(s.cfg, r.Ledger.Network())
+func NewSite(cfg Config, deps SiteDeps, log *slog.Logger) (_ *Site, err error) {
+	s := &Site{
+		deps:    deps,
+		cfg:     cfg.normalized(),
+		log:     log,
+		wants:   map[digest.Digest]*Want{},
+		uploads: map[digest.Digest]map[peer.ID]int{},
+	}
+	s.members, err = newMemberSet(s.cfg, deps.Ledger.Network())
 	return s, err
 }
 
 // isEnabled reports whether this node has to do with neighbours now.
 func (s *Site) isEnabled() bool {
-	return !s.cfg.Off && s.Network != nil && s.Net != nil && !s.IsPaused()
+	return !s.cfg.Off && s.deps.SiteNetwork != nil && s.deps.Net != nil && !s.deps.Pause.Active()
 }
 
 // IsNeighbour reports whether a connected peer is one.
 func (s *Site) IsNeighbour(p peer.ID) bool {
-	return s.isEnabled() && (s.Network.IsNear(p) || s.IsMember(p))
+	return s.isEnabled() && (s.deps.SiteNetwork.IsNear(p) || s.IsMember(p))
 }
 
 // isOnIntranet reports whether a neighbour can be expected to reach the registries in private networks that
 // this node reaches: who is merely on the same local network may be a guest in it.
 func (s *Site) isOnIntranet(p peer.ID) bool {
-	local, ok := s.Network.(sameHostChecker)
+	local, ok := s.deps.SiteNetwork.(sameHostChecker)
 	return s.IsMember(p) || ok && local.IsHere(p)
 }
 
@@ -80,7 +104,7 @@ func (s *Site) neighbours() (out []peer.ID) {
 		return nil
 	}
 	now := time.Now()
-	for _, p := range s.Net.Connected() {
+	for _, p := range s.deps.Net.Connected() {
 		if len(out) < maxNeighboursQueried && !s.health.isSkipped(p, now) && s.IsNeighbour(p) {
 			out = append(out, p)
 		}

@@ -14,7 +14,7 @@ func (s *Site) Broadcast(ctx context.Context, op string, question []byte) (answe
 	var wg sync.WaitGroup
 	var mu sync.Mutex
 	ask := func(p peer.ID) {
-		b, err := s.Net.Request(ctx, p, op, question)
+		b, err := s.deps.Net.Request(ctx, p, op, question)
 		if err != nil {
 			return
 		}

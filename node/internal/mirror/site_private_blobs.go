@@ -78,7 +78,7 @@ func (s *Site) ensurePrivateCapacity() bool {
 
 func (s *Site) prunePrivate() {
 	for d, hosts := range s.private.hosts {
-		if _, err := s.Blobs.Stat(d); err == nil {
+		if _, err := s.deps.Blobs.Stat(d); err == nil {
 			continue
 		}
 		for _, host := range hosts {
@@ -94,7 +94,7 @@ func (s *Site) loadPrivate() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.lazyInit()
-	err := s.Store.Upstream().View(func(tx kv.Txn) error {
+	err := s.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		for key := range kv.Keys(tx, loginKey, "") {
 			if host, d, ok := strings.Cut(key, " "); ok {
 				b.hosts[digest.Digest(d)] = append(b.hosts[digest.Digest(d)], host)
@@ -114,7 +114,7 @@ func (s *Site) savePrivate() {
 	s.private.mu.Unlock()
 	const atOnce = 10_000 // a transaction has room for so many
 	for some := range slices.Chunk(slices.Collect(maps.Keys(news)), atOnce) {
-		err := s.Store.Upstream().Update(func(tx kv.Txn) error {
+		err := s.deps.Store.Upstream().Update(func(tx kv.Txn) error {
 			for _, k := range some {
 				write := tx.Delete
 				if news[k] {

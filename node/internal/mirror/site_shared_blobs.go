@@ -84,7 +84,7 @@ func (s *Site) share(to Audience, blobs []digest.Digest) {
 // pruneShared forgets what is not here any more. The caller holds mu.
 func (s *Site) pruneShared() {
 	for d := range s.shared.all {
-		if _, err := s.Blobs.Stat(d); err != nil {
+		if _, err := s.deps.Blobs.Stat(d); err != nil {
 			delete(s.shared.all, d)
 			s.shared.dirty[d] = AudienceUnknown
 		}
@@ -96,7 +96,7 @@ func (s *Site) LoadShared() error {
 	sh := &s.shared
 	sh.lock()
 	defer sh.mu.Unlock()
-	err := s.Store.Upstream().View(func(tx kv.Txn) error {
+	err := s.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		for d := range kv.Keys(tx, intranetBlobKey, "") {
 			sh.all[digest.Digest(d)] = AudienceIntranet
 		}
@@ -118,7 +118,7 @@ func (s *Site) SaveShared() {
 	s.shared.mu.Unlock()
 	const atOnce = 10_000 // a transaction has room for so many
 	for some := range slices.Chunk(slices.Collect(maps.Keys(news)), atOnce) {
-		err := s.Store.Upstream().Update(func(tx kv.Txn) error {
+		err := s.deps.Store.Upstream().Update(func(tx kv.Txn) error {
 			for _, d := range some {
 				for key, to := range map[string]Audience{publicBlobKey: AudiencePublic, intranetBlobKey: AudienceIntranet} {
 					write := tx.Delete
@@ -144,10 +144,10 @@ func (s *Site) canServe(d digest.Digest, p peer.ID) (size int64, ok bool) {
 	s.shared.lock()
 	to := s.shared.all[d]
 	s.shared.mu.Unlock()
-	if (to == AudienceUnknown || to == AudienceIntranet && !s.isOnIntranet(p)) && !s.hasPermit(p, d, "") || s.Puller.isOnlyInBlocked(d) {
+	if (to == AudienceUnknown || to == AudienceIntranet && !s.isOnIntranet(p)) && !s.hasPermit(p, d, "") || s.deps.Grants.isOnlyInBlocked(d) {
 		return 0, false
 	}
-	size, err := s.Blobs.Use(d)
+	size, err := s.deps.Blobs.Use(d)
 	return size, err == nil
 }
 

@@ -21,9 +21,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/authorlog"
-	"github.com/dockchains/dockchain/node/internal/domains"
-	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -43,7 +41,7 @@ type village struct {
 
 // villager is a neighbour. It is the network of its own site.
 type villager struct {
-	domains.Network // nil: only what follows is asked of it
+	peers.Network // nil: only what follows is asked of it
 
 	id   peer.ID
 	v    *village
@@ -83,13 +81,12 @@ func newVillage(t *testing.T, seed uint64, n, size int) *village {
 		m.away, m.kill = context.WithCancel(t.Context())
 		m.stopped = make(chan struct{})
 		m.stop = sync.OnceFunc(func() { close(m.stopped) })
-		d := &domains.Domains{Net: m, Blobs: store}
 		log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug})).With("me", m.id)
 		m.site = &Site{
-			Room: &Room{Room: &images.Room{Room: &authorlog.Room{Domains: d, Transfers: &transfers.Transfers{}}}}, Network: m, log: log,
+			deps:  SiteDeps{Net: m, SiteNetwork: m, Blobs: store, Transfers: &transfers.Transfers{}, Grants: &Grants{}},
+			log:   log,
 			wants: map[digest.Digest]*Want{}, uploads: map[digest.Digest]map[peer.ID]int{},
 		}
-		m.site.Validator, m.site.Puller = &authorlog.Validator{}, &Puller{Room: m.site.Room}
 		if m.site.members, err = newMemberSet(Config{}, "test"); err != nil {
 			t.Fatal(err)
 		}
@@ -212,8 +209,8 @@ func (m *villager) isGone() bool {
 
 // pull brings the blob as [Puller] does.
 func (m *villager) pull() error {
-	part := m.site.Transfers.PartialBlobs.Acquire(m.v.blob.Digest, m.v.blob.Size)
-	defer m.site.Transfers.PartialBlobs.Release(part)
+	part := m.site.deps.Transfers.PartialBlobs.Acquire(m.v.blob.Digest, m.v.blob.Size)
+	defer m.site.deps.Transfers.PartialBlobs.Release(part)
 	want := m.site.Want(m.v.blob, KnownVisibility(AudiencePublic), part)
 	defer want.End()
 	for tries := 0; ; tries++ {
@@ -232,7 +229,7 @@ func (m *villager) pull() error {
 }
 
 func (m *villager) fill(want *Want, part *transfers.PartialBlob) error {
-	f, err := os.Create(m.site.Blobs.Partial(m.v.blob.Digest))
+	f, err := os.Create(m.site.deps.Blobs.Partial(m.v.blob.Digest))
 	if err != nil {
 		return err
 	}
@@ -263,7 +260,7 @@ func (m *villager) fill(want *Want, part *transfers.PartialBlob) error {
 		}
 		_ = body.Close()
 	}
-	return m.site.Blobs.Adopt(m.away, m.v.blob.Digest, m.v.blob.Size)
+	return m.site.deps.Blobs.Adopt(m.away, m.v.blob.Digest, m.v.blob.Size)
 }
 
 // all pull, each a little later than another, and all of the good ones get it.

@@ -5,7 +5,6 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/internal/domains"
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
@@ -24,15 +23,15 @@ type Status struct {
 // Status tells who is there now.
 func (s *Site) Status() Status {
 	out := Status{Off: s.cfg.Off, Name: s.members.site}
-	if s.cfg.Off || s.Net == nil || s.Network == nil {
+	if s.cfg.Off || s.deps.Net == nil || s.deps.SiteNetwork == nil {
 		return out
 	}
-	for _, p := range s.Net.Connected() {
+	for _, p := range s.deps.Net.Connected() {
 		switch {
 		case s.IsMember(p):
 			out.Members++
 			fallthrough
-		case s.Network.IsNear(p):
+		case s.deps.SiteNetwork.IsNear(p):
 			out.Neighbours++
 		}
 	}
@@ -60,8 +59,8 @@ const (
 )
 
 // AnnotatePeers notes in a list of peers who is a neighbour, and who a member of the site.
-func (s *Site) AnnotatePeers(list []domains.PeerStatus) {
-	if s.cfg.Off || s.Network == nil {
+func (s *Site) AnnotatePeers(list []peers.PeerStatus) {
+	if s.cfg.Off || s.deps.SiteNetwork == nil {
 		return
 	}
 	for i := range list {
@@ -70,7 +69,7 @@ func (s *Site) AnnotatePeers(list []domains.PeerStatus) {
 		case err != nil || !list[i].Connected:
 		case s.IsMember(p):
 			list[i].Site = roleMember
-		case s.Network.IsNear(p):
+		case s.deps.SiteNetwork.IsNear(p):
 			list[i].Site = roleNeighbour
 		}
 	}

@@ -197,7 +197,7 @@ var errStopped = errors.New("it is no longer fetched here")
 // await waits until there is more than so much of it, and tells how much.
 func (src *uploadSource) await(ctx context.Context, off int64) (int64, error) {
 	if src.want == nil {
-		return src.size, src.open(src.s.Blobs.Open)
+		return src.size, src.open(src.s.deps.Blobs.Open)
 	}
 	for {
 		here, turn, changed := src.want.partial.Written()
@@ -241,9 +241,9 @@ func (src *uploadSource) open(open func(digest.Digest) (*os.File, error)) (err e
 
 // openPartial opens the partial file, or the blob that it has become.
 func (src *uploadSource) openPartial(d digest.Digest) (*os.File, error) {
-	f, err := os.Open(src.s.Blobs.Partial(d))
+	f, err := os.Open(src.s.deps.Blobs.Partial(d))
 	if err != nil {
-		return src.s.Blobs.Open(d)
+		return src.s.deps.Blobs.Open(d)
 	}
 	return f, nil
 }

@@ -65,7 +65,7 @@ func (s *Site) SitePulls(ctx context.Context, req transfers.PullsRequest) (all [
 		return nil, nil, errNoSite
 	}
 	req.After, req.Limit = 0, min(cmp.Or(req.Limit, defaultPullLimit), transfers.MaxPulls) // members number their pulls each by itself
-	own, err := s.Transfers.Pulls(ctx, req)
+	own, err := s.deps.Transfers.Pulls(ctx, req)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -85,7 +85,7 @@ func (s *Site) SitePulls(ctx context.Context, req transfers.PullsRequest) (all [
 // SiteFigures sums up what clients pulled through the members of the site, and tells who did not
 // answer.
 func (s *Site) SiteFigures(ctx context.Context, req transfers.FiguresRequest) (all []transfers.RegistryFigures, silent []Member, err error) {
-	if all, err = s.Transfers.Savings.Savings(ctx, req); err != nil {
+	if all, err = s.deps.Transfers.Savings.Savings(ctx, req); err != nil {
 		return nil, nil, err
 	}
 	said, silent, err := s.queryMembers(ctx, viewRequest{Kind: viewStats, From: req.From, To: req.To, Daily: req.Daily})
@@ -134,13 +134,13 @@ func shortNames(said []viewResponse) map[string]string {
 }
 
 func (s *Site) localMember() Member {
-	return Member{s.Net.ID().String(), cleanText(s.cfg.Machine, maxHostname)}
+	return Member{s.deps.Net.ID().String(), cleanText(s.cfg.Machine, maxHostname)}
 }
 
 func (s *Site) myStatus(ctx context.Context) MemberStatus {
 	m := MemberStatus{}
-	if s.LocalStatus != nil {
-		m = s.LocalStatus(ctx)
+	if s.deps.LocalStatus != nil {
+		m = s.deps.LocalStatus(ctx)
 	}
 	m.Member = s.localMember()
 	return m
@@ -148,7 +148,7 @@ func (s *Site) myStatus(ctx context.Context) MemberStatus {
 
 // HasSecret reports whether this node is in a site whose members know each other.
 func (s *Site) HasSecret() bool {
-	return !s.cfg.Off && s.Net != nil && s.Network != nil && s.members.site != ""
+	return !s.cfg.Off && s.deps.Net != nil && s.deps.SiteNetwork != nil && s.members.site != ""
 }
 
 // queryMembers asks all members at once. Those that say nothing in time, or nothing that makes sense,
@@ -186,7 +186,7 @@ func (s *Site) QueryMember(ctx context.Context, p peer.ID, op string, question [
 	if !s.IsMember(p) {
 		return nil, errAbsent
 	}
-	return s.Net.Request(ctx, p, op, question)
+	return s.deps.Net.Request(ctx, p, op, question)
 }
 
 // AcceptsPreheats reports whether members may have this node fetch images.
@@ -217,9 +217,9 @@ func (s *Site) HandleView(ctx context.Context, from peer.ID, req []byte) ([]byte
 	a := viewResponse{Name: s.localMember().Name}
 	switch q.Kind {
 	case viewPulls:
-		a.Pulls, err = s.Transfers.Pulls(ctx, transfers.PullsRequest{Limit: q.Limit})
+		a.Pulls, err = s.deps.Transfers.Pulls(ctx, transfers.PullsRequest{Limit: q.Limit})
 	case viewStats:
-		a.Stats, err = s.Transfers.Savings.Savings(ctx, transfers.FiguresRequest{From: q.From, To: q.To, Daily: q.Daily})
+		a.Stats, err = s.deps.Transfers.Savings.Savings(ctx, transfers.FiguresRequest{From: q.From, To: q.To, Daily: q.Daily})
 		a.Stats = transfers.CollapseRows(a.Stats, maxStatsRows)
 	case viewStatus:
 		m := s.myStatus(ctx)

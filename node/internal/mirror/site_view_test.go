@@ -22,13 +22,15 @@ import (
 func visited(t *testing.T, s *Site, machine, tag string) {
 	t.Helper()
 	var err error
-	if s.Transfers, err = transfers.New(nodetest.Domains(t), transfers.PullConfig{}, nodetest.DiscardLogger); err != nil {
+	stores := nodetest.OpenStores(t)
+	deps := transfers.Deps{Store: stores.Store, Blobs: stores.Blobs}
+	if s.deps.Transfers, err = transfers.New(transfers.PullConfig{}, deps, nodetest.DiscardLogger); err != nil {
 		t.Fatal(err)
 	}
 	s.cfg.Machine = machine
-	s.LocalStatus = func(context.Context) MemberStatus { return MemberStatus{Version: "v1\x1b", Images: 3} }
-	o := s.Transfers.PullList.Begin(transfers.PullRequest{Target: "quay.io/org/app:" + tag, Client: "docker"}, "quay.io/org/app")
-	s.Transfers.PullList.SetResolved(o, transfers.Pulled{Root: image.Descriptor{Digest: aDigest}}, nil)
+	s.deps.LocalStatus = func(context.Context) MemberStatus { return MemberStatus{Version: "v1\x1b", Images: 3} }
+	o := s.deps.Transfers.PullList.Begin(transfers.PullRequest{Target: "quay.io/org/app:" + tag, Client: "docker"}, "quay.io/org/app")
+	s.deps.Transfers.PullList.SetResolved(o, transfers.Pulled{Root: image.Descriptor{Digest: aDigest}}, nil)
 }
 
 // One member tells what went through all of them, and names those that say nothing. Strangers are
@@ -42,7 +44,7 @@ func TestSiteView(t *testing.T) {
 	visited(t, b, "two", "2")
 	visited(t, left, "four", "4")
 	for _, s := range []*Site{b, silent, left} {
-		if err := a.handshake(t.Context(), s.Net.ID()); err != nil {
+		if err := a.handshake(t.Context(), s.deps.Net.ID()); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -9,7 +9,11 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -39,17 +43,26 @@ type Members interface {
 	ShareWithMembers(all ...digest.Digest) // with who can be expected to reach its registry
 }
 
+// TagsDeps are the dependencies of [Tags].
+type TagsDeps struct {
+	Records    kv.Bucket
+	Blobs      *blobs.Store
+	Clock      clock.Source
+	Net        peers.Network // nil offline
+	Registries Registries    // nil if other registries are not used
+	Transfers  *transfers.Transfers
+	Catalog    *authorlog.Catalog
+	Documents  Documents
+	Site       Members
+}
+
 // Tags finds out what tags mean.
 type Tags struct {
-	*Room
-	Documents Documents
+	deps TagsDeps
 	// Trusted are those whom this user trusts.
 	Trusted TrustedTagLookup
 
 	pullConfig  transfers.PullConfig // filled
-	site        Members
-	registries  Registries // nil: none is asked
-	records     kv.Bucket
 	log         *slog.Logger
 	queries     *transfers.Tasks[*tagQuery]
 	queue       queryQueue
@@ -61,9 +74,9 @@ type Tags struct {
 // maxQueries bounds those under way at once.
 const maxQueries = 512
 
-// NewTags asks nobody yet. What is remembered stands in the bucket.
-func NewTags(r *Room, site Members, documents Documents, registries Registries, records kv.Bucket, log *slog.Logger) *Tags {
-	x := &Tags{Room: r, Documents: documents, pullConfig: r.Transfers.PullConfig, site: site, registries: registries, records: records, log: log}
+// newTags asks nobody yet. What is remembered stands in the bucket.
+func newTags(deps TagsDeps, log *slog.Logger) *Tags {
+	x := &Tags{deps: deps, pullConfig: deps.Transfers.PullConfig, log: log}
 	x.Trusted = x.trustedRecord
 	x.queries = transfers.NewTasks[*tagQuery](maxQueries, x.pullConfig.Patience)
 	x.unreachable.ctx, x.unreachable.stop = context.WithCancel(context.Background())

@@ -52,7 +52,7 @@ func canonicalTag(ref upstream.Ref) string {
 
 // Cached is the last answer for a tag.
 func (ts *Tags) Cached(ref upstream.Ref) (a TagRecord, ok bool) {
-	err := ts.records.View(func(tx kv.Txn) error {
+	err := ts.deps.Records.View(func(tx kv.Txn) error {
 		b, err := tx.Get(TagKey + canonicalTag(ref))
 		if errors.Is(err, kv.ErrNotFound) {
 			b, err = tx.Get(TagKey + ref.String()) // as earlier releases kept it
@@ -66,7 +66,7 @@ func (ts *Tags) Cached(ref upstream.Ref) (a TagRecord, ok bool) {
 }
 
 func (ts *Tags) save(ref upstream.Ref, a TagRecord) error {
-	err := ts.records.Update(func(tx kv.Txn) error {
+	err := ts.deps.Records.Update(func(tx kv.Txn) error {
 		if a.FromMember == "" && ts.needsLogin(ref) {
 			if err := setPermit(tx, ref, permit{a.Root.Digest, a.Checked}); err != nil {
 				return err
@@ -83,7 +83,7 @@ func (ts *Tags) save(ref upstream.Ref, a TagRecord) error {
 // recordRefusal keeps that a registry refuses a tag, or drops the answer for one that is gone.
 func (ts *Tags) recordRefusal(ref upstream.Ref, isGone bool) error {
 	last, known := ts.Cached(ref)
-	return ts.records.Update(func(tx kv.Txn) error {
+	return ts.deps.Records.Update(func(tx kv.Txn) error {
 		if !isGone {
 			return dropPermits(tx, ref, "")
 		}
@@ -98,7 +98,7 @@ func (ts *Tags) recordRefusal(ref upstream.Ref, isGone bool) error {
 
 // needsLogin reports whether this node has a login for a registry.
 func (ts *Tags) needsLogin(ref upstream.Ref) bool {
-	r, ok := ts.registries.(visibilityRegistry)
+	r, ok := ts.deps.Registries.(visibilityRegistry)
 	return ok && r.HasLogin(ref)
 }
 

@@ -15,11 +15,9 @@ import (
 
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/authorlog"
-	"github.com/dockchains/dockchain/node/internal/domains"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -92,7 +90,7 @@ func always(err error) func(context.Context) error { return func(context.Context
 
 // directNet has nodes ask each other directly.
 type directNet struct {
-	domains.Network
+	peers.Network
 	id  peer.ID
 	all map[peer.ID]*node
 }
@@ -136,7 +134,7 @@ func (n *node) ShareWithMembers(...digest.Digest) {}
 
 // Document gives the manifest that a tag means, which is its text.
 func (n *node) Document(ctx context.Context, ref upstream.Ref) (image.Descriptor, error) {
-	r := n.registries.(*registry)
+	r := n.deps.Registries.(*registry)
 	if ref.Digest == "" {
 		d, err := r.Head(ctx, ref)
 		if err != nil {
@@ -147,8 +145,8 @@ func (n *node) Document(ctx context.Context, ref upstream.Ref) (image.Descriptor
 	var text string
 	r.set(func(r *registry) { text = cmp.Or(r.said[ref.Digest], r.means) })
 	for _, other := range n.net.all { // whoever has it
-		if _, err := other.Blobs.Stat(ref.Digest); err == nil {
-			b, err := other.Blobs.Open(ref.Digest)
+		if _, err := other.deps.Blobs.Stat(ref.Digest); err == nil {
+			b, err := other.deps.Blobs.Open(ref.Digest)
 			if err != nil {
 				return image.Descriptor{}, err
 			}
@@ -159,7 +157,7 @@ func (n *node) Document(ctx context.Context, ref upstream.Ref) (image.Descriptor
 		}
 	}
 	d := image.Descriptor{MediaType: "application/vnd.oci.image.manifest.v1+json", Digest: digest.FromString(text), Size: int64(len(text))}
-	return d, n.Blobs.Put(ctx, d.Digest, d.Size, bytes.NewReader([]byte(text)))
+	return d, n.deps.Blobs.Put(ctx, d.Digest, d.Size, bytes.NewReader([]byte(text)))
 }
 
 // world is a site of some nodes, which ask one registry. It has to be made outside of a
@@ -174,9 +172,15 @@ func world(t testing.TB, n int, r *registry) []*node {
 			t.Fatal(err)
 		}
 		x := &node{net: &directNet{id: peer.ID(fmt.Sprintf("node %d", i)), all: all}}
-		d := &domains.Domains{Net: x.net, Blobs: b}
-		on := &Room{Room: &images.Room{Room: &authorlog.Room{Domains: d, Transfers: &transfers.Transfers{PullConfig: transfers.PullConfig{}.Filled()}}}}
-		x.Tags = NewTags(on, x, x, r, &kv.Mem{}, nodetest.DiscardLogger)
+		x.Tags = newTags(TagsDeps{
+			Net:        x.net,
+			Blobs:      b,
+			Transfers:  &transfers.Transfers{PullConfig: transfers.PullConfig{}.Filled()},
+			Site:       x,
+			Documents:  x,
+			Registries: r,
+			Records:    &kv.Mem{},
+		}, nodetest.DiscardLogger)
 		x.Trusted = func(string) (*TagRecord, string) { return nil, "" }
 		all[x.net.id] = x
 		nodes = append(nodes, x)

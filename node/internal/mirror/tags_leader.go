@@ -12,7 +12,7 @@ import (
 // this node's.
 func (ts *Tags) Leader(ctx context.Context, ref upstream.Ref) peer.ID {
 	members := ts.rankedMembers(hostOf(ref))
-	if len(members) < 2 || members[0] == ts.Net.ID() || !ts.mayQueryMembers(ctx, ref) {
+	if len(members) < 2 || members[0] == ts.deps.Net.ID() || !ts.mayQueryMembers(ctx, ref) {
 		return ""
 	}
 	return members[0]
@@ -21,5 +21,5 @@ func (ts *Tags) Leader(ctx context.Context, ref upstream.Ref) peer.ID {
 // MayDisclose reports whether a peer may hear from this node what a tag is: it is a member of the site, and the
 // registry tells anybody.
 func (ts *Tags) MayDisclose(ctx context.Context, p peer.ID, ref upstream.Ref) bool {
-	return ts.site.IsMember(p) && ts.isPublic(ctx, ref)
+	return ts.deps.Site.IsMember(p) && ts.isPublic(ctx, ref)
 }

@@ -21,7 +21,7 @@ func (ts *Tags) List(ctx context.Context, name string, query url.Values) (tags [
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	u, ok := ts.registries.(tagLister)
+	u, ok := ts.deps.Registries.(tagLister)
 	if !ok {
 		return nil, nil, errdefs.ErrOffline
 	}

@@ -37,7 +37,7 @@ type visibilityRegistry interface {
 
 // isPublic reports whether members may hear of a repository: its registry gives it to anybody.
 func (ts *Tags) isPublic(ctx context.Context, ref upstream.Ref) bool {
-	r, ok := ts.registries.(visibilityRegistry)
+	r, ok := ts.deps.Registries.(visibilityRegistry)
 	if !ok {
 		return false
 	}
@@ -52,7 +52,7 @@ func (ts *Tags) isPublic(ctx context.Context, ref upstream.Ref) bool {
 // keep it from anybody. While that does not answer it cannot say, and members tell only what is
 // open.
 func (ts *Tags) mayQueryMembers(ctx context.Context, ref upstream.Ref) bool {
-	r, ok := ts.registries.(visibilityRegistry)
+	r, ok := ts.deps.Registries.(visibilityRegistry)
 	if !ok || !r.HasLogin(ref) {
 		return ok
 	}
@@ -65,12 +65,12 @@ func (ts *Tags) mayQueryMembers(ctx context.Context, ref upstream.Ref) bool {
 // rankedMembers are those who can be asked, in the order in which it is for them to ask a registry,
 // and this node among them.
 func (ts *Tags) rankedMembers(host string) []peer.ID {
-	if ts.Net == nil {
+	if ts.deps.Net == nil {
 		return nil
 	}
 	now := time.Now()
-	all := slices.DeleteFunc(ts.site.Members(), func(p peer.ID) bool { return ts.unreachable.memberCooldown.Active(string(p), now) })
-	all = append(all, ts.Net.ID())
+	all := slices.DeleteFunc(ts.deps.Site.Members(), func(p peer.ID) bool { return ts.unreachable.memberCooldown.Active(string(p), now) })
+	all = append(all, ts.deps.Net.ID())
 	slices.SortFunc(all, func(a, b peer.ID) int {
 		i, j := sha256.Sum256([]byte(string(a)+host)), sha256.Sum256([]byte(string(b)+host))
 		return cmp.Or(bytes.Compare(i[:], j[:]), cmp.Compare(a, b))
@@ -95,7 +95,7 @@ func (ts *Tags) queryMembers(ctx context.Context, ref upstream.Ref, known bool) 
 	for i, p := range members {
 		go func() {
 			a := TagRecord{}
-			if p != ts.Net.ID() {
+			if p != ts.deps.Net.ID() {
 				a, _ = ts.queryMember(ctx, p, ref, i == 0) // who has none says nothing that counts
 			}
 			answers <- a
@@ -112,7 +112,7 @@ func (ts *Tags) queryMembers(ctx context.Context, ref upstream.Ref, known bool) 
 // queryMember asks one member, who may have no answer. Who says nothing is passed over for a
 // while.
 func (ts *Tags) queryMember(ctx context.Context, p peer.ID, ref upstream.Ref, ask bool) (TagRecord, error) {
-	b, err := ts.Net.Request(ctx, p, peers.OpTag, peers.Encode(tagRequest{Ref: canonicalTag(ref), Refresh: ask}))
+	b, err := ts.deps.Net.Request(ctx, p, peers.OpTag, peers.Encode(tagRequest{Ref: canonicalTag(ref), Refresh: ask}))
 	if errors.Is(err, context.DeadlineExceeded) {
 		ts.unreachable.memberCooldown.Set(string(p), time.Now().Add(memberCooldown))
 	}
@@ -120,14 +120,14 @@ func (ts *Tags) queryMember(ctx context.Context, p peer.ID, ref upstream.Ref, as
 		return TagRecord{}, err
 	}
 	root, age, err := decodeTagResponse(b)
-	return TagRecord{Root: root, Checked: ts.Now().Add(-age).UTC(), FromMember: p.String()}, err
+	return TagRecord{Root: root, Checked: ts.deps.Clock.Now().Add(-age).UTC(), FromMember: p.String()}, err
 }
 
 // shouldProbe reports whether it is for this node to ask a registry that is away: no member goes
 // before it, or that one has an answer by now.
 func (ts *Tags) shouldProbe(ctx context.Context, a *outage) bool {
 	for _, p := range ts.rankedMembers(hostOf(a.ref)) {
-		if p == ts.Net.ID() {
+		if p == ts.deps.Net.ID() {
 			break
 		}
 		asking, cancel := context.WithTimeout(ctx, memberTimeout)
@@ -142,7 +142,7 @@ func (ts *Tags) shouldProbe(ctx context.Context, a *outage) bool {
 
 // isSinceOutage reports whether a registry said something since it was found to be away.
 func (ts *Tags) isSinceOutage(checked time.Time, a *outage) bool {
-	return ts.Now().Sub(checked) < time.Since(a.since)
+	return ts.deps.Clock.Now().Sub(checked) < time.Since(a.since)
 }
 
 // HandleTag tells a member of the site the last answer for a tag.
@@ -153,18 +153,18 @@ func (ts *Tags) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte
 	}
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
-	if !ts.site.IsMember(from) || !ts.isPublic(ctx, ref) {
+	if !ts.deps.Site.IsMember(from) || !ts.isPublic(ctx, ref) {
 		return nil, errdefs.ErrNotFound
 	}
 	if _, fresh := ts.fresh(ref); ask && !fresh {
 		ts.queryForMember(ctx, ref)
 	}
 	last, ok := ts.Cached(ref)
-	age := ts.Now().Sub(last.Checked)
+	age := ts.deps.Clock.Now().Sub(last.Checked)
 	if !ok || age < 0 || !ts.hasDocument(last.Root) {
 		return peers.Encode(tagResponse{}), nil
 	}
-	ts.site.ShareWithMembers(last.Root.Digest)
+	ts.deps.Site.ShareWithMembers(last.Root.Digest)
 	root := image.Descriptor{MediaType: last.Root.MediaType, Digest: last.Root.Digest, Size: last.Root.Size}
 	return peers.Encode(tagResponse{Root: &root, Age: age.Milliseconds()}), nil
 }

@@ -114,7 +114,7 @@ func TestOneWayIsBroken(t *testing.T) {
 			able, cut = cut, able
 		}
 		able.pull(t, app, "one")
-		cut.registries = &registry{fails: silent, means: "nothing"}
+		cut.deps.Registries = &registry{fails: silent, means: "nothing"}
 		cut.pull(t, app, "one")
 		time.Sleep(time.Minute)
 		r.set(func(r *registry) { r.means = "two" })

@@ -56,7 +56,7 @@ type querySlot struct {
 
 // startQuery begins to ask the registry, or joins those who are about to. It goes on when all have left.
 func (ts *Tags) startQuery(ref upstream.Ref) (q *queryTask, leave func(), err error) {
-	if ts.registries == nil {
+	if ts.deps.Registries == nil {
 		return nil, nil, errdefs.ErrOffline
 	}
 	ts.queue.mu.Lock()
@@ -131,11 +131,11 @@ func (ts *Tags) runQuery(ctx context.Context, t *querySlot, q *tagQuery) (err er
 	switch {
 	case q.prev != nil:
 		q.byTag = q.prev.Value.byTag
-	case !q.hasLast && !ts.site.HasNeighbours():
+	case !q.hasLast && !ts.deps.Site.HasNeighbours():
 		q.byTag = t.task
 	}
 	close(q.sent)
-	q.failFast = q.hasLast || len(ts.site.Members()) > 0 || ts.hasTrustedRecord(q.ref)
+	q.failFast = q.hasLast || len(ts.deps.Site.Members()) > 0 || ts.hasTrustedRecord(q.ref)
 	q.noFallback.Store(!q.failFast && q.last.Root.Digest == "")
 	if q.failFast {
 		err = ts.queryOnce(upstream.Promptly(ctx), t, q)
@@ -187,7 +187,7 @@ func (ts *Tags) queryOnce(ctx context.Context, t *querySlot, q *tagQuery) (err e
 			cancel()
 		}
 	}
-	q.root, err = ts.Documents.Document(ctx, ref)
+	q.root, err = ts.deps.Documents.Document(ctx, ref)
 	return err
 }
 
@@ -196,7 +196,7 @@ func (ts *Tags) head(ctx context.Context, q *tagQuery) (digest.Digest, error) {
 		silent := time.AfterFunc(ts.unreachable.timeout(q.ref, ts.pullConfig.Soon), func() { ts.markUnreachable(q.ref, q.at, nil) })
 		defer silent.Stop()
 	}
-	return ts.registries.Head(ctx, q.ref)
+	return ts.deps.Registries.Head(ctx, q.ref)
 }
 
 // recordResult keeps what a registry said, or that it says nothing.
@@ -209,14 +209,14 @@ func (ts *Tags) recordResult(ctx context.Context, t *querySlot, q *tagQuery, err
 			return nil
 		}
 		ts.refusals.set(q.ref, time.Time{})
-		return ts.save(q.ref, TagRecord{Root: q.root, Checked: ts.Now().UTC()})
+		return ts.save(q.ref, TagRecord{Root: q.root, Checked: ts.deps.Clock.Now().UTC()})
 	case isRefusal(err):
 		ts.markReachable(q.ref)
 		ts.recordSuccess(q.ref)
 		if ts.queue.markAnswered(t) {
 			return err
 		}
-		ts.refusals.set(q.ref, ts.Now())
+		ts.refusals.set(q.ref, ts.deps.Clock.Now())
 		if isGone := errors.Is(err, upstream.ErrNotFound); isGone || ts.needsLogin(q.ref) {
 			err = errors.Join(err, ts.recordRefusal(q.ref, isGone))
 		}

@@ -52,7 +52,7 @@ func (ts *Tags) Recent(ctx context.Context, ref upstream.Ref, age time.Duration)
 
 func (ts *Tags) cachedWithin(ref upstream.Ref, age time.Duration) (TagRecord, bool) {
 	last, ok := ts.Cached(ref)
-	since := ts.Now().Sub(last.Checked)
+	since := ts.deps.Clock.Now().Sub(last.Checked)
 	return last, ok && since >= 0 && since < age && ts.hasDocument(last.Root)
 }
 
@@ -69,13 +69,13 @@ func (ts *Tags) recentFromRegistry(ctx context.Context, ref upstream.Ref, age ti
 		return last, nil
 	}
 	root, err := ts.ResolveUpstream(ctx, ref)
-	return TagRecord{Root: root, Checked: ts.Now().UTC()}, err
+	return TagRecord{Root: root, Checked: ts.deps.Clock.Now().UTC()}, err
 }
 
 func (ts *Tags) recentFromMember(ctx context.Context, p peer.ID, ref upstream.Ref, age time.Duration) (TagRecord, error) {
 	asking, cancel := context.WithTimeout(ctx, recentTimeout+memberTimeout)
 	defer cancel()
-	b, err := ts.Net.Request(asking, p, peers.OpRecent, peers.Encode(recentRequest{canonicalTag(ref), age.Milliseconds()}))
+	b, err := ts.deps.Net.Request(asking, p, peers.OpRecent, peers.Encode(recentRequest{canonicalTag(ref), age.Milliseconds()}))
 	if err != nil {
 		return TagRecord{}, err
 	}
@@ -84,10 +84,10 @@ func (ts *Tags) recentFromMember(ctx context.Context, p peer.ID, ref upstream.Re
 		return TagRecord{}, err
 	}
 	if said.Root == nil {
-		return TagRecord{}, errdefs.UpstreamError(&upstream.RateError{Until: ts.Now().Add(time.Duration(said.RetryAfter) * time.Millisecond)})
+		return TagRecord{}, errdefs.UpstreamError(&upstream.RateError{Until: ts.deps.Clock.Now().Add(time.Duration(said.RetryAfter) * time.Millisecond)})
 	}
-	a := TagRecord{Root: *said.Root, Checked: ts.Now().Add(-time.Duration(said.Age) * time.Millisecond).UTC(), FromMember: p.String()}
-	if last, ok := ts.Cached(ref); ok && last.Checked.After(a.Checked) && !last.Checked.After(ts.Now()) {
+	a := TagRecord{Root: *said.Root, Checked: ts.deps.Clock.Now().Add(-time.Duration(said.Age) * time.Millisecond).UTC(), FromMember: p.String()}
+	if last, ok := ts.Cached(ref); ok && last.Checked.After(a.Checked) && !last.Checked.After(ts.deps.Clock.Now()) {
 		return last, nil // a client pulled it since
 	}
 	if a.Root, err = ts.fetchDocument(ctx, ref, a); err != nil {
@@ -133,12 +133,12 @@ func (ts *Tags) HandleRecent(ctx context.Context, from peer.ID, req []byte) ([]b
 	}
 	a, err := ts.recentFromRegistry(ctx, ref, age)
 	if limit, ok := errors.AsType[*upstream.RateError](err); ok && !limit.Busy {
-		return peers.Encode(recentResponse{RetryAfter: max(1, limit.Until.Sub(ts.Now()).Milliseconds())}), nil
+		return peers.Encode(recentResponse{RetryAfter: max(1, limit.Until.Sub(ts.deps.Clock.Now()).Milliseconds())}), nil
 	}
 	if err != nil {
 		return nil, errdefs.ErrNotFound // the member's own way to the registry may be better
 	}
-	ts.site.ShareWithMembers(a.Root.Digest)
+	ts.deps.Site.ShareWithMembers(a.Root.Digest)
 	root := image.Descriptor{MediaType: a.Root.MediaType, Digest: a.Root.Digest, Size: a.Root.Size}
-	return peers.Encode(recentResponse{Root: &root, Age: max(0, ts.Now().Sub(a.Checked).Milliseconds())}), nil
+	return peers.Encode(recentResponse{Root: &root, Age: max(0, ts.deps.Clock.Now().Sub(a.Checked).Milliseconds())}), nil
 }

@@ -99,13 +99,13 @@ func isRefusal(err error) bool {
 // fresh is what the registry said a moment ago, where the user wants that to count.
 func (ts *Tags) fresh(ref upstream.Ref) (TagRecord, bool) {
 	last, ok := ts.Cached(ref)
-	age := ts.Now().Sub(last.Checked)
+	age := ts.deps.Clock.Now().Sub(last.Checked)
 	return last, ok && last.FromMember == "" && age >= 0 && age < ts.pullConfig.Fresh && ts.hasDocument(last.Root)
 }
 
 // succeeded reports whether a document is here.
 func (ts *Tags) hasDocument(d image.Descriptor) bool {
-	size, err := ts.Blobs.Use(d.Digest)
+	size, err := ts.deps.Blobs.Use(d.Digest)
 	return err == nil && size == d.Size
 }
 
@@ -164,5 +164,5 @@ func (ts *Tags) fetchDocument(ctx context.Context, ref upstream.Ref, a TagRecord
 	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), within)
 	defer cancel()
 	ref.Tag, ref.Digest = "", a.Root.Digest
-	return ts.Documents.Document(ctx, ref)
+	return ts.deps.Documents.Document(ctx, ref)
 }

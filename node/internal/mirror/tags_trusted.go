@@ -33,7 +33,7 @@ func (ts *Tags) trustedRecord(tag string) (*TagRecord, string) {
 	if err != nil {
 		return nil, ""
 	}
-	agreed, said, err := ts.Catalog.Shares.Consensus(ref)
+	agreed, said, err := ts.deps.Catalog.Shares.Consensus(ref)
 	if err != nil {
 		ts.log.Warn("cannot read what people say about a tag", "tag", tag, "err", err)
 	}

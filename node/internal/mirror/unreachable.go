@@ -84,9 +84,9 @@ func (ts *Tags) Unreachable() (all []UnreachableRegistry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for host, a := range s.byHost {
-		all = append(all, UnreachableRegistry{host, ts.Now().Add(-time.Since(a.since)).UTC(), a.staleServed})
+		all = append(all, UnreachableRegistry{host, ts.deps.Clock.Now().Add(-time.Since(a.since)).UTC(), a.staleServed})
 	}
-	all = s.failing.list(all, ts.Now())
+	all = s.failing.list(all, ts.deps.Clock.Now())
 	slices.SortFunc(all, func(a, b UnreachableRegistry) int { return strings.Compare(a.Host, b.Host) })
 	return all
 }

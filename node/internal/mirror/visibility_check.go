@@ -13,7 +13,6 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/peers"
-
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -50,7 +49,7 @@ func anonymousAudience(ctx context.Context, u visibilityUpstream, ref upstream.R
 // checkVisibility finds out, beside a pull, whether a registry gives a document or a layer to anybody,
 // so that neighbours may have it from here.
 func (p *Puller) checkVisibility(ref upstream.Ref) *Visibility {
-	u, ok := p.Upstream.(visibilityUpstream)
+	u, ok := p.deps.Upstream.(visibilityUpstream)
 	if !ok {
 		return KnownVisibility(AudienceUnknown)
 	}
@@ -70,7 +69,7 @@ func (p *Puller) checkVisibility(ref upstream.Ref) *Visibility {
 			t.Value.Resolve(anonymousAudience(ctx, u, ref))
 			return nil
 		}
-		if with := p.ManifestsWith(ref.Name(), ref.Digest); len(with) > 0 { // it is a layer
+		if with := p.deps.Grants.ManifestsWith(ref.Name(), ref.Digest); len(with) > 0 { // it is a layer
 			ref.Digest = with[0].Digest
 		}
 		given, err := pulledStore{p}.checkPublic(ctx, u, ref)
@@ -105,7 +104,7 @@ func (pl pulledStore) isPublic(a pulledImage) bool {
 	if a.Public != nil {
 		return *a.Public
 	}
-	return pl.Site.IsShared(a.Root.Digest)
+	return pl.deps.Site.IsShared(a.Root.Digest)
 }
 
 // pulledStore are the images that were pulled from other registries.
@@ -132,7 +131,7 @@ func (pl pulledStore) checkPublic(ctx context.Context, u visibilityUpstream, ref
 func (pl pulledStore) setPublic(name string, only digest.Digest, to Audience) error {
 	open := to != AudienceAuthenticated
 	news := map[string]pulledImage{}
-	err := pl.Store.Upstream().View(func(tx kv.Txn) error {
+	err := pl.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(ImageKey+name+"@", "") {
 			a, err := decodePulled(b)
 			if err == nil && (a.Public == nil || *a.Public != open) && (only == "" || only == a.Root.Digest) {
@@ -145,7 +144,7 @@ func (pl pulledStore) setPublic(name string, only digest.Digest, to Audience) er
 	if err != nil || len(news) == 0 {
 		return err
 	}
-	if err := pl.Store.Upstream().Update(func(tx kv.Txn) error { return setImages(tx, news) }); err != nil {
+	if err := pl.deps.Store.Upstream().Update(func(tx kv.Txn) error { return setImages(tx, news) }); err != nil {
 		return fmt.Errorf("saving which images are public: %w", err)
 	}
 	pl.reshare(news, to)
@@ -185,9 +184,9 @@ func (pl pulledStore) reshare(images map[string]pulledImage, to Audience) {
 	for _, a := range images {
 		blobs := slices.DeleteFunc(pl.blobsOf(a.Root), func(d digest.Digest) bool { return except[d] })
 		if open {
-			pl.Site.shareAs(to, blobs...)
+			pl.deps.Site.shareAs(to, blobs...)
 		} else {
-			pl.Site.Unshare(blobs...)
+			pl.deps.Site.Unshare(blobs...)
 		}
 	}
 }
@@ -199,7 +198,7 @@ func (pl pulledStore) eachImage(tell func(name string, a pulledImage)) {
 		pulledImage
 	}
 	var all []named
-	err := pl.Store.Upstream().View(func(tx kv.Txn) error {
+	err := pl.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(ImageKey, "") {
 			if a, err := decodePulled(b); err == nil {
 				name, _, _ := strings.Cut(key, "@")
@@ -219,7 +218,7 @@ func (pl pulledStore) eachImage(tell func(name string, a pulledImage)) {
 // blobsOf are a document and what it lists. The manifests of an index that were pulled are
 // images by themselves.
 func (pl pulledStore) blobsOf(root image.Descriptor) []digest.Digest {
-	b, err := pl.Seeder.ReadBlob(root.Digest, image.MaxManifest)
+	b, err := pl.deps.Seeder.ReadBlob(root.Digest, image.MaxManifest)
 	if err != nil {
 		return nil
 	}
@@ -241,9 +240,9 @@ func (pl pulledStore) blobsOf(root image.Descriptor) []digest.Digest {
 // earlier versions pulled them, or their registry could not be asked.
 func (p *Puller) Run(ctx context.Context) {
 	for peers.Sleep(ctx, visibilityScanInterval) {
-		p.Site.SaveShared()
+		p.deps.Site.SaveShared()
 		p.prunePermits()
-		if u, ok := p.Upstream.(visibilityUpstream); ok && p.Site.HasNeighbours() {
+		if u, ok := p.deps.Upstream.(visibilityUpstream); ok && p.deps.Site.HasNeighbours() {
 			pulledStore{p}.checkUnknown(ctx, u)
 		}
 	}
@@ -273,7 +272,7 @@ func (pl pulledStore) checkUnknown(ctx context.Context, u visibilityUpstream) {
 // TouchServed has the images count as used that neighbours took something of: theirs may be the
 // only use of the last copy on a site.
 func (p *Puller) TouchServed() {
-	given := p.Site.DrainServed()
+	given := p.deps.Site.DrainServed()
 	if len(given) == 0 {
 		return
 	}
@@ -282,8 +281,8 @@ func (p *Puller) TouchServed() {
 		if !slices.ContainsFunc(images.blobsOf(a.Root), func(d digest.Digest) bool { _, is := given[d]; return is }) {
 			return
 		}
-		p.Seeder.Touch(a.Root.Digest)
-		if p.Now().Sub(a.Checked) > renewAfter {
+		p.deps.Seeder.Touch(a.Root.Digest)
+		if p.deps.Clock.Now().Sub(a.Checked) > renewAfter {
 			images.touch(name, a)
 		}
 	})
@@ -291,9 +290,9 @@ func (p *Puller) TouchServed() {
 
 // touch has an image count as pulled now: of too many of one name the oldest are forgotten.
 func (pl pulledStore) touch(name string, a pulledImage) {
-	a.Checked = pl.Now().UTC()
+	a.Checked = pl.deps.Clock.Now().UTC()
 	key := ImageKey + name + "@" + a.Root.Digest.String()
-	err := pl.Store.Upstream().Update(func(tx kv.Txn) error { return setImages(tx, map[string]pulledImage{key: a}) })
+	err := pl.deps.Store.Upstream().Update(func(tx kv.Txn) error { return setImages(tx, map[string]pulledImage{key: a}) })
 	if err != nil {
 		pl.log.Warn("cannot save that neighbours use an image; it may be forgotten", "name", name, "err", err)
 	}

@@ -15,7 +15,7 @@ import (
 
 func newPuller(t *testing.T) *Puller {
 	t.Helper()
-	return openRoom(t).Puller
+	return newFixture(t).Puller
 }
 
 // holds has an image that an earlier version pulled by a name.
@@ -23,7 +23,7 @@ func (p *Puller) holds(t *testing.T, name string, layers ...string) digest.Diges
 	t.Helper()
 	put := func(mediaType string, b []byte) ocispec.Descriptor {
 		d := ocispec.Descriptor{MediaType: mediaType, Digest: digest.FromBytes(b), Size: int64(len(b))}
-		if err := p.Blobs.Put(t.Context(), d.Digest, d.Size, bytes.NewReader(b)); err != nil {
+		if err := p.deps.Blobs.Put(t.Context(), d.Digest, d.Size, bytes.NewReader(b)); err != nil {
 			t.Fatal(err)
 		}
 		return d
@@ -37,7 +37,7 @@ func (p *Puller) holds(t *testing.T, name string, layers ...string) digest.Diges
 		t.Fatal(err)
 	}
 	root := put(m.MediaType, b)
-	if err := p.recordImage(name, image.Descriptor{MediaType: root.MediaType, Digest: root.Digest, Size: root.Size}); err != nil {
+	if err := p.deps.Grants.recordImage(name, image.Descriptor{MediaType: root.MediaType, Digest: root.Digest, Size: root.Size}); err != nil {
 		t.Fatal(err)
 	}
 	return root.Digest
@@ -52,8 +52,8 @@ func TestWhatIsShared(t *testing.T) {
 	app, secret := x.holds(t, public, "base", "app"), x.holds(t, private, "base", "secret")
 	shares := func(when string, want ...digest.Digest) {
 		t.Helper()
-		again, err := NewSite(x.Room, Config{}, nodetest.DiscardLogger)
-		x.Site.SaveShared()
+		again, err := NewSite(Config{}, x.deps.Site.deps, nodetest.DiscardLogger)
+		x.deps.Site.SaveShared()
 		if err == nil {
 			err = again.LoadShared()
 		}
@@ -65,8 +65,8 @@ func TestWhatIsShared(t *testing.T) {
 			for _, w := range want {
 				should = should || w == d
 			}
-			if x.Site.IsShared(d) != should || again.IsShared(d) != should {
-				t.Errorf("%s: %s is shared: %v, after a restart %v", when, d, x.Site.IsShared(d), again.IsShared(d))
+			if x.deps.Site.IsShared(d) != should || again.IsShared(d) != should {
+				t.Errorf("%s: %s is shared: %v, after a restart %v", when, d, x.deps.Site.IsShared(d), again.IsShared(d))
 			}
 		}
 	}
@@ -95,29 +95,28 @@ func TestWhatIsShared(t *testing.T) {
 func TestWhatIsInner(t *testing.T) {
 	t.Parallel()
 	x := newPuller(t)
-	x.Site.Network = one{c: newCrowd()}
+	x.deps.Site.deps.SiteNetwork = one{c: newCrowd()}
 	d := x.holds(t, "registry.lan/org/app", "base")
 	if err := (pulledStore{x}).setPublic("registry.lan/org/app", "", AudienceIntranet); err != nil {
 		t.Fatal(err)
 	}
 	gives := func(want bool) {
 		t.Helper()
-		if _, ok := x.Site.canServe(d, "guest"); ok != want {
+		if _, ok := x.deps.Site.canServe(d, "guest"); ok != want {
 			t.Errorf("a neighbour gets it: %v", ok)
 		}
 	}
 	gives(false)
-	x.Site.SaveShared()
-	again, err := NewSite(x.Room, Config{}, nodetest.DiscardLogger)
+	x.deps.Site.SaveShared()
+	again, err := NewSite(Config{}, x.deps.Site.deps, nodetest.DiscardLogger)
 	if err == nil {
-		again.Network = x.Site.Network
 		err = again.LoadShared()
 	}
 	if _, ok := again.canServe(d, "guest"); ok || err != nil || !again.IsShared(d) {
 		t.Errorf("after a restart: %v, %v", ok, err)
 	}
-	x.Site.Share(d)
-	x.Site.shareAs(AudienceIntranet, d)
+	x.deps.Site.Share(d)
+	x.deps.Site.shareAs(AudienceIntranet, d)
 	gives(true)
 }
 

@@ -47,23 +47,23 @@ func (e *visibilityProbes) tryBegin(ref string, now time.Time) bool {
 // probeVisibility finds out, beside a pull, whether neighbours may have blobs that are here. Those that came by
 // this pull are left out: its registry has them, and they are shared once it is known to be open.
 func (p *Puller) probeVisibility(name string, blobs ...image.Descriptor) {
-	if p.Upstream == nil {
+	if p.deps.Upstream == nil {
 		return
 	}
 	for _, d := range blobs {
 		ref, err := upstream.ParseRef(name + "@" + d.Digest.String())
 		// A transfer may end meanwhile. It makes a blob be here, then shared, and then no longer wanted.
-		if err != nil || d.Size == 0 || !p.HasBlob(d) || p.Site.findWant(d.Digest) != nil {
+		if err != nil || d.Size == 0 || !p.HasBlob(d) || p.deps.Site.findWant(d.Digest) != nil {
 			continue
 		}
-		if p.Site.IsShared(d.Digest) || p.Site.isPrivate(hostOf(ref), d.Digest) || !p.probes.tryBegin(ref.String(), p.Now()) {
+		if p.deps.Site.IsShared(d.Digest) || p.deps.Site.isPrivate(hostOf(ref), d.Digest) || !p.probes.tryBegin(ref.String(), p.deps.Clock.Now()) {
 			continue
 		}
 		_, leave, err := p.visibilityChecks.Join("proof of "+ref.String(), NewVisibility, func(ctx context.Context, _ *transfers.Task[*Visibility]) error {
 			err := p.probeUpstreamBlob(upstream.Anonymously(ctx), ref, d)
 			if isRefusal(err) && p.needsLogin(ref) {
 				if err = p.probeUpstreamBlob(ctx, ref, d); err == nil {
-					p.Site.markPrivate(hostOf(ref), d.Digest)
+					p.deps.Site.markPrivate(hostOf(ref), d.Digest)
 					return nil
 				}
 			}
@@ -72,10 +72,10 @@ func (p *Puller) probeVisibility(name string, blobs ...image.Descriptor) {
 				return nil
 			}
 			to := AudiencePublic
-			if u, ok := p.Upstream.(visibilityUpstream); ok {
+			if u, ok := p.deps.Upstream.(visibilityUpstream); ok {
 				to = anonymousAudience(ctx, u, ref)
 			}
-			p.Site.shareAs(to, d.Digest)
+			p.deps.Site.shareAs(to, d.Digest)
 			return nil
 		})
 		if err == nil {
@@ -89,10 +89,10 @@ var errProbeMismatch = errors.New("the registry sent other bytes")
 // probeUpstreamBlob asks a registry for some bytes of a blob, which nobody can guess, or for a document.
 func (p *Puller) probeUpstreamBlob(ctx context.Context, ref upstream.Ref, d image.Descriptor) error {
 	if image.IsManifest(d.MediaType) || image.IsIndex(d.MediaType) {
-		_, _, err := p.Upstream.Manifest(ctx, ref) // it compares the digest
+		_, _, err := p.deps.Upstream.Manifest(ctx, ref) // it compares the digest
 		return err
 	}
-	f, err := p.Blobs.Open(d.Digest)
+	f, err := p.deps.Blobs.Open(d.Digest)
 	if err != nil {
 		return err
 	}
@@ -102,7 +102,7 @@ func (p *Puller) probeUpstreamBlob(ctx context.Context, ref upstream.Ref, d imag
 	if err != nil {
 		return fmt.Errorf("reading %s: %w", d.Digest, err)
 	}
-	r, err := p.Upstream.Blob(ctx, ref, d.Digest, from, from+int64(len(ours)))
+	r, err := p.deps.Upstream.Blob(ctx, ref, d.Digest, from, from+int64(len(ours)))
 	if err != nil {
 		return err
 	}
@@ -122,7 +122,7 @@ func (p *Puller) localBlobsOf(root image.Descriptor) []image.Descriptor {
 	if !image.IsManifest(root.MediaType) || !p.HasBlob(root) {
 		return []image.Descriptor{root}
 	}
-	b, err := p.Seeder.ReadBlob(root.Digest, image.MaxManifest)
+	b, err := p.deps.Seeder.ReadBlob(root.Digest, image.MaxManifest)
 	if err != nil {
 		return nil
 	}

@@ -89,7 +89,7 @@ func (w *Want) succeeded() bool {
 	w.mu.Lock()
 	came := w.ended && !w.failed
 	w.mu.Unlock()
-	_, err := w.site.Blobs.Stat(w.blob.Digest)
+	_, err := w.site.deps.Blobs.Stat(w.blob.Digest)
 	return came && err == nil
 }
 
@@ -154,7 +154,7 @@ func (w *Want) claimDownload() (first peer.ID) {
 func (w *Want) onPeerSeek(p peer.ID, at int64) seekResponse {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	other, otherAt := w.site.Net.ID(), w.offset
+	other, otherAt := w.site.deps.Net.ID(), w.offset
 	if w.leader != "" {
 		other, otherAt = w.leader, w.leaderOffset
 	}

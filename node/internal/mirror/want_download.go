@@ -109,7 +109,7 @@ func (w *Want) openFirst(ctx context.Context, from []peer.ID, at int64) *Neighbo
 // mayQuery reports whether one whom a neighbour names may be asked: it does not know who gave
 // nothing here, or wrong bytes.
 func (w *Want) mayQuery(p peer.ID) bool {
-	return p != w.site.Net.ID() && w.site.IsNeighbour(p) && !w.site.health.isUnresponsive(p, time.Now()) && !slices.Contains(w.corruptPeers, p)
+	return p != w.site.deps.Net.ID() && w.site.IsNeighbour(p) && !w.site.health.isUnresponsive(p, time.Now()) && !slices.Contains(w.corruptPeers, p)
 }
 
 func isTimeout(err error) bool {
@@ -127,7 +127,7 @@ func (w *Want) markStalled(p peer.ID) {
 func (w *Want) openFrom(ctx context.Context, p peer.ID, at int64, sent bool) (part *NeighbourReader, ask []peer.ID, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, w.site.idleTimeout(), errNeighbourStalled)
 	defer cancel()
-	c, err := w.site.Network.OpenStream(ctx, p)
+	c, err := w.site.deps.SiteNetwork.OpenStream(ctx, p)
 	if err != nil {
 		return nil, nil, errors.Join(err, context.Cause(ctx))
 	}

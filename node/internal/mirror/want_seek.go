@@ -76,7 +76,7 @@ func (w *Want) seek(ctx context.Context, around []peer.ID, at int64) []peer.ID {
 
 // querySeek asks one neighbour. Who does not answer in time is not asked for a while.
 func (s *Site) querySeek(ctx context.Context, p peer.ID, question []byte) seekResponse {
-	b, err := s.Net.Request(ctx, p, peers.OpSeek, question)
+	b, err := s.deps.Net.Request(ctx, p, peers.OpSeek, question)
 	if err == nil {
 		a, err := decodeSeekResponse(b)
 		if err != nil {

@@ -53,7 +53,7 @@ func (n *News) authorItem(ctx context.Context, repo images.Repo, list []*localIm
 
 // hasImage reports whether this node has an image itself.
 func (n *News) hasImage(h *localImage) bool {
-	return slices.ContainsFunc(h.roots, func(d digest.Digest) bool { return len(n.Seeder.Inventory.WithBlob(d)) > 0 })
+	return slices.ContainsFunc(h.roots, func(d digest.Digest) bool { return len(n.deps.Seeder.Inventory.WithBlob(d)) > 0 })
 }
 
 // imageStatus is what became of an image that somebody has.
@@ -65,7 +65,7 @@ type imageStatus struct {
 
 func (n *News) statusOf(ctx context.Context, repo images.Repo, h *localImage) (s imageStatus, err error) {
 	s.image = h
-	rec, err := n.Catalog.Resolve(ctx, repo.Author, repo.Name, h.tag)
+	rec, err := n.deps.Catalog.Resolve(ctx, repo.Author, repo.Name, h.tag)
 	if errdefs.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
 		s.revokedReason, err = n.revokedReason(ctx, repo, h)
 		return s, err
@@ -86,7 +86,7 @@ func (n *News) statusOf(ctx context.Context, repo images.Repo, h *localImage) (s
 // revokedReason is why the author takes back all releases of an image in a repository, "" where one stands.
 func (n *News) revokedReason(ctx context.Context, repo images.Repo, h *localImage) (why string, err error) {
 	for _, root := range h.roots {
-		places, err := n.Store.ReleasesOfDigest(root)
+		places, err := n.deps.Store.ReleasesOfDigest(root)
 		if err != nil {
 			return "", err
 		}
@@ -94,7 +94,7 @@ func (n *News) revokedReason(ctx context.Context, repo images.Repo, h *localImag
 			if at.Author != repo.Author {
 				continue
 			}
-			rec, err := n.Catalog.RecordAt(ctx, at)
+			rec, err := n.deps.Catalog.RecordAt(ctx, at)
 			if err != nil || rec.Repo == repo.Name && rec.Revoked == "" {
 				return "", err
 			}
@@ -110,7 +110,7 @@ func (n *News) revokedReason(ctx context.Context, repo images.Repo, h *localImag
 func (n *News) tagsOf(ctx context.Context, repo images.Repo) (all []string, err error) {
 	const page = 1000
 	for after := ""; ctx.Err() == nil; {
-		tags, err := n.Ledger.Tags(repo.Author, repo.Name, after, page)
+		tags, err := n.deps.Ledger.Tags(repo.Author, repo.Name, after, page)
 		if err != nil {
 			return nil, err
 		}
@@ -181,7 +181,7 @@ func (n *News) newerItem(ctx context.Context, repo images.Repo, list []*localIma
 		if tag == "" {
 			continue
 		}
-		rec, err := n.Catalog.Resolve(ctx, repo.Author, repo.Name, tag)
+		rec, err := n.deps.Catalog.Resolve(ctx, repo.Author, repo.Name, tag)
 		if errdefs.IsNotFound(err) {
 			continue
 		}
@@ -216,7 +216,7 @@ func (n *News) newerThan(repo images.Repo, h *localImage, rec index.Record) *Ite
 		text = "you run " + h.tag
 	}
 	stands := ""
-	if s, _ := n.Rater.Of(repo.Author, repo.Name); s != nil {
+	if s, _ := n.deps.Rater.Of(repo.Author, repo.Name); s != nil {
 		stands = fmt.Sprintf("stands %d, by %d people", s.Score, s.People)
 		if s.People == 1 {
 			stands = fmt.Sprintf("stands %d, by 1 person", s.Score)

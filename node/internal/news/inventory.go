@@ -53,9 +53,9 @@ type inventoryBuilder struct {
 
 // buildInventory takes stock of what the news is about.
 func (n *News) buildInventory(ctx context.Context) (inventory, error) {
-	g := inventoryBuilder{News: n, inventory: inventory{}, since: n.Now().Add(-recentUseTTL)}
+	g := inventoryBuilder{News: n, inventory: inventory{}, since: n.deps.Clock.Now().Add(-recentUseTTL)}
 	var err error
-	if g.named, err = n.Seeder.AllNames(); err != nil {
+	if g.named, err = n.deps.Seeder.AllNames(); err != nil {
 		return nil, err
 	}
 	g.addFetched()
@@ -81,10 +81,10 @@ func (g *inventoryBuilder) addFetched() {
 	for name, infohash := range g.named {
 		repo, tag, ok := splitName(name)
 		ih, err := metainfo.ParseInfohash(infohash)
-		if !ok || err != nil || repo.Author == g.Me.ID {
+		if !ok || err != nil || repo.Author == g.deps.Me.ID {
 			continue // who published an image knows what came of it
 		}
-		if held, here := g.Seeder.Inventory.Get(ih); here && held.Record.Added.After(g.since) {
+		if held, here := g.deps.Seeder.Inventory.Get(ih); here && held.Record.Added.After(g.since) {
 			g.add(repo, localImage{tag: tag, roots: g.rootsOf(repo, infohash, held.Record.Root.Digest)})
 		}
 	}
@@ -97,7 +97,7 @@ func (g *inventoryBuilder) rootsOf(repo images.Repo, infohash string, root diges
 	if !upstream.IsHost(string(repo.Author)) || infohash == "" {
 		return roots
 	}
-	sharers, _, err := g.Catalog.Shares.Of(infohash)
+	sharers, _, err := g.deps.Catalog.Shares.Of(infohash)
 	if err != nil {
 		g.log.Debug("who shares an image is not read", "infohash", infohash, "err", err)
 	}
@@ -110,7 +110,7 @@ func (g *inventoryBuilder) rootsOf(repo images.Repo, infohash string, root diges
 }
 
 func (g *inventoryBuilder) addPinned(ctx context.Context) {
-	for _, p := range g.Pinner.State.Pins.List() {
+	for _, p := range g.deps.PinState.Pins.List() {
 		repo, tag, ok := splitName(string(p.Author) + "/" + p.Name)
 		if p.Author == "" {
 			repo, tag, ok = splitName(p.Name)
@@ -125,7 +125,7 @@ func (g *inventoryBuilder) addPinned(ctx context.Context) {
 
 // addPulled are the images that clients of the registry pulled lately.
 func (g *inventoryBuilder) addPulled(ctx context.Context) error {
-	list, err := g.Transfers.Pulls(ctx, transfers.PullsRequest{Limit: transfers.MaxPulls})
+	list, err := g.deps.Transfers.Pulls(ctx, transfers.PullsRequest{Limit: transfers.MaxPulls})
 	if err != nil {
 		return err
 	}
@@ -148,7 +148,7 @@ func (g *inventoryBuilder) addDocker(ctx context.Context) {
 			roots = append(roots, digest.Digest(d))
 		}
 		for _, name := range i.Names {
-			if root := images.LoadedManifest(g.Domains, name, string(i.ID)); root != "" {
+			if root := images.LoadedManifest(g.deps.Store.Storage(), g.deps.Index, name, string(i.ID)); root != "" {
 				roots = append(roots, digest.Digest(root))
 			}
 			g.addImage(ctx, name, nil, i.Pulled, append(roots, i.ID)...)
@@ -169,7 +169,7 @@ func (g *inventoryBuilder) addImage(ctx context.Context, name string, runs []str
 		g.add(repo, h)
 		return
 	}
-	if t, err := g.Catalog.ParseTarget(name); err == nil && t.Magnet == nil && (len(digests) == 0 || g.isOwnRegistry(name)) {
+	if t, err := g.deps.Catalog.ParseTarget(name); err == nil && t.Magnet == nil && (len(digests) == 0 || g.isOwnRegistry(name)) {
 		g.add(images.Repo{Author: t.Author, Name: t.Ref.Repo}, localImage{tag: t.Ref.Tag, containers: runs})
 		return
 	}
@@ -181,7 +181,7 @@ func (g *inventoryBuilder) addImage(ctx context.Context, name string, runs []str
 // isOwnRegistry reports whether a name begins with this node's registry.
 func (g *inventoryBuilder) isOwnRegistry(name string) bool {
 	host, _, ok := strings.Cut(name, "/")
-	return ok && g.IsRegistry != nil && g.IsRegistry(host)
+	return ok && g.deps.IsRegistry != nil && g.deps.IsRegistry(host)
 }
 
 // parseThirdParty reads the name of an image in another registry, as Docker does.

@@ -18,7 +18,7 @@ func (g *inventoryBuilder) findRelease(ctx context.Context, name string, isElsew
 	rank := 0
 	for _, d := range digests {
 		for _, at := range g.releasesOf(d) {
-			rec, err := g.Catalog.RecordAt(ctx, at)
+			rec, err := g.deps.Catalog.RecordAt(ctx, at)
 			if err != nil {
 				g.log.Debug("a release is not read", "author", at.Author, "entry", at.Index, "err", err)
 				continue
@@ -34,10 +34,10 @@ func (g *inventoryBuilder) findRelease(ctx context.Context, name string, isElsew
 // rank is how sure it is that somebody means a release by a name; 0: they do not.
 func (g *inventoryBuilder) rank(rec index.Record, name string, isElsewhere bool) int {
 	ref := rec.Repo + ":" + rec.Tag
-	trusted, err := g.Catalog.Trusts(rec.Author)
+	trusted, err := g.deps.Catalog.Trusts(rec.Author)
 	trusted = trusted && err == nil
 	switch {
-	case name != "" && g.Catalog.Normalize(name) == g.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag):
+	case name != "" && g.deps.Catalog.Normalize(name) == g.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag):
 		return 6
 	case trusted && name == ref: // as fetch --load calls it
 		return 5
@@ -55,10 +55,10 @@ func (g *inventoryBuilder) rank(rec index.Record, name string, isElsewhere bool)
 
 // releasesOf are the releases of an image, by the digest of its index or manifest, or of a part of it.
 func (g *inventoryBuilder) releasesOf(d digest.Digest) []store.ReleaseAt {
-	places, err := g.Store.ReleasesOfDigest(d)
+	places, err := g.deps.Store.ReleasesOfDigest(d)
 	if err == nil && len(places) == 0 {
-		for _, ih := range g.Seeder.Inventory.WithBlob(d) {
-			more, merr := g.Store.ReleasesOf(ih.String())
+		for _, ih := range g.deps.Seeder.Inventory.WithBlob(d) {
+			more, merr := g.deps.Store.ReleasesOf(ih.String())
 			places, err = append(places, more...), merr
 		}
 	}

@@ -65,7 +65,7 @@ func (n *News) Counts(ctx context.Context) (*Counts, error) {
 	n.mu.Lock()
 	looked := n.current != nil
 	n.mu.Unlock()
-	if !looked && n.Net == nil {
+	if !looked && n.deps.Net == nil {
 		if err := n.scan(ctx); err != nil {
 			return nil, err
 		}
@@ -133,14 +133,14 @@ func (n *News) invalidate() {
 // parseRepo reads what somebody typed for a repository: alice/app, postgres, quay.io/org/app. A tag is no part
 // of it.
 func (n *News) parseRepo(name string) (repo images.Repo, err error) {
-	ref, elsewhere, err := n.Catalog.Shares.ParseUpstreamRef(name)
+	ref, elsewhere, err := n.deps.Catalog.Shares.ParseUpstreamRef(name)
 	if err != nil {
 		return repo, err
 	}
 	if elsewhere {
 		return images.Repo{Author: ledger.AuthorID(ref.Host), Name: ref.Repo}, nil
 	}
-	t, err := n.Catalog.ParseTarget(name)
+	t, err := n.deps.Catalog.ParseTarget(name)
 	if err == nil && t.Magnet != nil {
 		err = fmt.Errorf("%w: name a repository, such as alice/app", errdefs.ErrBadRequest)
 	}

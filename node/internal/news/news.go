@@ -10,10 +10,20 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/retention"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/node/journal/forward"
 	"github.com/dockchains/dockchain/node/journal/tally"
+	"github.com/dockchains/dockchain/node/store"
 )
 
 // Values of Config.From.
@@ -58,9 +68,30 @@ type Sources struct {
 	Sending forward.Config
 }
 
+// Deps are the dependencies of [News].
+type Deps struct {
+	Me        *identity.Author
+	Store     *store.Store
+	Ledger    *ledger.Ledger
+	Index     *index.Index
+	Clock     clock.Source
+	Net       peers.Network // nil offline
+	Pause     peers.Pause
+	Upstream  mirror.Upstream // nil if other registries are not used
+	Transfers *transfers.Transfers
+	Catalog   *authorlog.Catalog
+	Reader    *authorlog.Reader
+	Seeder    *images.Seeder
+	Tags      *mirror.Tags
+	Rater     *trustpolicy.Rater
+	PinState  *retention.PinState
+	// IsRegistry reports whether a host or host:port names this node's registry. It may be nil.
+	IsRegistry func(host string) bool
+}
+
 // News works out what there is. Its methods may be called concurrently.
 type News struct {
-	*retention.Room
+	deps    Deps
 	cfg     Config
 	Sources // set before Run
 	log     *slog.Logger
@@ -88,7 +119,7 @@ type finding struct {
 }
 
 // New reads what was reported, read and muted. It asks nobody yet.
-func New(r *retention.Room, cfg Config, src Sources, log *slog.Logger) (*News, error) {
+func New(cfg Config, src Sources, deps Deps, log *slog.Logger) (*News, error) {
 	if cfg.From == "" {
 		cfg.From = FromLocal
 	}
@@ -96,11 +127,16 @@ func New(r *retention.Room, cfg Config, src Sources, log *slog.Logger) (*News, e
 		cfg.Every = 6 * time.Hour
 	}
 	n := &News{
-		Room: r, cfg: cfg, Sources: src, log: log.With("component", "news"),
-		watched: newWatchList(), found: map[images.Repo]finding{}, changed: make(chan struct{}),
+		deps:    deps,
+		cfg:     cfg,
+		Sources: src,
+		log:     log.With("component", "news"),
+		watched: newWatchList(),
+		found:   map[images.Repo]finding{},
+		changed: make(chan struct{}),
 	}
 	n.docker = dockerCache{list: src.Docker, log: n.log}
-	n.state = stateStore{bucket: r.Store.Storage(), log: n.log}
+	n.state = stateStore{bucket: deps.Store.Storage(), log: n.log}
 	if err := n.state.load(); err != nil {
 		return nil, err
 	}
@@ -108,8 +144,8 @@ func New(r *retention.Room, cfg Config, src Sources, log *slog.Logger) (*News, e
 	if n.isOff() {
 		return n, nil
 	}
-	r.Catalog.Subscribe(n.watched.onEntries)
-	if r.Net == nil {
+	deps.Catalog.Subscribe(n.watched.onEntries)
+	if deps.Net == nil {
 		return n, nil // a command has opened the data, and tells nobody
 	}
 	return n, n.openEndpoints()
@@ -192,7 +228,7 @@ func (n *News) scan(ctx context.Context) error {
 		n.watched.markStale(stale)
 		return err
 	}
-	some := n.state.report(now, n.Now())
+	some := n.state.report(now, n.deps.Clock.Now())
 	n.scanned, n.expires = true, time.Now().Add(cacheTTLFactor*time.Since(began))
 	n.mu.Lock()
 	defer n.mu.Unlock()

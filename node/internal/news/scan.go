@@ -28,7 +28,7 @@ func (n *News) findItems(ctx context.Context, have inventory, stale map[images.R
 			}
 			continue
 		}
-		why, err := n.Reader.FrozenReason(repo.Author)
+		why, err := n.deps.Reader.FrozenReason(repo.Author)
 		if err != nil {
 			return nil, err
 		}
@@ -97,7 +97,7 @@ func (n *News) addFrozen(frozen map[ledger.AuthorID]*Item, repo images.Repo, lis
 		}
 		i = &Item{
 			Kind: Frozen, Ref: n.refOf(repo, list[0].tag), Digest: list[0].digest(), Reason: why, RunsAs: runs,
-			Command: "dockchain author show " + n.Catalog.NameOf(repo.Author), subject: string(repo.Author), dedupKey: why,
+			Command: "dockchain author show " + n.deps.Catalog.NameOf(repo.Author), subject: string(repo.Author), dedupKey: why,
 		}
 		frozen[repo.Author] = i
 	}
@@ -157,7 +157,7 @@ func (n *News) refOf(repo images.Repo, tag string) string {
 func (n *News) nameOf(repo images.Repo) string {
 	switch {
 	case !upstream.IsHost(string(repo.Author)):
-		return n.Catalog.NameOf(repo.Author) + "/" + repo.Name
+		return n.deps.Catalog.NameOf(repo.Author) + "/" + repo.Name
 	case repo.Author == "docker.io":
 		return strings.TrimPrefix(repo.Name, "library/")
 	}

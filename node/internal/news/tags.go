@@ -64,7 +64,7 @@ func (n *News) spendBudget(host string) bool {
 	t := n.tags
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if today := n.Now().UTC().Format(time.DateOnly); t.budget.Day != today || t.budget.Tags == nil {
+	if today := n.deps.Clock.Now().UTC().Format(time.DateOnly); t.budget.Day != today || t.budget.Tags == nil {
 		t.budget.Day, t.budget.Tags = today, map[string]int{}
 	}
 	if t.budget.Tags[host] >= maxDailyQueries {
@@ -103,7 +103,7 @@ func (n *News) recordTag(name string, d digest.Digest) {
 	if d == "" {
 		d = n.tags.results[name].digest
 	}
-	n.tags.results[name] = tagResult{d, n.Now()}
+	n.tags.results[name] = tagResult{d, n.deps.Clock.Now()}
 }
 
 // movedItem tells of a repository in another registry that the tag of an image is another one now.
@@ -142,12 +142,12 @@ func (n *News) currentDigest(repo images.Repo, tag string) digest.Digest {
 
 // head asks a registry, within bounds. Whatever keeps it from answering is no news.
 func (n *News) head(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
-	if n.Puller.Upstream == nil || !n.spendBudget(ref.Host) {
+	if n.deps.Upstream == nil || !n.spendBudget(ref.Host) {
 		return "", errBudgetSpent
 	}
 	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), queryTimeout)
 	defer cancel()
-	return n.Puller.Upstream.Head(ctx, ref)
+	return n.deps.Upstream.Head(ctx, ref)
 }
 
 // errBudgetSpent: the registry was asked often enough today.

@@ -41,13 +41,13 @@ func (n *News) pollRegistries(ctx context.Context) {
 	n.tags.mu.Lock()
 	next := n.tags.budget.Next
 	n.tags.mu.Unlock()
-	wait := min(max(next.Sub(n.Now()), every/72+rand.N(every/12+1)), every*7/6)
+	wait := min(max(next.Sub(n.deps.Clock.Now()), every/72+rand.N(every/12+1)), every*7/6)
 	for peers.Sleep(ctx, wait) {
-		if !n.IsPaused() {
+		if !n.deps.Pause.Active() {
 			n.pollTags(ctx)
 		}
 		wait = every*5/6 + rand.N(every/3+1)
-		n.saveBudget(n.Now().Add(wait))
+		n.saveBudget(n.deps.Clock.Now().Add(wait))
 	}
 }
 
@@ -120,7 +120,7 @@ func (n *News) tagsToPoll(ctx context.Context) (all []polledTag) {
 
 // queryTag finds out what a tag is: from the member of the site whose turn it is, else from the registry.
 func (n *News) queryTag(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
-	if p := n.Tags.Leader(ctx, ref); p != "" {
+	if p := n.deps.Tags.Leader(ctx, ref); p != "" {
 		asking, cancel := context.WithTimeout(ctx, queryTimeout+time.Second)
 		d, err := n.queryMember(asking, p, ref)
 		cancel()
@@ -136,7 +136,7 @@ func (n *News) queryTag(ctx context.Context, ref upstream.Ref) (digest.Digest, e
 func (n *News) queryRegistry(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
 	n.tags.queryMu.Lock()
 	defer n.tags.queryMu.Unlock()
-	if a, ok := n.cachedTag(ref.String()); ok && n.Now().Sub(a.at).Abs() < n.cfg.Every*3/4 {
+	if a, ok := n.cachedTag(ref.String()); ok && n.deps.Clock.Now().Sub(a.at).Abs() < n.cfg.Every*3/4 {
 		return a.digest, nil
 	}
 	d, err := n.head(ctx, ref)
@@ -147,7 +147,7 @@ func (n *News) queryRegistry(ctx context.Context, ref upstream.Ref) (digest.Dige
 }
 
 func (n *News) queryMember(ctx context.Context, p peer.ID, ref upstream.Ref) (digest.Digest, error) {
-	b, err := n.Net.Request(ctx, p, Op, peers.Encode(tagRequest{ref.String()}))
+	b, err := n.deps.Net.Request(ctx, p, Op, peers.Encode(tagRequest{ref.String()}))
 	if err != nil {
 		return "", err
 	}
@@ -172,7 +172,7 @@ func (n *News) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte,
 	if err != nil || ref.Tag == "" {
 		return nil, fmt.Errorf("%w: no question for a tag", errdefs.ErrMalformed)
 	}
-	if n.cfg.From != FromAll || !n.Tags.MayDisclose(ctx, from, ref) {
+	if n.cfg.From != FromAll || !n.deps.Tags.MayDisclose(ctx, from, ref) {
 		return nil, errdefs.ErrNotFound
 	}
 	d, err := n.queryRegistry(ctx, ref)

@@ -47,7 +47,7 @@ func (ps *Peers) HandleTime(_ context.Context, _ peer.ID, req []byte) ([]byte, e
 	if len(req) != 0 {
 		return nil, fmt.Errorf("%w: a question about the time is empty", errdefs.ErrMalformed)
 	}
-	return strconv.AppendInt(nil, ps.Now().UnixMilli(), 10), nil
+	return strconv.AppendInt(nil, ps.deps.Clock.Now().UnixMilli(), 10), nil
 }
 
 // decodeTime reads such an answer.
@@ -64,11 +64,11 @@ func decodeTime(b []byte) (time.Time, error) {
 
 // Clock asks peers for their time.
 func (ps *Peers) Clock(ctx context.Context) (ClockStatus, error) {
-	s := ClockStatus{Now: ps.Now(), Stepped: ps.baseline.drift(ps.Now()).Seconds()}
-	if ps.Net == nil {
+	s := ClockStatus{Now: ps.deps.Clock.Now(), Stepped: ps.baseline.drift(ps.deps.Clock.Now()).Seconds()}
+	if ps.deps.Net == nil {
 		return s, nil
 	}
-	peers := ps.Net.Connected()
+	peers := ps.deps.Net.Connected()
 	peers = peers[:min(len(peers), maxClockPeers)]
 	ctx, cancel := context.WithTimeout(ctx, clockTimeout)
 	defer cancel()
@@ -94,8 +94,8 @@ func (ps *Peers) Clock(ctx context.Context) (ClockStatus, error) {
 // clockOffset is how many seconds this clock is ahead of a peer's, halfway through the
 // question; nil: it did not say.
 func (ps *Peers) clockOffset(ctx context.Context, p peer.ID) *float64 {
-	asked, began := ps.Now(), time.Now()
-	b, err := ps.Net.Request(ctx, p, OpTime, nil)
+	asked, began := ps.deps.Clock.Now(), time.Now()
+	b, err := ps.deps.Net.Request(ctx, p, OpTime, nil)
 	if err != nil {
 		return nil
 	}

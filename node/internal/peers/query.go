@@ -48,7 +48,7 @@ func (ps *Peers) EachPeer(ctx context.Context, key []byte, f func(peer.ID), enou
 	slots := make(chan struct{}, MaxParallelQueries)
 	asked := map[peer.ID]time.Time{}
 	ask := func(p peer.ID) {
-		if last, ok := asked[p]; p == ps.Net.ID() || ok && time.Since(last) < QueryTimeout {
+		if last, ok := asked[p]; p == ps.deps.Net.ID() || ok && time.Since(last) < QueryTimeout {
 			return
 		}
 		select {
@@ -67,13 +67,13 @@ func (ps *Peers) EachPeer(ctx context.Context, key []byte, f func(peer.ID), enou
 		})
 	}
 	for ctx.Err() == nil {
-		connected := PeerStrings(ps.Net.Connected())
-		for _, s := range ps.Reputation.Rank(reputation.Peer, connected)[:min(len(connected), MaxConnectedQueries)] {
+		connected := PeerStrings(ps.deps.Net.Connected())
+		for _, s := range ps.deps.Reputation.Rank(reputation.Peer, connected)[:min(len(connected), MaxConnectedQueries)] {
 			if p, err := peer.Decode(s); err == nil {
 				ask(p)
 			}
 		}
-		for info := range ps.Net.FindProviders(ctx, key, MaxProviders) {
+		for info := range ps.deps.Net.FindProviders(ctx, key, MaxProviders) {
 			ask(info.ID)
 		}
 		select {

@@ -15,7 +15,7 @@ import (
 func (ps *Peers) RequestInfo(ctx context.Context, p peer.ID, ih metainfo.Infohash) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, QueryTimeout)
 	defer cancel()
-	info, err := ps.Net.Request(ctx, p, OpInfo, Encode(InfoRequest{Infohash: ih.String()}))
+	info, err := ps.deps.Net.Request(ctx, p, OpInfo, Encode(InfoRequest{Infohash: ih.String()}))
 	if err != nil {
 		return nil, err
 	}

@@ -18,7 +18,7 @@ func (k *Pinner) WalkBlobs(root digest.Digest, tell func(d digest.Digest, size i
 			return nil
 		}
 		seen[d] = true
-		have, err := k.Blobs.Stat(d)
+		have, err := k.deps.Blobs.Stat(d)
 		if errdefs.IsNotFound(err) {
 			tell(d, size)
 			return nil
@@ -30,7 +30,7 @@ func (k *Pinner) WalkBlobs(root digest.Digest, tell func(d digest.Digest, size i
 		if have > image.MaxManifest {
 			return nil
 		}
-		b, err := k.Seeder.ReadBlob(d, image.MaxManifest)
+		b, err := k.deps.Seeder.ReadBlob(d, image.MaxManifest)
 		if err != nil {
 			return err
 		}

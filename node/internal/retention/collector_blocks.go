@@ -34,7 +34,7 @@ type BlockRequest struct {
 
 // Blocks lists what is blocked, the newest first.
 func (collector *Collector) Blocks(context.Context) (all []authorlog.Block, _ error) {
-	for _, r := range collector.Validator.Blocks.All() {
+	for _, r := range collector.deps.Blocks.All() {
 		all = append(all, r.Block)
 	}
 	return all, nil
@@ -51,18 +51,18 @@ func (collector *Collector) Block(ctx context.Context, req BlockRequest) (author
 	if err != nil {
 		return authorlog.Block{}, err
 	}
-	r.Reason, r.Since = reason, collector.Now().UTC()
-	if err := collector.Validator.Blocks.Put(r); err != nil {
+	r.Reason, r.Since = reason, collector.deps.Clock.Now().UTC()
+	if err := collector.deps.Blocks.Put(r); err != nil {
 		return authorlog.Block{}, fmt.Errorf("saving the block: %w", err)
 	}
-	collector.Seeder.WithdrawBlocked(context.WithoutCancel(ctx))
+	collector.deps.Seeder.WithdrawBlocked(context.WithoutCancel(ctx))
 	collector.log.Info("blocked", "kind", r.Kind, "id", r.ID)
 	return r.Block, nil
 }
 
 // Unblock ends a block: the one that is listed so, or else the one that Block would make of the target.
 func (collector *Collector) Unblock(ctx context.Context, target string) (authorlog.Block, error) {
-	all := collector.Validator.Blocks.All()
+	all := collector.deps.Blocks.All()
 	target = typed.Word(target)
 	i := slices.IndexFunc(all, func(r authorlog.BlockRecord) bool { return r.Name == target || r.ID == target })
 	if begins, ok := image.BareDigest(target); ok && i < 0 {
@@ -82,7 +82,7 @@ func (collector *Collector) Unblock(ctx context.Context, target string) (authorl
 	if i < 0 {
 		return authorlog.Block{}, fmt.Errorf("%w: there is no block of %.200q", errdefs.ErrNotFound, target)
 	}
-	if err := collector.Validator.Blocks.Delete(all[i].ID); err != nil {
+	if err := collector.deps.Blocks.Delete(all[i].ID); err != nil {
 		return authorlog.Block{}, fmt.Errorf("ending the block: %w", err)
 	}
 	return all[i].Block, nil
@@ -98,17 +98,17 @@ func (collector *Collector) resolveBlock(ctx context.Context, text string) (r au
 	case isDigest || metainfo.IsMagnet(text) || strings.ContainsAny(last, ":@"):
 		return collector.resolveImageBlock(ctx, text)
 	case last == text:
-		author, err := collector.Catalog.ResolveAuthor(text)
-		r.Block = authorlog.Block{Kind: authorlog.BlockedAuthor, ID: string(author), Name: collector.Catalog.NameOf(author)}
+		author, err := collector.deps.Catalog.ResolveAuthor(text)
+		r.Block = authorlog.Block{Kind: authorlog.BlockedAuthor, ID: string(author), Name: collector.deps.Catalog.NameOf(author)}
 		return r, err
-	case collector.Puller.IsThirdParty(text):
+	case collector.deps.Puller.IsThirdParty(text):
 		return collector.resolveThirdPartyBlock(text)
 	}
-	t, err := collector.Catalog.MovedTarget(text)
+	t, err := collector.deps.Catalog.MovedTarget(text)
 	if err != nil {
 		return r, err
 	}
-	r.Block = authorlog.Block{Kind: authorlog.BlockedRepository, ID: authorlog.RepoName(t), Name: collector.Catalog.NameOf(t.Author) + "/" + t.Ref.Repo}
+	r.Block = authorlog.Block{Kind: authorlog.BlockedRepository, ID: authorlog.RepoName(t), Name: collector.deps.Catalog.NameOf(t.Author) + "/" + t.Ref.Repo}
 	for _, m := range t.Moved {
 		if m.Accept > 0 {
 			r.Also = append(r.Also, m.From+"/"+t.Ref.Repo)
@@ -160,8 +160,8 @@ func (collector *Collector) resolveBlockRoot(ctx context.Context, text string) (
 	if d, ok := image.MeantDigest(text[strings.LastIndexByte(text, '@')+1:]); ok {
 		return d, nil
 	}
-	if t, err := collector.Catalog.MovedTarget(text); err == nil {
-		if records, err := collector.Catalog.LocalRecords(ctx, t); err != nil {
+	if t, err := collector.deps.Catalog.MovedTarget(text); err == nil {
+		if records, err := collector.deps.Catalog.LocalRecords(ctx, t); err != nil {
 			return "", err
 		} else if len(records) > 0 {
 			return records[0].Digest, nil
@@ -182,7 +182,7 @@ func (collector *Collector) resolveBlockRoot(ctx context.Context, text string) (
 func (collector *Collector) filesOf(roots ...digest.Digest) ([]digest.Digest, error) {
 	files := map[digest.Digest]bool{}
 	for _, root := range roots {
-		if err := collector.Pinner.WalkBlobs(root, func(d digest.Digest, _ int64) { files[d] = true }); err != nil {
+		if err := collector.deps.Pinner.WalkBlobs(root, func(d digest.Digest, _ int64) { files[d] = true }); err != nil {
 			return nil, fmt.Errorf("reading %s: %w", root, err)
 		}
 	}

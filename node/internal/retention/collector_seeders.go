@@ -20,7 +20,7 @@ const (
 // fetched again, their holders are counted, and where there are too few it is done
 // more often, they are announced anew and others are asked to hold them too.
 func (collector *Collector) runReplication(ctx context.Context) {
-	cfg := collector.Pinner.State.Cfg
+	cfg := collector.deps.PinState.Cfg
 	tries := map[metainfo.Infohash]int{}
 	next := map[digest.Digest]time.Time{}
 	wait := min(time.Second, cfg.CheckEvery)
@@ -30,12 +30,12 @@ func (collector *Collector) runReplication(ctx context.Context) {
 		case <-ctx.Done():
 			timer.Stop()
 			return
-		case <-collector.Pinner.State.Pins.Changed:
+		case <-collector.deps.PinState.Pins.Changed:
 			timer.Stop()
 		case <-timer.C:
 		}
-		collector.Pinner.SyncFollowed(ctx)
-		for _, rec := range collector.Pinner.State.Pins.List() {
+		collector.deps.Pinner.SyncFollowed(ctx)
+		for _, rec := range collector.deps.PinState.Pins.List() {
 			if ctx.Err() != nil {
 				return
 			}
@@ -43,7 +43,7 @@ func (collector *Collector) runReplication(ctx context.Context) {
 				continue
 			}
 			every := cfg.CheckEvery
-			if collector.Pinner.MaintainPin(ctx, rec, tries) {
+			if collector.deps.Pinner.MaintainPin(ctx, rec, tries) {
 				every /= ScarceSpeedup
 			}
 			next[rec.Digest] = time.Now().Add(every)
@@ -56,7 +56,7 @@ func (collector *Collector) runReplication(ctx context.Context) {
 // countUnpinned counts the holders of those images that give way first, when that is
 // near.
 func (collector *Collector) countUnpinned(ctx context.Context) {
-	u := collector.Blobs.Usage()
+	u := collector.deps.Blobs.Usage()
 	if (u.Quota == 0 || u.Used() < u.Quota/10*8) && (u.Free == 0 || u.Free > 2*u.KeepFree) {
 		return
 	}
@@ -73,8 +73,8 @@ func (collector *Collector) countUnpinned(ctx context.Context) {
 		if err != nil || ctx.Err() != nil {
 			continue
 		}
-		if c, known := collector.Pinner.State.Counts.Get(ih); !known || collector.Now().Sub(c.At) > collector.Pinner.State.Cfg.CheckEvery {
-			collector.Pinner.CountHolders(ctx, ih, v.root)
+		if c, known := collector.deps.PinState.Counts.Get(ih); !known || collector.deps.Clock.Now().Sub(c.At) > collector.deps.PinState.Cfg.CheckEvery {
+			collector.deps.Pinner.CountHolders(ctx, ih, v.root)
 		}
 	}
 }

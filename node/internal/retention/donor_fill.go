@@ -12,7 +12,6 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/peers"
-
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -31,7 +30,7 @@ const (
 
 // awaitRound waits for the next round, as long as between two counts of holders.
 func (l *Donor) awaitRound(ctx context.Context) bool {
-	return peers.Sleep(ctx, l.Pinner.State.Cfg.CheckEvery)
+	return peers.Sleep(ctx, l.deps.PinState.Cfg.CheckEvery)
 }
 
 // prune lets go of what is taken back or refused by now, and of what is more than the room, the
@@ -39,8 +38,8 @@ func (l *Donor) awaitRound(ctx context.Context) bool {
 func (l *Donor) prune(ctx context.Context) {
 	held := l.all()
 	order := slices.SortedFunc(maps.Keys(held), func(a, b metainfo.Infohash) int {
-		i, _ := l.Pinner.State.Counts.Of(a)
-		j, _ := l.Pinner.State.Counts.Of(b)
+		i, _ := l.deps.PinState.Counts.Of(a)
+		j, _ := l.deps.PinState.Counts.Of(b)
 		return cmp.Or(cmp.Compare(j, i), cmp.Compare(a.String(), b.String()))
 	})
 	_, used := l.Usage()
@@ -48,14 +47,14 @@ func (l *Donor) prune(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		_, here := l.Seeder.Inventory.Complete(ih)
-		if here && used <= l.capacity() && l.Seeder.Validator.MayServe(ctx, ih) && l.isAllowed(ctx, ih) {
+		_, here := l.deps.Seeder.Inventory.Complete(ih)
+		if here && used <= l.capacity() && l.deps.Validator.MayServe(ctx, ih) && l.isAllowed(ctx, ih) {
 			continue
 		}
 		if ctx.Err() != nil {
 			return
 		}
-		if err := images.Unregister(ctx, l.Seeder, ih); err != nil {
+		if err := images.Unregister(ctx, l.deps.Seeder, ih); err != nil {
 			l.log.Warn("cannot remove an image held for everybody", "infohash", ih, "err", err)
 			continue
 		}
@@ -66,12 +65,12 @@ func (l *Donor) prune(ctx context.Context) {
 
 // isAllowed asks the user's rules about an image that is here.
 func (l *Donor) isAllowed(ctx context.Context, ih metainfo.Infohash) bool {
-	sharers, _, err := l.Catalog.Shares.Of(ih.String())
+	sharers, _, err := l.deps.Catalog.Shares.Of(ih.String())
 	if err != nil || len(sharers) == 0 {
 		return false
 	}
 	s := sharers[0]
-	_, err = l.Approver.CheckRelease(s.Name())(ctx, "", s.Registry+"/"+s.Repo, s.Image.Digest, s.Root().Digest)
+	_, err = l.deps.Approver.CheckRelease(s.Name())(ctx, "", s.Registry+"/"+s.Repo, s.Image.Digest, s.Root().Digest)
 	return err == nil || ctx.Err() != nil
 }
 
@@ -99,8 +98,8 @@ func (l *Donor) fill(ctx context.Context) {
 // next round brings that.
 func (l *Donor) evictReplicated(ctx context.Context, held map[metainfo.Infohash]donation, wanted []candidate) {
 	oldest := slices.SortedFunc(maps.Keys(held), func(a, b metainfo.Infohash) int {
-		i, _ := l.Pinner.State.Counts.Get(a)
-		j, _ := l.Pinner.State.Counts.Get(b)
+		i, _ := l.deps.PinState.Counts.Get(a)
+		j, _ := l.deps.PinState.Counts.Get(b)
 		return cmp.Or(i.At.Compare(j.At), cmp.Compare(a.String(), b.String()))
 	})
 	for _, ih := range oldest[:min(len(oldest), recountsPerRound)] {
@@ -109,11 +108,11 @@ func (l *Donor) evictReplicated(ctx context.Context, held map[metainfo.Infohash]
 		if chosen, _ := chooseCandidates(wanted, slices.Collect(maps.Values(without)), l.capacity()); len(chosen) == 0 {
 			continue
 		}
-		hold, here := l.Seeder.Inventory.Complete(ih)
-		if !here || len(l.Pinner.CountHolders(ctx, ih, hold.Record.Root.Digest).Peers) < enoughHolders || ctx.Err() != nil {
+		hold, here := l.deps.Seeder.Inventory.Complete(ih)
+		if !here || len(l.deps.Pinner.CountHolders(ctx, ih, hold.Record.Root.Digest).Peers) < enoughHolders || ctx.Err() != nil {
 			continue
 		}
-		if err := images.Unregister(ctx, l.Seeder, ih); err != nil {
+		if err := images.Unregister(ctx, l.deps.Seeder, ih); err != nil {
 			l.log.Warn("cannot remove an image held for everybody", "infohash", ih, "err", err)
 			continue
 		}
@@ -126,18 +125,18 @@ func (l *Donor) evictReplicated(ctx context.Context, held map[metainfo.Infohash]
 // first in an order of this node's own, whom this user trusts before all others.
 func (l *Donor) candidates(ctx context.Context) []candidate {
 	var all []candidate
-	err := l.Store.SharedImages(enoughHolders, func(infohash string, by []ledger.AuthorID) {
+	err := l.deps.Store.SharedImages(enoughHolders, func(infohash string, by []ledger.AuthorID) {
 		ih, err := metainfo.ParseInfohash(infohash)
 		if err != nil {
 			return
 		}
-		if _, here := l.Seeder.Inventory.Complete(ih); here || l.Seeder.IsRemoved(infohash) {
+		if _, here := l.deps.Seeder.Inventory.Complete(ih); here || l.deps.Seeder.IsRemoved(infohash) {
 			return
 		}
-		place := sha256.Sum256([]byte(infohash + string(l.Net.ID())))
+		place := sha256.Sum256([]byte(infohash + string(l.deps.Net.ID())))
 		c := candidate{infohash: ih, orderKey: place[:]}
 		for _, a := range by {
-			if trusted, err := l.Catalog.Trusts(a); err == nil && trusted {
+			if trusted, err := l.deps.Catalog.Trusts(a); err == nil && trusted {
 				c.trusted = append(c.trusted, a)
 			}
 		}
@@ -165,7 +164,7 @@ func (l *Donor) candidates(ctx context.Context) []candidate {
 
 // describe finds out who shares an image as far as that stands, and who has it.
 func (l *Donor) describe(ctx context.Context, c *candidate) bool {
-	sharers, _, err := l.Catalog.Shares.Of(c.infohash.String())
+	sharers, _, err := l.deps.Catalog.Shares.Of(c.infohash.String())
 	if err != nil || len(sharers) == 0 {
 		return false
 	}
@@ -181,9 +180,9 @@ func (l *Donor) describe(ctx context.Context, c *candidate) bool {
 	if len(c.trusted) == 0 && len(c.untrusted) < minSponsors || c.size > l.capacity() {
 		return false
 	}
-	n := l.Pinner.CountHolders(ctx, c.infohash, sharers[0].Image.Digest)
+	n := l.deps.Pinner.CountHolders(ctx, c.infohash, sharers[0].Image.Digest)
 	c.holders = len(n.Peers)
-	for _, p := range l.Net.PeerInfos() {
+	for _, p := range l.deps.Net.PeerInfos() {
 		if !slices.Contains(n.Peers, p.ID) {
 			continue
 		}
@@ -199,7 +198,7 @@ func (l *Donor) describe(ctx context.Context, c *candidate) bool {
 
 // fits reports whether there is room without anything else giving way.
 func (l *Donor) fits(size int64) bool {
-	u := l.Blobs.Usage()
+	u := l.deps.Blobs.Usage()
 	free := func(most, used int64) bool { return most-used-most/headroom >= size }
 	return (u.Quota == 0 || free(u.Quota, u.Used())) && (u.Free == 0 || u.Free-u.KeepFree-u.KeepFree/headroom >= size)
 }
@@ -210,7 +209,7 @@ var errBusy = errors.New("something else is wanted here")
 // fetchWhileIdle fetches an image as long as nothing else is fetched or pulled. What came by then stays, and
 // the next round goes on with it. It is noted before, so that what a crash leaves counts as held so.
 func (l *Donor) fetchWhileIdle(ctx context.Context, c candidate, r donation) error {
-	r.At = l.Now().UTC().Truncate(time.Second)
+	r.At = l.deps.Clock.Now().UTC().Truncate(time.Second)
 	if err := l.save(c.infohash, r); err != nil {
 		return err
 	}
@@ -218,13 +217,13 @@ func (l *Donor) fetchWhileIdle(ctx context.Context, c candidate, r donation) err
 	defer stop(nil)
 	go func() {
 		for peers.Sleep(ctx, busyPollInterval) {
-			if l.Transfers.IsBusy(1) {
+			if l.deps.Transfers.IsBusy(1) {
 				stop(errBusy)
 			}
 		}
 	}()
 	target := metainfo.Magnet{Infohash: c.infohash}.String()
-	_, err := l.Sharer.FetchApproved(ctx, images.FetchRequest{Target: target, Timeout: donorIdleTimeout, Behind: true}, l.Approver.CheckRelease(target), nil)
+	_, err := l.deps.Sharer.FetchApproved(ctx, images.FetchRequest{Target: target, Timeout: donorIdleTimeout, Behind: true}, l.deps.Approver.CheckRelease(target), nil)
 	if err != nil {
 		l.Forget(c.infohash)
 	}
@@ -233,7 +232,7 @@ func (l *Donor) fetchWhileIdle(ctx context.Context, c candidate, r donation) err
 
 // awaitIdle waits until nothing is fetched or pulled here.
 func (l *Donor) awaitIdle(ctx context.Context) bool {
-	for l.Transfers.IsBusy(0) || l.IsPaused() {
+	for l.deps.Transfers.IsBusy(0) || l.deps.Pause.Active() {
 		if !peers.Sleep(ctx, busyPollInterval) {
 			return false
 		}

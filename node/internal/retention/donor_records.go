@@ -29,7 +29,7 @@ func decodeDonation(b []byte) (r donation, err error) {
 }
 
 func (l *Donor) load() error {
-	err := l.Store.Storage().View(func(tx kv.Txn) error {
+	err := l.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(donationKey, "") {
 			ih, err := metainfo.ParseInfohash(key)
 			if err != nil {
@@ -73,7 +73,7 @@ func (l *Donor) all() map[metainfo.Infohash]donation {
 func (l *Donor) save(ih metainfo.Infohash, r donation) error {
 	b, err := json.Marshal(r)
 	if err == nil {
-		err = l.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(donationKey+ih.String(), b) })
+		err = l.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(donationKey+ih.String(), b) })
 	}
 	if err != nil {
 		return fmt.Errorf("saving the images held for everybody: %w", err)
@@ -89,7 +89,7 @@ func (l *Donor) Forget(ih metainfo.Infohash) {
 	if !l.Has(ih) {
 		return
 	}
-	if err := kv.MakeRoom(l.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(donationKey + ih.String()) }); err != nil {
+	if err := kv.MakeRoom(l.deps.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(donationKey + ih.String()) }); err != nil {
 		l.log.Warn("cannot save that an image is no longer held for everybody", "infohash", ih, "err", err)
 		return
 	}

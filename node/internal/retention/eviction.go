@@ -15,7 +15,6 @@ import (
 
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
-
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -39,8 +38,8 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 	if err != nil {
 		return err
 	}
-	victims := p.choose(s.images, c.collector.Pinner.State.Cfg.KeepSeeders, c.collector.Now(), c.evictionCutoff(), target)
-	if c.wantBytes > 0 && p.used > c.collector.Blobs.Usage().Used()-c.wantBytes {
+	victims := p.choose(s.images, c.collector.deps.PinState.Cfg.KeepSeeders, c.collector.deps.Clock.Now(), c.evictionCutoff(), target)
+	if c.wantBytes > 0 && p.used > c.collector.deps.Blobs.Usage().Used()-c.wantBytes {
 		return nil
 	}
 	for _, v := range victims {
@@ -56,8 +55,8 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 
 // evictionCutoff is since when an image must not have been used to give way.
 func (c *collection) evictionCutoff() time.Time {
-	age := max(time.Since(c.collector.Blobs.Oldest()), c.collector.Pinner.State.Cfg.Settle)
-	return c.collector.Certain().Add(-age)
+	age := max(time.Since(c.collector.deps.Blobs.Oldest()), c.collector.deps.PinState.Cfg.Settle)
+	return c.collector.deps.Clock.SafeNow().Add(-age)
 }
 
 func (c *collection) evictionReason(u *storedImage) string {
@@ -82,7 +81,7 @@ type evictionPlan struct {
 
 // newPlan counts what is used when what nothing needs is gone.
 func (c *collection) newPlan(s *liveSet, before time.Time) (*evictionPlan, error) {
-	p := &evictionPlan{sizes: map[digest.Digest]int64{}, refCount: map[digest.Digest]int{}, frees: map[*storedImage]int64{}, used: c.collector.Blobs.Usage().Used()}
+	p := &evictionPlan{sizes: map[digest.Digest]int64{}, refCount: map[digest.Digest]int{}, frees: map[*storedImage]int64{}, used: c.collector.deps.Blobs.Usage().Used()}
 	for _, set := range []map[digest.Digest]bool{s.registry, s.loose} {
 		for d := range set {
 			p.refCount[d]++
@@ -93,9 +92,9 @@ func (c *collection) newPlan(s *liveSet, before time.Time) (*evictionPlan, error
 			p.refCount[d]++
 		}
 	}
-	err := c.collector.Blobs.Walk(func(d digest.Digest, size int64) error {
+	err := c.collector.deps.Blobs.Walk(func(d digest.Digest, size int64) error {
 		p.sizes[d] = size
-		if p.refCount[d] == 0 && c.collector.Blobs.IsIdle(d, before) {
+		if p.refCount[d] == 0 && c.collector.deps.Blobs.IsIdle(d, before) {
 			p.used -= size
 		}
 		return nil
@@ -103,8 +102,8 @@ func (c *collection) newPlan(s *liveSet, before time.Time) (*evictionPlan, error
 	if err != nil {
 		return nil, err
 	}
-	err = c.collector.Blobs.CollectPartials(before, true, func(_ digest.Digest, size int64) { p.used -= size })
-	return p, errors.Join(err, c.collector.Blobs.CollectUploads(c.uploadCutoff(before), true, func(_ string, size int64) { p.used -= size }))
+	err = c.collector.deps.Blobs.CollectPartials(before, true, func(_ digest.Digest, size int64) { p.used -= size })
+	return p, errors.Join(err, c.collector.deps.Blobs.CollectUploads(c.uploadCutoff(before), true, func(_ string, size int64) { p.used -= size }))
 }
 
 // choose picks the images that go: of those that may, and that nobody used since
@@ -167,7 +166,7 @@ func (u *storedImage) evictionScore(now time.Time) float64 {
 // evict gives an image up, unless somebody used it since settled or pinned it. What
 // a crash in it leaves, the next collection finds.
 func (collector *Collector) evict(ctx context.Context, u *storedImage, settled time.Time) bool {
-	if collector.Pinner.IsPinned(u.root) {
+	if collector.deps.PinState.IsPinned(u.root) {
 		return false
 	}
 	var err error
@@ -182,7 +181,7 @@ func (collector *Collector) evict(ctx context.Context, u *storedImage, settled t
 		}
 		return false
 	}
-	collector.Seeder.DeleteAccessTime(u.root)
+	collector.deps.Seeder.DeleteAccessTime(u.root)
 	return true
 }
 
@@ -193,28 +192,28 @@ func (collector *Collector) evictLocal(ctx context.Context, u *storedImage, sett
 	if err != nil {
 		return err
 	}
-	hold, ok := collector.Seeder.Inventory.RemoveIdle(ih, settled)
+	hold, ok := collector.deps.Seeder.Inventory.RemoveIdle(ih, settled)
 	if !ok {
 		return errInUse
 	}
-	if err := collector.Seeder.DeleteRecord(hold); err != nil {
-		collector.Seeder.Inventory.Add(ih, hold) // it is here as before
+	if err := collector.deps.Seeder.DeleteRecord(hold); err != nil {
+		collector.deps.Seeder.Inventory.Add(ih, hold) // it is here as before
 		return err
 	}
-	collector.Pinner.ForgetReplica(ih)
-	collector.Donor.Forget(ih)
-	if collector.Net != nil && collector.Seeder.Swarm != nil {
-		collector.Seeder.Unseed(ctx, ih, hold)
+	collector.deps.Pinner.ForgetReplica(ih)
+	collector.deps.Donor.Forget(ih)
+	if collector.deps.Net != nil && collector.deps.Swarm != nil {
+		collector.deps.Seeder.Unseed(ctx, ih, hold)
 	}
 	return nil
 }
 
 // evictUpstream forgets an image of another registry, and which tags meant it.
 func (collector *Collector) evictUpstream(u *storedImage, settled time.Time) error {
-	if !collector.Seeder.LastAccess(u.root, time.Time{}).Before(settled) {
+	if !collector.deps.Seeder.LastAccess(u.root, time.Time{}).Before(settled) {
 		return errInUse
 	}
-	err := kv.MakeRoom(collector.Store.Upstream(), func(tx kv.Txn) error {
+	err := kv.MakeRoom(collector.deps.Store.Upstream(), func(tx kv.Txn) error {
 		var keys []string
 		for _, name := range u.names {
 			keys = append(keys, mirror.ImageKey+name+"@"+u.root.String())
@@ -231,7 +230,7 @@ func (collector *Collector) evictUpstream(u *storedImage, settled time.Time) err
 		return nil
 	})
 	if err == nil {
-		collector.Puller.Grants.Invalidate()
+		collector.deps.Grants.Invalidate()
 	}
 	return err
 }
@@ -247,7 +246,7 @@ func (collector *Collector) reclaim(ctx context.Context, need int64) {
 		st.refused.Add(1)
 		return
 	}
-	c := &collection{collector: collector, grace: collector.Pinner.State.Cfg.Grace, wantBytes: need}
+	c := &collection{collector: collector, grace: collector.deps.PinState.Cfg.Grace, wantBytes: need}
 	if err := c.runExclusive(ctx, func(transfers.Progress) {}); err != nil {
 		collector.log.Warn("cannot make room", "err", err)
 	}
@@ -261,7 +260,7 @@ func (collector *Collector) reclaim(ctx context.Context, need int64) {
 
 // runGC collects now and then, until ctx ends.
 func (collector *Collector) runGC(ctx context.Context) {
-	every := collector.Pinner.State.Cfg.Every
+	every := collector.deps.PinState.Cfg.Every
 	if every <= 0 {
 		return
 	}

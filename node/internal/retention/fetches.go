@@ -6,6 +6,13 @@ import (
 	"log/slog"
 	"sync"
 	"time"
+
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
+	"github.com/dockchains/dockchain/node/store"
 )
 
 const (
@@ -21,10 +28,20 @@ const (
 	pausePollInterval = time.Second
 )
 
+// FetchesDeps are the dependencies of [Fetches].
+type FetchesDeps struct {
+	Store    *store.Store
+	Clock    clock.Source
+	Net      peers.Network // nil offline
+	Pause    peers.Pause
+	Catalog  *authorlog.Catalog
+	Sharer   *mirror.Sharer
+	Approver *trustpolicy.Approver
+}
+
 // Fetches are those of the list.
 type Fetches struct {
-	*Room
-
+	deps FetchesDeps
 	log  *slog.Logger
 	wake chan struct{}
 	wg   sync.WaitGroup
@@ -36,8 +53,8 @@ type Fetches struct {
 }
 
 // NewFetches reads the list back.
-func NewFetches(r *Room, log *slog.Logger) (*Fetches, error) {
-	x := &Fetches{Room: r, log: log, wake: make(chan struct{}, 1)}
+func NewFetches(deps FetchesDeps, log *slog.Logger) (*Fetches, error) {
+	x := &Fetches{deps: deps, log: log, wake: make(chan struct{}, 1)}
 	if err := x.load(); err != nil {
 		return nil, fmt.Errorf("reading the list of fetches: %w", err)
 	}

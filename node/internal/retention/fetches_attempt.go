@@ -18,7 +18,7 @@ import (
 // schedule starts what may go on now, and tells when to look again. The caller holds mu.
 func (fetches *Fetches) schedule() time.Duration {
 	_ = fetches.prune(0) // nobody wants room
-	if fetches.runCtx == nil || fetches.runCtx.Err() != nil || fetches.Net == nil {
+	if fetches.runCtx == nil || fetches.runCtx.Err() != nil || fetches.deps.Net == nil {
 		return maxFetchBackoff
 	}
 	now, wait := time.Now(), maxFetchBackoff
@@ -34,13 +34,13 @@ func (fetches *Fetches) schedule() time.Duration {
 			wait = min(wait, stallThreshold-now.Sub(e.lastProgress))
 		default:
 			all++
-			if e.State == Running && !fetches.IsPaused() {
+			if e.State == Running && !fetches.deps.Pause.Active() {
 				e.State, e.Why = Waiting, "nobody is sending it now; it continues as soon as somebody does"
 				e.Rate, e.Peers = 0, 0
 			}
 		}
 	}
-	if len(waiting) > 0 && fetches.IsPaused() {
+	if len(waiting) > 0 && fetches.deps.Pause.Active() {
 		return min(wait, pausePollInterval)
 	}
 	slices.SortStableFunc(waiting, func(a, b *fetchEntry) int { // what was never tried comes first
@@ -77,7 +77,7 @@ func (fetches *Fetches) start(e *fetchEntry, now time.Time) {
 	}
 	fetches.wg.Go(func() {
 		defer stop()
-		got, err := fetches.Sharer.FetchApproved(ctx, images.FetchRequest{Target: e.Target}, fetches.Approver.CheckRelease(e.Target), func(p transfers.Progress) { fetches.progress(e, p) })
+		got, err := fetches.deps.Sharer.FetchApproved(ctx, images.FetchRequest{Target: e.Target}, fetches.deps.Approver.CheckRelease(e.Target), func(p transfers.Progress) { fetches.progress(e, p) })
 		fetches.mu.Lock()
 		defer fetches.mu.Unlock()
 		fetches.finishAttempt(e, got, err, ctx.Err() != nil)
@@ -134,7 +134,7 @@ func (fetches *Fetches) finishAttempt(e *fetchEntry, got images.Fetched, err err
 	}
 	switch {
 	case err == nil:
-		e.State, e.Why, e.Code, e.Ended = Done, "", "", fetches.Now().UTC()
+		e.State, e.Why, e.Code, e.Ended = Done, "", "", fetches.deps.Clock.Now().UTC()
 		e.Ref, e.Digest, e.Total, e.Done = got.Ref, got.Digest, got.Size, got.Size
 	case stopped: // the node stops
 	case fetches.isTransient(err):
@@ -155,7 +155,7 @@ func (fetches *Fetches) finishAttempt(e *fetchEntry, got images.Fetched, err err
 }
 
 func (fetches *Fetches) fail(e *fetchEntry, err error) {
-	e.State, e.Ended = Failed, fetches.Now().UTC()
+	e.State, e.Ended = Failed, fetches.deps.Clock.Now().UTC()
 	e.Why, e.Code = explain(err)
 	var rejected *errdefs.RejectedError
 	if errors.As(err, &rejected) {
@@ -165,10 +165,10 @@ func (fetches *Fetches) fail(e *fetchEntry, err error) {
 
 // isTransient reports whether what an attempt ended with may be over by itself.
 func (fetches *Fetches) isTransient(err error) bool {
-	alone := len(fetches.Net.Connected()) == 0
+	alone := len(fetches.deps.Net.Connected()) == 0
 	var rejected *errdefs.RejectedError
 	if errors.As(err, &rejected) { // by a wrong clock, cosignatures are too old or in the future
-		return (alone || fetches.Doubts != nil && fetches.Doubts.IsOff()) && authorlog.LacksWitnesses(rejected.Verdict)
+		return (alone || fetches.deps.Clock.IsOff()) && authorlog.LacksWitnesses(rejected.Verdict)
 	}
 	if isNoSpace(err) {
 		return true

@@ -9,17 +9,14 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/internal/authorlog"
-	"github.com/dockchains/dockchain/node/internal/domains"
+	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/mirror"
-	"github.com/dockchains/dockchain/node/internal/trustpolicy"
+	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
 // met is a network with so many peers.
 type met struct {
-	domains.Network
+	peers.Network
 	peers int
 }
 
@@ -51,9 +48,8 @@ func TestWhatAFetchWaitsFor(t *testing.T) {
 		"witnesses, by a clock of 1970": {unseen, 3, true, true},
 		"revoked":                       {ledger.ErrRevoked, 3, true, false},
 	} {
-		d := &domains.Domains{Net: met{peers: c.peers}, Doubts: c.off}
-		r := &Room{Room: &trustpolicy.Room{Room: &mirror.Room{Room: &images.Room{Room: &authorlog.Room{Domains: d}}}}}
-		if got := (&Fetches{Room: r}).isTransient(c.err); got != c.want {
+		deps := FetchesDeps{Net: met{peers: c.peers}, Clock: clock.Source{Tracker: c.off}}
+		if got := (&Fetches{deps: deps}).isTransient(c.err); got != c.want {
 			t.Errorf("%s: it waits %v, want %v", name, got, c.want)
 		}
 	}

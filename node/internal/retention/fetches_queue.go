@@ -107,7 +107,7 @@ func (fetches *Fetches) AskFetch(_ context.Context, req Request) (Record, error)
 		}
 		return fetches.recordOf(e), nil
 	}
-	e := &fetchEntry{key: key, order: fetches.next, due: now, Record: Record{ID: rand.Text(), Target: req.Target, Outcome: Outcome{State: Waiting}, Started: fetches.Now().UTC()}}
+	e := &fetchEntry{key: key, order: fetches.next, due: now, Record: Record{ID: rand.Text(), Target: req.Target, Outcome: Outcome{State: Waiting}, Started: fetches.deps.Clock.Now().UTC()}}
 	if bad != nil {
 		fetches.fail(e, bad)
 	}
@@ -129,7 +129,7 @@ func (fetches *Fetches) AskFetch(_ context.Context, req Request) (Record, error)
 
 // keyOf is the same for every way to write a target.
 func (fetches *Fetches) keyOf(target string) (string, error) {
-	t, err := fetches.Catalog.ParseTarget(target)
+	t, err := fetches.deps.Catalog.ParseTarget(target)
 	switch {
 	case err != nil:
 		return target, err
@@ -159,9 +159,9 @@ func (fetches *Fetches) recordOf(e *fetchEntry) Record {
 	}
 	var err error
 	switch {
-	case fetches.Net == nil:
+	case fetches.deps.Net == nil:
 		err = errdefs.ErrOffline
-	case fetches.IsPaused():
+	case fetches.deps.Pause.Active():
 		err = errdefs.ErrPaused
 	case r.State == Waiting && r.Why == "":
 		r.Why = "others are fetched first"
@@ -206,7 +206,7 @@ func (fetches *Fetches) prune(more int) error {
 		if !e.ended() {
 			continue
 		}
-		if ended++; ended > maxEnded || fetches.Certain().Sub(e.Ended) > endedTTL {
+		if ended++; ended > maxEnded || fetches.deps.Clock.SafeNow().Sub(e.Ended) > endedTTL {
 			fetches.drop(e)
 		}
 	}

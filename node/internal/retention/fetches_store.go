@@ -34,7 +34,7 @@ func decodeStoredFetch(b []byte) (k storedFetch, err error) {
 
 // load reads the list. What had not ended begins anew.
 func (fetches *Fetches) load() error {
-	return fetches.Store.Storage().View(func(tx kv.Txn) error {
+	return fetches.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for _, b := range tx.Each(fetchKey, "") {
 			k, err := decodeStoredFetch(b)
 			if err != nil {
@@ -60,9 +60,9 @@ func (fetches *Fetches) save(e *fetchEntry) error {
 	if err != nil {
 		return err
 	}
-	return fetches.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(fetchKey+e.ID, b) })
+	return fetches.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(fetchKey+e.ID, b) })
 }
 
 func (fetches *Fetches) deleteStored(e *fetchEntry) error {
-	return kv.MakeRoom(fetches.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(fetchKey + e.ID) })
+	return kv.MakeRoom(fetches.deps.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(fetchKey + e.ID) })
 }

@@ -146,10 +146,10 @@ func (collector *Collector) newInventory(ctx context.Context) (*inventory, error
 		images[u.kind()]++
 	}
 	of, bytes := s.kinds(inv.images), map[string]int64{}
-	err := collector.Blobs.Walk(func(d digest.Digest, size int64) error {
+	err := collector.deps.Blobs.Walk(func(d digest.Digest, size int64) error {
 		kind := of[d]
 		if kind == "" {
-			if kind = KindUnfinished; collector.Blobs.IsIdle(d, time.Now()) {
+			if kind = KindUnfinished; collector.deps.Blobs.IsIdle(d, time.Now()) {
 				kind = KindUnneeded
 			}
 		}
@@ -257,7 +257,7 @@ func (collector *Collector) Images(ctx context.Context, req ImagesRequest) (Imag
 
 // describeImage tells of one image what is only looked up for those that are shown.
 func (collector *Collector) describeImage(ctx context.Context, u *storedImage) ImageHere {
-	i := ImageHere{Digest: u.root.String(), Size: u.size, Kind: u.kind(), Pinned: collector.Pinner.IsPinned(u.root), Used: u.lastUsed.UTC()}
+	i := ImageHere{Digest: u.root.String(), Size: u.size, Kind: u.kind(), Pinned: collector.deps.PinState.IsPinned(u.root), Used: u.lastUsed.UTC()}
 	if u.counted {
 		i.Holders = &u.holders
 	}
@@ -269,20 +269,20 @@ func (collector *Collector) describeImage(ctx context.Context, u *storedImage) I
 	if ih, err := metainfo.ParseInfohash(u.infohash); err == nil {
 		_, i.Revoked, _ = collector.revocationOf(ctx, u.infohash)                           // likewise
 		for n, rec := range collector.sortOwnFirst(collector.releasesOf(ctx, u.infohash)) { // without them it has its digest for a name
-			if names = append(names, collector.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag)); n == 0 {
-				i.Magnet = collector.Seeder.LinkTo(ih, rec.Author, rec.Repo+":"+rec.Tag, signed).String()
-				i.Signer, _ = collector.Approver.SignerOf(rec.Author)
+			if names = append(names, collector.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag)); n == 0 {
+				i.Magnet = collector.deps.Seeder.LinkTo(ih, rec.Author, rec.Repo+":"+rec.Tag, signed).String()
+				i.Signer, _ = collector.deps.Approver.SignerOf(rec.Author)
 			}
 			if !i.Partial {
 				i.Platforms = rec.Platforms
 			}
 		}
 		if i.Magnet == "" {
-			i.Magnet = collector.Seeder.LinkTo(ih, "", "", signed).String()
+			i.Magnet = collector.deps.Seeder.LinkTo(ih, "", "", signed).String()
 		}
 	}
 	if len(names) == 0 && u.infohash != "" {
-		sharers, _, _ := authorlog.Shares{Catalog: collector.Catalog}.Of(u.infohash) // likewise
+		sharers, _, _ := authorlog.Shares{Catalog: collector.deps.Catalog}.Of(u.infohash) // likewise
 		for _, s := range sharers {
 			names = append(names, s.Name())
 		}
@@ -300,10 +300,10 @@ func (collector *Collector) describeImage(ctx context.Context, u *storedImage) I
 // releases of this program did not record such names.
 func (collector *Collector) sortOwnFirst(all []index.Record) []index.Record {
 	rank := func(r index.Record) (rank int) {
-		if collector.Seeder.LookupName(string(r.Author)+"/"+r.Repo+":"+r.Tag) != r.Infohash {
+		if collector.deps.Seeder.LookupName(string(r.Author)+"/"+r.Repo+":"+r.Tag) != r.Infohash {
 			rank += 2
 		}
-		if r.Author != collector.Me.ID {
+		if r.Author != collector.deps.Me.ID {
 			rank++
 		}
 		return rank
@@ -317,7 +317,7 @@ func (collector *Collector) upstreamNames(u *storedImage) (names []string) {
 	if len(u.names) == 0 {
 		return nil
 	}
-	err := collector.Store.Upstream().View(func(tx kv.Txn) error {
+	err := collector.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		for _, name := range u.names {
 			keys := mirror.TagKeysOf(tx, name, u.root)
 			for _, key := range keys {

@@ -14,7 +14,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
-
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -99,7 +98,7 @@ func (s *liveSet) protected() func(root digest.Digest) bool {
 // buildLiveSet finds out what is needed. Whoever brings something meanwhile is known to
 // the blob store.
 func (collector *Collector) buildLiveSet(ctx context.Context, sweep Sweep, gone func(CollectedItem)) (*liveSet, error) {
-	collector.Puller.TouchServed()
+	collector.deps.Puller.TouchServed()
 	s := newLiveSet()
 	return s, collector.markLive(ctx, s, sweep, gone)
 }
@@ -118,8 +117,8 @@ func (collector *Collector) markLive(ctx context.Context, s *liveSet, sweep Swee
 		return fmt.Errorf("reading which READMEs there are: %w", err)
 	}
 	sweep.Stays = s.protected()
-	if collector.LocalRegistry != nil {
-		if err := collector.LocalRegistry.Needs(ctx, sweep, func(d digest.Digest) { s.registry[d] = true }, gone); err != nil {
+	if collector.deps.LocalRegistry != nil {
+		if err := collector.deps.LocalRegistry.Needs(ctx, sweep, func(d digest.Digest) { s.registry[d] = true }, gone); err != nil {
 			return err
 		}
 	}
@@ -129,7 +128,7 @@ func (collector *Collector) markLive(ctx context.Context, s *liveSet, sweep Swee
 // markLocalImages are the images that are held, and the records of those that are not
 // whole.
 func (collector *Collector) markLocalImages(ctx context.Context, s *liveSet) error {
-	records, err := collector.Store.AllHeld()
+	records, err := collector.deps.Store.AllHeld()
 	if err != nil {
 		return err
 	}
@@ -138,7 +137,7 @@ func (collector *Collector) markLocalImages(ctx context.Context, s *liveSet) err
 		if err != nil {
 			return err
 		}
-		hold, ok := collector.Seeder.Inventory.Complete(ih)
+		hold, ok := collector.deps.Seeder.Inventory.Complete(ih)
 		if ok {
 			err = collector.markLocalImage(ctx, s, ih, hold)
 		} else {
@@ -148,7 +147,7 @@ func (collector *Collector) markLocalImages(ctx context.Context, s *liveSet) err
 			return err
 		}
 	}
-	for _, hold := range collector.Seeder.Inventory.Partial() {
+	for _, hold := range collector.deps.Seeder.Inventory.Partial() {
 		ih, err := metainfo.ParseInfohash(hold.Record.Infohash)
 		if err == nil {
 			err = collector.markLocalImage(ctx, s, ih, hold)
@@ -165,19 +164,19 @@ func (collector *Collector) markLocalImage(ctx context.Context, s *liveSet, ih m
 	rec := hold.Record
 	u := &storedImage{
 		root: rec.Root.Digest, infohash: rec.Infohash, size: hold.Map.Size, files: []digest.Digest{rec.Map},
-		lastUsed: collector.Seeder.Inventory.LastUse(ih), part: hold.Subset,
+		lastUsed: collector.deps.Seeder.Inventory.LastUse(ih), part: hold.Subset,
 	}
 	for _, b := range hold.Map.Blobs {
 		u.files = append(u.files, b.Digest)
 	}
-	u.files = append(u.files, collector.Seeder.Inventory.ParentIndexes(ih)...)
+	u.files = append(u.files, collector.deps.Seeder.Inventory.ParentIndexes(ih)...)
 	if u.reason, err = collector.retentionReason(ih, rec.Root.Digest); err != nil {
 		return err
 	}
-	u.holders, u.counted = collector.Pinner.State.Counts.Of(ih)
+	u.holders, u.counted = collector.deps.PinState.Counts.Of(ih)
 	if !s.brief {
 		u.name = collector.imageName(ctx, ih, rec.Root.Digest)
-		u.refused = (!u.isProtected() || u.reason == ownImage && collector.isRevoked(ctx, ih)) && !collector.Validator.MayServe(ctx, ih)
+		u.refused = (!u.isProtected() || u.reason == ownImage && collector.isRevoked(ctx, ih)) && !collector.deps.Validator.MayServe(ctx, ih)
 	}
 	s.images = append(s.images, u)
 	return nil
@@ -195,7 +194,7 @@ func (collector *Collector) markPartial(ctx context.Context, s *liveSet, rec sto
 		s.stale = append(s.stale, rec)
 		return nil
 	}
-	if m, err := collector.Seeder.ReadMap(rec.Map); err == nil {
+	if m, err := collector.deps.Seeder.ReadMap(rec.Map); err == nil {
 		s.loose[rec.Map] = true
 		for _, b := range m.Blobs {
 			s.loose[b.Digest] = true
@@ -205,23 +204,23 @@ func (collector *Collector) markPartial(ctx context.Context, s *liveSet, rec sto
 }
 
 func (collector *Collector) retentionReason(ih metainfo.Infohash, root digest.Digest) (string, error) {
-	if collector.Pinner.IsPinned(root) {
+	if collector.deps.PinState.IsPinned(root) {
 		return pinnedImage, nil
 	}
-	places, err := collector.Store.ReleasesOf(ih.String())
+	places, err := collector.deps.Store.ReleasesOf(ih.String())
 	if err != nil {
 		return "", err
 	}
-	if slices.ContainsFunc(places, func(at store.ReleaseAt) bool { return at.Author == collector.Me.ID }) {
+	if slices.ContainsFunc(places, func(at store.ReleaseAt) bool { return at.Author == collector.deps.Me.ID }) {
 		return ownImage, nil
 	}
-	if collector.Sharer.IsShared(ih.String()) {
+	if collector.deps.Sharer.IsShared(ih.String()) {
 		return sharedImage, nil
 	}
-	if collector.Donor.Has(ih) {
+	if collector.deps.Donor.Has(ih) {
 		return donatedImage, nil
 	}
-	if collector.Pinner.IsReplica(ih) {
+	if collector.deps.Pinner.IsReplica(ih) {
 		return replicaImage, nil
 	}
 	return fetchedImage, nil
@@ -231,20 +230,20 @@ func (collector *Collector) retentionReason(ih metainfo.Infohash, root digest.Di
 // for another reason, as for want of witnesses, may be accepted later.
 func (collector *Collector) isRevoked(ctx context.Context, ih metainfo.Infohash) bool {
 	var e *errdefs.RejectedError
-	return errors.As(collector.Validator.Rejection(ctx, ih), &e) && slices.ContainsFunc(e.Verdict.Reasons, func(r ledger.Reason) bool {
+	return errors.As(collector.deps.Validator.Rejection(ctx, ih), &e) && slices.ContainsFunc(e.Verdict.Reasons, func(r ledger.Reason) bool {
 		return r.Rule == ledger.RuleUnrevoked && !r.OK
 	})
 }
 
 // imageName is what a person would call an image.
 func (collector *Collector) imageName(ctx context.Context, ih metainfo.Infohash, root digest.Digest) string {
-	places, err := collector.Store.ReleasesOf(ih.String())
+	places, err := collector.deps.Store.ReleasesOf(ih.String())
 	if err == nil && len(places) > 0 {
-		if rec, err := collector.Catalog.RecordAt(ctx, places[0]); err == nil {
-			return collector.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag)
+		if rec, err := collector.deps.Catalog.RecordAt(ctx, places[0]); err == nil {
+			return collector.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag)
 		}
 	}
-	if all, _, err := collector.Catalog.Shares.Of(ih.String()); err == nil && len(all) > 0 {
+	if all, _, err := collector.deps.Catalog.Shares.Of(ih.String()); err == nil && len(all) > 0 {
 		return all[0].Name()
 	}
 	return root.String()
@@ -253,7 +252,7 @@ func (collector *Collector) imageName(ctx context.Context, ih metainfo.Infohash,
 // markUpstreamImages are the images that were pulled from other registries.
 func (collector *Collector) markUpstreamImages(s *liveSet) error {
 	byRoot := map[digest.Digest]*storedImage{}
-	err := collector.Store.Upstream().View(func(tx kv.Txn) error {
+	err := collector.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(mirror.ImageKey, "") {
 			a, err := mirror.DecodeTagRecord(b)
 			if err != nil {
@@ -262,7 +261,7 @@ func (collector *Collector) markUpstreamImages(s *liveSet) error {
 			name, _, _ := strings.Cut(key, "@")
 			u := byRoot[a.Root.Digest]
 			if u == nil {
-				u = &storedImage{root: a.Root.Digest, name: name + "@" + a.Root.Digest.String(), reason: upstreamImage, lastUsed: collector.Seeder.LastAccess(a.Root.Digest, a.Checked)}
+				u = &storedImage{root: a.Root.Digest, name: name + "@" + a.Root.Digest.String(), reason: upstreamImage, lastUsed: collector.deps.Seeder.LastAccess(a.Root.Digest, a.Checked)}
 				byRoot[a.Root.Digest] = u
 			}
 			u.names = append(u.names, name)
@@ -273,10 +272,10 @@ func (collector *Collector) markUpstreamImages(s *liveSet) error {
 		return err
 	}
 	for _, u := range byRoot {
-		if collector.Pinner.IsPinned(u.root) {
+		if collector.deps.PinState.IsPinned(u.root) {
 			u.reason = pinnedImage
 		}
-		err := collector.Pinner.WalkBlobs(u.root, func(d digest.Digest, size int64) {
+		err := collector.deps.Pinner.WalkBlobs(u.root, func(d digest.Digest, size int64) {
 			u.files = append(u.files, d)
 			u.size += size
 		})
@@ -291,10 +290,10 @@ func (collector *Collector) markUpstreamImages(s *liveSet) error {
 // markLoose are what pins need that are no units, proposals, and the layers that podman has from here.
 func (collector *Collector) markLoose(s *liveSet) error {
 	roots := map[digest.Digest]bool{}
-	for _, p := range collector.Pinner.State.Pins.List() {
+	for _, p := range collector.deps.PinState.Pins.List() {
 		roots[p.Digest] = true
 	}
-	proposed, err := collector.Publisher.Proposed()
+	proposed, err := collector.deps.Publisher.Proposed()
 	if err != nil {
 		return err
 	}
@@ -302,14 +301,14 @@ func (collector *Collector) markLoose(s *liveSet) error {
 		roots[p.Root] = true
 		s.loose[p.Map] = true
 	}
-	if s.mounted, err = collector.Seeder.MountedBlobs(); err != nil {
+	if s.mounted, err = collector.deps.Seeder.MountedBlobs(); err != nil {
 		return err
 	}
 	for _, d := range s.mounted {
 		s.loose[d] = true
 	}
 	for root := range roots {
-		if err := collector.Pinner.WalkBlobs(root, func(d digest.Digest, _ int64) { s.loose[d] = true }); err != nil {
+		if err := collector.deps.Pinner.WalkBlobs(root, func(d digest.Digest, _ int64) { s.loose[d] = true }); err != nil {
 			return err
 		}
 	}
@@ -322,7 +321,7 @@ func (collector *Collector) markAttachments(s *liveSet) error {
 	for _, u := range s.images {
 		units[u.root] = append(units[u.root], u)
 	}
-	needs, err := collector.Documents.Referenced(func(image digest.Digest) bool { return units[image] != nil || s.loose[image] })
+	needs, err := collector.deps.Documents.Referenced(func(image digest.Digest) bool { return units[image] != nil || s.loose[image] })
 	for image, documents := range needs {
 		for _, u := range units[image] {
 			u.files = append(u.files, documents...)

@@ -11,9 +11,16 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/store"
 )
 
 // loadKey + the key of something followed -> loadRecord. It is apart from the follow's own record, which
@@ -115,11 +122,25 @@ func (r loadRecord) nextAttempt(newest digest.Digest, now time.Time) time.Time {
 	return began.Add(pause)
 }
 
+// LoadsDeps are the dependencies of [Loads].
+type LoadsDeps struct {
+	Store     *store.Store
+	Blobs     *blobs.Store
+	Clock     clock.Source
+	Net       peers.Network // nil offline
+	Transfers *transfers.Transfers
+	Catalog   *authorlog.Catalog
+	Seeder    *images.Seeder
+	Approver  *trustpolicy.Approver
+	PinState  *PinState
+	// IsRegistry reports whether a host or host:port names this node's registry. It may be nil.
+	IsRegistry func(host string) bool
+}
+
 // Loads decides which followed images Docker gets, and when. A loader does the work: it has access to Docker,
 // which the node may lack. It asks with [Loads.NextLoad], and answers with [Loads.ReportLoad].
 type Loads struct {
-	*Room
-
+	deps       LoadsDeps
 	log        *slog.Logger
 	dispatchMu sync.Mutex // one loader at a time gets a job
 
@@ -135,16 +156,21 @@ type Loads struct {
 }
 
 // NewLoads reads what was loaded.
-func NewLoads(r *Room, log *slog.Logger) (*Loads, error) {
-	l := &Loads{Room: r, log: log, records: map[string]loadRecord{}, changed: make(chan struct{})}
-	err := r.Store.Storage().View(func(tx kv.Txn) error {
+func NewLoads(deps LoadsDeps, log *slog.Logger) (*Loads, error) {
+	l := &Loads{
+		deps:    deps,
+		log:     log,
+		records: map[string]loadRecord{},
+		changed: make(chan struct{}),
+	}
+	err := deps.Store.Storage().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(loadKey, "") {
 			rec, err := decodeLoad(b)
 			if err != nil {
 				log.Warn("cannot read what was loaded into Docker; it is loaded again", "name", key, "err", err)
 				rec = loadRecord{}
 			}
-			if _, followed := r.Pinner.State.Pins.followed(key); followed { // an earlier release may have ended that
+			if _, followed := deps.PinState.Pins.followed(key); followed { // an earlier release may have ended that
 				l.records[key] = rec
 			}
 		}
@@ -167,7 +193,7 @@ func (l *Loads) enable(key string) error {
 
 // put saves a record. The caller holds mu.
 func (l *Loads) put(key string, rec loadRecord) error {
-	if err := l.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(loadKey+key, peers.Encode(rec)) }); err != nil {
+	if err := l.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(loadKey+key, peers.Encode(rec)) }); err != nil {
 		return fmt.Errorf("saving what is loaded into Docker: %w", errdefs.SpaceError(err))
 	}
 	l.records[key] = rec
@@ -214,7 +240,7 @@ func (l *Loads) describe(key string, newest digest.Digest) *InDocker {
 	case l.job != nil && l.job.key == key && l.job.began:
 		d.State = LoadUnpacking
 	case rec.needsLoad(newest):
-		d.Next = rec.nextAttempt(newest, l.Now())
+		d.Next = rec.nextAttempt(newest, l.deps.Clock.Now())
 		if s := rec.Failure; s.Digest == newest {
 			d.State, d.Why, d.Missing = s.State, s.Reason, s.Missing
 		}
@@ -237,7 +263,7 @@ func (l *Loads) probeEngine(ctx context.Context) *LoadProblem {
 	defer cancel()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.records) == 0 || l.Net == nil {
+	if len(l.records) == 0 || l.deps.Net == nil {
 		return nil
 	}
 	l.probeWanted = true

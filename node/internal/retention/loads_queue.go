@@ -70,7 +70,7 @@ type runningJob struct {
 
 // NextLoad waits for a job. After some seconds without one, it gives an empty job.
 func (l *Loads) NextLoad(ctx context.Context, by Loader) (LoadJob, error) {
-	if l.IsRegistry == nil || !l.IsRegistry(by.Registry) {
+	if l.deps.IsRegistry == nil || !l.deps.IsRegistry(by.Registry) {
 		return LoadJob{}, l.checkRegistry(by)
 	}
 	defer l.addWaiter()()
@@ -147,16 +147,16 @@ func (l *Loads) due() (keys []string, waits bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.abandonJob()
-	now := l.Now()
+	now := l.deps.Clock.Now()
 	for _, key := range slices.Sorted(maps.Keys(l.records)) {
-		f, _ := l.Pinner.State.Pins.followed(key)
-		if rec := l.records[key]; rec.needsLoad(f.Digest) && l.Pinner.IsPinned(f.Digest) {
+		f, _ := l.deps.PinState.Pins.followed(key)
+		if rec := l.records[key]; rec.needsLoad(f.Digest) && l.deps.PinState.IsPinned(f.Digest) {
 			if waits = true; rec.nextAttempt(f.Digest, now).IsZero() {
 				keys = append(keys, key)
 			}
 		}
 	}
-	if l.job != nil || l.problem != nil && time.Since(l.lastProbe) < engineRetryInterval || l.Transfers.PullList.HasActiveClients() {
+	if l.job != nil || l.problem != nil && time.Since(l.lastProbe) < engineRetryInterval || l.deps.Transfers.PullList.HasActiveClients() {
 		return nil, waits || l.job != nil
 	}
 	slices.SortStableFunc(keys, func(a, b string) int { return l.records[a].At.Compare(l.records[b].At) })
@@ -165,7 +165,7 @@ func (l *Loads) due() (keys []string, waits bool) {
 
 // prepare names the newest release, if the user's rules allow it. The name is empty while a newer one is coming.
 func (l *Loads) prepare(ctx context.Context, by Loader, key string) (job LoadJob, err error) {
-	f, _ := l.Pinner.State.Pins.followed(key)
+	f, _ := l.deps.PinState.Pins.followed(key)
 	job.Digest = f.Digest.String()
 	name, author, repo := key, ledger.AuthorID(""), ""
 	if isThirdPartyKey(key) {
@@ -175,13 +175,13 @@ func (l *Loads) prepare(ctx context.Context, by Loader, key string) (job LoadJob
 		}
 		repo = ref.Name()
 	} else {
-		r, err := l.Pinner.newestRelease(ctx, key)
+		r, err := newestRelease(ctx, l.deps.Catalog, key)
 		if err != nil || r.Digest != f.Digest {
 			return job, err
 		}
-		name, author, repo = l.Catalog.RefOf(r.Author, r.Repo, r.Tag), r.Author, r.Repo
+		name, author, repo = l.deps.Catalog.RefOf(r.Author, r.Repo, r.Tag), r.Author, r.Repo
 	}
-	if _, err := l.Approver.CheckRelease(name)(ctx, author, repo, f.Digest); err != nil {
+	if _, err := l.deps.Approver.CheckRelease(name)(ctx, author, repo, f.Digest); err != nil {
 		return job, err
 	}
 	job.Name = by.Registry + "/" + name
@@ -196,7 +196,7 @@ func (l *Loads) refuse(key string, d digest.Digest, why error) {
 	s := loadFailure{Digest: d, State: LoadRefused, Backoff: minLoadBackoff}
 	s.Reason, _ = explain(why)
 	if isThirdPartyKey(key) {
-		s.Backoff = l.Pinner.State.Cfg.FollowEvery // its registry is asked for them
+		s.Backoff = l.deps.PinState.Cfg.FollowEvery // its registry is asked for them
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -284,7 +284,7 @@ func (l *Loads) recordFailure(key string, s loadFailure) {
 	if rec.Failure.Digest != s.Digest || rec.Failure.State != s.State {
 		l.log.Warn("cannot load a followed image into Docker", "name", key, "state", s.State, "err", s.Reason)
 	}
-	s.At = l.Now().UTC()
+	s.At = l.deps.Clock.Now().UTC()
 	rec.Failure = s
 	l.records[key] = rec // the pause holds even if the disk is full
 	if err := l.put(key, rec); err != nil {
@@ -310,7 +310,7 @@ func (l *Loads) recordLoaded(job *runningJob, r LoadReport) error {
 	}
 	isNew := func(old Loaded) bool { return old.ID == r.Image }
 	rec := loadRecord{
-		Loaded: Loaded{job.Name, r.Image}, Digest: digest.Digest(cmp.Or(r.Digest, job.Digest)), At: l.Now().UTC(),
+		Loaded: Loaded{job.Name, r.Image}, Digest: digest.Digest(cmp.Or(r.Digest, job.Digest)), At: l.deps.Clock.Now().UTC(),
 		Ours: !r.Had || slices.ContainsFunc(ours, isNew),
 	}
 	ours = slices.DeleteFunc(ours, func(old Loaded) bool { return isNew(old) || slices.Contains(r.Gone, old) })

@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -46,7 +47,7 @@ func decodeFollow(b []byte) (f followRecord, err error) {
 
 // parseFollow parses AUTHOR/REPO[:TAG] or HOST/REPO[:TAG].
 func (k *Pinner) parseFollow(name string) (key string, err error) {
-	if name = k.normalizeName(name); k.Puller.IsThirdParty(name) {
+	if name = k.normalizeName(name); k.deps.Puller.IsThirdParty(name) {
 		return parseFollowedTag(name)
 	}
 	ref, err := image.ParseRef(name)
@@ -56,7 +57,7 @@ func (k *Pinner) parseFollow(name string) (key string, err error) {
 	if ref.Digest != "" {
 		return "", fmt.Errorf("%w: to follow a repository, give its name without a digest", errdefs.ErrBadRequest)
 	}
-	author, err := k.Catalog.ResolveAuthor(ref.Author)
+	author, err := k.deps.Catalog.ResolveAuthor(ref.Author)
 	if err != nil {
 		return "", err
 	}
@@ -68,12 +69,12 @@ func (k *Pinner) parseFollow(name string) (key string, err error) {
 }
 
 // followName is what this user would call it.
-func (k *Pinner) followName(key string) string {
+func followName(catalog *authorlog.Catalog, key string) string {
 	if isThirdPartyKey(key) {
 		return key
 	}
 	author, rest, _ := strings.Cut(key, "/")
-	return k.Catalog.NameOf(ledger.AuthorID(author)) + "/" + rest
+	return catalog.NameOf(ledger.AuthorID(author)) + "/" + rest
 }
 
 // isFollowed reports whether a name is followed.
@@ -82,7 +83,7 @@ func (k *Pinner) isFollowed(name string) (key string, ok bool) {
 	if err != nil {
 		return "", false
 	}
-	_, ok = k.State.Pins.followed(key)
+	_, ok = k.deps.PinState.Pins.followed(key)
 	return key, ok
 }
 
@@ -104,31 +105,31 @@ func (k *Pinner) pinFollowed(ctx context.Context, req PinRequest, report func(tr
 	if err != nil {
 		return Pin{}, err
 	}
-	p := Pin{Follows: k.followName(key)}
+	p := Pin{Follows: followName(k.deps.Catalog, key)}
 	if rec.Digest != "" {
 		p = k.describePin(rec)
 	}
 	if req.Load {
-		if err := k.Loads.enable(key); err != nil {
+		if err := k.deps.Loads.enable(key); err != nil {
 			return p, err
 		}
-		p.Loader = k.Loads.probeEngine(ctx)
+		p.Loader = k.deps.Loads.probeEngine(ctx)
 	}
-	p.Docker = k.Loads.describe(key, rec.Digest)
+	p.Docker = k.deps.Loads.describe(key, rec.Digest)
 	return p, nil
 }
 
 // pinFollowedRepo is for an author's repository. The record is empty while that has no release to pin.
 func (k *Pinner) pinFollowedRepo(ctx context.Context, key string, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
 	author, _, _ := strings.Cut(key, "/")
-	if _, err := k.Ledger.Head(ledger.AuthorID(author)); errors.Is(err, ledger.ErrUnknownAuthor) {
-		k.Syncer.FetchLog(ctx, ledger.AuthorID(author))
+	if _, err := k.deps.Ledger.Head(ledger.AuthorID(author)); errors.Is(err, ledger.ErrUnknownAuthor) {
+		k.deps.Syncer.FetchLog(ctx, ledger.AuthorID(author))
 	}
 	if err := k.checkReleased(ctx, key, req.Target); err != nil {
 		return pinRecord{}, err
 	}
-	if unlock, ok := k.State.Pins.fetchLocks.TryLock(key); ok {
-		defer k.State.Pins.wake()
+	if unlock, ok := k.deps.PinState.Pins.fetchLocks.TryLock(key); ok {
+		defer k.deps.PinState.Pins.wake()
 		defer unlock()
 	}
 	wanted, err := parsePlatforms(req.Platform)
@@ -136,7 +137,7 @@ func (k *Pinner) pinFollowedRepo(ctx context.Context, key string, req PinRequest
 		err = k.follow(key, wanted)
 	}
 	if err == nil && req.Load { // also if this first fetch breaks off
-		err = k.Loads.enable(key)
+		err = k.deps.Loads.enable(key)
 	}
 	if err != nil {
 		return pinRecord{}, err
@@ -155,35 +156,35 @@ func (k *Pinner) checkReleased(ctx context.Context, key, typed string) error {
 	repo, tag, tagged := strings.Cut(rest, ":")
 	is := func() (bool, error) { // by the log: the index may not have read it yet
 		if tagged {
-			_, err := k.Ledger.Tagged(ledger.AuthorID(author), repo, tag)
+			_, err := k.deps.Ledger.Tagged(ledger.AuthorID(author), repo, tag)
 			if errdefs.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
 				return false, nil
 			}
 			return err == nil, err
 		}
-		tags, err := k.Ledger.Tags(ledger.AuthorID(author), repo, "", 1)
+		tags, err := k.deps.Ledger.Tags(ledger.AuthorID(author), repo, "", 1)
 		return len(tags) > 0, err
 	}
 	known, err := is()
 	if known || err != nil {
 		return err
 	}
-	if _, err := k.Syncer.Refresh(ctx, ledger.AuthorID(author)); err != nil {
+	if _, err := k.deps.Syncer.Refresh(ctx, ledger.AuthorID(author)); err != nil {
 		return err
 	}
 	if known, err = is(); known || err != nil {
 		return err
 	}
-	t, err := k.Catalog.MovedTarget(typed)
+	t, err := k.deps.Catalog.MovedTarget(typed)
 	if err != nil {
 		return err
 	}
-	return k.Catalog.NotFoundError(t)
+	return k.deps.Catalog.NotFoundError(t)
 }
 
 // follow begins to follow something, or adds platforms to it.
 func (k *Pinner) follow(key string, wanted platforms) error {
-	p := &k.State.Pins
+	p := &k.deps.PinState.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f, known := p.follows[key]
@@ -193,7 +194,7 @@ func (k *Pinner) follow(key string, wanted platforms) error {
 	case len(p.follows) >= maxPins:
 		return fmt.Errorf("%w: at most %d repositories can be followed", errdefs.ErrBadRequest, maxPins)
 	default:
-		f = followRecord{Added: k.Now().UTC().Truncate(time.Second), platforms: wanted}
+		f = followRecord{Added: k.deps.Clock.Now().UTC().Truncate(time.Second), platforms: wanted}
 	}
 	return k.putFollow(key, f)
 }
@@ -202,7 +203,7 @@ var errNotFollowed = fmt.Errorf("%w: it is not followed", errdefs.ErrNotFound)
 
 // updateFollow changes what is still followed.
 func (k *Pinner) updateFollow(key string, change func(*followRecord)) error {
-	p := &k.State.Pins
+	p := &k.deps.PinState.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f, known := p.follows[key]
@@ -216,22 +217,22 @@ func (k *Pinner) updateFollow(key string, change func(*followRecord)) error {
 
 // putFollow saves a record. The caller holds the lock of the pins.
 func (k *Pinner) putFollow(key string, f followRecord) error {
-	err := k.Store.Storage().Update(func(tx kv.Txn) error {
+	err := k.deps.Store.Storage().Update(func(tx kv.Txn) error {
 		return errors.Join(tx.Set(followStoreKey(key), peers.Encode(f)), f.platforms.write(tx, followStoreKey(key)))
 	})
 	if err != nil {
 		return fmt.Errorf("saving which repositories are followed: %w", errdefs.SpaceError(err))
 	}
-	k.State.Pins.follows[key] = f
+	k.deps.PinState.Pins.follows[key] = f
 	return nil
 }
 
 func (k *Pinner) unfollow(key string) error {
-	k.Loads.forget(key)
-	p := &k.State.Pins
+	k.deps.Loads.forget(key)
+	p := &k.deps.PinState.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	err := kv.MakeRoom(k.Store.Storage(), func(tx kv.Txn) error {
+	err := kv.MakeRoom(k.deps.Store.Storage(), func(tx kv.Txn) error {
 		return errors.Join(tx.Delete(followStoreKey(key)), tx.Delete(loadKey+key), platforms(nil).write(tx, followStoreKey(key)))
 	})
 	if err != nil {
@@ -243,14 +244,14 @@ func (k *Pinner) unfollow(key string) error {
 
 // newestRelease is the release of a repository, or of one tag of it, that its author made
 // last and did not take back. A signature that came later is no newer image.
-func (k *Pinner) newestRelease(ctx context.Context, key string) (index.Record, error) {
+func newestRelease(ctx context.Context, catalog *authorlog.Catalog, key string) (index.Record, error) {
 	author, rest, _ := strings.Cut(key, "/")
 	repo, tag, tagged := strings.Cut(rest, ":")
-	r, err := k.Catalog.Newest(ctx, ledger.AuthorID(author), repo, func(t string) bool {
+	r, err := catalog.Newest(ctx, ledger.AuthorID(author), repo, func(t string) bool {
 		return t == tag || !tagged && !image.IsBesideTag(t)
 	})
 	if errdefs.IsNotFound(err) {
-		return r, fmt.Errorf("%w: a release of %s", errdefs.ErrNotFound, k.followName(key))
+		return r, fmt.Errorf("%w: a release of %s", errdefs.ErrNotFound, followName(catalog, key))
 	}
 	return r, err
 }
@@ -259,7 +260,7 @@ func (k *Pinner) newestRelease(ctx context.Context, key string) (index.Record, e
 // the one before back. A release that the user removed comes back only if he asked just now.
 func (k *Pinner) pinNewest(ctx context.Context, key string, req PinRequest, asked bool, report func(transfers.Progress)) (rec pinRecord, err error) {
 	defer func() {
-		p := &k.State.Pins
+		p := &k.deps.PinState.Pins
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		if f, ok := p.follows[key]; ok {
@@ -269,22 +270,22 @@ func (k *Pinner) pinNewest(ctx context.Context, key string, req PinRequest, aske
 			p.follows[key] = f
 		}
 	}()
-	r, err := k.newestRelease(ctx, key)
+	r, err := newestRelease(ctx, k.deps.Catalog, key)
 	if err != nil {
 		return rec, err
 	}
-	have, known := k.State.Pins.pin(r.Digest)
-	f, followed := k.State.Pins.followed(key)
+	have, known := k.deps.PinState.Pins.pin(r.Digest)
+	f, followed := k.deps.PinState.Pins.followed(key)
 	if !followed {
-		return rec, fmt.Errorf("%w: %s is not followed", errdefs.ErrNotFound, k.followName(key))
+		return rec, fmt.Errorf("%w: %s is not followed", errdefs.ErrNotFound, followName(k.deps.Catalog, key))
 	}
 	if known && f.Digest == r.Digest && have.platforms.cover(f.platforms) {
 		return have, nil
 	}
-	if !asked && k.Seeder.IsRemoved(r.Infohash) { // after the look at its pin, which a removal takes later
+	if !asked && k.deps.Seeder.IsRemoved(r.Infohash) { // after the look at its pin, which a removal takes later
 		return rec, nil
 	}
-	release := k.Blobs.Lease()
+	release := k.deps.Blobs.Lease()
 	defer release()
 	target := pinRecord{Infohash: r.Infohash, Author: r.Author, Name: r.Repo + ":" + r.Tag, Size: r.Size}.target()
 	for _, platform := range f.platforms.each() {
@@ -304,7 +305,7 @@ func (k *Pinner) movePin(key string, rec pinRecord) (pinRecord, error) {
 	if err != nil {
 		return rec, err
 	}
-	if rec.Infohash != "" && k.Seeder.IsRemoved(rec.Infohash) { // since it came
+	if rec.Infohash != "" && k.deps.Seeder.IsRemoved(rec.Infohash) { // since it came
 		return rec, errors.Join(fmt.Errorf("%w: it was removed", errdefs.ErrNotFound), k.dropPin(rec.Digest))
 	}
 	err = k.updateFollow(key, func(f *followRecord) { f.Digest = rec.Digest })
@@ -314,16 +315,16 @@ func (k *Pinner) movePin(key string, rec pinRecord) (pinRecord, error) {
 	if err == nil {
 		err = k.dropFollowPins(key, rec.Digest)
 	}
-	k.State.Pins.wake()
-	k.Loads.notify()
+	k.deps.PinState.Pins.wake()
+	k.deps.Loads.notify()
 	return rec, err
 }
 
 // dropFollowPins takes back the pins that something followed has, but for one. An image that is the newest under another
 // followed name too stays pinned for that.
 func (k *Pinner) dropFollowPins(key string, but digest.Digest) error {
-	follows := k.State.Pins.allFollowed()
-	for _, old := range k.State.Pins.List() {
+	follows := k.deps.PinState.Pins.allFollowed()
+	for _, old := range k.deps.PinState.Pins.List() {
 		if old.Follows != key || old.Digest == but {
 			continue
 		}
@@ -347,7 +348,7 @@ func (k *Pinner) dropFollowPins(key string, but digest.Digest) error {
 
 // OnEntries has what is followed looked at when its author released something.
 func (k *Pinner) OnEntries(entries []*ledger.Entry) {
-	p := &k.State.Pins
+	p := &k.deps.PinState.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, e := range entries {
@@ -366,14 +367,14 @@ func (k *Pinner) OnEntries(entries []*ledger.Entry) {
 
 // SyncFollowed brings the newest releases of what is followed.
 func (k *Pinner) SyncFollowed(ctx context.Context) {
-	for key := range k.State.Pins.allFollowed() {
+	for key := range k.deps.PinState.Pins.allFollowed() {
 		if isThirdPartyKey(key) {
 			continue // pollTags asks their registries
 		}
 		if ctx.Err() != nil {
 			return
 		}
-		unlock, ok := k.State.Pins.fetchLocks.TryLock(key)
+		unlock, ok := k.deps.PinState.Pins.fetchLocks.TryLock(key)
 		if !ok {
 			continue // the user's request does it. A second fetch might end after he has removed the image
 		}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -61,10 +62,10 @@ func (k *Pinner) pinFollowedTag(ctx context.Context, key string, req PinRequest,
 	}
 	now, err := mirror.TagRecord{}, error(errdefs.ErrOffline)
 	if !req.NoFetch {
-		now, err = k.Tags.Recent(ctx, ref, 0)
+		now, err = k.deps.Tags.Recent(ctx, ref, 0)
 	}
 	if err != nil {
-		last, known := k.Tags.Cached(ref)
+		last, known := k.deps.Tags.Cached(ref)
 		if !known && req.NoFetch {
 			return pinRecord{}, fmt.Errorf("%w: %s was not pulled", errdefs.ErrNotFound, key)
 		}
@@ -73,10 +74,10 @@ func (k *Pinner) pinFollowedTag(ctx context.Context, key string, req PinRequest,
 		}
 		now = last
 	}
-	if f, ok := k.State.Pins.followed(key); ok {
+	if f, ok := k.deps.PinState.Pins.followed(key); ok {
 		wanted = wanted.with(f.platforms)
 	}
-	defer k.Blobs.Lease()()
+	defer k.deps.Blobs.Lease()()
 	rec, err := k.fetchTag(ctx, ref, now.Root, wanted, req.NoFetch, report)
 	if err != nil {
 		return rec, err
@@ -92,7 +93,7 @@ func (k *Pinner) pinFollowedTag(ctx context.Context, key string, req PinRequest,
 
 // fetchTag brings some platforms of what a tag is, from neighbours first.
 func (k *Pinner) fetchTag(ctx context.Context, ref upstream.Ref, root image.Descriptor, wanted platforms, noFetch bool, report func(transfers.Progress)) (pinRecord, error) {
-	rec := pinRecord{Digest: root.Digest, Name: ref.String(), Added: k.Now().UTC().Truncate(time.Second)}
+	rec := pinRecord{Digest: root.Digest, Name: ref.String(), Added: k.deps.Clock.Now().UTC().Truncate(time.Second)}
 	if image.IsIndex(root.MediaType) {
 		rec.platforms = wanted
 	}
@@ -100,7 +101,7 @@ func (k *Pinner) fetchTag(ctx context.Context, ref upstream.Ref, root image.Desc
 		if noFetch {
 			break
 		}
-		if err := k.Sharer.Download(ctx, ref, root.Digest, platform, report); err != nil {
+		if err := k.deps.Sharer.Download(ctx, ref, root.Digest, platform, report); err != nil {
 			return rec, err
 		}
 	}
@@ -118,11 +119,11 @@ func (k *Pinner) measure(ctx context.Context, rec pinRecord) (size int64, whole 
 	for _, platform := range rec.platforms.each() {
 		root, err := rec.Digest, error(nil)
 		if platform != "" {
-			root, err = k.manifestFor(ctx, rec.Digest, platform)
+			root, err = manifestFor(ctx, k.deps.Seeder, rec.Digest, platform)
 		}
 		if err == nil {
 			err = k.WalkBlobs(root, func(d digest.Digest, n int64) {
-				if _, err := k.Blobs.Stat(d); err != nil {
+				if _, err := k.deps.Blobs.Stat(d); err != nil {
 					whole = false
 				}
 				if !seen[d] {
@@ -136,9 +137,9 @@ func (k *Pinner) measure(ctx context.Context, rec pinRecord) (size int64, whole 
 }
 
 // manifestFor finds the manifest of a platform among the documents that are here.
-func (k *Pinner) manifestFor(ctx context.Context, root digest.Digest, platform string) (digest.Digest, error) {
+func manifestFor(ctx context.Context, seeder *images.Seeder, root digest.Digest, platform string) (digest.Digest, error) {
 	read := func(_ context.Context, d image.Descriptor) ([]byte, error) {
-		return k.Seeder.ReadBlob(d.Digest, image.MaxManifest)
+		return seeder.ReadBlob(d.Digest, image.MaxManifest)
 	}
 	b, err := read(ctx, image.Descriptor{Digest: root})
 	if err != nil {
@@ -158,10 +159,10 @@ func (k *Pinner) manifestFor(ctx context.Context, root digest.Digest, platform s
 
 // pollTags asks for followed tags when it is time, until ctx ends.
 func (k *Pinner) pollTags(ctx context.Context) {
-	every := k.State.Cfg.FollowEvery
+	every := k.deps.PinState.Cfg.FollowEvery
 	for peers.Sleep(ctx, min(every/4, time.Second)) {
-		for _, key := range k.State.Pins.tagsDue(k.Now(), every) {
-			if ctx.Err() != nil || k.IsPaused() {
+		for _, key := range k.deps.PinState.Pins.tagsDue(k.deps.Clock.Now(), every) {
+			if ctx.Err() != nil || k.deps.Pause.Active() {
 				break
 			}
 			checked, err := k.checkTag(transfers.WithBackground(ctx), key)
@@ -202,21 +203,21 @@ func (k *Pinner) checkTag(ctx context.Context, key string) (checked time.Time, e
 	if err != nil {
 		return checked, err
 	}
-	now, err := k.Tags.Recent(ctx, ref, k.State.Cfg.FollowEvery*9/10)
+	now, err := k.deps.Tags.Recent(ctx, ref, k.deps.PinState.Cfg.FollowEvery*9/10)
 	if err != nil {
 		return checked, err
 	}
-	f, followed := k.State.Pins.followed(key)
+	f, followed := k.deps.PinState.Pins.followed(key)
 	if !followed {
 		return now.Checked, nil
 	}
 	if f.Digest == now.Root.Digest {
-		rec, pinned := k.State.Pins.pin(f.Digest)
+		rec, pinned := k.deps.PinState.Pins.pin(f.Digest)
 		if _, whole := k.measure(ctx, rec); whole || !pinned { // one that the user removed stays so
 			return now.Checked, nil
 		}
 	}
-	defer k.Blobs.Lease()()
+	defer k.deps.Blobs.Lease()()
 	rec, err := k.fetchTag(ctx, ref, now.Root, f.platforms, false, nil)
 	if err == nil {
 		_, err = k.movePin(key, rec)
@@ -235,7 +236,7 @@ func (k *Pinner) recordCheck(key string, checked time.Time, failed error) error 
 		if failed == nil {
 			return
 		}
-		f.Asked = k.Now().UTC()
+		f.Asked = k.deps.Clock.Now().UTC()
 		f.Failed, _ = explain(failed)
 		if limit, ok := errors.AsType[*upstream.RateError](failed); ok {
 			f.RetryAfter = limit.Until.Sub(f.Asked)

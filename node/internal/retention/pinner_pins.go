@@ -91,7 +91,7 @@ func (k *Pinner) Pin(ctx context.Context, req PinRequest, report func(transfers.
 	if req.Load {
 		return Pin{}, fmt.Errorf("%w: only followed images are loaded; to load an image once, fetch it", errdefs.ErrBadRequest)
 	}
-	release := k.Blobs.Lease() // so that it does not go between its coming and its pin
+	release := k.deps.Blobs.Lease() // so that it does not go between its coming and its pin
 	defer release()
 	rec, err := k.findPin(ctx, req, report)
 	if err == nil {
@@ -100,13 +100,13 @@ func (k *Pinner) Pin(ctx context.Context, req PinRequest, report func(transfers.
 	if err != nil {
 		return Pin{}, err
 	}
-	k.State.Pins.wake()
+	k.deps.PinState.Pins.wake()
 	return k.describePin(rec), nil
 }
 
 // findPin finds what is to be pinned, and brings it.
 func (k *Pinner) findPin(ctx context.Context, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
-	rec := pinRecord{Added: k.Now().UTC().Truncate(time.Second)}
+	rec := pinRecord{Added: k.deps.Clock.Now().UTC().Truncate(time.Second)}
 	wanted, err := parsePlatforms(req.Platform)
 	if err != nil {
 		return rec, err
@@ -116,13 +116,13 @@ func (k *Pinner) findPin(ctx context.Context, req PinRequest, report func(transf
 		return k.pinDigest(ctx, rec, d, req, report)
 	}
 	req.Target = k.normalizeName(req.Target)
-	if k.Puller.IsThirdParty(req.Target) {
+	if k.deps.Puller.IsThirdParty(req.Target) {
 		if wanted != nil {
 			return rec, errOnlyAuthors
 		}
 		return k.pinThirdParty(ctx, rec, req, report)
 	}
-	t, err := k.Catalog.ParseTarget(req.Target)
+	t, err := k.deps.Catalog.ParseTarget(req.Target)
 	if err != nil {
 		return rec, err
 	}
@@ -134,7 +134,7 @@ func (k *Pinner) findPin(ctx context.Context, req PinRequest, report func(transf
 
 // pinFetched fetches what is to be pinned.
 func (k *Pinner) pinFetched(ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
-	got, err := k.Sharer.FetchApproved(ctx, images.FetchRequest{Target: req.Target, Timeout: req.Timeout, Platform: req.Platform}, nil, report)
+	got, err := k.deps.Sharer.FetchApproved(ctx, images.FetchRequest{Target: req.Target, Timeout: req.Timeout, Platform: req.Platform}, nil, report)
 	if err != nil {
 		return rec, err
 	}
@@ -150,11 +150,11 @@ func (k *Pinner) pinFetched(ctx context.Context, rec pinRecord, req PinRequest, 
 
 // pinLocal finds a release that is held.
 func (k *Pinner) pinLocal(ctx context.Context, rec pinRecord, t authorlog.Target) (pinRecord, error) {
-	t, err := k.Catalog.FollowMoves(t)
+	t, err := k.deps.Catalog.FollowMoves(t)
 	if err != nil {
 		return rec, err
 	}
-	records, err := k.Catalog.LocalRecords(ctx, t)
+	records, err := k.deps.Catalog.LocalRecords(ctx, t)
 	if err != nil {
 		return rec, err
 	}
@@ -163,8 +163,8 @@ func (k *Pinner) pinLocal(ctx context.Context, rec pinRecord, t authorlog.Target
 		if err != nil {
 			return rec, err
 		}
-		k.Seeder.UseLocal(ih)
-		if hold, ok := k.Seeder.Inventory.Get(ih); ok && k.hasPlatforms(ctx, ih, rec.platforms) {
+		k.deps.Seeder.UseLocal(ih)
+		if hold, ok := k.deps.Seeder.Inventory.Get(ih); ok && k.hasPlatforms(ctx, ih, rec.platforms) {
 			rec.Digest, rec.Infohash, rec.Author, rec.Name, rec.Size = r.Digest, r.Infohash, r.Author, r.Repo+":"+r.Tag, hold.Map.Size
 			return rec, nil
 		}
@@ -175,12 +175,12 @@ func (k *Pinner) pinLocal(ctx context.Context, rec pinRecord, t authorlog.Target
 // pinDigest pins what is here under a digest: an image that is held, one that was
 // pushed or pulled from another registry, or else one that somebody released.
 func (k *Pinner) pinDigest(ctx context.Context, rec pinRecord, d digest.Digest, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
-	places, err := k.Store.ReleasesOfDigest(d)
+	places, err := k.deps.Store.ReleasesOfDigest(d)
 	if err != nil {
 		return rec, err
 	}
 	for _, at := range places {
-		r, err := k.Catalog.RecordAt(ctx, at)
+		r, err := k.deps.Catalog.RecordAt(ctx, at)
 		if err != nil {
 			return rec, err
 		}
@@ -192,10 +192,10 @@ func (k *Pinner) pinDigest(ctx context.Context, rec pinRecord, d digest.Digest, 
 	if rec.platforms != nil {
 		return rec, errOnlyAuthors
 	}
-	if _, err := k.Blobs.Use(d); err != nil {
+	if _, err := k.deps.Blobs.Use(d); err != nil {
 		return rec, fmt.Errorf("%w: %s is not here, and no known author has released it", errdefs.ErrNotFound, d)
 	}
-	b, err := k.Seeder.ReadBlob(d, image.MaxManifest)
+	b, err := k.deps.Seeder.ReadBlob(d, image.MaxManifest)
 	if err != nil {
 		return rec, err
 	}
@@ -209,7 +209,7 @@ func (k *Pinner) pinDigest(ctx context.Context, rec pinRecord, d digest.Digest, 
 	missing := digest.Digest("")
 	err = k.WalkBlobs(d, func(of digest.Digest, size int64) {
 		rec.Size += size
-		if _, err := k.Blobs.Use(of); err != nil {
+		if _, err := k.deps.Blobs.Use(of); err != nil {
 			missing = of
 		}
 	})
@@ -226,14 +226,14 @@ func (k *Pinner) pinUpstream(ctx context.Context, rec pinRecord, req PinRequest)
 	if err != nil {
 		return rec, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	if last, ok := k.Puller.CachedTag(ref); ok && k.Puller.HasBlob(last.Root) && req.NoFetch {
+	if last, ok := k.deps.Puller.CachedTag(ref); ok && k.deps.Puller.HasBlob(last.Root) && req.NoFetch {
 		rec.Digest = last.Root.Digest
 		return rec, k.measurePin(&rec)
 	}
 	if req.NoFetch {
 		return rec, fmt.Errorf("%w: %s was not pulled", errdefs.ErrNotFound, req.Target)
 	}
-	got, err := k.Puller.Pull(ctx, transfers.PullRequest{Target: req.Target, Client: transfers.SelfClient, Peek: true})
+	got, err := k.deps.Puller.Pull(ctx, transfers.PullRequest{Target: req.Target, Client: transfers.SelfClient, Peek: true})
 	if err != nil {
 		return rec, err
 	}
@@ -249,7 +249,7 @@ func (k *Pinner) measurePin(rec *pinRecord) error {
 // isUpstreamRoot reports whether an image was pulled from another registry.
 func (k *Pinner) isUpstreamRoot(d digest.Digest) bool {
 	found := false
-	err := k.Store.Upstream().View(func(tx kv.Txn) error {
+	err := k.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		for key := range tx.Each(mirror.ImageKey, "") {
 			if strings.HasSuffix(key, "@"+d.String()) {
 				found = true
@@ -278,7 +278,7 @@ func (k *Pinner) Unpin(_ context.Context, target string) error {
 		}
 	}
 	n := 0
-	for _, rec := range k.State.Pins.List() {
+	for _, rec := range k.deps.PinState.Pins.List() {
 		if match(rec) && (!isFollow || rec.Follows == "") {
 			if err := k.dropPin(rec.Digest); err != nil {
 				return err
@@ -298,18 +298,18 @@ func (k *Pinner) pinMatcher(target string) (func(pinRecord) bool, error) {
 		return func(p pinRecord) bool { return p.Digest == d }, nil
 	}
 	target = k.normalizeName(target)
-	if k.Puller.IsThirdParty(target) {
+	if k.deps.Puller.IsThirdParty(target) {
 		ref, err := upstream.ParseRef(target)
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 		}
-		last, ok := k.Puller.CachedTag(ref)
-		shared, _, _ := k.Catalog.Shares.ParseUpstreamRef(target) // it parses
+		last, ok := k.deps.Puller.CachedTag(ref)
+		shared, _, _ := k.deps.Catalog.Shares.ParseUpstreamRef(target) // it parses
 		return func(p pinRecord) bool {
 			return ok && p.Digest == last.Root.Digest || p.Digest == ref.Digest || p.Author == "" && p.Name == shared.String()
 		}, nil
 	}
-	t, err := k.Catalog.ParseTarget(target)
+	t, err := k.deps.Catalog.ParseTarget(target)
 	if err != nil {
 		return nil, err
 	}
@@ -326,19 +326,19 @@ func (k *Pinner) pinMatcher(target string) (func(pinRecord) bool, error) {
 
 // Pins lists the pins, the oldest first.
 func (k *Pinner) Pins(ctx context.Context) (Pins, error) {
-	all := Pins{Pins: []Pin{}, Follows: []Followed{}, Loader: k.Loads.probeEngine(ctx)}
-	follows, inDocker := k.State.Pins.allFollowed(), map[digest.Digest]*InDocker{}
+	all := Pins{Pins: []Pin{}, Follows: []Followed{}, Loader: k.deps.Loads.probeEngine(ctx)}
+	follows, inDocker := k.deps.PinState.Pins.allFollowed(), map[digest.Digest]*InDocker{}
 	for _, key := range slices.Sorted(maps.Keys(follows)) {
 		f := follows[key]
-		d := k.Loads.describe(key, f.Digest)
+		d := k.deps.Loads.describe(key, f.Digest)
 		if d != nil {
 			inDocker[f.Digest] = d
 		}
 		all.Follows = append(all.Follows, Followed{
-			Name: k.followName(key), Added: f.Added, Digest: f.Digest.String(), Error: cmp.Or(f.failed, f.Failed), Checked: f.Checked, Docker: d,
+			Name: followName(k.deps.Catalog, key), Added: f.Added, Digest: f.Digest.String(), Error: cmp.Or(f.failed, f.Failed), Checked: f.Checked, Docker: d,
 		})
 	}
-	for _, rec := range k.State.Pins.List() {
+	for _, rec := range k.deps.PinState.Pins.List() {
 		p := k.describePin(rec)
 		p.Docker = inDocker[rec.Digest]
 		all.Pins = append(all.Pins, p)
@@ -349,7 +349,7 @@ func (k *Pinner) Pins(ctx context.Context) (Pins, error) {
 func (k *Pinner) describePin(rec pinRecord) Pin {
 	p := Pin{Digest: rec.Digest.String(), Infohash: rec.Infohash, Size: rec.Size, Added: rec.Added, Platforms: rec.platforms.String()}
 	if rec.Follows != "" {
-		p.Follows = k.followName(rec.Follows)
+		p.Follows = followName(k.deps.Catalog, rec.Follows)
 	}
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
 	if err != nil {
@@ -360,18 +360,18 @@ func (k *Pinner) describePin(rec pinRecord) Pin {
 	if repo, tag, ok := strings.Cut(rec.Name, ":"); rec.Author == "" {
 		p.Ref = rec.Name // in another registry
 	} else if ok {
-		p.Ref = k.Catalog.RefOf(rec.Author, repo, tag)
+		p.Ref = k.deps.Catalog.RefOf(rec.Author, repo, tag)
 	}
 	p.Whole = k.hasPlatforms(context.Background(), ih, rec.platforms)
 	size := rec.Size
 	if rec.platforms != nil {
 		size = 0 // of all of it, which is not known here
 	}
-	p.Magnet = k.Seeder.LinkTo(ih, rec.Author, rec.Name, size).String()
-	c, known := k.State.Counts.Get(ih)
+	p.Magnet = k.deps.Seeder.LinkTo(ih, rec.Author, rec.Name, size).String()
+	c, known := k.deps.PinState.Counts.Get(ih)
 	if known {
 		n := c.others
-		if _, whole := k.Seeder.Inventory.Complete(ih); whole {
+		if _, whole := k.deps.Seeder.Inventory.Complete(ih); whole {
 			n++
 		}
 		p.Holders, p.Counted = &n, c.At
@@ -381,7 +381,7 @@ func (k *Pinner) describePin(rec pinRecord) Pin {
 
 // PinStats counts pins, and those with too few holders.
 func (k *Pinner) PinStats() (pinned, scarce int) {
-	for _, rec := range k.State.Pins.List() {
+	for _, rec := range k.deps.PinState.Pins.List() {
 		pinned++
 		if k.isUnderReplicated(rec) {
 			scarce++

@@ -42,9 +42,9 @@ type replicaState struct {
 
 // loadReplicas reads back what is kept for others.
 func (k *Pinner) loadReplicas() error {
-	l := &k.State.replicas
+	l := &k.deps.PinState.replicas
 	l.sizes, l.lastRequest = map[metainfo.Infohash]int64{}, map[peer.ID]time.Time{}
-	return k.Store.Storage().View(func(tx kv.Txn) error {
+	return k.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for key := range tx.Each(replicaKey, "") {
 			ih, err := metainfo.ParseInfohash(key)
 			if err != nil {
@@ -58,7 +58,7 @@ func (k *Pinner) loadReplicas() error {
 
 // IsReplica reports whether an image is kept because another node asked for it.
 func (k *Pinner) IsReplica(ih metainfo.Infohash) bool {
-	l := &k.State.replicas
+	l := &k.deps.PinState.replicas
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	_, ok := l.sizes[ih]
@@ -67,11 +67,11 @@ func (k *Pinner) IsReplica(ih metainfo.Infohash) bool {
 
 // ReplicaBytes is what the images kept for others take.
 func (k *Pinner) ReplicaBytes() (n int64) {
-	l := &k.State.replicas
+	l := &k.deps.PinState.replicas
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for ih, size := range l.sizes {
-		if hold, ok := k.Seeder.Inventory.Complete(ih); ok {
+		if hold, ok := k.deps.Seeder.Inventory.Complete(ih); ok {
 			size = hold.Map.Size
 		}
 		n += size
@@ -84,11 +84,11 @@ func (k *Pinner) ForgetReplica(ih metainfo.Infohash) {
 	if !k.IsReplica(ih) {
 		return
 	}
-	l := &k.State.replicas
+	l := &k.deps.PinState.replicas
 	l.mu.Lock()
 	delete(l.sizes, ih)
 	l.mu.Unlock()
-	if err := kv.MakeRoom(k.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(replicaKey + ih.String()) }); err != nil {
+	if err := kv.MakeRoom(k.deps.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(replicaKey + ih.String()) }); err != nil {
 		k.log.Warn("cannot save that an image is no longer kept for others", "infohash", ih, "err", err)
 	}
 }
@@ -106,17 +106,17 @@ func (k *Pinner) HandleKeep(ctx context.Context, from peer.ID, req []byte) ([]by
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	if _, held := k.Seeder.Inventory.Complete(ih); held {
+	if _, held := k.deps.Seeder.Inventory.Complete(ih); held {
 		return peers.Encode(keepResponse{}), nil
 	}
-	if k.Seeder.IsRemoved(ih.String()) {
+	if k.deps.Seeder.IsRemoved(ih.String()) {
 		return nil, errReplicaRefused
 	}
 	lending, done, err := k.acquireReplicaSlot(from)
 	if err != nil {
 		return nil, err
 	}
-	t, err := k.Catalog.ParseTarget(metainfo.Magnet{Infohash: ih, Author: q.Author}.String())
+	t, err := k.deps.Catalog.ParseTarget(metainfo.Magnet{Infohash: ih, Author: q.Author}.String())
 	var c *images.Candidate
 	if err == nil {
 		c, err = k.resolveReplica(ctx, t)
@@ -137,13 +137,13 @@ func (k *Pinner) HandleKeep(ctx context.Context, from peer.ID, req []byte) ([]by
 // acquireReplicaSlot reports whether a peer may ask now, and takes the one place there is. What is
 // done for the peer ends with ctx.
 func (k *Pinner) acquireReplicaSlot(from peer.ID) (ctx context.Context, done func(), err error) {
-	l := &k.State.replicas
+	l := &k.deps.PinState.replicas
 	now := time.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	last, known := l.lastRequest[from]
 	switch {
-	case k.State.Cfg.Lend <= 0 || l.ctx == nil || l.ctx.Err() != nil || k.Peers.PeerScore(from) < 0:
+	case k.deps.PinState.Cfg.Lend <= 0 || l.ctx == nil || l.ctx.Err() != nil || k.deps.Peers.PeerScore(from) < 0:
 		return nil, nil, errReplicaRefused
 	case l.busy || known && now.Sub(last) < replicaRequestInterval:
 		return nil, nil, errTooBusy
@@ -165,8 +165,8 @@ func (k *Pinner) acquireReplicaSlot(from peer.ID) (ctx context.Context, done fun
 func (k *Pinner) resolveReplica(ctx context.Context, t authorlog.Target) (*images.Candidate, error) {
 	ctx, cancel := context.WithTimeout(ctx, peers.QueryTimeout/2)
 	defer cancel()
-	c, err := k.Fetcher.Find(ctx, t)
-	if err == nil && c.Release.Size > k.State.Cfg.Lend-k.ReplicaBytes() {
+	c, err := k.deps.Fetcher.Find(ctx, t)
+	if err == nil && c.Release.Size > k.deps.PinState.Cfg.Lend-k.ReplicaBytes() {
 		err = errReplicaRefused
 	}
 	return c, err
@@ -175,16 +175,16 @@ func (k *Pinner) resolveReplica(ctx context.Context, t authorlog.Target) (*image
 // fetchReplica fetches an image for others. It is noted before, so that what a crash leaves
 // counts as lent.
 func (k *Pinner) fetchReplica(ctx context.Context, ih metainfo.Infohash, t authorlog.Target, size int64) error {
-	l := &k.State.replicas
-	if err := k.Store.Storage().Update(func(tx kv.Txn) error {
-		return tx.Set(replicaKey+ih.String(), k.Now().UTC().AppendFormat(nil, time.RFC3339))
+	l := &k.deps.PinState.replicas
+	if err := k.deps.Store.Storage().Update(func(tx kv.Txn) error {
+		return tx.Set(replicaKey+ih.String(), k.deps.Clock.Now().UTC().AppendFormat(nil, time.RFC3339))
 	}); err != nil {
 		return err
 	}
 	l.mu.Lock()
 	l.sizes[ih] = size
 	l.mu.Unlock()
-	_, err := k.Sharer.FetchApproved(ctx, images.FetchRequest{Target: t.Text, Timeout: replicaIdleTimeout}, nil, nil)
+	_, err := k.deps.Sharer.FetchApproved(ctx, images.FetchRequest{Target: t.Text, Timeout: replicaIdleTimeout}, nil, nil)
 	if err != nil {
 		k.ForgetReplica(ih)
 	}
@@ -193,7 +193,7 @@ func (k *Pinner) fetchReplica(ctx context.Context, ih metainfo.Infohash, t autho
 
 // acceptReplicas lets peers ask until ctx ends, and waits for what is under way.
 func (k *Pinner) acceptReplicas(ctx context.Context) {
-	l := &k.State.replicas
+	l := &k.deps.PinState.replicas
 	l.mu.Lock()
 	l.ctx = ctx
 	l.mu.Unlock()

@@ -16,7 +16,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
-
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -74,15 +73,15 @@ func (c *holderCounts) set(ih metainfo.Infohash, n holderCount) {
 // as is known.
 func (k *Pinner) isUnderReplicated(rec pinRecord) bool {
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
-	if err != nil || k.State.Cfg.KeepSeeders <= 0 || rec.platforms != nil {
+	if err != nil || k.deps.PinState.Cfg.KeepSeeders <= 0 || rec.platforms != nil {
 		return false
 	}
-	c, known := k.State.Counts.Get(ih)
+	c, known := k.deps.PinState.Counts.Get(ih)
 	holders := c.others
-	if _, whole := k.Seeder.Inventory.Complete(ih); whole {
+	if _, whole := k.deps.Seeder.Inventory.Complete(ih); whole {
 		holders++
 	}
-	return known && holders < k.State.Cfg.KeepSeeders
+	return known && holders < k.deps.PinState.Cfg.KeepSeeders
 }
 
 // CountHolders asks whom the DHT names as holders of an image, and those connected,
@@ -93,7 +92,7 @@ func (k *Pinner) CountHolders(ctx context.Context, ih metainfo.Infohash, root di
 	defer cancel()
 	var mu sync.Mutex
 	var found []peer.ID
-	asked := map[peer.ID]bool{k.Net.ID(): true}
+	asked := map[peer.ID]bool{k.deps.Net.ID(): true}
 	var wg sync.WaitGroup
 	slots := make(chan struct{}, peers.MaxParallelQueries)
 	ask := func(p peer.ID) {
@@ -104,23 +103,23 @@ func (k *Pinner) CountHolders(ctx context.Context, ih metainfo.Infohash, root di
 		wg.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
-			if _, err := k.Net.Request(ctx, p, peers.OpLayer, peers.Encode(mirror.LayerRequest{Digest: root})); err == nil {
+			if _, err := k.deps.Net.Request(ctx, p, peers.OpLayer, peers.Encode(mirror.LayerRequest{Digest: root})); err == nil {
 				mu.Lock()
 				found = append(found, p)
 				mu.Unlock()
 			}
 		})
 	}
-	connected := k.Net.Connected()
+	connected := k.deps.Net.Connected()
 	for _, p := range connected[:min(len(connected), maxCounted)] {
 		ask(p)
 	}
-	for info := range k.Net.FindProviders(ctx, peers.InfohashKey(ih), maxCounted) {
+	for info := range k.deps.Net.FindProviders(ctx, peers.InfohashKey(ih), maxCounted) {
 		ask(info.ID)
 	}
 	wg.Wait()
-	n := holderCount{others: len(found), At: k.Now().UTC(), Peers: found}
-	mine := holderOrderKey(ih, k.Net.ID())
+	n := holderCount{others: len(found), At: k.deps.Clock.Now().UTC(), Peers: found}
+	mine := holderOrderKey(ih, k.deps.Net.ID())
 	for _, p := range found {
 		theirs := holderOrderKey(ih, p)
 		if bytes.Compare(theirs[:], mine[:]) < 0 {
@@ -129,7 +128,7 @@ func (k *Pinner) CountHolders(ctx context.Context, ih metainfo.Infohash, root di
 	}
 	kept := n
 	kept.Peers = nil
-	k.State.Counts.set(ih, kept)
+	k.deps.PinState.Counts.set(ih, kept)
 	return n
 }
 
@@ -142,29 +141,29 @@ func holderOrderKey(ih metainfo.Infohash, p peer.ID) [sha256.Size]byte {
 // MaintainPin looks after one image, and reports whether it has to be soon again.
 func (k *Pinner) MaintainPin(ctx context.Context, rec pinRecord, tries map[metainfo.Infohash]int) (soon bool) {
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
-	if err != nil || !k.IsPinned(rec.Digest) {
+	if err != nil || !k.deps.PinState.IsPinned(rec.Digest) {
 		return false // of another registry, where nobody can be asked for it; or unpinned meanwhile
 	}
 	if err := k.fetchMissing(ctx, ih, rec); err != nil {
 		k.log.Warn("a pinned image is incomplete here", "infohash", ih, "err", err)
 		soon = true
 	}
-	want := k.State.Cfg.KeepSeeders
+	want := k.deps.PinState.Cfg.KeepSeeders
 	n := k.CountHolders(ctx, ih, rec.Digest)
-	hold, whole := k.Seeder.Inventory.Complete(ih)
+	hold, whole := k.deps.Seeder.Inventory.Complete(ih)
 	if want <= 0 || !whole {
 		return soon
 	}
 	if n.others+1 >= want {
 		delete(tries, ih)
-		k.Seeder.Swarm.Keep(ih, false)
+		k.deps.Swarm.Keep(ih, false)
 		return soon
 	}
 	if tries[ih]++; tries[ih] == 1 {
 		k.log.Info("too few nodes hold a pinned image", "infohash", ih, "holders", n.others+1, "wanted", want)
 	}
-	k.Seeder.Swarm.Keep(ih, true)
-	k.Seeder.Announce(ctx, ih, hold.Map, k.Seeder.OwnRelease(ctx, ih))
+	k.deps.Swarm.Keep(ih, true)
+	k.deps.Seeder.Announce(ctx, ih, hold.Map, k.deps.Seeder.OwnRelease(ctx, ih))
 	if tries[ih] > n.rank { // those before this one had their turn
 		k.requestReplicas(ctx, ih, rec, want-n.others-1)
 	}
@@ -173,17 +172,17 @@ func (k *Pinner) MaintainPin(ctx context.Context, rec pinRecord, tries map[metai
 
 // fetchMissing fetches what is missing of a pinned image.
 func (k *Pinner) fetchMissing(ctx context.Context, ih metainfo.Infohash, rec pinRecord) error {
-	if hold, held := k.Seeder.Inventory.Complete(ih); held && images.IsIntact(ctx, k.Seeder, ih, hold) {
+	if hold, held := k.deps.Seeder.Inventory.Complete(ih); held && images.IsIntact(ctx, k.deps.Seeder, ih, hold) {
 		return nil
 	}
-	if !k.IsPinned(rec.Digest) {
+	if !k.deps.PinState.IsPinned(rec.Digest) {
 		return nil // it is missing because the user has just removed it
 	}
 	for _, platform := range rec.platforms.each() {
-		if platform != "" && k.Seeder.HasPlatform(ctx, ih, platform) && k.Seeder.IsSubsetIntact(ctx, ih) {
+		if platform != "" && k.deps.Seeder.HasPlatform(ctx, ih, platform) && k.deps.Seeder.IsSubsetIntact(ctx, ih) {
 			continue
 		}
-		if _, err := k.Sharer.FetchApproved(ctx, images.FetchRequest{Target: rec.target(), Platform: platform}, nil, nil); err != nil {
+		if _, err := k.deps.Sharer.FetchApproved(ctx, images.FetchRequest{Target: rec.target(), Platform: platform}, nil, nil); err != nil {
 			return err
 		}
 	}
@@ -194,20 +193,20 @@ func (k *Pinner) fetchMissing(ctx context.Context, ih metainfo.Infohash, rec pin
 // said that they will.
 func (k *Pinner) requestReplicas(ctx context.Context, ih metainfo.Infohash, rec pinRecord, need int) {
 	req := peers.Encode(keepRequest{Infohash: ih.String(), Author: string(rec.Author)})
-	for _, s := range k.Reputation.Rank(reputation.Peer, peers.PeerStrings(k.Net.Connected())) {
+	for _, s := range k.deps.Reputation.Rank(reputation.Peer, peers.PeerStrings(k.deps.Net.Connected())) {
 		p, err := peer.Decode(s)
 		if err != nil || need <= 0 || ctx.Err() != nil {
 			continue
 		}
 		ask, cancel := context.WithTimeout(ctx, peers.QueryTimeout)
-		b, err := k.Net.Request(ask, p, peers.OpKeep, req)
+		b, err := k.deps.Net.Request(ask, p, peers.OpKeep, req)
 		cancel()
 		if err != nil {
 			k.log.Debug("peer does not keep an image", "peer", p, "infohash", ih, "err", err)
 			continue
 		}
 		if new, err := decodeKeepResponse(b); err != nil {
-			k.Peers.Penalize(p, reputation.BrokenPromise)
+			k.deps.Peers.Penalize(p, reputation.BrokenPromise)
 		} else if new {
 			need--
 			k.log.Debug("peer keeps an image", "peer", p, "infohash", ih)

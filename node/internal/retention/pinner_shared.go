@@ -15,8 +15,8 @@ import (
 // normalizeName writes what somebody typed for an image as names are written: postgres:17 is
 // docker.io/library/postgres:17 where people share that.
 func (k *Pinner) normalizeName(target string) string {
-	name := k.Catalog.Normalize(target)
-	if !k.Puller.IsThirdParty(name) {
+	name := k.deps.Catalog.Normalize(target)
+	if !k.deps.Puller.IsThirdParty(name) {
 		if ref, sharers := k.sharedAs(target); len(sharers) > 0 {
 			return ref.String()
 		}
@@ -27,11 +27,11 @@ func (k *Pinner) normalizeName(target string) string {
 // sharedAs reads a name as that of an image of another registry which people share; none do, where
 // there are no sharers.
 func (k *Pinner) sharedAs(name string) (ref upstream.Ref, sharers []authorlog.Sharer) {
-	ref, ok, err := k.Catalog.Shares.ParseUpstreamRef(name)
+	ref, ok, err := k.deps.Catalog.Shares.ParseUpstreamRef(name)
 	if err != nil || !ok {
 		return ref, nil
 	}
-	sharers, _, err = k.Catalog.Shares.Of(cmp.Or(string(ref.Digest), ref.String()))
+	sharers, _, err = k.deps.Catalog.Shares.Of(cmp.Or(string(ref.Digest), ref.String()))
 	if err != nil {
 		k.log.Debug("who shares an image is not known", "ref", ref, "err", err)
 	}
@@ -84,7 +84,7 @@ func (k *Pinner) findLocalShared(rec pinRecord, ref upstream.Ref, sharers []auth
 		if err != nil || s.Registry+"/"+s.Repo != ref.Name() {
 			continue
 		}
-		hold, held := k.Seeder.Inventory.Use(ih, k.Now())
+		hold, held := k.deps.Seeder.Inventory.Use(ih, k.deps.Clock.Now())
 		if !held && !s.Trusted {
 			continue // a stranger's word on what is not here
 		}

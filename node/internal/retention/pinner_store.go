@@ -100,16 +100,18 @@ func (p *pinList) wake() {
 	}
 }
 
-// IsPinned reports whether an image is pinned, by its root.
-func (k *Pinner) IsPinned(root digest.Digest) bool {
-	_, ok := k.State.Pins.pin(root)
+// IsPinned reports whether the image with this root digest is pinned.
+func (s *PinState) IsPinned(root digest.Digest) bool {
+	_, ok := s.Pins.pin(root)
 	return ok
 }
 
-func (k *Pinner) loadPins() error {
-	p := &k.State.Pins
+// OpenPinState loads the pins and followed names from records.
+func OpenPinState(cfg StorageConfig, records kv.Bucket) (*PinState, error) {
+	state := newPinState(cfg)
+	p := &state.Pins
 	p.byRoot, p.follows = map[digest.Digest]pinRecord{}, map[string]followRecord{}
-	err := k.Store.Storage().View(func(tx kv.Txn) error {
+	err := records.View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(pinKey, "") {
 			rec, err := decodePin(b)
 			if err != nil {
@@ -131,14 +133,14 @@ func (k *Pinner) loadPins() error {
 		return tx.Err()
 	})
 	if err != nil {
-		return fmt.Errorf("reading pins: %w", err)
+		return nil, fmt.Errorf("reading pins: %w", err)
 	}
-	return nil
+	return state, nil
 }
 
 // putPin keeps a pin, together with what was pinned of the image before.
 func (k *Pinner) putPin(rec pinRecord) (pinRecord, error) {
-	p := &k.State.Pins
+	p := &k.deps.PinState.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if old, known := p.byRoot[rec.Digest]; known {
@@ -153,7 +155,7 @@ func (k *Pinner) putPin(rec pinRecord) (pinRecord, error) {
 	} else if len(p.byRoot) >= maxPins {
 		return rec, fmt.Errorf("%w: at most %d images can be pinned", errdefs.ErrBadRequest, maxPins)
 	}
-	err := k.Store.Storage().Update(func(tx kv.Txn) error {
+	err := k.deps.Store.Storage().Update(func(tx kv.Txn) error {
 		key := pinKey + rec.Digest.String()
 		return errors.Join(tx.Set(key, peers.Encode(rec)), rec.platforms.write(tx, key))
 	})
@@ -165,11 +167,11 @@ func (k *Pinner) putPin(rec pinRecord) (pinRecord, error) {
 }
 
 func (k *Pinner) dropPin(root digest.Digest) error {
-	p := &k.State.Pins
+	p := &k.deps.PinState.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	rec := p.byRoot[root]
-	err := kv.MakeRoom(k.Store.Storage(), func(tx kv.Txn) error {
+	err := kv.MakeRoom(k.deps.Store.Storage(), func(tx kv.Txn) error {
 		key := pinKey + root.String()
 		return errors.Join(tx.Delete(key), platforms(nil).write(tx, key))
 	})
@@ -177,8 +179,8 @@ func (k *Pinner) dropPin(root digest.Digest) error {
 		return fmt.Errorf("removing the pin: %w", errdefs.SpaceError(err))
 	}
 	delete(p.byRoot, root)
-	if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil && k.Seeder.Swarm != nil {
-		k.Seeder.Swarm.Keep(ih, false)
+	if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil && k.deps.Swarm != nil {
+		k.deps.Swarm.Keep(ih, false)
 	}
 	return nil
 }

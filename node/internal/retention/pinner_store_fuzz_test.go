@@ -9,7 +9,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 )
 
 // What is kept of pins reads back as it was written, and names content.
@@ -41,9 +40,9 @@ func FuzzKeptPins(f *testing.F) {
 
 // A name that is followed names one author and one repository.
 func FuzzFollow(f *testing.F) {
-	l := authorlogtest.Open(f, nodetest.Domains(f))
-	x := &Pinner{Room: &Room{Room: &trustpolicy.Room{Room: &mirror.Room{Room: &images.Room{Room: l}}}}}
-	x.Puller = &mirror.Puller{Room: x.Room.Room.Room}
+	l := authorlogtest.Open(f, nodetest.OpenStores(f), authorlogtest.Config{})
+	puller := mirror.NewPuller(mirror.PullerDeps{Store: l.Store, Transfers: l.Transfers, Catalog: l.Catalog}, nodetest.DiscardLogger)
+	x := &Pinner{deps: PinnerDeps{Catalog: l.Catalog, Puller: puller}}
 	for _, name := range []string{"quay.io/org/app", "Index.Docker.io:443/postgres:17", "me/app", "me/app:1", "me/app@sha256:", "alice/app", "me/team/app:v1"} {
 		f.Add(name)
 	}

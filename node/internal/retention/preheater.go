@@ -11,8 +11,10 @@ import (
 
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 )
 
 const (
@@ -23,10 +25,17 @@ const (
 	preheatIdleTimeout = time.Minute
 )
 
+// PreheaterDeps are the dependencies of [Preheater].
+type PreheaterDeps struct {
+	Net      peers.Network // nil offline
+	Site     *mirror.Site
+	Sharer   *mirror.Sharer
+	Approver *trustpolicy.Approver
+}
+
 // Preheater has members of the site fetch images before anybody pulls them, and this node for them.
 type Preheater struct {
-	*Room
-
+	deps  PreheaterDeps
 	log   *slog.Logger
 	tasks *transfers.Tasks[*preheatTask]
 	slots chan struct{}
@@ -36,8 +45,14 @@ type Preheater struct {
 }
 
 // NewPreheater fetches nothing yet.
-func NewPreheater(r *Room, log *slog.Logger) *Preheater {
-	return &Preheater{Room: r, log: log, tasks: transfers.NewTasks[*preheatTask](maxPreheats, time.Second), slots: make(chan struct{}, maxParallelPreheats), waiters: map[string]*preheatWaiter{}}
+func NewPreheater(deps PreheaterDeps, log *slog.Logger) *Preheater {
+	return &Preheater{
+		deps:    deps,
+		log:     log,
+		tasks:   transfers.NewTasks[*preheatTask](maxPreheats, time.Second),
+		slots:   make(chan struct{}, maxParallelPreheats),
+		waiters: map[string]*preheatWaiter{},
+	}
 }
 
 // Stop ends what is fetched for members. They ask for it anew.
@@ -69,10 +84,10 @@ func (h *Preheater) HandlePreheat(_ context.Context, from peer.ID, req []byte) (
 	if err != nil {
 		return nil, err
 	}
-	if !h.Site.HasSecret() || !h.Site.IsMember(from) {
+	if !h.deps.Site.HasSecret() || !h.deps.Site.IsMember(from) {
 		return nil, errdefs.ErrNotFound
 	}
-	if !h.Site.AcceptsPreheats() {
+	if !h.deps.Site.AcceptsPreheats() {
 		return peers.Encode(preheatResponse{State: Failed, Code: "refused", Why: "it fetches nothing for others (--accept-preheat=false)"}), nil
 	}
 	return peers.Encode(h.startOrPoll(from.String(), q)), nil
@@ -140,7 +155,7 @@ func (h *Preheater) fetch(ctx context.Context, q preheatQuery, of *preheatTask) 
 	}
 	of.update(func() { of.running = true })
 	req := images.FetchRequest{Target: q.Image, Platform: q.Platform, Load: q.Load}
-	got, err := h.Sharer.FetchApproved(transfers.WithBackground(ctx), req, h.Approver.CheckRelease(q.Image), of.progress)
+	got, err := h.deps.Sharer.FetchApproved(transfers.WithBackground(ctx), req, h.deps.Approver.CheckRelease(q.Image), of.progress)
 	of.update(func() { of.result, of.took = got, time.Since(of.began) })
 	return err
 }

@@ -64,7 +64,7 @@ func (h *Preheater) Preheat(ctx context.Context, req PreheatRequest, report func
 	if req.Site == (len(req.Members) > 0) {
 		return nil, fmt.Errorf("%w: choose all members of the site, or name some of them", errdefs.ErrBadRequest)
 	}
-	all, err := h.Site.SiteMembers(ctx)
+	all, err := h.deps.Site.SiteMembers(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -156,7 +156,7 @@ func (h *Preheater) preheatMember(ctx context.Context, p *Preheated, q preheatQu
 
 // query asks a member, or this node itself.
 func (h *Preheater) query(ctx context.Context, member string, q preheatQuery) (preheatResponse, error) {
-	if member == h.Net.ID().String() {
+	if member == h.deps.Net.ID().String() {
 		return h.startOrPoll(member, q), nil
 	}
 	id, err := peer.Decode(member)
@@ -165,7 +165,7 @@ func (h *Preheater) query(ctx context.Context, member string, q preheatQuery) (p
 	}
 	ctx, cancel := context.WithTimeout(ctx, preheatTimeout)
 	defer cancel()
-	b, err := h.Site.QueryMember(ctx, id, peers.OpPreheat, peers.Encode(q))
+	b, err := h.deps.Site.QueryMember(ctx, id, peers.OpPreheat, peers.Encode(q))
 	if err != nil {
 		return preheatResponse{}, err
 	}

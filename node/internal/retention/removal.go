@@ -67,7 +67,7 @@ func (collector *Collector) Remove(ctx context.Context, req RemoveRequest) (Remo
 
 // run does it. What is the user's goes first, so that nothing brings the image back meanwhile.
 func (r *removal) run(ctx context.Context) (out Removed, err error) {
-	before := r.Blobs.Cutoff(time.Now())
+	before := r.deps.Blobs.Cutoff(time.Now())
 	had, err := r.buildLiveSet(ctx)
 	if err != nil {
 		return out, err
@@ -102,7 +102,7 @@ func (r *removal) buildLiveSet(ctx context.Context) (*liveSet, error) {
 
 func (r *removal) unshare(ctx context.Context) error {
 	for _, name := range compacted(r.shared) {
-		if err := r.Sharer.Unshare(ctx, name); err != nil && !errors.Is(err, errdefs.ErrNotFound) {
+		if err := r.deps.Sharer.Unshare(ctx, name); err != nil && !errors.Is(err, errdefs.ErrNotFound) {
 			return err
 		}
 	}
@@ -112,7 +112,7 @@ func (r *removal) unshare(ctx context.Context) error {
 // recordRemoved comes before unpin: what follows a repository, and misses its pin, must find the reason.
 func (r *removal) recordRemoved(context.Context) error {
 	for _, rec := range r.removed {
-		if err := r.Seeder.MarkRemoved(rec.Infohash); err != nil {
+		if err := r.deps.Seeder.MarkRemoved(rec.Infohash); err != nil {
 			return err
 		}
 	}
@@ -123,7 +123,7 @@ func (r *removal) recordRemoved(context.Context) error {
 func (r *removal) unpin(context.Context) error {
 	r.findPins()
 	for _, root := range r.pinned {
-		if err := r.Pinner.dropPin(root); err != nil {
+		if err := r.deps.Pinner.dropPin(root); err != nil {
 			return err
 		}
 	}
@@ -135,21 +135,21 @@ func (r *removal) stopSeeding(ctx context.Context) error {
 	for _, rec := range r.removed {
 		ih, err := metainfo.ParseInfohash(rec.Infohash)
 		if err == nil {
-			err = images.Unregister(ctx, r.Seeder, ih)
+			err = images.Unregister(ctx, r.deps.Seeder, ih)
 		}
 		if err == nil {
-			err = r.Store.DeleteHeld(rec.Infohash) // of one that is not here whole, too
+			err = r.deps.Store.DeleteHeld(rec.Infohash) // of one that is not here whole, too
 		}
 		if err != nil {
 			return err
 		}
-		r.Pinner.ForgetReplica(ih)
-		r.Donor.Forget(ih)
+		r.deps.Pinner.ForgetReplica(ih)
+		r.deps.Donor.Forget(ih)
 	}
 	for _, root := range r.removedRoots() {
-		r.Seeder.DeleteAccessTime(root)
+		r.deps.Seeder.DeleteAccessTime(root)
 	}
-	return r.Seeder.RemoveNames(r.seederNames...)
+	return r.deps.Seeder.RemoveNames(r.seederNames...)
 }
 
 // untag forgets tags of other registries, so that the next pull asks these, and the images that have
@@ -158,7 +158,7 @@ func (r *removal) untag(context.Context) error {
 	if len(r.pulled) == 0 {
 		return nil
 	}
-	err := kv.MakeRoom(r.Store.Upstream(), func(tx kv.Txn) error {
+	err := kv.MakeRoom(r.deps.Store.Upstream(), func(tx kv.Txn) error {
 		var errs []error
 		for _, p := range slices.Concat(r.pulled, r.children) {
 			for _, tag := range p.tags {
@@ -173,18 +173,18 @@ func (r *removal) untag(context.Context) error {
 	if err != nil {
 		return fmt.Errorf("forgetting an image of another registry: %w", err)
 	}
-	r.Puller.Grants.Invalidate()
+	r.deps.Grants.Invalidate()
 	return nil
 }
 
 // free removes the files that were needed before and are not any more. What somebody relies on since
 // then goes later.
 func (r *removal) free(before time.Time, had, has map[digest.Digest]bool) (freed, later int64, err error) {
-	err = r.Blobs.Collect(before, false, func(d digest.Digest) bool {
+	err = r.deps.Blobs.Collect(before, false, func(d digest.Digest) bool {
 		if !had[d] || has[d] {
 			return true
 		}
-		size, _ := r.Blobs.Stat(d) // of one that is gone, 0
+		size, _ := r.deps.Blobs.Stat(d) // of one that is gone, 0
 		later += size
 		return false
 	}, func(_ digest.Digest, size int64) {
@@ -214,12 +214,12 @@ func (r *removal) describe(has *liveSet) Removed {
 // namesOf are the names of an image that is held, as images has them.
 func (collector *Collector) namesOf(ctx context.Context, rec store.Held) (names []string) {
 	for _, rel := range collector.releasesOf(ctx, rec.Infohash) {
-		names = append(names, collector.Catalog.RefOf(rel.Author, rel.Repo, rel.Tag))
+		names = append(names, collector.deps.Catalog.RefOf(rel.Author, rel.Repo, rel.Tag))
 	}
 	if len(names) > 0 {
 		return names
 	}
-	sharers, _, _ := collector.Catalog.Shares.Of(rec.Infohash) // without them its digest is its name
+	sharers, _, _ := collector.deps.Catalog.Shares.Of(rec.Infohash) // without them its digest is its name
 	for _, s := range sharers {
 		names = append(names, s.Name())
 	}

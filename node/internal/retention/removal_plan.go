@@ -42,7 +42,7 @@ func (collector *Collector) newRemoval(ctx context.Context, c selection) (*remov
 		return nil, err
 	}
 	for _, root := range r.removedRoots() {
-		if collector.Transfers.PullList.IsPulling(root) {
+		if collector.deps.Transfers.PullList.IsPulling(root) {
 			return nil, fmt.Errorf("%w: a client is pulling it", errdefs.ErrInUse)
 		}
 	}
@@ -52,11 +52,11 @@ func (collector *Collector) newRemoval(ctx context.Context, c selection) (*remov
 
 // inspect finds out whether an image that is held goes, and what of it is the user's.
 func (r *removal) inspect(ctx context.Context, rec store.Held) error {
-	noted, err := r.Seeder.NamesOf(rec.Infohash)
+	noted, err := r.deps.Seeder.NamesOf(rec.Infohash)
 	if err != nil {
 		return err
 	}
-	shared, err := r.Sharer.SharedAs(rec.Infohash)
+	shared, err := r.deps.Sharer.SharedAs(rec.Infohash)
 	if err != nil {
 		return err
 	}
@@ -68,8 +68,8 @@ func (r *removal) inspect(ctx context.Context, rec store.Held) error {
 	r.removed, r.seederNames, r.shared = append(r.removed, rec), append(r.seederNames, noted...), append(r.shared, shared...)
 	r.names = append(r.names, r.namesOf(ctx, rec)...)
 	for _, rel := range r.releasesOf(ctx, rec.Infohash) {
-		if rel.Author == r.Me.ID && rel.Revoked == "" {
-			r.published = append(r.published, r.Catalog.RefOf(rel.Author, rel.Repo, rel.Tag))
+		if rel.Author == r.deps.Me.ID && rel.Revoked == "" {
+			r.published = append(r.published, r.deps.Catalog.RefOf(rel.Author, rel.Repo, rel.Tag))
 		}
 	}
 	return nil
@@ -98,7 +98,7 @@ func (collector *Collector) displayName(noted string) string {
 	first, rest, _ := strings.Cut(noted, "/")
 	if author, err := ledger.ParseAuthorID(first); err == nil {
 		repo, tag, _ := strings.Cut(rest, ":")
-		return collector.Catalog.RefOf(author, repo, tag)
+		return collector.deps.Catalog.RefOf(author, repo, tag)
 	}
 	return noted
 }
@@ -157,13 +157,13 @@ func (r *removal) removedRoots() (roots []digest.Digest) {
 func (r *removal) findPins() {
 	going := r.removedRoots()
 	r.pinned = nil
-	for _, rec := range r.Pinner.State.Pins.List() {
+	for _, rec := range r.deps.PinState.Pins.List() {
 		if !slices.Contains(going, rec.Digest) && !slices.ContainsFunc(r.removed, func(h store.Held) bool { return h.Infohash == rec.Infohash }) {
 			continue
 		}
 		r.pinned = append(r.pinned, rec.Digest)
 		if rec.Follows != "" {
-			r.followed = append(r.followed, r.Pinner.followName(rec.Follows))
+			r.followed = append(r.followed, followName(r.deps.Catalog, rec.Follows))
 		}
 	}
 }

@@ -92,7 +92,7 @@ func (collector *Collector) childManifests(whole pulledImage, all []pulledImage)
 			continue
 		}
 		if len(below) == 0 {
-			if err := collector.Pinner.WalkBlobs(whole.root, func(d digest.Digest, _ int64) { below[d] = true }); err != nil {
+			if err := collector.deps.Pinner.WalkBlobs(whole.root, func(d digest.Digest, _ int64) { below[d] = true }); err != nil {
 				return nil, err
 			}
 		}
@@ -115,13 +115,13 @@ func (collector *Collector) find(ctx context.Context, text string) (c selection,
 		c.local, err = collector.filterLocal(func(rec store.Held) bool { return rec.Infohash == m.Infohash.String() })
 		return c, err
 	}
-	ref, outside, refErr := collector.Catalog.Shares.ParseUpstreamRef(text)
+	ref, outside, refErr := collector.deps.Catalog.Shares.ParseUpstreamRef(text)
 	if outside && refErr == nil {
 		if c, err = collector.byThirdPartyName(ref); err != nil || !c.isEmpty() {
 			return c, err
 		}
 	}
-	t, err := collector.Catalog.MovedTarget(text)
+	t, err := collector.deps.Catalog.MovedTarget(text)
 	if err != nil {
 		if outside && refErr == nil { // as postgres:17, which is no author's
 			return c, nil
@@ -129,7 +129,7 @@ func (collector *Collector) find(ctx context.Context, text string) (c selection,
 		return c, err
 	}
 	if t.Ref.Digest == "" {
-		c.name = collector.Catalog.RefOf(t.Author, t.Ref.Repo, t.Ref.Tag)
+		c.name = collector.deps.Catalog.RefOf(t.Author, t.Ref.Repo, t.Ref.Tag)
 		c.matches = func(name string) bool {
 			author, rest, _ := strings.Cut(name, "/")
 			return t.AcceptsAuthor(ledger.AuthorID(author)) && rest == t.Ref.Repo+":"+t.Ref.Tag
@@ -165,8 +165,8 @@ func (collector *Collector) byDigest(begins string) (c selection, err error) {
 }
 
 func (collector *Collector) filterLocal(is func(store.Held) bool) ([]store.Held, error) {
-	all, err := collector.Store.AllHeld()
-	for _, hold := range collector.Seeder.Inventory.Partial() {
+	all, err := collector.deps.Store.AllHeld()
+	for _, hold := range collector.deps.Seeder.Inventory.Partial() {
 		all = append(all, hold.Record)
 	}
 	return slices.DeleteFunc(all, func(rec store.Held) bool { return !is(rec) }), err
@@ -174,7 +174,7 @@ func (collector *Collector) filterLocal(is func(store.Held) bool) ([]store.Held,
 
 // pulledImages are all of other registries, with no tag chosen.
 func (collector *Collector) pulledImages() (all []pulledImage, err error) {
-	err = collector.Store.Upstream().View(func(tx kv.Txn) error {
+	err = collector.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(mirror.ImageKey, "") {
 			if a, err := mirror.DecodeTagRecord(b); err == nil { // else nothing can be read by it either
 				name, _, _ := strings.Cut(key, "@")
@@ -231,10 +231,10 @@ func hasTag(name, tag string) bool {
 
 // isSharedAs reports whether an image that nobody released is shared by a name.
 func (collector *Collector) isSharedAs(rec store.Held, ref upstream.Ref) bool {
-	if places, err := collector.Store.ReleasesOf(rec.Infohash); err != nil || len(places) > 0 {
+	if places, err := collector.deps.Store.ReleasesOf(rec.Infohash); err != nil || len(places) > 0 {
 		return false
 	}
-	sharers, _, err := collector.Catalog.Shares.Of(rec.Infohash)
+	sharers, _, err := collector.deps.Catalog.Shares.Of(rec.Infohash)
 	return err == nil && slices.ContainsFunc(sharers, func(s authorlog.Sharer) bool {
 		if s.Registry+"/"+s.Repo != ref.Name() {
 			return false
@@ -248,7 +248,7 @@ func (collector *Collector) isSharedAs(rec store.Held, ref upstream.Ref) bool {
 
 // localByName finds the image that the user has by a name.
 func (collector *Collector) localByName(name string) ([]store.Held, error) {
-	infohash := collector.Seeder.LookupName(name)
+	infohash := collector.deps.Seeder.LookupName(name)
 	return collector.filterLocal(func(rec store.Held) bool { return rec.Infohash == infohash })
 }
 
@@ -260,7 +260,7 @@ func (collector *Collector) byRelease(ctx context.Context, t authorlog.Target) (
 			return mine, err
 		}
 	}
-	records, err := collector.Catalog.LocalRecords(ctx, t)
+	records, err := collector.deps.Catalog.LocalRecords(ctx, t)
 	if err != nil {
 		return nil, err
 	}
@@ -288,12 +288,12 @@ func newest(all []store.Held) []store.Held {
 
 // releasesOf are all of an image that read.
 func (collector *Collector) releasesOf(ctx context.Context, infohash string) (all []index.Record) {
-	places, err := collector.Store.ReleasesOf(infohash)
+	places, err := collector.deps.Store.ReleasesOf(infohash)
 	if err != nil {
 		collector.log.Debug("releases of an image are not read", "infohash", infohash, "err", err)
 	}
 	for _, at := range places {
-		if r, err := collector.Catalog.RecordAt(ctx, at); err == nil {
+		if r, err := collector.deps.Catalog.RecordAt(ctx, at); err == nil {
 			all = append(all, r)
 		}
 	}
@@ -302,7 +302,7 @@ func (collector *Collector) releasesOf(ctx context.Context, infohash string) (al
 
 // notFoundError tells why there is nothing to remove.
 func (collector *Collector) notFoundError(ctx context.Context, text string) error {
-	if key, err := collector.Fetches.keyOf(text); err == nil && collector.Fetches.hasPending(key) {
+	if key, err := collector.deps.Fetches.keyOf(text); err == nil && collector.deps.Fetches.hasPending(key) {
 		return fmt.Errorf("%w: it is being fetched", errdefs.ErrInUse)
 	}
 	if d, ok := image.MeantDigest(text[strings.LastIndex(text, "@")+1:]); ok {
@@ -319,15 +319,15 @@ func (collector *Collector) notFoundError(ctx context.Context, text string) erro
 
 // parentImageName names the image that a manifest or another file belongs to; "" if none does.
 func (collector *Collector) parentImageName(ctx context.Context, d digest.Digest) (name string, err error) {
-	for _, ih := range collector.Seeder.Inventory.WithBlob(d) {
-		if hold, ok := collector.Seeder.Inventory.Get(ih); ok {
+	for _, ih := range collector.deps.Seeder.Inventory.WithBlob(d) {
+		if hold, ok := collector.deps.Seeder.Inventory.Get(ih); ok {
 			return collector.namesOf(ctx, hold.Record)[0], nil
 		}
 	}
 	all, err := collector.pulledImages()
 	for _, p := range all {
 		if err == nil && name == "" && p.root != d {
-			err = collector.Pinner.WalkBlobs(p.root, func(part digest.Digest, _ int64) {
+			err = collector.deps.Pinner.WalkBlobs(p.root, func(part digest.Digest, _ int64) {
 				if part == d {
 					name = p.withAllTags().names()[0]
 				}

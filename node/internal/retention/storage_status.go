@@ -82,18 +82,18 @@ func (st *diskState) lock(ctx context.Context) (done func(), err error) {
 
 // StorageStatus tells of the disk.
 func (collector *Collector) StorageStatus(ctx context.Context) (*StorageStatus, error) {
-	u := collector.Blobs.Usage()
-	pins, err := collector.Pinner.Pins(ctx)
+	u := collector.deps.Blobs.Usage()
+	pins, err := collector.deps.Pinner.Pins(ctx)
 	if err != nil {
 		return nil, err
 	}
 	st := collector.disk
 	s := &StorageStatus{
-		Used: u.Used(), Quota: u.Quota, Free: u.Free, KeepFree: u.KeepFree, Seeders: collector.Pinner.State.Cfg.KeepSeeders, Pins: pins.Pins, Pinned: len(pins.Pins),
-		Lent: collector.Pinner.ReplicaBytes(), Runs: st.runs.Load(), Collected: st.collected.Load(), Evicted: st.evicted.Load(), Refused: st.refused.Load(),
+		Used: u.Used(), Quota: u.Quota, Free: u.Free, KeepFree: u.KeepFree, Seeders: collector.deps.PinState.Cfg.KeepSeeders, Pins: pins.Pins, Pinned: len(pins.Pins),
+		Lent: collector.deps.Pinner.ReplicaBytes(), Runs: st.runs.Load(), Collected: st.collected.Load(), Evicted: st.evicted.Load(), Refused: st.refused.Load(),
 	}
-	s.Spare.Images, s.Spare.Bytes = collector.Donor.Usage()
-	s.Spare.Size = collector.Pinner.State.Cfg.ShareRoom
+	s.Spare.Images, s.Spare.Bytes = collector.deps.Donor.Usage()
+	s.Spare.Size = collector.deps.PinState.Cfg.ShareRoom
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	s.Last = st.lastRun
@@ -111,9 +111,9 @@ type StorageFigures struct {
 // StorageStats are for metrics.
 func (collector *Collector) StorageStats() StorageFigures {
 	st := collector.disk
-	pinned, scarce := collector.Pinner.PinStats()
+	pinned, scarce := collector.deps.Pinner.PinStats()
 	return StorageFigures{
-		Usage: collector.Blobs.Usage(), Pinned: pinned, Scarce: scarce, Lent: collector.Pinner.ReplicaBytes(),
+		Usage: collector.deps.Blobs.Usage(), Pinned: pinned, Scarce: scarce, Lent: collector.deps.Pinner.ReplicaBytes(),
 		Runs: st.runs.Load(), Collected: st.collected.Load(), Evicted: st.evicted.Load(), Refused: st.refused.Load(),
 	}
 }

@@ -38,7 +38,7 @@ type Disclosed struct {
 
 // Disclose hands over a key if this author has it, and else its part as a trustee.
 func (s *Sealer) Disclose(ctx context.Context, req DiscloseRequest) (out Disclosed, err error) {
-	author, err := s.Catalog.ResolveAuthor(req.Author)
+	author, err := s.deps.Catalog.ResolveAuthor(req.Author)
 	if err != nil {
 		return out, err
 	}
@@ -47,7 +47,7 @@ func (s *Sealer) Disclose(ctx context.Context, req DiscloseRequest) (out Disclos
 		return out, err
 	}
 	var all []sealed.Disclosure
-	if out.To = s.Catalog.NamesOf(to); req.Since.IsZero() {
+	if out.To = s.deps.Catalog.NamesOf(to); req.Since.IsZero() {
 		all, err = s.documentDisclosures(ctx, store.EntryAt{Author: author, Index: req.Entry}, &out)
 	} else {
 		all, err = s.journalDisclosures(ctx, author, req.Since, req.Until, &out)
@@ -61,7 +61,7 @@ func (s *Sealer) Disclose(ctx context.Context, req DiscloseRequest) (out Disclos
 				return out, err
 			}
 		}
-		said, err := s.Signer.AppendStatement(ctx, d.Attest(), req.Way, func() (uint64, bool, error) { return s.findPublicDisclosure(d) })
+		said, err := s.deps.Signer.AppendStatement(ctx, d.Attest(), req.Way, func() (uint64, bool, error) { return s.findPublicDisclosure(d) })
 		if err != nil {
 			return out, err
 		}
@@ -89,7 +89,7 @@ func (s *Sealer) audience(ctx context.Context, names []string) (to []ledger.Auth
 // findPublicDisclosure finds the same disclosure for everybody. One for people is made again: their keys may have changed.
 func (s *Sealer) findPublicDisclosure(d sealed.Disclosure) (entry uint64, is bool, err error) {
 	want := d.Attest()
-	err = s.Catalog.EachAttest(want.Subject, s.Me.ID, func(a *ledger.Attest, index uint64, stands bool) bool {
+	err = s.deps.Catalog.EachAttest(want.Subject, s.deps.Me.ID, func(a *ledger.Attest, index uint64, stands bool) bool {
 		entry, is = index, stands && slices.Equal(a.Predicate, want.Predicate)
 		return !is
 	})
@@ -102,7 +102,7 @@ func (s *Sealer) documentDisclosures(ctx context.Context, at store.EntryAt, out 
 		return nil, err
 	}
 	d := sealed.Disclosure{Author: at.Author, Entry: at.Index}
-	if d.IsPart = of.TrusteeIndex(s.Me.ID) >= 0 && at.Author != s.Me.ID && !slices.Contains(of.For, s.Me.ID); d.IsPart {
+	if d.IsPart = of.TrusteeIndex(s.deps.Me.ID) >= 0 && at.Author != s.deps.Me.ID && !slices.Contains(of.For, s.deps.Me.ID); d.IsPart {
 		d.Secret, err = s.ownPart(of)
 		out.Need = of.Need
 	} else {

@@ -48,7 +48,7 @@ func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none authorlog.Appe
 	if err != nil {
 		return none, err
 	}
-	a, err := s.Signer.BuildAttest(ctx, req.AttestRequest, s.cfg.Sources)
+	a, err := s.deps.Signer.BuildAttest(ctx, req.AttestRequest, s.cfg.Sources)
 	if err != nil {
 		return none, err
 	}
@@ -77,7 +77,7 @@ func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none authorlog.Appe
 	if err != nil {
 		return none, err
 	}
-	seal := sealed.Seal{At: s.Now().UTC().Truncate(time.Second), Size: int64(len(box)), For: readers, Need: need}
+	seal := sealed.Seal{At: s.deps.Clock.Now().UTC().Truncate(time.Second), Size: int64(len(box)), For: readers, Need: need}
 	if seal.Document, err = s.files.Put(box); err == nil {
 		err = s.splitKey(&seal, trustees, key, func(int) []byte { return sealed.Random() })
 	}
@@ -85,7 +85,7 @@ func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none authorlog.Appe
 		return none, err
 	}
 	s.notify()
-	return s.Signer.AppendStatement(ctx, seal.Attest(a.Name, a.Subject), req.Way, func() (uint64, bool, error) { return 0, false, nil })
+	return s.deps.Signer.AppendStatement(ctx, seal.Attest(a.Name, a.Subject), req.Way, func() (uint64, bool, error) { return 0, false, nil })
 }
 
 func (s *Sealer) statementOf(a *ledger.Attest) ([]byte, error) {
@@ -96,7 +96,7 @@ func (s *Sealer) statementOf(a *ledger.Attest) ([]byte, error) {
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)
 	about := subject{a.Name, map[string]string{string(a.Subject.Algorithm()): a.Subject.Encoded()}}
-	err := enc.Encode(statement{"https://in-toto.io/Statement/v1", []subject{about}, a.PredicateType, []byte(unescapeHTML(string(a.Predicate))), s.Me.ID})
+	err := enc.Encode(statement{"https://in-toto.io/Statement/v1", []subject{about}, a.PredicateType, []byte(unescapeHTML(string(a.Predicate))), s.deps.Me.ID})
 	return b.Bytes(), err
 }
 
@@ -134,7 +134,7 @@ func (o Opened) Text() (string, error) {
 
 // Open reads a document that this author may read.
 func (s *Sealer) Open(ctx context.Context, req OpenRequest) (Opened, error) {
-	author, err := s.Catalog.ResolveAuthor(req.Author)
+	author, err := s.deps.Catalog.ResolveAuthor(req.Author)
 	if err != nil {
 		return Opened{}, err
 	}
@@ -173,7 +173,7 @@ func (s *Sealer) unseal(ctx context.Context, of seal) (key []byte, st statement,
 	if err != nil {
 		return nil, st, err
 	}
-	isReader := of.at.Author == s.Me.ID || slices.Contains(of.For, s.Me.ID)
+	isReader := of.at.Author == s.deps.Me.ID || slices.Contains(of.For, s.deps.Me.ID)
 	keys, why := have.candidateKeys(of.Lock, of.Context(of.at.Author), nil)
 	if !isReader && why != nil {
 		if have, err = s.secretsOf(ctx, of, true); err != nil {
@@ -191,7 +191,7 @@ func (s *Sealer) unseal(ctx context.Context, of seal) (key []byte, st statement,
 		why = fmt.Errorf("%w: it is not for the key in %s", errdefs.ErrNoReaderKey, s.cfg.KeyFile)
 		if id, err := s.identity(); err == nil {
 			if key, err := sealed.FileKey(box, id); err == nil {
-				keys = slices.Insert(keys, 0, candidateKey{key, s.Me.ID})
+				keys = slices.Insert(keys, 0, candidateKey{key, s.deps.Me.ID})
 			}
 		}
 	}
@@ -202,7 +202,7 @@ func (s *Sealer) unseal(ctx context.Context, of seal) (key []byte, st statement,
 			st, err = of.parseStatement(plain)
 			return k.key, st, err
 		}
-		wrong = append(wrong, fmt.Errorf("%w: the key from %s does not open it", errdefs.ErrSealed, s.Catalog.NameOf(k.from)))
+		wrong = append(wrong, fmt.Errorf("%w: the key from %s does not open it", errdefs.ErrSealed, s.deps.Catalog.NameOf(k.from)))
 	}
 	return nil, st, errors.Join(append(wrong, why)...)
 }

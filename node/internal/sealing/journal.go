@@ -66,13 +66,13 @@ func (s *Sealer) SealDay(ctx context.Context, day uint32) (LockedDay, []byte, er
 		parts = append(parts, partOf(seedOf(own.secret, i), day))
 	}
 	key := dayKey(own.secret, day)
-	lock, err := json.Marshal(dayLock{sealed.NewLock(key, parts, own.seal.Need, dayContext(s.Me.ID, day)), sealed.Derive(key, "check")})
+	lock, err := json.Marshal(dayLock{sealed.NewLock(key, parts, own.seal.Need, dayContext(s.deps.Me.ID, day)), sealed.Derive(key, "check")})
 	return LockedDay{Day: journal.Day{Seal: own.seal.at.Index, Day: day}, Lock: lock}, key, err
 }
 
 // sealsOf are those of an author's journals, the newest first.
 func (s *Sealer) sealsOf(author ledger.AuthorID) (all []seal, err error) {
-	err = s.Catalog.EachAttest(sealed.JournalSubject(author), author, func(a *ledger.Attest, index uint64, _ bool) bool {
+	err = s.deps.Catalog.EachAttest(sealed.JournalSubject(author), author, func(a *ledger.Attest, index uint64, _ bool) bool {
 		if found, ok := sealed.ParseSeal(a); ok && found.IsJournal() {
 			all = append(all, seal{found, store.EntryAt{Author: author, Index: index}, a})
 		}
@@ -98,7 +98,7 @@ func (s *Sealer) sealJournal(ctx context.Context) (seal, []byte, error) {
 			return seal{}, nil, err
 		}
 	}
-	all, err := s.sealsOf(s.Me.ID)
+	all, err := s.sealsOf(s.deps.Me.ID)
 	if err != nil {
 		return seal{}, nil, err
 	}
@@ -110,15 +110,15 @@ func (s *Sealer) sealJournal(ctx context.Context) (seal, []byte, error) {
 			return all[0], secret, nil
 		}
 	}
-	secret, made := sealed.Random(), sealed.Seal{At: s.Now().UTC().Truncate(time.Second), Need: need}
+	secret, made := sealed.Random(), sealed.Seal{At: s.deps.Clock.Now().UTC().Truncate(time.Second), Need: need}
 	if made.Own, err = sealed.Encrypt(secret, own.Recipient().String()); err == nil {
 		err = s.splitKey(&made, trustees, nil, func(i int) []byte { return seedOf(secret, i) })
 	}
 	if err != nil {
 		return seal{}, nil, err
 	}
-	said, err := s.Signer.AppendStatement(ctx, made.Attest("journal", sealed.JournalSubject(s.Me.ID)), authorlog.Way{}, func() (uint64, bool, error) { return 0, false, nil })
-	return seal{Seal: made, at: store.EntryAt{Author: s.Me.ID, Index: said.Entry}}, secret, err
+	said, err := s.deps.Signer.AppendStatement(ctx, made.Attest("journal", sealed.JournalSubject(s.deps.Me.ID)), authorlog.Way{}, func() (uint64, bool, error) { return 0, false, nil })
+	return seal{Seal: made, at: store.EntryAt{Author: s.deps.Me.ID, Index: said.Entry}}, secret, err
 }
 
 // OpenDays finds the keys of days of an author's journal. With fresh, it asks peers for disclosures if one is missing.
@@ -160,23 +160,23 @@ func (have secrets) openDay(d LockedDay) ([]byte, error) {
 		return nil, fmt.Errorf("%w: the lock of that day is damaged", errdefs.ErrSealed)
 	}
 	keys, why := have.candidateKeys(lock.Lock, dayContext(have.seal.at.Author, d.Day.Day), &d.Day.Day)
-	if have.seal.at.Author == have.sealer.Me.ID {
+	if have.seal.at.Author == have.sealer.deps.Me.ID {
 		secret, _ := have.sealer.decrypt(have.seal.Own) // without it, the key is wrong
-		keys = append(keys, candidateKey{dayKey(secret, d.Day.Day), have.sealer.Me.ID})
+		keys = append(keys, candidateKey{dayKey(secret, d.Day.Day), have.sealer.deps.Me.ID})
 	}
 	for _, k := range keys {
 		if slices.Equal(sealed.Derive(k.key, "check"), lock.Check) {
 			return k.key, nil
 		}
-		why = fmt.Errorf("%w: the key from %s does not open it", errdefs.ErrSealed, have.sealer.Catalog.NameOf(k.from))
+		why = fmt.Errorf("%w: the key from %s does not open it", errdefs.ErrSealed, have.sealer.deps.Catalog.NameOf(k.from))
 	}
 	return nil, why
 }
 
 // journalDisclosures has this author's secrets for some days, of each seal that it has any of.
 func (s *Sealer) journalDisclosures(ctx context.Context, author ledger.AuthorID, since, until time.Time, out *Disclosed) (all []sealed.Disclosure, err error) {
-	if until.IsZero() || until.After(s.Now()) {
-		until = s.Now()
+	if until.IsZero() || until.After(s.deps.Clock.Now()) {
+		until = s.deps.Clock.Now()
 	}
 	first, last := journal.DayOf(since), journal.DayOf(until.Add(-1))
 	if !since.Before(until) || last-first >= sealed.MaxDays {
@@ -189,10 +189,10 @@ func (s *Sealer) journalDisclosures(ctx context.Context, author ledger.AuthorID,
 		return nil, err
 	}
 	if len(seals) == 0 {
-		return nil, fmt.Errorf("%w: no sealed journal of %s is known here", errdefs.ErrNotFound, s.Catalog.NameOf(author))
+		return nil, fmt.Errorf("%w: no sealed journal of %s is known here", errdefs.ErrNotFound, s.deps.Catalog.NameOf(author))
 	}
 	for _, of := range seals {
-		d, derive := sealed.Disclosure{Author: author, Entry: of.at.Index, Day: first, Days: last - first + 1, IsPart: author != s.Me.ID}, dayKey
+		d, derive := sealed.Disclosure{Author: author, Entry: of.at.Index, Day: first, Days: last - first + 1, IsPart: author != s.deps.Me.ID}, dayKey
 		var secret []byte
 		if d.IsPart {
 			secret, err = s.ownPart(of)
@@ -216,5 +216,5 @@ func (s *Sealer) journalDisclosures(ctx context.Context, author ledger.AuthorID,
 	case err != nil:
 		return nil, err
 	}
-	return nil, fmt.Errorf("%w: you are no trustee of the journal of %s", errdefs.ErrSealed, s.Catalog.NameOf(author))
+	return nil, fmt.Errorf("%w: you are no trustee of the journal of %s", errdefs.ErrSealed, s.deps.Catalog.NameOf(author))
 }

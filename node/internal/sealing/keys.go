@@ -39,7 +39,7 @@ func (s *Sealer) identity() (*age.X25519Identity, error) {
 
 // announcedKey is the last key that an author's log has, or "".
 func (s *Sealer) announcedKey(author ledger.AuthorID) (recipient string, entry uint64, err error) {
-	err = s.Catalog.EachAttest(sealed.KeySubject(author), author, func(a *ledger.Attest, index uint64, stands bool) bool {
+	err = s.deps.Catalog.EachAttest(sealed.KeySubject(author), author, func(a *ledger.Attest, index uint64, stands bool) bool {
 		if stands {
 			recipient, entry = sealed.ParseRecipient(a), index
 		}
@@ -50,7 +50,7 @@ func (s *Sealer) announcedKey(author ledger.AuthorID) (recipient string, entry u
 
 // checkOwnKey says why this author cannot read what others seal for it, or is nil.
 func (s *Sealer) checkOwnKey() error {
-	recipient, _, err := s.announcedKey(s.Me.ID)
+	recipient, _, err := s.announcedKey(s.deps.Me.ID)
 	if recipient == "" || err != nil {
 		return err
 	}
@@ -77,8 +77,8 @@ func (s *Sealer) ReaderKey(ctx context.Context, req ReaderKeyRequest) (authorlog
 		return authorlog.Appended{}, err
 	}
 	own := id.Recipient().String()
-	return s.Signer.AppendStatement(ctx, sealed.KeyAnnouncement(s.Me.ID, own), req.Way, func() (uint64, bool, error) {
-		recipient, entry, err := s.announcedKey(s.Me.ID)
+	return s.deps.Signer.AppendStatement(ctx, sealed.KeyAnnouncement(s.deps.Me.ID, own), req.Way, func() (uint64, bool, error) {
+		recipient, entry, err := s.announcedKey(s.deps.Me.ID)
 		return entry, recipient == own, err
 	})
 }
@@ -110,7 +110,7 @@ func (s *Sealer) recipients(authors []ledger.AuthorID) (all []string, err error)
 }
 
 func (s *Sealer) formatNames(authors []ledger.AuthorID) string {
-	return strings.Join(s.Catalog.NamesOf(authors), ", ")
+	return strings.Join(s.deps.Catalog.NamesOf(authors), ", ")
 }
 
 // Problems are the keys that are missing: this author's, and those of the journal's trustees. It asks nobody.

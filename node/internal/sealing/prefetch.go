@@ -35,19 +35,19 @@ func dhtKey(d digest.Digest) []byte { return []byte("/sealed/" + d.String()) }
 func (s *Sealer) onEntries(entries []*ledger.Entry) {
 	for _, e := range entries {
 		a, ok := e.Statement.(*ledger.Attest)
-		if !ok || e.Author == s.Me.ID {
+		if !ok || e.Author == s.deps.Me.ID {
 			continue
 		}
 		at, isWanted := store.EntryAt{Author: e.Author, Index: e.Index}, false
 		if found, ok := sealed.ParseSeal(a); ok && !found.IsJournal() {
-			isWanted = (slices.Contains(found.For, s.Me.ID) || found.TrusteeIndex(s.Me.ID) >= 0) && !s.files.Has(found.Document)
+			isWanted = (slices.Contains(found.For, s.deps.Me.ID) || found.TrusteeIndex(s.deps.Me.ID) >= 0) && !s.files.Has(found.Document)
 		} else if d, ok := sealed.ParseDisclosure(a); ok {
-			at, isWanted = store.EntryAt{Author: d.Author, Index: d.Entry}, d.Days == 0 && slices.Contains(d.To, s.Me.ID)
+			at, isWanted = store.EntryAt{Author: d.Author, Index: d.Entry}, d.Days == 0 && slices.Contains(d.To, s.deps.Me.ID)
 		}
 		if !isWanted {
 			continue
 		}
-		if err := s.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(wantedKeyOf(at), nil) }); err != nil {
+		if err := s.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(wantedKeyOf(at), nil) }); err != nil {
 			s.log.Warn("cannot note that a sealed document is wanted", "author", at.Author, "entry", at.Index, "err", err)
 		}
 		s.notify()
@@ -89,12 +89,12 @@ func (s *Sealer) Run(ctx context.Context) {
 func (s *Sealer) fetchWanted(ctx context.Context) {
 	var wanted []store.EntryAt
 	strangers := 0
-	err := s.Store.Storage().View(func(tx kv.Txn) error {
+	err := s.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for key := range kv.Keys(tx, wantedKey, "") {
 			author, index, _ := strings.Cut(key, "/")
 			at := store.EntryAt{Author: ledger.AuthorID(author)}
 			at.Index, _ = strconv.ParseUint(index, 10, 64)
-			if known, _ := s.Catalog.Trusts(at.Author); known && s.files.Bytes() < maxPrefetchBytes {
+			if known, _ := s.deps.Catalog.Trusts(at.Author); known && s.files.Bytes() < maxPrefetchBytes {
 				wanted = slices.Insert(wanted, 0, at)
 			} else if strangers++; strangers <= maxUntrustedPerRound && s.files.Bytes() < maxUntrustedBytes {
 				wanted = append(wanted, at)
@@ -113,7 +113,7 @@ func (s *Sealer) fetchWanted(ctx context.Context) {
 			if err != nil && !errors.Is(err, errdefs.ErrBadRequest) {
 				return nil // later again
 			}
-			return s.Store.Storage().Update(func(tx kv.Txn) error { return tx.Delete(wantedKeyOf(at)) })
+			return s.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Delete(wantedKeyOf(at)) })
 		})
 	}
 	if err = errors.Join(err, g.Wait()); err != nil && ctx.Err() == nil {

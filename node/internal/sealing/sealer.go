@@ -18,7 +18,9 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/attachments"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/sealed"
 	"github.com/dockchains/dockchain/node/store"
@@ -33,9 +35,23 @@ type Config struct {
 	Journal Trustees          // none: copies are plain
 }
 
+// Deps are the dependencies of [Sealer].
+type Deps struct {
+	Me      *identity.Author
+	Store   *store.Store
+	Ledger  *ledger.Ledger
+	Clock   clock.Source
+	Net     peers.Network // nil offline
+	Pause   peers.Pause
+	Peers   *peers.Peers
+	Catalog *authorlog.Catalog
+	Syncer  *authorlog.Syncer
+	Signer  *authorlog.Signer
+}
+
 // Sealer is the room.
 type Sealer struct {
-	*authorlog.Room
+	deps  Deps
 	cfg   Config
 	log   *slog.Logger
 	files *attachments.Store
@@ -46,13 +62,20 @@ type Sealer struct {
 }
 
 // New hears of sealed documents from now on.
-func New(r *authorlog.Room, cfg Config, log *slog.Logger) (*Sealer, error) {
-	shelf, err := attachments.Open(r.Peers, attachments.Config{Home: cfg.Home, Kind: "sealed", Max: sealed.MaxDocument})
+func New(cfg Config, deps Deps, log *slog.Logger) (*Sealer, error) {
+	network := attachments.Deps{Net: deps.Net, Pause: deps.Pause, Peers: deps.Peers}
+	shelf, err := attachments.Open(attachments.Config{Home: cfg.Home, Kind: "sealed", Max: sealed.MaxDocument}, network)
 	if err != nil {
 		return nil, fmt.Errorf("opening the sealed documents: %w", err)
 	}
-	s := &Sealer{Room: r, cfg: cfg, log: log.With("component", "sealing"), files: shelf, wake: make(chan struct{}, 1)}
-	r.Catalog.Subscribe(s.onEntries)
+	s := &Sealer{
+		deps:  deps,
+		cfg:   cfg,
+		log:   log.With("component", "sealing"),
+		files: shelf,
+		wake:  make(chan struct{}, 1),
+	}
+	deps.Catalog.Subscribe(s.onEntries)
 	return s, nil
 }
 
@@ -67,11 +90,11 @@ type seal struct {
 }
 
 func (s *Sealer) sealAt(at store.EntryAt) (seal, error) {
-	head, err := s.Ledger.Head(at.Author)
+	head, err := s.deps.Ledger.Head(at.Author)
 	if err != nil || at.Index >= head.Size {
-		return seal{}, fmt.Errorf("%w: entry %d of %s is not here", errdefs.ErrNotFound, at.Index, s.Catalog.NameOf(at.Author))
+		return seal{}, fmt.Errorf("%w: entry %d of %s is not here", errdefs.ErrNotFound, at.Index, s.deps.Catalog.NameOf(at.Author))
 	}
-	e, _, err := s.Catalog.EntryAt(at)
+	e, _, err := s.deps.Catalog.EntryAt(at)
 	if err != nil {
 		return seal{}, err
 	}
@@ -80,13 +103,13 @@ func (s *Sealer) sealAt(at store.EntryAt) (seal, error) {
 			return seal{found, at, a}, nil
 		}
 	}
-	return seal{}, fmt.Errorf("%w: entry %d of %s is not sealed: %s", errdefs.ErrBadRequest, at.Index, s.Catalog.NameOf(at.Author), authorlog.DescribeStatement(e.Statement))
+	return seal{}, fmt.Errorf("%w: entry %d of %s is not sealed: %s", errdefs.ErrBadRequest, at.Index, s.deps.Catalog.NameOf(at.Author), authorlog.DescribeStatement(e.Statement))
 }
 
 // resolveAuthors finds authors by names, which commas or spaces may separate.
 func (s *Sealer) resolveAuthors(names []string) (all []ledger.AuthorID, err error) {
 	for _, name := range splitNames(names) {
-		id, err := s.Catalog.ResolveAuthor(typed.Word(name))
+		id, err := s.deps.Catalog.ResolveAuthor(typed.Word(name))
 		if err != nil {
 			return nil, err
 		}
@@ -108,10 +131,10 @@ func (s *Sealer) refresh(ctx context.Context, authors ...ledger.AuthorID) {
 	defer wg.Wait()
 	for _, a := range authors {
 		wg.Go(func() {
-			if _, err := s.Ledger.Head(a); err != nil {
-				s.Syncer.FetchLog(ctx, a)
+			if _, err := s.deps.Ledger.Head(a); err != nil {
+				s.deps.Syncer.FetchLog(ctx, a)
 			} else {
-				_, _ = s.Syncer.Refresh(ctx, a) // what is here has to do then
+				_, _ = s.deps.Syncer.Refresh(ctx, a) // what is here has to do then
 			}
 		})
 	}

@@ -21,15 +21,15 @@ type secrets struct {
 
 // secretsOf reads what was disclosed to this author. With fresh, it first asks peers for what people have said lately.
 func (s *Sealer) secretsOf(ctx context.Context, of seal, fresh bool) (secrets, error) {
-	all, people, err := s.Catalog.DisclosuresOf(of.at, of.Seal)
+	all, people, err := s.deps.Catalog.DisclosuresOf(of.at, of.Seal)
 	if fresh && err == nil {
 		s.refresh(ctx, people...)
-		all, _, err = s.Catalog.DisclosuresOf(of.at, of.Seal)
+		all, _, err = s.deps.Catalog.DisclosuresOf(of.at, of.Seal)
 	}
 	have := secrets{sealer: s, seal: of}
 	have.own, _ = s.ownPart(of) // others' may do without it
 	for _, d := range all {
-		if !d.IsFor(s.Me.ID) {
+		if !d.IsFor(s.deps.Me.ID) {
 			continue
 		}
 		if len(d.To) > 0 {
@@ -61,7 +61,7 @@ func secretIn(d authorlog.Disclosure, day *uint32) (secret []byte, covers bool) 
 
 // candidateKeys are those that may open a lock: from the trustees' parts first, and then as people gave them. why says what the parts lack.
 func (have secrets) candidateKeys(lock sealed.Lock, context string, day *uint32) (keys []candidateKey, why error) {
-	of, me := have.seal, have.sealer.Me.ID
+	of, me := have.seal, have.sealer.deps.Me.ID
 	parts := make([][]byte, len(of.Trustees))
 	if own := have.own; own != nil {
 		if day != nil {

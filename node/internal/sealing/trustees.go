@@ -64,19 +64,19 @@ func (s *Sealer) splitKey(seal *sealed.Seal, trustees []ledger.AuthorID, key []b
 		}
 		seal.Trustees = append(seal.Trustees, sealed.Trustee{Author: a, Recipient: recipients[i], Box: box})
 	}
-	seal.Lock = sealed.NewLock(key, parts, seal.Need, seal.Context(s.Me.ID))
+	seal.Lock = sealed.NewLock(key, parts, seal.Need, seal.Context(s.deps.Me.ID))
 	return nil
 }
 
 // ownPart is this author's part of a seal, or its seed; nil: it is no trustee.
 func (s *Sealer) ownPart(of seal) ([]byte, error) {
-	i := of.TrusteeIndex(s.Me.ID)
+	i := of.TrusteeIndex(s.deps.Me.ID)
 	if i < 0 {
 		return nil, nil
 	}
 	part, err := s.decrypt(of.Trustees[i].Box)
 	if err == nil && !of.Lock.VerifyPart(i, part, of.Context(of.at.Author)) {
-		err = fmt.Errorf("%w: your part in entry %d of %s is wrong, or belongs to something else", errdefs.ErrSealed, of.at.Index, s.Catalog.NameOf(of.at.Author))
+		err = fmt.Errorf("%w: your part in entry %d of %s is wrong, or belongs to something else", errdefs.ErrSealed, of.at.Index, s.deps.Catalog.NameOf(of.at.Author))
 	}
 	return part, err
 }

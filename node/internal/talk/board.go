@@ -76,7 +76,7 @@ func (t *Talk) applyEvents() {
 		t.invalidateBoards()
 	}
 	for _, h := range heard {
-		if h.repo != "" && !t.flags.has(aboutKey+h.repo) && (h.author == t.Me.ID || t.isMine(h.repo)) {
+		if h.repo != "" && !t.flags.has(aboutKey+h.repo) && (h.author == t.deps.Me.ID || t.isMine(h.repo)) {
 			t.track(h.repo)
 		}
 		boards := t.boards
@@ -89,7 +89,7 @@ func (t *Talk) applyEvents() {
 			}
 			owner, _ := ownerOf(repo)
 			_, wasRead := b.byAuthor[h.author]
-			if delete(b.byAuthor, h.author); wasRead || h.repo != "" && owner == t.Me.ID {
+			if delete(b.byAuthor, h.author); wasRead || h.repo != "" && owner == t.deps.Me.ID {
 				b.isStale, t.inbox = true, nil
 			}
 		}
@@ -141,13 +141,13 @@ func (t *Talk) messagesBy(b *board, author ledger.AuthorID) ([]*message, error) 
 		return all, nil
 	}
 	var places []store.EntryAt
-	err := t.Store.EachAbout(string(ledger.TalkSubject(b.repo)), author, func(at store.EntryAt) bool {
+	err := t.deps.Store.EachAbout(string(ledger.TalkSubject(b.repo)), author, func(at store.EntryAt) bool {
 		places = append(places[max(len(places)+1-maxEntriesPerAuthor, 0):], at)
 		return true
 	})
 	var all []*message
 	for _, at := range places {
-		e, why, err := t.Catalog.EntryAt(at)
+		e, why, err := t.deps.Catalog.EntryAt(at)
 		if err != nil {
 			continue // its log has made room, or this history was given up
 		}
@@ -223,7 +223,7 @@ func (b *board) applyModeration(said []*message) map[string]*moderation {
 // participants are those whose entries are read. Only the repository's author hears everybody.
 func (t *Talk) participants(b *board, decided map[string]*moderation) (map[ledger.AuthorID]bool, error) {
 	owner, _ := ownerOf(b.repo)
-	all := map[ledger.AuthorID]bool{owner: true, t.Me.ID: true}
+	all := map[ledger.AuthorID]bool{owner: true, t.deps.Me.ID: true}
 	for _, a := range t.circle {
 		all[a] = true
 	}
@@ -235,7 +235,7 @@ func (t *Talk) participants(b *board, decided map[string]*moderation) (map[ledge
 	if !t.isMine(b.repo) {
 		return all, nil
 	}
-	err := t.Store.EachAbout(string(ledger.TalkSubject(b.repo)), "", func(at store.EntryAt) bool {
+	err := t.deps.Store.EachAbout(string(ledger.TalkSubject(b.repo)), "", func(at store.EntryAt) bool {
 		all[at.Author] = true
 		return true
 	})
@@ -280,7 +280,7 @@ func (t *Talk) readBoard(b *board) error {
 			th.id = id
 		}
 	}
-	b.threads = sortMessages(slices.Collect(maps.Values(threads)), t.Now())
+	b.threads = sortMessages(slices.Collect(maps.Values(threads)), t.deps.Clock.Now())
 	return nil
 }
 
@@ -291,13 +291,13 @@ func (t *Talk) rank(b *board, x *message, place string, d *moderation) bool {
 	_, isFriend := slices.BinarySearch(t.circle, x.at.Author)
 	isAnswered := x.at.Author == owner || x.at.Index <= d.answered[x.at.Author]
 	switch x.published = isAnswered && !d.hidden; {
-	case x.at.Author == t.Me.ID:
+	case x.at.Author == t.deps.Me.ID:
 		x.rank = rankOwn
 	case isFriend:
 		x.rank = rankTrusted
-	case x.published, isAnswered && (owner == t.Me.ID || asker == t.Me.ID):
+	case x.published, isAnswered && (owner == t.deps.Me.ID || asker == t.deps.Me.ID):
 		x.rank = rankPublic
-	case owner == t.Me.ID && !d.closed && !d.hidden && (!b.off && b.redirect == "" || len(d.answered) > 0 || t.public.Has(x.Text)):
+	case owner == t.deps.Me.ID && !d.closed && !d.hidden && (!b.off && b.redirect == "" || len(d.answered) > 0 || t.public.Has(x.Text)):
 		x.rank = rankUntrusted
 	default:
 		return false

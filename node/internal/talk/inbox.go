@@ -31,7 +31,7 @@ func (t *Talk) fillInbox() (*inbox, error) {
 	var all []*question
 	asked := map[ledger.AuthorID]int{}
 	for _, repo := range slices.Sorted(slices.Values(t.flags.all(aboutKey))) {
-		if owner, _ := ownerOf(repo); owner != t.Me.ID {
+		if owner, _ := ownerOf(repo); owner != t.deps.Me.ID {
 			continue
 		}
 		b, err := t.board(repo)
@@ -67,7 +67,7 @@ func (t *Talk) questionsIn(repo string, th *thread, asked map[ledger.AuthorID]in
 		}
 		if by[author] == nil {
 			q := &question{repo: repo, work: t.workOf(author), nth: asked[author], isLocal: t.public.Has(x.Text)}
-			q.vouches, _ = t.Quotas.VouchesFor(author) // else none
+			q.vouches, _ = t.deps.Quotas.VouchesFor(author) // else none
 			by[author], all = q, append(all, q)
 			asked[author]++
 		}
@@ -78,7 +78,7 @@ func (t *Talk) questionsIn(repo string, th *thread, asked map[ledger.AuthorID]in
 
 func (t *Talk) workOf(author ledger.AuthorID) int {
 	if _, known := t.workBits[author]; !known {
-		if e, _, err := t.Catalog.EntryAt(store.EntryAt{Author: author}); err == nil && e.Inception != nil {
+		if e, _, err := t.deps.Catalog.EntryAt(store.EntryAt{Author: author}); err == nil && e.Inception != nil {
 			t.workBits[author] = e.Inception.Work.Bits
 		}
 	}
@@ -138,7 +138,7 @@ func (t *Talk) viewOf(repo string) (boardView, error) {
 		return boardView{}, err
 	}
 	in, out := &inbox{}, boardView{repo: repo, off: b.off, redirect: b.redirect}
-	if owner, _ := ownerOf(repo); owner == t.Me.ID && len(b.threads) > 0 {
+	if owner, _ := ownerOf(repo); owner == t.deps.Me.ID && len(b.threads) > 0 {
 		t.track(repo)
 		if in, err = t.fillInbox(); err != nil {
 			return boardView{}, err

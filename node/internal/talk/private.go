@@ -28,12 +28,12 @@ func (t *Talk) privateTexts() map[digest.Digest]ledger.TalkText {
 func (t *Talk) privateThreads(repo string) (all []Thread) {
 	circle := t.cfg.Circle()
 	for d, doc := range t.privateTexts() {
-		id, isOwn, isSent := idOf(d.String()), doc.By == t.Me.ID, t.flags.has(sentKey+d.String())
+		id, isOwn, isSent := idOf(d.String()), doc.By == t.deps.Me.ID, t.flags.has(sentKey+d.String())
 		if repo != "" && doc.Repo != repo {
 			continue
 		}
 		th := Thread{ID: id, About: t.subjectName(doc.Repo, doc.Image), IsYours: !isOwn, Private: true, Texts: []Text{{
-			ID: id, Author: string(doc.By), Name: t.Catalog.NameOf(doc.By), Stranger: !isOwn && !slices.Contains(circle, doc.By),
+			ID: id, Author: string(doc.By), Name: t.deps.Catalog.NameOf(doc.By), Stranger: !isOwn && !slices.Contains(circle, doc.By),
 			At: doc.At, Unread: !isOwn && !t.flags.has(readKey+id), Text: doc.Text,
 		}}}
 		if isOwn && !isSent {
@@ -53,11 +53,11 @@ func (t *Talk) queuePrivate(ctx context.Context, doc ledger.TalkText) (Done, err
 	if _, err := t.cfg.Signer(); err != nil {
 		return Done{}, err
 	}
-	if keys, _ := t.Ledger.Keys(t.Me.ID); keys.Threshold > 1 {
+	if keys, _ := t.deps.Ledger.Keys(t.deps.Me.ID); keys.Threshold > 1 {
 		return Done{}, fmt.Errorf("%w: several people must sign for your author, so send it as an author of your own", errdefs.ErrBadRequest)
 	}
 	owner, _ := ownerOf(doc.Repo)
-	doc.At = t.Now().UTC().Truncate(time.Second)
+	doc.At = t.deps.Clock.Now().UTC().Truncate(time.Second)
 	b := doc.Encode()
 	d := digest.FromBytes(b)
 	err := t.flags.set(true, ownKey, d.String())
@@ -70,10 +70,10 @@ func (t *Talk) queuePrivate(ctx context.Context, doc ledger.TalkText) (Done, err
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
 	if t.send(ctx, d, doc) {
-		return Done{Thread: idOf(d.String()), Says: "a node of " + t.Catalog.NameOf(owner) + " has it, and nobody else"}, nil
+		return Done{Thread: idOf(d.String()), Says: "a node of " + t.deps.Catalog.NameOf(owner) + " has it, and nobody else"}, nil
 	}
 	signal(t.wakeDelivery)
-	return Done{Thread: idOf(d.String()), Says: "it waits on your node until a node of " + t.Catalog.NameOf(owner) + " takes it; keep yours running"}, nil
+	return Done{Thread: idOf(d.String()), Says: "it waits on your node until a node of " + t.deps.Catalog.NameOf(owner) + " takes it; keep yours running"}, nil
 }
 
 func (t *Talk) replyToPrivate(d digest.Digest, req ReplyRequest) (Done, error) {

@@ -40,7 +40,7 @@ type delivery struct {
 
 // token is what an author signs of something.
 func (t *Talk) token(author ledger.AuthorID, purpose string, of ...any) ledger.Checkpoint {
-	return ledger.Checkpoint{Origin: ledger.Origin(t.Ledger.Network(), author) + "/talk-" + purpose, Size: 1, Root: sha256.Sum256(fmt.Appendln(nil, of...))}
+	return ledger.Checkpoint{Origin: ledger.Origin(t.deps.Ledger.Network(), author) + "/talk-" + purpose, Size: 1, Root: sha256.Sum256(fmt.Appendln(nil, of...))}
 }
 
 func (t *Talk) signToken(purpose string, of ...any) ([]byte, error) {
@@ -48,7 +48,7 @@ func (t *Talk) signToken(purpose string, of ...any) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return ledger.SignCheckpoint(t.token(t.Me.ID, purpose, of...), key)
+	return ledger.SignCheckpoint(t.token(t.deps.Me.ID, purpose, of...), key)
 }
 
 func isSigned(signed []byte, want ledger.Checkpoint, keys ledger.KeyState) bool {
@@ -61,7 +61,7 @@ func (t *Talk) deliver(ctx context.Context) {
 	for pause := time.Second; ; pause = min(2*pause, 5*time.Minute) {
 		var again <-chan time.Time
 		for d, doc := range t.privateTexts() {
-			if doc.By == t.Me.ID && !t.flags.has(sentKey+d.String()) {
+			if doc.By == t.deps.Me.ID && !t.flags.has(sentKey+d.String()) {
 				sending, cancel := context.WithTimeout(ctx, roundTimeout)
 				if !t.send(sending, d, doc) {
 					again = time.After(pause)
@@ -81,30 +81,30 @@ func (t *Talk) deliver(ctx context.Context) {
 
 // send reports whether a text has arrived.
 func (t *Talk) send(ctx context.Context, d digest.Digest, doc ledger.TalkText) bool {
-	if t.Net == nil {
+	if t.deps.Net == nil {
 		return false
 	}
 	owner, _ := ownerOf(doc.Repo)
-	_, _ = t.Syncer.Refresh(ctx, owner) // her keys may have been stolen
-	keys, err := t.Ledger.Keys(owner)
-	me, perr := t.Ledger.Prove(ctx, t.Me.ID, 0)
+	_, _ = t.deps.Syncer.Refresh(ctx, owner) // her keys may have been stolen
+	keys, err := t.deps.Ledger.Keys(owner)
+	me, perr := t.deps.Ledger.Prove(ctx, t.deps.Me.ID, 0)
 	signed, serr := t.signToken("text", d)
-	if errors.Join(err, perr, serr) != nil || t.Validator.IsFrozen(owner) {
+	if errors.Join(err, perr, serr) != nil || t.deps.Validator.IsFrozen(owner) {
 		return false
 	}
 	keys.Threshold = 1 // any of several people may read it
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var arrived atomic.Bool
-	t.Peers.EachPeer(ctx, peers.LogKey(owner), func(p peer.ID) {
+	t.deps.Peers.EachPeer(ctx, peers.LogKey(owner), func(p peer.ID) {
 		nonce := rand.Text()
-		proof, err := t.Peers.Request(ctx, p, opPrivate, peers.Encode(delivery{Repo: doc.Repo, Nonce: nonce}))
-		if err != nil || !isSigned(proof, t.token(owner, "node", nonce, t.Net.ID(), p), keys) {
+		proof, err := t.deps.Peers.Request(ctx, p, opPrivate, peers.Encode(delivery{Repo: doc.Repo, Nonce: nonce}))
+		if err != nil || !isSigned(proof, t.token(owner, "node", nonce, t.deps.Net.ID(), p), keys) {
 			return
 		}
 		b, err := t.private.Get(d) // unless it was taken back
 		if err == nil {
-			_, err = t.Peers.Request(ctx, p, opPrivate, peers.Encode(delivery{Text: b, Author: me.Encode(), Signed: string(signed)}))
+			_, err = t.deps.Peers.Request(ctx, p, opPrivate, peers.Encode(delivery{Text: b, Author: me.Encode(), Signed: string(signed)}))
 		}
 		if err == nil && t.flags.set(true, sentKey, d.String()) == nil {
 			arrived.Store(true)
@@ -133,17 +133,17 @@ func (t *Talk) handlePrivate(_ context.Context, from peer.ID, req []byte) ([]byt
 	case err != nil:
 		return nil, err
 	case by == nil && t.isMine(q.Repo):
-		return t.signToken("node", q.Nonce, from, t.Net.ID())
+		return t.signToken("node", q.Nonce, from, t.deps.Net.ID())
 	case by == nil || !t.isMine(doc.Repo):
 		return nil, errdefs.ErrNotFound
 	}
 	_, head, err := by.Verify()
-	if err != nil || by.Author() != doc.By || doc.By == t.Me.ID {
+	if err != nil || by.Author() != doc.By || doc.By == t.deps.Me.ID {
 		return nil, errdefs.ErrMalformed
 	}
 	keys, err := by.KeysAt(head.Size)
-	if here, herr := t.Ledger.Head(doc.By); herr == nil && here.Size > head.Size {
-		keys, err = t.Ledger.Keys(doc.By)
+	if here, herr := t.deps.Ledger.Head(doc.By); herr == nil && here.Size > head.Size {
+		keys, err = t.deps.Ledger.Keys(doc.By)
 	}
 	if err != nil || !isSigned([]byte(q.Signed), t.token(doc.By, "text", digest.FromBytes(q.Text)), keys) {
 		return nil, errdefs.ErrMalformed

@@ -84,7 +84,7 @@ func (c Counts) String() string {
 }
 
 func (t *Talk) hasEntries(repo string) (has bool) {
-	_ = t.Store.EachAbout(string(ledger.TalkSubject(repo)), "", func(store.EntryAt) bool {
+	_ = t.deps.Store.EachAbout(string(ledger.TalkSubject(repo)), "", func(store.EntryAt) bool {
 		has = true
 		return false
 	})
@@ -93,7 +93,7 @@ func (t *Talk) hasEntries(repo string) (has bool) {
 
 // Count is how many threads the user can see about the repository of an image. It asks nobody.
 func (t *Talk) Count(ref string) int {
-	target, err := t.Catalog.ParseTarget(ref)
+	target, err := t.deps.Catalog.ParseTarget(ref)
 	repo := string(target.Author) + "/" + target.Ref.Repo
 	if err != nil || !t.hasEntries(repo) {
 		return 0
@@ -106,13 +106,13 @@ func (t *Talk) Count(ref string) int {
 }
 
 func (t *Talk) isUnread(x *message) bool {
-	return x.at.Author != t.Me.ID && t.public.Has(x.Text) && !t.flags.has(readKey+x.id)
+	return x.at.Author != t.deps.Me.ID && t.public.Has(x.Text) && !t.flags.has(readKey+x.id)
 }
 
 // concerns reports whether a thread is about the user's repository or has a text of his, and whether he has something to read in it.
 func (t *Talk) concerns(repo string, th threadView) (concerns, unread bool) {
 	owner, _ := ownerOf(repo)
-	concerns = owner == t.Me.ID && !th.closed || owner != t.Me.ID && slices.ContainsFunc(th.messages, func(x message) bool { return x.rank == rankOwn })
+	concerns = owner == t.deps.Me.ID && !th.closed || owner != t.deps.Me.ID && slices.ContainsFunc(th.messages, func(x message) bool { return x.rank == rankOwn })
 	return concerns, concerns && slices.ContainsFunc(th.messages, func(x message) bool { return t.isUnread(&x) })
 }
 
@@ -218,7 +218,7 @@ func (t *Talk) inboxThreads(ctx context.Context) (out Threads, err error) {
 		return b.Texts[0].At.Compare(a.Texts[0].At)
 	})
 	for _, author := range t.flags.all(mutedKey) {
-		out.Muted = append(out.Muted, t.Catalog.NameOf(ledger.AuthorID(author)))
+		out.Muted = append(out.Muted, t.deps.Catalog.NameOf(ledger.AuthorID(author)))
 	}
 	slices.Sort(out.Muted)
 	return out, err

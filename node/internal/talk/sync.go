@@ -115,7 +115,7 @@ func (t *Talk) missing(all []boardView) []*message {
 
 // fetch brings texts, as far as somebody has them.
 func (t *Talk) fetch(ctx context.Context, missing []*message) {
-	if t.Net == nil {
+	if t.deps.Net == nil {
 		return
 	}
 	var g errgroup.Group
@@ -156,10 +156,10 @@ func (t *Talk) requestLogs(ctx context.Context, authors []ledger.AuthorID) {
 	authors = slices.Compact(authors)
 	for _, a := range authors[:min(len(authors), maxLogRequests)] {
 		wg.Go(func() {
-			if _, err := t.Ledger.Head(a); err != nil {
-				t.Syncer.FetchLog(ctx, a)
+			if _, err := t.deps.Ledger.Head(a); err != nil {
+				t.deps.Syncer.FetchLog(ctx, a)
 			} else {
-				_, _ = t.Syncer.Refresh(ctx, a) // what is here has to do then
+				_, _ = t.deps.Syncer.Refresh(ctx, a) // what is here has to do then
 			}
 		})
 	}
@@ -245,11 +245,11 @@ func (t *Talk) runFetch(ctx context.Context, work chan []boardView) {
 func (t *Talk) findOwn() {
 	const page = 1000
 	for after := ""; ; {
-		names, _ := t.Ledger.Repos(t.Me.ID, after, page) // else new entries tell
+		names, _ := t.deps.Ledger.Repos(t.deps.Me.ID, after, page) // else new entries tell
 		for _, name := range names {
-			if after = name; t.hasEntries(string(t.Me.ID) + "/" + name) {
+			if after = name; t.hasEntries(string(t.deps.Me.ID) + "/" + name) {
 				t.mu.Lock()
-				t.track(string(t.Me.ID) + "/" + name)
+				t.track(string(t.deps.Me.ID) + "/" + name)
 				t.mu.Unlock()
 			}
 		}

@@ -24,9 +24,12 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/attachments"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/store"
 )
 
 const (
@@ -49,9 +52,25 @@ type Config struct {
 	Signer func() (ledger.Key, error)
 }
 
+// Deps are the dependencies of [Talk].
+type Deps struct {
+	Me        *identity.Author
+	Store     *store.Store
+	Ledger    *ledger.Ledger
+	Clock     clock.Source
+	Net       peers.Network // nil offline
+	Pause     peers.Pause
+	Peers     *peers.Peers
+	Validator *authorlog.Validator
+	Catalog   *authorlog.Catalog
+	Quotas    *authorlog.Quotas
+	Syncer    *authorlog.Syncer
+	Signer    *authorlog.Signer
+}
+
 // Talk is the room.
 type Talk struct {
-	*authorlog.Room
+	deps                   Deps
 	cfg                    Config
 	log                    *slog.Logger
 	public, private        *attachments.Store
@@ -73,22 +92,31 @@ type Talk struct {
 }
 
 // New hears of talk from now on.
-func New(r *authorlog.Room, cfg Config, log *slog.Logger) (t *Talk, err error) {
+func New(cfg Config, deps Deps, log *slog.Logger) (t *Talk, err error) {
 	t = &Talk{
-		Room: r, cfg: cfg, log: log.With("component", "talk"), wakeSync: make(chan struct{}, 1), wakeDelivery: make(chan struct{}, 1), changed: make(chan struct{}), version: 1,
-		boards: map[string]*board{}, headers: map[digest.Digest]header{}, workBits: map[ledger.AuthorID]int{},
+		deps:         deps,
+		cfg:          cfg,
+		log:          log.With("component", "talk"),
+		wakeSync:     make(chan struct{}, 1),
+		wakeDelivery: make(chan struct{}, 1),
+		changed:      make(chan struct{}),
+		version:      1,
+		boards:       map[string]*board{},
+		headers:      map[digest.Digest]header{},
+		workBits:     map[ledger.AuthorID]int{},
 	}
+	network := attachments.Deps{Net: deps.Net, Pause: deps.Pause, Peers: deps.Peers}
 	gives := func(d digest.Digest) (gives, isOwn bool) { return true, t.flags.has(ownKey + d.String()) }
-	if t.public, err = attachments.Open(r.Peers, attachments.Config{Home: cfg.Home, Kind: "talk", Max: ledger.MaxTalkDocument, MayServe: gives}); err == nil {
-		t.private, err = attachments.Open(r.Peers, attachments.Config{Home: cfg.Home, Kind: opPrivate})
+	if t.public, err = attachments.Open(attachments.Config{Home: cfg.Home, Kind: "talk", Max: ledger.MaxTalkDocument, MayServe: gives}, network); err == nil {
+		t.private, err = attachments.Open(attachments.Config{Home: cfg.Home, Kind: opPrivate}, network)
 	}
 	if err == nil {
-		err = t.flags.load(r.Store.Storage())
+		err = t.flags.load(deps.Store.Storage())
 	}
 	if err != nil {
 		return nil, fmt.Errorf("opening questions and answers: %w", err)
 	}
-	r.Catalog.Subscribe(t.onEntries)
+	deps.Catalog.Subscribe(t.onEntries)
 	return t, nil
 }
 
@@ -105,10 +133,10 @@ func ownerOf(repo string) (ledger.AuthorID, string) {
 // isMine reports whether a repository is this author's, or was.
 func (t *Talk) isMine(repo string) bool {
 	owner, name := ownerOf(repo)
-	if owner != t.Me.ID {
+	if owner != t.deps.Me.ID {
 		return false
 	}
-	o, _ := t.Ledger.Ownership(owner, name)
+	o, _ := t.deps.Ledger.Ownership(owner, name)
 	return o.Owned || o.Transferred != ""
 }
 

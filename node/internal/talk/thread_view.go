@@ -17,7 +17,7 @@ import (
 
 // repoOf finds AUTHOR-ID/REPO by a name, and the tag or digest that was typed with it, if any.
 func (t *Talk) repoOf(ctx context.Context, name string) (repo, version string, err error) {
-	target, err := t.Catalog.ParseTarget(name)
+	target, err := t.deps.Catalog.ParseTarget(name)
 	if err == nil && target.Magnet != nil {
 		err = fmt.Errorf("%w: name the image as AUTHOR/REPO, as dockchain show does for this link", errdefs.ErrBadRequest)
 	}
@@ -25,15 +25,15 @@ func (t *Talk) repoOf(ctx context.Context, name string) (repo, version string, e
 		return "", "", err
 	}
 	owner, ref := target.Author, target.Ref
-	o, err := t.Ledger.Ownership(owner, ref.Repo)
-	if !o.Owned && o.Transferred == "" && t.Net != nil {
+	o, err := t.deps.Ledger.Ownership(owner, ref.Repo)
+	if !o.Owned && o.Transferred == "" && t.deps.Net != nil {
 		ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 		defer cancel()
 		t.requestLogs(ctx, []ledger.AuthorID{owner})
-		o, err = t.Ledger.Ownership(owner, ref.Repo)
+		o, err = t.deps.Ledger.Ownership(owner, ref.Repo)
 	}
 	if err == nil && !o.Owned && o.Transferred == "" {
-		err = fmt.Errorf("%w: %s has no repository %s, as far as this node knows", errdefs.ErrNotFound, t.Catalog.NameOf(owner), ref.Repo)
+		err = fmt.Errorf("%w: %s has no repository %s, as far as this node knows", errdefs.ErrNotFound, t.deps.Catalog.NameOf(owner), ref.Repo)
 	}
 	if version = ref.Digest.String(); version == "" && strings.HasSuffix(strings.TrimSpace(name), ":"+ref.Tag) {
 		version = ref.Tag
@@ -44,19 +44,19 @@ func (t *Talk) repoOf(ctx context.Context, name string) (repo, version string, e
 // release is that of a tag, or with "" the newest.
 func (t *Talk) release(ctx context.Context, repo, tag string) (index.Record, error) {
 	owner, name := ownerOf(repo)
-	return t.Catalog.Newest(ctx, owner, name, func(has string) bool { return has == tag || tag == "" && !strings.HasPrefix(has, "sha256-") })
+	return t.deps.Catalog.Newest(ctx, owner, name, func(has string) bool { return has == tag || tag == "" && !strings.HasPrefix(has, "sha256-") })
 }
 
 // subjectName names a repository, with the tag under which an image came out last in it.
 func (t *Talk) subjectName(repo string, image digest.Digest) string {
 	owner, name := ownerOf(repo)
-	text := t.Catalog.NameOf(owner) + "/" + name
+	text := t.deps.Catalog.NameOf(owner) + "/" + name
 	if image == "" {
 		return text
 	}
-	places, _ := t.Store.ReleasesOfDigestBy(image, owner) // else it has no tag
+	places, _ := t.deps.Store.ReleasesOfDigestBy(image, owner) // else it has no tag
 	for _, at := range slices.Backward(places) {
-		if e, _, err := t.Catalog.EntryAt(store.EntryAt(at)); err == nil && e.Release != nil && e.Release.Repo == name {
+		if e, _, err := t.deps.Catalog.EntryAt(store.EntryAt(at)); err == nil && e.Release != nil && e.Release.Repo == name {
 			return text + ":" + e.Release.Tag
 		}
 	}
@@ -72,20 +72,20 @@ func (t *Talk) isUnanswered(repo string, th threadView) bool {
 // awaitedAuthor names a repository's author, and what may keep her from answering.
 func (t *Talk) awaitedAuthor(repo string) string {
 	owner, name := ownerOf(repo)
-	who := t.Catalog.NameOf(owner)
-	keys, _ := t.Ledger.Keys(owner)
-	o, _ := t.Ledger.Ownership(owner, name)
-	status, _ := t.Signer.Author(context.Background(), string(owner))
+	who := t.deps.Catalog.NameOf(owner)
+	keys, _ := t.deps.Ledger.Keys(owner)
+	o, _ := t.deps.Ledger.Ownership(owner, name)
+	status, _ := t.deps.Signer.Author(context.Background(), string(owner))
 	switch {
 	case o.Transferred != "":
-		return fmt.Sprintf("%s, who gave the repository away: ask about %s/%s", who, t.Catalog.NameOf(o.Transferred), name)
+		return fmt.Sprintf("%s, who gave the repository away: ask about %s/%s", who, t.deps.Catalog.NameOf(o.Transferred), name)
 	case status.Retired:
 		return who + ", who has retired and cannot answer"
 	case status.Frozen != "":
 		return who + ", whose log is frozen"
 	case keys.Threshold > 1:
 		return fmt.Sprintf("%s, for whom %d of %d people must sign", who, keys.Threshold, len(keys.Keys))
-	case owner == t.Me.ID:
+	case owner == t.deps.Me.ID:
 		return "you"
 	}
 	return who
@@ -102,7 +102,7 @@ func (t *Talk) describe(ctx context.Context, s boardView, wanted func(threadView
 		if !wanted(th) {
 			continue
 		}
-		one := Thread{ID: th.id, IsYours: owner == t.Me.ID, Closed: th.closed, Hidden: th.hidden}
+		one := Thread{ID: th.id, IsYours: owner == t.deps.Me.ID, Closed: th.closed, Hidden: th.hidden}
 		concerns, _ := t.concerns(s.repo, th)
 		var image digest.Digest
 		for _, x := range th.messages {
@@ -114,7 +114,7 @@ func (t *Talk) describe(ctx context.Context, s boardView, wanted func(threadView
 				image = doc.Image
 			}
 			one.Texts = append(one.Texts, Text{
-				ID: x.id, Author: string(x.at.Author), Name: t.Catalog.NameOf(x.at.Author), ByAuthor: x.at.Author == owner, Stranger: x.rank >= rankPublic,
+				ID: x.id, Author: string(x.at.Author), Name: t.deps.Catalog.NameOf(x.at.Author), ByAuthor: x.at.Author == owner, Stranger: x.rank >= rankPublic,
 				At: x.At, Published: x.published, Text: doc.Text,
 				Unread: concerns && doc.Text != "" && t.isUnread(&x), // it may have arrived since it was looked for
 			})

@@ -95,8 +95,8 @@ func (t *Talk) Say(ctx context.Context, req SayRequest) (Done, error) {
 func (t *Talk) currentName(repo string) string {
 	owner, name := ownerOf(repo)
 	for range 8 {
-		o, _ := t.Ledger.Ownership(owner, name)
-		if next, _ := t.Ledger.Ownership(o.Transferred, name); o.Transferred == "" || next.Accepted != owner && next.Transferred == "" {
+		o, _ := t.deps.Ledger.Ownership(owner, name)
+		if next, _ := t.deps.Ledger.Ownership(o.Transferred, name); o.Transferred == "" || next.Accepted != owner && next.Transferred == "" {
 			break
 		}
 		owner = o.Transferred
@@ -105,7 +105,7 @@ func (t *Talk) currentName(repo string) string {
 }
 
 func (t *Talk) startThread(ctx context.Context, repo, version string, req SayRequest) (_ Done, err error) {
-	doc := ledger.TalkText{By: t.Me.ID, Repo: repo}
+	doc := ledger.TalkText{By: t.deps.Me.ID, Repo: repo}
 	if doc.Text, err = NormalizeText(req.Text); err != nil {
 		return Done{}, err
 	}
@@ -113,7 +113,7 @@ func (t *Talk) startThread(ctx context.Context, repo, version string, req SayReq
 		rec, err := t.release(ctx, repo, version)
 		if doc.Image = rec.Digest; err != nil && version != "" { // revoked, perhaps: a good reason to ask
 			owner, name := ownerOf(repo)
-			if _, err := t.Ledger.Tagged(owner, name, version); err != nil {
+			if _, err := t.deps.Ledger.Tagged(owner, name, version); err != nil {
 				return Done{}, fmt.Errorf("%w: %s has no tag %s", errdefs.ErrNotFound, t.subjectName(repo, ""), version)
 			}
 		}
@@ -138,7 +138,7 @@ func (t *Talk) write(ctx context.Context, doc ledger.TalkText, said ledger.Talk,
 	t.writeMu.Lock()
 	defer t.writeMu.Unlock()
 	b := doc.Encode()
-	said.Repo, said.At, said.Size, said.Text = doc.Repo, t.Now().UTC().Truncate(time.Second), int64(len(b)), digest.FromBytes(b)
+	said.Repo, said.At, said.Size, said.Text = doc.Repo, t.deps.Clock.Now().UTC().Truncate(time.Second), int64(len(b)), digest.FromBytes(b)
 	if err := t.checkWrite(said); err != nil {
 		return Done{}, err
 	}
@@ -153,7 +153,7 @@ func (t *Talk) write(ctx context.Context, doc ledger.TalkText, said ledger.Talk,
 	if err != nil && signed.Entry == 0 {
 		return Done{}, errors.Join(err, t.forget(t.public.Remove, said.Text))
 	}
-	done := Done{Thread: idOf(ledger.TalkPlace(t.Me.ID, signed.Entry)), Signed: &signed, Says: "everybody can read it"}
+	done := Done{Thread: idOf(ledger.TalkPlace(t.deps.Me.ID, signed.Entry)), Signed: &signed, Says: "everybody can read it"}
 	if !t.isMine(doc.Repo) {
 		done.Says = "it waits for " + t.awaitedAuthor(doc.Repo) + "; until the answer, only people who trust you see it too"
 	}
@@ -165,7 +165,7 @@ func (t *Talk) forget(remove func(digest.Digest) error, d digest.Digest) error {
 }
 
 func (t *Talk) sign(ctx context.Context, said ledger.Talk, way authorlog.Way) (authorlog.Appended, error) {
-	return t.Signer.AppendStatement(ctx, said.Attest(), way, func() (uint64, bool, error) { return 0, false, nil })
+	return t.deps.Signer.AppendStatement(ctx, said.Attest(), way, func() (uint64, bool, error) { return 0, false, nil })
 }
 
 // checkWrite refuses what no node would show.
@@ -177,7 +177,7 @@ func (t *Talk) checkWrite(said ledger.Talk) error {
 	if err != nil {
 		return err
 	}
-	today := slices.DeleteFunc(slices.Clone(b.byAuthor[t.Me.ID]), func(x *message) bool { return x.Act != "" || x.At.Unix()/86400 != said.At.Unix()/86400 })
+	today := slices.DeleteFunc(slices.Clone(b.byAuthor[t.deps.Me.ID]), func(x *message) bool { return x.Act != "" || x.At.Unix()/86400 != said.At.Unix()/86400 })
 	if len(today) >= maxPerDay && !t.isMine(said.Repo) {
 		return fmt.Errorf("%w: you can write %d texts a day (UTC) about one repository", errdefs.ErrNoQuestions, maxPerDay)
 	}
@@ -189,7 +189,7 @@ func (t *Talk) signAction(ctx context.Context, said ledger.Talk, way authorlog.W
 	if said.Act != ledger.TalkTakeBack && !t.isMine(said.Repo) {
 		return Done{}, fmt.Errorf("%w: only the author of %s decides that", errdefs.ErrNotYours, t.subjectName(said.Repo, ""))
 	}
-	said.At = t.Now().UTC().Truncate(time.Second)
+	said.At = t.deps.Clock.Now().UTC().Truncate(time.Second)
 	signed, err := t.sign(ctx, said, way)
 	if err == nil {
 		_, err = t.prune()
@@ -245,7 +245,7 @@ func (t *Talk) reply(ctx context.Context, f threadMatch, req ReplyRequest) (_ Do
 			return Done{}, err
 		}
 	}
-	doc := ledger.TalkText{By: t.Me.ID, Repo: f.repo, Reply: f.thread.rootKey}
+	doc := ledger.TalkText{By: t.deps.Me.ID, Repo: f.repo, Reply: f.thread.rootKey}
 	if to != nil {
 		doc.Reply = to.entryKey()
 	}
@@ -295,7 +295,7 @@ func (t *Talk) TakeBack(ctx context.Context, id string, way authorlog.Way) (Done
 	var texts []digest.Digest
 	t.mu.Lock()
 	if b, err := t.board(f.repo); err == nil {
-		for _, x := range activeMessages(b.byAuthor[t.Me.ID], true) {
+		for _, x := range activeMessages(b.byAuthor[t.deps.Me.ID], true) {
 			if (x.Thread == f.thread.rootKey || x.entryKey() == f.thread.rootKey) && len(texts) < ledger.MaxTakenBack {
 				said.Entries, texts = append(said.Entries, x.at.Index), append(texts, x.Text)
 			}
@@ -315,8 +315,8 @@ func (t *Talk) TakeBack(ctx context.Context, id string, way authorlog.Way) (Done
 }
 
 func (t *Talk) mute(name string, mutes bool) (Done, error) {
-	author, err := t.Catalog.ResolveAuthor(name)
-	if err == nil && author == t.Me.ID {
+	author, err := t.deps.Catalog.ResolveAuthor(name)
+	if err == nil && author == t.deps.Me.ID {
 		err = fmt.Errorf("%w: that is you; --take-back removes your texts", errdefs.ErrBadRequest)
 	}
 	if err == nil {
@@ -329,12 +329,12 @@ func (t *Talk) mute(name string, mutes bool) (Done, error) {
 	t.invalidateBoards()
 	t.mu.Unlock()
 	if _, err = t.prune(); !mutes {
-		return Done{Says: "the texts of " + t.Catalog.NameOf(author) + " are shown again"}, err
+		return Done{Says: "the texts of " + t.deps.Catalog.NameOf(author) + " are shown again"}, err
 	}
 	for d, doc := range t.privateTexts() {
 		if doc.By == author {
 			err = errors.Join(err, t.private.Remove(d))
 		}
 	}
-	return Done{Says: "the texts of " + t.Catalog.NameOf(author) + " are deleted here, and no more are fetched"}, err
+	return Done{Says: "the texts of " + t.deps.Catalog.NameOf(author) + " are deleted here, and no more are fetched"}, err
 }

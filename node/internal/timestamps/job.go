@@ -55,7 +55,7 @@ type job struct {
 
 func (d *Stamper) newJob(of stampable, service string) *job {
 	j := &job{Stamper: d, target: of, service: service}
-	err := d.Store.Storage().View(func(tx kv.Txn) error {
+	err := d.deps.Store.Storage().View(func(tx kv.Txn) error {
 		b, err := tx.Get(j.key())
 		if err != nil {
 			return err
@@ -75,7 +75,7 @@ func (j *job) save() bool {
 	j.snapshot.Store(new(j.jobState))
 	b, err := json.Marshal(j.jobState)
 	if err == nil {
-		err = j.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(j.key(), b) })
+		err = j.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(j.key(), b) })
 	}
 	if err != nil {
 		j.log.Warn("cannot save what was asked of a service", "err", err)
@@ -85,7 +85,7 @@ func (j *job) save() bool {
 
 // hasElapsed also holds after the clock was set back by as much.
 func (j *job) hasElapsed(since time.Time, pause time.Duration) bool {
-	return j.Now().Sub(since).Abs() >= pause
+	return j.deps.Clock.Now().Sub(since).Abs() >= pause
 }
 
 func (j *job) step(ctx context.Context) {
@@ -108,7 +108,7 @@ func (j *job) step(ctx context.Context) {
 
 func (j *job) request(ctx context.Context, c ledger.Checkpoint) {
 	before := j.jobState
-	if j.At, j.Failed = j.Now(), true; !j.save() {
+	if j.At, j.Failed = j.deps.Clock.Now(), true; !j.save() {
 		return
 	}
 	p, err := pendingStamp{Of: c, Since: j.At}, error(nil)
@@ -138,7 +138,7 @@ func (j *job) recordResult(err error) {
 		return
 	}
 	if j.Problem = fmt.Sprintf("%.400v", err); j.FailingSince.IsZero() {
-		j.FailingSince = j.Now()
+		j.FailingSince = j.deps.Clock.Now()
 		j.log.Warn("cannot get a date; the node tries again", "service", redactURL(j.service), "of", j.target.name(), "err", err)
 	}
 	j.count(j.service, "failed")
@@ -147,9 +147,9 @@ func (j *job) recordResult(err error) {
 // finishPending completes what calendars promised, and keeps what is complete.
 func (j *job) finishPending(ctx context.Context) {
 	var failed error
-	began := j.Now()
+	began := j.deps.Clock.Now()
 	j.Pending = slices.DeleteFunc(slices.Clone(j.Pending), func(p pendingStamp) bool {
-		if !j.target.hasPrefix(p.Of) || j.Certain().Sub(p.Since) > pendingTTL && p.Stamp == nil {
+		if !j.target.hasPrefix(p.Of) || j.deps.Clock.SafeNow().Sub(p.Since) > pendingTTL && p.Stamp == nil {
 			return true
 		}
 		s, err := dated.DecodeStamp(p.Stamp)
@@ -160,7 +160,7 @@ func (j *job) finishPending(ctx context.Context) {
 			j.Certificates, err = j.target.saveStamp(ctx, p.Of, s, j.Certificates)
 		}
 		if err == nil {
-			j.Dated = j.Now()
+			j.Dated = j.deps.Clock.Now()
 			j.count(j.service, "dated")
 		} else if !errors.Is(err, errPending) {
 			failed = err

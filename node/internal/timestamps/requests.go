@@ -60,7 +60,7 @@ func (j *job) requestFromAuthority(ctx context.Context, text string) ([]byte, er
 	if err != nil {
 		return nil, err
 	}
-	s, err := j.Dates.Checker().Authorities.Stamp(b, text)
+	s, err := j.deps.Dates.Checker().Authorities.Stamp(b, text)
 	return s.Encode(), err
 }
 
@@ -140,7 +140,7 @@ func (d *Stamper) upgradeAt(ctx context.Context, calendar string, promise []byte
 	for _, server := range d.cfg.servers() {
 		if s.Headers, err = d.fetchHeaders(ctx, server, rest.Height); err != nil {
 			err = fmt.Errorf("the headers at %s: %w", redactURL(server), err)
-		} else if _, _, err = d.Dates.Checker().Check(s, text); err == nil { // else the chain may have been reorganised
+		} else if _, _, err = d.deps.Dates.Checker().Check(s, text); err == nil { // else the chain may have been reorganised
 			break
 		}
 	}

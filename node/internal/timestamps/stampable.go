@@ -23,21 +23,21 @@ type stampable interface {
 }
 
 type ownLog struct {
-	*authorlog.Room
+	deps              Deps
 	size, contentSize uint64 // at the last look
 }
 
 func (*ownLog) name() string { return "log" }
 
-func (l *ownLog) origin() string { return ledger.Origin(l.Ledger.Network(), l.Me.ID) }
+func (l *ownLog) origin() string { return ledger.Origin(l.deps.Ledger.Network(), l.deps.Me.ID) }
 
 func (l *ownLog) latest() (ledger.Checkpoint, uint64) {
-	head, err := l.Ledger.Head(l.Me.ID)
+	head, err := l.deps.Ledger.Head(l.deps.Me.ID)
 	if err != nil {
 		return ledger.Checkpoint{}, 0
 	}
 	if head.Size != l.size {
-		for l.size, l.contentSize = head.Size, head.Size; l.contentSize > 1 && l.Dates.IsStamp(l.Me.ID, l.contentSize-1); {
+		for l.size, l.contentSize = head.Size, head.Size; l.contentSize > 1 && l.deps.Dates.IsStamp(l.deps.Me.ID, l.contentSize-1); {
 			l.contentSize--
 		}
 	}
@@ -48,17 +48,17 @@ func (l *ownLog) latest() (ledger.Checkpoint, uint64) {
 }
 
 func (l *ownLog) hasPrefix(c ledger.Checkpoint) bool {
-	root, err := l.Ledger.RootAt(l.Me.ID, c.Size)
+	root, err := l.deps.Ledger.RootAt(l.deps.Me.ID, c.Size)
 	return err == nil && root == c.Root && c.Origin == l.origin()
 }
 
 func (l *ownLog) saveStamp(ctx context.Context, of ledger.Checkpoint, s dated.Stamp, certificates uint64) (uint64, error) {
 	e := dated.Entry{Size: of.Size}
-	if len(s.Certificates) > 0 && slices.EqualFunc(s.Certificates, l.Dates.CertificatesAt(l.Me.ID, certificates), bytes.Equal) {
+	if len(s.Certificates) > 0 && slices.EqualFunc(s.Certificates, l.deps.Dates.CertificatesAt(l.deps.Me.ID, certificates), bytes.Equal) {
 		s.Certificates, e.Certificates = nil, certificates
 	}
 	e.Stamp = s.Encode()
-	out, err := l.Signer.AppendStatement(ctx, e.Attest(l.Me.ID), authorlog.SignOptions{}, func() (uint64, bool, error) { return 0, false, nil })
+	out, err := l.deps.Signer.AppendStatement(ctx, e.Attest(l.deps.Me.ID), authorlog.SignOptions{}, func() (uint64, bool, error) { return 0, false, nil })
 	switch {
 	case err != nil:
 		return certificates, fmt.Errorf("adding its stamp to your log: %w", err)

@@ -23,8 +23,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/journal"
+	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -101,9 +105,22 @@ func (c Config) servers() []string {
 	return []string{"https://blockstream.info/api", "https://mempool.space/api"}
 }
 
+// Deps are the dependencies of [Stamper].
+type Deps struct {
+	Me        *identity.Author
+	Store     *store.Store
+	Ledger    *ledger.Ledger
+	Clock     clock.Source
+	Journal   *journal.Journal
+	Validator *authorlog.Validator
+	Dates     *authorlog.Dates
+	Catalog   *authorlog.Catalog
+	Signer    *authorlog.Signer
+}
+
 // Stamper asks for dates.
 type Stamper struct {
-	*authorlog.Room
+	deps   Deps
 	cfg    Config
 	log    *slog.Logger
 	client *http.Client
@@ -117,30 +134,21 @@ type Stamper struct {
 type Result struct{ Service, Result string }
 
 // New has the logs heed the user's roots and headers. It asks nobody before Run.
-func New(r *authorlog.Room, j *journal.Journal, cfg Config, log *slog.Logger) (*Stamper, error) {
-	trust, err := authorlog.OpenDateTrust(cfg.Roots, cfg.Headers)
-	if err != nil {
-		return nil, err
+func New(cfg Config, deps Deps, log *slog.Logger) *Stamper {
+	d := &Stamper{
+		deps:    deps,
+		cfg:     cfg,
+		log:     log.With("component", "dating"),
+		results: map[Result]int64{},
 	}
-	r.Dates.SetTrust(trust)
-	d := &Stamper{Room: r, cfg: cfg, log: log.With("component", "dating"), results: map[Result]int64{}}
 	d.client = &http.Client{
 		Timeout: cmp.Or(cfg.Patience, 20*time.Second), Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true, MaxResponseHeaderBytes: 64 << 10},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	for _, service := range cfg.services() {
-		d.jobs = append(d.jobs, d.newJob(&ownLog{Room: r}, service), d.newJob(ownJournal{j}, service))
+		d.jobs = append(d.jobs, d.newJob(&ownLog{deps: deps}, service), d.newJob(ownJournal{deps.Journal}, service))
 	}
-	r.Dates.StampsEnabled = len(d.jobs) > 0 && d.disabledReason() == ""
-	return d, nil
-}
-
-// disabledReason says why this node's author gets no stamps, or "".
-func (d *Stamper) disabledReason() string {
-	if keys, err := d.Ledger.Keys(d.Me.ID); err == nil && keys.Threshold > 1 {
-		return "several keys must sign for your author, so the node cannot add stamps to its log"
-	}
-	return ""
+	return d
 }
 
 // Run asks until ctx ends. A service that hangs delays no other.
@@ -160,12 +168,12 @@ func (d *Stamper) Run(ctx context.Context) {
 		})
 	}
 	every := cmp.Or(d.cfg.Every, 5*time.Second)
-	if d.Validator.Rule.Policy != nil {
-		repeat(6*every, d.Dates.RecordWitnessed)
+	if d.deps.Validator.Rule.Policy != nil {
+		repeat(6*every, d.recordWitnessed)
 	}
 	for _, j := range d.jobs {
 		repeat(every, func() {
-			if d.disabledReason() == "" {
+			if disabledReason(d.deps.Ledger, d.deps.Me.ID) == "" {
 				j.step(ctx)
 			}
 		})
@@ -187,3 +195,21 @@ func redactURL(service string) string {
 	u.User, u.RawQuery = nil, ""
 	return u.String()
 }
+
+// disabledReason says why this node's author gets no stamps, or "".
+func disabledReason(l *ledger.Ledger, me ledger.AuthorID) string {
+	if keys, err := l.Keys(me); err == nil && keys.Threshold > 1 {
+		return "several keys must sign for your author, so the node cannot add stamps to its log"
+	}
+	return ""
+}
+
+// DatesConfig returns the settings with which the node of author me verifies timestamps. It reads the files that
+// cfg names.
+func DatesConfig(cfg Config, l *ledger.Ledger, me ledger.AuthorID) (authorlog.DatesConfig, error) {
+	trust, err := authorlog.OpenDateTrust(cfg.Roots, cfg.Headers)
+	enabled := len(cfg.services()) > 0 && disabledReason(l, me) == ""
+	return authorlog.DatesConfig{Trust: &trust, StampsEnabled: enabled}, err
+}
+
+func (d *Stamper) recordWitnessed() { d.deps.Dates.RecordWitnessed(d.deps.Catalog.TrustedAuthors()) }

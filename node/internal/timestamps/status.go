@@ -21,7 +21,7 @@ func (d *Stamper) Status() (all []views.TimestampService) {
 				s.Problem, s.FailingSince = r.Problem, r.FailingSince
 			}
 		}
-		s.Problem = cmp.Or(d.disabledReason(), s.Problem)
+		s.Problem = cmp.Or(disabledReason(d.deps.Ledger, d.deps.Me.ID), s.Problem)
 		all = append(all, s)
 	}
 	return all

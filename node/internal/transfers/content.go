@@ -41,7 +41,7 @@ func CompleteFile(c Content) *os.File {
 
 // OpenComplete opens a blob of the store.
 func (t *Transfers) OpenComplete(d digest.Digest) (Content, error) {
-	f, err := t.Blobs.Open(d)
+	f, err := t.deps.Blobs.Open(d)
 	if errdefs.IsNotFound(err) {
 		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
@@ -79,7 +79,7 @@ type readState struct {
 // OpenPartial follows a blob that somebody brings. leave is called by Close.
 func (t *Transfers) OpenPartial(ctx context.Context, d digest.Digest, size int64, done <-chan struct{}, err func() error, leave func()) *partialReader {
 	a := t.PartialBlobs.Acquire(d, size)
-	if have, serr := t.Blobs.Stat(d); serr == nil && have == size {
+	if have, serr := t.deps.Blobs.Stat(d); serr == nil && have == size {
 		a.MarkComplete()
 	}
 	c := &partialReader{ctx: ctx, transfers: t, blob: a, done: done, err: err, release: leave, prioritize: true}
@@ -221,7 +221,7 @@ func (c *partialReader) await(ctx context.Context) (int64, error) {
 			if err := c.err(); err != nil {
 				return 0, err
 			}
-			if _, err := c.transfers.Blobs.Stat(c.blob.digest); err != nil {
+			if _, err := c.transfers.deps.Blobs.Stat(c.blob.digest); err != nil {
 				return 0, err
 			}
 			c.blob.MarkComplete()
@@ -245,10 +245,10 @@ func (c *partialReader) open() (err error) {
 		return nil
 	}
 	for range 2 { // it may be moved in between
-		if c.f, err = c.transfers.Blobs.Open(c.blob.digest); err == nil {
+		if c.f, err = c.transfers.deps.Blobs.Open(c.blob.digest); err == nil {
 			return nil
 		}
-		if c.f, err = os.Open(c.transfers.Blobs.Partial(c.blob.digest)); err == nil {
+		if c.f, err = os.Open(c.transfers.deps.Blobs.Partial(c.blob.digest)); err == nil {
 			return nil
 		}
 		c.f = nil

@@ -39,7 +39,7 @@ func (t *Transfers) imageHasBlob(root, part digest.Digest) bool {
 }
 
 func (t *Transfers) document(d digest.Digest) (*image.Document, error) {
-	f, err := t.Blobs.Open(d)
+	f, err := t.deps.Blobs.Open(d)
 	if err != nil {
 		return nil, err
 	}

@@ -24,7 +24,7 @@ const (
 // it.
 func (t *Transfers) loadPulls() error {
 	p := t.PullList
-	return t.Store.Upstream().View(func(tx kv.Txn) error {
+	return t.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		for _, b := range tx.Each(pullKey, "") {
 			r, err := DecodePull(b)
 			if err != nil {
@@ -111,7 +111,7 @@ func (t *Transfers) FlushPulls() {
 	if len(changed) == 0 {
 		return
 	}
-	err := t.Store.Upstream().Update(func(tx kv.Txn) error {
+	err := t.deps.Store.Upstream().Update(func(tx kv.Txn) error {
 		for _, r := range changed {
 			b, err := json.Marshal(r)
 			if err != nil {

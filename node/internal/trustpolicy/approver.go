@@ -8,7 +8,14 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/cosign"
+	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/store"
 )
 
 // RuleTrusted is the name of the user's own rules in a verdict.
@@ -16,8 +23,6 @@ const RuleTrusted = "trusted"
 
 // ThirdPartyImages is what is known of images of other registries.
 type ThirdPartyImages interface {
-	// IsThirdParty tells whether a name is one in another registry.
-	IsThirdParty(name string) bool
 	// Granted describes a blob of an image that was pulled by a name.
 	Granted(name string, d digest.Digest) (image.Descriptor, bool)
 	// IndexesWith are the images that were pulled by a name, HOST/REPO, and have a
@@ -34,12 +39,29 @@ type Signatures interface {
 	CosignSignatures(ctx context.Context, name string, d digest.Digest) ([]cosign.Signature, error)
 }
 
-// Approver asks the rules. Its zero file asks for nothing.
-type Approver struct {
-	*Room
+// ApproverDeps are the dependencies of [Approver].
+type ApproverDeps struct {
+	Me         *identity.Author
+	Store      *store.Store
+	Blobs      *blobs.Store
+	Ledger     *ledger.Ledger
+	Clock      clock.Source
+	Net        peers.Network // nil offline
+	Dates      *authorlog.Dates
+	Catalog    *authorlog.Catalog
+	Syncer     *authorlog.Syncer
+	Seeder     *images.Seeder
 	ThirdParty ThirdPartyImages
 	Signatures Signatures
+	// IsThirdParty reports whether a name belongs to another registry.
+	IsThirdParty func(name string) bool
+	// IsRegistry reports whether a host or host:port names this node's registry. It may be nil.
+	IsRegistry func(host string) bool
+}
 
+// Approver asks the rules. Its zero file asks for nothing.
+type Approver struct {
+	deps      ApproverDeps
 	log       *slog.Logger
 	file      *policyFile
 	decisions decisionCache
@@ -51,8 +73,8 @@ type Approver struct {
 
 // NewApprover reads the file of people and rules; path is "" where there is none. A file that cannot
 // be read is no error here, but see [Approver.Broken].
-func NewApprover(r *Room, outside ThirdPartyImages, signatures Signatures, path string, log *slog.Logger) *Approver {
-	x := &Approver{Room: r, ThirdParty: outside, Signatures: signatures, log: log, syncs: newLogSyncs()}
+func NewApprover(path string, deps ApproverDeps, log *slog.Logger) *Approver {
+	x := &Approver{deps: deps, log: log, syncs: newLogSyncs()}
 	x.file = &policyFile{path: path, log: log, normalize: x.normalizePolicy}
 	return x
 }

@@ -52,7 +52,7 @@ func (approver *Approver) generations() (changes, news int) {
 
 // recordApproved notes what is in an image that was let through. The caller asked since before.
 func (approver *Approver) recordApproved(u Use, root image.Descriptor, changes, news int) {
-	b, err := approver.Seeder.ReadBlob(root.Digest, image.MaxManifest)
+	b, err := approver.deps.Seeder.ReadBlob(root.Digest, image.MaxManifest)
 	if err != nil {
 		return
 	}
@@ -78,10 +78,10 @@ func (approver *Approver) checkBlob(ctx context.Context, name string, u Use, d d
 	}
 	var roots []image.Descriptor
 	if u.Outside != "" {
-		roots = approver.ThirdParty.ManifestsWith(u.Outside, d)
+		roots = approver.deps.ThirdParty.ManifestsWith(u.Outside, d)
 	}
-	for _, ih := range approver.Seeder.Inventory.WithBlob(d) {
-		if held, ok := approver.Seeder.Inventory.Get(ih); ok {
+	for _, ih := range approver.deps.Seeder.Inventory.WithBlob(d) {
+		if held, ok := approver.deps.Seeder.Inventory.Get(ih); ok {
 			roots = append(roots, image.Descriptor{MediaType: held.Map.Image.MediaType, Digest: held.Map.Image.Digest})
 		}
 	}

@@ -66,16 +66,16 @@ func (a *decisionCache) set(key string, is people.Answer, now time.Time, news in
 // for what the missing people said since.
 func (approver *Approver) evaluateRule(ctx context.Context, trust *people.Trust, changes int, r people.Rule, u Use) people.Answer {
 	key := fmt.Sprint(changes, r.Images, " ", r.As, " ", u.Publisher, u.Outside, strings.Join(u.Repositories, ","), u.digests())
-	a, known, news := approver.decisions.get(key, approver.Now())
+	a, known, news := approver.decisions.get(key, approver.deps.Clock.Now())
 	if known {
 		return a
 	}
-	a = trust.Answer(r, approver.localSignatures(ctx, trust, r, u), approver.Now())
+	a = trust.Answer(r, approver.localSignatures(ctx, trust, r, u), approver.deps.Clock.Now())
 	if !a.Enough() {
 		a = approver.fetchSignatures(ctx, trust, r, u)
 	}
 	if ctx.Err() == nil {
-		approver.decisions.set(key, a, approver.Now(), news)
+		approver.decisions.set(key, a, approver.deps.Clock.Now(), news)
 	}
 	return a
 }
@@ -89,7 +89,7 @@ func (approver *Approver) fetchSignatures(ctx context.Context, trust *people.Tru
 	unread := approver.syncLogs(ctx, trust.PeopleOf(r))
 	approver.checkNamespace(ctx, trust.PeopleOf(r), u)
 	wg.Wait()
-	a := trust.Answer(r, append(approver.localSignatures(ctx, trust, r, u), fromRegistry...), approver.Now())
+	a := trust.Answer(r, append(approver.localSignatures(ctx, trust, r, u), fromRegistry...), approver.deps.Clock.Now())
 	if a.Enough() {
 		return a
 	}

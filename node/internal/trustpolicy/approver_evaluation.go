@@ -33,19 +33,19 @@ type Use struct {
 // repositories finds what a target is called by its one names. own: it is this user's, and
 // not asked about.
 func (approver *Approver) repositories(target string) (u Use, own bool, err error) {
-	if approver.ThirdParty != nil && approver.ThirdParty.IsThirdParty(target) {
+	if approver.deps.ThirdParty != nil && approver.deps.IsThirdParty(target) {
 		ref, err := upstream.ParseRef(target)
 		if err != nil {
 			return u, false, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 		}
 		return Use{Repositories: []string{ref.Repository()}, Outside: ref.Name()}, false, nil
 	}
-	t, err := approver.Catalog.ParseTarget(target)
+	t, err := approver.deps.Catalog.ParseTarget(target)
 	if err != nil || t.Magnet != nil {
 		return u, false, err
 	}
 	first := string(t.Author) + "/" + t.Ref.Repo
-	if t, err = approver.Catalog.FollowMoves(t); err != nil {
+	if t, err = approver.deps.Catalog.FollowMoves(t); err != nil {
 		return u, false, err
 	}
 	u.Repositories = []string{string(t.Author) + "/" + t.Ref.Repo}
@@ -53,13 +53,13 @@ func (approver *Approver) repositories(target string) (u Use, own bool, err erro
 		u.Repositories = append(u.Repositories, first)
 	}
 	u.Domains = approver.domainNames(u.Repositories)
-	return u, t.Author == approver.Me.ID, nil
+	return u, t.Author == approver.deps.Me.ID, nil
 }
 
 func (approver *Approver) domainNames(repositories []string) (all []string) {
 	for _, r := range repositories {
 		author, repo, _ := strings.Cut(r, "/")
-		for _, n := range approver.Catalog.Claims().NamesOf(ledger.AuthorID(author)) {
+		for _, n := range approver.deps.Catalog.Claims().NamesOf(ledger.AuthorID(author)) {
 			if !n.Registry && !strings.Contains(n.Name, "/") {
 				all = append(all, n.Name+"/"+repo)
 			}
@@ -109,7 +109,7 @@ func (approver *Approver) reasonWithoutRule(ctx context.Context, trust *people.T
 	if len(trust.People) == 0 {
 		return reason, false
 	}
-	a := trust.Answer(people.Rule{}, approver.localSignatures(ctx, trust, people.Rule{}, u), approver.Now())
+	a := trust.Answer(people.Rule{}, approver.localSignatures(ctx, trust, people.Rule{}, u), approver.deps.Clock.Now())
 	return ledger.Reason{Rule: RuleTrusted, OK: true, Text: a.Text()}, a.Got > 0
 }
 
@@ -121,12 +121,12 @@ func Refusal(ref string, reason ledger.Reason) error {
 // resolvePublisher notes who released an image under one of its names, or an index that has it.
 func (approver *Approver) resolvePublisher(ctx context.Context, u *Use) error {
 	for _, d := range u.digests() {
-		places, err := approver.Store.ReleasesOfDigest(d)
+		places, err := approver.deps.Store.ReleasesOfDigest(d)
 		if err != nil {
 			return err
 		}
 		for _, at := range places {
-			rec, err := approver.Catalog.RecordAt(ctx, at)
+			rec, err := approver.deps.Catalog.RecordAt(ctx, at)
 			if err == nil && slices.Contains(u.Repositories, string(at.Author)+"/"+rec.Repo) {
 				u.Publisher = at.Author
 				return nil
@@ -141,7 +141,7 @@ func (u Use) digests() []digest.Digest { return append([]digest.Digest{u.Digest}
 // isAttachment tells a signature, an SBOM or a list of them from an image: clients must have it
 // to find out who signed, and there is nothing in it to run.
 func (approver *Approver) isAttachment(root image.Descriptor, tag string) bool {
-	b, err := approver.Seeder.ReadBlob(root.Digest, image.MaxManifest)
+	b, err := approver.deps.Seeder.ReadBlob(root.Digest, image.MaxManifest)
 	if err != nil {
 		return false
 	}

@@ -39,8 +39,8 @@ func (approver *Approver) CheckLocal(ctx context.Context, name string, digests [
 // Trusts tells whether an author is somebody whom this node's user trusts, or the user.
 func (approver *Approver) Trusts(author ledger.AuthorID) bool {
 	trust, _, _ := approver.file.read()
-	if trust == nil || author == approver.Me.ID {
-		return author == approver.Me.ID
+	if trust == nil || author == approver.deps.Me.ID {
+		return author == approver.deps.Me.ID
 	}
 	_, _, ok := trust.Owner(string(author))
 	return ok
@@ -58,5 +58,5 @@ func (approver *Approver) AuthorSuffices(name string, author ledger.AuthorID) bo
 	if _, key, ok := trust.Owner(string(author)); ok {
 		said = []people.Said{{Key: key.ID()}}
 	}
-	return !slices.ContainsFunc(matchingRules(trust, u), func(r people.Rule) bool { return !trust.Answer(r, said, approver.Now()).Enough() })
+	return !slices.ContainsFunc(matchingRules(trust, u), func(r people.Rule) bool { return !trust.Answer(r, said, approver.deps.Clock.Now()).Enough() })
 }

@@ -91,7 +91,7 @@ func (approver *Approver) syncLogs(ctx context.Context, all []people.Person) (un
 	unread = map[string]bool{}
 	for _, p := range all {
 		for _, author := range p.Authors() {
-			if _, err := approver.Ledger.Head(author); err != nil {
+			if _, err := approver.deps.Ledger.Head(author); err != nil {
 				unread[p.Name] = true
 			}
 		}
@@ -103,10 +103,10 @@ func (approver *Approver) syncLogs(ctx context.Context, all []people.Person) (un
 func (approver *Approver) startSyncs(all []people.Person) (waits []*logSync) {
 	for _, p := range all {
 		for _, author := range p.Authors() {
-			if approver.Net == nil || author == approver.Me.ID {
+			if approver.deps.Net == nil || author == approver.deps.Me.ID {
 				continue
 			}
-			if a := approver.syncs.start(author, approver.Now(), approver.syncLog); a != nil {
+			if a := approver.syncs.start(author, approver.deps.Clock.Now(), approver.syncLog); a != nil {
 				waits = append(waits, a)
 			}
 		}
@@ -116,14 +116,14 @@ func (approver *Approver) startSyncs(all []people.Person) (waits []*logSync) {
 
 // syncLog reads an author's log, or what is new of it, and tells whether it is here.
 func (approver *Approver) syncLog(ctx context.Context, author ledger.AuthorID) bool {
-	if _, err := approver.Ledger.Head(author); err != nil {
+	if _, err := approver.deps.Ledger.Head(author); err != nil {
 		ctx, cancel := context.WithTimeout(ctx, firstSyncTimeout)
 		defer cancel()
-		return approver.Syncer.FetchLog(ctx, author)
+		return approver.deps.Syncer.FetchLog(ctx, author)
 	}
 	ctx, cancel := context.WithTimeout(ctx, logRefreshTimeout)
 	defer cancel()
-	_, err := approver.Syncer.Refresh(ctx, author)
+	_, err := approver.deps.Syncer.Refresh(ctx, author)
 	if err != nil {
 		approver.log.Debug("log not refreshed", "author", author, "err", err)
 	}
@@ -134,6 +134,6 @@ func (approver *Approver) syncLog(ctx context.Context, author ledger.AuthorID) b
 // here when they are asked for.
 func (approver *Approver) PrefetchLogs() {
 	trust := approver.People()
-	approver.Catalog.SetTrustedAuthors(trust.Authors()) // no limit keeps out what they say
+	approver.deps.Catalog.SetTrustedAuthors(trust.Authors()) // no limit keeps out what they say
 	approver.startSyncs(trust.People)
 }

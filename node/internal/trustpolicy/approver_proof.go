@@ -48,7 +48,7 @@ func (approver *Approver) ProveSigned(ctx context.Context, repository string, d 
 	}
 	var logs []*ledger.SignedLog
 	for _, author := range found.authors {
-		log, err := approver.Ledger.ProveSigned(ctx, author, d, found.byAuthor[author]...)
+		log, err := approver.deps.Ledger.ProveSigned(ctx, author, d, found.byAuthor[author]...)
 		switch {
 		case ctx.Err() != nil:
 			return nil, context.Cause(ctx)
@@ -90,7 +90,7 @@ func (approver *Approver) addKeyEntries(ctx context.Context, k people.Key, u Use
 	}
 	last, counts := map[string]store.EntryAt{}, map[string]bool{}
 	for _, subject := range subjectsOf(k, u.digests()) {
-		err := approver.Store.EachAbout(subject, k.Author, func(at store.EntryAt) bool {
+		err := approver.deps.Store.EachAbout(subject, k.Author, func(at store.EntryAt) bool {
 			if s, ok := approver.signature(k, at, u); ok && !counts[s.Role] {
 				last[s.Role], counts[s.Role] = at, s.Fault == nil
 			}
@@ -108,7 +108,7 @@ func (approver *Approver) addKeyEntries(ctx context.Context, k people.Key, u Use
 
 // addOtherEntries adds what this user, authors with a name here, and strangers signed.
 func (approver *Approver) addOtherEntries(ctx context.Context, u Use, found *entrySet) error {
-	named, err := approver.Catalog.NamedAuthors()
+	named, err := approver.deps.Catalog.NamedAuthors()
 	if err != nil {
 		return err
 	}
@@ -118,12 +118,12 @@ func (approver *Approver) addOtherEntries(ctx context.Context, u Use, found *ent
 		}
 	}
 	looked, of := 0, map[ledger.AuthorID]int{}
-	err = approver.Store.EachAbout(string(u.Digest), "", func(at store.EntryAt) bool {
+	err = approver.deps.Store.EachAbout(string(u.Digest), "", func(at store.EntryAt) bool {
 		if of[at.Author]++; of[at.Author] > maxEntriesPerLog {
 			return true
 		}
 		looked++
-		if e, why, err := approver.Catalog.EntryAt(at); err == nil && why == "" {
+		if e, why, err := approver.deps.Catalog.EntryAt(at); err == nil && why == "" {
 			signed, err := ledger.SignatureOf(e)
 			if err == nil && signed.Repository == u.Repositories[0] && e.Release == nil {
 				found.add(at)

@@ -86,10 +86,10 @@ func (approver *Approver) CheckOpen(ctx context.Context, name string, d digest.D
 // document tells a manifest or an index from other blobs.
 func (approver *Approver) document(u Use, d digest.Digest) (root image.Descriptor, ok bool) {
 	if u.Outside != "" {
-		root, ok = approver.ThirdParty.Granted(u.Outside, d)
+		root, ok = approver.deps.ThirdParty.Granted(u.Outside, d)
 		return root, ok && (image.IsManifest(root.MediaType) || image.IsIndex(root.MediaType))
 	}
-	f, err := approver.Blobs.Open(d)
+	f, err := approver.deps.Blobs.Open(d)
 	if err != nil {
 		return root, false
 	}
@@ -98,7 +98,7 @@ func (approver *Approver) document(u Use, d digest.Digest) (root image.Descripto
 	if _, err := f.Read(first); err != nil || first[0] != '{' && first[0] > ' ' {
 		return root, false // a layer: most are not read for this
 	}
-	b, err := approver.Seeder.ReadBlob(d, image.MaxManifest)
+	b, err := approver.deps.Seeder.ReadBlob(d, image.MaxManifest)
 	if err != nil {
 		return root, false
 	}
@@ -114,7 +114,7 @@ func (approver *Approver) document(u Use, d digest.Digest) (root image.Descripto
 // whoever shares it, has no author, and the rules for its repository there hold.
 func (approver *Approver) CheckRelease(target string) func(context.Context, ledger.AuthorID, string, digest.Digest, ...digest.Digest) (*ledger.Reason, error) {
 	return func(ctx context.Context, author ledger.AuthorID, repo string, d digest.Digest, inside ...digest.Digest) (*ledger.Reason, error) {
-		if author == approver.Me.ID {
+		if author == approver.deps.Me.ID {
 			return nil, nil
 		}
 		if author == "" {
@@ -156,7 +156,7 @@ const maxIndexedManifests = 50_000
 
 // add reads what is in an index.
 func (i *parentIndexes) add(x *Approver, root image.Descriptor) {
-	b, err := x.Seeder.ReadBlob(root.Digest, image.MaxManifest)
+	b, err := x.deps.Seeder.ReadBlob(root.Digest, image.MaxManifest)
 	if err != nil {
 		return
 	}
@@ -187,14 +187,14 @@ func (i *parentIndexes) containing(d digest.Digest) []digest.Digest {
 func (approver *Approver) indexesWith(u Use, d digest.Digest) []digest.Digest {
 	all := approver.parents.containing(d)
 	if u.Outside != "" {
-		all = append(all, approver.ThirdParty.IndexesWith(u.Outside, d)...)
+		all = append(all, approver.deps.ThirdParty.IndexesWith(u.Outside, d)...)
 	}
-	for _, ih := range approver.Seeder.Inventory.WithBlob(d) {
-		held, ok := approver.Seeder.Inventory.Get(ih)
+	for _, ih := range approver.deps.Seeder.Inventory.WithBlob(d) {
+		held, ok := approver.deps.Seeder.Inventory.Get(ih)
 		if !ok {
 			continue
 		}
-		for _, in := range append(approver.Seeder.Inventory.ParentIndexes(ih), held.Map.Image.Digest) {
+		for _, in := range append(approver.deps.Seeder.Inventory.ParentIndexes(ih), held.Map.Image.Digest) {
 			if approver.indexContains(in, d) {
 				all = append(all, in)
 			}
@@ -207,7 +207,7 @@ func (approver *Approver) indexesWith(u Use, d digest.Digest) []digest.Digest {
 // indexContains tells whether a document is an index that names another one: a layer may have the
 // bytes of a manifest, and nobody signs that with it.
 func (approver *Approver) indexContains(index, d digest.Digest) bool {
-	b, err := approver.Seeder.ReadBlob(index, image.MaxManifest)
+	b, err := approver.deps.Seeder.ReadBlob(index, image.MaxManifest)
 	if err != nil {
 		return false
 	}

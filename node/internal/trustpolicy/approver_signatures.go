@@ -36,7 +36,7 @@ func (approver *Approver) localSignatures(ctx context.Context, trust *people.Tru
 // isPublisher reports whether an image is a person's own: by its release, its repository, or its namespace in a registry.
 func (approver *Approver) isPublisher(ctx context.Context, p people.Person, u Use) bool {
 	return slices.Contains(p.Authors(), u.Publisher) || slices.ContainsFunc(u.Repositories, func(repository string) bool {
-		owner, _ := approver.Catalog.Claims().NamespaceOf(ctx, repository, false)
+		owner, _ := approver.deps.Catalog.Claims().NamespaceOf(ctx, repository, false)
 		return p.Owns(repository) || slices.Contains(p.Authors(), owner)
 	})
 }
@@ -68,7 +68,7 @@ func (approver *Approver) signaturesBy(p people.Person, k people.Key, u Use) (al
 // signaturesInLog reads what one log, or with "" all, have of a key on a subject, up to the first
 // signature that counts.
 func (approver *Approver) signaturesInLog(log ledger.AuthorID, subject string, p people.Person, k people.Key, u Use) (all []people.Said) {
-	err := approver.Store.EachAbout(subject, log, func(at store.EntryAt) bool {
+	err := approver.deps.Store.EachAbout(subject, log, func(at store.EntryAt) bool {
 		s, ok := approver.signature(k, at, u)
 		if ok && s.Fault == nil && k.OpenPGP != nil {
 			s.Fault = approver.hasRevoked(p, at, u)
@@ -104,7 +104,7 @@ func (approver *Approver) signature(k people.Key, at store.EntryAt, u Use) (s pe
 	if k.OpenPGP != nil && approver.forged.has(forgery{at, s.Key}) {
 		return s, false
 	}
-	e, why, err := approver.Catalog.EntryAt(at)
+	e, why, err := approver.deps.Catalog.EntryAt(at)
 	if err != nil {
 		return s, false
 	}
@@ -136,13 +136,13 @@ func (approver *Approver) hasRevoked(p people.Person, at store.EntryAt, u Use) *
 		return nil
 	}
 	for _, author := range own {
-		head, err := approver.Ledger.Head(author)
+		head, err := approver.deps.Ledger.Head(author)
 		if err != nil {
 			continue // it was never read
 		}
 		for _, d := range u.digests() {
 			next := &ledger.Entry{Author: author, Index: head.Size, Statement: &ledger.Attest{Subject: d}}
-			if why, err := approver.Ledger.Stands(next); err == nil && why != "" {
+			if why, err := approver.deps.Ledger.Stands(next); err == nil && why != "" {
 				return &people.Fault{Word: openpgp.Revoked, Why: why}
 			}
 		}
@@ -158,7 +158,7 @@ func (approver *Approver) verifyOpenPGP(k people.Key, signed ledger.ImageSignatu
 	}
 	data := openpgp.Over(found...)
 	_, _ = data.Write(signed.Text()) // hashes take all
-	f, outlived := k.OpenPGP.CheckDated(found[0], data, approver.Now(), approver.Dates.TimeOf(at))
+	f, outlived := k.OpenPGP.CheckDated(found[0], data, approver.deps.Clock.Now(), approver.deps.Dates.TimeOf(at))
 	if f != nil {
 		return &people.Fault{Word: f.Word, Why: f.Why}, false
 	}
@@ -177,7 +177,7 @@ func (approver *Approver) cosignSignatures(ctx context.Context, trust *people.Tr
 		return nil, nil
 	}
 	for _, d := range u.digests() {
-		found, cerr := approver.Signatures.CosignSignatures(ctx, u.Repositories[0], d)
+		found, cerr := approver.deps.Signatures.CosignSignatures(ctx, u.Repositories[0], d)
 		if cerr != nil {
 			err = cerr // there may be others than those that were found
 		}

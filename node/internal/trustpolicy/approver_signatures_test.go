@@ -9,8 +9,6 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/authorlog/authorlogtest"
-	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
@@ -22,8 +20,16 @@ type world struct {
 
 func newWorld(t testing.TB) world {
 	t.Helper()
-	r := &Room{Room: &mirror.Room{Room: &images.Room{Room: authorlogtest.Open(t, nodetest.Domains(t))}}}
-	return world{NewApprover(r, nil, nil, filepath.Join(t.TempDir(), "trust.toml"), nodetest.DiscardLogger), t}
+	l := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{IsRegistry: isLocalRegistry})
+	return world{NewApprover(filepath.Join(t.TempDir(), "trust.toml"), ApproverDeps{
+		Me:      l.Me,
+		Store:   l.Store,
+		Blobs:   l.Blobs,
+		Ledger:  l.Ledger,
+		Dates:   l.Dates,
+		Catalog: l.Catalog,
+		Syncer:  l.Syncer,
+	}, nodetest.DiscardLogger), t}
 }
 
 // says has a log say things, and this node read it.
@@ -34,12 +40,12 @@ func (w world) says(a *nodetest.Author, all ...ledger.Statement) {
 			w.t.Fatal(err)
 		}
 	}
-	nodetest.ImportLog(w.t, w.Ledger, a)
+	nodetest.ImportLog(w.t, w.deps.Ledger, a)
 	var entries []*ledger.Entry
-	if err := w.Ledger.EntriesOf(w.t.Context(), a.ID, 0, func(e *ledger.Entry) error { entries = append(entries, e); return nil }); err != nil {
+	if err := w.deps.Ledger.EntriesOf(w.t.Context(), a.ID, 0, func(e *ledger.Entry) error { entries = append(entries, e); return nil }); err != nil {
 		w.t.Fatal(err)
 	}
-	if err := w.Store.NoteAbout(entries...); err != nil {
+	if err := w.deps.Store.NoteAbout(entries...); err != nil {
 		w.t.Fatal(err)
 	}
 	w.OnEntries(entries)

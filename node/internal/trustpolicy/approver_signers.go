@@ -10,19 +10,19 @@ func (approver *Approver) SignerOf(author ledger.AuthorID) (signer, name string)
 	if author == "" {
 		return "", ""
 	}
-	if author == approver.Me.ID {
+	if author == approver.deps.Me.ID {
 		return authorlog.SignerMe, "me"
 	}
 	if person, key, ok := approver.People().Owner(string(author)); ok && key.Author == author {
 		return authorlog.SignerTrusted, person
 	}
-	if approver.Catalog.IsNamed(author) {
-		return authorlog.SignerNamed, approver.Catalog.NameOf(author)
+	if approver.deps.Catalog.IsNamed(author) {
+		return authorlog.SignerNamed, approver.deps.Catalog.NameOf(author)
 	}
 	return authorlog.SignerStranger, ""
 }
 
 // TrustedSigners are this node's own author and those of the people whom its user trusts.
 func (approver *Approver) TrustedSigners() []ledger.AuthorID {
-	return append([]ledger.AuthorID{approver.Me.ID}, approver.People().Authors()...)
+	return append([]ledger.AuthorID{approver.deps.Me.ID}, approver.People().Authors()...)
 }

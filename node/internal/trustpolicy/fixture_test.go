@@ -9,8 +9,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/internal/authorlog/authorlogtest"
-	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 	"github.com/dockchains/dockchain/node/people"
 	"github.com/dockchains/dockchain/reputation/runs"
@@ -28,13 +27,22 @@ type standingWorld struct {
 
 func newStandingWorld(t testing.TB) *standingWorld {
 	t.Helper()
-	d := nodetest.Domains(t)
-	d.Clock = func() time.Time { return today }
+	now := clock.Source{Time: func() time.Time { return today }}
 	w := &standingWorld{t: t, trusted: &people.Trust{}, applied: map[ledger.AuthorID]uint64{}}
-	r := &Room{Room: &mirror.Room{Room: &images.Room{Room: authorlogtest.Open(t, d)}}}
-	w.Rater = NewRater(r, nodetest.DiscardLogger)
-	w.People = func() *people.Trust { return w.trusted }
-	r.Catalog.OnEntries(func(entries []*ledger.Entry) error { w.OnEntries(entries); return nil })
+	l := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{Clock: now, IsRegistry: isLocalRegistry})
+	w.Rater = NewRater(RaterDeps{
+		Me:        l.Me,
+		Store:     l.Store,
+		Ledger:    l.Ledger,
+		Index:     l.Index,
+		Clock:     now,
+		Validator: l.Validator,
+		Catalog:   l.Catalog,
+		Syncer:    l.Syncer,
+		Signer:    l.Signer,
+	}, nodetest.DiscardLogger)
+	w.deps.People = func() *people.Trust { return w.trusted }
+	l.Catalog.OnEntries(func(entries []*ledger.Entry) error { w.OnEntries(entries); return nil })
 	return w
 }
 
@@ -77,10 +85,10 @@ func (w *standingWorld) hears(a *nodetest.Author) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	if _, err := w.Ledger.Extend(w.t.Context(), a.ID, from, leaves, head.Checkpoint); err != nil {
+	if _, err := w.deps.Ledger.Extend(w.t.Context(), a.ID, from, leaves, head.Checkpoint); err != nil {
 		w.t.Fatal(err)
 	}
-	if _, err := w.Catalog.IndexLog(w.t.Context(), a.ID, from, head.Size); err != nil {
+	if _, err := w.deps.Catalog.IndexLog(w.t.Context(), a.ID, from, head.Size); err != nil {
 		w.t.Fatal(err)
 	}
 	w.applied[a.ID] = head.Size
@@ -159,3 +167,5 @@ type called struct {
 }
 
 func (c called) Names(image digest.Digest) []string { return []string{c.names[image]} }
+
+func isLocalRegistry(host string) bool { return host == "localhost:5000" }

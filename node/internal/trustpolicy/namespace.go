@@ -27,7 +27,7 @@ func (approver *Approver) namespaceSignature(ctx context.Context, k people.Key, 
 	if k.Author == "" || u.Outside == "" {
 		return nil
 	}
-	author, repo := approver.Catalog.Claims().NamespaceOf(ctx, u.Repositories[0], false)
+	author, repo := approver.deps.Catalog.Claims().NamespaceOf(ctx, u.Repositories[0], false)
 	if author != k.Author {
 		return nil
 	}
@@ -54,8 +54,8 @@ func (approver *Approver) checkNamespace(ctx context.Context, all []people.Perso
 	for _, p := range all {
 		for _, author := range p.Authors() {
 			for _, d := range u.digests() {
-				if places, _ := approver.Store.ReleasesOfDigestBy(d, author); len(places) > 0 { // namespaceSignature logs errors
-					approver.Catalog.Claims().NamespaceOf(ctx, u.Repositories[0], true)
+				if places, _ := approver.deps.Store.ReleasesOfDigestBy(d, author); len(places) > 0 { // namespaceSignature logs errors
+					approver.deps.Catalog.Claims().NamespaceOf(ctx, u.Repositories[0], true)
 					return
 				}
 			}
@@ -65,16 +65,16 @@ func (approver *Approver) checkNamespace(ctx context.Context, all []people.Perso
 
 // releasesBy are those of a digest in an author's repository, the latest first, however many strangers released it too.
 func (approver *Approver) releasesBy(ctx context.Context, author ledger.AuthorID, repo string, d digest.Digest) (all []index.Record, err error) {
-	places, err := approver.Store.ReleasesOfDigestBy(d, author)
+	places, err := approver.deps.Store.ReleasesOfDigestBy(d, author)
 	if err != nil || len(places) == 0 {
 		return nil, err
 	}
-	stands, err := approver.Ledger.StandingSize(author)
+	stands, err := approver.deps.Ledger.StandingSize(author)
 	if err != nil {
 		return nil, err
 	}
 	for _, at := range slices.DeleteFunc(places, func(at store.ReleaseAt) bool { return at.Index >= stands }) {
-		rec, err := approver.Catalog.RecordAt(ctx, at)
+		rec, err := approver.deps.Catalog.RecordAt(ctx, at)
 		if err != nil {
 			return nil, err
 		}
@@ -88,11 +88,11 @@ func (approver *Approver) releasesBy(ctx context.Context, author ledger.AuthorID
 // withNamespace adds to an answer whether a registry has what the author released whom its namespace names. img is the
 // image that was read, if any.
 func (verifier *Verifier) withNamespace(ctx context.Context, target string, img *Image, v Verified, err error) (Verified, error) {
-	ref, ok, _ := verifier.Catalog.Shares.ParseUpstreamRef(strings.TrimPrefix(target, "docker://"))
-	if !ok || err != nil && !errdefs.IsNoRelease(err) || verifier.Puller.Upstream == nil {
+	ref, ok, _ := verifier.deps.Catalog.Shares.ParseUpstreamRef(strings.TrimPrefix(target, "docker://"))
+	if !ok || err != nil && !errdefs.IsNoRelease(err) || verifier.deps.Upstream == nil {
 		return v, err
 	}
-	author, repo := verifier.Catalog.Claims().NamespaceOf(ctx, ref.Repository(), true)
+	author, repo := verifier.deps.Catalog.Claims().NamespaceOf(ctx, ref.Repository(), true)
 	if author == "" {
 		return v, err
 	}
@@ -122,19 +122,19 @@ type comparison struct {
 
 // compare asks the registry. docker push and publish give one image two digests, so configs are compared too.
 func (verifier *Verifier) compare(ctx context.Context, ref upstream.Ref, author ledger.AuthorID, repo string) (c comparison, err error) {
-	if c.root, err = verifier.Puller.DigestOf(ctx, ref); err != nil {
+	if c.root, err = verifier.deps.Puller.DigestOf(ctx, ref); err != nil {
 		return c, fmt.Errorf("asking for %s: %w", ref, err)
 	}
 	if c.release, err = verifier.namespaceRelease(ctx, ref, author, repo, c.root); err != nil {
 		return c, err
 	}
 	c.configs, _ = verifier.configs(ctx, c.root, func(ctx context.Context, d digest.Digest) ([]byte, error) { // else the digest decides
-		if _, err := verifier.Puller.DigestOf(ctx, upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: d}); err != nil {
+		if _, err := verifier.deps.Puller.DigestOf(ctx, upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: d}); err != nil {
 			return nil, err
 		}
 		return verifier.localDocument(ctx, d)
 	})
-	name := verifier.Catalog.RefOf(author, c.release.Repo, c.release.Tag)
+	name := verifier.deps.Catalog.RefOf(author, c.release.Repo, c.release.Tag)
 	c.reason = ledger.Reason{Rule: RuleRegistry, OK: true, Text: fmt.Sprintf("The registry %s has what was released as %s.", ref.Host, name)}
 	if c.root == c.release.Digest {
 		return c, nil
@@ -154,35 +154,35 @@ func (verifier *Verifier) compare(ctx context.Context, ref upstream.Ref, author 
 // namespaceRelease finds the release of the tag, or else one of the digest.
 func (verifier *Verifier) namespaceRelease(ctx context.Context, ref upstream.Ref, author ledger.AuthorID, repo string, root digest.Digest) (index.Record, error) {
 	if ref.Tag != "" {
-		if rec, err := verifier.Catalog.Resolve(ctx, author, repo, ref.Tag); !errdefs.IsNotFound(err) && !errors.Is(err, ledger.ErrNotFound) {
+		if rec, err := verifier.deps.Catalog.Resolve(ctx, author, repo, ref.Tag); !errdefs.IsNotFound(err) && !errors.Is(err, ledger.ErrNotFound) {
 			return rec, err
 		}
 	}
-	all, err := verifier.Approver.releasesBy(ctx, author, repo, root)
+	all, err := verifier.deps.Approver.releasesBy(ctx, author, repo, root)
 	if err != nil {
 		return index.Record{}, err
 	}
 	if len(all) == 0 {
-		return index.Record{}, fmt.Errorf("%w: the namespace of %s names the author %s, who has not released it", errdefs.ErrNotFound, ref, verifier.Catalog.NameOf(author))
+		return index.Record{}, fmt.Errorf("%w: the namespace of %s names the author %s, who has not released it", errdefs.ErrNotFound, ref, verifier.deps.Catalog.NameOf(author))
 	}
 	return all[0], nil
 }
 
 // namespaceVerdict is the verdict on the release, and by the rules for the name in the registry.
 func (verifier *Verifier) namespaceVerdict(ctx context.Context, ref upstream.Ref, c comparison, local bool) (Verified, error) {
-	t, err := verifier.Catalog.MovedTarget(c.release.Ref())
+	t, err := verifier.deps.Catalog.MovedTarget(c.release.Ref())
 	if err != nil {
 		return Verified{}, err
 	}
 	v := verifier.describe(t, c.release)
 	v.Ref, v.Digest, v.Local = ref.String(), c.root.String(), local
-	p, err := verifier.Ledger.Prove(ctx, c.release.Author, c.release.Index)
+	p, err := verifier.deps.Ledger.Prove(ctx, c.release.Author, c.release.Index)
 	if err != nil {
 		return v, err
 	}
-	v.Verdict = verifier.Witnesses.Verdict(ctx, &ledger.Claim{Proved: p})
+	v.Verdict = verifier.deps.Witnesses.Verdict(ctx, &ledger.Claim{Proved: p})
 	v.add(c.reason)
-	why, said, err := verifier.Approver.CheckLocal(ctx, ref.Name(), []digest.Digest{c.root})
+	why, said, err := verifier.deps.Approver.CheckLocal(ctx, ref.Name(), []digest.Digest{c.root})
 	if said {
 		v.add(why)
 	}

@@ -91,7 +91,7 @@ func (approver *Approver) status(t *people.Trust) TrustStatus {
 			if k.OpenPGP != nil {
 				key.Names = k.OpenPGP.Names()
 			}
-			if f := k.State(approver.Now()); f != nil {
+			if f := k.State(approver.deps.Clock.Now()); f != nil {
 				key.Fault = f.String()
 			}
 			out.Keys = append(out.Keys, key)
@@ -116,7 +116,7 @@ func (approver *Approver) Trust(_ context.Context, req TrustRequest) (TrustStatu
 	var keys []people.Key
 	for _, text := range req.Keys {
 		if people.CheckName(typed.Word(text)) == nil {
-			id, err := approver.Catalog.ResolveAuthor(text)
+			id, err := approver.deps.Catalog.ResolveAuthor(text)
 			if err != nil {
 				return TrustStatus{}, err
 			}
@@ -158,7 +158,7 @@ func (approver *Approver) Require(_ context.Context, r TrustRule) (TrustStatus, 
 				notes = append(notes, fmt.Sprintf("this node has no key of %s yet: dockchain trust add %s KEY", name, name))
 			}
 		}
-		return t.Require(people.Rule{Images: images, Signatures: r.Signatures, Of: r.Of, As: r.As}, approver.Now())
+		return t.Require(people.Rule{Images: images, Signatures: r.Signatures, Of: r.Of, As: r.As}, approver.deps.Clock.Now())
 	})
 	s.Notes = notes
 	return s, err
@@ -190,7 +190,7 @@ func (approver *Approver) portablePattern(images string) (string, error) {
 	if p := trust.Person(first); !more || p != nil && len(p.Authors()) > 0 {
 		return images, nil
 	}
-	id, err := approver.Catalog.ResolveAuthor(first)
+	id, err := approver.deps.Catalog.ResolveAuthor(first)
 	if errors.Is(err, errdefs.ErrNoAlias) {
 		return images, nil
 	}
@@ -203,7 +203,7 @@ func (approver *Approver) withoutHost(images string) string {
 	images = image.Meant(images)
 	first, rest, more := strings.Cut(images, "/")
 	switch {
-	case approver.IsRegistry == nil || !more || !approver.IsRegistry(first):
+	case approver.deps.IsRegistry == nil || !more || !approver.deps.IsRegistry(first):
 		return images
 	case rest == "":
 		return "*"
@@ -230,7 +230,7 @@ func (approver *Approver) normalizePolicy(t *people.Trust) (*people.Trust, error
 // checkNames refuses a file in which a name means another author than dockchain alias says.
 func (approver *Approver) checkNames(t *people.Trust) error {
 	for _, p := range t.People {
-		id, err := approver.Store.Alias(p.Name)
+		id, err := approver.deps.Store.Alias(p.Name)
 		if errors.Is(err, store.ErrNotFound) {
 			continue
 		}
@@ -263,7 +263,7 @@ func (approver *Approver) Unnamed() (all []authorlog.Alias) {
 		return nil
 	}
 	for _, p := range trust.People {
-		if _, err := approver.Store.Alias(p.Name); errors.Is(err, store.ErrNotFound) && len(p.Authors()) > 0 && p.Authors()[0] != approver.Me.ID {
+		if _, err := approver.deps.Store.Alias(p.Name); errors.Is(err, store.ErrNotFound) && len(p.Authors()) > 0 && p.Authors()[0] != approver.deps.Me.ID {
 			all = append(all, authorlog.Alias{Name: p.Name, Author: string(p.Authors()[0])})
 		}
 	}

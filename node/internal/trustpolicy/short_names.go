@@ -39,7 +39,7 @@ const maxFullNames = 20
 // Anybody can make an id that looks like another one when it is short. So only people may use
 // short names, at a terminal or the page, and choose where there are several.
 func (judge *Rater) FullImages(ctx context.Context, text string, look bool) ([]FullName, error) {
-	name := judge.Catalog.Normalize(text)
+	name := judge.deps.Catalog.Normalize(text)
 	if name != image.Meant(text) { // it was named with this node's registry
 		return nil, nil
 	}
@@ -50,7 +50,7 @@ func (judge *Rater) FullImages(ctx context.Context, text string, look bool) ([]F
 	ids, err := judge.authorsLike(author)
 	names := make([]FullName, 0, len(ids))
 	for _, id := range ids {
-		full, err := judge.fullName(id, judge.Catalog.NameOf(id)+"/"+rest)
+		full, err := judge.fullName(id, judge.deps.Catalog.NameOf(id)+"/"+rest)
 		if err != nil {
 			return nil, err
 		}
@@ -76,7 +76,7 @@ func (judge *Rater) FullAuthors(_ context.Context, text string) ([]FullName, err
 }
 
 func (judge *Rater) fullName(author ledger.AuthorID, name string) (FullName, error) {
-	known, err := judge.Catalog.Trusts(author)
+	known, err := judge.deps.Catalog.Trusts(author)
 	return FullName{Name: name, Author: string(author), Known: known}, err
 }
 
@@ -86,14 +86,14 @@ func (judge *Rater) releasedAs(ctx context.Context, name string, look bool) ([]F
 	if _, is := image.BareDigest(name); is || err != nil {
 		return nil, nil //nolint:nilerr // a digest, a link, or what others tell is wrong
 	}
-	hub, _, err := judge.Catalog.Shares.ParseUpstreamRef(name)
+	hub, _, err := judge.deps.Catalog.Shares.ParseUpstreamRef(name)
 	if err != nil {
 		return nil, err
 	}
-	if sharers, _, err := judge.Catalog.Shares.Of(hub.String()); err != nil || len(sharers) > 0 {
+	if sharers, _, err := judge.deps.Catalog.Shares.Of(hub.String()); err != nil || len(sharers) > 0 {
 		return nil, err
 	}
-	hits, _, err := judge.Index.Search(ctx, index.Query{Repo: ref.Repo, Tag: ref.Tag, Digest: string(ref.Digest), Limit: maxFullNames})
+	hits, _, err := judge.deps.Index.Search(ctx, index.Query{Repo: ref.Repo, Tag: ref.Tag, Digest: string(ref.Digest), Limit: maxFullNames})
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +102,7 @@ func (judge *Rater) releasedAs(ctx context.Context, name string, look bool) ([]F
 		if h.Author == "" { // somebody shares it as another registry's
 			continue
 		}
-		ref.Author = judge.Catalog.NameOf(h.Author)
+		ref.Author = judge.deps.Catalog.NameOf(h.Author)
 		full, err := judge.fullName(h.Author, ref.String())
 		if err != nil {
 			return nil, err
@@ -118,12 +118,12 @@ func (judge *Rater) releasedAs(ctx context.Context, name string, look bool) ([]F
 
 // isAtRegistry tells whether a registry has an image, or had it the last time.
 func (judge *Rater) isAtRegistry(ctx context.Context, ref upstream.Ref) bool {
-	if _, known := judge.Puller.CachedTag(ref); known {
+	if _, known := judge.deps.Puller.CachedTag(ref); known {
 		return true
 	}
 	ctx, cancel := context.WithTimeout(ctx, registryTimeout)
 	defer cancel()
-	_, err := judge.Puller.DigestOf(ctx, ref)
+	_, err := judge.deps.Puller.DigestOf(ctx, ref)
 	return err == nil
 }
 
@@ -134,11 +134,11 @@ func (judge *Rater) authorsLike(short string) (ids []ledger.AuthorID, err error)
 	if !ok {
 		return nil, nil
 	}
-	if owner, err := judge.Catalog.OwnerOf(short); err != nil || owner != authorlog.OwnerNone {
+	if owner, err := judge.deps.Catalog.OwnerOf(short); err != nil || owner != authorlog.OwnerNone {
 		return nil, err
 	}
 	for after := ledger.AuthorID(begins); len(ids) < maxFullNames; {
-		heads, err := judge.Ledger.Heads(after, 256)
+		heads, err := judge.deps.Ledger.Heads(after, 256)
 		if err != nil {
 			return nil, err
 		}

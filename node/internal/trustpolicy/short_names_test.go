@@ -50,7 +50,7 @@ func (w *standingWorld) means(name string, want ...string) {
 func TestThreatAlikeIDs(t *testing.T) {
 	t.Parallel()
 	w := newStandingWorld(t)
-	one, other := alike(t, w.Me.ID)
+	one, other := alike(t, w.deps.Me.ID)
 	w.releases(one, "hello", "1", 1)
 	short, id, made := string(one.ID[:8])+"…", string(one.ID), string(other.ID)
 	w.means(short+id[55:]+"/hello:1", id+"/hello:1")
@@ -62,7 +62,7 @@ func TestThreatAlikeIDs(t *testing.T) {
 	if err != nil || len(found) != 2 {
 		t.Errorf("%s may be %+v, %v", short, found, err)
 	}
-	if err := w.Syncer.SetAlias(t.Context(), authorlog.Alias{Name: id[:8], Author: made}); err != nil {
+	if err := w.deps.Syncer.SetAlias(t.Context(), authorlog.Alias{Name: id[:8], Author: made}); err != nil {
 		t.Fatal(err)
 	}
 	w.means(id[:8] + "/hello:1") // which is a name of the user's own now

@@ -13,9 +13,14 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/people"
+	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
@@ -30,14 +35,27 @@ type Journal interface {
 	Names(image digest.Digest) []string
 }
 
+// RaterDeps are the dependencies of [Rater].
+type RaterDeps struct {
+	Me        *identity.Author
+	Store     *store.Store
+	Ledger    *ledger.Ledger
+	Index     *index.Index
+	Clock     clock.Source
+	Net       peers.Network // nil offline
+	Journal   Journal       // nil if no runs are recorded
+	Validator *authorlog.Validator
+	Catalog   *authorlog.Catalog
+	Syncer    *authorlog.Syncer
+	Signer    *authorlog.Signer
+	Puller    *mirror.Puller
+	// People returns the people that the user trusts.
+	People func() *people.Trust
+}
+
 // Rater knows how images stand.
 type Rater struct {
-	*Room
-	// People are those whom this user trusts.
-	People func() *people.Trust
-	// Journal is set before Run; nil: nothing is known of what ran here.
-	Journal Journal
-
+	deps      RaterDeps
 	log       *slog.Logger
 	events    standingEvents
 	announced map[string]bool // what the DHT has; of meet alone
@@ -57,11 +75,14 @@ type standingEvents struct {
 }
 
 // NewRater has equal answers of searches come in an order of this node's own.
-func NewRater(r *Room, log *slog.Logger) *Rater {
+func NewRater(deps RaterDeps, log *slog.Logger) *Rater {
 	x := &Rater{
-		Room: r, People: r.Approver.People, log: log,
-		events: standingEvents{make(chan struct{}, 1), make(chan struct{}, 1), make(chan struct{}, 1), make(chan metainfo.Infohash, 16)}, announced: map[string]bool{},
-		followed: watchedAuthors{dirty: map[ledger.AuthorID]bool{}, remote: map[ledger.AuthorID][]*ledger.Entry{}, awaited: map[string]bool{}}, byAuthor: map[ledger.AuthorID]*statements{},
+		deps:      deps,
+		log:       log,
+		events:    standingEvents{make(chan struct{}, 1), make(chan struct{}, 1), make(chan struct{}, 1), make(chan metainfo.Infohash, 16)},
+		announced: map[string]bool{},
+		followed:  watchedAuthors{dirty: map[ledger.AuthorID]bool{}, remote: map[ledger.AuthorID][]*ledger.Entry{}, awaited: map[string]bool{}},
+		byAuthor:  map[ledger.AuthorID]*statements{},
 	}
 	x.scores.Store(&scoreTable{})
 	secret, err := x.tieBreakSecret()
@@ -69,20 +90,20 @@ func NewRater(r *Room, log *slog.Logger) *Rater {
 		log.Warn("cannot read standings; equal search results are sorted by name", "err", err)
 		return x
 	}
-	r.Index.Shuffle(secret)
+	deps.Index.Shuffle(secret)
 	return x
 }
 
 // tieBreakSecret is the secret by which equal answers are ordered, made at the first start.
 func (judge *Rater) tieBreakSecret() (secret []byte, err error) {
-	err = judge.Store.Standing().View(func(txn kv.Txn) error {
+	err = judge.deps.Store.Standing().View(func(txn kv.Txn) error {
 		secret, err = txn.Get("order")
 		return err
 	})
 	if !errors.Is(err, kv.ErrNotFound) {
 		return secret, err
 	}
-	err = judge.Store.Standing().Update(func(txn kv.Txn) error {
+	err = judge.deps.Store.Standing().Update(func(txn kv.Txn) error {
 		secret = make([]byte, 32)
 		_, _ = rand.Read(secret) // it never fails
 		return txn.Set("order", secret)
@@ -103,7 +124,7 @@ const (
 func (judge *Rater) Run(ctx context.Context) {
 	look := time.NewTicker(trustPollInterval)
 	defer look.Stop()
-	if judge.Net != nil {
+	if judge.deps.Net != nil {
 		var wg sync.WaitGroup
 		defer wg.Wait()
 		wg.Go(func() { judge.runDiscovery(ctx) })
@@ -125,7 +146,7 @@ func (judge *Rater) Run(ctx context.Context) {
 			case <-judge.events.changed:
 				again = true
 			case <-look.C:
-				again = time.Since(weighed) >= rescoreInterval || !judge.scores.Load().matches(judge.People())
+				again = time.Since(weighed) >= rescoreInterval || !judge.scores.Load().matches(judge.deps.People())
 			}
 		}
 		select {
@@ -160,7 +181,7 @@ func (judge *Rater) OnEntries(entries []*ledger.Entry) {
 		}
 		judge.followed.dirty[e.Author], judge.followed.stale = true, true
 		signal(judge.events.changed)
-		if e.Author == judge.Me.ID {
+		if e.Author == judge.deps.Me.ID {
 			signal(judge.events.ownStatement)
 		}
 	}
@@ -213,7 +234,7 @@ func (judge *Rater) Of(author ledger.AuthorID, repo string) (image, all *runs.St
 
 // RescoreIfStale weighs anew where people said something since, or others are trusted.
 func (judge *Rater) RescoreIfStale() error {
-	if judge.followed.isFresh() && judge.scores.Load().matches(judge.People()) {
+	if judge.followed.isFresh() && judge.scores.Load().matches(judge.deps.People()) {
 		return nil
 	}
 	return judge.Rescore()
@@ -224,3 +245,6 @@ func (judge *Rater) Circle() []ledger.AuthorID {
 	_ = judge.RescoreIfStale() // else the last ones count, and Run says why
 	return judge.scores.Load().circle
 }
+
+// SetJournal replaces the journal. It exists for the released Exchange.CountRuns, and must be called before Run.
+func (judge *Rater) SetJournal(j Journal) { judge.deps.Journal = j }

@@ -75,7 +75,7 @@ func (judge *Rater) runDiscovery(ctx context.Context) {
 func (judge *Rater) unsyncedAuthors() (all []ledger.AuthorID) {
 	for _, p := range judge.scores.Load().people {
 		for _, id := range p.Authors {
-			if _, err := judge.Ledger.Head(ledger.AuthorID(id)); err != nil {
+			if _, err := judge.deps.Ledger.Head(ledger.AuthorID(id)); err != nil {
 				all = append(all, ledger.AuthorID(id))
 			}
 		}
@@ -85,7 +85,7 @@ func (judge *Rater) unsyncedAuthors() (all []ledger.AuthorID) {
 
 // syncLogs has the logs come here of those who count.
 func (judge *Rater) syncLogs(ctx context.Context) {
-	forEachParallel(judge.unsyncedAuthors(), func(author ledger.AuthorID) { judge.Syncer.FetchLog(ctx, author) })
+	forEachParallel(judge.unsyncedAuthors(), func(author ledger.AuthorID) { judge.deps.Syncer.FetchLog(ctx, author) })
 }
 
 // queryOpinions reads in the DHT what those say of an image of whose logs nothing is here.
@@ -93,7 +93,7 @@ func (judge *Rater) queryOpinions(ctx context.Context, ih metainfo.Infohash) {
 	ctx, cancel := context.WithTimeout(ctx, peers.AnnounceWait)
 	defer cancel()
 	forEachParallel(judge.unsyncedAuthors(), func(author ledger.AuthorID) {
-		value, err := judge.Net.GetValue(ctx, peers.OpinionKey(ih, author))
+		value, err := judge.deps.Net.GetValue(ctx, peers.OpinionKey(ih, author))
 		if err != nil {
 			return
 		}
@@ -145,7 +145,7 @@ func (h *watchedAuthors) remoteEntries(author ledger.AuthorID) []*ledger.Entry {
 // reports whether all of it is there, which p2p repeats from then on.
 func (judge *Rater) announce(ctx context.Context) bool {
 	var places []store.EntryAt
-	if err := judge.Store.EachAbout(store.Judged, judge.Me.ID, func(at store.EntryAt) bool {
+	if err := judge.deps.Store.EachAbout(store.Judged, judge.deps.Me.ID, func(at store.EntryAt) bool {
 		places = append(places, at)
 		return true
 	}); err != nil || len(places) == 0 {
@@ -153,10 +153,10 @@ func (judge *Rater) announce(ctx context.Context) bool {
 	}
 	ctx, cancel := context.WithTimeout(ctx, peers.AnnounceWait)
 	defer cancel()
-	all := judge.announceOnce(string(judge.Me.ID), func() error { return judge.Net.Provide(ctx, peers.LogKey(judge.Me.ID)) })
+	all := judge.announceOnce(string(judge.deps.Me.ID), func() error { return judge.deps.Net.Provide(ctx, peers.LogKey(judge.deps.Me.ID)) })
 	seen := map[string]bool{}
 	for _, at := range slices.Backward(places) {
-		e, why, err := judge.Catalog.EntryAt(at)
+		e, why, err := judge.deps.Catalog.EntryAt(at)
 		if err != nil || why != "" {
 			continue
 		}
@@ -168,11 +168,11 @@ func (judge *Rater) announce(ctx context.Context) bool {
 				return all
 			}
 			all = judge.announceOnce(fmt.Sprint(key, at.Index), func() error {
-				p, err := judge.Ledger.Prove(ctx, at.Author, at.Index)
+				p, err := judge.deps.Ledger.Prove(ctx, at.Author, at.Index)
 				if err != nil {
 					return err
 				}
-				return judge.Net.PutValue(ctx, key, p.Encode())
+				return judge.deps.Net.PutValue(ctx, key, p.Encode())
 			}) && all
 		}
 	}
@@ -211,7 +211,7 @@ func (judge *Rater) opinionKeys(e *ledger.Entry) (keys []string) {
 	}
 	for _, text := range torrents {
 		if ih, err := metainfo.ParseInfohash(text); err == nil {
-			keys = append(keys, peers.OpinionKey(ih, judge.Me.ID))
+			keys = append(keys, peers.OpinionKey(ih, judge.deps.Me.ID))
 		}
 	}
 	return keys
@@ -224,14 +224,14 @@ const maxTorrents = 4
 // torrents are the infohashes of an image in a repository: one of a release.
 func (judge *Rater) torrents(repo index.Repo, image digest.Digest) ([]string, error) {
 	if repo.Author == "" {
-		return judge.Catalog.Shares.Torrents(repo.Name, image, maxTorrents)
+		return judge.deps.Catalog.Shares.Torrents(repo.Name, image, maxTorrents)
 	}
-	places, err := judge.Store.ReleasesOfDigest(image)
+	places, err := judge.deps.Store.ReleasesOfDigest(image)
 	for _, at := range places {
 		if at.Author != repo.Author {
 			continue
 		}
-		if r, _, err := judge.Catalog.EntryAt(store.EntryAt(at)); err == nil && r.Release != nil {
+		if r, _, err := judge.deps.Catalog.EntryAt(store.EntryAt(at)); err == nil && r.Release != nil {
 			return []string{r.Release.Infohash}, nil
 		}
 	}

@@ -29,13 +29,13 @@ func TestThreatStrangersJudge(t *testing.T) {
 		w.says(stranger, all...)
 	}
 	w.crowd(1000, ran(bad, made, 0, 28, 0))
-	if full, err := w.Store.About(made.Image.Digest.String(), ""); err != nil || len(full) < 1000 {
+	if full, err := w.deps.Store.About(made.Image.Digest.String(), ""); err != nil || len(full) < 1000 {
 		t.Fatalf("%d statements on the image, %v: the list is not full", len(full), err)
 	}
 	w.says(ann, ran(good, tried, 0, 28, 0))
 	w.stands("what a friend runs", good, "nginx", "48  1 person")
 	w.stands("what strangers praise", bad, "nginx", "-")
-	hits, total, err := w.Index.Search(t.Context(), index.Query{Text: "nginx"})
+	hits, total, err := w.deps.Index.Search(t.Context(), index.Query{Text: "nginx"})
 	if err != nil || total != 2 || hits[0].Author != good.ID {
 		t.Errorf("%d found, first %s: %v", total, hits[0].Ref(), err)
 	}
@@ -58,10 +58,10 @@ func (w *standingWorld) crowd(n int, st ledger.Statement) {
 			}
 			leaves, err := a.Ledger.Leaves(a.ID, 0, head.Size)
 			if err == nil {
-				_, err = w.Ledger.Extend(w.t.Context(), a.ID, 0, leaves, head.Checkpoint)
+				_, err = w.deps.Ledger.Extend(w.t.Context(), a.ID, 0, leaves, head.Checkpoint)
 			}
 			if err == nil {
-				_, err = w.Catalog.IndexLog(w.t.Context(), a.ID, 0, head.Size)
+				_, err = w.deps.Catalog.IndexLog(w.t.Context(), a.ID, 0, head.Size)
 			}
 			return err
 		})

@@ -27,16 +27,16 @@ type JudgementRequest struct {
 
 // TrustJudgement says in this author's log that another one judges images well, as the last word on it.
 func (judge *Rater) TrustJudgement(ctx context.Context, req JudgementRequest) (authorlog.Appended, error) {
-	author, err := judge.Catalog.ResolveAuthor(req.Author)
+	author, err := judge.deps.Catalog.ResolveAuthor(req.Author)
 	if errors.Is(err, errdefs.ErrNoAlias) {
-		if p := judge.People().Person(req.Author); p != nil && len(p.Authors()) > 0 {
+		if p := judge.deps.People().Person(req.Author); p != nil && len(p.Authors()) > 0 {
 			author, err = p.Authors()[0], nil
 		}
 	}
 	if err != nil {
 		return authorlog.Appended{}, err
 	}
-	if author == judge.Me.ID {
+	if author == judge.deps.Me.ID {
 		return authorlog.Appended{}, fmt.Errorf("%w: you cannot vouch for your own judgement", errdefs.ErrBadRequest)
 	}
 	j := ledger.Judgement{Of: author, Until: req.Until.UTC().Truncate(time.Second)}
@@ -44,7 +44,7 @@ func (judge *Rater) TrustJudgement(ctx context.Context, req JudgementRequest) (a
 	if err != nil {
 		return authorlog.Appended{}, authorlog.WrapBadEntry(err)
 	}
-	return judge.Signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) { return judge.isLatestJudgement(st) })
+	return judge.deps.Signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) { return judge.isLatestJudgement(st) })
 }
 
 // isLatestJudgement tells whether this author's last word on somebody's judgement is a statement.
@@ -63,14 +63,14 @@ func (judge *Rater) isLatestJudgement(st *ledger.Attest) (entry uint64, is bool,
 // until f returns false.
 func (judge *Rater) eachOwnStatement(f func(at uint64, a *ledger.Attest) bool) error {
 	var places []store.EntryAt
-	if err := judge.Store.EachAbout(store.Judged, judge.Me.ID, func(at store.EntryAt) bool {
+	if err := judge.deps.Store.EachAbout(store.Judged, judge.deps.Me.ID, func(at store.EntryAt) bool {
 		places = append(places, at)
 		return true
 	}); err != nil {
 		return err
 	}
 	for _, at := range slices.Backward(places) {
-		e, why, err := judge.Catalog.EntryAt(at)
+		e, why, err := judge.deps.Catalog.EntryAt(at)
 		if err != nil {
 			return err
 		}
@@ -117,9 +117,9 @@ func (judge *Rater) Standings(_ context.Context, of string) (Standings, error) {
 	if of == "" {
 		return s, nil
 	}
-	author, err := judge.Catalog.ResolveAuthor(of)
+	author, err := judge.deps.Catalog.ResolveAuthor(of)
 	if err != nil {
-		ref, ok, merr := judge.Catalog.Shares.ParseUpstreamRef(of)
+		ref, ok, merr := judge.deps.Catalog.Shares.ParseUpstreamRef(of)
 		stands := t.repos[index.Repo{Name: ref.Name()}]
 		if merr != nil || !ok || stands == nil && !strings.Contains(of, "/") { // one word is rather an author's name
 			return s, err
@@ -132,7 +132,7 @@ func (judge *Rater) Standings(_ context.Context, of string) (Standings, error) {
 	s.Author = t.authors[author]
 	for repo, stands := range t.repos {
 		if repo.Author == author {
-			s.Repositories = append(s.Repositories, RepositoryStanding{judge.Catalog.NameOf(author) + "/" + repo.Name, *stands})
+			s.Repositories = append(s.Repositories, RepositoryStanding{judge.deps.Catalog.NameOf(author) + "/" + repo.Name, *stands})
 		}
 	}
 	slices.SortFunc(s.Repositories, func(a, b RepositoryStanding) int {
@@ -147,11 +147,11 @@ func (w *scoring) countedPeople() []Counted {
 	for who, weight := range w.circle.weightsFor("") {
 		c := Counted{Who: who, Weight: weight, Unread: true}
 		if id, err := ledger.ParseAuthorID(who); err == nil {
-			c.Who, c.VouchedBy = w.standings.Catalog.NameOf(id), w.circle.vouchersOf(who, "")
+			c.Who, c.VouchedBy = w.standings.deps.Catalog.NameOf(id), w.circle.vouchersOf(who, "")
 		}
 		for _, a := range w.circle.authors[who] {
 			c.Authors = append(c.Authors, string(a))
-			if _, err := w.standings.Ledger.Head(a); err == nil {
+			if _, err := w.standings.deps.Ledger.Head(a); err == nil {
 				c.Unread = false
 			}
 		}

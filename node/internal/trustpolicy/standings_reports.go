@@ -57,7 +57,7 @@ type reportState struct {
 }
 
 func (judge *Rater) loadReportState() (s reportState, err error) {
-	err = judge.Store.Standing().View(func(txn kv.Txn) error {
+	err = judge.deps.Store.Standing().View(func(txn kv.Txn) error {
 		b, err := txn.Get("share")
 		if err != nil {
 			return ignore(err, kv.ErrNotFound)
@@ -72,7 +72,7 @@ func (judge *Rater) saveReportState(s reportState) error {
 	if err != nil {
 		return err
 	}
-	return judge.Store.Standing().Update(func(txn kv.Txn) error { return txn.Set("share", b) })
+	return judge.deps.Store.Standing().Update(func(txn kv.Txn) error { return txn.Set("share", b) })
 }
 
 // Reports tells what would become public now, and signs nothing.
@@ -82,7 +82,7 @@ func (judge *Rater) Reports(context.Context) (Reports, error) {
 		return Reports{}, err
 	}
 	all, err := judge.reports()
-	r := Reports{On: s.On, Next: ledger.ReportFrom(judge.Now()).AddDate(0, 0, ledger.ReportDays), Reports: []RanReport{}}
+	r := Reports{On: s.On, Next: ledger.ReportFrom(judge.deps.Clock.Now()).AddDate(0, 0, ledger.ReportDays), Reports: []RanReport{}}
 	for _, one := range all {
 		r.Reports = append(r.Reports, toRanReport(one))
 	}
@@ -101,10 +101,10 @@ func (judge *Rater) ShareReports(ctx context.Context, req ReportsRequest) (Repor
 		}
 		return judge.Reports(ctx)
 	}
-	if err := judge.Signer.CheckSingleKey(false); err != nil {
+	if err := judge.deps.Signer.CheckSingleKey(false); err != nil {
 		return Reports{}, err
 	}
-	if judge.Journal == nil {
+	if judge.deps.Journal == nil {
 		return Reports{}, fmt.Errorf("%w: this node keeps no journal of containers", errdefs.ErrNotFound)
 	}
 	if err := judge.saveReportState(reportState{On: true}); err != nil {
@@ -124,7 +124,7 @@ func (judge *Rater) publishReports(ctx context.Context) ([]RanReport, error) {
 	judge.reportMu.Lock()
 	defer judge.reportMu.Unlock()
 	s, err := judge.loadReportState()
-	last := lastPeriodStart(judge.Now())
+	last := lastPeriodStart(judge.deps.Clock.Now())
 	if err != nil || !s.On || !s.LastPeriod.Before(last) {
 		return []RanReport{}, err
 	}
@@ -138,7 +138,7 @@ func (judge *Rater) publishReports(ctx context.Context) ([]RanReport, error) {
 		if err != nil {
 			return signed, err
 		}
-		out, err := judge.Signer.AppendStatement(ctx, st, authorlog.Way{}, func() (uint64, bool, error) { return judge.findDuplicate(st) })
+		out, err := judge.deps.Signer.AppendStatement(ctx, st, authorlog.Way{}, func() (uint64, bool, error) { return judge.findDuplicate(st) })
 		if err != nil {
 			return signed, fmt.Errorf("reporting on %s: %w", r.Repository(), err)
 		}
@@ -183,11 +183,11 @@ func lastPeriodStart(now time.Time) time.Time {
 // reports are on the images that ran here in the last four weeks that are over, and that others
 // released or somebody shares; nothing else is known to everybody.
 func (judge *Rater) reports() (all []*ledger.Report, err error) {
-	if judge.Journal == nil {
+	if judge.deps.Journal == nil {
 		return nil, nil
 	}
-	from := lastPeriodStart(judge.Now())
-	for image, days := range judge.Journal.Ran(from, from.AddDate(0, 0, ledger.ReportDays)) {
+	from := lastPeriodStart(judge.deps.Clock.Now())
+	for image, days := range judge.deps.Journal.Ran(from, from.AddDate(0, 0, ledger.ReportDays)) {
 		r, err := judge.report(image, days, from)
 		if err != nil {
 			return nil, err
@@ -207,7 +207,7 @@ func (judge *Rater) report(image digest.Digest, days runs.Days, from time.Time) 
 	if err != nil || repo.Name == "" || repo.Author != "" && release == 0 || days.Clean+days.Bad == 0 {
 		return nil, err
 	}
-	if by, err := judge.releasers(image); err != nil || repo.Author == judge.Me.ID || repo.Author == "" && slices.Contains(by, judge.Me.ID) {
+	if by, err := judge.releasers(image); err != nil || repo.Author == judge.deps.Me.ID || repo.Author == "" && slices.Contains(by, judge.deps.Me.ID) {
 		return nil, err // this author's own
 	}
 	r := &ledger.Report{Author: repo.Author, Repo: repo.Name, Release: release, Digest: image, From: from, Days: roundDays(days.Clean + days.Bad), Bad: roundDays(days.Bad)}

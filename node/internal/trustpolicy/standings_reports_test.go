@@ -18,7 +18,7 @@ func TestReports(t *testing.T) {
 	w := newStandingWorld(t)
 	publisher := authors(t, 1)[0]
 	journal := made{digest.FromString("of another registry"): {Clean: 28}}
-	w.Journal = journal
+	w.deps.Journal = journal
 	r := w.releases(publisher, "nginx", "1", 1)
 	journal[r.Image.Digest] = runs.Days{Clean: 24, Bad: 2}
 	got, err := w.Reports(t.Context())

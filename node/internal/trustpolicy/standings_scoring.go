@@ -58,7 +58,7 @@ func (judge *Rater) Rescore() (err error) {
 			judge.followed.setStale(true)
 		}
 	}()
-	trusted := judge.People()
+	trusted := judge.deps.People()
 	c, err := judge.buildCircle(trusted)
 	if err != nil {
 		return fmt.Errorf("reading whose word counts: %w", err)
@@ -75,7 +75,7 @@ func (judge *Rater) Rescore() (err error) {
 	for repo, s := range t.repos {
 		ranks[repo] = s.Score
 	}
-	return judge.Index.Stand(ranks)
+	return judge.deps.Index.Stand(ranks)
 }
 
 // scoring is one of them.
@@ -101,11 +101,11 @@ func (w *scoring) ownershipOf(repo index.Repo) (ownership, error) {
 		return ownership{valid: true}, nil // nobody's: no log can give it away
 	}
 	w.standings.followed.watch(repo.Author) // it may give the repository away
-	o, err := w.standings.Ledger.Ownership(repo.Author, repo.Name)
+	o, err := w.standings.deps.Ledger.Ownership(repo.Author, repo.Name)
 	if err != nil {
 		return ownership{}, err
 	}
-	c := ownership{valid: o.Transferred == "" && !w.standings.Validator.IsFrozen(repo.Author)}
+	c := ownership{valid: o.Transferred == "" && !w.standings.deps.Validator.IsFrozen(repo.Author)}
 	if o.Accepted != "" {
 		c.since = o.Index
 	}
@@ -140,10 +140,10 @@ func (w *scoring) readAll() error {
 
 // read takes what somebody says of the images of others.
 func (w *scoring) read(who string, author ledger.AuthorID, s *statements) error {
-	oldest, now := ledger.ReportFrom(w.standings.Now().Add(-reportTTL)), w.standings.Now()
+	oldest, now := ledger.ReportFrom(w.standings.deps.Clock.Now().Add(-reportTTL)), w.standings.deps.Clock.Now()
 	for _, r := range s.ran {
 		repo := index.Repo{Author: r.Author, Name: r.Repo}
-		if w.circle.owner[r.Author] == who || r.From.Before(oldest) || r.From.After(now) || author == w.standings.Me.ID && w.standings.Journal != nil {
+		if w.circle.owner[r.Author] == who || r.From.Before(oldest) || r.From.After(now) || author == w.standings.deps.Me.ID && w.standings.deps.Journal != nil {
 			continue // of one's own image, too old, or known better
 		}
 		c, err := w.ownershipFor(who, repo, r.Digest)
@@ -192,16 +192,16 @@ func (w *scoring) releasedSince(repo index.Repo, image digest.Digest, since uint
 	if since == 0 {
 		return true, nil
 	}
-	places, err := w.standings.Store.ReleasesOfDigest(image)
+	places, err := w.standings.deps.Store.ReleasesOfDigest(image)
 	return slices.ContainsFunc(places, func(at store.ReleaseAt) bool { return at.Author == repo.Author && at.Index > since }), err
 }
 
 // readJournal takes what became of images on this user's own machines: her own ones too.
 func (w *scoring) readJournal() error {
-	if w.standings.Journal == nil {
+	if w.standings.deps.Journal == nil {
 		return nil
 	}
-	for image := range w.standings.Journal.Ran(time.Time{}, w.standings.Now().AddDate(0, 0, 1)) {
+	for image := range w.standings.deps.Journal.Ran(time.Time{}, w.standings.deps.Clock.Now().AddDate(0, 0, 1)) {
 		repo, _, err := w.standings.ranAs(image)
 		if err != nil {
 			return err
@@ -214,7 +214,7 @@ func (w *scoring) readJournal() error {
 		}
 		if c.valid {
 			v := w.opinion(repo, selfName)
-			v.Days = v.Days.Add(w.standings.Journal.OwnDays(image))
+			v.Days = v.Days.Add(w.standings.deps.Journal.OwnDays(image))
 		}
 	}
 	return nil
@@ -228,13 +228,13 @@ func (judge *Rater) ranAs(image digest.Digest) (repo index.Repo, release uint64,
 	if repo, err = judge.ranAsThirdParty(image); err != nil || repo.Name != "" {
 		return repo, 0, err
 	}
-	places, err := judge.Store.ReleasesOfDigest(image)
+	places, err := judge.deps.Store.ReleasesOfDigest(image)
 	if err != nil || len(places) == 0 {
 		return repo, 0, err
 	}
 	all := map[index.Repo]uint64{}
 	for _, at := range places {
-		e, why, err := judge.Catalog.EntryAt(store.EntryAt(at))
+		e, why, err := judge.deps.Catalog.EntryAt(store.EntryAt(at))
 		if err != nil || why != "" || e.Release == nil {
 			continue // of a history that was given up, or taken back
 		}
@@ -243,7 +243,7 @@ func (judge *Rater) ranAs(image digest.Digest) (repo index.Repo, release uint64,
 	}
 	var ofFriends []index.Repo
 	for r := range all {
-		if trusted, err := judge.Catalog.Trusts(r.Author); err == nil && trusted {
+		if trusted, err := judge.deps.Catalog.Trusts(r.Author); err == nil && trusted {
 			ofFriends = append(ofFriends, r)
 		}
 	}
@@ -269,7 +269,7 @@ func (judge *Rater) ranAs(image digest.Digest) (repo index.Repo, release uint64,
 
 // loadAttribution is as whose image something ran, or kv.ErrNotFound.
 func (judge *Rater) loadAttribution(key string) (value string, err error) {
-	err = judge.Store.Standing().View(func(txn kv.Txn) error {
+	err = judge.deps.Store.Standing().View(func(txn kv.Txn) error {
 		b, err := txn.Get(key)
 		value = string(b)
 		return err
@@ -278,7 +278,7 @@ func (judge *Rater) loadAttribution(key string) (value string, err error) {
 }
 
 func (judge *Rater) saveAttribution(key, value string) {
-	if err := judge.Store.Standing().Update(func(txn kv.Txn) error { return txn.Set(key, []byte(value)) }); err != nil {
+	if err := judge.deps.Store.Standing().Update(func(txn kv.Txn) error { return txn.Set(key, []byte(value)) }); err != nil {
 		judge.log.Debug("as whose image something ran is not noted", "key", key, "err", err) // as on a full disk
 	}
 }
@@ -335,7 +335,7 @@ func (w *scoring) sum(author ledger.AuthorID, voices map[string]*runs.Voice) *ru
 		all = append(all, v)
 		said := runs.Said{Who: who, Weight: v.Weight, Days: v.Days, Endorsed: v.Endorsed}
 		if id, err := ledger.ParseAuthorID(who); err == nil {
-			said.Who, said.VouchedBy = w.standings.Catalog.NameOf(id), w.circle.vouchersOf(who, publisher)
+			said.Who, said.VouchedBy = w.standings.deps.Catalog.NameOf(id), w.circle.vouchersOf(who, publisher)
 		}
 		s.Said = append(s.Said, said)
 	}

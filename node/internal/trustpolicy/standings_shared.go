@@ -33,7 +33,7 @@ func (judge *Rater) ranAsThirdParty(d digest.Digest) (repo index.Repo, err error
 		return repo, err
 	}
 	judge.followed.await(name, d, true) // before it is asked: who shares it meanwhile is not missed
-	shared, err := judge.Catalog.Shares.Torrents(name, d, 1)
+	shared, err := judge.deps.Catalog.Shares.Torrents(name, d, 1)
 	if err != nil || len(shared) == 0 {
 		return repo, err
 	}
@@ -44,12 +44,12 @@ func (judge *Rater) ranAsThirdParty(d digest.Digest) (repo index.Repo, err error
 // thirdPartyName is the repository by whose name containers were made of an image; "" where it is
 // none of another registry.
 func (judge *Rater) thirdPartyName(d digest.Digest) string {
-	for _, ran := range judge.Journal.Names(d) {
-		name := judge.Catalog.Normalize(ran)
+	for _, ran := range judge.deps.Journal.Names(d) {
+		name := judge.deps.Catalog.Normalize(ran)
 		if host, _, ok := strings.Cut(name, "/"); name != image.Meant(ran) && !(ok && upstream.IsHost(host)) {
 			continue // it was pushed to this node's registry
 		}
-		if ref, ok, err := judge.Catalog.Shares.ParseUpstreamRef(name); err == nil && ok {
+		if ref, ok, err := judge.deps.Catalog.Shares.ParseUpstreamRef(name); err == nil && ok {
 			return ref.Name()
 		}
 	}
@@ -85,7 +85,7 @@ func (w *scoring) isOwn(who string, d digest.Digest) (bool, error) {
 
 // releasers are the authors who released an image.
 func (judge *Rater) releasers(d digest.Digest) (all []ledger.AuthorID, err error) {
-	places, err := judge.Store.ReleasesOfDigest(d)
+	places, err := judge.deps.Store.ReleasesOfDigest(d)
 	for _, at := range places {
 		all = append(all, at.Author)
 	}

@@ -74,7 +74,7 @@ func TestShared(t *testing.T) {
 	if d := cmp.Diff(want, image.Said); d != "" || all != nil {
 		t.Errorf("a registry stands %s; what each says (-want +got):\n%s", all, d)
 	}
-	hits, _, err := w.Index.Search(t.Context(), index.Query{Text: "postgres"})
+	hits, _, err := w.deps.Index.Search(t.Context(), index.Query{Text: "postgres"})
 	if err != nil || len(hits) != 2 || hits[0].Repo != postgres {
 		t.Errorf("found %v, %v", hits, err)
 	}
@@ -98,8 +98,7 @@ func TestSharedRanHere(t *testing.T) {
 	w := newStandingWorld(t)
 	a := authors(t, 2)
 	names := map[digest.Digest]string{picture(1): "postgres:17", picture(2): "localhost:5000/" + postgres + ":17", picture(3): "localhost:5000/postgres:17"}
-	w.IsRegistry = func(host string) bool { return host == "localhost:5000" }
-	w.Journal = called{made{picture(1): {Clean: 10}, picture(2): {Clean: 5}, picture(3): {Clean: 20}}, names}
+	w.deps.Journal = called{made{picture(1): {Clean: 10}, picture(2): {Clean: 5}, picture(3): {Clean: 20}}, names}
 	w.standsElsewhere("nobody shares it", postgres, "-")
 	told := func(want ...RanReport) {
 		t.Helper()
@@ -127,7 +126,7 @@ func TestThreatBorrowedDigestElsewhere(t *testing.T) {
 	a := authors(t, 2)
 	thief := a[0]
 	names := map[digest.Digest]string{picture(1): "postgres:17"}
-	w.Journal = called{made{picture(1): {Clean: 30}}, names}
+	w.deps.Journal = called{made{picture(1): {Clean: 30}}, names}
 	if err := w.Rescore(); err != nil {
 		t.Fatal(err)
 	}

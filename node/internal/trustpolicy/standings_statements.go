@@ -45,10 +45,10 @@ func (judge *Rater) statementsOf(author ledger.AuthorID) (*statements, error) {
 	}
 	s := &statements{}
 	judge.byAuthor[author] = s
-	if judge.Validator.IsFrozen(author) { // of two histories neither counts
+	if judge.deps.Validator.IsFrozen(author) { // of two histories neither counts
 		return s, nil
 	}
-	if _, err := judge.Ledger.Head(author); err != nil {
+	if _, err := judge.deps.Ledger.Head(author); err != nil {
 		for _, e := range judge.followed.remoteEntries(author) {
 			s.add(e.Statement)
 		}
@@ -56,7 +56,7 @@ func (judge *Rater) statementsOf(author ledger.AuthorID) (*statements, error) {
 		return s, nil
 	}
 	var places []store.EntryAt
-	if err := judge.Store.EachAbout(store.Judged, author, func(at store.EntryAt) bool {
+	if err := judge.deps.Store.EachAbout(store.Judged, author, func(at store.EntryAt) bool {
 		places = append(places, at)
 		return true
 	}); err != nil {
@@ -64,7 +64,7 @@ func (judge *Rater) statementsOf(author ledger.AuthorID) (*statements, error) {
 		return nil, err
 	}
 	for _, at := range places[max(len(places)-maxStatements, 0):] {
-		e, why, err := judge.Catalog.EntryAt(at)
+		e, why, err := judge.deps.Catalog.EntryAt(at)
 		if errdefs.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) || err == nil && why != "" {
 			continue // it was of a history that was given up, or is taken back
 		}
@@ -162,10 +162,10 @@ func (judge *Rater) buildCircle(trusted *people.Trust) (*trustCircle, error) {
 			}
 		}
 	}
-	add(selfName, judge.Me.ID)
+	add(selfName, judge.deps.Me.ID)
 	for _, p := range trusted.People {
 		who := p.Name
-		if slices.Contains(p.Authors(), judge.Me.ID) {
+		if slices.Contains(p.Authors(), judge.deps.Me.ID) {
 			who = selfName // the file names this user too
 		}
 		add(who, p.Authors()...)
@@ -180,7 +180,7 @@ func (judge *Rater) buildCircle(trusted *people.Trust) (*trustCircle, error) {
 			if err != nil {
 				return nil, err
 			}
-			for _, other := range s.vouched(judge.Now()) {
+			for _, other := range s.vouched(judge.deps.Clock.Now()) {
 				c.vouches[who] = append(c.vouches[who], cmp.Or(c.owner[other], string(other)))
 			}
 		}

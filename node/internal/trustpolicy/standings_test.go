@@ -93,7 +93,7 @@ func TestOwnJournal(t *testing.T) {
 	w := newStandingWorld(t)
 	a := authors(t, 2)
 	one, two := w.releases(a[0], "nginx", "1", 1), w.releases(a[0], "nginx", "2", 2)
-	w.Journal = made{one.Image.Digest: {Clean: 10, Bad: 0}, two.Image.Digest: {Clean: 20}, ledger.AuthorID("x").Inception(): {Clean: 9}}
+	w.deps.Journal = made{one.Image.Digest: {Clean: 10, Bad: 0}, two.Image.Digest: {Clean: 20}, ledger.AuthorID("x").Inception(): {Clean: 9}}
 	w.stands("all digests of a repository", a[0], "nginx", "50  1 person")
 	if s, _ := w.Of(a[0].ID, "nginx"); s.Said[0].Who != "me" || s.Said[0].Clean != 30 {
 		t.Errorf("%+v", s)
@@ -158,7 +158,7 @@ func TestThreatBorrowedDigest(t *testing.T) {
 	w.trusts(named{"ann": {ann}})
 	r := w.releases(good, "nginx", "1", 1)
 	w.says(ann, ran(good, r, 0, 28, 0), endorse(good, r))
-	w.Journal = made{r.Image.Digest: {Clean: 30}}
+	w.deps.Journal = made{r.Image.Digest: {Clean: 30}}
 	w.stands("the real one", good, "nginx", "67  2 people")
 	w.releases(thief, "nginx", "1", 1)
 	if err := w.Rescore(); err != nil {
@@ -166,7 +166,7 @@ func TestThreatBorrowedDigest(t *testing.T) {
 	}
 	w.stands("the same bytes", thief, "nginx", "-")
 	w.stands("the real one still", good, "nginx", "67  2 people")
-	if hits, _, err := w.Index.Search(t.Context(), index.Query{Text: "nginx"}); err != nil || !slices.ContainsFunc(hits, func(h index.Hit) bool { return h.Author == thief.ID }) || hits[0].Author != good.ID {
+	if hits, _, err := w.deps.Index.Search(t.Context(), index.Query{Text: "nginx"}); err != nil || !slices.ContainsFunc(hits, func(h index.Hit) bool { return h.Author == thief.ID }) || hits[0].Author != good.ID {
 		t.Errorf("%v, %v", hits, err)
 	}
 }
@@ -183,10 +183,10 @@ func TestFrozen(t *testing.T) {
 	w.stands("two friends", a[0], "nginx", "65  2 people")
 	freeze := func(author ledger.AuthorID) {
 		t.Helper()
-		if err := w.Store.Ledgers().SetFault(t.Context(), author, ledger.Fault{Kind: ledger.FaultFork, Common: 1, Evidence: []byte("proof")}); err != nil {
+		if err := w.deps.Store.Ledgers().SetFault(t.Context(), author, ledger.Fault{Kind: ledger.FaultFork, Common: 1, Evidence: []byte("proof")}); err != nil {
 			t.Fatal(err)
 		}
-		if err := w.Catalog.Reindex(t.Context(), author); err != nil {
+		if err := w.deps.Catalog.Reindex(t.Context(), author); err != nil {
 			t.Fatal(err)
 		}
 	}

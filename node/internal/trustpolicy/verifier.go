@@ -5,6 +5,14 @@ import (
 	"log/slog"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/store"
 )
 
 // Image is an image somewhere, after its bytes were hashed.
@@ -29,15 +37,32 @@ type Reader interface {
 	ReadEngine(ctx context.Context, report func(done, total int64), found func(Image)) error
 }
 
+// VerifierDeps are the dependencies of [Verifier].
+type VerifierDeps struct {
+	Me          *identity.Author
+	Store       *store.Store
+	Blobs       *blobs.Store
+	Ledger      *ledger.Ledger
+	Upstream    mirror.Upstream // nil if other registries are not used
+	ImageReader Reader          // if nil, only releases can be verified
+	Catalog     *authorlog.Catalog
+	Quotas      *authorlog.Quotas
+	Witnesses   *authorlog.Witnesses
+	Seeder      *images.Seeder
+	Fetcher     *images.Fetcher
+	Puller      *mirror.Puller
+	Approver    *Approver
+	// IsRegistry reports whether a host or host:port names this node's registry. It may be nil.
+	IsRegistry func(host string) bool
+}
+
 // Verifier verifies.
 type Verifier struct {
-	*Room
-
-	Reader Reader // nil: nothing but releases can be verified
-	log    *slog.Logger
+	deps VerifierDeps
+	log  *slog.Logger
 }
 
 // NewVerifier makes a Verifier.
-func NewVerifier(r *Room, reader Reader, log *slog.Logger) *Verifier {
-	return &Verifier{Room: r, Reader: reader, log: log}
+func NewVerifier(deps VerifierDeps, log *slog.Logger) *Verifier {
+	return &Verifier{deps: deps, log: log}
 }

@@ -34,8 +34,8 @@ func (verifier *Verifier) equivalentDigests(ctx context.Context, img Image) []di
 		}
 	}
 	for _, config := range img.Configs {
-		for _, ih := range verifier.Seeder.Inventory.WithBlob(config) {
-			hold, ok := verifier.Seeder.Inventory.Get(ih)
+		for _, ih := range verifier.deps.Seeder.Inventory.WithBlob(config) {
+			hold, ok := verifier.deps.Seeder.Inventory.Get(ih)
 			if !ok {
 				continue
 			}
@@ -59,7 +59,7 @@ const maxManifests = 1000
 type manifestGetter func(context.Context, digest.Digest) ([]byte, error)
 
 func (verifier *Verifier) localDocument(_ context.Context, d digest.Digest) ([]byte, error) {
-	return verifier.Seeder.ReadBlob(d, image.MaxManifest)
+	return verifier.deps.Seeder.ReadBlob(d, image.MaxManifest)
 }
 
 // configs are those of all platforms of an image.
@@ -103,11 +103,11 @@ func (verifier *Verifier) releaseConfigs(ctx context.Context, rec index.Record) 
 	ctx, cancel := context.WithTimeout(ctx, documentTimeout)
 	defer cancel()
 	name := string(rec.Author) + "/" + rec.Repo
-	if _, err := verifier.Puller.Pull(ctx, transfers.PullRequest{Target: name + "@" + rec.Digest.String(), Peek: true}); err != nil {
+	if _, err := verifier.deps.Puller.Pull(ctx, transfers.PullRequest{Target: name + "@" + rec.Digest.String(), Peek: true}); err != nil {
 		return nil, err
 	}
 	return verifier.configs(ctx, rec.Digest, func(ctx context.Context, d digest.Digest) ([]byte, error) {
-		c, err := verifier.Puller.Fetcher.OpenReleased(ctx, name, d, true)
+		c, err := verifier.deps.Fetcher.OpenReleased(ctx, name, d, true)
 		if err != nil {
 			return nil, err
 		}
@@ -136,7 +136,7 @@ func (verifier *Verifier) parseLocation(name string, loaded func(string) (imageL
 		return p, true
 	}
 	host, rest, more := strings.Cut(name, "/")
-	own := more && verifier.IsRegistry != nil && verifier.IsRegistry(host)
+	own := more && verifier.deps.IsRegistry != nil && verifier.deps.IsRegistry(host)
 	if !own {
 		rest = name
 	}
@@ -145,12 +145,12 @@ func (verifier *Verifier) parseLocation(name string, loaded func(string) (imageL
 		repo, tag = rest[:i], rest[i+1:]
 	}
 	first, below, more := strings.Cut(repo, "/")
-	if owner, err := verifier.Catalog.OwnerOf(first); more && err == nil && owner != authorlog.OwnerNone {
-		author, err := verifier.Catalog.ResolveAuthor(first)
+	if owner, err := verifier.deps.Catalog.OwnerOf(first); more && err == nil && owner != authorlog.OwnerNone {
+		author, err := verifier.deps.Catalog.ResolveAuthor(first)
 		return imageLocation{author: author, repo: below, tag: tag, viaOwnRegistry: own}, err == nil
 	}
 	p.full = qualifyName(rest)
-	return p, !own || verifier.Puller.IsThirdParty(rest)
+	return p, !own || verifier.deps.Puller.IsThirdParty(rest)
 }
 
 // qualifyName writes a name with its registry, as Docker reads it.

@@ -10,7 +10,6 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
-
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -107,7 +106,7 @@ func (img Image) displayName() string {
 
 func (verifier *Verifier) checkName(ctx context.Context, img Image, name string, same []digest.Digest) (finding, error) {
 	p, ok := verifier.parseLocation(name, func(name string) (imageLocation, bool) {
-		repo, id, ok := images.Loaded(verifier.Domains, name)
+		repo, id, ok := images.Loaded(verifier.deps.Store.Storage(), name)
 		if !ok || img.ID == "" { // names in archives are of other machines
 			return imageLocation{}, false
 		}
@@ -126,7 +125,7 @@ func (verifier *Verifier) checkName(ctx context.Context, img Image, name string,
 // checkRegistryName asks the rules for the name that an image has in another registry.
 func (verifier *Verifier) checkRegistryName(ctx context.Context, img Image, name, full string, same []digest.Digest) (finding, error) {
 	f := finding{state: Unknown, reason: nobody}
-	why, ok, err := verifier.Approver.CheckLocal(ctx, full, same)
+	why, ok, err := verifier.deps.Approver.CheckLocal(ctx, full, same)
 	if err != nil || !ok {
 		return f, err
 	}
@@ -144,18 +143,18 @@ func (verifier *Verifier) checkRegistryName(ctx context.Context, img Image, name
 
 // checkAuthorName compares an image with what an author released under its name.
 func (verifier *Verifier) checkAuthorName(ctx context.Context, img Image, name string, p imageLocation, same []digest.Digest) (finding, error) {
-	unknown := finding{state: Unknown, reason: fmt.Sprintf("%s is not known to have released it", verifier.Catalog.NameOf(p.author))}
+	unknown := finding{state: Unknown, reason: fmt.Sprintf("%s is not known to have released it", verifier.deps.Catalog.NameOf(p.author))}
 	rec, found, err := verifier.releaseOf(ctx, p, same)
 	if err != nil {
 		return unknown, err
 	}
 	var now []index.Record
 	if p.tag != "" && (!found || rec.Tag != p.tag) {
-		t, err := verifier.Catalog.MovedTarget(p.target() + ":" + p.tag)
+		t, err := verifier.deps.Catalog.MovedTarget(p.target() + ":" + p.tag)
 		if err != nil {
 			return unknown, err
 		}
-		if now, err = verifier.Catalog.LocalRecords(ctx, t); err != nil {
+		if now, err = verifier.deps.Catalog.LocalRecords(ctx, t); err != nil {
 			return unknown, err
 		}
 	}
@@ -163,7 +162,7 @@ func (verifier *Verifier) checkAuthorName(ctx context.Context, img Image, name s
 	case found && len(now) == 0:
 		return verifier.checkRelease(ctx, rec, same)
 	case found:
-		return alteredFinding(name, fmt.Sprintf("%s was released as another image: these are the bytes of %s", verifier.Catalog.RefOf(rec.Author, rec.Repo, p.tag), verifier.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag))), nil
+		return alteredFinding(name, fmt.Sprintf("%s was released as another image: these are the bytes of %s", verifier.deps.Catalog.RefOf(rec.Author, rec.Repo, p.tag), verifier.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag))), nil
 	case !p.viaOwnRegistry && !p.isOrigin && (len(now) == 0 || img.isFrom(name)):
 		return verifier.checkRegistryName(ctx, img, name, qualifyName(name), same)
 	case len(now) == 0:
@@ -174,15 +173,15 @@ func (verifier *Verifier) checkAuthorName(ctx context.Context, img Image, name s
 	case ctx.Err() != nil:
 		return unknown, context.Cause(ctx)
 	case err != nil:
-		unknown.reason = fmt.Sprintf("it could not be compared with %s: %v", verifier.Catalog.RefOf(now[0].Author, now[0].Repo, now[0].Tag), err)
+		unknown.reason = fmt.Sprintf("it could not be compared with %s: %v", verifier.deps.Catalog.RefOf(now[0].Author, now[0].Repo, now[0].Tag), err)
 		return unknown, nil
 	case intersects(configs, img.Configs):
 		return verifier.checkRelease(ctx, now[0], append(same, now[0].Digest))
 	case p.isOrigin:
-		unknown.reason = fmt.Sprintf("it came from %s, but it is no longer known which release it was", verifier.Catalog.RefOf(p.author, p.repo, p.tag))
+		unknown.reason = fmt.Sprintf("it came from %s, but it is no longer known which release it was", verifier.deps.Catalog.RefOf(p.author, p.repo, p.tag))
 		return unknown, nil
 	}
-	return alteredFinding(name, fmt.Sprintf("%s was released as other bytes", verifier.Catalog.RefOf(now[0].Author, now[0].Repo, now[0].Tag))), nil
+	return alteredFinding(name, fmt.Sprintf("%s was released as other bytes", verifier.deps.Catalog.RefOf(now[0].Author, now[0].Repo, now[0].Tag))), nil
 }
 
 // isFrom tells whether Docker pulled the image by a name, or pushed it there.
@@ -197,11 +196,11 @@ func (img Image) isFrom(name string) bool {
 // releaseOf finds the release of a place that has one of the digests, best under its tag.
 func (verifier *Verifier) releaseOf(ctx context.Context, p imageLocation, same []digest.Digest) (rec index.Record, found bool, err error) {
 	for _, d := range same {
-		t, err := verifier.Catalog.MovedTarget(p.target() + "@" + d.String())
+		t, err := verifier.deps.Catalog.MovedTarget(p.target() + "@" + d.String())
 		if err != nil {
 			return rec, false, err
 		}
-		records, err := verifier.Catalog.LocalRecords(ctx, t)
+		records, err := verifier.deps.Catalog.LocalRecords(ctx, t)
 		if err != nil {
 			return rec, false, err
 		}
@@ -218,36 +217,36 @@ func (verifier *Verifier) releaseOf(ctx context.Context, p imageLocation, same [
 // checkRelease gives the verdict on an image that is one that was released.
 func (verifier *Verifier) checkRelease(ctx context.Context, rec index.Record, same []digest.Digest) (finding, error) {
 	f := finding{}
-	t, err := verifier.Catalog.MovedTarget(rec.Ref())
+	t, err := verifier.deps.Catalog.MovedTarget(rec.Ref())
 	if err != nil {
 		return f, err
 	}
 	f.Verified = verifier.describe(t, rec)
 	f.Local = true
-	p, err := verifier.Ledger.Prove(ctx, rec.Author, rec.Index)
+	p, err := verifier.deps.Ledger.Prove(ctx, rec.Author, rec.Index)
 	if err != nil {
 		return f, err
 	}
-	f.Verdict = verifier.Witnesses.Verdict(ctx, &ledger.Claim{Proved: p, Content: &ledger.Content{Digest: rec.Digest}})
-	why, said, err := verifier.Approver.CheckLocal(ctx, string(rec.Author)+"/"+rec.Repo, same)
+	f.Verdict = verifier.deps.Witnesses.Verdict(ctx, &ledger.Claim{Proved: p, Content: &ledger.Content{Digest: rec.Digest}})
+	why, said, err := verifier.deps.Approver.CheckLocal(ctx, string(rec.Author)+"/"+rec.Repo, same)
 	if err != nil {
 		return f, err
 	}
 	if said {
 		f.add(why)
 	}
-	name := verifier.Catalog.NameOf(rec.Author)
+	name := verifier.deps.Catalog.NameOf(rec.Author)
 	switch {
 	case !f.Verdict.Accepted:
 		f.state, f.reason = Refused, failedReasons(f.Verdict)
-	case rec.Author == verifier.Me.ID:
+	case rec.Author == verifier.deps.Me.ID:
 		f.state, f.reason = Trusted, "you released it"
 	case said:
 		f.state, f.reason = Trusted, why.Text
 	default:
 		f.state, f.reason = Unknown, fmt.Sprintf("released by %s, whom you do not trust", name)
 	}
-	f.Opinions, err = verifier.Catalog.OpinionsOf(rec, verifier.Approver.People())
+	f.Opinions, err = verifier.deps.Catalog.OpinionsOf(rec, verifier.deps.Approver.People())
 	return f, err
 }
 
@@ -268,18 +267,18 @@ func (verifier *Verifier) findTrustedRelease(ctx context.Context, same []digest.
 	out := finding{state: Unknown, reason: nobody}
 	var stranger *store.ReleaseAt
 	for _, d := range same {
-		places, err := verifier.Store.ReleasesOfDigest(d)
+		places, err := verifier.deps.Store.ReleasesOfDigest(d)
 		if err != nil {
 			return out, err
 		}
 		for _, at := range places {
-			if !verifier.Approver.Trusts(at.Author) {
+			if !verifier.deps.Approver.Trusts(at.Author) {
 				if stranger == nil {
 					stranger = &at
 				}
 				continue
 			}
-			rec, err := verifier.Catalog.RecordAt(ctx, at)
+			rec, err := verifier.deps.Catalog.RecordAt(ctx, at)
 			if err != nil {
 				return out, err
 			}
@@ -295,7 +294,7 @@ func (verifier *Verifier) findTrustedRelease(ctx context.Context, same []digest.
 	if out.Ref != "" || stranger == nil {
 		return out, nil
 	}
-	rec, err := verifier.Catalog.RecordAt(ctx, *stranger)
+	rec, err := verifier.deps.Catalog.RecordAt(ctx, *stranger)
 	if err != nil || rec.Revoked != "" {
 		return out, err
 	}

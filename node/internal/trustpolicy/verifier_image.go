@@ -50,15 +50,15 @@ func (verifier *Verifier) verify(ctx context.Context, req VerifyRequest, report 
 	var unreleased error
 	if !IsSource(req.Target) {
 		v, err := verifier.VerifyRelease(ctx, req, report)
-		if err == nil || verifier.Reader == nil || metainfo.IsMagnet(req.Target) || ctx.Err() != nil || !errdefs.IsNoRelease(err) {
+		if err == nil || verifier.deps.ImageReader == nil || metainfo.IsMagnet(req.Target) || ctx.Err() != nil || !errdefs.IsNoRelease(err) {
 			return v, nil, err
 		}
 		unreleased = err
 	}
-	if verifier.Reader == nil {
+	if verifier.deps.ImageReader == nil {
 		return Verified{}, nil, errdefs.ErrOffline
 	}
-	img, err := verifier.Reader.Read(ctx, req.Target, req.Insecure, func(item string, done, total int64) {
+	img, err := verifier.deps.ImageReader.Read(ctx, req.Target, req.Insecure, func(item string, done, total int64) {
 		report(transfers.Progress{Step: "verify", Item: item, Done: done, Total: total})
 	})
 	d, isDigest := image.MeantDigest(req.Target)
@@ -122,14 +122,14 @@ const maxParallelVerifies = 8
 // VerifyAll tells of all images that the Docker Engine has.
 func (verifier *Verifier) VerifyAll(ctx context.Context, report func(transfers.Progress)) (CheckedAll, error) {
 	report = transfers.Reporter(report)
-	if verifier.Reader == nil {
+	if verifier.deps.ImageReader == nil {
 		return CheckedAll{}, errdefs.ErrOffline
 	}
 	var wg sync.WaitGroup
 	var mu sync.Mutex
 	slots := make(chan struct{}, maxParallelVerifies)
 	all := CheckedAll{Images: []Checked{}}
-	err := verifier.Reader.ReadEngine(ctx, func(done, total int64) {
+	err := verifier.deps.ImageReader.ReadEngine(ctx, func(done, total int64) {
 		report(transfers.Progress{Step: "verify", Item: "images", Done: done, Total: total})
 	}, func(img Image) {
 		slots <- struct{}{}

@@ -39,19 +39,19 @@ type Verified struct {
 // content is here, every byte is hashed again, unless it is to be quick. A verdict
 // against it is an answer, not an error.
 func (verifier *Verifier) VerifyRelease(ctx context.Context, req VerifyRequest, report func(transfers.Progress)) (Verified, error) {
-	t, err := verifier.Catalog.MovedTarget(req.Target)
+	t, err := verifier.deps.Catalog.MovedTarget(req.Target)
 	if err != nil {
 		return Verified{}, err
 	}
-	records, err := verifier.Catalog.LocalRecords(ctx, t)
+	records, err := verifier.deps.Catalog.LocalRecords(ctx, t)
 	if err != nil {
 		return Verified{}, err
 	}
 	if len(records) == 0 {
-		if err := verifier.Quotas.RefusalReason(t.Author); err != nil {
+		if err := verifier.deps.Quotas.RefusalReason(t.Author); err != nil {
 			return Verified{}, err
 		}
-		return Verified{}, verifier.Catalog.NotFoundError(t)
+		return Verified{}, verifier.deps.Catalog.NotFoundError(t)
 	}
 	var out Verified
 	for _, rec := range records {
@@ -63,19 +63,19 @@ func (verifier *Verifier) VerifyRelease(ctx context.Context, req VerifyRequest, 
 }
 
 func (verifier *Verifier) verifyRecord(ctx context.Context, t authorlog.Target, rec index.Record, quick bool, report func(transfers.Progress)) (Verified, error) {
-	verifier.Quotas.Touch(rec.Author, false)
+	verifier.deps.Quotas.Touch(rec.Author, false)
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
 	if err != nil {
 		return verifier.describe(t, rec), err
 	}
-	verifier.Seeder.FindHolders(ctx, ih)
+	verifier.deps.Seeder.FindHolders(ctx, ih)
 	v := verifier.describe(t, rec)
-	p, err := verifier.Ledger.Prove(ctx, rec.Author, rec.Index)
+	p, err := verifier.deps.Ledger.Prove(ctx, rec.Author, rec.Index)
 	if err != nil {
 		return v, err
 	}
 	claim := t.Claim(p)
-	if hold, ok := verifier.Seeder.Inventory.Get(ih); ok && quick {
+	if hold, ok := verifier.deps.Seeder.Inventory.Get(ih); ok && quick {
 		claim.Content = &ledger.Content{Digest: hold.Map.Image.Digest, Infohash: ih.String()}
 	} else if ok {
 		claim.Content = verifier.hashContent(ctx, hold, rec.Digest, report)
@@ -83,29 +83,29 @@ func (verifier *Verifier) verifyRecord(ctx context.Context, t authorlog.Target, 
 			return v, context.Cause(ctx)
 		}
 		if claim.Content.Err == nil {
-			if v.Foreign, err = verifier.Seeder.CountForeignLayers(ctx, hold.Map); err != nil {
+			if v.Foreign, err = verifier.deps.Seeder.CountForeignLayers(ctx, hold.Map); err != nil {
 				return v, err
 			}
 		}
 	}
-	v.Verdict = verifier.Witnesses.Verdict(ctx, &claim)
-	why, err := verifier.Approver.CheckRelease(t.Text)(ctx, rec.Author, rec.Repo, rec.Digest)
+	v.Verdict = verifier.deps.Witnesses.Verdict(ctx, &claim)
+	why, err := verifier.deps.Approver.CheckRelease(t.Text)(ctx, rec.Author, rec.Repo, rec.Digest)
 	if why != nil {
 		v.add(*why)
 	} else if err != nil {
 		return v, err
 	}
-	v.Opinions, err = verifier.Catalog.OpinionsOf(rec, verifier.Approver.People())
+	v.Opinions, err = verifier.deps.Catalog.OpinionsOf(rec, verifier.deps.Approver.People())
 	return v, err
 }
 
 // describe tells of a release what needs no proof.
 func (verifier *Verifier) describe(t authorlog.Target, rec index.Record) Verified {
-	v := Verified{Ref: verifier.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag), Digest: rec.Digest.String(), Author: string(rec.Author), Moved: t.Moved}
-	v.Names = verifier.Catalog.Claims().NamesOf(rec.Author)
+	v := Verified{Ref: verifier.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag), Digest: rec.Digest.String(), Author: string(rec.Author), Moved: t.Moved}
+	v.Names = verifier.deps.Catalog.Claims().NamesOf(rec.Author)
 	if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil {
-		_, v.Local = verifier.Seeder.Inventory.Complete(ih)
-		v.Magnet = verifier.Seeder.LinkTo(ih, rec.Author, rec.Repo+":"+rec.Tag, rec.Size).String()
+		_, v.Local = verifier.deps.Seeder.Inventory.Complete(ih)
+		v.Magnet = verifier.deps.Seeder.LinkTo(ih, rec.Author, rec.Repo+":"+rec.Tag, rec.Size).String()
 	}
 	return v
 }
@@ -120,8 +120,8 @@ func (v *Verified) add(why ledger.Reason) {
 func (verifier *Verifier) hashContent(ctx context.Context, hold *images.LocalImage, root digest.Digest, report func(transfers.Progress)) *ledger.Content {
 	done := int64(0)
 	for i, b := range hold.Map.Blobs {
-		if err := verifier.Blobs.Verify(ctx, b.Digest); err != nil {
-			images.MarkSuspect(verifier.Seeder, hold.Map.Blobs[i:]...)
+		if err := verifier.deps.Blobs.Verify(ctx, b.Digest); err != nil {
+			images.MarkSuspect(verifier.deps.Seeder, hold.Map.Blobs[i:]...)
 			return &ledger.Content{Digest: root, Err: fmt.Errorf("blob %s: %w", b.Digest, err)}
 		}
 		done += b.Size
@@ -130,7 +130,7 @@ func (verifier *Verifier) hashContent(ctx context.Context, hold *images.LocalIma
 	if hold.Subset != nil && hold.Map.Image.Digest == root {
 		return &ledger.Content{Digest: root, Infohash: hold.Record.Infohash}
 	}
-	files := verifier.Seeder.ImageSources(hold.Map)
+	files := verifier.deps.Seeder.ImageSources(hold.Map)
 	_, ih, err := metainfo.BuildImage(ctx, image.LayoutName(root), files, nil)
 	if err == nil && hold.Map.Image.Digest != root {
 		err = errors.New("another image is stored under this infohash")

@@ -19,11 +19,11 @@ func (verifier *Verifier) withSharers(ctx context.Context, target string, same [
 	if err != nil && !errdefs.IsNoRelease(err) {
 		return v, err
 	}
-	name, k, unknown := verifier.Catalog.Shares.Lookup(ctx, verifier.Approver.People(), target)
+	name, k, unknown := verifier.deps.Catalog.Shares.Lookup(ctx, verifier.deps.Approver.People(), target)
 	if unknown != nil {
 		return v, err
 	}
-	if v.Shared = k.View(name, verifier.Seeder.LinkTo); err == nil {
+	if v.Shared = k.View(name, verifier.deps.Seeder.LinkTo); err == nil {
 		return v, nil
 	}
 	if signed, ok := verifier.checkSignatures(ctx, name, k); ok {
@@ -41,7 +41,7 @@ func (verifier *Verifier) checkSignatures(ctx context.Context, name string, k *a
 		return v, false
 	}
 	d := k.Said[0].Digest
-	why, ok, err := verifier.Approver.CheckLocal(ctx, ref.Name(), []digest.Digest{d})
+	why, ok, err := verifier.deps.Approver.CheckLocal(ctx, ref.Name(), []digest.Digest{d})
 	if err != nil || !ok {
 		return v, false
 	}
@@ -49,7 +49,7 @@ func (verifier *Verifier) checkSignatures(ctx context.Context, name string, k *a
 	f.Ref, f.Digest = name, d.String()
 	f.Verdict.Accepted = true
 	f.add(why)
-	if f.Opinions, err = verifier.Catalog.OpinionsOf(index.Record{Digest: d, Repo: ref.Repository()}, verifier.Approver.People()); err != nil {
+	if f.Opinions, err = verifier.deps.Catalog.OpinionsOf(index.Record{Digest: d, Repo: ref.Repository()}, verifier.deps.Approver.People()); err != nil {
 		verifier.log.Warn("cannot read what others say about an image", "digest", d, "err", err)
 	}
 	return f.Verified, true

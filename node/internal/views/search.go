@@ -11,13 +11,32 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/retention"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/typed"
 )
 
+// ImagesDeps are the dependencies of [Images].
+type ImagesDeps struct {
+	Ledger    *ledger.Ledger
+	Index     *index.Index
+	Validator *authorlog.Validator
+	Catalog   *authorlog.Catalog
+	Quotas    *authorlog.Quotas
+	Seeder    *images.Seeder
+	Documents *images.Documents
+	Approver  *trustpolicy.Approver
+	Rater     *trustpolicy.Rater
+}
+
 // Images searches and describes the images that this node knows of.
-type Images struct{ *retention.Room }
+type Images struct {
+	deps ImagesDeps
+}
+
+// NewImages returns an Images.
+func NewImages(deps ImagesDeps) Images { return Images{deps} }
 
 // Search asks the catalogue; it never waits for the network.
 func (x Images) Search(ctx context.Context, req authorlog.SearchRequest) ([]authorlog.Found, int, error) {
@@ -34,7 +53,7 @@ func (x Images) Search(ctx context.Context, req authorlog.SearchRequest) ([]auth
 	}
 	q.Platform = normalizePlatform(q.Platform)
 	if name := authorlog.FirstNonEmpty(req.Author, q.Author); name != "" {
-		author, err := x.Catalog.ResolveAuthor(name)
+		author, err := x.deps.Catalog.ResolveAuthor(name)
 		if err != nil {
 			return nil, 0, err
 		}
@@ -43,7 +62,7 @@ func (x Images) Search(ctx context.Context, req authorlog.SearchRequest) ([]auth
 	if err := x.addLocalFilters(ctx, &q, req); err != nil {
 		return nil, 0, err
 	}
-	hits, total, err := x.Index.Search(ctx, q)
+	hits, total, err := x.deps.Index.Search(ctx, q)
 	if errors.Is(err, index.ErrBadQuery) {
 		return nil, 0, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
@@ -51,7 +70,7 @@ func (x Images) Search(ctx context.Context, req authorlog.SearchRequest) ([]auth
 		return nil, 0, err
 	}
 	if total == 0 {
-		if err := x.Quotas.RefusalReason(ledger.AuthorID(q.Author)); err != nil {
+		if err := x.deps.Quotas.RefusalReason(ledger.AuthorID(q.Author)); err != nil {
 			return nil, 0, err
 		}
 	}
@@ -64,7 +83,7 @@ func (x Images) Search(ctx context.Context, req authorlog.SearchRequest) ([]auth
 		var f authorlog.Found
 		if h.Author != "" {
 			f = x.releaseResult(h.Record)
-			f.Unwitnessed, err = x.Validator.UnwitnessedReason(h.Record.Author, h.Record.Index)
+			f.Unwitnessed, err = x.deps.Validator.UnwitnessedReason(h.Record.Author, h.Record.Index)
 		} else if k := shared[h.Ref()]; k != nil && k.HasPlatform(q.Platform) {
 			f = x.sharedResult(h.Ref(), k)
 		} else {
@@ -105,14 +124,14 @@ func parseQuery(text string) (index.Query, error) {
 // releaseResult writes a record of the catalogue as this user sees it.
 func (x Images) releaseResult(r index.Record) authorlog.Found {
 	f := authorlog.Found{
-		Ref: x.Catalog.RefOf(r.Author, r.Repo, r.Tag), Digest: r.Digest.String(), Author: string(r.Author),
+		Ref: x.deps.Catalog.RefOf(r.Author, r.Repo, r.Tag), Digest: r.Digest.String(), Author: string(r.Author),
 		Title: r.Title, Description: r.Description, Labels: r.Labels, Platforms: r.Platforms,
-		Size: r.Size, Created: r.Created, Names: x.Catalog.Claims().NamesOf(r.Author),
+		Size: r.Size, Created: r.Created, Names: x.deps.Catalog.Claims().NamesOf(r.Author),
 	}
-	f.Signer, f.SignerName = x.Approver.SignerOf(r.Author)
+	f.Signer, f.SignerName = x.deps.Approver.SignerOf(r.Author)
 	if ih, err := metainfo.ParseInfohash(r.Infohash); err == nil {
-		x.Seeder.FillLocalStatus(ih, &f)
-		f.Magnet = x.Seeder.LinkTo(ih, r.Author, r.Repo+":"+r.Tag, r.Size).String()
+		x.deps.Seeder.FillLocalStatus(ih, &f)
+		f.Magnet = x.deps.Seeder.LinkTo(ih, r.Author, r.Repo+":"+r.Tag, r.Size).String()
 	}
 	return f
 }
@@ -125,5 +144,5 @@ func (x Images) sharedAmong(ctx context.Context, hits []index.Hit) (map[string]*
 			names = append(names, h.Ref())
 		}
 	}
-	return x.Catalog.Shares.Known(ctx, x.Approver.People(), names...)
+	return x.deps.Catalog.Shares.Known(ctx, x.deps.Approver.People(), names...)
 }

@@ -16,11 +16,11 @@ const maxShown = 100
 
 // siblingTags are the tags of a release's repository; none where its name moved on.
 func (x Images) siblingTags(rec index.Record) ([]string, error) {
-	t, err := x.Catalog.MovedTarget(rec.Ref())
+	t, err := x.deps.Catalog.MovedTarget(rec.Ref())
 	if err != nil {
 		return nil, err
 	}
-	tags, err := x.Catalog.Tags(t, "", maxShown)
+	tags, err := x.deps.Catalog.Tags(t, "", maxShown)
 	if errdefs.IsNotFound(err) {
 		return nil, nil
 	}
@@ -31,7 +31,7 @@ func (x Images) siblingTags(rec index.Record) ([]string, error) {
 func (x Images) Show(ctx context.Context, text string) (authorlog.Shown, error) {
 	rec, moved, err := x.Release(ctx, text)
 	if errdefs.IsNoRelease(err) {
-		if name, k, serr := x.Catalog.Shares.Lookup(ctx, x.Approver.People(), text); serr == nil {
+		if name, k, serr := x.deps.Catalog.Shares.Lookup(ctx, x.deps.Approver.People(), text); serr == nil {
 			return x.showShared(ctx, name, k)
 		}
 	}
@@ -42,9 +42,9 @@ func (x Images) Show(ctx context.Context, text string) (authorlog.Shown, error) 
 	if err != nil {
 		return authorlog.Shown{}, err
 	}
-	x.Seeder.FindHolders(ctx, ih)
-	s := authorlog.Shown{Found: x.releaseResult(rec), MediaType: rec.MediaType, Entry: rec.Index, Revoked: rec.Revoked, Moved: moved, Holders: x.Seeder.HoldersOf(ih, maxShown)}
-	head, err := x.Ledger.Head(rec.Author)
+	x.deps.Seeder.FindHolders(ctx, ih)
+	s := authorlog.Shown{Found: x.releaseResult(rec), MediaType: rec.MediaType, Entry: rec.Index, Revoked: rec.Revoked, Moved: moved, Holders: x.deps.Seeder.HoldersOf(ih, maxShown)}
+	head, err := x.deps.Ledger.Head(rec.Author)
 	if err != nil {
 		return authorlog.Shown{}, err
 	}
@@ -52,21 +52,21 @@ func (x Images) Show(ctx context.Context, text string) (authorlog.Shown, error) 
 	if s.Tags, err = x.siblingTags(rec); err != nil {
 		return authorlog.Shown{}, err
 	}
-	if s.Opinions, err = x.Catalog.OpinionsOf(rec, x.Approver.People()); err != nil {
+	if s.Opinions, err = x.deps.Catalog.OpinionsOf(rec, x.deps.Approver.People()); err != nil {
 		return authorlog.Shown{}, err
 	}
 	if err := x.showStanding(&s, rec); err != nil {
 		return authorlog.Shown{}, err
 	}
-	if s.Unwitnessed, err = x.Validator.UnwitnessedReason(rec.Author, rec.Index); err != nil {
+	if s.Unwitnessed, err = x.deps.Validator.UnwitnessedReason(rec.Author, rec.Index); err != nil {
 		return authorlog.Shown{}, err
 	}
-	if s.Readme, err = x.Documents.ReadmeRef(rec); err != nil {
+	if s.Readme, err = x.deps.Documents.ReadmeRef(rec); err != nil {
 		return authorlog.Shown{}, err
 	}
-	if hold, ok := x.Seeder.Inventory.Get(ih); ok {
+	if hold, ok := x.deps.Seeder.Inventory.Get(ih); ok {
 		for _, b := range hold.SignedMap().Blobs {
-			s.Blobs = append(s.Blobs, x.Catalog.DescribeBlob(b.Digest, b.Size, b.Infohash))
+			s.Blobs = append(s.Blobs, x.deps.Catalog.DescribeBlob(b.Digest, b.Size, b.Infohash))
 		}
 	}
 	return s, nil
@@ -74,33 +74,33 @@ func (x Images) Show(ctx context.Context, text string) (authorlog.Shown, error) 
 
 // Release finds the release that a target is, in the ledger that is here.
 func (x Images) Release(ctx context.Context, text string) (rec index.Record, moved []authorlog.Move, err error) {
-	t, err := x.Catalog.MovedTarget(text)
+	t, err := x.deps.Catalog.MovedTarget(text)
 	if err != nil {
 		return rec, nil, err
 	}
-	records, err := x.Catalog.LocalRecords(ctx, t)
+	records, err := x.deps.Catalog.LocalRecords(ctx, t)
 	if err != nil {
 		return rec, nil, err
 	}
 	if len(records) == 0 {
-		if err := x.Quotas.RefusalReason(t.Author); err != nil {
+		if err := x.deps.Quotas.RefusalReason(t.Author); err != nil {
 			return rec, nil, err
 		}
-		return rec, nil, x.Catalog.NotFoundError(t)
+		return rec, nil, x.deps.Catalog.NotFoundError(t)
 	}
-	x.Quotas.Touch(records[0].Author, false)
+	x.deps.Quotas.Touch(records[0].Author, false)
 	return records[0], t.Moved, nil
 }
 
 // sharedResult writes an image of another registry as this user sees it.
 func (x Images) sharedResult(name string, k *authorlog.KnownImage) authorlog.Found {
-	f := authorlog.Found{Ref: name, Title: k.Title, Description: k.Description, Created: k.Since, Shared: k.View(name, x.Seeder.LinkTo)}
+	f := authorlog.Found{Ref: name, Title: k.Title, Description: k.Description, Created: k.Since, Shared: k.View(name, x.deps.Seeder.LinkTo)}
 	if len(k.Said) == 0 {
 		return f
 	}
 	f.Digest, f.Magnet, f.Size, f.Platforms = f.Shared.Digests[0].Digest, f.Shared.Digests[0].Magnet, k.Said[0].Size, k.Said[0].Platforms
 	if ih, err := metainfo.ParseInfohash(k.Said[0].Infohash); err == nil {
-		x.Seeder.FillLocalStatus(ih, &f)
+		x.deps.Seeder.FillLocalStatus(ih, &f)
 	}
 	return f
 }
@@ -115,12 +115,12 @@ func (x Images) showShared(ctx context.Context, name string, k *authorlog.KnownI
 	if err != nil {
 		return s, err
 	}
-	x.Seeder.FindHolders(ctx, ih)
-	s.Holders = x.Seeder.HoldersOf(ih, maxShown)
-	if hold, ok := x.Seeder.Inventory.Get(ih); ok {
+	x.deps.Seeder.FindHolders(ctx, ih)
+	s.Holders = x.deps.Seeder.HoldersOf(ih, maxShown)
+	if hold, ok := x.deps.Seeder.Inventory.Get(ih); ok {
 		s.MediaType = hold.Map.Image.MediaType
 		for _, b := range hold.SignedMap().Blobs {
-			s.Blobs = append(s.Blobs, x.Catalog.DescribeBlob(b.Digest, b.Size, b.Infohash))
+			s.Blobs = append(s.Blobs, x.deps.Catalog.DescribeBlob(b.Digest, b.Size, b.Infohash))
 		}
 	}
 	ref, err := upstream.ParseRef(name)
@@ -128,7 +128,7 @@ func (x Images) showShared(ctx context.Context, name string, k *authorlog.KnownI
 		return s, err
 	}
 	rec := index.Record{Digest: k.Said[0].Digest, Infohash: k.Said[0].Infohash, Repo: ref.Repository()}
-	if s.Opinions, err = x.Catalog.OpinionsOf(rec, x.Approver.People()); err != nil {
+	if s.Opinions, err = x.deps.Catalog.OpinionsOf(rec, x.deps.Approver.People()); err != nil {
 		return s, err
 	}
 	return s, x.showStanding(&s, rec)
@@ -136,7 +136,7 @@ func (x Images) showShared(ctx context.Context, name string, k *authorlog.KnownI
 
 // standingOf is how an image stands, without who says so.
 func (x Images) standingOf(r index.Record) *runs.Standing {
-	s, _ := x.Rater.Of(r.Author, r.Repo)
+	s, _ := x.deps.Rater.Of(r.Author, r.Repo)
 	if s == nil {
 		return nil
 	}
@@ -146,11 +146,11 @@ func (x Images) standingOf(r index.Record) *runs.Standing {
 // showStanding tells how an image stands, and its author, with each person's part.
 func (x Images) showStanding(s *authorlog.Shown, r index.Record) error {
 	if ih, err := metainfo.ParseInfohash(r.Infohash); err == nil {
-		x.Rater.RequestOpinions(ih)
+		x.deps.Rater.RequestOpinions(ih)
 	}
-	if err := x.Rater.RescoreIfStale(); err != nil {
+	if err := x.deps.Rater.RescoreIfStale(); err != nil {
 		return err
 	}
-	s.Standing, s.AuthorStanding = x.Rater.Of(r.Author, r.Repo)
+	s.Standing, s.AuthorStanding = x.deps.Rater.Of(r.Author, r.Repo)
 	return nil
 }

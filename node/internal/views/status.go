@@ -5,7 +5,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/claims"
-	"github.com/dockchains/dockchain/node/internal/domains"
+	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/news"
@@ -86,7 +86,7 @@ type Status struct {
 	Replaced bool `json:"replaced,omitempty"`
 	// Copies are other nodes that run with this node's keys, from a copy of its data
 	// directory.
-	Copies []domains.Copy `json:"copies,omitempty"`
+	Copies []identity.Copy `json:"copies,omitempty"`
 }
 
 // Addresses are the addresses in use, which run --ready-file writes as JSON.

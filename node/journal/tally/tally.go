@@ -70,7 +70,14 @@ type running struct {
 // Open reads back what was counted. Where that does not read, or is of another journal, Run counts
 // anew. By now, a time that has come for certain, days that ran are counted.
 func Open(j Journal, file string, now func() time.Time, log *slog.Logger) *Tally {
-	t := &Tally{journal: j, file: file, now: now, log: log}
+	return OpenKnown(j, file, nil, now, log)
+}
+
+// OpenKnown is like Open, and sets [Tally.Known].
+func OpenKnown(
+	j Journal, file string, known func(name, config string) string, now func() time.Time, log *slog.Logger,
+) *Tally {
+	t := &Tally{Known: known, journal: j, file: file, now: now, log: log}
 	t.reset()
 	if err := t.load(); err != nil {
 		log.Warn("counting again from the journal what images did here", "err", err)

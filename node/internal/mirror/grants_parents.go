@@ -8,15 +8,10 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// Granted describes a blob of an image that was pulled by a name, HOST/REPO.
-func (p *Puller) Granted(name string, d digest.Digest) (image.Descriptor, bool) {
-	return p.Grants.find(p, name, d)
-}
-
 // IndexesWith are the indexes that were pulled by a name, HOST/REPO, and have a manifest in
 // them.
-func (p *Puller) IndexesWith(name string, d digest.Digest) (all []digest.Digest) {
-	for _, root := range p.pulledWith(name, func(doc *image.Document) bool { return containsDigest(doc.Manifests, d) }) {
+func (g *Grants) IndexesWith(name string, d digest.Digest) (all []digest.Digest) {
+	for _, root := range g.pulledWith(name, func(doc *image.Document) bool { return containsDigest(doc.Manifests, d) }) {
 		all = append(all, root.Digest)
 	}
 	return all
@@ -24,8 +19,8 @@ func (p *Puller) IndexesWith(name string, d digest.Digest) (all []digest.Digest)
 
 // ManifestsWith are the manifests that were pulled by a name, HOST/REPO, and have a config
 // or layer.
-func (p *Puller) ManifestsWith(name string, d digest.Digest) []image.Descriptor {
-	return p.pulledWith(name, func(doc *image.Document) bool {
+func (g *Grants) ManifestsWith(name string, d digest.Digest) []image.Descriptor {
+	return g.pulledWith(name, func(doc *image.Document) bool {
 		return doc.Config != nil && doc.Config.Digest == d || containsDigest(doc.Layers, d)
 	})
 }
@@ -36,12 +31,12 @@ func containsDigest(all []image.Descriptor, d digest.Digest) bool {
 
 // pulledWith are the images that were pulled by a name, and of whose documents something
 // holds.
-func (p *Puller) pulledWith(name string, holds func(*image.Document) bool) (all []image.Descriptor) {
-	for _, root := range p.imagesOf(name) {
-		if !p.HasBlob(root) {
+func (g *Grants) pulledWith(name string, holds func(*image.Document) bool) (all []image.Descriptor) {
+	for _, root := range g.imagesOf(name) {
+		if !hasBlob(g.deps.Blobs, root) {
 			continue
 		}
-		b, err := p.Seeder.ReadBlob(root.Digest, image.MaxManifest)
+		b, err := g.deps.Seeder.ReadBlob(root.Digest, image.MaxManifest)
 		if err != nil {
 			continue
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/internal/domains"
+	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -16,9 +16,18 @@ import (
 // DiscardLogger logs nothing.
 var DiscardLogger = slog.New(slog.DiscardHandler)
 
-// Domains are those of an offline node whose directory goes with the test. Its author
-// has begun a log.
-func Domains(t testing.TB) *domains.Domains {
+// Stores are the real stores of an offline node.
+type Stores struct {
+	Me         *identity.Author
+	Store      *store.Store
+	Blobs      *blobs.Store
+	Ledger     *ledger.Ledger
+	Index      *index.Index
+	Reputation *reputation.Book
+}
+
+// OpenStores opens stores in temporary directories. The ledger has the first entry of the node's own log.
+func OpenStores(t testing.TB) *Stores {
 	t.Helper()
 	s, err := store.Open(t.TempDir(), DiscardLogger)
 	if err != nil {
@@ -40,8 +49,8 @@ func Domains(t testing.TB) *domains.Domains {
 		t.Fatal(err)
 	}
 	me := NewAuthor(t)
-	d := &domains.Domains{
-		Me: &domains.Author{ID: me.ID, Key: me.Key}, Store: s, Blobs: b, Index: i,
+	d := &Stores{
+		Me: &identity.Author{ID: me.ID, Key: me.Key}, Store: s, Blobs: b, Index: i,
 		Ledger: ledger.New(s.Ledgers(), "public"), Reputation: reputation.New(reputation.Config{}),
 	}
 	ImportLog(t, d.Ledger, me)

@@ -5,13 +5,21 @@ import (
 	"fmt"
 	"log/slog"
 
-	"github.com/dockchains/dockchain/node/internal/domains"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/store"
 )
+
+// Deps are the dependencies of [Transfers].
+type Deps struct {
+	Store *store.Store
+	Blobs *blobs.Store
+	Clock clock.Source
+}
 
 // Transfers are those under way.
 type Transfers struct {
-	*domains.Domains
-
+	deps         Deps
 	log          *slog.Logger
 	PullConfig   PullConfig // filled
 	BlobLock     KeyedMutex // one download of a digest at a time
@@ -24,10 +32,16 @@ type Transfers struct {
 }
 
 // New reads back the list of pulls.
-func New(d *domains.Domains, cfg PullConfig, log *slog.Logger) (*Transfers, error) {
-	book := NewSavings(d.Store.Upstream(), d.Now, log)
-	book.safeNow = d.Certain
-	x := &Transfers{Domains: d, log: log, PullConfig: cfg.Filled(), PullList: newPullList(d.Now, book), Savings: book}
+func New(cfg PullConfig, deps Deps, log *slog.Logger) (*Transfers, error) {
+	book := NewSavings(deps.Store.Upstream(), deps.Clock.Now, log)
+	book.safeNow = deps.Clock.SafeNow
+	x := &Transfers{
+		deps:       deps,
+		log:        log,
+		PullConfig: cfg.Filled(),
+		PullList:   newPullList(deps.Clock.Now, book),
+		Savings:    book,
+	}
 	x.PullList.imageHasBlob = x.imageHasBlob
 	if err := x.loadPulls(); err != nil {
 		return nil, fmt.Errorf("reading the list of pulls: %w", err)

@@ -1,0 +1,74 @@
+package compat
+
+import (
+	"time"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/journalcopies"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/services"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/reputation"
+)
+
+// Copier is a journalcopies.Copier with the fields that were released with it.
+type Copier struct {
+	*Domains
+	*copier
+}
+
+type copier = journalcopies.Copier
+
+// NewCopier returns the Copier of s.
+func NewCopier(s *services.Services) *Copier { return &Copier{newDomains(s.Deps), s.Copier} }
+
+// Domains are the stores, the network and the clock of a node.
+type Domains struct {
+	Me         *identity.Author
+	Store      *store.Store
+	Blobs      *blobs.Store
+	Ledger     *ledger.Ledger
+	Index      *index.Index
+	Reputation *reputation.Book
+	Net        peers.Network
+	SameKeys   identity.Copies
+	Paused     func() bool
+	Clock      func() time.Time
+	Doubts     clock.SkewTracker
+	IsRegistry func(host string) bool
+}
+
+func newDomains(deps services.Deps) *Domains {
+	return &Domains{
+		Me:         deps.Me,
+		Store:      deps.Store,
+		Blobs:      deps.Blobs,
+		Ledger:     deps.Ledger,
+		Index:      deps.Index,
+		Reputation: deps.Reputation,
+		Net:        deps.Net,
+		SameKeys:   deps.Copies,
+		Paused:     deps.Pause,
+		Clock:      deps.Clock.Time,
+		Doubts:     deps.Clock.Tracker,
+		IsRegistry: deps.IsRegistry,
+	}
+}
+
+func (d *Domains) source() clock.Source { return clock.Source{Time: d.Clock, Tracker: d.Doubts} }
+
+// Now returns the current time.
+func (d *Domains) Now() time.Time { return d.source().Now() }
+
+// Certain returns the time minus possible clock skew.
+func (d *Domains) Certain() time.Time { return d.source().SafeNow() }
+
+// Doubt returns how far the clock may be ahead.
+func (d *Domains) Doubt() time.Duration { return d.source().Skew() }
+
+// IsPaused reports whether downloads from peers are paused.
+func (d *Domains) IsPaused() bool { return peers.Pause(d.Paused).Active() }

@@ -1,0 +1,92 @@
+// Package compat has the result types of two released methods, Exchange.Rooms and Exchange.JournalCopier. They are
+// snapshots: the program does not read them.
+package compat
+
+import (
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/retention"
+	"github.com/dockchains/dockchain/node/internal/services"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
+)
+
+// Rooms lists the services under their released field names.
+type Rooms struct {
+	*Domains
+	Peers       *peers.Peers
+	Transfers   *transfers.Transfers
+	Trust       *authorlog.Validator
+	Catalog     *authorlog.Catalog
+	Quotas      *authorlog.Quotas
+	Forks       *authorlog.Forks
+	Logs        *authorlog.Reader
+	Logsync     *authorlog.Syncer
+	Witnesses   *authorlog.Witnesses
+	Copies      *authorlog.CopyFinder
+	Signing     *authorlog.Signer
+	Dates       *authorlog.Dates
+	Seeding     *images.Seeder
+	Updates     *images.Updater
+	Documents   *images.Documents
+	Fetch       *images.Fetcher
+	Contents    *images.ContentsReader
+	Publish     *images.Publisher
+	Site        *mirror.Site
+	Holders     *mirror.HolderFinder
+	Tags        *mirror.Tags
+	Pullthrough *mirror.Puller
+	Sharing     *mirror.Sharer
+	Signatures  *mirror.SignatureFinder
+	Approval    *trustpolicy.Approver
+	Verifying   *trustpolicy.Verifier
+	Standing    *trustpolicy.Rater
+	Fetches     *retention.Fetches
+	Pins        *retention.Pinner
+	Retention   *retention.Collector
+	Spare       *retention.Donor
+	Preheating  *retention.Preheater
+	Loads       *retention.Loads
+}
+
+// NewRooms returns the Rooms of s.
+func NewRooms(s *services.Services) *Rooms {
+	return &Rooms{
+		Domains:     newDomains(s.Deps),
+		Peers:       s.Peers,
+		Transfers:   s.Transfers,
+		Trust:       s.Validator,
+		Catalog:     s.Catalog,
+		Quotas:      s.Quotas,
+		Forks:       s.Forks,
+		Logs:        s.Reader,
+		Logsync:     s.Syncer,
+		Witnesses:   s.Witnesses,
+		Copies:      s.CopyFinder,
+		Signing:     s.Signer,
+		Dates:       s.Dates,
+		Seeding:     s.Seeder,
+		Updates:     s.Updater,
+		Documents:   s.Documents,
+		Fetch:       s.Fetcher,
+		Contents:    s.ContentsReader,
+		Publish:     s.Publisher,
+		Site:        s.Site,
+		Holders:     s.HolderFinder,
+		Tags:        s.Tags,
+		Pullthrough: s.Puller,
+		Sharing:     s.Sharer,
+		Signatures:  s.SignatureFinder,
+		Approval:    s.Approver,
+		Verifying:   s.Verifier,
+		Standing:    s.Rater,
+		Fetches:     s.Fetches,
+		Pins:        s.Pinner,
+		Retention:   s.Collector,
+		Spare:       s.Donor,
+		Preheating:  s.Preheater,
+		Loads:       s.Loads,
+	}
+}

@@ -1,0 +1,78 @@
+package mirror
+
+import (
+	"testing"
+
+	"github.com/dockchains/dockchain/node/internal/authorlog/authorlogtest"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/nodetest"
+)
+
+// fixture holds the services of an offline node.
+type fixture struct {
+	*authorlogtest.Logs
+	Puller *Puller
+	Sharer *Sharer
+}
+
+func newFixture(t testing.TB) fixture {
+	t.Helper()
+	l := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{})
+	log := nodetest.DiscardLogger
+	seeder, err := images.NewSeeder(images.SeederConfig{}, images.SeederDeps{
+		Me:        l.Me,
+		Store:     l.Store,
+		Blobs:     l.Blobs,
+		Ledger:    l.Ledger,
+		Validator: l.Validator,
+		Catalog:   l.Catalog,
+	}, log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	grants := NewGrants(GrantsDeps{
+		Store:  l.Store,
+		Blobs:  l.Blobs,
+		Blocks: l.Validator.Blocks,
+		Seeder: seeder,
+	}, log)
+	site, err := NewSite(Config{}, SiteDeps{
+		Store:     l.Store,
+		Blobs:     l.Blobs,
+		Ledger:    l.Ledger,
+		Transfers: l.Transfers,
+		Seeder:    seeder,
+		Grants:    grants,
+	}, log)
+	if err == nil {
+		err = site.LoadShared()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	puller := NewPuller(PullerDeps{
+		Me:        l.Me,
+		Store:     l.Store,
+		Blobs:     l.Blobs,
+		Ledger:    l.Ledger,
+		Index:     l.Index,
+		Peers:     l.Peers,
+		Transfers: l.Transfers,
+		Catalog:   l.Catalog,
+		Seeder:    seeder,
+		Grants:    grants,
+		Site:      site,
+	}, log)
+	return fixture{l, puller, NewSharer(SharerDeps{
+		Me:        l.Me,
+		Store:     l.Store,
+		Blobs:     l.Blobs,
+		Ledger:    l.Ledger,
+		Transfers: l.Transfers,
+		Catalog:   l.Catalog,
+		Signer:    l.Signer,
+		Seeder:    seeder,
+		Grants:    grants,
+		Puller:    puller,
+	}, log)}
+}

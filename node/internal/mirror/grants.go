@@ -1,0 +1,159 @@
+package mirror
+
+import (
+	"log/slog"
+	"sync"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+// GrantsDeps are the dependencies of [Grants].
+type GrantsDeps struct {
+	Store  *store.Store
+	Blobs  *blobs.Store
+	Clock  clock.Source
+	Blocks *authorlog.Blocks
+	Seeder *images.Seeder
+}
+
+// Grants records which images were pulled under each name of another registry. A client may read a blob under a
+// name only if one of those images contains it, and no block applies.
+type Grants struct {
+	deps GrantsDeps
+	log  *slog.Logger
+
+	mu    sync.Mutex
+	names map[string]map[digest.Digest]image.Descriptor
+	size  int
+}
+
+// NewGrants returns a Grants. It loads the images of a name when they are first needed.
+func NewGrants(deps GrantsDeps, log *slog.Logger) *Grants { return &Grants{deps: deps, log: log} }
+
+// Granted returns the descriptor of a blob, if an image that was pulled as name (HOST/REPO) contains it.
+func (g *Grants) Granted(name string, d digest.Digest) (image.Descriptor, bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	want, ok := g.forName(name)[d]
+	return want, ok
+}
+
+// maxGrants bounds the blobs remembered; beyond it all are forgotten, and read from
+// the documents here again.
+const maxGrants = 200_000
+
+// Invalidate has the grants read anew.
+func (g *Grants) Invalidate() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.names, g.size = nil, 0
+}
+
+// add lets an image be read under a name, as far as its documents are here, and
+// remembers it.
+func (g *Grants) add(name string, root image.Descriptor) error {
+	g.deps.Seeder.Touch(root.Digest)
+	if err := g.recordImage(name, root); err != nil {
+		return err
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.walk(g.forName(name), root, 0)
+}
+
+// forName gives the grants of a name. The caller holds mu.
+func (g *Grants) forName(name string) map[digest.Digest]image.Descriptor {
+	if g.names == nil || g.size > maxGrants {
+		g.names, g.size = map[string]map[digest.Digest]image.Descriptor{}, 0
+	}
+	m, known := g.names[name]
+	if !known {
+		m = map[digest.Digest]image.Descriptor{}
+		g.names[name] = m
+		for _, root := range g.imagesOf(name) {
+			if err := g.walk(m, root, 0); err != nil {
+				g.log.Debug("image of a registry does not read", "digest", root.Digest, "err", err)
+			}
+		}
+	}
+	return m
+}
+
+// walk adds what a document lists, and what the documents here below it do.
+func (g *Grants) walk(m map[digest.Digest]image.Descriptor, d image.Descriptor, depth int) error {
+	if _, known := m[d.Digest]; !known {
+		g.size++
+	}
+	m[d.Digest] = d
+	if !image.IsManifest(d.MediaType) && !image.IsIndex(d.MediaType) || depth > image.MaxDepth || !hasBlob(g.deps.Blobs, d) {
+		return nil
+	}
+	b, err := g.deps.Seeder.ReadBlob(d.Digest, image.MaxManifest)
+	if err != nil {
+		return err
+	}
+	doc, err := image.Parse(d.MediaType, b)
+	if err != nil {
+		return err
+	}
+	below := append([]image.Descriptor{}, doc.Manifests...)
+	if doc.Config != nil {
+		below = append(below, *doc.Config)
+	}
+	for _, l := range doc.Layers {
+		if !image.IsForeign(l.MediaType) {
+			below = append(below, l)
+		}
+	}
+	for _, c := range below {
+		c = image.Descriptor{MediaType: c.MediaType, Digest: c.Digest, Size: c.Size}
+		if err := g.walk(m, c, depth+1); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// recordImage notes that an image was pulled under a name.
+func (g *Grants) recordImage(name string, root image.Descriptor) error {
+	root = image.Descriptor{MediaType: root.MediaType, Digest: root.Digest, Size: root.Size}
+	return g.deps.Store.Upstream().Update(func(tx kv.Txn) error {
+		prefix, key := ImageKey+name+"@", root.Digest.String()
+		if old, err := tx.Get(prefix + key); err == nil {
+			if _, err := DecodeTagRecord(old); err == nil {
+				return nil
+			}
+		}
+		return PutRecord(tx, prefix, key, TagRecord{Root: root, Checked: g.deps.Clock.Now().UTC()}, maxImagesPerName)
+	})
+}
+
+// imagesOf are the images that were pulled under a name.
+func (g *Grants) imagesOf(name string) (roots []image.Descriptor) {
+	err := g.deps.Store.Upstream().View(func(tx kv.Txn) error {
+		for _, b := range tx.Each(ImageKey+name+"@", "") {
+			if a, err := DecodeTagRecord(b); err == nil {
+				roots = append(roots, a.Root)
+			}
+		}
+		return tx.Err()
+	})
+	if err != nil {
+		g.log.Warn("cannot save the images of a registry", "err", err)
+	}
+	return roots
+}
+
+// hasBlob reports whether a blob is stored with the expected size, and marks it as used.
+func hasBlob(store *blobs.Store, d image.Descriptor) bool {
+	size, err := store.Use(d.Digest)
+	return err == nil && size == d.Size
+}

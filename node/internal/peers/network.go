@@ -1,0 +1,58 @@
+package peers
+
+import (
+	"context"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+)
+
+// Network is the part of the peer-to-peer host that services use.
+type Network interface {
+	ID() peer.ID
+	Connect(ctx context.Context, addrs ...string) error // of one peer
+	Connected() []peer.ID
+	PeerInfos() []PeerInfo
+	Publish(ctx context.Context, data []byte) error
+	PublishEvidence(ctx context.Context, data []byte) error
+	Provide(ctx context.Context, key []byte) error
+	FindProviders(ctx context.Context, key []byte, max int) <-chan peer.AddrInfo
+	StopProvide(key []byte)
+	PutValue(ctx context.Context, key string, value []byte) error
+	StopValue(key string)
+	GetValue(ctx context.Context, key string) ([]byte, error)
+	Request(ctx context.Context, to peer.ID, op string, req []byte) ([]byte, error)
+}
+
+// Pause reports whether the user has paused downloads from peers. A nil Pause is never active.
+type Pause func() bool
+
+// Active reports whether downloads are paused now.
+func (p Pause) Active() bool { return p != nil && p() }
+
+// PeerInfo is a connected peer as the host sees it.
+type PeerInfo struct {
+	ID     peer.ID
+	Status PeerStatus
+}
+
+// PeerStatus is a peer that this node knows, with its reputation and the reasons for it.
+type PeerStatus struct {
+	ID        string   `json:"id"`
+	Addrs     []string `json:"addrs,omitempty"`
+	Connected bool     `json:"connected"`
+	// Direction is "in" if the peer connected to this node, "out" if this node connected to it.
+	Direction string `json:"direction,omitempty"`
+	// Road is how bytes reach a connected peer: "tcp", "quic", or "relay", which is slow, limited and
+	// goes through a third node.
+	Road    string `json:"road,omitempty"`
+	Near    bool   `json:"near,omitempty"`    // the peer is on this machine or its local network
+	Punched bool   `json:"punched,omitempty"` // the connection goes through a hole in a NAT
+	// Site is "neighbour" or "member" if the peer is one: these nodes give each other what registries
+	// sent them.
+	Site      string   `json:"site,omitempty"`
+	LatencyMS float64  `json:"latency_ms,omitempty"`
+	BytesFrom int64    `json:"bytes_from,omitempty"` // verified bytes that it sent to this node in the last day
+	Agent     string   `json:"agent,omitempty"`
+	Score     float64  `json:"score"` // -1 worst, 0 unknown, 1 best
+	Reasons   []string `json:"reasons,omitempty"`
+}

@@ -1,0 +1,72 @@
+package services
+
+import (
+	"log/slog"
+
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/claims"
+	"github.com/dockchains/dockchain/node/internal/sealing"
+	"github.com/dockchains/dockchain/node/internal/talk"
+	"github.com/dockchains/dockchain/node/internal/timestamps"
+)
+
+// buildAuthorFeatures builds timestamps, sealed documents, talk and claimed names.
+func (s *Services) buildAuthorFeatures(f *Features, deps Deps, log *slog.Logger) (err error) {
+	s.Stamper = timestamps.New(f.Timestamps, timestamps.Deps{
+		Me:        deps.Me,
+		Store:     deps.Store,
+		Ledger:    deps.Ledger,
+		Clock:     deps.Clock,
+		Journal:   f.Journal,
+		Validator: s.Validator,
+		Dates:     s.Dates,
+		Catalog:   s.Catalog,
+		Signer:    s.Signer,
+	}, log)
+	f.Sealing.Sources = authorlog.SourcesOf(s.Puller, deps.Pushed)
+	s.Sealer, err = sealing.New(f.Sealing, sealing.Deps{
+		Me:      deps.Me,
+		Store:   deps.Store,
+		Ledger:  deps.Ledger,
+		Clock:   deps.Clock,
+		Net:     deps.Net,
+		Pause:   deps.Pause,
+		Peers:   s.Peers,
+		Catalog: s.Catalog,
+		Syncer:  s.Syncer,
+		Signer:  s.Signer,
+	}, log)
+	if err != nil {
+		return err
+	}
+	f.Talk.Circle = s.Rater.Circle
+	s.Talk, err = talk.New(f.Talk, talk.Deps{
+		Me:        deps.Me,
+		Store:     deps.Store,
+		Ledger:    deps.Ledger,
+		Clock:     deps.Clock,
+		Net:       deps.Net,
+		Pause:     deps.Pause,
+		Peers:     s.Peers,
+		Validator: s.Validator,
+		Catalog:   s.Catalog,
+		Quotas:    s.Quotas,
+		Syncer:    s.Syncer,
+		Signer:    s.Signer,
+	}, log)
+	if err != nil {
+		return err
+	}
+	s.Names, err = claims.Open(f.Claims, f.ClaimsEnv, claims.Deps{
+		Me:       deps.Me,
+		Store:    deps.Store,
+		Ledger:   deps.Ledger,
+		Clock:    deps.Clock,
+		Net:      deps.Net,
+		Catalog:  s.Catalog,
+		Syncer:   s.Syncer,
+		Signer:   s.Signer,
+		Approver: s.Approver,
+	}, log)
+	return err
+}

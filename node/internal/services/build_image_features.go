@@ -1,0 +1,80 @@
+package services
+
+import (
+	"log/slog"
+
+	"github.com/dockchains/dockchain/node/internal/guests"
+	"github.com/dockchains/dockchain/node/internal/imagediff"
+	"github.com/dockchains/dockchain/node/internal/lazypull"
+	"github.com/dockchains/dockchain/node/internal/news"
+)
+
+// buildImageFeatures builds lazy pulls, image comparison, news and the server for guests.
+func (s *Services) buildImageFeatures(f *Features, deps Deps, log *slog.Logger) (err error) {
+	s.Starter, err = lazypull.New(f.LazyPull, lazypull.Deps{
+		Store:     deps.Store,
+		Blobs:     deps.Blobs,
+		Clock:     deps.Clock,
+		Swarm:     f.LazySwarm,
+		Pause:     deps.Pause,
+		Peers:     s.Peers,
+		Transfers: s.Transfers,
+		Catalog:   s.Catalog,
+		Seeder:    s.Seeder,
+		Documents: s.Documents,
+		Fetcher:   s.Fetcher,
+		Puller:    s.Puller,
+		Approver:  s.Approver,
+	}, log)
+	if err != nil {
+		return err
+	}
+	s.Comparer = imagediff.New(imagediff.Deps{
+		Blobs:     deps.Blobs,
+		Ledger:    deps.Ledger,
+		Net:       deps.Net,
+		Catalog:   s.Catalog,
+		Seeder:    s.Seeder,
+		Fetcher:   s.Fetcher,
+		Publisher: s.Publisher,
+		Grants:    s.Grants,
+		Puller:    s.Puller,
+		Approver:  s.Approver,
+	})
+	s.News, err = news.New(f.News, f.NewsSources, news.Deps{
+		Me:         deps.Me,
+		Store:      deps.Store,
+		Ledger:     deps.Ledger,
+		Index:      deps.Index,
+		Clock:      deps.Clock,
+		Net:        deps.Net,
+		Pause:      deps.Pause,
+		Upstream:   deps.Upstream,
+		Transfers:  s.Transfers,
+		Catalog:    s.Catalog,
+		Reader:     s.Reader,
+		Seeder:     s.Seeder,
+		Tags:       s.Tags,
+		Rater:      s.Rater,
+		PinState:   s.PinState,
+		IsRegistry: deps.IsRegistry,
+	}, log)
+	if err != nil || f.GuestsEnv == nil {
+		return err
+	}
+	s.Guests, err = guests.New(f.Guests, *f.GuestsEnv, guests.Deps{
+		Me:        deps.Me,
+		Store:     deps.Store,
+		Blobs:     deps.Blobs,
+		Ledger:    deps.Ledger,
+		Clock:     deps.Clock,
+		Validator: s.Validator,
+		Blocks:    s.Validator.Blocks,
+		Catalog:   s.Catalog,
+		Seeder:    s.Seeder,
+		Documents: s.Documents,
+		Grants:    s.Grants,
+		Puller:    s.Puller,
+	}, log)
+	return err
+}

@@ -1,0 +1,254 @@
+package services
+
+import (
+	"fmt"
+
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
+	"github.com/dockchains/dockchain/node/internal/views"
+)
+
+// buildImages builds the services that seed, fetch and publish signed images.
+func (s *Services) buildImages(cfg Config, deps Deps) (err error) {
+	s.Seeder, err = images.NewSeeder(images.SeederConfig{Links: cfg.Links, CacheDir: cfg.CacheDir}, images.SeederDeps{
+		Me:        deps.Me,
+		Store:     deps.Store,
+		Blobs:     deps.Blobs,
+		Ledger:    deps.Ledger,
+		Clock:     deps.Clock,
+		Net:       deps.Net,
+		Swarm:     deps.Swarm,
+		Pause:     deps.Pause,
+		Validator: s.Validator,
+		Catalog:   s.Catalog,
+		LeakCheck: deps.LeakCheck,
+	}, s.Log)
+	if err != nil {
+		return err
+	}
+	s.Updater = images.NewUpdater(cfg.CacheDir, images.UpdaterDeps{
+		Store:      deps.Store,
+		Blobs:      deps.Blobs,
+		Ledger:     deps.Ledger,
+		Reputation: deps.Reputation,
+		Net:        deps.Net,
+		Pause:      deps.Pause,
+		Seeder:     s.Seeder,
+	}, s.Log)
+	s.Documents = images.NewDocuments(images.DocumentsDeps{
+		Me:        deps.Me,
+		Store:     deps.Store,
+		Blobs:     deps.Blobs,
+		Net:       deps.Net,
+		Pause:     deps.Pause,
+		Peers:     s.Peers,
+		Validator: s.Validator,
+		Catalog:   s.Catalog,
+		Signer:    s.Signer,
+		Seeder:    s.Seeder,
+	}, s.Log)
+	s.Fetcher = images.NewFetcher(images.FetcherDeps{
+		Me:         deps.Me,
+		Store:      deps.Store,
+		Blobs:      deps.Blobs,
+		Ledger:     deps.Ledger,
+		Reputation: deps.Reputation,
+		Net:        deps.Net,
+		Swarm:      deps.Swarm,
+		Pause:      deps.Pause,
+		Engine:     deps.Engine,
+		Exporters:  deps.Exporters,
+		Peers:      s.Peers,
+		Transfers:  s.Transfers,
+		Validator:  s.Validator,
+		Blocks:     s.Validator.Blocks,
+		Catalog:    s.Catalog,
+		Quotas:     s.Quotas,
+		Forks:      s.Forks,
+		Syncer:     s.Syncer,
+		Witnesses:  s.Witnesses,
+		Seeder:     s.Seeder,
+		Updater:    s.Updater,
+		Documents:  s.Documents,
+	}, s.Log)
+	s.ContentsReader = images.NewContentsReader(images.ContentsReaderDeps{
+		Blobs:   deps.Blobs,
+		Ledger:  deps.Ledger,
+		Net:     deps.Net,
+		Peers:   s.Peers,
+		Catalog: s.Catalog,
+		Syncer:  s.Syncer,
+		Seeder:  s.Seeder,
+		Fetcher: s.Fetcher,
+	}, s.Log)
+	s.Publisher = images.NewPublisher(images.PublisherDeps{
+		Me:        deps.Me,
+		Store:     deps.Store,
+		Blobs:     deps.Blobs,
+		Ledger:    deps.Ledger,
+		Clock:     deps.Clock,
+		Pushed:    deps.Pushed,
+		Importers: deps.Importers,
+		Blocks:    s.Validator.Blocks,
+		Catalog:   s.Catalog,
+		Signer:    s.Signer,
+		Seeder:    s.Seeder,
+		Updater:   s.Updater,
+		Documents: s.Documents,
+	}, s.Log)
+	return nil
+}
+
+// buildMirror builds the pull-through cache for other registries.
+func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
+	s.Grants = mirror.NewGrants(mirror.GrantsDeps{
+		Store:  deps.Store,
+		Blobs:  deps.Blobs,
+		Clock:  deps.Clock,
+		Blocks: s.Validator.Blocks,
+		Seeder: s.Seeder,
+	}, s.Log)
+	s.Site, err = mirror.NewSite(cfg.Site, mirror.SiteDeps{
+		Store:       deps.Store,
+		Blobs:       deps.Blobs,
+		Ledger:      deps.Ledger,
+		Net:         deps.Net,
+		SiteNetwork: deps.SiteNetwork,
+		Pause:       deps.Pause,
+		Transfers:   s.Transfers,
+		Seeder:      s.Seeder,
+		Grants:      s.Grants,
+		LocalStatus: deps.LocalStatus,
+	}, s.Log)
+	if err != nil {
+		return err
+	}
+	if err := s.Site.LoadShared(); err != nil {
+		return fmt.Errorf("reading what neighbours may have: %w", err)
+	}
+	s.HolderFinder = mirror.NewHolderFinder(mirror.HolderFinderDeps{
+		Index:     deps.Index,
+		Net:       deps.Net,
+		Pause:     deps.Pause,
+		Peers:     s.Peers,
+		Transfers: s.Transfers,
+		Catalog:   s.Catalog,
+		Seeder:    s.Seeder,
+	}, s.Log)
+	s.Puller = mirror.NewPuller(mirror.PullerDeps{
+		Me:           deps.Me,
+		Store:        deps.Store,
+		Blobs:        deps.Blobs,
+		Ledger:       deps.Ledger,
+		Index:        deps.Index,
+		Clock:        deps.Clock,
+		Net:          deps.Net,
+		Swarm:        deps.Swarm,
+		Pause:        deps.Pause,
+		Upstream:     deps.Upstream,
+		Peers:        s.Peers,
+		Transfers:    s.Transfers,
+		Catalog:      s.Catalog,
+		Seeder:       s.Seeder,
+		Fetcher:      s.Fetcher,
+		Grants:       s.Grants,
+		Site:         s.Site,
+		HolderFinder: s.HolderFinder,
+	}, s.Log)
+	s.Tags = s.Puller.Tags()
+	s.Sharer = mirror.NewSharer(mirror.SharerDeps{
+		Me:        deps.Me,
+		Store:     deps.Store,
+		Blobs:     deps.Blobs,
+		Ledger:    deps.Ledger,
+		Clock:     deps.Clock,
+		Net:       deps.Net,
+		Upstream:  deps.Upstream,
+		Transfers: s.Transfers,
+		Catalog:   s.Catalog,
+		Signer:    s.Signer,
+		Seeder:    s.Seeder,
+		Fetcher:   s.Fetcher,
+		Publisher: s.Publisher,
+		Grants:    s.Grants,
+		Puller:    s.Puller,
+	}, s.Log)
+	registry, _ := deps.Upstream.(mirror.Registry) // without it, registries are not searched for signatures
+	s.SignatureFinder = mirror.NewSignatureFinder(mirror.SignatureFinderDeps{
+		Store:     deps.Store,
+		Clock:     deps.Clock,
+		Registry:  registry,
+		Transfers: s.Transfers,
+		Site:      s.Site,
+	}, s.Log)
+	return nil
+}
+
+// buildTrustPolicy builds the services that apply the user's rules.
+func (s *Services) buildTrustPolicy(cfg Config, deps Deps) error {
+	s.Approver = trustpolicy.NewApprover(cfg.TrustFile, trustpolicy.ApproverDeps{
+		Me:           deps.Me,
+		Store:        deps.Store,
+		Blobs:        deps.Blobs,
+		Ledger:       deps.Ledger,
+		Clock:        deps.Clock,
+		Net:          deps.Net,
+		Dates:        s.Dates,
+		Catalog:      s.Catalog,
+		Syncer:       s.Syncer,
+		Seeder:       s.Seeder,
+		ThirdParty:   s.Grants,
+		Signatures:   s.SignatureFinder,
+		IsThirdParty: s.Puller.IsThirdParty,
+		IsRegistry:   deps.IsRegistry,
+	}, s.Log)
+	s.Verifier = trustpolicy.NewVerifier(trustpolicy.VerifierDeps{
+		Me:          deps.Me,
+		Store:       deps.Store,
+		Blobs:       deps.Blobs,
+		Ledger:      deps.Ledger,
+		Upstream:    deps.Upstream,
+		ImageReader: deps.ImageReader,
+		Catalog:     s.Catalog,
+		Quotas:      s.Quotas,
+		Witnesses:   s.Witnesses,
+		Seeder:      s.Seeder,
+		Fetcher:     s.Fetcher,
+		Puller:      s.Puller,
+		Approver:    s.Approver,
+		IsRegistry:  deps.IsRegistry,
+	}, s.Log)
+	s.Rater = trustpolicy.NewRater(trustpolicy.RaterDeps{
+		Me:        deps.Me,
+		Store:     deps.Store,
+		Ledger:    deps.Ledger,
+		Index:     deps.Index,
+		Clock:     deps.Clock,
+		Net:       deps.Net,
+		Journal:   deps.Runs,
+		Validator: s.Validator,
+		Catalog:   s.Catalog,
+		Syncer:    s.Syncer,
+		Signer:    s.Signer,
+		Puller:    s.Puller,
+		People:    s.Approver.People,
+	}, s.Log)
+	return nil
+}
+
+// buildViews builds the queries that combine several services.
+func (s *Services) buildViews(_ Config, deps Deps) error {
+	s.Images = views.NewImages(views.ImagesDeps{
+		Ledger:    deps.Ledger,
+		Index:     deps.Index,
+		Validator: s.Validator,
+		Catalog:   s.Catalog,
+		Quotas:    s.Quotas,
+		Seeder:    s.Seeder,
+		Documents: s.Documents,
+		Approver:  s.Approver,
+		Rater:     s.Rater,
+	})
+	return nil
+}

@@ -1,0 +1,164 @@
+package services
+
+import (
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/journalcopies"
+	"github.com/dockchains/dockchain/node/internal/members"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+)
+
+// buildTransport builds the services that talk to peers and track downloads.
+func (s *Services) buildTransport(cfg Config, deps Deps) (err error) {
+	s.Peers = peers.New(peers.Deps{
+		Reputation: deps.Reputation,
+		Clock:      deps.Clock,
+		Net:        deps.Net,
+	}, s.Log)
+	s.Transfers, err = transfers.New(cfg.Pull, transfers.Deps{
+		Store: deps.Store,
+		Blobs: deps.Blobs,
+		Clock: deps.Clock,
+	}, s.Log)
+	return err
+}
+
+// buildCatalog builds the services that verify and read the stored logs.
+func (s *Services) buildCatalog(cfg Config, deps Deps) (err error) {
+	var memberList authorlog.MemberList
+	if deps.Members != nil {
+		memberList = deps.Members
+	}
+	s.Validator, err = authorlog.NewValidator(cfg.WitnessRule, authorlog.ValidatorDeps{
+		Me:     deps.Me,
+		Store:  deps.Store,
+		Ledger: deps.Ledger,
+		Clock:  deps.Clock,
+	}, s.Log)
+	if err != nil {
+		return err
+	}
+	s.Dates = authorlog.NewDates(cfg.Dates, authorlog.DatesDeps{
+		Me:        deps.Me,
+		Store:     deps.Store,
+		Ledger:    deps.Ledger,
+		Clock:     deps.Clock,
+		Validator: s.Validator,
+	}, s.Log)
+	s.Catalog, err = authorlog.NewCatalog(authorlog.CatalogDeps{
+		Me:         deps.Me,
+		Store:      deps.Store,
+		Blobs:      deps.Blobs,
+		Ledger:     deps.Ledger,
+		Index:      deps.Index,
+		Clock:      deps.Clock,
+		Validator:  s.Validator,
+		Dates:      s.Dates,
+		Members:    memberList,
+		IsRegistry: deps.IsRegistry,
+	}, s.Log)
+	if err != nil {
+		return err
+	}
+	s.Quotas, err = authorlog.NewQuotas(cfg.Quota, authorlog.QuotasDeps{
+		Me:        deps.Me,
+		Store:     deps.Store,
+		Ledger:    deps.Ledger,
+		Index:     deps.Index,
+		Clock:     deps.Clock,
+		Validator: s.Validator,
+		Catalog:   s.Catalog,
+	}, s.Log)
+	if err != nil {
+		return err
+	}
+	s.Reader = authorlog.NewReader(authorlog.ReaderDeps{
+		Me:      deps.Me,
+		Store:   deps.Store,
+		Ledger:  deps.Ledger,
+		Dates:   s.Dates,
+		Catalog: s.Catalog,
+		Quotas:  s.Quotas,
+	}, s.Log)
+	return nil
+}
+
+// buildReplication builds the services that exchange logs with peers and append to this node's log.
+func (s *Services) buildReplication(cfg Config, deps Deps) (err error) {
+	s.Forks = authorlog.NewForks(authorlog.ForksDeps{
+		Store:      deps.Store,
+		Ledger:     deps.Ledger,
+		Reputation: deps.Reputation,
+		Net:        deps.Net,
+		Peers:      s.Peers,
+		Validator:  s.Validator,
+		Catalog:    s.Catalog,
+		Quotas:     s.Quotas,
+	}, s.Log)
+	s.CopyFinder = authorlog.NewCopyFinder(authorlog.CopyFinderDeps{
+		Me:     deps.Me,
+		Net:    deps.Net,
+		Copies: deps.Copies,
+	}, s.Log)
+	s.Syncer = authorlog.NewSyncer(authorlog.SyncerDeps{
+		Me:         deps.Me,
+		Store:      deps.Store,
+		Ledger:     deps.Ledger,
+		Reputation: deps.Reputation,
+		Net:        deps.Net,
+		Peers:      s.Peers,
+		Transfers:  s.Transfers,
+		Validator:  s.Validator,
+		Catalog:    s.Catalog,
+		Quotas:     s.Quotas,
+		Forks:      s.Forks,
+		CopyFinder: s.CopyFinder,
+	}, s.Log)
+	s.Witnesses, err = authorlog.NewWitnesses(authorlog.WitnessesDeps{
+		Me:         deps.Me,
+		Store:      deps.Store,
+		Ledger:     deps.Ledger,
+		Reputation: deps.Reputation,
+		Clock:      deps.Clock,
+		Net:        deps.Net,
+		Witness:    deps.Witness,
+		Validator:  s.Validator,
+		Catalog:    s.Catalog,
+		Forks:      s.Forks,
+		Syncer:     s.Syncer,
+	}, s.Log)
+	if err != nil {
+		return err
+	}
+	s.Signer = authorlog.NewSigner(authorlog.SignerDeps{
+		Me:         deps.Me,
+		Store:      deps.Store,
+		Ledger:     deps.Ledger,
+		Reputation: deps.Reputation,
+		Clock:      deps.Clock,
+		Net:        deps.Net,
+		Validator:  s.Validator,
+		Catalog:    s.Catalog,
+		Quotas:     s.Quotas,
+		Reader:     s.Reader,
+		CopyFinder: s.CopyFinder,
+		Syncer:     s.Syncer,
+		Witnesses:  s.Witnesses,
+	}, s.Log)
+	s.Copier = journalcopies.New(cfg.JournalCopies, journalcopies.Deps{
+		Me:      deps.Me,
+		Ledger:  deps.Ledger,
+		Clock:   deps.Clock,
+		Net:     deps.Net,
+		Catalog: s.Catalog,
+		Syncer:  s.Syncer,
+	}, s.Log)
+	if deps.Members == nil {
+		return nil
+	}
+	return deps.Members.Attach(members.Deps{
+		Catalog: s.Catalog,
+		Syncer:  s.Syncer,
+		Signer:  s.Signer,
+	}, deps.MemberHost, deps.InviteAddresses)
+}

@@ -1,0 +1,110 @@
+package services
+
+import "github.com/dockchains/dockchain/node/internal/retention"
+
+// buildRetention builds the services that decide which images stay on the disk.
+func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
+	s.PinState, err = retention.OpenPinState(cfg.Storage, deps.Store.Storage())
+	if err != nil {
+		return err
+	}
+	s.Fetches, err = retention.NewFetches(retention.FetchesDeps{
+		Store:    deps.Store,
+		Clock:    deps.Clock,
+		Net:      deps.Net,
+		Pause:    deps.Pause,
+		Catalog:  s.Catalog,
+		Sharer:   s.Sharer,
+		Approver: s.Approver,
+	}, s.Log)
+	if err != nil {
+		return err
+	}
+	s.Loads, err = retention.NewLoads(retention.LoadsDeps{
+		Store:      deps.Store,
+		Blobs:      deps.Blobs,
+		Clock:      deps.Clock,
+		Net:        deps.Net,
+		Transfers:  s.Transfers,
+		Catalog:    s.Catalog,
+		Seeder:     s.Seeder,
+		Approver:   s.Approver,
+		PinState:   s.PinState,
+		IsRegistry: deps.IsRegistry,
+	}, s.Log)
+	if err != nil {
+		return err
+	}
+	s.Pinner, err = retention.NewPinner(retention.PinnerDeps{
+		Store:      deps.Store,
+		Blobs:      deps.Blobs,
+		Ledger:     deps.Ledger,
+		Reputation: deps.Reputation,
+		Clock:      deps.Clock,
+		Net:        deps.Net,
+		Swarm:      deps.Swarm,
+		Pause:      deps.Pause,
+		Peers:      s.Peers,
+		Catalog:    s.Catalog,
+		Syncer:     s.Syncer,
+		Seeder:     s.Seeder,
+		Fetcher:    s.Fetcher,
+		Puller:     s.Puller,
+		Tags:       s.Tags,
+		Sharer:     s.Sharer,
+		PinState:   s.PinState,
+		Loads:      s.Loads,
+	}, s.Log)
+	if err != nil {
+		return err
+	}
+	s.Donor, err = retention.NewDonor(retention.DonorDeps{
+		Store:     deps.Store,
+		Blobs:     deps.Blobs,
+		Clock:     deps.Clock,
+		Net:       deps.Net,
+		Pause:     deps.Pause,
+		Transfers: s.Transfers,
+		Validator: s.Validator,
+		Catalog:   s.Catalog,
+		Seeder:    s.Seeder,
+		Sharer:    s.Sharer,
+		Approver:  s.Approver,
+		PinState:  s.PinState,
+		Pinner:    s.Pinner,
+	}, s.Log)
+	if err != nil {
+		return err
+	}
+	s.Collector = retention.NewCollector(retention.CollectorDeps{
+		Me:            deps.Me,
+		Store:         deps.Store,
+		Blobs:         deps.Blobs,
+		Clock:         deps.Clock,
+		Net:           deps.Net,
+		Swarm:         deps.Swarm,
+		LocalRegistry: deps.LocalRegistry,
+		Transfers:     s.Transfers,
+		Validator:     s.Validator,
+		Blocks:        s.Validator.Blocks,
+		Catalog:       s.Catalog,
+		Seeder:        s.Seeder,
+		Documents:     s.Documents,
+		Publisher:     s.Publisher,
+		Grants:        s.Grants,
+		Puller:        s.Puller,
+		Sharer:        s.Sharer,
+		Approver:      s.Approver,
+		PinState:      s.PinState,
+		Fetches:       s.Fetches,
+		Pinner:        s.Pinner,
+		Donor:         s.Donor,
+	}, s.Log)
+	s.Preheater = retention.NewPreheater(retention.PreheaterDeps{
+		Net:      deps.Net,
+		Site:     s.Site,
+		Sharer:   s.Sharer,
+		Approver: s.Approver,
+	}, s.Log)
+	return nil
+}

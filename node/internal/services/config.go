@@ -1,0 +1,113 @@
+package services
+
+import (
+	"context"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/policy"
+	"github.com/dockchains/dockchain/ledger/quota"
+	"github.com/dockchains/dockchain/ledger/witness"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/claims"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/guests"
+	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/journalcopies"
+	"github.com/dockchains/dockchain/node/internal/lazypull"
+	"github.com/dockchains/dockchain/node/internal/members"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/news"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/retention"
+	"github.com/dockchains/dockchain/node/internal/sealing"
+	"github.com/dockchains/dockchain/node/internal/talk"
+	"github.com/dockchains/dockchain/node/internal/timestamps"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
+	"github.com/dockchains/dockchain/node/journal"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/reputation"
+)
+
+// Config holds the settings of all services.
+type Config struct {
+	WitnessRule   policy.Rule
+	Quota         quota.Config
+	Dates         authorlog.DatesConfig
+	Pull          transfers.PullConfig
+	Links         images.Links
+	Site          mirror.Config
+	Storage       retention.StorageConfig
+	JournalCopies journalcopies.Config
+	// TrustFile is the path of trust.toml. If it is empty, there are no rules.
+	TrustFile string
+	// CacheDir is for chunk lists and unpacked layers, which can be recreated. If it is empty, none are kept.
+	CacheDir string
+	// Features is nil in an Exchange that was opened without a node.
+	Features *Features
+}
+
+// Deps are the stores, networks and adapters that the services use. Fields after Reputation may be zero.
+type Deps struct {
+	Me         *identity.Author
+	Store      *store.Store
+	Blobs      *blobs.Store
+	Ledger     *ledger.Ledger
+	Index      *index.Index
+	Reputation *reputation.Book
+	Clock      clock.Source
+	Witness    *witness.Witness
+	Runs       trustpolicy.Journal
+
+	// These are nil offline.
+	Net         peers.Network
+	Swarm       images.Swarm
+	SiteNetwork mirror.SiteNetwork
+	Copies      identity.Copies
+	Upstream    mirror.Upstream
+	Pause       peers.Pause
+
+	// These are nil in an open network.
+	Members         *members.Members
+	MemberHost      members.Host
+	InviteAddresses func() []string
+
+	Importers     map[string]images.Importer
+	Exporters     map[string]images.Exporter
+	Engine        images.Engine
+	ImageReader   trustpolicy.Reader
+	Pushed        images.Pushed
+	LocalRegistry retention.Shelf
+
+	// IsRegistry reports whether a host or host:port names this node's registry.
+	IsRegistry func(host string) bool
+	// LeakCheck refuses to publish an image with a layer from a private network.
+	LeakCheck func(ctx context.Context, root digest.Digest) error
+	// LocalStatus describes this node to the other members of its site.
+	LocalStatus func(context.Context) mirror.MemberStatus
+}
+
+// Features configures the services that only a complete node has.
+type Features struct {
+	Journal    *journal.Journal
+	Timestamps timestamps.Config
+	Sealing    sealing.Config // New sets Sources
+	Talk       talk.Config    // New sets Circle
+
+	Claims    claims.Config
+	ClaimsEnv claims.Environment
+
+	LazyPull  lazypull.Config
+	LazySwarm lazypull.Swarm // nil offline
+
+	News        news.Config
+	NewsSources news.Sources
+
+	Guests    guests.Config
+	GuestsEnv *guests.Environment // nil turns guests off
+}

@@ -1,0 +1,54 @@
+package services
+
+import (
+	"slices"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/reconcile"
+	"github.com/dockchains/dockchain/node/chunks"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/journalcopies"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/retention"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// Operations returns the handlers for requests from peers.
+func (s *Services) Operations() []peers.Operation {
+	ops := []peers.Operation{
+		{Name: peers.OpReleases, MaxAnswer: peers.MaxResponse, Answer: s.Reader.HandleReleases},
+		{Name: peers.OpRelease, MaxAnswer: peers.MaxResponse, Answer: s.Reader.HandleRelease},
+		{Name: peers.OpReconcile, MaxAnswer: reconcile.MaxAnswer, Answer: s.Syncer.HandleReconcile},
+		{Name: peers.OpLog, MaxAnswer: reconcile.MaxPullAnswer, Answer: s.Reader.HandleLog},
+		{Name: peers.OpHead, MaxAnswer: ledger.MaxProved, Answer: s.Reader.HandleHead},
+		{Name: peers.OpGrowth, MaxAnswer: peers.MaxResponse, Answer: s.Reader.HandleGrowth},
+		{Name: peers.OpFrozen, MaxAnswer: peers.MaxResponse, Answer: s.Forks.HandleFrozen},
+		{Name: peers.OpEvidence, MaxAnswer: ledger.MaxEvidence, Answer: s.Forks.HandleEvidence},
+		{Name: peers.OpCosign, MaxAnswer: peers.MaxResponse, Answer: s.Witnesses.HandleCosign},
+		{Name: peers.OpBlob, MaxAnswer: peers.MaxDirectBlob, Answer: s.Seeder.HandleBlob},
+		{Name: peers.OpInfo, MaxAnswer: metainfo.MaxInfo, Answer: s.Seeder.HandleInfo},
+		{Name: peers.OpLayer, MaxAnswer: peers.MaxResponse, Answer: s.HolderFinder.HandleLayer},
+		{Name: peers.OpKeep, MaxAnswer: peers.MaxResponse, Answer: s.Pinner.HandleKeep},
+		{Name: peers.OpTag, MaxAnswer: mirror.MaxTagResponse, Answer: s.Tags.HandleTag},
+		{Name: peers.OpView, MaxAnswer: mirror.MaxViewResponse, Answer: s.Site.HandleView},
+		{Name: peers.OpSeek, MaxAnswer: mirror.MaxSiteResponse, Answer: s.Site.HandleSeek},
+		{Name: peers.OpSite, MaxAnswer: mirror.MaxProofResponse, Answer: s.Site.HandleProof},
+		{Name: peers.OpSigned, MaxAnswer: mirror.MaxSignaturesResponse, Answer: s.SignatureFinder.HandleSignatures},
+		{Name: peers.OpCopy, MaxAnswer: authorlog.MaxCopyResponse, Answer: s.CopyFinder.HandleCopy},
+		{Name: journalcopies.Op, MaxAnswer: journalcopies.MaxResponse, Answer: s.Copier.Take},
+		{Name: journalcopies.OpSealed, MaxAnswer: journalcopies.MaxResponse, Answer: s.Copier.TakeSealed},
+		{Name: peers.OpReadme, MaxAnswer: ledger.MaxReadme, Answer: s.Documents.HandleDocument},
+		{Name: peers.OpChunks, MaxAnswer: chunks.MaxList, Answer: s.Updater.HandleChunks},
+		{Name: peers.OpTime, MaxAnswer: 20, Answer: s.Peers.HandleTime},
+		{Name: peers.OpDocument, MaxAnswer: images.MaxDocument, Answer: s.Documents.HandleDocument},
+		{Name: peers.OpPermit, MaxAnswer: mirror.MaxPermitResponse, Answer: s.Site.HandlePermit},
+		{Name: peers.OpRecent, MaxAnswer: mirror.MaxTagResponse, Answer: s.Tags.HandleRecent},
+		{Name: peers.OpPreheat, MaxAnswer: retention.MaxPreheatResponse, Answer: s.Preheater.HandlePreheat},
+	}
+	if s.Config.Features != nil {
+		ops = slices.Concat(ops, s.Sealer.Operations(), s.Talk.Operations())
+	}
+	return ops
+}

@@ -1,0 +1,77 @@
+package services
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/dockchains/dockchain/ledger"
+)
+
+// maxIndexedAtStart is the number of unindexed entries that a start waits for. If there are more, after an upgrade or
+// damage, they are indexed in the background.
+const maxIndexedAtStart = 1000
+
+// subscribe passes newly indexed log entries to the services, in this order.
+func (s *Services) subscribe() {
+	s.Catalog.OnEntries(
+		s.Syncer.UpdateHeads,
+		s.Quotas.OnStored,
+		s.Syncer.RecordVouches,
+		func(entries []*ledger.Entry) error {
+			s.Witnesses.OnEntries(entries)
+			s.Seeder.OnEntries(entries)
+			s.Pinner.OnEntries(entries)
+			s.Approver.OnEntries(entries)
+			s.Documents.OnEntries(entries)
+			s.Rater.OnEntries(entries)
+			return nil
+		},
+	)
+}
+
+// restore rebuilds the state that is derived from the ledger.
+func (s *Services) restore(ctx context.Context) error {
+	if err := s.Syncer.LoadVouches(ctx, ""); err != nil {
+		return err
+	}
+	if err := s.Quotas.MeasureAll(ctx); err != nil {
+		return err
+	}
+	if err := s.Seeder.RestoreOwnReleases(ctx); err != nil {
+		return fmt.Errorf("holding own releases: %w", err)
+	}
+	if err := s.Sharer.HoldShared(ctx); err != nil {
+		return fmt.Errorf("holding what is shared: %w", err)
+	}
+	s.Catalog.SetTrustedAuthors(s.Approver.People().Authors())
+	if err := s.Catalog.ResetRewrittenLogs(); err != nil {
+		return err
+	}
+	missing, err := s.Catalog.ComputeLag(ctx)
+	if err == nil && (s.Deps.Net == nil || missing <= maxIndexedAtStart) {
+		_, err = s.Catalog.CatchUp(ctx, nil)
+	}
+	if err != nil {
+		return fmt.Errorf("updating the index from the ledger: %w", err)
+	}
+	return nil
+}
+
+// catchUpIndex indexes the entries that restore left for later.
+func (s *Services) catchUpIndex(ctx context.Context) {
+	lag := s.Catalog.Lag()
+	if lag.Total == 0 {
+		return
+	}
+	s.Log.Debug("updating the index from the ledger", "entries", lag.Total)
+	began := time.Now()
+	switch _, err := s.Catalog.CatchUp(ctx, nil); {
+	case errors.Is(err, context.Canceled): // the node stops, or a rebuild goes on in its place
+	case err != nil:
+		s.Log.Error("the search index is incomplete until the next start or dockchain index rebuild", "err", err)
+	default:
+		s.Log.Info("the search index is complete", "elapsed", time.Since(began))
+	}
+}

@@ -1,0 +1,143 @@
+// Package services constructs the services of a node and connects them. It contains no logic of its own.
+//
+// [New] builds the layers from the bottom up, and passes each constructor exactly what its service uses. No service
+// imports this package. [Services.Run] starts every long-running goroutine of a node.
+package services
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/claims"
+	"github.com/dockchains/dockchain/node/internal/guests"
+	"github.com/dockchains/dockchain/node/internal/imagediff"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/journalcopies"
+	"github.com/dockchains/dockchain/node/internal/lazypull"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/news"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/retention"
+	"github.com/dockchains/dockchain/node/internal/sealing"
+	"github.com/dockchains/dockchain/node/internal/talk"
+	"github.com/dockchains/dockchain/node/internal/timestamps"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
+	"github.com/dockchains/dockchain/node/internal/views"
+)
+
+// Services are the services of one node in one network.
+type Services struct {
+	// Config and Deps are the arguments of New.
+	Config Config
+	Deps   Deps
+	Log    *slog.Logger
+
+	Peers     *peers.Peers
+	Transfers *transfers.Transfers
+
+	Validator  *authorlog.Validator
+	Dates      *authorlog.Dates
+	Catalog    *authorlog.Catalog
+	Quotas     *authorlog.Quotas
+	Forks      *authorlog.Forks
+	Reader     *authorlog.Reader
+	CopyFinder *authorlog.CopyFinder
+	Syncer     *authorlog.Syncer
+	Witnesses  *authorlog.Witnesses
+	Signer     *authorlog.Signer
+
+	Seeder         *images.Seeder
+	Updater        *images.Updater
+	Documents      *images.Documents
+	Fetcher        *images.Fetcher
+	ContentsReader *images.ContentsReader
+	Publisher      *images.Publisher
+
+	Grants          *mirror.Grants
+	Site            *mirror.Site
+	HolderFinder    *mirror.HolderFinder
+	Puller          *mirror.Puller
+	Tags            *mirror.Tags
+	Sharer          *mirror.Sharer
+	SignatureFinder *mirror.SignatureFinder
+
+	Approver *trustpolicy.Approver
+	Verifier *trustpolicy.Verifier
+	Rater    *trustpolicy.Rater
+
+	PinState  *retention.PinState
+	Fetches   *retention.Fetches
+	Loads     *retention.Loads
+	Pinner    *retention.Pinner
+	Donor     *retention.Donor
+	Collector *retention.Collector
+	Preheater *retention.Preheater
+
+	Images views.Images
+	Copier *journalcopies.Copier
+
+	// The rest is nil without Config.Features.
+	Stamper  *timestamps.Stamper
+	Sealer   *sealing.Sealer
+	Talk     *talk.Talk
+	Names    *claims.Names
+	Starter  *lazypull.Starter
+	Comparer *imagediff.Comparer
+	News     *news.News
+	Guests   *guests.Server // also nil if guests are off
+}
+
+// New constructs the services and restores their state. It starts no goroutines.
+func New(ctx context.Context, cfg Config, deps Deps, log *slog.Logger) (*Services, error) {
+	s := &Services{Config: cfg, Deps: deps, Log: log.With("component", "exchange")}
+	for _, build := range []func(Config, Deps) error{
+		s.buildTransport,
+		s.buildCatalog,
+		s.buildReplication,
+		s.buildImages,
+		s.buildMirror,
+		s.buildTrustPolicy,
+		s.buildRetention,
+		s.buildViews,
+	} {
+		if err := build(cfg, deps); err != nil {
+			return nil, err
+		}
+	}
+	s.subscribe()
+	if err := s.restore(ctx); err != nil {
+		return nil, err
+	}
+	if cfg.Features == nil {
+		return s, nil
+	}
+	for _, build := range []func(*Features, Deps, *slog.Logger) error{s.buildAuthorFeatures, s.buildImageFeatures} {
+		if err := build(cfg.Features, deps, log); err != nil {
+			return nil, errors.Join(err, s.Close())
+		}
+	}
+	return s, nil
+}
+
+// Close releases what New opened. The stores in Deps stay open.
+func (s *Services) Close() (err error) {
+	if s.Guests != nil {
+		err = s.Guests.Close()
+	}
+	if s.Names != nil {
+		err = errors.Join(err, s.Names.Close())
+	}
+	return err
+}
+
+// A Handle passes Services through a public signature without making its fields part of the public API.
+type Handle struct{ s *Services }
+
+// Handle returns the Handle of s.
+func (s *Services) Handle() Handle { return Handle{s} }
+
+// FromHandle returns the Services that h refers to.
+func FromHandle(h Handle) *Services { return h.s }

@@ -1,0 +1,113 @@
+package node
+
+import (
+	"fmt"
+	"net/http"
+
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/registry"
+	"github.com/dockchains/dockchain/node/web"
+)
+
+// openRegistry builds the OCI registry.
+func (n *Node) openRegistry() error {
+	cfg := n.cfg.Door
+	cfg.Prefix = n.prefix()
+	cfg.Blobs = n.blobs
+	cfg.Bucket = n.store.Registry()
+	cfg.Exchange = pullsByDomain{n.exchange, n.services}
+	cfg.Referrers = n.exchange
+	cfg.Observer = n.notify
+	cfg.IsOwn = n.isRegistry
+	cfg.Now = n.cfg.Now
+	cfg.Log = n.log
+	if n.primary == nil {
+		cfg.Starter = n.services.Starter
+		cfg.Further = func(name string) (http.Handler, error) { return n.secondaries.registry(name) }
+	}
+	if cfg.Uploads.Now == nil {
+		cfg.Uploads.Now = n.safeNow
+	}
+	guests, err := n.cfg.guests()
+	if err != nil {
+		return err
+	}
+	if guests != nil {
+		guests.admit = n.services.Puller.AdmitGuest
+		cfg.Guests = guests
+	}
+	if n.registry, err = registry.New(cfg); err != nil {
+		return fmt.Errorf("opening the registry: %w", err)
+	}
+	return nil
+}
+
+// openHandlers builds the API, connects peers to the services, and binds the HTTP listeners.
+func (n *Node) openHandlers() error {
+	b, metrics := backend{n.exchange, n}, n.metrics()
+	options := n.apiOptions(b)
+	options.Metrics = metrics
+	n.handler = api.Handler(b, options)
+	if !n.online {
+		return nil
+	}
+	n.registerHandlers()
+	if n.primary != nil {
+		return nil
+	}
+	if err := n.openAPI(); err != nil {
+		return err
+	}
+	return n.openMetrics(metrics)
+}
+
+// apiOptions connects each group of routes to its service.
+func (n *Node) apiOptions(b backend) api.Options {
+	s := n.services
+	options := api.Options{
+		Version:    n.cfg.Version,
+		Log:        n.log,
+		Checks:     n.readinessChecks(),
+		Logs:       n.ledger,
+		Shelf:      n.registry,
+		IsRegistry: n.isRegistry,
+		Witness:    n.witness.Handler(func(err error) { n.log.Warn("cannot cosign a checkpoint", "err", err) }),
+		Page:       &api.Page{Files: web.Handler(), Token: func() string { return n.token }, URL: n.pageURL},
+		Looker:     n.exchange,
+		Journal:    journalAPI{n},
+		Sealer:     s.Sealer,
+		Talk:       s.Talk,
+		Judgements: s.Rater,
+		FullNames:  s.Rater,
+		Claims:     s.Names,
+		Blocks:     s.Collector,
+		Comparer:   s.Comparer,
+		Networks:   networksAPI{n.secondaries},
+		Further:    n.secondaries.handler,
+		WebSeed:    s.Seeder,
+		Trust:      b,
+		Images:     s.Verifier,
+		Restored:   s.Signer.Restoration,
+		Backups:    n,
+		Stop:       n.stopSignal.stopper(n.online),
+		Limits:     n.apiLimits(),
+		Statistics: n.notify,
+		Savings:    s.Transfers.Savings,
+		Site:       s.Site,
+		Readmes:    n.exchange,
+		Fetches:    allFetches{s.Fetches, s.Starter, s.Names, s.Catalog},
+		Mounts:     s.Starter,
+		Preheating: s.Preheater,
+		Loads:      n.loads(),
+		Shares:     s.Sharer,
+		News:       s.News,
+		Top:        topImages{n.tally, n.exchange},
+		Stock:      b,
+		Remover:    s.Collector,
+		Events:     n.notify.Handler(""), // the API's middleware checks the token
+	}
+	if n.online {
+		options.Turn = n.awaitWebSeed
+	}
+	return options
+}

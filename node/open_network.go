@@ -1,0 +1,132 @@
+package node
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"sync"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/p2p"
+	"github.com/dockchains/dockchain/p2p/swarm"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// openNetwork opens the libp2p host and the swarm, which the services need at construction.
+func (n *Node) openNetwork() (err error) {
+	if !n.online {
+		return nil
+	}
+	key, err := p2p.LoadOrCreateKey(n.cfg.peerKey())
+	if err != nil {
+		return fmt.Errorf("opening the peer identity: %w", err)
+	}
+	n.records = newRecordGate()
+	n.host, err = p2p.New(n.restrictToMembers(p2p.Config{
+		Network:     n.cfg.Network,
+		Version:     n.cfg.Version,
+		Key:         key,
+		Listen:      n.cfg.Peer,
+		Announce:    n.cfg.Announce,
+		Bootstrap:   n.cfg.Bootstrap,
+		MDNS:        n.cfg.MDNS,
+		Find:        n.discoveryConfig(),
+		LowWater:    lowWater(n.cfg.Budget),
+		HighWater:   n.cfg.Budget.Peers,
+		Streams:     n.cfg.Budget.Connections,
+		Reach:       reachOf(n.cfg.Reach),
+		NoRelaying:  n.cfg.NoRelaying,
+		PortMapping: n.cfg.PortMapping,
+		EncryptLAN:  n.cfg.EncryptLAN,
+		Known:       n.knownPeers,
+		Seen:        n.rememberPeer,
+		Validator:   authorlog.Records{Check: n.records.check, Compare: n.records.compare},
+	}), n.log)
+	if err != nil {
+		n.records.open(nil)
+		return fmt.Errorf("joining the network: %w", err)
+	}
+	n.onClose(func() error {
+		n.records.open(nil)
+		return n.host.Close()
+	})
+	if err := n.openSwarm(); err != nil {
+		return err
+	}
+	return n.openBandwidth()
+}
+
+// openSwarm opens the BitTorrent client. It accepts no peer before the services exist.
+func (n *Node) openSwarm() error {
+	sw, err := swarm.New(swarm.Config{
+		Dial:            n.dialSwarm,
+		Listen:          n.cfg.BitTorrent,
+		DHT:             n.cfg.announcesToMainline(),
+		Trackers:        n.cfg.Trackers,
+		DHTListen:       n.cfg.MainlineListen,
+		DHTBootstrap:    n.cfg.MainlineBootstrap,
+		AskDHT:          n.discoveryEnabled(),
+		DHTNodes:        n.cfg.dhtNodes(),
+		LSD:             n.cfg.LocalDiscovery,
+		LocalLinks:      n.cfg.LocalLinks,
+		PEX:             n.cfg.PEX,
+		Limits:          n.cfg.limits(),
+		LoopbackIsLAN:   n.cfg.LoopbackLAN,
+		Conns:           n.cfg.Budget.Connections,
+		ConnsPerTorrent: n.cfg.Budget.ConnectionsPerTorrent,
+		RequestMemory:   n.cfg.Budget.RequestMemory,
+		Resolve:         n.resolveTorrent,
+		Observe:         n.observeSwarm,
+		Beside:          n.routeSideStream,
+		Card:            n.peerRecord,
+		Meet:            n.addPeerRecord,
+		OutsidePort:     func() uint16 { return n.host.Forwarded().Port() },
+	}, n.log)
+	if err != nil {
+		return fmt.Errorf("opening the swarm: %w", err)
+	}
+	n.swarm = sw
+	n.onClose(sw.Close)
+	if at, err := netip.ParseAddrPort(n.swarm.Addr()); err == nil {
+		n.host.Forward(at)
+	}
+	return nil
+}
+
+func (n *Node) resolveTorrent(ih metainfo.Infohash) (info []byte, files []metainfo.Source, ok bool) {
+	return n.services.Seeder.ResolveTorrent(ih)
+}
+
+func (n *Node) observeSwarm(from string, e swarm.Event) { n.services.Peers.ObserveSwarm(from, e) }
+
+// recordGate delays the validation of DHT records until the services exist. Peers can send records as soon as the
+// host listens.
+type recordGate struct {
+	once  sync.Once
+	ready chan struct{}
+	forks *authorlog.Forks // nil if the node did not start
+}
+
+func newRecordGate() *recordGate { return &recordGate{ready: make(chan struct{})} }
+
+// open releases the waiting records. Only the first call has an effect.
+func (g *recordGate) open(forks *authorlog.Forks) {
+	g.once.Do(func() {
+		g.forks = forks
+		close(g.ready)
+	})
+}
+
+func (g *recordGate) check(p *ledger.Proved) (*ledger.Entry, error) {
+	if <-g.ready; g.forks == nil {
+		return nil, net.ErrClosed
+	}
+	return g.forks.CheckRecord(p)
+}
+
+func (g *recordGate) compare(a, b *ledger.Proved) {
+	if <-g.ready; g.forks != nil {
+		g.forks.CompareRecords(a, b)
+	}
+}

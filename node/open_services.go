@@ -1,0 +1,201 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/internal/claims"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/guests"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/members"
+	"github.com/dockchains/dockchain/node/internal/news"
+	"github.com/dockchains/dockchain/node/internal/sealing"
+	"github.com/dockchains/dockchain/node/internal/services"
+	"github.com/dockchains/dockchain/node/internal/talk"
+	"github.com/dockchains/dockchain/node/internal/timestamps"
+	"github.com/dockchains/dockchain/node/journal/forward"
+	"github.com/dockchains/dockchain/node/registry"
+)
+
+// openServices builds the services on the stores and the network.
+func (n *Node) openServices() error {
+	n.upstream = n.openUpstream()
+	cfg, err := n.servicesConfig()
+	if err != nil {
+		return err
+	}
+	n.ledger.Require(cfg.WitnessRule)
+	if n.services, err = services.New(context.Background(), cfg, n.servicesDeps(), n.log); err != nil {
+		return err
+	}
+	n.onClose(n.services.Close)
+	n.exchange = exchange.Wrap(n.services.Handle())
+	if !n.online {
+		return nil
+	}
+	if err := n.exchange.TrustBroken(); err != nil {
+		return fmt.Errorf("reading the people you trust: %w", err)
+	}
+	if n.members != nil {
+		n.warnOfWitnesses()
+	}
+	if n.services.Guests != nil {
+		n.bandwidth.CountGuests(n.services.Guests.Sent)
+	}
+	return nil
+}
+
+func (n *Node) servicesConfig() (cfg services.Config, err error) {
+	cfg = services.Config{
+		Quota:     n.cfg.Quota,
+		Pull:      n.cfg.Pull,
+		Links:     n.links(),
+		Site:      n.siteConfig(),
+		Storage:   n.cfg.Storage,
+		TrustFile: n.cfg.trustFile(),
+		CacheDir:  n.cfg.chunksDir(),
+	}
+	if cfg.WitnessRule, err = n.cfg.witnessRule(); err != nil {
+		return cfg, fmt.Errorf("reading the policy of witnesses: %w", err)
+	}
+	if cfg.Dates, err = timestamps.DatesConfig(n.cfg.Dates, n.ledger, n.me.ID); err != nil {
+		return cfg, err
+	}
+	if cfg.JournalCopies, err = n.openJournalCopies(); err != nil {
+		return cfg, err
+	}
+	cfg.Features, err = n.features()
+	return cfg, err
+}
+
+// links returns the addresses for magnet links. Offline, they are those that the node had when it last ran.
+func (n *Node) links() images.Links {
+	if n.online {
+		return images.Links{Peers: n.peerHints, Trackers: publicTrackers(n.cfg.Trackers), WebSeeds: n.cfg.WebSeeds}
+	}
+	last := readHints(n.cfg.linksFile())
+	return images.Links{
+		Peers:    func() (libp2p, bittorrent []string) { return last.Nodes, last.Clients },
+		Trackers: last.Trackers,
+		WebSeeds: last.WebSeeds,
+	}
+}
+
+func (n *Node) servicesDeps() services.Deps {
+	pushed := registry.NewKeeper(n.store.Registry(), n.blobs)
+	deps := services.Deps{
+		Me:              &n.me,
+		Store:           n.store,
+		Blobs:           n.blobs,
+		Ledger:          n.ledger,
+		Index:           n.index,
+		Reputation:      n.reputation,
+		Clock:           clock.Source{Time: n.cfg.Now},
+		Witness:         n.witness,
+		Runs:            n.tally,
+		Members:         n.members,
+		InviteAddresses: func() []string { return readHints(n.cfg.linksFile()).Nodes },
+		Importers:       importers(n.blobs, n.upstream),
+		Exporters:       exporters(),
+		Engine:          dockerEngine{},
+		ImageReader:     imageReader{n.blobs, n.upstream},
+		Pushed:          pushed,
+		LocalRegistry:   pushed,
+		IsRegistry:      n.isRegistry,
+		LeakCheck:       n.checkPrivateLayers,
+	}
+	if n.clock != nil {
+		deps.Clock.Tracker = n.clock
+	}
+	if n.online {
+		deps.Net = networkAdapter{n.host, n}
+		deps.Swarm = n.swarm
+		deps.SiteNetwork = neighbourAdapter{n}
+		deps.Copies = copiesAdapter{n.host}
+		deps.Upstream = n.upstream
+		deps.Pause = n.swarm.Paused
+		deps.MemberHost = n.host
+		deps.InviteAddresses = func() []string { return n.host.Hints(members.MaxAddresses) }
+		deps.LocalStatus = n.memberStatus
+	}
+	return deps
+}
+
+func (n *Node) features() (*services.Features, error) {
+	guestsEnv, err := n.guestsEnvironment()
+	if err != nil {
+		return nil, err
+	}
+	return &services.Features{
+		Journal:    n.journal,
+		Timestamps: n.cfg.Dates,
+		Sealing: sealing.Config{
+			Home:    n.cfg.Home,
+			KeyFile: filepath.Join(n.cfg.authorDir(), "reader.key"),
+			Journal: n.cfg.journalTrustees(),
+		},
+		Talk:   talk.Config{Home: n.cfg.Home, Signer: n.journalKey.local},
+		Claims: n.cfg.Names,
+		ClaimsEnv: claims.Environment{
+			LocalLinks: n.cfg.LocalLinks,
+			UserAgent:  "dockchain/" + n.cfg.Version,
+			IsRegistry: n.upstream.IsNamed,
+		},
+		LazyPull:    n.cfg.Early,
+		LazySwarm:   n.swarm,
+		News:        n.cfg.News,
+		NewsSources: n.newsSources(),
+		Guests:      n.cfg.Guests,
+		GuestsEnv:   guestsEnv,
+	}, nil
+}
+
+func (n *Node) newsSources() news.Sources {
+	host, err := os.Hostname()
+	if err != nil {
+		n.log.Debug("this machine has no name", "err", err)
+	}
+	return news.Sources{
+		Containers: n.tally.Running,
+		Grown:      n.journal.Grown,
+		Docker:     (&dockerImages{find: n.cfg.FindDocker}).list,
+		Sending: forward.Config{
+			Source:  ledger.Origin(n.cfg.Network, n.me.ID),
+			Host:    host,
+			Version: n.cfg.Version,
+			Signer:  n.journalKey.current,
+			Now:     n.cfg.Now,
+			Log:     n.log,
+		},
+	}
+}
+
+// guestsEnvironment loads the certificate and the users for guests. It returns nil if guests are off.
+func (n *Node) guestsEnvironment() (*guests.Environment, error) {
+	cfg := n.cfg.Guests
+	if cfg.Name == "" || n.host == nil {
+		return nil, nil
+	}
+	env := guests.Environment{Dir: filepath.Join(n.cfg.Home, "guests"), Rate: n.bandwidth.OfGuests, Observe: n.notify.Observe}
+	if cfg.Cert != "" {
+		cert, err := api.LoadCertificate(cfg.Cert, cfg.Key)
+		if err != nil {
+			return nil, fmt.Errorf("guests-cert: %w", err)
+		}
+		env.Certificate = cert.Current
+	}
+	if cfg.Htpasswd != "" {
+		users, err := api.LoadUsers(cfg.Htpasswd)
+		if err != nil {
+			return nil, fmt.Errorf("guests-htpasswd: %w", err)
+		}
+		env.IsUser = users.Has
+	}
+	return &env, nil
+}

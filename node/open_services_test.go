@@ -1,0 +1,33 @@
+package node
+
+import (
+	"log/slog"
+	"reflect"
+	"testing"
+)
+
+// A service that is built before one of its dependencies, or whose Deps gained a field, would get nil.
+func TestServicesGetAllDependencies(t *testing.T) {
+	t.Parallel()
+	cfg := Config{Home: t.TempDir(), Network: "test", Peer: []string{"/ip4/127.0.0.1/tcp/0"}}
+	n, err := New(cfg, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer n.Close()
+	checked := 0
+	for service, v := range reflect.ValueOf(n.services).Elem().Fields() {
+		if v = reflect.Indirect(v); v.Kind() != reflect.Struct || !v.FieldByName("deps").IsValid() {
+			continue
+		}
+		checked++
+		for dep, v := range v.FieldByName("deps").Fields() {
+			if v.IsZero() && dep.Name != "Members" { // the network is open
+				t.Errorf("%s has no %s", service.Name, dep.Name)
+			}
+		}
+	}
+	if checked < 35 {
+		t.Errorf("found only %d services", checked)
+	}
+}

@@ -1,0 +1,94 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"slices"
+
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/internal/services"
+)
+
+// Run serves until ctx ends, an essential part fails or somebody stops the node by its API,
+// which is no error.
+func (n *Node) Run(ctx context.Context) error {
+	serving, end := context.WithCancel(ctx)
+	defer end()
+	defer context.AfterFunc(n.stopSignal, end)()
+	err := n.services.Run(serving, slices.Concat(n.tasks(), n.httpTasks(), n.remoteTasks())...)
+	if n.stopSignal.Err() != nil && ctx.Err() == nil && errors.Is(err, context.Canceled) {
+		return nil
+	}
+	return err
+}
+
+// tasks lists the goroutines of the stores, the network and the journal.
+func (n *Node) tasks() []services.Task {
+	loop := services.Loop
+	tasks := []services.Task{n.store.Run}
+	if n.clock != nil {
+		tasks = append(tasks, loop(func(ctx context.Context) { n.clock.Run(ctx, n.medianPeerTime) }))
+	}
+	if !n.online {
+		return tasks
+	}
+	tasks = append(tasks,
+		n.host.Run,
+		n.swarm.Run,
+		n.bandwidth.Run,
+		n.notify.Run,
+		n.registry.Run,
+		n.forwarding.Run,
+		loop(n.secondaries.run),
+		loop(n.syncTrusted),
+		loop(n.saveHints),
+		loop(n.tally.Run),
+		loop(n.pruneJournal),
+		loop(n.services.Config.JournalCopies.Keeper.Run),
+		loop(func(ctx context.Context) { n.exchange.KeepJournal(ctx, n.journal) }),
+		func(ctx context.Context) error { return n.services.Copier.Bring(ctx, n.journal, n.cfg.JournalCopy) },
+	)
+	if n.watcher != nil {
+		tasks = append(tasks, loop(n.watcher.Run))
+	}
+	if !n.cfg.NoLoader {
+		tasks = append(tasks, loop(n.runLoader))
+	}
+	return tasks
+}
+
+// httpTasks lists one server for each listener that is open.
+func (n *Node) httpTasks() (tasks []services.Task) {
+	serve := func(l net.Listener, h http.Handler) { tasks = append(tasks, serveHTTP(l, h)) }
+	serveClients := func(l net.Listener, h http.Handler) {
+		serve(l, n.registryGuard.Clients(n.services.Guests.PrioritizeOwner(h)))
+	}
+	if n.apiSocket != nil {
+		serve(n.apiSocket, api.GuardSocket(n.handler))
+	}
+	if n.groupSocket != nil {
+		serve(n.groupSocket, api.GuardSocket(n.handler))
+	}
+	if n.apiTCP != nil {
+		serve(n.apiTCP, n.apiGuard.API(n.handler, n.token))
+	}
+	if n.registryListener != nil {
+		serveClients(n.registryListener, n.withSearch(n.registry.Handler()))
+	}
+	if n.mirrorListener != nil {
+		serveClients(n.mirrorListener, n.registry.Mirror(mirroredRegistry))
+	}
+	if n.metricsServer != nil {
+		serve(n.metricsServer.listener, n.metricsServer.handler)
+	}
+	if n.events != nil {
+		serve(n.events.listener, n.events.handler)
+	}
+	return tasks
+}
+
+func serveHTTP(l net.Listener, h http.Handler) services.Task {
+	return func(ctx context.Context) error { return api.Serve(ctx, l, h) }
+}

@@ -68,7 +68,8 @@ type Inventory struct {
 	Used          lastUseTimes
 }
 
-func newInventory() *Inventory {
+// NewInventory returns an empty Inventory.
+func NewInventory() *Inventory {
 	return &Inventory{
 		Images:  map[metainfo.Infohash]*LocalImage{},
 		partial: map[metainfo.Infohash]*LocalImage{},

@@ -16,7 +16,7 @@ import (
 // others cover too.
 func TestHoldingsForget(t *testing.T) {
 	t.Parallel()
-	h := newInventory()
+	h := NewInventory()
 	hash := func(i int) string { return fmt.Sprintf("%040x", i) }
 	shared := image.TorrentBlob{Digest: digest.FromString("shared"), Size: 1, Infohash: hash(100)}
 	made := func(i int) (metainfo.Infohash, *LocalImage, image.TorrentBlob) {

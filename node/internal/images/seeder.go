@@ -82,7 +82,7 @@ func NewSeeder(cfg SeederConfig, deps SeederDeps, log *slog.Logger) (*Seeder, er
 		deps:          deps,
 		log:           log,
 		Links:         cfg.Links,
-		Inventory:     newInventory(),
+		Inventory:     NewInventory(),
 		AnnounceQueue: make(chan *LocalImage, maxAnnounceQueue),
 		hashes:        hashCache{maxBytes: maxHashCacheBytes},
 	}

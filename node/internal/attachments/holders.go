@@ -2,33 +2,32 @@ package attachments
 
 import (
 	"context"
-	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/docfetch"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/reputation"
 )
 
 const (
-	// lookupTimeout is how long holders are looked for, and requestTimeout how long one may take.
-	lookupTimeout, requestTimeout = 3 * time.Second, 3 * time.Second
-	// hedgeDelay is when the next peer is asked beside one that has not answered.
-	hedgeDelay = 150 * time.Millisecond
-	// maxHolders bounds those that are looked for, and maxConnected the other peers that are asked.
-	maxHolders, maxConnected = 16, 16
+	lookupTimeout  = 3 * time.Second // for one DHT operation
+	requestTimeout = 3 * time.Second // for one peer's response
+	maxHolders     = 16              // DHT providers to ask
+	maxConnected   = 16              // connected peers to ask
 )
 
-// ErrNoHolder says that a paper was asked for in vain.
-var ErrNoHolder = fmt.Errorf("%w: no node that can be reached has it now", errdefs.ErrNotFound)
+// ErrNoHolder means that no peer sent the attachment.
+var ErrNoHolder = docfetch.ErrNoHolder
 
-// Holders are those who may have some papers. They are looked for once, and who gave the last paper is asked first.
+// Holders fetches attachments from the peers that may have them. It queries the DHT at most once.
 type Holders struct {
 	store *Store
 	key   []byte
@@ -37,18 +36,18 @@ type Holders struct {
 	found      []peer.ID
 
 	mu   sync.Mutex
-	last peer.ID
+	last peer.ID // sender of the previous attachment
 }
 
-// Holders are the nodes that announce a key in the DHT.
+// Holders returns the peers that announce key in the DHT.
 func (s *Store) Holders(key []byte) *Holders { return &Holders{store: s, key: key} }
 
-// Announce says in the DHT that this node holds what a key stands for, until it stops.
+// Announce advertises this node as a provider of key in the DHT until the node stops.
 func (s *Store) Announce(ctx context.Context, key []byte) {
 	if net := s.deps.Net; net != nil {
 		ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 		defer cancel()
-		_ = net.Provide(ctx, key) // it is tried again by itself
+		_ = net.Provide(ctx, key) // the network retries
 	}
 }
 
@@ -69,7 +68,8 @@ func shuffled(all []peer.ID, most int) []peer.ID {
 	return all[:min(len(all), most)]
 }
 
-// Fetch gets a paper from a peer, and does not keep it.
+// Fetch returns the attachment d without storing it. It asks the previous sender, then connected peers, then DHT
+// providers. As a last resort it insists, so that the author serves it too.
 func (h *Holders) Fetch(ctx context.Context, d digest.Digest) ([]byte, error) {
 	if h.store.deps.Net == nil {
 		return nil, errdefs.ErrOffline
@@ -77,67 +77,46 @@ func (h *Holders) Fetch(ctx context.Context, d digest.Digest) ([]byte, error) {
 	if h.store.deps.Pause.Active() {
 		return nil, errdefs.ErrPaused
 	}
+	if !strings.HasPrefix(d.String(), "sha256:") {
+		return nil, ErrNoHolder // stores use no other algorithm
+	}
 	h.mu.Lock()
 	last := h.last
 	h.mu.Unlock()
 	if last != "" {
-		if b := h.requestHedged(ctx, []peer.ID{last}, request{Digest: d}); b != nil {
+		if b := h.request(ctx, []peer.ID{last}, request{Digest: d}); b != nil {
 			return b, nil
 		}
 	}
 	near := shuffled(h.store.deps.Net.Connected(), maxConnected)
-	if b := h.requestHedged(ctx, near, request{Digest: d}); b != nil {
+	if b := h.request(ctx, near, request{Digest: d}); b != nil {
 		return b, nil
 	}
 	holders := shuffled(h.lookup(ctx), maxHolders)
 	far := slices.DeleteFunc(slices.Clone(holders), func(p peer.ID) bool { return slices.Contains(near, p) })
-	if b := h.requestHedged(ctx, far, request{Digest: d}); b != nil {
+	if b := h.request(ctx, far, request{Digest: d}); b != nil {
 		return b, nil
 	}
-	if b := h.requestHedged(ctx, append(far, near...), request{Digest: d, Insist: true}); b != nil {
+	if b := h.request(ctx, append(far, near...), request{Digest: d, Insist: true}); b != nil {
 		return b, nil
 	}
 	return nil, ErrNoHolder
 }
 
-// requestHedged asks one after the other, so that a paper comes once. One that hangs delays the next for a moment.
-func (h *Holders) requestHedged(ctx context.Context, all []peer.ID, q request) []byte {
-	var asking sync.WaitGroup
-	defer asking.Wait()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	answers := make(chan []byte, len(all))
-	for open := 0; open+len(all) > 0; {
-		var next <-chan time.Time
-		if len(all) > 0 {
-			p := all[0]
-			all, open, next = all[1:], open+1, time.After(hedgeDelay)
-			asking.Go(func() { answers <- h.requestFrom(ctx, p, q) })
-		}
-		select {
-		case b := <-answers:
-			if open--; b != nil {
-				return b
-			}
-		case <-next:
-		}
-	}
-	return nil
-}
-
-func (h *Holders) requestFrom(ctx context.Context, p peer.ID, q request) []byte {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	b, err := h.store.deps.Net.Request(ctx, p, h.store.cfg.Kind, peers.Encode(q))
+// request asks the candidates in turn and remembers the sender. It returns nil if none sends the attachment.
+func (h *Holders) request(ctx context.Context, candidates []peer.ID, q request) []byte {
+	doc, err := docfetch.New(h.store.deps.Net, h.store.deps.Peers).Hedged(ctx, candidates, docfetch.Request{
+		Op:      h.store.cfg.Kind,
+		Body:    peers.Encode(q),
+		Digest:  q.Digest,
+		Timeout: requestTimeout,
+		Penalty: reputation.BadPiece,
+	})
 	if err != nil {
-		return nil
-	}
-	if digest.FromBytes(b) != q.Digest {
-		h.store.deps.Peers.Penalize(p, reputation.BadPiece)
 		return nil
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.last = p
-	return b
+	h.last = doc.Peer
+	return doc.Data
 }

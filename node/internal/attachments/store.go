@@ -1,11 +1,12 @@
-// Package attachments keeps small documents that entries of logs name by their digests, and carries them between nodes.
+// Package attachments stores small documents that log entries refer to by digest, and exchanges them with peers.
 //
-// A paper is a file <home>/<kind>/<hex of its SHA-256>. It is no record of the database, so that nothing of it stays when it is removed.
+// An attachment is the file <home>/<kind>/<hex of its SHA-256>. It is kept out of the database so that removing it
+// leaves nothing behind. Peers request it over the direct protocol:
 //
 //	<kind> {"digest":"sha256:…","insist":true}  → its bytes
 //
-// Readers pass papers on. So the node that wrote one gives it a few times, and from then on only to those who insist, because
-// they found it nowhere else.
+// Readers serve what they have fetched. The author's node therefore serves an attachment only a few times, and after
+// that only to peers that insist because they found it nowhere else.
 package attachments
 
 import (
@@ -25,19 +26,20 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// ErrCorrupt says that the file of a paper is not what its name says.
+// ErrCorrupt means that an attachment's file does not match its digest.
 var ErrCorrupt = errors.New("the file was changed")
 
-// maxOwnServes is how often a node gives its own paper to those who do not insist.
+// maxOwnServes is how often a node serves its own attachment to peers that do not insist.
 const maxOwnServes = 3
 
-// Config says which papers a shelf has.
+// Config configures a [Store].
 type Config struct {
 	Home string
 	Kind string // names the directory, and the operation of the direct protocol
-	Max  int    // bytes of one
-	// MayServe says whether peers get a paper that is here, and whether this node wrote it. Nil: all, and none.
-	MayServe func(d digest.Digest) (gives, isOwn bool)
+	Max  int    // largest attachment, in bytes
+	// MayServe reports whether peers may have a stored attachment, and whether this node wrote it.
+	// If it is nil, all attachments are served without limit.
+	MayServe func(d digest.Digest) (allowed, isOwn bool)
 }
 
 // Deps are the dependencies of [Store].
@@ -47,7 +49,7 @@ type Deps struct {
 	Peers *peers.Peers
 }
 
-// Store has the papers of one kind.
+// A Store holds the attachments of one kind and serves them to peers.
 type Store struct {
 	cfg  Config
 	deps Deps
@@ -55,10 +57,10 @@ type Store struct {
 	mu     sync.Mutex
 	sizes  map[digest.Digest]int64
 	bytes  int64
-	served map[digest.Digest]int // own ones
+	served map[digest.Digest]int // requests for this node's own attachments
 }
 
-// Open takes stock.
+// Open returns a Store with the attachments on disk. It removes partly written files.
 func Open(cfg Config, deps Deps) (*Store, error) {
 	s := &Store{cfg: cfg, deps: deps, sizes: map[digest.Digest]int64{}, served: map[digest.Digest]int{}}
 	files, err := os.ReadDir(s.dir())
@@ -79,21 +81,21 @@ func Open(cfg Config, deps Deps) (*Store, error) {
 func (s *Store) dir() string                 { return filepath.Join(s.cfg.Home, s.cfg.Kind) }
 func (s *Store) path(d digest.Digest) string { return filepath.Join(s.dir(), d.Encoded()) }
 
-// Has reports whether a paper is here.
+// Has reports whether the attachment d is stored.
 func (s *Store) Has(d digest.Digest) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.sizes[d] > 0
 }
 
-// Bytes is what all take.
+// Bytes returns the total size of the stored attachments.
 func (s *Store) Bytes() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.bytes
 }
 
-// All are those that are here.
+// All returns the digests of the stored attachments, in no particular order.
 func (s *Store) All() (all []digest.Digest) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -103,7 +105,7 @@ func (s *Store) All() (all []digest.Digest) {
 	return all
 }
 
-// Put has a paper on the disk when it returns.
+// Put stores b durably and returns its digest.
 func (s *Store) Put(b []byte) (digest.Digest, error) {
 	d := digest.FromBytes(b)
 	err := os.Mkdir(s.dir(), 0o700)
@@ -123,7 +125,7 @@ func (s *Store) Put(b []byte) (digest.Digest, error) {
 	return d, nil
 }
 
-// Get reads a paper. It may be problem.ErrNotFound, or ErrCorrupt.
+// Get reads and verifies the attachment d. Its errors include [errdefs.ErrNotFound] and [ErrCorrupt].
 func (s *Store) Get(d digest.Digest) ([]byte, error) {
 	if !s.Has(d) {
 		return nil, errdefs.ErrNotFound
@@ -138,7 +140,7 @@ func (s *Store) Get(d digest.Digest) ([]byte, error) {
 	return b, err
 }
 
-// Remove deletes a paper, if it is here.
+// Remove deletes the attachment d, if it is stored.
 func (s *Store) Remove(d digest.Digest) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -159,7 +161,7 @@ type request struct {
 	Insist bool          `json:"insist,omitempty"`
 }
 
-// Operation is how peers ask for papers.
+// Operation returns the wire operation that serves the attachments.
 func (s *Store) Operation() peers.Operation {
 	return peers.Operation{Name: s.cfg.Kind, MaxAnswer: s.cfg.Max, Answer: s.handle}
 }
@@ -183,9 +185,9 @@ func (s *Store) shouldServe(q request) bool {
 	if s.cfg.MayServe == nil {
 		return true
 	}
-	gives, isOwn := s.cfg.MayServe(q.Digest)
-	if !gives || !isOwn {
-		return gives
+	allowed, isOwn := s.cfg.MayServe(q.Digest)
+	if !allowed || !isOwn {
+		return allowed
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

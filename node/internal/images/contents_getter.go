@@ -3,12 +3,12 @@ package images
 import (
 	"context"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/docfetch"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/reputation"
@@ -17,19 +17,19 @@ import (
 // documentPeerTimeout is how long one holder may take: others have the documents too.
 const documentPeerTimeout = 1500 * time.Millisecond
 
-// documentGetter are those of one image: of those that are not here, no more than so many bytes
-// are fetched. They stay in memory for as long as they are read.
+// A documentGetter reads the documents of one image from disk or from peers. It keeps fetched documents in memory
+// only.
 type documentGetter struct {
 	seeder   *Seeder
 	peers    *peers.Peers
 	net      peers.Network // nil offline
 	ih       metainfo.Infohash
-	budget   int64
+	budget   int64 // bytes that may still be fetched
 	fetched  image.Documents
-	lastPeer peer.ID // who gave the last one
+	lastPeer peer.ID // sender of the previous document
 }
 
-// get is an image.Getter, which verifies what it gives.
+// get is an [image.Getter] that returns only verified documents.
 func (d *documentGetter) get(ctx context.Context, want image.Descriptor) ([]byte, error) {
 	if b, err := d.fetched.Get(ctx, want); err == nil {
 		return b, nil
@@ -38,7 +38,8 @@ func (d *documentGetter) get(ctx context.Context, want image.Descriptor) ([]byte
 		return b, nil
 	}
 	if want.Size > d.budget {
-		return nil, fmt.Errorf("%w: the description of this image has more than %d bytes; fetch it to see it", image.ErrTooLarge, MaxContentsBytes)
+		return nil, fmt.Errorf("%w: the description of this image has more than %d bytes; fetch it to see it",
+			image.ErrTooLarge, MaxContentsBytes)
 	}
 	b, err := d.request(ctx, want)
 	if err != nil {
@@ -52,53 +53,34 @@ func (d *documentGetter) get(ctx context.Context, want image.Descriptor) ([]byte
 	return b, nil
 }
 
-// request has whoever holds the image give a document. Who gave the last one is asked first.
+// request asks the image's holders for a document until ctx is done, starting with the previous sender.
 func (d *documentGetter) request(ctx context.Context, want image.Descriptor) ([]byte, error) {
 	if d.net == nil {
 		return nil, fmt.Errorf("reading %s: %w", want.Digest, image.ErrNotFound)
 	}
+	fetcher := docfetch.New(d.net, d.peers)
+	req := docfetch.Request{
+		Op:      peers.OpBlob,
+		Body:    peers.Encode(peers.BlobRequest{Digest: want.Digest}),
+		Digest:  want.Digest,
+		Size:    &want.Size,
+		Timeout: documentPeerTimeout,
+		Penalty: reputation.BrokenPromise,
+	}
 	if d.lastPeer != "" {
-		if b, ok := d.requestFrom(ctx, d.lastPeer, want); ok {
-			return b, nil
+		if doc, err := fetcher.From(ctx, d.lastPeer, req); err == nil {
+			return doc.Data, nil
 		}
 	}
-	whole := ctx
-	ctx, found := context.WithCancel(ctx)
-	defer found()
-	var mu sync.Mutex
-	var got []byte
-	d.peers.EachPeer(ctx, peers.InfohashKey(d.ih), func(p peer.ID) {
-		b, ok := d.requestFrom(ctx, p, want)
-		if !ok {
-			return
-		}
-		mu.Lock()
-		defer mu.Unlock()
-		got, d.lastPeer = b, p
-		found()
-	}, nil)
-	if got == nil {
-		return nil, context.Cause(whole)
-	}
-	return got, nil
-}
-
-// requestFrom asks one peer. ok is false where it does not have the document, or gave another one.
-func (d *documentGetter) requestFrom(ctx context.Context, p peer.ID, want image.Descriptor) (b []byte, ok bool) {
-	ctx, cancel := context.WithTimeout(ctx, documentPeerTimeout)
-	defer cancel()
-	b, err := d.net.Request(ctx, p, peers.OpBlob, peers.Encode(peers.BlobRequest{Digest: want.Digest}))
+	doc, err := fetcher.Search(ctx, req, docfetch.UntilFound, peers.InfohashKey(d.ih))
 	if err != nil {
-		return nil, false
+		return nil, context.Cause(ctx)
 	}
-	if int64(len(b)) != want.Size || want.Digest.Algorithm().FromBytes(b) != want.Digest {
-		d.peers.Penalize(p, reputation.BrokenPromise)
-		return nil, false
-	}
-	return b, true
+	d.lastPeer = doc.Peer
+	return doc.Data, nil
 }
 
-// platforms are those of an index that its descriptors name.
+// platforms returns the platforms that the index root lists.
 func (d *documentGetter) platforms(ctx context.Context, root image.Descriptor) (all []Platform, err error) {
 	b, err := d.get(ctx, root)
 	if err != nil {

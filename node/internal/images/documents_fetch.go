@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
-	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
@@ -14,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/docfetch"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -66,7 +65,7 @@ func (r *Documents) ReadmeRef(rec index.Record) (*authorlog.AttestedContent, err
 	return &authorlog.AttestedContent{MediaType: s.Document.MediaType, Digest: s.Document.Digest.String(), Size: s.Document.Size}, nil
 }
 
-// Get gives a document that is here, or at a peer.
+// Get returns a document from disk, or else from the holders of the torrent infohash.
 func (r *Documents) Get(ctx context.Context, s SignedDocument, infohash string) ([]byte, error) {
 	b, err := r.load(s.Kind, s.Author, s.Image, s.Document.Digest)
 	if b != nil || err != nil {
@@ -85,17 +84,13 @@ func (r *Documents) Get(ctx context.Context, s SignedDocument, infohash string) 
 	}
 }
 
-// documentResult is what a peer gave.
-type documentResult struct {
-	mu           sync.Mutex
-	document     []byte
-	peersQueried int
-}
+// documentResult holds a fetched document. It may be read once its task is done.
+type documentResult struct{ document []byte }
 
-var errNoHolder = fmt.Errorf("%w: no node that can be reached has it now", errdefs.ErrNotFound)
+type documentTask = transfers.Task[*documentResult]
 
-// startFetch has peers asked in the background, and joins whoever waits for it already.
-func (r *Documents) startFetch(s SignedDocument, infohash string) (t *transfers.Task[*documentResult], leave func(), err error) {
+// startFetch fetches a document in the background, or joins the fetch that is already running.
+func (r *Documents) startFetch(s SignedDocument, infohash string) (t *documentTask, leave func(), err error) {
 	if r.deps.Net == nil {
 		return nil, nil, errdefs.ErrOffline
 	}
@@ -107,32 +102,33 @@ func (r *Documents) startFetch(s SignedDocument, infohash string) (t *transfers.
 		return nil, nil, err
 	}
 	key := s.Kind.recordKey(s.Author, s.Image) + "/" + s.Document.Digest.String()
-	return r.fetchTasks.Join(key, func() *documentResult { return &documentResult{} }, func(ctx context.Context, t *transfers.Task[*documentResult]) error {
-		ctx, cancel := context.WithTimeout(ctx, documentFetchTimeout)
-		defer cancel()
-		a := t.Value
-		r.deps.Peers.EachPeer(ctx, peers.InfohashKey(ih), func(p peer.ID) {
-			b, err := r.requestFrom(ctx, p, s)
-			a.mu.Lock()
-			defer a.mu.Unlock()
-			a.peersQueried++
-			if err == nil && a.document == nil {
-				a.document = b
-				cancel()
-			}
-		}, func() bool {
-			a.mu.Lock()
-			defer a.mu.Unlock()
-			return a.peersQueried > 0
-		})
-		if a.document == nil {
-			return errNoHolder
-		}
-		if err := r.save(context.WithoutCancel(ctx), s, a.document); err != nil {
-			r.log.Warn("cannot save a document of an image", "kind", s.Kind.name, "image", s.Image, "err", err)
-		}
-		return nil
+	newResult := func() *documentResult { return &documentResult{} }
+	return r.fetchTasks.Join(key, newResult, func(ctx context.Context, t *documentTask) (err error) {
+		t.Value.document, err = r.fetch(ctx, s, ih)
+		return err
 	})
+}
+
+// fetch requests a document from the holders of the image ih and saves it. A failure to save is only logged.
+func (r *Documents) fetch(ctx context.Context, s SignedDocument, ih metainfo.Infohash) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, documentFetchTimeout)
+	defer cancel()
+	req := docfetch.Request{
+		Op:      s.Kind.op,
+		Body:    peers.Encode(ReadmeRequest{Image: s.Image, Author: string(s.Author), Digest: s.Document.Digest}),
+		Digest:  s.Document.Digest,
+		Size:    &s.Document.Size,
+		Penalty: reputation.BadPiece,
+		Reward:  true,
+	}
+	doc, err := docfetch.New(r.deps.Net, r.deps.Peers).Search(ctx, req, docfetch.UntilAsked, peers.InfohashKey(ih))
+	if err != nil {
+		return nil, err
+	}
+	if err := r.save(context.WithoutCancel(ctx), s, doc.Data); err != nil {
+		r.log.Warn("cannot save a document of an image", "kind", s.Kind.name, "image", s.Image, "err", err)
+	}
+	return doc.Data, nil
 }
 
 // ReadmeRequest asks for a document about an image, which an author signed.
@@ -140,20 +136,6 @@ type ReadmeRequest struct {
 	Image  digest.Digest `json:"image"`
 	Author string        `json:"author"`
 	Digest digest.Digest `json:"digest"` // of the document
-}
-
-func (r *Documents) requestFrom(ctx context.Context, p peer.ID, s SignedDocument) ([]byte, error) {
-	began := time.Now()
-	b, err := r.deps.Net.Request(ctx, p, s.Kind.op, peers.Encode(ReadmeRequest{Image: s.Image, Author: string(s.Author), Digest: s.Document.Digest}))
-	if err != nil {
-		return nil, err
-	}
-	if int64(len(b)) != s.Document.Size || s.Document.Digest.Algorithm().FromBytes(b) != s.Document.Digest {
-		r.deps.Peers.Penalize(p, reputation.BadPiece)
-		return nil, fmt.Errorf("%w: the bytes are not %s", errdefs.ErrMalformed, s.Document.Digest)
-	}
-	r.deps.Peers.Reward(p, s.Document.Size, time.Since(began))
-	return b, nil
 }
 
 // HandleDocument gives a document that is kept here, unless its author takes the image back, or it is blocked.

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/docfetch"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -286,23 +287,24 @@ func (d *download) hasBlob(want digest.Digest, size int64) bool {
 	return err == nil && got == size
 }
 
+// fetchDirectFrom requests a small blob from p and stores it.
 func (d *download) fetchDirectFrom(ctx context.Context, p peer.ID, want digest.Digest, size int64) error {
-	ask, cancel := context.WithTimeout(ctx, peers.QueryTimeout)
-	defer cancel()
-	began := time.Now()
-	b, err := d.fetcher.deps.Net.Request(ask, p, peers.OpBlob, peers.Encode(peers.BlobRequest{Digest: want}))
+	doc, err := docfetch.New(d.fetcher.deps.Net, d.fetcher.deps.Peers).From(ctx, p, docfetch.Request{
+		Op:      peers.OpBlob,
+		Body:    peers.Encode(peers.BlobRequest{Digest: want}),
+		Digest:  want,
+		Size:    &size,
+		Timeout: peers.QueryTimeout,
+		Penalty: reputation.BadPiece,
+		Reward:  true,
+	})
 	if err != nil {
 		return err
 	}
-	if int64(len(b)) != size || want.Algorithm().FromBytes(b) != want {
-		d.fetcher.deps.Peers.Penalize(p, reputation.BadPiece)
-		return fmt.Errorf("%w: the bytes are not %s", errdefs.ErrMalformed, want)
-	}
-	d.fetcher.deps.Peers.Reward(p, size, time.Since(began))
 	d.countPeerBytes(p, size)
 	d.holders.Add(p)
 	d.report(transfers.Progress{Step: "fetch", Item: want.String(), Done: size, Total: size, Peers: 1})
-	return errdefs.SpaceError(d.fetcher.deps.Blobs.Put(ctx, want, size, bytes.NewReader(b)))
+	return errdefs.SpaceError(d.fetcher.deps.Blobs.Put(ctx, want, size, bytes.NewReader(doc.Data)))
 }
 
 // rankedPeers are the known holders, then other connected peers, best reputation

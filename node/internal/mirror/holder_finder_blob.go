@@ -3,12 +3,11 @@ package mirror
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
 
-	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/internal/docfetch"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/reputation"
@@ -49,49 +48,28 @@ func (h *HolderFinder) Images(roots ...digest.Digest) (images []metainfo.Infohas
 	return images
 }
 
-// Blob gets a document or another small blob whole, from anybody who has one of the images that it
-// is in.
+// Blob fetches the small blob d from any holder of the images that contain it. The only error is [ErrNoHolders].
 func (h *HolderFinder) Blob(ctx context.Context, d digest.Digest, images []metainfo.Infohash) ([]byte, error) {
 	if h.deps.Net == nil || h.deps.Pause.Active() {
 		return nil, ErrNoHolders
 	}
 	ctx, cancel := context.WithTimeout(ctx, holderSearchTimeout)
 	defer cancel()
-	var mu sync.Mutex
-	var got []byte
-	asked := map[peer.ID]bool{}
-	ask := func(p peer.ID) {
-		mu.Lock()
-		again := asked[p]
-		asked[p] = true
-		mu.Unlock()
-		if again {
-			return
-		}
-		began := time.Now()
-		asking, leave := context.WithTimeout(ctx, holderResponseTimeout)
-		defer leave()
-		b, err := h.deps.Net.Request(asking, p, peers.OpBlob, peers.Encode(peers.BlobRequest{Digest: d}))
-		if err != nil {
-			return
-		}
-		if d.Algorithm().FromBytes(b) != d {
-			h.deps.Peers.Penalize(p, reputation.BadPiece)
-			return
-		}
-		h.deps.Peers.Reward(p, int64(len(b)), time.Since(began))
-		mu.Lock()
-		defer mu.Unlock()
-		got = b
-		cancel()
-	}
-	var wg sync.WaitGroup
+	var keys [][]byte
 	for _, ih := range images {
-		wg.Go(func() { h.deps.Peers.EachPeer(ctx, peers.InfohashKey(ih), ask, func() bool { return true }) })
+		keys = append(keys, peers.InfohashKey(ih))
 	}
-	wg.Wait()
-	if got == nil {
+	req := docfetch.Request{
+		Op:      peers.OpBlob,
+		Body:    peers.Encode(peers.BlobRequest{Digest: d}),
+		Digest:  d,
+		Timeout: holderResponseTimeout,
+		Penalty: reputation.BadPiece,
+		Reward:  true,
+	}
+	doc, err := docfetch.New(h.deps.Net, h.deps.Peers).Search(ctx, req, docfetch.Once, keys...)
+	if err != nil {
 		return nil, ErrNoHolders
 	}
-	return got, nil
+	return doc.Data, nil
 }

@@ -4,35 +4,46 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 
 	"github.com/dockchains/dockchain/node/backup"
+	"github.com/dockchains/dockchain/node/internal/authorkeys"
+	"github.com/dockchains/dockchain/node/internal/datadir"
 )
 
-// Backup writes what a backup has, and what package backup reads, while the node runs.
+// Backup writes a backup to w, in the format of package backup. The node may be running.
 func (n *Node) Backup(ctx context.Context, w io.Writer, images bool) error {
-	files := authorFiles{n.cfg.authorDir()}
-	author, err := files.id()
-	if err != nil {
-		return err
-	}
-	if err := n.shareLog(ctx, files); err != nil {
+	if err := n.shareLog(ctx); err != nil {
 		return fmt.Errorf("giving others the author's log: %w", err)
 	}
-	_, off := os.Stat(mainlineFile(n.cfg.Home))
+	_, off := os.Stat(datadir.MainlineFile(n.cfg.Home))
 	return backup.Write(ctx, w, backup.Source{
-		About: backup.About{Program: n.cfg.Version, Network: n.cfg.Network, Author: string(author), Images: images, Mainline: off == nil},
+		About: backup.About{Program: n.cfg.Version, Network: n.cfg.Network, Author: string(n.me.ID), Images: images, Mainline: off == nil},
 		Home:  n.cfg.Home, Config: n.cfg.File, Store: n.store, Blobs: n.blobs,
 	})
 }
 
-// shareLog has others keep the log of this node's author from now on: after a restore they are asked
-// how long it is.
-func (n *Node) shareLog(ctx context.Context, files authorFiles) error {
-	if _, err := os.Stat(files.path(sharedFile)); err != nil {
-		if err := writeFileSynced(files.path(sharedFile), nil); err != nil {
-			return err
-		}
+// shareLog lets peers replicate the author's log from now on, so that they can report its size after a restore.
+func (n *Node) shareLog(ctx context.Context) error {
+	if err := n.cfg.authorDir().MarkShared(); err != nil {
+		return err
 	}
 	return n.services.Signer.ExposeLog(ctx)
 }
+
+// MayRestore returns [ErrHasData] if home holds anything but an interrupted restore.
+func MayRestore(home string) error { return datadir.MayRestore(home) }
+
+// Restore unpacks a backup into the data directory home, or leaves nothing behind. The restored author signs nothing
+// until the current size of its log is known, unless nobodyElse states that no one else has the log.
+func Restore(ctx context.Context, archive io.Reader, home string, nobodyElse bool, log *slog.Logger) (backup.Summary, error) {
+	return datadir.Restore(ctx, archive, home, nobodyElse, log)
+}
+
+// MarkRestored records that the keys in home come from a backup. Call it before moving them into place, so that a
+// crash cannot leave them unmarked.
+func MarkRestored(home string) error { return authorkeys.In(home).MarkRestored() }
+
+// IsRestored reports whether the keys in home are marked as restored.
+func IsRestored(home string) (bool, error) { return authorkeys.In(home).IsRestored() }

@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node/engine"
+	"github.com/dockchains/dockchain/node/internal/authorkeys"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/news"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -370,17 +371,17 @@ func (c Config) Validate() error {
 }
 
 // The files of a data directory, besides blobs/ and staging/ of package blobs.
-func (c Config) dbDir() string      { return filepath.Join(c.Home, "db") }
-func (c Config) indexDir() string   { return filepath.Join(c.Home, "index") }
-func (c Config) chunksDir() string  { return filepath.Join(c.Home, "chunks") }
-func (c Config) authorDir() string  { return filepath.Join(c.Home, "author") }
-func (c Config) witnessKey() string { return filepath.Join(c.Home, "witness.key") }
-func (c Config) trustFile() string  { return filepath.Join(c.Home, "trust.toml") }
-func (c Config) peerKey() string    { return filepath.Join(c.Home, "peer.key") }
-func (c Config) linksFile() string  { return filepath.Join(c.Home, "links.json") }
-func (c Config) dhtNodes() string   { return filepath.Join(c.Home, "mainline.nodes") }
-func (c Config) tokenPath() string  { return filepath.Join(c.Home, "api.token") }
-func (c Config) socketPath() string { return SocketPath(c.Home) }
+func (c Config) dbDir() string             { return filepath.Join(c.Home, "db") }
+func (c Config) indexDir() string          { return filepath.Join(c.Home, "index") }
+func (c Config) chunksDir() string         { return filepath.Join(c.Home, "chunks") }
+func (c Config) authorDir() authorkeys.Dir { return authorkeys.In(c.Home) }
+func (c Config) witnessKey() string        { return filepath.Join(c.Home, "witness.key") }
+func (c Config) trustFile() string         { return filepath.Join(c.Home, "trust.toml") }
+func (c Config) peerKey() string           { return filepath.Join(c.Home, "peer.key") }
+func (c Config) linksFile() string         { return filepath.Join(c.Home, "links.json") }
+func (c Config) dhtNodes() string          { return filepath.Join(c.Home, "mainline.nodes") }
+func (c Config) tokenPath() string         { return filepath.Join(c.Home, "api.token") }
+func (c Config) socketPath() string        { return SocketPath(c.Home) }
 
 // SocketPath is where the node with this data directory answers its commands.
 func SocketPath(home string) string { return filepath.Join(home, "api.sock") }

@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/dockchains/dockchain/node/internal/datadir"
 )
 
 func TestNetworkIsRemembered(t *testing.T) {
@@ -44,7 +46,7 @@ func TestMainlineByHome(t *testing.T) {
 		c := DefaultConfig()
 		c.Home = t.TempDir()
 		var err error
-		if c.Network, err = networkOf(c.Home, network); err != nil {
+		if c.Network, err = datadir.Network(c.Home, network); err != nil {
 			t.Fatal(err)
 		}
 		return c
@@ -55,7 +57,7 @@ func TestMainlineByHome(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(older.Home, "network"), []byte("public\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if network, err := networkOf(older.Home, ""); err != nil || network != "public" {
+	if network, err := datadir.Network(older.Home, ""); err != nil || network != "public" {
 		t.Fatal(network, err)
 	}
 	for what, test := range map[string]struct {

@@ -1,13 +1,23 @@
 package node
 
-import "github.com/dockchains/dockchain/node/store"
+import (
+	"github.com/dockchains/dockchain/node/internal/datadir"
+	"github.com/dockchains/dockchain/node/store"
+)
 
-// ErrLocked: another process, a node or a command, has the data directory open.
-var ErrLocked = store.ErrLocked
+// Errors from opening or restoring a data directory.
+var (
+	// ErrLocked means that another node or command has the directory open.
+	ErrLocked = store.ErrLocked
+	// ErrNewerData means that a newer program wrote the directory in an unknown format. Nothing was changed.
+	ErrNewerData = store.ErrVersion
+	// ErrOtherNetwork means that the directory belongs to a network other than the requested one.
+	ErrOtherNetwork = datadir.ErrOtherNetwork
+	// ErrHasData means that the target of a restore is not empty.
+	ErrHasData = datadir.ErrHasData
+	// ErrHalfRestored means that an interrupted restore left incomplete data.
+	ErrHalfRestored = datadir.ErrHalfRestored
+)
 
-// NewerDataError is that with all that is known of it.
+// NewerDataError holds the details of [ErrNewerData].
 type NewerDataError = store.VersionError
-
-// ErrNewerData: a newer program wrote the data directory, in a format that this one
-// does not know. Nothing in it was changed.
-var ErrNewerData = store.ErrVersion

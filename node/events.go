@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/internal/listeners"
 	"github.com/dockchains/dockchain/node/notify"
 	"github.com/dockchains/dockchain/typed"
 )
@@ -36,7 +37,7 @@ func (c Config) validateEvents() error {
 	switch {
 	case c.Events == "" && (c.EventsCert != "" || c.EventsTokenFile != ""):
 		errs = append(errs, errors.New("events: set an address on which to listen for notifications"))
-	case c.Events != "" && !isLoopback(c.Events) && (c.EventsCert == "" || c.EventsTokenFile == ""):
+	case c.Events != "" && !listeners.IsLoopback(c.Events) && (c.EventsCert == "" || c.EventsTokenFile == ""):
 		errs = append(errs, fmt.Errorf("events: %s is %w: it needs events-cert, events-key and events-token-file", c.Events, ErrExposed))
 	}
 	if err := c.Notify.Validate(); err != nil {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/internal/datadir"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/typed"
@@ -19,7 +20,7 @@ import (
 
 // IsNew reports whether a data directory belongs to no network yet.
 func IsNew(home string) bool {
-	for _, name := range []string{"network", invitationFile, "db", restoringDir} {
+	for _, name := range []string{"network", invitationFile, "db", datadir.RestoringDir} {
 		if _, err := os.Stat(filepath.Join(home, name)); !errors.Is(err, fs.ErrNotExist) {
 			return false
 		}

@@ -21,7 +21,7 @@ var _ api.Journal = journalAPI{}
 
 // disabledReason says why no journal is kept, "" where one is.
 func (d journalAPI) disabledReason() (string, error) {
-	err := d.n.journalKey.maySign()
+	err := d.n.keyring.MaySign()
 	if errors.Is(err, journal.ErrSeveralKeys) {
 		return err.Error(), nil
 	}

@@ -23,10 +23,9 @@ func (n *Node) openForwarding() (err error) {
 	if err != nil {
 		n.log.Debug("this machine has no name", "err", err)
 	}
-	key := journalKey{ledger: n.ledger, author: n.me.ID, files: authorFiles{n.cfg.authorDir()}}
 	n.forwarding, err = forward.New(forward.Config{
 		Journal: n.journal, Endpoints: n.cfg.JournalEndpoints, Source: ledger.Origin(n.cfg.Network, n.me.ID), Host: host, Version: n.cfg.Version,
-		Signer: key.current, Places: n.store.Storage(), Now: n.cfg.Now, Log: n.log,
+		Signer: n.keyring.Current, Places: n.store.Storage(), Now: n.cfg.Now, Log: n.log,
 	})
 	return err
 }

@@ -1,19 +1,15 @@
 package node
 
 import (
-	"crypto/rand"
-	"encoding/hex"
-	"errors"
 	"fmt"
-	"io/fs"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/typed"
+	"github.com/dockchains/dockchain/node/internal/listeners"
 )
 
 // openAPI listens for commands, programs and clients of the registry.
 func (n *Node) openAPI() (err error) {
-	if n.token, err = loadOrCreateToken(n.cfg.tokenPath()); err != nil {
+	if n.token, err = listeners.LoadOrCreateToken(n.cfg.tokenPath()); err != nil {
 		return fmt.Errorf("reading the API token: %w", err)
 	}
 	if n.apiSocket, err = api.ListenSocket(n.cfg.socketPath()); err != nil {
@@ -45,17 +41,4 @@ func (n *Node) openAPI() (err error) {
 		return fmt.Errorf("listening for notifications: %w", err)
 	}
 	return nil
-}
-
-func loadOrCreateToken(path string) (string, error) {
-	token, err := typed.ReadToken(path)
-	if !errors.Is(err, fs.ErrNotExist) {
-		return token, err
-	}
-	raw := make([]byte, 32)
-	if _, err := rand.Read(raw); err != nil {
-		return "", err
-	}
-	token = hex.EncodeToString(raw)
-	return token, writeFileSynced(path, []byte(token+"\n"))
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+
+	"github.com/dockchains/dockchain/node/internal/listeners"
 )
 
 // metricsServer is the listener that serves metrics and nothing else. Whoever reaches it may read them:
@@ -13,9 +15,6 @@ type metricsServer struct {
 	listener net.Listener
 	handler  http.Handler
 }
-
-// maxConcurrentScrapes bounds the scrapes that are answered at the same time, as each reads through the node.
-const maxConcurrentScrapes = 4
 
 // openMetrics opens that listener, if there is to be one.
 func (n *Node) openMetrics(metrics http.Handler) error {
@@ -27,21 +26,6 @@ func (n *Node) openMetrics(metrics http.Handler) error {
 		return fmt.Errorf("listening for metrics: %w", err)
 	}
 	n.onClose(l.Close)
-	n.metricsServer = &metricsServer{l, onlyMetrics(metrics)}
+	n.metricsServer = &metricsServer{l, listeners.OnlyMetrics(metrics)}
 	return nil
-}
-
-func onlyMetrics(metrics http.Handler) http.Handler {
-	turns := make(chan struct{}, maxConcurrentScrapes)
-	mux := http.NewServeMux()
-	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
-		select {
-		case turns <- struct{}{}:
-			defer func() { <-turns }()
-			metrics.ServeHTTP(w, r)
-		default:
-			http.Error(w, "too many scrapes at once", http.StatusServiceUnavailable)
-		}
-	})
-	return mux
 }

@@ -10,10 +10,11 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strings"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/internal/listeners"
 	"github.com/dockchains/dockchain/node/registry"
+	"github.com/dockchains/dockchain/p2p"
 )
 
 // ErrExposed: a listener that others can reach has no certificate, or lets anybody
@@ -22,23 +23,23 @@ var ErrExposed = errors.New("reachable from other machines")
 
 // listenerConfig is one kind of listener as the configuration has it.
 type listenerConfig struct {
-	name, addr                string
-	cert, key                 string
-	certOption, keyOption     string
-	users, usersOption        string
-	requiresUsers, isLoopback bool
+	name, addr            string
+	cert, key             string
+	certOption, keyOption string
+	users, usersOption    string
+	requiresUsers         bool
 }
 
 func (c Config) listeners() []listenerConfig {
 	registry := func(name, addr string) listenerConfig {
 		return listenerConfig{
 			name: name, addr: addr, cert: c.RegistryCert, key: c.RegistryKey, certOption: "registry-cert", keyOption: "registry-key",
-			users: cmp.Or(c.RegistryHtpasswd, c.RegistryReaders), usersOption: "registry-htpasswd", requiresUsers: true, isLoopback: isLoopback(addr),
+			users: cmp.Or(c.RegistryHtpasswd, c.RegistryReaders), usersOption: "registry-htpasswd", requiresUsers: true,
 		}
 	}
 	return []listenerConfig{
 		registry("registry", c.Registry), registry("mirror", c.Mirror),
-		{name: "api", addr: c.API, cert: c.APICert, key: c.APIKey, certOption: "api-cert", keyOption: "api-key", isLoopback: isLoopback(c.API)},
+		{name: "api", addr: c.API, cert: c.APICert, key: c.APIKey, certOption: "api-cert", keyOption: "api-key"},
 	}
 }
 
@@ -51,8 +52,8 @@ func (c Config) validateListeners() (errs []error) {
 		if (d.cert == "") != (d.key == "") {
 			errs = append(errs, fmt.Errorf("%s: %s and %s belong together", d.name, d.certOption, d.keyOption))
 		}
-		if _, _, err := net.SplitHostPort(d.addr); err != nil || d.isLoopback || c.OnlyThisMachine { // Validate tells what is wrong with it
-			continue
+		if _, _, err := net.SplitHostPort(d.addr); err != nil || listeners.IsLoopback(d.addr) || c.OnlyThisMachine {
+			continue // Validate reports a malformed address
 		}
 		if d.requiresUsers && d.cert == "" && d.key == "" && len(c.Serve) > 0 {
 			continue // others may only read what is public
@@ -65,15 +66,6 @@ func (c Config) validateListeners() (errs []error) {
 		}
 	}
 	return errs
-}
-
-func isLoopback(addr string) bool {
-	host, _, err := net.SplitHostPort(addr)
-	if err != nil {
-		return false
-	}
-	ip := net.ParseIP(host)
-	return strings.EqualFold(host, "localhost") || ip != nil && ip.IsLoopback()
 }
 
 // isRegistry tells whether a host or host:port, as names of images begin with, is that of
@@ -94,7 +86,7 @@ func (n *Node) isRegistry(host string) bool {
 	}
 	_, port, err := net.SplitHostPort(addr)
 	_, asked, askedErr := net.SplitHostPort(host)
-	return err == nil && askedErr == nil && port == asked && isLoopback(host)
+	return err == nil && askedErr == nil && port == asked && listeners.IsLoopback(host)
 }
 
 // loadListenerAuth reads certificates and users before anything listens.
@@ -102,7 +94,7 @@ func (n *Node) loadListenerAuth() (err error) {
 	c := n.cfg
 	n.registryGuard.Hosts, n.apiGuard.Private = c.RegistryHosts, n.private != nil
 	if c.OnlyThisMachine {
-		n.registryGuard.Only, n.apiGuard.Only = isThisMachine, isThisMachine
+		n.registryGuard.Only, n.apiGuard.Only = listeners.IsThisMachine, listeners.IsThisMachine
 	}
 	if n.registryGuard.Certificate, err = certificate(c.RegistryCert, c.RegistryKey); err != nil {
 		return fmt.Errorf("opening the registry: %w", err)
@@ -173,4 +165,21 @@ func (n *Node) pageURL() string {
 		return ""
 	}
 	return n.apiGuard.URL(n.apiTCP)
+}
+
+// InContainer reports whether this program runs in a container with its own network. There, 127.0.0.1 is the
+// container, and the host connects through a gateway.
+func InContainer() bool { return len(p2p.HostOfContainer()) > 0 }
+
+// forContainer widens a loopback address to all interfaces, so that a container's published ports work.
+// listeners.IsThisMachine keeps other clients out.
+func (c Config) forContainer(addr string) string {
+	if !c.OnlyThisMachine || !listeners.IsLoopback(addr) || !InContainer() {
+		return addr
+	}
+	_, port, err := net.SplitHostPort(addr)
+	if err != nil {
+		return addr
+	}
+	return net.JoinHostPort("0.0.0.0", port)
 }

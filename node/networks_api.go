@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -264,7 +265,7 @@ func (all networksAPI) Leave(ctx context.Context, req api.LeaveRequest) (api.Lef
 		if s := n.networkStatus(); s.May == "invite" && !req.Force {
 			return api.Left{}, fmt.Errorf("%w: this node founded %s, and without it nobody can be invited or removed; back it up, and add --force", errdefs.ErrBadRequest, name)
 		}
-		if err := writeFileSynced(filepath.Join(n.cfg.Home, leftFile), nil); err != nil {
+		if err := durable.Write(filepath.Join(n.cfg.Home, leftFile), nil, 0o600); err != nil {
 			return api.Left{}, err
 		}
 		n.members.Leave()

@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/listeners"
 	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/node/internal/news"
 )
@@ -137,7 +138,7 @@ func (f *secondaries) open(name string) (*Node, error) {
 	if errors.Is(err, syscall.EADDRINUSE) {
 		f.primary.log.Warn("a network's port is taken, so it uses another one until the next start; its invitations do not lead here", "network", name, "err", err)
 		for i := range cfg.Peer {
-			cfg.Peer[i] = withPort(cfg.Peer[i], 0)
+			cfg.Peer[i] = listeners.WithPort(cfg.Peer[i], 0)
 		}
 		n, err = open(cfg, f.primary.log.With("network", name), true, f.primary)
 	}
@@ -168,7 +169,7 @@ func (f *secondaries) config(name string) (c Config, err error) {
 		c.News.From = news.FromLocal
 	}
 	if f.primary.host != nil {
-		c.Peer, err = secondaryListenAddrs(c.Home, c.Peer, f.takenPorts())
+		c.Peer, err = listeners.SecondaryAddrs(c.Home, c.Peer, f.takenPorts())
 	}
 	return c, err
 }
@@ -277,4 +278,15 @@ func (f *secondaries) refusedConns() uint64 {
 		}
 	}
 	return count
+}
+
+// takenPorts returns the ports of the secondary networks, which may not be listening yet.
+func (f *secondaries) takenPorts() (ports []int) {
+	names, _ := secondaryNames(f.primary.cfg.Home) // at worst a port is tried in vain
+	for _, name := range names {
+		if port, err := listeners.SecondaryPort(FurtherHome(f.primary.cfg.Home, name)); err == nil {
+			ports = append(ports, port)
+		}
+	}
+	return ports
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dockchains/dockchain/node/engine"
+	"github.com/dockchains/dockchain/node/internal/imageio"
 	"github.com/dockchains/dockchain/node/internal/news"
 )
 
@@ -22,7 +23,7 @@ type dockerImages struct {
 
 func (d *dockerImages) open(ctx context.Context) (*engine.Engine, error) {
 	if d.find == nil {
-		return openEngine(ctx)
+		return imageio.OpenEngine(ctx)
 	}
 	place, err := d.find()
 	if err != nil {

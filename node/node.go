@@ -48,7 +48,9 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/engine/watch"
 	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/internal/authorkeys"
 	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/datadir"
 	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/node/internal/services"
@@ -72,7 +74,7 @@ type Node struct {
 
 	store      *store.Store
 	clock      *clock.Clock // nil: the configuration has one
-	disk       diskCheck
+	disk       datadir.WriteCheck
 	blobs      *blobs.Store
 	ledger     *ledger.Ledger
 	index      *index.Index
@@ -85,7 +87,7 @@ type Node struct {
 	journal    *journal.Journal
 	tally      *tally.Tally
 	forwarding *forward.Service // of the journal; nil offline
-	journalKey journalKey
+	keyring    authorkeys.Keyring
 	watcher    *watch.Watcher // nil: the Docker Engine is not watched
 	records    *recordGate    // nil offline
 	services   *services.Services
@@ -168,7 +170,7 @@ func open(cfg Config, log *slog.Logger, online bool, primary *Node) (_ *Node, er
 }
 
 func (n *Node) openAuthor() (err error) {
-	n.me, err = openAuthor(context.Background(), n.cfg.authorDir(), n.cfg.Network, n.cfg.workBits(), n.ledger)
+	n.me, err = n.cfg.authorDir().Open(context.Background(), n.cfg.Network, n.cfg.workBits(), n.ledger)
 	if err != nil {
 		return fmt.Errorf("opening this node's author: %w", err)
 	}
@@ -177,7 +179,7 @@ func (n *Node) openAuthor() (err error) {
 
 // openData opens what is on the disk, bottom layer first.
 func (n *Node) openData() (err error) {
-	if err := checkRestored(n.cfg.Home); err != nil {
+	if err := datadir.CheckComplete(n.cfg.Home); err != nil {
 		return err
 	}
 	if err := os.MkdirAll(n.cfg.Home, 0o700); err != nil {
@@ -197,7 +199,7 @@ func (n *Node) openData() (err error) {
 	if err := n.store.PutBack(func() error { return MarkRestored(n.cfg.Home) }); err != nil {
 		return fmt.Errorf("recording that older data was restored: %w", err)
 	}
-	if n.cfg.Network, err = networkOf(n.cfg.Home, n.cfg.Network); err != nil {
+	if n.cfg.Network, err = datadir.Network(n.cfg.Home, n.cfg.Network); err != nil {
 		return err
 	}
 	if n.blobs, err = blobs.Open(n.cfg.Home); err != nil {

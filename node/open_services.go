@@ -12,7 +12,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/claims"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/guests"
-	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/imageio"
+	"github.com/dockchains/dockchain/node/internal/linkhints"
 	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/node/internal/news"
 	"github.com/dockchains/dockchain/node/internal/sealing"
@@ -74,19 +75,6 @@ func (n *Node) servicesConfig() (cfg services.Config, err error) {
 	return cfg, err
 }
 
-// links returns the addresses for magnet links. Offline, they are those that the node had when it last ran.
-func (n *Node) links() images.Links {
-	if n.online {
-		return images.Links{Peers: n.peerHints, Trackers: publicTrackers(n.cfg.Trackers), WebSeeds: n.cfg.WebSeeds}
-	}
-	last := readHints(n.cfg.linksFile())
-	return images.Links{
-		Peers:    func() (libp2p, bittorrent []string) { return last.Nodes, last.Clients },
-		Trackers: last.Trackers,
-		WebSeeds: last.WebSeeds,
-	}
-}
-
 func (n *Node) servicesDeps() services.Deps {
 	pushed := registry.NewKeeper(n.store.Registry(), n.blobs)
 	deps := services.Deps{
@@ -100,11 +88,11 @@ func (n *Node) servicesDeps() services.Deps {
 		Witness:         n.witness,
 		Runs:            n.tally,
 		Members:         n.members,
-		InviteAddresses: func() []string { return readHints(n.cfg.linksFile()).Nodes },
-		Importers:       importers(n.blobs, n.upstream),
-		Exporters:       exporters(),
-		Engine:          dockerEngine{},
-		ImageReader:     imageReader{n.blobs, n.upstream},
+		InviteAddresses: func() []string { return linkhints.Load(n.cfg.linksFile()).Nodes },
+		Importers:       imageio.Importers(n.blobs, n.upstream),
+		Exporters:       imageio.Exporters(),
+		Engine:          imageio.Engine{},
+		ImageReader:     imageio.NewReader(n.blobs, n.upstream),
 		Pushed:          pushed,
 		LocalRegistry:   pushed,
 		IsRegistry:      n.isRegistry,
@@ -137,10 +125,10 @@ func (n *Node) features() (*services.Features, error) {
 		Timestamps: n.cfg.Dates,
 		Sealing: sealing.Config{
 			Home:    n.cfg.Home,
-			KeyFile: filepath.Join(n.cfg.authorDir(), "reader.key"),
+			KeyFile: n.cfg.authorDir().ReaderKeyFile(),
 			Journal: n.cfg.journalTrustees(),
 		},
-		Talk:   talk.Config{Home: n.cfg.Home, Signer: n.journalKey.local},
+		Talk:   talk.Config{Home: n.cfg.Home, Signer: n.keyring.Local},
 		Claims: n.cfg.Names,
 		ClaimsEnv: claims.Environment{
 			LocalLinks: n.cfg.LocalLinks,
@@ -169,7 +157,7 @@ func (n *Node) newsSources() news.Sources {
 			Source:  ledger.Origin(n.cfg.Network, n.me.ID),
 			Host:    host,
 			Version: n.cfg.Version,
-			Signer:  n.journalKey.current,
+			Signer:  n.keyring.Current,
 			Now:     n.cfg.Now,
 			Log:     n.log,
 		},

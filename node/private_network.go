@@ -2,6 +2,7 @@ package node
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,8 +11,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/datadir"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/leakcheck"
 	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/p2p"
 )
@@ -58,13 +64,13 @@ func readPrivate(home string) (*privateState, error) {
 
 // writePrivate makes a data directory one of a private network, or gives it another invitation.
 func writePrivate(home string, i members.Invitation, called string) error {
-	if err := makeHome(home); err != nil {
+	if err := datadir.Create(home); err != nil {
 		return fmt.Errorf("making the data directory: %w", err)
 	}
-	if err := writeFileSynced(filepath.Join(home, networkNameFile), []byte(called+"\n")); err != nil {
+	if err := durable.Write(filepath.Join(home, networkNameFile), []byte(called+"\n"), 0o600); err != nil {
 		return err
 	}
-	if err := writeFileSynced(filepath.Join(home, invitationFile), []byte(i.Encode()+"\n")); err != nil {
+	if err := durable.Write(filepath.Join(home, invitationFile), []byte(i.Encode()+"\n"), 0o600); err != nil {
 		return err
 	}
 	if err := os.Remove(filepath.Join(home, leftFile)); !errors.Is(err, fs.ErrNotExist) {
@@ -176,4 +182,25 @@ func (n *Node) prefix() string {
 		return ""
 	}
 	return n.private.localName
+}
+
+// trackLayers makes a secondary private network list its layers for the primary's leak check.
+func (n *Node) trackLayers() error {
+	if n.private == nil || !isSecondary(n.cfg.Home) {
+		return nil
+	}
+	return leakcheck.Track(n.cfg.Home, n.blobs, n.log)
+}
+
+// checkPrivateLayers runs the leak check if this network is open.
+func (n *Node) checkPrivateLayers(ctx context.Context, root digest.Digest) error {
+	if n.private != nil {
+		return nil
+	}
+	return leakcheck.Checker{
+		Dir:        filepath.Join(n.cfg.Home, secondaryDir),
+		Blobs:      n.blobs,
+		EachImage:  n.eachImage,
+		Registries: n.upstream,
+	}.Check(ctx, root)
 }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/dockchains/dockchain/node/internal/datadir"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 )
 
@@ -44,7 +45,7 @@ func (n *Node) rateLimits() (all []mirror.RateLimit) {
 // validateSite wants a secret, unless a private network has one.
 func (c Config) validateSite() error {
 	site := c.Site
-	if _, err := os.Stat(filepath.Join(c.Home, invitationFile)); err == nil || c.Invitation != "" && IsNew(c.Home) && c.Network != defaultNetwork {
+	if _, err := os.Stat(filepath.Join(c.Home, invitationFile)); err == nil || c.Invitation != "" && IsNew(c.Home) && c.Network != datadir.DefaultNetwork {
 		site.NetworkSecret = "of the invitation"
 	}
 	return site.Validate()

@@ -53,7 +53,7 @@ func (b backend) Status(ctx context.Context) (views.Status, error) {
 	s.JournalEndpoints = b.node.journalEndpoints()
 	s.JournalCopiedTo, s.JournalCopies = b.JournalsCopied(b.node.journal.Size())
 	if s.Storage != nil {
-		s.Storage.Fault = b.node.disk.fault(b.node.cfg.Home)
+		s.Storage.Fault = b.node.disk.Fault(b.node.cfg.Home)
 	}
 	if b.node.host != nil {
 		s.Joined = string(b.node.host.CameBy())

@@ -9,13 +9,14 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/ledger/witness"
+	"github.com/dockchains/dockchain/node/internal/authorkeys"
 	"github.com/dockchains/dockchain/typed"
 )
 
 // openWitness makes this node a witness of the logs that it has, with a key that
 // is made at the first call and signs nothing else.
 func (n *Node) openWitness() error {
-	key, err := loadOrCreateKey(n.cfg.witnessKey())
+	key, err := authorkeys.LoadOrCreateKey(n.cfg.witnessKey())
 	if err != nil {
 		return fmt.Errorf("opening this node's witness: %w", err)
 	}

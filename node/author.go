@@ -1,0 +1,63 @@
+package node
+
+import (
+	"context"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/authorkeys"
+	"github.com/dockchains/dockchain/node/internal/datadir"
+)
+
+var (
+	// ErrProposed means that the author's first entry still needs the signatures of other key holders.
+	ErrProposed = authorkeys.ErrProposed
+	// ErrBadKey means that a file holds no key, or the wrong kind of key.
+	ErrBadKey = ledger.ErrBadKey
+)
+
+type (
+	// SignedProposal describes a proposed log entry and its signatures so far.
+	SignedProposal = authorkeys.SignedProposal
+	// MadeHolder describes the new keys of one key holder of a multisig author.
+	MadeHolder = authorkeys.MadeHolder
+)
+
+// HasAuthor reports whether the data directory has an author. Opening the directory creates one.
+func (c Config) HasAuthor() bool { return c.authorDir().HasAuthor() }
+
+// IsProposed reports whether the author's first entry is waiting for signatures.
+func (c Config) IsProposed() bool { return c.authorDir().IsProposed() }
+
+// ProposeAuthor creates keys in a data directory without an author, and returns the proposed first entry of a
+// multisig author. Each of lines is another key holder, encoded by [ledger.Holder]. The directory cannot be opened
+// until [Config.BeginAuthor] gets the signed entry.
+func (c Config) ProposeAuthor(ctx context.Context, threshold int, lines []string) (string, error) {
+	return c.authorDir().Propose(ctx, authorkeys.Multisig{
+		Holders:   lines,
+		Threshold: threshold,
+		WorkBits:  c.workBits(),
+		Network:   func() (string, error) { return datadir.Network(c.Home, c.Network) },
+	})
+}
+
+// BeginAuthor saves a first entry that enough key holders have signed. The log starts when the data directory is
+// next opened.
+func (c Config) BeginAuthor(proposal string) (ledger.AuthorID, error) {
+	return c.authorDir().Begin(proposal)
+}
+
+// LoadProposal reads the proposal in the named file, and returns its canonical encoding.
+func LoadProposal(name string) (string, error) { return authorkeys.LoadProposal(name) }
+
+// SignProposal signs the proposal in the named file with the keys in keyFiles, and writes it back. Without keys, it
+// only describes the proposal.
+func SignProposal(name string, keyFiles []string) (SignedProposal, error) {
+	return authorkeys.SignProposal(name, keyFiles)
+}
+
+// LoadHolder reads and validates a NAME.pub file.
+func LoadHolder(name string) (string, error) { return authorkeys.LoadHolder(name) }
+
+// MakeHolder creates a key in NAME.key, its successor in NAME.next.key, and NAME.pub for the other holders. If after
+// is not empty, the key is copied from AFTER.next.key.
+func MakeHolder(name, after string) (MadeHolder, error) { return authorkeys.MakeHolder(name, after) }

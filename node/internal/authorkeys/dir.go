@@ -1,0 +1,103 @@
+package authorkeys
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/identity"
+)
+
+// The files in a Dir. All have mode 0600.
+const (
+	signingKeyFile  = "signing.key"
+	nextKeyFile     = "next.key"
+	upcomingKeyFile = "upcoming.key"
+	readerKeyFile   = "reader.key"
+	authorIDFile    = "id"
+	restartedFile   = "again" // the log was lost with the database, and restarted
+	sharedFile      = "given" // others have the log, even if it is still empty
+	workFile        = "work"  // bits and nonce: the proof of work in the inception
+)
+
+// A Dir is the directory that holds an author's keys. It implements [identity.AuthorFiles].
+type Dir struct{ dir string }
+
+// In returns the Dir of the data directory home. It need not exist yet.
+func In(home string) Dir { return Dir{filepath.Join(home, "author")} }
+
+func (d Dir) path(name string) string { return filepath.Join(d.dir, name) }
+
+// Open returns the author, and starts its log in l if necessary. The first call creates the keys, a proof of
+// work of the given bits (0 for none), and the ID, which stays the same when keys change. A crash loses nothing,
+// because network, keys and work determine the first entry.
+func (d Dir) Open(ctx context.Context, network string, bits int, l *ledger.Ledger) (identity.Author, error) {
+	if err := os.MkdirAll(d.dir, 0o700); err != nil {
+		return identity.Author{}, err
+	}
+	id, err := d.id()
+	if errors.Is(err, fs.ErrNotExist) {
+		id, err = d.initLog(ctx, network, bits, l)
+	} else if err == nil {
+		err = d.reinitLog(ctx, id, network, l)
+	}
+	if err != nil {
+		return identity.Author{}, err
+	}
+	keys, err := l.Keys(id)
+	if err != nil {
+		return identity.Author{}, err
+	}
+	key, err := d.Settle(keys)
+	if err != nil {
+		return identity.Author{}, fmt.Errorf("putting keys in their places: %w", err)
+	}
+	a := identity.Author{ID: id, Key: key, Files: d}
+	restored, err := d.IsRestored()
+	if err != nil {
+		return identity.Author{}, fmt.Errorf("checking whether the author was restored: %w", err)
+	}
+	if restored {
+		a.Restored = identity.NewRestored(d.clearRestoredMark)
+	}
+	_, err = os.Stat(d.path(restartedFile))
+	a.Again = err == nil
+	_, err = os.Stat(d.path(sharedFile))
+	a.Given = err == nil || a.Again || restored
+	return a, nil
+}
+
+func (d Dir) id() (ledger.AuthorID, error) {
+	b, err := os.ReadFile(d.path(authorIDFile))
+	if err != nil {
+		return "", err
+	}
+	id, err := ledger.ParseAuthorID(strings.TrimSpace(string(b)))
+	if err != nil {
+		return "", fmt.Errorf("reading %s: %w", d.path(authorIDFile), err)
+	}
+	return id, nil
+}
+
+// HasAuthor reports whether the author has been created.
+func (d Dir) HasAuthor() bool {
+	_, err := d.id()
+	return err == nil
+}
+
+// MarkShared records that others may have the author's log.
+func (d Dir) MarkShared() error {
+	if _, err := os.Stat(d.path(sharedFile)); err == nil {
+		return nil
+	}
+	return durable.Write(d.path(sharedFile), nil, 0o600)
+}
+
+// ReaderKeyFile returns the path of the key that decrypts sealed entries.
+func (d Dir) ReaderKeyFile() string { return d.path(readerKeyFile) }

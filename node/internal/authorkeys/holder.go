@@ -1,0 +1,59 @@
+package authorkeys
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/typed"
+)
+
+// MadeHolder describes the new keys of one key holder of a multisig author.
+type MadeHolder struct {
+	Key    string `json:"key"`    // fingerprint
+	Next   string `json:"next"`   // fingerprint
+	Public string `json:"public"` // path of NAME.pub
+}
+
+// MakeHolder creates a key in NAME.key, its successor in NAME.next.key, and NAME.pub for the other holders. If after
+// is not empty, the key is copied from AFTER.next.key.
+func MakeHolder(name, after string) (MadeHolder, error) {
+	for _, ending := range []string{".key", ".next.key", ".pub"} {
+		if _, err := os.Stat(name + ending); !errors.Is(err, fs.ErrNotExist) {
+			return MadeHolder{}, errors.Join(err, fmt.Errorf("%w: %s", fs.ErrExist, name+ending))
+		}
+	}
+	var key ledger.Key
+	var err error
+	if after == "" {
+		key, err = createKey(name + ".key")
+	} else {
+		key, err = copyKey(after+".next.key", name+".key")
+	}
+	if err != nil {
+		return MadeHolder{}, err
+	}
+	next, err := createKey(name + ".next.key")
+	if err != nil {
+		return MadeHolder{}, err
+	}
+	h := ledger.Holder{Key: key.Public(), Next: next.Public().Fingerprint()}
+	return MadeHolder{h.Key.Fingerprint(), h.Next, name + ".pub"}, durable.Write(name+".pub", h.Encode(), 0o644)
+}
+
+// LoadHolder reads and validates a NAME.pub file.
+func LoadHolder(name string) (string, error) {
+	b, err := typed.ReadFile(name, maxKeyFile)
+	if err != nil {
+		return "", err
+	}
+	if bytes.Contains(b, []byte("PRIVATE KEY")) {
+		return "", fmt.Errorf("%w: %s is private, and nobody else may have it; use its NAME.pub", ledger.ErrBadKey, name)
+	}
+	_, err = ledger.ParseHolder(b)
+	return string(b), err
+}

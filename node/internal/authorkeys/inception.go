@@ -1,0 +1,134 @@
+package authorkeys
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/ledger"
+)
+
+// initLog creates any missing keys and starts their author's log.
+func (d Dir) initLog(ctx context.Context, network string, bits int, l *ledger.Ledger) (ledger.AuthorID, error) {
+	if _, err := os.Stat(d.path(proposedFile)); err == nil {
+		return "", ErrProposed
+	}
+	next, key, err := d.initialKeys()
+	if err != nil {
+		return "", err
+	}
+	in, err := d.withWork(ctx, inception(network, next, key), key, bits, l)
+	if err != nil {
+		return "", fmt.Errorf("doing the proof of work for the author's log: %w", err)
+	}
+	id, err := l.Incept(ctx, in, key)
+	if err != nil {
+		return "", fmt.Errorf("starting the author's log: %w", err)
+	}
+	return id, durable.Write(d.path(authorIDFile), []byte(id+"\n"), 0o600)
+}
+
+// initialKeys loads or creates the first two keys. It creates the next key first, so a signing key without one means
+// that the next key was lost.
+func (d Dir) initialKeys() (next, signing ledger.Key, err error) {
+	signing, found, err := loadKey(d.path(signingKeyFile))
+	if err != nil {
+		return next, signing, err
+	}
+	if found {
+		next, err = d.Next()
+		return next, signing, err
+	}
+	if next, err = LoadOrCreateKey(d.path(nextKeyFile)); err != nil {
+		return next, signing, err
+	}
+	signing, err = createKey(d.path(signingKeyFile))
+	return next, signing, err
+}
+
+// reinitLog restarts the log of a known author if it was lost. This needs the author's first keys.
+func (d Dir) reinitLog(ctx context.Context, id ledger.AuthorID, network string, l *ledger.Ledger) error {
+	if _, err := l.Head(id); !errors.Is(err, ledger.ErrUnknownAuthor) {
+		return err
+	}
+	if begun, err := d.initMultisigLog(ctx, l); begun || err != nil {
+		return err
+	}
+	next, err := d.Next()
+	if err != nil {
+		return err
+	}
+	key, found, err := loadKey(d.path(signingKeyFile))
+	if err != nil || !found {
+		return errors.Join(err, fmt.Errorf("neither the log of this author, %s, nor its signing key is here", id))
+	}
+	in := inception(network, next, key)
+	if in.Work, _, err = d.readWork(); err != nil {
+		return err
+	}
+	leaf, err := ledger.EncodeInception(in, key)
+	if err != nil {
+		return err
+	}
+	if ledger.AuthorIDOf(leaf) != id {
+		return fmt.Errorf("the log of this author, %s, is missing, and its keys are not the first ones: "+
+			"restore the database that belongs to %s", id, d.dir)
+	}
+	if err := durable.Write(d.path(restartedFile), nil, 0o600); err != nil {
+		return err
+	}
+	_, err = l.Incept(ctx, in, key)
+	return err
+}
+
+// inception returns the first entry of an author with one key.
+func inception(network string, next, key ledger.Key) ledger.Inception {
+	return ledger.Inception{
+		Network:       network,
+		Keys:          []ledger.PublicKey{key.Public()},
+		Threshold:     1,
+		Next:          []string{next.Public().Fingerprint()},
+		NextThreshold: 1,
+	}
+}
+
+// withWork adds the saved proof of work to in, or computes and saves one. It adds none if the log has already
+// started without one.
+func (d Dir) withWork(
+	ctx context.Context, in ledger.Inception, key ledger.Key, bits int, l *ledger.Ledger,
+) (ledger.Inception, error) {
+	work, found, err := d.readWork()
+	if err != nil || found {
+		in.Work = work
+		return in, err
+	}
+	leaf, err := ledger.EncodeInception(in, key)
+	if err != nil || bits == 0 {
+		return in, err
+	}
+	if _, err := l.Head(ledger.AuthorIDOf(leaf)); !errors.Is(err, ledger.ErrUnknownAuthor) {
+		return in, err
+	}
+	if in.Work, err = in.Mine(ctx, bits); err != nil {
+		return in, err
+	}
+	return in, durable.Write(d.path(workFile), fmt.Appendf(nil, "%d %d\n", in.Work.Bits, in.Work.Nonce), 0o600)
+}
+
+// readWork returns the saved proof of work, if there is one.
+func (d Dir) readWork() (w ledger.Work, found bool, err error) {
+	b, err := os.ReadFile(d.path(workFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return w, false, nil
+	}
+	if err == nil {
+		_, err = fmt.Sscanf(string(b), "%d %d\n", &w.Bits, &w.Nonce)
+	}
+	if err != nil {
+		return w, false, fmt.Errorf("reading %s: %w", d.path(workFile), err)
+	}
+	return w, true, nil
+}

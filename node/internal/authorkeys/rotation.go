@@ -1,0 +1,57 @@
+package authorkeys
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+
+	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/ledger"
+)
+
+// Next returns the key that takes over at the next rotation.
+func (d Dir) Next() (ledger.Key, error) {
+	key, found, err := loadKey(d.path(nextKeyFile))
+	if err == nil && !found {
+		err = fmt.Errorf("%w: %s; put it back there", fs.ErrNotExist, d.path(nextKeyFile))
+	}
+	return key, err
+}
+
+// Upcoming returns the successor of the next key, creating it if necessary.
+func (d Dir) Upcoming() (ledger.Key, error) { return LoadOrCreateKey(d.path(upcomingKeyFile)) }
+
+// Settle renames the key files to match keys, and returns the signing key. A missing or unknown signing key is not
+// an error: fetching needs none, and the next key can replace it.
+func (d Dir) Settle(keys ledger.KeyState) (ledger.Key, error) {
+	signing, _, err := loadKey(d.path(signingKeyFile))
+	if err != nil {
+		return signing, err
+	}
+	next, found, err := loadKey(d.path(nextKeyFile))
+	if err != nil {
+		return signing, err
+	}
+	if found && keys.Has(next.Public()) && !keys.Has(signing.Public()) {
+		if err := d.rename(nextKeyFile, signingKeyFile); err != nil {
+			return signing, err
+		}
+		signing, found = next, false
+	}
+	if found {
+		return signing, nil
+	}
+	upcoming, found, err := loadKey(d.path(upcomingKeyFile))
+	if err == nil && found && slices.Contains(keys.Next, upcoming.Public().Fingerprint()) {
+		err = d.rename(upcomingKeyFile, nextKeyFile)
+	}
+	return signing, err
+}
+
+func (d Dir) rename(from, to string) error {
+	if err := os.Rename(d.path(from), d.path(to)); err != nil {
+		return err
+	}
+	return durable.SyncDir(d.dir)
+}

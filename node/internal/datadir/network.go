@@ -1,0 +1,48 @@
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/dockchains/dockchain/internal/durable"
+)
+
+// ErrOtherNetwork means that the data directory, with its author's log and its peers, belongs to a network other
+// than the requested one.
+var ErrOtherNetwork = errors.New("the data directory belongs to another network")
+
+// DefaultNetwork is the network of a data directory that was created without naming one.
+const DefaultNetwork = "public"
+
+// Network returns the network that home belongs to. The first call records asked, or the default if that is empty.
+// Later calls return [ErrOtherNetwork] if asked names another network.
+func Network(home, asked string) (string, error) {
+	path := filepath.Join(home, "network")
+	b, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		if asked == "" {
+			asked = DefaultNetwork
+		}
+		if asked == DefaultNetwork { // written first, because the network file marks the directory as complete
+			if err := durable.Write(MainlineFile(home), nil, 0o600); err != nil {
+				return "", err
+			}
+		}
+		return asked, durable.Write(path, []byte(asked+"\n"), 0o600)
+	}
+	if err != nil {
+		return "", err
+	}
+	known := strings.TrimSpace(string(b))
+	if asked != "" && asked != known {
+		return "", fmt.Errorf("%w: %s belongs to %q, not to %q", ErrOtherNetwork, home, known, asked)
+	}
+	return known, nil
+}
+
+// MainlineFile returns the path of the marker that turns on announcements to the mainline DHT by default.
+func MainlineFile(home string) string { return filepath.Join(home, "mainline") }

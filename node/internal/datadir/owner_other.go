@@ -1,0 +1,5 @@
+//go:build !linux && !darwin
+
+package datadir
+
+func chownLike(string, string) error { return nil }

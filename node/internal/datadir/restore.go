@@ -1,0 +1,158 @@
+package datadir
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+
+	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/node/backup"
+	"github.com/dockchains/dockchain/node/internal/authorkeys"
+)
+
+var (
+	// ErrHasData means that the target of a restore is not empty.
+	ErrHasData = errors.New("there is already data")
+	// ErrHalfRestored means that an interrupted restore left incomplete data.
+	ErrHalfRestored = errors.New("restoring a backup was interrupted here")
+)
+
+// RestoringDir exists in a data directory for the whole of a restore. While it does, everything next to it came from
+// the backup and is not in use. Unpacking inside the data directory lets that be a mount point, or have a read-only
+// parent.
+const RestoringDir = ".restoring"
+
+// CheckComplete returns [ErrHalfRestored] if a restore into home has not finished.
+func CheckComplete(home string) error {
+	if _, err := os.Lstat(filepath.Join(home, RestoringDir)); err == nil {
+		return fmt.Errorf("%w: %s", ErrHalfRestored, home)
+	}
+	return nil
+}
+
+// MayRestore returns [ErrHasData] if home holds anything but an interrupted restore.
+func MayRestore(home string) error {
+	if CheckComplete(home) != nil {
+		return nil
+	}
+	entries, err := os.ReadDir(home)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	for _, e := range entries {
+		if e.Name() != "lost+found" { // home may be the root of a file system
+			return fmt.Errorf("%w: %s", ErrHasData, home)
+		}
+	}
+	return err
+}
+
+// Restore unpacks a backup into the data directory home, or leaves nothing behind. The restored author signs nothing
+// until the current size of its log is known, unless nobodyElse states that no one else has the log.
+func Restore(
+	ctx context.Context, archive io.Reader, home string, nobodyElse bool, log *slog.Logger,
+) (_ backup.Summary, err error) {
+	if err := MayRestore(home); err != nil {
+		return backup.Summary{}, err
+	}
+	_, missing := os.Stat(home)
+	if err := Create(home); err != nil {
+		return backup.Summary{}, fmt.Errorf("making the data directory: %w", err)
+	}
+	if err := clearRestored(home); err != nil {
+		return backup.Summary{}, fmt.Errorf("removing what was restored before: %w", err)
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, clearRestored(home))
+			if missing != nil {
+				err = errors.Join(err, os.Remove(home))
+			}
+		}
+	}()
+	part := filepath.Join(home, RestoringDir)
+	if err := errors.Join(os.Mkdir(part, 0o700), durable.SyncDir(home)); err != nil {
+		return backup.Summary{}, err
+	}
+	s, err := backup.Unpack(ctx, archive, part, log)
+	if err != nil {
+		return s, err
+	}
+	if s.Mainline {
+		if err := durable.Write(MainlineFile(part), nil, 0o600); err != nil {
+			return s, err
+		}
+	}
+	if !nobodyElse {
+		if err := authorkeys.In(part).MarkRestored(); err != nil {
+			return s, fmt.Errorf("recording that it is an older copy: %w", err)
+		}
+	}
+	if err := chownLike(home, part); err != nil {
+		return s, fmt.Errorf("giving it to the owner of %s: %w", home, err)
+	}
+	return s, moveUp(part, home)
+}
+
+// Create creates dir and any missing parents. Each gets the owner of its parent.
+func Create(dir string) error {
+	err := os.Mkdir(dir, 0o700)
+	if errors.Is(err, fs.ErrNotExist) {
+		if err := Create(filepath.Dir(dir)); err != nil {
+			return err
+		}
+		err = os.Mkdir(dir, 0o700)
+	}
+	if errors.Is(err, fs.ErrExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return chownLike(filepath.Dir(dir), dir)
+}
+
+// clearRestored removes the remains of an interrupted restore.
+func clearRestored(home string) error {
+	if CheckComplete(home) == nil {
+		return nil
+	}
+	entries, err := os.ReadDir(home)
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		if e.Name() == RestoringDir || e.Name() == "lost+found" {
+			continue
+		}
+		if err := os.RemoveAll(filepath.Join(home, e.Name())); err != nil {
+			return err
+		}
+	}
+	return os.RemoveAll(filepath.Join(home, RestoringDir))
+}
+
+// moveUp moves the contents of from into to, and then removes from. The removal commits the restore.
+func moveUp(from, to string) error {
+	entries, err := os.ReadDir(from)
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		if err := os.Rename(filepath.Join(from, e.Name()), filepath.Join(to, e.Name())); err != nil {
+			return err
+		}
+	}
+	if err := durable.SyncDir(to); err != nil {
+		return err
+	}
+	if err := os.Remove(from); err != nil {
+		return err
+	}
+	return durable.SyncDir(to)
+}

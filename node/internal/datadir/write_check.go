@@ -1,0 +1,36 @@
+package datadir
+
+import (
+	"errors"
+	"os"
+	"sync"
+	"time"
+)
+
+// WriteCheck tests whether files can be created in a directory. The zero value is ready to use.
+type WriteCheck struct {
+	mu      sync.Mutex
+	at      time.Time
+	problem string
+}
+
+// writeCheckTTL is how long a result is cached, because the web page polls the status.
+const writeCheckTTL = 5 * time.Second
+
+// Fault returns why no file can be created in dir, such as a lack of inodes, or "" if one can.
+func (d *WriteCheck) Fault(dir string) string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !d.at.IsZero() && time.Since(d.at) < writeCheckTTL {
+		return d.problem
+	}
+	f, err := os.CreateTemp(dir, ".status-*")
+	if err == nil {
+		err = errors.Join(f.Close(), os.Remove(f.Name()))
+	}
+	d.at, d.problem = time.Now(), ""
+	if err != nil {
+		d.problem = err.Error()
+	}
+	return d.problem
+}

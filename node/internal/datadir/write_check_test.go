@@ -1,0 +1,18 @@
+package datadir
+
+import (
+	"path/filepath"
+	"testing"
+)
+
+// The status names a disk that takes no files.
+func TestDiskThatTakesNoFiles(t *testing.T) {
+	t.Parallel()
+	var well, bad WriteCheck
+	if wrong := well.Fault(t.TempDir()); wrong != "" {
+		t.Errorf("a directory that takes files: %s", wrong)
+	}
+	if bad.Fault(filepath.Join(t.TempDir(), "gone")) == "" {
+		t.Error("one that takes none has no fault")
+	}
+}

@@ -1,0 +1,92 @@
+package imageio
+
+import (
+	"context"
+	"errors"
+
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/engine"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/transport"
+)
+
+// Engine loads images into the Docker Engine. It connects for each call, because Docker may start and stop
+// while the node runs.
+type Engine struct{}
+
+// Load loads an image under the given name.
+func (d Engine) Load(
+	ctx context.Context,
+	root image.Descriptor,
+	src images.Source,
+	name,
+	platform string,
+	report func(done, total int64),
+) error {
+	_, err := d.LoadAs(ctx, root, src, images.Loading{Name: name, Platform: platform, Progress: report})
+	return err
+}
+
+// Ping returns an error if Docker does not respond.
+func (Engine) Ping(ctx context.Context) error {
+	e, err := OpenEngine(ctx)
+	if err != nil {
+		return err
+	}
+	return e.Close()
+}
+
+// LoadAs loads an image as l specifies, and returns its ID in Docker.
+func (Engine) LoadAs(ctx context.Context, root image.Descriptor, src images.Source, l images.Loading) (string, error) {
+	p, err := parsePlatform(l.Platform)
+	if err != nil {
+		return "", err
+	}
+	e, err := OpenEngine(ctx)
+	if err != nil {
+		return "", err
+	}
+	defer e.Close()
+	id, err := e.LoadAs(ctx, root, src, engine.Loading{
+		Name:     l.Name,
+		Platform: p,
+		Yields:   l.Yields,
+		Progress: func(_ string, done, total int64) { l.Progress(done, total) },
+	})
+	for ours, as := range map[error]error{
+		engine.ErrNameTaken: errdefs.ErrNameTaken, engine.ErrRefused: errdefs.ErrNotLoaded,
+		transport.ErrElsewhere: errdefs.ErrElsewhere, image.ErrBadReference: errdefs.ErrBadRequest,
+	} {
+		if errors.Is(err, ours) {
+			return "", classifiedError{err, as}
+		}
+	}
+	return id, err
+}
+
+// OpenEngine connects to the Docker Engine that the API client lends, or else to the one that the docker command
+// would use.
+func OpenEngine(ctx context.Context) (e *engine.Engine, err error) {
+	if dial, ok := api.LentEngine(ctx); ok {
+		e, err = engine.Over(ctx, dial)
+	} else {
+		e, err = engine.Open(ctx)
+	}
+	if errors.Is(err, engine.ErrNotAllowed) {
+		err = classifiedError{err, errdefs.ErrEngineDenied}
+	}
+	if errors.Is(err, engine.ErrNoEngine) {
+		err = classifiedError{err, errdefs.ErrNoEngine}
+	}
+	return e, err
+}
+
+// classifiedError adds an errdefs sentinel to an error without changing its message.
+type classifiedError struct {
+	error
+	kind error
+}
+
+func (p classifiedError) Unwrap() []error { return []error{p.error, p.kind} }

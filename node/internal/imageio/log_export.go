@@ -1,0 +1,94 @@
+package imageio
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/transport"
+)
+
+// checkpointFile records the size of an exported log.
+const checkpointFile = "checkpoint"
+
+// ExportLog writes the named log to dir, which is the API client's directory if it lends its files. Files of an
+// earlier export are not written again.
+func ExportLog(ctx context.Context, logs *authorlog.Reader, name, dir string) (res authorlog.ExportedLog, err error) {
+	if _, ok := api.LentFiles(ctx); !ok {
+		return logs.ExportLog(ctx, name, dir)
+	}
+	ctx = withClientFiles(ctx)
+	added, err := os.MkdirTemp("", "dockchain-*")
+	if err != nil {
+		return res, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(added)) }()
+	if err := copyCheckpoint(ctx, dir, added); err != nil {
+		return res, err
+	}
+	if res, err = logs.ExportLog(ctx, name, added); err != nil {
+		return res, err
+	}
+	res.Dir = dir
+	return res, copyLog(ctx, added, dir)
+}
+
+// copyCheckpoint copies the checkpoint of an earlier export, if there is one.
+func copyCheckpoint(ctx context.Context, from, to string) error {
+	d, err := transport.DiskOf(ctx).OpenDir(ctx, from, false)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer d.Close()
+	f, err := d.Open(checkpointFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	b, err := io.ReadAll(io.LimitReader(f, 1<<20)) // a longer file is no checkpoint, and is refused later
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(to, checkpointFile), b, 0o600)
+}
+
+// copyLog writes the files of a log, the checkpoint last, as tiles.Export does.
+func copyLog(ctx context.Context, from, to string) error {
+	d, err := transport.DiskOf(ctx).OpenDir(ctx, to, true)
+	if err != nil {
+		return err
+	}
+	defer d.Close()
+	files := os.DirFS(from)
+	one := func(name string) error {
+		b, err := fs.ReadFile(files, name)
+		if err != nil {
+			return err
+		}
+		return d.Write(name, func(w io.Writer) error {
+			_, err := w.Write(b)
+			return err
+		})
+	}
+	err = fs.WalkDir(files, ".", func(name string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() || name == checkpointFile {
+			return err
+		}
+		return one(name)
+	})
+	if err != nil {
+		return err
+	}
+	return one(checkpointFile)
+}

@@ -1,0 +1,45 @@
+package listeners
+
+import (
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/dockchains/dockchain/p2p"
+)
+
+// ServedAddr returns the address to bind so that other machines can reach addr, or "" if addr is not shared. If
+// users log in at addr over TLS, keeps is true: addr stays theirs, and the other addresses are open to everyone.
+func ServedAddr(addr string, hasTLS bool) (where string, keeps bool) {
+	host, port, err := net.SplitHostPort(addr)
+	if err != nil {
+		return "", false
+	}
+	ip, err := netip.ParseAddr(host)
+	switch {
+	case IsLoopback(addr):
+		return ":" + port, false
+	case !hasTLS:
+		return addr, false
+	case err != nil || ip.IsUnspecified():
+		return "", false
+	}
+	return ":" + port, true
+}
+
+// IsLoopback reports whether the host:port addr is on a loopback interface.
+func IsLoopback(addr string) bool {
+	host, _, err := net.SplitHostPort(addr)
+	if err != nil {
+		return false
+	}
+	ip := net.ParseIP(host)
+	return strings.EqualFold(host, "localhost") || ip != nil && ip.IsLoopback()
+}
+
+// IsThisMachine reports whether a client that connected to the address own is on this machine. It may come from
+// loopback, from a container's gateway, or from own itself, as rootless engines do.
+func IsThisMachine(client, own netip.Addr) bool {
+	return client.IsLoopback() || client == own || slices.Contains(p2p.HostOfContainer(), client)
+}

@@ -1,0 +1,84 @@
+package listeners
+
+import (
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/netip"
+	"slices"
+	"sync"
+
+	"github.com/dockchains/dockchain/node/api"
+)
+
+// maxRefused limits how many refused addresses are logged.
+const maxRefused = 1000
+
+// RangeFilter admits clients from the served ranges, from this machine and from its containers.
+type RangeFilter struct {
+	ranges     Ranges
+	containers func() Ranges
+	log        *slog.Logger
+
+	mu      sync.Mutex
+	refused map[netip.Addr]bool
+}
+
+// NewRangeFilter returns a RangeFilter that serves ranges.
+func NewRangeFilter(ranges Ranges, log *slog.Logger) *RangeFilter {
+	return &RangeFilter{ranges: ranges, containers: containerNetworks, log: log}
+}
+
+// Guard returns a handler that refuses browsers and clients that are not served, and passes the rest to next.
+func (f *RangeFilter) Guard(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		client, err := netip.ParseAddrPort(r.RemoteAddr)
+		from := client.Addr().Unmap().WithZone("")
+		if err != nil || !f.isServed(r, from) {
+			f.logRefusal(from)
+			api.RefuseClient(w, fmt.Errorf("%w: this node does not serve %s; its owner can, "+
+				"with dockchain run --serve %[2]s", api.ErrRefused, from))
+			return
+		}
+		if isBrowser(r) {
+			api.RefuseClient(w, fmt.Errorf("%w: this node gives web pages nothing", api.ErrRefused))
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// isBrowser reports whether a web page may have made r. A page could otherwise read the images of a private network.
+// The Host header is no help, because clients may know this machine by any name. Browsers send a language with every
+// request, and registry clients never do.
+func isBrowser(r *http.Request) bool {
+	return slices.ContainsFunc([]string{"Origin", "Sec-Fetch-Site", "Accept-Language"}, func(name string) bool {
+		return r.Header.Get(name) != ""
+	})
+}
+
+func (f *RangeFilter) isServed(r *http.Request, from netip.Addr) bool {
+	if f.ranges.has(from) {
+		return true
+	}
+	at, ok := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
+	return ok && addrOf(at) == from || f.containers().has(from)
+}
+
+// logRefusal logs each address once.
+func (f *RangeFilter) logRefusal(from netip.Addr) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.refused[from] || len(f.refused) > maxRefused {
+		return
+	}
+	if f.refused == nil {
+		f.refused = map[netip.Addr]bool{}
+	}
+	if f.refused[from] = true; len(f.refused) > maxRefused {
+		f.log.Warn("refused too many addresses outside of --serve to log more", "count", maxRefused)
+		return
+	}
+	f.log.Warn("refused a client outside of --serve", "from", from)
+}

@@ -1,0 +1,41 @@
+package listeners
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// RemoteClients is the policy for clients on machines without a node. They may use neither this node's logins nor
+// registries that only this machine can reach.
+type RemoteClients struct {
+	Ranges   Ranges
+	Upstream *upstream.Client
+	Admit    func(ctx context.Context, name, reference string) (context.Context, error)
+}
+
+// IsGuest implements registry.Guests.
+func (RemoteClients) IsGuest(*http.Request) bool { return true }
+
+// AdmitGuest implements registry.Guests.
+func (c RemoteClients) AdmitGuest(ctx context.Context, name, reference string) (context.Context, error) {
+	host, _, _ := strings.Cut(name, "/")
+	ref, err := upstream.ParseRef(name + ":latest") // any tag will do: only the registry matters
+	if err != nil {
+		return ctx, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	if !c.Upstream.IsFor(ctx, ref, c.Ranges.isSite) {
+		return ctx, fmt.Errorf("%w: %s is in a network that this node does not serve", errdefs.ErrUpstreamDenied, host)
+	}
+	admitted, err := c.Admit(ctx, name, reference)
+	if errors.Is(err, errdefs.ErrUpstreamDenied) {
+		return ctx, fmt.Errorf("%w: %s requires a login for %s, "+
+			"and this node gives other machines only images that need none", errdefs.ErrUpstreamDenied, host, name)
+	}
+	return admitted, err
+}

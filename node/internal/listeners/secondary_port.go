@@ -1,0 +1,94 @@
+package listeners
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"math/rand/v2"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/dockchains/dockchain/internal/durable"
+)
+
+const (
+	portFile = "port"
+	// firstSecondaryPort is where the search for a new network's port begins.
+	firstSecondaryPort = 4750
+	// maxPortAttempts allows four attempts for each secondary network that a node may have.
+	maxPortAttempts = 128
+)
+
+// SecondaryPort returns the peer port saved in the data directory of a secondary network.
+func SecondaryPort(home string) (int, error) {
+	b, err := os.ReadFile(filepath.Join(home, portFile))
+	if err != nil {
+		return 0, err
+	}
+	port, err := strconv.ParseUint(strings.TrimSpace(string(b)), 10, 16)
+	if err != nil {
+		return 0, fmt.Errorf("%s does not hold a port: %w", filepath.Join(home, portFile), err)
+	}
+	return int(port), nil
+}
+
+// SecondaryAddrs returns the multiaddrs in first with the port of the secondary network in home. The first
+// call picks a port that is not taken, and saves it, because invitations contain it.
+func SecondaryAddrs(home string, first []string, taken []int) ([]string, error) {
+	port, err := SecondaryPort(home)
+	if errors.Is(err, fs.ErrNotExist) {
+		anyPort := slices.ContainsFunc(first, func(addr string) bool { return WithPort(addr, 0) == addr })
+		if port, err = freePort(anyPort, taken); err == nil {
+			err = durable.Write(filepath.Join(home, portFile), fmt.Appendln(nil, port), 0o600)
+		}
+	}
+	peer := make([]string, 0, len(first))
+	for _, addr := range first {
+		if addr = WithPort(addr, port); !slices.Contains(peer, addr) {
+			peer = append(peer, addr)
+		}
+	}
+	return peer, err
+}
+
+// WithPort replaces the TCP or UDP port in multiaddr.
+func WithPort(multiaddr string, port int) string {
+	parts := strings.Split(multiaddr, "/")
+	for i := 1; i < len(parts); i++ {
+		if parts[i-1] == "tcp" || parts[i-1] == "udp" {
+			parts[i] = strconv.Itoa(port)
+		}
+	}
+	return strings.Join(parts, "/")
+}
+
+// freePort returns a port that is free for TCP and UDP, a random one if anyPort is set. It stays below the ephemeral
+// range, where an outgoing connection could hold it at the next start.
+func freePort(anyPort bool, taken []int) (port int, err error) {
+	for next := firstSecondaryPort; next < firstSecondaryPort+maxPortAttempts; next++ {
+		if port = next; anyPort {
+			port = 10_000 + rand.N(20_000)
+		}
+		if err = tryPort(port); err == nil && !slices.Contains(taken, port) {
+			return port, nil
+		}
+	}
+	return 0, fmt.Errorf("finding a free port: %w", err)
+}
+
+func tryPort(port int) error {
+	tcp, err := net.ListenTCP("tcp", &net.TCPAddr{Port: port})
+	if err != nil {
+		return err
+	}
+	defer tcp.Close()
+	udp, err := net.ListenUDP("udp", &net.UDPAddr{Port: port})
+	if err != nil {
+		return err
+	}
+	return udp.Close()
+}

@@ -1,5 +1,0 @@
-//go:build !linux && !darwin
-
-package node
-
-func giveTo(string, string) error { return nil }

@@ -10,13 +10,10 @@ import (
 
 	"github.com/dockchains/dockchain/internal/nameproof"
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/claims"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/retention"
-	"github.com/dockchains/dockchain/node/internal/services"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/typed"
 )
@@ -24,34 +21,7 @@ import (
 // NamesConfig says whether the names that authors claim are checked. Its fields say their defaults.
 type NamesConfig = claims.Config
 
-// pullsByDomain is the exchange as the registry has it.
-type pullsByDomain struct {
-	*exchange.Exchange
-	services *services.Services
-}
-
-// Pull asks a domain without a registry whom it names.
-func (x pullsByDomain) Pull(ctx context.Context, req transfers.PullRequest) (got transfers.Pulled, err error) {
-	if b := x.blockOfName(req.Target); b != nil {
-		return got, b.Refusal(req.Target)
-	}
-	err = x.services.Names.WithDomainLookup(ctx, req.Target, func() error {
-		got, err = x.Exchange.Pull(ctx, req)
-		return err
-	})
-	return got, err
-}
-
-// Fetch does the same.
-func (b backend) Fetch(ctx context.Context, req images.FetchRequest, report func(transfers.Progress)) (got images.Fetched, err error) {
-	err = b.node.services.Names.WithDomainLookup(ctx, req.Target, func() error {
-		got, err = b.Exchange.Fetch(ctx, req, report)
-		return err
-	})
-	return got, err
-}
-
-// Pin does the same.
+// Pin pins an image, and looks up its domain if that has no registry.
 func (b backend) Pin(ctx context.Context, req retention.PinRequest, report func(transfers.Progress)) (got retention.Pin, err error) {
 	err = b.node.services.Names.WithDomainLookup(ctx, req.Target, func() error {
 		got, err = b.Exchange.Pin(ctx, req, report)

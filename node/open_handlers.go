@@ -15,7 +15,8 @@ func (n *Node) openRegistry() error {
 	cfg.Prefix = n.prefix()
 	cfg.Blobs = n.blobs
 	cfg.Bucket = n.store.Registry()
-	cfg.Exchange = pullsByDomain{n.exchange, n.services}
+	cfg.Exchange = n.exchange
+	cfg.Pulls = n.services.Pulls
 	cfg.Referrers = n.exchange
 	cfg.Observer = n.notify
 	cfg.IsOwn = n.isRegistry

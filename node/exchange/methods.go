@@ -11,6 +11,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/p2p/swarm"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -122,14 +123,12 @@ func (x *Exchange) ExportLog(ctx context.Context, name, dir string) (ExportedLog
 // and then holds the image: seeds and announces it. An image of another registry comes from
 // whoever shares it.
 func (x *Exchange) Fetch(ctx context.Context, req FetchRequest, report func(Progress)) (Fetched, error) {
-	if err := x.services().Fetcher.CheckDestination(ctx, req); err != nil {
-		return Fetched{}, err
-	}
-	got, err := x.services().Sharer.FetchApproved(ctx, req, x.services().Approver.CheckRelease(req.Target), report)
-	if m, merr := metainfo.ParseMagnet(got.Magnet); err == nil && merr == nil {
-		x.services().Donor.Forget(m.Infohash) // somebody here wants it from now on
-	}
-	return got, err
+	s := x.services()
+	return s.Pulls.Fetch(ctx, req, pull.Options{
+		Interactive: true,
+		Progress:    report,
+		OnFetched:   s.Donor.Forget, // the user wants the image, so it is no longer a donation
+	})
 }
 
 // Judge verifies a gossiped entry before it is passed on: its author's
@@ -231,7 +230,7 @@ func (x *Exchange) PublishReferrers(ctx context.Context, name string, subject di
 // Pull resolves a name and returns as soon as the documents of the image are here, and
 // the verdict on its release and the user's own rules let it be used.
 func (x *Exchange) Pull(ctx context.Context, req PullRequest) (Pulled, error) {
-	return x.services().Approver.Pull(ctx, req, x.services().Puller.Pull)
+	return x.services().Pulls.Pull(ctx, req, pull.Options{Interactive: true})
 }
 
 // Pulls lists what clients pulled, the newest first.

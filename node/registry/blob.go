@@ -139,7 +139,7 @@ func (r *Registry) findBlob(x *requestState, d digest.Digest) (io.ReadSeeker, fu
 			return nil, nil, noBlob(d.String())
 		}
 	}
-	c, err := r.Exchange.OpenContent(x.req.Context(), repo.name, d)
+	c, err := r.openPulled(x.req.Context(), repo.name, d)
 	switch {
 	case errors.Is(err, errdefs.ErrNotFound), errors.Is(err, blobs.ErrNotFound):
 		return nil, nil, noBlob(d.String())

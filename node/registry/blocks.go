@@ -8,11 +8,14 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// blockChecker is an Exchange that knows what the user has blocked. It refuses what it gives itself; the registry asks it
-// about what was pushed.
+var _ blockChecker = (*pull.Service)(nil)
+
+// A blockChecker is a puller or Exchange that knows what the user has blocked. It checks pulled images itself, so the
+// registry only asks it about pushed ones.
 type blockChecker interface {
 	// BlockOf finds the block of an author's repository, or of an image, or nil.
 	BlockOf(name string, d digest.Digest) *authorlog.Block
@@ -23,7 +26,10 @@ type blockChecker interface {
 // refuseBlocked is the refusal of a pushed manifest or blob, or nil. A part of a blocked image is given if another
 // image in the repository has it too.
 func (r *Registry) refuseBlocked(repo repository, d digest.Digest) error {
-	blocks, ok := r.Exchange.(blockChecker)
+	blocks, ok := r.Pulls.(blockChecker)
+	if !ok {
+		blocks, ok = r.Exchange.(blockChecker)
+	}
 	if !ok {
 		return nil
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/internal/views"
 )
@@ -91,7 +92,7 @@ func (r *Registry) findManifest(x *requestState, ref reference) (manifestInfo, o
 		return manifestInfo{}, nil, err
 	}
 	r.countServed(x, true)
-	return m, func() (io.ReadCloser, error) { return r.Exchange.OpenContent(x.req.Context(), repo.name, m.digest) }, nil
+	return m, func() (io.ReadCloser, error) { return r.openPulled(x.req.Context(), repo.name, m.digest) }, nil
 }
 
 func (r *Registry) unknownManifest(repo repository, ref reference) error {
@@ -120,9 +121,13 @@ func (r *Registry) pull(x *requestState, ref reference) (manifestInfo, error) {
 		return manifestInfo{}, err
 	}
 	x.w.clearDeadlines()
-	got, err := r.Exchange.Pull(x.req.Context(), transfers.PullRequest{
-		Target: target, Client: x.req.UserAgent(), From: x.req.RemoteAddr, Peek: x.req.Method != http.MethodGet, Wholly: !x.isMirrorClient(),
-	})
+	got, err := r.Pulls.Pull(x.req.Context(), transfers.PullRequest{
+		Target: target,
+		Client: x.req.UserAgent(),
+		From:   x.req.RemoteAddr,
+		Peek:   x.req.Method != http.MethodGet,
+		Wholly: !x.isMirrorClient(),
+	}, pull.Options{Interactive: true})
 	if err != nil {
 		err = fmt.Errorf("pulling %s: %w", target, err)
 		r.failedHeads.record(x.req, err, r.Now())
@@ -144,7 +149,7 @@ func (r *Registry) releasedLocally(x *requestState, target string, ref reference
 	if here || err != nil || ref.tag != "" {
 		return here, err
 	}
-	c, err := r.Exchange.OpenContent(x.req.Context(), x.repo.name, ref.digest) // inside of one
+	c, err := r.openPulled(x.req.Context(), x.repo.name, ref.digest) // inside of one
 	if err != nil {
 		return false, nil //nolint:nilerr // then it is not known
 	}

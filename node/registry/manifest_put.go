@@ -99,7 +99,7 @@ func (r *Registry) adopt(x *requestState, doc *image.Document) (map[digest.Diges
 		if ok || gone {
 			continue
 		}
-		c, err := r.Exchange.OpenContent(x.req.Context(), x.repo.name, d.Digest)
+		c, err := r.openPulled(x.req.Context(), x.repo.name, d.Digest)
 		if err != nil {
 			continue // then it is not one of them
 		}

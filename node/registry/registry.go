@@ -57,6 +57,8 @@ type Config struct {
 	Blobs    *blobs.Store
 	Bucket   kv.Bucket
 	Exchange Exchange
+	// Pulls is the node's pull service. Other programs leave it nil, and pulls then go through Exchange.
+	Pulls puller
 	// Referrers is asked what refers to images beside what was pushed here; nil: nobody.
 	Referrers Referrers
 	Observer  Observer // nil: nobody
@@ -96,6 +98,9 @@ type Config struct {
 }
 
 func (c Config) withDefaults() Config {
+	if c.Pulls == nil {
+		c.Pulls = exchangePuller{c.Exchange}
+	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}

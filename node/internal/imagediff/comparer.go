@@ -19,6 +19,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/node/transport"
@@ -33,11 +34,11 @@ type Deps struct {
 	Net       peers.Network // nil offline
 	Catalog   *authorlog.Catalog
 	Seeder    *images.Seeder
-	Fetcher   *images.Fetcher
 	Publisher *images.Publisher
 	Grants    *mirror.Grants
 	Puller    *mirror.Puller
 	Approver  *trustpolicy.Approver
+	Pulls     *pull.Service
 }
 
 // Comparer compares images.
@@ -102,9 +103,9 @@ func (c *Comparer) openUpstream(ctx context.Context, name string) (openImage, er
 	if err != nil {
 		return openImage{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	got, err := c.deps.Puller.Pull(ctx, transfers.PullRequest{Target: name, Peek: true})
+	got, err := c.peek(ctx, name)
 	return openImage{root: got.Root, name: ref.Name(), open: func(ctx context.Context, d digest.Digest) (io.ReadCloser, error) {
-		return c.deps.Puller.OpenUpstream(ctx, ref.Name(), d)
+		return c.openBlob(ctx, ref.Name(), d)
 	}}, err
 }
 
@@ -113,7 +114,7 @@ func (c *Comparer) openRelease(ctx context.Context, t authorlog.Target) (openIma
 	if img, ok := c.findLocal(ctx, t); ok && img.root.Digest != "" {
 		return img, nil
 	}
-	got, err := c.deps.Puller.Pull(ctx, transfers.PullRequest{Target: t.Text, Peek: true})
+	got, err := c.peek(ctx, t.Text)
 	if err != nil {
 		return openImage{}, err
 	}
@@ -122,9 +123,21 @@ func (c *Comparer) openRelease(ctx context.Context, t authorlog.Target) (openIma
 	}
 	img, _ := c.findLocal(ctx, t)
 	img.root, img.open = got.Root, func(ctx context.Context, d digest.Digest) (io.ReadCloser, error) {
-		return c.deps.Fetcher.OpenReleased(ctx, authorlog.RepoName(t), d, false)
+		return c.openBlob(ctx, authorlog.RepoName(t), d)
 	}
 	return img, nil
+}
+
+// peek resolves target without downloading its layers.
+func (c *Comparer) peek(ctx context.Context, target string) (transfers.Pulled, error) {
+	req := transfers.PullRequest{Target: target, Peek: true}
+	return c.deps.Pulls.Pull(ctx, req, pull.Options{SkipRules: pull.InspectOnly})
+}
+
+// openBlob opens a blob of the repository AUTHOR-ID/REPO or HOST/REPO.
+func (c *Comparer) openBlob(ctx context.Context, name string, d digest.Digest) (io.ReadCloser, error) {
+	blob := pull.Blob{Name: name, Digest: d, Resolved: true}
+	return c.deps.Pulls.Open(ctx, blob, pull.Options{SkipRules: pull.InspectOnly})
 }
 
 // findLocal finds a release in the logs that are here. It has a root only if it is on the disk whole.

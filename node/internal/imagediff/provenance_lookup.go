@@ -15,7 +15,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/mirror"
-	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -125,14 +124,14 @@ func (c *Comparer) referrersByTag(ctx context.Context, img openImage) []image.De
 func (c *Comparer) openReferrers(img openImage) func(context.Context, digest.Digest) (io.ReadCloser, error) {
 	return func(ctx context.Context, d digest.Digest) (io.ReadCloser, error) {
 		if img.release != nil {
-			return c.deps.Fetcher.OpenReleased(ctx, img.name, d, false)
+			return c.openBlob(ctx, img.name, d)
 		}
 		if _, known := c.deps.Grants.Granted(img.name, d); !known {
-			if _, err := c.deps.Puller.Pull(ctx, transfers.PullRequest{Target: img.name + "@" + d.String(), Peek: true}); err != nil {
+			if _, err := c.peek(ctx, img.name+"@"+d.String()); err != nil {
 				return nil, err
 			}
 		}
-		return c.deps.Puller.OpenUpstream(ctx, img.name, d)
+		return c.openBlob(ctx, img.name, d)
 	}
 }
 

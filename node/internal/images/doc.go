@@ -26,7 +26,7 @@
 // [Loading] puts images into the Docker Engine, under names that are theirs: REPO:TAG
 // goes from release to release of a repository, and is not taken from other images.
 //
-// [Fetcher] brings images here. Read Fetch from top to bottom: a target is parsed and
+// [Fetcher] brings images here. Read FetchReleased from top to bottom: a target is parsed and
 // followed to its author, a release is found (fetcher_find.go) and judged, its content comes from
 // peers (download.go) or from ordinary clients and web servers (download_external.go), is verified
 // against what its author signed, held, and handed on (fetcher_export.go). A client of the registry

@@ -24,16 +24,12 @@ import (
 // defaultTimeout is the time without progress after which a fetch gives up.
 const defaultTimeout = time.Minute
 
-// Fetch finds a release of the target, asks for its verdict, fetches what is
-// missing of its content, asks for the verdict again now that the bytes are
-// here, and then holds the image: seeds and announces it. It is handed on while it
-// arrives, but nothing is held, loaded or exported that either verdict refuses.
-func (fetcher *Fetcher) Fetch(ctx context.Context, req FetchRequest, report func(transfers.Progress)) (Fetched, error) {
-	return fetcher.FetchApproved(ctx, req, nil, report)
-}
-
-// FetchApproved does so if the release may be used.
-func (fetcher *Fetcher) FetchApproved(ctx context.Context, req FetchRequest, approve Approve, report func(transfers.Progress)) (Fetched, error) {
+// FetchReleased finds a release of the target, checks its verdict, calls approve, and downloads the missing content.
+// It then checks the verdict on that content, and seeds and announces the image. An export starts during the
+// download, but an image that either verdict refuses is never kept, loaded or exported.
+func (fetcher *Fetcher) FetchReleased(
+	ctx context.Context, req FetchRequest, approve Approve, report func(transfers.Progress),
+) (Fetched, error) {
 	t, err := fetcher.deps.Catalog.ParseTarget(req.Target)
 	if err == nil {
 		t, err = fetcher.followRemoteMoves(ctx, t)
@@ -49,7 +45,7 @@ func (fetcher *Fetcher) FetchApproved(ctx context.Context, req FetchRequest, app
 	return got, err
 }
 
-// FetchTarget fetches what a request means, as somebody found out.
+// FetchTarget is FetchReleased for a target that the caller has resolved.
 func (fetcher *Fetcher) FetchTarget(ctx context.Context, t authorlog.Target, req FetchRequest, approve Approve, report func(transfers.Progress)) (Fetched, error) {
 	start := time.Now()
 	report = transfers.Reporter(report)

@@ -16,7 +16,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// TrackPull puts a pull on the list; nil where nobody pulls yet.
+// TrackPull adds req to the list of pulls. It returns nil for a peek.
 func (fetcher *Fetcher) TrackPull(req transfers.PullRequest, repo string) *transfers.TrackedPull {
 	if req.Peek {
 		return nil
@@ -24,9 +24,40 @@ func (fetcher *Fetcher) TrackPull(req transfers.PullRequest, repo string) *trans
 	return fetcher.deps.Transfers.PullList.Begin(req, repo)
 }
 
-// PullReleased finds the image of a name for a client of the registry, and begins to
-// fetch it where it is not here.
-func (fetcher *Fetcher) PullReleased(ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull) (image.Descriptor, error) {
+// RecordResolved records the answer to req in the list of pulls.
+func (fetcher *Fetcher) RecordResolved(
+	req transfers.PullRequest, repo string, o *transfers.TrackedPull, got transfers.Pulled, err error,
+) {
+	if req.Peek && err == nil {
+		fetcher.deps.Transfers.PullList.RecordTagLookup(req, repo, got.Root.Digest)
+	}
+	fetcher.deps.Transfers.PullList.SetResolved(o, got, err)
+}
+
+// PullReleased resolves an author's image. It returns as soon as the manifests are stored and the release's verdict
+// accepts it. OpenReleased reads the layers while they arrive. Once they are complete the verdict is checked on the
+// content, and a refused image is no longer kept, seeded or opened.
+//
+// Concurrent pulls of an image share one download, which continues for a while after the last client leaves.
+func (fetcher *Fetcher) PullReleased(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error) {
+	t, err := fetcher.deps.Catalog.ParseTarget(req.Target)
+	if err != nil {
+		return transfers.Pulled{}, err
+	}
+	repo := authorlog.RepoName(t)
+	o := fetcher.TrackPull(req, repo)
+	endPhase := fetcher.deps.Transfers.PullList.StartPhase(o, transfers.PhaseResolve)
+	root, err := fetcher.pullLatest(ctx, req, t, o)
+	endPhase()
+	got := transfers.Pulled{Root: root}
+	fetcher.RecordResolved(req, repo, o, got, err)
+	return got, err
+}
+
+// pullLatest calls pullCurrent, and retries if a newer release replaces the one being pulled.
+func (fetcher *Fetcher) pullLatest(
+	ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull,
+) (image.Descriptor, error) {
 	for overtaken := 0; ; overtaken++ {
 		root, err := fetcher.pullCurrent(ctx, req, t, o)
 		if overtaken == errdefs.MaxSupersededRetries || !errdefs.IsSuperseded(err) {

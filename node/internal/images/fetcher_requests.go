@@ -38,17 +38,19 @@ type FetchRequest struct {
 // inside are indexes that have it in them.
 type Approve func(ctx context.Context, author ledger.AuthorID, repo string, image digest.Digest, inside ...digest.Digest) (*ledger.Reason, error)
 
-// approvalRequest is a request, and who is to be asked.
-type approvalRequest struct {
-	FetchRequest
-	approve Approve // nil: nobody, for what is fetched is only kept
+// ApproveAll is the Approve that accepts every release.
+func ApproveAll(context.Context, ledger.AuthorID, string, digest.Digest, ...digest.Digest) (*ledger.Reason, error) {
+	return nil, nil
 }
 
-// checkApproved asks before the content of a release comes.
+// An approvalRequest is a FetchRequest with its trust check.
+type approvalRequest struct {
+	FetchRequest
+	approve Approve
+}
+
+// checkApproved runs the trust check on c and records the result there. It is called before the download.
 func (a approvalRequest) checkApproved(ctx context.Context, c *Candidate) error {
-	if a.approve == nil {
-		return nil
-	}
 	repo, inside := c.Release.Repo, []digest.Digest(nil)
 	if c.Share != nil {
 		repo, inside = c.Repo().String(), []digest.Digest{c.Share.Root().Digest}

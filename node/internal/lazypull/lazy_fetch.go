@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -151,7 +152,8 @@ func (s *Starter) fetchRest(ctx context.Context, st *lazyFetch) {
 		watching.Go(func() { s.watch(ctx, c) })
 	}
 	for pause := headStart; peers.Sleep(ctx, pause); pause = min(2*max(pause, minBackoff), maxBackoff) {
-		_, err := s.deps.Fetcher.FetchApproved(ctx, images.FetchRequest{Target: st.target}, nil, st.progress)
+		opts := pull.Options{SkipRules: pull.AlreadyApproved, Progress: st.progress}
+		_, err := s.deps.Pulls.Fetch(ctx, images.FetchRequest{Target: st.target}, opts)
 		if ctx.Err() != nil {
 			return
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/node/store"
@@ -50,6 +51,7 @@ type Deps struct {
 	Fetcher   *images.Fetcher
 	Puller    *mirror.Puller
 	Approver  *trustpolicy.Approver
+	Pulls     *pull.Service
 }
 
 // Starter mounts layers for podman, and brings the pieces that containers wait for.

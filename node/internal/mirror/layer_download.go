@@ -312,7 +312,9 @@ func (p *Puller) holdIfReleased(ctx context.Context, name string, d digest.Diges
 		for _, rec := range records {
 			target := string(rec.Author) + "/" + rec.Repo + "@" + root.Digest.String()
 			p.log.Debug("a pulled image was released", "digest", root.Digest, "author", rec.Author)
-			if _, err := p.deps.Fetcher.Fetch(ctx, images.FetchRequest{Target: target, Behind: true}, nil); err == nil {
+			// The blobs are already cached and will only be seeded, so the user's rules do not apply.
+			req := images.FetchRequest{Target: target, Behind: true}
+			if _, err := p.deps.Fetcher.FetchReleased(ctx, req, images.ApproveAll, nil); err == nil {
 				break
 			}
 		}

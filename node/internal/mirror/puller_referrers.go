@@ -58,7 +58,8 @@ func (p *Puller) releasedReferrers(ctx context.Context, req ReferrersRequest) ([
 			return nil, err
 		}
 	}
-	got, err := p.Pull(ctx, transfers.PullRequest{Target: target, Client: req.Client, Peek: req.Peek})
+	index := transfers.PullRequest{Target: target, Client: req.Client, Peek: req.Peek}
+	got, err := p.deps.Fetcher.PullReleased(ctx, index)
 	switch {
 	case errdefs.IsNotFound(err), errors.Is(err, errdefs.ErrTimeout), errors.Is(err, errdefs.ErrOffline):
 		if none, err := p.isKnownMissing(ctx, t); none || err != nil {

@@ -38,49 +38,52 @@ const (
 	sharerAttemptTimeout = 10 * time.Second
 )
 
-// FetchApproved fetches an image that may be used: by its name in another registry, or by what its
-// author calls it.
-func (sharer *Sharer) FetchApproved(ctx context.Context, req images.FetchRequest, approve images.Approve, report func(transfers.Progress)) (images.Fetched, error) {
-	if got, ok, err := sharer.fetchThirdParty(ctx, req, approve, report); ok {
-		return got, err
-	}
-	return sharer.deps.Fetcher.FetchApproved(ctx, req, approve, report)
+// A SharedName is a name in another registry, with the authors who share it, if any.
+type SharedName struct {
+	ref     upstream.Ref
+	sharers []authorlog.Sharer
+	more    int // sharers that are not listed
 }
 
-// fetchThirdParty fetches an image by its name in another registry, from whoever shares it. What that
-// registry does not give to others any more is fetched all the same; and what nobody shares
-// comes from the registry, and is not given to others. ok is false where the name is none of
-// those.
-func (sharer *Sharer) fetchThirdParty(ctx context.Context, req images.FetchRequest, approve images.Approve, report func(transfers.Progress)) (got images.Fetched, ok bool, err error) {
-	ref, ok, err := sharer.deps.Catalog.Shares.ParseUpstreamRef(req.Target)
+// Lookup reports whether target names an image of another registry, and finds who shares it. A name without a host
+// counts only if somebody shares it, because it may belong to an unknown author. Offline, no name counts.
+func (sharer *Sharer) Lookup(target string) (name SharedName, ok bool, err error) {
+	ref, ok, err := sharer.deps.Catalog.Shares.ParseUpstreamRef(target)
 	if err != nil || !ok || sharer.deps.Net == nil {
-		return got, false, nil //nolint:nilerr // what is wrong with it, others tell
+		return SharedName{}, false, nil //nolint:nilerr // parsing it as an author's name reports the error
 	}
 	sharers, more, err := sharer.deps.Catalog.Shares.Of(cmp.Or(string(ref.Digest), ref.String()))
 	if err != nil {
-		return got, true, err
+		return SharedName{}, false, err
 	}
-	if first, _, _ := strings.Cut(sharer.deps.Catalog.Normalize(req.Target), "/"); len(sharers) == 0 && !upstream.IsHost(first) {
-		return got, false, nil // it may be an author's, whom nobody knows here
-	}
+	first, _, _ := strings.Cut(sharer.deps.Catalog.Normalize(target), "/")
+	return SharedName{ref, sharers, more}, len(sharers) > 0 || upstream.IsHost(first), nil
+}
+
+// FetchShared fetches an image from the nodes that share it, even if its registry no longer serves it. It falls back
+// to [Sharer.FetchUpstream] if nobody shares the image or the sharers time out.
+func (sharer *Sharer) FetchShared(
+	ctx context.Context, name SharedName, req images.FetchRequest,
+	approve images.Approve, report func(transfers.Progress),
+) (got images.Fetched, err error) {
+	ref := name.ref
 	report = transfers.Reporter(report)
 	report(transfers.Progress{Step: "find", Item: ref.String()})
-	root, answers, err := sharer.resolve(ctx, ref, sharers, more)
+	root, answers, err := sharer.resolve(ctx, ref, name.sharers, name.more)
 	if err != nil {
-		return got, true, err
+		return got, err
 	}
 	shared, err := sharer.findShared(ref, root, req.Platform)
 	switch {
 	case err == nil:
 		got, err = sharer.fromSharers(ctx, shared, answers, req, approve, report)
 		if !answers || !errors.Is(err, errdefs.ErrTimeout) {
-			return got, true, err
+			return got, err
 		}
 	case !answers:
-		return got, true, err
+		return got, err
 	}
-	got, err = sharer.fromRegistry(ctx, ref, root, req, approve, report)
-	return got, true, err
+	return sharer.FetchUpstream(ctx, ref, root, req, approve, report)
 }
 
 // resolve tells which image a name means: the one that the registry says, as long as it answers;
@@ -199,20 +202,19 @@ func (sharer *Sharer) findShared(ref upstream.Ref, root digest.Digest, platform 
 	return t, nil
 }
 
-// Download brings one platform of an image of another registry, as for a client that pulls it: from neighbours first.
-// "" is the platform of this machine.
-func (sharer *Sharer) Download(ctx context.Context, ref upstream.Ref, d digest.Digest, platform string, report func(transfers.Progress)) error {
-	_, err := sharer.fromRegistry(ctx, ref, d, images.FetchRequest{Platform: platform}, nil, transfers.Reporter(report))
-	return err
-}
-
-// fromRegistry brings what nobody shares, as for a client that pulls it, and hands it on.
-func (sharer *Sharer) fromRegistry(ctx context.Context, ref upstream.Ref, d digest.Digest, req images.FetchRequest, approve images.Approve, report func(transfers.Progress)) (got images.Fetched, err error) {
+// FetchUpstream downloads image d as a client's pull would, from neighbours or its registry, and loads or exports it
+// if req says so. The image is not seeded.
+func (sharer *Sharer) FetchUpstream(
+	ctx context.Context, ref upstream.Ref, d digest.Digest, req images.FetchRequest,
+	approve images.Approve, report func(transfers.Progress),
+) (got images.Fetched, err error) {
+	report = transfers.Reporter(report)
 	start := time.Now()
 	defer sharer.deps.Blobs.Lease()()
 	at := ref
 	at.Tag, at.Digest = "", d
-	if _, err := sharer.deps.Puller.Pull(ctx, transfers.PullRequest{Target: at.String(), Client: transfers.SelfClient, Peek: true}); err != nil {
+	peek := transfers.PullRequest{Target: at.String(), Client: transfers.SelfClient, Peek: true}
+	if _, err := sharer.deps.Puller.PullUpstream(ctx, peek); err != nil {
 		return got, err
 	}
 	root, err := sharer.deps.Puller.Document(ctx, at)
@@ -228,14 +230,12 @@ func (sharer *Sharer) fromRegistry(ctx context.Context, ref upstream.Ref, d dige
 	got = images.Fetched{Ref: ref.String(), Digest: img.Root.Digest.String(), Size: img.Size(), Foreign: len(img.Foreign), Verdict: ledger.Verdict{Accepted: true, Reasons: []ledger.Reason{{
 		Rule: ledger.RuleContent, OK: true, Text: fmt.Sprintf("The content is %s, as %s provides it.", img.Root.Digest, ref.Host),
 	}}}}
-	if approve != nil {
-		why, err := approve(ctx, "", ref.Name(), img.Root.Digest, root.Digest)
-		if err != nil {
-			return got, err
-		}
-		if why != nil {
-			got.Verdict.Reasons = append(got.Verdict.Reasons, *why)
-		}
+	why, err := approve(ctx, "", ref.Name(), img.Root.Digest, root.Digest)
+	if err != nil {
+		return got, err
+	}
+	if why != nil {
+		got.Verdict.Reasons = append(got.Verdict.Reasons, *why)
 	}
 	for _, blob := range img.Blobs {
 		if sharer.deps.Puller.HasBlob(blob.Descriptor) {

@@ -9,8 +9,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/node/store"
@@ -28,10 +28,10 @@ type DonorDeps struct {
 	Validator *authorlog.Validator
 	Catalog   *authorlog.Catalog
 	Seeder    *images.Seeder
-	Sharer    *mirror.Sharer
 	Approver  *trustpolicy.Approver
 	PinState  *PinState
 	Pinner    *Pinner
+	Pulls     *pull.Service
 }
 
 // Donor is what is lent.

@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -223,7 +224,8 @@ func (l *Donor) fetchWhileIdle(ctx context.Context, c candidate, r donation) err
 		}
 	}()
 	target := metainfo.Magnet{Infohash: c.infohash}.String()
-	_, err := l.deps.Sharer.FetchApproved(ctx, images.FetchRequest{Target: target, Timeout: donorIdleTimeout, Behind: true}, l.deps.Approver.CheckRelease(target), nil)
+	req := images.FetchRequest{Target: target, Timeout: donorIdleTimeout, Behind: true}
+	_, err := l.deps.Pulls.Fetch(ctx, req, pull.Options{})
 	if err != nil {
 		l.Forget(c.infohash)
 	}

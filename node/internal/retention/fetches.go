@@ -9,9 +9,8 @@ import (
 
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
-	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/trustpolicy"
+	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -30,13 +29,12 @@ const (
 
 // FetchesDeps are the dependencies of [Fetches].
 type FetchesDeps struct {
-	Store    *store.Store
-	Clock    clock.Source
-	Net      peers.Network // nil offline
-	Pause    peers.Pause
-	Catalog  *authorlog.Catalog
-	Sharer   *mirror.Sharer
-	Approver *trustpolicy.Approver
+	Store   *store.Store
+	Clock   clock.Source
+	Net     peers.Network // nil offline
+	Pause   peers.Pause
+	Catalog *authorlog.Catalog
+	Pulls   *pull.Service
 }
 
 // Fetches are those of the list.

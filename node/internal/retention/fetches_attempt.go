@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -77,7 +78,8 @@ func (fetches *Fetches) start(e *fetchEntry, now time.Time) {
 	}
 	fetches.wg.Go(func() {
 		defer stop()
-		got, err := fetches.deps.Sharer.FetchApproved(ctx, images.FetchRequest{Target: e.Target}, fetches.deps.Approver.CheckRelease(e.Target), func(p transfers.Progress) { fetches.progress(e, p) })
+		opts := pull.Options{Progress: func(p transfers.Progress) { fetches.progress(e, p) }}
+		got, err := fetches.deps.Pulls.Fetch(ctx, images.FetchRequest{Target: e.Target}, opts)
 		fetches.mu.Lock()
 		defer fetches.mu.Unlock()
 		fetches.finishAttempt(e, got, err, ctx.Err() != nil)

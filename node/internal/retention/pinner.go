@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -33,9 +34,9 @@ type PinnerDeps struct {
 	Fetcher    *images.Fetcher
 	Puller     *mirror.Puller
 	Tags       *mirror.Tags
-	Sharer     *mirror.Sharer
 	PinState   *PinState
 	Loads      *Loads
+	Pulls      *pull.Service
 }
 
 // Pinner keeps what is pinned.

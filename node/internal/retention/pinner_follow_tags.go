@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -101,7 +102,8 @@ func (k *Pinner) fetchTag(ctx context.Context, ref upstream.Ref, root image.Desc
 		if noFetch {
 			break
 		}
-		if err := k.deps.Sharer.Download(ctx, ref, root.Digest, platform, report); err != nil {
+		opts := pull.Options{SkipRules: pull.StoreOnly, Progress: report}
+		if err := k.deps.Pulls.Download(ctx, ref, root.Digest, platform, opts); err != nil {
 			return rec, err
 		}
 	}

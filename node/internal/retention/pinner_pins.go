@@ -17,6 +17,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -134,7 +135,8 @@ func (k *Pinner) findPin(ctx context.Context, req PinRequest, report func(transf
 
 // pinFetched fetches what is to be pinned.
 func (k *Pinner) pinFetched(ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
-	got, err := k.deps.Sharer.FetchApproved(ctx, images.FetchRequest{Target: req.Target, Timeout: req.Timeout, Platform: req.Platform}, nil, report)
+	fetch := images.FetchRequest{Target: req.Target, Timeout: req.Timeout, Platform: req.Platform}
+	got, err := k.deps.Pulls.Fetch(ctx, fetch, pull.Options{SkipRules: pull.StoreOnly, Progress: report})
 	if err != nil {
 		return rec, err
 	}
@@ -233,7 +235,8 @@ func (k *Pinner) pinUpstream(ctx context.Context, rec pinRecord, req PinRequest)
 	if req.NoFetch {
 		return rec, fmt.Errorf("%w: %s was not pulled", errdefs.ErrNotFound, req.Target)
 	}
-	got, err := k.deps.Puller.Pull(ctx, transfers.PullRequest{Target: req.Target, Client: transfers.SelfClient, Peek: true})
+	peek := transfers.PullRequest{Target: req.Target, Client: transfers.SelfClient, Peek: true}
+	got, err := k.deps.Pulls.Pull(ctx, peek, pull.Options{SkipRules: pull.StoreOnly})
 	if err != nil {
 		return rec, err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -184,7 +185,8 @@ func (k *Pinner) fetchReplica(ctx context.Context, ih metainfo.Infohash, t autho
 	l.mu.Lock()
 	l.sizes[ih] = size
 	l.mu.Unlock()
-	_, err := k.deps.Sharer.FetchApproved(ctx, images.FetchRequest{Target: t.Text, Timeout: replicaIdleTimeout}, nil, nil)
+	req := images.FetchRequest{Target: t.Text, Timeout: replicaIdleTimeout}
+	_, err := k.deps.Pulls.Fetch(ctx, req, pull.Options{SkipRules: pull.StoreOnly})
 	if err != nil {
 		k.ForgetReplica(ih)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -182,7 +183,8 @@ func (k *Pinner) fetchMissing(ctx context.Context, ih metainfo.Infohash, rec pin
 		if platform != "" && k.deps.Seeder.HasPlatform(ctx, ih, platform) && k.deps.Seeder.IsSubsetIntact(ctx, ih) {
 			continue
 		}
-		if _, err := k.deps.Sharer.FetchApproved(ctx, images.FetchRequest{Target: rec.target(), Platform: platform}, nil, nil); err != nil {
+		req := images.FetchRequest{Target: rec.target(), Platform: platform}
+		if _, err := k.deps.Pulls.Fetch(ctx, req, pull.Options{SkipRules: pull.StoreOnly}); err != nil {
 			return err
 		}
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/transfers"
-	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 )
 
 const (
@@ -27,10 +27,9 @@ const (
 
 // PreheaterDeps are the dependencies of [Preheater].
 type PreheaterDeps struct {
-	Net      peers.Network // nil offline
-	Site     *mirror.Site
-	Sharer   *mirror.Sharer
-	Approver *trustpolicy.Approver
+	Net   peers.Network // nil offline
+	Site  *mirror.Site
+	Pulls *pull.Service
 }
 
 // Preheater has members of the site fetch images before anybody pulls them, and this node for them.
@@ -155,7 +154,7 @@ func (h *Preheater) fetch(ctx context.Context, q preheatQuery, of *preheatTask) 
 	}
 	of.update(func() { of.running = true })
 	req := images.FetchRequest{Target: q.Image, Platform: q.Platform, Load: q.Load}
-	got, err := h.deps.Sharer.FetchApproved(transfers.WithBackground(ctx), req, h.deps.Approver.CheckRelease(q.Image), of.progress)
+	got, err := h.deps.Pulls.Fetch(transfers.WithBackground(ctx), req, pull.Options{Progress: of.progress})
 	of.update(func() { of.result, of.took = got, time.Since(of.began) })
 	return err
 }

@@ -4,13 +4,12 @@ import (
 	"log/slog"
 
 	"github.com/dockchains/dockchain/node/internal/authorlog"
-	"github.com/dockchains/dockchain/node/internal/claims"
 	"github.com/dockchains/dockchain/node/internal/sealing"
 	"github.com/dockchains/dockchain/node/internal/talk"
 	"github.com/dockchains/dockchain/node/internal/timestamps"
 )
 
-// buildAuthorFeatures builds timestamps, sealed documents, talk and claimed names.
+// buildAuthorFeatures builds timestamps, sealed documents and talk.
 func (s *Services) buildAuthorFeatures(f *Features, deps Deps, log *slog.Logger) (err error) {
 	s.Stamper = timestamps.New(f.Timestamps, timestamps.Deps{
 		Me:        deps.Me,
@@ -53,20 +52,6 @@ func (s *Services) buildAuthorFeatures(f *Features, deps Deps, log *slog.Logger)
 		Quotas:    s.Quotas,
 		Syncer:    s.Syncer,
 		Signer:    s.Signer,
-	}, log)
-	if err != nil {
-		return err
-	}
-	s.Names, err = claims.Open(f.Claims, f.ClaimsEnv, claims.Deps{
-		Me:       deps.Me,
-		Store:    deps.Store,
-		Ledger:   deps.Ledger,
-		Clock:    deps.Clock,
-		Net:      deps.Net,
-		Catalog:  s.Catalog,
-		Syncer:   s.Syncer,
-		Signer:   s.Signer,
-		Approver: s.Approver,
 	}, log)
 	return err
 }

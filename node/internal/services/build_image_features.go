@@ -25,6 +25,7 @@ func (s *Services) buildImageFeatures(f *Features, deps Deps, log *slog.Logger) 
 		Fetcher:   s.Fetcher,
 		Puller:    s.Puller,
 		Approver:  s.Approver,
+		Pulls:     s.Pulls,
 	}, log)
 	if err != nil {
 		return err
@@ -35,11 +36,11 @@ func (s *Services) buildImageFeatures(f *Features, deps Deps, log *slog.Logger) 
 		Net:       deps.Net,
 		Catalog:   s.Catalog,
 		Seeder:    s.Seeder,
-		Fetcher:   s.Fetcher,
 		Publisher: s.Publisher,
 		Grants:    s.Grants,
 		Puller:    s.Puller,
 		Approver:  s.Approver,
+		Pulls:     s.Pulls,
 	})
 	s.News, err = news.New(f.News, f.NewsSources, news.Deps{
 		Me:         deps.Me,

@@ -185,7 +185,7 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 	return nil
 }
 
-// buildTrustPolicy builds the services that apply the user's rules.
+// buildTrustPolicy builds the service that applies the user's rules.
 func (s *Services) buildTrustPolicy(cfg Config, deps Deps) error {
 	s.Approver = trustpolicy.NewApprover(cfg.TrustFile, trustpolicy.ApproverDeps{
 		Me:           deps.Me,
@@ -203,6 +203,11 @@ func (s *Services) buildTrustPolicy(cfg Config, deps Deps) error {
 		IsThirdParty: s.Puller.IsThirdParty,
 		IsRegistry:   deps.IsRegistry,
 	}, s.Log)
+	return nil
+}
+
+// buildVerification builds the services that verify and rate images.
+func (s *Services) buildVerification(_ Config, deps Deps) error {
 	s.Verifier = trustpolicy.NewVerifier(trustpolicy.VerifierDeps{
 		Me:          deps.Me,
 		Store:       deps.Store,
@@ -214,10 +219,10 @@ func (s *Services) buildTrustPolicy(cfg Config, deps Deps) error {
 		Quotas:      s.Quotas,
 		Witnesses:   s.Witnesses,
 		Seeder:      s.Seeder,
-		Fetcher:     s.Fetcher,
 		Puller:      s.Puller,
 		Approver:    s.Approver,
 		IsRegistry:  deps.IsRegistry,
+		Pulls:       s.Pulls,
 	}, s.Log)
 	s.Rater = trustpolicy.NewRater(trustpolicy.RaterDeps{
 		Me:        deps.Me,

@@ -9,13 +9,12 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		return err
 	}
 	s.Fetches, err = retention.NewFetches(retention.FetchesDeps{
-		Store:    deps.Store,
-		Clock:    deps.Clock,
-		Net:      deps.Net,
-		Pause:    deps.Pause,
-		Catalog:  s.Catalog,
-		Sharer:   s.Sharer,
-		Approver: s.Approver,
+		Store:   deps.Store,
+		Clock:   deps.Clock,
+		Net:     deps.Net,
+		Pause:   deps.Pause,
+		Catalog: s.Catalog,
+		Pulls:   s.Pulls,
 	}, s.Log)
 	if err != nil {
 		return err
@@ -51,9 +50,9 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		Fetcher:    s.Fetcher,
 		Puller:     s.Puller,
 		Tags:       s.Tags,
-		Sharer:     s.Sharer,
 		PinState:   s.PinState,
 		Loads:      s.Loads,
+		Pulls:      s.Pulls,
 	}, s.Log)
 	if err != nil {
 		return err
@@ -68,10 +67,10 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		Validator: s.Validator,
 		Catalog:   s.Catalog,
 		Seeder:    s.Seeder,
-		Sharer:    s.Sharer,
 		Approver:  s.Approver,
 		PinState:  s.PinState,
 		Pinner:    s.Pinner,
+		Pulls:     s.Pulls,
 	}, s.Log)
 	if err != nil {
 		return err
@@ -101,10 +100,9 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		Donor:         s.Donor,
 	}, s.Log)
 	s.Preheater = retention.NewPreheater(retention.PreheaterDeps{
-		Net:      deps.Net,
-		Site:     s.Site,
-		Sharer:   s.Sharer,
-		Approver: s.Approver,
+		Net:   deps.Net,
+		Site:  s.Site,
+		Pulls: s.Pulls,
 	}, s.Log)
 	return nil
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/news"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/retention"
 	"github.com/dockchains/dockchain/node/internal/sealing"
 	"github.com/dockchains/dockchain/node/internal/talk"
@@ -68,6 +69,8 @@ type Services struct {
 	Verifier *trustpolicy.Verifier
 	Rater    *trustpolicy.Rater
 
+	Pulls *pull.Service
+
 	PinState  *retention.PinState
 	Fetches   *retention.Fetches
 	Loads     *retention.Loads
@@ -100,16 +103,19 @@ func New(ctx context.Context, cfg Config, deps Deps, log *slog.Logger) (*Service
 		s.buildImages,
 		s.buildMirror,
 		s.buildTrustPolicy,
+		func(cfg Config, deps Deps) error { return s.buildClaims(cfg.Features, deps, log) },
+		s.buildPulls,
+		s.buildVerification,
 		s.buildRetention,
 		s.buildViews,
 	} {
 		if err := build(cfg, deps); err != nil {
-			return nil, err
+			return nil, errors.Join(err, s.Close())
 		}
 	}
 	s.subscribe()
 	if err := s.restore(ctx); err != nil {
-		return nil, err
+		return nil, errors.Join(err, s.Close())
 	}
 	if cfg.Features == nil {
 		return s, nil

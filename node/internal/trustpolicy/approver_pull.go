@@ -10,21 +10,21 @@ import (
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// Pull pulls what the rules let a client have. Of an image that a rule asks about no more than
-// its documents are fetched before the answer.
-func (approver *Approver) Pull(ctx context.Context, req transfers.PullRequest, pull func(context.Context, transfers.PullRequest) (transfers.Pulled, error)) (transfers.Pulled, error) {
-	u, own, err := approver.repositories(req.Target)
+// CheckPull returns the check for a pull of target, which the source runs before it downloads any layer. ok is false
+// if no rule applies, or if target is invalid, which the source reports.
+func (approver *Approver) CheckPull(target string) (check transfers.Approver, ok bool) {
+	u, own, err := approver.repositories(target)
 	if err != nil || own || !approver.hasRuleFor(u) {
-		return pull(ctx, req)
+		return nil, false
 	}
-	req.Approver = &pullApprover{approver, req.Target, u}
-	return pull(ctx, req)
+	return &pullApprover{approver, target, u}, true
 }
 
-// pullApprover is a client that a rule is for.
+// A pullApprover applies the rules to one pull.
 type pullApprover struct {
 	approver *Approver
 	target   string
@@ -112,7 +112,7 @@ func (approver *Approver) document(u Use, d digest.Digest) (root image.Descripto
 // CheckRelease says whether a release may be used that a target means: for fetches, before its
 // content comes, and for verify. The reason is for the verdict. An image of another registry,
 // whoever shares it, has no author, and the rules for its repository there hold.
-func (approver *Approver) CheckRelease(target string) func(context.Context, ledger.AuthorID, string, digest.Digest, ...digest.Digest) (*ledger.Reason, error) {
+func (approver *Approver) CheckRelease(target string) images.Approve {
 	return func(ctx context.Context, author ledger.AuthorID, repo string, d digest.Digest, inside ...digest.Digest) (*ledger.Reason, error) {
 		if author == approver.deps.Me.ID {
 			return nil, nil

@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -49,11 +50,11 @@ type VerifierDeps struct {
 	Quotas      *authorlog.Quotas
 	Witnesses   *authorlog.Witnesses
 	Seeder      *images.Seeder
-	Fetcher     *images.Fetcher
 	Puller      *mirror.Puller
 	Approver    *Approver
 	// IsRegistry reports whether a host or host:port names this node's registry. It may be nil.
 	IsRegistry func(host string) bool
+	Pulls      *pull.Service
 }
 
 // Verifier verifies.

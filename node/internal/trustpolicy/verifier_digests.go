@@ -14,6 +14,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
@@ -103,11 +104,13 @@ func (verifier *Verifier) releaseConfigs(ctx context.Context, rec index.Record) 
 	ctx, cancel := context.WithTimeout(ctx, documentTimeout)
 	defer cancel()
 	name := string(rec.Author) + "/" + rec.Repo
-	if _, err := verifier.deps.Puller.Pull(ctx, transfers.PullRequest{Target: name + "@" + rec.Digest.String(), Peek: true}); err != nil {
+	req := transfers.PullRequest{Target: name + "@" + rec.Digest.String(), Peek: true}
+	opts := pull.Options{SkipRules: pull.InspectOnly}
+	if _, err := verifier.deps.Pulls.Pull(ctx, req, opts); err != nil {
 		return nil, err
 	}
 	return verifier.configs(ctx, rec.Digest, func(ctx context.Context, d digest.Digest) ([]byte, error) {
-		c, err := verifier.deps.Fetcher.OpenReleased(ctx, name, d, true)
+		c, err := verifier.deps.Pulls.Open(ctx, pull.Blob{Name: name, Digest: d, Resolved: true, Peek: true}, opts)
 		if err != nil {
 			return nil, err
 		}

@@ -1,0 +1,42 @@
+package pull
+
+import (
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+)
+
+// Options describe the caller of a pull or fetch. The zero value applies the user's rules and contacts no domain.
+type Options struct {
+	// Interactive marks a request that a user waits for. An unknown domain in the name is looked up at once, and a
+	// fetch fails before the download if the image could not be loaded afterwards.
+	Interactive bool
+	// SkipRules, if set, is the reason why the user's rules do not apply. Blocks and verdicts always apply.
+	SkipRules Exemption
+	// Progress, if not nil, receives the progress of a fetch or download.
+	Progress func(transfers.Progress)
+	// OnFetched, if not nil, is called after a successful fetch of an image that has a torrent.
+	OnFetched func(metainfo.Infohash)
+}
+
+func (o Options) notifyFetched(got images.Fetched) {
+	if o.OnFetched == nil {
+		return
+	}
+	if m, err := metainfo.ParseMagnet(got.Magnet); err == nil {
+		o.OnFetched(m.Infohash)
+	}
+}
+
+// A Blob identifies a manifest, config or layer to open.
+type Blob struct {
+	Name   string // the repository: "alice/app" or "quay.io/org/app"
+	Digest digest.Digest
+	// Resolved says that Name comes from [authorlog.RepoName] and is not parsed again. For a magnet link, such a
+	// name is not a valid reference.
+	Resolved bool
+	// Peek keeps the read of a released image from counting as a pull.
+	Peek bool
+}

@@ -1,0 +1,114 @@
+// Package pull is the entry for every pull and fetch: those of registry clients, of the API, and of the node's own
+// background work.
+//
+// A pull returns an image's root manifest ([Service.Pull]), and the client then reads the blobs that it needs
+// ([Service.Open]). A fetch downloads the whole image ([Service.Fetch]). Requests take these steps:
+//
+//  1. Resolve the name. It may begin with a domain that an author claims.
+//  2. Check blocks.
+//  3. Check the user's rules, unless [Options.SkipRules] gives a reason not to.
+//  4. Choose the source: an author's signed release (package images) or another registry (package mirror).
+//  5. Deliver. The source verifies what it downloads.
+//
+// Only the source can turn a tag into a digest. So it receives the rules as a check, which it runs before it
+// downloads any layer. For the same reason, and because they also serve peers, the sources check blocks again.
+package pull
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// Pull returns the root manifest of an image. It does not wait for the layers, which [Service.Open] reads while they
+// arrive.
+func (s *Service) Pull(ctx context.Context, req transfers.PullRequest, opts Options) (transfers.Pulled, error) {
+	return resolve(ctx, s.deps.Domains, req.Target, opts, func() (transfers.Pulled, error) {
+		return s.pull(ctx, req, opts)
+	})
+}
+
+func (s *Service) pull(ctx context.Context, req transfers.PullRequest, opts Options) (transfers.Pulled, error) {
+	if b := s.blockOfName(req.Target); b != nil {
+		return transfers.Pulled{}, b.Refusal(req.Target)
+	}
+	if check, ok := s.rules(opts).CheckPull(req.Target); ok {
+		req.Approver = check
+	}
+	if s.deps.Mirror.IsThirdParty(req.Target) {
+		return s.deps.Mirror.PullUpstream(ctx, req)
+	}
+	return s.deps.Releases.PullReleased(ctx, req)
+}
+
+// Open opens a blob of an image that was pulled by the same name, or of an accepted local image. It refuses a blocked
+// name even if another image has the same blob. Reads fail once ctx is done.
+//
+// Open never looks up a domain: the pull of the manifest has done that.
+func (s *Service) Open(ctx context.Context, blob Blob, opts Options) (transfers.Content, error) {
+	if b := s.BlockOf(blob.Name, blob.Digest); b != nil {
+		return nil, b.Refusal(blob.Name)
+	}
+	if err := image.CheckDigest(blob.Digest); err != nil {
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	if err := s.rules(opts).CheckOpen(ctx, blob.Name, blob.Digest); err != nil {
+		return nil, err
+	}
+	if s.deps.Mirror.IsThirdParty(blob.Name) {
+		return s.deps.Mirror.OpenUpstream(ctx, blob.Name, blob.Digest)
+	}
+	repo, err := s.repository(blob)
+	if err != nil {
+		return nil, err
+	}
+	return s.deps.Releases.OpenReleased(ctx, repo, blob.Digest, blob.Peek)
+}
+
+// Fetch downloads and verifies an image, and loads or exports it if req says so.
+//
+// It leaves blocks to the source, because a refused fetch reports the release's whole verdict, and a block is one
+// reason in it.
+func (s *Service) Fetch(ctx context.Context, req images.FetchRequest, opts Options) (images.Fetched, error) {
+	got, err := resolve(ctx, s.deps.Domains, req.Target, opts, func() (images.Fetched, error) {
+		return s.fetch(ctx, req, opts)
+	})
+	if err == nil {
+		opts.notifyFetched(got)
+	}
+	return got, err
+}
+
+func (s *Service) fetch(ctx context.Context, req images.FetchRequest, opts Options) (images.Fetched, error) {
+	if opts.Interactive {
+		if err := s.deps.Releases.CheckDestination(ctx, req); err != nil {
+			return images.Fetched{}, err
+		}
+	}
+	check := s.rules(opts).CheckRelease(req.Target)
+	shared, ok, err := s.deps.Shares.Lookup(req.Target)
+	if err != nil {
+		return images.Fetched{}, err
+	}
+	if ok {
+		return s.deps.Shares.FetchShared(ctx, shared, req, check, opts.Progress)
+	}
+	return s.deps.Releases.FetchReleased(ctx, req, check, opts.Progress)
+}
+
+// Download caches one platform of image d of another registry, as a client's pull would: from neighbours first.
+// The caller has resolved ref to d. An empty platform means that of this machine.
+func (s *Service) Download(
+	ctx context.Context, ref upstream.Ref, d digest.Digest, platform string, opts Options,
+) error {
+	check := s.rules(opts).CheckRelease(ref.String())
+	_, err := s.deps.Shares.FetchUpstream(ctx, ref, d, images.FetchRequest{Platform: platform}, check, opts.Progress)
+	return err
+}

@@ -1,0 +1,85 @@
+package pull
+
+import (
+	"context"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// A Service checks pulls and fetches, and routes them to their source. It is safe for concurrent use.
+type Service struct {
+	deps Deps
+}
+
+// New returns a Service that uses deps. It keeps no state of its own.
+func New(deps Deps) *Service { return &Service{deps: deps} }
+
+// Deps are the dependencies of a [Service].
+type Deps struct {
+	Catalog  Catalog
+	Domains  Domains // nil if domains are never looked up
+	Blocks   Blocks
+	Rules    Rules
+	Releases Releases
+	Mirror   Mirror
+	Shares   Shares
+}
+
+// A Catalog resolves the names that the node already knows. See [authorlog.Catalog].
+type Catalog interface {
+	ParseTarget(target string) (authorlog.Target, error)
+	ResolveAuthor(name string) (ledger.AuthorID, error)
+}
+
+// Domains finds the authors of claimed domains. It is implemented by claims.Names.
+type Domains interface {
+	// WithDomainLookup calls use, and looks up target's domain if that has no registry. It may call use twice.
+	WithDomainLookup(ctx context.Context, target string, use func() error) error
+}
+
+// Blocks is the user's block list. See [authorlog.Blocks].
+type Blocks interface {
+	IsEmpty() bool
+	Of(ids ...string) *authorlog.Block
+	OfBlob(d digest.Digest) *authorlog.Block
+	OfRepository(author ledger.AuthorID, repo string) *authorlog.Block
+}
+
+// Rules is the user's trust policy. It is implemented by trustpolicy.Approver.
+type Rules interface {
+	CheckPull(target string) (check transfers.Approver, ok bool)
+	CheckOpen(ctx context.Context, name string, d digest.Digest) error
+	CheckRelease(target string) images.Approve
+}
+
+// Releases is the source of images that authors have signed. See [images.Fetcher].
+type Releases interface {
+	PullReleased(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error)
+	OpenReleased(ctx context.Context, repo string, d digest.Digest, peek bool) (transfers.Content, error)
+	CheckDestination(ctx context.Context, req images.FetchRequest) error
+	FetchReleased(ctx context.Context, req images.FetchRequest,
+		check images.Approve, report func(transfers.Progress)) (images.Fetched, error)
+}
+
+// A Mirror is the source for pulls of other registries' images. See [mirror.Puller].
+type Mirror interface {
+	IsThirdParty(name string) bool
+	PullUpstream(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error)
+	OpenUpstream(ctx context.Context, name string, d digest.Digest) (transfers.Content, error)
+}
+
+// Shares is the source for fetches of other registries' images. See [mirror.Sharer].
+type Shares interface {
+	Lookup(target string) (name mirror.SharedName, ok bool, err error)
+	FetchShared(ctx context.Context, name mirror.SharedName, req images.FetchRequest,
+		check images.Approve, report func(transfers.Progress)) (images.Fetched, error)
+	FetchUpstream(ctx context.Context, ref upstream.Ref, d digest.Digest, req images.FetchRequest,
+		check images.Approve, report func(transfers.Progress)) (images.Fetched, error)
+}

@@ -43,13 +43,13 @@ type ContentsReaderDeps struct {
 	Fetcher *Fetcher
 }
 
-// ContentsReader reads what images are made of.
+// A ContentsReader describes an image's layers and configuration without downloading the layers.
 type ContentsReader struct {
 	deps ContentsReaderDeps
 	log  *slog.Logger
 }
 
-// NewContentsReader makes a Reader.
+// NewContentsReader returns a ContentsReader.
 func NewContentsReader(deps ContentsReaderDeps, log *slog.Logger) *ContentsReader {
 	return &ContentsReader{deps, log}
 }

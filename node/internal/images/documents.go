@@ -35,17 +35,17 @@ type DocumentsDeps struct {
 	Seeder    *Seeder
 }
 
-// Documents signs, keeps, finds and gives the documents that authors sign about their images.
+// Documents signs, stores, fetches and serves the documents that authors attach to their images, such as READMEs.
 type Documents struct {
 	deps       DocumentsDeps
 	log        *slog.Logger
 	fetchTasks *transfers.Tasks[*documentResult]
 }
 
-// NewDocuments makes the room.
+// NewDocuments returns a Documents. Call [Documents.Stop] to end its background fetches.
 func NewDocuments(deps DocumentsDeps, log *slog.Logger) *Documents {
 	return &Documents{deps: deps, log: log, fetchTasks: transfers.NewTasks[*documentResult](maxDocumentFetches, documentFetchTimeout)}
 }
 
-// Stop ends what is asked for.
+// Stop cancels all running fetches.
 func (r *Documents) Stop() { r.fetchTasks.StopAll() }

@@ -14,6 +14,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/docfetch"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -66,18 +67,16 @@ func (d *download) close() {
 	d.lookups.Wait()
 }
 
-// findHolders finds holders until the download ends, ever more seldom.
+// findHolders looks up holders in the DHT at growing intervals until ctx is done.
 func (d *download) findHolders(ctx context.Context) {
-	for pause := peers.LookupInterval; ctx.Err() == nil; pause = min(2*pause, 15*time.Second) {
+	backoff := retry.Backoff{Min: peers.LookupInterval, Max: 15 * time.Second}
+	for n := 0; ctx.Err() == nil; n++ {
 		for info := range d.fetcher.deps.Net.FindProviders(ctx, peers.InfohashKey(d.ih), peers.MaxProviders) {
 			if info.ID != d.fetcher.deps.Net.ID() {
 				d.holders.Add(info.ID)
 			}
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(pause):
-		}
+		retry.Sleep(ctx, backoff.Delay(n))
 	}
 }
 
@@ -250,7 +249,7 @@ func (d *download) fetchDirect(ctx context.Context, want digest.Digest, size int
 			return nil
 		}
 		for d.fetcher.deps.Pause.Active() {
-			if !peers.Sleep(ctx, peers.LookupInterval) {
+			if !retry.Sleep(ctx, peers.LookupInterval) {
 				return context.Cause(ctx)
 			}
 		}
@@ -380,7 +379,7 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, arr *t
 	alone, stopWaiting := d.external.cancelOnDone(ctx)
 	defer stopWaiting()
 	res, err := d.fetchPreemptible(alone, b, job, content)
-	for isStalled(err) && peers.Sleep(alone, peers.LookupInterval) {
+	for isStalled(err) && retry.Sleep(alone, peers.LookupInterval) {
 		// Nobody of ours delivers: let those help whom only ordinary clients reach,
 		// whose requests are shorter and slower.
 		job.Addrs, job.Public, job.Missing = d.external.link.Peers, !d.fetcher.deps.Catalog.IsPrivate(), nil

@@ -13,6 +13,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -83,12 +84,12 @@ func (d *download) fetchExternal(ctx context.Context, c *Candidate, report func(
 		return
 	}
 	// The bytes are there twice while they are put into the store.
-	room, err := d.fetcher.deps.Blobs.Reserve(ctx, []blobs.Want{{Digest: d.flatKey(), Size: 2 * c.Release.Size}})
+	unreserve, err := d.fetcher.deps.Blobs.Reserve(ctx, []blobs.Want{{Digest: d.flatKey(), Size: 2 * c.Release.Size}})
 	if err != nil {
 		d.fetcher.log.Info("no node has the image, and there is no room to fetch it from ordinary BitTorrent clients", "infohash", d.ih, "err", err)
 		return
 	}
-	defer room()
+	defer unreserve()
 	d.fetcher.log.Info("no node has the image: asking ordinary BitTorrent clients", "infohash", d.ih,
 		"addrs", len(d.external.link.Peers), "trackers", len(d.external.link.Trackers), "web_seeds", len(d.external.link.WebSeeds))
 	for {
@@ -110,7 +111,7 @@ func (d *download) fetchExternal(ctx context.Context, c *Candidate, report func(
 			return
 		}
 		d.fetcher.log.Debug("ordinary clients", "infohash", d.ih, "err", err)
-		if !peers.Sleep(ctx, peers.LookupInterval) {
+		if !retry.Sleep(ctx, peers.LookupInterval) {
 			return
 		}
 	}
@@ -118,7 +119,7 @@ func (d *download) fetchExternal(ctx context.Context, c *Candidate, report func(
 
 // awaitIdle waits until it is time to ask others than nodes.
 func (d *download) awaitIdle(ctx context.Context) bool {
-	for peers.Sleep(ctx, peers.LookupInterval) {
+	for retry.Sleep(ctx, peers.LookupInterval) {
 		limit := externalFallbackDelay
 		connected := d.fetcher.deps.Net.Connected()
 		for _, p := range d.holders.List() {
@@ -141,13 +142,14 @@ func (d *download) connectFetchers(ctx context.Context, met *peers.Holders) {
 	if err := d.fetcher.deps.Net.Provide(ctx, key); err != nil {
 		d.fetcher.log.Debug("not announced", "what", "fetcher", "infohash", d.ih, "err", err)
 	}
-	for again := peers.LookupInterval; ; again = min(2*again, maxFetcherLookupInterval) {
+	backoff := retry.Backoff{Min: peers.LookupInterval, Max: maxFetcherLookupInterval}
+	for n := 0; ; n++ {
 		for info := range d.fetcher.deps.Net.FindProviders(ctx, key, peers.MaxProviders) {
 			if info.ID != d.fetcher.deps.Net.ID() {
 				met.Add(info.ID)
 			}
 		}
-		if !peers.Sleep(ctx, again) {
+		if !retry.Sleep(ctx, backoff.Delay(n)) {
 			return
 		}
 	}

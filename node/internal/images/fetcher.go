@@ -3,6 +3,7 @@ package images
 import (
 	"log/slog"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
@@ -39,7 +40,7 @@ type FetcherDeps struct {
 	Documents  *Documents
 }
 
-// Fetcher fetches images.
+// A Fetcher finds signed releases, downloads their images and verifies them against what the author signed.
 type Fetcher struct {
 	deps         FetcherDeps
 	log          *slog.Logger
@@ -48,17 +49,18 @@ type Fetcher struct {
 	previews     previews
 }
 
-// NewFetcher makes room for fetches.
+// NewFetcher returns a Fetcher. Call [Fetcher.Stop] to end its background downloads.
 func NewFetcher(deps FetcherDeps, log *slog.Logger) *Fetcher {
 	return &Fetcher{
 		deps:         deps,
 		log:          log,
 		deliveries:   transfers.NewTasks[*delivery](maxDeliveries, deps.Transfers.PullConfig.Linger),
+		previews:     previews{byKey: cache.New[string, *preview](maxPreviews)},
 		previewTasks: transfers.NewTasks[*previewTask](maxDeliveries, deps.Transfers.PullConfig.Linger),
 	}
 }
 
-// Stop ends what is fetched for clients of the registry.
+// Stop cancels the downloads that registry clients started.
 func (fetcher *Fetcher) Stop() {
 	fetcher.previewTasks.StopAll()
 	fetcher.deliveries.StopAll()

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
 // What an author takes back is given by nobody any more. To wait for it would take the
@@ -52,7 +52,7 @@ func (fetcher *Fetcher) findRenewed(ctx context.Context, t authorlog.Target, ref
 // watchRevocation ends a download when the author of its release turns out to take it back:
 // who fetches by a link may not have heard of the author before.
 func (d *download) watchRevocation(ctx context.Context, t authorlog.Target, c *Candidate, refuse func(error)) {
-	if !peers.Sleep(ctx, authorCheckTimeout) {
+	if !retry.Sleep(ctx, authorCheckTimeout) {
 		return
 	}
 	claim := t.Claim(c.proved)

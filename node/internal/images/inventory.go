@@ -353,7 +353,7 @@ func RestoreOwn(ctx context.Context, x *Seeder, r *ledger.Release) {
 	}
 }
 
-// Unregister ends that an image is held and given. Its files stay until their room is needed.
+// Unregister removes an image from the inventory. Its files stay until their disk space is needed.
 func Unregister(ctx context.Context, x *Seeder, ih metainfo.Infohash) error {
 	hold, held := x.Inventory.Get(ih)
 	if !held {

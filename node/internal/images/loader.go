@@ -82,7 +82,7 @@ type LoaderDeps struct {
 	Seeder  *Seeder
 }
 
-// Loader loads images.
+// A Loader loads images into the Docker Engine without taking a name from an unrelated image.
 type Loader struct {
 	deps LoaderDeps
 	Log  *slog.Logger

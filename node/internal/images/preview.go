@@ -9,6 +9,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -133,38 +134,35 @@ func (s *preview) manifestWith(layer digest.Digest) (manifest digest.Digest) {
 	return manifest
 }
 
-// previews are the images that clients looked at, the last one at the end.
+// previews caches the images whose documents clients have requested.
 type previews struct {
-	mu  sync.Mutex
-	all []*preview
+	mu    sync.Mutex // makes add atomic
+	byKey *cache.LRU[string, *preview]
 }
 
-// add remembers an image. One that is remembered already goes by this release from now on.
-func (all *previews) add(s *preview) *preview {
-	all.mu.Lock()
-	defer all.mu.Unlock()
-	if i := slices.IndexFunc(all.all, func(old *preview) bool { return old.key == s.key }); i >= 0 {
-		if all.all[i] != s {
-			all.all[i].renew(s)
-		}
-		s = all.all[i]
-		all.all = slices.Delete(all.all, i, i+1)
+// add caches s and returns it. If the image is cached already, add updates and returns the existing preview.
+func (ps *previews) add(s *preview) *preview {
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	cached, ok := ps.byKey.Get(s.key)
+	if !ok {
+		ps.byKey.Set(s.key, s)
+		return s
 	}
-	all.all = append(all.all, s)
-	all.all = slices.Delete(all.all, 0, max(0, len(all.all)-maxPreviews))
-	return s
+	if cached != s {
+		cached.renew(s)
+	}
+	return cached
 }
 
-// find finds the image that has a blob and was asked for by a name, the last one first.
-func (all *previews) find(name string, d digest.Digest) (*preview, bool) {
-	all.mu.Lock()
-	defer all.mu.Unlock()
-	for _, s := range slices.Backward(all.all) {
+// find returns the most recently added image that was requested as name and contains the blob d.
+func (ps *previews) find(name string, d digest.Digest) (latest *preview, ok bool) {
+	for _, s := range ps.byKey.All() {
 		if s.has(name, d) {
-			return s, true
+			latest = s
 		}
 	}
-	return nil, false
+	return latest, latest != nil
 }
 
 func (s *preview) has(name string, d digest.Digest) bool {

@@ -32,7 +32,7 @@ type PublisherDeps struct {
 	Documents *Documents
 }
 
-// Publisher publishes images.
+// A Publisher imports an image, derives its torrents, and signs and announces its release.
 type Publisher struct {
 	deps PublisherDeps
 	log  *slog.Logger
@@ -41,7 +41,7 @@ type Publisher struct {
 	referrersMu sync.Mutex
 }
 
-// NewPublisher knows where images may come from.
+// NewPublisher returns a Publisher.
 func NewPublisher(deps PublisherDeps, log *slog.Logger) *Publisher {
 	return &Publisher{deps: deps, log: log}
 }

@@ -260,9 +260,9 @@ func (publisher *Publisher) lastReferrersIndex(ctx context.Context, repo, tag st
 
 // newestOf are the last of a list that fit into one index.
 func newestOf(all []image.Descriptor) []image.Descriptor {
-	room := int64(maxReferrerBytes)
+	budget := int64(maxReferrerBytes)
 	for i, d := range slices.Backward(all) {
-		if room -= d.Size + referrerBytes; room < 0 || len(all)-i > maxReferrers {
+		if budget -= d.Size + referrerBytes; budget < 0 || len(all)-i > maxReferrers {
 			return all[i+1:]
 		}
 	}

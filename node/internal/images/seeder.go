@@ -42,7 +42,7 @@ type SeederDeps struct {
 	LeakCheck func(ctx context.Context, root digest.Digest) error
 }
 
-// Seeder gives the images that are held.
+// A Seeder tracks the locally stored images, announces them and serves them to peers.
 type Seeder struct {
 	deps          SeederDeps
 	log           *slog.Logger
@@ -76,7 +76,7 @@ type Links struct {
 // maxAnnounceQueue bounds the fetched images that wait to be announced.
 const maxAnnounceQueue = 1024
 
-// NewSeeder takes stock of the images held.
+// NewSeeder returns a Seeder for the images that are already stored.
 func NewSeeder(cfg SeederConfig, deps SeederDeps, log *slog.Logger) (*Seeder, error) {
 	x := &Seeder{
 		deps:          deps,

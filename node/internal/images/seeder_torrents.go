@@ -238,7 +238,7 @@ func (seeder *Seeder) PutBytes(ctx context.Context, b []byte) (digest.Digest, er
 	return d, errdefs.SpaceError(seeder.deps.Blobs.Put(ctx, d, int64(len(b)), bytes.NewReader(b)))
 }
 
-// WantsOf are the blobs of an image, for which there must be room.
+// WantsOf returns an image's blobs in the form needed to reserve disk space.
 func WantsOf(m image.TorrentMap) []blobs.Want {
 	out := make([]blobs.Want, len(m.Blobs))
 	for i, b := range m.Blobs {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/chunks"
@@ -26,7 +27,7 @@ type UpdaterDeps struct {
 	Seeder     *Seeder
 }
 
-// Updater finds what is here of layers that are to come.
+// An Updater performs delta updates: it fills a layer download with the chunks that local layers already contain.
 type Updater struct {
 	deps       UpdaterDeps
 	log        *slog.Logger
@@ -44,8 +45,8 @@ type Updater struct {
 	sketches map[digest.Digest]chunks.Sketch // of layers that were cut
 }
 
-// NewUpdater keeps lists of chunks in a directory, which it makes when there is the first one; "": it
-// makes each list again whenever it is needed.
+// NewUpdater returns an Updater that caches chunk lists in dir, which it creates on first use. If dir is empty,
+// lists are recomputed each time.
 func NewUpdater(dir string, deps UpdaterDeps, log *slog.Logger) *Updater {
 	return &Updater{
 		deps:       deps,
@@ -53,6 +54,7 @@ func NewUpdater(dir string, deps UpdaterDeps, log *slog.Logger) *Updater {
 		lists:      chunkListStore{dir: dir, maxBytes: maxChunkListBytes},
 		chunkSlot:  make(chan struct{}, 1),
 		chunkQueue: make(chan digest.Digest, maxChunkQueue),
+		rates:      rates{byPeer: cache.New[string, float64](maxRates)},
 		sketches:   map[digest.Digest]chunks.Sketch{},
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/internal/cache"
 )
 
 const (
@@ -17,15 +19,16 @@ const (
 	maxRates = 1024
 )
 
-// rates are how fast layers came from peers, and how fast their bytes are found here. From a
-// neighbour a whole layer can be here sooner than what is old of it is copied.
+// rates tracks the speed of downloads and of local copies. Downloading a whole layer from a neighbour can be faster
+// than copying its unchanged chunks.
 type rates struct {
+	byPeer *cache.LRU[string, float64] // bytes per second of the last layer that the peer helped to send
+
 	mu       sync.Mutex
-	byPeer   map[string]float64 // bytes a second, of all who sent together
-	copyRate float64
+	copyRate float64 // bytes per second
 }
 
-// RecordRate notes from whom a layer came, and how long that took.
+// RecordRate records the speed of a layer download, given the bytes that each peer sent.
 func (u *Updater) RecordRate(from map[string]int64, took time.Duration) {
 	n := int64(0)
 	for _, sent := range from {
@@ -34,13 +37,8 @@ func (u *Updater) RecordRate(from map[string]int64, took time.Duration) {
 	if n < minRateSample || took <= 0 {
 		return
 	}
-	u.rates.mu.Lock()
-	defer u.rates.mu.Unlock()
-	if u.rates.byPeer == nil || len(u.rates.byPeer) >= maxRates {
-		u.rates.byPeer = map[string]float64{}
-	}
 	for p := range from {
-		u.rates.byPeer[p] = float64(n) / took.Seconds()
+		u.rates.byPeer.Set(p, float64(n)/took.Seconds())
 	}
 }
 
@@ -54,7 +52,7 @@ func (r *rates) recordCopy(n int64, took time.Duration) {
 	r.copyRate = float64(n) / took.Seconds()
 }
 
-// hasFasterPeer tells whether one of the holders sends faster than its bytes are found here.
+// hasFasterPeer reports whether any holder sends faster than this node copies chunks.
 func (r *rates) hasFasterPeer(holders []peer.ID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -63,7 +61,7 @@ func (r *rates) hasFasterPeer(holders []peer.ID) bool {
 		pace = defaultCopyRate
 	}
 	for _, p := range holders {
-		if r.byPeer[p.String()] > pace {
+		if rate, _ := r.byPeer.Get(p.String()); rate > pace {
 			return true
 		}
 	}

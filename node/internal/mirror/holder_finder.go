@@ -22,16 +22,17 @@ type HolderFinderDeps struct {
 	Seeder    *images.Seeder
 }
 
-// HolderFinder finds holders.
+// A HolderFinder finds the peers that have a blob of a released or shared image. Its queries reveal the digest, so
+// use it only for public images.
 type HolderFinder struct {
 	deps HolderFinderDeps
 	log  *slog.Logger
 }
 
-// NewHolderFinder asks nobody yet.
+// NewHolderFinder returns a HolderFinder.
 func NewHolderFinder(deps HolderFinderDeps, log *slog.Logger) *HolderFinder {
 	return &HolderFinder{deps, log}
 }
 
-// ErrNoHolders: nobody in the swarm is known to have it.
+// ErrNoHolders means that no peer is known to have the blob.
 var ErrNoHolders = errors.New("nobody in the swarm has it")

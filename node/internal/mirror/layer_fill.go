@@ -13,9 +13,9 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm"
@@ -184,7 +184,7 @@ func (l *layerDownload) fill(ctx context.Context, f *os.File, gap swarm.Extent, 
 			whole = true
 			l.setReason(fmt.Sprintf("the registry does not continue from byte %d, so it was asked for all of it", gap.From))
 		}
-		if !peers.Sleep(ctx, time.Duration(tries)*200*time.Millisecond) {
+		if !retry.Sleep(ctx, time.Duration(tries)*200*time.Millisecond) {
 			return errors.Join(context.Cause(ctx), err)
 		}
 	}

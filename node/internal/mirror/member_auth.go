@@ -9,6 +9,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
@@ -56,7 +57,7 @@ func (s *Site) handshakeWithRetry(ctx context.Context, p peer.ID) {
 			return
 		}
 		s.log.Debug("a peer does not say whether it is of this site", "peer", p, "err", err)
-		if !peers.Sleep(ctx, pause) || !slices.Contains(s.deps.Net.Connected(), p) {
+		if !retry.Sleep(ctx, pause) || !slices.Contains(s.deps.Net.Connected(), p) {
 			return
 		}
 	}

@@ -9,7 +9,8 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
-	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/retry"
 )
 
 // Members find each other by a record in the DHT, under a key that only they can make.
@@ -40,16 +41,16 @@ type peerBackoff struct {
 	until    time.Time
 }
 
-// next notes another attempt at a peer in vain.
+// next returns the backoff after another failed handshake.
 func (v peerBackoff) next(err error, wasMember bool) peerBackoff {
-	pause := min(minPeerBackoff<<min(v.attempts, 16), maxPeerBackoff)
+	pause := retry.Backoff{Min: minPeerBackoff, Max: maxPeerBackoff}.Delay(v.attempts)
 	switch {
 	case errors.Is(err, errNotMember):
 		pause = maxPeerBackoff
 	case wasMember:
 		pause = min(pause, maxDiscoveryInterval)
 	}
-	return peerBackoff{v.attempts + 1, time.Now().Add(pause - rand.N(pause/4))}
+	return peerBackoff{v.attempts + 1, time.Now().Add(retry.Jitter(pause, 0.75, 1))}
 }
 
 // runDiscovery looks for members until ctx ends, often while this node is alone.
@@ -60,26 +61,27 @@ func (s *Site) runDiscovery(ctx context.Context) {
 		}
 	}()
 	defer s.deps.Net.StopProvide(s.members.key.dhtKey[:])
-	later := map[peer.ID]peerBackoff{}
-	for wait := minDiscoveryInterval; ; wait = min(2*wait, maxDiscoveryInterval) {
-		timer := time.NewTimer(wait/2 + rand.N(wait/2)) // or all would look at once
+	failed := cache.New[peer.ID, peerBackoff](maxKnownPeers)
+	backoff := retry.Backoff{Min: minDiscoveryInterval, Max: maxDiscoveryInterval}
+	for wait := minDiscoveryInterval; ; wait = backoff.Next(wait) {
+		timer := time.NewTimer(retry.Jitter(wait, 0.5, 1))
 		select {
 		case <-timer.C:
 		case <-s.members.emptied:
 			timer.Stop()
-			if wait = minDiscoveryInterval; !peers.Sleep(ctx, rand.N(minDiscoveryInterval)) {
+			if wait = minDiscoveryInterval; !retry.Sleep(ctx, rand.N(minDiscoveryInterval)) {
 				return
 			}
 		case <-ctx.Done():
 			timer.Stop()
 			return
 		}
-		s.discoverOnce(ctx, later)
+		s.discoverOnce(ctx, failed)
 	}
 }
 
-// discoverOnce proves to members that were lost, and to those found in the DHT while there are few.
-func (s *Site) discoverOnce(ctx context.Context, later map[peer.ID]peerBackoff) {
+// discoverOnce attempts a handshake with lost members and, while there are few members, with peers from the DHT.
+func (s *Site) discoverOnce(ctx context.Context, failed *cache.LRU[peer.ID, peerBackoff]) {
 	ctx, cancel := context.WithTimeout(ctx, discoveryTimeout)
 	defer cancel()
 	found := s.lostMembers()
@@ -89,15 +91,12 @@ func (s *Site) discoverOnce(ctx context.Context, later map[peer.ID]peerBackoff) 
 		}
 	}
 	rand.Shuffle(len(found), func(i, j int) { found[i], found[j] = found[j], found[i] })
-	var mu sync.Mutex // guards later
+	var mu sync.Mutex // makes updates of failed atomic
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	slots := make(chan struct{}, maxParallelHandshakes)
 	for _, p := range found {
-		mu.Lock()
-		wait := time.Now().Before(later[p].until)
-		mu.Unlock()
-		if wait || s.IsMember(p) {
+		if b, _ := failed.Get(p); time.Now().Before(b.until) || s.IsMember(p) {
 			continue
 		}
 		slots <- struct{}{}
@@ -110,16 +109,14 @@ func (s *Site) discoverOnce(ctx context.Context, later map[peer.ID]peerBackoff) 
 			mu.Lock()
 			defer mu.Unlock()
 			if err == nil {
-				delete(later, p)
+				failed.Delete(p)
 			}
 			if err == nil || ctx.Err() != nil {
 				return
 			}
 			s.log.Debug("a member that was found is not reached", "peer", p, "err", err)
-			if len(later) >= maxKnownPeers {
-				clear(later)
-			}
-			later[p] = later[p].next(err, s.members.isKnown(p))
+			b, _ := failed.Get(p)
+			failed.Set(p, b.next(err, s.members.isKnown(p)))
 		})
 	}
 }

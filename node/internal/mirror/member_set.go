@@ -7,6 +7,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
@@ -24,10 +25,10 @@ type memberSet struct {
 	connected map[peer.ID]bool // connected now
 	// known are those who proved it since this node began. They are asked again when they
 	// come back, and sought while they are away.
-	known map[peer.ID]memberHistory
+	known *cache.LRU[peer.ID, memberHistory]
 	// mismatched are connected, and say the name of the site with another secret.
 	mismatched map[peer.ID]bool
-	names      map[peer.ID]string // of their machines
+	names      *cache.LRU[peer.ID, string] // host names
 }
 
 // memberHistory is when a member left, and how it was reached until then.
@@ -39,9 +40,18 @@ type memberHistory struct {
 // maxKnownPeers bounds the peers remembered of each kind.
 const maxKnownPeers = 4096
 
-// newMemberSet reads the secret.
+// newMemberSet returns an empty set with the key derived from the site's secret.
 func newMemberSet(cfg Config, network string) (_ *memberSet, err error) {
-	m := &memberSet{site: cfg.Name, since: time.Now(), pending: make(chan peer.ID, 1024), emptied: make(chan struct{}, 1), connected: map[peer.ID]bool{}, known: map[peer.ID]memberHistory{}, mismatched: map[peer.ID]bool{}}
+	m := &memberSet{
+		site:       cfg.Name,
+		since:      time.Now(),
+		pending:    make(chan peer.ID, 1024),
+		emptied:    make(chan struct{}, 1),
+		connected:  map[peer.ID]bool{},
+		known:      cache.New[peer.ID, memberHistory](maxKnownPeers),
+		mismatched: map[peer.ID]bool{},
+		names:      cache.New[peer.ID, string](maxKnownPeers),
+	}
 	if m.site == "" {
 		m.key, err = dummySiteKey()
 		return m, err
@@ -61,10 +71,7 @@ func (m *memberSet) add(p peer.ID) {
 	defer m.mu.Unlock()
 	delete(m.mismatched, p)
 	m.connected[p] = true
-	if len(m.known) >= maxKnownPeers {
-		clear(m.known)
-	}
-	m.known[p] = memberHistory{}
+	m.known.Set(p, memberHistory{})
 }
 
 // remove ends the membership of a peer, whose card tells how it was reached.
@@ -76,7 +83,7 @@ func (m *memberSet) remove(p peer.ID, card func(peer.ID) []byte) {
 		return
 	}
 	delete(m.connected, p)
-	m.known[p] = memberHistory{card(p), time.Now()}
+	m.known.Set(p, memberHistory{card(p), time.Now()})
 	if len(m.connected) == 0 {
 		select {
 		case m.emptied <- struct{}{}:
@@ -88,7 +95,7 @@ func (m *memberSet) remove(p peer.ID, card func(peer.ID) []byte) {
 func (m *memberSet) isKnown(p peer.ID) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	_, ok := m.known[p]
+	_, ok := m.known.Peek(p)
 	return ok
 }
 
@@ -103,11 +110,11 @@ func (m *memberSet) lostSince(t time.Time) map[peer.ID][]byte {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	out := map[peer.ID][]byte{}
-	for p, was := range m.known {
+	for p, was := range m.known.All() {
 		switch {
 		case m.connected[p]:
 		case was.left.Before(t):
-			delete(m.known, p)
+			m.known.Delete(p)
 		default:
 			out[p] = was.peerRecord
 		}

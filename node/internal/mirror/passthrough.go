@@ -9,9 +9,9 @@ import (
 	"io"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm"
@@ -139,7 +139,7 @@ func (u *passthroughReader) Read(b []byte) (int, error) {
 		if tries >= upstreamTries || u.ctx.Err() != nil || isPermanent(err) {
 			return 0, errdefs.UpstreamError(err)
 		}
-		if !peers.Sleep(u.ctx, time.Duration(tries)*200*time.Millisecond) {
+		if !retry.Sleep(u.ctx, time.Duration(tries)*200*time.Millisecond) {
 			return 0, context.Cause(u.ctx)
 		}
 	}

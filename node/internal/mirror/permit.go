@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
@@ -45,12 +44,6 @@ const (
 type permit struct {
 	root digest.Digest
 	at   time.Time
-}
-
-// permits are those of this node, with the layers of which the registry gave a byte for them.
-type permits struct {
-	mu     sync.Mutex
-	probed map[string]bool
 }
 
 // loginVisibility is the openness of a repository for which this node has a login.
@@ -186,10 +179,7 @@ func (p *Puller) checkDocumentAccess(ctx context.Context, ref upstream.Ref) erro
 // checkLayerAccess finds out whether a registry gives a layer too, for each permit once.
 func (p *Puller) checkLayerAccess(ctx context.Context, ref upstream.Ref, blob image.Descriptor, a permit) error {
 	key := ref.Name() + "@" + a.root.String() + " " + blob.Digest.String() + " " + a.at.String()
-	p.permits.mu.Lock()
-	known := p.permits.probed[key]
-	p.permits.mu.Unlock()
-	if known || blob.Size == 0 {
+	if _, known := p.probedLayers.Get(key); known || blob.Size == 0 {
 		return nil
 	}
 	asking, cancel := context.WithTimeout(ctx, byteProbeTimeout)
@@ -202,11 +192,6 @@ func (p *Puller) checkLayerAccess(ctx context.Context, ref upstream.Ref, blob im
 		return context.Cause(ctx) // it gave the manifest, and has too much to do
 	}
 	_ = body.Close() // it was only to be had
-	p.permits.mu.Lock()
-	defer p.permits.mu.Unlock()
-	if p.permits.probed == nil || len(p.permits.probed) >= maxPermits {
-		p.permits.probed = map[string]bool{}
-	}
-	p.permits.probed[key] = true
+	p.probedLayers.Set(key, struct{}{})
 	return nil
 }

@@ -2,8 +2,12 @@ package mirror
 
 import (
 	"log/slog"
+	"time"
+
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
@@ -37,7 +41,8 @@ type PullerDeps struct {
 	HolderFinder *HolderFinder
 }
 
-// Puller answers pulls of clients of the registry.
+// A Puller is the pull-through cache for other registries. It takes layers from peers where it can, and downloads
+// each only once however many clients ask.
 type Puller struct {
 	deps             PullerDeps
 	tags             *Tags
@@ -50,16 +55,19 @@ type Puller struct {
 	probes           visibilityProbes
 	upstreamStats    upstreamStats
 	visibilityChecks *transfers.Tasks[*Visibility] // registries what they give to anybody
-	permits          permits
+	probedLayers     *cache.LRU[string, struct{}]  // layers that passed checkLayerAccess, per permit
 }
 
-// NewPuller asks no registry yet.
+// NewPuller returns a Puller. Call [Puller.Stop] to end its background downloads.
 func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 	p := &Puller{
 		deps:             deps,
 		log:              log,
 		layers:           transfers.NewTasks[*layerDownload](maxLayers, deps.Transfers.PullConfig.Linger),
 		visibilityChecks: transfers.NewTasks[*Visibility](maxVisibilityChecks, visibilityCheckTimeout),
+		available:        availabilityCache{at: cache.New[digest.Digest, time.Time](maxAvailableImages)},
+		probes:           visibilityProbes{lastProbe: cache.New[string, time.Time](maxVisibilityProbes)},
+		probedLayers:     cache.New[string, struct{}](maxPermits),
 	}
 	p.tags = newTags(TagsDeps{
 		Blobs:      deps.Blobs,
@@ -78,7 +86,7 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 // Tags returns the Puller's tag resolver.
 func (p *Puller) Tags() *Tags { return p.tags }
 
-// Stop ends what comes from registries.
+// Stop cancels all downloads and visibility checks.
 func (p *Puller) Stop() {
 	p.visibilityChecks.StopAll()
 	p.layers.StopAll()

@@ -7,13 +7,13 @@ import (
 	"io"
 	"os"
 	"runtime"
-	"sync"
 	"time"
 
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
@@ -32,27 +32,17 @@ const (
 	maxProbes          = 6 // of layers at once
 )
 
-// availabilityCache are the images whose blobs were found of late.
+// availabilityCache records the images whose blobs were recently found to be available.
 type availabilityCache struct {
-	mu sync.Mutex
-	at map[digest.Digest]time.Time
+	at *cache.LRU[digest.Digest, time.Time]
 }
 
 func (a *availabilityCache) has(d digest.Digest, now time.Time) bool {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	at, ok := a.at[d]
+	at, ok := a.at.Get(d)
 	return ok && now.Sub(at) < availabilityTTL
 }
 
-func (a *availabilityCache) add(d digest.Digest, now time.Time) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.at == nil || len(a.at) >= maxAvailableImages {
-		a.at = map[digest.Digest]time.Time{}
-	}
-	a.at[d] = now
-}
+func (a *availabilityCache) add(d digest.Digest, now time.Time) { a.at.Set(d, now) }
 
 // ensureBlobs finds out whether the blobs of an image can be had, before its manifest is given
 // to a client that takes all of an image from one host: podman, skopeo and buildah choose

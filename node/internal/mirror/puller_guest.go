@@ -110,5 +110,5 @@ func (p *Puller) wasImagePublic(name string, d digest.Digest) bool {
 		return false
 	}
 	a, err := decodePulled(b)
-	return err == nil && pulledStore{p}.isPublic(a)
+	return err == nil && p.pulled().isPublic(a)
 }

@@ -43,7 +43,7 @@ func (p *Puller) PublicImages(wanted func(repository string) bool) (all []Public
 				return err
 			}
 			a, err := decodePulled(b)
-			if err != nil || !(pulledStore{p}).isPublic(a) {
+			if err != nil || !p.pulled().isPublic(a) {
 				continue
 			}
 			for _, img := range append(tags[a.Root.Digest], PublicImage{}) {

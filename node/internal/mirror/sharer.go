@@ -35,14 +35,15 @@ type SharerDeps struct {
 	Puller    *Puller
 }
 
-// Sharer shares images.
+// A Sharer makes chosen images of other registries available to everyone: it downloads them, records their tags in
+// the author's log and seeds them.
 type Sharer struct {
 	deps      SharerDeps
 	log       *slog.Logger
 	nameLocks transfers.KeyedMutex // by name
 }
 
-// NewSharer shares nothing yet that was not shared before.
+// NewSharer returns a Sharer.
 func NewSharer(deps SharerDeps, log *slog.Logger) *Sharer {
 	return &Sharer{deps: deps, log: log}
 }

@@ -37,17 +37,17 @@ func (b *imageDownload) read(ctx context.Context, d image.Descriptor) ([]byte, e
 	return io.ReadAll(io.LimitReader(c, image.MaxManifest+1))
 }
 
-// downloadAll brings the blobs of an image that are not here, if there is room for them.
+// downloadAll downloads an image's missing blobs, if they all fit on disk.
 func (b *imageDownload) downloadAll(ctx context.Context, img *image.Image) error {
 	wants := make([]blobs.Want, len(img.Blobs))
 	for i, blob := range img.Blobs {
 		wants[i] = blobs.Want{Digest: blob.Digest, Size: blob.Size}
 	}
-	room, err := b.sharer.deps.Blobs.Reserve(ctx, wants)
+	unreserve, err := b.sharer.deps.Blobs.Reserve(ctx, wants)
 	if err != nil {
 		return err
 	}
-	room() // each blob takes its own when it begins
+	unreserve() // each download makes its own reservation
 	var done atomic.Int64
 	total := img.Size()
 	g, ctx := errgroup.WithContext(ctx)

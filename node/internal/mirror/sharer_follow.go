@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -18,7 +18,7 @@ const scansPerInterval = 12
 // when its time is over. It looks soon after the start, and not at the same moment as others.
 func (sharer *Sharer) Run(ctx context.Context) {
 	every := sharer.deps.Transfers.PullConfig.Follow
-	for peers.Sleep(ctx, every/scansPerInterval/2+rand.N(every/scansPerInterval+1)) {
+	for retry.Sleep(ctx, every/scansPerInterval/2+rand.N(every/scansPerInterval+1)) {
 		all, err := sharer.records("")
 		if err != nil {
 			sharer.log.Warn("cannot read what you share", "err", err)

@@ -28,7 +28,7 @@ type SignatureFinderDeps struct {
 	Site      Neighbours
 }
 
-// SignatureFinder asks registries, and remembers what they said.
+// A SignatureFinder finds and caches the signatures of images in other registries.
 type SignatureFinder struct {
 	deps       SignatureFinderDeps
 	log        *slog.Logger
@@ -38,7 +38,7 @@ type SignatureFinder struct {
 	stale      atomic.Int64
 }
 
-// NewSignatureFinder asks nobody yet.
+// NewSignatureFinder returns a SignatureFinder.
 func NewSignatureFinder(deps SignatureFinderDeps, log *slog.Logger) *SignatureFinder {
 	return &SignatureFinder{
 		deps:       deps,

@@ -13,10 +13,10 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger/cosign"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -77,7 +77,7 @@ func (s *signatureSearch) run(ctx context.Context) error {
 	go func() {
 		patience := s.finder.pullConfig.Patience
 		for s.idleTime() < patience {
-			if !peers.Sleep(ctx, patience-s.idleTime()) {
+			if !retry.Sleep(ctx, patience-s.idleTime()) {
 				return
 			}
 		}

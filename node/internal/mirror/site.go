@@ -52,7 +52,7 @@ type SiteDeps struct {
 	LocalStatus func(context.Context) MemberStatus
 }
 
-// Site is this node among its neighbours.
+// A Site exchanges blobs with neighbours: nodes on the local network, and members that share the site secret.
 type Site struct {
 	deps SiteDeps
 	cfg  Config
@@ -60,7 +60,7 @@ type Site struct {
 
 	shared  sharedBlobs
 	private privateBlobs
-	health  peerHealth
+	health  *peerHealth
 	members *memberSet
 
 	mu      sync.Mutex
@@ -68,12 +68,13 @@ type Site struct {
 	uploads map[digest.Digest]map[peer.ID]int // who takes what from here, by streams
 }
 
-// NewSite reads the secret of the site, and asks nobody yet.
+// NewSite returns a Site. It reads the site secret, but contacts no peer.
 func NewSite(cfg Config, deps SiteDeps, log *slog.Logger) (_ *Site, err error) {
 	s := &Site{
 		deps:    deps,
 		cfg:     cfg.normalized(),
 		log:     log,
+		health:  newPeerHealth(),
 		wants:   map[digest.Digest]*Want{},
 		uploads: map[digest.Digest]map[peer.ID]int{},
 	}

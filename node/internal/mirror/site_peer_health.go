@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/internal/cache"
 )
 
 const (
@@ -23,81 +25,92 @@ const (
 	maxPeerHealthEntries = 4096
 )
 
-// peerHealth are the neighbours that are passed over for a while.
+// peerHealth tracks how neighbours have behaved recently.
 type peerHealth struct {
-	mu           sync.Mutex
-	unresponsive map[peer.ID]time.Time // until then
-	corrupt      map[peer.ID]time.Time
-	suspect      map[peer.ID]time.Time // until then the next wrong bytes are its own
-	verified     map[peer.ID]time.Time // until then it is trusted to send without a cipher
+	mu           sync.Mutex // makes changes to several states atomic
+	unresponsive *expiries
+	corrupt      *expiries
+	suspect      *expiries // will be blamed for the next wrong bytes
+	verified     *expiries // may send unencrypted
+}
+
+func newPeerHealth() *peerHealth {
+	return &peerHealth{
+		unresponsive: cache.New[peer.ID, time.Time](maxPeerHealthEntries),
+		corrupt:      cache.New[peer.ID, time.Time](maxPeerHealthEntries),
+		suspect:      cache.New[peer.ID, time.Time](maxPeerHealthEntries),
+		verified:     cache.New[peer.ID, time.Time](maxPeerHealthEntries),
+	}
 }
 
 func (s *peerHealth) isSkipped(p peer.ID, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return now.Before(s.unresponsive[p]) || now.Before(s.corrupt[p])
+	return now.Before(expiry(s.unresponsive, p)) || now.Before(expiry(s.corrupt, p))
 }
 
 func (s *peerHealth) isUnresponsive(p peer.ID, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return now.Before(s.unresponsive[p])
+	return now.Before(expiry(s.unresponsive, p))
 }
 
-// skipFor leaves a neighbour alone for a while.
+// skipFor marks p as unresponsive for d.
 func (s *peerHealth) skipFor(p peer.ID, d time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	setExpiry(&s.unresponsive, p, time.Now().Add(d))
+	s.unresponsive.Set(p, time.Now().Add(d))
 }
 
-// markResponsive takes that back.
+// markResponsive undoes skipFor.
 func (s *peerHealth) markResponsive(p peer.ID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.unresponsive, p)
+	s.unresponsive.Delete(p)
 }
 
-// markCorrupt notes who gave wrong bytes.
+// markCorrupt records that p sent wrong bytes, and skips it for at least d.
 func (s *peerHealth) markCorrupt(p peer.ID, d time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if until := time.Now().Add(d); until.After(s.corrupt[p]) {
-		setExpiry(&s.corrupt, p, until)
+	if until := time.Now().Add(d); until.After(expiry(s.corrupt, p)) {
+		s.corrupt.Set(p, until)
 	}
-	delete(s.verified, p)
+	s.verified.Delete(p)
 }
 
-// markSuspect notes who may have given wrong bytes in good faith.
+// markSuspect records that p may have relayed wrong bytes in good faith.
 func (s *peerHealth) markSuspect(p peer.ID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	setExpiry(&s.suspect, p, time.Now().Add(corruptCooldown))
-	delete(s.verified, p)
+	s.suspect.Set(p, time.Now().Add(corruptCooldown))
+	s.verified.Delete(p)
 }
 
 func (s *peerHealth) isSuspect(p peer.ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return time.Now().Before(s.suspect[p])
+	return time.Now().Before(expiry(s.suspect, p))
 }
 
-// markVerified notes who gave something that was proven.
+// markVerified records that p sent bytes that matched their digest.
 func (s *peerHealth) markVerified(p peer.ID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	setExpiry(&s.verified, p, time.Now().Add(corruptCooldown))
+	s.verified.Set(p, time.Now().Add(corruptCooldown))
 }
 
 func (s *peerHealth) isVerified(p peer.ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return time.Now().Before(s.verified[p])
+	return time.Now().Before(expiry(s.verified, p))
 }
 
-func setExpiry(m *map[peer.ID]time.Time, p peer.ID, until time.Time) {
-	if *m == nil || len(*m) >= maxPeerHealthEntries {
-		*m = map[peer.ID]time.Time{}
-	}
-	(*m)[p] = until
+// expiries maps peers to the time at which a state ends.
+type expiries = cache.LRU[peer.ID, time.Time]
+
+// expiry returns the time for p, or the zero time.
+func expiry(m *expiries, p peer.ID) time.Time {
+	until, _ := m.Get(p)
+	return until
 }

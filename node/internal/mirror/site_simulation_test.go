@@ -83,9 +83,10 @@ func newVillage(t *testing.T, seed uint64, n, size int) *village {
 		m.stop = sync.OnceFunc(func() { close(m.stopped) })
 		log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug})).With("me", m.id)
 		m.site = &Site{
-			deps:  SiteDeps{Net: m, SiteNetwork: m, Blobs: store, Transfers: &transfers.Transfers{}, Grants: &Grants{}},
-			log:   log,
-			wants: map[digest.Digest]*Want{}, uploads: map[digest.Digest]map[peer.ID]int{},
+			deps:   SiteDeps{Net: m, SiteNetwork: m, Blobs: store, Transfers: &transfers.Transfers{}, Grants: &Grants{}},
+			log:    log,
+			health: newPeerHealth(),
+			wants:  map[digest.Digest]*Want{}, uploads: map[digest.Digest]map[peer.ID]int{},
 		}
 		if m.site.members, err = newMemberSet(Config{}, "test"); err != nil {
 			t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
@@ -202,7 +203,7 @@ func (src *uploadSource) await(ctx context.Context, off int64) (int64, error) {
 	for {
 		here, turn, changed := src.want.partial.Written()
 		if more := here - off; more > 0 && more < minSendSize && here < src.size && time.Since(src.lastSend) < flushDelay {
-			if !peers.Sleep(ctx, flushDelay-time.Since(src.lastSend)) {
+			if !retry.Sleep(ctx, flushDelay-time.Since(src.lastSend)) {
 				return 0, context.Cause(ctx)
 			}
 			continue

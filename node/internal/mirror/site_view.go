@@ -241,7 +241,7 @@ func (m *memberSet) expected(after time.Time) []peer.ID {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	out := slices.Collect(maps.Keys(m.connected))
-	for p, was := range m.known {
+	for p, was := range m.known.All() {
 		if !m.connected[p] && was.left.After(after) {
 			out = append(out, p)
 		}
@@ -249,18 +249,10 @@ func (m *memberSet) expected(after time.Time) []peer.ID {
 	return out[:min(len(out), maxViewMembers)]
 }
 
-// setName notes what a member says of its machine, for when it says nothing.
-func (m *memberSet) setName(p peer.ID, name string) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.names == nil || len(m.names) >= maxKnownPeers {
-		m.names = map[peer.ID]string{}
-	}
-	m.names[p] = name
-}
+// setName caches a member's host name, to be shown when the member does not respond.
+func (m *memberSet) setName(p peer.ID, name string) { m.names.Set(p, name) }
 
 func (m *memberSet) nameOf(p peer.ID) string {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.names[p]
+	name, _ := m.names.Get(p)
+	return name
 }

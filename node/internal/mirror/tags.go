@@ -3,12 +3,12 @@ package mirror
 import (
 	"context"
 	"log/slog"
-	"sync"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
@@ -56,7 +56,8 @@ type TagsDeps struct {
 	Site       Members
 }
 
-// Tags finds out what tags mean.
+// Tags resolves the tags of other registries to digests. It falls back to cached results and to site members when a
+// registry is slow or unreachable.
 type Tags struct {
 	deps TagsDeps
 	// Trusted are those whom this user trusts.
@@ -74,43 +75,39 @@ type Tags struct {
 // maxQueries bounds those under way at once.
 const maxQueries = 512
 
-// newTags asks nobody yet. What is remembered stands in the bucket.
+// newTags returns a Tags that caches its results in deps.Records.
 func newTags(deps TagsDeps, log *slog.Logger) *Tags {
 	x := &Tags{deps: deps, pullConfig: deps.Transfers.PullConfig, log: log}
 	x.Trusted = x.trustedRecord
 	x.queries = transfers.NewTasks[*tagQuery](maxQueries, x.pullConfig.Patience)
+	x.refusals.at = cache.New[string, time.Time](maxCachedTags)
+	x.unreachable.lastSuccess = cache.New[string, time.Time](maxUnreachable)
 	x.unreachable.ctx, x.unreachable.stop = context.WithCancel(context.Background())
 	return x
 }
 
-// Stop ends all questions.
+// Stop cancels all queries and probes.
 func (ts *Tags) Stop() {
 	ts.unreachable.stopAll()
 	ts.queries.StopAll()
 }
 
-// refusals tell when registries said last that they do not give a tag.
+// refusals caches when a registry last refused each tag.
 type refusals struct {
-	mu sync.Mutex
-	at map[string]time.Time
+	at *cache.LRU[string, time.Time]
 }
 
-// set keeps when that was; the zero time: the registry gives it.
+// set records a refusal of ref. The zero time clears it.
 func (r *refusals) set(ref upstream.Ref, at time.Time) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
 	if at.IsZero() {
-		delete(r.at, canonicalTag(ref))
+		r.at.Delete(canonicalTag(ref))
 		return
 	}
-	if r.at == nil || len(r.at) >= maxCachedTags {
-		r.at = map[string]time.Time{}
-	}
-	r.at[canonicalTag(ref)] = at
+	r.at.Set(canonicalTag(ref), at)
 }
 
+// find returns when ref was last refused, or the zero time.
 func (r *refusals) find(ref upstream.Ref) time.Time {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.at[canonicalTag(ref)]
+	at, _ := r.at.Get(canonicalTag(ref))
+	return at
 }

@@ -7,7 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 )
@@ -34,8 +35,8 @@ type unreachableHosts struct {
 	stop context.CancelFunc
 
 	mu          sync.Mutex
-	byHost      map[string]*outage   // by host
-	lastSuccess map[string]time.Time // when others answered last
+	byHost      map[string]*outage            // by host
+	lastSuccess *cache.LRU[string, time.Time] // by host
 	failing     failingHosts
 	running     sync.WaitGroup
 
@@ -113,7 +114,7 @@ func (ts *Tags) IsUnreachable(ref upstream.Ref) bool {
 func (s *unreachableHosts) timeout(ref upstream.Ref, usually time.Duration) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if at, ok := s.lastSuccess[hostOf(ref)]; ok && time.Since(at) < recentSuccessTTL {
+	if at, ok := s.lastSuccess.Get(hostOf(ref)); ok && time.Since(at) < recentSuccessTTL {
 		return 2 * usually
 	}
 	return usually
@@ -126,7 +127,7 @@ func (ts *Tags) markUnreachable(ref upstream.Ref, asked time.Time, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	a := s.byHost[host]
-	if s.lastSuccess[host].After(asked) {
+	if at, _ := s.lastSuccess.Get(host); at.After(asked) {
 		return
 	}
 	if a == nil {
@@ -155,10 +156,7 @@ func (ts *Tags) markReachable(ref upstream.Ref) {
 	ts.unreachable.mu.Lock()
 	defer ts.unreachable.mu.Unlock()
 	ts.unreachable.remove(hostOf(ref))
-	if ts.unreachable.lastSuccess == nil || len(ts.unreachable.lastSuccess) >= maxUnreachable {
-		ts.unreachable.lastSuccess = map[string]time.Time{}
-	}
-	ts.unreachable.lastSuccess[hostOf(ref)] = time.Now()
+	ts.unreachable.lastSuccess.Set(hostOf(ref), time.Now())
 }
 
 // remove forgets an absence. The caller holds mu.
@@ -191,12 +189,13 @@ func (s *unreachableHosts) isWanted(a *outage) bool {
 
 // probeUntilReachable asks for a registry until it answers, which ends ctx.
 func (ts *Tags) probeUntilReachable(ctx context.Context, a *outage) {
-	pause := ts.pullConfig.Away
-	for turn := 1; peers.Sleep(ctx, pause) && ts.unreachable.isWanted(a); turn++ {
+	backoff := retry.Backoff{Min: ts.pullConfig.Away, Max: ts.pullConfig.AwayMost}
+	pause := backoff.Min
+	for turn := 1; retry.Sleep(ctx, pause) && ts.unreachable.isWanted(a); turn++ {
 		if turn%roundsPerOwnProbe == 0 || ts.shouldProbe(ctx, a) {
 			ts.probe(ctx, a.ref)
 		}
-		pause = min(2*pause, ts.pullConfig.AwayMost)
+		pause = backoff.Next(pause)
 	}
 }
 

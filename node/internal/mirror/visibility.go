@@ -44,7 +44,7 @@ type blobAccess struct {
 	upstreamDown bool // the registry was found to be
 }
 
-// NewVisibility knows nothing before Settle.
+// NewVisibility returns a Visibility that is not yet resolved.
 func NewVisibility() *Visibility { return &Visibility{resolved: make(chan struct{})} }
 
 // KnownVisibility is an Openness that is known.

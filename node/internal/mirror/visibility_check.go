@@ -5,14 +5,17 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -72,7 +75,7 @@ func (p *Puller) checkVisibility(ref upstream.Ref) *Visibility {
 		if with := p.deps.Grants.ManifestsWith(ref.Name(), ref.Digest); len(with) > 0 { // it is a layer
 			ref.Digest = with[0].Digest
 		}
-		given, err := pulledStore{p}.checkPublic(ctx, u, ref)
+		given, err := p.pulled().checkPublic(ctx, u, ref)
 		t.Value.Resolve(given)
 		return err
 	})
@@ -104,11 +107,28 @@ func (pl pulledStore) isPublic(a pulledImage) bool {
 	if a.Public != nil {
 		return *a.Public
 	}
-	return pl.deps.Site.IsShared(a.Root.Digest)
+	return pl.site.IsShared(a.Root.Digest)
 }
 
-// pulledStore are the images that were pulled from other registries.
-type pulledStore struct{ *Puller }
+// A pulledStore records which pulled images are public, and shares their blobs with neighbours accordingly.
+type pulledStore struct {
+	records kv.Bucket
+	clock   clock.Source
+	seeder  *images.Seeder
+	site    *Site
+	log     *slog.Logger
+}
+
+// pulled returns the store of the images that p has pulled.
+func (p *Puller) pulled() pulledStore {
+	return pulledStore{
+		records: p.deps.Store.Upstream(),
+		clock:   p.deps.Clock,
+		seeder:  p.deps.Seeder,
+		site:    p.deps.Site,
+		log:     p.log,
+	}
+}
 
 // checkPublic asks a registry without a login, and notes what that means for the images here.
 func (pl pulledStore) checkPublic(ctx context.Context, u visibilityUpstream, ref upstream.Ref) (Audience, error) {
@@ -131,7 +151,7 @@ func (pl pulledStore) checkPublic(ctx context.Context, u visibilityUpstream, ref
 func (pl pulledStore) setPublic(name string, only digest.Digest, to Audience) error {
 	open := to != AudienceAuthenticated
 	news := map[string]pulledImage{}
-	err := pl.deps.Store.Upstream().View(func(tx kv.Txn) error {
+	err := pl.records.View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(ImageKey+name+"@", "") {
 			a, err := decodePulled(b)
 			if err == nil && (a.Public == nil || *a.Public != open) && (only == "" || only == a.Root.Digest) {
@@ -144,7 +164,7 @@ func (pl pulledStore) setPublic(name string, only digest.Digest, to Audience) er
 	if err != nil || len(news) == 0 {
 		return err
 	}
-	if err := pl.deps.Store.Upstream().Update(func(tx kv.Txn) error { return setImages(tx, news) }); err != nil {
+	if err := pl.records.Update(func(tx kv.Txn) error { return setImages(tx, news) }); err != nil {
 		return fmt.Errorf("saving which images are public: %w", err)
 	}
 	pl.reshare(news, to)
@@ -184,9 +204,9 @@ func (pl pulledStore) reshare(images map[string]pulledImage, to Audience) {
 	for _, a := range images {
 		blobs := slices.DeleteFunc(pl.blobsOf(a.Root), func(d digest.Digest) bool { return except[d] })
 		if open {
-			pl.deps.Site.shareAs(to, blobs...)
+			pl.site.shareAs(to, blobs...)
 		} else {
-			pl.deps.Site.Unshare(blobs...)
+			pl.site.Unshare(blobs...)
 		}
 	}
 }
@@ -198,7 +218,7 @@ func (pl pulledStore) eachImage(tell func(name string, a pulledImage)) {
 		pulledImage
 	}
 	var all []named
-	err := pl.deps.Store.Upstream().View(func(tx kv.Txn) error {
+	err := pl.records.View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(ImageKey, "") {
 			if a, err := decodePulled(b); err == nil {
 				name, _, _ := strings.Cut(key, "@")
@@ -218,7 +238,7 @@ func (pl pulledStore) eachImage(tell func(name string, a pulledImage)) {
 // blobsOf are a document and what it lists. The manifests of an index that were pulled are
 // images by themselves.
 func (pl pulledStore) blobsOf(root image.Descriptor) []digest.Digest {
-	b, err := pl.deps.Seeder.ReadBlob(root.Digest, image.MaxManifest)
+	b, err := pl.seeder.ReadBlob(root.Digest, image.MaxManifest)
 	if err != nil {
 		return nil
 	}
@@ -239,11 +259,11 @@ func (pl pulledStore) blobsOf(root image.Descriptor) []digest.Digest {
 // Run finds out, until ctx ends, whether neighbours may have images that nobody told of yet:
 // earlier versions pulled them, or their registry could not be asked.
 func (p *Puller) Run(ctx context.Context) {
-	for peers.Sleep(ctx, visibilityScanInterval) {
+	for retry.Sleep(ctx, visibilityScanInterval) {
 		p.deps.Site.SaveShared()
 		p.prunePermits()
 		if u, ok := p.deps.Upstream.(visibilityUpstream); ok && p.deps.Site.HasNeighbours() {
-			pulledStore{p}.checkUnknown(ctx, u)
+			p.pulled().checkUnknown(ctx, u)
 		}
 	}
 }
@@ -263,7 +283,7 @@ func (pl pulledStore) checkUnknown(ctx context.Context, u visibilityUpstream) {
 		if err != nil {
 			pl.log.Debug("image is not shared", "name", name, "err", err)
 		}
-		if !peers.Sleep(ctx, visibilityCheckInterval) {
+		if !retry.Sleep(ctx, visibilityCheckInterval) {
 			return
 		}
 	}
@@ -276,23 +296,23 @@ func (p *Puller) TouchServed() {
 	if len(given) == 0 {
 		return
 	}
-	images := pulledStore{p}
-	images.eachImage(func(name string, a pulledImage) {
-		if !slices.ContainsFunc(images.blobsOf(a.Root), func(d digest.Digest) bool { _, is := given[d]; return is }) {
+	pulled := p.pulled()
+	pulled.eachImage(func(name string, a pulledImage) {
+		if !slices.ContainsFunc(pulled.blobsOf(a.Root), func(d digest.Digest) bool { _, is := given[d]; return is }) {
 			return
 		}
 		p.deps.Seeder.Touch(a.Root.Digest)
 		if p.deps.Clock.Now().Sub(a.Checked) > renewAfter {
-			images.touch(name, a)
+			pulled.touch(name, a)
 		}
 	})
 }
 
 // touch has an image count as pulled now: of too many of one name the oldest are forgotten.
 func (pl pulledStore) touch(name string, a pulledImage) {
-	a.Checked = pl.deps.Clock.Now().UTC()
+	a.Checked = pl.clock.Now().UTC()
 	key := ImageKey + name + "@" + a.Root.Digest.String()
-	err := pl.deps.Store.Upstream().Update(func(tx kv.Txn) error { return setImages(tx, map[string]pulledImage{key: a}) })
+	err := pl.records.Update(func(tx kv.Txn) error { return setImages(tx, map[string]pulledImage{key: a}) })
 	if err != nil {
 		pl.log.Warn("cannot save that neighbours use an image; it may be forgotten", "name", name, "err", err)
 	}

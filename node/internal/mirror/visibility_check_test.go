@@ -76,7 +76,7 @@ func TestWhatIsShared(t *testing.T) {
 			to = AudiencePublic
 		}
 		t.Helper()
-		if err := (pulledStore{x}).setPublic(name, "", to); err != nil {
+		if err := x.pulled().setPublic(name, "", to); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -97,7 +97,7 @@ func TestWhatIsInner(t *testing.T) {
 	x := newPuller(t)
 	x.deps.Site.deps.SiteNetwork = one{c: newCrowd()}
 	d := x.holds(t, "registry.lan/org/app", "base")
-	if err := (pulledStore{x}).setPublic("registry.lan/org/app", "", AudienceIntranet); err != nil {
+	if err := x.pulled().setPublic("registry.lan/org/app", "", AudienceIntranet); err != nil {
 		t.Fatal(err)
 	}
 	gives := func(want bool) {

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -27,20 +28,17 @@ const (
 // something built on them. Neighbours get them once their registry proved that it gives them to
 // anybody: it may list what it never had, for somebody who would like to have it from here.
 type visibilityProbes struct {
-	mu        sync.Mutex
-	lastProbe map[string]time.Time // by name and digest
+	mu        sync.Mutex                    // makes tryBegin atomic
+	lastProbe *cache.LRU[string, time.Time] // by name and digest
 }
 
 func (e *visibilityProbes) tryBegin(ref string, now time.Time) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if at, ok := e.lastProbe[ref]; ok && now.Sub(at).Abs() < visibilityProbeTTL {
+	if at, ok := e.lastProbe.Get(ref); ok && now.Sub(at).Abs() < visibilityProbeTTL {
 		return false
 	}
-	if e.lastProbe == nil || len(e.lastProbe) >= maxVisibilityProbes {
-		e.lastProbe = map[string]time.Time{}
-	}
-	e.lastProbe[ref] = now
+	e.lastProbe.Set(ref, now)
 	return true
 }
 

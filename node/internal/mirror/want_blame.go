@@ -56,21 +56,21 @@ func (w *Want) OnVerified() {
 // vouched for it is left out for long. Who passed it on, or gave a part, may have done so in
 // good faith: once.
 func (w *Want) OnCorrupt() {
-	people := &w.site.health
+	health := w.site.health
 	for p, g := range w.sources {
 		if d, ok := g.conn.(plaintextConn); ok && d.Doubt() {
 			continue // it may have been done on the way: the next bytes come encrypted
 		}
 		switch {
-		case len(w.sources) == 1 && g.origin == "" || people.isSuspect(p):
-			people.markCorrupt(p, corruptCooldown)
+		case len(w.sources) == 1 && g.origin == "" || health.isSuspect(p):
+			health.markCorrupt(p, corruptCooldown)
 			w.corruptPeers = append(w.corruptPeers, p)
 		case g.origin != "":
-			people.markSuspect(p)
-			people.markCorrupt(g.origin, accusedCooldown)
+			health.markSuspect(p)
+			health.markCorrupt(g.origin, accusedCooldown)
 		default:
-			people.markSuspect(p)
-			people.markCorrupt(p, accusedCooldown)
+			health.markSuspect(p)
+			health.markCorrupt(p, accusedCooldown)
 		}
 	}
 	w.resetSources()

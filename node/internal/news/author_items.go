@@ -16,9 +16,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 )
 
-// authorItem is the most urgent news of an author's repository, nil where there is none.
+// authorItem returns the most urgent item for an author's repository, or nil if there is none.
 func (n *News) authorItem(ctx context.Context, repo images.Repo, list []*localImage) (*Item, error) {
-	var back, again []imageStatus
+	var revoked, retagged []imageStatus
 	for _, h := range list {
 		s, err := n.statusOf(ctx, repo, h)
 		if err != nil {
@@ -26,18 +26,19 @@ func (n *News) authorItem(ctx context.Context, repo images.Repo, list []*localIm
 		}
 		switch {
 		case s.current != nil:
-			again = append(again, s)
+			retagged = append(retagged, s)
 		case s.revokedReason != "":
-			back = append(back, s)
+			revoked = append(revoked, s)
 		}
 	}
 	tags, err := n.tagsOf(ctx, repo)
 	if err != nil {
 		return nil, err
 	}
-	if len(back) > 0 {
-		i := n.revokedItem(repo, back, newest(back[0].image.tag, tags))
-		if len(i.RunsAs) == 0 && n.hasImage(back[0].image) && slices.ContainsFunc(list, func(h *localImage) bool { return i.Newer == n.refOf(repo, h.tag) }) {
+	if len(revoked) > 0 {
+		i := n.revokedItem(repo, revoked, newest(revoked[0].image.tag, tags))
+		isNewer := func(h *localImage) bool { return i.Newer == n.refOf(repo, h.tag) }
+		if len(i.RunsAs) == 0 && n.hasImage(revoked[0].image) && slices.ContainsFunc(list, isNewer) {
 			i.Command = "dockchain rm " + i.Ref // the newer one is here, and nobody runs this one
 		}
 		return i, nil
@@ -45,15 +46,15 @@ func (n *News) authorItem(ctx context.Context, repo images.Repo, list []*localIm
 	if i, err := n.newerItem(ctx, repo, list, tags); i != nil || err != nil {
 		return i, err
 	}
-	if len(again) > 0 {
-		return n.retaggedItem(repo, again[0]), nil
+	if len(retagged) > 0 {
+		return n.retaggedItem(repo, retagged[0]), nil
 	}
 	return nil, nil
 }
 
 // hasImage reports whether this node has an image itself.
 func (n *News) hasImage(h *localImage) bool {
-	return slices.ContainsFunc(h.roots, func(d digest.Digest) bool { return len(n.deps.Seeder.Inventory.WithBlob(d)) > 0 })
+	return slices.ContainsFunc(h.roots, func(d digest.Digest) bool { return len(n.deps.Inventory.WithBlob(d)) > 0 })
 }
 
 // imageStatus is what became of an image that somebody has.
@@ -83,10 +84,10 @@ func (n *News) statusOf(ctx context.Context, repo images.Repo, h *localImage) (s
 	return s, err
 }
 
-// revokedReason is why the author takes back all releases of an image in a repository, "" where one stands.
+// revokedReason returns why the author revoked an image in repo, or "" if any release of it there is still valid.
 func (n *News) revokedReason(ctx context.Context, repo images.Repo, h *localImage) (why string, err error) {
 	for _, root := range h.roots {
-		places, err := n.deps.Store.ReleasesOfDigest(root)
+		places, err := n.deps.Releases.ReleasesOfDigest(root)
 		if err != nil {
 			return "", err
 		}
@@ -106,11 +107,11 @@ func (n *News) revokedReason(ctx context.Context, repo images.Repo, h *localImag
 	return why, nil
 }
 
-// tagsOf are those of a repository whose releases count.
+// tagsOf returns the tags of repo that are not revoked.
 func (n *News) tagsOf(ctx context.Context, repo images.Repo) (all []string, err error) {
 	const page = 1000
 	for after := ""; ctx.Err() == nil; {
-		tags, err := n.deps.Ledger.Tags(repo.Author, repo.Name, after, page)
+		tags, err := n.deps.Tags(repo.Author, repo.Name, after, page)
 		if err != nil {
 			return nil, err
 		}
@@ -126,12 +127,12 @@ func (n *News) tagsOf(ctx context.Context, repo images.Repo) (all []string, err 
 	return all, ctx.Err()
 }
 
-// revokedItem tells that the author takes images back, and which one to use.
-func (n *News) revokedItem(repo images.Repo, back []imageStatus, newer string) *Item {
-	first := back[0]
+// revokedItem returns the item for revoked images. It recommends the tag newer, unless that is empty.
+func (n *News) revokedItem(repo images.Repo, revoked []imageStatus, newer string) *Item {
+	first := revoked[0]
 	i := &Item{Kind: Revoked, Ref: n.refOf(repo, first.image.tag), Digest: first.image.digest(), subject: repo.String()}
 	var what []string
-	for _, s := range back {
+	for _, s := range revoked {
 		i.setContainers(s.image)
 		what = append(what, s.image.tag+"@"+s.image.digest())
 		if i.Reason == "" {
@@ -144,12 +145,12 @@ func (n *News) revokedItem(repo images.Repo, back []imageStatus, newer string) *
 	if i.Reason != "" {
 		why = strconv.Quote(i.Reason)
 	}
-	switch len(back) {
+	switch len(revoked) {
 	case 1:
 	case 2:
-		others = "so is " + back[1].image.tag
+		others = "so is " + revoked[1].image.tag
 	default:
-		others = fmt.Sprintf("so are %d others that you have", len(back)-1)
+		others = fmt.Sprintf("so are %d others that you have", len(revoked)-1)
 	}
 	i.Text, i.Command = sentence(why, others, i.runningText()), "dockchain search "+repo.Name
 	if newer != "" {
@@ -159,7 +160,7 @@ func (n *News) revokedItem(repo images.Repo, back []imageStatus, newer string) *
 	return i
 }
 
-// revocationReason is what an author said when taking something back, at the end of what the ledger says of it.
+// revocationReason extracts the author's quoted reason from the end of the ledger's description of a revocation.
 func revocationReason(why string) string {
 	_, quoted, _ := strings.Cut(why, ", saying ")
 	text, err := strconv.Unquote(quoted)
@@ -171,7 +172,8 @@ func revocationReason(why string) string {
 
 func fetchCommand(ref string) string { return "dockchain fetch " + ref + " --load" }
 
-// newerItem finds the newest version after one that runs here or, where none does, after the newest that is here.
+// newerItem returns an item for the newest version that follows a running image or, if none is running, the newest
+// local image. It returns nil if there is no such version.
 func (n *News) newerItem(ctx context.Context, repo images.Repo, list []*localImage, tags []string) (*Item, error) {
 	for at, h := range list {
 		if at > 0 && len(h.containers) == 0 && (len(list[0].containers) > 0 || !isFirstOfKind(list[:at], h)) {
@@ -216,7 +218,7 @@ func (n *News) newerThan(repo images.Repo, h *localImage, rec index.Record) *Ite
 		text = "you run " + h.tag
 	}
 	stands := ""
-	if s, _ := n.deps.Rater.Of(repo.Author, repo.Name); s != nil {
+	if s, _ := n.deps.Standing(repo.Author, repo.Name); s != nil {
 		stands = fmt.Sprintf("stands %d, by %d people", s.Score, s.People)
 		if s.People == 1 {
 			stands = fmt.Sprintf("stands %d, by 1 person", s.Score)
@@ -226,11 +228,14 @@ func (n *News) newerThan(repo images.Repo, h *localImage, rec index.Record) *Ite
 	return i
 }
 
-// retaggedItem tells that a tag is another image of the same author now. One that was revoked before is newer; any
-// other moved.
+// retaggedItem returns the item for a tag that its author released again. The kind is Newer if the local image was
+// revoked, and Moved otherwise.
 func (n *News) retaggedItem(repo images.Repo, s imageStatus) *Item {
 	ref := n.refOf(repo, s.image.tag)
-	i := &Item{Kind: Moved, Ref: ref, Digest: s.image.digest(), Newer: ref, Command: fetchCommand(ref), subject: repo.String(), dedupKey: s.current.Digest.String()}
+	i := &Item{
+		Kind: Moved, Ref: ref, Digest: s.image.digest(), Newer: ref, Command: fetchCommand(ref),
+		subject: repo.String(), dedupKey: s.current.Digest.String(),
+	}
 	i.setContainers(s.image)
 	text := movedText
 	if s.revokedReason != "" {

@@ -1,16 +1,16 @@
-// Package news tells what became of the images that are on this machine: their author took them
-// back, or broke the rules; a newer version exists; or a tag is another image now.
+// Package news reports changes that affect the images on this machine: a release was revoked, its author's log is
+// frozen, a newer version exists, or a tag points to another image.
 //
-// It is about images that run here, are in the local Docker, are pinned, or were fetched or pulled
-// in the last 30 days. All of it is worked out from what the other rooms have: logs of authors come by
-// gossip, so nobody is asked for them. Only tags of other registries are asked for, by HEAD.
+// It covers images that are running, are in the local Docker, are pinned, or were fetched or pulled in the last 30
+// days. Authors' logs arrive by gossip, so news of their images needs no requests. Only tags in other registries are
+// polled, with HEAD requests.
 //
-// What stands in the bucket store.Storage:
+// The package keeps these keys in the bucket store.Storage:
 //
-//	news/item/NAME           -> record: what was reported of a repository, and whether it was read
-//	news/muted/NAME          -> nothing: the repository is left out
-//	news/endpoint/NAME       -> the number of the next item to send
-//	news/asked               -> asked: when other registries are asked again, and how often they were today
+//	news/item/NAME      record: the item that was reported last, and whether it was read
+//	news/muted/NAME     empty: the repository is muted
+//	news/endpoint/NAME  the number of the next item to send to the endpoint of that name
+//	news/asked          queryBudget: the time of the next poll, and today's requests by registry
 //
-// NAME is AUTHOR-ID/REPO or HOST/REPO, or of an item also AUTHOR-ID.
+// A repository's NAME is AUTHOR-ID/REPO or HOST/REPO. An item about a frozen log is stored under AUTHOR-ID.
 package news

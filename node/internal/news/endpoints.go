@@ -12,15 +12,21 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// endpoint is somebody who is told.
-type endpoint struct {
-	*forward.Sender
-	name string
-	next uint64 // number of the next item that it gets
+// A sender delivers messages to one endpoint. Send retries, and fails only when the context is done.
+type sender interface {
+	Send(context.Context, forward.Message) error
+	Close()
 }
 
-// openEndpoints finds how far each endpoint is, and forgets those that are configured no more. New ones begin
-// with the next item, or from the start.
+// An endpoint is a webhook that receives news.
+type endpoint struct {
+	sender sender
+	name   string
+	next   uint64 // number of the next item that it gets
+}
+
+// openEndpoints loads each endpoint's cursor and deletes those of endpoints that are no longer configured. A new
+// endpoint starts at the next item, or at the first if FromStart is set.
 func (n *News) openEndpoints() error {
 	names := map[string]bool{}
 	for _, e := range n.cfg.Endpoints {
@@ -41,7 +47,7 @@ func (n *News) openEndpoints() error {
 		if e.Disabled {
 			continue
 		}
-		if ep.Sender, err = forward.NewSender(n.Sending, "news", e); err != nil {
+		if ep.sender, err = forward.NewSender(n.sources.Sending, "news", e); err != nil {
 			return fmt.Errorf("endpoint %q of the news: %w", e.Name, err)
 		}
 		n.endpoints = append(n.endpoints, ep)
@@ -51,14 +57,14 @@ func (n *News) openEndpoints() error {
 
 func (n *News) saveCursor(e *endpoint) {
 	if err := n.state.setCursor(e.name, e.next); err != nil {
-		n.log.Warn("cannot save the progress of an endpoint; after a restart, it gets some news again", "endpoint", e.name, "err", err)
+		n.log.Warn("cannot save the progress of an endpoint; after a restart, it gets some news again",
+			"endpoint", e.name, "err", err)
 	}
 }
 
-// deliver sends an endpoint each item once, until ctx ends. What is no news any more when its turn comes is left
-// out.
+// deliver sends each item to e once, until ctx is done. It skips items that are read or obsolete by their turn.
 func (n *News) deliver(ctx context.Context, e *endpoint) {
-	defer e.Close()
+	defer e.sender.Close()
 	for ctx.Err() == nil {
 		n.mu.Lock()
 		came, items := n.changed, slices.Clone(n.current)
@@ -72,7 +78,7 @@ func (n *News) deliver(ctx context.Context, e *endpoint) {
 			}
 			continue
 		}
-		if e.Send(ctx, items[0].message()) != nil {
+		if e.sender.Send(ctx, items[0].message()) != nil {
 			return
 		}
 		e.next = items[0].number + 1

@@ -2,6 +2,7 @@ package news
 
 import (
 	"context"
+	"log/slog"
 	"slices"
 	"strings"
 	"time"
@@ -28,10 +29,11 @@ type localImage struct {
 // inventory is what is here, by repository: an author's, or one in another registry.
 type inventory map[images.Repo][]*localImage
 
-// add notes an image, or what else is known of it.
+// add adds an image, or merges it into an existing entry for the same image.
 func (s inventory) add(repo images.Repo, h localImage) {
 	same := func(k *localImage) bool {
-		return k.tag == h.tag && (len(k.roots) == 0 || len(h.roots) == 0 || slices.ContainsFunc(h.roots, func(d digest.Digest) bool { return slices.Contains(k.roots, d) }))
+		shared := func(d digest.Digest) bool { return slices.Contains(k.roots, d) }
+		return k.tag == h.tag && (len(k.roots) == 0 || len(h.roots) == 0 || slices.ContainsFunc(h.roots, shared))
 	}
 	i := slices.IndexFunc(s[repo], same)
 	if i < 0 {
@@ -43,63 +45,64 @@ func (s inventory) add(repo images.Repo, h localImage) {
 	k.containers = append(k.containers, h.containers...)
 }
 
-// inventoryBuilder takes stock once.
+// An inventoryBuilder collects the inventory for one scan.
 type inventoryBuilder struct {
-	*News
-	inventory
-	named map[string]string // infohashes by the names that the user has for them: AUTHOR-ID/REPO:TAG
-	since time.Time
+	deps      *Deps
+	log       *slog.Logger
+	inventory inventory
+	named     map[string]string // infohashes by the names that the user has for them: AUTHOR-ID/REPO:TAG
+	since     time.Time
 }
 
-// buildInventory takes stock of what the news is about.
+// buildInventory returns the images that the news covers.
 func (n *News) buildInventory(ctx context.Context) (inventory, error) {
-	g := inventoryBuilder{News: n, inventory: inventory{}, since: n.deps.Clock.Now().Add(-recentUseTTL)}
+	b := inventoryBuilder{deps: &n.deps, log: n.log, inventory: inventory{}, since: n.deps.Clock.Now().Add(-recentUseTTL)}
 	var err error
-	if g.named, err = n.deps.Seeder.AllNames(); err != nil {
+	if b.named, err = n.deps.Fetched(); err != nil {
 		return nil, err
 	}
-	g.addFetched()
-	g.addPinned(ctx)
-	if err := g.addPulled(ctx); err != nil {
+	b.addFetched()
+	b.addPinned(ctx)
+	if err := b.addPulled(ctx); err != nil {
 		return nil, err
 	}
-	g.addDocker(ctx)
-	if n.Containers != nil {
-		for _, c := range n.Containers() {
+	b.addDocker(ctx, n.docker.images(ctx))
+	if n.sources.Containers != nil {
+		for _, c := range n.sources.Containers() {
 			name := c.Name
 			if name == "" {
 				name = c.ID[:min(len(c.ID), 12)]
 			}
-			g.addImage(ctx, c.Image, []string{sanitizeLine(name)}, false, digest.Digest(c.Digest), digest.Digest(c.Config))
+			b.addImage(ctx, c.Image, []string{sanitizeLine(name)}, false, digest.Digest(c.Digest), digest.Digest(c.Config))
 		}
 	}
-	return g.inventory, ctx.Err()
+	return b.inventory, ctx.Err()
 }
 
-// addFetched are the images that somebody fetched lately, by the names that were asked for.
-func (g *inventoryBuilder) addFetched() {
-	for name, infohash := range g.named {
+// addFetched adds recently fetched images under the names by which they were requested.
+func (b *inventoryBuilder) addFetched() {
+	for name, infohash := range b.named {
 		repo, tag, ok := splitName(name)
 		ih, err := metainfo.ParseInfohash(infohash)
-		if !ok || err != nil || repo.Author == g.deps.Me.ID {
-			continue // who published an image knows what came of it
+		if !ok || err != nil || repo.Author == b.deps.Me {
+			continue // authors need no news of their own releases
 		}
-		if held, here := g.deps.Seeder.Inventory.Get(ih); here && held.Record.Added.After(g.since) {
-			g.add(repo, localImage{tag: tag, roots: g.rootsOf(repo, infohash, held.Record.Root.Digest)})
+		if held, here := b.deps.Inventory.Get(ih); here && held.Record.Added.After(b.since) {
+			b.inventory.add(repo, localImage{tag: tag, roots: b.rootsOf(repo, infohash, held.Record.Root.Digest)})
 		}
 	}
 }
 
-// rootsOf are the digests by which a registry may know an image: of one that somebody shares, also that of
-// the index that it is in.
-func (g *inventoryBuilder) rootsOf(repo images.Repo, infohash string, root digest.Digest) []digest.Digest {
+// rootsOf returns the digests by which a registry may know an image. For a shared image, they include the index that
+// contains it.
+func (b *inventoryBuilder) rootsOf(repo images.Repo, infohash string, root digest.Digest) []digest.Digest {
 	roots := []digest.Digest{root}
 	if !upstream.IsHost(string(repo.Author)) || infohash == "" {
 		return roots
 	}
-	sharers, _, err := g.deps.Catalog.Shares.Of(infohash)
+	sharers, _, err := b.deps.Shares.Of(infohash)
 	if err != nil {
-		g.log.Debug("who shares an image is not read", "infohash", infohash, "err", err)
+		b.log.Debug("who shares an image is not read", "infohash", infohash, "err", err)
 	}
 	for _, s := range sharers {
 		if d := s.Root().Digest; !slices.Contains(roots, d) {
@@ -109,86 +112,90 @@ func (g *inventoryBuilder) rootsOf(repo images.Repo, infohash string, root diges
 	return roots
 }
 
-func (g *inventoryBuilder) addPinned(ctx context.Context) {
-	for _, p := range g.deps.PinState.Pins.List() {
+func (b *inventoryBuilder) addPinned(ctx context.Context) {
+	for _, p := range b.deps.Pins() {
 		repo, tag, ok := splitName(string(p.Author) + "/" + p.Name)
 		if p.Author == "" {
 			repo, tag, ok = splitName(p.Name)
 		}
 		if ok {
-			g.add(repo, localImage{tag: tag, roots: g.rootsOf(repo, p.Infohash, p.Digest)})
+			b.inventory.add(repo, localImage{tag: tag, roots: b.rootsOf(repo, p.Infohash, p.Digest)})
 		} else {
-			g.addImage(ctx, "", nil, true, p.Digest)
+			b.addImage(ctx, "", nil, true, p.Digest)
 		}
 	}
 }
 
-// addPulled are the images that clients of the registry pulled lately.
-func (g *inventoryBuilder) addPulled(ctx context.Context) error {
-	list, err := g.deps.Transfers.Pulls(ctx, transfers.PullsRequest{Limit: transfers.MaxPulls})
+// addPulled adds the images that registry clients pulled recently.
+func (b *inventoryBuilder) addPulled(ctx context.Context) error {
+	list, err := b.deps.Pulls(ctx, transfers.PullsRequest{Limit: transfers.MaxPulls})
 	if err != nil {
 		return err
 	}
 	known := map[string]bool{} // by name: the newest pull comes first, and took the place of those before
 	for _, p := range list {
-		if p.State == transfers.PullDone && p.Client != transfers.SelfClient && p.Digest != "" && p.Started.After(g.since) && !known[p.Name] {
+		delivered := p.State == transfers.PullDone && p.Client != transfers.SelfClient && p.Digest != ""
+		if delivered && p.Started.After(b.since) && !known[p.Name] {
 			known[p.Name] = true
-			g.addImage(ctx, p.Name, nil, true, digest.Digest(p.Digest))
+			b.addImage(ctx, p.Name, nil, true, digest.Digest(p.Digest))
 		}
 	}
 	return nil
 }
 
-// addDocker are the images of the local Docker. Without one, there are none.
-func (g *inventoryBuilder) addDocker(ctx context.Context) {
-	for _, i := range g.docker.images(ctx) {
+// addDocker adds the images of the local Docker.
+func (b *inventoryBuilder) addDocker(ctx context.Context, list []DockerImage) {
+	for _, i := range list {
 		var roots []digest.Digest
 		for _, origin := range i.Origins {
 			_, d, _ := strings.Cut(origin, "@")
 			roots = append(roots, digest.Digest(d))
 		}
 		for _, name := range i.Names {
-			if root := images.LoadedManifest(g.deps.Store.Storage(), g.deps.Index, name, string(i.ID)); root != "" {
+			if root := images.LoadedManifest(b.deps.Store, b.deps.Index, name, string(i.ID)); root != "" {
 				roots = append(roots, digest.Digest(root))
 			}
-			g.addImage(ctx, name, nil, i.Pulled, append(roots, i.ID)...)
+			b.addImage(ctx, name, nil, i.Pulled, append(roots, i.ID)...)
 		}
 	}
 }
 
-// addImage notes an image by its digests, and by its name where nobody released them. One of another registry
-// is only taken where it is known to be there: the registry will be asked for that name.
-func (g *inventoryBuilder) addImage(ctx context.Context, name string, runs []string, isElsewhere bool, digests ...digest.Digest) {
+// addImage adds an image by its digests, or by its name if nobody released them. It adds an image of another
+// registry only if the image is known to come from there, because polling discloses the name to that registry.
+func (b *inventoryBuilder) addImage(
+	ctx context.Context, name string, runs []string, isUpstream bool, digests ...digest.Digest,
+) {
 	digests = slices.DeleteFunc(slices.Clone(digests), func(d digest.Digest) bool { return d.Validate() != nil })
-	ref, isName := g.parseThirdParty(name)
+	ref, isName := b.parseThirdParty(name)
 	host, path, _ := strings.Cut(ref.Repository(), "/")
 	there := images.Repo{Author: ledger.AuthorID(host), Name: path}
-	isElsewhere = isName && (isElsewhere || len(g.inventory[there]) > 0)
-	if repo, h, ok := g.findRelease(ctx, name, isElsewhere, digests); ok {
+	isUpstream = isName && (isUpstream || len(b.inventory[there]) > 0)
+	if repo, h, ok := b.findRelease(ctx, name, isUpstream, digests); ok {
 		h.containers = runs
-		g.add(repo, h)
+		b.inventory.add(repo, h)
 		return
 	}
-	if t, err := g.deps.Catalog.ParseTarget(name); err == nil && t.Magnet == nil && (len(digests) == 0 || g.isOwnRegistry(name)) {
-		g.add(images.Repo{Author: t.Author, Name: t.Ref.Repo}, localImage{tag: t.Ref.Tag, containers: runs})
+	t, err := b.deps.Names.ParseTarget(name)
+	if err == nil && t.Magnet == nil && (len(digests) == 0 || b.isOwnRegistry(name)) {
+		b.inventory.add(images.Repo{Author: t.Author, Name: t.Ref.Repo}, localImage{tag: t.Ref.Tag, containers: runs})
 		return
 	}
-	if isElsewhere && len(digests) > 0 {
-		g.add(there, localImage{tag: ref.Tag, roots: digests, containers: runs})
+	if isUpstream && len(digests) > 0 {
+		b.inventory.add(there, localImage{tag: ref.Tag, roots: digests, containers: runs})
 	}
 }
 
 // isOwnRegistry reports whether a name begins with this node's registry.
-func (g *inventoryBuilder) isOwnRegistry(name string) bool {
+func (b *inventoryBuilder) isOwnRegistry(name string) bool {
 	host, _, ok := strings.Cut(name, "/")
-	return ok && g.deps.IsRegistry != nil && g.deps.IsRegistry(host)
+	return ok && b.deps.IsRegistry != nil && b.deps.IsRegistry(host)
 }
 
-// parseThirdParty reads the name of an image in another registry, as Docker does.
-func (g *inventoryBuilder) parseThirdParty(name string) (ref upstream.Ref, ok bool) {
+// parseThirdParty parses the name of an image in another registry, as Docker does.
+func (b *inventoryBuilder) parseThirdParty(name string) (ref upstream.Ref, ok bool) {
 	first, _, several := strings.Cut(name, "/")
 	switch {
-	case name == "" || g.isOwnRegistry(name) || several && first == "localhost": // what podman built
+	case name == "" || b.isOwnRegistry(name) || several && first == "localhost": // what podman built
 		return ref, false
 	case !several || !upstream.IsHost(first):
 		name = "docker.io/" + name

@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 )
 
-// News lists what there is, and waits for more where that is wanted.
+// News returns the items that match req. If there are none, it waits up to req.Wait for one.
 func (n *News) News(ctx context.Context, req Request) (List, error) {
 	timeout := time.NewTimer(req.Wait)
 	defer timeout.Stop()
@@ -130,17 +130,16 @@ func (n *News) invalidate() {
 	n.scanned = false
 }
 
-// parseRepo reads what somebody typed for a repository: alice/app, postgres, quay.io/org/app. A tag is no part
-// of it.
+// parseRepo parses a repository name such as alice/app, postgres or quay.io/org/app. It ignores a tag.
 func (n *News) parseRepo(name string) (repo images.Repo, err error) {
-	ref, elsewhere, err := n.deps.Catalog.Shares.ParseUpstreamRef(name)
+	ref, elsewhere, err := n.deps.Shares.ParseUpstreamRef(name)
 	if err != nil {
 		return repo, err
 	}
 	if elsewhere {
 		return images.Repo{Author: ledger.AuthorID(ref.Host), Name: ref.Repo}, nil
 	}
-	t, err := n.deps.Catalog.ParseTarget(name)
+	t, err := n.deps.Names.ParseTarget(name)
 	if err == nil && t.Magnet != nil {
 		err = fmt.Errorf("%w: name a repository, such as alice/app", errdefs.ErrBadRequest)
 	}

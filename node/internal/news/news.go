@@ -10,20 +10,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/index"
-	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/internal/authorlog"
-	"github.com/dockchains/dockchain/node/internal/clock"
-	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/mirror"
-	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/retention"
-	"github.com/dockchains/dockchain/node/internal/transfers"
-	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/node/journal/forward"
 	"github.com/dockchains/dockchain/node/journal/tally"
-	"github.com/dockchains/dockchain/node/store"
 )
 
 // Values of Config.From.
@@ -56,44 +46,24 @@ func (c Config) Validate() error {
 	return errors.Join(append(errs, forward.ValidateSenders(c.Endpoints))...)
 }
 
-// Sources are what the other rooms do not have.
+// Sources connect [News] to the container engine, the journal and endpoints.
 type Sources struct {
-	// Containers are those that run here; nil: nobody knows.
+	// Containers lists the running containers. It is nil if they are not watched.
 	Containers func() []tally.Container
-	// Grown is closed when the journal has grown since the call; nil: there is none.
+	// Grown returns a channel that is closed when the journal next grows. It is nil if there is no journal.
 	Grown func() <-chan struct{}
-	// Docker lists its images; nil: there is none.
+	// Docker lists the images in the local Docker. It is nil if there is no Docker.
 	Docker func(context.Context) ([]DockerImage, error)
-	// Sending says who sends to endpoints. Its Endpoints are those of Config.
+	// Sending identifies this node to endpoints. Its Endpoints are those of Config.
 	Sending forward.Config
 }
 
-// Deps are the dependencies of [News].
-type Deps struct {
-	Me        *identity.Author
-	Store     *store.Store
-	Ledger    *ledger.Ledger
-	Index     *index.Index
-	Clock     clock.Source
-	Net       peers.Network // nil offline
-	Pause     peers.Pause
-	Upstream  mirror.Upstream // nil if other registries are not used
-	Transfers *transfers.Transfers
-	Catalog   *authorlog.Catalog
-	Reader    *authorlog.Reader
-	Seeder    *images.Seeder
-	Tags      *mirror.Tags
-	Rater     *trustpolicy.Rater
-	PinState  *retention.PinState
-	// IsRegistry reports whether a host or host:port names this node's registry. It may be nil.
-	IsRegistry func(host string) bool
-}
-
-// News works out what there is. Its methods may be called concurrently.
+// News compares local images with their authors' logs and their registries, and reports the differences to clients
+// and endpoints. It is safe for concurrent use.
 type News struct {
 	deps    Deps
 	cfg     Config
-	Sources // set before Run
+	sources Sources
 	log     *slog.Logger
 
 	docker    dockerCache
@@ -102,23 +72,23 @@ type News struct {
 	tags      *tagCache
 	endpoints []*endpoint
 
-	scanMu  sync.Mutex // one look at a time; it guards the following
+	scanMu  sync.Mutex // serializes scans and guards the fields below
 	found   map[images.Repo]finding
-	expires time.Time // until then nobody looks again
+	expires time.Time // the last scan's result is reused until then
 	scanned bool
 
 	mu      sync.Mutex
-	current []Item        // what there is, also what is muted
-	changed chan struct{} // closed when something new was reported
+	current []Item        // the result of the last scan; nil before the first
+	changed chan struct{} // closed and replaced when a new item is reported
 }
 
-// finding is what was found of a repository, which holds until something is said about it.
+// A finding caches the news of a repository until its author's log or its local images change.
 type finding struct {
-	fingerprint string // what was had of it
+	fingerprint string // of the repository's local images
 	item        *Item
 }
 
-// New reads what was reported, read and muted. It asks nobody yet.
+// New returns a News with the reported, read and muted items saved in deps.Store. It makes no requests.
 func New(cfg Config, src Sources, deps Deps, log *slog.Logger) (*News, error) {
 	if cfg.From == "" {
 		cfg.From = FromLocal
@@ -129,14 +99,14 @@ func New(cfg Config, src Sources, deps Deps, log *slog.Logger) (*News, error) {
 	n := &News{
 		deps:    deps,
 		cfg:     cfg,
-		Sources: src,
+		sources: src,
 		log:     log.With("component", "news"),
 		watched: newWatchList(),
 		found:   map[images.Repo]finding{},
 		changed: make(chan struct{}),
 	}
 	n.docker = dockerCache{list: src.Docker, log: n.log}
-	n.state = stateStore{bucket: deps.Store.Storage(), log: n.log}
+	n.state = stateStore{bucket: deps.Store, log: n.log}
 	if err := n.state.load(); err != nil {
 		return nil, err
 	}
@@ -146,7 +116,7 @@ func New(cfg Config, src Sources, deps Deps, log *slog.Logger) (*News, error) {
 	}
 	deps.Catalog.Subscribe(n.watched.onEntries)
 	if deps.Net == nil {
-		return n, nil // a command has opened the data, and tells nobody
+		return n, nil // offline commands send nothing to endpoints
 	}
 	return n, n.openEndpoints()
 }
@@ -154,16 +124,16 @@ func New(cfg Config, src Sources, deps Deps, log *slog.Logger) (*News, error) {
 func (n *News) isOff() bool { return n.cfg.From == FromNone }
 
 const (
-	// scanInterval is how often it is looked without a reason: pins and fetches come without one.
+	// scanInterval is the period of unprompted scans, which pick up new pins and fetches.
 	scanInterval = time.Minute
-	// scanDebounce is how long more may come before it is looked.
+	// scanDebounce is how long a scan waits for further changes.
 	scanDebounce = 200 * time.Millisecond
-	// cacheTTLFactor has what was found serve for that many times as long as finding it took: a machine whose
-	// containers come and go spends a twentieth of a core on it at most.
+	// cacheTTLFactor is how long a scan's result is reused, as a multiple of the scan's duration. It limits scans
+	// to a twentieth of a core on a machine whose containers change constantly.
 	cacheTTLFactor = 19
 )
 
-// Run looks for news whenever something happened, until ctx ends.
+// Run scans for news after each change, polls registries and sends items to endpoints, until ctx is done.
 func (n *News) Run(ctx context.Context) {
 	if n.isOff() {
 		return
@@ -180,8 +150,8 @@ func (n *News) Run(ctx context.Context) {
 	defer tick.Stop()
 	for ctx.Err() == nil {
 		var grown <-chan struct{}
-		if n.Grown != nil {
-			grown = n.Grown()
+		if n.sources.Grown != nil {
+			grown = n.sources.Grown()
 		}
 		if err := n.scan(ctx); err != nil && ctx.Err() == nil {
 			n.log.Warn("cannot look for news of your images", "err", err)
@@ -193,21 +163,18 @@ func (n *News) Run(ctx context.Context) {
 		case <-grown:
 			n.docker.invalidate()
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(max(scanDebounce, n.remainingTTL())):
-		}
+		retry.Sleep(ctx, max(scanDebounce, n.remainingTTL()))
 	}
 }
 
-// remainingTTL is how long what was found serves yet.
+// remainingTTL returns how much longer the last scan's result is reused.
 func (n *News) remainingTTL() time.Duration {
 	n.scanMu.Lock()
 	defer n.scanMu.Unlock()
 	return time.Until(n.expires)
 }
 
-// scan brings what is known up to what is here.
+// scan recomputes the current items, unless the last result is still fresh.
 func (n *News) scan(ctx context.Context) error {
 	n.scanMu.Lock()
 	defer n.scanMu.Unlock()
@@ -239,7 +206,7 @@ func (n *News) scan(ctx context.Context) error {
 	return nil
 }
 
-// wake has those hear who wait for something new. The caller holds mu.
+// wake wakes the goroutines that wait for new items. The caller holds mu.
 func (n *News) wake() {
 	close(n.changed)
 	n.changed = make(chan struct{})

@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// findItems works out what there is of all repositories. What was found before serves where nothing was said since.
+// findItems returns the items for all repositories, most urgent first. It reuses findings that are not stale.
 func (n *News) findItems(ctx context.Context, have inventory, stale map[images.Repo]bool) (now []Item, err error) {
 	now = []Item{}
 	found := make(map[images.Repo]finding, len(have))
@@ -28,7 +28,7 @@ func (n *News) findItems(ctx context.Context, have inventory, stale map[images.R
 			}
 			continue
 		}
-		why, err := n.deps.Reader.FrozenReason(repo.Author)
+		why, err := n.deps.FrozenReason(repo.Author)
 		if err != nil {
 			return nil, err
 		}
@@ -84,10 +84,14 @@ func inUseFirst(a, b *localImage) int {
 
 func urgentFirst(a, b Item) int {
 	runs := func(i Item) int { return min(len(i.RunsAs), 1) }
-	return cmp.Or(cmp.Compare(slices.Index(Kinds(), a.Kind), slices.Index(Kinds(), b.Kind)), cmp.Compare(runs(b), runs(a)), cmp.Compare(a.Ref, b.Ref))
+	return cmp.Or(
+		cmp.Compare(slices.Index(Kinds(), a.Kind), slices.Index(Kinds(), b.Kind)),
+		cmp.Compare(runs(b), runs(a)),
+		cmp.Compare(a.Ref, b.Ref),
+	)
 }
 
-// addFrozen notes that an author's log is frozen: once for all that is here of them.
+// addFrozen adds the images of repo to the single item about their author's frozen log.
 func (n *News) addFrozen(frozen map[ledger.AuthorID]*Item, repo images.Repo, list []*localImage, why string) {
 	i := frozen[repo.Author]
 	if i == nil || len(i.RunsAs) == 0 && len(list[0].containers) > 0 {
@@ -97,7 +101,8 @@ func (n *News) addFrozen(frozen map[ledger.AuthorID]*Item, repo images.Repo, lis
 		}
 		i = &Item{
 			Kind: Frozen, Ref: n.refOf(repo, list[0].tag), Digest: list[0].digest(), Reason: why, RunsAs: runs,
-			Command: "dockchain author show " + n.deps.Catalog.NameOf(repo.Author), subject: string(repo.Author), dedupKey: why,
+			Command: "dockchain author show " + n.deps.Names.NameOf(repo.Author),
+			subject: string(repo.Author), dedupKey: why,
 		}
 		frozen[repo.Author] = i
 	}
@@ -153,11 +158,11 @@ func (n *News) refOf(repo images.Repo, tag string) string {
 	return name
 }
 
-// nameOf is what the user calls a repository.
+// nameOf returns the user's name for repo.
 func (n *News) nameOf(repo images.Repo) string {
 	switch {
 	case !upstream.IsHost(string(repo.Author)):
-		return n.deps.Catalog.NameOf(repo.Author) + "/" + repo.Name
+		return n.deps.Names.NameOf(repo.Author) + "/" + repo.Name
 	case repo.Author == "docker.io":
 		return strings.TrimPrefix(repo.Name, "library/")
 	}

@@ -133,7 +133,9 @@ func (k *stateStore) prune(items []Item, changes map[string]*record) {
 	for _, i := range items {
 		open[i.subject] = true
 	}
-	subjects := slices.SortedFunc(maps.Keys(k.records), func(a, b string) int { return k.records[a].Since.Compare(k.records[b].Since) })
+	subjects := slices.SortedFunc(maps.Keys(k.records), func(a, b string) int {
+		return k.records[a].Since.Compare(k.records[b].Since)
+	})
 	for _, s := range subjects[:len(subjects)/2] {
 		if !open[s] {
 			delete(k.records, s)

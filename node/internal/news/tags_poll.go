@@ -11,6 +11,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -34,15 +35,15 @@ type (
 	}
 )
 
-// pollRegistries asks whether tags moved, until ctx ends: first some minutes after the start, and never at
-// the same time as others.
+// pollRegistries polls tags until ctx is done, starting some minutes after the call. Random delays keep nodes from
+// polling at the same time.
 func (n *News) pollRegistries(ctx context.Context) {
 	every := n.cfg.Every
 	n.tags.mu.Lock()
 	next := n.tags.budget.Next
 	n.tags.mu.Unlock()
 	wait := min(max(next.Sub(n.deps.Clock.Now()), every/72+rand.N(every/12+1)), every*7/6)
-	for peers.Sleep(ctx, wait) {
+	for retry.Sleep(ctx, wait) {
 		if !n.deps.Pause.Active() {
 			n.pollTags(ctx)
 		}
@@ -51,8 +52,7 @@ func (n *News) pollRegistries(ctx context.Context) {
 	}
 }
 
-// pollTags asks for each tag that is here: those of running images first, then those for which nobody asked
-// for the longest time.
+// pollTags resolves the tags of local images: those of running images first, then the least recently resolved.
 func (n *News) pollTags(ctx context.Context) {
 	silent := map[string]bool{} // hosts
 	for _, w := range n.tagsToPoll(ctx) {
@@ -63,8 +63,8 @@ func (n *News) pollTags(ctx context.Context) {
 		if err != nil {
 			n.log.Debug("a registry does not say what a tag is", "ref", w.ref, "err", err)
 		}
-		if errors.Is(err, errBudgetSpent) || err != nil && !errors.Is(err, upstream.ErrNotFound) && !errors.Is(err, upstream.ErrDenied) {
-			silent[w.ref.Host] = true // it is away, or limits requests
+		if err != nil && !errors.Is(err, upstream.ErrNotFound) && !errors.Is(err, upstream.ErrDenied) {
+			silent[w.ref.Host] = true // unreachable, rate-limited or over budget
 			continue
 		}
 		n.recordTag(w.ref.String(), d)
@@ -118,9 +118,9 @@ func (n *News) tagsToPoll(ctx context.Context) (all []polledTag) {
 	return all
 }
 
-// queryTag finds out what a tag is: from the member of the site whose turn it is, else from the registry.
+// queryTag resolves a tag through the site's leader for it, and falls back to the registry.
 func (n *News) queryTag(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
-	if p := n.deps.Tags.Leader(ctx, ref); p != "" {
+	if p := n.deps.Site.Leader(ctx, ref); p != "" {
 		asking, cancel := context.WithTimeout(ctx, queryTimeout+time.Second)
 		d, err := n.queryMember(asking, p, ref)
 		cancel()
@@ -162,7 +162,7 @@ func (n *News) queryMember(ctx context.Context, p peer.ID, ref upstream.Ref) (di
 	return d, err
 }
 
-// HandleTag tells a member of the site what a tag is now, and asks the registry once for all of them.
+// HandleTag serves [Op] for a member of the site. One registry request serves all members.
 func (n *News) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	var q tagRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
@@ -172,7 +172,7 @@ func (n *News) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte,
 	if err != nil || ref.Tag == "" {
 		return nil, fmt.Errorf("%w: no question for a tag", errdefs.ErrMalformed)
 	}
-	if n.cfg.From != FromAll || !n.deps.Tags.MayDisclose(ctx, from, ref) {
+	if n.cfg.From != FromAll || !n.deps.Site.MayDisclose(ctx, from, ref) {
 		return nil, errdefs.ErrNotFound
 	}
 	d, err := n.queryRegistry(ctx, ref)

@@ -8,8 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 )
 
-// watchList are the repositories of which something is here. What is said about any other costs a look into
-// a map.
+// A watchList tracks which local repositories new log entries affect. Other entries cost only a map lookup.
 type watchList struct {
 	changed chan struct{} // has one when something was said about one of them
 
@@ -22,19 +21,19 @@ func newWatchList() *watchList {
 	return &watchList{changed: make(chan struct{}, 1), stale: map[images.Repo]bool{}}
 }
 
-// onEntries is told of new entries.
-func (h *watchList) onEntries(entries []*ledger.Entry) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
+// onEntries marks the repositories that entries affect as stale.
+func (w *watchList) onEntries(entries []*ledger.Entry) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	some := false
 	for _, e := range entries {
-		repos := h.byAuthor[e.Author]
+		repos := w.byAuthor[e.Author]
 		if repos == nil || e.Share != nil {
 			continue
 		}
 		if e.Release != nil {
 			if repos[e.Release.Repo] {
-				h.stale[images.Repo{Author: e.Author, Name: e.Release.Repo}], some = true, true
+				w.stale[images.Repo{Author: e.Author, Name: e.Release.Repo}], some = true, true
 			}
 			continue
 		}
@@ -43,19 +42,19 @@ func (h *watchList) onEntries(entries []*ledger.Entry) {
 			continue
 		}
 		for repo := range repos { // it may take back any release
-			h.stale[images.Repo{Author: e.Author, Name: repo}], some = true, true
+			w.stale[images.Repo{Author: e.Author, Name: repo}], some = true, true
 		}
 	}
 	if some {
 		select {
-		case h.changed <- struct{}{}:
+		case w.changed <- struct{}{}:
 		default:
 		}
 	}
 }
 
-// set replaces the repositories.
-func (h *watchList) set(have inventory) {
+// set replaces the watched repositories.
+func (w *watchList) set(have inventory) {
 	of := map[ledger.AuthorID]map[string]bool{}
 	for repo := range have {
 		if of[repo.Author] == nil {
@@ -63,23 +62,23 @@ func (h *watchList) set(have inventory) {
 		}
 		of[repo.Author][repo.Name] = true
 	}
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.byAuthor = of
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.byAuthor = of
 }
 
-// drainStale gives those about which something was said since the last time.
-func (h *watchList) drainStale() map[images.Repo]bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	stale := h.stale
-	h.stale = map[images.Repo]bool{}
+// drainStale returns the stale repositories and clears the set.
+func (w *watchList) drainStale() map[images.Repo]bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	stale := w.stale
+	w.stale = map[images.Repo]bool{}
 	return stale
 }
 
-// markStale has them looked at the next time.
-func (h *watchList) markStale(stale map[images.Repo]bool) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	maps.Copy(h.stale, stale)
+// markStale marks repositories for the next scan.
+func (w *watchList) markStale(stale map[images.Repo]bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	maps.Copy(w.stale, stale)
 }

@@ -43,22 +43,26 @@ func (s *Services) buildImageFeatures(f *Features, deps Deps, log *slog.Logger) 
 		Pulls:     s.Pulls,
 	})
 	s.News, err = news.New(f.News, f.NewsSources, news.Deps{
-		Me:         deps.Me,
-		Store:      deps.Store,
-		Ledger:     deps.Ledger,
-		Index:      deps.Index,
-		Clock:      deps.Clock,
-		Net:        deps.Net,
-		Pause:      deps.Pause,
-		Upstream:   deps.Upstream,
-		Transfers:  s.Transfers,
-		Catalog:    s.Catalog,
-		Reader:     s.Reader,
-		Seeder:     s.Seeder,
-		Tags:       s.Tags,
-		Rater:      s.Rater,
-		PinState:   s.PinState,
-		IsRegistry: deps.IsRegistry,
+		Me:           deps.Me.ID,
+		Store:        deps.Store.Storage(),
+		Index:        deps.Index,
+		Clock:        deps.Clock,
+		Pause:        deps.Pause,
+		Net:          deps.Net,
+		Upstream:     deps.Upstream,
+		Site:         s.Tags,
+		Catalog:      s.Catalog,
+		Names:        s.Catalog,
+		Releases:     deps.Store,
+		Shares:       s.Catalog.Shares,
+		Inventory:    s.Seeder.Inventory,
+		Tags:         deps.Ledger.Tags,
+		FrozenReason: s.Reader.FrozenReason,
+		Standing:     s.Rater.Of,
+		Fetched:      s.Seeder.AllNames,
+		Pulls:        s.Transfers.Pulls,
+		Pins:         s.newsPins,
+		IsRegistry:   deps.IsRegistry,
 	}, log)
 	if err != nil || f.GuestsEnv == nil {
 		return err
@@ -78,4 +82,12 @@ func (s *Services) buildImageFeatures(f *Features, deps Deps, log *slog.Logger) 
 		Puller:    s.Puller,
 	}, log)
 	return err
+}
+
+// newsPins returns the pinned images in the form that package news takes.
+func (s *Services) newsPins() (pins []news.Pin) {
+	for _, p := range s.PinState.Pins.List() {
+		pins = append(pins, news.Pin{Author: p.Author, Name: p.Name, Digest: p.Digest, Infohash: p.Infohash})
+	}
+	return pins
 }

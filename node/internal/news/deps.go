@@ -1,0 +1,111 @@
+package news
+
+import (
+	"context"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/upstream"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/reputation/runs"
+)
+
+// Deps are the dependencies of [News].
+type Deps struct {
+	Me        ledger.AuthorID
+	Store     kv.Bucket
+	Index     *index.Index
+	Clock     clock.Source
+	Pause     peers.Pause
+	Net       requester   // nil offline
+	Upstream  tagResolver // nil if other registries are not used
+	Site      site
+	Catalog   catalog
+	Names     namer
+	Releases  releaseFinder
+	Shares    shareFinder
+	Inventory imageFinder
+
+	// Tags returns a page of a repository's tags.
+	Tags func(author ledger.AuthorID, repo, after string, limit int) ([]ledger.Tag, error)
+	// FrozenReason returns why an author's log is frozen, or "" if it is not.
+	FrozenReason func(ledger.AuthorID) (string, error)
+	// Standing returns the standing of a repository and of all its author's images. Either may be nil.
+	Standing func(author ledger.AuthorID, repo string) (image, all *runs.Standing)
+	// Fetched returns the infohashes of local images by name, AUTHOR-ID/REPO:TAG.
+	Fetched func() (map[string]string, error)
+	// Pulls returns the pulls from this node's registry, newest first.
+	Pulls func(context.Context, transfers.PullsRequest) ([]transfers.PullRecord, error)
+	// Pins returns the pinned images.
+	Pins func() []Pin
+	// IsRegistry reports whether a host or host:port names this node's registry. It may be nil.
+	IsRegistry func(host string) bool
+}
+
+// A Pin identifies a pinned image. Only Digest is always set.
+type Pin struct {
+	Author   ledger.AuthorID
+	Name     string // REPO:TAG, or HOST/REPO:TAG if there is no author
+	Digest   digest.Digest
+	Infohash string
+}
+
+// A requester sends direct requests to peers.
+type requester interface {
+	Request(ctx context.Context, to peer.ID, op string, req []byte) ([]byte, error)
+}
+
+// A tagResolver looks up tags in other registries.
+type tagResolver interface {
+	Head(context.Context, upstream.Ref) (digest.Digest, error)
+}
+
+// A site decides which of its members queries a registry for a tag, and who may learn the result.
+type site interface {
+	Leader(context.Context, upstream.Ref) peer.ID
+	MayDisclose(context.Context, peer.ID, upstream.Ref) bool
+}
+
+// A catalog reads releases from the local copies of authors' logs.
+type catalog interface {
+	Resolve(ctx context.Context, author ledger.AuthorID, repo, tag string) (index.Record, error)
+	RecordAt(context.Context, store.ReleaseAt) (index.Record, error)
+	Trusts(ledger.AuthorID) (bool, error)
+	Subscribe(func([]*ledger.Entry))
+}
+
+// A namer parses and formats the user's names for authors and images.
+type namer interface {
+	ParseTarget(string) (authorlog.Target, error)
+	Normalize(string) string
+	NameOf(ledger.AuthorID) string
+	RefOf(author ledger.AuthorID, repo, tag string) string
+}
+
+// A releaseFinder locates the log entries that release an image.
+type releaseFinder interface {
+	ReleasesOf(infohash string) ([]store.ReleaseAt, error)
+	ReleasesOfDigest(digest.Digest) ([]store.ReleaseAt, error)
+}
+
+// A shareFinder recognizes images of other registries and finds who shares them.
+type shareFinder interface {
+	Of(image string) (all []authorlog.Sharer, more int, err error)
+	ParseUpstreamRef(string) (ref upstream.Ref, ok bool, err error)
+}
+
+// An imageFinder looks up the images that this node stores.
+type imageFinder interface {
+	Get(metainfo.Infohash) (*images.LocalImage, bool)
+	WithBlob(digest.Digest) []metainfo.Infohash
+}

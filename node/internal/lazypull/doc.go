@@ -1,21 +1,21 @@
-// Package lazypull lets podman run an image before its layers are here.
+// Package lazypull lets podman run an image before its layers have been downloaded.
 //
-// When podman asks the registry for a manifest, [Starter.Prepare] gets what is needed to mount the layers: the indexes
-// that the author signed, and the info dicts by which each piece is verified. A service that runs as root (package
-// internal/mounts) mounts them and writes them into a store of podman's, which then skips them. Meanwhile the image is
-// fetched as usual.
+// When podman requests a manifest, [Starter.Prepare] downloads what is needed to mount the layers: the file indexes
+// that the author signed, and the info dicts that verify each piece. The mount service (package internal/mounts),
+// which runs as root, mounts the layers and lists them in an image store, so that podman skips them. Meanwhile the
+// image is fetched as usual.
 //
 //	podman > registry > Starter.Prepare > Starter.SyncMounts > mounts: EROFS, layers.json
-//	container > mounts: FUSE > Starter.ReadPiece > taker > a holder's Starter.Give > the partial download
+//	container > mounts: FUSE > Starter.ReadPiece > downloader > a holder's Starter.ServeStream > the partial file
 //
-// The swarm brings pieces in an order of its own. So a piece that a container waits for comes by a stream beside it
-// (wire.go), and the fetch stands back meanwhile (transfers.Reads). Nodes that start at once pass pieces on (referral.go).
-// A layer that is a gzip file is mounted as its tar (unpack.go).
+// The swarm chooses its own piece order. A piece that a container waits for therefore arrives over a separate stream
+// (wire.go), and the fetch yields meanwhile (transfers.ReadPriority). Nodes that start an image at the same time relay
+// pieces to each other (referral.go). A gzip layer is mounted as its tar (unpack.go).
 //
-// Records in the bucket store.Storage, which earlier releases ignore:
+// The package keeps these keys in the bucket store.Storage, where earlier releases ignore them:
 //
-//	mounted/sha256:LAYER/ID -> layer: podman has it from here, under its own ID for it
-//	order/sha256:MANIFEST   -> the pieces that a start read, in their order (read_order.go)
+//	mounted/sha256:LAYER/ID  layer: a mounted layer, under podman's ID for it
+//	order/sha256:MANIFEST    the pieces that a container read at startup, in order (read_order.go)
 //
-// Index and info dict of a layer are files among those of images, until the layer is whole.
+// A layer's index and info dict are stored as blobs until the layer is complete.
 package lazypull

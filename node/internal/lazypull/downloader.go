@@ -35,7 +35,7 @@ type wantedPiece struct {
 	done  chan struct{}
 	err   error // read after done
 
-	// The taker's mu guards these.
+	// The downloader's mu guards these.
 	readers       int // that wait for it
 	requestedFrom []peer.ID
 	requestedAt   time.Time
@@ -65,7 +65,7 @@ func (w *wantedPiece) opFor(p peer.ID) (kind byte) {
 	return 0
 }
 
-// downloader takes pieces from holders in the order in which they are wanted, those first for which a container waits.
+// A downloader requests pieces from holders in queue order, starting with those that a container waits for.
 type downloader struct {
 	s *Starter
 
@@ -79,74 +79,81 @@ type downloader struct {
 }
 
 func newDownloader(s *Starter) *downloader {
-	return &downloader{s: s, streams: map[peer.ID]bool{}, cooldown: map[peer.ID]time.Time{}, failedReferrals: map[peer.ID]time.Time{},
-		lastReceived: map[*pendingLayer]time.Time{}, changed: make(chan struct{})}
+	return &downloader{
+		s:               s,
+		streams:         map[peer.ID]bool{},
+		cooldown:        map[peer.ID]time.Time{},
+		failedReferrals: map[peer.ID]time.Time{},
+		lastReceived:    map[*pendingLayer]time.Time{},
+		changed:         make(chan struct{}),
+	}
 }
 
-// enqueue queues a piece. Whoever waits for it calls leave afterwards. It is nil if nobody does and the queue is full.
-func (t *downloader) enqueue(c *pendingLayer, piece int, waits bool) *wantedPiece {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	w := t.find(c, piece)
+// enqueue queues a piece. If waits is set, the caller must call leave afterwards. Otherwise enqueue returns nil when
+// the queue is full.
+func (d *downloader) enqueue(c *pendingLayer, piece int, waits bool) *wantedPiece {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	w := d.find(c, piece)
 	if w == nil {
-		if !waits && len(t.wants) >= maxWants {
+		if !waits && len(d.wants) >= maxWants {
 			return nil
 		}
 		w = &wantedPiece{layer: c, piece: piece, done: make(chan struct{})}
-		t.wants = append(t.wants, w)
+		d.wants = append(d.wants, w)
 	}
 	if waits {
 		w.readers++
 	}
-	t.wake()
+	d.wake()
 	return w
 }
 
-// find is nil if a piece is not wanted. The caller holds mu.
-func (t *downloader) find(c *pendingLayer, piece int) *wantedPiece {
-	if i := slices.IndexFunc(t.wants, func(w *wantedPiece) bool { return w.layer == c && w.piece == piece }); i >= 0 {
-		return t.wants[i]
+// find returns a queued piece, or nil. The caller holds mu.
+func (d *downloader) find(c *pendingLayer, piece int) *wantedPiece {
+	if i := slices.IndexFunc(d.wants, func(w *wantedPiece) bool { return w.layer == c && w.piece == piece }); i >= 0 {
+		return d.wants[i]
 	}
 	return nil
 }
 
-func (t *downloader) leave(w *wantedPiece) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+func (d *downloader) leave(w *wantedPiece) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	w.readers--
 }
 
 // wake has the streams look for work. The caller holds mu.
-func (t *downloader) wake() {
-	close(t.changed)
-	t.changed = make(chan struct{})
+func (d *downloader) wake() {
+	close(d.changed)
+	d.changed = make(chan struct{})
 }
 
-// dequeue takes a want off the queue, unless that was done. The caller holds mu.
-func (t *downloader) dequeue(w *wantedPiece, err error) {
-	if i := slices.Index(t.wants, w); i >= 0 {
-		t.wants, w.err = slices.Delete(t.wants, i, i+1), err
+// dequeue removes w from the queue, if it is still there, and wakes its readers. The caller holds mu.
+func (d *downloader) dequeue(w *wantedPiece, err error) {
+	if i := slices.Index(d.wants, w); i >= 0 {
+		d.wants, w.err = slices.Delete(d.wants, i, i+1), err
 		close(w.done)
 	}
 }
 
-// cancel ends the wants of a layer that is whole, or not read any more. Whoever waits looks into its file.
-func (t *downloader) cancel(c *pendingLayer) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	for _, w := range slices.Clone(t.wants) {
+// cancel dequeues the pieces of a layer that is complete or unused. Waiting readers then check the layer's file.
+func (d *downloader) cancel(c *pendingLayer) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, w := range slices.Clone(d.wants) {
 		if w.layer == c {
-			t.dequeue(w, nil)
+			d.dequeue(w, nil)
 		}
 	}
-	delete(t.lastReceived, c)
+	delete(d.lastReceived, c)
 }
 
-// idleTime is how long no piece of a layer has come.
-func (t *downloader) idleTime(c *pendingLayer) time.Duration {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return time.Since(t.lastReceived[c])
+// idleTime returns the time since a piece of c last arrived.
+func (d *downloader) idleTime(c *pendingLayer) time.Duration {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return time.Since(d.lastReceived[c])
 }
 
 func (c *pendingLayer) addHolders(found []peer.ID) {
@@ -165,66 +172,66 @@ func (c *pendingLayer) knownHolders() []peer.ID {
 }
 
 // connectHolders opens streams to the holders of a layer, and reports whether there is any.
-func (t *downloader) connectHolders(c *pendingLayer) (some bool) {
-	return t.connect(c.knownHolders()...)
+func (d *downloader) connectHolders(c *pendingLayer) (some bool) {
+	return d.connect(c.knownHolders()...)
 }
 
-func (t *downloader) connect(to ...peer.ID) (some bool) {
+func (d *downloader) connect(to ...peer.ID) (some bool) {
 	var idle []peer.ID
-	t.mu.Lock()
+	d.mu.Lock()
 	for _, p := range to {
-		if !t.streams[p] && time.Now().After(t.cooldown[p]) {
-			t.streams[p], idle = true, append(idle, p)
-			delete(t.cooldown, p)
+		if !d.streams[p] && time.Now().After(d.cooldown[p]) {
+			d.streams[p], idle = true, append(idle, p)
+			delete(d.cooldown, p)
 		}
-		some = some || t.streams[p]
+		some = some || d.streams[p]
 	}
-	t.mu.Unlock()
-	t.s.mu.Lock()
-	defer t.s.mu.Unlock()
+	d.mu.Unlock()
+	d.s.mu.Lock()
+	defer d.s.mu.Unlock()
 	for _, p := range idle {
-		t.s.spawn(func() { t.runPeer(p) })
+		d.s.spawn(func() { d.runPeer(p) })
 	}
 	return some
 }
 
-// runPeer takes pieces from one holder, until there is nothing to do or it fails.
-func (t *downloader) runPeer(p peer.ID) {
-	err := t.downloadFrom(p)
-	if err != nil && t.s.ctx.Err() == nil {
-		t.s.log.Debug("a holder does not give a piece", "peer", p, "err", err)
+// runPeer downloads from p until the stream is idle or fails. It bans p for a malformed response.
+func (d *downloader) runPeer(p peer.ID) {
+	err := d.downloadFrom(p)
+	if err != nil && d.s.ctx.Err() == nil {
+		d.s.log.Debug("a holder does not give a piece", "peer", p, "err", err)
 	}
 	isLiar := errors.Is(err, errdefs.ErrMalformed)
 	if isLiar {
-		t.s.log.Info("peer sent wrong bytes", "peer", p)
-		t.s.deps.Peers.Penalize(p, reputation.BadPiece)
-		t.s.deps.Swarm.Ban(p.String())
+		d.s.log.Info("peer sent wrong bytes", "peer", p)
+		d.s.deps.Peers.Penalize(p, reputation.BadPiece)
+		d.s.deps.Swarm.Ban(p.String())
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	delete(t.streams, p)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	delete(d.streams, p)
 	if isLiar {
-		t.cooldown[p] = time.Now().Add(corruptCooldown)
+		d.cooldown[p] = time.Now().Add(corruptCooldown)
 	} else if err != nil {
-		t.cooldown[p] = time.Now().Add(stalledCooldown)
+		d.cooldown[p] = time.Now().Add(stalledCooldown)
 	}
-	for _, w := range t.wants {
+	for _, w := range d.wants {
 		if w.clearRequest(p); w.via == p {
-			t.failReferral(w)
+			d.failReferral(w)
 		}
 	}
-	t.wake()
+	d.wake()
 }
 
-func (t *downloader) downloadFrom(p peer.ID) error {
-	c, err := t.s.openStream(t.s.ctx, p)
+func (d *downloader) downloadFrom(p peer.ID) error {
+	c, err := d.s.openStream(d.s.ctx, p)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
 	var asked []*wantedPiece
 	for busy := time.Now(); time.Since(busy) < streamIdleTimeout; {
-		more, questions, changed := t.next(p, asked)
+		more, questions, changed := d.next(p, asked)
 		if err := c.send(questions...); err != nil {
 			return err
 		}
@@ -232,12 +239,12 @@ func (t *downloader) downloadFrom(p peer.ID) error {
 			select {
 			case <-changed:
 			case <-time.After(hedgeDelay / 4):
-			case <-t.s.ctx.Done():
+			case <-d.s.ctx.Done():
 				return nil
 			}
 			continue
 		}
-		if err := t.receive(p, c, asked[0]); err != nil {
+		if err := d.receive(p, c, asked[0]); err != nil {
 			return err
 		}
 		asked, busy = asked[1:], time.Now()
@@ -245,37 +252,39 @@ func (t *downloader) downloadFrom(p peer.ID) error {
 	return nil
 }
 
-// next chooses what else to ask a holder for. Pieces that containers wait for are not held back by the window.
-func (t *downloader) next(p peer.ID, asked []*wantedPiece) (more []*wantedPiece, questions []request, changed <-chan struct{}) {
-	room := int64(requestWindow)
+// next chooses further pieces to request from p. Pieces that containers wait for may exceed the window.
+func (d *downloader) next(
+	p peer.ID, asked []*wantedPiece,
+) (more []*wantedPiece, questions []request, changed <-chan struct{}) {
+	window := int64(requestWindow)
 	for _, w := range asked {
-		room -= w.layer.layout.PieceLength
+		window -= w.layer.layout.PieceLength
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	for _, waits := range []bool{true, false} {
-		for _, w := range t.wants {
-			if room <= 0 && (!waits || room <= -4*requestWindow) {
+		for _, w := range d.wants {
+			if window <= 0 && (!waits || window <= -4*requestWindow) {
 				break
 			}
 			if kind := w.opFor(p); kind != 0 && waits == (w.readers > 0) {
-				if p != w.via && time.Since(t.lastReceived[w.layer]) > hedgeDelay { // else the holder is as slow
-					t.failReferral(w)
+				if p != w.via && time.Since(d.lastReceived[w.layer]) > hedgeDelay { // else the holder is as slow
+					d.failReferral(w)
 				}
 				w.requestedFrom, w.requestedAt = append(w.requestedFrom, p), time.Now()
 				questions = append(questions, request{kind, w.layer.blob(), uint32(w.piece)})
-				more, room = append(more, w), room-w.layer.layout.PieceLength
+				more, window = append(more, w), window-w.layer.layout.PieceLength
 			}
 		}
 	}
-	return more, questions, t.changed
+	return more, questions, d.changed
 }
 
-func (t *downloader) receive(p peer.ID, c *stream, w *wantedPiece) error {
+func (d *downloader) receive(p peer.ID, c *stream, w *wantedPiece) error {
 	began := time.Now()
 	_, n := w.layer.layout.Extent(w.piece)
 	b, err := c.receive(int(n))
-	if r, ok := errors.AsType[referral](err); ok && t.followReferral(p, w, r.to) {
+	if r, ok := errors.AsType[referral](err); ok && d.followReferral(p, w, r.to) {
 		return nil
 	}
 	if err != nil {
@@ -284,13 +293,13 @@ func (t *downloader) receive(p peer.ID, c *stream, w *wantedPiece) error {
 	if _, err := w.layer.layout.Verify(w.piece, bytes.NewReader(b)); err != nil || int64(len(b)) != n {
 		return fmt.Errorf("%w: piece %d of %s is wrong", errdefs.ErrMalformed, w.piece, w.layer.digest)
 	}
-	t.s.deps.Peers.Reward(p, n, time.Since(began))
-	err = t.s.writePiece(w.layer, w.piece, b)
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if slices.Contains(t.wants, w) {
-		t.lastReceived[w.layer] = time.Now()
+	d.s.deps.Peers.Reward(p, n, time.Since(began))
+	err = d.s.writePiece(w.layer, w.piece, b)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if slices.Contains(d.wants, w) {
+		d.lastReceived[w.layer] = time.Now()
 	}
-	t.dequeue(w, err)
+	d.dequeue(w, err)
 	return nil
 }

@@ -26,7 +26,8 @@ const (
 	maxHolders = 4
 )
 
-// prepareFetch gets all that is needed to read missing layers piece by piece, and room for the whole image.
+// prepareFetch downloads the metadata needed to read the missing layers piece by piece, and reserves disk space for
+// the whole image.
 func (s *Starter) prepareFetch(ctx context.Context, p *mountPlan, missing []*layer) (*lazyFetch, error) {
 	if err := s.checkAuthorSuffices(p); err != nil {
 		return nil, err
@@ -69,9 +70,11 @@ func (s *Starter) prepareFetch(ctx context.Context, p *mountPlan, missing []*lay
 	return st, nil
 }
 
-// findHolders looks for peers that give all of some layers, until it has enough or has asked everybody. It also asks
-// them in which order a start reads.
-func (s *Starter) findHolders(ctx context.Context, infohash string, manifest digest.Digest, layers []digest.Digest, enough int) (holders []peer.ID, order []byte) {
+// findHolders probes peers until enough of them have all the layers, or none are left. It also returns the first
+// read order that a peer sends.
+func (s *Starter) findHolders(
+	ctx context.Context, infohash string, manifest digest.Digest, layers []digest.Digest, enough int,
+) (holders []peer.ID, order []byte) {
 	ih, err := metainfo.ParseInfohash(infohash)
 	if err != nil {
 		return nil, nil
@@ -97,7 +100,9 @@ func (s *Starter) findHolders(ctx context.Context, infohash string, manifest dig
 	return holders, order
 }
 
-func (s *Starter) probe(ctx context.Context, p peer.ID, manifest digest.Digest, layers []digest.Digest) (has bool, order []byte) {
+func (s *Starter) probe(
+	ctx context.Context, p peer.ID, manifest digest.Digest, layers []digest.Digest,
+) (has bool, order []byte) {
 	c, err := s.openStream(ctx, p)
 	if err != nil {
 		return false, nil

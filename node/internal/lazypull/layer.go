@@ -57,7 +57,7 @@ type Mount struct {
 func (m Mount) blob() digest.Digest { return digest.Digest(cmp.Or(m.Packed, m.Digest)) }
 func (m Mount) blobSize() int64     { return cmp.Or(m.PackedSize, m.Size) }
 
-// requiredBlobs are the files that it needs room for.
+// requiredBlobs returns the blobs for which m needs disk space.
 func (m Mount) requiredBlobs() []blobs.Want {
 	return slices.Compact([]blobs.Want{{Digest: digest.Digest(m.Digest), Size: m.Size}, {Digest: m.blob(), Size: m.blobSize()}})
 }
@@ -91,7 +91,7 @@ func decodeLayer(b []byte) (*layer, error) {
 }
 
 func (s *Starter) load() error {
-	err := s.deps.Store.Storage().View(func(tx kv.Txn) error {
+	err := s.deps.Store.View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(images.MountedKey, "") {
 			l, err := decodeLayer(b)
 			if err != nil {
@@ -110,7 +110,7 @@ func (s *Starter) load() error {
 
 // put saves layers, and tells the service. The caller holds mu.
 func (s *Starter) put(all ...*layer) error {
-	err := s.deps.Store.Storage().Update(func(tx kv.Txn) error {
+	err := s.deps.Store.Update(func(tx kv.Txn) error {
 		for _, l := range all {
 			if err := tx.Set(l.key(), peers.Encode(l)); err != nil {
 				return err
@@ -137,7 +137,7 @@ func (s *Starter) replan() {
 
 // drop forgets a layer that podman no longer has. The caller holds mu.
 func (s *Starter) drop(l *layer) {
-	if err := kv.MakeRoom(s.deps.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(l.key()) }); err != nil {
+	if err := kv.MakeRoom(s.deps.Store, func(tx kv.Txn) error { return tx.Delete(l.key()) }); err != nil {
 		s.log.Warn("cannot save that podman no longer uses a layer", "digest", l.Digest, "err", err)
 		return
 	}
@@ -154,7 +154,8 @@ func (s *Starter) finishLayer(d digest.Digest, broken string) {
 			continue
 		}
 		if l.Whole, l.Broken, l.Info = broken == "", broken, ""; broken != "" {
-			s.log.Error("a layer that containers already read is withdrawn; their reads fail from now on", "image", l.Image, "digest", d, "err", broken)
+			s.log.Error("a layer that containers already read is withdrawn; their reads fail from now on",
+				"image", l.Image, "digest", d, "err", broken)
 		}
 		if err := s.put(l); err != nil { // after a restart it is found out again
 			s.log.Warn("cannot save what became of a mounted layer", "digest", d, "err", err)

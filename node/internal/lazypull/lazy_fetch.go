@@ -9,11 +9,11 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -22,8 +22,8 @@ import (
 const (
 	// headStart is how long the fetch of the rest leaves the link to a container that is about to start.
 	headStart = time.Second
-	// A fetch that failed is tried again after minBackoff, and then after twice as long each time.
-	minBackoff, maxBackoff = time.Second, 30 * time.Second
+	// minBackoff and maxBackoff bound the delay before a failed fetch is retried.
+	minBackoff, maxBackoff = 2 * time.Second, 30 * time.Second
 	// maxHistory bounds the fetches that stay on the list after their end.
 	maxHistory = 20
 )
@@ -34,7 +34,7 @@ type lazyFetch struct {
 	digests []digest.Digest // of all its layers, from the lowest on; nil after a restart
 	pending []*pendingLayer
 	order   []byte // in which an earlier start read, as a peer says
-	release func() // of its room on the disk
+	release func() // releases the reserved disk space
 	stop    context.CancelFunc
 	read    []pieceRef // so far, guarded by the Starter's mu
 
@@ -75,7 +75,7 @@ func (s *Starter) startFetch(st *lazyFetch) {
 			st.pending[i] = known
 			continue
 		}
-		c.end, s.pending[c.digest] = s.deps.Transfers.ReadPriority.MarkMounted(c.blob()), c
+		c.end, s.pending[c.digest] = s.deps.ReadPriority.MarkMounted(c.blob()), c
 	}
 	ctx, stop := context.WithCancel(s.ctx)
 	st.stop, st.state.Started, s.active[st.state.Manifest] = stop, s.deps.Clock.Now().UTC(), st
@@ -143,7 +143,7 @@ func (s *Starter) resume() {
 	}
 }
 
-// fetchRest fetches the image as any other, until it is here or turns out to be wrong.
+// fetchRest fetches the whole image, and retries until it succeeds or fails permanently.
 func (s *Starter) fetchRest(ctx context.Context, st *lazyFetch) {
 	defer s.finish(st)
 	var watching sync.WaitGroup
@@ -151,7 +151,8 @@ func (s *Starter) fetchRest(ctx context.Context, st *lazyFetch) {
 	for _, c := range st.pending {
 		watching.Go(func() { s.watch(ctx, c) })
 	}
-	for pause := headStart; peers.Sleep(ctx, pause); pause = min(2*max(pause, minBackoff), maxBackoff) {
+	backoff := retry.Backoff{Min: minBackoff, Max: maxBackoff}
+	for pause := headStart; retry.Sleep(ctx, pause); pause = backoff.Next(pause) {
 		opts := pull.Options{SkipRules: pull.AlreadyApproved, Progress: st.progress}
 		_, err := s.deps.Pulls.Fetch(ctx, images.FetchRequest{Target: st.target}, opts)
 		if ctx.Err() != nil {

@@ -68,7 +68,7 @@ type mountService struct {
 	lastSeen time.Time
 }
 
-func (v *mountService) isRunning() bool { return v.waiting > 0 || time.Since(v.lastSeen) < serviceTTL }
+func (m *mountService) isRunning() bool { return m.waiting > 0 || time.Since(m.lastSeen) < serviceTTL }
 
 // SyncMounts hears a report, and gives the plan as soon as that is another than the report is about, or after some time.
 func (s *Starter) SyncMounts(ctx context.Context, r MountsReport) (MountsPlan, error) {
@@ -124,7 +124,7 @@ func (s *Starter) MountSource(ctx context.Context, id string) (src MountSource, 
 	}
 	src.File, src.Partial = s.deps.Blobs.Path(l.digest()), s.deps.Blobs.Partial(l.digest())
 	if l.Whole {
-		found, err := s.server.metadataOf(ctx, s, l.digest())
+		found, err := s.server.metadataOf(ctx, l.digest())
 		src.Index = found.index
 		return src, err
 	}

@@ -70,7 +70,7 @@ func (s *Starter) ReadPiece(ctx context.Context, req PieceRequest) error {
 	if c == nil || c.layout == nil || req.Piece < 0 || req.Piece >= c.layout.NumPieces() {
 		return fmt.Errorf("%w: no mounted layer has this piece", errdefs.ErrNotFound)
 	}
-	defer s.deps.Transfers.ReadPriority.BeginRead()()
+	defer s.deps.ReadPriority.BeginRead()()
 	w := s.downloader.enqueue(c, req.Piece, true)
 	defer s.downloader.leave(w)
 	ahead, patience := c.recordRead(req.Piece, s.cfg.Patience)
@@ -115,10 +115,11 @@ func (s *Starter) awaitPiece(ctx context.Context, w *wantedPiece, patience time.
 			return context.Cause(ctx)
 		case <-time.After(200 * time.Millisecond):
 		}
-		if s.hasPiece(w.layer, w.piece) { // by another road
+		if s.hasPiece(w.layer, w.piece) { // from the swarm or another source
 			return nil
 		}
-		if time.Since(began) > patience && s.downloader.idleTime(w.layer) > patience && !s.hasBlob(w.layer.blob(), w.layer.blobSize()) { // else it is being unpacked
+		stalled := time.Since(began) > patience && s.downloader.idleTime(w.layer) > patience
+		if stalled && !s.hasBlob(w.layer.blob(), w.layer.blobSize()) { // else it is being unpacked
 			return fmt.Errorf("%w: nobody sends a piece of %s", errdefs.ErrTimeout, w.layer.image)
 		}
 	}
@@ -152,7 +153,8 @@ func (s *Starter) failRead(c *pendingLayer, waited time.Duration) {
 		return
 	}
 	asked := peers.PeerStrings(c.holders)
-	s.log.Error("nobody sends what a container waits for; its reads fail", "image", c.image, "digest", c.digest, "peers", asked, "elapsed", waited)
+	s.log.Error("nobody sends what a container waits for; its reads fail",
+		"image", c.image, "digest", c.digest, "peers", asked, "elapsed", waited)
 	if c.lastError = "no node that has it can be reached"; len(asked) > 0 {
 		c.lastError = "these nodes had it, and send nothing: " + strings.Join(asked, ", ")
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -25,28 +26,33 @@ const (
 	maxServedStreams = 64
 )
 
-// pieceServer is what holders remember for takers. The zero value is ready.
+// A pieceServer holds the state that all incoming streams share.
 type pieceServer struct {
+	indexer    indexer
 	buildLocks transfers.KeyedMutex
 
 	mu       sync.Mutex
-	streams  []peer.ID       // the takers that are served, once for each stream
-	metadata []layerMetadata // the newest last
-	served   map[request]servedPiece
+	streams  []peer.ID       // the remote peer of each open stream
+	metadata []layerMetadata // oldest first; bounded in bytes, not in entries
+	served   *cache.LRU[request, servedPiece]
 }
 
-func (g *pieceServer) acquire(taker peer.ID) bool {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.streams = append(g.streams, taker)
-	return len(g.streams) <= maxServedStreams
+func newPieceServer(indexer indexer) *pieceServer {
+	return &pieceServer{indexer: indexer, served: cache.New[request, servedPiece](maxServedPieces)}
 }
 
-func (g *pieceServer) release(taker peer.ID) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	i := slices.Index(g.streams, taker)
-	g.streams = slices.Delete(g.streams, i, i+1)
+func (ps *pieceServer) acquire(taker peer.ID) bool {
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	ps.streams = append(ps.streams, taker)
+	return len(ps.streams) <= maxServedStreams
+}
+
+func (ps *pieceServer) release(taker peer.ID) {
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	i := slices.Index(ps.streams, taker)
+	ps.streams = slices.Delete(ps.streams, i, i+1)
 }
 
 // ServeStream serves a stream that a peer opened for an early start, after its first byte, and closes it.
@@ -59,13 +65,13 @@ func (s *Starter) ServeStream(to peer.ID, c net.Conn) {
 	}
 	r, asked := bufio.NewReader(c), make([]byte, requestSize)
 	var out []byte
-	g := &serverStream{Starter: s, to: to}
-	defer g.tar.close()
+	ss := &serverStream{starter: s, to: to}
+	defer ss.tar.close()
 	for c.SetDeadline(time.Now().Add(serveIdleTimeout)) == nil {
 		if _, err := io.ReadFull(r, asked); err != nil {
 			return
 		}
-		b, err := g.reply(decodeRequest(asked))
+		b, err := ss.reply(decodeRequest(asked))
 		out = append(out[:0], formNone, 0, 0, 0, 0)
 		if r, ok := errors.AsType[referral](err); ok {
 			out = append(binary.BigEndian.AppendUint32(append(out[:0], formReferral), uint32(len(r.to))), r.to...)
@@ -81,68 +87,69 @@ func (s *Starter) ServeStream(to peer.ID, c net.Conn) {
 	}
 }
 
-// serverStream is the holder's end of one stream.
+// A serverStream is the holder's end of one stream.
 type serverStream struct {
-	*Starter
-	to     peer.ID
-	buffer []byte
-	tar    tarPieceReader
+	starter *Starter
+	to      peer.ID
+	buffer  []byte
+	tar     tarPieceReader
 }
 
-// reply gives only what an accepted release covers.
-func (g *serverStream) reply(q request) ([]byte, error) {
+// reply returns the response to q. It serves only data that an accepted release covers.
+func (ss *serverStream) reply(q request) ([]byte, error) {
+	s := ss.starter
 	isPiece := q.kind == opPiece || q.kind == opPieceDirect
 	switch {
 	case q.kind == opOrder:
-		return g.orderOf(q.digest)
-	case g.deps.Pause.Active():
+		return s.orderOf(q.digest)
+	case s.deps.Pause.Active():
 		return nil, errdefs.ErrPaused
-	case !g.deps.Seeder.MayServeBlob(g.ctx, q.digest):
+	case !s.deps.Seeder.MayServeBlob(s.ctx, q.digest):
 		if isPiece {
-			return g.relayPiece(q.digest, int(q.piece))
+			return s.relayPiece(q.digest, int(q.piece))
 		}
 		return nil, errdefs.ErrNotFound
 	}
-	size, err := g.deps.Blobs.Stat(q.digest)
+	size, err := s.deps.Blobs.Stat(q.digest)
 	if err != nil || q.kind == opHas {
 		return nil, err
 	}
 	if q.kind == opPiece {
-		if other := g.server.refer(g.to, q); other != "" {
+		if other := s.server.refer(ss.to, q); other != "" {
 			return nil, referral{other}
 		}
 	}
-	switch isGzip := g.deps.Seeder.IsGzip(q.digest); {
+	switch isGzip := s.deps.Indexer.IsGzip(q.digest); {
 	case q.kind == opIndex:
-		found, err := g.server.metadataOf(g.ctx, g.Starter, q.digest)
+		found, err := s.server.metadataOf(s.ctx, q.digest)
 		return found.index, err
 	case q.kind == opInfo && isGzip:
-		found, err := g.server.metadataOf(g.ctx, g.Starter, q.digest)
+		found, err := s.server.metadataOf(s.ctx, q.digest)
 		return found.info, err
 	case q.kind == opInfo:
-		t, err := g.deps.Seeder.KnownLayer(q.digest)
+		t, err := s.deps.Seeder.KnownLayer(q.digest)
 		return t.Info, err
 	case isPiece && isGzip:
-		return g.tar.piece(g.Starter, q.digest, int(q.piece))
+		return ss.tar.piece(s, q.digest, int(q.piece))
 	case isPiece:
-		return g.piece(q, size)
+		return ss.piece(q, size)
 	}
 	return nil, errdefs.ErrNotFound
 }
 
-func (g *serverStream) piece(q request, size int64) ([]byte, error) {
+func (ss *serverStream) piece(q request, size int64) ([]byte, error) {
 	length := metainfo.PieceLength(size)
 	off := int64(q.piece) * length
 	if off >= size {
 		return nil, errdefs.ErrNotFound
 	}
-	f, err := g.deps.Blobs.Open(q.digest)
+	f, err := ss.starter.deps.Blobs.Open(q.digest)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
 	n := int(min(length, size-off))
-	g.buffer = slices.Grow(g.buffer[:0], n)[:n]
-	_, err = f.ReadAt(g.buffer, off)
-	return g.buffer, err
+	ss.buffer = slices.Grow(ss.buffer[:0], n)[:n]
+	_, err = f.ReadAt(ss.buffer, off)
+	return ss.buffer, err
 }

@@ -43,7 +43,7 @@ func (s *Starter) Prepare(ctx context.Context, name string, manifest image.Descr
 	s.mu.Lock()
 	idle := !s.service.isRunning() && len(s.layers) == 0
 	s.mu.Unlock()
-	if idle || !image.IsManifest(manifest.MediaType) || s.deps.Puller.IsThirdParty(name) {
+	if idle || !image.IsManifest(manifest.MediaType) || s.deps.IsThirdParty(name) {
 		return nil
 	}
 	defer s.deps.Blobs.Lease()()
@@ -65,14 +65,14 @@ func (s *Starter) Prepare(ctx context.Context, name string, manifest image.Descr
 	return s.awaitVerified(within, p, mounted)
 }
 
-// planFor reads an image; false: it is nothing that podman runs.
+// planFor reads an image's manifest and config. It returns false if podman cannot run the image.
 func (s *Starter) planFor(ctx context.Context, name string, manifest image.Descriptor) (*mountPlan, bool) {
 	t, err := s.deps.Catalog.ParseTarget(name + "@" + manifest.Digest.String())
 	if err != nil {
 		return nil, false
 	}
 	name = authorlog.RepoName(t)
-	seen, ok := s.deps.Fetcher.Previewed(ctx, name, manifest.Digest)
+	seen, ok := s.deps.Previewed(ctx, name, manifest.Digest)
 	b, err := s.deps.Seeder.ReadDocument(ctx, manifest)
 	if !ok || err != nil {
 		return nil, false
@@ -86,7 +86,8 @@ func (s *Starter) planFor(ctx context.Context, name string, manifest image.Descr
 			DiffIDs []digest.Digest `json:"diff_ids"`
 		} `json:"rootfs"`
 	}
-	if b, err = s.deps.Seeder.ReadDocument(ctx, *doc.Config); err != nil || json.Unmarshal(b, &config) != nil || len(config.RootFS.DiffIDs) != len(doc.Layers) {
+	b, err = s.deps.Seeder.ReadDocument(ctx, *doc.Config)
+	if err != nil || json.Unmarshal(b, &config) != nil || len(config.RootFS.DiffIDs) != len(doc.Layers) {
 		return nil, false
 	}
 	r := seen.Release
@@ -147,7 +148,8 @@ func (l *layer) applySignedIndex(indexes images.Indexes, torrents []image.Torren
 	}
 	l.Index, l.signedInfohash = index.String(), torrents[i].Infohash
 	if tar, ok := indexes.Tars[l.digest()]; ok {
-		l.Packed, l.PackedSize, l.Digest, l.Size, l.signedInfohash = l.Digest, l.Size, tar.Digest.String(), tar.Size, tar.Infohash
+		l.Packed, l.PackedSize = l.Digest, l.Size
+		l.Digest, l.Size, l.signedInfohash = tar.Digest.String(), tar.Size, tar.Infohash
 	}
 	return l.ID == LayerID(l.Parent, l.digest()) // the config names the same tar
 }
@@ -180,13 +182,13 @@ func (s *Starter) signedIndexes(ctx context.Context, p *mountPlan) (images.Index
 	return images.DecodeIndexes(b)
 }
 
-// checkAuthorSuffices says why containers may not read layers of which only the author vouches for the first bytes.
+// checkAuthorSuffices returns an error unless containers may read layers that only the author's signature covers.
 func (s *Starter) checkAuthorSuffices(p *mountPlan) error {
 	if !s.deps.Approver.AuthorSuffices(p.name, p.Author) {
 		return errors.New("your rules need the signatures of others, which count only for the whole image")
 	}
 	// podman uses a layer for all images that name its digest. So a stranger could get into other images.
-	if names, err := s.deps.Store.NamesOf(p.Author); err != nil || len(names) == 0 && !s.deps.Approver.Trusts(p.Author) {
+	if names, err := s.deps.Aliases(p.Author); err != nil || len(names) == 0 && !s.deps.Approver.Trusts(p.Author) {
 		return errors.New("its author is a stranger; dockchain alias add gives them a name")
 	}
 	return nil

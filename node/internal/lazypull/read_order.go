@@ -55,7 +55,7 @@ func decodeOrder(b []byte) (all []pieceRef) {
 	return all
 }
 
-// orderOf is how a start of an image read here. Nobody hears of an image whose release may not be given.
+// orderOf returns the read order recorded for an image. It hides images that this node may not serve.
 func (s *Starter) orderOf(manifest digest.Digest) (order []byte, err error) {
 	s.mu.Lock()
 	isComing := s.active[manifest] != nil
@@ -63,7 +63,7 @@ func (s *Starter) orderOf(manifest digest.Digest) (order []byte, err error) {
 	if !isComing && !s.deps.Seeder.MayServeBlob(s.ctx, manifest) {
 		return nil, errdefs.ErrNotFound
 	}
-	err = s.deps.Store.Storage().View(func(tx kv.Txn) error {
+	err = s.deps.Store.View(func(tx kv.Txn) error {
 		order, err = tx.Get(orderKey + manifest.String())
 		return err
 	})
@@ -78,7 +78,9 @@ func (s *Starter) prefetch(ctx context.Context, st *lazyFetch) {
 	var wants []*wantedPiece
 	left := int64(maxPrefetchBytes)
 	for _, p := range decodeOrder(st.order) {
-		i := slices.IndexFunc(st.pending, func(c *pendingLayer) bool { return p.layer < len(st.digests) && c.digest == st.digests[p.layer] })
+		i := slices.IndexFunc(st.pending, func(c *pendingLayer) bool {
+			return p.layer < len(st.digests) && c.digest == st.digests[p.layer]
+		})
 		if i < 0 || left < 0 || st.pending[i].layout == nil || p.piece >= st.pending[i].layout.NumPieces() {
 			continue
 		}
@@ -89,7 +91,7 @@ func (s *Starter) prefetch(ctx context.Context, st *lazyFetch) {
 	if len(wants) == 0 {
 		return
 	}
-	defer s.deps.Transfers.ReadPriority.BeginRead()()
+	defer s.deps.ReadPriority.BeginRead()()
 	for _, w := range wants {
 		if s.awaitPiece(ctx, w, responseTimeout) != nil {
 			return
@@ -119,7 +121,7 @@ func (s *Starter) recordReads(all []PieceRequest) {
 }
 
 func (s *Starter) saveOrder(manifest digest.Digest, order []byte) {
-	err := s.deps.Store.Storage().Update(func(tx kv.Txn) error {
+	err := s.deps.Store.Update(func(tx kv.Txn) error {
 		if others := slices.Collect(kv.Keys(tx, orderKey, "")); len(others) >= maxOrders {
 			if err := tx.Delete(orderKey + others[rand.N(len(others))]); err != nil {
 				return err

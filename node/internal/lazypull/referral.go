@@ -12,8 +12,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// Nodes that start an image at the same time need the same pieces. A holder gives a piece to one of them, and
-// refers the next few to that one. Those are not referred to in turn: answers come in order, so they could wait in a circle.
+// Nodes that start an image at the same time need the same pieces. A holder sends a piece to one of them, and refers
+// the next few to that node. Referrals are not chained: responses arrive in order, so a chain could deadlock.
 const (
 	// referralTTL is how long after a piece was given that is done.
 	referralTTL = 10 * time.Second
@@ -37,20 +37,18 @@ type referral struct{ to peer.ID }
 
 func (r referral) Error() string { return "it is to be asked of " + r.to.String() }
 
-// refer notes who asks for a piece, and tells whom to ask in this node's place; "": nobody.
-func (g *pieceServer) refer(taker peer.ID, q request) peer.ID {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.served == nil || len(g.served) >= maxServedPieces {
-		g.served = map[request]servedPiece{}
-	}
-	last := g.served[q]
-	if time.Since(last.at) > referralTTL || last.referred == fanOut || last.to == taker || !slices.Contains(g.streams, last.to) {
-		g.served[q] = servedPiece{to: taker, at: time.Now()}
+// refer records a request for a piece. It returns the peer to refer the request to, or "" to serve it here.
+func (ps *pieceServer) refer(taker peer.ID, q request) peer.ID {
+	ps.mu.Lock()
+	defer ps.mu.Unlock()
+	last, _ := ps.served.Get(q)
+	exhausted := time.Since(last.at) > referralTTL || last.referred == fanOut
+	if exhausted || last.to == taker || !slices.Contains(ps.streams, last.to) {
+		ps.served.Set(q, servedPiece{to: taker, at: time.Now()})
 		return ""
 	}
 	last.referred++
-	g.served[q] = last
+	ps.served.Set(q, last)
 	return last.to
 }
 
@@ -74,10 +72,10 @@ func (s *Starter) relayPiece(layer digest.Digest, piece int) ([]byte, error) {
 }
 
 // await waits for a piece if it is wanted.
-func (t *downloader) await(ctx context.Context, c *pendingLayer, piece int) {
-	t.mu.Lock()
-	w := t.find(c, piece)
-	t.mu.Unlock()
+func (d *downloader) await(ctx context.Context, c *pendingLayer, piece int) {
+	d.mu.Lock()
+	w := d.find(c, piece)
+	d.mu.Unlock()
 	if w != nil {
 		select {
 		case <-w.done:
@@ -86,29 +84,31 @@ func (t *downloader) await(ctx context.Context, c *pendingLayer, piece int) {
 	}
 }
 
-// followReferral has a piece be asked of the taker to whom a holder refers. It is false if the holder had no right to.
-func (t *downloader) followReferral(holder peer.ID, w *wantedPiece, to peer.ID) bool {
-	t.mu.Lock()
+// followReferral redirects the request for w to the peer that holder named. It returns false if w was referred
+// before.
+func (d *downloader) followReferral(holder peer.ID, w *wantedPiece, to peer.ID) bool {
+	d.mu.Lock()
 	if w.via != "" {
-		t.mu.Unlock()
+		d.mu.Unlock()
 		return false
 	}
 	w.clearRequest(holder)
-	w.via, w.noReferral = to, time.Now().Before(t.cooldown[to]) || time.Since(t.failedReferrals[to]) < slowPeerCooldown || len(t.streams) >= maxServedStreams
+	avoid := time.Now().Before(d.cooldown[to]) || time.Since(d.failedReferrals[to]) < slowPeerCooldown
+	w.via, w.noReferral = to, avoid || len(d.streams) >= maxServedStreams
 	follows := !w.noReferral
-	t.wake()
-	t.mu.Unlock()
-	time.AfterFunc(busyHolderDelay, t.s.deps.Transfers.ReadPriority.BeginRead())
+	d.wake()
+	d.mu.Unlock()
+	time.AfterFunc(busyHolderDelay, d.s.deps.ReadPriority.BeginRead())
 	if follows {
-		t.connect(to)
+		d.connect(to)
 	}
 	return true
 }
 
-// failReferral notes that the taker to whom a piece was referred has not given it. The caller holds mu.
-func (t *downloader) failReferral(w *wantedPiece) {
+// failReferral records that the peer to which w was referred did not send it. The caller holds mu.
+func (d *downloader) failReferral(w *wantedPiece) {
 	if w.via != "" && !w.noReferral {
-		maps.DeleteFunc(t.failedReferrals, func(_ peer.ID, at time.Time) bool { return time.Since(at) > slowPeerCooldown })
-		t.failedReferrals[w.via], w.noReferral = time.Now(), true
+		maps.DeleteFunc(d.failedReferrals, func(_ peer.ID, at time.Time) bool { return time.Since(at) > slowPeerCooldown })
+		d.failedReferrals[w.via], w.noReferral = time.Now(), true
 	}
 }

@@ -4,22 +4,12 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
-	"net"
 	"sync"
 	"time"
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/internal/authorlog"
-	"github.com/dockchains/dockchain/node/internal/clock"
-	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/mirror"
-	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/transfers"
-	"github.com/dockchains/dockchain/node/internal/trustpolicy"
-	"github.com/dockchains/dockchain/node/store"
 )
 
 // Config says when images start early. The zero value is the default.
@@ -30,42 +20,19 @@ type Config struct {
 	Patience time.Duration
 }
 
-// Swarm reaches the peers who have pieces.
-type Swarm interface {
-	OpenBeside(ctx context.Context, peer string) (net.Conn, error)
-	Ban(peer string)
-}
-
-// Deps are the dependencies of [Starter].
-type Deps struct {
-	Store     *store.Store
-	Blobs     *blobs.Store
-	Clock     clock.Source
-	Swarm     Swarm // nil offline
-	Pause     peers.Pause
-	Peers     *peers.Peers
-	Transfers *transfers.Transfers
-	Catalog   *authorlog.Catalog
-	Seeder    *images.Seeder
-	Documents *images.Documents
-	Fetcher   *images.Fetcher
-	Puller    *mirror.Puller
-	Approver  *trustpolicy.Approver
-	Pulls     *pull.Service
-}
-
-// Starter mounts layers for podman, and brings the pieces that containers wait for.
+// A Starter runs lazy pulls. It decides which layers the mount service mounts for podman, downloads the pieces that
+// containers wait for, and serves pieces to other nodes. It is safe for concurrent use.
 type Starter struct {
 	deps         Deps
 	cfg          Config
 	log          *slog.Logger
-	ctx          context.Context // of all that it begins
+	ctx          context.Context // cancels all background work
 	stop         context.CancelFunc
 	wg           sync.WaitGroup
 	prepareLocks transfers.KeyedMutex // by manifest, and by tar
 	writeMu      sync.RWMutex         // shared while a piece is written, so that none is after a layer was hashed
 	downloader   *downloader
-	server       pieceServer
+	server       *pieceServer
 
 	mu      sync.Mutex
 	layers  map[string]*layer               // by podman's ID
@@ -73,16 +40,17 @@ type Starter struct {
 	active  map[digest.Digest]*lazyFetch    // images that are still being fetched, by manifest
 	history []Fetch                         // the last pulls that did not start early, and starts that ended
 	version uint64                          // of the plan
-	changed chan struct{}                   // closed when the plan, or what the service says, has
+	changed chan struct{}                   // closed when the plan or the service's report changes
 	service mountService
 }
 
-// New reads which layers are mounted. It fetches nothing before Run.
+// New returns a Starter with the mounted layers saved in deps.Store. It starts no downloads.
 func New(cfg Config, deps Deps, log *slog.Logger) (*Starter, error) {
 	cfg.Holders, cfg.Patience = cmp.Or(cfg.Holders, 2), cmp.Or(cfg.Patience, time.Minute)
 	s := &Starter{
 		deps:    deps,
 		cfg:     cfg,
+		server:  newPieceServer(deps.Indexer),
 		log:     log.With("component", "early"),
 		changed: make(chan struct{}),
 		version: uint64(time.Now().UnixMilli()),
@@ -95,12 +63,12 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Starter, error) {
 	return s, s.load()
 }
 
-// Run fetches the rest of what was started, also before a restart, until ctx ends.
+// Run resumes interrupted fetches and prunes unused layers until ctx is done. It then stops all background work.
 func (s *Starter) Run(ctx context.Context) {
 	s.resume()
 	for tidy := time.NewTicker(time.Minute); ctx.Err() == nil; {
 		s.pruneRemoved()
-		s.deps.Seeder.PruneTars()
+		s.deps.Indexer.PruneTars()
 		select {
 		case <-ctx.Done():
 			tidy.Stop()
@@ -113,24 +81,24 @@ func (s *Starter) Run(ctx context.Context) {
 	s.wg.Wait()
 }
 
-// spawn runs something until the node stops. The caller holds mu.
+// spawn runs f in a goroutine that Run waits for, unless the Starter has stopped. The caller holds mu.
 func (s *Starter) spawn(f func()) {
 	if s.ctx.Err() == nil {
 		s.wg.Go(f)
 	}
 }
 
-// wake has those look again who wait. The caller holds mu.
+// wake makes the callers of await check their conditions again. The caller holds mu.
 func (s *Starter) wake() {
 	close(s.changed)
 	s.changed = make(chan struct{})
 }
 
-// await waits until something is so, which is asked with mu held.
-func (s *Starter) await(ctx context.Context, so func() bool) error {
+// await blocks until cond, which it calls with mu held, returns true.
+func (s *Starter) await(ctx context.Context, cond func() bool) error {
 	for {
 		s.mu.Lock()
-		is, changed := so(), s.changed
+		is, changed := cond(), s.changed
 		s.mu.Unlock()
 		if is {
 			return nil

@@ -35,7 +35,7 @@ func (s *Starter) unpack(ctx context.Context, m Mount) error {
 	}
 	defer unlock()
 	if _, err := s.deps.Blobs.Use(tar); err == nil { // it may have come with another image
-		made, err := s.server.metadataOf(ctx, s, m.blob())
+		made, err := s.server.metadataOf(ctx, m.blob())
 		if err == nil && made.tar != tar {
 			err = errTarMismatch
 		}
@@ -51,7 +51,8 @@ func (s *Starter) unpack(ctx context.Context, m Mount) error {
 		err = s.deps.Blobs.Adopt(ctx, tar, m.Size)
 		s.writeMu.Unlock()
 	}
-	if _, isDisk := errors.AsType[*os.PathError](err); err != nil && !isDisk && ctx.Err() == nil && !errors.Is(err, blobs.ErrNoSpace) {
+	_, isDisk := errors.AsType[*os.PathError](err)
+	if err != nil && !isDisk && ctx.Err() == nil && !errors.Is(err, blobs.ErrNoSpace) {
 		return fmt.Errorf("%w: %w", errTarMismatch, err)
 	}
 	return errdefs.SpaceError(err)
@@ -80,7 +81,7 @@ func (s *Starter) inflate(ctx context.Context, m Mount) error {
 	return errors.Join(err, out.Close())
 }
 
-// tarPieceReader gives pieces of the tar of one gzip file.
+// A tarPieceReader reads pieces of the tar in a gzip file.
 type tarPieceReader struct {
 	layer         digest.Digest
 	file, windows *os.File
@@ -88,44 +89,44 @@ type tarPieceReader struct {
 	layout        *metainfo.Layout
 }
 
-func (u *tarPieceReader) close() {
-	_, _ = u.file.Close(), u.windows.Close() // they were only read
-	*u = tarPieceReader{}
+func (r *tarPieceReader) close() {
+	_, _ = r.file.Close(), r.windows.Close() // they were only read
+	*r = tarPieceReader{}
 }
 
-func (u *tarPieceReader) open(s *Starter, layer digest.Digest) error {
-	u.close()
-	made, err := s.server.metadataOf(s.ctx, s, layer)
+func (r *tarPieceReader) open(s *Starter, layer digest.Digest) error {
+	r.close()
+	made, err := s.server.metadataOf(s.ctx, layer)
 	if err != nil {
 		return err
 	}
-	if u.windows, err = os.Open(s.deps.Seeder.TarFile(layer)); err != nil {
+	if r.windows, err = os.Open(s.deps.Indexer.TarFile(layer)); err != nil {
 		s.server.dropMetadata(layer) // the user has deleted it
 		return err
 	}
-	if u.file, err = s.deps.Blobs.Open(layer); err != nil {
+	if r.file, err = s.deps.Blobs.Open(layer); err != nil {
 		return err
 	}
-	if u.layout, err = metainfo.Parse(made.info); err == nil {
-		u.layer, u.reader = layer, gzipat.Reader{File: u.file, Windows: u.windows, Checkpoints: made.seekPoints}
+	if r.layout, err = metainfo.Parse(made.info); err == nil {
+		r.layer, r.reader = layer, gzipat.Reader{File: r.file, Windows: r.windows, Checkpoints: made.seekPoints}
 	}
 	return err
 }
 
-func (u *tarPieceReader) piece(s *Starter, layer digest.Digest, piece int) ([]byte, error) {
-	if u.layer != layer {
-		if err := u.open(s, layer); err != nil {
+func (r *tarPieceReader) piece(s *Starter, layer digest.Digest, piece int) ([]byte, error) {
+	if r.layer != layer {
+		if err := r.open(s, layer); err != nil {
 			return nil, err
 		}
 	}
-	if piece < 0 || piece >= u.layout.NumPieces() {
+	if piece < 0 || piece >= r.layout.NumPieces() {
 		return nil, errdefs.ErrNotFound
 	}
-	off, n := u.layout.Extent(piece)
+	off, n := r.layout.Extent(piece)
 	b := make([]byte, n)
-	_, err := u.reader.ReadAt(b, off)
+	_, err := r.reader.ReadAt(b, off)
 	if err == nil {
-		_, err = u.layout.Verify(piece, bytes.NewReader(b))
+		_, err = r.layout.Verify(piece, bytes.NewReader(b))
 	}
 	return b, err
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/layerindex"
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
 // verifyLocal compares the layers that are here with what their author signed, and gives the others.
@@ -49,24 +49,25 @@ func (l *layer) isSame(as *layer) bool { return l.Index == as.Index && l.Packed 
 
 var errIndexMismatch = errors.New("the layer has other files than the index that its author signed")
 
-// verifyLayer has the tar of a layer be here whose blob is, and compares it with its index.
+// verifyLayer unpacks a local layer if necessary, and compares its tar with the signed index.
 func (s *Starter) verifyLayer(ctx context.Context, m Mount) (err error) {
 	if m.Packed != "" {
 		err = s.unpack(ctx, m)
 	}
 	var found layerMetadata
 	if err == nil {
-		found, err = s.server.metadataOf(ctx, s, digest.Digest(m.Digest))
+		found, err = s.server.metadataOf(ctx, digest.Digest(m.Digest))
 	}
-	if err == nil && (digest.FromBytes(found.index).String() != m.Index || found.tar != "") || errors.Is(err, layerindex.ErrUnmountable) {
+	differs := err == nil && (digest.FromBytes(found.index).String() != m.Index || found.tar != "")
+	if differs || errors.Is(err, layerindex.ErrUnmountable) {
 		return errIndexMismatch
 	}
 	return err
 }
 
-// watch notices when a layer has become whole, by whichever road.
+// watch polls until c is complete, whatever its source, or is no longer mounted.
 func (s *Starter) watch(ctx context.Context, c *pendingLayer) {
-	for !s.finishIfComplete(ctx, c) && s.isPending(c) && peers.Sleep(ctx, 200*time.Millisecond) {
+	for !s.finishIfComplete(ctx, c) && s.isPending(c) && retry.Sleep(ctx, 200*time.Millisecond) {
 	}
 }
 
@@ -92,7 +93,7 @@ func (s *Starter) finishIfComplete(ctx context.Context, c *pendingLayer) bool {
 		s.finishLayer(c.digest, err.Error())
 	default: // as on a full disk
 		s.log.Debug("a mounted layer cannot be compared with its index", "digest", c.digest, "err", err)
-		peers.Sleep(ctx, maxBackoff)
+		retry.Sleep(ctx, maxBackoff)
 		return false
 	}
 	return true

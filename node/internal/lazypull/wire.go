@@ -22,7 +22,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// A stream for early starts is one beside the swarm (swarm.OpenBeside) that begins with the byte Greeting. Then the
+// A stream for early starts is one beside the swarm (swarm.OpenBeside) that begins with the byte StreamMagic. Then the
 // taker asks as often as it likes, and the holder answers in the same order. Numbers are big-endian.
 //
 //	question  KIND(1) SHA-256(32) PIECE(4)
@@ -184,7 +184,8 @@ func appendResponse(out, b []byte) []byte {
 // Both are made at their first use, and their options are valid.
 var (
 	compressor = sync.OnceValue(func() *zstd.Encoder {
-		e, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(2), zstd.WithWindowSize(1<<20), zstd.WithEncoderCRC(false))
+		e, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(2),
+			zstd.WithWindowSize(1<<20), zstd.WithEncoderCRC(false))
 		return e
 	})
 	decompressor = sync.OnceValue(func() *zstd.Decoder {

@@ -12,20 +12,22 @@ import (
 // buildImageFeatures builds lazy pulls, image comparison, news and the server for guests.
 func (s *Services) buildImageFeatures(f *Features, deps Deps, log *slog.Logger) (err error) {
 	s.Starter, err = lazypull.New(f.LazyPull, lazypull.Deps{
-		Store:     deps.Store,
-		Blobs:     deps.Blobs,
-		Clock:     deps.Clock,
-		Swarm:     f.LazySwarm,
-		Pause:     deps.Pause,
-		Peers:     s.Peers,
-		Transfers: s.Transfers,
-		Catalog:   s.Catalog,
-		Seeder:    s.Seeder,
-		Documents: s.Documents,
-		Fetcher:   s.Fetcher,
-		Puller:    s.Puller,
-		Approver:  s.Approver,
-		Pulls:     s.Pulls,
+		Store:        deps.Store.Storage(),
+		Blobs:        deps.Blobs,
+		Clock:        deps.Clock,
+		Swarm:        f.LazySwarm,
+		Pause:        deps.Pause,
+		Peers:        s.Peers,
+		ReadPriority: &s.Transfers.ReadPriority,
+		Catalog:      s.Catalog,
+		Seeder:       s.Seeder,
+		Indexer:      s.Seeder,
+		Documents:    s.Documents,
+		Pulls:        s.Pulls,
+		Approver:     s.Approver,
+		Previewed:    s.Fetcher.Previewed,
+		Aliases:      deps.Store.NamesOf,
+		IsThirdParty: s.Puller.IsThirdParty,
 	}, log)
 	if err != nil {
 		return err

@@ -272,7 +272,7 @@ func (fakeNames) ParseTarget(name string) (authorlog.Target, error) {
 }
 
 func (fakeNames) ParseUpstreamRef(name string) (upstream.Ref, bool, error) {
-	ref, err := upstream.ParseRef("docker.io/" + name)
+	ref, err := upstream.ParseRef("docker.io/library/" + name)
 	return ref, !strings.HasPrefix(name, "alice/"), err
 }
 

@@ -31,6 +31,7 @@ type pendingLayer struct {
 	Mount            // as it was offered
 	digest, manifest digest.Digest
 	infohash, image  string
+	signedInfohash   string           // identifies the piece hashes in layout
 	layout           *metainfo.Layout // nil: it was lost
 	end              func()           // of its standing back
 
@@ -45,7 +46,15 @@ type pendingLayer struct {
 }
 
 func newPendingLayer(l *layer, info []byte) (c *pendingLayer, err error) {
-	c = &pendingLayer{Mount: l.Mount, digest: l.digest(), manifest: l.Manifest, infohash: l.Infohash, image: l.Image, lastPiece: -2}
+	c = &pendingLayer{
+		Mount:          l.Mount,
+		digest:         l.digest(),
+		manifest:       l.Manifest,
+		infohash:       l.Infohash,
+		image:          l.Image,
+		signedInfohash: metainfo.InfohashOf(info).String(),
+		lastPiece:      -2,
+	}
 	if err = metainfo.CheckLayerInfo(info, c.digest.Encoded(), l.Size); err == nil {
 		c.layout, err = metainfo.Parse(info)
 	}

@@ -194,7 +194,7 @@ func (s *Starter) checkAuthorSuffices(p *mountPlan) error {
 	return nil
 }
 
-// addMounts puts layers into the plan of the service. st fetches those that are missing; nil: none is.
+// addMounts adds layers to the mount service's plan. It starts st, which fetches the missing ones, unless st is nil.
 func (s *Starter) addMounts(all []*layer, st *lazyFetch) (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -205,7 +205,7 @@ func (s *Starter) addMounts(all []*layer, st *lazyFetch) (err error) {
 	added := 0
 	for i, l := range all {
 		for _, known := range s.layers {
-			if known.Digest == l.Digest && known.Broken == "" && !known.isSame(l) && (known.isPending() || !l.Whole) {
+			if s.conflicts(known, l) {
 				return fmt.Errorf("%s has one of its layers in another form", known.Image)
 			}
 		}
@@ -221,6 +221,20 @@ func (s *Starter) addMounts(all []*layer, st *lazyFetch) (err error) {
 		return fmt.Errorf("%d layers are mounted already", len(s.layers))
 	}
 	return s.put(all...)
+}
+
+// conflicts reports whether the mounted layer known has the digest of l, but may show other contents than l's author
+// signed. The caller holds mu.
+func (s *Starter) conflicts(known, l *layer) bool {
+	if known.Digest != l.Digest || known.Broken != "" {
+		return false
+	}
+	if !known.isSame(l) {
+		return known.isPending() || !l.Whole
+	}
+	// An index does not cover file contents. Until the layer is complete, only its piece hashes do.
+	c := s.pending[known.digest()]
+	return known.isPending() && known.Author != l.Author && (c == nil || c.signedInfohash != l.signedInfohash)
 }
 
 // awaitMounts waits until podman can find the layers.

@@ -1,0 +1,101 @@
+package lazypull
+
+import (
+	"context"
+	"net"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/pull"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/reputation"
+)
+
+// Deps are the dependencies of [Starter].
+type Deps struct {
+	Store        kv.Bucket
+	Blobs        *blobs.Store
+	Clock        clock.Source
+	Swarm        Swarm // nil offline
+	Pause        peers.Pause
+	Peers        peerSet
+	ReadPriority *transfers.ReadPriority
+	Catalog      namer
+	Seeder       seeder
+	Indexer      indexer
+	Documents    documentGetter
+	Pulls        fetcher
+	Approver     approver
+
+	// Previewed returns the release that contains a manifest which a client requested by name, AUTHOR-ID/REPO.
+	Previewed func(ctx context.Context, name string, manifest digest.Digest) (images.Previewed, bool)
+	// Aliases returns the user's names for an author.
+	Aliases func(ledger.AuthorID) ([]string, error)
+	// IsThirdParty reports whether a repository belongs to another registry.
+	IsThirdParty func(name string) bool
+}
+
+// A Swarm opens streams to the peers that have pieces, and bans those that send corrupt ones.
+type Swarm interface {
+	OpenBeside(ctx context.Context, peer string) (net.Conn, error)
+	Ban(peer string)
+}
+
+// A peerSet finds peers and tracks their reputation.
+type peerSet interface {
+	EachPeer(ctx context.Context, key []byte, f func(peer.ID), enough func() bool)
+	Reward(p peer.ID, bytes int64, took time.Duration)
+	Penalize(peer.ID, reputation.Event)
+}
+
+// A namer parses and formats the user's names for images.
+type namer interface {
+	ParseTarget(string) (authorlog.Target, error)
+	RefOf(author ledger.AuthorID, repo, tag string) string
+}
+
+// A seeder reads and writes small blobs, and knows which blobs peers may download.
+type seeder interface {
+	ReadBlob(d digest.Digest, limit int64) ([]byte, error)
+	ReadDocument(context.Context, image.Descriptor) ([]byte, error)
+	PutBytes(context.Context, []byte) (digest.Digest, error)
+	MayServeBlob(context.Context, digest.Digest) bool
+	KnownLayer(digest.Digest) (store.Torrent, error)
+}
+
+// An indexer computes the file indexes of local layers, and the seek points of those that are gzip files.
+type indexer interface {
+	IndexOf(context.Context, digest.Digest) ([]byte, error)
+	IsGzip(digest.Digest) bool
+	TarOf(context.Context, digest.Digest) (*images.Tar, error)
+	TarFile(digest.Digest) string
+	PruneTars()
+}
+
+// A documentGetter finds and downloads the documents that authors sign for their images.
+type documentGetter interface {
+	Of(kind *images.DocumentKind, author ledger.AuthorID, image digest.Digest) (*images.SignedDocument, error)
+	Get(ctx context.Context, doc images.SignedDocument, infohash string) ([]byte, error)
+}
+
+// A fetcher downloads whole images.
+type fetcher interface {
+	Fetch(context.Context, images.FetchRequest, pull.Options) (images.Fetched, error)
+}
+
+// An approver evaluates the user's trust policy.
+type approver interface {
+	AuthorSuffices(name string, author ledger.AuthorID) bool
+	Trusts(ledger.AuthorID) bool
+}

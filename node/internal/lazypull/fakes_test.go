@@ -1,0 +1,170 @@
+package lazypull
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/layerindex"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/pull"
+	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/reputation"
+)
+
+// A fakeNetwork connects one node of a fixture to the others by pipes.
+type fakeNetwork struct {
+	f    *fixture
+	self peer.ID
+}
+
+func (w fakeNetwork) others() []*testNode {
+	w.f.mu.Lock()
+	defer w.f.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(w.f.nodes), func(n *testNode) bool { return n.id == w.self })
+}
+
+func (w fakeNetwork) node(id string) *testNode {
+	all := w.others()
+	return all[slices.IndexFunc(all, func(n *testNode) bool { return n.id.String() == id })]
+}
+
+// EachPeer visits the holders last, because a search ends once it has found enough of them.
+func (w fakeNetwork) EachPeer(_ context.Context, _ []byte, f func(peer.ID), _ func() bool) {
+	for _, n := range slices.Backward(w.others()) {
+		f(n.id)
+	}
+}
+
+func (w fakeNetwork) OpenBeside(_ context.Context, id string) (net.Conn, error) {
+	n := w.node(id)
+	if n.offline.Load() {
+		return nil, errdefs.ErrOffline
+	}
+	client, server := net.Pipe()
+	go func() {
+		if _, err := io.ReadFull(server, make([]byte, 1)); err == nil { // StreamMagic
+			n.starter.ServeStream(w.self, server)
+		}
+	}()
+	return client, nil
+}
+
+func (w fakeNetwork) Ban(id string)                      { w.node(id).banned.Store(true) }
+func (fakeNetwork) Reward(peer.ID, int64, time.Duration) {}
+func (fakeNetwork) Penalize(peer.ID, reputation.Event)   {}
+
+// A fakeCatalog describes a fixture's release, its signed indexes and the user's trust policy.
+type fakeCatalog struct{ f *fixture }
+
+func (c fakeCatalog) AuthorSuffices(string, ledger.AuthorID) bool { return !c.f.needsOthers }
+func (c fakeCatalog) Trusts(ledger.AuthorID) bool                 { return c.f.trusted }
+
+func (fakeCatalog) RefOf(author ledger.AuthorID, repo, _ string) string {
+	return string(author) + "/" + repo
+}
+
+func (fakeCatalog) ParseTarget(name string) (authorlog.Target, error) {
+	name, _, _ = strings.Cut(name, "@")
+	author, repo, _ := strings.Cut(name, "/")
+	return authorlog.Target{Author: ledger.AuthorID(author), Ref: image.Ref{Repo: repo}}, nil
+}
+
+func (c fakeCatalog) previewed(_ context.Context, name string, _ digest.Digest) (images.Previewed, bool) {
+	author, repo, _ := strings.Cut(name, "/")
+	l := c.f.layer
+	blob := image.TorrentBlob{Digest: digest.FromBytes(l.blob), Size: int64(len(l.blob)), Infohash: l.infohash()}
+	return images.Previewed{
+		Author:  ledger.AuthorID(author),
+		Release: &ledger.Release{Repo: repo, Size: c.f.size, Infohash: l.infohash()},
+		Blobs:   []image.TorrentBlob{blob},
+	}, true
+}
+
+func (c fakeCatalog) Of(*images.DocumentKind, ledger.AuthorID, digest.Digest) (*images.SignedDocument, error) {
+	if c.f.unsigned {
+		return nil, nil
+	}
+	return new(images.SignedDocument), nil
+}
+
+func (c fakeCatalog) Get(context.Context, images.SignedDocument, string) ([]byte, error) {
+	l, blob := c.f.layer, digest.FromBytes(c.f.layer.blob)
+	var doc images.Indexes
+	if l.index != nil {
+		doc.Layers = map[digest.Digest]digest.Digest{blob: digest.FromBytes(l.index)}
+	}
+	if blob != l.diffID() {
+		doc.Tars = map[digest.Digest]images.SignedTar{
+			blob: {Digest: l.diffID(), Size: int64(len(l.tar)), Infohash: l.infohash()},
+		}
+	}
+	return peers.Encode(doc), nil
+}
+
+// A fakeSeeder serves all blobs of a node. A holder repeats the author's metadata, even if that is wrong.
+type fakeSeeder struct{ n *testNode }
+
+func (s fakeSeeder) ReadBlob(d digest.Digest, _ int64) ([]byte, error) {
+	return os.ReadFile(s.n.blobs.Path(d))
+}
+
+func (s fakeSeeder) ReadDocument(_ context.Context, d image.Descriptor) ([]byte, error) {
+	return s.ReadBlob(d.Digest, d.Size)
+}
+
+func (s fakeSeeder) PutBytes(ctx context.Context, b []byte) (digest.Digest, error) {
+	d := digest.FromBytes(b)
+	return d, s.n.blobs.Put(ctx, d, int64(len(b)), bytes.NewReader(b))
+}
+
+func (s fakeSeeder) MayServeBlob(_ context.Context, d digest.Digest) bool {
+	_, err := s.n.blobs.Stat(d)
+	return err == nil
+}
+
+func (s fakeSeeder) KnownLayer(digest.Digest) (store.Torrent, error) {
+	return store.Torrent{Info: s.n.f.layer.info}, nil
+}
+
+func (s fakeSeeder) IndexOf(ctx context.Context, _ digest.Digest) ([]byte, error) {
+	l := s.n.f.layer
+	if s.n.holder {
+		return l.index, nil
+	}
+	return layerindex.Build(ctx, bytes.NewReader(l.tar), int64(len(l.tar)))
+}
+
+func (s fakeSeeder) TarOf(context.Context, digest.Digest) (*images.Tar, error) {
+	l := s.n.f.layer
+	return &images.Tar{Digest: l.diffID(), Index: l.index, Info: l.info}, nil
+}
+
+func (s fakeSeeder) IsGzip(d digest.Digest) bool { return d != s.n.f.layer.diffID() }
+func (fakeSeeder) TarFile(digest.Digest) string  { return "" }
+func (fakeSeeder) PruneTars()                    {}
+
+// A fakeFetcher blocks each fetch until the test sends its result.
+type fakeFetcher chan error
+
+func (f fakeFetcher) Fetch(ctx context.Context, _ images.FetchRequest, _ pull.Options) (images.Fetched, error) {
+	select {
+	case err := <-f:
+		return images.Fetched{}, err
+	case <-ctx.Done():
+		return images.Fetched{}, ctx.Err()
+	}
+}

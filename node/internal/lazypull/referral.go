@@ -108,7 +108,9 @@ func (d *downloader) followReferral(holder peer.ID, w *wantedPiece, to peer.ID) 
 // failReferral records that the peer to which w was referred did not send it. The caller holds mu.
 func (d *downloader) failReferral(w *wantedPiece) {
 	if w.via != "" && !w.noReferral {
-		maps.DeleteFunc(d.failedReferrals, func(_ peer.ID, at time.Time) bool { return time.Since(at) > slowPeerCooldown })
+		maps.DeleteFunc(d.failedReferrals, func(_ peer.ID, at time.Time) bool {
+			return time.Since(at) > slowPeerCooldown
+		})
 		d.failedReferrals[w.via], w.noReferral = time.Now(), true
 	}
 }

@@ -56,7 +56,8 @@ type inventoryBuilder struct {
 
 // buildInventory returns the images that the news covers.
 func (n *News) buildInventory(ctx context.Context) (inventory, error) {
-	b := inventoryBuilder{deps: &n.deps, log: n.log, inventory: inventory{}, since: n.deps.Clock.Now().Add(-recentUseTTL)}
+	since := n.deps.Clock.Now().Add(-recentUseTTL)
+	b := inventoryBuilder{deps: &n.deps, log: n.log, inventory: inventory{}, since: since}
 	var err error
 	if b.named, err = n.deps.Fetched(); err != nil {
 		return nil, err
@@ -73,7 +74,8 @@ func (n *News) buildInventory(ctx context.Context) (inventory, error) {
 			if name == "" {
 				name = c.ID[:min(len(c.ID), 12)]
 			}
-			b.addImage(ctx, c.Image, []string{sanitizeLine(name)}, false, digest.Digest(c.Digest), digest.Digest(c.Config))
+			runs := []string{sanitizeLine(name)}
+			b.addImage(ctx, c.Image, runs, false, digest.Digest(c.Digest), digest.Digest(c.Config))
 		}
 	}
 	return b.inventory, ctx.Err()
